@@ -107,7 +107,7 @@ work() { # SEED KIND FAULT VIOLATION
 		PATIENCE=20 sh tests/net/history.sh \
 		--seed="$seed" --kind="$kind" --fault="$fault" >"$dir/out"
 	cat "$dir/out" >&2
-	grep -q "^# $*: " "$dir/out" || no 'that is not found'
+	grep -qE "^# ($*): " "$dir/out" || no 'that is not found'
 	printf 'fails'
 }
 

@@ -25,7 +25,8 @@
 #                            any change gives the same seeds other histories;
 #                            it says how many it takes
 #   crash SEED               a power cut at any moment of that life
-#   work SEED KIND FAULT V   that round of make check-work: V is violated
+#   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
+#                            list alternatives, as in a|b
 #   bats FILE NAME           that test of tests/bats/FILE.bats; a pattern
 #
 # Prints TAP, a test for each check: `not ok` if the check passes with the bug
