@@ -27,6 +27,8 @@ setup() {
 		show() { print -r -- "$BUFFER" >>$LINES_FILE; BUFFER=; }
 		zle -N show && bindkey '^T' show && bindkey '^I' complete-word
 	END
+	# Without it, fish begins to read all manual pages of the system.
+	mkdir -p "$HOME/.local/share/fish/generated_completions"
 	cat >"$HOME/fishrc" <<-'END'
 		function show
 			commandline >>$LINES_FILE
