@@ -238,11 +238,25 @@ may_end(const struct member *m, int status)
 	return m->may_fail && status == RK_FAILED;
 }
 
+/* The trace is gone with the cluster, but its end says why. */
+static void
+read_end(const char *path, char *text, size_t size)
+{
+	FILE *f = fopen(path, "r");
+
+	text[0] = '\0';
+	while (f && fgets(text, (int)size, f))
+		continue;
+	text[strcspn(text, "\n")] = '\0';
+	if (f)
+		fclose(f);
+}
+
 /* How it ended; complain if it should not have. */
 static void
 ended(struct cluster *c, struct member *m, int status)
 {
-	char trace[192];
+	char trace[192], why[256];
 
 	m->pid = 0;
 	m->is_paused = false;
@@ -253,11 +267,12 @@ ended(struct cluster *c, struct member *m, int status)
 	if (WIFEXITED(status) && may_end(m, WEXITSTATUS(status)))
 		return;
 	path_of(c, m->id, ".trace", trace);
-	cluster_fail(c, "member %" PRIu64 " ended by itself, %s %d; see %s",
-		     m->id, WIFSIGNALED(status) ? "signal" : "status",
+	read_end(trace, why, sizeof why);
+	cluster_fail(c, "member %" PRIu64 " ended by itself, %s %d: %s", m->id,
+		     WIFSIGNALED(status) ? "signal" : "status",
 		     WIFSIGNALED(status) ? WTERMSIG(status)
 					 : WEXITSTATUS(status),
-		     trace);
+		     why);
 }
 
 void
