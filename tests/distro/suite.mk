@@ -1,11 +1,11 @@
 # suite.mk - what depends on libraries, with those of another Debian
 SUITE ?= trixie
 
-# The packages are installed there, and only there.
+# The packages are installed there, and only there. What was built for them is tested.
 check-distro:
 	@sh tests/tools/deps.sh install
-	@sh tests/distro/run.sh $(SUITE) sh -c \
-		'make check-libraries B=build/$(SUITE) && prove tests/distro/packages.bats'
+	@sh tests/distro/run.sh $(SUITE) sh -c 'sh tests/tools/deps.sh build test deb && \
+		prove tests/distro/packages.bats && make check-libraries B=$D/build/plain'
 
 # HTTP, certificates, names, and clusters whose members are killed.
 LIBRARY_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
@@ -19,7 +19,7 @@ check-libraries:
 	@sh tests/tools/deps.sh build test
 	@$(MAKE) --no-print-directory -j$$(nproc) $@-now
 
-check-libraries-now: all tools
+check-libraries-now: all $(TOOL_BIN) $(filter $B/%,$(LIBRARY_TESTS))
 	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(LIBRARY_TESTS)
 
 .PHONY: check-distro check-libraries check-libraries-now
