@@ -77,8 +77,10 @@ fail_fd(struct rk_error *err, enum rk_code code, const char *what, int fd)
 	char name[256];
 	int error = errno;
 
-	return error_set(err, code, "%s %s: %s", what,
-			 fd_name(fd, name, sizeof name), strerror(error));
+	error_set(err, code, "%s %s: %s", what, fd_name(fd, name, sizeof name),
+		  strerror(error));
+	errno = error;
+	return code;
 }
 
 enum rk_code

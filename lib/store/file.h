@@ -30,10 +30,18 @@ RK_CHECKED enum rk_code file_open(const char *path, enum file_mode mode,
 				  int *fd, struct rk_error *err);
 void file_close(int fd);
 
-/* Read `len` bytes at `offset`; fewer only at the end of the file. */
+/* Read `len` bytes at `offset`; fewer only at the end of the file. After a
+ * failure, errno says why. */
 RK_CHECKED enum rk_code file_read_at(int fd, void *data, size_t len,
 				     uint64_t offset, size_t *got,
 				     struct rk_error *err);
+
+/* The same, but each page of 4 KiB that the disk cannot read (EIO) is given as
+ * zeros, and `*is_damaged` says whether there is one. */
+RK_CHECKED enum rk_code file_read_around(int fd, void *data, size_t len,
+					 uint64_t offset, size_t *got,
+					 bool *is_damaged,
+					 struct rk_error *err);
 
 /* Write all parts. RK_REJECTED if the disk or the quota is full (ENOSPC,
  * EDQUOT), RK_FAILED after other errors. After a failure some of the data may
@@ -131,7 +139,7 @@ RK_CHECKED enum rk_code file_replace(const char *dir, const char *name,
 				     struct slice data, struct rk_error *err);
 
 /* Append the content of a file to `out`. RK_CORRUPT if it has more than `max`
- * bytes. */
+ * bytes, or if the disk cannot read some of them. */
 RK_CHECKED enum rk_code file_read_whole(const char *path, size_t max,
 					struct bytes *out,
 					struct rk_error *err);

@@ -3,12 +3,16 @@
  * Only functions of file.c are called here: tests replace these, and then see
  * each step. */
 
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/file.h"
+
+/* The kernel reads whole pages, so one bad sector fails this many bytes. */
+#define PAGE_BYTES 4096
 
 char *
 file_path(const char *dir, const char *name)
@@ -62,11 +66,48 @@ file_replace(const char *dir, const char *name, struct slice data,
 }
 
 enum rk_code
+file_read_around(int fd, void *data, size_t len, uint64_t offset, size_t *got,
+		 bool *is_damaged, struct rk_error *err)
+{
+	uint8_t *to = data;
+	uint64_t size;
+	size_t want;
+	size_t read;
+	enum rk_code rc;
+
+	*is_damaged = false;
+	errno = 0;
+	rc = file_read_at(fd, data, len, offset, got, err);
+	if (rc == RK_OK || errno != EIO)
+		return rc;
+	rc = file_size(fd, &size, err);
+	for (*got = 0; rc == RK_OK && *got < len && offset < size;
+	     *got += want, offset += want) {
+		want = PAGE_BYTES - (size_t)(offset % PAGE_BYTES);
+		if (want > len - *got)
+			want = len - *got;
+		if (want > size - offset)
+			want = (size_t)(size - offset);
+		errno = 0;
+		rc = file_read_at(fd, to + *got, want, offset, &read, err);
+		if (rc != RK_OK && errno == EIO) {
+			*is_damaged = true;
+			read = 0;
+			rc = RK_OK;
+		}
+		if (rc == RK_OK)
+			memset(to + *got + read, 0, want - read);
+	}
+	return rc;
+}
+
+enum rk_code
 file_read_whole(const char *path, size_t max, struct bytes *out,
 		struct rk_error *err)
 {
+	bool is_damaged = false;
 	uint64_t size;
-	size_t got;
+	size_t got = 0;
 	enum rk_code rc;
 	int fd;
 
@@ -77,12 +118,14 @@ file_read_whole(const char *path, size_t max, struct bytes *out,
 	if (rc == RK_OK && size > max)
 		rc = error_set(err, RK_CORRUPT, "%s: %llu bytes; at most %zu",
 			       path, (unsigned long long)size, max);
-	if (rc == RK_OK) {
-		rc = file_read_at(fd, bytes_reserve(out, (size_t)size),
-				  (size_t)size, 0, &got, err);
-		if (rc == RK_OK)
-			out->len += got;
-	}
+	if (rc == RK_OK)
+		rc = file_read_around(fd, bytes_reserve(out, (size_t)size),
+				      (size_t)size, 0, &got, &is_damaged, err);
+	if (rc == RK_OK && is_damaged)
+		rc = error_set(err, RK_CORRUPT, "read %s: %s", path,
+			       strerror(EIO));
+	if (rc == RK_OK)
+		out->len += got;
 	file_close(fd);
 	return rc;
 }

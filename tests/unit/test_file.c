@@ -233,6 +233,41 @@ file_that_is_too_large_is_not_read(void **state)
 }
 
 static void
+page_that_cannot_be_read_is_zeros(void **state)
+{
+	struct place *p = *state;
+	uint8_t want[10000], data[sizeof want + 1];
+	struct iovec part = {want, sizeof want};
+	struct bytes out = {.data = NULL};
+	bool is_damaged;
+	size_t got;
+
+	memset(want, 'x', sizeof want);
+	assert_int_equal(file_write_at(p->fd, &part, 1, 0, &p->f.err), RK_OK);
+	break_next("pread", EIO);
+	broken.times = 2; /* All at once, and the first page alone. */
+	assert_int_equal(file_read_around(p->fd, data, sizeof data, 100, &got,
+					  &is_damaged, &p->f.err),
+			 RK_OK);
+	assert_true(is_damaged);
+	assert_int_equal(got, sizeof want - 100);
+	memset(want, 0, 4096);
+	assert_memory_equal(data, want + 100, got);
+
+	break_next("pread", EIO);
+	broken.times = 2;
+	assert_int_equal(file_read_whole(p->path, sizeof want, &out, &p->f.err),
+			 RK_CORRUPT);
+	break_next("pread", ENOMEM);
+	assert_int_equal(file_read_whole(p->path, sizeof want, &out, &p->f.err),
+			 RK_FAILED);
+	break_next("pread", EIO); /* It can be read at the second attempt. */
+	assert_int_equal(file_read_whole(p->path, sizeof want, &out, &p->f.err),
+			 RK_OK);
+	bytes_close(&out);
+}
+
+static void
 failure_names_the_descriptor_where_its_file_is_not_known(void **state)
 {
 	struct place *p = *state;
@@ -286,6 +321,7 @@ main(void)
 		TEST(file_system_that_sets_no_blocks_aside_is_no_failure),
 		TEST(directory_that_is_read_in_part_gives_no_list),
 		TEST(file_that_is_too_large_is_not_read),
+		TEST(page_that_cannot_be_read_is_zeros),
 		TEST(failure_names_the_descriptor_where_its_file_is_not_known),
 		TEST(lock_that_cannot_be_had_is_told_from_one_that_is_taken),
 	};
