@@ -91,16 +91,16 @@ bool
 cmd_forget_confirm(const struct cmd *c, const struct rk_forget *what,
 		   const struct rk_forgotten *f)
 {
-	char number[32], size[64], answer[8] = "";
+	char number[32], size[64], before[32] = "", answer[8] = "";
 
 	format_bytes(size, f->bytes);
-	fprintf(stderr, "%s: %s %s entr%s (%s)", c->spec->name,
+	if (what->erase_count == 0)
+		snprintf(before, sizeof before, " before %" PRIu64, f->first);
+	/* In one write, or the echo of an early answer could split it. */
+	fprintf(stderr, "%s: %s %s entr%s (%s)%s? [y/N] ", c->spec->name,
 		what->erase_count > 0 ? "erase the data of" : "forget",
 		with_commas(f->entries, number), f->entries == 1 ? "y" : "ies",
-		size);
-	if (what->erase_count == 0)
-		fprintf(stderr, " before %" PRIu64, f->first);
-	fputs("? [y/N] ", stderr);
+		size, before);
 	if (fgets(answer, sizeof answer, stdin) == NULL)
 		fputc('\n', stderr);
 	answer[strcspn(answer, "\n")] = '\0';
