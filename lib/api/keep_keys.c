@@ -9,6 +9,7 @@
 #include "api/line_cursor.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "members/members.h"
 #include "node/key_table.h"
 
 /* How many rows to look at in one pass: the member has other work as well. */
@@ -120,6 +121,21 @@ keep_keys(struct node *n, rk_index first, struct rk_error *err)
 	error_set(err, RK_REJECTED,
 		  "still copying the newest entries of keys, which stay");
 	return error_hint(err, "try again soon");
+}
+
+/* The copies come before the configuration that forgets their originals. A
+ * snapshot may end before both, and yet begin where a newer one does. */
+void
+keep_keys_tick(struct node *n)
+{
+	struct snapshot_meta applied;
+
+	if (!n->table.lacks_before || n->apply.is_paused)
+		return;
+	core_snapshot_meta(n->core, &applied);
+	if (members_at(n, applied.configuration.index)->kept.index >=
+	    n->table.lacks_before)
+		n->table.lacks_before = 0;
 }
 
 void

@@ -23,6 +23,10 @@ rk_index keep_keys_until(const struct node *n);
  * not worth it: copies would take their place. */
 bool keep_keys_is_worth_it(const struct node *n, rk_index first);
 
+/* Call this after key_table_tick(). A table that was made after entries were
+ * forgotten is complete only when their copies are applied. */
+void keep_keys_tick(struct node *n);
+
 /* The leader has forgotten all entries before `first` by itself: warn if some
  * group of raft-each(1) had not come that far. Its key is `@each/GROUP`, and
  * its data begin with the first entry that is not done. */

@@ -41,7 +41,7 @@ key_table(const struct node *n)
 {
 	const struct key_table *t = &n->table;
 
-	return is_behind(n) || t->upto < t->least ||
+	return is_behind(n) || t->upto < t->least || t->lacks_before ||
 			       machine_is_pending(n->machine)
 		       ? NULL
 		       : t->keys;
@@ -84,8 +84,8 @@ key_table_applied(struct node *n, struct slice lines, rk_index from,
 		t->upto = from + count - 1;
 }
 
-/* Entries that the table lacks were forgotten. The newest of each key was kept,
- * so all is in what is left. */
+/* Entries that the table lacks were forgotten. The newest of each key was
+ * copied, so all is in what is left, once those copies are applied. */
 static void
 begin_anew(struct node *n, rk_index first)
 {
@@ -98,6 +98,7 @@ begin_anew(struct node *n, rk_index first)
 	t->keys = keys_new();
 	t->upto = first - 1;
 	t->least = 0;
+	t->lacks_before = first;
 }
 
 static enum rk_code

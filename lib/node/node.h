@@ -257,8 +257,11 @@ struct key_saving {
 /* The table of keys, which follows the history: key_table.c. */
 struct key_table {
 	struct keys *keys;
-	rk_index upto;     /* It has the entries up to here. */
-	rk_index least;    /* It is right once it has these. */
+	rk_index upto;  /* It has the entries up to here. */
+	rk_index least; /* It is right once it has these. */
+	/* It was made from the entries from here on, and the copies of older
+	 * keys may not be applied yet; 0: it has them. See keep_keys_tick(). */
+	rk_index lacks_before;
 	uint64_t bytes;    /* Of entries that its file lacks. */
 	uint64_t retry_ms; /* The history cannot be read: not before this. */
 	bool is_told;      /* The trace says so. */

@@ -12,6 +12,7 @@
 #include "api/forget.h"
 #include "api/handover.h"
 #include "api/invite.h"
+#include "api/keep_keys.h"
 #include "api/leases.h"
 #include "api/page.h"
 #include "api/proxy.h"
@@ -147,6 +148,7 @@ server_end(struct node *n)
 	disk_submit(n);
 	apply_some(n);
 	key_table_tick(n);
+	keep_keys_tick(n);
 	feed_tick(n);
 	append_tick(n);
 	tell_readers(n);
