@@ -2,6 +2,8 @@
 #
 # What README says of packages, on the system of this test, which is thrown away
 
+bats_require_minimum_version 1.5.0
+
 @test "packages: they are built and installed, and form a cluster" {
 	cd "$BATS_TEST_DIRNAME/../.."
 	make -s deb

@@ -17,9 +17,8 @@ LIBRARY_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
 
 check-libraries:
 	@sh tests/tools/deps.sh build test
-	@$(MAKE) --no-print-directory -j$$(nproc) $@-now
-
-check-libraries-now: all $(TOOL_BIN) $(filter $B/%,$(LIBRARY_TESTS))
+	@$(MAKE) --no-print-directory -j$$(nproc) all $(TOOL_BIN) \
+		$(filter $B/%,$(LIBRARY_TESTS))
 	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(LIBRARY_TESTS)
 
-.PHONY: check-distro check-libraries check-libraries-now
+.PHONY: check-distro check-libraries
