@@ -33,8 +33,8 @@ MANDIR ?= $(PREFIX)/share/man
 RPATH ?= $$ORIGIN/../lib
 PKG_CONFIG ?= pkg-config
 CLANG_FORMAT ?= clang-format-14
-# How many files of tests run at a time. Half of their time they wait.
-JOBS ?= 8
+# How many files of tests run at a time. Most of their time they wait.
+JOBS ?= 12
 
 -include config.mak
 
