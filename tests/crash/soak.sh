@@ -2,7 +2,8 @@
 # soak.sh - crash on and on, with other seeds: soak.sh SECONDS SEED
 #
 # Two thirds of the time for states after a power cut, the rest for flipped
-# bits and for cuts of real file systems, as far as it goes. Builds nothing.
+# bits and for cuts of real file systems, as far as it goes. One seed in four lets
+# calls fail and kills real members instead. Builds nothing.
 set -eu
 
 [ $# -eq 2 ] || {
@@ -35,6 +36,16 @@ part() { # NAME COMMAND...
 	fi
 }
 
+if [ $((seed % 4)) -eq 0 ]; then
+	part "failing calls in the life of seed $seed" env SEED="$seed" \
+		"$RAFTKIT_TESTS/crash-faults"
+	part "kills in the life of seed $seed" env SEED="$seed" sh "$here/kills.sh"
+	part "acknowledgements wait for syncs" sh "$here/gates.sh"
+	part "kills of members with seed $seed" env SEED=$((seed % 32768)) \
+		sh "$here/../tools/run-test.sh" "$here/members.bats"
+	echo "1..$n"
+	exit 0
+fi
 part "states from seed $seed on" env SEED="$seed" STATES=1000000000 \
 	LIMIT=$((seconds * 2 / 3)) "$RAFTKIT_TESTS/crash-states"
 part "cuts from seed $seed on" env SEED="$seed" COUNT=100000 \

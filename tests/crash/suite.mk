@@ -36,13 +36,15 @@ $B/tests/crash-kill.so: $B/tests/crash/kill.o
 # Of the last, KILLS= says how many kills of each kind: all, or a number.
 CRASH_SH := $(patsubst %,tests/crash/%.sh,cuts gates kills) tests/crash/members.bats
 
+# SOME= takes that many of these programs and scripts, which SEED= chooses.
 check-crash:
 	@sh tests/tools/deps.sh build test proof
 	@$(MAKE) --no-print-directory check-crash-now
 
 check-crash-now: all $(CRASH_MEM) $B/tests/crash-drive $B/tests/crash-kill.so
-	@prove --jobs 4 --comments --exec 'sh tests/tools/run-test.sh' \
-		$(CRASH_MEM) $(CRASH_SH)
+	@$(if $(SOME),env -u SEED) prove --jobs 4 --comments \
+		--exec 'sh tests/tools/run-test.sh' \
+		$(call some,$(CRASH_MEM) $(CRASH_SH))
 
 check-crash-%: $B/tests/crash-%
 	@$<

@@ -7,7 +7,7 @@ set -eu
 	echo 'usage: hash.sh SIM-RUN OTHER-SIM-RUN' >&2
 	exit 2
 }
-seeds=100
+seeds=${COUNT:-100}
 dir=$(mktemp -d)
 trap 'rm -rf "$dir"' EXIT
 

@@ -38,7 +38,7 @@ check-sim: $B/tests/sim-run
 check-sim-hash: $B/tests/sim-run
 	@$(MAKE) --no-print-directory sanitize SOME=1
 	@sh tests/sim/hash.sh $B/tests/sim-run \
-		build/clang-14-address,undefined/tests/sim-run
+		build/clang-14-$(SANITIZERS)/tests/sim-run
 
 -include $(wildcard $B/tests/sim/lib/*/*.d)
 

@@ -5,14 +5,19 @@
 # tallies: comments with what it ran, as JSON. They take turns, as many at a
 # time as there are cores. Each turn appends its tallies to the ledger, with
 # the commit, the date and the seed; what fails is printed whole, and the
-# failures are in the ledger too.
+# failures are in the ledger too. The test of the packages, which CI leaves out,
+# runs once.
 set -eu
 
 usage='usage: soak.sh MINUTES [SUITE...]'
 here=$(dirname "$0")
 minutes=${1:?$usage}
 shift
-[ $# -gt 0 ] || set -- sim crash net work fuzz damage spec bugs sanitize
+once=
+if [ $# -eq 0 ]; then
+	set -- sim crash net work fuzz damage spec bugs sanitize
+	once=install
+fi
 slice=${SLICE:-60}
 ledger=${LEDGER:-$here/ledger.jsonl}
 commit=$(git -C "$here" rev-parse --short HEAD)
@@ -70,6 +75,9 @@ lane() { # NUMBER SUITE...
 lanes=$(nproc)
 while [ "$lanes" -gt 0 ]; do
 	lanes=$((lanes - 1))
-	lane "$lanes" "$@" &
+	{
+		[ "$lanes" -gt 0 ] || [ -z "$once" ] || turn "$once" 0 0
+		lane "$lanes" "$@"
+	} &
 done
 wait
