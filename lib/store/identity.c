@@ -19,7 +19,7 @@
 #include "base/mem.h"
 #include "base/prng.h"
 #include "store/file.h"
-#include "store/log_files.h"
+#include "store/log_begun.h"
 
 #define IDENTITY_NAME  "identity.json"
 #define LOCK_NAME      "lock"
@@ -89,10 +89,16 @@ encode(const struct identity *identity, bool checksum, struct bytes *text)
 	bytes_append_text(text, "}\n");
 }
 
+void
+identity_encode(const struct identity *identity, struct bytes *text)
+{
+	encode(identity, true, text);
+}
+
 /* Damage in a random id cannot be seen in the id itself. So encode the identity
  * again: each byte of the file must be the same. */
 static enum rk_code
-check_bytes(const struct bytes *text, const struct identity *found,
+check_bytes(struct slice text, const struct identity *found,
 	    struct rk_error *err)
 {
 	struct bytes want = {0};
@@ -102,8 +108,8 @@ check_bytes(const struct bytes *text, const struct identity *found,
 	for (checksum = 0; checksum <= 1 && !same; checksum++) {
 		want.len = 0;
 		encode(found, checksum != 0, &want);
-		same = want.len == text->len &&
-		       memcmp(want.data, text->data, want.len) == 0;
+		same = want.len == text.len &&
+		       memcmp(want.data, text.data, want.len) == 0;
 	}
 	bytes_close(&want);
 	return same ? RK_OK : error_set(err, RK_CORRUPT, "bad checksum");
@@ -122,30 +128,32 @@ identity_is_founder(const struct identity *identity)
 	       strcmp(identity->origin, identity->incarnation) == 0;
 }
 
+/* Nobody writes this text by hand, so any error in it is damage. */
+static enum rk_code
+parse(struct slice text, struct identity *found, struct rk_error *err)
+{
+	json_t *json = NULL;
+	enum rk_code rc = json_read(text, IDENTITY_BYTES, &json, err);
+
+	if (rc == RK_OK)
+		rc = decode(json, found, err);
+	if (rc == RK_OK)
+		rc = check_bytes(text, found, err);
+	json_decref(json);
+	return rc == RK_OK ? RK_OK : (err->code = RK_CORRUPT);
+}
+
 enum rk_code
 identity_read(const char *dir, struct identity *found, struct rk_error *err)
 {
 	char *path = file_path(dir, IDENTITY_NAME);
 	struct bytes text = {0};
-	json_t *json = NULL;
 	enum rk_code rc;
 
 	rc = file_read_whole(path, IDENTITY_BYTES, &text, err);
-	if (rc == RK_OK) {
-		rc = json_read((struct slice){text.data, text.len},
-			       IDENTITY_BYTES, &json, err);
-		if (rc == RK_OK)
-			rc = decode(json, found, err);
-		if (rc == RK_OK)
-			rc = check_bytes(&text, found, err);
-		json_decref(json);
-		if (rc != RK_OK) {
-			/* Nobody writes this file by hand, so any error in it
-			 * is damage. */
-			err->code = RK_CORRUPT;
-			rc = error_wrap(err, "%s", path);
-		}
-	}
+	if (rc == RK_OK &&
+	    parse((struct slice){text.data, text.len}, found, err))
+		rc = error_wrap(err, "%s", path);
 	bytes_close(&text);
 	mem_free(path);
 	return rc;
@@ -257,6 +265,64 @@ lock(const char *dir, int *fd, struct rk_error *err)
 				    "end process %" PRId64 " first",
 				    holder)
 		       : rc;
+}
+
+/* Whether a newer version has written the file. It has another format then, and
+ * its checksum, if it has one, is right. */
+static bool
+is_newer(const char *dir)
+{
+	static const char name[] = ",\"crc32c\":";
+	char *path = file_path(dir, IDENTITY_NAME);
+	struct bytes text = {0};
+	struct rk_error ignored;
+	const uint8_t *end;
+	json_t *json = NULL;
+	uint64_t number;
+	bool is;
+
+	is = file_read_whole(path, IDENTITY_BYTES, &text, &ignored) == RK_OK &&
+	     json_read((struct slice){text.data, text.len}, IDENTITY_BYTES,
+		       &json, &ignored) == RK_OK &&
+	     json_get_u64(json, "format", LIMIT_NUMBER, &number, &ignored) ==
+		     RK_OK &&
+	     number != STORE_FORMAT;
+	end = is ? memmem(text.data, text.len, name, sizeof name - 1) : NULL;
+	if (end != NULL)
+		is = json_get_u64(json, "crc32c", UINT32_MAX, &number,
+				  &ignored) == RK_OK &&
+		     number == crc32c(0, text.data, (size_t)(end - text.data));
+	json_decref(json);
+	bytes_close(&text);
+	mem_free(path);
+	return is;
+}
+
+enum rk_code
+identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
+{
+	struct identity found;
+	struct log_begun begun;
+	struct rk_error why;
+	struct slice copy;
+	enum rk_code rc = identity_read(dir, &found, &why);
+	int fd;
+
+	*is_repaired = false;
+	if ((rc != RK_CORRUPT && rc != RK_ABSENT) || is_newer(dir))
+		return RK_OK;
+	if (log_begun_read(dir, &begun, err))
+		return err->code;
+	copy = (struct slice){(const uint8_t *)begun.identity,
+			      strlen(begun.identity)};
+	if (copy.len == 0 || parse(copy, &found, &why) != RK_OK)
+		return RK_OK;
+	if (lock(dir, &fd, err))
+		return err->code;
+	rc = file_replace(dir, IDENTITY_NAME, copy, err);
+	file_close(fd);
+	*is_repaired = rc == RK_OK;
+	return rc;
 }
 
 enum rk_code

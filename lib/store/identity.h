@@ -7,6 +7,7 @@
 #ifndef STORE_IDENTITY_H
 #define STORE_IDENTITY_H
 
+#include "base/bytes.h"
 #include "core/types.h"
 
 #define STORE_FORMAT 1
@@ -39,6 +40,14 @@ RK_CHECKED enum rk_code identity_open(const char *dir,
 				      const struct identity *wanted,
 				      struct identity *found, bool *created,
 				      int *lock_fd, struct rk_error *err);
+
+/* If the file is damaged or missing, write it again from its copy in
+ * DIR/log.begun. Without such a copy nothing is done. */
+RK_CHECKED enum rk_code identity_repair(const char *dir, bool *is_repaired,
+					struct rk_error *err);
+
+/* Append the text of the file to `text`. */
+void identity_encode(const struct identity *identity, struct bytes *text);
 
 /* Write a new random incarnation id to `text`. */
 void identity_incarnate(char text[STORE_ID_TEXT]);

@@ -160,14 +160,14 @@ inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
 {
 	char *log_dir = log_dir_path(dir);
 	struct log_files files = {0};
-	uint64_t proven;
+	struct log_begun begun;
 	enum rk_code rc;
 
 	*seen = (struct extremes){0};
-	rc = log_begun_read(dir, &proven, err);
+	rc = log_begun_read(dir, &begun, err);
 	if (rc == RK_OK)
 		rc = log_files_load(&files, log_dir, NULL, LOG_FILES_LOOK, err);
-	files.proven = proven;
+	files.proven = begun.note.batch;
 	seen->newest = newest_batch(&files);
 	if (rc == RK_OK && files.count == 0) {
 		rc = error_set(err, RK_ABSENT, "%s: no segments", log_dir);

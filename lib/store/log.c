@@ -38,7 +38,7 @@ log_writer_new(const char *dir, const struct identity *id,
 	log->options = *options;
 	log->cluster = log_cluster_number(id);
 	log->node = id->node;
-	log->fd = -1;
+	log->fd = log->begun_fd = -1;
 	return log;
 }
 
@@ -305,6 +305,33 @@ write_buffer(struct log *log, struct rk_error *err)
 	return rc == RK_OK ? log_sync(log, log->fd, err) : rc;
 }
 
+/* Without syncs nothing is on disk for certain. */
+struct log_note
+log_note(const struct log *log)
+{
+	if (!log->options.sync)
+		return (struct log_note){.batch = 0};
+	return (struct log_note){
+		.batch = log->batch - (log->is_proven && log->batch > 0),
+		.has_state = true,
+		.hard_state = log->hard_state,
+		.last = log->last,
+	};
+}
+
+/* A term or a vote counts only when both of its copies are on disk. */
+static enum rk_code
+note_batch(const struct log *log, bool has_new_vote, struct rk_error *err)
+{
+	struct log_note note = log_note(log);
+
+	if (note.has_state && has_new_vote)
+		return log_begun_sync(log->begun_fd, &note, err);
+	if (note.has_state && log->is_proven)
+		log_begun_write(log->begun_fd, &note);
+	return RK_OK;
+}
+
 static enum rk_code
 write_batch(struct log *log, const struct log_op *ops, size_t count,
 	    struct log_placement *placement, struct rk_error *err)
@@ -317,13 +344,16 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	};
 	rk_index commit = log->commit;
 	bool new_segment = false;
+	bool has_new_vote = false;
 	uint64_t bytes;
 	bool entries;
 	enum rk_code rc;
 	size_t i;
 
-	for (i = 0; i < count; i++)
+	for (i = 0; i < count; i++) {
 		new_segment |= ops[i].new_segment;
+		has_new_vote |= ops[i].has_hard_state;
+	}
 	if (count > 0 && ops[count - 1].commit > commit)
 		commit = ops[count - 1].commit;
 	bytes = batch_bytes(ops, count, &entries);
@@ -348,11 +378,9 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	log->hard_state = e.hard_state;
 	log->commit = commit;
 	log->is_proven = count == 0;
-	if (count == 0 && log->options.sync)
-		log_begun_note(log->dir, log->batch - 1);
 	if (log->buffer.cap > BUFFER_KEPT)
 		bytes_close(&log->buffer);
-	return RK_OK;
+	return note_batch(log, has_new_vote, err);
 }
 
 /* The disk is full, and may stay so for long. Write the proof for the last
@@ -432,6 +460,7 @@ log_close(struct log *log)
 {
 	struct log_placement placement = {0};
 	struct rk_error ignored;
+	struct log_note note;
 
 	if (log == NULL)
 		return;
@@ -439,6 +468,11 @@ log_close(struct log *log)
 	if (log->fd >= 0 && log->failed.code == RK_OK && !log->is_proven)
 		(void)!log_write(log, NULL, 0, &placement, &ignored);
 	log_placement_close(&placement);
+	note = log_note(log);
+	note.is_closed = true;
+	if (log->begun_fd >= 0 && log->failed.code == RK_OK && note.has_state)
+		log_begun_write(log->begun_fd, &note);
+	file_close(log->begun_fd);
 	file_close(log->fd);
 	bytes_close(&log->buffer);
 	mem_free(log->log_dir);

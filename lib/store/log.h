@@ -59,6 +59,8 @@ struct log_options {
 	bool sync;              /* False: fdatasync is never called. */
 	/* The longest line that may come; 0: no line is long. */
 	uint64_t line_bytes;
+	/* Do not cut off an incomplete last batch: see log_open(). */
+	bool keeps_torn_end;
 };
 
 /* What the log holds when it is opened. The caller frees it with
@@ -99,7 +101,9 @@ void log_recovered_close(struct log_recovered *r);
  * RK_CORRUPT if a segment is missing, or if there is damage and a valid batch
  * after it; the message names file, byte and index. RK_ABSENT if entries are
  * missing between the snapshot and the log; recovered->compacted says where the
- * log begins. The log is not changed in these cases. */
+ * log begins. With `keeps_torn_end`, an incomplete last batch is RK_CORRUPT,
+ * too; recovered->torn_bytes is not 0 if nothing else is wrong. The log is not
+ * changed in these cases: log_salvage.h repairs it. */
 RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
 				 const struct log_options *options,
 				 struct log_end snapshot, struct log **log,

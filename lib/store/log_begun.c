@@ -1,51 +1,200 @@
-/* log_begun.c - the file DIR/log.begun. It shows that there was a log, and
- * which batch was on disk. */
+/* log_begun.c - read and write the file DIR/log.begun. */
+
+#include "store/log_begun.h"
 
 #include <string.h>
 
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "store/file.h"
-#include "store/log_files.h"
 
-/* The number of a batch (8) and its checksum (4). */
-#define BEGUN_BYTES 12
+#define STATE_AT         12
+#define NOTE_BYTES       60
+#define CHECKPOINTS_AT   64
+#define CHECKPOINT_BYTES 16
+#define IDENTITY_AT      (CHECKPOINTS_AT + LOG_CHECKPOINTS * CHECKPOINT_BYTES)
+#define BEGUN_BYTES      512
+
+#define FLAG_CLOSED 1U
+
+/* Linux writes dirty pages back after this time. */
+#define CHECKPOINT_MS 30000
+
+/* Put the checksum of the first bytes into the last four. */
+static void
+put_checksum(uint8_t *data, size_t len)
+{
+	bytes_put_u32(data + len - 4, crc32c(0, data, len - 4));
+}
+
+static bool
+has_checksum(const uint8_t *data, size_t len)
+{
+	return bytes_get_u32(data + len - 4) == crc32c(0, data, len - 4);
+}
+
+static struct log_note
+decode_note(const uint8_t *data)
+{
+	uint64_t batch = bytes_get_u64(data);
+
+	if (!has_checksum(data, STATE_AT))
+		return (struct log_note){.batch = 0};
+	if (!has_checksum(data + STATE_AT, NOTE_BYTES - STATE_AT) ||
+	    bytes_get_u64(data + 16) != batch)
+		return (struct log_note){.batch = batch};
+	return (struct log_note){
+		.batch = batch,
+		.has_state = true,
+		.is_closed = (bytes_get_u32(data + 12) & FLAG_CLOSED) != 0,
+		.hard_state = {bytes_get_u64(data + 24),
+			       bytes_get_u64(data + 32)},
+		.last = {bytes_get_u64(data + 40), bytes_get_u64(data + 48)},
+	};
+}
 
 enum rk_code
-log_begun_read(const char *dir, uint64_t *batch, struct rk_error *err)
+log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 {
 	char *path = file_path(dir, LOG_BEGUN_NAME);
-	uint8_t data[BEGUN_BYTES];
+	uint8_t data[BEGUN_BYTES] = {0};
+	const uint8_t *at = data + CHECKPOINTS_AT;
 	enum rk_code rc;
 	size_t got;
+	size_t i;
 	int fd;
 
-	*batch = 0;
+	_Static_assert(IDENTITY_AT + sizeof b->identity == BEGUN_BYTES,
+		       "the identity has the rest of the sector");
+	*b = (struct log_begun){.is_unreadable = false};
 	rc = file_open(path, FILE_READ, &fd, err);
 	mem_free(path);
 	if (rc != RK_OK)
 		return rc == RK_ABSENT ? RK_OK : rc;
-	rc = file_read_at(fd, data, sizeof data, 0, &got, err);
+	rc = file_read_around(fd, data, sizeof data, 0, &got, &b->is_unreadable,
+			      err);
 	file_close(fd);
-	if (rc == RK_OK && got == sizeof data &&
-	    bytes_get_u32(data + 8) == crc32c(0, data, 8))
-		*batch = bytes_get_u64(data);
-	return rc;
+	if (rc != RK_OK)
+		return rc;
+	b->note = decode_note(data);
+	for (i = 0; i < LOG_CHECKPOINTS; i++, at += CHECKPOINT_BYTES)
+		if (has_checksum(at, CHECKPOINT_BYTES))
+			b->checkpoints[i] = (struct log_checkpoint){
+				bytes_get_u64(at), bytes_get_u32(at + 8)};
+	memcpy(b->identity, data + IDENTITY_AT, sizeof b->identity - 1);
+	return RK_OK;
+}
+
+bool
+log_begun_is_of(const struct log_begun *b, const struct identity *id)
+{
+	struct bytes text = {0};
+	bool is_same;
+
+	identity_encode(id, &text);
+	is_same = text.len == strlen(b->identity) &&
+		  memcmp(text.data, b->identity, text.len) == 0;
+	bytes_close(&text);
+	return is_same;
+}
+
+static enum rk_code
+write_at(int fd, void *data, size_t len, uint64_t offset, struct rk_error *err)
+{
+	struct iovec part = {data, len};
+
+	return file_write_at(fd, &part, 1, offset, err);
+}
+
+/* Give the file this identity, and remove all else. */
+static enum rk_code
+write_identity(int fd, const struct identity *id, struct rk_error *err)
+{
+	uint8_t data[BEGUN_BYTES] = {0};
+	struct bytes text = {0};
+	enum rk_code rc;
+
+	identity_encode(id, &text);
+	memcpy(data + IDENTITY_AT, text.data, text.len);
+	bytes_close(&text);
+	rc = write_at(fd, data, sizeof data, 0, err);
+	return rc == RK_REJECTED ? RK_OK : rc;
+}
+
+enum rk_code
+log_begun_open(const char *dir, const struct identity *id,
+	       const struct log_begun *was, int *fd, struct rk_error *err)
+{
+	char *path = file_path(dir, LOG_BEGUN_NAME);
+	enum rk_code rc = RK_OK;
+
+	*fd = -1;
+	if (was->is_unreadable)
+		rc = file_unlink(path, err);
+	if (rc == RK_OK)
+		rc = file_open(path, FILE_CREATE, fd, err);
+	mem_free(path);
+	if (rc == RK_OK && !log_begun_is_of(was, id))
+		rc = write_identity(*fd, id, err);
+	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
+}
+
+static enum rk_code
+write_note(int fd, const struct log_note *note, struct rk_error *err)
+{
+	uint8_t data[NOTE_BYTES] = {0};
+
+	bytes_put_u64(data, note->batch);
+	put_checksum(data, STATE_AT);
+	if (note->has_state) {
+		bytes_put_u32(data + 12, note->is_closed ? FLAG_CLOSED : 0);
+		bytes_put_u64(data + 16, note->batch);
+		bytes_put_u64(data + 24, note->hard_state.term);
+		bytes_put_u64(data + 32, note->hard_state.vote);
+		bytes_put_u64(data + 40, note->last.index);
+		bytes_put_u64(data + 48, note->last.term);
+		put_checksum(data + STATE_AT, NOTE_BYTES - STATE_AT);
+	}
+	return write_at(fd, data, sizeof data, 0, err);
 }
 
 void
-log_begun_note(const char *dir, uint64_t batch)
+log_begun_write(int fd, const struct log_note *note)
 {
+	struct rk_error ignored;
+
+	(void)!write_note(fd, note, &ignored);
+}
+
+enum rk_code
+log_begun_sync(int fd, const struct log_note *note, struct rk_error *err)
+{
+	enum rk_code rc = write_note(fd, note, err);
+
+	if (rc == RK_REJECTED)
+		rc = file_truncate(fd, 0, err);
+	if (rc == RK_OK)
+		rc = file_sync_data(fd, err);
+	/* The batch is in the log, so the caller must not try again. */
+	return rc == RK_REJECTED ? err->code = RK_FAILED : rc;
+}
+
+void
+log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
+		     uint64_t now_ms)
+{
+	uint64_t slot = now_ms / CHECKPOINT_MS % LOG_CHECKPOINTS;
 	char *path = file_path(dir, LOG_BEGUN_NAME);
-	uint8_t data[BEGUN_BYTES];
-	struct iovec part = {data, sizeof data};
+	uint8_t data[CHECKPOINT_BYTES];
 	struct rk_error ignored;
 	int fd;
 
-	bytes_put_u64(data, batch);
-	bytes_put_u32(data + 8, crc32c(0, data, 8));
+	bytes_put_u64(data, checkpoint.bytes);
+	bytes_put_u32(data + 8, checkpoint.crc32c);
+	put_checksum(data, sizeof data);
 	if (file_open(path, FILE_WRITE, &fd, &ignored) == RK_OK) {
-		(void)!file_write_at(fd, &part, 1, 0, &ignored);
+		(void)!write_at(fd, data, sizeof data,
+				CHECKPOINTS_AT + slot * sizeof data, &ignored);
 		file_close(fd);
 	}
 	mem_free(path);

@@ -96,12 +96,17 @@ read_head(const char *path, int fd, struct segment_head *head,
 	  struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
+	bool is_unreadable;
 	enum rk_code rc;
 	size_t got;
 
-	rc = file_read_at(fd, data, sizeof data, 0, &got, err);
+	rc = file_read_around(fd, data, sizeof data, 0, &got, &is_unreadable,
+			      err);
 	if (rc != RK_OK)
 		return rc;
+	if (is_unreadable)
+		return error_set(err, RK_CORRUPT,
+				 "%s: the disk cannot read byte 0", path);
 	if (got < sizeof data)
 		return error_set(err, RK_CORRUPT,
 				 "%s: %zu bytes; a header has %zu", path, got,
@@ -153,12 +158,13 @@ load_file(struct log_files *f, const char *path, const char *name,
 	rc = file_open(path, FILE_READ, &fd, err);
 	if (rc != RK_OK)
 		return rc;
-	if (mode == LOG_FILES_RECOVER)
+	if (mode != LOG_FILES_LOOK)
 		rc = file_sync_and_drop(fd, err);
 	if (rc == RK_OK)
 		rc = read_head(path, fd, &file.head, err);
 	file_close(fd);
-	if (rc != RK_OK)
+	file.is_headless = rc == RK_CORRUPT && mode == LOG_FILES_SALVAGE;
+	if (rc != RK_OK && !file.is_headless)
 		return rc;
 	memcpy(file.name, name, strlen(name) + 1);
 	file.seed = segment_seed(file.head.id);
@@ -178,7 +184,7 @@ load_segment(struct log_files *f, const char *path, const char *name,
 	enum rk_code rc;
 
 	rc = load_file(f, path, name, mode, err);
-	if (rc != RK_OK)
+	if (rc != RK_OK || f->files[f->count - 1].is_headless)
 		return rc;
 	head = &f->files[f->count - 1].head;
 	if (id != NULL)
@@ -187,7 +193,9 @@ load_segment(struct log_files *f, const char *path, const char *name,
 	else
 		rc = check_owner(path, head, f->files[0].head.cluster,
 				 f->files[0].head.node, err);
-	return rc == RK_OK ? check_name(path, name, head, err) : rc;
+	if (rc != RK_OK || mode == LOG_FILES_SALVAGE)
+		return rc;
+	return check_name(path, name, head, err);
 }
 
 static enum rk_code
@@ -218,6 +226,13 @@ compare_files(const void *a, const void *b)
 	uint64_t other = ((const struct log_file *)b)->head.first_batch;
 
 	return (one > other) - (one < other);
+}
+
+void
+log_files_sort(struct log_files *f)
+{
+	if (f->count > 0)
+		qsort(f->files, f->count, sizeof *f->files, compare_files);
 }
 
 static enum rk_code
@@ -253,9 +268,8 @@ log_files_load(struct log_files *f, const char *log_dir,
 	for (i = 0; i < count && rc == RK_OK; i++)
 		rc = load_name(f, log_dir, names[i], id, mode, err);
 	file_list_free(names, count);
-	if (f->count > 0)
-		qsort(f->files, f->count, sizeof *f->files, compare_files);
-	if (rc == RK_OK)
+	log_files_sort(f);
+	if (rc == RK_OK && mode != LOG_FILES_SALVAGE)
 		rc = check_copies(f, log_dir, err);
 	if (rc != RK_OK)
 		log_files_close(f);

@@ -3,6 +3,7 @@
 #ifndef STORE_LOG_FILES_H
 #define STORE_LOG_FILES_H
 
+#include "store/log_begun.h"
 #include "store/log_map.h"
 
 /* Two prepared files, for the next segment and the one after it; and two names
@@ -13,14 +14,11 @@
 #define LOG_NEXT_TMP_NAME "next.tmp"
 #define LOG_ROLL_TMP_NAME "roll.tmp"
 
-/* This file is in DIR, not in DIR/log. It is created with the first segment; if
- * it exists and there are no segments, the log was lost. */
-#define LOG_BEGUN_NAME "log.begun"
-
 struct log_file {
 	char name[SEGMENT_NAME_BYTES];
 	struct segment_head head;
 	uint32_t seed;
+	bool is_headless; /* Its header is damaged: only `name` is valid. */
 };
 
 /* Segments in the order in which they were written. */
@@ -42,6 +40,8 @@ enum log_files_mode {
 	/* Sync segments and drop them from the page cache; remove what a crash
 	 * left. */
 	LOG_FILES_RECOVER,
+	/* Also list segments that are damaged, renamed or copies. */
+	LOG_FILES_SALVAGE,
 };
 
 /* Read the headers of all segments in `log_dir`. RK_CORRUPT if a header is
@@ -53,19 +53,12 @@ RK_CHECKED enum rk_code log_files_load(struct log_files *f, const char *log_dir,
 				       enum log_files_mode mode,
 				       struct rk_error *err);
 
+/* Sort the files by their first batches. */
+void log_files_sort(struct log_files *f);
+
 /* Read the header of this one file, which may have any name. */
 RK_CHECKED enum rk_code
 log_files_load_one(struct log_files *f, const char *path, struct rk_error *err);
-
-/* The number of a batch that is on disk for certain, as last noted in
- * DIR/log.begun; 0: not known. If another process may be writing the log, call
- * this before log_files_load(). */
-RK_CHECKED enum rk_code log_begun_read(const char *dir, uint64_t *batch,
-				       struct rk_error *err);
-
-/* Note the number of a batch that is on disk. The note is not synced, and
- * errors are ignored: without it, a log that lost its end may go unnoticed. */
-void log_begun_note(const char *dir, uint64_t batch);
 
 /* The path DIR/log. The caller frees it with mem_free(). */
 char *log_dir_path(const char *dir);

@@ -21,9 +21,11 @@ struct opening {
 	const struct identity *id;
 	struct log_end snapshot;
 	char *log_dir;
+	struct log_begun begun;
 	struct log_files files;
 	struct log_scan scan;
 	struct log *log;
+	bool is_torn; /* And may not be cut off. */
 };
 
 static enum rk_code
@@ -61,28 +63,16 @@ check_never_begun(const struct opening *o, struct rk_error *err)
 			       "have all entries that raft-dump finds in it");
 }
 
-/* Create DIR/log.begun: from now on, a log without segments is an error. */
+/* From now on, a log without segments is an error. The note must be on disk
+ * before the next batch: an earlier one may say that the log is closed. */
 static enum rk_code
 mark_begun(const struct opening *o, struct rk_error *err)
 {
-	char *begun = file_path(o->dir, LOG_BEGUN_NAME);
+	struct log_note note = log_note(o->log);
 	enum rk_code rc;
-	int fd;
 
-	rc = file_open(begun, FILE_READ, &fd, err);
-	if (rc == RK_ABSENT) {
-		rc = file_open(begun, FILE_CREATE, &fd, err);
-		if (rc == RK_OK) {
-			rc = file_sync(fd, err);
-			file_close(fd);
-		}
-		if (rc == RK_OK)
-			rc = file_sync_dir(o->dir, err);
-	} else if (rc == RK_OK) {
-		file_close(fd);
-	}
-	mem_free(begun);
-	return rc;
+	rc = log_begun_open(o->dir, o->id, &o->begun, &o->log->begun_fd, err);
+	return rc == RK_OK ? log_begun_sync(o->log->begun_fd, &note, err) : rc;
 }
 
 static enum rk_code
@@ -105,7 +95,7 @@ begin(struct opening *o, struct rk_error *err)
 	log_placement_segment(&placement, o->log->name, o->log->seed);
 	log_map_note(o->scan.map, &placement);
 	log_placement_close(&placement);
-	return RK_OK;
+	return mark_begun(o, err);
 }
 
 /* ---- the torn end ---- */
@@ -169,6 +159,19 @@ copy_torn_end(struct opening *o, struct rk_error *err)
 		return RK_OK;
 	}
 	return rc == RK_OK ? file_sync_dir(o->log_dir, err) : rc;
+}
+
+static enum rk_code
+check_not_torn(struct opening *o, struct rk_error *err)
+{
+	if (!o->log->options.keeps_torn_end || o->scan.end == o->scan.torn_end)
+		return RK_OK;
+	o->is_torn = true;
+	return error_set(err, RK_CORRUPT,
+			 "%s/%s: the last write, from byte %" PRIu64
+			 " on, is incomplete",
+			 o->log_dir, o->files.files[o->files.count - 1].name,
+			 o->scan.end);
 }
 
 static enum rk_code
@@ -239,7 +242,9 @@ resume(struct opening *o, struct rk_error *err)
 		rc = file_sync_dir(o->log_dir, err);
 	if (rc == RK_OK)
 		rc = cut_torn_end(o, err);
-	return rc == RK_OK ? seal_older(o, err) : rc;
+	if (rc == RK_OK)
+		rc = seal_older(o, err);
+	return rc == RK_OK ? mark_begun(o, err) : rc;
 }
 
 /* ---- the snapshot ---- */
@@ -375,25 +380,24 @@ open_log(struct opening *o, struct rk_error *err)
 		rc = log_files_load(&o->files, o->log_dir, o->id,
 				    LOG_FILES_RECOVER, err);
 	if (rc == RK_OK)
-		rc = log_begun_read(o->dir, &o->files.proven, err);
+		rc = log_begun_read(o->dir, &o->begun, err);
 	if (rc != RK_OK)
 		return rc;
-	if (o->files.count == 0) {
-		rc = begin(o, err);
-	} else {
-		rc = log_scan_run(&o->scan, o->log_dir, o->dir, &o->files, err);
-		if (rc == RK_OK)
-			rc = check_no_gap(o, err);
-		if (rc == RK_OK)
-			rc = resume(o, err);
-		if (rc == RK_OK)
-			rc = reconcile(o, err);
-		if (rc == RK_OK)
-			rc = prove_end(o, err);
-		if (rc == RK_OK)
-			rc = leave_old_place(o, err);
-	}
-	return rc == RK_OK ? mark_begun(o, err) : rc;
+	if (o->files.count == 0)
+		return begin(o, err);
+	o->files.proven = o->begun.note.batch;
+	rc = log_scan_run(&o->scan, o->log_dir, o->dir, &o->files, err);
+	if (rc == RK_OK)
+		rc = check_no_gap(o, err);
+	if (rc == RK_OK)
+		rc = check_not_torn(o, err);
+	if (rc == RK_OK)
+		rc = resume(o, err);
+	if (rc == RK_OK)
+		rc = reconcile(o, err);
+	if (rc == RK_OK)
+		rc = prove_end(o, err);
+	return rc == RK_OK ? leave_old_place(o, err) : rc;
 }
 
 enum rk_code
@@ -420,6 +424,8 @@ log_open(const char *dir, const struct identity *id,
 		o.scan.state.now = (struct log_recovered){0};
 	} else {
 		recovered->compacted = o.scan.state.now.compacted;
+		recovered->torn_bytes =
+			o.is_torn ? o.scan.torn_end - o.scan.end : 0;
 		if (o.log->failed.code == RK_OK)
 			/* So log_close() writes nothing. */
 			o.log->failed = *err;

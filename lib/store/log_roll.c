@@ -148,14 +148,16 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
 	struct iovec part = {data, sizeof data};
+	bool is_unreadable;
 	enum rk_code rc;
 	size_t got;
 
 	/* The first bytes are only zeros if the file was never a segment. */
-	rc = file_read_at(fd, data, 8, 0, &got, err);
+	rc = file_read_around(fd, data, 8, 0, &got, &is_unreadable, err);
 	if (rc != RK_OK)
 		return rc;
-	head->recycled = got == 8 && bytes_get_u64(data) != 0;
+	head->recycled =
+		is_unreadable || (got == 8 && bytes_get_u64(data) != 0);
 	segment_head_encode(head, data);
 	rc = file_write_at(fd, &part, 1, 0, err);
 	return rc == RK_OK ? file_sync(fd, err) : rc;
@@ -186,14 +188,11 @@ name_file(const struct log *log, const char *aside,
 	return rc == RK_OK ? file_sync_dir(log->log_dir, err) : rc;
 }
 
-static enum rk_code
-make_segment(const struct log *log, uint64_t room, struct segment_head *head,
-	     char name[SEGMENT_NAME_BYTES], int *fd, struct rk_error *err)
+/* The header of a segment that goes on where the log ends. */
+static struct segment_head
+next_head(const struct log *log)
 {
-	char *aside = file_path(log->log_dir, LOG_ROLL_TMP_NAME);
-	enum rk_code rc;
-
-	*head = (struct segment_head){
+	struct segment_head head = {
 		.cluster = log->cluster,
 		.node = log->node,
 		.last = log->last,
@@ -201,7 +200,32 @@ make_segment(const struct log *log, uint64_t room, struct segment_head *head,
 		.first_batch = log->batch + 1,
 		.commit = log->commit,
 	};
-	random_id(head->id);
+
+	random_id(head.id);
+	return head;
+}
+
+enum rk_code
+log_begin_file(struct log *log, const char *path, struct segment_head *head,
+	       struct rk_error *err)
+{
+	*head = next_head(log);
+	log->seed = segment_seed(head->id);
+	log->at = log->size = SEGMENT_HEAD_BYTES;
+	if (file_open(path, FILE_CREATE, &log->fd, err) ||
+	    file_truncate(log->fd, 0, err))
+		return err->code;
+	return write_head(log->fd, head, err);
+}
+
+static enum rk_code
+make_segment(const struct log *log, uint64_t room, struct segment_head *head,
+	     char name[SEGMENT_NAME_BYTES], int *fd, struct rk_error *err)
+{
+	char *aside = file_path(log->log_dir, LOG_ROLL_TMP_NAME);
+	enum rk_code rc;
+
+	*head = next_head(log);
 	*fd = -1;
 	rc = claim_file(log, aside, room, fd, err);
 	if (rc == RK_OK)

@@ -379,6 +379,12 @@ walk_file(struct walk *w, struct rk_error *err)
 	if (rc != RK_OK)
 		return rc;
 	rc = walk_segment(w, err);
+	/* What looks like the end of the log may be the unreadable part. */
+	if (rc == RK_OK && w->reader.is_unreadable)
+		rc = error_set(err, RK_CORRUPT,
+			       "%s/%s: the disk cannot read a part after byte "
+			       "%" PRIu64,
+			       w->log_dir, file_at(w)->name, w->end);
 	close_reader(&w->reader);
 	return rc;
 }

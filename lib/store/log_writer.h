@@ -36,6 +36,8 @@ struct log {
 	uint64_t cluster;
 	rk_id node;
 
+	int begun_fd; /* Of DIR/log.begun. */
+
 	/* The newest segment. */
 	int fd;
 	char name[SEGMENT_NAME_BYTES];
@@ -63,11 +65,20 @@ struct log {
 struct log *log_writer_new(const char *dir, const struct identity *id,
 			   const struct log_options *options);
 
+/* What DIR/log.begun is to say of the log as it is. */
+struct log_note log_note(const struct log *log);
+
 /* Begin a new segment with disk space for `room` bytes. Its first batch will be
  * `log->batch + 1`. RK_REJECTED: the disk is full, and the log stays in its
  * segment. */
 RK_CHECKED enum rk_code log_roll(struct log *log, uint64_t room,
 				 struct rk_error *err);
+
+/* Let a writer without a segment write to the new file `path`, which gets the
+ * header `*head`. */
+RK_CHECKED enum rk_code log_begin_file(struct log *log, const char *path,
+				       struct segment_head *head,
+				       struct rk_error *err);
 
 /* `bytes` (LOG_RESERVE_BYTES or LOG_UNDER_WAY_BYTES), but at most an eighth of
  * a segment. */

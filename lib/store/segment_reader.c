@@ -32,6 +32,7 @@ segment_reader_get(struct segment_reader *r, uint64_t offset, size_t need,
 {
 	size_t want = need > r->chunk ? need : r->chunk;
 	uint64_t end = r->start + r->window.len;
+	bool is_unreadable;
 	size_t skip;
 	enum rk_code rc;
 
@@ -39,10 +40,12 @@ segment_reader_get(struct segment_reader *r, uint64_t offset, size_t need,
 	    (offset + need > end && !r->at_end)) {
 		r->window.len = 0;
 		r->start = offset;
-		rc = file_read_at(r->fd, bytes_reserve(&r->window, want), want,
-				  offset, &r->window.len, err);
+		rc = file_read_around(r->fd, bytes_reserve(&r->window, want),
+				      want, offset, &r->window.len,
+				      &is_unreadable, err);
 		if (rc != RK_OK)
 			return rc;
+		r->is_unreadable |= is_unreadable;
 		r->at_end = r->window.len < want;
 	}
 	skip = (size_t)(offset - r->start);

@@ -14,6 +14,8 @@ struct segment_reader {
 	uint64_t start;
 	struct bytes window; /* The file's bytes from `start`. */
 	bool at_end;         /* The file ended after them. */
+	/* Some bytes so far could not be read, and were given as zeros. */
+	bool is_unreadable;
 };
 
 void segment_reader_init(struct segment_reader *r, int fd, size_t chunk);

@@ -210,6 +210,7 @@ crash(struct life *l)
 	}
 	store_write_file(path, &after);
 	bytes_close(&after);
+	store_forget_begun(&l->f); /* That is written after the batch. */
 	open_log(l);
 	if (!is_same(l, &l->now)) {
 		assert_true(is_same(l, &l->before));

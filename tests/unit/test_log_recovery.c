@@ -382,6 +382,7 @@ d7_term_is_there_when_its_entries_are(void **state)
 		torn.len = 0;
 		bytes_append(&torn, whole.data, (size_t)at);
 		store_write_file(c->path, &torn);
+		store_forget_begun(f); /* That is written after the batch. */
 		assert_int_equal(store_open_log(f), RK_OK);
 		assert_int_equal(f->recovered.hard_state.term,
 				 at == to ? 5 : 0);

@@ -1,0 +1,78 @@
+/* log_salvage.h - make a whole log of what is left of a damaged one.
+ *
+ * The valid records are read, and the gaps between them are noted. A gap may
+ * hide a truncation. So an entry before a gap is kept only if it was committed
+ * by then, or if a later entry has the same term: logs that agree in one entry
+ * agree in all before it (thesis, 3.5). The same rule decides which lines are
+ * accepted for the holes, from the history or from another member.
+ *
+ * Entries that the snapshot has are never missed. Nothing is changed before
+ * log_salvage_write(). */
+
+#ifndef STORE_LOG_SALVAGE_H
+#define STORE_LOG_SALVAGE_H
+
+#include "store/log.h"
+#include "store/snapshot.h"
+
+struct log_salvage;
+
+/* What is known of the end of the log. */
+enum log_ending {
+	LOG_ENDING_KNOWN, /* The log was closed. */
+	/* A last write may be missing. Most likely it never reached the disk,
+	 * and nobody was told of it. */
+	LOG_ENDING_TORN,
+	/* The same, but its last record is there: the write may have been
+	 * finished, and damaged later. */
+	LOG_ENDING_DOUBTFUL,
+	LOG_ENDING_LOST, /* Writes are missing that were on disk. */
+};
+
+struct log_salvaged {
+	enum log_ending ending;
+	bool has_vote; /* Term and vote are certain, not only the last seen. */
+	struct hard_state hard_state;
+	rk_index commit;      /* Entries up to here are committed. */
+	struct log_end had;   /* The log reached at least this far. */
+	struct log_end whole; /* All entries up to here are there. */
+	/* The entries after `whole` up to here are missing; 0: none. */
+	rk_index missing_to;
+};
+
+/* Read DIR/log. `snapshot` is the newest valid one, or all zeros; it must stay
+ * valid until log_salvage_free(). */
+RK_CHECKED enum rk_code log_salvage_open(const char *dir,
+					 const struct identity *id,
+					 const struct snapshot_header *snapshot,
+					 struct log_salvage **salvage,
+					 struct rk_error *err);
+void log_salvage_free(struct log_salvage *s); /* `s` may be NULL. */
+
+struct log_salvaged log_salvage_state(const struct log_salvage *s);
+
+/* Take what is missing from the history, as far as a checkpoint confirms it.
+ * Returns the number of entries taken. */
+uint64_t log_salvage_use_history(struct log_salvage *s);
+
+/* Take what is missing from `lines`, which are copied: consecutive entries of
+ * one member, committed up to `commit`. Returns the number of entries taken. */
+uint64_t log_salvage_offer(struct log_salvage *s, struct slice lines,
+			   rk_index commit);
+
+/* Append consecutive lines from the entry `from` on, until there are
+ * `max_bytes` or more. There are none if that entry is missing. */
+RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
+					 size_t max_bytes, struct bytes *out,
+					 struct rk_error *err);
+
+/* The newest configuration entry that is left; 0: none. */
+rk_index log_salvage_configuration(const struct log_salvage *s);
+
+/* Replace the log by one that ends at `whole`. After a crash in between, the
+ * log is salvaged again, with the same result. RK_REJECTED: the disk is full,
+ * and nothing was changed. */
+RK_CHECKED enum rk_code log_salvage_write(struct log_salvage *s,
+					  struct rk_error *err);
+
+#endif /* STORE_LOG_SALVAGE_H */

@@ -1,0 +1,526 @@
+/* test_log_salvage.c - a damaged log is made whole again, and never gets an
+ * entry that it did not have. */
+
+#include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "base/crc32c.h"
+#include "base/line.h"
+#include "base/prng.h"
+#include "store.h"
+#include "store/log_salvage.h"
+#include "store/log_writer.h"
+
+#define ENTRIES 512
+#define STEPS   40
+#define LIVES   150
+#define PAGE    4096
+
+/* A log as it must be. */
+struct model {
+	rk_index last;
+	rk_index commit;
+	struct hard_state hard_state;
+	rk_term terms[ENTRIES]; /* By index. */
+};
+
+struct life {
+	struct store_fixture f;
+	struct model now;
+	struct snapshot_header snapshot;
+	struct log_salvage *salvage;
+};
+
+static int
+setup(void **state)
+{
+	struct life *l = mem_alloc(1, sizeof *l);
+
+	store_init(&l->f);
+	l->f.options.segment_bytes = 16U << 10;
+	*state = l;
+	return store_open_log(&l->f) == RK_OK ? 0 : -1;
+}
+
+static int
+teardown(void **state)
+{
+	struct life *l = *state;
+
+	log_salvage_free(l->salvage);
+	store_close(&l->f);
+	mem_free(l);
+	return 0;
+}
+
+static void
+lines_of(const struct model *m, rk_index from, rk_index last, struct bytes *out)
+{
+	for (; from <= last; from++)
+		store_line(out, from, m->terms[from], 100 + m->terms[from]);
+}
+
+/* One batch: `count` entries of the current term from `first` on. */
+static void
+write_from(struct life *l, rk_index first, uint64_t count)
+{
+	struct model *m = &l->now;
+	struct log_placement placement = {0};
+	struct bytes lines = {0};
+	struct log_op op = {
+		.commit = m->commit,
+		.has_hard_state =
+			m->hard_state.term != l->f.log->hard_state.term,
+		.hard_state = m->hard_state,
+		.truncate_from = first <= m->last ? first : 0,
+		.first = first,
+		.count = count,
+	};
+
+	for (m->last = first - 1; count > 0; count--)
+		m->terms[++m->last] = m->hard_state.term;
+	lines_of(m, first, m->last, &lines);
+	op.lines = (struct slice){lines.data, lines.len};
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+	bytes_close(&lines);
+}
+
+static void
+vote(struct life *l, rk_id id)
+{
+	l->now.hard_state = (struct hard_state){l->now.hard_state.term + 1, id};
+}
+
+/* Batches of one entry, each committed before the next. */
+static void
+write_some(struct life *l, uint64_t count)
+{
+	for (; count > 0; count--) {
+		l->now.commit = l->now.last;
+		write_from(l, l->now.last + 1, 1);
+	}
+}
+
+static void
+clear(const char *path, uint64_t from, uint64_t to)
+{
+	struct bytes data = {0};
+
+	store_read_file(path, &data);
+	if (to > data.len)
+		to = data.len;
+	if (from < to)
+		memset(data.data + from, 0, to - from);
+	store_write_file(path, &data);
+	bytes_close(&data);
+}
+
+static void
+clear_newest(struct life *l, uint64_t from, uint64_t to)
+{
+	char path[256];
+
+	store_newest(&l->f, path, sizeof path);
+	clear(path, from, to);
+}
+
+static struct log_salvaged
+salvage(struct life *l)
+{
+	log_salvage_free(l->salvage);
+	l->salvage = NULL;
+	assert_int_equal(log_salvage_open(l->f.dir, &l->f.id, &l->snapshot,
+					  &l->salvage, &l->f.err),
+			 RK_OK);
+	return log_salvage_state(l->salvage);
+}
+
+/* Offer what a member with the log `m` has from `from` on. */
+static uint64_t
+offer(struct life *l, const struct model *m, rk_index from)
+{
+	struct bytes lines = {0};
+	uint64_t taken;
+
+	lines_of(m, from, m->last, &lines);
+	taken = log_salvage_offer(
+		l->salvage, (struct slice){lines.data, lines.len}, m->commit);
+	bytes_close(&lines);
+	return taken;
+}
+
+/* The log is written, opens, and is the model's from `first` on. */
+static void
+expect_repaired(struct life *l, rk_index first)
+{
+	struct store_fixture *f = &l->f;
+	struct bytes want = {0};
+	struct bytes got = {0};
+	rk_index at = first;
+
+	assert_int_equal(log_salvage_state(l->salvage).missing_to, 0);
+	assert_int_equal(log_salvage_write(l->salvage, &f->err), RK_OK);
+	f->options.keeps_torn_end = true;
+	store_reopen(f);
+	assert_int_equal(f->last, l->now.last);
+	assert_int_equal(f->recovered.compacted.index + 1, first);
+	assert_int_equal(f->recovered.hard_state.term, l->now.hard_state.term);
+	assert_int_equal(f->recovered.hard_state.vote, l->now.hard_state.vote);
+	assert_true(f->recovered.commit_hint <= l->now.last);
+	lines_of(&l->now, first, l->now.last, &want);
+	while (at <= f->last)
+		assert_int_equal(log_map_read(f->map, at, f->last + 1, want.len,
+					      &got, &at, &f->err),
+				 RK_OK);
+	assert_int_equal(got.len, want.len);
+	assert_memory_equal(got.data, want.data, want.len);
+	bytes_close(&want);
+	bytes_close(&got);
+	write_some(l, 1);
+}
+
+static void
+history_path_of(const struct life *l, char path[256])
+{
+	snprintf(path, 256, "%s/machine/history.ndjson", l->f.dir);
+}
+
+/* All entries are applied; the second one as a repeat. */
+static void
+write_history(struct life *l)
+{
+	struct bytes second = {0};
+	struct bytes lines = {0};
+	char path[256];
+
+	snprintf(path, sizeof path, "%s/machine", l->f.dir);
+	assert_int_equal(mkdir(path, 0700), 0);
+	lines_of(&l->now, 1, 1, &lines);
+	lines_of(&l->now, 2, 2, &second);
+	line_mark_repeat(&lines, (struct slice){second.data, second.len}, 1);
+	lines_of(&l->now, 3, l->now.last, &lines);
+	history_path_of(l, path);
+	store_write_file(path, &lines);
+	log_begun_checkpoint(
+		l->f.dir,
+		(struct log_checkpoint){lines.len,
+					crc32c(0, lines.data, lines.len)},
+		0);
+	bytes_close(&second);
+	bytes_close(&lines);
+}
+
+/* ---- tests ---- */
+
+static void
+history_makes_up_for_any_byte(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	char path[256];
+	uint64_t end;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 3);
+	vote(l, 3);
+	write_some(l, 2);
+	write_history(l);
+	end = l->f.log->at;
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	for (at = 0; at < end; at += 7) {
+		store_flip(path, at, 4);
+		salvage(l);
+		log_salvage_use_history(l->salvage);
+		s = log_salvage_state(l->salvage);
+		assert_int_equal(s.ending, LOG_ENDING_KNOWN);
+		assert_int_equal(s.whole.index, 5);
+		assert_int_equal(s.missing_to, 0);
+		assert_true(s.has_vote);
+		assert_int_equal(s.hard_state.vote, 3);
+		store_flip(path, at, 4);
+	}
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(salvage(l).missing_to, 5);
+	assert_int_equal(log_salvage_use_history(l->salvage), 5);
+	expect_repaired(l, 1);
+}
+
+static void
+damaged_history_is_not_believed(void **state)
+{
+	struct life *l = *state;
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	write_history(l);
+	store_close_log(&l->f);
+	clear_newest(l, 300, 301 + 400);
+	history_path_of(l, path);
+	store_flip(path, 150, 1); /* Another letter of the first data. */
+	assert_true(salvage(l).missing_to > 0);
+	assert_int_equal(log_salvage_use_history(l->salvage), 0);
+}
+
+/* Entries 2 and 3 are replaced, and only that batch is lost. */
+static void
+lost_truncation_brings_no_entry_back(void **state)
+{
+	struct life *l = *state;
+	struct model stale;
+	struct log_salvaged s;
+	uint64_t from, to;
+
+	vote(l, 2);
+	write_some(l, 2);
+	write_from(l, 3, 1);
+	stale = l->now;
+	vote(l, 3);
+	from = l->f.log->at;
+	write_from(l, 2, 2);
+	to = l->f.log->at;
+	write_some(l, 1);
+	store_close_log(&l->f);
+	clear_newest(l, from, to);
+	s = salvage(l);
+	assert_int_equal(s.whole.index, 1);
+	assert_int_equal(s.missing_to, 3);
+	assert_int_equal(offer(l, &stale, 2), 0);
+	assert_int_equal(offer(l, &l->now, 2), 2);
+	expect_repaired(l, 1);
+}
+
+static void
+hole_before_the_snapshot_is_left_out(void **state)
+{
+	struct life *l = *state;
+
+	vote(l, 2);
+	write_some(l, 10);
+	store_close_log(&l->f);
+	clear_newest(l, 600, 601); /* In entry 2. */
+	l->f.snapshot = l->snapshot.meta.last = (struct log_end){8, 1};
+	assert_int_equal(salvage(l).whole.index, 10);
+	/* The term before the first entry is not known, so that one goes. */
+	expect_repaired(l, 4);
+}
+
+/* A released version rewrites only the number of the batch. */
+static void
+vote_is_lost_with_both_of_its_copies(void **state)
+{
+	struct life *l = *state;
+	struct bytes note = {0};
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	clear_newest(l, at, at + 8);
+	assert_true(salvage(l).has_vote);
+	assert_int_equal(salvage(l).hard_state.vote, 3);
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	store_read_file(path, &note);
+	bytes_put_u64(note.data, 3);
+	bytes_put_u32(note.data + 8, crc32c(0, note.data, 8));
+	store_write_file(path, &note);
+	bytes_close(&note);
+	assert_false(salvage(l).has_vote);
+}
+
+static void
+last_write_is_lost_only_if_it_was_proven(void **state)
+{
+	struct life *l = *state;
+	uint64_t from, to;
+
+	vote(l, 2);
+	write_some(l, 2);
+	from = l->f.log->at;
+	write_from(l, 3, 10);
+	to = l->f.log->at;
+	store_crash(&l->f);
+	clear_newest(l, from + 100, from + 101);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_DOUBTFUL);
+	assert_int_equal(salvage(l).had.index, 2);
+	clear_newest(l, from + 100, to);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_TORN);
+	assert_int_equal(salvage(l).had.index, 2);
+
+	store_reopen(&l->f);
+	l->now.last = 2;
+	from = l->f.log->at;
+	write_from(l, 3, 10);
+	assert_int_equal(log_write(l->f.log, NULL, 0,
+				   &(struct log_placement){0}, &l->f.err),
+			 RK_OK);
+	store_crash(&l->f);
+	clear_newest(l, from + 100, UINT64_MAX);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
+	assert_int_equal(salvage(l).missing_to, 12);
+}
+
+/* The new segment has its name, and the old ones are still there. */
+static void
+repair_that_a_crash_ended_is_done_again(void **state)
+{
+	struct life *l = *state;
+	struct bytes old = {0};
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	store_close_log(&l->f);
+	clear_newest(l, 600, 601);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &old);
+	salvage(l);
+	assert_int_equal(offer(l, &l->now, 2), 1);
+	assert_int_equal(log_salvage_write(l->salvage, &l->f.err), RK_OK);
+	store_write_file(path, &old);
+	bytes_close(&old);
+	assert_int_equal(store_open_log(&l->f), RK_CORRUPT);
+	salvage(l);
+	expect_repaired(l, 1);
+}
+
+/* ---- random lives ---- */
+
+static uint64_t
+draw(struct prng *prng, uint64_t below)
+{
+	return prng_range(prng, 0, below);
+}
+
+static void
+live_a_step(struct life *l, struct prng *prng)
+{
+	struct model *m = &l->now;
+	rk_index first = m->last + 1;
+
+	if (draw(prng, 2))
+		m->commit += draw(prng, m->last - m->commit + 1);
+	if (!m->last || !draw(prng, 4)) {
+		vote(l, draw(prng, 4));
+		first -= draw(prng, m->last - m->commit + 1);
+	}
+	write_from(l, first, 1 + draw(prng, 6));
+}
+
+static void
+damage_a_segment(struct life *l, struct prng *prng)
+{
+	struct log_files files;
+	char path[256], *dir = log_dir_path(l->f.dir);
+	uint64_t at = draw(prng, 4) ? draw(prng, 16U << 10) : 0;
+
+	assert_int_equal(log_files_load(&files, dir, &l->f.id,
+					LOG_FILES_SALVAGE, &l->f.err),
+			 RK_OK);
+	if (files.count > 0) {
+		store_path(&l->f, path, sizeof path,
+			   files.files[draw(prng, files.count)].name);
+		if (!draw(prng, 8))
+			assert_int_equal(draw(prng, 2)
+						 ? unlink(path)
+						 : truncate(path, (off_t)at),
+					 0);
+		else if (draw(prng, 2))
+			clear(path, at / PAGE * PAGE, at / PAGE * PAGE + PAGE);
+		else
+			clear(path, at, at + 8);
+	}
+	log_files_close(&files);
+	mem_free(dir);
+}
+
+/* Every entry that is kept is the model's. */
+static void
+expect_no_other_entry(struct life *l)
+{
+	struct bytes want = {0};
+	struct bytes got = {0};
+	rk_index i;
+
+	for (i = 1; i < l->now.last + 8; i++) {
+		want.len = got.len = 0;
+		assert_int_equal(
+			log_salvage_read(l->salvage, i, 1, &got, &l->f.err),
+			RK_OK);
+		lines_of(&l->now, i, l->now.last, &want);
+		assert_true(got.len <= want.len);
+		if (got.len > 0)
+			assert_memory_equal(got.data, want.data, got.len);
+	}
+	bytes_close(&want);
+	bytes_close(&got);
+}
+
+/* Each earlier state of the log is what another member might offer. */
+static void
+random_damage_is_repaired_with_the_right_entries(void **state)
+{
+	struct model *states = mem_alloc(STEPS, sizeof *states);
+	struct life *l = *state;
+	struct log_salvaged s;
+	struct prng prng;
+	size_t life, i;
+
+	prng_init(&prng, unit_seed());
+	for (life = 0; life < LIVES; life++) {
+		store_renew(&l->f);
+		store_reopen(&l->f);
+		l->now = (struct model){.last = 0};
+		for (i = 0; i < STEPS; i++) {
+			live_a_step(l, &prng);
+			states[i] = l->now;
+		}
+		store_close_log(&l->f);
+		for (i = draw(&prng, 3); i < 3; i++)
+			damage_a_segment(l, &prng);
+		s = salvage(l);
+		assert_int_equal(s.ending, LOG_ENDING_KNOWN);
+		assert_int_equal(s.had.index, l->now.last);
+		assert_int_equal(s.had.term, l->now.terms[l->now.last]);
+		expect_no_other_entry(l);
+		for (i = 0; i < 4; i++)
+			offer(l, &states[draw(&prng, STEPS)],
+			      log_salvage_state(l->salvage).whole.index + 1);
+		expect_no_other_entry(l);
+		offer(l, &l->now, 1);
+		expect_repaired(l, 1);
+	}
+	mem_free(states);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(history_makes_up_for_any_byte),
+		TEST(damaged_history_is_not_believed),
+		TEST(lost_truncation_brings_no_entry_back),
+		TEST(hole_before_the_snapshot_is_left_out),
+		TEST(vote_is_lost_with_both_of_its_copies),
+		TEST(last_write_is_lost_only_if_it_was_proven),
+		TEST(repair_that_a_crash_ended_is_done_again),
+		TEST(random_damage_is_repaired_with_the_right_entries),
+	};
+
+	return unit_run("log salvage", tests, LEN(tests));
+}
