@@ -14,6 +14,7 @@
 #include "members/members.h"
 #include "members/standing.h"
 #include "members/versions.h"
+#include "node/put_back.h"
 #include "node/reply.h"
 #include "node/scrub.h"
 #include "snapshots/transfers.h"
@@ -177,9 +178,9 @@ error_text(const struct node *n)
 
 	if (text || !n->owed.index)
 		return text_or_null(text);
-	return json_sprintf("put back to an earlier state: no vote until entry "
-			    "%" PRIu64 " is here again; keep the others up",
-			    n->owed.index);
+	return json_sprintf("%s: no vote until entry %" PRIu64
+			    " is here again; keep the others up",
+			    put_back_reason(n), n->owed.index);
 }
 
 /* Add which version of the cluster's format this member supports; for a leader,

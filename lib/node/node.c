@@ -26,6 +26,7 @@ node_retire(struct node *n, const struct rk_error *err)
 		return;
 	trace_line(n->trace, TRACE_ERROR, "%s", err->text);
 	n->ending.retired = *err;
+	n->ending.is_mendable = err->code == RK_CORRUPT;
 }
 
 bool

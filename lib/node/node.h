@@ -135,6 +135,7 @@ struct applying {
 	uint64_t retry_ms;   /* ...and is tried again at this time. */
 	bool is_unreceived;  /* It is too full for the leader's snapshot. */
 	uint64_t flushed_ms; /* When the history was written last. */
+	uint64_t checkpoint_bytes; /* Its size as noted in DIR/log.begun. */
 };
 
 /* The history on its way from the page cache to the disk: writeback.c. */
@@ -315,6 +316,7 @@ struct node {
 	struct ending ending;
 
 	struct log_end owed;      /* put_back.c */
+	bool owes_by_damage;      /* put_back.c */
 	struct id_set down;       /* contact.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
@@ -341,6 +343,7 @@ struct node {
 	struct snapshots *snapshots;   /* snapshots.c */
 	struct transfers *transfers;   /* transfers.c */
 	struct installs *installs;     /* installs.c */
+	struct repair *repair;         /* repair.c; NULL: the log is whole. */
 	struct scrub *scrub;           /* scrub.c */
 
 	struct place place;       /* As in the last reply... */
@@ -369,8 +372,9 @@ int node_step(struct node *n, struct event *ev, struct step_extra *extra);
 /* Trace the error, and end the member with the error's code. */
 void node_fail(struct node *n, const struct rk_error *err);
 
-/* This member's log cannot be read. It hands leadership to a member whose log
- * is intact, then exits with this error. */
+/* This member's disk cannot be read. It hands leadership to another member,
+ * then ends with this error. After RK_CORRUPT it starts again by itself, and
+ * that start repairs the damage. */
 void node_retire(struct node *n, const struct rk_error *err);
 
 /* Read the lines of the entries [from, to) from memory or disk: as many as fit

@@ -16,6 +16,14 @@ RK_CHECKED enum rk_code put_back_read(struct node *n, struct rk_error *err);
  * that has changed. */
 void put_back_follow(struct node *n);
 
+/* Before there is a core: the log may have lost entries up to `owed` to damage.
+ * Store that before they are given up. */
+RK_CHECKED enum rk_code put_back_owe(struct node *n, struct log_end owed,
+				     struct rk_error *err);
+
+/* Why this member owes entries. */
+const char *put_back_reason(const struct node *n);
+
 /* Report that `member` is in an earlier state, as this leader has found. */
 void put_back_found(const struct node *n, rk_id member);
 

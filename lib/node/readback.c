@@ -96,11 +96,6 @@ void
 readback_fail(struct node *n, struct rk_error *err)
 {
 	error_wrap(err, "%s", history_path(machine_history(n->machine)));
-	/* The next start reads all, and does without what is damaged. After
-	 * another error, the member must not start again by itself. */
-	n->ending.is_mendable = err->code == RK_CORRUPT &&
-				!n->ending.retired.code &&
-				!n->ending.fatal.code;
 	node_retire(n, err);
 }
 

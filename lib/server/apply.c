@@ -13,6 +13,7 @@
 #include "snapshots/installs.h"
 #include "snapshots/next_part.h"
 #include "snapshots/snapshots.h"
+#include "store/log_begun.h"
 
 /* The most bytes to apply in one pass, which takes a few milliseconds, and in
  * one slice. */
@@ -98,7 +99,8 @@ apply_slice(struct node *n, size_t *budget)
 
 	rc = read_slice(n, from, &lines, &end, &err);
 	if (rc) {
-		node_fail(n, &err);
+		node_retire(n, &err);
+		n->apply.retry_ms = n->now_ms + RETRY_MS;
 		return false;
 	}
 	count = end - from;
@@ -138,6 +140,20 @@ flush(struct node *n)
 	n->apply.flushed_ms = n->now_ms;
 }
 
+/* With a checkpoint, a start can take lines from the history that the log has
+ * lost. */
+static void
+note_checkpoint(struct node *n)
+{
+	struct log_checkpoint now;
+
+	now.bytes = history_in_files(machine_history(n->machine), &now.crc32c);
+	if (now.bytes == n->apply.checkpoint_bytes)
+		return;
+	n->apply.checkpoint_bytes = now.bytes;
+	log_begun_checkpoint(n->dir, now, n->now_ms);
+}
+
 static bool
 has_held(const struct node *n)
 {
@@ -168,6 +184,7 @@ apply_some(struct node *n)
 		flush(n);
 	if (!has_held(n) && !n->apply.retry_ms)
 		space_note(n, &n->apply.is_unwritten, false, NULL);
+	note_checkpoint(n);
 	if (!applied)
 		return;
 	next_part_tick(n);
@@ -197,7 +214,8 @@ apply_close(struct node *n)
 {
 	struct rk_error ignored;
 
+	/* If this fails, the next start writes the file again. */
 	if (n->machine && !n->apply.is_paused &&
-	    history_flush(machine_history(n->machine), &ignored))
-		return; /* The next start writes the file again. */
+	    !history_flush(machine_history(n->machine), &ignored))
+		note_checkpoint(n);
 }

@@ -12,6 +12,7 @@
 #include "members/founding.h"
 #include "members/members.h"
 #include "members/peers.h"
+#include "members/repair.h"
 #include "server/own_host.h"
 #include "server/places.h"
 
@@ -181,6 +182,10 @@ open_places(struct node *n, struct listen_place *places, size_t count,
 		.allow = api_allow,
 	};
 
+	if (n->repair) {
+		settings.handle = repair_handle;
+		settings.gone = NULL;
+	}
 	list_names(n, places, count, &names);
 	settings.allowed_hosts = (const char *)names.data;
 	rc = inbound_open(&settings, &n->in, err);

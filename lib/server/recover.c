@@ -3,7 +3,8 @@
  * In this order: check which member the directory belongs to, find the newest
  * good snapshot, open the log, start the state machine from the snapshot, and
  * start the core. The core then lets the committed entries be applied. No
- * request is answered before all this. */
+ * request is answered before all this, unless the log must be repaired with the
+ * help of others (members/repair.h). */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -20,6 +21,7 @@
 #include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
+#include "members/repair.h"
 #include "members/standing.h"
 #include "node/from_snapshot.h"
 #include "node/put_back.h"
@@ -326,10 +328,25 @@ try_log(struct node *n, struct recovery *r, struct rk_error *err)
 		.sync = n->settings.sync,
 		.line_bytes = n->settings.max_entry_bytes * LIMIT_LINE_GROWTH +
 			      LIMIT_LINE_HEAD_BYTES,
+		.keeps_torn_end = true,
 	};
 
 	return log_open(n->dir, &n->identity, &options, r->snapshot.meta.last,
 			&r->writer_log, &n->map, &r->log, err);
+}
+
+/* The same, but repair the log if it is damaged. If that takes the other
+ * members, n->repair is set, and the log is not open. */
+static enum rk_code
+try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)
+{
+	enum rk_code rc = try_log(n, r, err);
+
+	if (rc != RK_CORRUPT)
+		return rc;
+	rc = repair_begin(n, &r->snapshot, &r->initial, r->log.torn_bytes > 0,
+			  err);
+	return rc || n->repair ? rc : try_log(n, r, err);
 }
 
 /* The others may be named by no option and no entry of the log, but only by a
@@ -393,29 +410,15 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 	rc = erasing_resume(n->dir, err);
 	if (!rc)
 		rc = open_snapshot(n, r, err);
-	return rc ? rc : try_log(n, r, err);
+	return rc ? rc : try_repaired_log(n, r, err);
 }
 
 static enum rk_code
 open_log(struct node *n, struct recovery *r, struct rk_error *err)
 {
-	enum rk_code rc = try_log(n, r, err);
+	enum rk_code rc = try_repaired_log(n, r, err);
 
-	if (rc == RK_ABSENT)
-		rc = fill_gap(n, r, err);
-	if (!rc)
-		rc = take_members(n, r, err);
-	if (rc)
-		return rc;
-	if (r->log.torn_bytes)
-		trace_line(n->trace, TRACE_WARNING,
-			   "cut a torn batch of %" PRIu64
-			   " bytes off the log; %s%s",
-			   r->log.torn_bytes,
-			   r->log.torn_copy[0] ? "a copy is in "
-					       : "no space for a copy",
-			   r->log.torn_copy);
-	return read_configurations(n, r, err);
+	return rc == RK_ABSENT ? fill_gap(n, r, err) : rc;
 }
 
 /* Without them the next start takes longer. */
@@ -513,20 +516,47 @@ start_core(struct node *n, struct recovery *r)
 		   start.snapshot.last.index, r->snapshot.bytes);
 }
 
+/* All that follows once the log is open. */
+static enum rk_code
+start_member(struct node *n, struct recovery *r, int event_fd,
+	     struct rk_error *err)
+{
+	if (take_members(n, r, err) || read_configurations(n, r, err) ||
+	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
+	    look_for_space(n, r->writer_log, err) || open_machine(n, r, err) ||
+	    writer_open(r->writer_log, event_fd, &n->writer, err))
+		return err->code;
+	r->writer_log = NULL; /* Now the writer closes it. */
+	if (janitor_open(event_fd, &n->janitor, err))
+		return err->code;
+	/* The steps before took some time. */
+	n->now_ms = clock_now_ms();
+	start_core(n, r);
+	members_set_joining(n, r->member->join && !members_was_one(n));
+	return RK_OK;
+}
+
 enum rk_code
 server_recover(struct node *n, const struct server_start *how,
 	       struct rk_error *err)
 {
 	const struct rk_member *member = how->member;
 	struct recovery r = {.member = member, .new_cluster = how->new_cluster};
+	bool is_repaired = false;
 	enum rk_code rc;
 
 	n->dir = mem_strdup(member->dir);
 	rc = node_settings_read(member->settings, &n->settings, err);
 	if (!rc)
 		rc = secure_open(n, member, err);
+	if (!rc)
+		rc = identity_repair(n->dir, &is_repaired, err);
 	if (rc)
 		return rc;
+	if (is_repaired)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s/identity.json was damaged, and is repaired",
+			   n->dir);
 	rc = read_members(n, &r, err);
 	if (rc)
 		return rc;
@@ -547,30 +577,11 @@ server_recover(struct node *n, const struct server_start *how,
 	if (!rc)
 		rc = open_snapshot(n, &r, err);
 	if (!rc)
-		rc = open_log(n, &r, err);
-	/* It may have got another member's snapshot. */
-	if (!rc)
-		rc = erase_resume(n, &r.snapshot, err);
-	if (!rc)
-		rc = check_list(n, &r, err);
-	if (!rc)
 		rc = put_back_read(n, err);
 	if (!rc)
-		rc = look_for_space(n, r.writer_log, err);
-	if (!rc)
-		rc = open_machine(n, &r, err);
-	if (!rc)
-		rc = writer_open(r.writer_log, how->event_fd, &n->writer, err);
-	if (!rc) {
-		r.writer_log = NULL; /* Now the writer closes it. */
-		rc = janitor_open(how->event_fd, &n->janitor, err);
-	}
-	if (!rc) {
-		/* The steps before took some time. */
-		n->now_ms = clock_now_ms();
-		start_core(n, &r);
-		members_set_joining(n, member->join && !members_was_one(n));
-	}
+		rc = open_log(n, &r, err);
+	if (!rc && !n->repair)
+		rc = start_member(n, &r, how->event_fd, err);
 	log_close(r.writer_log);
 	log_recovered_close(&r.log);
 	snapshot_header_close(&r.snapshot);

@@ -27,6 +27,7 @@
 #include "members/contact.h"
 #include "members/members.h"
 #include "members/peers.h"
+#include "members/repair.h"
 #include "node/disk.h"
 #include "node/node.h"
 #include "server/busy.h"
@@ -313,6 +314,34 @@ loop(struct reactor *r)
 	}
 }
 
+/* The loop of a member that has no core yet. It ends when the log is repaired,
+ * or at a signal that stops the member. */
+static void
+repair_loop(struct reactor *r)
+{
+	struct node *n = r->node;
+	struct signalfd_siginfo info;
+	struct epoll_event ready[8];
+
+	while (!r->stop_now && !repair_tick(n)) {
+		(void)epoll_wait(r->epoll_fd, ready, LEN(ready),
+				 inbound_timeout_ms(n->in) == 0 ||
+						 outbound_timeout_ms(n->out) ==
+							 0
+					 ? 0
+					 : REPAIR_TICK_MS);
+		while (read(r->signal_fd, &info, sizeof info) > 0) {
+			if (info.ssi_signo == SIGHUP)
+				secure_again(n);
+			else if (info.ssi_signo != SIGUSR1)
+				r->stop_now = true;
+		}
+		inbound_run(n->in);
+		outbound_run(n->out);
+		beat(r);
+	}
+}
+
 static void
 stop_answering(struct node *n)
 {
@@ -356,8 +385,8 @@ check_call(const struct rk_member *member, const struct rk_machine *machine,
 	return check_ready_fd(member->ready_fd, err);
 }
 
-/* Run the member once. `*again`: it failed, but can do without what is damaged
- * if it starts again. */
+/* Run the member once. `*again`: it has repaired its log, or has found damage
+ * that a start repairs. */
 static enum rk_code
 serve_once(const struct rk_member *member, bool new_cluster,
 	   const struct rk_machine *machine, const sigset_t *old_mask,
@@ -401,8 +430,14 @@ serve_once(const struct rk_member *member, bool new_cluster,
 		rc = watch(&r, outbound_fd(r.node->out), err);
 	more_time_end(more);
 	more = NULL;
-	if (!rc) {
+	if (!rc)
 		say_ready(&r, member->ready_fd);
+	if (!rc && r.node->repair) {
+		repair_loop(&r);
+		*err = r.node->ending.fatal;
+		rc = err->code;
+		*again = !rc && !r.stop_now;
+	} else if (!rc) {
 		r.show_ms = r.trace.erases ? clock_now_ms() : 0;
 		loop(&r);
 		*again = r.node->ending.is_mendable && !r.stop_ms;

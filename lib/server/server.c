@@ -27,6 +27,7 @@
 #include "members/members.h"
 #include "members/peer_calls.h"
 #include "members/peers.h"
+#include "members/repair.h"
 #include "members/unsure.h"
 #include "node/disk.h"
 #include "node/key_table.h"
@@ -262,7 +263,7 @@ server_open(const struct server_start *start, struct node **node,
 	rc = outbound_open(&n->out, err);
 	if (!rc)
 		rc = server_recover(n, start, err);
-	if (!rc)
+	if (!rc && !n->repair)
 		rc = feed_open(n, start->machine, start->event_fd, err);
 	if (rc) {
 		server_close(n);
@@ -281,6 +282,7 @@ server_close(struct node *n)
 		return;
 	n->ending.is_closing = true;
 	outbound_close(n->out);
+	repair_free(n->repair);
 	/* The machine is told to stop in between: then no question begins any
 	 * more, and those under way return. */
 	queries_stop(n->queries);

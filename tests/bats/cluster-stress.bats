@@ -319,13 +319,13 @@ more_waits_than() { # COUNT
 	at=20000000
 	printf '\377' | dd of="$segment" bs=1 conv=notrunc status=none seek=$at
 	raft-cluster restart "$follower"
-	wait_for flock -n "$RAFT_CLUSTER_DIR/$leader.lock" true
-	# It has said why, and let another lead before it went.
+	wait_for grep -q 'the log is repaired' "$RAFT_CLUSTER_DIR/$leader.trace"
+	# It has said why, and let another lead before it started again.
 	grep -q "${segment##*/}.*index" "$RAFT_CLUSTER_DIR/$leader.trace"
-	grep -q 'handing leadership over' "$RAFT_CLUSTER_DIR/$leader.trace"
-	tail -n 3 "$RAFT_CLUSTER_DIR/$leader.trace" | grep -q 'leader is [123]'
+	sed -n '/handing leadership over/,/starting again/p' \
+		"$RAFT_CLUSTER_DIR/$leader.trace" | grep -q 'leader is [123]'
 	raft-append --print=none two
-	raft-status --wait=leader
+	raft-status --wait=healthy
 	# The one that lagged has all of it, from the new leader.
 	sed -i '1i one' "$BATS_TEST_TMPDIR/in"
 	echo two >>"$BATS_TEST_TMPDIR/in"

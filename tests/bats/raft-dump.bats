@@ -348,7 +348,7 @@ is_proven() { # INDEX
 	wait_for is_proven "$last"
 	run -9 --separate-stderr timeout 120 raft-node serve -D copy --id=1 \
 		-l 127.0.0.1:0 --cluster="1=$RAFT_ENDPOINTS"
-	[[ $stderr == *"(index $last); 1 valid batch follows"* ]]
+	[[ $stderr == *"(index $last); 1 valid batch follows; entry $last is lost"* ]]
 }
 
 @test "raft-dump: what is not known to be committed is marked" {

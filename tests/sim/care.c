@@ -279,7 +279,7 @@ static void
 renew(struct host *h, bool is_known)
 {
 	world_say(h, "begins with an empty directory");
-	if (h->node)
+	if (h->node || h->repairing)
 		host_kill(h, false);
 	h->is_blank = true;
 	h->is_refused = false;

@@ -5,6 +5,7 @@
 
 #include "check.h"
 #include "core/configuration.h"
+#include "core/vote.h"
 
 /* No member needs as much for what a simulated cluster holds. */
 #define MEMORY_MOST (UINT64_C(64) << 20)
@@ -250,6 +251,24 @@ finds_proven(const struct host *h, const struct core_status *s)
 	       (s->last.index >= h->proven.last && finds_vote(s, &h->proven));
 }
 
+/* Whether it has all committed entries that it had, or votes as if it had. */
+static bool
+answers_for_all(const struct checks *c, const struct host *h,
+		const struct core_status *s)
+{
+	struct log_end had = {h->kept.last < c->known ? h->kept.last : c->known,
+			      0};
+
+	for (; had.index > h->kept.base && !had.term; had.index--) {
+		if (had.index < h->terms_cap &&
+		    h->terms_kept[had.index] == c->facts[had.index].term)
+			had.term = h->terms_kept[had.index];
+	}
+	had.index += had.term != 0;
+	return finds_vote(s, &h->kept) && (vote_may_grant(had, s->last) ||
+					   vote_may_grant(had, h->node->owed));
+}
+
 bool
 checks_started(struct host *h)
 {
@@ -258,7 +277,8 @@ checks_started(struct host *h)
 	bool all;
 
 	core_status(h->node->core, &s);
-	all = finds_all(h, &s);
+	all = finds_all(h, &s) ||
+	      (host_is_hurt(h) && answers_for_all(c, h, &s));
 	c->logs[h->id - 1].last = 0;
 	if (host_is_hurt(h) && !all && finds_proven(h, &s))
 		return false;

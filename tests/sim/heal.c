@@ -31,6 +31,9 @@
 #define EQUAL_TIMEOUTS  40
 #define STABLE_TIMEOUTS 10
 
+/* A member with a torn write may wait so long for one that is left out. */
+#define REPAIR_TIMEOUTS 250
+
 /* A reader finds another member by chance, and may try some that are out. */
 #define LEVEL_TIMEOUTS    400
 #define LISTENER_SILENCES 4
@@ -140,14 +143,27 @@ take_out(struct world *w)
 	}
 }
 
+static bool
+is_one_repairing(const struct world *w)
+{
+	size_t i = 0;
+
+	while (i < w->plan.hosts && !w->hosts[i].repairing)
+		i++;
+	return i < w->plan.hosts;
+}
+
 static void
 see_it_serve(struct world *w, uint64_t timeouts, const char *who)
 {
 	uint64_t wanted = clients_served() + 2 * w->plan.clients;
 	uint64_t until = w->now_us + timeouts_us(timeouts);
+	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
 
 	while (clients_served() < wanted) {
 		world_step();
+		if (w->now_us < repaired_us && is_one_repairing(w))
+			until = w->now_us + timeouts_us(timeouts);
 		if (w->now_us > until)
 			world_fail("%s does not serve: %" PRIu64
 				   " requests, %" PRIu64 " wanted",
@@ -180,7 +196,7 @@ bring_back(struct world *w)
 		if (!h->is_out)
 			continue;
 		h->is_out = false;
-		if (!h->node)
+		if (!h->node && !h->repairing)
 			host_start(h);
 	}
 }
@@ -458,7 +474,7 @@ stop_all(struct world *w)
 
 		if (h->node && world_chance(1, 2))
 			host_stop(h);
-		if (h->node)
+		if (h->node || h->repairing)
 			host_kill(h, true);
 		else
 			platter_power_cut(h->disk);

@@ -16,6 +16,7 @@
 #include "faults.h"
 #include "machines.h"
 #include "members/peers.h"
+#include "members/repair.h"
 #include "network.h"
 #include "platter.h"
 #include "server/server.h"
@@ -129,7 +130,9 @@ forget(struct host *h)
 
 	for (i = 0; i < w->plan.hosts; i++)
 		in_say_gone(&w->hosts[i], h->id);
-	h->node = NULL;
+	if (h->repairing)
+		h->is_opening = h->has_repaired = false;
+	h->node = h->repairing = NULL;
 	h->life++;
 	h->pass_us = UINT64_MAX;
 	h->paused_us = 0;
@@ -276,9 +279,13 @@ host_pass(void *host)
 	host_wake(h, us < PASS_US ? PASS_US : us);
 }
 
+static void end_repair(struct host *h);
+
 void
 host_after(struct host *h)
 {
+	if (h->has_repaired)
+		end_repair(h);
 	if (!h->node)
 		return;
 	if (h->node->ending.fatal.code)
@@ -394,6 +401,45 @@ start_failed(struct host *h, const struct rk_error *err)
 	care_replace(h);
 }
 
+static void
+repair_pass(void *host)
+{
+	struct host *h = host;
+
+	inbound_run(h->repairing->in);
+	outbound_run(h->repairing->out);
+	h->has_repaired = repair_tick(h->repairing);
+	if (!h->has_repaired)
+		world_after(world_draw(1, REPAIR_TICK_MS) * 1000, h,
+			    repair_pass, NULL, h);
+}
+
+static void
+close_node(void *node)
+{
+	server_close(node);
+}
+
+/* As raft-node does, it starts again at once. */
+static void
+end_repair(struct host *h)
+{
+	struct node *n = h->repairing;
+	struct rk_error err = n->ending.fatal;
+
+	if (!host_run(h, close_node, n))
+		return;
+	forget(h);
+	if (err.code) {
+		start_failed(h, &err);
+		return;
+	}
+	world_now()->repaired++;
+	leave_nothing(h);
+	if (!h->is_out && !is_refusing(h))
+		host_start(h);
+}
+
 /* It lacks what it wrote in the last moment before it crashed, and does not
  * know: damage to a batch that nothing is behind looks like a write that was
  * cut short. So does a file that lost its end and what was there. Nobody can
@@ -433,6 +479,8 @@ note_found(struct host *h)
 				.hard_state = s.hard_state};
 	h->proven = h->kept;
 	h->is_writing = false;
+	if (h->confirmed < h->node->owed.index)
+		h->confirmed = h->node->owed.index;
 	h->terms_kept = host_terms(h, s.last.index);
 	for (i = s.first; i <= s.last.index; i++)
 		h->terms_kept[i] = core_term_at(h->node->core, i);
@@ -455,6 +503,13 @@ host_start(struct host *h)
 		return;
 	if (o.rc) {
 		start_failed(h, &o.err);
+		return;
+	}
+	if (o.node->repair) {
+		h->repairing = o.node;
+		h->is_opening = true;
+		if (host_run(h, open_door, h))
+			world_after(1000, h, repair_pass, NULL, h);
 		return;
 	}
 	h->node = o.node;

@@ -13,6 +13,7 @@
 #include "in_parts.h"
 #include "members/members.h"
 #include "members/peers.h"
+#include "members/repair.h"
 #include "network.h"
 
 /* An answer that is pulled; the client gets it whole. */
@@ -79,10 +80,18 @@ refuse_arrived(struct inbound *in)
 	}
 }
 
+static struct inbound *
+inbound_of(const struct host *h)
+{
+	const struct node *n = h->node ? h->node : h->repairing;
+
+	return n ? n->in : NULL;
+}
+
 void
 in_cut_all(struct host *h)
 {
-	struct inbound *in = h->node ? h->node->in : NULL;
+	struct inbound *in = inbound_of(h);
 	struct inbound_request *r;
 
 	if (!in)
@@ -267,7 +276,7 @@ inbound_run(struct inbound *in)
 void
 in_arrive(struct host *h, struct parcel *p)
 {
-	struct parcel **at = &h->node->in->arrived;
+	struct parcel **at = &inbound_of(h)->arrived;
 
 	while (*at)
 		at = &(*at)->next;
@@ -285,21 +294,22 @@ in_run(struct host *h)
 void
 in_open(struct host *h)
 {
+	struct node *n = h->node ? h->node : h->repairing;
 	struct inbound_settings settings = {
 		.trace = &h->trace,
-		.context = h->node,
-		.handle = api_handle,
+		.context = n,
+		.handle = n->repair ? repair_handle : api_handle,
 		.answered = api_answered,
 		.gone = peers_gone,
 		.body_limit = api_body_limit,
 	};
 	struct rk_error err;
-	enum rk_code rc = inbound_open(&settings, &h->node->in, &err);
+	enum rk_code rc = inbound_open(&settings, &n->in, &err);
 
 	assert(!rc);
-	snprintf(h->node->url, sizeof h->node->url, "%s", h->url);
+	snprintf(n->url, sizeof n->url, "%s", h->url);
 	if (world_now()->plan.grows)
-		members_listen_at(h->node, h->url);
+		members_listen_at(n, h->url);
 }
 
 void

@@ -161,7 +161,7 @@ deliver(struct parcel *p)
 		parcel_free(p);
 	} else if (p->is_reply) {
 		out_arrive(h, p);
-	} else if (h->node && !fault_happens(FAULT_REFUSED)) {
+	} else if ((h->node || h->repairing) && !fault_happens(FAULT_REFUSED)) {
 		in_arrive(h, p);
 	} else {
 		network_answer_failed(p, OUTBOUND_UNREACHABLE);

@@ -35,6 +35,7 @@ struct totals {
 	uint64_t deaths;
 	uint64_t replaced;
 	uint64_t refused;
+	uint64_t repaired;
 	uint64_t cut;
 	uint64_t astray;
 	uint64_t entries;
@@ -99,6 +100,7 @@ run_one(const struct options *o, uint64_t seed, struct totals *sums)
 	sums->replaced += w->replaced;
 	sums->astray += w->astray;
 	sums->refused += w->refused;
+	sums->repaired += w->repaired;
 	sums->cut += w->cut;
 	sums->entries += checks_entries();
 	sums->acknowledged += checks_acknowledgements();
@@ -132,6 +134,7 @@ print_sums(const struct totals *sums, uint64_t seeds, double seconds)
 	printf("#count 0 lost\n");
 	printf("#count %" PRIu64 " ends\n", sums->deaths);
 	printf("#count %" PRIu64 " refused_starts\n", sums->refused);
+	printf("#count %" PRIu64 " repaired_logs\n", sums->repaired);
 	printf("#count %" PRIu64 " cut_as_torn\n", sums->cut);
 	printf("#count %" PRIu64 " replaced\n", sums->replaced);
 	printf("#count %" PRIu64 " of_another_cluster\n", sums->astray);

@@ -60,7 +60,7 @@ kill_all(bool power_cut)
 
 	fault_count(power_cut ? FAULT_POWER_CUT_ALL : FAULT_KILL_ALL);
 	for (i = 0; i < w->plan.hosts; i++) {
-		if (w->hosts[i].node)
+		if (w->hosts[i].node || w->hosts[i].repairing)
 			host_kill(&w->hosts[i], power_cut);
 	}
 }

@@ -50,7 +50,9 @@ enum care {
 struct host {
 	rk_id id;
 	struct platter *disk;
-	struct node *node; /* NULL: it does not run. */
+	struct node *node;      /* NULL: it does not run. */
+	struct node *repairing; /* It has no core yet, and asks the others. */
+	bool has_repaired;
 	struct outbound *out;
 	struct sim_machine *machine; /* NULL: it has only the log. */
 	struct rk_settings *settings;
@@ -170,6 +172,7 @@ struct world {
 	uint64_t deaths;
 	uint64_t replaced; /* Members, after damage. */
 	uint64_t refused;  /* Starts, because of damage. */
+	uint64_t repaired; /* Logs, with the help of others. */
 	uint64_t cut;      /* Damage that was taken for a torn end. */
 	uint64_t astray;   /* Entries that another cluster has acknowledged. */
 };

@@ -137,6 +137,7 @@ setup(void **state)
 	assert_int_equal(machine_open(&start, &f->member.machine, &err), RK_OK);
 	f->node.machine = f->member.machine;
 	f->node.map = f->member.map;
+	f->node.dir = f->member.dir;
 	f->node.installs = installs_new();
 	*state = f;
 	return 0;

@@ -1,0 +1,636 @@
+/* repair.c - repair a damaged log, before the member takes part. */
+
+#include "members/repair.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/line.h"
+#include "base/mem.h"
+#include "core/configuration.h"
+#include "core/vote.h"
+#include "node/put_back.h"
+#include "node/reply.h"
+#include "store/log_salvage.h"
+#include "wire/census.h"
+
+/* The pause between two rounds of questions, and the time limit for lines. */
+#define ROUND_MS 200
+#define FETCH_MS 30000
+
+/* About as many bytes of lines are in one answer. */
+#define LINES_BYTES (1U << 20)
+
+/* After a power cut, the last write may have been acknowledged and then
+ * damaged. But nearly always it was just unfinished, and a member that is gone
+ * for good must not stop the others. So it is waited for only this many
+ * election timeouts; longer if the write has its end. */
+#define TORN_TIMEOUTS     5
+#define DOUBTFUL_TIMEOUTS 100
+
+struct repair {
+	struct snapshot_header snapshot;
+	struct log_salvage *salvage;
+	bool is_torn;   /* Nothing else is wrong. */
+	uint64_t taken; /* Entries that came from elsewhere. */
+	struct configuration configuration;
+	struct addresses addresses;
+
+	struct census *census;           /* Under way; or NULL. */
+	struct rk_cluster_status *found; /* Its result, until the round ends. */
+	size_t turn;                     /* Who of these is asked for lines. */
+	struct outbound_call *call;
+	uint64_t next_ms; /* The next round begins then. */
+	char trouble[256];
+};
+
+/* What the other members have said in one round. */
+struct survey {
+	struct log_end leader; /* Where its log ends; index 0: there is none. */
+	struct log_end running; /* The newest log of a voter that runs, */
+	struct log_end newest;  /* and of any voter. */
+	struct id_set silent;   /* Voters that did not answer. */
+	size_t repairing;       /* Other voters that may have lost entries. */
+	struct id_set had;      /* Members that had the first missing entry. */
+};
+
+void
+repair_free(struct repair *r)
+{
+	if (!r)
+		return;
+	if (r->census)
+		census_free(r->census);
+	rk_cluster_status_free(r->found);
+	log_salvage_free(r->salvage);
+	snapshot_header_close(&r->snapshot);
+	mem_free(r);
+}
+
+static struct log_end
+newer(struct log_end one, struct log_end other)
+{
+	return vote_may_grant(one, other) ? other : one;
+}
+
+/* ---- the end ---- */
+
+static enum rk_code
+cut_torn_end(struct node *n, struct rk_error *err)
+{
+	struct log_options options = {.segment_bytes = n->segment_bytes,
+				      .sync = n->settings.sync};
+	struct log_recovered found = {.count = 0};
+	struct log_map *map;
+	struct log *log;
+
+	if (log_open(n->dir, &n->identity, &options,
+		     n->repair->snapshot.meta.last, &log, &map, &found, err))
+		return err->code;
+	trace_line(n->trace, TRACE_WARNING,
+		   "cut a torn batch of %" PRIu64 " bytes off the log; %s%s",
+		   found.torn_bytes,
+		   found.torn_copy[0] ? "a copy is in " : "no space for a copy",
+		   found.torn_copy);
+	log_close(log);
+	log_map_free(map);
+	log_recovered_close(&found);
+	return RK_OK;
+}
+
+/* Go on with the entries that are whole, and owe those up to `owed`. */
+static enum rk_code
+finish(struct node *n, struct log_end owed, struct rk_error *err)
+{
+	struct repair *r = n->repair;
+	struct log_salvaged s = log_salvage_state(r->salvage);
+	enum rk_code rc = RK_OK;
+
+	if (!vote_may_grant(owed, s.whole))
+		rc = put_back_owe(n, owed, err);
+	if (!rc && r->is_torn && !r->taken)
+		return cut_torn_end(n, err);
+	if (!rc)
+		rc = log_salvage_write(r->salvage, err);
+	/* A full disk must not keep a member down after a power cut. */
+	if (rc == RK_REJECTED && r->is_torn)
+		return cut_torn_end(n, err);
+	if (!rc)
+		trace_line(n->trace, TRACE_WARNING,
+			   "the log is repaired: it ends at entry %" PRIu64
+			   ", and %" PRIu64 " came from other copies",
+			   s.whole.index, r->taken);
+	return rc;
+}
+
+/* ---- the beginning ---- */
+
+/* Take the members from the snapshot, or from a newer entry. */
+static void
+find_members(struct node *n)
+{
+	struct repair *r = n->repair;
+	rk_index index = log_salvage_configuration(r->salvage);
+	struct slice text = {r->snapshot.addresses.data,
+			     r->snapshot.addresses.len};
+	struct bytes lines = {0}, data = {0};
+	struct rk_error ignored;
+	struct line line;
+
+	if (!r->snapshot.meta.configuration.index)
+		text.len = 0;
+	if (index > r->snapshot.meta.configuration.index &&
+	    !log_salvage_read(r->salvage, index, 1, &lines, &ignored) &&
+	    line_scan(lines.data, lines.len, false, &line)) {
+		line_decode_data(&line, &data);
+		text = (struct slice){data.data, data.len};
+	}
+	if (text.len)
+		(void)!members_decode(text, &r->configuration, &r->addresses,
+				      &ignored);
+	bytes_close(&lines);
+	bytes_close(&data);
+}
+
+static bool
+is_alone(const struct node *n)
+{
+	const struct configuration *c = &n->repair->configuration;
+
+	return c->voters.count == 1 && c->voters.ids[0] == n->self.id &&
+	       !c->old.count;
+}
+
+static void
+name_missing(const struct log_salvaged *s, char *text, size_t size)
+{
+	if (s->missing_to == s->whole.index + 1)
+		snprintf(text, size, "entry %" PRIu64 " is", s->missing_to);
+	else
+		snprintf(text, size, "entries %" PRIu64 " to %" PRIu64 " are",
+			 s->whole.index + 1, s->missing_to);
+}
+
+/* Add to the damage in `*err` why only a person can help; RK_OK if that is not
+ * so. A member alone has no vote to give away. */
+static enum rk_code
+check_is_repairable(const struct node *n, const struct log_salvaged *s,
+		    struct rk_error *err)
+{
+	struct rk_error damage = *err;
+	char missing[80];
+
+	if (is_alone(n) &&
+	    (s->missing_to || (!s->has_vote && s->ending == LOG_ENDING_LOST))) {
+		name_missing(s, missing, sizeof missing);
+		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
+			  s->missing_to ? missing : "the end of the log is");
+		return error_hint(err,
+				  "no other member has a copy. Good up to "
+				  "%" PRIu64 ": raft-dump -i :%" PRIu64
+				  " %s; or see raft-snapshot(1) for a backup",
+				  s->whole.index, s->whole.index, n->dir);
+	}
+	if (s->has_vote || is_alone(n))
+		return RK_OK;
+	error_set(err, RK_CORRUPT,
+		  "%.380s; both copies of term and vote are lost", damage.text);
+	return error_hint(err,
+			  "it could vote twice. While the others have a "
+			  "leader: raft-member remove %" PRIu64
+			  ", empty the directory, and start it with --join",
+			  n->self.id);
+}
+
+enum rk_code
+repair_begin(struct node *n, struct snapshot_header *snapshot,
+	     const struct configuration *initial, bool is_torn,
+	     struct rk_error *err)
+{
+	struct repair *r = n->repair = mem_alloc(1, sizeof *r);
+	struct rk_error damage = *err;
+	struct log_salvaged s;
+	enum rk_code rc;
+
+	r->snapshot = *snapshot;
+	r->is_torn = is_torn;
+	r->configuration = *initial;
+	r->addresses = n->addresses;
+	rc = log_salvage_open(n->dir, &n->identity, &r->snapshot, &r->salvage,
+			      err);
+	if (!rc) {
+		r->taken = log_salvage_use_history(r->salvage);
+		s = log_salvage_state(r->salvage);
+		find_members(n);
+		*err = damage;
+		rc = check_is_repairable(n, &s, err);
+	}
+	if (!rc && !is_torn)
+		trace_line(n->trace, TRACE_WARNING, "%s", damage.text);
+	if (!rc && !is_alone(n) &&
+	    (s.missing_to || s.ending != LOG_ENDING_KNOWN)) {
+		snprintf(r->trouble, sizeof r->trouble,
+			 "asking the other members for what the log may lack");
+		trace_line(n->trace, TRACE_INFO, "%s", r->trouble);
+		memset(snapshot, 0, sizeof *snapshot);
+		return RK_OK;
+	}
+	if (!rc)
+		rc = finish(n, s.whole, err);
+	memset(&r->snapshot, 0, sizeof r->snapshot);
+	repair_free(r);
+	n->repair = NULL;
+	return rc;
+}
+
+/* ---- answering ---- */
+
+static json_t *
+number(uint64_t n)
+{
+	return json_integer((json_int_t)n);
+}
+
+/* The fields that every reader of a status needs. `last` is what the log had,
+ * so that the others do not go on without it. */
+static void
+write_status(const struct node *n, struct bytes *out)
+{
+	const struct repair *r = n->repair;
+	struct log_salvaged s = log_salvage_state(r->salvage);
+	struct log_end had = newer(s.had, n->owed);
+	const struct {
+		const char *name;
+		uint64_t value;
+	} numbers[] = {
+		{"id", n->self.id},
+		{"knows", CLUSTER_VERSION},
+		{"term", s.hard_state.term},
+		{"leader", 0},
+		{"first", r->snapshot.meta.last.index + 1},
+		{"last", had.index},
+		{"last_term", had.term},
+		{"commit", s.commit},
+		{"applied", 0},
+		{"uptime_ms", n->now_ms - n->started_ms},
+	};
+	struct bytes text = {0};
+	struct rk_error ignored;
+	json_t *o;
+	size_t i;
+
+	members_encode(&text, &r->configuration, &r->addresses);
+	if (json_read((struct slice){text.data, text.len}, LIMIT_JSON_BYTES, &o,
+		      &ignored))
+		o = json_object();
+	bytes_close(&text);
+	json_object_del(o, "kept");
+	for (i = 0; i < LEN(numbers); i++)
+		json_object_set_new(o, numbers[i].name,
+				    number(numbers[i].value));
+	json_object_set_new(o, "cluster", json_string(n->self.cluster));
+	json_object_set_new(o, "version", json_string(rk_version()));
+	json_object_set_new(o, "role", json_string("repairing"));
+	json_object_set_new(o, "address", json_string(n->url));
+	json_object_set_new(o, "disk", json_string("ok"));
+	json_object_set_new(o, "error", json_string(r->trouble));
+	json_write_steal(out, o);
+	bytes_append_char(out, '\n');
+}
+
+/* The first entry that is asked for; 0: none. */
+static rk_index
+wanted_entry(const struct inbound_request *r)
+{
+	const char *text = inbound_query(r, "from");
+	rk_index from;
+
+	return text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &from)
+		       ? from
+		       : 0;
+}
+
+static void
+refuse(struct inbound_request *r, enum problem_kind kind, const char *detail)
+{
+	struct bytes body = {0};
+
+	problem_encode(&body, kind, detail, NULL, NULL);
+	inbound_reply(r, problem_status(kind), "application/problem+json",
+		      &body);
+}
+
+void
+repair_handle(void *node, struct inbound_request *r)
+{
+	struct node *n = node;
+	struct log_salvage *salvage = n->repair->salvage;
+	const char *cluster = inbound_header(r, "Raft-Cluster");
+	const char *path = inbound_path(r);
+	struct bytes body = {0};
+	struct rk_error err;
+
+	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
+	if (cluster && strcmp(cluster, n->self.cluster) != 0) {
+		refuse(r, PROBLEM_WRONG_CLUSTER, "this is another cluster");
+	} else if (strcmp(path, "/livez") == 0) {
+		bytes_append_text(&body, "ok\n");
+		inbound_reply(r, 200, "text/plain", &body);
+	} else if (strcmp(path, "/v1/status") == 0) {
+		write_status(n, &body);
+		inbound_reply(r, 200, "application/json", &body);
+	} else if (strcmp(path, "/v1/peer/log") != 0) {
+		refuse(r, PROBLEM_NO_LEADER, n->repair->trouble);
+	} else if (log_salvage_read(salvage, wanted_entry(r), LINES_BYTES,
+				    &body, &err)) {
+		bytes_close(&body);
+		refuse(r, PROBLEM_INTERNAL, err.text);
+	} else {
+		inbound_add_number(r, "Raft-Commit",
+				   log_salvage_state(salvage).commit);
+		inbound_reply(r, 200, "application/x-ndjson", &body);
+	}
+}
+
+void
+repair_handle_log(struct node *n, struct inbound_request *r)
+{
+	rk_index from = wanted_entry(r), end;
+	enum rk_code rc = RK_OK;
+	struct bytes body = {0};
+	struct core_status s;
+	struct rk_error err;
+
+	core_status(n->core, &s);
+	if (from >= s.first && from <= s.last.index)
+		rc = node_read_lines(n, from, s.last.index + 1, LINES_BYTES,
+				     &body, &end, &err);
+	else if (from && from < s.first && !n->apply.is_paused)
+		rc = history_read(machine_history(n->machine), from, s.first,
+				  LINES_BYTES, &body, &end, &err);
+	if (rc && rc != RK_ABSENT)
+		reply_problem(n, r, PROBLEM_INTERNAL, NULL, "%s", err.text);
+	else
+		reply_send(n, r, 200, "application/x-ndjson", &body);
+	bytes_close(&body);
+}
+
+/* ---- asking ---- */
+
+static void
+begin_round(struct node *n)
+{
+	struct repair *r = n->repair;
+	const struct census_options options = {
+		.out = n->out, .lane = LANE_STATUS, .cluster = n->self.cluster};
+	/* The others may have moved to what the options say. */
+	const struct addresses *lists[] = {&r->addresses, &n->addresses};
+	struct bytes own = {0};
+	size_t i, k;
+
+	r->census = census_new(&options);
+	write_status(n, &own);
+	census_tell(r->census, n->url, (struct slice){own.data, own.len});
+	bytes_close(&own);
+	for (k = 0; k < LEN(lists); k++) {
+		for (i = 0; i < lists[k]->count; i++) {
+			if (lists[k]->members[i].id != n->self.id)
+				census_ask(r->census, lists[k]->members[i].url,
+					   false);
+		}
+	}
+}
+
+static void
+on_lines(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
+				   ? outbound_reply_header(call, "Raft-Commit")
+				   : NULL;
+	uint64_t taken = 0;
+	rk_index commit;
+
+	if (text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
+		taken = log_salvage_offer(r->salvage, reply->body, commit);
+	r->taken += taken;
+	r->turn += !taken;
+	r->call = NULL;
+}
+
+/* Ask the next member that may have the entry `from`; false: there is none. */
+static bool
+ask_for_lines(struct node *n, rk_index from)
+{
+	struct repair *r = n->repair;
+	char path[64], cluster[64];
+	const char *headers[] = {cluster, NULL};
+	struct outbound_request request = {
+		.method = "GET",
+		.path = path,
+		.lane = LANE_STATUS,
+		.headers = headers,
+		.deadline_ms = FETCH_MS,
+		.max_reply_bytes = 2 * LINES_BYTES + LIMIT_LINE_BYTES,
+		.user = r,
+		.done = on_lines,
+	};
+
+	for (; r->turn < r->found->count; r->turn++) {
+		const struct rk_member_status *m = &r->found->members[r->turn];
+
+		if (!m->reachable || m->id == n->self.id || m->last < from)
+			continue;
+		snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
+		snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
+			 n->self.cluster);
+		request.url = m->address;
+		r->call = outbound_start(n->out, &request);
+		return true;
+	}
+	return false;
+}
+
+/* ---- deciding ---- */
+
+static void
+note_member(const struct node *n, const struct log_salvaged *s,
+	    const struct rk_member_status *m, struct survey *v)
+{
+	struct log_end end = {m->last, 0};
+	char text[24];
+
+	if (!m->reachable || m->id == n->self.id ||
+	    !rk_member_value(m, "last_term", text, sizeof text) ||
+	    !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &end.term))
+		return;
+	if (strcmp(m->role, "leader") == 0 && m->term >= s->hard_state.term)
+		v->leader = newer(v->leader, end);
+	if (end.index > s->whole.index && v->had.count < LIMIT_MEMBERS)
+		id_set_add(&v->had, m->id);
+	if (!m->voter &&
+	    !configuration_is_voter(&n->repair->configuration, m->id))
+		return;
+	id_set_remove(&v->silent, m->id);
+	v->newest = newer(v->newest, end);
+	if (strcmp(m->role, "repairing") == 0)
+		v->repairing++;
+	else
+		v->running = newer(v->running, end);
+}
+
+static struct survey
+take_survey(const struct node *n, const struct log_salvaged *s)
+{
+	const struct repair *r = n->repair;
+	const struct id_set *old = &r->configuration.old;
+	struct survey v = {.silent = r->configuration.voters};
+	size_t i;
+
+	for (i = 0; i < old->count && v.silent.count < LIMIT_MEMBERS; i++)
+		id_set_add(&v.silent, old->ids[i]);
+	id_set_remove(&v.silent, n->self.id);
+	id_set_add(&v.had, n->self.id);
+	for (i = 0; i < r->found->count; i++)
+		note_member(n, s, &r->found->members[i], &v);
+	return v;
+}
+
+/* Whether enough members have said where their logs end to know what this one
+ * may have had: all, or one of each majority that it may have been in. */
+static bool
+has_heard_enough(const struct node *n, const struct log_salvaged *s,
+		 const struct survey *v)
+{
+	const struct configuration *c = &n->repair->configuration;
+	uint64_t timeouts = (n->now_ms - n->started_ms) /
+			    n->settings.core.election_timeout_max_ms;
+
+	if (!v->silent.count ||
+	    (!c->old.count &&
+	     1 + v->silent.count + v->repairing <= c->voters.count / 2))
+		return true;
+	switch (s->ending) {
+	case LOG_ENDING_KNOWN:
+		return true;
+	case LOG_ENDING_TORN:
+		return timeouts >= TORN_TIMEOUTS;
+	case LOG_ENDING_DOUBTFUL:
+		return timeouts >= DOUBTFUL_TIMEOUTS;
+	case LOG_ENDING_LOST:
+		break;
+	}
+	return false;
+}
+
+/* Whether the member may take part, and what it must have had. A leader has all
+ * that is committed, and all that it may yet commit with this member's word. */
+static bool
+may_go_on(const struct node *n, const struct log_salvaged *s,
+	  const struct survey *v, struct log_end *owed)
+{
+	*owed = s->had;
+	if (v->leader.index && v->leader.index >= s->commit) {
+		if (s->ending == LOG_ENDING_LOST)
+			*owed = v->leader;
+		return true;
+	}
+	if (s->ending != LOG_ENDING_KNOWN)
+		*owed = newer(s->had, v->newest);
+	return has_heard_enough(n, s, v) &&
+	       (!s->missing_to || vote_may_grant(s->had, v->running));
+}
+
+static void
+append_ids(struct bytes *text, const struct id_set *set)
+{
+	size_t i;
+
+	bytes_append_text(text, set->count > 1 ? "members" : "member");
+	for (i = 0; i < set->count; i++)
+		bytes_printf(text, "%s %" PRIu64, i ? "," : "", set->ids[i]);
+}
+
+/* Say what the member waits for, whenever that changes. */
+static void
+explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
+{
+	struct repair *r = n->repair;
+	struct bytes text = {0};
+	char trouble[sizeof r->trouble];
+
+	if (s->missing_to) {
+		name_missing(s, trouble, sizeof trouble);
+		bytes_printf(&text,
+			     "%s damaged, and whole at no member that "
+			     "answers; had by ",
+			     trouble);
+		append_ids(&text, &v->had);
+	} else {
+		bytes_printf(&text, "the log may lack entries after %" PRIu64,
+			     s->whole.index);
+	}
+	if (v->silent.count) {
+		bytes_append_text(&text, "; waiting for ");
+		append_ids(&text, &v->silent);
+	}
+	snprintf(trouble, sizeof trouble, "%.*s", (int)text.len,
+		 (const char *)text.data);
+	bytes_close(&text);
+	if (strcmp(trouble, r->trouble) != 0)
+		trace_line(n->trace, TRACE_WARNING, "%s", trouble);
+	memcpy(r->trouble, trouble, sizeof trouble);
+}
+
+/* All who may have lines were asked. True: the repair is over. */
+static bool
+end_round(struct node *n, const struct log_salvaged *s)
+{
+	struct repair *r = n->repair;
+	struct survey v = take_survey(n, s);
+	struct rk_error err;
+	struct log_end owed;
+
+	rk_cluster_status_free(r->found);
+	r->found = NULL;
+	r->next_ms = n->now_ms + ROUND_MS;
+	if (!may_go_on(n, s, &v, &owed)) {
+		explain(n, s, &v);
+		return false;
+	}
+	if (finish(n, owed, &err))
+		n->ending.fatal = err;
+	return true;
+}
+
+bool
+repair_tick(struct node *n)
+{
+	struct repair *r = n->repair;
+	struct rk_error ignored;
+	struct log_salvaged s;
+
+	n->now_ms = clock_now_ms();
+	if (r->census && census_is_over(r->census)) {
+		if (census_result(r->census, &r->found, &ignored))
+			r->found = NULL;
+		census_free(r->census);
+		r->census = NULL;
+		r->turn = 0;
+	}
+	if (r->census || r->call)
+		return false;
+	if (!r->found) {
+		if (n->now_ms >= r->next_ms)
+			begin_round(n);
+		return false;
+	}
+	s = log_salvage_state(r->salvage);
+	if (s.missing_to && ask_for_lines(n, s.whole.index + 1))
+		return false;
+	return end_round(n, &s);
+}

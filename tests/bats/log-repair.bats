@@ -1,0 +1,154 @@
+#!/usr/bin/env bats
+#
+# log-repair.bats - members whose logs are damaged repair them when they start, or
+# say what is missing. tests/damage has many more cases.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	seq -f 'line %g.' 60 >lines
+}
+
+# A stopped cluster that has the lines, each in a batch of its own.
+fill_and_stop() { # COUNT
+	cluster_start "$1"
+	raft-append --print=none -w 1 <lines
+	wait_for members_hold lines
+	raft-cluster down
+}
+
+# Change a byte of TEXT in each of the FILES that has it.
+spoil() { # TEXT FILE...
+	local file at
+	for file in "${@:2}"; do
+		at=$(grep -abom 1 -F "$1" "$file") || continue
+		printf X | dd of="$file" bs=1 seek="${at%%:*}" conv=notrunc status=none
+	done
+}
+
+spoil_log() { # ID TEXT
+	spoil "$2" "$RAFT_CLUSTER_DIR/$1"/log/*.seg
+}
+
+spoil_both() { # ID TEXT
+	spoil_log "$@"
+	spoil "$2" "$RAFT_CLUSTER_DIR/$1/machine/history.ndjson"
+}
+
+all_are_whole() {
+	local id
+	raft-status --wait=healthy
+	raft-dump --raw | cmp - lines
+	down_with lines
+	while read -r id _; do
+		raft-dump --check "$RAFT_CLUSTER_DIR/$id"
+	done <"$RAFT_CLUSTER_DIR/members"
+}
+
+says() { # ID TEXT
+	[[ $(field_of "$1" error) == *"$2"* ]]
+}
+
+@test "log repair: a member alone starts after any bad sector of its log" {
+	local dir=$RAFT_CLUSTER_DIR/1 segment page
+	fill_and_stop 1
+	cp -a "$dir" sound
+	for page in 0 1 2 3; do
+		rm -r "$dir"
+		cp -a sound "$dir"
+		segment=$(echo "$dir"/log/*.seg)
+		dd if=/dev/zero of="$segment" bs=4096 seek=$page count=1 conv=notrunc status=none
+		run -9 raft-dump --check "$dir"
+		raft-cluster restart 1
+		all_are_whole
+	done
+}
+
+@test "log repair: a member alone names the entry of which both copies are damaged" {
+	local index
+	fill_and_stop 1
+	index=$(raft-dump --format='%i %d\n' "$RAFT_CLUSTER_DIR/1" | sed -n 's/ line 30\.$//p')
+	spoil_both 1 'line 30.'
+	cp -a "$RAFT_CLUSTER_DIR/1/log" before
+	run -9 --separate-stderr raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
+		--cluster="1=$(url_of 1)"
+	[[ $stderr == *"entry $index is lost"*"Good up to $((index - 1))"* ]]
+	diff -r before "$RAFT_CLUSTER_DIR/1/log"
+}
+
+@test "log repair: members that are all damaged give one another what they lack" {
+	SAFE=1 fill_and_stop 3
+	spoil_both 1 'line 10.'
+	spoil_both 2 'line 30.'
+	spoil_both 3 'line 50.'
+	raft-cluster restart all
+	all_are_whole
+}
+
+@test "log repair: members wait for the only whole copy of an entry, and name it" {
+	local index
+	fill_and_stop 3
+	index=$(raft-dump --format='%i %d\n' "$RAFT_CLUSTER_DIR/1" | sed -n 's/ line 30\.$//p')
+	spoil_both 1 'line 30.'
+	spoil_both 2 'line 30.'
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for says 1 "entry $index is damaged"
+	wait_for says 1 'had by members 1, 2; waiting for member 3'
+	run -5 raft-status
+	[[ $output == *repairing*"entry $index is damaged"* ]]
+	run_in_vain 5 raft-append -t 1s more
+	raft-cluster restart 3
+	all_are_whole
+}
+
+@test "log repair: the newest write survives its damage on two disks" {
+	local id segment at
+	cluster_start 3
+	raft-append --print=none <lines
+	wait_for members_hold lines
+	raft-cluster kill all
+	for id in 1 2; do
+		# As if the power had failed at once: nothing proves the last batch.
+		segment=$(echo "$RAFT_CLUSTER_DIR/$id"/log/*.seg)
+		at=$(grep -abom 1 -F 'line 60.' "$segment")
+		dd if=/dev/zero of="$segment" bs=1 seek="${at%%:*}" count=4096 \
+			conv=notrunc status=none
+		: >"$RAFT_CLUSTER_DIR/$id/log.begun"
+		rm "$RAFT_CLUSTER_DIR/$id/machine/history.ndjson"
+	done
+	raft-cluster restart 3
+	raft-cluster restart 1
+	raft-cluster restart 2
+	all_are_whole
+	grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "log repair: a member that has lost both copies of its vote says what to do" {
+	fill_and_stop 3
+	rm "$RAFT_CLUSTER_DIR"/1/log/*.seg
+	: >"$RAFT_CLUSTER_DIR/1/log.begun"
+	run ! raft-cluster restart 1
+	grep -q 'both copies of term and vote are lost' "$RAFT_CLUSTER_DIR/1.trace"
+	grep -q 'raft-member remove 1' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "log repair: identity.json comes back, but one of a newer format stays" {
+	local file=$RAFT_CLUSTER_DIR/1/identity.json
+	fill_and_stop 1
+	cp "$file" sound
+	for damage in 's/"format":1/"format":3/' 's/incarnation":"./incarnation":"x/' d; do
+		sed -i "$damage" "$file"
+		raft-cluster restart 1
+		raft-cluster down
+		cmp sound "$file"
+	done
+	rm "$file"
+	raft-cluster restart 1
+	all_are_whole
+	cmp sound "$file"
+	echo '{"format":7}' | tee newer >"$file"
+	run ! raft-cluster restart 1
+	cmp newer "$file"
+}
