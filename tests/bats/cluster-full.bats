@@ -147,6 +147,12 @@ forgot() { # ID
 	[ "$(field_of "$1" kept)" -eq 100 ]
 }
 
+has_less_free() { # ID MEGABYTES
+	curl -sS "$(url_of "$1")/metrics" | awk -v most="$2" '
+		$1 == "raftkit_disk_free_bytes" { is_low = $2 < most * 2 ^ 20 }
+		END { exit !is_low }'
+}
+
 @test "full disks: a member says in time that its disk will be full" {
 	local trace=$RAFT_CLUSTER_DIR/1.trace
 	start_on_small_disks 500
@@ -154,8 +160,7 @@ forgot() { # ID
 	wait_for is_well
 	fallocate -l 300M "$RAFT_CLUSTER_DIR/1/filler"
 	wait_for warns_of 1
-	curl -sS "$(url_of 1)/metrics" | awk '$1 == "raftkit_disk_free_bytes" {
-		is_low = $2 < 200 * 2 ^ 20 } END { exit !is_low }'
+	wait_for has_less_free 1 200
 	[ "$(field_of 1 disk)" = ok ]
 	! grep 'the disk is full' "$trace" || false
 	[ "$(grep -c 'disk almost full' "$trace")" -eq 1 ]

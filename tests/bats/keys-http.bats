@@ -404,7 +404,7 @@ b 3600000' ]
 		ask "${by[@]}" -d x "$one"
 		[ "$code" -eq 403 ]
 	done
-	[ "$(raft-member list -J | jq -s length)" = 3 ]
+	wait_for quorum_is '2 of 3, 3 up'
 }
 
 @test "keys: a condition at the wrong path is refused, not ignored" {

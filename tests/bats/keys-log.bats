@@ -143,12 +143,17 @@ has_forgotten() { # ID INDEX
 
 # Copies of entries are entries, too: if there are more of them than may be kept,
 # copying them again and again would never end.
+has_keys() { # ID COUNT
+	[ "$(table "$1" | wc -l)" -eq "$2" ]
+}
+
 @test "keys: --keep forgets around more keys than it may keep" {
 	cluster_start 1 --keep=1MiB
 	put_many 20000
 	seq 60000 | raft-append --print=none
 	wait_for has_forgotten 1 20000
-	[ "$(table 1 | wc -l)" -eq 20000 ]
+	# A reply is cut off if its entries are forgotten meanwhile.
+	wait_for has_keys 1 20000
 	for _ in {1..60}; do
 		raft-append --print=none x
 	done

@@ -12,7 +12,7 @@ load ../operations/on_hosts
 		load_begin
 		lose host3
 		follow 'Replace a host'
-		on host4 'raft-member list | grep -F " host4:7400"'
+		on host4 'until raft-member list | grep -F " host4:7400"; do sleep 1; done'
 		on host4 '! raft-member list | grep host3'
 		load_end
 	end
