@@ -34,7 +34,8 @@ has_run(const char *dir, const struct identity *id, bool *has,
 	struct rk_error *err)
 {
 	struct log_options options = {.segment_bytes = SEGMENT_BYTES_DEFAULT,
-				      .sync = true};
+				      .sync = true,
+				      .keeps_torn_end = true};
 	struct log_recovered there = {.count = 0};
 	struct log_map *map = NULL;
 	struct log *log = NULL;
@@ -44,10 +45,11 @@ has_run(const char *dir, const struct identity *id, bool *has,
 		return rc;
 	rc = log_open(dir, id, &options, (struct log_end){0, 0}, &log, &map,
 		      &there, err);
+	*has = rc == RK_CORRUPT; /* The start repairs it. */
 	if (rc)
-		return rc;
+		return *has ? RK_OK : rc;
 	*has = there.count || there.compacted.index || there.has_voted ||
-	       there.torn_bytes || there.unknown_files;
+	       there.unknown_files;
 	log_close(log);
 	log_map_free(map);
 	log_recovered_close(&there);

@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "core/vote.h"
+#include "members/members.h"
 #include "node/put_back.h"
 #include "node/reply.h"
 #include "store/log_salvage.h"
@@ -24,12 +25,9 @@
 /* About as many bytes of lines are in one answer. */
 #define LINES_BYTES (1U << 20)
 
-/* After a power cut, the last write may have been acknowledged and then
- * damaged. But nearly always it was just unfinished, and a member that is gone
- * for good must not stop the others. So it is waited for only this many
- * election timeouts; longer if the write has its end. */
-#define TORN_TIMEOUTS     5
-#define DOUBTFUL_TIMEOUTS 100
+/* How many election timeouts a torn write waits for members that are silent;
+ * PUT_BACK_TORN_TIMEOUTS if it has its end. */
+#define TORN_TIMEOUTS 5
 
 struct repair {
 	struct snapshot_header snapshot;
@@ -38,6 +36,7 @@ struct repair {
 	uint64_t taken; /* Entries that came from elsewhere. */
 	struct configuration configuration;
 	struct addresses addresses;
+	struct addresses given; /* By the options. */
 
 	struct census *census;           /* Under way; or NULL. */
 	struct rk_cluster_status *found; /* Its result, until the round ends. */
@@ -53,7 +52,7 @@ struct survey {
 	struct log_end running; /* The newest log of a voter that runs, */
 	struct log_end newest;  /* and of any voter. */
 	struct id_set silent;   /* Voters that did not answer. */
-	size_t repairing;       /* Other voters that may have lost entries. */
+	size_t ailing;          /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */
 };
 
@@ -110,7 +109,11 @@ finish(struct node *n, struct log_end owed, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 
 	if (!vote_may_grant(owed, s.whole))
-		rc = put_back_owe(n, owed, err);
+		rc = put_back_owe(n, owed,
+				  s.missing_to || s.ending == LOG_ENDING_LOST
+					  ? DEBT_DAMAGED
+					  : DEBT_TORN,
+				  err);
 	if (!rc && r->is_torn && !r->taken)
 		return cut_torn_end(n, err);
 	if (!rc)
@@ -167,7 +170,10 @@ is_alone(const struct node *n)
 static void
 name_missing(const struct log_salvaged *s, char *text, size_t size)
 {
-	if (s->missing_to == s->whole.index + 1)
+	if (!s->missing_to)
+		snprintf(text, size, "entries from %" PRIu64 " on may be",
+			 s->whole.index + 1);
+	else if (s->missing_to == s->whole.index + 1)
 		snprintf(text, size, "entry %" PRIu64 " is", s->missing_to);
 	else
 		snprintf(text, size, "entries %" PRIu64 " to %" PRIu64 " are",
@@ -184,10 +190,10 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	char missing[80];
 
 	if (is_alone(n) &&
-	    (s->missing_to || (!s->has_vote && s->ending == LOG_ENDING_LOST))) {
+	    (s->missing_to || (s->ending == LOG_ENDING_LOST && !s->was_idle))) {
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
-			  s->missing_to ? missing : "the end of the log is");
+			  missing);
 		return error_hint(err,
 				  "no other member has a copy. Good up to "
 				  "%" PRIu64 ": raft-dump -i :%" PRIu64
@@ -218,7 +224,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	r->snapshot = *snapshot;
 	r->is_torn = is_torn;
 	r->configuration = *initial;
-	r->addresses = n->addresses;
+	r->addresses = r->given = n->addresses;
 	rc = log_salvage_open(n->dir, &n->identity, &r->snapshot, &r->salvage,
 			      err);
 	if (!rc) {
@@ -235,6 +241,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 		snprintf(r->trouble, sizeof r->trouble,
 			 "asking the other members for what the log may lack");
 		trace_line(n->trace, TRACE_INFO, "%s", r->trouble);
+		members_push(n, 1, &r->addresses); /* For its own. */
 		memset(snapshot, 0, sizeof *snapshot);
 		return RK_OK;
 	}
@@ -387,7 +394,7 @@ begin_round(struct node *n)
 	const struct census_options options = {
 		.out = n->out, .lane = LANE_STATUS, .cluster = n->self.cluster};
 	/* The others may have moved to what the options say. */
-	const struct addresses *lists[] = {&r->addresses, &n->addresses};
+	const struct addresses *lists[] = {&r->addresses, &r->given};
 	struct bytes own = {0};
 	size_t i, k;
 
@@ -477,9 +484,9 @@ note_member(const struct node *n, const struct log_salvaged *s,
 		return;
 	id_set_remove(&v->silent, m->id);
 	v->newest = newer(v->newest, end);
-	if (strcmp(m->role, "repairing") == 0)
-		v->repairing++;
-	else
+	/* One that runs may owe entries, and says so as its error. */
+	v->ailing += m->error[0] != '\0';
+	if (strcmp(m->role, "repairing") != 0)
 		v->running = newer(v->running, end);
 }
 
@@ -512,7 +519,7 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 
 	if (!v->silent.count ||
 	    (!c->old.count &&
-	     1 + v->silent.count + v->repairing <= c->voters.count / 2))
+	     1 + v->silent.count + v->ailing <= c->voters.count / 2))
 		return true;
 	switch (s->ending) {
 	case LOG_ENDING_KNOWN:
@@ -520,7 +527,7 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 	case LOG_ENDING_TORN:
 		return timeouts >= TORN_TIMEOUTS;
 	case LOG_ENDING_DOUBTFUL:
-		return timeouts >= DOUBTFUL_TIMEOUTS;
+		return timeouts >= PUT_BACK_TORN_TIMEOUTS;
 	case LOG_ENDING_LOST:
 		break;
 	}
@@ -535,7 +542,8 @@ may_go_on(const struct node *n, const struct log_salvaged *s,
 {
 	*owed = s->had;
 	if (v->leader.index && v->leader.index >= s->commit) {
-		if (s->ending == LOG_ENDING_LOST)
+		if (s->ending == LOG_ENDING_LOST ||
+		    s->ending == LOG_ENDING_DOUBTFUL)
 			*owed = v->leader;
 		return true;
 	}

@@ -275,6 +275,13 @@ struct leasing {
 	uint64_t next_ms; /* When the next one ends. */
 };
 
+/* Why a member lacks entries that it may have confirmed: put_back.c. */
+enum debt {
+	DEBT_PUT_BACK,
+	DEBT_DAMAGED,
+	DEBT_TORN, /* They may have been in a last write that is incomplete. */
+};
+
 struct node {
 	const struct node_duties *duties;
 	struct node_settings settings;
@@ -316,7 +323,7 @@ struct node {
 	struct ending ending;
 
 	struct log_end owed;      /* put_back.c */
-	bool owes_by_damage;      /* put_back.c */
+	enum debt debt;           /* put_back.c */
 	struct id_set down;       /* contact.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */

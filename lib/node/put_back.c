@@ -10,7 +10,7 @@
 #include "node/put_back.h"
 
 /* The file has the last entry that this member had confirmed and now lacks:
- * {"index":5,"term":2}, and "damaged":true if a damaged log is the reason. */
+ * {"index":5,"term":2}, and "debt":1 or 2 for another reason (enum debt). */
 #define PUT_BACK       "put-back"
 #define PUT_BACK_BYTES 128
 
@@ -18,6 +18,7 @@ static enum rk_code
 decode(struct node *n, struct slice text, struct rk_error *err)
 {
 	struct log_end *owed = &n->owed;
+	uint64_t debt = DEBT_PUT_BACK;
 	json_t *root;
 	enum rk_code rc = json_read(text, PUT_BACK_BYTES, &root, err);
 
@@ -26,7 +27,9 @@ decode(struct node *n, struct slice text, struct rk_error *err)
 	rc = json_get_u64(root, "index", LIMIT_NUMBER, &owed->index, err);
 	if (!rc)
 		rc = json_get_u64(root, "term", LIMIT_NUMBER, &owed->term, err);
-	n->owes_by_damage = json_is_true(json_object_get(root, "damaged"));
+	if (!rc && json_object_get(root, "debt"))
+		rc = json_get_u64(root, "debt", DEBT_TORN, &debt, err);
+	n->debt = (enum debt)debt;
 	json_decref(root);
 	return rc;
 }
@@ -53,10 +56,11 @@ write_down(const struct node *n, struct log_end owed, struct rk_error *err)
 	char *path;
 
 	if (owed.index) {
-		bytes_printf(&line,
-			     "{\"index\":%" PRIu64 ",\"term\":%" PRIu64 "%s}\n",
-			     owed.index, owed.term,
-			     n->owes_by_damage ? ",\"damaged\":true" : "");
+		bytes_printf(&line, "{\"index\":%" PRIu64 ",\"term\":%" PRIu64,
+			     owed.index, owed.term);
+		if (n->debt != DEBT_PUT_BACK)
+			bytes_printf(&line, ",\"debt\":%d", (int)n->debt);
+		bytes_append_text(&line, "}\n");
 		rc = file_replace(n->dir, PUT_BACK,
 				  (struct slice){line.data, line.len}, err);
 		bytes_close(&line);
@@ -75,7 +79,7 @@ note(const struct node *n, struct log_end owed)
 
 	if (write_down(n, owed, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	if (owed.index && n->owes_by_damage)
+	if (owed.index && n->debt != DEBT_PUT_BACK)
 		return;
 	if (owed.index)
 		trace_line(n->trace, TRACE_WARNING,
@@ -88,24 +92,48 @@ note(const struct node *n, struct log_end owed)
 			   "all that this member had confirmed is here again");
 }
 
+/* The core cannot drop a debt, so the member starts again without it. */
+static void
+give_up_torn(struct node *n)
+{
+	uint64_t most_ms = PUT_BACK_TORN_TIMEOUTS *
+			   n->settings.core.election_timeout_max_ms;
+	struct rk_error err;
+
+	if (n->debt != DEBT_TORN || core_leader(n->core) ||
+	    n->now_ms < n->started_ms + most_ms || n->ending.retired.code ||
+	    write_down(n, (struct log_end){0, 0}, &err))
+		return;
+	error_set(&err, RK_CORRUPT,
+		  "no leader has sent what the torn write may have had");
+	node_retire(n, &err);
+}
+
 void
 put_back_follow(struct node *n)
 {
 	struct log_end owed = core_owed(n->core);
 
-	if (owed.index == n->owed.index && owed.term == n->owed.term)
+	if (owed.index == n->owed.index && owed.term == n->owed.term) {
+		give_up_torn(n);
 		return;
+	}
 	n->owed = owed;
-	n->owes_by_damage &= owed.index != 0;
+	if (n->debt == DEBT_TORN)
+		n->debt = DEBT_DAMAGED; /* The leader knows of more. */
+	if (!owed.index)
+		n->debt = DEBT_PUT_BACK;
 	note(n, owed);
 }
 
 enum rk_code
-put_back_owe(struct node *n, struct log_end owed, struct rk_error *err)
+put_back_owe(struct node *n, struct log_end owed, enum debt debt,
+	     struct rk_error *err)
 {
 	if (vote_may_grant(owed, n->owed))
-		return RK_OK;
-	n->owes_by_damage = true;
+		owed = n->owed;
+	/* An earlier debt that does not end must not become one that does. */
+	n->debt = n->owed.index && n->debt != DEBT_TORN ? DEBT_DAMAGED : debt;
 	if (write_down(n, owed, err))
 		return err->code;
 	n->owed = owed;
@@ -119,8 +147,13 @@ put_back_owe(struct node *n, struct log_end owed, struct rk_error *err)
 const char *
 put_back_reason(const struct node *n)
 {
-	return n->owes_by_damage ? "the log was damaged"
-				 : "put back to an earlier state";
+	static const char *const reasons[] = {
+		[DEBT_PUT_BACK] = "put back to an earlier state",
+		[DEBT_DAMAGED] = "the log was damaged",
+		[DEBT_TORN] = "the last write was incomplete",
+	};
+
+	return reasons[n->debt];
 }
 
 void

@@ -9,6 +9,12 @@
 
 #include "node/node.h"
 
+/* After a power cut, the last write may have been acknowledged and then
+ * damaged. But nearly always it was just unfinished, and a member that is gone
+ * for good must not stop the others. So DEBT_TORN ends after so many election
+ * timeouts, if there is no leader. */
+#define PUT_BACK_TORN_TIMEOUTS 100
+
 /* Call this at the start: it sets n->owed, for struct core_start. */
 RK_CHECKED enum rk_code put_back_read(struct node *n, struct rk_error *err);
 
@@ -19,7 +25,7 @@ void put_back_follow(struct node *n);
 /* Before there is a core: the log may have lost entries up to `owed` to damage.
  * Store that before they are given up. */
 RK_CHECKED enum rk_code put_back_owe(struct node *n, struct log_end owed,
-				     struct rk_error *err);
+				     enum debt debt, struct rk_error *err);
 
 /* Why this member owes entries. */
 const char *put_back_reason(const struct node *n);

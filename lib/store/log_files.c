@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/file.h"
@@ -92,8 +93,7 @@ is_other_known_name(const char *name)
 }
 
 static enum rk_code
-read_head(const char *path, int fd, struct segment_head *head,
-	  struct rk_error *err)
+read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
 	bool is_unreadable;
@@ -104,6 +104,10 @@ read_head(const char *path, int fd, struct segment_head *head,
 			      err);
 	if (rc != RK_OK)
 		return rc;
+	/* A header that a newer version has written is no damage. */
+	file->is_headless =
+		got < sizeof data || bytes_get_u32(data + sizeof data - 4) !=
+					     crc32c(0, data, sizeof data - 4);
 	if (is_unreadable)
 		return error_set(err, RK_CORRUPT,
 				 "%s: the disk cannot read byte 0", path);
@@ -111,7 +115,7 @@ read_head(const char *path, int fd, struct segment_head *head,
 		return error_set(err, RK_CORRUPT,
 				 "%s: %zu bytes; a header has %zu", path, got,
 				 sizeof data);
-	if (segment_head_decode(data, head, err) != RK_OK)
+	if (segment_head_decode(data, &file->head, err) != RK_OK)
 		return error_wrap(err, "%s", path);
 	return RK_OK;
 }
@@ -161,10 +165,9 @@ load_file(struct log_files *f, const char *path, const char *name,
 	if (mode != LOG_FILES_LOOK)
 		rc = file_sync_and_drop(fd, err);
 	if (rc == RK_OK)
-		rc = read_head(path, fd, &file.head, err);
+		rc = read_head(path, fd, &file, err);
 	file_close(fd);
-	file.is_headless = rc == RK_CORRUPT && mode == LOG_FILES_SALVAGE;
-	if (rc != RK_OK && !file.is_headless)
+	if (rc != RK_OK && !(file.is_headless && mode == LOG_FILES_SALVAGE))
 		return rc;
 	memcpy(file.name, name, strlen(name) + 1);
 	file.seed = segment_seed(file.head.id);

@@ -541,14 +541,29 @@ lacks_newest_file(const struct log_salvage *s)
 	return count == 0;
 }
 
+/* Whether the disk cannot read the place where the log would go on. */
+static bool
+is_end_unreadable(const struct scan *c)
+{
+	uint8_t data[RECORD_HEAD_BYTES];
+	struct rk_error ignored;
+	bool is_unreadable;
+	size_t got;
+
+	return c->s->reader.is_unreadable &&
+	       (c->pending_count > 0 ||
+		file_read_around(c->s->reader.fd, data, sizeof data, c->next_at,
+				 &got, &is_unreadable, &ignored) ||
+		is_unreadable);
+}
+
 /* Find out where the log ended, after all records were read. */
 static enum rk_code
 find_end(struct scan *c, struct rk_error *err)
 {
 	struct log_salvage *s = c->s;
-	const struct log_note *note = &s->begun.note;
-	bool is_lost = c->is_sealed || s->reader.is_unreadable;
-	bool is_closed;
+	struct log_note *note = &s->begun.note;
+	bool is_lost = c->is_sealed || is_end_unreadable(c);
 
 	s->ending = c->has_end ? LOG_ENDING_DOUBTFUL : LOG_ENDING_TORN;
 	if (c->pending_count > 0 && (c->pending_batch <= note->batch ||
@@ -562,15 +577,17 @@ find_end(struct scan *c, struct rk_error *err)
 		is_lost = true;
 	}
 	is_lost |= c->gap_bytes > 0 || lacks_newest_file(s);
-	is_closed = note->is_closed && s->batch <= note->batch + 1 &&
-		    c->pending_batch <= note->batch + 1;
-	if (is_closed &&
+	/* Only an older version writes to a log without a new note. */
+	if (note->is_closed &&
+	    (s->batch > note->batch + 1 || c->pending_batch > note->batch + 1))
+		*note = (struct log_note){.batch = note->batch};
+	if (note->is_closed &&
 	    (is_before(s->last, note->last) || is_before(note->last, s->last)))
 		note_gap(c, ANY_BYTES, note->batch);
 	if (c->gap_bytes > 0 && note->has_state &&
-	    (is_closed || c->gap_batch <= note->batch))
+	    (note->is_closed || c->gap_batch <= note->batch))
 		end_at(c, note->last);
-	if (is_closed)
+	if (note->is_closed)
 		s->ending = LOG_ENDING_KNOWN;
 	else if (is_lost)
 		s->ending = LOG_ENDING_LOST;
@@ -722,6 +739,8 @@ log_salvage_state(const struct log_salvage *s)
 		state.missing_to = state.had.index;
 	else
 		state.missing_to = state.whole.index + 1;
+	state.was_idle = s->begun.note.has_state &&
+			 !is_before(s->begun.note.last, state.whole);
 	/* The vote in a term that only entries show is not known. With its own
 	 * vote, the member gives none to others. */
 	if (state.hard_state.term < state.had.term)

@@ -32,6 +32,7 @@ enum log_ending {
 struct log_salvaged {
 	enum log_ending ending;
 	bool has_vote; /* Term and vote are certain, not only the last seen. */
+	bool was_idle; /* Nothing shows a write after the last note. */
 	struct hard_state hard_state;
 	rk_index commit;      /* Entries up to here are committed. */
 	struct log_end had;   /* The log reached at least this far. */

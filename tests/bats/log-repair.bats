@@ -77,6 +77,22 @@ says() { # ID TEXT
 	diff -r before "$RAFT_CLUSTER_DIR/1/log"
 }
 
+@test "log repair: a member alone that was busy does not go on without its end" {
+	local dir=$RAFT_CLUSTER_DIR/1
+	cluster_start 1
+	raft-append --print=none first
+	cp "$dir/log.begun" early
+	raft-append --print=none <lines
+	wait_for grep -qF 'line 60.' "$dir/machine/history.ndjson"
+	raft-status --wait=healthy
+	raft-cluster kill 1
+	# It never paused, so its note is old; the checkpoints are not.
+	dd if=early of="$dir/log.begun" bs=64 count=1 conv=notrunc status=none
+	rm "$dir"/log/*.seg
+	run ! raft-cluster restart 1
+	grep -q 'entries from [0-9]* on may be lost' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
 @test "log repair: members that are all damaged give one another what they lack" {
 	SAFE=1 fill_and_stop 3
 	spoil_both 1 'line 10.'
@@ -123,6 +139,20 @@ says() { # ID TEXT
 	raft-cluster restart 2
 	all_are_whole
 	grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "log repair: a torn write does not wait for ever for a member that is gone" {
+	cluster_start 3 --heartbeat-interval=20ms --election-timeout-min=100ms \
+		--election-timeout-max=150ms --sync=off
+	raft-status --wait=healthy
+	raft-cluster down
+	# As after member 3 has said that it has more.
+	echo '{"index":5000,"term":4000,"debt":2}' >"$RAFT_CLUSTER_DIR/1/put-back"
+	cp "$RAFT_CLUSTER_DIR"/{1,2}/put-back
+	raft-cluster restart 1
+	raft-cluster restart 2
+	raft-append --print=none more
+	grep -q 'no leader has sent what the torn write' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
 @test "log repair: a member that has lost both copies of its vote says what to do" {

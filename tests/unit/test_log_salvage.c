@@ -341,6 +341,50 @@ vote_is_lost_with_both_of_its_copies(void **state)
 	assert_false(salvage(l).has_vote);
 }
 
+/* The first released version does not touch the note. */
+static void
+note_of_a_closed_log_that_went_on_is_stale(void **state)
+{
+	struct life *l = *state;
+	struct bytes note = {0};
+	char path[256];
+	uint64_t at;
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	vote(l, 2);
+	write_some(l, 1);
+	store_close_log(&l->f);
+	store_read_file(path, &note);
+	store_reopen(&l->f);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	store_write_file(path, &note);
+	bytes_close(&note);
+	clear_newest(l, at, at + 8);
+	assert_false(salvage(l).has_vote);
+}
+
+static void
+segment_of_a_newer_format_is_refused(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	char path[256];
+
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	bytes_put_u32(data.data + 8, STORE_FORMAT + 1);
+	bytes_put_u32(data.data + 124, crc32c(0, data.data, 124));
+	store_write_file(path, &data);
+	bytes_close(&data);
+	assert_int_equal(log_salvage_open(l->f.dir, &l->f.id, &l->snapshot,
+					  &l->salvage, &l->f.err),
+			 RK_CORRUPT);
+}
+
 static void
 last_write_is_lost_only_if_it_was_proven(void **state)
 {
@@ -517,6 +561,8 @@ main(void)
 		TEST(lost_truncation_brings_no_entry_back),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
+		TEST(note_of_a_closed_log_that_went_on_is_stale),
+		TEST(segment_of_a_newer_format_is_refused),
 		TEST(last_write_is_lost_only_if_it_was_proven),
 		TEST(repair_that_a_crash_ended_is_done_again),
 		TEST(random_damage_is_repaired_with_the_right_entries),
