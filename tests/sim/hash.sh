@@ -13,12 +13,12 @@ trap 'rm -rf "$dir"' EXIT
 
 # What happened in each seed, and its hash; or why it failed.
 histories() { # SIM-RUN
-	"$1" --seed=1 --steps=2000 --count=$seeds | grep -E '^(not )?ok|, event '
+	"$1" --seed=1 --steps=2000 --count="$seeds" | grep -E '^(not )?ok|, event '
 }
 
 failed=0
 same() { # NUMBER SENTENCE FILE
-	if [ "$(grep -c '^ok' "$dir/first")" -eq $seeds ] &&
+	if [ "$(grep -c '^ok' "$dir/first")" -eq "$seeds" ] &&
 		cmp -s "$dir/first" "$dir/$3"; then
 		echo "ok $1 - $2"
 	else
