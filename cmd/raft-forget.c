@@ -6,9 +6,16 @@
 #include "cmd_progress.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
+
+/* How long to wait for the members' disks, and between two looks at them. */
+#define FREEING_MS      5000
+#define FREEING_LOOK_MS 50
+
+#define WHY_BYTES 128
 
 enum {
 	OPTION_BEFORE = 0x2000,
@@ -146,6 +153,57 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 	return rc;
 }
 
+/* Why the member has not given back the space of the entries before `first`;
+ * NULL if it has. Older versions do not tell. */
+static const char *
+why_not_freed(const struct rk_member_status *m, rk_index first,
+	      char text[WHY_BYTES])
+{
+	if (!m->reachable)
+		return "a connection to the cluster";
+	if (rk_member_value(m, "kept", text, WHY_BYTES) &&
+	    strtoull(text, NULL, 10) < first)
+		return strcmp(m->disk, "full") == 0
+			       ? "free space for the entries that it lacks"
+			       : "the entries that it lacks";
+	return rk_member_value(m, "freeing", text, WHY_BYTES) ? text : NULL;
+}
+
+/* Wait a little until the members have the space back, so that the next command
+ * finds it. Then name those that have not. */
+static void
+await_space(struct cmd *c, struct rk_client *client, rk_index first,
+	    struct cmd_signals *signals)
+{
+	uint64_t until_ms = cmd_now_ms() + FREEING_MS;
+	const struct rk_member_status *m;
+	struct rk_cluster_status *s;
+	struct rk_error ignored;
+	char text[WHY_BYTES];
+	const char *why;
+	bool waits = true;
+
+	while (waits && signals->count == 0 &&
+	       rk_client_status(client, &s, &ignored) == RK_OK) {
+		waits = false;
+		for (m = s->members; m < s->members + s->count; m++)
+			waits |= m->reachable && cmd_now_ms() < until_ms &&
+				 why_not_freed(m, first, text) != NULL;
+		for (m = s->members; m < s->members + s->count; m++) {
+			why = why_not_freed(m, first, text);
+			if (!waits && m->id != 0 && why != NULL)
+				cmd_note(c,
+					 "member %" PRIu64 " has not freed the "
+					 "space yet: it waits for %s",
+					 m->id, why);
+		}
+		rk_cluster_status_free(s);
+		if (waits)
+			cmd_nap(FREEING_LOOK_MS);
+		cmd_signals_take(signals);
+	}
+}
+
 static enum rk_code
 forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
        bool asks, struct cmd_signals *signals, struct rk_error *err)
@@ -183,6 +241,8 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 				    ? "the data are erased"
 				    : "the entries are forgotten");
 	cmd_forget_print(c, what, &f, what->dry_run);
+	if (!what->dry_run && what->erase_count == 0 && f.first > 1)
+		await_space(c, client, f.first, signals);
 	return RK_OK;
 }
 

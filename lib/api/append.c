@@ -285,7 +285,9 @@ propose_group(struct node *n)
 
 	a->lines.len = 0;
 	reserve_lines(a);
-	while (joins(a->pending.head, a->lines.len)) {
+	while (joins(a->pending.head, a->lines.len) &&
+	       (!count ||
+		a->pending.head->is_squeezed == group.head->is_squeezed)) {
 		w = wait_list_pop(&a->pending);
 		w->first = first + count;
 		w->term = core_term(n->core);
@@ -376,7 +378,7 @@ append_propose(struct node *n)
 	a->gather.until_us = 0;
 	a->pending_bytes = 0;
 	while ((w = a->pending.head)) {
-		is_short = space_refuses(n, why);
+		is_short = !w->is_squeezed && space_refuses(n, why);
 		if (is_short && waits_for_space(n, w))
 			return;
 		if (!node_is_leader(n)) {

@@ -29,6 +29,7 @@ struct append_wait {
 	 * known. */
 	size_t group_bytes;
 	enum append_room room;
+	bool is_squeezed; /* Full disks take it, too: see keep_keys.c. */
 	uint64_t came_ms;
 	uint64_t count;
 	uint64_t token;

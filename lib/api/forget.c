@@ -19,7 +19,7 @@
 #include "node/reply.h"
 #include "node/scrub.h"
 #include "snapshots/erase.h"
-#include "snapshots/snapshots.h"
+#include "snapshots/reclaim.h"
 
 /* Bytes to read from the history at a time, and in one pass: the member has
  * other work as well. */
@@ -37,10 +37,6 @@
 #define AGE_PART      100
 #define AGE_PAUSE_MS  10000
 #define RETRY_MS      10000
-
-/* How much of the disk may hold what is forgotten, compared with what is kept.
- */
-#define WAITING_PART 8
 
 /* Time between attempts to forget while damage is in the way. */
 #define MEND_MS 1000
@@ -253,7 +249,8 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
 		if (!rc && !c->dry_run)
-			rc = keep_keys(n, first, err);
+			rc = keep_keys(n, first, c->request != NULL,
+				       &c->needs_time, err);
 		if (rc && !c->request && keep_keys_until(n))
 			c->until_ms = n->now_ms + OWN_MS; /* It goes on. */
 		if (!rc)
@@ -491,6 +488,7 @@ forget_applied(struct node *n)
 	struct history *h = machine_history(n->machine);
 	struct beginning told, kept;
 	struct snapshot_meta meta;
+	uint64_t bytes;
 
 	/* The newest configuration keeps the fewest entries. */
 	if (n->addresses.kept.index <= history_first(h) || n->apply.is_paused ||
@@ -500,18 +498,9 @@ forget_applied(struct node *n)
 	told = members_at(n, meta.configuration.index)->kept;
 	if (told.index <= history_first(h) || !find_beginning(n, &told, &kept))
 		return;
-	n->forgetting.waiting += kept.offset - history_beginning(h)->offset;
+	bytes = kept.offset - history_beginning(h)->offset;
 	history_forget(h, &kept);
 	trace_line(n->trace, TRACE_INFO, "forgot the entries before %" PRIu64,
 		   kept.index);
-	/* The disk gets the space back behind the next snapshot. While entries
-	 * keep coming, one that is only due may wait for long. */
-	if (n->forgetting.waiting <
-		    (history_bytes(h) - kept.offset) / WAITING_PART &&
-	    n->settings.core.snapshot_logs_since_last) {
-		snapshot_due(n);
-		return;
-	}
-	n->forgetting.waiting = 0;
-	snapshot_wanted(n);
+	reclaim_begin(n, bytes);
 }

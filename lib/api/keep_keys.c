@@ -20,6 +20,13 @@
 #define COPIES_MOST  1000
 #define COPIES_BYTES (4U << 20)
 
+/* On full disks, copies may have this part of a segment, 512 KiB. Each log has
+ * reserved 1 MiB more than may be under way, so a majority can store them. */
+#define SQUEEZE_PART 128
+
+/* What a copy takes in the log, at most, besides the line that is copied. */
+#define COPY_MORE_BYTES 256
+
 rk_index
 keep_keys_until(const struct node *n)
 {
@@ -46,7 +53,7 @@ keep_keys_is_worth_it(const struct node *n, rk_index first)
 /* Append a copy of the entry, which nobody writes at this moment. */
 static void
 copy(struct node *n, const struct line *line, struct slice key,
-     const struct key_entry *entry)
+     const struct key_entry *entry, bool is_squeezed)
 {
 	struct append_wait *w = append_wait_new(&n->appends->spare);
 	struct append_body *b = &w->body;
@@ -61,12 +68,42 @@ copy(struct node *n, const struct line *line, struct slice key,
 	b->keys.time_ms = line->time_ms;
 	b->keys.ttl_ms = entry->ttl_ms;
 	b->keys.was = entry->index;
+	w->is_squeezed = is_squeezed;
 	append_admit(n, w);
+}
+
+/* Count a copy of `line` against what full disks have left. If there is no room
+ * for it, say how much can be forgotten without copies. */
+static enum rk_code
+squeeze(struct node *n, const struct keys *keys, const struct line *line,
+	const char *why, struct rk_error *err)
+{
+	uint64_t bytes = n->forgetting.squeezed + line->len + COPY_MORE_BYTES;
+	rk_index oldest = line->index;
+	struct key_entry entry;
+	struct slice key;
+	size_t i;
+
+	if (bytes <= n->segment_bytes / SQUEEZE_PART && bytes <= n->disk.room) {
+		n->forgetting.squeezed = bytes;
+		return RK_OK;
+	}
+	for (i = 0; i < keys_rows(keys); i++)
+		if (keys_row(keys, i, &key, &entry) && entry.at < oldest)
+			oldest = entry.at;
+	error_set(err, RK_REJECTED,
+		  "%s: no room to copy the newest entries of keys, which stay",
+		  why);
+	return error_hint(err,
+			  "first forget only those before entry %" PRIu64
+			  ", or free some space there",
+			  oldest);
 }
 
 /* Look at the next rows, and copy entries before k->first. */
 static enum rk_code
-copy_some(struct node *n, const struct keys *keys, struct rk_error *err)
+copy_some(struct node *n, const struct keys *keys, bool asks, bool *may_come,
+	  struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
 	const struct claims *claims = &n->appends->claims;
@@ -77,7 +114,11 @@ copy_some(struct node *n, const struct keys *keys, struct rk_error *err)
 	struct slice key;
 	struct line line;
 	size_t bytes, rows, copies = append_copies(n, &bytes);
+	char why[256];
+	bool is_short = space_refuses(n, why);
 
+	if (!is_short)
+		n->forgetting.squeezed = 0;
 	for (rows = 0; !rc && rows < PASS_ROWS && k->row < keys_rows(keys) &&
 		       copies < COPIES_MOST && bytes < COPIES_BYTES;
 	     rows++, k->row++) {
@@ -89,8 +130,12 @@ copy_some(struct node *n, const struct keys *keys, struct rk_error *err)
 			continue; /* It gets a newer entry. */
 		rc = line_cursor_read(&cursor, n, entry.at, true, &line, &text,
 				      err);
+		if (!rc && is_short && asks) {
+			rc = squeeze(n, keys, &line, why, err);
+			*may_come = !rc || copies > 0;
+		}
 		if (!rc)
-			copy(n, &line, key, &entry);
+			copy(n, &line, key, &entry, is_short && asks);
 		copies++;
 		bytes += line.len;
 	}
@@ -99,7 +144,8 @@ copy_some(struct node *n, const struct keys *keys, struct rk_error *err)
 }
 
 enum rk_code
-keep_keys(struct node *n, rk_index first, struct rk_error *err)
+keep_keys(struct node *n, rk_index first, bool asks, bool *may_come,
+	  struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
 	const struct keys *keys = key_table(n);
@@ -108,8 +154,12 @@ keep_keys(struct node *n, rk_index first, struct rk_error *err)
 		return RK_OK;
 	if (k->first != first)
 		*k = (struct keeping){.first = first};
-	if (keys && append_is_up_to_date(n) && copy_some(n, keys, err))
+	if (keys && append_is_up_to_date(n) &&
+	    copy_some(n, keys, asks, may_come, err)) {
+		if (!*may_come)
+			*k = (struct keeping){.first = 0};
 		return err->code;
+	}
 	if (keys && k->row == keys_rows(keys)) {
 		if (!k->is_found) {
 			*k = (struct keeping){.first = 0};

@@ -10,9 +10,11 @@
 #include "node/node.h"
 
 /* Whether no key has its newest entry before `first`, so that all these may be
- * forgotten. If not, some are copied; ask again in the next pass. */
-RK_CHECKED enum rk_code keep_keys(struct node *n, rk_index first,
-				  struct rk_error *err);
+ * forgotten. If not, some are copied; ask again in the next pass, unless
+ * `*may_come` is set to false. If a person `asks`, a few copies are made even
+ * though the disks are full. */
+RK_CHECKED enum rk_code keep_keys(struct node *n, rk_index first, bool asks,
+				  bool *may_come, struct rk_error *err);
 
 /* The entry for which keep_keys() has been asked and that is not reached yet;
  * 0: none. A later one would never be reached, as copies make the log longer.

@@ -17,6 +17,7 @@
 #include "node/put_back.h"
 #include "node/reply.h"
 #include "node/scrub.h"
+#include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
 
 /* Time limit for the status of another member. */
@@ -217,6 +218,7 @@ add_fullness(json_t *o, const struct node *n)
 	json_object_set_new(
 		o, "disk_warning",
 		text_or_null(fullness_warns(n, text) ? text : NULL));
+	json_object_set_new(o, "freeing", text_or_null(reclaim_waits_for(n)));
 }
 
 /* Until when others trust this member, and a warning if that is soon though it

@@ -183,9 +183,33 @@ struct copies {
 struct forgetting {
 	uint64_t next_ms; /* Not before this time. */
 	bool is_told;     /* The trace says why it is not obeyed. */
-	uint64_t waiting; /* Bytes forgotten since a snapshot was wanted. */
 	uint64_t mend_ms; /* Damage is in the way: look again then. */
 	struct keeping keeping;
+	uint64_t squeezed; /* Bytes of copies since the disks are full. */
+};
+
+/* The space of forgotten entries: snapshots/reclaim.c. */
+enum reclaim_stage {
+	RECLAIM_NOTHING,
+	RECLAIM_SNAPSHOT,
+	RECLAIM_MEMBERS,
+	RECLAIM_LOG,
+	RECLAIM_RESERVE,
+};
+
+struct reclaiming {
+	enum reclaim_stage stage;
+	rk_index first; /* The entries before this one go in this round... */
+	bool is_behind; /* ...and no snapshot is without all forgotten ones. */
+	bool is_tight;       /* The disk is full, so the reserve is used. */
+	uint64_t in_history; /* Bytes forgotten since a snapshot was wanted... */
+	uint64_t in_log;     /* ...and since the log was compacted for them. */
+	uint64_t retry_ms;   /* When to try the snapshot again; or 0. */
+	uint64_t until_ms;   /* When this stage stops waiting. */
+	uint64_t header_bytes; /* About those of the last snapshot. */
+	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
+	uint64_t refill_ms;    /* It gets more, but not before this time. */
+	bool is_busy;          /* The janitor does that now. */
 };
 
 /* Data that are being erased: snapshots/erase.c. */
@@ -365,6 +389,7 @@ struct node {
 	struct copies copies;
 	struct leasing leasing;
 	struct forgetting forgetting;
+	struct reclaiming reclaim;
 	struct erasing erasing;
 
 	rk_id known_leader; /* As in the trace. */

@@ -35,7 +35,8 @@ heard_ms(const struct node *n)
 bool
 space_is_out(const struct node *n)
 {
-	return n->disk.full || n->apply.is_unwritten || n->apply.is_unreceived;
+	return n->disk.full || n->apply.is_unwritten ||
+	       n->apply.is_unreceived || n->reclaim.is_tight;
 }
 
 void

@@ -24,7 +24,7 @@ struct space {
 };
 
 /* Whether this member's disk is full: for its log, its history, or a snapshot
- * that it needs. */
+ * that it needs; also while it frees a full disk. */
 bool space_is_out(const struct node *n);
 /* Set `*state`, for one of these, to `is_full`, and trace it if it has
  * changed. */

@@ -40,6 +40,7 @@
 #include "server/server.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
+#include "snapshots/reclaim.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
 
@@ -171,6 +172,7 @@ server_end(struct node *n)
 	scrub_tick(n);
 	erase_tick(n);
 	forget_applied(n); /* If it had to wait for the erasing. */
+	reclaim_tick(n);
 	snapshot_tick(n);
 	/* Last, as any call above may have stepped the core. */
 	disk_submit(n);
@@ -205,6 +207,7 @@ find_timeout_us(struct node *n)
 	deadline = sooner(deadline, readback_deadline_ms(n));
 	deadline = sooner(deadline, scrub_deadline_ms(n));
 	deadline = sooner(deadline, erase_deadline_ms(n));
+	deadline = sooner(deadline, reclaim_deadline_ms(n));
 	deadline = sooner(deadline, changes_deadline_ms(n));
 	deadline = sooner(deadline, handover_deadline_ms(n));
 	deadline = sooner(deadline, join_deadline_ms(n));

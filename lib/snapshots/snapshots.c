@@ -23,6 +23,7 @@
 #include "snapshots/fetch.h"
 #include "snapshots/installs.h"
 #include "snapshots/next_part.h"
+#include "snapshots/reclaim.h"
 #include "snapshots/snapshots.h"
 
 /* Snapshots to keep: the newest, and one more in case that is damaged. */
@@ -172,10 +173,14 @@ done_take(struct job *job)
 		 * later sync would report success: this member must end. */
 		if (!t->synced && t->rc != RK_REJECTED)
 			node_fail(n, &t->err);
-		else if (t->rc)
-			trace_line(n->trace, TRACE_ERROR, "%s", t->err.text);
-		else
+		else if (!t->rc)
 			note_taken(n, t);
+		else if (!n->reclaim.is_tight) /* Then it is tried often. */
+			trace_line(n->trace, TRACE_ERROR, "%s", t->err.text);
+		reclaim_taken(n, &t->header,
+			      t->rc         ? &t->err
+			      : t->prune_rc ? &t->prune_err
+					    : NULL);
 		for (i = 0; i < t->request_count; i++)
 			answer(n, t, t->requests[i]);
 	}
@@ -238,7 +243,9 @@ describe_wanted(struct node *n)
 	if (machine_is_pending(n->machine) || erase_is_due(n) ||
 	    machine_applied(n->machine) != status.applied)
 		return;
-	if (status.applied == status.snapshot.last.index) {
+	/* The same one is taken again if older files could not be removed. */
+	if (status.applied == status.snapshot.last.index &&
+	    !reclaim_needs_snapshot(n)) {
 		answer_at_once(n);
 		return;
 	}
@@ -281,6 +288,7 @@ take(struct node *n)
 	t->is_lost = &n->writeback.is_lost;
 	t->is_damaged = &n->readback.is_damaged;
 	t->header = s->due;
+	reclaim_make_room(n);
 	t->rc = history_flush(history, &t->err);
 	if (!t->rc && t->header.begin.index > 1)
 		t->rc = next_part_begin(n, &t->err);
@@ -337,6 +345,7 @@ snapshot_replaced(struct node *n)
 	snapshot_header_close(&s->due);
 	s->synced = 0;
 	s->wanted = s->urgent = s->waiting_count > 0;
+	reclaim_replaced(n);
 }
 
 void
@@ -425,7 +434,7 @@ discard(struct node *n)
 	d->node = n;
 	d->dir = n->dir;
 	d->count = s->spent_count;
-	d->removes = erase_is_unfinished(n, &ignored);
+	d->removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
 	d->files = mem_dup(s->spent, d->count * sizeof *d->files);
 	janitor_submit(n->janitor, &d->job);
 }
@@ -507,6 +516,20 @@ snapshot_handle(struct node *n, struct inbound_request *r, const char *id)
 		fetch_list(n, r);
 }
 
+/* While the history is unread, a snapshot removes no older one. So one that is
+ * meant to remove what is forgotten or erased has to wait. */
+static bool
+awaits_reading(struct node *n)
+{
+	rk_index ignored;
+
+	if (!history_is_unread(machine_history(n->machine)) ||
+	    !(reclaim_needs_snapshot(n) || erase_is_unfinished(n, &ignored)))
+		return false;
+	n->readback.is_awaited = true;
+	return true;
+}
+
 void
 snapshot_tick(struct node *n)
 {
@@ -520,6 +543,6 @@ snapshot_tick(struct node *n)
 		return;
 	if (s->wanted)
 		describe_wanted(n);
-	if (s->due.meta.last.index && !may_wait(n))
+	if (s->due.meta.last.index && !may_wait(n) && !awaits_reading(n))
 		take(n);
 }

@@ -16,10 +16,13 @@
 #define NAME_BYTES 64
 #define ENDING     ".ndjson"
 
-/* What is left of a file gets no hole before it has so many bytes that are not
- * needed: whoever looks at the files should find lines. Only the first history
- * of a member is ever that long. */
-#define HOLE_LEAST_BYTES (UINT64_C(64) << 20)
+/* Whoever looks at the files should find lines. So what is left of a file gets
+ * a hole only for this many bytes that are not needed; or for HOLE_LEAST_BYTES,
+ * if these are much compared with what is kept; or on a disk that is almost
+ * full. */
+#define HOLE_BYTES       (UINT64_C(64) << 20)
+#define HOLE_LEAST_BYTES (UINT64_C(4) << 20)
+#define HOLE_KEPT_PART   4
 
 struct file {
 	rk_index index;
@@ -302,6 +305,22 @@ history_files_sync(const char *dir, struct rk_error *err)
 	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
 }
 
+static bool
+is_worth_a_hole(const char *dir, uint64_t from, uint64_t offset)
+{
+	uint64_t bytes = offset - from, free_bytes, disk_bytes, end;
+	struct rk_error ignored;
+
+	if (offset <= from)
+		return false;
+	if (bytes >= HOLE_BYTES || (file_space(dir, &free_bytes, &disk_bytes) &&
+				    free_bytes < HOLE_BYTES))
+		return true;
+	return bytes >= HOLE_LEAST_BYTES &&
+	       history_files_end(dir, &end, &ignored) == RK_OK &&
+	       offset + bytes * HOLE_KEPT_PART >= end;
+}
+
 /* Give back the space that the file has before `offset`. */
 static enum rk_code
 make_hole(const struct files *files, size_t i, uint64_t offset,
@@ -312,8 +331,6 @@ make_hole(const struct files *files, size_t i, uint64_t offset,
 	enum rk_code rc;
 	int fd;
 
-	if (offset < f->offset + HOLE_LEAST_BYTES)
-		return RK_OK;
 	path = file_path(files->dir, f->name);
 	rc = file_open(path, FILE_WRITE, &fd, err);
 	mem_free(path);
@@ -341,7 +358,8 @@ history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
 		find(&files, offset, UINT64_MAX, &first, &behind);
 		for (i = 0; i < first && rc == RK_OK; i++)
 			rc = remove_one(&files, i, err);
-		if (rc == RK_OK)
+		if (rc == RK_OK &&
+		    is_worth_a_hole(dir, files.items[first].offset, offset))
 			rc = make_hole(&files, first, offset, err);
 	}
 	files_close(&files);

@@ -539,9 +539,7 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 	enum rk_code rc;
 
 	rc = find_oldest_kept(dir, keep, least, &oldest, &newest, &found, err);
-	if (rc != RK_OK || !found)
-		return rc;
-	for (i = 0; i < LEN(endings) && rc == RK_OK; i++) {
+	for (i = 0; i < LEN(endings) && rc == RK_OK && found; i++) {
 		rc = list_ends(dir, endings[i], &ends, &count, err);
 		if (rc != RK_OK)
 			return rc;

@@ -47,9 +47,9 @@ make_larger() { # MEGABYTES DIR
 
 start_on_small_disks() { # MEGABYTES [OPTION...]
 	local id dir
-	cluster_start 3 "${@:2}"
+	cluster_start "${MEMBERS:-3}" "${@:2}"
 	raft-cluster kill all
-	for id in 1 2 3; do
+	for id in $(seq "${MEMBERS:-3}"); do
 		dir=$RAFT_CLUSTER_DIR/$id
 		mv "$dir" "$BATS_TEST_TMPDIR/$id"
 		mkdir "$dir"
@@ -62,10 +62,11 @@ start_on_small_disks() { # MEGABYTES [OPTION...]
 
 # A cluster on small disks, and lines until they are full: those of `in`, of
 # which `acked` has the indexes.
-start_full() { # MEGABYTES
+start_full() { # MEGABYTES [KEY]
 	local id
 	# If another one leads meanwhile, it is unknown what became of some lines.
 	start_on_small_disks "$1" --election-timeout-min=2s --election-timeout-max=3s
+	[ -z "${2:-}" ] || raft-append --print=none -k "$2" value
 	seq -f '%0999.0f' 100000 >"$BATS_TEST_TMPDIR/in"
 	run -7 --separate-stderr raft-append --print=index \
 		<"$BATS_TEST_TMPDIR/in"
@@ -134,17 +135,78 @@ has_looked() { # ID
 	[ "$(field_of "$1" disk_free_bytes)" != null ]
 }
 
-@test "full disks: entries can be forgotten" {
-	start_full 60
-	curl -sS "$(url_of 1)/v1/forget" -d '{"before_index":100}' |
-		jq -e '.first == 100'
-	wait_for forgot 1
-	wait_for forgot 2
-	wait_for forgot 3
+has_free() { # MEGABYTES ID...
+	local id
+	for id in "${@:2}"; do
+		[ "$(df -m --output=avail "$RAFT_CLUSTER_DIR/$id" | tail -n 1)" -ge "$1" ] ||
+			return
+	done
 }
 
-forgot() { # ID
-	[ "$(field_of "$1" kept)" -eq 100 ]
+# The log finds no space here, and the oldest entry has to be copied.
+@test "full disks: forgetting frees them, and the newest entry of a key stays" {
+	start_full 80 old-key
+	raft-forget --yes --keep=2MiB
+	wait_for has_free 5 1 2 3
+	wait_for raft-append --print=none after
+	[ "$(raft-dump --raw -k old-key)" = value ]
+	# It can be done again.
+	wait_for has_reserve 1 2 3
+}
+
+has_reserve() { # ID...
+	local id
+	for id; do
+		[ "$(du -m "$RAFT_CLUSTER_DIR/$id/reserve" | cut -f 1)" -ge 24 ] || return
+	done
+}
+
+# The log has room here, and the history has not: its lines are in memory.
+@test "full disks: forgetting frees one whose history is not written" {
+	local dir=$RAFT_CLUSTER_DIR/1
+	MEMBERS=1 start_on_small_disks 200
+	seq -f '%09999.0f' 1200 | raft-append --print=none
+	wait_for has_reserve 1
+	fill_up 1
+	seq -f '%09999.0f' 100 | raft-append --print=none || true
+	wait_for finds_full 1
+	raft-cluster kill 1
+	fill_up 1
+	raft-cluster up
+	raft-forget --yes --keep=1MiB
+	wait_for takes_less_than 4 "$dir/history"
+	wait_for raft-append --print=none after
+	raft-cluster kill 1
+	raft-dump --check "$dir"
+	raft-cluster up
+	[ "$(raft-dump --raw -n 1)" = after ]
+}
+
+@test "full disks: raft-forget says what it waits for" {
+	local dir=$RAFT_CLUSTER_DIR/1 key
+	MEMBERS=1 start_on_small_disks 200
+	seq -f '%09999.0f' 1200 | raft-append --print=none
+	key=$(seq 150000 | raft-append -1 -k large --print=index)
+	raft-append --print=none one two
+	wait_for has_reserve 1
+	# As on a disk that was full before there was a reserve.
+	rm "$dir/reserve"
+	fill_up 1
+	seq -f '%09999.0f' 100 | raft-append --print=none || true
+	wait_for finds_full 1
+	fill_up 1
+	run -7 --separate-stderr raft-forget --yes --before=$((key + 1))
+	[[ $stderr = *'member 1: disk full: no room to copy the newest entries'* ]]
+	[[ $stderr = *"first forget only those before entry $key,"* ]]
+	run -0 --separate-stderr raft-forget --yes --before="$key"
+	[[ $stderr = *'member 1 has not freed the space yet: it waits for '* ]]
+	wait_for waits_for_space 1
+	rm "$dir"/filler*
+	wait_for takes_less_than 4 "$dir/history"
+}
+
+waits_for_space() { # ID
+	[ "$(field_of "$1" freeing)" = 'free space for a snapshot' ]
 }
 
 has_less_free() { # ID MEGABYTES

@@ -185,6 +185,35 @@ status_of() { # ID PATH
 	wait_for keeps_at_most 1000
 }
 
+@test "forget: a quiet cluster gives the space back, and who cannot is named" {
+	local id
+	cluster_start 3
+	seq -f '%09999.0f' 800 | raft-append --print=none
+	raft-cluster kill 3
+	run -0 --separate-stderr raft-forget --yes --keep=100KiB
+	[[ $stderr == *'member 3 has not freed the space yet: it waits for a conn'* ]]
+	raft-cluster restart 3
+	for id in 1 2 3; do
+		wait_for takes_less_than 1 "$RAFT_CLUSTER_DIR/$id/history"
+		wait_for takes_less_than 1 "$RAFT_CLUSTER_DIR/$id/snapshot"
+	done
+}
+
+@test "forget: segments of the log go, also right after a start" {
+	local dir=$RAFT_CLUSTER_DIR/1
+	cluster_start 1 --sync=off
+	seq -f '%099999.0f' 700 | raft-append --print=none
+	raft-snapshot take
+	raft-cluster restart 1
+	[ -e "$dir/log/00000000000000000001.seg" ]
+	raft-forget --yes --keep=1MiB
+	wait_for takes_less_than 2 "$dir/history"
+	wait_for takes_less_than 2 "$dir/snapshot"
+	wait_for test ! -e "$dir/log/00000000000000000001.seg"
+	raft-cluster restart 1
+	[ "$(raft-dump --raw -n 1)" = "$(printf %099999d 700)" ]
+}
+
 teardown() {
 	rm -f "$BATS_TEST_TMPDIR/watch" # That ends watch_disk.
 	cluster_stop

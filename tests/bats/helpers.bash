@@ -96,6 +96,11 @@ compacted_by() { # ID INDEX
 	[ "$(field_of "$1" first)" -gt "$2" ]
 }
 
+# Whether PATH is there, and takes less disk space than that.
+takes_less_than() { # MEGABYTES PATH
+	[ -e "$2" ] && [ "$(du -sk "$2" | cut -f 1)" -lt $(($1 * 1024)) ]
+}
+
 # Whether the list of members ends with TEXT, as "2 of 3, 3 up".
 quorum_is() { # TEXT
 	[ "$(raft-member list | tail -n 1)" = "quorum $1" ]

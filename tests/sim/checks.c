@@ -241,6 +241,9 @@ checks_are_equal(void)
 		    core_commit(h->node->core) != applied ||
 		    !key_table(h->node))
 			return false;
+		/* That must end, and changes the older snapshot until then. */
+		if (h->node->reclaim.stage != RECLAIM_NOTHING)
+			return false;
 	}
 	return true;
 }

@@ -1,0 +1,290 @@
+/* reclaim.c - give the space of forgotten entries back, also on a full disk.
+ *
+ *   NOTHING  --entries were forgotten--> SNAPSHOT  take one without them
+ *   SNAPSHOT --taken-------------------> MEMBERS   others may need the log
+ *   MEMBERS  --they have the entries---> LOG       remove its old segments
+ *   LOG      --removed-----------------> RESERVE   make DIR/reserve again
+ *   RESERVE  --made--------------------> NOTHING */
+
+#include "snapshots/reclaim.h"
+
+#include "base/mem.h"
+#include "core/configuration.h"
+#include "snapshots/snapshots.h"
+#include "store/log_writer.h"
+
+#define RESERVE "reserve"
+
+/* Pause before a snapshot is tried again, and between looks at the log. */
+#define RETRY_MS 200
+#define LOOK_MS  20
+
+/* The longest wait for other members, and for the log's files to go. */
+#define PATIENCE_MS 3000
+
+/* Pause after the disk had no space for all of the reserve. */
+#define REFILL_MS 10000
+
+/* With the setting `keep`, how much of the disk may hold what is forgotten,
+ * compared with what is kept. */
+#define WAITING_PART 8
+
+/* ---- the reserve ---- */
+
+struct reserve_job {
+	struct job job;
+	struct node *node;
+	char *path;
+	uint64_t step;
+	uint64_t wanted;
+	uint64_t bytes; /* That the file has. */
+};
+
+/* The reserve grows in steps of 1 MiB, with the usual size of a segment. */
+static uint64_t
+step_bytes(const struct node *n)
+{
+	return n->segment_bytes / 64;
+}
+
+/* 24 steps are for what is waiting when a disk is full: the lines that were
+ * under way and are not in the history yet, and as much for the log, which
+ * takes the first free blocks for its own reserve. A member that is full before
+ * the others holds up to 64 MiB of lines; a longer history is worth that. Then
+ * come two headers, as the older one is written again, and the checksums with
+ * 20 bytes a MiB. */
+static uint64_t
+wanted_bytes(const struct node *n)
+{
+	const struct history *h = machine_history(n->machine);
+	uint64_t kept = history_bytes(h) - history_beginning(h)->offset;
+	uint64_t step = step_bytes(n);
+	uint64_t more = kept / 4 < 56 * step ? kept / 4 : 56 * step;
+
+	if (kept < step)
+		return 0; /* There is next to nothing to give back. */
+	more += 2 * n->reclaim.header_bytes + (kept >> 15);
+	return (24 + more / step) * step;
+}
+
+/* Step by step, so that a part is had if there is no space for all. */
+static void
+run_reserve(struct job *job)
+{
+	struct reserve_job *j = (struct reserve_job *)job;
+	struct rk_error ignored;
+	uint64_t size = 0;
+	int fd;
+
+	if (file_open(j->path, FILE_CREATE, &fd, &ignored))
+		return;
+	while (j->bytes < j->wanted && !file_size(fd, &size, &ignored) &&
+	       !log_set_aside(fd, size > j->bytes ? size : j->bytes,
+			      j->bytes + j->step, &ignored))
+		j->bytes += j->step;
+	file_close(fd);
+}
+
+static void
+done_reserve(struct job *job)
+{
+	struct reserve_job *j = (struct reserve_job *)job;
+	struct reclaiming *r = &j->node->reclaim;
+
+	r->is_busy = false;
+	r->reserved = j->bytes;
+	if (j->bytes < j->wanted)
+		r->refill_ms = j->node->now_ms + REFILL_MS;
+	mem_free(j->path);
+	mem_free(j);
+}
+
+static void
+refill(struct node *n)
+{
+	struct reclaiming *r = &n->reclaim;
+	struct reserve_job *j;
+
+	if (r->is_busy || n->now_ms < r->refill_ms ||
+	    r->reserved >= wanted_bytes(n))
+		return;
+	r->is_busy = true;
+	j = mem_alloc(1, sizeof *j);
+	j->job.run = run_reserve;
+	j->job.done = done_reserve;
+	j->node = n;
+	j->path = file_path(n->dir, RESERVE);
+	j->step = step_bytes(n);
+	j->wanted = wanted_bytes(n);
+	janitor_submit(n->janitor, &j->job);
+}
+
+void
+reclaim_make_room(struct node *n)
+{
+	struct rk_error ignored; /* The snapshot fails, and is tried again. */
+	char *path;
+
+	if (!n->reclaim.is_tight)
+		return;
+	path = file_path(n->dir, RESERVE);
+	(void)!file_unlink(path, &ignored);
+	mem_free(path);
+}
+
+/* ---- the stages ---- */
+
+static void
+become(struct node *n, enum reclaim_stage stage)
+{
+	n->reclaim.stage = stage;
+	n->reclaim.retry_ms = 0;
+	n->reclaim.until_ms = n->now_ms + PATIENCE_MS;
+}
+
+void
+reclaim_begin(struct node *n, uint64_t bytes)
+{
+	const struct history *h = machine_history(n->machine);
+	const struct node_settings *s = &n->settings;
+	struct reclaiming *r = &n->reclaim;
+
+	if (r->stage == RECLAIM_NOTHING) {
+		become(n, RECLAIM_SNAPSHOT);
+		r->first = history_first(h);
+	}
+	if (r->stage == RECLAIM_SNAPSHOT)
+		r->is_tight = space_is_out(n);
+	r->is_behind = true;
+	r->in_history += bytes;
+	r->in_log += bytes;
+	/* The setting `keep` forgets a little every second. While entries keep
+	 * coming, a snapshot that is only due may wait for long. */
+	if ((s->keep_bytes || s->keep_ms) && !r->is_tight &&
+	    s->core.snapshot_logs_since_last &&
+	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
+				    WAITING_PART) {
+		snapshot_due(n);
+		return;
+	}
+	r->in_history = 0;
+	snapshot_wanted(n);
+}
+
+bool
+reclaim_needs_snapshot(const struct node *n)
+{
+	return n->reclaim.stage == RECLAIM_SNAPSHOT;
+}
+
+void
+reclaim_taken(struct node *n, const struct snapshot_header *h,
+	      const struct rk_error *err)
+{
+	struct reclaiming *r = &n->reclaim;
+
+	r->header_bytes = h->addresses.len + h->sessions.len + h->erased.len;
+	if (!err)
+		r->is_behind = h->begin.index <
+			       history_first(machine_history(n->machine));
+	if (!reclaim_needs_snapshot(n))
+		return;
+	if (err) {
+		r->retry_ms = n->now_ms + (r->is_tight ? RETRY_MS : 0);
+		if (err->code == RK_REJECTED)
+			space_note(n, &r->is_tight, true, err->text);
+		else
+			r->retry_ms = n->now_ms + REFILL_MS;
+	} else if (h->begin.index >= r->first) {
+		r->first = h->begin.index;
+		become(n, RECLAIM_MEMBERS);
+	}
+}
+
+void
+reclaim_replaced(struct node *n)
+{
+	n->reclaim.is_behind = false;
+	if (n->reclaim.stage != RECLAIM_NOTHING)
+		become(n, RECLAIM_LOG);
+}
+
+/* The log keeps entries behind a snapshot for members that lag, but not
+ * forgotten ones. Members that are about to get them are waited for: their
+ * disks may be too full for a snapshot. */
+static void
+drop_log(struct node *n)
+{
+	struct reclaiming *r = &n->reclaim;
+	struct log_end to = {.index = r->first - 1};
+	struct core_status s;
+	size_t i;
+
+	/* Only whole segments can go. */
+	if (r->is_tight || r->in_log >= n->segment_bytes / 2) {
+		core_status(n->core, &s);
+		for (i = 0; i < s.stream_count && n->now_ms < r->until_ms; i++)
+			if (s.streams[i].match < to.index &&
+			    !id_set_contains(&n->down, s.streams[i].peer))
+				return;
+		to.term = core_term_at(n->core, to.index);
+		if (to.index >= s.first)
+			snapshot_compact(n, to);
+		r->in_log = 0;
+	}
+	become(n, RECLAIM_LOG);
+}
+
+void
+reclaim_tick(struct node *n)
+{
+	struct reclaiming *r = &n->reclaim;
+
+	if (n->ending.fatal.code)
+		return;
+	if (r->stage == RECLAIM_SNAPSHOT && r->retry_ms &&
+	    n->now_ms >= r->retry_ms) {
+		r->retry_ms = 0;
+		snapshot_wanted(n);
+	}
+	if (r->stage == RECLAIM_MEMBERS)
+		drop_log(n);
+	if (r->stage == RECLAIM_LOG && !r->is_busy &&
+	    (snapshot_has_compacted(n) || n->now_ms >= r->until_ms)) {
+		become(n, RECLAIM_RESERVE);
+		if (r->is_tight)
+			r->reserved = r->refill_ms = 0;
+	}
+	if (r->stage == RECLAIM_RESERVE || !r->is_tight)
+		refill(n);
+	if (r->stage == RECLAIM_RESERVE && !r->is_busy) {
+		become(n, RECLAIM_NOTHING);
+		space_note(n, &r->is_tight, false, NULL);
+		if (r->is_behind)
+			reclaim_begin(n, 0);
+	}
+}
+
+uint64_t
+reclaim_deadline_ms(const struct node *n)
+{
+	const struct reclaiming *r = &n->reclaim;
+
+	if (r->stage == RECLAIM_MEMBERS || r->stage == RECLAIM_LOG)
+		return n->now_ms + LOOK_MS;
+	return r->retry_ms;
+}
+
+const char *
+reclaim_waits_for(const struct node *n)
+{
+	if (n->reclaim.stage == RECLAIM_NOTHING)
+		return NULL;
+	if (!reclaim_needs_snapshot(n))
+		return "old files to be removed";
+	if (history_is_unread(machine_history(n->machine)))
+		return "its history to be checked after the start";
+	return n->reclaim.is_tight && n->reclaim.retry_ms
+		       ? "free space for a snapshot"
+		       : "its next snapshot";
+}
