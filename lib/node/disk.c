@@ -17,6 +17,10 @@
 /* Pause after the next segment could not be prepared. */
 #define SEGMENT_RETRY_MS 10000
 
+/* When nothing was written for so long, a newer commit index is. That is just
+ * before the writer would prove the last batch, which this one does as well. */
+#define NOTE_MS (WRITER_IDLE_MS - 20)
+
 /* A chunk that an operation uses, until that is on disk. */
 struct held_chunk {
 	struct chunk *chunk;
@@ -165,6 +169,8 @@ disk_submit(struct node *n)
 	if (!q->count)
 		return;
 	writer_submit(n->writer, q->ops, q->count);
+	q->commit = q->ops[q->count - 1].commit;
+	q->submitted_ms = n->now_ms;
 	q->count = 0;
 }
 
@@ -177,12 +183,34 @@ submit_last(struct node *n, bool new_segment)
 
 	disk_submit(n);
 	writer_submit(n->writer, &op, 1);
+	n->disk.commit = op.commit;
+	n->disk.submitted_ms = n->now_ms;
 }
 
 void
 disk_note_commit(struct node *n)
 {
 	submit_last(n, false);
+}
+
+uint64_t
+disk_deadline_ms(const struct node *n)
+{
+	const struct disk_queue *q = &n->disk;
+
+	return q->durable == q->seq && q->commit < core_commit(n->core)
+		       ? q->submitted_ms + NOTE_MS
+		       : 0;
+}
+
+void
+disk_tick(struct node *n)
+{
+	uint64_t due_ms = disk_deadline_ms(n);
+
+	if (due_ms && n->now_ms >= due_ms)
+		disk_note_commit(n);
+	disk_submit(n);
 }
 
 void

@@ -92,6 +92,8 @@ struct disk_queue {
 	uint64_t seq; /* Seq of the last op queued. */
 	/* All operations up to this seq are on disk. */
 	uint64_t durable;
+	rk_index commit;       /* As in the last op that the writer got... */
+	uint64_t submitted_ms; /* ...at this time. */
 	struct held_chunk *chunks; /* Ascending by seq. */
 	size_t chunk_count;
 	size_t chunk_cap;

@@ -175,7 +175,7 @@ server_end(struct node *n)
 	reclaim_tick(n);
 	snapshot_tick(n);
 	/* Last, as any call above may have stepped the core. */
-	disk_submit(n);
+	disk_tick(n);
 	recent_tick(n);
 }
 
@@ -193,6 +193,7 @@ find_timeout_us(struct node *n)
 	uint64_t now_us;
 
 	deadline = sooner(deadline, n->campaign_ms);
+	deadline = sooner(deadline, disk_deadline_ms(n));
 	deadline = sooner(deadline, apply_deadline_ms(n));
 	deadline = sooner(deadline, key_table_deadline_ms(n));
 	deadline = sooner(deadline, feed_deadline_ms(n));

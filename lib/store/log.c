@@ -377,7 +377,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	log->last = e.last;
 	log->hard_state = e.hard_state;
 	log->commit = commit;
-	log->is_proven = count == 0;
+	log->is_proven = e.records == 1; /* Nothing but its end. */
 	if (log->buffer.cap > BUFFER_KEPT)
 		bytes_close(&log->buffer);
 	return note_batch(log, has_new_vote, err);
