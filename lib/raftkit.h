@@ -207,7 +207,8 @@ RK_CALL rk_client_read(struct rk_client *c, const struct rk_read *what,
 /* What the leader knows of one member. */
 struct rk_stream_status {
 	rk_id id;
-	char state[16]; /* line-rate, lagging, snapshotting, shutdown. */
+	/* line-rate, lagging, snapshotting, shutdown; or diverged. */
+	char state[16];
 	rk_index match, next;
 	uint64_t lag; /* Entries behind the leader's last. */
 	uint64_t inflight_requests, inflight_bytes; /* Not answered yet. */

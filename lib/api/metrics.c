@@ -394,6 +394,9 @@ print_disk(struct view *v)
 		exposition_sample(v->out, "raftkit_disk_state", label,
 				  strcmp(state, states[i]) == 0);
 	}
+	gauge(v, "raftkit_diverged_index", v->node->diverged.last,
+	      "The last committed entry that this member has and its leader "
+	      "lacks; 0: none.");
 	print_certificate(v);
 	print_fullness(v);
 	histogram(v, "raftkit_log_write_seconds", &v->meters->write,

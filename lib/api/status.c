@@ -303,6 +303,9 @@ status_object(struct node *n)
 			streams, stream_object(n, &s.streams[i], s.last.index));
 	json_object_set_new(o, "streams", streams);
 	add_machine(o, n);
+	json_object_set_new(o, "diverged",
+			    n->diverged.last ? number(n->diverged.last)
+					     : json_null());
 	json_object_set_new(o, "error", error_text(n));
 	return o;
 }

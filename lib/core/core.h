@@ -245,7 +245,6 @@ struct effect_snapshot_send {
 	uint64_t request;
 	/* The newest snapshot that the core knows. */
 	struct snapshot_meta meta;
-	rk_index held; /* held.index of struct message; or 0. */
 };
 
 struct effect_snapshot_install {

@@ -410,7 +410,6 @@ pump(struct core *c, struct stream *s)
 			snapshot.stream = s->id;
 			snapshot.request = ++c->last_request;
 			snapshot.meta = c->ledger.snapshot;
-			snapshot.held = s->next - 1;
 			effects_snapshot_send(&c->out, &snapshot);
 			break;
 		}

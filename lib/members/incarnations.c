@@ -19,6 +19,7 @@
 #include <string.h>
 
 #include "core/configuration.h"
+#include "members/diverged.h"
 #include "members/founding.h"
 #include "members/incarnations.h"
 #include "members/judgement.h"
@@ -291,7 +292,7 @@ learn(struct node *n, const struct peer_message *pm, const struct judgement *j)
 	struct members *m = n->members;
 
 	if (j->lessons & LESSON_STRANGER)
-		members_estrange(n, pm->incarnation);
+		members_note_other_entry(n, pm);
 	if (j->verdict == VERDICT_OTHER_LOG) {
 		m->claimed_ms = n->now_ms;
 		/* Earlier messages of this leader may have been accepted. If it
@@ -311,6 +312,9 @@ learn(struct node *n, const struct peer_message *pm, const struct judgement *j)
 		m->led_term = pm->message.term;
 		memcpy(m->leader, pm->incarnation, sizeof m->leader);
 		confirm(n);
+		/* That is never more than the logs are known to share. */
+		if (pm->message.type == MESSAGE_HEARTBEAT)
+			diverged_agreed(n, pm->message.as.heartbeat.commit);
 	}
 }
 

@@ -1,6 +1,7 @@
 /* members_parts.h - data that several files in lib/members share.
  *
- * Private to members.c, incarnations.c, same_log.c, birth.c and unsure.c. */
+ * Private to members.c, incarnations.c, same_log.c, diverged.c, birth.c and
+ * unsure.c. */
 
 #ifndef MEMBERS_MEMBERS_PARTS_H
 #define MEMBERS_MEMBERS_PARTS_H

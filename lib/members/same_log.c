@@ -11,6 +11,7 @@
 
 #include "base/line.h"
 #include "core/configuration.h"
+#include "members/diverged.h"
 #include "members/members_parts.h"
 #include "members/same_log.h"
 
@@ -26,32 +27,49 @@ is_of_another_time(struct node *n, rk_index index, uint64_t time_ms)
 	return own_ms && time_ms && own_ms != time_ms;
 }
 
-/* Whether this log has another entry at the index of the first one that is
- * sent. Only the first entry is compared. */
-static bool
-first_differs(struct node *n, const struct peer_message *pm)
+/* The first entry that is sent and is another one in this log; 0: none. Terms
+ * are compared of all that are committed, times of the first entry only. */
+static rk_index
+first_other(struct node *n, const struct peer_message *pm)
 {
 	const struct message_append *a = &pm->message.as.append;
+	rk_index at = a->prev.index + 1, commit = core_commit(n->core);
 	struct line line = {.index = 0};
+	rk_term own;
+	uint64_t j;
+	size_t i;
 
-	return a->count && a->prev.index < core_last(n->core).index &&
-	       core_term_at(n->core, a->prev.index + 1) == a->runs[0].term &&
-	       line_step(pm->body.data, pm->body.len, &line) &&
-	       is_of_another_time(n, a->prev.index + 1, line.time_ms);
+	if (pm->message.type != MESSAGE_APPEND || !a->count)
+		return 0;
+	/* Without a time the leader has confirmed that the logs are the same.
+	 */
+	if (pm->message.held.time_ms && at <= core_last(n->core).index &&
+	    core_term_at(n->core, at) == a->runs[0].term &&
+	    line_step(pm->body.data, pm->body.len, &line) &&
+	    is_of_another_time(n, at, line.time_ms))
+		return at;
+	for (i = 0; i < a->run_count; i++) {
+		for (j = 0; j < a->runs[i].count && at <= commit; j++, at++) {
+			own = core_term_at(n->core, at);
+			if (own && own != a->runs[i].term)
+				return at;
+		}
+	}
+	return 0;
 }
 
-bool
-members_have_another_entry(struct node *n, const struct peer_message *pm)
+/* Whether the entry that the leader takes for held here is another one. */
+static bool
+holds_another(struct node *n, const struct message *m)
 {
-	const struct message *m = &pm->message;
+	const struct log_end *prev = &m->as.append.prev;
 	rk_index at = m->held.index;
 
-	if (!m->held.time_ms)
-		/* The leader has confirmed that the logs are the same. */
-		return false;
-	if (m->type == MESSAGE_APPEND && first_differs(n, pm))
+	if (m->type == MESSAGE_APPEND && prev->index <= core_commit(n->core) &&
+	    core_term_at(n->core, prev->index) &&
+	    core_term_at(n->core, prev->index) != prev->term)
 		return true;
-	if (at > core_last(n->core).index)
+	if (!m->held.time_ms || at > core_last(n->core).index)
 		return false;
 	/* An entry that is not committed may be replaced, so it may differ. But
 	 * the leader must not take it for its own entry because the term is the
@@ -61,6 +79,26 @@ members_have_another_entry(struct node *n, const struct peer_message *pm)
 	     core_term_at(n->core, at) != m->as.append.prev.term))
 		return false;
 	return is_of_another_time(n, at, m->held.time_ms);
+}
+
+bool
+members_have_another_entry(struct node *n, const struct peer_message *pm)
+{
+	return holds_another(n, &pm->message) || first_other(n, pm);
+}
+
+void
+members_note_other_entry(struct node *n, const struct peer_message *pm)
+{
+	const struct message *m = &pm->message;
+	rk_index first = holds_another(n, m) ? 0 : first_other(n, pm);
+	rk_id leader = core_leader(n->core);
+
+	/* A member that has another leader is not alone with its entries. */
+	if ((first ? first : m->held.index) <= core_commit(n->core) &&
+	    (!leader || leader == m->from))
+		diverged_note(n, first);
+	members_estrange(n, pm->incarnation);
 }
 
 void

@@ -20,6 +20,10 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
  * more. */
 void members_estrange(struct node *n, const char *leader);
 
+/* The same for the sender of `pm`, which has another entry. If that one is
+ * committed here, see diverged.h. */
+void members_note_other_entry(struct node *n, const struct peer_message *pm);
+
 /* Whether that has happened since the last call. */
 bool members_take_misled(struct node *n);
 

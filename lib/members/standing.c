@@ -3,6 +3,7 @@
 #include <stdio.h>
 
 #include "core/configuration.h"
+#include "members/diverged.h"
 #include "members/members_parts.h"
 #include "members/same_log.h"
 #include "members/standing.h"
@@ -125,6 +126,8 @@ members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
 	const char *claimed = members_claimed_trouble(n);
 
+	if (n->diverged.last && members_standing(n) == STANDING_MEMBER)
+		return diverged_trouble(n, text);
 	if (!n->members->replaced && claimed)
 		return claimed;
 	switch (members_standing(n)) {

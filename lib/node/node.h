@@ -203,15 +203,24 @@ struct reclaiming {
 	enum reclaim_stage stage;
 	rk_index first; /* The entries before this one go in this round... */
 	bool is_behind; /* ...and no snapshot is without all forgotten ones. */
-	bool is_tight;       /* The disk is full, so the reserve is used. */
-	uint64_t in_history; /* Bytes forgotten since a snapshot was wanted... */
-	uint64_t in_log;     /* ...and since the log was compacted for them. */
-	uint64_t retry_ms;   /* When to try the snapshot again; or 0. */
-	uint64_t until_ms;   /* When this stage stops waiting. */
+	bool is_tight;  /* The disk is full, so the reserve is used. */
+	uint64_t
+		in_history; /* Bytes forgotten since a snapshot was wanted... */
+	uint64_t in_log;    /* ...and since the log was compacted for them. */
+	uint64_t retry_ms;  /* When to try the snapshot again; or 0. */
+	uint64_t until_ms;  /* When this stage stops waiting. */
 	uint64_t header_bytes; /* About those of the last snapshot. */
 	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
 	uint64_t refill_ms;    /* It gets more, but not before this time. */
 	bool is_busy;          /* The janitor does that now. */
+};
+
+/* Committed entries that a leader lacks: members/diverged.c. */
+struct diverged {
+	rk_index first;  /* 0: not known. */
+	rk_index last;   /* 0: there are none. */
+	bool is_unsaved; /* The file says something else. */
+	uint64_t retry_ms;
 };
 
 /* Data that are being erased: snapshots/erase.c. */
@@ -350,6 +359,7 @@ struct node {
 
 	struct log_end owed;      /* put_back.c */
 	enum debt debt;           /* put_back.c */
+	struct diverged diverged; /* diverged.c */
 	struct id_set down;       /* contact.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */

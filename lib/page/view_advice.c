@@ -126,6 +126,24 @@ say_replaced(struct bytes *out, const struct view *v)
 	}
 }
 
+static void
+say_diverged(struct bytes *out, const struct view *v)
+{
+	const struct rk_cluster_status *s = v->status;
+	const struct rk_member_status *m;
+	char last[24];
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (!rk_member_value(m, "diverged", last, sizeof last))
+			continue;
+		say(out,
+		    "Member %" PRIu64 " has committed entries that the leader "
+		    "lacks. Keep its directory, and decide which log goes on",
+		    m->id);
+		command(out, "man raftkit-operations");
+	}
+}
+
 /* This member was removed: it may be a surprise. */
 static void
 say_removed(struct bytes *out, const struct view *v)
@@ -162,6 +180,7 @@ view_write_advice(struct bytes *out, const struct view *v)
 	bytes_append_text(out, "<dl class=commands>\n");
 	say_endpoints(out, v);
 	say_removed(out, v);
+	say_diverged(out, v);
 	say_down(out, v);
 	say_full(out, v);
 	if (s->verdict == RK_NO_QUORUM) {

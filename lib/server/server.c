@@ -23,6 +23,7 @@
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "members/campaign.h"
+#include "members/diverged.h"
 #include "members/join.h"
 #include "members/members.h"
 #include "members/peer_calls.h"
@@ -162,6 +163,7 @@ server_end(struct node *n)
 	handover_tick(n);
 	join_tick(n);
 	unsure_tick(n);
+	diverged_tick(n);
 	peers_tick(n);
 	proxy_tick(n);
 	transfers_tick(n);
@@ -273,6 +275,7 @@ server_open(const struct server_start *start, struct node **node,
 		server_close(n);
 		return rc;
 	}
+	diverged_read(n);
 	*node = n;
 	return RK_OK;
 }

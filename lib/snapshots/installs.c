@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "members/diverged.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/peers.h"
@@ -109,6 +110,7 @@ fail(struct node *n, const struct message *answer, struct rk_error *err)
 		return;
 	}
 	if (err->code == RK_DENIED) {
+		diverged_note(n, 0);
 		members_estrange(n, n->installs->landmark.leader);
 		install_forget(n);
 		peers_refuse(n, answer, PROBLEM_CONFLICT, err->text);

@@ -15,6 +15,7 @@ landmark_find(struct node *n)
 
 	if (commit)
 		l.time_ms = node_entry_time_ms(n, commit);
+	l.is_disputed = n->diverged.last > 0;
 	memcpy(l.leader, members_leader(n), sizeof l.leader);
 	return l;
 }
@@ -27,12 +28,12 @@ landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 	struct slice text = {0};
 	struct rk_error ignored;
 	struct line line;
-	bool is_another = false;
+	bool is_another = l->is_disputed;
 
 	if (!l->time_ms ||
 	    archive_open_parts("the snapshot", snapshot_sink_parts(sink),
 			       snapshot_sink_end(sink), &a, &ignored))
-		return false;
+		return is_another;
 	if (!archive_seek(&a, l->at.index, &c, &ignored) &&
 	    !archive_next(&c, &text, &line, &ignored) && text.len &&
 	    line.index == l->at.index)

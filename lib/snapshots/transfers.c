@@ -288,11 +288,11 @@ send_chunk(struct node *n, struct transfer *t)
 		return;
 	}
 	m = make_chunk(n, t, chunk.len);
-	/* The first chunk also names an entry of this log. A peer that has
-	 * another entry there refuses the snapshot at once, not after all
-	 * chunks. */
+	/* The first chunk also names the last entry. A peer that has committed
+	 * it takes no chunks, and must not answer that it has this snapshot if
+	 * its entry is another one. */
 	if (!t->offset)
-		m.held.index = t->what.held;
+		m.held.index = m.as.snapshot.meta.last.index;
 	if (rate)
 		t->next_ms = n->now_ms + chunk.len * 1000 / rate;
 	t->last = core_last(n->core).index;

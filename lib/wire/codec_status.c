@@ -114,9 +114,15 @@ status_decode(const json_t *root, struct rk_member_status *m,
 		rc = read_numbers(snapshot, of_snapshot, LEN(of_snapshot), err);
 	}
 	m->knows = read_knows(root);
-	if (rc == RK_OK && json_is_string(error))
-		snprintf(m->error, sizeof m->error, "%s",
-			 json_string_value(error));
+	if (rc == RK_OK && json_is_string(error) &&
+	    snprintf(m->error, sizeof m->error, "%s",
+		     json_string_value(error)) >= (int)sizeof m->error) {
+		/* It is cut: leave out the stump of a last clause. */
+		char *end = strchr(m->error + sizeof m->error * 3 / 4, ';');
+
+		if (end != NULL)
+			*end = '\0';
+	}
 	return rc != RK_OK ? error_wrap(err, "status") : RK_OK;
 }
 
@@ -161,6 +167,7 @@ status_decode_stream(const json_t *leader, struct rk_member_status *m)
 	struct rk_error ignored;
 	json_t *stream;
 	json_t *contact;
+	char number[24];
 	uint64_t owed;
 	rk_id id;
 	size_t i;
@@ -177,6 +184,9 @@ status_decode_stream(const json_t *leader, struct rk_member_status *m)
 			      &ignored) != RK_OK)
 			return;
 		s->id = id;
+		/* The leader only knows that the member takes no entries. */
+		if (rk_member_value(m, "diverged", number, sizeof number))
+			snprintf(s->state, sizeof s->state, "diverged");
 		contact = json_object_get(stream, "contact_ms_ago");
 		s->contact_ms_ago =
 			json_is_integer(contact)

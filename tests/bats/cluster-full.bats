@@ -149,7 +149,7 @@ has_free() { # MEGABYTES ID...
 	raft-forget --yes --keep=2MiB
 	wait_for has_free 5 1 2 3
 	wait_for raft-append --print=none after
-	[ "$(raft-dump --raw -k old-key)" = value ]
+	[ "$(raft-dump --raw --latest -k old-key)" = value ]
 	# It can be done again.
 	wait_for has_reserve 1 2 3
 }

@@ -109,3 +109,76 @@ state: no vote until entry 7000 is here again; keep the others up" status
 	run -1 sh -c "raft-status | grep '^[23] .*keep this directory'"
 	[ "$(raft-dump --raw "$RAFT_CLUSTER_DIR/1" | wc -l)" -eq 100 ]
 }
+
+knows_committed() { # ID INDEX
+	[ "$(raft-dump --meta -J "$RAFT_CLUSTER_DIR/$1" | jq .committed)" -ge "$2" ]
+}
+
+# Member 1 is down, and alone has the last 500 of `lines`: $first to $last. The
+# others go on without them.
+put_two_back() { # [OPTION...]
+	local id
+	cluster_start 3 "$STEADY" "$@"
+	seq 5 | tee lines | raft-append --print=none
+	wait_for members_hold lines
+	for id in 2 3; do
+		cp -a "$RAFT_CLUSTER_DIR/$id" "yesterday$id"
+	done
+	seq 6 505 | tee -a lines | raft-append --print=index >indexes
+	first=$(head -n 1 indexes)
+	last=$(tail -n 1 indexes)
+	wait_for knows_committed 1 "$last"
+	raft-cluster kill all
+	for id in 2 3; do
+		rm -r "${RAFT_CLUSTER_DIR:?}/$id"
+		mv "yesterday$id" "$RAFT_CLUSTER_DIR/$id"
+	done
+	raft-cluster restart 2
+	raft-cluster restart 3
+	raft-append --print=none other
+}
+
+says_lost() { # RANGE
+	local rc=0
+	raft-status >status || rc=$?
+	[ "$rc" -eq 1 ] && grep -q '^1 .* diverged ' status &&
+		grep -qF "degraded: member 1: keep this directory: the leader lacks \
+entries $1; see \"Entries that others lost\" in raftkit-operations(7)" status
+}
+
+keeps_lines() {
+	raft-dump --raw "$RAFT_CLUSTER_DIR/1" | cmp - lines
+}
+
+@test "two put back: the third keeps what is committed, and all are told" {
+	put_two_back
+	raft-cluster restart 1
+	wait_for says_lost "$first to $last"
+	curl -sS "$(url_of 1)/metrics" | grep -x "raftkit_diverged_index $last"
+	wait_for sh -c "curl -sS -H 'Accept: text/html' '$(url_of 2)/' >page &&
+		grep 'the leader lacks entries $first to $last' page"
+	run -1 grep '<td>lagging' page
+	keeps_lines
+	# Nothing is left that could be compared.
+	wait_for test -e "$RAFT_CLUSTER_DIR/1/diverged"
+	raft-cluster kill 1
+	seq -f '%059999.0f' 600 | raft-append --print=none
+	raft-forget --yes --keep=1KiB
+	wait_for compacted_by "$(leader_id)" "$last"
+	: >"$RAFT_CLUSTER_DIR/1.trace"
+	raft-cluster restart 1
+	wait_for grep -q 'a leader with another log' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for says_lost "$first to $last"
+	keeps_lines
+}
+
+@test "two put back: no snapshot replaces what is committed" {
+	put_two_back --snapshot-logs-since-last=600 --trailing-entries=0
+	seq 700 | raft-append --print=none
+	wait_for compacted_by "$(leader_id)" "$last"
+	raft-cluster restart 1
+	wait_for says_lost "up to $last"
+	keeps_lines
+	run -9 raft-dump --diff "$RAFT_CLUSTER_DIR"/[12]
+	[[ $output = *" $first"* ]]
+}

@@ -61,6 +61,39 @@ load ../operations/on_hosts
 	end
 }
 
+@test "operations: entries that two hosts lost are appended again" {
+	on_hosts host1 host2 host3 <<-'end'
+		follow 'Begin a cluster'
+		for name in host2 host3; do
+			on "$name" 'kill -STOP %raft-node; cp -a /srv/raft /srv/yesterday
+				kill -CONT %raft-node'
+		done
+		on host1 'seq 500 | raft-append --print=index >/mnt/indexes
+			until [ "$(raft-dump --raw --stale -e host1:7400 | wc -l)" = 500 ]
+			do sleep 0.1; done'
+		for name in host1 host2 host3; do
+			on "$name" 'pkill -x raft-node; while pgrep -x raft-node; do sleep 0.1; done'
+		done
+		for name in host2 host3; do
+			on "$name" 'rm -r /srv/raft && mv /srv/yesterday /srv/raft'
+			on "$name" 'raft-node serve --config=/etc/raft.conf &'
+		done
+		# Their term must not be behind that of host1.
+		on host1 'raft-append other
+			term=$(raft-dump --meta -J /srv/raft | jq .term)
+			until [ "$(raft-dump -n 1 --all --format=%t)" -gt "$term" ]
+			do raft-member transfer; done'
+		on host1 'raft-node serve --config=/etc/raft.conf &'
+		on host1 'until raft-status | grep "the leader lacks entries"
+			do sleep 0.1; done'
+		commands_of 'Entries that others lost' |
+			sed "s/7:506/$(head -n 1 mnt/indexes):$(tail -n 1 mnt/indexes)/" >commands
+		run_commands host1
+		on host1 'raft-status --wait=healthy'
+		on host1 'raft-dump --raw | cmp - <(echo other; seq 500)'
+	end
+}
+
 @test "operations: a full disk gets room again" {
 	on_hosts host1 host2 host3 <<-'end'
 		follow 'Begin a cluster'

@@ -336,6 +336,71 @@ entry_of_another_log_is_told_where_it_is_sent(void **state)
 	}
 }
 
+/* Entries up to 3 are committed here. Member 2 sends two entries of term 9. */
+static bool
+refuses_entries(struct node *n, struct log_end prev)
+{
+	struct term_run run = {.term = 9, .count = 2};
+	struct peer_message pm = {.incarnation = "0000000000000002",
+				  .message = {.type = MESSAGE_APPEND,
+					      .from = 2,
+					      .term = 9,
+					      .as.append = {.prev = prev,
+							    .count = 2,
+							    .runs = &run,
+							    .run_count = 1}}};
+
+	return refuses(n, &pm);
+}
+
+static void
+committed_entries_that_the_leader_lacks_are_named(void **state)
+{
+	static const struct {
+		struct log_end prev;
+		const char *named;
+	} rows[] = {
+		{{0, 0}, "entries 1 to 3;"},
+		{{2, 7}, "entries 3 to 3;"},
+		{{3, 8}, "entries up to 3;"},
+		{{3, 7}, NULL}, /* The rest is not committed. */
+		{{4, 8}, NULL},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(rows); i++) {
+		struct node *n = node_of(3);
+
+		assert_int_equal(refuses_entries(n, rows[i].prev),
+				 rows[i].named != NULL);
+		if (rows[i].named)
+			assert_non_null(strstr(trouble(n), rows[i].named));
+		else
+			assert_null(trouble(n));
+		node_end_of(n);
+	}
+}
+
+static void
+entries_are_named_until_a_leader_has_them(void **state)
+{
+	struct peer_message pm = {
+		.incarnation = OTHER,
+		.message = {.type = MESSAGE_HEARTBEAT, .from = 3, .term = 10}};
+	struct node *n = node_of(3);
+
+	(void)state;
+	assert_true(refuses_entries(n, (struct log_end){1, 7}));
+	pm.message.as.heartbeat.commit = 2;
+	assert_false(refuses(n, &pm));
+	assert_int_equal(n->diverged.last, 3);
+	pm.message.as.heartbeat.commit = 3;
+	assert_false(refuses(n, &pm));
+	assert_int_equal(n->diverged.last, 0);
+	node_end_of(n);
+}
+
 static void
 who_alone_has_entries_is_told_to_keep_them(void **state)
 {
@@ -489,6 +554,9 @@ main(void)
 			only_voter_hears_who_led_before_the_others_left),
 		cmocka_unit_test(entry_of_another_log_is_told_by_its_time),
 		cmocka_unit_test(entry_of_another_log_is_told_where_it_is_sent),
+		cmocka_unit_test(
+			committed_entries_that_the_leader_lacks_are_named),
+		cmocka_unit_test(entries_are_named_until_a_leader_has_them),
 		cmocka_unit_test(who_alone_has_entries_is_told_to_keep_them),
 		cmocka_unit_test(leader_of_another_log_is_told_by_any_entry),
 		cmocka_unit_test(leader_with_another_log_stays_a_stranger),

@@ -104,6 +104,7 @@ groups:
             (
               raftkit_applied_index
               unless on (job, instance) raftkit_role{role="learner"} == 1
+              unless on (job, instance) raftkit_diverged_index > 0
             )
             * on (job, instance) group_left (cluster, node) raftkit_info
           )
@@ -120,6 +121,26 @@ groups:
             old data, and if another member is lost, appends may have to wait for
             this one. Run raft-status -v: the columns CONTACT, FAILED and ERROR tell
             whether the network, the disk or the member is at fault.
+
+      # A member that meets the leader of another cluster says so, too, until it
+      # hears its own again.
+      - alert: RaftkitMemberDiverged
+        expr: |
+          (raftkit_diverged_index > 0)
+          * on (job, instance) group_left (cluster, node) raftkit_info
+        for: 1m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            Member {{ $labels.node }} of cluster {{ $labels.cluster }} has entries
+            that the others lost.
+          description: >-
+            It has committed entries up to {{ printf "%.0f" $value }} that the leader
+            lacks, as the directories of other members were put back.
+            It keeps them, and takes no part. Keep its directory: it may have the
+            only copy. Run raft-status: it names the entries. Then go on as
+            "Entries that others lost" in raftkit-operations(7) says.
 
       # A good disk takes 1 to 20 ms for a write with fdatasync. A vote has to be
       # on disk before it is given, and elections begin again after 500 ms: at half
