@@ -36,7 +36,8 @@ has_forgotten() { # ID INDEX
 
 @test "keys: their newest entries stay when the log forgets the rest" {
 	local id before
-	cluster_start 3
+	# A copy has the term in which it was made.
+	cluster_start 3 "$STEADY"
 	put motd hello
 	put lease x '?ttl=1h'
 	put_many 2000
