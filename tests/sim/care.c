@@ -74,6 +74,14 @@ is_of_erasing(const struct damage *d)
 	return is_in(d, "/data/raft/erasing");
 }
 
+/* Nor without knowing which entries it had confirmed and lacks, as it might
+ * vote for a member without them. */
+static bool
+is_of_debt(const struct damage *d)
+{
+	return is_in(d, "/data/raft/put-back");
+}
+
 /* A start with a damaged history may need a snapshot from another member, and
  * none answers before its own start is over: so they wait for one another. */
 static bool
@@ -95,8 +103,8 @@ is_of_machine(const struct damage *d)
 /* A majority is spared such damage. Without one of these lines, all members may
  * have it. */
 static bool (*const unrepaired[])(const struct damage *d) = {
-	is_of_log,     is_of_last_write, is_of_identity,
-	is_of_erasing, is_of_history,    is_of_machine,
+	is_of_log,     is_of_last_write, is_of_identity, is_of_erasing,
+	is_of_history, is_of_machine,    is_of_debt,
 };
 
 static bool
