@@ -68,7 +68,7 @@ WRAP_test_writeback = -Wl,--wrap=sync_file_range,--wrap=node_fail \
 	-Wl,--wrap=history_bytes
 WRAP_test_scrub = -Wl,--wrap=fdatasync,--wrap=history_copy_parts \
 	-Wl,--wrap=linefile_write,--wrap=node_fail,--wrap=outbound_start \
-	-Wl,--wrap=node_read_lines,--wrap=core_status
+	-Wl,--wrap=node_read_lines,--wrap=core_status,--wrap=pread,--wrap=pwrite
 
 WRAP_test_inbound_answer = -Wl,--wrap=MHD_get_response_header
 

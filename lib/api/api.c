@@ -21,6 +21,7 @@
 #include "feed/feed_restore.h"
 #include "members/peers.h"
 #include "members/repair.h"
+#include "node/rebuild.h"
 #include "node/reply.h"
 #include "snapshots/snapshots.h"
 
@@ -176,6 +177,7 @@ static const struct route routes[] = {
 	{"/leaderz", ACCESS_GET, 0, handle_leaderz},
 	{"/v1/peer/vote", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES, peers_handle},
 	{"/v1/peer/snapshot", ACCESS_POST, LIMIT_PEER_BODY_BYTES, peers_handle},
+	{"/v1/peer/history", ACCESS_GET, 0, rebuild_handle},
 	{"/v1/peer/answers", ACCESS_GET, 0, compare_handle},
 	{"/v1/peer/log", ACCESS_GET, 0, repair_handle_log},
 	{"/v1/peer/state", ACCESS_GET, 0, restore_handle},

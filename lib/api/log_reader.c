@@ -194,10 +194,6 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 	if (inbound_query(r, "gone"))
 		reader->types |= 1U << RK_ENTRY_GONE;
 	reader->raw = inbound_query(r, "raw") != NULL;
-	/* Only for members, which compare the lines themselves. */
-	reader->is_unchecked = inbound_query(r, "unchecked") &&
-			       inbound_header(r, "Raft-Cluster") &&
-			       inbound_scope(r) == SCOPE_MEMBER;
 	return true;
 }
 
@@ -413,8 +409,8 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	rk_index end;
 
 	piece->len = 0;
-	if ((reader->is_unchecked ? history_peek : history_read)(
-		    history, reader->next, stop, PIECE_BYTES, piece, &end, err))
+	if (history_read(history, reader->next, stop, PIECE_BYTES, piece, &end,
+			 err))
 		return err->code;
 	if (!show_all(reader, (struct slice){piece->data, piece->len}, out))
 		return error_set(err, RK_CORRUPT,

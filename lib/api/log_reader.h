@@ -16,8 +16,7 @@ struct log_reader {
 	unsigned types;     /* Bits 1 << enum rk_entry_type. */
 	bool repeats;       /* Also show repeats. */
 	struct sums_times times;
-	bool is_unchecked; /* Another member compares the lines. */
-	bool raw;          /* Only the data, with a newline after each entry. */
+	bool raw;  /* Only the data, with a newline after each entry. */
 	bool keys; /* Lines may have keys, and entries may delete them. */
 	bool has_pattern;
 	struct key_pattern pattern; /* Only entries of these keys. */
@@ -29,8 +28,7 @@ struct log_reader {
 };
 
 /* Read the parameters from, to, since, until, limit, type, all, gone, raw, keys
- * and key; and `unchecked`, with which members ask one another for lines to
- * mend their histories. If one is not valid, the request is answered, and the
+ * and key. If one is not valid, the request is answered, and the
  * result is false. */
 bool log_reader_parse(struct node *n, struct inbound_request *r,
 		      struct log_reader *reader);

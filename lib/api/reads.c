@@ -118,8 +118,7 @@ wait_for_mending(const struct node *n, struct read *read)
 	read->mend_ms = n->now_ms + MEND_MS;
 	if (read->mend_ms > read->until_ms)
 		read->mend_ms = read->until_ms;
-	return n->now_ms < read->until_ms && !n->ending.is_stopping &&
-	       !read->reader.is_unchecked;
+	return n->now_ms < read->until_ms && !n->ending.is_stopping;
 }
 
 /* Answer with the data of an entry; `row` if that is the newest one of a key.

@@ -7,6 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The highest bit is the lowest power. */
+#define CRC32C_POLYNOMIAL 0x82f63b78U
+
 /* Continue a checksum: `crc` is that of the bytes before `data`, or 0 at the
  * start. */
 uint32_t crc32c(uint32_t crc, const void *data, size_t len);

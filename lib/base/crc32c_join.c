@@ -2,9 +2,6 @@
 
 #include "base/crc32c.h"
 
-/* The polynomial of CRC-32C; the highest bit is the lowest power. */
-#define POLYNOMIAL 0x82f63b78U
-
 /* a * b modulo the polynomial. */
 static uint32_t
 multiply(uint32_t a, uint32_t b)
@@ -15,7 +12,7 @@ multiply(uint32_t a, uint32_t b)
 	for (bit = UINT32_C(1) << 31; bit != 0; bit >>= 1) {
 		if ((a & bit) != 0)
 			product ^= b;
-		b = (b & 1) != 0 ? b >> 1 ^ POLYNOMIAL : b >> 1;
+		b = (b & 1) != 0 ? b >> 1 ^ CRC32C_POLYNOMIAL : b >> 1;
 	}
 	return product;
 }

@@ -113,8 +113,4 @@
  * read and checked for the sake of one entry. */
 #define LIMIT_SUMS_BLOCK_BYTES (1U << 20)
 
-/* A start reads a snapshot's payload of up to so many bytes at once: that takes
- * a moment, and what is damaged is passed over there and then. */
-#define LIMIT_READ_AT_START_BYTES (32U << 20)
-
 #endif /* BASE_LIMITS_H */

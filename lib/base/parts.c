@@ -71,6 +71,26 @@ parts_copy(struct parts *to, const struct parts *p, uint64_t from, uint64_t end)
 }
 
 void
+parts_salvage(const struct parts *p, uint8_t *data, size_t len, uint64_t offset)
+{
+	uint64_t at = offset > p->begin.offset ? offset : p->begin.offset;
+	const struct part *part;
+	uint64_t room, step;
+
+	for (; at < offset + len; at += step) {
+		part = parts_find(p, at, &room);
+		step = PARTS_PAGE_BYTES - (at - part->from) % PARTS_PAGE_BYTES;
+		if (step > room)
+			step = room;
+		if (step > offset + len - at)
+			step = offset + len - at;
+		if (pread(part->fd, data + (at - offset), (size_t)step,
+			  (off_t)(at - part->from)) < 0)
+			memset(data + (at - offset), 0, (size_t)step);
+	}
+}
+
+void
 parts_forget(struct parts *p, const struct beginning *begin)
 {
 	size_t gone = 0;

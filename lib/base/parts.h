@@ -46,6 +46,14 @@ const struct part *parts_last(const struct parts *p);
 bool parts_copy(struct parts *to, const struct parts *p, uint64_t from,
 		uint64_t end);
 
+/* A disk loses, or cannot read, whole pages of this size. */
+#define PARTS_PAGE_BYTES 4096
+
+/* Read as much of [offset, offset + len) as the disk gives into `data`, which
+ * is all zeros. Those stay for what is forgotten, missing or unreadable. */
+void parts_salvage(const struct parts *p, uint8_t *data, size_t len,
+		   uint64_t offset);
+
 /* Begin later, and close the files that only have bytes before that. */
 void parts_forget(struct parts *p, const struct beginning *begin);
 

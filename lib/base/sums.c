@@ -225,20 +225,6 @@ sums_note_times(struct sums *s, uint64_t from, uint64_t to,
 	}
 }
 
-void
-sums_learn(struct sums *to, const struct sums *from)
-{
-	uint64_t at = from->begin.offset;
-	size_t i;
-
-	assert(from->begin.offset == to->begin.offset);
-	assert(from->count <= to->count);
-	if (from->count > 0)
-		memcpy(to->ends, from->ends, from->count * sizeof *to->ends);
-	for (i = 0; i < from->time_count; i++, at = sums_block_end(at))
-		sums_note_times(to, at, at + 1, from->times[i]);
-}
-
 bool
 sums_has_times(const struct sums *s)
 {

@@ -20,6 +20,16 @@ struct sums_times {
 	uint64_t last_ms;
 };
 
+#define SUMS_ANY_TIME ((struct sums_times){0, UINT64_MAX})
+
+/* Bytes of one block that can be compared with a checksum. */
+struct piece {
+	uint64_t from;
+	uint64_t to;
+	uint32_t before; /* Checksum of all bytes before them, */
+	uint32_t crc32c; /* and of these and their own. */
+};
+
 /* Where a history begins: the entries before `index` are forgotten. All zero:
  * none is. */
 struct beginning {
@@ -83,10 +93,6 @@ void sums_differ(struct sums *s, uint64_t end, uint32_t difference);
 /* The entries in the bytes [from, to) were taken in between these times. */
 void sums_note_times(struct sums *s, uint64_t from, uint64_t to,
 		     struct sums_times times);
-
-/* `to` learns what `from` knows, which is of the first bytes of the file, with
- * the same beginning. */
-void sums_learn(struct sums *to, const struct sums *from);
 
 /* Whether each block has its times. */
 bool sums_has_times(const struct sums *s);

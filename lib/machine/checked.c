@@ -26,14 +26,6 @@ struct checked_block {
 	uint32_t ends[PIECES];
 };
 
-/* Pieces to read, which are in one block. */
-struct range {
-	uint64_t from;
-	uint64_t to;
-	uint32_t before; /* Checksum of all bytes before them, */
-	uint32_t crc32c; /* and of these and their own. */
-};
-
 static void
 forget_blocks(struct checked *c)
 {
@@ -81,14 +73,14 @@ find_block(struct checked *c, uint64_t offset)
 
 /* Find the fewest pieces that have the bytes [offset, to) of a block, and can
  * be compared with something. */
-static struct range
+static struct piece
 find_range(const struct checked *c, const struct checked_block *b,
 	   uint64_t offset, uint64_t to)
 {
 	uint64_t start = sums_block(offset);
 	size_t first = (size_t)(offset - start) / PIECE_BYTES;
 	size_t last = (size_t)(to - 1 - start) / PIECE_BYTES;
-	struct range r;
+	struct piece r;
 
 	if (last < b->count) {
 		r.to = start + (last + 1) * PIECE_BYTES;
@@ -111,7 +103,7 @@ find_range(const struct checked *c, const struct checked_block *b,
 }
 
 static enum rk_code
-damaged(const struct range *r, struct rk_error *err)
+damaged(const struct piece *r, struct rk_error *err)
 {
 	return error_set(err, RK_CORRUPT,
 			 "damaged between bytes %" PRIu64 " and %" PRIu64,
@@ -121,7 +113,7 @@ damaged(const struct range *r, struct rk_error *err)
 /* Read these pieces, and learn what is new of them. */
 static enum rk_code
 load(struct checked *c, const struct parts *p, struct checked_block *b,
-     const struct range *r, struct rk_error *err)
+     const struct piece *r, struct rk_error *err)
 {
 	uint64_t start = sums_block(r->from);
 	uint32_t ends[PIECES] = {0}, crc = r->before;
@@ -156,7 +148,7 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 /* Read pieces of which all is known to the reader's memory at once: to copy
  * many bytes takes longer than to check them. */
 static enum rk_code
-read_known(struct checked *c, const struct parts *p, const struct range *r,
+read_known(struct checked *c, const struct parts *p, const struct piece *r,
 	   uint8_t *data, size_t len, uint64_t offset, struct rk_error *err)
 {
 	size_t head = (size_t)(offset - r->from);
@@ -196,7 +188,7 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 {
 	uint64_t border = sums_block_end(offset);
 	struct checked_block *b;
-	struct range r;
+	struct piece r;
 
 	if (!is_here(c, offset, 1)) {
 		if (*len > border - offset)
@@ -222,7 +214,7 @@ checked_look(struct checked *c, const struct parts *p, uint64_t offset,
 {
 	struct checked_block *b;
 	struct rk_error ignored;
-	struct range r;
+	struct piece r;
 
 	if (!is_here(c, offset, len)) {
 		b = find_block(c, offset);

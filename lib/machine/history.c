@@ -131,14 +131,15 @@ take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
 	if (bytes == begin && last != 0)
 		return error_set(err, RK_CORRUPT,
 				 "empty, but covers entry %" PRIu64, last);
-	if (ftruncate(end->fd, (off_t)(bytes - end->from)) < 0)
+	if (ftruncate(end->fd, (off_t)(bytes - end->from)) < 0 &&
+	    (!linefile_clear_page(end->fd, bytes - end->from) ||
+	     ftruncate(end->fd, (off_t)(bytes - end->from)) < 0))
 		return error_set(err, RK_FAILED, "cut to size: %s",
 				 strerror(errno));
 	if (bytes == 0)
 		return RK_OK;
 	h->last = last;
 	h->taken = (struct mark){.index = last + 1, .offset = bytes};
-	h->taken_crc = h->sums.crc32c;
 	add_mark(h, last + 1, bytes);
 	return RK_OK;
 }
@@ -545,20 +546,6 @@ history_read(struct history *h, rk_index from, rk_index to, size_t max_bytes,
 	if (*end >= held)
 		read_held(h, to, before, max_bytes, out, end);
 	return RK_OK;
-}
-
-enum rk_code
-history_peek(struct history *h, rk_index from, rk_index to, size_t max_bytes,
-	     struct bytes *out, rk_index *end, struct rk_error *err)
-{
-	struct mark read = h->read;
-	enum rk_code rc;
-
-	h->parts.checked = NULL;
-	rc = history_read(h, from, to, max_bytes, out, end, err);
-	h->parts.checked = &h->checked;
-	h->read = read; /* Where this ended is as uncertain as the lines. */
-	return rc;
 }
 
 enum rk_code

@@ -81,6 +81,8 @@ RK_CHECKED enum rk_code history_flush(struct history *h, struct rk_error *err);
 rk_index history_first(const struct history *h);
 rk_index history_last(const struct history *h);
 uint64_t history_bytes(const struct history *h);
+/* How many of these are in the files. */
+uint64_t history_written(const struct history *h);
 /* Lines in memory, not in the file. */
 struct slice history_held(const struct history *h);
 uint32_t history_crc32c(const struct history *h);
@@ -100,12 +102,11 @@ RK_CHECKED enum rk_code history_read(struct history *h, rk_index from,
 				     struct bytes *out, rk_index *end,
 				     struct rk_error *err);
 
-/* The same with bytes that are compared with nothing: for another member that
- * mends its own history with some of them. */
-RK_CHECKED enum rk_code history_peek(struct history *h, rk_index from,
-				     rk_index to, size_t max_bytes,
-				     struct bytes *out, rk_index *end,
-				     struct rk_error *err);
+/* Write the bytes [from, to) to `out`, which is empty, compared with nothing:
+ * for a repair. NUL stands for each that is forgotten, not there yet, or
+ * unreadable. */
+void history_salvage(const struct history *h, uint64_t from, uint64_t to,
+		     struct bytes *out);
 
 /* Write the newest lines to `out`, which is empty: as many whole ones as fit
  * into `max_bytes`; perhaps none. */
@@ -174,37 +175,45 @@ RK_CHECKED enum rk_code history_sync(const struct parts *p, uint64_t from,
 RK_CHECKED enum rk_code history_settle(const struct parts *p, uint64_t from,
 				       uint64_t to, struct rk_error *err);
 
-/* So much of what was taken over is to be read back, from its begin, as it may
- * be damaged or its times are not known; 0: none. */
+/* So much of what was taken over is to be read back, as it may be damaged or
+ * its times are not known; 0: none. And how far that has come. */
 uint64_t history_to_read(const struct history *h);
+uint64_t history_read_to(const struct history *h);
 bool history_has_times(const struct history *h);
-/* It may be damaged, as it was not read since it was opened: so many of its
- * first bytes. */
+/* It may be damaged, as it was not read since it was opened. */
 bool history_is_unread(const struct history *h);
-uint64_t history_unread(const struct history *h);
-/* So many of the first bytes are not; their checksum. */
+/* So many of the first bytes were read, or written since; their checksum. */
 uint64_t history_sound(const struct history *h, uint32_t *crc32c);
-/* The checksum that the first `end` bytes must have, at the end of a block or
- * of what is to be read. */
-uint32_t history_sum(const struct history *h, uint64_t end);
-/* They have it, as far as `read` goes, which began at 0. */
-void history_note_read(struct history *h, const struct sums *read);
+/* The block that has the byte at `offset`, as far as it is kept and in the
+ * files. */
+struct piece history_piece(const struct history *h, uint64_t offset);
+/* The piece was read back, and its entries have these times. No effect unless
+ * it is the next one. */
+void history_note_read(struct history *h, const struct piece *piece,
+		       struct sums_times times);
+/* The piece is damaged: times that are read in it or beside it may be wrong. */
+void history_doubt_times(struct history *h, const struct piece *piece);
 /* Drop these bytes from the page cache: what is read next comes from the disk.
  * Only after a sync: before, the cache may have the only good copy. */
 void history_drop(const struct parts *p, uint64_t from, uint64_t to);
 
-/* The next piece; with `drops` from the disk, not from the cache. If the lines
- * have `bytes` bytes, their times are noted, too; 0: not. Any thread; slow. */
-RK_CHECKED enum rk_code history_read_back(const struct parts *p,
-					  struct sums *read, uint64_t end,
-					  uint64_t bytes, bool drops,
-					  struct rk_error *err);
+/* Whether the piece can be read and has its checksum; with `drops` from the
+ * disk, not from the cache. If the lines have `bytes` bytes, `*times` are those
+ * of its entries; 0: they are not needed. Any thread; slow. */
+bool history_read_back(const struct parts *p, const struct piece *piece,
+		       uint64_t bytes, bool drops, struct sums_times *times);
 
 /* The line that has the byte `at` of the file, which is not in the first line:
  * where it begins, and its index. */
 RK_CHECKED enum rk_code history_line_at(const struct parts *p, uint64_t at,
 					uint64_t *start, rk_index *index,
 					struct rk_error *err);
+
+/* The same in an open history. Only bytes before `at` are read. */
+RK_CHECKED enum rk_code history_line_before(const struct history *h,
+					    uint64_t at, uint64_t *start,
+					    rk_index *index,
+					    struct rk_error *err);
 
 /* Replace bytes that the disk has lost by the same ones. RK_REJECTED: the disk
  * does not take them, but nothing else is lost. RK_FAILED: the member must end,
@@ -216,13 +225,6 @@ RK_CHECKED enum rk_code history_mend(const struct parts *p, struct slice text,
  * `crc32c`. */
 void history_sums(const struct history *h, uint64_t bytes, uint32_t crc32c,
 		  struct sums *sums);
-
-/* How many bytes are in the files, and their checksum. */
-uint64_t history_in_files(const struct history *h, uint32_t *crc32c);
-/* Where the block begins that has this byte, or the history; and the checksum
- * of all bytes before. */
-uint64_t history_block(const struct history *h, uint64_t offset,
-		       uint32_t *before);
 
 /* Whether a reader has met damage in the block that has this byte, since
  * history_look_again() was called. */
@@ -238,9 +240,6 @@ void history_correct_beginning(struct history *h, uint32_t crc32c);
  * forgotten, or not there yet, do not count. */
 RK_CHECKED enum rk_code history_check(struct history *h, uint64_t from,
 				      uint64_t to, struct rk_error *err);
-
-/* Whether the files have the bytes `text` at `offset`, right or wrong. */
-bool history_has(const struct history *h, uint64_t offset, struct slice text);
 
 /* Find a line without an open history. The lines end at `end`. `*offset` is set
  * to the beginning of the first line whose index is at least `index`, or to

@@ -3,7 +3,6 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/mem.h"
 #include "machine/history_parts.h"
 #include "machine/linefile.h"
 
@@ -16,23 +15,21 @@ history_note_times(struct history *h, uint64_t from, struct sums_times times)
 uint64_t
 history_to_read(const struct history *h)
 {
-	uint64_t end = history_is_unread(h) ? h->sums.unread : 0;
+	uint64_t end = h->untimed > 0 ? h->untimed : h->sums.unread;
 
-	if (h->untimed > 0)
-		end = h->taken.offset;
-	return end > h->parts.begin.offset ? end : 0;
+	return h->sound < end ? end : 0;
+}
+
+uint64_t
+history_read_to(const struct history *h)
+{
+	return h->sound;
 }
 
 bool
 history_has_times(const struct history *h)
 {
 	return h->untimed == 0;
-}
-
-uint64_t
-history_unread(const struct history *h)
-{
-	return h->sums.unread;
 }
 
 bool
@@ -50,20 +47,27 @@ history_sound(const struct history *h, uint32_t *crc32c)
 	return is_unread ? h->sound : h->sums.bytes;
 }
 
-uint32_t
-history_sum(const struct history *h, uint64_t end)
+void
+history_note_read(struct history *h, const struct piece *piece,
+		  struct sums_times times)
 {
-	return end == h->taken.offset ? h->taken_crc : sums_at(&h->sums, end);
+	if (h->sound < piece->from || h->sound >= piece->to)
+		return;
+	h->sound = piece->to;
+	if (h->untimed > 0)
+		sums_note_times(&h->sums, piece->from, piece->to, times);
+	if (h->sound >= h->untimed)
+		h->untimed = 0;
 }
 
 void
-history_note_read(struct history *h, const struct sums *read)
+history_doubt_times(struct history *h, const struct piece *piece)
 {
-	h->sound = read->bytes;
-	if (read->bytes != h->taken.offset || h->untimed == 0)
-		return;
-	sums_learn(&h->sums, read);
-	h->untimed = 0;
+	if (h->untimed > 0)
+		sums_note_times(
+			&h->sums,
+			piece->from - (piece->from > h->parts.begin.offset),
+			piece->to + (piece->to < h->sums.bytes), SUMS_ANY_TIME);
 }
 
 void
@@ -75,17 +79,17 @@ history_sums(const struct history *h, uint64_t bytes, uint32_t crc32c,
 		sums->time_count = 0;
 }
 
-uint64_t
-history_in_files(const struct history *h, uint32_t *crc32c)
+struct piece
+history_piece(const struct history *h, uint64_t offset)
 {
-	*crc32c = h->checked.crc32c;
-	return h->checked.end;
-}
+	struct piece p = {.to = h->checked.end, .crc32c = h->checked.crc32c};
 
-uint64_t
-history_block(const struct history *h, uint64_t offset, uint32_t *before)
-{
-	return sums_before(&h->sums, offset, before);
+	p.from = sums_before(&h->sums, offset, &p.before);
+	if (sums_block_end(offset) <= p.to) {
+		p.to = sums_block_end(offset);
+		p.crc32c = sums_at(&h->sums, p.to);
+	}
+	return p;
 }
 
 bool
@@ -115,17 +119,30 @@ history_correct_beginning(struct history *h, uint32_t crc32c)
 	checked_reset(&h->checked);
 }
 
-bool
-history_has(const struct history *h, uint64_t offset, struct slice text)
+void
+history_salvage(const struct history *h, uint64_t from, uint64_t to,
+		struct bytes *out)
 {
-	uint8_t *own = mem_resize(NULL, text.len, 1);
-	struct rk_error ignored;
-	bool has = linefile_peek(&h->parts, own, text.len, offset, &ignored) ==
-			   RK_OK &&
-		   memcmp(own, text.data, text.len) == 0;
+	uint8_t *data = bytes_reserve(out, (size_t)(to - from));
+	uint64_t end = h->checked.end, at = from > end ? from : end;
 
-	mem_free(own);
-	return has;
+	out->len = (size_t)(to - from);
+	memset(data, 0, out->len);
+	if (from < end)
+		parts_salvage(&h->parts, data,
+			      (size_t)((to < end ? to : end) - from), from);
+	if (to > h->sums.bytes)
+		to = h->sums.bytes;
+	if (at < to)
+		memcpy(data + (at - from), h->held.data + (at - end),
+		       (size_t)(to - at));
+}
+
+enum rk_code
+history_line_before(const struct history *h, uint64_t at, uint64_t *start,
+		    rk_index *index, struct rk_error *err)
+{
+	return history_line_at(&h->parts, at, start, index, err);
 }
 
 enum rk_code
@@ -139,6 +156,8 @@ history_check(struct history *h, uint64_t from, uint64_t to,
 		ignored.bytes = h->parts.begin.offset;
 	if (to > h->checked.end)
 		to = h->checked.end;
+	/* The caller asks about the disk, not about what is kept in memory. */
+	h->checked.bytes.len = 0;
 	rc = linefile_sum(&h->parts, &ignored, to, err);
 	sums_close(&ignored);
 	return rc ? error_wrap(err, "%s", h->path) : RK_OK;

@@ -26,15 +26,6 @@ difference(const uint8_t *was, const uint8_t *is, size_t len)
 	return crc32c(0, was, len) ^ crc32c(0, is, len);
 }
 
-/* The checksum up to `end` differs by so much, and no byte after it. */
-static void
-differ(struct history *h, uint64_t end, uint32_t by)
-{
-	sums_differ(&h->sums, end, by);
-	if (h->taken.offset >= end)
-		h->taken_crc ^= crc32c_join(by, 0, h->taken.offset - end);
-}
-
 /* The bytes `was` at `offset` are `is` by now. A difference may only be told
  * for one block at a time. */
 static void
@@ -47,7 +38,7 @@ adapt_sums(struct history *h, const uint8_t *was, const uint8_t *is, size_t len,
 	for (; len > 0; len -= part, offset += part, was += part, is += part) {
 		room = sums_block_end(offset) - offset;
 		part = len < room ? len : (size_t)room;
-		differ(h, offset + part, difference(was, is, part));
+		sums_differ(&h->sums, offset + part, difference(was, is, part));
 	}
 }
 
@@ -61,8 +52,11 @@ read_line(const struct history *h, const struct erased *e, uint8_t *line,
 	rk_index index;
 
 	*is_sure = rc == RK_OK;
-	if (rc == RK_CORRUPT)
-		return linefile_peek(&h->parts, line, len, e->offset, err);
+	if (rc == RK_CORRUPT) {
+		memset(line, 0, len);
+		parts_salvage(&h->parts, line, len, e->offset);
+		return RK_OK;
+	}
 	if (rc == RK_OK &&
 	    (!linefile_parse(line, len, &index) || index != e->index))
 		return error_set(err, RK_CORRUPT, "no entry %llu at byte %llu",
@@ -93,7 +87,7 @@ erase(struct history *h, const struct erased *e, const uint8_t *was,
 	if (is_sure)
 		adapt_sums(h, was, is, len, e->offset);
 	else
-		differ(h, erased_end(e), e->crc32c);
+		sums_differ(&h->sums, erased_end(e), e->crc32c);
 	history_note_written(h);
 	checked_reset(&h->checked);
 	return RK_OK;

@@ -22,7 +22,7 @@ struct history {
 	struct sums sums;
 	struct checked checked; /* All reads of `parts` go through this. */
 	uint64_t untimed;       /* The times of so many bytes are not known. */
-	uint64_t sound;         /* So many of the unread bytes are read back. */
+	uint64_t sound;         /* So many bytes are read back. */
 	/* The last lines, which are not written yet. `sums` has them. */
 	struct bytes held;
 	/* The most bytes of `held` while the disk is full. */
@@ -36,11 +36,8 @@ struct history {
 	/* The first line after those of the snapshot; index 0: there was
 	 * none. */
 	struct mark taken;
-	uint32_t taken_crc;
 };
 
-/* How many bytes are in the files. */
-uint64_t history_written(const struct history *h);
 /* All lines are in the files, and have h->sums. */
 void history_note_written(struct history *h);
 

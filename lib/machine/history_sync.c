@@ -171,8 +171,6 @@ history_mend(const struct parts *p, struct slice text, uint64_t offset,
 		piece = text;
 		if (piece.len > room)
 			piece.len = (size_t)room;
-		/* To write a part of a page, the kernel reads the rest of it,
-		 * which may be in the same bad sector. */
 		if (linefile_write(part->fd, piece, offset - part->from, err)) {
 			err->code = RK_REJECTED;
 			return error_wrap(err, "mend the history");
@@ -188,22 +186,23 @@ history_mend(const struct parts *p, struct slice text, uint64_t offset,
 }
 
 /* The cache may hold what the disk lacks; and it is for others. */
-enum rk_code
-history_read_back(const struct parts *p, struct sums *read, uint64_t end,
-		  uint64_t bytes, bool drops, struct rk_error *err)
+bool
+history_read_back(const struct parts *p, const struct piece *piece,
+		  uint64_t bytes, bool drops, struct sums_times *times)
 {
-	uint64_t from = read->bytes;
-	enum rk_code rc;
+	struct sums read = {.bytes = piece->from, .crc32c = piece->before};
+	struct rk_error ignored;
+	bool is_right;
 
 	if (drops)
-		history_drop(p, from, end);
-	rc = linefile_sum(p, read, end, err);
-	if (rc == RK_OK && bytes > 0)
-		rc = linefile_note_times(p, read, from, end, bytes, err);
-	/* What is no line has not the right checksum either. */
-	if (rc == RK_CORRUPT && read->bytes == end)
-		rc = RK_OK;
+		history_drop(p, piece->from, piece->to);
+	is_right = linefile_sum(p, &read, piece->to, &ignored) == RK_OK &&
+		   read.crc32c == piece->crc32c;
+	sums_close(&read);
+	if (!is_right || bytes == 0 ||
+	    linefile_times(p, piece->from, piece->to, bytes, times, &ignored))
+		*times = SUMS_ANY_TIME;
 	if (drops)
-		history_drop(p, from, end);
-	return rc;
+		history_drop(p, piece->from, piece->to);
+	return is_right;
 }

@@ -7,6 +7,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -102,8 +103,8 @@ parse_time(const uint8_t *text, size_t len, uint64_t *time_ms)
 }
 
 enum rk_code
-linefile_note_times(const struct parts *p, struct sums *sums, uint64_t from,
-		    uint64_t end, uint64_t bytes, struct rk_error *err)
+linefile_times(const struct parts *p, uint64_t from, uint64_t end,
+	       uint64_t bytes, struct sums_times *found, struct rk_error *err)
 {
 	struct sums_times times = {UINT64_MAX, 0};
 	const uint8_t *newline;
@@ -146,20 +147,46 @@ linefile_note_times(const struct parts *p, struct sums *sums, uint64_t from,
 			return err->code;
 		at = len = 0;
 	}
-	if (times.first_ms <= times.last_ms)
-		sums_note_times(sums, from, end, times);
+	*found = times;
 	return RK_OK;
+}
+
+bool
+linefile_clear_page(int fd, uint64_t offset)
+{
+	uint8_t page[PARTS_PAGE_BYTES];
+	off_t at = (off_t)(offset - offset % sizeof page);
+	size_t len = sizeof page;
+	int error = errno;
+	bool is_cleared = false;
+	struct stat st;
+
+	if (error == EIO && pread(fd, page, len, at) < 0 && errno == EIO &&
+	    fstat(fd, &st) == 0 && st.st_size > at) {
+		if (st.st_size - at < (off_t)len)
+			len = (size_t)(st.st_size - at);
+		memset(page, 0, len);
+		is_cleared = pwrite(fd, page, len, at) == (ssize_t)len;
+	}
+	errno = error;
+	return is_cleared;
 }
 
 enum rk_code
 linefile_write(int fd, struct slice data, uint64_t offset, struct rk_error *err)
 {
+	uint64_t cleared = UINT64_MAX;
 	ssize_t put;
 
 	while (data.len > 0) {
 		put = pwrite(fd, data.data, data.len, (off_t)offset);
 		if (put < 0 && errno == EINTR)
 			continue;
+		if (put < 0 && cleared != offset &&
+		    linefile_clear_page(fd, offset)) {
+			cleared = offset;
+			continue;
+		}
 		if (put < 0)
 			return error_set(err,
 					 errno == ENOSPC || errno == EDQUOT
@@ -190,6 +217,11 @@ linefile_next(const struct parts *p, uint64_t from, uint64_t end,
 			*offset = from + (uint64_t)(newline - piece) + 1;
 			return RK_OK;
 		}
+		/* Do not search all of a file that was lost. */
+		if (len == PIECE && piece[0] == 0)
+			return error_set(err, RK_CORRUPT,
+					 "no entry's line at byte %" PRIu64,
+					 from);
 	}
 	*offset = end;
 	return RK_OK;
@@ -283,6 +315,10 @@ linefile_walk(const struct parts *p, uint64_t end, rk_index wanted,
 			*offset = at + (uint64_t)(next - piece);
 			++*index;
 		}
+		if (len == PIECE && next == piece && piece[0] == 0)
+			return error_set(err, RK_CORRUPT,
+					 "no entry's line at byte %" PRIu64,
+					 at);
 		at += len;
 	}
 	if (*index < wanted)

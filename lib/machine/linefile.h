@@ -27,12 +27,18 @@ RK_CHECKED enum rk_code linefile_read(const struct parts *p, void *data,
 RK_CHECKED enum rk_code linefile_sum(const struct parts *p, struct sums *sums,
 				     uint64_t end, struct rk_error *err);
 
-/* Note the times of the lines that begin in [from, end) of a file with `bytes`
- * bytes of lines. */
-RK_CHECKED enum rk_code linefile_note_times(const struct parts *p,
-					    struct sums *sums, uint64_t from,
-					    uint64_t end, uint64_t bytes,
-					    struct rk_error *err);
+/* Find the times of the lines that begin in [from, end) of a file with `bytes`
+ * bytes of lines. After a failure `*found` is as it was. */
+RK_CHECKED enum rk_code linefile_times(const struct parts *p, uint64_t from,
+				       uint64_t end, uint64_t bytes,
+				       struct sums_times *found,
+				       struct rk_error *err);
+
+/* To change a part of a page, the kernel reads the rest of it. So if a call has
+ * failed with EIO, and the page with the byte at `offset` of one file cannot be
+ * read, fill it with zeros, which are mended like any damage. Returns whether
+ * the call is worth repeating; errno stays. */
+bool linefile_clear_page(int fd, uint64_t offset);
 
 /* Write all of `data` to one file, at an offset in that. RK_REJECTED if the
  * disk or the quota is full, RK_FAILED after other errors. */

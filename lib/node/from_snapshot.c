@@ -61,3 +61,16 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 	mem_free(data);
 	return rc;
 }
+
+void
+machine_save_sums(const char *dir, const struct snapshot_header *h,
+		  struct machine *m)
+{
+	struct sums sums = {0};
+	struct rk_error ignored;
+
+	history_sums(machine_history(m), snapshot_end(h),
+		     snapshot_end_crc32c(h), &sums);
+	(void)!snapshot_sums_save(dir, &sums, &ignored);
+	sums_close(&sums);
+}

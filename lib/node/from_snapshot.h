@@ -15,4 +15,9 @@ RK_CHECKED enum rk_code machine_from_snapshot(const char *dir,
 					      struct machine **m,
 					      struct rk_error *err);
 
+/* Save the checksums of the snapshot `h`, from which `m` was opened. If that
+ * fails, the next start reads the payload. Slow; any thread. */
+void machine_save_sums(const char *dir, const struct snapshot_header *h,
+		       struct machine *m);
+
 #endif /* NODE_FROM_SNAPSHOT_H */

@@ -147,16 +147,6 @@ struct writing_back {
 	bool is_lost; /* It failed. The janitor's: its jobs have the address. */
 };
 
-/* The history on its way back from the disk, after a start: readback.c. */
-struct reading_back {
-	struct sums read; /* So far. */
-	uint64_t next_ms; /* Go on then. */
-	uint64_t life;    /* Of the machine whose history it is. */
-	bool is_busy;     /* The janitor does it now. */
-	bool is_awaited;  /* The log cannot be compacted before. */
-	bool is_damaged;  /* It is. The janitor's, as is_lost. */
-};
-
 /* The next segment of the log, which the janitor makes ahead of time. */
 struct next_segment {
 	bool is_wanted;
@@ -395,7 +385,6 @@ struct node {
 	bool stepping; /* node_step() is running. */
 	struct applying apply;
 	struct writing_back writeback;
-	struct reading_back readback;
 	struct next_segment segment;
 	struct key_table table;
 	struct copies copies;

@@ -5,46 +5,46 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
+#include "node/rebuild.h"
 
-/* Nobody could help, or too many files are open: try again after this time. */
-#define RETRY_MS 10000
+/* Nobody could help, or too many files are open: try again after a pause. It is
+ * short at first, as the others may just be starting, and then doubles. */
+#define RETRY_MIN_MS 250
+#define RETRY_MAX_MS 10000
 
-/* The most time for another member to send the lines. */
-#define FETCH_MS 30000
+/* In the first round, pause after each piece three times as long as it took, as
+ * nobody waits for this; only once as long if the log is to be compacted. */
+#define RESTS       3
+#define RESTS_SHORT 1
+#define REST_MAX_MS 100
 
-/* A block of the history, or the rest after the last one. */
-struct piece {
+/* A piece with which nobody could help, and the entries in it. */
+struct lost {
 	uint64_t from;
 	uint64_t to;
-	uint32_t before; /* Checksum of all bytes before it, */
-	uint32_t crc32c; /* and of these and its own. */
+	rk_index first;
+	rk_index last;
 };
 
 struct scrub {
-	uint64_t last;    /* The last piece of this round ends here. */
-	uint64_t next_ms; /* Read the next one then; 0: not known yet. */
-	/* Nobody could help with these. One after the other is tried again. */
-	struct piece *lost;
+	uint64_t last;     /* The last piece of a later round ends here. */
+	uint64_t next_ms;  /* Read the next one then; 0: not known yet. */
+	uint64_t rest_ms;  /* The first round goes on then. */
+	bool is_awaited;   /* The log cannot be compacted before its end. */
+	struct lost *lost; /* Ascending. One after the other is tried again. */
 	size_t lost_count;
 	size_t lost_cap;
 	size_t lost_at;
 	uint64_t retry_ms;
-	bool is_busy;  /* The janitor reads or writes one, */
-	bool writes;   /* and this is whether it writes. */
-	uint64_t life; /* Of the machine whose history it is. */
-	bool is_wrong; /* This one is damaged, and being mended. */
-	struct piece piece;
-	/* The line that has the first byte of a damaged piece. */
-	rk_index index;
-	uint64_t start;
-	size_t asked; /* How many members were passed or asked for it. */
-	struct outbound_call *call;
-	struct bytes lines; /* What came, from `start` on, */
-	rk_id sender;       /* and from whom; 0: from this very piece. */
-	struct bytes other; /* What another member has there, */
-	rk_id other_id;     /* which is this one. */
+	uint64_t pause_ms;       /* Before that. */
+	bool is_busy;            /* The janitor reads or writes a piece, */
+	bool writes;             /* and this is whether it writes. */
+	uint64_t life;           /* Jobs of another one are out of date. */
+	struct piece piece;      /* This one is damaged, */
+	struct rebuild *rebuild; /* unless this is NULL. */
 	char trouble[256];
 	uint64_t mended;
 };
@@ -52,15 +52,21 @@ struct scrub {
 struct scrub_job {
 	struct job job;
 	struct node *node;
+	const char *dir;
 	uint64_t life;
 	bool *is_lost; /* As in writeback.c. */
 	struct parts parts;
 	struct piece piece;
-	struct bytes lines; /* To be written first; empty: nothing. */
-	size_t skip;        /* Of them, as they are before the piece. */
-	bool is_wrong;
-	rk_index index; /* If it is wrong: as in struct scrub; 0: not known. */
-	uint64_t start;
+	uint8_t *text;   /* To be written first, but for NULs; or NULL. */
+	uint64_t unread; /* Drop the cache from the piece up to here. */
+	bool drops;      /* The piece is to come from the disk. */
+	bool is_retry;
+	uint64_t timed; /* The size of the history; 0: no times are needed. */
+	struct sums_times times;
+	bool is_right;
+	uint8_t *own; /* If not: as for rebuild_new(). */
+	uint8_t *older;
+	uint64_t took_us;
 	enum rk_code rc; /* Of writing. */
 	struct rk_error err;
 };
@@ -76,11 +82,201 @@ scrub_free(struct scrub *s)
 {
 	if (!s)
 		return;
-	bytes_close(&s->lines);
-	bytes_close(&s->other);
+	rebuild_free(s->rebuild);
 	mem_free(s->lost);
 	mem_free(s);
 }
+
+/* ---- the janitor's part ---- */
+
+static size_t
+piece_bytes(const struct scrub_job *j)
+{
+	return (size_t)(j->piece.to - j->piece.from);
+}
+
+/* Whether the piece is the first one behind what was forgotten. */
+static bool
+is_first(const struct scrub_job *j)
+{
+	return j->parts.begin.index > 1 &&
+	       j->piece.from == j->parts.begin.offset;
+}
+
+static void
+write_text(struct scrub_job *j)
+{
+	size_t len = piece_bytes(j), at;
+	struct slice run;
+
+	for (at = 0; at < len && !j->rc; at += run.len + 1) {
+		run.data = j->text + at;
+		run.len = strnlen((const char *)run.data, len - at);
+		j->rc = history_mend(&j->parts, run, j->piece.from + at,
+				     &j->err);
+	}
+	/* The kernel tells only this sync, not that of a snapshot. */
+	*j->is_lost |= j->rc == RK_FAILED;
+}
+
+/* An older snapshot has a file of its own if the newer one was received, or the
+ * directory is a copy. */
+static void
+read_older(struct scrub_job *j)
+{
+	struct snapshot_header *headers;
+	struct parts parts = {.count = 0};
+	uint8_t *copy = mem_alloc(piece_bytes(j), 1);
+	struct rk_error ignored;
+	size_t count = 0, i;
+
+	if (!snapshot_list(j->dir, &headers, &count, &ignored) && count &&
+	    !snapshot_open(j->dir, &headers[count - 1], FILE_READ, &parts,
+			   &ignored)) {
+		parts_salvage(&parts, copy, piece_bytes(j), j->piece.from);
+		if (memcmp(copy, j->own, piece_bytes(j)) != 0)
+			j->older = copy;
+	}
+	if (!j->older)
+		mem_free(copy);
+	parts_close(&parts);
+	for (i = 0; i < count; i++)
+		snapshot_header_close(&headers[i]);
+	mem_free(headers);
+}
+
+/* The piece does not have its checksum: get what there is of it. It is whole if
+ * it fits behind the forgotten lines, and only their checksum is wrong. */
+static void
+salvage(struct scrub_job *j)
+{
+	uint32_t before;
+
+	j->own = mem_alloc(piece_bytes(j), 1);
+	parts_salvage(&j->parts, j->own, piece_bytes(j), j->piece.from);
+	if (is_first(j) && !j->is_retry &&
+	    snapshot_sum_forgotten(&j->parts, &before) &&
+	    before != j->piece.before &&
+	    crc32c(before, j->own, piece_bytes(j)) == j->piece.crc32c) {
+		j->piece.before = before;
+		j->is_right = true;
+	} else {
+		read_older(j);
+	}
+}
+
+static void
+run_scrub(struct job *job)
+{
+	struct scrub_job *j = (struct scrub_job *)job;
+	uint64_t start_us = clock_now_us();
+
+	if (j->text)
+		write_text(j);
+	if (j->rc)
+		return;
+	/* All at once: a page that two pieces share would stay. */
+	history_drop(&j->parts, j->piece.from, j->unread);
+	j->is_right = history_read_back(&j->parts, &j->piece, j->timed,
+					j->drops, &j->times);
+	if (!j->is_right && !j->text)
+		salvage(j);
+	if (j->is_right && is_first(j) &&
+	    j->piece.before != j->parts.begin.crc32c)
+		snapshot_amend_all(j->dir, j->piece.from, j->piece.before);
+	j->took_us = clock_now_us() - start_us;
+}
+
+/* ---- what is lost ---- */
+
+/* Where the block with this byte is in s->lost, or would be. */
+static size_t
+find_lost(const struct scrub *s, uint64_t offset, bool *is_there)
+{
+	size_t i = 0;
+
+	while (i < s->lost_count && s->lost[i].from < sums_block(offset))
+		i++;
+	*is_there =
+		i < s->lost_count && s->lost[i].from < sums_block_end(offset);
+	return i;
+}
+
+static void
+describe(char *text, size_t size, const struct lost *first,
+	 const struct lost *last)
+{
+	snprintf(text, size,
+		 "the history is damaged between bytes %" PRIu64 " and %" PRIu64
+		 " (entries %" PRIu64 " to %" PRIu64
+		 "), and no other member gives these entries",
+		 first->from, last->to, first->first, last->last);
+}
+
+static void
+say_lost(struct scrub *s)
+{
+	s->trouble[0] = '\0';
+	if (s->lost_count)
+		describe(s->trouble, sizeof s->trouble, s->lost,
+			 &s->lost[s->lost_count - 1]);
+}
+
+/* What has helped there may help with the next one, too. */
+static void
+drop_lost(struct scrub *s, size_t i)
+{
+	s->lost_count--;
+	memmove(s->lost + i, s->lost + i + 1,
+		(s->lost_count - i) * sizeof *s->lost);
+	s->lost_at = i;
+	s->retry_ms = s->pause_ms = 0;
+	say_lost(s);
+}
+
+static void
+end_rebuild(struct scrub *s)
+{
+	rebuild_free(s->rebuild);
+	s->rebuild = NULL;
+}
+
+/* Go on with the others, which may be mended, and come back to it later. */
+static void
+give_up(struct node *n)
+{
+	struct history *h = machine_history(n->machine);
+	struct scrub *s = n->scrub;
+	struct lost lost = {.from = s->piece.from, .to = s->piece.to};
+	char text[sizeof s->trouble];
+	bool is_there;
+	size_t i = find_lost(s, lost.from, &is_there);
+
+	rebuild_entries(s->rebuild, &lost.first, &lost.last);
+	end_rebuild(s);
+	history_note_read(h, &s->piece, SUMS_ANY_TIME);
+	if (i && s->lost[i - 1].first > lost.first)
+		lost.first = s->lost[i - 1].first;
+	if (!is_there) {
+		s->lost = mem_grow(s->lost, &s->lost_cap, s->lost_count + 1,
+				   sizeof lost);
+		memmove(s->lost + i + 1, s->lost + i,
+			(s->lost_count++ - i) * sizeof lost);
+		describe(text, sizeof text, &lost, &lost);
+		trace_line(n->trace, TRACE_ERROR, "%s: %s", history_path(h),
+			   text);
+	}
+	s->lost[i] = lost;
+	say_lost(s);
+	if (is_there || s->lost_count == 1) {
+		s->pause_ms = s->pause_ms ? 2 * s->pause_ms : RETRY_MIN_MS;
+		if (s->pause_ms > RETRY_MAX_MS)
+			s->pause_ms = RETRY_MAX_MS;
+		s->retry_ms = n->now_ms + s->pause_ms;
+	}
+}
+
+/* ---- reading ---- */
 
 /* Whether the entries there are forgotten. */
 static bool
@@ -89,86 +285,42 @@ is_forgotten(const struct node *n, const struct piece *p)
 	return p->from < history_beginning(machine_history(n->machine))->offset;
 }
 
-/* ---- reading ---- */
-
-/* The time from one piece to the next. */
-static uint64_t
-pace_ms(const struct node *n)
-{
-	uint64_t bytes = history_bytes(machine_history(n->machine));
-
-	return n->settings.scrub_ms / (sums_blocks(bytes) + 1) + 1;
-}
-
-static void
-run_scrub(struct job *job)
-{
-	struct scrub_job *j = (struct scrub_job *)job;
-	const struct piece *p = &j->piece;
-	struct sums read = {.bytes = p->from, .crc32c = p->before};
-	struct slice text;
-	struct rk_error why;
-
-	if (j->lines.len) {
-		text = (struct slice){j->lines.data + j->skip,
-				      (size_t)(p->to - p->from)};
-		j->rc = history_mend(&j->parts, text, p->from, &j->err);
-		/* The kernel tells only this sync, not that of a snapshot. */
-		*j->is_lost |= j->rc == RK_FAILED;
-	}
-	if (j->rc)
-		return;
-	/* What cannot be read is damaged, too. */
-	j->is_wrong =
-		history_read_back(&j->parts, &read, p->to, 0, true, &why) ||
-		read.crc32c != p->crc32c;
-	sums_close(&read);
-	if (j->is_wrong &&
-	    history_line_at(&j->parts, p->from, &j->start, &j->index, &why))
-		j->index = 0;
-}
-
-/* Its place in s->lost, or s->lost_count. */
-static size_t
-find_lost(const struct scrub *s, uint64_t from)
-{
-	size_t i = 0;
-
-	while (i < s->lost_count && s->lost[i].from != from)
-		i++;
-	return i;
-}
-
-static void
-say_lost(struct scrub *s)
-{
-	s->trouble[0] = '\0';
-	if (s->lost_count)
-		snprintf(s->trouble, sizeof s->trouble,
-			 "the history is damaged between bytes "
-			 "%" PRIu64 " and %" PRIu64
-			 ", and no other member gives these entries",
-			 s->lost[0].from, s->lost[0].to);
-}
-
 /* The piece is as it was written. */
 static void
 go_on(struct node *n, const struct scrub_job *j)
 {
+	struct history *h = machine_history(n->machine);
 	struct scrub *s = n->scrub;
-	size_t i = find_lost(s, j->piece.from);
+	uint64_t rest_ms =
+		(s->is_awaited ? RESTS_SHORT : RESTS) * j->took_us / 1000;
+	uint64_t unread = history_to_read(h);
+	bool is_there;
+	size_t i = find_lost(s, j->piece.from, &is_there);
 
-	if (j->lines.len) {
+	if (is_first(j) && j->piece.before != j->parts.begin.crc32c) {
+		history_correct_beginning(h, j->piece.before);
+		trace_line(n->trace, TRACE_WARNING,
+			   "the checksum of the entries before %" PRIu64
+			   " was wrong: the entries behind them are whole",
+			   history_first(h));
+	}
+	if (j->text) {
 		s->mended++;
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s: was damaged between bytes %" PRIu64
 			   " and %" PRIu64 ", and is mended",
-			   history_path(machine_history(n->machine)),
-			   j->piece.from, j->piece.to);
+			   history_path(h), j->piece.from, j->piece.to);
 	}
-	if (i < s->lost_count)
-		s->lost[i] = s->lost[--s->lost_count];
-	say_lost(s);
+	end_rebuild(s);
+	if (is_there)
+		drop_lost(s, i);
+	history_note_read(h, &j->piece, j->times);
+	s->rest_ms =
+		n->now_ms + (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
+	if (unread && !history_to_read(h))
+		trace_line(n->trace, TRACE_DEBUG,
+			   "read %" PRIu64 " bytes of the history back",
+			   unread);
 }
 
 static void
@@ -185,64 +337,81 @@ done_scrub(struct job *job)
 		/* Another state machine may have the same file. */
 		node_fail(n, &j->err);
 	} else if (j->life != s->life || is_forgotten(n, &j->piece)) {
-		; /* The history was replaced, or cut at its beginning. */
-	} else if (!j->rc && !j->is_wrong) {
+		/* The history was replaced, or cut at its beginning. */
+		end_rebuild(s);
+	} else if (j->is_right) {
 		go_on(n, j);
-	} else {
-		s->is_wrong = true;
-		s->index = j->index;
-		s->start = j->start;
+	} else if (j->text) {
 		/* A disk that is full, or has lost it again, gets a pause. */
-		s->asked = j->lines.len ? SIZE_MAX : 0;
+		give_up(n);
+	} else {
+		history_doubt_times(machine_history(n->machine), &j->piece);
 		s->piece = j->piece;
+		s->rebuild = rebuild_new(n, &j->piece, j->own, j->older);
+		j->own = j->older = NULL;
 	}
-	bytes_close(&j->lines);
+	mem_free(j->text);
+	mem_free(j->own);
+	mem_free(j->older);
 	parts_close(&j->parts);
 	mem_free(j);
 }
 
-/* Read the piece, and before that write `lines` if there are any. False if too
- * many files are open. */
+/* Read the piece, and before that write `text`, which is taken over, unless it
+ * is NULL. False if too many files are open. */
 static bool
-submit(struct node *n, const struct piece *p, struct bytes *lines)
+submit(struct node *n, const struct piece *p, uint8_t *text)
 {
+	const struct history *h = machine_history(n->machine);
 	struct parts parts = {.count = 0};
 	struct scrub *s = n->scrub;
+	uint64_t unread = 0;
 	struct scrub_job *j;
 
-	if (!history_copy_parts(machine_history(n->machine), p->from, p->to,
-				&parts))
+	if (history_is_unread(h) && p->from == history_beginning(h)->offset)
+		unread = history_to_read(h);
+	if (!history_copy_parts(h, p->from, unread > p->to ? unread : p->to,
+				&parts)) {
+		mem_free(text);
 		return false;
+	}
 	j = mem_alloc(1, sizeof *j);
 	j->job.run = run_scrub;
 	j->job.done = done_scrub;
 	j->node = n;
+	j->dir = n->dir;
 	j->life = s->life;
 	j->is_lost = &n->writeback.is_lost;
 	j->parts = parts;
 	j->piece = *p;
-	if (lines)
-		bytes_take(&j->lines, lines);
-	j->skip = (size_t)(p->from - s->start);
+	j->text = text;
+	j->unread = unread;
+	j->timed = history_has_times(h) ? 0 : history_written(h);
+	/* Not if it is only read for its times. */
+	j->drops = !j->timed || history_is_unread(h) || text;
+	find_lost(s, p->from, &j->is_retry);
 	s->is_busy = true;
-	s->writes = j->lines.len > 0;
+	s->writes = text != NULL;
 	janitor_submit(n->janitor, &j->job);
 	return true;
 }
 
-/* The piece that has the byte at `offset`. */
-static struct piece
-find_piece(const struct history *h, uint64_t offset)
+/* Read the piece that has the byte at `offset`; likewise. */
+static bool
+read_at(struct node *n, uint64_t offset)
 {
-	struct piece p = {.to = sums_block_end(offset)};
-	uint32_t crc32c;
-	uint64_t end = history_in_files(h, &crc32c);
+	struct piece p = history_piece(machine_history(n->machine), offset);
 
-	p.from = history_block(h, offset, &p.before);
-	p.crc32c = p.to <= end ? history_sum(h, p.to) : crc32c;
-	if (p.to > end)
-		p.to = end;
-	return p;
+	return submit(n, &p, NULL);
+}
+
+/* The time from one piece to the next. */
+static uint64_t
+pace_ms(const struct node *n)
+{
+	uint64_t bytes = history_bytes(machine_history(n->machine));
+
+	return n->settings.scrub_ms / (sums_blocks(bytes) + 1) + 1;
 }
 
 /* Read the piece after the last one; after the end, all over again. */
@@ -251,22 +420,19 @@ read_next(struct node *n)
 {
 	const struct history *h = machine_history(n->machine);
 	uint64_t begin = history_beginning(h)->offset;
+	uint64_t end = history_written(h);
 	struct scrub *s = n->scrub;
 	uint64_t at = s->last;
-	uint32_t ignored;
-	uint64_t end = history_in_files(h, &ignored);
-	struct piece p;
 
 	s->next_ms = n->now_ms + pace_ms(n);
 	if (at >= end || at <= begin || sums_block(at) != at)
 		at = begin;
 	if (at >= end) /* All that is kept may be in memory. */
 		return;
-	p = find_piece(h, at);
-	if (submit(n, &p, NULL))
-		s->last = p.to;
+	if (read_at(n, at))
+		s->last = history_piece(h, at).to;
 	else
-		s->next_ms = n->now_ms + RETRY_MS;
+		s->next_ms = n->now_ms + RETRY_MAX_MS;
 }
 
 /* A reader has met damage at `offset`, and gets nothing there until it is
@@ -276,375 +442,105 @@ static void
 read_damaged(struct node *n, uint64_t offset)
 {
 	struct history *h = machine_history(n->machine);
-	struct piece p;
+	bool is_lost;
 
 	history_look_again(h);
-	if (offset < history_beginning(h)->offset)
-		return;
-	p = find_piece(h, offset);
-	if (find_lost(n->scrub, p.from) == n->scrub->lost_count)
-		(void)submit(n, &p, NULL);
+	find_lost(n->scrub, offset, &is_lost);
+	if (!is_lost && offset >= history_beginning(h)->offset &&
+	    offset < history_written(h))
+		(void)read_at(n, offset);
 }
 
 /* Perhaps somebody has put it right, or another member is back. */
 static void
 read_lost(struct node *n)
 {
+	const struct history *h = machine_history(n->machine);
 	struct scrub *s = n->scrub;
-	size_t i = s->lost_at++ % s->lost_count;
+	size_t i = s->lost_at % s->lost_count;
+	uint64_t at = history_beginning(h)->offset;
 
-	s->retry_ms = n->now_ms + RETRY_MS;
-	if (!is_forgotten(n, &s->lost[i])) {
-		(void)submit(n, &s->lost[i], NULL);
-		return;
-	}
-	s->lost[i] = s->lost[--s->lost_count];
-	say_lost(s);
+	s->lost_at = i + 1;
+	s->retry_ms = n->now_ms + s->pause_ms + RETRY_MIN_MS;
+	if (at < s->lost[i].from)
+		at = s->lost[i].from;
+	if (at < s->lost[i].to && at < history_written(h))
+		(void)read_at(n, at);
+	else
+		drop_lost(s, i);
 }
 
 /* ---- mending ---- */
 
-static size_t
-wanted_bytes(const struct scrub *s)
-{
-	return (size_t)(s->piece.to - s->start);
-}
-
-static bool
-on_data(void *user, struct outbound_call *call, struct slice piece)
-{
-	struct scrub *s = ((struct node *)user)->scrub;
-
-	(void)call;
-	bytes_append(&s->lines, piece.data, piece.len);
-	return s->lines.len < wanted_bytes(s);
-}
-
-/* Whether these lines are those that this member had written. */
-static bool
-are_right(const struct scrub *s)
-{
-	const struct piece *p = &s->piece;
-
-	return s->lines.len >= wanted_bytes(s) &&
-	       crc32c(p->before, s->lines.data + (p->from - s->start),
-		      (size_t)(p->to - p->from)) == p->crc32c;
-}
-
-/* Whether the piece is the first one behind what was forgotten. */
-static bool
-is_first(const struct node *n)
-{
-	const struct beginning *begin =
-		history_beginning(machine_history(n->machine));
-
-	return begin->index > 1 && n->scrub->piece.from == begin->offset;
-}
-
-/* The history marks repeats behind their data, and the log does not. So take
- * the end of a line that is longer in the damaged piece from there. */
-static void
-add_marks(struct node *n)
-{
-	struct history *h = machine_history(n->machine);
-	struct bytes own = {0}, marked = {0};
-	struct scrub *s = n->scrub;
-	const uint8_t *line, *end;
-	struct rk_error ignored;
-	rk_index next = s->index;
-	size_t at, len;
-
-	while (next <= history_last(h) && own.len < wanted_bytes(s)) {
-		if (history_peek(h, next, history_last(h) + 1,
-				 wanted_bytes(s) - own.len, &own, &next,
-				 &ignored))
-			break;
-	}
-	for (at = 0; at < s->lines.len; at += len) {
-		line = s->lines.data + at;
-		end = memchr(line, '\n', s->lines.len - at);
-		/* What the log lacks is from the damaged piece. */
-		if (!end || end == line)
-			break;
-		len = (size_t)(end + 1 - line);
-		bytes_append(&marked, line, len - strlen("}\n"));
-		end = marked.len < own.len && own.data[marked.len] == ','
-			      ? memchr(own.data + marked.len, '\n',
-				       own.len - marked.len)
-			      : NULL;
-		if (end) {
-			bytes_append(&marked, own.data + marked.len,
-				     (size_t)(end + 1 - own.data) - marked.len);
-			s->sender = 0;
-		} else {
-			bytes_append_text(&marked, "}\n");
-		}
-	}
-	bytes_close(&own);
-	bytes_close(&s->lines);
-	s->lines = marked;
-}
-
-/* A start goes on with a snapshot that is damaged only in its first piece,
- * although one before it might do. So take the lines that the log still has
- * from there: a member alone has nobody to ask. */
-static void
-read_log(struct node *n)
-{
-	struct history *h = machine_history(n->machine);
-	rk_index end = history_last(h) + 1;
-	struct scrub *s = n->scrub;
-	rk_index at = s->index;
-	struct rk_error ignored;
-	struct core_status log;
-	size_t room;
-
-	core_status(n->core, &log);
-	/* Lines of the piece itself prove nothing about its checksum. */
-	s->sender = at < log.first ? 0 : n->self.id;
-	while (at && at < end && s->lines.len < wanted_bytes(s)) {
-		room = wanted_bytes(s) - s->lines.len;
-		if (at < log.first
-			    ? history_peek(h, at,
-					   log.first < end ? log.first : end,
-					   room, &s->lines, &at, &ignored)
-			    : node_read_lines(n, at, end, room, &s->lines, &at,
-					      &ignored))
-			return;
-	}
-	add_marks(n);
-}
-
-/* Whether another member sent the same text before; if not, note this one. The
- * same member is asked again after a while, and does not count twice. Nor does
- * this member's log, which may have data that were erased since. */
-static bool
-has_other(const struct node *n, struct slice text)
-{
-	struct scrub *s = n->scrub;
-
-	if (s->sender == n->self.id)
-		return false;
-	if (s->other_id != s->sender && s->other.len == text.len &&
-	    memcmp(s->other.data, text.data, text.len) == 0)
-		return true;
-	s->other_id = s->sender;
-	s->other.len = 0;
-	bytes_append(&s->other, text.data, text.len);
-	return false;
-}
-
-/* Whether data are erased in `text` that this member has yet: it may have
- * applied less than the others. */
-static bool
-has_more_erased(const struct node *n, struct slice text)
-{
-	/* No other type begins so. The text may end within this one. */
-	static const char gone[] = ",\"type\":\"g";
-	const struct history *h = machine_history(n->machine);
-	const uint8_t *at = text.data, *end = text.data + text.len;
-	const size_t len = sizeof gone - 1;
-
-	while ((at = memmem(at, (size_t)(end - at), gone, len))) {
-		if (!history_has(h,
-				 n->scrub->piece.from +
-					 (uint64_t)(at - text.data),
-				 (struct slice){at, len}))
-			return true;
-		at += len;
-	}
-	return false;
-}
-
-/* Members of older versions may have taken over a wrong checksum of what was
- * forgotten, from a leader whose disk was damaged. Then no lines fit that
- * behind it. But two disks do not lose the same bytes: what both have is right.
- */
-static void
-compare(struct node *n)
-{
-	struct history *h = machine_history(n->machine);
-	struct scrub *s = n->scrub;
-	const struct piece *p = &s->piece;
-	struct slice text;
-
-	if (!is_first(n) || !s->sender || s->lines.len < wanted_bytes(s))
-		return;
-	text = (struct slice){s->lines.data + (p->from - s->start),
-			      (size_t)(p->to - p->from)};
-	if (!history_has(h, p->from, text) &&
-	    (has_more_erased(n, text) || !has_other(n, text)))
-		return;
-	s->piece.before = sums_without(p->crc32c, text.data, text.len);
-	history_correct_beginning(h, s->piece.before);
-	trace_line(n->trace, TRACE_WARNING,
-		   "the checksum of the entries before %" PRIu64
-		   " was wrong: two copies of the entries behind them agree",
-		   history_first(h));
-}
-
-static void
-on_done(void *user, struct outbound_call *call,
-	const struct outbound_reply *reply)
-{
-	struct node *n = user;
-
-	(void)call;
-	(void)reply;
-	n->scrub->call = NULL;
-}
-
-static void
-ask(struct node *n, const char *url)
-{
-	char path[128], cluster[64];
-	const char *headers[] = {cluster, NULL};
-	struct outbound_request request = {
-		.method = "GET",
-		.url = url,
-		.path = path,
-		.lane = LANE_STATUS,
-		.headers = headers,
-		.deadline_ms = FETCH_MS,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
-		.user = n,
-		.done = on_done,
-		.data = on_data,
-	};
-
-	snprintf(path, sizeof path,
-		 "/v1/log?level=stale&all&gone=1&keys=1&unchecked=1"
-		 "&from=%" PRIu64,
-		 n->scrub->index);
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 n->self.cluster);
-	n->scrub->call = outbound_start(n->out, &request);
-}
-
-/* Go on with the others, which may be mended, and come back to it later. */
-static void
-give_up(struct node *n)
-{
-	struct scrub *s = n->scrub;
-	size_t i = find_lost(s, s->piece.from);
-
-	s->is_wrong = false;
-	s->lines.len = 0;
-	s->retry_ms = n->now_ms + RETRY_MS;
-	if (i == s->lost_count) {
-		s->lost = mem_grow(s->lost, &s->lost_cap, ++s->lost_count,
-				   sizeof *s->lost);
-		trace_line(n->trace, TRACE_ERROR,
-			   "%s: damaged between bytes %" PRIu64 " and %" PRIu64
-			   ", and no other member gives these entries",
-			   history_path(machine_history(n->machine)),
-			   s->piece.from, s->piece.to);
-	}
-	s->lost[i] = s->piece;
-	say_lost(s);
-}
-
-/* Others may still have data that are erased here, and so may the log. */
-static void
-erase_again(struct node *n)
-{
-	const struct erased_list *done = &n->erasing.done;
-	struct scrub *s = n->scrub;
-	const struct erased *e;
-
-	for (e = done->items; e < done->items + done->count; e++) {
-		if (e->offset < s->start ||
-		    e->offset >= s->start + s->lines.len)
-			continue;
-		/* The last line may be cut. */
-		bytes_reserve(&s->lines, e->data + e->len);
-		erased_apply(e, s->lines.data + (e->offset - s->start));
-	}
-}
-
-/* Write the lines that have come, or ask the next member for them. */
+/* Write the bytes that were found, or ask the next member for them. */
 static void
 mend(struct node *n)
 {
 	struct scrub *s = n->scrub;
+	struct piece piece;
+	uint8_t *text;
 
-	if (is_forgotten(n, &s->piece)) {
-		s->is_wrong = false;
-		s->lines.len = 0;
-		return;
-	}
-	if (!s->asked && is_first(n))
-		read_log(n);
-	erase_again(n);
-	if (!are_right(s))
-		compare(n);
-	if (are_right(s)) {
-		s->is_wrong = false;
-		s->other.len = 0;
-		if (!submit(n, &s->piece, &s->lines))
-			give_up(n);
-		return;
-	}
-	s->lines.len = 0;
-	while (s->index && s->asked < n->addresses.count) {
-		const struct member_address *a =
-			&n->addresses.members[s->asked++];
-
-		if (a->id == n->self.id)
-			continue;
-		s->sender = a->id;
-		ask(n, a->url);
-		return;
-	}
-	give_up(n);
+	if (is_forgotten(n, &s->piece))
+		end_rebuild(s);
+	else if (rebuild_step(s->rebuild, &piece, &text) &&
+		 (!text || !submit(n, &piece, text)))
+		give_up(n);
 }
 
 /* ---- from outside ---- */
 
-/* Whether nothing is under way. What a start took over is read before that, and
- * while a snapshot is installed, installs.c reads the history. */
+/* Whether nothing is under way. While a snapshot is installed, installs.c reads
+ * the history. */
 static bool
 is_free(const struct node *n)
 {
 	const struct scrub *s = n->scrub;
 
-	return !s->is_busy && !s->call && !n->apply.is_paused &&
-	       !n->ending.fatal.code && !n->ending.retired.code &&
-	       !history_to_read(machine_history(n->machine));
+	return !s->is_busy && !(s->rebuild && rebuild_is_waiting(s->rebuild)) &&
+	       !n->apply.is_paused && !n->ending.fatal.code &&
+	       !n->ending.retired.code;
 }
 
 void
 scrub_tick(struct node *n)
 {
+	const struct history *h = machine_history(n->machine);
 	struct scrub *s = n->scrub;
 	uint64_t damaged;
 
 	if (!is_free(n))
 		return;
-	if (s->is_wrong)
+	if (s->rebuild) {
 		mend(n);
-	else if (s->lost_count && n->now_ms >= s->retry_ms)
+	} else if (s->lost_count && n->now_ms >= s->retry_ms) {
 		read_lost(n); /* Also if a reader meets it all the time. */
-	else if (history_is_damaged(machine_history(n->machine), &damaged))
+	} else if (history_is_damaged(h, &damaged)) {
 		read_damaged(n, damaged);
-	else if (n->settings.scrub_ms && !s->next_ms)
+	} else if (history_to_read(h)) {
+		if (n->now_ms >= s->rest_ms && !read_at(n, history_read_to(h)))
+			s->rest_ms = n->now_ms + REST_MAX_MS;
+	} else if (n->settings.scrub_ms && !s->next_ms) {
 		s->next_ms = n->now_ms + pace_ms(n);
-	else if (n->settings.scrub_ms && n->now_ms >= s->next_ms)
+	} else if (n->settings.scrub_ms && n->now_ms >= s->next_ms) {
 		read_next(n);
+	}
 }
 
 uint64_t
 scrub_deadline_ms(const struct node *n)
 {
+	const struct history *h = machine_history(n->machine);
 	const struct scrub *s = n->scrub;
 	uint64_t at = n->settings.scrub_ms ? s->next_ms : 0;
 	uint64_t damaged;
 
 	if (!is_free(n))
 		return 0;
-	if (s->is_wrong ||
-	    history_is_damaged(machine_history(n->machine), &damaged))
+	if (s->rebuild || history_is_damaged(h, &damaged) ||
+	    (s->lost_count && s->retry_ms <= n->now_ms))
 		return n->now_ms;
+	if (history_to_read(h))
+		at = s->rest_ms > n->now_ms ? s->rest_ms : n->now_ms;
 	return s->lost_count && (!at || s->retry_ms < at) ? s->retry_ms : at;
 }
 
@@ -654,23 +550,22 @@ scrub_restart(struct node *n)
 	struct scrub *s = n->scrub;
 
 	s->life++;
-	if (s->call)
-		outbound_cancel(s->call);
-	s->lines.len = 0;
-	s->is_wrong = false;
-	s->lost_count = 0;
-	say_lost(s);
-	s->last = 0;
-	s->next_ms = 0;
+	if (s->rebuild)
+		history_note_damage(machine_history(n->machine), s->piece.from);
+	end_rebuild(s);
+	s->retry_ms = s->pause_ms = 0;
 }
 
 bool
-scrub_is_mending(const struct node *n)
+scrub_release_log(struct node *n)
 {
+	const struct history *h = machine_history(n->machine);
+	struct scrub *s = n->scrub;
 	uint64_t ignored;
 
-	return n->scrub->is_busy || n->scrub->is_wrong ||
-	       history_is_damaged(machine_history(n->machine), &ignored);
+	s->is_awaited = history_is_unread(h);
+	return !s->is_awaited && !s->is_busy && !s->rebuild &&
+	       !history_is_damaged(h, &ignored);
 }
 
 bool

@@ -1,20 +1,18 @@
 /* scrub.h - read the history over and over, and mend what is damaged.
  *
- * A disk may lose what it wrote years ago. So each piece of the history is read
- * again once in --scrub, evenly over that time, and compared with its checksum.
+ * A start reads nothing of the history, so the first round follows at once.
+ * Until it is over, the snapshot before the newest and the log behind that are
+ * kept, as they may be needed for a repair. After that each piece is read again
+ * once in --scrub, evenly over that time: a disk may lose what it wrote years
+ * ago. A piece in which a reader meets damage comes first.
  *
- * All members have the same bytes in their histories. So a piece that is
- * damaged is replaced by the lines of another member, but only if they have
- * this member's checksum. Snapshots are hard links to the history, and are
- * mended with it. This member goes on meanwhile, but
- * readers of the piece wait.
+ * A piece that does not have its checksum, or cannot be read, is overwritten
+ * with the bytes that rebuild.h finds. Snapshots have their lines in the same
+ * files, and are mended with them. This member goes on meanwhile, but readers
+ * of the piece wait (machine/checked.h).
  *
- * The other member may have damage next to what is wanted, so it sends the
- * lines as its disk has them. For the first lines behind forgotten ones, the
- * log is tried first.
- *
- * If a piece is damaged on all members, also at different places, none can mend
- * it. It is tried again every few seconds, and the others are read as usual. */
+ * If the bytes are not found, the piece is tried again every few seconds, and
+ * the others are read as usual. */
 
 #ifndef NODE_SCRUB_H
 #define NODE_SCRUB_H
@@ -30,11 +28,13 @@ void scrub_tick(struct node *n);
 /* When that is; 0: not known yet. */
 uint64_t scrub_deadline_ms(const struct node *n);
 
-/* Begin again, as there is a new state machine. */
+/* Drop the piece that is under way: there is a new state machine, or the
+ * checksums change. */
 void scrub_restart(struct node *n);
 
-/* Whether it is being found out who can mend something. */
-bool scrub_is_mending(const struct node *n);
+/* Whether the log may be compacted: no repair may still need it. If not, the
+ * first round goes faster. */
+bool scrub_release_log(struct node *n);
 
 /* Whether lines are being written: what is erased meanwhile could come back. */
 bool scrub_is_writing(const struct node *n);

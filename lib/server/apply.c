@@ -145,9 +145,10 @@ flush(struct node *n)
 static void
 note_checkpoint(struct node *n)
 {
-	struct log_checkpoint now;
+	const struct history *h = machine_history(n->machine);
+	struct piece last = history_piece(h, history_written(h));
+	struct log_checkpoint now = {.bytes = last.to, .crc32c = last.crc32c};
 
-	now.bytes = history_in_files(machine_history(n->machine), &now.crc32c);
 	if (now.bytes == n->apply.checkpoint_bytes)
 		return;
 	n->apply.checkpoint_bytes = now.bytes;

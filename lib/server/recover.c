@@ -228,6 +228,11 @@ open_snapshot(struct node *n, struct recovery *r, struct rk_error *err)
 	size_t skipped = 0;
 	enum rk_code rc;
 
+	if (snapshot_restore_header(n->dir))
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s/snapshot: the newest header was damaged, and is "
+			   "restored from its copy",
+			   n->dir);
 	/* The state machine cuts the file of the payload to the size of this
 	 * snapshot. A newer snapshot may be in the same file, so this must be
 	 * the newest good one. */
@@ -421,20 +426,6 @@ open_log(struct node *n, struct recovery *r, struct rk_error *err)
 	return rc == RK_ABSENT ? fill_gap(n, r, err) : rc;
 }
 
-/* Without them the next start takes longer. */
-static void
-save_sums(struct node *n, const struct recovery *r)
-{
-	struct sums sums = {0};
-	struct rk_error err;
-
-	history_sums(machine_history(n->machine), snapshot_end(&r->snapshot),
-		     snapshot_end_crc32c(&r->snapshot), &sums);
-	if (snapshot_sums_save(n->dir, &sums, &err))
-		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	sums_close(&sums);
-}
-
 static enum rk_code
 open_machine(struct node *n, struct recovery *r, struct rk_error *err)
 {
@@ -442,7 +433,7 @@ open_machine(struct node *n, struct recovery *r, struct rk_error *err)
 						&n->machine, err);
 
 	if (!rc && r->has_new_sums)
-		save_sums(n, r);
+		machine_save_sums(n->dir, &r->snapshot, n->machine);
 	return rc;
 }
 

@@ -32,7 +32,6 @@
 #include "members/unsure.h"
 #include "node/disk.h"
 #include "node/key_table.h"
-#include "node/readback.h"
 #include "node/scrub.h"
 #include "server/apply.h"
 #include "server/duties.h"
@@ -168,7 +167,6 @@ server_end(struct node *n)
 	proxy_tick(n);
 	transfers_tick(n);
 	install_tick(n);
-	readback_tick(n);
 	fullness_tick(n);
 	renew_tick(n);
 	scrub_tick(n);
@@ -207,7 +205,6 @@ find_timeout_us(struct node *n)
 	deadline = sooner(deadline, proxy_deadline_ms(n));
 	deadline = sooner(deadline, transfers_deadline_ms(n));
 	deadline = sooner(deadline, install_deadline_ms(n));
-	deadline = sooner(deadline, readback_deadline_ms(n));
 	deadline = sooner(deadline, scrub_deadline_ms(n));
 	deadline = sooner(deadline, erase_deadline_ms(n));
 	deadline = sooner(deadline, reclaim_deadline_ms(n));
@@ -331,7 +328,6 @@ server_close(struct node *n)
 	tail_close(&n->tail);
 	bytes_close(&n->apply.slice);
 	bytes_close(&n->place_lines);
-	sums_close(&n->readback.read);
 	disk_close(n);
 	if (n->lock_fd > 0)
 		file_close(n->lock_fd);

@@ -13,7 +13,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "node/disk.h"
-#include "node/readback.h"
 #include "node/scrub.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
@@ -90,6 +89,7 @@ overwrite(struct node *n, struct rk_error *err)
 	if (erasing_write(n->dir, &e->noted, err) ||
 	    snapshot_sums_remove(n->dir, err))
 		return err->code;
+	scrub_restart(n);
 	for (i = 0; i < e->todo.count; i++) {
 		if (history_erase(h, &e->todo.items[i], err))
 			return err->code;
@@ -131,6 +131,24 @@ renew_log(struct node *n)
 	e->retry_ms = 0;
 }
 
+/* Of a line in several blocks, the checksums can only be adapted if it is
+ * whole. So its repair comes first, unless that has failed. */
+static bool
+awaits_repair(struct node *n)
+{
+	const struct erased_list *todo = &n->erasing.todo;
+	const struct erased *e;
+	struct rk_error ignored;
+
+	for (e = todo->items; e < todo->items + todo->count; e++) {
+		if (sums_block_end(e->offset) < erased_end(e) &&
+		    history_check(machine_history(n->machine), e->offset,
+				  erased_end(e), &ignored))
+			return !scrub_trouble(n);
+	}
+	return false;
+}
+
 static void
 carry_out(struct node *n)
 {
@@ -141,14 +159,16 @@ carry_out(struct node *n)
 
 	if (must_wait(n))
 		return;
-	rc = overwrite(n, &err);
+	rc = awaits_repair(n) ? RK_REJECTED : overwrite(n, &err);
 	if (rc == RK_REJECTED) {
 		e->retry_ms = n->now_ms + RETRY_MS;
 		return;
 	}
 	if (rc) {
+		/* The others have erased what would repair the line. The next
+		 * start has no checksums, and does without what is damaged. */
 		if (rc == RK_CORRUPT)
-			readback_fail(n, &err);
+			node_retire(n, &err);
 		else
 			node_fail(n, &err);
 		return;
@@ -161,8 +181,6 @@ carry_out(struct node *n)
 	e->retry_ms = 0;
 	trace_line(n->trace, TRACE_INFO, "erased the data of %zu entries",
 		   count);
-	/* What was read back has other checksums by now. */
-	readback_restart(n);
 	snapshot_renew(n);
 	transfers_restart(n);
 }

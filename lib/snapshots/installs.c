@@ -21,7 +21,7 @@
 #include "members/same_log.h"
 #include "node/disk.h"
 #include "node/from_snapshot.h"
-#include "node/readback.h"
+#include "node/scrub.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
 #include "snapshots/landmark.h"
@@ -265,13 +265,15 @@ is_same(const struct installs *i, const struct message_snapshot *m)
 /* Whether to receive the snapshot into this member's history, so that only the
  * missing part is sent. If the member then restarts, it cuts its history, and
  * the received part is lost. So the history must have at least a third of the
- * bytes: the loss is then at most twice what was saved. */
+ * bytes: the loss is then at most twice what was saved. A damaged history would
+ * stay so. */
 static bool
 is_worth_going_on(const struct node *n, uint64_t total_bytes)
 {
 	const struct history *h = machine_history(n->machine);
 
 	return !n->installs->switches && !machine_is_pending(n->machine) &&
+	       !scrub_trouble(n) &&
 	       history_bytes(h) - history_beginning(h)->offset >
 		       total_bytes / 3;
 }
@@ -423,6 +425,10 @@ run_switch(struct job *job)
 				      has_sums ? &sums : NULL, &s->machine,
 				      &s->err);
 	sums_close(&sums);
+	if (!s->rc && !has_sums)
+		machine_save_sums(s->dir, &s->header, s->machine);
+	if (!s->rc)
+		snapshot_copy_header(s->dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */
 	if (!s->rc && snapshot_prune(s->dir, KEEP, s->least,
@@ -441,7 +447,7 @@ exchange(struct node *n, struct switch_job *s)
 	machine_free(n->machine);
 	n->machine = s->machine;
 	s->machine = NULL;
-	readback_restart(n);
+	scrub_restart(n);
 	assert(machine_applied(n->machine) == ev.as.applied);
 	n->apply.retry_ms = 0;
 	if (n->apply.to <= ev.as.applied)

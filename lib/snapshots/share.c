@@ -114,13 +114,19 @@ share_read(struct node *n, struct snapshot_source *source, uint64_t offset,
 	   size_t max, struct bytes *out, struct rk_error *err)
 {
 	size_t before = out->len;
+	struct rk_error why;
 	enum rk_code rc;
 
 	rc = snapshot_source_read(source, offset, max, out, err);
-	if (rc || n->apply.is_paused)
+	if ((rc && rc != RK_CORRUPT) || n->apply.is_paused)
 		return rc;
-	return history_check(
-		machine_history(n->machine),
-		snapshot_source_place(source, offset),
-		snapshot_source_place(source, offset + out->len - before), err);
+	/* Also if the source has met a hole: so it is mended at once. */
+	if (!rc)
+		max = out->len - before;
+	if (!history_check(machine_history(n->machine),
+			   snapshot_source_place(source, offset),
+			   snapshot_source_place(source, offset + max), &why))
+		return rc;
+	*err = why;
+	return why.code;
 }

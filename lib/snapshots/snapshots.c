@@ -87,13 +87,12 @@ struct take_job {
 	struct node *node;
 	const char *dir;
 	struct snapshot_header header;
-	char *payload;          /* Path of the history. NULL: DIR/history. */
-	struct parts parts;     /* What is not synced yet. */
-	const bool *is_lost;    /* Some of the history could not be written. */
-	const bool *is_damaged; /* What a start has taken over. */
+	char *payload;       /* Path of the history. NULL: DIR/history. */
+	struct parts parts;  /* What is not synced yet. */
+	const bool *is_lost; /* Some of the history could not be written. */
 	uint64_t synced_before;
 	struct sums sums;
-	bool keeps_all; /* The last one may be damaged yet. */
+	bool keeps_all; /* A repair may need the older ones. */
 	rk_index least; /* Those that end before it have erased data. */
 	struct inbound_request **requests;
 	size_t request_count;
@@ -118,14 +117,15 @@ run_take(struct job *job)
 		return;
 	t->synced = true;
 	/* Before the snapshot, as they are of use for the last one, too.
-	 * Without them the next start takes longer. */
-	if (!*t->is_damaged)
-		t->rc = snapshot_sums_save(t->dir, &t->sums, &ignored);
+	 * Without them the next start reads the history. */
+	t->rc = snapshot_sums_save(t->dir, &t->sums, &ignored);
 	t->rc = snapshot_take(t->dir, t->payload, &t->header, &t->err);
 	if (!t->rc && !t->keeps_all)
 		t->prune_rc =
 			snapshot_prune(t->dir, KEEP, t->least,
 				       t->header.begin.offset, &t->prune_err);
+	if (!t->rc)
+		snapshot_copy_header(t->dir, &t->header);
 }
 
 static void
@@ -286,7 +286,6 @@ take(struct node *n)
 	t->node = n;
 	t->dir = n->dir;
 	t->is_lost = &n->writeback.is_lost;
-	t->is_damaged = &n->readback.is_damaged;
 	t->header = s->due;
 	reclaim_make_room(n);
 	t->rc = history_flush(history, &t->err);
@@ -482,16 +481,6 @@ compact(struct node *n)
 	discard(n);
 }
 
-/* Until it is known that the snapshot of the last start was whole, the one
- * before may have to do, with the log behind it. And the log may mend it. */
-static void
-compact_if_sure(struct node *n)
-{
-	n->readback.is_awaited = history_is_unread(machine_history(n->machine));
-	if (!n->readback.is_awaited && !scrub_is_mending(n))
-		compact(n);
-}
-
 /* ---- from outside ---- */
 
 static void
@@ -526,8 +515,7 @@ awaits_reading(struct node *n)
 	if (!history_is_unread(machine_history(n->machine)) ||
 	    !(reclaim_needs_snapshot(n) || erase_is_unfinished(n, &ignored)))
 		return false;
-	n->readback.is_awaited = true;
-	return true;
+	return !scrub_release_log(n); /* Which also hurries it. */
 }
 
 void
@@ -537,8 +525,9 @@ snapshot_tick(struct node *n)
 
 	if (n->ending.fatal.code)
 		return;
-	if (s->compact.index && n->disk.durable >= s->compact_seq)
-		compact_if_sure(n);
+	if (s->compact.index && n->disk.durable >= s->compact_seq &&
+	    scrub_release_log(n))
+		compact(n);
 	if (s->taking || n->apply.is_paused)
 		return;
 	if (s->wanted)

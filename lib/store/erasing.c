@@ -212,7 +212,8 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 				   err);
 	}
 	mem_free(line);
-	return rc;
+	/* What cannot be read is damaged, and its repair erases the data. */
+	return rc == RK_CORRUPT ? RK_OK : rc;
 }
 
 static enum rk_code

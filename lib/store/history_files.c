@@ -232,6 +232,66 @@ history_files_resume(const char *dir, const struct beginning *begin,
 }
 
 enum rk_code
+history_files_grow(const char *path, enum file_mode mode, uint64_t bytes,
+		   struct rk_error *err)
+{
+	uint64_t size;
+	enum rk_code rc;
+	int fd;
+
+	if (file_open(path, mode, &fd, err))
+		return err->code;
+	rc = file_size(fd, &size, err);
+	if (rc == RK_OK && size < bytes)
+		rc = file_truncate(fd, bytes, err);
+	file_close(fd);
+	return rc;
+}
+
+/* Make the file with which the history begins, and list them again. */
+static enum rk_code
+add_first(const char *dir, const struct beginning *begin, struct files *files,
+	  struct rk_error *err)
+{
+	bool made;
+	int fd;
+
+	if (file_make_dir(files->dir, &made, err) ||
+	    history_files_add(dir, begin->index, begin->offset, &fd, err))
+		return err->code;
+	file_close(fd);
+	files_close(files);
+	return list(dir, files, err) ? err->code : history_files_sync(dir, err);
+}
+
+enum rk_code
+history_files_complete(const char *dir, const struct beginning *begin,
+		       uint64_t end, struct rk_error *err)
+{
+	const struct file *f;
+	struct files files;
+	size_t i, behind;
+	enum rk_code rc;
+	char *path;
+
+	rc = list(dir, &files, err);
+	if (rc == RK_OK &&
+	    (files.count == 0 || files.items[0].offset > begin->offset))
+		rc = add_first(dir, begin, &files, err);
+	find(&files, begin->offset, end, &i, &behind);
+	for (; i < behind && rc == RK_OK; i++) {
+		f = &files.items[i];
+		path = file_path(files.dir, f->name);
+		rc = history_files_grow(
+			path, FILE_WRITE,
+			(i + 1 < behind ? f[1].offset : end) - f->offset, err);
+		mem_free(path);
+	}
+	files_close(&files);
+	return rc;
+}
+
+enum rk_code
 history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 {
 	struct parts parts = {.count = 0};

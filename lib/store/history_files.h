@@ -37,6 +37,18 @@ RK_CHECKED enum rk_code history_files_resume(const char *dir,
 					     uint64_t end, struct parts *parts,
 					     struct rk_error *err);
 
+/* Add zeros to the file `path` if it has fewer than `bytes`. */
+RK_CHECKED enum rk_code history_files_grow(const char *path,
+					   enum file_mode mode, uint64_t bytes,
+					   struct rk_error *err);
+
+/* Let there be files for all lines from `begin` up to the byte `end`, with
+ * zeros for what is missing. A lost file becomes a part of the one before. */
+RK_CHECKED enum rk_code history_files_complete(const char *dir,
+					       const struct beginning *begin,
+					       uint64_t end,
+					       struct rk_error *err);
+
 /* How many bytes there are, with those that were forgotten. RK_ABSENT: there
  * are no files. */
 RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,

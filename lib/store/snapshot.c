@@ -9,6 +9,7 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "store/erasing.h"
 #include "store/file.h"
 #include "store/history_files.h"
 #include "store/snapshot_files.h"
@@ -76,20 +77,16 @@ verify(const struct parts *p, const struct snapshot_header *h,
 {
 	uint64_t end = snapshot_end(h);
 	uint32_t crc = snapshot_end_crc32c(h);
-	bool is_synced = sums->bytes == end && sums->crc32c == crc;
 	bool is_known;
 	enum rk_code rc;
 
-	if (h->bytes <= LIMIT_READ_AT_START_BYTES ||
-	    sums->begin.offset > h->begin.offset)
+	if (sums->begin.offset > h->begin.offset)
 		sums_close(sums);
 	sums_forget(sums, &h->begin);
 	sums_cut(sums, end);
 	sums->unread = sums->bytes;
 	is_known = sums->bytes > h->begin.offset;
-	/* Also of a payload that was synced once: the directory may be a copy,
-	 * or an older version may have written the same bytes again. */
-	rc = snapshot_sync(p, !is_synced || !is_known, err);
+	rc = snapshot_sync(p, true, err);
 	if (rc == RK_OK)
 		rc = snapshot_sum(p, end, sums, err);
 	if (rc != RK_OK || sums->crc32c == crc)
@@ -129,34 +126,6 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 	return rc;
 }
 
-/* Of a large payload, the first block may be unread, but only that tells
- * whether the checksum of what is forgotten is right. */
-static enum rk_code
-verify_begin(const struct parts *p, const struct snapshot_header *h,
-	     const struct sums *sums, struct rk_error *err)
-{
-	uint64_t end = sums_block_end(h->begin.offset);
-	uint32_t crc = h->begin.crc32c;
-
-	if (h->begin.index <= 1 || sums->unread < end)
-		return RK_OK;
-	if (snapshot_checksum(p, h->begin.offset, end - h->begin.offset, &crc,
-			      err))
-		return err->code;
-	return crc == sums_at(sums, end)
-		       ? RK_OK
-		       : error_set(err, RK_CORRUPT, "bad checksum");
-}
-
-static enum rk_code
-verify_all(const struct parts *p, const struct snapshot_header *h,
-	   struct sums *sums, struct rk_error *err)
-{
-	enum rk_code rc = verify(p, h, sums, err);
-
-	return rc == RK_OK ? verify_begin(p, h, sums, err) : rc;
-}
-
 /* Also use a payload if no more is wrong than the checksum of what was
  * forgotten before it. */
 static enum rk_code
@@ -165,25 +134,20 @@ verify_or_amend(const char *dir, const struct parts *p,
 		struct rk_error *err)
 {
 	uint32_t before = h->begin.crc32c, crc = h->crc32c;
-	enum rk_code rc = verify_all(p, h, sums, err);
+	enum rk_code rc = verify(p, h, sums, err);
 	struct rk_error ignored;
 
-	if (rc != RK_CORRUPT)
+	if (rc != RK_CORRUPT || !snapshot_amend(p, h))
 		return rc;
 	sums_close(sums);
-	if (snapshot_amend(p, h)) {
-		snapshot_sums_load(dir, sums);
-		rc = verify_all(p, h, sums, err);
-		if (rc == RK_OK && starts &&
-		    snapshot_write_header(dir, h, &ignored))
-			return RK_OK; /* The next start does this again. */
-		if (rc != RK_CORRUPT)
-			return rc;
-		sums_close(sums);
+	rc = verify(p, h, sums, err);
+	if (rc == RK_OK && starts && snapshot_write_header(dir, h, &ignored))
+		return RK_OK; /* The next start does this again. */
+	if (rc != RK_OK) {
 		h->begin.crc32c = before;
 		h->crc32c = crc;
 	}
-	return starts ? snapshot_check_rest(dir, p, h, sums, err) : rc;
+	return rc;
 }
 
 /* That the payload is whole; by its size alone, if `sums` is NULL. Else `sums`
@@ -222,6 +186,104 @@ sync_names(const char *dir, struct rk_error *err)
 	return rc;
 }
 
+/* Give the payload all its files, and these their sizes: what was lost is zeros
+ * then, and is mended in place. */
+static enum rk_code
+complete_files(const char *dir, const struct snapshot_header *h,
+	       struct rk_error *err)
+{
+	char *path = snapshot_data_path(dir, h->meta.last);
+	char *history = file_path(dir, "machine/history.ndjson");
+	enum rk_code rc;
+
+	rc = history_files_grow(path, FILE_WRITE, h->bytes, err);
+	if (rc == RK_ABSENT && h->begin.index > 1) {
+		rc = history_files_complete(dir, &h->begin, snapshot_end(h),
+					    err);
+	} else if (rc == RK_ABSENT) {
+		/* Only that name of the file may be lost. */
+		(void)!file_link(history, path, err);
+		rc = history_files_grow(path, FILE_CREATE, h->bytes, err);
+		if (rc == RK_OK)
+			rc = sync_names(dir, err);
+	}
+	mem_free(history);
+	mem_free(path);
+	return rc;
+}
+
+/* Use the payload unread. `sums`, which must be empty, gets the first part of
+ * `known`. */
+static enum rk_code
+trust(const char *dir, const struct snapshot_header *h,
+      const struct sums *known, struct sums *sums, struct rk_error *err)
+{
+	struct parts parts = {.count = 0};
+	enum rk_code rc = complete_files(dir, h, err);
+
+	if (rc == RK_OK)
+		rc = snapshot_open(dir, h, FILE_READ, &parts, err);
+	/* The directory may be a copy that is not on disk yet. */
+	if (rc == RK_OK)
+		rc = snapshot_sync(&parts, false, err);
+	parts_close(&parts);
+	sums_copy(sums, known, snapshot_end(h), snapshot_end_crc32c(h));
+	sums_forget(sums, &h->begin);
+	sums->unread = sums->bytes;
+	return rc;
+}
+
+/* Whether these are the checksums of the very payload of `h`. */
+static bool
+is_of(const struct sums *sums, const struct snapshot_header *h)
+{
+	return sums->bytes == snapshot_end(h) &&
+	       sums->crc32c == snapshot_end_crc32c(h) &&
+	       sums->begin.offset <= h->begin.offset;
+}
+
+/* Whether they are those of a later snapshot, and so of this one, too. While
+ * data are erased, they may be from before that. */
+static bool
+is_of_later(const char *dir, const struct sums *sums,
+	    const struct snapshot_header *h)
+{
+	struct erased_list list = {.count = 0};
+	struct rk_error ignored;
+	bool is = sums->bytes > snapshot_end(h) &&
+		  sums->begin.offset <= h->begin.offset &&
+		  erasing_read(dir, &list, &ignored) == RK_OK &&
+		  list.count == 0;
+
+	erased_close(&list);
+	return is;
+}
+
+/* For a start: find the checksums of the payload's blocks. If those on disk are
+ * of another snapshot, as much is read as it takes to tell whether they fit. */
+static enum rk_code
+resume_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
+	       struct rk_error *err)
+{
+	struct sums known = {0};
+	enum rk_code rc;
+
+	snapshot_sums_load(dir, &known);
+	if (is_of(&known, h)) {
+		rc = trust(dir, h, &known, sums, err);
+	} else {
+		sums_copy(sums, &known, known.bytes, known.crc32c);
+		rc = check_payload(dir, h, sums, true, err);
+		if ((rc == RK_CORRUPT || rc == RK_ABSENT) &&
+		    is_of_later(dir, &known, h)) {
+			sums_close(sums);
+			rc = trust(dir, h, &known, sums, err);
+		}
+	}
+	sums_close(&known);
+	return rc;
+}
+
 /* Read the header and check the payload. The caller closes `*h` after RK_OK. */
 static enum rk_code
 load(const char *dir, struct log_end last, struct sums *sums, bool starts,
@@ -232,7 +294,8 @@ load(const char *dir, struct log_end last, struct sums *sums, bool starts,
 	rc = snapshot_read_header(dir, last, h, err);
 	if (rc != RK_OK)
 		return rc;
-	rc = check_payload(dir, h, sums, starts, err);
+	rc = starts ? resume_payload(dir, h, sums, err)
+		    : check_payload(dir, h, sums, false, err);
 	if (rc != RK_OK)
 		snapshot_header_close(h);
 	return rc;
@@ -278,7 +341,7 @@ find_newest(const char *dir, struct sums *sums, bool starts,
 			sums_close(sums);
 	}
 	mem_free(ends);
-	/* RK_FAILED stays: a file that cannot be read now may still be good. */
+	/* RK_FAILED stays: a file that cannot be opened now may be good. */
 	if (rc != RK_OK && rc != RK_FAILED) {
 		*err = first; /* Report the error of the newest. */
 		err->code = RK_CORRUPT;
@@ -303,26 +366,12 @@ enum rk_code
 snapshot_resume(const char *dir, struct snapshot_header *h, struct sums *sums,
 		bool *is_new, size_t *skipped, struct rk_error *err)
 {
-	struct rk_error second;
-	uint64_t bytes;
-	uint32_t crc;
-	enum rk_code rc;
+	struct sums known = {0};
+	enum rk_code rc = find_newest(dir, sums, true, h, skipped, err);
 
-	snapshot_sums_load(dir, sums);
-	bytes = sums->bytes;
-	crc = sums->crc32c;
-	rc = find_newest(dir, sums, true, h, skipped, err);
-	*is_new = rc == RK_OK && h->bytes > LIMIT_READ_AT_START_BYTES &&
-		  (snapshot_end(h) != bytes || snapshot_end_crc32c(h) != crc ||
-		   sums->unread < sums_block(bytes));
-	/* A damaged payload may come to be as long again as it was, as the
-	 * history goes on in it, and is not on disk then. */
-	if (*skipped > 0 && snapshot_sums_remove(dir, &second)) {
-		if (rc == RK_OK)
-			snapshot_header_close(h);
-		*err = second;
-		rc = second.code;
-	}
+	snapshot_sums_load(dir, &known);
+	*is_new = rc == RK_OK && !is_of(&known, h);
+	sums_close(&known);
 	if (rc != RK_OK)
 		sums_close(sums);
 	return rc;
@@ -350,6 +399,67 @@ snapshot_list(const char *dir, struct snapshot_header **headers, size_t *count,
 			++*count;
 	mem_free(ends);
 	return RK_OK;
+}
+
+/* ---- the second copy of the header ---- */
+
+void
+snapshot_copy_header(const char *dir, const struct snapshot_header *h)
+{
+	char *snapshots = snapshot_dir_path(dir);
+	struct bytes line = {0};
+	struct rk_error ignored;
+
+	snapshot_header_encode(h, &line);
+	(void)!file_replace(snapshots, "header",
+			    (struct slice){line.data, line.len}, &ignored);
+	bytes_close(&line);
+	mem_free(snapshots);
+}
+
+/* Whether the header of `last` is damaged or missing, and there is no newer
+ * one. */
+static bool
+is_newest_lost(const char *dir, struct log_end last)
+{
+	struct snapshot_header h;
+	struct rk_error ignored;
+	struct log_end *ends;
+	size_t count;
+	bool is_newest;
+	enum rk_code rc;
+
+	is_newest = list_ends(dir, ".json", &ends, &count, &ignored) == RK_OK &&
+		    (count == 0 || ends[0].index <= last.index);
+	mem_free(ends);
+	if (!is_newest)
+		return false;
+	rc = snapshot_read_header(dir, last, &h, &ignored);
+	if (rc == RK_OK)
+		snapshot_header_close(&h);
+	return rc == RK_CORRUPT || rc == RK_ABSENT;
+}
+
+bool
+snapshot_restore_header(const char *dir)
+{
+	char *path = file_path(dir, "snapshot/header");
+	struct snapshot_header h;
+	struct bytes line = {0};
+	struct rk_error ignored;
+	bool is_restored = false;
+
+	if (!file_read_whole(path, LIMIT_SNAPSHOT_HEAD_BYTES, &line,
+			     &ignored) &&
+	    !snapshot_header_decode((struct slice){line.data, line.len}, &h,
+				    &ignored)) {
+		is_restored = is_newest_lost(dir, h.meta.last) &&
+			      !snapshot_write_header(dir, &h, &ignored);
+		snapshot_header_close(&h);
+	}
+	bytes_close(&line);
+	mem_free(path);
+	return is_restored;
 }
 
 /* ---- taking ---- */

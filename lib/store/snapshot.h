@@ -73,18 +73,19 @@ RK_CHECKED enum rk_code snapshot_sync_names(const char *dir,
 /* Find the newest snapshot that is not damaged, and read its header. The
  * payload's checksum is only checked if `verify`. `*skipped` is the number of
  * newer ones that are damaged. RK_ABSENT if there are no snapshots, RK_CORRUPT
- * if all are damaged. RK_FAILED if one cannot be read: it may be good, so no
- * older one is used instead. */
+ * if all are damaged. What the disk cannot read (EIO) is damaged. RK_FAILED
+ * after other errors: the snapshot may be good, so no older one is used. */
 RK_CHECKED enum rk_code snapshot_newest(const char *dir, bool verify,
 					struct snapshot_header *h,
 					size_t *skipped, struct rk_error *err);
 
-/* For a start: the same with `verify`, but blocks of a large payload whose
- * checksums are in DIR/snapshot/checksums are not read: the first
- * `sums->unread` bytes. Read them back before anything is removed that could
- * replace this snapshot. `sums`, which must be empty, gets the checksums of the
- * payload; the caller closes it. `*is_new`: save them, once the payload is in
- * use. */
+/* For a start: the same with `verify`, but if DIR/snapshot/checksums are those
+ * of a payload, it is used unread, however damaged it is; files that are
+ * missing or short are filled up with zeros. If they are of another snapshot,
+ * only a part is read. Read the first `sums->unread` bytes back before anything
+ * is removed that could repair them. `sums`, which must be empty, gets the
+ * checksums of the payload; the caller closes it. `*is_new`: save them, once
+ * the payload is in use. */
 RK_CHECKED enum rk_code snapshot_resume(const char *dir,
 					struct snapshot_header *h,
 					struct sums *sums, bool *is_new,
@@ -101,6 +102,24 @@ RK_CHECKED enum rk_code snapshot_sums_save(const char *dir,
 void snapshot_sums_load(const char *dir, struct sums *sums);
 RK_CHECKED enum rk_code snapshot_sums_remove(const char *dir,
 					     struct rk_error *err);
+
+/* Keep a second copy of the header of the newest snapshot, which exists, in
+ * DIR/snapshot/header, as far as the disk allows. No other file has its members
+ * and sessions, and the log may not reach back to the snapshot before. Any
+ * thread; slow. */
+void snapshot_copy_header(const char *dir, const struct snapshot_header *h);
+
+/* For a start: if the newest header is damaged or missing, write it again from
+ * that copy. Returns whether it did. */
+bool snapshot_restore_header(const char *dir);
+
+/* Compute the checksum of the lines before p->begin; false unless all are still
+ * in these files. Any thread; slow. */
+bool snapshot_sum_forgotten(const struct parts *p, uint32_t *crc);
+
+/* The checksum of the first `offset` bytes is `before`: correct the headers of
+ * the snapshots that begin there, as far as the disk allows. Likewise. */
+void snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before);
 
 /* The headers of all snapshots that are not damaged, newest first. The caller
  * closes each header and frees the array. */

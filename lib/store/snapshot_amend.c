@@ -8,56 +8,57 @@
  * payload begins cannot be checked with that. */
 
 #include "base/crc32c.h"
-#include "base/error.h"
+#include "base/mem.h"
 #include "store/snapshot_files.h"
+
+static void
+set_before(struct snapshot_header *h, uint32_t before)
+{
+	h->crc32c = crc32c_join(before, snapshot_end_crc32c(h), h->bytes);
+	h->begin.crc32c = before;
+}
+
+bool
+snapshot_sum_forgotten(const struct parts *p, uint32_t *crc)
+{
+	struct rk_error ignored;
+	uint8_t first;
+
+	*crc = 0;
+	/* If their space was given back, they are zeros. */
+	return p->begin.index > 1 && p->items[0].from == 0 &&
+	       snapshot_read(p, &first, 1, 0, &ignored) == RK_OK &&
+	       first != 0 &&
+	       snapshot_checksum(p, 0, p->begin.offset, crc, &ignored) == RK_OK;
+}
 
 bool
 snapshot_amend(const struct parts *p, struct snapshot_header *h)
 {
-	uint32_t end = snapshot_end_crc32c(h);
-	struct rk_error ignored;
-	uint32_t before = 0;
+	uint32_t before;
 
-	/* The forgotten lines may still be there, from the first one on. With
-	 * them, all of the history is compared with its checksum. */
-	if (h->begin.index <= 1 || p->items[0].from > 0 ||
-	    snapshot_checksum(p, 0, h->begin.offset, &before, &ignored) ||
-	    before == h->begin.crc32c)
+	if (!snapshot_sum_forgotten(p, &before) || before == h->begin.crc32c)
 		return false;
-	h->begin.crc32c = before;
-	h->crc32c = crc32c_join(before, end, h->bytes);
+	set_before(h, before);
 	return true;
 }
 
-enum rk_code
-snapshot_check_rest(const char *dir, const struct parts *p,
-		    const struct snapshot_header *h, struct sums *sums,
-		    struct rk_error *err)
+void
+snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before)
 {
-	uint64_t end = snapshot_end(h);
-	uint64_t from = sums_block_end(h->begin.offset);
-	struct sums rest = {.bytes = end};
-	enum rk_code rc;
+	struct snapshot_header *headers, *h;
+	struct rk_error ignored;
+	size_t count, i;
 
-	snapshot_sums_load(dir, sums);
-	if (h->begin.index <= 1 || sums->bytes != end ||
-	    sums->crc32c != snapshot_end_crc32c(h) ||
-	    sums->begin.offset != h->begin.offset) {
-		sums_close(sums);
-		return error_set(err, RK_CORRUPT, "bad checksum");
+	if (snapshot_list(dir, &headers, &count, &ignored))
+		return;
+	for (i = 0; i < count; i++) {
+		h = &headers[i];
+		if (h->begin.offset == offset && h->begin.crc32c != before) {
+			set_before(h, before);
+			(void)!snapshot_write_header(dir, h, &ignored);
+		}
+		snapshot_header_close(h);
 	}
-	if (h->bytes > LIMIT_READ_AT_START_BYTES)
-		from = sums_block(end);
-	sums->unread = from < end ? from : end;
-	rest.crc32c = sums->crc32c;
-	if (from < end)
-		rest = (struct sums){.bytes = from,
-				     .crc32c = sums_at(sums, from)};
-	rc = snapshot_sum(p, end, &rest, err);
-	if (rc == RK_OK && rest.crc32c != sums->crc32c)
-		rc = error_set(err, RK_CORRUPT, "bad checksum");
-	sums_close(&rest);
-	if (rc != RK_OK)
-		sums_close(sums);
-	return rc;
+	mem_free(headers);
 }

@@ -131,13 +131,19 @@ snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
 	uint64_t room;
 	size_t want;
 	size_t got;
+	bool is_damaged;
 
 	for (; len > 0; to += want, len -= want, offset += want) {
 		part = parts_find(p, offset, &room);
 		want = len < room ? len : (size_t)room;
-		if (file_read_at(part->fd, to, want, offset - part->from, &got,
-				 err))
+		if (file_read_around(part->fd, to, want, offset - part->from,
+				     &got, &is_damaged, err))
 			return err->code;
+		if (is_damaged)
+			return error_set(err, RK_CORRUPT,
+					 "cannot be read between bytes %" PRIu64
+					 " and %" PRIu64,
+					 offset, offset + want);
 		if (got < want)
 			return error_set(err, RK_CORRUPT,
 					 "cut short at byte %" PRIu64,

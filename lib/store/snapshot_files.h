@@ -46,7 +46,7 @@ RK_CHECKED enum rk_code snapshot_part_find(const char *snapshots, char **part,
 					   struct rk_error *err);
 
 /* Read all bytes [offset, offset + len) of the lines. RK_CORRUPT if they end
- * before. */
+ * before, or the disk cannot read some. */
 RK_CHECKED enum rk_code snapshot_read(const struct parts *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
@@ -64,15 +64,6 @@ RK_CHECKED enum rk_code snapshot_sum(const struct parts *p, uint64_t end,
  * payload has a bad one: if so, `h` has the right ones, with which the payload
  * is to be checked once more. */
 bool snapshot_amend(const struct parts *p, struct snapshot_header *h);
-
-/* For a start: whether the payload is whole behind the block in which it
- * begins. `sums`, which must be empty, are its checksums then. The first block
- * is unread, and has the wrong one. */
-RK_CHECKED enum rk_code snapshot_check_rest(const char *dir,
-					    const struct parts *p,
-					    const struct snapshot_header *h,
-					    struct sums *sums,
-					    struct rk_error *err);
 
 /* Continue the checksum `*crc` with `bytes` bytes from `offset` on; likewise.
  */

@@ -163,6 +163,7 @@ two() {
 	stop 3
 	printf '\377' | dd of="$(echo 3/snapshot/*.data)" bs=1 conv=notrunc \
 		status=none seek=10
+	rm 3/snapshot/checksums
 	start 3 -l "127.0.0.1:$(free_port)" --join="$one"
 	wait_for quorum_is "2 of 3, 3 up"
 	grep -q 'took over its snapshot' 3.trace

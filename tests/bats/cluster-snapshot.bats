@@ -87,7 +87,7 @@ damage_snapshot() { # ID OFFSET
 		conv=notrunc status=none seek="$2"
 }
 
-@test "F12: a damaged snapshot is passed over for the one before, or the log" {
+@test "F12: a damaged snapshot without checksums is passed over for the one before" {
 	local id size
 	cluster_start 1
 	append_numbers 1 500
@@ -98,11 +98,13 @@ damage_snapshot() { # ID OFFSET
 	raft-cluster kill 1
 	size=$(jq .size "$RAFT_CLUSTER_DIR/1/snapshot/$id.json")
 	damage_snapshot "$id" $((size - 20)) # The older one lacks this.
+	rm "$RAFT_CLUSTER_DIR/1/snapshot/checksums"
 	raft-cluster restart 1
 	grep -q 'damaged snapshots passed over' "$RAFT_CLUSTER_DIR/1.trace"
 	append_numbers 1101 1200
 	raft-cluster kill 1
 	damage_snapshot "$id" 10 # They are one file: this is in both.
+	rm "$RAFT_CLUSTER_DIR/1/snapshot/checksums"
 	raft-cluster restart 1
 	grep -q 'bad checksum' "$RAFT_CLUSTER_DIR/1.trace"
 	append_numbers 1201 1300
@@ -114,14 +116,7 @@ is_gone() { # FILE
 	[ ! -e "$1" ]
 }
 
-# Member 1 has found damage in its history, and has started again by itself.
-is_back_from_damage() { # WHAT THAT START SAYS
-	grep -q 'history.ndjson: damaged between .*; starting again' \
-		"$RAFT_CLUSTER_DIR/1.trace" &&
-		grep -q "$1" "$RAFT_CLUSTER_DIR/1.trace"
-}
-
-@test "F12: a large snapshot is read behind the start, and done without if damaged" {
+@test "F12: a large snapshot is read behind the start, and mended if damaged" {
 	local id size
 	cluster_start 1
 	seq -f '%0999.0f' 40000 >"$BATS_TEST_TMPDIR/lines"
@@ -134,8 +129,9 @@ is_back_from_damage() { # WHAT THAT START SAYS
 	size=$(jq .size "$RAFT_CLUSTER_DIR/1/snapshot/$id.json")
 	damage_snapshot "$id" $((size - 2000000)) # The older one lacks this.
 	raft-cluster restart 1
-	wait_for is_back_from_damage 'damaged snapshots passed over'
-	wait_for curl -fsS "$(url_of 1)/livez"
+	wait_for grep -q 'was damaged between .*, and is mended' \
+		"$RAFT_CLUSTER_DIR/1.trace"
+	run -1 grep -q 'passed over' "$RAFT_CLUSTER_DIR/1.trace"
 	raft-append --print=none last
 	echo last | cat "$BATS_TEST_TMPDIR/lines" "$BATS_TEST_TMPDIR/more" - \
 		>"$BATS_TEST_TMPDIR/all"
@@ -156,8 +152,9 @@ is_back_from_damage() { # WHAT THAT START SAYS
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do
 		printf '\377' | dd of="$id" bs=1 conv=notrunc status=none seek=10
 	done
+	rm "$RAFT_CLUSTER_DIR/1/snapshot/checksums"
 	raft-cluster restart 1
-	wait_for is_back_from_damage 'took over its snapshot at'
+	grep -q 'took over its snapshot at' "$RAFT_CLUSTER_DIR/1.trace"
 	grep -q 'missing between the snapshot and the log; asking the other' \
 		"$RAFT_CLUSTER_DIR/1.trace"
 	# Removed only behind that line.
@@ -173,6 +170,7 @@ is_back_from_damage() { # WHAT THAT START SAYS
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do
 		printf '\377' | dd of="$id" bs=1 conv=notrunc status=none seek=10
 	done
+	rm "$RAFT_CLUSTER_DIR/1/snapshot/checksums"
 	# With nobody to ask it says what can be done.
 	run -9 timeout 300 raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
 		--cluster="$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" | paste -sd ,)"

@@ -76,7 +76,11 @@ pays_right() { # COMMAND...
 @test "damage: a member alone gives an error, never other data" {
 	cluster_start 1
 	raft-append --print=none 'pay 5 euro'
+	# The log begins anew.
+	raft-forget --yes --erase "$(raft-append secret)"
+	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
 	raft-cluster restart 1
+	raft-status --wait=healthy
 	wait_for has_written 1 'pay 5 euro'
 	change 1 'pay 5 euro' 4 8
 	run ! raft-dump -t 1s --raw
@@ -213,6 +217,7 @@ has_installed() { # ID
 	raft-forget --yes --erase "$(raft-append secret)"
 	wait_for has_written "$id" 004000
 	wait_for compacted_by "$id" 2000
+	change "$id" 001500 3 '\0'
 	change "$id" 002995 3 X
 	raft-cluster restart "$lags"
 	wait_for has_installed "$lags"
@@ -221,16 +226,30 @@ has_installed() { # ID
 		cmp - <(numbers 1 4000)
 }
 
-@test "damage: a client that asks for unchecked lines gets none" {
-	local url cluster
+@test "damage: a client that asks for unchecked bytes gets none" {
+	local url
 	SAFE=1 cluster_start 3 --scrub=0
 	raft-append --print=none 'pay 5 euro'
-	raft-cert client -q --scope=read "$RAFT_TLS" bob
+	raft-cert client -q --scope=admin "$RAFT_TLS" bob
 	url=https$(url_of 1 | sed 's/^http//')
-	cluster=$(jq -r .cluster "$RAFT_CLUSTER_DIR/1/identity.json")
 	change 1 'pay 5 euro' 4 8
-	pays_right curl -fsS --cacert "$RAFT_TLS/ca.pem" \
+	run -0 curl -sS -o /dev/null -w '%{http_code}' --cacert "$RAFT_TLS/ca.pem" \
 		--cert "$RAFT_TLS/bob/cert.pem" --key "$RAFT_TLS/bob/key.pem" \
-		-H "Raft-Cluster: $cluster" "$url/v1/log?level=stale&unchecked=1&raw"
+		"$url/v1/peer/history?from=0&to=4096"
+	[ "$output" = 403 ]
+	pays_right raft-dump --raw --stale -e "$url"
 	wait_for was_mended 1
+}
+
+@test "damage: members ask one another for at most a block" {
+	local range
+	cluster_start 1
+	for range in '' from=0 'from=5&to=5' 'from=0&to=1048577' 'from=x&to=9'; do
+		[ "$(curl -sS -o /dev/null -w '%{http_code}' \
+			"$(url_of 1)/v1/peer/history?$range")" = 400 ]
+	done
+	raft-append --print=none one
+	[ "$(curl -fsS "$(url_of 1)/v1/peer/history?from=0&to=10")" = '{"index":1' ]
+	curl -fsS "$(url_of 1)/v1/peer/history?from=9000000&to=9000010" |
+		cmp - <(head -c 10 /dev/zero)
 }

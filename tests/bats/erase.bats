@@ -252,6 +252,7 @@ end_second() {
 	cp "$note" "$BATS_TEST_TMPDIR/2/erasing"
 	printf '\377' | dd of="$(echo "$BATS_TEST_TMPDIR"/2/snapshot/*.data)" \
 		bs=1 conv=notrunc status=none seek=10
+	rm "$BATS_TEST_TMPDIR/2/snapshot/checksums" # As erasing does.
 	serve_second
 	grep -q 'took over its snapshot' "$BATS_TEST_TMPDIR/2.trace"
 	end_second

@@ -136,13 +136,15 @@ is_as_it_was() { # ID INDEX
 }
 
 is_said_to_be_damaged() {
-	raft-status | grep -q 'damaged between bytes 0 and'
+	raft-status | grep -q 'damaged between bytes 0 and .* (entries 1 to 10[0-9])'
 }
 
 @test "F12: a member alone says what its disk has lost, and goes on" {
 	local file=$RAFT_CLUSTER_DIR/1/machine/history.ndjson
-	cluster_start 1 --scrub=1s
+	cluster_start 1 --scrub=1s --trailing-entries=0
 	seq 100 | raft-append --print=none
+	raft-snapshot take
+	wait_for compacted_by 1 100
 	wait_for grep -q '"data":"100"' "$file"
 	cp "$file" "$BATS_TEST_TMPDIR/was"
 	damage 1 100
@@ -192,4 +194,91 @@ are_kept_from() { # ID INDEX
 	wait_for was_mended "$id" 1
 	raft-status --wait=healthy -t 60s
 	raft-dump --raw -e "$(url_of "$id")" | cmp - <(seq 249 500)
+}
+
+# Entries that only the history has: erasing makes the log begin anew.
+append_old_lines() { # MEMBERS
+	local id
+	seq -f "%06.0f $(printf %0490d 0)" 5000 >"$BATS_TEST_TMPDIR/lines"
+	raft-append --print=none -t 60s <"$BATS_TEST_TMPDIR/lines"
+	raft-forget --yes --erase "$(raft-append secret)"
+	for id in $(seq "$1"); do
+		wait_for grep -q 'no file has the erased data' \
+			"$RAFT_CLUSTER_DIR/$id.trace"
+	done
+}
+
+gives_old_lines() { # ID
+	raft-dump --raw --stale -e "$(url_of "$1")" | head -n 5000 |
+		cmp - "$BATS_TEST_TMPDIR/lines"
+}
+
+@test "F12: members start with one block damaged on all, and mend one another" {
+	local id
+	cluster_start 3 --scrub=0
+	append_old_lines 3
+	raft-cluster kill all
+	damage 1 1000
+	damage 2 2000
+	dd if=/dev/zero of="$RAFT_CLUSTER_DIR/3/machine/history.ndjson" \
+		bs=4096 seek=1 count=1 conv=notrunc status=none
+	truncate -s 1500000 "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	raft-cluster restart all
+	for id in 1 2 3; do
+		wait_for was_mended "$id" 1
+		wait_for gives_old_lines "$id"
+		wait_for raft-dump --check "$RAFT_CLUSTER_DIR/$id"
+	done
+	raft-status --wait=healthy -t 60s
+}
+
+@test "F12: files of the history that are missing are made again" {
+	cluster_start 3 --scrub=0
+	append_old_lines 3
+	raft-cluster kill 2
+	rm "$RAFT_CLUSTER_DIR"/2/{machine/*,snapshot/*.data}
+	raft-cluster restart 2
+	wait_for gives_old_lines 2
+	raft-forget --yes --before=2
+	wait_for begins_behind 2 2
+	raft-cluster kill 2
+	rm -r "$RAFT_CLUSTER_DIR/2/history"
+	raft-cluster restart 2
+	wait_for gives_old_lines 2
+	wait_for raft-dump --check "$RAFT_CLUSTER_DIR/2"
+	run -1 grep -q 'took over its snapshot' "$RAFT_CLUSTER_DIR/2.trace"
+}
+
+@test "F12: a member alone starts with a damaged header, and names lost entries" {
+	local header
+	cluster_start 1 --scrub=0
+	append_old_lines 1
+	raft-cluster kill 1
+	for header in "$RAFT_CLUSTER_DIR"/1/snapshot/*.json; do
+		printf X | dd of="$header" bs=1 seek=100 conv=notrunc status=none
+	done
+	damage 1 100
+	raft-cluster restart 1
+	raft-append --print=none more
+	wait_for grep -q 'damaged between bytes 0 and 1048576 (entries 1 to 1[67]..)' \
+		"$RAFT_CLUSTER_DIR/1.trace"
+	run ! raft-dump -t 1s --raw -i 2
+	[ "$(raft-dump --raw -i 5001)" = "$(tail -n 1 "$BATS_TEST_TMPDIR/lines")" ]
+}
+
+# The copy of the key's entry has a mark that the log lacks.
+@test "F12: a member alone makes a lost history again from its log" {
+	cluster_start 1 --scrub=0
+	raft-append --print=none -k key value
+	seq 100 | raft-append --print=none
+	raft-forget --yes --before=50
+	wait_for begins_behind 1 50
+	raft-dump -J --all >"$BATS_TEST_TMPDIR/was"
+	grep -q '"repeat":' "$BATS_TEST_TMPDIR/was"
+	raft-cluster kill 1
+	rm "$RAFT_CLUSTER_DIR"/1/history/*
+	raft-cluster restart 1
+	wait_for was_mended 1 1
+	raft-dump -J --all |
+		cmp -n "$(stat -c %s "$BATS_TEST_TMPDIR/was")" "$BATS_TEST_TMPDIR/was"
 }

@@ -306,6 +306,7 @@ main(void)
 	r->trial = ram_new();
 	ram_be_forgetful(r->trial, true);
 	work_init(&r->tried, WORK_MIXED, "/d/raft", 0);
+	r->tried.other = &r->w.now;
 	make_directory(r, seed);
 	flip_all(r, "a killed member's", "");
 	work_close(&r->w);

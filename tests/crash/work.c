@@ -3,6 +3,7 @@
 #include "work.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -119,33 +120,48 @@ open_machine(struct work *w, struct sums *sums)
 	return rc;
 }
 
-/* What the start has not read; `*damaged`: the next start does. */
+/* Get the piece from another member, and read it once more. */
 static enum rk_code
-read_back(struct work *w, bool *damaged)
+repair(struct work *w, const struct parts *parts, const struct piece *piece)
+{
+	const struct bytes *lines = &w->other->lines;
+	struct sums_times times;
+
+	w->is_damaged = true;
+	if (lines->len >= piece->to &&
+	    history_mend(parts,
+			 (struct slice){lines->data + piece->from,
+					(size_t)(piece->to - piece->from)},
+			 piece->from, &w->err))
+		return w->err.code;
+	return history_read_back(parts, piece, 0, true, &times)
+		       ? RK_OK
+		       : error_set(&w->err, RK_CORRUPT,
+				   "%s: damaged behind byte %" PRIu64, w->dir,
+				   piece->from);
+}
+
+/* What the start has not read. */
+static enum rk_code
+read_back(struct work *w)
 {
 	struct history *history = machine_history(w->machine);
-	uint64_t end = history_to_read(history);
 	struct parts parts = {.count = 0};
-	struct sums read = {0};
+	struct sums_times times;
 	enum rk_code rc = RK_OK;
-	uint64_t to;
+	struct piece piece;
 
 	if (!history_copy_parts(history, 0, UINT64_MAX, &parts))
 		return error_set(&w->err, RK_FAILED, "no descriptor");
-	sums_begin(&read, history_beginning(history));
-	while (read.bytes < end && rc == RK_OK && !*damaged) {
-		to = sums_block_end(read.bytes);
-		rc = history_read_back(&parts, &read, to < end ? to : end,
-				       history_has_times(history) ? 0 : end,
-				       true, &w->err);
-		*damaged = rc == RK_OK &&
-			   history_sum(history, read.bytes) != read.crc32c;
-		if (rc == RK_OK && !*damaged)
-			history_note_read(history, &read);
+	while (history_to_read(history) && rc == RK_OK) {
+		piece = history_piece(history, history_read_to(history));
+		if (!history_read_back(&parts, &piece, history_written(history),
+				       true, &times))
+			rc = repair(w, &parts, &piece);
+		history_note_read(history, &piece, times);
 	}
 	parts_close(&parts);
-	sums_close(&read);
-	return *damaged ? snapshot_sums_remove(w->dir, &w->err) : rc;
+	return rc;
 }
 
 /* Once the history is in several files, there are more now and then. */
@@ -194,7 +210,7 @@ work_open(struct work *w)
 	struct identity wanted = {.format = STORE_FORMAT,
 				  .cluster = "00000000005c1e00",
 				  .node = 1};
-	bool created, damaged = false;
+	bool created;
 	enum rk_code rc;
 
 	rc = identity_open(w->dir, &wanted, &w->id, &created, &w->lock_fd,
@@ -211,11 +227,7 @@ work_open(struct work *w)
 	if (rc == RK_OK)
 		rc = open_machine(w, &w->sums);
 	if (rc == RK_OK && history_is_unread(machine_history(w->machine)))
-		rc = read_back(w, &damaged);
-	if (damaged) {
-		work_close(w);
-		return rc ? rc : work_open(w);
-	}
+		rc = read_back(w);
 	if (rc == RK_OK && w->found.commit_hint > w->snapshot.meta.last.index)
 		rc = apply(w, w->found.commit_hint);
 	if (rc != RK_OK)

@@ -1,8 +1,8 @@
 /* limits.h - smaller ones, so that small clusters are as large ones.
  *
  * Their logs have several segments, and their histories several blocks with a
- * checksum; these are not read as a whole at a start, and the table of keys is
- * saved. Put before the files that use the limits. */
+ * checksum, and the table of keys is saved. Put before the files that use the
+ * limits. */
 
 #ifndef DAMAGE_LIMITS_H
 #define DAMAGE_LIMITS_H
@@ -12,11 +12,9 @@
 
 #undef SEGMENT_BYTES_DEFAULT
 #undef LIMIT_SUMS_BLOCK_BYTES
-#undef LIMIT_READ_AT_START_BYTES
 #undef LIMIT_UNSAVED_BYTES
-#define SEGMENT_BYTES_DEFAULT     (128U << 10)
-#define LIMIT_SUMS_BLOCK_BYTES    (64U << 10)
-#define LIMIT_READ_AT_START_BYTES (256U << 10)
-#define LIMIT_UNSAVED_BYTES       (128U << 10)
+#define SEGMENT_BYTES_DEFAULT  (128U << 10)
+#define LIMIT_SUMS_BLOCK_BYTES (64U << 10)
+#define LIMIT_UNSAVED_BYTES    (128U << 10)
 
 #endif /* DAMAGE_LIMITS_H */

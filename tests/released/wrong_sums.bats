@@ -90,7 +90,11 @@ change_first_block() { # ID
 
 @test "wrong sums: nor is other damage" {
 	printf X | dd of="$(ls "$RAFT_CLUSTER_DIR/1"/history/*)" bs=1 \
-		seek=4000000 conv=notrunc status=none
-	run ! raft-cluster restart 1
-	grep -q 'bad checksum' "$RAFT_CLUSTER_DIR/1.trace"
+		seek=2500000 conv=notrunc status=none
+	raft-cluster restart 1
+	wait_for grep -q 'damaged between bytes 2097152 and 3145728 (entries' \
+		"$RAFT_CLUSTER_DIR/1.trace"
+	run ! lines_are_right 1
+	start_all
+	wait_for lines_are_right 1
 }

@@ -82,16 +82,6 @@ is_of_debt(const struct damage *d)
 	return is_in(d, "/data/raft/put-back");
 }
 
-/* A start with a damaged history may need a snapshot from another member, and
- * none answers before its own start is over: so they wait for one another. */
-static bool
-is_of_history(const struct damage *d)
-{
-	return is_in(d, "/data/raft/history/") ||
-	       is_in(d, "/data/raft/machine/") ||
-	       is_in(d, "/data/raft/snapshot/");
-}
-
 /* The saved state of a machine has what is forgotten, and members get it from
  * one another; but not if it is damaged everywhere. */
 static bool
@@ -103,8 +93,8 @@ is_of_machine(const struct damage *d)
 /* A majority is spared such damage. Without one of these lines, all members may
  * have it. */
 static bool (*const unrepaired[])(const struct damage *d) = {
-	is_of_log,     is_of_last_write, is_of_identity, is_of_erasing,
-	is_of_history, is_of_machine,    is_of_debt,
+	is_of_log,     is_of_last_write, is_of_identity,
+	is_of_erasing, is_of_machine,    is_of_debt,
 };
 
 static bool
@@ -121,7 +111,7 @@ is_unrepaired(const struct damage *d)
 static bool
 is_final(const struct damage *d)
 {
-	return is_unrepaired(d) && !is_of_history(d) && !is_of_machine(d);
+	return is_unrepaired(d) && !is_of_machine(d);
 }
 
 bool
@@ -136,7 +126,9 @@ care_is_lost(const struct host *h)
 static bool
 is_of_entries(const struct damage *d)
 {
-	return is_of_log(d) || is_of_history(d);
+	return is_of_log(d) || is_in(d, "/data/raft/history/") ||
+	       is_in(d, "/data/raft/machine/") ||
+	       is_in(d, "/data/raft/snapshot/");
 }
 
 /* The last whole copy of entries is spared. */
@@ -149,7 +141,7 @@ has_last_copy(const struct host *owner)
 	for (i = 0; i < w->plan.hosts; i++) {
 		const struct host *h = &w->hosts[i];
 
-		if (h != owner && !h->care && !h->is_damaged &&
+		if (h != owner && !h->care && !h->is_damaged && !h->has_holes &&
 		    !platter_has_damage(h->disk, is_of_entries))
 			return false;
 	}
@@ -167,10 +159,7 @@ care_may_damage(void *host, const struct damage *d)
 /* ---- who may be harmed ---- */
 
 /* Whether the member runs and has read its history back. Damage that it has not
- * found is then in nothing that it needs.
- *
- * Before that, no majority may depend on the member: if it finds damage, it
- * starts again, and may need a snapshot from another member. */
+ * found is then in nothing that it needs. */
 static bool
 has_read_all(const struct host *h)
 {

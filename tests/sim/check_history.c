@@ -9,6 +9,7 @@
 #include "check.h"
 #include "core/configuration.h"
 #include "machine/history_parts.h"
+#include "node/scrub.h"
 #include "platter.h"
 
 /* To read at a time. */
@@ -310,6 +311,11 @@ check_history(struct checks *c, struct host *h)
 
 	if (h->node->apply.is_paused)
 		return; /* It is being replaced. */
+	if (h->has_holes && !history_to_read(history) &&
+	    !scrub_trouble(h->node)) {
+		h->has_holes = false;
+		from = 0;
+	}
 	if (history_is_unread(history))
 		from = (size_t)history_to_read(history);
 	if (from < history_beginning(history)->offset)

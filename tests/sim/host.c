@@ -532,7 +532,7 @@ host_renew(struct host *h)
 	h->disk = platter_new();
 	h->makings++;
 	h->is_astray = false;
-	h->is_damaged = h->is_short = false;
+	h->is_damaged = h->is_short = h->has_holes = false;
 	h->is_writing = false;
 	h->kept = h->proven = (struct kept){0};
 	h->confirmed = 0;
@@ -549,6 +549,6 @@ host_terms(struct host *h, rk_index index)
 bool
 host_is_hurt(const struct host *h)
 {
-	return h->care != CARE_NONE || h->is_damaged ||
+	return h->care != CARE_NONE || h->is_damaged || h->has_holes ||
 	       platter_is_damaged(h->disk);
 }

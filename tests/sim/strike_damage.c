@@ -101,13 +101,15 @@ static void
 harm_file(bool (*harm)(struct platter *d, const char *dir), enum fault kind)
 {
 	struct host *h = victim();
+	bool is_log = world_chance(1, 2);
 
-	if (!h)
+	if (!h || !care_may_damage(h, &(struct damage){.path = HISTORY "/"}))
 		return;
 	if (h->node)
 		host_kill(h, true);
-	if (!harm(h->disk, world_chance(1, 2) ? LOG : snapshots()))
+	if (!harm(h->disk, is_log ? LOG : snapshots()))
 		return;
+	h->has_holes |= !is_log;
 	fault_count(kind);
 	h->is_damaged = true;
 	h->is_short = kind == FAULT_SHORT_FILE;

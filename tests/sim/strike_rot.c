@@ -293,18 +293,13 @@ all_are_whole(const struct world *w)
 	return true;
 }
 
-/* A member that finds damage in what its start took over ends, and at its next
- * start may need a snapshot from another one. So if all rot before each has
- * read its history once, they wait for one another. */
 static bool
-have_read_all(const struct world *w)
+have_no_holes(const struct world *w)
 {
-	const struct history *history;
 	size_t i;
 
 	for (i = 0; i < w->plan.hosts; i++) {
-		history = history_of(&w->hosts[i]);
-		if (!history || history_to_read(history))
+		if (history_of(&w->hosts[i]) && w->hosts[i].has_holes)
 			return false;
 	}
 	return true;
@@ -330,9 +325,9 @@ rot_end(void)
 	struct world *w = world_now();
 	size_t i;
 
+	see(have_no_holes, "complete");
 	if (!w->plan.rots)
 		return;
-	see(have_read_all, "read");
 	for (i = 0; i < w->plan.hosts; i++)
 		rot_somewhere(&w->hosts[i]);
 	see(all_are_whole, "mend");

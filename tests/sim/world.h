@@ -82,6 +82,7 @@ struct host {
 	bool is_writing;     /* It may be this now, instead: */
 	struct kept writing; /* not synced yet. */
 	bool is_damaged;     /* Files of it are gone. */
+	bool has_holes;      /* Its history may, until they are mended. */
 	bool is_short;       /* One of them has lost its end. */
 	enum care care;
 	bool is_blank;    /* It has come with an empty directory. */

@@ -154,3 +154,23 @@ sample_all_parts(const struct history *h)
 	(void)is_copied;
 	return parts;
 }
+
+uint64_t
+sample_read_back(struct history *h)
+{
+	struct parts parts = sample_all_parts(h);
+	struct sums_times times;
+	uint64_t damaged = 0;
+	struct piece piece;
+
+	while (damaged == 0 && history_to_read(h) > 0) {
+		piece = history_piece(h, history_read_to(h));
+		if (history_read_back(&parts, &piece, history_written(h), true,
+				      &times))
+			history_note_read(h, &piece, times);
+		else
+			damaged = piece.to;
+	}
+	parts_close(&parts);
+	return damaged;
+}

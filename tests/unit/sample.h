@@ -39,4 +39,8 @@ struct parts sample_parts(const char *path);
 /* All files of a history, likewise. */
 struct parts sample_all_parts(const struct history *h);
 
+/* Read back what the start took over, as the janitor does. Returns 0, or the
+ * end of the first block that is damaged. */
+uint64_t sample_read_back(struct history *h);
+
 #endif /* UNIT_SAMPLE_H */

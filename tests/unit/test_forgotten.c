@@ -154,15 +154,18 @@ sums_complaint(const struct walk *w, const struct history *h)
 	const struct beginning *begin = history_beginning(h);
 	uint64_t at = begin->offset;
 	uint32_t crc = begin->crc32c;
+	struct sums sums = {0};
+	bool is_right = true;
 	uint64_t end;
 
+	history_sums(h, history_bytes(h), history_crc32c(h), &sums);
 	for (; sums_block_end(at) <= history_bytes(h); at = end) {
 		end = sums_block_end(at);
 		crc = crc32c(crc, log + at, (size_t)(end - at));
-		if (history_sum(h, end) != crc)
-			return "a block has a wrong checksum";
+		is_right &= sums_at(&sums, end) == crc;
 	}
-	return NULL;
+	sums_close(&sums);
+	return is_right ? NULL : "a block has a wrong checksum";
 }
 
 static const char *

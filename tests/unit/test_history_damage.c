@@ -246,7 +246,6 @@ lines_in_memory_can_be_forgotten_while_the_disk_is_full(void **state)
 	uint64_t before = f->lines.len, written;
 	struct bytes out = {.data = NULL};
 	struct beginning b;
-	uint32_t ignored;
 	rk_index end;
 
 	sample_lines(&f->lines, LINES + 1, LINES + 10);
@@ -255,11 +254,11 @@ lines_in_memory_can_be_forgotten_while_the_disk_is_full(void **state)
 						       f->lines.len - before},
 					9, &f->err),
 			 RK_OK);
-	written = history_in_files(f->h, &ignored);
+	written = history_written(f->h);
 	assert_int_equal(written, before);
 	assert_int_equal(history_find_beginning(f->h, LINES + 5, &b, &f->err),
 			 RK_OK);
-	assert_int_equal(history_in_files(f->h, &ignored), before);
+	assert_int_equal(history_written(f->h), before);
 	assert_int_equal(b.crc32c, crc32c(0, f->lines.data, b.offset));
 	history_forget(f->h, &b);
 	assert_int_equal(history_read(f->h, LINES + 5, LINES + 10, 65536, &out,
@@ -277,28 +276,37 @@ lines_in_memory_can_be_forgotten_while_the_disk_is_full(void **state)
 	bytes_close(&out);
 }
 
-/* Another member gets them as they are. One line has the number of another. */
+/* Another member gets them as they are, also those in memory. */
 static void
-unchecked_lines_lead_no_reader_astray(void **state)
+salvaged_bytes_are_zeros_where_they_are_not_known(void **state)
 {
 	struct fixture *f = *state;
 	struct bytes out = {.data = NULL};
-	rk_index from = 10000, end, wrong;
-	uint64_t digit;
+	size_t before = f->lines.len, begin, at;
+	struct beginning b;
 
-	assert_int_equal(
-		history_peek(f->h, from, LINES + 1, 65536, &out, &end, &f->err),
-		RK_OK);
-	/* The last digit of the last one. */
-	digit = f->starts[end - 1] + strlen("{\"index\":10000") - 1;
-	wrong = ((end - 1) ^ 1) + 1;
-	put(f, digit, false);
-	assert_int_equal(
-		history_peek(f->h, from, LINES + 1, 65536, &out, &end, &f->err),
-		RK_OK);
-	assert_int_equal(end, wrong);
-	put(f, digit, true);
-	assert_true(reads(f, wrong, wrong + 1, 1));
+	assert_int_equal(history_find_beginning(f->h, LINES - 5, &b, &f->err),
+			 RK_OK);
+	history_forget(f->h, &b);
+	begin = (size_t)b.offset;
+	sample_lines(&f->lines, LINES + 1, LINES + 3);
+	assert_int_equal(history_append(f->h,
+					(struct slice){f->lines.data + before,
+						       f->lines.len - before},
+					2, &f->err),
+			 RK_OK);
+	put(f, begin + 20, false);
+	history_salvage(f->h, begin - 10, f->lines.len + 10, &out);
+	assert_int_equal(out.len, f->lines.len - begin + 20);
+	for (at = begin - 10; at < f->lines.len + 10; at++) {
+		uint8_t byte = out.data[at - (begin - 10)];
+
+		if (at < begin || at >= f->lines.len)
+			assert_int_equal(byte, 0);
+		else
+			assert_int_equal(byte == f->lines.data[at],
+					 at != begin + 20);
+	}
 	bytes_close(&out);
 }
 
@@ -314,7 +322,7 @@ main(void)
 		TEST(erased_damage_leaves_the_right_checksums),
 		TEST(checksum_before_is_found_from_what_follows),
 		TEST(lines_in_memory_can_be_forgotten_while_the_disk_is_full),
-		TEST(unchecked_lines_lead_no_reader_astray),
+		TEST(salvaged_bytes_are_zeros_where_they_are_not_known),
 	};
 
 	return unit_run("history_damage", tests, LEN(tests));

@@ -17,7 +17,7 @@
 
 #define BLOCK      LIMIT_SUMS_BLOCK_BYTES
 #define LINE_BYTES 300000
-#define LINES      130 /* More than a start reads at once. */
+#define LINES      130
 
 struct fixture {
 	char *dir;
@@ -73,8 +73,6 @@ setup(void **state)
 		sample_line(&f->lines, i, NULL, 0, data);
 		f->starts[i] = f->lines.len;
 	}
-	assert_true(f->starts[LINES / 2] < LIMIT_READ_AT_START_BYTES);
-	assert_true(f->starts[LINES - 10] > LIMIT_READ_AT_START_BYTES);
 	mem_free(data);
 	*state = f;
 	return 0;
@@ -127,7 +125,7 @@ start_reads_only_what_no_checksum_is_known_of(void **state)
 {
 	struct fixture *f = *state;
 	char *path = sample_path(f->dir, "snapshot/checksums");
-	uint64_t newest = whole_blocks(f->starts[LINES]);
+	uint64_t newest = f->starts[LINES];
 
 	take(f, LINES - 10, true);
 	take(f, LINES, true);
@@ -165,6 +163,7 @@ damaged_checksums_cost_time_alone(void **state)
 	/* Sound, but of another log. */
 	f->sums.ends[3]++;
 	f->sums.ends[f->sums.count - 1]++;
+	f->sums.crc32c++;
 	assert_int_equal(snapshot_sums_save(f->dir, &f->sums, &f->err), RK_OK);
 	start_finds(f, LINES, 0);
 	assert_int_equal(f->skipped, 0);
@@ -186,7 +185,7 @@ d6_payload_is_synced_though_it_is_not_read(void **state)
 					 &f->is_new, &f->skipped, &f->err),
 			 RK_FAILED);
 	fault_disarm();
-	start_finds(f, LINES, whole_blocks(f->starts[LINES]));
+	start_finds(f, LINES, f->starts[LINES]);
 }
 
 /* Lines of [from, to) as they were written, or none: and why. */
@@ -206,31 +205,6 @@ read_lines(struct fixture *f, struct history *h, rk_index from, rk_index to)
 	return rc;
 }
 
-/* As the janitor does it; 0 or the end of the block that is damaged. */
-static uint64_t
-read_back(struct fixture *f, struct history *h)
-{
-	uint64_t to = history_to_read(h), end, damaged = 0;
-	struct sums read = {0};
-	struct parts parts = sample_all_parts(h);
-
-	while (!damaged && read.bytes < to) {
-		end = sums_block_end(read.bytes);
-		assert_int_equal(
-			history_read_back(&parts, &read, end < to ? end : to,
-					  history_has_times(h) ? 0 : to, true,
-					  &f->err),
-			RK_OK);
-		if (history_sum(h, read.bytes) != read.crc32c)
-			damaged = read.bytes;
-		else
-			history_note_read(h, &read);
-	}
-	parts_close(&parts);
-	sums_close(&read);
-	return damaged;
-}
-
 /* One digit is another: a line like any other. */
 static void
 f12_damage_is_not_served_before_it_is_found(void **state)
@@ -244,7 +218,7 @@ f12_damage_is_not_served_before_it_is_found(void **state)
 	take(f, LINES - 10, false);
 	take(f, LINES, true);
 	store_flip(f->payload, (size_t)at, 1);
-	start_finds(f, LINES, whole_blocks(f->starts[LINES]));
+	start_finds(f, LINES, f->starts[LINES]);
 	assert_int_equal(history_resume(f->dir, f->payload, &f->sums, LINES, &h,
 					&f->err),
 			 RK_OK);
@@ -256,10 +230,9 @@ f12_damage_is_not_served_before_it_is_found(void **state)
 	assert_int_equal(read_lines(f, h, to, LINES + 1), RK_OK);
 	for (; from < to; from++)
 		assert_int_equal(read_lines(f, h, from, from + 1), RK_CORRUPT);
-	assert_int_equal(read_back(f, h), whole_blocks(at) + BLOCK);
-	assert_true(history_is_unread(h));
+	assert_int_equal(sample_read_back(h), whole_blocks(at) + BLOCK);
 	history_free(h);
-	/* And the next start does without it. */
+	/* A start without checksums does without it. */
 	assert_int_equal(snapshot_sums_remove(f->dir, &f->err), RK_OK);
 	start_finds(f, LINES - 10, 0);
 	assert_int_equal(f->skipped, 1);
@@ -269,35 +242,69 @@ f12_damage_is_not_served_before_it_is_found(void **state)
 		RK_OK);
 }
 
-/* A snapshot that is passed over may look whole again when the history has
- * grown over it, and is not on disk then. */
+/* Of the header itself, that is. */
 static void
-f12_checksums_go_with_the_snapshot_that_is_passed_over(void **state)
+damage_header(const struct fixture *f, rk_index count)
+{
+	char name[64], *path;
+
+	snprintf(name, sizeof name, "snapshot/%d-1.json", (int)count);
+	path = sample_path(f->dir, name);
+	store_flip(path, 30, 1);
+	mem_free(path);
+}
+
+static void
+checksums_of_a_later_snapshot_serve_a_damaged_payload(void **state)
 {
 	struct fixture *f = *state;
 
 	take(f, LINES - 10, false);
+	store_flip(f->payload, f->starts[LINES - 10] - 20, 1);
 	take(f, LINES, true);
-	store_flip(f->payload, f->starts[LINES] - 20,
-		   1); /* In the last block. */
-	start_finds(f, LINES - 10, 0);
+	damage_header(f, LINES);
+	start_finds(f, LINES - 10, f->starts[LINES - 10]);
 	assert_int_equal(f->skipped, 1);
 	assert_true(f->is_new);
-	store_flip(f->payload, f->starts[LINES] - 20, 1);
-	start_finds(f, LINES, 0);
 }
 
 static void
-small_snapshot_is_always_read(void **state)
+newest_header_is_restored_from_its_copy(void **state)
 {
 	struct fixture *f = *state;
 
 	take(f, 5, true);
-	take(f, LINES / 2, true);
-	start_finds(f, LINES / 2, 0);
-	assert_false(f->is_new);
-	store_flip(f->payload, 1000, 1);
-	start_finds(f, 5, 0);
+	assert_false(snapshot_restore_header(f->dir));
+	start_finds(f, 5, f->starts[5]);
+	snapshot_copy_header(f->dir, &f->header);
+	assert_false(snapshot_restore_header(f->dir));
+	damage_header(f, 5);
+	assert_true(snapshot_restore_header(f->dir));
+	start_finds(f, 5, f->starts[5]);
+	/* One that was removed does not come back. */
+	take(f, 6, true);
+	assert_int_equal(snapshot_prune(f->dir, 1, 0, 0, &f->err), RK_OK);
+	assert_false(snapshot_restore_header(f->dir));
+}
+
+static void
+short_or_missing_payload_is_filled_up(void **state)
+{
+	struct fixture *f = *state;
+	struct bytes file;
+
+	take(f, 5, true);
+	assert_int_equal(truncate(f->payload, 1000), 0);
+	start_finds(f, 5, f->starts[5]);
+	file = sample_read(f->payload);
+	assert_int_equal(file.len, f->starts[5]);
+	assert_memory_equal(file.data, f->lines.data, 1000);
+	bytes_close(&file);
+	assert_int_equal(unlink(f->payload), 0);
+	start_finds(f, 5, f->starts[5]);
+	file = sample_read(f->payload);
+	assert_int_equal(file.len, f->starts[5]);
+	bytes_close(&file);
 }
 
 /* What was read back goes on as though it had been read at the start. What no
@@ -314,13 +321,13 @@ history_that_was_read_back_has_checksums(void **state)
 	struct history *h;
 
 	take(f, LINES - 10, true);
-	start_finds(f, LINES - 10, whole_blocks(f->starts[LINES - 10]));
+	start_finds(f, LINES - 10, f->starts[LINES - 10]);
 	assert_int_equal(history_resume(f->dir, f->payload, &f->sums,
 					LINES - 10, &h, &f->err),
 			 RK_OK);
 	assert_int_equal(history_append(h, more, 10, &f->err), RK_OK);
 	assert_true(history_is_unread(h));
-	assert_int_equal(read_back(f, h), 0);
+	assert_int_equal(sample_read_back(h), 0);
 	assert_int_equal(history_to_read(h), 0);
 	assert_int_equal(read_lines(f, h, 1, LINES + 1), RK_OK);
 	history_free(h);
@@ -331,14 +338,14 @@ history_that_was_read_back_has_checksums(void **state)
 	assert_false(history_is_unread(h));
 	assert_int_equal(history_append(h, more, 10, &f->err), RK_OK);
 	assert_int_equal(history_to_read(h), f->starts[LINES - 10]);
-	assert_int_equal(read_back(f, h), 0);
+	assert_int_equal(sample_read_back(h), 0);
 	assert_int_equal(history_to_read(h), 0);
 	history_sums(h, f->lines.len, whole, &sums);
 	assert_int_equal(snapshot_sums_save(f->dir, &sums, &f->err), RK_OK);
 	history_free(h);
 	sums_close(&sums);
 	take(f, LINES, false);
-	start_finds(f, LINES, whole_blocks(f->lines.len));
+	start_finds(f, LINES, f->lines.len);
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -351,8 +358,9 @@ main(void)
 		TEST(damaged_checksums_cost_time_alone),
 		TEST(d6_payload_is_synced_though_it_is_not_read),
 		TEST(f12_damage_is_not_served_before_it_is_found),
-		TEST(f12_checksums_go_with_the_snapshot_that_is_passed_over),
-		TEST(small_snapshot_is_always_read),
+		TEST(checksums_of_a_later_snapshot_serve_a_damaged_payload),
+		TEST(newest_header_is_restored_from_its_copy),
+		TEST(short_or_missing_payload_is_filled_up),
 		TEST(history_that_was_read_back_has_checksums),
 	};
 

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -22,8 +23,9 @@
 
 #define LINES 1200
 #define BLOCK LIMIT_SUMS_BLOCK_BYTES
+#define PAGE  PARTS_PAGE_BYTES
 
-/* This line has a mark behind its data, which the log may lack. */
+/* This line has a mark behind its data, which the log lacks. */
 #define REPEAT 25
 #define MARK   ",\"repeat\":1"
 
@@ -38,18 +40,24 @@ struct fixture {
 /* The wrappers have no other place for them. */
 static struct {
 	struct outbound_request request; /* Not answered; `done` NULL: none. */
-	rk_index from;
+	uint64_t from;                   /* A place, or with `to` 0 an index. */
+	uint64_t to;
+	bool is_released;  /* The other members give only lines. */
+	uint64_t bad_page; /* It cannot be read until it is written; 0: none. */
 	int sync_error;
 	bool refuses_writes;
 	size_t damaged;         /* The other member's byte there, too; or 0. */
 	struct fixture *log;    /* This member's log has its lines, too, */
-	rk_index log_first;     /* from this one on, */
-	bool lacks_mark;        /* and without MARK. */
+	rk_index log_first;     /* from this one on, without MARK. */
 	unsigned refused_files; /* So many more are too many open ones. */
 	unsigned failures;
 } world;
 
 int __wrap_fdatasync(int fd);
+ssize_t __wrap_pread(int fd, void *data, size_t len, off_t at);
+ssize_t __real_pread(int fd, void *data, size_t len, off_t at);
+ssize_t __wrap_pwrite(int fd, const void *data, size_t len, off_t at);
+ssize_t __real_pwrite(int fd, const void *data, size_t len, off_t at);
 bool __wrap_history_copy_parts(const struct history *h, uint64_t from,
 			       uint64_t end, struct parts *parts);
 bool __real_history_copy_parts(const struct history *h, uint64_t from,
@@ -73,6 +81,40 @@ __wrap_fdatasync(int fd)
 	(void)fd;
 	errno = world.sync_error;
 	return errno ? -1 : 0;
+}
+
+static bool
+is_in_bad_page(off_t at, size_t len)
+{
+	return world.bad_page && (uint64_t)at < world.bad_page + PAGE &&
+	       world.bad_page < (uint64_t)at + len;
+}
+
+ssize_t
+__wrap_pread(int fd, void *data, size_t len, off_t at)
+{
+	if (!is_in_bad_page(at, len))
+		return __real_pread(fd, data, len, at);
+	errno = EIO;
+	return -1;
+}
+
+/* As the kernel does it: to write a part of a page, it reads the rest. */
+ssize_t
+__wrap_pwrite(int fd, const void *data, size_t len, off_t at)
+{
+	uint64_t from = (uint64_t)at, page = world.bad_page;
+
+	if (!is_in_bad_page(at, len))
+		return __real_pwrite(fd, data, len, at);
+	if (from <= page && from + len >= page + PAGE) {
+		world.bad_page = 0;
+		return __real_pwrite(fd, data, len, at);
+	}
+	if (from < page)
+		return __real_pwrite(fd, data, (size_t)(page - from), at);
+	errno = EIO;
+	return -1;
 }
 
 bool
@@ -118,7 +160,7 @@ __wrap_node_read_lines(struct node *n, rk_index from, rk_index to,
 		size_t at = f->ends[*end - 1], len = f->ends[*end] - at;
 
 		bytes_append(out, f->lines.data + at, len);
-		if (*end == REPEAT && world.lacks_mark) {
+		if (*end == REPEAT) {
 			out->len -= strlen(MARK "}\n");
 			bytes_append_text(out, "}\n");
 		}
@@ -139,13 +181,16 @@ struct outbound_call *
 __wrap_outbound_start(struct outbound *out,
 		      const struct outbound_request *request)
 {
-	const char *from = strstr(request->path, "&from=");
+	const char *from = strstr(request->path, "from=");
+	const char *to = strstr(request->path, "&to=");
 
 	(void)out;
 	assert_non_null(from);
 	/* Else the lines lack what this member has of them. */
-	assert_non_null(strstr(request->path, "all&gone=1&keys=1"));
-	world.from = strtoull(from + 6, NULL, 10);
+	assert_non_null(strstr(request->path,
+			       to ? "/v1/peer/history?" : "all&gone=1&keys=1"));
+	world.from = strtoull(from + 5, NULL, 10);
+	world.to = to ? strtoull(to + 4, NULL, 10) : 0;
 	world.request = *request;
 	return (struct outbound_call *)&world;
 }
@@ -169,7 +214,9 @@ setup(void **state)
 	h = machine_history(n->machine);
 	memset(data, 'x', sizeof data - 1);
 	for (i = 1; i <= LINES; i++) {
-		sample_line(&f->lines, i, NULL, 0, data);
+		/* The sessions know nothing of this one. */
+		sample_line(&f->lines, i, i == REPEAT ? "s" : NULL, i == REPEAT,
+			    data);
 		if (i == REPEAT) {
 			f->lines.len -= strlen("}\n");
 			bytes_append_text(&f->lines, MARK "}\n");
@@ -191,6 +238,7 @@ setup(void **state)
 	n->addresses.count = 2;
 	n->addresses.members[0].id = 1;
 	n->addresses.members[1].id = 2;
+	n->dir = f->member.dir;
 	n->scrub = scrub_new();
 	scrub_tick(n);
 	*state = f;
@@ -211,20 +259,23 @@ teardown(void **state)
 	return 0;
 }
 
-/* The other member sends all from there on. */
+/* The other member sends what it was asked for. */
 static void
 answer(struct fixture *f)
 {
 	struct outbound_request r = world.request;
 	struct outbound_call *call = (struct outbound_call *)&world;
 	struct outbound_reply reply = {.outcome = OUTBOUND_OK, .status = 200};
-	size_t at = f->ends[world.from - 1];
+	size_t at = world.to ? world.from : f->ends[world.from - 1];
+	size_t end = world.to ? world.to : f->lines.len;
 
 	world.request.done = NULL;
 	if (world.damaged)
 		f->lines.data[world.damaged]++;
-	if (!r.data(r.user, call,
-		    (struct slice){f->lines.data + at, f->lines.len - at}))
+	if (world.to && world.is_released)
+		reply.status = 404;
+	else if (!r.data(r.user, call,
+			 (struct slice){f->lines.data + at, end - at}))
 		reply.outcome = OUTBOUND_CANCELLED;
 	if (world.damaged)
 		f->lines.data[world.damaged]--;
@@ -328,7 +379,7 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 
 	damage(f, 5);
 	damage(f, 2 * BLOCK + 5);
-	world.damaged = 100;
+	world.damaged = 5;
 	steps(f, 300);
 	assert_int_equal(scrub_mended(n), 1);
 	assert_non_null(strstr(scrub_trouble(n), "between bytes 0 and"));
@@ -336,6 +387,82 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 	steps(f, 10);
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(n));
+}
+
+static void
+clear(struct fixture *f, uint64_t from, uint64_t to)
+{
+	for (; from < to; from++)
+		write_byte(f, from, 0);
+}
+
+static void
+copies_that_are_damaged_at_other_places_are_merged(void **state)
+{
+	struct fixture *f = *state;
+
+	damage(f, f->ends[20] + 100);
+	clear(f, 50 * PAGE, 51 * PAGE);
+	world.damaged = f->ends[21] + 100;
+	steps(f, 10);
+	assert_true(is_whole(f));
+	assert_null(scrub_trouble(&f->node));
+}
+
+static void
+released_members_give_lines(void **state)
+{
+	struct fixture *f = *state;
+
+	world.is_released = true;
+	damage(f, 5);
+	damage(f, BLOCK);
+	steps(f, 20);
+	assert_true(is_whole(f));
+	assert_null(scrub_trouble(&f->node));
+}
+
+/* The log begins in a block, and its first lines are in the hole. */
+static void
+any_piece_of_a_member_alone_comes_from_its_log(void **state)
+{
+	struct fixture *f = *state;
+
+	f->node.addresses.count = 1;
+	world.log = f;
+	world.log_first = 500;
+	clear(f, f->ends[499], f->ends[502] + 5);
+	clear(f, 2 * BLOCK - 100, 2 * BLOCK + 100);
+	steps(f, 20);
+	assert_true(is_whole(f));
+	assert_null(scrub_trouble(&f->node));
+}
+
+static void
+lost_entries_are_named_and_those_of_the_log_are_saved(void **state)
+{
+	struct fixture *f = *state;
+	rk_index first = 1, last = 1;
+	struct bytes text;
+	char named[64];
+
+	f->node.addresses.count = 1;
+	world.log = f;
+	world.log_first = 500;
+	clear(f, f->ends[497], f->ends[502] + 5);
+	steps(f, 20);
+	while (f->ends[first] <= BLOCK)
+		first++;
+	while (f->ends[last] < 2 * BLOCK)
+		last++;
+	snprintf(named, sizeof named, "(entries %" PRIu64 " to %" PRIu64 ")",
+		 first, last);
+	assert_non_null(strstr(scrub_trouble(&f->node), named));
+	assert_int_equal(scrub_mended(&f->node), 0);
+	text = sample_read(history_path(machine_history(f->node.machine)));
+	memset(f->lines.data + f->ends[497], 0, f->ends[499] - f->ends[497]);
+	assert_memory_equal(text.data, f->lines.data, f->lines.len);
+	bytes_close(&text);
 }
 
 /* Then the history begins within a block. */
@@ -360,8 +487,10 @@ disk_that_is_asked_twice_counts_once(void **state)
 	const struct history *h = machine_history(f->node.machine);
 	struct beginning b = forget(f, 10);
 
-	damage(f, f->ends[20] + 100);
-	world.damaged = f->ends[30] + 100;
+	/* Two bits differ. */
+	assert_int_equal(f->lines.data[f->ends[20] + 2], 'i');
+	damage(f, f->ends[20] + 2);
+	world.damaged = f->ends[20] + 2;
 	steps(f, 300);
 	assert_non_null(scrub_trouble(&f->node));
 	assert_int_equal(scrub_mended(&f->node), 0);
@@ -372,7 +501,35 @@ disk_that_is_asked_twice_counts_once(void **state)
 	assert_null(scrub_trouble(&f->node));
 }
 
-/* A start does not pass over a snapshot that is damaged only there. */
+/* The history begins in that page, so no piece has all of it. */
+static void
+unreadable_page_is_mended_although_only_a_part_is_written(void **state)
+{
+	struct fixture *f = *state;
+	struct beginning b = forget(f, 10);
+
+	world.bad_page = b.offset - b.offset % PAGE;
+	steps(f, 10);
+	assert_int_equal(world.bad_page, 0);
+	assert_int_equal(history_check(machine_history(f->node.machine), 0,
+				       BLOCK, &(struct rk_error){0}),
+			 RK_OK);
+}
+
+static void
+same_bit_on_two_disks_is_no_wrong_checksum(void **state)
+{
+	struct fixture *f = *state;
+	const struct history *h = machine_history(f->node.machine);
+	struct beginning b = forget(f, 10);
+
+	write_byte(f, f->ends[20] + 100, 'x' + 1);
+	world.damaged = f->ends[20] + 100;
+	steps(f, 10);
+	assert_non_null(scrub_trouble(&f->node));
+	assert_int_equal(history_beginning(h)->crc32c, b.crc32c);
+}
+
 static void
 first_piece_of_a_member_alone_comes_from_its_log(void **state)
 {
@@ -383,7 +540,6 @@ first_piece_of_a_member_alone_comes_from_its_log(void **state)
 	damage(f, f->ends[20] + 100);
 	world.log = f;
 	world.log_first = 20;
-	world.lacks_mark = true;
 	steps(f, 10);
 	assert_true(is_whole(f));
 	assert_int_equal(scrub_mended(&f->node), 1);
@@ -403,6 +559,25 @@ first_piece_may_have_an_empty_line(void **state)
 	steps(f, 10);
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(&f->node));
+}
+
+static void
+mark_in_a_hole_comes_from_the_sessions(void **state)
+{
+	struct fixture *f = *state;
+	const struct sessions *sessions = machine_sessions(f->node.machine);
+	rk_index ignored;
+
+	f->node.addresses.count = 1;
+	world.log = f;
+	world.log_first = 1;
+	clear(f, f->ends[REPEAT] - 100, f->ends[REPEAT] + 100);
+	steps(f, 10);
+	assert_non_null(scrub_trouble(&f->node));
+	sessions_note((struct sessions *)(uintptr_t)sessions, "s", 1, 1, 1,
+		      &ignored);
+	steps(f, 20);
+	assert_true(is_whole(f));
 }
 
 static void
@@ -435,6 +610,7 @@ erased_data_do_not_come_back_from_two_others(void **state)
 	assert_int_equal(history_erase(machine_history(n->machine), &e, &err),
 			 RK_OK);
 	erased_add(&n->erasing.done, &e);
+	damage(f, at + 200);
 	damage(f, f->ends[30] + 100);
 	steps(f, 20);
 	assert_int_equal(scrub_mended(n), 1);
@@ -459,7 +635,8 @@ data_are_not_erased_before_that_is_applied(void **state)
 
 	n->addresses.members[n->addresses.count++].id = 3;
 	b = forget(f, 10);
-	damage(f, f->ends[30] + 100);
+	/* Only the copies with erased data have that line whole. */
+	write_byte(f, at + 100, 'y');
 	bytes_append(&whole, f->lines.data + at, end - at);
 	assert_true(
 		erased_describe((struct slice){whole.data, whole.len}, at, &e));
@@ -481,17 +658,19 @@ log_shows_that_a_checksum_is_wrong(void **state)
 {
 	struct fixture *f = *state;
 	struct history *h = machine_history(f->node.machine);
-	struct beginning b = forget(f, 10);
+	struct beginning b = forget(f, 30);
 
 	f->node.addresses.count = 1;
-	history_correct_beginning(h, b.crc32c + 1);
+	write_byte(f, 0, 0); /* The forgotten lines do not tell. */
+	history_correct_beginning(h, ~b.crc32c);
 	world.log = f;
-	world.log_first = 11;
+	world.log_first = 31;
 	steps(f, 10);
-	assert_int_equal(history_beginning(h)->crc32c, b.crc32c + 1);
-	world.log_first = 10;
+	assert_int_equal(history_beginning(h)->crc32c, ~b.crc32c);
+	world.log_first = 30;
 	steps(f, 10);
 	assert_int_equal(history_beginning(h)->crc32c, b.crc32c);
+	write_byte(f, 0, '{');
 	assert_true(is_whole(f));
 	assert_null(scrub_trouble(&f->node));
 }
@@ -569,9 +748,16 @@ main(void)
 		TEST(all_pieces_are_mended),
 		TEST(too_many_open_files_delay_it),
 		TEST(lost_piece_does_not_keep_others_from_being_mended),
+		TEST(copies_that_are_damaged_at_other_places_are_merged),
+		TEST(released_members_give_lines),
+		TEST(any_piece_of_a_member_alone_comes_from_its_log),
+		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),
+		TEST(unreadable_page_is_mended_although_only_a_part_is_written),
+		TEST(same_bit_on_two_disks_is_no_wrong_checksum),
 		TEST(disk_that_is_asked_twice_counts_once),
 		TEST(first_piece_of_a_member_alone_comes_from_its_log),
 		TEST(first_piece_may_have_an_empty_line),
+		TEST(mark_in_a_hole_comes_from_the_sessions),
 		TEST(first_piece_may_lack_its_last_newline),
 		TEST(erased_data_do_not_come_back_from_two_others),
 		TEST(data_are_not_erased_before_that_is_applied),

@@ -229,27 +229,13 @@ times_are_learnt_when_the_history_is_read_back(void **state)
 {
 	struct fixture *f = *state;
 	rk_index count = prng_range(&f->prng, 1, LINES);
-	struct sums read = {0};
-	uint64_t end, to;
-	struct parts parts;
 
 	restart(f, count, false);
 	append_all(f, count + 1, LINES + 1);
 	assert_int_equal(history_find_times(f->h, 1, (struct sums_times){1, 2}),
 			 1);
-	to = history_to_read(f->h);
-	assert_int_equal(to, f->ends[count]);
-	parts = sample_all_parts(f->h);
-	while (read.bytes < to) {
-		end = sums_block_end(read.bytes);
-		assert_int_equal(history_read_back(&parts, &read,
-						   end < to ? end : to, to,
-						   true, &f->err),
-				 RK_OK);
-		history_note_read(f->h, &read);
-	}
-	parts_close(&parts);
-	sums_close(&read);
+	assert_int_equal(history_to_read(f->h), f->ends[count]);
+	assert_int_equal(sample_read_back(f->h), 0);
 	assert_true(history_has_times(f->h));
 	assert_int_equal(history_to_read(f->h), 0);
 	nothing_is_left_out(f);

@@ -1,0 +1,42 @@
+/* rebuild.h - find the bytes of a damaged piece of the history.
+ *
+ * All members have the same bytes at the same places of their histories. Copies
+ * of the piece are collected until a mix of them has this member's checksum
+ * (base/merge.h): first what is left on this disk, then the lines that the log
+ * still has, then one member after the other. Those send the bytes as their
+ * disks have them, as they may be damaged elsewhere in the piece. Members of
+ * versions without that route send whole lines, or nothing.
+ *
+ * This only finds bytes; scrub.c writes them. */
+
+#ifndef NODE_REBUILD_H
+#define NODE_REBUILD_H
+
+#include "node/node.h"
+
+struct rebuild;
+
+/* `own` is the piece as the disk has it, `older` as the file of an older
+ * snapshot has it, or NULL; both with NUL where a byte is not known. Takes them
+ * over. */
+struct rebuild *rebuild_new(struct node *n, const struct piece *piece,
+			    uint8_t *own, uint8_t *older);
+void rebuild_free(struct rebuild *r); /* Cancels its call. NULL is fine. */
+
+/* Whether another member's answer is awaited: no step may be taken. */
+bool rebuild_is_waiting(const struct rebuild *r);
+
+/* Take the next step; true after the last one. Then `*text`, which the caller
+ * frees, has the bytes of the piece. If they were not found, it has those that
+ * the disk lacks and the log has, and NUL for the others; or it is NULL.
+ * `piece->before` is another one if the checksum of what is forgotten has
+ * turned out to be wrong. */
+bool rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text);
+
+/* The entries that may have bytes in the piece. */
+void rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last);
+
+/* GET /v1/peer/history?from=&to=: answer a member that repairs its history. */
+void rebuild_handle(struct node *n, struct inbound_request *r);
+
+#endif /* NODE_REBUILD_H */
