@@ -190,6 +190,7 @@ enum reclaim_stage {
 };
 
 struct reclaiming {
+	rk_index taken_first; /* Where the newest own snapshot begins. */
 	enum reclaim_stage stage;
 	rk_index first; /* The entries before this one go in this round... */
 	bool is_behind; /* ...and no snapshot is without all forgotten ones. */

@@ -463,7 +463,9 @@ find_agreed(const struct rebuild *r)
 	const uint8_t *text;
 	size_t i;
 
-	if (begin->index <= 1 || r->piece.from != begin->offset)
+	/* The others may agree on entries that are not this member's. */
+	if (begin->index <= 1 || r->piece.from != begin->offset ||
+	    r->node->diverged.last)
 		return NULL;
 	for (i = 0; i < r->count; i++) {
 		text = r->copies[i];

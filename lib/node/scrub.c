@@ -45,6 +45,7 @@ struct scrub {
 	uint64_t life;           /* Jobs of another one are out of date. */
 	struct piece piece;      /* This one is damaged, */
 	struct rebuild *rebuild; /* unless this is NULL. */
+	bool lacks_space;        /* Lost bytes were found, and not written. */
 	char trouble[256];
 	uint64_t mended;
 };
@@ -230,6 +231,7 @@ drop_lost(struct scrub *s, size_t i)
 	memmove(s->lost + i, s->lost + i + 1,
 		(s->lost_count - i) * sizeof *s->lost);
 	s->lost_at = i;
+	s->lacks_space &= s->lost_count > 0;
 	s->retry_ms = s->pause_ms = 0;
 	say_lost(s);
 }
@@ -343,6 +345,7 @@ done_scrub(struct job *job)
 		go_on(n, j);
 	} else if (j->text) {
 		/* A disk that is full, or has lost it again, gets a pause. */
+		s->lacks_space |= j->rc == RK_REJECTED;
 		give_up(n);
 	} else {
 		history_doubt_times(machine_history(n->machine), &j->piece);
@@ -565,7 +568,13 @@ scrub_release_log(struct node *n)
 
 	s->is_awaited = history_is_unread(h);
 	return !s->is_awaited && !s->is_busy && !s->rebuild &&
-	       !history_is_damaged(h, &ignored);
+	       !s->lacks_space && !history_is_damaged(h, &ignored);
+}
+
+bool
+scrub_lacks_space(const struct node *n)
+{
+	return n->scrub->lacks_space;
 }
 
 bool

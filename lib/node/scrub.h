@@ -36,6 +36,9 @@ void scrub_restart(struct node *n);
  * first round goes faster. */
 bool scrub_release_log(struct node *n);
 
+/* Whether a repair waits for disk space: its source must stay. */
+bool scrub_lacks_space(const struct node *n);
+
 /* Whether lines are being written: what is erased meanwhile could come back. */
 bool scrub_is_writing(const struct node *n);
 

@@ -177,6 +177,14 @@ reclaim_needs_snapshot(const struct node *n)
 	return n->reclaim.stage == RECLAIM_SNAPSHOT;
 }
 
+bool
+reclaim_repeats_snapshot(const struct node *n)
+{
+	return reclaim_needs_snapshot(n) &&
+	       n->reclaim.taken_first ==
+		       history_first(machine_history(n->machine));
+}
+
 void
 reclaim_taken(struct node *n, const struct snapshot_header *h,
 	      const struct rk_error *err)
@@ -205,6 +213,7 @@ void
 reclaim_replaced(struct node *n)
 {
 	n->reclaim.is_behind = false;
+	n->reclaim.taken_first = 0;
 	if (n->reclaim.stage != RECLAIM_NOTHING)
 		become(n, RECLAIM_LOG);
 }

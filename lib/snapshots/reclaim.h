@@ -16,6 +16,9 @@ void reclaim_begin(struct node *n, uint64_t bytes);
 /* Whether a snapshot is needed for that. */
 bool reclaim_needs_snapshot(const struct node *n);
 
+/* Whether the newest one will do, but the removal behind it has failed. */
+bool reclaim_repeats_snapshot(const struct node *n);
+
 /* Call this before anything is written for a snapshot. */
 void reclaim_make_room(struct node *n);
 

@@ -151,6 +151,7 @@ note_taken(struct node *n, const struct take_job *t)
 	struct event ev = {.type = EVENT_SNAPSHOT_TAKEN,
 			   .as.snapshot_taken = t->header.meta};
 
+	n->reclaim.taken_first = t->header.begin.index;
 	trace_line(n->trace, TRACE_INFO,
 		   "took a snapshot at %" PRIu64 ", %" PRIu64 " bytes",
 		   t->header.meta.last.index, t->header.bytes);
@@ -243,10 +244,12 @@ describe_wanted(struct node *n)
 	if (machine_is_pending(n->machine) || erase_is_due(n) ||
 	    machine_applied(n->machine) != status.applied)
 		return;
-	/* The same one is taken again if older files could not be removed. */
+	/* The same one is taken again only if older files could not be removed.
+	 * One that begins later has to wait for the next entry. */
 	if (status.applied == status.snapshot.last.index &&
-	    !reclaim_needs_snapshot(n)) {
+	    !reclaim_repeats_snapshot(n)) {
 		answer_at_once(n);
+		s->wanted = s->urgent = reclaim_needs_snapshot(n);
 		return;
 	}
 	s->wanted = false;
@@ -296,7 +299,7 @@ take(struct node *n)
 	t->synced_before = s->synced;
 	history_sums(history, snapshot_end(&s->due),
 		     snapshot_end_crc32c(&s->due), &t->sums);
-	t->keeps_all = history_is_unread(history);
+	t->keeps_all = history_is_unread(history) || scrub_lacks_space(n);
 	erase_is_unfinished(n, &t->least);
 	if (!s->wanted) { /* If another one is wanted, the requests wait for
 			   * that. */
