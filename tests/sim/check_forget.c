@@ -185,6 +185,13 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 	fact->snapshot = crc;
 }
 
+/* One that a crash has cut short is no snapshot yet. */
+static bool
+is_header(const char *name)
+{
+	return strstr(name, ".json") && !strstr(name, ".tmp");
+}
+
 /* Also one that is not the newest is used if that gets damaged. */
 static void
 check_header(const struct checks *c, const struct host *h, const char *path,
@@ -203,6 +210,37 @@ check_header(const struct checks *c, const struct host *h, const char *path,
 	snapshot_header_close(&header);
 }
 
+/* Where the snapshots of `h` begin: the newest one shortens the older ones. */
+static rk_index
+newest_beginning(const struct host *h)
+{
+	struct snapshot_header header = {.bytes = 0};
+	rk_index newest = 0, first = 0;
+	struct rk_error err;
+	struct slice text;
+	const char *name;
+	char path[256];
+	size_t i;
+
+	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++) {
+		if (!is_header(name))
+			continue;
+		snprintf(path, sizeof path, SNAPSHOTS "/%s", name);
+		text.data = platter_peek(h->disk, path, &text.len);
+		if (snapshot_header_decode(text, &header, &err))
+			world_fail("member %" PRIu64 ": %s: %s", h->id, path,
+				   err.text);
+		if (header.meta.last.index >= newest) {
+			newest = header.meta.last.index;
+			first = header.begin.index;
+		}
+		snapshot_header_close(&header);
+	}
+	return first;
+}
+
+/* A leader may forget entries at any time. A member that has not taken its
+ * snapshot for that yet is compared with those that have not either. */
 void
 check_snapshots(const struct checks *c, const struct host *h)
 {
@@ -215,14 +253,15 @@ check_snapshots(const struct checks *c, const struct host *h)
 	if (host_is_hurt(h))
 		return;
 	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++) {
-		/* One that a crash has cut short is no snapshot yet. */
-		if (!strstr(name, ".json") || strstr(name, ".tmp"))
+		if (!is_header(name))
 			continue;
 		snprintf(path, sizeof path, SNAPSHOTS "/%s", name);
 		one = platter_peek(h->disk, path, &len);
 		check_header(c, h, path, (struct slice){one, len});
 		for (k = 0; k < w->plan.hosts; k++) {
-			if (host_is_hurt(&w->hosts[k]))
+			if (host_is_hurt(&w->hosts[k]) ||
+			    newest_beginning(&w->hosts[k]) !=
+				    newest_beginning(h))
 				continue;
 			other = platter_peek(w->hosts[k].disk, path, &size);
 			check_that(CHECK_SNAPSHOTS_EQUAL,
