@@ -33,7 +33,7 @@ lists(const struct configuration *c, rk_id id)
 	       id_set_contains(&c->learners, id);
 }
 
-/* ---- what members cannot repair ---- */
+/* ---- what members cannot always repair ---- */
 
 static bool
 is_in(const struct damage *d, const char *dir)
@@ -41,33 +41,32 @@ is_in(const struct damage *d, const char *dir)
 	return strncmp(d->path, dir, strlen(dir)) == 0;
 }
 
-/* A member that finds damage in the middle of its log does not start, although
- * its own history or other members have these entries. */
+/* A member repairs its log, but not if it has lost both copies of its term and
+ * vote. And while it waits for entries, it has no vote. */
 static bool
 is_of_log(const struct damage *d)
 {
 	return is_in(d, "/data/raft/log/");
 }
 
-/* Damage to the last write looks like a write that a power cut has ended, and
- * is cut off. Two of three members that do so elect each other, and the third
- * one has to give up what all had acknowledged. */
+/* Damage to the last write looks like a write that a power cut has ended. A
+ * member waits a limited time for others that have it, and then cuts it off. */
 static bool
 is_of_last_write(const struct damage *d)
 {
 	return is_of_log(d) && d->is_last;
 }
 
-/* A member does not start without its identity, although the file has nothing
- * that is nowhere else. */
+/* A member gets its identity back from DIR/log.begun, unless that is damaged,
+ * too. */
 static bool
 is_of_identity(const struct damage *d)
 {
 	return is_in(d, "/data/raft/identity.json");
 }
 
-/* Nor without knowing what it was erasing when it ended, as those data could
- * come back. */
+/* A member does not start without knowing what it was erasing when it ended, as
+ * those data could come back. */
 static bool
 is_of_erasing(const struct damage *d)
 {
