@@ -71,14 +71,24 @@ lines_of() { # FILE
 	cmp lines <(seq "$(wc -l <lines)") # It may not have caught up.
 }
 
+has_uncommitted() { # URL
+	[ "$(field_of "$1" last)" -gt "$(field_of "$1" commit)" ]
+}
+
 @test "raft-snapshot: a member without the others saves only what it is asked" {
-	local url last
-	cluster_start 3
-	seq 1000 | tee lines | raft-append --print=none
+	local id url last
+	cluster_start 3 "$STEADY"
+	seq 999 | tee lines | raft-append --print=none
 	wait_for members_hold lines
-	raft-cluster kill all
-	raft-cluster restart 2
-	url=$(url_of 2)
+	id=$(leader_id)
+	url=$(url_of "$id")
+	# One more entry, which nobody else has.
+	raft-cluster kill $((id % 3 + 1))
+	raft-cluster kill $(((id + 1) % 3 + 1))
+	curl -s -o /dev/null -d 1000 "$url/v1/log" 3>&- &
+	wait_for has_uncommitted "$url"
+	raft-cluster kill "$id"
+	raft-cluster restart "$id"
 	for verb in take save; do
 		run -5 --separate-stderr raft-snapshot -t 5s -e "$url" "$verb"
 		[ -z "$output" ]
@@ -91,7 +101,7 @@ lines_of() { # FILE
 	last=$(field_of "$url" last)
 	[[ $stderr == *"its log goes up to index $last:"* ]]
 	[ "$last" -gt 1000 ]
-	raft-dump -q --raw "$RAFT_CLUSTER_DIR/2" | cmp - <(seq 1000)
+	raft-dump -q --raw "$RAFT_CLUSTER_DIR/$id" | cmp - <(seq 1000)
 }
 
 @test "raft-snapshot: saves are whole under load and while leaders change" {
