@@ -139,7 +139,7 @@ is_gone() { # FILE
 }
 
 @test "F12: who has no snapshot that reaches its log is given one" {
-	local id
+	local id secret
 	cluster_start 3 --snapshot-logs-since-last=0 --trailing-entries=50 \
 		"$STEADY"
 	# More than a segment, so that there is one to remove.
@@ -149,6 +149,8 @@ is_gone() { # FILE
 	wait_for is_gone "$RAFT_CLUSTER_DIR/1/log/00000000000000000001.seg"
 	raft-cluster kill 1
 	raft-append --print=none meanwhile
+	secret=$(raft-append secret)
+	raft-forget --yes --erase "$secret"
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do
 		printf '\377' | dd of="$id" bs=1 conv=notrunc status=none seek=10
 	done
@@ -165,6 +167,9 @@ is_gone() { # FILE
 	raft-append --print=none 'with its vote'
 	raft-cluster up
 	raft-status --wait=healthy
+	# Its own snapshots go on with the list of what is erased.
+	id=$(raft-snapshot take -e "$(url_of 1)")
+	jq -e '.erased | length == 1' "$RAFT_CLUSTER_DIR/1/snapshot/$id.json"
 	printf '%s\n' meanwhile 'with its vote' >>"$BATS_TEST_TMPDIR/lines"
 	down_with "$BATS_TEST_TMPDIR/lines"
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do
