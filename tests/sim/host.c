@@ -401,6 +401,29 @@ start_failed(struct host *h, const struct rk_error *err)
 	care_replace(h);
 }
 
+enum rk_code __real_repair_begin(struct node *n, struct snapshot_header *s,
+				 const struct configuration *initial,
+				 bool is_torn, struct rk_error *err);
+enum rk_code __wrap_repair_begin(struct node *n, struct snapshot_header *s,
+				 const struct configuration *initial,
+				 bool is_torn, struct rk_error *err);
+
+/* A repair must not hide that a member wrote its log wrongly. */
+enum rk_code
+__wrap_repair_begin(struct node *n, struct snapshot_header *s,
+		    const struct configuration *initial, bool is_torn,
+		    struct rk_error *err)
+{
+	struct host *h = world_now()->running;
+
+	if (!is_torn && !host_is_hurt(h) && !platter_is_ill(h->disk) &&
+	    !h->is_blank)
+		world_fail("member %" PRIu64 " has a sound disk and a damaged "
+			   "log: %s",
+			   h->id, err->text);
+	return __real_repair_begin(n, s, initial, is_torn, err);
+}
+
 static void
 repair_pass(void *host)
 {

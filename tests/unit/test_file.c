@@ -198,6 +198,20 @@ file_system_that_sets_no_blocks_aside_is_no_failure(void **state)
 			 RK_REJECTED);
 }
 
+/* After a power cut the old file could be back. */
+static void
+file_is_not_replaced_before_its_directory_is_synced(void **state)
+{
+	const struct slice text = {(const uint8_t *)"new", 3};
+	struct place *p = *state;
+
+	break_next("open", EIO);
+	broken.after = 1; /* The new file; then the directory. */
+	assert_int_equal(file_replace(p->f.dir, "file", text, &p->f.err),
+			 RK_FAILED);
+	assert_null(strstr(p->f.err.text, ".tmp"));
+}
+
 /* Half of a list would make a log with a hole. */
 static void
 directory_that_is_read_in_part_gives_no_list(void **state)
@@ -319,6 +333,7 @@ main(void)
 		TEST(interrupted_calls_are_made_again),
 		TEST(write_that_took_a_part_goes_on),
 		TEST(file_system_that_sets_no_blocks_aside_is_no_failure),
+		TEST(file_is_not_replaced_before_its_directory_is_synced),
 		TEST(directory_that_is_read_in_part_gives_no_list),
 		TEST(file_that_is_too_large_is_not_read),
 		TEST(page_that_cannot_be_read_is_zeros),
