@@ -731,6 +731,7 @@ erasing_sleeps_while_it_must_wait(void **state)
 	erased_add(&n->erasing.todo, &e);
 	erase_tick(n);
 	assert_int_equal(n->erasing.todo.count, 1);
+	assert_int_equal(n->erasing.noted.count, 0); /* It has not begun. */
 	assert_int_equal(erase_deadline_ms(n), 0);
 	wait_for_janitor(f);
 	assert_int_equal(erase_deadline_ms(n), n->now_ms);
