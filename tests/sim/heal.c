@@ -31,7 +31,8 @@
 #define EQUAL_TIMEOUTS  40
 #define STABLE_TIMEOUTS 10
 
-/* A member with a torn write may wait so long for one that is left out. */
+/* A member with a torn write may wait so long for one that is left out or lost.
+ */
 #define REPAIR_TIMEOUTS 250
 
 /* A reader finds another member by chance, and may try some that are out. */
@@ -205,9 +206,12 @@ static void
 see_members_restored(struct world *w)
 {
 	uint64_t until = w->now_us + timeouts_us(ALL_TIMEOUTS);
+	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
 
 	while (!w->is_restored) {
 		world_step();
+		if (w->now_us < repaired_us && is_one_repairing(w))
+			until = w->now_us + timeouts_us(ALL_TIMEOUTS);
 		if (w->now_us > until)
 			world_fail("not all hosts become voters again");
 	}
