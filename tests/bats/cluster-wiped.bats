@@ -167,7 +167,7 @@ wipe_first_of_three() { # [OPTION...]
 
 @test "membership: nor where only what was not known to be committed tells" {
 	local four two last id
-	wipe_first_of_three
+	wipe_first_of_three "$STEADY"
 	# One of them may lag.
 	last=$(for id in 2 3; do
 		raft-dump --all -J "$BATS_TEST_TMPDIR/d$id"
@@ -176,17 +176,28 @@ wipe_first_of_three() { # [OPTION...]
 	end KILL 3
 	raft-cluster restart 1
 	join 4
-	wait_for is_kind 4 voter
-	# One more than the others have of the first term.
-	while raft-append x >"$BATS_TEST_TMPDIR/index" &&
-		[ "$(cat "$BATS_TEST_TMPDIR/index")" -le "$last" ]; do
-		:
+	four=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")
+	join 5
+	join 6
+	for id in 4 5 6; do
+		wait_for is_kind "$id" voter
 	done
+	while [ "$(field_of 1 last)" -lt "$last" ]; do
+		curl -fsS -d x "$(url_of 1)/v1/log"
+	done
+	# One more than the others have of the first term, without a majority.
+	end KILL 5
+	end KILL 6
+	curl -s -d x "$(url_of 1)/v1/log" 3>&- &
+	has_it() {
+		raft-dump --all -J "$BATS_TEST_TMPDIR/d4" |
+			jq -es "last.index > $last"
+	}
+	wait_for has_it
 	end KILL 4
 	raft-cluster kill 1
 	join 2
 	join 3
-	four=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")
 	ask_joined 2
 	two=$RAFT_ENDPOINTS
 	raft-member remove 1

@@ -348,7 +348,8 @@ is_proven() { # INDEX
 	wait_for is_proven "$last"
 	run -9 --separate-stderr timeout 120 raft-node serve -D copy --id=1 \
 		-l 127.0.0.1:0 --cluster="1=$RAFT_ENDPOINTS"
-	[[ $stderr == *"(index $last); 1 valid batch follows; entry $last is lost"* ]]
+	# The proof is an empty batch, or the note in log.begun.
+	[[ $stderr == *"(index $last); "*"; entry $last is lost"* ]]
 }
 
 @test "raft-dump: what is not known to be committed is marked" {

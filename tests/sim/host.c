@@ -408,7 +408,8 @@ enum rk_code __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 				 const struct configuration *initial,
 				 bool is_torn, struct rk_error *err);
 
-/* A repair must not hide that a member wrote its log wrongly. */
+/* A repair must not hide that a member wrote its log wrongly. One that was
+ * interrupted leaves old and new segments, and is made again. */
 enum rk_code
 __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 		    const struct configuration *initial, bool is_torn,
@@ -416,11 +417,12 @@ __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 {
 	struct host *h = world_now()->running;
 
-	if (!is_torn && !host_is_hurt(h) && !platter_is_ill(h->disk) &&
-	    !h->is_blank)
+	if (!is_torn && !h->began_repair && !host_is_hurt(h) &&
+	    !platter_is_ill(h->disk) && !h->is_blank)
 		world_fail("member %" PRIu64 " has a sound disk and a damaged "
 			   "log: %s",
 			   h->id, err->text);
+	h->began_repair = true;
 	return __real_repair_begin(n, s, initial, is_torn, err);
 }
 
@@ -536,7 +538,7 @@ host_start(struct host *h)
 		return;
 	}
 	h->node = o.node;
-	h->is_refused = false;
+	h->is_refused = h->began_repair = false;
 	note_cluster(h);
 	if (!checks_started(h)) {
 		take_for_lost(h);

@@ -53,6 +53,7 @@ struct host {
 	struct node *node;      /* NULL: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
 	bool has_repaired;
+	bool began_repair; /* Since it last ran. */
 	struct outbound *out;
 	struct sim_machine *machine; /* NULL: it has only the log. */
 	struct rk_settings *settings;

@@ -182,7 +182,7 @@ read_complaint(struct walk *w, struct history *h)
 	rk_index end;
 
 	if (history_read(h, from, to, any(w, 1, 3U << 20), &text, &end, &err))
-		complaint = "entries cannot be read";
+		check(w, err.text);
 	else if (text.len != w->at[end].offset - w->at[from].offset ||
 		 memcmp(text.data, log + w->at[from].offset, text.len) != 0)
 		complaint = "other entries are read";
