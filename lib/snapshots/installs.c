@@ -26,6 +26,7 @@
 #include "snapshots/installs.h"
 #include "snapshots/landmark.h"
 #include "snapshots/snapshots.h"
+#include "store/history_files.h"
 
 /* Snapshots to keep: the newest, and one more in case that is damaged. */
 #define KEEP 2
@@ -403,7 +404,8 @@ struct switch_job {
 	struct node *node;
 	const char *dir;
 	struct snapshot_header header;
-	rk_index least;          /* Older snapshots have erased data. */
+	rk_index least;  /* Older snapshots have erased data. */
+	uint64_t in_use; /* The old history is read from this byte on. */
 	struct machine *machine; /* Valid if rc is RK_OK. */
 	enum rk_code rc;
 	struct rk_error err;
@@ -431,9 +433,11 @@ run_switch(struct job *job)
 		snapshot_copy_header(s->dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */
-	if (!s->rc && snapshot_prune(s->dir, KEEP, s->least,
-				     s->header.begin.offset, &ignored))
-		return;
+	if (!s->rc &&
+	    !snapshot_prune(s->dir, KEEP, s->least, s->in_use, &ignored) &&
+	    s->header.begin.offset > s->in_use)
+		(void)!history_files_drop(s->dir, s->header.begin.offset,
+					  &ignored);
 }
 
 /* Replace the old state machine by the new one. Nothing was applied to either
@@ -522,6 +526,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	s->job.done = done_switch;
 	s->node = n;
 	s->dir = n->dir;
+	s->in_use = history_beginning(machine_history(n->machine))->offset;
 	i->switches++;
 	s->header = *header;
 	*header = (struct snapshot_header){0}; /* Now `s` owns it. */

@@ -401,9 +401,8 @@ make_hole(const struct files *files, size_t i, uint64_t offset,
 	return RK_OK;
 }
 
-enum rk_code
-history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
-		    struct rk_error *err)
+static enum rk_code
+prune(const char *dir, uint64_t offset, bool makes_hole, struct rk_error *err)
 {
 	enum rk_code rc;
 	struct files files;
@@ -411,19 +410,30 @@ history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
 	size_t behind;
 	size_t i;
 
-	if (offset > begin)
-		offset = begin;
 	rc = list(dir, &files, err);
 	if (rc == RK_OK && files.count > 0) {
 		find(&files, offset, UINT64_MAX, &first, &behind);
 		for (i = 0; i < first && rc == RK_OK; i++)
 			rc = remove_one(&files, i, err);
-		if (rc == RK_OK &&
+		if (rc == RK_OK && makes_hole &&
 		    is_worth_a_hole(dir, files.items[first].offset, offset))
 			rc = make_hole(&files, first, offset, err);
 	}
 	files_close(&files);
 	return rc;
+}
+
+enum rk_code
+history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
+		    struct rk_error *err)
+{
+	return prune(dir, offset < begin ? offset : begin, true, err);
+}
+
+enum rk_code
+history_files_drop(const char *dir, uint64_t offset, struct rk_error *err)
+{
+	return prune(dir, offset, false, err);
 }
 
 enum rk_code

@@ -75,6 +75,11 @@ RK_CHECKED enum rk_code history_files_prune(const char *dir, uint64_t offset,
 					    uint64_t begin,
 					    struct rk_error *err);
 
+/* Remove the files that have nothing from `offset` on, and change no other. So
+ * whoever has them open still reads all lines. */
+RK_CHECKED enum rk_code history_files_drop(const char *dir, uint64_t offset,
+					   struct rk_error *err);
+
 /* Remove all of them. */
 RK_CHECKED enum rk_code history_files_remove(const char *dir,
 					     struct rk_error *err);
