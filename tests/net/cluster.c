@@ -502,13 +502,26 @@ member_set_clock(struct cluster *c, struct member *m, int64_t off_s)
 
 /* ---- all of them ---- */
 
+static double
+load_per_processor(void)
+{
+	double load = 0;
+
+	(void)getloadavg(&load, 1);
+	return load / (double)sysconf(_SC_NPROCESSORS_ONLN);
+}
+
+bool
+cluster_host_is_busy(void)
+{
+	return load_per_processor() > 1;
+}
+
 uint64_t
 cluster_slowness(void)
 {
-	double load = 0, times;
+	double times = load_per_processor() / LOAD_FINE;
 
-	(void)getloadavg(&load, 1);
-	times = load / (double)sysconf(_SC_NPROCESSORS_ONLN) / LOAD_FINE;
 	if (times < 1)
 		return 1;
 	return times < SLOWNESS_MOST ? (uint64_t)times : SLOWNESS_MOST;

@@ -65,6 +65,9 @@ bool cluster_open(struct cluster *c);
 /* Kill whatever still runs. */
 void cluster_close(struct cluster *c);
 
+/* Whether processes of this machine wait for a processor. */
+bool cluster_host_is_busy(void);
+
 /* How many times as long all may take on a machine that is as busy as this one:
  * 1, if it is not, to 10. */
 uint64_t cluster_slowness(void);

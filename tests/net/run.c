@@ -284,7 +284,7 @@ heal(struct run *r)
 
 	/* On a busy machine, clients may leave the members no time for one
 	 * another. */
-	r->is_late = !cluster_heals(c, LOADED_MS) && cluster_slowness() > 1;
+	r->is_late = !cluster_heals(c, LOADED_MS) && cluster_host_is_busy();
 	if (r->is_late)
 		load_stop(r);
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
