@@ -1,5 +1,8 @@
 #!/bin/sh
 # raft-cluster - start, break and stop a cluster on this machine
+#
+# Tests of users start many clusters, and a process costs more than all that this
+# script computes. So it prefers what the shell has built in.
 # shellcheck disable=SC2046,SC2086 # Ids and options are words.
 set -euf
 usage="usage: raft-cluster up [-s] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
@@ -19,12 +22,27 @@ die() { # STATUS MESSAGE
 }
 
 quote() { # TEXT, for a shell
-	printf '%s\n' "$1" | sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/"
+	case $1 in
+	*\'*) printf '%s\n' "$1" | sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/" ;;
+	*) printf "'%s'\n" "$1" ;;
+	esac
+}
+
+has_only_own_files() {
+	set +f
+	set -- "$dir" "$dir"/*
+	set -f
+	[ "$2" != "$dir/*" ] || [ ! -r "$dir" ] || set -- "$dir"
+	for file; do
+		# shellcheck disable=SC3067 # Every sh of Linux has it.
+		[ -O "$file" ] && [ ! -L "$file" ] || return
+	done
 }
 
 # The files there say what to run and what to print for eval. So they must be this
 # user's own, and so must be what a link leads to.
 check_owner() {
+	! has_only_own_files || return 0
 	me=$(id -u)
 	for links in -P -L; do
 		other=$(find "$links" "$dir" -maxdepth 1 ! -user "$me" \
@@ -39,14 +57,19 @@ make_directory() {
 	check_owner
 }
 
-members() { # 1: their ids, 2: their URLs
-	cut -d ' ' -f "$1" "$dir/members"
+read_members() {
+	ids='' urls='' cluster=''
+	while read -r member url; do
+		ids="$ids $member"
+		urls=${urls:+$urls,}$url
+		cluster=${cluster:+$cluster,}$member=$url
+	done <"$dir/members"
 }
 
 # A member holds a lock as long as it lives: so no pid that has become another
 # process' can deceive, and one can wait for a member's end.
 gone() { # SECONDS ID
-	flock -w "$1" "$dir/$2.lock" true
+	[ ! -e "$dir/$2.lock" ] || flock -w "$1" 9 9<"$dir/$2.lock"
 }
 
 signal() { # SIGNAL ID...
@@ -54,7 +77,7 @@ signal() { # SIGNAL ID...
 	shift
 	for id; do
 		gone 0 "$id" ||
-			kill -s "$name" "$(cat "$dir/$id.pid")" 2>/dev/null ||
+			{ read -r pid <"$dir/$id.pid" && kill -s "$name" "$pid"; } 2>/dev/null ||
 			gone 1 "$id"
 	done
 }
@@ -62,7 +85,7 @@ signal() { # SIGNAL ID...
 end() { # SIGNAL ID...
 	signal "$@" || :
 	shift
-	signal CONT "$@" || :
+	[ "$name" = KILL ] || signal CONT "$@" || :
 	for id; do
 		gone 2 "$id" || wait_for_end "$id" || {
 			signal KILL "$id"
@@ -77,15 +100,20 @@ wait_for_end() { # ID
 }
 
 start() { # ID... If that takes long, a terminal shows it.
-	{ [ ! -t 2 ] || exec raft-status -t 0 --wait=members=99 >/dev/null; } &
-	shown=$!
-	rc=0
+	shown='' rc=0
+	if [ -t 2 ]; then
+		raft-status -t 0 --wait=members=99 >/dev/null &
+		shown=$!
+	fi
 	start_each "$@" || rc=$?
-	{ kill "$shown" && wait "$shown"; } 2>/dev/null || :
+	[ -z "$shown" ] || { kill "$shown" && wait "$shown"; } 2>/dev/null || :
 	return "$rc"
 }
 
 start_each() { # ID...
+	from=$(cat "$dir/from" 2>/dev/null || pwd)
+	# xargs knows the quotes in the options, and prints a word a line.
+	words=$(xargs -r printf '%s\n' <"$dir/options")
 	for id; do
 		gone 0 "$id" || continue
 		[ -p "$dir/$id.ready" ] || mkfifo "$dir/$id.ready"
@@ -96,13 +124,13 @@ start_each() { # ID...
 }
 
 serve() { # ID
-	address=$(sed -n "s|^$1 http://||p" "$dir/members")
-	cluster=$(tr ' ' = <"$dir/members" | paste -sd ,)
-	IFS=$newline # xargs knows the quotes in the options, and prints a word a line.
-	cd "$(cat "$dir/from" 2>/dev/null || pwd)" || exit
+	address=,$cluster
+	address=${address#*,"$1"=http://}
+	IFS=$newline
+	cd "$from" || exit
 	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
-		-l "$address" --cluster="$cluster" --tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" \
-		--ready-fd=3 $(xargs printf '%s\n' <"$dir/options")
+		-l "${address%%,*}" --cluster="$cluster" \
+		--tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" --ready-fd=3 $words
 }
 
 failed() {
@@ -112,9 +140,11 @@ failed() {
 }
 
 choose_ports() { # Below those that the kernel gives out by itself.
-	seq "$count" |
-		awk -v port="$(shuf -n 1 -i 20000-32000)" \
-			'{ print $1, "http://127.0.0.1:" port + $1 }' >"$dir/members"
+	port=$(shuf -n 1 -i 20000-32000) member=0
+	while [ $((member += 1)) -le "$count" ]; do
+		printf '%d http://127.0.0.1:%d\n' "$member" $((port + member))
+	done >"$dir/members"
+	read_members
 }
 
 create() {
@@ -124,7 +154,7 @@ create() {
 	choose_ports
 	[ "$safe" ] || return 0
 	raft-cert new -q "$dir/tls"
-	for id in $(members 1); do
+	for id in $ids; do
 		raft-cert member "$dir/tls" "$id" 127.0.0.1 >/dev/null
 	done
 }
@@ -136,17 +166,17 @@ up() {
 		create
 		tries=5
 	fi
-	case $(cat "$dir/options") in
+	case ${program:+$(cat "$dir/options")} in
 	*"$program") ;;
 	*) die 2 "$dir: this cluster does not serve that program; name another directory with -d" ;;
 	esac
 	enter
-	until start $(members 1); do
+	until start $ids; do
 		tries=$((tries - 1))
 		[ "$tries" -gt 0 ] || failed
 		grep -q 'in use' "$dir/$id.trace" || failed
-		end KILL $(members 1)
-		for id in $(members 1); do rm -rf "${dir:?}/$id"; done
+		end KILL $ids
+		for id in $ids; do rm -rf "${dir:?}/$id"; done
 		choose_ports
 		enter
 	done
@@ -157,7 +187,8 @@ enter() {
 	[ -e "$dir/members" ] || die 3 "$dir: no cluster there"
 	check_owner
 	RAFT_CLUSTER_DIR=$dir
-	RAFT_ENDPOINTS=$(members 2 | paste -sd ,)
+	read_members
+	RAFT_ENDPOINTS=$urls
 	RAFT_TLS=
 	[ ! -e "$dir/tls" ] || RAFT_TLS=$dir/tls
 	export RAFT_CLUSTER_DIR RAFT_ENDPOINTS RAFT_TLS
@@ -174,22 +205,24 @@ print_exports() {
 		die 6 'the cluster is there, not all its addresses were printed'
 }
 
-pick() { # WHO
+pick() { # WHO; sets $who.
+	who=''
 	case $1 in
 	leader | follower) leader=$(raft-status --leader) ;;
 	esac
 	while read -r id url; do
 		case $1:$url in
-		all:* | "$id":* | leader:"${leader-}") printf '%s\n' "$id" ;;
+		all:* | "$id":* | leader:"${leader-}") who="$who $id" ;;
 		follower:"${leader-}") ;;
 		follower:*)
 			gone 0 "$id" || {
-				printf '%s\n' "$id"
+				who=$id
 				break
 			}
 			;;
 		esac
-	done <"$dir/members" | grep . || die 3 "$1: no such member"
+	done <"$dir/members"
+	[ "$who" ] || die 3 "$1: no such member"
 }
 
 # The last of these words is to be completed.
@@ -210,17 +243,19 @@ complete_words() { # WORD...
 	*:kill | *:pause | *:resume | *:restart)
 		printf '%s\n' leader follower all
 		[ ! -e "$dir/members" ] || check_owner
-		members 1
+		cut -d ' ' -f 1 "$dir/members"
 		;;
 	esac
 }
 
 run() { # COMMAND [ARG...]
 	make_directory # Before anything there is believed, also at the end.
-	trap 'if [ "$keep" ]; then
-			end TERM $(members 1)
+	trap 'ids=""
+		[ ! -e "$dir/members" ] || read_members
+		if [ "$keep" ]; then
+			end TERM $ids
 		else
-			end KILL $(members 1)
+			end KILL $ids
 			rm -r "$dir"
 		fi' EXIT
 	trap '${command:+wait $command} || :; exit 130' INT
@@ -231,7 +266,8 @@ run() { # COMMAND [ARG...]
 	wait "$command" # Which a signal can end.
 }
 
-bin=$(dirname "$(readlink -f "$0")") # With the other programs.
+bin=$(readlink -f "$0")
+bin=${bin%/*} # With the other programs.
 case :$PATH: in
 *":$bin:"*) ;;
 *) PATH=$bin:$PATH ;;
@@ -263,7 +299,7 @@ if [ "$verb:${before-}" = up:-- ]; then
 	program=" -- $(for word; do quote "$word"; done)"
 	set --
 fi
-printf '%s\n' "$options$program" | xargs true ||
+[ -z "$options$program" ] || printf '%s\n' "$options$program" | xargs true ||
 	die 2 'a quote in the options is open, or a word has a newline: use a script'
 
 case $verb:$# in
@@ -281,7 +317,7 @@ env:0)
 run:[!0]*) run "$@" ;;
 down:0)
 	enter
-	end TERM $(members 1)
+	end TERM $ids
 	;;
 status:0)
 	enter
@@ -289,7 +325,7 @@ status:0)
 	;;
 kill:1 | pause:1 | resume:1 | restart:1)
 	enter
-	who=$(pick "$1")
+	pick "$1"
 	case $verb in
 	kill) end KILL $who ;;
 	pause) signal STOP $who ;;
