@@ -19,6 +19,9 @@
 #define LOOKS     6
 #define LOOK_MS   500
 
+/* If the lost member led, the others need some time to elect another. */
+#define ELECTION_LOOKS (TIMEOUT_MS / LOOK_MS)
+
 /* Whether the directory has a member already: then this was done before. */
 static bool
 has_member(const char *dir)
@@ -80,6 +83,10 @@ check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 	int looks;
 
 	rc = look_at(client, id, &is_heard, err);
+	for (looks = 1; rc == RK_NO_LEADER && looks < ELECTION_LOOKS; looks++) {
+		nanosleep(&pause, NULL);
+		rc = look_at(client, id, &is_heard, err);
+	}
 	/* It may have been stopped a moment ago. */
 	for (looks = 1; rc == RK_OK && is_heard; looks++) {
 		if (looks == LOOKS)

@@ -26,6 +26,16 @@ teardown() {
 	cluster_stop
 }
 
+@test "dead: a leader is replaced before the others have elected the next" {
+	cluster_start 3 --election-timeout-min=2s --election-timeout-max=3s
+	wait_for raft-member transfer 3
+	RAFT_ENDPOINTS=$(url_of 1)
+	# Its connections stay open, so only the election timeout tells.
+	raft-cluster pause 3
+	join 4 --replace=3
+	wait_for grep 'member 3 is removed' 4.trace
+}
+
 @test "dead: one command replaces a lost member" {
 	cluster_start 3
 	seq 100 >lines
