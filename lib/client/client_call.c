@@ -71,7 +71,9 @@ struct tries {
 	bool is_strange;       /* An endpoint belongs to another cluster. */
 	bool in_doubt;         /* The request may have been carried out. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
-	struct rk_error last;  /* The error of the last answer. */
+	struct rk_error
+		told; /* The last reason for doubt that a member gave. */
+	struct rk_error last; /* The error of the last answer. */
 };
 
 struct client_deadline
@@ -100,7 +102,13 @@ doubt(struct tries *t, const struct rk_client *c, const struct attempt *a)
 
 	t->in_doubt = true;
 	t->last.code = RK_OK; /* Forget the error of an earlier answer. */
-	if (a->outcome == OUTBOUND_TIMEOUT)
+	/* The deadline often falls into an attempt, which then tells nothing.
+	 */
+	if (a->outcome == OUTBOUND_TIMEOUT && t->told.code != RK_OK)
+		error_set(&t->doubt, RK_UNKNOWN,
+			  "%.400s; then: no answer from %s in time",
+			  t->told.text, url);
+	else if (a->outcome == OUTBOUND_TIMEOUT)
 		error_set(&t->doubt, RK_UNKNOWN,
 			  "outcome unknown: no answer from %s in time", url);
 	else if (a->outcome == OUTBOUND_CANCELLED)
@@ -221,6 +229,7 @@ judge_problem(struct tries *t, const struct attempt *a)
 		error_wrap(&t->doubt, "outcome unknown");
 	if (t->doubt.hint[0] == '\0')
 		hint_doubt(t, q);
+	t->told = t->doubt;
 	return q->is_safe ? follow_hint(c, q, leader) : STEP_FAIL;
 }
 

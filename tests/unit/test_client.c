@@ -165,6 +165,25 @@ append_is_unknown_when_cut_to_the_end(void **state)
 }
 
 static void
+reason_for_an_unknown_outcome_outlasts_a_silent_attempt(void **state)
+{
+	static const struct script script[] = {
+		{FAKE_REPLY, 504, "",
+		 "{\"type\":\"/v1/problems/outcome-unknown\","
+		 "\"detail\":\"the machine fails\"}"},
+		{.action = FAKE_HANG},
+		{0}};
+	struct member m;
+
+	(void)state;
+	meet(&m, script, 3000);
+	assert_int_equal(append(&m, "s"), RK_UNKNOWN);
+	assert_non_null(
+		strstr(m.err.text, "the machine fails; then: no answer"));
+	part(&m);
+}
+
+static void
 session_is_expired_only_if_nothing_is_in_doubt(void **state)
 {
 #define EXPIRED "{\"type\":\"/v1/problems/session-expired\"}"
@@ -546,6 +565,8 @@ main(void)
 		cmocka_unit_test(append_gives_the_index),
 		cmocka_unit_test(append_is_sent_again_after_a_cut_or_silence),
 		cmocka_unit_test(append_is_unknown_when_cut_to_the_end),
+		cmocka_unit_test(
+			reason_for_an_unknown_outcome_outlasts_a_silent_attempt),
 		cmocka_unit_test(
 			session_is_expired_only_if_nothing_is_in_doubt),
 		cmocka_unit_test(append_without_session_is_not_sent_again),
