@@ -100,7 +100,7 @@ SO = $B/lib/libraftkit.so.0
 
 Q = $(if $(V),,@)
 QUIET = $V$(findstring s,$(firstword -$(MAKEFLAGS)))
-begin = @mkdir -p $(@D)$(if $(QUIET),, && printf '%-4s %s\n' $1 $@)
+begin = @{ [ -d $(@D) ] || mkdir -p $(@D); }$(if $(QUIET),, && printf '%-4s %s\n' $1 $@)
 
 all: $(SO) $(CMD_BIN) $(CMD_SH) $B/raftkit.pc
 
@@ -179,8 +179,8 @@ install: all
 	ln -sf libraftkit.so.0 $(DESTDIR)$(LIBDIR)/libraftkit.so
 	$(PLACE) $(DESTDIR)$(LIBDIR)/pkgconfig $B/raftkit.pc
 	$(PLACE) $(DESTDIR)$(INCLUDEDIR) $(HEADERS)
-	for page in $(MAN); do \
-		$(PLACE) $(DESTDIR)$(MANDIR)/man$${page##*.} $$page || exit; \
+	for n in $(subst .,,$(sort $(suffix $(MAN)))); do \
+		$(PLACE) $(DESTDIR)$(MANDIR)/man$$n man/*.$$n || exit; \
 	done
 	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7
 	ln -sf ../man7/raftkit.7 $(DESTDIR)$(OVERVIEW)

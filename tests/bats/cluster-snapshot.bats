@@ -11,7 +11,7 @@ append_numbers() { # FROM TO
 
 # A value of member ID's status.
 status_of() { # ID FILTER
-	curl -sS "$(url_of "$1")/v1/status" | jq -r "$2"
+	status_at "$1" | jq -r "$2"
 }
 
 applied_by() { # ID INDEX

@@ -88,7 +88,7 @@ both_have() { # INDEX
 }
 
 uncommitted_above() { # ID BYTES
-	curl -sS "$(url_of "$1")/v1/status" |
+	status_at "$1" |
 		jq -e ".uncommitted_bytes > $2"
 }
 
@@ -225,7 +225,7 @@ mend_disk() {
 }
 
 more_waits_than() { # COUNT
-	curl -sS "$(url_of 1)/v1/status" | jq -e ".last - .commit > $1"
+	status_at 1 | jq -e ".last - .commit > $1"
 }
 
 # When it is found to be full, what is more would stand in the way of votes.
@@ -245,7 +245,7 @@ more_waits_than() { # COUNT
 		-K "$BATS_TEST_TMPDIR/requests" 3>&- &
 	wait_for more_waits_than 1000
 	sleep 1 # The rest would have come by then.
-	status=$(curl -sS "$(url_of 1)/v1/status")
+	status=$(status_at 1)
 	mend_disk
 	wait $!
 	jq -c '[.last, .commit]' <<<"$status"

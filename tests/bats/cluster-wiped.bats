@@ -13,7 +13,7 @@ load members
 	rm -r "${RAFT_CLUSTER_DIR:?}/3"
 	raft-cluster restart 3
 	wait_for has_role "$(url_of 3)" replaced
-	curl -sS "$(url_of 3)/v1/status" | jq -r .error |
+	status_at 3 | jq -r .error |
 		grep -q 'raft-member remove 3, then raft-member add 3'
 	# Its acknowledgements count for nothing, nor does its vote.
 	[ "$(field_of 3 last)" = 0 ]
@@ -40,8 +40,8 @@ load members
 	wait_for sh -c "raft-status |
 		grep -q 'begins when all first members are up'"
 	sleep 3
-	[ "$(curl -sS "$(url_of 2)/v1/status" | jq '[.term, .last] | add')" = 0 ]
-	[ "$(curl -sS "$(url_of 3)/v1/status" | jq '[.term, .last] | add')" = 0 ]
+	[ "$(status_at 2 | jq '[.term, .last] | add')" = 0 ]
+	[ "$(status_at 3 | jq '[.term, .last] | add')" = 0 ]
 	# Nor do they make the one that has it a leader, or lose it.
 	raft-cluster restart 1
 	sleep 2

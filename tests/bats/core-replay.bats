@@ -26,7 +26,7 @@ other_drive() {
 
 # What member ID says of itself, and what its replayed core does.
 told() { # ID
-	curl -sS "$(url_of "$1")/v1/status" | jq -cS '[.role,.term,.vote,.leader,
+	status_at "$1" | jq -cS '[.role,.term,.vote,.leader,
 		.commit,.applied,.first,.last,.last_term,.snapshot.index // 0,
 		[.streams[] | [.id,.state,.match]]]'
 }
@@ -75,7 +75,7 @@ live() {
 voters_agree() { # ID
 	[ "$(printf '{"core":%s,"status":true}\n' "$1" | cat "$record" - |
 		"$program" | tail -n 1 | jq -c .configuration.voters)" = \
-		"$(curl -sS "$(url_of "$1")/v1/status" | jq -c .voters)" ]
+		"$(status_at "$1" | jq -c .voters)" ]
 }
 
 @test "core-replay: members that change are replayed, too" {

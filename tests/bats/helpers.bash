@@ -14,6 +14,19 @@ export RAFT_TIMEOUT=${PATIENCE:-120}s
 # machine is.
 export STEADY='--election-timeout-min=5s --election-timeout-max=6s'
 
+# To tell where a test has failed, bats notes the stack before each command, which takes
+# longer than most commands do. Have it do that once, after the failure.
+if declare -F bats_{capture_stack_trace,check_status_from_trap} >/dev/null; then
+	bats_debug_trap() {
+		trap - DEBUG
+	}
+	bats_error_trap() {
+		bats_check_status_from_trap
+		[ -n "${BATS_DEBUG_LAST_STACK_TRACE_IS_VALID-}" ] || bats_capture_stack_trace
+		BATS_DEBUG_LAST_STACK_TRACE_IS_VALID=1
+	}
+fi
+
 # Start a cluster of COUNT members, raft-node's OPTIONS added, and set
 # RAFT_ENDPOINTS. Member 2 has its data in $RAFT_CLUSTER_DIR/2. With SAFE=1 in the
 # environment all that they say is encrypted.
@@ -40,15 +53,16 @@ teardown() {
 }
 
 # Try COMMAND until it succeeds; fail after two minutes, which no test takes that
-# goes well, on however busy a machine; or after $PATIENCE.
+# goes well, on however busy a machine; or after $PATIENCE. The pauses grow, as each
+# try takes time from what it waits for.
 wait_for() { # COMMAND [ARG...]
-	local deadline=$((SECONDS + ${PATIENCE:-120}))
+	local deadline=$((SECONDS + ${PATIENCE:-120})) tenths=1
 	until "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$deadline" ] || {
 			printf 'still not: %s\n' "$*"
 			return 1
 		}
-		sleep 0.2
+		sleep "0.$((tenths < 9 ? ++tenths : 9))"
 	done
 }
 
@@ -78,15 +92,31 @@ run_in_vain() { # STATUS COMMAND [ARG...]
 
 # The URL of member ID.
 url_of() { # ID
-	sed -n "s/^$1 //p" "$RAFT_CLUSTER_DIR/members"
+	local id url
+	while read -r id url; do
+		[ "$id" != "$1" ] || printf '%s\n' "$url"
+	done <"$RAFT_CLUSTER_DIR/members"
 }
 
-# A field of the status of a member, which is an id or a URL. That is asked often, and
-# jq would take longer to start than all the rest.
-field_of() { # MEMBER FIELD
-	local url=$1
+# The status of a member, which is an id or a URL. That is asked often, and curl and jq
+# take longer to start than all the rest.
+status_at() { # MEMBER
+	local url=$1 answer
 	[[ $url == *:* ]] || url=$(url_of "$1")
-	[[ $(curl -sS "$url/v1/status") =~ \"$2\":(\"([^\"]*)\"|[^\",}]*) ]] || return
+	[[ $url =~ ^http://([0-9.]+):([0-9]+)$ ]] || {
+		curl -sS "$url/v1/status"
+		return
+	}
+	{
+		printf 'GET /v1/status HTTP/1.0\r\nHost: %s\r\n\r\n' "${url#*//}" >&0
+		answer=$(cat)
+	} <>"/dev/tcp/${BASH_REMATCH[1]}/${BASH_REMATCH[2]}" || return
+	printf '%s\n' "${answer#*$'\r\n\r\n'}"
+}
+
+# The first field of that name in it, as JSON has it, but without the quotes.
+field_of() { # MEMBER FIELD
+	[[ $(status_at "$1") =~ \"$2\":(\"(([^\"\\]|\\.)*)\"|[^\",}]*) ]] || return
 	printf '%s\n' "${BASH_REMATCH[2]:-${BASH_REMATCH[1]}}"
 }
 

@@ -20,7 +20,7 @@ serve() { # LINES
 }
 
 trouble_of() { # ID
-	curl -sS "$(url_of "$1")/v1/status" | jq -r '.error // "none"'
+	status_at "$1" | jq -r '.error // "none"'
 }
 
 says() { # ID PATTERN

@@ -195,7 +195,7 @@ meta() { # NAME SOURCE
 # Whether --meta says of member ID what it says itself.
 meta_is_status() { # ID
 	local status pair
-	status=$(curl -sS "$(url_of "$1")/v1/status")
+	status=$(status_at "$1")
 	for pair in id cluster incarnation term vote last last_term; do
 		[ "$(meta "$pair" "$dir/$1")" = \
 			"$(jq -r ".$pair" <<<"$status")" ] || return

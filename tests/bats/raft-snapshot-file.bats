@@ -137,7 +137,7 @@ ask_for_vote() { # INDEX TERM
 	jq -c "{cluster, from: 2, to: 3, incarnation, protocol: 1,
 		type: \"vote\", term: 3, stream: 0, request: 1, pre: true,
 		transfer: false, last_index: $1, last_term: $2}" \
-		<(curl -sS "$(url_of 3)/v1/status") |
+		<(status_at 3) |
 		curl -sS -o /dev/null -w '%{http_code}' --data-binary @- \
 			-H 'Content-Type: application/json' \
 			"$(url_of 3)/v1/peer/vote"

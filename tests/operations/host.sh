@@ -9,6 +9,7 @@ set -m
 name=$1 shared=$PWD
 hostname "$name"
 mkdir "$name"
+mount -t tmpfs none "$name" || exit
 cp -a /etc "$name/" 2>/dev/null # Not what only root can read.
 mkdir -p "$name/etc/cron.d"
 cp hosts "$name/etc/hosts"

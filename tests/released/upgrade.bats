@@ -81,8 +81,7 @@ there_and_back() { # FROM TO
 
 # What the leader, member ID, says that all know, and who keeps it there.
 all_know() { # ID
-	curl -sS "$(url_of "$1")/v1/status" |
-		jq -r '"\(.knows) \(.all_know) \(.oldest)"'
+	status_at "$1" | jq -r '"\(.knows) \(.all_know) \(.oldest)"'
 }
 
 @test "upgrade: the leader knows which member is not upgraded yet" {

@@ -21,17 +21,18 @@ rows=${1:-tests/rows.txt}
 		file=${file##*/}
 		printf 'scenario %s\n' "${file%.txt}"
 	done
-	for file in tests/unit/test_*.c; do
-		place=${file##*/}
-		sed -n "s/^\([a-z0-9_]*\)(void \*\*state)\$/${place%.c} \1/p" \
-			"$file"
-	done
-	for file in tests/bats/*.bats; do
-		place=${file##*/}
-		sed -n 's/^@test "\(.*\)" {$/\1/p' "$file" |
-			sed 's/^[a-z-]*: //; s/[^A-Za-z0-9]\{1,\}/_/g' |
-			tr '[:upper:]' '[:lower:]' | sed "s/^/${place%.bats} /"
-	done
+	awk '
+		FNR == 1 {
+			place = FILENAME
+			gsub(/^.*\/|\..*$/, "", place)
+		}
+		/^[a-z0-9_]*\(void \*\*state\)$/ {
+			print place, substr($0, 1, index($0, "(") - 1)
+		}
+		sub(/^@test "([a-z-]*: )?/, "") && sub(/" \{$/, "") {
+			gsub(/[^A-Za-z0-9]+/, "_")
+			print place, tolower($0)
+		}' tests/unit/test_*.c tests/bats/*.bats
 } | awk '
 	# The id that the name begins with, or nothing.
 	function id_of(name) {
