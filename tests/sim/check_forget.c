@@ -148,6 +148,32 @@ is_as_it_should_be(const struct checks *c, const struct snapshot_header *s,
 	       snapshot_end(s) == last->to && snapshot_end_crc32c(s) == crc;
 }
 
+/* One that a crash has cut short is no snapshot yet. */
+static bool
+is_header(const char *name)
+{
+	return strstr(name, ".json") && !strstr(name, ".tmp");
+}
+
+/* The snapshot before `newest` serves if that one gets damaged. It may only go
+ * if all its entries are forgotten, or some of its data are erased. */
+static void
+check_spare(const struct checks *c, const struct host *h,
+	    const struct snapshot_header *newest)
+{
+	size_t count = 0, i;
+	const char *name;
+
+	if (!h->seen_snapshot || h->node->erasing.is_used ||
+	    c->facts[h->seen_snapshot].to <= newest->begin.offset)
+		return;
+	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++)
+		count += is_header(name);
+	check_that(CHECK_SPARE_SNAPSHOT, count > 1,
+		   "member %" PRIu64 " has only the one at %" PRIu64, h->id,
+		   newest->meta.last.index);
+}
+
 void
 check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 {
@@ -170,6 +196,7 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 		return; /* A newer one has just taken its place. */
 	if (snapshot_header_decode((struct slice){text, len}, &header, &err))
 		world_fail("member %" PRIu64 ": %s: %s", h->id, path, err.text);
+	check_spare(c, h, &header);
 	h->seen_snapshot = last->index;
 	crc = crc32c(0, text, len);
 	check_that(CHECK_SAME_SNAPSHOT,
@@ -183,13 +210,6 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 		return;
 	fact->has_snapshot = true;
 	fact->snapshot = crc;
-}
-
-/* One that a crash has cut short is no snapshot yet. */
-static bool
-is_header(const char *name)
-{
-	return strstr(name, ".json") && !strstr(name, ".tmp");
 }
 
 /* Also one that is not the newest is used if that gets damaged. */

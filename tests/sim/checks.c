@@ -54,6 +54,7 @@ static const char *const texts[CHECK_COUNT] = {
 	[CHECK_KEPT_IS_TRUE] = "the first entry kept is where it is said to be",
 	[CHECK_SAME_FIRST] = "same history, same first entry kept",
 	[CHECK_SAME_SNAPSHOT] = "same index, same snapshot of the history",
+	[CHECK_SPARE_SNAPSHOT] = "a snapshot stays beside its successor",
 	[CHECK_FORGOTTEN_IS_SAID] = "who reads what is forgotten is told",
 	[CHECK_FORGOTTEN_GOES] = "files of what is forgotten are removed",
 	[CHECK_FORGOTTEN_IS_SAVED] =

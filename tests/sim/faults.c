@@ -446,6 +446,7 @@ faults_plan(struct world *w)
 		p->weights[FAULT_FORGED] = FORGED;
 	if (rots(w))
 		plan_rot(p);
+	p->gives_lines = p->rots && w->seed % 3 == 0;
 	if (has_machines(w))
 		plan_machines(p);
 }

@@ -131,6 +131,7 @@ struct plan {
 	bool has_machines; /* Each member has one of its own. */
 	bool rots;         /* Disks lose what running members read, */
 	uint64_t scrub_ms; /* which they read back in this time. */
+	bool gives_lines;  /* Members give only lines, as released ones do. */
 	/* Settings, as text. */
 	char election_min[24];
 	char election_max[24];
