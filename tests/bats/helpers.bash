@@ -108,7 +108,8 @@ status_at() { # MEMBER
 		return
 	}
 	{
-		printf 'GET /v1/status HTTP/1.0\r\nHost: %s\r\n\r\n' "${url#*//}" >&0
+		printf '%s\r\n' 'GET /v1/status HTTP/1.1' "Host: ${url#*//}" \
+			'Connection: close' '' >&0
 		answer=$(cat)
 	} <>"/dev/tcp/${BASH_REMATCH[1]}/${BASH_REMATCH[2]}" || return
 	printf '%s\n' "${answer#*$'\r\n\r\n'}"

@@ -47,7 +47,7 @@ is_kind() { # ID KIND
 
 # Whether the member at URL says that it is of no use as it is.
 is_to_be_emptied() { # URL
-	status_at "$1" | grep -q '"error":"[^"]*empty its directory'
+	[[ $(field_of "$1" error) == *'empty its directory'* ]]
 }
 
 role_of() { # URL
