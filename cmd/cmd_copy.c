@@ -7,6 +7,9 @@
 /* More for each entry of those that are applied at once. */
 #define ENTRY_MS 20
 
+/* More for their data: a shell reads a byte at a time. */
+#define BYTES_PER_MS 16
+
 static void
 begin_call(struct cmd_copy *copy, uint64_t limit_ms, bool is_last)
 {
@@ -73,6 +76,18 @@ cmd_copy_end(struct cmd_copy *copy)
 	*copy = (struct cmd_copy){0};
 }
 
+uint64_t
+cmd_copy_limit_ms(const struct cmd_copy *copy, const struct rk_entry *entries,
+		  size_t count)
+{
+	uint64_t limit_ms = copy->lab->limit_ms;
+	size_t i;
+
+	for (i = 0; i < count; i++)
+		limit_ms += ENTRY_MS + entries[i].len / BYTES_PER_MS;
+	return limit_ms;
+}
+
 bool
 cmd_copy_apply(struct cmd_copy *copy, const struct rk_entry *entries,
 	       size_t count, bool at_once, struct rk_error *err)
@@ -83,7 +98,8 @@ cmd_copy_apply(struct cmd_copy *copy, const struct rk_entry *entries,
 	size_t i;
 
 	for (i = 0; i < count && ok; i += step) {
-		begin_call(copy, copy->lab->limit_ms + step * ENTRY_MS, false);
+		begin_call(copy, cmd_copy_limit_ms(copy, entries + i, step),
+			   false);
 		rc = copy->machine->apply(copy->machine->user, entries + i,
 					  step, copy->replies, err);
 		ok = end_call(copy, rc, err);

@@ -70,6 +70,10 @@ void cmd_copy_end(struct cmd_copy *copy);
 /* Kill it, and start it again. */
 RK_CHECKED bool cmd_copy_again(struct cmd_copy *copy, struct rk_error *err);
 
+/* How long the answers to these entries may take. */
+uint64_t cmd_copy_limit_ms(const struct cmd_copy *copy,
+			   const struct rk_entry *entries, size_t count);
+
 /* Apply entries; one by one, or all at once. */
 RK_CHECKED bool cmd_copy_apply(struct cmd_copy *copy,
 			       const struct rk_entry *entries, size_t count,

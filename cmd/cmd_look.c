@@ -58,7 +58,9 @@ look_at_lines(struct cmd_look *look, struct cmd_copy *copy,
 	for (i = 0; i < count && look->seen == CMD_SEEN_FINE; i++) {
 		look->entry = i + 1;
 		if (cmd_copy_apply(copy, entries + i, 1, false, &err))
-			cmd_script_wait(o, i + 1, limit_ms);
+			cmd_script_wait(
+				o, i + 1,
+				cmd_copy_limit_ms(copy, entries + i, 1));
 		if (i + 1 == count)
 			cmd_script_wait(o, i + 2, QUIET_MS);
 		if (cmd_lab_has_ended(copy->lab) ||

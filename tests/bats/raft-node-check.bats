@@ -101,6 +101,16 @@ passes_as_printed() {
 	[[ "$output" == *"not ok - an answer to a line of 64 KiB: 'xxx"*"it exited with 3"* ]]
 }
 
+@test "raft-node check: a long line may take longer than a short one" {
+	cat >slow.sh <<-'END'
+		while read -r line; do
+			[ "${#line}" -lt 60000 ] || sleep 1.6
+			echo ok
+		done
+	END
+	check 0 -- sh slow.sh
+}
+
 @test "raft-node check: a state that is not all of it is found" {
 	cat >sum.sh <<-'END'
 		while read -r do what; do
