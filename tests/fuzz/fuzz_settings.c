@@ -42,7 +42,13 @@ check(const struct rk_settings *settings)
 	assert(node_settings_read(copy, &two, &err) == rc);
 	if (rc == RK_OK) {
 		assert(core_settings_error(&one.core) == NULL);
-		assert(memcmp(&one, &two, sizeof one) == 0);
+		/* But for the padding at the end of the core's settings. */
+		assert(memcmp(&one, &two,
+			      offsetof(struct node_settings,
+				       core.check_quorum) +
+				      sizeof(bool)) == 0);
+		assert(memcmp(&one.core + 1, &two.core + 1,
+			      sizeof one - sizeof one.core) == 0);
 	}
 	rk_settings_free(copy);
 }

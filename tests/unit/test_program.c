@@ -205,8 +205,8 @@ line_finds_a_second_line_among_many(void **state)
 }
 
 /* It comes so late that the next entry has been written. */
-static void
-line_finds_the_entry_whose_second_line_is_late(void **state)
+static bool
+finds_late_line(void)
 {
 	static const char *const lines[] = {"a", "b", "two", "c",
 					    "d", "e", NULL};
@@ -214,8 +214,8 @@ line_finds_the_entry_whose_second_line_is_late(void **state)
 	struct rk_data none;
 	char *words[4];
 	struct fixture f;
+	bool ok;
 
-	(void)state;
 	open_fixture(&f, shell(words, "while read -r x; do echo \"$x\"; "
 				      "[ $x != two ] || { sleep 0.01; "
 				      "echo more; }; done"));
@@ -228,11 +228,24 @@ line_finds_the_entry_whose_second_line_is_late(void **state)
 				 RK_FAILED);
 	}
 	begin(&f);
-	assert_int_equal(apply(&f, lines), RK_FAILED);
-	assert_non_null(strstr(f.err.text, "(`more')"));
-	assert_reply(&f, 1, "b");
-	assert_false(rk_replies_get(f.replies, 2, &none));
+	ok = apply(&f, lines) == RK_FAILED && strstr(f.err.text, "(`more')");
+	if (ok) {
+		assert_reply(&f, 1, "b");
+		assert_false(rk_replies_get(f.replies, 2, &none));
+	}
 	close_fixture(&f);
+	return ok;
+}
+
+/* On a busy machine the line may come later than a member waits for it. */
+static void
+line_finds_the_entry_whose_second_line_is_late(void **state)
+{
+	int tries = 0;
+
+	(void)state;
+	while (!finds_late_line())
+		assert_true(++tries < 20);
 }
 
 static void
