@@ -4,48 +4,31 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "base/json.h"
-#include "base/mem.h"
 #include "core/vote.h"
 #include "node/put_back.h"
+#include "store/twin.h"
 
 /* The file has the last entry that this member had confirmed and now lacks:
  * {"index":5,"term":2}, and "debt":1 or 2 for another reason (enum debt). */
-#define PUT_BACK       "put-back"
-#define PUT_BACK_BYTES 128
-
-static enum rk_code
-decode(struct node *n, struct slice text, struct rk_error *err)
-{
-	struct log_end *owed = &n->owed;
-	uint64_t debt = DEBT_PUT_BACK;
-	json_t *root;
-	enum rk_code rc = json_read(text, PUT_BACK_BYTES, &root, err);
-
-	if (rc)
-		return rc;
-	rc = json_get_u64(root, "index", LIMIT_NUMBER, &owed->index, err);
-	if (!rc)
-		rc = json_get_u64(root, "term", LIMIT_NUMBER, &owed->term, err);
-	if (!rc && json_object_get(root, "debt"))
-		rc = json_get_u64(root, "debt", DEBT_TORN, &debt, err);
-	n->debt = (enum debt)debt;
-	json_decref(root);
-	return rc;
-}
+#define PUT_BACK "put-back"
 
 enum rk_code
 put_back_read(struct node *n, struct rk_error *err)
 {
-	char *path = file_path(n->dir, PUT_BACK);
-	struct bytes text = {.data = NULL};
-	enum rk_code rc = file_read_whole(path, PUT_BACK_BYTES, &text, err);
+	uint64_t debt = DEBT_PUT_BACK;
+	json_t *root;
+	enum rk_code rc = twin_read(n->dir, PUT_BACK, &root, err);
 
-	if (!rc && decode(n, (struct slice){text.data, text.len}, err))
-		rc = error_wrap(err, "%s", path);
-	bytes_close(&text);
-	mem_free(path);
-	return rc == RK_ABSENT ? RK_OK : rc;
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	if (json_get_u64(root, "index", LIMIT_NUMBER, &n->owed.index, err) ||
+	    json_get_u64(root, "term", LIMIT_NUMBER, &n->owed.term, err) ||
+	    (json_object_get(root, "debt") &&
+	     json_get_u64(root, "debt", DEBT_TORN, &debt, err)))
+		rc = error_wrap(err, "%s/" PUT_BACK, n->dir);
+	n->debt = (enum debt)debt;
+	json_decref(root);
+	return rc;
 }
 
 static enum rk_code
@@ -53,22 +36,17 @@ write_down(const struct node *n, struct log_end owed, struct rk_error *err)
 {
 	struct bytes line = {.data = NULL};
 	enum rk_code rc;
-	char *path;
 
-	if (owed.index) {
-		bytes_printf(&line, "{\"index\":%" PRIu64 ",\"term\":%" PRIu64,
-			     owed.index, owed.term);
-		if (n->debt != DEBT_PUT_BACK)
-			bytes_printf(&line, ",\"debt\":%d", (int)n->debt);
-		bytes_append_text(&line, "}\n");
-		rc = file_replace(n->dir, PUT_BACK,
-				  (struct slice){line.data, line.len}, err);
-		bytes_close(&line);
-		return rc;
-	}
-	path = file_path(n->dir, PUT_BACK);
-	rc = file_unlink(path, err);
-	mem_free(path);
+	if (!owed.index)
+		return twin_remove(n->dir, PUT_BACK, err);
+	bytes_printf(&line, "{\"index\":%" PRIu64 ",\"term\":%" PRIu64,
+		     owed.index, owed.term);
+	if (n->debt != DEBT_PUT_BACK)
+		bytes_printf(&line, ",\"debt\":%d", (int)n->debt);
+	bytes_append_text(&line, "}\n");
+	rc = twin_write(n->dir, PUT_BACK, (struct slice){line.data, line.len},
+			err);
+	bytes_close(&line);
 	return rc;
 }
 

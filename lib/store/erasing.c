@@ -9,6 +9,7 @@
 #include "base/mem.h"
 #include "store/file.h"
 #include "store/snapshot_files.h"
+#include "store/twin.h"
 
 #define NAME "erasing"
 
@@ -16,30 +17,14 @@ enum rk_code
 erasing_find(const char *dir, struct erased_list *list, bool *found,
 	     struct rk_error *err)
 {
-	char *path = file_path(dir, NAME);
-	struct bytes text = {.data = NULL};
-	json_t *root = NULL;
-	enum rk_code rc;
+	json_t *root;
+	enum rk_code rc = twin_read(dir, NAME, &root, err);
 
-	rc = file_read_whole(path, LIMIT_JSON_BYTES, &text, err);
 	*found = rc != RK_ABSENT;
-	if (rc == RK_ABSENT) {
-		mem_free(path);
-		return RK_OK;
-	}
-	if (rc == RK_OK)
-		rc = json_read((struct slice){text.data, text.len},
-			       LIMIT_JSON_BYTES, &root, err);
-	if (rc == RK_OK)
-		rc = erased_decode(root, list, err);
-	if (rc == RK_USAGE) /* Only a member writes this file. */
-		rc = err->code = RK_CORRUPT;
-	if (rc != RK_OK)
-		error_wrap(err, "%s", path);
+	if (rc == RK_OK && erased_decode(root, list, err))
+		rc = error_wrap(err, "%s/" NAME, dir);
 	json_decref(root);
-	bytes_close(&text);
-	mem_free(path);
-	return rc;
+	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 enum rk_code
@@ -59,7 +44,7 @@ erasing_write(const char *dir, const struct erased_list *list,
 
 	erased_encode(list, &text);
 	bytes_append_char(&text, '\n');
-	rc = file_replace(dir, NAME, (struct slice){text.data, text.len}, err);
+	rc = twin_write(dir, NAME, (struct slice){text.data, text.len}, err);
 	bytes_close(&text);
 	return rc;
 }
@@ -86,17 +71,9 @@ sync_names(const char *dir, struct rk_error *err)
 enum rk_code
 erasing_remove(const char *dir, struct rk_error *err)
 {
-	enum rk_code rc = sync_names(dir, err);
-	char *path;
-
-	if (rc != RK_OK)
-		return rc;
-	path = file_path(dir, NAME);
-	rc = file_unlink(path, err);
-	mem_free(path);
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = file_sync_dir(dir, err);
-	return rc;
+	if (sync_names(dir, err) || twin_remove(dir, NAME, err))
+		return err->code;
+	return file_sync_dir(dir, err);
 }
 
 /* Whether the entry is in the payload of `h`. */

@@ -64,6 +64,17 @@ state: no vote until entry 7000 is here again; keep the others up" status
 		jq -e '.verdict == \"degraded\"'"
 }
 
+@test "put back: what is owed is read from the copy if the file is damaged" {
+	cluster_start 3
+	member=$(a_follower)
+	raft-cluster kill "$member"
+	cd "$RAFT_CLUSTER_DIR/$member"
+	printf '%s\n' 6ad778fd '{"index":7000,"term":900}' >put-back.copy
+	echo '{"index":0000,"term":900}' >put-back
+	raft-cluster restart "$member"
+	wait_for says_what_is_owed "$member"
+}
+
 @test "put back: who gives up what is owed removes the file, and a leader is found" {
 	cluster_start 3
 	seq 10 | raft-append --print=none

@@ -247,6 +247,43 @@ a_damaged_note_is_corrupt(void **state)
 }
 
 static void
+a_damaged_note_is_read_from_its_copy(void **state)
+{
+	struct erased_list list = {.count = 0};
+	struct bytes note, again = {.data = NULL};
+	struct rk_error err;
+	struct member m;
+	char *path;
+	size_t at;
+
+	(void)state;
+	start(&m);
+	erase_up_to(&m, ONE_DONE);
+	path = sample_path(m.dir, "erasing");
+	note = sample_read(path);
+	for (at = 0; at < note.len; at++) {
+		note.data[at] ^= 1;
+		sample_write(path, note.data, note.len);
+		note.data[at] ^= 1;
+		list.count = again.len = 0;
+		assert_int_equal(erasing_read(m.dir, &list, &err), RK_OK);
+		erased_encode(&list, &again);
+		assert_int_equal(again.len + 1, note.len);
+		assert_memory_equal(again.data, note.data, again.len);
+	}
+	/* What an older version has written since is no damage. */
+	sample_write(path, "[]\n", 3);
+	list.count = 0;
+	assert_int_equal(erasing_read(m.dir, &list, &err), RK_OK);
+	assert_int_equal(list.count, 0);
+	erased_close(&list);
+	bytes_close(&again);
+	bytes_close(&note);
+	mem_free(path);
+	member_close(&m);
+}
+
+static void
 members_agree_while_one_has_erased_more(void **state)
 {
 	struct rk_difference d;
@@ -286,6 +323,7 @@ main(void)
 		cmocka_unit_test(a_later_snapshot_needs_no_note),
 		cmocka_unit_test(a_snapshot_of_old_entries_may_lack_the_data),
 		cmocka_unit_test(a_damaged_note_is_corrupt),
+		cmocka_unit_test(a_damaged_note_is_read_from_its_copy),
 		cmocka_unit_test(members_agree_while_one_has_erased_more),
 	};
 
