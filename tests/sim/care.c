@@ -33,126 +33,120 @@ lists(const struct configuration *c, rk_id id)
 	       id_set_contains(&c->learners, id);
 }
 
-/* ---- what members cannot always repair ---- */
+/* ---- the last whole copy ---- */
 
-static bool
-is_in(const struct damage *d, const char *dir)
-{
-	return strncmp(d->path, dir, strlen(dir)) == 0;
-}
-
-/* A member repairs its log, but not if it has lost both copies of its term and
- * vote. And while it waits for entries, it has no vote. */
-static bool
-is_of_log(const struct damage *d)
-{
-	return is_in(d, "/data/raft/log/");
-}
-
-/* Damage to the last write looks like a write that a power cut has ended. A
- * member waits a limited time for others that have it, and then cuts it off. */
-static bool
-is_of_last_write(const struct damage *d)
-{
-	return is_of_log(d) && d->is_last;
-}
-
-/* A member gets its identity back from DIR/log.begun, unless that is damaged,
- * too. */
-static bool
-is_of_identity(const struct damage *d)
-{
-	return is_in(d, "/data/raft/identity.json");
-}
-
-/* A member does not start without knowing what it was erasing when it ended, as
- * those data could come back. */
-static bool
-is_of_erasing(const struct damage *d)
-{
-	return is_in(d, "/data/raft/erasing");
-}
-
-/* Nor without knowing which entries it had confirmed and lacks, as it might
- * vote for a member without them. */
-static bool
-is_of_debt(const struct damage *d)
-{
-	return is_in(d, "/data/raft/put-back");
-}
+#define DATA "/data/raft/"
+#define LOG  DATA "log/"
 
 /* The saved state of a machine has what is forgotten, and members get it from
  * one another; but not if it is damaged everywhere. */
-static bool
-is_of_machine(const struct damage *d)
-{
-	return is_in(d, "/data/raft/state");
-}
+#define STATE DATA "state"
 
-/* A majority is spared such damage. Without one of these lines, all members may
- * have it. */
-static bool (*const unrepaired[])(const struct damage *d) = {
-	is_of_log,     is_of_last_write, is_of_identity,
-	is_of_erasing, is_of_machine,    is_of_debt,
+static const char *const entries[] = {LOG, DATA "history/", DATA "machine/",
+				      DATA "snapshot/"};
+
+/* What only its own disk can tell a member is there twice: term and vote, who
+ * it is, what it is erasing, and which entries it owes. */
+static const char *const twice[][2] = {
+	{LOG, DATA "log.begun"},
+	{DATA "identity.json", DATA "log.begun"},
+	{DATA "erasing", DATA "erasing.copy"},
+	{DATA "put-back", DATA "put-back.copy"},
 };
 
+/* Whether the file is damaged, or would be by `next`, which may be NULL. */
 static bool
-is_unrepaired(const struct damage *d)
+is_bad(const struct host *h, const char *path, const struct damage *next)
 {
-	size_t i = 0;
-
-	while (i < LEN(unrepaired) && !unrepaired[i](d))
-		i++;
-	return i < LEN(unrepaired);
+	return (next && damage_is_at(next, path)) ||
+	       platter_has_damage(h->disk, path, false);
 }
 
-/* Another member is no help then: only an empty directory is. */
+/* A full disk may have no space for the second copy. */
 static bool
-is_final(const struct damage *d)
+lacks_both_copies(const struct host *h, const struct damage *next)
 {
-	return is_unrepaired(d) && !is_of_machine(d);
+	size_t i, size;
+
+	for (i = 0; i < LEN(twice); i++) {
+		if (is_bad(h, twice[i][0], next) &&
+		    (is_bad(h, twice[i][1], next) ||
+		     !platter_peek(h->disk, twice[i][1], &size) || !size))
+			return true;
+	}
+	return false;
 }
 
 bool
 care_is_lost(const struct host *h)
 {
-	return platter_has_damage(h->disk, is_final) ||
-	       platter_faults(h->disk)->mishap;
+	return platter_has_damage(h->disk, LOG, true) ||
+	       lacks_both_copies(h, NULL) || platter_faults(h->disk)->mishap;
 }
 
-/* ---- what nobody could repair ---- */
-
 static bool
-is_of_entries(const struct damage *d)
+has_whole_entries(const struct host *h)
 {
-	return is_of_log(d) || is_in(d, "/data/raft/history/") ||
-	       is_in(d, "/data/raft/machine/") ||
-	       is_in(d, "/data/raft/snapshot/");
+	size_t i = 0;
+
+	while (i < LEN(entries) && !is_bad(h, entries[i], NULL))
+		i++;
+	return i == LEN(entries) && !h->care && !h->is_damaged && !h->has_holes;
 }
 
-/* The last whole copy of entries is spared. */
+/* Whether a member other than `spoiled` has whole entries; and all those of the
+ * log of `owner`, unless that is NULL. */
 static bool
-has_last_copy(const struct host *owner)
+has_other_copy(const struct host *spoiled, const struct host *owner)
 {
 	const struct world *w = world_now();
-	size_t i;
+	rk_index last = owner ? owner->kept.last : 0;
+	const struct host *h;
 
-	for (i = 0; i < w->plan.hosts; i++) {
-		const struct host *h = &w->hosts[i];
-
-		if (h != owner && !h->care && !h->is_damaged && !h->has_holes &&
-		    !platter_has_damage(h->disk, is_of_entries))
-			return false;
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (h != spoiled && has_whole_entries(h) &&
+		    (!owner ||
+		     (h->kept.last >= last && last > h->kept.base &&
+		      h->terms_kept[last] == owner->terms_kept[last])))
+			return true;
 	}
-	return true;
+	return false;
 }
 
+/* Whether all can repair their logs if that of `spoiled` is damaged, too. */
+static bool
+have_all_logs_a_copy(const struct host *spoiled)
+{
+	const struct world *w = world_now();
+	const struct host *h;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (h->care || h->is_damaged || h->is_astray || h->is_opening ||
+		    h->kept.last < h->confirmed || care_is_lost(h) ||
+		    ((h == spoiled || is_bad(h, LOG, NULL)) &&
+		     !has_other_copy(spoiled, h)))
+			return false;
+	}
+	return !w->calm;
+}
+
+/* What a member may not get back is spared a majority. So is the last write:
+ * damage to it looks like a power cut, and a member waits only a limited time
+ * for others that have it. */
 bool
 care_may_damage(void *host, const struct damage *d)
 {
-	if (is_of_entries(d) && has_last_copy(host))
-		return false;
-	return !is_unrepaired(d) || care_may_harm(host);
+	bool is_of_log = damage_is_at(d, LOG);
+	size_t i;
+
+	for (i = 0; i < LEN(entries); i++) {
+		if (damage_is_at(d, entries[i]) && !has_other_copy(host, NULL))
+			return false;
+	}
+	if ((is_of_log && d->is_last) || damage_is_at(d, STATE) ||
+	    lacks_both_copies(host, d))
+		return care_may_harm(host);
+	return !is_of_log || care_may_harm(host) || have_all_logs_a_copy(host);
 }
 
 /* ---- who may be harmed ---- */
@@ -174,8 +168,8 @@ is_sound(const struct host *h)
 	return h->care != CARE_REMOVE && !h->is_damaged && !h->is_astray &&
 	       machines_are_safe(h) && h->kept.last &&
 	       h->kept.last >= h->confirmed &&
-	       ((!platter_has_damage(h->disk, is_unrepaired) &&
-		 !platter_faults(h->disk)->mishap) ||
+	       ((!is_bad(h, LOG, NULL) && !is_bad(h, STATE, NULL) &&
+		 !care_is_lost(h)) ||
 		(world_now()->calm && has_read_all(h)));
 }
 

@@ -60,9 +60,10 @@ bool platter_rot(struct platter *d, int fd, uint64_t at);
 /* Whether some of [from, to) of an open file is damaged. */
 bool platter_has_rot(const struct platter *d, int fd, uint64_t from,
 		     uint64_t to);
-/* Whether there is such damage. */
-bool platter_has_damage(struct platter *d,
-			bool (*is_such)(const struct damage *damage));
+/* Whether it is in the file `path`, or below it if that ends with a slash. */
+bool damage_is_at(const struct damage *damage, const char *path);
+/* Whether there is such damage; `is_last`: with hardly anything behind it. */
+bool platter_has_damage(struct platter *d, const char *path, bool is_last);
 /* These only while no process runs. */
 bool platter_lose_file(struct platter *d, const char *dir);
 bool platter_shorten_file(struct platter *d, const char *dir);

@@ -1,6 +1,7 @@
 /* platter_damage.c - a disk that does not keep what it was given. */
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "faults.h"
 #include "platter_parts.h"
@@ -83,21 +84,28 @@ platter_has_rot(const struct platter *d, int fd, uint64_t from, uint64_t to)
 }
 
 bool
-platter_has_damage(struct platter *d,
-		   bool (*is_such)(const struct damage *damage))
+damage_is_at(const struct damage *damage, const char *path)
+{
+	size_t len = strlen(path);
+
+	return strncmp(damage->path, path, len + (path[len - 1] != '/')) == 0;
+}
+
+bool
+platter_has_damage(struct platter *d, const char *path, bool is_last)
 {
 	const struct file *f;
-	struct damage damage;
 	size_t i, k;
 
 	for (i = 0; i < d->kept.count && d->is_damaged; i++) {
 		f = d->kept.items[i].file;
-		damage.path = d->kept.items[i].path;
+		if (!damage_is_at(
+			    &(struct damage){.path = d->kept.items[i].path},
+			    path))
+			continue;
 		for (k = 0; k < sectors_of(f->cap); k++) {
-			if (!(f->sectors[k] & SECTOR_DAMAGED))
-				continue;
-			damage.is_last = file_is_last(f, k);
-			if (is_such(&damage))
+			if (f->sectors[k] & SECTOR_DAMAGED &&
+			    (!is_last || file_is_last(f, k)))
 				return true;
 		}
 	}
