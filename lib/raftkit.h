@@ -472,9 +472,10 @@ RK_API void rk_reader_info(const struct rk_reader *r,
 
 /* Read entries in order; `follow` and `level` have no effect here. `entry`
  * returns false to stop, and the result is RK_OK then. After the committed
- * entries come those that these files do not show to be committed. Of a damaged
- * log the good part is read; RK_CORRUPT, with file, byte and index, is returned
- * if you asked for more. RK_ABSENT: the first index has been compacted. */
+ * entries come those that these files do not show to be committed. Where the
+ * log or the history is damaged, the other is read. If that lacks an entry, the
+ * good part is read; RK_CORRUPT, with file, byte and index, is returned if you
+ * asked for more. RK_ABSENT: the first index has been compacted. */
 RK_CALL rk_reader_read(struct rk_reader *r, const struct rk_read *what,
 		       bool (*entry)(void *user, const struct rk_entry *entry),
 		       void *user, struct rk_error *err);

@@ -7,6 +7,7 @@
 #include <time.h>
 
 #include "base/crc32c.h"
+#include "base/erased.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "machine/history.h"
@@ -67,20 +68,23 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 			       "leader; read the file again");
 }
 
-/* Read all of the bytes [offset, offset + len). */
+/* Read all of the bytes [offset, offset + len). What the disk cannot read is
+ * damage like any other: it has zeros. */
 static enum rk_code
 read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 	     struct rk_error *err)
 {
 	const struct part *part;
 	uint8_t *to = data;
+	bool is_unreadable;
 	uint64_t room;
 	size_t got;
 
 	while (len > 0) {
 		part = parts_find(&a->parts, offset, &room);
-		if (file_read_at(part->fd, to, len < room ? len : (size_t)room,
-				 offset - part->from, &got, err))
+		if (file_read_around(
+			    part->fd, to, len < room ? len : (size_t)room,
+			    offset - part->from, &got, &is_unreadable, err))
 			return error_wrap(err, "%s", a->path);
 		if (got == 0 && wait_for(a, offset + len, err))
 			return err->code;
@@ -169,7 +173,6 @@ index_at(const struct archive *a, uint64_t from, uint64_t to, rk_index *index,
 static enum rk_code
 find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 {
-	uint64_t before_last;
 	uint64_t behind;
 	struct archive_cursor c;
 	struct slice text;
@@ -183,8 +186,8 @@ find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 	a->end = behind;
 	if (a->end == a->start)
 		return RK_OK;
-	if (last_newline(a, a->end - 1, &before_last, err) ||
-	    index_at(a, before_last, a->end, &a->last, err))
+	if (last_newline(a, a->end - 1, &a->last_at, err) ||
+	    index_at(a, a->last_at, a->end, &a->last, err))
 		return err->code;
 	c = (struct archive_cursor){.archive = a, .offset = a->start};
 	rc = archive_next(&c, &text, &line, err);
@@ -192,7 +195,7 @@ find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 		a->parts.begin.index = a->first = line.index;
 	archive_cursor_close(&c);
 	if (rc == RK_OK && a->last < a->first)
-		return bad_line(a, before_last, a->last, err);
+		return bad_line(a, a->last_at, a->last, err);
 	return rc;
 }
 
@@ -250,6 +253,36 @@ archive_open_parts(const char *path, const struct parts *parts, uint64_t end,
 				 strerror(errno));
 	a->path = mem_strdup(path);
 	return begin(a, end, err);
+}
+
+enum rk_code
+archive_open_until(const char *path, struct parts *parts, rk_index last,
+		   struct archive *a, struct rk_error *err)
+{
+	struct archive_cursor c = {.archive = a,
+				   .offset = parts->begin.offset,
+				   .next = parts->begin.index};
+	struct slice text;
+	struct line line;
+	enum rk_code rc;
+
+	*a = (struct archive){.parts = *parts,
+			      .path = mem_strdup(path),
+			      .start = c.offset,
+			      .first = c.next};
+	*parts = (struct parts){.count = 0};
+	rc = find_size(a, &a->end, err);
+	while (rc == RK_OK && c.next <= last) {
+		a->last_at = c.offset + c.at;
+		rc = a->last_at < a->end ? archive_next(&c, &text, &line, err)
+					 : bad_line(a, a->end, c.next, err);
+	}
+	a->end = c.offset + c.at;
+	a->last = c.next - 1;
+	archive_cursor_close(&c);
+	if (rc)
+		archive_close(a);
+	return rc;
 }
 
 void
@@ -380,4 +413,64 @@ archive_next(struct archive_cursor *c, struct slice *text, struct line *line,
 	c->next = line->index + 1;
 	c->at += text->len;
 	return RK_OK;
+}
+
+/* Whether both lines have the same entry. `marked`, from the history, may also
+ * have the mark of a repeat. */
+static bool
+is_same_entry(struct slice marked, struct slice text)
+{
+	size_t len = text.len - 2; /* Without `}` and the newline. */
+
+	return marked.len >= text.len &&
+	       memcmp(marked.data, text.data, len) == 0 &&
+	       (marked.data[len] == '}' || marked.data[len] == ',');
+}
+
+/* Whether `marked` is the line of the log after its data were erased. */
+static bool
+is_half_erased(struct slice marked, struct slice text)
+{
+	struct bytes plain = {.data = NULL};
+	bool is_half;
+
+	if (marked.len < text.len)
+		return false;
+	/* Without the mark of a repeat. */
+	bytes_append(&plain, marked.data, text.len - 2);
+	bytes_append_text(&plain, "}\n");
+	is_half =
+		is_same_entry(marked, (struct slice){plain.data, plain.len}) &&
+		erased_is_of((struct slice){plain.data, plain.len}, text);
+	bytes_close(&plain);
+	return is_half;
+}
+
+enum rk_code
+archive_compare(const struct archive *a, struct archive_cursor *c,
+		struct slice text, rk_index index, struct rk_error *err)
+{
+	struct slice other;
+	struct line line;
+
+	if (index < a->first || index > a->last)
+		return RK_OK;
+	if (c->archive == NULL && archive_seek(a, index, c, err))
+		return err->code;
+	if (archive_next(c, &other, &line, err))
+		return err->code;
+	if (index == a->last && c->offset + c->at != a->end)
+		return bad_line(a, a->last_at, a->last, err);
+	if (other.len > 0 && line.index == index && is_same_entry(other, text))
+		return RK_OK;
+	if (other.len > 0 && is_half_erased(other, text)) {
+		c->half_erased++;
+		return RK_OK;
+	}
+	error_set(err, RK_CORRUPT,
+		  "%s: line at byte %" PRIu64 " (index %" PRIu64
+		  ") differs from the log",
+		  a->path, c->offset + c->at - other.len, index);
+	return error_hint(err, "the member writes the history again when it "
+			       "starts");
 }

@@ -19,8 +19,9 @@ struct archive {
 	char *path;
 	uint64_t start; /* The lines are the bytes [start, end). */
 	uint64_t end;
-	rk_index first; /* 1 if there are no lines. */
-	rk_index last;  /* first - 1 if there are no lines. */
+	uint64_t last_at; /* The last line begins here. */
+	rk_index first;   /* 1 if there are no lines. */
+	rk_index last;    /* first - 1 if there are no lines. */
 };
 
 /* Open a file and find its first and last line. With `end` UINT64_MAX, all
@@ -36,6 +37,12 @@ RK_CHECKED enum rk_code archive_open_parts(const char *path,
 					   const struct parts *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
+/* The same, with the lines up to the entry `last` only. They are all read, and
+ * nothing behind them is. Takes `parts` over. */
+RK_CHECKED enum rk_code archive_open_until(const char *path,
+					   struct parts *parts, rk_index last,
+					   struct archive *a,
+					   struct rk_error *err);
 void archive_close(struct archive *a);
 
 /* RK_CORRUPT unless the checksum of all lines is `crc`. */
@@ -50,6 +57,8 @@ struct archive_cursor {
 	size_t at;       /* Where the next line begins in the buffer. */
 	uint64_t offset; /* Where the buffer begins in the file. */
 	rk_index next;
+	uint64_t
+		half_erased; /* Compared entries whose data only the log has. */
 };
 
 /* Go to the line of the entry `index`, or to the first line if `index` is
@@ -68,5 +77,13 @@ void archive_cursor_close(struct archive_cursor *c);
 RK_CHECKED enum rk_code archive_next(struct archive_cursor *c,
 				     struct slice *text, struct line *line,
 				     struct rk_error *err);
+
+/* RK_CORRUPT if the archive has the entry `index`, and not as in `text`, a line
+ * of the log. Call it for consecutive entries, with a cursor that is all zeros
+ * at first. */
+RK_CHECKED enum rk_code archive_compare(const struct archive *a,
+					struct archive_cursor *c,
+					struct slice text, rk_index index,
+					struct rk_error *err);
 
 #endif /* OFFLINE_ARCHIVE_H */

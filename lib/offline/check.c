@@ -27,7 +27,7 @@ struct check {
 	struct snapshot_header newest;
 	struct archive archive;
 	rk_term archive_term; /* Of its last line. */
-	uint64_t half_erased; /* Entries, in the history but not the log. */
+	uint64_t half_erased; /* As in `cursor`, which is closed. */
 	/* The next four are used while the log is visited. */
 	struct archive_cursor cursor;
 	rk_index next; /* 0: at the first line. */
@@ -192,65 +192,6 @@ check_history(struct check *c, struct rk_error *err)
 	return rc;
 }
 
-/* Whether both lines have the same entry. `marked`, from the history, may also
- * have the mark of a repeat. */
-static bool
-is_same_entry(struct slice marked, struct slice text)
-{
-	size_t len = text.len - 2; /* Without `}` and the newline. */
-
-	return marked.len >= text.len &&
-	       memcmp(marked.data, text.data, len) == 0 &&
-	       (marked.data[len] == '}' || marked.data[len] == ',');
-}
-
-/* Whether `marked` is the line of the log after its data were erased. */
-static bool
-is_half_erased(struct slice marked, struct slice text)
-{
-	struct bytes plain = {.data = NULL};
-	bool is_half;
-
-	if (marked.len < text.len)
-		return false;
-	/* Without the mark of a repeat. */
-	bytes_append(&plain, marked.data, text.len - 2);
-	bytes_append_text(&plain, "}\n");
-	is_half =
-		is_same_entry(marked, (struct slice){plain.data, plain.len}) &&
-		erased_is_of((struct slice){plain.data, plain.len}, text);
-	bytes_close(&plain);
-	return is_half;
-}
-
-/* Compare a line of the log with that of the history. */
-static enum rk_code
-compare(struct check *c, struct slice text, rk_index index,
-	struct rk_error *err)
-{
-	struct slice other;
-	struct line line;
-
-	if (c->cursor.archive == NULL &&
-	    archive_seek(&c->archive, index, &c->cursor, err))
-		return err->code;
-	if (archive_next(&c->cursor, &other, &line, err))
-		return err->code;
-	if (other.len > 0 && line.index == index && is_same_entry(other, text))
-		return RK_OK;
-	if (other.len > 0 && is_half_erased(other, text)) {
-		c->half_erased++;
-		return RK_OK;
-	}
-	error_set(err, RK_CORRUPT,
-		  "%s: line at byte %" PRIu64 " (index %" PRIu64
-		  ") differs from the log",
-		  c->archive.path, c->cursor.offset + c->cursor.at - other.len,
-		  index);
-	return error_hint(err, "the member writes the history again when it "
-			       "starts");
-}
-
 static enum rk_code
 check_line(struct check *c, struct slice text, struct rk_error *err)
 {
@@ -270,9 +211,7 @@ check_line(struct check *c, struct slice text, struct rk_error *err)
 				 c->dir, c->term, line.term, line.index);
 	c->next = line.index + 1;
 	c->term = line.term;
-	if (line.index >= c->archive.first && line.index <= c->archive.last)
-		return compare(c, text, line.index, err);
-	return RK_OK;
+	return archive_compare(&c->archive, &c->cursor, text, line.index, err);
 }
 
 static bool
@@ -376,6 +315,7 @@ look(struct check *c, bool *gap, struct rk_error *err)
 		rc = check_owner(c, err);
 	if (rc == RK_OK)
 		rc = check_log(c, gap, err);
+	c->half_erased = c->cursor.half_erased;
 	archive_cursor_close(&c->cursor);
 	archive_close(&c->archive);
 	snapshot_header_close(&c->newest);

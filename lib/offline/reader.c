@@ -154,19 +154,16 @@ visit(struct rk_reader *r, rk_index from, rk_index to, const struct visitor *v,
 	struct line line;
 	enum rk_code rc;
 
-	do {
-		rc = reader_seek(r, from, &c, err);
-		while (rc == RK_OK) {
-			rc = skip_blocks(r, &c, v->times, err);
-			if (rc == RK_OK)
-				rc = reader_next(&c, &text, &line, err);
-			if (rc || text.len == 0 || line.index >= to ||
-			    !v->line(v->context, text, &line))
-				break;
-			from = line.index + 1;
-		}
-		reader_cursor_close(&c);
-	} while (rc == RK_CORRUPT && reader_leave_history(r, from));
+	rc = reader_seek(r, from, &c, err);
+	while (rc == RK_OK) {
+		rc = skip_blocks(r, &c, v->times, err);
+		if (rc == RK_OK)
+			rc = reader_next(&c, &text, &line, err);
+		if (rc || text.len == 0 || line.index >= to ||
+		    !v->line(v->context, text, &line))
+			break;
+	}
+	reader_cursor_close(&c);
 	return rc;
 }
 

@@ -28,9 +28,6 @@ struct rk_reader {
 	rk_index committed;
 	uint64_t torn_bytes;
 	bool has_log; /* The log has at least one entry. */
-	/* The history is damaged: behind the snapshot only the log is used. Set
-	 * this to have the damage reported instead. */
-	bool has_left_history;
 	/* Damage after `last`, if its code is not RK_OK. */
 	struct rk_error damage;
 	/* Of the current entry, if they had to be decoded. */
@@ -61,11 +58,6 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 /* Fill `entry` from a line. Its pointers are valid until the next call. */
 void reader_fill_entry(struct rk_reader *r, struct slice text,
 		       const struct line *line, struct rk_entry *entry);
-
-/* The history is damaged. Behind the newest snapshot it need not be on disk, so
- * a power cut can do this, and the log has the same entries: use these from now
- * on. False if that does not help to read the entry `from`. */
-bool reader_leave_history(struct rk_reader *r, rk_index from);
 
 /* A place among the entries, for reading one after another. The caller closes
  * it. */

@@ -96,8 +96,6 @@ read_new(struct follower *f, struct rk_error *err)
 		r->last = r->committed;
 	if (r->last < f->seen.index)
 		return RK_OK; /* The member is writing these lines again. */
-	/* The log does not say which entries are applied. */
-	r->has_left_history = true;
 	if (check_seen(f, err) ||
 	    reader_read(r, &what, f->wanted, pass_on, f, err))
 		return err->code;
@@ -251,7 +249,7 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 				 "%s: only a data directory can be followed",
 				 r->path);
 	memcpy(f.incarnation, r->identity.incarnation, sizeof f.incarnation);
-	f.history = reader_join(r->path, "machine/history.ndjson");
+	f.history = reader_join(r->path, HISTORY_FIRST_FILE);
 	rc = judge(&f, read_new(&f, &why));
 	while (rc == RK_OK && !is_done(&f) && idle(user)) {
 		nanosleep(&pause, NULL);

@@ -4,7 +4,10 @@
  * log the later ones. The member may be running, and may remove entries from
  * the log after it has written them to the history. So the history is read
  * first: if entries are missing between the two, they are in the history by
- * now, and both are read again. */
+ * now, and both are read again.
+ *
+ * The entries that both have are compared. Where one copy is damaged, the other
+ * is used. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -17,7 +20,7 @@
 #include "store/file.h"
 #include "store/history_files.h"
 #include "store/identity.h"
-#include "store/log.h"
+#include "store/log_salvage.h"
 
 /* How often to read both, if the member compacts its log at the same time. */
 #define LOOKS 5
@@ -87,7 +90,7 @@ enum rk_code
 reader_open_history(const char *dir, const struct snapshot_header *snapshot,
 		    bool strict, struct archive *a, struct rk_error *err)
 {
-	char *path = reader_join(dir, "machine/history.ndjson");
+	char *path = reader_join(dir, HISTORY_FIRST_FILE);
 	enum rk_code rc = RK_ABSENT;
 
 	/* A power cut may bring the name of the old file back. */
@@ -109,17 +112,57 @@ reader_open_history(const char *dir, const struct snapshot_header *snapshot,
 		       : open_payload(dir, snapshot, a, err);
 }
 
+/* One pass over the log. */
+struct pass {
+	struct rk_reader *r;
+	struct archive_cursor cursor;
+	bool differs;     /* From the archive. */
+	bool is_replaced; /* By the snapshot, just before the member ended. */
+	rk_index same;  /* The last entry that both have, so it is committed. */
+	rk_index reach; /* The archive has whole lines up to here; or 0. */
+	rk_index compacted; /* The log begins behind this entry. */
+};
+
+/* After a difference, only the archive's last line can be found for sure. */
+static void
+compare(struct pass *p, struct slice text, rk_index index)
+{
+	const struct archive *a = &p->r->archive;
+	struct rk_error ignored;
+
+	if (p->differs && index < a->last)
+		return;
+	if (p->differs) {
+		archive_cursor_close(&p->cursor);
+		p->cursor = (struct archive_cursor){.archive = a,
+						    .offset = a->last_at};
+	}
+	if (archive_compare(a, &p->cursor, text, index, &ignored) == RK_OK) {
+		p->same = index;
+		return;
+	}
+	p->differs = true;
+	/* Damage to the last line may be in its index. */
+	if (p->cursor.offset + p->cursor.at < a->last_at)
+		p->reach = a->last;
+}
+
 static bool
 take_line(void *context, struct slice text)
 {
-	struct rk_reader *r = context;
+	struct pass *p = context;
+	struct rk_reader *r = p->r;
 	struct line line;
 
 	if (!line_scan(text.data, text.len, false, &line))
 		return false; /* Not possible: the log was checked. */
 	r->has_log = true;
-	if (line.index <= r->archive.last)
+	if (line.index == r->snapshot.meta.last.index)
+		p->is_replaced = line.term != r->snapshot.meta.last.term;
+	if (line.index <= r->archive.last) {
+		compare(p, text, line.index);
 		return true;
+	}
 	if (r->tail.len == 0 && r->archive.path == NULL)
 		r->first = line.index;
 	r->last = line.index;
@@ -127,21 +170,60 @@ take_line(void *context, struct slice text)
 	return true;
 }
 
+/* The log is damaged. Take the entries behind the archive from what is left of
+ * it, if that is all of them. */
+static bool
+salvage_tail(struct rk_reader *r)
+{
+	struct bytes tail = {.data = NULL};
+	rk_index last = r->archive.last;
+	struct log_salvage *salvage;
+	struct log_salvaged state;
+	struct rk_error ignored;
+	bool is_whole;
+	size_t i;
+
+	if (log_salvage_open(r->path, &r->identity, &r->snapshot, &salvage,
+			     &ignored))
+		return false;
+	state = log_salvage_state(salvage);
+	is_whole =
+		state.ending != LOG_ENDING_LOST &&
+		!log_salvage_read(salvage, last + 1, SIZE_MAX, &tail, &ignored);
+	log_salvage_free(salvage);
+	for (i = 0; i < tail.len; i++)
+		last += tail.data[i] == '\n';
+	is_whole &= last >= state.had.index;
+	if (is_whole) {
+		r->tail.len = 0;
+		bytes_take(&r->tail, &tail);
+		r->last = last;
+		r->has_log = true;
+		r->hard_state = state.hard_state;
+		if (r->committed < state.commit)
+			r->committed = state.commit;
+	}
+	bytes_close(&tail);
+	return is_whole;
+}
+
 /* Read the entries of the log, or of one segment, that are not in the archive.
  * RK_ABSENT: the log was compacted at the same time. */
 static enum rk_code
-take_log(struct rk_reader *r, bool one_file, rk_index *compacted,
-	 struct rk_error *err)
+take_log(struct pass *p, bool one_file, struct rk_error *err)
 {
 	struct log_recovered found = {.count = 0};
+	struct rk_reader *r = p->r;
 	enum rk_code rc;
 
 	r->tail.len = 0;
 	r->has_log = false;
 	r->last = r->archive.last;
-	rc = one_file ? log_inspect_file(r->path, take_line, r, &found, err)
-		      : log_inspect(r->path, take_line, r, &found, err);
-	*compacted = found.compacted.index;
+	r->damage.code = RK_OK;
+	rc = one_file ? log_inspect_file(r->path, take_line, p, &found, err)
+		      : log_inspect(r->path, take_line, p, &found, err);
+	archive_cursor_close(&p->cursor);
+	p->compacted = found.compacted.index;
 	if (found.commit_hint > r->committed)
 		r->committed = found.commit_hint;
 	r->torn_bytes = found.torn_bytes;
@@ -149,6 +231,8 @@ take_log(struct rk_reader *r, bool one_file, rk_index *compacted,
 	log_recovered_close(&found);
 	if (rc == RK_ABSENT && !one_file && !r->has_log)
 		return RK_OK; /* The directory is new and has no log yet. */
+	if (rc == RK_CORRUPT && !one_file && salvage_tail(r))
+		return RK_OK;
 	if (rc == RK_CORRUPT && (r->tail.len > 0 || r->archive.path != NULL)) {
 		r->damage = *err; /* Report it later, after the good entries. */
 		return RK_OK;
@@ -180,16 +264,22 @@ know_sessions(const struct rk_reader *r, struct sessions **sessions,
 {
 	const struct snapshot_header *snapshot = &r->snapshot;
 	struct slice text = {snapshot->sessions.data, snapshot->sessions.len};
+	rk_index from = snapshot->meta.last.index + 1;
 	struct archive_cursor c;
 	rk_index ignored;
 	struct line line;
 	enum rk_code rc;
 
+	/* The table of the snapshot must not know entries of the tail. */
+	if (from > r->archive.last + 1) {
+		from = r->archive.first;
+		text.len = 0;
+	}
 	if (text.len == 0)
 		*sessions = sessions_new();
 	else if (sessions_decode(text, sessions, err))
 		return err->code;
-	rc = archive_seek(&r->archive, snapshot->meta.last.index + 1, &c, err);
+	rc = archive_seek(&r->archive, from, &c, err);
 	while (rc == RK_OK) {
 		rc = archive_next(&c, &text, &line, err);
 		if (rc || text.len == 0)
@@ -252,76 +342,130 @@ know_repeats(struct rk_reader *r, struct rk_error *err)
 	return RK_OK;
 }
 
+/* How much of the history is used. The log has the rest. */
+enum extent {
+	EXTENT_ALL,
+	/* Behind the snapshot it need not be on disk after a power cut. */
+	EXTENT_SNAPSHOT,
+	EXTENT_BEFORE_LOG,
+};
+
+static enum rk_code
+open_before_log(struct rk_reader *r, struct rk_error *err)
+{
+	struct beginning begin = r->snapshot.begin;
+	struct parts parts = {.count = 0};
+	struct pass p = {.r = r};
+
+	if (begin.index == 0)
+		begin.index = 1;
+	r->archive.first = begin.index;
+	r->archive.last = begin.index - 1;
+	if (take_log(&p, false, err))
+		return err->code;
+	if (p.compacted < begin.index)
+		return RK_OK;
+	if (history_files_read(r->path, &begin, &parts, err))
+		return err->code;
+	return archive_open_until(r->path, &parts, p.compacted, &r->archive,
+				  err);
+}
+
+static enum rk_code
+open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
+{
+	snapshot_header_close(&r->snapshot);
+	archive_close(&r->archive);
+	if (reader_newest_snapshot(r->path, &r->snapshot, err))
+		return err->code;
+	switch (extent) {
+	case EXTENT_ALL:
+		return reader_open_history(r->path, &r->snapshot, false,
+					   &r->archive, err);
+	case EXTENT_SNAPSHOT:
+		return r->snapshot.meta.last.index == 0
+			       ? RK_OK
+			       : open_payload(r->path, &r->snapshot,
+					      &r->archive, err);
+	case EXTENT_BEFORE_LOG:
+		break;
+	}
+	return open_before_log(r, err);
+}
+
 /* Read history and log once. `*gap`: entries are missing between the two,
  * perhaps only because the member compacted its log in between. */
 static enum rk_code
-look(struct rk_reader *r, bool *gap, struct rk_error *err)
+look(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
 {
-	rk_index compacted;
-	enum rk_code rc;
+	struct rk_reader *r = p->r;
+	enum rk_code rc = open_archive(r, extent, err);
 
-	snapshot_header_close(&r->snapshot);
-	archive_close(&r->archive);
-	rc = reader_newest_snapshot(r->path, &r->snapshot, err);
-	if (rc == RK_OK && !r->has_left_history)
-		rc = reader_open_history(r->path, &r->snapshot, false,
-					 &r->archive, err);
-	else if (rc == RK_OK && r->snapshot.meta.last.index)
-		rc = open_payload(r->path, &r->snapshot, &r->archive, err);
 	/* The snapshot was removed meanwhile. */
 	*gap = rc == RK_ABSENT;
 	if (rc)
 		return *gap ? RK_OK : rc;
+	*p = (struct pass){.r = r};
 	r->first = r->archive.first;
 	r->committed = r->archive.last;
-	rc = take_log(r, false, &compacted, err);
+	rc = take_log(p, false, err);
 	*gap = rc == RK_ABSENT;
 	if (rc)
 		return *gap ? RK_OK : rc;
-	*gap = r->archive.path != NULL && compacted > r->archive.last;
+	*gap = r->archive.path != NULL && p->compacted > r->archive.last;
 	if (*gap)
 		error_set(err, RK_CORRUPT,
 			  "%s: the history ends at index %" PRIu64
 			  ", but the log begins at %" PRIu64,
-			  r->path, r->archive.last, compacted + 1);
+			  r->path, r->archive.last, p->compacted + 1);
 	return RK_OK;
 }
 
 static enum rk_code
-look_until_whole(struct rk_reader *r, struct rk_error *err)
+look_until_whole(struct pass *p, enum extent extent, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 	bool gap = true;
 	int looks;
 
 	for (looks = 0; rc == RK_OK && gap && looks < LOOKS; looks++)
-		rc = look(r, &gap, err);
+		rc = look(p, extent, &gap, err);
 	if (rc == RK_OK)
-		rc = gap ? err->code : know_repeats(r, err);
+		rc = gap ? err->code : know_repeats(p->r, err);
 	return rc;
 }
 
-bool
-reader_leave_history(struct rk_reader *r, rk_index from)
+/* The history is damaged: use less of it. False if the log does not have all
+ * that is left out then. `first` is the pass that has found the damage. */
+static bool
+leave_history(const struct pass *first)
 {
-	rk_index applied = r->committed;
+	struct rk_reader *r = first->r;
+	struct pass p = {.r = r};
 	struct rk_error ignored;
+	enum extent extent;
+	rk_index applied;
 
-	if (r->has_left_history || r->archive.path == NULL ||
-	    r->identity.node == 0 ||
-	    r->archive.last <= r->snapshot.meta.last.index)
-		return false;
-	r->has_left_history = true;
-	if (look_until_whole(r, &ignored) || r->last < from)
-		return false;
-	if (r->committed < applied)
-		r->committed = applied;
-	return true;
+	for (extent = EXTENT_SNAPSHOT; extent <= EXTENT_BEFORE_LOG; extent++) {
+		if (look_until_whole(&p, extent, &ignored) || p.differs ||
+		    p.is_replaced)
+			continue;
+		applied = r->snapshot.meta.last.index;
+		if (applied < first->same)
+			applied = first->same;
+		if (r->last < applied || r->last < first->reach)
+			continue;
+		if (r->committed < applied)
+			r->committed = applied;
+		return true;
+	}
+	return false;
 }
 
 enum rk_code
 reader_open_directory(struct rk_reader *r, struct rk_error *err)
 {
+	struct pass p = {.r = r};
 	enum rk_code rc;
 
 	r->kind = "directory";
@@ -331,24 +475,27 @@ reader_open_directory(struct rk_reader *r, struct rk_error *err)
 				 "%s: not a data directory: it has no "
 				 "identity.json",
 				 r->path);
-	if (rc == RK_OK)
-		rc = look_until_whole(r, err);
-	if (rc == RK_CORRUPT && reader_leave_history(r, r->first))
-		rc = RK_OK;
-	return rc;
+	if (rc)
+		return rc;
+	rc = look_until_whole(&p, EXTENT_ALL, err);
+	if (rc == RK_OK ? !p.differs : rc != RK_CORRUPT && rc != RK_ABSENT)
+		return rc;
+	/* If that does not help, the entries before the damage can be read. */
+	return leave_history(&p) ? RK_OK
+				 : look_until_whole(&p, EXTENT_ALL, err);
 }
 
 static enum rk_code
 open_segment(struct rk_reader *r, struct rk_error *err)
 {
-	rk_index compacted;
+	struct pass p = {.r = r};
 
 	r->kind = "segment";
-	if (take_log(r, true, &compacted, err))
+	if (take_log(&p, true, err))
 		return err->code;
 	if (r->tail.len == 0) {
-		r->first = compacted + 1;
-		r->last = compacted;
+		r->first = p.compacted + 1;
+		r->last = p.compacted;
 	}
 	return know_repeats(r, err);
 }

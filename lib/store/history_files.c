@@ -212,6 +212,27 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 }
 
 enum rk_code
+history_files_read(const char *dir, const struct beginning *begin,
+		   struct parts *parts, struct rk_error *err)
+{
+	enum rk_code rc = history_files_open(dir, begin, UINT64_MAX, FILE_READ,
+					     parts, err);
+	char *path;
+	int fd;
+
+	if (rc != RK_ABSENT)
+		return rc;
+	path = file_path(dir, HISTORY_FIRST_FILE);
+	rc = file_open(path, FILE_READ, &fd, err);
+	mem_free(path);
+	if (rc == RK_OK) {
+		parts_add(parts, fd, 0);
+		parts->begin = *begin;
+	}
+	return rc;
+}
+
+enum rk_code
 history_files_resume(const char *dir, const struct beginning *begin,
 		     uint64_t end, struct parts *parts, struct rk_error *err)
 {

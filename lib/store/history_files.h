@@ -19,6 +19,9 @@
 #include "raftkit.h"
 #include "store/file.h"
 
+/* The history in DIR, until entries are forgotten. */
+#define HISTORY_FIRST_FILE "machine/history.ndjson"
+
 /* The path DIR/history. The caller frees it with mem_free(). */
 char *history_dir_path(const char *dir);
 
@@ -31,7 +34,14 @@ RK_CHECKED enum rk_code history_files_open(const char *dir,
 					   struct parts *parts,
 					   struct rk_error *err);
 
-/* For a start: the same, to go on after `end`. Removes what is behind. */
+/* Open all lines from `begin` on for reading, also if nothing was forgotten. */
+RK_CHECKED enum rk_code history_files_read(const char *dir,
+					   const struct beginning *begin,
+					   struct parts *parts,
+					   struct rk_error *err);
+
+/* For a start: as history_files_open(), to go on after `end`. Removes what is
+ * behind. */
 RK_CHECKED enum rk_code history_files_resume(const char *dir,
 					     const struct beginning *begin,
 					     uint64_t end, struct parts *parts,

@@ -913,27 +913,6 @@ log_salvage_offer(struct log_salvage *s, struct slice lines, rk_index commit)
 	return count;
 }
 
-static enum rk_code
-open_history(const struct log_salvage *s, struct parts *parts,
-	     struct rk_error *err)
-{
-	const struct beginning begin = {.offset = snapshot_end(s->snapshot)};
-	char *path;
-	enum rk_code rc;
-	int fd;
-
-	rc = history_files_open(s->dir, &begin, UINT64_MAX, FILE_READ, parts,
-				err);
-	if (rc != RK_ABSENT)
-		return rc;
-	path = file_path(s->dir, "machine/history.ndjson");
-	rc = file_open(path, FILE_READ, &fd, err);
-	mem_free(path);
-	if (rc == RK_OK)
-		parts_add(parts, fd, 0);
-	return rc;
-}
-
 /* The first checkpoint after the byte `at`; NULL: none. */
 static const struct log_checkpoint *
 next_checkpoint(const struct log_salvage *s, uint64_t at)
@@ -964,7 +943,8 @@ read_history(const struct log_salvage *s, rk_index from, struct bytes *out)
 	struct slice piece;
 	size_t confirmed = 0;
 	size_t len;
-	enum rk_code rc = open_history(s, &parts, &ignored);
+	enum rk_code rc = history_files_read(
+		s->dir, &(struct beginning){.offset = at}, &parts, &ignored);
 
 	while (rc == RK_OK && (next = next_checkpoint(s, at)) != NULL) {
 		len = next->bytes - at < CHUNK_BYTES

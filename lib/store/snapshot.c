@@ -193,7 +193,7 @@ complete_files(const char *dir, const struct snapshot_header *h,
 	       struct rk_error *err)
 {
 	char *path = snapshot_data_path(dir, h->meta.last);
-	char *history = file_path(dir, "machine/history.ndjson");
+	char *history = file_path(dir, HISTORY_FIRST_FILE);
 	enum rk_code rc;
 
 	rc = history_files_grow(path, FILE_WRITE, h->bytes, err);

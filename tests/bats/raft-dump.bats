@@ -302,9 +302,12 @@ flip() { # BYTE FILE
 	[ "$byte" -ge "$((at - 64))" ]
 	# The hint's command works.
 	run -0 raft-dump --raw -i ":$((index - 1))" copy
+	# The history has the entry, too.
+	run -0 raft-dump --raw copy
+	[[ $(raft-dump --raw "$dir") == "$output"* && ${#lines[@]} -gt 5 ]]
+	rm copy/machine/history.ndjson
 	run -9 --separate-stderr raft-dump --raw copy
 	[ -n "$output" ]
-	rm copy/machine/history.ndjson
 	[ "$(raft-dump -q --raw -i ":$((index - 1))" copy)" = \
 		"$(raft-dump --raw -i ":$((index - 1))" "$dir")" ]
 	run -9 timeout 120 raft-node serve -D copy --id=1 -l 127.0.0.1:0 \

@@ -41,6 +41,7 @@ class Trial:
                 self.look_for_whole()
             elif self.group == 'entry':
                 self.damage_entries()
+                self.read_directories()
             elif self.group == 'power-cut':
                 self.cut_power()
             else:
@@ -61,6 +62,14 @@ class Trial:
         self.is_whole = all(REPEAT.sub(b'}\n', line) in whole
                             for line in self.lines.values())
         self.cluster.patience = self.patience if self.is_whole else HOPELESS_S
+
+    def read_directories(self):
+        """Where one of two copies is damaged, raft-dump needs no member."""
+        if self.damage[0] not in ('log', 'history'):
+            return
+        for i in IDS:
+            if self.compare(f'{self.cluster.top}/{i}'):
+                raise RuntimeError(f'raft-dump cannot read directory {i}')
 
     def cut_power(self):
         """Damage an entry that was acknowledged a moment before."""
@@ -121,7 +130,8 @@ class Trial:
             self.read()
         else:
             for i in list(c.running):
-                self.dump(i, '--stale', '-t', '2s', until=lambda: False)
+                self.compare(URLS[i], '--stale', '-t', '2s',
+                             until=lambda: False)
         is_sound = is_healthy and self.wait_sound()
         if is_sound:
             c.stop()
@@ -147,15 +157,15 @@ class Trial:
         self.unread = set()
         for i in list(c.running):
             end = time.monotonic() + c.patience
-            while self.dump(i) and c.has_majority():
+            while self.compare(URLS[i]) and c.has_majority():
                 if time.monotonic() > end:
                     self.unread.add(i)
                     break
 
-    def dump(self, i, *options, until=None):
+    def compare(self, source, *options, until=None):
         """The exit status of raft-dump, whose entries are compared."""
         status, out = self.cluster.run('raft-dump', '-J', '--all', *options,
-                                       URLS[i], until=until)
+                                       source, until=until)
         given = {int(line[1]): line for line in LINE.finditer(out)}
         for index, line in self.lines.items():
             if index not in given:
