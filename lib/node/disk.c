@@ -138,6 +138,7 @@ disk_persist(struct node *n, const struct effect_persist *p,
 		chunk = append_given(n, p, given);
 	} else {
 		chunk = append_own(n, p, own);
+		op->changes_members = p->append_type == RK_ENTRY_CONFIGURATION;
 	}
 	op->first = chunk->first;
 	op->count = chunk->count;

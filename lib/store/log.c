@@ -319,13 +319,14 @@ log_note(const struct log *log)
 	};
 }
 
-/* A term or a vote counts only when both of its copies are on disk. */
+/* A term or a vote counts only when both of its copies are on disk. Nor may a
+ * member that loses its log believe that it is still alone. */
 static enum rk_code
-note_batch(const struct log *log, bool has_new_vote, struct rk_error *err)
+note_batch(const struct log *log, bool must_sync, struct rk_error *err)
 {
 	struct log_note note = log_note(log);
 
-	if (note.has_state && has_new_vote)
+	if (note.has_state && must_sync)
 		return log_begun_sync(log->begun_fd, &note, err);
 	if (note.has_state && log->is_proven)
 		log_begun_write(log->begun_fd, &note);
@@ -344,7 +345,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	};
 	rk_index commit = log->commit;
 	bool new_segment = false;
-	bool has_new_vote = false;
+	bool must_sync = false;
 	uint64_t bytes;
 	bool entries;
 	enum rk_code rc;
@@ -352,7 +353,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 
 	for (i = 0; i < count; i++) {
 		new_segment |= ops[i].new_segment;
-		has_new_vote |= ops[i].has_hard_state;
+		must_sync |= ops[i].has_hard_state || ops[i].changes_members;
 	}
 	if (count > 0 && ops[count - 1].commit > commit)
 		commit = ops[count - 1].commit;
@@ -380,7 +381,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	log->is_proven = e.records == 1; /* Nothing but its end. */
 	if (log->buffer.cap > BUFFER_KEPT)
 		bytes_close(&log->buffer);
-	return note_batch(log, has_new_vote, err);
+	return note_batch(log, must_sync, err);
 }
 
 /* The disk is full, and may stay so for long. Write the proof for the last

@@ -37,6 +37,7 @@ struct log_op {
 	struct log_end reset_to;
 	/* Go on in a new segment, unless this one has no batch yet. */
 	bool new_segment;
+	bool changes_members;   /* The entry is a leader's new configuration. */
 	rk_index truncate_from; /* Not 0: drop the entries from here on. */
 	/* `count` entries from index `first` on, as canonical lines, one after
 	 * another. */
