@@ -559,6 +559,20 @@ scrub_restart(struct node *n)
 	s->retry_ms = s->pause_ms = 0;
 }
 
+/* Whether the log has entries of a piece that is lost, and its repair has not
+ * failed often yet: the disk may only have been unable to read the log. */
+static bool
+may_need_log(const struct node *n)
+{
+	const struct scrub *s = n->scrub;
+	struct core_status log;
+
+	if (!s->lost_count || s->pause_ms == RETRY_MAX_MS)
+		return false;
+	core_status(n->core, &log);
+	return s->lost[s->lost_count - 1].last >= log.first;
+}
+
 bool
 scrub_release_log(struct node *n)
 {
@@ -568,7 +582,8 @@ scrub_release_log(struct node *n)
 
 	s->is_awaited = history_is_unread(h);
 	return !s->is_awaited && !s->is_busy && !s->rebuild &&
-	       !s->lacks_space && !history_is_damaged(h, &ignored);
+	       !s->lacks_space && !history_is_damaged(h, &ignored) &&
+	       !may_need_log(n);
 }
 
 bool
