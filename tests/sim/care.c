@@ -198,7 +198,8 @@ care_may_harm(const struct host *h)
 	const struct configuration *c;
 	size_t i;
 
-	if (world_now()->calm || h->is_opening || host_is_hurt(h))
+	if (world_now()->calm || h->is_opening || host_is_hurt(h) ||
+	    !has_other_copy(h, NULL))
 		return false;
 	for (i = 0; (c = checks_may_decide(i)); i++) {
 		if (!can_decide(&c->voters, h) || !can_decide(&c->old, h))

@@ -156,7 +156,8 @@ is_header(const char *name)
 }
 
 /* The snapshot before `newest` serves if that one gets damaged. It may only go
- * if all its entries are forgotten, or some of its data are erased. */
+ * if all its entries are forgotten, some of its data are erased, or the disk
+ * fails. */
 static void
 check_spare(const struct checks *c, const struct host *h,
 	    const struct snapshot_header *newest)
@@ -165,6 +166,7 @@ check_spare(const struct checks *c, const struct host *h,
 	const char *name;
 
 	if (!h->seen_snapshot || h->node->erasing.is_used ||
+	    platter_is_ill(h->disk) ||
 	    c->facts[h->seen_snapshot].to <= newest->begin.offset)
 		return;
 	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++)

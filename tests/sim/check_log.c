@@ -278,7 +278,7 @@ checks_started(struct host *h)
 
 	core_status(h->node->core, &s);
 	all = finds_all(h, &s) ||
-	      (host_is_hurt(h) && answers_for_all(c, h, &s));
+	      ((host_is_hurt(h) || h->had_damage) && answers_for_all(c, h, &s));
 	c->logs[h->id - 1].last = 0;
 	if (host_is_hurt(h) && !all && finds_proven(h, &s))
 		return false;

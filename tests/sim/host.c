@@ -393,6 +393,9 @@ start_failed(struct host *h, const struct rk_error *err)
 			   err->text);
 	if (!h->is_damaged && world_now()->plan.hosts == 1)
 		world_fail("a member alone does not start: %s", err->text);
+	if (!h->is_damaged && strstr(err->text, "both copies"))
+		world_fail("member %" PRIu64 " has one copy: %s", h->id,
+			   err->text);
 	if (!h->is_damaged) { /* It needs a snapshot, and others are down. */
 		host_start_later(h);
 		return;
@@ -423,6 +426,7 @@ __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 			   "log: %s",
 			   h->id, err->text);
 	h->began_repair = true;
+	h->had_damage |= host_is_hurt(h);
 	return __real_repair_begin(n, s, initial, is_torn, err);
 }
 
@@ -544,7 +548,7 @@ host_start(struct host *h)
 		take_for_lost(h);
 		return;
 	}
-	h->is_damaged = h->is_short = false;
+	h->is_damaged = h->is_short = h->had_damage = false;
 	note_found(h);
 	if (host_run(h, open_door, h))
 		host_wake(h, 0);

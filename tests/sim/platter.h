@@ -57,6 +57,8 @@ bool platter_flip(struct platter *d, const char *dir,
 		  void *arg);
 /* The same to this byte of an open file. */
 bool platter_rot(struct platter *d, int fd, uint64_t at);
+/* From now on no write to this file leaves garbage when it is interrupted. */
+void platter_spare(struct platter *d, const char *path);
 /* Whether some of [from, to) of an open file is damaged. */
 bool platter_has_rot(const struct platter *d, int fd, uint64_t from,
 		     uint64_t to);

@@ -65,6 +65,15 @@ platter_rot(struct platter *d, int fd, uint64_t at)
 	return true;
 }
 
+void
+platter_spare(struct platter *d, const char *path)
+{
+	const struct name *name = names_find(&d->seen, path);
+
+	if (name)
+		name->file->is_spared = true;
+}
+
 bool
 platter_has_rot(const struct platter *d, int fd, uint64_t from, uint64_t to)
 {

@@ -156,7 +156,7 @@ file_write_some(struct file *f)
 		}
 		f->sectors[i] &= SECTOR_DAMAGED;
 		lost = true;
-		if (world_chance(1, 8))
+		if (world_chance(1, 8) && !f->is_spared)
 			spoil_sector(f, i);
 	}
 	f->dirty_from = f->dirty_to = 0;

@@ -34,6 +34,7 @@ struct file {
 	struct flip flips[FLIPS_MOST];
 	size_t flip_count;
 	bool is_dir;
+	bool is_spared;     /* A sector is written whole, or not at all. */
 	bool is_used;       /* While sweeping. */
 	struct file *older; /* Of all. */
 };

@@ -1,7 +1,9 @@
 /* strike_damage.c - disks that lose or change what they were given.
  *
- * Only as many as a majority can miss; see care.h. What must come of it: the
- * member refuses to start, or has all it had. */
+ * The last whole copy is spared; see care.h. What must come of it: the member
+ * refuses to start, or has all it had. */
+
+#include <string.h>
 
 #include "care.h"
 #include "faults.h"
@@ -11,6 +13,9 @@
 #define SNAPSHOTS "/data/raft/snapshot"
 #define HISTORY   "/data/raft/history"
 #define OTHERS    "/data/raft"
+
+/* How often a place in a log is looked for that may be damaged. */
+#define FLIP_TRIES 10
 
 /* One that may be harmed; NULL: none. */
 static struct host *
@@ -38,12 +43,27 @@ end_soon(struct host *h)
 		host_kill(h, world_chance(1, 2));
 }
 
+/* If the log is damaged, DIR/log.begun has the last copy of term and vote. It
+ * is whole while the member runs, but a power cut could spoil it. */
+static bool
+flip_at(struct host *h, const char *dir,
+	bool (*may)(void *host, const struct damage *d))
+{
+	bool is_log = strcmp(dir, LOG) == 0;
+
+	if ((is_log && !h->node) || !platter_flip(h->disk, dir, may, h))
+		return false;
+	if (is_log)
+		platter_spare(h->disk, OTHERS "/log.begun");
+	return true;
+}
+
 static void
 flip(const char *dir, enum fault kind)
 {
 	struct host *h = world_now()->plan.rots ? faults_any() : victim();
 
-	if (!h || !platter_flip(h->disk, dir, care_may_damage, h))
+	if (!h || !flip_at(h, dir, care_may_damage))
 		return;
 	fault_count(kind);
 	end_soon(h);
@@ -53,6 +73,32 @@ void
 strike_flip_log(void)
 {
 	flip(LOG, FAULT_FLIP_LOG);
+}
+
+static bool
+may_damage_older(void *host, const struct damage *d)
+{
+	return !d->is_last && care_may_damage(host, d);
+}
+
+void
+strike_flip_logs(void)
+{
+	struct world *w = world_now();
+	size_t from = (size_t)world_draw(0, w->plan.hosts);
+	struct host *h;
+	size_t i, tries;
+
+	for (i = 0; i < w->plan.hosts; i++) {
+		h = &w->hosts[(from + i) % w->plan.hosts];
+		tries = 0;
+		while (tries < FLIP_TRIES && !flip_at(h, LOG, may_damage_older))
+			tries++;
+		if (tries == FLIP_TRIES)
+			continue;
+		fault_count(FAULT_FLIP_LOG);
+		end_soon(h);
+	}
 }
 
 /* Once entries are forgotten, snapshots have their lines in the history. */

@@ -236,6 +236,8 @@ rot_one(void)
 
 	if (world_now()->plan.hosts == 1)
 		rot_alone(h);
+	else if (world_chance(1, 4))
+		strike_flip_logs();
 	if (!care_may_harm(h))
 		return;
 	index = rot_somewhere(h);

@@ -53,7 +53,8 @@ struct host {
 	struct node *node;      /* NULL: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
 	bool has_repaired;
-	bool began_repair; /* Since it last ran. */
+	bool began_repair; /* Since it last ran; */
+	bool had_damage;   /* and its disk was not sound then. */
 	struct outbound *out;
 	struct sim_machine *machine; /* NULL: it has only the log. */
 	struct rk_settings *settings;
