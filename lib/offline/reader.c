@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "offline/reader.h"
@@ -48,6 +49,13 @@ enum rk_code
 rk_reader_open(const char *path, struct rk_reader **reader,
 	       struct rk_error *err)
 {
+	return reader_open(path, READER_CHECK_LINES, reader, err);
+}
+
+enum rk_code
+reader_open(const char *path, enum reader_check check,
+	    struct rk_reader **reader, struct rk_error *err)
+{
 	struct rk_reader *r;
 	struct stat status;
 	enum rk_code rc;
@@ -57,6 +65,7 @@ rk_reader_open(const char *path, struct rk_reader **reader,
 				 "%s: %s", path, strerror(errno));
 	r = mem_alloc(1, sizeof *r);
 	r->path = mem_strdup(path);
+	r->check = check;
 	r->first = 1;
 	r->archive = (struct archive){.first = 1};
 	rc = S_ISDIR(status.st_mode) ? reader_open_directory(r, err)
@@ -81,6 +90,7 @@ rk_reader_close(struct rk_reader *r)
 	bytes_close(&r->members);
 	bytes_close(&r->tail);
 	bytes_close(&r->data);
+	mem_free(r->crcs);
 	mem_free(r->path);
 	mem_free(r);
 }
@@ -111,6 +121,23 @@ reader_cursor_close(struct reader_cursor *c)
 	*c = (struct reader_cursor){.reader = NULL};
 }
 
+/* Whether a line of the archive is as in the log, but for the mark of a repeat.
+ * The log may still have data that are erased. */
+static bool
+is_as_logged(const struct rk_reader *r, struct slice text,
+	     const struct line *line)
+{
+	const uint8_t *end;
+
+	if (line->index < r->logged ||
+	    line->index - r->logged >= r->crc_count ||
+	    line->type == RK_ENTRY_GONE)
+		return true;
+	end = memrchr(text.data, line->repeat != 0 ? ',' : '}', text.len);
+	return crc32c(0, text.data, (size_t)(end - text.data)) ==
+	       r->crcs[line->index - r->logged];
+}
+
 enum rk_code
 reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 	    struct rk_error *err)
@@ -120,6 +147,10 @@ reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 
 	if (archive_next(&c->archive, text, line, err))
 		return err->code;
+	if (text->len > 0 && !is_as_logged(c->reader, *text, line))
+		return error_set(err, RK_CORRUPT,
+				 "%s: index %" PRIu64 " differs from the log",
+				 c->reader->archive.path, line->index);
 	while (text->len == 0 && c->at < tail->len) {
 		canonical = line_scan(tail->data + c->at, tail->len - c->at,
 				      true, line);
@@ -154,16 +185,19 @@ visit(struct rk_reader *r, rk_index from, rk_index to, const struct visitor *v,
 	struct line line;
 	enum rk_code rc;
 
-	rc = reader_seek(r, from, &c, err);
-	while (rc == RK_OK) {
-		rc = skip_blocks(r, &c, v->times, err);
-		if (rc == RK_OK)
-			rc = reader_next(&c, &text, &line, err);
-		if (rc || text.len == 0 || line.index >= to ||
-		    !v->line(v->context, text, &line))
-			break;
-	}
-	reader_cursor_close(&c);
+	do {
+		rc = reader_seek(r, from, &c, err);
+		while (rc == RK_OK) {
+			rc = skip_blocks(r, &c, v->times, err);
+			if (rc == RK_OK)
+				rc = reader_next(&c, &text, &line, err);
+			if (rc || text.len == 0 || line.index >= to ||
+			    !v->line(v->context, text, &line))
+				break;
+			from = line.index + 1;
+		}
+		reader_cursor_close(&c);
+	} while (rc != RK_OK && reader_recover(r, from));
 	return rc;
 }
 

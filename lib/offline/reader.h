@@ -12,6 +12,12 @@
 #include "offline/archive.h"
 #include "store/snapshot.h"
 
+/* When the history is compared with the log. */
+enum reader_check {
+	READER_CHECK_LINES, /* Each line when it is read. */
+	READER_CHECK_ALL,   /* When the directory is opened. */
+};
+
 struct rk_reader {
 	char *path;
 	const char *kind;                /* As in struct rk_meta. */
@@ -28,12 +34,22 @@ struct rk_reader {
 	rk_index committed;
 	uint64_t torn_bytes;
 	bool has_log; /* The log has at least one entry. */
+	enum reader_check check;
+	/* For READER_CHECK_LINES: the checksums of the log's lines, from the
+	 * entry `logged` on, as far as the archive has these, too. */
+	uint32_t *crcs;
+	size_t crc_count;
+	size_t crc_cap;
+	rk_index logged;
 	/* Damage after `last`, if its code is not RK_OK. */
 	struct rk_error damage;
 	/* Of the current entry, if they had to be decoded. */
 	struct bytes data;
 	char session[LIMIT_SESSION_ID + 1];
 };
+
+RK_CHECKED enum rk_code reader_open(const char *path, enum reader_check check,
+				    struct rk_reader **r, struct rk_error *err);
 
 /* Parts of rk_reader_open(): for a directory, and for a file. Only the path is
  * set in `r` before. */
@@ -58,6 +74,10 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 /* Fill `entry` from a line. Its pointers are valid until the next call. */
 void reader_fill_entry(struct rk_reader *r, struct slice text,
 		       const struct line *line, struct rk_entry *entry);
+
+/* Reading has met damage: open the directory again, with all of it compared.
+ * False if that was done before, or does not give the entry `from`. */
+bool reader_recover(struct rk_reader *r, rk_index from);
 
 /* A place among the entries, for reading one after another. The caller closes
  * it. */

@@ -96,6 +96,7 @@ read_new(struct follower *f, struct rk_error *err)
 		r->last = r->committed;
 	if (r->last < f->seen.index)
 		return RK_OK; /* The member is writing these lines again. */
+	r->check = READER_CHECK_ALL; /* After a failure, by open_all(). */
 	if (check_seen(f, err) ||
 	    reader_read(r, &what, f->wanted, pass_on, f, err))
 		return err->code;
@@ -169,7 +170,8 @@ open_all(struct follower *f, struct rk_error *err)
 	struct rk_reader old = *f->r;
 	struct rk_reader *r;
 
-	if (check_identity(f, err) || rk_reader_open(old.path, &r, err))
+	if (check_identity(f, err) ||
+	    reader_open(old.path, READER_CHECK_ALL, &r, err))
 		return err->code;
 	*f->r = *r;
 	*r = old;

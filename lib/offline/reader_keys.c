@@ -90,6 +90,10 @@ read_rows(struct rows *r, struct rk_error *err)
 
 	while (rc == RK_OK && !r->is_stopped && key_list_pop(&r->list, &row)) {
 		rc = find_line(r, row.at, &text, &line, err);
+		if (rc != RK_OK && reader_recover(r->reader, row.at)) {
+			r->next = 0;
+			rc = find_line(r, row.at, &text, &line, err);
+		}
 		if (rc == RK_OK && text.len > 0 && line.index == row.at &&
 		    (r->types >> line.type & 1) != 0)
 			hand_over(r, &row, text, &line);

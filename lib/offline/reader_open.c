@@ -6,13 +6,14 @@
  * first: if entries are missing between the two, they are in the history by
  * now, and both are read again.
  *
- * The entries that both have are compared. Where one copy is damaged, the other
- * is used. */
+ * The entries that both have are compared: at first only those that are read.
+ * Where one copy is damaged, the other is used. */
 
 #include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "machine/session.h"
@@ -147,6 +148,29 @@ compare(struct pass *p, struct slice text, rk_index index)
 		p->reach = a->last;
 }
 
+/* Keep the checksum of a line for whoever reads it. The archive's first and
+ * last line say which entries it has, so they are compared at once. */
+static void
+note_line(struct pass *p, struct slice text, rk_index index)
+{
+	struct rk_reader *r = p->r;
+	const struct archive *a = &r->archive;
+
+	if (r->crc_count == 0)
+		r->logged = index;
+	r->crcs = mem_grow(r->crcs, &r->crc_cap, r->crc_count + 1,
+			   sizeof *r->crcs);
+	r->crcs[r->crc_count++] =
+		crc32c(0, text.data, text.len - strlen("}\n"));
+	if (index != a->first && index != a->last)
+		return;
+	archive_cursor_close(&p->cursor);
+	p->cursor = (struct archive_cursor){
+		.archive = a,
+		.offset = index == a->last ? a->last_at : a->start};
+	compare(p, text, index);
+}
+
 static bool
 take_line(void *context, struct slice text)
 {
@@ -160,7 +184,10 @@ take_line(void *context, struct slice text)
 	if (line.index == r->snapshot.meta.last.index)
 		p->is_replaced = line.term != r->snapshot.meta.last.term;
 	if (line.index <= r->archive.last) {
-		compare(p, text, line.index);
+		if (r->check == READER_CHECK_ALL)
+			compare(p, text, line.index);
+		else
+			note_line(p, text, line.index);
 		return true;
 	}
 	if (r->tail.len == 0 && r->archive.path == NULL)
@@ -219,6 +246,7 @@ take_log(struct pass *p, bool one_file, struct rk_error *err)
 	r->tail.len = 0;
 	r->has_log = false;
 	r->last = r->archive.last;
+	r->crc_count = 0;
 	r->damage.code = RK_OK;
 	rc = one_file ? log_inspect_file(r->path, take_line, p, &found, err)
 		      : log_inspect(r->path, take_line, p, &found, err);
@@ -462,6 +490,31 @@ leave_history(const struct pass *first)
 	return false;
 }
 
+static enum rk_code
+look_closely(struct rk_reader *r, struct rk_error *err)
+{
+	struct pass p = {.r = r};
+	enum rk_code rc;
+
+	r->check = READER_CHECK_ALL;
+	rc = look_until_whole(&p, EXTENT_ALL, err);
+	if (rc == RK_OK && !p.differs)
+		return RK_OK;
+	/* If that does not help, the entries before the damage can be read. */
+	return leave_history(&p) ? RK_OK
+				 : look_until_whole(&p, EXTENT_ALL, err);
+}
+
+bool
+reader_recover(struct rk_reader *r, rk_index from)
+{
+	struct rk_error ignored;
+
+	return r->check == READER_CHECK_LINES && r->identity.node != 0 &&
+	       look_closely(r, &ignored) == RK_OK && r->first <= from &&
+	       r->last >= from;
+}
+
 enum rk_code
 reader_open_directory(struct rk_reader *r, struct rk_error *err)
 {
@@ -478,11 +531,11 @@ reader_open_directory(struct rk_reader *r, struct rk_error *err)
 	if (rc)
 		return rc;
 	rc = look_until_whole(&p, EXTENT_ALL, err);
-	if (rc == RK_OK ? !p.differs : rc != RK_CORRUPT && rc != RK_ABSENT)
-		return rc;
-	/* If that does not help, the entries before the damage can be read. */
-	return leave_history(&p) ? RK_OK
-				 : look_until_whole(&p, EXTENT_ALL, err);
+	/* The last index of the history is in doubt if the log ends before it.
+	 */
+	if (rc == RK_OK && r->crc_count > 0 && p.same != r->archive.last)
+		p.differs = true;
+	return rc != RK_OK || p.differs ? look_closely(r, err) : RK_OK;
 }
 
 static enum rk_code

@@ -153,6 +153,10 @@ now() {
 	index=$(raft-dump --format='%i %d\n' "$dir/1" | sed -n 's/ 123$//p')
 	sed -i "s/\"data\":\"\(123\|321\)\"/\"data\":\"666\"/" \
 		"$dir/2/machine/history.ndjson"
+	# As long as the member's log has the entry, that is damage.
+	run -9 raft-dump --diff "$dir/1" "$dir/2"
+	[[ $output == *"/2/machine/history.ndjson: index $index differs from the log"* ]]
+	rm "$dir"/2/log/*
 	run -9 --separate-stderr raft-dump --diff "$dir/1" "$dir/2"
 	[ "${#lines[@]}" -eq 2 ]
 	[[ ${lines[0]} =~ ^\ *$index\ .*\ 123$ ]]
