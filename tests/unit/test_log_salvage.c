@@ -342,6 +342,29 @@ vote_is_lost_with_both_of_its_copies(void **state)
 }
 
 /* The first released version does not touch the note. */
+/* Otherwise a first member that has lost its log would begin again, alone. */
+static void
+change_of_the_members_is_noted_at_once(void **state)
+{
+	struct life *l = *state;
+	struct log_op op = {.changes_members = true, .first = 2, .count = 1};
+	struct log_placement placement = {0};
+	struct bytes lines = {0};
+	struct log_begun begun;
+
+	vote(l, 1);
+	write_some(l, 1);
+	l->now.terms[2] = l->now.hard_state.term;
+	lines_of(&l->now, 2, 2, &lines);
+	op.lines = (struct slice){lines.data, lines.len};
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	assert_int_equal(log_begun_read(l->f.dir, &begun, &l->f.err), RK_OK);
+	assert_int_equal(begun.note.last.index, 2);
+	log_placement_close(&placement);
+	bytes_close(&lines);
+}
+
 static void
 note_of_a_closed_log_that_went_on_is_stale(void **state)
 {
@@ -561,6 +584,7 @@ main(void)
 		TEST(lost_truncation_brings_no_entry_back),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
+		TEST(change_of_the_members_is_noted_at_once),
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
 		TEST(segment_of_a_newer_format_is_refused),
 		TEST(last_write_is_lost_only_if_it_was_proven),
