@@ -34,7 +34,7 @@ RPATH ?= $$ORIGIN/../lib
 PKG_CONFIG ?= pkg-config
 CLANG_FORMAT ?= clang-format-14
 # How many files of tests run at a time. Most of their time they wait.
-JOBS ?= 12
+JOBS ?= 16
 
 -include config.mak
 

@@ -13,7 +13,7 @@ SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/bats/*.bats)
 # These take minutes, most of which they wait. So they begin first, and what computes
 # runs beside them.
-LONGEST = $(foreach name,upgrade operations operations-members \
+LONGEST = $(foreach name,cluster-full raft-each operations operations-members \
 	operations-recover cluster-membership cluster-wiped cluster-stress \
 	cluster-transfer,$(filter %/$(name).bats,$(TESTS)))
 

@@ -1,16 +1,19 @@
 # suite.mk - what was released goes on working: data, library, members, programs
-#
-# The released programs are built from this repository's history, once.
-RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,upgrade.bats \
-	programs.bats abi.sh) interface.bats format.bats format-2.bats kept.bats \
-	wrong_sums.bats)
 
-check-released:
+# These have samples of the released versions, and are part of `make check'.
+RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,abi.sh) interface.bats \
+	format.bats format-2.bats kept.bats wrong_sums.bats)
+
+# These run the released programs, which they build from this repository's history.
+MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs)
+
+check-released check-mixed:
 	@sh tests/tools/deps.sh build test
-	@$(MAKE) --no-print-directory check-released-now
+	@$(MAKE) --no-print-directory $@-now
 
-check-released-now: TESTS = $(RELEASED)
-check-released-now: all
+check-released-now: TESTS = $(MIXED) $(RELEASED)
+check-mixed-now: TESTS = $(MIXED)
+check-released-now check-mixed-now: all
 	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(TESTS)
 
-.PHONY: check-released check-released-now
+.PHONY: check-released check-released-now check-mixed check-mixed-now
