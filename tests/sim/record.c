@@ -65,7 +65,7 @@ record_start(struct record *r, const struct core_settings *settings,
 
 	if (!r || h->is_astray)
 		return;
-	if (host_is_hurt(h) || h->is_blank || h->confirmed)
+	if (host_is_hurt(h) || h->had_damage || h->is_blank || h->confirmed)
 		fprintf(world_now()->record, "# lost %" PRIu64 "\n", h->id);
 	event_text_start(&line, settings, start);
 	write_steal(&line);
