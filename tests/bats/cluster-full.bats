@@ -351,7 +351,7 @@ members_restart_on_full_disks() { # MEGABYTES
 # Each of its bytes takes six in the log.
 @test "full disks: a member that gets the largest entry votes" {
 	local id leader
-	start_on_small_disks 300 --max-entry-bytes=3MiB
+	start_on_small_disks 300 --max-entry-bytes=3MiB "$STEADY"
 	raft-status --wait=healthy
 	leader=$(leader_id)
 	id=$((leader % 3 + 1))
