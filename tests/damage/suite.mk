@@ -29,7 +29,8 @@ check-damage:
 	@$(MAKE) --no-print-directory check-damage-now
 
 check-damage-now: damage
-	@prove --comments --exec 'sh tests/tools/run-test.sh' tests/damage/run.sh
+	@prove --comments --exec 'sh tests/tools/run-test.sh' tests/damage/run.sh \
+		$(if $(ONLY),,tests/damage/alone.bats)
 
 -include $(wildcard $B/tests/damage/lib/*/*.d)
 
