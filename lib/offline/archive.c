@@ -68,8 +68,7 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 			       "leader; read the file again");
 }
 
-/* Read all of the bytes [offset, offset + len). What the disk cannot read is
- * damage like any other: it has zeros. */
+/* Read all of the bytes [offset, offset + len). */
 static enum rk_code
 read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 	     struct rk_error *err)
@@ -77,14 +76,22 @@ read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 	const struct part *part;
 	uint8_t *to = data;
 	bool is_unreadable;
+	enum rk_code rc;
 	uint64_t room;
 	size_t got;
 
 	while (len > 0) {
 		part = parts_find(&a->parts, offset, &room);
-		if (file_read_around(
-			    part->fd, to, len < room ? len : (size_t)room,
-			    offset - part->from, &got, &is_unreadable, err))
+		if (room > len)
+			room = len;
+		if (a->reads_ahead)
+			rc = file_read_around(part->fd, to, (size_t)room,
+					      offset - part->from, &got,
+					      &is_unreadable, err);
+		else
+			rc = file_read_at(part->fd, to, (size_t)room,
+					  offset - part->from, &got, err);
+		if (rc)
 			return error_wrap(err, "%s", a->path);
 		if (got == 0 && wait_for(a, offset + len, err))
 			return err->code;
@@ -269,7 +276,8 @@ archive_open_until(const char *path, struct parts *parts, rk_index last,
 	*a = (struct archive){.parts = *parts,
 			      .path = mem_strdup(path),
 			      .start = c.offset,
-			      .first = c.next};
+			      .first = c.next,
+			      .reads_ahead = true};
 	*parts = (struct parts){.count = 0};
 	rc = find_size(a, &a->end, err);
 	while (rc == RK_OK && c.next <= last) {
@@ -279,6 +287,7 @@ archive_open_until(const char *path, struct parts *parts, rk_index last,
 	}
 	a->end = c.offset + c.at;
 	a->last = c.next - 1;
+	a->reads_ahead = false;
 	archive_cursor_close(&c);
 	if (rc)
 		archive_close(a);

@@ -22,6 +22,9 @@ struct archive {
 	uint64_t last_at; /* The last line begins here. */
 	rk_index first;   /* 1 if there are no lines. */
 	rk_index last;    /* first - 1 if there are no lines. */
+	/* The end is not known yet, so a read may go beyond it. What the disk
+	 * cannot read is given as zeros. */
+	bool reads_ahead;
 };
 
 /* Open a file and find its first and last line. With `end` UINT64_MAX, all
@@ -37,8 +40,8 @@ RK_CHECKED enum rk_code archive_open_parts(const char *path,
 					   const struct parts *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
-/* The same, with the lines up to the entry `last` only. They are all read, and
- * nothing behind them is. Takes `parts` over. */
+/* The same, with the lines up to the entry `last` only. They are all checked,
+ * and damage behind them is ignored. Takes `parts` over. */
 RK_CHECKED enum rk_code archive_open_until(const char *path,
 					   struct parts *parts, rk_index last,
 					   struct archive *a,
@@ -57,8 +60,7 @@ struct archive_cursor {
 	size_t at;       /* Where the next line begins in the buffer. */
 	uint64_t offset; /* Where the buffer begins in the file. */
 	rk_index next;
-	uint64_t
-		half_erased; /* Compared entries whose data only the log has. */
+	uint64_t half_erased; /* Entries whose data only the log has. */
 };
 
 /* Go to the line of the entry `index`, or to the first line if `index` is

@@ -58,3 +58,19 @@ survives_each_page() { # HOW...
 	raft-forget --before=40
 	survives_each_page kill 1
 }
+
+@test "alone: a history whose end cannot be read is not taken for a shorter one" {
+	local history=$dir/machine/history.ndjson size
+	seq 2000 | raft-append --print=none
+	raft-cluster down
+	size=$(stat -c %s "$history")
+	# shellcheck disable=SC2046 # Device and inode.
+	perl -e 'print pack "Q*", @ARGV, (0) x 4000' $(stat -c '%d %i' "$history") \
+		$(((size - 1) / 4096 * 4096)) "$size" >rows
+	export DAMAGE_EIO=$PWD/rows
+	LD_PRELOAD=$RAFTKIT_TESTS/damage/eio.so run -1 raft-dump "$history"
+	[[ $output == *'Input/output error'* ]]
+	# The directory has these entries in its log, too.
+	LD_PRELOAD=$RAFTKIT_TESTS/damage/eio.so run -0 raft-dump --raw "$dir"
+	[ "${lines[-1]}" = 2000 ]
+}
