@@ -71,9 +71,8 @@ struct tries {
 	bool is_strange;       /* An endpoint belongs to another cluster. */
 	bool in_doubt;         /* The request may have been carried out. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
-	struct rk_error
-		told; /* The last reason for doubt that a member gave. */
-	struct rk_error last; /* The error of the last answer. */
+	struct rk_error told;  /* A member's last reason for doubt. */
+	struct rk_error last;  /* The error of the last answer. */
 };
 
 struct client_deadline
@@ -102,8 +101,7 @@ doubt(struct tries *t, const struct rk_client *c, const struct attempt *a)
 
 	t->in_doubt = true;
 	t->last.code = RK_OK; /* Forget the error of an earlier answer. */
-	/* The deadline often falls into an attempt, which then tells nothing.
-	 */
+	/* The deadline often cuts the last attempt short. */
 	if (a->outcome == OUTBOUND_TIMEOUT && t->told.code != RK_OK)
 		error_set(&t->doubt, RK_UNKNOWN,
 			  "%.400s; then: no answer from %s in time",

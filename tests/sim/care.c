@@ -115,7 +115,7 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 
 /* Whether all can repair their logs if that of `spoiled` is damaged, too. */
 static bool
-have_all_logs_a_copy(const struct host *spoiled)
+all_logs_have_a_copy(const struct host *spoiled)
 {
 	const struct world *w = world_now();
 	const struct host *h;
@@ -146,7 +146,7 @@ care_may_damage(void *host, const struct damage *d)
 	if ((is_of_log && d->is_last) || damage_is_at(d, STATE) ||
 	    lacks_both_copies(host, d))
 		return care_may_harm(host);
-	return !is_of_log || care_may_harm(host) || have_all_logs_a_copy(host);
+	return !is_of_log || care_may_harm(host) || all_logs_have_a_copy(host);
 }
 
 /* ---- who may be harmed ---- */
