@@ -189,7 +189,7 @@ attempt_run(struct attempt *a)
 	if (q->data == NULL)
 		request.deadline_ms = a->limit_ms;
 	a->active_ms = clock_now_ms();
-	scout_begin(&a->scout, a->c, q);
+	scout_begin(&a->scout, a->c, q, a->left_count);
 	wait_for_end(a, outbound_start(a->c->out, &request));
 	scout_end(&a->scout);
 }

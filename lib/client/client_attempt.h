@@ -7,12 +7,14 @@
 
 #include "client/client_scout.h"
 
-/* The caller sets the first three fields and zeroes the others. */
+/* The caller sets the first four fields and zeroes the others. */
 struct attempt {
 	struct rk_client *c;
 	const struct client_request *request;
 	/* The longest time until the reply, or the first data. */
 	uint64_t limit_ms;
+	unsigned left_count; /* Earlier attempts in which the scout found
+				another. */
 	uint64_t active_ms; /* When the attempt began, or the last data came. */
 	bool is_done;
 	bool had_data;

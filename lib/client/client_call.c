@@ -64,6 +64,7 @@ follow_scout(struct rk_client *c, const struct attempt *a)
 /* The attempts of one call. */
 struct tries {
 	unsigned count;
+	unsigned left_count; /* See struct attempt. */
 	unsigned since_pause;
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
@@ -470,7 +471,8 @@ client_call(struct rk_client *c, const struct client_request *q,
 	/* No error yet; the first answer may set one. */
 	t.last.code = RK_OK;
 	while (!c->is_cancelled) {
-		a = (struct attempt){.c = c, .request = q};
+		a = (struct attempt){
+			.c = c, .request = q, .left_count = t.left_count};
 		a.limit_ms = t.attempt_ms + q->wait_ms;
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
@@ -481,6 +483,7 @@ client_call(struct rk_client *c, const struct client_request *q,
 		if (step == STEP_FAIL)
 			break;
 		t.count++;
+		t.left_count += a.scout.found != SCOUT_NOBODY;
 		if (is_hopeless(c, q, &t, deadline)) {
 			if (step == STEP_NEXT && a.outcome != OUTBOUND_OK)
 				next_endpoint(c, q);

@@ -12,6 +12,11 @@
 #define SILENCE_MS 200
 #define ANSWER_MS  250
 
+/* If one member after the other is silent, they are probably all overloaded.
+ * Each change of the member adds to that, above all with its TLS handshakes. So
+ * both times double with each change, this often. */
+#define DOUBLINGS_MOST 3
+
 /* A member whose log is followed sends nothing for long while no entries
  * come. */
 #define SILENCE_MOST_MS 1000
@@ -96,11 +101,15 @@ cancel_all(struct scout *s)
 
 void
 scout_begin(struct scout *s, struct rk_client *c,
-	    const struct client_request *request)
+	    const struct client_request *request, unsigned left_count)
 {
+	unsigned doublings =
+		left_count < DOUBLINGS_MOST ? left_count : DOUBLINGS_MOST;
+
 	*s = (struct scout){.c = c,
 			    .request = request,
-			    .pause_ms = SILENCE_MS,
+			    .pause_ms = (uint64_t)SILENCE_MS << doublings,
+			    .answer_ms = (uint64_t)ANSWER_MS << doublings,
 			    .due_ms = CLIENT_NEVER,
 			    .found = SCOUT_NOBODY};
 	if (!request->stays && c->endpoint_count > 1)
@@ -141,7 +150,7 @@ scout_step(struct scout *s)
 	if (!s->is_asked) {
 		s->is_asked = true;
 		ask(s, s->c->at);
-		s->due_ms = now_ms + ANSWER_MS;
+		s->due_ms = now_ms + s->answer_ms;
 		return;
 	}
 	if (s->under_way == 0)

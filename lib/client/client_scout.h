@@ -28,17 +28,19 @@ struct scout {
 	const struct client_request *request;
 	/* When scout_step() has to act; CLIENT_NEVER: never. */
 	uint64_t due_ms;
-	uint64_t pause_ms; /* Only a longer silence is unusual. */
-	bool is_asked;     /* The silent endpoint was asked. */
-	bool is_alive;     /* The silent endpoint has answered the question. */
-	size_t under_way;  /* Number of open questions to other endpoints. */
-	size_t found;      /* Another endpoint that answers, or SCOUT_NOBODY. */
+	uint64_t pause_ms;  /* Only a longer silence is unusual. */
+	uint64_t answer_ms; /* Time for the answer to the question. */
+	bool is_asked;      /* The silent endpoint was asked. */
+	bool is_alive;      /* The silent endpoint has answered the question. */
+	size_t under_way;   /* Number of open questions to other endpoints. */
+	size_t found; /* Another endpoint that answers, or SCOUT_NOBODY. */
 	struct scout_question questions[CLIENT_ENDPOINTS];
 };
 
-/* Begin when `request` is sent to the endpoint at c->at. */
+/* Begin when `request` is sent to the endpoint at c->at. The call has already
+ * left `left_count` silent endpoints. */
 void scout_begin(struct scout *s, struct rk_client *c,
-		 const struct client_request *request);
+		 const struct client_request *request, unsigned left_count);
 
 /* The endpoint has sent data, so it does not hang. */
 void scout_heard(struct scout *s);

@@ -17,11 +17,15 @@
 /* Less than a client waits for a member that answers. */
 #define SOON_MS 1900
 
+/* More than a client waits for a silent member the first time. */
+#define BUSY_MS 700
+
 struct member {
 	struct fake_server *server;
 	atomic_bool hangs;         /* In all it does. */
 	atomic_bool hangs_appends; /* But answers questions. */
 	atomic_bool is_full;       /* So it refuses appends. */
+	atomic_bool is_busy;       /* An append blocks it for BUSY_MS. */
 	atomic_uint appends;
 };
 
@@ -51,6 +55,8 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	m->appends += is_append;
 	if (m->hangs || (m->hangs_appends && is_append))
 		return FAKE_HANG;
+	if (m->is_busy && is_append)
+		usleep(BUSY_MS * 1000);
 	if (m->is_full && is_append)
 		fake_reply(out, 507, "",
 			   "{\"type\":\"/v1/problems/disk-full\"}");
@@ -167,6 +173,19 @@ slow_member_that_answers_is_not_left(void **state)
 }
 
 static void
+client_does_not_alternate_between_busy_members_for_ever(void **state)
+{
+	struct pair p;
+
+	(void)state;
+	start(&p, 30000);
+	p.first.is_busy = p.second.is_busy = true;
+	assert_int_equal(append(&p, "s"), RK_OK);
+	assert_in_range(p.first.appends + p.second.appends, 1, 6);
+	stop(&p);
+}
+
+static void
 append_stays_unknown_when_refused_after_one_that_hangs(void **state)
 {
 	struct pair p;
@@ -267,6 +286,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(member_that_hangs_is_left_for_one_that_serves),
 		cmocka_unit_test(slow_member_that_answers_is_not_left),
+		cmocka_unit_test(
+			client_does_not_alternate_between_busy_members_for_ever),
 		cmocka_unit_test(
 			append_stays_unknown_when_refused_after_one_that_hangs),
 		cmocka_unit_test(append_without_session_is_not_sent_to_another),
