@@ -36,6 +36,8 @@
 #define TIMEOUT_MS 1200
 /* ... but those in a session are asked about for so long. */
 #define INSIST_MS 20000
+/* A client that gave up during its handshakes would only begin new ones. */
+#define HANDSHAKES_MS 2400
 
 #define PAUSE_MOST_US 12000
 
@@ -45,8 +47,10 @@
 /* ... where entries are no larger than this. */
 #define READ_ALL_BYTES 10000
 
-/* A client keeps its connections for so many operations. */
-#define FRESH_ONE_IN 4
+/* A client keeps its connections for so many operations. A handshake takes as
+ * much processor time as fifty of these. */
+#define FRESH_ONE_IN     4
+#define FRESH_TLS_ONE_IN 32
 
 /* ---- writing down ---- */
 
@@ -89,6 +93,8 @@ connect_to(struct client *c, bool one)
 						    TIMEOUT_MS * l->slowness};
 	struct rk_error err;
 
+	if (safe_is_on())
+		options.timeout_ms += HANDSHAKES_MS;
 	if (one)
 		endpoints = l->endpoints[prng_range(&c->prng, 0,
 						    l->endpoint_count)];
@@ -386,7 +392,8 @@ run(void *arg)
 
 	connect_to(c, false);
 	while (!atomic_load(&c->load->ends)) {
-		if (load_one_in(c, FRESH_ONE_IN))
+		if (load_one_in(c,
+				safe_is_on() ? FRESH_TLS_ONE_IN : FRESH_ONE_IN))
 			connect_to(c, !c->has_session || load_one_in(c, 4));
 		if (c->keeps)
 			load_key(c);

@@ -258,6 +258,12 @@ be_lively(struct run *r, uint64_t number)
 	do {
 		rc = rk_client_append(r->cluster.patient, &batch, &done, &err);
 		op.end_us = clock_now_us();
+		if (rc != RK_OK && r->load != 0 && cluster_host_is_busy() &&
+		    clock_now_ms() > begun_ms + most_ms) {
+			r->is_late = true;
+			load_stop(r);
+			begun_ms = clock_now_ms();
+		}
 	} while (rc != RK_OK && !cluster_is_late(begun_ms, most_ms));
 	if (rc != RK_OK)
 		cluster_fail(&r->cluster,

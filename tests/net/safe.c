@@ -41,6 +41,12 @@ safe_open(const char *dir, rk_id count, void (*address)(rk_id id, char to[32]))
 }
 
 bool
+safe_is_on(void)
+{
+	return getenv(VARIABLE) != NULL;
+}
+
+bool
 safe_dir(rk_id id, char *path, size_t size)
 {
 	const char *dir = getenv(VARIABLE);

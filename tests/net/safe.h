@@ -13,6 +13,9 @@
 bool safe_open(const char *dir, rk_id count,
 	       void (*address)(rk_id id, char to[32]));
 
+/* Whether safe_open() was called, here or by the parent. */
+bool safe_is_on(void);
+
 /* The directory of a member's certificates; false: there are none. */
 bool safe_dir(rk_id id, char *path, size_t size);
 
