@@ -68,12 +68,18 @@ all_end_with() { # COLUMN
 	return "$failed"
 }
 
+knows_no_leader() { # ID
+	[ "$(field_of "$1" leader)" = 0 ]
+}
+
 @test "time-limits: without a majority every program ends in time" {
 	cd "$BATS_TEST_TMPDIR"
 	cluster_start 3
 	raft-append --print=none -k k 1
 	raft-cluster kill 1
 	raft-cluster kill 2
+	# If it led, it goes on to accept requests for an election timeout.
+	wait_for knows_no_leader 3
 	all_end_with 1
 	RAFT_TIMEOUT=1s run -5 timeout -s KILL 60 raft-cluster kill leader
 }
