@@ -85,7 +85,9 @@ endif
 ifeq ($(WERROR),1)
 OUR_CFLAGS += -Werror
 endif
-PROGRAM_LDFLAGS = -pie -L$B/lib -lraftkit -Wl,-z,nodlopen \
+# Only raft-bench calls GnuTLS itself; --as-needed keeps it out of the others.
+GNUTLS_LIBS := $(shell $(PKG_CONFIG) --libs gnutls 2>/dev/null)
+PROGRAM_LDFLAGS = -pie -L$B/lib -lraftkit $(GNUTLS_LIBS) -Wl,-z,nodlopen \
 	$(if $(RPATH),-Wl$(comma)-rpath$(comma)'$(RPATH)')
 
 LIB_SRC := $(wildcard lib/*/*.c)

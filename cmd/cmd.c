@@ -78,14 +78,20 @@ is_given(const char *text)
 	return text != NULL && text[0] != '\0';
 }
 
+bool
+cmd_wants_tls(const struct rk_tls *tls)
+{
+	return is_given(tls->dir) || is_given(tls->cacert) ||
+	       is_given(tls->cert) || is_given(tls->key) ||
+	       is_given(tls->token_file);
+}
+
 enum rk_code
 cmd_open_client(const struct rk_client_options *options,
 		const struct rk_tls *tls, struct rk_client **client,
 		struct rk_error *err)
 {
-	return is_given(tls->dir) || is_given(tls->cacert) ||
-			       is_given(tls->cert) || is_given(tls->key) ||
-			       is_given(tls->token_file)
+	return cmd_wants_tls(tls)
 		       ? rk_client_open_tls(options, tls, client, err)
 		       : rk_client_open(options, client, err);
 }

@@ -111,7 +111,10 @@ enum rk_code cmd_extract(const struct cmd *c, const char *file,
 enum rk_code cmd_restore(struct cmd *c, char *const *files,
 			 const struct rk_restore *what, struct rk_error *err);
 
-/* Open a client, which speaks TLS if `tls` has anything. */
+/* Whether `tls` has anything. */
+bool cmd_wants_tls(const struct rk_tls *tls);
+
+/* Open a client, which speaks TLS if cmd_wants_tls(). */
 RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 					const struct rk_tls *tls,
 					struct rk_client **client,

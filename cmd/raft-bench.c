@@ -14,6 +14,7 @@ static enum rk_code
 open_floor(struct bench *b, struct rk_error *err)
 {
 	const bool reads = b->settings.what != LOAD_APPEND;
+	struct load_settings settings = b->settings;
 	enum rk_code rc = RK_OK;
 
 	if (reads)
@@ -22,7 +23,8 @@ open_floor(struct bench *b, struct rk_error *err)
 		rc = floor_open(b->floor_dir, &b->floor, err);
 	if (rc != RK_OK)
 		return rc;
-	b->floor_load = load_new(&b->settings);
+	settings.tls = NULL; /* The floor speaks clear text. */
+	b->floor_load = load_new(&settings);
 	rc = load_target(b->floor_load, 0, floor_url(b->floor), err);
 	if (rc != RK_OK || reads)
 		return rc;
@@ -65,12 +67,13 @@ measure(struct bench *b)
 	if (b->requests == 0)
 		b->end_ms = cmd_now_ms() + b->duration_ms * (turns ? 2 : 1);
 	while (b->signals.count == 0 && left_ns > 0 &&
+	       load_tls_denial(b->settings.tls) == NULL &&
 	       (b->requests == 0 ||
 		r->requests + r->error_count < b->requests)) {
 		slice_ns = slice_ns < left_ns ? slice_ns : left_ns;
 		left_ns -= slice_ns;
 		load_run(b->load, slice_ns, b->requests, b->signals.fd);
-		if (turns)
+		if (turns && load_tls_denial(b->settings.tls) == NULL)
 			measure_other(b, slice_ns);
 		cmd_signals_take(&b->signals);
 	}
@@ -98,10 +101,12 @@ appended(const struct bench *b)
 static enum rk_code
 run(struct bench *b, struct rk_client *client, struct rk_error *err)
 {
-	enum rk_code rc = bench_find(b, client, err);
+	enum rk_code rc = load_tls_open(&b->cmd.tls, &b->settings.tls, err);
 	const bool appends = b->settings.what == LOAD_APPEND || b->writers > 0;
 	const struct load_result *r;
 
+	if (rc == RK_OK)
+		rc = bench_find(b, client, err);
 	if (rc == RK_OK && b->floor_dir != NULL)
 		rc = open_floor(b, err);
 	if (rc != RK_OK)
@@ -112,6 +117,10 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 	if (appended(b) > 0)
 		cmd_done(&b->cmd, "%" PRIu64 " entries are in the log",
 			 appended(b));
+	if (load_tls_denial(b->settings.tls) != NULL) {
+		*err = *load_tls_denial(b->settings.tls);
+		return err->code;
+	}
 	bench_print(b);
 	if (r->requests == 0 && b->signals.count == 0)
 		return cmd_error(err, RK_FAILED,
@@ -142,6 +151,7 @@ main(int argc, char **argv)
 	load_close(b.load);
 	load_close(b.beside);
 	load_close(b.alone);
+	load_tls_close(b.settings.tls);
 	free(b.settings.acks);
 	rk_client_close(client);
 	if (b.signals.count > 0)

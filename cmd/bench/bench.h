@@ -1,7 +1,7 @@
 /* bench.h - the parts of raft-bench.
  *
- * The load uses plain sockets. libcurl needs more CPU time for a small request
- * than a member does, so with libcurl the client would be the limit. */
+ * The load uses sockets directly. libcurl needs more CPU time for a small
+ * request than a member does, so with libcurl the client would be the limit. */
 
 #ifndef BENCH_BENCH_H
 #define BENCH_BENCH_H
@@ -35,6 +35,20 @@ void histogram_print(const struct histogram *h);
 
 /* The same as a JSON array of [upper bound in ms, count]. */
 void histogram_print_json(const struct histogram *h);
+
+/* ---- Certificates and token, shared by all loads ---- */
+
+/* Read the files that rk_client_open_tls() would. `*tls` is NULL if `files` has
+ * none; the other functions accept that. RK_USAGE: a file is wrong. */
+struct load_tls;
+RK_CHECKED enum rk_code load_tls_open(const struct rk_tls *files,
+				      struct load_tls **tls,
+				      struct rk_error *err);
+void load_tls_close(struct load_tls *t);
+
+/* Why a handshake was denied, by either side; NULL: none was. After that, loads
+ * start no more requests. */
+const struct rk_error *load_tls_denial(const struct load_tls *t);
 
 /* ---- A load ---- */
 
@@ -74,7 +88,8 @@ struct load_settings {
 	bool has_keys;     /* Each is the value of another key. */
 	double rate;       /* Entries a second; 0: no limit. */
 	uint64_t timeout_ms;
-	struct acks *acks; /* Kept by the caller. NULL: nobody follows. */
+	struct acks *acks;    /* Kept by the caller. NULL: nobody follows. */
+	struct load_tls *tls; /* Kept by the caller. NULL: clear text. */
 	/* Id of the cluster; the caller keeps the string. */
 	const char *cluster;
 	/* Called a hundred times a second while the load runs. */
@@ -103,8 +118,9 @@ struct load;
 struct load *load_new(const struct load_settings *settings);
 void load_close(struct load *l);
 
-/* Add a member at `http://host:port`. Requests go to the first member, until a
- * reply names another one as the leader. */
+/* Add a member at `http://host:port` or `unix:path`. Whatever the scheme, TLS
+ * is spoken if the settings have it, except on a unix socket. Requests go to
+ * the first member, until a reply names another one as the leader. */
 RK_CHECKED enum rk_code load_target(struct load *l, rk_id id, const char *url,
 				    struct rk_error *err);
 
@@ -114,9 +130,9 @@ RK_CHECKED enum rk_code load_target(struct load *l, rk_id id, const char *url,
  * acknowledged. */
 void load_join(struct load *l, struct load *other);
 
-/* Run the load for this time, or until `most` requests in total were sent (0:
- * no limit), then wait for the last answers. Adds to the result. Ends early
- * when `stop_fd` becomes readable. */
+/* Connect, and then run the load for this time, or until `most` requests in
+ * total were sent (0: no limit), then wait for the last answers. Adds to the
+ * result. Ends early when `stop_fd` (-1: none) becomes readable. */
 void load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd);
 
 const struct load_result *load_result(const struct load *l);

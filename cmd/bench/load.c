@@ -18,6 +18,10 @@
 /* How often tick() looks for timeouts and pauses that are over. */
 #define TICK_NS UINT64_C(10000000)
 
+/* A load begins without the clients that are still connecting if nothing has
+ * happened for so long. */
+#define SILENCE_NS UINT64_C(2000000000)
+
 void *
 bench_alloc(size_t count, size_t size)
 {
@@ -61,11 +65,14 @@ load_close(struct load *l)
 	if (l == NULL)
 		return;
 	for (i = 0; i < l->settings.clients; i++) {
+		session_free(l->links[i].session);
 		if (l->links[i].fd >= 0)
 			close(l->links[i].fd);
 	}
-	for (i = 0; i < l->target_count; i++)
+	for (i = 0; i < l->target_count; i++) {
 		free(l->targets[i].head.room);
+		free(l->targets[i].probe.room);
+	}
 	close(l->epoll);
 	free(l->links);
 	free(l->idle);
@@ -89,6 +96,14 @@ load_count_error(struct load *l, const char *class, uint64_t count)
 	l->result.error_count += count;
 }
 
+/* Whether the timeout applies to what the link waits for. */
+static bool
+is_timed(const struct load *l, const struct link *k)
+{
+	return k->state == LINK_HANDSHAKING || k->state == LINK_PROBING ||
+	       (k->state == LINK_BUSY && l->settings.what != LOAD_FOLLOW);
+}
+
 void
 load_tick(struct load *l, uint64_t now_ns)
 {
@@ -103,8 +118,7 @@ load_tick(struct load *l, uint64_t now_ns)
 		} else if (k->state == LINK_RESTING && k->resume_ns <= now_ns) {
 			k->state = LINK_IDLE;
 			l->idle[l->idle_count++] = k;
-		} else if (k->state == LINK_BUSY && timeout_ns > 0 &&
-			   l->settings.what != LOAD_FOLLOW &&
+		} else if (is_timed(l, k) && timeout_ns > 0 &&
 			   k->began_ns + timeout_ns <= now_ns) {
 			link_fail(l, k, "timed out");
 		}
@@ -130,6 +144,7 @@ load_wait(struct load *l, uint64_t until_ns)
 		count = epoll_wait(l->epoll, events, EVENTS,
 				   (int)((wait_ns + 999999) / 1000000));
 	for (i = 0; i < count; i++) {
+		l->event_count++;
 		if (events[i].data.ptr == NULL)
 			go_on = false;
 		else if (events[i].data.ptr == l->beside)
@@ -138,6 +153,35 @@ load_wait(struct load *l, uint64_t until_ns)
 			link_step(l, events[i].data.ptr, events[i].events);
 	}
 	return go_on;
+}
+
+static bool
+is_opening(const struct load *l)
+{
+	size_t i;
+
+	for (i = 0; i < l->settings.clients; i++) {
+		if (link_is_opening(&l->links[i]))
+			return true;
+	}
+	return false;
+}
+
+/* Connect the clients before the time is taken. Handshakes would delay the
+ * requests of others, and with a rate those that are due meanwhile. */
+static void
+connect_all(struct load *l)
+{
+	uint64_t end_ns = bench_now_ns() + SILENCE_NS;
+	uint64_t count_before = l->event_count;
+
+	load_tick(l, bench_now_ns());
+	while (is_opening(l) && bench_now_ns() < end_ns &&
+	       load_wait(l, end_ns)) {
+		if (l->event_count > count_before)
+			end_ns = bench_now_ns() + SILENCE_NS;
+		count_before = l->event_count;
+	}
 }
 
 /* One call of load_run(). */
@@ -157,6 +201,8 @@ start_due(struct load *l, struct stretch *s)
 	uint64_t now_ns = bench_now_ns();
 	uint64_t next_ns;
 
+	if (load_tls_denial(l->settings.tls) != NULL)
+		s->left = 0;
 	if (s->step_ns == 0 && now_ns >= s->end_ns)
 		return now_ns;
 	next_ns = s->tick_ns < s->end_ns ? s->tick_ns : s->end_ns;
@@ -234,6 +280,9 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 	bool go_on;
 
 	epoll_ctl(l->epoll, EPOLL_CTL_ADD, stop_fd, &stop);
+	if (l->beside != NULL)
+		connect_all(l->beside);
+	connect_all(l);
 	follow_begin(l);
 	start_ns = bench_now_ns();
 	s.end_ns = start_ns + for_ns;

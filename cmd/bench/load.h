@@ -1,6 +1,6 @@
 /* load.h - the connections of a load.
  *
- * Private to load.c and load_link.c. */
+ * Private to the files of the load, and to tests/bench/idle.c. */
 
 #ifndef BENCH_LOAD_H
 #define BENCH_LOAD_H
@@ -24,8 +24,41 @@ struct target {
 	rk_id id; /* 0: not known; then no reply leads to another member. */
 	struct sockaddr_storage address;
 	socklen_t address_len;
+	char name[272]; /* HOST:PORT or unix:PATH, for messages. */
+	char host[256]; /* What its certificate must name. */
 	struct head head;
+	struct head probe; /* See LINK_PROBING. */
 };
+
+/* The token to send; NULL: none. */
+const char *load_tls_token(const struct load_tls *t);
+
+/* TLS on the connected socket `fd`, which stays the caller's. session_free()
+ * also accepts NULL. */
+struct session;
+struct session *session_new(struct load_tls *tls, const struct target *target,
+			    int fd);
+void session_free(struct session *s);
+
+enum handshake {
+	HANDSHAKE_DONE,   /* Its last bytes leave with the first request. */
+	HANDSHAKE_READS,  /* Call again when the socket is readable, */
+	HANDSHAKE_WRITES, /* or writable. */
+	HANDSHAKE_CUT_OFF,
+	HANDSHAKE_DENIED, /* See load_tls_denial(). */
+};
+
+/* Continue the handshake, which verifies the member's certificate. */
+enum handshake session_handshake(struct session *s);
+
+/* As sendmsg(2). After EAGAIN, the next call must have the same message. */
+ssize_t session_send(struct session *s, const struct msghdr *message);
+
+/* As recv(2). */
+ssize_t session_receive(struct session *s, char *data, size_t size);
+
+/* Whether more was received already; epoll(7) does not report that. */
+bool session_has_more(const struct session *s);
 
 /* A reader of chunks. A zeroed structure is at the beginning of a body. */
 struct chunks {
@@ -42,13 +75,18 @@ size_t chunks_decode(struct chunks *c, char *data, size_t len);
 enum link_state {
 	LINK_DOWN, /* Not connected; connects at resume_ns. */
 	LINK_CONNECTING,
+	LINK_HANDSHAKING,
+	/* The member ends a handshake later than the client. A request that is
+	 * not measured waits for that. */
+	LINK_PROBING,
 	LINK_RESTING, /* Pauses after an error, until resume_ns. */
 	LINK_IDLE,
 	LINK_BUSY, /* Waits for an answer. */
 };
 
 struct link {
-	int fd; /* -1: not connected. */
+	int fd;                  /* -1: not connected. */
+	struct session *session; /* NULL: clear text. */
 	enum link_state state;
 	size_t target;
 	/* The next reply may name another member as the leader. */
@@ -83,11 +121,14 @@ struct load {
 	struct link *links;
 	uint64_t started; /* Requests sent so far. */
 	uint64_t random;
+	uint64_t event_count; /* Reported by epoll so far. */
 	size_t busy;
 	struct link **idle;
 	size_t idle_count;
 	struct load_result result;
-	struct load *beside; /* Runs whenever this one does; or NULL. */
+	struct load *beside;       /* Runs whenever this one does; or NULL. */
+	char skipped[LINK_BUFFER]; /* For the part of a reply that is not kept.
+				    */
 };
 
 /* Make the body: lines of letters and digits. */
@@ -120,6 +161,9 @@ void follow_read(struct load *l, struct link *k, const char *data, size_t len);
 /* Begin to connect to the link's target. */
 void link_connect(struct load *l, struct link *k);
 
+/* Whether it has begun to connect, and cannot take a request yet. */
+bool link_is_opening(const struct link *k);
+
 /* Send a request that was due at `due_ns`; 0: now. */
 void link_start(struct load *l, struct link *k, uint64_t due_ns);
 
@@ -135,7 +179,7 @@ void link_fail(struct load *l, struct link *k, const char *class);
 
 /* Receive more of the reply, as recv(2). `*data` is where it is; what does not
  * fit in is only counted. */
-ssize_t link_receive(struct link *k, char **data);
+ssize_t link_receive(struct load *l, struct link *k, char **data);
 
 /* Whether the reply's head is complete; if so, sets head_len and body_bytes. */
 bool link_read_head(struct link *k);

@@ -35,6 +35,8 @@ link_hang_up(struct load *l, struct link *k)
 		if (l->idle[i] == k)
 			l->idle[i--] = l->idle[--l->idle_count];
 	}
+	session_free(k->session);
+	k->session = NULL;
 	if (k->fd >= 0)
 		close(k->fd);
 	l->busy -= k->state == LINK_BUSY;
@@ -85,33 +87,33 @@ link_connect(struct load *l, struct link *k)
 	watch(l, k, EPOLL_CTL_ADD, true);
 }
 
-static void
-connected(struct load *l, struct link *k)
+bool
+link_is_opening(const struct link *k)
 {
-	int error = 0;
-	socklen_t len = sizeof error;
+	return k->state == LINK_CONNECTING || k->state == LINK_HANDSHAKING ||
+	       k->state == LINK_PROBING;
+}
 
-	if (getsockopt(k->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
-		error = errno;
-	if (error != 0) {
-		link_fail(l, k, strerror(error));
-		return;
-	}
-	watch(l, k, EPOLL_CTL_MOD, false);
-	rest(l, k, true);
+static bool
+awaits_reply(const struct link *k)
+{
+	return k->state == LINK_BUSY || k->state == LINK_PROBING;
 }
 
 static void
 send_more(struct load *l, struct link *k)
 {
+	const struct target *t = &l->targets[k->target];
+	const bool probes = k->state == LINK_PROBING;
+	const size_t body_len = probes ? 0 : l->body_len;
 	size_t head_len, all, n;
 	const char *head =
-		load_head(&l->targets[k->target].head, k->number, &head_len);
+		load_head(probes ? &t->probe : &t->head, k->number, &head_len);
 	struct iovec part[2];
 	struct msghdr message = {.msg_iov = part};
 	ssize_t sent;
 
-	all = head_len + l->body_len;
+	all = head_len + body_len;
 	while (k->sent < all) {
 		message.msg_iovlen = 0;
 		if (k->sent < head_len)
@@ -120,8 +122,10 @@ send_more(struct load *l, struct link *k)
 				head_len - k->sent};
 		n = k->sent < head_len ? 0 : k->sent - head_len;
 		part[message.msg_iovlen++] =
-			(struct iovec){l->body + n, l->body_len - n};
-		sent = sendmsg(k->fd, &message, MSG_NOSIGNAL);
+			(struct iovec){l->body + n, body_len - n};
+		sent = k->session != NULL
+			       ? session_send(k->session, &message)
+			       : sendmsg(k->fd, &message, MSG_NOSIGNAL);
 		if (sent < 0 && errno == EAGAIN)
 			break;
 		if (sent < 0) {
@@ -134,20 +138,74 @@ send_more(struct load *l, struct link *k)
 		watch(l, k, EPOLL_CTL_MOD, k->sent < all);
 }
 
+static void
+send_request(struct load *l, struct link *k)
+{
+	k->sent = 0;
+	k->got = 0;
+	k->head_len = 0;
+	k->line_len = 0;
+	k->index = 0;
+	send_more(l, k);
+}
+
+static void
+handshake(struct load *l, struct link *k)
+{
+	switch (session_handshake(k->session)) {
+	case HANDSHAKE_DONE:
+		k->state = LINK_PROBING;
+		send_request(l, k);
+		break;
+	case HANDSHAKE_READS:
+		watch(l, k, EPOLL_CTL_MOD, false);
+		break;
+	case HANDSHAKE_WRITES:
+		watch(l, k, EPOLL_CTL_MOD, true);
+		break;
+	case HANDSHAKE_CUT_OFF:
+		link_fail(l, k, "cut off in the TLS handshake");
+		break;
+	case HANDSHAKE_DENIED:
+		link_hang_up(l, k);
+		k->resume_ns = UINT64_MAX;
+		break;
+	}
+}
+
+static void
+connected(struct load *l, struct link *k)
+{
+	const struct target *t = &l->targets[k->target];
+	int error = 0;
+	socklen_t len = sizeof error;
+
+	if (getsockopt(k->fd, SOL_SOCKET, SO_ERROR, &error, &len) < 0)
+		error = errno;
+	if (error != 0) {
+		link_fail(l, k, strerror(error));
+		return;
+	}
+	if (l->settings.tls != NULL && t->address.ss_family != AF_UNIX) {
+		k->session = session_new(l->settings.tls, t, k->fd);
+		k->state = LINK_HANDSHAKING;
+		k->began_ns = bench_now_ns();
+		handshake(l, k);
+		return;
+	}
+	watch(l, k, EPOLL_CTL_MOD, false);
+	rest(l, k, true);
+}
+
 void
 link_start(struct load *l, struct link *k, uint64_t due_ns)
 {
 	k->began_ns = bench_now_ns();
 	k->due_ns = due_ns != 0 ? due_ns : k->began_ns;
 	k->state = LINK_BUSY;
-	k->sent = 0;
 	k->number = load_next_number(l);
-	k->got = 0;
-	k->head_len = 0;
-	k->line_len = 0;
-	k->index = 0;
 	l->busy++;
-	send_more(l, k);
+	send_request(l, k);
 }
 
 /* Connect to the leader, if the reply names another member as that. */
@@ -176,6 +234,12 @@ finish(struct load *l, struct link *k)
 	bool done = k->in[9] == '2';
 	uint64_t now_ns = bench_now_ns();
 
+	if (k->state == LINK_PROBING) {
+		if (!done)
+			link_count_refusal(l, k);
+		rest(l, k, done);
+		return;
+	}
 	l->busy--;
 	k->state = LINK_IDLE;
 	if (done && l->settings.acks != NULL)
@@ -190,7 +254,12 @@ finish(struct load *l, struct link *k)
 		link_count_refusal(l, k);
 		k->strayed = true;
 	}
-	if (!k->strayed || !follow_leader(l, k))
+	if (k->strayed && follow_leader(l, k))
+		return;
+	/* After a part of a request, the connection can take no other. */
+	if (k->wants_out)
+		link_hang_up(l, k);
+	else
 		rest(l, k, done);
 }
 
@@ -198,12 +267,12 @@ static void
 receive(struct load *l, struct link *k)
 {
 	char *data;
-	ssize_t n = link_receive(k, &data);
+	ssize_t n = link_receive(l, k, &data);
 	size_t len;
 
 	if (n < 0 && errno == EAGAIN)
 		return;
-	if (k->state != LINK_BUSY) {
+	if (!awaits_reply(k)) {
 		/* Closed while no request was sent: not an error. */
 		link_hang_up(l, k);
 		return;
@@ -226,7 +295,8 @@ receive(struct load *l, struct link *k)
 		data = k->in + k->head_len;
 		len = k->got - k->head_len;
 	}
-	if (k->is_chunked && l->settings.what == LOAD_FOLLOW)
+	if (k->is_chunked && l->settings.what == LOAD_FOLLOW &&
+	    k->state == LINK_BUSY)
 		follow_read(l, k, data, len);
 	else if (k->body_bytes == 0)
 		finish(l, k);
@@ -239,8 +309,14 @@ link_step(struct load *l, struct link *k, uint32_t events)
 		connected(l, k);
 		return;
 	}
-	if (k->state == LINK_BUSY && (events & EPOLLOUT) != 0)
+	if (k->state == LINK_HANDSHAKING) {
+		handshake(l, k);
+		return;
+	}
+	if (awaits_reply(k) && (events & EPOLLOUT) != 0)
 		send_more(l, k);
 	if (k->fd >= 0 && (events & ~(uint32_t)EPOLLOUT) != 0)
+		receive(l, k);
+	while (k->session != NULL && session_has_more(k->session))
 		receive(l, k);
 }

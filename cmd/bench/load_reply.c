@@ -27,18 +27,24 @@ link_header(const struct link *k, const char *name)
 }
 
 ssize_t
-link_receive(struct link *k, char **data)
+link_receive(struct load *l, struct link *k, char **data)
 {
 	size_t room = LINK_BUFFER - k->got;
+	char *to;
 
 	*data = k->in + k->got;
 	if (k->head_len > 0 && k->is_chunked) {
 		*data = k->in + k->head_len;
 		room = LINK_BUFFER - k->head_len;
 	}
-	if (room == 0)
+	/* Only TCP can drop data without copying them. */
+	if (room == 0 && k->session == NULL &&
+	    l->targets[k->target].address.ss_family != AF_UNIX)
 		return recv(k->fd, NULL, k->body_bytes, MSG_TRUNC);
-	return recv(k->fd, *data, room, 0);
+	to = room > 0 ? *data : l->skipped;
+	room = room > 0 ? room : sizeof l->skipped;
+	return k->session != NULL ? session_receive(k->session, to, room)
+				  : recv(k->fd, to, room, 0);
 }
 
 bool

@@ -5,6 +5,7 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/un.h>
 
 /* So many keys are written, and then again: the table of a cluster takes a
  * million. */
@@ -12,6 +13,8 @@
 #define KEY_DIGITS 6
 
 #define DIGITS_MOST 20
+
+#define URL_OF_PATH "unix:"
 
 static uint64_t
 next_random(struct load *l)
@@ -101,57 +104,102 @@ make_path(const struct load_settings *s, struct head *h, char query[64])
 	}
 }
 
-/* Make the head of all requests to a member at `host`. */
+/* Make a head that has its start already, for a member at `host`. */
 static void
-make_head(const struct load *l, const char *host, struct head *h)
+make_head(const struct load *l, const char *host, const char *query,
+	  const char *headers, struct head *h)
 {
-	char query[64], length[48] = "";
-	int room, len;
+	const char *token = load_tls_token(l->settings.tls);
+	int room = (int)strlen(h->start) + DIGITS_MOST;
+	int len = asprintf(&h->room,
+			   "%*s%s HTTP/1.1\r\nHost: %s\r\nRaft-Cluster: %s\r\n"
+			   "%s%s%s%s\r\n",
+			   room, "", query, host, l->settings.cluster, headers,
+			   token != NULL ? "Authorization: Bearer " : "",
+			   token != NULL ? token : "",
+			   token != NULL ? "\r\n" : "");
 
-	make_path(&l->settings, h, query);
-	if (l->settings.what == LOAD_APPEND)
-		snprintf(length, sizeof length, "Content-Length: %zu\r\n",
-			 l->body_len);
-	room = (int)strlen(h->start) + DIGITS_MOST;
-	len = asprintf(
-		&h->room,
-		"%*s%s HTTP/1.1\r\nHost: %s\r\nRaft-Cluster: %s\r\n%s\r\n",
-		room, "", query, host, l->settings.cluster, length);
 	if (len < 0)
 		abort();
 	h->rest = h->room + room;
 	h->rest_len = (size_t)(len - room);
 }
 
-enum rk_code
-load_target(struct load *l, rk_id id, const char *url, struct rk_error *err)
+static void
+make_heads(const struct load *l, const char *host, struct target *t)
+{
+	char query[64], length[48] = "";
+
+	make_path(&l->settings, &t->head, query);
+	if (l->settings.what == LOAD_APPEND)
+		snprintf(length, sizeof length, "Content-Length: %zu\r\n",
+			 l->body_len);
+	make_head(l, host, query, length, &t->head);
+	t->probe.start = "GET /livez";
+	make_head(l, host, "", "", &t->probe);
+}
+
+static enum rk_code
+resolve_path(const char *url, struct target *t, struct rk_error *err)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	const char *path = url + strlen(URL_OF_PATH);
+
+	if (strlen(path) >= sizeof address.sun_path)
+		return cmd_error(err, RK_USAGE, NULL, "%s: too long", url);
+	memcpy(address.sun_path, path, strlen(path));
+	t->address_len = sizeof address;
+	memcpy(&t->address, &address, sizeof address);
+	return RK_OK;
+}
+
+static enum rk_code
+resolve_host(const char *url, const char *name, struct target *t,
+	     struct rk_error *err)
 {
 	static const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	const char *host = strstr(url, "://") ? strstr(url, "://") + 3 : url;
-	const char *colon = strrchr(host, ':');
+	const char *colon = strrchr(name, ':');
 	struct addrinfo *found;
-	struct target *t;
-	char name[256];
 	int failed;
-	size_t i;
 
-	if (l->target_count == LOAD_TARGETS || colon == NULL)
+	if (colon == NULL)
 		return cmd_error(err, RK_USAGE, NULL, "%s: no address", url);
-	snprintf(name, sizeof name, "%.*s", (int)(colon - host), host);
-	if (name[0] == '[') { /* An IPv6 address in a URL. */
-		memmove(name, name + 1, strlen(name));
-		name[strcspn(name, "]")] = '\0';
+	snprintf(t->host, sizeof t->host, "%.*s", (int)(colon - name), name);
+	if (t->host[0] == '[') { /* An IPv6 address in a URL. */
+		memmove(t->host, t->host + 1, strlen(t->host));
+		t->host[strcspn(t->host, "]")] = '\0';
 	}
-	failed = getaddrinfo(name, colon + 1, &hints, &found);
+	failed = getaddrinfo(t->host, colon + 1, &hints, &found);
 	if (failed != 0)
 		return cmd_error(err, RK_UNREACHABLE, NULL, "%s: %s", url,
 				 gai_strerror(failed));
-	t = &l->targets[l->target_count++];
-	t->id = id;
 	t->address_len = found->ai_addrlen;
 	memcpy(&t->address, found->ai_addr, found->ai_addrlen);
 	freeaddrinfo(found);
-	make_head(l, host, &t->head);
+	return RK_OK;
+}
+
+enum rk_code
+load_target(struct load *l, rk_id id, const char *url, struct rk_error *err)
+{
+	const bool is_path =
+		strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0;
+	const char *scheme_end = is_path ? NULL : strstr(url, "://");
+	const char *name = scheme_end != NULL ? scheme_end + 3 : url;
+	struct target *t = &l->targets[l->target_count];
+	enum rk_code rc;
+	size_t i;
+
+	if (l->target_count == LOAD_TARGETS)
+		return cmd_error(err, RK_USAGE, NULL, "%s: no address", url);
+	t->id = id;
+	snprintf(t->name, sizeof t->name, "%s", name);
+	rc = is_path ? resolve_path(url, t, err)
+		     : resolve_host(url, name, t, err);
+	if (rc != RK_OK)
+		return rc;
+	make_heads(l, is_path ? "127.0.0.1" : name, t);
+	l->target_count++;
 	for (i = 0; l->settings.spread && i < l->settings.clients; i++)
 		l->links[i].target = i % l->target_count;
 	return RK_OK;

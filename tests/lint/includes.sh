@@ -39,6 +39,7 @@ bad() {
 		bad '#include <jansson' "$files" '^lib/(base/json|wire/codec)'
 		bad '#include <microhttpd' "$files" '^lib/wire/inbound'
 		bad '#include <curl' "$files" '^lib/wire/outbound'
-		bad '#include <gnutls' "$files" '^lib/tls'
+		# The load of raft-bench has connections of its own.
+		bad '#include <gnutls' "$files" '^(lib/tls|cmd/bench/load_tls\.c:)'
 	}
 } | sed 's/$/   <- may not be included here/' | awk '1; END { exit NR > 0 }'
