@@ -25,18 +25,19 @@ far_cluster() {
 	raft-status --wait=leader -t 30s >/dev/null
 }
 
-# The load on members that speak TLS. The floor is the same without, in turns.
+# The load on members that speak only TLS, so a client in clear text would fail.
+# The floor is the same without TLS, in turns.
 safe() { # RAFT-BENCH-OPTION...
+	trap end_both EXIT
+	trap 'exit 130' INT TERM
 	raft-cluster up -d "$work/open" >"$work/env"
-	raft-cluster up -s -d "$work/safe" >"$work/env"
+	raft-cluster up -s -o --require-tls -d "$work/safe" >"$work/env"
 	for _ in 1 2 3; do
 		for kind in open safe; do
 			eval "$(raft-cluster env -d "$work/$kind")"
 			raft-bench -J -d "$LENGTH" "$@" >>"$work/$kind.json"
 		done
 	done
-	raft-cluster kill -d "$work/open" all
-	raft-cluster kill -d "$work/safe" all
 	jq -cs --arg row "$row" --slurpfile open "$work/open.json" '
 		def middle: sort | .[length / 2 | floor];
 		{row: $row, unit: "entries/s", value: (map(.rate) | middle),
@@ -44,5 +45,11 @@ safe() { # RAFT-BENCH-OPTION...
 		p50_ms: (map(.p50_ms) | middle), p99_ms: (map(.p99_ms) | middle),
 		errors: (map(.errors) | add)} | .ratio = .value / .floor' \
 		"$work/safe.json"
-	rm -rf "$work/open" "$work/safe"
+}
+
+end_both() {
+	for kind in open safe; do
+		raft-cluster kill -d "$work/$kind" all || :
+		rm -rf "${work:?}/$kind" "$work/$kind.json"
+	done
 }
