@@ -73,6 +73,15 @@ grow() { # [SIZE...]
 	done
 }
 
+# How much the resident memory of the only member grows by idle connections.
+# shellcheck disable=SC2154 # bench.sh exports the client.
+idle() { # CONNECTIONS
+	fill 1
+	bytes=$("$idle_client" "$(pid_of 1)" "$1")
+	jq -nc --arg row "$row" --argjson bytes "$bytes" \
+		'{row: $row, unit: "MB", value: ($bytes / 1e6)}'
+}
+
 # shellcheck disable=SC2154 # bench.sh exports the client.
 libraft_load() { # CLIENTS BATCH BYTES
 	mkdir "$work/own"

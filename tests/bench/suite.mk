@@ -3,12 +3,17 @@
 #   make bench                        every row, five rounds, and a table
 #   make bench ROWS='1 64' ROUNDS=3   some of them; rows.txt names them all
 #   make bench LENGTH=10s             how long a load takes
+#   make bench OLD=DIR                also with DIR/raft-node, in turns
 #   make bench-peers                  with what etcd and libraft do, in turns
 #
 # By hand: move.sh, a long history moved to a new member under load.
 $B/tests/bench-delay: $B/tests/bench/delay.o
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^
+
+$B/tests/bench-idle: $B/tests/bench/idle.o $(CMD_A) $(SO)
+	$(call begin,LINK)
+	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(CMD_A) $(PROGRAM_LDFLAGS)
 
 # Their libraries are Debian's; etcd's client is no module there, and before
 # version 3.5 it is in another directory.
@@ -25,8 +30,8 @@ $B/tests/bench-libraft: $B/tests/bench/libraft.o
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lraft -luv
 
-export ROWS ROUNDS LENGTH
-bench: all $B/tests/bench-delay
+export ROWS ROUNDS LENGTH OLD
+bench: all $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 
 # What is compared with a peer stands next to it, so that both have the same
@@ -37,12 +42,13 @@ PEER_ROWS = 1 etcd-1 etcd-64 64 etcdhttp-64 keys64 libraft-64 \
 	catchup etcd-catchup snapshot beside besidelog \
 	etcdhttp-read64 read64 stale64 etcdhttp-stale64 \
 	etcdhttp-fread64 fread64 fstale64 etcdhttp-fstale64 \
-	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 grow10M
+	follow8 follow8at1000 any64 64of5 64of7 64of16 tls64 \
+	idle10000 idle5000tls grow10M
 bench-peers: ROWS = $(PEER_ROWS)
 bench-peers:
 	@sh tests/tools/deps.sh build test peers
 	@$(MAKE) --no-print-directory all $B/tests/bench-etcd \
-		$B/tests/bench-libraft $B/tests/bench-delay
+		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 
 .PHONY: bench bench-peers

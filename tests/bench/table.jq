@@ -12,21 +12,24 @@ def of(f): map(f) | median | figures;
 # Beside the samples of the same load on `peer`, if there are any.
 # To etcd, all entries have keys.
 def beside($peer; $samples; f):
-	($peer + "-" + (.[0].row | ltrimstr("keys"))) as $row
+	($peer + "-" + (.[0].row |
+		if $peer == "old" then . else ltrimstr("keys") end)) as $row
 	| ($samples | map(select(.row == $row) | f) | median) as $its
 	| if $its then (map(f) | median) / $its else null end | figures;
 
 (["row", "unit", "median", "worst", "floor", "x floor", "p50 ms", "x floor",
 	"p99 ms", "x floor", "CPU s/1000", "x floor", "of the leader",
 	"syncs/1000", "x floor", "bytes/entry", "peak RSS MB", "errors",
-	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "n"]
+	"x etcd", "CPU x etcd", "x etcd's HTTP", "x libraft", "x old",
+	"CPU x old", "n"]
 	| "| " + join(" | ") + " |", (map("---") | "|" + join("|") + "|")),
 (. as $samples | reduce .[] as $s ([]; if any(.[]; .[0].row == $s.row)
 	then map(if .[0].row == $s.row then . + [$s] else . end)
 	else . + [[$s]] end)
 | .[] | . as $all | [
 	.[0].row, .[0].unit, of(.value),
-	(map(.value) | if $all[0].unit == "s" then max else min end | figures),
+	(map(.value) | if $all[0].unit == "entries/s" then min else max end
+		| figures),
 	of(.floor), of(.ratio),
 	of(.p50_ms), of(.p50_ratio), of(.p99_ms), of(.p99_ratio),
 	of(.cpu_s_per_1000), of(.cpu_ratio), of(.leader_cpu_s_per_1000),
@@ -37,5 +40,7 @@ def beside($peer; $samples; f):
 	beside("etcd"; $samples; .cpu_s_per_1000),
 	beside("etcdhttp"; $samples; .value),
 	beside("libraft"; $samples; .value),
+	beside("old"; $samples; .value),
+	beside("old"; $samples; .cpu_s_per_1000),
 	(length | tostring)]
 	| "| " + join(" | ") + " |")
