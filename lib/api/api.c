@@ -335,6 +335,20 @@ check_cluster(struct node *n, struct inbound_request *r)
 	return false;
 }
 
+/* Whether the request is a write with a condition that its route would not
+ * evaluate. Only keys have conditions, and a question changes nothing. */
+static bool
+has_stray_condition(const struct inbound_request *r)
+{
+	const char *path = inbound_path(r);
+
+	if (ACCESS_GET & 1U << inbound_method(r) || below(path, "/v1/keys/") ||
+	    strcmp(path, "/v1/keys") == 0 || strcmp(path, "/v1/query") == 0)
+		return false;
+	return inbound_header(r, "If-Match") ||
+	       inbound_header(r, "If-None-Match");
+}
+
 void
 api_handle(void *node, struct inbound_request *r)
 {
@@ -352,6 +366,11 @@ api_handle(void *node, struct inbound_request *r)
 			      "no such resource: %.200s", path);
 	else if (!(methods & 1U << inbound_method(r)))
 		refuse_method(n, r);
+	else if (has_stray_condition(r))
+		reply_problem(n, r, PROBLEM_BAD_REQUEST,
+			      "conditions are for /v1/keys",
+			      "If-Match and If-None-Match are not for %.200s",
+			      path);
 	else if (route)
 		route->handle(n, r);
 	else if ((rest = below(path, "/v1/log/")))

@@ -316,8 +316,7 @@ find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
 			(struct slice){(const uint8_t *)c->key, strlen(c->key)},
 			&entry);
 		*there = entry.index;
-		if (c->index == KEY_EXISTS ? !entry.index
-					   : c->index != entry.index)
+		if (!key_tags_have(&c->wanted, entry.index, FIELD_STRONG))
 			return c;
 	}
 	return NULL;
@@ -360,8 +359,10 @@ refuse_false(struct node *n, struct key_request *q,
 	else
 		bytes_printf(&why, "the newest entry of %s is %" PRIu64, c->key,
 			     there);
-	if (c->index && c->index != KEY_EXISTS)
-		bytes_printf(&why, ", not %" PRIu64, c->index);
+	if (c->wanted.list)
+		bytes_append_text(&why, ", and no tag of If-Match matches");
+	else if (c->wanted.index && c->wanted.index != KEY_EXISTS)
+		bytes_printf(&why, ", not %" PRIu64, c->wanted.index);
 	reply_add_tag(q->request, there);
 	if (q->w && q->w->before) {
 		/* The leader of then could not replicate the others. */

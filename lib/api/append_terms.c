@@ -1,5 +1,6 @@
 /* append_terms.c - what a request for keys asks for. */
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/append_terms.h"
@@ -10,6 +11,10 @@
 void
 key_terms_close(struct key_terms *t)
 {
+	size_t i;
+
+	for (i = 0; i < t->count; i++)
+		mem_free(t->conditions[i].wanted.list);
 	mem_free(t->conditions);
 	*t = (struct key_terms){.count = 0};
 }
@@ -22,12 +27,14 @@ key_terms_add(struct key_terms *t, const char *key, rk_index index)
 	t->conditions = mem_grow(t->conditions, &t->cap, t->count + 1,
 				 sizeof t->conditions[0]);
 	c = &t->conditions[t->count++];
-	*c = (struct key_condition){.index = index};
+	*c = (struct key_condition){.wanted.index = index};
 	memcpy(c->key, key, strlen(key) + 1);
 }
 
-bool
-key_tag_read(const char *text, rk_index *index)
+/* Read `*` or a single index. Clients may rely on `17` and `W/"17"` for `"17"`,
+ * also in If-Match: an index names exactly one entry. */
+static bool
+read_index(const char *text, rk_index *index)
 {
 	size_t len = strlen(text);
 
@@ -44,6 +51,36 @@ key_tag_read(const char *text, rk_index *index)
 		len -= 2;
 	}
 	return bytes_parse_u64(text, len, LIMIT_NUMBER, index);
+}
+
+enum rk_code
+key_tags_read(const struct inbound_request *r, const char *name,
+	      struct key_tags *tags, struct rk_error *err)
+{
+	const char *text = inbound_header(r, name);
+
+	if (!text || read_index(text, &tags->index))
+		return RK_OK;
+	if (!field_is_tag_list(text))
+		return error_set(
+			err, RK_USAGE,
+			"%s: %.40s: not * or a list of tags like \"17\"", name,
+			text);
+	*tags = (struct key_tags){.list = mem_strdup(text)};
+	return RK_OK;
+}
+
+bool
+key_tags_have(const struct key_tags *tags, rk_index index,
+	      enum field_comparison how)
+{
+	char tag[24];
+
+	if (!tags->list)
+		return tags->index == KEY_EXISTS ? index != 0
+						 : index == tags->index;
+	snprintf(tag, sizeof tag, "\"%" PRIu64 "\"", index);
+	return field_has_tag(tags->list, tag, how);
 }
 
 /* Read a line of `if`: `KEY=INDEX`, or `INDEX` alone. */
@@ -97,28 +134,32 @@ read_conditions(struct key_terms *t, const struct inbound_request *r,
 	return rc;
 }
 
-/* If-Match names the entry that must be there; If-None-Match: * wants none. */
+/* If-Match names the entries that may be there; If-None-Match: * wants none. */
 static enum rk_code
 read_headers(struct key_terms *t, const struct inbound_request *r,
 	     struct rk_error *err)
 {
 	const char *match = inbound_header(r, "If-Match");
 	const char *none = inbound_header(r, "If-None-Match");
-	rk_index index;
 
 	if ((match || none) && !t->key[0])
 		return error_set(err, RK_USAGE,
 				 "If-Match and If-None-Match are for one key");
-	if (match && !key_tag_read(match, &index))
-		return error_set(err, RK_USAGE,
-				 "If-Match: %.40s: not an index like \"17\"",
-				 match);
-	if (match)
-		key_terms_add(t, t->key, index);
-	if (none && strcmp(none, "*") != 0)
-		return error_set(err, RK_USAGE,
-				 "If-None-Match: %.40s: only * can be written",
-				 none);
+	if (match) {
+		key_terms_add(t, t->key, 0);
+		if (key_tags_read(r, "If-Match",
+				  &t->conditions[t->count - 1].wanted, err))
+			return err->code;
+	}
+	/* A list may go on in further header lines, and only the first one is
+	 * seen here. That makes If-Match stricter, but this condition weaker.
+	 */
+	if (none && strcmp(none, "*") != 0) {
+		error_set(err, RK_USAGE,
+			  "If-None-Match: %.40s: a write takes only *", none);
+		return error_hint(err, "If-Match names the entries that may be "
+				       "replaced");
+	}
 	if (none)
 		key_terms_add(t, t->key, 0);
 	return RK_OK;

@@ -6,11 +6,18 @@
 
 #include "base/key.h"
 #include "node/node.h"
+#include "wire/fields.h"
 
-/* The newest entry of the key has this index. */
+/* The entries that If-Match or If-None-Match names. */
+struct key_tags {
+	rk_index index; /* 0: no entry; or KEY_EXISTS. */
+	char *list;     /* Entity tags in place of `index`, or NULL. Owned. */
+};
+
+/* The newest entry of the key is among these. */
 struct key_condition {
 	char key[LIMIT_KEY_BYTES + 1];
-	rk_index index; /* 0: there is none. */
+	struct key_tags wanted;
 };
 #define KEY_EXISTS UINT64_MAX /* There is one, with any index. */
 
@@ -35,8 +42,15 @@ void key_terms_close(struct key_terms *t);
 /* Add a condition. */
 void key_terms_add(struct key_terms *t, const char *key, rk_index index);
 
-/* Read an entity tag, such as `"17"`: an index, or KEY_EXISTS for `*`. */
-bool key_tag_read(const char *text, rk_index *index);
+/* Read the header `name` into `tags`, which is unchanged if the request has no
+ * such header. The caller frees `tags->list`. RK_USAGE: it is malformed. */
+RK_CHECKED enum rk_code key_tags_read(const struct inbound_request *r,
+				      const char *name, struct key_tags *tags,
+				      struct rk_error *err);
+
+/* Whether `tags` names the entry `index`; 0 stands for no entry. */
+bool key_tags_have(const struct key_tags *tags, rk_index index,
+		   enum field_comparison how);
 
 /* Whether the request may write this key. If not, `err` says why. */
 RK_CHECKED enum rk_code key_terms_allow(const struct key_terms *t,

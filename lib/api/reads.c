@@ -50,8 +50,7 @@ struct read {
 	enum level level;
 	bool entry;       /* Only the data of the entry reader.next. */
 	bool follows;     /* After the table of keys, what changes. */
-	char *key;        /* Only its newest entry; NULL: see above... */
-	rk_index known;   /* ...if it is not this one; 0: none is known. */
+	char *key;        /* Only its newest entry; NULL: see above. */
 	uint64_t poll_ms; /* wait=; 0: none. */
 	uint64_t round;   /* Its round in confirm.c. */
 	rk_index index;   /* Answer when entries up to here are applied. */
@@ -59,6 +58,8 @@ struct read {
 	uint64_t mend_ms; /* The entries are damaged: try again then. */
 	/* When to give up, or to answer without new entries. */
 	uint64_t until_ms;
+	struct key_tags wanted; /* If-Match; without it, any entry. */
+	struct key_tags known;  /* If-None-Match; without it, no entry. */
 	struct read *next;
 };
 
@@ -71,6 +72,8 @@ read_free(struct read *read)
 {
 	log_reader_close(&read->reader);
 	mem_free(read->key);
+	mem_free(read->wanted.list);
+	mem_free(read->known.list);
 	mem_free(read);
 }
 
@@ -206,12 +209,12 @@ serve_range(struct node *n, struct read *read)
 
 /* Nothing has changed until now. */
 static void
-say_unchanged(struct node *n, struct read *read)
+say_unchanged(struct node *n, struct read *read, rk_index index)
 {
 	struct bytes none = {0};
 
 	say_level(n, read);
-	reply_add_tag(read->request, read->known);
+	reply_add_tag(read->request, index);
 	reply_send(n, read->request, 304, NULL, &none);
 }
 
@@ -222,11 +225,22 @@ serve_key(struct node *n, struct read *read)
 	struct slice key = {(const uint8_t *)read->key, strlen(read->key)};
 	struct inbound_request *r = read->request;
 	struct key_entry entry = {0};
+	bool is_known;
 
 	keys_find(key_table(n), key, &entry);
-	if (entry.index == read->known && read->poll_ms &&
-	    n->now_ms < read->until_ms && !n->ending.is_stopping &&
-	    !inbound_has_left(r)) {
+	/* If-Match comes first, and 404 before both (RFC 9110, 13.2). */
+	if (entry.index &&
+	    !key_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
+		say_level(n, read);
+		reply_add_tag(r, entry.index);
+		reply_problem(n, r, PROBLEM_CONDITION, NULL,
+			      "the newest entry of %s is %" PRIu64, read->key,
+			      entry.index);
+		return true;
+	}
+	is_known = key_tags_have(&read->known, entry.index, FIELD_WEAK);
+	if (is_known && read->poll_ms && n->now_ms < read->until_ms &&
+	    !n->ending.is_stopping && !inbound_has_left(r)) {
 		begin_poll(n, read);
 		return false;
 	}
@@ -235,8 +249,8 @@ serve_key(struct node *n, struct read *read)
 			      read->key);
 		return true;
 	}
-	if (entry.index == read->known) {
-		say_unchanged(n, read);
+	if (is_known) {
+		say_unchanged(n, read, entry.index);
 		return true;
 	}
 	read->reader.next = entry.at;
@@ -457,19 +471,6 @@ read_keys_handle(struct node *n, struct inbound_request *r)
 		read_free(read);
 }
 
-/* Read `If-None-Match: "17"`. */
-static bool
-parse_known(struct node *n, struct inbound_request *r, rk_index *known)
-{
-	const char *text = inbound_header(r, "If-None-Match");
-
-	if (!text || (key_tag_read(text, known) && *known != KEY_EXISTS))
-		return true;
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-		      "If-None-Match: %.40s: not an index like \"17\"", text);
-	return false;
-}
-
 void
 read_key_handle(struct node *n, struct inbound_request *r, const char *key)
 {
@@ -480,10 +481,12 @@ read_key_handle(struct node *n, struct inbound_request *r, const char *key)
 	read->entry = true;
 	read->reader.node = n;
 	read->key = mem_strdup(key);
-	if (key_check(key, strlen(key), &err))
+	read->wanted.index = KEY_EXISTS;
+	if (key_check(key, strlen(key), &err) ||
+	    key_tags_read(r, "If-Match", &read->wanted, &err) ||
+	    key_tags_read(r, "If-None-Match", &read->known, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	else if (parse_known(n, r, &read->known) &&
-		 level_parse(n, r, &read->level) &&
+	else if (level_parse(n, r, &read->level) &&
 		 parse_wait(n, r, KEY_POLL_MS, &read->poll_ms)) {
 		begin(n, read);
 		return;

@@ -225,6 +225,8 @@ serve(struct node *n, struct open_job *o)
 	uint64_t total = snapshot_source_bytes(o->source), from;
 	struct inbound_request *r = o->request;
 	const char *only = inbound_header(r, "If-Range");
+	const char *match = inbound_header(r, "If-Match");
+	const char *none = inbound_header(r, "If-None-Match");
 	char id[ID_TEXT], text[96];
 	enum fetch_range range;
 	struct fetch *f;
@@ -234,8 +236,13 @@ serve(struct node *n, struct open_job *o)
 	snprintf(text, sizeof text, "\"%s\"", id);
 	inbound_add_header(r, "ETag", text);
 	inbound_add_header(r, "Accept-Ranges", "bytes");
-	status = field_has_tag(inbound_header(r, "If-None-Match"), text) ? 304
-									 : 200;
+	if (match && !field_has_tag(match, text, FIELD_STRONG)) {
+		reply_problem(n, r, PROBLEM_CONDITION, NULL,
+			      "If-Match does not name snapshot %s", id);
+		snapshot_source_free(o->source);
+		return;
+	}
+	status = field_has_tag(none, text, FIELD_WEAK) ? 304 : 200;
 	range = fetch_parse_range(inbound_header(r, "Range"), total, &from);
 	if (status == 304 || inbound_method(r) == INBOUND_HEAD ||
 	    (only && strcmp(only, text) != 0)) {

@@ -179,18 +179,73 @@ field_choose_type(const char *accept, const char *const *types, size_t count)
 	return chosen;
 }
 
+/* Take the next part off a list of entity tags, which may have commas between
+ * their quotes. Empty parts are skipped (5.6.1.2). False at the end. */
+static bool
+next_tag(const char **list, struct slice *part)
+{
+	const char *start = *list + strspn(*list, ", \t");
+	const char *end = start;
+	bool is_quoted = false;
+
+	for (; *end != '\0' && (is_quoted || *end != ','); end++)
+		is_quoted ^= *end == '"';
+	*list = end;
+	while (end > start && (end[-1] == ' ' || end[-1] == '\t'))
+		end--;
+	*part = (struct slice){(const uint8_t *)start, (size_t)(end - start)};
+	return part->len > 0;
+}
+
+/* Cut `W/` off a tag; false if it is a strong one. */
+static bool
+cut_weak(struct slice *tag)
+{
+	if (tag->len <= 2 || memcmp(tag->data, "W/", 2) != 0)
+		return false;
+	tag->data += 2;
+	tag->len -= 2;
+	return true;
+}
+
+static bool
+is_opaque_tag(struct slice tag)
+{
+	size_t i;
+
+	if (tag.len < 2 || tag.data[0] != '"' || tag.data[tag.len - 1] != '"')
+		return false;
+	for (i = 1; i < tag.len - 1; i++) {
+		if (tag.data[i] <= ' ' || tag.data[i] == '"' ||
+		    tag.data[i] == 0x7f)
+			return false;
+	}
+	return true;
+}
+
 bool
-field_has_tag(const char *tags, const char *tag)
+field_is_tag_list(const char *value)
+{
+	struct slice part;
+	bool has_one = false;
+
+	while (next_tag(&value, &part)) {
+		cut_weak(&part);
+		if (!is_opaque_tag(part))
+			return false;
+		has_one = true;
+	}
+	return has_one;
+}
+
+bool
+field_has_tag(const char *tags, const char *tag, enum field_comparison how)
 {
 	struct slice part;
 
-	while (tags != NULL) {
-		tags = bytes_list_part(tags, &part);
-		/* If-None-Match ignores whether a tag is weak. */
-		if (part.len > 2 && memcmp(part.data, "W/", 2) == 0) {
-			part.data += 2;
-			part.len -= 2;
-		}
+	while (tags != NULL && next_tag(&tags, &part)) {
+		if (cut_weak(&part) && how == FIELD_STRONG)
+			continue;
 		if (part.len == strlen(tag) &&
 		    memcmp(part.data, tag, part.len) == 0)
 			return true;

@@ -18,8 +18,18 @@ bool field_is_ndjson(const char *value);
 size_t field_choose_type(const char *accept, const char *const *types,
 			 size_t count);
 
-/* Whether the list `tags` of If-None-Match (may be NULL) has `tag`, a strong
- * tag with its quotes. */
-bool field_has_tag(const char *tags, const char *tag);
+/* How entity tags are compared (8.8.3.2). */
+enum field_comparison {
+	FIELD_STRONG, /* A weak tag never matches: If-Match. */
+	FIELD_WEAK,   /* `W/` is ignored: If-None-Match. */
+};
+
+/* Whether `value` is a list of at least one entity tag (8.8.3). `*` is not. */
+bool field_is_tag_list(const char *value);
+
+/* Whether `tags` (may be NULL) is `*` or a list that has `tag`, a strong tag
+ * with its quotes. */
+bool field_has_tag(const char *tags, const char *tag,
+		   enum field_comparison how);
 
 #endif /* WIRE_FIELDS_H */

@@ -145,6 +145,8 @@ status_of() { # CURL-OPTION...
 		[[ "$output" == "HTTP/1.1 304 "*$'\r' ]]
 	done
 	[ "$(status_of -H 'If-None-Match: "x"' "$url/v1/snapshots/latest")" -eq 200 ]
+	[ "$(status_of -H 'If-Match: *' "$url/v1/snapshots/latest")" -eq 200 ]
+	[ "$(status_of -H 'If-Match: "x"' "$url/v1/snapshots/latest")" -eq 412 ]
 }
 
 @test "http: a long search shows the library's client that it goes on" {

@@ -102,6 +102,73 @@ header() { # NAME
 	done
 }
 
+@test "keys: reads and writes take lists of any entity tags" {
+	local url read write header
+	for url in "$one" "$two" "$three"; do
+		# The status of a read and of a write; @ is the newest entry.
+		while read -r read write header; do
+			put old "$url/a"
+			header=${header//@/$tag}
+			echo "$url: $header"
+			ask -H "$header" "$url/a"
+			[ "$code" -eq "$read" ]
+			[ "$code" -eq 400 ] || [ -n "$tag" ]
+			ask -I -H "$header" "$url/a"
+			[ "$code" -eq "$read" ]
+			ask -X PUT -d new -H "$header" "$url/a"
+			[ "$code" -eq "$write" ]
+			[ "$code" -eq 200 ] || [ "$(curl -sSf "$url/a")" = old ]
+		done <<-'EOF'
+			200 200 If-Match: "x,y", W/"1",, "@"
+			200 200 If-Match: *
+			200 200 If-Match: @
+			200 200 If-Match: W/"@"
+			412 412 If-Match: "x", W/"@"
+			412 412 If-Match: "0", "0@", "x,*,y"
+			412 412 If-Match: "18446744073709551615"
+			400 400 If-Match: "@", *
+			400 400 If-Match: "@" "x"
+			400 400 If-Match: ,
+			304 412 If-None-Match: *
+			304 400 If-None-Match: "x", W/"@"
+			304 400 If-None-Match: @
+			200 400 If-None-Match: "1", "x,*,y"
+			400 400 If-None-Match: "x
+		EOF
+	done
+	ask -X DELETE -H 'If-Match: "x", "y"' "$two/a"
+	[ "$code" -eq 412 ]
+	ask -X DELETE -H "If-Match: \"x\", \"$tag\"" "$two/a"
+	[ "$code" -eq 200 ]
+	for header in 'If-Match: "x"' 'If-None-Match: *'; do
+		ask -H "$header" "$two/a"
+		[ "$code" -eq 404 ]
+	done
+	ask -X PUT -d new -H 'If-Match: "x"' "$two/a"
+	[ "$code $tag" = '412 0' ]
+	put new "$two/a" -H 'If-Match: "x", "0"'
+}
+
+@test "keys: a reader waits while its list of tags has the newest entry" {
+	local header took
+	put 1 "$one/a"
+	for header in '*' "\"x\", W/\"$tag\""; do
+		took=$(curl -sS -H "If-None-Match: $header" \
+			-w '%{http_code} %{time_total}' "$two/a?wait=1s")
+		[[ $took == '304 '[1-9]* || $took == '304 0.9'* ]]
+	done
+	[ "$(curl -sS -m 20 -H 'If-None-Match: "x"' "$two/a?wait=30s")" = 1 ]
+	curl -sS -m 20 -H 'If-None-Match: *' "$two/a?wait=30s" >gone 3>&- &
+	took=$!
+	curl -sS -m 20 -H "If-None-Match: $header" "$two/a?wait=30s" >changed 3>&- &
+	put 2 "$one/a"
+	wait "$!"
+	[ "$(cat changed)" = 2 ]
+	ask -X DELETE "$one/a"
+	wait "$took"
+	[ "$(jq -r .status gone)" -eq 404 ]
+}
+
 @test "keys: of many who want to be the first, one is" {
 	local i
 	for i in {1..30}; do
@@ -408,6 +475,14 @@ b 3600000' ]
 }
 
 @test "keys: a condition at the wrong path is refused, not ignored" {
+	local id
+	for id in 1 2 3; do
+		ask -d x -H 'If-Match: "1"' "$(url_of "$id")/v1/log"
+		[ "$code" -eq 400 ]
+		ask -X DELETE -H 'If-None-Match: *' "$(url_of "$id")/v1/members/3"
+		[ "$code" -eq 400 ]
+	done
+	[ -z "$(raft-dump --raw)" ]
 	run -0 curl -sS -w '%{http_code}' -d x \
 		"${RAFT_ENDPOINTS%%,*}/v1/log?if=a=1"
 	[[ $output == *"POST /v1/keys takes the same body"*400 ]]

@@ -90,15 +90,47 @@ tag_is_found_in_a_list(void **state)
 	static const char tag[] = "\"7-1\"";
 
 	(void)state;
-	assert_true(field_has_tag("\"7-1\"", tag));
-	assert_true(field_has_tag("W/\"7-1\"", tag));
-	assert_true(field_has_tag("\"6-1\", W/\"7-1\"", tag));
-	assert_true(field_has_tag("*", tag));
-	assert_false(field_has_tag(NULL, tag));
-	assert_false(field_has_tag("", tag));
-	assert_false(field_has_tag("7-1", tag));
-	assert_false(field_has_tag("\"7-11\", \"17-1\"", tag));
-	assert_false(field_has_tag("W/", tag));
+	assert_true(field_has_tag("\"7-1\"", tag, FIELD_WEAK));
+	assert_true(field_has_tag("W/\"7-1\"", tag, FIELD_WEAK));
+	assert_true(field_has_tag("\"6-1\", W/\"7-1\"", tag, FIELD_WEAK));
+	assert_true(field_has_tag("*", tag, FIELD_WEAK));
+	assert_false(field_has_tag(NULL, tag, FIELD_WEAK));
+	assert_false(field_has_tag("", tag, FIELD_WEAK));
+	assert_false(field_has_tag("7-1", tag, FIELD_WEAK));
+	assert_false(field_has_tag("\"7-11\", \"17-1\"", tag, FIELD_WEAK));
+	assert_false(field_has_tag("W/", tag, FIELD_WEAK));
+	assert_false(field_has_tag("\"a,*,b\"", tag, FIELD_WEAK));
+	assert_true(field_has_tag(",\"a,b\" ,,\t\"7-1\" ", tag, FIELD_WEAK));
+}
+
+static void
+weak_tag_never_matches_strongly(void **state)
+{
+	(void)state;
+	assert_false(field_has_tag("W/\"7\"", "\"7\"", FIELD_STRONG));
+	assert_true(field_has_tag("W/\"7\", \"7\"", "\"7\"", FIELD_STRONG));
+	assert_true(field_has_tag("*", "\"7\"", FIELD_STRONG));
+}
+
+static void
+tag_list_has_only_quoted_tags(void **state)
+{
+	static const char *const good[] = {
+		"\"\"",          "W/\"a\"",
+		"\"a,b\",\"*\"", ", \"1\" ,,\tW/\"2\",",
+		"\"\\\"",        "\"\xc3\xa9\""};
+	static const char *const bad[] = {
+		"",        " , ",     "*",          "\"1\", *",    "1, 2",
+		"\"",      "\"1",     "\"1\", \"2", "\"1\" \"2\"", "\"1\"\"2\"",
+		"\"1\"x",  "w/\"1\"", "W/",         "W/ \"1\"",    "W/W/\"1\"",
+		"\"a b\"", "\"\x7f\""};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(good); i++)
+		assert_true(field_is_tag_list(good[i]));
+	for (i = 0; i < LEN(bad); i++)
+		assert_false(field_is_tag_list(bad[i]));
 }
 
 int
@@ -108,6 +140,8 @@ main(void)
 		cmocka_unit_test(json_lines_have_several_names),
 		cmocka_unit_test(accept_chooses_what_the_client_likes_best),
 		cmocka_unit_test(tag_is_found_in_a_list),
+		cmocka_unit_test(weak_tag_never_matches_strongly),
+		cmocka_unit_test(tag_list_has_only_quoted_tags),
 	};
 
 	return unit_run("fields", tests, LEN(tests));
