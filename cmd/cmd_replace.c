@@ -22,6 +22,13 @@
 /* If the lost member led, the others need some time to elect another. */
 #define ELECTION_LOOKS (TIMEOUT_MS / LOOK_MS)
 
+/* What the looks at the cluster have shown. */
+struct watch {
+	rk_term term;      /* Of the last look... */
+	uint64_t since_ms; /* ...and when it was first seen. */
+	bool is_heard; /* The leader may have heard the member a moment ago. */
+};
+
 /* Whether the directory has a member already: then this was done before. */
 static bool
 has_member(const char *dir)
@@ -34,10 +41,9 @@ has_member(const char *dir)
 }
 
 /* RK_REJECTED if the member answers, here or to the leader; RK_ABSENT if there
- * is none; RK_NO_LEADER if the leader does not answer, as nobody else knows.
- * `*is_heard`: the leader has heard the member a moment ago. */
+ * is none; RK_NO_LEADER if the leader does not answer, as nobody else knows. */
 static enum rk_code
-look_at(struct rk_client *client, rk_id id, bool *is_heard,
+look_at(struct rk_client *client, rk_id id, struct watch *w,
 	struct rk_error *err)
 {
 	struct rk_cluster_status *status;
@@ -46,9 +52,10 @@ look_at(struct rk_client *client, rk_id id, bool *is_heard,
 	enum rk_code rc = RK_OK;
 	size_t i;
 
-	*is_heard = false;
 	if (rk_client_status(client, &status, err))
 		return err->code;
+	if (status->term != w->term)
+		*w = (struct watch){status->term, cmd_now_ms(), false};
 	for (i = 0; i < status->count; i++) {
 		if (status->members[i].id == id)
 			m = &status->members[i];
@@ -68,8 +75,10 @@ look_at(struct rk_client *client, rk_id id, bool *is_heard,
 			       "--replace: the leader does not answer here, so "
 			       "whether member %" PRIu64 " is up is not known",
 			       id);
-	else if (m->has_stream && m->stream.contact_ms_ago < SILENT_MS)
-		*is_heard = true;
+	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
+		w->is_heard = m->stream.contact_ms_ago < SILENT_MS;
+	else /* A new leader has not heard anybody yet. */
+		w->is_heard = cmd_now_ms() < w->since_ms + SILENT_MS;
 	rk_cluster_status_free(status);
 	return rc;
 }
@@ -78,17 +87,17 @@ static enum rk_code
 check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 {
 	const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
+	struct watch w = {.since_ms = cmd_now_ms()};
 	enum rk_code rc;
-	bool is_heard;
 	int looks;
 
-	rc = look_at(client, id, &is_heard, err);
+	rc = look_at(client, id, &w, err);
 	for (looks = 1; rc == RK_NO_LEADER && looks < ELECTION_LOOKS; looks++) {
 		nanosleep(&pause, NULL);
-		rc = look_at(client, id, &is_heard, err);
+		rc = look_at(client, id, &w, err);
 	}
 	/* It may have been stopped a moment ago. */
-	for (looks = 1; rc == RK_OK && is_heard; looks++) {
+	for (looks = 1; rc == RK_OK && w.is_heard; looks++) {
 		if (looks == LOOKS)
 			return cmd_error(err, RK_REJECTED, "stop it first",
 					 "--replace: member %" PRIu64
@@ -96,7 +105,7 @@ check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 					 "this machine does not",
 					 id);
 		nanosleep(&pause, NULL);
-		rc = look_at(client, id, &is_heard, err);
+		rc = look_at(client, id, &w, err);
 	}
 	return rc;
 }

@@ -36,6 +36,20 @@ teardown() {
 	wait_for grep 'member 3 is removed' 4.trace
 }
 
+@test "dead: a member that a new leader has not heard yet gets two seconds" {
+	local began
+	# shellcheck disable=SC2086 # Several options.
+	cluster_start 3 $STEADY
+	wait_for raft-member transfer 1
+	raft-cluster kill 3
+	wait_for raft-member transfer 2
+	RAFT_ENDPOINTS=$(url_of 2)
+	began=$(date +%s%3N)
+	join 4 --replace=3
+	wait_for grep 'member 3 is removed' 4.trace
+	[ $(($(date +%s%3N) - began)) -ge 2000 ]
+}
+
 @test "dead: one command replaces a lost member" {
 	cluster_start 3
 	seq 100 >lines
