@@ -79,11 +79,23 @@ is_given(const char *text)
 }
 
 bool
-cmd_wants_tls(const struct rk_tls *tls)
+cmd_is_encrypted(const struct rk_tls *tls)
 {
 	return is_given(tls->dir) || is_given(tls->cacert) ||
 	       is_given(tls->cert) || is_given(tls->key) ||
 	       is_given(tls->token_file);
+}
+
+const char *
+cmd_url(const struct cmd *c, const char *address, char url[CMD_URL_BYTES])
+{
+	const char *given = c->client.endpoints;
+
+	if (!cmd_is_encrypted(&c->tls) || strncmp(address, "http://", 7) != 0 ||
+	    (given != NULL && strstr(given, "http://") != NULL))
+		return address;
+	snprintf(url, CMD_URL_BYTES, "https://%s", address + 7);
+	return url;
 }
 
 enum rk_code
@@ -91,7 +103,7 @@ cmd_open_client(const struct rk_client_options *options,
 		const struct rk_tls *tls, struct rk_client **client,
 		struct rk_error *err)
 {
-	return cmd_wants_tls(tls)
+	return cmd_is_encrypted(tls)
 		       ? rk_client_open_tls(options, tls, client, err)
 		       : rk_client_open(options, client, err);
 }

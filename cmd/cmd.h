@@ -111,10 +111,18 @@ enum rk_code cmd_extract(const struct cmd *c, const char *file,
 enum rk_code cmd_restore(struct cmd *c, char *const *files,
 			 const struct rk_restore *what, struct rk_error *err);
 
-/* Whether `tls` has anything. */
-bool cmd_wants_tls(const struct rk_tls *tls);
+/* Whether `tls` has anything, so that a client speaks TLS. */
+bool cmd_is_encrypted(const struct rk_tls *tls);
 
-/* Open a client, which speaks TLS if cmd_wants_tls(). */
+/* The URL by which this program reaches a member. The cluster records every
+ * `address` with http://. It stays so if the endpoints are written with
+ * http://: scripts that do that replace the scheme themselves. Returns
+ * `address` or `url`. */
+#define CMD_URL_BYTES 257
+const char *cmd_url(const struct cmd *c, const char *address,
+		    char url[CMD_URL_BYTES]);
+
+/* Open a client, which speaks TLS if `tls` has anything. */
 RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 					const struct rk_tls *tls,
 					struct rk_client **client,
@@ -202,7 +210,7 @@ void cmd_format_size(char text[64], uint64_t bytes, const char *gap);
  * columns from INFLIGHT to LASTS), a JSON object for each member, or the
  * verdict on one line. */
 void cmd_print_table(const struct rk_cluster_status *s, bool is_full);
-void cmd_print_members(const struct rk_cluster_status *s);
+void cmd_print_members(const struct cmd *c, const struct rk_cluster_status *s);
 void cmd_print_verdict(const struct rk_cluster_status *s);
 
 /* The state of the leader's stream to the member; for a snapshot also how much

@@ -32,11 +32,13 @@ print_row(const struct rk_member_status *m)
 }
 
 static void
-print_json(const struct rk_member_status *m)
+print_json(const struct cmd *c, const struct rk_member_status *m)
 {
+	char url[CMD_URL_BYTES];
+
 	printf("{\"id\":%" PRIu64 ",\"kind\":\"%s\",\"address\":", m->id,
 	       kind_of(m));
-	cmd_print_json_text(stdout, m->address);
+	cmd_print_json_text(stdout, cmd_url(c, m->address, url));
 	printf(",\"reachable\":%s,\"role\":", m->reachable ? "true" : "false");
 	if (m->reachable)
 		cmd_print_json_text(stdout, m->role);
@@ -49,11 +51,11 @@ print_json(const struct rk_member_status *m)
 }
 
 void
-cmd_print_member_rows(const struct rk_cluster_status *s, bool json)
+cmd_print_member_rows(const struct cmd *c, const struct rk_cluster_status *s)
 {
 	size_t voters = 0, up = 0, i;
 
-	if (!json)
+	if (!c->json)
 		printf("%-4s %-8s %-9s %-24s %-12s %6s %s\n", "ID", "KIND",
 		       "ROLE", "ADDR", "STREAM", "LAG", "ERROR");
 	for (i = 0; i < s->count; i++) {
@@ -64,12 +66,12 @@ cmd_print_member_rows(const struct rk_cluster_status *s, bool json)
 			continue;
 		voters += m->voter;
 		up += m->voter && m->reachable;
-		if (json)
-			print_json(m);
+		if (c->json)
+			print_json(c, m);
 		else
 			print_row(m);
 	}
-	if (!json)
+	if (!c->json)
 		printf("quorum %zu of %zu, %zu up\n", voters / 2 + 1, voters,
 		       up);
 }

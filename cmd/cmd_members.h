@@ -6,7 +6,8 @@
 #include "cmd.h"
 
 /* Print a row for each member, and the quorum; or a JSON object for each. */
-void cmd_print_member_rows(const struct rk_cluster_status *s, bool json);
+void cmd_print_member_rows(const struct cmd *c,
+			   const struct rk_cluster_status *s);
 
 /* Invite a member, and print the invitation. */
 RK_CHECKED enum rk_code cmd_invite(struct rk_client *client, rk_id id,

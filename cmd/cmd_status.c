@@ -142,13 +142,14 @@ cmd_print_table(const struct rk_cluster_status *s, bool is_full)
 }
 
 void
-cmd_print_members(const struct rk_cluster_status *s)
+cmd_print_members(const struct cmd *c, const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m;
+	char url[CMD_URL_BYTES];
 
 	for (m = s->members; m < s->members + s->count; m++) {
 		printf("{\"id\":%" PRIu64 ",\"address\":", m->id);
-		cmd_print_json_text(stdout, m->address);
+		cmd_print_json_text(stdout, cmd_url(c, m->address, url));
 		printf(",\"voter\":%s,\"reachable\":%s,\"error\":",
 		       m->voter ? "true" : "false",
 		       m->reachable ? "true" : "false");

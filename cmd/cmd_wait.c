@@ -41,6 +41,7 @@ cmd_wait(const struct cmd *c, struct rk_client *client,
 	uint64_t end_ms = cmd_now_ms() + c->client.timeout_ms;
 	struct rk_cluster_status *s;
 	char state[300];
+	char url[CMD_URL_BYTES];
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -65,7 +66,7 @@ cmd_wait(const struct cmd *c, struct rk_client *client,
 		cmd_nap(PAUSE_MS);
 	}
 	if (names_leader)
-		puts(s->leader_url);
+		puts(cmd_url(c, s->leader_url, url));
 	rk_cluster_status_free(s);
 	return RK_OK;
 }

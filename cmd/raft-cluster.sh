@@ -206,14 +206,14 @@ print_exports() {
 }
 
 pick() { # WHO; sets $who.
-	who=''
+	who='' leader=''
 	case $1 in
 	leader | follower) leader=$(raft-status --leader) ;;
 	esac
 	while read -r id url; do
-		case $1:$url in
-		all:* | "$id":* | leader:"${leader-}") who="$who $id" ;;
-		follower:"${leader-}") ;;
+		case $1:${url#*://} in
+		all:* | "$id":* | leader:"${leader#*://}") who="$who $id" ;;
+		follower:"${leader#*://}") ;;
 		follower:*)
 			gone 0 "$id" || {
 				who=$id

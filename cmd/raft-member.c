@@ -38,7 +38,7 @@ list(void *program, char **args, struct rk_error *err)
 	rc = rk_client_status(m->client, &s, err);
 	if (rc != RK_OK)
 		return rc;
-	cmd_print_member_rows(s, m->cmd.json);
+	cmd_print_member_rows(&m->cmd, s);
 	rk_cluster_status_free(s);
 	return RK_OK;
 }
@@ -187,6 +187,18 @@ static const struct cmd_spec spec = {
 		    "  raft-member transfer 2\n",
 };
 
+/* Accept the URLs that `list` prints: the cluster records them with http://. */
+static void
+drop_https(char **args)
+{
+	char *at;
+
+	for (; *args != NULL; args++) {
+		while ((at = strstr(*args, "https://")) != NULL)
+			memmove(at + 4, at + 5, strlen(at + 5) + 1);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -204,6 +216,8 @@ main(int argc, char **argv)
 							: RK_MEMBER_LEARNER;
 	}
 	command = cmd_command(&m.cmd, argc, argv);
+	if (cmd_is_encrypted(&m.cmd.tls))
+		drop_https(argv + optind);
 	m.client = cmd_client(&m.cmd);
 	/* If the user interrupts a change, still say whether it was made. */
 	if (command->run != list && !m.dry_run)

@@ -73,7 +73,7 @@ show(struct status *st)
 	if (st->watch_ms > 0 && cmd_can_erase(STDOUT_FILENO))
 		printf("\033[H\033[J");
 	if (st->cmd.json) {
-		cmd_print_members(s);
+		cmd_print_members(&st->cmd, s);
 	} else {
 		cmd_print_table(s, st->cmd.verbose);
 		cmd_print_verdict(s);

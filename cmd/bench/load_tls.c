@@ -141,7 +141,7 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	struct load_tls *t;
 
 	*tls = NULL;
-	if (!cmd_wants_tls(files))
+	if (!cmd_is_encrypted(files))
 		return RK_OK;
 	t = bench_alloc(1, sizeof *t);
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||

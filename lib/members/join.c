@@ -257,13 +257,16 @@ join_begin(struct node *n, const struct rk_member *member,
 	   char cluster[17], struct rk_error *err)
 {
 	struct identity identity = {.node = 0};
+	const char *address = member->join;
 	struct membership m;
 	enum rk_code rc;
 	bool is_new;
 
 	n->join = mem_alloc(1, sizeof *n->join);
 	n->join->known = LIMIT_NUMBER;
-	if (!url_complete(member->join, strlen(member->join), n->join->url) ||
+	if (n->trust && strncmp(address, "https://", 8) == 0)
+		address += 8;
+	if (!url_complete(address, strlen(address), n->join->url) ||
 	    !url_is_valid(n->join->url))
 		return error_set(err, RK_USAGE,
 				 "--join: %.100s is not an address like "

@@ -157,7 +157,7 @@ lock_ports() {
 leader_id() {
 	local url
 	url=$(raft-status --leader) || return
-	sed -n "s|^\([0-9]*\) $url\$|\1|p" "$RAFT_CLUSTER_DIR/members"
+	sed -n "s|^\([0-9]*\) http://${url#*://}\$|\1|p" "$RAFT_CLUSTER_DIR/members"
 }
 
 # Whether every member has applied exactly the lines of FILE, in its order.

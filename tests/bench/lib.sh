@@ -16,7 +16,7 @@ pid_of() { # ID
 }
 leader() {
 	url=$(raft-status --leader -t 60s)
-	sed -n "s|^\([0-9]*\) $url\$|\1|p" "$RAFT_CLUSTER_DIR/members"
+	sed -n "s|^\([0-9]*\) http://${url#*://}\$|\1|p" "$RAFT_CLUSTER_DIR/members"
 }
 follower() {
 	id=$(leader)
