@@ -1,7 +1,7 @@
 /* outbound.c - the HTTP client: start, run and end calls.
  *
  * Each lane has its own curl multi handle, and so its own pool of connections.
- * One epoll descriptor watches the sockets of all lanes; an event has the
+ * One poller watches the sockets of all lanes; an event has the
  * lane's place and the socket. */
 
 #include "wire/outbound.h"
@@ -11,12 +11,12 @@
 #include <limits.h>
 #include <poll.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/poller.h"
 #include "wire/outbound_link.h"
 
 #define NEVER UINT64_MAX
@@ -30,8 +30,6 @@
 /* CURLMOPT_QUICK_EXIT, which headers before version 8.20 do not have. */
 #define QUICK_EXIT ((CURLMoption)21)
 
-#define EVENTS_AT_ONCE 64
-
 struct outbound_lane {
 	struct outbound *out;
 	size_t at; /* Place in out->lanes. */
@@ -44,7 +42,7 @@ struct outbound_lane {
 };
 
 struct outbound {
-	int epoll_fd;
+	int poller;
 	struct outbound_lane **lanes;
 	size_t lane_count;
 	size_t lane_cap;
@@ -66,9 +64,9 @@ is_connected(CURL *easy)
 	return c != NULL && c->was_sent;
 }
 
-/* epoll cannot watch the socket of `easy`. Only note that here; outbound_run()
- * ends the call later. If this callback returned an error, libcurl would end
- * all transfers of the lane. */
+/* The poller cannot watch the socket of `easy`. Only note that here;
+ * outbound_run() ends the call later. If this callback returned an error,
+ * libcurl would end all transfers of the lane. */
 static void
 note_unwatched(struct outbound_lane *lane, CURL *easy)
 {
@@ -83,32 +81,32 @@ note_unwatched(struct outbound_lane *lane, CURL *easy)
 }
 
 /* libcurl calls this to have a socket watched. `known` is not NULL if the
- * socket is already in the epoll set. */
+ * socket is watched already. */
 static int
 on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 {
 	struct outbound_lane *lane = user;
-	struct epoll_event ev = {.data.u64 = (uint64_t)lane->at << 32 |
-					     (uint32_t)fd};
-	int how = known != NULL ? EPOLL_CTL_MOD : EPOLL_CTL_ADD;
-	int rc;
+	const uint64_t tag = (uint64_t)lane->at << 32 | (uint32_t)fd;
+	const int poller = lane->out->poller;
+	unsigned wanted = 0;
+	bool ok;
 
 	if (what == CURL_POLL_REMOVE) {
 		lane->out->has_left_address |= !is_connected(easy);
-		epoll_ctl(lane->out->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
+		poller_remove(poller, fd);
 		curl_multi_assign(lane->multi, fd, NULL);
 		return 0;
 	}
 	if (what == CURL_POLL_IN)
 		outbound_link_listens(&lane->links, easy);
 	if (what != CURL_POLL_OUT)
-		ev.events |= EPOLLIN;
+		wanted |= POLLER_IN;
 	if (what != CURL_POLL_IN)
-		ev.events |= EPOLLOUT;
-	rc = epoll_ctl(lane->out->epoll_fd, how, fd, &ev);
-	if (rc < 0 && errno == EEXIST)
-		rc = epoll_ctl(lane->out->epoll_fd, EPOLL_CTL_MOD, fd, &ev);
-	if (rc < 0)
+		wanted |= POLLER_OUT;
+	ok = known == NULL && poller_add(poller, fd, wanted, tag);
+	if (!ok && (known != NULL || errno == EEXIST))
+		ok = poller_change(poller, fd, wanted, tag);
+	if (!ok)
 		note_unwatched(lane, easy);
 	else if (known == NULL)
 		curl_multi_assign(lane->multi, fd, lane);
@@ -141,7 +139,7 @@ lane_new(struct outbound *out, unsigned number)
 		.multi = m,
 		.due_ms = NEVER,
 		.links = {.multi = m,
-			  .epoll_fd = out->epoll_fd,
+			  .poller = out->poller,
 			  .names = &out->names,
 			  .tls = &out->tls,
 			  .mark = (uint64_t)out->lane_count << 32}};
@@ -283,7 +281,7 @@ finish_ended(struct outbound_lane *lane)
 	}
 }
 
-/* End calls whose sockets epoll cannot watch. */
+/* End calls whose sockets the poller cannot watch. */
 static void
 finish_unwatched(struct outbound *out)
 {
@@ -338,9 +336,9 @@ outbound_open(struct outbound **out, struct rk_error *err)
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return error_set(err, RK_FAILED, "initialise libcurl");
 	o = mem_alloc(1, sizeof *o);
-	o->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
-	if (o->epoll_fd < 0) {
-		error_set(err, RK_FAILED, "epoll_create1: %s", strerror(errno));
+	o->poller = poller_open();
+	if (o->poller < 0) {
+		error_set(err, RK_FAILED, "open a poller: %s", strerror(errno));
 		mem_free(o);
 		curl_global_cleanup();
 		return err->code;
@@ -364,7 +362,7 @@ outbound_close(struct outbound *out)
 	outbound_tls_close(&out->tls);
 	for (i = 0; i < out->lane_count; i++)
 		lane_free(out->lanes[i]);
-	close(out->epoll_fd);
+	close(out->poller);
 	mem_free(out->lanes);
 	mem_free(out);
 	curl_global_cleanup();
@@ -428,7 +426,7 @@ outbound_use_pin(struct outbound *out, const char *pin)
 int
 outbound_fd(const struct outbound *out)
 {
-	return out->epoll_fd;
+	return out->poller;
 }
 
 int
@@ -459,20 +457,20 @@ outbound_timeout_ms(struct outbound *out)
 }
 
 static void
-on_event(struct outbound *out, const struct epoll_event *ev)
+on_event(struct outbound *out, const struct poller_event *ev)
 {
-	struct outbound_lane *lane = out->lanes[ev->data.u64 >> 32];
-	int fd = (int)(uint32_t)ev->data.u64;
+	struct outbound_lane *lane = out->lanes[ev->tag >> 32];
+	int fd = (int)(uint32_t)ev->tag;
 	int what = 0;
 	int running;
 
-	if (outbound_link_event(&lane->links, fd, ev->events))
+	if (outbound_link_event(&lane->links, fd, ev->what))
 		return;
-	if (ev->events & (EPOLLIN | EPOLLHUP))
+	if (ev->what & (POLLER_IN | POLLER_HUNG))
 		what |= CURL_CSELECT_IN;
-	if (ev->events & EPOLLOUT)
+	if (ev->what & POLLER_OUT)
 		what |= CURL_CSELECT_OUT;
-	if (ev->events & EPOLLERR)
+	if (ev->what & POLLER_ERROR)
 		what |= CURL_CSELECT_ERR;
 	curl_multi_socket_action(lane->multi, fd, what, &running);
 }
@@ -502,14 +500,14 @@ go_on_connecting(struct outbound *out)
 void
 outbound_run(struct outbound *out)
 {
-	struct epoll_event events[EVENTS_AT_ONCE];
+	struct poller_event events[POLLER_EVENTS];
 	uint64_t now_ms;
 	int running;
 	int count;
 	size_t i;
 	int j;
 
-	count = epoll_wait(out->epoll_fd, events, EVENTS_AT_ONCE, 0);
+	count = poller_wait(out->poller, events, POLLER_EVENTS, 0);
 	for (j = 0; j < count; j++)
 		on_event(out, &events[j]);
 	now_ms = clock_now_ms();
@@ -531,7 +529,7 @@ outbound_run(struct outbound *out)
 void
 outbound_wait(struct outbound *out, int timeout_ms)
 {
-	struct pollfd p = {.fd = out->epoll_fd, .events = POLLIN};
+	struct pollfd p = {.fd = out->poller, .events = POLLIN};
 	int due_ms = outbound_timeout_ms(out);
 
 	if (due_ms >= 0 && (timeout_ms < 0 || due_ms < timeout_ms))

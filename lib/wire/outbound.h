@@ -1,6 +1,6 @@
 /* outbound.h - the HTTP client. Only this part uses libcurl.
  *
- * It has no thread: the caller's loop watches its epoll descriptor and runs it;
+ * It has no thread: the caller's loop watches its descriptor and runs it;
  * a caller without a loop uses outbound_wait(). It uses only http, without
  * proxies, redirects, .netrc or Expect. Connections are kept for later calls.
  * Each lane has its own connections, so that for example a heartbeat does not

@@ -29,7 +29,7 @@ struct outbound_lane;
 #define OUTBOUND_LOST     "lost connection"
 #define OUTBOUND_TOO_LONG "the reply is too long"
 
-/* epoll(7) accepts no more descriptors. */
+/* The poller accepts no more descriptors. */
 #define OUTBOUND_UNWATCHED "the system cannot wait for the connection"
 
 struct outbound_call {
@@ -56,7 +56,7 @@ struct outbound_call {
 	bool stopped;      /* `data` returned false. */
 	bool too_long;     /* The reply went over max_reply_bytes. */
 	bool is_astray;    /* The host may have another address by now. */
-	bool is_unwatched; /* epoll cannot watch its socket. */
+	bool is_unwatched; /* The poller cannot watch its socket. */
 	char why[CURL_ERROR_SIZE];
 	/* From here to `result` the fields are only for calls to members. */
 	/* NULL: the call waits for a link, or has ended. */

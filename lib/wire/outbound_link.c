@@ -37,10 +37,10 @@
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/epoll.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/poller.h"
 
 /* The most to read at once. Replies of members are shorter. */
 #define PIECE_BYTES 4096
@@ -82,7 +82,7 @@ struct outbound_link {
 	bool is_kept;      /* A reply has come on this connection before. */
 	/* The socket does not take the rest of the request yet. */
 	bool is_stuck;
-	bool is_unwatched; /* epoll cannot watch its socket. */
+	bool is_unwatched; /* The poller cannot watch its socket. */
 	size_t sent;       /* Bytes of the request that were sent. */
 	struct bytes in;   /* The reply so far. */
 	char why[CURL_ERROR_SIZE];
@@ -99,7 +99,7 @@ link_close(struct outbound_link *l)
 		at = &(*at)->next;
 	*at = l->next;
 	if (l->fd >= 0)
-		epoll_ctl(l->links->epoll_fd, EPOLL_CTL_DEL, l->fd, NULL);
+		poller_remove(l->links->poller, l->fd);
 	curl_multi_remove_handle(l->links->multi, l->easy);
 	curl_easy_cleanup(l->easy);
 	curl_slist_free_all(l->to);
@@ -182,13 +182,12 @@ end(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 static void fail(struct outbound_link *l, const char *why);
 
 static bool
-watch(struct outbound_link *l, int how)
+watch(struct outbound_link *l, bool is_new)
 {
-	struct epoll_event ev = {.events = EPOLLIN |
-					   (l->is_stuck ? EPOLLOUT : 0U),
-				 .data.u64 = l->links->mark | (uint32_t)l->fd};
-
-	return epoll_ctl(l->links->epoll_fd, how, l->fd, &ev) == 0;
+	return (is_new ? poller_add : poller_change)(
+		l->links->poller, l->fd,
+		POLLER_IN | (l->is_stuck ? POLLER_OUT : 0U),
+		l->links->mark | (uint32_t)l->fd);
 }
 
 /* Send as much of the request as the socket takes now. */
@@ -211,7 +210,7 @@ send_some(struct outbound_link *l)
 	/* If the server takes no more, it may have answered already:
 	 * receive_some() reads that first. */
 	l->is_stuck = rc != CURLE_OK;
-	if (l->is_stuck != was_stuck && !watch(l, EPOLL_CTL_MOD))
+	if (l->is_stuck != was_stuck && !watch(l, false))
 		fail(l, OUTBOUND_LOST);
 }
 
@@ -492,7 +491,7 @@ outbound_link_event(struct outbound_links *links, int fd, uint32_t events)
 		l = l->next;
 	if (l == NULL)
 		return false;
-	if (l->is_stuck && !(events & EPOLLIN))
+	if (l->is_stuck && !(events & POLLER_IN))
 		send_some(l);
 	else
 		receive_some(l);
@@ -532,7 +531,7 @@ outbound_link_made(struct outbound_links *links, CURL *easy, CURLcode result)
 	if (result == CURLE_OK)
 		curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &fd);
 	l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
-	if (l->fd >= 0 && watch(l, EPOLL_CTL_ADD)) {
+	if (l->fd >= 0 && watch(l, true)) {
 		if (l->call != NULL)
 			send_some(l);
 		return true;

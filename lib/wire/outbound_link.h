@@ -14,10 +14,10 @@
 
 struct outbound_link;
 
-/* The links of one lane. `multi` and `epoll_fd` belong to the lane. */
+/* The links of one lane. `multi` and `poller` belong to the lane. */
 struct outbound_links {
 	CURLM *multi;
-	int epoll_fd;
+	int poller;
 	/* The lane's place in the upper half of an event's data. */
 	uint64_t mark;
 	const struct outbound_names *names;
@@ -64,8 +64,8 @@ bool outbound_link_made(struct outbound_links *links, CURL *easy,
 /* libcurl waits for the host of `easy`, which may be for a link, to speak. */
 void outbound_link_listens(struct outbound_links *links, CURL *easy);
 
-/* epoll cannot watch the socket of `easy` while it connects; false if it is not
- * for a link. outbound_links_end_unwatched() ends the link and its call
+/* The poller cannot watch the socket of `easy` while it connects; false if it
+ * is not for a link. outbound_links_end_unwatched() ends the link and its call
  * later. */
 bool outbound_link_unwatched(struct outbound_links *links, CURL *easy);
 void outbound_links_end_unwatched(struct outbound_links *links);

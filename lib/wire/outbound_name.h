@@ -48,8 +48,8 @@ void outbound_name_doubt(struct outbound_names *names, const char *url,
 bool outbound_name_found(struct outbound_names *names, CURL *easy,
 			 CURLcode result);
 
-/* epoll cannot watch the socket of `easy`: outbound_names_end_unwatched() ends
- * the look-up later. */
+/* The poller cannot watch the socket of `easy`: outbound_names_end_unwatched()
+ * ends the look-up later. */
 void outbound_name_unwatched(struct outbound_names *names, const CURL *easy);
 void outbound_names_end_unwatched(struct outbound_names *names);
 
