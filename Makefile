@@ -46,7 +46,7 @@ KIND := $(notdir $(CC))-$(KIND)
 endif
 B ?= build/$(KIND)
 
-DEPS = libcurl jansson libmicrohttpd gnutls
+DEPS = libcurl jansson gnutls
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
 # As root, git refuses the clone of another user, whose Makefile already runs.

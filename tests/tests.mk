@@ -70,10 +70,13 @@ WRAP_test_scrub = -Wl,--wrap=fdatasync,--wrap=history_copy_parts \
 	-Wl,--wrap=linefile_write,--wrap=node_fail,--wrap=outbound_start \
 	-Wl,--wrap=node_read_lines,--wrap=core_status,--wrap=pread,--wrap=pwrite
 
-WRAP_test_inbound_answer = -Wl,--wrap=MHD_get_response_header
+# A kernel that takes one byte at a time.
+WRAP_test_inbound_walk = -Wl,--wrap=send,--wrap=recv \
+	-Wl,--wrap=poller_add,--wrap=poller_change,--wrap=poller_remove
 
 # Its clock is the test's.
 WRAP_test_inbound_still = -Wl,--wrap=clock_now_ms
+WRAP_test_inbound_room = $(WRAP_test_inbound_still)
 WRAP_ALONE = $(WRAP_test_inbound_still),--wrap=confirm_is_done
 WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_leases = $(WRAP_ALONE)

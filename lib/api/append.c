@@ -86,7 +86,6 @@ take_in(struct node *n, struct inbound_request *r)
 		append_wait_free(&n->appends->spare, w);
 		return; /* The request was answered. */
 	}
-	inbound_expect_soon(r);
 	w->request = r;
 	w->came_ms = n->now_ms;
 	w->count = w->body.count;

@@ -316,7 +316,9 @@ find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
 			(struct slice){(const uint8_t *)c->key, strlen(c->key)},
 			&entry);
 		*there = entry.index;
-		if (!key_tags_have(&c->wanted, entry.index, FIELD_STRONG))
+		if (key_tags_have(&c->wanted, entry.index,
+				  c->is_negated ? FIELD_WEAK : FIELD_STRONG) ==
+		    c->is_negated)
 			return c;
 	}
 	return NULL;
@@ -359,7 +361,9 @@ refuse_false(struct node *n, struct key_request *q,
 	else
 		bytes_printf(&why, "the newest entry of %s is %" PRIu64, c->key,
 			     there);
-	if (c->wanted.list)
+	if (c->is_negated)
+		bytes_append_text(&why, ", and If-None-Match names that");
+	else if (c->wanted.list)
 		bytes_append_text(&why, ", and no tag of If-Match matches");
 	else if (c->wanted.index && c->wanted.index != KEY_EXISTS)
 		bytes_printf(&why, ", not %" PRIu64, c->wanted.index);
@@ -546,8 +550,6 @@ keyed_handle(struct node *n, struct inbound_request *r)
 	if (!k->head) {
 		claims_begin_round(&n->appends->claims);
 		if (advance(n, q)) {
-			if (q->is_admitted)
-				inbound_expect_soon(r);
 			end(n, q);
 			return;
 		}

@@ -134,7 +134,8 @@ read_conditions(struct key_terms *t, const struct inbound_request *r,
 	return rc;
 }
 
-/* If-Match names the entries that may be there; If-None-Match: * wants none. */
+/* If-Match names the entries that may be there, If-None-Match those that may
+ * not. */
 static enum rk_code
 read_headers(struct key_terms *t, const struct inbound_request *r,
 	     struct rk_error *err)
@@ -151,18 +152,14 @@ read_headers(struct key_terms *t, const struct inbound_request *r,
 				  &t->conditions[t->count - 1].wanted, err))
 			return err->code;
 	}
-	/* A list may go on in further header lines, and only the first one is
-	 * seen here. That makes If-Match stricter, but this condition weaker.
-	 */
-	if (none && strcmp(none, "*") != 0) {
-		error_set(err, RK_USAGE,
-			  "If-None-Match: %.40s: a write takes only *", none);
-		return error_hint(err, "If-Match names the entries that may be "
-				       "replaced");
-	}
-	if (none)
-		key_terms_add(t, t->key, 0);
-	return RK_OK;
+	if (!none)
+		return RK_OK;
+	key_terms_add(t, t->key, 0);
+	if (strcmp(none, "*") == 0)
+		return RK_OK;
+	t->conditions[t->count - 1].is_negated = true;
+	return key_tags_read(r, "If-None-Match",
+			     &t->conditions[t->count - 1].wanted, err);
 }
 
 static enum rk_code

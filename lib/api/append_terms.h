@@ -18,6 +18,7 @@ struct key_tags {
 struct key_condition {
 	char key[LIMIT_KEY_BYTES + 1];
 	struct key_tags wanted;
+	bool is_negated; /* It is not. */
 };
 #define KEY_EXISTS UINT64_MAX /* There is one, with any index. */
 

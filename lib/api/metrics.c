@@ -469,7 +469,7 @@ print_http(struct view *v)
 	counter(v, "raftkit_http_refused_total", counts.refused,
 		"Requests refused before they were looked at.");
 	counter(v, "raftkit_http_reaped_total", counts.reaped,
-		"Connections closed because they were too slow.");
+		"Connections closed as too slow, or to make room for others.");
 }
 
 void

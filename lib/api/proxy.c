@@ -81,7 +81,9 @@ proxy_refuse_outside(struct node *n, struct inbound_request *r)
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->id != n->self.id)
-			bytes_printf(&hint, ", %s", a->url);
+			bytes_printf(&hint, ", %s%s",
+				     n->trust ? "https" : "http",
+				     a->url + strlen("http"));
 	}
 	bytes_append_char(&hint, '\0');
 	reply_problem(n, r, removed ? PROBLEM_REMOVED : PROBLEM_REPLACED,
@@ -204,8 +206,8 @@ move_on(struct node *n, const struct parked *parked)
 {
 	const char *url = members_leader_url(n);
 
-	/* The client is gone, and with it the header Idempotency-Key: without
-	 * that, the entries could be applied twice. */
+	/* A client that has gone has no rights, and would take those of the
+	 * requests that are forwarded with its own. */
 	if (inbound_is_gone(parked->request)) {
 		reply_problem(n, proxy_let_go(n, parked), PROBLEM_NO_LEADER,
 			      NULL, "the client did not wait");

@@ -394,14 +394,6 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 	return true;
 }
 
-/* Whether the answer is never a stream: one entry; or none, which is what other
- * members ask for in confirm.c. */
-static bool
-is_one_piece(const struct read *read)
-{
-	return read->entry || !read->reader.remaining;
-}
-
 /* Begin a read, at the stage that its level needs. If nothing has to be waited
  * for, it is answered at once. */
 static void
@@ -413,10 +405,6 @@ begin(struct node *n, struct read *read)
 		read->stage = STAGE_CONFIRM;
 	if (read->level == LEVEL_LINEARIZABLE)
 		read->round = confirm_want(n, read->until_ms);
-	/* Its client may go away in the meantime, and then it must not become a
-	 * stream. */
-	if (is_one_piece(read))
-		inbound_expect_soon(read->request);
 	if (advance(n, read)) {
 		read_free(read);
 		return;

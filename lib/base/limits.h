@@ -105,9 +105,11 @@
 /* URL of a member or endpoint. */
 #define LIMIT_URL_BYTES 256
 
-/* Request line and headers of one HTTP request. The memory of a connection must
- * hold these, some data about each header, and the head of the reply. */
+/* Request line and headers of one HTTP request. */
 #define LIMIT_HTTP_HEAD_BYTES (8U << 10)
+
+/* All bodies that clients are sending to a member: sixteen of the largest. */
+#define LIMIT_UNFINISHED_BYTES (256U << 20)
 
 /* The checksum of the history is kept for each block of so many bytes: what is
  * read and checked for the sake of one entry. */

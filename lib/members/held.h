@@ -4,7 +4,7 @@
 #define MEMBERS_HELD_H
 
 #include "core/message.h"
-#include "wire/inbound.h"
+#include "http/inbound.h"
 
 struct held_request {
 	struct inbound_request *request;

@@ -267,7 +267,6 @@ peers_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	char why[256];
 
-	inbound_expect_soon(r);
 	if (peer_decode_request(inbound_body(r), inbound_path(r), &n->self, &m,
 				&err)) {
 		if (err.code == RK_DENIED)

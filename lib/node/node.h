@@ -15,6 +15,7 @@
 #include "base/prng.h"
 #include "base/trace.h"
 #include "core/core.h"
+#include "http/inbound.h"
 #include "machine/keys.h"
 #include "machine/machine.h"
 #include "node/fullness.h"
@@ -33,7 +34,6 @@
 #include "store/snapshot.h"
 #include "wire/codec_members.h"
 #include "wire/codec_peer.h"
-#include "wire/inbound.h"
 #include "wire/outbound.h"
 #include "wire/problem.h"
 

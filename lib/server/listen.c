@@ -57,9 +57,7 @@ check_exposure(const struct node *n, const struct rk_member *member,
 static unsigned
 connections_most(const struct node *n)
 {
-	/* An encrypted one also has a pair of sockets within this process. */
-	const rlim_t each = n->trust ? 3 : 1;
-	const rlim_t wanted = each * CONNECTIONS_MOST + DESCRIPTORS_KEPT;
+	const rlim_t wanted = CONNECTIONS_MOST + DESCRIPTORS_KEPT;
 	struct rlimit limit;
 	rlim_t most = CONNECTIONS_MOST;
 
@@ -72,12 +70,10 @@ connections_most(const struct node *n)
 		    getrlimit(RLIMIT_NOFILE, &limit) < 0)
 			return CONNECTIONS_MOST / 8;
 	}
-	if (limit.rlim_cur < wanted) {
+	if (limit.rlim_cur < wanted)
 		most = limit.rlim_cur > 2 * DESCRIPTORS_KEPT
 			       ? limit.rlim_cur - DESCRIPTORS_KEPT
 			       : limit.rlim_cur / 2;
-		most /= each;
-	}
 	if (most < CONNECTIONS_FEW)
 		trace_line(n->trace, TRACE_WARNING,
 			   "at most %u clients at once: so few descriptors "
@@ -166,6 +162,7 @@ open_places(struct node *n, struct listen_place *places, size_t count,
 		.host = places[0].number,
 		.port = places[0].port,
 		.max_connections = connections_most(n),
+		.max_unfinished_bytes = LIMIT_UNFINISHED_BYTES,
 		.header_deadline_ms = HEADER_DEADLINE_MS,
 		.body_deadline_ms = BODY_DEADLINE_MS,
 		.trust = n->trust,
@@ -265,7 +262,8 @@ listen_open(struct node *n, const struct rk_member *member,
 		snprintf(n->url, sizeof n->url, "%s", known);
 	if (!member->cluster || told[0] || birth_own_url(n))
 		birth_listen(n);
-	trace_line(n->trace, TRACE_INFO, "listening on %s", n->url);
+	trace_line(n->trace, TRACE_INFO, "listening on %s%s",
+		   n->trust ? "https" : "http", n->url + strlen("http"));
 	trace_others(n, places, count);
 	return RK_OK;
 }

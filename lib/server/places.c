@@ -9,8 +9,8 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "http/inbound.h"
 #include "wire/codec_members.h"
-#include "wire/inbound.h"
 
 enum rk_code
 place_split(const char *text, char host[LIMIT_URL_BYTES], uint16_t *port,

@@ -1,6 +1,6 @@
 /* serve.c - the reactor: the loop that runs a member.
  *
- * The loop waits with epoll for requests (inbound), answers from other members
+ * The loop waits for requests (inbound), answers from other members
  * (outbound), results of the writer and the janitor, and signals. All code in
  * node/ and in the directories that use it runs on this thread. */
 
@@ -9,10 +9,8 @@
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/epoll.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
-#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "api/append.h"
@@ -24,6 +22,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/poller.h"
 #include "members/contact.h"
 #include "members/members.h"
 #include "members/peers.h"
@@ -52,7 +51,7 @@
 struct reactor {
 	struct node *node;
 	struct trace trace;
-	int epoll_fd;
+	int poller;
 	int event_fd;
 	int signal_fd;
 	uint64_t stop_ms; /* When to end at the latest; 0: not stopping. */
@@ -68,9 +67,7 @@ struct reactor {
 static enum rk_code
 watch(struct reactor *r, int fd, struct rk_error *err)
 {
-	struct epoll_event ev = {.events = EPOLLIN, .data.fd = fd};
-
-	if (epoll_ctl(r->epoll_fd, EPOLL_CTL_ADD, fd, &ev) < 0)
+	if (!poller_add(r->poller, fd, POLLER_IN, (uint64_t)fd))
 		return error_set(err, RK_FAILED, "watch a descriptor: %s",
 				 strerror(errno));
 	return RK_OK;
@@ -82,10 +79,10 @@ open_descriptors(struct reactor *r, struct rk_error *err)
 	sigset_t set;
 
 	signals_fill(&set);
-	r->epoll_fd = epoll_create1(EPOLL_CLOEXEC);
+	r->poller = poller_open();
 	r->event_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	r->signal_fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	if (r->epoll_fd < 0 || r->event_fd < 0 || r->signal_fd < 0)
+	if (r->poller < 0 || r->event_fd < 0 || r->signal_fd < 0)
 		return error_set(err, RK_FAILED, "open descriptors: %s",
 				 strerror(errno));
 	if (watch(r, r->event_fd, err) || watch(r, r->signal_fd, err))
@@ -96,8 +93,8 @@ open_descriptors(struct reactor *r, struct rk_error *err)
 static void
 close_descriptors(struct reactor *r)
 {
-	if (r->epoll_fd >= 0)
-		close(r->epoll_fd);
+	if (r->poller >= 0)
+		close(r->poller);
 	if (r->event_fd >= 0)
 		close(r->event_fd);
 	if (r->signal_fd >= 0)
@@ -105,6 +102,13 @@ close_descriptors(struct reactor *r)
 }
 
 /* ---- the start ---- */
+
+static void
+say_serving(const struct node *n, const char *before)
+{
+	notify_send("%sSTATUS=Serving at %s%s", before,
+		    n->trust ? "https" : "http", n->url + strlen("http"));
+}
 
 /* Write one line to --ready-fd, for the program that started this member. */
 static void
@@ -114,7 +118,7 @@ say_ready(const struct reactor *r, int fd)
 	int len = snprintf(line, sizeof line, "ready %s\n", r->node->url);
 	ssize_t n;
 
-	notify_send("READY=1\nSTATUS=Serving at %s", r->node->url);
+	say_serving(r->node, "READY=1\n");
 	if (fd < 0)
 		return;
 	n = write(fd, line, (size_t)len);
@@ -184,12 +188,10 @@ shorter(uint64_t timeout_us, int other_ms)
 
 /* Wait until a descriptor is ready or the next timer is due. */
 static int
-wait_for_work(struct reactor *r, struct epoll_event *ready, int most)
+wait_for_work(struct reactor *r, struct poller_event *ready, int most)
 {
 	struct node *n = r->node;
-	int64_t timeout[2]; /* Seconds and nanoseconds, as Linux takes them. */
 	uint64_t us;
-	int count;
 
 	us = shorter(server_timeout_us(n), inbound_timeout_ms(n->in));
 	us = shorter(us, outbound_timeout_ms(n->out));
@@ -197,15 +199,7 @@ wait_for_work(struct reactor *r, struct epoll_event *ready, int most)
 		us = shorter(us, r->beat_ms <= n->now_ms
 					 ? 0
 					 : (int)(r->beat_ms - n->now_ms));
-	timeout[0] = (int64_t)(us / 1000000);
-	timeout[1] = (int64_t)(us % 1000000) * 1000;
-	/* musl has no function for it. */
-	count = (int)syscall(SYS_epoll_pwait2, r->epoll_fd, ready, most,
-			     timeout, NULL, 0);
-	if (count >= 0 || errno == EINTR)
-		return count;
-	/* It needs Linux 5.11, and some containers forbid it. */
-	return epoll_wait(r->epoll_fd, ready, most, (int)((us + 999) / 1000));
+	return poller_wait(r->poller, ready, most, us);
 }
 
 static bool
@@ -261,16 +255,16 @@ show(struct reactor *r)
 	if (r->is_busy)
 		notify_send("STATUS=%s", text);
 	else if (was_busy)
-		notify_send("STATUS=Serving at %s", n->url);
+		say_serving(n, "");
 }
 
 static bool
-is_ready(const struct epoll_event *ready, int count, int fd)
+is_ready(const struct poller_event *ready, int count, int fd)
 {
 	int i;
 
 	for (i = 0; i < count; i++) {
-		if (ready[i].data.fd == fd)
+		if (ready[i].tag == (uint64_t)fd)
 			return true;
 	}
 	return false;
@@ -279,7 +273,7 @@ is_ready(const struct epoll_event *ready, int count, int fd)
 /* Call only the parts that have something to do. Each call costs some system
  * calls, and a single request takes about six passes. */
 static void
-run_ready(struct reactor *r, const struct epoll_event *ready, int count)
+run_ready(struct reactor *r, const struct poller_event *ready, int count)
 {
 	struct node *n = r->node;
 
@@ -299,7 +293,7 @@ static void
 loop(struct reactor *r)
 {
 	struct node *n = r->node;
-	struct epoll_event ready[8];
+	struct poller_event ready[8];
 	int count;
 
 	while (!is_over(r)) {
@@ -309,6 +303,7 @@ loop(struct reactor *r)
 		server_begin(n);
 		run_ready(r, ready, count);
 		server_end(n);
+		inbound_flush(n->in);
 		beat(r);
 		show(r);
 	}
@@ -321,15 +316,13 @@ repair_loop(struct reactor *r)
 {
 	struct node *n = r->node;
 	struct signalfd_siginfo info;
-	struct epoll_event ready[8];
+	struct poller_event ready[8];
+	uint64_t us;
 
 	while (!r->stop_now && !repair_tick(n)) {
-		(void)epoll_wait(r->epoll_fd, ready, LEN(ready),
-				 inbound_timeout_ms(n->in) == 0 ||
-						 outbound_timeout_ms(n->out) ==
-							 0
-					 ? 0
-					 : REPAIR_TICK_MS);
+		us = shorter(REPAIR_TICK_MS * 1000, inbound_timeout_ms(n->in));
+		us = shorter(us, outbound_timeout_ms(n->out));
+		(void)poller_wait(r->poller, ready, LEN(ready), us);
 		while (read(r->signal_fd, &info, sizeof info) > 0) {
 			if (info.ssi_signo == SIGHUP)
 				secure_again(n);
@@ -393,7 +386,7 @@ serve_once(const struct rk_member *member, bool new_cluster,
 	   bool *again, struct rk_error *err)
 {
 	struct reactor r = {
-		.epoll_fd = -1,
+		.poller = -1,
 		.event_fd = -1,
 		.signal_fd = -1,
 		.beat_every_ms = notify_watchdog_ms(),

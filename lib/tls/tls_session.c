@@ -19,25 +19,25 @@
 struct tls_session {
 	gnutls_session_t gnutls;
 	struct trust *trust;
-	struct bytes in;
-	size_t taken; /* Of `in`. */
-	struct bytes out;
+	bool is_open; /* The handshake is complete. */
+	/* The caller's, during a call. */
+	struct slice in;
+	struct bytes *out;
 };
 
 static ssize_t
 pull(gnutls_transport_ptr_t session, void *data, size_t size)
 {
 	struct tls_session *s = session;
-	size_t left = s->in.len - s->taken;
 
-	if (left == 0) {
+	if (s->in.len == 0) {
 		gnutls_transport_set_errno(s->gnutls, EAGAIN);
 		return -1;
 	}
-	if (size > left)
-		size = left;
-	memcpy(data, s->in.data + s->taken, size);
-	s->taken += size;
+	if (size > s->in.len)
+		size = s->in.len;
+	memcpy(data, s->in.data, size);
+	s->in = (struct slice){s->in.data + size, s->in.len - size};
 	return (ssize_t)size;
 }
 
@@ -46,7 +46,7 @@ push(gnutls_transport_ptr_t session, const void *data, size_t len)
 {
 	struct tls_session *s = session;
 
-	bytes_append(&s->out, data, len);
+	bytes_append(s->out, data, len);
 	return (ssize_t)len;
 }
 
@@ -81,80 +81,81 @@ tls_session_free(struct tls_session *s)
 	if (s->gnutls != NULL)
 		gnutls_deinit(s->gnutls);
 	trust_unref(s->trust);
-	bytes_close(&s->in);
-	bytes_close(&s->out);
 	mem_free(s);
 }
 
-void
-tls_session_feed(struct tls_session *s, const void *data, size_t len)
-{
-	if (s->taken == s->in.len)
-		s->taken = s->in.len = 0;
-	bytes_append(&s->in, data, len);
-}
-
-enum tls_result
-tls_session_greet(struct tls_session *s, const char **why)
+/* Go on with the handshake, or decrypt a record. Returns what GnuTLS does, but
+ * 1 at the end of the handshake. */
+static int
+advance(struct tls_session *s, struct bytes *clear)
 {
 	int rc;
 
-	do {
+	if (!s->is_open) {
 		rc = gnutls_handshake(s->gnutls);
-	} while (rc < 0 && rc != GNUTLS_E_AGAIN && !gnutls_error_is_fatal(rc));
-	if (rc >= 0)
-		return TLS_OK;
-	if (rc == GNUTLS_E_AGAIN)
-		return TLS_MORE;
+		s->is_open = rc >= 0;
+		return s->is_open ? 1 : rc;
+	}
+	rc = (int)gnutls_record_recv(
+		s->gnutls, bytes_reserve(clear, RECORD_BYTES), RECORD_BYTES);
+	clear->len += rc > 0 ? (size_t)rc : 0;
+	return rc;
+}
+
+enum tls_result
+tls_session_receive(struct tls_session *s, struct slice in, struct bytes *clear,
+		    struct bytes *out, const char **why)
+{
+	size_t before;
+	int rc;
+
+	s->in = in;
+	s->out = out;
+	/* GnuTLS also says "again" after a record without data, such as a key
+	 * update, although more has come. */
+	do {
+		before = s->in.len;
+		rc = advance(s, clear);
+	} while (rc > 0 || (rc < 0 && !gnutls_error_is_fatal(rc) &&
+			    rc != GNUTLS_E_REHANDSHAKE && s->in.len < before));
+	before = s->in.len;
+	s->in.len = 0;
+	if (rc == 0)
+		return TLS_END;
+	if (rc == GNUTLS_E_AGAIN && before == 0)
+		return s->is_open ? TLS_OPEN : TLS_HANDSHAKE;
 	*why = rc == GNUTLS_E_FATAL_ALERT_RECEIVED
 		       ? gnutls_alert_get_name(gnutls_alert_get(s->gnutls))
 		       : gnutls_strerror(rc);
+	if (*why == NULL)
+		*why = "an unknown alert";
 	gnutls_alert_send_appropriate(s->gnutls, rc);
 	return TLS_BAD;
 }
 
-enum tls_result
-tls_session_read(struct tls_session *s, void *data, size_t size, size_t *len)
+bool
+tls_session_send(struct tls_session *s, struct slice clear, struct bytes *out)
 {
+	size_t at, len;
 	ssize_t n;
 
-	do {
-		n = gnutls_record_recv(s->gnutls, data, size);
-	} while (n < 0 && n != GNUTLS_E_AGAIN &&
-		 !gnutls_error_is_fatal((int)n));
-	*len = n > 0 ? (size_t)n : 0;
-	if (n > 0)
-		return TLS_OK;
-	if (n == GNUTLS_E_AGAIN)
-		return TLS_MORE;
-	return n == 0 ? TLS_END : TLS_BAD;
-}
-
-void
-tls_session_write(struct tls_session *s, const void *data, size_t len)
-{
-	const uint8_t *from = data;
-	ssize_t n;
-
-	bytes_reserve(&s->out, len + len / 64 + 64);
-	for (; len > 0; from += n, len -= (size_t)n) {
-		n = gnutls_record_send(s->gnutls, from,
+	s->out = out;
+	bytes_reserve(out, clear.len + clear.len / 64 + 64);
+	for (at = 0; at < clear.len; at += (size_t)n) {
+		len = clear.len - at;
+		n = gnutls_record_send(s->gnutls, clear.data + at,
 				       len < RECORD_BYTES ? len : RECORD_BYTES);
 		if (n <= 0)
-			return; /* The session has failed; reading tells so. */
+			return false;
 	}
+	return true;
 }
 
 void
-tls_session_end(struct tls_session *s)
+tls_session_end(struct tls_session *s, struct bytes *out)
 {
+	s->out = out;
 	gnutls_bye(s->gnutls, GNUTLS_SHUT_WR);
-}
-
-struct bytes *
-tls_session_out(struct tls_session *s)
-{
-	return &s->out;
 }
 
 bool

@@ -23,6 +23,8 @@ struct problem {
 static const struct problem problems[] = {
 	[PROBLEM_BAD_REQUEST] = {400, RK_USAGE, false, "bad-request",
 				 "Bad request"},
+	[PROBLEM_UNAUTHORIZED] = {401, RK_DENIED, false, "unauthorized",
+				  "Unauthorized"},
 	[PROBLEM_WRONG_CLUSTER] = {403, RK_DENIED, false, "wrong-cluster",
 				   "Wrong cluster"},
 	[PROBLEM_FORBIDDEN] = {403, RK_DENIED, false, "forbidden", "Forbidden"},

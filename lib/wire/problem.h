@@ -15,6 +15,7 @@
 
 enum problem_kind {
 	PROBLEM_BAD_REQUEST,     /* 400, usage */
+	PROBLEM_UNAUTHORIZED,    /* 401, denied; no certificate or token */
 	PROBLEM_WRONG_CLUSTER,   /* 403, denied */
 	PROBLEM_FORBIDDEN,       /* 403, denied */
 	PROBLEM_TLS_REQUIRED,    /* 403, denied; clear text */

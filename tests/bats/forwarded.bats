@@ -70,7 +70,7 @@ ask_as() { # DIR CURL-OPTION...
 		400 DELETE /v1/keys/KEY|If-Match:
 		412 PUT /v1/keys/KEY|If-None-Match: *
 		200 PUT /v1/keys/KEY|If-Match: *
-		400 PUT /v1/keys/KEY|If-Match:    *
+		200 PUT /v1/keys/KEY|If-Match:    *
 		200 PUT /v1/keys/KEY|Idempotency-Key: KEY/1
 		400 PUT /v1/keys/KEY|Idempotency-Key: \0303\0251/1
 		200 POST /v1/log|Content-Type:
@@ -83,7 +83,8 @@ ask_as() { # DIR CURL-OPTION...
 		200 PUT /v1/keys/KEY|Raft-Wait-Ms: 0
 		200 PUT /v1/keys/KEY|Accept: $long
 		200 PUT /v1/keys/KEY?ttl=10s&long=$long
-		431 PUT /v1/keys/KEY?ttl=10s&long=$long$long
+		431 PUT /v1/keys/KEY?ttl=10s&long=$long|Accept: $long
+		414 PUT /v1/keys/KEY?ttl=10s&long=$long$long
 		400 PUT /v1/keys/KEY#7?ttl=10s
 		400 PUT /v1/keys/KEY?ttl=10s&of#7
 		400 DELETE /v1/keys/KEY#7
@@ -101,7 +102,7 @@ ask_as() { # DIR CURL-OPTION...
 		405 PUT /v1/log
 		200 DELETE /v1/members/77?dry_run=1
 	EOF
-	[ "$count" -eq 38 ]
+	[ "$count" -eq 39 ]
 	entries_of l >by_leader
 	grep -q '"ttl' by_leader
 	entries_of f | diff by_leader -

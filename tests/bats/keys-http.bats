@@ -130,11 +130,17 @@ header() { # NAME
 			400 400 If-Match: "@" "x"
 			400 400 If-Match: ,
 			304 412 If-None-Match: *
-			304 400 If-None-Match: "x", W/"@"
-			304 400 If-None-Match: @
-			200 400 If-None-Match: "1", "x,*,y"
+			304 412 If-None-Match: "x", W/"@"
+			304 412 If-None-Match: @
+			200 200 If-None-Match: "1", "x,*,y"
 			400 400 If-None-Match: "x
 		EOF
+	done
+	for url in "$one" "$two" "$three"; do
+		put old "$url/a"
+		ask -X PUT -d new -H 'If-None-Match: "x"' -H 'X: y' \
+			-H "if-none-match: \"$tag\"" "$url/a"
+		[ "$code" -eq 412 ]
 	done
 	ask -X DELETE -H 'If-Match: "x", "y"' "$two/a"
 	[ "$code" -eq 412 ]

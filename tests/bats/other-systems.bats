@@ -11,7 +11,7 @@ bats_require_minimum_version 1.5.0
 		ln -s "$(command -v "$program")" "$BATS_TEST_TMPDIR"
 	done
 	PATH=$BATS_TEST_TMPDIR run -2 make -s B="$BATS_TEST_TMPDIR/build" demo
-	[[ $output == *": cc pkg-config libcurl jansson libmicrohttpd gnutls"* ]]
+	[[ $output == *": cc pkg-config libcurl jansson gnutls"* ]]
 	[[ $output != *-dev* ]]
 	[[ $output != *apt-get* ]]
 }

@@ -43,6 +43,45 @@ serve() { # OPTION...
 	[[ $output == *"https needs certificates"*"--tls=DIR"* ]]
 }
 
+@test "tls: the URLs that are printed begin with https, and work" {
+	local leader id url port as
+	# shellcheck disable=SC2086 # Several options.
+	SAFE=1 cluster_start 3 $STEADY
+	raft-status --wait=healthy
+	as=(--cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/cert.pem"
+		--key "$RAFT_TLS/key.pem")
+	[[ $(raft-status --leader) == http://* ]] # As the endpoints are written.
+	[[ $(raft-status --leader -e "${RAFT_ENDPOINTS//http:\/\//}") == https://* ]]
+	RAFT_ENDPOINTS=${RAFT_ENDPOINTS//http:/https:}
+	leader=$(raft-status --leader) id=$(leader_id)
+	[ "$leader" = "$(url_of "$id" | sed s/http/https/)" ]
+	grep -F "listening on $leader" "$RAFT_CLUSTER_DIR/$id.trace"
+	raft-status --is-leader -e "$leader"
+	[ "$(raft-member list -J | jq -r .address | paste -sd ,)" = "$RAFT_ENDPOINTS" ]
+	[ "$(raft-status -J | jq -r .address | paste -sd ,)" = "$RAFT_ENDPOINTS" ]
+	for url in ${RAFT_ENDPOINTS//,/ }; do
+		curl -sSf "${as[@]}" "$url/v1/members" |
+			jq -e '.addresses | all(startswith("http://"))'
+	done
+	raft-member set "$(raft-member list -J | jq -r '"\(.id)=\(.address)"' | paste -sd ,)"
+
+	port=$(free_port)
+	raft-cert member "$RAFT_TLS" 4 127.0.0.1
+	raft-node serve -D d --id=4 -l "$port" --tls="$RAFT_TLS/member-4" \
+		--join="$leader" 2>trace 3>&- &
+	echo "$!" >>pids
+	wait_for quorum_is '3 of 4, 4 up'
+	raft-member remove 4
+	is_sent_away() {
+		curl -sS "${as[@]}" "https://127.0.0.1:$port/v1/log" | jq -r .hint |
+			grep -F "$leader"
+	}
+	wait_for is_sent_away
+
+	raft-cluster kill follower
+	raft-status --is-leader -e "$leader"
+}
+
 @test "tls: each is told what is wrong with its certificate" {
 	raft-cert new -q certs
 	raft-cert new -q others
@@ -82,9 +121,14 @@ serve() { # OPTION...
 		[ "$path" = / ] || path=${path/%\//\/1}
 		for as in with-*; do
 			status=$(curl -s --cacert certs/ca.pem -K "$as" -X "$method" \
-				-d x -o said -w '%{http_code}' "https://$RAFT_ENDPOINTS$path")
+				-d x -o said -w '%{http_code} %header{www-authenticate}' \
+				"https://$RAFT_ENDPOINTS$path")
 			echo "$method $path $as: $status"
-			[ "$status" = 403 ]
+			case $as$path in
+			*/v1/peer/* | */v1/certificate) [ "$status" = '403 ' ] ;;
+			with-nothing*) [ "$status" = '401 Bearer realm="raftkit"' ] ;;
+			*) [ "$status" = '403 ' ] ;;
+			esac
 		done
 	done <requests
 	# shellcheck disable=SC2030,SC2031 # For this test.

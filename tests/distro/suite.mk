@@ -9,7 +9,7 @@ check-distro:
 
 # HTTP, certificates, names, and clusters whose members are killed.
 LIBRARY_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
-	$(foreach part,inbound outbound tunnel,\
+	$(foreach part,inbound outbound,\
 		$(filter $B/tests/test_$(part)%,$(UNIT_BIN))) \
 	$(addprefix tests/bats/,cluster-addresses.bats cluster-failover.bats \
 		cluster-names.bats cluster-transfer.bats http.bats listen.bats \

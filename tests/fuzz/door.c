@@ -356,12 +356,6 @@ inbound_set_user(struct inbound_request *r, void *user)
 	r->user = user;
 }
 
-void
-inbound_expect_soon(struct inbound_request *r)
-{
-	(void)r;
-}
-
 bool
 inbound_is_gone(const struct inbound_request *r)
 {

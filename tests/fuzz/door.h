@@ -1,12 +1,12 @@
 /* door.h - inbound.h without a network: requests come as text.
  *
  * METHOD TARGET, headers, an empty line, the body. Everything else of a
- * request is as libmicrohttpd hands it over once the gate has let it in. */
+ * request is as the server hands it over once it has accepted the head. */
 
 #ifndef FUZZ_DOOR_H
 #define FUZZ_DOOR_H
 
-#include "wire/inbound.h"
+#include "http/inbound.h"
 
 /* A door to the node. The caller closes it with inbound_close(), as the node
  * does at its end. */

@@ -21,7 +21,7 @@ shares() {
 		name=$(basename "$source" .c)
 		case ${name#fuzz_} in
 		core | node) share=4 ;;
-		append | event | reader | segment) share=2 ;;
+		append | event | inbound | reader | segment) share=2 ;;
 		*) share=1 ;;
 		esac
 		printf '%d %s\n' "$share" "${name#fuzz_}"

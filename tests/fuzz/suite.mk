@@ -7,7 +7,7 @@ FUZZ_KINDS = fuzzer-no-link fuzzer-no-link,address,undefined
 FUZZ_SRC := $(wildcard tests/fuzz/fuzz_*.c)
 FUZZ_BIN := $(FUZZ_SRC:tests/fuzz/%.c=$B/fuzz/%)
 FUZZ_OBJ = $B/tests/fuzz/fuzz.o $(DRIVE_OBJ) \
-	$B/tests/unit/line_oracle.o $B/tests/unit/hostile.o
+	$B/tests/unit/line_oracle.o $B/tests/unit/hostile.o $B/tests/unit/tls_client.o
 
 fuzz-now: $(FUZZ_BIN)
 
@@ -38,6 +38,7 @@ $B/fuzz/fuzz_node $B/fuzz/replay_node $B/fuzz/fuzz_sessions \
 $B/fuzz/fuzz_node $B/fuzz/replay_node: OUR_LDFLAGS += \
 	-Wl,--wrap=clock_now_ms,--wrap=clock_now_us \
 	-Wl,--wrap=clock_wall_ms,--wrap=prng_entropy
+$B/fuzz/fuzz_inbound $B/fuzz/replay_inbound: OUR_LDFLAGS += -Wl,--wrap=clock_wall_ms
 
 # All of them for TIME seconds; SEED= repeats.
 fuzz:

@@ -37,10 +37,6 @@ struct http_flood {
 	const char *after;
 };
 
-/* Whether the version of the daemon answers this case of the first or the last
- * table so. */
-bool http_is_asked(const char *name);
-
 extern const struct http_raw http_raws[];
 extern const size_t http_raw_count;
 extern const struct http_body http_bodies[]; /* To a leader. */

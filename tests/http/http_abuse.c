@@ -360,10 +360,7 @@ static void
 check_leader(struct abuse *a)
 {
 	struct bytes log = knock_get(&a->leader, "/v1/log?raw");
-	/* Some versions refuse the chunk with an extension. */
-	bool is_short = http_is_asked("a chunk's extension of 8 kB is refused");
-	bool ok = strcmp((const char *)log.data,
-			 is_short ? "fine\n" : "fine\nfine\n") == 0;
+	bool ok = strcmp((const char *)log.data, "fine\nfine\n") == 0;
 
 	report(a, ok, "nothing was smuggled into the log", NULL);
 	if (!ok)
@@ -412,14 +409,10 @@ run_tables(struct abuse *a)
 {
 	size_t i;
 
-	for (i = 0; i < http_raw_count; i++) {
-		if (http_is_asked(http_raws[i].name))
-			try_raw(a, &http_raws[i]);
-	}
-	for (i = 0; i < http_flood_count; i++) {
-		if (http_is_asked(http_floods[i].name))
-			try_flood(a, &http_floods[i]);
-	}
+	for (i = 0; i < http_raw_count; i++)
+		try_raw(a, &http_raws[i]);
+	for (i = 0; i < http_flood_count; i++)
+		try_flood(a, &http_floods[i]);
 	for (i = 0; i < http_body_count; i++)
 		try_body(a, &a->leader, &http_bodies[i]);
 	for (i = 0; i < http_message_count; i++)

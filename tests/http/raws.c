@@ -2,7 +2,6 @@
 
 #include "base/mem.h"
 #include "cases.h"
-#include "version.h"
 
 #define HOST    "Host: localhost\r\n"
 #define CHUNKED "Transfer-Encoding: chunked\r\n"
@@ -38,8 +37,6 @@ const struct http_raw http_raws[] = {
 	 POST("Content-Length: -3\r\n") "abc" NEXT, 0},
 	{"a Content-Length of 2^63 is refused", 400, false,
 	 POST("Content-Length: 9223372036854775808\r\n") "abc" NEXT, 0},
-	{"a Content-Length of 20 digits is too large", 413, false,
-	 POST("Content-Length: 99999999999999999999\r\n") "abc" NEXT, 0},
 	{"a Content-Length of 20 digits is refused", 400, false,
 	 POST("Content-Length: 99999999999999999999\r\n") "abc" NEXT, 0},
 	{"a Content-Length with leading zeros is refused", 400, false,
@@ -74,15 +71,13 @@ const struct http_raw http_raws[] = {
 	/* Lines and bytes of the head. */
 	{"a folded header is refused", 400, false, PLAIN("X: a\r\n b\r\n") NEXT,
 	 0},
-	{"a folded header is read as one line", 200, true,
-	 PLAIN("X: a\r\n b\r\n"), 0},
+	{"blanks around a header's value are ignored", 200, true,
+	 PLAIN("X:   a \t\r\n"), 0},
 	{"a folded Content-Length is refused", 400, false,
 	 POST("Content-Length:\r\n 3\r\n") "abc" NEXT, 0},
 	{"a NUL in a header is refused", 400, false,
 	 BYTES(PLAIN("X: a\0b\r\n") NEXT)},
 	{"a NUL in a target is refused", 400, false,
-	 BYTES("GET /livez\0x HTTP/1.1\r\n" HOST "\r\n" NEXT)},
-	{"a NUL in a target is hung up on", 0, false,
 	 BYTES("GET /livez\0x HTTP/1.1\r\n" HOST "\r\n" NEXT)},
 	{"an encoded NUL in a target is refused", 400, false,
 	 GET("/livez%00x") NEXT, 0},
@@ -156,10 +151,6 @@ const struct http_flood http_floods[] = {
 	 "X: a\r\n", 18000, "\r\n"},
 	{"a target of 64 kB is refused", 414, "GET /", "aaaaaaaaaaaaaaaa",
 	 65536, " HTTP/1.1\r\n" HOST "\r\n"},
-	{"a chunk's extension of 8 kB is no harm", 200,
-	 POST(CHUNKED) "4;x=", "aaaaaaaaaaaaaaaa", 8000, "\r\nfine\r\n" LAST},
-	{"a chunk's extension of 8 kB is refused", 400,
-	 POST(CHUNKED) "4;x=", "aaaaaaaaaaaaaaaa", 8000, "\r\nfine\r\n" LAST},
 	{"a chunk's extension of 8 kB is ignored", 200,
 	 POST(CHUNKED) "4;x=", "aaaaaaaaaaaaaaaa", 8000, "\r\nfine\r\n" LAST},
 	{"chunks beyond the limit are refused when they get there", 413,
@@ -167,21 +158,3 @@ const struct http_flood http_floods[] = {
 	 "10\r\naaaaaaaaaaaaaaaa\r\n", 200000, ""},
 };
 const size_t http_flood_count = LEN(http_floods);
-
-static const struct http_only only[] = {
-	{"a Content-Length of 20 digits is too large", "", "1.0.2"},
-	{"a Content-Length of 20 digits is refused", "1.0.2", "~"},
-	{"a folded header is refused", "", "1.0.0"},
-	{"a folded header is read as one line", "1.0.0", "~"},
-	{"a NUL in a target is refused", "", "1.0.0"},
-	{"a NUL in a target is hung up on", "1.0.0", "~"},
-	{"a chunk's extension of 8 kB is no harm", "", "1.0.0"},
-	{"a chunk's extension of 8 kB is refused", "1.0.0", "1.0.2"},
-	{"a chunk's extension of 8 kB is ignored", "1.0.2", "~"},
-};
-
-bool
-http_is_asked(const char *name)
-{
-	return http_is_for_version(only, LEN(only), name);
-}

@@ -9,16 +9,17 @@ core raftkit\.h|core/.*|base/(bytes|mem|prng|trace|limits)\.h
 store raftkit\.h|store/.*|core/(types|message)\.h|base/.*
 tls raftkit(_tls)?\.h|tls/.*|store/file\.h|base/.*
 wire raftkit\.h|(wire|tls)/.*|core/(types|message)\.h|base/.*
+http raftkit\.h|(http|tls|base)/.*|wire/(problem|codec_members)\.h
 machine raftkit(_machine)?\.h|machine/.*|core/(types|message)\.h|base/.*
 client raftkit(_(tls|recent|keys|machine))?\.h|client/.*|(wire|tls)/.*|base/.*
 offline raftkit(_keys)?\.h|(offline|store|wire|machine|base)/.*|core/types\.h
 page raftkit\.h|page/.*|wire/codec_status\.h|tls/secret\.h|base/.*
-node raftkit\.h|(tls|node|core|store|wire|machine|base)/.*
-feed raftkit(_machine)?\.h|(feed|node|core|store|wire|machine|base)/.*
-members raftkit\.h|(tls|members|offline|node|core|store|wire|machine|base)/.*
-snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|wire|machine|base)/.*
-api raftkit(_machine)?\.h|(page|feed|tls|api|snapshots|members|offline|node|core|store|wire|machine|base)/.*
-server raftkit(_machine)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|wire|machine|base)/.*
+node raftkit\.h|(tls|node|core|store|http|wire|machine|base)/.*
+feed raftkit(_machine)?\.h|(feed|node|core|store|http|wire|machine|base)/.*
+members raftkit\.h|(tls|members|offline|node|core|store|http|wire|machine|base)/.*
+snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+api raftkit(_machine)?\.h|(page|feed|tls|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+server raftkit(_machine)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 '
 bad() {
 	# shellcheck disable=SC2086 # A list of files.
@@ -37,7 +38,7 @@ bad() {
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {
 		bad '#include <jansson' "$files" '^lib/(base/json|wire/codec)'
-		bad '#include <microhttpd' "$files" '^lib/wire/inbound'
+		bad '#include <sys/epoll' "$(git ls-files 'lib/*.[ch]')" '^lib/base/poller'
 		bad '#include <curl' "$files" '^lib/wire/outbound'
 		# The load of raft-bench has connections of its own.
 		bad '#include <gnutls' "$files" '^(lib/tls|cmd/bench/load_tls\.c:)'

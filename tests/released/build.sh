@@ -18,6 +18,7 @@ if [ ! -e "$tree/done" ]; then
 			"$commit" 'to have all history: git fetch --unshallow' >&2
 		exit 1
 	}
+	sh tests/tools/deps.sh released >&2
 	rm -rf "$tree"
 	mkdir -p "$tree"
 	git archive "$commit" Makefile lib cmd tests/tests.mk |

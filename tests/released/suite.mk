@@ -8,7 +8,7 @@ RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,abi.sh) interface.bat
 MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs)
 
 check-released check-mixed:
-	@sh tests/tools/deps.sh build test
+	@sh tests/tools/deps.sh build test released
 	@$(MAKE) --no-print-directory $@-now
 
 check-released-now: TESTS = $(MIXED) $(RELEASED)

@@ -431,12 +431,6 @@ in_hang_up(struct host *h, uint64_t client, uint64_t call)
 	world_after(world_draw(50, 2000), h, close_stream, free, f);
 }
 
-void
-inbound_expect_soon(struct inbound_request *r)
-{
-	(void)r;
-}
-
 bool
 inbound_is_gone(const struct inbound_request *r)
 {

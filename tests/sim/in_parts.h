@@ -3,8 +3,8 @@
 #ifndef SIM_IN_PARTS_H
 #define SIM_IN_PARTS_H
 
+#include "http/inbound.h"
 #include "network.h"
-#include "wire/inbound.h"
 
 #define PARAMETERS_MOST 8
 

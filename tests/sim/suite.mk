@@ -11,7 +11,7 @@ SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/server/serve lib/server/notify lib/server/more_time \
 	lib/node/settings_file \
 	lib/offline/reader% lib/offline/check lib/offline/diff \
-	lib/client/% lib/wire/inbound% lib/wire/outbound%
+	lib/client/% lib/http/% lib/wire/outbound%
 SIM_LIB_OBJ := $(filter-out $(addprefix $B/,$(addsuffix .o,$(SIM_OWN))),$(LIB_OBJ))
 SIM_CALLS = open close pread pwrite pwritev fsync fdatasync posix_fadvise \
 	fstat ftruncate fallocate sync_file_range rename link unlink unlinkat \

@@ -54,8 +54,6 @@ on_request(void *context, struct inbound_request *r)
 	} else if (h->holds) {
 		assert_true(h->held_count < HTTP_HELD_MAX);
 		h->held[h->held_count++] = r;
-		if (h->soon)
-			inbound_expect_soon(r);
 	} else {
 		http_echo(r);
 	}
@@ -76,6 +74,7 @@ http_init(struct http *h)
 	*h = (struct http){
 		.settings = {.host = "127.0.0.1",
 			     .max_connections = 64,
+			     .max_unfinished_bytes = 64U << 20,
 			     .header_deadline_ms = PATIENCE_MS,
 			     .body_deadline_ms = PATIENCE_MS,
 			     .handle = on_request,
@@ -128,6 +127,14 @@ http_teardown(void **state)
 void
 http_connect(struct http *h, struct http_client *c)
 {
+	http_connect_from(h, c, INADDR_ANY);
+}
+
+void
+http_connect_from(struct http *h, struct http_client *c, uint32_t from)
+{
+	const struct sockaddr_in own = {.sin_family = AF_INET,
+					.sin_addr.s_addr = htonl(from)};
 	const struct sockaddr_in address = {
 		.sin_family = AF_INET,
 		.sin_port = htons(inbound_port(h->in)),
@@ -137,6 +144,10 @@ http_connect(struct http *h, struct http_client *c)
 	*c = (struct http_client){.fd = -1};
 	c->fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	assert_true(c->fd >= 0);
+	if (from != INADDR_ANY)
+		assert_int_equal(
+			bind(c->fd, (const struct sockaddr *)&own, sizeof own),
+			0);
 	assert_int_equal(connect(c->fd, (const struct sockaddr *)&address,
 				 sizeof address),
 			 0);
@@ -148,6 +159,8 @@ http_hang_up(struct http_client *c)
 	if (c->fd >= 0)
 		close(c->fd);
 	c->fd = -1;
+	tls_client_free(c->tls);
+	c->tls = NULL;
 	bytes_close(&c->got);
 }
 
@@ -174,11 +187,13 @@ http_say(struct http_client *c, const char *text)
 	http_send(c, text, strlen(text));
 }
 
-static void
-client_read(struct http_client *c)
+void
+http_read(struct http_client *c)
 {
 	uint8_t *to = bytes_reserve(&c->got, READ_BYTES + 1);
-	ssize_t len = recv(c->fd, to, READ_BYTES, MSG_DONTWAIT);
+	ssize_t len = c->tls != NULL
+			      ? tls_client_recv(c->tls, to, READ_BYTES)
+			      : recv(c->fd, to, READ_BYTES, MSG_DONTWAIT);
 
 	if (len > 0)
 		c->got.len += (size_t)len;
@@ -204,7 +219,7 @@ http_step(struct http *h, struct http_client *c)
 	if (fds[0].revents != 0 || inbound_timeout_ms(h->in) == 0)
 		inbound_run(h->in);
 	if (c != NULL && !c->is_closed)
-		client_read(c);
+		http_read(c);
 }
 
 void

@@ -9,7 +9,8 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "wire/inbound.h"
+#include "http/inbound.h"
+#include "tls_client.h"
 
 #define HTTP_HELD_MAX 8
 
@@ -20,8 +21,7 @@ struct http {
 	struct inbound_settings settings; /* Changed before http_open(). */
 	struct inbound *in;
 	size_t body_limit;
-	bool holds; /* Requests are kept in `held` instead of answered... */
-	bool soon;  /* ...but shall be answered soon. */
+	bool holds; /* Requests are kept in `held` instead of answered. */
 	struct inbound_request *held[HTTP_HELD_MAX];
 	size_t held_count;
 	/* Called instead, if not NULL. */
@@ -32,8 +32,9 @@ struct http {
 
 struct http_client {
 	int fd;
-	struct bytes got; /* All that came; NUL behind it. */
-	bool is_closed;   /* By the server. */
+	struct tls_client *tls; /* NULL: clear text. */
+	struct bytes got;       /* All that came; NUL behind it. */
+	bool is_closed;         /* By the server. */
 };
 
 /* Defaults for the settings: short enough for a test. */
@@ -53,6 +54,7 @@ void http_echo(struct inbound_request *r);
 void http_answer(struct http *h, size_t i);
 
 void http_connect(struct http *h, struct http_client *c);
+void http_connect_from(struct http *h, struct http_client *c, uint32_t from);
 void http_hang_up(struct http_client *c);
 void http_reset(struct http_client *c); /* The same, without a good-bye. */
 void http_send(struct http_client *c, const void *data, size_t len);
@@ -62,6 +64,8 @@ void http_say(struct http_client *c, const char *text);
  * runs meanwhile. Its i-th byte is i % 251. */
 void http_put_large(struct http *h, struct http_client *c, size_t len,
 		    bool chunked);
+
+void http_read(struct http_client *c); /* What has come, without waiting. */
 
 /* One round: the server runs, the client (may be NULL) reads. */
 void http_step(struct http *h, struct http_client *c);

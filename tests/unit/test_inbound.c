@@ -23,6 +23,7 @@ check_query(struct http *h, struct inbound_request *r)
 	assert_string_equal(inbound_query(r, "e"), "");
 	assert_null(inbound_query(r, "to"));
 	assert_string_equal(inbound_header(r, "idempotency-key"), "s/1");
+	assert_string_equal(inbound_header(r, "If-Match"), "1,2");
 	assert_null(inbound_header(r, "Accept"));
 	assert_int_equal(inbound_body(r).len, 0);
 	inbound_set_user(r, h);
@@ -40,7 +41,8 @@ request_tells_its_query_and_headers(void **state)
 	http_connect(h, &c);
 	http_say(&c,
 		 "GET /v1/log?raw&from=7&t=a%20b+c&e= HTTP/1.1\r\n" HTTP_HOST
-		 "Idempotency-Key: s/1\r\n\r\n");
+		 "If-Match: 1\r\nIdempotency-Key: \t s/1 \r\n"
+		 "if-match: 2\r\n\r\n");
 	http_wait(h, &c, "GET /v1/log");
 	http_hang_up(&c);
 }
@@ -259,6 +261,21 @@ endless_body_is_cut_off_after_its_413(void **state)
 }
 
 static void
+empty_line_may_come_in_two_packets(void **state)
+{
+	struct http *h = *state;
+	struct http_client c;
+
+	http_connect(h, &c);
+	http_say(&c, HTTP_GET("/a") "\r");
+	http_wait(h, &c, "GET /a");
+	http_run_for(h, &c, 20);
+	http_say(&c, "\n" HTTP_GET("/b"));
+	http_wait(h, &c, "GET /b");
+	http_hang_up(&c);
+}
+
+static void
 expectant_client_is_told_to_go_on(void **state)
 {
 	struct http *h = *state;
@@ -272,26 +289,6 @@ expectant_client_is_told_to_go_on(void **state)
 	http_say(&c, "abc");
 	http_wait(h, &c, "POST /a abc\n");
 	http_hang_up(&c);
-}
-
-static void
-connections_over_the_limit_wait_their_turn(void **state)
-{
-	struct http *h = *state;
-	struct http_client a, b;
-
-	h->settings.max_connections = 1;
-	http_open(h);
-	http_connect(h, &a);
-	http_say(&a, HTTP_GET("/a"));
-	http_wait(h, &a, "GET /a");
-	http_connect(h, &b);
-	http_say(&b, HTTP_GET("/b"));
-	http_run_for(h, &b, 50);
-	assert_int_equal(h->handled, 1);
-	http_hang_up(&a);
-	http_wait(h, &b, "GET /b");
-	http_hang_up(&b);
 }
 
 static void
@@ -421,8 +418,6 @@ main(void)
 		IN(http_setup, chunked_body_that_outgrows_the_limit_gets_413),
 		IN(http_setup, endless_body_is_cut_off_after_its_413),
 		IN(http_setup, expectant_client_is_told_to_go_on),
-		IN(http_setup_closed,
-		   connections_over_the_limit_wait_their_turn),
 		IN(http_setup,
 		   idle_connection_gives_way_when_there_are_no_descriptors),
 		IN(http_setup_closed,
@@ -430,6 +425,7 @@ main(void)
 		IN(http_setup, taken_port_is_an_error),
 		IN(http_setup_closed, name_is_no_address_to_listen_on),
 		IN(http_setup_closed, descriptors_are_given_back),
+		IN(http_setup, empty_line_may_come_in_two_packets),
 	};
 
 	return unit_run("inbound", tests, LEN(tests));

@@ -8,8 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "../http/version.h"
-#include "base/clock.h"
 #include "base/prng.h"
 #include "http.h"
 
@@ -57,9 +55,7 @@ static const struct abuse abuses[] = {
 	{"length_with_a_fraction", 400,
 	 POST("Content-Length: 3.0\r\n") "abc" NEXT, 0},
 	{"empty_length", 400, POST("Content-Length:\r\n") "abc" NEXT, 0},
-	{"length_of_20_digits", 413,
-	 POST("Content-Length: 99999999999999999999\r\n") "abc" NEXT, 0},
-	{"length_of_20_digits_since_1_0_2", 400,
+	{"length_of_20_digits", 400,
 	 POST("Content-Length: 99999999999999999999\r\n") "abc" NEXT, 0},
 	{"length_beyond_the_limit", 413,
 	 POST("Content-Length: 4194305\r\n") "abc" NEXT, 0},
@@ -86,8 +82,18 @@ static const struct abuse abuses[] = {
 	 POST(CHUNKED) "fffffffffffffffff\r\nabc\r\n0\r\n\r\n" NEXT, 0},
 	{"chunk_of_negative_size", 400, POST(CHUNKED) "-3\r\nabc\r\n0\r\n\r\n",
 	 0},
-	{"chunk_extension_in_1_0_1", 400,
-	 POST(CHUNKED) "3;a=b\r\nabc\r\n0\r\n\r\n" NEXT, 0},
+	{"chunk_size_with_a_bare_line_feed", 400,
+	 POST(CHUNKED) "3\nabc\r\n0\r\n\r\n" NEXT, 0},
+	{"chunk_with_a_bare_line_feed", 400,
+	 POST(CHUNKED) "3\r\nabc\n0\r\n\r\n" NEXT, 0},
+	{"chunk_extension_with_a_carriage_return", 400,
+	 POST(CHUNKED) "3;a\rb\r\nabc\r\n0\r\n\r\n" NEXT, 0},
+	{"chunk_size_with_a_prefix", 400,
+	 POST(CHUNKED) "0x3\r\nabc\r\n0\r\n\r\n" NEXT, 0},
+	{"folded_trailer", 400, POST(CHUNKED) "0\r\nX: a\r\n b\r\n\r\n" NEXT,
+	 0},
+	{"one_bare_line_feed_in_a_head", 400,
+	 POST("X: a\nContent-Length: 3\r\n") "abc" NEXT, 0},
 	{"chunk_longer_than_it_says", 400,
 	 POST(CHUNKED) "3\r\nabcXX0\r\n\r\n" NEXT, 0},
 	{"space_before_the_colon", 400,
@@ -107,8 +113,6 @@ static const struct abuse abuses[] = {
 	{"nul_in_a_header", 400, BYTES(GET("X: a\0b\r\n") NEXT)},
 	{"nul_in_a_header_name", 400, BYTES(GET("X\0: a\r\n") NEXT)},
 	{"nul_in_the_target", 400,
-	 BYTES("GET /a\0b HTTP/1.1\r\n" HOST "\r\n" NEXT)},
-	{"nul_in_the_target_since_1_0", 0,
 	 BYTES("GET /a\0b HTTP/1.1\r\n" HOST "\r\n" NEXT)},
 	{"encoded_nul_in_the_target", 400,
 	 "GET /a%00b HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
@@ -182,9 +186,11 @@ static const struct abuse plain[] = {
 	{"post_without_a_length", 200, POST(""), 0},
 	{"chunked_post", 200, POST(CHUNKED) "3\r\nabc\r\n0\r\n\r\n", 0},
 	{"chunk_extension", 200, POST(CHUNKED) "3;a=b\r\nabc\r\n0\r\n\r\n", 0},
-	{"chunk_extension_since_1_0_2", 200,
-	 POST(CHUNKED) "3;a=b\r\nabc\r\n0\r\n\r\n", 0},
-	{"folded_header_since_1_0", 200, GET("X: a\r\n b\r\n"), 0},
+	{"trailer", 200, POST(CHUNKED) "3\r\nabc\r\n0\r\nX: a\r\n\r\n", 0},
+	{"blanks_around_a_value", 200, POST("Content-Length: \t 3  \r\n") "abc",
+	 0},
+	{"head_with_line_feeds_alone", 200,
+	 "GET /a HTTP/1.1\nHost: localhost\n\n", 0},
 	{"empty_line_before_the_request", 200, "\r\n" GET(""), 0},
 	{"absolute_target", 200,
 	 "GET http://localhost:7400/a HTTP/1.1\r\n" HOST "\r\n", 0},
@@ -194,18 +200,6 @@ static const struct abuse plain[] = {
 	 "GET /a HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", 0},
 	{"http_1_2", 200, "GET /a HTTP/1.2\r\n" HOST "\r\n", 0},
 	{"delete_without_a_body", 200, "DELETE /a HTTP/1.1\r\n" HOST "\r\n", 0},
-};
-
-static const struct http_only only[] = {
-	{"length_of_20_digits", "", "1.0.2"},
-	{"length_of_20_digits_since_1_0_2", "1.0.2", "~"},
-	{"nul_in_the_target", "", "1.0.0"},
-	{"nul_in_the_target_since_1_0", "1.0.0", "~"},
-	{"chunk_extension", "", "1.0.0"},
-	{"chunk_extension_in_1_0_1", "1.0.0", "1.0.2"},
-	{"chunk_extension_since_1_0_2", "1.0.2", "~"},
-	{"folded_header", "", "1.0.0"},
-	{"folded_header_since_1_0", "1.0.0", "~"},
 };
 
 static int
@@ -222,7 +216,7 @@ open_server(void **state)
 	return 0;
 }
 
-/* Whole, alone, and nothing of the daemon's own. */
+/* Whole, and alone. */
 static void
 is_one_problem(struct http *h, struct http_client *c)
 {
@@ -233,7 +227,6 @@ is_one_problem(struct http *h, struct http_client *c)
 	assert_int_equal(http_count(c, "no-store"), 1);
 	assert_int_equal(http_count(c, "nosniff"), 1);
 	assert_int_equal(http_count(c, "\"outcome\":\"none\""), 1);
-	assert_int_equal(http_count(c, "<html>"), 0);
 	assert_int_equal(inbound_counts(h->in).refused, 1);
 }
 
@@ -295,17 +288,16 @@ flood(struct http *h, const char *start, const char *piece, int status)
 	bytes_close(&text);
 }
 
-/* The daemon has no room for it, and would be run all the time meanwhile. */
 static void
-chunk_whose_head_has_no_end_is_given_up(void **state)
+chunk_whose_head_has_no_end_is_refused(void **state)
 {
-	uint64_t began_ms = clock_now_ms();
+	flood(*state, POST(CHUNKED) "4;", "aaaaaaaaaaaaaaaa", 400);
+}
 
-	flood(*state,
-	      "POST /a HTTP/1.1\r\n" HOST
-	      "Transfer-Encoding: chunked\r\n\r\n4;",
-	      "aaaaaaaaaaaaaaaa", http_version_is("1.0.0", "~") ? 413 : 0);
-	assert_true(clock_now_ms() - began_ms < 15000);
+static void
+trailer_without_an_end_is_refused(void **state)
+{
+	flood(*state, POST(CHUNKED) "0\r\nX: a", "\r\nX: a", 400);
 }
 
 static void
@@ -328,9 +320,8 @@ target_without_an_end_is_refused(void **state)
 }
 
 static void
-thousands_of_cookies_are_refused_or_ignored(void **state)
+thousands_of_cookies_are_ignored(void **state)
 {
-	bool are_refused = http_version_is("", "1.0.0");
 	struct http *h = *state;
 	struct http_client c;
 	int i;
@@ -340,8 +331,8 @@ thousands_of_cookies_are_refused_or_ignored(void **state)
 	for (i = 0; i < 3000; i++)
 		http_say(&c, "a;");
 	http_say(&c, "\r\n\r\n");
-	http_wait(h, &c, are_refused ? "head-too-large" : " /a ");
-	assert_int_equal(http_status(&c), are_refused ? 431 : 200);
+	http_wait(h, &c, " /a ");
+	assert_int_equal(http_status(&c), 200);
 	http_hang_up(&c);
 }
 
@@ -387,36 +378,6 @@ more_than_48_headers_are_refused(void **state)
 	http_hang_up(&c);
 }
 
-/* Or it would be done, and nobody told. */
-static void
-head_that_leaves_no_room_for_a_reply_is_not_served(void **state)
-{
-	struct http *h = *state;
-	struct bytes text = {.data = NULL};
-	struct http_client c;
-	size_t size;
-	int i;
-
-	for (size = 5000; size <= 8192; size += 64) {
-		text.len = 0;
-		bytes_append_text(&text, "GET /a HTTP/1.1\r\n" HOST
-					 "Connection: close\r\n");
-		for (i = 0; i < 97; i++)
-			bytes_append_text(&text, "X: a\r\n");
-		bytes_append_text(&text, "X: ");
-		while (text.len < size - 4)
-			bytes_append_char(&text, 'a');
-		bytes_append_text(&text, "\r\n\r\n");
-		h->handled = 0;
-		http_connect(h, &c);
-		http_send(&c, text.data, text.len);
-		http_wait_closed(h, &c);
-		assert_int_equal(h->handled, http_count(&c, "HTTP/1.1 200"));
-		http_hang_up(&c);
-	}
-	bytes_close(&text);
-}
-
 /* Change some bytes of a good request; whatever comes of it, the next good
  * one on another connection is served. */
 static void
@@ -453,6 +414,9 @@ int
 main(void)
 {
 	static const struct CMUnitTest floods[] = {
+		cmocka_unit_test_setup_teardown(
+			trailer_without_an_end_is_refused, open_server,
+			http_teardown),
 		cmocka_unit_test_setup_teardown(head_without_an_end_is_refused,
 						open_server, http_teardown),
 		cmocka_unit_test_setup_teardown(
@@ -462,20 +426,17 @@ main(void)
 			target_without_an_end_is_refused, open_server,
 			http_teardown),
 		cmocka_unit_test_setup_teardown(
-			chunk_whose_head_has_no_end_is_given_up, open_server,
+			chunk_whose_head_has_no_end_is_refused, open_server,
 			http_teardown),
 		cmocka_unit_test_setup_teardown(
-			thousands_of_cookies_are_refused_or_ignored,
-			open_server, http_teardown),
+			thousands_of_cookies_are_ignored, open_server,
+			http_teardown),
 		cmocka_unit_test_setup_teardown(
 			large_head_is_taken_up_to_its_limit, open_server,
 			http_teardown),
 		cmocka_unit_test_setup_teardown(
 			more_than_48_headers_are_refused, open_server,
 			http_teardown),
-		cmocka_unit_test_setup_teardown(
-			head_that_leaves_no_room_for_a_reply_is_not_served,
-			open_server, http_teardown),
 		cmocka_unit_test_setup_teardown(damaged_requests_are_survived,
 						open_server, http_teardown),
 	};
@@ -489,8 +450,6 @@ main(void)
 		const struct abuse *a =
 			bad ? &abuses[i] : &plain[i - LEN(abuses)];
 
-		if (!http_is_for_version(only, LEN(only), a->name))
-			continue;
 		snprintf(names[n], sizeof names[n], "%s_is_%s", a->name,
 			 bad ? "refused" : "served");
 		tests[n] = (struct CMUnitTest){

@@ -172,7 +172,7 @@ clients_wait_while_no_descriptor_is_left(void **state)
 	assert_int_equal(open_door(h), RK_OK);
 	assert_int_equal(getrlimit(RLIMIT_NOFILE, &all), 0);
 	few = all;
-	few.rlim_cur = (rlim_t)highest + 3; /* Door, epoll and client. */
+	few.rlim_cur = (rlim_t)highest + 2; /* Door and client. */
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
 	knock(h, &c);
 	assert_int_equal(setrlimit(RLIMIT_NOFILE, &all), 0);
@@ -202,8 +202,8 @@ clients_wait_while_there_are_too_many(void **state)
 
 	assert_int_equal(open_door(h), RK_OK);
 	enter(&first);
-	http_say(&first, HTTP_GET("/first"));
-	http_wait(h, &first, "GET /first");
+	http_say(&first, HTTP_GET("/v1/peer/first")); /* It never gives way. */
+	http_wait(h, &first, "/first");
 	knock(h, &second);
 	http_hang_up(&first);
 	http_wait(h, &second, "GET /");

@@ -6,13 +6,11 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "base/clock.h"
 #include "http.h"
 
-/* Served if it can be at once. While a request waits, the daemon cannot tell
- * a client that has said all from one that has gone. */
+/* Such as `nc -N`. */
 static void
-client_that_closes_its_side_while_it_waits_is_taken_to_have_gone(void **state)
+client_that_closes_its_side_gets_its_answer(void **state)
 {
 	struct http *h = *state;
 	struct http_client c;
@@ -29,8 +27,10 @@ client_that_closes_its_side_while_it_waits_is_taken_to_have_gone(void **state)
 	shutdown(c.fd, SHUT_WR);
 	http_wait_handled(h, &c, 2);
 	http_run_for(h, &c, 20);
+	assert_true(inbound_has_left(h->held[0]));
 	http_answer(h, 0);
 	http_wait_closed(h, &c);
+	assert_int_equal(http_count(&c, "GET /late"), 1);
 	http_hang_up(&c);
 }
 
@@ -65,7 +65,7 @@ pipelined_requests_are_answered_in_order(void **state)
 }
 
 static void
-late_answers_leave_at_once(void **state)
+late_answers_leave_when_they_are_flushed(void **state)
 {
 	struct http *h = *state;
 	struct http_client c;
@@ -77,9 +77,11 @@ late_answers_leave_at_once(void **state)
 	http_run_for(h, &c, 20);
 	http_answer(h, 0);
 	assert_int_equal(inbound_timeout_ms(h->in), 0);
-	inbound_run(h->in);
-	inbound_run(h->in);
-	http_wait(h, &c, "GET / ");
+	http_read(&c);
+	assert_int_equal(c.got.len, 0);
+	inbound_flush(h->in);
+	assert_int_not_equal(inbound_timeout_ms(h->in), 0);
+	assert_true(recv(c.fd, &(char){0}, 1, 0) == 1);
 	http_hang_up(&c);
 }
 
@@ -133,95 +135,10 @@ client_that_never_rests_has_its_turn_like_others(void **state)
 	http_say(&c, HTTP_GET("/"));
 	http_wait_handled(h, &c, 1);
 	inbound_run(h->in);
-	assert_int_equal(inbound_timeout_ms(h->in), 0);
+	http_wait_handled(h, &c, h->handled + 1);
 	h->handle = NULL;
 	http_run_for(h, &c, 20);
 	http_hang_up(&c);
-}
-
-/* Ask for something that is held, expected soon, and wait for so long. */
-static void
-ask_soon(struct http *h, struct http_client *c, uint64_t wait_ms)
-{
-	h->holds = true;
-	h->soon = true;
-	http_connect(h, c);
-	http_say(c, HTTP_GET("/soon"));
-	http_wait_handled(h, c, 1);
-	http_run_for(h, c, wait_ms);
-}
-
-static void
-answer_expected_soon_leaves_at_once(void **state)
-{
-	struct http *h = *state;
-	struct http_client c;
-
-	ask_soon(h, &c, 2);
-	assert_int_not_equal(inbound_timeout_ms(h->in), 0);
-	http_answer(h, 0);
-	assert_int_equal(inbound_timeout_ms(h->in), 0);
-	inbound_run(h->in);
-	inbound_run(h->in);
-	http_wait(h, &c, "GET /soon");
-	http_hang_up(&c);
-}
-
-static void
-answer_expected_soon_may_come_late(void **state)
-{
-	struct http *h = *state;
-	struct http_client c;
-
-	ask_soon(h, &c, 60);
-	assert_false(inbound_is_gone(h->held[0]));
-	http_answer(h, 0);
-	http_wait(h, &c, "GET /soon");
-	http_hang_up(&c);
-}
-
-static void
-answer_expected_soon_holds_up_no_other_request(void **state)
-{
-	struct http *h = *state;
-	struct http_client c, other;
-	uint64_t began, took;
-	unsigned tries = 0;
-
-	ask_soon(h, &c, 0);
-	h->holds = false;
-	/* Were it left to the waiting one, each of 20 pieces would take 10 ms.
-	 * Other work on the machine costs time, too, but not each time. */
-	do {
-		began = clock_now_ms();
-		http_connect(h, &other);
-		http_put_large(h, &other, 200000, false);
-		took = clock_now_ms() - began;
-		if (took > 150)
-			http_hang_up(&other);
-		assert_in_range(++tries, 1, 100);
-	} while (took > 150);
-	http_answer(h, 0);
-	http_wait(h, &c, "GET /soon");
-	http_hang_up(&c);
-	http_hang_up(&other);
-}
-
-static void
-client_may_reset_before_the_answer_it_expects_soon(void **state)
-{
-	struct http *h = *state;
-	struct http_client c;
-
-	ask_soon(h, &c, 0);
-	http_reset(&c);
-	http_run_for(h, NULL, 5);
-	assert_true(inbound_is_gone(h->held[0]));
-	assert_string_equal(inbound_path(h->held[0]), "/soon");
-	assert_null(inbound_header(h->held[0], "Host"));
-	assert_null(inbound_query(h->held[0], "a"));
-	http_answer(h, 0);
-	http_run_for(h, NULL, 20);
 }
 
 /* What the server said as it closed. */
@@ -232,22 +149,6 @@ assert_told_503(struct http_client *c)
 
 	assert_true(recv(c->fd, to, 4095, 0) > 0);
 	assert_int_equal(http_status(c), 503);
-}
-
-static void
-close_answers_what_is_expected_soon(void **state)
-{
-	struct http *h = *state;
-	struct http_client c, gone;
-
-	ask_soon(h, &gone, 0);
-	http_reset(&gone);
-	http_connect(h, &c);
-	http_say(&c, HTTP_GET("/b"));
-	http_wait_handled(h, &c, 2);
-	http_close(h);
-	assert_told_503(&c);
-	http_hang_up(&c);
 }
 
 static void
@@ -291,7 +192,12 @@ client_may_reset_while_its_request_waits(void **state)
 	http_say(&c, HTTP_GET("/"));
 	http_wait_handled(h, &c, 1);
 	http_reset(&c);
+	while (!inbound_is_gone(h->held[0]))
+		http_step(h, NULL);
 	http_run_for(h, NULL, 20);
+	assert_int_equal(inbound_counts(h->in).open, 0);
+	assert_string_equal(inbound_header(h->held[0], "Host"), "localhost");
+	assert_int_equal(inbound_scope(h->held[0]), SCOPE_NONE);
 	http_answer(h, 0);
 	http_run_for(h, NULL, 20);
 }
@@ -358,16 +264,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-		TEST(client_that_closes_its_side_while_it_waits_is_taken_to_have_gone),
+		TEST(client_that_closes_its_side_gets_its_answer),
 		TEST(pipelined_requests_are_answered_in_order),
-		TEST(late_answers_leave_at_once),
+		TEST(late_answers_leave_when_they_are_flushed),
 		TEST(requests_that_come_meanwhile_are_taken_in_the_same_turn),
 		TEST(client_that_never_rests_has_its_turn_like_others),
-		TEST(answer_expected_soon_leaves_at_once),
-		TEST(answer_expected_soon_may_come_late),
-		TEST(answer_expected_soon_holds_up_no_other_request),
-		TEST(client_may_reset_before_the_answer_it_expects_soon),
-		TEST(close_answers_what_is_expected_soon),
 		TEST(client_may_vanish_while_its_request_waits),
 		TEST(client_may_reset_while_its_request_waits),
 		TEST(close_answers_those_that_wait),

@@ -9,7 +9,7 @@
 
 #define REQUEST HTTP_GET("/follow")
 
-/* More than sockets and the daemon hold on the way to a reader who does not
+/* More than the sockets hold on the way to a reader who does not
  * read. */
 #define HELD_ON_THE_WAY (32U << 20)
 
@@ -194,6 +194,26 @@ stream_of_known_length_tells_it(void **state)
 }
 
 static void
+start_unchanged(struct http *h, struct inbound_request *r)
+{
+	struct source *s = h->user;
+
+	inbound_set_length(r, 5);
+	s->stream = inbound_stream(r, 304, NULL, s, next, closed);
+}
+
+static void
+stream_that_is_not_modified_has_no_body(void **state)
+{
+	struct world *w = *state;
+
+	w->http.handle = start_unchanged;
+	http_say(&w->client, REQUEST REQUEST);
+	http_wait(&w->http, &w->client, "\r\n\r\nHTTP/1.1 304 ");
+	assert_int_equal(w->source.asked, 0);
+}
+
+static void
 http_1_0_gets_a_stream_without_chunks(void **state)
 {
 	struct world *w = *state;
@@ -292,18 +312,49 @@ wake_after_the_end_is_harmless(void **state)
 }
 
 static void
-reader_that_vanishes_while_it_waits_is_noticed_when_woken(void **state)
+reader_that_vanishes_while_it_waits_is_noticed_at_once(void **state)
 {
 	struct world *w = *state;
 	int i;
 
 	begin(w);
 	http_hang_up(&w->client);
-	for (i = 0; i < 20 && w->source.closed == 0; i++) {
-		give(&w->source, "\n");
-		http_run_for(&w->http, NULL, 5);
-	}
+	for (i = 0; i < 500 && w->source.closed == 0; i++)
+		http_step(&w->http, NULL);
 	assert_int_equal(w->source.closed, 1);
+}
+
+/* Such as `nc -N`. The size of the next chunk gets a leading zero. */
+static void
+reader_that_only_closes_its_side_gets_the_rest(void **state)
+{
+	struct world *w = *state;
+
+	begin(w);
+	shutdown(w->client.fd, SHUT_WR);
+	http_wait(&w->http, &w->client, "\r\n\r\n0");
+	w->source.is_over = true;
+	give(&w->source, "last\n");
+	http_wait(&w->http, &w->client, "\r\n\r\n05\r\nlast\n\r\n0\r\n\r\n");
+}
+
+static void
+stream_for_a_client_that_has_gone_is_closed(void **state)
+{
+	struct world *w = *state;
+
+	w->http.handle = NULL;
+	w->http.holds = true;
+	http_say(&w->client, REQUEST);
+	http_wait_handled(&w->http, &w->client, 1);
+	http_reset(&w->client);
+	while (!inbound_is_gone(w->http.held[0]))
+		http_step(&w->http, NULL);
+	start_stream(&w->http, w->http.held[0]);
+	assert_int_equal(w->source.closed, 0);
+	http_step(&w->http, NULL);
+	assert_int_equal(w->source.closed, 1);
+	assert_int_equal(w->source.asked, 0);
 }
 
 static void
@@ -424,6 +475,7 @@ main(void)
 		IN_WORLD(stream_ends_with_its_last_piece),
 		IN_WORLD(head_of_a_stream_is_its_head_alone),
 		IN_WORLD(stream_of_known_length_tells_it),
+		IN_WORLD(stream_that_is_not_modified_has_no_body),
 		IN_WORLD(http_1_0_gets_a_stream_without_chunks),
 		IN_WORLD(stream_that_fails_is_cut_off_after_what_there_was),
 		IN_WORLD(stream_that_is_woken_while_asked_is_asked_again),
@@ -431,7 +483,9 @@ main(void)
 		IN_WORLD(reader_that_does_not_read_is_not_sent_more),
 		IN_WORLD(wake_after_the_end_is_harmless),
 		IN_WORLD(
-			reader_that_vanishes_while_it_waits_is_noticed_when_woken),
+			reader_that_vanishes_while_it_waits_is_noticed_at_once),
+		IN_WORLD(reader_that_only_closes_its_side_gets_the_rest),
+		IN_WORLD(stream_for_a_client_that_has_gone_is_closed),
 		IN_WORLD(reader_that_vanishes_in_the_midst_is_noticed),
 		IN_WORLD(head_of_a_stream_has_no_body),
 		IN_WORLD(close_ends_a_stream_that_waits),

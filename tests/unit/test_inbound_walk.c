@@ -2,63 +2,56 @@
  * malformed requests, and go away at any time.
  *
  * What a client has got must always be the beginning of what it should get, and
- * all of that must come. */
+ * all of that must come: in clear text, through TLS, and with a kernel that
+ * takes one byte at a time. */
 
 #include "unit.h"
 
+#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 
-#include "../http/version.h"
 #include "base/clock.h"
+#include "base/poller.h"
 #include "base/prng.h"
+#include "certs.h"
 #include "http.h"
 
-#define CLIENTS  24
-#define SLOTS    20 /* Some clients have to wait outside. */
-#define SESSIONS 1500
-#define HELD     64
-#define TALES    4
-#define LARGE    9000
+#define CLIENTS 24
+#define HELD    64
+#define TALES   4
+#define LARGE   9000
 
-#define PATIENCE_MS 60000
+#define PATIENCE_MS 120000
 
 #define HOST    HTTP_HOST
 #define CHUNKED "Transfer-Encoding: chunked\r\n"
 #define PUT     "PUT /a HTTP/1.1\r\n" HOST
 
-/* What the daemon cannot read: `piece` comes `times` times after `start`. It
+/* What is malformed: `piece` comes `times` times after `start`. The server
  * closes the connection, in some cases without an answer. */
 static const struct {
 	const char *start;
 	const char *piece;
 	unsigned times;
 	const char *end;
-	int status;       /* 0: none. */
-	const char *from; /* Of versions of the daemon, see version.h. */
-	const char *before;
+	int status; /* 0: none. */
 } errors[] = {
-	{"GET /a HTTP/1.1\r\n" HOST, "foo\r\n", 1, "\r\n", 400, "", "~"},
-	{"GET /a HTTP/9.9\r\n" HOST, "", 0, "\r\n", 505, "", "~"},
-	{"GET /a HTTP/0.9\r\n" HOST, "", 0, "\r\n", 505, "", "~"},
-	{"GET /a\r\n", "", 0, "\r\n", 400, "", "~"},
-	{"GARBAGE\r\n", "", 0, "\r\n", 0, "", "~"},
-	{"GET /", "aaaaaaaaaa", 4000, "", 414, "", "~"},
-	{"GET /a?", "a&", 3000, " HTTP/1.1\r\n" HOST "\r\n", 431, "", "~"},
-	{"GET /a HTTP/1.1\r\n" HOST, "X: aaaaaa\r\n", 4000, "", 431, "", "~"},
-	/* Later versions leave the cookies out. */
-	{"GET /a HTTP/1.1\r\n" HOST "Cookie: ", "a;", 3000, "\r\n\r\n", 431, "",
-	 "1.0.0"},
-	{PUT "Content-Length: x\r\n", "", 0, "\r\nabc", 400, "", "~"},
-	{PUT "Content-Length: ", "9", 40, "\r\n\r\nabc", 413, "", "1.0.2"},
-	{PUT "Content-Length: ", "9", 40, "\r\n\r\nabc", 400, "1.0.2", "~"},
-	{PUT CHUNKED "\r\n", "3\r\nabc\r\n", 5, "no number\r\n", 400, "", "~"},
-	{PUT CHUNKED "\r\n", "3\r\nabc\r\n", 5, "3\r\nabcdef", 400, "", "~"},
-	{PUT CHUNKED "\r\n3\r\nabc\r\n", "f", 40, "\r\n", 413, "", "~"},
-	{PUT CHUNKED "\r\n3\r\nabc\r\n0\r\n", "foo\r\n", 1, "\r\n", 400, "",
-	 "~"},
+	{"GET /a HTTP/1.1\r\n" HOST, "foo\r\n", 1, "\r\n", 400},
+	{"GET /a HTTP/9.9\r\n" HOST, "", 0, "\r\n", 505},
+	{"GET /a HTTP/0.9\r\n" HOST, "", 0, "\r\n", 505},
+	{"GET /a\r\n", "", 0, "\r\n", 400},
+	{"GARBAGE\r\n", "", 0, "\r\n", 0},
+	{"GET /", "aaaaaaaaaa", 1000, "", 414},
+	{"GET /a HTTP/1.1\r\n" HOST, "X: aaaaaa\r\n", 1000, "", 431},
+	{PUT "Content-Length: x\r\n", "", 0, "\r\nabc", 400},
+	{PUT "Content-Length: ", "9", 40, "\r\n\r\nabc", 400},
+	{PUT CHUNKED "\r\n", "3\r\nabc\r\n", 5, "no number\r\n", 400},
+	{PUT CHUNKED "\r\n", "3\r\nabc\r\n", 5, "3\r\nabcdef", 400},
+	{PUT CHUNKED "\r\n3\r\nabc\r\n", "f", 40, "\r\n", 413},
+	{PUT CHUNKED "\r\n3\r\nabc\r\n0\r\n", "foo\r\n", 1, "\r\n", 400},
 };
 
 struct walker {
@@ -92,6 +85,86 @@ below(struct walk *w, uint64_t limit)
 	return prng_range(&w->prng, 0, limit);
 }
 
+/* ---- the kernel (-Wl,--wrap; see tests.mk) ---- */
+
+static bool takes_single_bytes;
+
+/* The sockets of the server, by their descriptors. */
+static struct watched {
+	int poller; /* 0: it is none. */
+	unsigned what;
+	uint64_t tag;
+	bool is_full;
+} watched[1024];
+
+bool __real_poller_add(int poller, int fd, unsigned what, uint64_t tag);
+bool __wrap_poller_add(int poller, int fd, unsigned what, uint64_t tag);
+bool __real_poller_change(int poller, int fd, unsigned what, uint64_t tag);
+bool __wrap_poller_change(int poller, int fd, unsigned what, uint64_t tag);
+void __real_poller_remove(int poller, int fd);
+void __wrap_poller_remove(int poller, int fd);
+ssize_t __real_send(int fd, const void *data, size_t len, int flags);
+ssize_t __wrap_send(int fd, const void *data, size_t len, int flags);
+ssize_t __real_recv(int fd, void *data, size_t len, int flags);
+ssize_t __wrap_recv(int fd, void *data, size_t len, int flags);
+
+bool
+__wrap_poller_add(int poller, int fd, unsigned what, uint64_t tag)
+{
+	assert_in_range(fd, 0, LEN(watched) - 1);
+	watched[fd] = (struct watched){poller, what, tag, false};
+	return __real_poller_add(poller, fd, what, tag);
+}
+
+bool
+__wrap_poller_change(int poller, int fd, unsigned what, uint64_t tag)
+{
+	watched[fd].what = what;
+	return __real_poller_change(poller, fd, what, tag);
+}
+
+void
+__wrap_poller_remove(int poller, int fd)
+{
+	watched[fd].poller = 0;
+	__real_poller_remove(poller, fd);
+}
+
+/* Have the poller report what the socket still has, as if it were new. */
+static void
+make_edge(int fd)
+{
+	const struct watched *w = &watched[fd];
+
+	assert_true(__real_poller_change(w->poller, fd, w->what, w->tag));
+}
+
+ssize_t
+__wrap_send(int fd, const void *data, size_t len, int flags)
+{
+	if (!takes_single_bytes || watched[fd].poller == 0)
+		return __real_send(fd, data, len, flags);
+	watched[fd].is_full ^= true;
+	if (watched[fd].is_full)
+		return __real_send(fd, data, 1, flags);
+	make_edge(fd);
+	errno = EAGAIN;
+	return -1;
+}
+
+ssize_t
+__wrap_recv(int fd, void *data, size_t len, int flags)
+{
+	ssize_t n;
+
+	if (!takes_single_bytes || watched[fd].poller == 0)
+		return __real_recv(fd, data, len, flags);
+	n = __real_recv(fd, data, 1, flags);
+	if (n > 0)
+		make_edge(fd);
+	return n;
+}
+
 /* ---- the server ---- */
 
 static void
@@ -103,8 +176,6 @@ on_request(struct http *h, struct inbound_request *r)
 		http_echo(r);
 		return;
 	}
-	if (below(w, 2) == 0)
-		inbound_expect_soon(r);
 	w->held[w->held_count++] = r;
 }
 
@@ -159,7 +230,7 @@ answer_some(struct walk *w)
 	i = below(w, w->held_count);
 	r = w->held[i];
 	w->held[i] = w->held[--w->held_count];
-	if (t->stream == NULL && !inbound_is_gone(r) && below(w, 2) == 0)
+	if (t->stream == NULL && below(w, 2) == 0)
 		begin_tale(t, r);
 	else
 		http_echo(r);
@@ -198,11 +269,9 @@ add_request(struct walk *w, struct walker *c, unsigned number)
 static void
 add_error(struct walk *w, struct walker *c)
 {
-	size_t kind, i;
+	const size_t kind = below(w, LEN(errors));
+	size_t i;
 
-	do {
-		kind = below(w, LEN(errors));
-	} while (!http_version_is(errors[kind].from, errors[kind].before));
 	bytes_append_text(&c->text, errors[kind].start);
 	for (i = 0; i < errors[kind].times; i++)
 		bytes_append_text(&c->text, errors[kind].piece);
@@ -228,6 +297,8 @@ begin(struct walk *w, struct walker *c)
 	else if (below(w, 2) == 0)
 		bytes_append_text(&c->text, "GET /half HTTP/1.1\r\nHo");
 	http_connect(w->http, &c->c);
+	if (w->http->settings.trust != NULL)
+		c->c.tls = tls_client_new(c->c.fd);
 }
 
 static void
@@ -240,8 +311,10 @@ say_more(struct walk *w, struct walker *c)
 		return;
 	if (below(w, 3) == 0)
 		left = 1 + below(w, left);
-	n = send(c->c.fd, c->text.data + c->sent, left,
-		 MSG_NOSIGNAL | MSG_DONTWAIT);
+	n = c->c.tls != NULL
+		    ? tls_client_send(c->c.tls, c->text.data + c->sent, left)
+		    : send(c->c.fd, c->text.data + c->sent, left,
+			   MSG_NOSIGNAL | MSG_DONTWAIT);
 	if (n > 0)
 		c->sent += (size_t)n;
 }
@@ -324,7 +397,7 @@ step(struct walk *w)
 	}
 	http_step(w->http, &c->c);
 	answer_some(w);
-	if (!check(c) && below(w, 200) > 0)
+	if (!check(c) && below(w, takes_single_bytes ? 2000 : 200) > 0)
 		return;
 	if (below(w, 4) == 0)
 		http_reset(&c->c);
@@ -335,22 +408,23 @@ step(struct walk *w)
 
 /* Also while the server ends. */
 static void
-everybody_gets_the_right_answers(void **state)
+walk(struct http *h, unsigned sessions)
 {
 	static struct walk w; /* A test that fails does not come back. */
-	struct http *h = *state;
 	uint64_t end_ms;
 	size_t i;
 
+	w = (struct walk){.http = h};
 	prng_init(&w.prng, unit_seed());
-	w.http = h;
 	h->handle = on_request;
 	h->user = &w;
-	h->settings.max_connections = SLOTS;
+	h->settings.max_connections = 512;
+	h->settings.header_deadline_ms = PATIENCE_MS;
+	h->settings.body_deadline_ms = PATIENCE_MS;
 	http_open(h);
 	for (i = 0; i < CLIENTS; i++)
 		begin(&w, &w.walkers[i]);
-	while (w.sessions < SESSIONS)
+	while (w.sessions < sessions)
 		step(&w);
 	for (i = 0; i < CLIENTS; i++)
 		http_hang_up(&w.walkers[i].c);
@@ -365,6 +439,7 @@ everybody_gets_the_right_answers(void **state)
 	for (i = 0; i < CLIENTS; i++)
 		step(&w);
 	http_close(h);
+	memset(watched, 0, sizeof watched);
 	for (i = 0; i < CLIENTS; i++) {
 		http_hang_up(&w.walkers[i].c);
 		bytes_close(&w.walkers[i].text);
@@ -372,13 +447,65 @@ everybody_gets_the_right_answers(void **state)
 	}
 }
 
+static enum who_scope
+open_to_all(void *context, enum inbound_method method, const char *path)
+{
+	(void)context;
+	(void)method;
+	(void)path;
+	return SCOPE_NONE;
+}
+
+static void
+walk_through_tls(struct http *h, unsigned sessions)
+{
+	struct certs certs;
+
+	certs_make(&certs);
+	h->settings.trust = certs_trust(&certs, "");
+	h->settings.scope = open_to_all;
+	certs_remove(&certs);
+	walk(h, sessions);
+	trust_unref(h->settings.trust);
+}
+
+static void
+everybody_gets_the_right_answers(void **state)
+{
+	walk(*state, 1500);
+}
+
+static void
+answers_are_right_through_tls(void **state)
+{
+	walk_through_tls(*state, 200);
+}
+
+static void
+answers_are_right_byte_by_byte(void **state)
+{
+	takes_single_bytes = true;
+	walk(*state, 80);
+}
+
+static void
+answers_are_right_through_tls_byte_by_byte(void **state)
+{
+	takes_single_bytes = true;
+	walk_through_tls(*state, 50);
+}
+
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, http_setup_closed, http_teardown)
+
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-		cmocka_unit_test_setup_teardown(
-			everybody_gets_the_right_answers, http_setup_closed,
-			http_teardown),
+		TEST(everybody_gets_the_right_answers),
+		TEST(answers_are_right_through_tls),
+		TEST(answers_are_right_byte_by_byte),
+		TEST(answers_are_right_through_tls_byte_by_byte),
 	};
 
 	return unit_run("inbound_walk", tests, LEN(tests));

@@ -1,0 +1,203 @@
+/* inbound.h - the HTTP server.
+ *
+ * It has no thread: the caller's loop watches its descriptor and runs it.
+ * Requests that are malformed, ambiguous or too large are refused here, and
+ * slow clients are cut off, with at most one warning a second in the trace. All
+ * other requests go to the handler when they are complete, and the handler
+ * answers at once or later. */
+
+#ifndef HTTP_INBOUND_H
+#define HTTP_INBOUND_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include "base/bytes.h"
+#include "base/trace.h"
+#include "raftkit.h"
+#include "tls/trust.h"
+
+struct inbound;
+
+/* A request. It must be answered exactly once, by inbound_reply() or
+ * inbound_stream(), and is valid until then, even if the client has gone. */
+struct inbound_request;
+
+enum inbound_method {
+	INBOUND_GET,
+	INBOUND_HEAD,
+	INBOUND_POST,
+	INBOUND_PUT,
+	INBOUND_DELETE,
+};
+
+/* Enough for the names of all methods. */
+#define INBOUND_ALLOW_BYTES sizeof "GET, HEAD, POST, PUT, DELETE"
+
+/* Whose requests are answered that are not encrypted, if others can be. A unix
+ * socket needs no encryption. */
+enum inbound_clear_text {
+	CLEAR_TEXT_NEAR, /* Those of clients on this machine. */
+	CLEAR_TEXT_ALL,  /* Also of members. */
+	CLEAR_TEXT_NONE,
+};
+
+struct inbound_settings {
+	const char *host; /* An address in numbers, or "localhost". */
+	uint16_t port;    /* 0: any. */
+	/* More names that a client may use as the Host, separated by commas;
+	 * may be NULL. The address itself, localhost and loopback addresses are
+	 * always allowed; and all addresses in numbers if 0.0.0.0 or :: is one
+	 * of them. */
+	const char *allowed_hosts;
+	/* Beyond these two, some client has to give way: see inbound_room.c. */
+	unsigned max_connections;
+	size_t max_unfinished_bytes; /* Of all bodies that are still coming. */
+	uint64_t header_deadline_ms; /* For a complete head. */
+	uint64_t body_deadline_ms;   /* For the body; plus 1 s for each MiB. */
+	/* NULL: nothing is encrypted, and everybody may do everything. A
+	 * reference is taken. */
+	struct trust *trust;
+	enum inbound_clear_text clear_text;
+	/* What a client needs for a request, if there is `trust`. NULL: it must
+	 * be a member. */
+	enum who_scope (*scope)(void *context, enum inbound_method method,
+				const char *path);
+	const struct trace *trace;
+	void *context;
+	/* A complete request has come. Its data are valid until the answer. */
+	void (*handle)(void *context, struct inbound_request *request);
+	/* A request that `handle` got is being answered. May be NULL. */
+	void (*answered)(void *context, const struct inbound_request *request,
+			 int status);
+	/* The last connection with this mark was closed, see inbound_mark();
+	 * not called by inbound_close(). May be NULL. */
+	void (*gone)(void *context, uint64_t mark);
+	/* The largest body for this request; called before the body is read. 0:
+	 * the request has no body, and what comes is ignored. */
+	size_t (*body_limit)(void *context, enum inbound_method method,
+			     const char *path);
+	/* Write the methods of a path, for the header Allow. NULL: all
+	 * methods. */
+	void (*allow)(void *context, const char *path, char *names,
+		      size_t size);
+};
+
+/* The settings are copied. RK_USAGE if `host` is not an address, RK_FAILED if
+ * listening fails. */
+RK_CHECKED enum rk_code inbound_open(const struct inbound_settings *settings,
+				     struct inbound **in, struct rk_error *err);
+
+/* Listen at another place, too: at an address, or at the path after
+ * URL_OF_PATH. `*bound` gets the port. */
+RK_CHECKED enum rk_code inbound_open_door(struct inbound *in, const char *host,
+					  uint16_t port, uint16_t *bound,
+					  struct rk_error *err);
+
+/* Answer open requests with 503, end the streams, stop listening and free all
+ * memory. Requests that were not answered are not valid afterwards. NULL is
+ * fine. */
+void inbound_close(struct inbound *in);
+
+/* Use other certificates from now on. Clients whom these do not let in are cut
+ * off. */
+void inbound_set_trust(struct inbound *in, struct trust *trust);
+
+uint16_t inbound_port(const struct inbound *in);
+/* When it is readable, call inbound_run(). */
+int inbound_fd(const struct inbound *in);
+
+/* Milliseconds until inbound_run() must be called in any case; -1: never. */
+int inbound_timeout_ms(struct inbound *in);
+void inbound_run(struct inbound *in); /* Must not be called by `handle`. */
+
+/* Send the replies that were given since the last run. They do not leave
+ * earlier, so the caller can finish its work first. The next run would send
+ * them, too. */
+void inbound_flush(struct inbound *in);
+
+struct inbound_counts {
+	uint64_t connections; /* Accepted. */
+	uint64_t requests;    /* Complete ones, given to `handle`. */
+	uint64_t refused;     /* Answered here with an error. */
+	uint64_t reaped;      /* Closed as too slow, or to make room. */
+	uint64_t open;        /* Connections that are open now. */
+};
+struct inbound_counts inbound_counts(const struct inbound *in);
+
+/* The parts of a request. Query values are decoded; NULL: the name is not
+ * there, "": it has no value. The case of header names does not matter. */
+enum inbound_method inbound_method(const struct inbound_request *r);
+const char *inbound_path(const struct inbound_request *r);
+const char *inbound_url(const struct inbound_request *r); /* With query. */
+const char *inbound_query(const struct inbound_request *r, const char *name);
+/* Append all values of a name that may be there several times, each with a
+ * newline. */
+void inbound_query_all(const struct inbound_request *r, const char *name,
+		       struct bytes *values);
+const char *inbound_header(const struct inbound_request *r, const char *name);
+struct slice inbound_body(const struct inbound_request *r);
+/* The member that has sent the request, by its certificate; 0: it is not known,
+ * or has passed on that of a client. */
+rk_id inbound_member(const struct inbound_request *r);
+/* Whether the client may speak as this member: by its certificate, or because
+ * members need none. */
+bool inbound_speaks_for(const struct inbound_request *r, rk_id member);
+/* Move the body to `to`, which must be empty. Results of inbound_body() are not
+ * valid afterwards. */
+void inbound_take_body(struct inbound_request *r, struct bytes *to);
+void *inbound_user(const struct inbound_request *r);
+void inbound_set_user(struct inbound_request *r, void *user);
+
+/* What the client may do. A member that passes its request on to another member
+ * says so in this header, and that member allows no more. */
+#define INBOUND_SCOPE "Raft-Scope"
+enum who_scope inbound_scope(const struct inbound_request *r);
+
+/* Mark the connection of `r` with a number that is not 0; only `handle` may
+ * call this. When no connection has the number any more, settings.gone is
+ * called with it. */
+void inbound_mark(struct inbound_request *r, uint64_t mark);
+
+/* Whether no answer can reach the client any more. */
+bool inbound_is_gone(const struct inbound_request *r);
+/* Whether the client has gone, or has closed its sending side. */
+bool inbound_has_left(const struct inbound_request *r);
+
+/* Add a header to the reply. The strings are copied. */
+void inbound_add_header(struct inbound_request *r, const char *name,
+			const char *value);
+void inbound_add_number(struct inbound_request *r, const char *name,
+			uint64_t value);
+/* The same for several headers, as lines of "Name: value", CR, LF. */
+void inbound_add_lines(struct inbound_request *r, const struct bytes *lines);
+
+/* Answer `r`, which is not valid afterwards. `type` is the Content-Type; NULL:
+ * none. `body` is moved, and empty afterwards. */
+void inbound_reply(struct inbound_request *r, int status, const char *type,
+		   struct bytes *body);
+
+/* Answer with a stream. `next` is called when the client can take more data. It
+ * appends them to `out`, and returns false at the end. If it appends nothing,
+ * it is called again after inbound_wake(). While the server closes, it is
+ * called once more; a stream that has not ended then is cut off. `closed` is
+ * called once, when the stream has ended or the client has gone; the stream is
+ * not valid afterwards. */
+struct inbound_stream;
+struct inbound_stream *
+inbound_stream(struct inbound_request *r, int status, const char *type,
+	       void *user, bool (*next)(void *user, struct bytes *out),
+	       void (*closed)(void *user));
+void inbound_wake(struct inbound_stream *stream);
+
+/* Call this before inbound_stream() if the number of bytes is known. Then
+ * clients can show their progress, and HEAD gives the size. */
+void inbound_set_length(struct inbound_request *r, uint64_t bytes);
+
+/* `next` calls this if the rest of the stream cannot be sent. It is not called
+ * again. The client gets the data so far, and then sees that the reply was cut
+ * off. */
+void inbound_stream_fail(struct inbound_stream *stream);
+
+#endif /* HTTP_INBOUND_H */

@@ -1,0 +1,342 @@
+/* inbound_link.c - the states of a connection, from accept to close.
+ *
+ *   OPENING -> HANDSHAKE -> HEAD -> BODY -> WAITING -> STREAMING
+ *                            ^                 |           |
+ *                            |                 v           |
+ *          LINGERING <-------+------------- SENDING <------+
+ *
+ *   OPENING   -> HANDSHAKE  sniff              the first byte is that of TLS
+ *   OPENING   -> HEAD       sniff, link_open   it is not, or nobody speaks TLS
+ *   HANDSHAKE -> HEAD       shake_hands        the certificate was judged
+ *   HEAD      -> BODY       request_read_head  the head is accepted
+ *   BODY      -> WAITING    request_read_body  the request is complete
+ *   WAITING   -> STREAMING  inbound_stream
+ *   WAITING   -> SENDING    inbound_reply; also from HEAD or BODY, to refuse
+ *   STREAMING -> SENDING    streams_step       the source has ended
+ *   SENDING   -> HEAD       end_reply          the client may ask for more
+ *   SENDING   -> LINGERING  link_linger        it may not; also without a reply
+ *   any       -> CLOSED     link_close
+ *
+ * A client that is answered while it still sends may read the answer only after
+ * it has sent everything. If the socket were closed with unread bytes, the
+ * kernel would reset the connection, and the answer would be lost. So a link
+ * lingers: it ignores what comes until the client closes, too. */
+
+#include <assert.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "http/inbound_parts.h"
+
+#define TLS_FIRST_BYTE 0x16
+
+/* The time from a reply to the first byte of the next request. */
+#define IDLE_MS 60000
+
+/* How long a link lingers in total, and how long its client may be silent. */
+#define LINGER_MS        30000
+#define LINGER_SILENT_MS 5000
+
+/* What is read at once. The link keeps what comes after a request until that is
+ * answered, so the first one is small. */
+#define HEAD_PIECE_BYTES (16U << 10)
+#define BODY_PIECE_BYTES (256U << 10)
+
+/* After so many steps it is the turn of other links. */
+#define STEPS_MOST 12
+
+static const bool may_become[LINK_CLOSED][LINK_CLOSED] = {
+	[LINK_OPENING] = {[LINK_HANDSHAKE] = true, [LINK_HEAD] = true},
+	[LINK_HANDSHAKE] = {[LINK_HEAD] = true, [LINK_LINGERING] = true},
+	[LINK_HEAD] = {[LINK_BODY] = true,
+		       [LINK_LINGERING] = true,
+		       [LINK_SENDING] = true},
+	[LINK_BODY] = {[LINK_WAITING] = true, [LINK_SENDING] = true},
+	[LINK_WAITING] = {[LINK_STREAMING] = true, [LINK_SENDING] = true},
+	[LINK_STREAMING] = {[LINK_SENDING] = true},
+	[LINK_SENDING] = {[LINK_HEAD] = true, [LINK_LINGERING] = true},
+};
+
+/* Only this function assigns l->state. The new state has no deadline yet. */
+void
+link_become(struct link *l, enum link_state state)
+{
+	assert(l->state != LINK_CLOSED);
+	assert(state == LINK_CLOSED || may_become[l->state][state]);
+	l->state = state;
+	l->deadline_ms = NEVER;
+	l->is_idle = false;
+	room_count_body(l, 0);
+	room_rank(l);
+}
+
+void
+link_set_deadline(struct link *l, uint64_t after_ms)
+{
+	l->deadline_ms = clock_now_ms() + after_ms;
+	if (l->deadline_ms < l->in->reap_ms)
+		l->in->reap_ms = l->deadline_ms;
+}
+
+void
+link_schedule(struct link *l)
+{
+	struct link_list *queue =
+		l->state == LINK_HANDSHAKE ? &l->in->handshakes : &l->in->ready;
+
+	if (l->turn.list != queue)
+		list_move(&l->turn, queue);
+}
+
+static void
+await_head(struct link *l)
+{
+	link_become(l, LINK_HEAD);
+	link_set_deadline(l, l->in->settings.header_deadline_ms);
+}
+
+void
+link_open(struct inbound *in, int fd, uint64_t address, bool is_near,
+	  bool is_local)
+{
+	struct link *l = mem_alloc(1, sizeof *l);
+
+	*l = (struct link){.in = in,
+			   .state = LINK_OPENING,
+			   .who = {.scope = SCOPE_NONE},
+			   .place = {.link = l},
+			   .turn = {.link = l},
+			   .client = address,
+			   .is_near = is_near};
+	in->counts.connections++;
+	in->counts.open++;
+	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
+	room_rank(l);
+	link_set_deadline(l, in->settings.header_deadline_ms);
+	if (in->trust == NULL || is_local) {
+		/* The mode of a unix socket says who may connect. */
+		l->who.scope = in->trust == NULL ? SCOPE_MEMBER : SCOPE_ADMIN;
+		await_head(l);
+	}
+	if (l->conn.is_broken)
+		link_close(l);
+}
+
+void
+link_close(struct link *l)
+{
+	if (l->state == LINK_CLOSED)
+		return;
+	if (l->state == LINK_BODY)
+		request_free(l);
+	conn_close(&l->conn);
+	l->who = (struct who){.scope = SCOPE_NONE};
+	l->is_doubted = false;
+	l->in->counts.open--;
+	link_become(l, LINK_CLOSED);
+	link_schedule(l);
+	if (l->in->is_crowded)
+		l->in->doors_ms = 0;
+}
+
+static bool
+is_marked(const struct inbound *in, uint64_t mark)
+{
+	const struct link_node *node = in->ranks[RANK_MEMBER].first;
+
+	while (node != NULL && node->link->mark != mark)
+		node = node->next;
+	return node != NULL;
+}
+
+/* The link was closed. It is freed when its request has been answered. */
+static void
+link_end(struct link *l)
+{
+	struct inbound *in = l->in;
+	const uint64_t mark = l->mark;
+
+	l->mark = 0;
+	if (mark != 0 && in->settings.gone != NULL && !in->is_closing &&
+	    !is_marked(in, mark))
+		in->settings.gone(in->settings.context, mark);
+	if (l->request != NULL)
+		return;
+	streams_free(l);
+	list_move(&l->turn, NULL);
+	list_move(&l->place, NULL);
+	mem_free(l->refusal);
+	mem_free(l);
+}
+
+/* ---- steps: each returns whether another one may follow ---- */
+
+static bool
+receive(struct link *l, size_t most)
+{
+	if (conn_receive(&l->conn, most))
+		return true;
+	if (l->conn.has_ended)
+		link_close(l);
+	return false;
+}
+
+static bool
+sniff(struct link *l)
+{
+	const enum inbound_clear_text clear = l->in->settings.clear_text;
+	uint8_t first;
+
+	if (!conn_peek(&l->conn, &first)) {
+		if (l->conn.has_ended)
+			link_close(l);
+		return false;
+	}
+	if (first == TLS_FIRST_BYTE) {
+		conn_start_tls(&l->conn, l->in->trust);
+		link_become(l, LINK_HANDSHAKE);
+		link_set_deadline(l, l->in->settings.header_deadline_ms);
+		link_schedule(l);
+		return false;
+	}
+	await_head(l);
+	if (clear == CLEAR_TEXT_ALL)
+		l->who.scope = SCOPE_MEMBER;
+	else if (clear == CLEAR_TEXT_NEAR && l->is_near)
+		l->who.scope = SCOPE_ADMIN;
+	else
+		request_refuse(l, PROBLEM_TLS_REQUIRED,
+			       "only encrypted requests are answered here: use "
+			       "https, or --tls=DIR");
+	return true;
+}
+
+void
+link_linger(struct link *l)
+{
+	conn_finish(&l->conn);
+	link_become(l, LINK_LINGERING);
+	l->since_ms = clock_now_ms(); /* A member's link keeps its rank. */
+	link_set_deadline(l, LINGER_SILENT_MS);
+}
+
+static bool
+shake_hands(struct link *l)
+{
+	if (!receive(l, HEAD_PIECE_BYTES))
+		return false;
+	if (l->conn.tls_fault != NULL) {
+		inbound_warn(l->in, "no TLS connection", l->conn.tls_fault);
+		link_linger(l);
+	} else if (!l->conn.is_in_handshake) {
+		access_judge(l);
+		await_head(l);
+	}
+	return true;
+}
+
+static size_t
+body_piece_bytes(const struct link *l)
+{
+	const uint64_t left = l->request->framing.left;
+
+	if (left < HEAD_PIECE_BYTES)
+		return HEAD_PIECE_BYTES;
+	return left < BODY_PIECE_BYTES ? left : BODY_PIECE_BYTES;
+}
+
+static bool
+has_input(const struct link *l)
+{
+	return l->conn.can_read || l->conn.has_ended ||
+	       conn_input(&l->conn).len > 0;
+}
+
+/* The whole reply was sent. */
+static bool
+end_reply(struct link *l)
+{
+	if (!l->is_last) {
+		link_become(l, LINK_HEAD);
+		link_set_deadline(l, IDLE_MS);
+		l->is_idle = true;
+		return has_input(l);
+	}
+	link_linger(l);
+	if (!l->lingers && !has_input(l) && conn_flush(&l->conn))
+		link_close(l);
+	return true;
+}
+
+static bool
+linger(struct link *l)
+{
+	conn_consume(&l->conn, conn_input(&l->conn).len);
+	if (!receive(l, BODY_PIECE_BYTES))
+		return false;
+	conn_consume(&l->conn, conn_input(&l->conn).len);
+	if (clock_now_ms() + LINGER_SILENT_MS < l->since_ms + LINGER_MS)
+		link_set_deadline(l, LINGER_SILENT_MS);
+	return true;
+}
+
+static bool
+step(struct link *l)
+{
+	const bool is_flushed = conn_flush(&l->conn);
+
+	if (l->conn.is_broken ||
+	    (l->conn.tls_fault != NULL && l->state != LINK_LINGERING))
+		link_close(l);
+	switch (l->state) {
+	case LINK_OPENING:
+		return sniff(l);
+	case LINK_HANDSHAKE:
+		return shake_hands(l);
+	case LINK_HEAD:
+		return request_read_head(l) || receive(l, HEAD_PIECE_BYTES);
+	case LINK_BODY:
+		return request_read_body(l) || receive(l, body_piece_bytes(l));
+	case LINK_STREAMING:
+		return is_flushed && streams_step(l);
+	case LINK_SENDING:
+		return is_flushed && end_reply(l);
+	case LINK_LINGERING:
+		return linger(l);
+	case LINK_WAITING:
+	case LINK_CLOSED:
+		break;
+	}
+	return false;
+}
+
+void
+link_drive(struct link *l)
+{
+	int steps = 0;
+
+	access_judge_again(l);
+	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
+		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
+	while (step(l)) {
+		if (++steps < STEPS_MOST)
+			continue;
+		link_schedule(l);
+		break;
+	}
+	conn_rest(&l->conn);
+	if (l->conn.is_broken)
+		link_close(l);
+	if (l->turn.list == &l->in->answered)
+		list_move(&l->turn, NULL); /* A step has sent it. */
+	if (l->state == LINK_CLOSED)
+		link_end(l);
+}
+
+void
+link_flush(struct link *l)
+{
+	access_judge_again(l);
+	if (l->state != LINK_SENDING || !conn_flush(&l->conn) || end_reply(l))
+		link_schedule(l);
+}

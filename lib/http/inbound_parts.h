@@ -1,0 +1,220 @@
+/* inbound_parts.h - structures and functions that several inbound files use.
+ *
+ * Private to inbound_*.c. A link is a connection on which one request follows
+ * another. A door is a socket that listens. */
+
+#ifndef HTTP_INBOUND_PARTS_H
+#define HTTP_INBOUND_PARTS_H
+
+#include <sys/types.h>
+
+#include "http/conn.h"
+#include "http/head.h"
+#include "http/inbound.h"
+
+#define NEVER UINT64_MAX
+
+#define CLOSING_TEXT "this member is stopping"
+
+/* Links in order. A link's `place`, and its `turn`, is in one list at most. */
+struct link_node {
+	struct link_node *prev;
+	struct link_node *next;
+	struct link_list *list; /* NULL: in none. */
+	struct link *link;
+};
+
+struct link_list {
+	struct link_node *first;
+	struct link_node *last;
+	size_t count;
+	size_t body_bytes; /* Of the links that have their place here. */
+};
+
+/* See inbound_link.c. */
+enum link_state {
+	LINK_OPENING,   /* It is not known yet whether the client speaks TLS. */
+	LINK_HANDSHAKE, /* It does. */
+	LINK_HEAD,      /* A request may come. */
+	LINK_BODY,      /* Its head was accepted. */
+	LINK_WAITING,   /* handle() has got it. */
+	LINK_STREAMING, /* The reply's source has more. */
+	LINK_SENDING,   /* The whole reply is in the connection. */
+	LINK_LINGERING, /* The last reply was sent. */
+	LINK_CLOSED,    /* But its request or stream may still be in use. */
+};
+
+struct link {
+	struct inbound *in;
+	struct conn conn;
+	enum link_state state;
+	struct link_node place; /* In one of in->ranks. */
+	struct link_node turn;  /* In one of the server's queues. */
+	uint64_t since_ms;      /* When it got this rank. */
+	uint64_t deadline_ms;
+	uint64_t client;   /* A hash of the client's address and name. */
+	uint64_t mark;     /* See inbound_mark(); 0: none. */
+	size_t body_bytes; /* What has come of an unfinished body. */
+	bool is_near;      /* The client is on this machine. */
+	bool has_spoken;
+	bool is_known;   /* It has shown that it has some right. */
+	bool is_member;  /* It carries the messages of a member. */
+	bool is_idle;    /* No request has begun after the last one. */
+	bool is_last;    /* The connection ends after this reply... */
+	bool lingers;    /* ...and the client may not expect that. */
+	bool has_token;  /* A token has allowed a request. */
+	bool is_doubted; /* The certificate must be judged again. */
+	struct who who;  /* Nobody, until the client was judged. */
+	char *refusal; /* What is wrong with its certificate; NULL: nothing. */
+	struct inbound_request *request; /* NULL: none, or answered. */
+	struct inbound_stream *stream;
+};
+
+/* The headers, and the decoded arguments of the query, as a name and a value
+ * each, with a NUL after both. An empty name ends the list. */
+struct inbound_request {
+	struct link *link;
+	enum inbound_method method;
+	bool is_old;     /* HTTP/1.0. */
+	bool is_handled; /* handle() has got it. */
+	bool drops_body; /* Read the body, but ignore it. */
+	const char *url;
+	const char *path;
+	const char *arguments;
+	const char *fields;
+	struct body framing;
+	struct bytes body;
+	struct bytes headers; /* Of the reply, as lines. */
+	uint64_t stream_size; /* Length of the reply's stream; 0: not known. */
+	void *user;
+	char text[];
+};
+
+/* Who loses the connection first when all places are taken; see
+ * inbound_room.c. */
+#define CLIENT_RANKS 64
+enum rank {
+	RANK_LEAVING,  /* The last reply was sent, or the client has closed. */
+	RANK_SILENT,   /* Nothing has come yet. */
+	RANK_STRANGER, /* It has shown no right yet. */
+	RANK_IDLE,
+	RANK_BUSY, /* The first of CLIENT_RANKS, by the hash of the client. */
+	RANK_MEMBER = RANK_BUSY + CLIENT_RANKS,
+	RANK_CLOSED,
+	RANKS,
+};
+
+/* Hosts that a client may use for this server. */
+struct inbound_hosts {
+	/* Each name ends with a NUL; an empty name ends the list. */
+	char *names;
+	bool any_number;
+};
+
+#define INBOUND_DOORS 16
+struct inbound_door {
+	int fd;
+	bool is_pending; /* A client may be waiting. */
+	char path[108];  /* Of a unix socket, as long as the system allows; */
+	dev_t device;    /* and which file that is. */
+	ino_t inode;
+};
+
+struct inbound {
+	struct inbound_settings settings;
+	struct inbound_hosts hosts;
+	struct conn_pool pool;
+	/* The tag of a door's events is its index; a link's is its address. */
+	struct inbound_door doors[INBOUND_DOORS];
+	size_t door_count;
+	uint64_t doors_ms; /* When to accept more clients. */
+	uint16_t port;
+	bool is_crowded; /* A client waits for a place. */
+	bool is_closing;
+	struct trust *trust;
+	uint64_t judged_ms; /* When all certificates were judged. */
+	struct link_list ranks[RANKS];
+	size_t body_bytes; /* Of all ranks. */
+	/* The queues: links that have a reply to send, that have something else
+	 * to do, that are in a handshake, and whose certificate is doubted. */
+	struct link_list answered;
+	struct link_list ready;
+	struct link_list handshakes;
+	struct link_list doubted;
+	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
+	struct bytes piece; /* What a stream has given. */
+	uint64_t date_s;    /* The Unix time of `date`. */
+	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
+	char refusal[256]; /* Why the last request was refused. */
+	struct inbound_counts counts;
+	uint64_t warned_ms; /* When the last warning was traced. */
+	uint64_t unsaid;    /* Warnings since then that were not traced. */
+};
+
+/* inbound_server.c: move a node to the end of a list; NULL: off its list. */
+void list_move(struct link_node *node, struct link_list *list);
+/* Trace a warning, but at most one a second. */
+void inbound_warn(struct inbound *in, const char *what, const char *why);
+
+/* inbound_door.c: accept the clients that are waiting, or some of them. */
+void doors_run(struct inbound *in);
+void doors_close(struct inbound *in);
+
+/* inbound_room.c: give the link the rank that fits its state. */
+void room_rank(struct link *l);
+/* The link that has to make room for a new one; NULL: none yet. */
+struct link *room_victim(struct inbound *in);
+/* Note the size of the link's unfinished body. */
+void room_count_body(struct link *l, size_t bytes);
+/* The link whose body has to be given up; NULL: there is enough memory. */
+struct link *room_body_victim(struct inbound *in);
+
+/* inbound_link.c: take a connection. A `local` one is to a unix socket. */
+void link_open(struct inbound *in, int fd, uint64_t address, bool is_near,
+	       bool is_local);
+void link_become(struct link *l, enum link_state state);
+void link_set_deadline(struct link *l, uint64_t after_ms);
+void link_schedule(struct link *l); /* Have link_drive() called. */
+/* Do what can be done now. Only this calls `handle`, `gone`, and the functions
+ * of streams; and it frees a link that was closed. */
+void link_drive(struct link *l);
+void link_flush(struct link *l); /* Send a reply; if there is more, schedule. */
+void
+link_linger(struct link *l); /* Send no more, and close when the client does. */
+void link_close(struct link *l);
+
+/* inbound_request.c: use what has come; false if more has to come first. */
+bool request_read_head(struct link *l);
+bool request_read_body(struct link *l);
+/* Answer with an error, also if there is no request, and end the connection. */
+void request_refuse(struct link *l, enum problem_kind kind, const char *why);
+void request_free(struct link *l);
+/* The next value of a header, after the value `last`; NULL: the first one. */
+const char *request_header(const struct inbound_request *r, const char *name,
+			   const char *last);
+
+/* inbound_reply.c: write the head of the reply to `r`, except its last lines:
+ * those about the length, and the empty one. Returns where it was written, for
+ * conn_commit(); NULL if the client has gone. */
+struct bytes *reply_begin(struct inbound_request *r, int status,
+			  const char *type);
+
+/* inbound_stream.c: send the next piece; false if there is none. */
+bool streams_step(struct link *l);
+void streams_free(struct link *l);
+
+/* inbound_access.c: judge the client by its certificate. */
+void access_judge(struct link *l);
+/* Judge it again if it is doubted, and close the link if it fails. */
+void access_judge_again(struct link *l);
+/* Why the client may not ask for this. If it may, it is known. */
+struct head_fault access_check(struct inbound_request *r);
+
+/* inbound_hosts.c */
+void hosts_init(struct inbound_hosts *h, const char *host, const char *more);
+void hosts_close(struct inbound_hosts *h);
+/* Check the Host, the host in the target (data NULL: none), and the Origin. */
+struct head_fault hosts_check(const struct inbound_hosts *hosts,
+			      const struct head *h, struct slice target_host);
+
+#endif /* HTTP_INBOUND_PARTS_H */

@@ -1,0 +1,443 @@
+/* inbound_request.c - a request, from its head until handle() has it; and its
+ * parts. */
+
+#include <assert.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/mem.h"
+#include "http/inbound_parts.h"
+
+/* The client gets one more second for each piece of this size. */
+#define BODY_PIECE_BYTES   (1U << 20)
+#define BODY_PIECE_TIME_MS 1000
+
+/* The memory of a body grows by this factor, up to its Content-Length. So a
+ * client does not get much memory for only announcing a large body. */
+#define BODY_GROWTH 16
+
+/* If a request may have no body, this much of one is read and ignored, because
+ * the client must have sent it before it reads the answer with the error. */
+#define DROPPED_BYTES LIMIT_CLIENT_BODY_BYTES
+
+#define PEER_PREFIX "/v1/peer/"
+
+static const char *const method_name[] = {
+	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "HEAD",
+	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
+	[INBOUND_DELETE] = "DELETE",
+};
+_Static_assert(LEN(method_name) == INBOUND_DELETE + 1, "name every method");
+
+/* ---- its memory ---- */
+
+static char *
+put_text(char *to, struct slice text)
+{
+	memcpy(to, text.data, text.len);
+	to[text.len] = '\0';
+	return to + text.len + 1;
+}
+
+/* Write the arguments of `a=1&b`. Those without a name are left out. */
+static char *
+put_arguments(char *to, const char *query)
+{
+	size_t len, name_len, skip;
+
+	for (; *query != '\0'; query += len + (query[len] == '&')) {
+		len = strcspn(query, "&");
+		name_len = strcspn(query, "=&");
+		skip = name_len + (name_len < len);
+		if (name_len == 0)
+			continue;
+		to = head_decode(
+			to, (struct slice){(const uint8_t *)query, name_len},
+			true);
+		to = head_decode(to,
+				 (struct slice){(const uint8_t *)query + skip,
+						len - skip},
+				 true);
+	}
+	*to = '\0';
+	return to + 1;
+}
+
+/* Write the field `i`. A list of entity tags may go on in further fields (RFC
+ * 9110, 5.3), and a condition must not be lost: so these are joined. */
+static char *
+put_field(char *to, const struct head *h, size_t i)
+{
+	const struct head_field *f = &h->fields[i];
+	const char *name = head_word_is(f->name, "If-Match") ? "If-Match"
+			   : head_word_is(f->name, "If-None-Match")
+				   ? "If-None-Match"
+				   : NULL;
+	struct slice first;
+
+	if (name != NULL && head_find(h, name, &first) > 1 &&
+	    first.data != f->value.data)
+		return to;
+	to = put_text(put_text(to, f->name), f->value);
+	while (name != NULL && ++i < h->field_count) {
+		if (!head_word_is(h->fields[i].name, name))
+			continue;
+		to[-1] = ',';
+		to = put_text(to, h->fields[i].value);
+	}
+	return to;
+}
+
+/* Make the link's request, with a copy of all that the head says. */
+static struct inbound_request *
+request_new(struct link *l, const struct head *h, struct slice url)
+{
+	/* The head has room for the URL and the fields. The arguments are at
+	 * most 1.5 times as long as the URL: `a&` becomes three bytes. */
+	struct inbound_request *r =
+		mem_resize(NULL, sizeof *r + h->len + 2 * url.len + 8, 1);
+	const char *query;
+	char *to;
+	size_t i;
+
+	*r = (struct inbound_request){.link = l, .is_old = h->is_old};
+	r->url = r->text;
+	r->path = to = put_text(r->text, url);
+	url.len = strcspn(r->url, "?");
+	query = r->url + url.len;
+	r->arguments = to = head_decode(to, url, false);
+	r->fields = to = put_arguments(to, query + (*query == '?'));
+	for (i = 0; i < h->field_count; i++)
+		to = put_field(to, h, i);
+	*to = '\0';
+	l->request = r;
+	return r;
+}
+
+void
+request_free(struct link *l)
+{
+	bytes_close(&l->request->body);
+	bytes_close(&l->request->headers);
+	mem_free(l->request);
+	l->request = NULL;
+}
+
+void
+request_refuse(struct link *l, enum problem_kind kind, const char *why)
+{
+	static const struct head none = {.len = 0};
+	const struct inbound_settings *s = &l->in->settings;
+	char allow[INBOUND_ALLOW_BYTES] = "GET, HEAD, POST, PUT, DELETE";
+	struct inbound_request *r = l->request;
+	struct bytes body = {.data = NULL};
+
+	if (r == NULL)
+		r = request_new(l, &none,
+				(struct slice){(const uint8_t *)"", 0});
+	l->in->counts.refused++;
+	/* Members that move to TLS try clear text first. */
+	if (kind != PROBLEM_SHUTTING_DOWN && kind != PROBLEM_TLS_REQUIRED)
+		inbound_warn(l->in, "request refused", why);
+	if (kind == PROBLEM_METHOD && s->allow != NULL)
+		s->allow(s->context, r->path, allow, sizeof allow);
+	if (kind == PROBLEM_METHOD)
+		inbound_add_header(r, "Allow", allow);
+	if (kind == PROBLEM_UNAUTHORIZED)
+		inbound_add_header(r, "WWW-Authenticate",
+				   "Bearer realm=\"raftkit\"");
+	if (kind == PROBLEM_BUSY)
+		inbound_add_header(r, "Retry-After", "1");
+	/* Nobody knows where the next request would begin. */
+	l->is_last = l->lingers = true;
+	problem_encode(&body, kind, why, NULL, NULL);
+	inbound_reply(r, problem_status(kind), "application/problem+json",
+		      &body);
+}
+
+/* ---- the head ---- */
+
+static bool
+find_method(struct slice name, enum inbound_method *method)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(method_name); i++) {
+		if (name.len == strlen(method_name[i]) &&
+		    memcmp(name.data, method_name[i], name.len) == 0) {
+			*method = (enum inbound_method)i;
+			return true;
+		}
+	}
+	return false;
+}
+
+static bool
+is_of_peer(const struct inbound_request *r)
+{
+	return strncmp(r->path, PEER_PREFIX, strlen(PEER_PREFIX)) == 0;
+}
+
+/* Make the request, and check all that can be known before its body comes. */
+static struct head_fault
+accept_head(struct link *l, const struct head *h)
+{
+	const struct inbound_settings *s = &l->in->settings;
+	struct slice host;
+	const struct slice url = head_split_target(h->target, &host);
+	const char *why = head_check_path(url);
+	struct inbound_request *r = request_new(l, h, url);
+	const bool has_method = find_method(h->method, &r->method);
+	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
+	size_t most;
+
+	if (fault.why != NULL)
+		return fault;
+	if (!has_method)
+		return (struct head_fault){PROBLEM_METHOD,
+					   "not a method known here"};
+	if (why == NULL)
+		why = body_init(&r->framing, h);
+	if (why == NULL && is_of_peer(r) && r->method == INBOUND_POST &&
+	    inbound_header(r, "Content-Length") == NULL)
+		why = "Content-Length is missing";
+	if (why != NULL)
+		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
+	most = s->body_limit(s->context, r->method, r->path);
+	r->drops_body = most == 0;
+	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : most))
+		return (struct head_fault){
+			PROBLEM_TOO_LARGE,
+			"the body is larger than allowed here"};
+	return access_check(r);
+}
+
+static void
+await_body(struct link *l, const struct head *h)
+{
+	const struct body *b = &l->request->framing;
+	const uint64_t size = b->stage == BODY_DATA ? b->left : b->allowed;
+
+	link_set_deadline(l,
+			  l->in->settings.body_deadline_ms +
+				  size / BODY_PIECE_BYTES * BODY_PIECE_TIME_MS);
+	if (h->is_old || !head_lists(h, "Expect", "100-continue"))
+		return;
+	bytes_append_text(conn_output(&l->conn),
+			  "HTTP/1.1 100 Continue\r\n\r\n");
+	conn_commit(&l->conn);
+}
+
+bool
+request_read_head(struct link *l)
+{
+	struct head_fault fault = {.why = NULL};
+	struct head h;
+
+	conn_consume(&l->conn, head_empty_lines(conn_input(&l->conn)));
+	if (conn_input(&l->conn).len == 0)
+		return false;
+	switch (head_read(conn_input(&l->conn), &h, &fault)) {
+	case HEAD_SHORT:
+		if (l->is_idle)
+			link_set_deadline(l,
+					  l->in->settings.header_deadline_ms);
+		l->is_idle = false;
+		return false;
+	case HEAD_FOREIGN:
+		link_linger(l);
+		return true;
+	case HEAD_BAD:
+		break;
+	case HEAD_WHOLE:
+		fault = accept_head(l, &h);
+		break;
+	}
+	if (fault.why != NULL) {
+		request_refuse(l, fault.kind, fault.why);
+		return true;
+	}
+	l->is_member |= is_of_peer(l->request) &&
+			inbound_scope(l->request) == SCOPE_MEMBER;
+	l->is_last = h.is_old ? !head_lists(&h, "Connection", "keep-alive")
+			      : head_lists(&h, "Connection", "close");
+	link_become(l, LINK_BODY);
+	if (l->request->framing.stage != BODY_DONE)
+		await_body(l, &h);
+	conn_consume(&l->conn, h.len);
+	return true;
+}
+
+/* ---- the body ---- */
+
+static void
+keep(struct inbound_request *r, struct slice data)
+{
+	const size_t need = r->body.len + data.len;
+	const size_t all = need + r->framing.left;
+	size_t size = BODY_GROWTH * need;
+
+	if (need > r->body.cap && r->framing.stage <= BODY_DATA) {
+		/* Not almost all: then it would all be copied soon. */
+		if (size > all / 2)
+			size = all;
+		r->body.data = mem_resize(r->body.data, size, 1);
+		r->body.cap = size;
+	}
+	bytes_append(&r->body, data.data, data.len);
+}
+
+/* More of the body has to come. True if the request was refused. */
+static bool
+wait_for_more(struct link *l)
+{
+	struct link *victim;
+
+	room_count_body(l, l->request->body.len);
+	while ((victim = room_body_victim(l->in)) != NULL)
+		request_refuse(victim, PROBLEM_BUSY,
+			       "too many large bodies are coming at once");
+	return l->state != LINK_BODY;
+}
+
+bool
+request_read_body(struct link *l)
+{
+	struct inbound_request *r = l->request;
+	const struct slice input = conn_input(&l->conn);
+	enum head_result result = HEAD_WHOLE;
+	struct slice rest = input, data;
+	struct inbound *in = l->in;
+	struct head_fault fault;
+
+	while (r->framing.stage != BODY_DONE && result == HEAD_WHOLE) {
+		result = body_read(&r->framing, &rest, &data, &fault);
+		if (!r->drops_body)
+			keep(r, data);
+	}
+	conn_consume(&l->conn, input.len - rest.len);
+	if (result == HEAD_SHORT)
+		return wait_for_more(l);
+	if (result == HEAD_BAD) {
+		request_refuse(l, fault.kind, fault.why);
+	} else if (in->is_closing) {
+		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
+	} else {
+		link_become(l, LINK_WAITING);
+		r->is_handled = true;
+		in->counts.requests++;
+		in->settings.handle(in->settings.context, r);
+	}
+	return true;
+}
+
+/* ---- its parts ---- */
+
+/* The next value with this name, in any case, in a list of names and values. */
+static const char *
+look_up(const char *list, const char *name, const char *last)
+{
+	const char *value;
+
+	if (last != NULL)
+		list = last + strlen(last) + 1;
+	for (; *list != '\0'; list = value + strlen(value) + 1) {
+		value = list + strlen(list) + 1;
+		if ((*list | 0x20) == (*name | 0x20) &&
+		    strcasecmp(list, name) == 0)
+			return value;
+	}
+	return NULL;
+}
+
+const char *
+request_header(const struct inbound_request *r, const char *name,
+	       const char *last)
+{
+	return look_up(r->fields, name, last);
+}
+
+const char *
+inbound_header(const struct inbound_request *r, const char *name)
+{
+	return look_up(r->fields, name, NULL);
+}
+
+const char *
+inbound_query(const struct inbound_request *r, const char *name)
+{
+	return look_up(r->arguments, name, NULL);
+}
+
+void
+inbound_query_all(const struct inbound_request *r, const char *name,
+		  struct bytes *values)
+{
+	const char *value = NULL;
+
+	while ((value = look_up(r->arguments, name, value)) != NULL)
+		bytes_printf(values, "%s\n", value);
+}
+
+enum inbound_method
+inbound_method(const struct inbound_request *r)
+{
+	return r->method;
+}
+
+const char *
+inbound_path(const struct inbound_request *r)
+{
+	return r->path;
+}
+
+const char *
+inbound_url(const struct inbound_request *r)
+{
+	return r->url;
+}
+
+struct slice
+inbound_body(const struct inbound_request *r)
+{
+	return (struct slice){r->body.data, r->body.len};
+}
+
+void
+inbound_take_body(struct inbound_request *r, struct bytes *to)
+{
+	bytes_take(to, &r->body);
+}
+
+void *
+inbound_user(const struct inbound_request *r)
+{
+	return r->user;
+}
+
+void
+inbound_set_user(struct inbound_request *r, void *user)
+{
+	r->user = user;
+}
+
+void
+inbound_mark(struct inbound_request *r, uint64_t mark)
+{
+	assert(mark != 0);
+	r->link->mark = mark;
+	r->link->is_member = true;
+	room_rank(r->link);
+}
+
+bool
+inbound_is_gone(const struct inbound_request *r)
+{
+	return r->link->state == LINK_CLOSED;
+}
+
+bool
+inbound_has_left(const struct inbound_request *r)
+{
+	return inbound_is_gone(r) || r->link->conn.is_shut;
+}

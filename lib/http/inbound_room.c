@@ -1,0 +1,136 @@
+/* inbound_room.c - who has to give way when all places for connections, or all
+ * memory for bodies, are taken.
+ *
+ * Nothing is known of a client that waits to be accepted, and it may be a
+ * member that asks for a vote. So it always gets a place, at the expense of the
+ * first of these:
+ *
+ *   1. a connection that is ending anyway;
+ *   2. the oldest one on which nothing has come;
+ *   3. the oldest one that has not shown any right;
+ *   4. the one that has been idle for longest;
+ *   5. the oldest request of the client with the most requests.
+ *
+ * All but the first get a moment before that. Meanwhile, new clients wait, and
+ * each reply ends its connection. The first three kinds take places from the
+ * other two only while they have fewer than their share. A connection that
+ * carries the messages of a member never gives way. */
+
+#include "base/clock.h"
+#include "http/inbound_parts.h"
+
+/* A client sends its first bytes right after it has connected. */
+#define SILENT_GRACE_MS 50
+/* Enough for a handshake, and for most requests. */
+#define GRACE_MS 500
+
+/* Connections without a right may have one place in this many. */
+#define STRANGERS_ONE_IN 8
+
+static size_t
+rank_of(const struct link *l)
+{
+	if (l->state == LINK_CLOSED)
+		return RANK_CLOSED;
+	if (l->is_member)
+		return RANK_MEMBER;
+	if (l->state == LINK_LINGERING || l->conn.is_shut)
+		return RANK_LEAVING;
+	if (!l->is_known)
+		return l->has_spoken ? RANK_STRANGER : RANK_SILENT;
+	if (l->state == LINK_HEAD)
+		return RANK_IDLE;
+	return RANK_BUSY + l->client % CLIENT_RANKS;
+}
+
+void
+room_rank(struct link *l)
+{
+	struct link_list *rank = &l->in->ranks[rank_of(l)];
+
+	if (rank == l->place.list)
+		return;
+	l->since_ms = clock_now_ms();
+	if (l->place.list != NULL)
+		l->place.list->body_bytes -= l->body_bytes;
+	rank->body_bytes += l->body_bytes;
+	list_move(&l->place, rank);
+}
+
+/* The oldest link of a rank, if it has had that rank for so long. */
+static struct link *
+oldest(const struct link_list *rank, uint64_t grace_ms)
+{
+	struct link *l = rank->first != NULL ? rank->first->link : NULL;
+
+	return l != NULL && l->since_ms + grace_ms <= clock_now_ms() ? l : NULL;
+}
+
+/* On a busy member, the event of a link may not have been taken yet. */
+static struct link *
+oldest_silent(const struct link_list *rank)
+{
+	struct link *l;
+	uint8_t byte;
+
+	while ((l = oldest(rank, SILENT_GRACE_MS)) != NULL) {
+		l->conn.can_read = true;
+		if (!conn_peek(&l->conn, &byte))
+			break;
+		l->has_spoken = true;
+		room_rank(l);
+	}
+	return l;
+}
+
+struct link *
+room_victim(struct inbound *in)
+{
+	const struct link_list *ranks = in->ranks, *most = &ranks[RANK_BUSY];
+	struct link *l;
+	size_t i;
+
+	if ((l = oldest(&ranks[RANK_LEAVING], 0)) != NULL ||
+	    (l = oldest_silent(&ranks[RANK_SILENT])) != NULL ||
+	    (l = oldest(&ranks[RANK_STRANGER], GRACE_MS)) != NULL)
+		return l;
+	if (ranks[RANK_SILENT].count + ranks[RANK_STRANGER].count >
+	    in->counts.open / STRANGERS_ONE_IN)
+		return NULL;
+	if ((l = oldest(&ranks[RANK_IDLE], GRACE_MS)) != NULL)
+		return l;
+	for (i = RANK_BUSY; i < RANK_MEMBER; i++) {
+		if (ranks[i].count > most->count)
+			most = &ranks[i];
+	}
+	return oldest(most, GRACE_MS);
+}
+
+void
+room_count_body(struct link *l, size_t bytes)
+{
+	l->in->body_bytes += bytes - l->body_bytes;
+	l->place.list->body_bytes += bytes - l->body_bytes;
+	l->body_bytes = bytes;
+}
+
+/* The newest body of the client with the most bytes, so that its older ones can
+ * be finished. */
+struct link *
+room_body_victim(struct inbound *in)
+{
+	const struct link_list *most = &in->ranks[0];
+	const struct link_node *node;
+	size_t i;
+
+	if (in->body_bytes - in->ranks[RANK_MEMBER].body_bytes <=
+	    in->settings.max_unfinished_bytes)
+		return NULL;
+	for (i = 0; i < RANK_MEMBER; i++) {
+		if (in->ranks[i].body_bytes > most->body_bytes)
+			most = &in->ranks[i];
+	}
+	for (node = most->last; node->link->body_bytes == 0; node = node->prev)
+		continue;
+	return node->link;
+}

@@ -1,0 +1,332 @@
+/* inbound_server.c - the HTTP server: open it, give each link its turn, and
+ * close it. */
+
+#include "http/inbound.h"
+
+#include <assert.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/mem.h"
+#include "base/poller.h"
+#include "http/inbound_parts.h"
+
+/* How long a run looks for more requests while they keep coming. Then more of
+ * them go to the disk and to the other members together. */
+#define TURN_US 1000
+
+/* After this time a run ends although links are ready: the rest of the member
+ * has work, too. */
+#define TURN_MOST_US 10000
+
+/* How many rounds the server makes at its end, to send the last replies. */
+#define CLOSING_ROUNDS 8
+
+/* The shortest time between two checks of all deadlines. */
+#define REAP_STEP_MS 20
+
+#define WARNING_STEP_MS 1000
+
+/* Certificates expire while connections are kept. */
+#define JUDGE_STEP_MS 600000
+
+void
+list_move(struct link_node *node, struct link_list *list)
+{
+	struct link_list *old = node->list;
+
+	if (old != NULL) {
+		*(node->prev != NULL ? &node->prev->next : &old->first) =
+			node->next;
+		*(node->next != NULL ? &node->next->prev : &old->last) =
+			node->prev;
+		old->count--;
+	}
+	node->list = list;
+	if (list == NULL)
+		return;
+	node->prev = list->last;
+	node->next = NULL;
+	*(list->last != NULL ? &list->last->next : &list->first) = node;
+	list->last = node;
+	list->count++;
+}
+
+/* Call `visit` for each link. It may close that link, but no other. */
+static void
+for_each_link(struct inbound *in, void (*visit)(struct link *l))
+{
+	struct link_node *node, *next;
+	size_t i;
+
+	for (i = 0; i < RANKS; i++) {
+		for (node = in->ranks[i].first; node != NULL; node = next) {
+			next = node->next;
+			visit(node->link);
+		}
+	}
+}
+
+void
+inbound_warn(struct inbound *in, const char *what, const char *why)
+{
+	uint64_t now_ms = clock_now_ms();
+
+	if (in->warned_ms != 0 && now_ms < in->warned_ms + WARNING_STEP_MS) {
+		in->unsaid++;
+		return;
+	}
+	if (in->unsaid > 0)
+		trace_line(in->settings.trace, TRACE_WARNING,
+			   "http: %s: %s (and %" PRIu64 " such before)", what,
+			   why, in->unsaid);
+	else
+		trace_line(in->settings.trace, TRACE_WARNING, "http: %s: %s",
+			   what, why);
+	in->warned_ms = now_ms;
+	in->unsaid = 0;
+}
+
+enum rk_code
+inbound_open(const struct inbound_settings *settings, struct inbound **in,
+	     struct rk_error *err)
+{
+	struct inbound *n = mem_alloc(1, sizeof *n);
+	enum rk_code rc;
+
+	assert(settings->handle != NULL);
+	assert(settings->body_limit != NULL);
+	n->settings = *settings;
+	/* Only hosts_init() uses these two strings, which belong to the
+	 * caller. */
+	n->settings.host = NULL;
+	n->settings.allowed_hosts = NULL;
+	hosts_init(&n->hosts, settings->host, settings->allowed_hosts);
+	n->reap_ms = n->doors_ms = NEVER;
+	n->judged_ms = clock_now_ms();
+	if (settings->trust != NULL)
+		n->trust = trust_ref(settings->trust);
+	n->pool.poller = poller_open();
+	if (n->pool.poller < 0)
+		rc = error_set(err, RK_FAILED, "listen on %s: %s",
+			       settings->host, strerror(errno));
+	else
+		rc = inbound_open_door(n, settings->host, settings->port,
+				       &n->port, err);
+	if (rc != RK_OK)
+		inbound_close(n);
+	else
+		*in = n;
+	return rc;
+}
+
+/* ---- certificates ---- */
+
+/* To judge thousands of certificates takes seconds. So that is done one by one,
+ * and for each link before anything else is done with it. */
+static void
+doubt(struct link *l)
+{
+	if (l->conn.tls == NULL || l->state == LINK_HANDSHAKE ||
+	    l->refusal != NULL)
+		return;
+	l->is_doubted = true;
+	if (l->turn.list == NULL)
+		list_move(&l->turn, &l->in->doubted);
+}
+
+/* A token may have been revoked. If not, its client reconnects. */
+static void
+doubt_all(struct link *l)
+{
+	if (l->has_token)
+		link_close(l);
+	else
+		doubt(l);
+}
+
+void
+inbound_set_trust(struct inbound *in, struct trust *trust)
+{
+	trust_ref(trust);
+	trust_unref(in->trust);
+	in->trust = trust;
+	in->judged_ms = clock_now_ms();
+	for_each_link(in, doubt_all);
+}
+
+/* ---- runs ---- */
+
+static void
+take_events(struct inbound *in)
+{
+	struct poller_event events[POLLER_EVENTS];
+	int count = poller_wait(in->pool.poller, events, POLLER_EVENTS, 0);
+	struct link *l;
+	int i;
+
+	for (i = 0; i < count; i++) {
+		if (events[i].tag < INBOUND_DOORS) {
+			in->doors[events[i].tag].is_pending = true;
+			in->doors_ms = 0;
+			continue;
+		}
+		l = (struct link *)(uintptr_t)events[i].tag;
+		conn_notice(&l->conn, events[i].what);
+		l->has_spoken = true;
+		room_rank(l);
+		link_schedule(l);
+	}
+}
+
+/* Drive the links that are in the queue now, at least one, until `end_us`. */
+static void
+drive_queue(struct link_list *queue, uint64_t end_us)
+{
+	size_t count = queue->count;
+	struct link *l;
+
+	while (count-- > 0 && queue->first != NULL) {
+		l = queue->first->link;
+		list_move(&l->turn, NULL);
+		link_drive(l);
+		if (clock_now_us() >= end_us)
+			break;
+	}
+}
+
+void
+inbound_flush(struct inbound *in)
+{
+	struct link *l;
+
+	while (in->answered.first != NULL) {
+		l = in->answered.first->link;
+		list_move(&l->turn, NULL);
+		link_flush(l);
+	}
+}
+
+/* Each stage of a request has a deadline of its own. One that began again with
+ * each byte would let a slow client keep its connection for ever. */
+static void
+reap(struct link *l)
+{
+	struct inbound *in = l->in;
+
+	if (l->deadline_ms > clock_now_ms()) {
+		if (l->deadline_ms < in->reap_ms)
+			in->reap_ms = l->deadline_ms;
+		return;
+	}
+	if (!l->is_idle && l->state != LINK_LINGERING) {
+		in->counts.reaped++;
+		inbound_warn(in, "connection closed", "too slow");
+	}
+	link_close(l);
+}
+
+static void
+run_timers(struct inbound *in)
+{
+	const uint64_t now_ms = clock_now_ms();
+
+	if (now_ms >= in->doors_ms)
+		doors_run(in);
+	if (now_ms >= in->reap_ms) {
+		in->reap_ms = NEVER;
+		for_each_link(in, reap);
+		if (in->reap_ms < now_ms + REAP_STEP_MS)
+			in->reap_ms = now_ms + REAP_STEP_MS;
+	}
+	if (in->trust != NULL && now_ms >= in->judged_ms + JUDGE_STEP_MS) {
+		in->judged_ms = now_ms;
+		for_each_link(in, doubt);
+	}
+}
+
+/* Handshakes come after all requests, and mostly one in a run. So a crowd of
+ * new clients does not delay the messages of the members. */
+void
+inbound_run(struct inbound *in)
+{
+	const uint64_t begun_us = clock_now_us();
+	uint64_t requests;
+
+	inbound_flush(in);
+	do {
+		requests = in->counts.requests;
+		take_events(in);
+		drive_queue(&in->ready, begun_us + TURN_MOST_US);
+	} while ((in->counts.requests > requests || in->ready.count > 0) &&
+		 clock_now_us() < begun_us + TURN_US);
+	drive_queue(&in->handshakes, begun_us + TURN_US);
+	drive_queue(&in->doubted, begun_us + TURN_US);
+	run_timers(in);
+}
+
+int
+inbound_timeout_ms(struct inbound *in)
+{
+	const uint64_t next_ms =
+		in->doors_ms < in->reap_ms ? in->doors_ms : in->reap_ms;
+	uint64_t now_ms;
+
+	if (in->answered.count + in->ready.count + in->handshakes.count +
+		    in->doubted.count >
+	    0)
+		return 0;
+	if (next_ms == NEVER)
+		return -1;
+	now_ms = clock_now_ms();
+	return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
+}
+
+void
+inbound_close(struct inbound *in)
+{
+	int i;
+
+	if (in == NULL)
+		return;
+	in->is_closing = true;
+	for_each_link(in, link_schedule);
+	for (i = 0; i < CLOSING_ROUNDS && in->door_count > 0; i++) {
+		inbound_flush(in);
+		take_events(in);
+		drive_queue(&in->ready, NEVER);
+		drive_queue(&in->handshakes, 0);
+		doors_run(in);
+	}
+	doors_close(in);
+	for_each_link(in, link_close);
+	for_each_link(in, link_drive);
+	assert(in->counts.open == 0);
+	assert(in->ranks[RANK_CLOSED].count == 0);
+	conn_pool_close(&in->pool);
+	trust_unref(in->trust);
+	hosts_close(&in->hosts);
+	bytes_close(&in->piece);
+	mem_free(in);
+}
+
+uint16_t
+inbound_port(const struct inbound *in)
+{
+	return in->port;
+}
+
+int
+inbound_fd(const struct inbound *in)
+{
+	return in->pool.poller;
+}
+
+struct inbound_counts
+inbound_counts(const struct inbound *in)
+{
+	return in->counts;
+}

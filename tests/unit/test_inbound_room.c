@@ -1,0 +1,276 @@
+/* test_inbound_room.c - who gives way when all places for connections, or all
+ * memory for bodies, are taken.
+ *
+ * The clock stands still unless the test moves it (-Wl,--wrap; see tests.mk).
+ */
+
+#include "unit.h"
+
+#include <arpa/inet.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <time.h>
+
+#include "base/clock.h"
+#include "http.h"
+
+#define PLACES 16
+
+/* More than any connection gets before it has to give way. */
+#define MOMENT_MS 600
+
+#define BODY_BYTES 20000
+
+#define PATIENCE_S 40
+
+static uint64_t now_ms = 1000;
+static time_t began; /* Of the present test. */
+
+uint64_t __wrap_clock_now_ms(void);
+
+uint64_t
+__wrap_clock_now_ms(void)
+{
+	/* A wait for something that never comes would not end otherwise. */
+	assert_true(time(NULL) < began + PATIENCE_S);
+	return now_ms;
+}
+
+struct crowd {
+	struct http http;
+	struct http_client clients[4 * PLACES];
+	size_t count;
+};
+
+/* A request for /hold... is never answered. */
+static void
+answer_or_hold(struct http *h, struct inbound_request *r)
+{
+	(void)h;
+	if (strstr(inbound_path(r), "/hold") == NULL)
+		http_echo(r);
+}
+
+static int
+setup(void **state)
+{
+	struct crowd *w = mem_alloc(1, sizeof *w);
+
+	began = time(NULL);
+	http_init(&w->http);
+	w->http.handle = answer_or_hold;
+	w->http.settings.max_connections = PLACES;
+	w->http.settings.max_unfinished_bytes = 4 * BODY_BYTES;
+	http_open(&w->http);
+	*state = w;
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	struct crowd *w = *state;
+
+	began = time(NULL);
+	http_close(&w->http);
+	while (w->count > 0)
+		http_hang_up(&w->clients[--w->count]);
+	mem_free(w);
+	return 0;
+}
+
+/* Let the server do what it can, and all clients read. */
+static void
+settle(struct crowd *w)
+{
+	size_t i, round;
+
+	for (round = 0; round < 3; round++) {
+		now_ms++;
+		http_step(&w->http, NULL);
+		for (i = 0; i < w->count; i++)
+			http_read(&w->clients[i]);
+	}
+}
+
+/* A client at 127.0.0.`host` connects and sends `text`. */
+static struct http_client *
+arrive(struct crowd *w, unsigned host, const char *text)
+{
+	struct http_client *c = &w->clients[w->count++];
+
+	http_connect_from(&w->http, c, INADDR_LOOPBACK - 1 + host);
+	http_say(c, text);
+	http_step(&w->http, NULL);
+	http_step(&w->http, NULL);
+	return c;
+}
+
+static void
+fill(struct crowd *w, unsigned host, const char *text)
+{
+	while (w->count < PLACES)
+		arrive(w, host, text);
+	settle(w);
+}
+
+/* A new client is served, for which exactly this one loses its connection. */
+static void
+assert_gives_way(struct crowd *w, struct http_client *victim)
+{
+	struct http_client *c;
+	size_t closed = 0, i;
+
+	for (i = 0; i < w->count; i++)
+		closed += w->clients[i].is_closed;
+	now_ms += MOMENT_MS;
+	c = arrive(w, 9, HTTP_GET("/new") HTTP_GET("/hold"));
+	http_wait(&w->http, c, "GET /new");
+	http_wait_closed(&w->http, victim);
+	settle(w);
+	for (i = 0; i < w->count; i++)
+		closed -= w->clients[i].is_closed;
+	assert_int_equal(closed + 1, 0);
+}
+
+static void
+connections_give_way_in_order(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *member = arrive(w, 1, HTTP_GET("/v1/peer/x"));
+	struct http_client *modest = arrive(w, 2, HTTP_GET("/hold"));
+	struct http_client *greedy = arrive(w, 1, HTTP_GET("/hold"));
+	struct http_client *idle = arrive(w, 1, HTTP_GET("/a"));
+	struct http_client *slow = arrive(w, 1, "GET /a HT");
+	struct http_client *silent = arrive(w, 1, "");
+	struct http_client *gone = arrive(w, 1, HTTP_GET("/hold"));
+
+	shutdown(gone->fd, SHUT_WR);
+	fill(w, 1, HTTP_GET("/hold"));
+	assert_gives_way(w, gone);
+	assert_gives_way(w, silent);
+	assert_gives_way(w, slow);
+	assert_gives_way(w, idle);
+	assert_gives_way(w, greedy);
+	assert_false(modest->is_closed);
+	assert_false(member->is_closed);
+	assert_int_equal(inbound_counts(w->http.in).reaped, 4);
+}
+
+static void
+member_keeps_its_connection(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *c;
+
+	fill(w, 1, HTTP_GET("/v1/peer/x"));
+	now_ms += MOMENT_MS;
+	c = arrive(w, 1, HTTP_GET("/new"));
+	settle(w);
+	assert_int_equal(c->got.len, 0);
+	assert_int_equal(inbound_counts(w->http.in).reaped, 0);
+}
+
+static void
+silent_clients_take_only_their_share_from_others(void **state)
+{
+	struct crowd *w = *state;
+	size_t closed = 0, i;
+
+	fill(w, 1, HTTP_GET("/a"));
+	now_ms += MOMENT_MS;
+	for (i = 0; i < 2 * PLACES; i++) {
+		arrive(w, 2, "");
+		now_ms += 10;
+	}
+	settle(w);
+	for (i = 0; i < PLACES; i++)
+		closed += w->clients[i].is_closed;
+	assert_in_range(closed, 1, PLACES / 8 + 1);
+}
+
+static void
+busy_clients_take_turns_and_lose_no_request(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *c, *first = &w->clients[0];
+
+	fill(w, 1, HTTP_GET("/a"));
+	c = arrive(w, 1, HTTP_GET("/new"));
+	settle(w);
+	assert_int_equal(c->got.len, 0);
+	http_say(first, HTTP_GET("/b"));
+	http_wait(&w->http, first, "GET /b");
+	assert_int_equal(http_count(first, "Connection: close"), 1);
+	now_ms += 20;
+	http_wait(&w->http, c, "GET /new");
+	assert_int_equal(inbound_counts(w->http.in).reaped, 0);
+}
+
+/* Send all of a body but its last byte. */
+static struct http_client *
+begin_body(struct crowd *w, unsigned host, const char *path)
+{
+	static const char body[BODY_BYTES];
+	struct http_client *c;
+	char head[128];
+
+	snprintf(head, sizeof head,
+		 "POST %s HTTP/1.1\r\n" HTTP_HOST "Content-Length: %d\r\n\r\n",
+		 path, BODY_BYTES + 1);
+	c = arrive(w, host, head);
+	http_send(c, body, sizeof body);
+	settle(w);
+	return c;
+}
+
+static void
+assert_is_served(struct crowd *w, struct http_client *c)
+{
+	http_say(c, "x");
+	http_wait(&w->http, c, "\r\n\r\n");
+	assert_int_equal(http_status(c), 200);
+}
+
+static void
+newest_body_of_the_greediest_client_is_refused(void **state)
+{
+	struct http_client *greedy[5], *other, *member;
+	struct crowd *w = *state;
+	size_t i;
+
+	for (i = 0; i < LEN(greedy); i++)
+		greedy[i] = begin_body(w, 1, "/a");
+	member = begin_body(w, 1, "/v1/peer/x");
+	other = begin_body(w, 2, "/a");
+	for (i = 3; i < LEN(greedy); i++) {
+		http_wait_closed(&w->http, greedy[i]);
+		assert_int_equal(http_status(greedy[i]), 429);
+		assert_int_equal(http_count(greedy[i], "Retry-After: 1"), 1);
+	}
+	assert_is_served(w, other);
+	assert_is_served(w, member);
+	for (i = 0; i < 3; i++)
+		assert_is_served(w, greedy[i]);
+	/* All of the memory is free again. */
+	for (i = 0; i < 4; i++)
+		greedy[i] = begin_body(w, 1, "/a");
+	assert_is_served(w, greedy[3]);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(connections_give_way_in_order),
+		TEST(member_keeps_its_connection),
+		TEST(silent_clients_take_only_their_share_from_others),
+		TEST(busy_clients_take_turns_and_lose_no_request),
+		TEST(newest_body_of_the_greediest_client_is_refused),
+	};
+
+	return unit_run("inbound_room", tests, LEN(tests));
+}
