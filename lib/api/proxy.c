@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "api/bundle.h"
-#include "api/proxy_parts.h"
+#include "api/proxy.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
 #include "members/members.h"
@@ -32,6 +32,478 @@
  * wait, but no longer than this: then they all go in one. */
 #define JOINED_MOST 4
 #define HOLD_MS     10
+
+/* Pause before a leader that was not reached is tried again. */
+#define PROXY_RETRY_MS 20
+
+struct parked {
+	struct inbound_request *request;
+	void (*local)(struct node *n, struct inbound_request *r);
+	uint64_t until_ms;
+	uint64_t retry_ms; /* Try again at this time or later. */
+	size_t bytes;      /* Bytes of its body. */
+	bool joins;        /* It may go together with others: bundle.h. */
+	uint64_t hold_ms;  /* Until then it may wait for them. */
+};
+
+/* Requests that were forwarded to the leader in one. */
+struct forward {
+	struct node *node;
+	struct parked *parked;
+	size_t count;
+	size_t cap;
+	size_t bytes; /* Of their bodies. */
+	struct outbound_call *call;
+	rk_id leader; /* The leader that got them, and its term. */
+	rk_term term;
+	/* When to give up, if another member leads now; else 0. */
+	uint64_t until_ms;
+	struct forward *next;
+};
+
+struct proxies {
+	struct parked *parked;
+	size_t count;
+	size_t cap;
+	size_t bytes; /* Bytes of all bodies, parked and forwarded. */
+	struct forward *forwards;
+	size_t forward_count;
+	size_t joined_count;   /* Those of them that take such as may join. */
+	struct forward *ready; /* Others may still join it; or NULL. */
+};
+
+/* Take the request out of `parked`; the caller now has to answer it. */
+static struct inbound_request *
+proxy_let_go(struct node *n, const struct parked *parked)
+{
+	n->proxies->bytes -= parked->bytes;
+	return parked->request;
+}
+
+static void proxy_park(struct node *n, const struct parked *parked);
+
+/* ---- to the leader and back ---- */
+
+/* The longest time of a forwarded request, and the most bytes of its reply. */
+#define FORWARD_MS    60000
+#define FORWARD_BYTES (16U << 20)
+
+/* The headers that start() adds, and the NULL behind them. */
+#define OWN_HEADERS 5
+
+static void
+relay_header(struct inbound_request *r, struct outbound_call *call,
+	     const char *name)
+{
+	const char *value = outbound_reply_header(call, name);
+
+	if (value)
+		inbound_add_header(r, name, value);
+}
+
+/* Whether the other member refused because it does not lead. Then nothing was
+ * proposed. */
+static bool
+is_elsewhere(const struct outbound_reply *reply)
+{
+	char leader[LIMIT_URL_BYTES];
+	struct rk_error err;
+
+	if (reply->status != 503)
+		return false;
+	problem_decode(reply->status, reply->body, &err, leader);
+	return err.code == RK_NO_LEADER;
+}
+
+/* Whether the leader has a released version that does not know keys: it then
+ * says one of these. */
+static bool
+lacks_keys(const struct inbound_request *r, const struct outbound_reply *reply)
+{
+	static const char *const said[] = {
+		"\"no such resource: /v1/keys",
+		"\"the body is larger than allowed here",
+	};
+	struct slice body = reply->body;
+
+	if ((reply->status != 404 && reply->status != 413) ||
+	    strncmp(inbound_path(r), "/v1/keys", strlen("/v1/keys")) != 0)
+		return false;
+	return memmem(body.data, body.len, said[0], strlen(said[0])) ||
+	       memmem(body.data, body.len, said[1], strlen(said[1]));
+}
+
+static void
+relay(struct node *n, struct inbound_request *r, struct outbound_call *call,
+      const struct outbound_reply *reply)
+{
+	const char *type = outbound_reply_header(call, "Content-Type");
+	struct bytes body = {0};
+
+	relay_header(r, call, "Raft-Index");
+	relay_header(r, call, "ETag");
+	relay_header(r, call, "Raft-Batch-Bytes");
+	relay_header(r, call, "Idempotency-Replayed");
+	relay_header(r, call, "Retry-After");
+	relay_header(r, call, "Accept-Encoding");
+	bytes_append(&body, reply->body.data, reply->body.len);
+	reply_send(n, r, reply->status, type, &body);
+}
+
+static void
+delist(struct proxies *p, struct forward *f)
+{
+	struct forward **link = &p->forwards;
+
+	while (*link != f)
+		link = &(*link)->next;
+	*link = f->next;
+	p->forward_count--;
+	p->joined_count -= f->parked[0].joins;
+}
+
+static void
+doubt(struct node *n, struct inbound_request *r, const char *why)
+{
+	reply_problem(n, r, PROBLEM_OUTCOME_UNKNOWN,
+		      "repeat with the same Idempotency-Key",
+		      "lost the leader after forwarding to it (%s); it may be "
+		      "committed",
+		      why);
+}
+
+/* Whether the request changes something, so that it must not be sent twice. */
+static bool
+changes(const struct inbound_request *r)
+{
+	return inbound_method(r) != INBOUND_GET &&
+	       inbound_method(r) != INBOUND_HEAD;
+}
+
+/* The leader did not take the request: send it again soon. */
+static void
+park_again(struct node *n, struct forward *f)
+{
+	size_t i;
+
+	for (i = 0; i < f->count; i++) {
+		f->parked[i].retry_ms = n->now_ms + PROXY_RETRY_MS;
+		proxy_park(n, &f->parked[i]);
+	}
+}
+
+static void
+doubt_all(struct node *n, struct forward *f, const char *why)
+{
+	size_t i;
+
+	for (i = 0; i < f->count; i++)
+		doubt(n, proxy_let_go(n, &f->parked[i]), why);
+}
+
+/* The leader has answered to several clients' entries. */
+static void
+share_answer(struct node *n, struct forward *f, struct outbound_call *call,
+	     const struct outbound_reply *reply)
+{
+	struct bundle_place place;
+	struct rk_error err;
+	size_t i;
+
+	if (reply->status == 200 &&
+	    bundle_read(reply->body, f->count, &place, &err)) {
+		doubt_all(n, f, err.text);
+		return;
+	}
+	for (i = 0; i < f->count; i++) {
+		struct parked *parked = &f->parked[i];
+
+		if (reply->status == 200) {
+			bundle_answer(n, proxy_let_go(n, parked),
+				      place.first + i, place.term);
+		} else if (reply->status / 100 != 4 || reply->status == 429) {
+			relay(n, proxy_let_go(n, parked), call, reply);
+		} else {
+			/* One of them is refused, and with it all. */
+			parked->joins = false;
+			proxy_park(n, parked);
+		}
+	}
+}
+
+static void
+pass_back(struct node *n, struct forward *f, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct parked *only = &f->parked[0];
+
+	if (is_elsewhere(reply))
+		park_again(n, f); /* Nothing was proposed there. */
+	else if (f->count > 1)
+		share_answer(n, f, call, reply);
+	else if (lacks_keys(only->request, reply))
+		reply_problem(n, proxy_let_go(n, only), PROBLEM_CONFLICT,
+			      "upgrade it first",
+			      "member %" PRIu64
+			      " has an older version, which cannot use keys",
+			      f->leader);
+	else
+		relay(n, proxy_let_go(n, only), call, reply);
+}
+
+static void
+on_relayed(void *user, struct outbound_call *call,
+	   const struct outbound_reply *reply)
+{
+	enum outbound_outcome outcome = reply->outcome;
+	struct forward *f = user;
+	struct node *n = f->node;
+
+	delist(n->proxies, f);
+	/* A request that only reads can be sent again. */
+	if (outcome != OUTBOUND_OK && !changes(f->parked[0].request) &&
+	    !n->ending.is_closing)
+		outcome = OUTBOUND_UNREACHABLE;
+	switch (outcome) {
+	case OUTBOUND_OK:
+		pass_back(n, f, call, reply);
+		break;
+	case OUTBOUND_UNREACHABLE:
+	case OUTBOUND_DISTRUSTED:
+		park_again(n, f);
+		break;
+	case OUTBOUND_CUT:
+	case OUTBOUND_TIMEOUT:
+		doubt_all(n, f, reply->why);
+		break;
+	case OUTBOUND_CANCELLED:
+		doubt_all(n, f,
+			  n->ending.is_closing ? "shutting down"
+					       : "another leads now");
+		break;
+	}
+	mem_free(f->parked);
+	mem_free(f);
+}
+
+static void
+keep_header(struct bytes *text, const char **headers, size_t *count,
+	    const struct inbound_request *r, const char *name)
+{
+	const char *value = inbound_header(r, name);
+
+	if (!value)
+		return;
+	/* libcurl sends no header without a value, but for this form of it. */
+	if (value[0])
+		bytes_printf(text, "%s: %s", name, value);
+	else
+		bytes_printf(text, "%s;", name);
+	bytes_append_char(text, '\0');
+	/* An offset, which becomes a pointer when the text is complete. */
+	headers[(*count)++] = name;
+}
+
+static const char *
+method_name(enum inbound_method method)
+{
+	switch (method) {
+	case INBOUND_GET:
+	case INBOUND_HEAD:
+		break;
+	case INBOUND_POST:
+		return "POST";
+	case INBOUND_PUT:
+		return "PUT";
+	case INBOUND_DELETE:
+		return "DELETE";
+	}
+	return "GET";
+}
+
+/* Write how long the leader may let the requests wait: what is left of the time
+ * that their clients gave. False if none did: the leader then knows best. */
+static bool
+put_wait(const struct node *n, const struct forward *f, char text[40])
+{
+	uint64_t until_ms = UINT64_MAX;
+	size_t i;
+
+	for (i = 0; i < f->count; i++) {
+		if (f->parked[i].until_ms < until_ms &&
+		    inbound_header(f->parked[i].request, "Raft-Wait-Ms"))
+			until_ms = f->parked[i].until_ms;
+	}
+	snprintf(text, 40, "Raft-Wait-Ms: %" PRIu64,
+		 until_ms > n->now_ms ? until_ms - n->now_ms : 0);
+	return until_ms != UINT64_MAX;
+}
+
+/* What each of the clients may do; the leader looks at it, too. */
+static enum who_scope
+least_scope(const struct forward *f)
+{
+	enum who_scope least = SCOPE_MEMBER, scope;
+	size_t i;
+
+	for (i = 0; i < f->count; i++) {
+		scope = inbound_scope(f->parked[i].request);
+		if (scope < least)
+			least = scope;
+	}
+	return least;
+}
+
+/* Start the call for `f`, with these headers besides the usual ones, of which
+ * there are `count`; there is space for OWN_HEADERS more. */
+static void
+start(struct node *n, struct forward *f, struct outbound_request *request,
+      const char **headers, size_t count)
+{
+	struct proxies *p = n->proxies;
+	char cluster[128], wait[40], scope[40];
+
+	/* Name the cluster, as another member may use this address by now. */
+	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.64s",
+		 n->self.cluster);
+	headers[count++] = cluster;
+	if (put_wait(n, f, wait))
+		headers[count++] = wait;
+	snprintf(scope, sizeof scope, INBOUND_SCOPE ": %s",
+		 scope_name(least_scope(f)));
+	headers[count++] = scope;
+	headers[count++] =
+		f->count > 1 ? BUNDLE_FORWARDED : "Raft-Forwarded: 1";
+	headers[count] = NULL;
+	request->headers = headers;
+	request->url = members_leader_url(n);
+	request->lane = LANE_CLIENT;
+	request->deadline_ms = FORWARD_MS;
+	request->max_reply_bytes = FORWARD_BYTES;
+	request->user = f;
+	request->done = on_relayed;
+	f->leader = core_leader(n->core);
+	f->term = core_term(n->core);
+	f->next = p->forwards;
+	p->forwards = f;
+	p->forward_count++;
+	p->joined_count += f->parked[0].joins;
+	f->call = outbound_start(n->out, request);
+}
+
+static void
+send_one(struct node *n, struct forward *f)
+{
+	static const char *const kept[] = {"Content-Type", "Content-Encoding",
+					   "Accept",       "Idempotency-Key",
+					   "If-Match",     "If-None-Match"};
+	const char *headers[LEN(kept) + OWN_HEADERS];
+	struct inbound_request *r = f->parked[0].request;
+	struct outbound_request request = {
+		.method = method_name(inbound_method(r)),
+		.path = inbound_url(r),
+		.head = inbound_body(r),
+		/* If this were sent twice, the leader could do it twice, and
+		 * the client would get the answer to the second one. */
+		.once = changes(r),
+	};
+	struct bytes text = {0};
+	size_t count = 0, i;
+	const char *p;
+
+	for (i = 0; i < LEN(kept); i++)
+		keep_header(&text, headers, &count, r, kept[i]);
+	p = (const char *)text.data;
+	for (i = 0; i < count; i++, p += strlen(p) + 1)
+		headers[i] = p;
+	start(n, f, &request, headers, count);
+	bytes_close(&text);
+}
+
+static void
+send_bundle(struct node *n, struct forward *f)
+{
+	const char *headers[1 + OWN_HEADERS] = {BUNDLE_ACCEPT};
+	struct outbound_request request = {
+		.method = "POST", .path = BUNDLE_PATH, .once = true};
+	struct bytes body = {0};
+	size_t i;
+
+	for (i = 0; i < f->count; i++)
+		bundle_add(&body, f->parked[i].request);
+	request.head = (struct slice){body.data, body.len};
+	start(n, f, &request, headers, 1);
+	bytes_close(&body);
+}
+
+static void
+hop_go(struct node *n)
+{
+	struct forward *f = n->proxies->ready;
+
+	n->proxies->ready = NULL;
+	if (f && f->count > 1)
+		send_bundle(n, f);
+	else if (f)
+		send_one(n, f);
+}
+
+/* Forward a request; or, if it may join others, when hop_go() is called. */
+static void
+hop_take(struct node *n, const struct parked *parked)
+{
+	struct proxies *p = n->proxies;
+	struct forward *f = p->ready;
+
+	if (!parked->joins || (f && (f->count == BUNDLE_ENTRIES ||
+				     f->bytes + parked->bytes > BUNDLE_BYTES)))
+		hop_go(n);
+	if (!p->ready) {
+		p->ready = mem_alloc(1, sizeof *p->ready);
+		p->ready->node = n;
+	}
+	f = p->ready;
+	f->parked =
+		mem_grow(f->parked, &f->cap, f->count + 1, sizeof *f->parked);
+	f->parked[f->count++] = *parked;
+	f->bytes += parked->bytes;
+	if (!parked->joins)
+		hop_go(n);
+}
+
+/* How long to wait for the old leader when another one leads: it may still
+ * answer, and it knows the result. But it may also hang. With an
+ * Idempotency-Key the client can repeat the request, so the wait is short: only
+ * until the old leader has heard of the new one. A request that only reads does
+ * not wait. */
+static uint64_t
+patience_ms(const struct node *n, const struct forward *f)
+{
+	if (!changes(f->parked[0].request))
+		return 0;
+	return inbound_header(f->parked[0].request, "Idempotency-Key")
+		       ? 2 * n->settings.core.heartbeat_interval_ms
+		       : n->settings.core.election_timeout_max_ms / 3;
+}
+
+/* Do not wait for ever for an old leader. */
+static void
+hop_doubt(struct node *n)
+{
+	struct forward *f = n->proxies->forwards, *next;
+
+	for (; f; f = next) {
+		next = f->next;
+		if (!f->until_ms && core_leader(n->core) &&
+		    (f->leader != core_leader(n->core) ||
+		     f->term != core_term(n->core)))
+			f->until_ms = n->now_ms + patience_ms(n, f);
+		if (f->until_ms && n->now_ms >= f->until_ms)
+			outbound_cancel(f->call);
+	}
+}
+
+/* ---- parking ---- */
 
 struct proxies *
 proxies_new(void)
@@ -104,14 +576,7 @@ refuse_busy(struct node *n, struct inbound_request *r)
 		      "was done");
 }
 
-struct inbound_request *
-proxy_let_go(struct node *n, const struct parked *parked)
-{
-	n->proxies->bytes -= parked->bytes;
-	return parked->request;
-}
-
-void
+static void
 proxy_park(struct node *n, const struct parked *parked)
 {
 	struct proxies *p = n->proxies;

@@ -325,12 +325,6 @@ feed_deadline_ms(const struct node *n)
 	return next_ms > n->now_ms ? next_ms : n->now_ms;
 }
 
-const struct rk_machine *
-feed_machine(const struct node *n)
-{
-	return n->feed ? n->feed->machine : NULL;
-}
-
 bool
 feed_has_done(const struct node *n, rk_index index)
 {

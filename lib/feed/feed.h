@@ -27,9 +27,6 @@ void feed_close(struct node *n);
 void feed_tick(struct node *n);
 uint64_t feed_deadline_ms(const struct node *n);
 
-/* NULL: there is none. */
-const struct rk_machine *feed_machine(const struct node *n);
-
 /* Whether the machine has done all entries up to this one. True without a
  * machine. */
 bool feed_has_done(const struct node *n, rk_index index);

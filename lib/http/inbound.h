@@ -147,8 +147,6 @@ bool inbound_speaks_for(const struct inbound_request *r, rk_id member);
 /* Move the body to `to`, which must be empty. Results of inbound_body() are not
  * valid afterwards. */
 void inbound_take_body(struct inbound_request *r, struct bytes *to);
-void *inbound_user(const struct inbound_request *r);
-void inbound_set_user(struct inbound_request *r, void *user);
 
 /* What the client may do. A member that passes its request on to another member
  * says so in this header, and that member allows no more. */

@@ -86,7 +86,6 @@ struct inbound_request {
 	struct bytes body;
 	struct bytes headers; /* Of the reply, as lines. */
 	uint64_t stream_size; /* Length of the reply's stream; 0: not known. */
-	void *user;
 	char text[];
 };
 

@@ -409,18 +409,6 @@ inbound_take_body(struct inbound_request *r, struct bytes *to)
 	bytes_take(to, &r->body);
 }
 
-void *
-inbound_user(const struct inbound_request *r)
-{
-	return r->user;
-}
-
-void
-inbound_set_user(struct inbound_request *r, void *user)
-{
-	r->user = user;
-}
-
 void
 inbound_mark(struct inbound_request *r, uint64_t mark)
 {

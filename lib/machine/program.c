@@ -4,8 +4,11 @@
 
 #include <assert.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,6 +21,271 @@
 
 /* For an answer, if struct rk_program does not say more. */
 #define LIMIT_MS 60000
+
+/* ---- its state, as a stream ---- */
+
+/* The program writes it to a file in its folder. If there is a process for each
+ * entry, and no command that would do that, the folder itself is the state, and
+ * tar(1) makes a stream of it. */
+
+/* In the folder. */
+#define STATE_FILE "raftkit-state"
+
+#define PIECE_BYTES (256U << 10)
+
+/* ---- what it says on its standard error, as messages of the member ---- */
+
+/* A thread of its own reads it, so that a program that says much never waits
+ * for the machine. */
+
+/* A longer line is cut. So the message fits into a pipe at once, also if all
+ * its bytes are escaped. */
+#define LINE_BYTES 900U
+
+/* After this time a line is written that has no end. */
+#define UNFINISHED_MS 1000
+
+/* Whoever reads the trace may be slow: then rather lose a line than wait. */
+static void
+say(const struct program_voice *v, const uint8_t *line, size_t len)
+{
+	struct pollfd ready = {v->trace.fd, POLLOUT, 0};
+
+	if (len > 0 && poll(&ready, 1, 0) == 1)
+		trace_line(&v->trace, TRACE_INFO, "program: %.*s", (int)len,
+			   (const char *)line);
+}
+
+static void
+say_lines(const struct program_voice *v, struct bytes *text, bool is_all)
+{
+	size_t at = 0, len;
+	const uint8_t *end;
+
+	while (at < text->len) {
+		len = text->len - at;
+		end = memchr(text->data + at, '\n', len);
+		if (end != NULL)
+			len = (size_t)(end - text->data) - at;
+		else if (len < LINE_BYTES && !is_all)
+			break;
+		if (len > LINE_BYTES) {
+			len = LINE_BYTES;
+			end = NULL;
+		}
+		say(v, text->data + at, len);
+		at += len + (end != NULL);
+	}
+	bytes_consume(text, at);
+}
+
+static void *
+listen_to(void *arg)
+{
+	const struct program_voice *v = arg;
+	struct pollfd polls[2] = {{v->out, POLLIN, 0}, {v->quit, POLLIN, 0}};
+	struct bytes text = {.data = NULL};
+	int n;
+
+	do {
+		n = poll(polls, 2, text.len > 0 ? UNFINISHED_MS : -1);
+		program_read(v->out, &text);
+		say_lines(v, &text, n == 0);
+	} while (polls[1].revents == 0);
+	say_lines(v, &text, true);
+	bytes_close(&text);
+	return NULL;
+}
+
+static enum rk_code
+program_voice_open(struct program_voice *v, struct rk_error *err)
+{
+	const char *term = getenv("TERM");
+	int ends[2], rc;
+	sigset_t all, old;
+
+	if (program_pipe(ends, 0, err))
+		return err->code;
+	v->out = ends[0];
+	v->in = ends[1];
+	v->trace = (struct trace){.fd = STDERR_FILENO,
+				  .level = TRACE_INFO,
+				  .name = program_invocation_short_name,
+				  .erases = term && strcmp(term, "dumb") != 0 &&
+					    isatty(STDERR_FILENO) == 1};
+	v->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	/* Signals are for the other threads. */
+	sigfillset(&all);
+	pthread_sigmask(SIG_SETMASK, &all, &old);
+	rc = pthread_create(&v->thread, NULL, listen_to, v);
+	pthread_sigmask(SIG_SETMASK, &old, NULL);
+	v->runs = rc == 0;
+	if (v->runs)
+		return RK_OK;
+	close(v->out);
+	close(v->in);
+	close(v->quit);
+	return error_set(err, RK_FAILED, "start a thread: %s", strerror(rc));
+}
+
+static void
+program_voice_close(struct program_voice *v)
+{
+	const uint64_t one = 1;
+	ssize_t n;
+
+	if (!v->runs)
+		return;
+	n = write(v->quit, &one, sizeof one);
+	(void)n; /* It cannot fail. */
+	pthread_join(v->thread, NULL);
+	close(v->out);
+	close(v->in);
+	close(v->quit);
+	v->runs = false;
+}
+
+/* ----  ---- */
+
+static enum rk_code
+copy(const struct program *p, int from, int to, struct rk_error *err)
+{
+	struct pollfd stop = {p->stop, POLLIN, 0};
+	char *piece = mem_alloc(1, PIECE_BYTES);
+	ssize_t len = 0, done = 0, n = 0;
+
+	while (n >= 0 && poll(&stop, 1, 0) == 0) {
+		if (done == len) {
+			done = 0;
+			n = len = read(from, piece, PIECE_BYTES);
+			if (len == 0)
+				break;
+		} else {
+			n = write(to, piece + done, (size_t)(len - done));
+			done += n > 0 ? n : 0;
+		}
+		if (n < 0 && errno == EINTR)
+			n = 0;
+	}
+	mem_free(piece);
+	if (n < 0)
+		return error_set(err, RK_FAILED, "copy the state: %s",
+				 strerror(errno));
+	return len == 0 ? RK_OK : error_set(err, RK_FAILED, "the member ends");
+}
+
+/* Run a command in the folder. */
+static enum rk_code
+run(const struct program *p, char *const *command, int in, int out,
+    struct rk_error *err)
+{
+	struct program_run r = {.command = command, .files = {in, out, -1}};
+	enum rk_code rc =
+		p->group.guard == 0
+			? error_set(err, RK_FAILED, "it has not begun")
+			: program_run_well(p, &p->group, &r, err);
+
+	program_run_close(&r);
+	return rc;
+}
+
+/* Have the program write or read the file, as `text` says. */
+static enum rk_code
+tell(struct program *p, const char *text, struct rk_error *err)
+{
+	static char sh[] = "/bin/sh", option[] = "-c";
+	struct rk_replies *reply = rk_replies_new();
+	struct bytes line = {.data = NULL};
+	const char *at;
+	enum rk_code rc;
+
+	while ((at = strstr(text, "%f")) != NULL) {
+		bytes_append(&line, text, (size_t)(at - text));
+		bytes_append_text(&line, STATE_FILE);
+		text = at + 2;
+	}
+	bytes_append(&line, text, strlen(text) + 1);
+	rc = p->what.reply == RK_REPLY_ONE_SHOT
+		     ? run(p, (char *[]){sh, option, (char *)line.data, NULL},
+			   -1, -1, err)
+		     : program_tell(p, (const char *)line.data, reply, err);
+	bytes_close(&line);
+	rk_replies_free(reply);
+	return rc;
+}
+
+static enum rk_code
+open_folder(const struct program *p, int *dir, struct rk_error *err)
+{
+	*dir = open(p->home + 5, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	return *dir >= 0 ? RK_OK
+			 : error_set(err, RK_FAILED, "open %s: %s", p->home + 5,
+				     strerror(errno));
+}
+
+static enum rk_code
+program_save(void *user, int fd, struct rk_error *err)
+{
+	static char tar[] = "tar", how[] = "-cf-", all[] = ".";
+	struct program *p = user;
+	enum rk_code rc;
+	int dir, file;
+
+	if (p->what.save == NULL)
+		return run(p, (char *[]){tar, how, all, NULL}, -1, fd, err);
+	if (open_folder(p, &dir, err))
+		return err->code;
+	unlinkat(dir, STATE_FILE, 0);
+	rc = tell(p, p->what.save, err);
+	file = openat(dir, STATE_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+	if (rc == RK_OK && file < 0)
+		rc = error_set(err, RK_FAILED,
+			       "%s did not write its state to %%f: %s",
+			       p->command[0], strerror(errno));
+	/* A command that fails may leave an empty file, and give an answer. A
+	 * program without a state can begin with nothing. */
+	if (rc == RK_OK && lseek(file, 0, SEEK_END) <= 0)
+		rc = error_set(err, RK_FAILED, "%s wrote nothing to %%f",
+			       p->command[0]);
+	if (rc == RK_OK && lseek(file, 0, SEEK_SET) == 0)
+		rc = copy(p, file, fd, err);
+	if (file >= 0)
+		close(file);
+	unlinkat(dir, STATE_FILE, 0);
+	close(dir);
+	return rc;
+}
+
+static enum rk_code
+program_load(void *user, int fd, struct rk_error *err)
+{
+	static char tar[] = "tar", how[] = "-xpf-";
+	struct program *p = user;
+	enum rk_code rc;
+	int dir, file;
+
+	if (p->what.load == NULL)
+		return run(p, (char *[]){tar, how, NULL}, fd, -1, err);
+	if (open_folder(p, &dir, err))
+		return err->code;
+	file = openat(dir, STATE_FILE,
+		      O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+		      0600);
+	if (file < 0)
+		rc = error_set(err, RK_FAILED, "make %s: %s", STATE_FILE,
+			       strerror(errno));
+	else
+		rc = copy(p, fd, file, err);
+	if (file >= 0)
+		close(file);
+	if (rc == RK_OK)
+		rc = tell(p, p->what.load, err);
+	unlinkat(dir, STATE_FILE, 0);
+	close(dir);
+	return rc;
+}
+
+/* ---- its life ---- */
 
 static enum rk_code
 begin(void *user, struct rk_error *err)

@@ -116,12 +116,6 @@ bool program_read(int fd, struct bytes *to);
 RK_CHECKED enum rk_code program_folder_take(struct program *p, bool clears,
 					    struct rk_error *err);
 
-/* ---- program_voice.c ---- */
-
-RK_CHECKED enum rk_code program_voice_open(struct program_voice *v,
-					   struct rk_error *err);
-void program_voice_close(struct program_voice *v);
-
 /* ---- program_once.c: commands that are run to their end ---- */
 
 struct program_run {
@@ -170,10 +164,5 @@ void program_end(struct program *p);
 RK_CHECKED enum rk_code program_tell(struct program *p, const char *text,
 				     struct rk_replies *reply,
 				     struct rk_error *err);
-
-/* ---- program_state.c ---- */
-
-enum rk_code program_save(void *user, int fd, struct rk_error *err);
-enum rk_code program_load(void *user, int fd, struct rk_error *err);
 
 #endif /* MACHINE_PROGRAM_H */

@@ -241,7 +241,7 @@ struct erasing {
 };
 
 /* Functions that node_step() calls before and after each step of the core. They
- * are in server/duties.c, as they use the directories above this one. */
+ * are in server/server.c, as they use the directories above this one. */
 struct node_duties {
 	/* Add to the event what the core cannot know. */
 	void (*prepare)(struct node *n, struct event *ev);

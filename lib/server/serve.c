@@ -6,11 +6,14 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
 #include <sys/signalfd.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "api/append.h"
@@ -27,16 +30,17 @@
 #include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"
+#include "members/standing.h"
 #include "node/disk.h"
 #include "node/node.h"
-#include "server/busy.h"
 #include "server/listen.h"
 #include "server/more_time.h"
 #include "server/notify.h"
 #include "server/secure.h"
 #include "server/server.h"
-#include "server/signals.h"
+#include "snapshots/installs.h"
 #include "snapshots/snapshots.h"
+#include "snapshots/transfers.h"
 
 /* How long a stop may take: to hand over leadership and to write to the
  * disk. */
@@ -63,6 +67,113 @@ struct reactor {
 	uint64_t show_ms;
 	bool is_busy; /* It was told that something does. */
 };
+
+/* ---- signals ---- */
+
+/* The signals that the reactor reads. */
+static void
+signals_fill(sigset_t *set)
+{
+	sigemptyset(set);
+	sigaddset(set, SIGTERM);
+	sigaddset(set, SIGINT);
+	sigaddset(set, SIGHUP);
+	sigaddset(set, SIGUSR1);
+}
+
+/* Block them, and SIGPIPE. Call this before any thread is made, so that all
+ * threads block them. */
+static void
+signals_block(sigset_t *old_mask)
+{
+	sigset_t set;
+
+	signals_fill(&set);
+	sigaddset(&set, SIGPIPE);
+	pthread_sigmask(SIG_BLOCK, &set, old_mask);
+}
+
+/* Block only SIGPIPE and what `old_mask` has: the reader of the trace may have
+ * gone, and the member must still end in order. */
+static void
+signals_unblock(const sigset_t *old_mask)
+{
+	sigset_t set = *old_mask;
+
+	sigaddset(&set, SIGPIPE);
+	pthread_sigmask(SIG_SETMASK, &set, NULL);
+}
+
+/* Forget a SIGPIPE that came, and block only what `old_mask` has. */
+static void
+signals_restore(const sigset_t *old_mask)
+{
+	const struct timespec at_once = {.tv_sec = 0};
+	sigset_t set;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGPIPE);
+	(void)sigtimedwait(&set, NULL, &at_once); /* Forget that it came. */
+	pthread_sigmask(SIG_SETMASK, old_mask, NULL);
+}
+
+/* ---- what takes long ---- */
+
+#define MB 1000000
+
+/* Whether the trace goes to a terminal. There a program may show, in a line
+ * that it erases, what a service manager is told: see notify.h. */
+static bool
+busy_has_terminal(void)
+{
+	const char *term = getenv("TERM");
+
+	return isatty(STDERR_FILENO) && term && *term &&
+	       strcmp(term, "dumb") != 0;
+}
+
+static bool
+say_sending(const struct node *n, char *text, size_t size)
+{
+	const struct addresses *a = &n->addresses;
+	uint64_t offset, bytes;
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		if (!transfers_progress(n, a->members[i].id, &offset, &bytes))
+			continue;
+		snprintf(text, size,
+			 "Sending member %" PRIu64 " a snapshot: %" PRIu64
+			 " of %" PRIu64 " MB",
+			 a->members[i].id, offset / MB, bytes / MB);
+		return true;
+	}
+	return false;
+}
+
+/* Write what the member is doing for others to wait for, such as `Receiving a
+ * snapshot: 12 of 300 MB`. False if there is nothing. */
+static bool
+busy_say(const struct node *n, char *text, size_t size)
+{
+	uint64_t offset, bytes;
+
+	if (install_progress(n, &offset, &bytes)) {
+		snprintf(text, size,
+			 offset < bytes ? "Receiving a snapshot: %" PRIu64
+					  " of %" PRIu64 " MB"
+					: "Checking a snapshot that has come",
+			 offset / MB, bytes / MB);
+		return true;
+	}
+	if (members_standing(n) == STANDING_JOINING) {
+		snprintf(text, size, "Waiting to be added to the cluster");
+		return true;
+	}
+	return say_sending(n, text, size);
+}
+
+/* ---- descriptors ---- */
 
 static enum rk_code
 watch(struct reactor *r, int fd, struct rk_error *err)

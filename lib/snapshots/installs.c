@@ -21,10 +21,11 @@
 #include "members/same_log.h"
 #include "node/disk.h"
 #include "node/from_snapshot.h"
+#include "node/node.h"
 #include "node/scrub.h"
+#include "offline/archive.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
-#include "snapshots/landmark.h"
 #include "snapshots/snapshots.h"
 #include "store/history_files.h"
 
@@ -40,6 +41,16 @@
 /* Answer a request after this time, even if the check is not done: it may take
  * minutes, and the leader gives up a member that does not answer. */
 #define ANSWER_MS 5000
+
+/* The last entry that was committed here when the last chunk came, and the
+ * incarnation of the leader that sent it. */
+struct landmark {
+	struct log_end at;
+	uint64_t time_ms; /* 0: there is no such entry, or it cannot be read. */
+	/* A leader has lacked it, so a snapshot must show that it has it. */
+	bool is_disputed;
+	char leader[MEMBER_INCARNATION];
+};
 
 struct installs {
 	struct snapshot_sink *sink;   /* NULL: nothing is being received. */
@@ -57,6 +68,51 @@ struct installs {
 	uint64_t answer_seq;
 	size_t switches; /* Switches that are not done. */
 };
+
+/* ---- telling a snapshot of another log from one of this log ---- */
+
+static struct landmark
+landmark_find(struct node *n)
+{
+	rk_index commit = core_commit(n->core);
+	struct landmark l = {.at = {commit, core_term_at(n->core, commit)}};
+
+	if (commit)
+		l.time_ms = node_entry_time_ms(n, commit);
+	l.is_disputed = n->diverged.last > 0;
+	memcpy(l.leader, members_leader(n), sizeof l.leader);
+	return l;
+}
+
+/* Whether the snapshot has another entry than this member at the landmark's
+ * index. Only true if its checksums are right: without that check, it could
+ * begin with bytes that a leader of another log sent. A disputed one is also
+ * missing if the snapshot begins behind it. Any thread. */
+static bool
+landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
+{
+	struct archive_cursor c = {.archive = NULL};
+	struct archive a;
+	struct slice text = {0};
+	struct rk_error ignored;
+	struct line line;
+	bool is_another = l->is_disputed;
+
+	if (!l->time_ms ||
+	    archive_open_parts("the snapshot", snapshot_sink_parts(sink),
+			       snapshot_sink_end(sink), &a, &ignored))
+		return is_another;
+	if (!archive_seek(&a, l->at.index, &c, &ignored) &&
+	    !archive_next(&c, &text, &line, &ignored) && text.len &&
+	    line.index == l->at.index)
+		is_another =
+			line.term != l->at.term || line.time_ms != l->time_ms;
+	archive_cursor_close(&c);
+	archive_close(&a);
+	return is_another;
+}
+
+/* ---- the transfer ---- */
 
 struct installs *
 installs_new(void)

@@ -8,17 +8,21 @@
 
 #include "tls/cert_dir.h"
 
+#include <ifaddrs.h>
 #include <inttypes.h>
+#include <netdb.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <unistd.h>
 
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "raftkit_tls.h"
 #include "store/file.h"
-#include "tls/hosts.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
 
@@ -26,6 +30,92 @@
 
 #define PEM_BYTES  (64U << 10)
 #define LIST_BYTES (16U << 20)
+
+/* ---- the names and addresses of this machine ---- */
+
+#define HOSTS_MOST 32
+
+struct hosts {
+	const char *names[HOSTS_MOST + 1]; /* Ended by NULL. */
+	size_t count;
+};
+
+static void
+add(struct hosts *h, const char *name)
+{
+	size_t i;
+
+	for (i = 0; i < h->count; i++) {
+		if (strcmp(h->names[i], name) == 0)
+			return;
+	}
+	if (name[0] != '\0' && h->count < HOSTS_MOST)
+		h->names[h->count++] = mem_strdup(name);
+}
+
+/* The name with its domain, if a name server knows it. */
+static void
+add_full_name(struct hosts *h, const char *name)
+{
+	const struct addrinfo hints = {.ai_flags = AI_CANONNAME,
+				       .ai_socktype = SOCK_STREAM};
+	struct addrinfo *found;
+
+	if (getaddrinfo(name, NULL, &hints, &found) != 0)
+		return;
+	if (found->ai_canonname != NULL)
+		add(h, found->ai_canonname);
+	freeaddrinfo(found);
+}
+
+static void
+add_address(struct hosts *h, const struct sockaddr *address)
+{
+	char number[128];
+	socklen_t len = address->sa_family == AF_INET
+				? sizeof(struct sockaddr_in)
+				: sizeof(struct sockaddr_in6);
+
+	/* One with a zone, such as fe80::1%eth0, means nothing elsewhere. */
+	if (getnameinfo(address, len, number, sizeof number, NULL, 0,
+			NI_NUMERICHOST) == 0 &&
+	    strchr(number, '%') == NULL)
+		add(h, number);
+}
+
+static void
+hosts_of_machine(struct hosts *h)
+{
+	struct ifaddrs *all;
+	const struct ifaddrs *i;
+	char name[256] = "";
+
+	*h = (struct hosts){.count = 0};
+	if (gethostname(name, sizeof name - 1) == 0) {
+		add(h, name);
+		add_full_name(h, name);
+	}
+	add(h, "localhost");
+	add(h, "127.0.0.1");
+	add(h, "::1");
+	if (getifaddrs(&all) < 0)
+		return;
+	for (i = all; i != NULL; i = i->ifa_next) {
+		if (i->ifa_addr != NULL && (i->ifa_addr->sa_family == AF_INET ||
+					    i->ifa_addr->sa_family == AF_INET6))
+			add_address(h, i->ifa_addr);
+	}
+	freeifaddrs(all);
+}
+
+static void
+hosts_free(struct hosts *h)
+{
+	while (h->count > 0)
+		mem_free((void *)(uintptr_t)h->names[--h->count]);
+}
+
+/* ---- files ---- */
 
 static enum rk_code
 read_file(const char *dir, const char *name, size_t most, struct bytes *out,

@@ -11,7 +11,7 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "wire/codec_members.h"
-#include "wire/codec_peer_parts.h"
+#include "wire/codec_peer_header.h"
 #include "wire/codec_sets.h"
 
 static const char *const type_name[] = {

@@ -88,4 +88,7 @@ RK_CHECKED enum rk_code peer_decode_reply(struct slice body,
 bool peer_is_of_former(struct slice body, const struct peer_identity *self,
 		       char cluster[17]);
 
+/* The value of "type" in a header: "append", "append-reply". Static. */
+const char *peer_type_name(enum message_type type);
+
 #endif /* WIRE_CODEC_PEER_H */

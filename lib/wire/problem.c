@@ -96,12 +96,6 @@ problem_slug(enum problem_kind kind)
 	return problem_of(kind)->slug;
 }
 
-const char *
-problem_title(enum problem_kind kind)
-{
-	return problem_of(kind)->title;
-}
-
 enum rk_code
 problem_code(enum problem_kind kind)
 {

@@ -45,10 +45,9 @@ enum problem_kind {
 	PROBLEM_INTERNAL,        /* 500, failed */
 };
 
-/* The HTTP status, slug (`outcome-unknown`), title and code of a kind. */
+/* The HTTP status, slug (`outcome-unknown`) and code of a kind. */
 int problem_status(enum problem_kind kind);
 const char *problem_slug(enum problem_kind kind);
-const char *problem_title(enum problem_kind kind);
 enum rk_code problem_code(enum problem_kind kind);
 
 /* Append the object. `leader` (a URL) and `hint` may be NULL. `outcome` is

@@ -31,7 +31,6 @@ struct inbound_request {
 	struct pairs headers;
 	char *body;
 	size_t body_len;
-	void *user;
 };
 
 struct inbound_stream {
@@ -342,18 +341,6 @@ inbound_take_body(struct inbound_request *r, struct bytes *to)
 	*to = (struct bytes){(uint8_t *)r->body, r->body_len, r->body_len};
 	r->body = NULL;
 	r->body_len = 0;
-}
-
-void *
-inbound_user(const struct inbound_request *r)
-{
-	return r->user;
-}
-
-void
-inbound_set_user(struct inbound_request *r, void *user)
-{
-	r->user = user;
 }
 
 bool

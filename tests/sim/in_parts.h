@@ -25,7 +25,6 @@ struct inbound_request {
 	char *query;
 	struct value *asked; /* Of headers. */
 	struct bytes headers;
-	void *user;
 };
 
 /* Of this parcel, which it takes, and of no connection yet. */

@@ -161,18 +161,6 @@ inbound_take_body(struct inbound_request *r, struct bytes *to)
 	bytes_append(to, r->parcel->body, r->parcel->len);
 }
 
-void *
-inbound_user(const struct inbound_request *r)
-{
-	return r->user;
-}
-
-void
-inbound_set_user(struct inbound_request *r, void *user)
-{
-	r->user = user;
-}
-
 void
 inbound_add_header(struct inbound_request *r, const char *name,
 		   const char *value)

@@ -15,6 +15,7 @@
 static void
 check_query(struct http *h, struct inbound_request *r)
 {
+	(void)h;
 	assert_string_equal(inbound_path(r), "/v1/log");
 	assert_string_equal(inbound_url(r), "/v1/log?raw&from=7&t=a%20b+c&e=");
 	assert_string_equal(inbound_query(r, "raw"), "");
@@ -26,8 +27,6 @@ check_query(struct http *h, struct inbound_request *r)
 	assert_string_equal(inbound_header(r, "If-Match"), "1,2");
 	assert_null(inbound_header(r, "Accept"));
 	assert_int_equal(inbound_body(r).len, 0);
-	inbound_set_user(r, h);
-	assert_ptr_equal(inbound_user(r), h);
 	http_echo(r);
 }
 

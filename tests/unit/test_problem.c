@@ -47,7 +47,6 @@ every_kind_is_described(void **state)
 	for (kind = 0; kind <= PROBLEM_INTERNAL; kind++) {
 		assert_in_range(problem_status((enum problem_kind)kind), 400,
 				599);
-		assert_true(strlen(problem_title((enum problem_kind)kind)) > 0);
 		assert_int_not_equal(problem_code((enum problem_kind)kind),
 				     RK_OK);
 		for (other = 0; other < kind; other++)
