@@ -250,7 +250,8 @@ setup() {
 }
 
 @test "raft-bench: every load works where members refuse clear text" {
-	SAFE=1 cluster_start 3 --require-tls
+	# shellcheck disable=SC2086 # Several options.
+	SAFE=1 cluster_start 3 --require-tls $STEADY
 	run -0 --separate-stderr raft-bench -N 1000 -c 7 -s 1K -J
 	[ -z "$stderr" ]
 	jq -e '.entries == 1000 and .errors == 0' <<<"$output"
@@ -315,7 +316,10 @@ is_refused() { # ENDPOINT WHY
 }
 
 @test "raft-bench: a member's certificate that is not trusted is refused" {
-	SAFE=1 cluster_start 4 --require-tls
+	# shellcheck disable=SC2086 # Several options.
+	SAFE=1 cluster_start 4 --require-tls $STEADY
+	# The leader must be one that is trusted, or none is found.
+	wait_for raft-member transfer 1
 	raft-cert new -q others
 	# If no member is trusted, none is found.
 	run -4 raft-bench --tls=others -N 1
