@@ -114,14 +114,17 @@ two() {
 	stop 2
 	start 2 -l "$two" --advertise="$nowhere" --join="$one"
 	wait_for grep -q "does not answer at http://$nowhere" 2.trace
-	wait_for is_recorded 2 "$two"
+	# While member 2 leads, it lists the address that it advertises.
+	has_old_address() {
+		raft-member transfer 1 && is_recorded 2 "$two"
+	}
+	wait_for has_old_address
 	wait_for quorum_is "2 of 2, 2 up"
 	raft-append x
 	# Nor is it recorded with another change, if the member leads.
 	wait_for raft-member transfer 2
 	raft-member add --learner 3 "127.0.0.1:$(free_port)"
-	wait_for raft-member transfer 1
-	wait_for is_recorded 2 "$two"
+	wait_for has_old_address
 }
 
 @test "addresses: a member that was stopped gets another one at once" {
