@@ -7,6 +7,10 @@
 
 #define LEADER_PAUSE_MS 50
 
+/* A question for the status that failed after this time was not refused: the
+ * members are slow, and are asked again. */
+#define SILENT_MS 900
+
 /* Find the entries that can be read at every member that answers. */
 static enum rk_code
 find_entries(struct bench *b, const struct rk_cluster_status *s,
@@ -149,9 +153,12 @@ bench_find(struct bench *b, struct rk_client *client, struct rk_error *err)
 {
 	uint64_t end_ms = cmd_now_ms() + b->cmd.client.timeout_ms;
 	struct rk_cluster_status *s;
+	uint64_t asked_ms;
+	bool may_come;
 	enum rk_code rc;
 
 	for (;;) {
+		asked_ms = cmd_now_ms();
 		rc = rk_client_status(client, &s, err);
 		if (rc == RK_OK) {
 			snprintf(b->cluster, sizeof b->cluster, "%s",
@@ -159,7 +166,10 @@ bench_find(struct bench *b, struct rk_client *client, struct rk_error *err)
 			rc = make_loads(b, s, err);
 			rk_cluster_status_free(s);
 		}
-		if (rc != RK_NO_LEADER || b->signals.count > 0 ||
+		may_come = rc == RK_NO_LEADER ||
+			   (rc == RK_UNREACHABLE &&
+			    cmd_now_ms() >= asked_ms + SILENT_MS);
+		if (!may_come || b->signals.count > 0 ||
 		    (b->cmd.client.timeout_ms > 0 && cmd_now_ms() >= end_ms))
 			return rc;
 		cmd_nap(LEADER_PAUSE_MS);

@@ -249,6 +249,13 @@ setup() {
 	grep -q ENOSYS calls
 }
 
+@test "raft-bench: it waits for a member that is silent at first" {
+	cluster_start 1
+	raft-cluster pause 1
+	(sleep 3 && raft-cluster resume 1) 3>&- &
+	run -0 raft-bench -N 10
+}
+
 @test "raft-bench: every load works where members refuse clear text" {
 	# shellcheck disable=SC2086 # Several options.
 	SAFE=1 cluster_start 3 --require-tls $STEADY
