@@ -184,13 +184,15 @@ setup() {
 @test "raft-bench: goes on with the next leader when one dies" {
 	cluster_start 3
 	raft-bench -d 10s -c 4 -J >"$BATS_TEST_TMPDIR/json" &
-	sleep 1
+	raft-status --wait=applied=20
+	term=$(field_of "$(leader_id)" term)
 	raft-cluster kill leader
 	wait $!
 	cat json
 	jq -e '.errors >= 1 and .errors < 2000 and .max_ms < 8000' json
-	# Most of the time somebody led.
-	jq -e '.seconds < 18 and .p50_ms * 5 < .max_ms' json
+	jq -e '.seconds < 18' json
+	# Its last entry came from a later leader.
+	raft-dump -J | tail -n 1 | jq -e ".term > $term"
 }
 
 @test "raft-bench: --check exits 1 with what does not hold" {

@@ -30,7 +30,7 @@ serve() { # OPTION...
 	seq 100 | raft-append --print=none
 	[ "$(raft-dump --raw | tail -n 1)" = 100 ]
 	raft-status --wait=healthy
-	raft-member transfer
+	wait_for raft-member transfer
 	raft-snapshot save -q -o x.snap
 	raft-snapshot inspect --verify x.snap
 	raft-bench -c 8 -N 1000
