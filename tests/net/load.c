@@ -47,8 +47,8 @@
 /* ... where entries are no larger than this. */
 #define READ_ALL_BYTES 10000
 
-/* A client keeps its connections for so many operations. A handshake takes as
- * much processor time as fifty of these. */
+/* A client keeps its connections for so many operations. A handshake takes much
+ * more processor time than one of these. */
 #define FRESH_ONE_IN     4
 #define FRESH_TLS_ONE_IN 32
 
