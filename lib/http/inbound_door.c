@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
@@ -219,18 +220,33 @@ hash_address(const struct sockaddr_storage *from)
 		       : 0;
 }
 
+/* For a socket that listens, Linux reports the length of its queue in
+ * tcpi_unacked. Of a unix socket it tells only whether the queue is empty. */
+static size_t
+count_waiting(const struct inbound_door *door)
+{
+	struct pollfd p = {.fd = door->fd, .events = POLLIN};
+	struct tcp_info info = {.tcpi_unacked = 0};
+	socklen_t len = sizeof info;
+
+	if (getsockopt(door->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+	    info.tcpi_unacked > 0)
+		return info.tcpi_unacked;
+	return poll(&p, 1, 0) != 0;
+}
+
 /* If a client waits at the door, close another connection for it. False if none
  * can be closed yet. */
 static bool
 make_room(struct inbound *in, struct inbound_door *door, const char *why)
 {
-	struct pollfd p = {.fd = door->fd, .events = POLLIN};
+	const size_t waiting = count_waiting(door);
 	struct link *victim;
 
-	door->is_pending = poll(&p, 1, 0) != 0;
+	door->is_pending = waiting > 0;
 	if (!door->is_pending)
 		return true;
-	victim = room_victim(in);
+	victim = room_victim(in, waiting);
 	if (victim == NULL) {
 		inbound_warn(in, "connections have to wait", why);
 		return false;

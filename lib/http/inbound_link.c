@@ -78,14 +78,30 @@ link_set_deadline(struct link *l, uint64_t after_ms)
 		l->in->reap_ms = l->deadline_ms;
 }
 
+/* Behind many other handshakes, a link may wait for seconds. That is not the
+ * fault of its client, so the time does not count. */
+static void
+suspend_deadline(struct link *l)
+{
+	const uint64_t now_ms = clock_now_ms();
+
+	if (l->deadline_ms <= now_ms)
+		return;
+	l->left_ms = l->deadline_ms - now_ms;
+	l->deadline_ms = NEVER;
+}
+
 void
 link_schedule(struct link *l)
 {
 	struct link_list *queue =
 		l->state == LINK_HANDSHAKE ? &l->in->handshakes : &l->in->ready;
 
-	if (l->turn.list != queue)
-		list_move(&l->turn, queue);
+	if (l->turn.list == queue)
+		return;
+	list_move(&l->turn, queue);
+	if (l->state == LINK_HANDSHAKE)
+		suspend_deadline(l);
 }
 
 static void
@@ -316,6 +332,8 @@ link_drive(struct link *l)
 	int steps = 0;
 
 	access_judge_again(l);
+	if (l->state == LINK_HANDSHAKE && l->deadline_ms == NEVER)
+		link_set_deadline(l, l->left_ms);
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	while (step(l)) {

@@ -52,6 +52,7 @@ struct link {
 	struct link_node turn;  /* In one of the server's queues. */
 	uint64_t since_ms;      /* When it got this rank. */
 	uint64_t deadline_ms;
+	uint64_t left_ms;  /* Of the deadline, while a handshake is queued. */
 	uint64_t client;   /* A hash of the client's address and name. */
 	uint64_t mark;     /* See inbound_mark(); 0: none. */
 	size_t body_bytes; /* What has come of an unfinished body. */
@@ -161,8 +162,9 @@ void doors_close(struct inbound *in);
 
 /* inbound_room.c: give the link the rank that fits its state. */
 void room_rank(struct link *l);
-/* The link that has to make room for a new one; NULL: none yet. */
-struct link *room_victim(struct inbound *in);
+/* The link that has to make room for the first of `waiting` new clients; NULL:
+ * none yet. */
+struct link *room_victim(struct inbound *in, size_t waiting);
 /* Note the size of the link's unfinished body. */
 void room_count_body(struct link *l, size_t bytes);
 /* The link whose body has to be given up; NULL: there is enough memory. */

@@ -11,10 +11,10 @@
  *   4. the one that has been idle for longest;
  *   5. the oldest request of the client with the most requests.
  *
- * All but the first get a moment before that. Meanwhile, new clients wait, and
- * each reply ends its connection. The first three kinds take places from the
- * other two only while they have fewer than their share. A connection that
- * carries the messages of a member never gives way. */
+ * All but the first get a grace period before that. Meanwhile, new clients
+ * wait, and each reply ends its connection. The first three kinds take places
+ * from the other two only while they have fewer than their share. A connection
+ * that carries the messages of a member never gives way. */
 
 #include "base/clock.h"
 #include "http/inbound_parts.h"
@@ -83,27 +83,51 @@ oldest_silent(const struct link_list *rank)
 	return l;
 }
 
+/* Each place turns over once in a grace period. If more clients wait than there
+ * are places, the period shrinks so that the last one, which may be a member,
+ * still gets its place in GRACE_MS. */
+static uint64_t
+grace_for(size_t places, size_t waiting)
+{
+	const uint64_t grace_ms =
+		waiting > places ? GRACE_MS * places / waiting : GRACE_MS;
+
+	return grace_ms > SILENT_GRACE_MS ? grace_ms : SILENT_GRACE_MS;
+}
+
+/* A handshake needs its round trips however many clients wait. */
+static struct link *
+oldest_stranger(const struct link_list *rank, uint64_t grace_ms)
+{
+	const struct link *l = oldest(rank, 0);
+
+	if (l != NULL && l->state == LINK_HANDSHAKE)
+		grace_ms = GRACE_MS;
+	return oldest(rank, grace_ms);
+}
+
 struct link *
-room_victim(struct inbound *in)
+room_victim(struct inbound *in, size_t waiting)
 {
 	const struct link_list *ranks = in->ranks, *most = &ranks[RANK_BUSY];
+	const uint64_t grace_ms = grace_for(in->counts.open, waiting);
 	struct link *l;
 	size_t i;
 
 	if ((l = oldest(&ranks[RANK_LEAVING], 0)) != NULL ||
 	    (l = oldest_silent(&ranks[RANK_SILENT])) != NULL ||
-	    (l = oldest(&ranks[RANK_STRANGER], GRACE_MS)) != NULL)
+	    (l = oldest_stranger(&ranks[RANK_STRANGER], grace_ms)) != NULL)
 		return l;
 	if (ranks[RANK_SILENT].count + ranks[RANK_STRANGER].count >
 	    in->counts.open / STRANGERS_ONE_IN)
 		return NULL;
-	if ((l = oldest(&ranks[RANK_IDLE], GRACE_MS)) != NULL)
+	if ((l = oldest(&ranks[RANK_IDLE], grace_ms)) != NULL)
 		return l;
 	for (i = RANK_BUSY; i < RANK_MEMBER; i++) {
 		if (ranks[i].count > most->count)
 			most = &ranks[i];
 	}
-	return oldest(most, GRACE_MS);
+	return oldest(most, grace_ms);
 }
 
 void

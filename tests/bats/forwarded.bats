@@ -148,14 +148,13 @@ ask_as() { # DIR CURL-OPTION...
 		wait_for grep 'read the certificates again' \
 			"$RAFT_CLUSTER_DIR/$id.trace"
 	done
-	# On a busy machine they may have to wait for another leader, or miss the
-	# deadline of their handshake.
+	# On a busy machine they may have to wait for another leader.
 	for id in {1..30}; do
-		curl -sSf --retry 99 --retry-all-errors --retry-delay 1 --retry-max-time 120 \
+		curl -sSf --retry 99 --retry-delay 1 --retry-max-time 120 \
 			--cacert "$RAFT_TLS/ca.pem" -H @header -d "$id" \
 			-H "Idempotency-Key: carl-$id/1" \
 			"https${follower#http}/v1/log" 3>&- &
-		ask_as alice --retry 99 --retry-all-errors --retry-delay 1 --retry-max-time 120 \
+		ask_as alice --retry 99 --retry-delay 1 --retry-max-time 120 \
 			-d "$((id + 30))" -H "Idempotency-Key: alice-$id/1" \
 			"https${follower#http}/v1/log" 3>&- &
 	done

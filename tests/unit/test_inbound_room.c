@@ -7,12 +7,14 @@
 #include "unit.h"
 
 #include <arpa/inet.h>
+#include <errno.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <time.h>
 
 #include "base/clock.h"
+#include "certs.h"
 #include "http.h"
 
 #define PLACES 16
@@ -39,7 +41,7 @@ __wrap_clock_now_ms(void)
 
 struct crowd {
 	struct http http;
-	struct http_client clients[4 * PLACES];
+	struct http_client clients[10 * PLACES];
 	size_t count;
 };
 
@@ -208,6 +210,33 @@ busy_clients_take_turns_and_lose_no_request(void **state)
 	assert_int_equal(inbound_counts(w->http.in).reaped, 0);
 }
 
+/* Nine times as many clients wait as there are places, and more keep coming. */
+static void
+member_does_not_wait_long_behind_a_crowd(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client member;
+	size_t next = 0;
+	uint64_t began_ms;
+
+	while (w->count < LEN(w->clients))
+		arrive(w, 1, HTTP_GET("/hold"));
+	http_connect(&w->http, &member);
+	http_say(&member, HTTP_GET("/v1/peer/x"));
+	for (began_ms = now_ms; member.got.len == 0; now_ms += 2) {
+		assert_in_range(now_ms - began_ms, 0, 1000);
+		settle(w);
+		for (; w->clients[next].is_closed;
+		     next = (next + 1) % w->count) {
+			http_hang_up(&w->clients[next]);
+			http_connect(&w->http, &w->clients[next]);
+			http_say(&w->clients[next], HTTP_GET("/hold"));
+		}
+		http_read(&member);
+	}
+	http_hang_up(&member);
+}
+
 /* Send all of a body but its last byte. */
 static struct http_client *
 begin_body(struct crowd *w, unsigned host, const char *path)
@@ -259,6 +288,42 @@ newest_body_of_the_greediest_client_is_refused(void **state)
 	assert_is_served(w, greedy[3]);
 }
 
+static void
+time_behind_other_handshakes_does_not_count(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *c = NULL;
+	struct certs certs;
+
+	http_close(&w->http);
+	certs_make(&certs);
+	w->http.settings.trust = certs_trust(&certs, "");
+	w->http.settings.max_connections = LEN(w->clients);
+	http_open(&w->http);
+	trust_unref(w->http.settings.trust);
+	while (w->count < 4 * PLACES) {
+		c = &w->clients[w->count++];
+		http_connect(&w->http, c);
+		c->tls = tls_client_new(c->fd);
+		http_read(c); /* Sends the first message. */
+	}
+	while (inbound_counts(w->http.in).open < w->count)
+		inbound_run(w->http.in);
+	inbound_run(w->http.in);
+	inbound_run(w->http.in);
+	now_ms += 2 * w->http.settings.header_deadline_ms;
+	while (recv(c->fd, &(char){0}, 1, MSG_PEEK | MSG_DONTWAIT) < 0 &&
+	       errno == EAGAIN)
+		http_step(&w->http, NULL);
+	assert_int_equal(recv(c->fd, &(char){0}, 1, MSG_PEEK), 1);
+	/* The client's own silence counts. */
+	assert_true(inbound_counts(w->http.in).open > 0);
+	now_ms += 2 * w->http.settings.header_deadline_ms;
+	while (inbound_counts(w->http.in).open > 0)
+		http_step(&w->http, NULL);
+	certs_remove(&certs);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -269,6 +334,8 @@ main(void)
 		TEST(member_keeps_its_connection),
 		TEST(silent_clients_take_only_their_share_from_others),
 		TEST(busy_clients_take_turns_and_lose_no_request),
+		TEST(member_does_not_wait_long_behind_a_crowd),
+		TEST(time_behind_other_handshakes_does_not_count),
 		TEST(newest_body_of_the_greediest_client_is_refused),
 	};
 
