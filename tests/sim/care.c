@@ -33,13 +33,25 @@ lists(const struct configuration *c, rk_id id)
 	       id_set_contains(&c->learners, id);
 }
 
+static bool
+may_be_listed(const struct host *h)
+{
+	const struct configuration *c;
+	size_t i;
+
+	for (i = 0; (c = checks_may_decide(i)); i++) {
+		if (lists(c, h->id) || id_set_contains(&c->old, h->id))
+			return true;
+	}
+	return false;
+}
+
 /* ---- the last whole copy ---- */
 
 #define DATA "/data/raft/"
 #define LOG  DATA "log/"
 
-/* The saved state of a machine has what is forgotten, and members get it from
- * one another; but not if it is damaged everywhere. */
+/* The saved state of a machine is the only copy of what is forgotten. */
 #define STATE DATA "state"
 
 static const char *const entries[] = {LOG, DATA "history/", DATA "machine/",
@@ -130,6 +142,22 @@ all_logs_have_a_copy(const struct host *spoiled)
 	return !w->calm;
 }
 
+/* Whether a member other than `spoiled` has a whole state of its machine. */
+static bool
+has_other_state(const struct host *spoiled)
+{
+	const struct world *w = world_now();
+	const struct host *h;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (h != spoiled && has_whole_entries(h) && !h->is_astray &&
+		    !care_is_lost(h) && !is_bad(h, STATE, NULL) &&
+		    machines_are_safe(h) && may_be_listed(h))
+			return !w->calm;
+	}
+	return false;
+}
+
 /* What a member may not get back is spared a majority. So is the last write:
  * damage to it looks like a power cut, and a member waits only a limited time
  * for others that have it. */
@@ -143,8 +171,9 @@ care_may_damage(void *host, const struct damage *d)
 		if (damage_is_at(d, entries[i]) && !has_other_copy(host, NULL))
 			return false;
 	}
-	if ((is_of_log && d->is_last) || damage_is_at(d, STATE) ||
-	    lacks_both_copies(host, d))
+	if (damage_is_at(d, STATE))
+		return has_other_state(host);
+	if ((is_of_log && d->is_last) || lacks_both_copies(host, d))
 		return care_may_harm(host);
 	return !is_of_log || care_may_harm(host) || all_logs_have_a_copy(host);
 }
@@ -206,19 +235,6 @@ care_may_harm(const struct host *h)
 			return false;
 	}
 	return i > 0;
-}
-
-static bool
-may_be_listed(const struct host *h)
-{
-	const struct configuration *c;
-	size_t i;
-
-	for (i = 0; (c = checks_may_decide(i)); i++) {
-		if (lists(c, h->id) || id_set_contains(&c->old, h->id))
-			return true;
-	}
-	return false;
 }
 
 /* Whoever changes the members knows whose disk is damaged, and has no majority

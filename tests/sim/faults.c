@@ -449,6 +449,7 @@ faults_plan(struct world *w)
 	p->gives_lines = p->rots && w->seed % 3 == 0;
 	if (has_machines(w))
 		plan_machines(p);
+	p->rots_states = p->rots && p->has_machines && w->seed % 2 == 1;
 }
 
 /* ---- striking ---- */

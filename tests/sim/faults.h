@@ -191,7 +191,8 @@ void strike_heal_disk(struct host *h);
 /* ---- strike_damage.c ---- */
 
 void strike_flip_log(void);
-void strike_flip_logs(void); /* Of as many members as may be. */
+void strike_flip_logs(void);   /* Of as many members as may be. */
+void strike_flip_states(void); /* Of their machines, likewise. */
 void strike_flip_snapshot(void);
 void strike_flip_other(void);
 void strike_misdirected(void);

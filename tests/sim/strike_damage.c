@@ -81,8 +81,15 @@ may_damage_older(void *host, const struct damage *d)
 	return !d->is_last && care_may_damage(host, d);
 }
 
-void
-strike_flip_logs(void)
+static bool
+may_damage_state(void *host, const struct damage *d)
+{
+	return damage_is_at(d, OTHERS "/state") && care_may_damage(host, d);
+}
+
+static void
+flip_everywhere(const char *dir, enum fault kind,
+		bool (*may)(void *host, const struct damage *d))
 {
 	struct world *w = world_now();
 	size_t from = (size_t)world_draw(0, w->plan.hosts);
@@ -92,13 +99,25 @@ strike_flip_logs(void)
 	for (i = 0; i < w->plan.hosts; i++) {
 		h = &w->hosts[(from + i) % w->plan.hosts];
 		tries = 0;
-		while (tries < FLIP_TRIES && !flip_at(h, LOG, may_damage_older))
+		while (tries < FLIP_TRIES && !flip_at(h, dir, may))
 			tries++;
 		if (tries == FLIP_TRIES)
 			continue;
-		fault_count(FAULT_FLIP_LOG);
+		fault_count(kind);
 		end_soon(h);
 	}
+}
+
+void
+strike_flip_logs(void)
+{
+	flip_everywhere(LOG, FAULT_FLIP_LOG, may_damage_older);
+}
+
+void
+strike_flip_states(void)
+{
+	flip_everywhere(OTHERS, FAULT_FLIP_OTHER, may_damage_state);
 }
 
 /* Once entries are forgotten, snapshots have their lines in the history. */

@@ -238,6 +238,8 @@ rot_one(void)
 		rot_alone(h);
 	else if (world_chance(1, 4))
 		strike_flip_logs();
+	else if (p->rots_states && world_chance(1, 2))
+		strike_flip_states();
 	if (!care_may_harm(h))
 		return;
 	index = rot_somewhere(h);

@@ -133,6 +133,7 @@ struct plan {
 	bool rots;         /* Disks lose what running members read, */
 	uint64_t scrub_ms; /* which they read back in this time. */
 	bool gives_lines;  /* Members give only lines, as released ones do. */
+	bool rots_states;  /* The saved states of machines rot, too. */
 	/* Settings, as text. */
 	char election_min[24];
 	char election_max[24];
