@@ -17,10 +17,26 @@ pages_of() { # FILE
 	cmp -l "$1" /dev/zero 2>/dev/null | awk '{ print int(($1 - 1) / 4096) }' | uniq
 }
 
-# End the member with HOW, down or kill. Then let it lose one page after the other: it
-# must start, give all entries, and accept more.
-survives_each_page() { # HOW...
-	local file page count=0
+zero() { # FILE PAGE
+	local size
+	size=$(stat -c %s "$1")
+	dd if=/dev/zero of="$1" bs=4096 seek="$2" count=1 conv=notrunc status=none
+	truncate -s "$size" "$1"
+}
+
+# For the programs that this shell starts from here on.
+make_unreadable() { # FILE PAGE
+	# shellcheck disable=SC2046 # Device and inode.
+	perl -e 'print pack "Q*", @ARGV, (0) x 4000' $(stat -c '%d %i' "$1") \
+		$(($2 * 4096)) $(($2 * 4096 + 4096)) >rows
+	export DAMAGE_EIO=$PWD/rows LD_PRELOAD=$RAFTKIT_TESTS/damage/eio.so
+}
+
+# End the member with HOW, down or kill. Then let DAMAGE take one page after the other:
+# the member must start, give all entries, and accept more.
+survives_each_page() { # DAMAGE HOW...
+	local damage=$1 file page count=0
+	shift
 	seq -f 'line %g.' 151 250 | raft-append --print=none -w 10
 	raft-dump --format='%i %d\n' >wanted
 	# Until it has noted that it is idle.
@@ -31,14 +47,12 @@ survives_each_page() { # HOW...
 		for page in $(pages_of "sound/$file"); do
 			printf '%s, page %d\n' "$file" "$page"
 			cp -a sound "$dir"
-			dd if=/dev/zero of="$dir/$file" bs=4096 seek="$page" count=1 \
-				conv=notrunc status=none
-			truncate -r "sound/$file" "$dir/$file"
-			raft-cluster restart 1
+			("$damage" "$dir/$file" "$page" && raft-cluster restart 1)
 			raft-dump --format='%i %d\n' | cmp - wanted
 			[ "$(raft-dump --latest -k colour --raw)" = red ]
 			raft-append --print=none more
 			raft-cluster kill 1
+			cat "$dir.trace" >>traces
 			rm -r "$dir"
 			count=$((count + 1))
 		done
@@ -47,30 +61,31 @@ survives_each_page() { # HOW...
 }
 
 @test "alone: a member that was stopped starts after any bad sector" {
-	survives_each_page down
+	survives_each_page zero down
 }
 
 @test "alone: so does one that was killed" {
-	survives_each_page kill 1
+	survives_each_page zero kill 1
 }
 
 @test "alone: so does one that has forgotten entries" {
 	raft-forget --before=40
-	survives_each_page kill 1
+	survives_each_page zero kill 1
+}
+
+@test "alone: so does one whose disk cannot read the sector" {
+	survives_each_page make_unreadable kill 1
+	grep -q 'Input/output error' traces
 }
 
 @test "alone: a history whose end cannot be read is not taken for a shorter one" {
-	local history=$dir/machine/history.ndjson size
+	local history=$dir/machine/history.ndjson
 	seq 2000 | raft-append --print=none
 	raft-cluster down
-	size=$(stat -c %s "$history")
-	# shellcheck disable=SC2046 # Device and inode.
-	perl -e 'print pack "Q*", @ARGV, (0) x 4000' $(stat -c '%d %i' "$history") \
-		$(((size - 1) / 4096 * 4096)) "$size" >rows
-	export DAMAGE_EIO=$PWD/rows
-	LD_PRELOAD=$RAFTKIT_TESTS/damage/eio.so run -1 raft-dump "$history"
+	make_unreadable "$history" $((($(stat -c %s "$history") - 1) / 4096))
+	run -1 raft-dump "$history"
 	[[ $output == *'Input/output error'* ]]
 	# The directory has these entries in its log, too.
-	LD_PRELOAD=$RAFTKIT_TESTS/damage/eio.so run -0 raft-dump --raw "$dir"
+	run -0 raft-dump --raw "$dir"
 	[ "${lines[-1]}" = 2000 ]
 }
