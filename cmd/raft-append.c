@@ -1,13 +1,175 @@
 /* raft-append.c - put entries into the log. */
 
-#include "cmd_appended.h"
-#include "cmd_progress.h"
-#include "cmd_resume.h"
-
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+#include "append/input.h"
+#include "append/resume.h"
+#include "raftkit_machine.h"
+#include "shared/cmd.h"
+#include "shared/progress.h"
+
+/* ---- what became of the entries ---- */
+
+/* In the order of the words of raft-append --print. */
+enum cmd_appended {
+	CMD_APPENDED_REPLY, /* The machine's answer; of the log: the index. */
+	CMD_APPENDED_INDEX,
+	CMD_APPENDED_JSON,
+	CMD_APPENDED_NONE,
+};
+
+static void
+print_entry(const struct cmd *c, enum cmd_appended print,
+	    const struct rk_entry *e, const struct rk_data *reply)
+{
+	if (c->format != NULL) {
+		cmd_print_format(stdout, c->format, e, reply);
+		return;
+	}
+	switch (print) {
+	case CMD_APPENDED_REPLY:
+		fwrite(reply->data, 1, reply->len, stdout);
+		break;
+	case CMD_APPENDED_INDEX:
+		printf("%" PRIu64, e->index);
+		break;
+	case CMD_APPENDED_JSON:
+		printf("{\"index\":%" PRIu64 ",\"term\":%" PRIu64 "}\n",
+		       e->index, e->term);
+		return;
+	case CMD_APPENDED_NONE:
+		return;
+	}
+	putchar(c->null ? '\0' : '\n');
+}
+
+/* Print a line for each entry of the client's last append; with --format as
+ * that says. RK_UNKNOWN: an answer is not known any more, and its line is
+ * empty. */
+static enum rk_code
+cmd_print_appended(const struct cmd *c, enum cmd_appended print,
+		   const struct rk_client *client,
+		   const struct rk_data *entries,
+		   const struct rk_appended *done, struct rk_error *err)
+{
+	struct rk_entry e = {.term = done->term, .node = done->node};
+	const struct rk_run *run = done->runs;
+	struct rk_data reply;
+	char index[24];
+	enum rk_code rc = RK_OK;
+	size_t at = 0;
+	uint64_t i;
+
+	for (; run < done->runs + done->run_count; run++) {
+		for (i = 0; i < run->count; i++, at++) {
+			e.index = run->first + i;
+			e.data = entries[at].data;
+			e.len = entries[at].len;
+			if (!rk_client_reply(client, at, &reply)) {
+				reply.data = index;
+				reply.len =
+					(size_t)snprintf(index, sizeof index,
+							 "%" PRIu64, e.index);
+			}
+			if (reply.data == NULL)
+				rc = cmd_error(err, RK_UNKNOWN, NULL,
+					       "entry %" PRIu64 " is in the "
+					       "log, but its answer is not "
+					       "known any more",
+					       e.index);
+			print_entry(c, print, &e, &reply);
+		}
+	}
+	(void)cmd_flush(); /* Go on even if it fails. */
+	return rc;
+}
+
+/* ---- entries that look like options; entries in errors ---- */
+
+/* Refuse the argument - unless it follows --, because for many programs it
+ * means standard input. Call this after all options are read. */
+static void
+cmd_entry_check(const struct cmd *c, char **argv)
+{
+	char **arg;
+
+	if (strcmp(argv[optind - 1], "--") == 0)
+		return;
+	for (arg = argv + optind; *arg != NULL; arg++) {
+		if (strcmp(*arg, "-") == 0)
+			cmd_usage(c, "- is not an entry: raft-append reads "
+				     "standard input without arguments; for "
+				     "the entry -: raft-append -- -");
+	}
+}
+
+/* How many entries an empty standard input is when all of it is one entry: one.
+ * Ends the program if the option was -1 (`may_be_data`) and standard input is
+ * not a file: an entry "-1" may have been meant. */
+static size_t
+cmd_entry_of_nothing(const struct cmd *c, bool may_be_data)
+{
+	struct stat st;
+
+	/* `raft-append "$value"` may have been meant, with the value -1: cron,
+	 * for example, starts programs with an empty standard input. */
+	if (may_be_data &&
+	    (fstat(STDIN_FILENO, &st) < 0 || !S_ISREG(st.st_mode)))
+		cmd_usage(c, "-1 appends standard input, which is empty; for "
+			     "the entry -1: raft-append -- -1; for an empty "
+			     "entry: --one");
+	return 1;
+}
+
+/* What stands behind `start` in `text`; NULL if it begins otherwise. */
+static const char *
+behind(const char *text, const char *start)
+{
+	size_t len = strlen(start);
+
+	return strncmp(text, start, len) == 0 ? text + len : NULL;
+}
+
+/* The error is about the first entry of a request. Name that entry by its
+ * number in the input; `what` is "line" or "argument". */
+static void
+cmd_entry_name(const char *what, uint64_t number, struct rk_error *err)
+{
+	const struct rk_error plain = *err;
+	const char *why = behind(plain.text, "line 1: ");
+
+	if (why == NULL)
+		why = behind(plain.text, "entry 1: ");
+	if (why == NULL)
+		why = behind(plain.text, "entry 1 of the request has ");
+	snprintf(err->text, sizeof err->text, "%s %" PRIu64 ": %.480s", what,
+		 number, why != NULL ? why : plain.text);
+}
+
+/* Add that the first `count` are in, and nothing after them. */
+static void
+cmd_entry_count(const char *what, uint64_t count, struct rk_error *err)
+{
+	const struct rk_error plain = *err;
+	const char *rest = behind(plain.hint, "nothing was appended");
+	char in[80] = "nothing was appended";
+
+	if (count == 1)
+		snprintf(in, sizeof in, "%s 1 is in, nothing after", what);
+	else if (count > 1)
+		snprintf(in, sizeof in,
+			 "%s 1 to %" PRIu64 " are in, nothing after", what,
+			 count);
+	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", in,
+		 rest != NULL || plain.hint[0] == '\0' ? "" : "; ",
+		 rest != NULL ? rest : plain.hint);
+}
+
+/* ---- the command line ---- */
 
 #define BATCH_DEFAULT 8192
 #define BATCH_MOST    65536

@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "cmd_progress.h"
 #include "raftkit_tls.h"
+#include "shared/progress.h"
 
 enum { OPTION_SCOPE = 0x2000, OPTION_FOR };
 

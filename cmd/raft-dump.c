@@ -1,11 +1,216 @@
 /* raft-dump.c - print a replicated log, of a cluster or from files. */
 
-#include "cmd_dump.h"
-
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "dump/dump.h"
+#include "shared/progress.h"
+
+/* ---- ranges and types of entries ---- */
+
+#define INDEX_MAX (UINT64_C(1) << 53)
+
+/* One end of a range; 0 if it is left open. */
+static rk_index
+parse_end(const struct cmd *c, const char *text)
+{
+	return *text == '\0' ? 0 : cmd_number(c, "--index", text, 1, INDEX_MAX);
+}
+
+/* cmd_read_range() reads a range of indexes (`7`, `7:20`, `7:`, `:20`, `-100:`)
+ * into what->from and what->to, and returns whether it is a single index.
+ * cmd_read_types() reads types separated by commas, returns them as bits, and
+ * changes the text. */
+static bool
+cmd_read_range(const struct cmd *c, const char *text, struct rk_read *what)
+{
+	bool from_end = *text == '-';
+	const char *colon = strchr(text, ':');
+	char from[24];
+	rk_index n;
+
+	if (colon == NULL && from_end)
+		cmd_usage(c,
+			  "--index: '%s' is not a range; the last entries are "
+			  "'%s:'",
+			  text, text);
+	if (strcmp(text, ":") == 0 || *text == '\0')
+		cmd_usage(c, "--index: '%s' is not a range like 7 or 7:20",
+			  text);
+	snprintf(from, sizeof from, "%.*s", (int)strcspn(text, ":"), text);
+	n = parse_end(c, from + from_end);
+	if (n == 0 && from_end)
+		cmd_usage(c, "--index: '%s' is not a range like -100:", text);
+	what->from = from_end ? -(int64_t)n : (int64_t)n;
+	what->to = colon != NULL ? parse_end(c, colon + 1) : n;
+	if (what->to != 0 && what->from > (int64_t)what->to)
+		cmd_usage(c, "--index: '%s' ends before it begins", text);
+	return what->to != 0 && what->from == (int64_t)what->to;
+}
+
+static unsigned
+cmd_read_types(const struct cmd *c, char *text)
+{
+	unsigned types = 0;
+	char *word;
+
+	while ((word = strsep(&text, ", ")) != NULL) {
+		if (*word != '\0')
+			types |= 1U << cmd_choice(c, "-y", word);
+	}
+	if (types == 0)
+		cmd_usage(c, "-y: no type is given");
+	return types;
+}
+
+/* Check what --latest may be used with, and set which types it shows if none
+ * are chosen. With `is_bare` only data are printed. Returns whether a single
+ * entry is asked for. */
+static bool
+cmd_read_latest(const struct cmd *c, struct rk_read *what,
+		const struct rk_key_read *keys, bool is_bare)
+{
+	if (!keys->latest)
+		return false;
+	if (what->from != 0 || what->to != 0 || what->last != 0 ||
+	    what->since_ms != 0 || what->until_ms != 0)
+		cmd_usage(c, "--latest shows the whole table: no -i, -n, "
+			     "--since or --until");
+	/* A deletion has no data that could be printed. */
+	if (is_bare && what->types == 0)
+		what->types = 1U << RK_ENTRY_DATA;
+	return keys->key != NULL && strchr(keys->key, '*') == NULL;
+}
+
+/* ---- --check: verifying a data directory ---- */
+
+/* Verify a data directory and print what was found. */
+static enum rk_code
+cmd_check(const struct cmd *c, const char *dir, struct rk_error *err)
+{
+	struct rk_checked found;
+	uint64_t half;
+	enum rk_code rc;
+
+	if (dir == NULL)
+		cmd_usage(c, "--check: which directory?");
+	cmd_progress_reads(c, "checking", dir, cmd_reads_most(dir, true));
+	rc = rk_check_erased(dir, &found, &half, err);
+	if (rc)
+		return rc;
+	if (found.torn_bytes != 0)
+		cmd_note(c,
+			 "%s: the last %" PRIu64
+			 " bytes were only half written, as after a crash",
+			 dir, found.torn_bytes);
+	if (half != 0)
+		cmd_note(
+			c,
+			"%s: the data of %" PRIu64 " entr%s are erased in the "
+			"history, and not yet in the log; the member does that "
+			"when it runs",
+			dir, half, half == 1 ? "y" : "ies");
+	if (c->json)
+		printf("{\"cluster\":\"%s\",\"id\":%" PRIu64
+		       ",\"first\":%" PRIu64 ",\"last\":%" PRIu64
+		       ",\"committed\":%" PRIu64 ",\"term\":%" PRIu64
+		       ",\"snapshots\":%" PRIu64 ",\"torn_bytes\":%" PRIu64
+		       "}\n",
+		       found.cluster, found.node, found.first, found.last,
+		       found.committed, found.term, found.snapshots,
+		       found.torn_bytes);
+	else
+		printf("%s: sound: member %" PRIu64 " of %s, index %" PRIu64
+		       " to %" PRIu64 ", committed %" PRIu64 ", term %" PRIu64
+		       ", %" PRIu64 " snapshot%s\n",
+		       dir, found.node, found.cluster, found.first, found.last,
+		       found.committed, found.term, found.snapshots,
+		       found.snapshots == 1 ? "" : "s");
+	return RK_OK;
+}
+
+/* ---- --diff: comparing two replicas ---- */
+
+static bool
+print_row(void *user, const struct rk_entry *entry)
+{
+	const struct cmd *c = user;
+
+	if (c->json)
+		fwrite(entry->line, 1, entry->line_len, stdout);
+	else
+		cmd_print_row(
+			stdout, entry,
+			(struct cmd_columns){.width = cmd_terminal_width()});
+	return true;
+}
+
+static enum rk_code
+print_entry(const struct cmd *c, const char *source, rk_index index,
+	    struct rk_error *err)
+{
+	const struct rk_read what = {.from = (int64_t)index,
+				     .to = index,
+				     .types = CMD_ALL_TYPES,
+				     .repeats = true};
+	struct rk_reader *r;
+	enum rk_code rc;
+
+	rc = rk_reader_open(source, &r, err);
+	if (rc)
+		return rc;
+	rc = rk_reader_read(r, &what, print_row, (void *)(uintptr_t)c, err);
+	rk_reader_close(r);
+	return rc;
+}
+
+static void
+note_erased(const struct cmd *c, const char *source, uint64_t count)
+{
+	if (count > 0)
+		cmd_note(c,
+			 "the data of %" PRIu64 " entr%s are erased only in %s",
+			 count, count == 1 ? "y" : "ies", source);
+}
+
+/* Compare two sources: RK_CORRUPT if they differ, and then both entries have
+ * been printed. */
+static enum rk_code
+cmd_diff(const struct cmd *c, const char *a, const char *b,
+	 struct rk_error *err)
+{
+	struct rk_difference d;
+	uint64_t only_a, only_b;
+	enum rk_code rc;
+
+	cmd_progress_reads(c, "comparing", a,
+			   cmd_reads_most(a, false) + cmd_reads_most(b, false));
+	rc = rk_diff_erased(a, b, &d, &only_a, &only_b, err);
+	if (rc)
+		return rc;
+	if (d.index == 0) {
+		cmd_note(c,
+			 "%s and %s agree in all entries that are committed in "
+			 "both: index %" PRIu64 " to %" PRIu64,
+			 a, b, d.first, d.last);
+		note_erased(c, a, only_a);
+		note_erased(c, b, only_b);
+		return RK_OK;
+	}
+	rc = print_entry(c, a, d.index, err);
+	if (rc == RK_OK)
+		rc = print_entry(c, b, d.index, err);
+	return rc ? rc
+		  : cmd_error(err, RK_CORRUPT,
+			      "two members have applied different entries; "
+			      "stop them both and get help",
+			      "%s and %s differ from index %" PRIu64 " on", a,
+			      b, d.index);
+}
+
+/* ---- the command line ---- */
 
 #define STDOUT_BYTES (1U << 20)
 

@@ -1,6 +1,6 @@
 /* raft-lock.c - run a command while this host has a lock. */
 
-#include "cmd_hold.h"
+#include "shared/hold.h"
 
 #define TTL_DEFAULT_MS 10000
 

@@ -1,13 +1,206 @@
 /* raft-once.c - have one host of many run a command, once in each period. */
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "cmd_hold.h"
-#include "cmd_progress.h"
-#include "cmd_record.h"
+#include "raftkit_keys.h"
+#include "shared/cmd.h"
+#include "shared/hold.h"
+#include "shared/progress.h"
+
+/* ---- the record of runs ---- */
+
+/* What is known of the runs of a command.
+ *
+ * It is the newest entry of a key, as words that people can read:
+ *
+ *   done web1 status=0 try=1 since=2026-11-23T03:00:01.042Z
+ *
+ * `since` is when the first try began, by the cluster's time. */
+
+enum cmd_record_state {
+	CMD_RECORD_NONE,
+	CMD_RECORD_BEGAN, /* It runs while its host has the lock. */
+	CMD_RECORD_DONE,
+	CMD_RECORD_FAILED,
+	CMD_RECORD_ABANDONED, /* Its host was told to end it. */
+};
+
+struct cmd_record {
+	rk_index index; /* 0: there is none. */
+	enum cmd_record_state state;
+	char host[64];
+	int status; /* Exit status; not for CMD_RECORD_BEGAN. */
+	unsigned try;
+	uint64_t since_ms; /* Unix time. */
+};
+
+/* When a command is run. */
+struct cmd_rule {
+	uint64_t every_ms; /* 0: once for all. */
+	unsigned tries;    /* How often, if it fails. */
+	/* The first entry of its lock that this program has seen: what is newer
+	 * is of a run that this program has taken part in, or waited for. */
+	rk_index first;
+};
+
+#define TEXT_BYTES 256
+
+static const char *const state_name[] = {
+	[CMD_RECORD_NONE] = "none",           [CMD_RECORD_BEGAN] = "began",
+	[CMD_RECORD_DONE] = "done",           [CMD_RECORD_FAILED] = "failed",
+	[CMD_RECORD_ABANDONED] = "abandoned",
+};
+#define STATES (sizeof state_name / sizeof state_name[0])
+
+static uint64_t
+read_time(const char *text)
+{
+	struct tm tm = {.tm_sec = 0};
+	unsigned ms = 0;
+	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
+
+	if (rest == NULL || sscanf(rest, ".%3uZ", &ms) != 1)
+		return 0;
+	return (uint64_t)timegm(&tm) * 1000 + ms;
+}
+
+static void
+write_time(char *text, size_t size, uint64_t time_ms)
+{
+	time_t seconds = (time_t)(time_ms / 1000);
+	struct tm tm;
+	size_t len;
+
+	gmtime_r(&seconds, &tm);
+	len = strftime(text, size, "%Y-%m-%dT%H:%M:%S", &tm);
+	snprintf(text + len, size - len, ".%03uZ", (unsigned)(time_ms % 1000));
+}
+
+/* What follows ` name=`; "": there is no such word. */
+static const char *
+word(const char *text, const char *name)
+{
+	const char *at = strstr(text, name);
+
+	return at != NULL ? at + strlen(name) : "";
+}
+
+static void
+parse_record(struct cmd_record *r, const char *text)
+{
+	char state[16] = "";
+
+	r->state = CMD_RECORD_NONE;
+	if (sscanf(text, "%15s %63s", state, r->host) != 2)
+		return;
+	r->status = atoi(word(text, " status="));
+	r->try = (unsigned)atoi(word(text, " try="));
+	r->since_ms = read_time(word(text, " since="));
+	for (size_t i = 0; i < STATES; i++) {
+		if (strcmp(state, state_name[i]) == 0 && r->since_ms != 0)
+			r->state = (enum cmd_record_state)i;
+	}
+}
+
+/* Whether the run has come to its end: no other host shall try it. */
+static bool
+cmd_record_is_final(const struct cmd_record *r, const struct cmd_rule *rule)
+{
+	return r->state == CMD_RECORD_DONE ||
+	       (r->state == CMD_RECORD_FAILED && r->try >= rule->tries);
+}
+
+/* Whether the record is of an earlier period. Clocks may differ, and a run may
+ * begin late, both by less than half of a period. */
+static bool
+is_old(const struct cmd_record *r, const struct cmd_rule *rule, uint64_t now_ms)
+{
+	if (r->state == CMD_RECORD_NONE)
+		return true;
+	if (rule->every_ms != 0)
+		return now_ms >= r->since_ms + rule->every_ms / 2;
+	/* Without a period a success is for ever, and a failure for those that
+	 * were there. */
+	return r->state == CMD_RECORD_FAILED && r->index < rule->first;
+}
+
+/* Make of the last record that of a run which begins now; false: none is due.
+ * `host` is up to the first blank the name of this host. */
+static bool
+cmd_record_begin(struct cmd_record *r, const struct cmd_rule *rule,
+		 uint64_t now_ms, const char *host)
+{
+	if (is_old(r, rule, now_ms))
+		*r = (struct cmd_record){.try = 1, .since_ms = now_ms};
+	else if (cmd_record_is_final(r, rule))
+		return false;
+	else if (r->state == CMD_RECORD_FAILED)
+		r->try++;
+	r->state = CMD_RECORD_BEGAN;
+	snprintf(r->host, sizeof r->host, "%.*s", (int)strcspn(host, " "),
+		 host);
+	return true;
+}
+
+/* Get the record; what cannot be read is as none. */
+static enum rk_code
+cmd_record_get(struct rk_client *client, const char *key, struct cmd_record *r,
+	       struct rk_error *err)
+{
+	struct rk_key_value value;
+	char text[TEXT_BYTES];
+	enum rk_code rc;
+
+	*r = (struct cmd_record){.index = 0};
+	rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value, err);
+	if (rc != RK_OK)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	snprintf(text, sizeof text, "%.*s",
+		 (int)(value.len < sizeof text ? value.len : sizeof text - 1),
+		 (const char *)value.data);
+	parse_record(r, text);
+	r->index = value.index;
+	return RK_OK;
+}
+
+/* Write it, on a condition as in struct rk_keyed. RK_REJECTED: it does not
+ * hold. */
+static enum rk_code
+cmd_record_put(struct rk_client *client, const char *key, const char *only_if,
+	       const struct cmd_record *r, struct rk_error *err)
+{
+	char text[TEXT_BYTES], status[24] = "", since[40], session[17];
+	struct rk_data data = {text, 0};
+	struct rk_batch batch = {.entries = &data,
+				 .count = 1,
+				 .session = session,
+				 .first_seq = 1};
+	struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = true};
+	struct rk_appended done;
+	rk_index there;
+	enum rk_code rc;
+
+	if (r->state != CMD_RECORD_BEGAN)
+		snprintf(status, sizeof status, " status=%d", r->status);
+	write_time(since, sizeof since, r->since_ms);
+	data.len = (size_t)snprintf(
+		text, sizeof text, "%s %s%s try=%u since=%s",
+		state_name[r->state], r->host, status, r->try, since);
+	rk_session_new(session);
+	do {
+		rc = rk_client_append_keyed(client, &batch, &keyed, &done,
+					    &there, err);
+	} while (rc == RK_UNKNOWN);
+	return rc;
+}
+
+/* ---- the command line ---- */
 
 /* It outlasts most troubles of a cluster; and a host that is lost is no reason
  * to hurry. */

@@ -1,12 +1,43 @@
 /* bench.c - print the results of raft-bench. */
 
-#include "bench/print.h"
-#include "cmd_progress.h"
-
 #include <inttypes.h>
 #include <unistd.h>
 
-#define EVERY_MS 200
+#include "bench/bench.h"
+#include "shared/progress.h"
+
+/* ---- what ran beside the load ---- */
+
+/* How many entries the readers should have received. */
+static uint64_t
+expected(const struct bench *b)
+{
+	return load_result(b->load)->requests * b->followers;
+}
+
+/* `a` divided by `b`; 0 if `b` is 0. */
+static double
+print_part_of(double a, double b)
+{
+	return b > 0 ? a / b : 0;
+}
+
+static double
+ratio_alone(const struct bench *b)
+{
+	return print_part_of(bench_rate(load_result(b->load)),
+			     bench_rate(load_result(b->alone)));
+}
+
+/* Megabytes a second: of entries that are appended, or of replies with entries.
+ */
+static double
+mb_a_second(const struct bench *b, const struct load_result *r)
+{
+	if (b->settings.what == LOAD_APPEND)
+		return bench_rate(r) * (double)b->settings.size_bytes / 1e6;
+	return print_part_of((double)r->bytes * 1e3, (double)r->elapsed_ns);
+}
 
 struct percentile {
 	const char *text;
@@ -20,6 +51,216 @@ static const struct percentile percentiles[] = {{"p50", "p50_ms", 0.5},
 						{"p99.9", "p999_ms", 0.999},
 						{"max", "max_ms", 1}};
 #define PERCENTILES (sizeof percentiles / sizeof percentiles[0])
+
+/* The latency in ms that a `part` (0 to 1) of all requests did not exceed. */
+static double
+print_ms_at(const struct load_result *r, double part)
+{
+	return (double)histogram_at(&r->latency, part) / 1e6;
+}
+
+static void
+print_latency(const struct load_result *r, const char *whose)
+{
+	size_t i;
+
+	printf("%slatency", whose);
+	for (i = 0; i < PERCENTILES; i++)
+		printf(" %s %.3f", percentiles[i].text,
+		       print_ms_at(r, percentiles[i].part));
+	puts(" ms");
+}
+
+/* Print rate and latencies, with `whose` before each line; or the members of a
+ * JSON object. */
+static void
+print_rate(const struct bench *b, const struct load_result *r,
+	   const char *whose)
+{
+	printf("%srate %.1f entries/s, %.2f MB/s\n", whose, bench_rate(r),
+	       mb_a_second(b, r));
+	print_latency(r, whose);
+}
+
+static void
+print_errors(const struct load_result *r, const char *whose)
+{
+	const char *before = ":";
+	size_t i;
+
+	printf("%serrors %" PRIu64, whose, r->error_count);
+	for (i = 0; i < LOAD_CLASSES && r->errors[i].count > 0; i++) {
+		printf("%s %" PRIu64 " %s", before, r->errors[i].count,
+		       r->errors[i].name);
+		before = ",";
+	}
+	putchar('\n');
+}
+
+static void
+print_followers(const struct bench *b)
+{
+	const struct load_result *r = load_result(b->beside);
+
+	printf("\nfollowers %zu, %" PRIu64 " entries arrived of %" PRIu64 "\n",
+	       b->followers, r->requests, expected(b));
+	print_latency(r, "followers ");
+	print_errors(r, "followers ");
+	print_rate(b, load_result(b->alone), "alone ");
+	printf("ratio rate %.2f\n", ratio_alone(b));
+}
+
+/* Print what clients or readers beside the load had. */
+static void
+print_beside(const struct bench *b)
+{
+	const struct load_result *r = load_result(b->beside);
+
+	if (b->followers > 0) {
+		print_followers(b);
+		return;
+	}
+	printf("\nbeside %zu clients append entries of %zu bytes\n", b->writers,
+	       b->settings.size_bytes);
+	printf("beside rate %.1f entries/s\n", bench_rate(r));
+	print_latency(r, "beside ");
+	print_errors(r, "beside ");
+}
+
+static void
+print_rate_json(const struct load_result *r)
+{
+	size_t i;
+
+	printf("\"entries\":%" PRIu64 ",\"requests\":%" PRIu64
+	       ",\"seconds\":%.3f,\"rate\":%.1f",
+	       r->requests * r->batch, r->requests, (double)r->elapsed_ns / 1e9,
+	       bench_rate(r));
+	for (i = 0; i < PERCENTILES; i++)
+		printf(",\"%s\":%.3f", percentiles[i].name,
+		       print_ms_at(r, percentiles[i].part));
+	printf(",\"errors\":%" PRIu64, r->error_count);
+}
+
+static void
+print_beside_json(const struct bench *b)
+{
+	if (b->followers == 0) {
+		printf(",\"beside\":{\"clients\":%zu,", b->writers);
+		print_rate_json(load_result(b->beside));
+		putchar('}');
+		return;
+	}
+	printf(",\"followers\":{\"clients\":%zu,\"expected\":%" PRIu64 ",",
+	       b->followers, expected(b));
+	print_rate_json(load_result(b->beside));
+	fputs("},\"alone\":{", stdout);
+	print_rate_json(load_result(b->alone));
+	printf("},\"ratio\":%.4f", ratio_alone(b));
+}
+
+/* ---- the floor, and the cluster beside it ---- */
+
+static double
+us_at(const struct histogram *h, double part)
+{
+	return (double)histogram_at(h, part) / 1e3;
+}
+
+static double
+written_mb_a_second(const struct limits *l)
+{
+	return l->written_ns > 0
+		       ? (double)l->written_bytes * 1e3 / (double)l->written_ns
+		       : 0;
+}
+
+/* The cost of a thousand entries on the floor. */
+static void
+per_thousand(const struct bench *b, double *cpu_s, double *syncs)
+{
+	const struct load_result *f = load_result(b->floor_load);
+	double thousands = (double)(f->requests * b->settings.batch) / 1e3;
+	uint64_t cpu_ns, count;
+
+	floor_cost(b->floor, &cpu_ns, &count);
+	*cpu_s = print_part_of((double)cpu_ns / 1e9, thousands);
+	*syncs = print_part_of((double)count, thousands);
+}
+
+static void
+print_limits(const struct limits *l)
+{
+	printf("disk fdatasync p50 %.0f p99 %.0f us appending, "
+	       "p50 %.0f p99 %.0f us overwriting; %.0f MB/s\n",
+	       us_at(&l->append_sync, 0.5), us_at(&l->append_sync, 0.99),
+	       us_at(&l->overwrite_sync, 0.5), us_at(&l->overwrite_sync, 0.99),
+	       written_mb_a_second(l));
+	printf("loopback round trip p50 %.0f p99 %.0f us\n",
+	       us_at(&l->round_trip, 0.5), us_at(&l->round_trip, 0.99));
+}
+
+/* Print the floor's results, for a load that has one. */
+static void
+print_floor(const struct bench *b)
+{
+	const struct load_result *r = load_result(b->load);
+	const struct load_result *f = load_result(b->floor_load);
+	double cpu_s, syncs;
+
+	per_thousand(b, &cpu_s, &syncs);
+	if (b->limits != NULL)
+		printf("\nfloor three bare processes, files in %s\n",
+		       b->floor_dir);
+	else
+		puts("\nfloor one bare process, replies of the same size");
+	print_rate(b, f, "floor ");
+	printf("floor cost %.4f CPU s and %.1f syncs per 1000 entries\n", cpu_s,
+	       syncs);
+	printf("ratio rate %.2f p50 %.2f p99 %.2f\n", bench_ratio(b),
+	       print_part_of(print_ms_at(r, 0.5), print_ms_at(f, 0.5)),
+	       print_part_of(print_ms_at(r, 0.99), print_ms_at(f, 0.99)));
+	if (b->limits != NULL)
+		print_limits(limits_result(b->limits));
+}
+
+static void
+print_limits_json(const struct limits *l)
+{
+	printf(",\"append_sync_p50_us\":%.1f,\"append_sync_p99_us\":%.1f,"
+	       "\"overwrite_sync_p50_us\":%.1f,"
+	       "\"overwrite_sync_p99_us\":%.1f,"
+	       "\"round_trip_p50_us\":%.1f,\"round_trip_p99_us\":%.1f,"
+	       "\"sequential_mb_per_second\":%.1f",
+	       us_at(&l->append_sync, 0.5), us_at(&l->append_sync, 0.99),
+	       us_at(&l->overwrite_sync, 0.5), us_at(&l->overwrite_sync, 0.99),
+	       us_at(&l->round_trip, 0.5), us_at(&l->round_trip, 0.99),
+	       written_mb_a_second(l));
+}
+
+static void
+print_floor_json(const struct bench *b)
+{
+	double cpu_s, syncs;
+
+	per_thousand(b, &cpu_s, &syncs);
+	printf(",\"ratio\":%.4f,\"floor\":{", bench_ratio(b));
+	if (b->limits != NULL) {
+		fputs("\"directory\":", stdout);
+		cmd_print_json_text(stdout, b->floor_dir);
+		putchar(',');
+	}
+	print_rate_json(load_result(b->floor_load));
+	printf(",\"cpu_s_per_1000\":%.5f,\"syncs_per_1000\":%.3f", cpu_s,
+	       syncs);
+	if (b->limits != NULL)
+		print_limits_json(limits_result(b->limits));
+	putchar('}');
+}
+
+/* ---- the results ---- */
+
+#define EVERY_MS 200
 
 static const char *const read_names[] = {[LOAD_APPEND] = "none",
 					 [LOAD_ENTRY] = "entry",
@@ -46,64 +287,6 @@ bench_ratio(const struct bench *b)
 	return rate > 0 ? bench_rate(load_result(b->load)) / rate : 0;
 }
 
-double
-print_ms_at(const struct load_result *r, double part)
-{
-	return (double)histogram_at(&r->latency, part) / 1e6;
-}
-
-double
-print_part_of(double a, double b)
-{
-	return b > 0 ? a / b : 0;
-}
-
-/* Megabytes a second: of entries that are appended, or of replies with entries.
- */
-static double
-mb_a_second(const struct bench *b, const struct load_result *r)
-{
-	if (b->settings.what == LOAD_APPEND)
-		return bench_rate(r) * (double)b->settings.size_bytes / 1e6;
-	return print_part_of((double)r->bytes * 1e3, (double)r->elapsed_ns);
-}
-
-void
-print_rate(const struct bench *b, const struct load_result *r,
-	   const char *whose)
-{
-	printf("%srate %.1f entries/s, %.2f MB/s\n", whose, bench_rate(r),
-	       mb_a_second(b, r));
-	print_latency(r, whose);
-}
-
-void
-print_latency(const struct load_result *r, const char *whose)
-{
-	size_t i;
-
-	printf("%slatency", whose);
-	for (i = 0; i < PERCENTILES; i++)
-		printf(" %s %.3f", percentiles[i].text,
-		       print_ms_at(r, percentiles[i].part));
-	puts(" ms");
-}
-
-void
-print_errors(const struct load_result *r, const char *whose)
-{
-	const char *before = ":";
-	size_t i;
-
-	printf("%serrors %" PRIu64, whose, r->error_count);
-	for (i = 0; i < LOAD_CLASSES && r->errors[i].count > 0; i++) {
-		printf("%s %" PRIu64 " %s", before, r->errors[i].count,
-		       r->errors[i].name);
-		before = ",";
-	}
-	putchar('\n');
-}
-
 static void
 print_text(const struct bench *b)
 {
@@ -126,21 +309,6 @@ print_text(const struct bench *b)
 		print_floor(b);
 	if (b->beside != NULL)
 		print_beside(b);
-}
-
-void
-print_rate_json(const struct load_result *r)
-{
-	size_t i;
-
-	printf("\"entries\":%" PRIu64 ",\"requests\":%" PRIu64
-	       ",\"seconds\":%.3f,\"rate\":%.1f",
-	       r->requests * r->batch, r->requests, (double)r->elapsed_ns / 1e9,
-	       bench_rate(r));
-	for (i = 0; i < PERCENTILES; i++)
-		printf(",\"%s\":%.3f", percentiles[i].name,
-		       print_ms_at(r, percentiles[i].part));
-	printf(",\"errors\":%" PRIu64, r->error_count);
 }
 
 static void

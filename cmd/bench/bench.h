@@ -6,7 +6,7 @@
 #ifndef BENCH_BENCH_H
 #define BENCH_BENCH_H
 
-#include "cmd.h"
+#include "shared/cmd.h"
 
 /* Monotonic nanoseconds. */
 uint64_t bench_now_ns(void);
@@ -199,11 +199,6 @@ struct check {
 
 struct bench;
 
-/* Read the expression; calls cmd_usage() if it is wrong. */
-void check_parse(struct bench *b, const char *text);
-
-bool check_wants_floor(const struct check *check);
-
 /* RK_FAILED names the first condition that does not hold. */
 RK_CHECKED enum rk_code check_holds(const struct bench *b,
 				    struct rk_error *err);
@@ -236,11 +231,6 @@ struct bench {
 
 /* Read the command line; ends the program if it is wrong. */
 void bench_options(struct bench *b, int argc, char **argv);
-
-/* Make the load for the cluster's members. Waits for a leader, at most until
- * the timeout. */
-RK_CHECKED enum rk_code bench_find(struct bench *b, struct rk_client *client,
-				   struct rk_error *err);
 
 /* Entries that were appended or read a second. */
 double bench_rate(const struct load_result *r);

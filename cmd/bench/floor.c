@@ -7,23 +7,590 @@
  * it. There are no terms, no recovery, and the records cannot be read back. So
  * a cluster is slower by what these cost.
  *
- * The floor for reads is one process, in floor_read.c. */
-
-#include "bench/floor.h"
+ * The floor for reads is one process. */
 
 #include <arpa/inet.h>
+#include <assert.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
+
+#include "bench/bench.h"
+
+/* A queue of bytes. A zeroed structure is valid and empty. */
+struct floor_bytes {
+	char *data;
+	size_t start;
+	size_t len; /* Bytes from `start` on. */
+	size_t cap;
+};
+
+/* A file without a name, to which records are appended. */
+struct floor_log {
+	int fd;
+	uint64_t end;
+	uint64_t *syncs; /* Counter in memory that is shared with raft-bench. */
+};
+
+/* A long file is emptied when nothing has come for this time. */
+#define FLOOR_PAUSE_MS 20
+
+/* A file that a thread of its own writes. Each write has all records that have
+ * come since the last one. */
+struct floor_disk {
+	struct floor_log log;
+	pthread_mutex_t lock;
+	pthread_cond_t work;
+	struct floor_bytes waiting; /* The lock protects this field */
+	uint64_t waiting_last;      /* and the next two. */
+	uint64_t synced;
+	int done; /* An eventfd. */
+};
+
+/* The head of a message between two processes, in the machine's byte order. */
+struct floor_frame {
+	uint64_t last; /* Number of the last record in the message. */
+	uint64_t len;  /* Bytes that follow. */
+};
+
+/* ---- writing the files ---- */
+
+/* A file is emptied from time to time, so that a long run does not fill the
+ * disk. From the first size on that waits for a pause, because it may take
+ * long; at the second size it is done at once. */
+#define LOG_SOME (UINT64_C(256) << 20)
+#define LOG_MOST (UINT64_C(2) << 30)
+
+/* Make room for `more` bytes at the end, and return where to write them. */
+static char *
+floor_room(struct floor_bytes *b, size_t more)
+{
+	if (b->start > 0 && b->start + b->len + more > b->cap) {
+		memmove(b->data, b->data + b->start, b->len);
+		b->start = 0;
+	}
+	if (b->len + more > b->cap) {
+		b->cap = 2 * (b->len + more);
+		b->data = realloc(b->data, b->cap);
+		if (b->data == NULL)
+			abort();
+	}
+	return b->data + b->start + b->len;
+}
+
+static void
+floor_add(struct floor_bytes *b, const void *data, size_t len)
+{
+	memcpy(floor_room(b, len), data, len);
+	b->len += len;
+}
+
+static void
+floor_drop(struct floor_bytes *b, size_t len)
+{
+	b->start += len;
+	b->len -= len;
+	if (b->len == 0)
+		b->start = 0;
+}
+
+static bool
+floor_log_open(struct floor_log *log, const char *dir, uint64_t *syncs)
+{
+	*log = (struct floor_log){.fd = bench_nameless(dir), .syncs = syncs};
+	return log->fd >= 0;
+}
+
+static bool
+floor_log_is_long(const struct floor_log *log)
+{
+	return log->end > LOG_SOME;
+}
+
+static void
+floor_log_restart(struct floor_log *log)
+{
+	if (ftruncate(log->fd, 0) < 0)
+		_exit(1);
+	log->end = 0;
+}
+
+/* Write and fdatasync. */
+static void
+floor_log_add(struct floor_log *log, const void *data, size_t len)
+{
+	if (log->end > LOG_MOST)
+		floor_log_restart(log);
+	if (pwrite(log->fd, data, len, (off_t)log->end) != (ssize_t)len ||
+	    fdatasync(log->fd) < 0)
+		_exit(1);
+	log->end += len;
+	++*log->syncs;
+}
+
+static void
+wait_for_work(struct floor_disk *d)
+{
+	struct timespec end;
+
+	if (!floor_log_is_long(&d->log)) {
+		pthread_cond_wait(&d->work, &d->lock);
+		return;
+	}
+	clock_gettime(CLOCK_REALTIME, &end);
+	end.tv_nsec += FLOOR_PAUSE_MS * 1000000;
+	end.tv_sec += end.tv_nsec / 1000000000;
+	end.tv_nsec %= 1000000000;
+	if (pthread_cond_timedwait(&d->work, &d->lock, &end) == ETIMEDOUT)
+		floor_log_restart(&d->log);
+}
+
+static void *
+write_all(void *user)
+{
+	struct floor_disk *d = user;
+	struct floor_bytes mine = {.data = NULL}, empty;
+	const uint64_t one = 1;
+	uint64_t last;
+
+	for (;;) {
+		pthread_mutex_lock(&d->lock);
+		while (d->waiting.len == 0)
+			wait_for_work(d);
+		empty = mine;
+		mine = d->waiting;
+		d->waiting = empty;
+		last = d->waiting_last;
+		pthread_mutex_unlock(&d->lock);
+		floor_log_add(&d->log, mine.data + mine.start, mine.len);
+		floor_drop(&mine, mine.len);
+		pthread_mutex_lock(&d->lock);
+		d->synced = last;
+		pthread_mutex_unlock(&d->lock);
+		if (write(d->done, &one, sizeof one) < 0)
+			_exit(1);
+	}
+	return NULL;
+}
+
+static bool
+floor_disk_start(struct floor_disk *d, const char *dir, uint64_t *syncs)
+{
+	pthread_t thread;
+
+	pthread_mutex_init(&d->lock, NULL);
+	pthread_cond_init(&d->work, NULL);
+	d->done = eventfd(0, EFD_NONBLOCK);
+	return d->done >= 0 && floor_log_open(&d->log, dir, syncs) &&
+	       pthread_create(&thread, NULL, write_all, d) == 0;
+}
+
+/* floor_disk_give() hands over records; `last` is the number of the last one.
+ * floor_disk_synced() returns the number of the last record on disk. */
+static void
+floor_disk_give(struct floor_disk *d, const void *data, size_t len,
+		uint64_t last)
+{
+	pthread_mutex_lock(&d->lock);
+	floor_add(&d->waiting, data, len);
+	d->waiting_last = last;
+	pthread_cond_signal(&d->work);
+	pthread_mutex_unlock(&d->lock);
+}
+
+static uint64_t
+floor_disk_synced(struct floor_disk *d)
+{
+	uint64_t last;
+
+	pthread_mutex_lock(&d->lock);
+	last = d->synced;
+	pthread_mutex_unlock(&d->lock);
+	return last;
+}
+
+/* ---- the leader: one thread for all sockets, one for the file ---- */
+
+#define EVENTS            256
+#define LEADER_READ_BYTES (256U << 10)
+#define WAITING_MOST      4096
+
+struct peer { /* A connection: of a client or a follower. */
+	int fd;
+	struct floor_bytes in;
+	struct floor_bytes out; /* Only for followers. */
+	bool wants_out; /* epoll reports when more of `out` can be sent. */
+	/* The last record of a follower, or that which a client waits for. */
+	uint64_t number;
+};
+
+struct leader {
+	int epoll;
+	int clients; /* The socket that listens for clients. */
+	struct floor_disk disk;
+	struct peer followers[2];
+	/* Records to be sent to the followers and to the disk. */
+	struct floor_bytes batch;
+	uint64_t last;
+	/* Clients that wait for their record, in the order of the records. */
+	struct peer *waiting[WAITING_MOST];
+	size_t first_waiting;
+	size_t waiting_count;
+};
+
+static void
+watch(struct leader *l, int fd, void *who, bool out)
+{
+	struct epoll_event ev = {.events = EPOLLIN | (out ? EPOLLOUT : 0U),
+				 .data.ptr = who};
+
+	if (epoll_ctl(l->epoll, EPOLL_CTL_MOD, fd, &ev) < 0 &&
+	    epoll_ctl(l->epoll, EPOLL_CTL_ADD, fd, &ev) < 0)
+		_exit(1);
+}
+
+/* Accept a connection; -1: there is none. */
+static int
+floor_accept(int listener)
+{
+	int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK), on = 1;
+
+	if (fd >= 0)
+		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
+	return fd;
+}
+
+static void
+take_clients(struct leader *l)
+{
+	struct peer *c;
+	int fd;
+
+	while ((fd = floor_accept(l->clients)) >= 0) {
+		c = bench_alloc(1, sizeof *c);
+		c->fd = fd;
+		watch(l, fd, c, false);
+	}
+}
+
+static void
+send_to_follower(struct leader *l, struct peer *f)
+{
+	ssize_t n;
+
+	while (f->out.len > 0) {
+		n = send(f->fd, f->out.data + f->out.start, f->out.len,
+			 MSG_NOSIGNAL);
+		if (n < 0 && errno != EAGAIN)
+			_exit(1);
+		if (n < 0)
+			break;
+		floor_drop(&f->out, (size_t)n);
+	}
+	if (f->wants_out != (f->out.len > 0)) {
+		f->wants_out = f->out.len > 0;
+		watch(l, f->fd, f, f->wants_out);
+	}
+}
+
+static void
+hear_follower(struct peer *f)
+{
+	uint64_t numbers[512];
+	ssize_t n = recv(f->fd, numbers, sizeof numbers, 0);
+
+	if (n == 0 || (n < 0 && errno != EAGAIN))
+		_exit(1);
+	/* Loopback does not split the eight bytes of one send(). */
+	if (n >= (ssize_t)sizeof numbers[0])
+		f->number = numbers[(size_t)n / sizeof numbers[0] - 1];
+}
+
+/* Take a record from the client's next request, if all of that has come. */
+static bool
+take_record(struct leader *l, struct peer *c)
+{
+	static const char length[] = "Content-Length:";
+	const char *start = c->in.data + c->in.start;
+	const char *head_end = memmem(start, c->in.len, "\r\n\r\n", 4);
+	const char *field;
+	struct floor_frame frame;
+	size_t all;
+
+	if (head_end == NULL)
+		return false;
+	head_end += 4;
+	field = memmem(start, (size_t)(head_end - start), length,
+		       strlen(length));
+	assert(field != NULL); /* All requests come from load.c. */
+	frame.len = strtoull(field + strlen(length), NULL, 10);
+	all = (size_t)(head_end - start) + frame.len;
+	if (c->in.len < all)
+		return false;
+	frame.last = c->number = ++l->last;
+	floor_add(&l->batch, &frame, sizeof frame);
+	floor_add(&l->batch, head_end, frame.len);
+	floor_drop(&c->in, all);
+	assert(l->waiting_count < WAITING_MOST);
+	l->waiting[(l->first_waiting + l->waiting_count++) % WAITING_MOST] = c;
+	return true;
+}
+
+static void
+hear_client(struct leader *l, struct peer *c)
+{
+	ssize_t n = recv(c->fd, floor_room(&c->in, LEADER_READ_BYTES),
+			 LEADER_READ_BYTES, 0);
+
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (n <= 0) {
+		close(c->fd); /* answer() skips a closed client. */
+		c->fd = -1;
+		return;
+	}
+	c->in.len += (size_t)n;
+	while (take_record(l, c))
+		continue;
+}
+
+static void
+hand_on(struct leader *l)
+{
+	struct floor_frame frame = {.last = l->last, .len = l->batch.len};
+	size_t i;
+
+	if (l->batch.len == 0)
+		return;
+	for (i = 0; i < 2; i++) {
+		floor_add(&l->followers[i].out, &frame, sizeof frame);
+		floor_add(&l->followers[i].out, l->batch.data, l->batch.len);
+		send_to_follower(l, &l->followers[i]);
+	}
+	floor_disk_give(&l->disk, l->batch.data, l->batch.len, l->last);
+	floor_drop(&l->batch, l->batch.len);
+}
+
+/* The last record that two of the three processes have. */
+static uint64_t
+committed(struct leader *l)
+{
+	uint64_t a = l->followers[0].number, b = l->followers[1].number;
+	uint64_t low = a < b ? a : b, high = a < b ? b : a;
+	uint64_t own = floor_disk_synced(&l->disk);
+
+	return own < low ? low : own > high ? high : own;
+}
+
+static void
+answer(struct leader *l)
+{
+	const uint64_t commit = committed(l);
+	struct peer *c;
+	char number[24], reply[128];
+	int len;
+
+	while (l->waiting_count > 0) {
+		c = l->waiting[l->first_waiting];
+		if (c->number > commit)
+			break;
+		len = snprintf(number, sizeof number, "%" PRIu64 "\n",
+			       c->number);
+		len = snprintf(
+			reply, sizeof reply,
+			"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s", len,
+			number);
+		if (c->fd >= 0 &&
+		    send(c->fd, reply, (size_t)len, MSG_NOSIGNAL) != len)
+			close(c->fd);
+		l->first_waiting = (l->first_waiting + 1) % WAITING_MOST;
+		l->waiting_count--;
+	}
+}
+
+static void
+serve(struct leader *l)
+{
+	struct epoll_event events[EVENTS];
+	struct peer *p;
+	uint64_t ignored;
+	int count, i;
+
+	count = epoll_wait(l->epoll, events, EVENTS, -1);
+	for (i = 0; i < count; i++) {
+		p = events[i].data.ptr;
+		if (events[i].data.ptr == &l->clients) {
+			take_clients(l);
+		} else if (events[i].data.ptr == &l->disk) {
+			if (read(l->disk.done, &ignored, sizeof ignored) < 0)
+				continue;
+		} else if (p == &l->followers[0] || p == &l->followers[1]) {
+			hear_follower(p);
+			if (p->out.len > 0)
+				send_to_follower(l, p);
+		} else {
+			hear_client(l, p);
+		}
+	}
+	hand_on(l);
+	answer(l);
+}
+
+/* Run the leader: clients POST their records to the socket `clients`, the two
+ * followers connect to `peers`. Does not return. */
+static void
+floor_lead(const char *dir, uint64_t *syncs, int clients, int peers)
+{
+	struct leader *l = bench_alloc(1, sizeof *l);
+	size_t i;
+
+	l->epoll = epoll_create1(0);
+	l->clients = clients;
+	if (l->epoll < 0 || !floor_disk_start(&l->disk, dir, syncs))
+		_exit(1);
+	for (i = 0; i < 2; i++) {
+		l->followers[i].fd = floor_accept(peers);
+		watch(l, l->followers[i].fd, &l->followers[i], false);
+	}
+	close(peers);
+	watch(l, l->disk.done, &l->disk, false);
+	watch(l, l->clients, &l->clients, false);
+	for (;;)
+		serve(l);
+}
+
+/* ---- reads: the same reply to each request ---- */
+
+#define EVENTS        256
+#define REQUEST_BYTES 4096
+
+struct reader {
+	int fd;
+	size_t left; /* Bytes of the reply that were not sent yet. */
+};
+
+struct replier {
+	int epoll;
+	int clients; /* The socket that listens for clients. */
+	char *reply;
+	size_t len;
+};
+
+static void
+watch_reader(const struct replier *r, int how, int fd, void *who,
+	     uint32_t events)
+{
+	struct epoll_event ev = {.events = events, .data.ptr = who};
+
+	if (epoll_ctl(r->epoll, how, fd, &ev) < 0)
+		_exit(1);
+}
+
+static void
+make_reply(struct replier *r, size_t len)
+{
+	static const char head[] =
+		"HTTP/1.1 200 OK\r\nContent-Length: %12zu\r\n\r\n";
+	const size_t head_len = (size_t)snprintf(NULL, 0, head, (size_t)0);
+
+	r->len = len > head_len ? len : head_len;
+	free(r->reply);
+	r->reply = bench_alloc(r->len + 1, 1);
+	memset(r->reply, 'x', r->len);
+	snprintf(r->reply, head_len + 1, head, r->len - head_len);
+}
+
+static void
+send_rest(const struct replier *r, struct reader *c)
+{
+	ssize_t n =
+		send(c->fd, r->reply + r->len - c->left, c->left, MSG_NOSIGNAL);
+	size_t before = c->left;
+
+	if (n < 0 && errno != EAGAIN) {
+		c->left = 0; /* recv() finds the end of the connection. */
+		return;
+	}
+	c->left -= n > 0 ? (size_t)n : 0;
+	/* Wait for room only if a reply does not fit in at once. */
+	if (c->left > 0 && before == r->len)
+		watch_reader(r, EPOLL_CTL_MOD, c->fd, c, EPOLLIN | EPOLLOUT);
+	else if (c->left == 0 && before < r->len)
+		watch_reader(r, EPOLL_CTL_MOD, c->fd, c, EPOLLIN);
+}
+
+static void
+hear(struct replier *r, struct reader *c, size_t reply_bytes)
+{
+	char request[REQUEST_BYTES];
+	/* Loopback does not split a request that is this small. */
+	ssize_t n = recv(c->fd, request, sizeof request, 0);
+
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (n <= 0) {
+		close(c->fd);
+		free(c);
+		return;
+	}
+	if (r->reply == NULL || r->len != reply_bytes)
+		make_reply(r, reply_bytes);
+	c->left = r->len;
+	send_rest(r, c);
+}
+
+static void
+take_readers(struct replier *r)
+{
+	struct reader *c;
+	int fd;
+
+	while ((fd = floor_accept(r->clients)) >= 0) {
+		c = bench_alloc(1, sizeof *c);
+		c->fd = fd;
+		watch_reader(r, EPOLL_CTL_ADD, fd, c, EPOLLIN);
+	}
+}
+
+/* Answer each GET from the socket `clients` with `*reply_bytes` bytes. Does not
+ * return. */
+static void
+floor_answer(const uint64_t *reply_bytes, int clients)
+{
+	struct replier r = {.epoll = epoll_create1(0), .clients = clients};
+	struct epoll_event events[EVENTS];
+	struct reader *c;
+	int count, i;
+
+	watch_reader(&r, EPOLL_CTL_ADD, clients, NULL, EPOLLIN);
+	for (;;) {
+		count = epoll_wait(r.epoll, events, EVENTS, -1);
+		for (i = 0; i < count; i++) {
+			c = events[i].data.ptr;
+			if (c == NULL)
+				take_readers(&r);
+			else if (c->left > 0)
+				send_rest(&r, c);
+			else
+				hear(&r, c, *reply_bytes);
+		}
+	}
+}
+
+/* ---- the followers, and the processes ---- */
 
 #define RECEIVE_BYTES (4U << 20)
 
@@ -88,16 +655,6 @@ follow(const char *dir, uint64_t *syncs, const struct sockaddr_in *leader)
 		if (send(fd, &last, sizeof last, MSG_NOSIGNAL) < 0)
 			_exit(1);
 	}
-}
-
-int
-floor_accept(int listener)
-{
-	int fd = accept4(listener, NULL, NULL, SOCK_NONBLOCK), on = 1;
-
-	if (fd >= 0)
-		setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-	return fd;
 }
 
 /* Listen on a free port of loopback; `*at` is the address. */

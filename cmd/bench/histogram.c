@@ -1,10 +1,10 @@
 /* histogram.c - count latencies in buckets; the buckets for longer ones are
  * wider. */
 
-#include "bench/bench.h"
-
 #include <inttypes.h>
 #include <time.h>
+
+#include "bench/bench.h"
 
 /* From each power of two to the next there are this many buckets. */
 #define STEP_BITS 7

@@ -1,7 +1,5 @@
 /* limits.c - measure this machine's disk and loopback. */
 
-#include "bench/bench.h"
-
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -12,6 +10,8 @@
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
+
+#include "bench/bench.h"
 
 /* The time of one measurement, and the size at which it begins its file
  * again. */

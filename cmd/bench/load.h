@@ -5,9 +5,9 @@
 #ifndef BENCH_LOAD_H
 #define BENCH_LOAD_H
 
-#include "bench/bench.h"
-
 #include <sys/socket.h>
+
+#include "bench/bench.h"
 
 #define LINK_BUFFER 16384
 
@@ -69,9 +69,6 @@ struct chunks {
 	bool ended;
 };
 
-/* Take the data out of what came, in place; returns their length. */
-size_t chunks_decode(struct chunks *c, char *data, size_t len);
-
 enum link_state {
 	LINK_DOWN, /* Not connected; connects at resume_ns. */
 	LINK_CONNECTING,
@@ -131,9 +128,6 @@ struct load {
 				    */
 };
 
-/* Make the body: lines of letters and digits. */
-void load_make_body(struct load *l);
-
 /* The number in the path of the next request: of a key, or an index. */
 uint64_t load_next_number(struct load *l);
 
@@ -143,14 +137,6 @@ const char *load_head(const struct head *h, uint64_t number, size_t *len);
 /* Wait for events until `until_ns`, and handle them. Returns false if the load
  * has to stop. */
 bool load_wait(struct load *l, uint64_t until_ns);
-
-/* Connect, and end pauses and timeouts that are over. */
-void load_tick(struct load *l, uint64_t now_ns);
-
-/* Connect readers that follow; then wait until they have all, and disconnect
- * them. `l` is the load that they follow. Both do nothing for other loads. */
-void follow_begin(struct load *l);
-void follow_end(struct load *l);
 
 /* Note that the entry was acknowledged. */
 void follow_ack(struct acks *acks, rk_index index, uint64_t now_ns);
@@ -176,24 +162,6 @@ void link_hang_up(struct load *l, struct link *k);
 /* Count an error of this class, close the connection, and after a pause connect
  * to the next member. */
 void link_fail(struct load *l, struct link *k, const char *class);
-
-/* Receive more of the reply, as recv(2). `*data` is where it is; what does not
- * fit in is only counted. */
-ssize_t link_receive(struct load *l, struct link *k, char **data);
-
-/* Whether the reply's head is complete; if so, sets head_len and body_bytes. */
-bool link_read_head(struct link *k);
-
-/* Count `len` more bytes of the body, and take chunks apart in place. Returns
- * the length of the data. */
-size_t link_read_body(struct link *k, char *data, size_t len);
-
-/* The value of a header in a complete head, up to a CR; NULL: not there. */
-const char *link_header(const struct link *k, const char *name);
-
-/* Count an error reply by its problem, such as `no-leader`, or as `status
- * 503`. */
-void link_count_refusal(struct load *l, const struct link *k);
 
 void load_count_error(struct load *l, const char *class, uint64_t count);
 

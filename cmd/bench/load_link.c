@@ -1,16 +1,172 @@
 /* load_link.c - one connection of a load: sends a request, reads its reply, and
  * so on. */
 
-#include "bench/load.h"
-
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/epoll.h>
+#include <sys/socket.h>
 #include <sys/uio.h>
 #include <unistd.h>
+
+#include "bench/load.h"
+
+/* ---- chunked bodies ---- */
+
+static unsigned
+hex_digit(char c)
+{
+	return c <= '9' ? (unsigned)(c - '0') : ((unsigned)c | 32U) - 'a' + 10;
+}
+
+/* The line that began with the size of a chunk, or only ended the chunk before,
+ * is complete. */
+static void
+end_line(struct chunks *c)
+{
+	if (c->digits > 0) {
+		c->left = c->size;
+		c->is_last = c->size == 0;
+	} else {
+		c->ended = c->is_last;
+	}
+	c->size = c->digits = 0;
+}
+
+/* Take the data out of what came, in place; returns their length. */
+static size_t
+chunks_decode(struct chunks *c, char *data, size_t len)
+{
+	size_t i = 0, kept = 0, n;
+
+	while (i < len) {
+		if (c->left > 0) {
+			n = c->left < len - i ? c->left : len - i;
+			memmove(data + kept, data + i, n);
+			kept += n;
+			i += n;
+			c->left -= n;
+			continue;
+		}
+		if (data[i] == '\n') {
+			end_line(c);
+		} else if (data[i] != '\r') {
+			c->size = c->size * 16 + hex_digit(data[i]);
+			c->digits++;
+		}
+		i++;
+	}
+	return kept;
+}
+
+/* ---- replies ---- */
+
+/* Read a reply, and count errors.
+ *
+ * This understands only the HTTP that members send: each reply has a
+ * Content-Length or chunks. */
+
+/* The value of a header in a complete head, up to a CR; NULL: not there. */
+static const char *
+link_header(const struct link *k, const char *name)
+{
+	const char *line = k->in;
+	const char *end = k->in + k->head_len - 2;
+	size_t len = strlen(name);
+
+	while ((line = memchr(line, '\n', (size_t)(end - line))) != NULL) {
+		line++;
+		if ((size_t)(end - line) > len &&
+		    strncasecmp(line, name, len) == 0 && line[len] == ':')
+			return line + len + 1;
+	}
+	return NULL;
+}
+
+/* Receive more of the reply, as recv(2). `*data` is where it is; what does not
+ * fit in is only counted. */
+static ssize_t
+link_receive(struct load *l, struct link *k, char **data)
+{
+	size_t room = LINK_BUFFER - k->got;
+	char *to;
+
+	*data = k->in + k->got;
+	if (k->head_len > 0 && k->is_chunked) {
+		*data = k->in + k->head_len;
+		room = LINK_BUFFER - k->head_len;
+	}
+	/* Only TCP can drop data without copying them. */
+	if (room == 0 && k->session == NULL &&
+	    l->targets[k->target].address.ss_family != AF_UNIX)
+		return recv(k->fd, NULL, k->body_bytes, MSG_TRUNC);
+	to = room > 0 ? *data : l->skipped;
+	room = room > 0 ? room : sizeof l->skipped;
+	return k->session != NULL ? session_receive(k->session, to, room)
+				  : recv(k->fd, to, room, 0);
+}
+
+/* Count `len` more bytes of the body, and take chunks apart in place. Returns
+ * the length of the data. */
+static size_t
+link_read_body(struct link *k, char *data, size_t len)
+{
+	if (k->is_chunked) {
+		k->reply_bytes += len;
+		len = chunks_decode(&k->chunks, data, len);
+		k->body_bytes = !k->chunks.ended;
+	} else {
+		k->body_bytes -= len < k->body_bytes ? len : k->body_bytes;
+	}
+	return len;
+}
+
+/* Whether the reply's head is complete; if so, sets head_len and body_bytes. */
+static bool
+link_read_head(struct link *k)
+{
+	const char *end = memmem(k->in, k->got, "\r\n\r\n", 4);
+	const char *length;
+
+	if (end == NULL)
+		return false;
+	k->head_len = (size_t)(end - k->in) + 4;
+	length = link_header(k, "Content-Length");
+	k->is_chunked = link_header(k, "Transfer-Encoding") != NULL;
+	k->chunks = (struct chunks){.left = 0};
+	k->reply_bytes = length != NULL ? strtoull(length, NULL, 10) : 0;
+	k->body_bytes = k->is_chunked ? 1 : k->reply_bytes;
+	k->got = k->head_len +
+		 link_read_body(k, k->in + k->head_len, k->got - k->head_len);
+	return true;
+}
+
+/* Count an error reply by its problem, such as `no-leader`, or as `status
+ * 503`. */
+static void
+link_count_refusal(struct load *l, const struct link *k)
+{
+	static const char type[] = "/v1/problems/";
+	const char *body = k->in + k->head_len;
+	const char *slug = memmem(body, (size_t)(k->in + k->got - body), type,
+				  strlen(type));
+	char class[48];
+
+	if (slug != NULL) {
+		slug += strlen(type);
+		snprintf(class, sizeof class, "%.*s",
+			 (int)strspn(slug, "abcdefghijklmnopqrstuvwxyz-"),
+			 slug);
+	} else {
+		snprintf(class, sizeof class, "status %.3s", k->in + 9);
+	}
+	load_count_error(l, class, 1);
+}
+
+/* ---- the connection ---- */
 
 /* The pause after an error. */
 #define REST_NS UINT64_C(20000000)

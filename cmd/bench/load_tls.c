@@ -7,8 +7,6 @@
  * in two steps, and write each one by itself: these system calls take longer
  * than the encryption of a small request. */
 
-#include "bench/load.h"
-
 #include <arpa/inet.h>
 #include <errno.h>
 #include <gnutls/gnutls.h>
@@ -17,6 +15,8 @@
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "bench/load.h"
 
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 

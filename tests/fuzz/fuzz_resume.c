@@ -4,7 +4,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "../../cmd/cmd_resume.h"
+#include "append/resume.h"
 #include "base/limits.h"
 #include "base/line.h"
 #include "fuzz.h"

@@ -32,9 +32,14 @@ bad() {
 		[ -z "$files" ] || bad '^#include "' "$files" \
 			"#include \"($allowed)\""
 	done
-	files=$(git ls-files 'cmd/*.c' 'cmd/*.h')
-	[ -z "$files" ] ||
-		bad '^#include "' "$files" '#include "(raftkit(_(tls|recent|keys|machine))?|cmd(_[a-z]+)?|bench/[a-z]+)\.h"'
+	# A program sees the public headers, cmd/shared, and its own folder.
+	git ls-files 'cmd/*.c' 'cmd/*.h' | while read -r file; do
+		own=${file#cmd/}
+		own=${own#raft-}
+		own=${own%%[/.]*}
+		bad '^#include "' "$file" \
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+)\.h\""
+	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {
 		bad '#include <jansson' "$files" '^lib/(base/json|wire/codec)'

@@ -1,0 +1,254 @@
+/* input.c - entries from arguments, or from a descriptor, read ahead in
+ * bounded memory. */
+
+#include <errno.h>
+#include <poll.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "append/input.h"
+#include "shared/progress.h"
+
+/* Large enough for several batches: the next one is read while one is sent. */
+#define BUFFER_BYTES (4U << 20)
+
+/* Every cluster refuses an entry of this length, also one in JSON or base64. */
+#define BUFFER_MOST_BYTES (64U << 20)
+
+#define SILENCE_MS 1000
+
+/* A file that has not changed for this time is complete, even if its last line
+ * has no newline. */
+#define FRESH_S 10
+
+/* Whether another program may still be writing the file. A pipe that has ended
+ * is complete. */
+static bool
+is_written(int fd)
+{
+	struct timespec now;
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	       clock_gettime(CLOCK_REALTIME, &now) == 0 &&
+	       now.tv_sec - st.st_mtim.tv_sec < FRESH_S;
+}
+
+static void
+grow(struct cmd_input *in, size_t cap)
+{
+	char *data = realloc(in->data, cap);
+
+	if (data == NULL) {
+		fprintf(stderr, "out of memory\n");
+		abort();
+	}
+	in->data = data;
+	in->cap = cap;
+}
+
+void
+cmd_input_open(struct cmd_input *in, char **args, int fd, int separator)
+{
+	struct stat st;
+
+	*in = (struct cmd_input){
+		.args = args, .fd = fd, .separator = separator};
+	in->at_end = args != NULL;
+	if (args != NULL)
+		return;
+	grow(in, BUFFER_BYTES);
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
+		in->size_bytes = (uint64_t)st.st_size;
+}
+
+void
+cmd_input_close(struct cmd_input *in)
+{
+	free(in->data);
+	*in = (struct cmd_input){.fd = -1};
+}
+
+enum rk_watch
+cmd_input_fill(void *user)
+{
+	struct cmd_input *in = user;
+	ssize_t n;
+
+	if (in->at_end || in->len == in->cap)
+		return RK_WATCH_OFF;
+	n = read(in->fd, in->data + in->len, in->cap - in->len);
+	if (n > 0) {
+		in->len += (size_t)n;
+		in->read_bytes += (uint64_t)n;
+		return RK_WATCH_ON;
+	}
+	if (n < 0 && (errno == EINTR || errno == EAGAIN))
+		return RK_WATCH_ON;
+	in->error = n < 0 ? errno : 0;
+	in->at_end = true;
+	return RK_WATCH_OFF;
+}
+
+/* Whether a read would not block. */
+static bool
+is_ready(const struct cmd_input *in)
+{
+	struct pollfd p = {.fd = in->fd, .events = POLLIN};
+
+	return !in->at_end && in->len < in->cap && poll(&p, 1, 0) > 0;
+}
+
+/* Whether the buffer is full, but does not hold a whole entry. */
+static bool
+is_stuck(const struct cmd_input *in)
+{
+	return in->len == in->cap &&
+	       (in->separator < 0 || memchr(in->data + in->start, in->separator,
+					    in->len - in->start) == NULL);
+}
+
+/* The caller does not use the entries taken before any more, so data may
+ * move. */
+static void
+make_room(struct cmd_input *in)
+{
+	if (in->start > in->cap / 2 || in->start == in->len || is_stuck(in)) {
+		in->len -= in->start;
+		memmove(in->data, in->data + in->start, in->len);
+		in->start = 0;
+	}
+	if (!is_stuck(in))
+		return;
+	if (in->cap < BUFFER_MOST_BYTES) {
+		grow(in, 2 * in->cap);
+	} else {
+		in->error = EFBIG;
+		in->at_end = true;
+		in->len = 0;
+	}
+}
+
+static bool
+is_blank(const char *p, const char *end)
+{
+	while (p < end && (*p == ' ' || *p == '\t' || *p == '\r'))
+		p++;
+	return p == end;
+}
+
+uint64_t
+cmd_input_number(const struct cmd_input *in, const struct rk_data *entries,
+		 size_t at)
+{
+	const char *end = entries[at].data;
+	uint64_t number = in->passed + 1;
+	const char *p;
+
+	if (!in->is_json)
+		return number + at;
+	for (p = in->data + in->taken; p < end; p++)
+		number += *p == (char)in->separator;
+	return number;
+}
+
+/* Take the entries that have been read completely. */
+static size_t
+take_ready(struct cmd_input *in, struct rk_data *entries, size_t most,
+	   size_t size_bytes)
+{
+	size_t count = 0;
+	size_t size = 0;
+	char *begin;
+	char *end;
+	bool is_cut;
+
+	in->passed += in->passing;
+	in->passing = 0;
+	make_room(in);
+	in->taken = in->start;
+	while (count < most && size < size_bytes && in->start < in->len) {
+		begin = in->data + in->start;
+		end = in->separator < 0 ? NULL
+					: memchr(begin, in->separator,
+						 in->len - in->start);
+		if (end == NULL && (!in->at_end || in->error != 0))
+			break; /* The entry is not complete yet. */
+		is_cut = end == NULL && in->separator >= 0;
+		if (end == NULL)
+			end = in->data + in->len;
+		in->passing++;
+		if (!in->is_json || !is_blank(begin, end)) {
+			in->is_cut = is_cut && is_written(in->fd);
+			entries[count].data = begin;
+			entries[count].len = (size_t)(end - begin);
+			size += entries[count++].len;
+		}
+		in->start = (size_t)(end - in->data);
+		in->start += in->start < in->len; /* The separator. */
+	}
+	return count;
+}
+
+static size_t
+take_args(struct cmd_input *in, struct rk_data *entries, size_t most)
+{
+	size_t count;
+
+	in->passed += in->passing;
+	for (count = 0; count < most && *in->args != NULL; count++) {
+		entries[count].data = *in->args;
+		entries[count].len = strlen(*in->args++);
+	}
+	in->passing = count;
+	return count;
+}
+
+static void
+wait_for_input(struct cmd_input *in, struct cmd_signals *signals)
+{
+	struct pollfd p[2] = {{in->fd, POLLIN, 0}, {signals->fd, POLLIN, 0}};
+	int count = poll(p, 2, in->on_silence != NULL ? SILENCE_MS : -1);
+
+	if (count == 0 && !in->on_silence(in->user))
+		in->on_silence = NULL;
+	if (count <= 0)
+		return;
+	if (p[1].revents != 0)
+		cmd_signals_take(signals);
+	else
+		cmd_input_fill(in);
+}
+
+size_t
+cmd_input_take(struct cmd_input *in, struct cmd_signals *signals,
+	       struct rk_data *entries, size_t most, size_t size_bytes)
+{
+	size_t count = 0;
+
+	if (in->args != NULL)
+		return take_args(in, entries, most);
+	while (signals->count == 0) {
+		while (in->len - in->start < size_bytes && is_ready(in))
+			cmd_input_fill(in);
+		if (!in->is_whole || in->at_end || in->len == in->cap)
+			count = take_ready(in, entries, most, size_bytes);
+		if (count > 0 || in->at_end)
+			break;
+		wait_for_input(in, signals);
+	}
+	return count;
+}
+
+void
+cmd_input_progress(const struct cmd_input *in)
+{
+	if (in->size_bytes > 0)
+		cmd_progress_at(in->read_bytes - (in->len - in->start),
+				in->size_bytes, NULL);
+	else
+		cmd_progress_at(in->passed + in->passing, 0, "entries");
+}

@@ -1,0 +1,402 @@
+/* resume.c - the session of raft-append, and which entries of the input are
+ * in the log already. */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <limits.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "append/resume.h"
+
+/* ---- the file of --resume ---- */
+
+/* The file of raft-append --resume, a small text file.
+ *
+ *   raft-append resume 1
+ *   session ID
+ *   cluster ID                 or - while it is not known
+ *   acknowledged N
+ *   input N HASH               of the first N entries: those that follow belong
+ *                              to them, or they would be taken for others */
+
+#define FILE_BYTES 512
+
+/* The largest number that a session can have. */
+#define ENTRIES_MAX ((UINT64_C(1) << 53) - 1)
+
+/* Read the line about the input. If it is missing, or is about another number
+ * of entries, the hash is not known. */
+static const char *
+parse_input(const char *text, struct cmd_resume *r)
+{
+	char number[17];
+	char hash[17];
+	int end = 0;
+
+	r->hash = r->acknowledged == 0 ? CMD_RESUME_HASH : 0;
+	sscanf(text, "input %16[0-9] %16[0-9a-f]%n", number, hash, &end);
+	if (end == 0)
+		return text;
+	if (strtoull(number, NULL, 10) == r->acknowledged)
+		r->hash = strtoull(hash, NULL, 16);
+	return text + end + (text[end] == '\n');
+}
+
+static bool
+parse(const char *text, struct cmd_resume *r)
+{
+	char number[17]; /* 2^53 - 1 has 16 digits. */
+	int end = 0;
+
+	/* sscanf() sets %n only if everything before it matched. */
+	sscanf(text,
+	       "raft-append resume 1\nsession %64[A-Za-z0-9._-]\n"
+	       "cluster %64[A-Za-z0-9._-]\nacknowledged %16[0-9]\n%n",
+	       r->session, r->cluster, number, &end);
+	if (strcmp(r->cluster, "-") == 0)
+		r->cluster[0] = '\0';
+	if (end == 0)
+		return false;
+	r->acknowledged = strtoull(number, NULL, 10);
+	text = parse_input(text + end, r);
+	/* sscanf() accepts the text without its last newline, too. */
+	return text[0] == '\0' && text[-1] == '\n' &&
+	       r->acknowledged <= ENTRIES_MAX;
+}
+
+/* Remove what an editor may have added: a byte order mark, CR and blank
+ * lines. */
+static void
+tidy(char *text)
+{
+	const char *from = text;
+	char *to = text;
+
+	if (strncmp(text, "\xef\xbb\xbf", 3) == 0)
+		from += 3;
+	for (; *from != '\0'; from++) {
+		if (*from == '\r' && from[1] == '\n')
+			continue;
+		if (*from != '\n' || (to > text && to[-1] != '\n'))
+			*to++ = *from;
+	}
+	*to = '\0';
+}
+
+enum rk_code
+cmd_resume_read(struct cmd_resume *r, struct rk_error *err)
+{
+	char text[FILE_BYTES] = "";
+	int fd = open(r->path, O_RDONLY | O_CLOEXEC);
+	enum rk_code rc = RK_OK;
+
+	if (fd < 0 || read(fd, text, sizeof text - 1) < 0) {
+		rc = cmd_error(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
+			       NULL, "read %s: %s", r->path, strerror(errno));
+	} else {
+		tidy(text);
+		if (!parse(text, r))
+			rc = cmd_error(err, RK_CORRUPT,
+				       "restore the file; without it the whole "
+				       "input is appended again",
+				       "%s was not written by --resume",
+				       r->path);
+	}
+	if (fd >= 0)
+		close(fd);
+	return rc;
+}
+
+/* The new file, which will replace the old one. Only this process may use it
+ * until it is closed, as the same command may be running twice. */
+struct aside {
+	char path[PATH_MAX];
+	int fd;
+};
+
+static enum rk_code
+fail_to_write(const struct cmd_resume *r, struct rk_error *err)
+{
+	return cmd_error(err, RK_FAILED, NULL, "write %s: %s", r->path,
+			 strerror(errno));
+}
+
+static enum rk_code
+open_aside(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
+{
+	int len = snprintf(a->path, sizeof a->path, "%s.new", r->path);
+	struct stat own, there;
+
+	if (len < 0 || (size_t)len >= sizeof a->path)
+		return cmd_error(err, RK_FAILED, NULL, "%s: name too long",
+				 r->path);
+	for (;;) {
+		a->fd = open(a->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
+		if (a->fd < 0)
+			return fail_to_write(r, err);
+		(void)flock(a->fd, LOCK_EX); /* Not every file system can. */
+		if (fstat(a->fd, &own) == 0 && stat(a->path, &there) == 0 &&
+		    own.st_ino == there.st_ino)
+			return RK_OK;
+		close(a->fd); /* Another process has renamed the file. */
+	}
+}
+
+/* Write the new file and give it the name of the old one; closes it. */
+static enum rk_code
+replace_file(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
+{
+	char text[FILE_BYTES];
+	ssize_t len;
+	bool ok;
+
+	len = snprintf(text, sizeof text,
+		       "raft-append resume 1\nsession %s\ncluster %s\n"
+		       "acknowledged %" PRIu64 "\ninput %" PRIu64 " %016" PRIx64
+		       "\n",
+		       r->session, r->cluster[0] != '\0' ? r->cluster : "-",
+		       r->acknowledged, r->acknowledged, r->hash);
+	ok = ftruncate(a->fd, 0) == 0 &&
+	     write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
+	     rename(a->path, r->path) == 0;
+	if (close(a->fd) == 0 && ok && cmd_sync_directory_of(r->path))
+		return RK_OK;
+	return fail_to_write(r, err);
+}
+
+/* The same, but make the file if there is none. If the command runs several
+ * times at once, one run makes the file and the others read it, so all use the
+ * same session. */
+static enum rk_code
+cmd_resume_begin(struct cmd_resume *r, struct rk_error *err)
+{
+	enum rk_code rc = cmd_resume_read(r, err);
+	struct aside a;
+
+	if (rc != RK_ABSENT)
+		return rc;
+	rc = open_aside(r, &a, err);
+	if (rc != RK_OK)
+		return rc;
+	rc = cmd_resume_read(r, err);
+	if (rc == RK_ABSENT)
+		return replace_file(r, &a, err);
+	/* Another run has made the file in the meantime. */
+	unlink(a.path);
+	close(a.fd);
+	return rc;
+}
+
+enum rk_code
+cmd_resume_save(const struct cmd_resume *r, struct rk_error *err)
+{
+	struct rk_error why;
+	struct aside a;
+	char in[40];
+
+	if (r->path == NULL || (open_aside(r, &a, &why) == RK_OK &&
+				replace_file(r, &a, &why) == RK_OK))
+		return RK_OK;
+	cmd_error(err, RK_UNKNOWN, NULL, "%s", why.text);
+	cmd_resume_say(r, in, sizeof in);
+	snprintf(
+		err->hint, sizeof err->hint,
+		"%s, but the file does not say so. Repeat the same command: it "
+		"goes on after these",
+		in);
+	return err->code;
+}
+
+/* ---- the session ---- */
+
+#define HASH_PRIME UINT64_C(0x100000001b3)
+
+/* FNV-1a, over the bytes of each entry and then its length. */
+static uint64_t
+hash_add(uint64_t hash, const struct rk_data *entry)
+{
+	const unsigned char *p = entry->data;
+	size_t i;
+
+	for (i = 0; i < entry->len; i++)
+		hash = (hash ^ p[i]) * HASH_PRIME;
+	return (hash ^ entry->len) * HASH_PRIME;
+}
+
+static void
+begin(const struct cmd *c, const char *name, struct cmd_resume *r)
+{
+	int end = 0;
+
+	if (name == NULL) {
+		rk_session_new(r->session);
+		return;
+	}
+	sscanf(name, "%64[A-Za-z0-9._-]%n", r->session, &end);
+	if (end == 0 || name[end] != '\0')
+		cmd_usage(c,
+			  "--session: '%s' is not 1 to 64 of A-Z a-z 0-9 "
+			  ". _ -",
+			  name);
+}
+
+void
+cmd_resume_open(const struct cmd *c, const char *session, struct cmd_resume *r)
+{
+	struct rk_error err;
+
+	r->cmd = c;
+	r->hash = r->seen_hash = CMD_RESUME_HASH;
+	r->is_own = session == NULL && r->path == NULL;
+	begin(c, session, r);
+	if (r->path != NULL && cmd_resume_begin(r, &err) != RK_OK)
+		exit(cmd_fail(c, &err));
+	if (session != NULL && strcmp(session, r->session) != 0)
+		cmd_usage(c, "%s is of session %s, not %s", r->path, r->session,
+			  session);
+}
+
+static bool
+on_silence(void *user)
+{
+	const struct cmd_resume *r = user;
+
+	if (r->seen > 0 && r->seen < r->acknowledged)
+		cmd_warn(r->cmd,
+			 "nothing is appended yet: by %s, entries 1 to "
+			 "%" PRIu64 " are in, but only %" PRIu64
+			 " have come; if this is another input, such as a "
+			 "rotated log, use another file",
+			 r->path, r->acknowledged, r->seen);
+	return r->seen == 0 && r->acknowledged > 0;
+}
+
+void
+cmd_resume_watch(struct cmd_resume *r, struct cmd_input *input)
+{
+	r->input = input;
+	input->user = r;
+	input->on_silence = r->path != NULL ? on_silence : NULL;
+}
+
+static enum rk_code
+refuse_input(const struct cmd_resume *r, struct rk_error *err)
+{
+	return cmd_error(err, RK_REJECTED,
+			 "use another file for this input, or none; a rotated "
+			 "log is another input",
+			 "%s is of another input: its entries 1 to %" PRIu64
+			 " were different",
+			 r->path, r->acknowledged);
+}
+
+enum rk_code
+cmd_resume_skip(struct cmd_resume *r, const struct rk_data *entries,
+		size_t *count, size_t *skip, struct rk_error *err)
+{
+	uint64_t left = r->acknowledged - r->seen;
+	size_t i;
+
+	*skip = left < *count ? (size_t)left : *count;
+	r->is_cut = r->path != NULL && r->input->is_cut && *skip < *count;
+	*count -= r->is_cut;
+	for (i = 0; i < *skip; i++)
+		r->seen_hash = hash_add(r->seen_hash, &entries[i]);
+	r->seen += *skip;
+	if (*skip == 0 || r->seen < r->acknowledged)
+		return RK_OK;
+	if (r->hash == 0)
+		r->hash = r->seen_hash;
+	if (r->hash == r->seen_hash)
+		return RK_OK;
+	return refuse_input(r, err);
+}
+
+enum rk_code
+cmd_resume_end(const struct cmd_resume *r, struct rk_error *err)
+{
+	if (r->is_cut)
+		return cmd_error(
+			err, RK_REJECTED,
+			"repeat this in 10 seconds: a file that has not "
+			"changed for that time is complete",
+			"entry %" PRIu64 " is not appended: no %s "
+			"ends it yet",
+			r->acknowledged + 1,
+			r->input->separator == 0 ? "NUL" : "newline");
+	if (r->seen == r->acknowledged || r->seen == 0)
+		return RK_OK;
+	return refuse_input(r, err);
+}
+
+/* Note that the next `count` entries are in the log, too. */
+static void
+note(struct cmd_resume *r, const struct rk_data *entries, size_t count)
+{
+	size_t i;
+
+	r->acknowledged += count;
+	r->seen += count;
+	for (i = 0; r->path != NULL && i < count; i++)
+		r->hash = hash_add(r->hash, &entries[i]);
+}
+
+enum rk_code
+cmd_resume_append(struct cmd_resume *r, struct rk_client *client,
+		  struct rk_batch *batch, struct rk_appended *done,
+		  struct rk_error *err)
+{
+	rk_index there;
+	enum rk_code rc;
+
+	batch->session = r->session;
+	batch->first_seq = r->acknowledged + 1 - r->before;
+	rc = rk_client_append_keyed(client, batch, &r->keyed.keyed, done,
+				    &there, err);
+	/* While no input came, other clients may have begun so many sessions
+	 * that the cluster forgot this one. All entries of the old session are
+	 * known to be in the log, so the rest can go into a new one. */
+	if (done->expired && r->is_own && r->acknowledged > r->before) {
+		rk_session_new(r->session);
+		r->before = r->acknowledged;
+		batch->first_seq = 1;
+		rc = rk_client_append_keyed(client, batch, &r->keyed.keyed,
+					    done, &there, err);
+	}
+	if (rc != RK_OK)
+		cmd_keyed_explain(&r->keyed, there, err);
+	note(r, batch->entries, done->count);
+	snprintf(r->cluster, sizeof r->cluster, "%s",
+		 rk_client_cluster(client));
+	return rc;
+}
+
+void
+cmd_resume_say(const struct cmd_resume *r, char *to, size_t size)
+{
+	snprintf(to, size, "%" PRIu64 " %s in", r->acknowledged,
+		 r->acknowledged == 1 ? "entry is" : "entries are");
+}
+
+void
+cmd_resume_explain(const struct cmd_resume *r, bool are_arguments,
+		   struct rk_error *err)
+{
+	int len;
+
+	len = snprintf(err->hint, sizeof err->hint,
+		       "it may be committed. To repeat safely: raft-append "
+		       "--session=%s%s%.200s%s",
+		       r->session, r->path != NULL ? " --resume=" : "",
+		       r->path != NULL ? r->path : "",
+		       are_arguments ? " and the same arguments"
+				     : " <the same input");
+	if (r->before > 0)
+		snprintf(err->hint + len, sizeof err->hint - (size_t)len,
+			 ", from number %" PRIu64 " on", r->before + 1);
+}

@@ -1,0 +1,333 @@
+/* cmd.c - the start of all programs, their commands, and their end at a signal.
+ */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/signalfd.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "shared/cmd.h"
+#include "shared/progress.h"
+
+/* ---- signals: ending after what was done is printed ---- */
+
+void
+cmd_signals_take(struct cmd_signals *s)
+{
+	struct signalfd_siginfo info;
+
+	if (read(s->fd, &info, sizeof info) != (ssize_t)sizeof info)
+		return;
+	s->number = (int)info.ssi_signo;
+	s->count++;
+}
+
+static enum rk_watch
+on_signal(void *user)
+{
+	struct cmd_signals *s = user;
+
+	cmd_signals_take(s);
+	if (s->count > 1 || s->is_final)
+		return RK_WATCH_CANCEL;
+	cmd_note(s->cmd,
+		 "interrupted: waiting for the answer to what was sent; "
+		 "interrupt again to give up");
+	return RK_WATCH_ON;
+}
+
+void
+cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
+		  struct rk_client *client)
+{
+	sigset_t set;
+
+	*s = (struct cmd_signals){.cmd = c};
+	sigemptyset(&set);
+	sigaddset(&set, SIGINT);
+	sigaddset(&set, SIGTERM);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	s->fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	rk_client_watch(client, s->fd, on_signal, s);
+}
+
+int
+cmd_signals_end(const struct cmd_signals *s)
+{
+	sigset_t set;
+
+	cmd_finish(s->cmd, RK_OK);
+	signal(s->number, SIG_DFL);
+	raise(s->number);
+	sigfillset(&set);
+	sigprocmask(SIG_UNBLOCK, &set, NULL);
+	/* Not reached: the blocked signal ends the process. */
+	return RK_FAILED;
+}
+
+static void
+end(int number)
+{
+	(void)number;
+	_exit(RK_OK);
+}
+
+void
+cmd_signals_end_early(void)
+{
+	if (signal(SIGTERM, end) == SIG_IGN)
+		signal(SIGTERM, SIG_IGN);
+	if (signal(SIGINT, end) == SIG_IGN)
+		signal(SIGINT, SIG_IGN);
+}
+
+bool
+cmd_check_reader(void *user)
+{
+	struct pollfd end = {STDOUT_FILENO, 0, 0};
+
+	(void)user;
+	if (poll(&end, 1, 0) == 1 && (end.revents & POLLERR) != 0)
+		raise(SIGPIPE);
+	return true;
+}
+
+static enum rk_watch
+on_stdout(void *user)
+{
+	cmd_check_reader(user);
+	/* Standard output is not the write end of a pipe. */
+	return RK_WATCH_OFF;
+}
+
+void
+cmd_watch_reader(struct rk_client *client)
+{
+	struct stat status;
+
+	if (fstat(STDOUT_FILENO, &status) == 0 && S_ISFIFO(status.st_mode))
+		rk_client_watch(client, STDOUT_FILENO, on_stdout, NULL);
+}
+
+/* ---- finding a command or a value in its table ---- */
+
+int
+cmd_option_or_name(struct cmd *c, int argc, char **argv, const char **name)
+{
+	int option = cmd_option(c, argc, argv);
+
+	if (option != -1)
+		return option;
+	if (*name == NULL && argv[optind] != NULL) {
+		*name = argv[optind++];
+		if (argv[optind] != NULL && strcmp(argv[optind], "--") == 0)
+			optind++;
+		else if (argv[optind] != NULL && argv[optind][0] == '-')
+			return cmd_option_or_name(c, argc, argv, name);
+	}
+	if (argv[optind] == NULL)
+		cmd_usage(c, *name == NULL ? "the name is missing"
+					   : "the command is missing");
+	return -1;
+}
+
+/* How many arguments `args` allows. */
+static void
+count_arguments(const char *args, int *least, int *most)
+{
+	const char *word;
+
+	*least = *most = 0;
+	for (word = args; *word != '\0'; word += strspn(word, " ")) {
+		*least += *word != '[';
+		++*most;
+		word += strcspn(word, " ");
+	}
+	if (strstr(args, "...") != NULL)
+		*most = INT_MAX;
+}
+
+const struct cmd_command *
+cmd_command(const struct cmd *c, int argc, char **argv)
+{
+	const struct cmd_command *found = c->spec->commands;
+	const char *name = argv[optind];
+	int least, most;
+
+	if (name == NULL)
+		cmd_usage(c, "the command is missing");
+	while (found->name != NULL && strcmp(found->name, name) != 0)
+		found++;
+	if (found->name == NULL)
+		cmd_usage(c, "unknown command '%s'", name);
+	count_arguments(found->args, &least, &most);
+	optind++;
+	if (argc - optind < least)
+		cmd_usage(c, "%s: too few arguments: %s %s", name, name,
+			  found->args);
+	if (argc - optind > most)
+		cmd_usage(c, "%s: one argument too many: %s", name,
+			  argv[optind + most]);
+	return found;
+}
+
+size_t
+cmd_choice(const struct cmd *c, const char *option, const char *text)
+{
+	const struct cmd_option *o = c->spec->options;
+	const char *word;
+	size_t len, i;
+
+	while (option[1] == '-'
+		       ? o->name == NULL || strcmp(o->name, option + 2) != 0
+		       : o->code != option[1])
+		o++;
+	word = o->value;
+	for (i = 0;; i++) {
+		len = strcspn(word, "|,");
+		if (strlen(text) == len && strncmp(word, text, len) == 0)
+			return i;
+		if (word[len] != '|')
+			break;
+		word += len + 1;
+	}
+	cmd_usage(c, "%s: '%s' is none of: %.*s", option, text,
+		  (int)strcspn(o->value, ","), o->value);
+}
+
+/* ---- the start ---- */
+
+#define TIMEOUT_DEFAULT_MS 10000
+
+void
+cmd_usage(const struct cmd *c, const char *format, ...)
+{
+	va_list args;
+
+	fflush(stdout);
+	fprintf(stderr, "%s: ", c->spec->name);
+	va_start(args, format);
+	vfprintf(stderr, format, args);
+	va_end(args);
+	fprintf(stderr, "\nTry '%s --help'.\n", c->spec->name);
+	exit(c->spec->failure != 0 ? c->spec->failure : RK_USAGE);
+}
+
+/* If a standard descriptor is closed, the next socket would get its number, and
+ * output would go there. So /dev/null takes the number, opened the wrong way
+ * round: reading or writing still fails. */
+static void
+hold_standard_descriptors(void)
+{
+	static const int how[] = {O_WRONLY, O_RDONLY, O_RDWR};
+	int fd;
+
+	for (fd = 0; fd <= STDERR_FILENO; fd++) {
+		if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", how[fd]) != fd)
+			abort();
+	}
+}
+
+void
+cmd_begin(struct cmd *c, const struct cmd_spec *spec)
+{
+	const char *timeout = getenv("RAFT_TIMEOUT");
+	sigset_t none;
+
+	hold_standard_descriptors();
+	*c = (struct cmd){.spec = spec};
+	c->client.timeout_ms = TIMEOUT_DEFAULT_MS;
+	/* The parent process may have set SIGPIPE to be ignored. But when the
+	 * reader of our output goes away, this program has to end, without a
+	 * message. */
+	signal(SIGPIPE, SIG_DFL);
+	/* Without these two, a program would not learn how a command has ended,
+	 * and could not be told to end. */
+	signal(SIGCHLD, SIG_DFL);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	if ((spec->groups & CMD_CLIENT) == 0)
+		return;
+	c->client.endpoints = getenv("RAFT_ENDPOINTS");
+	c->client.cluster = getenv("RAFT_CLUSTER");
+	c->tls.dir = getenv("RAFT_TLS");
+	c->tls.token_file = getenv("RAFT_TOKEN_FILE");
+	if (timeout != NULL && timeout[0] != '\0')
+		c->client.timeout_ms =
+			cmd_duration_ms(c, "RAFT_TIMEOUT", timeout);
+}
+
+static bool
+is_given(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
+bool
+cmd_is_encrypted(const struct rk_tls *tls)
+{
+	return is_given(tls->dir) || is_given(tls->cacert) ||
+	       is_given(tls->cert) || is_given(tls->key) ||
+	       is_given(tls->token_file);
+}
+
+const char *
+cmd_url(const struct cmd *c, const char *address, char url[CMD_URL_BYTES])
+{
+	const char *given = c->client.endpoints;
+
+	if (!cmd_is_encrypted(&c->tls) || strncmp(address, "http://", 7) != 0 ||
+	    (given != NULL && strstr(given, "http://") != NULL))
+		return address;
+	snprintf(url, CMD_URL_BYTES, "https://%s", address + 7);
+	return url;
+}
+
+enum rk_code
+cmd_open_client(const struct rk_client_options *options,
+		const struct rk_tls *tls, struct rk_client **client,
+		struct rk_error *err)
+{
+	return cmd_is_encrypted(tls)
+		       ? rk_client_open_tls(options, tls, client, err)
+		       : rk_client_open(options, client, err);
+}
+
+struct rk_client *
+cmd_client(const struct cmd *c)
+{
+	struct rk_client *client = NULL;
+	struct rk_error err;
+	int status;
+
+	if (cmd_open_client(&c->client, &c->tls, &client, &err) != RK_OK) {
+		status = cmd_fail(c, &err);
+		exit(c->spec->failure != 0 ? c->spec->failure : status);
+	}
+	cmd_progress(c, "waiting for the cluster");
+	return client;
+}
+
+bool
+cmd_sync_directory_of(const char *path)
+{
+	char copy[PATH_MAX];
+	bool ok;
+	int fd;
+
+	snprintf(copy, sizeof copy, "%s", path);
+	fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return false;
+	ok = fsync(fd) == 0;
+	close(fd);
+	return ok;
+}

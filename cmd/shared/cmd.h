@@ -1,0 +1,222 @@
+/* cmd.h - the command line, output and errors of all programs.
+ *
+ * Standard output has only data. Messages go to standard error, one on each
+ * line, after the program's name. The exit status is an enum rk_code. */
+
+#ifndef SHARED_CMD_H
+#define SHARED_CMD_H
+
+#include <stdio.h>
+
+#include "raftkit.h"
+#include "raftkit_tls.h"
+#include "shared/option.h"
+
+/* Groups of common options; a program chooses those that it has. All programs
+ * have -q -v -h -V. */
+enum cmd_group {
+	CMD_CLIENT = 1, /* -e -t, --cluster, and those for TLS */
+	CMD_JSON = 2,   /* -J */
+	CMD_NULL = 4,   /* -0 */
+	CMD_FORMAT = 8, /* --format */
+};
+
+/* A program's command line. It has `commands`, or takes `args` as a command
+ * does. Both tables end with a zero row. */
+struct cmd_spec {
+	const char *name;
+	const char *usage; /* The first paragraph of --help; and the last: */
+	const char *examples;
+	/* The arguments are data, and may look like options. So the message
+	 * about an unknown option says how to give it as data. */
+	bool takes_data;
+	unsigned groups;
+	const struct cmd_option *options; /* Those that are not common. */
+	const struct cmd_command *commands;
+	const char *args;
+	/* Every error exits with this status, as those of RK_USAGE and others
+	 * have another meaning here; 0: they have the common one. */
+	int failure;
+	/* What follows the first argument is a command with its own options. */
+	bool runs_command;
+};
+#define CMD_PLUGIN_UNKNOWN 3 /* Of a monitoring plugin: `failure`. */
+
+/* The values of the common options. All are zero except those that cmd_begin()
+ * sets. */
+struct cmd {
+	const struct cmd_spec *spec;
+	struct rk_client_options client; /* From options or environment. */
+	struct rk_tls tls;               /* The same. */
+	const char *format;              /* NULL: not given. */
+	bool json;
+	bool null;
+	bool quiet;
+	bool verbose;
+	/* What was done and stays done if a later step fails; "": nothing. See
+	 * cmd_done(). */
+	char done[80];
+	bool may_have_more; /* Whether more was done is not known. */
+};
+
+/* Set the defaults, read the environment, and reset what this process has
+ * inherited: blocked signals, and what SIGPIPE and SIGCHLD do. */
+void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
+
+/* Say what is wrong with the command line and exit with 2. */
+_Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Read a value; `what` names its option or argument in an error message.
+ * rk_quantity_read() describes counts, durations and sizes. */
+uint64_t cmd_number(const struct cmd *c, const char *what, const char *text,
+		    uint64_t min, uint64_t max);
+uint64_t cmd_count(const struct cmd *c, const char *what, const char *text,
+		   uint64_t min, uint64_t max);
+uint64_t cmd_duration_ms(const struct cmd *c, const char *what,
+			 const char *text);
+/* Read a time, and return Unix time in ms: `2026-11-23T07:12:13Z`,
+ * `@1795417933`, `yesterday`, `today`, or a duration before now. */
+uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
+uint64_t cmd_size(const struct cmd *c, const char *what, const char *text,
+		  uint64_t min, uint64_t max);
+
+/* Whether `tls` has anything, so that a client speaks TLS. */
+bool cmd_is_encrypted(const struct rk_tls *tls);
+
+/* The URL by which this program reaches a member. The cluster records every
+ * `address` with http://. It stays so if the endpoints are written with
+ * http://: scripts that do that replace the scheme themselves. Returns
+ * `address` or `url`. */
+#define CMD_URL_BYTES 257
+const char *cmd_url(const struct cmd *c, const char *address,
+		    char url[CMD_URL_BYTES]);
+
+/* Open a client, which speaks TLS if `tls` has anything. */
+RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
+					const struct rk_tls *tls,
+					struct rk_client **client,
+					struct rk_error *err);
+
+/* Open a client as the common options say; ends the program if that fails. */
+struct rk_client *cmd_client(const struct cmd *c);
+
+/* Print `name: message` on stderr; with -q, cmd_note() prints nothing. */
+void cmd_warn(const struct cmd *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+void cmd_note(const struct cmd *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Print the error and its hint, with -J as a problem object; returns the exit
+ * status. */
+int cmd_fail(const struct cmd *c, const struct rk_error *err);
+
+/* Fill `err` with an error of the program itself; returns `code`. */
+enum rk_code cmd_error(struct rk_error *err, enum rk_code code,
+		       const char *hint, const char *format, ...)
+	__attribute__((format(printf, 4, 5)));
+
+/* Note what was done and stays done if a later step fails. */
+void cmd_done(struct cmd *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
+
+/* Whether all writes to stdout have succeeded; cmd_flush() writes what is
+ * buffered first. If not, they keep `errno` for the message of cmd_finish(). */
+bool cmd_is_written(void);
+bool cmd_flush(void);
+
+/* Close stdout and return the exit status, which is `status`. If writing
+ * failed, says so, and returns RK_FAILED instead of RK_OK, or RK_UNKNOWN if
+ * `c->done` names something that was done. */
+int cmd_finish(const struct cmd *c, int status);
+
+/* Print text as a JSON string with its quotes; bytes that are not UTF-8 are
+ * replaced. */
+void cmd_print_json_text(FILE *to, const char *text);
+
+#define CMD_TIME_BYTES 64
+
+/* Print an entry as --format says; `reply` may be NULL. */
+void cmd_print_format(FILE *to, const char *format,
+		      const struct rk_entry *entry,
+		      const struct rk_data *reply);
+
+/* Print an entry as a row of the columns INDEX TERM TYPE TIME SIZE DATA, or the
+ * row of headings. The type of a repeated or uncommitted entry is marked. */
+struct cmd_columns {
+	size_t width;  /* Cut rows to this many characters; 0: do not. */
+	bool has_keys; /* KEY is before DATA; else a key is behind the type. */
+};
+void cmd_print_row(FILE *to, const struct rk_entry *entry,
+		   struct cmd_columns columns);
+void cmd_print_row_names(FILE *to, struct cmd_columns columns);
+
+/* Print an entry as its JSON line, with `"committed":false` if it is not known
+ * to be committed. */
+void cmd_print_line(FILE *to, const struct rk_entry *entry);
+
+/* The width of the terminal on stdout; 0 if stdout is not a terminal. */
+size_t cmd_terminal_width(void);
+
+/* Whether it is a terminal on which text can be erased and written again. */
+bool cmd_can_erase(int fd);
+
+/* Print data so that control bytes and bytes that are not UTF-8 become \xNN.
+ * For a terminal also the other control characters, and those that turn the
+ * direction of the text. */
+void cmd_print_escaped(FILE *to, const void *data, size_t len,
+		       bool is_terminal);
+
+/* Write a size with one unit, such as `1.2GiB`; `gap` stands before the unit.
+ */
+void cmd_format_size(char text[64], uint64_t bytes, const char *gap);
+
+/* Print a small plot of the commits a second between calls, newest on the
+ * right. */
+#define CMD_RATES 40
+struct cmd_rates {
+	double rates[CMD_RATES];
+	size_t count;
+	rk_index commit; /* At the last call. */
+	uint64_t at_ms;
+};
+void cmd_print_rates(struct cmd_rates *r, const struct rk_cluster_status *s);
+
+uint64_t cmd_now_ms(void); /* Monotonic. */
+void cmd_nap(uint64_t ms);
+
+/* SIGINT and SIGTERM while a client waits. The first signal asks the program to
+ * end after the present request; the second one cancels that request. */
+struct cmd_signals {
+	const struct cmd *cmd;
+	bool is_final; /* The first signal cancels the request. */
+	int fd;
+	int count;  /* Number of signals so far. */
+	int number; /* Number of the last signal. */
+};
+
+void cmd_signals_catch(struct cmd_signals *s, const struct cmd *c,
+		       struct rk_client *client);
+
+/* Read a signal from s->fd, if there is one, while no client call runs. */
+void cmd_signals_take(struct cmd_signals *s);
+
+/* End the program by the signal that interrupted it, after its output is
+ * complete. */
+int cmd_signals_end(const struct cmd_signals *s);
+
+/* From now on exit with 0 at SIGTERM and SIGINT, unless they are ignored. For a
+ * program that has not begun its work yet. */
+void cmd_signals_end_early(void);
+
+/* End the program by SIGPIPE when the reader of standard output has gone, even
+ * while there is nothing to write. */
+void cmd_watch_reader(struct rk_client *client);
+/* The same at this moment; returns true otherwise. `user` is not used. */
+bool cmd_check_reader(void *user);
+
+/* Sync the directory of `path`, so that the file keeps its name after a power
+ * cut. */
+bool cmd_sync_directory_of(const char *path);
+
+#endif /* SHARED_CMD_H */

@@ -1,0 +1,423 @@
+/* groups.c - the groups that work through the log. */
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "shared/cmd.h"
+#include "shared/groups.h"
+
+/* ---- the place of a group ---- */
+
+/* The most bytes of a range as text, with three numbers. */
+#define RANGE_BYTES 60
+
+rk_index
+cmd_place_first(const struct cmd_place *g)
+{
+	return g->count > 0 ? g->ranges[0].from : g->next;
+}
+
+bool
+cmd_place_add(struct cmd_place *g, struct cmd_range range)
+{
+	size_t i = g->count;
+
+	if (g->count == CMD_PLACE_RANGES)
+		return false;
+	for (; i > 0 && g->ranges[i - 1].from > range.from; i--)
+		g->ranges[i] = g->ranges[i - 1];
+	g->ranges[i] = range;
+	g->count++;
+	return true;
+}
+
+void
+cmd_place_remove(struct cmd_place *g, size_t i)
+{
+	g->count--;
+	memmove(g->ranges + i, g->ranges + i + 1,
+		(g->count - i) * sizeof g->ranges[0]);
+}
+
+/* ---- words ---- */
+
+/* Read and write the words. False: they are not of this form. */
+static bool
+cmd_place_parse(struct cmd_place *g, const char *text, size_t len)
+{
+	char *copy = strndup(text, len);
+	struct cmd_range r;
+	uint64_t place;
+	bool ok;
+	char *word;
+	int end;
+
+	if (copy == NULL)
+		abort();
+	g->count = 0;
+	ok = sscanf(copy, "%" SCNu64 " next=%" SCNu64 "%n", &place, &g->next,
+		    &end) == 2 &&
+	     g->next > 0;
+	for (word = copy + (ok ? end : 0); ok && *word == ' '; word += end)
+		ok = sscanf(word, " %" SCNu64 ":%" SCNu64 "@%" SCNu64 "%n",
+			    &r.from, &r.to, &r.worker, &end) == 3 &&
+		     r.from > 0 && r.from <= r.to && r.to < g->next &&
+		     cmd_place_add(g, r);
+	ok = ok && *word == '\0';
+	free(copy);
+	return ok;
+}
+
+/* The caller frees the result. */
+static char *
+cmd_place_format(const struct cmd_place *g)
+{
+	size_t size = (g->count + 1) * RANGE_BYTES;
+	char *text = malloc(size);
+	size_t len, i;
+
+	if (text == NULL)
+		abort();
+	len = (size_t)snprintf(text, size, "%" PRIu64 " next=%" PRIu64,
+			       cmd_place_first(g), g->next);
+	for (i = 0; i < g->count; i++)
+		len += (size_t)snprintf(text + len, size - len,
+					" %" PRIu64 ":%" PRIu64 "@%" PRIu64,
+					g->ranges[i].from, g->ranges[i].to,
+					g->ranges[i].worker);
+	return text;
+}
+
+/* ---- the cluster ---- */
+
+static const char *
+name_of(const struct cmd_place *g)
+{
+	return g->key + strlen(CMD_PLACE_TREE);
+}
+
+enum rk_code
+cmd_place_get(struct rk_client *client, struct cmd_place *g,
+	      struct rk_error *err)
+{
+	struct rk_key_value value;
+	enum rk_code rc = rk_client_key_get(client, g->key, RK_LINEARIZABLE, 0,
+					    0, &value, err);
+
+	if (rc == RK_ABSENT) {
+		g->index = g->next = g->count = 0;
+		return RK_OK;
+	}
+	if (rc != RK_OK)
+		return rc;
+	g->index = value.index;
+	if (cmd_place_parse(g, value.data, value.len))
+		return RK_OK;
+	return cmd_error(err, RK_CORRUPT,
+			 "a newer program may have written it, or another one",
+			 "%s: not how far a group has come", g->key);
+}
+
+/* Write an entry of a key on these conditions. RK_ABSENT: one does not hold. */
+static enum rk_code
+put(struct rk_client *client, const char *key, const char *only_if,
+    const char *text, rk_index *index, struct rk_error *err)
+{
+	const struct rk_data data = {text, strlen(text)};
+	char session[17];
+	const struct rk_batch batch = {.entries = &data,
+				       .count = 1,
+				       .session = session,
+				       .first_seq = 1};
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = only_if, .reserved = true};
+	struct rk_appended done;
+	rk_index there;
+	enum rk_code rc;
+
+	rk_session_new(session);
+	rc = rk_client_append_keyed(client, &batch, &keyed, &done, &there, err);
+	if (rc == RK_OK)
+		*index = done.runs[0].first;
+	return rc == RK_REJECTED && there != RK_KEY_NO_INDEX ? RK_ABSENT : rc;
+}
+
+enum rk_code
+cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
+	      struct rk_error *err)
+{
+	char conditions[3 * RK_KEY_BYTES];
+	char *text = cmd_place_format(g);
+	struct rk_key_value value;
+	enum rk_code rc;
+
+	snprintf(conditions, sizeof conditions,
+		 "%" PRIu64 "\n%s=%" PRIu64 "\n%s", g->index, g->selection_key,
+		 g->selection, fence);
+	rc = put(client, g->key, conditions, text, &g->index, err);
+	free(text);
+	if (rc != RK_ABSENT)
+		return rc;
+	rc = rk_client_key_get(client, g->selection_key, RK_LEADER, 0, 0,
+			       &value, err);
+	if (rc == RK_ABSENT || (rc == RK_OK && value.index != g->selection))
+		return cmd_error(err, RK_REJECTED, NULL,
+				 "the group %s was removed", name_of(g));
+	return rc == RK_OK ? RK_ABSENT : rc;
+}
+
+/* ---- what it works on ---- */
+
+static enum rk_code
+refuse(const struct cmd_place *g, const struct rk_key_value *there,
+       const char *wanted, struct rk_error *err)
+{
+	char hint[2 * RK_KEY_BYTES];
+
+	snprintf(hint, sizeof hint,
+		 "use another group, or forget this one and its place: "
+		 "raft-each --remove -g %s",
+		 name_of(g));
+	return cmd_error(err, RK_USAGE, hint,
+			 "the group %s works on %.*s, not on %s", name_of(g),
+			 (int)there->len, (const char *)there->data, wanted);
+}
+
+enum rk_code
+cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
+		 bool *is_first, struct rk_error *err)
+{
+	char wanted[2 * RK_KEY_BYTES] = "all entries";
+	struct rk_key_value there;
+	enum rk_code rc;
+
+	if (key != NULL)
+		snprintf(wanted, sizeof wanted, "-k %s", key);
+	do {
+		rc = rk_client_key_get(client, g->selection_key,
+				       RK_LINEARIZABLE, 0, 0, &there, err);
+		*is_first = rc == RK_ABSENT;
+		if (*is_first)
+			rc = put(client, g->selection_key, "0", wanted,
+				 &g->selection, err);
+	} while (rc == RK_ABSENT); /* Another worker was faster. */
+	if (rc != RK_OK || *is_first)
+		return rc;
+	g->selection = there.index;
+	return there.len == strlen(wanted) &&
+			       memcmp(there.data, wanted, there.len) == 0
+		       ? RK_OK
+		       : refuse(g, &there, wanted, err);
+}
+
+/* ---- workers ---- */
+
+/* The entries of all workers that are there. */
+struct workers {
+	rk_index indexes[2 * CMD_PLACE_RANGES];
+	size_t count;
+};
+
+static bool
+note_worker(void *user, const struct rk_entry *entry)
+{
+	struct workers *w = user;
+
+	w->indexes[w->count++] = entry->index;
+	return w->count < sizeof w->indexes / sizeof w->indexes[0];
+}
+
+static bool
+is_there(const struct workers *w, rk_index worker)
+{
+	size_t i;
+
+	for (i = 0; i < w->count; i++) {
+		if (w->indexes[i] == worker)
+			return true;
+	}
+	return false;
+}
+
+enum rk_code
+cmd_place_find_left(struct rk_client *client, const struct cmd_place *g,
+		    size_t *i, struct rk_error *err)
+{
+	char tree[RK_KEY_BYTES + 32];
+	const struct rk_key_read keys = {.key = tree, .latest = true};
+	const struct rk_read what = {.from = 0};
+	struct workers *w = calloc(1, sizeof *w);
+	enum rk_code rc;
+
+	if (w == NULL)
+		abort();
+	snprintf(tree, sizeof tree, CMD_PLACE_WORKER "%s/*", name_of(g));
+	rc = rk_client_read_keys(client, &what, &keys, note_worker, w, err);
+	for (*i = 0; rc == RK_OK && *i < g->count; ++*i) {
+		if (!is_there(w, g->ranges[*i].worker))
+			break;
+	}
+	free(w);
+	return rc == RK_OK && *i == g->count ? RK_ABSENT : rc;
+}
+
+/* ---- all groups ---- */
+
+static struct cmd_groups_row *
+find(struct cmd_groups *g, const char *name)
+{
+	struct cmd_groups_row *row = g->rows;
+	size_t i;
+
+	for (i = 0; i < g->count; i++, row++) {
+		if (strcmp(row->name, name) == 0)
+			return row;
+	}
+	g->rows = reallocarray(g->rows, g->count + 1, sizeof *row);
+	if (g->rows == NULL)
+		abort();
+	row = &g->rows[g->count++];
+	*row = (struct cmd_groups_row){.place = 1};
+	memcpy(row->name, name, strlen(name) + 1);
+	return row;
+}
+
+/* An entry of a group, or of one of its workers: GROUP/WORKER. */
+static bool
+note(void *user, const struct rk_entry *entry)
+{
+	static const char workers[] = CMD_PLACE_WORKER;
+	struct cmd_groups *g = user;
+	char key[RK_KEY_BYTES + 1];
+	struct cmd_groups_row *row;
+	struct cmd_place place;
+
+	if (!rk_entry_key(entry, key))
+		return true;
+	if (strncmp(key, workers, strlen(workers)) == 0) {
+		*strrchr(key, '/') = '\0';
+		find(g, key + strlen(workers))->workers++;
+	} else {
+		/* If a newer program has written it, the place is not known. */
+		row = find(g, key + strlen(CMD_PLACE_TREE));
+		if (cmd_place_parse(&place, entry->data, entry->len))
+			row->place = cmd_place_first(&place);
+	}
+	return true;
+}
+
+static int
+compare(const void *a, const void *b)
+{
+	return strcmp(((const struct cmd_groups_row *)a)->name,
+		      ((const struct cmd_groups_row *)b)->name);
+}
+
+enum rk_code
+cmd_groups_get(struct rk_client *client, struct cmd_groups *g,
+	       struct rk_error *err)
+{
+	const struct rk_key_read keys = {.key = CMD_PLACE_TREE "*",
+					 .latest = true};
+	const struct rk_read what = {.from = 0};
+	struct rk_cluster_status *s;
+	enum rk_code rc;
+	size_t i;
+
+	*g = (struct cmd_groups){.count = 0};
+	rc = rk_client_read_keys(client, &what, &keys, note, g, err);
+	if (rc == RK_OK)
+		rc = rk_client_status(client, &s, err);
+	if (rc != RK_OK) {
+		cmd_groups_free(g);
+		return rc;
+	}
+	for (i = 0; i < s->count; i++) {
+		if (s->members[i].commit > g->last)
+			g->last = s->members[i].commit;
+	}
+	rk_cluster_status_free(s);
+	if (g->count > 0)
+		qsort(g->rows, g->count, sizeof *g->rows, compare);
+	return RK_OK;
+}
+
+void
+cmd_groups_free(struct cmd_groups *g)
+{
+	free(g->rows);
+	*g = (struct cmd_groups){.count = 0};
+}
+
+const struct cmd_groups_row *
+cmd_groups_last(const struct cmd_groups *g)
+{
+	const struct cmd_groups_row *last = NULL;
+	size_t i;
+
+	for (i = 0; i < g->count; i++) {
+		if (last == NULL || g->rows[i].place < last->place)
+			last = &g->rows[i];
+	}
+	return last;
+}
+
+enum rk_code
+cmd_groups_remove(struct rk_client *client, const char *name,
+		  struct rk_error *err)
+{
+	/* If this is interrupted between them, it can be done again. */
+	static const char *const trees[] = {CMD_PLACE_TREE,
+					    CMD_PLACE_SELECTION};
+	char key[2 * RK_KEY_BYTES];
+	const struct rk_keyed keyed = {.key = key, .reserved = true};
+	struct cmd_groups groups;
+	bool was_there = false;
+	enum rk_code rc;
+	size_t workers, i;
+	rk_index there;
+
+	if (cmd_groups_get(client, &groups, err) != RK_OK)
+		return err->code;
+	workers = find(&groups, name)->workers;
+	cmd_groups_free(&groups);
+	if (workers > 0)
+		return cmd_error(err, RK_REJECTED, "stop them first",
+				 "group %s has %zu workers", name, workers);
+	for (i = 0; i < sizeof trees / sizeof trees[0]; i++) {
+		snprintf(key, sizeof key, "%s%s", trees[i], name);
+		rc = rk_client_key_delete(client, &keyed, &there, err);
+		if (rc != RK_OK && rc != RK_ABSENT)
+			return rc;
+		was_there |= rc == RK_OK;
+	}
+	return was_there ? RK_OK
+			 : cmd_error(err, RK_ABSENT, "see raft-status --groups",
+				     "there is no group %s", name);
+}
+
+void
+cmd_groups_print(const struct cmd_groups *g, bool is_json)
+{
+	const struct cmd_groups_row *row = g->rows;
+	uint64_t left;
+	size_t i;
+
+	if (!is_json)
+		printf("%-20s %10s %10s %7s\n", "GROUP", "PLACE", "LEFT",
+		       "WORKERS");
+	for (i = 0; i < g->count; i++, row++) {
+		left = g->last >= row->place ? g->last + 1 - row->place : 0;
+		if (is_json) {
+			fputs("{\"group\":", stdout);
+			cmd_print_json_text(stdout, row->name);
+			printf(",\"place\":%" PRIu64 ",\"left\":%" PRIu64
+			       ",\"workers\":%zu}\n",
+			       row->place, left, row->workers);
+		} else {
+			printf("%-20s %10" PRIu64 " %10" PRIu64 " %7zu\n",
+			       row->name, row->place, left, row->workers);
+		}
+	}
+}

@@ -1,0 +1,111 @@
+/* groups.h - the groups that work through the log, for people and scripts. */
+
+#ifndef SHARED_GROUPS_H
+#define SHARED_GROUPS_H
+
+#include "raftkit_keys.h"
+
+/* ---- the place of a group ---- */
+
+/* How far a group of workers has come in the log.
+ *
+ * It is the newest entry of the group's key, as words that people can read:
+ *
+ *   1201 next=1501 1201:1300@991 1401:1500@1002
+ *
+ * All entries before the first number are done. A range `FROM:TO@WORKER` is
+ * being worked on; what is behind `next` is not yet. WORKER is the index of the
+ * entry by which a worker holds its own key; 0: whoever had the range has given
+ * it back. */
+
+/* The trees of keys: of groups, and of their workers below the group's name. */
+#define CMD_PLACE_TREE   "@each/"
+#define CMD_PLACE_WORKER "@each/@workers/"
+
+/* What each group works on, such as `-k jobs` or `all entries`. Older workers
+ * know nothing of it, so it is in a tree of its own: what they do not know
+ * below `@each/`, they take for a group, or refuse. */
+#define CMD_PLACE_SELECTION "@each-selection/"
+
+/* So many workers can be busy at once. */
+#define CMD_PLACE_RANGES 1000
+
+struct cmd_range {
+	rk_index from, to; /* With `to`. */
+	rk_index worker;
+};
+
+struct cmd_place {
+	char key[RK_KEY_BYTES + 1];
+	rk_index index; /* Of its entry; 0: there is none yet. */
+	/* The entry that says what the group works on. */
+	char selection_key[RK_KEY_BYTES + 1];
+	rk_index selection;
+	rk_index next;
+	struct cmd_range ranges[CMD_PLACE_RANGES]; /* Ascending. */
+	size_t count;
+};
+
+/* The first entry that is not done. */
+rk_index cmd_place_first(const struct cmd_place *g);
+
+/* Have the group work on the entries of `key`, as of struct rk_key_read.
+ * RK_USAGE: it works on others. `*is_first`: nothing said so before. To be
+ * called when this worker has its own key. */
+RK_CHECKED enum rk_code cmd_place_select(struct rk_client *client,
+					 struct cmd_place *g, const char *key,
+					 bool *is_first, struct rk_error *err);
+
+/* Get the group's entry. */
+RK_CHECKED enum rk_code cmd_place_get(struct rk_client *client,
+				      struct cmd_place *g,
+				      struct rk_error *err);
+
+/* Replace it, if it is still the one of `g->index`, and the condition `fence`
+ * holds. RK_ABSENT: one of them does not. RK_REJECTED: it cannot be written,
+ * such as when a disk is full, or the group was removed. */
+RK_CHECKED enum rk_code cmd_place_put(struct rk_client *client,
+				      struct cmd_place *g, const char *fence,
+				      struct rk_error *err);
+
+/* Add a range; false: there are too many. Remove one, by its number. */
+bool cmd_place_add(struct cmd_place *g, struct cmd_range range);
+void cmd_place_remove(struct cmd_place *g, size_t i);
+
+/* Find the first range whose worker is not there any more, or has given it
+ * back. RK_ABSENT: there is none. */
+RK_CHECKED enum rk_code cmd_place_find_left(struct rk_client *client,
+					    const struct cmd_place *g,
+					    size_t *i, struct rk_error *err);
+
+/* ---- all groups ---- */
+
+struct cmd_groups {
+	struct cmd_groups_row {
+		char name[RK_KEY_BYTES + 1];
+		rk_index place; /* The first entry that is not done. */
+		size_t workers;
+	} * rows; /* By name. */
+	size_t count;
+	rk_index last; /* Of the log. */
+};
+
+/* Ask for all groups. The caller frees them. */
+RK_CHECKED enum rk_code cmd_groups_get(struct rk_client *client,
+				       struct cmd_groups *g,
+				       struct rk_error *err);
+void cmd_groups_free(struct cmd_groups *g);
+
+/* The group that has come least far; NULL: there is none. */
+const struct cmd_groups_row *cmd_groups_last(const struct cmd_groups *g);
+
+/* Forget how far a group has come. RK_ABSENT: there is no such group.
+ * RK_REJECTED: it has workers. */
+RK_CHECKED enum rk_code cmd_groups_remove(struct rk_client *client,
+					  const char *name,
+					  struct rk_error *err);
+
+/* Print a row for each: GROUP PLACE LEFT WORKERS; or a JSON object. */
+void cmd_groups_print(const struct cmd_groups *g, bool is_json);
+
+#endif /* SHARED_GROUPS_H */

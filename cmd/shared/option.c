@@ -1,0 +1,559 @@
+/* option.c - options, --help and completion, all from the table of a program.
+ */
+
+#include <assert.h>
+#include <ctype.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/time.h>
+#include <unistd.h>
+
+#include "shared/cmd.h"
+
+/* ---- --help ---- */
+
+#define COLUMN   24 /* Where the texts begin; */
+#define SETTINGS 31 /* those under a heading. */
+#define WIDTH    80
+
+static void
+print_row(int column, const char *names, const char *text)
+{
+	int at = printf("  %-*s ", column - 4, names);
+	int len;
+
+	for (; *text != '\0'; text += len + (text[len] == ' ')) {
+		len = (int)strcspn(text, " ");
+		if (at + 1 + len > WIDTH)
+			at = printf("\n%*s", column - 1, "") - 1;
+		at += printf(" %.*s", len, text);
+	}
+	putchar('\n');
+}
+
+/* Write for example `-w, --watch[=SEC]`. */
+static void
+write_names(char *to, size_t size, const struct cmd_option *o)
+{
+	const char *value = o->value != NULL ? o->value : "";
+	char letter[] = "    ";
+
+	if (o->code < 128)
+		snprintf(letter, sizeof letter, "-%c%s", o->code,
+			 o->name != NULL ? ", " : " ");
+	if (o->name == NULL)
+		snprintf(to, size, "%s%s", letter, value);
+	else if (value[0] == '[')
+		snprintf(to, size, "%s--%s[=%s", letter, o->name, value + 1);
+	else
+		snprintf(to, size, "%s--%s%s%s", letter, o->name,
+			 value[0] != '\0' ? "=" : "", value);
+}
+
+/* Print only the names, many on a line. */
+static void
+print_brief(const struct cmd_options *o)
+{
+	char names[128];
+	const char *name;
+	int at = WIDTH;
+	size_t i;
+
+	for (i = o->brief; i < o->count; i++) {
+		write_names(names, sizeof names, &o->rows[i]);
+		name = names + strspn(names, " ");
+		if (at + 3 + (int)strlen(name) > WIDTH)
+			at = printf("%s  %s", i > o->brief ? "\n" : "", name);
+		else
+			at += printf("   %s", name);
+	}
+	putchar('\n');
+}
+
+/* Print the text of --help. */
+static void
+cmd_help(const struct cmd_spec *spec, const struct cmd_options *o)
+{
+	const struct cmd_command *c = spec->commands;
+	int column = COLUMN;
+	char names[128];
+	size_t i;
+
+	printf("%s\n", spec->usage);
+	for (; c != NULL && c->name != NULL; c++) {
+		snprintf(names, sizeof names, "%s %s", c->name, c->args);
+		print_row(COLUMN, names, c->text);
+	}
+	if (spec->commands != NULL)
+		putchar('\n');
+	for (i = 0; i < o->brief; i++) {
+		if (o->rows[i].code == 0) {
+			printf("\n%s\n", o->rows[i].text);
+			column = SETTINGS;
+			continue;
+		}
+		if (column == COLUMN)
+			write_names(names, sizeof names, &o->rows[i]);
+		else /* The names are long, so that there is no more space. */
+			snprintf(names, sizeof names, "--%s", o->rows[i].name);
+		print_row(column, names, o->rows[i].text);
+	}
+	print_brief(o);
+	printf("\nExamples:\n%s", spec->examples);
+}
+
+/* ---- completion ---- */
+
+/* Answer the shell at the TAB key, from the program's table.
+ *
+ * The words may be anything, and half typed. So nothing is refused, and nothing
+ * is printed but candidates. */
+
+/* Somebody waits at the keyboard. One answer is enough to know all members, but
+ * the others are waited for: so a member that hangs must leave some time. */
+#define ANSWER_MS 200
+#define ALL_MS    300
+
+/* The word at the cursor. */
+struct word {
+	const char *text;
+	size_t done; /* How much of it stands before what is completed. */
+};
+
+/* Print a candidate; the shell chooses those that fit what was typed. */
+static void
+offer(const struct word *w, const char *candidate, const char *about)
+{
+	/* After `members=` comes a value, but the shell would add a blank. */
+	if (strchr(candidate, '=') != NULL &&
+	    strcmp(w->text + w->done, candidate) == 0)
+		return;
+	printf("%.*s%s\t%s\n", (int)w->done, w->text, candidate, about);
+}
+
+static void
+offer_options(const struct word *w, const struct cmd_options *o)
+{
+	const struct cmd_option *row;
+	char text[64];
+
+	for (row = o->rows; row < o->rows + o->count; row++) {
+		if (row->name != NULL)
+			snprintf(text, sizeof text, "--%s%s", row->name,
+				 row->value != NULL && row->value[0] != '['
+					 ? "="
+					 : "");
+		else
+			snprintf(text, sizeof text, "-%c", row->code);
+		if (row->code != 0)
+			offer(w, text, row->text);
+	}
+}
+
+static void
+end_in_time(int number)
+{
+	(void)number;
+	_exit(RK_OK);
+}
+
+static const char *
+describe(const struct rk_cluster_status *s, const struct rk_member_status *m)
+{
+	if (!m->reachable)
+		return "does not answer";
+	if (m->id == s->leader)
+		return "leader";
+	return m->voter ? "voter" : "learner";
+}
+
+/* Of what the cluster answers only numbers are printed, which no shell can
+ * misunderstand. */
+static void
+offer_members(struct cmd *c, const struct word *w)
+{
+	const struct itimerval limit = {.it_value.tv_usec = ALL_MS * 1000};
+	const struct rk_member_status *m;
+	struct rk_cluster_status *s;
+	struct rk_client *client;
+	struct rk_error err;
+	char id[24];
+
+	signal(SIGALRM, end_in_time);
+	setitimer(ITIMER_REAL, &limit, NULL);
+	c->client.timeout_ms = ANSWER_MS;
+	if (c->tls.dir == NULL)
+		c->tls.dir = getenv("RAFT_TLS");
+	if (cmd_open_client(&c->client, &c->tls, &client, &err) != RK_OK)
+		return;
+	if (rk_client_status(client, &s, &err) == RK_OK) {
+		for (m = s->members; m < s->members + s->count; m++) {
+			snprintf(id, sizeof id, "%" PRIu64, m->id);
+			if (m->id != 0)
+				offer(w, id, describe(s, m));
+		}
+		rk_cluster_status_free(s);
+	}
+	fflush(stdout); /* The time may end while the client is closed. */
+	rk_client_close(client);
+}
+
+/* Offer what the word for a value stands for; see option.h. */
+static void
+offer_value(struct cmd *c, struct word w, const char *value)
+{
+	const char *comma = strrchr(w.text + w.done, ',');
+	char text[64];
+
+	if (strstr(value, "FILE") != NULL) {
+		puts("FILE");
+		return;
+	}
+	if (strstr(value, "DIR") != NULL) {
+		puts("DIR");
+		return;
+	}
+	if (strstr(value, "MEMBER") != NULL) {
+		offer_members(c, &w);
+		return;
+	}
+	if (comma != NULL && strstr(value, ",...") != NULL)
+		w.done = (size_t)(comma + 1 - w.text);
+	value += value[0] == '[';
+	do {
+		snprintf(text, sizeof text, "%.*s",
+			 (int)strcspn(value, "|,]ABCDEFGHIJKLMNOPQRSTUVWXYZ"),
+			 value);
+		if (isalnum((unsigned char)text[0]))
+			offer(&w, text, "");
+		value += strcspn(value, "|");
+	} while (*value++ == '|');
+}
+
+/* Offer what may be argument `n` of those in `args`. */
+static void
+offer_argument(struct cmd *c, const struct word *w, const char *args, int n)
+{
+	size_t len = strcspn(args, " ");
+	char value[64];
+
+	for (; n > 0 && args[len] != '\0'; n--) {
+		args += len + 1;
+		len = strcspn(args, " ");
+	}
+	if (n > 0 && strstr(args, "...") == NULL)
+		return; /* There are not so many. */
+	snprintf(value, sizeof value, "%.*s", (int)len, args);
+	offer_value(c, *w, value);
+}
+
+static void
+offer_arguments(struct cmd *c, const struct word *w, int count, char **args)
+{
+	const struct cmd_command *command = c->spec->commands;
+
+	if (command == NULL)
+		offer_argument(c, w, c->spec->args, count - 1);
+	for (; command != NULL && command->name != NULL; command++) {
+		if (count == 1)
+			offer(w, command->name, command->text);
+		else if (strcmp(command->name, args[0]) == 0)
+			offer_argument(c, w, command->args, count - 2);
+	}
+}
+
+#define LEN(array) (sizeof(array) / sizeof(array)[0])
+#define NAME_MOST  64
+
+#define AT(field) offsetof(struct cmd, field)
+
+/* These letters and codes are nobody else's. */
+static const struct common {
+	unsigned group; /* 0: all programs have it. */
+	size_t at;      /* Where the value goes; 0: see take_common(). */
+	struct cmd_option row;
+} commons[] = {
+	{CMD_JSON, AT(json), {'J', "json", NULL, "print JSON Lines"}},
+	{CMD_NULL, AT(null), {'0', "null", NULL, "a NUL ends each entry"}},
+	{CMD_FORMAT,
+	 AT(format),
+	 {0x1000, "format", "STR", "print each entry so"}},
+	{CMD_CLIENT,
+	 AT(client.endpoints),
+	 {'e', "endpoints", "LIST",
+	  "members to try in order ($RAFT_ENDPOINTS)"}},
+	{CMD_CLIENT,
+	 0,
+	 {'t', "timeout", "DUR", "how long it may take; 0: for ever (10s)"}},
+	{CMD_CLIENT,
+	 AT(client.cluster),
+	 {0x1001, "cluster", "ID",
+	  "talk to this cluster only ($RAFT_CLUSTER)"}},
+	{CMD_CLIENT,
+	 AT(tls.dir),
+	 {0x1002, "tls", "DIR", "certificates; see raft-cert ($RAFT_TLS)"}},
+	{CMD_CLIENT, AT(tls.cacert), {0x1003, "cacert", "FILE", "authority"}},
+	{CMD_CLIENT, AT(tls.cert), {0x1004, "cert", "FILE", "certificate"}},
+	{CMD_CLIENT, AT(tls.key), {0x1005, "key", "FILE", "its key"}},
+	{CMD_CLIENT,
+	 AT(tls.token_file),
+	 {0x1006, "token-file", "FILE", "has a token"}},
+	{0, AT(quiet), {'q', "quiet", NULL, "say less"}},
+	{0, AT(verbose), {'v', "verbose", NULL, "say more"}},
+	{0, 0, {'h', "help", NULL, "explain the program"}},
+	{0, 0, {'V', "version", NULL, "print the version"}},
+};
+#define FIRST_BRIEF 7
+
+static void
+keep(struct cmd *c, size_t i, const char *value)
+{
+	void *to = (char *)c + commons[i].at;
+
+	if (commons[i].row.value != NULL)
+		*(const char **)to = value;
+	else
+		*(bool *)to = true;
+}
+
+/* Keep the value of the common option of this name, if there is one. */
+static void
+cmd_options_keep(struct cmd *c, const char *name, const char *value)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(commons); i++) {
+		if (commons[i].at != 0 &&
+		    strcmp(commons[i].row.name, name) == 0)
+			keep(c, i, value);
+	}
+}
+
+/* Print what may stand for the last of the words on a command line, each with a
+ * tab and a text behind it; or only FILE or DIR, which the shell completes. The
+ * first word is not looked at. */
+static void
+cmd_complete(struct cmd *c, const struct cmd_options *o, int argc, char **argv)
+{
+	const struct cmd_option *row;
+	struct word w = {.text = argv[argc - 1]};
+	int option;
+
+	opterr = 0;
+	while ((option = getopt_long(argc, argv, o->letters, o->longs, NULL)) !=
+	       -1) {
+		if (optarg == NULL || option == '?' || option == ':')
+			continue;
+		row = o->rows;
+		while (row->code != option)
+			row++;
+		if (optind == argc) {
+			/* The last word is the value, or ends with it. */
+			w.done = strlen(w.text) - strlen(optarg);
+			offer_value(c, w, row->value);
+			return;
+		}
+		/* Where the cluster is, in case that a member is wanted. */
+		if (row->name != NULL)
+			cmd_options_keep(c,
+					 strcmp(row->name, "join") == 0
+						 ? "endpoints"
+						 : row->name,
+					 optarg);
+	}
+	if (optind < argc && argv[argc - 1] == w.text &&
+	    strcmp(w.text, "-") != 0)
+		offer_arguments(c, &w, argc - optind, argv + optind);
+	else
+		offer_options(&w, o);
+}
+
+/* ---- reading options ---- */
+
+static void
+add(struct cmd_options *o, const struct cmd_option *row)
+{
+	size_t len = strlen(o->letters);
+	int has_arg = row->value == NULL     ? no_argument
+		      : row->value[0] == '[' ? optional_argument
+					     : required_argument;
+
+	assert(o->count < CMD_OPTIONS_MOST);
+	o->rows[o->count++] = *row;
+	if (row->code > 0 && row->code < 128)
+		snprintf(o->letters + len, sizeof o->letters - len, "%c%.*s",
+			 row->code, has_arg, "::");
+	if (row->name != NULL)
+		o->longs[o->long_count++] =
+			(struct option){row->name, has_arg, NULL, row->code};
+}
+
+/* The program's row for a common option; NULL: none. */
+static const struct cmd_option *
+own_row(const struct cmd_spec *spec, const char *name)
+{
+	const struct cmd_option *own;
+
+	for (own = spec->options; own->text != NULL; own++) {
+		if (own->name != NULL && strcmp(own->name, name) == 0)
+			return own;
+	}
+	return NULL;
+}
+
+static void
+cmd_options_fill(struct cmd_options *o, const struct cmd_spec *spec)
+{
+	const struct cmd_option *own;
+	struct cmd_option row;
+	size_t i;
+
+	/* With the colon, getopt reports a missing value and an unknown option
+	 * differently. */
+	*o = (struct cmd_options){.count = 0};
+	snprintf(o->letters, sizeof o->letters,
+		 "%s:", spec->runs_command ? "+" : "");
+	for (own = spec->options; own->text != NULL; own++) {
+		if (own->code != 0 || own->name == NULL)
+			add(o, own);
+	}
+	for (i = 0; i < LEN(commons); i++) {
+		if (i == FIRST_BRIEF)
+			o->brief = o->count;
+		if (commons[i].group != 0 &&
+		    (commons[i].group & spec->groups) == 0)
+			continue;
+		row = commons[i].row;
+		own = own_row(spec, row.name);
+		if (own != NULL)
+			row.text = own->text;
+		if (own == NULL || own->code == 0)
+			add(o, &row);
+	}
+}
+
+static size_t
+least(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
+/* How many letters must be inserted, removed or changed to make `b` of `a`. */
+static size_t
+edit_distance(const char *a, const char *b)
+{
+	size_t row[NAME_MOST];
+	size_t len = strlen(b);
+	size_t diagonal;
+	size_t above;
+	size_t i;
+	size_t j;
+
+	if (strlen(a) >= NAME_MOST || len >= NAME_MOST)
+		return NAME_MOST;
+	for (j = 0; j <= len; j++)
+		row[j] = j;
+	for (i = 0; a[i] != '\0'; i++) {
+		diagonal = row[0];
+		row[0] = i + 1;
+		for (j = 1; j <= len; j++) {
+			above = row[j];
+			row[j] = least(diagonal + (a[i] != b[j - 1]),
+				       least(above, row[j - 1]) + 1);
+			diagonal = above;
+		}
+	}
+	return row[len];
+}
+
+static const char *
+aside(const struct cmd *c)
+{
+	return c->spec->takes_data ? " (before data that begins with -, put --)"
+				   : "";
+}
+
+_Noreturn static void
+refuse_option(const struct cmd *c, const struct cmd_options *o,
+	      const char *word)
+{
+	const char *best = NULL;
+	size_t best_distance = 4;
+	char name[NAME_MOST];
+	size_t distance;
+	size_t i;
+
+	if (strncmp(word, "--", 2) != 0)
+		cmd_usage(c, "unknown option -%c%s", optopt, aside(c));
+	snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="),
+		 word + 2);
+	for (i = 0; o->longs[i].name != NULL; i++) {
+		distance = edit_distance(name, o->longs[i].name);
+		/* An abbreviation that fits several names. */
+		if (strncmp(name, o->longs[i].name, strlen(name)) == 0)
+			distance = 1;
+		if (distance < best_distance) {
+			best_distance = distance;
+			best = o->longs[i].name;
+		}
+	}
+	if (best == NULL)
+		cmd_usage(c, "unknown option --%s%s", name, aside(c));
+	cmd_usage(c, "unknown option --%s%s; did you mean --%s?", name,
+		  aside(c), best);
+}
+
+/* Returns false if the option is one of the program's own. */
+static bool
+take_common(struct cmd *c, const struct cmd_options *o, int option)
+{
+	size_t i = 0;
+
+	while (i < LEN(commons) && commons[i].row.code != option)
+		i++;
+	if (i == LEN(commons))
+		return false;
+	if (commons[i].at != 0) {
+		keep(c, i, optarg);
+	} else if (option == 't') {
+		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
+	} else {
+		if (option == 'h')
+			cmd_help(c->spec, o);
+		else
+			printf("%s %s\n", c->spec->name, rk_version());
+		exit(cmd_finish(c, RK_OK));
+	}
+	return true;
+}
+
+int
+cmd_option(struct cmd *c, int argc, char **argv)
+{
+	struct cmd_options o;
+	int option;
+
+	cmd_options_fill(&o, c->spec);
+	if (optind == 1 && argc > 2 && strcmp(argv[1], "--complete") == 0) {
+		cmd_complete(c, &o, argc - 1, argv + 1);
+		exit(cmd_finish(c, RK_OK));
+	}
+	opterr = 0;
+	for (;;) {
+		option = getopt_long(argc, argv, o.letters, o.longs, NULL);
+		if (option == ':')
+			cmd_usage(c, "option %s needs a value%s",
+				  argv[optind - 1], aside(c));
+		if (option == '?' && optopt != 0 &&
+		    strncmp(argv[optind - 1], "--", 2) == 0)
+			cmd_usage(c, "option %.*s takes no value%s",
+				  (int)strcspn(argv[optind - 1], "="),
+				  argv[optind - 1], aside(c));
+		if (option == '?')
+			refuse_option(c, &o, optopt ? "" : argv[optind - 1]);
+		if (option == -1 || !take_common(c, &o, option))
+			return option;
+	}
+}

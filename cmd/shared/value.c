@@ -1,0 +1,230 @@
+/* value.c - read times, numbers, durations and sizes on a command line. */
+
+#include <ctype.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "shared/cmd.h"
+
+/* ---- times ---- */
+
+/* Read times on a command line: a date with or without a time and a zone, Unix
+ * time, today, yesterday, or a duration before now. */
+
+#define MINUTE_MS 60000
+
+/* A number from here on is Unix time, not a duration before now: as a duration
+ * it would be 31 years or more. A thousand times as much is Unix time in ms. */
+#define UNIX_MIN UINT64_C(1000000000)
+
+/* Read a zone at the end of the text: `Z`, `+01:00` or `-01:00`. `*ahead_ms` is
+ * its distance from UTC. */
+static bool
+parse_zone(const char *p, int64_t *ahead_ms)
+{
+	int hours, minutes;
+
+	*ahead_ms = 0;
+	if (*p == 'Z' || *p == 'z')
+		return p[1] == '\0';
+	if (strlen(p) != 6 || (p[0] != '+' && p[0] != '-') || p[3] != ':' ||
+	    strspn(p + 1, "0123456789") != 2 ||
+	    strspn(p + 4, "0123456789") != 2)
+		return false;
+	hours = (p[1] - '0') * 10 + p[2] - '0';
+	minutes = (p[4] - '0') * 10 + p[5] - '0';
+	*ahead_ms = (int64_t)(hours * 60 + minutes) * MINUTE_MS;
+	if (p[0] == '-')
+		*ahead_ms = -*ahead_ms;
+	return hours < 24 && minutes < 60;
+}
+
+/* Read a fraction of a second such as `.5`, if there is one. Digits below a
+ * millisecond are ignored. */
+static const char *
+parse_fraction(const char *p, int64_t *ms)
+{
+	int64_t unit = 100;
+
+	*ms = 0;
+	if ((*p != '.' && *p != ',') || !isdigit((unsigned char)p[1]))
+		return p;
+	for (p++; isdigit((unsigned char)*p); p++, unit /= 10)
+		*ms += (*p - '0') * unit;
+	return p;
+}
+
+/* Read `T04:40` or ` 04:40:13.5`; without a time of day it is midnight. */
+static const char *
+parse_clock(const char *p, struct tm *tm, int64_t *fraction_ms)
+{
+	const char *end;
+
+	*fraction_ms = 0;
+	if (*p != 'T' && *p != ' ')
+		return p;
+	end = strptime(p + 1, "%H:%M:%S", tm);
+	if (end != NULL)
+		return parse_fraction(end, fraction_ms);
+	tm->tm_sec = 0;
+	end = strptime(p + 1, "%H:%M", tm);
+	return end != NULL ? end : p;
+}
+
+/* Read a date. Without a zone it is local time, as in date(1) and
+ * journalctl(1). */
+static bool
+parse_date(const char *text, uint64_t *time_ms)
+{
+	bool is_short = strspn(text, "0123456789") == strlen("20261123");
+	struct tm tm = {.tm_isdst = -1}, given;
+	int64_t fraction_ms, ahead_ms = 0, ms;
+	const char *p;
+
+	p = strptime(text, is_short ? "%Y%m%d" : "%Y-%m-%d", &tm);
+	if (p == NULL)
+		return false;
+	p = parse_clock(p, &tm, &fraction_ms);
+	if (*p != '\0' && !parse_zone(p, &ahead_ms))
+		return false;
+	given = tm;
+	ms = (int64_t)(*p != '\0' ? timegm(&tm) : mktime(&tm)) * 1000;
+	/* timegm() and mktime() accept a wrong date, and change 30 February to
+	 * a day in March. */
+	if (tm.tm_mday != given.tm_mday || tm.tm_sec != given.tm_sec)
+		return false;
+	ms += fraction_ms - ahead_ms;
+	*time_ms = (uint64_t)ms;
+	return ms > 0;
+}
+
+/* Read Unix time: `@1795417933.5`, or without @ as date(1) prints it; also in
+ * ms. */
+static bool
+parse_unix(const char *text, uint64_t *time_ms)
+{
+	const char *digits = text + (*text == '@');
+	size_t len = strspn(digits, "0123456789");
+	int64_t fraction_ms;
+	uint64_t n;
+
+	if (len == 0 || len > 15 ||
+	    *parse_fraction(digits + len, &fraction_ms) != '\0')
+		return false;
+	n = strtoull(digits, NULL, 10);
+	if (*text != '@' && n < UNIX_MIN)
+		return false;
+	*time_ms = n < UNIX_MIN * 1000 ? n * 1000 + (uint64_t)fraction_ms : n;
+	return *time_ms > 0;
+}
+
+/* Read `today` or `yesterday`: local midnight at the begin of that day, as in
+ * journalctl(1). */
+static bool
+parse_day(const char *text, time_t now, uint64_t *time_ms)
+{
+	bool is_yesterday = strcmp(text, "yesterday") == 0;
+	struct tm tm;
+
+	if (!is_yesterday && strcmp(text, "today") != 0)
+		return false;
+	localtime_r(&now, &tm);
+	tm.tm_hour = tm.tm_min = tm.tm_sec = 0;
+	tm.tm_mday -= is_yesterday;
+	tm.tm_isdst = -1;
+	*time_ms = (uint64_t)mktime(&tm) * 1000;
+	return true;
+}
+
+uint64_t
+cmd_time_ms(const struct cmd *c, const char *what, const char *text)
+{
+	struct timespec now;
+	uint64_t time_ms, ago_ms, now_ms;
+	char ago[64], *end;
+
+	clock_gettime(CLOCK_REALTIME, &now);
+	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
+	    parse_day(text, now.tv_sec, &time_ms))
+		return time_ms;
+	if (!isdigit((unsigned char)*text) || strchr(text, '-') != NULL)
+		cmd_usage(c,
+			  "%s: '%s' is not a time like 2026-11-23, "
+			  "2026-11-23T07:12:13Z, @1795417933, yesterday, "
+			  "today, or 10m for ten minutes ago",
+			  what, text);
+	snprintf(ago, sizeof ago, "%s", text);
+	end = strstr(ago, " ago");
+	if (end != NULL && end[strlen(" ago")] == '\0')
+		*end = '\0';
+	ago_ms = cmd_duration_ms(c, what, ago);
+	now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+	return ago_ms < now_ms ? now_ms - ago_ms : 1;
+}
+
+/* ---- numbers, durations and sizes ---- */
+
+static uint64_t
+within(const struct cmd *c, const char *what, uint64_t value, uint64_t min,
+       uint64_t max)
+{
+	if (value < min || value > max)
+		cmd_usage(c,
+			  "%s: %" PRIu64 " is not between %" PRIu64
+			  " and %" PRIu64,
+			  what, value, min, max);
+	return value;
+}
+
+/* For numbers that are not quantities, such as ids. They may not have commas,
+ * as a comma would look like a list. */
+uint64_t
+cmd_number(const struct cmd *c, const char *what, const char *text,
+	   uint64_t min, uint64_t max)
+{
+	uint64_t value;
+	char *end;
+
+	errno = 0;
+	value = strtoull(text, &end, 10);
+	/* strtoull() also accepts a sign and blanks in front. */
+	if (!isdigit((unsigned char)text[0]) || *end != '\0' || errno != 0)
+		cmd_usage(c, "%s: '%s' is not a number", what, text);
+	return within(c, what, value, min, max);
+}
+
+static uint64_t
+quantity(const struct cmd *c, const char *what, enum rk_quantity kind,
+	 const char *text)
+{
+	struct rk_error err;
+	uint64_t value;
+
+	if (rk_quantity_read(kind, text, &value, &err))
+		cmd_usage(c, "%s: %s", what, err.text);
+	return value;
+}
+
+uint64_t
+cmd_count(const struct cmd *c, const char *what, const char *text, uint64_t min,
+	  uint64_t max)
+{
+	return within(c, what, quantity(c, what, RK_COUNT, text), min, max);
+}
+
+uint64_t
+cmd_duration_ms(const struct cmd *c, const char *what, const char *text)
+{
+	return within(c, what, quantity(c, what, RK_DURATION, text), 0,
+		      UINT64_C(1) << 40);
+}
+
+uint64_t
+cmd_size(const struct cmd *c, const char *what, const char *text, uint64_t min,
+	 uint64_t max)
+{
+	return within(c, what, quantity(c, what, RK_SIZE, text), min, max);
+}
