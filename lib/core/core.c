@@ -1,19 +1,310 @@
-/* core.c - handle one event, and return its effects. */
+/* core.c - make a core, handle one event, and return its effects. */
+
+#include "core/core.h"
 
 #include <assert.h>
 
 #include "base/mem.h"
-#include "core/compaction.h"
 #include "core/configuration.h"
 #include "core/election.h"
 #include "core/follower.h"
-#include "core/install.h"
 #include "core/leader.h"
-#include "core/membership.h"
-#include "core/read.h"
 #include "core/replication.h"
-#include "core/role.h"
-#include "core/transfer.h"
+
+/* ---- defaults and ranges of the settings ---- */
+
+/* An hour. A longer time is surely in a wrong unit. */
+#define TIMEOUT_MAX_MS (UINT64_C(3600) * 1000)
+
+void
+core_settings_init(struct core_settings *s)
+{
+	*s = (struct core_settings){
+		.election_timeout_min_ms = 500,
+		.election_timeout_max_ms = 1000,
+		.heartbeat_interval_ms = 100,
+		.disk_timeout_ms = 5000,
+		.max_payload_entries = 4096,
+		.max_payload_bytes = UINT64_C(1) << 20,
+		.max_inflight_requests = 8,
+		.max_inflight_bytes = UINT64_C(8) << 20,
+		.replication_lag_threshold = 10000,
+		.request_timeout_ms = 2000,
+		.snapshot_logs_since_last = 100000,
+		.snapshot_bytes_since_last = UINT64_C(1) << 30,
+		.trailing_entries = 20000,
+		.trailing_bytes = UINT64_C(256) << 20,
+		.max_uncommitted_bytes = UINT64_C(64) << 20,
+		.pre_vote = true,
+		.check_quorum = true,
+	};
+}
+
+static const char *
+times_error(const struct core_settings *s)
+{
+	if (s->heartbeat_interval_ms < 1)
+		return "the heartbeat interval must be at least 1 ms";
+	if (s->election_timeout_max_ms > TIMEOUT_MAX_MS ||
+	    s->election_timeout_fixed_ms > TIMEOUT_MAX_MS)
+		return "the election timeout must be at most an hour";
+	if (s->election_timeout_min_ms >= s->election_timeout_max_ms)
+		return "the election timeout's minimum must be below its "
+		       "maximum";
+	if (s->heartbeat_interval_ms > s->election_timeout_min_ms / 3)
+		return "the heartbeat interval must be at most a third of "
+		       "the least election timeout";
+	if (s->disk_timeout_ms < 1 || s->disk_timeout_ms > TIMEOUT_MAX_MS)
+		return "the disk timeout must be from 1 ms to an hour";
+	if (s->request_timeout_ms < 1 || s->request_timeout_ms > TIMEOUT_MAX_MS)
+		return "the request timeout must be from 1 ms to an hour";
+	return NULL;
+}
+
+const char *
+core_settings_error(const struct core_settings *s)
+{
+	if (s->id < 1 || s->id > LIMIT_NUMBER)
+		return "the member's id must be from 1 to 2^53 - 1";
+	if (s->max_payload_entries < 1 || s->max_payload_entries > (1U << 20))
+		return "the entries of a payload must be from 1 to 1048576";
+	if (s->max_payload_bytes < 1 ||
+	    s->max_payload_bytes > LIMIT_PEER_BODY_BYTES / 4)
+		return "the bytes of a payload must be from 1 to 16 MiB";
+	if (s->max_inflight_requests < 1 ||
+	    s->max_inflight_requests > WINDOW_MAX)
+		return "the requests in flight must be from 1 to 64";
+	if (s->max_inflight_bytes < s->max_payload_bytes)
+		return "the bytes in flight must be at least those of one "
+		       "payload";
+	if (s->replication_lag_threshold < 1)
+		return "the lag threshold must be at least 1 entry";
+	if (s->max_uncommitted_bytes < 1)
+		return "the uncommitted bytes must be at least 1";
+	return times_error(s);
+}
+
+/* ---- invariants ---- */
+
+static void
+check_leader(const struct core *c)
+{
+	const struct leadership *lead = &c->lead;
+	struct stream_view view = replication_view(c);
+	struct id_set members;
+	size_t i;
+
+	assert(c->leader == c->settings.id);
+	/* A leader's vote for itself is on disk. */
+	assert(c->hard_state.vote == c->settings.id);
+	assert(c->durable.confirmed >= c->campaign_seq);
+	assert(ledger_last(&c->ledger).term == c->hard_state.term);
+	assert(lead->term_start > c->ledger.compacted.index ||
+	       lead->term_start <= c->commit);
+	assert(lead->stream_count <= LIMIT_MEMBERS);
+	configuration_members(state_configuration(c), &members);
+	for (i = 0; i < lead->stream_count; i++) {
+		const struct stream *s = &lead->streams[i];
+
+		stream_check(s, &view);
+		assert(s->target != c->settings.id);
+		assert(s->state != STREAM_SHUTDOWN);
+		assert(s->round <= lead->round);
+		if (i > 0)
+			assert(lead->streams[i - 1].target < s->target);
+		assert(id_set_contains(&members, s->target) ==
+		       (lead->leaving[i].index == 0));
+	}
+}
+
+static void
+check_role(const struct core *c)
+{
+	switch (c->role) {
+	case ROLE_LEARNER:
+		assert(!state_is_voter(c));
+		break;
+	case ROLE_FOLLOWER:
+		assert(state_is_voter(c));
+		assert(c->leader != c->settings.id);
+		break;
+	case ROLE_PRE_CANDIDATE:
+		assert(c->leader == 0);
+		break;
+	case ROLE_CANDIDATE:
+		assert(c->leader == 0);
+		assert(c->hard_state.vote == c->settings.id);
+		break;
+	case ROLE_LEADER:
+		check_leader(c);
+		break;
+	case ROLE_SHUTDOWN:
+		assert(c->leader == 0);
+		break;
+	}
+	if (c->role != ROLE_LEADER) {
+		assert(c->lead.stream_count == 0);
+		assert(c->proposals.begin == c->proposals.end);
+		assert(c->reads.count == 0);
+	}
+	assert(c->failed == (c->role == ROLE_SHUTDOWN));
+}
+
+void
+core_check(const struct core *c)
+{
+	const struct ledger *l = &c->ledger;
+
+	ledger_check(l);
+	durable_check(&c->durable, l->last);
+	assert(c->hard_state.term <= LIMIT_NUMBER);
+	assert(ledger_last(l).term <= c->hard_state.term);
+	assert(l->snapshot.last.index <= c->applied);
+	assert(c->applied <= c->handed);
+	assert(c->handed <= c->commit);
+	assert(c->commit <= l->last);
+	assert(c->uncommitted_bytes ==
+	       ledger_bytes(l, c->commit + 1, l->last + 1));
+	check_role(c);
+}
+
+/* ---- when to take a snapshot, and how much of the log to drop ---- */
+
+/* While streams still need old entries, the log is dropped in steps of this
+ * many entries, because each step costs the store some time. */
+#define COMPACT_STEP 1024
+
+static bool
+is_due(const struct core *c)
+{
+	uint64_t every = c->settings.snapshot_logs_since_last;
+	rk_index since = c->ledger.snapshot.last.index;
+
+	/* If a snapshot was asked for and never came, the next multiple asks
+	 * again. */
+	if (c->snapshot_asked > since)
+		since = c->snapshot_asked;
+	if (every == 0 || c->applied == since)
+		return false;
+	/* At multiples, so that all members take snapshots at the same
+	 * indexes. */
+	return c->applied / every > since / every ||
+	       c->applied_bytes >= c->settings.snapshot_bytes_since_last;
+}
+
+/* Called at the end of a step: ask for a snapshot if enough was applied. */
+static void
+compaction_pump(struct core *c)
+{
+	if (!is_due(c))
+		return;
+	c->applied_bytes = 0;
+	c->snapshot_asked = c->applied;
+	c->out.now.snapshot_take = true;
+}
+
+/* The index after which the log keeps entries for a snapshot at `to`. */
+static rk_index
+trail(const struct core *c, rk_index to)
+{
+	return ledger_trail(&c->ledger, to, c->settings.trailing_entries,
+			    c->settings.trailing_bytes);
+}
+
+/* After this many election timeouts without progress, a peer is not waited for
+ * any more. Otherwise the log would grow for a member that is gone. */
+#define PATIENCE_TIMEOUTS 20
+
+/* Whether the peer has installed a snapshot and is getting the entries after
+ * it. If these were dropped now, it would need another snapshot, and under load
+ * it would never catch up. */
+static bool
+is_catching_up(const struct core *c, const struct stream *s)
+{
+	return s->behind_snapshot &&
+	       c->now_ms - s->progress_ms <
+		       PATIENCE_TIMEOUTS * c->settings.election_timeout_max_ms;
+}
+
+/* Up to which index `s` allows the log to be dropped, at most `to`. A peer that
+ * is receiving a snapshot needs the entries after it. A peer that is only a
+ * little behind should not need a snapshot. */
+static rk_index
+spared(const struct core *c, const struct stream *s, rk_index to)
+{
+	if (s->state == STREAM_SNAPSHOTTING)
+		return s->as.snapshotting.index < to ? s->as.snapshotting.index
+						     : to;
+	if (s->proven && s->match < to &&
+	    (is_catching_up(c, s) || trail(c, to) <= s->match))
+		return s->match;
+	return to;
+}
+
+/* Ask the caller to drop the part of the log that no member needs. */
+static void
+compaction_consider(struct core *c)
+{
+	rk_index snapshot = c->ledger.snapshot.last.index;
+	rk_index from = c->ledger.compacted.index;
+	rk_index wanted;
+	rk_index to;
+	size_t i;
+
+	if (c->trail_to != snapshot) {
+		c->trail_to = snapshot;
+		c->trail_from = trail(c, snapshot);
+	}
+	wanted = to = c->trail_from;
+	if (c->role == ROLE_LEADER)
+		for (i = 0; i < c->lead.stream_count; i++) {
+			rk_index may = spared(c, &c->lead.streams[i], wanted);
+
+			to = may < to ? may : to;
+		}
+	if (from < c->compact_asked)
+		from = c->compact_asked;
+	if (to <= from || (to < wanted && to - from < COMPACT_STEP))
+		return;
+	assert(to <= c->applied);
+	c->compact_asked = to;
+	c->out.now.compact = (struct log_end){to, ledger_term(&c->ledger, to)};
+}
+
+/* A snapshot of applied entries is on disk. CORE_INVALID if it contradicts the
+ * log. An older snapshot than the newest one is ignored. */
+static int
+compaction_on_taken(struct core *c, const struct snapshot_meta *meta)
+{
+	struct snapshot_meta taken = {.last = meta->last};
+
+	if (meta->last.index <= c->ledger.snapshot.last.index)
+		return CORE_OK; /* A newer snapshot came first. */
+	if (meta->last.index > c->applied ||
+	    !ledger_has(&c->ledger, meta->last))
+		return CORE_INVALID;
+	taken.configuration =
+		*ledger_configuration(&c->ledger, meta->last.index);
+	ledger_note_snapshot(&c->ledger, &taken);
+	compaction_consider(c);
+	return CORE_OK;
+}
+
+/* The disk has dropped the log up to `to`. CORE_INVALID if it is still
+ * needed. */
+static int
+compaction_on_compacted(struct core *c, struct log_end to)
+{
+	if (to.index <= c->ledger.compacted.index)
+		return CORE_OK;
+	if (to.index > c->ledger.snapshot.last.index ||
+	    !ledger_has(&c->ledger, to))
+		return CORE_INVALID;
+	ledger_compact(&c->ledger, to);
+	return CORE_OK;
+}
+
+/* ---- life and events ---- */
 
 /* The configuration in force where the log begins. If the configuration of the
  * snapshot is an entry in the log, older ones are never needed. */

@@ -1,12 +1,27 @@
-/* election.h - campaigns, votes and the election timer (thesis, 3.4, 9.6). */
+/* election.h - the role of a server; campaigns, votes and the election timer
+ * (thesis, 3.4, 9.6). */
 
 #ifndef CORE_ELECTION_H
 #define CORE_ELECTION_H
 
 #include "core/state.h"
 
-/* Start the election timer again, with a new random timeout. */
-void election_restart_timer(struct core *c);
+/* ---- the role ---- */
+
+/* Change to `role`. When a leader stops leading, its streams end, and all
+ * waiting clients get an answer. */
+void role_become(struct core *c, enum role role);
+
+/* Become a follower, or a learner if this server has no vote. */
+void role_rest(struct core *c);
+
+/* Change to a newer term, in which there is no vote and no known leader yet. */
+void role_adopt_term(struct core *c, rk_term term);
+
+/* The configuration in force may have changed. */
+void role_on_configuration(struct core *c);
+
+/* ---- elections ---- */
 
 /* A message came from the accepted leader of this term. */
 void election_on_leader(struct core *c, rk_id leader);

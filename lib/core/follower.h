@@ -1,9 +1,12 @@
-/* follower.h - handle appends and heartbeats from the leader of this term. */
+/* follower.h - handle appends, heartbeats and snapshots from the leader of
+ * this term. */
 
 #ifndef CORE_FOLLOWER_H
 #define CORE_FOLLOWER_H
 
 #include "core/state.h"
+
+/* ---- appends and heartbeats ---- */
 
 /* These return CORE_INVALID, and change nothing, if no correct leader could
  * have sent the message. */
@@ -11,10 +14,17 @@ int follower_on_append(struct core *c, const struct message *m);
 int follower_on_heartbeat(struct core *c, const struct message *m);
 int follower_on_timeout_now(struct core *c, const struct message *m);
 
-/* follower_accept() takes the sender of `m` as the leader of its term, and
- * adopts the term. Call it only if follower_may_accept() is true: if not, the
- * term already has another leader. */
-bool follower_may_accept(const struct core *c, const struct message *m);
-void follower_accept(struct core *c, const struct message *m);
+/* ---- snapshots (thesis, chapter 5) ---- */
+
+/* The core decides whether a snapshot is needed, and which entries of the log
+ * stay. The node handles the bytes. */
+
+/* A chunk has come. CORE_INVALID as above. */
+int install_on_chunk(struct core *c, const struct message *m);
+
+/* A snapshot is complete and verified. It is ignored if all its entries have
+ * been committed here in the meantime. CORE_INVALID if it cannot belong to this
+ * log. */
+int install_on_received(struct core *c, const struct snapshot_meta *meta);
 
 #endif /* CORE_FOLLOWER_H */

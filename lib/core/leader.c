@@ -1,4 +1,5 @@
-/* leader.c - the leader: proposals, the commit rule, and stepping down. */
+/* leader.c - the leader: proposals, the commit rule, reads, changes of the
+ * members, and handing over. */
 
 #include "core/leader.h"
 
@@ -7,11 +8,382 @@
 
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "core/membership.h"
-#include "core/read.h"
+#include "core/election.h"
 #include "core/replication.h"
-#include "core/role.h"
-#include "core/transfer.h"
+
+/* Stop leading, and stay in the same term. */
+static void
+leader_step_down(struct core *c)
+{
+	assert(c->role == ROLE_LEADER);
+	role_rest(c);
+	c->leader = 0;
+}
+
+/* ---- reads ---- */
+
+int
+read_on_read(struct core *c, uint64_t token)
+{
+	struct read_queue *q = &c->reads;
+	rk_index index = c->commit;
+
+	if (c->role != ROLE_LEADER)
+		return CORE_NOT_LEADER;
+	/* All entries that earlier leaders committed are before this leader's
+	 * first one. */
+	if (index < c->lead.term_start)
+		index = c->lead.term_start;
+	q->items =
+		mem_grow(q->items, &q->cap, q->count + 1, sizeof q->items[0]);
+	/* The present round began before this read, so the read needs the next
+	 * one. */
+	q->items[q->count++] = (struct pending_read){
+		.token = token, .index = index, .round = c->lead.round + 1};
+	return CORE_OK;
+}
+
+/* The newest round that a majority has answered. */
+static uint64_t
+proven_round(const struct core *c)
+{
+	struct quorum_value values[LIMIT_MEMBERS + 1];
+	size_t count = 0;
+	size_t i;
+
+	for (i = 0; i < c->lead.stream_count; i++)
+		values[count++] = (struct quorum_value){
+			c->lead.streams[i].target, c->lead.streams[i].round};
+	values[count++] = (struct quorum_value){c->settings.id, c->lead.round};
+	return quorum_reached(state_configuration(c), values, count);
+}
+
+static void
+grant(struct core *c)
+{
+	struct read_queue *q = &c->reads;
+	uint64_t proven = proven_round(c);
+	size_t granted = 0;
+
+	if (c->commit < c->lead.term_start)
+		return;
+	while (granted < q->count && q->items[granted].round <= proven) {
+		struct effect_read r = {
+			.token = q->items[granted].token,
+			.index = q->items[granted].index,
+			.granted = true,
+		};
+
+		effects_read(&c->out, &r);
+		granted++;
+	}
+	q->count -= granted;
+	if (granted > 0)
+		memmove(q->items, q->items + granted,
+			q->count * sizeof q->items[0]);
+}
+
+/* Grant the reads whose round a majority has answered, and begin the next round
+ * if a read needs one. */
+static void
+read_pump(struct core *c)
+{
+	struct read_queue *q = &c->reads;
+
+	if (q->count == 0)
+		return;
+	grant(c);
+	/* Only one round at a time. All reads that come during it share the
+	 * next one. */
+	if (q->count == 0 || q->items[q->count - 1].round <= c->lead.round ||
+	    proven_round(c) < c->lead.round)
+		return;
+	replication_begin_round(c);
+	grant(c); /* For a leader that is the only voter. */
+}
+
+/* This server does not lead any more: refuse all reads. */
+static void
+read_refuse_all(struct core *c)
+{
+	struct read_queue *q = &c->reads;
+	size_t i;
+
+	for (i = 0; i < q->count; i++) {
+		struct effect_read r = {.token = q->items[i].token};
+
+		effects_read(&c->out, &r);
+	}
+	q->count = 0;
+}
+
+/* ---- handing leadership over ---- */
+
+/* Whether `id` is a voter that stays. One that is only in the old set is about
+ * to leave. */
+static bool
+may_lead(const struct core *c, rk_id id)
+{
+	assert(id != c->settings.id);
+	return id_set_contains(&state_configuration(c)->voters, id);
+}
+
+/* Whether the member has answered recently. A member that is down may have the
+ * newest log, too, but cannot take over. */
+static bool
+is_heard(const struct core *c, const struct stream *s)
+{
+	return s->contact_ms != 0 &&
+	       c->now_ms - s->contact_ms < c->settings.election_timeout_min_ms;
+}
+
+static bool
+is_better(const struct core *c, const struct stream *a, const struct stream *b)
+{
+	if (is_heard(c, a) != is_heard(c, b))
+		return is_heard(c, a);
+	return a->match > b->match;
+}
+
+static rk_id
+furthest(const struct core *c)
+{
+	const struct stream *best = NULL;
+	size_t i;
+
+	for (i = 0; i < c->lead.stream_count; i++) {
+		const struct stream *s = &c->lead.streams[i];
+
+		if (may_lead(c, s->target) &&
+		    (best == NULL || is_better(c, s, best)))
+			best = s;
+	}
+	return best == NULL ? 0 : best->target;
+}
+
+int
+transfer_on_transfer(struct core *c, rk_id to)
+{
+	struct leadership *lead = &c->lead;
+
+	if (c->role != ROLE_LEADER)
+		return CORE_NOT_LEADER;
+	if (to == c->settings.id)
+		return CORE_OK;
+	if (lead->transfer_to != 0)
+		return to == 0 || to == lead->transfer_to ? CORE_OK : CORE_BUSY;
+	if (to == 0)
+		to = furthest(c);
+	if (to == 0 || !may_lead(c, to))
+		return CORE_INVALID;
+	lead->transfer_to = to;
+	lead->transfer_sent = false;
+	lead->transfer_heard_ms = 0;
+	lead->transfer_until_ms =
+		c->now_ms + c->settings.election_timeout_max_ms;
+	return CORE_OK;
+}
+
+void
+transfer_on_reply(struct core *c, rk_id from)
+{
+	if (from == c->lead.transfer_to && c->lead.transfer_sent)
+		c->lead.transfer_heard_ms = c->now_ms;
+}
+
+/* Whether the target is probably writing the vote for itself. It sends nothing
+ * until that is on disk; after that, this leader's term ends in any case. */
+static bool
+is_standing(struct core *c)
+{
+	const struct leadership *lead = &c->lead;
+	const struct stream *s = replication_find(c, lead->transfer_to);
+
+	return lead->transfer_heard_ms != 0 && s != NULL &&
+	       s->contact_ms <= lead->transfer_heard_ms +
+					c->settings.heartbeat_interval_ms &&
+	       c->now_ms - lead->transfer_heard_ms <
+		       c->settings.disk_timeout_ms;
+}
+
+/* Give the transfer up when its time is over; later if the target's disk is
+ * slow. */
+static void
+transfer_tick(struct core *c)
+{
+	struct leadership *lead = &c->lead;
+
+	if (lead->transfer_to == 0 || lead->transfer_until_ms > c->now_ms)
+		return;
+	if (is_standing(c))
+		lead->transfer_until_ms =
+			c->now_ms + c->settings.heartbeat_interval_ms;
+	else
+		lead->transfer_to = 0;
+}
+
+/* Send TimeoutNow to the target once it has the whole log. */
+static void
+transfer_pump(struct core *c)
+{
+	struct leadership *lead = &c->lead;
+	struct stream_view view = replication_view(c);
+	struct stream *s;
+	struct effect_send *send;
+
+	if (lead->transfer_to == 0 || lead->transfer_sent)
+		return;
+	/* The target is still a voter: during a transfer no change of the
+	 * members begins, and a joint one does not end. */
+	assert(may_lead(c, lead->transfer_to));
+	s = replication_find(c, lead->transfer_to);
+	assert(s != NULL);
+	if (!stream_is_caught_up(s, &view))
+		return;
+	send = state_request(c, MESSAGE_TIMEOUT_NOW, s->target);
+	send->message.stream = s->id;
+	send->deadline_ms = lead->transfer_until_ms;
+	lead->transfer_sent = true;
+}
+
+/* Whether the target got TimeoutNow and may still win. Nothing may be appended
+ * then: the target would lack these entries, and members that have them would
+ * refuse their votes. */
+static bool
+transfer_is_out(const struct core *c)
+{
+	return c->lead.transfer_to != 0 && c->lead.transfer_sent;
+}
+
+/* ---- changing the members ---- */
+
+static const struct configuration_at *
+in_force(const struct core *c)
+{
+	return ledger_configuration(&c->ledger, c->ledger.last);
+}
+
+static void
+append(struct core *c, const struct configuration *configuration)
+{
+	assert(!transfer_is_out(c));
+	state_append_own(c, RK_ENTRY_CONFIGURATION, configuration);
+	replication_reconcile(c);
+}
+
+/* Give the result: the change is made, now or earlier. */
+static void
+answer(struct core *c, uint64_t token)
+{
+	rk_index index = in_force(c)->index;
+	struct effect_result r = {
+		.token = token,
+		.index = index,
+		.count = 1,
+		.term = ledger_term(&c->ledger, index),
+		.status = RESULT_COMMITTED,
+	};
+
+	effects_result(&c->out, &r);
+}
+
+/* Why a change cannot begin now. Joint consensus is only safe with one change
+ * at a time, and if the leader has first committed an entry of its own term. */
+static int
+obstacle(const struct core *c)
+{
+	if (c->role != ROLE_LEADER)
+		return CORE_NOT_LEADER;
+	if (c->commit < c->lead.term_start)
+		return CORE_NOT_READY;
+	if (c->lead.transfer_to != 0 || c->lead.configuring ||
+	    in_force(c)->index > c->commit)
+		return CORE_BUSY;
+	/* membership_pump() has left it in the step that committed it. */
+	assert(!configuration_is_joint(&in_force(c)->configuration));
+	return CORE_OK;
+}
+
+int
+membership_on_configure(struct core *c, const struct event_configure *ev)
+{
+	struct configuration now = in_force(c)->configuration;
+	struct configuration then = {
+		.voters = ev->voters,
+		.learners = ev->learners,
+	};
+	int rc = obstacle(c);
+
+	if (rc != CORE_OK)
+		return rc;
+	if (!id_set_equals(&now.voters, &then.voters))
+		then.old = now.voters;
+	if (!configuration_is_valid(&then) || c->ledger.last > STATE_INDEX_MAX)
+		return CORE_INVALID;
+	if (configuration_equals(&now, &then) && !ev->always) {
+		answer(c, ev->token);
+		return CORE_OK;
+	}
+	c->lead.configuring = true;
+	c->lead.configure_token = ev->token;
+	append(c, &then);
+	return CORE_OK;
+}
+
+/* The commit index may have risen. If that completes the change, give its
+ * result, and step down if this server was removed. */
+static void
+membership_on_commit(struct core *c)
+{
+	const struct configuration_at *at = in_force(c);
+
+	if (at->index > c->commit || configuration_is_joint(&at->configuration))
+		return;
+	if (c->lead.configuring) {
+		c->lead.configuring = false;
+		answer(c, c->lead.configure_token);
+	}
+	if (configuration_is_voter(&at->configuration, c->settings.id))
+		return;
+	/* This server was removed. It has led until now without counting itself
+	 * (thesis, 4.2.2). The heartbeats tell the others that the change is
+	 * committed, so that they can go on. */
+	replication_heartbeats(c);
+	leader_step_down(c);
+}
+
+static bool
+may_leave(const struct core *c)
+{
+	assert(c->role == ROLE_LEADER);
+	return in_force(c)->index <= c->commit &&
+	       configuration_is_joint(&in_force(c)->configuration) &&
+	       !transfer_is_out(c);
+}
+
+/* Append the final configuration if the joint one is committed. But not while
+ * another member is about to take over: then the new leader does it. */
+static void
+membership_pump(struct core *c)
+{
+	const struct effect_persist *persist = &c->out.now.persist;
+	struct configuration then;
+
+	if (!may_leave(c) || persist->append_from != persist->append_to)
+		return;
+	then = in_force(c)->configuration;
+	then.old.count = 0;
+	append(c, &then);
+}
+
+/* Whether membership_pump() has something to do in the next step. */
+static bool
+membership_is_due(const struct core *c)
+{
+	return may_leave(c);
+}
+
+/* ---- proposals, the commit rule, and stepping down ---- */
 
 static void
 result(struct core *c, uint64_t token, rk_index index, uint64_t count,
@@ -64,14 +436,6 @@ leader_stop(struct core *c)
 		result(c, c->lead.configure_token, 0, 1, RESULT_LOST);
 	read_refuse_all(c);
 	memset(&c->lead, 0, sizeof c->lead);
-}
-
-void
-leader_step_down(struct core *c)
-{
-	assert(c->role == ROLE_LEADER);
-	role_rest(c);
-	c->leader = 0;
 }
 
 /* Total size of the entries; UINT64_MAX if it is more than `allowed`. */

@@ -1,9 +1,12 @@
-/* quorum.c - compute what a majority has reached, and whether it has
- * decided. */
+/* quorum.c - what a majority has reached, and the votes of a campaign. */
 
 #include "core/quorum.h"
 
 #include <assert.h>
+
+#include "core/configuration.h"
+
+/* ---- majorities ---- */
 
 static uint64_t
 value_of(rk_id id, const struct quorum_value *values, size_t count)
@@ -87,4 +90,53 @@ quorum_verdict(const struct configuration *c, const struct quorum_vote *votes,
 		return QUORUM_LOST;
 	return now == QUORUM_WON && old == QUORUM_WON ? QUORUM_WON
 						      : QUORUM_OPEN;
+}
+
+/* ---- votes ---- */
+
+bool
+vote_may_grant(struct log_end own, struct log_end theirs)
+{
+	if (theirs.term != own.term)
+		return theirs.term > own.term;
+	return theirs.index >= own.index;
+}
+
+bool
+ballot_has(const struct ballot *b, rk_id id)
+{
+	size_t i;
+
+	for (i = 0; i < b->count; i++)
+		if (b->votes[i].id == id)
+			return true;
+	return false;
+}
+
+bool
+ballot_is_disputed(const struct ballot *b)
+{
+	size_t i;
+
+	for (i = 0; i < b->count; i++)
+		if (!b->votes[i].granted)
+			return true;
+	return false;
+}
+
+void
+ballot_add(struct ballot *b, const struct configuration *c,
+	   struct quorum_vote vote)
+{
+	if (!configuration_is_voter(c, vote.id) || ballot_has(b, vote.id))
+		return;
+	assert(b->count < LIMIT_MEMBERS);
+	b->votes[b->count++] = vote;
+}
+
+enum quorum_verdict
+ballot_verdict(const struct ballot *b, const struct configuration *c)
+{
+	assert(b->count <= LIMIT_MEMBERS);
+	return quorum_verdict(c, b->votes, b->count);
 }

@@ -1,4 +1,4 @@
-/* quorum.h - compute what a majority has reached, and whether it has decided.
+/* quorum.h - what a majority has reached, and the votes of a campaign.
  *
  * In a joint configuration a majority of both sets is needed (thesis, 4.3). A
  * voter without a value counts as 0, and one without a vote as silent. */
@@ -7,6 +7,8 @@
 #define CORE_QUORUM_H
 
 #include "core/types.h"
+
+/* ---- majorities ---- */
 
 /* A number that one member has reached: an index, a round or a time. */
 struct quorum_value {
@@ -33,5 +35,33 @@ enum quorum_verdict {
 enum quorum_verdict quorum_verdict(const struct configuration *c,
 				   const struct quorum_vote *votes,
 				   size_t count);
+
+/* ---- votes ---- */
+
+/* A vote cannot be changed in its term (thesis, 3.4). So the caller must write
+ * it to the disk before the answer is sent. */
+
+/* Whether a server whose log ends at `own` may vote for a candidate whose log
+ * ends at `theirs`: the candidate's log must be at least as new (thesis,
+ * 3.6.1). */
+bool vote_may_grant(struct log_end own, struct log_end theirs);
+
+/* The answers in one campaign. A zeroed structure is valid and empty. */
+struct ballot {
+	struct quorum_vote votes[LIMIT_MEMBERS];
+	size_t count;
+};
+
+/* Add the answer of a member. Only the first answer of each voter of `c`
+ * counts; others are ignored. */
+void ballot_add(struct ballot *b, const struct configuration *c,
+		struct quorum_vote vote);
+
+/* Whether member `id` has answered; whether any voter has refused. */
+bool ballot_has(const struct ballot *b, rk_id id);
+bool ballot_is_disputed(const struct ballot *b);
+
+enum quorum_verdict ballot_verdict(const struct ballot *b,
+				   const struct configuration *c);
 
 #endif /* CORE_QUORUM_H */

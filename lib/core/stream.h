@@ -17,7 +17,31 @@
 #include "base/prng.h"
 #include "core/core.h"
 #include "core/ledger.h"
-#include "core/window.h"
+#include "core/types.h"
+
+/* ---- the requests that are not answered yet, oldest first ---- */
+
+/* The most requests, whatever the settings allow. More would only wait in the
+ * kernel. */
+#define WINDOW_MAX 64
+
+struct window_request {
+	uint64_t number;
+	rk_index prev;
+	rk_index last; /* Last entry; if equal to `prev`, there are none. */
+	bool is_sure;  /* `prev` was proven when it was sent. */
+	uint64_t bytes;
+	uint64_t deadline_ms;
+};
+
+/* A zeroed structure is valid and empty. */
+struct window {
+	struct window_request requests[WINDOW_MAX];
+	size_t count;
+	uint64_t bytes;
+};
+
+/* ---- the stream ---- */
 
 enum stream_event_type {
 	/* From the leader. */

@@ -11,7 +11,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "core/vote.h"
+#include "core/quorum.h"
 #include "members/members.h"
 #include "node/put_back.h"
 #include "node/reply.h"

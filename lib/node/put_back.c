@@ -4,7 +4,7 @@
 #include <stdio.h>
 
 #include "base/error.h"
-#include "core/vote.h"
+#include "core/quorum.h"
 #include "node/put_back.h"
 #include "store/twin.h"
 

@@ -5,7 +5,7 @@
 
 #include "check.h"
 #include "core/configuration.h"
-#include "core/vote.h"
+#include "core/quorum.h"
 
 /* No member needs as much for what a simulated cluster holds. */
 #define MEMORY_MOST (UINT64_C(64) << 20)

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/prng.h"
-#include "core/agreement.h"
 #include "core/ledger.h"
 
 #define PLAIN_MAX 4096

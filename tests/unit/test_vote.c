@@ -2,7 +2,7 @@
 
 #include "unit.h"
 
-#include "core/vote.h"
+#include "core/quorum.h"
 
 static void
 fault_s8_grant_compares_the_term_before_the_index(void **state)
