@@ -9,6 +9,8 @@
 
 #include "base/mem.h"
 
+/* ---- the buffer, numbers and lists ---- */
+
 void
 bytes_close(struct bytes *b)
 {
@@ -182,7 +184,7 @@ bytes_list_part(const char *list, struct slice *part)
 void
 bytes_append_hex(struct bytes *b, const void *data, size_t len)
 {
-	static const char digit[] = "0123456789abcdef";
+	static const char hex[] = "0123456789abcdef";
 	const uint8_t *from = data;
 	uint8_t *to;
 	size_t i;
@@ -190,8 +192,235 @@ bytes_append_hex(struct bytes *b, const void *data, size_t len)
 	assert(len <= SIZE_MAX / 2);
 	to = bytes_reserve(b, 2 * len);
 	for (i = 0; i < len; i++) {
-		to[2 * i] = (uint8_t)digit[from[i] >> 4];
-		to[2 * i + 1] = (uint8_t)digit[from[i] & 15];
+		to[2 * i] = (uint8_t)hex[from[i] >> 4];
+		to[2 * i + 1] = (uint8_t)hex[from[i] & 15];
 	}
 	b->len += 2 * len;
+}
+
+/* ---- base64 (RFC 4648, section 4), in its one canonical form ---- */
+
+static const char digit[65] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+			      "abcdefghijklmnopqrstuvwxyz0123456789+/";
+
+#define NO 0xff /* Not a digit; the only value with the two high bits. */
+
+/* The value of each byte as a digit. */
+static const uint8_t value[256] = {
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, 62, NO, NO, NO, 63, 52, 53, 54, 55, 56, 57,
+	58, 59, 60, 61, NO, NO, NO, NO, NO, NO, NO, 0,  1,  2,  3,  4,  5,  6,
+	7,  8,  9,  10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24,
+	25, NO, NO, NO, NO, NO, NO, 26, 27, 28, 29, 30, 31, 32, 33, 34, 35, 36,
+	37, 38, 39, 40, 41, 42, 43, 44, 45, 46, 47, 48, 49, 50, 51, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO, NO,
+	NO, NO, NO, NO,
+};
+
+void
+bytes_append_base64(struct bytes *b, const void *data, size_t len)
+{
+	const uint8_t *p = data;
+	uint32_t group;
+	uint8_t *to;
+	size_t rest;
+
+	assert(len / 3 < SIZE_MAX / 4 - 1);
+	to = bytes_reserve(b, (len + 2) / 3 * 4);
+	b->len += (len + 2) / 3 * 4;
+	for (rest = len; rest >= 3; rest -= 3, p += 3) {
+		group = (uint32_t)p[0] << 16 | (uint32_t)p[1] << 8 | p[2];
+		*to++ = (uint8_t)digit[group >> 18];
+		*to++ = (uint8_t)digit[group >> 12 & 63];
+		*to++ = (uint8_t)digit[group >> 6 & 63];
+		*to++ = (uint8_t)digit[group & 63];
+	}
+	if (rest == 0)
+		return;
+	group = (uint32_t)p[0] << 16 | (rest == 2 ? (uint32_t)p[1] << 8 : 0);
+	to[0] = (uint8_t)digit[group >> 18];
+	to[1] = (uint8_t)digit[group >> 12 & 63];
+	to[2] = rest == 2 ? (uint8_t)digit[group >> 6 & 63] : '=';
+	to[3] = '=';
+}
+
+/* The last four digits, which may be padded; the number of bytes written, or 0
+ * if they are not canonical: bits that pad are zero. */
+static size_t
+decode_last(const uint8_t *p, uint8_t to[3])
+{
+	uint8_t a = value[p[0]];
+	uint8_t b = value[p[1]];
+	uint8_t c = p[2] == '=' ? 0 : value[p[2]];
+	uint8_t d = p[3] == '=' ? 0 : value[p[3]];
+
+	if (((a | b | c | d) & 0xc0) != 0 || (p[2] == '=' && p[3] != '='))
+		return 0;
+	to[0] = (uint8_t)(a << 2 | b >> 4);
+	to[1] = (uint8_t)(b << 4 | c >> 2);
+	to[2] = (uint8_t)(c << 6 | d);
+	if (p[2] == '=')
+		return to[1] == 0 ? 1 : 0;
+	if (p[3] == '=')
+		return to[2] == 0 ? 2 : 0;
+	return 3;
+}
+
+bool
+bytes_decode_base64(struct bytes *b, const char *text, size_t len)
+{
+	const uint8_t *p = (const uint8_t *)text;
+	uint32_t bad = 0;
+	uint32_t group;
+	uint8_t *to;
+	size_t last;
+
+	if (len % 4 != 0)
+		return false;
+	to = bytes_reserve(b, len / 4 * 3);
+	if (len == 0)
+		return true;
+	for (; len > 4; len -= 4, p += 4, to += 3) {
+		bad |= value[p[0]] | value[p[1]] | value[p[2]] | value[p[3]];
+		group = (uint32_t)value[p[0]] << 18 |
+			(uint32_t)value[p[1]] << 12 |
+			(uint32_t)value[p[2]] << 6 | value[p[3]];
+		to[0] = (uint8_t)(group >> 16);
+		to[1] = (uint8_t)(group >> 8);
+		to[2] = (uint8_t)group;
+	}
+	last = decode_last(p, to);
+	if ((bad & 0xc0) != 0 || last == 0)
+		return false;
+	b->len = (size_t)(to - b->data) + last;
+	return true;
+}
+
+/* ---- checking UTF-8 (Unicode 15, table 3-7) ---- */
+
+/* The allowed second bytes depend on the first byte. This excludes overlong
+ * forms, surrogates and codes above U+10FFFF. */
+struct sequence {
+	uint8_t len;  /* 0: no character begins with this byte. */
+	uint8_t low;  /* Lowest allowed second byte. */
+	uint8_t high; /* Highest allowed second byte. */
+};
+
+static struct sequence
+sequence_of(uint8_t first)
+{
+	if (first < 0x80)
+		return (struct sequence){1, 0, 0};
+	if (first < 0xc2)
+		return (struct sequence){0, 0, 0};
+	if (first < 0xe0)
+		return (struct sequence){2, 0x80, 0xbf};
+	if (first < 0xf0)
+		return (struct sequence){3, first == 0xe0 ? 0xa0 : 0x80,
+					 first == 0xed ? 0x9f : 0xbf};
+	if (first < 0xf5)
+		return (struct sequence){4, first == 0xf0 ? 0x90 : 0x80,
+					 first == 0xf4 ? 0x8f : 0xbf};
+	return (struct sequence){0, 0, 0};
+}
+
+size_t
+bytes_utf8_length(const uint8_t *p, size_t len)
+{
+	struct sequence s;
+	size_t i;
+
+	if (len == 0)
+		return 0;
+	s = sequence_of(p[0]);
+	if (s.len <= 1)
+		return s.len;
+	if (s.len > len || p[1] < s.low || p[1] > s.high)
+		return 0;
+	for (i = 2; i < s.len; i++) {
+		if ((p[i] & 0xc0) != 0x80)
+			return 0;
+	}
+	return s.len;
+}
+
+bool
+bytes_is_utf8(const void *data, size_t len)
+{
+	const uint8_t *p = data;
+	uint64_t word;
+	size_t step;
+
+	while (len > 0) {
+		if (len >= sizeof word) {
+			memcpy(&word, p, sizeof word);
+			if ((word & UINT64_C(0x8080808080808080)) == 0) {
+				p += sizeof word;
+				len -= sizeof word;
+				continue;
+			}
+		}
+		step = bytes_utf8_length(p, len);
+		if (step == 0)
+			return false;
+		p += step;
+		len -= step;
+	}
+	return true;
+}
+
+/* ---- UTF-16, in which Windows programs save text ---- */
+
+static uint32_t
+unit_at(const uint8_t *p, bool big_endian)
+{
+	return big_endian ? (uint32_t)p[0] << 8 | p[1]
+			  : (uint32_t)p[1] << 8 | p[0];
+}
+
+static void
+append_code(struct bytes *b, uint32_t code)
+{
+	uint8_t *p = bytes_reserve(b, 4);
+	size_t len = code < 0x80      ? 1
+		     : code < 0x800   ? 2
+		     : code < 0x10000 ? 3
+				      : 4;
+	static const uint8_t first[] = {0, 0, 0xc0, 0xe0, 0xf0};
+	size_t i;
+
+	for (i = len - 1; i > 0; i--, code >>= 6)
+		p[i] = (uint8_t)(0x80 | (code & 0x3f));
+	p[0] = (uint8_t)(first[len] | code);
+	b->len += len;
+}
+
+bool
+bytes_append_utf16(struct bytes *b, const uint8_t *p, size_t len,
+		   bool big_endian)
+{
+	uint32_t code, low;
+	size_t i;
+
+	if (len % 2 != 0)
+		return false;
+	for (i = 0; i < len; i += 2) {
+		code = unit_at(p + i, big_endian);
+		if (code >= 0xd800 && code < 0xe000) {
+			i += 2;
+			low = i < len ? unit_at(p + i, big_endian) : 0;
+			if (code >= 0xdc00 || low < 0xdc00 || low >= 0xe000)
+				return false;
+			code = 0x10000 + ((code - 0xd800) << 10) + low - 0xdc00;
+		}
+		append_code(b, code);
+	}
+	return true;
 }

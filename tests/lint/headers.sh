@@ -9,7 +9,6 @@ is_declared() {
 	until [ -e "$1/$stem.h" ]; do
 		case $stem in
 		*_*) stem=${stem%_*} ;;
-		base64 | utf8 | utf16) stem=bytes ;;
 		inspect) stem=log ;;
 		payload) stem=outbound ;;
 		*) grep -q '^rk_' "$1/$2.c" && return || return 1 ;;
