@@ -9,6 +9,14 @@
 #include "base/json.h"
 #include "raftkit.h"
 
+/* Enough for the verdict, and for what is wrong with one member. */
+#define VIEW_SENTENCE_BYTES 2048
+#define VIEW_TROUBLE_BYTES  600
+
+/* The beginning of the page, up to the first element that differs: page.html.
+ * Ended by a NUL. */
+extern const char view_head[] __attribute__((visibility("hidden")));
+
 struct view {
 	const struct rk_cluster_status *status;
 	/* The member that shows it: its own status. */

@@ -7,7 +7,6 @@
 
 #include "base/line.h"
 #include "page/view.h"
-#include "page/view_parts.h"
 
 #define NOW_MS UINT64_C(1795608000000)
 
