@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "feed/feed_parts.h"
 #include "machine/replies.h"
+#include "node/key_table.h"
 
 /* Bytes to read from the history for one job. A machine that is so many entries
  * behind gets several jobs, and never waits for the next one. Each is twice as
@@ -21,7 +22,8 @@
 
 /* ---- the beginning ---- */
 
-void
+/* The machine begins anew, after `pause_ms`. */
+static void
 feed_stop(struct node *n, uint64_t pause_ms)
 {
 	struct feed *f = n->feed;
@@ -33,7 +35,8 @@ feed_stop(struct node *n, uint64_t pause_ms)
 	kept_begin(f->kept, 0, 0);
 }
 
-void
+/* It goes on with this state. */
+static void
 feed_run_from(struct node *n, const struct state_head *from)
 {
 	struct feed *f = n->feed;
@@ -240,6 +243,248 @@ give(struct node *n)
 	f->bytes += j->lines.len;
 	f->given = j->to - 1;
 	feed_job_submit(j, is_far_behind(n));
+}
+
+/* ---- saving the state ---- */
+
+/* The machine's state is saved from time to time, so that a start is short, and
+ * old entries can be forgotten. */
+
+/* After a failure. */
+#define RETRY_MS 10000
+
+/* A new state is written when so many times its size has come since the last
+ * one. So writing states costs no more than writing the log. */
+#define WORTH 2
+
+/* The state is wrong: drop its file. */
+static void
+save_forget(struct node *n)
+{
+	struct rk_error err;
+
+	if (state_file_remove(n->dir, &err))
+		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
+	n->feed->saved = (struct state_head){0};
+}
+
+static void
+done_save(struct job *job)
+{
+	struct feed_job *j = (struct feed_job *)job;
+	struct feed *f = j->node->feed;
+
+	f->is_saving = false;
+	if (f->drops_save && !j->rc) {
+		save_forget(j->node);
+	} else if (j->rc) {
+		trace_line(j->node->trace, TRACE_WARNING,
+			   "the machine's state is not saved: %s", j->err.text);
+		f->save_ms = j->node->now_ms + RETRY_MS;
+	} else if (!j->is_void) {
+		f->saved = j->head;
+		f->must_save = false;
+		if (f->apart)
+			save_forget(j->node);
+	}
+	f->drops_save = false;
+	feed_job_free(j);
+}
+
+static bool
+is_due(const struct node *n)
+{
+	const struct feed *f = n->feed;
+	uint64_t every = n->settings.core.snapshot_logs_since_last;
+	rk_index to_forget = n->self.to_forget;
+
+	if (f->must_save ||
+	    (f->saved.index < to_forget && to_forget <= f->given) ||
+	    f->saved.index + 1 < history_first(machine_history(n->machine)))
+		return true;
+	return every && f->given - f->saved.index >= every &&
+	       f->bytes >= WORTH * f->saved.bytes;
+}
+
+static void
+save_tick(struct node *n)
+{
+	struct feed *f = n->feed;
+	struct feed_job *j;
+
+	if (!f->machine->save || f->is_saving || f->apart ||
+	    f->looks_for_skips || f->stage != FEED_RUNNING ||
+	    n->now_ms < f->save_ms || f->given <= f->saved.index || !is_due(n))
+		return;
+	f->is_saving = true;
+	f->bytes = 0;
+	j = feed_job_new(n, FEED_SAVE, done_save);
+	j->to = f->given + 1;
+	j->head.skips = f->knows_skips;
+	feed_job_submit(j, false);
+}
+
+void
+save_doubt(struct node *n)
+{
+	struct rk_error err;
+
+	if (n->feed->saved.index && state_file_doubt(n->dir, &err))
+		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
+	n->feed->saved = (struct state_head){0};
+}
+
+rk_index
+feed_first_needed(const struct node *n)
+{
+	rk_index saved = states_saved(n);
+
+	/* A machine that lacks entries has to begin again, and the leader's
+	 * answers clients. */
+	if (n->feed && n->feed->done < saved)
+		return n->feed->done + 1;
+	return saved + 1;
+}
+
+enum rk_code
+feed_may_forget(struct node *n, rk_index first, bool *may_come,
+		struct rk_error *err)
+{
+	*may_come = false;
+	if (feed_first_needed(n) >= first)
+		return RK_OK;
+	if (n->feed && !n->feed->machine->save) {
+		error_set(err, RK_REJECTED,
+			  "the machine needs all entries at its next start");
+		return error_hint(err, "let it save its state: --save and "
+				       "--load, see raft-node(1)");
+	}
+	if (states_need(n, first - 1, may_come, err))
+		return err->code;
+	*may_come = true;
+	return error_set(err, RK_REJECTED,
+			 "the leader's machine has done the entries up to "
+			 "%" PRIu64 " only",
+			 n->feed->done);
+}
+
+/* ---- entries that all machines skip, as they would fail at them ---- */
+
+/* The key `@machine/skip/INDEX` says so. The machine of a member that learns it
+ * late, or that has done the entry, begins anew without that. */
+
+#define PREFIX "@machine/skip/"
+
+/* Another member's state may have the entry, too, until that learns it. */
+#define LATE_MS 100
+
+bool
+skips_parse_key(struct slice key, rk_index *index)
+{
+	size_t len = strlen(PREFIX);
+
+	return key.len > len && memcmp(key.data, PREFIX, len) == 0 &&
+	       bytes_parse_u64((const char *)key.data + len, key.len - len,
+			       LIMIT_NUMBER, index);
+}
+
+bool
+skips_contain(const struct skips *s, rk_index index)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->items[i] == index)
+			return true;
+	}
+	return false;
+}
+
+/* A machine that has stopped reads no more entries, so it looks for the key. */
+static bool
+is_helped(const struct feed *f, const struct keys *keys)
+{
+	struct key_entry ignored;
+	char key[40];
+	int len = snprintf(key, sizeof key, PREFIX "%" PRIu64, f->failed);
+
+	return f->stage == FEED_HALTED &&
+	       keys_find(keys, (struct slice){(uint8_t *)key, (size_t)len},
+			 &ignored);
+}
+
+/* Whether the machine has done an entry that is to be skipped, as the entry
+ * `since` says. */
+static bool
+has_done(const struct feed *f, rk_index index, rk_index since, bool is_new)
+{
+	if (index <= f->loaded)
+		return since > f->knows_skips;
+	return is_new && index <= f->given;
+}
+
+static void
+add(struct node *n, rk_index index)
+{
+	struct skips *s = &n->feed->skips;
+
+	s->items = mem_grow(s->items, &s->cap, s->count + 1, sizeof *s->items);
+	s->items[s->count++] = index;
+	trace_line(n->trace, TRACE_INFO, "the machine skips entry %" PRIu64,
+		   index);
+}
+
+/* Learn of all keys. Returns whether the machine has to begin anew. */
+static bool
+look(struct node *n, const struct keys *keys)
+{
+	struct feed *f = n->feed;
+	rk_index index, newest = f->knows_skips;
+	struct key_entry entry;
+	struct slice key;
+	bool is_late = false, is_new;
+	size_t i;
+
+	for (i = 0; i < keys_rows(keys); i++) {
+		if (!keys_row(keys, i, &key, &entry) ||
+		    !skips_parse_key(key, &index))
+			continue;
+		is_new = !skips_contain(&f->skips, index);
+		if (is_new)
+			add(n, index);
+		if (f->stage == FEED_HALTED
+			    ? index == f->failed
+			    : has_done(f, index, entry.index, is_new))
+			is_late = true;
+		if (f->saved.index >= index && entry.index > f->saved.skips)
+			save_forget(n);
+		newest = entry.index > newest ? entry.index : newest;
+	}
+	f->knows_skips = newest;
+	return is_late;
+}
+
+static void
+skips_tick(struct node *n)
+{
+	struct feed *f = n->feed;
+	struct keys *keys = key_table(n);
+	rk_index applied = machine_applied(n->machine);
+
+	/* The machine may have begun with the state of a member that is ahead:
+	 * it reads no keys up to there. */
+	if (!keys || (f->stage == FEED_RUNNING
+			      ? !f->looks_for_skips || applied < f->loaded ||
+					applied < f->knows_skips
+			      : !is_helped(f, keys)))
+		return;
+	f->looks_for_skips = false;
+	if (!look(n, keys))
+		return;
+	f->drops_save = f->is_saving;
+	f->failed = 0;
+	f->trouble[0] = '\0';
+	feed_stop(n, LATE_MS);
 }
 
 /* ---- life ---- */

@@ -59,4 +59,17 @@ RK_CHECKED enum rk_code feed_may_forget(struct node *n, rk_index first,
 /* All entries before this one can be. */
 rk_index feed_first_needed(const struct node *n);
 
+/* GET /v1/peer/answers?at=INDEX: the sum of the machine's answers.
+ *
+ *   {"done":INDEX,"at":INDEX,"sum":"HEX"}
+ *
+ * The sum is that after the entry `at`, which is the last one done if that is
+ * before the one that was asked for. Without `sum`, it is not known any
+ * more. */
+void compare_handle(struct node *n, struct inbound_request *r);
+
+/* GET /v1/peer/state: the saved state of this member's machine, for a member
+ * that has none. */
+void restore_handle(struct node *n, struct inbound_request *r);
+
 #endif /* FEED_FEED_H */

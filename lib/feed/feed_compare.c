@@ -12,7 +12,6 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "feed/feed_compare.h"
 #include "feed/feed_parts.h"
 #include "node/reply.h"
 

@@ -72,14 +72,14 @@ struct feed {
 	struct kept *kept; /* Its answers. */
 	rk_index failed;   /* The entry at which it failed last; or 0. */
 	char trouble[320]; /* Why it does not go on; or "". */
-	/* feed_skips.c */
+	/* Entries to skip. */
 	struct skips skips;
 	bool looks_for_skips; /* Until then the machine gets no entries. */
 	rk_index loaded;      /* It began behind this entry, ... */
 	/* ...and skips what entries up to here say. */
 	rk_index knows_skips;
 	bool drops_save; /* What is being saved has an entry to skip. */
-	/* feed_save.c: the newest state in DIR/state; index 0: none. */
+	/* The newest state in DIR/state; index 0: none. */
 	struct state_head saved;
 	bool is_saving;
 	bool must_save;
@@ -105,12 +105,15 @@ struct feed {
 
 /* ---- feed.c ---- */
 
-/* The machine begins anew, after `pause_ms`. */
-void feed_stop(struct node *n, uint64_t pause_ms);
-/* It goes on with this state. */
-void feed_run_from(struct node *n, const struct state_head *from);
 /* Another member has sent a state, or not. */
 void feed_restored(struct node *n, bool has_state);
+
+/* Whether the key says that an entry is to be skipped, and which. */
+bool skips_parse_key(struct slice key, rk_index *index);
+bool skips_contain(const struct skips *s, rk_index index);
+
+/* The saved state may be wrong: use it only if no member has another one. */
+void save_doubt(struct node *n);
 
 /* ---- feed_job.c: what runs on the machine's thread ---- */
 
@@ -159,21 +162,6 @@ void feed_jobs_close(struct feed *f);
 /* `reads_ahead`: another thread reads the lines, while the machine has other
  * work. */
 void feed_job_submit(struct feed_job *j, bool reads_ahead);
-
-/* ---- feed_skips.c ---- */
-
-/* Whether the key says that an entry is to be skipped, and which. */
-bool skips_parse_key(struct slice key, rk_index *index);
-bool skips_contain(const struct skips *s, rk_index index);
-void skips_tick(struct node *n);
-
-/* ---- feed_save.c ---- */
-
-void save_tick(struct node *n);
-/* The state is wrong: drop its file. */
-void save_forget(struct node *n);
-/* It may be wrong: use it only if no member has another one. */
-void save_doubt(struct node *n);
 
 /* ---- feed_restore.c ---- */
 

@@ -4,8 +4,6 @@
  * one whose answers were wrong. A member that has done entries, but not saved
  * its state yet, does that when it is asked. */
 
-#include "feed/feed_restore.h"
-
 #include "base/error.h"
 #include "base/mem.h"
 #include "feed/feed_parts.h"
