@@ -259,3 +259,52 @@ json_write_steal(struct bytes *out, json_t *root)
 	assert(rc == 0);
 	json_decref(root);
 }
+
+static void
+put_name(struct bytes *out, const char *name)
+{
+	size_t len = name != NULL ? strlen(name) : 0;
+	uint8_t *to;
+
+	assert(out->len > 0);
+	to = bytes_reserve(out, len + sizeof ",\"\":");
+	if (to[-1] != '{' && to[-1] != '[')
+		*to++ = ',';
+	if (name != NULL) {
+		*to++ = '"';
+		to = mempcpy(to, name, len);
+		*to++ = '"';
+		*to++ = ':';
+	}
+	out->len = (size_t)(to - out->data);
+}
+
+void
+json_put_u64(struct bytes *out, const char *name, uint64_t n)
+{
+	put_name(out, name);
+	bytes_append_u64(out, n);
+}
+
+void
+json_put_bool(struct bytes *out, const char *name, bool value)
+{
+	put_name(out, name);
+	bytes_append_text(out, value ? "true" : "false");
+}
+
+void
+json_put_word(struct bytes *out, const char *name, const char *word)
+{
+	put_name(out, name);
+	bytes_append_char(out, '"');
+	bytes_append_text(out, word);
+	bytes_append_char(out, '"');
+}
+
+void
+json_put_open(struct bytes *out, const char *name, char bracket)
+{
+	put_name(out, name);
+	bytes_append_char(out, bracket);
+}

@@ -49,4 +49,14 @@ RK_CHECKED enum rk_code json_get_object(const json_t *object, const char *name,
  * were added; then release it. */
 void json_write_steal(struct bytes *out, json_t *root);
 
+/* Write JSON without jansson, which is much faster. Each function appends a
+ * field to the object that is open at the end of `out`, or, if `name` is NULL,
+ * an item to the array. It writes the comma before it if one is needed. Names
+ * and words must not need escaping. */
+void json_put_u64(struct bytes *out, const char *name, uint64_t n);
+void json_put_bool(struct bytes *out, const char *name, bool value);
+void json_put_word(struct bytes *out, const char *name, const char *word);
+/* `bracket` is `{` or `[`. The caller appends the closing one. */
+void json_put_open(struct bytes *out, const char *name, char bracket);
+
 #endif /* BASE_JSON_H */

@@ -2,8 +2,10 @@
 
 #include <assert.h>
 
+#include "base/json.h"
 #include "base/mem.h"
 #include "node/event_text.h"
+#include "wire/codec_peer.h"
 
 static const char *const event_name[] = {
 	[EVENT_TIME] = "time",
@@ -51,86 +53,17 @@ event_text_message_name(enum message_type type)
 	return message_name[type];
 }
 
-/* ---- pieces: each ends with a comma, which close_with() takes back ---- */
-
-static void
-name(struct bytes *out, const char *text)
-{
-	bytes_append_char(out, '"');
-	bytes_append_text(out, text);
-	bytes_append_text(out, "\":");
-}
-
-static void
-open_object(struct bytes *out, const char *text)
-{
-	name(out, text);
-	bytes_append_char(out, '{');
-}
-
-/* Append `}` or `]`, in place of the last comma. */
-static void
-close_with(struct bytes *out, char end)
-{
-	if (out->data[out->len - 1] == ',')
-		out->len--;
-	bytes_append_char(out, end);
-	bytes_append_char(out, ',');
-}
-
-static void
-close_line(struct bytes *out)
-{
-	close_with(out, '}');
-	out->data[out->len - 1] = '\n';
-}
-
-static void
-item(struct bytes *out, uint64_t n)
-{
-	bytes_append_u64(out, n);
-	bytes_append_char(out, ',');
-}
-
-static void
-number(struct bytes *out, const char *field, uint64_t n)
-{
-	name(out, field);
-	item(out, n);
-}
-
-static void
-flag(struct bytes *out, const char *field, bool is_set)
-{
-	name(out, field);
-	bytes_append_text(out, is_set ? "true," : "false,");
-}
-
-static void
-word(struct bytes *out, const char *field, const char *text)
-{
-	name(out, field);
-	bytes_append_char(out, '"');
-	bytes_append_text(out, text);
-	bytes_append_text(out, "\",");
-}
-
-static void
-open_list(struct bytes *out, const char *field)
-{
-	name(out, field);
-	bytes_append_char(out, '[');
-}
+/* ---- pieces ---- */
 
 static void
 ids(struct bytes *out, const char *field, const struct id_set *set)
 {
 	size_t i;
 
-	open_list(out, field);
+	json_put_open(out, field, '[');
 	for (i = 0; i < set->count; i++)
-		item(out, set->ids[i]);
-	close_with(out, ']');
+		json_put_u64(out, NULL, set->ids[i]);
+	bytes_append_char(out, ']');
 }
 
 static void
@@ -138,10 +71,10 @@ sizes(struct bytes *out, const uint32_t *all, uint64_t count)
 {
 	uint64_t i;
 
-	open_list(out, "sizes");
+	json_put_open(out, "sizes", '[');
 	for (i = 0; i < count; i++)
-		item(out, all[i]);
-	close_with(out, ']');
+		json_put_u64(out, NULL, all[i]);
+	bytes_append_char(out, ']');
 }
 
 static void
@@ -151,18 +84,26 @@ terms(struct bytes *out, const char *field, const struct term_run *runs,
 	uint64_t left;
 	size_t i;
 
-	open_list(out, field);
+	json_put_open(out, field, '[');
 	for (i = 0; i < count; i++)
 		for (left = runs[i].count; left > 0; left--)
-			item(out, runs[i].term);
-	close_with(out, ']');
+			json_put_u64(out, NULL, runs[i].term);
+	bytes_append_char(out, ']');
 }
 
 static void
 end(struct bytes *out, struct log_end at)
 {
-	number(out, "index", at.index);
-	number(out, "term", at.term);
+	json_put_u64(out, "index", at.index);
+	json_put_u64(out, "term", at.term);
+}
+
+static void
+end_object(struct bytes *out, const char *field, struct log_end at)
+{
+	json_put_open(out, field, '{');
+	end(out, at);
+	bytes_append_char(out, '}');
 }
 
 static void
@@ -179,128 +120,62 @@ configurations(struct bytes *out, const struct configuration_at *all,
 {
 	size_t i;
 
-	open_list(out, "configurations");
+	json_put_open(out, "configurations", '[');
 	for (i = 0; i < count; i++) {
-		bytes_append_char(out, '{');
-		number(out, "index", all[i].index);
+		json_put_open(out, NULL, '{');
+		json_put_u64(out, "index", all[i].index);
 		sets(out, &all[i].configuration);
-		close_with(out, '}');
+		bytes_append_char(out, '}');
 	}
-	close_with(out, ']');
+	bytes_append_char(out, ']');
 }
 
 static void
 meta(struct bytes *out, const struct snapshot_meta *m)
 {
-	open_object(out, "snapshot");
+	json_put_open(out, "snapshot", '{');
 	end(out, m->last);
-	open_object(out, "configuration");
-	number(out, "index", m->configuration.index);
+	json_put_open(out, "configuration", '{');
+	json_put_u64(out, "index", m->configuration.index);
 	sets(out, &m->configuration.configuration);
-	close_with(out, '}');
-	close_with(out, '}');
+	bytes_append_char(out, '}');
+	bytes_append_char(out, '}');
 }
 
 /* ---- messages ---- */
 
 static void
-append(struct bytes *out, const struct message_append *m)
-{
-	number(out, "prev_index", m->prev.index);
-	number(out, "prev_term", m->prev.term);
-	number(out, "commit", m->commit);
-	terms(out, "terms", m->runs, m->run_count);
-	sizes(out, m->sizes, m->count);
-	if (m->configuration_count)
-		configurations(out, m->configurations, m->configuration_count);
-}
-
-static void
-append_reply(struct bytes *out, const struct message_append_reply *m)
-{
-	flag(out, "success", m->success);
-	number(out, "match", m->match);
-	number(out, "conflict_index", m->conflict.index);
-	number(out, "conflict_term", m->conflict.term);
-	number(out, "last_index", m->last);
-	if (m->is_watched)
-		flag(out, "watched", true);
-}
-
-static void
 chunk(struct bytes *out, const struct message_snapshot *m)
 {
 	meta(out, &m->meta);
-	number(out, "transfer", m->transfer);
-	number(out, "offset", m->offset);
-	number(out, "chunk_bytes", m->chunk_bytes);
-	number(out, "total_bytes", m->total_bytes);
-	number(out, "total_crc32c", m->total_crc32c);
-	flag(out, "done", m->done);
-}
-
-static void
-snapshot_reply(struct bytes *out, const struct message_snapshot_reply *m)
-{
-	flag(out, "installed", m->installed);
-	number(out, "match_index", m->match.index);
-	number(out, "match_term", m->match.term);
-	number(out, "transfer", m->transfer);
-	number(out, "offset", m->offset);
-}
-
-static void
-content(struct bytes *out, const struct message *m)
-{
-	switch (m->type) {
-	case MESSAGE_VOTE:
-		flag(out, "pre", m->as.vote.pre);
-		flag(out, "transfer", m->as.vote.transfer);
-		number(out, "last_index", m->as.vote.last.index);
-		number(out, "last_term", m->as.vote.last.term);
-		break;
-	case MESSAGE_VOTE_REPLY:
-		flag(out, "pre", m->as.vote_reply.pre);
-		flag(out, "granted", m->as.vote_reply.granted);
-		break;
-	case MESSAGE_APPEND:
-		append(out, &m->as.append);
-		break;
-	case MESSAGE_APPEND_REPLY:
-		append_reply(out, &m->as.append_reply);
-		break;
-	case MESSAGE_HEARTBEAT:
-		number(out, "commit", m->as.heartbeat.commit);
-		number(out, "round", m->as.heartbeat.round);
-		break;
-	case MESSAGE_HEARTBEAT_REPLY:
-		number(out, "round", m->as.heartbeat_reply.round);
-		number(out, "last_index", m->as.heartbeat_reply.last);
-		break;
-	case MESSAGE_SNAPSHOT:
-		chunk(out, &m->as.snapshot);
-		break;
-	case MESSAGE_SNAPSHOT_REPLY:
-		snapshot_reply(out, &m->as.snapshot_reply);
-		break;
-	case MESSAGE_TIMEOUT_NOW:
-	case MESSAGE_TIMEOUT_NOW_REPLY:
-		break;
-	}
+	json_put_u64(out, "transfer", m->transfer);
+	json_put_u64(out, "offset", m->offset);
+	json_put_u64(out, "chunk_bytes", m->chunk_bytes);
+	json_put_u64(out, "total_bytes", m->total_bytes);
+	json_put_u64(out, "total_crc32c", m->total_crc32c);
+	json_put_bool(out, "done", m->done);
 }
 
 static void
 message(struct bytes *out, const struct message *m)
 {
-	open_object(out, "message");
-	word(out, "type", message_name[m->type]);
-	number(out, "from", m->from);
-	number(out, "to", m->to);
-	number(out, "term", m->term);
-	number(out, "stream", m->stream);
-	number(out, "request", m->request);
-	content(out, m);
-	close_with(out, '}');
+	const struct message_append *a = &m->as.append;
+
+	json_put_open(out, "message", '{');
+	json_put_word(out, "type", message_name[m->type]);
+	json_put_u64(out, "from", m->from);
+	json_put_u64(out, "to", m->to);
+	peer_record_fields(out, m);
+	if (m->type == MESSAGE_APPEND) {
+		terms(out, "terms", a->runs, a->run_count);
+		sizes(out, a->sizes, a->count);
+		if (a->configuration_count)
+			configurations(out, a->configurations,
+				       a->configuration_count);
+	} else if (m->type == MESSAGE_SNAPSHOT) {
+		chunk(out, &m->as.snapshot);
+	}
+	bytes_append_char(out, '}');
 }
 
 /* ---- events ---- */
@@ -308,39 +183,38 @@ message(struct bytes *out, const struct message *m)
 static void
 propose(struct bytes *out, const struct event_propose *ev)
 {
-	number(out, "token", ev->token);
+	json_put_u64(out, "token", ev->token);
 	sizes(out, ev->sizes, ev->count);
 }
 
 static void
 configure(struct bytes *out, const struct event_configure *ev)
 {
-	number(out, "token", ev->token);
+	json_put_u64(out, "token", ev->token);
 	ids(out, "voters", &ev->voters);
 	ids(out, "learners", &ev->learners);
 	if (ev->always)
-		flag(out, "always", true);
+		json_put_bool(out, "always", true);
 }
 
 static void
 snapshot_sent(struct bytes *out, const struct event_snapshot_sent *ev)
 {
-	number(out, "peer", ev->peer);
-	number(out, "stream", ev->stream);
-	number(out, "request", ev->request);
-	word(out, "outcome",
-	     ev->outcome == SNAPSHOT_INSTALLED ? "installed" : "failed");
-	open_object(out, "match");
-	end(out, ev->match);
-	close_with(out, '}');
+	json_put_u64(out, "peer", ev->peer);
+	json_put_u64(out, "stream", ev->stream);
+	json_put_u64(out, "request", ev->request);
+	json_put_word(out, "outcome",
+		      ev->outcome == SNAPSHOT_INSTALLED ? "installed"
+							: "failed");
+	end_object(out, "match", ev->match);
 }
 
 static void
 unreachable(struct bytes *out, const struct event_peer_unreachable *ev)
 {
-	number(out, "peer", ev->peer);
-	number(out, "stream", ev->stream);
-	number(out, "request", ev->request);
+	json_put_u64(out, "peer", ev->peer);
+	json_put_u64(out, "stream", ev->stream);
+	json_put_u64(out, "request", ev->request);
 }
 
 static void
@@ -361,16 +235,16 @@ fields(struct bytes *out, const struct event *ev)
 		configure(out, &ev->as.configure);
 		break;
 	case EVENT_READ:
-		number(out, "token", ev->as.read_token);
+		json_put_u64(out, "token", ev->as.read_token);
 		break;
 	case EVENT_TRANSFER:
-		number(out, "to", ev->as.transfer_to);
+		json_put_u64(out, "to", ev->as.transfer_to);
 		break;
 	case EVENT_PERSISTED:
-		number(out, "seq", ev->as.persisted_seq);
+		json_put_u64(out, "seq", ev->as.persisted_seq);
 		break;
 	case EVENT_APPLIED:
-		number(out, "index", ev->as.applied);
+		json_put_u64(out, "index", ev->as.applied);
 		break;
 	case EVENT_SNAPSHOT_TAKEN:
 		meta(out, &ev->as.snapshot_taken);
@@ -394,23 +268,23 @@ static void
 open_line(struct bytes *out, rk_id id, uint64_t now_ms)
 {
 	bytes_append_char(out, '{');
-	number(out, "core", id);
-	number(out, "now", now_ms);
+	json_put_u64(out, "core", id);
+	json_put_u64(out, "now", now_ms);
 }
 
 void
 event_text_step(struct bytes *out, rk_id id, const struct event *ev)
 {
 	open_line(out, id, ev->now_ms);
-	word(out, "event", event_name[ev->type]);
+	json_put_word(out, "event", event_name[ev->type]);
 	if (ev->is_another)
-		flag(out, "another", true);
+		json_put_bool(out, "another", true);
 	if (ev->is_misled)
-		flag(out, "misled", true);
+		json_put_bool(out, "misled", true);
 	if (ev->is_founding)
-		flag(out, "founding", true);
+		json_put_bool(out, "founding", true);
 	fields(out, ev);
-	close_line(out);
+	bytes_append_text(out, "}\n");
 }
 
 /* ---- the start ---- */
@@ -451,15 +325,16 @@ settings(struct bytes *out, const struct core_settings *s)
 {
 	size_t i;
 
-	open_object(out, "settings");
+	json_put_open(out, "settings", '{');
 	for (i = 0; i < LEN(settings_table); i++)
-		number(out, settings_table[i].name,
-		       *(const uint64_t *)(const void *)((const char *)s +
-							 settings_table[i]
-								 .offset));
-	flag(out, "pre_vote", s->pre_vote);
-	flag(out, "check_quorum", s->check_quorum);
-	close_with(out, '}');
+		json_put_u64(
+			out, settings_table[i].name,
+			*(const uint64_t *)(const void *)((const char *)s +
+							  settings_table[i]
+								  .offset));
+	json_put_bool(out, "pre_vote", s->pre_vote);
+	json_put_bool(out, "check_quorum", s->check_quorum);
+	bytes_append_char(out, '}');
 }
 
 static void
@@ -470,9 +345,7 @@ start_log(struct bytes *out, const struct core_start *start)
 
 	for (i = 0; i < start->run_count; i++)
 		count += start->runs[i].count;
-	open_object(out, "compacted");
-	end(out, start->compacted);
-	close_with(out, '}');
+	end_object(out, "compacted", start->compacted);
 	terms(out, "log", start->runs, start->run_count);
 	if (start->sizes)
 		sizes(out, start->sizes, count);
@@ -485,24 +358,21 @@ event_text_start(struct bytes *out, const struct core_settings *s,
 {
 	assert(s->seed <= LIMIT_NUMBER);
 	open_line(out, s->id, start->now_ms);
-	open_object(out, "new");
+	json_put_open(out, "new", '{');
 	sets(out, &start->initial);
-	number(out, "term", start->hard_state.term);
-	number(out, "vote", start->hard_state.vote);
+	json_put_u64(out, "term", start->hard_state.term);
+	json_put_u64(out, "vote", start->hard_state.vote);
 	if (start->snapshot.last.index)
 		meta(out, &start->snapshot);
 	start_log(out, start);
-	number(out, "commit", start->commit);
-	number(out, "applied", start->applied);
-	if (start->owed.index) {
-		open_object(out, "owed");
-		end(out, start->owed);
-		close_with(out, '}');
-	}
-	number(out, "seed", s->seed);
+	json_put_u64(out, "commit", start->commit);
+	json_put_u64(out, "applied", start->applied);
+	if (start->owed.index)
+		end_object(out, "owed", start->owed);
+	json_put_u64(out, "seed", s->seed);
 	settings(out, s);
-	close_with(out, '}');
+	bytes_append_char(out, '}');
 	/* A core of another version may behave differently. */
-	word(out, "version", rk_version());
-	close_line(out);
+	json_put_word(out, "version", rk_version());
+	bytes_append_text(out, "}\n");
 }

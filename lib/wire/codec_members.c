@@ -4,18 +4,19 @@
 #include "wire/codec_members.h"
 
 #include <assert.h>
-#include <ctype.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
-#include "wire/codec_sets.h"
 
 #define SCHEME     "http://"
 #define SCHEME_LEN (sizeof SCHEME - 1)
+
+/* ---- addresses ---- */
 
 /* The place of `id` in the array, or the place where it would be. */
 static size_t
@@ -65,33 +66,34 @@ addresses_set(struct addresses *a, rk_id id, const char *url)
 	return true;
 }
 
-void
-addresses_set_incarnation(struct addresses *a, rk_id id,
-			  const char *incarnation)
+static struct member_address *
+existing(struct addresses *a, rk_id id)
 {
 	size_t i = find_place(a, id);
 
 	assert(i < a->count && a->members[i].id == id);
+	return &a->members[i];
+}
+
+void
+addresses_set_incarnation(struct addresses *a, rk_id id,
+			  const char *incarnation)
+{
 	assert(strlen(incarnation) < MEMBER_INCARNATION);
-	memcpy(a->members[i].incarnation, incarnation, strlen(incarnation) + 1);
+	memcpy(existing(a, id)->incarnation, incarnation,
+	       strlen(incarnation) + 1);
 }
 
 void
 addresses_set_joining(struct addresses *a, rk_id id, bool joining)
 {
-	size_t i = find_place(a, id);
-
-	assert(i < a->count && a->members[i].id == id);
-	a->members[i].joining = joining;
+	existing(a, id)->joining = joining;
 }
 
 void
 addresses_set_knows(struct addresses *a, rk_id id, uint64_t version)
 {
-	size_t i = find_place(a, id);
-
-	assert(i < a->count && a->members[i].id == id);
-	a->members[i].knows = version;
+	existing(a, id)->knows = version;
 }
 
 void
@@ -282,99 +284,200 @@ members_parse(const char *text, struct configuration *c, struct addresses *a,
 	return RK_OK;
 }
 
-/* Append `"1":"text"`, with a comma before it unless it is the first one. */
-static void
-put_pair(struct bytes *out, bool *is_first, rk_id id, const char *text)
-{
-	bytes_append_text(out, *is_first ? "\"" : ",\"");
-	*is_first = false;
-	bytes_append_u64(out, id);
-	bytes_append_text(out, "\":\"");
-	bytes_append_text(out, text);
-	bytes_append_char(out, '"');
-}
+/* ---- the sets ---- */
 
 static void
-encode_incarnations(struct bytes *out, const struct addresses *a)
+encode_ids(struct bytes *out, const char *name, const struct id_set *set)
 {
-	bool is_first = true;
 	size_t i;
 
-	for (i = 0; i < a->count; i++) {
-		if (a->members[i].incarnation[0] == '\0')
-			continue;
-		if (is_first)
-			bytes_append_text(out, ",\"incarnations\":{");
-		put_pair(out, &is_first, a->members[i].id,
-			 a->members[i].incarnation);
+	assert(set->count <= LIMIT_MEMBERS);
+	json_put_open(out, name, '[');
+	for (i = 0; i < set->count; i++) {
+		assert(set->ids[i] >= 1 && set->ids[i] <= LIMIT_NUMBER);
+		json_put_u64(out, NULL, set->ids[i]);
 	}
-	if (!is_first)
-		bytes_append_char(out, '}');
+	bytes_append_char(out, ']');
 }
 
-static void
-encode_joining(struct bytes *out, const struct addresses *a)
+/* Read the set in the field `name`. */
+static enum rk_code
+set_decode(const json_t *object, const char *name, struct id_set *set,
+	   struct rk_error *err)
 {
-	bool is_first = true;
+	json_t *array;
+	const json_t *id;
+	rk_id before = 0;
 	size_t i;
 
-	for (i = 0; i < a->count; i++) {
-		if (!a->members[i].joining)
-			continue;
-		bytes_append_text(out, is_first ? ",\"joining\":[" : ",");
-		is_first = false;
-		bytes_append_u64(out, a->members[i].id);
+	if (json_get_array(object, name, &array, err))
+		return err->code;
+	if (json_array_size(array) > LIMIT_MEMBERS)
+		return error_set(err, RK_USAGE, "field \"%s\": over %d ids",
+				 name, LIMIT_MEMBERS);
+	for (i = 0; i < json_array_size(array); i++) {
+		id = json_array_get(array, i);
+		if (json_typeof(id) != JSON_INTEGER ||
+		    json_integer_value(id) < 1 ||
+		    json_integer_value(id) > (json_int_t)LIMIT_NUMBER)
+			return error_set(err, RK_USAGE,
+					 "field \"%s\": not an id", name);
+		set->ids[i] = (rk_id)json_integer_value(id);
+		if (set->ids[i] <= before)
+			return error_set(err, RK_USAGE,
+					 "field \"%s\": not ascending", name);
+		before = set->ids[i];
 	}
-	if (!is_first)
-		bytes_append_char(out, ']');
+	set->count = json_array_size(array);
+	return RK_OK;
 }
 
-static void
-encode_knows(struct bytes *out, const struct addresses *a)
+static bool
+set_has(const struct id_set *set, rk_id id)
 {
-	bool is_first = true;
 	size_t i;
 
-	for (i = 0; i < a->count; i++) {
-		if (a->members[i].knows == 0)
-			continue;
-		bytes_printf(out, "%s\"%" PRIu64 "\":%" PRIu64,
-			     is_first ? ",\"knows\":{" : ",", a->members[i].id,
-			     a->members[i].knows);
-		is_first = false;
+	for (i = 0; i < set->count; i++) {
+		if (set->ids[i] == id)
+			return true;
 	}
-	if (!is_first)
-		bytes_append_char(out, '}');
+	return false;
+}
+
+void
+sets_encode(struct bytes *out, const struct configuration *c)
+{
+	encode_ids(out, "voters", &c->voters);
+	if (c->old.count > 0)
+		encode_ids(out, "voters_old", &c->old);
+	encode_ids(out, "learners", &c->learners);
+}
+
+static enum rk_code
+check_version(const json_t *object, struct rk_error *err)
+{
+	uint64_t version;
+
+	if (json_object_get(object, "version") == NULL)
+		return RK_OK;
+	if (json_get_u64(object, "version", LIMIT_NUMBER, &version, err))
+		return err->code;
+	if (version <= CLUSTER_VERSION)
+		return RK_OK;
+	return error_set(err, RK_CORRUPT,
+			 "the cluster uses version %" PRIu64
+			 ", this program knows %d: run a newer one",
+			 version, CLUSTER_VERSION);
+}
+
+enum rk_code
+sets_decode(const json_t *object, struct configuration *c, struct rk_error *err)
+{
+	struct configuration found = {.voters = {.count = 0}};
+	size_t i;
+
+	if (check_version(object, err) ||
+	    set_decode(object, "voters", &found.voters, err) ||
+	    set_decode(object, "learners", &found.learners, err))
+		return err->code;
+	if (json_object_get(object, "voters_old") != NULL &&
+	    set_decode(object, "voters_old", &found.old, err))
+		return err->code;
+	if (found.voters.count == 0)
+		return error_set(err, RK_USAGE,
+				 "field \"voters\": there must be one");
+	for (i = 0; i < found.voters.count; i++) {
+		if (set_has(&found.learners, found.voters.ids[i]))
+			return error_set(err, RK_USAGE,
+					 "a voter is a learner, too");
+	}
+	*c = found;
+	return RK_OK;
+}
+
+/* ---- writing ---- */
+
+/* The id of a member as the name of a field. */
+static const char *
+id_name(const struct member_address *m, char name[24])
+{
+	snprintf(name, 24, "%" PRIu64, m->id);
+	return name;
+}
+
+/* Close the object or array that was opened at `start`, or take it back if it
+ * is empty. */
+static void
+close_or_omit(struct bytes *out, size_t start, char bracket)
+{
+	uint8_t last = out->data[out->len - 1];
+
+	if (last == '{' || last == '[')
+		out->len = start;
+	else
+		bytes_append_char(out, bracket);
+}
+
+/* Write what only some members have. */
+static void
+encode_optional(struct bytes *out, const struct addresses *a)
+{
+	const struct member_address *m, *end = a->members + a->count;
+	size_t start = out->len;
+	char name[24];
+
+	json_put_open(out, "incarnations", '{');
+	for (m = a->members; m < end; m++) {
+		if (m->incarnation[0] != '\0')
+			json_put_word(out, id_name(m, name), m->incarnation);
+	}
+	close_or_omit(out, start, '}');
+	start = out->len;
+	json_put_open(out, "joining", '[');
+	for (m = a->members; m < end; m++) {
+		if (m->joining)
+			json_put_u64(out, NULL, m->id);
+	}
+	close_or_omit(out, start, ']');
+	start = out->len;
+	json_put_open(out, "knows", '{');
+	for (m = a->members; m < end; m++) {
+		if (m->knows != 0)
+			json_put_u64(out, id_name(m, name), m->knows);
+	}
+	close_or_omit(out, start, '}');
 }
 
 void
 members_encode(struct bytes *out, const struct configuration *c,
 	       const struct addresses *a)
 {
-	bool is_first = true;
-	size_t i;
+	const struct member_address *m;
+	char name[24];
 
 	bytes_append_char(out, '{');
 	sets_encode(out, c);
-	bytes_append_text(out, ",\"addresses\":{");
-	for (i = 0; i < a->count; i++) {
+	json_put_open(out, "addresses", '{');
+	for (m = a->members; m < a->members + a->count; m++) {
 		/* A valid URL has no characters that JSON must escape. */
-		assert(url_is_valid(a->members[i].url));
-		put_pair(out, &is_first, a->members[i].id, a->members[i].url);
+		assert(url_is_valid(m->url));
+		json_put_word(out, id_name(m, name), m->url);
 	}
 	bytes_append_char(out, '}');
-	encode_incarnations(out, a);
-	encode_joining(out, a);
-	encode_knows(out, a);
+	encode_optional(out, a);
 	if (a->version != 0)
-		bytes_printf(out, ",\"version\":%" PRIu64, a->version);
-	if (a->kept.index != 0)
-		bytes_printf(out,
-			     ",\"kept\":{\"index\":%" PRIu64
-			     ",\"offset\":%" PRIu64 ",\"crc32c\":%" PRIu32 "}",
-			     a->kept.index, a->kept.offset, a->kept.crc32c);
+		json_put_u64(out, "version", a->version);
+	if (a->kept.index != 0) {
+		json_put_open(out, "kept", '{');
+		json_put_u64(out, "index", a->kept.index);
+		json_put_u64(out, "offset", a->kept.offset);
+		json_put_u64(out, "crc32c", a->kept.crc32c);
+		bytes_append_char(out, '}');
+	}
 	bytes_append_char(out, '}');
 }
+
+/* ---- reading ---- */
 
 static enum rk_code
 decode_addresses(json_t *object, struct addresses *a, struct rk_error *err)
@@ -466,18 +569,14 @@ decode_joining(const json_t *root, const struct configuration *c,
 	       struct addresses *a, struct rk_error *err)
 {
 	struct id_set joining;
-	size_t i, k;
+	size_t i;
 
 	if (json_object_get(root, "joining") == NULL)
 		return RK_OK;
 	if (set_decode(root, "joining", &joining, err))
 		return err->code;
 	for (i = 0; i < joining.count; i++) {
-		for (k = 0; k < c->learners.count; k++) {
-			if (c->learners.ids[k] == joining.ids[i])
-				break;
-		}
-		if (k == c->learners.count)
+		if (!set_has(&c->learners, joining.ids[i]))
 			return error_set(err, RK_USAGE,
 					 "joining: member %" PRIu64
 					 " is no learner",

@@ -113,4 +113,12 @@ RK_CHECKED enum rk_code members_decode(struct slice text,
 				       struct addresses *a,
 				       struct rk_error *err);
 
+/* Only the sets, as fields of an object that the caller has opened, or parsed.
+ * The errors are the same. */
+struct json_t;
+void sets_encode(struct bytes *out, const struct configuration *c);
+RK_CHECKED enum rk_code sets_decode(const struct json_t *object,
+				    struct configuration *c,
+				    struct rk_error *err);
+
 #endif /* WIRE_CODEC_MEMBERS_H */

@@ -1,4 +1,5 @@
-/* codec_peer.c - write the messages between members, as HTTP bodies.
+/* codec_peer.c - write and read the messages between members, as HTTP
+ * bodies.
  *
  * The JSON is written field by field, without jansson. This is faster, which
  * matters for appends, and no value in a header needs escaping. */
@@ -6,105 +7,175 @@
 #include "wire/codec_peer.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <string.h>
 
 #include "base/crc32c.h"
+#include "base/error.h"
+#include "base/line.h"
 #include "base/mem.h"
 #include "wire/codec_members.h"
 #include "wire/codec_peer_header.h"
-#include "wire/codec_sets.h"
 
-static const char *const type_name[] = {
-	[MESSAGE_VOTE] = "vote",
-	[MESSAGE_VOTE_REPLY] = "vote-reply",
-	[MESSAGE_APPEND] = "append",
-	[MESSAGE_APPEND_REPLY] = "append-reply",
-	[MESSAGE_HEARTBEAT] = "heartbeat",
-	[MESSAGE_HEARTBEAT_REPLY] = "heartbeat-reply",
-	[MESSAGE_SNAPSHOT] = "snapshot",
-	[MESSAGE_SNAPSHOT_REPLY] = "snapshot-reply",
-	[MESSAGE_TIMEOUT_NOW] = "timeout-now",
-	[MESSAGE_TIMEOUT_NOW_REPLY] = "timeout-now-reply",
+/* ---- the fields of each type ---- */
+
+enum field_kind {
+	FIELD_NUMBER,
+	/* The term of the index before it. Either both are 0 or none is. */
+	FIELD_TERM,
+	FIELD_BOOL,
+	FIELD_IF_TRUE, /* Left out if it is false. */
 };
-_Static_assert(LEN(type_name) == MESSAGE_TIMEOUT_NOW_REPLY + 1,
-	       "name every type");
+
+/* A list of fields ends with one without a name. */
+struct field {
+	const char *name;
+	enum field_kind kind;
+	size_t offset;        /* In struct message. */
+	const char *recorded; /* Its name in recorded events, if another. */
+};
+
+#define AT(member) .offset = offsetof(struct message, member)
+
+static const struct field common_fields[] = {
+	{"term", FIELD_NUMBER, AT(term)},
+	{"stream", FIELD_NUMBER, AT(stream)},
+	{"request", FIELD_NUMBER, AT(request)},
+	{.name = NULL},
+};
+
+static const struct field held_fields[] = {
+	{"held_index", FIELD_NUMBER, AT(held.index)},
+	{"held_time_ms", FIELD_NUMBER, AT(held.time_ms)},
+	{.name = NULL},
+};
+
+/* Appends and snapshots have more fields after these: see put_append() and
+ * put_snapshot(). */
+static const struct {
+	const char *name;
+	const char *path; /* Replies have none. */
+	struct field fields[7];
+} types[] = {
+	/* clang-format off */
+	[MESSAGE_VOTE] = {"vote", "/v1/peer/vote", {
+		{"pre", FIELD_BOOL, AT(as.vote.pre)},
+		{"transfer", FIELD_BOOL, AT(as.vote.transfer)},
+		{"last_index", FIELD_NUMBER, AT(as.vote.last.index)},
+		{"last_term", FIELD_TERM, AT(as.vote.last.term)}}},
+	[MESSAGE_VOTE_REPLY] = {"vote-reply", NULL, {
+		{"pre", FIELD_BOOL, AT(as.vote_reply.pre)},
+		{"granted", FIELD_BOOL, AT(as.vote_reply.granted)}}},
+	[MESSAGE_APPEND] = {"append", "/v1/peer/append", {
+		{"prev_index", FIELD_NUMBER, AT(as.append.prev.index)},
+		{"prev_term", FIELD_TERM, AT(as.append.prev.term)},
+		{"commit", FIELD_NUMBER, AT(as.append.commit)}}},
+	[MESSAGE_APPEND_REPLY] = {"append-reply", NULL, {
+		{"success", FIELD_BOOL, AT(as.append_reply.success)},
+		{"match", FIELD_NUMBER, AT(as.append_reply.match)},
+		{"conflict_index", FIELD_NUMBER,
+		 AT(as.append_reply.conflict.index)},
+		/* It alone may be 0: then the log ends before that index. */
+		{"conflict_term", FIELD_NUMBER,
+		 AT(as.append_reply.conflict.term)},
+		{"last", FIELD_NUMBER, AT(as.append_reply.last), "last_index"},
+		{"watched", FIELD_IF_TRUE, AT(as.append_reply.is_watched)}}},
+	[MESSAGE_HEARTBEAT] = {"heartbeat", "/v1/peer/append", {
+		{"commit", FIELD_NUMBER, AT(as.heartbeat.commit)},
+		{"round", FIELD_NUMBER, AT(as.heartbeat.round)}}},
+	[MESSAGE_HEARTBEAT_REPLY] = {"heartbeat-reply", NULL, {
+		{"round", FIELD_NUMBER, AT(as.heartbeat_reply.round)},
+		{"last", FIELD_NUMBER, AT(as.heartbeat_reply.last),
+		 "last_index"}}},
+	[MESSAGE_SNAPSHOT] = {"snapshot", "/v1/peer/snapshot", {
+		{"last_index", FIELD_NUMBER, AT(as.snapshot.meta.last.index)},
+		{"last_term", FIELD_TERM, AT(as.snapshot.meta.last.term)},
+		{"configuration_index", FIELD_NUMBER,
+		 AT(as.snapshot.meta.configuration.index)}}},
+	[MESSAGE_SNAPSHOT_REPLY] = {"snapshot-reply", NULL, {
+		{"installed", FIELD_BOOL, AT(as.snapshot_reply.installed)},
+		{"match_index", FIELD_NUMBER,
+		 AT(as.snapshot_reply.match.index)},
+		{"match_term", FIELD_TERM, AT(as.snapshot_reply.match.term)},
+		{"transfer", FIELD_NUMBER, AT(as.snapshot_reply.transfer)},
+		{"offset", FIELD_NUMBER, AT(as.snapshot_reply.offset)}}},
+	/* clang-format on */
+	[MESSAGE_TIMEOUT_NOW] = {.name = "timeout-now",
+				 .path = "/v1/peer/timeout-now"},
+	[MESSAGE_TIMEOUT_NOW_REPLY] = {.name = "timeout-now-reply"},
+};
+_Static_assert(LEN(types) == MESSAGE_TIMEOUT_NOW_REPLY + 1,
+	       "describe every type");
 
 const char *
 peer_type_name(enum message_type type)
 {
-	assert((size_t)type < LEN(type_name));
-	return type_name[type];
+	assert((size_t)type < LEN(types));
+	return types[type].name;
 }
 
 const char *
 peer_path(enum message_type type)
 {
-	switch (type) {
-	case MESSAGE_VOTE:
-		return "/v1/peer/vote";
-	case MESSAGE_APPEND:
-	case MESSAGE_HEARTBEAT:
-		return "/v1/peer/append";
-	case MESSAGE_SNAPSHOT:
-		return "/v1/peer/snapshot";
-	case MESSAGE_TIMEOUT_NOW:
-	case MESSAGE_VOTE_REPLY:
-	case MESSAGE_APPEND_REPLY:
-	case MESSAGE_HEARTBEAT_REPLY:
-	case MESSAGE_SNAPSHOT_REPLY:
-	case MESSAGE_TIMEOUT_NOW_REPLY:
-		break;
-	}
-	assert(type == MESSAGE_TIMEOUT_NOW); /* Replies have no path. */
-	return "/v1/peer/timeout-now";
+	assert((size_t)type < LEN(types));
+	assert(types[type].path != NULL);
+	return types[type].path;
 }
 
-static void
-put_key(struct bytes *out, const char *name)
-{
-	bytes_append_text(out, ",\"");
-	bytes_append_text(out, name);
-	bytes_append_text(out, "\":");
-}
+/* ---- writing ---- */
 
 static void
 put_u64(struct bytes *out, const char *name, uint64_t n)
 {
 	assert(n <= LIMIT_NUMBER);
-	put_key(out, name);
-	bytes_append_u64(out, n);
+	json_put_u64(out, name, n);
 }
 
 static void
-put_bool(struct bytes *out, const char *name, bool value)
+put_fields(struct bytes *out, const struct field *f, const struct message *m,
+	   bool is_recorded)
 {
-	put_key(out, name);
-	bytes_append_text(out, value ? "true" : "false");
+	for (; f->name != NULL; f++) {
+		const void *value = (const char *)m + f->offset;
+
+		if (f->kind == FIELD_BOOL || f->kind == FIELD_IF_TRUE) {
+			if (f->kind == FIELD_BOOL || *(const bool *)value)
+				json_put_bool(out, f->name,
+					      *(const bool *)value);
+		} else if (is_recorded) {
+			json_put_u64(out,
+				     f->recorded != NULL ? f->recorded
+							 : f->name,
+				     *(const uint64_t *)value);
+		} else {
+			put_u64(out, f->name, *(const uint64_t *)value);
+		}
+	}
 }
 
-/* `text` must not need escaping. */
-static void
-put_text(struct bytes *out, const char *name, const char *text)
+void
+peer_record_fields(struct bytes *out, const struct message *m)
 {
-	put_key(out, name);
-	bytes_append_char(out, '"');
-	bytes_append_text(out, text);
-	bytes_append_char(out, '"');
+	put_fields(out, common_fields, m, true);
+	if (m->type != MESSAGE_SNAPSHOT)
+		put_fields(out, types[m->type].fields, m, true);
 }
 
 static void
-put_runs(struct bytes *out, const struct message_append *m)
+put_append(struct bytes *out, const struct message_append *m,
+	   struct slice lines)
 {
 	uint64_t total = 0;
 	size_t i;
 
-	put_key(out, "runs");
-	bytes_append_char(out, '[');
+	put_u64(out, "count", m->count);
+	put_u64(out, "bytes", lines.len);
+	put_u64(out, "crc32c", crc32c(0, lines.data, lines.len));
+	json_put_open(out, "runs", '[');
 	for (i = 0; i < m->run_count; i++) {
-		bytes_append_text(out, i > 0 ? ",[" : "[");
-		bytes_append_u64(out, m->runs[i].term);
-		bytes_append_char(out, ',');
-		bytes_append_u64(out, m->runs[i].count);
+		json_put_open(out, NULL, '[');
+		json_put_u64(out, NULL, m->runs[i].term);
+		json_put_u64(out, NULL, m->runs[i].count);
 		bytes_append_char(out, ']');
 		total += m->runs[i].count;
 	}
@@ -113,28 +184,11 @@ put_runs(struct bytes *out, const struct message_append *m)
 }
 
 static void
-put_append(struct bytes *out, const struct message_append *m,
-	   struct slice lines)
-{
-	put_u64(out, "prev_index", m->prev.index);
-	put_u64(out, "prev_term", m->prev.term);
-	put_u64(out, "commit", m->commit);
-	put_u64(out, "count", m->count);
-	put_u64(out, "bytes", lines.len);
-	put_u64(out, "crc32c", crc32c(0, lines.data, lines.len));
-	put_runs(out, m);
-}
-
-static void
 put_snapshot(struct bytes *out, const struct message_snapshot *m,
 	     struct slice chunk)
 {
 	assert(m->chunk_bytes == chunk.len);
-	put_u64(out, "last_index", m->meta.last.index);
-	put_u64(out, "last_term", m->meta.last.term);
-	put_u64(out, "configuration_index", m->meta.configuration.index);
-	put_key(out, "configuration");
-	bytes_append_char(out, '{');
+	json_put_open(out, "configuration", '{');
 	sets_encode(out, &m->meta.configuration.configuration);
 	bytes_append_char(out, '}');
 	put_u64(out, "transfer", m->transfer);
@@ -143,59 +197,13 @@ put_snapshot(struct bytes *out, const struct message_snapshot *m,
 	put_u64(out, "crc32c", crc32c(0, chunk.data, chunk.len));
 	put_u64(out, "total_bytes", m->total_bytes);
 	put_u64(out, "total_crc32c", m->total_crc32c);
-	put_bool(out, "done", m->done);
+	json_put_bool(out, "done", m->done);
 }
 
-/* Write the fields that only some types have. */
-static void
-put_fields(struct bytes *out, const struct message *m, struct slice lines)
+static bool
+has_body(enum message_type type)
 {
-	switch (m->type) {
-	case MESSAGE_VOTE:
-		put_bool(out, "pre", m->as.vote.pre);
-		put_bool(out, "transfer", m->as.vote.transfer);
-		put_u64(out, "last_index", m->as.vote.last.index);
-		put_u64(out, "last_term", m->as.vote.last.term);
-		break;
-	case MESSAGE_VOTE_REPLY:
-		put_bool(out, "pre", m->as.vote_reply.pre);
-		put_bool(out, "granted", m->as.vote_reply.granted);
-		break;
-	case MESSAGE_APPEND:
-		put_append(out, &m->as.append, lines);
-		break;
-	case MESSAGE_APPEND_REPLY:
-		put_bool(out, "success", m->as.append_reply.success);
-		put_u64(out, "match", m->as.append_reply.match);
-		put_u64(out, "conflict_index",
-			m->as.append_reply.conflict.index);
-		put_u64(out, "conflict_term", m->as.append_reply.conflict.term);
-		put_u64(out, "last", m->as.append_reply.last);
-		if (m->as.append_reply.is_watched)
-			put_bool(out, "watched", true);
-		break;
-	case MESSAGE_HEARTBEAT:
-		put_u64(out, "commit", m->as.heartbeat.commit);
-		put_u64(out, "round", m->as.heartbeat.round);
-		break;
-	case MESSAGE_HEARTBEAT_REPLY:
-		put_u64(out, "round", m->as.heartbeat_reply.round);
-		put_u64(out, "last", m->as.heartbeat_reply.last);
-		break;
-	case MESSAGE_SNAPSHOT:
-		put_snapshot(out, &m->as.snapshot, lines);
-		break;
-	case MESSAGE_SNAPSHOT_REPLY:
-		put_bool(out, "installed", m->as.snapshot_reply.installed);
-		put_u64(out, "match_index", m->as.snapshot_reply.match.index);
-		put_u64(out, "match_term", m->as.snapshot_reply.match.term);
-		put_u64(out, "transfer", m->as.snapshot_reply.transfer);
-		put_u64(out, "offset", m->as.snapshot_reply.offset);
-		break;
-	case MESSAGE_TIMEOUT_NOW:
-	case MESSAGE_TIMEOUT_NOW_REPLY:
-		break;
-	}
+	return type == MESSAGE_APPEND || type == MESSAGE_SNAPSHOT;
 }
 
 void
@@ -205,33 +213,31 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 	assert(m->from == self->id);
 	assert(m->to != 0);
 	if (lines.len > 0)
-		assert(m->type == MESSAGE_APPEND ||
-		       m->type == MESSAGE_SNAPSHOT);
-	bytes_append_text(out, "{\"cluster\":\"");
-	bytes_append_text(out, self->cluster);
-	bytes_append_char(out, '"');
+		assert(has_body(m->type));
+	bytes_append_char(out, '{');
+	json_put_word(out, "cluster", self->cluster);
 	put_u64(out, "from", m->from);
 	put_u64(out, "to", m->to);
-	put_text(out, "incarnation", self->incarnation);
+	json_put_word(out, "incarnation", self->incarnation);
 	if (self->expects != NULL)
-		put_text(out, "expects", self->expects);
+		json_put_word(out, "expects", self->expects);
 	if (self->is_full)
-		put_bool(out, "disk_full", true);
+		json_put_bool(out, "disk_full", true);
 	put_u64(out, "protocol", PEER_PROTOCOL);
 	put_u64(out, "knows", CLUSTER_VERSION);
-	put_text(out, "type", peer_type_name(m->type));
-	put_u64(out, "term", m->term);
-	put_u64(out, "stream", m->stream);
-	put_u64(out, "request", m->request);
-	if (m->held.time_ms > 0) {
-		put_u64(out, "held_index", m->held.index);
-		put_u64(out, "held_time_ms", m->held.time_ms);
-	}
+	json_put_word(out, "type", peer_type_name(m->type));
+	put_fields(out, common_fields, m, false);
+	if (m->held.time_ms > 0)
+		put_fields(out, held_fields, m, false);
 	if (m->type == MESSAGE_HEARTBEAT && self->to_forget > 0)
 		put_u64(out, "to_forget", self->to_forget);
 	if (m->type == MESSAGE_HEARTBEAT_REPLY)
 		put_u64(out, "saved", self->saved);
-	put_fields(out, m, lines);
+	put_fields(out, types[m->type].fields, m, false);
+	if (m->type == MESSAGE_APPEND)
+		put_append(out, &m->as.append, lines);
+	else if (m->type == MESSAGE_SNAPSHOT)
+		put_snapshot(out, &m->as.snapshot, lines);
 	bytes_append_text(out, "}\n");
 }
 
@@ -242,4 +248,558 @@ peer_message_close(struct peer_message *m)
 	mem_free(m->sizes);
 	mem_free(m->configurations);
 	*m = (struct peer_message){.runs = NULL};
+}
+
+/* ---- reading ---- */
+
+/* A message may come from another cluster or version, or may be damaged or
+ * forged. So every value is checked here, and a wrong one is an error. It must
+ * not get to the core, which would stop at an assertion. */
+
+/* Read a number that may be missing. Then `*n` stays as it is. */
+static enum rk_code
+get_optional(struct header *header, const char *name, uint64_t *n,
+	     struct rk_error *err)
+{
+	return header_has(header, name)
+		       ? header_u64(header, name, LIMIT_NUMBER, n, err)
+		       : RK_OK;
+}
+
+static enum rk_code
+get_fields(struct header *header, const struct field *f, struct message *m,
+	   struct rk_error *err)
+{
+	uint64_t n, before = 0;
+
+	for (; f->name != NULL; f++) {
+		void *value = (char *)m + f->offset;
+
+		if (f->kind == FIELD_IF_TRUE && !header_has(header, f->name))
+			continue;
+		if (f->kind == FIELD_BOOL || f->kind == FIELD_IF_TRUE) {
+			if (header_bool(header, f->name, value, err))
+				return err->code;
+			continue;
+		}
+		if (header_u64(header, f->name, LIMIT_NUMBER, &n, err))
+			return err->code;
+		if (f->kind == FIELD_TERM && (before == 0) != (n == 0))
+			return error_set(
+				err, RK_USAGE,
+				"fields \"%s\", \"%s\": only one of them is 0",
+				f[-1].name, f->name);
+		*(uint64_t *)value = before = n;
+	}
+	return RK_OK;
+}
+
+/* ---- reading the entries of an append ---- */
+
+/* The header and the lines both have the number, the indexes and the terms of
+ * the entries, and both must agree. Memory is only allocated in proportion to
+ * the length of the body, whatever the header says. */
+
+/* Every canonical line is longer than this. */
+#define LINE_BYTES_MIN 64
+
+static bool
+get_run(const json_t *pair, struct term_run *run)
+{
+	const json_t *term = json_array_get(pair, 0);
+	const json_t *count = json_array_get(pair, 1);
+	json_int_t t, n;
+
+	if (json_array_size(pair) != 2 || json_typeof(term) != JSON_INTEGER ||
+	    json_typeof(count) != JSON_INTEGER)
+		return false;
+	t = json_integer_value(term);
+	n = json_integer_value(count);
+	*run = (struct term_run){(rk_term)t, (uint64_t)n};
+	return t >= 1 && (uint64_t)t <= LIMIT_NUMBER && n >= 1 &&
+	       (uint64_t)n <= LIMIT_NUMBER;
+}
+
+/* Read the runs. Their terms must rise, from the term of `prev` up to that of
+ * the sender, and their counts must add up to the number of entries. */
+static enum rk_code
+decode_runs(struct header *header, struct peer_message *m, struct rk_error *err)
+{
+	struct message_append *append = &m->message.as.append;
+	rk_term before = append->prev.term;
+	uint64_t left = append->count;
+	json_t *array;
+	size_t i;
+
+	if (header_array(header, "runs", &array, err))
+		return err->code;
+	append->run_count = json_array_size(array);
+	if (append->run_count > append->count)
+		return error_set(err, RK_USAGE, "more runs than entries");
+	m->runs = mem_alloc(append->run_count, sizeof *m->runs);
+	append->runs = m->runs;
+	for (i = 0; i < append->run_count; i++) {
+		if (!get_run(json_array_get(array, i), &m->runs[i]))
+			return error_set(err, RK_USAGE,
+					 "run %zu: not a term "
+					 "and a count",
+					 i);
+		if (m->runs[i].term < before ||
+		    (i > 0 && m->runs[i].term == before) ||
+		    m->runs[i].term > m->message.term)
+			return error_set(err, RK_USAGE,
+					 "run %zu: term %" PRIu64
+					 " is out of order",
+					 i, m->runs[i].term);
+		if (m->runs[i].count > left)
+			break;
+		left -= m->runs[i].count;
+		before = m->runs[i].term;
+	}
+	if (left != 0 || i < append->run_count)
+		return error_set(err, RK_USAGE,
+				 "the runs' counts are not %" PRIu64
+				 " together",
+				 append->count);
+	return RK_OK;
+}
+
+static enum rk_code
+decode_configuration(const struct line *line, struct peer_message *m,
+		     size_t *cap, struct rk_error *err)
+{
+	struct message_append *append = &m->message.as.append;
+	struct configuration_at at = {.index = line->index};
+	struct bytes data = {.data = NULL};
+	struct addresses addresses;
+	enum rk_code rc;
+
+	line_decode_data(line, &data);
+	rc = members_decode((struct slice){data.data, data.len},
+			    &at.configuration, &addresses, err);
+	bytes_close(&data);
+	if (rc)
+		return error_wrap(err, "entry %" PRIu64, line->index);
+	m->configurations =
+		mem_grow(m->configurations, cap,
+			 append->configuration_count + 1, sizeof at);
+	m->configurations[append->configuration_count++] = at;
+	append->configurations = m->configurations;
+	return RK_OK;
+}
+
+/* Read the next line. It must be canonical, and have this index and term. */
+static enum rk_code
+check_line(struct slice text, rk_index index, rk_term term, struct line *line,
+	   struct rk_error *err)
+{
+	if (!line_scan_next(text.data, text.len, false, line))
+		return error_set(err, RK_USAGE,
+				 "entry %" PRIu64 ": not a canonical line",
+				 index);
+	if (line->index != index || line->term != term)
+		return error_set(err, RK_USAGE,
+				 "entry %" PRIu64 " of term %" PRIu64
+				 ": the line says %" PRIu64 " of %" PRIu64,
+				 index, term, line->index, line->term);
+	if (line->len > LIMIT_LINE_BYTES)
+		return error_set(err, RK_USAGE,
+				 "entry %" PRIu64 ": %zu bytes; at most %u",
+				 index, line->len, LIMIT_LINE_BYTES);
+	return RK_OK;
+}
+
+static enum rk_code
+decode_lines(struct peer_message *m, struct rk_error *err)
+{
+	struct message_append *append = &m->message.as.append;
+	const struct term_run *run = m->runs;
+	struct slice rest = m->body;
+	struct line line = {.index = 0};
+	uint64_t used = 0; /* Entries of this run so far. */
+	size_t cap = 0;
+	uint64_t i;
+
+	m->sizes = mem_alloc(append->count, sizeof *m->sizes);
+	append->sizes = m->sizes;
+	for (i = 0; i < append->count; i++) {
+		if (used == run->count) {
+			run++;
+			used = 0;
+		}
+		used++;
+		if (check_line(rest, append->prev.index + 1 + i, run->term,
+			       &line, err))
+			return err->code;
+		if (line.type == RK_ENTRY_CONFIGURATION &&
+		    decode_configuration(&line, m, &cap, err))
+			return err->code;
+		m->sizes[i] = (uint32_t)line.len;
+		rest.data += line.len;
+		rest.len -= line.len;
+	}
+	if (rest.len > 0)
+		return error_set(err, RK_USAGE,
+				 "%zu bytes behind the last entry", rest.len);
+	return RK_OK;
+}
+
+/* Read the rest of an append's header, then the lines in m->body. Fills
+ * m->message.as.append, m->runs, m->sizes and m->configurations. Call
+ * peer_message_close() also after a failure. */
+static enum rk_code
+decode_append(struct header *header, struct peer_message *m,
+	      struct rk_error *err)
+{
+	struct message_append *append = &m->message.as.append;
+
+	if (header_u64(header, "count", LIMIT_NUMBER, &append->count, err))
+		return err->code;
+	if (append->prev.term > m->message.term)
+		return error_set(err, RK_USAGE,
+				 "the entry before is of a later term");
+	if (append->count > m->body.len / LINE_BYTES_MIN)
+		return error_set(err, RK_USAGE,
+				 "%" PRIu64 " entries in %zu bytes",
+				 append->count, m->body.len);
+	if (append->prev.index + append->count > LIMIT_NUMBER)
+		return error_set(err, RK_USAGE, "indexes end before this");
+	if (decode_runs(header, m, err))
+		return err->code;
+	return decode_lines(m, err);
+}
+
+/* ---- reading a whole message ---- */
+
+/* Copy the id of a cluster or an incarnation, which must have 16 hex digits. */
+static bool
+copy_id(const char *text, char to[17])
+{
+	if (!incarnation_is_valid(text))
+		return false;
+	memcpy(to, text, 17);
+	return true;
+}
+
+/* Read the incarnation that the sender expects here, if there is one. */
+static enum rk_code
+decode_expects(struct header *header, struct peer_message *m,
+	       struct rk_error *err)
+{
+	char text[HEADER_TEXT_BYTES];
+
+	if (!header_has(header, "expects"))
+		return RK_OK;
+	if (header_text(header, "expects", text, err))
+		return err->code;
+	if (!copy_id(text, m->expects))
+		return error_set(err, RK_USAGE,
+				 "field \"expects\": not 16 hex digits");
+	return RK_OK;
+}
+
+/* Check that this message is for this member. The protocol comes first: in
+ * another protocol the other fields may mean something else. */
+static enum rk_code
+check_identity(struct header *header, const struct peer_identity *self,
+	       struct peer_message *m, struct rk_error *err)
+{
+	struct message *message = &m->message;
+	char incarnation[HEADER_TEXT_BYTES];
+	char cluster[HEADER_TEXT_BYTES];
+	uint64_t protocol;
+
+	if (header_u64(header, "protocol", LIMIT_NUMBER, &protocol, err) ||
+	    header_text(header, "cluster", cluster, err) ||
+	    header_u64(header, "from", LIMIT_NUMBER, &message->from, err) ||
+	    header_u64(header, "to", LIMIT_NUMBER, &message->to, err) ||
+	    header_text(header, "incarnation", incarnation, err))
+		return err->code;
+	if (protocol != PEER_PROTOCOL)
+		return error_set(err, RK_DENIED,
+				 "peer protocol %" PRIu64 "; this is %d",
+				 protocol, PEER_PROTOCOL);
+	if (strcmp(cluster, self->cluster) != 0)
+		return error_set(err, RK_DENIED,
+				 "cluster %.20s; this is a member of %s",
+				 cluster, self->cluster);
+	if (message->to != self->id)
+		return error_set(err, RK_DENIED,
+				 "for member %" PRIu64 "; this is %" PRIu64,
+				 message->to, self->id);
+	if (message->from == 0 || message->from == self->id)
+		return error_set(err, RK_DENIED,
+				 "member %" PRIu64 " cannot have sent this",
+				 message->from);
+	if (!copy_id(incarnation, m->incarnation))
+		return error_set(err, RK_USAGE,
+				 "field \"incarnation\": not 16 hex digits");
+	if (header_has(header, "disk_full") &&
+	    header_bool(header, "disk_full", &m->is_full, err))
+		return err->code;
+	if (decode_expects(header, m, err))
+		return err->code;
+	m->knows = 1; /* As members do from before this field was added. */
+	return get_optional(header, "knows", &m->knows, err);
+}
+
+static enum rk_code
+decode_meta(struct header *header, rk_term term, struct snapshot_meta *meta,
+	    struct rk_error *err)
+{
+	json_t *sets;
+
+	if (header_object(header, "configuration", &sets, err) ||
+	    sets_decode(sets, &meta->configuration.configuration, err))
+		return err->code;
+	if (meta->last.index == 0 || meta->last.term > term ||
+	    meta->configuration.index > meta->last.index)
+		return error_set(err, RK_USAGE,
+				 "no snapshot can end at %" PRIu64
+				 " of term %" PRIu64
+				 " with the configuration of %" PRIu64,
+				 meta->last.index, meta->last.term,
+				 meta->configuration.index);
+	return RK_OK;
+}
+
+static enum rk_code
+decode_snapshot(struct header *header, struct peer_message *m,
+		struct rk_error *err)
+{
+	struct message_snapshot *s = &m->message.as.snapshot;
+	uint64_t crc;
+
+	s->chunk_bytes = m->body.len;
+	if (decode_meta(header, m->message.term, &s->meta, err) ||
+	    header_u64(header, "transfer", LIMIT_NUMBER, &s->transfer, err) ||
+	    header_u64(header, "offset", LIMIT_NUMBER, &s->offset, err) ||
+	    header_u64(header, "total_bytes", LIMIT_NUMBER, &s->total_bytes,
+		       err) ||
+	    header_u64(header, "total_crc32c", UINT32_MAX, &crc, err) ||
+	    header_bool(header, "done", &s->done, err))
+		return err->code;
+	s->total_crc32c = (uint32_t)crc;
+	if (s->offset > s->total_bytes ||
+	    s->chunk_bytes > s->total_bytes - s->offset ||
+	    (s->done && s->chunk_bytes != s->total_bytes - s->offset))
+		return error_set(err, RK_USAGE,
+				 "%" PRIu64 " bytes at %" PRIu64
+				 ", the last: %d, do not fit %" PRIu64,
+				 s->chunk_bytes, s->offset, (int)s->done,
+				 s->total_bytes);
+	return RK_OK;
+}
+
+/* Read and check what the table of types does not describe. */
+static enum rk_code
+decode_special(struct header *header, struct peer_message *m,
+	       struct rk_error *err)
+{
+	switch (m->message.type) {
+	case MESSAGE_VOTE:
+		if (m->message.as.vote.last.term > m->message.term)
+			return error_set(
+				err, RK_USAGE,
+				"the candidate's last entry is of a later "
+				"term than its own");
+		break;
+	case MESSAGE_APPEND:
+		return decode_append(header, m, err);
+	case MESSAGE_HEARTBEAT:
+		return get_optional(header, "to_forget", &m->to_forget, err);
+	case MESSAGE_HEARTBEAT_REPLY:
+		m->tells_saved = header_has(header, "saved");
+		if (m->tells_saved)
+			return header_u64(header, "saved", LIMIT_NUMBER,
+					  &m->saved, err);
+		break;
+	case MESSAGE_SNAPSHOT:
+		return decode_snapshot(header, m, err);
+	case MESSAGE_VOTE_REPLY:
+	case MESSAGE_APPEND_REPLY:
+	case MESSAGE_SNAPSHOT_REPLY:
+	case MESSAGE_TIMEOUT_NOW:
+	case MESSAGE_TIMEOUT_NOW_REPLY:
+		break;
+	}
+	return RK_OK;
+}
+
+/* Check length and checksum of the body against the header. */
+static enum rk_code
+check_body(struct header *header, struct slice body, struct rk_error *err)
+{
+	uint64_t bytes, crc;
+
+	if (header_u64(header, "bytes", LIMIT_NUMBER, &bytes, err) ||
+	    header_u64(header, "crc32c", UINT32_MAX, &crc, err))
+		return err->code;
+	if (bytes != body.len)
+		return error_set(err, RK_USAGE,
+				 "%" PRIu64 " bytes announced, %zu came", bytes,
+				 body.len);
+	if (crc != crc32c(0, body.data, body.len))
+		return error_set(err, RK_USAGE,
+				 "damaged on its way: wrong checksum");
+	return RK_OK;
+}
+
+static enum rk_code
+decode_rest(struct header *header, struct peer_message *m, struct rk_error *err)
+{
+	if (get_fields(header, common_fields, &m->message, err))
+		return err->code;
+	if (header_has(header, "held_time_ms") &&
+	    get_fields(header, held_fields, &m->message, err))
+		return err->code;
+	if (has_body(m->message.type)) {
+		if (check_body(header, m->body, err))
+			return err->code;
+	} else if (m->body.len > 0) {
+		return error_set(err, RK_USAGE, "%zu bytes behind the message",
+				 m->body.len);
+	}
+	if (get_fields(header, types[m->message.type].fields, &m->message, err))
+		return err->code;
+	return decode_special(header, m, err);
+}
+
+/* Find the type of request with this name. False if it does not belong to
+ * `path`. */
+static bool
+find_request(const char *name, const char *path, enum message_type *type)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(types); i++) {
+		*type = (enum message_type)i;
+		if (types[i].path != NULL && strcmp(types[i].name, name) == 0)
+			return strcmp(types[i].path, path) == 0;
+	}
+	return false;
+}
+
+/* Split `body` into the header line and the rest, and parse the header. */
+static enum rk_code
+read_header(struct slice body, struct slice *rest, struct header *header,
+	    struct rk_error *err)
+{
+	struct slice line = body;
+	const uint8_t *end;
+
+	if (body.len == 0)
+		return error_set(err, RK_USAGE, "empty");
+	end = memchr(body.data, '\n', body.len);
+	if (end != NULL)
+		line.len = (size_t)(end - body.data) + 1;
+	*rest = (struct slice){body.data + line.len, body.len - line.len};
+	return header_read(header, line, err);
+}
+
+/* Read a request to `path`, or, if that is NULL, the reply to `of`. */
+static enum rk_code
+decode_message(struct header *header, const char *path, enum message_type of,
+	       const struct peer_identity *self, struct peer_message *m,
+	       struct rk_error *err)
+{
+	char name[HEADER_TEXT_BYTES];
+
+	if (check_identity(header, self, m, err) ||
+	    header_text(header, "type", name, err))
+		return err->code;
+	if (path == NULL) {
+		/* In the enumeration each reply comes right after its
+		 * request. */
+		m->message.type = (enum message_type)(of + 1);
+		if (strcmp(name, peer_type_name(m->message.type)) != 0)
+			return error_set(err, RK_USAGE,
+					 "\"%.20s\" is no reply to %s", name,
+					 peer_type_name(of));
+	} else if (!find_request(name, path, &m->message.type)) {
+		return error_set(err, RK_USAGE, "\"%.20s\" does not go to %s",
+				 name, path);
+	}
+	if (decode_rest(header, m, err))
+		return err->code;
+	if (path != NULL && m->message.term == 0)
+		return error_set(err, RK_USAGE, "term 0");
+	return RK_OK;
+}
+
+static enum rk_code
+decode(struct slice body, const char *path, enum message_type of,
+       const struct peer_identity *self, struct peer_message *m,
+       struct rk_error *err)
+{
+	struct peer_message found = {.runs = NULL};
+	struct header header;
+	enum rk_code rc;
+
+	if (read_header(body, &found.body, &header, err))
+		return err->code;
+	rc = decode_message(&header, path, of, self, &found, err);
+	header_close(&header);
+	if (rc)
+		peer_message_close(&found);
+	else
+		*m = found;
+	return rc;
+}
+
+enum rk_code
+peer_decode_request(struct slice body, const char *path,
+		    const struct peer_identity *self, struct peer_message *m,
+		    struct rk_error *err)
+{
+	assert(path != NULL);
+	if (decode(body, path, MESSAGE_VOTE, self, m, err))
+		return error_wrap(err, "peer request");
+	return RK_OK;
+}
+
+enum rk_code
+peer_decode_reply(struct slice body, enum message_type of,
+		  const struct peer_identity *self, struct peer_message *m,
+		  struct rk_error *err)
+{
+	if (decode(body, NULL, of, self, m, err))
+		return error_wrap(err, "peer reply");
+	return RK_OK;
+}
+
+static bool
+is_of_former(struct header *header, const struct peer_identity *self,
+	     char cluster[17])
+{
+	struct peer_message m = {.runs = NULL};
+	char text[HEADER_TEXT_BYTES];
+	struct rk_error ignored;
+	uint64_t protocol, to;
+
+	return !header_u64(header, "protocol", LIMIT_NUMBER, &protocol,
+			   &ignored) &&
+	       protocol == PEER_PROTOCOL &&
+	       !header_u64(header, "to", LIMIT_NUMBER, &to, &ignored) &&
+	       to == self->id &&
+	       !header_text(header, "cluster", text, &ignored) &&
+	       copy_id(text, cluster) && strcmp(cluster, self->cluster) != 0 &&
+	       !decode_expects(header, &m, &ignored) && m.expects[0] != '\0' &&
+	       strcmp(m.expects, self->incarnation) != 0;
+}
+
+bool
+peer_is_of_former(struct slice body, const struct peer_identity *self,
+		  char cluster[17])
+{
+	struct rk_error ignored;
+	struct header header;
+	struct slice rest;
+	bool is;
+
+	if (read_header(body, &rest, &header, &ignored))
+		return false;
+	is = is_of_former(&header, self, cluster);
+	header_close(&header);
+	return is;
 }

@@ -49,6 +49,11 @@ const char *peer_path(enum message_type type);
 void peer_encode(struct bytes *out, const struct peer_identity *self,
 		 const struct message *m, struct slice lines);
 
+/* For node/event_text.c: append the numbers and flags of `m`, from its term on,
+ * to the object that is open. Those that describe the entries of an append, or
+ * a snapshot, are left to the caller. */
+void peer_record_fields(struct bytes *out, const struct message *m);
+
 /* A decoded message, and the memory that it uses. A zeroed structure is valid
  * and empty. */
 struct peer_message {
