@@ -4,6 +4,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -211,6 +212,18 @@ json_get_text(const json_t *object, const char *name, const char **text,
 		return refuse(name, "a string", err);
 	*text = (const char *)data.data;
 	return RK_OK;
+}
+
+enum rk_code
+json_get_copy(const json_t *object, const char *name, char *to, size_t size,
+	      struct rk_error *err)
+{
+	const char *text;
+	enum rk_code rc = json_get_text(object, name, &text, err);
+
+	if (rc == RK_OK)
+		snprintf(to, size, "%s", text);
+	return rc;
 }
 
 enum rk_code

@@ -37,6 +37,10 @@ RK_CHECKED enum rk_code json_get_bool(const json_t *object, const char *name,
 				      bool *value, struct rk_error *err);
 RK_CHECKED enum rk_code json_get_text(const json_t *object, const char *name,
 				      const char **text, struct rk_error *err);
+/* Copy a string, cut to the size of `to`. */
+RK_CHECKED enum rk_code json_get_copy(const json_t *object, const char *name,
+				      char *to, size_t size,
+				      struct rk_error *err);
 /* Get a string that may hold NULs. */
 RK_CHECKED enum rk_code json_get_data(const json_t *object, const char *name,
 				      struct slice *data, struct rk_error *err);

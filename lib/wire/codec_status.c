@@ -1,5 +1,9 @@
-/* codec_status.c - read the status of members, and judge the cluster. */
+/* codec_status.c - read the status of members, judge the cluster, and say
+ * the result. */
 
+#include "wire/codec_status.h"
+
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -7,7 +11,8 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/mem.h"
-#include "wire/codec_status.h"
+
+/* ---- reading ---- */
 
 /* A member is well if it has applied all but this many committed entries. Under
  * load there are always some. */
@@ -39,18 +44,6 @@ status_read(struct slice text, json_t **root, struct rk_error *err)
 	enum rk_code rc = json_read(text, LIMIT_JSON_BYTES, root, err);
 
 	return rc != RK_OK ? error_wrap(err, "status") : rc;
-}
-
-static enum rk_code
-read_text(const json_t *root, const char *name, char *to, size_t size,
-	  struct rk_error *err)
-{
-	const char *text;
-	enum rk_code rc = json_get_text(root, name, &text, err);
-
-	if (rc == RK_OK)
-		snprintf(to, size, "%s", text);
-	return rc;
 }
 
 struct number_field {
@@ -95,16 +88,13 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	};
 	const json_t *snapshot = json_object_get(root, "snapshot");
 	const json_t *error = json_object_get(root, "error");
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 
-	rc = read_numbers(root, fields, LEN(fields), err);
-	if (rc == RK_OK)
-		rc = read_text(root, "role", m->role, sizeof m->role, err);
-	if (rc == RK_OK)
-		rc = read_text(root, "disk", m->disk, sizeof m->disk, err);
-	if (rc == RK_OK)
-		rc = read_text(root, "address", m->address, sizeof m->address,
-			       err);
+	if (read_numbers(root, fields, LEN(fields), err) ||
+	    json_get_copy(root, "role", m->role, sizeof m->role, err) ||
+	    json_get_copy(root, "disk", m->disk, sizeof m->disk, err) ||
+	    json_get_copy(root, "address", m->address, sizeof m->address, err))
+		rc = err->code;
 	if (rc == RK_OK && json_is_object(snapshot)) {
 		const struct number_field of_snapshot[] = {
 			{"index", &m->snapshot_index},
@@ -180,8 +170,8 @@ status_decode_stream(const json_t *leader, struct rk_member_status *m)
 			continue;
 		if (read_numbers(stream, fields, LEN(fields), &ignored) !=
 			    RK_OK ||
-		    read_text(stream, "state", s->state, sizeof s->state,
-			      &ignored) != RK_OK)
+		    json_get_copy(stream, "state", s->state, sizeof s->state,
+				  &ignored) != RK_OK)
 			return;
 		s->id = id;
 		/* The leader only knows that the member takes no entries. */
@@ -227,6 +217,8 @@ status_cluster(const json_t *root)
 
 	return text != NULL ? text : "";
 }
+
+/* ---- judging ---- */
 
 static const struct rk_member_status *
 find_leader(const struct rk_cluster_status *s)
@@ -349,4 +341,90 @@ status_judge(struct rk_cluster_status *s)
 		snprintf(s->reason, sizeof s->reason, "member %llu: %s",
 			 (unsigned long long)s->members[i].id, what);
 	}
+}
+
+/* ---- the state of a cluster in one sentence ---- */
+
+#define WARNING_BYTES 64
+
+/* Text that is cut to the size of its buffer. */
+struct sentence {
+	char *text;
+	size_t size;
+	size_t len;
+};
+
+static void __attribute__((format(printf, 2, 3)))
+add(struct sentence *s, const char *format, ...)
+{
+	va_list args;
+	int len;
+
+	va_start(args, format);
+	len = vsnprintf(s->text + s->len, s->size - s->len, format, args);
+	va_end(args);
+	s->len += (size_t)len;
+	if (s->len >= s->size)
+		s->len = s->size - 1;
+}
+
+/* Name the members whose disk or certificate needs somebody soon. */
+static void
+add_warnings(struct sentence *to, const struct rk_cluster_status *s)
+{
+	const struct rk_member_status *m;
+	char text[WARNING_BYTES];
+
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (rk_member_value(m, "disk_warning", text, sizeof text) ||
+		    rk_member_value(m, "certificate_warning", text,
+				    sizeof text))
+			add(to, "member %" PRIu64 ": %s; ", m->id, text);
+	}
+}
+
+/* During an upgrade, name the members that still run an older version. */
+static void
+add_older(struct sentence *to, const struct rk_cluster_status *s)
+{
+	const char *before = "; not upgraded yet: ";
+	unsigned newest = 0;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->members[i].knows > newest)
+			newest = s->members[i].knows;
+	}
+	for (i = 0; i < s->count; i++) {
+		if (!s->members[i].reachable || s->members[i].knows == newest)
+			continue;
+		add(to, "%s%" PRIu64, before, s->members[i].id);
+		before = ", ";
+	}
+}
+
+void
+rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
+		       size_t size)
+{
+	struct sentence to = {text, size, 0};
+	size_t count = 0;
+	size_t up = 0;
+	size_t i;
+
+	if (size == 0)
+		return;
+	for (i = 0; i < status->count; i++) {
+		count += status->members[i].id != 0;
+		up += status->members[i].reachable;
+	}
+	add(&to, "%s: ", rk_verdict_name(status->verdict));
+	if (status->reason[0] != '\0')
+		add(&to, "%s; ", status->reason);
+	add_warnings(&to, status);
+	if (status->leader != 0)
+		add(&to, "leader %" PRIu64 " in ", status->leader);
+	add(&to, "term %" PRIu64 ", %zu of %zu members up", status->term, up,
+	    count);
+	add_older(&to, status);
 }

@@ -17,7 +17,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"
-#include "wire/outbound_link.h"
+#include "wire/outbound_parts.h"
 
 #define NEVER UINT64_MAX
 

@@ -1,6 +1,5 @@
-/* outbound_call.c - one request and its reply, as a libcurl easy handle. */
-
-#include "wire/outbound_call.h"
+/* outbound_call.c - one request and its reply, as a libcurl easy handle; and
+ * TLS for all handles. */
 
 #include <assert.h>
 #include <ctype.h>
@@ -10,6 +9,178 @@
 
 #include "base/mem.h"
 #include "wire/codec_members.h"
+#include "wire/outbound_parts.h"
+#include "wire/problem.h"
+
+/* ---- encrypted connections ---- */
+
+/* Only the cluster's own authority counts, not those that the system trusts.
+ * Since version 8.17 libcurl takes these if the path is NULL. Nothing can be
+ * below this one, which both OpenSSL and GnuTLS accept as an empty directory.
+ */
+#define NO_AUTHORITIES "/dev/null"
+
+struct tls_host {
+	struct tls_host *next;
+	char *host; /* `host:port` */
+};
+
+const char *
+outbound_host(const char *url)
+{
+	const char *host = strstr(url, "://");
+
+	return host != NULL ? host + 3 : url;
+}
+
+/* The pointer to the host's place in the list. */
+static struct tls_host **
+find(struct tls_host **at, const char *url)
+{
+	const char *host = outbound_host(url);
+	size_t len = strcspn(host, "/");
+
+	while (*at != NULL && (strlen((*at)->host) != len ||
+			       memcmp((*at)->host, host, len) != 0))
+		at = &(*at)->next;
+	return at;
+}
+
+bool
+outbound_tls_set_url(const struct outbound_tls *tls, CURL *easy,
+		     const char *url)
+{
+	struct tls_host *first = tls->first;
+	bool is_encrypted = tls->is_on && (!tls->is_clear_allowed ||
+					   *find(&first, url) != NULL);
+	struct bytes whole = {.data = NULL};
+	CURLcode rc;
+
+	bytes_append_text(&whole, is_encrypted ? "https://" : "http://");
+	bytes_append_text(&whole, outbound_host(url));
+	bytes_append_char(&whole, '\0');
+	rc = curl_easy_setopt(easy, CURLOPT_URL, (char *)whole.data);
+	assert(rc == CURLE_OK); /* Out of memory aborts. */
+	bytes_close(&whole);
+	return is_encrypted;
+}
+
+bool
+outbound_tls_is_wanted(struct outbound_tls *tls, const char *url,
+		       bool was_clear, int status, struct slice body)
+{
+	const char *host = outbound_host(url);
+	struct tls_host **at = find(&tls->first, url);
+	struct tls_host *h;
+
+	if (!tls->is_on || !tls->is_clear_allowed || !was_clear ||
+	    status != problem_status(PROBLEM_TLS_REQUIRED) ||
+	    !problem_is(body, PROBLEM_TLS_REQUIRED))
+		return false;
+	if (*at != NULL)
+		return true; /* Another request was first. */
+	h = mem_alloc(1, sizeof *h);
+	h->host = mem_dup(host, strlen(host) + 1);
+	h->host[strcspn(host, "/")] = '\0';
+	*at = h;
+	return true;
+}
+
+static void
+forget(struct tls_host **at)
+{
+	struct tls_host *h = *at;
+
+	*at = h->next;
+	mem_free(h->host);
+	mem_free(h);
+}
+
+void
+outbound_tls_failed(struct outbound_tls *tls, const char *url)
+{
+	struct tls_host **at = find(&tls->first, url);
+
+	if (*at != NULL)
+		forget(at);
+}
+
+/* Set what `easy` needs for TLS. */
+static bool
+outbound_tls_set(const struct outbound_tls *tls, CURL *e)
+{
+	const struct tls_files *f = &tls->files;
+
+	if (!tls->is_on)
+		return curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http") ==
+		       CURLE_OK;
+	/* A unix socket needs no encryption. */
+	return curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https") ==
+		       CURLE_OK &&
+	       /* Else a path would stand for what was once read from it. */
+	       curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L) == CURLE_OK &&
+	       curl_easy_setopt(e, CURLOPT_SSLVERSION,
+				(long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
+	       (tls->pin == NULL ||
+		(curl_easy_setopt(e, CURLOPT_SSL_VERIFYPEER, 0L) == CURLE_OK &&
+		 curl_easy_setopt(e, CURLOPT_SSL_VERIFYHOST, 0L) == CURLE_OK &&
+		 curl_easy_setopt(e, CURLOPT_PINNEDPUBLICKEY, tls->pin) ==
+			 CURLE_OK)) &&
+	       curl_easy_setopt(e, CURLOPT_CAINFO, f->authority) == CURLE_OK &&
+	       curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES) ==
+		       CURLE_OK &&
+	       (f->cert == NULL ||
+		(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert) == CURLE_OK &&
+		 curl_easy_setopt(e, CURLOPT_SSLKEY, f->key) == CURLE_OK)) &&
+	       curl_easy_setopt(e, CURLOPT_CRLFILE, tls_files_revoked(f)) ==
+		       CURLE_OK;
+}
+
+void
+outbound_tls_close(struct outbound_tls *tls)
+{
+	while (tls->first != NULL)
+		forget(&tls->first);
+	tls_files_free(&tls->files);
+	tls_files_free(&tls->files_before);
+	mem_free(tls->token);
+	mem_free(tls->pin);
+	*tls = (struct outbound_tls){.is_on = false};
+}
+
+/* Both flavours of libcurl, by OpenSSL and by GnuTLS, have their own numbers.
+ */
+bool
+outbound_tls_distrusts(CURL *easy, CURLcode result, char *why, size_t size)
+{
+	static const char expired[] = "its certificate has expired";
+	static const char strange[] = "its certificate is of another authority";
+	static const char revoked[] = "its certificate was revoked";
+	static const char early[] = "its certificate is not valid yet";
+	static const char misnamed[] = "its certificate has other names";
+	const char *text = strange;
+	long verdict = 0;
+
+	if (result == CURLE_SSL_PINNEDPUBKEYNOTMATCH) {
+		snprintf(why, size, "its key is another one");
+		return true;
+	}
+	if (result != CURLE_PEER_FAILED_VERIFICATION)
+		return false;
+	curl_easy_getinfo(easy, CURLINFO_SSL_VERIFYRESULT, &verdict);
+	if (verdict == 10 || verdict == 1024 + 2)
+		text = expired;
+	else if (verdict == 23 || verdict == 32 + 2)
+		text = revoked;
+	else if (verdict == 9 || verdict == 512 + 2)
+		text = early;
+	else if (verdict == 0 || strstr(why, "name") != NULL)
+		text = misnamed;
+	snprintf(why, size, "%s", text);
+	return true;
+}
+
+/* ---- a call ---- */
 
 /* A smaller body is sent together with the request's head. libcurl does that
  * for bodies below 64 KiB that are in one piece of memory. */
@@ -137,7 +308,7 @@ outbound_set_network(CURL *e, const struct outbound_tls *tls)
 	       curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
 	       /* When a call ends, do not wait for a silent name server. */
 	       curl_easy_setopt(e, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-	       /* Use an address until it fails; see outbound_name.h. */
+	       /* Use an address until it fails; see outbound_name.c. */
 	       curl_easy_setopt(e, CURLOPT_DNS_CACHE_TIMEOUT,
 				OUTBOUND_FOR_EVER_S) == CURLE_OK &&
 	       curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L) == CURLE_OK &&
@@ -297,18 +468,8 @@ prepare_method(struct outbound_call *c, const struct outbound_request *request)
 void
 outbound_call_set_url(struct outbound_call *c)
 {
-	const char *url = (const char *)c->url.data;
-	const char *scheme = outbound_tls_scheme(c->tls, url);
-	struct bytes whole = {.data = NULL};
-	CURLcode rc;
-
-	c->is_clear = strcmp(scheme, "http://") == 0;
-	bytes_append_text(&whole, scheme);
-	bytes_append_text(&whole, outbound_host(url));
-	bytes_append_char(&whole, '\0');
-	rc = curl_easy_setopt(c->easy, CURLOPT_URL, (char *)whole.data);
-	assert(rc == CURLE_OK); /* Out of memory aborts. */
-	bytes_close(&whole);
+	c->is_clear = !outbound_tls_set_url(c->tls, c->easy,
+					    (const char *)c->url.data);
 }
 
 void

@@ -32,15 +32,16 @@
  * For a silent host there is also one link without a call, which has enough
  * time to try all addresses of the host. */
 
-#include "wire/outbound_link.h"
-
 #include <assert.h>
+#include <stddef.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/poller.h"
+#include "wire/outbound_parts.h"
 
 /* The most to read at once. Replies of members are shorter. */
 #define PIECE_BYTES 4096
@@ -112,9 +113,7 @@ link_close(struct outbound_link *l)
 static struct outbound_link *
 link_new(struct outbound_links *links, const char *url, long connect_ms)
 {
-	const char *scheme = outbound_tls_scheme(links->tls, url);
 	struct outbound_link *l = mem_alloc(1, sizeof *l);
-	struct bytes whole = {.data = NULL};
 	bool ok;
 
 	l->links = links;
@@ -126,20 +125,15 @@ link_new(struct outbound_links *links, const char *url, long connect_ms)
 	bytes_append(&l->url, url, strlen(url) + 1);
 	l->to = outbound_name_use(links->names, url, l->easy);
 	l->unknown = outbound_name_retry(&links->unknown, l->easy);
-	l->is_clear = strcmp(scheme, "http://") == 0;
-	bytes_append_text(&whole, scheme);
-	bytes_append_text(&whole, outbound_host(url));
-	bytes_append_char(&whole, '\0');
+	l->is_clear = !outbound_tls_set_url(links->tls, l->easy, url);
 	ok = outbound_set_network(l->easy, links->tls) &&
 	     curl_easy_setopt(l->easy, CURLOPT_ERRORBUFFER, l->why) ==
 		     CURLE_OK &&
 	     curl_easy_setopt(l->easy, CURLOPT_CONNECT_ONLY, 1L) == CURLE_OK &&
 	     curl_easy_setopt(l->easy, CURLOPT_CONNECTTIMEOUT_MS, connect_ms) ==
 		     CURLE_OK &&
-	     curl_easy_setopt(l->easy, CURLOPT_URL, whole.data) == CURLE_OK &&
 	     curl_multi_add_handle(links->multi, l->easy) == CURLM_OK;
 	assert(ok);
-	bytes_close(&whole);
 	l->next = links->first;
 	links->first = l;
 	return l;
@@ -227,30 +221,7 @@ carry(struct outbound_link *l, struct outbound_call *c)
 		send_some(l);
 }
 
-/* The connection has failed. If it was kept from an earlier call, the server
- * may have closed it before the request came. Then send the request on another
- * one, unless it must not be sent twice. */
-static void
-fail(struct outbound_link *l, const char *why)
-{
-	struct outbound_links *links = l->links;
-	struct outbound_call *c = l->call;
-	bool may_repeat;
-
-	if (c == NULL) {
-		link_close(l);
-		return;
-	}
-	may_repeat = l->is_kept && l->in.len == 0 && !c->once;
-	if (!may_repeat)
-		end(c, OUTBOUND_CUT, why);
-	c->link = NULL;
-	link_close(l);
-	if (may_repeat)
-		outbound_link_place(links, c);
-}
-
-/* Place the call on a new link. */
+/* Close the link. If it still has a call, place that on another one. */
 static void
 try_again(struct outbound_link *l)
 {
@@ -262,6 +233,19 @@ try_again(struct outbound_link *l)
 	link_close(l);
 	if (c != NULL)
 		outbound_link_place(links, c);
+}
+
+/* The connection has failed. If it was kept from an earlier call, the server
+ * may have closed it before the request came. Then send the request on another
+ * one, unless it must not be sent twice. */
+static void
+fail(struct outbound_link *l, const char *why)
+{
+	struct outbound_call *c = l->call;
+
+	if (c != NULL && (!l->is_kept || l->in.len > 0 || c->once))
+		end(c, OUTBOUND_CUT, why);
+	try_again(l);
 }
 
 /* End the call with its reply. False: the host wants TLS, and the call has
@@ -349,11 +333,11 @@ receive_some(struct outbound_link *l)
 
 /* ---- for outbound.c ---- */
 
-static void
-prepare(struct outbound_call *c, const struct outbound_request *request)
+void
+outbound_link_start(struct outbound_links *links, struct outbound_call *c,
+		    const struct outbound_request *request)
 {
 	struct slice rest = {.len = 0};
-	const char *host = strstr(request->url, "://");
 	const char *const *header;
 
 	if (request->payload != NULL)
@@ -361,7 +345,7 @@ prepare(struct outbound_call *c, const struct outbound_request *request)
 	bytes_append(&c->url, request->url, strlen(request->url) + 1);
 	bytes_printf(&c->head, "%s %s HTTP/1.1\r\nHost: %s\r\n",
 		     request->method, request->path,
-		     host != NULL ? host + 3 : request->url);
+		     outbound_host(request->url));
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++)
 		bytes_printf(&c->head, "%s\r\n", *header);
@@ -372,13 +356,6 @@ prepare(struct outbound_call *c, const struct outbound_request *request)
 		bytes_append(&c->head, rest.data, rest.len);
 	else
 		c->payload = payload_ref(request->payload);
-}
-
-void
-outbound_link_start(struct outbound_links *links, struct outbound_call *c,
-		    const struct outbound_request *request)
-{
-	prepare(c, request);
 	outbound_link_place(links, c);
 }
 
@@ -536,9 +513,8 @@ outbound_link_made(struct outbound_links *links, CURL *easy, CURLcode result)
 			send_some(l);
 		return true;
 	}
-	if (result != CURLE_OK)
-		outbound_tls_failed(links->tls, (const char *)l->url.data);
 	if (result != CURLE_OK) {
+		outbound_tls_failed(links->tls, (const char *)l->url.data);
 		memcpy(why, l->why, sizeof why);
 		if (!outbound_tls_distrusts(easy, result, why, sizeof why))
 			outbound_say_unreachable(easy, result, why, sizeof why);
@@ -597,4 +573,83 @@ outbound_links_close(struct outbound_links *links)
 {
 	while (links->first != NULL)
 		link_close(links->first);
+}
+
+/* ---- the head of a reply ---- */
+
+/* Members answer one another with HTTP/1.1, a Content-Length and a body. Any
+ * other form is refused and the connection closed, because after a reply that
+ * was misunderstood the next one cannot be found. */
+
+/* Members do not send longer heads. */
+#define HEAD_BYTES 8192
+
+static const char end_of_head[] = "\r\n\r\n";
+
+/* Whether the line is the header `name`; gets its value. */
+static bool
+is_header(struct slice line, const char *name, struct slice *value)
+{
+	size_t len = strlen(name);
+
+	if (line.len <= len || line.data[len] != ':' ||
+	    strncasecmp((const char *)line.data, name, len) != 0)
+		return false;
+	for (len++; len < line.len; len++) {
+		if (line.data[len] != ' ' && line.data[len] != '\t')
+			break;
+	}
+	*value = (struct slice){line.data + len, line.len - len};
+	return true;
+}
+
+static bool
+read_line(struct slice line, bool *has_length, struct reply_form *form)
+{
+	struct slice value;
+	uint64_t number;
+
+	if (is_header(line, "Content-Length", &value)) {
+		if (*has_length ||
+		    !bytes_parse_u64((const char *)value.data, value.len,
+				     SIZE_MAX / 2, &number))
+			return false;
+		*has_length = true;
+		form->body_bytes = (size_t)number;
+	}
+	if (is_header(line, "Connection", &value) && value.len == 5 &&
+	    strncasecmp((const char *)value.data, "close", 5) == 0)
+		form->closes = true;
+	return !is_header(line, "Transfer-Encoding", &value);
+}
+
+enum reply_head
+outbound_read_head(struct slice text, struct reply_form *form)
+{
+	static const char version[] = "HTTP/1.1 ";
+	const uint8_t *p = text.data;
+	const uint8_t *end = memmem(p, text.len, end_of_head, 4);
+	const uint8_t *next;
+	bool has_length = false;
+	uint64_t status;
+
+	if (end == NULL)
+		return text.len < HEAD_BYTES ? REPLY_HEAD_SHORT
+					     : REPLY_HEAD_BAD;
+	*form = (struct reply_form){.head_bytes = (size_t)(end - p) +
+						  sizeof end_of_head - 1};
+	if (end - p < (ptrdiff_t)sizeof version + 2 ||
+	    memcmp(p, version, sizeof version - 1) != 0 ||
+	    !bytes_parse_u64((const char *)p + sizeof version - 1, 3, 599,
+			     &status) ||
+	    status < 200)
+		return REPLY_HEAD_BAD;
+	form->status = (int)status;
+	for (; p < end; p = next + 2) {
+		next = memmem(p, (size_t)(end + 2 - p), "\r\n", 2);
+		if (!read_line((struct slice){p, (size_t)(next - p)},
+			       &has_length, form))
+			return REPLY_HEAD_BAD;
+	}
+	return has_length ? REPLY_HEAD_WHOLE : REPLY_HEAD_BAD;
 }

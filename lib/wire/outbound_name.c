@@ -7,15 +7,13 @@
  * is a separate transfer, which finds the result of the first one in the
  * cache. */
 
-#include "wire/outbound_name.h"
-
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
-#include "wire/outbound_call.h"
+#include "wire/outbound_parts.h"
 
 /* Wait this long after the first failure, which may be an accident. */
 #define DOUBT_MS 100
@@ -43,19 +41,17 @@ struct outbound_name {
 static size_t
 host_end(const char *url)
 {
-	const char *host = strstr(url, "://");
-	size_t at = host != NULL ? (size_t)(host + 3 - url) : 0;
+	const char *host = outbound_host(url);
 
-	return at + strcspn(url + at, "/");
+	return (size_t)(host - url) + strcspn(host, "/");
 }
 
 /* Whether the host is a name, not an address. */
 static bool
 is_name(const char *url)
 {
-	const char *host = strstr(url, "://");
+	const char *host = outbound_host(url);
 
-	host = host != NULL ? host + 3 : url;
 	return host[0] != '[' &&
 	       strspn(host, "0123456789.") < strcspn(host, ":/");
 }

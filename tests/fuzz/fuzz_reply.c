@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "fuzz.h"
-#include "wire/outbound_link.h"
+#include "wire/outbound_parts.h"
 
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "unit.h"
-#include "wire/outbound_link.h"
+#include "wire/outbound_parts.h"
 
 static enum reply_head
 read_text(const char *text, struct reply_form *form)
