@@ -1,7 +1,8 @@
-/* client.h - the endpoints, calls and waiting that all files of the client use.
+/* client.h - the endpoints, calls and waiting that all files of the client
+ * use.
  *
  * Private to lib/client. A client makes one call at a time, on the caller's
- * thread; client_use.c sees to that. */
+ * thread; client_begin() sees to that. */
 
 #ifndef CLIENT_CLIENT_H
 #define CLIENT_CLIENT_H
@@ -10,10 +11,11 @@
 #include <stdatomic.h>
 #include <sys/types.h>
 
-#include "base/bytes.h"
+#include "base/json.h"
 #include "base/limits.h"
 #include "base/prng.h"
 #include "raftkit.h"
+#include "raftkit_keys.h"
 #include "wire/outbound.h"
 
 /* The most endpoints: those of the user and those learned from the cluster. */
@@ -171,6 +173,18 @@ RK_CHECKED enum rk_code client_call(struct rk_client *c,
 				    struct client_deadline *deadline,
 				    struct rk_error *err);
 
+/* The same for a reply in JSON; the caller releases `*root`. */
+RK_CHECKED enum rk_code client_call_json(struct rk_client *c,
+					 const struct client_request *request,
+					 struct client_deadline *deadline,
+					 json_t **root, struct rk_error *err);
+RK_CHECKED enum rk_code client_parse(const struct rk_client *c,
+				     const struct bytes *body, json_t **root,
+				     struct rk_error *err);
+
+/* RK_FAILED: `err` says why the last reply cannot be read. */
+enum rk_code client_misread(const struct rk_client *c, struct rk_error *err);
+
 /* The name of a level in a query. */
 const char *client_level_name(enum rk_level level);
 
@@ -204,5 +218,30 @@ enum rk_code client_no_leader(struct rk_client *c, const char *otherwise,
 RK_CHECKED enum rk_code client_open(const struct rk_client_options *options,
 				    bool is_tls, struct rk_client **out,
 				    struct rk_error *err);
+
+/* ---- client_keys.c: what all requests about keys have in common ---- */
+
+/* Append text as a part of a query, escaped; `/` stays. */
+void keys_put_text(struct bytes *path, const char *text);
+
+/* RK_USAGE: no program but raftkit's own can write this key. */
+RK_CHECKED enum rk_code keys_check_own(struct slice key, struct rk_error *err);
+
+/* The same with all that entries are written with. */
+RK_CHECKED enum rk_code keys_put_query(struct bytes *path,
+				       const struct rk_keyed *keyed,
+				       struct rk_error *err);
+
+/* Whether the request was refused by a member that does not know keys. */
+bool keys_are_unknown(const struct rk_client *c, const struct client_request *q,
+		      const struct rk_error *err);
+
+/* If so, say that instead: RK_REJECTED. Returns err->code. */
+enum rk_code keys_explain(struct rk_client *c, const struct client_request *q,
+			  struct rk_error *err);
+
+/* The index that the last reply has, as that of the newest entry of a key, if
+ * it refused a condition; else RK_KEY_NO_INDEX. */
+rk_index keys_there(const struct rk_client *c, enum rk_code rc);
 
 #endif /* CLIENT_CLIENT_H */

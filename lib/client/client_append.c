@@ -1,6 +1,6 @@
 /* client_append.c - append a batch of entries, each exactly once. */
 
-#include "client/client_keys.h"
+#include "client/client.h"
 #include "raftkit_machine.h"
 
 #include <stdio.h>

@@ -170,12 +170,6 @@ scout_step(struct scout *s)
 	s->due_ms = now_ms + AGAIN_MS;
 }
 
-static void
-scout_end(struct scout *s)
-{
-	cancel_all(s);
-}
-
 /* ---- the attempt ---- */
 
 static uint64_t
@@ -357,5 +351,5 @@ attempt_run(struct attempt *a)
 	a->active_ms = clock_now_ms();
 	scout_begin(&a->scout, a->c, q, a->left_count);
 	wait_for_end(a, outbound_start(a->c->out, &request));
-	scout_end(&a->scout);
+	cancel_all(&a->scout);
 }

@@ -32,6 +32,12 @@
 /* A slow network sends this much in a millisecond. */
 #define BODY_BYTES_PER_MS 4096
 
+static const char *
+nothing_done(const struct client_request *q)
+{
+	return q->nothing_done != NULL ? q->nothing_done : "nothing was done";
+}
+
 static void
 next_endpoint(struct rk_client *c, const struct client_request *q)
 {
@@ -188,9 +194,7 @@ say_foreign(struct tries *t, const struct attempt *a)
 	t->last.code = RK_UNREACHABLE;
 	error_wrap(&t->last, "cannot reach %s",
 		   status_short_url(c->endpoints[c->at].url));
-	error_hint(&t->last, "%s",
-		   q->nothing_done != NULL ? q->nothing_done
-					   : "nothing was done");
+	error_hint(&t->last, "%s", nothing_done(q));
 }
 
 static enum step
@@ -314,8 +318,7 @@ unreachable(const struct rk_client *c, const struct client_request *q,
 	return error_hint(err,
 			  "%s. Is a member running there? -e or RAFT_ENDPOINTS "
 			  "say where",
-			  q->nothing_done != NULL ? q->nothing_done
-						  : "nothing was done");
+			  nothing_done(q));
 }
 
 static enum rk_code
@@ -326,11 +329,11 @@ no_leader(struct rk_client *c, const struct client_request *q,
 	uint64_t waited_ms = clock_now_ms() - deadline->start_ms;
 
 	client_no_leader(c, t->last.text, err);
-	return error_hint(
-		err,
-		"%s. Waited %" PRIu64 ".%" PRIu64 "s; see: raft-status -e %s",
-		q->nothing_done != NULL ? q->nothing_done : "nothing was done",
-		waited_ms / 1000, waited_ms % 1000 / 100, c->endpoints[0].url);
+	return error_hint(err,
+			  "%s. Waited %" PRIu64 ".%" PRIu64
+			  "s; see: raft-status -e %s",
+			  nothing_done(q), waited_ms / 1000,
+			  waited_ms % 1000 / 100, c->endpoints[0].url);
 }
 
 /* A later refusal does not end the doubt, but it may name the cause, such as a
@@ -379,8 +382,7 @@ denied(const struct rk_client *c, const struct client_request *q,
 		  (const char *)text.data);
 	bytes_close(&text);
 	return error_hint(err, "%s. Try again when they are back",
-			  q->nothing_done != NULL ? q->nothing_done
-						  : "nothing was done");
+			  nothing_done(q));
 }
 
 /* Fill `err` with the reason why the call has failed. */
@@ -498,4 +500,32 @@ client_call(struct rk_client *c, const struct client_request *q,
 	if (c->is_cancelled && t.last.code == RK_OK)
 		error_set(&t.last, RK_FAILED, "interrupted");
 	return give_up(c, q, &t, deadline, err);
+}
+
+enum rk_code
+client_misread(const struct rk_client *c, struct rk_error *err)
+{
+	err->code = RK_FAILED;
+	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
+}
+
+enum rk_code
+client_parse(const struct rk_client *c, const struct bytes *body, json_t **root,
+	     struct rk_error *err)
+{
+	struct slice text = {body->data, body->len};
+
+	if (json_read(text, LIMIT_JSON_BYTES, root, err) != RK_OK)
+		return client_misread(c, err);
+	return RK_OK;
+}
+
+enum rk_code
+client_call_json(struct rk_client *c, const struct client_request *q,
+		 struct client_deadline *deadline, json_t **root,
+		 struct rk_error *err)
+{
+	enum rk_code rc = client_call(c, q, deadline, err);
+
+	return rc == RK_OK ? client_parse(c, &c->reply.body, root, err) : rc;
 }

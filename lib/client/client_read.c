@@ -3,7 +3,7 @@
  * If the connection breaks, the read goes on at another endpoint at the next
  * index. So each entry comes exactly once. */
 
-#include "client/client_keys.h"
+#include "client/client.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -27,60 +27,19 @@
 #define AGAIN_MS 50
 
 static enum rk_code
-copy_text(const json_t *object, const char *name, char *to, size_t size,
-	  struct rk_error *err)
-{
-	const char *text;
-	enum rk_code rc = json_get_text(object, name, &text, err);
-
-	if (rc == RK_OK)
-		snprintf(to, size, "%s", text);
-	return rc;
-}
-
-static enum rk_code
 snapshot_decode(const json_t *object, struct rk_snapshot *s,
 		struct rk_error *err)
 {
-	enum rk_code rc;
-
 	*s = (struct rk_snapshot){.index = 0};
-	rc = copy_text(object, "id", s->id, sizeof s->id, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(object, "index", LIMIT_NUMBER, &s->index,
-				  err);
-	if (rc == RK_OK)
-		rc = json_get_u64(object, "term", LIMIT_NUMBER, &s->term, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(object, "bytes", LIMIT_NUMBER, &s->bytes,
-				  err);
-	if (rc == RK_OK)
-		rc = copy_text(object, "time", s->time, sizeof s->time, err);
-	if (rc == RK_OK)
-		rc = copy_text(object, "machine", s->machine, sizeof s->machine,
-			       err);
-	return rc;
-}
-
-static enum rk_code
-parse(const struct rk_client *c, const struct bytes *body, json_t **root,
-      struct rk_error *err)
-{
-	struct slice text = {body->data, body->len};
-
-	if (json_read(text, LIMIT_JSON_BYTES, root, err) == RK_OK)
-		return RK_OK;
-	err->code = RK_FAILED;
-	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
-}
-
-static enum rk_code
-call_json(struct rk_client *c, const struct client_request *request,
-	  struct client_deadline *deadline, json_t **root, struct rk_error *err)
-{
-	enum rk_code rc = client_call(c, request, deadline, err);
-
-	return rc == RK_OK ? parse(c, &c->reply.body, root, err) : rc;
+	if (json_get_copy(object, "id", s->id, sizeof s->id, err) ||
+	    json_get_u64(object, "index", LIMIT_NUMBER, &s->index, err) ||
+	    json_get_u64(object, "term", LIMIT_NUMBER, &s->term, err) ||
+	    json_get_u64(object, "bytes", LIMIT_NUMBER, &s->bytes, err) ||
+	    json_get_copy(object, "time", s->time, sizeof s->time, err) ||
+	    json_get_copy(object, "machine", s->machine, sizeof s->machine,
+			  err))
+		return err->code;
+	return RK_OK;
 }
 
 /* How long to wait for a member that may be busy: at most half of the time
@@ -163,7 +122,7 @@ take_there(struct rk_client *c, struct client_deadline *deadline,
 	else if (rc != RK_OK)
 		goto out;
 	if (rc == RK_OK)
-		rc = parse(c, &text, &root, err);
+		rc = client_parse(c, &text, &root, err);
 	if (rc == RK_OK) {
 		rc = snapshot_decode(root, snapshot, err);
 		json_decref(root);
@@ -272,7 +231,7 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 	enum rk_code rc;
 	json_t *root;
 
-	rc = call_json(c, &request, deadline, &root, err);
+	rc = client_call_json(c, &request, deadline, &root, err);
 	if (rc != RK_OK)
 		return rc;
 	rc = json_get_u64(root, "last", LIMIT_NUMBER, last, err);
@@ -333,7 +292,7 @@ rk_client_snapshot_list(struct rk_client *client,
 	if (c == NULL)
 		return err->code;
 	deadline = client_deadline_begin(c);
-	rc = call_json(c, &request, &deadline, &root, err);
+	rc = client_call_json(c, &request, &deadline, &root, err);
 	if (rc != RK_OK)
 		return rc;
 	rc = json_get_array(root, "snapshots", &array, err);

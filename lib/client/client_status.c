@@ -1,13 +1,19 @@
-/* client_status.c - ask all members for their status at the same time. */
+/* client_status.c - ask for the status of all members, and for the last
+ * minutes of one. */
 
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/json.h"
+#include "base/mem.h"
 #include "client/client.h"
+#include "raftkit_recent.h"
 #include "wire/census.h"
 #include "wire/codec_status.h"
+
+/* ---- all members at the same time ---- */
 
 /* If a silent member was the leader, the others normally have a new one after
  * this time. */
@@ -166,4 +172,134 @@ client_no_leader(struct rk_client *c, const char *otherwise,
 	bytes_close(&text);
 	rk_cluster_status_free(status);
 	return err->code;
+}
+
+/* ---- what a member remembers of the last minutes ---- */
+
+/* The result, and what it points to. */
+struct answer {
+	struct rk_recent recent;
+	struct rk_recent_sample *samples;
+	const struct rk_recent_sample **sample_at;
+	struct rk_recent_event *events;
+	const struct rk_recent_event **event_at;
+};
+
+/* null means that there was none. */
+static enum rk_code
+get_or_none(const json_t *object, const char *name, uint64_t *n,
+	    struct rk_error *err)
+{
+	*n = RK_RECENT_NONE;
+	if (json_is_null(json_object_get(object, name)))
+		return RK_OK;
+	return json_get_u64(object, name, LIMIT_NUMBER, n, err);
+}
+
+static enum rk_code
+read_sample(const json_t *object, struct rk_recent_sample *s,
+	    struct rk_error *err)
+{
+	if (json_get_u64(object, "ms_ago", LIMIT_NUMBER, &s->ms_ago, err) ||
+	    json_get_u64(object, "term", LIMIT_NUMBER, &s->term, err) ||
+	    json_get_u64(object, "leader", LIMIT_NUMBER, &s->leader, err) ||
+	    json_get_u64(object, "commit", LIMIT_NUMBER, &s->commit, err) ||
+	    json_get_u64(object, "appends", LIMIT_NUMBER, &s->appends, err) ||
+	    get_or_none(object, "append_p99_us", &s->append_p99_us, err) ||
+	    get_or_none(object, "lag", &s->lag, err))
+		return err->code;
+	return RK_OK;
+}
+
+static enum rk_code
+read_event(const json_t *object, struct rk_recent_event *e,
+	   struct rk_error *err)
+{
+	if (json_get_u64(object, "ms_ago", LIMIT_NUMBER, &e->ms_ago, err) ||
+	    json_get_u64(object, "term", LIMIT_NUMBER, &e->term, err) ||
+	    json_get_u64(object, "member", LIMIT_NUMBER, &e->member, err) ||
+	    json_get_copy(object, "type", e->type, sizeof e->type, err) ||
+	    json_get_copy(object, "text", e->text, sizeof e->text, err))
+		return err->code;
+	return RK_OK;
+}
+
+static enum rk_code
+read_answer(const json_t *root, struct answer *a, struct rk_error *err)
+{
+	json_t *samples, *events, *item;
+	struct rk_recent *r = &a->recent;
+	size_t i;
+
+	if (json_get_u64(root, "id", LIMIT_NUMBER, &r->id, err) ||
+	    json_get_array(root, "samples", &samples, err) ||
+	    json_get_array(root, "events", &events, err))
+		return err->code;
+	r->sample_count = json_array_size(samples);
+	r->event_count = json_array_size(events);
+	a->samples = mem_alloc(r->sample_count + 1, sizeof *a->samples);
+	a->events = mem_alloc(r->event_count + 1, sizeof *a->events);
+	r->samples = a->sample_at =
+		mem_alloc(r->sample_count + 1, sizeof *a->sample_at);
+	r->events = a->event_at =
+		mem_alloc(r->event_count + 1, sizeof *a->event_at);
+	json_array_foreach(samples, i, item)
+	{
+		a->sample_at[i] = &a->samples[i];
+		if (read_sample(item, &a->samples[i], err))
+			return err->code;
+	}
+	json_array_foreach(events, i, item)
+	{
+		a->event_at[i] = &a->events[i];
+		if (read_event(item, &a->events[i], err))
+			return err->code;
+	}
+	return RK_OK;
+}
+
+enum rk_code
+rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
+		 struct rk_error *err)
+{
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	const struct client_request request = {
+		.method = "GET",
+		.path = any ? "/v1/recent" : "/v1/recent?level=leader",
+		.max_reply_bytes = LIMIT_JSON_BYTES,
+		.any_serves = any};
+	struct client_deadline deadline;
+	struct answer *a;
+	enum rk_code rc;
+	json_t *root;
+
+	if (c == NULL)
+		return err->code;
+	deadline = client_deadline_begin(c);
+	if (client_call_json(c, &request, &deadline, &root, err))
+		return err->code;
+	a = mem_alloc(1, sizeof *a);
+	rc = read_answer(root, a, err);
+	json_decref(root);
+	if (rc != RK_OK) {
+		rk_recent_free(&a->recent);
+		return client_misread(c, err);
+	}
+	*recent = &a->recent;
+	return RK_OK;
+}
+
+void
+rk_recent_free(struct rk_recent *recent)
+{
+	/* `recent` is the first field. */
+	struct answer *a = (struct answer *)recent;
+
+	if (a == NULL)
+		return;
+	mem_free(a->samples);
+	mem_free(a->sample_at);
+	mem_free(a->events);
+	mem_free(a->event_at);
+	mem_free(a);
 }
