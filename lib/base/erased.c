@@ -134,24 +134,18 @@ erased_is_of(struct slice gone, struct slice whole)
 void
 erased_encode(const struct erased_list *list, struct bytes *out)
 {
-	const struct erased *e;
-	uint64_t fields[FIELDS];
 	size_t i, k;
 
 	bytes_append_char(out, '[');
 	for (i = 0; i < list->count; i++) {
-		e = &list->items[i];
-		memcpy(fields,
-		       (uint64_t[FIELDS]){e->index, e->offset, e->type, e->data,
-					  e->len, e->base64, e->crc32c,
-					  e->since},
-		       sizeof fields);
-		bytes_append_text(out, i > 0 ? ",[" : "[");
-		for (k = 0; k < FIELDS; k++) {
-			if (k > 0)
-				bytes_append_char(out, ',');
-			bytes_append_u64(out, fields[k]);
-		}
+		const struct erased *e = &list->items[i];
+		const uint64_t fields[FIELDS] = {
+			e->index, e->offset, e->type,   e->data,
+			e->len,   e->base64, e->crc32c, e->since};
+
+		json_put_open(out, NULL, '[');
+		for (k = 0; k < FIELDS; k++)
+			json_put_u64(out, NULL, fields[k]);
 		bytes_append_char(out, ']');
 	}
 	bytes_append_char(out, ']');
