@@ -129,7 +129,6 @@ lane_new(struct outbound *out, unsigned number)
 {
 	struct outbound_lane *lane = mem_alloc(1, sizeof *lane);
 	CURLM *m = curl_multi_init();
-	bool ok;
 
 	assert(m != NULL); /* NULL only if there is no memory. */
 	*lane = (struct outbound_lane){
@@ -143,17 +142,12 @@ lane_new(struct outbound *out, unsigned number)
 			  .names = &out->names,
 			  .tls = &out->tls,
 			  .mark = (uint64_t)out->lane_count << 32}};
-	ok = curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket) ==
-		     CURLM_OK &&
-	     curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane) == CURLM_OK &&
-	     curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer) ==
-		     CURLM_OK &&
-	     curl_multi_setopt(m, CURLMOPT_TIMERDATA, lane) == CURLM_OK &&
-	     curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS) ==
-		     CURLM_OK &&
-	     curl_multi_setopt(m, CURLMOPT_PIPELINING,
-			       (long)CURLPIPE_NOTHING) == CURLM_OK;
-	assert(ok);
+	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket));
+	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
+	MUST(curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer));
+	MUST(curl_multi_setopt(m, CURLMOPT_TIMERDATA, lane));
+	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS));
+	MUST(curl_multi_setopt(m, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING));
 	/* Do not wait for a silent name server at the end; older versions do
 	 * not need this, and do not know it. */
 	(void)curl_multi_setopt(m, QUICK_EXIT, 1L);
@@ -234,15 +228,12 @@ finish(struct outbound_call *c, const struct outbound_reply *reply)
 static void
 send_encrypted(struct outbound_lane *lane, struct outbound_call *c)
 {
-	CURLMcode rc;
-
 	curl_multi_remove_handle(lane->multi, c->easy);
 	c->sent = 0;
 	c->reply.len = 0;
 	c->was_sent = c->was_repeated = false;
 	outbound_call_set_url(c);
-	rc = curl_multi_add_handle(lane->multi, c->easy);
-	assert(rc == CURLM_OK);
+	MUST(curl_multi_add_handle(lane->multi, c->easy));
 }
 
 static void
@@ -563,7 +554,6 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 {
 	struct outbound_lane *lane = lane_of(out, request->lane);
 	struct outbound_call *c = lane->idle;
-	CURLMcode rc;
 
 	if (request->is_peer)
 		return start_to_member(lane, request);
@@ -575,8 +565,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->to = outbound_name_use(&out->names, request->url, c->easy);
 	c->unknown = outbound_name_retry(&lane->links.unknown, c->easy);
 	put(&out->active, c);
-	rc = curl_multi_add_handle(lane->multi, c->easy);
-	assert(rc == CURLM_OK);
+	MUST(curl_multi_add_handle(lane->multi, c->easy));
 	return c;
 }
 

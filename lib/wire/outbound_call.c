@@ -54,13 +54,11 @@ outbound_tls_set_url(const struct outbound_tls *tls, CURL *easy,
 	bool is_encrypted = tls->is_on && (!tls->is_clear_allowed ||
 					   *find(&first, url) != NULL);
 	struct bytes whole = {.data = NULL};
-	CURLcode rc;
 
 	bytes_append_text(&whole, is_encrypted ? "https://" : "http://");
 	bytes_append_text(&whole, outbound_host(url));
 	bytes_append_char(&whole, '\0');
-	rc = curl_easy_setopt(easy, CURLOPT_URL, (char *)whole.data);
-	assert(rc == CURLE_OK); /* Out of memory aborts. */
+	MUST(curl_easy_setopt(easy, CURLOPT_URL, (char *)whole.data));
 	bytes_close(&whole);
 	return is_encrypted;
 }
@@ -105,35 +103,34 @@ outbound_tls_failed(struct outbound_tls *tls, const char *url)
 		forget(at);
 }
 
-/* Set what `easy` needs for TLS. */
-static bool
+/* Set what `e` needs for TLS. */
+static void
 outbound_tls_set(const struct outbound_tls *tls, CURL *e)
 {
 	const struct tls_files *f = &tls->files;
 
-	if (!tls->is_on)
-		return curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http") ==
-		       CURLE_OK;
+	if (!tls->is_on) {
+		MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http"));
+		return;
+	}
 	/* A unix socket needs no encryption. */
-	return curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https") ==
-		       CURLE_OK &&
-	       /* Else a path would stand for what was once read from it. */
-	       curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_SSLVERSION,
-				(long)CURL_SSLVERSION_TLSv1_2) == CURLE_OK &&
-	       (tls->pin == NULL ||
-		(curl_easy_setopt(e, CURLOPT_SSL_VERIFYPEER, 0L) == CURLE_OK &&
-		 curl_easy_setopt(e, CURLOPT_SSL_VERIFYHOST, 0L) == CURLE_OK &&
-		 curl_easy_setopt(e, CURLOPT_PINNEDPUBLICKEY, tls->pin) ==
-			 CURLE_OK)) &&
-	       curl_easy_setopt(e, CURLOPT_CAINFO, f->authority) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES) ==
-		       CURLE_OK &&
-	       (f->cert == NULL ||
-		(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert) == CURLE_OK &&
-		 curl_easy_setopt(e, CURLOPT_SSLKEY, f->key) == CURLE_OK)) &&
-	       curl_easy_setopt(e, CURLOPT_CRLFILE, tls_files_revoked(f)) ==
-		       CURLE_OK;
+	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https"));
+	/* Else a path would stand for what was once read from it. */
+	MUST(curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L));
+	MUST(curl_easy_setopt(e, CURLOPT_SSLVERSION,
+			      (long)CURL_SSLVERSION_TLSv1_2));
+	if (tls->pin != NULL) {
+		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYPEER, 0L));
+		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYHOST, 0L));
+		MUST(curl_easy_setopt(e, CURLOPT_PINNEDPUBLICKEY, tls->pin));
+	}
+	MUST(curl_easy_setopt(e, CURLOPT_CAINFO, f->authority));
+	MUST(curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES));
+	if (f->cert != NULL) {
+		MUST(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert));
+		MUST(curl_easy_setopt(e, CURLOPT_SSLKEY, f->key));
+	}
+	MUST(curl_easy_setopt(e, CURLOPT_CRLFILE, tls_files_revoked(f)));
 }
 
 void
@@ -291,30 +288,29 @@ on_write(char *from, size_t size, size_t count, void *user)
 	return piece.len;
 }
 
-bool
+void
 outbound_set_network(CURL *e, const struct outbound_tls *tls)
 {
-	return outbound_tls_set(tls, e) &&
-	       curl_easy_setopt(e, CURLOPT_HTTP_VERSION,
-				(long)CURL_HTTP_VERSION_1_1) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_PROXY, "") == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_NOPROXY, "*") == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_FOLLOWLOCATION, 0L) == CURLE_OK &&
-	       /* A path with .. must not become another one on the way: its
-		* sender may have no right to that. */
-	       curl_easy_setopt(e, CURLOPT_PATH_AS_IS, 1L) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED) ==
-		       CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L) == CURLE_OK &&
-	       /* When a call ends, do not wait for a silent name server. */
-	       curl_easy_setopt(e, CURLOPT_QUICK_EXIT, 1L) == CURLE_OK &&
-	       /* Use an address until it fails; see outbound_name.c. */
-	       curl_easy_setopt(e, CURLOPT_DNS_CACHE_TIMEOUT,
-				OUTBOUND_FOR_EVER_S) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_TCP_KEEPALIVE, 1L) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS,
-				CONNECT_TIMEOUT_MS) == CURLE_OK;
+	outbound_tls_set(tls, e);
+	MUST(curl_easy_setopt(e, CURLOPT_HTTP_VERSION,
+			      (long)CURL_HTTP_VERSION_1_1));
+	MUST(curl_easy_setopt(e, CURLOPT_PROXY, ""));
+	MUST(curl_easy_setopt(e, CURLOPT_NOPROXY, "*"));
+	MUST(curl_easy_setopt(e, CURLOPT_FOLLOWLOCATION, 0L));
+	/* A path with .. must not become another one on the way: its
+	 * sender may have no right to that. */
+	MUST(curl_easy_setopt(e, CURLOPT_PATH_AS_IS, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED));
+	MUST(curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L));
+	/* When a call ends, do not wait for a silent name server. */
+	MUST(curl_easy_setopt(e, CURLOPT_QUICK_EXIT, 1L));
+	/* Use an address until it fails; see outbound_name.c. */
+	MUST(curl_easy_setopt(e, CURLOPT_DNS_CACHE_TIMEOUT,
+			      OUTBOUND_FOR_EVER_S));
+	MUST(curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_TCP_KEEPALIVE, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS,
+			      CONNECT_TIMEOUT_MS));
 }
 
 bool
@@ -338,40 +334,28 @@ outbound_go_on(CURL *easy)
  * that is no problem, but an append could then be done twice. And if the second
  * attempt is refused, the first one may still have succeeded. So on_send() can
  * prevent the repetition. */
-static bool
-set_constants(struct outbound_call *c)
-{
-	CURL *e = c->easy;
-
-	return outbound_set_network(e, c->tls) &&
-	       curl_easy_setopt(e, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES) ==
-		       CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_ERRORBUFFER, c->why) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_PRIVATE, c) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_READFUNCTION, on_read) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_READDATA, c) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_SEEKFUNCTION, on_seek) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_SEEKDATA, c) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_PREREQFUNCTION, on_send) ==
-		       CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_PREREQDATA, c) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_WRITEFUNCTION, on_write) ==
-		       CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_WRITEDATA, c) == CURLE_OK;
-}
-
 struct outbound_call *
 outbound_call_new(struct outbound_lane *lane, const struct outbound_tls *tls)
 {
 	struct outbound_call *c = mem_alloc(1, sizeof *c);
-	bool ok;
+	CURL *e = curl_easy_init();
 
+	assert(e != NULL); /* Out of memory aborts. */
 	c->lane = lane;
 	c->tls = tls;
-	c->easy = curl_easy_init();
-	assert(c->easy != NULL); /* Out of memory aborts. */
-	ok = set_constants(c);
-	assert(ok);
+	c->easy = e;
+	outbound_set_network(e, tls);
+	MUST(curl_easy_setopt(e, CURLOPT_BUFFERSIZE, DOWNLOAD_BUFFER_BYTES));
+	MUST(curl_easy_setopt(e, CURLOPT_ERRORBUFFER, c->why));
+	MUST(curl_easy_setopt(e, CURLOPT_PRIVATE, c));
+	MUST(curl_easy_setopt(e, CURLOPT_READFUNCTION, on_read));
+	MUST(curl_easy_setopt(e, CURLOPT_READDATA, c));
+	MUST(curl_easy_setopt(e, CURLOPT_SEEKFUNCTION, on_seek));
+	MUST(curl_easy_setopt(e, CURLOPT_SEEKDATA, c));
+	MUST(curl_easy_setopt(e, CURLOPT_PREREQFUNCTION, on_send));
+	MUST(curl_easy_setopt(e, CURLOPT_PREREQDATA, c));
+	MUST(curl_easy_setopt(e, CURLOPT_WRITEFUNCTION, on_write));
+	MUST(curl_easy_setopt(e, CURLOPT_WRITEDATA, c));
 	return c;
 }
 
@@ -415,7 +399,7 @@ prepare_headers(struct outbound_call *c, const char *const *headers)
 		add_header(c, "Content-Type:");
 }
 
-static bool
+static void
 prepare_body(struct outbound_call *c, const struct outbound_request *request)
 {
 	struct slice rest = {.len = 0};
@@ -428,41 +412,38 @@ prepare_body(struct outbound_call *c, const struct outbound_request *request)
 	len = c->head.len + rest.len;
 	if (len <= SMALL_BODY_BYTES) {
 		bytes_append(&c->head, rest.data, rest.len);
-		return curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE,
-					(curl_off_t)len) == CURLE_OK &&
-		       curl_easy_setopt(e, CURLOPT_POSTFIELDS,
-					len > 0 ? (char *)c->head.data : "") ==
-			       CURLE_OK;
+		MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE,
+				      (curl_off_t)len));
+		MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDS,
+				      len > 0 ? (char *)c->head.data : ""));
+		return;
 	}
 	if (request->payload != NULL)
 		c->payload = payload_ref(request->payload);
-	return curl_easy_setopt(e, CURLOPT_POSTFIELDS, NULL) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_POST, 1L) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE,
-				(curl_off_t)len) == CURLE_OK &&
-	       curl_easy_setopt(e, CURLOPT_UPLOAD_BUFFERSIZE,
-				UPLOAD_BUFFER_BYTES) == CURLE_OK;
+	MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDS, NULL));
+	MUST(curl_easy_setopt(e, CURLOPT_POST, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_POSTFIELDSIZE_LARGE, (curl_off_t)len));
+	MUST(curl_easy_setopt(e, CURLOPT_UPLOAD_BUFFERSIZE,
+			      UPLOAD_BUFFER_BYTES));
 }
 
-static bool
+static void
 prepare_method(struct outbound_call *c, const struct outbound_request *request)
 {
 	const char *custom = NULL;
 	CURL *e = c->easy;
-	bool ok;
 
 	if (strcmp(request->method, "HEAD") == 0) {
-		ok = curl_easy_setopt(e, CURLOPT_NOBODY, 1L) == CURLE_OK;
+		MUST(curl_easy_setopt(e, CURLOPT_NOBODY, 1L));
 	} else if (strcmp(request->method, "GET") == 0) {
-		ok = curl_easy_setopt(e, CURLOPT_HTTPGET, 1L) == CURLE_OK;
+		MUST(curl_easy_setopt(e, CURLOPT_HTTPGET, 1L));
 	} else {
-		ok = curl_easy_setopt(e, CURLOPT_POST, 1L) == CURLE_OK &&
-		     prepare_body(c, request);
+		MUST(curl_easy_setopt(e, CURLOPT_POST, 1L));
+		prepare_body(c, request);
 		if (strcmp(request->method, "POST") != 0)
 			custom = request->method;
 	}
-	return curl_easy_setopt(e, CURLOPT_CUSTOMREQUEST, custom) == CURLE_OK &&
-	       ok;
+	MUST(curl_easy_setopt(e, CURLOPT_CUSTOMREQUEST, custom));
 }
 
 void
@@ -479,7 +460,6 @@ outbound_call_prepare(struct outbound_call *c,
 	size_t prefix = strlen(URL_OF_PATH);
 	bool is_path = strncmp(request->url, URL_OF_PATH, prefix) == 0;
 	CURL *e = c->easy;
-	bool ok;
 
 	bytes_append_text(&c->url, is_path ? "http://127.0.0.1" : request->url);
 	bytes_append_text(&c->url, request->path);
@@ -491,17 +471,16 @@ outbound_call_prepare(struct outbound_call *c,
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
 	outbound_call_set_url(c);
-	ok = (!c->tls->is_on || outbound_tls_set(c->tls, e)) &&
-	     prepare_method(c, request) &&
-	     (!is_path || curl_easy_setopt(e, CURLOPT_URL,
-					   (char *)c->url.data) == CURLE_OK) &&
-	     curl_easy_setopt(e, CURLOPT_UNIX_SOCKET_PATH,
-			      is_path ? request->url + prefix : NULL) ==
-		     CURLE_OK &&
-	     curl_easy_setopt(e, CURLOPT_HTTPHEADER, c->headers) == CURLE_OK &&
-	     curl_easy_setopt(e, CURLOPT_TIMEOUT_MS,
-			      (long)request->deadline_ms) == CURLE_OK;
-	assert(ok); /* Out of memory aborts. */
+	if (c->tls->is_on)
+		outbound_tls_set(c->tls, e);
+	prepare_method(c, request);
+	if (is_path)
+		MUST(curl_easy_setopt(e, CURLOPT_URL, (char *)c->url.data));
+	MUST(curl_easy_setopt(e, CURLOPT_UNIX_SOCKET_PATH,
+			      is_path ? request->url + prefix : NULL));
+	MUST(curl_easy_setopt(e, CURLOPT_HTTPHEADER, c->headers));
+	MUST(curl_easy_setopt(e, CURLOPT_TIMEOUT_MS,
+			      (long)request->deadline_ms));
 }
 
 void

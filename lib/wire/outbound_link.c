@@ -114,7 +114,6 @@ static struct outbound_link *
 link_new(struct outbound_links *links, const char *url, long connect_ms)
 {
 	struct outbound_link *l = mem_alloc(1, sizeof *l);
-	bool ok;
 
 	l->links = links;
 	l->fd = -1;
@@ -126,14 +125,11 @@ link_new(struct outbound_links *links, const char *url, long connect_ms)
 	l->to = outbound_name_use(links->names, url, l->easy);
 	l->unknown = outbound_name_retry(&links->unknown, l->easy);
 	l->is_clear = !outbound_tls_set_url(links->tls, l->easy, url);
-	ok = outbound_set_network(l->easy, links->tls) &&
-	     curl_easy_setopt(l->easy, CURLOPT_ERRORBUFFER, l->why) ==
-		     CURLE_OK &&
-	     curl_easy_setopt(l->easy, CURLOPT_CONNECT_ONLY, 1L) == CURLE_OK &&
-	     curl_easy_setopt(l->easy, CURLOPT_CONNECTTIMEOUT_MS, connect_ms) ==
-		     CURLE_OK &&
-	     curl_multi_add_handle(links->multi, l->easy) == CURLM_OK;
-	assert(ok);
+	outbound_set_network(l->easy, links->tls);
+	MUST(curl_easy_setopt(l->easy, CURLOPT_ERRORBUFFER, l->why));
+	MUST(curl_easy_setopt(l->easy, CURLOPT_CONNECT_ONLY, 1L));
+	MUST(curl_easy_setopt(l->easy, CURLOPT_CONNECTTIMEOUT_MS, connect_ms));
+	MUST(curl_multi_add_handle(links->multi, l->easy));
 	l->next = links->first;
 	links->first = l;
 	return l;

@@ -74,14 +74,12 @@ outbound_name_use(const struct outbound_names *names, const char *url,
 {
 	const struct outbound_name *n = find(names, url);
 	struct curl_slist *to = NULL;
-	CURLcode rc;
 
 	if (n != NULL && n->to[0] != '\0') {
 		to = curl_slist_append(NULL, n->to);
 		assert(to != NULL); /* Out of memory aborts. */
 	}
-	rc = curl_easy_setopt(easy, CURLOPT_CONNECT_TO, to);
-	assert(rc == CURLE_OK);
+	MUST(curl_easy_setopt(easy, CURLOPT_CONNECT_TO, to));
 	return to;
 }
 
@@ -114,9 +112,8 @@ struct curl_slist *
 outbound_name_retry(struct curl_slist **unknown, CURL *easy)
 {
 	struct curl_slist *names = *unknown;
-	CURLcode rc = curl_easy_setopt(easy, CURLOPT_RESOLVE, names);
 
-	assert(rc == CURLE_OK);
+	MUST(curl_easy_setopt(easy, CURLOPT_RESOLVE, names));
 	*unknown = NULL;
 	return names;
 }
@@ -139,22 +136,18 @@ begin_look(struct outbound_name *n, bool is_fresh)
 {
 	/* Only the address counts; whether TLS is spoken there does not. */
 	static const struct outbound_tls none = {.is_on = false};
-	bool ok;
 
 	n->is_fresh = is_fresh;
 	n->easy = curl_easy_init();
 	assert(n->easy != NULL); /* Out of memory aborts. */
-	ok = outbound_set_network(n->easy, &none) &&
-	     curl_easy_setopt(n->easy, CURLOPT_CONNECT_ONLY, 1L) == CURLE_OK &&
-	     curl_easy_setopt(n->easy, CURLOPT_DNS_CACHE_TIMEOUT,
-			      is_fresh ? 0L : OUTBOUND_FOR_EVER_S) ==
-		     CURLE_OK &&
-	     curl_easy_setopt(n->easy, CURLOPT_CONNECTTIMEOUT_MS,
-			      is_fresh ? OUTBOUND_LOOK_UP_MS : CONNECT_MS) ==
-		     CURLE_OK &&
-	     curl_easy_setopt(n->easy, CURLOPT_URL, n->url.data) == CURLE_OK &&
-	     curl_multi_add_handle(n->multi, n->easy) == CURLM_OK;
-	assert(ok);
+	outbound_set_network(n->easy, &none);
+	MUST(curl_easy_setopt(n->easy, CURLOPT_CONNECT_ONLY, 1L));
+	MUST(curl_easy_setopt(n->easy, CURLOPT_DNS_CACHE_TIMEOUT,
+			      is_fresh ? 0L : OUTBOUND_FOR_EVER_S));
+	MUST(curl_easy_setopt(n->easy, CURLOPT_CONNECTTIMEOUT_MS,
+			      is_fresh ? OUTBOUND_LOOK_UP_MS : CONNECT_MS));
+	MUST(curl_easy_setopt(n->easy, CURLOPT_URL, n->url.data));
+	MUST(curl_multi_add_handle(n->multi, n->easy));
 }
 
 static void

@@ -3,17 +3,26 @@
 #ifndef WIRE_OUTBOUND_PARTS_H
 #define WIRE_OUTBOUND_PARTS_H
 
+#include <assert.h>
 #include <curl/curl.h>
 
 #include "base/bytes.h"
 #include "tls/trust.h"
 #include "wire/outbound.h"
 
+/* For setting an option, or adding a handle: these fail only if there is no
+ * memory, and that aborts. A macro, so that the assertion names the line. */
+#define MUST(call)                                                             \
+	do {                                                                   \
+		bool succeeded = (call) == 0;                                  \
+		assert(succeeded);                                             \
+	} while (0)
+
 /* ---- outbound_call.c: encrypted connections to other hosts ---- */
 
-/* While a cluster moves to encryption, its members
- * speak clear text to one another as long as that is answered. Who wants TLS
- * says so, and the same request is sent again. */
+/* While a cluster moves to encryption, its members speak clear text to one
+ * another as long as that is answered. Who wants TLS says so, and the same
+ * request is sent again. */
 
 struct tls_host;
 
@@ -55,10 +64,9 @@ const char *outbound_host(const char *url);
 
 /* ---- outbound_call.c: one request and its reply ---- */
 
-/* A call uses a libcurl easy handle, which serves many
- * requests one after the other: preparing a handle takes longer than sending a
- * small request. A call to another member uses a link instead
- * (see below). */
+/* A call uses a libcurl easy handle, which serves many requests one after
+ * the other: preparing a handle takes longer than sending a small request. A
+ * call to another member uses a link instead (see below). */
 
 struct outbound_lane;
 
@@ -145,7 +153,7 @@ void outbound_call_set_url(struct outbound_call *c);
 /* Set the network options: only HTTP, directly to that host, without proxies,
  * redirects or credentials from files, even if the environment asks for
  * them. */
-bool outbound_set_network(CURL *easy, const struct outbound_tls *tls);
+void outbound_set_network(CURL *easy, const struct outbound_tls *tls);
 
 /* Whether libcurl has finished looking up the host's name. */
 bool outbound_has_looked_up(CURL *easy);
@@ -159,10 +167,10 @@ void outbound_say_unreachable(CURL *easy, CURLcode result, char *why,
 
 /* ---- outbound_name.c: hosts whose address may have changed ---- */
 
-/* The address of a name is used until it fails, so a
- * dead name server does no harm. If the host cannot be reached there, or
- * another one answers, the name is looked up again in the background. If a host
- * answers at the new address, the next connections go there. */
+/* The address of a name is used until it fails, so a dead name server does
+ * no harm. If the host cannot be reached there, or another one answers, the
+ * name is looked up again in the background. If a host answers at the new
+ * address, the next connections go there. */
 
 struct outbound_name;
 
@@ -212,11 +220,11 @@ void outbound_names_close(struct outbound_names *names);
 
 /* ---- outbound_link.c: kept connections to other members ---- */
 
-/* Members exchange thousands of short messages a
- * second. For each, libcurl would prepare a transfer, look for a connection and
- * parse the reply, which takes as long as everything else that a member does
- * for a small append. So libcurl only makes these connections and sends and
- * receives the bytes; the simple HTTP that members need is here. */
+/* Members exchange thousands of short messages a second. For each, libcurl
+ * would prepare a transfer, look for a connection and parse the reply, which
+ * takes as long as everything else that a member does for a small append. So
+ * libcurl only makes these connections and sends and receives the bytes; the
+ * simple HTTP that members need is here. */
 
 struct outbound_link;
 
