@@ -194,11 +194,16 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);
+		/* Only entries tell a first member that others have joined. */
 		return error_hint(err,
-				  "no other member has a copy. Good up to "
-				  "%" PRIu64 ": raft-dump -i :%" PRIu64
-				  " %s; or see raft-snapshot(1) for a backup",
-				  s->whole.index, s->whole.index, n->dir);
+				  "it knows of no other member. If there are "
+				  "others: raft-member remove %" PRIu64
+				  ", empty the directory, and start it with "
+				  "--join. If not, see raft-snapshot(1) for a "
+				  "backup. Good up to %" PRIu64
+				  ": raft-dump -i :%" PRIu64 " %s",
+				  n->self.id, s->whole.index, s->whole.index,
+				  n->dir);
 	}
 	if (s->has_vote || is_alone(n))
 		return RK_OK;

@@ -110,6 +110,17 @@ more" ]
 	wait_for sh -c 'raft-dump --raw d1 | cmp - lines'
 }
 
+@test "founding: a first member without log and history says how to join again" {
+	grow
+	raft-append --print=none one
+	wait_for grep -q one d1/machine/history.ndjson
+	kill "$(cat pid-1)"
+	see_end 1
+	rm pid-1 d1/log/*.seg d1/machine/history.ndjson
+	run -9 raft-node serve -D d1 --id=1 -l "$(at 1)"
+	[[ $output == *'raft-member remove 1, empty the directory'*--join* ]]
+}
+
 @test "founding: who knew the cluster finds it beside one that began anew" {
 	grow
 	raft-append --resume=ck one
