@@ -5,7 +5,6 @@
 
 #include "api/api.h"
 #include "api/append.h"
-#include "api/append_keyed.h"
 #include "api/forget.h"
 #include "api/handover.h"
 #include "api/invite.h"

@@ -3,19 +3,15 @@
  * At the end of each pass of the reactor, all requests that have come are
  * proposed together, in groups. A group needs one step of the core, one write
  * and one append to each peer. If there are many clients, the first requests
- * wait a moment for the rest (gather.h). A request is answered when its entries
- * are applied. */
+ * wait a moment for the rest (append_pace.h). A request is answered when its
+ * entries are applied. */
 
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/append.h"
-#include "api/append_keyed.h"
 #include "api/append_parts.h"
-#include "api/append_room.h"
-#include "api/append_wait.h"
-#include "api/bundle.h"
 #include "api/proxy.h"
 #include "base/clock.h"
 #include "base/line.h"
@@ -34,6 +30,86 @@
 /* In addition to the results of the core: it is not known whether the entries
  * were appended. */
 #define OUTCOME_UNKNOWN 1
+
+/* ---- lists of requests ---- */
+
+/* Usual size of a line without its data. */
+#define HEAD_BYTES 128
+
+/* Estimate the bytes of the lines for its body. Clients that use
+ * Raft-Batch-Bytes count in the same way. */
+static size_t
+append_wait_bytes(const struct append_wait *w)
+{
+	size_t bytes = w->count * HEAD_BYTES;
+	uint64_t i;
+
+	for (i = 0; i < w->count; i++)
+		bytes += w->body.entries[i].len;
+	return bytes;
+}
+
+void
+wait_list_init(struct wait_list *list)
+{
+	*list = (struct wait_list){.tail = &list->head};
+}
+
+void
+wait_list_push(struct wait_list *list, struct append_wait *w)
+{
+	w->next = NULL;
+	*list->tail = w;
+	list->tail = &w->next;
+	list->count++;
+}
+
+/* Move all of `first` to the front of `list`. */
+static void
+wait_list_push_before(struct wait_list *list, struct wait_list *first)
+{
+	if (!first->head)
+		return;
+	*first->tail = list->head;
+	if (!list->head)
+		list->tail = first->tail;
+	list->head = first->head;
+	list->count += first->count;
+	wait_list_init(first);
+}
+
+struct append_wait *
+wait_list_pop(struct wait_list *list)
+{
+	struct append_wait *w = list->head;
+
+	if (w) {
+		list->head = w->next;
+		if (!list->head)
+			list->tail = &list->head;
+		list->count--;
+	}
+	return w;
+}
+
+struct append_wait *
+append_wait_new(struct wait_list *spare)
+{
+	struct append_wait *w = wait_list_pop(spare);
+
+	if (!w)
+		return mem_alloc(1, sizeof *w);
+	memset(w, 0, sizeof *w);
+	return w;
+}
+
+void
+append_wait_free(struct wait_list *spare, struct append_wait *w)
+{
+	append_body_close(&w->body);
+	append_reply_close(&w->reply);
+	wait_list_push(spare, w);
+}
 
 struct appends *
 appends_new(void)
@@ -61,7 +137,8 @@ appends_free(struct appends *a)
 		append_end(a, w);
 	while ((w = wait_list_pop(&a->spare)))
 		mem_free(w);
-	originals_close(&a->originals);
+	line_cursor_close(&a->originals.cursor);
+	bytes_close(&a->originals.data);
 	claims_close(&a->claims);
 	bytes_close(&a->lines);
 	mem_free(a->sizes);
@@ -141,6 +218,65 @@ append_handle(struct node *n, struct inbound_request *r)
 			"the machine answers each entry: send them alone");
 	else
 		take_in(n, r);
+}
+
+/* ---- disk space ---- */
+
+/* A disk may become full at any time, and entries that do not fit would also
+ * stop the member from voting. So there are never more entries on their way
+ * than the log has reserved space for. For a larger request, space is reserved
+ * before it is proposed. */
+
+/* Bytes that are not on this member's disk yet, or not on those of a
+ * majority. */
+static size_t
+under_way(const struct node *n)
+{
+	size_t uncommitted = core_uncommitted_bytes(n->core);
+	size_t waiting = disk_waiting_bytes(n);
+
+	return waiting > uncommitted ? waiting : uncommitted;
+}
+
+bool
+room_is_awaited(const struct node *n, const struct append_wait *w)
+{
+	size_t bytes = w->group_bytes ? w->group_bytes : w->bytes;
+	size_t waiting = under_way(n);
+
+	return !n->ending.is_stopping &&
+	       (w->room == ROOM_ASKED ||
+		(waiting && waiting + bytes > SPACE_AHEAD_BYTES));
+}
+
+/* Ask for room for the group, by its size in `w->group_bytes`. True: it is
+ * there, and the group can be proposed. */
+static bool
+room_ask(struct node *n, struct append_wait *w)
+{
+	size_t waiting = under_way(n);
+
+	if (n->ending.is_stopping || w->room == ROOM_FOUND ||
+	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
+		return true;
+	if (!waiting) {
+		writer_reserve(n->writer, w->group_bytes);
+		w->room = ROOM_ASKED;
+	}
+	return false;
+}
+
+/* Whether the disk is too full for this group; then `why` says so. */
+static bool
+room_is_lacking(const struct node *n, const struct append_wait *w,
+		char why[256])
+{
+	if (w->room != ROOM_LACKING)
+		return false;
+	snprintf(why, 256,
+		 "member %" PRIu64 ": disk full for so large a request",
+		 n->self.id);
+	return true;
 }
 
 /* ---- propose ---- */
@@ -421,75 +557,6 @@ append_result(struct node *n, const struct effect_result *result)
 	case RESULT_REFUSED:
 		refuse_group(n, result->token, CORE_NOT_LEADER);
 		break;
-	}
-}
-
-/* Note the machine's replies for those entries of a request that are in [from,
- * to). */
-static void
-note_replies(struct node *n, struct append_wait *w, rk_index from, rk_index to,
-	     const struct machine_reply *replies)
-{
-	rk_index i;
-
-	for (i = from; i < to; i++, replies++) {
-		w->answered++;
-		switch (replies->verdict) {
-		case SESSION_FRESH:
-			append_reply_add(&w->reply, replies->index, 1);
-			w->fresh++;
-			break;
-		case SESSION_OLD:
-			w->too_old = true;
-			break;
-		case SESSION_REPEAT:
-			append_note_repeats(n, w, i - w->first, replies->index,
-					    1);
-			break;
-		}
-	}
-}
-
-static void
-finish(struct node *n, struct append_wait *w)
-{
-	/* Other entries have these indexes now; or the entries came with a
-	 * snapshot, so that the machine's replies are not known. */
-	if (core_term_at(n->core, w->first + w->count - 1) != w->term ||
-	    w->answered < w->count)
-		append_fail_unknown(n, w);
-	else if (w->reused)
-		append_fail_reused(n, w);
-	else if (w->too_old)
-		append_fail_too_old(n, w);
-	else
-		append_succeed(n, w);
-}
-
-void
-append_applied(struct node *n, rk_index first, uint64_t count,
-	       const struct machine_reply *replies)
-{
-	struct appends *a = n->appends;
-	rk_index end = first + count;
-	struct append_wait *w;
-	uint64_t took_us;
-
-	while ((w = a->waiting.head) && w->first < end) {
-		rk_index from = w->first;
-		rk_index to = w->first + w->count;
-
-		if (from < first)
-			from = first;
-		note_replies(n, w, from, to < end ? to : end,
-			     replies + (from - first));
-		if (to > end)
-			return; /* The rest of its entries is applied later. */
-		wait_list_pop(&a->waiting);
-		took_us = clock_now_us() - w->proposed_us;
-		meters_appended(n->meters, took_us);
-		gather_note(&a->gather, took_us);
-		finish(n, w);
 	}
 }
 

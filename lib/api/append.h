@@ -1,9 +1,11 @@
-/* append.h - POST /v1/log: append the entries in a request's body. */
+/* append.h - append the entries in a request's body. */
 
 #ifndef API_APPEND_H
 #define API_APPEND_H
 
 #include "node/node.h"
+
+/* ---- POST /v1/log ---- */
 
 struct appends *appends_new(void);
 void appends_free(struct appends *a);
@@ -24,5 +26,19 @@ void append_tick(struct node *n);
 /* How many copies of entries are under way (keep_keys.h), and their bytes. */
 size_t append_copies(const struct node *n, size_t *bytes);
 void append_stop(struct node *n); /* Answer all requests. */
+
+/* ---- /v1/keys: entries that have keys or conditions, and leases ---- */
+
+/* POST /v1/keys; and PUT, POST and DELETE of /v1/keys/KEY. */
+void keyed_handle(struct node *n, struct inbound_request *r);
+
+void keyed_tick(struct node *n);
+uint64_t keyed_deadline_ms(const struct node *n);
+
+struct keyed *keyed_new(void);
+void keyed_free(struct node *n);
+
+/* This member did not run for some time. */
+void leases_restart(struct node *n);
 
 #endif /* API_APPEND_H */

@@ -1,17 +1,173 @@
 /* append_answer.c - answer requests to append. */
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "base/clock.h"
+#include "base/json.h"
+#include "base/line.h"
+#include "base/mem.h"
 #include "feed/feed.h"
 #include "node/reply.h"
 #include "node/space.h"
+#include "wire/fields.h"
 
 /* Time between checks whether clients still wait for the machine. */
 #define LOOK_MS 1000
+
+/* ---- the indexes in a reply ---- */
+
+void
+append_reply_close(struct append_reply *r)
+{
+	mem_free(r->runs);
+	*r = (struct append_reply){.runs = NULL};
+}
+
+void
+append_reply_add(struct append_reply *r, rk_index index, uint64_t count)
+{
+	struct reply_run *last =
+		r->run_count ? &r->runs[r->run_count - 1] : NULL;
+
+	if (last && last->index + last->count == index) {
+		last->count += count;
+		return;
+	}
+	r->runs = mem_grow(r->runs, &r->run_cap, r->run_count + 1,
+			   sizeof *r->runs);
+	r->runs[r->run_count++] = (struct reply_run){index, count};
+}
+
+/* The highest index. */
+static rk_index
+append_reply_last(const struct append_reply *r)
+{
+	rk_index last = 0, at;
+	size_t i;
+
+	for (i = 0; i < r->run_count; i++) {
+		at = r->runs[i].index + r->runs[i].count - 1;
+		last = at > last ? at : last;
+	}
+	return last;
+}
+
+static void
+write_json(const struct append_reply *r, struct bytes *out)
+{
+	uint64_t count = 0;
+	size_t i;
+
+	for (i = 0; i < r->run_count; i++)
+		count += r->runs[i].count;
+	bytes_printf(out,
+		     "{\"index\":%" PRIu64 ",\"count\":%" PRIu64
+		     ",\"term\":%" PRIu64 ",\"runs\":[",
+		     r->runs[0].index, count, r->term);
+	for (i = 0; i < r->run_count; i++)
+		bytes_printf(out, "%s[%" PRIu64 ",%" PRIu64 "]", i ? "," : "",
+			     r->runs[i].index, r->runs[i].count);
+	bytes_printf(out, "],\"replayed\":%s}\n",
+		     r->repeats == count ? "true" : "false");
+}
+
+static void
+write_each(const struct append_reply *r, bool json, struct bytes *out)
+{
+	uint64_t k;
+	size_t i;
+
+	for (i = 0; i < r->run_count; i++) {
+		for (k = 0; k < r->runs[i].count; k++) {
+			if (json)
+				bytes_append_text(out, "{\"index\":");
+			bytes_append_u64(out, r->runs[i].index + k);
+			if (json)
+				bytes_printf(out, ",\"term\":%" PRIu64 "}",
+					     r->term);
+			bytes_append_char(out, '\n');
+		}
+	}
+}
+
+const char *
+append_reply_write(const struct append_reply *r, const char *accept,
+		   struct bytes *out)
+{
+	static const char *const types[] = {"text/plain", "application/json",
+					    "application/x-ndjson"};
+	size_t chosen = field_choose_type(accept, types, LEN(types));
+
+	if (chosen == 1)
+		write_json(r, out);
+	else
+		write_each(r, chosen == 2, out);
+	return types[chosen];
+}
+
+/* Write an answer as a JSON string; if it is no text, as {"base64":...}; or
+ * null: it is not known any more. */
+static void
+put_reply(const struct node *n, rk_index index, struct bytes *out)
+{
+	struct slice reply;
+	json_t *text;
+
+	if (!feed_reply(n, index, &reply)) {
+		bytes_append_text(out, "null");
+		return;
+	}
+	text = json_stringn((const char *)reply.data, reply.len);
+	if (text) {
+		json_write_steal(out, text);
+		return;
+	}
+	bytes_append_text(out, "{\"base64\":\"");
+	bytes_append_base64(out, reply.data, reply.len);
+	bytes_append_text(out, "\"}");
+}
+
+/* Like append_reply_write(), with what the user's machine has answered. */
+static const char *
+append_reply_write_fed(const struct append_reply *r, const struct node *n,
+		       const char *accept, struct bytes *out)
+{
+	const char *type = append_reply_write(r, accept, out);
+	bool is_json = strcmp(type, "application/json") == 0;
+	struct slice reply;
+	const char *gap = "";
+	uint64_t k;
+	size_t i;
+
+	if (is_json) {
+		out->len -= strlen("}\n");
+		bytes_append_text(out, ",\"replies\":[");
+	} else {
+		out->len = 0;
+	}
+	for (i = 0; i < r->run_count; i++) {
+		for (k = 0; k < r->runs[i].count; k++) {
+			if (is_json) {
+				bytes_append_text(out, gap);
+				put_reply(n, r->runs[i].index + k, out);
+				gap = ",";
+				continue;
+			}
+			if (feed_reply(n, r->runs[i].index + k, &reply))
+				bytes_append(out, reply.data, reply.len);
+			bytes_append_char(out, '\n');
+		}
+	}
+	if (is_json)
+		bytes_append_text(out, "]}\n");
+	return type;
+}
+
+/* ---- answers ---- */
 
 void
 append_end(struct appends *a, struct append_wait *w)
@@ -21,10 +177,8 @@ append_end(struct appends *a, struct append_wait *w)
 	append_wait_free(&a->spare, w);
 }
 
-/* ---- answers ---- */
-
 /* Answer 200 and free `w`. */
-void
+static void
 append_succeed(struct node *n, struct append_wait *w)
 {
 	struct bytes body = {0};
@@ -141,7 +295,7 @@ fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
 	append_end(n->appends, w);
 }
 
-void
+static void
 append_fail_too_old(struct node *n, struct append_wait *w)
 {
 	char what[300];
@@ -156,7 +310,7 @@ append_fail_too_old(struct node *n, struct append_wait *w)
 		   what);
 }
 
-void
+static void
 append_fail_reused(struct node *n, struct append_wait *w)
 {
 	char what[300];
@@ -170,9 +324,50 @@ append_fail_reused(struct node *n, struct append_wait *w)
 
 /* ---- a replay ---- */
 
+/* If a client uses a sequence number again with other data, this is an error of
+ * the client, not a repeat. */
+
+static bool
+has_key(const struct line *line, struct slice key)
+{
+	char text[LIMIT_KEY_BYTES + 1];
+
+	if (!line->key.len || !key.len)
+		return line->key.len == key.len;
+	return line_key(line, text) == key.len &&
+	       memcmp(text, key.data, key.len) == 0;
+}
+
+/* Whether the applied entry at `index` is the entry `i` of `b`: a deletion or
+ * not, with exactly its data, and its key if it has one. Also true if the entry
+ * cannot be read any more: then only its number counts. */
+static bool
+originals_match(struct originals *o, struct node *n, rk_index index,
+		const struct append_body *b, uint64_t i)
+{
+	struct slice data = b->entries[i];
+	struct rk_error ignored;
+	const uint8_t *text;
+	struct line line;
+
+	if (line_cursor_read(&o->cursor, n, index, true, &line, &text,
+			     &ignored))
+		return true;
+	if (!has_key(&line, append_body_key(b, i)) ||
+	    (line.type == RK_ENTRY_DELETE) != (b->keys.type == RK_ENTRY_DELETE))
+		return false;
+	if (line.type == RK_ENTRY_GONE)
+		return true; /* Nobody knows its data any more. */
+	o->data.len = 0;
+	line_decode_data(&line, &o->data);
+	return o->data.len == data.len &&
+	       (data.len == 0 ||
+		memcmp(o->data.data, data.data, data.len) == 0);
+}
+
 /* Note that the entries [i, i + count) of `w` were applied before, from `index`
  * on. */
-void
+static void
 append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
 		    rk_index index, uint64_t count)
 {
@@ -197,8 +392,6 @@ append_is_up_to_date(const struct node *n)
 	       core_term(n->core);
 }
 
-/* Answer `w` at once if all its entries were applied before, or if some must
- * not be applied. Returns true if it was answered. */
 bool
 append_replay(struct node *n, struct append_wait *w)
 {
@@ -242,4 +435,75 @@ append_replay(struct node *n, struct append_wait *w)
 		return false;
 	}
 	return true;
+}
+
+/* ---- applied entries ---- */
+
+/* Note the machine's replies for those entries of a request that are in [from,
+ * to). */
+static void
+note_replies(struct node *n, struct append_wait *w, rk_index from, rk_index to,
+	     const struct machine_reply *replies)
+{
+	rk_index i;
+
+	for (i = from; i < to; i++, replies++) {
+		w->answered++;
+		switch (replies->verdict) {
+		case SESSION_FRESH:
+			append_reply_add(&w->reply, replies->index, 1);
+			w->fresh++;
+			break;
+		case SESSION_OLD:
+			w->too_old = true;
+			break;
+		case SESSION_REPEAT:
+			append_note_repeats(n, w, i - w->first, replies->index,
+					    1);
+			break;
+		}
+	}
+}
+
+static void
+finish(struct node *n, struct append_wait *w)
+{
+	/* Other entries have these indexes now; or the entries came with a
+	 * snapshot, so that the machine's replies are not known. */
+	if (core_term_at(n->core, w->first + w->count - 1) != w->term ||
+	    w->answered < w->count)
+		append_fail_unknown(n, w);
+	else if (w->reused)
+		append_fail_reused(n, w);
+	else if (w->too_old)
+		append_fail_too_old(n, w);
+	else
+		append_succeed(n, w);
+}
+
+void
+append_applied(struct node *n, rk_index first, uint64_t count,
+	       const struct machine_reply *replies)
+{
+	struct appends *a = n->appends;
+	rk_index end = first + count;
+	struct append_wait *w;
+	uint64_t took_us;
+
+	while ((w = a->waiting.head) && w->first < end) {
+		rk_index from = w->first;
+		rk_index to = w->first + w->count;
+
+		if (from < first)
+			from = first;
+		note_replies(n, w, from, to < end ? to : end,
+			     replies + (from - first));
+		if (to > end)
+			return; /* The rest of its entries is applied later. */
+		wait_list_pop(&a->waiting);
+		took_us = clock_now_us() - w->proposed_us;
+		meters_appended(n->meters, took_us);
+		gather_note(&a->gather, took_us);
+		finish(n, w);
+	}
 }

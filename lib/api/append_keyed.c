@@ -11,16 +11,17 @@
  * A refusal is a read, and so is a renewal: this member must still have led
  * after the request had come, which a round of confirm.c shows. */
 
+#include <assert.h>
 #include <string.h>
 
-#include "api/append_keyed.h"
+#include "api/append.h"
 #include "api/append_parts.h"
-#include "api/append_terms.h"
+#include "api/append_request.h"
 #include "api/confirm.h"
-#include "api/leases.h"
 #include "api/own_changes.h"
 #include "api/proxy.h"
 #include "base/error.h"
+#include "base/hash.h"
 #include "base/mem.h"
 #include "members/versions.h"
 #include "node/key_table.h"
@@ -58,6 +59,165 @@ struct keyed {
 	bool is_allowed;  /* The cluster's version is committed. */
 	uint64_t raise_ms;
 };
+
+/* ---- which keys are being written ---- */
+
+static uint32_t
+place_of(struct slice key)
+{
+	return (uint32_t)hash_bytes(key.data, key.len) & (CLAIMS - 1);
+}
+
+void
+claims_close(struct claims *c)
+{
+	mem_free(c->counts);
+	mem_free(c->wanted);
+	*c = (struct claims){.round = 0};
+}
+
+void
+claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
+{
+	struct slice key;
+	uint64_t i;
+
+	if (!c->counts)
+		c->counts = mem_alloc(CLAIMS, sizeof *c->counts);
+	claim->places = mem_alloc(b->count, sizeof *claim->places);
+	for (i = 0; i < b->count; i++) {
+		key = append_body_key(b, i);
+		if (!key.len)
+			continue;
+		claim->places[claim->count] = place_of(key);
+		c->counts[claim->places[claim->count++]]++;
+	}
+	claim->leases = b->keys.ttl_ms ? claim->count : 0;
+	c->entries += claim->count;
+	c->leases += claim->leases;
+}
+
+void
+claims_release(struct claims *c, struct claim *claim)
+{
+	uint64_t i;
+
+	for (i = 0; i < claim->count; i++) {
+		assert(c->counts[claim->places[i]]);
+		c->counts[claim->places[i]]--;
+	}
+	c->entries -= claim->count;
+	c->leases -= claim->leases;
+	mem_free(claim->places);
+	*claim = (struct claim){.count = 0};
+}
+
+bool
+claims_has(const struct claims *c, struct slice key)
+{
+	return c->entries && c->counts[place_of(key)];
+}
+
+void
+claims_begin_round(struct claims *c)
+{
+	c->round++;
+}
+
+void
+claims_want(struct claims *c, struct slice key)
+{
+	if (!c->wanted)
+		c->wanted = mem_alloc(CLAIMS, sizeof *c->wanted);
+	c->wanted[place_of(key)] = c->round;
+}
+
+bool
+claims_is_wanted(const struct claims *c, struct slice key)
+{
+	return c->wanted && c->wanted[place_of(key)] == c->round;
+}
+
+/* ---- delete keys whose leases nobody renews ---- */
+
+/* Only the leader's clock counts. A new leader gives each lease its whole time
+ * again, as it does not know when it was renewed; and so does one that did not
+ * run for a while, as renewals may wait to be read, or that had no table of
+ * keys, as with a full disk. */
+
+/* Time between attempts to delete a key: one may be refused, as by a full
+ * disk. */
+#define AGAIN_MS 200
+
+void
+leases_restart(struct node *n)
+{
+	n->leasing.term = 0;
+}
+
+/* Let the lease of a key begin again. False: it has none. */
+static bool
+leases_renew(const struct node *n, struct keys *keys, const char *key)
+{
+	struct key_lease *l = keys_lease(
+		keys, (struct slice){(const uint8_t *)key, strlen(key)});
+
+	if (!l)
+		return false;
+	l->due_ms = n->now_ms + l->ttl_ms;
+	return true;
+}
+
+/* Append the deletion of a key, which nobody else writes at this moment. */
+static void
+delete_key(struct node *n, struct slice key)
+{
+	struct append_wait *w = append_wait_new(&n->appends->spare);
+	struct append_body *b = &w->body;
+
+	b->entries = mem_alloc(1, sizeof *b->entries);
+	b->count = 1;
+	b->keys.is_used = true;
+	b->keys.type = RK_ENTRY_DELETE;
+	bytes_append(&b->keys.all, key.data, key.len);
+	append_admit(n, w);
+}
+
+static void
+leases_tick(struct node *n)
+{
+	struct leasing *s = &n->leasing;
+	struct keys *keys = node_is_leader(n) ? key_table(n) : NULL;
+	struct key_lease *l;
+	struct key_entry entry;
+	struct slice key;
+	size_t count, i;
+	bool is_new;
+
+	s->next_ms = 0;
+	if (!keys || !append_is_up_to_date(n) || n->ending.is_stopping) {
+		/* Nobody can renew a lease meanwhile. */
+		leases_restart(n);
+		return;
+	}
+	is_new = s->term != core_term(n->core);
+	s->term = core_term(n->core);
+	l = keys_leases(keys, &count);
+	for (i = 0; i < count; i++, l++) {
+		if (is_new || !l->due_ms)
+			l->due_ms = n->now_ms + l->ttl_ms;
+		if (n->now_ms >= l->due_ms) {
+			key = keys_lease_key(keys, l, &entry);
+			if (!claims_has(&n->appends->claims, key))
+				delete_key(n, key);
+			l->due_ms = n->now_ms + AGAIN_MS;
+		}
+		if (!s->next_ms || l->due_ms < s->next_ms)
+			s->next_ms = l->due_ms;
+	}
+}
+
+/* ---- requests ---- */
 
 struct keyed *
 keyed_new(void)
@@ -587,7 +747,7 @@ uint64_t
 keyed_deadline_ms(const struct node *n)
 {
 	const struct keyed *k = n->keyed;
-	uint64_t deadline = leases_deadline_ms(n), at;
+	uint64_t deadline = n->leasing.next_ms, at;
 	const struct key_request *q;
 	rk_index ignored;
 

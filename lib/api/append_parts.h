@@ -1,16 +1,143 @@
-/* append_parts.h - data and functions that the files append*.c share.
- *
- * Each function that answers a request also frees
- * `w`. */
+/* append_parts.h - data and functions that the files append*.c share. */
 
 #ifndef API_APPEND_PARTS_H
 #define API_APPEND_PARTS_H
 
-#include "api/append_wait.h"
-#include "api/gather.h"
-#include "api/original.h"
-#include "api/turn.h"
+#include "api/append_pace.h"
+#include "api/append_request.h"
+#include "api/log_reader.h"
 #include "node/node.h"
+
+/* ---- which keys are being written ---- */
+
+/* A key is claimed from the moment when its entry takes its place among those
+ * to be proposed, until the entry is applied. While it is not claimed, the
+ * table of keys shows its newest entry, and a condition on it can be decided.
+ * Keys share claims by their hash; that only makes a request wait longer. */
+
+#define CLAIMS (1U << 16)
+
+/* All members 0 is a valid start. */
+struct claims {
+	uint32_t *counts; /* How many entries are under way. */
+	/* Keys on which an earlier request waits have the number of this
+	 * round. */
+	uint32_t *wanted;
+	uint32_t round;
+	uint64_t entries; /* All that are under way, */
+	uint64_t leases;  /* and how many of them have one. */
+};
+
+void claims_close(struct claims *c);
+
+/* The claims of one request; all members 0: none. */
+struct claim {
+	uint32_t *places;
+	uint64_t count;
+	uint64_t leases;
+};
+
+/* Claim the keys of these entries; and release them, also if the entries are
+ * not there any more. */
+void claims_take(struct claims *c, const struct append_body *b,
+		 struct claim *claim);
+void claims_release(struct claims *c, struct claim *claim);
+bool claims_has(const struct claims *c, struct slice key);
+
+/* Requests are looked at in order, in rounds. One that has to wait wants its
+ * keys, so that later ones do not overtake it for ever. */
+void claims_begin_round(struct claims *c);
+void claims_want(struct claims *c, struct slice key);
+bool claims_is_wanted(const struct claims *c, struct slice key);
+
+/* ---- the indexes in a reply ---- */
+
+/* Consecutive indexes: index, index + 1, ... */
+struct reply_run {
+	rk_index index;
+	uint64_t count;
+};
+
+struct append_reply {
+	struct reply_run *runs; /* In the order of the entries. */
+	size_t run_count;
+	size_t run_cap;
+	rk_term term;
+	uint64_t repeats; /* How many of them had been applied before. */
+};
+
+void append_reply_close(struct append_reply *r);
+
+/* The next `count` entries have the indexes from `index` on. */
+void append_reply_add(struct append_reply *r, rk_index index, uint64_t count);
+
+/* Write all runs, of which there must be at least one, in the format that
+ * `accept` asks for: JSON, lines of JSON, or else one index on each line.
+ * `accept` may be NULL. Returns the content type. */
+const char *append_reply_write(const struct append_reply *r, const char *accept,
+			       struct bytes *out);
+
+/* ---- requests that are not answered yet ---- */
+
+/* Whether the log has space for a request that is larger than the space it
+ * always reserves. */
+enum append_room {
+	ROOM_UNKNOWN,
+	ROOM_ASKED, /* The writer was asked. */
+	ROOM_FOUND,
+	ROOM_LACKING,
+};
+
+/* A request to append. First it is pending; when it is proposed, `first` is
+ * set, and it waits until its entries are applied. */
+struct append_wait {
+	struct append_wait *next;
+	struct inbound_request *request; /* NULL: the leader's own entry. */
+	struct claim claim;              /* Of its keys. */
+	struct append_body body; /* Kept to compare it with repeated entries. */
+	/* About how many bytes its lines have; 0: it has no turn yet. */
+	size_t bytes;
+	/* The same with the requests that are proposed with it; 0: not
+	 * known. */
+	size_t group_bytes;
+	enum append_room room;
+	bool is_squeezed; /* Full disks take it, too: see keep_keys.c. */
+	uint64_t came_ms;
+	uint64_t count;
+	uint64_t token;
+	rk_index first;
+	rk_term term;
+	uint64_t proposed_us;
+	struct append_reply reply;
+	uint64_t answered; /* How many of `count` entries are applied. */
+	uint64_t fresh;
+	/* The first entry whose sequence number was used for another one,
+	 * counted from 1; 0: none. */
+	uint64_t reused;
+	bool too_old;
+	/* In append_replay(): how many entries were applied before, if not
+	 * all. */
+	uint64_t before;
+};
+
+struct wait_list {
+	struct append_wait *head;
+	struct append_wait **tail;
+	size_t count;
+};
+
+void wait_list_init(struct wait_list *list);
+void wait_list_push(struct wait_list *list, struct append_wait *w);
+
+/* Take out the first one; NULL if the list is empty. */
+struct append_wait *wait_list_pop(struct wait_list *list);
+
+/* Get a structure with all members 0, from `spare` if possible; and put one
+ * back there. */
+struct append_wait *append_wait_new(struct wait_list *spare);
+void append_wait_free(struct wait_list *spare, struct append_wait *w);
+
+/* ---- all of them ---- */
 
 struct appends {
 	struct wait_list large; /* Large requests that wait for their turn. */
@@ -21,7 +148,11 @@ struct appends {
 	struct turn turn;
 	uint64_t last_token;
 	struct wait_list spare; /* Structures to use again. */
-	struct originals originals;
+	/* To compare repeated entries with those that were applied. */
+	struct originals {
+		struct line_cursor cursor;
+		struct bytes data;
+	} originals;
 	struct bytes lines; /* The lines of the group that is being proposed. */
 	uint32_t *sizes;
 	size_t sizes_cap;
@@ -30,6 +161,7 @@ struct appends {
 	uint64_t look_ms;     /* When to look whether their clients left. */
 };
 
+/* Free `w`. Each function that answers a request does that as well. */
 void append_end(struct appends *a, struct append_wait *w);
 
 /* Propose `w`, whose keys are not claimed yet, in its turn. Entries with keys
@@ -40,17 +172,9 @@ void append_admit(struct node *n, struct append_wait *w);
  * they may not be. */
 bool append_is_up_to_date(const struct node *n);
 
-void append_succeed(struct node *n, struct append_wait *w);
 void append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
 		 const char *hint, const char *detail);
 void append_fail_unknown(struct node *n, struct append_wait *w);
-void append_fail_too_old(struct node *n, struct append_wait *w);
-void append_fail_reused(struct node *n, struct append_wait *w);
-
-/* Note that the entries [i, i + count) of `w` were applied before, from `index`
- * on. */
-void append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
-			 rk_index index, uint64_t count);
 
 /* Answer `w` at once if all its entries were applied before, or if some must
  * not be applied. Returns true if it was answered. */
@@ -58,5 +182,9 @@ bool append_replay(struct node *n, struct append_wait *w);
 
 /* The same for a request that was not admitted yet. */
 bool append_is_repeated(struct node *n, struct append_wait *w);
+
+/* Whether the group of requests that begins with `w` must still wait for
+ * space. */
+bool room_is_awaited(const struct node *n, const struct append_wait *w);
 
 #endif /* API_APPEND_PARTS_H */

@@ -6,7 +6,7 @@
 
 #include "api/append.h"
 #include "api/append_parts.h"
-#include "api/line_cursor.h"
+#include "api/log_reader.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "members/members.h"

@@ -6,13 +6,16 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/bundle.h"
+#include "api/append_parts.h"
 #include "api/proxy.h"
+#include "base/error.h"
+#include "base/json.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/standing.h"
 #include "node/reply.h"
+#include "wire/fields.h"
 
 /* The most parked requests, and the most bytes in the bodies of parked and
  * forwarded ones. Further requests are refused, and clients may try again. */
@@ -42,7 +45,7 @@ struct parked {
 	uint64_t until_ms;
 	uint64_t retry_ms; /* Try again at this time or later. */
 	size_t bytes;      /* Bytes of its body. */
-	bool joins;        /* It may go together with others: bundle.h. */
+	bool joins;        /* It may go together with others, in a bundle. */
 	uint64_t hold_ms;  /* Until then it may wait for them. */
 };
 
@@ -81,6 +84,98 @@ proxy_let_go(struct node *n, const struct parked *parked)
 }
 
 static void proxy_park(struct node *n, const struct parked *parked);
+
+/* ---- entries of several clients in one request ---- */
+
+/* A request that a member passes on costs the leader as much as one that comes
+ * from a client, and this member twice that. So plain entries that come at
+ * about the same time go together, in a form that all released versions
+ * read. */
+
+/* How it is sent. */
+#define BUNDLE_PATH      "/v1/log?split=null"
+#define BUNDLE_ACCEPT    "Accept: application/json"
+#define BUNDLE_FORWARDED "Raft-Forwarded: 2"
+
+/* Where the entries are. */
+struct bundle_place {
+	rk_index first;
+	rk_term term;
+};
+
+/* A larger entry gains little. */
+#define ENTRY_BYTES 4096U
+
+#define ANSWER_BYTES 4096U
+
+/* Whether this request may go together with others: it has one small entry, and
+ * asks for nothing special. */
+static bool
+bundle_takes(const struct node *n, const struct inbound_request *r)
+{
+	struct slice body = inbound_body(r);
+
+	/* What a machine of the user's own answers is passed on as it is. */
+	return !n->feed && inbound_method(r) == INBOUND_POST &&
+	       strcmp(inbound_url(r), "/v1/log") == 0 &&
+	       body.len <= ENTRY_BYTES &&
+	       (!body.len || !memchr(body.data, '\0', body.len)) &&
+	       !inbound_header(r, "Idempotency-Key") &&
+	       !field_is_json_lines(inbound_header(r, "Content-Type"));
+}
+
+bool
+bundle_is_unwanted(const struct node *n, const struct inbound_request *r)
+{
+	const char *forwarded = inbound_header(r, "Raft-Forwarded");
+
+	return n->feed && forwarded && strcmp(forwarded, "2") == 0;
+}
+
+/* Add its entry to the body of the common request. */
+static void
+bundle_add(struct bytes *body, const struct inbound_request *r)
+{
+	struct slice entry = inbound_body(r);
+
+	bytes_append(body, entry.data, entry.len);
+	bytes_append_char(body, '\0');
+}
+
+/* Read the leader's answer to `count` entries. */
+static enum rk_code
+bundle_read(struct slice answer, size_t count, struct bundle_place *place,
+	    struct rk_error *err)
+{
+	uint64_t had = 0;
+	json_t *root;
+
+	if (json_read(answer, ANSWER_BYTES, &root, err))
+		return err->code;
+	if (!json_get_u64(root, "index", LIMIT_NUMBER, &place->first, err) &&
+	    !json_get_u64(root, "term", LIMIT_NUMBER, &place->term, err) &&
+	    !json_get_u64(root, "count", LIMIT_NUMBER, &had, err) &&
+	    had != count)
+		error_set(err, RK_FAILED, "it is about other entries");
+	json_decref(root);
+	return had == count ? RK_OK : err->code;
+}
+
+/* Answer `r`, whose entry has this index, as the leader would have done. */
+static void
+bundle_answer(struct node *n, struct inbound_request *r, rk_index index,
+	      rk_term term)
+{
+	struct append_reply reply = {.term = term};
+	struct bytes body = {0};
+	const char *type;
+
+	append_reply_add(&reply, index, 1);
+	type = append_reply_write(&reply, inbound_header(r, "Accept"), &body);
+	append_reply_close(&reply);
+	inbound_add_number(r, "Raft-Index", index);
+	reply_send(n, r, 200, type, &body);
+}
 
 /* ---- to the leader and back ---- */
 

@@ -22,4 +22,14 @@ void proxy_handle(struct node *n, struct inbound_request *r,
 void proxy_tick(struct node *n);
 uint64_t proxy_deadline_ms(const struct node *n);
 
+/* The most bytes and entries in a bundle: one request to the leader for several
+ * clients. With more bytes the leader might let others go first. */
+#define BUNDLE_BYTES   (32U << 10)
+#define BUNDLE_ENTRIES 256U
+
+/* Whether a leader refuses this bundle, so that each entry comes alone: a
+ * machine of the user's own answers each client, and the member that sent the
+ * request has none yet. */
+bool bundle_is_unwanted(const struct node *n, const struct inbound_request *r);
+
 #endif /* API_PROXY_H */

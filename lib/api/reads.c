@@ -12,7 +12,7 @@
 
 #include <string.h>
 
-#include "api/append_terms.h"
+#include "api/append_request.h"
 #include "api/confirm.h"
 #include "api/followers.h"
 #include "api/level.h"

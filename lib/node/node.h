@@ -295,7 +295,7 @@ struct key_table {
 	struct key_saving saving;
 };
 
-/* The leases of keys, while this member leads: api/leases.c. */
+/* The leases of keys, while this member leads: api/append_keyed.c. */
 struct leasing {
 	rk_term term;     /* All have an end since this term. */
 	uint64_t next_ms; /* When the next one ends. */

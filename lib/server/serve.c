@@ -17,7 +17,6 @@
 #include <unistd.h>
 
 #include "api/append.h"
-#include "api/append_keyed.h"
 #include "api/changes.h"
 #include "api/handover.h"
 #include "api/proxy.h"

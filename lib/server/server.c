@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "api/append.h"
-#include "api/append_keyed.h"
 #include "api/changes.h"
 #include "api/confirm.h"
 #include "api/copies.h"
@@ -13,7 +12,6 @@
 #include "api/handover.h"
 #include "api/invite.h"
 #include "api/keep_keys.h"
-#include "api/leases.h"
 #include "api/page.h"
 #include "api/proxy.h"
 #include "api/query.h"

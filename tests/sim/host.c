@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "api/append.h"
-#include "api/append_keyed.h"
 #include "api/proxy.h"
 #include "api/reads.h"
 #include "base/error.h"

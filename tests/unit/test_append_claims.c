@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "api/append_claims.h"
+#include "api/append_parts.h"
 #include "base/hash.h"
 
 static struct slice

@@ -7,7 +7,6 @@
 
 #include <string.h>
 
-#include "api/bundle.h"
 #include "api/proxy.h"
 #include "members/standing.h"
 #include "node/reply.h"

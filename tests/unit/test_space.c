@@ -5,7 +5,7 @@
 
 #include "unit.h"
 
-#include "api/append_room.h"
+#include "api/append_parts.h"
 #include "api/handover.h"
 #include "base/line.h"
 #include "lone.h"

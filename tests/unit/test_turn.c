@@ -1,6 +1,6 @@
 /* test_turn.c - single entries beside large requests. */
 
-#include "api/turn.h"
+#include "api/append_pace.h"
 
 #include "unit.h"
 
