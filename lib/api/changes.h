@@ -62,7 +62,7 @@ struct change {
  * leader. */
 void changes_push(struct node *n, struct change *c);
 
-/* These are in members_api.c. The first one reads what the requests have in
+/* These are in changes_api.c. The first one reads what the requests have in
  * common; the caller frees its result, or pushes it. Each of the others
  * answers c->request, or writes to the trace
  * if there is none, and frees `c`. */
@@ -75,9 +75,6 @@ void change_move_on(struct node *n, struct change *c);
 
 /* The members in the current configuration. */
 void changes_now(const struct node *n, struct membership *now);
-
-/* Whether the leader has heard from that member recently. */
-bool changes_is_fresh(const struct node *n, const struct core_stream_status *s);
 
 /* Whether this leader is new: then it does not know yet which members are up,
  * and what they have. */
@@ -94,5 +91,22 @@ bool changes_result(struct node *n, const struct effect_result *result);
 void changes_tick(struct node *n);
 uint64_t changes_deadline_ms(const struct node *n);
 void changes_stop(struct node *n);
+
+/* If the leader will not be a voter after the change `c`, it first hands over
+ * leadership, and the change, to a voter that stays. Returns false if the
+ * leader can make the change itself: it stays a voter, or nobody can take
+ * over. */
+bool handover_to_stay(struct node *n, struct change *c);
+
+/* A change without a request. */
+struct change *own_change(const struct node *n, enum wish_type type);
+
+/* ---- the routes: changes_api.c ---- */
+
+void members_handle(struct node *n, struct inbound_request *r);
+void handover_handle(struct node *n, struct inbound_request *r);
+void handover_tick(struct node *n);
+uint64_t handover_deadline_ms(const struct node *n);
+void handovers_free(struct handover *list);
 
 #endif /* API_CHANGES_H */

@@ -22,4 +22,19 @@ void confirm_distrust(struct node *n);
 void confirm_tick(struct node *n);
 uint64_t confirm_deadline_ms(const struct node *n);
 
+/* ---- `level=`: how fresh a read must be ---- */
+
+enum level {
+	LEVEL_LINEARIZABLE,
+	LEVEL_LEADER,
+	LEVEL_STALE,
+};
+
+/* Read `level=`. False: it is none of these, and the request was answered. */
+bool level_parse(struct node *n, struct inbound_request *r, enum level *level);
+
+/* Tell in the reply's headers which level it has, and the state's greatest
+ * possible age; LIMIT_NUMBER: not known. */
+void level_say(struct inbound_request *r, enum level level, uint64_t age_ms);
+
 #endif /* API_CONFIRM_H */

@@ -9,6 +9,8 @@
 #define API_FORGET_H
 
 #include "api/changes.h"
+#include "base/json.h"
+#include "node/node.h"
 
 void forget_handle(struct node *n, struct inbound_request *r);
 
@@ -22,11 +24,6 @@ uint64_t forget_deadline_ms(const struct node *n);
 RK_CHECKED enum rk_code forget_work_out(struct node *n, struct change *c,
 					struct rk_error *err);
 
-/* RK_REJECTED if a member is too old for that. */
-RK_CHECKED enum rk_code forget_check_versions(const struct node *n,
-					      struct change *c,
-					      struct rk_error *err);
-
 /* For changes_push(): the change `c` is made, or was refused though the leader
  * itself wanted it. */
 void forget_answer(struct node *n, struct change *c);
@@ -35,5 +32,9 @@ void forget_failed(struct node *n, const struct rk_error *err);
 /* Entries were applied: forget those that the configuration among them does not
  * keep. */
 void forget_applied(struct node *n);
+
+/* For WISH_ERASE: describe the entries that have data. */
+RK_CHECKED enum rk_code erase_data_work_out(struct node *n, struct change *c,
+					    struct rk_error *err);
 
 #endif /* API_FORGET_H */

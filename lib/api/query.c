@@ -18,7 +18,6 @@
 #include <string.h>
 
 #include "api/confirm.h"
-#include "api/level.h"
 #include "api/proxy.h"
 #include "base/mem.h"
 #include "feed/feed.h"

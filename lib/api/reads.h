@@ -3,6 +3,7 @@
 #ifndef API_READS_H
 #define API_READS_H
 
+#include "api/log_reader.h"
 #include "node/node.h"
 
 struct reads *reads_new(void);
@@ -16,5 +17,8 @@ void read_key_handle(struct node *n, struct inbound_request *r,
 		     const char *key);
 void read_tick(struct node *n);
 uint64_t read_deadline_ms(const struct node *n);
+
+/* More entries are applied: tell the clients that follow the log. */
+void followers_applied(struct node *n);
 
 #endif /* API_READS_H */

@@ -1,8 +1,10 @@
-/* status.h - the status of this member, and of all members. */
+/* status.h - what a member reports of itself and of its cluster. */
 
 #ifndef API_STATUS_H
 #define API_STATUS_H
 
+#include "base/bytes.h"
+#include "node/histogram.h"
 #include "node/node.h"
 
 void status_handle(struct node *n, struct inbound_request *r);
@@ -15,5 +17,28 @@ const char *status_disk(const struct node *n, const struct core_status *s);
 /* Why the files of --tls were not read again, or others do not accept this
  * member's certificate; NULL: all is well. */
 const char *status_trust_error(const struct node *n);
+
+/* ---- GET /v1/recent ---- */
+
+/* Append the memory of this member. */
+void recent_write(const struct node *n, struct bytes *out);
+void recent_handle(struct node *n, struct inbound_request *r);
+
+/* ---- GET /: the state of the cluster for people ---- */
+
+struct pages *pages_new(void);
+void pages_free(struct pages *p);
+
+void page_handle(struct node *n, struct inbound_request *r);
+
+/* ---- GET /metrics: all numbers of this member, for Prometheus ---- */
+
+void metrics_handle(struct node *n, struct inbound_request *r);
+
+/* Write samples. `labels` is like `peer="2"`, or "" for none. */
+void exposition_seconds(struct bytes *out, const char *name, const char *labels,
+			uint64_t microseconds);
+void exposition_histogram(struct bytes *out, const char *name,
+			  const char *labels, const struct histogram *h);
 
 #endif /* API_STATUS_H */

@@ -1,7 +1,7 @@
 /* meters.h - the counters and histograms of a member.
  *
  * Values that the core knows, such as the term, are not here. All numbers begin
- * at 0 when the process starts; metrics.c prints them. */
+ * at 0 when the process starts; GET /metrics prints them. */
 
 #ifndef NODE_METERS_H
 #define NODE_METERS_H

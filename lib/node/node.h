@@ -160,7 +160,7 @@ struct keeping {
 	bool is_found;  /* Some row was not ready yet. */
 };
 
-/* Copies of entries, as far as they were looked for: api/copies.c. */
+/* Copies of entries, as far as they were looked for: api/forget.c. */
 struct copies {
 	struct copy {
 		rk_index was;
@@ -360,7 +360,7 @@ struct node {
 	struct prng prng;              /* For that. */
 	struct members *members;       /* members.c */
 	struct changes *changes;       /* changes.c */
-	struct handover *handovers;    /* handover.c */
+	struct handover *handovers;    /* changes_api.c */
 	struct join *join;             /* join.c; NULL: no --join. */
 	struct peers *peers;           /* peers.c */
 	struct peer_calls *peer_calls; /* peer_calls.c */
@@ -370,10 +370,9 @@ struct node {
 	struct confirms *confirms;     /* confirm.c */
 	struct reads *reads;           /* reads.c */
 	struct queries *queries;       /* query.c */
-	struct followers *followers;   /* followers.c */
 	size_t watchers;               /* Clients that follow the log here. */
 	struct proxies *proxies;       /* proxy.c */
-	struct pages *pages;           /* page.c */
+	struct pages *pages;           /* status_page.c */
 	struct snapshots *snapshots;   /* snapshots.c */
 	struct transfers *transfers;   /* transfers.c */
 	struct installs *installs;     /* installs.c */

@@ -18,7 +18,6 @@
 
 #include "api/append.h"
 #include "api/changes.h"
-#include "api/handover.h"
 #include "api/proxy.h"
 #include "api/reads.h"
 #include "base/clock.h"

@@ -6,16 +6,13 @@
 #include "api/append.h"
 #include "api/changes.h"
 #include "api/confirm.h"
-#include "api/copies.h"
-#include "api/followers.h"
 #include "api/forget.h"
-#include "api/handover.h"
 #include "api/invite.h"
 #include "api/keep_keys.h"
-#include "api/page.h"
 #include "api/proxy.h"
 #include "api/query.h"
 #include "api/reads.h"
+#include "api/status.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
@@ -385,7 +382,6 @@ server_open(const struct server_start *start, struct node **node,
 	n->confirms = confirms_new();
 	n->reads = reads_new();
 	n->queries = queries_new(start->machine, start->event_fd);
-	n->followers = followers_new();
 	n->proxies = proxies_new();
 	n->pages = pages_new();
 	n->snapshots = snapshots_new();
@@ -433,7 +429,6 @@ server_close(struct node *n)
 	proxies_free(n->proxies);
 	pages_free(n->pages);
 	reads_free(n->reads);
-	followers_free(n->followers);
 	confirms_free(n->confirms);
 	keyed_free(n);
 	appends_free(n->appends);
@@ -450,7 +445,7 @@ server_close(struct node *n)
 	members_free(n->members);
 	log_map_free(n->map);
 	key_table_close(n);
-	copies_close(n);
+	mem_free(n->copies.items);
 	machine_free(n->machine);
 	core_free(n->core);
 	record_close(n->record);

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "api/exposition.h"
+#include "api/status.h"
 #include "node/meters.h"
 
 static void

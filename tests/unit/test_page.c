@@ -7,7 +7,6 @@
 
 #include <stdio.h>
 
-#include "api/page.h"
 #include "api/status.h"
 #include "page/view.h"
 #include "wire/outbound.h"

@@ -6,7 +6,7 @@
 #include "unit.h"
 
 #include "api/append_parts.h"
-#include "api/handover.h"
+#include "api/changes.h"
 #include "base/line.h"
 #include "lone.h"
 

@@ -1,13 +1,12 @@
-/* metrics.c - GET /metrics: all numbers of this member, for Prometheus.
+/* status_metrics.c - GET /metrics: all numbers of this member, for Prometheus.
  *
  * raft-http(5) lists them. Programs depend on names and labels: add new ones,
  * but never rename one. */
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "api/exposition.h"
-#include "api/metrics.h"
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -24,6 +23,125 @@ static const char *const kind_name[] = {
 	[METER_SNAPSHOT] = "snapshot",
 };
 _Static_assert(LEN(kind_name) == METER_KINDS, "name every kind");
+
+/* ---- the text format of Prometheus ---- */
+
+/* A family has a name, a help text and a type, and then all its samples. Label
+ * values must not have quotes, backslashes or newlines. */
+
+enum family_type {
+	FAMILY_COUNTER,
+	FAMILY_GAUGE,
+	FAMILY_HISTOGRAM,
+};
+
+static const char *const type_name[] = {
+	[FAMILY_COUNTER] = "counter",
+	[FAMILY_GAUGE] = "gauge",
+	[FAMILY_HISTOGRAM] = "histogram",
+};
+_Static_assert(LEN(type_name) == FAMILY_HISTOGRAM + 1, "name every type");
+
+static void
+exposition_family(struct bytes *out, const char *name, enum family_type type,
+		  const char *help)
+{
+	bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
+		     type_name[type]);
+}
+
+static void
+put_name(struct bytes *out, const char *name, const char *labels)
+{
+	bytes_append_text(out, name);
+	if (*labels)
+		bytes_printf(out, "{%s}", labels);
+	bytes_append_char(out, ' ');
+}
+
+/* Write seconds without trailing zeros: 0.0025, 1, 12.5. */
+static void
+put_seconds(struct bytes *out, uint64_t us)
+{
+	char fraction[8];
+	size_t len = 6;
+
+	bytes_append_u64(out, us / 1000000);
+	if (us % 1000000 == 0)
+		return;
+	snprintf(fraction, sizeof fraction, "%06" PRIu64, us % 1000000);
+	while (fraction[len - 1] == '0')
+		len--;
+	bytes_append_char(out, '.');
+	bytes_append(out, fraction, len);
+}
+
+static void
+exposition_sample(struct bytes *out, const char *name, const char *labels,
+		  uint64_t value)
+{
+	put_name(out, name, labels);
+	bytes_append_u64(out, value);
+	bytes_append_char(out, '\n');
+}
+
+void
+exposition_seconds(struct bytes *out, const char *name, const char *labels,
+		   uint64_t microseconds)
+{
+	put_name(out, name, labels);
+	put_seconds(out, microseconds);
+	bytes_append_char(out, '\n');
+}
+
+/* Write a family with one sample and no labels. */
+static void
+exposition_single(struct bytes *out, const char *name, enum family_type type,
+		  const char *help, uint64_t value)
+{
+	exposition_family(out, name, type, help);
+	exposition_sample(out, name, "", value);
+}
+
+static void
+put_value(struct bytes *out, const struct histogram *h, uint64_t value)
+{
+	switch (h->scale) {
+	case HISTOGRAM_MICROSECONDS:
+		put_seconds(out, value);
+		break;
+	case HISTOGRAM_COUNT:
+		bytes_append_u64(out, value);
+		break;
+	}
+}
+
+void
+exposition_histogram(struct bytes *out, const char *name, const char *labels,
+		     const struct histogram *h)
+{
+	const char *comma = *labels ? "," : "";
+	const char *left = *labels ? "{" : "";
+	const char *right = *labels ? "}" : "";
+	uint64_t total = 0;
+	unsigned i;
+
+	for (i = 0; i < HISTOGRAM_BOUNDS; i++) {
+		total += h->counts[i];
+		bytes_printf(out, "%s_bucket{%s%sle=\"", name, labels, comma);
+		put_value(out, h, histogram_bound(h, i));
+		bytes_printf(out, "\"} %" PRIu64 "\n", total);
+	}
+	total += h->counts[i];
+	bytes_printf(out, "%s_bucket{%s%sle=\"+Inf\"} %" PRIu64 "\n", name,
+		     labels, comma, total);
+	bytes_printf(out, "%s_sum%s%s%s ", name, left, labels, right);
+	put_value(out, h, h->sum);
+	bytes_printf(out, "\n%s_count%s%s%s %" PRIu64 "\n", name, left, labels,
+		     right, total);
+}
+
+/* ---- families and samples ---- */
 
 /* The data that are printed. */
 struct view {

@@ -1,4 +1,4 @@
-/* page.c - GET /: the state of the cluster for people.
+/* status_page.c - GET /: the state of the cluster for people.
  *
  * The member asks all others how they are, as raft-status does, and then the
  * leader for its memory of the last minutes: only that knows how long appends
@@ -7,8 +7,6 @@
 
 #include <string.h>
 
-#include "api/page.h"
-#include "api/recent_api.h"
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"
