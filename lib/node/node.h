@@ -18,7 +18,6 @@
 #include "http/inbound.h"
 #include "machine/keys.h"
 #include "machine/machine.h"
-#include "node/fullness.h"
 #include "node/janitor.h"
 #include "node/meters.h"
 #include "node/recent.h"
@@ -127,7 +126,7 @@ struct versions {
 	uint64_t known[LIMIT_MEMBERS * 2];
 };
 
-/* Committed entries on their way to the machine: server/apply.c. */
+/* Committed entries on their way to the machine: server/server.c. */
 struct applying {
 	rk_index to;         /* Entries before this one are committed. */
 	bool is_paused;      /* While a snapshot is being installed. */
@@ -267,7 +266,7 @@ struct ending {
 	bool is_closing;
 };
 
-/* The file of the table of keys: key_save.c. */
+/* The file of the table of keys: key_table.c. */
 struct key_saving {
 	struct key_reader *reader; /* While it is read. */
 	bool is_loaded;

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "core/types.h"
-#include "node/histogram.h"
+#include "node/meters.h"
 
 struct node;
 

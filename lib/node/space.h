@@ -1,14 +1,16 @@
-/* space.h - full disks: refuse entries, and let another member lead. */
+/* space.h - disk space: warn before a disk is full; when it is, refuse entries,
+ * and let another member lead. */
 
 #ifndef NODE_SPACE_H
 #define NODE_SPACE_H
 
 #include "base/bytes.h"
 #include "core/message.h"
-#include "node/node.h"
 
 struct inbound_request;
 struct node;
+
+/* ---- full disks ---- */
 
 /* The most bytes that may be on their way to a member's log: as much as the log
  * has reserved for them, less the heads of records. A single line may be
@@ -59,5 +61,71 @@ void space_name_members(const struct id_set *members,
  * full, a voter with space; 0: the core may choose. */
 rk_id space_successor(const struct node *n);
 void space_tick(struct node *n);
+
+/* ---- how long the free space lasts, from how the data have grown ---- */
+
+/* Pure. The rate is the higher one of two:
+ *
+ *   - the growth of the last day. So a burst does not count as the usual load,
+ *     nor does an idle night.
+ *   - what each ten minutes of the last hour have brought at least. So a load
+ *     that has begun to go on and on does not take a day to be seen, also after
+ *     a start.
+ *
+ * The first ten minutes after a start do not count: the member then applies the
+ * end of its log once more, and gets what it has missed. */
+
+#define GROWTH_SPAN_MS UINT64_C(600000)
+/* Spans in a day and in an hour. */
+#define GROWTH_DAY  144
+#define GROWTH_HOUR 6
+
+/* The result if the data do not grow, if that is not known yet, and for times
+ * of more than ten years, which say nothing. */
+#define GROWTH_NO_TIME UINT64_MAX
+
+/* How much data there were, at the end of each span. */
+struct growth {
+	uint64_t next_ms; /* When this span ends; 0: nothing was noted. */
+	uint64_t log_most;
+	uint64_t bytes[GROWTH_DAY + 1]; /* The newest first. */
+	size_t count;
+};
+
+/* Note the present sizes; call this often. After a compaction the log takes its
+ * space again soon, so it counts with its greatest size. */
+void growth_note(struct growth *g, uint64_t now_ms, uint64_t log_bytes,
+		 uint64_t history_bytes);
+
+/* How long `free_bytes` last. */
+uint64_t growth_lasts_ms(const struct growth *g, uint64_t free_bytes);
+
+/* ---- how full this member's disk is ---- */
+
+/* Enough for the text of a warning. */
+#define FULLNESS_TEXT_BYTES 64
+
+struct fullness {
+	uint64_t next_ms;    /* When to look again. */
+	bool is_busy;        /* The janitor looks now. */
+	bool is_known;       /* If not, the next members are 0. */
+	uint64_t used_bytes; /* Taken by the log and the history. */
+	uint64_t free_bytes; /* That this member may use. */
+	uint64_t disk_bytes; /* What all may use, as df(1) counts it. */
+	uint64_t lasts_ms;   /* GROWTH_NO_TIME: not known. */
+	struct growth growth;
+	bool is_low; /* Since then, the trace has said so. */
+};
+
+/* Look at the disk every few seconds. */
+void fullness_tick(struct node *n);
+
+/* Note what was found; fullness_tick() calls it. */
+void fullness_note(struct node *n, uint64_t log_bytes, uint64_t history_bytes,
+		   uint64_t free_bytes, uint64_t disk_bytes);
+
+/* Write to `text` why the disk will be full soon; false: it will not, or is
+ * full already. */
+bool fullness_warns(const struct node *n, char text[FULLNESS_TEXT_BYTES]);
 
 #endif /* NODE_SPACE_H */

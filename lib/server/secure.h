@@ -15,4 +15,8 @@ RK_CHECKED enum rk_code secure_open(struct node *n,
  * read before goes on, also whom it revokes, and this member says so. */
 void secure_again(struct node *n);
 
+/* When it is time for a new certificate: sign one, if this member has the
+ * authority's key, or ask the others in turn. */
+void renew_tick(struct node *n);
+
 #endif /* SERVER_SECURE_H */

@@ -31,8 +31,6 @@
 #include "members/standing.h"
 #include "node/disk.h"
 #include "node/node.h"
-#include "server/listen.h"
-#include "server/more_time.h"
 #include "server/notify.h"
 #include "server/secure.h"
 #include "server/server.h"

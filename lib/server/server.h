@@ -28,6 +28,11 @@ RK_CHECKED enum rk_code server_open(const struct server_start *start,
 				    struct node **node, struct rk_error *err);
 void server_close(struct node *n);
 
+/* Open the member's port: set n->in and n->url. */
+RK_CHECKED enum rk_code listen_open(struct node *n,
+				    const struct rk_member *member,
+				    struct rk_error *err);
+
 void server_begin(struct node *n);
 void server_end(struct node *n);
 
@@ -36,5 +41,10 @@ uint64_t server_timeout_us(struct node *n);
 
 /* Handle what the writer and the janitor have finished. */
 void server_collect(struct node *n);
+
+/* ---- parts of server_end() and server_timeout_us() ---- */
+
+void apply_some(struct node *n);
+uint64_t apply_deadline_ms(const struct node *n); /* 0: none. */
 
 #endif /* SERVER_SERVER_H */

@@ -5,10 +5,10 @@
 SIM_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/sim/*.c)) \
 	$B/tests/disk/names.o
 SIM_LIMITED = lib/machine/session lib/machine/expired lib/machine/checked \
-	lib/base/sums lib/node/key_save lib/api/append_keyed
+	lib/base/sums lib/node/key_table lib/api/append_keyed
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
-	lib/server/serve lib/server/notify lib/server/more_time \
+	lib/server/serve lib/server/notify \
 	lib/node/settings_file \
 	lib/offline/reader% lib/offline/check lib/offline/diff \
 	lib/client/% lib/http/% lib/wire/outbound%

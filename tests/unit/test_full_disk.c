@@ -10,7 +10,7 @@
 #include "node/disk.h"
 #include "node/node.h"
 #include "sample.h"
-#include "server/apply.h"
+#include "server/server.h"
 #include "snapshots/installs.h"
 
 #define ENTRIES 10

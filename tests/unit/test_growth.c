@@ -2,7 +2,7 @@
 
 #include "unit.h"
 
-#include "node/growth.h"
+#include "node/space.h"
 
 #define GB   UINT64_C(1000000000)
 #define HOUR (6 * GROWTH_SPAN_MS)

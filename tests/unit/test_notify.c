@@ -11,7 +11,6 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "server/more_time.h"
 #include "server/notify.h"
 
 /* Every how many ms more time is asked for; and when it should have been. */

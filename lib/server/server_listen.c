@@ -1,6 +1,7 @@
-/* listen.c - open the member's port, and find out how others reach it. */
+/* server_listen.c - open the member's port, and find out how others reach it.
+ */
 
-#include "server/listen.h"
+#include "server/server.h"
 
 #include <ifaddrs.h>
 #include <net/if.h>
