@@ -9,7 +9,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-#include "members/campaign.h"
 #include "members/founding.h"
 #include "members/incarnations.h"
 #include "members/members.h"

@@ -1,7 +1,7 @@
 /* members_parts.h - data that several files in lib/members share.
  *
- * Private to members.c, incarnations.c, same_log.c, diverged.c, birth.c and
- * unsure.c. */
+ * Private to members.c, incarnations.c, same_log.c, standing.c and
+ * founding.c. */
 
 #ifndef MEMBERS_MEMBERS_PARTS_H
 #define MEMBERS_MEMBERS_PARTS_H
@@ -31,7 +31,7 @@ struct left {
 	rk_index index;
 };
 
-/* A learner that hears no leader: unsure.c. */
+/* A learner that hears no leader: standing.c. */
 struct unsure {
 	bool is_asking;
 	uint64_t next_ms; /* 0: it is not unsure. */

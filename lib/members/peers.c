@@ -6,16 +6,15 @@
  * for a moment and is not refused. */
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "members/contact.h"
+#include "core/configuration.h"
 #include "members/founding.h"
-#include "members/held.h"
 #include "members/incarnations.h"
 #include "members/members.h"
-#include "members/peer_calls.h"
 #include "members/peers.h"
 #include "members/versions.h"
 #include "node/reply.h"
@@ -42,6 +41,15 @@ struct peers {
 	struct early_append *early;
 	size_t early_count;
 	size_t early_cap;
+	/* Failures during a step; the core is told later. */
+	struct event_peer_unreachable *failed;
+	size_t failed_count;
+	size_t failed_cap;
+	/* The last body. The next stream probably needs the same. */
+	struct payload *body;
+	rk_index body_from;
+	rk_index body_to;
+	rk_term body_term; /* The term of its last entry. */
 };
 
 struct peers *
@@ -60,9 +68,430 @@ peers_free(struct peers *p)
 	for (i = 0; i < p->early_count; i++)
 		peer_message_close(&p->early[i].message);
 	held_close(&p->held);
+	payload_unref(p->body);
+	mem_free(p->failed);
 	mem_free(p->gated);
 	mem_free(p->early);
 	mem_free(p);
+}
+
+/* ---- requests that wait for the core's reply ---- */
+
+/* The most requests of one peer. This is more than a peer normally sends at a
+ * time. Each has its own connection, and the peer gives up the oldest long
+ * before. */
+#define HELD_MOST 128
+
+void
+held_close(struct held_list *list)
+{
+	mem_free(list->items);
+	memset(list, 0, sizeof *list);
+}
+
+void
+held_add(struct held_list *list, const struct held_request *h)
+{
+	list->items = mem_grow(list->items, &list->cap, list->count + 1,
+			       sizeof *list->items);
+	list->items[list->count++] = *h;
+}
+
+static void
+take(struct held_list *list, size_t at, struct held_request *h)
+{
+	assert(at < list->count);
+	*h = list->items[at];
+	list->items[at] = list->items[--list->count];
+}
+
+/* Whether `reply` is the reply to `h`. */
+static bool
+held_is_answered(const struct held_request *h, const struct message *reply)
+{
+	return h->from == reply->to && h->reply == reply->type &&
+	       h->stream == reply->stream && h->number == reply->request;
+}
+
+bool
+held_take(struct held_list *list, const struct message *reply,
+	  struct held_request *h)
+{
+	size_t i;
+
+	for (i = 0; i < list->count; i++) {
+		if (held_is_answered(&list->items[i], reply)) {
+			take(list, i, h);
+			return true;
+		}
+	}
+	return false;
+}
+
+bool
+held_take_expired(struct held_list *list, uint64_t now_ms,
+		  struct held_request *h)
+{
+	size_t i;
+
+	for (i = 0; i < list->count; i++) {
+		if (list->items[i].until_ms <= now_ms) {
+			take(list, i, h);
+			return true;
+		}
+	}
+	return false;
+}
+
+bool
+held_take_crowded(struct held_list *list, rk_id from, struct held_request *h)
+{
+	size_t oldest = 0, count = 0, i;
+
+	for (i = 0; i < list->count; i++) {
+		const struct held_request *item = &list->items[i];
+
+		if (item->from != from)
+			continue;
+		if (!count || item->until_ms < list->items[oldest].until_ms)
+			oldest = i;
+		count++;
+	}
+	if (count < HELD_MOST)
+		return false;
+	take(list, oldest, h);
+	return true;
+}
+
+/* ---- which members can be reached; each change is traced once ---- */
+
+static bool
+contact_is_lost(const struct node *n, rk_id id)
+{
+	return id_set_contains(&n->down, id);
+}
+
+void
+contact_lost(struct node *n, rk_id id, const char *why)
+{
+	const char *url = members_url(n, id);
+
+	birth_look_elsewhere(n, id);
+	if (!id_set_add(&n->down, id))
+		return;
+	trace_line(n->trace, TRACE_WARNING,
+		   "member %" PRIu64 " (%s) cannot be reached: %s", id,
+		   url ? url : "-", why);
+}
+
+void
+contact_found(struct node *n, rk_id id)
+{
+	if (!contact_is_lost(n, id))
+		return;
+	id_set_remove(&n->down, id);
+	trace_line(n->trace, TRACE_INFO, "member %" PRIu64 " is back", id);
+}
+
+/* A member's term is much too high, perhaps because of a forged message. The
+ * core then ignores its messages, and it ignores those of the others: an
+ * operator must act. */
+static void
+lost_far(struct node *n, const struct message *m)
+{
+	char why[256];
+
+	snprintf(why, sizeof why,
+		 "it is in term %" PRIu64 ", too far ahead of %" PRIu64
+		 " to be believed; save what only one of them has (raft-dump), "
+		 "remove the one that is alone with its term, empty its "
+		 "directory and add it again",
+		 m->term, core_term(n->core));
+	contact_lost(n, m->from, why);
+}
+
+/* The core was stepped by the reply `m`, with the result `rc`. */
+static void
+contact_answered(struct node *n, const struct message *m, int rc)
+{
+	if (rc == CORE_INVALID)
+		lost_far(n, m);
+	else
+		contact_found(n, m->from);
+}
+
+/* The core was stepped by the request `m`. */
+static void
+contact_asked(struct node *n, const struct message *m)
+{
+	/* After a message from a leader with a believable term, the core has
+	 * the same term. */
+	if (m->type != MESSAGE_VOTE && m->term > core_term(n->core))
+		lost_far(n, m);
+}
+
+bool
+contact_has_voter(const struct node *n)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+	size_t i;
+
+	for (i = 0; i < voters->count; i++) {
+		if (voters->ids[i] != n->self.id &&
+		    !contact_is_lost(n, voters->ids[i]))
+			return true;
+	}
+	return false;
+}
+
+/* ---- one request to another member, and its answer ---- */
+
+/* The most bytes of a peer's reply, which is one JSON object. */
+#define REPLY_BYTES 4096
+
+static enum lane
+lane_of(enum message_type type)
+{
+	if (type == MESSAGE_APPEND)
+		return LANE_APPEND;
+	return type == MESSAGE_SNAPSHOT ? LANE_SNAPSHOT : LANE_HEARTBEAT;
+}
+
+struct outbound_call *
+exchange_begin(struct node *n, struct exchange *x,
+	       const struct exchange_request *request)
+{
+	static const char *const json[] = {"Content-Type: application/json",
+					   NULL};
+	static const char *const bytes[] = {
+		"Content-Type: application/octet-stream", NULL};
+	struct message m = *request->message;
+	struct peer_identity self = members_identity(n, m.to);
+	struct outbound_request out = {
+		.method = "POST",
+		.url = members_url(n, m.to),
+		.path = peer_path(m.type),
+		.lane = lane_of(m.type),
+		.payload = request->payload,
+		.is_peer = true,
+		.headers = m.type == MESSAGE_SNAPSHOT ? bytes : json,
+		.deadline_ms = request->deadline_ms,
+		.max_reply_bytes = REPLY_BYTES,
+		.user = request->user,
+		.done = request->done,
+	};
+	struct outbound_call *call;
+	struct slice lines = {0};
+	struct bytes head = {0};
+
+	if (out.payload)
+		lines = payload_slice(out.payload);
+	if (m.held.index)
+		m.held.time_ms = node_entry_time_ms(n, m.held.index);
+	peer_encode(&head, &self, &m, lines);
+	out.head = (struct slice){head.data, head.len};
+	*x = (struct exchange){m.to, m.type, head.len + lines.len};
+	call = outbound_start(n->out, &out);
+	meters_sent(n->meters, &m);
+	bytes_close(&head);
+	return call;
+}
+
+enum rk_code
+exchange_end(struct node *n, const struct exchange *x,
+	     const struct outbound_reply *reply, struct peer_message *m,
+	     struct rk_error *err)
+{
+	const struct meters_end end = {
+		.peer = x->to,
+		.type = x->type,
+		.is_answered = reply->status == 200,
+		.bytes = reply->outcome == OUTBOUND_UNREACHABLE ||
+					 reply->outcome == OUTBOUND_DISTRUSTED
+				 ? 0
+				 : x->bytes,
+		.elapsed_us = reply->elapsed_us,
+	};
+	char leader[LIMIT_URL_BYTES];
+
+	meters_ended(n->meters, &end);
+	if (reply->outcome != OUTBOUND_OK)
+		return error_set(err, RK_UNREACHABLE, "%s", reply->why);
+	if (reply->status != 200) {
+		problem_decode(reply->status, reply->body, err, leader);
+		return err->code;
+	}
+	if (peer_decode_reply(reply->body, x->type, &n->self, m, err))
+		return err->code;
+	if (versions_accept(n, x->to, m->knows, err)) {
+		versions_heard(n, x->to, m->knows);
+		peer_message_close(m);
+		return err->code;
+	}
+	if (members_accept_reply(n, m))
+		return RK_OK;
+	peer_message_close(m);
+	return error_set(err, RK_DENIED,
+			 "its data directory was lost or replaced; remove the "
+			 "member and add it again");
+}
+
+/* ---- requests out ---- */
+
+/* Each request is sent with outbound, and the core is stepped by the reply. */
+
+/* A request that was sent. */
+struct peer_call {
+	struct node *node;
+	struct exchange sent;
+	uint64_t stream;
+	uint64_t number;
+};
+
+/* A request has failed. peer_calls_tick() tells the core, as this may be called
+ * during a step. Request 0: all connections to that member are closed. */
+static void
+peer_call_failed(struct node *n, rk_id to, uint64_t stream, uint64_t number)
+{
+	struct peers *p = n->peers;
+
+	p->failed = mem_grow(p->failed, &p->failed_cap, p->failed_count + 1,
+			     sizeof *p->failed);
+	p->failed[p->failed_count++] = (struct event_peer_unreachable){
+		.peer = to, .stream = stream, .request = number};
+}
+
+static void
+peer_calls_tick(struct node *n)
+{
+	struct event ev = {.type = EVENT_PEER_UNREACHABLE};
+	struct peers *p = n->peers;
+
+	while (p->failed_count) {
+		ev.as.unreachable = p->failed[--p->failed_count];
+		node_step(n, &ev, NULL);
+	}
+}
+
+static void
+receive(struct node *n, const struct peer_call *c, struct peer_message *m)
+{
+	struct event ev = {.type = EVENT_RECEIVE, .as.receive = &m->message};
+	int rc = CORE_OK;
+
+	versions_heard(n, c->sent.to, m->knows);
+	space_heard(n, c->sent.to, m->is_full);
+	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
+		states_heard(n, m);
+	if (!founding_keep(n, &m->message) && members_may_hear(n, &m->message))
+		rc = node_step(n, &ev, NULL);
+	contact_answered(n, &m->message, rc);
+}
+
+static void
+on_reply(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct peer_call *c = user;
+	struct node *n = c->node;
+	struct peer_message m;
+	struct rk_error err;
+
+	(void)call;
+	if (reply->outcome == OUTBOUND_CANCELLED) {
+		mem_free(c);
+		return;
+	}
+	if (!exchange_end(n, &c->sent, reply, &m, &err)) {
+		receive(n, c, &m);
+		peer_message_close(&m);
+	} else if (reply->outcome == OUTBOUND_OK &&
+		   reply->status == problem_status(PROBLEM_DISK_FULL)) {
+		space_heard(n, c->sent.to, true);
+		peer_call_failed(n, c->sent.to, c->stream, c->number);
+	} else {
+		if (reply->outcome == OUTBOUND_OK && reply->status != 200)
+			members_note_refusal(n, c->sent.to, reply->body,
+					     err.text);
+		contact_lost(n, c->sent.to, err.text);
+		peer_call_failed(n, c->sent.to, c->stream, c->number);
+	}
+	peer_calls_tick(n);
+	mem_free(c);
+}
+
+/* Build the body of an append, its canonical lines. All streams can share
+ * it. */
+static struct payload *
+append_body(struct node *n, const struct message_append *a,
+	    struct rk_error *err)
+{
+	rk_index from = a->prev.index + 1, to = from + a->count;
+	rk_term term = a->runs[a->run_count - 1].term;
+	struct peers *p = n->peers;
+	struct bytes lines = {0};
+	struct payload *body;
+	rk_index next = from;
+	enum rk_code rc;
+
+	if (p->body && p->body_from == from && p->body_to == to &&
+	    p->body_term == term)
+		return payload_ref(p->body);
+	body = tail_share(&n->tail, from, to);
+	while (!body && next < to) {
+		rc = node_read_lines(n, next, to, SIZE_MAX, &lines, &next, err);
+		if (rc) {
+			bytes_close(&lines);
+			return NULL;
+		}
+	}
+	payload_unref(p->body);
+	p->body = body ? body : payload_new_take(&lines);
+	p->body_from = from;
+	p->body_to = to;
+	p->body_term = term;
+	return payload_ref(p->body);
+}
+
+static void
+peer_call(struct node *n, const struct effect_send *send)
+{
+	const struct message *m = &send->message;
+	struct exchange_request request = {
+		.message = m,
+		.deadline_ms = send->deadline_ms > n->now_ms
+				       ? send->deadline_ms - n->now_ms
+				       : 1,
+		.done = on_reply,
+	};
+	struct peer_call *call;
+	struct rk_error err;
+
+	if (!members_url(n, m->to) ||
+	    (m->type == MESSAGE_VOTE && !members_try_campaign(n))) {
+		peer_call_failed(n, m->to, m->stream, m->request);
+		return;
+	}
+	if (m->type == MESSAGE_APPEND && m->as.append.count) {
+		request.payload = append_body(n, &m->as.append, &err);
+		if (!request.payload) {
+			/* RK_ABSENT: the entries were compacted meanwhile, and
+			 * the stream will notice. After other errors the log
+			 * cannot be read, and only another leader can send
+			 * these entries. */
+			if (err.code != RK_ABSENT)
+				node_retire(n, &err);
+			peer_call_failed(n, m->to, m->stream, m->request);
+			return;
+		}
+	}
+	call = mem_alloc(1, sizeof *call);
+	*call = (struct peer_call){
+		.node = n, .stream = m->stream, .number = m->request};
+	request.user = call;
+	exchange_begin(n, &call->sent, &request);
+	payload_unref(request.payload);
 }
 
 /* ---- replies out ---- */
@@ -344,7 +773,7 @@ peers_deadline_ms(const struct node *n)
 	uint64_t deadline = 0;
 	size_t i;
 
-	if (peer_calls_are_due(n))
+	if (p->failed_count)
 		return n->now_ms;
 	for (i = 0; i < p->early_count; i++) {
 		if (!deadline || p->early[i].until_ms < deadline)

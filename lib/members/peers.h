@@ -3,6 +3,8 @@
 #ifndef MEMBERS_PEERS_H
 #define MEMBERS_PEERS_H
 
+#include "core/message.h"
+#include "http/inbound.h"
 #include "members/member_change.h"
 #include "node/node.h"
 
@@ -25,6 +27,71 @@ void peers_reply(struct node *n, const struct message *reply);
 void peers_refuse(struct node *n, const struct message *reply,
 		  enum problem_kind kind, const char *why);
 
-struct member_wish;
+/* ---- which members can be reached ---- */
+
+void contact_lost(struct node *n, rk_id id, const char *why);
+void contact_found(struct node *n, rk_id id);
+/* Whether another voter may be running. */
+bool contact_has_voter(const struct node *n);
+
+/* ---- requests that wait for the core's reply ---- */
+
+struct held_request {
+	struct inbound_request *request;
+	enum message_type reply; /* The type that answers it. */
+	rk_id from;
+	uint64_t stream;
+	uint64_t number;
+	uint64_t until_ms; /* Answer at this time at the latest. */
+};
+
+struct held_list {
+	struct held_request *items;
+	size_t count;
+	size_t cap;
+};
+
+void held_close(struct held_list *list);
+void held_add(struct held_list *list, const struct held_request *h);
+
+/* Take a request out of the list: the one that `reply` answers, or one whose
+ * time is over. False if there is none. */
+bool held_take(struct held_list *list, const struct message *reply,
+	       struct held_request *h);
+bool held_take_expired(struct held_list *list, uint64_t now_ms,
+		       struct held_request *h);
+/* Take out the oldest request of `from`, if there are too many of that
+ * member. */
+bool held_take_crowded(struct held_list *list, rk_id from,
+		       struct held_request *h);
+
+/* ---- one request to another member, and its answer ---- */
+
+struct exchange {
+	rk_id to;
+	enum message_type type;
+	size_t bytes; /* Bytes of the whole body. */
+};
+
+struct exchange_request {
+	const struct message *message;
+	struct payload *payload; /* Sent after the message; may be NULL. */
+	uint64_t deadline_ms;    /* From now. */
+	void *user;
+	void (*done)(void *user, struct outbound_call *call,
+		     const struct outbound_reply *reply);
+};
+
+/* Send a message to the member in `message.to`, whose URL must be known. `x`
+ * keeps what exchange_end() needs. `done` is called as by outbound_start(). */
+struct outbound_call *exchange_begin(struct node *n, struct exchange *x,
+				     const struct exchange_request *request);
+
+/* `done` must call this, unless the call was cancelled. RK_OK: the member has
+ * answered, and the caller closes `m`. Otherwise `err` has the reason. */
+RK_CHECKED enum rk_code exchange_end(struct node *n, const struct exchange *x,
+				     const struct outbound_reply *reply,
+				     struct peer_message *m,
+				     struct rk_error *err);
 
 #endif /* MEMBERS_PEERS_H */

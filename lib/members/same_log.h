@@ -4,6 +4,7 @@
 #define MEMBERS_SAME_LOG_H
 
 #include "members/members.h"
+#include "members/standing.h"
 
 /* Note whether `id` has another directory than the recorded one. */
 void members_note_anew(struct members *m, rk_id id, bool is_anew);
@@ -21,7 +22,7 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
 void members_estrange(struct node *n, const char *leader);
 
 /* The same for the sender of `pm`, which has another entry. If that one is
- * committed here, see diverged.h. */
+ * committed here, that is remembered: see below. */
 void members_note_other_entry(struct node *n, const struct peer_message *pm);
 
 /* Whether that has happened since the last call. */
@@ -33,5 +34,29 @@ const char *members_claimed_trouble(const struct node *n);
 
 /* Whether, by this member's log, nobody else can be the leader. */
 bool members_rule_alone(const struct node *n);
+
+/* ---- committed entries that this member has, and its leader lacks ---- */
+
+/* That only happens if a majority has lost them, as when their directories were
+ * put back. This member may have the last copy, so it keeps them until a person
+ * decides. The functions above find out; these remember it, also for the next
+ * start: once the others have forgotten the entries at these indexes, nothing
+ * is left to compare. */
+
+void diverged_read(struct node *n); /* Call this at the start. */
+
+/* The leader lacks what is committed here from `first` on; 0: it is not known
+ * from where. */
+void diverged_note(struct node *n, rk_index first);
+
+/* A leader, or this member, has found that a majority has the same log up to
+ * `index`. */
+void diverged_agreed(struct node *n, rk_index index);
+
+/* Which entries these are, and how to go on; NULL if there are none. */
+const char *diverged_trouble(const struct node *n,
+			     char text[MEMBERS_TROUBLE_BYTES]);
+
+void diverged_tick(struct node *n);
 
 #endif /* MEMBERS_SAME_LOG_H */

@@ -1,9 +1,11 @@
 /* standing.c - whether the cluster has this process as a member. */
 
 #include <stdio.h>
+#include <string.h>
 
+#include "base/error.h"
+#include "base/json.h"
 #include "core/configuration.h"
-#include "members/diverged.h"
 #include "members/members_parts.h"
 #include "members/same_log.h"
 #include "members/standing.h"
@@ -169,4 +171,137 @@ members_trace_standing(struct node *n)
 		return;
 	trace_standing(n, standing);
 	n->members->traced = standing;
+}
+
+/* ---- a learner that hears no leader asks whether it was removed ---- */
+
+/* A leader tells those that it removes, but not for ever, and they may be down.
+ * A voter is told later, when it asks for votes. A learner asks for none, and
+ * without this it would wait for a leader without an end. */
+
+#define ASK_MS 5000
+
+static uint64_t
+patience_ms(const struct node *n)
+{
+	return 2 * n->settings.core.election_timeout_max_ms;
+}
+
+/* Who joins asks to be added, and is told then. */
+static bool
+is_unsure(const struct node *n)
+{
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
+
+	return n->now_ms >= core_contact_ms(n->core) + patience_ms(n) &&
+	       id_set_contains(&c->learners, n->self.id) &&
+	       members_standing(n) == STANDING_MEMBER && !members_wants_in(n);
+}
+
+/* Whether an answer is about committed entries behind those that have this
+ * member; an old leader, or one with another log, may have older ones. */
+static bool
+is_newer(const struct node *n, const json_t *answer)
+{
+	bool is_committed;
+	struct rk_error err;
+	struct core_status s;
+	rk_index index;
+
+	core_status(n->core, &s);
+	return !json_get_bool(answer, "committed", &is_committed, &err) &&
+	       is_committed &&
+	       !json_get_u64(answer, "index", LIMIT_NUMBER, &index, &err) &&
+	       (index > s.committed_configuration.index ||
+		!configuration_has(&s.committed_configuration.configuration,
+				   n->self.id));
+}
+
+static bool
+read_answer(const struct node *n, struct slice text, struct addresses *members)
+{
+	struct configuration sets;
+	struct rk_error err;
+	json_t *root;
+	bool is_of_use;
+
+	if (json_read(text, LIMIT_JSON_BYTES, &root, &err))
+		return false;
+	is_of_use = is_newer(n, root);
+	json_decref(root);
+	return is_of_use && !members_decode(text, &sets, members, &err);
+}
+
+static void
+on_answer(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct node *n = user;
+	struct members *m = n->members;
+	const struct member_address *self;
+	struct addresses members;
+
+	(void)call;
+	if (reply->outcome == OUTBOUND_CANCELLED)
+		return;
+	m->unsure.is_asking = false;
+	/* A leader may have come meanwhile. */
+	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
+	    !is_unsure(n) || !read_answer(n, reply->body, &members))
+		return;
+	self = addresses_member(&members, n->self.id);
+	if (!self) {
+		m->told_removed = true;
+	} else if (self->incarnation[0] &&
+		   strcmp(self->incarnation, n->self.incarnation) != 0) {
+		m->replaced = true;
+		memcpy(m->known_as, self->incarnation, sizeof m->known_as);
+	}
+	members_trace_standing(n);
+}
+
+static void
+ask(struct node *n, const char *url)
+{
+	char cluster[64];
+	const char *const headers[] = {cluster, NULL};
+	const struct outbound_request request = {
+		.method = "GET",
+		.url = url,
+		.path = "/v1/members?level=leader",
+		.lane = LANE_STATUS,
+		.headers = headers,
+		.deadline_ms = ASK_MS,
+		.max_reply_bytes = LIMIT_JSON_BYTES,
+		.user = n,
+		.done = on_answer,
+	};
+
+	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
+		 n->self.cluster);
+	n->members->unsure.is_asking = true;
+	outbound_start(n->out, &request);
+}
+
+void
+unsure_tick(struct node *n)
+{
+	struct unsure *u = &n->members->unsure;
+	const struct addresses *a = &n->addresses;
+
+	if (u->is_asking || a->count < 2)
+		return;
+	if (!is_unsure(n)) {
+		u->next_ms = 0;
+		return;
+	}
+	if (!u->next_ms)
+		u->next_ms = n->now_ms + patience_ms(n);
+	if (n->now_ms < u->next_ms)
+		return;
+	u->next_ms = n->now_ms + MEMBERS_ASK_AGAIN_MS;
+	if (a->members[++u->turn % a->count].id == n->self.id)
+		u->turn++;
+	ask(n, a->members[u->turn % a->count].url);
 }

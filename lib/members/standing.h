@@ -33,4 +33,7 @@ void members_note_joined(struct node *n);
 /* Trace the standing, if it has changed. */
 void members_trace_standing(struct node *n);
 
+/* A learner that hears no leader asks whether it was removed. */
+void unsure_tick(struct node *n);
+
 #endif /* MEMBERS_STANDING_H */

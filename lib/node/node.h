@@ -205,7 +205,7 @@ struct reclaiming {
 	bool is_busy;          /* The janitor does that now. */
 };
 
-/* Committed entries that a leader lacks: members/diverged.c. */
+/* Committed entries that a leader lacks: members/same_log.c. */
 struct diverged {
 	rk_index first;  /* 0: not known. */
 	rk_index last;   /* 0: there are none. */
@@ -349,34 +349,33 @@ struct node {
 
 	struct log_end owed;      /* put_back.c */
 	enum debt debt;           /* put_back.c */
-	struct diverged diverged; /* diverged.c */
-	struct id_set down;       /* contact.c */
+	struct diverged diverged; /* same_log.c */
+	struct id_set down;       /* peers.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
 	struct founding founding; /* founding.c */
-	/* campaign.c: when to become a candidate; or 0. */
+	/* founding.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;
-	struct prng prng;              /* For that. */
-	struct members *members;       /* members.c */
-	struct changes *changes;       /* changes.c */
-	struct handover *handovers;    /* changes_api.c */
-	struct join *join;             /* join.c; NULL: no --join. */
-	struct peers *peers;           /* peers.c */
-	struct peer_calls *peer_calls; /* peer_calls.c */
-	struct appends *appends;       /* append.c */
-	struct keyed *keyed;           /* append_keyed.c */
-	struct feed *feed;             /* feed.c; NULL: no machine. */
-	struct confirms *confirms;     /* confirm.c */
-	struct reads *reads;           /* reads.c */
-	struct queries *queries;       /* query.c */
-	size_t watchers;               /* Clients that follow the log here. */
-	struct proxies *proxies;       /* proxy.c */
-	struct pages *pages;           /* status_page.c */
-	struct snapshots *snapshots;   /* snapshots.c */
-	struct transfers *transfers;   /* transfers.c */
-	struct installs *installs;     /* installs.c */
-	struct repair *repair;         /* repair.c; NULL: the log is whole. */
-	struct scrub *scrub;           /* scrub.c */
+	struct prng prng;            /* For that. */
+	struct members *members;     /* members.c */
+	struct changes *changes;     /* changes.c */
+	struct handover *handovers;  /* changes_api.c */
+	struct join *join;           /* join.c; NULL: no --join. */
+	struct peers *peers;         /* peers.c */
+	struct appends *appends;     /* append.c */
+	struct keyed *keyed;         /* append_keyed.c */
+	struct feed *feed;           /* feed.c; NULL: no machine. */
+	struct confirms *confirms;   /* confirm.c */
+	struct reads *reads;         /* reads.c */
+	struct queries *queries;     /* query.c */
+	size_t watchers;             /* Clients that follow the log here. */
+	struct proxies *proxies;     /* proxy.c */
+	struct pages *pages;         /* status_page.c */
+	struct snapshots *snapshots; /* snapshots.c */
+	struct transfers *transfers; /* transfers.c */
+	struct installs *installs;   /* installs.c */
+	struct repair *repair;       /* repair.c; NULL: the log is whole. */
+	struct scrub *scrub;         /* scrub.c */
 
 	struct place place;       /* As in the last reply... */
 	struct bytes place_lines; /* ...and as headers; see reply.c. */

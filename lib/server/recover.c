@@ -15,8 +15,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "base/prng.h"
-#include "members/birth.h"
-#include "members/campaign.h"
 #include "members/founding.h"
 #include "members/incarnations.h"
 #include "members/join.h"

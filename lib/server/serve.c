@@ -24,7 +24,6 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"
-#include "members/contact.h"
 #include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"

@@ -17,17 +17,14 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-#include "members/campaign.h"
-#include "members/diverged.h"
 #include "members/founding.h"
 #include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
-#include "members/peer_calls.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "members/same_log.h"
-#include "members/unsure.h"
+#include "members/standing.h"
 #include "node/disk.h"
 #include "node/key_table.h"
 #include "node/node.h"
@@ -587,7 +584,6 @@ server_open(const struct server_start *start, struct node **node,
 	n->recent = recent_new();
 	n->changes = changes_new();
 	n->peers = peers_new();
-	n->peer_calls = peer_calls_new();
 	n->appends = appends_new();
 	n->keyed = keyed_new();
 	n->confirms = confirms_new();
@@ -649,7 +645,6 @@ server_close(struct node *n)
 	snapshots_free(n->snapshots);
 	scrub_free(n->scrub);
 	peers_free(n->peers);
-	peer_calls_free(n->peer_calls);
 	changes_free(n->changes);
 	handovers_free(n->handovers);
 	join_free(n->join);

@@ -18,7 +18,6 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "http/inbound.h"
-#include "members/birth.h"
 #include "members/founding.h"
 #include "members/members.h"
 #include "members/peers.h"

@@ -14,7 +14,6 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "members/diverged.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/peers.h"

@@ -21,8 +21,8 @@
 
 #include "base/mem.h"
 #include "base/prng.h"
-#include "members/exchange.h"
 #include "members/members.h"
+#include "members/peers.h"
 #include "node/node.h"
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"

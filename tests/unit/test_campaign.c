@@ -5,10 +5,9 @@
 
 #include "unit.h"
 
-#include "members/campaign.h"
-#include "members/contact.h"
 #include "members/founding.h"
 #include "members/members_parts.h"
+#include "members/peers.h"
 #include "node/node.h"
 
 /* How often this member stood for election; the wrapper has no other place. */

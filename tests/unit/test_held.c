@@ -1,6 +1,6 @@
 /* test_held.c - peers' requests that wait for the core's reply. */
 
-#include "members/held.h"
+#include "members/peers.h"
 #include "unit.h"
 
 /* Of member `from`, to be answered by `until_ms`. */

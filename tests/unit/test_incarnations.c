@@ -10,7 +10,6 @@
 
 #include "members/incarnations.h"
 #include "members/members_parts.h"
-#include "members/peer_calls.h"
 #include "members/peers.h"
 #include "members/same_log.h"
 #include "members/standing.h"
@@ -509,7 +508,6 @@ stranger_is_not_followed_any_longer(void **state)
 
 	(void)state;
 	n->peers = peers_new();
-	n->peer_calls = peer_calls_new();
 	n->now_ms = 1;
 	follow(n, "0000000000000002");
 	assert_int_equal(peers_deadline_ms(n), 0);
@@ -517,7 +515,6 @@ stranger_is_not_followed_any_longer(void **state)
 	/* The core is to hear that its leader has gone. */
 	assert_int_equal(peers_deadline_ms(n), n->now_ms);
 	peers_free(n->peers);
-	peer_calls_free(n->peer_calls);
 	node_end_of(n);
 }
 
@@ -529,13 +526,11 @@ stranger_by_the_leaders_id_does_not_end_its_time(void **state)
 
 	(void)state;
 	n->peers = peers_new();
-	n->peer_calls = peer_calls_new();
 	n->now_ms = 1;
 	follow(n, OTHER);
 	assert_true(refuses_append(n, 2, (struct log_end){5, 7}, 1));
 	assert_int_equal(peers_deadline_ms(n), 0);
 	peers_free(n->peers);
-	peer_calls_free(n->peer_calls);
 	node_end_of(n);
 }
 

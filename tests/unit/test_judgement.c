@@ -2,7 +2,7 @@
 
 #include "unit.h"
 
-#include "members/judgement.h"
+#include "members/incarnations.h"
 
 #define LATE_LEADER FACT_OF_LEADER
 #define LEADER      (FACT_OF_LEADER | FACT_LEADS)

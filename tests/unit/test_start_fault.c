@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "file_fault.h"
-#include "members/birth.h"
+#include "members/founding.h"
 #include "store.h"
 #include "store/log_writer.h"
 

@@ -7,7 +7,7 @@
 #include "unit.h"
 
 #include "members/members_parts.h"
-#include "members/unsure.h"
+#include "members/standing.h"
 
 #define OWN   "1111111111111111"
 #define OTHER "2222222222222222"
