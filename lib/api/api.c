@@ -31,12 +31,6 @@ reply_ok(struct node *n, struct inbound_request *r)
 }
 
 static void
-handle_livez(struct node *n, struct inbound_request *r)
-{
-	reply_ok(n, r);
-}
-
-static void
 handle_readyz(struct node *n, struct inbound_request *r)
 {
 	if (core_leader(n->core))
@@ -68,16 +62,36 @@ enum access {
 	ACCESS_GET = 1 << INBOUND_GET | 1 << INBOUND_HEAD,
 	ACCESS_POST = 1 << INBOUND_POST,
 	ACCESS_PUT = 1 << INBOUND_PUT,
+	ACCESS_GET_POST = ACCESS_GET | ACCESS_POST,
 	ACCESS_MEMBER = 1 << INBOUND_PUT | 1 << INBOUND_DELETE,
-	ACCESS_KEY = ACCESS_GET | ACCESS_POST | ACCESS_MEMBER,
+	ACCESS_KEY = ACCESS_GET_POST | ACCESS_MEMBER,
 };
 
 struct route {
+	/* Also its name in the metrics. A name in braces is a parameter, and
+	 * stands for the rest of the path. */
 	const char *path;
 	unsigned methods;
+	/* For methods that do more than read: see api_scope(). */
+	enum who_scope scope;
 	size_t body_limit;
 	void (*handle)(struct node *n, struct inbound_request *r);
 };
+
+static bool
+only_reads(enum inbound_method method)
+{
+	return ACCESS_GET & 1U << method;
+}
+
+/* The parameter in the path, such as `7` in `/v1/log/7`; or NULL. */
+static const char *
+parameter(const struct inbound_request *r)
+{
+	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
+
+	return slash ? slash + 1 : NULL;
+}
 
 /* Whether the request has a body; if not, answer it. */
 static bool
@@ -124,60 +138,90 @@ handle_keys(struct node *n, struct inbound_request *r)
 }
 
 static void
-handle_key(struct node *n, struct inbound_request *r, const char *key)
+handle_key(struct node *n, struct inbound_request *r)
 {
-	enum inbound_method method = inbound_method(r);
-
-	if (method == INBOUND_GET || method == INBOUND_HEAD)
-		read_key_handle(n, r, key);
-	else if (method != INBOUND_PUT || check_has_body(n, r))
+	if (only_reads(inbound_method(r)))
+		read_key_handle(n, r, parameter(r));
+	else if (inbound_method(r) != INBOUND_PUT || check_has_body(n, r))
 		keyed_handle(n, r);
+}
+
+static void
+handle_entry(struct node *n, struct inbound_request *r)
+{
+	read_entry_handle(n, r, parameter(r));
 }
 
 static void
 handle_snapshots(struct node *n, struct inbound_request *r)
 {
-	snapshot_handle(n, r, NULL);
+	snapshot_handle(n, r, parameter(r));
 }
+
+#define CLIENT_BYTES LIMIT_CLIENT_BODY_BYTES
+#define PEER_BYTES   LIMIT_PEER_BODY_BYTES
+#define ADMIN_BYTES  LIMIT_ADMIN_BODY_BYTES
 
 /* The busiest first. */
 static const struct route routes[] = {
-	{"/v1/log", ACCESS_GET | ACCESS_POST, LIMIT_CLIENT_BODY_BYTES,
-	 handle_log},
-	{"/v1/keys", ACCESS_GET | ACCESS_POST, LIMIT_CLIENT_BODY_BYTES,
-	 handle_keys},
-	{"/v1/peer/append", ACCESS_POST, LIMIT_PEER_BODY_BYTES, peers_handle},
-	{"/v1/query", ACCESS_GET | ACCESS_POST, LIMIT_QUESTION_BYTES,
+	{"/v1/log", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_log},
+	{"/v1/peer/append", ACCESS_POST, SCOPE_MEMBER, PEER_BYTES,
+	 peers_handle},
+	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
+	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
+	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, handle_entry},
+	/* A question changes nothing. */
+	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
 	 query_handle},
-	{"/v1/status", ACCESS_GET, 0, status_handle},
-	{"/v1/cluster", ACCESS_GET, 0, status_cluster_handle},
-	{"/", ACCESS_GET, 0, page_handle},
-	{"/v1/leader", ACCESS_GET, 0, status_leader_handle},
-	{"/v1/recent", ACCESS_GET, 0, recent_handle},
-	{"/metrics", ACCESS_GET, 0, metrics_handle},
-	{"/v1/leader/transfer", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES,
+	{"/v1/status", ACCESS_GET, SCOPE_ADMIN, 0, status_handle},
+	{"/v1/cluster", ACCESS_GET, SCOPE_ADMIN, 0, status_cluster_handle},
+	{"/", ACCESS_GET, SCOPE_ADMIN, 0, page_handle},
+	{"/v1/leader", ACCESS_GET, SCOPE_ADMIN, 0, status_leader_handle},
+	{"/v1/recent", ACCESS_GET, SCOPE_ADMIN, 0, recent_handle},
+	{"/metrics", ACCESS_GET, SCOPE_ADMIN, 0, metrics_handle},
+	{"/v1/leader/transfer", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES,
 	 handover_handle},
-	{"/v1/members", ACCESS_GET | ACCESS_POST | ACCESS_PUT,
-	 LIMIT_ADMIN_BODY_BYTES, members_handle},
-	{"/v1/forget", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES, forget_handle},
-	{"/v1/invitations", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES, invite_handle},
-	{"/v1/join", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES, invite_join_handle},
-	{"/v1/certificate", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES,
+	{"/v1/members", ACCESS_GET_POST | ACCESS_PUT, SCOPE_ADMIN, ADMIN_BYTES,
+	 members_handle},
+	{"/v1/members/{id}", ACCESS_MEMBER, SCOPE_ADMIN, ADMIN_BYTES,
+	 members_handle},
+	{"/v1/forget", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES, forget_handle},
+	{"/v1/invitations", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES,
+	 invite_handle},
+	/* A member that joins shows an invitation. */
+	{"/v1/join", ACCESS_POST, SCOPE_NONE, ADMIN_BYTES, invite_join_handle},
+	{"/v1/certificate", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES,
 	 invite_renew_handle},
-	{"/v1/snapshots", ACCESS_GET | ACCESS_POST, LIMIT_ADMIN_BODY_BYTES,
+	/* A snapshot takes no space, so anybody who may read may ask for one.
+	 */
+	{"/v1/snapshots", ACCESS_GET_POST, SCOPE_READ, ADMIN_BYTES,
 	 handle_snapshots},
-	{"/livez", ACCESS_GET, 0, handle_livez},
-	{"/readyz", ACCESS_GET, 0, handle_readyz},
-	{"/leaderz", ACCESS_GET, 0, handle_leaderz},
-	{"/v1/peer/vote", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES, peers_handle},
-	{"/v1/peer/snapshot", ACCESS_POST, LIMIT_PEER_BODY_BYTES, peers_handle},
-	{"/v1/peer/history", ACCESS_GET, 0, rebuild_handle},
-	{"/v1/peer/answers", ACCESS_GET, 0, compare_handle},
-	{"/v1/peer/log", ACCESS_GET, 0, repair_handle_log},
-	{"/v1/peer/state", ACCESS_GET, 0, restore_handle},
-	{"/v1/peer/timeout-now", ACCESS_POST, LIMIT_ADMIN_BODY_BYTES,
+	{"/v1/snapshots/{id}", ACCESS_GET, SCOPE_ADMIN, 0, handle_snapshots},
+	{"/livez", ACCESS_GET, SCOPE_NONE, 0, reply_ok},
+	{"/readyz", ACCESS_GET, SCOPE_NONE, 0, handle_readyz},
+	{"/leaderz", ACCESS_GET, SCOPE_NONE, 0, handle_leaderz},
+	{"/v1/peer/vote", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES, peers_handle},
+	{"/v1/peer/snapshot", ACCESS_POST, SCOPE_MEMBER, PEER_BYTES,
+	 peers_handle},
+	{"/v1/peer/history", ACCESS_GET, SCOPE_MEMBER, 0, rebuild_handle},
+	{"/v1/peer/answers", ACCESS_GET, SCOPE_MEMBER, 0, compare_handle},
+	{"/v1/peer/log", ACCESS_GET, SCOPE_MEMBER, 0, repair_handle_log},
+	{"/v1/peer/state", ACCESS_GET, SCOPE_MEMBER, 0, restore_handle},
+	{"/v1/peer/timeout-now", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES,
 	 peers_handle},
 };
+
+static const struct route no_route = {"other", 0, SCOPE_ADMIN, 0, NULL};
+
+static bool
+matches(const char *pattern, const char *path)
+{
+	while (*pattern && *pattern != '{' && *pattern == *path) {
+		pattern++;
+		path++;
+	}
+	return *pattern == '{' ? *path != '\0' : *pattern == *path;
+}
 
 static const struct route *
 find_route(const char *path)
@@ -185,63 +229,24 @@ find_route(const char *path)
 	size_t i;
 
 	for (i = 0; i < LEN(routes); i++) {
-		if (strcmp(routes[i].path, path) == 0)
+		if (matches(routes[i].path, path))
 			return &routes[i];
 	}
-	return NULL;
-}
-
-/* The rest of the path after `prefix`, such as `7` in `/v1/log/7`; or NULL. */
-static const char *
-below(const char *path, const char *prefix)
-{
-	size_t len = strlen(prefix);
-
-	return strncmp(path, prefix, len) == 0 && path[len] ? path + len : NULL;
-}
-
-/* The name of a path's route in the metrics. */
-static const char *
-route_name(const char *path)
-{
-	const struct route *route = find_route(path);
-
-	if (route)
-		return route->path;
-	if (below(path, "/v1/log/"))
-		return "/v1/log/{index}";
-	if (below(path, "/v1/keys/"))
-		return "/v1/keys/{key}";
-	if (below(path, "/v1/snapshots/"))
-		return "/v1/snapshots/{id}";
-	if (below(path, "/v1/members/"))
-		return "/v1/members/{id}";
-	return "other";
+	return &no_route;
 }
 
 enum who_scope
 api_scope(void *node, enum inbound_method method, const char *path)
 {
-	bool reads = method == INBOUND_GET || method == INBOUND_HEAD;
+	enum who_scope scope = find_route(path)->scope;
 
 	(void)node;
-	if (below(path, "/v1/peer/") || strcmp(path, "/v1/certificate") == 0)
+	/* Also for a path that is no route. */
+	if (matches("/v1/peer/{name}", path))
 		return SCOPE_MEMBER;
-	/* Who joins shows an invitation. */
-	if (strcmp(path, "/livez") == 0 || strcmp(path, "/readyz") == 0 ||
-	    strcmp(path, "/leaderz") == 0 || strcmp(path, "/v1/join") == 0)
-		return SCOPE_NONE;
-	if (reads)
-		return SCOPE_READ;
-	/* A question changes nothing. A snapshot takes no space, and all may
-	 * ask for one who may read. */
-	if (strcmp(path, "/v1/query") == 0 ||
-	    strcmp(path, "/v1/snapshots") == 0)
-		return SCOPE_READ;
-	return strcmp(path, "/v1/log") == 0 || strcmp(path, "/v1/keys") == 0 ||
-			       below(path, "/v1/keys/")
-		       ? SCOPE_APPEND
-		       : SCOPE_ADMIN;
+	if (scope == SCOPE_NONE || scope == SCOPE_MEMBER)
+		return scope;
+	return only_reads(method) ? SCOPE_READ : scope;
 }
 
 void
@@ -250,7 +255,7 @@ api_answered(void *node, const struct inbound_request *r, int status)
 	struct node *n = node;
 
 	meters_replied(n->meters, method_name[inbound_method(r)],
-		       route_name(inbound_path(r)), status);
+		       find_route(inbound_path(r))->path, status);
 }
 
 size_t
@@ -259,34 +264,15 @@ api_body_limit(void *node, enum inbound_method method, const char *path)
 	const struct route *route = find_route(path);
 
 	(void)node;
-	if (below(path, "/v1/members/"))
-		return method == INBOUND_PUT ? LIMIT_ADMIN_BODY_BYTES : 0;
-	if (below(path, "/v1/keys/"))
-		return method == INBOUND_PUT ? LIMIT_CLIENT_BODY_BYTES : 0;
-	return route && (method == INBOUND_POST || method == INBOUND_PUT)
-		       ? route->body_limit
-		       : 0;
-}
-
-/* The methods that a path supports; none if it does not exist. */
-static unsigned
-methods_of(const char *path)
-{
-	const struct route *route = find_route(path);
-
-	if (route)
-		return route->methods;
-	if (below(path, "/v1/log/") || below(path, "/v1/snapshots/"))
-		return ACCESS_GET;
-	if (below(path, "/v1/keys/"))
-		return ACCESS_KEY;
-	return below(path, "/v1/members/") ? ACCESS_MEMBER : 0;
+	if (method == INBOUND_POST)
+		return strchr(route->path, '{') ? 0 : route->body_limit;
+	return method == INBOUND_PUT ? route->body_limit : 0;
 }
 
 void
 api_allow(void *node, const char *path, char *names, size_t size)
 {
-	unsigned methods = methods_of(path);
+	unsigned methods = find_route(path)->methods;
 	size_t len = 0, i;
 
 	(void)node;
@@ -332,12 +318,10 @@ check_cluster(struct node *n, struct inbound_request *r)
 /* Whether the request is a write with a condition that its route would not
  * evaluate. Only keys have conditions, and a question changes nothing. */
 static bool
-has_stray_condition(const struct inbound_request *r)
+has_stray_condition(const struct route *route, const struct inbound_request *r)
 {
-	const char *path = inbound_path(r);
-
-	if (ACCESS_GET & 1U << inbound_method(r) || below(path, "/v1/keys/") ||
-	    strcmp(path, "/v1/keys") == 0 || strcmp(path, "/v1/query") == 0)
+	if (only_reads(inbound_method(r)) || route->handle == handle_keys ||
+	    route->handle == handle_key || route->handle == query_handle)
 		return false;
 	return inbound_header(r, "If-Match") ||
 	       inbound_header(r, "If-None-Match");
@@ -349,30 +333,20 @@ api_handle(void *node, struct inbound_request *r)
 	struct node *n = node;
 	const char *path = inbound_path(r);
 	const struct route *route = find_route(path);
-	unsigned methods = methods_of(path);
-	const char *rest;
 
 	if (!check_cluster(n, r))
 		return;
-	if (!methods)
+	if (route == &no_route)
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "raft-http(5) lists them",
 			      "no such resource: %.200s", path);
-	else if (!(methods & 1U << inbound_method(r)))
+	else if (!(route->methods & 1U << inbound_method(r)))
 		refuse_method(n, r);
-	else if (has_stray_condition(r))
+	else if (has_stray_condition(route, r))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST,
 			      "conditions are for /v1/keys",
 			      "If-Match and If-None-Match are not for %.200s",
 			      path);
-	else if (route)
-		route->handle(n, r);
-	else if ((rest = below(path, "/v1/log/")))
-		read_entry_handle(n, r, rest);
-	else if ((rest = below(path, "/v1/keys/")))
-		handle_key(n, r, rest);
-	else if ((rest = below(path, "/v1/snapshots/")))
-		snapshot_handle(n, r, rest);
 	else
-		members_handle(n, r);
+		route->handle(n, r);
 }
