@@ -469,50 +469,66 @@ step_time(struct node *n)
 		node_step(n, &ev, NULL);
 }
 
-/* Where the order of calls matters, it is said why. */
+/* What a part of the member does at the end of each pass, and when it needs the
+ * next pass at the latest; 0: only when something happens. */
+struct member_part {
+	void (*tick)(struct node *n);
+	uint64_t (*deadline_ms)(const struct node *n); /* NULL: always 0. */
+};
+
+/* Where the order matters, it is said why. The loops over this table are
+ * unrolled, so that the calls are direct: an append takes several passes. */
+static const struct member_part parts[] = {
+	/* First what decides who leads: a leader that has to go takes in no
+	 * more entries, for which its successor would have to wait. */
+	{step_time, NULL},
+	{campaign_tick, NULL},
+	{retire_tick, NULL},
+	{space_tick, NULL},
+	{keyed_tick, keyed_deadline_ms},
+	{append_propose, NULL},
+	{changes_tick, changes_deadline_ms},
+	/* The disk works while entries are applied: others wait for it. */
+	{disk_submit, NULL},
+	{apply_some, apply_deadline_ms},
+	{key_table_tick, key_table_deadline_ms},
+	{keep_keys_tick, NULL},
+	{feed_tick, feed_deadline_ms},
+	{append_tick, NULL},
+	{tell_readers, NULL},
+	/* A member alone confirms at once what its readers wait for. */
+	{confirm_tick, confirm_deadline_ms},
+	{read_tick, read_deadline_ms},
+	{query_tick, query_deadline_ms},
+	/* These go in any order. */
+	{handover_tick, handover_deadline_ms},
+	{join_tick, join_deadline_ms},
+	{unsure_tick, NULL},
+	{diverged_tick, NULL},
+	{peers_tick, peers_deadline_ms},
+	{proxy_tick, proxy_deadline_ms},
+	{transfers_tick, transfers_deadline_ms},
+	{install_tick, install_deadline_ms},
+	{fullness_tick, NULL},
+	{renew_tick, NULL},
+	{scrub_tick, scrub_deadline_ms},
+	{erase_tick, erase_deadline_ms},
+	{forget_applied, NULL}, /* If it had to wait for the erasing. */
+	{reclaim_tick, reclaim_deadline_ms},
+	{snapshot_tick, NULL},
+	/* Last, as any part above may have stepped the core. */
+	{disk_tick, disk_deadline_ms},
+	{recent_tick, NULL},
+};
+
 void
 server_end(struct node *n)
 {
-	/* First what decides who leads: a leader that has to go takes in no
-	 * more entries, for which its successor would have to wait. */
-	step_time(n);
-	campaign_tick(n);
-	retire_tick(n);
-	space_tick(n);
-	keyed_tick(n);
-	append_propose(n);
-	changes_tick(n);
-	/* The disk works while entries are applied: others wait for it. */
-	disk_submit(n);
-	apply_some(n);
-	key_table_tick(n);
-	keep_keys_tick(n);
-	feed_tick(n);
-	append_tick(n);
-	tell_readers(n);
-	/* A member alone confirms at once what its readers wait for. */
-	confirm_tick(n);
-	read_tick(n);
-	query_tick(n);
-	/* These go in any order. */
-	handover_tick(n);
-	join_tick(n);
-	unsure_tick(n);
-	diverged_tick(n);
-	peers_tick(n);
-	proxy_tick(n);
-	transfers_tick(n);
-	install_tick(n);
-	fullness_tick(n);
-	renew_tick(n);
-	scrub_tick(n);
-	erase_tick(n);
-	forget_applied(n); /* If it had to wait for the erasing. */
-	reclaim_tick(n);
-	snapshot_tick(n);
-	/* Last, as any call above may have stepped the core. */
-	disk_tick(n);
-	recent_tick(n);
+	size_t i;
+
+#pragma GCC unroll 64
+	for (i = 0; i < LEN(parts); i++)
+		parts[i].tick(n);
 }
 
 static uint64_t
@@ -527,26 +543,14 @@ find_timeout_us(struct node *n)
 	uint64_t deadline = n->deadline_ms;
 	uint64_t held_us = append_held_us(n);
 	uint64_t now_us;
+	size_t i;
 
 	deadline = sooner(deadline, n->campaign_ms);
-	deadline = sooner(deadline, disk_deadline_ms(n));
-	deadline = sooner(deadline, apply_deadline_ms(n));
-	deadline = sooner(deadline, key_table_deadline_ms(n));
-	deadline = sooner(deadline, feed_deadline_ms(n));
-	deadline = sooner(deadline, keyed_deadline_ms(n));
-	deadline = sooner(deadline, peers_deadline_ms(n));
-	deadline = sooner(deadline, confirm_deadline_ms(n));
-	deadline = sooner(deadline, read_deadline_ms(n));
-	deadline = sooner(deadline, query_deadline_ms(n));
-	deadline = sooner(deadline, proxy_deadline_ms(n));
-	deadline = sooner(deadline, transfers_deadline_ms(n));
-	deadline = sooner(deadline, install_deadline_ms(n));
-	deadline = sooner(deadline, scrub_deadline_ms(n));
-	deadline = sooner(deadline, erase_deadline_ms(n));
-	deadline = sooner(deadline, reclaim_deadline_ms(n));
-	deadline = sooner(deadline, changes_deadline_ms(n));
-	deadline = sooner(deadline, handover_deadline_ms(n));
-	deadline = sooner(deadline, join_deadline_ms(n));
+#pragma GCC unroll 64
+	for (i = 0; i < LEN(parts); i++) {
+		if (parts[i].deadline_ms)
+			deadline = sooner(deadline, parts[i].deadline_ms(n));
+	}
 	if (n->ending.retired.code)
 		deadline = sooner(deadline, n->now_ms + RETIRE_TICK_MS);
 	if (deadline <= n->now_ms)
