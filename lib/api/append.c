@@ -207,12 +207,9 @@ append_admit(struct node *n, struct append_wait *w)
 void
 append_handle(struct node *n, struct inbound_request *r)
 {
-	if (n->ending.is_stopping)
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
-	else if (!node_is_leader(n) || proxy_is_outside(n))
-		proxy_handle(n, r, append_handle);
-	else if (bundle_is_unwanted(n, r))
+	if (!proxy_check_leader(n, r, append_handle))
+		return;
+	if (bundle_is_unwanted(n, r))
 		reply_problem(
 			n, r, PROBLEM_CONFLICT, NULL,
 			"the machine answers each entry: send them alone");

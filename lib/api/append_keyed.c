@@ -647,15 +647,8 @@ advance(struct node *n, struct key_request *q)
 	bool is_answered = false, may_use;
 	char why[256];
 
-	if (n->ending.is_stopping) {
-		reply_problem(n, q->request, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
+	if (!proxy_check_leader(n, q->request, keyed_handle))
 		return true;
-	}
-	if (!node_is_leader(n) || proxy_is_outside(n)) {
-		proxy_handle(n, q->request, keyed_handle);
-		return true;
-	}
 	may_use = is_allowed(n, q, &is_answered);
 	if (is_answered)
 		return true;
@@ -687,15 +680,8 @@ keyed_handle(struct node *n, struct inbound_request *r)
 	struct keyed *k = n->keyed;
 	struct key_request *q;
 
-	if (n->ending.is_stopping) {
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
+	if (!proxy_check_leader(n, r, keyed_handle))
 		return;
-	}
-	if (!node_is_leader(n) || proxy_is_outside(n)) {
-		proxy_handle(n, r, keyed_handle);
-		return;
-	}
 	q = mem_alloc(1, sizeof *q);
 	q->request = r;
 	q->came_ms = n->now_ms;

@@ -510,11 +510,8 @@ members_handle(struct node *n, struct inbound_request *r)
 			      inbound_path(r));
 	else if (is_for_anybody(r))
 		reply_members(n, r);
-	else if (n->ending.is_stopping)
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
-	else if (!node_is_leader(n) || proxy_is_outside(n))
-		proxy_handle(n, r, members_handle);
+	else if (!proxy_check_leader(n, r, members_handle))
+		return;
 	else if (inbound_method(r) == INBOUND_GET ||
 		 inbound_method(r) == INBOUND_HEAD)
 		reply_members(n, r);
@@ -633,11 +630,8 @@ handover_handle(struct node *n, struct inbound_request *r)
 
 	if (take_target(r, &to, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	else if (n->ending.is_stopping)
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
-	else if (!node_is_leader(n) || proxy_is_outside(n))
-		proxy_handle(n, r, handover_handle);
+	else if (!proxy_check_leader(n, r, handover_handle))
+		return;
 	else if (to == n->self.id)
 		handover_reply(n, r, to, dry_run != NULL);
 	else if (!check_target(n, r, to))

@@ -584,15 +584,8 @@ forget_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	struct change *c;
 
-	if (n->ending.is_stopping) {
-		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-			      "this member is shutting down");
+	if (!proxy_check_leader(n, r, forget_handle))
 		return;
-	}
-	if (!node_is_leader(n) || proxy_is_outside(n)) {
-		proxy_handle(n, r, forget_handle);
-		return;
-	}
 	c = change_new(n, r);
 	c->wish.type = WISH_FORGET;
 	if (take_body(inbound_body(r), c, &err))

@@ -733,6 +733,20 @@ proxy_handle(struct node *n, struct inbound_request *r,
 	proxy_park(n, &parked);
 }
 
+bool
+proxy_check_leader(struct node *n, struct inbound_request *r,
+		   void (*local)(struct node *n, struct inbound_request *r))
+{
+	if (n->ending.is_stopping)
+		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
+			      "this member is shutting down");
+	else if (!node_is_leader(n) || proxy_is_outside(n))
+		proxy_handle(n, r, local);
+	else
+		return true;
+	return false;
+}
+
 /* ---- time ---- */
 
 static bool

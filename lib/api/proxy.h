@@ -19,6 +19,11 @@ void proxy_refuse_outside(struct node *n, struct inbound_request *r);
  * until there is a leader, or refuse it. Consumes `r`. */
 void proxy_handle(struct node *n, struct inbound_request *r,
 		  void (*local)(struct node *n, struct inbound_request *r));
+/* Whether this member leads, and goes on, so that it handles `r` itself. If
+ * not, `r` is refused, or given to proxy_handle() with `local`. */
+bool proxy_check_leader(struct node *n, struct inbound_request *r,
+			void (*local)(struct node *n,
+				      struct inbound_request *r));
 void proxy_tick(struct node *n);
 uint64_t proxy_deadline_ms(const struct node *n);
 
