@@ -138,10 +138,8 @@ on_reply(void *user, struct outbound_call *call,
 static void
 ask_leader(struct node *n, const char *url)
 {
-	char cluster[128];
-	const char *headers[] = {"Raft-Forwarded: 1", cluster, NULL};
+	static const char *const headers[] = {"Raft-Forwarded: 1", NULL};
 	struct outbound_request request = {
-		.method = "GET",
 		.url = url,
 		.path = "/v1/log?limit=0",
 		.lane = LANE_CLIENT,
@@ -152,10 +150,7 @@ ask_leader(struct node *n, const char *url)
 		.done = on_reply,
 	};
 
-	/* Name the cluster, as another member may use this address by now. */
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.64s",
-		 n->self.cluster);
-	n->confirms->call = outbound_start(n->out, &request);
+	n->confirms->call = node_ask(n, request);
 }
 
 static void

@@ -351,9 +351,8 @@ role_wanted(const struct node *n)
 static void
 ask(struct node *n)
 {
-	char cluster[STORE_ID_TEXT + 14];
-	const char *const headers[] = {"Content-Type: application/json",
-				       cluster, NULL};
+	static const char *const headers[] = {"Content-Type: application/json",
+					      NULL};
 	struct join *j = n->join;
 	size_t turn = j->turn % (n->addresses.count + 1);
 	struct outbound_request request = {
@@ -363,7 +362,6 @@ ask(struct node *n)
 		.lane = LANE_STATUS,
 		.headers = headers,
 		.deadline_ms = ASK_MS,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = n,
 		.done = on_answer,
 	};
@@ -376,10 +374,8 @@ ask(struct node *n)
 		     n->self.id, n->url, n->self.incarnation, role_wanted(n),
 		     j->known, CLUSTER_VERSION);
 	request.head = (struct slice){body.data, body.len};
-	/* Name the cluster, as another one may be at this URL by now. */
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %s", n->self.cluster);
 	j->asking = true;
-	outbound_start(n->out, &request);
+	node_ask(n, request);
 	bytes_close(&body);
 }
 

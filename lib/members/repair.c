@@ -439,13 +439,10 @@ static bool
 ask_for_lines(struct node *n, rk_index from)
 {
 	struct repair *r = n->repair;
-	char path[64], cluster[64];
-	const char *headers[] = {cluster, NULL};
+	char path[64];
 	struct outbound_request request = {
-		.method = "GET",
 		.path = path,
 		.lane = LANE_STATUS,
-		.headers = headers,
 		.deadline_ms = FETCH_MS,
 		.max_reply_bytes = 2 * LINES_BYTES + LIMIT_LINE_BYTES,
 		.user = r,
@@ -458,10 +455,8 @@ ask_for_lines(struct node *n, rk_index from)
 		if (!m->reachable || m->id == n->self.id || m->last < from)
 			continue;
 		snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
-		snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-			 n->self.cluster);
 		request.url = m->address;
-		r->call = outbound_start(n->out, &request);
+		r->call = node_ask(n, request);
 		return true;
 	}
 	return false;

@@ -264,24 +264,17 @@ on_answer(void *user, struct outbound_call *call,
 static void
 ask(struct node *n, const char *url)
 {
-	char cluster[64];
-	const char *const headers[] = {cluster, NULL};
 	const struct outbound_request request = {
-		.method = "GET",
 		.url = url,
 		.path = "/v1/members?level=leader",
 		.lane = LANE_STATUS,
-		.headers = headers,
 		.deadline_ms = ASK_MS,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = n,
 		.done = on_answer,
 	};
 
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 n->self.cluster);
 	n->members->unsure.is_asking = true;
-	outbound_start(n->out, &request);
+	node_ask(n, request);
 }
 
 void

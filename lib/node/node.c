@@ -1,6 +1,7 @@
 /* node.c - the step of a member, and its end. */
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -72,6 +73,26 @@ node_entry_time_ms(struct node *n, rk_index index)
 		time_ms = line.time_ms;
 	bytes_close(&text);
 	return time_ms;
+}
+
+struct outbound_call *
+node_ask(const struct node *n, struct outbound_request request)
+{
+	char cluster[64];
+	const char *headers[] = {NULL, cluster, NULL};
+
+	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
+		 n->self.cluster);
+	if (request.headers) {
+		assert(!request.headers[1]);
+		headers[0] = request.headers[0];
+	}
+	request.headers = headers[0] ? headers : headers + 1;
+	if (!request.method)
+		request.method = "GET";
+	if (!request.max_reply_bytes)
+		request.max_reply_bytes = LIMIT_JSON_BYTES;
+	return outbound_start(n->out, &request);
 }
 
 int

@@ -421,4 +421,10 @@ uint64_t node_entry_time_ms(struct node *n, rk_index index);
 
 bool node_is_leader(const struct node *n);
 
+/* Like outbound_start(), for a member of this cluster. The request names the
+ * cluster, as another one may use the address by now. It may have one header of
+ * its own. The defaults are GET and a reply of at most LIMIT_JSON_BYTES. */
+struct outbound_call *node_ask(const struct node *n,
+			       struct outbound_request request);
+
 #endif /* NODE_NODE_H */

@@ -347,16 +347,12 @@ on_done(void *user, struct outbound_call *call,
 static void
 ask(struct rebuild *r)
 {
-	char path[128], cluster[64];
-	const char *headers[] = {cluster, NULL};
+	char path[128];
 	struct outbound_request request = {
-		.method = "GET",
 		.url = r->other.url,
 		.path = path,
 		.lane = LANE_STATUS,
-		.headers = headers,
 		.deadline_ms = FETCH_MS,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = r,
 		.done = on_done,
 		.data = on_data,
@@ -371,9 +367,7 @@ ask(struct rebuild *r)
 		snprintf(path, sizeof path,
 			 "/v1/peer/history?from=%" PRIu64 "&to=%" PRIu64,
 			 r->piece.from, r->piece.to);
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 r->node->self.cluster);
-	r->call = outbound_start(r->node->out, &request);
+	r->call = node_ask(r->node, request);
 }
 
 /* False if all were asked. */
