@@ -91,16 +91,6 @@ read_body(struct node *n, struct inbound_request *r)
 	return body;
 }
 
-static void
-reply_json(struct node *n, struct inbound_request *r, json_t *o)
-{
-	struct bytes body = {0};
-
-	json_write_steal(&body, o);
-	bytes_append_char(&body, '\n');
-	reply_send(n, r, 200, "application/json", &body);
-}
-
 /* ---- inviting ---- */
 
 /* The host of `http://host:port`, without brackets. */

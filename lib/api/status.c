@@ -32,10 +32,24 @@ number(uint64_t n)
 	return json_integer((json_int_t)n);
 }
 
-static json_t *
-text_or_null(const char *text)
+static void
+put(json_t *o, const char *name, json_t *value)
 {
-	return text ? json_string(text) : json_null();
+	json_object_set_new(o, name, value);
+}
+
+/* null, unless it `is_known`. */
+static void
+put_known(json_t *o, const char *name, bool is_known, uint64_t n)
+{
+	put(o, name, is_known ? number(n) : json_null());
+}
+
+/* null for NULL. */
+static void
+put_text(json_t *o, const char *name, const char *text)
+{
+	put(o, name, text ? json_string(text) : json_null());
 }
 
 static json_t *
@@ -75,8 +89,7 @@ address_object(const struct node *n)
 	for (i = 0; i < n->addresses.count; i++) {
 		snprintf(name, sizeof name, "%" PRIu64,
 			 n->addresses.members[i].id);
-		json_object_set_new(object, name,
-				    json_string(n->addresses.members[i].url));
+		put_text(object, name, n->addresses.members[i].url);
 	}
 	return object;
 }
@@ -89,22 +102,19 @@ stream_object(const struct node *n, const struct core_stream_status *s,
 	json_t *o = json_object();
 
 	transfers_progress(n, s->peer, &offset, &bytes);
-	json_object_set_new(o, "id", number(s->peer));
-	json_object_set_new(o, "state",
-			    json_string(stream_state_name(s->state)));
-	json_object_set_new(o, "match", number(s->match));
-	json_object_set_new(o, "next", number(s->next));
-	json_object_set_new(o, "lag", number(last - s->match));
-	json_object_set_new(o, "inflight_requests",
-			    number(s->inflight_requests));
-	json_object_set_new(o, "inflight_bytes", number(s->inflight_bytes));
-	json_object_set_new(o, "contact_ms_ago",
-			    s->contact_ms ? number(n->now_ms - s->contact_ms)
-					  : json_null());
-	json_object_set_new(o, "errors", number(s->errors));
-	json_object_set_new(o, "owed", number(s->owed));
-	json_object_set_new(o, "snapshot_offset", number(offset));
-	json_object_set_new(o, "snapshot_bytes", number(bytes));
+	put(o, "id", number(s->peer));
+	put_text(o, "state", stream_state_name(s->state));
+	put(o, "match", number(s->match));
+	put(o, "next", number(s->next));
+	put(o, "lag", number(last - s->match));
+	put(o, "inflight_requests", number(s->inflight_requests));
+	put(o, "inflight_bytes", number(s->inflight_bytes));
+	put_known(o, "contact_ms_ago", s->contact_ms,
+		  n->now_ms - s->contact_ms);
+	put(o, "errors", number(s->errors));
+	put(o, "owed", number(s->owed));
+	put(o, "snapshot_offset", number(offset));
+	put(o, "snapshot_bytes", number(bytes));
 	return o;
 }
 
@@ -129,23 +139,20 @@ add_raft(json_t *o, const struct node *n, const struct core_status *s)
 {
 	enum standing standing = members_standing(n);
 
-	json_object_set_new(o, "role",
-			    json_string(standing == STANDING_MEMBER
-						? role_name(s->role)
-						: standing_name(standing)));
-	json_object_set_new(o, "term", number(s->hard_state.term));
-	json_object_set_new(o, "vote", number(s->hard_state.vote));
-	json_object_set_new(o, "leader", number(s->leader));
-	json_object_set_new(o, "leader_url",
-			    text_or_null(members_leader_url(n)));
-	json_object_set_new(o, "address", json_string(n->url));
-	json_object_set_new(o, "kept",
-			    number(history_first(machine_history(n->machine))));
-	json_object_set_new(o, "first", number(s->first));
-	json_object_set_new(o, "last", number(s->last.index));
-	json_object_set_new(o, "last_term", number(s->last.term));
-	json_object_set_new(o, "commit", number(s->commit));
-	json_object_set_new(o, "applied", number(machine_applied(n->machine)));
+	put_text(o, "role",
+		 standing == STANDING_MEMBER ? role_name(s->role)
+					     : standing_name(standing));
+	put(o, "term", number(s->hard_state.term));
+	put(o, "vote", number(s->hard_state.vote));
+	put(o, "leader", number(s->leader));
+	put_text(o, "leader_url", members_leader_url(n));
+	put_text(o, "address", n->url);
+	put(o, "kept", number(history_first(machine_history(n->machine))));
+	put(o, "first", number(s->first));
+	put(o, "last", number(s->last.index));
+	put(o, "last_term", number(s->last.term));
+	put(o, "commit", number(s->commit));
+	put(o, "applied", number(machine_applied(n->machine)));
 }
 
 /* The reason why this member cannot do its work; NULL if it can. */
@@ -177,8 +184,10 @@ error_text(const struct node *n)
 	char own[MEMBERS_TROUBLE_BYTES];
 	const char *text = trouble(n, own);
 
-	if (text || !n->owed.index)
-		return text_or_null(text);
+	if (text)
+		return json_string(text);
+	if (!n->owed.index)
+		return json_null();
 	return json_sprintf("%s: no vote until entry %" PRIu64
 			    " is here again; keep the others up",
 			    put_back_reason(n), n->owed.index);
@@ -194,10 +203,9 @@ add_versions(json_t *o, const struct node *n)
 
 	if (node_is_leader(n))
 		usable = versions_usable(n, &oldest);
-	json_object_set_new(o, "knows", number(CLUSTER_VERSION));
-	json_object_set_new(o, "all_know",
-			    usable ? number(usable) : json_null());
-	json_object_set_new(o, "oldest", oldest ? number(oldest) : json_null());
+	put(o, "knows", number(CLUSTER_VERSION));
+	put_known(o, "all_know", usable, usable);
+	put_known(o, "oldest", oldest, oldest);
 }
 
 /* How full the disk is; null: not known. */
@@ -207,18 +215,12 @@ add_fullness(json_t *o, const struct node *n)
 	const struct fullness *f = &n->fullness;
 	char text[FULLNESS_TEXT_BYTES];
 
-	json_object_set_new(o, "disk_used_bytes",
-			    f->is_known ? number(f->used_bytes) : json_null());
-	json_object_set_new(o, "disk_free_bytes",
-			    f->is_known ? number(f->free_bytes) : json_null());
-	json_object_set_new(o, "disk_lasts_ms",
-			    f->is_known && f->lasts_ms != GROWTH_NO_TIME
-				    ? number(f->lasts_ms)
-				    : json_null());
-	json_object_set_new(
-		o, "disk_warning",
-		text_or_null(fullness_warns(n, text) ? text : NULL));
-	json_object_set_new(o, "freeing", text_or_null(reclaim_waits_for(n)));
+	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
+	put_known(o, "disk_free_bytes", f->is_known, f->free_bytes);
+	put_known(o, "disk_lasts_ms",
+		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
+	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
+	put_text(o, "freeing", reclaim_waits_for(n));
 }
 
 /* Until when others trust this member, and a warning if that is soon though it
@@ -234,7 +236,7 @@ add_certificate(json_t *o, const struct node *n)
 		return;
 	until_ms = trust_until_ms(n->trust);
 	line_format_time(until_ms, time);
-	json_object_set_new(o, "certificate_until", json_string(time));
+	put_text(o, "certificate_until", time);
 	if (now_ms >= until_ms)
 		warning = json_string("certificate has expired");
 	else if (now_ms >= trust_renew_ms(n->trust) &&
@@ -242,7 +244,7 @@ add_certificate(json_t *o, const struct node *n)
 		warning =
 			json_sprintf("certificate expires in %" PRIu64 " days",
 				     (until_ms - now_ms) / DAY_MS);
-	json_object_set_new(o, "certificate_warning", warning);
+	put(o, "certificate_warning", warning);
 }
 
 /* How far a machine of the user's own is; and where it has stopped. */
@@ -253,9 +255,8 @@ add_machine(json_t *o, const struct node *n)
 
 	if (!feed_place(n, &place))
 		return;
-	json_object_set_new(o, "machine_done", number(place.done));
-	json_object_set_new(o, "machine_failed",
-			    place.failed ? number(place.failed) : json_null());
+	put(o, "machine_done", number(place.done));
+	put_known(o, "machine_failed", place.failed, place.failed);
 }
 
 static json_t *
@@ -266,8 +267,8 @@ snapshot_object(const struct core_status *s)
 	if (!s->snapshot.last.index)
 		return json_null();
 	o = json_object();
-	json_object_set_new(o, "index", number(s->snapshot.last.index));
-	json_object_set_new(o, "term", number(s->snapshot.last.term));
+	put(o, "index", number(s->snapshot.last.index));
+	put(o, "term", number(s->snapshot.last.term));
 	return o;
 }
 
@@ -281,32 +282,29 @@ status_object(struct node *n)
 
 	core_status(n->core, &s);
 	c = &s.configuration.configuration;
-	json_object_set_new(o, "id", number(n->self.id));
-	json_object_set_new(o, "cluster", json_string(n->self.cluster));
-	json_object_set_new(o, "incarnation", json_string(n->self.incarnation));
-	json_object_set_new(o, "version", json_string(rk_version()));
+	put(o, "id", number(n->self.id));
+	put_text(o, "cluster", n->self.cluster);
+	put_text(o, "incarnation", n->self.incarnation);
+	put_text(o, "version", rk_version());
 	add_versions(o, n);
 	add_raft(o, n, &s);
-	json_object_set_new(o, "snapshot", snapshot_object(&s));
-	json_object_set_new(o, "uncommitted_bytes",
-			    number(s.uncommitted_bytes));
-	json_object_set_new(o, "uptime_ms", number(n->now_ms - n->started_ms));
-	json_object_set_new(o, "disk", json_string(status_disk(n, &s)));
+	put(o, "snapshot", snapshot_object(&s));
+	put(o, "uncommitted_bytes", number(s.uncommitted_bytes));
+	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
+	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
 	add_certificate(o, n);
-	json_object_set_new(o, "voters", ids(&c->voters));
-	json_object_set_new(o, "learners", ids(&c->learners));
-	json_object_set_new(o, "joining", joining_array(n));
-	json_object_set_new(o, "addresses", address_object(n));
+	put(o, "voters", ids(&c->voters));
+	put(o, "learners", ids(&c->learners));
+	put(o, "joining", joining_array(n));
+	put(o, "addresses", address_object(n));
 	for (i = 0; i < s.stream_count; i++)
 		json_array_append_new(
 			streams, stream_object(n, &s.streams[i], s.last.index));
-	json_object_set_new(o, "streams", streams);
+	put(o, "streams", streams);
 	add_machine(o, n);
-	json_object_set_new(o, "diverged",
-			    n->diverged.last ? number(n->diverged.last)
-					     : json_null());
-	json_object_set_new(o, "error", error_text(n));
+	put_known(o, "diverged", n->diverged.last, n->diverged.last);
+	put(o, "error", error_text(n));
 	return o;
 }
 
@@ -320,16 +318,12 @@ status_write(struct node *n, struct bytes *out)
 void
 status_handle(struct node *n, struct inbound_request *r)
 {
-	struct bytes body = {0};
-
-	status_write(n, &body);
-	reply_send(n, r, 200, "application/json", &body);
+	reply_json(n, r, status_object(n));
 }
 
 void
 status_leader_handle(struct node *n, struct inbound_request *r)
 {
-	struct bytes body = {0};
 	json_t *o;
 
 	if (!core_leader(n->core)) {
@@ -338,12 +332,10 @@ status_leader_handle(struct node *n, struct inbound_request *r)
 		return;
 	}
 	o = json_object();
-	json_object_set_new(o, "id", number(core_leader(n->core)));
-	json_object_set_new(o, "url", text_or_null(members_leader_url(n)));
-	json_object_set_new(o, "term", number(core_term(n->core)));
-	json_write_steal(&body, o);
-	bytes_append_char(&body, '\n');
-	reply_send(n, r, 200, "application/json", &body);
+	put(o, "id", number(core_leader(n->core)));
+	put_text(o, "url", members_leader_url(n));
+	put(o, "term", number(core_term(n->core)));
+	reply_json(n, r, o);
 }
 
 /* ---- /v1/cluster: everybody's status ---- */
@@ -379,19 +371,14 @@ static void
 finish(struct survey *s)
 {
 	struct node *n = s->node;
-	struct bytes body = {0};
 	json_t *o = json_object();
 
-	json_object_set_new(o, "cluster", json_string(n->self.cluster));
-	json_object_set_new(o, "leader",
-			    core_leader(n->core) ? number(core_leader(n->core))
-						 : json_null());
-	json_object_set_new(o, "term", number(core_term(n->core)));
-	json_object_set_new(o, "verdict", json_string(verdict(s)));
-	json_object_set_new(o, "members", s->members);
-	json_write_steal(&body, o);
-	bytes_append_char(&body, '\n');
-	reply_send(n, s->request, 200, "application/json", &body);
+	put_text(o, "cluster", n->self.cluster);
+	put_known(o, "leader", core_leader(n->core), core_leader(n->core));
+	put(o, "term", number(core_term(n->core)));
+	put_text(o, "verdict", verdict(s));
+	put(o, "members", s->members);
+	reply_json(n, s->request, o);
 	mem_free(s);
 }
 
@@ -401,9 +388,9 @@ static void
 note_member(struct survey *s, json_t *member, bool voter, json_t *status,
 	    const char *why)
 {
-	json_object_set_new(member, "reachable", json_boolean(status != NULL));
-	json_object_set_new(member, "error", text_or_null(why));
-	json_object_set_new(member, "status", status ? status : json_null());
+	put(member, "reachable", json_boolean(status != NULL));
+	put_text(member, "error", why);
+	put(member, "status", status ? status : json_null());
 	s->voters += voter;
 	s->voters_up += voter && status;
 	s->ailing += json_is_string(json_object_get(status, "error"));
@@ -464,11 +451,10 @@ ask_set(struct survey *s, const struct id_set *set, bool voter)
 
 	for (i = 0; i < set->count; i++) {
 		member = json_object();
-		json_object_set_new(member, "id", number(set->ids[i]));
-		json_object_set_new(member, "address",
-				    text_or_null(addresses_find(
-					    &s->node->addresses, set->ids[i])));
-		json_object_set_new(member, "voter", json_boolean(voter));
+		put(member, "id", number(set->ids[i]));
+		put_text(member, "address",
+			 addresses_find(&s->node->addresses, set->ids[i]));
+		put(member, "voter", json_boolean(voter));
 		json_array_append_new(s->members, member);
 		ask(s, member, set->ids[i], voter);
 	}
@@ -497,16 +483,16 @@ status_cluster_handle(struct node *n, struct inbound_request *r)
 static json_t *
 sample_object(const struct recent_sample *s, uint64_t now_ms)
 {
-	return json_pack("{s:I, s:I, s:I, s:I, s:I, s:o, s:o}", "ms_ago",
-			 (json_int_t)(now_ms - s->at_ms), "term",
-			 (json_int_t)s->term, "leader", (json_int_t)s->leader,
-			 "commit", (json_int_t)s->commit, "appends",
-			 (json_int_t)s->appends, "append_p99_us",
-			 s->appends ? json_integer((json_int_t)s->append_p99_us)
-				    : json_null(),
-			 "lag",
-			 s->has_lag ? json_integer((json_int_t)s->lag)
-				    : json_null());
+	json_t *o = json_object();
+
+	put(o, "ms_ago", number(now_ms - s->at_ms));
+	put(o, "term", number(s->term));
+	put(o, "leader", number(s->leader));
+	put(o, "commit", number(s->commit));
+	put(o, "appends", number(s->appends));
+	put_known(o, "append_p99_us", s->appends, s->append_p99_us);
+	put_known(o, "lag", s->has_lag, s->lag);
+	return o;
 }
 
 static json_t *

@@ -59,6 +59,16 @@ reply_send(struct node *n, struct inbound_request *r, int status,
 }
 
 void
+reply_json(struct node *n, struct inbound_request *r, json_t *root)
+{
+	struct bytes body = {0};
+
+	json_write_steal(&body, root);
+	bytes_append_char(&body, '\n');
+	reply_send(n, r, 200, "application/json", &body);
+}
+
+void
 reply_problem(struct node *n, struct inbound_request *r, enum problem_kind kind,
 	      const char *hint, const char *format, ...)
 {

@@ -3,6 +3,7 @@
 #ifndef NODE_REPLY_H
 #define NODE_REPLY_H
 
+#include "base/json.h"
 #include "node/node.h"
 
 /* The index of a key's newest entry, as an ETag. */
@@ -17,5 +18,8 @@ void reply_problem(struct node *n, struct inbound_request *r,
 void reply_problem_partial(struct node *n, struct inbound_request *r,
 			   enum problem_kind kind, const char *hint,
 			   const char *detail);
+
+/* Answer 200 with `root` on one line, and release it. */
+void reply_json(struct node *n, struct inbound_request *r, json_t *root);
 
 #endif /* NODE_REPLY_H */
