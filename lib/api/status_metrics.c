@@ -4,6 +4,7 @@
  * but never rename one. */
 
 #include <inttypes.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,9 +14,6 @@
 #include "node/reply.h"
 #include "node/scrub.h"
 #include "snapshots/transfers.h"
-
-/* Enough for a peer's id, a kind and a state. */
-#define LABEL_BYTES 128
 
 static const char *const kind_name[] = {
 	[METER_APPEND] = "append",
@@ -43,14 +41,6 @@ static const char *const type_name[] = {
 _Static_assert(LEN(type_name) == FAMILY_HISTOGRAM + 1, "name every type");
 
 static void
-exposition_family(struct bytes *out, const char *name, enum family_type type,
-		  const char *help)
-{
-	bytes_printf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
-		     type_name[type]);
-}
-
-static void
 put_name(struct bytes *out, const char *name, const char *labels)
 {
 	bytes_append_text(out, name);
@@ -76,15 +66,6 @@ put_seconds(struct bytes *out, uint64_t us)
 	bytes_append(out, fraction, len);
 }
 
-static void
-exposition_sample(struct bytes *out, const char *name, const char *labels,
-		  uint64_t value)
-{
-	put_name(out, name, labels);
-	bytes_append_u64(out, value);
-	bytes_append_char(out, '\n');
-}
-
 void
 exposition_seconds(struct bytes *out, const char *name, const char *labels,
 		   uint64_t microseconds)
@@ -92,15 +73,6 @@ exposition_seconds(struct bytes *out, const char *name, const char *labels,
 	put_name(out, name, labels);
 	put_seconds(out, microseconds);
 	bytes_append_char(out, '\n');
-}
-
-/* Write a family with one sample and no labels. */
-static void
-exposition_single(struct bytes *out, const char *name, enum family_type type,
-		  const char *help, uint64_t value)
-{
-	exposition_family(out, name, type, help);
-	exposition_sample(out, name, "", value);
 }
 
 static void
@@ -149,25 +121,63 @@ struct view {
 	const struct meters *meters;
 	struct core_status core;
 	struct bytes *out;
+	const char *name;                   /* Of the present family. */
+	char labels[LIMIT_URL_BYTES + 128]; /* Of its next sample. */
 };
+
+static void
+family(struct view *v, const char *name, enum family_type type,
+       const char *help)
+{
+	bytes_printf(v->out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
+		     type_name[type]);
+	v->name = name;
+	v->labels[0] = '\0';
+}
+
+static void __attribute__((format(printf, 2, 3)))
+label(struct view *v, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(v->labels, sizeof v->labels, format, args);
+	va_end(args);
+}
+
+static void
+sample(struct view *v, uint64_t value)
+{
+	put_name(v->out, v->name, v->labels);
+	bytes_append_u64(v->out, value);
+	bytes_append_char(v->out, '\n');
+}
+
+static void
+sample_ms(struct view *v, uint64_t ms)
+{
+	exposition_seconds(v->out, v->name, v->labels, ms * 1000);
+}
 
 static void
 gauge(struct view *v, const char *name, uint64_t value, const char *help)
 {
-	exposition_single(v->out, name, FAMILY_GAUGE, help, value);
+	family(v, name, FAMILY_GAUGE, help);
+	sample(v, value);
 }
 
 static void
 counter(struct view *v, const char *name, uint64_t value, const char *help)
 {
-	exposition_single(v->out, name, FAMILY_COUNTER, help, value);
+	family(v, name, FAMILY_COUNTER, help);
+	sample(v, value);
 }
 
 static void
 histogram(struct view *v, const char *name, const struct histogram *h,
 	  const char *help)
 {
-	exposition_family(v->out, name, FAMILY_HISTOGRAM, help);
+	family(v, name, FAMILY_HISTOGRAM, help);
 	exposition_histogram(v->out, name, "", h);
 }
 
@@ -177,26 +187,20 @@ static void
 print_self(struct view *v)
 {
 	const struct node *n = v->node;
-	char labels[LABEL_BYTES + 128];
 	int role;
 
-	snprintf(labels, sizeof labels,
-		 "node=\"%" PRIu64 "\",cluster=\"%s\",version=\"%.100s\"",
-		 n->self.id, n->self.cluster, rk_version());
-	exposition_family(v->out, "raftkit_info", FAMILY_GAUGE,
-			  "Always 1; who this is.");
-	exposition_sample(v->out, "raftkit_info", labels, 1);
-	exposition_family(v->out, "raftkit_uptime_seconds", FAMILY_GAUGE,
-			  "Time since this member was started.");
-	exposition_seconds(v->out, "raftkit_uptime_seconds", "",
-			   (n->now_ms - n->started_ms) * 1000);
-	exposition_family(v->out, "raftkit_role", FAMILY_GAUGE,
-			  "1 for the role that this member has.");
+	family(v, "raftkit_info", FAMILY_GAUGE, "Always 1; who this is.");
+	label(v, "node=\"%" PRIu64 "\",cluster=\"%s\",version=\"%.100s\"",
+	      n->self.id, n->self.cluster, rk_version());
+	sample(v, 1);
+	family(v, "raftkit_uptime_seconds", FAMILY_GAUGE,
+	       "Time since this member was started.");
+	sample_ms(v, n->now_ms - n->started_ms);
+	family(v, "raftkit_role", FAMILY_GAUGE,
+	       "1 for the role that this member has.");
 	for (role = ROLE_LEARNER; role <= ROLE_SHUTDOWN; role++) {
-		snprintf(labels, sizeof labels, "role=\"%s\"",
-			 role_name((enum role)role));
-		exposition_sample(v->out, "raftkit_role", labels,
-				  v->core.role == (enum role)role);
+		label(v, "role=\"%s\"", role_name((enum role)role));
+		sample(v, v->core.role == (enum role)role);
 	}
 }
 
@@ -205,19 +209,16 @@ print_self(struct view *v)
 static void
 print_members(struct view *v)
 {
-	static const char name[] = "raftkit_member_info";
 	const struct addresses *a = &v->node->addresses;
-	char labels[LABEL_BYTES + LIMIT_URL_BYTES];
 	size_t i;
 
-	exposition_family(v->out, name, FAMILY_GAUGE,
-			  "Always 1; a member of the cluster.");
+	family(v, "raftkit_member_info", FAMILY_GAUGE,
+	       "Always 1; a member of the cluster.");
 	for (i = 0; i < a->count; i++) {
-		snprintf(labels, sizeof labels,
-			 "cluster=\"%s\",node=\"%" PRIu64 "\",address=\"%s\"",
-			 v->node->self.cluster, a->members[i].id,
-			 a->members[i].url + strlen("http://"));
-		exposition_sample(v->out, name, labels, 1);
+		label(v, "cluster=\"%s\",node=\"%" PRIu64 "\",address=\"%s\"",
+		      v->node->self.cluster, a->members[i].id,
+		      a->members[i].url + strlen("http://"));
+		sample(v, 1);
 	}
 }
 
@@ -250,31 +251,27 @@ print_raft(struct view *v)
 /* ---- the streams of a leader ---- */
 
 static void
-peer_label(char label[LABEL_BYTES], rk_id peer)
+peer_label(struct view *v, rk_id peer)
 {
-	snprintf(label, LABEL_BYTES, "peer=\"%" PRIu64 "\"", peer);
+	label(v, "peer=\"%" PRIu64 "\"", peer);
 }
 
 static void
 print_states(struct view *v)
 {
-	static const char name[] = "raftkit_stream_state";
-	char label[LABEL_BYTES];
 	size_t i;
 	int state;
 
-	exposition_family(v->out, name, FAMILY_GAUGE,
-			  "1 for the state that the stream to a peer has.");
+	family(v, "raftkit_stream_state", FAMILY_GAUGE,
+	       "1 for the state that the stream to a peer has.");
 	for (i = 0; i < v->core.stream_count; i++) {
 		const struct core_stream_status *s = &v->core.streams[i];
 
 		for (state = STREAM_LAGGING; state <= STREAM_SHUTDOWN;
 		     state++) {
-			snprintf(label, sizeof label,
-				 "peer=\"%" PRIu64 "\",state=\"%s\"", s->peer,
-				 stream_state_name((enum stream_state)state));
-			exposition_sample(v->out, name, label,
-					  s->state == (enum stream_state)state);
+			label(v, "peer=\"%" PRIu64 "\",state=\"%s\"", s->peer,
+			      stream_state_name((enum stream_state)state));
+			sample(v, s->state == (enum stream_state)state);
 		}
 	}
 }
@@ -313,51 +310,43 @@ static const struct stream_row stream_rows[] = {
 static void
 print_streams(struct view *v)
 {
-	char label[LABEL_BYTES];
 	size_t row, i;
 
 	print_states(v);
 	for (row = 0; row < LEN(stream_rows); row++) {
 		const struct stream_row *r = &stream_rows[row];
 
-		exposition_family(v->out, r->name, r->type, r->help);
+		family(v, r->name, r->type, r->help);
 		for (i = 0; i < v->core.stream_count; i++) {
 			const char *s = (const char *)&v->core.streams[i];
+			const uint64_t *value = (const void *)(s + r->offset);
 
-			peer_label(label, v->core.streams[i].peer);
-			exposition_sample(
-				v->out, r->name, label,
-				*(const uint64_t *)(const void *)(s +
-								  r->offset));
+			peer_label(v, v->core.streams[i].peer);
+			sample(v, *value);
 		}
 	}
-	exposition_family(v->out, "raftkit_stream_lag_entries", FAMILY_GAUGE,
-			  "Entries that the peer is behind the leader's last.");
+	family(v, "raftkit_stream_lag_entries", FAMILY_GAUGE,
+	       "Entries that the peer is behind the leader's last.");
 	for (i = 0; i < v->core.stream_count; i++) {
-		peer_label(label, v->core.streams[i].peer);
-		exposition_sample(v->out, "raftkit_stream_lag_entries", label,
-				  v->core.last.index -
-					  v->core.streams[i].match);
+		peer_label(v, v->core.streams[i].peer);
+		sample(v, v->core.last.index - v->core.streams[i].match);
 	}
 }
 
 static void
 print_contact(struct view *v)
 {
-	static const char name[] = "raftkit_stream_contact_seconds";
 	const struct core_stream_status *s;
-	char label[LABEL_BYTES];
 	size_t i;
 
-	exposition_family(v->out, name, FAMILY_GAUGE,
-			  "Time since the peer last answered, if it ever did.");
+	family(v, "raftkit_stream_contact_seconds", FAMILY_GAUGE,
+	       "Time since the peer last answered, if it ever did.");
 	for (i = 0; i < v->core.stream_count; i++) {
 		s = &v->core.streams[i];
 		if (!s->contact_ms)
 			continue;
-		peer_label(label, s->peer);
-		exposition_seconds(v->out, name, label,
-				   (v->node->now_ms - s->contact_ms) * 1000);
+		peer_label(v, s->peer);
+		sample_ms(v, v->node->now_ms - s->contact_ms);
 	}
 }
 
@@ -370,20 +359,18 @@ print_transfers(struct view *v)
 	static const char *const help[] = {
 		"Size of the snapshot that is being sent to the peer.",
 		"How much of that snapshot it has."};
-	char label[LABEL_BYTES];
 	uint64_t offset, bytes;
 	size_t row, i;
 
 	for (row = 0; row < LEN(names); row++) {
-		exposition_family(v->out, names[row], FAMILY_GAUGE, help[row]);
+		family(v, names[row], FAMILY_GAUGE, help[row]);
 		for (i = 0; i < v->core.stream_count; i++) {
 			if (!transfers_progress(v->node,
 						v->core.streams[i].peer,
 						&offset, &bytes))
 				continue;
-			peer_label(label, v->core.streams[i].peer);
-			exposition_sample(v->out, names[row], label,
-					  row == 0 ? bytes : offset);
+			peer_label(v, v->core.streams[i].peer);
+			sample(v, row == 0 ? bytes : offset);
 		}
 	}
 }
@@ -391,10 +378,9 @@ print_transfers(struct view *v)
 /* ---- requests to peers ---- */
 
 static void
-kind_label(char label[LABEL_BYTES], const struct meter_peer *p, size_t kind)
+kind_label(struct view *v, const struct meter_peer *p, size_t kind)
 {
-	snprintf(label, LABEL_BYTES, "peer=\"%" PRIu64 "\",kind=\"%s\"", p->id,
-		 kind_name[kind]);
+	label(v, "peer=\"%" PRIu64 "\",kind=\"%s\"", p->id, kind_name[kind]);
 }
 
 /* Print a counter for each peer and kind. The counters are in the array at
@@ -402,18 +388,17 @@ kind_label(char label[LABEL_BYTES], const struct meter_peer *p, size_t kind)
 static void
 print_kinds(struct view *v, const char *name, size_t offset, const char *help)
 {
-	char label[LABEL_BYTES];
 	const uint64_t *values;
 	size_t i, kind;
 
-	exposition_family(v->out, name, FAMILY_COUNTER, help);
+	family(v, name, FAMILY_COUNTER, help);
 	for (i = 0; i < v->meters->peer_count; i++) {
 		const struct meter_peer *p = v->meters->peers[i];
 
 		values = (const void *)((const char *)p + offset);
 		for (kind = 0; kind < METER_KINDS; kind++) {
-			kind_label(label, p, kind);
-			exposition_sample(v->out, name, label, values[kind]);
+			kind_label(v, p, kind);
+			sample(v, values[kind]);
 		}
 	}
 }
@@ -422,7 +407,6 @@ static void
 print_peers(struct view *v)
 {
 	const struct meters *m = v->meters;
-	char label[LABEL_BYTES];
 	size_t i, kind;
 
 	print_kinds(v, "raftkit_peer_requests_total",
@@ -434,22 +418,19 @@ print_peers(struct view *v)
 	print_kinds(v, "raftkit_peer_errors_total",
 		    offsetof(struct meter_peer, failures),
 		    "Those that failed, or had no answer of use.");
-	exposition_family(v->out, "raftkit_peer_sent_entries_total",
-			  FAMILY_COUNTER, "Entries sent to a peer.");
+	family(v, "raftkit_peer_sent_entries_total", FAMILY_COUNTER,
+	       "Entries sent to a peer.");
 	for (i = 0; i < m->peer_count; i++) {
-		peer_label(label, m->peers[i]->id);
-		exposition_sample(v->out, "raftkit_peer_sent_entries_total",
-				  label, m->peers[i]->entries);
+		peer_label(v, m->peers[i]->id);
+		sample(v, m->peers[i]->entries);
 	}
-	exposition_family(v->out, "raftkit_peer_round_trip_seconds",
-			  FAMILY_HISTOGRAM,
-			  "From sending a request to a peer to its answer.");
+	family(v, "raftkit_peer_round_trip_seconds", FAMILY_HISTOGRAM,
+	       "From sending a request to a peer to its answer.");
 	for (i = 0; i < m->peer_count; i++)
 		for (kind = 0; kind < METER_KINDS; kind++) {
-			kind_label(label, m->peers[i], kind);
-			exposition_histogram(
-				v->out, "raftkit_peer_round_trip_seconds",
-				label, &m->peers[i]->round_trip[kind]);
+			kind_label(v, m->peers[i], kind);
+			exposition_histogram(v->out, v->name, v->labels,
+					     &m->peers[i]->round_trip[kind]);
 		}
 }
 
@@ -468,12 +449,11 @@ print_fullness(struct view *v)
 	      "Disk space that is free for them.");
 	gauge(v, "raftkit_disk_size_bytes", f->disk_bytes,
 	      "Size of the disk, without what is reserved for root.");
-	exposition_family(v->out, "raftkit_disk_lasts_seconds", FAMILY_GAUGE,
-			  "Time until it is used up at the present rate, if "
-			  "that is known.");
+	family(v, "raftkit_disk_lasts_seconds", FAMILY_GAUGE,
+	       "Time until it is used up at the present rate, if "
+	       "that is known.");
 	if (f->lasts_ms != GROWTH_NO_TIME)
-		exposition_seconds(v->out, "raftkit_disk_lasts_seconds", "",
-				   f->lasts_ms * 1000);
+		sample_ms(v, f->lasts_ms);
 }
 
 static void
@@ -502,15 +482,13 @@ print_disk(struct view *v)
 {
 	static const char *const states[] = {"ok", "full", "failed"};
 	const char *state = status_disk(v->node, &v->core);
-	char label[LABEL_BYTES];
 	size_t i;
 
-	exposition_family(v->out, "raftkit_disk_state", FAMILY_GAUGE,
-			  "1 for the state that the disk is in.");
+	family(v, "raftkit_disk_state", FAMILY_GAUGE,
+	       "1 for the state that the disk is in.");
 	for (i = 0; i < LEN(states); i++) {
-		snprintf(label, sizeof label, "state=\"%s\"", states[i]);
-		exposition_sample(v->out, "raftkit_disk_state", label,
-				  strcmp(state, states[i]) == 0);
+		label(v, "state=\"%s\"", states[i]);
+		sample(v, strcmp(state, states[i]) == 0);
 	}
 	gauge(v, "raftkit_diverged_index", v->node->diverged.last,
 	      "The last committed entry that this member has and its leader "
@@ -519,11 +497,9 @@ print_disk(struct view *v)
 	print_fullness(v);
 	histogram(v, "raftkit_log_write_seconds", &v->meters->write,
 		  "One write of the log, with its fdatasync.");
-	exposition_family(v->out, "raftkit_log_write_pending_seconds",
-			  FAMILY_GAUGE,
-			  "How long the present write has taken so far.");
-	exposition_seconds(v->out, "raftkit_log_write_pending_seconds", "",
-			   v->core.writing_ms * 1000);
+	family(v, "raftkit_log_write_pending_seconds", FAMILY_GAUGE,
+	       "How long the present write has taken so far.");
+	sample_ms(v, v->core.writing_ms);
 	histogram(v, "raftkit_log_batch_entries", &v->meters->batch,
 		  "Entries in one write of the log.");
 	counter(v, "raftkit_log_written_bytes_total", v->meters->written_bytes,
@@ -565,20 +541,17 @@ print_keys(struct view *v)
 static void
 print_http(struct view *v)
 {
-	static const char name[] = "raftkit_http_requests_total";
 	struct inbound_counts counts = inbound_counts(v->node->in);
-	char label[LABEL_BYTES];
 	size_t i;
 
-	exposition_family(v->out, name, FAMILY_COUNTER,
-			  "Requests answered, by route and status.");
+	family(v, "raftkit_http_requests_total", FAMILY_COUNTER,
+	       "Requests answered, by route and status.");
 	for (i = 0; i < v->meters->replies_count; i++) {
 		const struct meter_replies *r = &v->meters->replies[i];
 
-		snprintf(label, sizeof label,
-			 "method=\"%s\",path=\"%s\",status=\"%d\"", r->method,
-			 r->path, r->status);
-		exposition_sample(v->out, name, label, r->count);
+		label(v, "method=\"%s\",path=\"%s\",status=\"%d\"", r->method,
+		      r->path, r->status);
+		sample(v, r->count);
 	}
 	gauge(v, "raftkit_http_connections", counts.open,
 	      "Connections that are open.");
