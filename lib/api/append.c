@@ -24,6 +24,9 @@
  * would have to wait while lines are read, sent and checked. */
 #define GROUP_BYTES (128U << 10)
 
+/* Usual size of a line without its data. */
+#define HEAD_BYTES 128
+
 /* The most bytes of a line's head: there must be space for one more. */
 #define HEAD_BYTES_MAX 512
 
@@ -32,22 +35,6 @@
 #define OUTCOME_UNKNOWN 1
 
 /* ---- lists of requests ---- */
-
-/* Usual size of a line without its data. */
-#define HEAD_BYTES 128
-
-/* Estimate the bytes of the lines for its body. Clients that use
- * Raft-Batch-Bytes count in the same way. */
-static size_t
-append_wait_bytes(const struct append_wait *w)
-{
-	size_t bytes = w->count * HEAD_BYTES;
-	uint64_t i;
-
-	for (i = 0; i < w->count; i++)
-		bytes += w->body.entries[i].len;
-	return bytes;
-}
 
 void
 wait_list_init(struct wait_list *list)
@@ -147,6 +134,21 @@ appends_free(struct appends *a)
 
 /* ---- in ---- */
 
+/* Count the request among those that take turns. The bytes of its lines are an
+ * estimate; clients that use Raft-Batch-Bytes count in the same way. */
+static void
+enter(struct appends *a, struct append_wait *w)
+{
+	size_t bytes = w->body.count * HEAD_BYTES;
+	uint64_t i;
+
+	for (i = 0; i < w->body.count; i++)
+		bytes += w->body.entries[i].len;
+	w->count = w->body.count;
+	w->bytes = bytes;
+	turn_enter(&a->turn, bytes, clock_now_us());
+}
+
 static void
 push_pending(struct appends *a, struct append_wait *w)
 {
@@ -165,9 +167,7 @@ take_in(struct node *n, struct inbound_request *r)
 	}
 	w->request = r;
 	w->came_ms = n->now_ms;
-	w->count = w->body.count;
-	w->bytes = append_wait_bytes(w);
-	turn_enter(&n->appends->turn, w->bytes, clock_now_us());
+	enter(n->appends, w);
 	if (w->body.session[0] && append_replay(n, w))
 		return;
 	if (w->bytes > TURN_BYTES)
@@ -179,17 +179,12 @@ take_in(struct node *n, struct inbound_request *r)
 bool
 append_is_repeated(struct node *n, struct append_wait *w)
 {
-	struct turn *t = &n->appends->turn;
-
 	if (!w->body.session[0])
 		return false;
-	w->count = w->body.count;
-	w->bytes = append_wait_bytes(w);
-	/* Its answer counts it out. */
-	turn_enter(t, w->bytes, clock_now_us());
+	enter(n->appends, w); /* Its answer counts it out. */
 	if (append_replay(n, w))
 		return true;
-	turn_leave(t, w->bytes, clock_now_us());
+	turn_leave(&n->appends->turn, w->bytes, clock_now_us());
 	return false;
 }
 
@@ -197,9 +192,7 @@ void
 append_admit(struct node *n, struct append_wait *w)
 {
 	w->came_ms = n->now_ms;
-	w->count = w->body.count;
-	w->bytes = append_wait_bytes(w);
-	turn_enter(&n->appends->turn, w->bytes, clock_now_us());
+	enter(n->appends, w);
 	claims_take(&n->appends->claims, &w->body, &w->claim);
 	push_pending(n->appends, w);
 }

@@ -49,7 +49,6 @@ struct key_request {
 	uint64_t until_ms;
 	uint64_t round; /* In confirm.c, for a refusal or a renewal; or 0. */
 	bool was_confirmed; /* That round was over in the last keyed_tick(). */
-	bool is_admitted;
 };
 
 struct keyed {
@@ -61,6 +60,12 @@ struct keyed {
 };
 
 /* ---- which keys are being written ---- */
+
+static struct slice
+slice_of(const char *key)
+{
+	return (struct slice){(const uint8_t *)key, strlen(key)};
+}
 
 static uint32_t
 place_of(struct slice key)
@@ -159,8 +164,7 @@ leases_restart(struct node *n)
 static bool
 leases_renew(const struct node *n, struct keys *keys, const char *key)
 {
-	struct key_lease *l = keys_lease(
-		keys, (struct slice){(const uint8_t *)key, strlen(key)});
+	struct key_lease *l = keys_lease(keys, slice_of(key));
 
 	if (!l)
 		return false;
@@ -432,8 +436,7 @@ must_wait(const struct claims *c, const struct key_request *q)
 	uint64_t i;
 
 	for (i = 0; i < q->terms.count; i++) {
-		key.data = (const uint8_t *)q->terms.conditions[i].key;
-		key.len = strlen(q->terms.conditions[i].key);
+		key = slice_of(q->terms.conditions[i].key);
 		if (claims_has(c, key) || claims_is_wanted(c, key))
 			return true;
 	}
@@ -451,10 +454,7 @@ want_keys(struct claims *c, const struct key_request *q)
 	size_t i;
 
 	for (i = 0; i < q->terms.count; i++)
-		claims_want(c,
-			    (struct slice){
-				    (const uint8_t *)q->terms.conditions[i].key,
-				    strlen(q->terms.conditions[i].key)});
+		claims_want(c, slice_of(q->terms.conditions[i].key));
 }
 
 /* ---- conditions and limits ---- */
@@ -471,10 +471,7 @@ find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
 	for (i = 0; i < t->count; i++) {
 		c = &t->conditions[i];
 		entry.index = 0;
-		keys_find(
-			keys,
-			(struct slice){(const uint8_t *)c->key, strlen(c->key)},
-			&entry);
+		keys_find(keys, slice_of(c->key), &entry);
 		*there = entry.index;
 		if (key_tags_have(&c->wanted, entry.index,
 				  c->is_negated ? FIELD_WEAK : FIELD_STRONG) ==
@@ -584,8 +581,7 @@ renew(struct node *n, struct key_request *q, struct keys *keys)
 	struct key_entry entry = {0};
 	struct bytes body = {0};
 
-	keys_find(keys, (struct slice){(const uint8_t *)key, strlen(key)},
-		  &entry);
+	keys_find(keys, slice_of(key), &entry);
 	if (!leases_renew(n, keys, key)) {
 		reply_problem(n, q->request, PROBLEM_CONFLICT, NULL,
 			      "%s has no lease", key);
@@ -633,7 +629,6 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 	} else {
 		append_admit(n, q->w);
 		q->w = NULL;
-		q->is_admitted = true;
 	}
 	return true;
 }

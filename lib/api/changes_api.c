@@ -186,17 +186,6 @@ go_on(struct visit *v)
 	mem_free(v);
 }
 
-/* Look, then call changes_push(), or refuse the change. */
-static void
-new_address_check(struct node *n, struct change *c)
-{
-	struct visit *v = mem_alloc(1, sizeof *v);
-
-	v->node = n;
-	v->change = c;
-	go_on(v);
-}
-
 /* ---- replies ---- */
 
 static void
@@ -473,6 +462,7 @@ take_in(struct node *n, struct inbound_request *r, rk_id id)
 	struct change *c = change_new(n, r);
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
+	struct visit *v;
 
 	c->wish.type = WISH_REMOVE;
 	c->wish.id = id;
@@ -485,7 +475,11 @@ take_in(struct node *n, struct inbound_request *r, rk_id id)
 		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
 		return;
 	}
-	new_address_check(n, c);
+	/* This ends with changes_push(), or refuses the change. */
+	v = mem_alloc(1, sizeof *v);
+	v->node = n;
+	v->change = c;
+	go_on(v);
 }
 
 /* Whether any member may answer with what it knows. */
@@ -528,7 +522,6 @@ members_handle(struct node *n, struct inbound_request *r)
 struct handover {
 	struct handover *next;
 	struct inbound_request *request;
-	rk_id to; /* 0: any member. */
 	uint64_t until_ms;
 };
 
@@ -615,7 +608,6 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 	trace_line(n->trace, TRACE_INFO, "handing leadership over");
 	h = mem_alloc(1, sizeof *h);
 	h->request = r;
-	h->to = to;
 	h->until_ms = n->now_ms + 3 * n->settings.core.election_timeout_max_ms;
 	h->next = n->handovers;
 	n->handovers = h;

@@ -53,6 +53,18 @@ drop(struct invites *all, size_t i)
 		(all->count - i) * sizeof all->open[0]);
 }
 
+/* Read a file of the directory of certificates. */
+static enum rk_code
+read_file(const struct node *n, const char *name, size_t max,
+	  struct bytes *text, struct rk_error *err)
+{
+	char *path = file_path(n->settings.tls, name);
+	enum rk_code rc = file_read_whole(path, max, text, err);
+
+	mem_free(path);
+	return rc;
+}
+
 /* Whether this member can sign; if not, answer the request. A client then asks
  * the next member. */
 static bool
@@ -60,15 +72,10 @@ has_authority(struct node *n, struct inbound_request *r)
 {
 	struct bytes key = {0};
 	struct rk_error err;
-	char *path;
-	bool ok = false;
+	bool ok = n->settings.tls[0] &&
+		  !read_file(n, TLS_AUTHORITY_KEY, PEM_BYTES, &key, &err);
 
-	if (n->settings.tls[0]) {
-		path = file_path(n->settings.tls, TLS_AUTHORITY_KEY);
-		ok = !file_read_whole(path, PEM_BYTES, &key, &err);
-		mem_free(path);
-		bytes_wipe(&key);
-	}
+	bytes_wipe(&key);
 	if (!ok)
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "ask the member that has it, or use raft-cert "
@@ -112,14 +119,12 @@ copy_host(const char *url, char host[LIMIT_URL_BYTES])
 static bool
 own_pin(const struct node *n, struct bytes *pin)
 {
-	char *path = file_path(n->settings.tls, TLS_CERT);
 	struct bytes cert = {0};
 	struct rk_error ignored;
-	bool ok = !file_read_whole(path, PEM_BYTES, &cert, &ignored) &&
+	bool ok = !read_file(n, TLS_CERT, PEM_BYTES, &cert, &ignored) &&
 		  cert_pin((struct slice){cert.data, cert.len}, pin);
 
 	bytes_close(&cert);
-	mem_free(path);
 	return ok;
 }
 
@@ -181,15 +186,13 @@ static enum rk_code
 add_file(const struct node *n, json_t *o, const char *key, const char *name,
 	 struct rk_error *err)
 {
-	char *path = file_path(n->settings.tls, name);
 	struct bytes text = {0};
-	enum rk_code rc = file_read_whole(path, LIMIT_JSON_BYTES, &text, err);
+	enum rk_code rc = read_file(n, name, LIMIT_JSON_BYTES, &text, err);
 
 	if (!rc)
 		json_object_set_new(o, key,
 				    json_stringn((char *)text.data, text.len));
 	bytes_close(&text);
-	mem_free(path);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 

@@ -88,11 +88,10 @@ line_cursor_read(struct line_cursor *c, struct node *n, rk_index index,
  * and return false. */
 static bool
 query_u64(struct node *n, struct inbound_request *r, const char *name,
-	  uint64_t *value, bool *given)
+	  uint64_t *value)
 {
 	const char *text = inbound_query(r, name);
 
-	*given = text != NULL;
 	if (!text || bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, value))
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
@@ -121,10 +120,9 @@ static bool
 parse_from(struct node *n, struct inbound_request *r, struct log_reader *reader)
 {
 	const char *text = inbound_query(r, "from");
-	bool given;
 
 	if (!text || text[0] != '-') {
-		if (!query_u64(n, r, "from", &reader->next, &given))
+		if (!query_u64(n, r, "from", &reader->next))
 			return false;
 		reader->has_begun = reader->next > 0;
 		return true;
@@ -222,8 +220,6 @@ bool
 log_reader_parse(struct node *n, struct inbound_request *r,
 		 struct log_reader *reader)
 {
-	bool given;
-
 	*reader = (struct log_reader){
 		.node = n,
 		.to = LIMIT_NUMBER,
@@ -231,8 +227,8 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 		.times = {0, UINT64_MAX},
 	};
 	if (!parse_from(n, r, reader) || !parse_types(n, r, &reader->types) ||
-	    !query_u64(n, r, "to", &reader->to, &given) ||
-	    !query_u64(n, r, "limit", &reader->remaining, &given) ||
+	    !query_u64(n, r, "to", &reader->to) ||
+	    !query_u64(n, r, "limit", &reader->remaining) ||
 	    !query_time(n, r, "since", &reader->times.first_ms) ||
 	    !query_time(n, r, "until", &reader->times.last_ms) ||
 	    !parse_pattern(n, r, reader))
@@ -279,12 +275,6 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 }
 
 /* ---- reading ---- */
-
-bool
-log_reader_wants_table(const struct log_reader *reader)
-{
-	return reader->wants_table;
-}
 
 void
 log_reader_take_table(struct log_reader *reader)

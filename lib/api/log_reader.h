@@ -60,10 +60,9 @@ bool log_reader_parse(struct node *n, struct inbound_request *r,
 bool log_reader_parse_table(struct node *n, struct inbound_request *r,
 			    struct log_reader *reader);
 
-/* Whether it needs log_reader_take_table() before it is read. */
-bool log_reader_wants_table(const struct log_reader *reader);
-/* Find what is in the table of keys at this moment. It must be complete, which
- * it may not be when a stream is read later. */
+/* With `wants_table`, call this before it is read: find what is in the table of
+ * keys at this moment. That must be complete, which it may not be when a stream
+ * is read later. */
 void log_reader_take_table(struct log_reader *reader);
 
 /* Move all to `to`. */

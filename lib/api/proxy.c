@@ -132,16 +132,6 @@ bundle_is_unwanted(const struct node *n, const struct inbound_request *r)
 	return n->feed && forwarded && strcmp(forwarded, "2") == 0;
 }
 
-/* Add its entry to the body of the common request. */
-static void
-bundle_add(struct bytes *body, const struct inbound_request *r)
-{
-	struct slice entry = inbound_body(r);
-
-	bytes_append(body, entry.data, entry.len);
-	bytes_append_char(body, '\0');
-}
-
 /* Read the leader's answer to `count` entries. */
 static enum rk_code
 bundle_read(struct slice answer, size_t count, struct bundle_place *place,
@@ -183,18 +173,16 @@ bundle_answer(struct node *n, struct inbound_request *r, rk_index index,
 #define FORWARD_MS    60000
 #define FORWARD_BYTES (16U << 20)
 
+/* A HEAD is passed on as a GET. */
+static const char *const method_name[] = {
+	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "GET",
+	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
+	[INBOUND_DELETE] = "DELETE",
+};
+_Static_assert(LEN(method_name) == INBOUND_DELETE + 1, "name every method");
+
 /* The headers that start() adds, and the NULL behind them. */
 #define OWN_HEADERS 5
-
-static void
-relay_header(struct inbound_request *r, struct outbound_call *call,
-	     const char *name)
-{
-	const char *value = outbound_reply_header(call, name);
-
-	if (value)
-		inbound_add_header(r, name, value);
-}
 
 /* Whether the other member refused because it does not lead. Then nothing was
  * proposed. */
@@ -232,15 +220,19 @@ static void
 relay(struct node *n, struct inbound_request *r, struct outbound_call *call,
       const struct outbound_reply *reply)
 {
+	static const char *const kept[] = {
+		"Raft-Index",           "ETag",        "Raft-Batch-Bytes",
+		"Idempotency-Replayed", "Retry-After", "Accept-Encoding"};
 	const char *type = outbound_reply_header(call, "Content-Type");
 	struct bytes body = {0};
+	size_t i;
 
-	relay_header(r, call, "Raft-Index");
-	relay_header(r, call, "ETag");
-	relay_header(r, call, "Raft-Batch-Bytes");
-	relay_header(r, call, "Idempotency-Replayed");
-	relay_header(r, call, "Retry-After");
-	relay_header(r, call, "Accept-Encoding");
+	for (i = 0; i < LEN(kept); i++) {
+		const char *value = outbound_reply_header(call, kept[i]);
+
+		if (value)
+			inbound_add_header(r, kept[i], value);
+	}
 	bytes_append(&body, reply->body.data, reply->body.len);
 	reply_send(n, r, reply->status, type, &body);
 }
@@ -255,16 +247,6 @@ delist(struct proxies *p, struct forward *f)
 	*link = f->next;
 	p->forward_count--;
 	p->joined_count -= f->parked[0].joins;
-}
-
-static void
-doubt(struct node *n, struct inbound_request *r, const char *why)
-{
-	reply_problem(n, r, PROBLEM_OUTCOME_UNKNOWN,
-		      "repeat with the same Idempotency-Key",
-		      "lost the leader after forwarding to it (%s); it may be "
-		      "committed",
-		      why);
 }
 
 /* Whether the request changes something, so that it must not be sent twice. */
@@ -293,7 +275,13 @@ doubt_all(struct node *n, struct forward *f, const char *why)
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
-		doubt(n, proxy_let_go(n, &f->parked[i]), why);
+		reply_problem(
+			n, proxy_let_go(n, &f->parked[i]),
+			PROBLEM_OUTCOME_UNKNOWN,
+			"repeat with the same Idempotency-Key",
+			"lost the leader after forwarding to it (%s); it may "
+			"be committed",
+			why);
 }
 
 /* The leader has answered to several clients' entries. */
@@ -399,23 +387,6 @@ keep_header(struct bytes *text, const char **headers, size_t *count,
 	headers[(*count)++] = name;
 }
 
-static const char *
-method_name(enum inbound_method method)
-{
-	switch (method) {
-	case INBOUND_GET:
-	case INBOUND_HEAD:
-		break;
-	case INBOUND_POST:
-		return "POST";
-	case INBOUND_PUT:
-		return "PUT";
-	case INBOUND_DELETE:
-		return "DELETE";
-	}
-	return "GET";
-}
-
 /* Write how long the leader may let the requests wait: what is left of the time
  * that their clients gave. False if none did: the leader then knows best. */
 static bool
@@ -495,7 +466,7 @@ send_one(struct node *n, struct forward *f)
 	const char *headers[LEN(kept) + OWN_HEADERS];
 	struct inbound_request *r = f->parked[0].request;
 	struct outbound_request request = {
-		.method = method_name(inbound_method(r)),
+		.method = method_name[inbound_method(r)],
 		.path = inbound_url(r),
 		.head = inbound_body(r),
 		/* If this were sent twice, the leader could do it twice, and
@@ -524,8 +495,12 @@ send_bundle(struct node *n, struct forward *f)
 	struct bytes body = {0};
 	size_t i;
 
-	for (i = 0; i < f->count; i++)
-		bundle_add(&body, f->parked[i].request);
+	for (i = 0; i < f->count; i++) {
+		struct slice entry = inbound_body(f->parked[i].request);
+
+		bytes_append(&body, entry.data, entry.len);
+		bytes_append_char(&body, '\0');
+	}
 	request.head = (struct slice){body.data, body.len};
 	start(n, f, &request, headers, 1);
 	bytes_close(&body);

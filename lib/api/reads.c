@@ -507,7 +507,7 @@ serve(struct node *n, struct read *read)
 
 	if (read->key)
 		return serve_key(n, read);
-	if (log_reader_wants_table(&read->reader))
+	if (read->reader.wants_table)
 		log_reader_take_table(&read->reader);
 	if (log_reader_refuse(&read->reader, read->request))
 		return true;
@@ -528,7 +528,7 @@ serve(struct node *n, struct read *read)
 static bool
 needs_table(const struct read *read)
 {
-	return read->key || log_reader_wants_table(&read->reader);
+	return read->key || read->reader.wants_table;
 }
 
 static void

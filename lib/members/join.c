@@ -45,12 +45,6 @@ struct join {
 	char traced[128]; /* The last reason for a refusal, as traced. */
 };
 
-void
-join_free(struct join *j)
-{
-	mem_free(j);
-}
-
 /* ---- before there is a directory ---- */
 
 /* A request during the start, when the reactor does not run yet. */

@@ -16,6 +16,5 @@ RK_CHECKED enum rk_code join_begin(struct node *n,
 void join_moved(struct node *n, const char *url);
 void join_tick(struct node *n);
 uint64_t join_deadline_ms(const struct node *n);
-void join_free(struct join *j);
 
 #endif /* MEMBERS_JOIN_H */

@@ -165,12 +165,6 @@ held_take_crowded(struct held_list *list, rk_id from, struct held_request *h)
 
 /* ---- which members can be reached; each change is traced once ---- */
 
-static bool
-contact_is_lost(const struct node *n, rk_id id)
-{
-	return id_set_contains(&n->down, id);
-}
-
 void
 contact_lost(struct node *n, rk_id id, const char *why)
 {
@@ -187,7 +181,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 void
 contact_found(struct node *n, rk_id id)
 {
-	if (!contact_is_lost(n, id))
+	if (!id_set_contains(&n->down, id))
 		return;
 	id_set_remove(&n->down, id);
 	trace_line(n->trace, TRACE_INFO, "member %" PRIu64 " is back", id);
@@ -239,7 +233,7 @@ contact_has_voter(const struct node *n)
 
 	for (i = 0; i < voters->count; i++) {
 		if (voters->ids[i] != n->self.id &&
-		    !contact_is_lost(n, voters->ids[i]))
+		    !id_set_contains(&n->down, voters->ids[i]))
 			return true;
 	}
 	return false;
@@ -749,21 +743,15 @@ peers_gone(void *node, uint64_t peer)
 
 /* ---- time ---- */
 
-static void
-expire_held(struct node *n)
-{
-	struct held_request h;
-
-	while (held_take_expired(&n->peers->held, n->now_ms, &h))
-		give_up_held(n, &h);
-}
-
 void
 peers_tick(struct node *n)
 {
+	struct held_request h;
+
 	peer_calls_tick(n);
 	retry_early(n);
-	expire_held(n);
+	while (held_take_expired(&n->peers->held, n->now_ms, &h))
+		give_up_held(n, &h);
 }
 
 uint64_t

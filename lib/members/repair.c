@@ -260,12 +260,6 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 
 /* ---- answering ---- */
 
-static json_t *
-number(uint64_t n)
-{
-	return json_integer((json_int_t)n);
-}
-
 /* The fields that every reader of a status needs. `last` is what the log had,
  * so that the others do not go on without it. */
 static void
@@ -302,7 +296,7 @@ write_status(const struct node *n, struct bytes *out)
 	json_object_del(o, "kept");
 	for (i = 0; i < LEN(numbers); i++)
 		json_object_set_new(o, numbers[i].name,
-				    number(numbers[i].value));
+				    json_integer((json_int_t)numbers[i].value));
 	json_object_set_new(o, "cluster", json_string(n->self.cluster));
 	json_object_set_new(o, "version", json_string(rk_version()));
 	json_object_set_new(o, "role", json_string("repairing"));

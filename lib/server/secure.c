@@ -30,19 +30,13 @@
 #define RETRY_MS   1000
 #define LATE_MS    60000 /* Once it has ended. */
 
-static char *
-own_path(const struct node *n, const char *name)
-{
-	return file_path(n->settings.tls, name);
-}
-
 /* The certificate, and a request with the same key. */
 static enum rk_code
 read_own(const struct node *n, struct bytes *cert, struct bytes *request,
 	 struct rk_error *err)
 {
-	char *cert_path = own_path(n, TLS_CERT);
-	char *key_path = own_path(n, TLS_KEY);
+	char *cert_path = file_path(n->settings.tls, TLS_CERT);
+	char *key_path = file_path(n->settings.tls, TLS_KEY);
 	struct bytes key = {0};
 	enum rk_code rc;
 
@@ -203,23 +197,16 @@ renew_tick(struct node *n)
 
 /* ---- reading the files ---- */
 
-static enum rk_code
-find_files(const struct node *n, struct tls_files *files, struct rk_error *err)
-{
-	const struct node_settings *s = &n->settings;
-
-	return tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
-			      false, files, err);
-}
-
 /* Read the files that the settings name. */
 static enum rk_code
 read_files(const struct node *n, rk_id id, struct tls_files *files,
 	   struct trust **trust, struct rk_error *err)
 {
+	const struct node_settings *s = &n->settings;
 	const struct who *own;
 
-	if (find_files(n, files, err))
+	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
+			   false, files, err))
 		return err->code;
 	if (!trust_open(files, trust, err)) {
 		own = trust_own(*trust);

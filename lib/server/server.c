@@ -651,7 +651,7 @@ server_close(struct node *n)
 	peers_free(n->peers);
 	changes_free(n->changes);
 	handovers_free(n->handovers);
-	join_free(n->join);
+	mem_free(n->join);
 	members_free(n->members);
 	log_map_free(n->map);
 	key_table_close(n);
