@@ -6,7 +6,6 @@
  * wait a moment for the rest (append_pace.h). A request is answered when its
  * entries are applied. */
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 

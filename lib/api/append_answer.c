@@ -1,6 +1,5 @@
 /* append_answer.c - answer requests to append. */
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -12,7 +11,6 @@
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "node/reply.h"
-#include "node/space.h"
 #include "wire/fields.h"
 
 /* Time between checks whether clients still wait for the machine. */

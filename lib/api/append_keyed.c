@@ -26,7 +26,6 @@
 #include "members/versions.h"
 #include "node/key_table.h"
 #include "node/reply.h"
-#include "node/space.h"
 
 #define PREFIX "/v1/keys/"
 

@@ -3,7 +3,6 @@
 #ifndef API_APPEND_REQUEST_H
 #define API_APPEND_REQUEST_H
 
-#include "base/key.h"
 #include "node/node.h"
 #include "wire/fields.h"
 

@@ -1,6 +1,5 @@
 /* changes.c - change the members, one change after the other. */
 
-#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -15,7 +14,6 @@
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/versions.h"
-#include "node/space.h"
 #include "snapshots/erase.h"
 
 /* The first token for changes; those of appends are lower. */

@@ -10,7 +10,6 @@
  * they may be delayed, and a member may lack entries although it hears the
  * leader. So there are also rounds without a read from time to time. */
 
-#include <stdio.h>
 #include <string.h>
 
 #include "api/confirm.h"

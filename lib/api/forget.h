@@ -9,8 +9,6 @@
 #define API_FORGET_H
 
 #include "api/changes.h"
-#include "base/json.h"
-#include "node/node.h"
 
 void forget_handle(struct node *n, struct inbound_request *r);
 

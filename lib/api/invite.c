@@ -5,15 +5,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
 #include "node/reply.h"
-#include "store/file.h"
 #include "tls/cert_dir.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
-#include "wire/codec_members.h"
 
 #define INVITES_MOST 16
 #define INVITE_MS    3600000 /* An hour. */

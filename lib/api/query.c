@@ -15,7 +15,6 @@
 
 #include <assert.h>
 #include <stdatomic.h>
-#include <string.h>
 
 #include "api/confirm.h"
 #include "api/proxy.h"

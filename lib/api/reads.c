@@ -16,7 +16,6 @@
 #include "api/confirm.h"
 #include "api/proxy.h"
 #include "api/reads.h"
-#include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "members/incarnations.h"

@@ -4,7 +4,6 @@
 #define API_STATUS_H
 
 #include "base/bytes.h"
-#include "node/meters.h"
 #include "node/node.h"
 
 void status_handle(struct node *n, struct inbound_request *r);

@@ -3,7 +3,6 @@
  * raft-http(5) lists them. Programs depend on names and labels: add new ones,
  * but never rename one. */
 
-#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>

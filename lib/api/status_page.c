@@ -5,8 +5,6 @@
  * take and how far followers lag. Whoever asks for the page in the meantime
  * gets the same one, so many people who look do not mean more questions. */
 
-#include <string.h>
-
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"

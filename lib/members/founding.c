@@ -1,6 +1,5 @@
 /* founding.c - how a cluster begins, and its first election after a start. */
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +9,6 @@
 #include "members/founding.h"
 #include "members/join.h"
 #include "members/members_parts.h"
-#include "store/file.h"
 #include "store/log.h"
 
 /* ---- the first election needs the votes of all members ---- */

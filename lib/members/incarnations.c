@@ -22,7 +22,6 @@
 #include "core/configuration.h"
 #include "members/founding.h"
 #include "members/incarnations.h"
-#include "members/members.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
 #include "members/same_log.h"

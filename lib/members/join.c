@@ -16,7 +16,6 @@
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "members/founding.h"
-#include "members/incarnations.h"
 #include "members/join.h"
 #include "members/member_change.h"
 #include "members/members.h"

@@ -1,6 +1,5 @@
 /* member_change.c - compute the new members from a requested change. */
 
-#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 

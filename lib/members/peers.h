@@ -4,7 +4,6 @@
 #define MEMBERS_PEERS_H
 
 #include "core/message.h"
-#include "http/inbound.h"
 #include "members/member_change.h"
 #include "node/node.h"
 

@@ -16,7 +16,6 @@
  * runs there. */
 
 #include <assert.h>
-#include <inttypes.h>
 
 #include "base/error.h"
 #include "base/mem.h"

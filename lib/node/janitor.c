@@ -1,7 +1,6 @@
 /* janitor.c - a thread for slow work that nobody waits for. */
 
 #include <assert.h>
-#include <errno.h>
 #include <pthread.h>
 #include <stdint.h>
 #include <string.h>

@@ -2,12 +2,8 @@
 
 #include <assert.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/clock.h"
-#include "base/error.h"
 #include "base/line.h"
-#include "base/mem.h"
 #include "node/node.h"
 
 void

@@ -1,11 +1,10 @@
 /* put_back.c - members whose data directory was put back to an earlier
  * state. */
 
-#include <stdio.h>
+#include "node/put_back.h"
 
 #include "base/error.h"
 #include "core/quorum.h"
-#include "node/put_back.h"
 #include "store/twin.h"
 
 /* The file has the last entry that this member had confirmed and now lacks:

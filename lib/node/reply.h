@@ -3,7 +3,6 @@
 #ifndef NODE_REPLY_H
 #define NODE_REPLY_H
 
-#include "base/json.h"
 #include "node/node.h"
 
 /* The index of a key's newest entry, as an ETag. */

@@ -17,7 +17,6 @@
 
 #include "base/bytes.h"
 #include "base/clock.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "server/notify.h"
 

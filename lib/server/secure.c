@@ -13,7 +13,6 @@
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
-#include "store/file.h"
 #include "tls/cert_dir.h"
 #include "tls/trust.h"
 

@@ -6,7 +6,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -24,7 +23,6 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"
-#include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "members/standing.h"

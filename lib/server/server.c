@@ -1,7 +1,6 @@
 /* server.c - one member: its start, its passes, and its end. */
 
 #include <assert.h>
-#include <string.h>
 
 #include "api/append.h"
 #include "api/changes.h"
@@ -14,7 +13,6 @@
 #include "api/reads.h"
 #include "api/status.h"
 #include "base/clock.h"
-#include "base/error.h"
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "members/founding.h"

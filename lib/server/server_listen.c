@@ -17,13 +17,11 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
-#include "http/inbound.h"
 #include "members/founding.h"
 #include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "raftkit.h"
-#include "wire/codec_members.h"
 
 /* Most of them may follow the log, or wait for a key. With fewer than the
  * second number, clients may soon have to wait. */
