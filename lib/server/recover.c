@@ -231,6 +231,10 @@ open_snapshot(struct node *n, struct recovery *r, struct rk_error *err)
 			   "%s/snapshot: the newest header was damaged, and is "
 			   "restored from its copy",
 			   n->dir);
+	/* A payload may still have data that are being erased: after a power
+	 * cut, or if it came from another member. Its header must be there. */
+	if (erasing_resume(n->dir, err))
+		return err->code;
 	/* The state machine cuts the file of the payload to the size of this
 	 * snapshot. A newer snapshot may be in the same file, so this must be
 	 * the newest good one. */
@@ -409,10 +413,7 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 	}
 	snapshot_header_close(&r->snapshot);
 	sums_close(&r->sums);
-	/* The other may still have data that are being erased here. */
-	rc = erasing_resume(n->dir, err);
-	if (!rc)
-		rc = open_snapshot(n, r, err);
+	rc = open_snapshot(n, r, err);
 	return rc ? rc : try_repaired_log(n, r, err);
 }
 
@@ -561,8 +562,6 @@ server_recover(struct node *n, const struct server_start *how,
 	if (r.created && identity_is_founder(&n->identity))
 		say_what_began(n, how->new_cluster);
 	rc = founding_check(n, err);
-	if (!rc)
-		rc = erasing_resume(n->dir, err);
 	if (!rc)
 		rc = open_snapshot(n, &r, err);
 	if (!rc)
