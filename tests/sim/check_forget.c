@@ -166,7 +166,7 @@ check_spare(const struct checks *c, const struct host *h,
 	const char *name;
 
 	if (!h->seen_snapshot || h->node->erasing.is_used ||
-	    platter_is_ill(h->disk) ||
+	    h->node->erasing.noted.count > 0 || platter_is_ill(h->disk) ||
 	    c->facts[h->seen_snapshot].to <= newest->begin.offset)
 		return;
 	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++)

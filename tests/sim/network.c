@@ -267,10 +267,9 @@ network_send(struct parcel *p)
 		send_copy(p, us + world_draw(0, 500000));
 	if (p->may_repeat && fault_happens(FAULT_REPLAYED))
 		send_copy(p, us + faults_while_us(10, 200));
-	/* Who asks for bytes of the history names no sender. */
+	/* A GET only asks for data, and names no sender. */
 	if (!p->is_reply && strncmp(p->url, "/v1/peer/", 9) == 0 &&
-	    strncmp(p->url, "/v1/peer/history", 16) != 0 &&
-	    fault_happens(FAULT_FORGED))
+	    strcmp(p->method, "GET") != 0 && fault_happens(FAULT_FORGED))
 		forge(p, us + world_draw(0, 500000));
 	world_after(us, NULL, arrive, drop, p);
 	return us;
