@@ -35,12 +35,11 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 {
 	struct machine_start start = {.dir = dir};
 	struct parts parts = {.count = 0};
-	char *data = NULL;
+	struct path data = snapshot_data_path(dir, h->meta.last);
 	enum rk_code rc;
 
 	if (h->meta.last.index) {
-		data = snapshot_data_path(dir, h->meta.last);
-		start.payload = data;
+		start.payload = data.text;
 		start.bytes = snapshot_end(h);
 		start.crc32c = snapshot_end_crc32c(h);
 		start.sums = sums;
@@ -50,7 +49,7 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 	}
 	if (h->begin.index > 1) {
 		start.parts = &parts;
-		rc = open_parts(dir, h, data, &parts, err);
+		rc = open_parts(dir, h, data.text, &parts, err);
 	} else {
 		/* They are of a later snapshot, which is lost. */
 		rc = history_files_remove(dir, err);
@@ -58,7 +57,6 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 	if (!rc)
 		rc = machine_open(&start, m, err);
 	parts_close(&parts);
-	mem_free(data);
 	return rc;
 }
 

@@ -38,7 +38,7 @@ struct check {
 static enum rk_code
 check_snapshot(struct check *c, struct snapshot_header *h, struct rk_error *err)
 {
-	char *path = snapshot_data_path(c->dir, h->meta.last);
+	char *path = mem_strdup(snapshot_data_path(c->dir, h->meta.last).text);
 	struct parts parts = {.count = 0};
 	struct archive a;
 	enum rk_code rc;

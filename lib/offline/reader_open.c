@@ -60,7 +60,7 @@ reader_open_files(const char *dir, const struct snapshot_header *snapshot,
 	const struct beginning *begin =
 		snapshot->begin.index > 1 ? &snapshot->begin : &whole;
 	struct parts parts = {.count = 0};
-	char *path = history_dir_path(dir);
+	char *path = mem_strdup(history_dir_path(dir).text);
 	enum rk_code rc;
 
 	*a = (struct archive){.first = 1};
@@ -76,7 +76,7 @@ static enum rk_code
 open_payload(const char *dir, const struct snapshot_header *h,
 	     struct archive *a, struct rk_error *err)
 {
-	char *path = snapshot_data_path(dir, h->meta.last);
+	char *path = mem_strdup(snapshot_data_path(dir, h->meta.last).text);
 	struct parts parts = {.count = 0};
 	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 

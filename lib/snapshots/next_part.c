@@ -17,7 +17,7 @@ next_part_begin(struct node *n, struct rk_error *err)
 	struct history *history = machine_history(n->machine);
 	const struct beginning whole = {.index = 1};
 	enum rk_code rc;
-	char *files;
+	struct path files;
 
 	if (history_is_split(history))
 		return RK_OK;
@@ -31,9 +31,8 @@ next_part_begin(struct node *n, struct rk_error *err)
 	trace_line(n->trace, TRACE_WARNING,
 		   "entries were forgotten: %s ends, and the history goes on "
 		   "in %s",
-		   history_path(history), files);
-	history_split(history, files);
-	mem_free(files);
+		   history_path(history), files.text);
+	history_split(history, files.text);
 	return RK_OK;
 }
 

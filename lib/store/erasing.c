@@ -55,15 +55,12 @@ sync_names(const char *dir, struct rk_error *err)
 {
 	static const char *const names[] = {"machine", "history", "snapshot"};
 	enum rk_code rc = RK_OK;
-	char *path;
 	size_t i;
 
 	for (i = 0; i < LEN(names) && rc == RK_OK; i++) {
-		path = file_path(dir, names[i]);
-		rc = file_sync_dir(path, err);
+		rc = file_sync_dir(path_join(dir, names[i]).text, err);
 		if (rc == RK_ABSENT)
 			rc = RK_OK;
-		mem_free(path);
 	}
 	return rc;
 }
@@ -176,7 +173,6 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
-	struct iovec piece = {line, len};
 	const struct part *part;
 	uint64_t room;
 	enum rk_code rc;
@@ -185,8 +181,8 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 	if (rc == RK_OK) {
 		erased_apply(e, line);
 		part = parts_find(p, e->offset, &room);
-		rc = file_write_at(part->fd, &piece, 1, e->offset - part->from,
-				   err);
+		rc = file_write(part->fd, line, len, e->offset - part->from,
+				err);
 	}
 	mem_free(line);
 	/* What cannot be read is damaged, and its repair erases the data. */
@@ -223,12 +219,9 @@ erasing_resume(const char *dir, struct rk_error *err)
 	rc = erasing_read(dir, &list, err);
 	if (rc == RK_OK && list.count > 0)
 		rc = snapshot_list(dir, &headers, &count, err);
-	for (i = 0; i < count; i++) {
-		if (rc == RK_OK)
-			rc = erase_in(dir, &headers[i], &list, err);
-		snapshot_header_close(&headers[i]);
-	}
-	mem_free(headers);
+	for (i = 0; i < count && rc == RK_OK; i++)
+		rc = erase_in(dir, &headers[i], &list, err);
+	snapshot_list_free(headers, count);
 	erased_close(&list);
 	return rc;
 }

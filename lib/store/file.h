@@ -15,6 +15,7 @@
 #include <sys/uio.h>
 
 #include "base/bytes.h"
+#include "base/path.h"
 #include "raftkit.h"
 
 enum file_mode {
@@ -129,8 +130,26 @@ bool file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes);
  * of those in directories below. */
 uint64_t file_taken(const char *dir);
 
-/* The path `dir`/`name`. The caller frees it with mem_free(). */
+/* path_join() for a path that is kept. The caller frees it with mem_free(). */
 char *file_path(const char *dir, const char *name);
+
+/* RK_OK if the file can be read, RK_ABSENT if it does not exist. */
+RK_CHECKED enum rk_code file_find(const char *path, struct rk_error *err);
+
+/* file_unlink(), but RK_OK also if the file does not exist. */
+RK_CHECKED enum rk_code file_remove(const char *path, struct rk_error *err);
+
+/* Open the file for writing: a new one, or the old one without its bytes. */
+RK_CHECKED enum rk_code file_open_empty(const char *path, int *fd,
+					struct rk_error *err);
+
+/* file_write_at() for one part. */
+RK_CHECKED enum rk_code file_write(int fd, const void *data, size_t len,
+				   uint64_t offset, struct rk_error *err);
+
+/* Rename the file `from` in `dir` to `to`, and sync the directory. */
+RK_CHECKED enum rk_code file_publish(const char *dir, const char *from,
+				     const char *to, struct rk_error *err);
 
 /* Replace the file `name` in `dir` in one step: after a crash it has either the
  * old or the new content. A temporary file is written, synced and renamed, then

@@ -5,8 +5,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#include "base/mem.h"
-
 bool
 file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 {
@@ -28,18 +26,15 @@ file_taken(const char *dir)
 	uint64_t blocks = 0;
 	struct stat st;
 	char **names;
-	char *path;
 	size_t count;
 	size_t i;
 
 	if (file_list(dir, &names, &count, &ignored) != RK_OK)
 		return 0;
 	for (i = 0; i < count; i++) {
-		path = file_path(dir, names[i]);
 		/* A file may be gone by now. */
-		if (lstat(path, &st) == 0)
+		if (lstat(path_join(dir, names[i]).text, &st) == 0)
 			blocks += (uint64_t)st.st_blocks;
-		mem_free(path);
 	}
 	file_list_free(names, count);
 	return blocks * 512;

@@ -1,10 +1,9 @@
-/* file_whole.c - small files, read and replaced as a whole.
+/* file_whole.c - what takes several file calls, such as to replace a file.
  *
  * Only functions of file.c are called here: tests replace these, and then see
  * each step. */
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -17,52 +16,74 @@
 char *
 file_path(const char *dir, const char *name)
 {
-	size_t size = strlen(dir) + strlen(name) + 2;
-	char *path = mem_alloc(size, 1);
-
-	snprintf(path, size, "%s/%s", dir, name);
-	return path;
+	return mem_strdup(path_join(dir, name).text);
 }
 
-static enum rk_code
-write_synced(const char *path, struct slice data, struct rk_error *err)
+enum rk_code
+file_find(const char *path, struct rk_error *err)
 {
-	struct iovec part = {(void *)(uintptr_t)data.data, data.len};
-	enum rk_code rc;
 	int fd;
 
-	rc = file_open(path, FILE_CREATE, &fd, err);
-	if (rc != RK_OK)
-		return rc;
-	rc = file_truncate(fd, 0, err);
-	if (rc == RK_OK)
-		rc = file_write_at(fd, &part, 1, 0, err);
-	if (rc == RK_OK)
-		rc = file_sync(fd, err);
+	if (file_open(path, FILE_READ, &fd, err))
+		return err->code;
 	file_close(fd);
-	return rc;
+	return RK_OK;
+}
+
+enum rk_code
+file_remove(const char *path, struct rk_error *err)
+{
+	enum rk_code rc = file_unlink(path, err);
+
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
+enum rk_code
+file_open_empty(const char *path, int *fd, struct rk_error *err)
+{
+	if (file_open(path, FILE_CREATE, fd, err))
+		return err->code;
+	if (file_truncate(*fd, 0, err) == RK_OK)
+		return RK_OK;
+	file_close(*fd);
+	*fd = -1;
+	return err->code;
+}
+
+enum rk_code
+file_write(int fd, const void *data, size_t len, uint64_t offset,
+	   struct rk_error *err)
+{
+	struct iovec part = {(void *)(uintptr_t)data, len};
+
+	return file_write_at(fd, &part, 1, offset, err);
+}
+
+enum rk_code
+file_publish(const char *dir, const char *from, const char *to,
+	     struct rk_error *err)
+{
+	if (file_rename(path_join(dir, from).text, path_join(dir, to).text,
+			err))
+		return err->code;
+	return file_sync_dir(dir, err);
 }
 
 enum rk_code
 file_replace(const char *dir, const char *name, struct slice data,
 	     struct rk_error *err)
 {
-	struct bytes aside_name = {0};
-	char *path = file_path(dir, name);
-	char *aside;
+	struct path aside = path_printf("%s.tmp", name);
 	enum rk_code rc;
+	int fd;
 
-	bytes_printf(&aside_name, "%s.tmp%c", name, '\0');
-	aside = file_path(dir, (char *)aside_name.data);
-	rc = write_synced(aside, data, err);
+	if (file_open_empty(path_join(dir, aside.text).text, &fd, err))
+		return err->code;
+	rc = file_write(fd, data.data, data.len, 0, err);
 	if (rc == RK_OK)
-		rc = file_rename(aside, path, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(dir, err);
-	mem_free(aside);
-	mem_free(path);
-	bytes_close(&aside_name);
-	return rc;
+		rc = file_sync(fd, err);
+	file_close(fd);
+	return rc == RK_OK ? file_publish(dir, aside.text, name, err) : rc;
 }
 
 enum rk_code

@@ -32,24 +32,31 @@ struct file {
 
 /* The files, in order. */
 struct files {
-	char *dir;
+	struct path dir;
 	struct file *items;
 	size_t count;
 	size_t cap;
 };
 
-char *
+struct path
 history_dir_path(const char *dir)
 {
-	return file_path(dir, "history");
+	return path_join(dir, "history");
 }
 
-static void
-format_name(struct file *f)
+/* The path of the file that begins with this entry, at this place. */
+static struct path
+path_at(const char *dir, rk_index index, uint64_t offset)
 {
 	/* With leading zeros, so that `cat *` prints the lines in order. */
-	snprintf(f->name, sizeof f->name, "%020" PRIu64 "-%" PRIu64 ENDING,
-		 f->index, f->offset);
+	return path_printf("%s/%020" PRIu64 "-%" PRIu64 ENDING,
+			   history_dir_path(dir).text, index, offset);
+}
+
+static struct path
+path_of(const struct files *files, size_t i)
+{
+	return path_join(files->dir.text, files->items[i].name);
 }
 
 static bool
@@ -88,7 +95,7 @@ list(const char *dir, struct files *files, struct rk_error *err)
 	size_t i;
 
 	*files = (struct files){.dir = history_dir_path(dir)};
-	if (file_list(files->dir, &names, &count, err))
+	if (file_list(files->dir.text, &names, &count, err))
 		return err->code == RK_ABSENT ? RK_OK : err->code;
 	for (i = 0; i < count; i++) {
 		if (!parse_name(names[i], &f))
@@ -103,23 +110,6 @@ list(const char *dir, struct files *files, struct rk_error *err)
 	return RK_OK;
 }
 
-static void
-files_close(struct files *files)
-{
-	mem_free(files->items);
-	mem_free(files->dir);
-}
-
-static enum rk_code
-remove_one(const struct files *files, size_t i, struct rk_error *err)
-{
-	char *path = file_path(files->dir, files->items[i].name);
-	enum rk_code rc = file_unlink(path, err);
-
-	mem_free(path);
-	return rc == RK_ABSENT ? RK_OK : rc;
-}
-
 /* Remove the files from `first` on, the newest first: what is left has no
  * gap. */
 static enum rk_code
@@ -130,8 +120,8 @@ remove_from(struct files *files, size_t first, struct rk_error *err)
 	if (files->count <= first)
 		return RK_OK;
 	while (files->count > first && rc == RK_OK)
-		rc = remove_one(files, --files->count, err);
-	return rc == RK_OK ? file_sync_dir(files->dir, err) : rc;
+		rc = file_remove(path_of(files, --files->count).text, err);
+	return rc == RK_OK ? file_sync_dir(files->dir.text, err) : rc;
 }
 
 /* The files with the bytes [from, end). */
@@ -153,25 +143,23 @@ open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
 	 struct parts *parts, struct rk_error *err)
 {
 	const struct file *f = &files->items[i];
-	char *path = file_path(files->dir, f->name);
-	enum rk_code rc;
+	struct path path = path_of(files, i);
 	uint64_t size;
 	int fd;
 
 	if (i + 1 < files->count && files->items[i + 1].offset < end)
 		end = files->items[i + 1].offset;
-	rc = file_open(path, mode, &fd, err);
-	if (rc == RK_OK) {
-		parts_add(parts, fd, f->offset);
-		rc = file_size(fd, &size, err);
-	}
-	if (rc == RK_OK && end != UINT64_MAX && size < end - f->offset)
-		rc = error_set(err, RK_CORRUPT,
-			       "%s: %" PRIu64
-			       " bytes; there should be %" PRIu64,
-			       path, size, end - f->offset);
-	mem_free(path);
-	return rc;
+	if (file_open(path.text, mode, &fd, err))
+		return err->code;
+	parts_add(parts, fd, f->offset);
+	if (file_size(fd, &size, err))
+		return err->code;
+	if (end != UINT64_MAX && size < end - f->offset)
+		return error_set(err, RK_CORRUPT,
+				 "%s: %" PRIu64
+				 " bytes; there should be %" PRIu64,
+				 path.text, size, end - f->offset);
+	return RK_OK;
 }
 
 static enum rk_code
@@ -185,8 +173,8 @@ open_some(const struct files *files, const struct beginning *begin,
 
 	if (files->count == 0 || files->items[0].offset > begin->offset)
 		return error_set(err, RK_ABSENT,
-				 "%s: no file with entry %" PRIu64, files->dir,
-				 begin->index);
+				 "%s: no file with entry %" PRIu64,
+				 files->dir.text, begin->index);
 	parts->begin = *begin;
 	find(files, begin->offset, end, &first, &behind);
 	for (; first < behind && rc == RK_OK; first++)
@@ -207,7 +195,7 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 	rc = list(dir, &files, err);
 	if (rc == RK_OK)
 		rc = open_some(&files, begin, mode, end, parts, err);
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }
 
@@ -217,14 +205,12 @@ history_files_read(const char *dir, const struct beginning *begin,
 {
 	enum rk_code rc = history_files_open(dir, begin, UINT64_MAX, FILE_READ,
 					     parts, err);
-	char *path;
 	int fd;
 
 	if (rc != RK_ABSENT)
 		return rc;
-	path = file_path(dir, HISTORY_FIRST_FILE);
-	rc = file_open(path, FILE_READ, &fd, err);
-	mem_free(path);
+	rc = file_open(path_join(dir, HISTORY_FIRST_FILE).text, FILE_READ, &fd,
+		       err);
 	if (rc == RK_OK) {
 		parts_add(parts, fd, 0);
 		parts->begin = *begin;
@@ -248,7 +234,7 @@ history_files_resume(const char *dir, const struct beginning *begin,
 	}
 	if (rc == RK_OK)
 		rc = open_some(&files, begin, FILE_WRITE, end, parts, err);
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }
 
@@ -277,11 +263,11 @@ add_first(const char *dir, const struct beginning *begin, struct files *files,
 	bool made;
 	int fd;
 
-	if (file_make_dir(files->dir, &made, err) ||
+	if (file_make_dir(files->dir.text, &made, err) ||
 	    history_files_add(dir, begin->index, begin->offset, &fd, err))
 		return err->code;
 	file_close(fd);
-	files_close(files);
+	mem_free(files->items);
 	return list(dir, files, err) ? err->code : history_files_sync(dir, err);
 }
 
@@ -293,7 +279,6 @@ history_files_complete(const char *dir, const struct beginning *begin,
 	struct files files;
 	size_t i, behind;
 	enum rk_code rc;
-	char *path;
 
 	rc = list(dir, &files, err);
 	if (rc == RK_OK &&
@@ -302,13 +287,11 @@ history_files_complete(const char *dir, const struct beginning *begin,
 	find(&files, begin->offset, end, &i, &behind);
 	for (; i < behind && rc == RK_OK; i++) {
 		f = &files.items[i];
-		path = file_path(files.dir, f->name);
 		rc = history_files_grow(
-			path, FILE_WRITE,
+			path_of(&files, i).text, FILE_WRITE,
 			(i + 1 < behind ? f[1].offset : end) - f->offset, err);
-		mem_free(path);
 	}
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }
 
@@ -321,7 +304,7 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 
 	rc = list(dir, &files, err);
 	if (rc == RK_OK && files.count == 0)
-		rc = error_set(err, RK_ABSENT, "%s: no files", files.dir);
+		rc = error_set(err, RK_ABSENT, "%s: no files", files.dir.text);
 	if (rc == RK_OK)
 		rc = open_one(&files, files.count - 1, FILE_READ, UINT64_MAX,
 			      &parts, err);
@@ -330,7 +313,7 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 	if (rc == RK_OK)
 		*end += parts_last(&parts)->from;
 	parts_close(&parts);
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }
 
@@ -338,52 +321,31 @@ enum rk_code
 history_files_adopt(const char *dir, const char *path,
 		    const struct beginning *begin, struct rk_error *err)
 {
-	struct file f = {.index = begin->index > 0 ? begin->index : 1,
-			 .offset = begin->offset};
-	char *files = history_dir_path(dir);
-	char *name;
-	enum rk_code rc;
+	struct path name = path_at(dir, begin->index > 0 ? begin->index : 1,
+				   begin->offset);
 	bool made;
 
-	format_name(&f);
-	name = file_path(files, f.name);
-	rc = history_files_remove(dir, err);
-	if (rc == RK_OK)
-		rc = file_make_dir(files, &made, err);
-	if (rc == RK_OK)
-		rc = file_link(path, name, err);
-	if (rc == RK_OK)
-		rc = history_files_sync(dir, err);
-	mem_free(name);
-	mem_free(files);
-	return rc;
+	if (history_files_remove(dir, err) ||
+	    file_make_dir(history_dir_path(dir).text, &made, err) ||
+	    file_link(path, name.text, err))
+		return err->code;
+	return history_files_sync(dir, err);
 }
 
 enum rk_code
 history_files_add(const char *dir, rk_index index, uint64_t offset, int *fd,
 		  struct rk_error *err)
 {
-	struct file f = {.index = index, .offset = offset};
-	char *files = history_dir_path(dir);
-	char *path;
-	enum rk_code rc;
-
-	format_name(&f);
-	path = file_path(files, f.name);
-	rc = file_open(path, FILE_CREATE_NEW, fd, err);
-	mem_free(path);
-	mem_free(files);
-	return rc;
+	return file_open(path_at(dir, index, offset).text, FILE_CREATE_NEW, fd,
+			 err);
 }
 
 enum rk_code
 history_files_sync(const char *dir, struct rk_error *err)
 {
-	char *files = history_dir_path(dir);
-	enum rk_code rc = file_sync_dir(files, err);
-
-	mem_free(files);
-	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
+	if (file_sync_dir(history_dir_path(dir).text, err))
+		return err->code;
+	return file_sync_dir(dir, err);
 }
 
 static bool
@@ -407,17 +369,11 @@ static enum rk_code
 make_hole(const struct files *files, size_t i, uint64_t offset,
 	  struct rk_error *err)
 {
-	const struct file *f = &files->items[i];
-	char *path;
-	enum rk_code rc;
 	int fd;
 
-	path = file_path(files->dir, f->name);
-	rc = file_open(path, FILE_WRITE, &fd, err);
-	mem_free(path);
-	if (rc != RK_OK)
-		return rc;
-	file_give_back(fd, offset - f->offset);
+	if (file_open(path_of(files, i).text, FILE_WRITE, &fd, err))
+		return err->code;
+	file_give_back(fd, offset - files->items[i].offset);
 	file_close(fd);
 	return RK_OK;
 }
@@ -435,12 +391,12 @@ prune(const char *dir, uint64_t offset, bool makes_hole, struct rk_error *err)
 	if (rc == RK_OK && files.count > 0) {
 		find(&files, offset, UINT64_MAX, &first, &behind);
 		for (i = 0; i < first && rc == RK_OK; i++)
-			rc = remove_one(&files, i, err);
+			rc = file_remove(path_of(&files, i).text, err);
 		if (rc == RK_OK && makes_hole &&
 		    is_worth_a_hole(dir, files.items[first].offset, offset))
 			rc = make_hole(&files, first, offset, err);
 	}
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }
 
@@ -466,6 +422,6 @@ history_files_remove(const char *dir, struct rk_error *err)
 	rc = list(dir, &files, err);
 	if (rc == RK_OK)
 		rc = remove_from(&files, 0, err);
-	files_close(&files);
+	mem_free(files.items);
 	return rc;
 }

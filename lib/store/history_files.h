@@ -22,8 +22,8 @@
 /* The history in DIR, until entries are forgotten. */
 #define HISTORY_FIRST_FILE "machine/history.ndjson"
 
-/* The path DIR/history. The caller frees it with mem_free(). */
-char *history_dir_path(const char *dir);
+/* The path DIR/history. */
+struct path history_dir_path(const char *dir);
 
 /* Open the files that have the lines from `begin` up to the byte `end`;
  * UINT64_MAX: all. RK_ABSENT if the first are missing, RK_CORRUPT if others

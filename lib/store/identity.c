@@ -16,7 +16,6 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/mem.h"
 #include "base/prng.h"
 #include "store/file.h"
 #include "store/log_begun.h"
@@ -38,29 +37,25 @@ decode(const json_t *json, struct identity *found, struct rk_error *err)
 	const char *cluster;
 	const char *incarnation;
 	const char *origin = "";
-	enum rk_code rc;
 
 	found->joined = false;
-	rc = json_get_u64(json, "format", LIMIT_NUMBER, &found->format, err);
-	if (rc != RK_OK)
-		return rc;
+	if (json_get_u64(json, "format", LIMIT_NUMBER, &found->format, err))
+		return err->code;
 	if (found->format != STORE_FORMAT)
 		return error_set(err, RK_CORRUPT,
 				 "format %" PRIu64
 				 "; this program reads format %d",
 				 found->format, STORE_FORMAT);
-	rc = json_get_text(json, "cluster", &cluster, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(json, "node", LIMIT_NUMBER, &found->node,
-				  err);
-	if (rc == RK_OK)
-		rc = json_get_text(json, "incarnation", &incarnation, err);
-	if (rc == RK_OK && json_object_get(json, "origin") != NULL)
-		rc = json_get_text(json, "origin", &origin, err);
-	if (rc == RK_OK && json_object_get(json, "joined") != NULL)
-		rc = json_get_bool(json, "joined", &found->joined, err);
-	if (rc != RK_OK)
-		return rc;
+	if (json_get_text(json, "cluster", &cluster, err) ||
+	    json_get_u64(json, "node", LIMIT_NUMBER, &found->node, err) ||
+	    json_get_text(json, "incarnation", &incarnation, err))
+		return err->code;
+	if (json_object_get(json, "origin") != NULL &&
+	    json_get_text(json, "origin", &origin, err))
+		return err->code;
+	if (json_object_get(json, "joined") != NULL &&
+	    json_get_bool(json, "joined", &found->joined, err))
+		return err->code;
 	if (!is_id_text(cluster) || !is_id_text(incarnation) ||
 	    (origin[0] != '\0' && !is_id_text(origin)) || found->node == 0)
 		return error_set(err, RK_CORRUPT, "not an identity");
@@ -146,16 +141,15 @@ parse(struct slice text, struct identity *found, struct rk_error *err)
 enum rk_code
 identity_read(const char *dir, struct identity *found, struct rk_error *err)
 {
-	char *path = file_path(dir, IDENTITY_NAME);
+	struct path path = path_join(dir, IDENTITY_NAME);
 	struct bytes text = {0};
 	enum rk_code rc;
 
-	rc = file_read_whole(path, IDENTITY_BYTES, &text, err);
+	rc = file_read_whole(path.text, IDENTITY_BYTES, &text, err);
 	if (rc == RK_OK &&
 	    parse((struct slice){text.data, text.len}, found, err))
-		rc = error_wrap(err, "%s", path);
+		rc = error_wrap(err, "%s", path.text);
 	bytes_close(&text);
-	mem_free(path);
 	return rc;
 }
 
@@ -189,17 +183,10 @@ check(const char *dir, const struct identity *wanted,
 static enum rk_code
 check_is_new(const char *dir, struct rk_error *err)
 {
-	char *begun = file_path(dir, LOG_BEGUN_NAME);
-	enum rk_code rc;
-	int fd;
+	enum rk_code rc = file_find(path_join(dir, LOG_BEGUN_NAME).text, err);
 
-	rc = file_open(begun, FILE_READ, &fd, err);
-	mem_free(begun);
-	if (rc == RK_ABSENT)
-		return RK_OK;
 	if (rc != RK_OK)
-		return rc;
-	file_close(fd);
+		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT, "%s holds a log, but no " IDENTITY_NAME,
 		  dir);
 	return error_hint(err, "put back the " IDENTITY_NAME
@@ -232,26 +219,13 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 	return rc;
 }
 
-/* Sync the directory that holds `dir`, so that the name of `dir` is on disk. */
-static enum rk_code
-sync_parent(const char *dir, struct rk_error *err)
-{
-	char *copy = mem_strdup(dir);
-	enum rk_code rc = file_sync_dir(dirname(copy), err);
-
-	mem_free(copy);
-	return rc;
-}
-
 static enum rk_code
 lock(const char *dir, int *fd, struct rk_error *err)
 {
-	char *path = file_path(dir, LOCK_NAME);
 	int64_t holder;
 	enum rk_code rc;
 
-	rc = file_open(path, FILE_CREATE, fd, err);
-	mem_free(path);
+	rc = file_open(path_join(dir, LOCK_NAME).text, FILE_CREATE, fd, err);
 	if (rc != RK_OK)
 		return rc;
 	rc = file_lock(*fd, &holder, err);
@@ -273,7 +247,7 @@ static bool
 is_newer(const char *dir)
 {
 	static const char name[] = ",\"crc32c\":";
-	char *path = file_path(dir, IDENTITY_NAME);
+	struct path path = path_join(dir, IDENTITY_NAME);
 	struct bytes text = {0};
 	struct rk_error ignored;
 	const uint8_t *end;
@@ -281,7 +255,8 @@ is_newer(const char *dir)
 	uint64_t number;
 	bool is;
 
-	is = file_read_whole(path, IDENTITY_BYTES, &text, &ignored) == RK_OK &&
+	is = file_read_whole(path.text, IDENTITY_BYTES, &text, &ignored) ==
+		     RK_OK &&
 	     json_read((struct slice){text.data, text.len}, IDENTITY_BYTES,
 		       &json, &ignored) == RK_OK &&
 	     json_get_u64(json, "format", LIMIT_NUMBER, &number, &ignored) ==
@@ -294,7 +269,6 @@ is_newer(const char *dir)
 		     number == crc32c(0, text.data, (size_t)(end - text.data));
 	json_decref(json);
 	bytes_close(&text);
-	mem_free(path);
 	return is;
 }
 
@@ -328,14 +302,12 @@ identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
 enum rk_code
 identity_check_unused(const char *dir, struct rk_error *err)
 {
-	char *path = file_path(dir, LOCK_NAME);
 	int64_t holder;
 	bool is_used;
 	enum rk_code rc;
 	int fd;
 
-	rc = file_open(path, FILE_READ, &fd, err);
-	mem_free(path);
+	rc = file_open(path_join(dir, LOCK_NAME).text, FILE_READ, &fd, err);
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc; /* A copy may lack it. */
 	is_used = file_is_locked(fd, &holder);
@@ -351,6 +323,7 @@ identity_open(const char *dir, const struct identity *wanted,
 	      struct identity *found, bool *created, int *lock_fd,
 	      struct rk_error *err)
 {
+	struct path copy = path_printf("%s", dir);
 	enum rk_code rc;
 	bool made;
 	int fd;
@@ -365,7 +338,8 @@ identity_open(const char *dir, const struct identity *wanted,
 	 * that made them may have been killed before it did so. */
 	rc = identity_read(dir, found, err);
 	if (rc == RK_ABSENT) {
-		rc = sync_parent(dir, err);
+		/* So that the name of `dir` is on disk. */
+		rc = file_sync_dir(dirname(copy.text), err);
 		if (rc == RK_OK)
 			rc = create(dir, wanted, found, err);
 		*created = rc == RK_OK;

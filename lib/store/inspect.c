@@ -12,7 +12,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/mem.h"
+#include "base/path.h"
 #include "store/log_scan.h"
 
 #define TRIES 100
@@ -158,7 +158,7 @@ static enum rk_code
 inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
 	     struct extremes *seen, struct rk_error *err)
 {
-	char *log_dir = log_dir_path(dir);
+	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 	struct log_files files = {0};
 	struct log_begun begun;
 	enum rk_code rc;
@@ -166,14 +166,16 @@ inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
 	*seen = (struct extremes){0};
 	rc = log_begun_read(dir, &begun, err);
 	if (rc == RK_OK)
-		rc = log_files_load(&files, log_dir, NULL, LOG_FILES_LOOK, err);
+		rc = log_files_load(&files, log_dir.text, NULL, LOG_FILES_LOOK,
+				    err);
 	files.proven = begun.note.batch;
 	seen->newest = newest_batch(&files);
 	if (rc == RK_OK && files.count == 0) {
-		rc = error_set(err, RK_ABSENT, "%s: no segments", log_dir);
+		rc = error_set(err, RK_ABSENT, "%s: no segments", log_dir.text);
 	} else if (rc == RK_OK) {
 		seen->oldest = files.files[0].head.first_batch;
-		rc = scan_and_visit(t, log_dir, dir, &files, recovered, err);
+		rc = scan_and_visit(t, log_dir.text, dir, &files, recovered,
+				    err);
 	}
 	if (rc == RK_OK) {
 		recovered->unknown_files = files.unknown_count;
@@ -181,7 +183,6 @@ inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
 		       sizeof recovered->unknown_file);
 	}
 	log_files_close(&files);
-	mem_free(log_dir);
 	return rc;
 }
 
@@ -220,20 +221,16 @@ log_inspect_file(const char *path,
 {
 	struct tour t = {.visit = visit, .context = context, .last_try = true};
 	const char *slash = strrchr(path, '/');
-	struct bytes log_dir = {0};
+	struct path log_dir = {"."};
 	struct log_files files;
 	enum rk_code rc;
 
-	if (slash == NULL)
-		bytes_append(&log_dir, ".", sizeof ".");
-	else
-		bytes_printf(&log_dir, "%.*s%c", (int)(slash + 1 - path), path,
-			     '\0');
+	if (slash != NULL)
+		log_dir = path_printf("%.*s", (int)(slash + 1 - path), path);
 	rc = log_files_load_one(&files, path, err);
 	if (rc == RK_OK)
-		rc = scan_and_visit(&t, (char *)log_dir.data, path, &files,
-				    recovered, err);
+		rc = scan_and_visit(&t, log_dir.text, path, &files, recovered,
+				    err);
 	log_files_close(&files);
-	bytes_close(&log_dir);
 	return rc;
 }

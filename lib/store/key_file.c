@@ -31,11 +31,8 @@ struct key_writer {
 static enum rk_code
 write_text(struct key_writer *w, struct slice text, struct rk_error *err)
 {
-	struct iovec part = {(void *)(uintptr_t)text.data, text.len};
-	enum rk_code rc = file_write_at(w->fd, &part, 1, w->bytes, err);
-
-	if (rc != RK_OK)
-		return rc;
+	if (file_write(w->fd, text.data, text.len, w->bytes, err))
+		return err->code;
 	w->crc32c = crc32c(w->crc32c, text.data, text.len);
 	w->bytes += text.len;
 	return RK_OK;
@@ -62,10 +59,9 @@ key_writer_open(const char *dir, rk_index from, struct key_writer **writer,
 		struct rk_error *err)
 {
 	struct key_writer *w = mem_alloc(1, sizeof *w);
-	char *path = file_path(dir, ASIDE);
-	enum rk_code rc = file_open(path, FILE_CREATE, &w->fd, err);
+	enum rk_code rc =
+		file_open(path_join(dir, ASIDE).text, FILE_CREATE, &w->fd, err);
 
-	mem_free(path);
 	if (rc != RK_OK) {
 		mem_free(w);
 		return rc;
@@ -91,37 +87,23 @@ key_writer_add(struct key_writer *w, struct slice rows, struct rk_error *err)
 enum rk_code
 key_writer_finish(struct key_writer *w, rk_index upto, struct rk_error *err)
 {
-	char *aside = file_path(w->dir, ASIDE);
-	char *path = file_path(w->dir, NAME);
-	enum rk_code rc = write_frame(w, END, upto, w->crc32c, err);
-
-	if (rc == RK_OK)
-		rc = file_sync(w->fd, err);
-	if (rc == RK_OK)
-		rc = file_rename(aside, path, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(w->dir, err);
-	w->is_finished = rc == RK_OK;
-	mem_free(aside);
-	mem_free(path);
-	return rc;
+	if (write_frame(w, END, upto, w->crc32c, err) ||
+	    file_sync(w->fd, err) || file_publish(w->dir, ASIDE, NAME, err))
+		return err->code;
+	w->is_finished = true;
+	return RK_OK;
 }
 
 void
 key_writer_close(struct key_writer *w)
 {
-	struct rk_error ignored;
-	char *aside;
+	struct rk_error ignored; /* The next file replaces this one. */
 
 	if (w == NULL)
 		return;
 	file_close(w->fd);
-	if (!w->is_finished) {
-		aside = file_path(w->dir, ASIDE);
-		if (file_unlink(aside, &ignored) != RK_OK)
-			ignored.code = RK_OK; /* The next one replaces it. */
-		mem_free(aside);
-	}
+	if (!w->is_finished)
+		(void)!file_unlink(path_join(w->dir, ASIDE).text, &ignored);
 	mem_free(w->dir);
 	mem_free(w);
 }
@@ -134,7 +116,7 @@ struct key_reader {
 	uint32_t crc32c; /* Of all that was given. */
 	struct bytes text;
 	size_t used; /* So many bytes of `text` were given. */
-	char *path;
+	struct path path;
 };
 
 void
@@ -144,7 +126,6 @@ key_reader_close(struct key_reader *r)
 		return;
 	file_close(r->fd);
 	bytes_close(&r->text);
-	mem_free(r->path);
 	mem_free(r);
 }
 
@@ -152,7 +133,7 @@ static enum rk_code
 damaged(const struct key_reader *r, struct rk_error *err)
 {
 	return error_set(err, RK_CORRUPT, "%s: damaged before byte %" PRIu64,
-			 r->path, r->offset);
+			 r->path.text, r->offset);
 }
 
 static enum rk_code
@@ -202,10 +183,9 @@ key_reader_open(const char *dir, rk_index *from, struct key_reader **reader,
 	const uint8_t *newline;
 	enum rk_code rc;
 
-	r->path = file_path(dir, NAME);
-	rc = file_open(r->path, FILE_READ, &r->fd, err);
+	r->path = path_join(dir, NAME);
+	rc = file_open(r->path.text, FILE_READ, &r->fd, err);
 	if (rc != RK_OK) {
-		mem_free(r->path);
 		mem_free(r);
 		return rc;
 	}

@@ -279,7 +279,6 @@ static enum rk_code
 spoil(struct log *log, struct rk_error *err)
 {
 	uint8_t zeros[RECORD_HEAD_BYTES] = {0}, head[RECORD_HEAD_BYTES];
-	struct iovec part = {zeros, sizeof zeros};
 	size_t got;
 
 	if (file_read_at(log->fd, head, sizeof head, log->at, &got, err))
@@ -287,17 +286,17 @@ spoil(struct log *log, struct rk_error *err)
 	if (got < sizeof head ||
 	    memcmp(head, log->buffer.data, sizeof head) != 0)
 		return RK_OK;
-	return file_write_at(log->fd, &part, 1, log->at, err);
+	return file_write(log->fd, zeros, sizeof zeros, log->at, err);
 }
 
 static enum rk_code
 write_buffer(struct log *log, struct rk_error *err)
 {
-	struct iovec part = {log->buffer.data, log->buffer.len};
 	struct rk_error second;
 	enum rk_code rc;
 
-	rc = file_write_at(log->fd, &part, 1, log->at, err);
+	rc = file_write(log->fd, log->buffer.data, log->buffer.len, log->at,
+			err);
 	if (rc == RK_REJECTED && spoil(log, &second) != RK_OK) {
 		err->code = RK_FAILED;
 		return RK_FAILED;

@@ -24,7 +24,7 @@ log_files_close(struct log_files *f)
 char *
 log_dir_path(const char *dir)
 {
-	return file_path(dir, "log");
+	return file_path(dir, LOG_DIR_NAME);
 }
 
 uint64_t
@@ -47,28 +47,14 @@ log_file_name(char name[SEGMENT_NAME_BYTES], const struct segment_head *head,
 }
 
 static bool
-is_number(const char *text)
-{
-	size_t i;
-
-	for (i = 0; i < NAME_DIGITS; i++)
-		if (text[i] < '0' || text[i] > '9')
-			return false;
-	return true;
-}
-
-static bool
 is_segment_name(const char *name)
 {
-	size_t len = strlen(name);
+	static const char digits[] = "0123456789";
 
-	if (len == NAME_DIGITS + 4)
-		return is_number(name) && strcmp(name + len - 4, ".seg") == 0;
-	if (len == 2 * NAME_DIGITS + 5)
-		return is_number(name) && name[NAME_DIGITS] == '-' &&
-		       is_number(name + NAME_DIGITS + 1) &&
-		       strcmp(name + len - 4, ".seg") == 0;
-	return false;
+	if (strspn(name, digits) == NAME_DIGITS && name[NAME_DIGITS] == '-')
+		name += NAME_DIGITS + 1;
+	return strspn(name, digits) == NAME_DIGITS &&
+	       strcmp(name + NAME_DIGITS, ".seg") == 0;
 }
 
 static bool
@@ -206,20 +192,17 @@ load_name(struct log_files *f, const char *log_dir, const char *name,
 	  const struct identity *id, enum log_files_mode mode,
 	  struct rk_error *err)
 {
-	char *path = file_path(log_dir, name);
-	enum rk_code rc = RK_OK;
+	struct path path = path_join(log_dir, name);
 
-	if (is_segment_name(name)) {
-		rc = load_segment(f, path, name, id, mode, err);
-	} else if (mode == LOG_FILES_RECOVER &&
-		   (is_left_by_crash(name) ||
-		    (is_prepared(name) && file_has_old_place(log_dir, path)))) {
-		rc = file_unlink(path, err);
-	} else if (!is_other_known_name(name) && f->unknown_count++ == 0) {
+	if (is_segment_name(name))
+		return load_segment(f, path.text, name, id, mode, err);
+	if (mode == LOG_FILES_RECOVER &&
+	    (is_left_by_crash(name) ||
+	     (is_prepared(name) && file_has_old_place(log_dir, path.text))))
+		return file_unlink(path.text, err);
+	if (!is_other_known_name(name) && f->unknown_count++ == 0)
 		snprintf(f->unknown, sizeof f->unknown, "%s", name);
-	}
-	mem_free(path);
-	return rc;
+	return RK_OK;
 }
 
 static int

@@ -6,6 +6,8 @@
 #include "store/log_begun.h"
 #include "store/log_map.h"
 
+#define LOG_DIR_NAME "log"
+
 /* Two prepared files, for the next segment and the one after it; and two names
  * for files that are being made. A crash may leave files with these last two
  * names; the next start removes them. */

@@ -57,16 +57,14 @@ close_oldest_file(struct log_map *map)
 static enum rk_code
 open_file(struct log_map *map, struct log_map_file *file, struct rk_error *err)
 {
-	char *path;
 	enum rk_code rc;
 
 	file->used = ++map->clock;
 	if (file->fd >= 0)
 		return RK_OK;
 	close_oldest_file(map);
-	path = file_path(map->dir, file->name);
-	rc = file_open(path, FILE_READ, &file->fd, err);
-	mem_free(path);
+	rc = file_open(path_join(map->dir, file->name).text, FILE_READ,
+		       &file->fd, err);
 	/* By the map the entry is in this file, so a missing file is damage. */
 	return rc == RK_ABSENT ? err->code = RK_CORRUPT : rc;
 }

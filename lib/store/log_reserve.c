@@ -10,7 +10,6 @@
 #include <assert.h>
 
 #include "base/error.h"
-#include "base/mem.h"
 #include "store/file.h"
 #include "store/log_writer.h"
 
@@ -50,16 +49,10 @@ log_under_way_bytes(const struct log *log)
 static bool
 has_next(const struct log *log)
 {
-	char *next = file_path(log->log_dir, LOG_NEXT_NAME);
 	struct rk_error ignored;
-	enum rk_code rc;
-	int fd;
 
-	rc = file_open(next, FILE_READ, &fd, &ignored);
-	mem_free(next);
-	if (rc == RK_OK)
-		file_close(fd);
-	return rc != RK_ABSENT;
+	return file_find(path_join(log->log_dir, LOG_NEXT_NAME).text,
+			 &ignored) != RK_ABSENT;
 }
 
 /* Reserve blocks in this segment up to the offset `end`. */

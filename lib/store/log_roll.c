@@ -26,14 +26,13 @@ static enum rk_code
 write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 {
 	uint8_t *zeros = mem_alloc(ZEROS_BYTES, 1);
-	struct iovec part = {.iov_base = zeros};
 	enum rk_code rc = RK_OK;
+	size_t len;
 
-	for (; from < to && rc == RK_OK; from += part.iov_len) {
-		part.iov_len = ZEROS_BYTES;
-		if (part.iov_len > to - from)
-			part.iov_len = (size_t)(to - from);
-		rc = file_write_at(fd, &part, 1, from, err);
+	for (; from < to && rc == RK_OK; from += len) {
+		len = to - from < ZEROS_BYTES ? (size_t)(to - from)
+					      : ZEROS_BYTES;
+		rc = file_write(fd, zeros, len, from, err);
 	}
 	mem_free(zeros);
 	return rc;
@@ -102,13 +101,6 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
 
 /* ---- a new segment ---- */
 
-static void
-random_id(uint8_t id[SEGMENT_ID_BYTES])
-{
-	bytes_put_u64(id, prng_entropy());
-	bytes_put_u64(id + 8, prng_entropy());
-}
-
 /* Take the prepared file, or a new one, and see that it has blocks for `room`
  * bytes. The prepared file is renamed to `aside` first, so that no other thread
  * uses it. It may be short, if it was a segment that ended early because the
@@ -117,18 +109,13 @@ static enum rk_code
 claim_file(const struct log *log, const char *aside, uint64_t room, int *fd,
 	   struct rk_error *err)
 {
-	char *next = file_path(log->log_dir, LOG_NEXT_NAME);
+	struct path next = path_join(log->log_dir, LOG_NEXT_NAME);
+	enum rk_code rc = file_rename(next.text, aside, err);
+	bool is_new = rc == RK_ABSENT;
 	struct rk_error ignored;
-	bool is_new = false;
 	uint64_t size = 0;
-	enum rk_code rc;
 
-	rc = file_rename(next, aside, err);
-	if (rc == RK_ABSENT) {
-		is_new = true;
-		rc = RK_OK;
-	}
-	if (rc == RK_OK)
+	if (rc == RK_OK || is_new)
 		rc = file_open(aside, is_new ? FILE_CREATE : FILE_WRITE, fd,
 			       err);
 	if (rc == RK_OK && !is_new)
@@ -138,8 +125,7 @@ claim_file(const struct log *log, const char *aside, uint64_t room, int *fd,
 	if (rc == RK_REJECTED && is_new)
 		(void)!file_unlink(aside, &ignored);
 	else if (rc == RK_REJECTED) /* Keep it: votes still fit. */
-		(void)!file_rename(aside, next, &ignored);
-	mem_free(next);
+		(void)!file_rename(aside, next.text, &ignored);
 	return rc;
 }
 
@@ -147,7 +133,6 @@ static enum rk_code
 write_head(int fd, struct segment_head *head, struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
-	struct iovec part = {data, sizeof data};
 	bool is_unreadable;
 	enum rk_code rc;
 	size_t got;
@@ -159,33 +144,24 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 	head->recycled =
 		is_unreadable || (got == 8 && bytes_get_u64(data) != 0);
 	segment_head_encode(head, data);
-	rc = file_write_at(fd, &part, 1, 0, err);
+	rc = file_write(fd, data, sizeof data, 0, err);
 	return rc == RK_OK ? file_sync(fd, err) : rc;
 }
 
 /* Rename the file to the first of its two possible names that is free. */
 static enum rk_code
-name_file(const struct log *log, const char *aside,
-	  const struct segment_head *head, char name[SEGMENT_NAME_BYTES],
-	  struct rk_error *err)
+name_file(const struct log *log, const struct segment_head *head,
+	  char name[SEGMENT_NAME_BYTES], struct rk_error *err)
 {
-	char *path;
 	enum rk_code rc;
-	int fd;
 
 	log_file_name(name, head, false);
-	path = file_path(log->log_dir, name);
-	rc = file_open(path, FILE_READ, &fd, err);
-	if (rc == RK_OK) {
-		file_close(fd);
-		mem_free(path);
+	rc = file_find(path_join(log->log_dir, name).text, err);
+	if (rc == RK_OK)
 		log_file_name(name, head, true);
-		path = file_path(log->log_dir, name);
-	}
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = file_rename(aside, path, err);
-	mem_free(path);
-	return rc == RK_OK ? file_sync_dir(log->log_dir, err) : rc;
+	else if (rc != RK_ABSENT)
+		return rc;
+	return file_publish(log->log_dir, LOG_ROLL_TMP_NAME, name, err);
 }
 
 /* The header of a segment that goes on where the log ends. */
@@ -201,7 +177,8 @@ next_head(const struct log *log)
 		.commit = log->commit,
 	};
 
-	random_id(head.id);
+	bytes_put_u64(head.id, prng_entropy());
+	bytes_put_u64(head.id + 8, prng_entropy());
 	return head;
 }
 
@@ -212,8 +189,7 @@ log_begin_file(struct log *log, const char *path, struct segment_head *head,
 	*head = next_head(log);
 	log->seed = segment_seed(head->id);
 	log->at = log->size = SEGMENT_HEAD_BYTES;
-	if (file_open(path, FILE_CREATE, &log->fd, err) ||
-	    file_truncate(log->fd, 0, err))
+	if (file_open_empty(path, &log->fd, err))
 		return err->code;
 	return write_head(log->fd, head, err);
 }
@@ -222,20 +198,16 @@ static enum rk_code
 make_segment(const struct log *log, uint64_t room, struct segment_head *head,
 	     char name[SEGMENT_NAME_BYTES], int *fd, struct rk_error *err)
 {
-	char *aside = file_path(log->log_dir, LOG_ROLL_TMP_NAME);
-	enum rk_code rc;
+	struct path aside = path_join(log->log_dir, LOG_ROLL_TMP_NAME);
 
 	*head = next_head(log);
 	*fd = -1;
-	rc = claim_file(log, aside, room, fd, err);
-	if (rc == RK_OK)
-		rc = write_head(*fd, head, err);
-	if (rc == RK_OK)
-		rc = name_file(log, aside, head, name, err);
-	mem_free(aside);
-	if (rc != RK_OK)
+	if (claim_file(log, aside.text, room, fd, err) ||
+	    write_head(*fd, head, err) || name_file(log, head, name, err)) {
 		file_close(*fd);
-	return rc;
+		return err->code;
+	}
+	return RK_OK;
 }
 
 enum rk_code
@@ -248,12 +220,10 @@ log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 		.payload = {next->id, SEGMENT_ID_BYTES},
 	};
 	struct bytes data = {0};
-	struct iovec part;
 	enum rk_code rc;
 
 	record_append(&data, &seal, seed, at);
-	part = (struct iovec){data.data, data.len};
-	rc = file_write_at(fd, &part, 1, at, err);
+	rc = file_write(fd, data.data, data.len, at, err);
 	if (rc == RK_OK)
 		rc = log_sync(log, fd, err);
 	bytes_close(&data);
@@ -345,10 +315,10 @@ has_space(const char *log_dir, uint64_t segment_bytes)
 
 /* Make a new file `next`; it gets this name when it is complete and on disk. */
 static enum rk_code
-make_next(const char *log_dir, const char *next, uint64_t segment_bytes,
-	  enum log_blocks how, struct rk_error *err)
+make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
+	  struct rk_error *err)
 {
-	char *aside;
+	struct path aside = path_join(log_dir, LOG_NEXT_TMP_NAME);
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
@@ -356,20 +326,17 @@ make_next(const char *log_dir, const char *next, uint64_t segment_bytes,
 	if (!has_space(log_dir, segment_bytes))
 		return error_set(err, RK_REJECTED,
 				 "too little disk space to prepare a segment");
-	aside = file_path(log_dir, LOG_NEXT_TMP_NAME);
-	rc = file_open(aside, FILE_CREATE, &fd, err);
+	rc = file_open(aside.text, FILE_CREATE, &fd, err);
 	if (rc == RK_OK) {
 		rc = fill_file(fd, segment_bytes, how, err);
 		file_close(fd);
 	}
 	if (rc == RK_OK)
-		rc = file_rename(aside, next, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(log_dir, err);
+		rc = file_publish(log_dir, LOG_NEXT_TMP_NAME, LOG_NEXT_NAME,
+				  err);
 	/* Free the space: the log itself needs it. */
 	if (rc != RK_OK)
-		(void)!file_unlink(aside, &ignored);
-	mem_free(aside);
+		(void)!file_unlink(aside.text, &ignored);
 	return rc;
 }
 
@@ -378,22 +345,16 @@ make_next(const char *log_dir, const char *next, uint64_t segment_bytes,
 static enum rk_code
 find_vacant(const char *log_dir, const char **name, struct rk_error *err)
 {
-	static const char *const names[] = {LOG_NEXT_NAME, LOG_SPARE_NAME,
-					    NULL};
-	const char *const *at;
-	enum rk_code rc = RK_OK;
-	char *path;
-	int fd;
+	enum rk_code rc;
 
-	for (at = names; *at != NULL; at++) {
-		path = file_path(log_dir, *at);
-		rc = file_open(path, FILE_READ, &fd, err);
-		mem_free(path);
-		if (rc != RK_OK)
-			break;
-		file_close(fd);
+	*name = LOG_NEXT_NAME;
+	rc = file_find(path_join(log_dir, *name).text, err);
+	if (rc == RK_OK) {
+		*name = LOG_SPARE_NAME;
+		rc = file_find(path_join(log_dir, *name).text, err);
 	}
-	*name = *at;
+	if (rc == RK_OK)
+		*name = NULL;
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -401,23 +362,18 @@ enum rk_code
 log_prepare(const char *dir, uint64_t segment_bytes, enum log_blocks how,
 	    struct rk_error *err)
 {
-	char *log_dir = log_dir_path(dir);
-	char *next = file_path(log_dir, LOG_NEXT_NAME);
-	char *spare = file_path(log_dir, LOG_SPARE_NAME);
+	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 	const char *vacant;
 	enum rk_code rc;
 
-	rc = find_vacant(log_dir, &vacant, err);
-	if (rc == RK_OK && vacant != NULL &&
-	    strcmp(vacant, LOG_NEXT_NAME) == 0) {
-		rc = file_rename(spare, next, err);
-		if (rc == RK_ABSENT)
-			rc = make_next(log_dir, next, segment_bytes, how, err);
-	}
-	mem_free(spare);
-	mem_free(next);
-	mem_free(log_dir);
-	return rc;
+	rc = find_vacant(log_dir.text, &vacant, err);
+	if (rc != RK_OK || vacant == NULL || strcmp(vacant, LOG_NEXT_NAME) != 0)
+		return rc;
+	rc = file_rename(path_join(log_dir.text, LOG_SPARE_NAME).text,
+			 path_join(log_dir.text, LOG_NEXT_NAME).text, err);
+	return rc == RK_ABSENT
+		       ? make_next(log_dir.text, segment_bytes, how, err)
+		       : rc;
 }
 
 /* Rename a removed segment to `to`, for reuse. Before that, its old name must
@@ -427,45 +383,35 @@ static enum rk_code
 recycle(const char *log_dir, const char *path, const char *to,
 	struct rk_error *err)
 {
-	char *aside = file_path(log_dir, LOG_NEXT_TMP_NAME);
-	enum rk_code rc;
-	bool gone;
+	struct path aside = path_join(log_dir, LOG_NEXT_TMP_NAME);
+	enum rk_code rc = file_rename(path, aside.text, err);
 
-	rc = file_rename(path, aside, err);
-	gone = rc == RK_ABSENT; /* An earlier call failed half-way. */
-	if (rc == RK_OK || gone)
-		rc = file_sync_dir(log_dir, err);
-	if (rc == RK_OK && !gone)
-		rc = file_rename(aside, to, err);
-	mem_free(aside);
-	return rc;
+	if (rc == RK_ABSENT) /* An earlier call failed half-way. */
+		return file_sync_dir(log_dir, err);
+	if (rc != RK_OK || file_sync_dir(log_dir, err))
+		return err->code;
+	return file_rename(aside.text, path_join(log_dir, to).text, err);
 }
 
 enum rk_code
 log_remove(const char *dir, const char *file, struct rk_error *err)
 {
-	char *log_dir = log_dir_path(dir);
-	char *path = file_path(log_dir, file);
-	enum rk_code rc = file_unlink(path, err);
+	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = file_sync_dir(log_dir, err);
-	mem_free(path);
-	mem_free(log_dir);
-	return rc;
+	if (file_remove(path_join(log_dir.text, file).text, err))
+		return err->code;
+	return file_sync_dir(log_dir.text, err);
 }
 
 enum rk_code
 log_remove_old(const char *dir, struct rk_error *err)
 {
-	char *log_dir = log_dir_path(dir);
 	enum rk_code rc;
 	char **names;
 	size_t count;
 	size_t i;
 
-	rc = file_list(log_dir, &names, &count, err);
-	mem_free(log_dir);
+	rc = file_list(path_join(dir, LOG_DIR_NAME).text, &names, &count, err);
 	if (rc != RK_OK)
 		return rc;
 	for (i = 0; i < count && rc == RK_OK; i++) {
@@ -484,24 +430,13 @@ log_remove_old(const char *dir, struct rk_error *err)
 enum rk_code
 log_discard(const char *dir, const char *file, struct rk_error *err)
 {
-	char *log_dir = log_dir_path(dir);
-	char *path = file_path(log_dir, file);
+	struct path log_dir = path_join(dir, LOG_DIR_NAME);
+	struct path path = path_join(log_dir.text, file);
 	const char *vacant;
-	char *to;
-	enum rk_code rc;
 
-	rc = find_vacant(log_dir, &vacant, err);
-	if (rc == RK_OK && vacant != NULL &&
-	    !file_has_old_place(log_dir, path)) {
-		to = file_path(log_dir, vacant);
-		rc = recycle(log_dir, path, to, err);
-		mem_free(to);
-	} else if (rc == RK_OK) {
-		rc = file_unlink(path, err);
-		if (rc == RK_OK || rc == RK_ABSENT)
-			rc = file_sync_dir(log_dir, err);
-	}
-	mem_free(path);
-	mem_free(log_dir);
-	return rc;
+	if (find_vacant(log_dir.text, &vacant, err))
+		return err->code;
+	if (vacant == NULL || file_has_old_place(log_dir.text, path.text))
+		return log_remove(dir, file, err);
+	return recycle(log_dir.text, path.text, vacant, err);
 }

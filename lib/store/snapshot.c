@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/erasing.h"
-#include "store/file.h"
 #include "store/history_files.h"
 #include "store/snapshot_files.h"
 
@@ -31,7 +30,6 @@ static enum rk_code
 list_ends(const char *dir, const char *ending, struct log_end **ends,
 	  size_t *count, struct rk_error *err)
 {
-	char *path = snapshot_dir_path(dir);
 	struct log_end end;
 	char **names;
 	size_t cap = 0;
@@ -41,8 +39,7 @@ list_ends(const char *dir, const char *ending, struct log_end **ends,
 
 	*ends = NULL;
 	*count = 0;
-	rc = file_list(path, &names, &n, err);
-	mem_free(path);
+	rc = file_list(snapshot_dir_path(dir).text, &names, &n, err);
 	if (rc != RK_OK)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	for (i = 0; i < n; i++) {
@@ -55,18 +52,6 @@ list_ends(const char *dir, const char *ending, struct log_end **ends,
 	if (*count > 0)
 		qsort(*ends, *count, sizeof **ends, compare_newest_first);
 	return RK_OK;
-}
-
-uint64_t
-snapshot_end(const struct snapshot_header *h)
-{
-	return h->begin.offset + h->bytes;
-}
-
-uint32_t
-snapshot_end_crc32c(const struct snapshot_header *h)
-{
-	return crc32c_join(h->begin.crc32c, h->crc32c, h->bytes);
 }
 
 /* Read what `sums` does not know of it; and if it is another one than that
@@ -101,12 +86,12 @@ enum rk_code
 snapshot_open(const char *dir, const struct snapshot_header *h,
 	      enum file_mode mode, struct parts *parts, struct rk_error *err)
 {
-	char *path = snapshot_data_path(dir, h->meta.last);
+	struct path path = snapshot_data_path(dir, h->meta.last);
 	enum rk_code rc;
 	uint64_t size;
 	int fd;
 
-	rc = file_open(path, mode, &fd, err);
+	rc = file_open(path.text, mode, &fd, err);
 	if (rc == RK_OK) {
 		parts->begin = h->begin;
 		parts_add(parts, fd, h->begin.offset);
@@ -114,16 +99,63 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 		if (rc == RK_OK && size < h->bytes)
 			rc = error_set(err, RK_CORRUPT,
 				       "%s: %llu bytes; there should be %llu",
-				       path, (unsigned long long)size,
+				       path.text, (unsigned long long)size,
 				       (unsigned long long)h->bytes);
 	} else if (rc == RK_ABSENT && h->begin.index > 1) {
 		rc = history_files_open(dir, &h->begin, snapshot_end(h), mode,
 					parts, err);
 	}
-	mem_free(path);
 	if (rc != RK_OK)
 		parts_close(parts);
 	return rc;
+}
+
+/* ---- a wrong checksum of what is forgotten ---- */
+
+/* Members of older versions may have such a checksum from a leader whose disk
+ * was damaged. Their headers then have a wrong one of the payload, too. But the
+ * two together still give the right one of the whole history up to the
+ * payload's end, and so do those of the blocks in DIR/snapshot/checksums. Only
+ * the block in which the payload begins cannot be checked with that. */
+
+static void
+set_before(struct snapshot_header *h, uint32_t before)
+{
+	h->crc32c = crc32c_join(before, snapshot_end_crc32c(h), h->bytes);
+	h->begin.crc32c = before;
+}
+
+bool
+snapshot_sum_forgotten(const struct parts *p, uint32_t *crc)
+{
+	struct rk_error ignored;
+	uint8_t first;
+
+	*crc = 0;
+	/* If their space was given back, they are zeros. */
+	return p->begin.index > 1 && p->items[0].from == 0 &&
+	       snapshot_read(p, &first, 1, 0, &ignored) == RK_OK &&
+	       first != 0 &&
+	       snapshot_checksum(p, 0, p->begin.offset, crc, &ignored) == RK_OK;
+}
+
+void
+snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before)
+{
+	struct snapshot_header *headers, *h;
+	struct rk_error ignored;
+	size_t count, i;
+
+	if (snapshot_list(dir, &headers, &count, &ignored))
+		return;
+	for (i = 0; i < count; i++) {
+		h = &headers[i];
+		if (h->begin.offset == offset && h->begin.crc32c != before) {
+			set_before(h, before);
+			(void)!snapshot_write_header(dir, h, &ignored);
+		}
+	}
+	snapshot_list_free(headers, count);
 }
 
 /* Also use a payload if no more is wrong than the checksum of what was
@@ -133,12 +165,14 @@ verify_or_amend(const char *dir, const struct parts *p,
 		struct snapshot_header *h, struct sums *sums, bool starts,
 		struct rk_error *err)
 {
-	uint32_t before = h->begin.crc32c, crc = h->crc32c;
+	uint32_t before = h->begin.crc32c, crc = h->crc32c, right;
 	enum rk_code rc = verify(p, h, sums, err);
 	struct rk_error ignored;
 
-	if (rc != RK_CORRUPT || !snapshot_amend(p, h))
+	if (rc != RK_CORRUPT || !snapshot_sum_forgotten(p, &right) ||
+	    right == before)
 		return rc;
+	set_before(h, right);
 	sums_close(sums);
 	rc = verify(p, h, sums, err);
 	if (rc == RK_OK && starts && snapshot_write_header(dir, h, &ignored))
@@ -150,6 +184,8 @@ verify_or_amend(const char *dir, const struct parts *p,
 	return rc;
 }
 
+/* ---- finding the newest ---- */
+
 /* That the payload is whole; by its size alone, if `sums` is NULL. Else `sums`
  * becomes that of it. */
 static enum rk_code
@@ -157,20 +193,14 @@ check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	      bool starts, struct rk_error *err)
 {
 	struct parts parts = {.count = 0};
-	char *path;
+	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 
-	if (snapshot_open(dir, h, FILE_READ, &parts, err))
-		return err->code;
-	if (sums != NULL &&
-	    verify_or_amend(dir, &parts, h, sums, starts, err)) {
-		path = snapshot_data_path(dir, h->meta.last);
-		error_wrap(err, "%s", path);
-		mem_free(path);
-		parts_close(&parts);
-		return err->code;
-	}
+	if (rc == RK_OK && sums != NULL &&
+	    verify_or_amend(dir, &parts, h, sums, starts, err))
+		rc = error_wrap(err, "%s",
+				snapshot_data_path(dir, h->meta.last).text);
 	parts_close(&parts);
-	return RK_OK;
+	return rc;
 }
 
 /* Make sure that the names in DIR/snapshot are on disk: the process that wrote
@@ -178,12 +208,7 @@ check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 static enum rk_code
 sync_names(const char *dir, struct rk_error *err)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	enum rk_code rc;
-
-	rc = file_sync_dir(snapshots, err);
-	mem_free(snapshots);
-	return rc;
+	return file_sync_dir(snapshot_dir_path(dir).text, err);
 }
 
 /* Give the payload all its files, and these their sizes: what was lost is zeros
@@ -192,24 +217,21 @@ static enum rk_code
 complete_files(const char *dir, const struct snapshot_header *h,
 	       struct rk_error *err)
 {
-	char *path = snapshot_data_path(dir, h->meta.last);
-	char *history = file_path(dir, HISTORY_FIRST_FILE);
-	enum rk_code rc;
+	struct path data = snapshot_data_path(dir, h->meta.last);
+	enum rk_code rc =
+		history_files_grow(data.text, FILE_WRITE, h->bytes, err);
 
-	rc = history_files_grow(path, FILE_WRITE, h->bytes, err);
-	if (rc == RK_ABSENT && h->begin.index > 1) {
-		rc = history_files_complete(dir, &h->begin, snapshot_end(h),
-					    err);
-	} else if (rc == RK_ABSENT) {
-		/* Only that name of the file may be lost. */
-		(void)!file_link(history, path, err);
-		rc = history_files_grow(path, FILE_CREATE, h->bytes, err);
-		if (rc == RK_OK)
-			rc = sync_names(dir, err);
-	}
-	mem_free(history);
-	mem_free(path);
-	return rc;
+	if (rc != RK_ABSENT)
+		return rc;
+	if (h->begin.index > 1)
+		return history_files_complete(dir, &h->begin, snapshot_end(h),
+					      err);
+	/* Only that name of the file may be lost. */
+	(void)!file_link(path_join(dir, HISTORY_FIRST_FILE).text, data.text,
+			 err);
+	if (history_files_grow(data.text, FILE_CREATE, h->bytes, err))
+		return err->code;
+	return sync_names(dir, err);
 }
 
 /* Use the payload unread. `sums`, which must be empty, gets the first part of
@@ -237,8 +259,7 @@ trust(const char *dir, const struct snapshot_header *h,
 static bool
 is_of(const struct sums *sums, const struct snapshot_header *h)
 {
-	return sums->bytes == snapshot_end(h) &&
-	       sums->crc32c == snapshot_end_crc32c(h) &&
+	return snapshot_has_sums(h, sums) &&
 	       sums->begin.offset <= h->begin.offset;
 }
 
@@ -401,20 +422,22 @@ snapshot_list(const char *dir, struct snapshot_header **headers, size_t *count,
 	return RK_OK;
 }
 
+void
+snapshot_list_free(struct snapshot_header *headers, size_t count)
+{
+	while (count > 0)
+		snapshot_header_close(&headers[--count]);
+	mem_free(headers);
+}
+
 /* ---- the second copy of the header ---- */
 
 void
 snapshot_copy_header(const char *dir, const struct snapshot_header *h)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	struct bytes line = {0};
 	struct rk_error ignored;
 
-	snapshot_header_encode(h, &line);
-	(void)!file_replace(snapshots, "header",
-			    (struct slice){line.data, line.len}, &ignored);
-	bytes_close(&line);
-	mem_free(snapshots);
+	(void)!snapshot_header_save(dir, "header", h, &ignored);
 }
 
 /* Whether the header of `last` is damaged or missing, and there is no newer
@@ -443,22 +466,16 @@ is_newest_lost(const char *dir, struct log_end last)
 bool
 snapshot_restore_header(const char *dir)
 {
-	char *path = file_path(dir, "snapshot/header");
 	struct snapshot_header h;
-	struct bytes line = {0};
 	struct rk_error ignored;
-	bool is_restored = false;
+	bool is_restored;
 
-	if (!file_read_whole(path, LIMIT_SNAPSHOT_HEAD_BYTES, &line,
-			     &ignored) &&
-	    !snapshot_header_decode((struct slice){line.data, line.len}, &h,
-				    &ignored)) {
-		is_restored = is_newest_lost(dir, h.meta.last) &&
-			      !snapshot_write_header(dir, &h, &ignored);
-		snapshot_header_close(&h);
-	}
-	bytes_close(&line);
-	mem_free(path);
+	if (snapshot_header_load(path_join(dir, "snapshot/header").text, &h,
+				 &ignored))
+		return false;
+	is_restored = is_newest_lost(dir, h.meta.last) &&
+		      !snapshot_write_header(dir, &h, &ignored);
+	snapshot_header_close(&h);
 	return is_restored;
 }
 
@@ -471,14 +488,13 @@ static enum rk_code
 link_payload(const char *dir, const char *payload_path, struct log_end last,
 	     struct rk_error *err)
 {
-	char *path = snapshot_data_path(dir, last);
-	enum rk_code rc;
+	struct path data = snapshot_data_path(dir, last);
+	enum rk_code rc = file_remove(data.text, err);
 
-	rc = file_unlink(path, err);
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = payload_path == NULL ? history_files_sync(dir, err)
-					  : file_link(payload_path, path, err);
-	mem_free(path);
+	if (rc == RK_OK)
+		rc = payload_path == NULL
+			     ? history_files_sync(dir, err)
+			     : file_link(payload_path, data.text, err);
 	return rc == RK_OK ? sync_names(dir, err) : rc;
 }
 
@@ -517,33 +533,19 @@ static enum rk_code
 remove_files(const char *dir, const struct log_end *ends, size_t count,
 	     const char *ending, struct rk_error *err)
 {
-	char *path;
 	size_t i;
-	enum rk_code rc = RK_OK;
 
-	for (i = 0; i < count && rc == RK_OK; i++) {
-		path = snapshot_path(dir, ends[i], ending);
-		rc = file_unlink(path, err);
-		mem_free(path);
-		if (rc == RK_ABSENT)
-			rc = RK_OK;
-	}
-	return rc == RK_OK && count > 0 ? sync_names(dir, err) : rc;
+	for (i = 0; i < count; i++)
+		if (file_remove(snapshot_path(dir, ends[i], ending).text, err))
+			return err->code;
+	return count > 0 ? sync_names(dir, err) : RK_OK;
 }
 
 /* RK_ABSENT: its lines are in DIR/history. */
 static enum rk_code
 find_own_file(const char *dir, struct log_end last, struct rk_error *err)
 {
-	char *path = snapshot_data_path(dir, last);
-	enum rk_code rc;
-	int fd;
-
-	rc = file_open(path, FILE_READ, &fd, err);
-	mem_free(path);
-	if (rc == RK_OK)
-		file_close(fd);
-	return rc;
+	return file_find(snapshot_data_path(dir, last).text, err);
 }
 
 enum rk_code
@@ -625,9 +627,7 @@ find_oldest_kept(const char *dir, size_t keep, rk_index least,
 		*oldest = h->meta.last;
 	}
 	*found = i == keep || i < count;
-	for (i = 0; i < count; i++)
-		snapshot_header_close(&headers[i]);
-	mem_free(headers);
+	snapshot_list_free(headers, count);
 	return rc;
 }
 

@@ -64,6 +64,15 @@ RK_CHECKED enum rk_code snapshot_header_decode(struct slice line,
 					       struct snapshot_header *h,
 					       struct rk_error *err);
 
+/* Read the header in the file `path`. */
+RK_CHECKED enum rk_code snapshot_header_load(const char *path,
+					     struct snapshot_header *h,
+					     struct rk_error *err);
+
+/* Whether these are the checksums of a history that ends as the payload. */
+bool snapshot_has_sums(const struct snapshot_header *h,
+		       const struct sums *sums);
+
 /* Sync the directory of snapshots; RK_OK if there is none. Call this before you
  * rely on a snapshot: a process may have been killed after it named a file, but
  * before it synced the name. */
@@ -121,14 +130,14 @@ bool snapshot_sum_forgotten(const struct parts *p, uint32_t *crc);
  * the snapshots that begin there, as far as the disk allows. Likewise. */
 void snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before);
 
-/* The headers of all snapshots that are not damaged, newest first. The caller
- * closes each header and frees the array. */
+/* The headers of all snapshots that are not damaged, newest first. */
 RK_CHECKED enum rk_code snapshot_list(const char *dir,
 				      struct snapshot_header **headers,
 				      size_t *count, struct rk_error *err);
+void snapshot_list_free(struct snapshot_header *headers, size_t count);
 
-/* The path of a snapshot's payload. The caller frees it with mem_free(). */
-char *snapshot_data_path(const char *dir, struct log_end last);
+/* The path of a snapshot's payload. */
+struct path snapshot_data_path(const char *dir, struct log_end last);
 
 /* Open the payload, with FILE_READ or FILE_WRITE. RK_ABSENT if there is none,
  * RK_CORRUPT if it is too short. The caller closes `parts`, which must be

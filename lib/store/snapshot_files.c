@@ -3,58 +3,43 @@
 #include "store/snapshot_files.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/erasing.h"
 #include "store/file.h"
 
-/* Enough for two numbers of 20 digits, a hyphen and an ending. */
-#define NAME_BYTES 96
+/* Index, term and ending. */
+#define NAME "%" PRIu64 "-%" PRIu64 "%s"
 
-char *
+struct path
 snapshot_dir_path(const char *dir)
 {
-	return file_path(dir, "snapshot");
+	return path_join(dir, "snapshot");
 }
 
 enum rk_code
 snapshot_dir_make(const char *dir, struct rk_error *err)
 {
-	char *path = snapshot_dir_path(dir);
 	enum rk_code rc;
 	bool made;
 
 	/* Sync the name even if the directory exists: an earlier sync may have
 	 * failed. */
-	rc = file_make_dir(path, &made, err);
-	mem_free(path);
+	rc = file_make_dir(snapshot_dir_path(dir).text, &made, err);
 	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
 }
 
-static void
-format_name(char name[NAME_BYTES], struct log_end last, const char *ending)
-{
-	snprintf(name, NAME_BYTES, "%" PRIu64 "-%" PRIu64 "%s", last.index,
-		 last.term, ending);
-}
-
-char *
+struct path
 snapshot_path(const char *dir, struct log_end last, const char *ending)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	char name[NAME_BYTES];
-	char *path;
-
-	format_name(name, last, ending);
-	path = file_path(snapshots, name);
-	mem_free(snapshots);
-	return path;
+	return path_printf("%s/" NAME, snapshot_dir_path(dir).text, last.index,
+			   last.term, ending);
 }
 
-char *
+struct path
 snapshot_data_path(const char *dir, struct log_end last)
 {
 	return snapshot_path(dir, last, ".data");
@@ -75,32 +60,50 @@ snapshot_name_parse(const char *name, const char *ending, struct log_end *last)
 }
 
 enum rk_code
-snapshot_read_header(const char *dir, struct log_end last,
-		     struct snapshot_header *h, struct rk_error *err)
+snapshot_header_load(const char *path, struct snapshot_header *h,
+		     struct rk_error *err)
 {
-	char *path = snapshot_path(dir, last, ".json");
 	struct bytes line = {0};
 	enum rk_code rc;
 
 	rc = file_read_whole(path, LIMIT_SNAPSHOT_HEAD_BYTES, &line, err);
-	if (rc == RK_OK) {
-		rc = snapshot_header_decode((struct slice){line.data, line.len},
-					    h, err);
-		if (rc != RK_OK)
-			error_wrap(err, "%s", path);
-	}
-	if (rc == RK_OK && (h->meta.last.index != last.index ||
-			    h->meta.last.term != last.term)) {
-		snapshot_header_close(h);
-		rc = error_set(err, RK_CORRUPT,
-			       "%s: the header of another snapshot", path);
-	}
-	if (rc == RK_OK && erasing_adapt(dir, h, err)) {
-		snapshot_header_close(h);
-		rc = err->code;
-	}
+	if (rc == RK_OK &&
+	    snapshot_header_decode((struct slice){line.data, line.len}, h, err))
+		rc = error_wrap(err, "%s", path);
 	bytes_close(&line);
-	mem_free(path);
+	return rc;
+}
+
+enum rk_code
+snapshot_header_save(const char *dir, const char *name,
+		     const struct snapshot_header *h, struct rk_error *err)
+{
+	struct bytes line = {0};
+	enum rk_code rc;
+
+	snapshot_header_encode(h, &line);
+	rc = file_replace(snapshot_dir_path(dir).text, name,
+			  (struct slice){line.data, line.len}, err);
+	bytes_close(&line);
+	return rc;
+}
+
+enum rk_code
+snapshot_read_header(const char *dir, struct log_end last,
+		     struct snapshot_header *h, struct rk_error *err)
+{
+	struct path path = snapshot_path(dir, last, ".json");
+	enum rk_code rc;
+
+	if (snapshot_header_load(path.text, h, err))
+		return err->code;
+	if (h->meta.last.index != last.index || h->meta.last.term != last.term)
+		rc = error_set(err, RK_CORRUPT,
+			       "%s: the header of another snapshot", path.text);
+	else
+		rc = erasing_adapt(dir, h, err);
+	if (rc != RK_OK)
+		snapshot_header_close(h);
 	return rc;
 }
 
@@ -108,18 +111,22 @@ enum rk_code
 snapshot_write_header(const char *dir, const struct snapshot_header *h,
 		      struct rk_error *err)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	struct bytes line = {0};
-	char name[NAME_BYTES];
-	enum rk_code rc;
+	struct path name = path_printf(NAME, h->meta.last.index,
+				       h->meta.last.term, ".json");
 
-	format_name(name, h->meta.last, ".json");
-	snapshot_header_encode(h, &line);
-	rc = file_replace(snapshots, name, (struct slice){line.data, line.len},
-			  err);
-	bytes_close(&line);
-	mem_free(snapshots);
-	return rc;
+	return snapshot_header_save(dir, name.text, h, err);
+}
+
+uint32_t
+snapshot_trailer(const struct bytes *head, const struct snapshot_header *h,
+		 struct bytes *out)
+{
+	uint32_t crc = crc32c_join(crc32c(0, head->data, head->len), h->crc32c,
+				   h->bytes);
+	size_t start = out->len;
+
+	bytes_printf(out, "{\"trailer\":{\"crc32c\":%" PRIu32 "}}\n", crc);
+	return crc32c(crc, out->data + start, out->len - start);
 }
 
 enum rk_code

@@ -8,14 +8,14 @@
 /* Payloads are read and copied in pieces of this size. */
 #define SNAPSHOT_CHUNK (256U << 10)
 
-/* The path DIR/snapshot. The caller frees it with mem_free(). */
-char *snapshot_dir_path(const char *dir);
+/* The path DIR/snapshot. */
+struct path snapshot_dir_path(const char *dir);
 RK_CHECKED enum rk_code snapshot_dir_make(const char *dir,
 					  struct rk_error *err);
 
-/* The path DIR/snapshot/<index>-<term><ending>. The caller frees it with
- * mem_free(). */
-char *snapshot_path(const char *dir, struct log_end last, const char *ending);
+/* The path DIR/snapshot/<index>-<term><ending>. */
+struct path snapshot_path(const char *dir, struct log_end last,
+			  const char *ending);
 
 /* Whether `name` is <index>-<term><ending>; if so, `*last` gets the two
  * numbers. */
@@ -34,16 +34,15 @@ RK_CHECKED enum rk_code snapshot_write_header(const char *dir,
 					      const struct snapshot_header *h,
 					      struct rk_error *err);
 
-/* The path of the file for a payload that is being received, and begins at this
- * place of the history. The caller frees it with mem_free(). */
-char *snapshot_part_path(const char *snapshots, uint64_t offset);
+/* Write a header to the file `name` in DIR/snapshot. */
+RK_CHECKED enum rk_code snapshot_header_save(const char *dir, const char *name,
+					     const struct snapshot_header *h,
+					     struct rk_error *err);
 
-/* Find such a file: its path, which the caller frees, or NULL; and where its
- * payload begins. Remove all other .part files, which an earlier process left:
- * for example links to an old history. */
-RK_CHECKED enum rk_code snapshot_part_find(const char *snapshots, char **part,
-					   uint64_t *offset,
-					   struct rk_error *err);
+/* Append the trailer that follows the header line `head` and the payload of
+ * `h`. Returns the checksum of all three. */
+uint32_t snapshot_trailer(const struct bytes *head,
+			  const struct snapshot_header *h, struct bytes *out);
 
 /* Read all bytes [offset, offset + len) of the lines. RK_CORRUPT if they end
  * before, or the disk cannot read some. */
@@ -59,11 +58,6 @@ RK_CHECKED enum rk_code snapshot_sync(const struct parts *p, bool drops,
 /* Add the lines to `sums`, from where it ends up to `end`; likewise. */
 RK_CHECKED enum rk_code snapshot_sum(const struct parts *p, uint64_t end,
 				     struct sums *sums, struct rk_error *err);
-
-/* Whether only the checksum of what is forgotten was wrong in `h`, whose
- * payload has a bad one: if so, `h` has the right ones, with which the payload
- * is to be checked once more. */
-bool snapshot_amend(const struct parts *p, struct snapshot_header *h);
 
 /* Continue the checksum `*crc` with `bytes` bytes from `offset` on; likewise.
  */

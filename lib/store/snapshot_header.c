@@ -16,6 +16,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -45,6 +46,25 @@ snapshot_header_close(struct snapshot_header *h)
 	bytes_close(&h->sessions);
 	bytes_close(&h->erased);
 	*h = (struct snapshot_header){0};
+}
+
+uint64_t
+snapshot_end(const struct snapshot_header *h)
+{
+	return h->begin.offset + h->bytes;
+}
+
+uint32_t
+snapshot_end_crc32c(const struct snapshot_header *h)
+{
+	return crc32c_join(h->begin.crc32c, h->crc32c, h->bytes);
+}
+
+bool
+snapshot_has_sums(const struct snapshot_header *h, const struct sums *sums)
+{
+	return sums->bytes == snapshot_end(h) &&
+	       sums->crc32c == snapshot_end_crc32c(h);
 }
 
 /* ---- encoding ---- */
@@ -180,22 +200,15 @@ static enum rk_code
 get_members(const json_t *root, struct configuration_at *at,
 	    struct rk_error *err)
 {
+	struct configuration *c = &at->configuration;
 	json_t *members;
-	enum rk_code rc;
 
-	rc = json_get_object(root, "members", &members, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(members, "index", LIMIT_NUMBER, &at->index,
-				  err);
-	if (rc == RK_OK)
-		rc = get_ids(members, "voters", &at->configuration.voters, err);
-	if (rc == RK_OK)
-		rc = get_ids(members, "voters_old", &at->configuration.old,
-			     err);
-	if (rc == RK_OK)
-		rc = get_ids(members, "learners", &at->configuration.learners,
-			     err);
-	return rc;
+	if (json_get_object(root, "members", &members, err) ||
+	    json_get_u64(members, "index", LIMIT_NUMBER, &at->index, err) ||
+	    get_ids(members, "voters", &c->voters, err) ||
+	    get_ids(members, "voters_old", &c->old, err))
+		return err->code;
+	return get_ids(members, "learners", &c->learners, err);
 }
 
 static enum rk_code
@@ -220,26 +233,17 @@ get_copy(const json_t *root, const char *name, char *to, size_t size,
 static enum rk_code
 get_checksum(const json_t *root, uint32_t *crc, struct rk_error *err)
 {
-	static const char digits[] = "0123456789abcdef";
-	const char *digit;
 	const char *text;
-	enum rk_code rc;
-	size_t i;
 
-	rc = json_get_text(root, "checksum", &text, err);
-	if (rc != RK_OK)
-		return rc;
+	if (json_get_text(root, "checksum", &text, err))
+		return err->code;
 	if (strncmp(text, CHECKSUM_KIND, strlen(CHECKSUM_KIND)) != 0)
 		return malformed(err, "unknown kind of checksum");
 	text += strlen(CHECKSUM_KIND);
-	*crc = 0;
-	for (i = 0; i < 8; i++) {
-		digit = text[i] == '\0' ? NULL : strchr(digits, text[i]);
-		if (digit == NULL)
-			return malformed(err, "not a checksum");
-		*crc = *crc << 4 | (uint32_t)(digit - digits);
-	}
-	return text[8] == '\0' ? RK_OK : malformed(err, "not a checksum");
+	if (strspn(text, "0123456789abcdef") != 8 || text[8] != '\0')
+		return malformed(err, "not a checksum");
+	*crc = (uint32_t)strtoul(text, NULL, 16);
+	return RK_OK;
 }
 
 static enum rk_code
@@ -318,50 +322,35 @@ decode_fixed(const json_t *root, struct snapshot_header *h,
 	     uint64_t *addresses_bytes, uint64_t *sessions_bytes,
 	     struct rk_error *err)
 {
+	struct log_end *last = &h->meta.last;
 	uint64_t format;
-	enum rk_code rc;
 
-	rc = json_get_u64(root, "format", LIMIT_NUMBER, &format, err);
-	if (rc == RK_OK && format != STORE_FORMAT && format != FORMAT_LATER)
+	if (json_get_u64(root, "format", LIMIT_NUMBER, &format, err))
+		return err->code;
+	if (format != STORE_FORMAT && format != FORMAT_LATER)
 		return error_set(err, RK_CORRUPT,
 				 "snapshot header: format %" PRIu64
 				 "; this program reads up to %d",
 				 format, FORMAT_LATER);
-	if (rc == RK_OK)
-		rc = get_copy(root, "cluster", h->cluster, sizeof h->cluster,
-			      err);
-	if (rc == RK_OK)
-		rc = json_get_u64(root, "index", LIMIT_NUMBER,
-				  &h->meta.last.index, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(root, "term", LIMIT_NUMBER,
-				  &h->meta.last.term, err);
-	if (rc == RK_OK)
-		rc = get_members(root, &h->meta.configuration, err);
-	if (rc == RK_OK)
-		rc = get_copy(root, "machine", h->machine, sizeof h->machine,
-			      err);
-	if (rc == RK_OK)
-		rc = get_time(root, &h->time_ms, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(root, "size", LIMIT_NUMBER, &h->bytes, err);
-	if (rc == RK_OK)
-		rc = get_checksum(root, &h->crc32c, err);
-	if (rc == RK_OK && format == FORMAT_LATER)
-		rc = get_begin(root, h, err);
-	if (rc == RK_OK && format == FORMAT_LATER)
-		rc = get_erased(root, h, err);
-	if (rc == RK_OK && format == FORMAT_LATER && !is_later_format(h))
-		rc = malformed(err, "no \"begin\"");
-	if (rc == RK_OK)
-		rc = json_get_u64(root, "addresses_bytes",
-				  LIMIT_SNAPSHOT_HEAD_BYTES, addresses_bytes,
-				  err);
-	if (rc == RK_OK)
-		rc = json_get_u64(root, "sessions_bytes",
-				  LIMIT_SNAPSHOT_HEAD_BYTES, sessions_bytes,
-				  err);
-	return rc;
+	if (get_copy(root, "cluster", h->cluster, sizeof h->cluster, err) ||
+	    json_get_u64(root, "index", LIMIT_NUMBER, &last->index, err) ||
+	    json_get_u64(root, "term", LIMIT_NUMBER, &last->term, err) ||
+	    get_members(root, &h->meta.configuration, err) ||
+	    get_copy(root, "machine", h->machine, sizeof h->machine, err) ||
+	    get_time(root, &h->time_ms, err) ||
+	    json_get_u64(root, "size", LIMIT_NUMBER, &h->bytes, err) ||
+	    get_checksum(root, &h->crc32c, err))
+		return err->code;
+	if (format == FORMAT_LATER &&
+	    (get_begin(root, h, err) || get_erased(root, h, err)))
+		return err->code;
+	if (format == FORMAT_LATER && !is_later_format(h))
+		return malformed(err, "no \"begin\"");
+	if (json_get_u64(root, "addresses_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
+			 addresses_bytes, err))
+		return err->code;
+	return json_get_u64(root, "sessions_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
+			    sessions_bytes, err);
 }
 
 /* Remove `key` and `bytes` bytes of JSON from the front of `rest`, and append

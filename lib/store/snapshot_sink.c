@@ -24,15 +24,18 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "store/file.h"
 #include "store/history_files.h"
 #include "store/snapshot_files.h"
+
+/* Of a payload that is being received; with its offset between the two if
+ * entries were forgotten. */
+#define PART_NAME   "payload"
+#define PART_ENDING ".part"
 
 #define HISTORY_NAME "history.part" /* The link to the history file. */
 
@@ -45,8 +48,8 @@
 /* All offsets are places in the history: see parts.h. */
 struct snapshot_sink {
 	char *dir;
-	/* Of the .part file. NULL: the bytes go to DIR/history. */
-	char *path;
+	/* Of the .part file. Empty: the bytes go to DIR/history. */
+	struct path path;
 	struct log_end last;
 	uint64_t total;
 	uint32_t crc32c;
@@ -70,6 +73,85 @@ struct snapshot_sink {
 	bool sound;         /* All checksums were right. */
 };
 
+/* ---- the .part files ---- */
+
+/* The file for a payload that begins at this place of the history. */
+static struct path
+part_path(const char *dir, uint64_t offset)
+{
+	struct path snapshots = snapshot_dir_path(dir);
+
+	if (offset == 0)
+		return path_join(snapshots.text, PART_NAME PART_ENDING);
+	return path_printf("%s/" PART_NAME "-%" PRIu64 PART_ENDING,
+			   snapshots.text, offset);
+}
+
+/* Whether `name` is that of such a file; if so, where its payload begins. */
+static bool
+parse_part(const char *name, uint64_t *offset)
+{
+	size_t len = strlen(PART_NAME);
+	const char *dot = strrchr(name, '.');
+
+	*offset = 0;
+	if (strncmp(name, PART_NAME, len) != 0)
+		return false;
+	return dot == name + len ||
+	       (name[len] == '-' &&
+		bytes_parse_u64(name + len + 1, (size_t)(dot - name) - len - 1,
+				LIMIT_NUMBER, offset));
+}
+
+/* Find such a file, and where its payload begins; `*part`, which is empty,
+ * stays so if there is none. Remove all other .part files, which an earlier
+ * process left: for example links to an old history. */
+static enum rk_code
+find_part(const char *dir, struct path *part, uint64_t *offset,
+	  struct rk_error *err)
+{
+	struct path snapshots = snapshot_dir_path(dir);
+	const char *ending;
+	char **names = NULL;
+	size_t count = 0;
+	size_t i;
+	enum rk_code rc;
+
+	rc = file_list(snapshots.text, &names, &count, err);
+	for (i = 0; i < count && rc == RK_OK; i++) {
+		ending = strrchr(names[i], '.');
+		if (ending == NULL || strcmp(ending, PART_ENDING) != 0)
+			continue;
+		if (part->text[0] == '\0' && parse_part(names[i], offset))
+			*part = path_join(snapshots.text, names[i]);
+		else
+			rc = file_unlink(
+				path_join(snapshots.text, names[i]).text, err);
+	}
+	file_list_free(names, count);
+	return rc;
+}
+
+enum rk_code
+snapshot_sink_remove(const char *dir, struct rk_error *err)
+{
+	struct path part = {""};
+	uint64_t offset;
+	enum rk_code rc = find_part(dir, &part, &offset, err);
+
+	if (rc == RK_OK && part.text[0] != '\0')
+		rc = file_unlink(part.text, err);
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
+/* ---- opening ---- */
+
+static bool
+has_part(const struct snapshot_sink *s)
+{
+	return s->path.text[0] != '\0';
+}
+
 /* Find where the last file ends. */
 static enum rk_code
 find_end(struct snapshot_sink *s, struct rk_error *err)
@@ -84,12 +166,13 @@ find_end(struct snapshot_sink *s, struct rk_error *err)
 }
 
 static enum rk_code
-open_history(struct snapshot_sink *s, const char *snapshots,
-	     struct snapshot_history *history, struct rk_error *err)
+open_history(struct snapshot_sink *s, struct snapshot_history *history,
+	     struct rk_error *err)
 {
 	if (history->path != NULL) {
-		s->path = file_path(snapshots, HISTORY_NAME);
-		if (file_link(history->path, s->path, err))
+		s->path =
+			path_join(snapshot_dir_path(s->dir).text, HISTORY_NAME);
+		if (file_link(history->path, s->path.text, err))
 			return err->code;
 	}
 	s->parts = history->parts;
@@ -108,19 +191,19 @@ open_history(struct snapshot_sink *s, const char *snapshots,
 /* Open the .part file if there is one, or else the history, or else a new
  * file. */
 static enum rk_code
-open_part(struct snapshot_sink *s, const char *snapshots,
-	  struct snapshot_history *history, struct rk_error *err)
+open_part(struct snapshot_sink *s, struct snapshot_history *history,
+	  struct rk_error *err)
 {
 	uint64_t offset = 0;
 	int fd;
 
-	if (snapshot_part_find(snapshots, &s->path, &offset, err))
+	if (find_part(s->dir, &s->path, &offset, err))
 		return err->code;
-	if (s->path == NULL && history != NULL)
-		return open_history(s, snapshots, history, err);
-	if (s->path == NULL)
-		s->path = snapshot_part_path(snapshots, 0);
-	if (file_open(s->path, FILE_CREATE, &fd, err))
+	if (!has_part(s) && history != NULL)
+		return open_history(s, history, err);
+	if (!has_part(s))
+		s->path = part_path(s->dir, 0);
+	if (file_open(s->path.text, FILE_CREATE, &fd, err))
 		return err->code;
 	parts_add(&s->parts, fd, offset);
 	return find_end(s, err);
@@ -132,8 +215,6 @@ snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
 		   struct snapshot_sink **sink, struct rk_error *err)
 {
 	struct snapshot_sink *s = mem_alloc(1, sizeof *s);
-	char *snapshots = snapshot_dir_path(dir);
-	enum rk_code rc;
 
 	*s = (struct snapshot_sink){
 		.dir = mem_strdup(dir),
@@ -141,13 +222,9 @@ snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
 		.total = total_bytes,
 		.crc32c = total_crc32c,
 	};
-	rc = snapshot_dir_make(dir, err);
-	if (rc == RK_OK)
-		rc = open_part(s, snapshots, history, err);
-	mem_free(snapshots);
-	if (rc != RK_OK) {
+	if (snapshot_dir_make(dir, err) || open_part(s, history, err)) {
 		snapshot_sink_free(s);
-		return rc;
+		return err->code;
 	}
 	*sink = s;
 	return RK_OK;
@@ -162,7 +239,7 @@ leave_history(const struct snapshot_sink *s)
 	const struct part *last = parts_last(&s->parts);
 	struct rk_error ignored;
 
-	if ((s->path != NULL && file_unlink(s->path, &ignored)) ||
+	if ((has_part(s) && file_unlink(s->path.text, &ignored)) ||
 	    file_truncate(last->fd, s->found - last->from, &ignored))
 		return;
 }
@@ -179,7 +256,6 @@ snapshot_sink_free(struct snapshot_sink *sink)
 	snapshot_header_close(&sink->header);
 	bytes_close(&sink->head);
 	bytes_close(&sink->trailer);
-	mem_free(sink->path);
 	mem_free(sink->dir);
 	mem_free(sink);
 }
@@ -224,36 +300,23 @@ unusable(const struct snapshot_sink *s, struct rk_error *err, const char *why)
 			 s->last.index, why);
 }
 
-static void
-unlink_old(const char *path)
-{
-	struct rk_error ignored;
-
-	if (file_unlink(path, &ignored))
-		return; /* The next sink removes it. */
-}
-
 /* Drop all bytes of the payload, and go on in an empty .part file. If that
  * cannot be made, nothing changes. */
 static enum rk_code
 drop_part(struct snapshot_sink *s, struct rk_error *err)
 {
 	const struct beginning *begin = &s->header.begin;
-	char *snapshots = snapshot_dir_path(s->dir);
-	char *path = snapshot_part_path(snapshots, begin->offset);
+	struct path path = part_path(s->dir, begin->offset);
+	struct rk_error ignored; /* The next sink removes the old file. */
 	int fd;
 
-	mem_free(snapshots);
-	if (file_open(path, FILE_CREATE, &fd, err)) {
-		mem_free(path);
+	if (file_open(path.text, FILE_CREATE, &fd, err))
 		return err->code;
-	}
 	if (s->in_history)
 		leave_history(s);
-	else if (strcmp(path, s->path) != 0)
-		unlink_old(s->path);
+	else if (strcmp(path.text, s->path.text) != 0)
+		(void)!file_unlink(s->path.text, &ignored);
 	parts_close(&s->parts);
-	mem_free(s->path);
 	s->path = path;
 	s->parts.begin = *begin;
 	parts_add(&s->parts, fd, begin->offset);
@@ -361,20 +424,17 @@ write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 	const struct part *last = parts_last(&s->parts);
 	uint64_t room = snapshot_end(&s->header) - s->end;
 	uint64_t at = s->end - last->from;
-	struct iovec part = {.iov_base = (void *)(uintptr_t)data.data,
-			     .iov_len = data.len};
+	size_t len = data.len < room ? data.len : (size_t)room;
 
-	if (part.iov_len > room)
-		part.iov_len = (size_t)room;
-	if (file_write_at(last->fd, &part, 1, at, err))
+	if (file_write(last->fd, data.data, len, at, err))
 		return err->code;
 	/* Begin to write to the disk now: to sync gigabytes at the end would
 	 * delay all other writes. */
-	file_write_behind(last->fd, at, at + part.iov_len);
+	file_write_behind(last->fd, at, at + len);
 	if (s->sums.bytes == s->end)
-		sums_add(&s->sums, data.data, part.iov_len);
-	s->end += part.iov_len;
-	s->added_crc = crc32c(s->added_crc, data.data, part.iov_len);
+		sums_add(&s->sums, data.data, len);
+	s->end += len;
+	s->added_crc = crc32c(s->added_crc, data.data, len);
 	return RK_OK;
 }
 
@@ -455,22 +515,18 @@ static enum rk_code
 compare(const struct snapshot_sink *s, struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->header;
-	char want[TRAILER_BYTES_MAX];
-	uint32_t crc;
+	struct bytes want = {0};
+	uint32_t crc = snapshot_trailer(&s->head, h, &want);
+	bool has_trailer = s->trailer.len == want.len &&
+			   memcmp(s->trailer.data, want.data, want.len) == 0;
 
+	bytes_close(&want);
 	if (crc32c_join(s->found_crc, s->added_crc, s->end - s->found) !=
 	    snapshot_end_crc32c(h))
 		return unusable(s, err, "bad checksum of the payload");
-	crc = crc32c_join(crc32c(0, s->head.data, s->head.len), h->crc32c,
-			  h->bytes);
-	snprintf(want, sizeof want, "{\"trailer\":{\"crc32c\":%" PRIu32 "}}\n",
-		 crc);
-	if (s->trailer.len != strlen(want) ||
-	    memcmp(s->trailer.data, want, s->trailer.len) != 0)
+	if (!has_trailer)
 		return unusable(s, err, "bad trailer");
-	if (crc32c(crc, s->trailer.data, s->trailer.len) != s->crc32c)
-		return unusable(s, err, "bad checksum");
-	return RK_OK;
+	return crc == s->crc32c ? RK_OK : unusable(s, err, "bad checksum");
 }
 
 enum rk_code
@@ -499,10 +555,10 @@ install_history(const struct snapshot_sink *s, const char *data,
 	struct beginning whole = {.index = 1};
 	enum rk_code rc = RK_OK;
 
-	if (s->path != NULL)
-		rc = history_files_adopt(s->dir, s->path, &whole, err);
-	if (rc == RK_OK && s->path != NULL)
-		rc = file_unlink(s->path, err);
+	if (has_part(s))
+		rc = history_files_adopt(s->dir, s->path.text, &whole, err);
+	if (rc == RK_OK && has_part(s))
+		rc = file_unlink(s->path.text, err);
 	if (rc == RK_OK)
 		rc = file_unlink(data, err); /* A crash may have left it. */
 	if (rc == RK_OK || rc == RK_ABSENT)
@@ -518,52 +574,38 @@ static enum rk_code
 install_part(const struct snapshot_sink *s, const char *data,
 	     struct rk_error *err)
 {
-	char *snapshots = snapshot_dir_path(s->dir);
 	struct rk_error second;
 	enum rk_code rc;
 	bool is_renamed;
 
-	rc = file_rename(s->path, data, err);
+	rc = file_rename(s->path.text, data, err);
 	is_renamed = rc == RK_OK;
 	if (rc == RK_OK)
-		rc = file_sync_dir(snapshots, err);
+		rc = file_sync_dir(snapshot_dir_path(s->dir).text, err);
 	if (rc == RK_OK)
 		rc = snapshot_write_header(s->dir, &s->header, err);
 	/* The disk is too full for the header: give the payload its old name,
 	 * so that it need not be sent again. */
 	if (rc == RK_REJECTED && is_renamed &&
-	    file_rename(data, s->path, &second) != RK_OK)
+	    file_rename(data, s->path.text, &second) != RK_OK)
 		rc = error_set(err, second.code, "%s", second.text);
-	mem_free(snapshots);
 	return rc;
-}
-
-/* Without them, all is read once more. */
-static void
-save_sums(const struct snapshot_sink *s)
-{
-	struct rk_error ignored;
-
-	if (s->sums.bytes != s->end ||
-	    s->sums.crc32c != snapshot_end_crc32c(&s->header) ||
-	    snapshot_sums_save(s->dir, &s->sums, &ignored))
-		return;
 }
 
 static enum rk_code
 install(const struct snapshot_sink *s, struct rk_error *err)
 {
-	char *data = snapshot_data_path(s->dir, s->last);
-	enum rk_code rc = snapshot_sync(&s->parts, false, err);
+	struct path data = snapshot_data_path(s->dir, s->last);
+	struct rk_error ignored;
 
-	if (rc == RK_OK)
-		save_sums(s);
-	if (rc == RK_OK)
-		rc = s->in_history && s->header.begin.index > 1
-			     ? install_history(s, data, err)
-			     : install_part(s, data, err);
-	mem_free(data);
-	return rc;
+	if (snapshot_sync(&s->parts, false, err))
+		return err->code;
+	/* Without the checksums, all is read once more. */
+	if (snapshot_has_sums(&s->header, &s->sums))
+		(void)!snapshot_sums_save(s->dir, &s->sums, &ignored);
+	return s->in_history && s->header.begin.index > 1
+		       ? install_history(s, data.text, err)
+		       : install_part(s, data.text, err);
 }
 
 enum rk_code

@@ -1,9 +1,7 @@
 /* snapshot_source.c - read a snapshot as one range of bytes, to send it. */
 
-#include <assert.h>
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/snapshot_files.h"
@@ -16,33 +14,19 @@ struct snapshot_source {
 	struct parts parts;   /* The payload. */
 };
 
-static void
-make_ends(struct snapshot_source *s)
-{
-	uint32_t crc;
-
-	snapshot_header_encode(&s->header, &s->head);
-	crc = crc32c_join(crc32c(0, s->head.data, s->head.len),
-			  s->header.crc32c, s->header.bytes);
-	bytes_printf(&s->trailer, "{\"trailer\":{\"crc32c\":%u}}\n", crc);
-	s->crc32c = crc32c(crc, s->trailer.data, s->trailer.len);
-}
-
 enum rk_code
 snapshot_source_open(const char *dir, struct log_end last,
 		     struct snapshot_source **source, struct rk_error *err)
 {
 	struct snapshot_source *s = mem_alloc(1, sizeof *s);
-	enum rk_code rc;
 
-	rc = snapshot_read_header(dir, last, &s->header, err);
-	if (rc == RK_OK)
-		rc = snapshot_open(dir, &s->header, FILE_READ, &s->parts, err);
-	if (rc != RK_OK) {
+	if (snapshot_read_header(dir, last, &s->header, err) ||
+	    snapshot_open(dir, &s->header, FILE_READ, &s->parts, err)) {
 		snapshot_source_free(s);
-		return rc;
+		return err->code;
 	}
-	make_ends(s);
+	snapshot_header_encode(&s->header, &s->head);
+	s->crc32c = snapshot_trailer(&s->head, &s->header, &s->trailer);
 	*source = s;
 	return RK_OK;
 }

@@ -20,9 +20,6 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/error.h"
-#include "base/mem.h"
-#include "store/file.h"
 #include "store/snapshot_files.h"
 
 #define NAME        "checksums"
@@ -55,7 +52,6 @@ enum rk_code
 snapshot_sums_save(const char *dir, const struct sums *sums,
 		   struct rk_error *err)
 {
-	char *snapshots = snapshot_dir_path(dir);
 	struct bytes text = {0};
 	enum rk_code rc;
 	size_t i;
@@ -77,10 +73,9 @@ snapshot_sums_save(const char *dir, const struct sums *sums,
 	append_u32(&text, crc32c(0, text.data, text.len));
 	rc = snapshot_dir_make(dir, err);
 	if (rc == RK_OK)
-		rc = file_replace(snapshots, NAME,
+		rc = file_replace(snapshot_dir_path(dir).text, NAME,
 				  (struct slice){text.data, text.len}, err);
 	bytes_close(&text);
-	mem_free(snapshots);
 	return rc;
 }
 
@@ -151,30 +146,20 @@ decode(const struct bytes *text, struct sums *sums)
 void
 snapshot_sums_load(const char *dir, struct sums *sums)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	char *path = file_path(snapshots, NAME);
+	struct path path = path_join(snapshot_dir_path(dir).text, NAME);
 	struct bytes text = {0};
 	struct rk_error ignored;
 
-	if (file_read_whole(path, BYTES_MOST, &text, &ignored) != RK_OK ||
+	if (file_read_whole(path.text, BYTES_MOST, &text, &ignored) != RK_OK ||
 	    !decode(&text, sums))
 		sums_close(sums);
 	bytes_close(&text);
-	mem_free(path);
-	mem_free(snapshots);
 }
 
 enum rk_code
 snapshot_sums_remove(const char *dir, struct rk_error *err)
 {
-	char *snapshots = snapshot_dir_path(dir);
-	char *path = file_path(snapshots, NAME);
-	enum rk_code rc;
-
-	rc = file_unlink(path, err);
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = file_sync_dir(snapshots, err);
-	mem_free(path);
-	mem_free(snapshots);
-	return rc == RK_ABSENT ? RK_OK : rc;
+	if (file_remove(path_join(snapshot_dir_path(dir).text, NAME).text, err))
+		return err->code;
+	return snapshot_sync_names(dir, err);
 }

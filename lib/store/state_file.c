@@ -19,21 +19,6 @@
 
 #define PIECE_BYTES (256U << 10)
 
-static enum rk_code
-create(const char *dir, int *fd, struct rk_error *err)
-{
-	char *path = file_path(dir, ASIDE);
-	enum rk_code rc = file_open(path, FILE_CREATE, fd, err);
-
-	if (rc == RK_OK) {
-		rc = file_truncate(*fd, 0, err);
-		if (rc != RK_OK)
-			file_close(*fd);
-	}
-	mem_free(path);
-	return rc;
-}
-
 /* The size and checksum of all behind the head. */
 static enum rk_code
 measure(int fd, uint64_t *bytes, uint32_t *crc, struct rk_error *err)
@@ -56,40 +41,25 @@ measure(int fd, uint64_t *bytes, uint32_t *crc, struct rk_error *err)
 	return rc;
 }
 
-static enum rk_code
-move(const char *dir, const char *from, const char *to, struct rk_error *err)
+enum rk_code
+state_file_receive(const char *dir, int *fd, struct rk_error *err)
 {
-	char *old = file_path(dir, from);
-	char *new = file_path(dir, to);
-	enum rk_code rc = file_rename(old, new, err);
-
-	mem_free(old);
-	mem_free(new);
-	return rc;
+	return file_open_empty(path_join(dir, ASIDE).text, fd, err);
 }
 
-/* Put the file in its place. Closes `fd`. */
-static enum rk_code
-install(const char *dir, int fd, struct rk_error *err)
+enum rk_code
+state_file_received(const char *dir, int fd, struct rk_error *err)
 {
-	char *aside = file_path(dir, ASIDE);
-	char *path = file_path(dir, NAME);
 	enum rk_code rc = file_sync(fd, err);
 
 	file_close(fd);
-	if (rc == RK_OK)
-		rc = file_rename(aside, path, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(dir, err);
-	mem_free(aside);
-	mem_free(path);
-	return rc;
+	return rc == RK_OK ? file_publish(dir, ASIDE, NAME, err) : rc;
 }
 
 enum rk_code
 state_file_begin(const char *dir, int *fd, struct rk_error *err)
 {
-	enum rk_code rc = create(dir, fd, err);
+	enum rk_code rc = state_file_receive(dir, fd, err);
 
 	if (rc == RK_OK && lseek(*fd, STATE_HEAD_BYTES, SEEK_SET) < 0) {
 		rc = error_set(err, RK_FAILED, "%s/" ASIDE ": cannot seek",
@@ -104,7 +74,6 @@ state_file_finish(const char *dir, int fd, struct state_head *head,
 		  struct rk_error *err)
 {
 	char text[STATE_HEAD_BYTES + 1];
-	struct iovec part = {text, STATE_HEAD_BYTES};
 	enum rk_code rc = measure(fd, &head->bytes, &head->crc32c, err);
 	int len;
 
@@ -116,24 +85,21 @@ state_file_finish(const char *dir, int fd, struct state_head *head,
 	memset(text + len, ' ', STATE_HEAD_BYTES - (size_t)len);
 	text[STATE_HEAD_BYTES - 1] = '\n';
 	if (rc == RK_OK)
-		rc = file_write_at(fd, &part, 1, 0, err);
+		rc = file_write(fd, text, STATE_HEAD_BYTES, 0, err);
 	if (rc != RK_OK) {
 		state_file_drop(dir, fd);
 		return rc;
 	}
-	return install(dir, fd, err);
+	return state_file_received(dir, fd, err);
 }
 
 void
 state_file_drop(const char *dir, int fd)
 {
-	char *path = file_path(dir, ASIDE);
 	struct rk_error ignored; /* The next file replaces this one. */
 
 	file_close(fd);
-	if (file_unlink(path, &ignored) != RK_OK)
-		ignored.code = RK_OK;
-	mem_free(path);
+	(void)!file_unlink(path_join(dir, ASIDE).text, &ignored);
 }
 
 /* Read one number and the blank behind it. */
@@ -178,78 +144,56 @@ check(int fd, const char *path, struct state_head *h, struct rk_error *err)
 	uint64_t bytes;
 	uint32_t crc;
 	size_t got;
-	enum rk_code rc =
-		file_read_at(fd, text, STATE_HEAD_BYTES, 0, &got, err);
 
-	if (rc != RK_OK)
-		return rc;
+	if (file_read_at(fd, text, STATE_HEAD_BYTES, 0, &got, err))
+		return err->code;
 	if (got != STATE_HEAD_BYTES || !parse(text, h))
 		return error_set(err, RK_CORRUPT, "%s: damaged head", path);
-	rc = measure(fd, &bytes, &crc, err);
-	if (rc == RK_OK && (bytes != h->bytes || crc != h->crc32c))
-		rc = error_set(err, RK_CORRUPT, "%s: bad checksum", path);
-	if (rc == RK_OK && lseek(fd, STATE_HEAD_BYTES, SEEK_SET) < 0)
-		rc = error_set(err, RK_FAILED, "%s: cannot seek", path);
-	return rc;
+	if (measure(fd, &bytes, &crc, err))
+		return err->code;
+	if (bytes != h->bytes || crc != h->crc32c)
+		return error_set(err, RK_CORRUPT, "%s: bad checksum", path);
+	if (lseek(fd, STATE_HEAD_BYTES, SEEK_SET) < 0)
+		return error_set(err, RK_FAILED, "%s: cannot seek", path);
+	return RK_OK;
 }
 
 enum rk_code
 state_file_open(const char *dir, struct state_head *head, int *fd,
 		struct rk_error *err)
 {
-	char *path = file_path(dir, NAME);
-	enum rk_code rc = file_open(path, FILE_READ, fd, err);
+	struct path path = path_join(dir, NAME);
 
-	if (rc == RK_OK) {
-		rc = check(*fd, path, head, err);
-		if (rc != RK_OK)
-			file_close(*fd);
-	}
-	mem_free(path);
-	return rc;
+	if (file_open(path.text, FILE_READ, fd, err))
+		return err->code;
+	if (check(*fd, path.text, head, err) == RK_OK)
+		return RK_OK;
+	file_close(*fd);
+	return err->code;
 }
 
 enum rk_code
 state_file_send(const char *dir, int *fd, uint64_t *bytes, struct rk_error *err)
 {
-	char *path = file_path(dir, NAME);
-	enum rk_code rc = file_open(path, FILE_READ, fd, err);
-
-	mem_free(path);
-	if (rc != RK_OK)
-		return rc;
-	rc = file_size(*fd, bytes, err);
-	if (rc != RK_OK)
-		file_close(*fd);
-	return rc;
-}
-
-enum rk_code
-state_file_receive(const char *dir, int *fd, struct rk_error *err)
-{
-	return create(dir, fd, err);
-}
-
-enum rk_code
-state_file_received(const char *dir, int fd, struct rk_error *err)
-{
-	return install(dir, fd, err);
+	if (file_open(path_join(dir, NAME).text, FILE_READ, fd, err))
+		return err->code;
+	if (file_size(*fd, bytes, err) == RK_OK)
+		return RK_OK;
+	file_close(*fd);
+	return err->code;
 }
 
 enum rk_code
 state_file_remove(const char *dir, struct rk_error *err)
 {
-	char *path = file_path(dir, NAME);
-	enum rk_code rc = file_unlink(path, err);
-
-	mem_free(path);
-	return rc == RK_ABSENT ? RK_OK : rc;
+	return file_remove(path_join(dir, NAME).text, err);
 }
 
 enum rk_code
 state_file_doubt(const char *dir, struct rk_error *err)
 {
-	enum rk_code rc = move(dir, NAME, OLD, err);
+	enum rk_code rc = file_rename(path_join(dir, NAME).text,
+				      path_join(dir, OLD).text, err);
 
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
@@ -257,5 +201,6 @@ state_file_doubt(const char *dir, struct rk_error *err)
 enum rk_code
 state_file_take_back(const char *dir, struct rk_error *err)
 {
-	return move(dir, OLD, NAME, err);
+	return file_rename(path_join(dir, OLD).text, path_join(dir, NAME).text,
+			   err);
 }

@@ -360,7 +360,6 @@ split(struct work *w, struct history *history)
 {
 	const struct beginning whole = {.index = 1};
 	enum rk_code rc;
-	char *files;
 
 	if (history_is_split(history))
 		return RK_OK;
@@ -370,9 +369,7 @@ split(struct work *w, struct history *history)
 		rc = file_unlink(history_path(history), &w->err);
 	if (rc != RK_OK)
 		return rc;
-	files = history_dir_path(w->dir);
-	history_split(history, files);
-	mem_free(files);
+	history_split(history, history_dir_path(w->dir).text);
 	return RK_OK;
 }
 

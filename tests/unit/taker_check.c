@@ -44,7 +44,7 @@ history_is_log(const struct taker *f)
 static bool
 snapshot_is_log(const struct taker *f, struct log_end last)
 {
-	char *path = snapshot_data_path(f->dir, last);
+	char *path = mem_strdup(snapshot_data_path(f->dir, last).text);
 	struct snapshot_header h = {.bytes = 0};
 	struct bytes text = {.data = NULL};
 	struct rk_error err;
@@ -63,7 +63,7 @@ snapshot_is_log(const struct taker *f, struct log_end last)
 const char *
 taker_complaint(const struct taker *f)
 {
-	char *snapshots = snapshot_dir_path(f->dir);
+	char *snapshots = mem_strdup(snapshot_dir_path(f->dir).text);
 	const char *complaint = NULL;
 	struct log_end last;
 	struct rk_error err;

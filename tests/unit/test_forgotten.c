@@ -497,7 +497,7 @@ files_of_the_history_in_use_stay(void **state)
 {
 	const struct beginning used = {.index = 5, .offset = 500};
 	char *dir = sample_dir();
-	char *files = history_dir_path(dir);
+	char *files = mem_strdup(history_dir_path(dir).text);
 	struct parts parts = {.count = 0};
 	struct rk_error err;
 	uint64_t i;

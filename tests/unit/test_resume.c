@@ -55,7 +55,7 @@ take(struct fixture *f, rk_index count, bool saves)
 				 RK_OK);
 	assert_int_equal(snapshot_take(f->dir, path, &h, &f->err), RK_OK);
 	mem_free(f->payload);
-	f->payload = snapshot_data_path(f->dir, h.meta.last);
+	f->payload = mem_strdup(snapshot_data_path(f->dir, h.meta.last).text);
 	sums_close(&sums);
 	mem_free(path);
 }

@@ -185,7 +185,8 @@ f12_newest_falls_back_when_the_payload_is_damaged(void **state)
 
 	take(f, 9, 1);
 	take(f, 20, 1);
-	path = snapshot_data_path(f->dir, (struct log_end){20, 1});
+	path = mem_strdup(
+		snapshot_data_path(f->dir, (struct log_end){20, 1}).text);
 	store_flip(path, 5, 1);
 	mem_free(path);
 	assert_int_equal(snapshot_newest(f->dir, true, &h, &skipped, &f->err),
@@ -193,7 +194,8 @@ f12_newest_falls_back_when_the_payload_is_damaged(void **state)
 	assert_int_equal(h.meta.last.index, 9);
 	assert_int_equal(skipped, 1);
 	snapshot_header_close(&h);
-	path = snapshot_data_path(f->dir, (struct log_end){9, 1});
+	path = mem_strdup(
+		snapshot_data_path(f->dir, (struct log_end){9, 1}).text);
 	assert_int_equal(truncate(path, 3), 0);
 	mem_free(path);
 	assert_int_equal(snapshot_newest(f->dir, true, &h, &skipped, &f->err),
@@ -210,7 +212,8 @@ f12_taking_again_replaces_a_damaged_one(void **state)
 	char *path;
 
 	take(f, 20, 1);
-	path = snapshot_data_path(f->dir, (struct log_end){20, 1});
+	path = mem_strdup(
+		snapshot_data_path(f->dir, (struct log_end){20, 1}).text);
 	store_flip(path, 5, 1);
 	mem_free(path);
 	take(f, 20, 1);
@@ -534,7 +537,7 @@ f12_payload_cut_short_is_not_sent(void **state)
 	take(f, 5, 4);
 	assert_int_equal(snapshot_source_open(f->dir, last, &source, &f->err),
 			 RK_OK);
-	path = snapshot_data_path(f->dir, last);
+	path = mem_strdup(snapshot_data_path(f->dir, last).text);
 	assert_int_equal(truncate(path, 1), 0);
 	assert_int_equal(
 		snapshot_source_read(source, 0, SIZE_MAX / 2, &all, &f->err),

@@ -1,0 +1,24 @@
+/* path.c - a path as a value, which nobody has to free. */
+
+#include "base/path.h"
+
+#include <stdarg.h>
+#include <stdio.h>
+
+struct path
+path_printf(const char *format, ...)
+{
+	struct path path;
+	va_list args;
+
+	va_start(args, format);
+	vsnprintf(path.text, sizeof path.text, format, args);
+	va_end(args);
+	return path;
+}
+
+struct path
+path_join(const char *dir, const char *name)
+{
+	return path_printf("%s/%s", dir, name);
+}
