@@ -1,4 +1,4 @@
-/* history.c - machine/history.ndjson: the applied entries, one line each.
+/* history.c - the applied entries, one line each.
  *
  * To find a line, there is a mark in memory for about each 64 KiB of the file;
  * from there on, lines are counted. The part that was there when the history
@@ -7,9 +7,7 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -19,7 +17,6 @@
 #include "machine/history_parts.h"
 #include "machine/linefile.h"
 
-#define NAME       "history.ndjson"
 #define MARK_EVERY 65536
 #define HOLD_BYTES 65536 /* The most bytes of lines held in memory. */
 
@@ -144,99 +141,26 @@ take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
 	return RK_OK;
 }
 
-/* A history whose lines have `sums`, which are empty after. */
-static struct history *
-new_history(struct sums *sums)
-{
-	struct history *h = mem_alloc(1, sizeof *h);
-
-	h->sums = *sums;
-	h->checked.sums = &h->sums;
-	h->untimed = sums_has_times(&h->sums) ? 0 : h->sums.bytes;
-	h->parts.begin = h->sums.begin;
-	h->first = parts_first(&h->parts);
-	h->sound = h->parts.begin.offset;
-	*sums = (struct sums){.bytes = 0};
-	return h;
-}
-
-/* Make the file anew: a link to `from`, or empty if that is NULL. */
-static enum rk_code
-open_file(struct history *h, const char *from, struct rk_error *err)
-{
-	int flags = O_RDWR | O_CLOEXEC | O_NOFOLLOW;
-	int fd;
-
-	if (unlink(h->path) < 0 && errno != ENOENT)
-		return error_set(err, RK_FAILED, "remove: %s", strerror(errno));
-	if (from != NULL && link(from, h->path) < 0)
-		return error_set(err, RK_FAILED, "link %s: %s", from,
-				 strerror(errno));
-	fd = open(h->path, from != NULL ? flags : flags | O_CREAT | O_EXCL,
-		  0600);
-	if (fd < 0)
-		return error_set(err, RK_FAILED, "open: %s", strerror(errno));
-	parts_add(&h->parts, fd, 0);
-	return RK_OK;
-}
-
-static enum rk_code
-open_with(const char *dir, const char *from, struct sums *sums, bool has_sums,
-	  rk_index last, struct history **history, struct rk_error *err)
-{
-	struct history *h = new_history(sums);
-	struct bytes path = {.data = NULL};
-	enum rk_code rc;
-
-	bytes_printf(&path, "%s/" NAME, dir);
-	bytes_append_char(&path, '\0');
-	h->path = (char *)path.data;
-	rc = open_file(h, from, err);
-	if (rc == RK_OK)
-		rc = take_over(h, has_sums, last, err);
-	if (rc) {
-		error_wrap(err, "%s", h->path);
-		history_free(h);
-		return rc;
-	}
-	*history = h;
-	return RK_OK;
-}
-
 enum rk_code
-history_open(const char *dir, const char *from, uint64_t bytes, uint32_t crc,
-	     rk_index last, struct history **history, struct rk_error *err)
-{
-	struct sums sums = {0};
-
-	sums_skip(&sums, bytes, crc);
-	return open_with(dir, from, &sums, false, last, history, err);
-}
-
-enum rk_code
-history_resume(const char *dir, const char *from, struct sums *sums,
-	       rk_index last, struct history **history, struct rk_error *err)
-{
-	return open_with(dir, from, sums, true, last, history, err);
-}
-
-enum rk_code
-history_take(const char *path, struct parts *parts, struct sums *sums,
+history_open(const char *path, struct parts *parts, struct sums *sums,
 	     bool has_sums, rk_index last, struct history **history,
 	     struct rk_error *err)
 {
-	struct history *h = new_history(sums);
-	enum rk_code rc;
+	struct history *h = mem_alloc(1, sizeof *h);
 
 	h->path = mem_strdup(path);
 	h->parts = *parts;
+	h->is_split = parts->begin.index > 1;
+	h->sums = *sums;
+	h->checked.sums = &h->sums;
+	h->untimed = sums_has_times(sums) ? 0 : sums->bytes;
+	h->first = parts_first(parts);
+	h->sound = parts->begin.offset;
 	*parts = (struct parts){.count = 0};
-	h->is_split = true;
-	rc = take_over(h, has_sums, last, err);
-	if (rc) {
-		error_wrap(err, "%s", path);
+	*sums = (struct sums){.bytes = 0};
+	if (take_over(h, has_sums, last, err)) {
 		history_free(h);
-		return rc;
+		return error_wrap(err, "%s", path);
 	}
 	*history = h;
 	return RK_OK;

@@ -1,24 +1,25 @@
-/* history.h - machine/history.ndjson: the applied entries, one line each.
+/* history.h - the applied entries, one line each.
  *
- * The file has all entries from index 1 on, without gaps, also no-ops and
- * configurations. Each line is the canonical line of the entry; only a line
- * that repeats a sequence number of its session gets the mark `repeat`. The
- * file is only synced for a snapshot, because it can be lost: each start builds
- * it again from snapshot and log. A checksum of all bytes is updated with each
- * line, so a snapshot takes the same time at any size.
+ * The history is a list of files, which the store names and opens
+ * (store/history_files.h). It has all entries that are not forgotten, without
+ * gaps, also no-ops and configurations. Each line is the canonical line of the
+ * entry; only a line that repeats a sequence number of its session gets the
+ * mark `repeat`. The files are only synced for a snapshot, because what is
+ * behind that can be lost: each start builds it again from the log. A checksum
+ * of all bytes is updated with each line, so a snapshot takes the same time at
+ * any size.
  *
  * Up to 64 KiB of lines are held in memory until more come or history_flush()
  * is called. If the file grew with each entry, the log's syncs would take
  * longer: the file's inode would change each time, and may be in the same disk
  * block as the inode of the log.
  *
- * Snapshots are hard links to this file, and each needs the first part of it,
- * up to its own size. So these bytes must never change: while there are
- * snapshots, lines are only appended. Only history_open() cuts the file, to the
- * size of the newest snapshot that is not damaged. It must be the newest, as a
- * longer one would lose its end. When the history's own name is removed, the
- * snapshots stay as they are. A snapshot that was received into this file may
- * be ahead of the history, which will later have the same bytes. */
+ * Snapshots share these files, and each needs the lines up to its own end. So
+ * these bytes must never change: while there are snapshots, lines are only
+ * appended. Only history_open() cuts a file, at the end of the newest snapshot
+ * that is not damaged. It must be the newest, as a longer one would lose its
+ * end. A snapshot that was received into the last file may be ahead of the
+ * history, which will later have the same bytes. */
 
 #ifndef MACHINE_HISTORY_H
 #define MACHINE_HISTORY_H
@@ -31,32 +32,16 @@
 
 struct history;
 
-/* Begin a new history in the existing directory `dir`. If `from` is NULL, it is
- * empty. Otherwise `from` is the payload of a snapshot: the history is a hard
- * link to it, cut to `bytes` (see above), which must have the checksum `crc`:
- * all are read. Their last line must be that of the entry `last`; if not,
- * RK_CORRUPT, and `from` is not cut. An old history is unlinked
- * first, never overwritten. The caller frees `*h`. */
-RK_CHECKED enum rk_code history_open(const char *dir, const char *from,
-				     uint64_t bytes, uint32_t crc,
-				     rk_index last, struct history **h,
-				     struct rk_error *err);
-void history_free(struct history *h); /* Does not sync. `h` may be NULL. */
-
-/* The same with a payload whose blocks have `sums`, which are empty after, so
- * that it is not read. */
-RK_CHECKED enum rk_code history_resume(const char *dir, const char *from,
-				       struct sums *sums, rk_index last,
-				       struct history **h,
-				       struct rk_error *err);
-
-/* The same for a history that is in several files already. `path` is their
- * directory. Takes over `parts`, the newest of which is cut. If not `has_sums`,
- * `sums` only has size and checksum, and all is read. */
-RK_CHECKED enum rk_code history_take(const char *path, struct parts *parts,
+/* Open a history that ends like a snapshot. Takes over `parts`, its open files,
+ * and `sums`. The newest file is cut to sums->bytes (see above). If not
+ * `has_sums`, `sums` only has size and checksum, and all is read. The last line
+ * must be that of the entry `last`; if not, RK_CORRUPT, and nothing is cut.
+ * `path` names the files. The caller frees `*h`. */
+RK_CHECKED enum rk_code history_open(const char *path, struct parts *parts,
 				     struct sums *sums, bool has_sums,
 				     rk_index last, struct history **h,
 				     struct rk_error *err);
+void history_free(struct history *h); /* Does not sync. `h` may be NULL. */
 
 /* Append the lines of the next entries. After a failure nothing was appended,
  * and the caller may try again with the same lines. RK_REJECTED: the disk is

@@ -3,14 +3,8 @@
 #include "machine/machine.h"
 
 #include <assert.h>
-#include <dirent.h>
-#include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "base/error.h"
 #include "base/line.h"
@@ -32,101 +26,14 @@ struct machine {
 	struct sums_times times;
 };
 
-/* Unlink the files of an earlier process. Never truncate them: a file may also
- * be that of a snapshot. */
-static enum rk_code
-empty_directory(const char *path, bool syncs, struct rk_error *err)
-{
-	enum rk_code rc = RK_OK;
-	struct dirent *item;
-	DIR *dir;
-
-	if (mkdir(path, 0700) < 0 && errno != EEXIST)
-		return error_set(err, RK_FAILED, "make %s: %s", path,
-				 strerror(errno));
-	dir = opendir(path);
-	if (dir == NULL)
-		return error_set(err, RK_FAILED, "open %s: %s", path,
-				 strerror(errno));
-	while (rc == RK_OK && (item = readdir(dir)) != NULL) {
-		if (strcmp(item->d_name, ".") != 0 &&
-		    strcmp(item->d_name, "..") != 0 &&
-		    unlinkat(dirfd(dir), item->d_name, 0) < 0)
-			rc = error_set(err, RK_FAILED, "remove %s/%s: %s", path,
-				       item->d_name, strerror(errno));
-	}
-	/* What was forgotten or erased must not come back with a name. */
-	if (rc == RK_OK && syncs && fsync(dirfd(dir)) < 0)
-		rc = error_set(err, RK_FAILED, "sync %s: %s", path,
-			       strerror(errno));
-	closedir(dir);
-	return rc;
-}
-
-static enum rk_code
-take_parts(const struct machine_start *start, struct history **history,
-	   struct rk_error *err)
-{
-	struct bytes path = {.data = NULL};
-	struct sums made = {.bytes = 0};
-	struct sums *sums = start->sums;
-	enum rk_code rc;
-
-	if (sums == NULL) {
-		sums = &made;
-		sums_begin(sums, &start->parts->begin);
-		sums_skip(sums, start->bytes, start->crc32c);
-	}
-	bytes_printf(&path, "%s/history%c", start->dir, '\0');
-	rc = history_take((const char *)path.data, start->parts, sums,
-			  start->sums != NULL, start->last, history, err);
-	bytes_close(&path);
-	return rc;
-}
-
-static enum rk_code
-open_history(const struct machine_start *start, struct history **history,
-	     struct rk_error *err)
-{
-	struct bytes path = {.data = NULL};
-	const char *dir;
-	enum rk_code rc;
-
-	bytes_printf(&path, "%s/machine", start->dir);
-	bytes_append_char(&path, '\0');
-	dir = (const char *)path.data;
-	rc = empty_directory(dir, start->parts != NULL, err);
-	if (rc == RK_OK && start->parts != NULL)
-		rc = take_parts(start, history, err);
-	else if (rc == RK_OK && start->sums != NULL)
-		rc = history_resume(dir, start->payload, start->sums,
-				    start->last, history, err);
-	else if (rc == RK_OK)
-		rc = history_open(dir, start->payload, start->bytes,
-				  start->crc32c, start->last, history, err);
-	bytes_close(&path);
-	return rc;
-}
-
-enum rk_code
-machine_open(const struct machine_start *start, struct machine **machine,
-	     struct rk_error *err)
+struct machine *
+machine_new(struct history *history, struct sessions *sessions)
 {
 	struct machine *m = mem_alloc(1, sizeof *m);
-	enum rk_code rc = RK_OK;
 
-	if (start->sessions.len == 0)
-		m->sessions = sessions_new();
-	else
-		rc = sessions_decode(start->sessions, &m->sessions, err);
-	if (rc == RK_OK)
-		rc = open_history(start, &m->history, err);
-	if (rc) {
-		machine_free(m);
-		return rc;
-	}
-	*machine = m;
-	return RK_OK;
+	m->history = history;
+	m->sessions = sessions;
+	return m;
 }
 
 void

@@ -23,28 +23,8 @@ struct machine_reply {
 	rk_index index;
 };
 
-/* How to start: from a snapshot, or from nothing if `payload` is NULL. `dir` is
- * the data directory; old files in DIR/machine are unlinked, and new ones made.
- * `payload` must be the file of the newest snapshot that is not damaged, and is
- * cut to `bytes` (see history.h). */
-struct machine_start {
-	const char *dir;
-	const char *payload;
-	uint64_t bytes;
-	uint32_t crc32c;
-	struct sums *sums; /* Taken over: of its blocks. NULL: not known. */
-	/* If entries were forgotten, the open files of DIR/history in place of
-	 * `payload`; taken over. `bytes` and `crc32c` count what is forgotten,
-	 * too. */
-	struct parts *parts;
-	rk_index last;
-	struct slice sessions; /* As JSON; empty if there are none. */
-};
-
-/* The caller frees `*m`. RK_CORRUPT if the payload or the sessions are damaged,
- * RK_FAILED after other errors. */
-RK_CHECKED enum rk_code machine_open(const struct machine_start *start,
-				     struct machine **m, struct rk_error *err);
+/* Takes both over. The caller frees the result. */
+struct machine *machine_new(struct history *history, struct sessions *sessions);
 void machine_free(struct machine *m); /* `m` may be NULL. */
 
 /* Apply the next `count` entries. Their lines must be canonical: made by
@@ -71,7 +51,7 @@ bool machine_is_pending(const struct machine *m);
 bool machine_has_keys(const struct machine *m);
 
 rk_index machine_applied(const struct machine *m);
-/* Time of the last applied entry; 0: none was applied since machine_open(). */
+/* Time of the last applied entry; 0: none was applied since machine_new(). */
 uint64_t machine_time_ms(const struct machine *m);
 struct history *machine_history(struct machine *m);
 const struct sessions *machine_sessions(const struct machine *m);

@@ -505,3 +505,13 @@ sessions_decode(struct slice text, struct sessions **sessions,
 	*sessions = s;
 	return RK_OK;
 }
+
+enum rk_code
+sessions_restore(struct slice text, struct sessions **sessions,
+		 struct rk_error *err)
+{
+	if (text.len > 0)
+		return sessions_decode(text, sessions, err);
+	*sessions = sessions_new();
+	return RK_OK;
+}

@@ -71,6 +71,11 @@ RK_CHECKED enum rk_code sessions_decode(struct slice text,
 					struct sessions **sessions,
 					struct rk_error *err);
 
+/* The same for the text in a snapshot's header, which may be empty. */
+RK_CHECKED enum rk_code sessions_restore(struct slice text,
+					 struct sessions **sessions,
+					 struct rk_error *err);
+
 size_t sessions_count(const struct sessions *s); /* Without expired ones. */
 
 #endif /* MACHINE_SESSION_H */

@@ -2,61 +2,37 @@
 
 #include "node/from_snapshot.h"
 
-#include "base/mem.h"
-#include "store/file.h"
-#include "store/history_files.h"
-
-/* Open the files of DIR/history. If the snapshot was received, it has a file of
- * its own, which takes their place. */
-static enum rk_code
-open_parts(const char *dir, const struct snapshot_header *h, const char *data,
-	   struct parts *parts, struct rk_error *err)
-{
-	enum rk_code rc;
-	int fd;
-
-	rc = file_open(data, FILE_READ, &fd, err);
-	if (!rc) {
-		file_close(fd);
-		rc = snapshot_alone(dir, h->meta.last, err);
-	}
-	if (!rc)
-		rc = history_files_adopt(dir, data, &h->begin, err);
-	if (rc && rc != RK_ABSENT)
-		return rc;
-	return history_files_resume(dir, &h->begin, snapshot_end(h), parts,
-				    err);
-}
-
 enum rk_code
 machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 		      struct sums *sums, struct machine **m,
 		      struct rk_error *err)
 {
-	struct machine_start start = {.dir = dir};
+	struct slice text = {h->sessions.data, h->sessions.len};
+	bool has_sums = sums && h->meta.last.index;
 	struct parts parts = {.count = 0};
-	struct path data = snapshot_data_path(dir, h->meta.last);
+	struct sums whole = {.bytes = 0};
+	struct sessions *sessions;
+	struct history *history;
+	struct path where;
 	enum rk_code rc;
 
-	if (h->meta.last.index) {
-		start.payload = data.text;
-		start.bytes = snapshot_end(h);
-		start.crc32c = snapshot_end_crc32c(h);
-		start.sums = sums;
-		start.last = h->meta.last.index;
-		start.sessions =
-			(struct slice){h->sessions.data, h->sessions.len};
+	if (sessions_restore(text, &sessions, err))
+		return err->code;
+	if (!has_sums) {
+		sums = &whole;
+		sums_begin(sums, &h->begin);
+		sums_skip(sums, snapshot_end(h), snapshot_end_crc32c(h));
 	}
-	if (h->begin.index > 1) {
-		start.parts = &parts;
-		rc = open_parts(dir, h, data.text, &parts, err);
-	} else {
-		/* They are of a later snapshot, which is lost. */
-		rc = history_files_remove(dir, err);
-	}
+	rc = snapshot_to_history(dir, h, &parts, &where, err);
 	if (!rc)
-		rc = machine_open(&start, m, err);
+		rc = history_open(where.text, &parts, sums, has_sums,
+				  h->meta.last.index, &history, err);
+	if (rc)
+		sessions_free(sessions);
+	else
+		*m = machine_new(history, sessions);
 	parts_close(&parts);
+	sums_close(&whole);
 	return rc;
 }
 

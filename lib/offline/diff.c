@@ -70,7 +70,9 @@ compare(const struct rk_reader *a, const struct rk_reader *b,
 		if (rc == RK_OK && (text_a.len == 0 || text_b.len == 0))
 			rc = error_set(err, RK_CORRUPT,
 				       "%s: entry %" PRIu64 " is missing",
-				       text_a.len == 0 ? a->path : b->path, i);
+				       text_a.len == 0 ? a->source.path
+						       : b->source.path,
+				       i);
 		if (rc == RK_OK && !same_entry(&line_a, &line_b)) {
 			d->index = i;
 			break;
@@ -98,11 +100,14 @@ find_common(const struct rk_reader *a, const struct rk_reader *b,
 	if (d->first <= d->last)
 		return RK_OK;
 	if (end_a >= a->first && end_b >= b->first)
-		return error_set(err, RK_ABSENT,
-				 "nothing in common: %s ends at index %" PRIu64
-				 ", %s begins at %" PRIu64,
-				 end_a < end_b ? a->path : b->path, d->last,
-				 end_a < end_b ? b->path : a->path, d->first);
+		return error_set(
+			err, RK_ABSENT,
+			"nothing in common: %s ends at index %" PRIu64
+			", %s begins at %" PRIu64,
+			end_a < end_b ? a->source.path : b->source.path,
+			d->last,
+			end_a < end_b ? b->source.path : a->source.path,
+			d->first);
 	d->last = d->first - 1;
 	return RK_OK;
 }
@@ -111,14 +116,16 @@ static enum rk_code
 check_clusters(const struct rk_reader *a, const struct rk_reader *b,
 	       struct rk_error *err)
 {
-	const char *own = a->identity.node ? a->identity.cluster : "";
-	const char *other = b->identity.node ? b->identity.cluster : "";
+	const char *own =
+		a->source.identity.node ? a->source.identity.cluster : "";
+	const char *other =
+		b->source.identity.node ? b->source.identity.cluster : "";
 
 	if (*own == '\0' || *other == '\0' || strcmp(own, other) == 0)
 		return RK_OK;
 	return error_set(err, RK_DENIED,
-			 "%s belongs to cluster %s, %s to cluster %s", a->path,
-			 own, b->path, other);
+			 "%s belongs to cluster %s, %s to cluster %s",
+			 a->source.path, own, b->source.path, other);
 }
 
 static enum rk_code

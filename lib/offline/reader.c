@@ -2,14 +2,11 @@
  * without a member. */
 
 #include <assert.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "base/crc32c.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "offline/reader.h"
 
 /* Which entries to read: struct rk_read with all defaults filled in. */
@@ -45,56 +42,6 @@ struct counting {
 	uint64_t count;
 };
 
-enum rk_code
-rk_reader_open(const char *path, struct rk_reader **reader,
-	       struct rk_error *err)
-{
-	return reader_open(path, READER_CHECK_LINES, reader, err);
-}
-
-enum rk_code
-reader_open(const char *path, enum reader_check check,
-	    struct rk_reader **reader, struct rk_error *err)
-{
-	struct rk_reader *r;
-	struct stat status;
-	enum rk_code rc;
-
-	if (stat(path, &status) < 0)
-		return error_set(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
-				 "%s: %s", path, strerror(errno));
-	r = mem_alloc(1, sizeof *r);
-	r->path = mem_strdup(path);
-	r->check = check;
-	r->first = 1;
-	r->archive = (struct archive){.first = 1};
-	rc = S_ISDIR(status.st_mode) ? reader_open_directory(r, err)
-				     : reader_open_file(r, err);
-	if (rc) {
-		rk_reader_close(r);
-		return rc;
-	}
-	assert(r->last + 1 >= r->first);
-	*reader = r;
-	return RK_OK;
-}
-
-void
-rk_reader_close(struct rk_reader *r)
-{
-	if (r == NULL)
-		return;
-	archive_close(&r->archive);
-	sums_close(&r->sums);
-	snapshot_header_close(&r->snapshot);
-	bytes_close(&r->members);
-	bytes_close(&r->tail);
-	bytes_close(&r->data);
-	mem_free(r->crcs);
-	mem_free(r->path);
-	mem_free(r);
-}
-
 void
 rk_reader_info(const struct rk_reader *r, struct rk_reader_info *info)
 {
@@ -102,7 +49,7 @@ rk_reader_info(const struct rk_reader *r, struct rk_reader_info *info)
 		.first = r->first,
 		.last = r->last,
 		.committed = r->committed,
-		.torn_bytes = r->torn_bytes,
+		.torn_bytes = r->source.log.torn_bytes,
 	};
 }
 
@@ -111,7 +58,7 @@ reader_seek(const struct rk_reader *r, rk_index from, struct reader_cursor *c,
 	    struct rk_error *err)
 {
 	*c = (struct reader_cursor){.reader = r, .from = from};
-	return archive_seek(&r->archive, from, &c->archive, err);
+	return archive_seek(&r->source.archive, from, &c->archive, err);
 }
 
 void
@@ -150,7 +97,7 @@ reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 	if (text->len > 0 && !is_as_logged(c->reader, *text, line))
 		return error_set(err, RK_CORRUPT,
 				 "%s: index %" PRIu64 " differs from the log",
-				 c->reader->archive.path, line->index);
+				 c->reader->source.archive.path, line->index);
 	while (text->len == 0 && c->at < tail->len) {
 		canonical = line_scan(tail->data + c->at, tail->len - c->at,
 				      true, line);
@@ -271,7 +218,7 @@ reader_fill_entry(struct rk_reader *r, struct slice text,
 		.committed = line->index <= r->committed,
 		.line = (const char *)text.data,
 		.line_len = text.len,
-		.node = r->identity.node,
+		.node = r->source.identity.node,
 	};
 	if (line->session != NULL) {
 		memcpy(r->session, line->session, line->session_len);
@@ -329,12 +276,13 @@ resolve(const struct rk_reader *r, const struct rk_read *what,
 			error_set(err, RK_ABSENT,
 				  "%s: entry %" PRIu64
 				  " has been %s; the first held is %" PRIu64,
-				  r->path, s->from,
-				  r->snapshot.begin.index > 1 ? "forgotten"
-							      : "compacted",
+				  r->source.path, s->from,
+				  r->source.snapshot.begin.index > 1
+					  ? "forgotten"
+					  : "compacted",
 				  r->first);
 			return error_hint(err, "raft-dump -i %" PRIu64 ": %s",
-					  r->first, r->path);
+					  r->first, r->source.path);
 		}
 	} else if (what->from < 0 && back <= r->last &&
 		   r->last + 1 - back > r->first) {
@@ -348,14 +296,13 @@ resolve(const struct rk_reader *r, const struct rk_read *what,
 static void
 know_times(struct rk_reader *r)
 {
-	const struct snapshot_header *h = &r->snapshot;
+	const struct snapshot_header *h = &r->source.snapshot;
 
 	if (r->sums.bytes > 0 || h->meta.last.index == 0)
 		return;
-	snapshot_sums_load(r->path, &r->sums);
+	snapshot_sums_load(r->source.path, &r->sums);
 	/* The member writes this file before the header. */
-	if (r->sums.bytes != snapshot_end(h) ||
-	    r->sums.crc32c != snapshot_end_crc32c(h))
+	if (!snapshot_has_sums(h, &r->sums))
 		sums_close(&r->sums);
 	/* The last block may have got more entries since. */
 	if (r->sums.time_count > r->sums.count)
@@ -396,5 +343,67 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 		*err = r->damage;
 		return err->code;
 	}
+	return RK_OK;
+}
+
+/* ---- information about what was opened ---- */
+
+/* Find the members: those of the newest configuration entry, or else those in
+ * the snapshot's header. A configuration counts even if it is not committed
+ * (Raft thesis, section 4.1). */
+static enum rk_code
+find_members(struct rk_reader *r, rk_term *last_term, struct rk_error *err)
+{
+	struct reader_cursor c;
+	struct slice text;
+	struct line line;
+	enum rk_code rc;
+
+	r->members.len = 0;
+	bytes_append(&r->members, r->source.snapshot.addresses.data,
+		     r->source.snapshot.addresses.len);
+	*last_term = r->source.snapshot.meta.last.term;
+	rc = reader_seek(r, r->source.snapshot.meta.last.index + 1, &c, err);
+	while (rc == RK_OK) {
+		rc = reader_next(&c, &text, &line, err);
+		if (rc || text.len == 0)
+			break;
+		*last_term = line.term;
+		if (line.type != RK_ENTRY_CONFIGURATION)
+			continue;
+		r->members.len = 0;
+		line_decode_data(&line, &r->members);
+	}
+	reader_cursor_close(&c);
+	return rc;
+}
+
+enum rk_code
+rk_reader_meta(struct rk_reader *r, struct rk_meta *meta, struct rk_error *err)
+{
+	struct rk_meta m = {
+		.kind = r->kind,
+		.cluster = r->source.identity.node ? r->source.identity.cluster
+						   : r->source.snapshot.cluster,
+		.incarnation = r->source.identity.incarnation,
+		.node = r->source.identity.node,
+		.format = r->source.identity.format,
+		.term = r->source.log.hard_state.term,
+		.vote = r->source.log.hard_state.vote,
+	};
+
+	if (find_members(r, &m.last_term, err))
+		return err->code;
+	if (r->source.snapshot.meta.last.index > 0)
+		snapshot_header_show(&r->source.snapshot, &m.snapshot);
+	if (r->members.len > 0) {
+		bytes_append_char(&r->members, '\0');
+		m.members = (const char *)r->members.data;
+	}
+	if (r->damage.code != RK_OK) {
+		*err = r->damage;
+		return err->code;
+	}
+	*meta = m;
 	return RK_OK;
 }

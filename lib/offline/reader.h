@@ -9,8 +9,7 @@
 #define OFFLINE_READER_H
 
 #include "base/key.h"
-#include "offline/archive.h"
-#include "store/snapshot.h"
+#include "offline/source.h"
 
 /* When the history is compared with the log. */
 enum reader_check {
@@ -19,21 +18,15 @@ enum reader_check {
 };
 
 struct rk_reader {
-	char *path;
-	const char *kind;                /* As in struct rk_meta. */
-	struct identity identity;        /* Of a directory; else all 0. */
-	struct snapshot_header snapshot; /* meta.last.index 0: none. */
-	struct hard_state hard_state;    /* Of the log; 0: not known. */
-	struct bytes members;            /* Set by rk_reader_meta(). */
+	struct source source;
+	const char *kind;     /* As in struct rk_meta. */
+	struct bytes members; /* Set by rk_reader_meta(). */
 	/* Of the archive's blocks; empty unless they are needed and known. */
 	struct sums sums;
-	struct archive archive; /* Its path is NULL if there is none. */
-	struct bytes tail;      /* Lines after archive.last. */
+	struct bytes tail; /* Lines after archive.last. */
 	rk_index first;
 	rk_index last; /* first - 1: there are no entries. */
 	rk_index committed;
-	uint64_t torn_bytes;
-	bool has_log; /* The log has at least one entry. */
 	enum reader_check check;
 	/* For READER_CHECK_LINES: the checksums of the log's lines, from the
 	 * entry `logged` on, as far as the archive has these, too. */
@@ -50,13 +43,6 @@ struct rk_reader {
 
 RK_CHECKED enum rk_code reader_open(const char *path, enum reader_check check,
 				    struct rk_reader **r, struct rk_error *err);
-
-/* Parts of rk_reader_open(): for a directory, and for a file. Only the path is
- * set in `r` before. */
-RK_CHECKED enum rk_code reader_open_directory(struct rk_reader *r,
-					      struct rk_error *err);
-RK_CHECKED enum rk_code reader_open_file(struct rk_reader *r,
-					 struct rk_error *err);
 
 /* rk_reader_read() and rk_reader_follow() for the entries whose keys `wanted`
  * has; NULL: for all. */
@@ -98,27 +84,5 @@ void reader_cursor_close(struct reader_cursor *c);
  * empty at the end. */
 RK_CHECKED enum rk_code reader_next(struct reader_cursor *c, struct slice *text,
 				    struct line *line, struct rk_error *err);
-
-/* The path `dir`/`name`. The caller frees it with mem_free(). */
-char *reader_join(const char *dir, const char *name);
-
-/* Read the header of the newest good snapshot in `dir`; its payload is not
- * checked. If there is none, meta.last.index is 0. The caller closes `*h`. */
-RK_CHECKED enum rk_code reader_newest_snapshot(const char *dir,
-					       struct snapshot_header *h,
-					       struct rk_error *err);
-
-/* Open the files of DIR/history. The caller closes `*a`. */
-RK_CHECKED enum rk_code
-reader_open_files(const char *dir, const struct snapshot_header *snapshot,
-		  struct archive *a, struct rk_error *err);
-
-/* Open the history in `dir`, or the payload of `snapshot` if that has later
- * entries; a->path is NULL if there is neither. A damaged history is ignored,
- * as the member can write it again; but with `strict` it is RK_CORRUPT. The
- * caller closes `*a`. */
-RK_CHECKED enum rk_code
-reader_open_history(const char *dir, const struct snapshot_header *snapshot,
-		    bool strict, struct archive *a, struct rk_error *err);
 
 #endif /* OFFLINE_READER_H */

@@ -12,9 +12,7 @@
 #include <time.h>
 
 #include "base/error.h"
-#include "base/mem.h"
 #include "offline/reader.h"
-#include "store/file.h"
 #include "store/history_files.h"
 
 /* Between two looks at the size of the history. inotify would not see what
@@ -25,7 +23,6 @@
 
 struct follower {
 	struct rk_reader *r;
-	char *history;
 	char incarnation[STORE_ID_TEXT];
 	struct rk_read what;              /* What is still to be read. */
 	const struct key_pattern *wanted; /* As of reader_follow(). */
@@ -81,7 +78,7 @@ check_seen(const struct follower *f, struct rk_error *err)
 		return RK_OK;
 	error_set(err, RK_CORRUPT,
 		  "%s: entry %" PRIu64 " was replaced after it was read",
-		  f->r->path, f->seen.index);
+		  f->r->source.path, f->seen.index);
 	return error_hint(err, "was an older copy of the directory put back?");
 }
 
@@ -114,36 +111,17 @@ static enum rk_code
 check_identity(const struct follower *f, struct rk_error *err)
 {
 	struct identity now;
-	enum rk_code rc = identity_read(f->r->path, &now, err);
+	enum rk_code rc = identity_read(f->r->source.path, &now, err);
 
 	if (rc == RK_ABSENT)
 		return error_set(err, rc, "%s: the data directory was removed",
-				 f->r->path);
+				 f->r->source.path);
 	if (rc != RK_OK || strcmp(now.incarnation, f->incarnation) == 0)
 		return rc;
 	return error_set(err, RK_DENIED,
 			 "%s: this is another data directory by now, of member "
 			 "%" PRIu64 " of cluster %s",
-			 f->r->path, now.node, now.cluster);
-}
-
-/* Find the size of the history. To open the file also makes a network file
- * system ask its server. RK_ABSENT: the member makes the file when it starts.
- */
-static enum rk_code
-find_size(const struct follower *f, uint64_t *size, struct rk_error *err)
-{
-	enum rk_code rc;
-	int fd;
-
-	rc = file_open(f->history, FILE_READ, &fd, err);
-	if (rc == RK_ABSENT)
-		return history_files_end(f->r->path, size, err);
-	if (rc)
-		return rc;
-	rc = file_size(fd, size, err);
-	file_close(fd);
-	return rc;
+			 f->r->source.path, now.node, now.cluster);
 }
 
 static enum rk_code
@@ -152,13 +130,10 @@ open_history(struct follower *f, struct rk_error *err)
 	struct rk_reader *r = f->r;
 	enum rk_code rc;
 
-	archive_close(&r->archive);
 	r->tail.len = 0;
-	rc = archive_open(f->history, 0, UINT64_MAX, &r->archive, err);
-	if (rc == RK_ABSENT)
-		rc = reader_open_files(r->path, &r->snapshot, &r->archive, err);
-	r->first = r->archive.first;
-	r->last = r->archive.last;
+	rc = source_open_history(&r->source, err);
+	r->first = r->source.archive.first;
+	r->last = r->source.archive.last;
 	r->committed = r->last;
 	return rc;
 }
@@ -171,7 +146,7 @@ open_all(struct follower *f, struct rk_error *err)
 	struct rk_reader *r;
 
 	if (check_identity(f, err) ||
-	    reader_open(old.path, READER_CHECK_ALL, &r, err))
+	    reader_open(old.source.path, READER_CHECK_ALL, &r, err))
 		return err->code;
 	*f->r = *r;
 	*r = old;
@@ -187,7 +162,9 @@ look(struct follower *f, struct rk_error *err)
 	uint64_t size = UINT64_MAX;
 	enum rk_code rc;
 
-	rc = find_size(f, &size, err);
+	/* To open the file also makes a network file system ask its server.
+	 * RK_ABSENT: the member makes the file when it starts. */
+	rc = history_files_end(f->r->source.path, &size, err);
 	if (rc != RK_OK && rc != RK_ABSENT)
 		return rc;
 	if (!has_failed && rc == RK_ABSENT)
@@ -246,18 +223,17 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 	struct rk_error why;
 	enum rk_code rc;
 
-	if (r->identity.node == 0)
+	if (r->source.identity.node == 0)
 		return error_set(err, RK_USAGE,
 				 "%s: only a data directory can be followed",
-				 r->path);
-	memcpy(f.incarnation, r->identity.incarnation, sizeof f.incarnation);
-	f.history = reader_join(r->path, HISTORY_FIRST_FILE);
+				 r->source.path);
+	memcpy(f.incarnation, r->source.identity.incarnation,
+	       sizeof f.incarnation);
 	rc = judge(&f, read_new(&f, &why));
 	while (rc == RK_OK && !is_done(&f) && idle(user)) {
 		nanosleep(&pause, NULL);
 		rc = judge(&f, look(&f, &why));
 	}
-	mem_free(f.history);
 	if (rc != RK_OK)
 		*err = why;
 	return rc;

@@ -10,125 +10,34 @@
  * Where one copy is damaged, the other is used. */
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "machine/session.h"
 #include "offline/reader.h"
-#include "store/file.h"
+#include "offline/saved.h"
 #include "store/history_files.h"
-#include "store/identity.h"
 #include "store/log_salvage.h"
-
-/* How often to read both, if the member compacts its log at the same time. */
-#define LOOKS 5
-
-char *
-reader_join(const char *dir, const char *name)
-{
-	struct bytes path = {.data = NULL};
-
-	bytes_printf(&path, "%s/%s", dir, name);
-	bytes_append_char(&path, '\0');
-	return (char *)path.data;
-}
-
-enum rk_code
-reader_newest_snapshot(const char *dir, struct snapshot_header *h,
-		       struct rk_error *err)
-{
-	struct rk_error why;
-	size_t skipped;
-	enum rk_code rc;
-
-	*h = (struct snapshot_header){.bytes = 0};
-	rc = snapshot_newest(dir, false, h, &skipped, &why);
-	if (rc == RK_OK || rc == RK_ABSENT || rc == RK_CORRUPT)
-		return RK_OK; /* Damage is reported by rk_check(), not here. */
-	*err = why;
-	return rc;
-}
-
-enum rk_code
-reader_open_files(const char *dir, const struct snapshot_header *snapshot,
-		  struct archive *a, struct rk_error *err)
-{
-	const struct beginning whole = {.index = 1};
-	const struct beginning *begin =
-		snapshot->begin.index > 1 ? &snapshot->begin : &whole;
-	struct parts parts = {.count = 0};
-	char *path = mem_strdup(history_dir_path(dir).text);
-	enum rk_code rc;
-
-	*a = (struct archive){.first = 1};
-	rc = history_files_open(dir, begin, UINT64_MAX, FILE_READ, &parts, err);
-	if (rc == RK_OK)
-		rc = archive_open_parts(path, &parts, UINT64_MAX, a, err);
-	parts_close(&parts);
-	mem_free(path);
-	return rc;
-}
-
-static enum rk_code
-open_payload(const char *dir, const struct snapshot_header *h,
-	     struct archive *a, struct rk_error *err)
-{
-	char *path = mem_strdup(snapshot_data_path(dir, h->meta.last).text);
-	struct parts parts = {.count = 0};
-	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
-
-	if (rc == RK_OK)
-		rc = archive_open_parts(path, &parts, snapshot_end(h), a, err);
-	parts_close(&parts);
-	mem_free(path);
-	return rc;
-}
-
-enum rk_code
-reader_open_history(const char *dir, const struct snapshot_header *snapshot,
-		    bool strict, struct archive *a, struct rk_error *err)
-{
-	char *path = reader_join(dir, HISTORY_FIRST_FILE);
-	enum rk_code rc = RK_ABSENT;
-
-	/* A power cut may bring the name of the old file back. */
-	if (snapshot->begin.index > 1)
-		rc = reader_open_files(dir, snapshot, a, err);
-	if (rc == RK_ABSENT)
-		rc = archive_open(path, 0, UINT64_MAX, a, err);
-	mem_free(path);
-	if (rc == RK_ABSENT)
-		rc = reader_open_files(dir, snapshot, a, err);
-	if (rc == RK_OK && a->last >= snapshot->meta.last.index)
-		return RK_OK;
-	if (rc == RK_CORRUPT && strict)
-		return error_hint(err, "the member writes the history again "
-				       "when it starts");
-	archive_close(a);
-	return snapshot->meta.last.index == 0
-		       ? RK_OK
-		       : open_payload(dir, snapshot, a, err);
-}
 
 /* One pass over the log. */
 struct pass {
 	struct rk_reader *r;
 	struct archive_cursor cursor;
-	bool differs;     /* From the archive. */
-	bool is_replaced; /* By the snapshot, just before the member ended. */
+	bool differs;   /* From the archive. */
 	rk_index same;  /* The last entry that both have, so it is committed. */
 	rk_index reach; /* The archive has whole lines up to here; or 0. */
-	rk_index compacted; /* The log begins behind this entry. */
 };
 
 /* After a difference, only the archive's last line can be found for sure. */
 static void
 compare(struct pass *p, struct slice text, rk_index index)
 {
-	const struct archive *a = &p->r->archive;
+	const struct archive *a = &p->r->source.archive;
 	struct rk_error ignored;
 
 	if (p->differs && index < a->last)
@@ -154,7 +63,7 @@ static void
 note_line(struct pass *p, struct slice text, rk_index index)
 {
 	struct rk_reader *r = p->r;
-	const struct archive *a = &r->archive;
+	const struct archive *a = &r->source.archive;
 
 	if (r->crc_count == 0)
 		r->logged = index;
@@ -171,30 +80,26 @@ note_line(struct pass *p, struct slice text, rk_index index)
 	compare(p, text, index);
 }
 
-static bool
-take_line(void *context, struct slice text)
+static enum rk_code
+take_line(void *context, struct slice text, const struct line *line,
+	  struct rk_error *err)
 {
 	struct pass *p = context;
 	struct rk_reader *r = p->r;
-	struct line line;
 
-	if (!line_scan(text.data, text.len, false, &line))
-		return false; /* Not possible: the log was checked. */
-	r->has_log = true;
-	if (line.index == r->snapshot.meta.last.index)
-		p->is_replaced = line.term != r->snapshot.meta.last.term;
-	if (line.index <= r->archive.last) {
+	(void)err;
+	if (line->index <= r->source.archive.last) {
 		if (r->check == READER_CHECK_ALL)
-			compare(p, text, line.index);
+			compare(p, text, line->index);
 		else
-			note_line(p, text, line.index);
-		return true;
+			note_line(p, text, line->index);
+		return RK_OK;
 	}
-	if (r->tail.len == 0 && r->archive.path == NULL)
-		r->first = line.index;
-	r->last = line.index;
+	if (r->tail.len == 0 && r->source.archive.path == NULL)
+		r->first = line->index;
+	r->last = line->index;
 	bytes_append(&r->tail, text.data, text.len);
-	return true;
+	return RK_OK;
 }
 
 /* The log is damaged. Take the entries behind the archive from what is left of
@@ -203,15 +108,15 @@ static bool
 salvage_tail(struct rk_reader *r)
 {
 	struct bytes tail = {.data = NULL};
-	rk_index last = r->archive.last;
+	rk_index last = r->source.archive.last;
 	struct log_salvage *salvage;
 	struct log_salvaged state;
 	struct rk_error ignored;
 	bool is_whole;
 	size_t i;
 
-	if (log_salvage_open(r->path, &r->identity, &r->snapshot, &salvage,
-			     &ignored))
+	if (log_salvage_open(r->source.path, &r->source.identity,
+			     &r->source.snapshot, &salvage, &ignored))
 		return false;
 	state = log_salvage_state(salvage);
 	is_whole =
@@ -225,8 +130,7 @@ salvage_tail(struct rk_reader *r)
 		r->tail.len = 0;
 		bytes_take(&r->tail, &tail);
 		r->last = last;
-		r->has_log = true;
-		r->hard_state = state.hard_state;
+		r->source.log.hard_state = state.hard_state;
 		if (r->committed < state.commit)
 			r->committed = state.commit;
 	}
@@ -237,31 +141,23 @@ salvage_tail(struct rk_reader *r)
 /* Read the entries of the log, or of one segment, that are not in the archive.
  * RK_ABSENT: the log was compacted at the same time. */
 static enum rk_code
-take_log(struct pass *p, bool one_file, struct rk_error *err)
+take_log(struct pass *p, struct rk_error *err)
 {
-	struct log_recovered found = {.count = 0};
 	struct rk_reader *r = p->r;
+	struct source *s = &r->source;
 	enum rk_code rc;
 
 	r->tail.len = 0;
-	r->has_log = false;
-	r->last = r->archive.last;
+	r->last = s->archive.last;
 	r->crc_count = 0;
 	r->damage.code = RK_OK;
-	rc = one_file ? log_inspect_file(r->path, take_line, p, &found, err)
-		      : log_inspect(r->path, take_line, p, &found, err);
+	rc = source_read_log(s, take_line, p, err);
 	archive_cursor_close(&p->cursor);
-	p->compacted = found.compacted.index;
-	if (found.commit_hint > r->committed)
-		r->committed = found.commit_hint;
-	r->torn_bytes = found.torn_bytes;
-	r->hard_state = found.hard_state;
-	log_recovered_close(&found);
-	if (rc == RK_ABSENT && !one_file && !r->has_log)
-		return RK_OK; /* The directory is new and has no log yet. */
-	if (rc == RK_CORRUPT && !one_file && salvage_tail(r))
+	if (s->log.commit_hint > r->committed)
+		r->committed = s->log.commit_hint;
+	if (rc == RK_CORRUPT && s->identity.node != 0 && salvage_tail(r))
 		return RK_OK;
-	if (rc == RK_CORRUPT && (r->tail.len > 0 || r->archive.path != NULL)) {
+	if (rc == RK_CORRUPT && (r->tail.len > 0 || s->archive.path != NULL)) {
 		r->damage = *err; /* Report it later, after the good entries. */
 		return RK_OK;
 	}
@@ -290,7 +186,7 @@ static enum rk_code
 know_sessions(const struct rk_reader *r, struct sessions **sessions,
 	      struct rk_error *err)
 {
-	const struct snapshot_header *snapshot = &r->snapshot;
+	const struct snapshot_header *snapshot = &r->source.snapshot;
 	struct slice text = {snapshot->sessions.data, snapshot->sessions.len};
 	rk_index from = snapshot->meta.last.index + 1;
 	struct archive_cursor c;
@@ -299,15 +195,13 @@ know_sessions(const struct rk_reader *r, struct sessions **sessions,
 	enum rk_code rc;
 
 	/* The table of the snapshot must not know entries of the tail. */
-	if (from > r->archive.last + 1) {
-		from = r->archive.first;
+	if (from > r->source.archive.last + 1) {
+		from = r->source.archive.first;
 		text.len = 0;
 	}
-	if (text.len == 0)
-		*sessions = sessions_new();
-	else if (sessions_decode(text, sessions, err))
+	if (sessions_restore(text, sessions, err))
 		return err->code;
-	rc = archive_seek(&r->archive, from, &c, err);
+	rc = archive_seek(&r->source.archive, from, &c, err);
 	while (rc == RK_OK) {
 		rc = archive_next(&c, &text, &line, err);
 		if (rc || text.len == 0)
@@ -337,7 +231,7 @@ mark_repeats(struct rk_reader *r, struct sessions *sessions)
 	for (at = 0; at < r->tail.len; at += line.len) {
 		canonical = line_scan(r->tail.data + at, r->tail.len - at,
 				      false, &line);
-		assert(canonical); /* Checked by take_line(). */
+		assert(canonical); /* Checked by the source. */
 		text = (struct slice){r->tail.data + at, line.len};
 		repeat = line.index; /* Stays if the number is too old. */
 		verdict = SESSION_FRESH;
@@ -381,44 +275,40 @@ enum extent {
 static enum rk_code
 open_before_log(struct rk_reader *r, struct rk_error *err)
 {
-	struct beginning begin = r->snapshot.begin;
+	struct source *s = &r->source;
+	struct beginning begin = s->snapshot.begin;
 	struct parts parts = {.count = 0};
 	struct pass p = {.r = r};
 
 	if (begin.index == 0)
 		begin.index = 1;
-	r->archive.first = begin.index;
-	r->archive.last = begin.index - 1;
-	if (take_log(&p, false, err))
+	s->archive.first = begin.index;
+	s->archive.last = begin.index - 1;
+	if (take_log(&p, err))
 		return err->code;
-	if (p.compacted < begin.index)
+	if (s->log.compacted.index < begin.index)
 		return RK_OK;
-	if (history_files_read(r->path, &begin, &parts, err))
+	if (history_files_read(s->path, &begin, &parts, err))
 		return err->code;
-	return archive_open_until(r->path, &parts, p.compacted, &r->archive,
-				  err);
+	return archive_open_until(s->path, &parts, s->log.compacted.index,
+				  &s->archive, err);
 }
 
 static enum rk_code
 open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
 {
-	snapshot_header_close(&r->snapshot);
-	archive_close(&r->archive);
-	if (reader_newest_snapshot(r->path, &r->snapshot, err))
+	struct source *s = &r->source;
+
+	archive_close(&s->archive);
+	if (source_find_snapshot(s, err))
 		return err->code;
-	switch (extent) {
-	case EXTENT_ALL:
-		return reader_open_history(r->path, &r->snapshot, false,
-					   &r->archive, err);
-	case EXTENT_SNAPSHOT:
-		return r->snapshot.meta.last.index == 0
-			       ? RK_OK
-			       : open_payload(r->path, &r->snapshot,
-					      &r->archive, err);
-	case EXTENT_BEFORE_LOG:
-		break;
-	}
-	return open_before_log(r, err);
+	if (extent == EXTENT_ALL)
+		return source_open_archive(s, false, err);
+	if (extent == EXTENT_BEFORE_LOG)
+		return open_before_log(r, err);
+	if (s->snapshot.meta.last.index == 0)
+		return RK_OK;
+	return source_open_payload(s, s->path, &s->snapshot, err);
 }
 
 /* Read history and log once. `*gap`: entries are missing between the two,
@@ -427,26 +317,19 @@ static enum rk_code
 look(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
 {
 	struct rk_reader *r = p->r;
+	struct source *s = &r->source;
 	enum rk_code rc = open_archive(r, extent, err);
 
-	/* The snapshot was removed meanwhile. */
-	*gap = rc == RK_ABSENT;
-	if (rc)
-		return *gap ? RK_OK : rc;
-	*p = (struct pass){.r = r};
-	r->first = r->archive.first;
-	r->committed = r->archive.last;
-	rc = take_log(p, false, err);
-	*gap = rc == RK_ABSENT;
-	if (rc)
-		return *gap ? RK_OK : rc;
-	*gap = r->archive.path != NULL && p->compacted > r->archive.last;
-	if (*gap)
-		error_set(err, RK_CORRUPT,
-			  "%s: the history ends at index %" PRIu64
-			  ", but the log begins at %" PRIu64,
-			  r->path, r->archive.last, p->compacted + 1);
-	return RK_OK;
+	if (rc == RK_OK) {
+		*p = (struct pass){.r = r};
+		r->first = s->archive.first;
+		r->committed = s->archive.last;
+		rc = take_log(p, err);
+	}
+	/* RK_ABSENT: the snapshot or a segment was removed meanwhile. */
+	*gap = rc == RK_ABSENT || (rc == RK_OK && s->archive.path != NULL &&
+				   source_has_gap(s, err));
+	return *gap ? RK_OK : rc;
 }
 
 static enum rk_code
@@ -456,7 +339,7 @@ look_until_whole(struct pass *p, enum extent extent, struct rk_error *err)
 	bool gap = true;
 	int looks;
 
-	for (looks = 0; rc == RK_OK && gap && looks < LOOKS; looks++)
+	for (looks = 0; rc == RK_OK && gap && looks < SOURCE_LOOKS; looks++)
 		rc = look(p, extent, &gap, err);
 	if (rc == RK_OK)
 		rc = gap ? err->code : know_repeats(p->r, err);
@@ -476,9 +359,9 @@ leave_history(const struct pass *first)
 
 	for (extent = EXTENT_SNAPSHOT; extent <= EXTENT_BEFORE_LOG; extent++) {
 		if (look_until_whole(&p, extent, &ignored) || p.differs ||
-		    p.is_replaced)
+		    r->source.is_replaced)
 			continue;
-		applied = r->snapshot.meta.last.index;
+		applied = r->source.snapshot.meta.last.index;
 		if (applied < first->same)
 			applied = first->same;
 		if (r->last < applied || r->last < first->reach)
@@ -510,30 +393,24 @@ reader_recover(struct rk_reader *r, rk_index from)
 {
 	struct rk_error ignored;
 
-	return r->check == READER_CHECK_LINES && r->identity.node != 0 &&
+	return r->check == READER_CHECK_LINES && r->source.identity.node != 0 &&
 	       look_closely(r, &ignored) == RK_OK && r->first <= from &&
 	       r->last >= from;
 }
 
-enum rk_code
-reader_open_directory(struct rk_reader *r, struct rk_error *err)
+static enum rk_code
+open_directory(struct rk_reader *r, struct rk_error *err)
 {
 	struct pass p = {.r = r};
 	enum rk_code rc;
 
 	r->kind = "directory";
-	rc = identity_read(r->path, &r->identity, err);
-	if (rc == RK_ABSENT)
-		return error_set(err, rc,
-				 "%s: not a data directory: it has no "
-				 "identity.json",
-				 r->path);
-	if (rc)
-		return rc;
+	if (source_identify(&r->source, err))
+		return err->code;
 	rc = look_until_whole(&p, EXTENT_ALL, err);
 	/* The last index of the history is in doubt if the log ends before it.
 	 */
-	if (rc == RK_OK && r->crc_count > 0 && p.same != r->archive.last)
+	if (rc == RK_OK && r->crc_count > 0 && p.same != r->source.archive.last)
 		p.differs = true;
 	return rc != RK_OK || p.differs ? look_closely(r, err) : RK_OK;
 }
@@ -544,83 +421,42 @@ open_segment(struct rk_reader *r, struct rk_error *err)
 	struct pass p = {.r = r};
 
 	r->kind = "segment";
-	if (take_log(&p, true, err))
+	if (take_log(&p, err))
 		return err->code;
 	if (r->tail.len == 0) {
-		r->first = p.compacted + 1;
-		r->last = p.compacted;
+		r->last = r->source.log.compacted.index;
+		r->first = r->last + 1;
 	}
 	return know_repeats(r, err);
 }
 
-/* Read the header line at the beginning of a snapshot file. */
-static enum rk_code
-read_header(const char *path, int fd, struct snapshot_header *h, size_t *len,
-	    struct rk_error *err)
-{
-	const uint8_t *newline = NULL;
-	struct bytes text = {.data = NULL};
-	enum rk_code rc = RK_OK;
-	size_t seen = 0;
-	size_t got = 1;
-
-	while (rc == RK_OK && newline == NULL && got > 0 &&
-	       text.len < LIMIT_SNAPSHOT_HEAD_BYTES) {
-		rc = file_read_at(fd, bytes_reserve(&text, 65536), 65536,
-				  text.len, &got, err);
-		if (rc)
-			break;
-		text.len += got;
-		newline = memchr(text.data + seen, '\n', text.len - seen);
-		seen = text.len;
-	}
-	if (rc == RK_OK && newline == NULL)
-		rc = error_set(err, RK_CORRUPT, "no header line");
-	if (rc == RK_OK) {
-		*len = (size_t)(newline + 1 - text.data);
-		rc = snapshot_header_decode((struct slice){text.data, *len}, h,
-					    err);
-	}
-	bytes_close(&text);
-	return rc ? error_wrap(err, "%s", path) : RK_OK;
-}
-
-/* If `path` ends with `from`, the same path with the ending `to`; else NULL. */
-static char *
+/* If `path` ends with `from`, the same path with the ending `to`; else "". */
+static struct path
 sibling(const char *path, const char *from, const char *to)
 {
-	struct bytes other = {.data = NULL};
-	size_t len = strlen(path);
+	const char *dot = strrchr(path, '.');
 
-	if (len < strlen(from) || strcmp(path + len - strlen(from), from) != 0)
-		return NULL;
-	bytes_append(&other, path, len - strlen(from));
-	bytes_append_text(&other, to);
-	bytes_append_char(&other, '\0');
-	return (char *)other.data;
+	if (dot == NULL || strcmp(dot, from) != 0)
+		return (struct path){""};
+	return path_printf("%.*s%s", (int)(dot - path), path, to);
 }
 
 /* Open the payload of the snapshot whose header is the file `path` of a data
  * directory: the .data file beside it, or the history. */
 static enum rk_code
-open_beside(struct rk_reader *r, const char *path, const char *data,
+open_beside(struct source *s, const char *path, const char *data,
 	    struct rk_error *err)
 {
-	const struct snapshot_header *h = &r->snapshot;
-	const char *name = strrchr(path, '/');
-	struct bytes dir = {.data = NULL};
-	enum rk_code rc;
+	const struct snapshot_header *h = &s->snapshot;
+	const char *slash = strrchr(path, '/');
+	int len = slash != NULL ? (int)(slash + 1 - path) : 0;
+	enum rk_code rc = archive_open(data, 0, h->bytes, &s->archive, err);
 
-	rc = archive_open(data, 0, h->bytes, &r->archive, err);
 	if (rc != RK_ABSENT || h->begin.index <= 1)
 		return rc;
 	/* DIR/snapshot/NAME is in DIR/snapshot/.. */
-	if (name != NULL)
-		bytes_append(&dir, path, (size_t)(name + 1 - path));
-	bytes_append(&dir, "..", sizeof "..");
-	rc = open_payload((const char *)dir.data, h, &r->archive, err);
-	bytes_close(&dir);
-	return rc;
+	return source_open_payload(s, path_printf("%.*s..", len, path).text, h,
+				   err);
 }
 
 /* Open a saved snapshot, or the header of a snapshot in a data directory. */
@@ -628,24 +464,19 @@ static enum rk_code
 open_snapshot(struct rk_reader *r, const char *path, int fd,
 	      struct rk_error *err)
 {
-	char *data = sibling(path, ".json", ".data");
-	struct snapshot_header *h = &r->snapshot;
-	size_t len = 0;
+	struct path data = sibling(path, ".json", ".data");
+	struct source *s = &r->source;
 	uint64_t size;
-	enum rk_code rc;
+	size_t len;
 
 	r->kind = "snapshot";
-	rc = read_header(path, fd, h, &len, err);
-	if (rc == RK_OK) {
-		rc = file_size(fd, &size, err);
-		if (rc == RK_OK && data != NULL && size == len)
-			rc = open_beside(r, path, data, err);
-		else if (rc == RK_OK)
-			rc = archive_open(path, len, len + h->bytes,
-					  &r->archive, err);
-	}
-	mem_free(data);
-	return rc;
+	if (saved_read_header(fd, path, &s->snapshot, &len, err) ||
+	    file_size(fd, &size, err))
+		return err->code;
+	if (data.text[0] != '\0' && size == len)
+		return open_beside(s, path, data.text, err);
+	return archive_open(path, len, len + s->snapshot.bytes, &s->archive,
+			    err);
 }
 
 /* Open a file that has only lines: a history, or a snapshot's payload. For a
@@ -653,25 +484,23 @@ open_snapshot(struct rk_reader *r, const char *path, int fd,
 static enum rk_code
 open_lines(struct rk_reader *r, struct rk_error *err)
 {
-	char *header = sibling(r->path, ".data", ".json");
+	struct source *s = &r->source;
+	struct path header = sibling(s->path, ".data", ".json");
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
 
-	if (header != NULL &&
-	    file_open(header, FILE_READ, &fd, &ignored) == RK_OK) {
-		rc = open_snapshot(r, header, fd, err);
-		file_close(fd);
-	} else {
-		r->kind = "history";
-		rc = archive_open(r->path, 0, UINT64_MAX, &r->archive, err);
-	}
-	mem_free(header);
+	r->kind = "history";
+	if (header.text[0] == '\0' ||
+	    file_open(header.text, FILE_READ, &fd, &ignored))
+		return archive_open(s->path, 0, UINT64_MAX, &s->archive, err);
+	rc = open_snapshot(r, header.text, fd, err);
+	file_close(fd);
 	return rc;
 }
 
-enum rk_code
-reader_open_file(struct rk_reader *r, struct rk_error *err)
+static enum rk_code
+open_file(struct rk_reader *r, struct rk_error *err)
 {
 	static const char line_start[] = "{\"index\":";
 	char start[sizeof line_start - 1] = "";
@@ -679,7 +508,7 @@ reader_open_file(struct rk_reader *r, struct rk_error *err)
 	size_t got;
 	int fd;
 
-	rc = file_open(r->path, FILE_READ, &fd, err);
+	rc = file_open(r->source.path, FILE_READ, &fd, err);
 	if (rc)
 		return rc;
 	rc = file_read_at(fd, start, sizeof start, 0, &got, err);
@@ -688,12 +517,59 @@ reader_open_file(struct rk_reader *r, struct rk_error *err)
 	else if (rc == RK_OK && memcmp(start, line_start, sizeof start) == 0)
 		rc = open_lines(r, err);
 	else if (rc == RK_OK)
-		rc = open_snapshot(r, r->path, fd, err);
+		rc = open_snapshot(r, r->source.path, fd, err);
 	file_close(fd);
-	if (rc == RK_OK && r->archive.path != NULL) {
-		r->first = r->archive.first;
-		r->last = r->archive.last;
+	if (rc == RK_OK && r->source.archive.path != NULL) {
+		r->first = r->source.archive.first;
+		r->last = r->source.archive.last;
 		r->committed = r->last;
 	}
 	return rc;
+}
+
+enum rk_code
+rk_reader_open(const char *path, struct rk_reader **reader,
+	       struct rk_error *err)
+{
+	return reader_open(path, READER_CHECK_LINES, reader, err);
+}
+
+enum rk_code
+reader_open(const char *path, enum reader_check check,
+	    struct rk_reader **reader, struct rk_error *err)
+{
+	struct rk_reader *r;
+	struct stat status;
+	enum rk_code rc;
+
+	if (stat(path, &status) < 0)
+		return error_set(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
+				 "%s: %s", path, strerror(errno));
+	r = mem_alloc(1, sizeof *r);
+	source_init(&r->source, path);
+	r->check = check;
+	r->first = 1;
+	rc = S_ISDIR(status.st_mode) ? open_directory(r, err)
+				     : open_file(r, err);
+	if (rc) {
+		rk_reader_close(r);
+		return rc;
+	}
+	assert(r->last + 1 >= r->first);
+	*reader = r;
+	return RK_OK;
+}
+
+void
+rk_reader_close(struct rk_reader *r)
+{
+	if (r == NULL)
+		return;
+	source_close(&r->source);
+	sums_close(&r->sums);
+	bytes_close(&r->members);
+	bytes_close(&r->tail);
+	bytes_close(&r->data);
+	mem_free(r->crcs);
+	mem_free(r);
 }

@@ -2,11 +2,16 @@
  * of a member that is left.
  *
  * The data directory is made under another name, and renamed when it is
- * complete and synced. So no member can ever start with an incomplete one. */
+ * complete and synced. So no member can ever start with an incomplete one.
+ *
+ * Of an old directory, the new one gets the newest snapshot and the log behind
+ * it. So its member starts like any other: it applies the entries, and also
+ * forgets and erases what they say. */
 
 #include <errno.h>
 #include <ftw.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -16,9 +21,20 @@
 #include "base/mem.h"
 #include "offline/cluster_id.h"
 #include "offline/saved.h"
-#include "store/file.h"
-#include "store/log.h"
+#include "store/erasing.h"
 #include "store/segment.h"
+#include "store/snapshot_files.h"
+
+/* Bytes that are read and written at once. */
+#define PIECE (UINT32_C(1) << 20)
+
+/* What is being made. */
+struct target {
+	struct path dir; /* Under its temporary name. */
+	struct identity identity;
+	struct configuration members;
+	struct addresses addresses;
+};
 
 /* The file to which the payload is copied. */
 struct copy {
@@ -27,20 +43,267 @@ struct copy {
 	struct rk_error err;
 };
 
-/* `dir` without slashes at its end, followed by `rest`. The caller frees it
- * with mem_free(). */
-static char *
-join(const char *dir, const char *rest)
-{
-	struct bytes path = {.data = NULL};
+/* ---- the snapshot ---- */
 
-	bytes_append_text(&path, dir);
-	while (path.len > 1 && path.data[path.len - 1] == '/')
-		path.len--;
-	bytes_append_text(&path, rest);
-	bytes_append_char(&path, '\0');
-	return (char *)path.data;
+static bool
+copy_piece(void *user, const void *data, size_t len)
+{
+	struct copy *copy = user;
+
+	if (file_write(copy->fd, data, len, copy->offset, &copy->err))
+		return false;
+	copy->offset += len;
+	return true;
 }
+
+/* Copy the payload of the newest snapshot of a directory. */
+static enum rk_code
+copy_newest(const struct source *from, int fd, struct rk_error *err)
+{
+	const struct snapshot_header *h = &from->snapshot;
+	struct parts parts = {.count = 0};
+	uint8_t *piece = mem_alloc(1, PIECE);
+	enum rk_code rc = snapshot_open(from->path, h, FILE_READ, &parts, err);
+	uint64_t at;
+	size_t len;
+
+	for (at = 0; at < h->bytes && rc == RK_OK; at += len) {
+		len = h->bytes - at < PIECE ? (size_t)(h->bytes - at) : PIECE;
+		rc = snapshot_read(&parts, piece, len, h->begin.offset + at,
+				   err);
+		if (rc == RK_OK)
+			rc = file_write(fd, piece, len, at, err);
+	}
+	parts_close(&parts);
+	mem_free(piece);
+	return rc;
+}
+
+static enum rk_code
+copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
+{
+	struct copy copy = {.fd = -1};
+	enum rk_code rc;
+
+	rc = file_open(path, FILE_CREATE_NEW, &copy.fd, err);
+	if (rc)
+		return rc;
+	rc = s->is_directory ? copy_newest(&s->source, copy.fd, err)
+			     : rk_saved_read(s, copy_piece, &copy, err);
+	if (rc && copy.err.code != RK_OK) {
+		*err = copy.err;
+		rc = err->code;
+	}
+	if (rc == RK_OK)
+		rc = file_sync(copy.fd, err);
+	file_close(copy.fd);
+	return rc;
+}
+
+enum rk_code
+saved_take(struct rk_saved *s, const char *dir, const struct snapshot_header *h,
+	   struct rk_error *err)
+{
+	struct path part = path_join(dir, "payload.part");
+
+	/* An interrupted attempt may have left it. */
+	if (file_remove(part.text, err) || copy_payload(s, part.text, err) ||
+	    snapshot_take(dir, part.text, h, err))
+		return err->code;
+	return file_unlink(part.text, err);
+}
+
+/* Write a saved snapshot, with id and members of the new cluster. */
+static enum rk_code
+write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
+{
+	struct snapshot_header h = s->header;
+	struct addresses then = t->addresses, before = {.version = 0};
+	struct configuration ignored;
+	enum rk_code rc;
+
+	/* The entries may be of a kind that came with this version. */
+	if (members_decode((struct slice){h.addresses.data, h.addresses.len},
+			   &ignored, &before, err))
+		return error_wrap(err, "%s: members", s->name);
+	then.version = before.version;
+	/* What the old cluster has forgotten stays so. */
+	then.kept = h.begin;
+	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
+	h.meta.configuration = (struct configuration_at){
+		.index = h.meta.last.index, .configuration = t->members};
+	h.addresses = (struct bytes){.data = NULL};
+	members_encode(&h.addresses, &t->members, &then);
+	rc = saved_take(s, t->dir.text, &h, err);
+	bytes_close(&h.addresses); /* `s` owns the sessions. */
+	return rc;
+}
+
+/* If the member ended while it erased data, some may still be there. */
+static enum rk_code
+finish_erasing(const char *from, const char *to, struct rk_error *err)
+{
+	struct erased_list list = {.count = 0};
+	bool found;
+	enum rk_code rc = erasing_find(from, &list, &found, err);
+
+	if (rc == RK_OK && found)
+		rc = erasing_write(to, &list, err);
+	if (rc == RK_OK && found)
+		rc = erasing_resume(to, err);
+	erased_close(&list);
+	return rc;
+}
+
+/* Copy the newest snapshot of a directory, if it has one, and check the copy.
+ */
+static enum rk_code
+copy_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
+{
+	struct snapshot_header h = s->source.snapshot;
+	rk_index last = h.meta.last.index;
+	size_t skipped;
+	enum rk_code rc;
+
+	if (last == 0)
+		return RK_OK;
+	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
+	if (saved_take(s, t->dir.text, &h, err) ||
+	    finish_erasing(s->name, t->dir.text, err))
+		return err->code;
+	rc = snapshot_newest(t->dir.text, true, &h, &skipped, err);
+	if (rc == RK_OK)
+		snapshot_header_close(&h);
+	if (rc == RK_CORRUPT)
+		error_set(err, rc, "%s: the snapshot at %" PRIu64 " is damaged",
+			  s->name, last);
+	return rc;
+}
+
+/* ---- the log ---- */
+
+/* Lines on their way to the new log. */
+struct lines {
+	struct log *log;
+	rk_index next; /* The first that was not written yet. */
+	rk_index last; /* The last that is to be copied. */
+	uint64_t count;
+	struct bytes text;
+};
+
+static enum rk_code
+write_op(struct log *log, const struct log_op *op, struct rk_error *err)
+{
+	struct log_placement placement = {.count = 0};
+	enum rk_code rc = log_write(log, op, 1, &placement, err);
+
+	log_placement_close(&placement);
+	return rc;
+}
+
+static enum rk_code
+write_lines(struct lines *l, rk_index commit, struct rk_error *err)
+{
+	const struct log_op op = {
+		.commit = commit,
+		.first = l->next,
+		.count = l->count,
+		.lines = {l->text.data, l->text.len},
+	};
+
+	l->next += l->count;
+	l->count = 0;
+	l->text.len = 0;
+	return write_op(l->log, &op, err);
+}
+
+static enum rk_code
+copy_line(void *context, struct slice text, const struct line *line,
+	  struct rk_error *err)
+{
+	struct lines *l = context;
+
+	if (line->index != l->next + l->count || line->index > l->last)
+		return RK_OK;
+	bytes_append(&l->text, text.data, text.len);
+	l->count++;
+	return l->text.len < PIECE ? RK_OK : write_lines(l, 0, err);
+}
+
+/* The new members, as the next entry: each directory that is made of these
+ * entries must have the same one. */
+static void
+add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
+{
+	struct addresses then = t->addresses;
+	struct bytes data = {.data = NULL};
+	struct rk_entry entry = {
+		.index = l->last + 1,
+		.term = s->header.meta.last.term,
+		.type = RK_ENTRY_CONFIGURATION,
+		.time_ms = s->header.time_ms,
+	};
+
+	then.version = s->addresses.version;
+	then.kept = s->addresses.kept;
+	members_encode(&data, &t->members, &then);
+	entry.data = data.data;
+	entry.len = data.len;
+	line_encode(&l->text, &entry);
+	l->count++;
+	bytes_close(&data);
+}
+
+/* Copy what the log of a directory has behind its snapshot. */
+static enum rk_code
+copy_log(struct rk_saved *s, const struct target *t, struct lines *l,
+	 struct rk_error *err)
+{
+	if (l->last >= l->next &&
+	    source_read_log(&s->source, copy_line, l, err))
+		return err->code;
+	if (l->next + l->count != l->last + 1)
+		return error_set(err, RK_FAILED, "%s: changed meanwhile",
+				 s->name);
+	add_members(s, t, l);
+	return write_lines(l, l->last + 1, err);
+}
+
+/* Write a log that begins after the snapshot, in the term of the last entry. */
+static enum rk_code
+write_log(struct rk_saved *s, const struct target *t, struct rk_error *err)
+{
+	const struct log_options options = {
+		.segment_bytes = SEGMENT_BYTES_DEFAULT, .sync = true};
+	struct log_end last = s->header.meta.last;
+	struct log_end from =
+		s->is_directory ? s->source.snapshot.meta.last : last;
+	const struct log_op op = {
+		.commit = from.index,
+		.has_hard_state = true,
+		.hard_state = {.term = last.term},
+		.reset = from.index > 0,
+		.reset_to = from,
+	};
+	struct lines l = {.next = from.index + 1, .last = last.index};
+	struct log_recovered recovered = {.count = 0};
+	struct log_map *map;
+	enum rk_code rc;
+
+	if (log_open(t->dir.text, &t->identity, &options, from, &l.log, &map,
+		     &recovered, err))
+		return err->code;
+	rc = write_op(l.log, &op, err);
+	if (rc == RK_OK && s->is_directory)
+		rc = copy_log(s, t, &l, err);
+	bytes_close(&l.text);
+	log_recovered_close(&recovered);
+	log_map_free(map);
+	log_close(l.log);
+	return rc;
+}
+
+/* ---- the directory ---- */
 
 static int
 remove_one(const char *path, const struct stat *status, int type,
@@ -87,185 +350,42 @@ check_is_free(const char *dir, struct rk_error *err)
 	return error_hint(err, "restore into a new directory");
 }
 
-static bool
-copy_piece(void *user, const void *data, size_t len)
-{
-	struct copy *copy = user;
-	struct iovec part = {.iov_base = (void *)(uintptr_t)data,
-			     .iov_len = len};
-
-	if (file_write_at(copy->fd, &part, 1, copy->offset, &copy->err))
-		return false;
-	copy->offset += len;
-	return true;
-}
-
 static enum rk_code
-copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
+fill(struct rk_saved *s, struct target *t, struct rk_error *err)
 {
-	struct copy copy = {.fd = -1};
-	enum rk_code rc;
-
-	rc = file_open(path, FILE_CREATE_NEW, &copy.fd, err);
-	if (rc)
-		return rc;
-	rc = rk_saved_read(s, copy_piece, &copy, err);
-	if (rc && copy.err.code != RK_OK) {
-		*err = copy.err;
-		rc = err->code;
-	}
-	if (rc == RK_OK)
-		rc = file_sync(copy.fd, err);
-	file_close(copy.fd);
-	return rc;
-}
-
-enum rk_code
-saved_take(struct rk_saved *s, const char *dir, const struct snapshot_header *h,
-	   struct rk_error *err)
-{
-	char *part = join(dir, "/payload.part");
-	enum rk_code rc;
-
-	/* An interrupted attempt may have left it. */
-	rc = file_unlink(part, err);
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = copy_payload(s, part, err);
-	if (rc == RK_OK)
-		rc = snapshot_take(dir, part, h, err);
-	if (rc == RK_OK)
-		rc = file_unlink(part, err);
-	mem_free(part);
-	return rc;
-}
-
-/* Write the snapshot, with id and members of the new cluster. */
-static enum rk_code
-write_snapshot(struct rk_saved *s, const char *dir,
-	       const struct identity *identity, const struct configuration *c,
-	       const struct addresses *a, struct rk_error *err)
-{
-	struct snapshot_header h = s->header;
-	struct addresses then = *a, before = {.version = 0};
-	struct configuration ignored;
-	enum rk_code rc;
-
-	/* The entries may be of a kind that came with this version. */
-	rc = members_decode((struct slice){h.addresses.data, h.addresses.len},
-			    &ignored, &before, err);
-	if (rc != RK_OK)
-		return error_wrap(err, "%s: members", s->name);
-	then.version = before.version;
-	/* What the old cluster has forgotten stays so. */
-	then.kept = h.begin;
-	memcpy(h.cluster, identity->cluster, sizeof h.cluster);
-	h.meta.configuration = (struct configuration_at){
-		.index = h.meta.last.index, .configuration = *c};
-	h.addresses = (struct bytes){.data = NULL};
-	members_encode(&h.addresses, c, &then);
-	rc = saved_take(s, dir, &h, err);
-	bytes_close(&h.addresses); /* `s` owns the sessions. */
-	return rc;
-}
-
-/* Write an empty log that begins after the snapshot, in its term. */
-static enum rk_code
-write_log(const char *dir, const struct identity *identity, struct log_end last,
-	  struct rk_error *err)
-{
-	struct log_options options = {.segment_bytes = SEGMENT_BYTES_DEFAULT,
-				      .sync = true};
-	struct log_op op = {
-		.commit = last.index,
-		.has_hard_state = true,
-		.hard_state = {.term = last.term},
-		.reset = true,
-		.reset_to = last,
-	};
-	struct log_recovered recovered = {.count = 0};
-	struct log_placement placement = {.count = 0};
-	struct log_map *map;
-	struct log *log;
-	enum rk_code rc;
-
-	rc = log_open(dir, identity, &options, last, &log, &map, &recovered,
-		      err);
-	if (rc)
-		return rc;
-	rc = log_write(log, &op, 1, &placement, err);
-	log_placement_close(&placement);
-	log_recovered_close(&recovered);
-	log_map_free(map);
-	log_close(log);
-	return rc;
-}
-
-static enum rk_code
-fill(struct rk_saved *s, const char *dir, struct identity *wanted,
-     const struct configuration *c, const struct addresses *a,
-     struct rk_error *err)
-{
-	struct identity identity;
+	const struct identity wanted = t->identity;
 	bool created;
 	int lock_fd;
 	enum rk_code rc;
 
-	rc = identity_open(dir, wanted, &identity, &created, &lock_fd, err);
-	if (rc)
-		return rc;
-	if (s->is_directory) {
-		rc = survivor_copy(&s->survivor, dir, &identity, c, a, err);
-	} else {
-		rc = write_snapshot(s, dir, &identity, c, a, err);
-		if (rc == RK_OK)
-			rc = write_log(dir, &identity, s->header.meta.last,
-				       err);
-	}
+	if (identity_open(t->dir.text, &wanted, &t->identity, &created,
+			  &lock_fd, err))
+		return err->code;
+	rc = s->is_directory ? copy_snapshot(s, t, err)
+			     : write_snapshot(s, t, err);
+	if (rc == RK_OK)
+		rc = write_log(s, t, err);
 	file_close(lock_fd);
 	return rc;
 }
 
-/* The path of the directory that has `path` in it. The caller frees it with
- * mem_free(). */
-static char *
-parent_of(const char *path)
-{
-	char *parent = join(path, "");
-	char *slash = strrchr(parent, '/');
-
-	if (slash == NULL)
-		slash = parent;
-	else if (slash == parent)
-		slash++;
-	*slash = '\0';
-	if (parent[0] != '\0')
-		return parent;
-	mem_free(parent);
-	return mem_strdup(".");
-}
-
 static enum rk_code
-make_and_rename(struct rk_saved *s, const char *dir, struct identity *wanted,
-		const struct configuration *c, const struct addresses *a,
+make_and_rename(struct rk_saved *s, const char *dir, struct target *t,
 		struct rk_error *err)
 {
-	char *aside = join(dir, ".part");
-	char *parent = parent_of(dir);
-	enum rk_code rc;
+	struct path copy = path_printf("%s", dir);
+	size_t len = strlen(dir);
 
-	remove_all(aside);
-	rc = fill(s, aside, wanted, c, a, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(aside, err);
-	if (rc == RK_OK)
-		rc = file_rename(aside, dir, err);
-	if (rc == RK_OK)
-		rc = file_sync_dir(parent, err);
-	else
-		remove_all(aside);
-	mem_free(aside);
-	mem_free(parent);
-	return rc;
+	while (len > 1 && dir[len - 1] == '/')
+		len--;
+	t->dir = path_printf("%.*s.part", (int)len, dir);
+	remove_all(t->dir.text);
+	if (fill(s, t, err) || file_sync_dir(t->dir.text, err) ||
+	    file_rename(t->dir.text, dir, err)) {
+		remove_all(t->dir.text);
+		return err->code;
+	}
+	return file_sync_dir(dirname(copy.text), err);
 }
 
 enum rk_code
@@ -274,24 +394,23 @@ rk_restore(struct rk_saved *s, const struct rk_restore *restore,
 {
 	const char *name =
 		restore->cluster_name != NULL ? restore->cluster_name : "";
-	struct identity wanted = {.format = STORE_FORMAT, .node = restore->id};
-	struct configuration c;
+	struct target t = {.identity.format = STORE_FORMAT,
+			   .identity.node = restore->id};
 	struct rk_error own; /* Most files are absent. */
-	struct addresses a;
-	enum rk_code rc;
 
-	if (members_parse(restore->cluster, &c, &a, err))
+	if (members_parse(restore->cluster, &t.members, &t.addresses, err))
 		return error_wrap(err, "--cluster");
-	if (addresses_find(&a, restore->id) == NULL)
+	if (addresses_find(&t.addresses, restore->id) == NULL)
 		return error_set(err, RK_USAGE,
 				 "--cluster does not name member %" PRIu64,
 				 restore->id);
-	cluster_id_origin(&s->header, wanted.origin);
-	cluster_id_derive(name, &c, &a, wanted.origin, wanted.cluster);
-	rc = check_is_free(restore->dir, &own);
-	if (rc == RK_OK)
-		rc = make_and_rename(s, restore->dir, &wanted, &c, &a, &own);
-	if (rc != RK_OK)
+	cluster_id_origin(&s->header, t.identity.origin);
+	cluster_id_derive(name, &t.members, &t.addresses, t.identity.origin,
+			  t.identity.cluster);
+	if (check_is_free(restore->dir, &own) ||
+	    make_and_rename(s, restore->dir, &t, &own)) {
 		*err = own;
-	return rc;
+		return err->code;
+	}
+	return RK_OK;
 }

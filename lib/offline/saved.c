@@ -1,9 +1,8 @@
-/* saved.c - read a saved snapshot, from a file or a pipe. */
+/* saved.c - read a saved snapshot, from a file or a pipe, or look at the
+ * directory that stands in for one. */
 
-#include <assert.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -69,15 +68,8 @@ static void
 fill_info(struct rk_saved *s)
 {
 	const struct snapshot_header *h = &s->header;
-	struct rk_snapshot *snapshot = &s->info.snapshot;
 
-	snapshot->index = h->meta.last.index;
-	snapshot->term = h->meta.last.term;
-	snapshot->bytes = h->bytes;
-	snprintf(snapshot->id, sizeof snapshot->id, "%" PRIu64 "-%" PRIu64,
-		 snapshot->index, snapshot->term);
-	snprintf(snapshot->machine, sizeof snapshot->machine, "%s", h->machine);
-	line_format_time(h->time_ms, snapshot->time);
+	snapshot_header_show(h, &s->info.snapshot);
 	memcpy(s->info.cluster, h->cluster, sizeof h->cluster);
 	s->info.crc32c = h->crc32c;
 	s->info.voters = h->meta.configuration.configuration.voters.count;
@@ -86,58 +78,146 @@ fill_info(struct rk_saved *s)
 	s->info.header_len = s->line.len;
 }
 
-/* There is no payload: what a log has behind its snapshot would only become one
- * if it was applied. */
-static enum rk_code
-open_directory(const char *dir, struct rk_saved **saved, struct rk_error *err)
-{
-	struct rk_error own; /* Some files may be absent. */
-	struct rk_saved *s = mem_alloc(1, sizeof *s);
-	struct snapshot_header *h = &s->header;
+/* ---- a directory ---- */
 
-	if (survivor_open(dir, &s->survivor, &own)) {
+static enum rk_code
+note_members(struct rk_saved *s, const struct bytes *text, struct rk_error *err)
+{
+	return members_decode((struct slice){text->data, text->len},
+			      &s->header.meta.configuration.configuration,
+			      &s->addresses, err);
+}
+
+static enum rk_code
+look_at_line(void *context, struct slice text, const struct line *line,
+	     struct rk_error *err)
+{
+	struct rk_saved *s = context;
+	struct bytes data = {.data = NULL};
+	enum rk_code rc;
+
+	(void)text;
+	if (line->index <= s->source.snapshot.meta.last.index ||
+	    s->source.is_replaced)
+		return RK_OK;
+	s->header.meta.last = (struct log_end){line->index, line->term};
+	s->header.time_ms = line->time_ms;
+	if (line->type != RK_ENTRY_CONFIGURATION)
+		return RK_OK;
+	line_decode_data(line, &data);
+	rc = note_members(s, &data, err);
+	bytes_close(&data);
+	return rc ? error_wrap(err, "%s: its members", s->name) : RK_OK;
+}
+
+static enum rk_code
+look_at_log(struct rk_saved *s, struct rk_error *err)
+{
+	struct source *from = &s->source;
+	rk_index covered = from->snapshot.meta.last.index;
+
+	if (source_read_log(from, look_at_line, s, err))
+		return err->code;
+	/* If there were segments, entries are lost with them. */
+	if (from->is_new && source_check_new(from, err))
+		return err->code != RK_CORRUPT
+			       ? err->code
+			       : error_hint(err,
+					    "use another directory; or, to "
+					    "begin with the snapshot alone, a "
+					    "copy without log.begun");
+	if (from->log.compacted.index > covered)
+		return error_set(err, RK_CORRUPT,
+				 "%s: the entries %" PRIu64 " to %" PRIu64
+				 " are missing",
+				 s->name, covered + 1,
+				 from->log.compacted.index);
+	if (s->header.meta.last.index == 0)
+		return error_set(err, RK_ABSENT, "%s: there are no entries",
+				 s->name);
+	return RK_OK;
+}
+
+static enum rk_code
+look_at_snapshot(struct rk_saved *s, struct rk_error *err)
+{
+	struct snapshot_header *h = &s->source.snapshot;
+	size_t skipped;
+	enum rk_code rc = snapshot_newest(s->name, false, h, &skipped, err);
+
+	if (rc != RK_OK)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	s->header.meta.last = h->meta.last;
+	s->header.time_ms = h->time_ms;
+	return note_members(s, &h->addresses, err);
+}
+
+/* RK_ABSENT: there are no entries. RK_REJECTED: a process uses the directory.
+ * RK_CORRUPT: it is damaged. */
+static enum rk_code
+open_directory(struct rk_saved *s, struct rk_error *err)
+{
+	struct identity *identity = &s->source.identity;
+	struct rk_error own; /* Some files may be absent. */
+
+	source_init(&s->source, s->name);
+	if (identity_read(s->name, identity, &own) ||
+	    identity_check_unused(s->name, &own) || look_at_snapshot(s, &own) ||
+	    look_at_log(s, &own)) {
 		*err = own;
-		mem_free(s);
 		return err->code;
 	}
-	s->is_directory = true;
-	s->name = mem_strdup(dir);
-	memcpy(h->cluster, s->survivor.cluster, sizeof h->cluster);
-	memcpy(h->machine, "log", sizeof "log");
-	h->meta.last = s->survivor.last;
-	h->meta.configuration.configuration = s->survivor.configuration;
-	h->time_ms = s->survivor.time_ms;
-	fill_info(s);
-	*saved = s;
+	memcpy(s->header.cluster, identity->cluster, STORE_ID_TEXT);
+	memcpy(s->header.machine, "log", sizeof "log");
 	return RK_OK;
+}
+
+/* ---- a file ---- */
+
+static enum rk_code
+take_header(struct rk_saved *s, struct rk_error *err)
+{
+	if (take_text(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
+		return err->code;
+	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},
+				   &s->header, err))
+		return error_wrap(err, "%s", s->name);
+	s->crc = crc32c(0, s->line.data, s->line.len);
+	s->payload_left = s->header.bytes;
+	return RK_OK;
+}
+
+enum rk_code
+saved_read_header(int fd, const char *name, struct snapshot_header *h,
+		  size_t *len, struct rk_error *err)
+{
+	struct rk_saved *s = mem_alloc(1, sizeof *s);
+	enum rk_code rc;
+
+	s->fd = fd;
+	s->name = mem_strdup(name);
+	rc = take_header(s, err);
+	*len = s->line.len;
+	*h = s->header;
+	s->header = (struct snapshot_header){.bytes = 0};
+	rk_saved_close(s);
+	return rc;
 }
 
 enum rk_code
 rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	      struct rk_error *err)
 {
+	struct rk_saved *s = mem_alloc(1, sizeof *s);
 	struct stat status;
-	struct rk_saved *s;
-	struct slice line;
-	enum rk_code rc;
 
-	if (fstat(fd, &status) == 0 && S_ISDIR(status.st_mode))
-		return open_directory(name, saved, err);
-	s = mem_alloc(1, sizeof *s);
 	s->fd = fd;
 	s->name = mem_strdup(name);
-	rc = take_text(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err);
-	if (rc == RK_OK) {
-		line = (struct slice){s->line.data, s->line.len};
-		if (snapshot_header_decode(line, &s->header, err))
-			rc = error_wrap(err, "%s", name);
-	}
-	if (rc) {
+	s->is_directory = fstat(fd, &status) == 0 && S_ISDIR(status.st_mode);
+	if (s->is_directory ? open_directory(s, err) : take_header(s, err)) {
 		rk_saved_close(s);
-		return rc;
+		return err->code;
 	}
-	s->crc = crc32c(0, s->line.data, s->line.len);
-	s->payload_left = s->header.bytes;
 	fill_info(s);
 	*saved = s;
 	return RK_OK;
@@ -148,8 +228,7 @@ rk_saved_close(struct rk_saved *s)
 {
 	if (s == NULL)
 		return;
-	if (s->is_directory)
-		survivor_close(&s->survivor);
+	source_close(&s->source);
 	snapshot_header_close(&s->header);
 	bytes_close(&s->line);
 	bytes_close(&s->buffer);
@@ -200,17 +279,12 @@ read_trailer(struct rk_saved *s, uint64_t *crc, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = take_text(s, "trailer", TRAILER_BYTES_MAX, &line, err);
-	if (rc == RK_OK) {
-		rc = json_read((struct slice){line.data, line.len},
-			       LIMIT_JSON_BYTES, &root, err);
-		if (rc == RK_OK)
-			rc = json_get_object(root, "trailer", &trailer, err);
-		if (rc == RK_OK)
-			rc = json_get_u64(trailer, "crc32c", UINT32_MAX, crc,
-					  err);
-		if (rc)
-			error_wrap(err, "%s: trailer", s->name);
-	}
+	if (rc == RK_OK &&
+	    (json_read((struct slice){line.data, line.len}, LIMIT_JSON_BYTES,
+		       &root, err) ||
+	     json_get_object(root, "trailer", &trailer, err) ||
+	     json_get_u64(trailer, "crc32c", UINT32_MAX, crc, err)))
+		rc = error_wrap(err, "%s: trailer", s->name);
 	json_decref(root);
 	bytes_close(&line);
 	if (rc == RK_USAGE)

@@ -1,15 +1,24 @@
 /* saved.h - the inside of struct rk_saved, which reads a saved snapshot.
  *
- * Used only by saved.c, restore.c and snapshots/refill.c. */
+ * It may also be the data directory of a cluster whose majority is lost, which
+ * is only read. All entries that it holds count, also those that the old
+ * cluster may not have committed: one of them may have been acknowledged by a
+ * member that is lost. */
 
 #ifndef OFFLINE_SAVED_H
 #define OFFLINE_SAVED_H
 
-#include "offline/survivor.h"
+#include "offline/source.h"
+#include "wire/codec_members.h"
 
 struct rk_saved {
-	bool is_directory; /* Then it has no payload, but a survivor. */
-	struct survivor survivor;
+	/* A directory has no payload: what a log has behind its snapshot would
+	 * only become one if it was applied. `header` describes its last entry
+	 * and its newest configuration, which has no voters if the first
+	 * members never changed. */
+	bool is_directory;
+	struct source source;       /* Of a directory, */
+	struct addresses addresses; /* and its newest members. */
 	int fd;
 	char *name;
 	struct snapshot_header header;
@@ -21,6 +30,12 @@ struct rk_saved {
 	uint64_t payload_left; /* Bytes of the payload that are not read yet. */
 	bool ended;            /* The end of the file was read. */
 };
+
+/* Read the header line at the beginning of the file `fd`, which has `*len`
+ * bytes. The caller closes `*h`. */
+RK_CHECKED enum rk_code saved_read_header(int fd, const char *name,
+					  struct snapshot_header *h,
+					  size_t *len, struct rk_error *err);
 
 /* Store the payload as a snapshot in the data directory `dir`, with the header
  * `h`. The checksums are verified before the snapshot exists. */

@@ -34,7 +34,6 @@
 #include "server/server.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
-#include "snapshots/next_part.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
@@ -345,7 +344,7 @@ apply_some(struct node *n)
 	note_checkpoint(n);
 	if (!applied)
 		return;
-	next_part_tick(n);
+	snapshot_next_part(n);
 	disk_trim(n); /* Possible now, if these entries are on disk already. */
 	writeback_tick(n);
 }

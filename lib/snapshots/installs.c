@@ -475,8 +475,7 @@ run_switch(struct job *job)
 	bool has_sums;
 
 	snapshot_sums_load(s->dir, &sums);
-	has_sums = sums.bytes == snapshot_end(&s->header) &&
-		   sums.crc32c == snapshot_end_crc32c(&s->header) &&
+	has_sums = snapshot_has_sums(&s->header, &sums) &&
 		   sums.begin.offset == s->header.begin.offset;
 	s->rc = machine_from_snapshot(s->dir, &s->header,
 				      has_sums ? &sums : NULL, &s->machine,

@@ -7,7 +7,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "offline/saved.h"
 #include "snapshots/refill.h"
 #include "store/file.h"
@@ -35,11 +34,9 @@ static bool
 on_data(void *user, struct outbound_call *call, struct slice piece)
 {
 	struct download *d = user;
-	struct iovec part = {.iov_base = (void *)(uintptr_t)piece.data,
-			     .iov_len = piece.len};
 
 	(void)call;
-	if (file_write_at(d->fd, &part, 1, d->offset, &d->err))
+	if (file_write(d->fd, piece.data, piece.len, d->offset, &d->err))
 		return false;
 	d->offset += piece.len;
 	return true;
@@ -161,14 +158,10 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	rc = ask(n, &d, "POST", url, "/v1/snapshots", TAKE_MS);
 	if (rc == RK_UNREACHABLE)
 		return error_set(err, rc, "%s: %s", url, d.err.text);
-	rc = file_open(path, FILE_CREATE, &d.fd, err);
-	if (rc)
-		return rc;
-	rc = file_truncate(d.fd, 0, err);
-	if (!rc) {
-		rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
-		*err = d.err;
-	}
+	if (file_open_empty(path, &d.fd, err))
+		return err->code;
+	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
+	*err = d.err;
 	if (!rc)
 		rc = take(n, d.fd, base, err);
 	file_close(d.fd);
@@ -195,17 +188,17 @@ enum rk_code
 refill(struct node *n, rk_index base, struct rk_error *err)
 {
 	uint64_t until_ms = clock_now_ms() + PATIENCE_MS;
-	char *path = file_path(n->dir, "refill.part");
+	struct path path = path_join(n->dir, "refill.part");
 	struct rk_error ignored;
 	enum rk_code rc;
 
 	error_set(err, RK_ABSENT, "there is no other member");
-	while ((rc = ask_all(n, path, base, err)) && n->addresses.count > 1 &&
-	       clock_now_ms() < until_ms && !is_told_to_end())
+	while ((rc = ask_all(n, path.text, base, err)) &&
+	       n->addresses.count > 1 && clock_now_ms() < until_ms &&
+	       !is_told_to_end())
 		outbound_wait(n->out, PAUSE_MS);
 	/* If this fails, the file only takes space. */
-	if (file_unlink(path, &ignored) && !rc)
+	if (file_unlink(path.text, &ignored) && !rc)
 		trace_line(n->trace, TRACE_WARNING, "%s", ignored.text);
-	mem_free(path);
 	return rc;
 }

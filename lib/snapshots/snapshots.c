@@ -22,9 +22,9 @@
 #include "snapshots/erase.h"
 #include "snapshots/fetch.h"
 #include "snapshots/installs.h"
-#include "snapshots/next_part.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/snapshots.h"
+#include "store/history_files.h"
 
 /* Snapshots to keep: the newest, and one more in case that is damaged. */
 #define KEEP 2
@@ -37,6 +37,10 @@
 #define WAIT_TIMES 10
 #define WAIT_BYTES (UINT64_C(256) << 20)
 #define QUIET_MS   100
+
+/* A file of the history gets a successor when it is as large as this part of a
+ * segment of the log, or later if there are many entries. */
+#define LEAST_PART 64
 
 struct snapshots {
 	bool wanted; /* A snapshot of what is applied now is wanted. */
@@ -80,6 +84,49 @@ snapshots_free(struct snapshots *s)
 	mem_free(s);
 }
 
+/* ---- the files of the history ---- */
+
+/* Before the first snapshot that does not begin with entry 1: end the history's
+ * only file, which would keep what is forgotten. Later this has no effect.
+ * RK_REJECTED: the disk is full. */
+static enum rk_code
+split(struct node *n, struct rk_error *err)
+{
+	struct history *history = machine_history(n->machine);
+	struct path files = history_dir_path(n->dir);
+
+	if (history_is_split(history))
+		return RK_OK;
+	install_yield(n);
+	/* Perhaps too many files are open: try later. */
+	if (history_files_split(n->dir, history_path(history), err))
+		return err->code = RK_REJECTED;
+	trace_line(n->trace, TRACE_WARNING,
+		   "entries were forgotten: %s ends, and the history goes on "
+		   "in %s",
+		   history_path(history), files.text);
+	history_split(history, files.text);
+	return RK_OK;
+}
+
+void
+snapshot_next_part(struct node *n)
+{
+	struct history *history = machine_history(n->machine);
+	struct rk_error err;
+	uint64_t offset;
+	rk_index index;
+	int fd;
+
+	if (!history_wants_part(history, n->segment_bytes / LEAST_PART, &index,
+				&offset))
+		return;
+	/* If the disk is full, or too many files are open, the last one goes
+	 * on. */
+	if (!history_files_add(n->dir, index, offset, &fd, &err))
+		history_add_part(history, fd);
+}
+
 /* ---- taking ---- */
 
 struct take_job {
@@ -87,7 +134,6 @@ struct take_job {
 	struct node *node;
 	const char *dir;
 	struct snapshot_header header;
-	char *payload;       /* Path of the history. NULL: DIR/history. */
 	struct parts parts;  /* What is not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
 	uint64_t synced_before;
@@ -119,7 +165,7 @@ run_take(struct job *job)
 	/* Before the snapshot, as they are of use for the last one, too.
 	 * Without them the next start reads the history. */
 	t->rc = snapshot_sums_save(t->dir, &t->sums, &ignored);
-	t->rc = snapshot_take(t->dir, t->payload, &t->header, &t->err);
+	t->rc = snapshot_take(t->dir, NULL, &t->header, &t->err);
 	if (!t->rc && !t->keeps_all)
 		t->prune_rc =
 			snapshot_prune(t->dir, KEEP, t->least,
@@ -189,7 +235,6 @@ done_take(struct job *job)
 	sums_close(&t->sums);
 	parts_close(&t->parts);
 	mem_free(t->requests);
-	mem_free(t->payload);
 	mem_free(t);
 }
 
@@ -293,9 +338,7 @@ take(struct node *n)
 	reclaim_make_room(n);
 	t->rc = history_flush(history, &t->err);
 	if (!t->rc && t->header.begin.index > 1)
-		t->rc = next_part_begin(n, &t->err);
-	if (!history_is_split(history))
-		t->payload = mem_strdup(history_path(history));
+		t->rc = split(n, &t->err);
 	t->synced_before = s->synced;
 	history_sums(history, snapshot_end(&s->due),
 		     snapshot_end_crc32c(&s->due), &t->sums);

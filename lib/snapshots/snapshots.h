@@ -15,6 +15,8 @@ void snapshot_wanted(struct node *n); /* Somebody asked for one: take it now. */
 /* Call this after entries were applied: a snapshot that is due is then of
  * exactly these. */
 void snapshot_applied(struct node *n);
+/* Likewise: begin the next file of the history if it is time for that. */
+void snapshot_next_part(struct node *n);
 /* Call this before a snapshot from the leader replaces the state machine. */
 void snapshot_replaced(struct node *n);
 /* The history has changed: a snapshot that is described, but not taken yet, has

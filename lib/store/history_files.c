@@ -1,5 +1,4 @@
-/* history_files.c - DIR/history/INDEX-OFFSET.ndjson: the history, once entries
- * were forgotten. */
+/* history_files.c - the files of the history. */
 
 #include "store/history_files.h"
 
@@ -37,6 +36,12 @@ struct files {
 	size_t count;
 	size_t cap;
 };
+
+struct path
+history_first_path(const char *dir)
+{
+	return path_join(dir, "machine/history.ndjson");
+}
 
 struct path
 history_dir_path(const char *dir)
@@ -200,22 +205,77 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 }
 
 enum rk_code
-history_files_read(const char *dir, const struct beginning *begin,
-		   struct parts *parts, struct rk_error *err)
+history_files_find(const char *dir, const struct beginning *begin,
+		   struct parts *parts, struct path *where,
+		   struct rk_error *err)
 {
 	enum rk_code rc = history_files_open(dir, begin, UINT64_MAX, FILE_READ,
 					     parts, err);
 	int fd;
 
+	/* DIR/history comes first: a power cut may bring the old name back. */
+	*where = rc == RK_ABSENT ? history_first_path(dir)
+				 : history_dir_path(dir);
 	if (rc != RK_ABSENT)
 		return rc;
-	rc = file_open(path_join(dir, HISTORY_FIRST_FILE).text, FILE_READ, &fd,
-		       err);
-	if (rc == RK_OK) {
-		parts_add(parts, fd, 0);
-		parts->begin = *begin;
-	}
-	return rc;
+	if (file_open(where->text, FILE_READ, &fd, err))
+		return err->code;
+	parts_add(parts, fd, 0);
+	return RK_OK;
+}
+
+enum rk_code
+history_files_read(const char *dir, const struct beginning *begin,
+		   struct parts *parts, struct rk_error *err)
+{
+	struct path ignored;
+
+	if (history_files_find(dir, begin, parts, &ignored, err))
+		return err->code;
+	parts->begin = *begin;
+	return RK_OK;
+}
+
+/* Unlink the files that an earlier process left in DIR/machine. Never truncate
+ * them: a file may also be that of a snapshot. */
+static enum rk_code
+empty_machine(const char *dir, bool syncs, struct rk_error *err)
+{
+	struct path machine = path_join(dir, "machine");
+	enum rk_code rc = RK_OK;
+	char **names;
+	size_t count;
+	size_t i;
+	bool made;
+
+	if (file_make_dir(machine.text, &made, err) ||
+	    file_list(machine.text, &names, &count, err))
+		return err->code = RK_FAILED;
+	for (i = 0; i < count && rc == RK_OK; i++)
+		rc = file_unlink(path_join(machine.text, names[i]).text, err);
+	file_list_free(names, count);
+	if (rc == RK_OK && syncs)
+		rc = file_sync_dir(machine.text, err);
+	return rc == RK_OK ? RK_OK : (err->code = RK_FAILED);
+}
+
+enum rk_code
+history_files_renew(const char *dir, const char *payload, struct parts *parts,
+		    struct rk_error *err)
+{
+	struct path path = history_first_path(dir);
+	int fd;
+
+	/* Files in DIR/history are of a later snapshot, which is lost. */
+	if (history_files_remove(dir, err) || empty_machine(dir, false, err))
+		return err->code;
+	if (file_remove(path.text, err) ||
+	    (payload != NULL && file_link(payload, path.text, err)) ||
+	    file_open(path.text, payload != NULL ? FILE_WRITE : FILE_CREATE_NEW,
+		      &fd, err))
+		return err->code = RK_FAILED;
+	parts_add(parts, fd, 0);
+	return RK_OK;
 }
 
 enum rk_code
@@ -235,7 +295,8 @@ history_files_resume(const char *dir, const struct beginning *begin,
 	if (rc == RK_OK)
 		rc = open_some(&files, begin, FILE_WRITE, end, parts, err);
 	mem_free(files.items);
-	return rc;
+	/* What was forgotten or erased must not come back with a name. */
+	return rc == RK_OK ? empty_machine(dir, true, err) : rc;
 }
 
 enum rk_code
@@ -298,22 +359,23 @@ history_files_complete(const char *dir, const struct beginning *begin,
 enum rk_code
 history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 {
-	struct parts parts = {.count = 0};
+	struct path last = history_first_path(dir);
+	uint64_t offset = 0;
 	struct files files;
-	enum rk_code rc;
+	enum rk_code rc = list(dir, &files, err);
+	int fd;
 
-	rc = list(dir, &files, err);
-	if (rc == RK_OK && files.count == 0)
-		rc = error_set(err, RK_ABSENT, "%s: no files", files.dir.text);
-	if (rc == RK_OK)
-		rc = open_one(&files, files.count - 1, FILE_READ, UINT64_MAX,
-			      &parts, err);
-	if (rc == RK_OK)
-		rc = file_size(parts_last(&parts)->fd, end, err);
-	if (rc == RK_OK)
-		*end += parts_last(&parts)->from;
-	parts_close(&parts);
+	if (files.count > 0) {
+		last = path_of(&files, files.count - 1);
+		offset = files.items[files.count - 1].offset;
+	}
 	mem_free(files.items);
+	if (rc != RK_OK || file_open(last.text, FILE_READ, &fd, err))
+		return err->code;
+	rc = file_size(fd, end, err);
+	file_close(fd);
+	if (rc == RK_OK)
+		*end += offset;
 	return rc;
 }
 
@@ -330,6 +392,16 @@ history_files_adopt(const char *dir, const char *path,
 	    file_link(path, name.text, err))
 		return err->code;
 	return history_files_sync(dir, err);
+}
+
+enum rk_code
+history_files_split(const char *dir, const char *path, struct rk_error *err)
+{
+	const struct beginning whole = {.index = 1};
+
+	if (history_files_adopt(dir, path, &whole, err))
+		return err->code;
+	return file_unlink(path, err);
 }
 
 enum rk_code

@@ -1,11 +1,11 @@
-/* history_files.h - DIR/history/INDEX-OFFSET.ndjson: the history, once entries
- * were forgotten.
+/* history_files.h - the files of the history.
  *
- * Before that, the history is one file in DIR/machine, and each snapshot has a
- * hard link to it. Then nothing could ever be removed. So when the first
- * entries are forgotten, the file gets a successor, and later others; each is
- * named after its first entry, and after the number of bytes that the lines
- * before it had.
+ * The history is a list of files (base/parts.h). At first the list has one,
+ * DIR/machine/history.ndjson. Each snapshot has a hard link to it, so nothing
+ * could ever be removed. So when the first entries are forgotten, the file
+ * moves to DIR/history/INDEX-OFFSET.ndjson and gets a successor, and later
+ * others; each is named after its first entry, and after the number of bytes
+ * that the lines before it had.
  *
  * Snapshots have no files of their own then: a snapshot is the lines up to its
  * last entry. Only a snapshot that was received has one, until this member has
@@ -19,8 +19,8 @@
 #include "raftkit.h"
 #include "store/file.h"
 
-/* The history in DIR, until entries are forgotten. */
-#define HISTORY_FIRST_FILE "machine/history.ndjson"
+/* The path of the only file, until entries are forgotten. */
+struct path history_first_path(const char *dir);
 
 /* The path DIR/history. */
 struct path history_dir_path(const char *dir);
@@ -34,14 +34,30 @@ RK_CHECKED enum rk_code history_files_open(const char *dir,
 					   struct parts *parts,
 					   struct rk_error *err);
 
-/* Open all lines from `begin` on for reading, also if nothing was forgotten. */
+/* Open all lines for reading, wherever they are: in DIR/history from `begin`
+ * on, or else in the only file. `*where` names them for messages. */
+RK_CHECKED enum rk_code history_files_find(const char *dir,
+					   const struct beginning *begin,
+					   struct parts *parts,
+					   struct path *where,
+					   struct rk_error *err);
+
+/* The same, but the only file is read from `begin` on, too. */
 RK_CHECKED enum rk_code history_files_read(const char *dir,
 					   const struct beginning *begin,
 					   struct parts *parts,
 					   struct rk_error *err);
 
-/* For a start: as history_files_open(), to go on after `end`. Removes what is
- * behind. */
+/* For a start if nothing is forgotten: make the only file anew, as a hard link
+ * to `payload`, or empty if that is NULL. The old one is unlinked, never
+ * overwritten. */
+RK_CHECKED enum rk_code history_files_renew(const char *dir,
+					    const char *payload,
+					    struct parts *parts,
+					    struct rk_error *err);
+
+/* For any other start: as history_files_open(), to go on after `end`. Removes
+ * what is behind, and the only file. */
 RK_CHECKED enum rk_code history_files_resume(const char *dir,
 					     const struct beginning *begin,
 					     uint64_t end, struct parts *parts,
@@ -60,7 +76,7 @@ RK_CHECKED enum rk_code history_files_complete(const char *dir,
 					       struct rk_error *err);
 
 /* How many bytes there are, with those that were forgotten. RK_ABSENT: there
- * are no files. */
+ * are no files, in either place. */
 RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,
 					  struct rk_error *err);
 
@@ -68,6 +84,11 @@ RK_CHECKED enum rk_code history_files_end(const char *dir, uint64_t *end,
  * another name, and keeps its own. */
 RK_CHECKED enum rk_code history_files_adopt(const char *dir, const char *path,
 					    const struct beginning *begin,
+					    struct rk_error *err);
+
+/* Move the only file to DIR/history from its name `path`, so that it can get
+ * successors. */
+RK_CHECKED enum rk_code history_files_split(const char *dir, const char *path,
 					    struct rk_error *err);
 
 /* Make the next file, which is empty. */

@@ -227,8 +227,7 @@ complete_files(const char *dir, const struct snapshot_header *h,
 		return history_files_complete(dir, &h->begin, snapshot_end(h),
 					      err);
 	/* Only that name of the file may be lost. */
-	(void)!file_link(path_join(dir, HISTORY_FIRST_FILE).text, data.text,
-			 err);
+	(void)!file_link(history_first_path(dir).text, data.text, err);
 	if (history_files_grow(data.text, FILE_CREATE, h->bytes, err))
 		return err->code;
 	return sync_names(dir, err);
@@ -485,12 +484,15 @@ snapshot_restore_header(const char *dir)
  * that has its name already was left by a crash, as there is no valid header
  * for it. */
 static enum rk_code
-link_payload(const char *dir, const char *payload_path, struct log_end last,
-	     struct rk_error *err)
+link_payload(const char *dir, const char *payload_path,
+	     const struct snapshot_header *h, struct rk_error *err)
 {
-	struct path data = snapshot_data_path(dir, last);
+	struct path data = snapshot_data_path(dir, h->meta.last);
+	struct path first = history_first_path(dir);
 	enum rk_code rc = file_remove(data.text, err);
 
+	if (payload_path == NULL && h->begin.index <= 1)
+		payload_path = first.text;
 	if (rc == RK_OK)
 		rc = payload_path == NULL
 			     ? history_files_sync(dir, err)
@@ -519,7 +521,7 @@ snapshot_take(const char *dir, const char *payload_path,
 		snapshot_header_close(&there);
 		return sync_names(dir, err);
 	}
-	rc = link_payload(dir, payload_path, h->meta.last, err);
+	rc = link_payload(dir, payload_path, h, err);
 	if (rc == RK_OK)
 		rc = snapshot_write_header(dir, h, err);
 	if (rc != RK_OK)
@@ -548,8 +550,10 @@ find_own_file(const char *dir, struct log_end last, struct rk_error *err)
 	return file_find(snapshot_data_path(dir, last).text, err);
 }
 
-enum rk_code
-snapshot_alone(const char *dir, struct log_end last, struct rk_error *err)
+/* The file of the snapshot `last` is to take the place of DIR/history: remove
+ * all snapshots that have their lines there. */
+static enum rk_code
+remove_others(const char *dir, struct log_end last, struct rk_error *err)
 {
 	struct log_end *ends;
 	size_t count;
@@ -566,6 +570,33 @@ snapshot_alone(const char *dir, struct log_end last, struct rk_error *err)
 	}
 	mem_free(ends);
 	return rc;
+}
+
+enum rk_code
+snapshot_to_history(const char *dir, const struct snapshot_header *h,
+		    struct parts *parts, struct path *where,
+		    struct rk_error *err)
+{
+	struct path data = snapshot_data_path(dir, h->meta.last);
+	enum rk_code rc;
+
+	if (h->begin.index <= 1) {
+		*where = history_first_path(dir);
+		return history_files_renew(
+			dir, h->meta.last.index > 0 ? data.text : NULL, parts,
+			err);
+	}
+	*where = history_dir_path(dir);
+	/* If the snapshot was received, it has a file of its own. */
+	rc = file_find(data.text, err);
+	if (rc == RK_OK)
+		rc = remove_others(dir, h->meta.last, err);
+	if (rc == RK_OK)
+		rc = history_files_adopt(dir, data.text, &h->begin, err);
+	if (rc != RK_OK && rc != RK_ABSENT)
+		return rc;
+	return history_files_resume(dir, &h->begin, snapshot_end(h), parts,
+				    err);
 }
 
 /* Let a snapshot begin where a newer one does, if DIR/history has the lines

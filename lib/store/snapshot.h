@@ -53,6 +53,10 @@ RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
 					       struct erased_list *list,
 					       struct rk_error *err);
 
+/* Describe the snapshot as the library's users see it. */
+void snapshot_header_show(const struct snapshot_header *h,
+			  struct rk_snapshot *s);
+
 /* Where the payload ends in the history, and the checksum up to there. */
 uint64_t snapshot_end(const struct snapshot_header *h);
 uint32_t snapshot_end_crc32c(const struct snapshot_header *h);
@@ -148,9 +152,8 @@ RK_CHECKED enum rk_code snapshot_open(const char *dir,
 				      struct rk_error *err);
 
 /* Take a snapshot: make a hard link to `payload_path`, which the caller has
- * synced, as the .data file, and write the header `h`. NULL: the payload is in
- * DIR/history. Slow; may be called on
- * any thread. */
+ * synced, as the .data file, and write the header `h`. NULL: the payload is the
+ * history. Slow; may be called on any thread. */
 RK_CHECKED enum rk_code snapshot_take(const char *dir, const char *payload_path,
 				      const struct snapshot_header *h,
 				      struct rk_error *err);
@@ -165,10 +168,15 @@ RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
 				       rk_index least, uint64_t begin,
 				       struct rk_error *err);
 
-/* The file of the snapshot `last` is to take the place of DIR/history: remove
- * all snapshots that have their lines there. */
-RK_CHECKED enum rk_code snapshot_alone(const char *dir, struct log_end last,
-				       struct rk_error *err);
+/* Make the payload of `h` the history, and open its files; if `h` has the index
+ * 0, the history is empty. `h` must be the newest snapshot that is not damaged.
+ * `*where` names the files for messages. The caller closes `parts`, also after
+ * a failure. Slow; any thread. */
+RK_CHECKED enum rk_code snapshot_to_history(const char *dir,
+					    const struct snapshot_header *h,
+					    struct parts *parts,
+					    struct path *where,
+					    struct rk_error *err);
 
 /* For sending a snapshot: header, payload and trailer as one range of bytes. */
 struct snapshot_source;

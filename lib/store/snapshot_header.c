@@ -16,6 +16,7 @@
 
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,6 +47,18 @@ snapshot_header_close(struct snapshot_header *h)
 	bytes_close(&h->sessions);
 	bytes_close(&h->erased);
 	*h = (struct snapshot_header){0};
+}
+
+void
+snapshot_header_show(const struct snapshot_header *h, struct rk_snapshot *s)
+{
+	s->index = h->meta.last.index;
+	s->term = h->meta.last.term;
+	s->bytes = h->bytes;
+	snprintf(s->id, sizeof s->id, "%" PRIu64 "-%" PRIu64, s->index,
+		 s->term);
+	snprintf(s->machine, sizeof s->machine, "%s", h->machine);
+	line_format_time(h->time_ms, s->time);
 }
 
 uint64_t

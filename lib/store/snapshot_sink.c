@@ -552,19 +552,12 @@ static enum rk_code
 install_history(const struct snapshot_sink *s, const char *data,
 		struct rk_error *err)
 {
-	struct beginning whole = {.index = 1};
-	enum rk_code rc = RK_OK;
-
-	if (has_part(s))
-		rc = history_files_adopt(s->dir, s->path.text, &whole, err);
-	if (rc == RK_OK && has_part(s))
-		rc = file_unlink(s->path.text, err);
-	if (rc == RK_OK)
-		rc = file_unlink(data, err); /* A crash may have left it. */
-	if (rc == RK_OK || rc == RK_ABSENT)
-		rc = history_files_sync(s->dir, err);
-	return rc == RK_OK ? snapshot_write_header(s->dir, &s->header, err)
-			   : rc;
+	if (has_part(s) && history_files_split(s->dir, s->path.text, err))
+		return err->code;
+	/* A crash may have left a .data file. */
+	if (file_remove(data, err) || history_files_sync(s->dir, err))
+		return err->code;
+	return snapshot_write_header(s->dir, &s->header, err);
 }
 
 /* Give the payload its name, then write the header: from then on the snapshot

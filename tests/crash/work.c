@@ -358,17 +358,10 @@ sync_history(struct work *w, const struct history *history)
 static enum rk_code
 split(struct work *w, struct history *history)
 {
-	const struct beginning whole = {.index = 1};
-	enum rk_code rc;
-
 	if (history_is_split(history))
 		return RK_OK;
-	rc = history_files_adopt(w->dir, history_path(history), &whole,
-				 &w->err);
-	if (rc == RK_OK)
-		rc = file_unlink(history_path(history), &w->err);
-	if (rc != RK_OK)
-		return rc;
+	if (history_files_split(w->dir, history_path(history), &w->err))
+		return w->err.code;
 	history_split(history, history_dir_path(w->dir).text);
 	return RK_OK;
 }
@@ -412,11 +405,7 @@ do_snapshot(struct work *w, const struct step *s, const struct model *next)
 	if (rc == RK_OK)
 		rc = save_sums(w, &h);
 	if (rc == RK_OK)
-		rc = snapshot_take(w->dir,
-				   history_is_split(history)
-					   ? NULL
-					   : history_path(history),
-				   &h, &w->err);
+		rc = snapshot_take(w->dir, NULL, &h, &w->err);
 	if (rc == RK_OK)
 		rc = snapshot_prune(w->dir, KEEP,
 				    s->kind == STEP_CLEAN ? next->gone.since

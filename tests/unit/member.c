@@ -89,7 +89,7 @@ member_append_some(struct member *m, uint64_t count, rk_index commit)
 void
 member_apply(struct member *m, rk_index last)
 {
-	struct machine_start start = {.dir = m->dir};
+	struct sample_start start = {.dir = m->dir};
 	struct slice text = {m->lines.data, m->lines.len};
 	struct rk_error err;
 	struct line line;
@@ -97,7 +97,7 @@ member_apply(struct member *m, rk_index last)
 	size_t len = 0;
 
 	if (m->machine == NULL)
-		assert_int_equal(machine_open(&start, &m->machine, &err),
+		assert_int_equal(sample_machine_open(&start, &m->machine, &err),
 				 RK_OK);
 	applied = machine_applied(m->machine);
 	do {

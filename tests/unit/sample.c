@@ -13,6 +13,7 @@
 
 #include "base/line.h"
 #include "base/mem.h"
+#include "store/history_files.h"
 
 char *
 sample_path(const char *dir, const char *name)
@@ -120,6 +121,56 @@ sample_write(const char *path, const void *data, size_t len)
 	put = write(fd, data, len);
 	assert(put == (ssize_t)len);
 	close(fd);
+}
+
+static enum rk_code
+open_history(const char *dir, const char *from, struct sums *sums,
+	     bool has_sums, rk_index last, struct history **h,
+	     struct rk_error *err)
+{
+	struct parts parts = {.count = 0};
+	enum rk_code rc = history_files_renew(dir, from, &parts, err);
+
+	assert(rc == RK_OK);
+	(void)rc;
+	return history_open(history_first_path(dir).text, &parts, sums,
+			    has_sums, last, h, err);
+}
+
+enum rk_code
+sample_history_open(const char *dir, const char *from, uint64_t bytes,
+		    uint32_t crc, rk_index last, struct history **h,
+		    struct rk_error *err)
+{
+	struct sums sums = {0};
+
+	sums_skip(&sums, bytes, crc);
+	return open_history(dir, from, &sums, false, last, h, err);
+}
+
+enum rk_code
+sample_history_resume(const char *dir, const char *from, struct sums *sums,
+		      rk_index last, struct history **h, struct rk_error *err)
+{
+	return open_history(dir, from, sums, true, last, h, err);
+}
+
+enum rk_code
+sample_machine_open(const struct sample_start *start, struct machine **m,
+		    struct rk_error *err)
+{
+	struct sessions *sessions;
+	struct history *h;
+
+	if (sessions_restore(start->sessions, &sessions, err))
+		return err->code;
+	if (sample_history_open(start->dir, start->payload, start->bytes,
+				start->crc32c, start->last, &h, err)) {
+		sessions_free(sessions);
+		return err->code;
+	}
+	*m = machine_new(h, sessions);
+	return RK_OK;
 }
 
 const char *

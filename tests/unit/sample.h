@@ -4,7 +4,7 @@
 #define UNIT_SAMPLE_H
 
 #include "base/bytes.h"
-#include "machine/history.h"
+#include "machine/machine.h"
 #include "raftkit.h"
 
 /* An empty directory under $TMPDIR; removed, with all in it, by
@@ -28,6 +28,28 @@ void sample_lines(struct bytes *out, rk_index from, rk_index to);
 /* All of a file, which ends with a NUL that the length does not count. */
 struct bytes sample_read(const char *path);
 void sample_write(const char *path, const void *data, size_t len);
+
+/* Open the history of the data directory `dir` as a start does: an empty one if
+ * `from` is NULL, else the first `bytes` of that payload, which are read. */
+enum rk_code sample_history_open(const char *dir, const char *from,
+				 uint64_t bytes, uint32_t crc, rk_index last,
+				 struct history **h, struct rk_error *err);
+/* The same with a payload whose blocks have `sums`, so that it is not read. */
+enum rk_code sample_history_resume(const char *dir, const char *from,
+				   struct sums *sums, rk_index last,
+				   struct history **h, struct rk_error *err);
+
+/* The same for a machine. */
+struct sample_start {
+	const char *dir;
+	const char *payload;
+	uint64_t bytes;
+	uint32_t crc32c;
+	rk_index last;
+	struct slice sessions;
+};
+enum rk_code sample_machine_open(const struct sample_start *start,
+				 struct machine **m, struct rk_error *err);
 
 /* The path of a history, once all that was appended is in the file. */
 const char *sample_history(struct history *h);

@@ -264,7 +264,8 @@ erase_some(struct prng *p, rk_index count)
 	struct erased e;
 	rk_index i, k;
 
-	assert_int_equal(history_open(dir, NULL, 0, 0, 0, &h, &err), RK_OK);
+	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+			 RK_OK);
 	for (i = 1; i <= count; i++) {
 		text.len = 0;
 		random_line(p, &text, i, random_length(p));

@@ -127,14 +127,15 @@ static int
 setup(void **state)
 {
 	struct fixture *f = mem_alloc(1, sizeof *f);
-	struct machine_start start = {.dir = NULL};
+	struct sample_start start = {.dir = NULL};
 	struct rk_error err;
 
 	is_full = false;
 	committed = 0;
 	member_init(&f->member);
 	start.dir = f->member.dir;
-	assert_int_equal(machine_open(&start, &f->member.machine, &err), RK_OK);
+	assert_int_equal(sample_machine_open(&start, &f->member.machine, &err),
+			 RK_OK);
 	f->node.machine = f->member.machine;
 	f->node.map = f->member.map;
 	f->node.dir = f->member.dir;

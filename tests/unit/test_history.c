@@ -25,7 +25,8 @@ open_empty(const char *dir)
 	struct history *h;
 	struct rk_error err;
 
-	assert_int_equal(history_open(dir, NULL, 0, 0, 0, &h, &err), RK_OK);
+	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+			 RK_OK);
 	return h;
 }
 
@@ -253,7 +254,8 @@ snapshot_is_taken_over_and_grows_on(void **state)
 	append(h, &more, 1000);
 	history_free(h);
 	assert_int_equal(
-		history_open(dir, snapshot, bytes, crc, 5000, &h, &err), RK_OK);
+		sample_history_open(dir, snapshot, bytes, crc, 5000, &h, &err),
+		RK_OK);
 	assert_int_equal(history_last(h), 5000);
 	assert_int_equal(history_bytes(h), bytes);
 	assert_int_equal(history_crc32c(h), crc);
@@ -290,9 +292,9 @@ any_line_of_a_snapshot_is_found(void **state)
 	}
 	starts[401] = lines.len;
 	sample_write(snapshot, lines.data, lines.len);
-	assert_int_equal(history_open(dir, snapshot, lines.len,
-				      crc32c(0, lines.data, lines.len), 400, &h,
-				      &err),
+	assert_int_equal(sample_history_open(dir, snapshot, lines.len,
+					     crc32c(0, lines.data, lines.len),
+					     400, &h, &err),
 			 RK_OK);
 	for (index = 400; index > 0; index--) {
 		out.len = 0;
@@ -351,20 +353,22 @@ damaged_snapshot_is_corrupt_and_not_cut(void **state)
 	crc = crc32c(0, lines.data, lines.len);
 	sample_lines(&lines, 101, 111);
 	sample_write(snapshot, lines.data, lines.len);
-	assert_int_equal(history_open(dir, snapshot, bytes, crc, 99, &h, &err),
-			 RK_CORRUPT);
+	assert_int_equal(
+		sample_history_open(dir, snapshot, bytes, crc, 99, &h, &err),
+		RK_CORRUPT);
 	/* Half a line would run into the next one. */
-	assert_int_equal(
-		history_open(dir, snapshot, bytes - 1, crc, 100, &h, &err),
-		RK_CORRUPT);
-	assert_int_equal(
-		history_open(dir, snapshot, lines.len + 1, crc, 100, &h, &err),
-		RK_CORRUPT);
+	assert_int_equal(sample_history_open(dir, snapshot, bytes - 1, crc, 100,
+					     &h, &err),
+			 RK_CORRUPT);
+	assert_int_equal(sample_history_open(dir, snapshot, lines.len + 1, crc,
+					     100, &h, &err),
+			 RK_CORRUPT);
 	assert_non_null(strstr(err.text, "history.ndjson: ends at byte"));
 	file = sample_read(snapshot);
 	assert_int_equal(file.len, lines.len);
-	assert_int_equal(history_open(dir, snapshot, bytes, crc, 100, &h, &err),
-			 RK_OK);
+	assert_int_equal(
+		sample_history_open(dir, snapshot, bytes, crc, 100, &h, &err),
+		RK_OK);
 	history_free(h);
 	bytes_close(&file);
 	bytes_close(&lines);

@@ -40,8 +40,9 @@ setup(void **state)
 	}
 	f->starts[i] = f->lines.len;
 	assert_true(f->lines.len > 2 * BLOCK);
-	assert_int_equal(history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
-			 RK_OK);
+	assert_int_equal(
+		sample_history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
+		RK_OK);
 	assert_int_equal(
 		history_append(f->h,
 			       (struct slice){f->lines.data, f->lines.len},

@@ -88,7 +88,8 @@ open_some(const char *dir)
 	struct history *h;
 	struct rk_error err;
 
-	assert_int_equal(history_open(dir, NULL, 0, 0, 0, &h, &err), RK_OK);
+	assert_int_equal(sample_history_open(dir, NULL, 0, 0, 0, &h, &err),
+			 RK_OK);
 	append(h, 1, 100);
 	return h;
 }

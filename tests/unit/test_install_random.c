@@ -92,7 +92,10 @@ __wrap_file_open(const char *path, enum file_mode mode, int *fd,
 enum rk_code
 __wrap_file_link(const char *from, const char *to, struct rk_error *err)
 {
-	return find_space(err) ? err->code : __real_file_link(from, to, err);
+	/* The history only gets the name back that it had before. */
+	if (!strstr(to, "history.ndjson") && find_space(err))
+		return err->code;
+	return __real_file_link(from, to, err);
 }
 
 /* The directory may have to grow for the new name, but not for one that was

@@ -17,11 +17,11 @@
 static struct machine *
 open_empty(const char *dir)
 {
-	struct machine_start start = {.dir = dir};
+	struct sample_start start = {.dir = dir};
 	struct machine *m;
 	struct rk_error err;
 
-	assert_int_equal(machine_open(&start, &m, &err), RK_OK);
+	assert_int_equal(sample_machine_open(&start, &m, &err), RK_OK);
 	return m;
 }
 
@@ -114,7 +114,7 @@ sessions_of_a_snapshot_go_on(void **state)
 	char *dir = sample_dir();
 	char *snapshot = sample_path(dir, "snapshot");
 	struct machine *m = open_empty(dir);
-	struct machine_start start = {.dir = dir, .payload = snapshot};
+	struct sample_start start = {.dir = dir, .payload = snapshot};
 	struct bytes lines = {.data = NULL};
 	struct bytes sessions = {.data = NULL};
 	struct machine_reply reply;
@@ -130,7 +130,7 @@ sessions_of_a_snapshot_go_on(void **state)
 	start.sessions = (struct slice){sessions.data, sessions.len};
 	assert_int_equal(link(sample_history(machine_history(m)), snapshot), 0);
 	machine_free(m);
-	assert_int_equal(machine_open(&start, &m, &err), RK_OK);
+	assert_int_equal(sample_machine_open(&start, &m, &err), RK_OK);
 	assert_int_equal(machine_applied(m), 1);
 	lines.len = 0;
 	sample_line(&lines, 2, "a", 1, "x");
@@ -153,7 +153,7 @@ s8_crash_while_applying_neither_repeats_nor_loses(void **state)
 	char *dir = sample_dir();
 	char *snapshot = sample_path(dir, "snapshot");
 	struct machine *m = open_empty(dir);
-	struct machine_start start = {.dir = dir, .payload = snapshot};
+	struct sample_start start = {.dir = dir, .payload = snapshot};
 	struct bytes lines = {.data = NULL};
 	struct bytes tail = {.data = NULL};
 	struct rk_error err;
@@ -173,7 +173,7 @@ s8_crash_while_applying_neither_repeats_nor_loses(void **state)
 		machine_free(m);
 		assert_int_equal(truncate(snapshot, (off_t)(start.bytes + at)),
 				 0);
-		assert_int_equal(machine_open(&start, &m, &err), RK_OK);
+		assert_int_equal(sample_machine_open(&start, &m, &err), RK_OK);
 		assert_int_equal(machine_applied(m), 1);
 	}
 	apply(m, &tail, 1, NULL);
@@ -190,7 +190,7 @@ s8_crash_while_applying_neither_repeats_nor_loses(void **state)
 static struct machine *
 through_snapshot(struct machine *m, const char *dir)
 {
-	struct machine_start start = {.dir = dir, .last = machine_applied(m)};
+	struct sample_start start = {.dir = dir, .last = machine_applied(m)};
 	char *snapshot = sample_path(dir, "snapshot");
 	struct bytes sessions = {.data = NULL};
 	struct rk_error err;
@@ -203,7 +203,7 @@ through_snapshot(struct machine *m, const char *dir)
 	start.crc32c = history_crc32c(machine_history(m));
 	start.sessions = (struct slice){sessions.data, sessions.len};
 	machine_free(m);
-	assert_int_equal(machine_open(&start, &m, &err), RK_OK);
+	assert_int_equal(sample_machine_open(&start, &m, &err), RK_OK);
 	bytes_close(&sessions);
 	mem_free(snapshot);
 	return m;

@@ -36,8 +36,9 @@ setup(void **state)
 	struct rk_error err;
 
 	f->dir = sample_dir();
-	assert_int_equal(history_open(f->dir, NULL, 0, 0, 0, &f->history, &err),
-			 RK_OK);
+	assert_int_equal(
+		sample_history_open(f->dir, NULL, 0, 0, 0, &f->history, &err),
+		RK_OK);
 	*state = f;
 	return 0;
 }

@@ -43,7 +43,7 @@ take(struct fixture *f, rk_index count, bool saves)
 		.bytes = f->starts[count],
 		.crc32c = crc32c(0, f->lines.data, f->starts[count]),
 	};
-	char *path = sample_path(f->dir, "history");
+	char *path = sample_path(f->dir, "lines");
 	struct sums sums = {0};
 
 	unlink(path);
@@ -219,8 +219,8 @@ f12_damage_is_not_served_before_it_is_found(void **state)
 	take(f, LINES, true);
 	store_flip(f->payload, (size_t)at, 1);
 	start_finds(f, LINES, f->starts[LINES]);
-	assert_int_equal(history_resume(f->dir, f->payload, &f->sums, LINES, &h,
-					&f->err),
+	assert_int_equal(sample_history_resume(f->dir, f->payload, &f->sums,
+					       LINES, &h, &f->err),
 			 RK_OK);
 	while (f->starts[from] <= whole_blocks(at))
 		from++;
@@ -322,8 +322,8 @@ history_that_was_read_back_has_checksums(void **state)
 
 	take(f, LINES - 10, true);
 	start_finds(f, LINES - 10, f->starts[LINES - 10]);
-	assert_int_equal(history_resume(f->dir, f->payload, &f->sums,
-					LINES - 10, &h, &f->err),
+	assert_int_equal(sample_history_resume(f->dir, f->payload, &f->sums,
+					       LINES - 10, &h, &f->err),
 			 RK_OK);
 	assert_int_equal(history_append(h, more, 10, &f->err), RK_OK);
 	assert_true(history_is_unread(h));
@@ -332,8 +332,9 @@ history_that_was_read_back_has_checksums(void **state)
 	assert_int_equal(read_lines(f, h, 1, LINES + 1), RK_OK);
 	history_free(h);
 
-	assert_int_equal(history_open(f->dir, f->payload, f->starts[LINES - 10],
-				      crc, LINES - 10, &h, &f->err),
+	assert_int_equal(sample_history_open(f->dir, f->payload,
+					     f->starts[LINES - 10], crc,
+					     LINES - 10, &h, &f->err),
 			 RK_OK);
 	assert_false(history_is_unread(h));
 	assert_int_equal(history_append(h, more, 10, &f->err), RK_OK);

@@ -199,7 +199,7 @@ static int
 setup(void **state)
 {
 	struct fixture *f = mem_alloc(1, sizeof *f);
-	struct machine_start start = {.dir = NULL};
+	struct sample_start start = {.dir = NULL};
 	struct node *n = &f->node;
 	char data[3001] = "";
 	struct history *h;
@@ -209,7 +209,8 @@ setup(void **state)
 	memset(&world, 0, sizeof world);
 	member_init(&f->member);
 	start.dir = f->member.dir;
-	assert_int_equal(machine_open(&start, &f->member.machine, &err), RK_OK);
+	assert_int_equal(sample_machine_open(&start, &f->member.machine, &err),
+			 RK_OK);
 	n->machine = f->member.machine;
 	h = machine_history(n->machine);
 	memset(data, 'x', sizeof data - 1);

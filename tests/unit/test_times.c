@@ -160,8 +160,9 @@ nothing_is_left_out(struct fixture *f)
 static void
 open_empty(struct fixture *f)
 {
-	assert_int_equal(history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
-			 RK_OK);
+	assert_int_equal(
+		sample_history_open(f->dir, NULL, 0, 0, 0, &f->h, &f->err),
+		RK_OK);
 }
 
 static void
@@ -183,9 +184,9 @@ resume(struct fixture *f, rk_index count, struct sums *sums)
 	sample_write(payload, f->lines.data, f->ends[count]);
 	history_free(f->h);
 	f->h = NULL;
-	assert_int_equal(
-		history_resume(f->dir, payload, sums, count, &f->h, &f->err),
-		RK_OK);
+	assert_int_equal(sample_history_resume(f->dir, payload, sums, count,
+					       &f->h, &f->err),
+			 RK_OK);
 	mem_free(payload);
 }
 

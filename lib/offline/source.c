@@ -1,0 +1,187 @@
+/* source.c - the lines of a data directory, for all that read it offline. */
+
+#include "offline/source.h"
+
+#include <inttypes.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "store/history_files.h"
+#include "store/log_begun.h"
+
+/* One call of source_read_log(). */
+struct walk {
+	struct source *source;
+	enum rk_code (*visit)(void *context, struct slice text,
+			      const struct line *line, struct rk_error *err);
+	void *context;
+	bool has_lines;
+	enum rk_code rc; /* Of `visit`. */
+	struct rk_error err;
+};
+
+void
+source_init(struct source *s, const char *path)
+{
+	*s = (struct source){.path = mem_strdup(path), .archive.first = 1};
+}
+
+void
+source_close(struct source *s)
+{
+	archive_close(&s->archive);
+	snapshot_header_close(&s->snapshot);
+	log_recovered_close(&s->log);
+	mem_free(s->path);
+	*s = (struct source){.path = NULL};
+}
+
+enum rk_code
+source_identify(struct source *s, struct rk_error *err)
+{
+	enum rk_code rc = identity_read(s->path, &s->identity, err);
+
+	if (rc != RK_ABSENT)
+		return rc;
+	return error_set(err, rc,
+			 "%s: not a data directory: it has no identity.json",
+			 s->path);
+}
+
+enum rk_code
+source_find_snapshot(struct source *s, struct rk_error *err)
+{
+	struct rk_error why;
+	size_t skipped;
+	enum rk_code rc;
+
+	snapshot_header_close(&s->snapshot);
+	rc = snapshot_newest(s->path, false, &s->snapshot, &skipped, &why);
+	if (rc == RK_OK || rc == RK_ABSENT || rc == RK_CORRUPT)
+		return RK_OK; /* Damage is reported by rk_check(), not here. */
+	*err = why;
+	return rc;
+}
+
+enum rk_code
+source_open_history(struct source *s, struct rk_error *err)
+{
+	struct beginning begin = s->snapshot.begin;
+	struct parts parts = {.count = 0};
+	struct rk_error why; /* Also filled if only DIR/history is absent. */
+	struct path where;
+	enum rk_code rc;
+
+	archive_close(&s->archive);
+	if (begin.index == 0)
+		begin.index = 1;
+	rc = history_files_find(s->path, &begin, &parts, &where, &why);
+	/* The member may have moved its file at this moment. */
+	if (rc == RK_ABSENT)
+		rc = history_files_find(s->path, &begin, &parts, &where, &why);
+	if (rc != RK_OK) {
+		*err = why;
+		return rc;
+	}
+	rc = archive_open_parts(where.text, &parts, UINT64_MAX, &s->archive,
+				err);
+	parts_close(&parts);
+	return rc;
+}
+
+enum rk_code
+source_open_payload(struct source *s, const char *dir,
+		    const struct snapshot_header *h, struct rk_error *err)
+{
+	struct path path = snapshot_data_path(dir, h->meta.last);
+	struct parts parts = {.count = 0};
+	enum rk_code rc;
+
+	archive_close(&s->archive);
+	if (snapshot_open(dir, h, FILE_READ, &parts, err))
+		return err->code;
+	rc = archive_open_parts(path.text, &parts, snapshot_end(h), &s->archive,
+				err);
+	parts_close(&parts);
+	return rc;
+}
+
+enum rk_code
+source_open_archive(struct source *s, bool strict, struct rk_error *err)
+{
+	rk_index covered = s->snapshot.meta.last.index;
+	enum rk_code rc = source_open_history(s, err);
+
+	if (rc == RK_OK && s->archive.last >= covered)
+		return RK_OK;
+	if (rc == RK_CORRUPT && strict)
+		return error_hint(err, "the member writes the history again "
+				       "when it starts");
+	return covered == 0
+		       ? RK_OK
+		       : source_open_payload(s, s->path, &s->snapshot, err);
+}
+
+static bool
+step(void *context, struct slice text)
+{
+	struct walk *w = context;
+	struct source *s = w->source;
+	struct line line;
+
+	s->has_bad_line = !line_scan(text.data, text.len, false, &line);
+	if (s->has_bad_line)
+		return false;
+	w->has_lines = true;
+	if (line.index == s->snapshot.meta.last.index)
+		s->is_replaced = line.term != s->snapshot.meta.last.term;
+	w->rc = w->visit(w->context, text, &line, &w->err);
+	return w->rc == RK_OK;
+}
+
+enum rk_code
+source_read_log(struct source *s,
+		enum rk_code (*visit)(void *context, struct slice text,
+				      const struct line *line,
+				      struct rk_error *err),
+		void *context, struct rk_error *err)
+{
+	struct walk w = {.source = s, .visit = visit, .context = context};
+	bool is_directory = s->identity.node != 0;
+	enum rk_code rc;
+
+	log_recovered_close(&s->log);
+	s->is_replaced = s->has_bad_line = false;
+	rc = is_directory ? log_inspect(s->path, step, &w, &s->log, err)
+			  : log_inspect_file(s->path, step, &w, &s->log, err);
+	s->is_new = rc == RK_ABSENT && is_directory && !w.has_lines;
+	if (rc != RK_OK && !s->is_new)
+		return rc;
+	if (w.rc != RK_OK)
+		*err = w.err;
+	return w.rc;
+}
+
+bool
+source_has_gap(const struct source *s, struct rk_error *err)
+{
+	if (s->log.compacted.index <= s->archive.last)
+		return false;
+	error_set(err, RK_CORRUPT,
+		  "%s: the history ends at index %" PRIu64
+		  ", but the log begins at %" PRIu64,
+		  s->path, s->archive.last, s->log.compacted.index + 1);
+	return true;
+}
+
+enum rk_code
+source_check_new(const struct source *s, struct rk_error *err)
+{
+	enum rk_code rc =
+		file_find(path_join(s->path, LOG_BEGUN_NAME).text, err);
+
+	if (rc != RK_OK)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	return error_set(err, RK_CORRUPT, "%s/log: all segments are missing",
+			 s->path);
+}

@@ -1,0 +1,77 @@
+/* source.h - the lines of a data directory, for all that read it offline.
+ *
+ * A directory has each entry up to twice: in the history, or the payload of the
+ * newest snapshot, and in the log. A source finds both copies, in any layout,
+ * and changes no file. What to do with them is up to its user: a reader joins
+ * them and falls back to the copy that is whole, a check compares them, and a
+ * restore copies them. */
+
+#ifndef OFFLINE_SOURCE_H
+#define OFFLINE_SOURCE_H
+
+#include "offline/archive.h"
+#include "store/log.h"
+#include "store/snapshot.h"
+
+/* How often to look before an error is reported. A running member may remove or
+ * change files while they are read. */
+#define SOURCE_LOOKS 5
+
+struct source {
+	char *path;
+	struct identity identity;        /* Of a directory; else all 0. */
+	struct snapshot_header snapshot; /* meta.last.index 0: none. */
+	struct archive archive; /* Its path is NULL if there is none. */
+	/* What source_read_log() has found; `log` is all 0 after damage. */
+	struct log_recovered log;
+	bool is_new;      /* There are no segments. */
+	bool is_replaced; /* The log does not fit the snapshot, which counts. */
+	bool has_bad_line; /* Reading stopped at one that is not canonical. */
+};
+
+/* `path` is copied; nothing is read yet. */
+void source_init(struct source *s, const char *path);
+void source_close(struct source *s);
+
+/* Read the identity. RK_ABSENT: this is not a data directory. */
+RK_CHECKED enum rk_code source_identify(struct source *s, struct rk_error *err);
+
+/* Read the header of the newest good snapshot, if there is one. Its payload is
+ * not checked. */
+RK_CHECKED enum rk_code source_find_snapshot(struct source *s,
+					     struct rk_error *err);
+
+/* Make the history the archive. RK_ABSENT: it has no files, or these end before
+ * the snapshot begins. */
+RK_CHECKED enum rk_code source_open_history(struct source *s,
+					    struct rk_error *err);
+
+/* Make the payload of the snapshot `h` in `dir` the archive. */
+RK_CHECKED enum rk_code source_open_payload(struct source *s, const char *dir,
+					    const struct snapshot_header *h,
+					    struct rk_error *err);
+
+/* Make the history the archive, or the snapshot's payload if that has later
+ * entries; there may be neither. A damaged history is ignored, as the member
+ * can write it again; but with `strict` it is RK_CORRUPT. */
+RK_CHECKED enum rk_code source_open_archive(struct source *s, bool strict,
+					    struct rk_error *err);
+
+/* Call `visit` for each entry of the log until it fails; without an identity,
+ * the path is that of one segment. Errors as of log_inspect(), or of `visit`.
+ * RK_ABSENT: the log was compacted at the same time. */
+RK_CHECKED enum rk_code source_read_log(
+	struct source *s,
+	enum rk_code (*visit)(void *context, struct slice text,
+			      const struct line *line, struct rk_error *err),
+	void *context, struct rk_error *err);
+
+/* Whether entries are missing between archive and log, perhaps only because the
+ * member compacted its log in between; `*err` says so. */
+bool source_has_gap(const struct source *s, struct rk_error *err);
+
+/* There are no segments: RK_CORRUPT unless there never were any. */
+RK_CHECKED enum rk_code source_check_new(const struct source *s,
+					 struct rk_error *err);
+
+#endif /* OFFLINE_SOURCE_H */
