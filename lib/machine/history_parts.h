@@ -1,4 +1,4 @@
-/* history_parts.h - the structure that history.c and history_blocks.c share. */
+/* history_parts.h - what the files history*.c share. */
 
 #ifndef MACHINE_HISTORY_PARTS_H
 #define MACHINE_HISTORY_PARTS_H
@@ -38,6 +38,9 @@ struct history {
 	struct mark taken;
 };
 
+/* The first entry that is not in the files; it may be the next one. */
+rk_index history_first_held(const struct history *h);
+
 /* All lines are in the files, and have h->sums. */
 void history_note_written(struct history *h);
 
@@ -45,17 +48,8 @@ void history_note_written(struct history *h);
 RK_CHECKED enum rk_code history_locate(struct history *h, rk_index index,
 				       struct mark *mark, struct rk_error *err);
 
-/* Whether that line begins there. */
-bool history_is_at(const struct history *h, const struct mark *mark);
-
 /* The offset of a known place after the line to - 1, so that not much more is
  * read than needed. */
 uint64_t history_bound(const struct history *h, rk_index to);
-
-/* Move `*low`, a line before `index`, to that line, which is before `high`.
- * This takes one or two short reads if lines have similar sizes. False if it
- * takes more, or if the line that is found is not that one. */
-bool history_guess(struct history *h, struct mark *low, struct mark high,
-		   rk_index index);
 
 #endif /* MACHINE_HISTORY_PARTS_H */

@@ -1,4 +1,4 @@
-/* history_seek.c - find a line of the history by binary search. */
+/* history_seek.c - find a line of the history. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -13,6 +13,34 @@
 /* How often a line is looked for where it is expected, in how many bytes. */
 #define GUESSES     4
 #define GUESS_BYTES 4096
+
+/* ---- by binary search ---- */
+
+enum rk_code
+history_line_at(const struct parts *p, uint64_t at, uint64_t *start,
+		rk_index *index, struct rk_error *err)
+{
+	uint64_t begin = p->begin.offset;
+	uint64_t end = at;
+
+	/* The index of the line must be before `at`. If it is not, go back to
+	 * the line before. */
+	do {
+		if (linefile_begin(p, end, start, err))
+			return err->code;
+		end = *start > begin ? *start - 1 : begin;
+	} while (*start > begin && at - *start < LINEFILE_HEAD_BYTES);
+	*index = parts_first(p);
+	return *start > begin ? linefile_index(p, *start, at, index, err)
+			      : RK_OK;
+}
+
+enum rk_code
+history_line_before(const struct history *h, uint64_t at, uint64_t *start,
+		    rk_index *index, struct rk_error *err)
+{
+	return history_line_at(&h->parts, at, start, index, err);
+}
 
 enum rk_code
 history_next(const struct parts *p, uint64_t from, uint64_t end,
@@ -38,25 +66,6 @@ history_next(const struct parts *p, uint64_t from, uint64_t end,
 				 "entry %" PRIu64 " is not at byte %" PRIu64,
 				 expected, *offset);
 	return RK_OK;
-}
-
-enum rk_code
-history_line_at(const struct parts *p, uint64_t at, uint64_t *start,
-		rk_index *index, struct rk_error *err)
-{
-	uint64_t begin = p->begin.offset;
-	uint64_t end = at;
-
-	/* The index of the line must be before `at`. If it is not, go back to
-	 * the line before. */
-	do {
-		if (linefile_begin(p, end, start, err))
-			return err->code;
-		end = *start > begin ? *start - 1 : begin;
-	} while (*start > begin && at - *start < LINEFILE_HEAD_BYTES);
-	*index = parts_first(p);
-	return *start > begin ? linefile_index(p, *start, at, index, err)
-			      : RK_OK;
 }
 
 enum rk_code
@@ -95,6 +104,21 @@ history_seek(const struct parts *p, uint64_t end, rk_index index,
 	}
 	*offset = low;
 	return linefile_walk(p, end, index, offset, &at, err);
+}
+
+/* ---- by a guess ---- */
+
+/* Whether that line begins there. */
+static bool
+is_at(const struct history *h, const struct mark *mark)
+{
+	struct rk_error ignored;
+	rk_index found;
+
+	return mark->offset < history_written(h) &&
+	       linefile_index(&h->parts, mark->offset, history_written(h),
+			      &found, &ignored) == RK_OK &&
+	       found == mark->index;
 }
 
 /* The line that begins in [p, end) after the first newline; NULL: none does, or
@@ -162,9 +186,12 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 	return true;
 }
 
-bool
-history_guess(struct history *h, struct mark *low, struct mark high,
-	      rk_index index)
+/* Move `*low`, a line before `index`, to that line, which is before `high`.
+ * This takes one or two short reads if lines have similar sizes. False if it
+ * takes more, or if the line that is found is not that one. */
+static bool
+interpolate(struct history *h, struct mark *low, struct mark high,
+	    rk_index index)
 {
 	struct mark at = *low;
 	int i;
@@ -178,5 +205,78 @@ history_guess(struct history *h, struct mark *low, struct mark high,
 			return false;
 	}
 	*low = at;
-	return at.index == index && history_is_at(h, &at);
+	return at.index == index && is_at(h, &at);
+}
+
+/* ---- by the marks in memory ---- */
+
+/* The known places around the line `index`, which exists or is the next: `low`
+ * is at that line or before it, and `high` behind it. */
+static void
+find_around(const struct history *h, rk_index index, struct mark *low,
+	    struct mark *high)
+{
+	size_t from = 0;
+	size_t to = h->mark_count;
+	size_t middle;
+
+	while (from < to) {
+		middle = from + (to - from) / 2;
+		if (h->marks[middle].index <= index)
+			from = middle + 1;
+		else
+			to = middle;
+	}
+	*low = (struct mark){h->first, h->parts.begin.offset};
+	if (from > 0)
+		*low = h->marks[from - 1];
+	if (h->read.index <= index && h->read.index > low->index)
+		*low = h->read;
+	*high = (struct mark){history_first_held(h), history_written(h)};
+	if (from < h->mark_count)
+		*high = h->marks[from];
+}
+
+/* Search from `mark` on, which is before the line or at it. */
+static enum rk_code
+search(const struct history *h, const struct parts *p, rk_index index,
+       struct mark *mark, struct rk_error *err)
+{
+	if (index >= h->taken.index)
+		return linefile_walk(p, history_written(h), index,
+				     &mark->offset, &mark->index, err);
+	mark->index = index;
+	return history_seek(p, h->taken.offset, index, &mark->offset, err);
+}
+
+enum rk_code
+history_locate(struct history *h, rk_index index, struct mark *mark,
+	       struct rk_error *err)
+{
+	struct parts unchecked = h->parts;
+	struct rk_error ignored;
+	struct mark low, high;
+
+	find_around(h, index, &low, &high);
+	*mark = low;
+	if (low.index == index || interpolate(h, mark, high, index))
+		return RK_OK;
+	/* What is damaged elsewhere does not matter, unless it leads to a wrong
+	 * place. */
+	*mark = low;
+	unchecked.checked = NULL;
+	if (search(h, &unchecked, index, mark, &ignored) == RK_OK &&
+	    is_at(h, mark))
+		return RK_OK;
+	*mark = low;
+	return search(h, &h->parts, index, mark, err);
+}
+
+uint64_t
+history_bound(const struct history *h, rk_index to)
+{
+	struct mark low, high;
+
+	find_around(h, to - 1, &low, &high);
+	return high.offset;
 }

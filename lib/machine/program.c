@@ -22,17 +22,6 @@
 /* For an answer, if struct rk_program does not say more. */
 #define LIMIT_MS 60000
 
-/* ---- its state, as a stream ---- */
-
-/* The program writes it to a file in its folder. If there is a process for each
- * entry, and no command that would do that, the folder itself is the state, and
- * tar(1) makes a stream of it. */
-
-/* In the folder. */
-#define STATE_FILE "raftkit-state"
-
-#define PIECE_BYTES (256U << 10)
-
 /* ---- what it says on its standard error, as messages of the member ---- */
 
 /* A thread of its own reads it, so that a program that says much never waits
@@ -98,7 +87,7 @@ listen_to(void *arg)
 }
 
 static enum rk_code
-program_voice_open(struct program_voice *v, struct rk_error *err)
+voice_open(struct program_voice *v, struct rk_error *err)
 {
 	const char *term = getenv("TERM");
 	int ends[2], rc;
@@ -128,16 +117,21 @@ program_voice_open(struct program_voice *v, struct rk_error *err)
 	return error_set(err, RK_FAILED, "start a thread: %s", strerror(rc));
 }
 
+/* Make an eventfd readable; this fails only if it is so already. */
 static void
-program_voice_close(struct program_voice *v)
+wake(int fd)
 {
 	const uint64_t one = 1;
-	ssize_t n;
 
+	(void)!write(fd, &one, sizeof one);
+}
+
+static void
+voice_close(struct program_voice *v)
+{
 	if (!v->runs)
 		return;
-	n = write(v->quit, &one, sizeof one);
-	(void)n; /* It cannot fail. */
+	wake(v->quit);
 	pthread_join(v->thread, NULL);
 	close(v->out);
 	close(v->in);
@@ -145,7 +139,16 @@ program_voice_close(struct program_voice *v)
 	v->runs = false;
 }
 
-/* ----  ---- */
+/* ---- its state, as a stream ---- */
+
+/* The program writes it to a file in its folder. If there is a process for each
+ * entry, and no command that would do that, the folder itself is the state, and
+ * tar(1) makes a stream of it. */
+
+/* In the folder. */
+#define STATE_FILE "raftkit-state"
+
+#define PIECE_BYTES (256U << 10)
 
 static enum rk_code
 copy(const struct program *p, int from, int to, struct rk_error *err)
@@ -217,9 +220,9 @@ tell(struct program *p, const char *text, struct rk_error *err)
 static enum rk_code
 open_folder(const struct program *p, int *dir, struct rk_error *err)
 {
-	*dir = open(p->home + 5, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	*dir = open(p->what.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return *dir >= 0 ? RK_OK
-			 : error_set(err, RK_FAILED, "open %s: %s", p->home + 5,
+			 : error_set(err, RK_FAILED, "open %s: %s", p->what.dir,
 				     strerror(errno));
 }
 
@@ -249,8 +252,7 @@ program_save(void *user, int fd, struct rk_error *err)
 			       p->command[0]);
 	if (rc == RK_OK && lseek(file, 0, SEEK_SET) == 0)
 		rc = copy(p, file, fd, err);
-	if (file >= 0)
-		close(file);
+	program_close(&file);
 	unlinkat(dir, STATE_FILE, 0);
 	close(dir);
 	return rc;
@@ -276,8 +278,7 @@ program_load(void *user, int fd, struct rk_error *err)
 			       strerror(errno));
 	else
 		rc = copy(p, fd, file, err);
-	if (file >= 0)
-		close(file);
+	program_close(&file);
 	if (rc == RK_OK)
 		rc = tell(p, p->what.load, err);
 	unlinkat(dir, STATE_FILE, 0);
@@ -293,7 +294,6 @@ begin(void *user, struct rk_error *err)
 	struct program *p = user;
 	uint64_t count;
 	enum rk_code rc;
-	ssize_t n;
 
 	program_end(p);
 	if (p->unusable.code != RK_OK) {
@@ -301,8 +301,7 @@ begin(void *user, struct rk_error *err)
 		return err->code;
 	}
 	/* A member can begin again after it has ended. */
-	n = read(p->stop, &count, sizeof count);
-	(void)n;
+	(void)!read(p->stop, &count, sizeof count);
 	rc = program_folder_take(p, true, err);
 	if (rc == RK_OK && p->what.reply != RK_REPLY_ONE_SHOT)
 		rc = program_start(p, err);
@@ -315,10 +314,8 @@ static void
 stop(void *user)
 {
 	const struct program *p = user;
-	const uint64_t one = 1;
-	ssize_t n = write(p->stop, &one, sizeof one);
 
-	(void)n; /* It fails only if it can be read already. */
+	wake(p->stop);
 }
 
 /* The whole path of a file that may not be there yet; mem_free() it. */
@@ -397,7 +394,7 @@ rk_program_new(const struct rk_program *program)
 		error_set(&p->unusable, RK_FAILED, "eventfd: %s",
 			  strerror(errno));
 	else
-		(void)!program_voice_open(&p->voice, &p->unusable);
+		(void)!voice_open(&p->voice, &p->unusable);
 	return &p->machine;
 }
 
@@ -409,9 +406,8 @@ rk_program_free(struct rk_machine *machine)
 	if (p == NULL)
 		return;
 	program_end(p);
-	program_voice_close(&p->voice);
-	if (p->stop >= 0)
-		close(p->stop);
+	voice_close(&p->voice);
+	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);
 	mem_free(p->command[0]);

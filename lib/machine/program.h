@@ -26,7 +26,7 @@ struct program_group {
 struct program_child {
 	pid_t pid; /* 0: it does not run. */
 	int exit;  /* Can be read when it has ended; or -1. */
-	int stat;  /* For program_sleeps(); or -1. */
+	int stat;  /* Its /proc/PID/stat; or -1. */
 	int in;
 	/* The other end of `in`: while it is open, a write cannot cause
 	 * SIGPIPE. */
@@ -76,7 +76,10 @@ struct program {
 	rk_index suspect_from, suspect_to;
 };
 
-/* ---- program_child.c: processes ---- */
+/* ---- program_child.c: processes and their folder ---- */
+
+/* Close `*fd` unless it is -1, which it is then. */
+void program_close(int *fd);
 
 /* Open a pipe for a process; the end that stays here does not block. */
 RK_CHECKED enum rk_code program_pipe(int ends[2], int ours,
@@ -98,17 +101,11 @@ RK_CHECKED enum rk_code program_spawn(const struct program *p,
 /* A descriptor that can be read when the process has ended; or -1. */
 int program_exit_fd(pid_t pid);
 
-/* Whether the program waits for something; `stat` is program_stat_fd(). */
-int program_stat_fd(pid_t pid);
-bool program_sleeps(const struct program_child *c);
-
 /* Whether the process ends within this time; if so, it is waited for. */
 bool program_has_ended(pid_t pid, unsigned limit_ms, int *status);
 
 /* Append what can be read now. False: that was the end. */
 bool program_read(int fd, struct bytes *to);
-
-/* ---- program_folder.c ---- */
 
 /* Open the program's group, whose guard holds a lock on the folder. Before that
  * make the folder if it is not there, and, if `clears`, remove all that is in
@@ -130,12 +127,6 @@ struct program_run {
 	bool leaves;       /* Something in the background has its output. */
 };
 
-/* Run it; also a command that fails is RK_OK. After an error what it has
- * started may still run, until the group is ended. */
-RK_CHECKED enum rk_code program_run(const struct program *p,
-				    const struct program_group *g,
-				    struct program_run *r,
-				    struct rk_error *err);
 void program_run_close(struct program_run *r);
 
 /* Run a command that has to succeed; else the error has its last words. */

@@ -1,5 +1,5 @@
 /* program_child.c - the processes of a program, none of which outlives the
- * member. */
+ * member, and their folder. */
 
 #include "machine/program.h"
 
@@ -9,9 +9,10 @@
 #include <poll.h>
 #include <signal.h>
 #include <spawn.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -23,6 +24,16 @@
 
 /* Between two looks whether a process has ended. */
 #define LOOK_MS 2
+
+/* ---- processes ---- */
+
+void
+program_close(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
 
 enum rk_code
 program_pipe(int ends[2], int ours, struct rk_error *err)
@@ -73,7 +84,7 @@ spawn(const struct program *p, pid_t leader, char *const *command,
 	for (i = 0; i < 3; i++)
 		posix_spawn_file_actions_adddup2(&actions, files[i], i);
 	close_inherited(&actions);
-	posix_spawn_file_actions_addchdir_np(&actions, p->home + 5);
+	posix_spawn_file_actions_addchdir_np(&actions, p->what.dir);
 	posix_spawnattr_init(&attributes);
 	sigfillset(&all);
 	sigemptyset(&blocked);
@@ -115,7 +126,7 @@ program_group_open(const struct program *p, struct program_group *g, int lock,
 		return RK_OK;
 	close(g->life);
 	g->guard = 0;
-	return error_set(err, RK_FAILED, "%s in %s: %s", sh, p->home + 5,
+	return error_set(err, RK_FAILED, "%s in %s: %s", sh, p->what.dir,
 			 strerror(rc));
 }
 
@@ -150,28 +161,6 @@ program_exit_fd(pid_t pid)
 	return (int)syscall(SYS_pidfd_open, pid, 0);
 }
 
-int
-program_stat_fd(pid_t pid)
-{
-	char path[40];
-
-	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
-	return open(path, O_RDONLY | O_CLOEXEC);
-}
-
-bool
-program_sleeps(const struct program_child *c)
-{
-	char text[64] = "";
-	const char *end;
-
-	/* `PID (NAME) S ...`, with at most 15 bytes of the name. */
-	if (c->stat < 0 || pread(c->stat, text, sizeof text - 1, 0) <= 0)
-		return true;
-	end = strrchr(text, ')');
-	return end == NULL || end[1] == '\0' || end[2] != 'R';
-}
-
 bool
 program_has_ended(pid_t pid, unsigned limit_ms, int *status)
 {
@@ -197,4 +186,112 @@ program_read(int fd, struct bytes *to)
 		to->len += n > 0 ? (size_t)n : 0;
 	} while (n > 0 && to->len <= PROGRAM_REPLY_BYTES);
 	return n != 0;
+}
+
+/* ---- the folder, which is empty at each start ---- */
+
+/* Symbolic links are removed and never followed, and other file systems are
+ * left alone: so nothing outside of the folder can go. */
+
+/* How long to wait for an earlier program, and between two looks. */
+#define LOCK_MS  10000
+#define AGAIN_MS 5
+
+#define AS_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+
+static bool clear(int fd, dev_t device);
+
+/* Remove a directory with all that is in it. */
+static bool
+remove_directory(int parent, const char *name, dev_t device)
+{
+	int fd = openat(parent, name, AS_DIRECTORY);
+
+	/* One that its owner may not read; it is no link, as seen before. */
+	if (fd < 0 && errno == EACCES && fchmodat(parent, name, 0700, 0) == 0)
+		fd = openat(parent, name, AS_DIRECTORY);
+	return fd >= 0 && clear(fd, device) &&
+	       unlinkat(parent, name, AT_REMOVEDIR) == 0;
+}
+
+/* Remove all that is in a directory, and close it. */
+static bool
+clear(int fd, dev_t device)
+{
+	DIR *dir = fdopendir(fd);
+	const struct dirent *entry;
+	struct stat s;
+	bool ok = dir != NULL && fstat(fd, &s) == 0;
+	int why;
+
+	if (ok && s.st_dev != device) {
+		errno = EXDEV;
+		ok = false;
+	}
+	/* It may be one that its owner may not write. */
+	if (ok && (s.st_mode & 0700) != 0700)
+		ok = fchmod(fd, 0700) == 0;
+	while (ok && (errno = 0, entry = readdir(dir)) != NULL) {
+		if (strcmp(entry->d_name, ".") == 0 ||
+		    strcmp(entry->d_name, "..") == 0)
+			continue;
+		ok = fstatat(fd, entry->d_name, &s, AT_SYMLINK_NOFOLLOW) == 0 &&
+		     (S_ISDIR(s.st_mode)
+			      ? remove_directory(fd, entry->d_name, device)
+			      : unlinkat(fd, entry->d_name, 0) == 0);
+	}
+	ok = ok && errno == 0;
+	why = errno;
+	if (dir != NULL)
+		closedir(dir);
+	else
+		close(fd);
+	errno = why;
+	return ok;
+}
+
+/* After kill -9 of the member, what it had started may still have entries to
+ * apply for a moment: that must not go into the new folder. */
+static enum rk_code
+lock(const struct program *p, int fd, struct rk_error *err)
+{
+	uint64_t until_ms = clock_now_ms() + LOCK_MS;
+	struct pollfd stop = {p->stop, POLLIN, 0};
+
+	while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+		if (errno != EWOULDBLOCK && errno != EINTR)
+			break; /* A file system without locks. */
+		if (clock_now_ms() >= until_ms || poll(&stop, 1, AGAIN_MS) > 0)
+			return error_set(err, RK_FAILED,
+					 "%s: a program still runs there",
+					 p->what.dir);
+	}
+	return RK_OK;
+}
+
+enum rk_code
+program_folder_take(struct program *p, bool clears, struct rk_error *err)
+{
+	const char *dir = p->what.dir;
+	struct stat s;
+	enum rk_code rc;
+	int fd;
+
+	if (mkdir(dir, 0700) < 0 && errno != EEXIST)
+		return error_set(err, RK_FAILED, "make %s: %s", dir,
+				 strerror(errno));
+	fd = open(dir, AS_DIRECTORY);
+	if (fd < 0)
+		return error_set(err, RK_FAILED, "open %s: %s", dir,
+				 strerror(errno));
+	rc = lock(p, fd, err);
+	if (rc == RK_OK && clears &&
+	    (fstat(fd, &s) < 0 ||
+	     !clear(openat(fd, ".", AS_DIRECTORY), s.st_dev)))
+		rc = error_set(err, RK_FAILED, "empty %s: %s", dir,
+			       strerror(errno));
+	if (rc == RK_OK)
+		rc = program_group_open(p, &p->group, fd, err);
+	close(fd);
+	return rc;
 }

@@ -24,14 +24,6 @@
 /* Of what a command says on its standard error only the last line counts. */
 #define ERRORS_BYTES 4096U
 
-static void
-close_end(int *fd)
-{
-	if (*fd >= 0)
-		close(*fd);
-	*fd = -1;
-}
-
 /* Write more of the input, and close it behind that. */
 static void
 give(const struct program_run *r, size_t *given, int *fd)
@@ -42,14 +34,14 @@ give(const struct program_run *r, size_t *given, int *fd)
 		n = write(*fd, r->input.data + *given, r->input.len - *given);
 	*given += n > 0 ? (size_t)n : 0;
 	if (*given == r->input.len)
-		close_end(fd);
+		program_close(fd);
 }
 
 static void
 take(int *fd, struct bytes *to)
 {
 	if (*fd >= 0 && !program_read(*fd, to))
-		close_end(fd);
+		program_close(fd);
 }
 
 static int
@@ -104,13 +96,15 @@ attend(const struct program *p, struct program_run *r, int pipes[3][2],
 		kill(pid, SIGKILL);
 		waitpid(pid, &r->status, 0);
 	}
-	close_end(&exit_fd);
+	program_close(&exit_fd);
 	return rc;
 }
 
-enum rk_code
-program_run(const struct program *p, const struct program_group *g,
-	    struct program_run *r, struct rk_error *err)
+/* Run it; also a command that fails is RK_OK. After an error what it has
+ * started may still run, until the group is ended. */
+static enum rk_code
+run(const struct program *p, const struct program_group *g,
+    struct program_run *r, struct rk_error *err)
 {
 	int pipes[3][2] = {{-1, -1}, {-1, -1}, {-1, -1}};
 	enum rk_code rc = RK_OK;
@@ -128,14 +122,14 @@ program_run(const struct program *p, const struct program_group *g,
 	}
 	if (rc == RK_OK)
 		rc = program_spawn(p, g, r->command, files, &pid, err);
-	close_end(&pipes[1][1]);
-	close_end(&pipes[2][1]);
+	program_close(&pipes[1][1]);
+	program_close(&pipes[2][1]);
 	if (rc == RK_OK)
 		rc = attend(p, r, pipes, pid, err);
 	r->leaves = pipes[1][0] >= 0;
 	for (i = 0; i < 3; i++) {
-		close_end(&pipes[i][0]);
-		close_end(&pipes[i][1]);
+		program_close(&pipes[i][0]);
+		program_close(&pipes[i][1]);
 	}
 	return rc;
 }
@@ -153,7 +147,7 @@ program_run_well(const struct program *p, const struct program_group *g,
 {
 	size_t len, from;
 
-	if (program_run(p, g, r, err))
+	if (run(p, g, r, err))
 		return err->code;
 	if (r->status == 0)
 		return RK_OK;
@@ -182,7 +176,7 @@ apply_one(struct program *p, const struct rk_entry *entry,
 	size_t len;
 
 	r->input = (struct slice){entry->data, entry->len};
-	if (program_run(p, &p->group, r, err))
+	if (run(p, &p->group, r, err))
 		return err->code;
 	if (WIFSIGNALED(r->status))
 		return error_set(err, RK_FAILED, "%s: ended by signal %d",

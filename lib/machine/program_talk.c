@@ -63,17 +63,37 @@
 /* To learn why a program has closed its output. */
 #define END_MS 1000
 
+static int
+open_stat(pid_t pid)
+{
+	char path[40];
+
+	snprintf(path, sizeof path, "/proc/%d/stat", (int)pid);
+	return open(path, O_RDONLY | O_CLOEXEC);
+}
+
+/* Whether the program waits for something. */
+static bool
+sleeps(const struct program_child *c)
+{
+	char text[64] = "";
+	const char *end;
+
+	/* `PID (NAME) S ...`, with at most 15 bytes of the name. */
+	if (c->stat < 0 || pread(c->stat, text, sizeof text - 1, 0) <= 0)
+		return true;
+	end = strrchr(text, ')');
+	return end == NULL || end[1] == '\0' || end[2] != 'R';
+}
+
 static void
 close_child(struct program_child *c)
 {
 	close(c->in);
 	close(c->in_end);
-	if (c->out >= 0)
-		close(c->out);
-	if (c->exit >= 0)
-		close(c->exit);
-	if (c->stat >= 0)
-		close(c->stat);
+	program_close(&c->out);
+	program_close(&c->exit);
+	program_close(&c->stat);
 	c->pid = 0;
 }
 
@@ -114,10 +134,8 @@ say_ended(struct program *p, struct rk_error *err)
 static void
 hear(struct program *p)
 {
-	if (p->child.out >= 0 && !program_read(p->child.out, &p->output)) {
-		close(p->child.out);
-		p->child.out = -1;
-	}
+	if (p->child.out >= 0 && !program_read(p->child.out, &p->output))
+		program_close(&p->child.out);
 	if (p->what.reply == RK_REPLY_NONE)
 		p->output.len = 0;
 }
@@ -191,14 +209,6 @@ note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 				     "without a buffer?");
 	p->is_late = true;
 	return RK_OK;
-}
-
-static void
-nap(void)
-{
-	const struct timespec time = {.tv_nsec = NAP_NS};
-
-	nanosleep(&time, NULL);
 }
 
 /* Write or read what is possible; wait if nothing is. */
@@ -326,7 +336,7 @@ wait_for_sleep(const struct program *p)
 {
 	uint64_t until_ms = clock_now_ms() + MANY_MS;
 
-	while (!program_sleeps(&p->child) && clock_now_ms() < until_ms)
+	while (!sleeps(&p->child) && clock_now_ms() < until_ms)
 		sched_yield();
 }
 
@@ -390,7 +400,7 @@ converse(struct program *p, size_t count, struct rk_replies *replies,
 		bytes_consume(&p->output, from);
 		from = 0;
 		if (count > MANY && !write_more(p))
-			nap();
+			nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
 		rc = p->output.len > PROGRAM_REPLY_BYTES
 			     ? error_set(err, RK_FAILED,
 					 "%s: an answer of more than 8 MiB",
@@ -549,7 +559,7 @@ program_start(struct program *p, struct rk_error *err)
 	c->in_end = in[0];
 	c->out = out[0];
 	c->exit = rc == RK_OK ? program_exit_fd(c->pid) : -1;
-	c->stat = rc == RK_OK ? program_stat_fd(c->pid) : -1;
+	c->stat = rc == RK_OK ? open_stat(c->pid) : -1;
 	if (rc != RK_OK)
 		close_child(c);
 	p->entry_count = 0;

@@ -10,13 +10,13 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/bytes.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/json.h"
 #include "base/limits.h"
 #include "base/line.h"
 #include "base/mem.h"
-#include "machine/expired.h"
 
 #define BUCKETS 16384U /* A power of two above LIMIT_SESSIONS. */
 _Static_assert(BUCKETS > LIMIT_SESSIONS, "chains are short");
@@ -53,6 +53,18 @@ struct session {
 	size_t id_len;
 };
 
+/* As many buckets as hashes, so that the chains are short. */
+#define EXPIRED_BUCKETS LIMIT_EXPIRED_SESSIONS
+#define HASH_BYTES      8U
+
+struct expired {
+	uint64_t hashes[LIMIT_EXPIRED_SESSIONS];
+	uint32_t chain[LIMIT_EXPIRED_SESSIONS]; /* Next slot + 1; 0: none. */
+	uint32_t heads[EXPIRED_BUCKETS];        /* Slot + 1; 0: none. */
+	size_t first;
+	size_t count;
+};
+
 struct sessions {
 	struct session *buckets[BUCKETS];
 	struct session *oldest;
@@ -60,9 +72,103 @@ struct sessions {
 	size_t count;
 	/* Number of runs above LIMIT_SESSION_RUNS_SURE for each session. */
 	size_t spare;
-	struct expired *expired;
+	struct expired expired;
 	bool forgotten; /* Some expired session is not known any more. */
 };
+
+/* ---- the sessions that have expired most recently ---- */
+
+/* Only the hash of each session's id is kept. This is enough to refuse the
+ * session later; another session has the same hash, and is refused by mistake,
+ * only once in 2^64. At most LIMIT_EXPIRED_SESSIONS are kept; the one that
+ * expired first is forgotten first.
+ *
+ * The hashes are in a ring, so a new one overwrites the oldest. To find a hash,
+ * the slots of each bucket are chained, the newest first. So the slot that is
+ * overwritten is always the last of its chain. */
+
+static size_t
+slot_at(const struct expired *e, size_t i)
+{
+	return (e->first + i) % LIMIT_EXPIRED_SESSIONS;
+}
+
+static void
+forget_first(struct expired *e)
+{
+	uint32_t *at = &e->heads[e->hashes[e->first] % EXPIRED_BUCKETS];
+
+	while (*at != e->first + 1) {
+		assert(*at != 0);
+		at = &e->chain[*at - 1];
+	}
+	*at = e->chain[e->first];
+	e->first = slot_at(e, 1);
+	e->count--;
+}
+
+/* Returns true if another session had to be forgotten to make room. */
+static bool
+expired_add(struct expired *e, uint64_t hash)
+{
+	bool is_full = e->count == LIMIT_EXPIRED_SESSIONS;
+	uint32_t *head = &e->heads[hash % EXPIRED_BUCKETS];
+	size_t slot;
+
+	if (is_full)
+		forget_first(e);
+	slot = slot_at(e, e->count++);
+	e->hashes[slot] = hash;
+	e->chain[slot] = *head;
+	*head = (uint32_t)slot + 1;
+	return is_full;
+}
+
+static bool
+expired_has(const struct expired *e, uint64_t hash)
+{
+	uint32_t at = e->heads[hash % EXPIRED_BUCKETS];
+
+	while (at != 0 && e->hashes[at - 1] != hash)
+		at = e->chain[at - 1];
+	return at != 0;
+}
+
+/* Write the hashes in order of expiry, little-endian, in base64; and read them
+ * into an empty `e`: false if `text` is not valid. */
+static void
+expired_encode(const struct expired *e, struct bytes *out)
+{
+	struct bytes raw = {.data = NULL};
+	size_t i;
+
+	bytes_reserve(&raw, e->count * HASH_BYTES);
+	for (i = 0; i < e->count; i++) {
+		bytes_put_u64(raw.data + raw.len, e->hashes[slot_at(e, i)]);
+		raw.len += HASH_BYTES;
+	}
+	bytes_append_base64(out, raw.data, raw.len);
+	bytes_close(&raw);
+}
+
+static bool
+expired_decode(struct expired *e, const char *text)
+{
+	struct bytes raw = {.data = NULL};
+	bool ok;
+	size_t at;
+
+	assert(e->count == 0);
+	ok = bytes_decode_base64(&raw, text, strlen(text)) &&
+	     raw.len % HASH_BYTES == 0 &&
+	     raw.len / HASH_BYTES <= LIMIT_EXPIRED_SESSIONS;
+	for (at = 0; ok && at < raw.len; at += HASH_BYTES)
+		expired_add(e, bytes_get_u64(raw.data + at));
+	bytes_close(&raw);
+	return ok;
+}
+
+/* ---- the table ---- */
 
 static bool
 is_called(const struct session *one, const char *id, size_t len)
@@ -133,7 +239,7 @@ drop_oldest(struct sessions *s)
 static void
 expire_oldest(struct sessions *s)
 {
-	if (expired_add(s->expired, s->oldest->hash))
+	if (expired_add(&s->expired, s->oldest->hash))
 		s->forgotten = true;
 	drop_oldest(s);
 }
@@ -200,7 +306,7 @@ find_in(const struct session *one, uint64_t seq)
 static enum session_verdict
 find_unknown(const struct sessions *s, uint64_t hash, uint64_t seq)
 {
-	if (expired_has(s->expired, hash))
+	if (expired_has(&s->expired, hash))
 		return SESSION_OLD;
 	return s->forgotten && seq != 1 ? SESSION_OLD : SESSION_FRESH;
 }
@@ -251,10 +357,7 @@ remember(struct sessions *s, struct session *one, uint64_t seq, rk_index at)
 struct sessions *
 sessions_new(void)
 {
-	struct sessions *s = mem_alloc(1, sizeof *s);
-
-	s->expired = expired_new();
-	return s;
+	return mem_alloc(1, sizeof(struct sessions));
 }
 
 void
@@ -264,7 +367,6 @@ sessions_free(struct sessions *s)
 		return;
 	while (s->oldest != NULL)
 		drop_oldest(s);
-	expired_free(s->expired);
 	mem_free(s);
 }
 
@@ -368,7 +470,7 @@ sessions_encode(const struct sessions *s, struct bytes *out)
 	bytes_append_text(out, s->forgotten ? "{\"forgotten\":true"
 					    : "{\"forgotten\":false");
 	bytes_append_text(out, ",\"expired\":\"");
-	expired_encode(s->expired, out);
+	expired_encode(&s->expired, out);
 	bytes_append_text(out, "\",\"sessions\":[");
 	for (one = s->oldest; one != NULL; one = one->newer) {
 		if (one != s->oldest)
@@ -470,7 +572,7 @@ decode_all(struct sessions *s, const json_t *root, struct rk_error *err)
 	    json_get_text(root, "expired", &expired, err) ||
 	    json_get_array(root, "sessions", &list, err))
 		return err->code;
-	if (!expired_decode(s->expired, expired))
+	if (!expired_decode(&s->expired, expired))
 		return error_set(err, RK_CORRUPT, "bad list of the expired");
 	if (json_array_size(list) > LIMIT_SESSIONS)
 		return error_set(err, RK_CORRUPT, "%zu of them; at most %d",
@@ -486,24 +588,21 @@ enum rk_code
 sessions_decode(struct slice text, struct sessions **sessions,
 		struct rk_error *err)
 {
-	struct sessions *s;
-	json_t *root;
+	struct sessions *s = sessions_new();
+	json_t *root = NULL;
+	bool is_valid =
+		!json_read(text, LIMIT_SNAPSHOT_HEAD_BYTES, &root, err) &&
+		!decode_all(s, root, err);
 
-	if (json_read(text, LIMIT_SNAPSHOT_HEAD_BYTES, &root, err)) {
-		/* Only a member writes this, so any error is damage. */
-		err->code = RK_CORRUPT;
-		return error_wrap(err, "sessions");
-	}
-	s = sessions_new();
-	if (decode_all(s, root, err)) {
-		json_decref(root);
-		sessions_free(s);
-		err->code = RK_CORRUPT;
-		return error_wrap(err, "sessions");
-	}
 	json_decref(root);
-	*sessions = s;
-	return RK_OK;
+	if (is_valid) {
+		*sessions = s;
+		return RK_OK;
+	}
+	sessions_free(s);
+	/* Only a member writes this, so any error is damage. */
+	err->code = RK_CORRUPT;
+	return error_wrap(err, "sessions");
 }
 
 enum rk_code

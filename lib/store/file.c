@@ -13,6 +13,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -418,4 +419,41 @@ file_lock(int fd, int64_t *holder, struct rk_error *err)
 	file_is_locked(fd, holder);
 	return error_set(err, RK_REJECTED, "locked by process %lld",
 			 (long long)*holder);
+}
+
+/* ---- disk space ---- */
+
+bool
+file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
+{
+	struct statvfs s;
+
+	/* A file system without a limit, as tmpfs can be, has no blocks. */
+	if (statvfs(path, &s) < 0 || s.f_blocks == 0)
+		return false;
+	*free_bytes = (uint64_t)s.f_bavail * s.f_frsize;
+	*disk_bytes =
+		(uint64_t)(s.f_blocks - s.f_bfree + s.f_bavail) * s.f_frsize;
+	return true;
+}
+
+uint64_t
+file_taken(const char *dir)
+{
+	struct rk_error ignored;
+	uint64_t blocks = 0;
+	struct stat st;
+	char **names;
+	size_t count;
+	size_t i;
+
+	if (file_list(dir, &names, &count, &ignored) != RK_OK)
+		return 0;
+	for (i = 0; i < count; i++) {
+		/* A file may be gone by now. */
+		if (lstat(path_join(dir, names[i]).text, &st) == 0)
+			blocks += (uint64_t)st.st_blocks;
+	}
+	file_list_free(names, count);
+	return blocks * 512;
 }

@@ -11,7 +11,6 @@
 
 #include "store/log.h"
 #include "store/segment.h"
-#include "store/segment_reader.h"
 
 /* To find an entry, half an extent is read on average. 64 KiB take 20 us, and a
  * million small entries need some thousands of extents. */

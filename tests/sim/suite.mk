@@ -4,7 +4,7 @@
 # own. The system calls in the rest are its own, too.
 SIM_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/sim/*.c)) \
 	$B/tests/disk/names.o
-SIM_LIMITED = lib/machine/session lib/machine/expired lib/machine/checked \
+SIM_LIMITED = lib/machine/session lib/machine/checked \
 	lib/base/sums lib/node/key_table lib/api/append_keyed
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \

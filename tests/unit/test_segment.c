@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
-#include "store/segment_reader.h"
+#include "store/segment.h"
 #include "unit.h"
 
 static const uint8_t id[SEGMENT_ID_BYTES] = "sixteen bytes id";
