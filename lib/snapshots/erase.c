@@ -23,14 +23,13 @@
 
 /* ---- what is erased ---- */
 
+/* Erase it later, unless that is done or planned. */
 static void
-take_over(struct erased_list *to, struct erased_list *from)
+plan(struct erasing *e, const struct erased *one)
 {
-	size_t i;
-
-	for (i = 0; i < from->count; i++)
-		erased_add(to, &from->items[i]);
-	from->count = 0;
+	if (!erased_find(&e->done, one->index) &&
+	    !erased_find(&e->todo, one->index))
+		erased_add(&e->todo, one);
 }
 
 /* Add what `array` has and `done` has not. */
@@ -44,9 +43,7 @@ add_new(struct erasing *e, const json_t *array, rk_index since,
 
 	for (i = 0; i < list.count && !rc; i++) {
 		list.items[i].since = since;
-		if (!erased_find(&e->done, list.items[i].index) &&
-		    !erased_find(&e->todo, list.items[i].index))
-			erased_add(&e->todo, &list.items[i]);
+		plan(e, &list.items[i]);
 	}
 	erased_close(&list);
 	return rc;
@@ -106,29 +103,38 @@ must_wait(const struct node *n)
 	       scrub_is_writing(n);
 }
 
+/* `rc` is the result of noting on disk what is erased, and of overwriting it.
+ * If that is done, the log's files are next. */
+static bool
+go_on(struct node *n, enum rk_code rc, struct rk_error *err)
+{
+	struct erasing *e = &n->erasing;
+
+	if (rc == RK_REJECTED) {
+		e->retry_ms = n->now_ms + RETRY_MS;
+	} else if (rc == RK_CORRUPT) {
+		/* The others have erased what would repair the line. The next
+		 * start has no checksums, and does without what is damaged. */
+		node_retire(n, err);
+	} else if (rc) {
+		node_fail(n, err);
+	} else {
+		e->is_in_log = false;
+		e->seq = n->disk.seq;
+		e->stage = ERASING_FILES;
+		e->retry_ms = 0;
+	}
+	return !rc;
+}
+
 /* Nothing is to be overwritten, but the log's files must go. */
 static void
 renew_log(struct node *n)
 {
-	struct erasing *e = &n->erasing;
 	struct rk_error err;
-	enum rk_code rc;
 
-	if (must_wait(n))
-		return;
-	rc = erasing_write(n->dir, &e->noted, &err);
-	if (rc == RK_REJECTED) {
-		e->retry_ms = n->now_ms + RETRY_MS;
-		return;
-	}
-	if (rc) {
-		node_fail(n, &err);
-		return;
-	}
-	e->is_in_log = false;
-	e->seq = n->disk.seq;
-	e->stage = ERASING_FILES;
-	e->retry_ms = 0;
+	if (!must_wait(n))
+		go_on(n, erasing_write(n->dir, &n->erasing.noted, &err), &err);
 }
 
 /* Of a line in several blocks, the checksums can only be adapted if it is
@@ -153,34 +159,19 @@ static void
 carry_out(struct node *n)
 {
 	struct erasing *e = &n->erasing;
-	size_t count = e->todo.count;
 	struct rk_error err;
-	enum rk_code rc;
+	size_t i;
 
-	if (must_wait(n))
+	if (must_wait(n) ||
+	    !go_on(n, awaits_repair(n) ? RK_REJECTED : overwrite(n, &err),
+		   &err))
 		return;
-	rc = awaits_repair(n) ? RK_REJECTED : overwrite(n, &err);
-	if (rc == RK_REJECTED) {
-		e->retry_ms = n->now_ms + RETRY_MS;
-		return;
-	}
-	if (rc) {
-		/* The others have erased what would repair the line. The next
-		 * start has no checksums, and does without what is damaged. */
-		if (rc == RK_CORRUPT)
-			node_retire(n, &err);
-		else
-			node_fail(n, &err);
-		return;
-	}
-	take_over(&e->done, &e->todo);
-	e->is_used = true;
-	e->is_in_log = false;
-	e->seq = n->disk.seq;
-	e->stage = ERASING_FILES;
-	e->retry_ms = 0;
 	trace_line(n->trace, TRACE_INFO, "erased the data of %zu entries",
-		   count);
+		   e->todo.count);
+	for (i = 0; i < e->todo.count; i++)
+		erased_add(&e->done, &e->todo.items[i]);
+	e->todo.count = 0;
+	e->is_used = true;
 	snapshot_renew(n);
 	transfers_restart(n);
 }
@@ -263,12 +254,8 @@ erase_learn(struct node *n, const struct snapshot_header *h)
 		e->is_in_log |= may_be_in_log(n, h, &list);
 	e->learnt = h->meta.last.index;
 	for (i = 0; i < list.count; i++) {
-		const struct erased *one = &list.items[i];
-
-		if (one->index <= applied &&
-		    !erased_find(&e->done, one->index) &&
-		    !erased_find(&e->todo, one->index))
-			erased_add(&e->todo, one);
+		if (list.items[i].index <= applied)
+			plan(e, &list.items[i]);
 	}
 	erased_close(&list);
 	if (e->todo.count) {
@@ -343,12 +330,8 @@ erase_is_unfinished(const struct node *n, rk_index *since)
 /* ---- the other files ---- */
 
 struct erase_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	enum erasing_stage stage;
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -356,22 +339,23 @@ run_remove(struct job *job)
 {
 	struct erase_job *j = (struct erase_job *)job;
 
-	j->rc = j->stage == ERASING_FILES ? log_remove_old(j->dir, &j->err)
-					  : erasing_remove(j->dir, &j->err);
+	j->job.rc = j->stage == ERASING_FILES
+			    ? log_remove_old(j->job.dir, &j->job.err)
+			    : erasing_remove(j->job.dir, &j->job.err);
 }
 
 static void
 done_remove(struct job *job)
 {
 	struct erase_job *j = (struct erase_job *)job;
-	struct node *n = j->node;
+	struct node *n = j->job.node;
 	struct erasing *e = &n->erasing;
 
 	e->is_busy = false;
 	if (n->ending.is_closing) {
 		; /* The next start goes on. */
-	} else if (j->rc) {
-		node_fail(n, &j->err);
+	} else if (j->job.rc) {
+		node_fail(n, &j->job.err);
 	} else if (e->stage != j->stage) {
 		; /* More was erased meanwhile. */
 	} else if (j->stage == ERASING_FILES) {
@@ -391,13 +375,9 @@ submit(struct node *n)
 {
 	struct erase_job *j = mem_alloc(1, sizeof *j);
 
-	j->job.run = run_remove;
-	j->job.done = done_remove;
-	j->node = n;
-	j->dir = n->dir;
 	j->stage = n->erasing.stage;
 	n->erasing.is_busy = true;
-	janitor_submit(n->janitor, &j->job);
+	snapshot_submit(n, &j->job, run_remove, done_remove);
 }
 
 /* All segments that there were must go, also the newest: it may have been

@@ -4,22 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
 #include "node/reply.h"
 #include "snapshots/fetch.h"
+#include "snapshots/snapshots.h"
 #include "wire/fields.h"
 
 /* Bytes that a stream reads at a time. */
 #define PIECE_BYTES (256U << 10)
-
-#define ID_TEXT 48
-
-static void
-format_id(char text[ID_TEXT], struct log_end last)
-{
-	snprintf(text, ID_TEXT, "%" PRIu64 "-%" PRIu64, last.index, last.term);
-}
 
 bool
 fetch_parse_id(const char *id, struct log_end *last)
@@ -55,30 +47,24 @@ fetch_parse_range(const char *range, uint64_t total, uint64_t *from)
 void
 fetch_encode(struct bytes *out, const struct snapshot_header *h)
 {
-	char id[ID_TEXT], time[25];
+	struct rk_snapshot s;
 
-	format_id(id, h->meta.last);
-	line_format_time(h->time_ms, time);
+	snapshot_header_show(h, &s);
 	bytes_printf(out,
 		     "{\"id\":\"%s\",\"index\":%" PRIu64 ",\"term\":%" PRIu64
 		     ",\"bytes\":%" PRIu64
 		     ",\"time\":\"%s\",\"machine\":\"%s\"}",
-		     id, h->meta.last.index, h->meta.last.term, h->bytes, time,
-		     h->machine);
+		     s.id, s.index, s.term, s.bytes, s.time, s.machine);
 }
 
 /* ---- the list ---- */
 
 struct list_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	struct inbound_request *request;
 	bool all; /* False: only the newest one. */
 	struct bytes body;
 	size_t count;
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -88,8 +74,8 @@ run_list(struct job *job)
 	struct snapshot_header *headers = NULL;
 	size_t i;
 
-	l->rc = snapshot_list(l->dir, &headers, &l->count, &l->err);
-	if (l->rc)
+	l->job.rc = snapshot_list(l->job.dir, &headers, &l->count, &l->job.err);
+	if (l->job.rc)
 		return;
 	if (l->all)
 		bytes_append_text(&l->body, "{\"snapshots\":[");
@@ -98,23 +84,22 @@ run_list(struct job *job)
 			bytes_append_char(&l->body, ',');
 		if (l->all || i == 0)
 			fetch_encode(&l->body, &headers[i]);
-		snapshot_header_close(&headers[i]);
 	}
 	bytes_append_text(&l->body, l->all ? "]}\n" : "\n");
-	mem_free(headers);
+	snapshot_list_free(headers, l->count);
 }
 
 static void
 done_list(struct job *job)
 {
 	struct list_job *l = (struct list_job *)job;
-	struct node *n = l->node;
+	struct node *n = l->job.node;
 
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
-	else if (l->rc)
+	else if (l->job.rc)
 		reply_problem(n, l->request, PROBLEM_INTERNAL, NULL, "%s",
-			      l->err.text);
+			      l->job.err.text);
 	else if (!l->all && !l->count)
 		reply_problem(n, l->request, PROBLEM_NOT_FOUND, NULL,
 			      "there is no snapshot");
@@ -124,30 +109,14 @@ done_list(struct job *job)
 	mem_free(l);
 }
 
-static void
-submit_list(struct node *n, struct inbound_request *r, bool all)
+void
+fetch_list(struct node *n, struct inbound_request *r, bool all)
 {
 	struct list_job *l = mem_alloc(1, sizeof *l);
 
-	l->job.run = run_list;
-	l->job.done = done_list;
-	l->node = n;
-	l->dir = n->dir;
 	l->request = r;
 	l->all = all;
-	janitor_submit(n->janitor, &l->job);
-}
-
-void
-fetch_list(struct node *n, struct inbound_request *r)
-{
-	submit_list(n, r, true);
-}
-
-void
-fetch_newest(struct node *n, struct inbound_request *r)
-{
-	submit_list(n, r, false);
+	snapshot_submit(n, &l->job, run_list, done_list);
 }
 
 /* ---- one snapshot's bytes ---- */
@@ -191,14 +160,10 @@ close_fetch(void *user)
 }
 
 struct open_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	struct inbound_request *request;
 	struct log_end last; /* index 0: the newest. */
 	struct snapshot_source *source;
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -209,13 +174,15 @@ run_open(struct job *job)
 	size_t skipped;
 
 	if (!o->last.index) {
-		o->rc = snapshot_newest(o->dir, false, &h, &skipped, &o->err);
-		if (o->rc)
+		o->job.rc = snapshot_newest(o->job.dir, false, &h, &skipped,
+					    &o->job.err);
+		if (o->job.rc)
 			return;
 		o->last = h.meta.last;
 		snapshot_header_close(&h);
 	}
-	o->rc = snapshot_source_open(o->dir, o->last, &o->source, &o->err);
+	o->job.rc = snapshot_source_open(o->job.dir, o->last, &o->source,
+					 &o->job.err);
 }
 
 /* Send the snapshot from the offset that the client wants. Takes the source. */
@@ -227,12 +194,13 @@ serve(struct node *n, struct open_job *o)
 	const char *only = inbound_header(r, "If-Range");
 	const char *match = inbound_header(r, "If-Match");
 	const char *none = inbound_header(r, "If-None-Match");
-	char id[ID_TEXT], text[96];
+	char id[48], text[96];
 	enum fetch_range range;
 	struct fetch *f;
 	int status;
 
-	format_id(id, o->last);
+	snprintf(id, sizeof id, "%" PRIu64 "-%" PRIu64, o->last.index,
+		 o->last.term);
 	snprintf(text, sizeof text, "\"%s\"", id);
 	inbound_add_header(r, "ETag", text);
 	inbound_add_header(r, "Accept-Ranges", "bytes");
@@ -277,15 +245,15 @@ static void
 done_open(struct job *job)
 {
 	struct open_job *o = (struct open_job *)job;
-	struct node *n = o->node;
+	struct node *n = o->job.node;
 
 	if (n->ending.is_closing)
 		snapshot_source_free(o->source);
-	else if (o->rc)
+	else if (o->job.rc)
 		reply_problem(n, o->request,
-			      o->rc == RK_ABSENT ? PROBLEM_NOT_FOUND
-						 : PROBLEM_INTERNAL,
-			      NULL, "%s", o->err.text);
+			      o->job.rc == RK_ABSENT ? PROBLEM_NOT_FOUND
+						     : PROBLEM_INTERNAL,
+			      NULL, "%s", o->job.err.text);
 	else
 		serve(n, o);
 	mem_free(o);
@@ -305,11 +273,7 @@ fetch_one(struct node *n, struct inbound_request *r, const char *id)
 		return;
 	}
 	o = mem_alloc(1, sizeof *o);
-	o->job.run = run_open;
-	o->job.done = done_open;
-	o->node = n;
-	o->dir = n->dir;
 	o->request = r;
 	o->last = last;
-	janitor_submit(n->janitor, &o->job);
+	snapshot_submit(n, &o->job, run_open, done_open);
 }

@@ -9,11 +9,9 @@
 
 #include "node/node.h"
 
-/* GET /v1/snapshots. Consumes `r`. */
-void fetch_list(struct node *n, struct inbound_request *r);
-
-/* Answer with the JSON object of the newest snapshot. Consumes `r`. */
-void fetch_newest(struct node *n, struct inbound_request *r);
+/* GET /v1/snapshots; or, unless `all`, answer with the JSON object of the
+ * newest snapshot. Consumes `r`. */
+void fetch_list(struct node *n, struct inbound_request *r, bool all);
 
 /* GET /v1/snapshots/{id}: `INDEX-TERM` or `latest`. Consumes `r`. */
 void fetch_one(struct node *n, struct inbound_request *r, const char *id);
@@ -21,7 +19,7 @@ void fetch_one(struct node *n, struct inbound_request *r, const char *id);
 /* Append the JSON object of a snapshot. */
 void fetch_encode(struct bytes *out, const struct snapshot_header *h);
 
-/* Read an id Read an id `INDEX-TERM`, as fetch_encode() writes it. */
+/* Read an id `INDEX-TERM`, as fetch_encode() writes it. */
 bool fetch_parse_id(const char *id, struct log_end *last);
 
 enum fetch_range {

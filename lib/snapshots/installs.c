@@ -28,9 +28,6 @@
 #include "snapshots/snapshots.h"
 #include "store/history_files.h"
 
-/* Snapshots to keep: the newest, and one more in case that is damaged. */
-#define KEEP 2
-
 /* After each piece that is read back, pause three times as long: to read
  * gigabytes at once would keep a processor and the disk busy for seconds. */
 #define RESTS 3
@@ -128,6 +125,13 @@ installs_free(struct installs *i)
 	mem_free(i);
 }
 
+static void
+close_sink(struct installs *i)
+{
+	snapshot_sink_free(i->sink);
+	i->sink = NULL;
+}
+
 /* ---- answers ---- */
 
 static struct message
@@ -157,37 +161,36 @@ answer_offset(struct node *n, struct message answer, uint64_t offset)
  * RK_REJECTED: the disk is full, and the leader may try again later. After any
  * other error this member ends, as its disk has failed. */
 static void
-fail(struct node *n, const struct message *answer, struct rk_error *err)
+fail(struct node *n, struct message answer, struct rk_error *err)
 {
 	if (err->code == RK_CORRUPT) {
 		trace_line(n->trace, TRACE_WARNING,
 			   "receive a snapshot again: %s", err->text);
-		answer_offset(n, *answer, 0);
+		answer_offset(n, answer, 0);
 		return;
 	}
 	if (err->code == RK_DENIED) {
 		diverged_note(n, 0);
 		members_estrange(n, n->installs->landmark.leader);
 		install_forget(n);
-		peers_refuse(n, answer, PROBLEM_CONFLICT, err->text);
+		peers_refuse(n, &answer, PROBLEM_CONFLICT, err->text);
 		return;
 	}
 	if (err->code == RK_REJECTED) {
 		error_wrap(err, "receive a snapshot");
 		space_note(n, &n->apply.is_unreceived, true, err->text);
-		peers_refuse(n, answer, PROBLEM_DISK_FULL, err->text);
+		peers_refuse(n, &answer, PROBLEM_DISK_FULL, err->text);
 		return;
 	}
 	error_wrap(err, "receive a snapshot");
 	node_fail(n, err);
-	peers_refuse(n, answer, PROBLEM_INTERNAL, err->text);
+	peers_refuse(n, &answer, PROBLEM_INTERNAL, err->text);
 }
 
 /* ---- the last chunk ---- */
 
 struct finish_job {
-	struct job job;
-	struct node *node;
+	struct snapshot_job job;
 	struct snapshot_sink *sink;
 	/* The sink writes to the history, so nothing is applied meanwhile. */
 	bool in_history;
@@ -195,8 +198,6 @@ struct finish_job {
 	bool done; /* All pieces are checked. */
 	uint64_t elapsed_us;
 	struct snapshot_header header; /* Valid if done and rc is RK_OK. */
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -205,15 +206,17 @@ run_finish(struct job *job)
 	struct finish_job *f = (struct finish_job *)job;
 	uint64_t start_us = clock_now_us();
 
-	f->rc = snapshot_sink_check(f->sink, &f->done, &f->err);
-	if (!f->rc && f->done && landmark_is_missing(&f->landmark, f->sink))
-		f->rc = error_set(&f->err, RK_DENIED,
+	f->job.rc = snapshot_sink_check(f->sink, &f->done, &f->job.err);
+	if (!f->job.rc && f->done && landmark_is_missing(&f->landmark, f->sink))
+		f->job.rc =
+			error_set(&f->job.err, RK_DENIED,
 				  "the snapshot lacks entry %" PRIu64
 				  ", which is committed here: it is of another "
 				  "log",
 				  f->landmark.at.index);
-	if (!f->rc && f->done)
-		f->rc = snapshot_sink_finish(f->sink, &f->header, &f->err);
+	if (!f->job.rc && f->done)
+		f->job.rc =
+			snapshot_sink_finish(f->sink, &f->header, &f->job.err);
 	f->elapsed_us = clock_now_us() - start_us;
 }
 
@@ -246,24 +249,16 @@ received(struct node *n, struct snapshot_header *h)
 }
 
 static void
-not_finished(struct node *n, struct rk_error *err)
-{
-	struct message answer = take_answer(n->installs);
-
-	fail(n, &answer, err);
-}
-
-static void
 done_finish(struct job *job)
 {
 	struct finish_job *f = (struct finish_job *)job;
-	struct node *n = f->node;
+	struct node *n = f->job.node;
 	struct installs *i = n->installs;
 	uint64_t rest_ms;
 
 	assert(i->finishing);
 	assert(i->sink == f->sink);
-	if (!f->rc && !f->done) {
+	if (!f->job.rc && !f->done) {
 		/* In the history, that is what the start has not read. */
 		rest_ms = f->in_history ? 0 : RESTS * f->elapsed_us / 1000;
 		if (rest_ms > REST_MAX_MS)
@@ -277,12 +272,11 @@ done_finish(struct job *job)
 	if (f->in_history)
 		n->apply.is_paused = false;
 	snapshot_sink_free(f->sink);
-	if (!n->ending.is_closing && f->rc)
-		not_finished(n, &f->err);
+	if (!n->ending.is_closing && f->job.rc)
+		fail(n, take_answer(i), &f->job.err);
 	else if (!n->ending.is_closing)
 		received(n, &f->header);
-	if (!f->rc)
-		snapshot_header_close(&f->header);
+	snapshot_header_close(&f->header);
 	mem_free(f);
 }
 
@@ -294,14 +288,11 @@ check_some(struct node *n)
 	struct installs *i = n->installs;
 	struct finish_job *f = mem_alloc(1, sizeof *f);
 
-	f->job.run = run_finish;
-	f->job.done = done_finish;
-	f->node = n;
 	f->sink = i->sink;
 	f->in_history = snapshot_sink_is_history(i->sink);
 	f->landmark = i->landmark;
 	i->check_ms = 0;
-	janitor_submit(n->janitor, &f->job);
+	snapshot_submit(n, &f->job, run_finish, done_finish);
 }
 
 /* ---- chunks ---- */
@@ -348,8 +339,7 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 		return RK_OK;
 	/* The core has checked that this snapshot is from the current
 	 * leader. */
-	snapshot_sink_free(i->sink);
-	i->sink = NULL;
+	close_sink(i);
 	own.bytes = history_sound(h, &own.crc32c);
 	if (!history_is_split(h))
 		own.path = history_path(h);
@@ -428,8 +418,7 @@ install_chunk(struct node *n, const struct message *m,
 	    erase_learn(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
 		/* The checksum of the history is another one by now. */
-		snapshot_sink_free(i->sink);
-		i->sink = NULL;
+		close_sink(i);
 		answer_offset(n, answer, 0);
 		return;
 	}
@@ -437,7 +426,7 @@ install_chunk(struct node *n, const struct message *m,
 		/* After a full disk, the sink keeps the bytes that it has;
 		 * after a failure of the disk, fail() ends the member. */
 		i->unreceived = s->meta.last.index;
-		fail(n, &answer, &err);
+		fail(n, answer, &err);
 		return;
 	}
 	if (snapshot_sink_offset(i->sink) < s->total_bytes) {
@@ -455,15 +444,11 @@ install_chunk(struct node *n, const struct message *m,
 /* ---- the switch ---- */
 
 struct switch_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	struct snapshot_header header;
 	rk_index least;  /* Older snapshots have erased data. */
 	uint64_t in_use; /* The old history is read from this byte on. */
-	struct machine *machine; /* Valid if rc is RK_OK. */
-	enum rk_code rc;
-	struct rk_error err;
+	struct machine *machine; /* NULL after a failure. */
 };
 
 static void
@@ -474,23 +459,24 @@ run_switch(struct job *job)
 	struct rk_error ignored;
 	bool has_sums;
 
-	snapshot_sums_load(s->dir, &sums);
+	snapshot_sums_load(s->job.dir, &sums);
 	has_sums = snapshot_has_sums(&s->header, &sums) &&
 		   sums.begin.offset == s->header.begin.offset;
-	s->rc = machine_from_snapshot(s->dir, &s->header,
-				      has_sums ? &sums : NULL, &s->machine,
-				      &s->err);
+	s->job.rc = machine_from_snapshot(s->job.dir, &s->header,
+					  has_sums ? &sums : NULL, &s->machine,
+					  &s->job.err);
 	sums_close(&sums);
-	if (!s->rc && !has_sums)
-		machine_save_sums(s->dir, &s->header, s->machine);
-	if (!s->rc)
-		snapshot_copy_header(s->dir, &s->header);
+	if (s->job.rc)
+		return;
+	if (!has_sums)
+		machine_save_sums(s->job.dir, &s->header, s->machine);
+	snapshot_copy_header(s->job.dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */
-	if (!s->rc &&
-	    !snapshot_prune(s->dir, KEEP, s->least, s->in_use, &ignored) &&
+	if (!snapshot_prune(s->job.dir, SNAPSHOTS_KEPT, s->least, s->in_use,
+			    &ignored) &&
 	    s->header.begin.offset > s->in_use)
-		(void)!history_files_drop(s->dir, s->header.begin.offset,
+		(void)!history_files_drop(s->job.dir, s->header.begin.offset,
 					  &ignored);
 }
 
@@ -520,18 +506,17 @@ static void
 done_switch(struct job *job)
 {
 	struct switch_job *s = (struct switch_job *)job;
-	struct node *n = s->node;
+	struct node *n = s->job.node;
 
 	/* The janitor works in order, so only the last switch counts. */
 	if (--n->installs->switches || n->ending.is_closing) {
-		if (!s->rc)
-			machine_free(s->machine);
-	} else if (s->rc) {
+		machine_free(s->machine);
+	} else if (s->job.rc) {
 		/* The log is emptied already, so this member cannot go on. The
 		 * next start tries the snapshot again, or an older one, and
 		 * gets a new one from the leader. */
-		error_wrap(&s->err, "install a snapshot");
-		node_fail(n, &s->err);
+		error_wrap(&s->job.err, "install a snapshot");
+		node_fail(n, &s->job.err);
 	} else {
 		exchange(n, s);
 	}
@@ -576,15 +561,11 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	i->answer.as.snapshot_reply.installed = true;
 	i->answer.as.snapshot_reply.match = install->meta.last;
 	i->answer_seq = install->seq;
-	s->job.run = run_switch;
-	s->job.done = done_switch;
-	s->node = n;
-	s->dir = n->dir;
 	s->in_use = history_beginning(machine_history(n->machine))->offset;
 	i->switches++;
 	s->header = *header;
 	*header = (struct snapshot_header){0}; /* Now `s` owns it. */
-	janitor_submit(n->janitor, &s->job);
+	snapshot_submit(n, &s->job, run_switch, done_switch);
 }
 
 void
@@ -625,8 +606,7 @@ install_yield(struct node *n)
 	if (!i->sink || !snapshot_sink_is_history(i->sink))
 		return;
 	assert(!i->finishing);
-	snapshot_sink_free(i->sink);
-	i->sink = NULL;
+	close_sink(i);
 }
 
 void
@@ -638,8 +618,7 @@ install_forget(struct node *n)
 	if (i->finishing ||
 	    (i->sink && i->what.meta.last.index > core_commit(n->core)))
 		return;
-	snapshot_sink_free(i->sink);
-	i->sink = NULL;
+	close_sink(i);
 	/* If this fails, the file only takes space. */
 	if (snapshot_sink_remove(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);

@@ -32,9 +32,7 @@
 /* ---- the reserve ---- */
 
 struct reserve_job {
-	struct job job;
-	struct node *node;
-	char *path;
+	struct snapshot_job job;
 	uint64_t step;
 	uint64_t wanted;
 	uint64_t bytes; /* That the file has. */
@@ -76,7 +74,8 @@ run_reserve(struct job *job)
 	uint64_t size = 0;
 	int fd;
 
-	if (file_open(j->path, FILE_CREATE, &fd, &ignored))
+	if (file_open(path_join(j->job.dir, RESERVE).text, FILE_CREATE, &fd,
+		      &ignored))
 		return;
 	while (j->bytes < j->wanted && !file_size(fd, &size, &ignored) &&
 	       !log_set_aside(fd, size > j->bytes ? size : j->bytes,
@@ -89,13 +88,12 @@ static void
 done_reserve(struct job *job)
 {
 	struct reserve_job *j = (struct reserve_job *)job;
-	struct reclaiming *r = &j->node->reclaim;
+	struct reclaiming *r = &j->job.node->reclaim;
 
 	r->is_busy = false;
 	r->reserved = j->bytes;
 	if (j->bytes < j->wanted)
-		r->refill_ms = j->node->now_ms + REFILL_MS;
-	mem_free(j->path);
+		r->refill_ms = j->job.node->now_ms + REFILL_MS;
 	mem_free(j);
 }
 
@@ -110,26 +108,18 @@ refill(struct node *n)
 		return;
 	r->is_busy = true;
 	j = mem_alloc(1, sizeof *j);
-	j->job.run = run_reserve;
-	j->job.done = done_reserve;
-	j->node = n;
-	j->path = file_path(n->dir, RESERVE);
 	j->step = step_bytes(n);
 	j->wanted = wanted_bytes(n);
-	janitor_submit(n->janitor, &j->job);
+	snapshot_submit(n, &j->job, run_reserve, done_reserve);
 }
 
 void
 reclaim_make_room(struct node *n)
 {
 	struct rk_error ignored; /* The snapshot fails, and is tried again. */
-	char *path;
 
-	if (!n->reclaim.is_tight)
-		return;
-	path = file_path(n->dir, RESERVE);
-	(void)!file_unlink(path, &ignored);
-	mem_free(path);
+	if (n->reclaim.is_tight)
+		(void)!file_unlink(path_join(n->dir, RESERVE).text, &ignored);
 }
 
 /* ---- the stages ---- */

@@ -26,9 +26,6 @@
 #include "snapshots/snapshots.h"
 #include "store/history_files.h"
 
-/* Snapshots to keep: the newest, and one more in case that is damaged. */
-#define KEEP 2
-
 /* A snapshot that is due waits until no entries have come for QUIET_MS: its
  * sync of the history would delay the syncs of the log. But it does not wait
  * when its index passes a multiple of WAIT_TIMES the usual distance, or its
@@ -84,6 +81,16 @@ snapshots_free(struct snapshots *s)
 	mem_free(s);
 }
 
+void
+snapshot_submit(struct node *n, struct snapshot_job *j,
+		void (*run)(struct job *job), void (*done)(struct job *job))
+{
+	j->job = (struct job){.run = run, .done = done};
+	j->node = n;
+	j->dir = n->dir;
+	janitor_submit(n->janitor, &j->job);
+}
+
 /* ---- the files of the history ---- */
 
 /* Before the first snapshot that does not begin with entry 1: end the history's
@@ -130,9 +137,7 @@ snapshot_next_part(struct node *n)
 /* ---- taking ---- */
 
 struct take_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	struct snapshot_header header;
 	struct parts parts;  /* What is not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
@@ -143,8 +148,6 @@ struct take_job {
 	struct inbound_request **requests;
 	size_t request_count;
 	bool synced;
-	enum rk_code rc;
-	struct rk_error err;
 	enum rk_code prune_rc;
 	struct rk_error prune_err;
 };
@@ -155,23 +158,23 @@ run_take(struct job *job)
 	struct take_job *t = (struct take_job *)job;
 	struct rk_error ignored;
 
-	if (t->rc) /* The disk was too full to write the history. */
+	if (t->job.rc) /* The disk was too full to write the history. */
 		return;
-	t->rc = writeback_finish(t->is_lost, &t->parts, t->synced_before,
-				 &t->err);
-	if (t->rc)
+	t->job.rc = writeback_finish(t->is_lost, &t->parts, t->synced_before,
+				     &t->job.err);
+	if (t->job.rc)
 		return;
 	t->synced = true;
 	/* Before the snapshot, as they are of use for the last one, too.
 	 * Without them the next start reads the history. */
-	t->rc = snapshot_sums_save(t->dir, &t->sums, &ignored);
-	t->rc = snapshot_take(t->dir, NULL, &t->header, &t->err);
-	if (!t->rc && !t->keeps_all)
+	t->job.rc = snapshot_sums_save(t->job.dir, &t->sums, &ignored);
+	t->job.rc = snapshot_take(t->job.dir, NULL, &t->header, &t->job.err);
+	if (!t->job.rc && !t->keeps_all)
 		t->prune_rc =
-			snapshot_prune(t->dir, KEEP, t->least,
+			snapshot_prune(t->job.dir, SNAPSHOTS_KEPT, t->least,
 				       t->header.begin.offset, &t->prune_err);
-	if (!t->rc)
-		snapshot_copy_header(t->dir, &t->header);
+	if (!t->job.rc)
+		snapshot_copy_header(t->job.dir, &t->header);
 }
 
 static void
@@ -179,11 +182,11 @@ answer(struct node *n, const struct take_job *t, struct inbound_request *r)
 {
 	struct bytes body = {0};
 
-	if (t->rc) {
+	if (t->job.rc) {
 		reply_problem(n, r,
-			      t->rc == RK_REJECTED ? PROBLEM_DISK_FULL
-						   : PROBLEM_INTERNAL,
-			      NULL, "%s", t->err.text);
+			      t->job.rc == RK_REJECTED ? PROBLEM_DISK_FULL
+						       : PROBLEM_INTERNAL,
+			      NULL, "%s", t->job.err.text);
 		return;
 	}
 	fetch_encode(&body, &t->header);
@@ -211,21 +214,22 @@ static void
 done_take(struct job *job)
 {
 	struct take_job *t = (struct take_job *)job;
-	struct node *n = t->node;
+	struct node *n = t->job.node;
 	size_t i;
 
 	n->snapshots->taking = false;
 	if (!n->ending.is_closing) {
 		/* A sync failed. The kernel may have dropped the data, and a
 		 * later sync would report success: this member must end. */
-		if (!t->synced && t->rc != RK_REJECTED)
-			node_fail(n, &t->err);
-		else if (!t->rc)
+		if (!t->synced && t->job.rc != RK_REJECTED)
+			node_fail(n, &t->job.err);
+		else if (!t->job.rc)
 			note_taken(n, t);
 		else if (!n->reclaim.is_tight) /* Then it is tried often. */
-			trace_line(n->trace, TRACE_ERROR, "%s", t->err.text);
+			trace_line(n->trace, TRACE_ERROR, "%s",
+				   t->job.err.text);
 		reclaim_taken(n, &t->header,
-			      t->rc         ? &t->err
+			      t->job.rc     ? &t->job.err
 			      : t->prune_rc ? &t->prune_err
 					    : NULL);
 		for (i = 0; i < t->request_count; i++)
@@ -270,7 +274,7 @@ answer_at_once(struct node *n)
 		struct inbound_request *r = s->waiting[--s->waiting_count];
 
 		if (machine_applied(n->machine))
-			fetch_newest(n, r);
+			fetch_list(n, r, false);
 		else
 			reply_problem(n, r, PROBLEM_CONFLICT, NULL,
 				      "nothing has been applied yet");
@@ -329,16 +333,12 @@ take(struct node *n)
 		return; /* Too many files are open: try later. */
 	t = mem_alloc(1, sizeof *t);
 	t->parts = parts;
-	t->job.run = run_take;
-	t->job.done = done_take;
-	t->node = n;
-	t->dir = n->dir;
 	t->is_lost = &n->writeback.is_lost;
 	t->header = s->due;
 	reclaim_make_room(n);
-	t->rc = history_flush(history, &t->err);
-	if (!t->rc && t->header.begin.index > 1)
-		t->rc = split(n, &t->err);
+	t->job.rc = history_flush(history, &t->job.err);
+	if (!t->job.rc && t->header.begin.index > 1)
+		t->job.rc = split(n, &t->job.err);
 	t->synced_before = s->synced;
 	history_sums(history, snapshot_end(&s->due),
 		     snapshot_end_crc32c(&s->due), &t->sums);
@@ -352,13 +352,13 @@ take(struct node *n)
 		s->waiting_count = s->waiting_cap = 0;
 		s->urgent = false;
 	}
-	if (!t->rc) /* Without an error, the job syncs these bytes, or the
-		     * member ends. */
+	if (!t->job.rc) /* Without an error, the job syncs these bytes, or the
+			 * member ends. */
 		s->synced = snapshot_end(&s->due);
 	s->due = (struct snapshot_header){0};
 	s->taking = true;
 	install_forget(n);
-	janitor_submit(n->janitor, &t->job);
+	snapshot_submit(n, &t->job, run_take, done_take);
 }
 
 void
@@ -405,15 +405,11 @@ snapshot_renew(struct node *n)
 /* ---- compaction ---- */
 
 struct discard_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct snapshot_job job;
 	char **files; /* Oldest first. */
 	size_t count;
 	size_t gone;  /* How many of them are removed. */
 	bool removes; /* No file may be used again. */
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 /* Remove the files in order, and each only when the one before is gone for
@@ -424,12 +420,13 @@ run_discard(struct job *job)
 {
 	struct discard_job *d = (struct discard_job *)job;
 
-	while (d->gone < d->count && !d->rc) {
-		d->rc = d->removes
-				? log_remove(d->dir, d->files[d->gone], &d->err)
-				: log_discard(d->dir, d->files[d->gone],
-					      &d->err);
-		d->gone += !d->rc;
+	while (d->gone < d->count && !d->job.rc) {
+		d->job.rc = d->removes
+				    ? log_remove(d->job.dir, d->files[d->gone],
+						 &d->job.err)
+				    : log_discard(d->job.dir, d->files[d->gone],
+						  &d->job.err);
+		d->gone += !d->job.rc;
 	}
 }
 
@@ -439,7 +436,8 @@ static void
 done_discard(struct job *job)
 {
 	struct discard_job *d = (struct discard_job *)job;
-	struct snapshots *s = d->node->snapshots;
+	struct node *n = d->job.node;
+	struct snapshots *s = n->snapshots;
 	size_t i;
 
 	s->discarding = false;
@@ -451,12 +449,12 @@ done_discard(struct job *job)
 	/* After a failed sync it is not known whether the name is gone, and a
 	 * sync must never be tried again: this member ends. After other errors,
 	 * such as a full disk, the next compaction tries again. */
-	if (d->rc == RK_FAILED && !d->node->ending.is_closing)
-		node_fail(d->node, &d->err);
-	else if (d->rc)
-		trace_line(d->node->trace, TRACE_WARNING, "%s", d->err.text);
-	else if (!d->node->ending.is_closing)
-		discard(d->node);
+	if (d->job.rc == RK_FAILED && !n->ending.is_closing)
+		node_fail(n, &d->job.err);
+	else if (d->job.rc)
+		trace_line(n->trace, TRACE_WARNING, "%s", d->job.err.text);
+	else if (!n->ending.is_closing)
+		discard(n);
 	mem_free(d->files);
 	mem_free(d);
 }
@@ -474,14 +472,10 @@ discard(struct node *n)
 		return;
 	s->discarding = true;
 	d = mem_alloc(1, sizeof *d);
-	d->job.run = run_discard;
-	d->job.done = done_discard;
-	d->node = n;
-	d->dir = n->dir;
 	d->count = s->spent_count;
 	d->removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
 	d->files = mem_dup(s->spent, d->count * sizeof *d->files);
-	janitor_submit(n->janitor, &d->job);
+	snapshot_submit(n, &d->job, run_discard, done_discard);
 }
 
 void
@@ -529,26 +523,21 @@ compact(struct node *n)
 
 /* ---- from outside ---- */
 
-static void
-wait_for_next(struct node *n, struct inbound_request *r)
-{
-	struct snapshots *s = n->snapshots;
-
-	s->waiting = mem_grow(s->waiting, &s->waiting_cap, s->waiting_count + 1,
-			      sizeof(void *));
-	s->waiting[s->waiting_count++] = r;
-	snapshot_wanted(n);
-}
-
 void
 snapshot_handle(struct node *n, struct inbound_request *r, const char *id)
 {
-	if (id)
+	struct snapshots *s = n->snapshots;
+
+	if (id) {
 		fetch_one(n, r, id);
-	else if (inbound_method(r) == INBOUND_POST)
-		wait_for_next(n, r);
-	else
-		fetch_list(n, r);
+	} else if (inbound_method(r) == INBOUND_POST) {
+		s->waiting = mem_grow(s->waiting, &s->waiting_cap,
+				      s->waiting_count + 1, sizeof(void *));
+		s->waiting[s->waiting_count++] = r;
+		snapshot_wanted(n);
+	} else {
+		fetch_list(n, r, true);
+	}
 }
 
 /* While the history is unread, a snapshot removes no older one. So one that is

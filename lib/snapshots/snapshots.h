@@ -6,6 +6,21 @@
 
 #include "node/node.h"
 
+/* The newest, and one more in case that is damaged. */
+#define SNAPSHOTS_KEPT 2
+
+/* What all jobs of this room begin with (janitor.h). */
+struct snapshot_job {
+	struct job job;
+	struct node *node; /* Only for `done`. */
+	const char *dir;
+	enum rk_code rc;
+	struct rk_error err;
+};
+void snapshot_submit(struct node *n, struct snapshot_job *j,
+		     void (*run)(struct job *job),
+		     void (*done)(struct job *job));
+
 struct snapshots *snapshots_new(void);
 void snapshots_free(struct snapshots *s);
 void snapshot_handle(struct node *n, struct inbound_request *r, const char *id);

@@ -24,6 +24,7 @@
 #include "members/members.h"
 #include "members/peers.h"
 #include "node/node.h"
+#include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"
 
@@ -95,37 +96,27 @@ static const bool may_become[4][4] = {
 /* ---- the open file of a snapshot, which all its transfers share ---- */
 
 struct share {
-	/* The list that it is in; the caller owns the list. */
-	struct share **list;
+	struct snapshot_job job;
 	struct share *next;
-	char *dir;
 	struct log_end last;
 	size_t users;
 	bool is_old; /* Nobody else may begin to use it. */
-	/* The janitor is opening it; the members below are not valid yet. */
+	/* The janitor is opening it; `source` and job.rc are not valid yet. */
 	bool opening;
-	struct snapshot_source *source; /* Valid if rc is RK_OK. */
-	enum rk_code rc;
-	struct rk_error err;
-};
-
-struct open_job {
-	struct job job;
-	struct share *share;
+	struct snapshot_source *source; /* NULL after a failure. */
 };
 
 static void
 share_free(struct share *s)
 {
 	snapshot_source_free(s->source);
-	mem_free(s->dir);
 	mem_free(s);
 }
 
 static void
 drop_unused(struct share *s)
 {
-	struct share **at = s->list;
+	struct share **at = &s->job.node->transfers->shares;
 
 	if (s->users || s->opening)
 		return;
@@ -138,85 +129,42 @@ drop_unused(struct share *s)
 static void
 run_open(struct job *job)
 {
-	struct share *s = ((struct open_job *)job)->share;
+	struct share *s = (struct share *)job;
 
-	s->rc = snapshot_source_open(s->dir, s->last, &s->source, &s->err);
+	s->job.rc = snapshot_source_open(s->job.dir, s->last, &s->source,
+					 &s->job.err);
 }
 
 static void
 done_open(struct job *job)
 {
-	struct share *s = ((struct open_job *)job)->share;
+	struct share *s = (struct share *)job;
 
 	s->opening = false;
 	drop_unused(s);
-	mem_free(job);
 }
 
-static void
-start_open(struct share *s, struct janitor *janitor)
-{
-	struct open_job *o = mem_alloc(1, sizeof *o);
-
-	*o = (struct open_job){.job = {.run = run_open, .done = done_open},
-			       .share = s};
-	janitor_submit(janitor, &o->job);
-}
-
-/* Use the snapshot in `dir` that ends at `last`. If it is not open, the janitor
- * opens it. Call share_leave() after use. */
+/* Use the snapshot that ends at `last`. If it is not open, the janitor opens
+ * it. */
 static struct share *
-share_use(struct share **list, struct janitor *janitor, const char *dir,
-	  struct log_end last)
+share_use(struct node *n, struct log_end last)
 {
+	struct share **list = &n->transfers->shares;
 	struct share *s;
 
 	for (s = *list; s; s = s->next) {
 		if (s->last.index == last.index && s->last.term == last.term &&
-		    !s->rc && !s->is_old) {
+		    !s->job.rc && !s->is_old) {
 			s->users++;
 			return s;
 		}
 	}
 	s = mem_alloc(1, sizeof *s);
-	*s = (struct share){.list = list,
-			    .next = *list,
-			    .dir = mem_strdup(dir),
-			    .last = last,
-			    .users = 1,
-			    .opening = true};
+	*s = (struct share){
+		.next = *list, .last = last, .users = 1, .opening = true};
 	*list = s;
-	start_open(s, janitor);
+	snapshot_submit(n, &s->job, run_open, done_open);
 	return s;
-}
-
-static void
-share_leave(struct share *s)
-{
-	s->users--;
-	drop_unused(s);
-}
-
-/* The payloads have changed: the next transfers open them anew. */
-static void
-shares_renew(struct share *list)
-{
-	struct share *s;
-
-	for (s = list; s; s = s->next)
-		s->is_old = true;
-}
-
-/* Free all of them, after the janitor has ended. */
-static void
-shares_free(struct share *list)
-{
-	struct share *s;
-
-	while ((s = list)) {
-		list = s->next;
-		share_free(s);
-	}
 }
 
 /* Read a piece of a snapshot for another member, as snapshot_source_read()
@@ -265,11 +213,17 @@ transfers_new(void)
 void
 transfers_free(struct transfers *t)
 {
+	struct share *s;
+
 	if (!t)
 		return;
 	while (t->count)
 		mem_free(t->items[--t->count]);
-	shares_free(t->shares);
+	/* The janitor has ended, so none is being opened. */
+	while ((s = t->shares)) {
+		t->shares = s->next;
+		share_free(s);
+	}
 	mem_free(t->items);
 	mem_free(t);
 }
@@ -477,8 +431,7 @@ transfers_start(struct node *n, const struct effect_snapshot_send *send)
 			       .what = *send,
 			       .term = core_term(n->core),
 			       .number = ++all->last_number,
-			       .share = share_use(&all->shares, n->janitor,
-						  n->dir, send->meta.last)};
+			       .share = share_use(n, send->meta.last)};
 	all->items =
 		mem_grow(all->items, &all->cap, all->count + 1, sizeof(void *));
 	all->items[all->count++] = t;
@@ -491,6 +444,7 @@ void
 transfers_restart(struct node *n)
 {
 	struct transfers *all = n->transfers;
+	struct share *s;
 	size_t i;
 
 	for (i = 0; i < all->count; i++) {
@@ -500,7 +454,9 @@ transfers_restart(struct node *n)
 		    t->state == TRANSFER_SENDING)
 			become(t, TRANSFER_FAILED);
 	}
-	shares_renew(all->shares);
+	/* The payloads have changed: the next transfers open them anew. */
+	for (s = all->shares; s; s = s->next)
+		s->is_old = true;
 }
 
 /* Whether the core still wants this transfer. */
@@ -524,10 +480,11 @@ static void
 advance(struct node *n, struct transfer *t)
 {
 	if (t->state == TRANSFER_OPENING && !t->share->opening) {
-		if (t->share->rc)
+		if (t->share->job.rc)
 			trace_line(n->trace, TRACE_ERROR, "%s",
-				   t->share->err.text);
-		become(t, t->share->rc ? TRANSFER_FAILED : TRANSFER_SENDING);
+				   t->share->job.err.text);
+		become(t,
+		       t->share->job.rc ? TRANSFER_FAILED : TRANSFER_SENDING);
 	}
 	if (t->state == TRANSFER_SENDING && !t->call && t->next_ms <= n->now_ms)
 		send_chunk(n, t);
@@ -542,7 +499,8 @@ end(struct transfers *all, size_t i)
 	all->items[i] = all->items[--all->count];
 	if (t->call)
 		outbound_cancel(t->call);
-	share_leave(t->share);
+	t->share->users--;
+	drop_unused(t->share);
 	mem_free(t);
 }
 
