@@ -10,7 +10,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/bytes.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/json.h"

@@ -155,24 +155,19 @@ bad_line(const struct archive *a, uint64_t offset, rk_index index,
 			 a->path, offset, index);
 }
 
-/* Read the index of the line in the bytes [from, to). */
+/* Read the index of the line at `offset`. */
 static enum rk_code
-index_at(const struct archive *a, uint64_t from, uint64_t to, rk_index *index,
+index_at(const struct archive *a, uint64_t offset, rk_index *index,
 	 struct rk_error *err)
 {
-	size_t len = (size_t)(to - from);
-	struct bytes text = {.data = NULL};
+	struct archive_cursor c = {.archive = a, .offset = offset};
+	struct slice text;
 	struct line line;
-	enum rk_code rc;
+	enum rk_code rc = archive_next(&c, &text, &line, err);
 
-	if (to - from > LIMIT_LINE_BYTES)
-		return bad_line(a, from, 0, err);
-	rc = read_exactly(a, bytes_reserve(&text, len), len, from, err);
-	if (rc == RK_OK && !line_scan(text.data, len, true, &line))
-		rc = bad_line(a, from, 0, err);
 	if (rc == RK_OK)
 		*index = line.index;
-	bytes_close(&text);
+	archive_cursor_close(&c);
 	return rc;
 }
 
@@ -181,10 +176,6 @@ static enum rk_code
 find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 {
 	uint64_t behind;
-	struct archive_cursor c;
-	struct slice text;
-	struct line line;
-	enum rk_code rc;
 
 	if (last_newline(a, a->end, &behind, err))
 		return err->code;
@@ -194,16 +185,12 @@ find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 	if (a->end == a->start)
 		return RK_OK;
 	if (last_newline(a, a->end - 1, &a->last_at, err) ||
-	    index_at(a, a->last_at, a->end, &a->last, err))
+	    index_at(a, a->last_at, &a->last, err) ||
+	    index_at(a, a->start, &a->first, err))
 		return err->code;
-	c = (struct archive_cursor){.archive = a, .offset = a->start};
-	rc = archive_next(&c, &text, &line, err);
-	if (rc == RK_OK)
-		a->parts.begin.index = a->first = line.index;
-	archive_cursor_close(&c);
-	if (rc == RK_OK && a->last < a->first)
-		return bad_line(a, a->last_at, a->last, err);
-	return rc;
+	a->parts.begin.index = a->first;
+	return a->last < a->first ? bad_line(a, a->last_at, a->last, err)
+				  : RK_OK;
 }
 
 /* The files are open. */
@@ -334,10 +321,9 @@ archive_seek(const struct archive *a, rk_index index, struct archive_cursor *c,
 	if (index > a->last || a->last < a->first)
 		return RK_OK;
 	c->next = index > a->first ? index : a->first;
-	if (c->next == a->first)
-		c->offset = a->start;
-	else
+	if (index > a->first)
 		return find(a, index, &c->offset, err);
+	c->offset = a->start;
 	return RK_OK;
 }
 

@@ -330,7 +330,6 @@ static enum rk_code
 check_is_free(const char *dir, struct rk_error *err)
 {
 	struct stat status;
-	enum rk_code rc;
 	char **names;
 	size_t count;
 
@@ -340,9 +339,8 @@ check_is_free(const char *dir, struct rk_error *err)
 						   dir, strerror(errno));
 	if (!S_ISDIR(status.st_mode))
 		return error_set(err, RK_REJECTED, "%s: not a directory", dir);
-	rc = file_list(dir, &names, &count, err);
-	if (rc)
-		return rc;
+	if (file_list(dir, &names, &count, err))
+		return err->code;
 	file_list_free(names, count);
 	if (count == 0)
 		return RK_OK;

@@ -140,14 +140,12 @@ static enum rk_code
 read_more(struct key_reader *r, struct rk_error *err)
 {
 	size_t got;
-	enum rk_code rc;
 
 	bytes_consume(&r->text, r->used);
 	r->used = 0;
-	rc = file_read_at(r->fd, bytes_reserve(&r->text, PIECE_BYTES),
-			  PIECE_BYTES, r->offset, &got, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_read_at(r->fd, bytes_reserve(&r->text, PIECE_BYTES),
+			 PIECE_BYTES, r->offset, &got, err))
+		return err->code;
 	if (got == 0)
 		return damaged(r, err); /* Without its end. */
 	r->text.len += got;

@@ -83,13 +83,11 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
 	bool is_unreadable;
-	enum rk_code rc;
 	size_t got;
 
-	rc = file_read_around(fd, data, sizeof data, 0, &got, &is_unreadable,
-			      err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_read_around(fd, data, sizeof data, 0, &got, &is_unreadable,
+			     err))
+		return err->code;
 	/* A header that a newer version has written is no damage. */
 	file->is_headless =
 		got < sizeof data || bytes_get_u32(data + sizeof data - 4) !=

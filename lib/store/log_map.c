@@ -333,14 +333,12 @@ find_record(struct log_map *map, struct log_mark *at, uint64_t end,
 	    struct record *record, struct rk_error *err)
 {
 	uint32_t seed = file_of(map, at->file)->seed;
-	enum rk_code rc;
 	bool valid;
 
 	for (;; at->offset += record->size) {
-		rc = segment_reader_record(&map->reader, at->offset, seed,
-					   record, &valid, err);
-		if (rc != RK_OK)
-			return rc;
+		if (segment_reader_record(&map->reader, at->offset, seed,
+					  record, &valid, err))
+			return err->code;
 		if (!valid || at->offset >= end)
 			return damaged(map, at, err);
 		if (record->kind == RECORD_ENTRIES)
@@ -390,14 +388,12 @@ read_extent(struct log_map *map, struct reading *r, const struct log_extent *e,
 {
 	rk_index stop = e->first + e->count;
 	struct record record;
-	enum rk_code rc;
 
 	if (stop > r->to)
 		stop = r->to;
 	while (r->at.index < stop && !r->full) {
-		rc = find_record(map, &r->at, e->end, &record, err);
-		if (rc != RK_OK)
-			return rc;
+		if (find_record(map, &r->at, e->end, &record, err))
+			return err->code;
 		take_lines(r, &record, stop);
 	}
 	return RK_OK;
@@ -412,11 +408,9 @@ enter_file(struct log_map *map, const struct reading *r, size_t i,
 	const struct log_extent *e = &map->extents[i];
 	struct log_map_file *file = file_of(map, e->file);
 	uint64_t bytes;
-	enum rk_code rc;
 
-	rc = open_file(map, file, err);
-	if (rc != RK_OK)
-		return rc;
+	if (open_file(map, file, err))
+		return err->code;
 	while (i + 1 < map->count && map->extents[i + 1].file == e->file &&
 	       map->extents[i + 1].first < r->to)
 		i++;
@@ -459,7 +453,6 @@ log_map_read(struct log_map *map, rk_index from, rk_index to, size_t max_bytes,
 	struct reading r = {
 		.from = from, .to = to, .room = max_bytes, .out = out};
 	rk_index behind = log_map_end(map);
-	enum rk_code rc;
 
 	assert(from < to);
 	*end = from;
@@ -471,9 +464,8 @@ log_map_read(struct log_map *map, rk_index from, rk_index to, size_t max_bytes,
 				 (unsigned long long)behind - 1);
 	if (r.to > behind)
 		r.to = behind;
-	rc = read_extents(map, &r, err);
-	if (rc != RK_OK)
-		return rc;
+	if (read_extents(map, &r, err))
+		return err->code;
 	assert(r.at.index > from);
 	*end = r.at.index;
 	set_mark(map, from, &r.at);

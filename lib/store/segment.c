@@ -243,17 +243,15 @@ segment_reader_get(struct segment_reader *r, uint64_t offset, size_t need,
 	uint64_t end = r->start + r->window.len;
 	bool is_unreadable;
 	size_t skip;
-	enum rk_code rc;
 
 	if (offset < r->start || offset > end ||
 	    (offset + need > end && !r->at_end)) {
 		r->window.len = 0;
 		r->start = offset;
-		rc = file_read_around(r->fd, bytes_reserve(&r->window, want),
-				      want, offset, &r->window.len,
-				      &is_unreadable, err);
-		if (rc != RK_OK)
-			return rc;
+		if (file_read_around(r->fd, bytes_reserve(&r->window, want),
+				     want, offset, &r->window.len,
+				     &is_unreadable, err))
+			return err->code;
 		r->is_unreadable |= is_unreadable;
 		r->at_end = r->window.len < want;
 	}

@@ -405,13 +405,11 @@ snapshot_list(const char *dir, struct snapshot_header **headers, size_t *count,
 	struct log_end *ends;
 	size_t n;
 	size_t i;
-	enum rk_code rc;
 
 	*headers = NULL;
 	*count = 0;
-	rc = list_ends(dir, ".json", &ends, &n, err);
-	if (rc != RK_OK)
-		return rc;
+	if (list_ends(dir, ".json", &ends, &n, err))
+		return err->code;
 	*headers = mem_alloc(n, sizeof **headers);
 	for (i = 0; i < n; i++)
 		if (load(dir, ends[i], NULL, false, &(*headers)[*count],
@@ -529,7 +527,7 @@ snapshot_take(const char *dir, const char *payload_path,
 	return rc;
 }
 
-/* ---- removing ---- */
+/* ---- removing, also to make way for a new history ---- */
 
 static enum rk_code
 remove_files(const char *dir, const struct log_end *ends, size_t count,

@@ -188,11 +188,9 @@ get_ids(const json_t *members, const char *name, struct id_set *set,
 	json_t *array;
 	json_t *id;
 	size_t i;
-	enum rk_code rc;
 
-	rc = json_get_array(members, name, &array, err);
-	if (rc != RK_OK)
-		return rc;
+	if (json_get_array(members, name, &array, err))
+		return err->code;
 	set->count = json_array_size(array);
 	if (set->count > LIMIT_MEMBERS)
 		return malformed(err, "too many members");
@@ -229,11 +227,9 @@ get_copy(const json_t *root, const char *name, char *to, size_t size,
 	 struct rk_error *err)
 {
 	const char *text;
-	enum rk_code rc;
 
-	rc = json_get_text(root, name, &text, err);
-	if (rc != RK_OK)
-		return rc;
+	if (json_get_text(root, name, &text, err))
+		return err->code;
 	if (strlen(text) >= size)
 		return malformed(err, "a name is too long");
 	/* The encoder writes these names without escapes. */
