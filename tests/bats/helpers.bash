@@ -90,6 +90,21 @@ run_in_vain() { # STATUS COMMAND [ARG...]
 	}
 }
 
+# Run COMMAND, which asks the members for their status and has to exit with STATUS.
+# They get only a second, whatever -t says: so ask again while one was too slow.
+run_census() { # STATUS COMMAND [ARG...]
+	wait_for is_answered "${@:2}" || return
+	[ "$status" -eq "$1" ] || {
+		printf 'exit status %d, not %d: %s\n' "$status" "$1" "${*:2}"
+		return 1
+	}
+}
+
+is_answered() { # COMMAND [ARG...]
+	run --separate-stderr "$@"
+	[[ ! $output$stderr =~ 'no answer in time'|'timed out while connecting' ]]
+}
+
 # The URL of member ID.
 url_of() { # ID
 	local id url
@@ -127,6 +142,10 @@ compacted_by() { # ID INDEX
 	[ "$(field_of "$1" first)" -gt "$2" ]
 }
 
+applied_by() { # ID INDEX
+	[ "$(field_of "$1" applied)" -ge "$2" ]
+}
+
 # Whether PATH is there, and takes less disk space than that.
 takes_less_than() { # MEGABYTES PATH
 	[ -e "$2" ] && [ "$(du -sk "$2" | cut -f 1)" -lt $(($1 * 1024)) ]
@@ -137,12 +156,16 @@ quorum_is() { # TEXT
 	[ "$(raft-member list | tail -n 1)" = "quorum $1" ]
 }
 
-# A port of 127.0.0.1 on which nobody listens.
+# A port of 127.0.0.1 on which nobody listens, and nobody will: it was not given out
+# before, and belongs to no member that is down.
 free_port() {
 	local port
-	while port=$(shuf -n 1 -i 20000-32000); do
+	while port=$((20000 + SRANDOM % 12000)); do
+		! grep -qsw "$port" "$BATS_FILE_TMPDIR/ports" "$RAFT_CLUSTER_DIR/members" ||
+			continue
 		[ -n "$(ss -Hltn "sport = :$port")" ] || break
 	done
+	printf '%s\n' "$port" >>"$BATS_FILE_TMPDIR/ports"
 	printf '%s\n' "$port"
 }
 
@@ -158,6 +181,23 @@ leader_id() {
 	local url
 	url=$(raft-status --leader) || return
 	sed -n "s|^\([0-9]*\) http://${url#*://}\$|\1|p" "$RAFT_CLUSTER_DIR/members"
+}
+
+# The id of a member that does not lead.
+follower_id() {
+	local leader
+	leader=$(leader_id) || return
+	printf '%d\n' $((leader == 1 ? 2 : 1))
+}
+
+# Make member ID the leader. A transfer is refused until the leader has heard that
+# member, and given up if it is slow.
+lead_by() { # ID
+	wait_for takes_over "$1"
+}
+
+takes_over() { # ID
+	[[ $(raft-member transfer "$1") == *" -> $1" ]]
 }
 
 # Whether every member has applied exactly the lines of FILE, in its order.
