@@ -34,13 +34,13 @@ is_recorded() { # ID ADDRESS
 }
 
 # A cluster of two; RAFT_ENDPOINTS is the first.
-two() {
+two() { # [OPTION...]
 	one=127.0.0.1:$(free_port)
 	two=127.0.0.1:$(free_port)
 	export RAFT_ENDPOINTS=$one
-	start 1 -l "$one" --new-cluster
+	start 1 -l "$one" --new-cluster "$@"
 	raft-status --wait=leader
-	start 2 -l "$two" --join="$one"
+	start 2 -l "$two" --join="$one" "$@"
 	wait_for quorum_is "2 of 2, 2 up"
 }
 
@@ -55,9 +55,9 @@ two() {
 		wait_for raft-status --wait=leader
 		start 2 -l 0.0.0.0:7402 --insecure --join=10.9.8.1:7401
 		wait_for quorum_is "2 of 2, 2 up"
-		is_recorded 1 10.9.8.1:7401
-		is_recorded 2 10.9.8.1:7402
-		RAFT_ENDPOINTS=10.9.8.1:7402 is_recorded 1 10.9.8.1:7401
+		wait_for is_recorded 1 10.9.8.1:7401
+		wait_for is_recorded 2 10.9.8.1:7402
+		RAFT_ENDPOINTS=10.9.8.1:7402 wait_for is_recorded 1 10.9.8.1:7401
 	'
 }
 
@@ -94,7 +94,7 @@ two() {
 	wait_for is_recorded 1 "$one"
 	wait_for quorum_is "2 of 3, 3 up"
 	# It may lead when it comes back.
-	wait_for raft-member transfer 1
+	lead_by 1
 	stop 1
 	one=127.0.0.1:$(free_port)
 	start 1 -l "$one"
@@ -103,7 +103,8 @@ two() {
 }
 
 @test "addresses: a wrong one does not cost a member its place" {
-	two
+	# shellcheck disable=SC2086 # Options are words.
+	two $STEADY
 	nowhere=127.0.0.1:$(free_port)
 	run -7 raft-member set "1=$one" "2=$nowhere"
 	[[ $output == *"member 2 does not answer at http://$nowhere: "* ]]
@@ -112,7 +113,8 @@ two() {
 	run -7 raft-member set "1=$two" "2=$one"
 	[[ $output == *"somebody else does"* ]]
 	stop 2
-	start 2 -l "$two" --advertise="$nowhere" --join="$one"
+	# shellcheck disable=SC2086
+	start 2 -l "$two" --advertise="$nowhere" --join="$one" $STEADY
 	wait_for grep -q "does not answer at http://$nowhere" 2.trace
 	# While member 2 leads, it lists the address that it advertises.
 	has_old_address() {
@@ -122,7 +124,7 @@ two() {
 	wait_for quorum_is "2 of 2, 2 up"
 	raft-append x
 	# Nor is it recorded with another change, if the member leads.
-	wait_for raft-member transfer 2
+	lead_by 2
 	raft-member add --learner 3 "127.0.0.1:$(free_port)"
 	wait_for has_old_address
 }
@@ -134,8 +136,8 @@ two() {
 	three=$(recorded 3)
 	stop 2
 	two=127.0.0.1:$(free_port)
-	raft-member set "1=$one" "2=$two" "3=${three#http://}"
-	is_recorded 2 "$two"
+	wait_for raft-member set "1=$one" "2=$two" "3=${three#http://}"
+	wait_for is_recorded 2 "$two"
 	start 2 -l "$two"
 	wait_for quorum_is "2 of 3, 3 up"
 }

@@ -28,7 +28,7 @@ teardown() {
 
 @test "dead: a leader is replaced before the others have elected the next" {
 	cluster_start 3 --election-timeout-min=2s --election-timeout-max=3s
-	wait_for raft-member transfer 3
+	lead_by 3
 	RAFT_ENDPOINTS=$(url_of 1)
 	# Its connections stay open, so only the election timeout tells.
 	raft-cluster pause 3
@@ -40,9 +40,9 @@ teardown() {
 	local began
 	# shellcheck disable=SC2086 # Several options.
 	cluster_start 3 $STEADY
-	wait_for raft-member transfer 1
+	lead_by 1
 	raft-cluster kill 3
-	wait_for raft-member transfer 2
+	lead_by 2
 	RAFT_ENDPOINTS=$(url_of 2)
 	began=$(date +%s%3N)
 	join 4 --replace=3
@@ -51,7 +51,7 @@ teardown() {
 }
 
 @test "dead: one command replaces a lost member" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 >lines
 	raft-append --print=none <lines
 	RAFT_ENDPOINTS=$(url_of 1)
@@ -85,16 +85,16 @@ teardown() {
 	cluster_start 3 --election-timeout-max=600ms --remove-dead-after=6s
 	raft-cluster kill 3
 	raft-append x
-	quorum_is "2 of 3, 2 up"
+	wait_for quorum_is "2 of 3, 2 up"
 	wait_for quorum_is "2 of 2, 2 up"
-	grep -q 'removed member 3, which was silent' "$RAFT_CLUSTER_DIR"/[12].trace
+	wait_for grep -q 'removed member 3, which was silent' "$RAFT_CLUSTER_DIR"/[12].trace
 	# Of two, none can go.
 	raft-cluster kill 2
 	sleep 8
 	run_in_vain 5 raft-append -t 1s y
 	raft-cluster restart 2
 	raft-append z
-	quorum_is "2 of 2, 2 up"
+	wait_for quorum_is "2 of 2, 2 up"
 	run -2 raft-node serve --dev --remove-dead-after=2s
 }
 
@@ -102,12 +102,12 @@ teardown() {
 	cluster_start 2 --election-timeout-max=600ms --remove-dead-after=6s
 	raft-append x
 	leader=$(leader_id)
-	raft-cluster pause leader
+	raft-cluster pause "$leader"
 	sleep 7
 	raft-cluster resume "$leader"
 	RAFT_ENDPOINTS=$(url_of 1)
 	raft-append y
-	quorum_is "2 of 2, 2 up"
+	wait_for quorum_is "2 of 2, 2 up"
 	join 3
 	wait_for quorum_is "2 of 3, 3 up"
 	run ! grep -h 'removed member' "$RAFT_CLUSTER_DIR"/[12].trace

@@ -148,7 +148,7 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 		case $(curl -sS -o "$BATS_TEST_TMPDIR/reply" -w '%{http_code}' \
 			-d once "${followers%,*}/v1/log") in
 		504) ;;
-		200) sleep 1.5 ;; # Another led already: this try is none.
+		200 | 503) sleep 1.5 ;; # It was not forwarded there: this try is none.
 		*) return 1 ;;
 		esac
 	}
@@ -162,7 +162,7 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 @test "forward: one connection that cannot be watched costs nothing else" {
 	local id url mark
 	# The leader stays, or there would be nothing to forward.
-	cluster_start 3 --election-timeout-min=5s --election-timeout-max=6s
+	cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
 	id=$(($(leader_id) % 3 + 1))
 	url=$(url_of "$id")/v1/log
@@ -184,10 +184,11 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 }
 
 @test "C4: an append lost with the leader it was forwarded to is not repeated" {
-	local leader in=0 code=200
+	local leader in=0 code
 	cluster_start 3 --election-timeout-min=3s --election-timeout-max=4s
-	# On a busy machine the others may have another leader before it is sent.
-	while [ "$code" = 200 ] && [ "$in" -lt 10 ]; do
+	# On a busy machine the others may have another leader, or none, before it is
+	# sent.
+	for _ in {1..10}; do
 		raft-status --wait=healthy
 		leader=$(leader_id)
 		raft-cluster pause "$leader"
@@ -200,6 +201,7 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 		code=$(cat "$BATS_TEST_TMPDIR/code")
 		[ "$code" != 200 ] || in=$((in + 1))
 		raft-cluster up
+		[ "$code" = 200 ] || [ "$code" = 503 ] || break
 	done
 	[ "$code" = 504 ]
 	jq -e '.outcome == "unknown"' "$BATS_TEST_TMPDIR/reply"

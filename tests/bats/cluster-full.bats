@@ -65,7 +65,7 @@ start_on_small_disks() { # MEGABYTES [OPTION...]
 start_full() { # MEGABYTES [KEY]
 	local id
 	# If another one leads meanwhile, it is unknown what became of some lines.
-	start_on_small_disks "$1" --election-timeout-min=2s --election-timeout-max=3s
+	start_on_small_disks "$1" "$STEADY"
 	[ -z "${2:-}" ] || raft-append --print=none -k "$2" value
 	seq -f '%0999.0f' 100000 >"$BATS_TEST_TMPDIR/in"
 	run -7 --separate-stderr raft-append --print=index \
@@ -109,7 +109,7 @@ reads_all() {
 		'[.status,.type,.outcome]')" = \
 		'[507,"/v1/problems/disk-full","none"]' ]
 	grep -q 'the disk is full: .*No space left' "$RAFT_CLUSTER_DIR/1.trace"
-	sleep 5
+	sleep 7 # More than an election timeout.
 	[ "$(curl -sS "$(raft-status --leader)/v1/leader")" = "$place" ]
 	raft-dump -n 1 >"$BATS_TEST_TMPDIR/last"
 }
@@ -280,8 +280,7 @@ members_restart_on_full_disks() { # MEGABYTES
 # There is room for what is usual, and less than for this.
 @test "full disks: large requests are refused, and votes go on" {
 	local id
-	start_on_small_disks 60 --election-timeout-min=3s \
-		--election-timeout-max=4s
+	start_on_small_disks 60 "$STEADY"
 	raft-status --wait=healthy
 	for id in 1 2 3; do
 		fill_up "$id"

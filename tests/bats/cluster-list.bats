@@ -52,6 +52,11 @@ are_at() { # PORT...
 			paste -sd ' ')" ]
 }
 
+members_are() { # ID...
+	run_census 0 raft-member list -J
+	[ "$(jq -r .id <<<"$output" | paste -sd ' ')" = "$*" ]
+}
+
 @test "list: members whose addresses have all changed find each other" {
 	local id
 	for id in 1 2 3; do serve "d$id" "$id" "$first"; done
@@ -77,16 +82,16 @@ new" ]
 	end d1
 	serve d1 1 "$(list 1 2 3 4)"
 	raft-status --wait=healthy
-	[ "$(raft-member list -J | jq -r .id | paste -sd ' ')" = '1 2 3' ]
+	members_are 1 2 3
 	end d1
 	serve d1 1 "$(list 1)"
 	raft-status --wait=healthy
-	[ "$(raft-member list -J | jq -r .id | paste -sd ' ')" = '1 2 3' ]
+	members_are 1 2 3
 	end d1
 	raft-node serve -D d1 --id=1 -l "$(at 1)" 2>>trace-d1 3>&- &
 	echo "$!" >pid-d1
 	raft-status --wait=healthy
-	[ "$(raft-member list -J | jq -r .id | paste -sd ' ')" = '1 2 3' ]
+	members_are 1 2 3
 	# Whose directory it is stays so, too.
 	end d1
 	run -2 raft-node serve -D d1 --id=2 --cluster="$first"

@@ -29,14 +29,15 @@ load members
 }
 
 @test "membership: one that listens at 0.0.0.0 keeps its address" {
-	cluster_start 1
+	cluster_start 1 "$STEADY"
 	join 2
 	wait_for is_kind 2 voter
 	end TERM 2
 	join 2 --insecure -l "0.0.0.0:$(cat "$BATS_TEST_TMPDIR/port-2")"
 	raft-status --wait=healthy
 	raft-append x
-	raft-member list | grep -F "127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")"
+	run_census 0 raft-member list
+	[[ $output == *"127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")"* ]]
 }
 
 @test "membership: one that joins waits for a cluster that starts later" {
@@ -60,7 +61,7 @@ load members
 @test "membership: one whose leader falls before adding it is added by the next" {
 	cluster_start 3 --election-timeout-min 8s --election-timeout-max 9s
 	wait_for all_recorded 3
-	raft-member transfer 1
+	lead_by 1
 	raft-cluster kill 2
 	raft-cluster kill 3
 	# The leader alone knows of it, and tells it.
@@ -77,7 +78,7 @@ load members
 @test "membership: one that is removed before it has caught up stays out" {
 	local url
 	cluster_start 3
-	raft-member transfer 2
+	lead_by 2
 	raft-cluster kill 2
 	raft-cluster kill 3
 	# Nobody can add it, so its directory is as new as it can be.
@@ -93,12 +94,12 @@ load members
 			curl -sSf -L --json @- "$(url_of 1)/v1/members"
 	}
 	wait_for ask_again # There may be no leader yet.
-	is_kind 4 joining
-	raft-member remove 4
+	wait_for is_kind 4 joining
+	wait_for raft-member remove 4
 	join 4
 	wait_for has_role "$url" removed
 	[ -z "$(kind_of 4)" ]
-	raft-member add 4 "$url"
+	wait_for raft-member add 4 "$url"
 	wait_for is_kind 4 voter
 }
 
@@ -108,19 +109,19 @@ load members
 	join 4
 	wait_for is_kind 4 voter
 	url=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")
-	raft-member remove 4
+	wait_for raft-member remove 4
 	wait_for has_role "$url" removed
-	raft-member add --learner 4 "$url"
+	wait_for raft-member add --learner 4 "$url"
 	wait_for has_role "$url" learner
 	# No leader tells it any more: it has another id by then.
 	end KILL 4
-	raft-member remove 4
+	wait_for raft-member remove 4
 	raft-cluster kill leader
 	raft-cluster up
 	raft-status --wait=healthy
 	join 4
 	wait_for has_role "$url" removed
-	raft-member add 4 "$url"
+	wait_for raft-member add 4 "$url"
 	wait_for is_kind 4 voter
 }
 
@@ -149,34 +150,34 @@ load members
 }
 
 @test "membership: a learner stays one over leaders until it is promoted" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-member add --learner 4 "127.0.0.1:$(free_port |
 		tee "$BATS_TEST_TMPDIR/port-4")"
 	[ "$(kind_of 4)" = learner ]
-	raft-member transfer
-	raft-member transfer
+	wait_for raft-member transfer
+	wait_for raft-member transfer
 	[ "$(kind_of 4)" = learner ]
 }
 
 @test "membership: a removed member says so and disturbs nobody" {
 	local term
-	cluster_start 3 --election-timeout-min=2s --election-timeout-max=2500ms
-	raft-member transfer 1
+	cluster_start 3 "$STEADY"
+	lead_by 1
 	raft-member remove 3
 	wait_for has_role "$(url_of 3)" removed
 	wait_for grep -q 'removed from the cluster' "$RAFT_CLUSTER_DIR/3.trace"
 	term=$(field_of 1 term)
 	raft-cluster restart 3
-	sleep 4 # More than such a timeout.
+	sleep 7 # More than an election timeout.
 	[ "$(field_of 1 term)" = "$term" ]
-	has_role "$(url_of 3)" removed
+	wait_for has_role "$(url_of 3)" removed
 	raft-append 'as if nothing were'
 }
 
 @test "membership: a removed member answers at once, and says where to go" {
 	local status
 	cluster_start 3 "$STEADY"
-	raft-member transfer 1
+	lead_by 1
 	raft-member remove 3
 	wait_for has_role "$(url_of 3)" removed
 	# It knows yet who leads.
@@ -204,11 +205,11 @@ second" ]
 
 @test "membership: one removed while it was down is told by its peers" {
 	local term
-	cluster_start 3 --election-timeout-min=2s --election-timeout-max=2500ms
-	raft-member transfer 1
+	cluster_start 3 "$STEADY"
+	lead_by 1
 	raft-cluster kill 3
 	raft-member remove 3
-	sleep 11 # Until the leader no longer tells it.
+	sleep 25 # The leader tells it for four election timeouts.
 	term=$(field_of 1 term)
 	raft-cluster restart 3
 	wait_for has_role "$(url_of 3)" removed
@@ -218,7 +219,7 @@ second" ]
 }
 
 @test "membership: a removed member is added again while it runs" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append one
 	raft-member remove 3
 	wait_for has_role "$(url_of 3)" removed
@@ -235,13 +236,13 @@ second" ]
 @test "membership: a leader that is removed hands over first" {
 	cluster_start 4 --election-timeout-min 150s --election-timeout-max 200s
 	seq 100 | raft-append --print=none
-	raft-member transfer 2
+	lead_by 2
 	# Whether it is asked itself or another.
 	run -0 raft-member remove -e "$(url_of 2)" 2
 	[[ "$output" == *"quorum 3 of 4 -> 2 of 3"* ]]
 	raft-append -e "$(url_of 1)" 'goes on'
 	wait_for has_role "$(url_of 2)" removed
-	raft-member transfer -e "$(url_of 1)" 3
+	wait_for raft-member transfer -e "$(url_of 1)" 3
 	run -0 raft-member remove -e "$(url_of 1)" 3
 	[[ "$output" == *"quorum 2 of 3 -> 2 of 2"* ]]
 	raft-append -e "$(url_of 1)" 'and on'
@@ -252,7 +253,7 @@ second" ]
 
 @test "membership: so does one that goes together with others" {
 	cluster_start 4 --election-timeout-min 150s --election-timeout-max 200s
-	raft-member transfer 1
+	lead_by 1
 	raft-member set "2=$(url_of 2)" "4=$(url_of 4)"
 	raft-append -e "$(url_of 4)" 'goes on'
 	wait_for has_role "$(url_of 1)" removed
@@ -260,8 +261,8 @@ second" ]
 }
 
 @test "membership: one that nobody can succeed commits it, then steps down" {
-	cluster_start 2
-	raft-member transfer 1
+	cluster_start 2 "$STEADY"
+	lead_by 1
 	raft-member remove 2
 	raft-member add --learner 2 "$(url_of 2)"
 	wait_for raft-member set "2=$(url_of 2)"
@@ -306,9 +307,9 @@ second" ]
 	wait_for all_recorded 3
 	answer_is "$first" 409
 	# A new leader does not know yet who is up, but this it knows.
-	raft-member transfer
+	wait_for raft-member transfer
 	answer_is "$first" 409
-	is_kind 3 voter
+	wait_for is_kind 3 voter
 	answer_is x 400
 	raft-member remove 3
 	[ -z "$(kind_of 3)" ]
@@ -318,7 +319,7 @@ second" ]
 	cluster_start 3 --snapshot-logs-since-last=200 --trailing-entries=10
 	join 4 --snapshot-logs-since-last=200 --trailing-entries=10
 	wait_for is_kind 4 voter
-	raft-member remove 3
+	wait_for raft-member remove 3
 	seq 2000 | raft-append -w 100 --print=none
 	raft-cluster restart 1
 	raft-cluster restart 2
@@ -334,13 +335,14 @@ second" ]
 @test "membership: a change that a new leader cut is undone everywhere" {
 	cluster_start 3 "$STEADY"
 	raft-append one
-	raft-member transfer 1
+	lead_by 1
 	wait_for all_recorded 3
 	raft-cluster kill 2
 	raft-cluster kill 3
 	# On the leader's disk alone, without the quorum to commit it.
-	curl -sS -m 3 -d '{"id":9,"url":"http://127.0.0.1:9"}' \
-		"$(url_of 1)/v1/members" || true
+	curl -s -d '{"id":9,"url":"http://127.0.0.1:9"}' "$(url_of 1)/v1/members" 3>&- &
+	wait_for sh -c "raft-dump -q --all --raw -n 1 '$RAFT_CLUSTER_DIR/1' |
+		grep -F 127.0.0.1:9"
 	[ "$(curl -sS "$(url_of 1)/v1/members" | jq -c .learners)" = '[9]' ]
 	raft-cluster kill 1
 	raft-cluster restart 2

@@ -33,7 +33,7 @@ with_names() {
 	cp /etc/hosts "$BATS_TEST_TMPDIR/hosts"
 	# Else the answer for another name is not that there is none.
 	echo 'hosts: files' >"$BATS_TEST_TMPDIR/sources"
-	export -f name start crash
+	export -f name start crash wait_for
 	export port
 	port=$(free_port)
 	RAFT_ENDPOINTS=http://n1.test:$port,http://n2.test:$port \
@@ -89,14 +89,13 @@ with_names() {
 		name "127.0.1.1 n1.test" "127.0.1.2 n2.test" "127.0.1.3 n3.test"
 		for id in 1 2 3; do start "$id"; done
 		raft-status --wait=healthy
-		before=$(($(curl -sS "n1.test:$port/v1/status" | jq .applied) + 1))
 		mkfifo "$BATS_TEST_TMPDIR/in"
 		RAFT_ENDPOINTS=http://n3.test:$port raft-append --print=none \
 			<"$BATS_TEST_TMPDIR/in" 3>&- &
 		append=$!
 		exec 4>"$BATS_TEST_TMPDIR/in"
 		echo before >&4
-		raft-status --wait=applied="$before"
+		wait_for sh -c 'raft-dump --raw | grep -x before'
 		crash 1 2 3
 		sleep 1
 		name "127.0.2.1 n1.test" "127.0.2.2 n2.test" "127.0.2.3 n3.test"

@@ -8,11 +8,6 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 }
 
-a_follower() {
-	grep -vF "$(raft-status --leader)" "$RAFT_CLUSTER_DIR/members" |
-		head -n 1 | cut -d ' ' -f 1
-}
-
 all_is_confirmed() {
 	curl -sS "$(raft-status --leader)/v1/status" |
 		jq -e '.last as $last | [.streams[].match] == [$last, $last]'
@@ -20,8 +15,8 @@ all_is_confirmed() {
 
 @test "put back: a member gets again what it had confirmed, and all are told" {
 	# The same leader tells of it all the time.
-	cluster_start 3 --election-timeout-min=5s --election-timeout-max=6s
-	member=$(a_follower)
+	cluster_start 3 "$STEADY"
+	member=$(follower_id)
 	data=$RAFT_CLUSTER_DIR/$member
 	raft-cluster kill "$member"
 	cp -a "$data" yesterday
@@ -36,10 +31,10 @@ all_is_confirmed() {
 	raft-cluster restart "$member"
 	wait_for members_hold lines
 	raft-status --wait=healthy
-	grep 'was put back to an earlier state: entries up to 50' "$data.trace"
-	grep 'all that this member had confirmed is here again' "$data.trace"
-	[ ! -e "$data/put-back" ]
-	grep "member $member lacks entries that it had confirmed" \
+	wait_for grep 'was put back to an earlier state: entries up to 50' "$data.trace"
+	wait_for grep 'all that this member had confirmed is here again' "$data.trace"
+	wait_for test ! -e "$data/put-back"
+	wait_for grep "member $member lacks entries that it had confirmed" \
 		"$RAFT_CLUSTER_DIR"/*.trace
 	curl -sS "$(raft-status --leader)/metrics" |
 		grep "^raftkit_stream_backwards_total{peer=\"$member\"} 1"
@@ -54,7 +49,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 
 @test "put back: a member is not healthy until it has all again" {
 	cluster_start 3
-	member=$(a_follower)
+	member=$(follower_id)
 	raft-cluster kill "$member"
 	echo '{"index":7000,"term":900}' >"$RAFT_CLUSTER_DIR/$member/put-back"
 	raft-cluster restart "$member"
@@ -66,7 +61,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 
 @test "put back: what is owed is read from the copy if the file is damaged" {
 	cluster_start 3
-	member=$(a_follower)
+	member=$(follower_id)
 	raft-cluster kill "$member"
 	cd "$RAFT_CLUSTER_DIR/$member"
 	printf '%s\n' 6ad778fd '{"index":7000,"term":900}' >put-back.copy
@@ -95,7 +90,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 @test "put back: a member that ends with a write under way is not accused" {
 	cluster_start 3
 	seq 200000 | raft-append --print=none --batch=1 &
-	member=$(a_follower)
+	member=$(follower_id)
 	for _ in 1 2 3 4 5; do
 		raft-cluster kill "$member"
 		raft-cluster restart "$member"

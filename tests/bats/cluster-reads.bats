@@ -11,8 +11,7 @@ setup() {
 
 # The URL of a member that does not lead.
 a_follower() {
-	sed 's/^[0-9]* //' "$RAFT_CLUSTER_DIR/members" |
-		grep -vxF "$(raft-status --leader)" | head -n 1
+	url_of "$(follower_id)"
 }
 
 # How often the member at URL has answered GET /v1/log.
@@ -59,7 +58,7 @@ header_of() { # NAME URL
 }
 
 @test "reads: each level says what it is, and how old it may be" {
-	cluster_start 3 --election-timeout-min 5s --election-timeout-max 6s
+	cluster_start 3 "$STEADY"
 	raft-append --print=none one
 	follower=$(a_follower)/v1/log
 	leader=$(raft-status --leader)/v1/log
@@ -71,8 +70,10 @@ header_of() { # NAME URL
 	[ "$(header_of Raft-Level "$follower?level=stale")" = stale ]
 	[ "$(header_of Raft-Level "$follower/2?level=stale")" = stale ]
 	raft-cluster pause leader
-	sleep 0.7
-	[ "$(header_of Raft-Stale-Ms "$follower?level=stale")" -ge 500 ]
+	is_old() {
+		[ "$(header_of Raft-Stale-Ms "$follower?level=stale")" -ge 500 ]
+	}
+	wait_for is_old
 	run curl -sS "$follower?level=sometimes"
 	[[ $output == *linearizable* ]]
 }
@@ -166,7 +167,7 @@ header_of() { # NAME URL
 }
 
 @test "reads: from=-1 is the last line, wherever it is asked for" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	follower=$(a_follower)/v1/log
 	for i in $(seq 30); do
 		raft-append --print=none "$i"
@@ -227,11 +228,9 @@ disturb() {
 
 @test "reads: a member that cannot know how old its entries are says so" {
 	local unknown=9007199254740991 down url
-	cluster_start 3 --trailing-entries=0 --snapshot-rate=64KiB \
-		--snapshot-max-chunk-size=4KiB --election-timeout-min=5s \
-		--election-timeout-max=6s
-	down=$(raft-status -J | jq -r 'select(.status.role == "follower").id' |
-		head -n 1)
+	cluster_start 3 --trailing-entries=0 --snapshot-rate=32KiB \
+		--snapshot-max-chunk-size=4KiB "$STEADY"
+	down=$(follower_id)
 	url="$(url_of "$down")/v1/log?level=stale"
 	is_recent() {
 		[ "$(header_of Raft-Stale-Ms "$url")" -lt 5000 ]
@@ -278,7 +277,7 @@ follow_with() { # COUNT URL
 
 @test "reads: five thousand clients can follow the log of one member" {
 	local url
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append first
 	url=$(a_follower)
 	follow_with 5000 "$url" >got 2>connected 3>&- &

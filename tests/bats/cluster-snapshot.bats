@@ -9,15 +9,6 @@ append_numbers() { # FROM TO
 	seq "$1" "$2" | raft-append --print=none
 }
 
-# A value of member ID's status.
-status_of() { # ID FILTER
-	status_at "$1" | jq -r "$2"
-}
-
-applied_by() { # ID INDEX
-	[ "$(status_of "$1" .applied)" -ge "$2" ]
-}
-
 received_part() { # ID
 	find "$RAFT_CLUSTER_DIR/$1/snapshot" -name '*.part' -size +200k |
 		grep -q .
@@ -45,7 +36,7 @@ received_part() { # ID
 @test "snapshot: one that was cut off by kill -9 goes on where it was" {
 	local i
 	cluster_start 3 --snapshot-logs-since-last=5000 --trailing-entries=100 \
-		--snapshot-rate=1MiB --snapshot-max-chunk-size=64KiB "$STEADY"
+		--snapshot-rate=512KiB --snapshot-max-chunk-size=64KiB "$STEADY"
 	raft-cluster kill 3
 	for i in 0 1; do
 		append_numbers $((i * 20000 + 1)) $((i * 20000 + 20000))

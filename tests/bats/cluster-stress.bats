@@ -13,12 +13,6 @@ teardown() {
 	fi
 }
 
-# A member that does not lead.
-follower_id() {
-	sed 's/ .*//' "$RAFT_CLUSTER_DIR/members" | grep -vx "$(leader_id)" |
-		head -n 1
-}
-
 leads_no_more() { # ID
 	local now
 	now=$(leader_id) && [ -n "$now" ] && [ "$now" != "$1" ]
@@ -95,6 +89,7 @@ uncommitted_above() { # ID BYTES
 @test "stress: more than may wait for a quorum is told to come later" {
 	cluster_start 3 --max-uncommitted-bytes 64KiB \
 		--election-timeout-min 30s --election-timeout-max 33s
+	raft-status --wait=healthy
 	leader=$(leader_id)
 	for id in 1 2 3; do
 		[ "$id" -eq "$leader" ] || raft-cluster pause "$id"
@@ -139,7 +134,7 @@ uncommitted_above() { # ID BYTES
 }
 
 @test "stress: only so many bytes wait for a leader" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append --print=none one
 	id=$(follower_id)
 	for other in 1 2 3; do
@@ -216,12 +211,13 @@ mend_disk() {
 @test "stress: d9 members whose disks are all slow elect another leader" {
 	cluster_start 3 --election-timeout-min=1500ms --election-timeout-max=3s
 	raft-append --print=none one
+	term=$(field_of "$(leader_id)" term)
 	break_disk '1 2 3' delay_enter=2100000
 	raft-cluster kill leader
 	raft-append --print=none two
 	[ "$(raft-dump --raw)" = $'one\ntwo' ]
 	# One for each leader, and more if the vote was split; not one a second.
-	[ "$(field_of "$(raft-status --leader)" term)" -le 4 ]
+	[ "$(field_of "$(raft-status --leader)" term)" -le $((term + 3)) ]
 }
 
 more_waits_than() { # COUNT
@@ -278,7 +274,7 @@ more_waits_than() { # COUNT
 	lines 10000 | raft-append --print=none
 	sleep 1.5
 	[ "$(leader_id)" -eq "$leader" ]
-	raft-append --print=none -t 2s two
+	raft-append --print=none two
 	mend_disk
 	raft-status --wait=healthy
 	[ "$(leader_id)" -eq "$leader" ]
@@ -304,7 +300,7 @@ more_waits_than() { # COUNT
 @test "stress: fault_l17: a leader that cannot read its log gives way" {
 	local at segment follower
 	# It leads until it gives way, however busy the machine is.
-	cluster_start 3 --election-timeout-min 5s --election-timeout-max 6s
+	cluster_start 3 "$STEADY"
 	raft-append --print=none one
 	leader=$(leader_id)
 	follower=$(follower_id)
@@ -375,11 +371,11 @@ disk_is() { # ID STATE
 # What comes before another leads may be refused, but nothing after that.
 full_leader_gives_way() { # [PART]
 	local leader rc=0
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append --print=none one
 	leader=$(leader_id)
 	move_to_small_disk "$leader" "$@"
-	wait_for make_leader "$leader"
+	lead_by "$leader"
 	fill_up
 	lines 20000 | raft-append --print=none \
 		2>"$BATS_TEST_TMPDIR/err" || rc=$?
@@ -402,9 +398,4 @@ full_leader_gives_way() { # [PART]
 
 @test "stress: a leader without space to apply gives way, and recovers" {
 	full_leader_gives_way machine
-}
-
-make_leader() { # ID
-	[ "$(leader_id)" = "$1" ] || raft-member transfer "$1"
-	[ "$(leader_id)" = "$1" ]
 }

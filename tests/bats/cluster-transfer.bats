@@ -3,7 +3,7 @@
 
 load helpers
 
-# Eight megabytes, so that a transfer of 2 MiB/s can be cut off.
+# Eight megabytes, so that a transfer of 1 MiB/s can be cut off.
 COUNT=8000
 
 setup() {
@@ -15,24 +15,22 @@ setup() {
 start_without_one() {
 	# Who leads stays the leader until it is killed.
 	cluster_start 3 --snapshot-logs-since-last=1000 --trailing-entries=10 \
-		--snapshot-rate="${RATE-2MiB}" --snapshot-max-chunk-size=64KiB \
-		--election-timeout-min=3s --election-timeout-max=4s
+		--snapshot-rate="${RATE-1MiB}" --snapshot-max-chunk-size=64KiB "$STEADY"
 	last=3
-	[ "$(leader)" != 3 ] || last=2
+	[ "$(leader_id)" != 3 ] || last=2
 	raft-cluster kill $last
 	raft-append --session=load --print=none <"$BATS_TEST_TMPDIR/lines"
 	for id in 1 2 3; do
 		[ $id = $last ] || wait_for has_newer_snapshot $id $((COUNT - 1))
 	done
-	name=$(cd "$RAFT_CLUSTER_DIR/$(leader)/snapshot" && printf '%s\n' *.json |
-		sort -n | tail -n 1)
-	size=$(stat -c %s "$RAFT_CLUSTER_DIR/$(leader)/snapshot/$name")
-	size=$((size + $(jq .size "$RAFT_CLUSTER_DIR/$(leader)/snapshot/$name")))
+	size=$(snapshot_size "$(leader_id)")
 }
 
-leader() {
-	raft-status --wait=leader >/dev/null
-	sed -n "s| $(raft-status --leader)\$||p" "$RAFT_CLUSTER_DIR/members"
+# The bytes of the newest snapshot of member ID, with its header.
+snapshot_size() { # ID
+	local header
+	header=$(printf '%s\n' "$RAFT_CLUSTER_DIR/$1"/snapshot/*.json | sort -V | tail -n 1)
+	echo $(($(stat -c %s "$header") + $(jq .size "$header")))
 }
 
 has_snapshot() { # ID INDEX
@@ -62,10 +60,6 @@ sent_by() { # ID
 	metric "$1" "raftkit_peer_sent_bytes_total.peer=\"$last\",kind=\"snapshot\""
 }
 
-applied_by() { # ID INDEX
-	[ "$(field_of "$1" applied)" -ge "$2" ]
-}
-
 @test "snapshot: at one index it is the same bytes on every member" {
 	local id name others
 	cluster_start 3 --snapshot-logs-since-last=500
@@ -83,6 +77,9 @@ applied_by() { # ID INDEX
 	for id in 1 2 3; do
 		raft-cluster restart $id
 	done
+	for id in 1 2 3; do
+		wait_for has_newer_snapshot $id 999 # Or the next one is put off.
+	done
 	seq 400 | raft-append -w 400 --print=none # None ends at 1500.
 	for id in 1 2 3; do
 		wait_for has_snapshot $id 1500
@@ -98,7 +95,7 @@ applied_by() { # ID INDEX
 @test "S7: a transfer goes on with the next leader where the last one died" {
 	local sent old
 	start_without_one
-	old=$(leader)
+	old=$(leader_id)
 	raft-cluster restart "$last"
 	wait_for has_received 3000
 	raft-cluster pause "$last" # Or more is sent than was counted.
@@ -106,7 +103,7 @@ applied_by() { # ID INDEX
 	raft-cluster kill "$old"
 	raft-cluster resume "$last"
 	wait_for applied_by "$last" $COUNT
-	sent=$((sent + $(sent_by "$(leader)")))
+	sent=$((sent + $(sent_by "$(leader_id)")))
 	echo "size $size, sent $sent"
 	[ "$sent" -ge "$size" ]
 	[ $((sent * 10)) -le $((size * 12)) ]
@@ -121,7 +118,7 @@ applied_by() { # ID INDEX
 @test "S7: a transfer goes on with the next leader's newer snapshot" {
 	local sent old id
 	start_without_one
-	old=$(leader)
+	old=$(leader_id)
 	raft-cluster restart "$last"
 	wait_for has_received 1000
 	raft-cluster pause "$last" # Until there is a newer one.
@@ -135,12 +132,13 @@ applied_by() { # ID INDEX
 	sent=$(sent_by "$old")
 	raft-cluster kill "$old"
 	wait_for applied_by "$last" $((COUNT + 1500))
-	sent=$((sent + $(sent_by "$(leader)")))
+	sent=$((sent + $(sent_by "$(leader_id)")))
 	sed -n 's/.* sends the snapshot at \([0-9]*\),.*/\1/p' \
 		"$RAFT_CLUSTER_DIR/$last.trace" |
 		awk -v than=$COUNT '$1 > than { found = 1 } END { exit !found }'
+	size=$(snapshot_size "$(leader_id)")
 	echo "size $size, sent $sent"
-	[ $((sent * 10)) -le $((size * 12)) ]
+	[ $((sent * 10)) -le $((size * 11)) ] # To begin anew would add a quarter.
 	raft-cluster restart "$old"
 	wait_for applied_by "$old" $((COUNT + 1502))
 	raft-append --print=none last
@@ -153,7 +151,7 @@ applied_by() { # ID INDEX
 
 @test "S3: a transfer goes on where the receiver was killed, five times" {
 	local i sent start
-	start_without_one
+	RATE=512KiB start_without_one
 	start=$SECONDS
 	for i in 1 2 3 4 5; do
 		raft-cluster restart "$last"
@@ -162,8 +160,8 @@ applied_by() { # ID INDEX
 	done
 	raft-cluster restart "$last"
 	wait_for applied_by "$last" $COUNT
-	[ $((SECONDS - start)) -ge 3 ] # Four seconds at 2 MiB/s.
-	sent=$(sent_by "$(leader)")
+	[ $((SECONDS - start)) -ge 12 ] # Sixteen seconds at that rate.
+	sent=$(sent_by "$(leader_id)")
 	echo "size $size, sent $sent"
 	[ $((sent * 10)) -le $((size * 12)) ]
 	down_with "$BATS_TEST_TMPDIR/lines"
@@ -173,7 +171,7 @@ applied_by() { # ID INDEX
 # is a link to the history, which is open for writing.
 readers() {
 	local pid fd count=0
-	pid=$(cat "$RAFT_CLUSTER_DIR/$(leader).pid")
+	pid=$(cat "$RAFT_CLUSTER_DIR/$(leader_id).pid")
 	for fd in "/proc/$pid/fd"/*; do
 		case $(readlink "$fd") in
 		*/snapshot/*.data) count=$((count + 1)) ;;
@@ -187,7 +185,7 @@ nothing_is_read() {
 }
 
 streams_are() { # COUNT STATE
-	[ "$(curl -sS "$(url_of "$(leader)")/v1/status" | jq \
+	[ "$(curl -sS "$(url_of "$(leader_id)")/v1/status" | jq \
 		"[.streams[] | select(.state == \"$2\")] | length")" -eq "$1" ]
 }
 
@@ -201,13 +199,13 @@ two_need_what_one_reads() {
 	cluster_start 5 --snapshot-logs-since-last=1000 --trailing-entries=10 \
 		--snapshot-rate=512KiB --snapshot-max-chunk-size=64KiB "$STEADY"
 	for id in 1 2 3 4 5; do
-		if [ $id != "$(leader)" ] && [ $behind -lt 2 ]; then
+		if [ $id != "$(leader_id)" ] && [ $behind -lt 2 ]; then
 			raft-cluster kill $id
 			behind=$((behind + 1))
 		fi
 	done
 	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
-	wait_for has_snapshot "$(leader)" $COUNT
+	wait_for has_newer_snapshot "$(leader_id)" $((COUNT - 1))
 	[ "$(readers)" -le 1 ]
 	raft-cluster up -n 5
 	wait_for two_need_what_one_reads

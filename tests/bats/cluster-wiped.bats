@@ -7,7 +7,7 @@ load members
 @test "membership: fault_s21: a wiped member has no vote and is not taken for itself" {
 	cluster_start 3
 	seq 100 | raft-append --print=none
-	raft-member transfer 1
+	lead_by 1
 	wait_for all_recorded 3
 	raft-cluster kill 3
 	rm -r "${RAFT_CLUSTER_DIR:?}/3"
@@ -126,15 +126,15 @@ wipe_first_of_three() { # [OPTION...]
 	join 3
 	wait_for has_role "$one" replaced
 	ask_joined 2
-	raft-member remove 1
-	raft-member add 1 "$one"
+	wait_for raft-member remove 1
+	wait_for raft-member add 1 "$one"
 	# Its first entry has the index and the term of theirs.
 	raft-append more
 	wait_for is_to_be_emptied "$one"
-	is_kind 1 joining
+	wait_for is_kind 1 joining
 	raft-cluster kill 1
 	rm -r "${RAFT_CLUSTER_DIR:?}/1"
-	raft-member remove 1
+	wait_for raft-member remove 1
 	echo "${one##*:}" >"$BATS_TEST_TMPDIR/port-1"
 	join 1 --join="$RAFT_ENDPOINTS"
 	wait_for is_kind 1 voter
@@ -157,12 +157,12 @@ wipe_first_of_three() { # [OPTION...]
 	join 2
 	join 3
 	ask_joined 2
-	raft-member remove 1
-	raft-member add 4 "$four"
+	wait_for raft-member remove 1
+	wait_for raft-member add 4 "$four"
 	raft-append more
 	# Its entries have the indexes and the terms of theirs.
 	wait_for is_to_be_emptied "$four"
-	is_kind 4 joining
+	wait_for is_kind 4 joining
 }
 
 @test "membership: nor where only what was not known to be committed tells" {
@@ -175,10 +175,11 @@ wipe_first_of_three() { # [OPTION...]
 	end KILL 2
 	end KILL 3
 	raft-cluster restart 1
-	join 4
+	for id in 4 5 6; do
+		# shellcheck disable=SC2086 # Options are words.
+		join "$id" $STEADY
+	done
 	four=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")
-	join 5
-	join 6
 	for id in 4 5 6; do
 		wait_for is_kind "$id" voter
 	done
@@ -200,14 +201,14 @@ wipe_first_of_three() { # [OPTION...]
 	join 3
 	ask_joined 2
 	two=$RAFT_ENDPOINTS
-	raft-member remove 1
+	wait_for raft-member remove 1
 	join 4 --join="$two"
 	wait_for curl -fsS "$four/livez"
 	[ "$(curl -sS "$four/v1/status" | jq -c '[.commit, .last]')" = \
 		"[$last,$((last + 1))]" ]
-	raft-member add 4 "$four"
+	wait_for raft-member add 4 "$four"
 	wait_for is_to_be_emptied "$four"
-	is_kind 4 joining
+	wait_for is_kind 4 joining
 }
 
 @test "membership: one that began anew takes nothing from those it is to add" {
@@ -219,7 +220,7 @@ wipe_first_of_three() { # [OPTION...]
 	one=$(url_of 1)
 	two=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")
 	three=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-3")
-	raft-member remove -e "$two,$three" 1
+	wait_for raft-member remove -e "$two,$three" 1
 	raft-append -e "$two,$three" acknowledged
 	sleep 4.5 # Until the leader no longer tells it.
 	# Its term and its log get ahead of theirs, and what it began with is in
@@ -232,8 +233,8 @@ wipe_first_of_three() { # [OPTION...]
 	raft-cluster restart 1
 	seq 501 900 | raft-append -e "$one" --print=none
 	wait_for compacted_by 1 30
-	raft-member add -e "$one" 2 "$two"
-	raft-member add -e "$one" 3 "$three"
+	wait_for raft-member add -e "$one" 2 "$two"
+	wait_for raft-member add -e "$one" 3 "$three"
 	for id in 2 3; do
 		wait_for grep -q 'keep this directory: a leader with another log' \
 			"$BATS_TEST_TMPDIR/trace-$id"
@@ -260,7 +261,7 @@ wipe_first_of_three() { # [OPTION...]
 	done
 	raft-cluster restart 1
 	free_port >"$BATS_TEST_TMPDIR/port-4"
-	raft-member add 4 "127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")"
+	wait_for raft-member add 4 "127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-4")"
 	join 2
 	join 3
 	wait_for has_role "$(url_of 1)" replaced
@@ -286,7 +287,7 @@ wipe_first_of_three() { # [OPTION...]
 	wait_for is_kind 3 voter
 	two=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")
 	export RAFT_ENDPOINTS=$two
-	raft-member remove 1
+	wait_for raft-member remove 1
 	raft-cluster kill 1
 	again=$(url_of 1)
 	echo "${again##*:}" >"$BATS_TEST_TMPDIR/port-1"
@@ -313,8 +314,8 @@ wipe_first_of_three() { # [OPTION...]
 	rm -r "${RAFT_CLUSTER_DIR:?}/3"
 	raft-cluster restart 3
 	wait_for has_role "$(url_of 3)" replaced
-	raft-member remove 3
-	raft-member add 3 "$(url_of 3)"
+	wait_for raft-member remove 3
+	wait_for raft-member add 3 "$(url_of 3)"
 	wait_for is_kind 3 voter
 	wait_for all_recorded 3
 	wait_for members_hold "$BATS_TEST_TMPDIR/lines"
