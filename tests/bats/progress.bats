@@ -18,6 +18,12 @@ shows() { # TEXT
 	grep -aqF "$1" screen
 }
 
+# Whether it has got TEXT and then at least so many SECONDS. A program that was kept
+# waiting leaves some out.
+shows_seconds() { # TEXT SECONDS
+	grep -aqE "$1 ([$2-9]|[1-9][0-9]+) s" screen
+}
+
 # What is left to see of a screen on which only single lines were erased.
 left_over() {
 	sed '1d; /^Script done/d; s/.*\x1b\[J//; s/\r$//' screen | grep -v '^$'
@@ -27,7 +33,7 @@ left_over() {
 	cluster_start 1
 	raft-cluster pause all
 	on_terminal 'raft-append x'
-	wait_for shows 'raft-append: appending, 3 s'
+	wait_for shows_seconds 'raft-append: appending,' 3
 	raft-cluster resume all
 	wait "$terminal"
 	[ "$(left_over)" = 2 ]
@@ -39,7 +45,7 @@ left_over() {
 	on_terminal 'raft-append -w1 --print=none <input'
 	wait_for raft-dump -i 3
 	raft-cluster pause all
-	wait_for shows ', nothing more for 3 s'
+	wait_for shows_seconds ', nothing more for' 3
 	grep -aqE 'appending: [0-9]+%, .* of 6.6 MiB' screen
 	kill "$terminal"
 }
@@ -48,11 +54,13 @@ left_over() {
 	mkdir c
 	echo 1 http://127.0.0.1:7400 >c/members
 	# In place of a member, as nothing makes one slow for sure.
-	flock -F c/1.lock sh -c 'trap "" TERM && touch c/up && exec sleep 4' 3>&- &
+	mkfifo go
+	flock -F c/1.lock sh -c 'trap "" TERM && touch c/up && read _ <go' 3>&- &
 	echo $! >c/1.pid
 	wait_for test -e c/up
 	on_terminal 'raft-cluster down -d c'
 	wait_for shows 'waiting for member 1 to end'
+	echo 1<>go
 	wait "$terminal"
 }
 
@@ -79,7 +87,7 @@ left_over() {
 		</dev/null >/dev/null &
 	wait_for grep begun behind
 	on_terminal 'raft-append x'
-	wait_for shows 'appending, 9 s'
+	wait_for shows_seconds appending, 9
 	raft-cluster resume all
 	wait
 	[ ! -s file ]
@@ -91,7 +99,7 @@ left_over() {
 @test "progress: a message has a line of its own" {
 	cluster_start 1
 	raft-cluster pause all
-	on_terminal 'stty cols 24; raft-append -t 4s x'
+	on_terminal 'stty cols 24; raft-append -t 8s x'
 	wait "$terminal" || [ "$?" -eq 6 ]
 	# Cut to the width, less the column that would begin another row.
 	grep -aq $'^raft-append: appending,\x1b\\[J\r' screen
@@ -124,8 +132,7 @@ left_over() {
 @test "progress: a member shows that it starts, and receives a snapshot" {
 	cluster_start 3 --trailing-entries=0 --snapshot-rate=64KiB \
 		--snapshot-max-chunk-size=4KiB "$STEADY"
-	down=$(raft-status -J | jq -r 'select(.status.role == "follower").id' |
-		head -n 1)
+	down=$(follower_id)
 	raft-cluster kill "$down"
 	seq 9000 | raft-append --print=none
 	raft-snapshot take -e "$(raft-status --leader)"
@@ -160,7 +167,7 @@ left_over() {
 @test "progress: output that ends within a line stays" {
 	cluster_start 1
 	mkfifo input
-	on_terminal 'raft-append -t 4s -w1 --format="%i " <input'
+	on_terminal 'raft-append -t 8s -w1 --format="%i " <input'
 	exec 5>input
 	echo one >&5
 	wait_for shows '2 '

@@ -40,14 +40,16 @@ ask() { # ID END [OPTION...]
 }
 
 @test "query: slow questions delay no entries, and clients that leave make room" {
-	local i
+	local asks=()
 	serve 'sh -s'
-	for i in {1..8}; do
-		ask 1 '' -m 5 -d 'echo >>begun; sleep 1000' 2>/dev/null &
+	for _ in {1..8}; do
+		asks+=("$(url_of 1)/v1/query")
 	done
+	curl -s -Z --parallel-immediate -d 'echo >>begun; sleep 1000' "${asks[@]}" 3>&- &
 	wait_for eval '[ "$(wc -l <"$RAFT_CLUSTER_DIR/1/program/begun")" -eq 8 ]'
 	run -0 raft-append a
-	wait
+	kill "$!"
+	wait "$!" || true
 	[ "$(ask 1 '' -d 'echo yes')" = yes ]
 	# A stop waits for none of them.
 	run -0 timeout 60 raft-cluster down

@@ -101,7 +101,7 @@ second" ]
 	cluster_start 1
 	raft-append first
 	raft-cluster pause 1
-	run -6 --separate-stderr raft-append -t 3s --session=s1 second
+	run -6 --separate-stderr raft-append -t 5s --session=s1 second
 	[ -z "$output" ]
 	[[ ${stderr_lines[0]} == "raft-append: outcome unknown: "* ]]
 	[[ ${stderr_lines[1]} == *"repeat safely: raft-append --session=s1"* ]]

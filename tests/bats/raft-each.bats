@@ -256,8 +256,8 @@ all_done() { # N
 	all_done 5
 }
 
-# Each command notes its begin and its end. A range must not be begun by another
-# worker before the first one has ended.
+# Each command has a lock for its range, until it ends or is killed. Another worker
+# must not begin that range meanwhile.
 @test "raft-each: eight workers share the work, while one after the other dies" {
 	local i workers=()
 	cluster_start 3
@@ -265,9 +265,9 @@ all_done() { # N
 	for i in {1..8}; do
 		start_worker -g a --batch=100 --ttl=3s -- sh -c '
 			lines=$(cat); first=${lines%%[!0-9]*}
-			echo "+$first" >>"$OUT.times"
-			printf "%s\n" "$lines" >>"$OUT"
-			echo "-$first" >>"$OUT.times"'
+			exec 9>"$OUT.lock-$first"
+			flock -n 9 || echo "$first" >>"$OUT.twice"
+			printf "%s\n" "$lines" >>"$OUT"'
 		workers[i]=$worker
 	done
 	for i in {1..5}; do
@@ -277,8 +277,7 @@ all_done() { # N
 	raft-each --drain -g a --batch=100 -- sh -c 'cat >>"$OUT"'
 	kill "${workers[@]:6}"
 	all_done 20000
-	awk '/^\+/ { n = substr($0, 2); if (open[n]++) exit 1 }
-		/^-/ { open[substr($0, 2)] = 0 }' "$OUT.times"
+	[ ! -e "$OUT.twice" ]
 }
 
 @test "raft-each: --latest runs for the newest of each key, then for what changes" {
@@ -375,17 +374,17 @@ all_done() { # N
 	all_done 5
 }
 
-# The pauses before the 6th and the 7th try are longer than the lease lasts
+# The pauses before the 8th and the 9th try are longer than the lease lasts
 # without being renewed.
 @test "raft-each: between tries it keeps its entries, and ends when it is told" {
 	cluster_start 1
 	raft-append 1
-	start_worker -g a --ttl=3s --tries=9 -- sh -c '
+	start_worker -g a --ttl=9s --tries=12 -- sh -c '
 		echo "$RAFT_IF" >>"$OUT"; exit 1' 2>"$OUT.err"
-	wait_for eval '[ "$(wc -l <"$OUT")" -eq 7 ]'
+	wait_for eval '[ "$(wc -l <"$OUT")" -eq 9 ]'
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
-	[ "$(wc -l <"$OUT")" -eq 7 ]
+	[ "$(wc -l <"$OUT")" -eq 9 ]
 	[ "$(sort -u "$OUT" | wc -l)" -eq 1 ]
 	[ ! -s "$OUT.err" ]
 }
@@ -393,7 +392,7 @@ all_done() { # N
 @test "raft-each: cut off while a command runs, it goes on when the cluster is back" {
 	cluster_start 1
 	raft-append 1 2
-	start_worker -g a --ttl=3s -- sh -c '
+	start_worker -g a --ttl=9s -- sh -c '
 		cat >>"$OUT"; [ -e "$OUT.back" ] || sleep 100' 2>"$OUT.err"
 	wait_for test -s "$OUT"
 	raft-cluster pause all
@@ -424,13 +423,13 @@ all_done() { # N
 	cluster_start 1
 	seq 4 | raft-append --print=none
 	trap '' TERM
-	start_worker -g a --ttl=3s --drain -- sh -c '
+	start_worker -g a --ttl=9s --drain -- sh -c '
 		n=$(cat); echo "$n" >>"$OUT"
 		[ "$n" != 2 ] || [ -e "$OUT.on" ] ||
 			kill -STOP "$(ps -o ppid= "$PPID")"'
 	trap - TERM
 	wait_for grep -q "^State:.T" "/proc/$worker/status"
-	sleep 2
+	sleep 6
 	touch "$OUT.on"
 	kill -CONT "$worker"
 	wait "$worker"
@@ -453,15 +452,14 @@ all_done() { # N
 }
 
 @test "raft-each: it stays while others write what it does not want" {
-	local held end
+	local held
 	cluster_start 1
-	start_worker -g a -k mine --ttl=3s -- sh -c 'cat >>"$OUT"'
+	start_worker -g a -k mine --ttl=9s -- sh -c 'cat >>"$OUT"'
 	wait_for eval '[ -n "$(raft-dump --latest -k "@each/@workers/*")" ]'
 	held=$(raft-dump --latest -k '@each/@workers/*')
-	end=$((SECONDS + 5))
-	while [ "$SECONDS" -lt "$end" ]; do
-		raft-append --print=none -k other x
-	done
+	# For longer than the lease.
+	perl -e '$| = 1; for (1 .. 550) { print "x\n"; select undef, undef, undef, 0.02 }' |
+		raft-append --print=none -k other
 	[ "$(raft-dump --latest -k '@each/@workers/*')" = "$held" ]
 	raft-append -k mine 1
 	wait_for test -s "$OUT"

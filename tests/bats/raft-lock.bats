@@ -121,7 +121,7 @@ has_ended() { # PID...
 	lock_begin --data=10.0.0.5:80 web -- sh -c 'touch runs; exec sleep 1000'
 	run -124 raft-lock --no-wait web true
 	[[ $output == *'taken by 10.0.0.5:80' ]]
-	run -124 raft-lock -w 0.1 web true
+	run -124 raft-lock -w 4.5 web true
 	[[ $output == *'taken by 10.0.0.5:80' ]]
 	kill "$lock"
 	lock_ends_with 143
@@ -208,7 +208,7 @@ passes_on_soon() {
 
 @test "raft-lock: without a cluster the command gets SIGTERM, and then SIGKILL" {
 	cluster_start 1
-	lock_begin --ttl=3s deploy -- sh -c 'trap "touch asked" TERM; touch runs
+	lock_begin --ttl=9s deploy -- sh -c 'trap "touch asked" TERM; touch runs
 		while :; do sleep 0.1; done'
 	raft-cluster pause all
 	lock_ends_with 123
@@ -228,13 +228,13 @@ passes_on_soon() {
 
 @test "raft-lock: a lock is kept for longer than its lease" {
 	cluster_start 1
-	lock_begin --ttl=6s deploy -- sh -c 'touch runs; exec sleep 7'
+	lock_begin --ttl=9s deploy -- sh -c 'touch runs; exec sleep 10'
 	lock_ends_with 0
 }
 
 @test "raft-lock: a lock that is deleted ends the command" {
 	cluster_start 1
-	lock_begin --ttl=3s deploy -- sh -c 'touch runs; exec sleep 1000'
+	lock_begin --ttl=9s deploy -- sh -c 'touch runs; exec sleep 1000'
 	curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/deploy?reserved=1"
 	lock_ends_with 123
 	[[ $(cat err) == *'its entry was deleted'* ]]

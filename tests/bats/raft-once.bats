@@ -56,7 +56,7 @@ three() { # ARG...
 }
 
 @test "raft-once: one of three hosts runs the command, and all exit with its status" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	echo 'sleep 0.5; exit 7' >rest
 	[ "$(three --every=1h job ./job)" = '7 7 7' ]
 	[ "$(runs)" -eq 1 ]
@@ -113,8 +113,8 @@ two_begin() { # ARG...
 }
 
 @test "raft-once: another host takes over from one that is lost" {
-	cluster_start 3
-	two_begin --every=1h --ttl=3s
+	cluster_start 3 "$STEADY"
+	two_begin --every=1h --ttl=9s
 	[[ $(record) == 'began '* ]]
 	record "@running/job"
 	# All of its processes.

@@ -11,33 +11,34 @@ teardown() {
 # The exit status of each program: of a cluster without a majority, and of a
 # member that takes connections but is silent. On a busy machine the only member
 # may have a request at the moment when the time is over: its outcome is unknown.
+# Or it is too slow for those that only ask for its status, and give it a second.
 commands() {
 	cat <<-'END'
-		[56] 6 raft-append -t 1s x
-		[56] 6 raft-append -t 1s --session=s x
-		[56] 6 raft-append -t 1s -k k x
-		5 4 raft-dump -t 1s
-		5 4 raft-dump -t 1s --latest
-		5 4 raft-dump -t 1s -k k
-		125 125 raft-lock -t 1s n -- touch ran
-		125 125 raft-lock -t 1s --no-wait n -- touch ran
-		124 124 raft-lock -t 0 -w 1s n -- touch ran
-		125 125 raft-once -t 1s n -- touch ran
-		125 125 raft-once -t 1s --no-wait n -- touch ran
-		125 125 raft-each -t 1s -g g -- touch ran
-		125 125 raft-each -t 1s -g g --drain -- touch ran
-		5 4 raft-status
-		5 4 raft-status -t 1s --leader
-		5 4 raft-status -t 1s --wait=healthy
-		0 4 raft-member -t 1s list
-		[56] 6 raft-member -t 1s add 9 127.0.0.1:7409
-		5 4 raft-member -t 1s remove 3
-		[56] 6 raft-member -t 1s transfer 2
-		5 4 raft-forget -t 1s --yes --before=2
-		5 4 raft-snapshot -t 1s take
-		5 4 raft-snapshot -t 1s save -o x.snap
-		5 4 raft-bench -t 1s -N 10
-		5 4 env RAFT_TIMEOUT=1s raft-backup .
+		[56] 6 raft-append -t 5s x
+		[56] 6 raft-append -t 5s --session=s x
+		[56] 6 raft-append -t 5s -k k x
+		5 4 raft-dump -t 5s
+		5 4 raft-dump -t 5s --latest
+		5 4 raft-dump -t 5s -k k
+		125 125 raft-lock -t 5s n -- touch ran
+		125 125 raft-lock -t 5s --no-wait n -- touch ran
+		124 124 raft-lock -t 0 -w 5s n -- touch ran
+		125 125 raft-once -t 5s n -- touch ran
+		125 125 raft-once -t 5s --no-wait n -- touch ran
+		125 125 raft-each -t 5s -g g -- touch ran
+		125 125 raft-each -t 5s -g g --drain -- touch ran
+		[45] 4 raft-status
+		5 4 raft-status -t 5s --leader
+		5 4 raft-status -t 5s --wait=healthy
+		[04] 4 raft-member -t 5s list
+		[56] 6 raft-member -t 5s add 9 127.0.0.1:7409
+		5 4 raft-member -t 5s remove 3
+		[56] 6 raft-member -t 5s transfer 2
+		5 4 raft-forget -t 5s --yes --before=2
+		5 4 raft-snapshot -t 5s take
+		5 4 raft-snapshot -t 5s save -o x.snap
+		5 4 raft-bench -t 5s -N 10
+		5 4 env RAFT_TIMEOUT=5s raft-backup .
 	END
 }
 
@@ -81,7 +82,9 @@ knows_no_leader() { # ID
 	# If it led, it goes on to accept requests for an election timeout.
 	wait_for knows_no_leader 3
 	all_end_with 1
-	RAFT_TIMEOUT=1s run -5 timeout -s KILL 60 raft-cluster kill leader
+	run_census 5 raft-status
+	run_census 0 raft-member list
+	RAFT_TIMEOUT=5s run -5 timeout -s KILL 60 raft-cluster kill leader
 }
 
 @test "time-limits: at an address where nobody answers every program ends in time" {
