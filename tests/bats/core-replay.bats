@@ -48,12 +48,11 @@ live() {
 	cluster_start 3 --trailing-entries=5 "--record=$record"
 	seq 300 | raft-append --print=none
 	raft-snapshot take -e "$(url_of 1)"
-	dead=$(raft-status --leader)
-	raft-cluster kill leader
+	dead=$(leader_id)
+	raft-cluster kill "$dead"
 	seq 200 | raft-append --print=none
 	raft-snapshot take -e "$RAFT_ENDPOINTS"
-	raft-cluster restart "$(grep -F " $dead" "$RAFT_CLUSTER_DIR/members" |
-		cut -d ' ' -f 1)"
+	raft-cluster restart "$dead"
 	seq 9 | raft-append --print=none
 	raft-status --wait=healthy
 }
@@ -82,10 +81,9 @@ voters_agree() { # ID
 	local leaves
 	cluster_start 3 "--record=$record"
 	raft-append --print=none x
-	leaves=$(raft-status -J | jq -r 'select(.status.role == "follower").id' |
-		head -n 1)
-	raft-member transfer "$((leaves % 3 + 1))"
-	raft-member remove "$leaves"
+	leaves=$(follower_id)
+	lead_by "$((leaves % 3 + 1))"
+	wait_for raft-member remove "$leaves"
 	raft-append --print=none y
 	for id in 1 2 3; do
 		[ "$id" -ne "$leaves" ] || continue
@@ -130,11 +128,10 @@ same_log() { # ID
 
 @test "core-replay: a leader is told where clients wait for the next entry" {
 	local follower
-	cluster_start 3 "--record=$record"
+	cluster_start 3 "--record=$record" "$STEADY"
 	raft-append --print=none one
 	run ! grep -q '"watched"' "$record"
-	follower=$(url_of "$(raft-status -J | jq -r 'select(.status.role == "follower").id' |
-		head -n 1)")
+	follower=$(url_of "$(follower_id)")
 	curl -sSN "$follower/v1/log?follow=1&raw" >"$BATS_TEST_TMPDIR/out" 3>&- &
 	wait_for grep -q one "$BATS_TEST_TMPDIR/out"
 	raft-append --print=none two

@@ -49,7 +49,7 @@ pays_right() { # COMMAND...
 
 @test "damage: readers of any kind get what was written, or wait for it" {
 	local url id
-	cluster_start 3 --scrub=0
+	cluster_start 3 --scrub=0 "$STEADY"
 	raft-append --print=none -k bill 'pay 5 euro'
 	raft-cluster restart all
 	raft-status --wait=healthy -t 60s
@@ -99,7 +99,7 @@ pays_right() { # COMMAND...
 }
 
 @test "damage: it is mended beside entries with keys, erased ones and deletions" {
-	cluster_start 3 --scrub=2s
+	cluster_start 3 --scrub=2s "$STEADY"
 	seq 1000 | raft-append --print=none
 	raft-append --print=none -k a/b 'with a key'
 	raft-append --print=none -k gone 'with another'
@@ -133,7 +133,7 @@ have_snapshots_from() { # INDEX
 }
 
 @test "damage: to forget behind it makes no wrong checksums" {
-	local id
+	local id last
 	cluster_start 3 --snapshot-logs-since-last=1000 --trailing-entries=100 \
 		--scrub=0 "$STEADY"
 	numbers 1 4000 | raft-append --print=none
@@ -151,21 +151,27 @@ have_snapshots_from() { # INDEX
 	for id in 1 2 3; do
 		raft-cluster restart "$id"
 	done
-	raft-append --print=none -t 60s after
+	last=$(raft-append after)
 	for id in 1 2 3; do
+		wait_for applied_by "$id" "$last"
 		raft-dump --raw --stale -e "$(url_of "$id")" | head -n 3000 |
 			cmp - <(numbers 2999 6000 | head -n 3000)
 	done
 }
 
+begins_at() { # ID INDEX
+	[ "$(field_of "$1" kept)" = "$2" ]
+}
+
 @test "damage: a byte that becomes a newline does not move the cut" {
 	local id
-	cluster_start 3 --scrub=0
+	cluster_start 3 --scrub=0 "$STEADY"
 	seq -f 'line %07g of many' 5000 | raft-append --print=none
 	wait_for all_have_written 'line 0005000'
 	change "$(leader_id)" 'line 0002995' 4 '\n'
 	raft-forget --yes --before=3000
 	for id in 1 2 3; do
+		wait_for begins_at "$id" 3000
 		[ "$(raft-dump --raw --stale -e "$(url_of "$id")" | head -n 1)" = \
 			'line 0002999 of many' ]
 	done
@@ -221,7 +227,8 @@ has_installed() { # ID
 	change "$id" 002995 3 X
 	raft-cluster restart "$lags"
 	wait_for has_installed "$lags"
-	was_mended "$id"
+	wait_for was_mended "$id"
+	wait_for applied_by "$lags" 4001
 	raft-dump --raw --stale -e "$(url_of "$lags")" | head -n 4000 |
 		cmp - <(numbers 1 4000)
 }

@@ -46,13 +46,6 @@ all_have_erased() {
 	done
 }
 
-# A member that does not lead.
-follower_id() {
-	local leader
-	leader=$(leader_id) || return
-	printf '%d\n' $((leader % 3 + 1))
-}
-
 # How many bytes of snapshots the leader has sent to member ID.
 sent_to() { # ID
 	curl -sS "$(raft-status --leader)/metrics" |
@@ -60,7 +53,7 @@ sent_to() { # ID
 }
 
 @test "erase: entries that are only in the log of a quiet cluster" {
-	cluster_start 3 --snapshot-logs-since-last=0
+	cluster_start 3 --snapshot-logs-since-last=0 "$STEADY"
 	append_secret
 	run -0 raft-forget --dry-run --erase "$INDEX"
 	[ "$output" = "would erase the data of 1 entry, 25 bytes" ]
@@ -124,7 +117,7 @@ sent_to() { # ID
 }
 
 @test "erase: after a snapshot, in a history of which the first part is forgotten" {
-	cluster_start 3 --snapshot-logs-since-last=500
+	cluster_start 3 --snapshot-logs-since-last=500 "$STEADY"
 	append_secret
 	raft-forget --before=100
 	seq 1000 | raft-append --print=none
@@ -159,7 +152,7 @@ received_part() { # ID
 @test "erase: a member that is receiving a snapshot meanwhile" {
 	local away
 	cluster_start 3 --snapshot-logs-since-last=5000 --trailing-entries=100 \
-		--snapshot-rate=1MiB --snapshot-max-chunk-size=64KiB "$STEADY"
+		--snapshot-rate=256KiB --snapshot-max-chunk-size=64KiB "$STEADY"
 	away=$(follower_id)
 	raft-cluster kill "$away"
 	append_secret 10000

@@ -8,6 +8,16 @@ forget() { # ID BODY [QUERY]
 	curl -sS -w '%{http_code}\n' "$(url_of "$1")/v1/forget${3:-}" -d "$2"
 }
 
+# Whether member ID answers 200 to that. A new leader is busy until it has heard
+# all members, or an election timeout is over.
+forgets() { # ID BODY
+	wait_for is_decided "$@" && [[ $output == *200 ]]
+}
+
+is_decided() { # ID BODY
+	output=$(forget "$@") && [[ $output != *429 ]]
+}
+
 # Whether the log begins at INDEX for the members ID...
 begins_at() { # INDEX ID...
 	local id
@@ -26,7 +36,7 @@ status_of() { # ID PATH
 }
 
 @test "forget: any member is asked, and all forget" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	[[ $(forget 1 '{"before_index":50}' '?dry_run=1') == \
 		'{"changed":true,"dry_run":true,"first":50,"entries":49,'*200 ]]
@@ -89,7 +99,7 @@ status_of() { # ID PATH
 }
 
 @test "forget: who asks for what was forgotten is told so" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	forget 1 '{"before_index":50}'
 	wait_for begins_at 50 1 2 3
@@ -129,12 +139,13 @@ status_of() { # ID PATH
 
 @test "forget: it outlives a restart and a new leader" {
 	local leader
-	cluster_start 3 --snapshot-logs-since-last=0
+	cluster_start 3 --snapshot-logs-since-last=0 "$STEADY"
 	seq 100 | raft-append --print=none
-	forget 1 '{"before_index":10}'
+	forgets 1 '{"before_index":10}'
 	raft-cluster kill 3
+	raft-status --wait=leader
 	# In use, this needs no answer of all members any more.
-	forget 1 '{"before_index":50}'
+	forgets 1 '{"before_index":50}'
 	raft-cluster restart 3
 	wait_for begins_at 50 1 2 3
 	leader=$(leader_id)
@@ -144,17 +155,17 @@ status_of() { # ID PATH
 	raft-append --print=none 'and more'
 	wait_for begins_at 50 1 2 3
 	# Changes of the members keep it, too.
-	raft-member remove "$leader"
-	raft-member list -J >/dev/null
+	wait_for raft-member remove "$leader"
+	run_census 0 raft-member list -J
 	curl -sS "${RAFT_ENDPOINTS##*,}/v1/members" | jq -e '.kept.index == 50'
 }
 
 @test "forget: a new leader knows which versions the members have" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	raft-cluster kill follower
 	wait_for raft-member transfer
-	[[ $(forget "$(leader_id)" '{"before_index":50}') == *200 ]]
+	forgets "$(leader_id)" '{"before_index":50}'
 	raft-cluster restart all
 	wait_for begins_at 50 1 2 3
 }
@@ -272,5 +283,6 @@ first_file_is_gone() {
 	[ "$history" -le $((4096 + file + 3800 * 1150 / 1024)) ]
 	# Two segments, and one that is prepared.
 	[ "$log" -le $((3 * 65536 + 100)) ]
-	raft-dump --raw | tail -n 3000 | cmp - <(seq -f "$round%01000.0f" 801 3800)
+	# Older ones may be forgotten while they are read.
+	raft-dump --raw -n 3000 | cmp - <(seq -f "$round%01000.0f" 801 3800)
 }

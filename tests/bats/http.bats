@@ -43,7 +43,7 @@ status_of() { # CURL-OPTION...
 	local file="$BATS_TEST_TMPDIR/lines.gz" member
 	cluster_stop
 	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/three
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 1000 | gzip >"$file"
 	for member in 1 2 3; do
 		run curl -sSi -H 'Content-Encoding: gzip' --data-binary "@$file" \
@@ -161,10 +161,12 @@ status_of() { # CURL-OPTION...
 }
 
 @test "http: the page is for browsers, and a terminal gets the verdict" {
-	local browser='Accept: text/html,application/xhtml+xml,*/*;q=0.8'
+	local verdict browser='Accept: text/html,application/xhtml+xml,*/*;q=0.8'
 	raft-append '<b>'
+	run_census 0 raft-status
+	verdict=${lines[-1]}
 	run curl -sS "$url"
-	[ "${lines[0]}" = "$(raft-status | tail -n 1)" ]
+	[ "${lines[0]}" = "$verdict" ]
 	[[ "$output" == *raft-status* && "$output" != *'<'* ]]
 	run curl -sSi -H "$browser" "$url/?from=a&from=%ff"
 	[[ "$output" == "HTTP/1.1 200 "*"Content-Security-Policy: default-src 'none';"* ]]
@@ -181,7 +183,7 @@ status_of() { # CURL-OPTION...
 	local follower i
 	cluster_stop
 	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/three
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	follower=$(url_of $((1 + $(leader_id) % 3)))
 	cd "$BATS_TEST_TMPDIR"
 	for i in {1..60}; do

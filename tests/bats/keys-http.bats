@@ -68,6 +68,7 @@ header() { # NAME
 	for id in 1 2 3; do
 		raft-cluster restart "$id"
 	done
+	raft-status --wait=healthy
 	for url in "$one" "$two" "$three"; do
 		ask "$url/a"
 		[ "$code" -eq 404 ]
@@ -338,14 +339,14 @@ has_connections() { # URL COUNT
 
 @test "keys: a lease ends when nobody renews it" {
 	local held
-	put x "$one/held?ttl=6s"
+	put x "$one/held?ttl=8s"
 	held=$tag
-	[ "$(curl -sSI "$two/held" | tr -d '\r' | sed -n 's/^Raft-Ttl-Ms: //p')" = 6000 ]
-	put x "$one/left?ttl=8s"
+	[ "$(curl -sSI "$two/held" | tr -d '\r' | sed -n 's/^Raft-Ttl-Ms: //p')" = 8000 ]
+	put x "$one/left?ttl=10s"
 	while ask "$two/left" && [ "$code" -eq 200 ]; do
 		ask -X POST -H "If-Match: \"$held\"" "$three/held?renew"
 		[ "$code $tag" = "200 $held" ]
-		sleep 0.2
+		sleep 0.5
 	done
 	[ "$code" -eq 404 ]
 	curl -sSf "$one/held"

@@ -59,18 +59,21 @@ has_forgotten() { # ID INDEX
 
 @test "keys: a member finds them again after a restart, and after a snapshot" {
 	local before
-	cluster_start 3 --snapshot-logs-since-last=500 --trailing-entries=10
+	cluster_start 3 --snapshot-logs-since-last=500 --trailing-entries=10 "$STEADY"
 	put motd hello
 	put_many 500
 	raft-cluster kill 3
+	raft-status --wait=leader
 	put_many 700
 	put gone x
 	curl -sSf -X DELETE -o /dev/null "${RAFT_ENDPOINTS%%,*}/v1/keys/gone"
 	raft-forget --yes --before=600
 	before=$(table 1)
 	raft-cluster restart 3
+	raft-status --wait=healthy
 	diff <(table 3) - <<<"$before"
 	raft-cluster restart all
+	raft-status --wait=healthy
 	diff <(table 2) - <<<"$before"
 	run -22 get 1 gone
 }
@@ -118,7 +121,7 @@ has_forgotten() { # ID INDEX
 
 @test "keys: what is erased is erased in the copy of a kept entry, too" {
 	local index id
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	index=$(put secret topsecret)
 	seq 100 | raft-append --print=none
 	raft-forget --yes --before=50
@@ -135,6 +138,7 @@ has_forgotten() { # ID INDEX
 	seq 100 | raft-append --print=none
 	raft-forget --yes --before=150
 	raft-cluster restart all
+	raft-status --wait=healthy
 	for id in 1 2 3; do
 		run -22 get "$id" secret
 		run -0 curl -sSf "$(url_of "$id")/v1/keys?gone=1"

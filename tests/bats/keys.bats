@@ -47,7 +47,7 @@ has() { # TEXT FILE
 }
 
 @test "keys: a member that was added but never started is no obstacle" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-member add 4 "127.0.0.1:$(free_port)"
 	raft-cluster kill leader
 	raft-append --print=none -k jobs one
@@ -128,7 +128,7 @@ count() { # TIMES
 }
 
 @test "keys: several programs count together with --if, and lose nothing" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append -k n 0
 	for _ in 1 2 3; do
 		count 10 3>&- &
@@ -216,7 +216,7 @@ has_all() { # ID
 }
 
 @test "keys: the table is the same in directories and in a saved snapshot" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 500 | sed 's/$/=x/' | raft-append -K= --print=none
 	raft-append -k 7 new
 	raft-append --session=s -k 8 new

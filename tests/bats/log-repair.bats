@@ -112,7 +112,7 @@ says() { # ID TEXT
 	raft-cluster restart 2
 	wait_for says 1 "entry $index is damaged"
 	wait_for says 1 'had by members 1, 2; waiting for member 3'
-	run -5 raft-status
+	run_census 5 raft-status
 	[[ $output == *repairing*"entry $index is damaged"* ]]
 	run_in_vain 5 raft-append -t 1s more
 	raft-cluster restart 3

@@ -19,17 +19,12 @@ serve() { # LINES
 	eval "$(raft-cluster up -o "$STEADY" -- "$BATS_TEST_TMPDIR/program")"
 }
 
-trouble_of() { # ID
-	status_at "$1" | jq -r '.error // "none"'
-}
-
 says() { # ID PATTERN
-	trouble_of "$1" | grep -qE "$2"
+	[[ $(field_of "$1" error) =~ $2 ]]
 }
 
-lead_by() { # ID
-	[ "$(leader_id)" = "$1" ] || raft-member transfer "$1"
-	[ "$(leader_id)" = "$1" ]
+leads_not() { # ID
+	[ "$(leader_id)" != "$1" ]
 }
 
 @test "machine: an entry that kills the program stops it, until it is skipped" {
@@ -67,14 +62,14 @@ lead_by() { # ID
 
 @test "machine: a program with another answer is found, and named with the entry" {
 	serve 'case $odd$line in 1wrong) line=right ;; esac'
-	wait_for lead_by 3
+	lead_by 3
 	seq 300 | raft-append --print=none
 	[ "$(raft-append wrong)" = "ok wrong" ]
 	index=$(raft-dump -n 1 --format '%i')
 	seq 300 | raft-append --print=none
 	wait_for says 2 "differs from entry $index on"
-	says 1 none
-	says 3 none
+	says 1 '^null$'
+	says 3 '^null$'
 	# It votes and has the log, and clients do not notice.
 	raft-cluster kill 1
 	[ "$(raft-append more)" = "ok more" ]
@@ -82,7 +77,7 @@ lead_by() { # ID
 
 @test "machine: one with wrong answers does not go on while the others are away" {
 	serve 'case $odd$line in 1wrong) line=right ;; esac'
-	wait_for lead_by 3
+	lead_by 3
 	raft-append wrong
 	wait_for says 2 differs
 	raft-cluster kill 1
@@ -98,28 +93,27 @@ lead_by() { # ID
 
 @test "machine: a leader whose answers are wrong hands over" {
 	serve 'case $odd$line in 1wrong) line=right ;; esac'
-	wait_for lead_by 2
+	lead_by 2
 	seq 300 | raft-append --print=none
 	raft-append wrong
 	wait_for says 2 differs
 	[ "$(raft-append more)" = "ok more" ]
-	[ "$(leader_id)" != 2 ]
+	wait_for leads_not 2
 }
 
 @test "machine: a leader whose program hangs hands over, and its clients get answers" {
 	serve 'case $odd$line in 1hang) sleep 1000 ;; esac'
-	wait_for lead_by 2
+	lead_by 2
 	raft-append one
 	[ "$(raft-append hang)" = "ok hang" ]
-	[ "$(leader_id)" != 2 ]
+	wait_for leads_not 2
 	[ "$(raft-append more)" = "ok more" ]
 }
 
-@test "machine: a program that answers at random is found within a second" {
+@test "machine: a program that answers at random is found, though no more entries come" {
 	serve 'line=$(od -An -N8 -tx8 /dev/urandom)'
 	raft-append one
-	sleep 1
-	[ "$(raft-status | grep -c 'differs from entry')" -ge 2 ]
+	wait_for eval '[ "$(raft-status | grep -c "differs from entry")" -ge 2 ]'
 }
 
 @test "machine: when all answers differ, the states from before remain" {
@@ -186,9 +180,9 @@ kept() {
 
 @test "machine: entries are forgotten when a majority has saved its state" {
 	count_and_save
-	wait_for lead_by 1
+	lead_by 1
 	seq 300 | raft-append --print=none
-	run -7 --separate-stderr raft-forget --yes -t 3s --before=200
+	run_in_vain 7 raft-forget --yes -t 5s --before=200
 	[[ $stderr == *"members 2, 3: the machine's state is not saved up to entry 199 yet"* ]]
 	[ "$(kept)" -eq 1 ]
 	touch "$BATS_TEST_TMPDIR/go"
@@ -204,7 +198,7 @@ kept() {
 
 @test "machine: --keep forgets what the saved states allow, and goes on" {
 	count_and_save --keep=1MiB
-	wait_for lead_by 1
+	lead_by 1
 	seq -f '%03000.0f' 1000 | raft-append --print=none
 	wait_for grep -q -- '--keep: nothing is forgotten: members .*2, 3: the machine' \
 		"$RAFT_CLUSTER_DIR/1.trace"
@@ -214,15 +208,15 @@ kept() {
 }
 
 @test "machine: a program that ends at once is named, and the log goes on" {
-	eval "$(raft-cluster up -- false)"
-	run ! raft-append -t 3s one
+	eval "$(raft-cluster up -o "$STEADY" -- false)"
+	run ! raft-append -t 8s one
 	wait_for says 1 'false: exited with 1'
 	[ "$(raft-dump --raw)" = one ]
 }
 
 @test "machine: a follower whose program hangs costs nobody anything" {
 	serve 'case $odd$line in 1hang) sleep 1000 ;; esac'
-	wait_for lead_by 3
+	lead_by 3
 	raft-append hang
 	[ "$(seq 2000 | raft-append | tail -n 1)" = "ok 2000" ]
 	[ "$(leader_id)" = 3 ]

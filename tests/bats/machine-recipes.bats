@@ -71,7 +71,7 @@ answers() {
 }
 
 @test "machine-recipes: questions to a database do not go through the log" {
-	cluster_start_with -o "--marker='.print %m' --query='sqlite3 -safe -readonly parts.db'" \
+	cluster_start_with -o "$STEADY --marker='.print %m' --query='sqlite3 -safe -readonly parts.db'" \
 		sqlite3 parts.db
 	raft-append 'create table part(name text);' "insert into part values('bolt');"
 	for id in 1 2 3; do
@@ -119,7 +119,7 @@ answers() {
 		$| = 1;
 		while (<STDIN>) { exit 3 if /end/; print ++$n, "\n" }
 	END
-	cluster_start_with perl ends.pl
+	cluster_start_with -o "$STEADY" perl ends.pl
 	[ "$(raft-append a b | paste -sd ' ')" = '1 2' ]
 	run -6 raft-append -t 20s end
 	[[ $output == *"skip "* ]]
@@ -226,6 +226,7 @@ members_start() { # COMMAND [ARG...]
 		pids+=("$!")
 	done
 	export RAFT_ENDPOINTS=127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))
+	raft-status --wait=leader # Other programs soon give up where nobody listens.
 }
 
 # Three members with this machine; with -o and OPTIONS before it.

@@ -119,7 +119,7 @@ tells_of() { # ID MEMBER...
 	cluster_start 3
 	raft-cluster kill 1
 	wait_for tells_of 2 1 2 3
-	raft-member remove 1
+	wait_for raft-member remove 1
 	wait_for tells_of 2 2 3
 	raft-cluster kill 3
 	tells_of 2 2 3
@@ -236,11 +236,11 @@ recent() { # ID QUERY FILTER
 
 @test "recent: a member remembers elections, and who is lost" {
 	local old new
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	old=$(leader_id)
 	raft-append a
 	wait_for recent "$old" '' '.samples[-1] | .commit >= 2 and .lag == 0'
-	recent "$old" '' 'any(.samples[]; .appends == 1 and .append_p99_us > 0)'
+	wait_for recent "$old" '' 'any(.samples[]; .appends == 1 and .append_p99_us > 0)'
 	raft-cluster kill leader
 	new=$(leader_id)
 	wait_for recent "$new" '' "
@@ -248,6 +248,6 @@ recent() { # ID QUERY FILTER
 		and any(.events[]; .type == \"lost\" and .member == $old)
 		and .samples[-1].leader == $new"
 	# A follower has its own memory, and passes the question on.
-	recent $((6 - old - new)) '' '.samples[-1].lag == null'
+	wait_for recent $((6 - old - new)) '' '.samples[-1].lag == null'
 	wait_for recent $((6 - old - new)) '?level=leader' ".id == $new"
 }

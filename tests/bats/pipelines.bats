@@ -152,7 +152,7 @@ readme() { # N
 }
 
 @test "pipelines: curl appends anywhere and follows anywhere" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	for id in 1 2 3; do
 		curl -sSf --data-binary "via $id" "$(url_of "$id")/v1/log"
 	done

@@ -150,10 +150,13 @@ dead() { # ID
 }
 
 @test "raft-cluster: pause and resume a follower" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-cluster pause follower
-	cat "$RAFT_CLUSTER_DIR"/*.pid | sed 's|.*|/proc/&/status|' |
-		xargs grep -l '^State:.*stopped'
+	one_is_stopped() {
+		sed 's|.*|/proc/&/status|' "$RAFT_CLUSTER_DIR"/*.pid |
+			xargs grep -l '^State:.*stopped'
+	}
+	wait_for one_is_stopped
 	raft-append 'two of three are enough'
 	raft-cluster resume follower
 	raft-status --wait=healthy

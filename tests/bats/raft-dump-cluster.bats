@@ -25,7 +25,7 @@ applied_everywhere() { # COUNT
 	cluster_start 1
 	seq 200000 | raft-append --print=none
 	raft-dump --raw | {
-		sleep 0.5
+		read -r _ # It has begun.
 		raft-append --print=none late
 		cat
 	} >out
@@ -107,22 +107,23 @@ says_the_same() { # DIR
 
 @test "raft-dump: -f waits for a leader, and leaves a member that has none" {
 	local url status=0
-	cluster_start 3 --heartbeat-interval 50ms --election-timeout-min 200ms \
-		--election-timeout-max 400ms
+	cluster_start 3 --election-timeout-min=2s --election-timeout-max=2500ms
 	raft-append --print=none 1
 	url=$(url_of 1)/v1/log
-	raft-dump -f --raw -t 3s >out 2>err 3>&- &
+	raft-dump -f --raw -t 5s >out 2>err 3>&- &
 	follower=$!
 	curl -sSN -m 120 -H 'Raft-Wait-Ms: 1000' "$url?follow=1" >broken 3>&- &
 	broken=$!
 	curl -sSN "$url?follow=1&level=stale" >stale 3>&- &
 	stale=$!
 	wait_for grep -qx 1 out
+	wait_for grep -q '"data":"1"' broken
+	wait_for grep -q '"data":"1"' stale
 	raft-cluster kill 2
 	raft-cluster kill 3
 	wait "$broken" || status=$?
 	[ "$status" -eq 18 ] # Cut off, for curl.
-	sleep 5 # More than the reader's timeout.
+	sleep 6 # More than the reader's timeout.
 	raft-cluster up
 	seq 2 100 | raft-append --print=none
 	wait_for grep -qx 100 out

@@ -211,7 +211,7 @@ knows_as_committed() { # ID INDEX
 }
 
 @test "raft-dump: --meta says what a member is and where it stands" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	raft-status --wait=healthy
 	raft-snapshot take -e "$(url_of 2)"

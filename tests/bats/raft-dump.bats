@@ -269,6 +269,7 @@ flip() { # BYTE FILE
 
 @test "raft-dump: a segment and its history are the same entries" {
 	raft-append 'in both'
+	wait_for grep -q 'in both' "$dir/machine/history.ndjson"
 	segment=$(find "$dir/log" -name '*.seg' | sort | tail -n 1)
 	raft-dump -q --raw "$segment" | tail -n 1 | cmp - <(echo 'in both')
 	tail -n 1 "$dir/machine/history.ndjson" |

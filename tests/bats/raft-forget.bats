@@ -57,7 +57,7 @@ forget_and_say() { # TEXT [OPTION...]
 }
 
 @test "raft-forget: entries before an index go, once" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	run -0 raft-forget --dry-run --before=51
 	[[ $output == "would forget 50 entries, "*" KiB; the first one is 51" ]]

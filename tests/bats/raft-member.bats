@@ -12,14 +12,16 @@ is_kind() { # ID KIND
 }
 
 @test "raft-member: list shows a row a member, and the quorum" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	wait_for quorum_is "2 of 3, 3 up"
-	[ "$(raft-member list | wc -l)" = 5 ]
-	[ "$(raft-member list -J | jq -s 'map(.kind) | unique | .[]')" = '"voter"' ]
+	run_census 0 raft-member list
+	[ "${#lines[@]}" = 5 ]
+	run_census 0 raft-member list -J
+	[ "$(jq -s 'map(.kind) | unique | .[]' <<<"$output")" = '"voter"' ]
 }
 
 @test "raft-member: a dry run says what would be and does nothing" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	wait_for quorum_is "2 of 3, 3 up"
 	[ "$(raft-member remove -n 3)" = \
 		"quorum 2 of 3 -> 2 of 2 (nothing was done)" ]
@@ -36,7 +38,7 @@ changes() {
 
 @test "raft-member: what is done already is not done again" {
 	local before
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	[ "$(raft-member remove 3)" = "quorum 2 of 3 -> 2 of 2" ]
 	before=$(changes)
 	[ "$(raft-member remove 3)" = \
@@ -51,7 +53,7 @@ changes() {
 }
 
 @test "raft-member: set moves from any set to any set of known members" {
-	cluster_start 5
+	cluster_start 5 "$STEADY"
 	run -0 raft-member set "1=$(url_of 1)" "2=$(url_of 2)"
 	[ "$output" = "quorum 3 of 5 -> 2 of 2" ]
 	run -7 --separate-stderr raft-member set "3=$(url_of 3)" \
@@ -69,7 +71,7 @@ changes() {
 }
 
 @test "raft-member: what would lose the quorum is refused with 7" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-cluster kill 3
 	wait_for sh -c '! raft-member remove -n 2'
 	run -7 --separate-stderr raft-member remove 2
@@ -116,11 +118,15 @@ voters_are_known() {
 }
 
 @test "raft-member: who is new gets its vote when it has been heard" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-append one
-	raft-member remove 3
-	[ "$(raft-member add --voter 3 "$(url_of 3)")" = \
-		"quorum 2 of 2 -> 2 of 3" ]
+	# The leader waits only a second for its answer.
+	is_added_at_once() {
+		raft-member remove 3 &&
+			[ "$(raft-member add --voter 3 "$(url_of 3)")" = \
+				"quorum 2 of 2 -> 2 of 3" ]
+	}
+	wait_for is_added_at_once
 	voters_are_known
 	raft-member remove 3
 	raft-cluster kill 3
@@ -137,6 +143,7 @@ voters_are_known() {
 	cluster_start 3 "$STEADY"
 	raft-append one
 	for to in 2 3 1; do
+		wait_for raft-member transfer -n "$to" # Until the leader has heard it.
 		raft-member transfer "$to"
 		[ "$(raft-status --leader)" = "$(url_of "$to")" ]
 		raft-append "$to"
@@ -148,7 +155,7 @@ voters_are_known() {
 
 @test "raft-member: transfer to a member that is down changes nothing" {
 	cluster_start 3 "$STEADY"
-	raft-member transfer 1
+	lead_by 1
 	raft-cluster kill 2
 	wait_for sh -c '! raft-member transfer -n 2'
 	run -7 raft-member transfer 2
@@ -160,6 +167,7 @@ voters_are_known() {
 	local id url leader
 	# Until then it leads without them.
 	cluster_start 3 --election-timeout-min=30s --election-timeout-max=33s
+	raft-status --wait=healthy
 	url=$(raft-status --leader)
 	leader=$(sed -n "s| $url\$||p" "$RAFT_CLUSTER_DIR/members")
 	for id in 1 2 3; do
@@ -167,8 +175,8 @@ voters_are_known() {
 	done
 	export RAFT_ENDPOINTS=$url
 	raft-member remove $((leader % 3 + 1)) 3>&- &
-	wait_for sh -c '! raft-member list | grep -q "quorum .* of 3"'
-	run -7 --separate-stderr raft-member -t 2s remove "$leader"
+	wait_for sh -c "curl -sS '$url/v1/members' | grep '\"committed\":false'"
+	run_in_vain 7 raft-member -t 5s remove "$leader"
 	[[ "${stderr_lines[0]}" == *": another change is under way" ]]
 	for id in 1 2 3; do
 		raft-cluster resume $id

@@ -19,7 +19,8 @@ serve_until() { # SOCKET LINE [COMMAND...]
 @test "raft-node: a service manager hears of readiness, life and the end" {
 	cd "$BATS_TEST_TMPDIR"
 	WATCHDOG_USEC=200000 serve_until "$PWD/socket" WATCHDOG=1
-	[ "$(sed -n 1p told)" = READY=1 ]
+	# A slow start asks for more time before.
+	[ "$(grep -m 1 -vE '^(EXTEND_TIMEOUT_USEC=|STATUS=Starting)' told)" = READY=1 ]
 	grep -q '^STATUS=Serving at http://127.0.0.1:' told
 	# A slow end asks for more time in between.
 	[ "$(grep -xE 'STOPPING=1|STATUS=Stopp(ing|ed)' told)" = 'STOPPING=1

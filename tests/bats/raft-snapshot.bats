@@ -44,7 +44,7 @@ lines_of() { # FILE
 
 @test "raft-snapshot: save has what was acknowledged, not the last one taken" {
 	local removed
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 50 | raft-append --print=none
 	raft-snapshot take
 	seq 51 100 | raft-append --print=none
@@ -112,7 +112,7 @@ has_uncommitted() { # URL
 	load=$!
 	for i in 1 2 3 4; do
 		acknowledged=$(raft-append "mine $i")
-		[ "$i" != 2 ] || raft-member transfer
+		[ "$i" != 2 ] || wait_for raft-member transfer
 		[ "$i" != 3 ] || raft-cluster kill leader
 		raft-snapshot -q save -o x.snap
 		raft-snapshot inspect --verify x.snap

@@ -40,9 +40,9 @@ leader_is_not() { # URL
 	run -3 raft-status --check --no-such-option
 	run -3 raft-status -t soon --check
 	run -3 raft-status --check -e https://127.0.0.1:1
-	RAFT_TIMEOUT=soon run -3 raft-status --check
+	RAFT_TIMEOUT=soon run_census 3 raft-status --check
 	cluster_start 1
-	run -3 raft-status --check --cluster=0123456789abcdef
+	run_census 3 raft-status --check --cluster=0123456789abcdef
 	[[ $output == "RAFT UNKNOWN - "* ]]
 	run -3 sh -c 'raft-status --check >/dev/full'
 }
@@ -63,7 +63,7 @@ follow_closely() { # [OPTION...]
 	cluster_start 3 "$STEADY"
 	raft-append --print=none a b c
 	wait_for follow_closely
-	run -0 --separate-stderr raft-status
+	run_census 0 raft-status
 	[ -z "$stderr" ]
 	[ "${#lines[@]}" -eq 5 ]
 	[ "$(awk '{ $1 = $1; print; exit }' <<<"$output")" = "ID ROLE ADDR \
@@ -71,14 +71,14 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	[[ ${lines[4]} == "healthy: leader "*", 3 of 3 members up" ]]
 	[ "$(grep -c ' leader  ' <<<"$output")" -eq 1 ]
 	[ "$(grep -c ' line-rate ' <<<"$output")" -eq 2 ]
-	run -0 raft-status --check
+	run_census 0 raft-status --check
 	[[ $output == "RAFT OK - "* ]]
 }
 
 @test "raft-status: one endpoint is enough to see all members" {
 	cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
-	run raft-status -J -e "$(url_of 2)"
+	run_census 0 raft-status -J -e "$(url_of 2)"
 	[ "$(jq -r .id <<<"$output" | paste -sd ' ')" = '1 2 3' ]
 	jq -es 'all(.reachable and .voter and .status.id == .id)' <<<"$output"
 }
@@ -87,11 +87,11 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
 	raft-cluster kill follower
-	run -1 --separate-stderr raft-status
+	run_census 1 raft-status
 	[ "${#lines[@]}" -eq 5 ]
 	[ "$(grep -c 'connection refused$' <<<"$output")" -eq 1 ]
 	[[ ${lines[4]} == "degraded: member "*": connection refused; "* ]]
-	run -1 raft-status --check
+	run_census 1 raft-status --check
 	[[ $output == "RAFT WARNING - "* ]]
 	run -5 --separate-stderr raft-status --wait=healthy -t 2s
 	[[ $stderr == *degraded* ]]
@@ -104,10 +104,10 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	raft-cluster kill follower
 	raft-cluster kill follower
 	wait_for sh -c 'raft-status | grep "^no-quorum: no leader"'
-	run -5 raft-status
+	run_census 5 raft-status
 	[ "${#lines[@]}" -eq 5 ]
 	[[ ${lines[4]} == *"1 of 3 members up" ]]
-	run -2 raft-status --check
+	run_census 2 raft-status --check
 	[[ $output == "RAFT CRITICAL - "* ]]
 	run -5 --separate-stderr raft-status --leader -t 2s
 	[ -z "$output" ]
@@ -137,7 +137,7 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 @test "raft-status: --wait=applied waits for an index" {
 	cluster_start 1
 	index=$(raft-append one)
-	raft-status --wait=applied="$index" -t 1s
+	raft-status --wait=applied="$index"
 	run -5 raft-status --wait=applied=$((index + 1)) -t 2s
 	raft-status --wait=applied=$((index + 1)) &
 	raft-append --print=none two
@@ -146,27 +146,28 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 
 @test "raft-status: a wrong cluster exits 8" {
 	cluster_start 1
-	run -8 --separate-stderr raft-status --cluster=0123456789abcdef
+	run_census 8 raft-status --cluster=0123456789abcdef
 	[ -z "$output" ]
 	run -8 raft-status --cluster=0123456789abcdef --wait=leader
 }
 
 @test "raft-status: an endpoint of another cluster is shown as such" {
 	local other
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
 	other=127.0.0.1:$(free_port)
 	raft-node serve -D other --id=1 -l "$other" --new-cluster 2>trace 3>&- &
 	echo "$!" >pid
 	wait_for raft-status -e "$other" --wait=leader
-	run -1 raft-status -e "$RAFT_ENDPOINTS,$other"
+	run_census 1 raft-status -e "$RAFT_ENDPOINTS,$other"
 	[[ $output == *"degraded: $other: belongs to cluster "*", 3 of 3 members up" ]]
 	[ "$(grep -c "^-  .* $other .* belongs to cluster" <<<"$output")" = 1 ]
 	# So it is by a client that knows its cluster.
-	run -1 raft-status -e "$RAFT_ENDPOINTS,$other" \
+	run_census 1 raft-status -e "$RAFT_ENDPOINTS,$other" \
 		--cluster="$(field_of 1 cluster)"
 	[[ $output == *"degraded: $other: "* ]]
-	[ "$(raft-member list -e "$RAFT_ENDPOINTS,$other" | wc -l)" -eq 5 ]
+	run_census 0 raft-member list -e "$RAFT_ENDPOINTS,$other"
+	[ "${#lines[@]}" -eq 5 ]
 	kill "$(cat pid)"
 	wait "$(cat pid)" || true
 }
@@ -200,10 +201,9 @@ USED FREE LASTS ERROR" ]
 }
 
 @test "raft-status: a snapshot on its way is shown with its progress" {
-	cluster_start 3 --trailing-entries=0 --snapshot-rate=64KiB \
+	cluster_start 3 --trailing-entries=0 --snapshot-rate=4KiB \
 		--snapshot-max-chunk-size=4KiB "$STEADY"
-	down=$(raft-status -J | jq -r 'select(.status.role == "follower").id' |
-		head -n 1)
+	down=$(follower_id)
 	raft-cluster kill "$down"
 	seq 3000 | raft-append --print=none
 	raft-snapshot take -e "$(raft-status --leader)"
@@ -245,9 +245,9 @@ has_read() { # ID RESULT
 	raft-cert revoke -q "$RAFT_TLS" alice
 	install -m 0 "$RAFT_TLS/revoked.pem" "$list"
 	has_read "$id" 'revoked.pem: Permission denied; the old certificates go on'
-	run -1 raft-status
+	run_census 1 raft-status
 	[[ $output == *"degraded: member $id: $why; leader "* ]]
-	run -1 raft-status --check
+	run_census 1 raft-status --check
 	[[ $output == "RAFT WARNING - "*"$why"* ]]
 	[ "$(status_for . "$id" /v1/status)" -eq 200 ]
 	[ "$(jq -r .error answer)" = "$why" ]
@@ -268,6 +268,6 @@ has_read() { # ID RESULT
 	# Without a list nobody comes back.
 	rm "$list"
 	has_read "$id" 'revoked.pem: No such file or directory'
-	run -1 raft-status
+	run_census 1 raft-status
 	[ "$(status_for alice "$id" /v1/log -d x)" -eq 403 ]
 }

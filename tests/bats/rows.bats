@@ -27,12 +27,6 @@ cd "$BATS_TEST_DIRNAME/../.." || exit
 	[[ $stderr == "no such row: scenario: r2_"* ]]
 }
 
-# A member that does not lead.
-a_follower() {
-	raft-status -J | jq -rn \
-		'first(inputs | select(.status.role == "follower") | .id)'
-}
-
 @test "rows: c2: a number that is too old is refused, and applied never" {
 	cluster_start 1
 	url=$(url_of 1)
@@ -54,7 +48,7 @@ a_follower() {
 @test "rows: c3: what was forwarded once is not forwarded again" {
 	cluster_start 3 "$STEADY"
 	raft-append first
-	id=$(a_follower)
+	id=$(follower_id)
 	run -0 curl -sS -H 'Raft-Forwarded: 1' -d second -w '\n%{http_code}' \
 		"$(url_of "$id")/v1/log"
 	[ "${lines[-1]}" = 503 ]

@@ -25,7 +25,7 @@ are_alike() {
 
 @test "F12: three members with damage at different places mend one another" {
 	local id pids
-	cluster_start 3 --scrub=2s --snapshot-logs-since-last=5000
+	cluster_start 3 --scrub=2s --snapshot-logs-since-last=5000 "$STEADY"
 	# Four MiB, with lines of all lengths and a repeat.
 	awk 'BEGIN { for (i = 1; i <= 8000; i++)
 		printf "%d %0" i % 900 + 1 "d\n", i, i }' \
@@ -98,7 +98,7 @@ is_as_it_was() { # ID INDEX
 
 @test "F12: members that have forgotten entries mend one another" {
 	local id pids first
-	cluster_start 3 --scrub=2s --snapshot-logs-since-last=1000
+	cluster_start 3 --scrub=2s --snapshot-logs-since-last=1000 "$STEADY"
 	awk 'BEGIN { for (i = 1; i <= 8000; i++)
 		printf "%d %0" i % 900 + 1 "d\n", i, i }' \
 		>"$BATS_TEST_TMPDIR/lines"

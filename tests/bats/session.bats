@@ -13,11 +13,16 @@ teardown() {
 }
 
 # POST BODY under KEY to member ID; the status to $status, the body to
-# ./body, the headers to ./headers.
+# ./body, the headers to ./headers. A member that has just started may know no
+# leader yet, and does nothing then.
 post() { # ID KEY BODY [QUERY]
+	wait_for is_taken "$@"
+}
+
+is_taken() { # ID KEY BODY [QUERY]
 	status=$(curl -sS -m 120 -o body -D headers -w '%{http_code}' \
 		-H "Idempotency-Key: $2" --data-binary "$3" \
-		"$(url_of "$1")/v1/log${4-}")
+		"$(url_of "$1")/v1/log${4-}") && [ "$status" != 503 ]
 }
 
 # The index in the reply, once more replayed or not.
@@ -98,8 +103,7 @@ send_all() { # URL FILE
 
 @test "C1: a retry after a lost answer has the same answer, wherever" {
 	local first
-	cluster_start 3 --trailing-entries=0 --election-timeout-min=2s \
-		--election-timeout-max=3s
+	cluster_start 3 --trailing-entries=0 "$STEADY"
 	post 1 s/1 one
 	[ "$status" = 200 ]
 	run ! replayed
@@ -127,7 +131,7 @@ more" ]
 
 @test "C1: nor do other members forget, the first ones gone" {
 	local first id port
-	cluster_start 3 --trailing-entries=0 --snapshot-logs-since-last=50
+	cluster_start 3 --trailing-entries=0 --snapshot-logs-since-last=50 "$STEADY"
 	post 1 s/1 one
 	first=$(index)
 	seq 200 | raft-append --print=none
@@ -196,6 +200,7 @@ ends_at() { # ID INDEX
 @test "session: a replay of what is under way waits for it" {
 	local leader id last
 	cluster_start 3 --election-timeout-min=30s --election-timeout-max=33s
+	raft-status --wait=healthy
 	leader=$(leader_id)
 	for id in 1 2 3; do
 		[ $id = "$leader" ] || raft-cluster pause $id
@@ -287,13 +292,21 @@ last" ]
 }
 
 @test "session: raft-append --resume outlives all there is to kill" {
-	local i append
+	local i append before
 	cluster_start 3 --snapshot-logs-since-last=2000 --trailing-entries=0
 	seq 100000 >input
+	acknowledged() {
+		grep -s '^acknowledged [1-9]' ck || true
+	}
+	# One that has reached no member yet soon gives up when all are away.
+	goes_on() {
+		[ "$(acknowledged)" != "$before" ] || ! kill -0 "$append"
+	}
 	for i in 1 2 3 4 5 6; do
+		before=$(acknowledged)
 		raft-append --resume=ck -w 64 --print=none <input 2>err &
 		append=$!
-		sleep 0.4
+		wait_for goes_on
 		case $i in
 		1 | 4) kill -9 $append || true ;;
 		2) raft-cluster kill leader ;;

@@ -43,6 +43,7 @@ begin_again() { # OLD-DIR...
 	cluster_start 3 --snapshot-logs-since-last=300 --trailing-entries=10
 	seq 1000 | raft-append --session=s --print=none
 	raft-append --session=t last >index
+	wait_for applied_by 2 "$(cat index)" # The others are a majority without it.
 	raft-cluster kill all
 	find "$RAFT_CLUSTER_DIR/2" -type f -exec md5sum {} + >before
 	begin_again "$RAFT_CLUSTER_DIR/2"
@@ -55,14 +56,15 @@ begin_again() { # OLD-DIR...
 }
 
 @test "survivor: what may have been committed is there, and the most counts" {
-	cluster_start 3 "$STEADY"
+	# Until then it leads without the others.
+	cluster_start 3 --election-timeout-min=30s --election-timeout-max=33s
 	echo first | raft-append --print=none
 	leader=$(leader_id)
 	for id in 1 2 3; do
 		[ "$id" -eq "$leader" ] || raft-cluster kill "$id"
 	done
 	# Only the leader has it, which does not know whether others do.
-	run -6 raft-append -t 1s perhaps
+	run -6 raft-append -t 5s perhaps
 	raft-cluster kill all
 	begin_again "$RAFT_CLUSTER_DIR"/[123]
 	grep -q "cluster/$leader has most, up to entry " notes

@@ -26,7 +26,7 @@ serve() { # OPTION...
 }
 
 @test "tls: every program speaks it" {
-	SAFE=1 cluster_start 3
+	SAFE=1 cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none
 	[ "$(raft-dump --raw | tail -n 1)" = 100 ]
 	raft-status --wait=healthy
@@ -137,7 +137,7 @@ serve() { # OPTION...
 		"member invite 2 h:1" "forget --yes --before=1" "snapshot take" \
 		"snapshot save -o x" "bench -N 1"; do
 		# shellcheck disable=SC2086 # They are several words.
-		run -8 raft-$command --cacert=certs/ca.pem
+		run_census 8 raft-$command --cacert=certs/ca.pem
 	done
 	for command in "lock a" "once --every=1d a" "each -g a"; do
 		# shellcheck disable=SC2086 # The same.
@@ -239,18 +239,21 @@ serve() { # OPTION...
 @test "tls: nobody on the way reads an entry" {
 	needs_namespaces
 	[ -n "$RAFTKIT_TESTS" ] || skip "the tools of the tests are not built"
+	export -f wait_for
 	# shellcheck disable=SC2016 # For that shell.
 	unshare --map-root-user --net --pid --fork --kill-child \
 		--mount-proc bash -euc '
 		ip link set lo up
 		"$RAFTKIT_TESTS/sniff" >open 2>begun & sniffer=$!
-		until grep -q begun begun; do sleep 0.1; done
+		wait_for grep begun begun
 		eval "$(raft-cluster up)"
 		seq -f "secret %g" 100 | raft-append --print=none
 		raft-cluster down
+		wait_for grep -a "secret 99" open
 		kill "$sniffer"
+		rm begun
 		"$RAFTKIT_TESTS/sniff" >closed 2>begun & sniffer=$!
-		until grep -q begun begun; do sleep 0.1; done
+		wait_for grep begun begun
 		eval "$(raft-cluster up -s -d safe)"
 		seq -f "secret %g" 100 | raft-append --print=none
 		raft-dump --raw | grep -c secret
@@ -281,7 +284,7 @@ serve() { # OPTION...
 	wait_for grep 'read the certificates again' trace
 	[ "$(raft-cert list certs | wc -l)" -ge 2 ]
 	sleep 10
-	raft-append x
+	wait_for raft-append x
 	[ "$before" != "$(cksum <certs/cert.pem)" ]
 }
 
