@@ -32,7 +32,7 @@ go_on_with() { # DIR [OPTION...]
 	for id in 1 2 3; do
 		echo "$id http://127.0.0.1:$((30550 + id))"
 	done >"$RAFT_CLUSTER_DIR/members"
-	echo "${*:2}" >"$RAFT_CLUSTER_DIR/options"
+	echo "$STEADY ${*:2}" >"$RAFT_CLUSTER_DIR/options"
 	exports=$(raft-cluster up)
 	eval "$exports"
 	raft-status --wait=healthy

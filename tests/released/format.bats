@@ -21,10 +21,6 @@ start_old() { # ID
 	wait_for raft-cluster restart "$1"
 }
 
-applied_by() { # ID INDEX
-	[ "$(field_of "$1" applied)" -ge "$2" ]
-}
-
 # Start the members one by one, in this order: one alone shows what it has,
 # two go on, and the third follows.
 goes_on_with() { # ID ID ID

@@ -126,7 +126,7 @@ say_headers() {
 
 @test "interface: exit statuses are as they were" {
 	local wanted command got tries differs=
-	SAFE=1 cluster_start 3
+	SAFE=1 cluster_start 3 "$STEADY"
 	raft-status --wait=healthy
 	raft-append --print=none -k a -- x
 	raft-lock held -- sh -c 'touch locked
@@ -140,6 +140,7 @@ say_headers() {
 			got=0
 			timeout 60 bash -c "$command" </dev/null >said 2>&1 || got=$?
 			[ "$got" -ne "$wanted" ] || continue 2
+			sleep 1
 		done
 		printf 'exits %s, not %s, %d times: %s\n' "$got" "$wanted" \
 			"$tries" "$command"

@@ -85,8 +85,7 @@ status_of() { # CURL-OPTION...
 }
 
 @test "kept: who follows the log stays with a member that has lost its leader" {
-	cluster_start 3 --heartbeat-interval 50ms --election-timeout-min 200ms \
-		--election-timeout-max 400ms
+	cluster_start 3 --election-timeout-min=2s --election-timeout-max=2500ms
 	cd "$BATS_TEST_TMPDIR"
 	raft-append --print=none before
 	raft-status --wait=healthy
@@ -96,6 +95,7 @@ status_of() { # CURL-OPTION...
 	curl -sSN -m 120 -H 'Raft-Wait-Ms: 1000' \
 		"$(url_of 1)/v1/log?from=1&follow=1" >sent-away 3>&- &
 	wait_for grep -q before log
+	wait_for grep -q before sent-away
 	raft-cluster kill 2
 	raft-cluster kill 3
 	wait "$!" || [ "$?" -eq 18 ]
@@ -109,7 +109,9 @@ status_of() { # CURL-OPTION...
 @test "kept: the columns of raft-status stay in their order" {
 	local names='ID ROLE ADDR TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT'
 	cluster_start 1
-	[ "$(raft-status | head -n 1 | xargs)" = "$names ERROR" ]
-	[ "$(raft-status -v | head -n 1 | xargs)" = \
+	run_census 0 raft-status
+	[ "$(xargs <<<"${lines[0]}")" = "$names ERROR" ]
+	run_census 0 raft-status -v
+	[ "$(xargs <<<"${lines[0]}")" = \
 		"$names INFLIGHT FAILED FIRST USED FREE LASTS ERROR" ]
 }

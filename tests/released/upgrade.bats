@@ -84,19 +84,24 @@ all_know() { # ID
 	status_at "$1" | jq -r '"\(.knows) \(.all_know) \(.oldest)"'
 }
 
+verdict_ends_with() { # TEXT
+	wait_for is_answered "$NEW/raft-status"
+	[[ ${lines[-1]} == *"$1" ]]
+}
+
 @test "upgrade: the leader knows which member is not upgraded yet" {
 	# It goes on to lead, however slow the machine is.
 	PATH=$OLD:$PATH cluster_start 3 --election-timeout-min=5s \
 		--election-timeout-max=9s
-	[[ $("$NEW/raft-status" | tail -n 1) == *" 3 of 3 members up" ]]
+	verdict_ends_with " 3 of 3 members up"
 	start_with "$NEW" 1
 	start_with "$NEW" 2
-	"$NEW/raft-member" transfer 1
+	lead_by 1
 	"$NEW/raft-status" --wait=healthy
-	[[ $("$NEW/raft-status" | tail -n 1) == *"; not upgraded yet: 3" ]]
+	verdict_ends_with "; not upgraded yet: 3"
 	[ "$(all_know 1)" = "4 1 3" ]
 	start_with "$NEW" 3
-	[[ $("$NEW/raft-status" | tail -n 1) == *" 3 of 3 members up" ]]
+	verdict_ends_with " 3 of 3 members up"
 	[ "$(all_know 1)" = "4 4 null" ]
 	start_with "$OLD" 2
 	[ "$(all_know 1)" = "4 1 2" ]
@@ -113,13 +118,13 @@ forget() { # INDEX
 	seq 100 | "$OLD/raft-append" --print=none
 	start_with "$NEW" 1
 	start_with "$NEW" 2
-	"$NEW/raft-member" transfer 1
+	lead_by 1
 	"$NEW/raft-status" --wait=healthy
 	[[ $(forget 50 | jq -r .detail) == "member 3 has an older version, "* ]]
 	start_with "$NEW" 3
 	[ "$(forget 50 | jq .first)" = 50 ]
 	# From then on, an older one gets no further than to be a learner.
-	run timeout 5 "$OLD/raft-node" serve -D "$BATS_TEST_TMPDIR/4" --id=4 \
+	run timeout 15 "$OLD/raft-node" serve -D "$BATS_TEST_TMPDIR/4" --id=4 \
 		-l 127.0.0.1:0 --join="$(url_of 1)"
 	[[ $output == *"member 4 only knows version 1"* ]]
 	[ "$(raft-member list -J | jq -s length)" = 3 ]
@@ -142,7 +147,7 @@ put() { # ID TEXT
 
 # Hand over to member ID.
 lead() { # ID
-	"$NEW/raft-member" transfer "$1"
+	lead_by "$1"
 	"$NEW/raft-status" --wait=healthy
 }
 
@@ -224,7 +229,7 @@ has_recorded() { # ID JSON
 	raft-cluster kill 3
 	[ "$(put 1 x)" = "$old" ]
 	# Nobody but the configuration can tell this leader.
-	"$NEW/raft-member" transfer 2
+	lead_by 2
 	"$NEW/raft-status" --wait=leader
 	[ "$(put 1 x)" = "$old" ]
 	start_with "$NEW" 3
@@ -262,7 +267,7 @@ has_recorded() { # ID JSON
 	appender=$! # For teardown.
 	wait_for grep -q "$cause" "$RAFT_CLUSTER_DIR/$(leader_id).trace"
 	wait_for grep -q "$cause" "$BATS_TEST_TMPDIR/4.trace"
-	[[ $(raft-status | tail -n 1) == *"; not upgraded yet: 4" ]]
+	verdict_ends_with "; not upgraded yet: 4"
 	raft-append --print=none 'it goes on'
 	raft-member remove 4
 }
@@ -291,7 +296,7 @@ has_recorded() { # ID JSON
 
 @test "upgrade: a released member takes no deletion for an unfinished write" {
 	local id
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	put 1 x
 	curl -sSf -X PUT -d y "$(url_of 1)/v1/keys/b"
 	curl -sSf -X DELETE "$(url_of 2)/v1/keys/a"
@@ -304,6 +309,7 @@ has_recorded() { # ID JSON
 	for id in 1 2 3; do
 		PATH=$NEW:$PATH raft-cluster restart "$id"
 	done
+	raft-status --wait=healthy
 	[ "$(curl -sSf "$(url_of 2)/v1/log?type=data,delete" |
 		jq -r '"\(.type) \(.key)"' | xargs)" = \
 		'data a data b delete a' ]
@@ -311,7 +317,7 @@ has_recorded() { # ID JSON
 }
 
 @test "upgrade: the released reader reads a log that has keys and deletions" {
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	"$NEW/raft-append" --print=none first
 	put 1 value
 	curl -sSf -X DELETE "$(url_of 2)/v1/keys/a"
@@ -390,7 +396,7 @@ start_first() { # BIN
 
 @test "upgrade: a save through released members has all that is acknowledged" {
 	cd "$BATS_TEST_TMPDIR"
-	PATH=$OLD:$PATH cluster_start 3
+	PATH=$OLD:$PATH cluster_start 3 "$STEADY"
 	seq 50 | raft-append --print=none
 	"$OLD/raft-snapshot" take
 	raft-member remove 1 # The first to be asked.
@@ -406,7 +412,7 @@ start_first() { # BIN
 @test "upgrade: the released reader leaves a member that was removed" {
 	local leader
 	cd "$BATS_TEST_TMPDIR"
-	PATH=$NEW:$PATH cluster_start 3
+	PATH=$NEW:$PATH cluster_start 3 "$STEADY"
 	raft-append --print=none 1
 	"$OLD/raft-dump" -f --raw >out 3>&- &
 	appender=$! # For teardown.
@@ -423,7 +429,7 @@ start_first() { # BIN
 @test "upgrade: programs linked with the released library run with this one" {
 	export LD_LIBRARY_PATH=$NEW/../lib PATH=$OLD:$PATH
 	[ "$(raft-node --version)" = "$("$NEW/raft-node" --version)" ]
-	cluster_start 3
+	cluster_start 3 "$STEADY"
 	seq 100 >"$BATS_TEST_TMPDIR/lines"
 	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
 	raft-dump --raw | cmp - "$BATS_TEST_TMPDIR/lines"
