@@ -26,7 +26,7 @@ stop() { # ID
 
 # The address of member ID that the member which is asked has recorded.
 recorded() { # ID
-	raft-member list -J | jq -r "select(.id == $1) | .address"
+	listed "$1" address
 }
 
 is_recorded() { # ID ADDRESS
@@ -46,7 +46,7 @@ two() { # [OPTION...]
 
 @test "addresses: one that stands for all is never recorded" {
 	needs_namespaces
-	export -f start stop recorded is_recorded wait_for quorum_is
+	export -f start stop listed recorded is_recorded wait_for quorum_is
 	unshare --map-root-user --net --pid --fork --kill-child bash -euc '
 		ip link set lo up
 		ip address add 10.9.8.1/32 dev lo

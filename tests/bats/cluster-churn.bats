@@ -47,20 +47,12 @@ teardown() {
 # A line every few milliseconds until it is told to stop.
 lines() {
 	local i=0
+	mkfifo "$BATS_TEST_TMPDIR/silent"
 	while [ ! -e "$BATS_TEST_TMPDIR/stop" ]; do
 		i=$((i + 1))
 		echo "line $i"
-		sleep 0.004
+		read -rt 0.004 <>"$BATS_TEST_TMPDIR/silent" || true # Cheaper than sleep.
 	done
-}
-
-# Try until it succeeds: members die meanwhile.
-until_done() { # COMMAND...
-	wait_for "$@"
-}
-
-is_voter() { # ID
-	[ "$(raft-member list -J | jq -r "select(.id == $1).kind")" = voter ]
 }
 
 urls_of() { # ID...
@@ -82,10 +74,6 @@ reaper() {
 		grep -qx "$id" "$BATS_TEST_TMPDIR/alive" && serve "$id"
 		echo "$id" >>"$BATS_TEST_TMPDIR/killed"
 	done
-}
-
-all_are_up() {
-	[ "$(raft-member list | tail -n 1)" = "quorum 3 of 5, 5 up" ]
 }
 
 @test "churn: members are replaced under load and kill -9, nothing is lost" {
@@ -113,10 +101,10 @@ all_are_up() {
 		new=$((old + 5))
 		echo "$((old + 1))" >"$BATS_TEST_TMPDIR/via"
 		serve "$new"
-		until_done is_voter "$new"
+		wait_for is_kind "$new" voter
 		echo "$new" >>"$BATS_TEST_TMPDIR/alive"
 		RAFT_ENDPOINTS=$RAFT_ENDPOINTS,$(member_url "$new")
-		until_done raft-member remove "$old"
+		wait_for raft-member remove "$old"
 		sed -i "/^$old\$/d" "$BATS_TEST_TMPDIR/alive"
 		sleep 0.5
 		crash "$old" || true
@@ -127,6 +115,6 @@ all_are_up() {
 	cat "$BATS_TEST_TMPDIR/errors"
 	[ ! -s "$BATS_TEST_TMPDIR/errors" ]
 	echo "killed: $(xargs <"$BATS_TEST_TMPDIR/killed")"
-	wait_for all_are_up # One may just have been started again.
+	wait_for quorum_is '3 of 5, 5 up' # One may just have been started again.
 	raft-dump --raw | cmp - "$BATS_TEST_TMPDIR/sent"
 }

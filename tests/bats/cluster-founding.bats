@@ -14,7 +14,7 @@ setup() {
 }
 
 at() { # ID
-	printf '127.0.0.1:%s\n' "$(cat "port-$1")"
+	printf '127.0.0.1:%s\n' "$(<"port-$1")"
 }
 
 # Start a member; wait until it serves, as clients soon give up where nobody
@@ -33,15 +33,15 @@ answers() { # ID
 }
 
 end() { # ID
-	kill -9 "$(cat "pid-$1")" 2>/dev/null || true
-	wait "$(cat "pid-$1")" 2>/dev/null || true
+	kill -9 "$(<"pid-$1")" 2>/dev/null || true
+	wait "$(<"pid-$1")" 2>/dev/null || true
 	rm "pid-$1"
 }
 
 # Wait until it has ended by itself; gives its exit status.
 see_end() { # ID
 	wait_for has_ended "$1" || return
-	wait "$(cat "pid-$1")"
+	wait "$(<"pid-$1")"
 }
 
 teardown() {
@@ -54,11 +54,11 @@ teardown() {
 
 has_voters() { # COUNT
 	raft-status --wait=healthy -t 5s &&
-		[ "$(raft-member list -J | jq -r .kind | grep -c voter)" = "$1" ]
+		[ "$(raft-member list -J | grep -c '"kind":"voter"')" = "$1" ]
 }
 
 has_ended() { # ID
-	! kill -0 "$(cat "pid-$1")"
+	! kill -0 "$(<"pid-$1")"
 }
 
 # One that began alone, and two that joined it.

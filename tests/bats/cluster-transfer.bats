@@ -170,14 +170,8 @@ sent_by() { # ID
 # How many descriptors of it the leader has that read a snapshot; the payload
 # is a link to the history, which is open for writing.
 readers() {
-	local pid fd count=0
-	pid=$(cat "$RAFT_CLUSTER_DIR/$(leader_id).pid")
-	for fd in "/proc/$pid/fd"/*; do
-		case $(readlink "$fd") in
-		*/snapshot/*.data) count=$((count + 1)) ;;
-		esac
-	done
-	printf '%s\n' "$count"
+	find "/proc/$(<"$RAFT_CLUSTER_DIR/$leader.pid")/fd" -lname '*/snapshot/*.data' |
+		wc -l
 }
 
 nothing_is_read() {
@@ -185,8 +179,7 @@ nothing_is_read() {
 }
 
 streams_are() { # COUNT STATE
-	[ "$(curl -sS "$(url_of "$(leader_id)")/v1/status" | jq \
-		"[.streams[] | select(.state == \"$2\")] | length")" -eq "$1" ]
+	[ "$(status_at "$leader" | grep -o "\"state\":\"$2\"" | wc -l)" -eq "$1" ]
 }
 
 two_need_what_one_reads() {
@@ -194,18 +187,19 @@ two_need_what_one_reads() {
 }
 
 @test "snapshot: two members that need it share one reader" {
-	local id behind=0
+	local id leader behind=0
 	# It takes long enough that both need it at a time.
 	cluster_start 5 --snapshot-logs-since-last=1000 --trailing-entries=10 \
 		--snapshot-rate=512KiB --snapshot-max-chunk-size=64KiB "$STEADY"
+	leader=$(leader_id)
 	for id in 1 2 3 4 5; do
-		if [ $id != "$(leader_id)" ] && [ $behind -lt 2 ]; then
+		if [ $id != "$leader" ] && [ $behind -lt 2 ]; then
 			raft-cluster kill $id
 			behind=$((behind + 1))
 		fi
 	done
 	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
-	wait_for has_newer_snapshot "$(leader_id)" $((COUNT - 1))
+	wait_for has_newer_snapshot "$leader" $((COUNT - 1))
 	[ "$(readers)" -le 1 ]
 	raft-cluster up -n 5
 	wait_for two_need_what_one_reads

@@ -167,15 +167,16 @@ becomes() { # SHELL LINES LINES
 
 # raftkit(7) has those that programs share. Some pages have only the letter.
 @test "completion: every option is on its program's page, and the reverse" {
-	local page program name letter
+	local page program name letter help
 	for page in "$root"/man/raft-*.1; do
 		program=$(basename "$page" .1)
 		[ "$program" != raft-cluster ] || continue
 		"$program" --complete - | sed -n 's/^--\([a-z-]*\).*/\1/p' >known
 		sed 's/\\//g' "$page" "$root/man/raftkit.7" >pages
+		help=$("$program" --help)
 		while read -r name; do
-			letter=$("$program" --help |
-				sed -n "s/.*-\(.\), --$name\>.*/\1/p")
+			letter=
+			[[ ! $help =~ -(.),\ --${name}[^a-z] ]] || letter=${BASH_REMATCH[1]}
 			grep -qE -e "-$name\>|Fl (. , )*${letter:-$name}\>" pages ||
 				{ echo "$page lacks --$name" && return 1; }
 		done <known

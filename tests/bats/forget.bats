@@ -233,12 +233,14 @@ teardown() {
 # How many KiB of disk space DIR/history and DIR/log of member 1 have taken at
 # most while the test ran.
 watch_disk() {
-	local now most=0 log=0
+	local now path most=0 log=0
 	while [ -e "$BATS_TEST_TMPDIR/watch" ]; do
-		now=$(du -sk "$RAFT_CLUSTER_DIR/1/history" 2>/dev/null | cut -f 1)
-		[ "${now:-0}" -le "$most" ] || most=$now
-		now=$(du -sk "$RAFT_CLUSTER_DIR/1/log" 2>/dev/null | cut -f 1)
-		[ "${now:-0}" -le "$log" ] || log=$now
+		while read -r now path; do
+			case $path in
+			*/history) [ "$now" -le "$most" ] || most=$now ;;
+			*/log) [ "$now" -le "$log" ] || log=$now ;;
+			esac
+		done < <(du -sk "$RAFT_CLUSTER_DIR"/1/{history,log} 2>/dev/null)
 		sleep 0.05
 	done
 	echo "$most $log" >"$BATS_TEST_TMPDIR/most"

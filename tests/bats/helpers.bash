@@ -125,7 +125,7 @@ status_at() { # MEMBER
 	{
 		printf '%s\r\n' 'GET /v1/status HTTP/1.1' "Host: ${url#*//}" \
 			'Connection: close' '' >&0
-		answer=$(cat)
+		read -rN 1000000 answer || [ -n "$answer" ]
 	} <>"/dev/tcp/${BASH_REMATCH[1]}/${BASH_REMATCH[2]}" || return
 	printf '%s\n' "${answer#*$'\r\n\r\n'}"
 }
@@ -153,7 +153,21 @@ takes_less_than() { # MEGABYTES PATH
 
 # Whether the list of members ends with TEXT, as "2 of 3, 3 up".
 quorum_is() { # TEXT
-	[ "$(raft-member list | tail -n 1)" = "quorum $1" ]
+	[[ $(raft-member list) == *$'\n'"quorum $1" ]]
+}
+
+# A field of member ID in the list of members; nothing if it is not there.
+listed() { # ID FIELD
+	[[ $(raft-member list -J) =~ \{\"id\":$1(,[^}]*)?,\"$2\":\"([^\"]*) ]] || return 0
+	printf '%s\n' "${BASH_REMATCH[2]}"
+}
+
+kind_of() { # ID
+	listed "$1" kind
+}
+
+is_kind() { # ID KIND
+	[ "$(kind_of "$1")" = "$2" ]
 }
 
 # A port of 127.0.0.1 on which nobody listens, and nobody will: it was not given out
@@ -178,9 +192,11 @@ lock_ports() {
 
 # The id of the member that leads.
 leader_id() {
-	local url
-	url=$(raft-status --leader) || return
-	sed -n "s|^\([0-9]*\) http://${url#*://}\$|\1|p" "$RAFT_CLUSTER_DIR/members"
+	local leader id url
+	leader=$(raft-status --leader) || return
+	while read -r id url; do
+		[ "${url#*://}" != "${leader#*://}" ] || printf '%s\n' "$id"
+	done <"$RAFT_CLUSTER_DIR/members"
 }
 
 # The id of a member that does not lead.

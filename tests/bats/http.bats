@@ -180,7 +180,7 @@ status_of() { # CURL-OPTION...
 }
 
 @test "http: what many clients append at a follower comes back to each of them" {
-	local follower i
+	local follower i asks=()
 	cluster_stop
 	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/three
 	cluster_start 3 "$STEADY"
@@ -193,8 +193,10 @@ status_of() { # CURL-OPTION...
 	wait
 	[ "$(sort -un index.* | wc -l)" -eq 60 ]
 	for i in {1..60}; do
-		curl -sSf "$follower/v1/log/$(cat "index.$i")?raw" | cmp - "said.$i"
+		asks+=(-o "got.$i" "$follower/v1/log/$(<"index.$i")?raw")
 	done
+	curl -sSf --fail-early "${asks[@]}"
+	diff <(md5sum said.*) <(md5sum got.* | sed s/got/said/)
 }
 
 @test "http: the page of a follower has what only the leader knows" {

@@ -14,7 +14,8 @@ setup() {
 # its head and its body are in files with these names.
 ask() { # CURL-OPTION... URL
 	code=$(curl -sS -g -o body -D head -w '%{http_code}' "$@") || return
-	tag=$(sed -n 's/^ETag: "\(.*\)"\r$/\1/p' head)
+	tag=
+	[[ ! $(<./head) =~ $'\n''ETag: "'([^\"]*)$'"\r' ]] || tag=${BASH_REMATCH[1]}
 }
 
 # Write TEXT to a key and expect 200.
@@ -242,7 +243,7 @@ header() { # NAME
 		for id in 1 2 3; do
 			ask --path-as-is -X PUT -d x "$(url_of "$id")/v1/keys/$path"
 			[ "$code" -eq 400 ]
-			[[ $(jq -r .detail body) == *"$why" ]]
+			[[ $(<body) == *'"detail":"'*"$why"'","outcome":'* ]]
 			ask --path-as-is "$(url_of "$id")/v1/keys/$path"
 			[ "$code" -eq 400 ] || [ "$path" = @lock ]
 		done
@@ -323,15 +324,16 @@ has_connections() { # URL COUNT
 }
 
 @test "keys: a client that waits no longer frees its connection at once" {
-	local url before begun
+	local url before begun asks
 	for url in "$one" "$two" "$three"; do
 		before=$(connections "$url")
 		begun=$SECONDS
+		asks=()
 		for _ in {1..20}; do
-			curl -s -m 1 "$url/a?wait=30s" >>answers 3>&- &
+			asks+=("$url/a?wait=30s")
 		done
-		wait
-		[ ! -s answers ]
+		run -28 curl -s -Z --no-progress-meter --parallel-immediate -m 1 "${asks[@]}"
+		[ -z "$output" ]
 		wait_for has_connections "$url" $((before + 5))
 		[ $((SECONDS - begun)) -lt 30 ]
 	done

@@ -37,14 +37,6 @@ teardown() {
 	cluster_stop
 }
 
-kind_of() { # ID
-	raft-member list -J | jq -r "select(.id == $1).kind"
-}
-
-is_kind() { # ID KIND
-	[ "$(kind_of "$1")" = "$2" ]
-}
-
 # Whether the member at URL says that it is of no use as it is.
 is_to_be_emptied() { # URL
 	[[ $(field_of "$1" error) == *'empty its directory'* ]]

@@ -198,11 +198,10 @@ meta() { # NAME SOURCE
 
 # Whether --meta says of member ID what it says itself.
 meta_is_status() { # ID
-	local status pair
-	status=$(status_at "$1")
-	for pair in id cluster incarnation term vote last last_term; do
-		[ "$(meta "$pair" "$dir/$1")" = \
-			"$(jq -r ".$pair" <<<"$status")" ] || return
+	local said name
+	said=$(raft-dump --meta "$dir/$1")
+	for name in id cluster incarnation term vote last last_term; do
+		grep -qx "$name  *$(field_of "$1" "$name")" <<<"$said" || return
 	done
 }
 

@@ -38,7 +38,7 @@ all_done() { # N
 	cluster_start 3
 	seq 300 | raft-append --print=none
 	raft-append -k other no
-	raft-each --drain -g all -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each --drain -g all -- sh -c 'read -r x; echo "$x" >>"$OUT"'
 	cmp "$OUT" <(seq 300; echo no)
 	: >"$OUT"
 	raft-append 301

@@ -3,14 +3,6 @@
 
 load helpers
 
-kind_of() { # ID
-	raft-member list -J | jq -r "select(.id == $1).kind"
-}
-
-is_kind() { # ID KIND
-	[ "$(kind_of "$1")" = "$2" ]
-}
-
 @test "raft-member: list shows a row a member, and the quorum" {
 	cluster_start 3 "$STEADY"
 	wait_for quorum_is "2 of 3, 3 up"

@@ -63,10 +63,6 @@ again() { # INDEX: the same as ever, by any member
 	done
 }
 
-member_is() { # ID KIND
-	[ "$(raft-member list -J | jq -r "select(.id == $1).kind")" = "$2" ]
-}
-
 answers_again() { # URL INDEX
 	curl -sS -D headers -H 'Idempotency-Key: s/1' --data-binary one \
 		"$1/v1/log" >body
@@ -143,7 +139,7 @@ more" ]
 		--join="$(url_of 1)" 2>trace 3>&- &
 	echo $! >joined.pid
 	export RAFT_ENDPOINTS=$RAFT_ENDPOINTS,http://127.0.0.1:$port
-	wait_for member_is 4 voter
+	wait_for is_kind 4 voter
 	grep 'installed the snapshot' trace
 	for id in 1 2 3; do
 		wait_for raft-member remove $id
