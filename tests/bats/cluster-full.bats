@@ -5,6 +5,10 @@
 
 load helpers
 
+setup_file() {
+	seq -f '%0999.0f' 100000 >"$BATS_FILE_TMPDIR/in"
+}
+
 teardown() {
 	local id
 	cluster_stop
@@ -17,7 +21,11 @@ teardown() {
 
 # Let others use up what a member's disk has left.
 fill_up() { # ID
-	dd if=/dev/zero of="$RAFT_CLUSTER_DIR/$1/filler$RANDOM" bs=4k \
+	local filler=$RAFT_CLUSTER_DIR/$1/filler$RANDOM free
+	# To allocate most of it is quicker than to write it.
+	free=$(($(stat -f -c '%a * %S' "$RAFT_CLUSTER_DIR/$1") - 2 ** 21))
+	[ "$free" -le 0 ] || fallocate -l "$free" "$filler" || true
+	dd if=/dev/zero of="$filler" bs=4k oflag=append conv=notrunc \
 		2>"$BATS_TEST_TMPDIR/dd" || true
 }
 
@@ -67,9 +75,8 @@ start_full() { # MEGABYTES [KEY]
 	# If another one leads meanwhile, it is unknown what became of some lines.
 	start_on_small_disks "$1" "$STEADY"
 	[ -z "${2:-}" ] || raft-append --print=none -k "$2" value
-	seq -f '%0999.0f' 100000 >"$BATS_TEST_TMPDIR/in"
 	run -7 --separate-stderr raft-append --print=index \
-		<"$BATS_TEST_TMPDIR/in"
+		<"$BATS_FILE_TMPDIR/in"
 	[[ "$stderr" = *'disk full'* ]]
 	[[ "$stderr" = *'free space there'* ]]
 	printf '%s\n' "$output" >"$BATS_TEST_TMPDIR/acked"
@@ -91,8 +98,7 @@ reads_all() {
 	local count
 	count=$(wc -l <"$BATS_TEST_TMPDIR/acked")
 	raft-dump --raw >"$BATS_TEST_TMPDIR/out"
-	head -n "$count" "$BATS_TEST_TMPDIR/in" |
-		cmp - <(head -n "$count" "$BATS_TEST_TMPDIR/out")
+	cmp -n $((count * 1000)) "$BATS_FILE_TMPDIR/in" "$BATS_TEST_TMPDIR/out"
 }
 
 @test "full disks: the leader stays, reads go on, and everybody is told" {
@@ -316,7 +322,7 @@ members_restart_on_full_disks() { # MEGABYTES
 		skip 'no file system can be mounted here'
 	cp -a "$BATS_TEST_TMPDIR/$id/." "$dir"
 	raft-cluster up
-	seq -f '%0999.0f' 60000 | raft-append --print=none
+	head -c 60000000 "$BATS_FILE_TMPDIR/in" | raft-append --print=none
 	fill_up "$id"
 	for _ in 1 2 3; do
 		raft-cluster kill "$id"
@@ -337,7 +343,7 @@ members_restart_on_full_disks() { # MEGABYTES
 	leader=$(leader_id)
 	id=$((leader % 3 + 1))
 	raft-cluster kill "$id"
-	seq -f '%0999.0f' 60000 | raft-append --print=none
+	head -c 60000000 "$BATS_FILE_TMPDIR/in" | raft-append --print=none
 	fill_up "$id"
 	truncate -s -3M "$RAFT_CLUSTER_DIR/$id"/filler*
 	raft-cluster up

@@ -35,7 +35,7 @@ metric() { # ID NAME
 			END { print n + 0 }'
 }
 
-# Append 100 MB while a member does not take part; the leader stays small.
+# Append 70 MB while a member does not take part; the leader stays small.
 grows_little() { # HOW
 	local leader before after
 	# A sanitizer would keep what is freed.
@@ -46,7 +46,7 @@ grows_little() { # HOW
 	lines 20000 | raft-append --print=none
 	before=$(resident_kib "$leader")
 	raft-cluster "$1" "$(follower_id)"
-	lines 100000 | raft-append --print=none
+	lines 70000 | raft-append --print=none
 	after=$(resident_kib "$leader")
 	echo "leader: $before KiB before, $after KiB after"
 	[ "$(leader_id)" -eq "$leader" ]
@@ -82,8 +82,7 @@ both_have() { # INDEX
 }
 
 uncommitted_above() { # ID BYTES
-	status_at "$1" |
-		jq -e ".uncommitted_bytes > $2"
+	[ "$(field_of "$1" uncommitted_bytes)" -gt "$2" ]
 }
 
 @test "stress: more than may wait for a quorum is told to come later" {

@@ -15,7 +15,7 @@ other_drive() {
 		return
 	}
 	# shellcheck disable=SC2046 # Words.
-	"$clang" -std=c11 -O1 -D_GNU_SOURCE -DRK_VERSION_TEXT='""' \
+	"$clang" -std=c11 -O0 -D_GNU_SOURCE -DRK_VERSION_TEXT='""' \
 		-DRK_COMMIT_TEXT='""' -I"$root/lib" -o "$BATS_TEST_TMPDIR/drive" \
 		"$root"/lib/core/*.c "$root"/lib/base/*.c \
 		"$root"/lib/node/event_text.c \

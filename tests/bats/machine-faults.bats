@@ -199,7 +199,8 @@ kept() {
 @test "machine: --keep forgets what the saved states allow, and goes on" {
 	count_and_save --keep=1MiB
 	lead_by 1
-	seq -f '%03000.0f' 1000 | raft-append --print=none
+	# The program reads a byte at a time, and each of these takes six in the log.
+	seq -f '%0500.0f' 1000 | tr 0 '\1' | raft-append --print=none
 	wait_for grep -q -- '--keep: nothing is forgotten: members .*2, 3: the machine' \
 		"$RAFT_CLUSTER_DIR/1.trace"
 	[ "$(kept)" -eq 1 ]

@@ -132,7 +132,7 @@ setup() {
 
 @test "raft-bench: as text, a line for each figure and a histogram" {
 	cluster_start 1
-	run -0 --separate-stderr raft-bench -d 2s -c 2
+	run -0 --separate-stderr raft-bench -N 500 -c 2
 	[[ ${lines[0]} == "load 2 clients, entries of 100 bytes, 1 a request, "* ]]
 	[[ ${lines[1]} == "entries "* ]]
 	[[ ${lines[2]} == "rate "*" entries/s, "*" MB/s" ]]
@@ -163,7 +163,7 @@ setup() {
 
 @test "raft-bench: refusals are counted by their kind, none done exits 1" {
 	cluster_start 1 --max-entry-bytes=1K
-	run -1 --separate-stderr raft-bench -d 2s -s 4K -J
+	run -1 --separate-stderr raft-bench -N 200 -s 4K -J
 	jq -e '.entries == 0 and .error_classes["too-large"] == .errors' \
 		<<<"$output"
 	[[ ${stderr_lines[0]} == *"no request succeeded: too-large"* ]]
@@ -192,15 +192,15 @@ setup() {
 	jq -e '.errors >= 1 and .errors < 2000 and .max_ms < 8000' json
 	jq -e '.seconds < 18' json
 	# Its last entry came from a later leader.
-	raft-dump -J | tail -n 1 | jq -e ".term > $term"
+	raft-dump -J -n 1 | jq -e ".term > $term"
 }
 
 @test "raft-bench: --check exits 1 with what does not hold" {
 	cluster_start 1
-	run -0 --separate-stderr raft-bench -q -d 2s \
+	run -0 --separate-stderr raft-bench -q -N 200 \
 		--check='p99 >= 1us && p999<9s&&max!=0ms && errors==0 && rate>1'
 	[ -z "$stderr" ]
-	run -1 --separate-stderr raft-bench -q -d 2s --check='p50<1s && max<1us'
+	run -1 --separate-stderr raft-bench -q -N 200 --check='p50<1s && max<1us'
 	[[ ${stderr_lines[0]} == \
 		"raft-bench: --check: not max<1us: it is "*" ms" ]]
 	run -2 raft-bench --check='p99'
@@ -218,7 +218,7 @@ setup() {
 	run -6 --separate-stderr sh -c 'raft-bench -N 5 >/dev/full'
 	[ "${stderr_lines[1]}" = '  5 entries are in the log' ]
 	[ "$(raft-dump --raw | wc -l)" -eq 10 ]
-	run -1 --separate-stderr raft-bench -J -d 2s -s 2000000
+	run -1 --separate-stderr raft-bench -J -N 20 -s 2000000
 	jq -e '.outcome == "unknown"' <<<"$stderr"
 }
 

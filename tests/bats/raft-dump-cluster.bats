@@ -167,12 +167,13 @@ says_the_same() { # DIR
 @test "raft-dump: a directory is read while its member writes and compacts" {
 	cluster_start 1 --trailing-entries=100 --snapshot-logs-since-last=2000
 	own=$RAFT_CLUSTER_DIR/1
-	seq -f '%01000.0f' 150000 >input
+	# More than a segment.
+	seq -f '%01000.0f' 80000 >input
 	raft-append --print=none -w 1000 <input 3>&- &
 	appender=$!
 	while kill -0 "$appender" 2>/dev/null; do
 		raft-dump -q --raw "$own" >seen
-		head -c "$(stat -c %s seen)" input | cmp - seen
+		cmp -n "$(stat -c %s seen)" input seen
 		raft-dump --check "$own"
 	done
 	wait "$appender"

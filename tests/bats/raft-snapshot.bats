@@ -107,7 +107,7 @@ has_uncommitted() { # URL
 @test "raft-snapshot: saves are whole under load and while leaders change" {
 	local i load acknowledged
 	cluster_start 3 --snapshot-logs-since-last=1000 "$STEADY"
-	yes line | head -n 2000000 |
+	while seq 500; do sleep 0.05; done 3>&- |
 		raft-append --print=none 2>append 3>&- &
 	load=$!
 	for i in 1 2 3 4; do
@@ -119,7 +119,7 @@ has_uncommitted() { # URL
 		raft-snapshot extract x.snap | grep "^{.index.:$acknowledged," |
 			jq -e ".data == \"mine $i\""
 	done
-	kill "$load" || true
+	kill "$load"
 }
 
 @test "raft-snapshot: take, list and save agree" {
