@@ -3,19 +3,17 @@
 
 load helpers
 
-# Ask member ID to forget. Prints the reply, and the HTTP status behind it.
+# Ask member ID to forget. Prints the reply, and the HTTP status behind it. A new
+# leader is busy until it has heard all members, or an election timeout is over.
 forget() { # ID BODY [QUERY]
-	curl -sS -w '%{http_code}\n' "$(url_of "$1")/v1/forget${3:-}" -d "$2"
+	local reply
+	wait_for is_decided "$@" || return
+	printf '%s\n' "$reply"
 }
 
-# Whether member ID answers 200 to that. A new leader is busy until it has heard
-# all members, or an election timeout is over.
-forgets() { # ID BODY
-	wait_for is_decided "$@" && [[ $output == *200 ]]
-}
-
-is_decided() { # ID BODY
-	output=$(forget "$@") && [[ $output != *429 ]]
+is_decided() { # ID BODY [QUERY]
+	reply=$(curl -sS -w '%{http_code}' "$(url_of "$1")/v1/forget${3:-}" -d "$2") &&
+		[[ $reply != *429 ]]
 }
 
 # Whether the log begins at INDEX for the members ID...
@@ -141,11 +139,11 @@ status_of() { # ID PATH
 	local leader
 	cluster_start 3 --snapshot-logs-since-last=0 "$STEADY"
 	seq 100 | raft-append --print=none
-	forgets 1 '{"before_index":10}'
+	forget 1 '{"before_index":10}'
 	raft-cluster kill 3
 	raft-status --wait=leader
 	# In use, this needs no answer of all members any more.
-	forgets 1 '{"before_index":50}'
+	forget 1 '{"before_index":50}'
 	raft-cluster restart 3
 	wait_for begins_at 50 1 2 3
 	leader=$(leader_id)
@@ -165,7 +163,7 @@ status_of() { # ID PATH
 	seq 100 | raft-append --print=none
 	raft-cluster kill follower
 	wait_for raft-member transfer
-	forgets "$(leader_id)" '{"before_index":50}'
+	[[ $(forget "$(leader_id)" '{"before_index":50}') == *200 ]]
 	raft-cluster restart all
 	wait_for begins_at 50 1 2 3
 }

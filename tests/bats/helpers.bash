@@ -174,7 +174,7 @@ is_kind() { # ID KIND
 # before, and belongs to no member that is down.
 free_port() {
 	local port
-	while port=$((20000 + SRANDOM % 12000)); do
+	while port=$((20000 + RANDOM % 12000)); do
 		! grep -qsw "$port" "$BATS_FILE_TMPDIR/ports" "$RAFT_CLUSTER_DIR/members" ||
 			continue
 		[ -n "$(ss -Hltn "sport = :$port")" ] || break
