@@ -208,6 +208,7 @@ static const struct cmd_spec skip_spec = {
 	.usage = "Usage: raft-node skip [OPTION]... INDEX\n"
 		 "Let the programs of all members go on without the entry at "
 		 "which they have failed.\n",
+	.examples = "  raft-node skip 1207\n",
 	.options = skip_options,
 	.args = "INDEX",
 };

@@ -36,6 +36,7 @@ leads_not() { # ID
 	wait_for says 1 "fails at entry $index \(.*exited with 7\)"
 	# The log goes on.
 	[ "$(raft-dump --raw | tail -n 1)" = two ]
+	[[ $(raft-node skip --help) == *$'Examples:\n  raft-node skip '* ]]
 	run -3 raft-node skip 99
 	raft-node skip "$index"
 	[ "$(raft-append three)" = "ok three" ]
