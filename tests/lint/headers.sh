@@ -2,7 +2,7 @@
 # headers.sh - files say their names, and a header tells what a file shows
 set -eu
 
-# ROOM NAME: what a_b.c shows is in a_b.h or a.h, or begins with rk_ and is in
+# MODULE NAME: what a_b.c shows is in a_b.h or a.h, or begins with rk_ and is in
 # the library's header.
 is_declared() {
 	stem=$2

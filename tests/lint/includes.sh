@@ -1,5 +1,5 @@
 #!/bin/sh
-# includes.sh - rooms depend on one another one way
+# includes.sh - modules depend on one another one way
 set -eu
 
 # layer <allowed includes as an extended regular expression>
