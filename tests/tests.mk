@@ -11,11 +11,13 @@ UNIT_BIN := $(UNIT_SRC:tests/unit/%.c=$B/tests/%)
 UNIT_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(UNIT_SRC),$(wildcard tests/unit/*.c)))
 SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/bats/*.bats)
-# These take minutes, most of which they wait. So they begin first, and what computes
-# runs beside them.
+# These take longest, and mostly wait for timers or the disk. So they begin first, and
+# what computes runs beside them.
 LONGEST = $(foreach name,cluster-full raft-each operations operations-members \
 	operations-recover cluster-membership cluster-wiped cluster-stress \
-	cluster-transfer,$(filter %/$(name).bats,$(TESTS)))
+	cluster-transfer,$(filter %/$(name).bats,$(TESTS))) \
+	$(foreach name,log_salvage start_fault store_fault snapshot_fault \
+	segment_damage scrub,$(filter %/test_$(name),$(TESTS)))
 
 # Unit tests and tools take from archives what they need: so they reach what is
 # hidden, and link in a third of the time. Other objects may follow an archive.
