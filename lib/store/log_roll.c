@@ -19,6 +19,9 @@
 /* Zeros are written from a buffer of this size. */
 #define ZEROS_BYTES (256U << 10)
 
+#define SMALL_BATCH_BYTES (16U << 10)
+#define SMALL_GROW_BYTES  (384U << 10)
+
 /* A segment that is being prepared is synced each time after this many zeros.
  * With more of them at once, the batches that are synced meanwhile would have
  * to wait. */
@@ -71,12 +74,22 @@ log_sync(struct log *log, int fd, struct rk_error *err)
 	return log->options.sync ? file_sync_data(fd, err) : RK_OK;
 }
 
+/* The batch that makes the file grow waits for the zeros. Small batches come
+ * from clients that wait for each entry, so their steps are short. */
+static uint64_t
+grow_step(const struct log *log, enum log_blocks how)
+{
+	if (how != LOG_BLOCKS_ZEROED)
+		return LOG_ALLOCATE_BYTES;
+	return log->batch_bytes < SMALL_BATCH_BYTES ? SMALL_GROW_BYTES
+						    : LOG_GROW_BYTES;
+}
+
 enum rk_code
 log_grow(struct log *log, uint64_t end, struct rk_error *err)
 {
 	enum log_blocks how = log_blocks(log);
-	uint64_t step =
-		how == LOG_BLOCKS_ZEROED ? LOG_GROW_BYTES : LOG_ALLOCATE_BYTES;
+	uint64_t step = grow_step(log, how);
 	uint64_t size = end;
 	enum rk_code rc;
 
