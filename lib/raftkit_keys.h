@@ -86,10 +86,12 @@ struct rk_key_value {
 	size_t len;
 };
 
-/* Get the newest entry of a key. RK_ABSENT: it has none. With `wait_ms`, first
- * wait until it has another one than `known`, or none; with `known` 0, until it
- * has one. If it still has `known` when that time is over, only `value->index`
- * is set. */
+/* Get the newest entry of a key. RK_ABSENT: it has none, and `value->index` is
+ * 0; or the data of that entry were erased, and `value->index` is its index.
+ *
+ * With `wait_ms`, first wait until it has another one than `known`, or none;
+ * with `known` 0, until it has one. If it still has `known` when that time is
+ * over, only `value->index` is set. */
 RK_CALL rk_client_key_get(struct rk_client *c, const char *key,
 			  enum rk_level level, rk_index known, uint64_t wait_ms,
 			  struct rk_key_value *value, struct rk_error *err);

@@ -238,17 +238,26 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 			  q->nothing_done);
 }
 
-rk_index
-keys_there(const struct rk_client *c, enum rk_code rc)
+/* The index in the reply's ETag, or `none`. */
+static rk_index
+tagged_index(const struct rk_client *c, rk_index none)
 {
 	const char *etag = c->reply.etag;
 	size_t len = strlen(etag);
 	rk_index index;
 
-	if (rc != RK_REJECTED || c->reply.status != 412 || len < 2 ||
+	if (len < 2 ||
 	    !bytes_parse_u64(etag + 1, len - 2, LIMIT_NUMBER, &index))
-		return RK_KEY_NO_INDEX;
+		return none;
 	return index;
+}
+
+rk_index
+keys_there(const struct rk_client *c, enum rk_code rc)
+{
+	if (rc != RK_REJECTED || c->reply.status != 412)
+		return RK_KEY_NO_INDEX;
+	return tagged_index(c, RK_KEY_NO_INDEX);
 }
 
 /* ---- deleting and renewing ---- */
@@ -447,6 +456,12 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	if (rc != RK_OK && known > 0 && is_unchanged(c, rc, known)) {
 		*value = (struct rk_key_value){.index = known, .data = ""};
 		return RK_OK;
+	}
+	if (rc == RK_ABSENT) {
+		*value = (struct rk_key_value){.data = ""};
+		/* The entry is there, and counts in conditions. */
+		if (c->reply.status == 410)
+			value->index = tagged_index(c, 0);
 	}
 	if (rc != RK_OK) {
 		*err = last;

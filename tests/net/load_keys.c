@@ -117,8 +117,7 @@ get(struct client *c, uint64_t key)
 	key_write(key, name);
 	rc = rk_client_key_get(c->to, name, level, 0, 0, &value, &err);
 	if (rc == RK_OK || rc == RK_ABSENT)
-		see(c, key, rc == RK_OK ? value.index : 0, level, start_us,
-		    false);
+		see(c, key, value.index, level, start_us, false);
 }
 
 void

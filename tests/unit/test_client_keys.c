@@ -277,8 +277,29 @@ get_gives_the_newest_entry(void **state)
 	assert_int_equal(rk_client_key_get(m.client, "a", RK_LEADER, 9, 0,
 					   &value, &m.err),
 			 RK_ABSENT);
+	assert_int_equal(value.index, 0);
 	part(&m);
 	assert_string_equal(m.seen[0], "GET /v1/keys/a?level=leader ");
+}
+
+static void
+get_gives_the_index_of_an_erased_entry(void **state)
+{
+	static const struct answer answers[] = {
+		{410, "ETag: \"9\"\r\n",
+		 PROBLEM("erased", "the data of entry 9 were erased")},
+		{0}};
+	struct rk_key_value value;
+	struct member m;
+
+	(void)state;
+	meet(&m, answers);
+	assert_int_equal(rk_client_key_get(m.client, "a", RK_LEADER, 0, 0,
+					   &value, &m.err),
+			 RK_ABSENT);
+	assert_int_equal(value.index, 9);
+	assert_int_equal(value.len, 0);
+	part(&m);
 }
 
 static void
@@ -347,6 +368,7 @@ main(void)
 			condition_refused_after_a_cut_leaves_the_outcome_unknown),
 		cmocka_unit_test(older_member_is_named),
 		cmocka_unit_test(get_gives_the_newest_entry),
+		cmocka_unit_test(get_gives_the_index_of_an_erased_entry),
 		cmocka_unit_test(get_waits_for_another_entry_or_for_the_first),
 		cmocka_unit_test(get_says_after_the_wait_that_nothing_changed),
 	};
