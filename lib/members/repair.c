@@ -14,6 +14,7 @@
 #include "core/quorum.h"
 #include "members/members.h"
 #include "node/put_back.h"
+#include "node/rebuild.h"
 #include "node/reply.h"
 #include "store/log_salvage.h"
 #include "wire/census.h"
@@ -29,6 +30,21 @@
  * PUT_BACK_TORN_TIMEOUTS if it has its end. */
 #define TORN_TIMEOUTS 5
 
+/* The pause between two attempts to merge the members' histories, which may be
+ * large. */
+#define MERGE_MS 5000
+
+/* Copies of the history behind the snapshot. The first is this member's. */
+struct histories {
+	uint8_t *copies[1 + LIMIT_MEMBERS];
+	size_t count; /* 0: they are not being fetched. */
+	uint64_t from;
+	uint64_t to;
+	uint64_t at;      /* The last copy is complete up to here. */
+	size_t turn;      /* Whose it is: an index in `found`. */
+	uint64_t next_ms; /* Of the next attempt; 0: none is needed yet. */
+};
+
 struct repair {
 	struct snapshot_header snapshot;
 	struct log_salvage *salvage;
@@ -41,6 +57,7 @@ struct repair {
 	struct census *census;           /* Under way; or NULL. */
 	struct rk_cluster_status *found; /* Its result, until the round ends. */
 	size_t turn;                     /* Who of these is asked for lines. */
+	struct histories histories;
 	struct outbound_call *call;
 	uint64_t next_ms; /* The next round begins then. */
 	char trouble[256];
@@ -56,11 +73,19 @@ struct survey {
 	struct id_set had;      /* Members that had the first missing entry. */
 };
 
+static void
+drop_histories(struct histories *h)
+{
+	while (h->count)
+		mem_free(h->copies[--h->count]);
+}
+
 void
 repair_free(struct repair *r)
 {
 	if (!r)
 		return;
+	drop_histories(&r->histories);
 	if (r->census)
 		census_free(r->census);
 	rk_cluster_status_free(r->found);
@@ -338,6 +363,7 @@ repair_handle(void *node, struct inbound_request *r)
 	const char *path = inbound_path(r);
 	struct bytes body = {0};
 	struct rk_error err;
+	uint64_t from, to;
 
 	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
 	if (cluster && strcmp(cluster, n->self.cluster) != 0) {
@@ -348,6 +374,12 @@ repair_handle(void *node, struct inbound_request *r)
 	} else if (strcmp(path, "/v1/status") == 0) {
 		write_status(n, &body);
 		inbound_reply(r, 200, "application/json", &body);
+	} else if (strcmp(path, "/v1/peer/history") == 0 &&
+		   rebuild_read_range(r, &from, &to)) {
+		memset(bytes_reserve(&body, to - from), 0, to - from);
+		body.len = to - from;
+		log_salvage_history_read(salvage, body.data, body.len, from);
+		inbound_reply(r, 200, "application/octet-stream", &body);
 	} else if (strcmp(path, "/v1/peer/log") != 0) {
 		refuse(r, PROBLEM_NO_LEADER, n->repair->trouble);
 	} else if (log_salvage_read(salvage, wanted_entry(r), LINES_BYTES,
@@ -428,32 +460,108 @@ on_lines(void *user, struct outbound_call *call,
 	r->call = NULL;
 }
 
-/* Ask the next member that may have the entry `from`; false: there is none. */
+/* Send `request` to the next member from `*turn` on that has had the entry
+ * `index`; false: there is none. */
 static bool
-ask_for_lines(struct node *n, rk_index from)
+ask_next(struct node *n, size_t *turn, rk_index index,
+	 struct outbound_request request)
 {
 	struct repair *r = n->repair;
-	char path[64];
-	struct outbound_request request = {
-		.path = path,
-		.lane = LANE_STATUS,
-		.deadline_ms = FETCH_MS,
-		.max_reply_bytes = 2 * LINES_BYTES + LIMIT_LINE_BYTES,
-		.user = r,
-		.done = on_lines,
-	};
 
-	for (; r->turn < r->found->count; r->turn++) {
-		const struct rk_member_status *m = &r->found->members[r->turn];
+	request.lane = LANE_STATUS;
+	request.deadline_ms = FETCH_MS;
+	request.max_reply_bytes = 2 * LINES_BYTES + LIMIT_LINE_BYTES;
+	request.user = r;
+	for (; *turn < r->found->count; ++*turn) {
+		const struct rk_member_status *m = &r->found->members[*turn];
 
-		if (!m->reachable || m->id == n->self.id || m->last < from)
+		if (!m->reachable || m->id == n->self.id || m->last < index)
 			continue;
-		snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
 		request.url = m->address;
 		r->call = node_ask(n, request);
 		return true;
 	}
 	return false;
+}
+
+static bool
+ask_for_lines(struct node *n, rk_index from)
+{
+	char path[64];
+
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
+	return ask_next(
+		n, &n->repair->turn, from,
+		(struct outbound_request){.path = path, .done = on_lines});
+}
+
+/* ---- merging histories ---- */
+
+/* A checkpoint confirms all of the history behind the snapshot, or nothing. So
+ * if all logs have lost an entry and each history is damaged elsewhere, only a
+ * mix of the histories shows that the entry is whole. */
+
+static size_t
+block_bytes(const struct histories *h)
+{
+	return h->to - h->at < LIMIT_SUMS_BLOCK_BYTES ? h->to - h->at
+						      : LIMIT_SUMS_BLOCK_BYTES;
+}
+
+static void
+on_block(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	struct histories *h = &r->histories;
+	size_t offset = h->at - h->from, len = block_bytes(h);
+	bool is_valid = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
+			reply->body.len == len &&
+			(offset || h->count < LEN(h->copies));
+
+	(void)call;
+	r->call = NULL;
+	if (is_valid && !offset)
+		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
+	/* Blocks that stay zero need no memory. */
+	if (is_valid && memcmp(h->copies[0] + offset, reply->body.data, len))
+		memcpy(h->copies[h->count - 1] + offset, reply->body.data, len);
+	h->at += len;
+	if (!is_valid || h->at == h->to) {
+		h->at = h->from;
+		h->turn++;
+	}
+}
+
+/* Fetch the next block of a history, or merge them all. False: there is nothing
+ * more to do in this round. */
+static bool
+merge_histories(struct node *n)
+{
+	struct repair *r = n->repair;
+	struct histories *h = &r->histories;
+	char path[96];
+
+	if (!h->count) {
+		log_salvage_history_range(r->salvage, &h->from, &h->to);
+		if (!h->next_ms || n->now_ms < h->next_ms || h->from == h->to)
+			return false;
+		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
+		log_salvage_history_read(r->salvage, h->copies[0],
+					 h->to - h->from, h->from);
+		h->at = h->from;
+		h->turn = 0;
+	}
+	snprintf(path, sizeof path,
+		 "/v1/peer/history?from=%" PRIu64 "&to=%" PRIu64, h->at,
+		 h->at + block_bytes(h));
+	if (ask_next(n, &h->turn, 0,
+		     (struct outbound_request){.path = path, .done = on_block}))
+		return true;
+	r->taken += log_salvage_use_histories(r->salvage, h->copies, h->count);
+	drop_histories(h);
+	h->next_ms = clock_now_ms() + MERGE_MS;
+	return true;
 }
 
 /* ---- deciding ---- */
@@ -602,6 +710,8 @@ end_round(struct node *n, const struct log_salvaged *s)
 	r->next_ms = n->now_ms + ROUND_MS;
 	if (!may_go_on(n, s, &v, &owed)) {
 		explain(n, s, &v);
+		if (!r->histories.next_ms)
+			r->histories.next_ms = n->now_ms;
 		return false;
 	}
 	if (finish(n, owed, &err))
@@ -632,7 +742,8 @@ repair_tick(struct node *n)
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
-	if (s.missing_to && ask_for_lines(n, s.whole.index + 1))
+	if (s.missing_to &&
+	    (ask_for_lines(n, s.whole.index + 1) || merge_histories(n)))
 		return false;
 	return end_round(n, &s);
 }

@@ -395,14 +395,20 @@ query_place(struct inbound_request *r, const char *name, uint64_t *place)
 	return text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, place);
 }
 
+bool
+rebuild_read_range(struct inbound_request *r, uint64_t *from, uint64_t *to)
+{
+	return query_place(r, "from", from) && query_place(r, "to", to) &&
+	       *from < *to && *to - *from <= LIMIT_SUMS_BLOCK_BYTES;
+}
+
 void
 rebuild_handle(struct node *n, struct inbound_request *r)
 {
 	struct bytes body = {0};
 	uint64_t from, to;
 
-	if (!query_place(r, "from", &from) || !query_place(r, "to", &to) ||
-	    from >= to || to - from > LIMIT_SUMS_BLOCK_BYTES) {
+	if (!rebuild_read_range(r, &from, &to)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "from, to: not a range of at most %u bytes",
 			      LIMIT_SUMS_BLOCK_BYTES);

@@ -10,6 +10,7 @@
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "base/merge.h"
 #include "store/history_files.h"
 #include "store/log_writer.h"
 #include "store/snapshot_files.h"
@@ -928,58 +929,118 @@ next_checkpoint(const struct log_salvage *s, uint64_t at)
 	return next;
 }
 
-/* Read the history behind the snapshot, and keep the lines from the entry
- * `from` on in `out`: those before the last checkpoint that agrees. */
-static void
-read_history(const struct log_salvage *s, rk_index from, struct bytes *out)
+/* The last checkpoint that is not after the byte `at`; NULL: there is none
+ * behind the snapshot. */
+static const struct log_checkpoint *
+last_checkpoint(const struct log_salvage *s, uint64_t at)
 {
-	uint64_t unwanted = from - 1 - s->snapshot->meta.last.index;
-	uint64_t at = snapshot_end(s->snapshot);
-	uint32_t crc = snapshot_end_crc32c(s->snapshot);
-	uint8_t *data = mem_alloc(CHUNK_BYTES, 1);
 	const struct log_checkpoint *next;
+	const struct log_checkpoint *last = NULL;
+
+	for (next = next_checkpoint(s, snapshot_end(s->snapshot));
+	     next != NULL && next->bytes <= at;
+	     next = next_checkpoint(s, next->bytes))
+		last = next;
+	return last;
+}
+
+/* How many entries behind the snapshot are whole and committed in the log. */
+static uint64_t
+count_unwanted(const struct log_salvage *s)
+{
+	rk_index whole = log_salvage_state(s).whole.index;
+
+	return (whole < s->commit ? whole : s->commit) -
+	       s->snapshot->meta.last.index;
+}
+
+void
+log_salvage_history_range(const struct log_salvage *s, uint64_t *from,
+			  uint64_t *to)
+{
+	const struct log_checkpoint *last;
+
+	*from = snapshot_end(s->snapshot);
+	last = last_checkpoint(s, *from + HISTORY_MOST_BYTES);
+	*to = last != NULL ? last->bytes : *from;
+}
+
+void
+log_salvage_history_read(const struct log_salvage *s, uint8_t *data, size_t len,
+			 uint64_t offset)
+{
 	struct parts parts = {.count = 0};
 	struct rk_error ignored;
-	struct slice piece;
-	size_t confirmed = 0;
-	size_t len;
-	enum rk_code rc = history_files_read(
-		s->dir, &(struct beginning){.offset = at}, &parts, &ignored);
 
-	while (rc == RK_OK && (next = next_checkpoint(s, at)) != NULL) {
-		len = next->bytes - at < CHUNK_BYTES
-			      ? (size_t)(next->bytes - at)
-			      : CHUNK_BYTES;
-		if (snapshot_read(&parts, data, len, at, &ignored))
-			break;
-		at += len;
-		crc = crc32c(crc, data, len);
-		piece = (struct slice){data, len};
-		len = skip_lines(piece, &unwanted);
-		if (out->len < HISTORY_MOST_BYTES)
-			bytes_append(out, data + len, piece.len - len);
-		if (at == next->bytes && crc == next->crc32c)
-			confirmed = out->len;
-	}
-	out->len = confirmed;
+	if (history_files_read(s->dir, &(struct beginning){.offset = offset},
+			       &parts, &ignored) == RK_OK)
+		parts_salvage(&parts, data, len, offset);
 	parts_close(&parts);
-	mem_free(data);
 }
 
 uint64_t
 log_salvage_use_history(struct log_salvage *s)
 {
-	struct log_salvaged state = log_salvage_state(s);
-	rk_index from =
-		state.whole.index < s->commit ? state.whole.index : s->commit;
+	uint64_t unwanted = count_unwanted(s);
+	uint64_t at = snapshot_end(s->snapshot);
+	uint32_t crc = snapshot_end_crc32c(s->snapshot);
+	uint8_t *data = mem_alloc(CHUNK_BYTES, 1);
+	const struct log_checkpoint *next;
 	struct bytes lines = {0};
+	size_t confirmed = 0;
+	size_t len, skipped;
 	uint64_t count;
 
-	read_history(s, from + 1, &lines);
-	count = log_salvage_offer(s, (struct slice){lines.data, lines.len},
+	while ((next = next_checkpoint(s, at)) != NULL) {
+		len = next->bytes - at < CHUNK_BYTES
+			      ? (size_t)(next->bytes - at)
+			      : CHUNK_BYTES;
+		memset(data, 0, len);
+		log_salvage_history_read(s, data, len, at);
+		if (memchr(data, 0, len) != NULL)
+			break;
+		at += len;
+		crc = crc32c(crc, data, len);
+		skipped = skip_lines((struct slice){data, len}, &unwanted);
+		if (lines.len < HISTORY_MOST_BYTES)
+			bytes_append(&lines, data + skipped, len - skipped);
+		if (at == next->bytes && crc == next->crc32c)
+			confirmed = lines.len;
+	}
+	count = log_salvage_offer(s, (struct slice){lines.data, confirmed},
 				  LIMIT_NUMBER);
 	bytes_close(&lines);
+	mem_free(data);
 	return count;
+}
+
+uint64_t
+log_salvage_use_histories(struct log_salvage *s, uint8_t *const *copies,
+			  size_t count)
+{
+	struct piece piece = {.before = snapshot_end_crc32c(s->snapshot)};
+	uint64_t unwanted = count_unwanted(s);
+	const struct log_checkpoint *last;
+	uint64_t taken = 0;
+	size_t len, skipped;
+	uint8_t *text;
+
+	log_salvage_history_range(s, &piece.from, &piece.to);
+	text = mem_resize(NULL, (size_t)(piece.to - piece.from), 1);
+	for (; (last = last_checkpoint(s, piece.to)) != NULL; piece.to--) {
+		piece.to = last->bytes;
+		piece.crc32c = last->crc32c;
+		if (!merge_copies(&piece, copies, count, text))
+			continue;
+		len = (size_t)(piece.to - piece.from);
+		skipped = skip_lines((struct slice){text, len}, &unwanted);
+		taken = log_salvage_offer(
+			s, (struct slice){text + skipped, len - skipped},
+			LIMIT_NUMBER);
+		break;
+	}
+	mem_free(text);
+	return taken;
 }
 
 /* ---- writing ---- */

@@ -56,6 +56,21 @@ struct log_salvaged log_salvage_state(const struct log_salvage *s);
  * Returns the number of entries taken. */
 uint64_t log_salvage_use_history(struct log_salvage *s);
 
+/* The bytes [*from, *to) of the history are behind the snapshot, and have
+ * checkpoints. */
+void log_salvage_history_range(const struct log_salvage *s, uint64_t *from,
+			       uint64_t *to);
+
+/* Read the history, unchecked, into `data`, which is all zeros. Those stay for
+ * bytes that are missing or unreadable. */
+void log_salvage_history_read(const struct log_salvage *s, uint8_t *data,
+			      size_t len, uint64_t offset);
+
+/* As log_salvage_use_history(), from a mix of copies of that range (see
+ * base/merge.h). */
+uint64_t log_salvage_use_histories(struct log_salvage *s,
+				   uint8_t *const *copies, size_t count);
+
 /* Take what is missing from `lines`, which are copied: consecutive entries of
  * one member, committed up to `commit`. Returns the number of entries taken. */
 uint64_t log_salvage_offer(struct log_salvage *s, struct slice lines,

@@ -102,6 +102,17 @@ says() { # ID TEXT
 	all_are_whole
 }
 
+@test "log repair: an entry that all logs have lost comes from a mix of damaged histories" {
+	local id
+	fill_and_stop 3
+	for id in 1 2 3; do
+		spoil_log $id 'line 45.'
+		spoil "line ${id}0." "$RAFT_CLUSTER_DIR/$id/machine/history.ndjson"
+	done
+	raft-cluster restart all
+	all_are_whole
+}
+
 @test "log repair: members wait for the only whole copy of an entry, and name it" {
 	local index
 	fill_and_stop 3
