@@ -149,7 +149,8 @@ says() { # ID TEXT
 	raft-cluster restart 1
 	raft-cluster restart 2
 	all_are_whole
-	grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR/1.trace"
+	# The first of them to finish its repair finds no leader.
+	grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR"/[12].trace
 }
 
 @test "log repair: a torn write does not wait for ever for a member that is gone" {
