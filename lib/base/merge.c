@@ -7,16 +7,16 @@
 #include "base/crc32c.h"
 #include "base/mem.h"
 
-/* All subsets of so many variants are tried. Each try has a chance of 2^-32 to
- * accept wrong bytes, so there must be few. */
+/* All subsets of this many variants are tried. Each try has a chance of 2^-32
+ * to accept wrong bytes, so there must be few. */
 #define VARIANTS_MOST 8
 
-/* A line that one copy has in another form than most. */
+/* A line in which one copy differs from the majority. */
 struct variant {
 	const uint8_t *copy;
 	size_t from;
 	size_t to;
-	uint32_t difference; /* That it makes to the checksum of the piece. */
+	uint32_t difference; /* Its effect on the piece's checksum. */
 };
 
 struct merge {

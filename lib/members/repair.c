@@ -19,11 +19,11 @@
 #include "store/log_salvage.h"
 #include "wire/census.h"
 
-/* The pause between two rounds of questions, and the time limit for lines. */
+/* The pause between two rounds of requests, and the time limit for lines. */
 #define ROUND_MS 200
 #define FETCH_MS 30000
 
-/* About as many bytes of lines are in one answer. */
+/* The approximate size of a reply with lines. */
 #define LINES_BYTES (1U << 20)
 
 /* How many election timeouts a torn write waits for members that are silent;
@@ -54,12 +54,12 @@ struct repair {
 	struct addresses addresses;
 	struct addresses given; /* By the options. */
 
-	struct census *census;           /* Under way; or NULL. */
+	struct census *census;           /* In progress; or NULL. */
 	struct rk_cluster_status *found; /* Its result, until the round ends. */
-	size_t turn;                     /* Who of these is asked for lines. */
+	size_t turn;                     /* The one that is asked for lines. */
 	struct histories histories;
 	struct outbound_call *call;
-	uint64_t next_ms; /* The next round begins then. */
+	uint64_t next_ms; /* When the next round begins. */
 	char trouble[256];
 };
 
@@ -69,7 +69,7 @@ struct survey {
 	struct log_end running; /* The newest log of a voter that runs, */
 	struct log_end newest;  /* and of any voter. */
 	struct id_set silent;   /* Voters that did not answer. */
-	size_t ailing;          /* Other voters that may have lost entries. */
+	size_t impaired;        /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */
 };
 
@@ -125,7 +125,7 @@ cut_torn_end(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Go on with the entries that are whole, and owe those up to `owed`. */
+/* Continue with the entries that are intact, and owe those up to `owed`. */
 static enum rk_code
 finish(struct node *n, struct log_end owed, struct rk_error *err)
 {
@@ -286,7 +286,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 /* ---- answering ---- */
 
 /* The fields that every reader of a status needs. `last` is what the log had,
- * so that the others do not go on without it. */
+ * so that the others do not continue without those entries. */
 static void
 write_status(const struct node *n, struct bytes *out)
 {
@@ -587,7 +587,7 @@ note_member(const struct node *n, const struct log_salvaged *s,
 	id_set_remove(&v->silent, m->id);
 	v->newest = newer(v->newest, end);
 	/* One that runs may owe entries, and says so as its error. */
-	v->ailing += m->error[0] != '\0';
+	v->impaired += m->error[0] != '\0';
 	if (strcmp(m->role, "repairing") != 0)
 		v->running = newer(v->running, end);
 }
@@ -621,7 +621,7 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 
 	if (!v->silent.count ||
 	    (!c->old.count &&
-	     1 + v->silent.count + v->ailing <= c->voters.count / 2))
+	     1 + v->silent.count + v->impaired <= c->voters.count / 2))
 		return true;
 	switch (s->ending) {
 	case LOG_ENDING_KNOWN:
@@ -636,11 +636,12 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 	return false;
 }
 
-/* Whether the member may take part, and what it must have had. A leader has all
- * that is committed, and all that it may yet commit with this member's word. */
+/* Whether the member may take part, and up to which entry it owes. A leader has
+ * all that is committed, and all that it may yet commit with this member's
+ * acknowledgement. */
 static bool
-may_go_on(const struct node *n, const struct log_salvaged *s,
-	  const struct survey *v, struct log_end *owed)
+may_continue(const struct node *n, const struct log_salvaged *s,
+	     const struct survey *v, struct log_end *owed)
 {
 	*owed = s->had;
 	if (v->leader.index && v->leader.index >= s->commit) {
@@ -696,7 +697,7 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 	memcpy(r->trouble, trouble, sizeof trouble);
 }
 
-/* All who may have lines were asked. True: the repair is over. */
+/* All members that may have lines were asked. True: the repair is over. */
 static bool
 end_round(struct node *n, const struct log_salvaged *s)
 {
@@ -708,7 +709,7 @@ end_round(struct node *n, const struct log_salvaged *s)
 	rk_cluster_status_free(r->found);
 	r->found = NULL;
 	r->next_ms = n->now_ms + ROUND_MS;
-	if (!may_go_on(n, s, &v, &owed)) {
+	if (!may_continue(n, s, &v, &owed)) {
 		explain(n, s, &v);
 		if (!r->histories.next_ms)
 			r->histories.next_ms = n->now_ms;

@@ -1,11 +1,11 @@
 /* repair.h - repair a damaged log, before the member takes part.
  *
- * What the log has lost comes from the history, or else from other members.
- * While it asks them, the member has no core. It answers only their questions
- * and GET /v1/status, so members that are all damaged can help one another.
- * Then it starts again, with a whole log.
+ * Lost entries come from the history, or else from other members. While the
+ * member asks them, it has no core. It answers only their requests and GET
+ * /v1/status, so members that are all damaged can help one another. Then it
+ * starts again, with a whole log.
  *
- * A member may also go on without some entries if another one has them. It
+ * A member may also continue without some entries if another one has them. It
  * owes them then, as if its directory was put back (node/put_back.h). */
 
 #ifndef MEMBERS_REPAIR_H

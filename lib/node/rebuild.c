@@ -10,7 +10,7 @@
 #include "base/merge.h"
 #include "node/reply.h"
 
-/* The most time for another member to send its copy. */
+/* The time limit for another member's copy. */
 #define FETCH_MS 30000
 
 /* This disk, an older snapshot, the log, and all that `addresses` may have. */
@@ -33,7 +33,7 @@ struct rebuild {
 	rk_index index;
 	uint64_t start;
 	uint8_t *copies[COPIES_MOST]; /* The first one is this disk's. */
-	/* Whose they are; 0: it may be the same disk as another copy. */
+	/* Their members; 0: may be from the same disk as another copy. */
 	rk_id sources[COPIES_MOST];
 	size_t count;
 	const uint8_t *log; /* One of them; or NULL. */
@@ -117,8 +117,8 @@ number_at(struct slice text, size_t at, char end)
 }
 
 /* The index of the first line that seems to begin at `*at` of `text` or behind
- * it, and where; 0: none does. Data cannot look so: their quotes are escaped.
- */
+ * it, and where; 0: none does. Data cannot look like that: their quotes are
+ * escaped. */
 static rk_index
 next_head(struct slice text, size_t *at)
 {
@@ -155,8 +155,8 @@ mark_at(const struct rebuild *r, uint64_t place)
 }
 
 /* The history marks repeats behind their data, and the log does not. Find the
- * number in the mark of a line, or 0, as machine.c did; false if the sessions
- * no longer tell. */
+ * number in the mark of a line, or 0, as machine.c did; false if the session
+ * has expired. */
 static bool
 find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 {
@@ -451,10 +451,11 @@ is_confirmed(const struct rebuild *r, size_t i)
 	return false;
 }
 
-/* Members of older versions may have taken over a wrong checksum of what was
- * forgotten, from a leader whose disk was damaged. Then no bytes fit behind it.
- * But two disks hardly have the same damage, other than a hole or one flipped
- * bit: what both have is right. NULL: no two agree. */
+/* Members of older versions may have adopted a wrong checksum of the forgotten
+ * entries, from a leader whose disk was damaged. Then the bytes after them
+ * never match their checksum. But two disks are unlikely to have the same
+ * damage, other than a hole or one flipped bit: bytes on which both agree are
+ * correct. NULL: no two agree. */
 static const uint8_t *
 find_agreed(const struct rebuild *r)
 {
@@ -477,7 +478,7 @@ find_agreed(const struct rebuild *r)
 	return NULL;
 }
 
-/* ---- from outside ---- */
+/* ---- the interface ---- */
 
 struct rebuild *
 rebuild_new(struct node *n, const struct piece *piece, uint8_t *own,

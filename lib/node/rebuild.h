@@ -17,13 +17,13 @@
 struct rebuild;
 
 /* `own` is the piece as the disk has it, `older` as the file of an older
- * snapshot has it, or NULL; both with NUL where a byte is not known. Takes them
- * over. */
+ * snapshot has it, or NULL; both with NUL where a byte is not known. Takes
+ * ownership of both. */
 struct rebuild *rebuild_new(struct node *n, const struct piece *piece,
 			    uint8_t *own, uint8_t *older);
 void rebuild_free(struct rebuild *r); /* Cancels its call. NULL is fine. */
 
-/* Whether another member's answer is awaited: no step may be taken. */
+/* Whether a reply is pending. No step may be taken then. */
 bool rebuild_is_waiting(const struct rebuild *r);
 
 /* Take the next step; true after the last one. Then `*text`, which the caller

@@ -1,4 +1,4 @@
-/* scrub.c - read the history over and over, and mend what is damaged. */
+/* scrub.c - verify the history continuously, and repair damage. */
 
 #include "node/scrub.h"
 
@@ -10,18 +10,19 @@
 #include "base/mem.h"
 #include "node/rebuild.h"
 
-/* Nobody could help, or too many files are open: try again after a pause. It is
- * short at first, as the others may just be starting, and then doubles. */
+/* No copy was found, or too many files are open: retry after a pause. The pause
+ * is short at first, as the others may just be starting, and then doubles. */
 #define RETRY_MIN_MS 250
 #define RETRY_MAX_MS 10000
 
-/* In the first round, pause after each piece three times as long as it took, as
- * nobody waits for this; only once as long if the log is to be compacted. */
+/* In the first round, pause after each piece for three times the duration of
+ * the read. Pause for only that duration if a compaction of the log is
+ * waiting. */
 #define RESTS       3
 #define RESTS_SHORT 1
 #define REST_MAX_MS 100
 
-/* A piece with which nobody could help, and the entries in it. */
+/* A piece that could not be repaired, and the entries in it. */
 struct lost {
 	uint64_t from;
 	uint64_t to;
@@ -31,18 +32,18 @@ struct lost {
 
 struct scrub {
 	uint64_t last;     /* The last piece of a later round ends here. */
-	uint64_t next_ms;  /* Read the next one then; 0: not known yet. */
-	uint64_t rest_ms;  /* The first round goes on then. */
-	bool is_awaited;   /* The log cannot be compacted before its end. */
-	struct lost *lost; /* Ascending. One after the other is tried again. */
+	uint64_t next_ms;  /* When to read the next; 0: not known yet. */
+	uint64_t rest_ms;  /* When the first round continues. */
+	bool is_awaited;   /* A compaction waits for that round. */
+	struct lost *lost; /* Ascending; retried in turn. */
 	size_t lost_count;
 	size_t lost_cap;
 	size_t lost_at;
 	uint64_t retry_ms;
-	uint64_t pause_ms;       /* Before that. */
+	uint64_t pause_ms;       /* The pause before that retry. */
 	bool is_busy;            /* The janitor reads or writes a piece, */
 	bool writes;             /* and this is whether it writes. */
-	uint64_t life;           /* Jobs of another one are out of date. */
+	uint64_t generation;     /* Jobs with another value are stale. */
 	struct piece piece;      /* This one is damaged, */
 	struct rebuild *rebuild; /* unless this is NULL. */
 	bool lacks_space;        /* Lost bytes were found, and not written. */
@@ -54,17 +55,17 @@ struct scrub_job {
 	struct job job;
 	struct node *node;
 	const char *dir;
-	uint64_t life;
+	uint64_t generation;
 	bool *is_lost; /* As in writeback.c. */
 	struct parts parts;
 	struct piece piece;
-	uint8_t *text;   /* To be written first, but for NULs; or NULL. */
+	uint8_t *text;   /* Write this first, except NULs; or NULL. */
 	uint64_t unread; /* Drop the cache from the piece up to here. */
-	bool drops;      /* The piece is to come from the disk. */
+	bool drops;      /* Bypass the page cache. */
 	bool is_retry;
 	uint64_t timed; /* The size of the history; 0: no times are needed. */
 	struct sums_times times;
-	bool is_right;
+	bool is_intact;
 	uint8_t *own; /* If not: as for rebuild_new(). */
 	uint8_t *older;
 	uint64_t took_us;
@@ -116,7 +117,7 @@ write_text(struct scrub_job *j)
 		j->rc = history_mend(&j->parts, run, j->piece.from + at,
 				     &j->err);
 	}
-	/* The kernel tells only this sync, not that of a snapshot. */
+	/* Only this sync gets the error, not that of a snapshot. */
 	*j->is_lost |= j->rc == RK_FAILED;
 }
 
@@ -146,8 +147,8 @@ read_older(struct scrub_job *j)
 	mem_free(headers);
 }
 
-/* The piece does not have its checksum: get what there is of it. It is whole if
- * it fits behind the forgotten lines, and only their checksum is wrong. */
+/* The piece fails its checksum: read what is left of it. The piece is intact if
+ * only the checksum of the forgotten lines before it is wrong. */
 static void
 salvage(struct scrub_job *j)
 {
@@ -160,7 +161,7 @@ salvage(struct scrub_job *j)
 	    before != j->piece.before &&
 	    crc32c(before, j->own, piece_bytes(j)) == j->piece.crc32c) {
 		j->piece.before = before;
-		j->is_right = true;
+		j->is_intact = true;
 	} else {
 		read_older(j);
 	}
@@ -178,17 +179,17 @@ run_scrub(struct job *job)
 		return;
 	/* All at once: a page that two pieces share would stay. */
 	history_drop(&j->parts, j->piece.from, j->unread);
-	j->is_right = history_read_back(&j->parts, &j->piece, j->timed,
-					j->drops, &j->times);
-	if (!j->is_right && !j->text)
+	j->is_intact = history_read_back(&j->parts, &j->piece, j->timed,
+					 j->drops, &j->times);
+	if (!j->is_intact && !j->text)
 		salvage(j);
-	if (j->is_right && is_first(j) &&
+	if (j->is_intact && is_first(j) &&
 	    j->piece.before != j->parts.begin.crc32c)
 		snapshot_amend_all(j->dir, j->piece.from, j->piece.before);
 	j->took_us = clock_now_us() - start_us;
 }
 
-/* ---- what is lost ---- */
+/* ---- pieces that could not be repaired ---- */
 
 /* Where the block with this byte is in s->lost, or would be. */
 static size_t
@@ -215,7 +216,7 @@ describe(char *text, size_t size, const struct lost *first,
 }
 
 static void
-say_lost(struct scrub *s)
+describe_lost(struct scrub *s)
 {
 	s->trouble[0] = '\0';
 	if (s->lost_count)
@@ -223,7 +224,7 @@ say_lost(struct scrub *s)
 			 &s->lost[s->lost_count - 1]);
 }
 
-/* What has helped there may help with the next one, too. */
+/* The next piece is retried at once: the same source may have it. */
 static void
 drop_lost(struct scrub *s, size_t i)
 {
@@ -233,7 +234,7 @@ drop_lost(struct scrub *s, size_t i)
 	s->lost_at = i;
 	s->lacks_space &= s->lost_count > 0;
 	s->retry_ms = s->pause_ms = 0;
-	say_lost(s);
+	describe_lost(s);
 }
 
 static void
@@ -243,7 +244,7 @@ end_rebuild(struct scrub *s)
 	s->rebuild = NULL;
 }
 
-/* Go on with the others, which may be mended, and come back to it later. */
+/* Continue with the other pieces, and retry this one later. */
 static void
 give_up(struct node *n)
 {
@@ -269,7 +270,7 @@ give_up(struct node *n)
 			   text);
 	}
 	s->lost[i] = lost;
-	say_lost(s);
+	describe_lost(s);
 	if (is_there || s->lost_count == 1) {
 		s->pause_ms = s->pause_ms ? 2 * s->pause_ms : RETRY_MIN_MS;
 		if (s->pause_ms > RETRY_MAX_MS)
@@ -287,9 +288,9 @@ is_forgotten(const struct node *n, const struct piece *p)
 	return p->from < history_beginning(machine_history(n->machine))->offset;
 }
 
-/* The piece is as it was written. */
+/* The piece is intact. */
 static void
-go_on(struct node *n, const struct scrub_job *j)
+note_intact(struct node *n, const struct scrub_job *j)
 {
 	struct history *h = machine_history(n->machine);
 	struct scrub *s = n->scrub;
@@ -334,17 +335,18 @@ done_scrub(struct job *job)
 
 	s->is_busy = s->writes = false;
 	if (n->ending.is_closing) {
-		; /* Nobody wants to know. */
+		; /* The result is not needed. */
 	} else if (j->rc == RK_FAILED) {
 		/* Another state machine may have the same file. */
 		node_fail(n, &j->err);
-	} else if (j->life != s->life || is_forgotten(n, &j->piece)) {
+	} else if (j->generation != s->generation ||
+		   is_forgotten(n, &j->piece)) {
 		/* The history was replaced, or cut at its beginning. */
 		end_rebuild(s);
-	} else if (j->is_right) {
-		go_on(n, j);
+	} else if (j->is_intact) {
+		note_intact(n, j);
 	} else if (j->text) {
-		/* A disk that is full, or has lost it again, gets a pause. */
+		/* The disk is full, or has lost the write: retry later. */
 		s->lacks_space |= j->rc == RK_REJECTED;
 		give_up(n);
 	} else {
@@ -360,8 +362,8 @@ done_scrub(struct job *job)
 	mem_free(j);
 }
 
-/* Read the piece, and before that write `text`, which is taken over, unless it
- * is NULL. False if too many files are open. */
+/* Write `text`, unless it is NULL, and then read the piece. Takes ownership of
+ * `text`. False if too many files are open. */
 static bool
 submit(struct node *n, const struct piece *p, uint8_t *text)
 {
@@ -383,7 +385,7 @@ submit(struct node *n, const struct piece *p, uint8_t *text)
 	j->job.done = done_scrub;
 	j->node = n;
 	j->dir = n->dir;
-	j->life = s->life;
+	j->generation = s->generation;
 	j->is_lost = &n->writeback.is_lost;
 	j->parts = parts;
 	j->piece = *p;
@@ -399,7 +401,7 @@ submit(struct node *n, const struct piece *p, uint8_t *text)
 	return true;
 }
 
-/* Read the piece that has the byte at `offset`; likewise. */
+/* Read the piece that has the byte at `offset`. Returns as submit(). */
 static bool
 read_at(struct node *n, uint64_t offset)
 {
@@ -417,7 +419,7 @@ pace_ms(const struct node *n)
 	return n->settings.scrub_ms / (sums_blocks(bytes) + 1) + 1;
 }
 
-/* Read the piece after the last one; after the end, all over again. */
+/* Read the piece after the last one; at the end, start again. */
 static void
 read_next(struct node *n)
 {
@@ -438,9 +440,9 @@ read_next(struct node *n)
 		s->next_ms = n->now_ms + RETRY_MAX_MS;
 }
 
-/* A reader has met damage at `offset`, and gets nothing there until it is
- * mended. If that fails, it is tried again with the others, or when the next
- * reader meets it. */
+/* A reader has found damage at `offset`, and waits for the repair. If that
+ * fails, it is retried with the other lost pieces, or when the next reader
+ * finds the damage. */
 static void
 read_damaged(struct node *n, uint64_t offset)
 {
@@ -454,7 +456,7 @@ read_damaged(struct node *n, uint64_t offset)
 		(void)read_at(n, offset);
 }
 
-/* Perhaps somebody has put it right, or another member is back. */
+/* The file may have been repaired by hand, or another member may be back. */
 static void
 read_lost(struct node *n)
 {
@@ -473,11 +475,11 @@ read_lost(struct node *n)
 		drop_lost(s, i);
 }
 
-/* ---- mending ---- */
+/* ---- repairing ---- */
 
 /* Write the bytes that were found, or ask the next member for them. */
 static void
-mend(struct node *n)
+repair(struct node *n)
 {
 	struct scrub *s = n->scrub;
 	struct piece piece;
@@ -490,12 +492,12 @@ mend(struct node *n)
 		give_up(n);
 }
 
-/* ---- from outside ---- */
+/* ---- the interface ---- */
 
-/* Whether nothing is under way. While a snapshot is installed, installs.c reads
- * the history. */
+/* Whether the next step may begin. While a snapshot is installed, installs.c
+ * reads the history. */
 static bool
-is_free(const struct node *n)
+is_idle(const struct node *n)
 {
 	const struct scrub *s = n->scrub;
 
@@ -511,12 +513,12 @@ scrub_tick(struct node *n)
 	struct scrub *s = n->scrub;
 	uint64_t damaged;
 
-	if (!is_free(n))
+	if (!is_idle(n))
 		return;
 	if (s->rebuild) {
-		mend(n);
+		repair(n);
 	} else if (s->lost_count && n->now_ms >= s->retry_ms) {
-		read_lost(n); /* Also if a reader meets it all the time. */
+		read_lost(n); /* Even if readers keep finding damage. */
 	} else if (history_is_damaged(h, &damaged)) {
 		read_damaged(n, damaged);
 	} else if (history_to_read(h)) {
@@ -537,7 +539,7 @@ scrub_deadline_ms(const struct node *n)
 	uint64_t at = n->settings.scrub_ms ? s->next_ms : 0;
 	uint64_t damaged;
 
-	if (!is_free(n))
+	if (!is_idle(n))
 		return 0;
 	if (s->rebuild || history_is_damaged(h, &damaged) ||
 	    (s->lost_count && s->retry_ms <= n->now_ms))
@@ -552,7 +554,7 @@ scrub_restart(struct node *n)
 {
 	struct scrub *s = n->scrub;
 
-	s->life++;
+	s->generation++;
 	if (s->rebuild)
 		history_note_damage(machine_history(n->machine), s->piece.from);
 	end_rebuild(s);

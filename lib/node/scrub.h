@@ -1,15 +1,15 @@
-/* scrub.h - read the history over and over, and mend what is damaged.
+/* scrub.h - verify the history continuously, and repair damage.
  *
  * A start reads nothing of the history, so the first round follows at once.
  * Until it is over, the snapshot before the newest and the log behind that are
  * kept, as they may be needed for a repair. After that each piece is read again
  * once in --scrub, evenly over that time: a disk may lose what it wrote years
- * ago. A piece in which a reader meets damage comes first.
+ * ago. A piece in which a reader finds damage comes first.
  *
- * A piece that does not have its checksum, or cannot be read, is overwritten
- * with the bytes that rebuild.h finds. Snapshots have their lines in the same
- * files, and are mended with them. This member goes on meanwhile, but readers
- * of the piece wait (machine/checked.h).
+ * A piece that fails its checksum, or cannot be read, is overwritten with the
+ * bytes that rebuild.h finds. Snapshots have their lines in the same files, and
+ * are repaired with them. The member keeps running meanwhile, but readers of
+ * the piece wait (machine/checked.h).
  *
  * If the bytes are not found, the piece is tried again every few seconds, and
  * the others are read as usual. */
@@ -28,8 +28,8 @@ void scrub_tick(struct node *n);
 /* When that is; 0: not known yet. */
 uint64_t scrub_deadline_ms(const struct node *n);
 
-/* Drop the piece that is under way: there is a new state machine, or the
- * checksums change. */
+/* Cancel the current piece: there is a new state machine, or the checksums
+ * change. */
 void scrub_restart(struct node *n);
 
 /* Whether the log may be compacted: no repair may still need it. If not, the
@@ -42,10 +42,10 @@ bool scrub_lacks_space(const struct node *n);
 /* Whether lines are being written: what is erased meanwhile could come back. */
 bool scrub_is_writing(const struct node *n);
 
-/* What is damaged although the others were asked; NULL: nothing. */
+/* The damage that no other member could repair; NULL: none. */
 const char *scrub_trouble(const struct node *n);
 
-/* How many pieces were mended. */
+/* How many pieces were repaired. */
 uint64_t scrub_mended(const struct node *n);
 
 #endif /* NODE_SCRUB_H */

@@ -91,7 +91,7 @@ check_new_cluster(const struct recovery *r, size_t count, struct rk_error *err)
 /* A member with an empty directory has begun a new cluster. Report this, as it
  * may be a mistake. */
 static void
-say_what_began(const struct node *n, bool was_meant)
+report_new_cluster(const struct node *n, bool was_meant)
 {
 	trace_line(n->trace, TRACE_INFO,
 		   "%s was empty: began a new cluster, with this member alone",
@@ -266,8 +266,8 @@ take_members(struct node *n, struct recovery *r, struct rk_error *err)
 	struct configuration c;
 	enum rk_code rc = RK_OK;
 
-	/* It joined, and no entry that it has names the members. Those that
-	 * --join told just now go with the addresses that it told. */
+	/* It joined, and no entry that it has names the members. Use the
+	 * members from --join, as the addresses came from there. */
 	if (r->snapshot.meta.last.index &&
 	    !r->snapshot.meta.configuration.index && n->identity.joined &&
 	    r->member->join) {
@@ -454,7 +454,7 @@ look_for_space(struct node *n, struct log *log, struct rk_error *err)
 /* Never send a member more than its log has reserved space for: it could not
  * vote any more. */
 static void
-limit_under_way(struct core_settings *s)
+limit_inflight(struct core_settings *s)
 {
 	if (s->max_inflight_bytes > SPACE_AHEAD_BYTES)
 		s->max_inflight_bytes = SPACE_AHEAD_BYTES;
@@ -490,7 +490,7 @@ start_core(struct node *n, struct recovery *r)
 	n->settings.core.id = n->identity.node;
 	/* A recording can only have numbers up to LIMIT_NUMBER. */
 	n->settings.core.seed = prng_entropy() & LIMIT_NUMBER;
-	limit_under_way(&n->settings.core);
+	limit_inflight(&n->settings.core);
 	record_start(n->record, &n->settings.core, &start);
 	n->core = core_new(&n->settings.core, &start);
 	n->deadline_ms = n->now_ms;
@@ -516,7 +516,7 @@ start_member(struct node *n, struct recovery *r, int event_fd,
 	    look_for_space(n, r->writer_log, err) || open_machine(n, r, err) ||
 	    writer_open(r->writer_log, event_fd, &n->writer, err))
 		return err->code;
-	r->writer_log = NULL; /* Now the writer closes it. */
+	r->writer_log = NULL; /* The writer owns it. */
 	if (janitor_open(event_fd, &n->janitor, err))
 		return err->code;
 	/* The steps before took some time. */
@@ -560,7 +560,7 @@ server_recover(struct node *n, const struct server_start *how,
 		   "member %" PRIu64 " of cluster %s in %s", n->self.id,
 		   n->self.cluster, n->dir);
 	if (r.created && identity_is_founder(&n->identity))
-		say_what_began(n, how->new_cluster);
+		report_new_cluster(n, how->new_cluster);
 	rc = founding_check(n, err);
 	if (!rc)
 		rc = open_snapshot(n, &r, err);

@@ -1,16 +1,12 @@
 /* log_begun.h - the file DIR/log.begun. It shows that there was a log, and has
- * a second copy of what no other member can give back.
+ * a second copy of the state that no other member can restore.
  *
- *     0   8  number of a batch that is on disk
- *     8   4  crc32c of that number
- *    12   4  flags: 1 if the log was closed after this batch
- *    16   8  the same number again
- *    24  16  term and vote
- *    40  16  index and term of the last entry
- *    56   4  crc32c of bytes 12 to 55
- *    64 128  8 checkpoints of the history: its size (8), its crc32c (4), and
- *            the crc32c of these (4)
- *   192      the text of DIR/identity.json
+ *     0   8  number of a batch that is on disk  *     8   4  crc32c of that
+ * number  *    12   4  flags: 1 if the log was closed after this batch  *    16
+ * 8  the same number again  *    24  16  term and vote  *    40  16  index and
+ * term of the last entry  *    56   4  crc32c of bytes 12 to 55  *    64 128  8
+ * checkpoints of the history: its size (8), its crc32c (4), and  *
+ * the crc32c of these (4)  *   192      the text of DIR/identity.json
  *
  * All of it is in one sector. Released versions write only the first 12 bytes.
  * Then the two numbers differ, and term and vote are not trusted. */
@@ -71,7 +67,7 @@ RK_CHECKED enum rk_code log_begun_sync(int fd, const struct log_note *note,
 				       struct rk_error *err);
 
 /* Write a checkpoint that may be lost, at the time `now_ms`. Earlier ones stay
- * for some minutes, as a power cut may take the end of the history. */
+ * for some minutes, as a power cut may truncate the history. */
 void log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
 			  uint64_t now_ms);
 

@@ -1,4 +1,4 @@
-/* log_salvage.c - make a whole log of what is left of a damaged one. */
+/* log_salvage.c - rebuild a log from the remains of a damaged one. */
 
 #include "store/log_salvage.h"
 
@@ -25,7 +25,7 @@
 /* No record with an entry is shorter. */
 #define ENTRY_RECORD_BYTES 104
 
-/* The size of a gap that nobody knows. */
+/* The size of a gap is unknown. */
 #define ANY_BYTES UINT64_MAX
 
 /* Consecutive entries of one term, in one record or in memory. */
@@ -433,9 +433,10 @@ apply_batch(struct scan *c, struct rk_error *err)
 
 /* ---- the scan ---- */
 
-/* The log goes on with the batch `batch`, in a new segment or after a seal. */
+/* The log continues with the batch `batch`, in a new segment or after a
+ * seal. */
 static void
-go_on_with(struct scan *c, uint64_t batch)
+continue_with(struct scan *c, uint64_t batch)
 {
 	if (batch != c->s->batch + 1)
 		note_gap(c, ANY_BYTES, batch - 1);
@@ -455,11 +456,11 @@ take_record(struct scan *c, const struct record *r, uint64_t offset,
 	if (r->kind == RECORD_SEAL) {
 		if (p.skipped > 0)
 			note_gap(c, p.skipped, r->batch - 1);
-		go_on_with(c, r->batch);
+		continue_with(c, r->batch);
 		c->is_sealed = true;
 		return RK_OK;
 	}
-	/* A new file tells nothing of how much is missing before it. */
+	/* A new file does not show how much is missing before it. */
 	if (c->next_at == SEGMENT_HEAD_BYTES && r->batch != c->s->batch + 1)
 		p.skipped = ANY_BYTES;
 	is_whole = r->kind == RECORD_BATCH_END &&
@@ -504,7 +505,7 @@ scan_file(struct scan *c, size_t i, struct rk_error *err)
 	    file_size(s->reader.fd, &size, err))
 		return err->code;
 	if (!file->is_headless && file->head.first_batch > s->batch) {
-		go_on_with(c, file->head.first_batch);
+		continue_with(c, file->head.first_batch);
 		end_at(c, file->head.last);
 		note_vote(s, file->head.hard_state);
 		note_commit(c, file->head.commit);
@@ -523,7 +524,7 @@ scan_file(struct scan *c, size_t i, struct rk_error *err)
 }
 
 /* Whether the newest segment may be one without a header, of which nothing was
- * found. Its name tells where it began. */
+ * found. Its name shows where it began. */
 static bool
 lacks_newest_file(const struct log_salvage *s)
 {
@@ -542,7 +543,7 @@ lacks_newest_file(const struct log_salvage *s)
 	return count == 0;
 }
 
-/* Whether the disk cannot read the place where the log would go on. */
+/* Whether the disk cannot read the place where the log would continue. */
 static bool
 is_end_unreadable(const struct scan *c)
 {
@@ -1113,7 +1114,7 @@ write_segment(struct log_salvage *s, const char *path,
 		rc = file_truncate(log->fd, size, err);
 	if (rc == RK_OK)
 		rc = file_sync(log->fd, err);
-	log->is_proven = true; /* So that nothing more is written. */
+	log->is_proven = true; /* Write nothing more. */
 	log_close(log);
 	return rc;
 }

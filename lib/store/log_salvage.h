@@ -1,4 +1,4 @@
-/* log_salvage.h - make a whole log of what is left of a damaged one.
+/* log_salvage.h - rebuild a log from the remains of a damaged one.
  *
  * The valid records are read, and the gaps between them are noted. A gap may
  * hide a truncation. So an entry before a gap is kept only if it was committed
@@ -6,7 +6,7 @@
  * agree in all before it (thesis, 3.5). The same rule decides which lines are
  * accepted for the holes, from the history or from another member.
  *
- * Entries that the snapshot has are never missed. Nothing is changed before
+ * Entries in the snapshot do not count as missing. Nothing is changed before
  * log_salvage_write(). */
 
 #ifndef STORE_LOG_SALVAGE_H
@@ -21,7 +21,7 @@ struct log_salvage;
 enum log_ending {
 	LOG_ENDING_KNOWN, /* The log was closed. */
 	/* A last write may be missing. Most likely it never reached the disk,
-	 * and nobody was told of it. */
+	 * and was never acknowledged. */
 	LOG_ENDING_TORN,
 	/* The same, but its last record is there: the write may have been
 	 * finished, and damaged later. */
