@@ -129,9 +129,11 @@ take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
 		return err->code;
 	history_note_written(h);
 	h->parts.checked = &h->checked;
+	/* A block that fails its checksum is repaired later, like any other. */
 	if (bytes > begin && !h->sums.unread &&
 	    (linefile_index(&h->parts, begin, bytes, &h->first, err) ||
-	     check_end(h, last, err)))
+	     check_end(h, last, err)) &&
+	    !h->checked.is_damaged)
 		return err->code;
 	if (bytes == begin && last != 0)
 		return error_set(err, RK_CORRUPT,

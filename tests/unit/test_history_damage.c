@@ -128,6 +128,34 @@ damage_is_read_for_nobody(void **state)
 	assert_true(refused > 0);
 }
 
+/* As after a snapshot was received on top of the member's own lines. */
+static void
+damaged_block_does_not_prevent_opening(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t places[] = {100, f->lines.len - 100};
+	struct parts parts = {.count = 0};
+	struct sums sums = {.bytes = 0};
+	struct history *h;
+	uint64_t damaged;
+	size_t i;
+
+	for (i = 0; i < LEN(places); i++) {
+		history_sums(f->h, f->lines.len, history_crc32c(f->h), &sums);
+		assert_true(history_copy_parts(f->h, 0, UINT64_MAX, &parts));
+		put(f, places[i], false);
+		assert_int_equal(history_open("history", &parts, &sums, true,
+					      LINES, &h, &f->err),
+				 RK_OK);
+		assert_int_equal(history_first(h), 1);
+		assert_int_equal(history_last(h), LINES);
+		assert_true(history_is_damaged(h, &damaged));
+		assert_int_equal(damaged / BLOCK, places[i] / BLOCK);
+		history_free(h);
+		put(f, places[i], true);
+	}
+}
+
 static uint32_t
 sum_before(const struct fixture *f, rk_index index)
 {
@@ -318,6 +346,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(damage_is_read_for_nobody),
+		TEST(damaged_block_does_not_prevent_opening),
 		TEST(damaged_block_gives_no_checksum),
 		TEST(checksum_of_another_member_is_compared),
 		TEST(erased_damage_leaves_the_right_checksums),
