@@ -1,15 +1,16 @@
 /* raftkit_keys.h - keys: a table in the log, with conditions and leases.
  *
- * An entry may have a key. The newest entry of each key is its value, until an
- * entry deletes it. A key has 1 to 255 bytes of UTF-8, without control bytes
- * and `*`. Its parts are separated by `/`; none is empty, `.` or `..`.
+ * An entry may have a key. The value of a key is its newest entry, until an
+ * entry deletes the key. A key is 1 to 255 bytes of UTF-8, without control
+ * bytes or `*`. Its components are separated by `/`, and must not be empty, `.`
+ * or `..`.
  *
- * A condition is `KEY=INDEX`: the newest entry of this key has this index; 0:
- * there is none. It is checked when the entries are put into the log, so no
- * other write can come in between.
+ * A condition has the form `KEY=INDEX`. It holds if the key's newest entry has
+ * that index; 0 means that the key must not exist. The check and the append are
+ * atomic.
  *
- * All this needs members that know keys. If one is too old, the functions
- * return RK_REJECTED and name it. */
+ * All members must support keys. If one is too old, the functions return
+ * RK_REJECTED and name it. */
 
 #ifndef RAFTKIT_KEYS_H
 #define RAFTKIT_KEYS_H
@@ -25,32 +26,31 @@ extern "C" {
 /* RK_USAGE says what is wrong with a key. */
 RK_CALL rk_key_check(const char *key, struct rk_error *err);
 
-/* Get the key of an entry that a client or a reader gave; false: it has none.
- */
+/* Get the key of an entry from a client or a reader; false: it has none. */
 RK_API bool rk_entry_key(const struct rk_entry *entry,
 			 char key[RK_KEY_BYTES + 1]);
 
-/* What entries are to be written with. A zeroed structure: nothing. */
+/* Options for writing entries. A zeroed structure means none. */
 struct rk_keyed {
-	/* The key of all entries; or what ends the key at the front of each. An
-	 * entry that is JSON may have its own `key` instead. */
+	/* The key for all entries; or the separator that follows the key at the
+	 * start of each entry. A JSON entry may have its own `key` instead. */
 	const char *key;
 	const char *separator;
-	/* Conditions, one on each line. All must hold, or nothing is written;
-	 * if the entries need several requests, that is so for each. `INDEX`
-	 * alone is about `key`. */
+	/* Conditions, one per line. Nothing is written unless all hold. If the
+	 * entries need several requests, each request is checked separately. A
+	 * bare `INDEX` refers to `key`. */
 	const char *only_if;
-	/* The entry is deleted unless its lease is renewed within this time; 3
-	 * s to 1 h. 0: it stays. */
+	/* The key is deleted unless its lease is renewed within this time, from
+	 * 3 s to 1 h. 0: no lease. */
 	uint64_t ttl_ms;
-	/* Allow keys that begin with `@`, as those of raftkit's own programs.
-	 */
+	/* Allow keys that begin with `@`, which raftkit's own programs use. */
 	bool reserved;
 };
 
-/* As rk_client_append(). RK_REJECTED: a condition does not hold, or a limit was
- * reached. Then `*there` is the index of the newest entry of the key in the
- * condition, 0: it has none; RK_KEY_NO_INDEX: the reason is another one. */
+/* Like rk_client_append(). RK_REJECTED: a condition failed, or a limit was
+ * reached. After a failed condition, `*there` is the index of the newest entry
+ * of that condition's key, or 0 if it has none; otherwise it is
+ * RK_KEY_NO_INDEX. */
 #define RK_KEY_NO_INDEX UINT64_MAX
 RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       const struct rk_batch *batch,
@@ -58,9 +58,9 @@ RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       struct rk_appended *done, rk_index *there,
 			       struct rk_error *err);
 
-/* An entry in JSON has its own `key`. If that cannot be a key, these calls
- * return RK_USAGE. With this function they append the entry without it instead,
- * and first call `ignored`, which gets the reason. NULL: as before. */
+/* By default, a JSON entry with an invalid `key` fails with RK_USAGE. After
+ * this call, the entry is appended without a key, and `ignored` is first called
+ * with the reason. NULL restores the default. */
 RK_API void rk_client_ignore_wrong_keys(struct rk_client *c,
 					void (*ignored)(void *user,
 							const char *why),
@@ -70,9 +70,9 @@ RK_API void rk_client_ignore_wrong_keys(struct rk_client *c,
 RK_CALL rk_client_key_delete(struct rk_client *c, const struct rk_keyed *keyed,
 			     rk_index *there, struct rk_error *err);
 
-/* Let the lease of the entry `index`, the newest of `key`, begin again. It
- * lasts for its ttl from the moment of this call, or longer. RK_REJECTED: the
- * key has another entry, or none; `there` as above. */
+/* Renew the lease of entry `index`, which must be the newest of `key`. The
+ * lease then lasts at least its ttl from the start of this call. RK_REJECTED:
+ * the key has a different entry, or none. `there` as above. */
 RK_CALL rk_client_key_renew(struct rk_client *c, const char *key,
 			    rk_index index, rk_index *there,
 			    struct rk_error *err);
@@ -80,35 +80,36 @@ RK_CALL rk_client_key_renew(struct rk_client *c, const char *key,
 /* The newest entry of a key. */
 struct rk_key_value {
 	rk_index index;
-	uint64_t time_ms; /* Unix time when a leader took it in. */
+	uint64_t time_ms; /* Unix time when a leader accepted it. */
 	uint64_t ttl_ms;  /* 0: it has no lease. */
 	const void *data; /* Valid until the client's next call. */
 	size_t len;
 };
 
-/* Get the newest entry of a key. RK_ABSENT: it has none, and `value->index` is
- * 0; or the data of that entry were erased, and `value->index` is its index.
+/* Get the newest entry of a key. RK_ABSENT: the key does not exist, and
+ * `value->index` is 0; or the entry's data was erased, and `value->index` is
+ * its index.
  *
- * With `wait_ms`, first wait until it has another one than `known`, or none;
- * with `known` 0, until it has one. If it still has `known` when that time is
- * over, only `value->index` is set. */
+ * With `wait_ms`, first wait until the key's index differs from `known`, where
+ * 0 means no entry. If the index is still `known` when the time expires, only
+ * `value->index` is set. */
 RK_CALL rk_client_key_get(struct rk_client *c, const char *key,
 			  enum rk_level level, rk_index known, uint64_t wait_ms,
 			  struct rk_key_value *value, struct rk_error *err);
 
 /* Which entries with keys to read. */
 struct rk_key_read {
-	/* This key, or all that begin with what stands before a `*` at its end.
-	 * NULL: all entries, also those without a key. */
+	/* A key, or a prefix followed by `*`. NULL: all entries, including
+	 * those without a key. */
 	const char *key;
-	/* Only the newest entry of each key, as a table; with `follow`, then
-	 * what changes. */
+	/* Only the newest entry of each key; with `follow`, then all
+	 * changes. */
 	bool latest;
 };
 
-/* As rk_client_read(), rk_reader_read() and rk_reader_follow(). With `latest`,
- * of `what` only types, follow and level count, and types 0 includes deletions
- * if the table is followed. */
+/* Like rk_client_read(), rk_reader_read() and rk_reader_follow(). With
+ * `latest`, only the fields types, follow and level of `what` are used; with
+ * `follow` as well, types 0 includes deletions. */
 RK_CALL rk_client_read_keys(struct rk_client *c, const struct rk_read *what,
 			    const struct rk_key_read *keys,
 			    bool (*entry)(void *user,
@@ -126,9 +127,10 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 		      bool (*idle)(void *user), void *user,
 		      struct rk_error *err);
 
-/* Read at most `most` entries, which come together. If there are none yet, wait
- * for the first one, up to `wait_ms`. `*next`: where to go on. Of `what` its
- * from, to, types and level count. RK_ABSENT: what comes next was forgotten. */
+/* Read up to `most` entries with one request. If there are none yet, wait up to
+ * `wait_ms` for the first. `*next` is the index to continue from. Only the
+ * fields from, to, types and level of `what` are used. RK_ABSENT: the next
+ * entry was forgotten. */
 RK_CALL rk_client_fetch(struct rk_client *c, const struct rk_read *what,
 			const struct rk_key_read *keys, uint64_t most,
 			uint64_t wait_ms,

@@ -1,14 +1,14 @@
-/* raftkit_machine.h - a machine of your own, to which entries are applied.
+/* raftkit_machine.h - apply entries to a state machine of your own.
  *
- * Each member has one. It gets the data of all entries in the order of the log,
- * and answers each: what the leader's machine answers goes to the client. So
- * the machines must do the same with the same entries: no clock, no random
- * numbers, nothing from outside. Entries with a key, and repeats of a session's
- * numbers, are not given to it.
+ * Each member runs one machine. The machine receives the data of all entries in
+ * log order and replies to each; the client receives the reply of the leader's
+ * machine. Machines must therefore be deterministic: no clock, no random
+ * numbers, no outside input. Entries with a key, and duplicates within a
+ * session, are not passed to the machine.
  *
- * The member keeps the log. At each start a machine begins with nothing and
- * gets all entries again. It runs on a thread of its own; if it is slow, only
- * answers wait. */
+ * The member keeps the log. At each start the machine loads its saved state, if
+ * it has one, and all later entries are replayed. It runs on its own thread, so
+ * a slow machine delays only the replies. */
 
 #ifndef RAFTKIT_MACHINE_H
 #define RAFTKIT_MACHINE_H
@@ -19,54 +19,53 @@
 extern "C" {
 #endif
 
-/* The answers to some entries. A member has its own; with these functions you
- * can try a machine without one. */
+/* The replies to a batch of entries. A member provides this object; the
+ * functions let you test a machine without a member. */
 struct rk_replies;
 RK_API struct rk_replies *rk_replies_new(void);
-RK_API void rk_replies_free(struct rk_replies *replies); /* NULL is fine. */
-/* The i-th answer; false: there are fewer. */
+RK_API void rk_replies_free(struct rk_replies *replies); /* Accepts NULL. */
+/* Get the i-th reply; false if there are fewer. */
 RK_API bool rk_replies_get(const struct rk_replies *replies, size_t i,
 			   struct rk_data *reply);
 
-/* A function that fails may say why in `err`. */
+/* A callback that fails may give the reason in `err`. */
 struct rk_machine {
 	void *user;
-	/* Begin with nothing. May be called again. */
+	/* Reset to the empty state. May be called more than once. */
 	enum rk_code (*begin)(void *user, struct rk_error *err);
-	/* Apply these entries, in order, and call rk_reply() once for each.
-	 * What they point to is valid during the call; the data end with a NUL,
-	 * which is not counted. After an error the
-	 * machine begins anew; if the same entry fails again, it stops there.
-	 */
+	/* Apply the entries in order, and call rk_reply() once for each. Their
+	 * pointers are valid during the call, and their data is followed by a
+	 * NUL that `len` does not count. After an error the machine is
+	 * restarted; if the same entry fails again, the machine halts there. */
 	enum rk_code (*apply)(void *user, const struct rk_entry *entries,
 			      size_t count, struct rk_replies *replies,
 			      struct rk_error *err);
-	/* Write the state to `fd`; and, after `begin`, read such a state, up to
-	 * the end of the file. NULL: a machine gets all entries at each start,
+	/* Write the state to `fd`; and, after `begin`, read a saved state up to
+	 * the end of the file. If NULL, all entries are replayed at each start,
 	 * and the cluster cannot forget any. */
 	enum rk_code (*save)(void *user, int fd, struct rk_error *err);
 	enum rk_code (*load)(void *user, int fd, struct rk_error *err);
-	/* Answer a question about the state with one rk_reply(), without a
-	 * change. It is called on other threads, also during the other
-	 * functions. NULL: there are no such questions. */
+	/* Answer a read-only query with one rk_reply(). Called on other
+	 * threads, concurrently with the other callbacks. NULL: queries are not
+	 * supported. */
 	enum rk_code (*query)(void *user, const void *question, size_t len,
 			      struct rk_replies *reply, struct rk_error *err);
-	/* Called on another thread when the member ends: a call that is under
-	 * way is to return soon. NULL: it always does. */
+	/* Called on another thread at shutdown, to make a running callback
+	 * return soon. NULL if callbacks always return promptly. */
 	void (*stop)(void *user);
-	/* Of what `save` writes: a state with another name or version is not
-	 * loaded. NULL: "". */
+	/* Identify the format that `save` writes: a state with a different name
+	 * or version is not loaded. NULL means "". */
 	const char *name;
 	unsigned version;
-	/* Refuse entries with a newline. */
+	/* Reject entries that contain a newline. */
 	bool takes_lines;
 };
 
-/* The answer to the next entry. The data are copied. */
+/* Reply to the next entry. The data is copied. */
 RK_API void rk_reply(struct rk_replies *replies, const void *data, size_t len);
 
-/* As rk_serve() and rk_serve_new_cluster(), with this machine. It must stay
- * valid during the call. */
+/* Like rk_serve() and rk_serve_new_cluster(), with this machine, which must
+ * stay valid during the call. */
 RK_CALL rk_serve_machine(const struct rk_member *member,
 			 const struct rk_machine *machine,
 			 struct rk_error *err);
@@ -74,17 +73,17 @@ RK_CALL rk_serve_machine_new_cluster(const struct rk_member *member,
 				     const struct rk_machine *machine,
 				     struct rk_error *err);
 
-/* A program as a machine. It starts with the member, in an environment that is
- * the same everywhere: LC_ALL=C, TZ=UTC, a folder of its own, which is empty at
- * each start. */
+/* An external program as the machine. It starts with the member, in the same
+ * environment on every host: LC_ALL=C, TZ=UTC, and a working directory that is
+ * emptied at each start. */
 struct rk_program {
-	char **command;  /* As of execvp(3). */
-	const char *dir; /* Its folder. Whatever is in it is removed. */
-	/* Which of its output is the answer to an entry, a line on its standard
-	 * input: one line; all up to a line that it prints when it gets
-	 * `marker`; or nothing. Or a process for each entry, with the entry as
-	 * its standard input: the answer is its exit status, a space, and its
-	 * output. */
+	char **command;  /* As for execvp(3). */
+	const char *dir; /* Working directory; its contents are deleted. */
+	/* Each entry is a line on the program's standard input. The reply is
+	 * one line of output; or all output up to the line that `marker` makes
+	 * it print; or nothing. With RK_REPLY_ONE_SHOT, a process is started
+	 * for each entry, with the entry as its standard input, and the reply
+	 * is its exit status, a space, and its output. */
 	enum rk_program_reply {
 		RK_REPLY_LINE,
 		RK_REPLY_MARKER,
@@ -94,32 +93,33 @@ struct rk_program {
 	/* For RK_REPLY_MARKER: `%m` is replaced by the line to print, as in
 	 * `.print %m` for sqlite3. */
 	const char *marker;
-	/* Lines that make the program write its state to the file `%f`, and
-	 * read it from there, as in `.backup '%f'`; or NULL. With
-	 * RK_REPLY_ONE_SHOT they are commands of sh(1), and NULL means that the
-	 * folder is the state. With RK_REPLY_NONE they are not used.
+	/* Input lines that make the program save its state to the file `%f` and
+	 * load it from there, as in `.backup '%f'`; or NULL. With
+	 * RK_REPLY_ONE_SHOT they are sh(1) commands, and NULL means that the
+	 * directory is the state. With RK_REPLY_NONE they are not used.
 	 *
-	 * The machine's name says only whether the state is such a file or a
-	 * folder. So another command can go on with it, as a new version of the
-	 * program must; it has to refuse a file that it does not know. */
+	 * The machine's name records only whether the state is a file or a
+	 * directory. So a different command, such as a new version of the
+	 * program, can load the state; it must reject a file that it does not
+	 * understand. */
 	const char *save;
 	const char *load;
-	/* An entry that has no answer after this time counts as failed; 0: one
+	/* An entry without a reply after this time has failed; 0: one
 	 * minute. */
 	uint64_t limit_ms;
-	/* A command of sh(1) that answers a question, which is its standard
-	 * input, in the same folder; or NULL. */
+	/* An sh(1) command that answers the query on its standard input. It
+	 * runs in the same directory. May be NULL. */
 	const char *query;
 };
 
-/* The strings must stay valid, but for `dir`. */
+/* The strings, except `dir`, must stay valid. */
 RK_API struct rk_machine *rk_program_new(const struct rk_program *program);
-RK_API void rk_program_free(struct rk_machine *machine); /* NULL is fine. */
+RK_API void rk_program_free(struct rk_machine *machine); /* Accepts NULL. */
 
-/* The answer to an entry of the last rk_client_append(), counted from 0; false:
- * the cluster has no machine that answers. `reply->data` is NULL if the answer
- * is not known any more: the entry was in the log before this call, or machines
- * skip it. Valid until the client's next call. */
+/* Get the reply to the i-th entry of the last rk_client_append(), counting from
+ * 0. False: the cluster has no machine that replies. `reply->data` is NULL if
+ * the reply is not available: the entry was in the log before this call, or the
+ * machines skip it. Valid until the client's next call. */
 RK_API bool rk_client_reply(const struct rk_client *c, size_t i,
 			    struct rk_data *reply);
 
