@@ -74,7 +74,7 @@ configuration_has(const struct configuration *c, rk_id id)
 	       id_set_contains(&c->learners, id);
 }
 
-/* Add all members of `from`. False if there is no room. */
+/* Add all members of `from`. False if `to` is full. */
 static bool
 add_all(struct id_set *to, const struct id_set *from)
 {

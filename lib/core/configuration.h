@@ -10,10 +10,10 @@
 bool id_set_contains(const struct id_set *set, rk_id id);
 bool id_set_equals(const struct id_set *a, const struct id_set *b);
 
-/* Add `id`. False if it is there already, or the set is full. */
+/* Add `id`. False if it is already present, or the set is full. */
 bool id_set_add(struct id_set *set, rk_id id);
 
-/* Remove `id`, if it is there. */
+/* Remove `id`, if present. */
 void id_set_remove(struct id_set *set, rk_id id);
 
 bool configuration_is_joint(const struct configuration *c);

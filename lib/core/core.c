@@ -1,4 +1,4 @@
-/* core.c - make a core, handle one event, and return its effects. */
+/* core.c - create a core, handle one event, and return its effects. */
 
 #include "core/core.h"
 
@@ -13,7 +13,7 @@
 
 /* ---- defaults and ranges of the settings ---- */
 
-/* An hour. A longer time is surely in a wrong unit. */
+/* An hour. A longer time is almost certainly in the wrong unit. */
 #define TIMEOUT_MAX_MS (UINT64_C(3600) * 1000)
 
 void
@@ -168,10 +168,10 @@ core_check(const struct core *c)
 	check_role(c);
 }
 
-/* ---- when to take a snapshot, and how much of the log to drop ---- */
+/* ---- log compaction: when to take a snapshot, and what to discard ---- */
 
-/* While streams still need old entries, the log is dropped in steps of this
- * many entries, because each step costs the store some time. */
+/* While streams still need old entries, compact in steps of this many entries,
+ * because each step costs the store some time. */
 #define COMPACT_STEP 1024
 
 static bool
@@ -180,8 +180,8 @@ is_due(const struct core *c)
 	uint64_t every = c->settings.snapshot_logs_since_last;
 	rk_index since = c->ledger.snapshot.last.index;
 
-	/* If a snapshot was asked for and never came, the next multiple asks
-	 * again. */
+	/* If a requested snapshot never arrives, the next multiple requests
+	 * another. */
 	if (c->snapshot_asked > since)
 		since = c->snapshot_asked;
 	if (every == 0 || c->applied == since)
@@ -192,7 +192,7 @@ is_due(const struct core *c)
 	       c->applied_bytes >= c->settings.snapshot_bytes_since_last;
 }
 
-/* Called at the end of a step: ask for a snapshot if enough was applied. */
+/* Called at the end of a step: request a snapshot if one is due. */
 static void
 compaction_pump(struct core *c)
 {
@@ -211,13 +211,13 @@ trail(const struct core *c, rk_index to)
 			    c->settings.trailing_bytes);
 }
 
-/* After this many election timeouts without progress, a peer is not waited for
- * any more. Otherwise the log would grow for a member that is gone. */
+/* Stop retaining entries for a peer after this many election timeouts without
+ * progress. Otherwise a dead member would make the log grow. */
 #define PATIENCE_TIMEOUTS 20
 
-/* Whether the peer has installed a snapshot and is getting the entries after
- * it. If these were dropped now, it would need another snapshot, and under load
- * it would never catch up. */
+/* Whether the peer has installed a snapshot and is receiving the entries after
+ * it. If these were discarded now, it would need another snapshot, and under
+ * load it would never catch up. */
 static bool
 is_catching_up(const struct core *c, const struct stream *s)
 {
@@ -226,9 +226,9 @@ is_catching_up(const struct core *c, const struct stream *s)
 		       PATIENCE_TIMEOUTS * c->settings.election_timeout_max_ms;
 }
 
-/* Up to which index `s` allows the log to be dropped, at most `to`. A peer that
- * is receiving a snapshot needs the entries after it. A peer that is only a
- * little behind should not need a snapshot. */
+/* The index, at most `to`, up to which `s` allows compaction. A peer that is
+ * receiving a snapshot needs the entries after it. A peer that is only slightly
+ * behind should not need a snapshot. */
 static rk_index
 spared(const struct core *c, const struct stream *s, rk_index to)
 {
@@ -241,7 +241,7 @@ spared(const struct core *c, const struct stream *s, rk_index to)
 	return to;
 }
 
-/* Ask the caller to drop the part of the log that no member needs. */
+/* Ask the caller to discard the prefix of the log that no member needs. */
 static void
 compaction_consider(struct core *c)
 {
@@ -272,7 +272,7 @@ compaction_consider(struct core *c)
 }
 
 /* A snapshot of applied entries is on disk. CORE_INVALID if it contradicts the
- * log. An older snapshot than the newest one is ignored. */
+ * log. A snapshot older than the newest is ignored. */
 static int
 compaction_on_taken(struct core *c, const struct snapshot_meta *meta)
 {
@@ -290,8 +290,8 @@ compaction_on_taken(struct core *c, const struct snapshot_meta *meta)
 	return CORE_OK;
 }
 
-/* The disk has dropped the log up to `to`. CORE_INVALID if it is still
- * needed. */
+/* The store has compacted the log up to `to`. CORE_INVALID if those entries are
+ * still needed. */
 static int
 compaction_on_compacted(struct core *c, struct log_end to)
 {
@@ -304,10 +304,10 @@ compaction_on_compacted(struct core *c, struct log_end to)
 	return CORE_OK;
 }
 
-/* ---- life and events ---- */
+/* ---- lifecycle and events ---- */
 
-/* The configuration in force where the log begins. If the configuration of the
- * snapshot is an entry in the log, older ones are never needed. */
+/* The configuration in effect at the start of the log. If the configuration of
+ * the snapshot is an entry in the log, older ones are never needed. */
 static struct configuration_at
 base_of(const struct core_start *start)
 {
@@ -408,7 +408,7 @@ core_free(struct core *c)
 	mem_free(c);
 }
 
-/* Refuse a request. The reply has this server's term. */
+/* Reject a request. The reply carries this server's term. */
 static int
 refuse(struct core *c, const struct message *m, enum message_type reply)
 {
@@ -422,8 +422,8 @@ refuse(struct core *c, const struct message *m, enum message_type reply)
 	return CORE_OK;
 }
 
-/* Whether to refuse a leader's request because of its term. A server without a
- * term accepts any, because it may be new in an old cluster. */
+/* Whether to reject a leader's request because of its term. A server without a
+ * term accepts any, because it may be joining an old cluster. */
 static bool
 is_refused(const struct core *c, const struct message *m)
 {
@@ -431,8 +431,8 @@ is_refused(const struct core *c, const struct message *m)
 	       (state_is_far(c, m->term) && c->hard_state.term > 0);
 }
 
-/* Whether a reply belongs to the present leadership. If it has a newer term,
- * this server stops leading. */
+/* Whether a reply is for this server as the leader of the current term. A newer
+ * term makes the server step down. */
 static bool
 is_for_leader(struct core *c, const struct message *m)
 {
@@ -500,7 +500,7 @@ on_receive(struct core *c, const struct message *m)
 	    m->from == c->settings.id || m->from > LIMIT_NUMBER ||
 	    m->term > LIMIT_NUMBER)
 		return CORE_INVALID;
-	/* A member without a term may answer, but must not send requests. */
+	/* A member without a term may reply, but must not send requests. */
 	if (m->term == 0 && !message_is_reply(m->type))
 		return CORE_INVALID;
 	return on_message(c, m);
@@ -555,7 +555,7 @@ on_snapshot_sent(struct core *c, const struct event_snapshot_sent *ev)
 	int rc;
 
 	if (c->role != ROLE_LEADER)
-		return CORE_OK; /* This server does not lead any more. */
+		return CORE_OK; /* This server has stepped down. */
 	rc = replication_on_snapshot_sent(c, ev);
 	compaction_consider(c);
 	return rc;

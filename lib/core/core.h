@@ -1,9 +1,9 @@
 /* core.h - the Raft algorithm: an event goes in, effects come out.
  *
- * The core has no I/O, clock, threads, JSON or global data. Each event has the
- * time, the settings have a seed for random numbers, and an event reports that
- * the disk has failed, which is final. The core does not have the data of
- * entries, only their terms and sizes.
+ * The core has no I/O, clock, threads, JSON or global data. Each event carries
+ * the time, the settings carry the random seed, and a disk failure, which is
+ * fatal, is an event too. The core knows only the terms and sizes of entries,
+ * not their data.
  *
  * After each core_step(), the caller has to carry out the effects in this
  * order:
@@ -16,9 +16,9 @@
  *   5. snapshots to take, send or install; the log to compact
  *   6. call again with TIME at `deadline_ms` at the latest
  *
- * A leader's appends have gate 0, so that its disk and those of the followers
- * write at the same time. Votes and replies to appends wait for the write that
- * they confirm. */
+ * A leader's AppendEntries have gate 0, so that it writes to its disk in
+ * parallel with the followers (thesis, 10.2.1). Votes and replies to
+ * AppendEntries wait for the write that they acknowledge. */
 
 #ifndef CORE_CORE_H
 #define CORE_CORE_H
@@ -32,31 +32,32 @@ struct core_settings {
 	rk_id id;
 	uint64_t seed; /* For the random election timeouts. */
 	uint64_t election_timeout_min_ms;
-	uint64_t election_timeout_max_ms; /* A random time from min to max. */
-	/* If not 0, always this time. For tests. */
+	uint64_t election_timeout_max_ms; /* Chosen randomly in this range. */
+	/* If not 0, a fixed timeout, for tests. */
 	uint64_t election_timeout_fixed_ms;
 	uint64_t heartbeat_interval_ms;
-	/* A longer write means that the disk hangs. */
+	/* A disk whose write takes longer counts as hung. */
 	uint64_t disk_timeout_ms;
-	uint64_t max_payload_entries; /* The most in one append. */
+	uint64_t max_payload_entries; /* Per AppendEntries request. */
 	uint64_t max_payload_bytes;   /* One entry is always allowed. */
-	/* Appends that are under way, for each stream. */
+	/* Limits on the AppendEntries in flight, per stream. */
 	uint64_t max_inflight_requests;
 	uint64_t max_inflight_bytes;
 	uint64_t replication_lag_threshold; /* In entries; see stream.h. */
 	uint64_t request_timeout_ms;        /* Deadline of a small append. */
-	/* A snapshot is taken when a multiple of this many entries has been
-	 * applied, or this many bytes since the last one. 0 entries: only on
-	 * request. */
+	/* Take a snapshot whenever the applied index reaches a multiple of this
+	 * count, or this many bytes were applied since the last snapshot. A
+	 * count of 0: only on request. */
 	uint64_t snapshot_logs_since_last;
 	uint64_t snapshot_bytes_since_last;
-	/* How much the log keeps of the entries that a snapshot covers. */
+	/* How much of the log covered by a snapshot is retained. */
 	uint64_t trailing_entries;
 	uint64_t trailing_bytes;
 	uint64_t max_uncommitted_bytes; /* Further proposals are refused. */
 	bool pre_vote;
-	/* A leader that hears no majority for election_timeout_max steps down.
-	 * A member that hears a leader does not vote for another one. */
+	/* A leader steps down if it has not heard from a majority for
+	 * election_timeout_max. A server that has a live leader does not vote
+	 * for another (thesis, 6.2, 4.2.3). */
 	bool check_quorum;
 };
 
@@ -68,7 +69,7 @@ void core_settings_init(struct core_settings *s);
  * Static. */
 const char *core_settings_error(const struct core_settings *s);
 
-/* The state that was on disk when a core starts. Arrays are copied. */
+/* The persistent state that a core starts from. Arrays are copied. */
 struct core_start {
 	struct hard_state hard_state;
 	struct snapshot_meta snapshot; /* last.index 0: none. */
@@ -78,14 +79,14 @@ struct core_start {
 	const struct term_run *runs;
 	size_t run_count;
 	const uint32_t *sizes; /* One for each entry; NULL: all 0. */
-	/* The configurations in the log, in ascending order. `initial` is in
-	 * force before the first one if there is no snapshot. */
+	/* The configurations in the log, in ascending order. Without a
+	 * snapshot, `initial` applies before the first one. */
 	const struct configuration_at *configurations;
 	size_t configuration_count;
 	struct configuration initial;
-	/* The index that is known to be committed. It may be below the snapshot
-	 * or after the end of the log: a leader may have committed entries that
-	 * its own disk did not get. */
+	/* The highest index known to be committed. It may be below the
+	 * snapshot, or past the end of the log: a leader can commit entries
+	 * before they reach its own disk. */
 	rk_index commit;
 	rk_index applied;    /* Applied by the machine; at most `commit`. */
 	struct log_end owed; /* The last result of core_owed(). */
@@ -110,15 +111,15 @@ enum event_type {
 	EVENT_COMPACTED,
 };
 
-/* Append data entries of a client. */
+/* Append a client's entries. */
 struct event_propose {
-	uint64_t token; /* The result has the same token. */
+	uint64_t token; /* Returned in the result. */
 	uint64_t count; /* At least 1. */
 	const uint32_t *sizes;
 };
 
-/* Change the members to these sets. If the voters differ, the core first uses a
- * joint configuration. */
+/* Change the membership to these sets. If the voters differ, the core
+ * transitions through a joint configuration. */
 struct event_configure {
 	uint64_t token;
 	struct id_set voters;
@@ -130,7 +131,7 @@ struct event_configure {
 
 enum snapshot_outcome {
 	SNAPSHOT_INSTALLED, /* The peer has installed it, and `match` is set. */
-	/* The transfer failed; the stream tries again after a pause. */
+	/* The transfer failed; the stream retries after a backoff. */
 	SNAPSHOT_FAILED,
 };
 
@@ -142,36 +143,36 @@ struct event_snapshot_sent {
 	struct log_end match;
 };
 
-/* A request to a peer failed: the connection was refused or broke, or the time
- * was over. */
+/* A request to a peer failed: the connection was refused or broke, or the
+ * request timed out. */
 struct event_peer_unreachable {
 	rk_id peer;
 	uint64_t stream;
 	/* 0: all requests to the peer. If the peer is the leader, its process
-	 * has probably ended. */
+	 * has probably exited. */
 	uint64_t request;
 };
 
 struct event {
 	enum event_type type;
-	uint64_t now_ms; /* Monotonic time; never goes back. */
-	/* The configuration in force has this server's id, but for an older
-	 * data directory, which was replaced. So this server must not stand for
-	 * election. */
+	uint64_t now_ms; /* Monotonic time. */
+	/* The latest configuration lists this server's id, but with the
+	 * incarnation of a data directory that was replaced. This server must
+	 * not start an election. */
 	bool is_another;
-	/* An earlier leader had another log. So forget the commit index that it
-	 * sent. */
+	/* An earlier leader's log had diverged from this one, so discard the
+	 * commit index that it sent. */
 	bool is_misled;
-	/* The cluster has not begun yet. A new leader then appends the
-	 * configuration in force instead of a no-op, and the node adds the
-	 * incarnations of the members to that entry. */
+	/* The cluster is bootstrapping. A new leader appends the current
+	 * configuration instead of a no-op, and the node adds the members'
+	 * incarnations to that entry. */
 	bool is_founding;
 	union {
 		const struct message *receive;
 		struct event_propose propose;
 		struct event_configure configure;
 		uint64_t read_token;
-		rk_id transfer_to; /* 0: the member with the newest log. */
+		rk_id transfer_to; /* 0: the most up-to-date voter. */
 		/* This write and all before it are on disk. */
 		uint64_t persisted_seq;
 		rk_index applied;
@@ -183,24 +184,22 @@ struct event {
 	} as;
 };
 
-/* Write this to the disk, in the order of the fields, as one unit with the
- * number `seq`. */
+/* Persist these fields in order, as one write with the number `seq`. */
 struct effect_persist {
 	uint64_t seq; /* 0: nothing to persist in this step. */
 	bool has_hard_state;
 	struct hard_state hard_state;
 	/* If not 0: remove this entry and all after it. */
 	rk_index truncate_from;
-	/* Append the entries [append_from, append_to). They are in the proposal
-	 * or message of the event, or are made by the core itself, see
-	 * below. */
+	/* Append the entries [append_from, append_to). They come from the
+	 * event's proposal or message, or from the core; see below. */
 	rk_index append_from;
 	rk_index append_to;
 	/* Term of this server's own entries; 0: as in the message. */
 	rk_term append_term;
-	/* If this is not data, the core has made the entry itself: a no-op
-	 * after an election, or a configuration. It is the only entry of its
-	 * step. */
+	/* Any type other than data means that the core created the entry: a
+	 * no-op after an election, or a configuration. It is the only entry of
+	 * its step. */
 	enum rk_entry_type append_type;
 	const struct configuration *configuration;
 };
@@ -219,12 +218,12 @@ struct effect_apply {
 enum result_status {
 	RESULT_COMMITTED, /* [index, index + count) in `term`. */
 	RESULT_LOST,      /* Leadership was lost; may still be committed. */
-	RESULT_REFUSED,   /* Never proposed, or surely overwritten. */
+	RESULT_REFUSED,   /* Never proposed, or certainly overwritten. */
 };
 
-/* The result of a proposal, or of a change of the members once its last
- * configuration is committed. A transfer has no result: watch the role and
- * `transferring`. */
+/* The result of a proposal, or of a membership change once its final
+ * configuration is committed. A leadership transfer has no result: watch the
+ * role and `transferring`. */
 struct effect_result {
 	uint64_t token;
 	rk_index index; /* Index of the first entry. */
@@ -236,7 +235,7 @@ struct effect_result {
 struct effect_read {
 	uint64_t token;
 	rk_index index; /* Answer the read once this index is applied. */
-	bool granted;   /* False: this server does not lead; ask another one. */
+	bool granted;   /* False: not the leader; ask another server. */
 };
 
 struct effect_snapshot_send {
@@ -249,14 +248,13 @@ struct effect_snapshot_send {
 
 struct effect_snapshot_install {
 	struct snapshot_meta meta;
-	/* The installation counts as durable when the write `seq` does.
-	 * keep_tail: the entries after the snapshot agree with it, so keep
-	 * them. */
+	/* The installation is durable once write `seq` is. keep_tail: the log
+	 * matches the snapshot, so keep the entries after it. */
 	uint64_t seq;
 	bool keep_tail;
 };
 
-/* Whether a follower now gets new entries as soon as they are appended. */
+/* A follower has entered or left the line-rate state. */
 struct effect_rate {
 	rk_id peer;
 	bool is_line_rate;
@@ -271,46 +269,46 @@ struct effects {
 	size_t result_count;
 	const struct effect_read *reads;
 	size_t read_count;
-	/* Take a snapshot now, before more entries are applied. Then all
-	 * members take theirs at the same indexes, with the same bytes, and a
-	 * new leader can continue a transfer. For that, the caller has to step
-	 * APPLIED at each multiple of snapshot_logs_since_last. */
+	/* Take a snapshot before applying more entries. All members then take
+	 * identical snapshots at the same indexes, so a new leader can resume a
+	 * transfer. This requires the caller to step APPLIED at each multiple
+	 * of snapshot_logs_since_last. */
 	bool snapshot_take;
 	const struct effect_snapshot_send *snapshot_send;
 	size_t snapshot_send_count;
-	/* The chunk in this event is needed: store it and answer it (see
+	/* The chunk in this event is needed: store it and reply (see
 	 * message_snapshot_reply). When the snapshot is complete, step
 	 * SNAPSHOT_RECEIVED. */
 	bool chunk_wanted;
-	/* The answer to SNAPSHOT_RECEIVED. False: the snapshot is not needed
-	 * any more, as its entries have been committed here in the meantime. */
+	/* The result of SNAPSHOT_RECEIVED. False: the snapshot is no longer
+	 * needed, because its entries were committed here in the meantime. */
 	bool snapshot_install;
 	struct effect_snapshot_install install;
-	/* If not 0: drop the log up to here, then step COMPACTED. */
+	/* If not 0: discard the log up to here, then step COMPACTED. */
 	struct log_end compact;
-	/* If not 0: this follower lacks entries that it had confirmed. */
+	/* If not 0: this follower has lost entries that it had acknowledged. */
 	rk_id put_back;
 	const struct effect_rate *rates; /* For the trace. */
 	size_t rate_count;
 	/* The role, the term or the known leader has changed. */
 	bool role_changed;
-	/* Step TIME at this time at the latest; UINT64_MAX: never. */
+	/* Step TIME no later than this; UINT64_MAX: never. */
 	uint64_t deadline_ms;
 };
 
-/* Make a core; never returns NULL. The caller must have checked the settings
- * and the start: contradictions abort. core_free(NULL) is fine. */
+/* Create a core; never returns NULL. The caller must have validated `settings`
+ * and `start`: invalid ones abort. core_free() accepts NULL. */
 struct core *core_new(const struct core_settings *settings,
 		      const struct core_start *start);
 void core_free(struct core *c);
 
-/* Why a step was refused. The state is unchanged then. */
+/* Why a step was refused, leaving the state unchanged. */
 enum core_rc {
 	CORE_OK = 0,
 	CORE_NOT_LEADER = -1,
-	CORE_BUSY = -2,      /* Another change or transfer is under way. */
-	CORE_FULL = -3,      /* Too much is uncommitted. */
-	CORE_SHUTDOWN = -4,  /* The disk has failed, which is final. */
+	CORE_BUSY = -2,      /* A change or transfer is in progress. */
+	CORE_FULL = -3,      /* Too many uncommitted bytes. */
+	CORE_SHUTDOWN = -4,  /* The disk has failed, which is fatal. */
 	CORE_INVALID = -5,   /* The event contradicts itself or the log. */
 	CORE_NOT_READY = -6, /* No entry of this term is committed yet. */
 };
@@ -318,8 +316,8 @@ enum core_rc {
 /* A core_rc in words. Static. */
 const char *core_rc_text(int rc);
 
-/* Handle one event. Returns 0, or a core_rc: then the state is unchanged and
- * there are no effects. `effects` is valid until the next call. */
+/* Handle one event. Returns 0, or a core_rc if the event was refused, with no
+ * state change and no effects. `effects` is valid until the next call. */
 int core_step(struct core *c, const struct event *ev, struct effects *effects);
 
 /* Abort unless every invariant holds. */
@@ -332,14 +330,15 @@ struct core_stream_status {
 	rk_index next;
 	uint64_t inflight_requests;
 	uint64_t inflight_bytes;
-	uint64_t since_ms;   /* When this leader began to send to it. */
-	uint64_t contact_ms; /* When it last answered; 0: never. */
+	uint64_t since_ms;   /* When this leader started the stream. */
+	uint64_t contact_ms; /* When the peer last replied; 0: never. */
 	bool voter;
 	uint64_t errors; /* Requests that failed. */
 	uint64_t retries;
-	uint64_t rejections; /* Appends that did not fit the end of its log. */
-	uint64_t backwards;  /* How often it lacked confirmed entries. */
-	rk_index owed;       /* The last confirmed entry that it lacks; or 0. */
+	/* AppendEntries that failed the consistency check. */
+	uint64_t rejections;
+	uint64_t backwards; /* How often it lost acknowledged entries. */
+	rk_index owed; /* The last acknowledged entry that it lost; or 0. */
 };
 
 struct core_status {
@@ -352,12 +351,12 @@ struct core_status {
 	struct log_end last;
 	rk_index first; /* The first entry in the log; last + 1 if empty. */
 	struct snapshot_meta snapshot;
-	struct configuration_at configuration; /* In force. */
+	struct configuration_at configuration; /* The latest one. */
 	struct configuration_at committed_configuration;
-	uint64_t leader_contact_ms; /* When the leader was last heard. */
+	uint64_t leader_contact_ms; /* Last message from the leader. */
 	uint64_t uncommitted_bytes;
 	bool failed; /* The disk has failed. */
-	/* How long the disk has been at the oldest write; 0: it has none. */
+	/* How long the oldest pending write has taken; 0: there is none. */
 	uint64_t writing_ms;
 	bool transferring;
 	size_t stream_count;
@@ -366,10 +365,10 @@ struct core_status {
 
 void core_status(const struct core *c, struct core_status *status);
 
-/* The meta data for a snapshot of everything that is applied. */
+/* The metadata for a snapshot of all applied entries. */
 void core_snapshot_meta(const struct core *c, struct snapshot_meta *meta);
 
-/* Single values of the status, without the cost of core_status(). */
+/* Individual status fields, without the cost of core_status(). */
 enum role core_role(const struct core *c);
 rk_id core_leader(const struct core *c);
 struct log_end core_last(const struct core *c);
@@ -378,23 +377,23 @@ rk_index core_commit(const struct core *c);
 uint64_t core_uncommitted_bytes(const struct core *c);
 bool core_is_transferring(const struct core *c);
 
-/* If the index is not 0, the disk of this server was put back to an earlier
- * state: the server had confirmed committed entries up to here, and lacks some
- * of them. Perhaps only one other member still has them. So until this server
- * has them all again, it votes as if it had them, and does not stand for
- * election. The caller must store this value, also for later starts. */
+/* If the index is not 0, this server's disk was rolled back: the server had
+ * acknowledged committed entries up to here, and has lost some of them. Only
+ * one other member may still have them. Until it has them all again, the server
+ * votes as if it had them, and does not start elections. The caller must
+ * persist this value across restarts. */
 struct log_end core_owed(const struct core *c);
 
 /* When this server last heard from the leader; on the leader, from a majority.
  * 0: never. Everything acknowledged before that time is known here. */
 uint64_t core_contact_ms(const struct core *c);
 
-/* The configuration in force; valid until the next step. */
+/* The latest configuration; valid until the next step. */
 const struct configuration_at *core_configuration(const struct core *c);
 
-/* The term of the entry at `index`; 0 if that is not known, because the entry
- * was dropped or does not exist. The last entries of the snapshot and of the
- * dropped part are known. */
+/* The term of the entry at `index`; 0 if it was compacted or does not exist.
+ * The terms of the snapshot's last entry and of the last compacted entry are
+ * known. */
 rk_term core_term_at(const struct core *c, rk_index index);
 
 const char *role_name(enum role role);

@@ -23,7 +23,7 @@ durable_close(struct durable *d)
 uint64_t
 durable_begin(struct durable *d, uint64_t now_ms)
 {
-	/* Reuse the places of confirmed writes, if these are more than half. */
+	/* Reuse the slots of confirmed writes if they are more than half. */
 	if (d->end == d->cap && d->begin > d->cap / 2) {
 		memmove(d->writes, d->writes + d->begin,
 			(d->end - d->begin) * sizeof d->writes[0]);
@@ -84,7 +84,7 @@ durable_confirm(struct durable *d, uint64_t seq, uint64_t now_ms)
 	}
 	if (seq > d->confirmed) {
 		d->confirmed = seq;
-		/* The next write could only begin now, so its time counts from
+		/* The next write could not start earlier, so time it from
 		 * here. */
 		if (d->begin < d->end)
 			d->writes[d->begin].since_ms = now_ms;
@@ -105,7 +105,7 @@ durable_gate(const struct durable *d, rk_index index)
 		return gate;
 	assert(d->begin < d->end);
 	for (i = d->begin; d->writes[i].last < index; i++)
-		assert(i + 1 < d->end); /* A write under way has this entry. */
+		assert(i + 1 < d->end); /* A pending write has this entry. */
 	return d->writes[i].seq > gate ? d->writes[i].seq : gate;
 }
 
@@ -141,6 +141,6 @@ durable_check(const struct durable *d, rk_index last)
 		if (d->writes[i].last > reach)
 			reach = d->writes[i].last;
 	}
-	/* Every entry is on disk or in a write under way. */
+	/* Every entry is on disk or in a pending write. */
 	assert(reach == last);
 }

@@ -23,7 +23,7 @@
 #include "core/configuration.h"
 #include "core/leader.h"
 
-/* Start the election timer again, with a new random timeout. */
+/* Restart the election timer with a new random timeout. */
 static void
 election_restart_timer(struct core *c)
 {
@@ -50,7 +50,7 @@ static const char *const name[] = {
 
 _Static_assert(LEN(name) == ROLE_SHUTDOWN + 1, "name every role");
 
-/* may_become[from][to]: the allowed changes of the role. */
+/* may_become[from][to]: the allowed transitions. */
 static const bool may_become[6][6] = {
 	[ROLE_LEARNER][ROLE_FOLLOWER] = true,
 	[ROLE_LEARNER][ROLE_SHUTDOWN] = true,
@@ -99,8 +99,8 @@ role_rest(struct core *c)
 {
 	enum role rest = state_is_voter(c) ? ROLE_FOLLOWER : ROLE_LEARNER;
 
-	/* A candidate may have lost its vote by a truncation of its log. It
-	 * first becomes a follower, and then a learner. */
+	/* A log truncation may have removed a candidate from the voters. It
+	 * becomes a follower first, and then a learner. */
 	if (c->role == ROLE_PRE_CANDIDATE || c->role == ROLE_CANDIDATE)
 		role_become(c, ROLE_FOLLOWER);
 	if (c->role != rest)
@@ -111,8 +111,8 @@ void
 role_adopt_term(struct core *c, rk_term term)
 {
 	assert(term > c->hard_state.term);
-	/* This must come first, because the answers to waiting clients have the
-	 * old term. */
+	/* This must come first, because the results of pending proposals carry
+	 * the old term. */
 	role_rest(c);
 	c->leader = 0;
 	state_set_hard_state(c, (struct hard_state){.term = term});
@@ -137,7 +137,7 @@ role_name(enum role role)
 enum campaign {
 	CAMPAIGN_PRE,
 	CAMPAIGN_REAL,
-	CAMPAIGN_TRANSFER, /* A real election that the leader asked for. */
+	CAMPAIGN_TRANSFER, /* A real election, triggered by TimeoutNow. */
 };
 
 void
@@ -152,9 +152,10 @@ election_on_leader(struct core *c, rk_id leader)
 	election_restart_timer(c);
 }
 
-/* Stand for election soon, after a short random time. All followers notice the
- * end of their leader together. They should not all stand at once, and not
- * before the others have noticed it, too: these would refuse their votes. */
+/* Start an election after a short random delay. All followers notice the
+ * leader's exit at about the same time. The delay avoids a split vote, and
+ * gives the others time to notice too; until then they would reject the vote
+ * request. */
 static void
 hurry(struct core *c)
 {
@@ -173,8 +174,8 @@ static void
 count(struct core *c)
 {
 	assert(c->role == ROLE_PRE_CANDIDATE || c->role == ROLE_CANDIDATE);
-	/* The vote for oneself must be on disk first. Only then are the others
-	 * asked. */
+	/* The candidate's own vote must be durable first. The vote requests
+	 * wait for the same write. */
 	if (c->role == ROLE_CANDIDATE && c->durable.confirmed < c->campaign_seq)
 		return;
 	switch (ballot_verdict(&c->ballot, state_configuration(c))) {
@@ -192,8 +193,7 @@ count(struct core *c)
 	}
 }
 
-/* Whether the election can only be won with the vote of the leader that is
- * gone. */
+/* Whether the election cannot be won without the dead leader's vote. */
 static bool
 is_lost_without(const struct core *c, rk_id gone)
 {
@@ -211,8 +211,8 @@ ask_for_votes(struct core *c, enum campaign kind)
 	struct id_set members;
 	size_t i;
 
-	/* Two disks have to write: first this one the vote for itself, then the
-	 * other. */
+	/* Allow for two writes in sequence: the candidate's vote, then the
+	 * voter's. */
 	if (kind != CAMPAIGN_PRE)
 		patience_ms += 2 * c->settings.disk_timeout_ms;
 	configuration_members(state_configuration(c), &members);
@@ -255,15 +255,16 @@ campaign(struct core *c, enum campaign kind)
 					.term = c->hard_state.term + 1,
 					.vote = c->settings.id,
 				});
-	/* The vote for oneself counts once this write is on disk. */
+	/* The candidate's own vote counts once this write is durable. */
 	c->campaign_seq = state_write(c);
 	ask_for_votes(c, kind);
 }
 
-/* Whether this server may stand for election. It must not if it knows that it
- * lacks committed entries. Normally the other voters prevent that. But a member
- * that receives the log from its start passes old configurations, and in one of
- * them an earlier member with its id may have been the only voter. */
+/* Whether this server may start an election. It must not if it knows that it
+ * lacks committed entries. Normally the other voters would reject it. But a
+ * member that receives the log from the start passes through old
+ * configurations, and in one of them an earlier member with the same id may
+ * have been the only voter. */
 static bool
 may_campaign(const struct core *c)
 {
@@ -284,9 +285,9 @@ election_tick(struct core *c)
 		election_restart_timer(c);
 	} else if (c->role == ROLE_CANDIDATE && c->settings.pre_vote &&
 		   !ballot_is_disputed(&c->ballot)) {
-		/* A majority is up, because it has answered the pre-vote. A
-		 * newer term would not help: the silent voters have slow disks,
-		 * or did not get the request. So ask them again. */
+		/* A majority is up, because it granted the pre-vote. A newer
+		 * term would not help: the silent voters have slow disks, or
+		 * missed the request. So ask them again. */
 		election_restart_timer(c);
 		ask_for_votes(c, CAMPAIGN_REAL);
 	} else {
@@ -306,9 +307,9 @@ election_on_campaign(struct core *c)
 	return CORE_OK;
 }
 
-/* Whether this server knows a working leader. Then it refuses its vote to
- * others, so that they cannot replace the leader (thesis, 4.2.3). This needs
- * check_quorum, with which a leader steps down when it has lost its quorum. */
+/* Whether this server has a live leader. If so, it rejects other candidates, so
+ * that they cannot disrupt the leader (thesis, 4.2.3). This needs check_quorum,
+ * which makes a leader step down when it loses its quorum. */
 static bool
 is_sticky(const struct core *c, rk_id candidate)
 {
@@ -329,8 +330,8 @@ reply_vote(struct core *c, const struct message *m, bool granted)
 	send->message.as.vote_reply.granted = granted;
 }
 
-/* Whether this server was started to join a cluster and has heard no leader
- * yet. It may have a vote already without knowing that, and its vote may be
+/* Whether this server was started to join a cluster and has not heard from a
+ * leader yet. It may already be a voter without knowing it, and its vote may be
  * needed. */
 static bool
 is_newcomer(const struct core *c)
@@ -353,12 +354,11 @@ election_on_vote(struct core *c, const struct message *m)
 		reply_vote(c, m, false);
 		return CORE_OK;
 	}
-	/* A pre-vote is only a question: it changes no term, vote or timer
-	 * here. */
+	/* A pre-vote changes no term, vote or timer here. */
 	if (m->term > c->hard_state.term && !vote->pre)
 		role_adopt_term(c, m->term);
 	/* While this server's vote is still being written, its candidate may
-	 * win with it. So refuse pre-votes for a newer term. */
+	 * win with it. So reject pre-votes for a newer term. */
 	grants =
 		vote_may_grant(own, vote->last) && !(vote->pre && c->is_voting);
 	if (m->term == c->hard_state.term)
@@ -367,7 +367,7 @@ election_on_vote(struct core *c, const struct message *m)
 			  c->hard_state.vote == m->from);
 	if (grants && !vote->pre) {
 		if (c->hard_state.vote == 0) {
-			/* This server may have been asking for pre-votes. */
+			/* This server may have been a pre-candidate. */
 			role_rest(c);
 			state_set_hard_state(c, (struct hard_state){
 							.term = m->term,
@@ -395,13 +395,13 @@ election_on_vote_reply(struct core *c, const struct message *m)
 	}
 	if (c->role != (reply->pre ? ROLE_PRE_CANDIDATE : ROLE_CANDIDATE) ||
 	    m->request < c->campaign_request)
-		return CORE_OK; /* A late answer to an earlier campaign. */
+		return CORE_OK; /* A stale reply from an earlier election. */
 	if (!reply->pre && m->term != c->hard_state.term)
 		return CORE_OK;
 	ballot_add(&c->ballot, state_configuration(c), vote);
 	count(c);
-	/* Some voters have refused, because they stood at the same time, or did
-	 * not know yet that the leader is gone. Try again soon. */
+	/* Some voters rejected the request, because they were candidates too,
+	 * or had not yet noticed that the leader is dead. Retry soon. */
 	if (c->now_ms < c->hurry_until_ms && is_lost_without(c, c->gone))
 		hurry(c);
 	return CORE_OK;
@@ -427,8 +427,8 @@ election_on_gone(struct core *c, rk_id peer)
 	hurry(c);
 }
 
-/* The vote is on disk, and is sent only now. So the time to wait for the result
- * of the election begins here. */
+/* The vote is durable, and is sent only now. So the wait for the election's
+ * outcome starts here. */
 static void
 wait_for_outcome(struct core *c)
 {
@@ -438,8 +438,8 @@ wait_for_outcome(struct core *c)
 	if (c->leader != 0)
 		return;
 	c->election_ms = c->now_ms + c->timeout_ms;
-	/* The disks of the others probably need as long as this one: for a
-	 * write that is under way, and then for their votes. */
+	/* The other servers' disks are probably as slow as this one. Allow for
+	 * a pending write, and then for their votes. */
 	if (theirs_ms > c->settings.disk_timeout_ms)
 		theirs_ms = c->settings.disk_timeout_ms;
 	c->election_ms += theirs_ms;

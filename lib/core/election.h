@@ -8,28 +8,28 @@
 
 /* ---- the role ---- */
 
-/* Change to `role`. When a leader stops leading, its streams end, and all
- * waiting clients get an answer. */
+/* Transition to `role`. When a leader steps down, its streams end, and all
+ * pending proposals and reads get their results. */
 void role_become(struct core *c, enum role role);
 
-/* Become a follower, or a learner if this server has no vote. */
+/* Revert to follower, or to learner if this server is not a voter. */
 void role_rest(struct core *c);
 
-/* Change to a newer term, in which there is no vote and no known leader yet. */
+/* Adopt a newer term, with no vote and no known leader. */
 void role_adopt_term(struct core *c, rk_term term);
 
-/* The configuration in force may have changed. */
+/* The latest configuration may have changed. */
 void role_on_configuration(struct core *c);
 
 /* ---- elections ---- */
 
-/* A message came from the accepted leader of this term. */
+/* A message arrived from the leader of the current term. */
 void election_on_leader(struct core *c, rk_id leader);
 
-/* Time passed. */
+/* Start an election if the timer has expired. */
 void election_tick(struct core *c);
 
-/* Campaign at once. CORE_INVALID if this server is no voter. */
+/* Start an election now. CORE_INVALID if this server is not eligible. */
 int election_on_campaign(struct core *c);
 
 int election_on_vote(struct core *c, const struct message *m);
@@ -38,13 +38,13 @@ int election_on_vote_reply(struct core *c, const struct message *m);
 /* The leader has asked this server to take over. */
 int election_on_timeout_now(struct core *c, const struct message *m);
 
-/* The process of `peer` has probably ended. If it was the leader, stand for
- * election soon, without waiting for the timer, and try again soon if the
- * others refuse. They still decide by what they know themselves. */
+/* The process of `peer` has probably exited. If it was the leader, start an
+ * election without waiting for the full timeout, and retry quickly if rejected.
+ * The other voters still apply their usual rules. */
 void election_on_gone(struct core *c, rk_id peer);
 
-/* A write is on disk. If it has this server's vote for itself, that vote counts
- * now. */
+/* A write has completed. A candidate's vote for itself counts once it is
+ * durable. */
 void election_on_persisted(struct core *c);
 
 /* When election_tick() is due; UINT64_MAX: never. */

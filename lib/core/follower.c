@@ -1,9 +1,9 @@
-/* follower.c - handle appends, heartbeats and snapshots from the leader of
- * this term.
+/* follower.c - handle AppendEntries, heartbeats and InstallSnapshot from the
+ * leader of the current term.
  *
- * The log is cut only from an entry that really differs, because a request may
- * come late, twice, or after a longer one (thesis, 3.5). Committed entries are
- * equal in all logs, so they are never cut. */
+ * The log is truncated only at an entry that actually conflicts, because a
+ * request may be delayed, duplicated or reordered (thesis, 3.5). Committed
+ * entries are identical in all logs, so they are never truncated. */
 
 #include "core/follower.h"
 
@@ -18,7 +18,7 @@
 static bool
 follower_may_accept(const struct core *c, const struct message *m)
 {
-	/* Older terms were refused before. */
+	/* Older terms were already rejected. */
 	assert(m->term >= c->hard_state.term);
 	if (m->term > c->hard_state.term)
 		return true;
@@ -26,7 +26,7 @@ follower_may_accept(const struct core *c, const struct message *m)
 	       (c->leader == 0 || c->leader == m->from);
 }
 
-/* Take the sender of `m` as the leader of its term, and adopt the term. */
+/* Recognize the sender of `m` as the leader, and adopt its term. */
 static void
 follower_accept(struct core *c, const struct message *m)
 {
@@ -113,7 +113,7 @@ cut(struct core *c, rk_index from)
 	c->out.now.persist.truncate_from = from;
 }
 
-/* Append the entries of `a` from index `from` on. */
+/* Append the entries of `a`, starting at index `from`. */
 static void
 take(struct core *c, const struct message_append *a, rk_index from)
 {
@@ -149,8 +149,9 @@ hear_commit(struct core *c, rk_index commit)
 		c->heard_commit = commit;
 }
 
-/* Store the new entries of `a`. Then confirm all its entries, and commit up to
- * the last one if the leader has committed it. */
+/* Store the new entries of the request, and acknowledge all of its entries.
+ * Advance the commit index to the leader's, but not past the request's last
+ * entry. */
 static void
 store(struct core *c, const struct message *m, rk_index from)
 {
@@ -191,8 +192,8 @@ follower_on_append(struct core *c, const struct message *m)
 		return CORE_OK;
 	}
 	from = first_new(&c->ledger, a);
-	/* The append has another entry at a committed index, which no correct
-	 * leader sends. */
+	/* The request conflicts with a committed entry, which no correct leader
+	 * sends. */
 	if (from <= c->commit && from <= a->prev.index + a->count)
 		return CORE_INVALID;
 	if (a->prev.index >= c->ledger.compacted.index &&
@@ -204,11 +205,11 @@ follower_on_append(struct core *c, const struct message *m)
 	return CORE_OK;
 }
 
-/* A heartbeat's commit index is never above what this server has confirmed. If
- * the log ends before it, the disk was put back to an earlier state, and the
- * server has forgotten its votes, too. So in this term, give the vote to the
- * leader. An empty server does not do that: the others must see that it has
- * neither an entry nor a vote. */
+/* A heartbeat's commit index never exceeds what this server has acknowledged.
+ * If the log ends before it, the disk was rolled back, and the server has
+ * forgotten its votes too. So record a vote for the leader in this term. An
+ * empty server does not: the others must see that it has neither an entry nor a
+ * vote. */
 static void
 find_lost(struct core *c, const struct message *m)
 {
@@ -232,9 +233,9 @@ follower_on_heartbeat(struct core *c, const struct message *m)
 		return CORE_INVALID;
 	follower_accept(c, m);
 	find_lost(c, m);
-	/* Only the leader makes entries of its term. So if the log ends with
-	 * such an entry, it is the same as the leader's up to there. Otherwise
-	 * its last entries may come from another leader. */
+	/* Only the leader creates entries of its term. So a log that ends with
+	 * such an entry matches the leader's up to there. Otherwise its last
+	 * entries may come from another leader. */
 	if (ledger_last(&c->ledger).term == m->term && commit <= c->ledger.last)
 		state_commit(c, commit);
 	send = state_reply(c, m, MESSAGE_HEARTBEAT_REPLY);
@@ -276,8 +277,8 @@ install_on_chunk(struct core *c, const struct message *m)
 		c->out.now.chunk_wanted = true;
 		return CORE_OK;
 	}
-	/* All entries of the snapshot are committed here. Answer how far this
-	 * log goes, so that the leader stops sending. */
+	/* All entries of the snapshot are already committed here. Reply with
+	 * the commit index, so that the leader stops sending. */
 	send = state_reply(c, m, MESSAGE_SNAPSHOT_REPLY);
 	send->gate = durable_gate(&c->durable, c->commit);
 	send->message.as.snapshot_reply.installed = true;
@@ -289,8 +290,8 @@ install_on_chunk(struct core *c, const struct message *m)
 	return CORE_OK;
 }
 
-/* Replace the whole log by the snapshot, because the log ends before it or
- * differs. */
+/* Replace the whole log with the snapshot, because the log ends before it or
+ * conflicts with it. */
 static void
 replace_log(struct core *c, const struct snapshot_meta *meta)
 {
@@ -313,15 +314,15 @@ install_on_received(struct core *c, const struct snapshot_meta *meta)
 		return CORE_INVALID;
 	if (meta->last.index <= c->commit || c->role == ROLE_LEADER)
 		return CORE_OK;
-	/* Give up an election: it was with another log, and perhaps with other
-	 * voters. */
+	/* Abandon any election: it was based on another log, and perhaps on
+	 * other voters. */
 	role_rest(c);
 	install->meta = *meta;
 	install->seq = state_write(c);
 	install->keep_tail = ledger_has(&c->ledger, meta->last);
 	c->out.now.snapshot_install = true;
-	/* The machine gets the snapshot's state, so earlier entries are not
-	 * applied any more. */
+	/* The machine is reset to the snapshot's state, so earlier entries are
+	 * no longer applied. */
 	c->handed = c->applied = meta->last.index;
 	if (install->keep_tail) {
 		c->uncommitted_bytes -= ledger_bytes(&c->ledger, c->commit + 1,

@@ -1,5 +1,5 @@
-/* follower.h - handle appends, heartbeats and snapshots from the leader of
- * this term. */
+/* follower.h - handle AppendEntries, heartbeats and InstallSnapshot from the
+ * leader of the current term. */
 
 #ifndef CORE_FOLLOWER_H
 #define CORE_FOLLOWER_H
@@ -16,10 +16,10 @@ int follower_on_timeout_now(struct core *c, const struct message *m);
 
 /* ---- snapshots (thesis, chapter 5) ---- */
 
-/* The core decides whether a snapshot is needed, and which entries of the log
- * stay. The node handles the bytes. */
+/* The core decides whether a snapshot is needed, and which log entries to keep.
+ * The node handles the bytes. */
 
-/* A chunk has come. CORE_INVALID as above. */
+/* A chunk has arrived. CORE_INVALID as above. */
 int install_on_chunk(struct core *c, const struct message *m);
 
 /* A snapshot is complete and verified. It is ignored if all its entries have

@@ -1,5 +1,5 @@
-/* leader.c - the leader: proposals, the commit rule, reads, changes of the
- * members, and handing over. */
+/* leader.c - the leader: proposals, commitment, reads, membership changes and
+ * leadership transfer. */
 
 #include "core/leader.h"
 
@@ -11,7 +11,7 @@
 #include "core/election.h"
 #include "core/replication.h"
 
-/* Stop leading, and stay in the same term. */
+/* Step down without changing the term. */
 static void
 leader_step_down(struct core *c)
 {
@@ -36,14 +36,14 @@ read_on_read(struct core *c, uint64_t token)
 		index = c->lead.term_start;
 	q->items =
 		mem_grow(q->items, &q->cap, q->count + 1, sizeof q->items[0]);
-	/* The present round began before this read, so the read needs the next
-	 * one. */
+	/* The current round started before this read, so the read needs the
+	 * next one. */
 	q->items[q->count++] = (struct pending_read){
 		.token = token, .index = index, .round = c->lead.round + 1};
 	return CORE_OK;
 }
 
-/* The newest round that a majority has answered. */
+/* The newest round that a majority has acknowledged. */
 static uint64_t
 proven_round(const struct core *c)
 {
@@ -83,8 +83,8 @@ grant(struct core *c)
 			q->count * sizeof q->items[0]);
 }
 
-/* Grant the reads whose round a majority has answered, and begin the next round
- * if a read needs one. */
+/* Grant the reads whose round a majority has acknowledged, and start the next
+ * round if a read needs one. */
 static void
 read_pump(struct core *c)
 {
@@ -93,7 +93,7 @@ read_pump(struct core *c)
 	if (q->count == 0)
 		return;
 	grant(c);
-	/* Only one round at a time. All reads that come during it share the
+	/* Only one round at a time. All reads that arrive during it share the
 	 * next one. */
 	if (q->count == 0 || q->items[q->count - 1].round <= c->lead.round ||
 	    proven_round(c) < c->lead.round)
@@ -102,7 +102,7 @@ read_pump(struct core *c)
 	grant(c); /* For a leader that is the only voter. */
 }
 
-/* This server does not lead any more: refuse all reads. */
+/* This server has stepped down: refuse all pending reads. */
 static void
 read_refuse_all(struct core *c)
 {
@@ -117,10 +117,10 @@ read_refuse_all(struct core *c)
 	q->count = 0;
 }
 
-/* ---- handing leadership over ---- */
+/* ---- leadership transfer ---- */
 
-/* Whether `id` is a voter that stays. One that is only in the old set is about
- * to leave. */
+/* Whether `id` is a voter of the new configuration. One that is only in the old
+ * set is about to leave. */
 static bool
 may_lead(const struct core *c, rk_id id)
 {
@@ -128,8 +128,8 @@ may_lead(const struct core *c, rk_id id)
 	return id_set_contains(&state_configuration(c)->voters, id);
 }
 
-/* Whether the member has answered recently. A member that is down may have the
- * newest log, too, but cannot take over. */
+/* Whether the member has replied recently. A member that is down cannot take
+ * over, even if its log is up to date. */
 static bool
 is_heard(const struct core *c, const struct stream *s)
 {
@@ -191,8 +191,8 @@ transfer_on_reply(struct core *c, rk_id from)
 		c->lead.transfer_heard_ms = c->now_ms;
 }
 
-/* Whether the target is probably writing the vote for itself. It sends nothing
- * until that is on disk; after that, this leader's term ends in any case. */
+/* Whether the target is probably persisting its vote for itself. It sends
+ * nothing until that is durable; after that, this leader's term ends anyway. */
 static bool
 is_standing(struct core *c)
 {
@@ -206,8 +206,7 @@ is_standing(struct core *c)
 		       c->settings.disk_timeout_ms;
 }
 
-/* Give the transfer up when its time is over; later if the target's disk is
- * slow. */
+/* Abort the transfer at its deadline, or later if the target's disk is slow. */
 static void
 transfer_tick(struct core *c)
 {
@@ -233,8 +232,8 @@ transfer_pump(struct core *c)
 
 	if (lead->transfer_to == 0 || lead->transfer_sent)
 		return;
-	/* The target is still a voter: during a transfer no change of the
-	 * members begins, and a joint one does not end. */
+	/* The target is still a voter: during a transfer no membership change
+	 * starts, and a joint configuration does not end. */
 	assert(may_lead(c, lead->transfer_to));
 	s = replication_find(c, lead->transfer_to);
 	assert(s != NULL);
@@ -246,16 +245,16 @@ transfer_pump(struct core *c)
 	lead->transfer_sent = true;
 }
 
-/* Whether the target got TimeoutNow and may still win. Nothing may be appended
- * then: the target would lack these entries, and members that have them would
- * refuse their votes. */
+/* Whether TimeoutNow was sent and the target may still win. Nothing may be
+ * appended then: the target would lack those entries, and members that have
+ * them would not vote for it. */
 static bool
 transfer_is_out(const struct core *c)
 {
 	return c->lead.transfer_to != 0 && c->lead.transfer_sent;
 }
 
-/* ---- changing the members ---- */
+/* ---- membership changes ---- */
 
 static const struct configuration_at *
 in_force(const struct core *c)
@@ -271,7 +270,7 @@ append(struct core *c, const struct configuration *configuration)
 	replication_reconcile(c);
 }
 
-/* Give the result: the change is made, now or earlier. */
+/* Report that the change is committed, whether now or earlier. */
 static void
 answer(struct core *c, uint64_t token)
 {
@@ -287,8 +286,9 @@ answer(struct core *c, uint64_t token)
 	effects_result(&c->out, &r);
 }
 
-/* Why a change cannot begin now. Joint consensus is only safe with one change
- * at a time, and if the leader has first committed an entry of its own term. */
+/* CORE_OK, or why a change cannot start now. Joint consensus is safe only with
+ * one change at a time, and after the leader has committed an entry of its own
+ * term. */
 static int
 obstacle(const struct core *c)
 {
@@ -299,7 +299,8 @@ obstacle(const struct core *c)
 	if (c->lead.transfer_to != 0 || c->lead.configuring ||
 	    in_force(c)->index > c->commit)
 		return CORE_BUSY;
-	/* membership_pump() has left it in the step that committed it. */
+	/* membership_pump() leaves a joint configuration in the step that
+	 * commits it. */
 	assert(!configuration_is_joint(&in_force(c)->configuration));
 	return CORE_OK;
 }
@@ -330,8 +331,8 @@ membership_on_configure(struct core *c, const struct event_configure *ev)
 	return CORE_OK;
 }
 
-/* The commit index may have risen. If that completes the change, give its
- * result, and step down if this server was removed. */
+/* The commit index may have advanced. If that completes the change, report it,
+ * and step down if this server was removed. */
 static void
 membership_on_commit(struct core *c)
 {
@@ -345,9 +346,9 @@ membership_on_commit(struct core *c)
 	}
 	if (configuration_is_voter(&at->configuration, c->settings.id))
 		return;
-	/* This server was removed. It has led until now without counting itself
-	 * (thesis, 4.2.2). The heartbeats tell the others that the change is
-	 * committed, so that they can go on. */
+	/* This server was removed, and has been leading without counting itself
+	 * (thesis, 4.2.2). Tell the others that the change is committed before
+	 * stepping down. */
 	replication_heartbeats(c);
 	leader_step_down(c);
 }
@@ -361,8 +362,8 @@ may_leave(const struct core *c)
 	       !transfer_is_out(c);
 }
 
-/* Append the final configuration if the joint one is committed. But not while
- * another member is about to take over: then the new leader does it. */
+/* Append the final configuration once the joint one is committed. If another
+ * member is about to take over, leave that to the new leader. */
 static void
 membership_pump(struct core *c)
 {
@@ -383,7 +384,7 @@ membership_is_due(const struct core *c)
 	return may_leave(c);
 }
 
-/* ---- proposals, the commit rule, and stepping down ---- */
+/* ---- proposals, commitment, and stepping down ---- */
 
 static void
 result(struct core *c, uint64_t token, rk_index index, uint64_t count,
@@ -545,8 +546,8 @@ leader_advance(struct core *c)
 	if (c->role != ROLE_LEADER)
 		return;
 	index = stored_by_majority(c);
-	/* Only entries of the leader's own term are committed by counting; all
-	 * earlier ones are committed with them (thesis, 3.6.2). */
+	/* Only entries of the current term are committed by counting replicas;
+	 * earlier ones are committed indirectly (thesis, 3.6.2). */
 	if (index > c->commit &&
 	    ledger_term(&c->ledger, index) == c->hard_state.term) {
 		state_commit(c, index);
@@ -581,7 +582,8 @@ leader_tick(struct core *c)
 	bool is_cut_off =
 		c->settings.check_quorum &&
 		c->now_ms - leader_quorum_contact_ms(c) >= patience_ms;
-	/* Otherwise the heartbeats would keep a leader that cannot write. */
+	/* Otherwise heartbeats would keep a leader in place that cannot
+	 * write. */
 	bool disk_hangs = durable_hangs(&c->durable, c->awake_ms,
 					c->settings.disk_timeout_ms);
 

@@ -1,8 +1,8 @@
-/* ledger.c - what the core knows about the log.
+/* ledger.c - the core's in-memory index of the log.
  *
- * Dropped entries at the start of an array are only skipped. The rest moves to
- * the start when more than half of the array was dropped. So the time for each
- * dropped entry is constant, even if the log is dropped in many small steps. */
+ * Compacted entries at the start of an array are only skipped. The rest moves
+ * to the front once more than half of the array is unused. So compaction takes
+ * amortized constant time per entry, even in many small steps. */
 
 #include "core/ledger.h"
 
@@ -85,14 +85,13 @@ ledger_truncate(struct ledger *l, rk_index from)
 	while (l->run_end > l->run_begin &&
 	       l->runs[l->run_end - 1].first >= from)
 		l->run_end--;
-	/* The first one stays, because it is in force where the log begins. */
+	/* Keep the first one, which applies at the start of the log. */
 	while (l->configuration_count > 1 &&
 	       l->configurations[l->configuration_count - 1].index >= from)
 		l->configuration_count--;
 }
 
-/* Drop configurations at the start, until the first one is in force at
- * `index`. */
+/* Drop configurations that were superseded at or before `index`. */
 static void
 compact_configurations(struct ledger *l, rk_index index)
 {
@@ -111,8 +110,8 @@ compact_configurations(struct ledger *l, rk_index index)
 static void
 compact_runs(struct ledger *l, rk_index index)
 {
-	/* Drop a run if the next one begins at or before the first entry that
-	 * stays. */
+	/* Drop a run if the next one starts at or before the first retained
+	 * entry. */
 	while (l->run_begin + 1 < l->run_end &&
 	       l->runs[l->run_begin + 1].first <= index + 1)
 		l->run_begin++;
@@ -406,7 +405,7 @@ ledger_check(const struct ledger *l)
 	}
 }
 
-/* ---- the last entry at which two logs agree (thesis, 3.5) ---- */
+/* ---- the AppendEntries consistency check (thesis, 3.5) ---- */
 
 bool
 agreement_at(const struct ledger *l, rk_index commit, struct log_end prev,

@@ -1,9 +1,8 @@
-/* ledger.h - what the core knows about the log.
+/* ledger.h - the core's in-memory index of the log.
  *
- * It does not have the data of entries. Terms are stored as runs of entries
- * with the same term. So the core finds the term of any entry, and the start of
- * a conflict, without reading the disk. Each entry needs four bytes, for its
- * size. */
+ * It holds no entry data. Terms are stored as runs of entries with the same
+ * term, so the core finds the term of any entry, and the start of a conflict,
+ * without reading the disk. Each entry costs four bytes, for its size. */
 
 #ifndef CORE_LEDGER_H
 #define CORE_LEDGER_H
@@ -17,7 +16,7 @@ struct ledger_run {
 };
 
 struct ledger {
-	/* The last entry that was dropped; the log begins after it. */
+	/* The last compacted entry; the log starts after it. */
 	struct log_end compacted;
 	rk_index last;
 	struct snapshot_meta snapshot; /* The newest one; last.index 0: none. */
@@ -28,15 +27,14 @@ struct ledger {
 	uint32_t *sizes; /* Entry i is at size_begin + i - compacted - 1. */
 	size_t size_begin;
 	size_t size_cap;
-	/* In ascending order. The first one is in force where the log
-	 * begins. */
+	/* In ascending order. The first one applies at the start of the log. */
 	struct configuration_at *configurations;
 	size_t configuration_count;
 	size_t configuration_cap;
 };
 
-/* Make an empty log that begins after `compacted`. `base` is the configuration
- * in force there. */
+/* Initialize an empty log that starts after `compacted`. `base` is the
+ * configuration at that point. */
 void ledger_init(struct ledger *l, struct log_end compacted,
 		 const struct configuration_at *base);
 void ledger_close(struct ledger *l);
@@ -46,19 +44,18 @@ void ledger_close(struct ledger *l);
 void ledger_append(struct ledger *l, rk_term term, uint64_t count,
 		   const uint32_t *sizes);
 
-/* Note that the entry at `at->index` is a configuration. It must be in the log,
- * and after all configurations so far. Copied. */
+/* Record that the entry at `at->index` is a configuration. It must be in the
+ * log, and after all configurations so far. Copied. */
 void ledger_append_configuration(struct ledger *l,
 				 const struct configuration_at *at);
 
-/* Remove the entry at `from` and all after it. Configurations among them are
- * not in force any more. */
+/* Remove the entry at `from` and all after it, including any configurations. */
 void ledger_truncate(struct ledger *l, rk_index from);
 
-/* Drop all entries up to `to`, which must be in the log. */
+/* Discard all entries up to `to`, which must be in the log. */
 void ledger_compact(struct ledger *l, struct log_end to);
 
-/* Note a new snapshot, whose last entry is in the log. */
+/* Record a new snapshot, whose last entry is in the log. */
 void ledger_note_snapshot(struct ledger *l, const struct snapshot_meta *meta);
 
 /* Replace the whole log by a snapshot. */
@@ -66,10 +63,10 @@ void ledger_reset(struct ledger *l, const struct snapshot_meta *meta);
 
 struct log_end ledger_last(const struct ledger *l);
 
-/* The term of an entry; 0 if the entry was dropped or does not exist. */
+/* The term of an entry; 0 if the entry was compacted or does not exist. */
 rk_term ledger_term(const struct ledger *l, rk_index index);
 
-/* Whether the entry `at` is in the log, or is the last dropped one. */
+/* Whether the entry `at` is in the log, or is the last compacted one. */
 bool ledger_has(const struct ledger *l, struct log_end at);
 
 /* The first entry in the log with the same term as that at `index`, which must
@@ -77,11 +74,11 @@ bool ledger_has(const struct ledger *l, struct log_end at);
 rk_index ledger_run_start(const struct ledger *l, rk_index index);
 
 /* The last index up to `index` whose term is at most `term`; if there is none
- * in the log, the last dropped index. */
+ * in the log, the last compacted index. */
 rk_index ledger_last_of_term(const struct ledger *l, rk_index index,
 			     rk_term term);
 
-/* The sizes of the entries from `index` on; NULL after the end. */
+/* The sizes of the entries starting at `index`; NULL past the end. */
 const uint32_t *ledger_sizes(const struct ledger *l, rk_index index);
 
 /* Total size of the entries [from, to). */
@@ -99,13 +96,13 @@ rk_index ledger_trail(const struct ledger *l, rk_index to, uint64_t max_entries,
 		      uint64_t max_bytes);
 
 /* Count or copy the runs of the entries [from, to). The first and last run are
- * cut to this range. */
+ * clipped to this range. */
 size_t ledger_run_count(const struct ledger *l, rk_index from, rk_index to);
 void ledger_copy_runs(const struct ledger *l, rk_index from, rk_index to,
 		      struct term_run *runs);
 
-/* The configuration in force at `index`, which must not be before the last
- * dropped entry. */
+/* The configuration in effect at `index`, which must not be before the last
+ * compacted entry. */
 const struct configuration_at *ledger_configuration(const struct ledger *l,
 						    rk_index index);
 
@@ -116,23 +113,22 @@ const struct configuration_at *ledger_configurations(const struct ledger *l,
 
 void ledger_check(const struct ledger *l);
 
-/* ---- the last entry at which two logs agree (thesis, 3.5) ---- */
+/* ---- the AppendEntries consistency check (thesis, 3.5) ---- */
 
-/* An append names the entry before its own, `prev`. If the follower does not
- * have that entry, it answers with a conflict, and the leader computes from it
- * where to try next. Each answer moves the search back, by a whole term at a
- * time (thesis, 3.5). Both sides need only their ledger. */
+/* AppendEntries names the entry that precedes the new ones, `prev`. A follower
+ * that lacks this entry replies with a conflict hint, from which the leader
+ * computes where to try next. Each reply moves the search back by a whole term.
+ * Both sides need only their ledger. */
 
-/* For the follower: whether its log agrees at `prev`, so that entries may
- * follow there. Committed entries are equal in every log, so nothing up to
- * `commit` is compared. If the logs do not agree, fills `*conflict` for
- * message_append_reply. */
+/* For the follower: whether its log matches at `prev`. Committed entries are
+ * identical in every log, so nothing up to `commit` is compared. On a mismatch,
+ * fills `*conflict` for message_append_reply. */
 bool agreement_at(const struct ledger *l, rk_index commit, struct log_end prev,
 		  struct log_end *conflict);
 
-/* For the leader: the last index at which the logs may agree, after the
- * follower has answered with `conflict` at `prev`, which is not 0. The result
- * is always below `prev`, even if the answer makes no sense. */
+/* For the leader: the last index at which the logs may match, after the
+ * follower rejected `prev`, which is not 0, with `conflict`. The result is
+ * always below `prev`, even if the hint is nonsense. */
 rk_index agreement_below(const struct ledger *l, rk_index prev,
 			 struct log_end conflict);
 

@@ -1,4 +1,4 @@
-/* message.c - which messages are replies, and to what. */
+/* message.c - the pairs of request and reply types. */
 
 #include "core/message.h"
 

@@ -1,9 +1,9 @@
 /* message.h - the messages between the members of a cluster.
  *
- * A request has the sender's stream and request numbers, and the reply returns
- * them. So the sender can recognise a late reply. Each request gets one reply,
- * unless the receiver's disk has failed. Arrays in an event must be valid
- * during core_step(); arrays in effects are valid until the next call. */
+ * A request carries the sender's stream and request numbers, and the reply
+ * echoes them, so the sender can recognize a stale reply. Each request gets one
+ * reply, unless the receiver's disk has failed. Arrays in an event must be
+ * valid during core_step(); arrays in effects are valid until the next call. */
 
 #ifndef CORE_MESSAGE_H
 #define CORE_MESSAGE_H
@@ -13,24 +13,23 @@
 enum message_type {
 	MESSAGE_VOTE, /* RequestVote, or pre-vote (thesis, 9.6). */
 	MESSAGE_VOTE_REPLY,
-	/* AppendEntries. Without entries it only asks how far the logs
-	 * agree. */
+	/* AppendEntries. Without entries it only probes where the logs
+	 * match. */
 	MESSAGE_APPEND,
 	MESSAGE_APPEND_REPLY,
-	/* Keeps leadership, and proves reads. It has no entries and does not
-	 * compare */
+	/* Maintains leadership and confirms reads. It carries no entries and
+	 * has no consistency check. */
 	MESSAGE_HEARTBEAT,
-	MESSAGE_HEARTBEAT_REPLY, /* the logs. */
-	MESSAGE_SNAPSHOT,        /* One chunk of InstallSnapshot. */
+	MESSAGE_HEARTBEAT_REPLY,
+	MESSAGE_SNAPSHOT, /* One chunk of InstallSnapshot. */
 	MESSAGE_SNAPSHOT_REPLY,
 	MESSAGE_TIMEOUT_NOW, /* Leadership transfer (thesis, 3.10). */
 	MESSAGE_TIMEOUT_NOW_REPLY,
 };
 
 struct message_vote {
-	bool pre; /* A pre-vote: it raises no term. */
-	/* The leader asked for this election: vote even if a leader is
-	 * known. */
+	bool pre; /* A pre-vote, which changes no term. */
+	/* Part of a leadership transfer: vote even if a leader is known. */
 	bool transfer;
 	struct log_end last; /* The last entry of the candidate. */
 };
@@ -58,32 +57,32 @@ struct message_append_reply {
 	/* On success: everything up to this index is on the follower's disk,
 	 * and the same as on the leader. */
 	rk_index match;
-	/* On rejection: the logs differ from conflict.index on. conflict.term
-	 * is the term of the follower's entries from there up to the `prev` of
-	 * the request. It is 0 if the follower's log ends before
-	 * conflict.index, or is committed up to there. */
+	/* On rejection: the logs diverge at conflict.index. conflict.term is
+	 * the term of the follower's entries from there up to the `prev` of the
+	 * request. It is 0 if the follower's log ends before conflict.index, or
+	 * is committed up to there. */
 	struct log_end conflict;
 	rk_index last; /* The follower's last index. */
-	/* Clients there wait for the next entry: it wants to know soon what is
-	 * committed. */
+	/* Clients of the follower are waiting for the next entry, so it wants
+	 * to learn the commit index promptly. */
 	bool is_watched;
 };
 
 struct message_heartbeat {
-	/* At most the last entry that the target has confirmed. If the target's
-	 * log ends before it, its disk was put back to an earlier state. */
+	/* At most the last entry that the target has acknowledged. If the
+	 * target's log ends before it, its disk was rolled back. */
 	rk_index commit;
-	uint64_t round; /* The reply returns it; proves reads (6.4). */
+	uint64_t round; /* Echoed in the reply; confirms reads (thesis, 6.4). */
 };
 
 struct message_heartbeat_reply {
 	uint64_t round;
-	/* The follower's last index. If it is below `match`, entries are
-	 * lost. */
+	/* The follower's last index. Below `match` means that it lost
+	 * entries. */
 	rk_index last;
 };
 
-/* One chunk of a snapshot. Its bytes are not here: the node sends them. */
+/* One chunk of a snapshot. The node sends the bytes separately. */
 struct message_snapshot {
 	struct snapshot_meta meta;
 	uint64_t transfer; /* The same number for all chunks of one transfer. */
@@ -107,11 +106,11 @@ struct message {
 	rk_id to;
 	rk_term term;     /* Term of the sender; in a pre-vote, the next one. */
 	uint64_t stream;  /* Stream of the request's sender; 0 for votes. */
-	uint64_t request; /* Rises with each request of a process. */
-	/* In a leader's request, while it is not known how far the logs agree:
-	 * an entry that the target should have, and the time of that entry;
-	 * otherwise 0. Only the node uses the time. For the core, index and
-	 * term are enough to identify an entry of a cluster. */
+	uint64_t request; /* Increases with each request of a process. */
+	/* In a leader's request, until the match index is known: an entry that
+	 * the target should have, and that entry's timestamp; otherwise 0. Only
+	 * the node uses the timestamp. Within one cluster, index and term
+	 * identify an entry. */
 	struct {
 		rk_index index;
 		uint64_t time_ms;

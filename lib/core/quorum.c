@@ -1,4 +1,4 @@
-/* quorum.c - what a majority has reached, and the votes of a campaign. */
+/* quorum.c - majorities, and the votes of an election. */
 
 #include "core/quorum.h"
 

@@ -1,7 +1,7 @@
-/* quorum.h - what a majority has reached, and the votes of a campaign.
+/* quorum.h - majorities, and the votes of an election.
  *
- * In a joint configuration a majority of both sets is needed (thesis, 4.3). A
- * voter without a value counts as 0, and one without a vote as silent. */
+ * A joint configuration needs a majority of both sets (thesis, 4.3). A voter
+ * without a value counts as 0, and one without a vote as undecided. */
 
 #ifndef CORE_QUORUM_H
 #define CORE_QUORUM_H
@@ -17,7 +17,7 @@ struct quorum_value {
 };
 
 /* The highest value that a majority of each set has reached; 0 if there are no
- * voters. Values of members without a vote are ignored. */
+ * voters. Values of non-voters are ignored. */
 uint64_t quorum_reached(const struct configuration *c,
 			const struct quorum_value *values, size_t count);
 
@@ -29,7 +29,7 @@ struct quorum_vote {
 enum quorum_verdict {
 	QUORUM_OPEN, /* The missing votes may still decide it. */
 	QUORUM_WON,
-	QUORUM_LOST, /* It cannot be won with the missing votes. */
+	QUORUM_LOST, /* It cannot be won, even with the missing votes. */
 };
 
 enum quorum_verdict quorum_verdict(const struct configuration *c,
@@ -38,26 +38,25 @@ enum quorum_verdict quorum_verdict(const struct configuration *c,
 
 /* ---- votes ---- */
 
-/* A vote cannot be changed in its term (thesis, 3.4). So the caller must write
- * it to the disk before the answer is sent. */
+/* A vote is final for its term (thesis, 3.4), so the caller must persist it
+ * before sending the reply. */
 
 /* Whether a server whose log ends at `own` may vote for a candidate whose log
- * ends at `theirs`: the candidate's log must be at least as new (thesis,
+ * ends at `theirs`: the candidate's log must be at least as up-to-date (thesis,
  * 3.6.1). */
 bool vote_may_grant(struct log_end own, struct log_end theirs);
 
-/* The answers in one campaign. A zeroed structure is valid and empty. */
+/* The votes of one election. A zeroed structure is valid and empty. */
 struct ballot {
 	struct quorum_vote votes[LIMIT_MEMBERS];
 	size_t count;
 };
 
-/* Add the answer of a member. Only the first answer of each voter of `c`
- * counts; others are ignored. */
+/* Record a vote. Only the first vote of each voter in `c` counts. */
 void ballot_add(struct ballot *b, const struct configuration *c,
 		struct quorum_vote vote);
 
-/* Whether member `id` has answered; whether any voter has refused. */
+/* Whether member `id` has replied; whether any voter has rejected. */
 bool ballot_has(const struct ballot *b, rk_id id);
 bool ballot_is_disputed(const struct ballot *b);
 

@@ -11,10 +11,9 @@
 /* For how many election timeouts a removed member keeps its stream. */
 #define LEAVING_TIMEOUTS 4
 
-/* A member that has not answered more than this number of rounds gets no
- * heartbeat at once for the next round, but only the regular ones. Each
- * heartbeat uses a connection until its deadline, and thousands of rounds may
- * begin in that time. */
+/* A member with more unanswered rounds than this gets only the regular
+ * heartbeats, not an extra one per round. Each heartbeat occupies a connection
+ * until its deadline, and thousands of rounds may start in that time. */
 #define ROUNDS_OWED 16
 
 struct stream_view
@@ -39,8 +38,7 @@ replication_find(struct core *c, rk_id target)
 	return NULL;
 }
 
-/* Have the node say who follows closely, but not of one that is followed no
- * more. */
+/* Report that a stream entered or left line-rate, unless it has ended. */
 static void
 tell_rate(struct core *c, const struct stream *s, unsigned int reports)
 {
@@ -156,7 +154,7 @@ replication_tell_commit(struct core *c)
 			     .type = STREAM_EV_UPDATE_COMMIT_INDEX});
 }
 
-/* The stream whose request `m` answers; NULL if that stream has ended. */
+/* The stream that sent the request for `m`; NULL if it has ended. */
 static struct stream *
 answered(struct core *c, const struct message *m)
 {
@@ -165,9 +163,8 @@ answered(struct core *c, const struct message *m)
 	return s != NULL && s->id == m->stream ? s : NULL;
 }
 
-/* The target's disk was put back to an earlier state. So nothing that it had
- * confirmed counts any more, and it gets these entries again; except for a
- * removed member, which does not need them. */
+/* The target's disk was rolled back. Its earlier acknowledgements no longer
+ * count, and the entries are sent again, unless the member was removed. */
 static void
 begin_again(struct core *c, struct stream *s)
 {
@@ -204,8 +201,9 @@ replication_on_append_reply(struct core *c, const struct message *m)
 		leader_advance(c);
 }
 
-/* Whether the target's log ends before what it had confirmed when the heartbeat
- * was sent. It may have confirmed more since then, so that value is used. */
+/* Whether the target's log ends before what it had acknowledged when the
+ * heartbeat was sent. The current `match` may be newer than the reply, so it
+ * cannot be used. */
 static bool
 lacks_proven(struct stream *s, const struct message *m)
 {
@@ -266,8 +264,8 @@ replication_on_snapshot_sent(struct core *c,
 
 	if (s == NULL || s->id != ev->stream)
 		return CORE_OK; /* An old stream. */
-	/* If the last entry of the snapshot is not in this log, the target has
-	 * another log. */
+	/* If the snapshot's last entry is not in this log, the target's log has
+	 * diverged. */
 	if (ev->outcome == SNAPSHOT_INSTALLED && is_known)
 		happened.type = STREAM_EV_INSTALLED;
 	if (step(c, s, happened) & STREAM_UPDATE_MATCH_INDEX)
@@ -287,8 +285,8 @@ replication_on_unreachable(struct core *c,
 					   .request = ev->request});
 }
 
-/* The last entry that the target probably has, if that is not proven; else
- * 0. */
+/* While `match` is in doubt, the last entry that the target probably has;
+ * otherwise 0. */
 static rk_index
 presumed(const struct stream *s)
 {
@@ -351,7 +349,7 @@ replication_tick(struct core *c)
 }
 
 /* End the streams of removed members that know of their removal, or have not
- * answered in time. */
+ * replied in time. */
 static void
 drop_left(struct core *c)
 {

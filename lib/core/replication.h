@@ -1,27 +1,27 @@
 /* replication.h - the leader's streams, one to each other member.
  *
- * This gives each event to its stream, and puts the messages that the streams
- * want to send into the effects. */
+ * This file dispatches events to the streams, and turns the messages that they
+ * produce into effects. */
 
 #ifndef CORE_REPLICATION_H
 #define CORE_REPLICATION_H
 
 #include "core/state.h"
 
-/* The data of this leader that a stream needs. */
+/* The leader state that a stream needs. */
 struct stream_view replication_view(const struct core *c);
 
 /* The stream to `target`; NULL if there is none. */
 struct stream *replication_find(struct core *c, rk_id target);
 
-/* Begin and end streams after a change of the members. A removed member keeps
- * its stream for a while, to learn of its removal. */
+/* Start and end streams after a membership change. A removed member keeps its
+ * stream for a while, so that it learns of its removal. */
 void replication_reconcile(struct core *c);
 
-/* This server does not lead any more: end all streams. */
+/* This server has stepped down: end all streams. */
 void replication_terminate(struct core *c);
 
-/* The commit index has risen: tell all streams. */
+/* Notify all streams that the commit index has advanced. */
 void replication_tell_commit(struct core *c);
 
 void replication_on_append_reply(struct core *c, const struct message *m);
@@ -40,8 +40,8 @@ void replication_on_unreachable(struct core *c,
 
 /* Send heartbeats to all members now. */
 void replication_heartbeats(struct core *c);
-/* Begin the next round for reads: send heartbeats now, except to members that
- * have not answered many rounds. */
+/* Start the next round for reads: send heartbeats now, except to members with
+ * many unanswered rounds. */
 void replication_begin_round(struct core *c);
 
 void replication_tick(struct core *c);

@@ -288,7 +288,7 @@ state_reply(struct core *c, const struct message *request,
 	send->message.term = c->hard_state.term;
 	send->message.stream = request->stream;
 	send->message.request = request->request;
-	/* The reply has our term, which must not be forgotten afterwards. */
+	/* The reply carries our term, which must be durable first. */
 	send->gate = durable_gate(&c->durable, 0);
 	return send;
 }

@@ -1,9 +1,9 @@
 /* state.h - the state of a core. Private to lib/core.
  *
- * In a step, core.c first checks the event. Then the functions of election,
- * follower, leader and so on change the state and collect effects. At the end
+ * In a step, core.c first validates the event. The functions of election,
+ * follower, leader and so on then change the state and collect effects. Finally
  * core.c lets the streams send, computes the deadline and returns the effects.
- * The state is changed only after the event was found to be valid. */
+ * An invalid event never changes the state. */
 
 #ifndef CORE_STATE_H
 #define CORE_STATE_H
@@ -17,7 +17,7 @@
 
 /* ---- the effects of a step ---- */
 
-/* The arrays are used again in each step, so most steps allocate no memory. */
+/* The arrays are reused, so most steps allocate no memory. */
 
 struct effect_buffer {
 	struct effects now; /* effects_finish() sets its arrays. */
@@ -51,16 +51,16 @@ void effects_snapshot_send(struct effect_buffer *b,
 			   const struct effect_snapshot_send *s);
 void effects_rate(struct effect_buffer *b, const struct effect_rate *r);
 
-/* End a step. `*out` has all effects, in arrays of `b`. Only here the appends
- * get their runs, sizes and configurations from `l`, because its arrays may
- * move during the step. */
+/* End a step. `*out` receives all effects, in arrays owned by `b`. Appends get
+ * their runs, sizes and configurations from `l` only here, because its arrays
+ * may move during the step. */
 void effects_finish(struct effect_buffer *b, const struct ledger *l,
 		    struct effects *out);
 
 /* ---- the state ---- */
 
-/* The last index for proposals. Between it and LIMIT_NUMBER there is room for
- * the entries that leaders append themselves. */
+/* The highest index for proposals. The rest, up to LIMIT_NUMBER, is reserved
+ * for entries that leaders append themselves. */
 #define STATE_INDEX_MAX (LIMIT_NUMBER - 1024)
 
 /* A proposal that is not committed yet. */
@@ -91,11 +91,11 @@ struct read_queue {
 	size_t cap;
 };
 
-/* A removed member still gets entries, until it knows of its removal or the
- * time is over. */
+/* A removed member still receives entries, until it has learned of its removal
+ * or the deadline passes. */
 struct leaving {
 	rk_index index;    /* The configuration that removed it; 0: none. */
-	uint64_t until_ms; /* The stream ends then in any case. */
+	uint64_t until_ms; /* The deadline. */
 };
 
 /* Valid while the role is ROLE_LEADER. */
@@ -109,9 +109,10 @@ struct leadership {
 	uint64_t round; /* The newest round of heartbeats. */
 	rk_id transfer_to;
 	uint64_t transfer_until_ms;
-	uint64_t transfer_heard_ms; /* When TimeoutNow was answered; or 0. */
-	bool transfer_sent;         /* TimeoutNow was sent. */
-	bool configuring;           /* A change of the members is under way. */
+	/* When TimeoutNow was acknowledged; or 0. */
+	uint64_t transfer_heard_ms;
+	bool transfer_sent; /* TimeoutNow was sent. */
+	bool configuring;   /* A membership change is in progress. */
 	uint64_t configure_token;
 };
 
@@ -119,7 +120,7 @@ struct core {
 	struct core_settings settings;
 	struct prng prng;
 	uint64_t now_ms;
-	/* The same, but a long pause of this process counts only a little. */
+	/* Like now_ms, but long pauses of this process are mostly left out. */
 	uint64_t awake_ms;
 	enum role role;
 	bool failed;      /* Latched. */
@@ -130,10 +131,10 @@ struct core {
 	struct ledger ledger;
 	struct durable durable;
 	rk_index commit;
-	/* The highest commit index that a leader has sent. The log may end
-	 * before it. */
+	/* The highest commit index received from a leader. It may be past the
+	 * end of the log. */
 	rk_index heard_commit;
-	/* See core_owed(); stays set when the entries are back. */
+	/* See core_owed(). Stays set after the entries are recovered. */
 	struct log_end owed;
 	/* The last entry that the machine was told to apply. */
 	rk_index handed;
@@ -142,64 +143,64 @@ struct core {
 	uint64_t last_request; /* The newest request number. */
 	uint64_t last_stream;  /* The newest stream number. */
 	uint64_t timeout_ms;   /* The length of the election timer. */
-	uint64_t election_ms;  /* When the election timer ends. */
-	uint64_t voted_ms;   /* awake_ms when the vote was given to the disk. */
+	uint64_t election_ms;  /* When the election timer expires. */
+	uint64_t voted_ms;   /* awake_ms when the write of the vote started. */
 	bool is_voting;      /* The vote is not on disk yet. */
-	uint64_t contact_ms; /* When the leader was last heard. */
-	/* Try elections faster until then, because the leader `gone` has ended;
-	 * or 0. */
+	uint64_t contact_ms; /* Last message from the leader. */
+	/* Until this time, retry elections quickly, because `dead_leader` has
+	 * exited; or 0. */
 	uint64_t hurry_until_ms;
 	rk_id gone;
 	struct ballot ballot;
 	uint64_t campaign_request; /* The first request of this campaign. */
-	uint64_t campaign_seq;     /* The write with the vote for oneself. */
+	uint64_t campaign_seq;     /* The write with the server's own vote. */
 	struct leadership lead;
 	struct proposal_queue proposals;
 	struct read_queue reads;
-	/* `applied` when a snapshot was last asked for. */
+	/* `applied` when a snapshot was last requested. */
 	rk_index snapshot_asked;
 	uint64_t applied_bytes; /* Bytes applied since the last snapshot. */
-	/* The log was asked to drop entries up to here. */
+	/* Compaction was requested up to here. */
 	rk_index compact_asked;
 	rk_index trail_to;   /* The snapshot to which `trail_from` belongs. */
 	rk_index trail_from; /* The log keeps the entries after this one. */
 	struct effect_buffer out;
 };
 
-/* The configuration in force. */
+/* The latest configuration. */
 
 const struct configuration *state_configuration(const struct core *c);
 
 /* Whether this server is a voter in the committed configuration or in a later
  * one. If an entry removes its vote but is not committed yet, the server must
- * still stand for election: it may be the only one that can commit that entry
+ * still be able to campaign: it may be the only one that can commit that entry
  * (thesis, 4.2.2). */
 bool state_is_voter(const struct core *c);
 
-/* Whether this server lacks entries that it had confirmed: see core_owed(). */
+/* Whether this server has lost acknowledged entries: see core_owed(). */
 bool state_is_put_back(const struct core *c);
 
 /* Whether `term` is too far ahead: see LIMIT_TERM_STEP. */
 bool state_is_far(const struct core *c, rk_term term);
 
-/* The most that awake_ms rises from one event to the next. A longer time means
- * that the process was stopped. Then a write may have ended in the meantime,
- * and the core has only not been told yet. */
+/* The maximum by which awake_ms advances between two events. A longer gap means
+ * that the process was paused, so a write may have completed without the core
+ * knowing yet. */
 uint64_t state_longest_step_ms(const struct core *c);
 
-/* The number of this step's write. Begins one if there is none yet. */
+/* The number of this step's write, which is started if necessary. */
 uint64_t state_write(struct core *c);
 
-/* Set a new term, or a vote in the present one, and write it to the disk. */
+/* Set and persist a new term, or a vote in the current term. */
 void state_set_hard_state(struct core *c, struct hard_state hard_state);
 
-/* Append an entry that the core makes itself; it must be the only one of this
- * step. Returns its index. `configuration` is NULL for a no-op. */
+/* Append an entry that the core creates; it must be the only one of this step.
+ * Returns its index. `configuration` is NULL for a no-op. */
 rk_index state_append_own(struct core *c, enum rk_entry_type type,
 			  const struct configuration *configuration);
 
-/* Raise the commit index, at most to the last entry, and have the machine apply
- * the entries up to it. */
+/* Advance the commit index, at most to the last entry, and request that the
+ * entries up to it be applied. */
 void state_commit(struct core *c, rk_index index);
 
 /* Send a request to `to`; returns the message to fill. */

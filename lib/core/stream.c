@@ -19,8 +19,8 @@
  *   SNAPSHOTTING -> LAGGING       fail         the transfer failed
  *   any          -> SHUTDOWN      stream_step  Terminate or a newer term
  *
- * Only an answer of the target may raise `match`. The leader counts `match` for
- * commits. If sending alone raised it, an entry could be committed that a
+ * Only a reply from the target may raise `match`, which the leader counts for
+ * commitment. If sending alone raised it, an entry could be committed that a
  * majority does not have. */
 
 #include "core/stream.h"
@@ -40,7 +40,8 @@ window_clear(struct window *w)
 	w->bytes = 0;
 }
 
-/* Add a request. There must be room, and its number must be the highest. */
+/* Add a request. The window must not be full, and the number must be the
+ * highest. */
 static void
 window_add(struct window *w, struct window_request request)
 {
@@ -133,7 +134,7 @@ has_room(const struct stream *s, const struct core_settings *settings,
 }
 
 /* The end of the next payload. Before `match` is proven, the target will
- * probably refuse the append, so it has only one entry. */
+ * probably reject the append, so it has only one entry. */
 static rk_index
 payload_end(const struct stream *s, const struct stream_view *v,
 	    uint64_t *bytes)
@@ -147,7 +148,7 @@ payload_end(const struct stream *s, const struct stream_view *v,
 		return to;
 	if (to - s->next > most)
 		to = s->next + most;
-	/* During pauses for other clients, payloads are also smaller. */
+	/* A throttled stream also sends smaller payloads. */
 	if (s->state == STREAM_LAGGING && s->as.lagging.resting)
 		most_bytes /= 4;
 	return ledger_fit(v->ledger, s->next, to, most_bytes, bytes);
@@ -160,8 +161,9 @@ slow_ms(const struct core_settings *settings)
 	return 2 * settings->disk_timeout_ms;
 }
 
-/* Whether a slow target has answered `r` in less than half of the usual time.
- * Then it will be in time even if its disk must end another write first. */
+/* Whether a slow target replied to `r` in less than half of the normal timeout.
+ * It will then meet that timeout even if its disk must finish another write
+ * first. */
 static bool
 stream_is_quick(const struct window_request *r, const struct stream_view *v)
 {
@@ -170,8 +172,8 @@ stream_is_quick(const struct window_request *r, const struct stream_view *v)
 	       r->deadline_ms - r->bytes / BYTES_PER_MS;
 }
 
-/* Make an append of the next entries, if there are any, or if the stream is
- * probing, and the window has room. It then counts as sent. */
+/* Prepare an append if the window has room, and there are entries to send or
+ * the stream is probing. The append then counts as sent. */
 static struct stream_wish
 stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 {
@@ -191,7 +193,7 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	wish.to = to;
 	wish.deadline_ms = v->now_ms + v->settings->request_timeout_ms +
 			   bytes / BYTES_PER_MS;
-	/* Its disk may have to end one write before it can begin this one. */
+	/* Its disk may have to finish another write first. */
 	if (s->slow_at != 0)
 		wish.deadline_ms += slow_ms(v->settings);
 	window_add(&s->window,
@@ -211,7 +213,7 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	/* If a probe fails, it is repeated from the same entry. */
 	if (!probe)
 		s->next = to;
-	/* The target commits at most what this request confirms. */
+	/* The target commits no further than the last entry of this request. */
 	s->commit_told = v->commit < to ? v->commit : to - 1;
 	s->told_ms = v->now_ms;
 	s->commit_ms = 0;
@@ -268,15 +270,15 @@ stream_deadline_ms(const struct stream *s)
 
 /* ---- states and events ---- */
 
-/* How long a new commit index waits for an append that can include it. */
+/* How long a new commit index waits to be piggybacked on an append. */
 #define COMMIT_DELAY_MS 1
 
-/* If commits do not need a target, it gets a pause after each request: this
- * many times as long as the request took, but at most REST_MAX_MS. */
+/* A target that is not needed for commits is throttled: after each request it
+ * pauses for this multiple of the request's duration, up to THROTTLE_MAX_MS. */
 #define RESTS       3
 #define REST_MAX_MS 50
 
-/* After this many failures in a row the pause does not grow any more. */
+/* The backoff stops growing after this many consecutive failures. */
 #define FAILURES_MAX 16
 
 static const char *const state_name[] = {
@@ -286,7 +288,7 @@ static const char *const state_name[] = {
 	[STREAM_SHUTDOWN] = "shutdown",
 };
 
-/* may_become[from][to]: the allowed changes of the state. */
+/* may_become[from][to]: the allowed transitions. */
 static const bool may_become[4][4] = {
 	[STREAM_LAGGING][STREAM_LINE_RATE] = true,
 	[STREAM_LAGGING][STREAM_SNAPSHOTTING] = true,
@@ -301,7 +303,7 @@ static const bool may_become[4][4] = {
 _Static_assert(LEN(state_name) == STREAM_SHUTDOWN + 1, "name every state");
 
 /* Change the state. Only this function assigns s->state. It zeroes the union,
- * so that no data of the old state remain. */
+ * so that no data of the old state remains. */
 static unsigned int
 become(struct stream *s, enum stream_state state)
 {
@@ -328,7 +330,7 @@ become(struct stream *s, enum stream_state state)
 	return reports;
 }
 
-/* Start again after the last confirmed entry, with one request at a time. */
+/* Resume after the last acknowledged entry, with one request at a time. */
 static unsigned int
 restart(struct stream *s)
 {
@@ -343,9 +345,9 @@ restart(struct stream *s)
 	return reports;
 }
 
-/* A request has failed: pause and start again. The pauses double up to an
- * election timeout. They are partly random, so that targets that come back
- * together do not get everything at the same moment. */
+/* A request has failed: back off and restart. The backoff doubles up to an
+ * election timeout. It has jitter, so that targets that come back together are
+ * not all served at the same moment. */
 static unsigned int
 fail(struct stream *s, const struct stream_view *v)
 {
@@ -391,9 +393,9 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 }
 
 /* Sending a long log keeps both members busy. If entries are being committed
- * without this target, the clients of these come first. So the target gets only
- * a quarter of the time, as long as it still catches up at twice the speed at
- * which the log grows. */
+ * without this target, their clients take priority: the target gets only a
+ * quarter of the time, provided that it still catches up twice as fast as the
+ * log grows. */
 static void
 rest(struct stream *s, const struct stream_view *v, rk_index gained)
 {
@@ -418,10 +420,10 @@ acked(struct stream *s, const struct stream_view *v,
 	rk_index last;
 
 	if (r == NULL || ev->match > r->last)
-		return 0; /* A late answer, or one without a request. */
+		return 0; /* A stale or unsolicited reply. */
 	last = r->last;
 	s->is_watched = ev->is_watched;
-	/* Only entries that it did not have before show that its disk is fast
+	/* Only entries that are new to the target show that its disk is fast
 	 * again. */
 	if (r->prev >= s->slow_at && ev->match > r->prev &&
 	    stream_is_quick(r, v))
@@ -449,9 +451,9 @@ rejected(struct stream *s, const struct stream_view *v,
 		return 0;
 	s->rejections++;
 	if (r->prev <= s->match) {
-		/* The target denies an entry at or before `match`. That is
-		 * certain only if the entry was proven when the request was
-		 * sent; otherwise the answer may just be late. */
+		/* The target rejects an entry at or before `match`. That proves
+		 * a rollback only if the entry was proven when the request was
+		 * sent; otherwise the reply may just be stale. */
 		if (r->is_sure) {
 			s->backwards++;
 			reports = STREAM_DENIED;
@@ -502,8 +504,9 @@ installed(struct stream *s, const struct stream_view *v,
 	return reports | restart(s);
 }
 
-/* Appends include the commit index. If none is sent soon, a heartbeat has to
- * send it; at once if somebody waits there, but only once in that time. */
+/* Appends carry the commit index. If none is sent soon, a heartbeat must. If
+ * clients are waiting at the target, send it at once, but at most once per
+ * COMMIT_DELAY_MS. */
 static void
 update_commit(struct stream *s, const struct stream_view *v)
 {
@@ -517,7 +520,7 @@ static void
 heard(struct stream *s, const struct stream_view *v)
 {
 	s->contact_ms = v->now_ms;
-	/* The target is back, so end the pause. */
+	/* The target is back, so end the backoff. */
 	if (s->silent)
 		s->retry_ms = 0;
 	s->silent = false;
@@ -539,7 +542,7 @@ sending_step(struct stream *s, const struct stream_view *v,
 	case STREAM_EV_REPLICATE: /* stream_next() sees the new entries. */
 	case STREAM_EV_UPDATE_COMMIT_INDEX:
 	case STREAM_EV_HEARD:
-	case STREAM_EV_INSTALLED: /* A late answer to an earlier snapshot. */
+	case STREAM_EV_INSTALLED: /* A stale reply to an earlier snapshot. */
 	case STREAM_EV_SNAPSHOT_FAILED:
 	case STREAM_EV_TERMINATE: /* stream_step() has handled these two. */
 	case STREAM_EV_NEWER_TERM:
@@ -559,7 +562,7 @@ snapshotting_step(struct stream *s, const struct stream_view *v,
 		if (ev->request != s->as.snapshotting.request)
 			return 0;
 		return fail(s, v);
-	case STREAM_EV_LOST: /* The node repeats chunks itself. */
+	case STREAM_EV_LOST: /* The node retries chunks itself. */
 		s->errors++;
 		return 0;
 	case STREAM_EV_UPDATE_COMMIT_INDEX:

@@ -1,15 +1,14 @@
-/* stream.h - what the leader knows about one follower, the target, and what to
- * send to it next.
+/* stream.h - the leader's replication state for one follower, the target.
  *
  * A leader has a stream for each target in its term. A stream is a state
- * machine: it gets events, and is then asked what to send. It does no I/O,
- * reads no clock and allocates no memory. It names entries only by their
- * indexes.
+ * machine: it receives events, and is then asked what to send. It does no I/O,
+ * reads no clock and allocates no memory. It refers to entries only by index.
  *
- * Do not mix up two numbers. `match` is the last entry that the target has
- * confirmed; only an answer of the target raises it, and it never falls. `next`
- * is the next entry to send; as long as nothing is proven, it is a guess. An
- * append always has next - 1 as the previous entry. */
+ * `match` (matchIndex in the thesis) is the last entry that the target has
+ * acknowledged; only a reply from the target raises it, and it never decreases.
+ * It is proven once the target has accepted an append or a snapshot. `next`
+ * (nextIndex) is the next entry to send, and is a guess until then. An append
+ * always has next - 1 as its previous entry. */
 
 #ifndef CORE_STREAM_H
 #define CORE_STREAM_H
@@ -19,9 +18,9 @@
 #include "core/ledger.h"
 #include "core/types.h"
 
-/* ---- the requests that are not answered yet, oldest first ---- */
+/* ---- the requests in flight, oldest first ---- */
 
-/* The most requests, whatever the settings allow. More would only wait in the
+/* An upper bound for the setting. More requests would only queue in the
  * kernel. */
 #define WINDOW_MAX 64
 
@@ -46,14 +45,14 @@ struct window {
 enum stream_event_type {
 	/* From the leader. */
 	STREAM_EV_REPLICATE,           /* The log has grown. */
-	STREAM_EV_UPDATE_COMMIT_INDEX, /* The commit index has risen. */
-	STREAM_EV_TERMINATE, /* The leader stops, or the member left. */
+	STREAM_EV_UPDATE_COMMIT_INDEX, /* The commit index has advanced. */
+	STREAM_EV_TERMINATE, /* The leader steps down, or the member left. */
 	STREAM_EV_TIME,      /* Deadlines may have passed. */
-	/* From the target, in answer to `request`. */
+	/* From the target, in reply to `request`. */
 	STREAM_EV_ACKED,      /* It has everything up to `match`. */
 	STREAM_EV_REJECTED,   /* The logs differ; see `conflict`. */
-	STREAM_EV_HEARD,      /* Any other answer: it is up. */
-	STREAM_EV_NEWER_TERM, /* It knows a newer leader. */
+	STREAM_EV_HEARD,      /* Any other reply: it is up. */
+	STREAM_EV_NEWER_TERM, /* It has seen a newer term. */
 	STREAM_EV_INSTALLED,  /* It installed the snapshot, up to `match`. */
 	/* From the node. */
 	STREAM_EV_LOST, /* A request failed; 0: all of them. */
@@ -65,20 +64,20 @@ struct stream_event {
 	uint64_t request;
 	rk_index match;
 	struct log_end conflict; /* As in message_append_reply. */
-	bool is_watched;         /* The same. */
+	bool is_watched;         /* Likewise. */
 };
 
-/* What the leader must know after a step. These are bits of a set. */
+/* Flags that a step reports to the leader. */
 enum stream_report {
-	/* The state became or was line-rate: the node traces effect_rate. */
+	/* The stream entered or left line-rate; see effect_rate. */
 	STREAM_RATE_UPDATE = 1,
-	STREAM_UPDATE_MATCH_INDEX = 2, /* `match` has risen. */
+	STREAM_UPDATE_MATCH_INDEX = 2, /* `match` has advanced. */
 	STREAM_ENDED = 4,              /* The stream has ended. */
-	/* The target lacks confirmed entries: it gets a new stream. */
+	/* The target has lost acknowledged entries, and needs a new stream. */
 	STREAM_DENIED = 8,
 };
 
-/* The data of the leader that a stream needs. */
+/* The leader state that a stream needs. */
 struct stream_view {
 	const struct core_settings *settings;
 	const struct ledger *ledger;
@@ -92,17 +91,17 @@ struct stream {
 	enum stream_state state;
 	rk_index match;
 	rk_index next;
-	bool proven; /* The target has confirmed `match`; else it is 0. */
+	bool proven; /* The target has acknowledged `match`; else it is 0. */
 	bool behind_snapshot; /* It is catching up after a snapshot. */
-	uint64_t progress_ms; /* When `match` has last risen; 0: never. */
+	uint64_t progress_ms; /* When `match` last advanced; 0: never. */
 	struct window window; /* Empty while snapshotting. */
 	/* After a failure nothing is sent before `retry_ms`. */
 	uint64_t failures; /* Number of failures in a row. */
 	uint64_t retry_ms;
-	bool silent; /* The target had not answered anything for some time. */
+	bool silent; /* The target had been silent for some time. */
 	/* If not 0, the target's disk is slow: it received entries in time, but
-	 * confirmed them too late. The value is the leader's last index at that
-	 * time. */
+	 * acknowledged them too late. The value is the leader's last index at
+	 * that time. */
 	rk_index slow_at;
 	/* Heartbeats have timers of their own. */
 	uint64_t heartbeat_ms; /* When the next one is due. */
@@ -110,27 +109,26 @@ struct stream {
 	rk_index commit_told;  /* The newest commit index sent... */
 	uint64_t told_ms;      /* ...and when. */
 	bool is_watched;       /* See message_append_reply. */
-	uint64_t round;        /* The newest round of reads that it answered. */
+	uint64_t round;        /* The newest read round it acknowledged. */
 	rk_index received;     /* Its last entry, perhaps not on disk yet. */
 	uint64_t since_ms;     /* When the stream began. */
-	uint64_t contact_ms;   /* When it last answered; 0: never. */
+	uint64_t contact_ms;   /* When it last replied; 0: never. */
 	uint64_t errors;       /* Total number of failed requests. */
-	uint64_t retries;      /* Total number of repeated attempts. */
-	uint64_t rejections;   /* Total number of refused appends. */
-	uint64_t backwards;    /* How often it lacked confirmed entries. */
-	/* The last committed entry that the target had confirmed to the stream
-	 * before this one, and then lost. 0: there is none, or it has all
-	 * again. */
+	uint64_t retries;      /* Total number of retries. */
+	uint64_t rejections;   /* Total number of rejected appends. */
+	uint64_t backwards;    /* How often it lost acknowledged entries. */
+	/* The last committed entry that the target acknowledged to the previous
+	 * stream and then lost. 0: none, or it has recovered them all. */
 	rk_index owed;
-	/* A heartbeat that is not answered yet, and `match` when it was sent.
-	 * 0: none. */
+	/* A heartbeat in flight, and `match` when it was sent, to detect a
+	 * rollback. 0: none. */
 	uint64_t asked;
 	rk_index asked_match;
 	struct prng jitter;
 	union {
 		struct {
 			bool probing; /* Send one request at a time. */
-			bool resting; /* The same, and pause between them. */
+			bool resting; /* Likewise, with pauses in between. */
 			/* The values when the last append was sent. */
 			uint64_t sent_ms;
 			rk_index commit;
@@ -144,12 +142,12 @@ struct stream {
 	} as;
 };
 
-/* Begin in the state lagging, with nothing proven. */
+/* Start in the lagging state, with nothing proven. */
 void stream_init(struct stream *s, rk_id target, uint64_t id,
 		 const struct stream_view *v);
 
-/* Begin again with nothing proven, because the target lacks entries that it had
- * confirmed: its disk was put back to an earlier state. */
+/* Start over with nothing proven, because the target's disk was rolled back and
+ * has lost acknowledged entries. */
 void stream_begin_again(struct stream *s, uint64_t id,
 			const struct stream_view *v);
 
@@ -177,18 +175,18 @@ struct stream_wish stream_next(struct stream *s, const struct stream_view *v,
 
 /* Whether to send a heartbeat: one is due, or the caller wants it `now`. It
  * then counts as sent. Its commit index is stream_heartbeat_commit(), which is
- * never above what the target has confirmed. */
+ * never above what the target has acknowledged. */
 bool stream_heartbeat(struct stream *s, const struct stream_view *v, bool now);
 rk_index stream_heartbeat_commit(const struct stream *s,
 				 const struct stream_view *v);
 
-/* Whether the target has confirmed the whole log. */
+/* Whether the target has acknowledged the whole log. */
 bool stream_is_caught_up(const struct stream *s, const struct stream_view *v);
 
 /* When STREAM_EV_TIME or a heartbeat is due. */
 uint64_t stream_deadline_ms(const struct stream *s);
 
-/* Assert all invariants of the present state. */
+/* Assert all invariants of the current state. */
 void stream_check(const struct stream *s, const struct stream_view *v);
 
 #endif /* CORE_STREAM_H */

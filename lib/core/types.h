@@ -1,4 +1,4 @@
-/* types.h - the plain data that the core shares with the other rooms.
+/* types.h - the plain data that the core shares with the other modules.
  *
  * There are no functions here. store, wire and machine may include this file
  * and message.h, and nothing else of the core. */
@@ -13,7 +13,7 @@
 #include "base/limits.h"
 #include "raftkit.h"
 
-/* The place of an entry in a log: its index and term. {0, 0} is before the
+/* The position of an entry in a log: its index and term. {0, 0} is before the
  * first entry. */
 struct log_end {
 	rk_index index;
@@ -41,13 +41,13 @@ struct configuration {
 	struct id_set learners; /* Receive entries, but have no vote. */
 };
 
-/* A configuration and its place in the log. */
+/* A configuration and its index in the log. */
 struct configuration_at {
 	rk_index index; /* 0: it came from the options of the first start. */
 	struct configuration configuration;
 };
 
-/* Term and vote. They must be on disk before a server answers (thesis, figure
+/* Term and vote. They must be on disk before a server replies (thesis, figure
  * 3.1). */
 struct hard_state {
 	rk_term term;
@@ -57,7 +57,7 @@ struct hard_state {
 /* The last entry that a snapshot covers, and the members at that point. */
 struct snapshot_meta {
 	struct log_end last;
-	struct configuration_at configuration; /* In force at `last`. */
+	struct configuration_at configuration; /* In effect at `last`. */
 };
 
 enum role {
@@ -72,7 +72,7 @@ enum role {
 enum stream_state {
 	STREAM_LAGGING,      /* Far behind, or `match` is not proven. */
 	STREAM_LINE_RATE,    /* Close to the end of the log. */
-	STREAM_SNAPSHOTTING, /* Needs entries that the log has dropped. */
+	STREAM_SNAPSHOTTING, /* Needs entries that were compacted. */
 	STREAM_SHUTDOWN,     /* Final. */
 };
 
