@@ -1,4 +1,4 @@
-/* bytes.c - a buffer that grows, and functions for bytes and text. */
+/* bytes.c - a growable buffer, and functions for bytes and text. */
 
 #include "base/bytes.h"
 
@@ -203,7 +203,7 @@ bytes_append_hex(struct bytes *b, const void *data, size_t len)
 static const char digit[65] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 			      "abcdefghijklmnopqrstuvwxyz0123456789+/";
 
-#define NO 0xff /* Not a digit; the only value with the two high bits. */
+#define NO 0xff /* Not a digit; the only value with high bits set. */
 
 /* The value of each byte as a digit. */
 static const uint8_t value[256] = {
@@ -251,8 +251,8 @@ bytes_append_base64(struct bytes *b, const void *data, size_t len)
 	to[3] = '=';
 }
 
-/* The last four digits, which may be padded; the number of bytes written, or 0
- * if they are not canonical: bits that pad are zero. */
+/* Decode the last four digits, which may be padded. Returns the number of bytes
+ * written, or 0 if the padding bits are not zero or a digit is invalid. */
 static size_t
 decode_last(const uint8_t *p, uint8_t to[3])
 {
@@ -376,7 +376,7 @@ bytes_is_utf8(const void *data, size_t len)
 	return true;
 }
 
-/* ---- UTF-16, in which Windows programs save text ---- */
+/* ---- UTF-16, as written by Windows programs ---- */
 
 static uint32_t
 unit_at(const uint8_t *p, bool big_endian)

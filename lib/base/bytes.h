@@ -1,4 +1,4 @@
-/* bytes.h - a buffer that grows, and functions for bytes and text. */
+/* bytes.h - a growable buffer, and functions for bytes and text. */
 
 #ifndef BASE_BYTES_H
 #define BASE_BYTES_H
@@ -15,7 +15,7 @@ struct bytes {
 	size_t cap;
 };
 
-/* Bytes that belong to somebody else. */
+/* Borrowed bytes. */
 struct slice {
 	const uint8_t *data;
 	size_t len;
@@ -24,8 +24,8 @@ struct slice {
 /* Frees what `b` holds and zeroes it. */
 void bytes_close(struct bytes *b);
 
-/* Make room for `more` bytes at the end and return where to write them. The
- * caller then adds the number of written bytes to b->len. */
+/* Reserve `more` bytes at the end and return where to write them. The caller
+ * then adds the number of written bytes to b->len. */
 uint8_t *bytes_reserve(struct bytes *b, size_t more);
 
 void bytes_append(struct bytes *b, const void *data, size_t len);
@@ -37,7 +37,7 @@ void bytes_printf(struct bytes *b, const char *format, ...)
 void bytes_vprintf(struct bytes *b, const char *format, va_list args)
 	__attribute__((format(printf, 2, 0)));
 
-/* Move all of `from` to `to`, which was empty; `from` is empty after. */
+/* Move the contents of `from` to `to`, which must be empty. */
 void bytes_take(struct bytes *to, struct bytes *from);
 
 /* Remove the first `len` bytes. */
@@ -49,13 +49,13 @@ void bytes_put_u64(uint8_t *p, uint64_t n);
 uint32_t bytes_get_u32(const uint8_t *p);
 uint64_t bytes_get_u64(const uint8_t *p);
 
-/* Read a decimal number of at most `max`, which fills all `len` bytes. False if
+/* Parse a decimal number of at most `max` that fills all `len` bytes. False if
  * there is a sign, a leading zero, or any other character. */
 bool bytes_parse_u64(const char *text, size_t len, uint64_t max, uint64_t *n);
 
-/* Get the first part of a list with commas, without blanks around it. Returns
- * where the next part begins, or NULL after the last part. The list may end
- * with a comma. */
+/* Get the first item of a comma-separated list, without surrounding blanks.
+ * Returns the start of the next item, or NULL after the last. A trailing comma
+ * is allowed. */
 const char *bytes_list_part(const char *list, struct slice *part);
 
 /* Whether the bytes are valid UTF-8, without overlong forms, surrogates, or

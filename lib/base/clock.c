@@ -1,4 +1,4 @@
-/* clock.c - the present time. */
+/* clock.c - the current time. */
 
 #include "base/clock.h"
 

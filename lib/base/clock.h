@@ -1,5 +1,5 @@
-/* clock.h - the present time. The core never asks: it gets the time as an
- * argument. */
+/* clock.h - the current time. The core never reads a clock: each event carries
+ * the time. */
 
 #ifndef BASE_CLOCK_H
 #define BASE_CLOCK_H
@@ -14,8 +14,8 @@ uint64_t clock_now_us(void);
  * know how much time has passed on other machines. */
 uint64_t clock_boot_ms(void);
 
-/* Unix time, for people. The only decision that uses it is which entries are
- * too old to be kept. */
+/* Unix time, for display. The only decision based on it is which entries are
+ * too old to keep. */
 uint64_t clock_wall_ms(void);
 
 #endif /* BASE_CLOCK_H */

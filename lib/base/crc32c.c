@@ -69,9 +69,9 @@ crc32c_portable(uint32_t crc, const void *data, size_t len)
 
 #ifdef __x86_64__
 
-/* The instruction sums eight bytes, and its result comes three cycles later. So
- * three parts of the data are summed at the same time. This is the largest
- * length of a part, in words of eight bytes. */
+/* The instruction processes eight bytes with a latency of three cycles, so
+ * three parts of the data are interleaved. This is the maximum length of a
+ * part, in eight-byte words. */
 #define PART_WORDS_MAX 48
 
 /* Entry [n - 1] is the factor that moves a checksum over `n` words of zeros:
@@ -168,7 +168,7 @@ crc32c(uint32_t crc, const void *data, size_t len)
 	return crc32c_portable(crc, data, len);
 }
 
-/* ---- the checksum of two pieces from that of each ---- */
+/* ---- combining checksums ---- */
 
 /* a * b modulo the polynomial. */
 static uint32_t

@@ -14,16 +14,16 @@
  * start. */
 uint32_t crc32c(uint32_t crc, const void *data, size_t len);
 
-/* The same for any machine, but slower. */
+/* The same without special instructions, and slower. */
 uint32_t crc32c_portable(uint32_t crc, const void *data, size_t len);
 
-/* Compute the checksum of two pieces together from the checksum of each, so
- * that gigabytes need not be read again. With that of both in place of the
- * second, the result is that of the second piece. */
+/* Compute the checksum of two concatenated pieces from the checksum of each,
+ * without reading them again. If `second` is the checksum of the concatenation,
+ * the result is that of the second piece. */
 uint32_t crc32c_join(uint32_t first, uint32_t second, uint64_t second_bytes);
 
-/* What a difference in a checksum becomes when so many more bytes are summed
- * up: for many differences, compute the power of the distance once. */
+/* Propagate an XOR difference between two checksums over `bytes` more bytes.
+ * crc32c_power() can be computed once for many differences. */
 uint32_t crc32c_power(uint64_t bytes);
 uint32_t crc32c_shift(uint32_t difference, uint32_t power);
 

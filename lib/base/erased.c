@@ -1,4 +1,4 @@
-/* erased.c - entries whose data were erased. */
+/* erased.c - entries whose data was erased. */
 
 #include "base/erased.h"
 
@@ -11,7 +11,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 
-/* As long as "data", so that the line keeps its length. */
+/* The same length as "data", so that the line keeps its length. */
 #define TYPE       "gone"
 #define TYPE_BYTES (sizeof TYPE - 1)
 
@@ -24,7 +24,7 @@ erased_close(struct erased_list *list)
 	*list = (struct erased_list){.count = 0};
 }
 
-/* Where this entry is, or would be. */
+/* The position of this entry in the list, or where to insert it. */
 static size_t
 place_of(const struct erased_list *list, uint64_t index)
 {
@@ -80,7 +80,7 @@ erased_describe(struct slice line, uint64_t offset, struct erased *e)
 	if (!line_scan(line.data, line.len, true, &l) ||
 	    l.type != RK_ENTRY_DATA || l.data.len == 0)
 		return false;
-	/* It comes before anything that a client sent. */
+	/* The type precedes anything that a client sent. */
 	at = memmem(line.data, line.len, type, sizeof type - 1);
 	assert(at != NULL);
 	at += sizeof type - 1;

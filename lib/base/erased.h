@@ -1,9 +1,9 @@
-/* erased.h - entries whose data were erased, for people who ask for that.
+/* erased.h - entries whose data was erased on request.
  *
- * The line of such an entry stays. Its type becomes `gone`, and each character
- * of its data is overwritten. So it keeps its length, and all places in the
- * history stay what they are. The description has all that a member needs to do
- * this once more, also if a power cut came when only a part was on disk. */
+ * The entry's line is kept. Its type becomes `gone`, and each character of its
+ * data is overwritten, so its length and all offsets in the history are
+ * unchanged. A struct erased has all that a member needs to redo the erasure,
+ * even after a power cut interrupted it. */
 
 #ifndef BASE_ERASED_H
 #define BASE_ERASED_H
@@ -13,17 +13,17 @@
 struct erased {
 	uint64_t index;
 	uint64_t offset; /* Where the line begins in the history. */
-	uint32_t type;   /* Where its type is in the line, */
-	uint32_t data;   /* and the text of its data, without the quotes... */
-	uint32_t len;    /* ...which has so many bytes. */
+	uint32_t type;   /* Offset of the type in the line. */
+	uint32_t data;   /* Offset of the encoded data, after the quote. */
+	uint32_t len;    /* Length of the encoded data. */
 	bool base64;
-	/* By which the checksum up to the end of the data differs. */
+	/* The XOR difference in the checksum up to the end of the data. */
 	uint32_t crc32c;
-	/* Snapshots that end before this entry have the data yet. */
+	/* Snapshots that end before this entry still contain the data. */
 	uint64_t since;
 };
 
-/* In the order of their indexes, however this member has learnt of them. */
+/* Sorted by index, regardless of the order in which they were added. */
 struct erased_list {
 	struct erased *items;
 	size_t count;
@@ -35,22 +35,22 @@ void erased_add(struct erased_list *list, const struct erased *e);
 const struct erased *erased_find(const struct erased_list *list,
 				 uint64_t index);
 
-/* Describe the data of a canonical line that begins at `offset`. False if it
- * has no data of a client, or none any more. */
+/* Describe the data of a canonical line that starts at `offset`. False if the
+ * line has no client data, or is already erased. */
 bool erased_describe(struct slice line, uint64_t offset, struct erased *e);
 
 /* Erase the data in `line`. */
 void erased_apply(const struct erased *e, uint8_t *line);
 
-/* Whether `gone` is the line `whole` after its data were erased, perhaps only
- * some of them: a power cut may come in between. */
+/* Whether `gone` is the line `whole` with its data erased, perhaps only in part
+ * because of a power cut. */
 bool erased_is_of(struct slice gone, struct slice whole);
 
-/* Where the data end in the history. */
+/* The history offset at which the data ends. */
 uint64_t erased_end(const struct erased *e);
 
-/* A JSON array with an array of numbers for each, in the order of the members.
- * RK_CORRUPT if it is none. */
+/* The list as JSON: for each item, an array of its fields in the order of the
+ * structure. RK_CORRUPT if an item is malformed. */
 void erased_encode(const struct erased_list *list, struct bytes *out);
 RK_CHECKED enum rk_code erased_decode(const json_t *array,
 				      struct erased_list *list,

@@ -24,8 +24,7 @@ static const char *const code_name[] = {
 };
 _Static_assert(LEN(code_name) == RK_CORRUPT + 1, "name every code");
 
-/* If the text was cut in the middle of a UTF-8 character, remove the rest of
- * that character. */
+/* If the text was truncated inside a UTF-8 character, remove that character. */
 static void
 trim_cut_character(char *text, size_t len)
 {
@@ -39,7 +38,7 @@ trim_cut_character(char *text, size_t len)
 		text[i - 1] = '\0';
 }
 
-/* The arguments may point into `to`, so the text is made in another buffer
+/* The arguments may point into `to`, so the text is formatted in another buffer
  * first. */
 static void __attribute__((format(printf, 3, 0)))
 put_text(char *to, size_t size, const char *format, va_list args)
@@ -66,8 +65,8 @@ print_text(char *to, size_t size, const char *format, ...)
 	va_end(args);
 }
 
-/* The text may have parts from a peer or a file. Replace control bytes, which
- * could add lines to it or change a terminal. Only a hint may have newlines. */
+/* The text may quote a peer or a file. Replace control bytes, which could
+ * inject lines or terminal commands. Only a hint may contain newlines. */
 static void
 blank_control_bytes(char *text, bool is_hint)
 {

@@ -1,5 +1,5 @@
-/* error.h - fill a struct rk_error where a call fails; callers put their
- * context before the text. */
+/* error.h - fill a struct rk_error where a call fails; callers prepend their
+ * context. */
 
 #ifndef BASE_ERROR_H
 #define BASE_ERROR_H

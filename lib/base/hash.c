@@ -1,4 +1,4 @@
-/* hash.c - a hash of some bytes, to find them in a table. */
+/* hash.c - a hash function for hash tables. */
 
 #include "base/hash.h"
 

@@ -1,4 +1,4 @@
-/* hash.h - a hash of some bytes, to find them in a table. */
+/* hash.h - a hash function for hash tables. */
 
 #ifndef BASE_HASH_H
 #define BASE_HASH_H
@@ -6,8 +6,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* FNV-1a, then mixed, so that all bits are equally good. Snapshots have such
- * hashes, so this function must never change. */
+/* FNV-1a with a final mix, so that all bits are well distributed. Snapshots
+ * store these hashes, so the function must never change. */
 uint64_t hash_bytes(const void *data, size_t len);
 
 #endif /* BASE_HASH_H */

@@ -10,8 +10,8 @@
 #include "base/error.h"
 #include "base/limits.h"
 
-/* Find the first place that is nested too deep, before the parser recurses into
- * it; text.len if there is none. Also count the commas between values. The
+/* Find the first offset that is nested too deeply, before the parser recurses
+ * into it; text.len if there is none. Also count the commas between values. The
  * parser will find all other errors. */
 static size_t
 find_too_deep(struct slice text, size_t *commas)

@@ -18,7 +18,7 @@
 RK_CHECKED enum rk_code json_read(struct slice text, size_t max, json_t **root,
 				  struct rk_error *err);
 
-/* The same for JSON from users' programs. It has at most `values` values,
+/* The same for JSON from users' programs. It may have at most `values` values,
  * because the parser needs seconds for millions of them. A byte order mark is
  * skipped, and strings may hold NULs (see json_get_data()). Numbers may have
  * any size: all are read as real numbers, so json_get_u64() does not accept
@@ -37,7 +37,7 @@ RK_CHECKED enum rk_code json_get_bool(const json_t *object, const char *name,
 				      bool *value, struct rk_error *err);
 RK_CHECKED enum rk_code json_get_text(const json_t *object, const char *name,
 				      const char **text, struct rk_error *err);
-/* Copy a string, cut to the size of `to`. */
+/* Copy a string, truncated to the size of `to`. */
 RK_CHECKED enum rk_code json_get_copy(const json_t *object, const char *name,
 				      char *to, size_t size,
 				      struct rk_error *err);

@@ -1,4 +1,4 @@
-/* key.c - which texts are keys. */
+/* key.c - validate keys and match key patterns. */
 
 #include "base/key.h"
 
@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/line_text.h"
 
-/* What is wrong with the bytes of a key, or of the begin of one; or NULL. */
+/* Why these bytes are invalid in a key or a key prefix; or NULL. */
 static const char *
 find_bad_byte(const uint8_t *key, size_t len)
 {

@@ -1,8 +1,8 @@
-/* key.h - which texts are keys.
+/* key.h - validate keys and match key patterns.
  *
- * A key has 1 to LIMIT_KEY_BYTES bytes of UTF-8, without control bytes and `*`.
- * Its parts, between `/`, are not empty, `.` or `..`: so it can be a part of a
- * URL or the name of a file. */
+ * A key is 1 to LIMIT_KEY_BYTES bytes of UTF-8, without control bytes or `*`.
+ * Its components, separated by `/`, are not empty, `.` or `..`, so a key can be
+ * used in a URL or as a file name. */
 
 #ifndef BASE_KEY_H
 #define BASE_KEY_H
@@ -11,9 +11,9 @@
 #include "base/limits.h"
 #include "raftkit.h"
 
-/* Keys that begin so belong to raftkit's own programs. Their entries are in the
- * same log as those of users, who see them only if they ask for such keys, or
- * for all. */
+/* Keys with this prefix are reserved for raftkit's own programs. Their entries
+ * share the log with those of users, who see them only when they ask for such
+ * keys, or for all entries. */
 #define KEY_RESERVED '@'
 
 bool key_is_valid(const void *key, size_t len);
@@ -22,8 +22,8 @@ bool key_is_valid(const void *key, size_t len);
 RK_CHECKED enum rk_code key_check(const void *key, size_t len,
 				  struct rk_error *err);
 
-/* Which keys are wanted: one; or, if it ends with `*`, all that begin as it
- * does. `*` alone: all, but not those that begin with `@`. */
+/* A single key, or a prefix followed by `*`. A bare `*` matches all keys except
+ * the reserved ones. */
 struct key_pattern {
 	char text[LIMIT_KEY_BYTES + 1];
 	size_t len;

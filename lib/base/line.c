@@ -164,7 +164,7 @@ line_parse_time(const char *text, size_t len, uint64_t *time_ms)
 
 /* ---- writing ---- */
 
-/* The most that a line needs besides its data. */
+/* The maximum size of a line without its data. */
 #define FRAME_BYTES 320
 
 /* Where the number of the index begins. */
@@ -232,8 +232,8 @@ append_head(struct bytes *out, const struct rk_entry *entry)
 	out->len = (size_t)(to - out->data);
 }
 
-/* Try text first. That costs little, because binary data mostly have a byte
- * near their start that is not text. */
+/* Try text first. That costs little, because binary data usually has a non-text
+ * byte near its start. */
 static void
 append_data(struct bytes *out, const struct rk_entry *entry)
 {
@@ -301,8 +301,8 @@ line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 	bytes_append(out, "}\n", 2);
 }
 
-/* A decimal number that rises by one. It is copied with a fixed length, which
- * is faster; only the digits at the start are used. */
+/* A decimal counter. It is copied with a fixed length, which is faster; only
+ * the leading digits are used. */
 struct counter {
 	char text[2 * COUNTER_BYTES];
 	size_t at; /* The first digit; the last one is at COUNTER_BYTES - 1. */
@@ -433,17 +433,17 @@ line_session_is_valid(const char *id, size_t len)
 /* Base64 is checked in pieces of this many digits; a multiple of four. */
 #define PIECE 4096
 
-/* The most bytes of the text of a key, in which only `"` and `\\` are
+/* The maximum length of an escaped key, in which only `"` and `\` are
  * escaped. */
 #define KEY_TEXT_BYTES ((size_t)2 * LIMIT_KEY_BYTES)
 
-/* The text that was not read yet. */
+/* The unread text. */
 struct cursor {
 	const uint8_t *p;
 	const uint8_t *end;
 };
 
-/* If the next bytes are `text`, go to the end of them. */
+/* If the next bytes are `text`, skip them. */
 static inline bool
 skip(struct cursor *c, const char *text)
 {
@@ -518,8 +518,8 @@ scan_session(struct cursor *c, struct line *line)
 	       skip(c, "\",\"seq\":");
 }
 
-/* If the part between the two numbers has the same bytes as in the line before,
- * skip it: `*line` already has its meaning. */
+/* If the part between the two numbers is identical to that of the previous
+ * line, skip it: `*line` already holds its values. */
 static bool
 skip_middle(struct cursor *c, struct line *line)
 {
@@ -573,8 +573,7 @@ line_key(const struct line *line, char key[LIMIT_KEY_BYTES + 1])
 	return out.len;
 }
 
-/* Whether the text of the key is that of a valid one. Mostly it has no
- * escapes. */
+/* Whether the escaped key is valid. Most keys have no escapes. */
 static bool
 is_key(const struct line *line)
 {
@@ -632,16 +631,16 @@ scan_head(struct cursor *c, struct line *line)
 	return scan_key(c, line);
 }
 
-/* Whether the digits are canonical base64, of data that are not text: text must
- * not be in base64. Decodes one piece after the other into a small buffer, so
- * that nothing is allocated. */
+/* Whether the digits are canonical base64 of binary data: text must not be
+ * encoded as base64. Decodes piece by piece into a small buffer, so that
+ * nothing is allocated. */
 static bool
 base64_is_canonical(const char *text, size_t len)
 {
 	uint8_t buffer[4 + PIECE / 4 * 3];
 	struct bytes data = {.data = buffer, .cap = sizeof buffer};
 	bool is_text = true;
-	/* Bytes of a character of which the rest is in the next piece. */
+	/* Bytes of a character that continues in the next piece. */
 	size_t kept = 0;
 	size_t piece;
 

@@ -10,13 +10,13 @@
  * on one line, with the fields in this order and without white space. `session`
  * and `seq` are both there or both missing. `key` and `ttl_ms` may be missing;
  * only clients' entries have them, and a `delete` always has a key. `"was":N`
- * may come next: the entry is a copy of the newest one of its key, which had
- * this index, and had to be kept when the entries before were forgotten.
+ * may come next: the entry is a copy of the newest one of its key, originally
+ * at index N, made to keep the key when older entries were forgotten.
  *
  * `data` holds valid UTF-8 without NUL, in which only `"`, `\`, and bytes below
  * 0x20 and 0x7f are escaped (\" \\ \b \f \n \r \t, else \u00xx in lower case);
- * any other data are in `data_base64`. A noop and a delete have no data. Only
- * in a history, `repeat` may come last. The scanner accepts only this form, so
+ * any other data is in `data_base64`. A noop and a delete have no data. Only in
+ * a history, may `repeat` come last. The scanner accepts only this form, so
  * equal entries are equal bytes. */
 
 #ifndef BASE_LINE_H
@@ -35,7 +35,7 @@ struct line {
 	const char *session; /* Not NUL-terminated; NULL if none. */
 	size_t session_len;
 	uint64_t seq;
-	struct slice key;  /* As `data`; without a length: none. */
+	struct slice key;  /* Encoded like `data`; empty: none. */
 	uint64_t ttl_ms;   /* 0: none. */
 	rk_index was;      /* 0: none. */
 	bool base64;       /* Whether `data` is base64. */
@@ -53,19 +53,19 @@ struct line {
  * session id, and that all numbers are at most LIMIT_NUMBER. */
 void line_encode(struct bytes *out, const struct rk_entry *entry);
 
-/* What an entry with a key has besides. */
+/* The additional fields of an entry with a key. */
 struct line_keyed {
 	struct slice key;
 	uint64_t ttl_ms; /* 0: no lease. */
-	rk_index was;    /* 0: it is no copy. */
+	rk_index was;    /* 0: not a copy. */
 };
 /* The same with a key; `keyed` may be NULL. */
 void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		       const struct line_keyed *keyed);
 
-/* The same for `count` entries. Index and seq of `first` rise by one for each
- * entry, `data` has the data of each, and all else is as in `first`. `sizes`
- * gets the length of each line. */
+/* The same for `count` entries. Index and seq start at those of `first` and
+ * increase by one, `data` holds each entry's data, and the other fields are
+ * those of `first`. `sizes` receives the length of each line. */
 void line_encode_all(struct bytes *out, const struct rk_entry *first,
 		     const struct slice *data, uint64_t count, uint32_t *sizes);
 
@@ -75,7 +75,7 @@ bool line_scan(const void *text, size_t len, bool may_repeat,
 	       struct line *line);
 
 /* The same for successive lines, but faster. Zero `*line` before the first
- * call, and leave it as it is for the next ones. Its pointers may point to an
+ * call, and leave it unchanged between calls. Its pointers may point to an
  * earlier line that has the same bytes. */
 bool line_scan_next(const void *text, size_t len, bool may_repeat,
 		    struct line *line);
@@ -86,14 +86,14 @@ bool line_scan_next(const void *text, size_t len, bool may_repeat,
  * used as for line_scan_next(). */
 bool line_step(const void *text, size_t len, struct line *line);
 
-/* The same without `len`, for which the end of the line must be found. */
+/* Like line_step(), but does not search for the newline or set `line->len`. */
 bool line_head(const void *text, size_t len, struct line *line);
 
-/* Whether the entry belongs to a program of raftkit's own (key.h). */
+/* Whether the entry has a reserved key (key.h). */
 bool line_is_reserved(const struct line *line);
 
-/* Copy the key, which the line has, to `key`, and end it with a NUL. Returns
- * its length. */
+/* Copy the line's key, which must exist, to `key` with a terminating NUL.
+ * Returns its length. */
 size_t line_key(const struct line *line, char key[LIMIT_KEY_BYTES + 1]);
 
 /* Append the decoded data to `out`. */

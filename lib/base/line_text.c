@@ -12,8 +12,8 @@
 #include <emmintrin.h>
 #endif
 
-/* Text is escaped in blocks of this size. So the memory reserved for the worst
- * case stays small, also for large entries. */
+/* Text is escaped in blocks of this size, so that the memory reserved for the
+ * worst case stays small even for large entries. */
 #define BLOCK 4096
 
 static const char digit[] = "0123456789abcdef";
@@ -173,8 +173,8 @@ escape_one(const uint8_t **p, const uint8_t *end, uint8_t **to)
 }
 
 /* Escape the data up to `stop`, or to the end of the character that includes
- * `stop`. Returns the end of the bytes written to `to`; NULL if the data are
- * not text. */
+ * `stop`. Returns the end of the bytes written to `to`; NULL if the data is not
+ * text. */
 static uint8_t *
 escape_block(const uint8_t **from, const uint8_t *stop, const uint8_t *end,
 	     uint8_t *to)
@@ -249,7 +249,7 @@ digit_value(uint8_t c)
 	return 16;
 }
 
-/* The length of the escape at `p`; 0 if put_escaped() would not write it so. */
+/* The length of the escape at `p`; 0 if it is not in its canonical form. */
 static size_t
 escape_length(const uint8_t *p, const uint8_t *end)
 {

@@ -11,12 +11,12 @@
 /* The longest escaped form of a character. */
 #define LINE_TEXT_ESCAPED_MAX 6
 
-/* Copy data that need no escape to `to`, which has room for them. False if a
- * byte needs one; then do not use the bytes at `to`. */
+/* Copy data that needs no escaping to `to`, which must be large enough. False
+ * if a byte needs an escape; the contents of `to` are then undefined. */
 bool line_text_copy(uint8_t *to, const void *data, size_t len);
 
 /* Append the escaped form of the data. False, with `out` unchanged, if the data
- * are not text. */
+ * is not text. */
 bool line_text_escape(struct bytes *out, const void *data, size_t len);
 
 /* Find the closing quote of escaped text that starts at `p`. NULL if there is
@@ -26,7 +26,7 @@ const uint8_t *line_text_end(const uint8_t *p, const uint8_t *end);
 /* Append the text without escapes. It must be in its canonical form. */
 void line_text_unescape(struct bytes *out, struct slice text);
 
-/* The length of the longest beginning of the data that is text. */
+/* The length of the longest prefix of the data that is text. */
 size_t line_text_prefix(const uint8_t *p, size_t len);
 
 #endif /* BASE_LINE_TEXT_H */

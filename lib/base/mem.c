@@ -1,4 +1,4 @@
-/* mem.c - allocate memory, or end the process if there is none. */
+/* mem.c - allocate memory, or abort if there is none. */
 
 #include "base/mem.h"
 
@@ -8,9 +8,8 @@
 #include <string.h>
 #include <unistd.h>
 
-/* The first size of an array that grows. With a smaller one, memory is moved
- * too often; larger blocks take malloc() more time, as it keeps only small ones
- * by size. */
+/* The initial size of a growable array. A smaller one is reallocated too often;
+ * a larger one misses malloc()'s fast path for small blocks. */
 #define GROW_FIRST_BYTES 64
 
 /* Must not allocate, and must not use stdio, which may hold a lock. */
@@ -30,7 +29,7 @@ mem_alloc(size_t count, size_t size)
 {
 	void *p;
 
-	/* calloc() notices a product that overflows. */
+	/* calloc() detects overflow of the product. */
 	p = count == 0 || size == 0 ? calloc(1, 1) : calloc(count, size);
 	if (p == NULL)
 		out_of_memory();

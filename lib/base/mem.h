@@ -1,4 +1,4 @@
-/* mem.h - allocate memory, or end the process if there is none.
+/* mem.h - allocate memory, or abort if there is none.
  *
  * The cluster survives a member that stops at any time. So when memory runs
  * out, these functions report that and abort, and callers need not check. Sizes
@@ -26,7 +26,7 @@ void *mem_grow(void *p, size_t *cap, size_t need, size_t size);
 void *mem_dup(const void *data, size_t len);
 char *mem_strdup(const char *text);
 
-/* NULL is fine. */
+/* Accepts NULL. */
 void mem_free(void *p);
 
 #endif /* BASE_MEM_H */

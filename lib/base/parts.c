@@ -55,7 +55,8 @@ parts_copy(struct parts *to, const struct parts *p, uint64_t from, uint64_t end)
 
 	to->begin = p->begin;
 	for (i = 0; i < p->count; i++) {
-		/* This one, or the next, is before the one with `from`. */
+		/* Skip files before the one that precedes the file with
+		 * `from`. */
 		if (i + 2 < p->count && p->items[i + 2].from <= from)
 			continue;
 		if (to->count > 0 && p->items[i].from >= end)

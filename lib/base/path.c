@@ -1,4 +1,4 @@
-/* path.c - a path as a value, which nobody has to free. */
+/* path.c - a path passed by value, which need not be freed. */
 
 #include "base/path.h"
 

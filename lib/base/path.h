@@ -1,4 +1,4 @@
-/* path.h - a path as a value, which nobody has to free.
+/* path.h - a path passed by value, which need not be freed.
  *
  * `path_join(dir, name).text` is valid until the end of the statement. */
 
@@ -7,8 +7,8 @@
 
 #include <limits.h>
 
-/* A longer path is cut, but stays too long for the kernel (ENAMETOOLONG). So it
- * never names another file. */
+/* A longer path is truncated, but is still too long for the kernel
+ * (ENAMETOOLONG), so it never names another file. */
 struct path {
 	char text[PATH_MAX + 1];
 };

@@ -63,13 +63,13 @@ wait_for(int poller, struct epoll_event *ready, int most, uint64_t us)
 	int count;
 
 	if (us > 0) {
-		/* musl has no function for it. */
+		/* musl has no wrapper for it. */
 		count = (int)syscall(SYS_epoll_pwait2, poller, ready, most,
 				     timeout, NULL, 0);
 		if (count >= 0 || errno == EINTR)
 			return count;
 	}
-	/* The other call needs Linux 5.11, and some containers forbid it. */
+	/* epoll_pwait2() needs Linux 5.11, and some containers forbid it. */
 	return epoll_wait(poller, ready, most, (int)((us + 999) / 1000));
 }
 

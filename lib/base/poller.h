@@ -1,7 +1,7 @@
-/* poller.h - wait for any of many descriptors. Only this part uses epoll.
+/* poller.h - wait for any of many descriptors. Only this file uses epoll.
  *
  * A poller is a descriptor itself. It is readable while it has events, so one
- * poller can watch another. close() ends it. */
+ * poller can watch another. Release it with close(). */
 
 #ifndef BASE_POLLER_H
 #define BASE_POLLER_H
@@ -9,16 +9,16 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define POLLER_IN   0x01U /* It is readable. */
-#define POLLER_OUT  0x02U /* It is writable. */
-#define POLLER_SHUT 0x04U /* The other end sends no more. */
-/* These two are reported without being asked for. */
+#define POLLER_IN   0x01U /* Readable. */
+#define POLLER_OUT  0x02U /* Writable. */
+#define POLLER_SHUT 0x04U /* The peer has shut down its sending side. */
+/* These two are always reported. */
 #define POLLER_HUNG  0x08U /* Both directions are closed. */
 #define POLLER_ERROR 0x10U
-/* Report a state once when it begins, not for as long as it lasts. */
+/* Edge-triggered: report a state only when it begins. */
 #define POLLER_EDGE 0x20U
 
-/* The most events of one poller_wait(). */
+/* The maximum number of events from one poller_wait(). */
 #define POLLER_EVENTS 64
 
 struct poller_event {
@@ -31,11 +31,11 @@ int poller_open(void);
 bool poller_add(int poller, int fd, unsigned what, uint64_t tag);
 bool poller_change(int poller, int fd, unsigned what, uint64_t tag);
 
-/* Call this before close(). A child process that is being started has a copy of
- * the descriptor, and until it closes that, the events would go on. */
+/* Call this before close(). A child process that is starting holds a copy of
+ * the descriptor, and events would continue until it closes that copy. */
 void poller_remove(int poller, int fd);
 
-/* Returns the number of events, or -1 if a signal has come. */
+/* Returns the number of events, or -1 if interrupted by a signal. */
 int poller_wait(int poller, struct poller_event *events, int most,
 		uint64_t timeout_us);
 

@@ -56,8 +56,7 @@ uint64_t
 prng_range(struct prng *p, uint64_t from, uint64_t to)
 {
 	uint64_t span = to - from;
-	/* Numbers below this are not used, or some remainders were more
-	 * likely. */
+	/* Numbers below this are rejected, to avoid modulo bias. */
 	uint64_t uneven;
 	uint64_t n;
 

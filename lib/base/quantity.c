@@ -1,7 +1,7 @@
-/* quantity.c - read counts, durations and sizes that people type.
+/* quantity.c - parse counts, durations and sizes.
  *
- * A text that has only one meaning is accepted. For any other text the error
- * says what it could mean, or what to type. */
+ * Only unambiguous text is accepted. Otherwise the error says what the text
+ * could mean, or suggests a valid form. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -111,7 +111,7 @@ read_number(const char *p, struct number *n)
 	return p + digits;
 }
 
-/* Find the unit that has the `len` bytes at `text` as a name; or NULL. */
+/* Find the unit named by the `len` bytes at `text`; or NULL. */
 static const struct unit *
 find_unit(const struct kind *kind, const char *text, size_t len)
 {

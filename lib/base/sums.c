@@ -56,7 +56,7 @@ sums_add(struct sums *s, const void *data, size_t len)
 	}
 }
 
-/* The place in the arrays of the block that has the byte at `offset`. */
+/* The array index of the block that contains `offset`. */
 static size_t
 place_of(const struct sums *s, uint64_t offset)
 {
@@ -64,15 +64,15 @@ place_of(const struct sums *s, uint64_t offset)
 			s->begin.offset / LIMIT_SUMS_BLOCK_BYTES);
 }
 
-/* How many blocks are described if the file has so many bytes, the last one
- * perhaps incomplete. */
+/* The number of blocks described for a file of this size, including a partial
+ * last one. */
 static size_t
 blocks_of(const struct sums *s, uint64_t bytes)
 {
 	return bytes > s->begin.offset ? place_of(s, bytes - 1) + 1 : 0;
 }
 
-/* How many blocks have times, if the file has so many bytes. */
+/* The number of blocks with times, for a file of this size. */
 static size_t
 times_of(const struct sums *s, uint64_t bytes)
 {
@@ -146,7 +146,7 @@ sums_copy(struct sums *to, const struct sums *from, uint64_t bytes,
 void
 sums_cut(struct sums *s, uint64_t bytes)
 {
-	/* The file is longer: the times of the last block's end are missing. */
+	/* The file is longer, so the times of the last block are incomplete. */
 	if (bytes > s->bytes)
 		bytes = sums_block(s->bytes);
 	s->time_count = times_of(s, bytes);
@@ -181,8 +181,8 @@ sums_before(const struct sums *s, uint64_t offset, uint32_t *crc32c)
 uint32_t
 sums_without(uint32_t crc, const void *data, size_t len)
 {
-	/* After so many bytes, a difference is again what it was: each is a
-	 * multiplication by x^8, and x^(2^31 - 1) is 1 for this polynomial. */
+	/* A difference repeats with this period in bytes: each byte multiplies
+	 * it by x^8, and x^(2^31 - 1) is 1 for this polynomial. */
 	const uint64_t round = (UINT64_C(1) << 31) - 1;
 
 	return crc32c_join(crc ^ crc32c(0, data, len), 0, round - len % round);

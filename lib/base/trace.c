@@ -1,4 +1,4 @@
-/* trace.c - messages for people. */
+/* trace.c - diagnostic messages. */
 
 #include "base/trace.h"
 
@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 
-/* Whether the byte at `i` could change a terminal or begin a line: a C0 or C1
+/* Whether the byte at `i` could control a terminal or start a line: a C0 or C1
  * control character, or a byte that is not text. */
 static bool
 is_unsafe(const struct bytes *text, size_t i, bool is_text)

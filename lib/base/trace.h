@@ -1,7 +1,7 @@
-/* trace.h - messages for people, one on each line, written to a descriptor.
+/* trace.h - diagnostic messages, one per line, written to a descriptor.
  *
  * (The word log always means Raft's log.) Control bytes in a message are
- * escaped, so that text from outside cannot add lines that look like ours. */
+ * escaped, so that text from outside cannot forge lines. */
 
 #ifndef BASE_TRACE_H
 #define BASE_TRACE_H
@@ -20,8 +20,8 @@ struct trace {
 	/* Messages of a higher level are not written. */
 	enum trace_level level;
 	const char *name; /* Name of the program, before each message. */
-	/* It is a terminal, on which the program may show its progress in the
-	 * line where the message goes: erase that line first. */
+	/* `fd` is a terminal that may show a progress line: erase it before
+	 * each message. */
 	bool erases;
 };
 

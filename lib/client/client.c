@@ -22,7 +22,7 @@
 #define LEARN_MS       1000
 #define LEARN_AGAIN_MS 2000
 
-/* Find an endpoint, or add it; `otherwise`: there are too many. */
+/* Find or add an endpoint; returns `otherwise` if the table is full. */
 static size_t
 place_endpoint(struct rk_client *c, const char *url, size_t otherwise)
 {
@@ -185,7 +185,7 @@ serve_watch(struct rk_client *c, struct watch *w)
 {
 	enum rk_watch next;
 
-	w->is_on = false; /* Not again in a call that it makes. */
+	w->is_on = false; /* The callback may make a nested call. */
 	next = w->ready(w->user);
 	w->is_on = next != RK_WATCH_OFF;
 	for (; next == RK_WATCH_CANCEL && c != NULL; c = c->outer)
@@ -214,8 +214,8 @@ client_wait(struct rk_client *c, uint64_t until_ms)
 			polls[i + 1].fd = -1;
 	}
 	poll(polls, CLIENT_WATCHES + 1, timeout_ms);
-	/* Watched descriptors come last. Their functions may take some time,
-	 * and the cluster should get its next request first. */
+	/* Watched descriptors come last: their callbacks may be slow, and the
+	 * cluster should get its next request first. */
 	outbound_run(c->out);
 	for (i = 0; i < CLIENT_WATCHES; i++) {
 		/* A call in a callback may have served it in the meantime. */
@@ -294,7 +294,7 @@ rk_session_new(char id[17])
 	snprintf(id, 17, "%016llx", (unsigned long long)prng_entropy());
 }
 
-/* ---- a client that speaks only TLS ---- */
+/* ---- a client that uses only TLS ---- */
 
 static bool
 is_there(const char *text)
@@ -312,7 +312,7 @@ rk_client_open_tls(const struct rk_client_options *options,
 	struct tls_files files;
 	enum rk_code rc;
 
-	/* A token stands for the certificate, but the directory may have
+	/* A token replaces the certificate, but the directory may still have
 	 * one. */
 	rc = tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
 			    has_token, &files, err);
@@ -333,13 +333,12 @@ rk_client_open_tls(const struct rk_client_options *options,
 
 /* ---- one call at a time, in one process ---- */
 
-/* A client's connections belong to the call that is under way, and to the
- * process that opened them. After fork(2) two processes would read one
- * another's answers, and libcurl cannot even release what it shares with the
- * parent: it may wait for threads that the child does not have. So a stand-in
- * takes over there, with connections of its own, and the child leaves alone
- * what it has inherited. A call in a callback gets a stand-in, too, as libcurl
- * is busy then. */
+/* A client's connections belong to the running call, and to the process that
+ * opened them. After fork(2), two processes would read each other's replies,
+ * and libcurl cannot even free what it shares with the parent: it may wait for
+ * threads that the child does not have. So the child uses a clone with its own
+ * connections, and leaves the inherited client untouched. A call from a
+ * callback also uses a clone, because libcurl is not reentrant. */
 
 static bool
 take(struct rk_client *c)
@@ -379,18 +378,18 @@ free_all(struct rk_client *c)
 void
 rk_client_close(struct rk_client *c)
 {
-	/* What another process has opened stays. */
+	/* Do not free clients inherited from another process. */
 	while (c != NULL && c->process != getpid())
 		c = c->stand_in;
 	if (c == NULL)
 		return;
 	c->is_cancelled = true;
-	/* Or the call that is under way does it at its end. */
+	/* If a call is running, it frees the client when it returns. */
 	if (atomic_exchange(&c->use, CLIENT_CLOSING) == CLIENT_IDLE)
 		free_all(c);
 }
 
-/* The same endpoints, leader, certificates and watched descriptors. */
+/* Clone the endpoints, leader, certificates and watched descriptors. */
 static struct rk_client *
 stand_in_new(struct rk_client *c, struct rk_error *err)
 {
@@ -420,7 +419,7 @@ stand_in_new(struct rk_client *c, struct rk_error *err)
 	return s;
 }
 
-/* Another thread of a new process may do the same. */
+/* In a forked child, another thread may race to create the clone. */
 static struct rk_client *
 stand_in_of(struct rk_client *c, struct rk_error *err)
 {

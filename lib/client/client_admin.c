@@ -1,5 +1,5 @@
-/* client_admin.c - administer the cluster: members, leadership, invitations,
- * and what is forgotten. */
+/* client_admin.c - administer the cluster: membership, leadership, invitations,
+ * and forgetting entries. */
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -15,18 +15,17 @@
 #include "wire/codec_members.h"
 #include "wire/problem.h"
 
-/* ---- demands ---- */
+/* ---- admin requests ---- */
 
-/* A request to administer the cluster, with a small reply in JSON. It does no
- * harm to send it twice. If `deadline` is set, the demand continues from an
- * earlier one. */
+/* An idempotent admin request with a small JSON reply. If `deadline` is set,
+ * the request shares it with an earlier one. */
 struct demand {
 	const char *method;
 	const char *path;
 	const char *incarnation; /* "" or NULL: not sent. */
 	bool dry_run;
 	bool reads;   /* The request changes nothing. */
-	json_t *body; /* Is released by demand_send(); may be NULL. */
+	json_t *body; /* Released by admin_send(); may be NULL. */
 	const char *nothing_done;
 	const char *maybe_done;
 	struct client_deadline deadline;
@@ -45,8 +44,8 @@ write_url(struct bytes *url, const struct demand *d)
 	bytes_append_char(url, '\0');
 }
 
-/* Fill `err` if the reply cannot be read. The cluster did not refuse the
- * change, so the outcome is unknown. */
+/* Fill `err` for a malformed reply. The cluster did not reject the change, so
+ * the outcome is unknown. */
 static enum rk_code
 demand_misread(const struct rk_client *c, const struct demand *d,
 	       struct rk_error *err)
@@ -59,7 +58,7 @@ demand_misread(const struct rk_client *c, const struct demand *d,
 	return changes ? error_hint(err, "%s", d->maybe_done) : err->code;
 }
 
-/* After a success the reply is in d->reply, until demand_end(). */
+/* On success the reply is in d->reply, until admin_end(). */
 static enum rk_code
 demand_send(struct rk_client *c, struct demand *d, struct rk_error *err)
 {
@@ -104,7 +103,7 @@ demand_end(const struct rk_client *c, struct demand *d, enum rk_code rc,
 	return rc == RK_OK ? rc : demand_misread(c, d, err);
 }
 
-/* ---- changing the members, and handing leadership over ---- */
+/* ---- membership changes and leadership transfer ---- */
 
 static const char *const kind_name[] = {
 	[RK_MEMBER_LEARNER] = "learner",
@@ -158,7 +157,7 @@ change_members(struct rk_client *c, struct demand *d,
 	return demand_end(c, d, read_change(d->reply, change, err), err);
 }
 
-/* The same as a whole call. */
+/* The same as a complete public call. */
 static enum rk_code
 change_alone(struct rk_client *client, struct demand *d,
 	     struct rk_member_change *change, struct rk_error *err)
@@ -189,8 +188,8 @@ rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 			   .body = body};
 
 	json_object_set_new(body, "id", json_integer((json_int_t)id));
-	/* json_string() fails if the URL is not UTF-8. Then send another wrong
-	 * URL, so that the server reports the error. */
+	/* json_string() fails if the URL is not UTF-8. Then send another
+	 * invalid URL, so that the server reports the error. */
 	if (json_object_set_new(body, "url", json_string(url)) < 0)
 		json_object_set_new(body, "url", json_string("?"));
 	json_object_set_new(body, "role", json_string(kind_name[kind]));
@@ -236,8 +235,8 @@ find_incarnation(struct rk_client *c, rk_id id, struct demand *d,
 	return RK_OK;
 }
 
-/* The request also has the member's incarnation. So a late request cannot
- * remove another member that got the same id in the meantime. */
+/* The request carries the member's incarnation, so a delayed request cannot
+ * remove another member that has since taken the same id. */
 enum rk_code
 rk_client_member_remove(struct rk_client *client, rk_id id, bool dry_run,
 			struct rk_member_change *change, struct rk_error *err)
@@ -369,7 +368,7 @@ read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 	return error_hint(err, "`raft-member invite' prints one");
 }
 
-/* Ask the member that has invited us, which is known by its key alone. */
+/* Contact the inviter, which is authenticated only by its pinned key. */
 static enum rk_code
 ask_inviter(const struct invitation *i, const struct bytes *request,
 	    json_t **reply, struct rk_error *err)
@@ -407,7 +406,7 @@ rk_cert_join(const char *dir, const char *invitation, struct rk_error *err)
 	enum rk_code rc = read_invitation(invitation, &i, err);
 	bool made = false;
 
-	/* An invitation works once, so what can fail comes first. */
+	/* An invitation works only once, so do the local steps first. */
 	if (rc == RK_OK)
 		rc = cert_dir_begin(dir, &made, err);
 	if (rc == RK_OK)
@@ -425,14 +424,14 @@ rk_cert_join(const char *dir, const char *invitation, struct rk_error *err)
 	if (rc == RK_OK)
 		rc = cert_dir_keep(dir, &key, &texts, err);
 	if (rc != RK_OK && made)
-		(void)rmdir(dir); /* If there is nothing in it. */
+		(void)rmdir(dir); /* Only if it is empty. */
 	json_decref(reply);
 	bytes_wipe(&key);
 	bytes_close(&request);
 	return rc;
 }
 
-/* ---- forgetting old entries, and erasing the data of single ones ---- */
+/* ---- forgetting old entries, and erasing data ---- */
 
 static void
 put_number(json_t *body, const char *name, uint64_t n)
@@ -479,9 +478,9 @@ read_forgotten(const json_t *root, struct rk_forgotten *f, struct rk_error *err)
 	return RK_OK;
 }
 
-/* A member of an older version does not have the resource: there is none, or it
- * takes no body. That must not look like an entry that is not there, or like a
- * limit. */
+/* An older member does not have this route: it replies that there is no such
+ * resource, or that the body is too large. That must not look like a missing
+ * entry or a limit. */
 static enum rk_code
 explain_forget(const struct rk_client *c, struct rk_error *err)
 {

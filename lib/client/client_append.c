@@ -15,11 +15,10 @@
 
 #define REPLY_BYTES (4U << 20)
 
-/* Bytes that a request's body needs for an entry besides its data. */
+/* The overhead per entry in a request's body. */
 #define ENTRY_OVERHEAD 32
 
-/* Bytes that an entry needs besides its data as the leader counts them for
- * Raft-Batch-Bytes. */
+/* The overhead per entry that the leader counts for Raft-Batch-Bytes. */
 #define LINE_OVERHEAD 128
 
 /* The form of the entries in a request's body. */
@@ -41,10 +40,10 @@ _Static_assert(LEN(form_query) == FORM_JSON + 1, "a query for every form");
 /* The entries of a batch that one request contains. */
 struct piece {
 	const struct rk_batch *batch;
-	const struct rk_keyed *keyed; /* NULL: keys in JSON do not count. */
+	const struct rk_keyed *keyed; /* NULL: ignore keys in JSON. */
 	size_t from;
 	size_t count;
-	bool has_wrong_keys; /* And none that is good. */
+	bool has_wrong_keys; /* Invalid keys, and no valid one. */
 };
 
 static bool
@@ -96,7 +95,7 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 	return kind;
 }
 
-/* Whether entries are written with anything but keys of their own. */
+/* Whether any write option is set, apart from the entries' own keys. */
 static bool
 is_special(const struct rk_keyed *k)
 {
@@ -104,7 +103,7 @@ is_special(const struct rk_keyed *k)
 	       k->ttl_ms != 0 || k->reserved;
 }
 
-/* Whether the request needs members that know keys. */
+/* Whether the request needs members that support keys. */
 static bool
 needs_keys(struct piece p)
 {
@@ -138,8 +137,8 @@ rk_client_ignore_wrong_keys(struct rk_client *c,
 	}
 }
 
-/* Without keys the members ignore wrong ones. So cut the piece where a good key
- * follows a wrong one, or the other way round. */
+/* POST /v1/log ignores all keys, and POST /v1/keys rejects invalid ones. So
+ * split the piece wherever valid and invalid keys alternate. */
 static struct piece
 part_by_keys(const struct rk_client *c, struct piece p)
 {
@@ -200,9 +199,9 @@ body_encode(struct bytes *out, struct piece p, enum form form)
 	}
 }
 
-/* How many entries from `p.from` on fit into one request, and into
- * `lines_bytes` of the log. At least one: if an entry is too large, the cluster
- * has to say so. */
+/* How many entries, starting at `p.from`, fit into one request and into
+ * `lines_bytes` of the log. At least one: the cluster must report an entry that
+ * is too large. */
 static size_t
 fitting_count(struct piece p, size_t most, uint64_t lines_bytes)
 {
@@ -232,7 +231,7 @@ next_piece(const struct rk_client *c, struct piece p, size_t most)
 {
 	p.count = fitting_count(p, most,
 				c->batch_bytes ? c->batch_bytes : UINT64_MAX);
-	/* In base64 the members would not find the keys. */
+	/* The members cannot find a separator in base64. */
 	if (p.keyed != NULL && p.keyed->separator != NULL &&
 	    !p.batch->is_json && form_of(p) == FORM_JSON)
 		p.count = 1;
@@ -261,7 +260,7 @@ run_number(const json_t *runs, size_t at, size_t field)
 		json_array_get(json_array_get(runs, at), field));
 }
 
-/* Add the runs if they have `expected` entries together. */
+/* Add the runs if they total `expected` entries. */
 static bool
 runs_decode(struct rk_client *c, const json_t *runs, size_t expected)
 {
@@ -284,8 +283,7 @@ runs_decode(struct rk_client *c, const json_t *runs, size_t expected)
 	return true;
 }
 
-/* An answer is a string, {"base64":...}, or null if it is not known any more.
- */
+/* A machine's reply is a string, {"base64":...}, or null if unavailable. */
 static void
 add_answer(struct rk_client *c, const json_t *value)
 {
@@ -406,15 +404,15 @@ append_piece(struct rk_client *c, struct piece p,
 	bytes_close(&body);
 	if (rc != RK_OK)
 		return has_keys ? keys_explain(c, &request, err) : rc;
-	/* Another member passed the request on to the leader. Ask for the
-	 * leader, to send the next request directly. */
+	/* A follower forwarded the request. Look up the leader, to send the
+	 * next request directly. */
 	if (c->reply.leader != 0 && c->reply.leader != c->reply.node)
 		c->learn_ms = 0;
 	c->batch_bytes = c->reply.batch_bytes;
 	return reply_decode(c, p.count, done, err);
 }
 
-/* Whether the cluster refused the entries because of one of them: then it may
+/* Whether the cluster rejected the request because of one entry, so that it may
  * accept the others. */
 static bool
 is_refused_for_content(const struct rk_client *c, enum rk_code rc)
@@ -426,8 +424,8 @@ is_refused_for_content(const struct rk_client *c, enum rk_code rc)
 		status == 422);
 }
 
-/* Whether the cluster has forgotten the session, and no earlier attempt may
- * have appended anything. */
+/* Whether the session has expired, and no earlier attempt can have appended
+ * anything. */
 static bool
 is_expired(const struct rk_client *c, enum rk_code rc)
 {
@@ -455,7 +453,7 @@ append_pieces(struct rk_client *c, const struct rk_batch *batch,
 		if (rc == RK_OK)
 			done->count += p.count;
 		else if (is_refused_for_content(c, rc) && p.count > 1)
-			/* Find the wrong entry by halving. */
+			/* Bisect to find the invalid entry. */
 			most = p.count / 2;
 		else
 			return rc;
@@ -480,9 +478,9 @@ append_all(struct rk_client *c, const struct rk_batch *batch,
 	    !line_session_is_valid(batch->session, strlen(batch->session)))
 		return error_set(err, RK_USAGE, "'%s' is not a session id",
 				 batch->session);
-	/* A client that appends once can use any member. One that goes on
-	 * should send to the leader directly. It must ask again from time to
-	 * time, as the members may change. */
+	/* A single append can use any member, but later ones should go directly
+	 * to the leader. Refresh periodically, because the membership may
+	 * change. */
 	client_learn_again(c);
 	rc = append_pieces(c, batch, keyed, done, err);
 	done->replayed = done->replayed && done->count > 0;

@@ -1,4 +1,5 @@
-/* client_attempt.c - send a request to one endpoint, and wait for the end. */
+/* client_attempt.c - send a request to one endpoint, and wait for the
+ * result. */
 
 #include "client/client_attempt.h"
 
@@ -12,26 +13,26 @@
 
 #define HEADERS_MAX 8
 
-/* ---- the scout ---- */
+/* ---- probing ---- */
 
-/* Together these are shorter than the shortest election timeout. So when a new
- * leader can answer, the old one is already known to be silent. */
+/* Their sum is below the minimum election timeout, so the old leader is already
+ * known to be silent when a new one is elected. */
 #define SILENCE_MS 200
 #define ANSWER_MS  250
 
-/* If one member after the other is silent, they are probably all overloaded.
- * Each change of the member adds to that, above all with its TLS handshakes. So
- * both times double with each change, this often. */
+/* If one member after another is silent, they are probably all overloaded. Each
+ * failover adds load, especially through TLS handshakes. So both times double
+ * with each failover, up to this many times. */
 #define DOUBLINGS_MOST 3
 
-/* A member whose log is followed sends nothing for long while no entries
- * come. */
+/* A followed log is silent for long periods while no entries arrive. */
 #define SILENCE_MOST_MS 1000
 
-/* Pause before members without a leader are asked again. */
+/* The delay before members without a leader are probed again. */
 #define AGAIN_MS 100
 
-/* A lane of its own, because the silent call uses a place in the other one. */
+/* A separate lane, because the silent call occupies a slot in the default
+ * one. */
 #define SCOUT_LANE 1
 
 static void
@@ -106,8 +107,8 @@ cancel_all(struct scout *s)
 	}
 }
 
-/* Begin when `request` is sent to the endpoint at c->at. The call has already
- * left `left_count` silent endpoints. */
+/* Start when `request` is sent to the endpoint at c->at. The call has already
+ * failed over `failovers` times. */
 static void
 scout_begin(struct scout *s, struct rk_client *c,
 	    const struct client_request *request, unsigned left_count)
@@ -125,7 +126,7 @@ scout_begin(struct scout *s, struct rk_client *c,
 		s->due_ms = clock_now_ms() + s->pause_ms;
 }
 
-/* Begin again: count the silence from now on. */
+/* Restart the silence timer. */
 static void
 rest(struct scout *s)
 {
@@ -145,8 +146,7 @@ scout_heard(struct scout *s)
 	s->is_alive = s->is_asked;
 }
 
-/* Ask what is due. Then s->found is the endpoint that was found, and s->due_ms
- * the time of the next call. */
+/* Send the probes that are due. Updates s->found and s->due_ms. */
 static void
 scout_step(struct scout *s)
 {
@@ -190,8 +190,7 @@ note_headers(struct rk_client *c, const struct outbound_call *call)
 	const char *text = outbound_reply_header(call, "Raft-Cluster");
 	struct client_reply *r = &c->reply;
 
-	/* The file of raft-append --resume has this id, and must remain
-	 * readable. */
+	/* raft-append --resume stores this id in a file, so validate it. */
 	if (text != NULL && !c->has_cluster &&
 	    line_session_is_valid(text, strlen(text))) {
 		snprintf(c->cluster, sizeof c->cluster, "%s", text);
@@ -221,7 +220,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 		note_headers(a->c, call);
 	a->active_ms = clock_now_ms();
 	if (a->c->reply.node == 0)
-		return true; /* Not of a member, and nobody wants it. */
+		return true; /* Not from a member: discard it. */
 	a->had_data = true;
 	scout_heard(&a->scout);
 	a->was_stopped = !a->request->data(a->request->user, piece);
@@ -260,9 +259,9 @@ quiet_limit_ms(const struct attempt *a)
 	return q->idle_ms > 0 ? q->idle_ms : CLIENT_ATTEMPT_MS;
 }
 
-/* Whether to give up this member, because it hangs and another one answers. But
- * if a request was sent that must not be sent twice, keep waiting: its outcome
- * is more important than the time. */
+/* Whether to abandon this member because it hangs and another one replies. If a
+ * request that is not idempotent was already sent, keep waiting: knowing its
+ * outcome matters more than the delay. */
 static bool
 is_left(const struct attempt *a, const struct outbound_call *call)
 {
@@ -272,7 +271,7 @@ is_left(const struct attempt *a, const struct outbound_call *call)
 	       (!q->changes || q->is_safe || !outbound_was_sent(call));
 }
 
-/* Cancel the call, which has not been answered in time. */
+/* Cancel the call, which has timed out. */
 static void
 leave(struct attempt *a, struct outbound_call *call)
 {
@@ -313,7 +312,7 @@ attempt_run(struct attempt *a)
 	const struct client_request *q = a->request;
 	const char *headers[HEADERS_MAX + 1];
 	char cluster[sizeof a->c->cluster + 16];
-	/* Enough for an answer once the member does not wait any more. */
+	/* The time left for the reply after the member's wait. */
 	uint64_t answer_ms =
 		a->limit_ms > q->wait_ms ? a->limit_ms - q->wait_ms : 0;
 	char wait[40];
@@ -336,7 +335,7 @@ attempt_run(struct attempt *a)
 		assert(count < HEADERS_MAX - 2);
 		headers[count++] = q->headers[i];
 	}
-	/* A member that waits for a leader should answer "nothing was proposed"
+	/* A member that waits for a leader should reply "nothing was proposed"
 	 * before this attempt ends. Otherwise the outcome would be unknown. */
 	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
 	headers[count++] = wait;

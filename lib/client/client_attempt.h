@@ -1,38 +1,38 @@
-/* client_attempt.h - send a request to one endpoint, and wait for the end.
+/* client_attempt.h - send a request to one endpoint, and wait for the result.
  *
- * Private to lib/client. A request may take long, or the member may hang. To
- * tell the two apart, a silent member gets a second, simple question. If that
- * is not answered either, a scout asks the other members. They answer as soon
- * as they have a leader. The questions read no entries and change nothing. */
+ * Private to lib/client. A request may be slow, or the member may hang. To tell
+ * the two apart, a silent member is sent a cheap probe. If that gets no reply
+ * either, the other members are probed; they reply as soon as they have a
+ * leader. Probes read no entries and change nothing. */
 
 #ifndef CLIENT_CLIENT_ATTEMPT_H
 #define CLIENT_CLIENT_ATTEMPT_H
 
 #include "client/client.h"
 
-/* The value of scout.found if no other endpoint was found. */
+/* The value of prober.found if no other endpoint has replied. */
 #define SCOUT_NOBODY CLIENT_ENDPOINTS
 
 struct scout;
 
-/* A simple question to one endpoint. */
+/* A probe to one endpoint. */
 struct scout_question {
 	struct scout *scout;
 	size_t to;
-	struct outbound_call *call; /* NULL: not asked, or answered. */
+	struct outbound_call *call; /* NULL: not in flight. */
 };
 
 struct scout {
 	struct rk_client *c;
 	const struct client_request *request;
-	/* When scout_step() has to act; CLIENT_NEVER: never. */
+	/* When prober_step() is due; CLIENT_NEVER: never. */
 	uint64_t due_ms;
-	uint64_t pause_ms;  /* Only a longer silence is unusual. */
-	uint64_t answer_ms; /* Time for the answer to the question. */
-	bool is_asked;      /* The silent endpoint was asked. */
-	bool is_alive;      /* The silent endpoint has answered the question. */
-	size_t under_way;   /* Number of open questions to other endpoints. */
-	size_t found; /* Another endpoint that answers, or SCOUT_NOBODY. */
+	uint64_t pause_ms;  /* How long a silence may last without a probe. */
+	uint64_t answer_ms; /* Timeout for that probe. */
+	bool is_asked;      /* The silent endpoint was probed, */
+	bool is_alive;      /* and has replied. */
+	size_t under_way;   /* Probes in flight to other endpoints. */
+	size_t found;       /* Another endpoint that replied, or PROBE_NONE. */
 	struct scout_question questions[CLIENT_ENDPOINTS];
 };
 
@@ -40,14 +40,15 @@ struct scout {
 struct attempt {
 	struct rk_client *c;
 	const struct client_request *request;
-	/* The longest time until the reply, or the first data. */
+	/* The timeout for the reply, or for the first data. */
 	uint64_t limit_ms;
-	/* Earlier attempts in which the scout found another endpoint. */
+	/* How often this call has already failed over after a probe. */
 	unsigned left_count;
-	uint64_t active_ms; /* When the attempt began, or the last data came. */
+	/* When the attempt started, or data last arrived. */
+	uint64_t active_ms;
 	bool is_done;
 	bool had_data;
-	/* The function that receives the data returned false. */
+	/* The data callback returned false. */
 	bool was_stopped;
 	enum outbound_outcome outcome;
 	char why[128];
@@ -55,8 +56,8 @@ struct attempt {
 	struct scout scout;
 };
 
-/* Send the request to the endpoint at c->at and wait for its end. The reply is
- * in c->reply. */
+/* Send the request to the endpoint at c->at and wait for the result. The reply
+ * is in c->reply. */
 void attempt_run(struct attempt *a);
 
 #endif /* CLIENT_CLIENT_ATTEMPT_H */

@@ -1,10 +1,8 @@
-/* client_call.c - send a request to the endpoints until it succeeds or the time
- * is over.
+/* client_call.c - try the endpoints until a request succeeds or times out.
  *
- * Each attempt has two results: whether the request succeeded, and whether it
- * may have been carried out without an answer. After the second one the call is
- * in doubt. A later refusal does not prove that nothing was done; only a
- * repetition that succeeds ends the doubt. */
+ * An attempt that fails may still have been executed, with its reply lost. The
+ * call is then in doubt. A later rejection does not prove that nothing was
+ * done; only a successful retry resolves the doubt. */
 
 #include "client/client_attempt.h"
 
@@ -17,8 +15,8 @@
 #include "wire/codec_status.h"
 #include "wire/problem.h"
 
-/* With less time than this left, no further attempt is made. It would hardly
- * succeed, but could make a certain outcome unknown. */
+/* With less time than this left, make no further attempt. It is unlikely to
+ * succeed, and could turn a definite failure into an unknown outcome. */
 #define ATTEMPT_LEAST_MS 200U
 
 /* If no endpoint accepts a connection, give up after this time. A cluster that
@@ -29,7 +27,7 @@
 #define PAUSE_MOST_MS   400U
 #define ATTEMPT_MOST_MS 30000U
 
-/* A slow network sends this much in a millisecond. */
+/* The assumed throughput of a slow network. */
 #define BODY_BYTES_PER_MS 4096
 
 static const char *
@@ -52,12 +50,12 @@ next_endpoint(struct rk_client *c, const struct client_request *q)
 enum step {
 	STEP_DONE,
 	STEP_FAIL,  /* The call has failed. */
-	STEP_NEXT,  /* Ask the next endpoint. */
-	STEP_SAME,  /* Ask the endpoint that c->at was set to. */
-	STEP_LATER, /* Ask the same endpoint again after its Retry-After. */
+	STEP_NEXT,  /* Try the next endpoint. */
+	STEP_SAME,  /* Try the endpoint that c->at was set to. */
+	STEP_LATER, /* Retry the same endpoint after its Retry-After. */
 };
 
-/* Go to the member that the scout found while this one was silent. */
+/* Switch to the member that replied to a probe while this one was silent. */
 static enum step
 follow_scout(struct rk_client *c, const struct attempt *a)
 {
@@ -74,12 +72,13 @@ struct tries {
 	unsigned since_pause;
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
-	bool was_reached;      /* An endpoint answered. */
+	bool was_reached;      /* An endpoint replied. */
 	bool is_strange;       /* An endpoint belongs to another cluster. */
-	bool in_doubt;         /* The request may have been carried out. */
+	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
-	struct rk_error told;  /* A member's last reason for doubt. */
-	struct rk_error last;  /* The error of the last answer. */
+	/* The last unknown outcome that a member reported. */
+	struct rk_error told;
+	struct rk_error last; /* The error of the last reply. */
 };
 
 struct client_deadline
@@ -107,7 +106,7 @@ doubt(struct tries *t, const struct rk_client *c, const struct attempt *a)
 	const char *url = status_short_url(c->endpoints[c->at].url);
 
 	t->in_doubt = true;
-	t->last.code = RK_OK; /* Forget the error of an earlier answer. */
+	t->last.code = RK_OK; /* Clear the error of an earlier reply. */
 	/* The deadline often cuts the last attempt short. */
 	if (a->outcome == OUTBOUND_TIMEOUT && t->told.code != RK_OK)
 		error_set(&t->doubt, RK_UNKNOWN,
@@ -147,7 +146,7 @@ judge_silence(struct tries *t, const struct attempt *a)
 	return q->is_safe ? STEP_NEXT : STEP_FAIL;
 }
 
-/* Go to the leader that a refusal named, unless the leader itself refused. */
+/* Switch to the leader that the reply names, unless the reply came from it. */
 static enum step
 follow_hint(struct rk_client *c, const struct client_request *q,
 	    const char *leader)
@@ -160,9 +159,9 @@ follow_hint(struct rk_client *c, const struct client_request *q,
 	return c->at != at ? STEP_SAME : STEP_NEXT;
 }
 
-/* A member that answers RK_DENIED may be the only one that does: it was
- * removed, lost its disk, is not known by this host name, or is behind a proxy
- * that wants a password. So the others are asked, too. */
+/* A member that replies RK_DENIED may be the only one that does: it was
+ * removed, lost its disk, does not accept this host name, or is behind a proxy
+ * that wants a password. So try the others too. */
 static enum step
 judge_denial(struct tries *t, const struct attempt *a, const char *leader,
 	     const struct rk_error *before)
@@ -183,8 +182,8 @@ judge_denial(struct tries *t, const struct attempt *a, const char *leader,
 	return follow_hint(c, a->request, leader);
 }
 
-/* The answer came from a gateway, so it says nothing about the cluster: the
- * endpoint counts as not reachable. */
+/* The reply came from a gateway, so it says nothing about the cluster: the
+ * endpoint counts as unreachable. */
 static void
 say_foreign(struct tries *t, const struct attempt *a)
 {
@@ -268,7 +267,7 @@ judge(struct tries *t, const struct attempt *a)
 		return judge_problem(t, a);
 	if (c->reply.node != 0 || a->request->changes)
 		return STEP_DONE;
-	/* Such as a page on which one is to log in. */
+	/* For example a login page. */
 	error_set(&t->last, RK_UNREACHABLE,
 		  "HTTP status %d, it seems not from a member",
 		  c->reply.status);
@@ -336,8 +335,8 @@ no_leader(struct rk_client *c, const struct client_request *q,
 			  waited_ms % 1000 / 100, c->endpoints[0].url);
 }
 
-/* A later refusal does not end the doubt, but it may name the cause, such as a
- * full disk. So it is added to the text. */
+/* A later rejection does not resolve the doubt, but it may name the cause, such
+ * as a full disk. So add it to the text. */
 static void
 add_refusal(const struct tries *t, struct rk_error *err)
 {
@@ -348,7 +347,7 @@ add_refusal(const struct tries *t, struct rk_error *err)
 			 t->last.text);
 }
 
-/* Whether all endpoints that may be asked answered RK_DENIED. */
+/* Whether all eligible endpoints replied RK_DENIED. */
 static bool
 do_all_refuse(const struct rk_client *c, const struct client_request *q)
 {
@@ -364,9 +363,9 @@ do_all_refuse(const struct rk_client *c, const struct client_request *q)
 	return true;
 }
 
-/* An endpoint answered RK_DENIED. If others could not be reached, they may
- * accept the request later, so the error is RK_NO_LEADER. But if an endpoint
- * belongs to another cluster, the error stays: a person has to correct that. */
+/* An endpoint replied RK_DENIED. If others were unreachable, they may accept
+ * the request later, so the error is RK_NO_LEADER. But if an endpoint belongs
+ * to another cluster, keep the error: the user must correct that. */
 static enum rk_code
 denied(const struct rk_client *c, const struct client_request *q,
        const struct tries *t, struct rk_error *err)
@@ -431,7 +430,7 @@ client_pause(struct rk_client *c, uint64_t pause_ms,
 		client_wait(c, until_ms);
 }
 
-/* Move to the next endpoint; after a round of all of them, pause. */
+/* Move to the next endpoint, and back off after each full round. */
 static void
 go_on(struct rk_client *c, const struct client_request *q, struct tries *t,
       enum step step, const struct client_deadline *deadline)
@@ -448,8 +447,7 @@ go_on(struct rk_client *c, const struct client_request *q, struct tries *t,
 		next_endpoint(c, q);
 	if (++t->since_pause < c->endpoint_count && !q->stays)
 		return;
-	/* The pause is random, so that many waiting clients do not return at
-	 * the same moment. */
+	/* Add jitter, so that waiting clients do not all retry at once. */
 	pause_ms = prng_range(&c->prng, t->pause_ms / 2, t->pause_ms + 1);
 	client_pause(c, pause_ms, deadline);
 	t->since_pause = 0;
@@ -470,7 +468,6 @@ client_call(struct rk_client *c, const struct client_request *q,
 	uint64_t now_ms = clock_now_ms();
 	struct attempt a;
 
-	/* No error yet; the first answer may set one. */
 	t.last.code = RK_OK;
 	while (!c->is_cancelled) {
 		a = (struct attempt){

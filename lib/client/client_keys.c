@@ -1,5 +1,4 @@
-/* client_keys.c - say which keys and conditions are meant; and get, delete
- * or renew the newest entry of a key. */
+/* client_keys.c - encode keys and conditions; get, delete and renew keys. */
 
 #include "client/client.h"
 
@@ -12,7 +11,7 @@
 #include "base/line.h"
 #include "wire/codec_status.h"
 
-/* ---- queries and refusals ---- */
+/* ---- query parameters and errors ---- */
 
 enum rk_code
 rk_key_check(const char *key, struct rk_error *err)
@@ -128,8 +127,8 @@ put_condition(struct bytes *path, const char *text, size_t len, const char *own,
 	return RK_OK;
 }
 
-/* Append the conditions to a path with or without a query, if there are any.
- * RK_USAGE: one of them is wrong. */
+/* Append the conditions, if any, to the path's query. RK_USAGE: one of them is
+ * invalid. */
 static enum rk_code
 keys_put_conditions(struct bytes *path, const struct rk_keyed *keyed,
 		    struct rk_error *err)
@@ -195,9 +194,9 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
 	return keys_put_conditions(path, keyed, err);
 }
 
-/* An older member has no such resource, and takes no body there. Or it does not
- * know the type `delete`, which every request for entries with keys includes
- * for this purpose. */
+/* An older member does not have the route, and accepts no body there. Or it
+ * rejects the type `delete`, which every read of keyed entries includes for
+ * this purpose. */
 bool
 keys_are_unknown(const struct rk_client *c, const struct client_request *q,
 		 const struct rk_error *err)
@@ -226,8 +225,8 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 
 	if (!keys_are_unknown(c, q, err))
 		return err->code;
-	c->reply.status = 0; /* It says nothing about the entries. */
-	/* A refusal because of the body does not say which member it is. */
+	c->reply.status = 0; /* The rejection says nothing about the entries. */
+	/* A rejected body gets a reply without the member's id. */
 	if (c->reply.node != 0)
 		snprintf(member, sizeof member, "member %llu",
 			 (unsigned long long)c->reply.node);
@@ -289,8 +288,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	rc = check_own_key(keyed, err);
 	if (rc != RK_OK)
 		return rc;
-	/* If the request has to be sent twice, it must not delete what was
-	 * written in between. */
+	/* A retry must not delete a value that was written in between. */
 	rk_session_new(session);
 	snprintf(number, sizeof number, "Idempotency-Key: %s/1", session);
 	keys_put_path(&path, keyed->key);
@@ -316,7 +314,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	struct client_deadline deadline;
 	char match[40];
 	const char *headers[] = {match, NULL};
-	/* To renew a lease once more does no harm, so nothing is unknown. */
+	/* Renewing twice is harmless, so the outcome is never unknown. */
 	struct client_request request = {.method = "POST",
 					 .headers = headers,
 					 .max_reply_bytes = LIMIT_JSON_BYTES,
@@ -336,7 +334,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 		 (unsigned long long)index);
 	keys_put_path(&path, key);
 	bytes_append_text(&path, "?renew");
-	/* That is no write, so any program may do it. */
+	/* A renewal is not a write, so any program may do it. */
 	if (key[0] == KEY_RESERVED)
 		bytes_append_text(&path, "&reserved=1");
 	bytes_append_char(&path, '\0');
@@ -345,21 +343,22 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	if (rc != RK_OK)
 		rc = keys_explain(c, &request, err);
 	*there = keys_there(c, rc);
-	/* Afterwards, as the lease must not wait for that. */
+	/* Afterwards, so that the renewal is not delayed. */
 	if (rc == RK_OK)
 		client_learn_again(c);
 	bytes_close(&path);
 	return rc;
 }
 
-/* ---- getting the newest entry, or waiting for another one ---- */
+/* ---- getting a key, or waiting for it to change ---- */
 
-/* A long wait is made of short ones: if the member fails, another one is asked
- * and has time to answer. A client with a short timeout notices that sooner. */
+/* A long wait is split into short ones, so that another member has time to
+ * reply if this one fails. A client with a short timeout notices the failure
+ * sooner. */
 #define WAIT_MS       5000U
 #define WAIT_LEAST_MS 1000U
 
-/* Pause between them, in case that a member answers at once. */
+/* The pause between them, in case a member replies at once. */
 #define PAUSE_MS 20
 
 struct question {
@@ -405,7 +404,7 @@ ask(struct rk_client *c, const struct question *q, struct rk_error *err)
 	return rc == RK_OK ? rc : keys_explain(c, &request, err);
 }
 
-/* Whether the answer is that the key still has the entry `known`, or none. */
+/* Whether the reply says that the key still has the entry `known`, or none. */
 static bool
 is_unchanged(const struct rk_client *c, enum rk_code rc, rk_index known)
 {
@@ -414,7 +413,7 @@ is_unchanged(const struct rk_client *c, enum rk_code rc, rk_index known)
 	return rc == RK_ABSENT && c->reply.status == 404;
 }
 
-/* How long the next question may wait: until `end_ms`, but not for too long. */
+/* How long the next request may wait: until `end_ms`, up to a limit. */
 static uint64_t
 part_of_wait(const struct rk_client *c, uint64_t end_ms)
 {
@@ -436,7 +435,8 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	struct question q = {.key = key, .level = level, .known = known};
 	const struct client_deadline end = {.end_ms = clock_now_ms() + wait_ms};
-	struct rk_error last; /* That there is no other entry yet is none. */
+	/* Leave `err` untouched if the key is unchanged. */
+	struct rk_error last;
 	enum rk_code rc;
 
 	if (c == NULL)
@@ -459,7 +459,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	}
 	if (rc == RK_ABSENT) {
 		*value = (struct rk_key_value){.data = ""};
-		/* The entry is there, and counts in conditions. */
+		/* An erased entry still exists, and counts in conditions. */
 		if (c->reply.status == 410)
 			value->index = tagged_index(c, 0);
 	}

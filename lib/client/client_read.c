@@ -1,7 +1,7 @@
 /* client_read.c - read and follow the log, or the newest entry of each key.
  *
- * If the connection breaks, the read goes on at another endpoint at the next
- * index. So each entry comes exactly once. */
+ * If the connection breaks, the read resumes at the next index on another
+ * endpoint, so each entry is delivered exactly once. */
 
 #include "client/client.h"
 
@@ -13,12 +13,12 @@
 #include "base/line.h"
 #include "base/mem.h"
 
-/* In a followed log a member sends at least an empty line every 15 s. */
+/* A member sends at least an empty line every 15 s on a followed log. */
 #define FOLLOW_IDLE_MS 45000
 #define READ_IDLE_MS   10000
 
-/* For the last N entries, first look back over N and this many more, because
- * there are no-ops and configurations between them. */
+/* To find the last N entries, first look back N plus this many, to allow for
+ * no-ops and configurations among them. */
 #define LOOK_BACK_MORE 16
 
 /* Pause after a reply without entries, for example from a member that is
@@ -29,22 +29,23 @@ struct reader {
 	struct rk_client *c;
 	const struct rk_read *what;
 	const struct rk_key_read *keys; /* NULL: lines without keys. */
-	/* The member has an older version. This does not matter if all entries
-	 * are wanted, as it has none with keys. */
+	/* The member has an older version. That does not matter if all entries
+	 * are wanted, because it has none with keys. */
 	bool is_old;
 	rk_index next; /* Next index to read; 0: the first one kept. */
-	rk_index last; /* Last index that came; 0: none. */
-	rk_index to;   /* Last one; 0: the end. */
+	rk_index last; /* Last index received; 0: none. */
+	rk_index to;   /* Last index to read; 0: the end. */
 	uint64_t skip; /* Number of selected entries to leave out. */
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
-	/* The beginning of a line that is not complete yet. */
+	/* The incomplete last line. */
 	struct bytes line;
-	struct bytes table; /* The newest entries, until all are there. */
+	/* Buffers the newest entries until all have arrived. */
+	struct bytes table;
 	struct bytes data;
 	char session[LIMIT_SESSION_ID + 1];
-	uint64_t most;    /* Ask for so many; 0: for all. */
-	uint64_t wait_ms; /* For the first one. */
+	uint64_t most;    /* Maximum number of entries; 0: all. */
+	uint64_t wait_ms; /* How long to wait for the first one. */
 	bool is_stopped;  /* `entry` returned false. */
 	bool is_bad;      /* The member sent a line that is not canonical. */
 };
@@ -100,7 +101,7 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 	struct line l;
 
 	if (len == 1)
-		/* An empty line only shows that the connection works. */
+		/* An empty line is a keepalive. */
 		return true;
 	r->is_bad = !line_scan(text, len, true, &l) || l.index < r->next;
 	if (r->is_bad)
@@ -146,8 +147,8 @@ on_data(void *user, struct slice piece)
 	return true;
 }
 
-/* Members that do not know these parameters send all entries, so is_selected()
- * looks, too. */
+/* Older members ignore these parameters and send all entries, so is_selected()
+ * also filters by time. */
 static void
 times_encode(const struct rk_read *what, struct bytes *path)
 {
@@ -163,8 +164,8 @@ times_encode(const struct rk_read *what, struct bytes *path)
 	}
 }
 
-/* The types to ask for. Older members refuse the type `delete`. Otherwise they
- * would send all entries when those of a key are wanted. */
+/* The types to request. A read by key includes `delete`, so that an older
+ * member rejects it instead of ignoring the key and sending all entries. */
 static unsigned
 types_asked(const struct reader *r)
 {
@@ -203,8 +204,7 @@ path_encode(const struct reader *r, struct bytes *path)
 		bytes_printf(path, "&from=%llu", (unsigned long long)r->next);
 	if (r->to > 0)
 		bytes_printf(path, "&to=%llu", (unsigned long long)r->to);
-	/* An older member does not know this type, but ignores the parameter.
-	 */
+	/* An older member rejects this type, but ignores the parameter. */
 	if (types >> RK_ENTRY_GONE & 1 && types != 1U << RK_ENTRY_GONE) {
 		bytes_append_text(path, "&gone=1");
 		types &= ~(1U << RK_ENTRY_GONE);
@@ -228,7 +228,7 @@ path_encode(const struct reader *r, struct bytes *path)
 	bytes_append_char(path, '\0');
 }
 
-/* Whether to ask again for entries that an older member can have. */
+/* Whether to retry with a request that an older member supports. */
 static bool
 note_old(struct reader *r, const struct client_request *request,
 	 const struct rk_error *err)
@@ -282,8 +282,8 @@ read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
 		       : rc;
 }
 
-/* Whether a followed log that has ended had all entries up to r->to. The last
- * ones may not be selected, and then they never come. */
+/* Whether a followed stream that has ended covered all entries up to r->to. The
+ * last ones may have been filtered out, and then never arrive. */
 static bool
 was_all(const struct reader *r)
 {
@@ -320,9 +320,9 @@ read_all(struct reader *r, struct rk_error *err)
 			return error_set(err, RK_FAILED, "interrupted");
 		if (r->to > 0 && r->next > r->to)
 			return RK_OK;
-		/* The timeout is for each pause, so it begins again after each
-		 * progress; and always when following, as the log may have been
-		 * quiet for long. */
+		/* The timeout applies to each stall, so restart it after
+		 * progress. When following, always restart it: the log may have
+		 * been idle. */
 		if (r->next > before || r->what->follow)
 			deadline = client_deadline_begin(r->c);
 		if (r->next == before)
@@ -377,7 +377,7 @@ static enum rk_code read_keys(struct rk_client *c, const struct rk_read *what,
 
 /* Set r->next and r->skip so that the last `what->last` selected entries up to
  * `end` are read; `first` is the first one kept. To find them, count selected
- * entries backwards from `end`, in steps that grow. */
+ * entries backwards from `end`, in growing steps. */
 static enum rk_code
 find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 {
@@ -440,9 +440,9 @@ on_table(void *user, struct slice piece)
 	return true;
 }
 
-/* Get the newest entry of each key. They are handed over only when all have
- * come: if the connection breaks, another member may have a newer one of a key
- * that came before. */
+/* Get the newest entry of each key. They are delivered only after all have
+ * arrived: if the connection breaks, another member may have a newer entry for
+ * a key that was already received. */
 static enum rk_code
 get_table(struct reader *r, struct rk_error *err)
 {
@@ -480,8 +480,8 @@ get_table(struct reader *r, struct rk_error *err)
 		   : RK_OK;
 }
 
-/* Read the newest entry of each key. What changes later is in the log, also if
- * another member has to be asked for it. */
+/* Read the newest entry of each key. Later changes are read from the log, so
+ * any member can serve them. */
 static enum rk_code
 read_latest(struct reader *r, struct rk_error *err)
 {
@@ -566,7 +566,7 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 			   .next = (rk_index)what->from,
 			   .to = what->to,
 			   .most = most,
-			   /* Without `wait` a long answer would be a stream. */
+			   /* Without `wait`, a long reply is streamed. */
 			   .wait_ms = wait_ms > 0 ? wait_ms : 1,
 			   .entry = entry,
 			   .user = user};
@@ -579,7 +579,8 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 	deadline = client_deadline_begin(c);
 	if (deadline.end_ms != CLIENT_NEVER)
 		deadline.end_ms += wait_ms;
-	/* Without a single line `*next` would say that there is none. */
+	/* Retry a reply that was cut before its first line: `*next` would
+	 * suggest that there are no entries. */
 	while ((rc = read_once(&r, &deadline, &cut, err)) == RK_OK && cut &&
 	       r.last == 0 && clock_now_ms() < deadline.end_ms)
 		client_pause(c, STANDSTILL_MS, &deadline);

@@ -1,7 +1,7 @@
 /* client_snapshot.c - take, list and fetch snapshots.
  *
- * A snapshot has what one member has applied. So the member first has to answer
- * a linearizable read: after that, it has applied everything that was
+ * A snapshot contains what one member has applied. So the member first has to
+ * serve a linearizable read, which proves that it has applied everything
  * acknowledged before the call. */
 
 #include "client/client.h"
@@ -16,8 +16,8 @@
 
 #define SAVE_IDLE_MS 30000
 
-/* The longest time for a member to take a snapshot, which syncs its history, or
- * to begin to send one. */
+/* The timeout for a member to take a snapshot, which syncs its history, or to
+ * start sending one. */
 #define TAKE_MS 30000U
 
 #define MAYBE_TAKEN                                                            \
@@ -69,11 +69,11 @@ on_text(void *user, struct slice piece)
 enum purpose {
 	TAKE_TO_KEEP, /* The member keeps it, so the outcome matters. */
 	TAKE_TO_FETCH,
-	TAKE_ANY, /* The same, at the first member that answers. */
+	TAKE_ANY, /* Likewise, at the first member that replies. */
 };
 
-/* Fill `err` if the member took a snapshot, or began to, but the reply does not
- * say which. */
+/* Fill `err` if the member took a snapshot, or started to, but the reply does
+ * not say which. */
 static enum rk_code
 misread(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
 {
@@ -86,7 +86,7 @@ misread(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
 }
 
 /* Have a member take a snapshot of what it has applied: with TAKE_ANY the first
- * member that answers, otherwise only the one at c->at, with one attempt. */
+ * member that replies, otherwise only the one at c->at, with one attempt. */
 static enum rk_code
 take_there(struct rk_client *c, struct client_deadline *deadline,
 	   enum purpose purpose, struct rk_snapshot *snapshot,
@@ -95,8 +95,7 @@ take_there(struct rk_client *c, struct client_deadline *deadline,
 	bool any = purpose == TAKE_ANY;
 	struct bytes text = {.data = NULL};
 	bool cut = false;
-	/* It does no harm to take two snapshots, so the request may be
-	 * repeated. */
+	/* Taking two snapshots is harmless, so the request may be retried. */
 	const struct client_request request = {
 		.method = "POST",
 		.path = "/v1/snapshots",
@@ -134,9 +133,9 @@ out:
 	return rc;
 }
 
-/* Find a member that has applied everything that was acknowledged before the
- * call; c->at is that member then, and `*applied` its last applied index. With
- * `stays`, ask only the member at c->at, once. */
+/* Find a member that has applied everything acknowledged before the call. Sets
+ * c->at to that member, and `*applied` to its applied index. With `stays`, try
+ * only the member at c->at, once. */
 static enum rk_code
 find_current(struct rk_client *c, struct client_deadline *deadline, bool stays,
 	     rk_index *applied, struct rk_error *err)
@@ -185,8 +184,8 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 		rc = take_there(c, deadline, purpose, snapshot, &last);
 		if (rc == RK_OK && snapshot->index >= applied)
 			return RK_OK;
-		/* Another member may have answered at this address the second
-		 * time. */
+		/* The second request may have reached another member at this
+		 * address. */
 		if (rc == RK_OK)
 			rc = error_set(&last, RK_NO_LEADER,
 				       "%s took a snapshot that lacks entries",
@@ -198,7 +197,7 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 		c->at = (at + 1) % c->endpoint_count;
 		client_pause(c, AGAIN_MS, deadline);
 	}
-	/* A later refusal does not prove that the earlier attempt did
+	/* A later rejection does not prove that the earlier attempt did
 	 * nothing. */
 	*err = doubt.code != RK_OK ? doubt : last;
 	return err->code;
@@ -217,7 +216,7 @@ rk_client_snapshot_take(struct rk_client *client, struct rk_snapshot *snapshot,
 	return take_current(c, &deadline, TAKE_TO_KEEP, snapshot, err);
 }
 
-/* Ask the member that answered last for the last index of its log. */
+/* Ask the member that replied last for the last index of its log. */
 static enum rk_code
 read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 	  struct rk_error *err)
@@ -348,8 +347,8 @@ on_piece(void *user, struct slice piece)
 	return !d->is_refused;
 }
 
-/* Continue a download after the connection broke. Only the same member can do
- * that: on another one the same snapshot may have a different header. */
+/* Resume a download after the connection broke. This works only with the same
+ * member: on another, the same snapshot may have a different header. */
 static enum rk_code
 go_on_there(struct rk_client *c, struct download *d, const char *path,
 	    struct rk_error *err)
@@ -424,8 +423,8 @@ fetch(struct rk_client *c, const char *id, bool stays, struct download *d,
 	return rc;
 }
 
-/* Take a snapshot and fetch it. Repeat that if the snapshot is gone: a busy
- * member may have replaced it by newer ones, or may have ended. */
+/* Take a snapshot and fetch it. Retry if the snapshot is gone: a busy member
+ * may have replaced it with newer ones, or may have exited. */
 static enum rk_code
 fetch_current(struct rk_client *c, struct download *d, struct rk_error *err)
 {

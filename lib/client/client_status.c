@@ -1,5 +1,4 @@
-/* client_status.c - ask for the status of all members, and for the last
- * minutes of one. */
+/* client_status.c - get the status of all members, and recent statistics. */
 
 #include <stdio.h>
 #include <string.h>
@@ -13,27 +12,26 @@
 #include "wire/census.h"
 #include "wire/codec_status.h"
 
-/* ---- all members at the same time ---- */
+/* ---- all members in parallel ---- */
 
 /* If a silent member was the leader, the others normally have a new one after
  * this time. */
 #define ELECTION_MS 1300
 #define AGAIN_MS    50
 
-/* A lane of its own, so that hanging calls do not delay these. */
+/* A separate lane, so that hung calls do not delay these requests. */
 #define ASK_LANE 1
 
 static void
 wait_for_all(struct rk_client *c, const struct census *s)
 {
 	while (!census_is_over(s))
-		/* Each question has its own deadline. */
+		/* Each request has its own deadline. */
 		client_wait(c, CLIENT_NEVER);
 }
 
-/* Ask all endpoints and members. If that took long, because a member was
- * silent, the others may have elected a new leader: then ask again for a
- * moment. */
+/* Query all endpoints and members. If a silent member made that slow, the
+ * others may have elected a new leader meanwhile, so keep asking briefly. */
 static void
 ask_all(struct rk_client *c, struct census *s)
 {
@@ -104,7 +102,7 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 	return rc == RK_NO_LEADER ? RK_OK : rc;
 }
 
-/* Why a member may not help to elect a leader; "" if it is up and well. */
+/* Why a member cannot help to elect a leader; "" if it is healthy. */
 static const char *
 condition(const struct rk_member_status *m)
 {
@@ -174,7 +172,7 @@ client_no_leader(struct rk_client *c, const char *otherwise,
 	return err->code;
 }
 
-/* ---- what a member remembers of the last minutes ---- */
+/* ---- recent statistics and events ---- */
 
 /* The result, and what it points to. */
 struct answer {

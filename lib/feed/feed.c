@@ -1,5 +1,5 @@
-/* feed.c - give applied entries to a machine of the user's own, and keep its
- * answers. */
+/* feed.c - feed applied entries to the user's state machine, and keep its
+ * replies. */
 
 #include <string.h>
 
@@ -9,20 +9,20 @@
 #include "machine/replies.h"
 #include "node/key_table.h"
 
-/* Bytes to read from the history for one job. A machine that is so many entries
- * behind gets several jobs, and never waits for the next one. Each is twice as
- * large as the one before it, as a few large ones cost less than many small
- * ones. */
+/* Bytes to read from the history for one job. A machine that is more than
+ * BEHIND entries behind gets several jobs, so that it never waits for the next.
+ * Each is twice as large as the previous one, because a few large jobs cost
+ * less than many small ones. */
 #define JOB_BYTES (256U << 10)
 #define BEHIND    4096U
 
-/* Before the machine begins anew after an error; and before the others are
- * asked for a state once more. */
+/* The delay before restarting the machine after an error, and before asking the
+ * other members for a state again. */
 #define AGAIN_MS 1000
 
-/* ---- the beginning ---- */
+/* ---- starting the machine ---- */
 
-/* The machine begins anew, after `pause_ms`. */
+/* Restart the machine after `pause_ms`. */
 static void
 feed_stop(struct node *n, uint64_t pause_ms)
 {
@@ -35,7 +35,7 @@ feed_stop(struct node *n, uint64_t pause_ms)
 	kept_begin(f->kept, 0, 0);
 }
 
-/* It goes on with this state. */
+/* Resume from this state. */
 static void
 feed_run_from(struct node *n, const struct state_head *from)
 {
@@ -51,7 +51,7 @@ feed_run_from(struct node *n, const struct state_head *from)
 	kept_begin(f->kept, from->index, from->sum);
 }
 
-/* The machine has begun with nothing: is all there that it needs? */
+/* The machine has no saved state, so it needs the whole history. */
 static void
 run_from_nothing(struct node *n)
 {
@@ -135,9 +135,9 @@ begin(struct node *n)
 	janitor_submit(n->feed->thread, &j->job);
 }
 
-/* ---- entries and answers ---- */
+/* ---- entries and replies ---- */
 
-/* An entry that makes the machine fail twice would do so for ever. */
+/* An entry that fails twice would fail forever, so halt there. */
 static void
 note_failure(struct feed_job *j)
 {
@@ -161,7 +161,7 @@ note_failure(struct feed_job *j)
 	f->failed = at;
 }
 
-/* Keep the answers, unless those up to `last` will replace them. */
+/* Cache the replies, unless those up to `last` will evict them. */
 static void
 keep(struct feed *f, const struct feed_job *j, rk_index last)
 {
@@ -184,7 +184,7 @@ done_apply(struct job *job)
 	struct feed *f = j->node->feed;
 
 	if (f->stage != FEED_RUNNING || j->is_void) {
-		feed_job_free(j); /* The machine begins anew. */
+		feed_job_free(j); /* The machine is restarting. */
 		return;
 	}
 	f->looks_for_skips = f->looks_for_skips || j->has_skip;
@@ -212,7 +212,7 @@ is_far_behind(const struct node *n)
 	return machine_applied(n->machine) > n->feed->given + BEHIND;
 }
 
-/* Whether the machine can get more at this moment. */
+/* Whether the machine can take another job now. */
 static bool
 is_ready(const struct node *n)
 {
@@ -235,7 +235,7 @@ give(struct node *n)
 	j->from = f->given + 1;
 	if (history_read(h, j->from, machine_applied(n->machine) + 1, bytes,
 			 &j->lines, &j->to, &err)) {
-		/* The member gets damaged parts from others. */
+		/* The member repairs damaged blocks from its peers. */
 		f->again_ms = n->now_ms + AGAIN_MS;
 		feed_job_free(j);
 		return;
@@ -247,17 +247,17 @@ give(struct node *n)
 
 /* ---- saving the state ---- */
 
-/* The machine's state is saved from time to time, so that a start is short, and
- * old entries can be forgotten. */
+/* The machine's state is saved periodically, to keep startup short and to allow
+ * old entries to be forgotten. */
 
 /* After a failure. */
 #define RETRY_MS 10000
 
-/* A new state is written when so many times its size has come since the last
- * one. So writing states costs no more than writing the log. */
+/* Save a new state once the lines since the last save exceed its size by this
+ * factor. Saving then costs no more than writing the log. */
 #define WORTH 2
 
-/* The state is wrong: drop its file. */
+/* The state is wrong: remove its file. */
 static void
 save_forget(struct node *n)
 {
@@ -339,8 +339,8 @@ feed_first_needed(const struct node *n)
 {
 	rk_index saved = states_saved(n);
 
-	/* A machine that lacks entries has to begin again, and the leader's
-	 * answers clients. */
+	/* A machine that lacks entries must restart, and the leader's machine
+	 * replies to clients. */
 	if (n->feed && n->feed->done < saved)
 		return n->feed->done + 1;
 	return saved + 1;
@@ -368,14 +368,14 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 			 n->feed->done);
 }
 
-/* ---- entries that all machines skip, as they would fail at them ---- */
+/* ---- entries that all machines skip, because they would fail on them ---- */
 
-/* The key `@machine/skip/INDEX` says so. The machine of a member that learns it
- * late, or that has done the entry, begins anew without that. */
+/* The key `@machine/skip/INDEX` marks such an entry. A machine that sees the
+ * key late, or has already applied the entry, restarts without that entry. */
 
 #define PREFIX "@machine/skip/"
 
-/* Another member's state may have the entry, too, until that learns it. */
+/* Another member's state may also include the entry until it sees the key. */
 #define LATE_MS 100
 
 bool
@@ -400,7 +400,7 @@ skips_contain(const struct skips *s, rk_index index)
 	return false;
 }
 
-/* A machine that has stopped reads no more entries, so it looks for the key. */
+/* A halted machine reads no more entries, so look up the key in the table. */
 static bool
 is_helped(const struct feed *f, const struct keys *keys)
 {
@@ -413,8 +413,8 @@ is_helped(const struct feed *f, const struct keys *keys)
 			 &ignored);
 }
 
-/* Whether the machine has done an entry that is to be skipped, as the entry
- * `since` says. */
+/* Whether the machine has applied an entry that the key at index `since` marks
+ * to be skipped. */
 static bool
 has_done(const struct feed *f, rk_index index, rk_index since, bool is_new)
 {
@@ -434,7 +434,7 @@ add(struct node *n, rk_index index)
 		   index);
 }
 
-/* Learn of all keys. Returns whether the machine has to begin anew. */
+/* Scan all skip keys. Returns whether the machine must restart. */
 static bool
 look(struct node *n, const struct keys *keys)
 {
@@ -471,8 +471,8 @@ skips_tick(struct node *n)
 	struct keys *keys = key_table(n);
 	rk_index applied = machine_applied(n->machine);
 
-	/* The machine may have begun with the state of a member that is ahead:
-	 * it reads no keys up to there. */
+	/* The machine may have started from the state of a member that is
+	 * ahead. It does not see the keys in the entries up to there. */
 	if (!keys || (f->stage == FEED_RUNNING
 			      ? !f->looks_for_skips || applied < f->loaded ||
 					applied < f->knows_skips
@@ -487,7 +487,7 @@ skips_tick(struct node *n)
 	feed_stop(n, LATE_MS);
 }
 
-/* ---- life ---- */
+/* ---- lifecycle ---- */
 
 enum rk_code
 feed_open(struct node *n, const struct rk_machine *machine, int event_fd,
@@ -538,7 +538,7 @@ feed_tick(struct node *n)
 	skips_tick(n);
 	if (f->stage == FEED_RUNNING &&
 	    f->given + 1 < history_first(machine_history(n->machine)))
-		feed_stop(n, 0); /* What it needs was forgotten. */
+		feed_stop(n, 0); /* The entries that it needs were forgotten. */
 	if (f->stage == FEED_STOPPED && !f->jobs && n->now_ms >= f->again_ms &&
 	    !n->apply.is_paused)
 		begin(n);
@@ -547,7 +547,7 @@ feed_tick(struct node *n)
 		give(n);
 	save_tick(n);
 	compare_tick(n);
-	n->self.saved = f->saved.index; /* Sent with answers. */
+	n->self.saved = f->saved.index; /* Sent in replies to the leader. */
 }
 
 uint64_t

@@ -1,15 +1,14 @@
-/* feed.h - give applied entries to a machine of the user's own
- * (raftkit_machine.h), and keep its answers.
+/* feed.h - feed applied entries to the user's state machine
+ * (raftkit_machine.h), and keep its replies.
  *
- * The machine stands behind the history: what it has not done yet is read from
- * there, also after a start. Nothing that members agree on depends on it. It
- * runs on a thread of its own, so a slow one delays only the answers that
- * clients wait for.
+ * The machine trails the history, and reads the entries that it has not applied
+ * yet from there, even after a restart. Consensus does not depend on it. It
+ * runs on its own thread, so a slow machine delays only the replies to clients.
  *
- * The log is not such a machine itself. With an answer for each entry, in place
- * of the first and last index of a request, it would take three quarters as
- * many entries where hundreds come at once, and six sevenths from 64 clients;
- * without a thread of its own, 0.6 and 0.9 times as many. */
+ * The plain log is not implemented as such a machine. With a reply per entry,
+ * instead of the first and last index per request, its throughput would drop to
+ * 0.75 with batches of hundreds, and to 0.86 with 64 clients; without a
+ * separate thread, to 0.6 and 0.9. */
 
 #ifndef FEED_FEED_H
 #define FEED_FEED_H
@@ -20,52 +19,51 @@
 RK_CHECKED enum rk_code feed_open(struct node *n,
 				  const struct rk_machine *machine,
 				  int event_fd, struct rk_error *err);
-/* Ends the thread when the machine has done what it was given. */
+/* Joins the thread once the machine has finished its current work. */
 void feed_close(struct node *n);
 
-/* Take answers, and give the machine more entries. */
+/* Collect replies, and submit more entries to the machine. */
 void feed_tick(struct node *n);
 uint64_t feed_deadline_ms(const struct node *n);
 
-/* Whether the machine has done all entries up to this one. True without a
+/* Whether the machine has applied all entries up to `index`. True without a
  * machine. */
 bool feed_has_done(const struct node *n, rk_index index);
 
-/* The answer to an entry; false: there is none, or it is not known any more. */
+/* The reply to an entry; false: there is none, or it was evicted. */
 bool feed_reply(const struct node *n, rk_index index, struct slice *reply);
 
-/* How far the machine is: it has done the entries up to `done`, or has stopped
- * before the entry `failed`. False: there is none. */
+/* The machine's progress: it has applied the entries up to `done`, or has
+ * halted at the entry `failed`. False: there is no machine. */
 struct feed_place {
 	rk_index done;
 	rk_index failed;
 };
 bool feed_place(const struct node *n, struct feed_place *place);
 
-/* Why this member's machine does no more entries; NULL: it does. */
+/* Why this member's machine has stopped applying entries; NULL: it has not. */
 const char *feed_trouble(const struct node *n);
 
-/* Whether clients should ask another member for their answers. */
+/* Whether clients should ask another member for their replies. */
 bool feed_is_stuck(const struct node *n);
 
-/* Whether such data cannot be given to the machine. */
+/* Whether the machine cannot accept this data. */
 bool feed_refuses(const struct node *n, struct slice data);
 
 /* For a leader: whether the entries before `first` can be forgotten.
- * RK_REJECTED: machines need them at their next start; `*may_come`: they are
- * saving their states. */
+ * RK_REJECTED: machines need them at their next start; `*may_come` is set if
+ * they are saving their states. */
 RK_CHECKED enum rk_code feed_may_forget(struct node *n, rk_index first,
 					bool *may_come, struct rk_error *err);
-/* All entries before this one can be. */
+/* All entries before this one can be forgotten. */
 rk_index feed_first_needed(const struct node *n);
 
-/* GET /v1/peer/answers?at=INDEX: the sum of the machine's answers.
+/* GET /v1/peer/answers?at=INDEX: the running hash of the machine's replies.
  *
- *   {"done":INDEX,"at":INDEX,"sum":"HEX"}
+ *   {"done":INDEX,"skips":INDEX,"at":INDEX,"sum":"HEX"}
  *
- * The sum is that after the entry `at`, which is the last one done if that is
- * before the one that was asked for. Without `sum`, it is not known any
- * more. */
+ * `sum` is the hash after entry `at`, which is the requested entry or the last
+ * applied one, whichever is earlier. It is missing if it was evicted. */
 void compare_handle(struct node *n, struct inbound_request *r);
 
 /* GET /v1/peer/state: the saved state of this member's machine, for a member

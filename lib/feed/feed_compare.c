@@ -1,11 +1,11 @@
-/* feed_compare.c - find machines that answer differently, and leaders whose
- * machine does not answer.
+/* feed_compare.c - detect machines that diverge, and leaders whose machine is
+ * stuck.
  *
- * A few times a second each member asks the others for the sum of their answers
- * up to the last entry that its own machine has done. If more of them differ
- * than agree, the own machine is wrong and does no more entries. If as many do,
- * the leader is right, as clients have got its answers. The first wrong answer
- * is found by asking for sums in between. */
+ * A few times a second, each member asks the others for the sum of their
+ * replies up to the last entry that its own machine has applied. If more
+ * members differ than agree, the local machine has diverged and stops. In a tie
+ * the leader wins, because clients have received its replies. The first
+ * divergent reply is found by bisection. */
 
 #include <stdio.h>
 #include <string.h>
@@ -15,16 +15,17 @@
 #include "feed/feed_parts.h"
 #include "node/reply.h"
 
-/* Between two rounds; and how long an answer may take. */
+/* The interval between rounds, and the timeout for a request. */
 #define ROUND_MS  250
 #define ANSWER_MS 1000
 
-/* A leader whose machine needs so long for an entry hands over leadership, if
- * another one has had it done for half of that. */
+/* A leader whose machine is stuck on an entry for this long transfers
+ * leadership, if another machine applied that entry at least half this long
+ * ago. */
 #define PATIENCE_MS 2000
 #define PAUSE_MS    5000
 
-/* ---- answers to other members ---- */
+/* ---- requests from other members ---- */
 
 void
 compare_handle(struct node *n, struct inbound_request *r)
@@ -55,10 +56,9 @@ compare_handle(struct node *n, struct inbound_request *r)
 	reply_send(n, r, 200, "application/json", &body);
 }
 
-/* ---- questions ---- */
+/* ---- requests to other members ---- */
 
-/* Their sum after the entry `at` is `sum`; NULL: they do not know it any
- * more. */
+/* The peer's sum after the entry `at` is `sum`; NULL: it was evicted. */
 static void
 take_sum(const struct feed *f, struct rival *r, rk_index at, const char *sum)
 {
@@ -80,7 +80,7 @@ take_sum(const struct feed *f, struct rival *r, rk_index at, const char *sum)
 	}
 }
 
-/* A machine that is apart goes on only when the same sums are seen. */
+/* A diverged machine resumes only after it has seen matching sums. */
 static void
 forget_rival(const struct feed *f, struct rival *r)
 {
@@ -105,11 +105,11 @@ take_answer(struct rival *r, struct slice body)
 		if (json_object_get(root, "sum") &&
 		    json_get_text(root, "sum", &sum, &ignored))
 			sum = "";
-		if (done < r->done) /* It has begun anew. */
+		if (done < r->done) /* Its machine has restarted. */
 			forget_rival(f, r);
 		r->done = done;
 		r->is_heard = true;
-		/* Until both skip the same entries, their sums say nothing. */
+		/* Sums are comparable only if both skip the same entries. */
 		if (f->stage == FEED_RUNNING &&
 		    !json_get_u64(root, "skips", LIMIT_NUMBER, &skips,
 				  &ignored) &&
@@ -165,7 +165,7 @@ ask(struct node *n, struct rival *r, const char *url)
 			       .done = done_ask});
 }
 
-/* The place of a member; the list has only those that are members. */
+/* Update the list of peers to match the membership. */
 static void
 set_rivals(struct node *n)
 {
@@ -198,7 +198,7 @@ begin_round(struct node *n)
 	for (i = 0; i < f->rival_count; i++) {
 		struct rival *r = &f->rivals[i];
 
-		/* A quiet cluster has nothing to compare. */
+		/* An idle cluster has nothing to compare. */
 		if (!r->is_heard || r->differs || r->same < f->done || f->mark)
 			ask(n, r, addresses_find(&n->addresses, r->id));
 	}
@@ -251,21 +251,22 @@ judge(struct node *n)
 		if (!first || r->differs < first)
 			first = r->differs;
 	}
-	/* It remains apart until another one agrees: they may be away. */
+	/* Stay diverged until a peer agrees: the peers may be down. */
 	if (f->apart && same == 1 && !differ)
 		return;
 	if ((differ < same || (differ == same && node_is_leader(n))) &&
 	    (!f->apart || same > 1))
 		first = 0;
 	if (differ && !is_found)
-		f->round_ms = n->now_ms; /* Look on at once. */
+		f->round_ms = n->now_ms; /* Continue the bisection at once. */
 	if (f->apart != first || (first && f->is_placed != is_found))
 		set_apart(n, first, is_found);
 }
 
-/* ---- a leader without answers ---- */
+/* ---- a leader whose machine is stuck ---- */
 
-/* Set a mark at the last entry. The machine must come to it. */
+/* Once the machine reaches the mark, move the mark to the last applied
+ * entry. */
 static void
 follow_mark(struct node *n)
 {
@@ -302,7 +303,8 @@ hand_over(struct node *n)
 
 		if (!r->passed_ms && r->is_heard && r->done >= f->mark)
 			r->passed_ms = n->now_ms;
-		/* Who is apart differs from those that can answer. */
+		/* A diverged leader needs a peer that differs from it; any
+		 * other leader needs one that agrees. */
 		if (r->passed_ms && !r->differs == !f->apart &&
 		    n->now_ms - r->passed_ms >= PATIENCE_MS / 2)
 			ev.as.transfer_to = r->id;

@@ -1,4 +1,4 @@
-/* feed_job.c - what runs on the machine's thread. */
+/* feed_job.c - jobs on the machine's thread. */
 
 #include <string.h>
 
@@ -8,10 +8,11 @@
 #include "feed/feed_parts.h"
 #include "machine/replies.h"
 
-/* A job with room for more lines is kept only while more entries wait. */
+/* A job with a larger buffer is kept for reuse only while entries are
+ * waiting. */
 #define SPARE_BYTES (256U << 10)
 
-/* What a function of the machine has returned. It need not say why. */
+/* Normalize the result of a machine's callback, which need not set `err`. */
 static enum rk_code
 returned(enum rk_code rc, struct rk_error *err)
 {
@@ -66,14 +67,15 @@ read_entries(struct feed_job *j)
 				       .line_len = line.len};
 		line_decode_data(&line, data);
 		e->len = data->len - e->len;
-		bytes_append_char(data, '\0'); /* For users of strings. */
+		/* For machines that expect C strings. */
+		bytes_append_char(data, '\0');
 	}
 	for (i = 0; i < j->count; offset += j->entries[i++].len + 1)
 		j->entries[i].data = data->data + offset;
 	j->is_read = true;
 }
 
-/* The sum after each answer. */
+/* Compute the sum after each reply. */
 static void
 add_sums(struct feed_job *j)
 {
@@ -107,7 +109,7 @@ run_apply(struct feed_job *j)
 
 /* ---- states ---- */
 
-/* Write the machine's name as a file has it. */
+/* Sanitize the machine's name for the state file. */
 static void
 write_name(char out[STATE_NAME_BYTES], const char *name)
 {
@@ -141,8 +143,8 @@ load(struct feed_job *j, int fd, struct rk_error *err)
 	return returned(j->machine->load(j->machine->user, fd, err), err);
 }
 
-/* Begin with the saved state, if there is one that fits. `err` says why a state
- * is not used; the machine then begins with nothing. */
+/* Start from the saved state, if there is a usable one. Otherwise `err` says
+ * why not, and the machine starts empty. */
 static void
 run_begin(struct feed_job *j)
 {
@@ -164,7 +166,7 @@ run_begin(struct feed_job *j)
 		return;
 	}
 	j->head = (struct state_head){0};
-	if (rc != RK_ABSENT) /* Perhaps a part of it was loaded. */
+	if (rc != RK_ABSENT) /* The state may be partly loaded. */
 		j->rc = begin(j);
 }
 
@@ -245,7 +247,7 @@ feed_job_submit(struct feed_job *j, bool reads_ahead)
 	janitor_submit(f->reader, &j->job);
 }
 
-/* Memory that was used before needs no work of the kernel. */
+/* Reusing a job's buffers avoids page faults. */
 static struct feed_job *
 take_spare(struct feed *f)
 {

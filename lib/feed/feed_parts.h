@@ -27,95 +27,94 @@ enum feed_stage {
 	FEED_HALTED,
 };
 
-/* Entries that machines skip, ascending. */
+/* The entries that machines skip, in ascending order. */
 struct skips {
 	rk_index *items;
 	size_t count;
 	size_t cap;
 };
 
-/* Only the jobs on the machine's thread use this, but for `is_over`. */
+/* Used only by jobs on the machine's thread, except for `is_over`. */
 struct feed_state {
-	uint64_t sum;        /* Of all answers so far. */
-	bool is_broken;      /* It has failed: only a new begin helps. */
-	atomic_bool is_over; /* The member ends: no job may begin. */
+	uint64_t sum;   /* Running hash of all replies. */
+	bool is_broken; /* The machine has failed, and must be restarted. */
+	atomic_bool is_over; /* The member is shutting down: start no job. */
 };
 
-/* Another member's machine, as far as its answers were compared. */
+/* The result of comparing replies with another member's machine. */
 struct rival {
 	rk_id id;
-	rk_index same;    /* Up to here the answers are the same... */
-	rk_index differs; /* ...and up to here not; 0: they are. */
-	rk_index done;    /* It has done the entries up to here. */
+	rk_index same;    /* The replies match up to here... */
+	rk_index differs; /* ...and differ by here; 0: no difference. */
+	rk_index done;    /* It has applied the entries up to here. */
 	rk_index asked;
-	bool is_heard;      /* In this round. */
-	uint64_t passed_ms; /* It has been past feed.mark since then; or 0. */
+	bool is_heard;      /* It has replied in this round. */
+	uint64_t passed_ms; /* When it was first seen past feed.mark; or 0. */
 	struct node *node;
 };
 
-/* How many jobs a machine gets that is behind. */
+/* The maximum number of jobs queued for a machine that is behind. */
 #define FEED_JOBS_MOST 3
 
 struct feed {
 	struct janitor *thread;
-	struct janitor *reader; /* Of lines, for a machine that is behind. */
-	size_t reading;         /* Its jobs. */
+	struct janitor *reader; /* Parses lines for a machine that is behind. */
+	size_t reading;         /* Jobs queued for `reader`. */
 	const struct rk_machine *machine;
 	struct feed_state state;
 	enum feed_stage stage;
 	uint64_t again_ms;
-	size_t jobs;                            /* Under way. */
-	struct feed_job *spare[FEED_JOBS_MOST]; /* For the next ones. */
+	size_t jobs;                            /* In progress. */
+	struct feed_job *spare[FEED_JOBS_MOST]; /* Kept for reuse. */
 	size_t spare_count;
-	rk_index given; /* The machine gets, or has, entries up to here. */
+	rk_index given; /* Entries up to here were submitted to the machine. */
 	rk_index done;
-	struct kept *kept; /* Its answers. */
+	struct kept *kept; /* Its replies. */
 	rk_index failed;   /* The entry at which it failed last; or 0. */
-	char trouble[320]; /* Why it does not go on; or "". */
-	/* Entries to skip. */
+	char trouble[320]; /* Why it has stopped; or "". */
 	struct skips skips;
-	bool looks_for_skips; /* Until then the machine gets no entries. */
-	rk_index loaded;      /* It began behind this entry, ... */
-	/* ...and skips what entries up to here say. */
+	bool looks_for_skips; /* No entries are submitted until that is done. */
+	rk_index loaded;      /* The index of the state that it started from. */
+	/* It honors the skip keys written up to this index. */
 	rk_index knows_skips;
-	bool drops_save; /* What is being saved has an entry to skip. */
+	bool drops_save; /* The state being saved includes an entry to skip. */
 	/* The newest state in DIR/state; index 0: none. */
 	struct state_head saved;
 	bool is_saving;
 	bool must_save;
 	uint64_t save_ms; /* Not before this time. */
-	uint64_t bytes;   /* Of lines since then. */
+	uint64_t bytes;   /* Size of the lines since the last save. */
 	/* feed_restore.c */
 	struct restoring *restoring;
 	bool has_asked;
 	/* feed_compare.c */
 	struct rival rivals[LIMIT_MEMBERS];
 	size_t rival_count;
-	size_t open; /* Questions that are not answered. */
+	size_t open; /* Requests in flight. */
 	bool is_judged;
 	uint64_t round_ms; /* The next round. */
-	rk_index apart;    /* The first answer that is wrong; 0: none. */
-	bool is_placed;    /* No earlier one is. */
+	rk_index apart;    /* The first reply that diverges; 0: none. */
+	bool is_placed;    /* That index is exact, not an upper bound. */
 	char apart_text[160];
-	/* The machine is to do this entry, since `mark_ms`. */
+	/* The entry that the machine has had to reach since `mark_ms`. */
 	rk_index mark;
 	uint64_t mark_ms;
-	uint64_t handover_ms; /* The last try. */
+	uint64_t handover_ms; /* No leadership transfer before this time. */
 };
 
 /* ---- feed.c ---- */
 
-/* Another member has sent a state, or not. */
+/* The search for another member's state has ended. */
 void feed_restored(struct node *n, bool has_state);
 
-/* Whether the key says that an entry is to be skipped, and which. */
+/* Whether the key marks an entry to skip, and which one. */
 bool skips_parse_key(struct slice key, rk_index *index);
 bool skips_contain(const struct skips *s, rk_index index);
 
-/* The saved state may be wrong: use it only if no member has another one. */
+/* The saved state may be wrong: use it only if no other member has one. */
 void save_doubt(struct node *n);
 
-/* ---- feed_job.c: what runs on the machine's thread ---- */
+/* ---- feed_job.c: jobs on the machine's thread ---- */
 
 enum feed_work {
 	FEED_BEGIN,
@@ -130,13 +129,13 @@ struct feed_job {
 	struct feed_state *state;
 	const char *dir;
 	enum feed_work work;
-	/* FEED_APPLY: the lines of the entries [from, to). FEED_BEGIN: a state
-	 * of an entry before `from` is no use. FEED_SAVE: the state is that
-	 * before the entry `to`. */
+	/* FEED_APPLY: the lines of the entries [from, to). FEED_BEGIN: `from`
+	 * is the first entry of the history; an older state is useless.
+	 * FEED_SAVE: the state includes the entries before `to`. */
 	rk_index from, to;
 	struct bytes lines;
 	struct skips skips;
-	/* The entries that the machine gets, and its answers. */
+	/* The entries for the machine, and its replies. */
 	bool is_read;
 	struct rk_entry *entries;
 	struct bytes data;
@@ -145,11 +144,12 @@ struct feed_job {
 	size_t count;
 	size_t cap;
 	uint64_t *sums;
-	bool has_skip; /* One of the lines says what to skip. */
-	/* What was loaded or saved; index 0: nothing. */
+	bool has_skip; /* One of the lines has a skip key. */
+	/* The state that was loaded or saved; index 0: none. */
 	struct state_head head;
 	void (*done)(struct job *job);
-	/* An earlier job has failed, or the member ends: nothing was done. */
+	/* Not run, because an earlier job failed or the member is shutting
+	 * down. */
 	bool is_void;
 	enum rk_code rc;
 	struct rk_error err;
@@ -159,8 +159,8 @@ struct feed_job *feed_job_new(struct node *n, enum feed_work work,
 			      void (*done)(struct job *job));
 void feed_job_free(struct feed_job *j);
 void feed_jobs_close(struct feed *f);
-/* `reads_ahead`: another thread reads the lines, while the machine has other
- * work. */
+/* `reads_ahead`: parse the lines on another thread while the machine is
+ * busy. */
 void feed_job_submit(struct feed_job *j, bool reads_ahead);
 
 /* ---- feed_restore.c ---- */

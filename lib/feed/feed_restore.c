@@ -1,8 +1,8 @@
 /* feed_restore.c - get a state for the machine from another member.
  *
  * This is for a machine without a state of its own: that of a new member, or
- * one whose answers were wrong. A member that has done entries, but not saved
- * its state yet, does that when it is asked. */
+ * one that has diverged. A member that has applied entries but has no saved
+ * state yet saves one when asked. */
 
 #include "base/error.h"
 #include "base/mem.h"
@@ -10,15 +10,15 @@
 #include "node/reply.h"
 #include "store/file.h"
 
-/* How long to wait for members that are saving their state, and the pause
- * before they are asked again; the longest time without new bytes. */
+/* How long to wait for members that are saving their state; the pause before
+ * asking them again; and the timeout for a stalled download. */
 #define PATIENCE_MS 10000
 #define PAUSE_MS    100
 #define STALL_MS    3000
 
 #define PIECE_BYTES (256U << 10)
 
-/* ---- giving ---- */
+/* ---- sending ---- */
 
 /* A state that is being sent. */
 struct sending {
@@ -88,18 +88,18 @@ restore_handle(struct node *n, struct inbound_request *r)
 	}
 }
 
-/* ---- getting ---- */
+/* ---- receiving ---- */
 
 struct restoring {
 	struct node *node;
 	struct outbound_call *call;
-	size_t next; /* The member to ask, of node->addresses. */
+	size_t next; /* The next member to ask, in node->addresses. */
 	int fd;
 	uint64_t offset;
-	bool is_saving;      /* A member saves its state for us. */
-	uint64_t until_ms;   /* So long it has time for that. */
-	uint64_t moved_ms;   /* The last bytes, or the last question. */
-	struct rk_error err; /* Of the own disk; or RK_OK. */
+	bool is_saving;      /* A member is saving its state for us. */
+	uint64_t until_ms;   /* The deadline for that. */
+	uint64_t moved_ms;   /* Time of the last data or request. */
+	struct rk_error err; /* A local disk error; or RK_OK. */
 };
 
 static void
@@ -157,7 +157,7 @@ on_done(void *user, struct outbound_call *call,
 		end(r, false);
 }
 
-/* Ask the next member. False: all were asked, and nobody has a state. */
+/* Ask the next member. False: none is left to ask, or the local disk failed. */
 static bool
 ask_next(struct restoring *r)
 {

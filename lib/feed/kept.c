@@ -1,4 +1,4 @@
-/* kept.c - what a machine has answered to the last entries. */
+/* kept.c - a cache of the machine's replies to the latest entries. */
 
 #include "feed/kept.h"
 
@@ -7,18 +7,18 @@
 
 #include "base/mem.h"
 
-/* Answers with so many bytes are kept. */
+/* The maximum total size of the cached replies. */
 #define BYTES_MOST (64U << 20)
 
 struct answer {
 	rk_index index;
 	uint64_t sum;
-	uint8_t *data; /* NULL: dropped. */
+	uint8_t *data; /* NULL: evicted. */
 	size_t len;
 };
 
 struct kept {
-	/* Before the first one. */
+	/* The index and sum before the first item of the ring. */
 	rk_index index;
 	uint64_t sum;
 	/* A ring, ascending by index. Those before `whole` have no data. */
@@ -61,12 +61,13 @@ kept_next_sum(uint64_t sum, rk_index index, struct slice answer)
 		word = 0;
 		len = answer.len - at < 8 ? answer.len - at : 8;
 		memcpy(&word, answer.data + at, len);
-		sum = mix(sum, le64toh(word)); /* The same on any machine. */
+		/* The same on every architecture. */
+		sum = mix(sum, le64toh(word));
 	}
 	return sum;
 }
 
-/* The i-th one, from the oldest. */
+/* The i-th item, counting from the oldest. */
 static const struct answer *
 at(const struct kept *a, size_t i)
 {
@@ -112,7 +113,7 @@ kept_add(struct kept *a, rk_index index, struct slice answer, uint64_t sum)
 	a->bytes += answer.len;
 }
 
-/* How many are for entries up to `index`. */
+/* The number of items for entries up to `index`. */
 static size_t
 count_upto(const struct kept *a, rk_index index)
 {

@@ -1,7 +1,7 @@
-/* kept.h - what a machine has answered to the last entries.
+/* kept.h - a cache of the machine's replies to the latest entries.
  *
- * Each answer goes into a running sum. So two machines that have the same sum
- * after an entry have given the same answers up to there. */
+ * Each reply is added to a running hash, the sum. Two machines that have the
+ * same sum after an entry have given the same replies up to there. */
 
 #ifndef FEED_KEPT_H
 #define FEED_KEPT_H
@@ -9,30 +9,29 @@
 #include "base/bytes.h"
 #include "raftkit.h"
 
-/* So many sums are kept. Clients that repeat a request want the answers, and
- * members that compare theirs the sums. */
+/* The number of sums that are kept. Clients that retry a request need the
+ * replies, and members that compare their machines need the sums. */
 #define KEPT_MOST 65536U
 
 struct kept;
 
 struct kept *kept_new(void);
-void kept_free(struct kept *a); /* NULL is fine. */
+void kept_free(struct kept *a); /* Accepts NULL. */
 
-/* The sum after one more answer. Any thread. */
+/* The sum after one more reply. Thread-safe. */
 uint64_t kept_next_sum(uint64_t sum, rk_index index, struct slice answer);
 
-/* Drop all. The sum after the entry `index` is `sum`. */
+/* Clear the cache. The sum after the entry `index` is `sum`. */
 void kept_begin(struct kept *a, rk_index index, uint64_t sum);
-/* The answer to the next entry, and the sum after it. The oldest answers are
- * dropped, and later their sums. */
+/* Add the reply to the next entry, and the sum after it. The oldest replies are
+ * evicted first, and their sums later. */
 void kept_add(struct kept *a, rk_index index, struct slice answer,
 	      uint64_t sum);
 
-/* The answer to an entry; false: there is none, or it was dropped. */
+/* The reply to an entry; false: there is none, or it was evicted. */
 bool kept_find(const struct kept *a, rk_index index, struct slice *answer);
 
-/* The sum after all answers to entries up to `index`; false: it is not known
- * any more. */
+/* The sum after the replies to all entries up to `index`; false: evicted. */
 bool kept_sum(const struct kept *a, rk_index index, uint64_t *sum);
 
 #endif /* FEED_KEPT_H */
