@@ -41,7 +41,7 @@ core_settings_init(struct core_settings *s)
 }
 
 static const char *
-times_error(const struct core_settings *s)
+timeouts_error(const struct core_settings *s)
 {
 	if (s->heartbeat_interval_ms < 1)
 		return "the heartbeat interval must be at least 1 ms";
@@ -81,7 +81,7 @@ core_settings_error(const struct core_settings *s)
 		return "the lag threshold must be at least 1 entry";
 	if (s->max_uncommitted_bytes < 1)
 		return "the uncommitted bytes must be at least 1";
-	return times_error(s);
+	return timeouts_error(s);
 }
 
 /* ---- invariants ---- */
@@ -160,8 +160,8 @@ core_check(const struct core *c)
 	assert(c->hard_state.term <= LIMIT_NUMBER);
 	assert(ledger_last(l).term <= c->hard_state.term);
 	assert(l->snapshot.last.index <= c->applied);
-	assert(c->applied <= c->handed);
-	assert(c->handed <= c->commit);
+	assert(c->applied <= c->applying);
+	assert(c->applying <= c->commit);
 	assert(c->commit <= l->last);
 	assert(c->uncommitted_bytes ==
 	       ledger_bytes(l, c->commit + 1, l->last + 1));
@@ -175,15 +175,15 @@ core_check(const struct core *c)
 #define COMPACT_STEP 1024
 
 static bool
-is_due(const struct core *c)
+snapshot_is_due(const struct core *c)
 {
 	uint64_t every = c->settings.snapshot_logs_since_last;
 	rk_index since = c->ledger.snapshot.last.index;
 
 	/* If a requested snapshot never arrives, the next multiple requests
 	 * another. */
-	if (c->snapshot_asked > since)
-		since = c->snapshot_asked;
+	if (c->snapshot_requested > since)
+		since = c->snapshot_requested;
 	if (every == 0 || c->applied == since)
 		return false;
 	/* At multiples, so that all members take snapshots at the same
@@ -196,10 +196,10 @@ is_due(const struct core *c)
 static void
 compaction_pump(struct core *c)
 {
-	if (!is_due(c))
+	if (!snapshot_is_due(c))
 		return;
 	c->applied_bytes = 0;
-	c->snapshot_asked = c->applied;
+	c->snapshot_requested = c->applied;
 	c->out.now.snapshot_take = true;
 }
 
@@ -213,7 +213,7 @@ trail(const struct core *c, rk_index to)
 
 /* Stop retaining entries for a peer after this many election timeouts without
  * progress. Otherwise a dead member would make the log grow. */
-#define PATIENCE_TIMEOUTS 20
+#define CATCH_UP_TIMEOUTS 20
 
 /* Whether the peer has installed a snapshot and is receiving the entries after
  * it. If these were discarded now, it would need another snapshot, and under
@@ -223,14 +223,14 @@ is_catching_up(const struct core *c, const struct stream *s)
 {
 	return s->behind_snapshot &&
 	       c->now_ms - s->progress_ms <
-		       PATIENCE_TIMEOUTS * c->settings.election_timeout_max_ms;
+		       CATCH_UP_TIMEOUTS * c->settings.election_timeout_max_ms;
 }
 
 /* The index, at most `to`, up to which `s` allows compaction. A peer that is
  * receiving a snapshot needs the entries after it. A peer that is only slightly
  * behind should not need a snapshot. */
 static rk_index
-spared(const struct core *c, const struct stream *s, rk_index to)
+compaction_limit(const struct core *c, const struct stream *s, rk_index to)
 {
 	if (s->state == STREAM_SNAPSHOTTING)
 		return s->as.snapshotting.index < to ? s->as.snapshotting.index
@@ -258,16 +258,17 @@ compaction_consider(struct core *c)
 	wanted = to = c->trail_from;
 	if (c->role == ROLE_LEADER)
 		for (i = 0; i < c->lead.stream_count; i++) {
-			rk_index may = spared(c, &c->lead.streams[i], wanted);
+			rk_index limit = compaction_limit(
+				c, &c->lead.streams[i], wanted);
 
-			to = may < to ? may : to;
+			to = limit < to ? limit : to;
 		}
-	if (from < c->compact_asked)
-		from = c->compact_asked;
+	if (from < c->compact_requested)
+		from = c->compact_requested;
 	if (to <= from || (to < wanted && to - from < COMPACT_STEP))
 		return;
 	assert(to <= c->applied);
-	c->compact_asked = to;
+	c->compact_requested = to;
 	c->out.now.compact = (struct log_end){to, ledger_term(&c->ledger, to)};
 }
 
@@ -309,7 +310,7 @@ compaction_on_compacted(struct core *c, struct log_end to)
 /* The configuration in effect at the start of the log. If the configuration of
  * the snapshot is an entry in the log, older ones are never needed. */
 static struct configuration_at
-base_of(const struct core_start *start)
+base_configuration(const struct core_start *start)
 {
 	if (start->snapshot.last.index > 0 &&
 	    start->snapshot.configuration.index <= start->compacted.index)
@@ -321,7 +322,7 @@ base_of(const struct core_start *start)
 static void
 fill_ledger(struct ledger *l, const struct core_start *start)
 {
-	struct configuration_at base = base_of(start);
+	struct configuration_at base = base_configuration(start);
 	const struct configuration_at *of_snapshot =
 		&start->snapshot.configuration;
 	const uint32_t *sizes = start->sizes;
@@ -351,7 +352,7 @@ fill_ledger(struct ledger *l, const struct core_start *start)
 }
 
 static rk_index
-commit_of(const struct ledger *l, rk_index hint)
+initial_commit(const struct ledger *l, rk_index hint)
 {
 	if (hint < l->snapshot.last.index)
 		return l->snapshot.last.index;
@@ -379,8 +380,8 @@ core_new(const struct core_settings *settings, const struct core_start *start)
 	c->hard_state = start->hard_state;
 	fill_ledger(&c->ledger, start);
 	durable_init(&c->durable, c->ledger.last);
-	c->commit = commit_of(&c->ledger, start->commit);
-	c->applied = c->handed = start->applied;
+	c->commit = initial_commit(&c->ledger, start->commit);
+	c->applied = c->applying = start->applied;
 	c->owed = start->owed;
 	assert(c->applied >= c->ledger.snapshot.last.index);
 	assert(c->applied <= c->commit);
@@ -410,7 +411,7 @@ core_free(struct core *c)
 
 /* Reject a request. The reply carries this server's term. */
 static int
-refuse(struct core *c, const struct message *m, enum message_type reply)
+reject(struct core *c, const struct message *m, enum message_type reply)
 {
 	struct effect_send *send = state_reply(c, m, reply);
 
@@ -425,10 +426,10 @@ refuse(struct core *c, const struct message *m, enum message_type reply)
 /* Whether to reject a leader's request because of its term. A server without a
  * term accepts any, because it may be joining an old cluster. */
 static bool
-is_refused(const struct core *c, const struct message *m)
+has_bad_term(const struct core *c, const struct message *m)
 {
 	return m->term < c->hard_state.term ||
-	       (state_is_far(c, m->term) && c->hard_state.term > 0);
+	       (state_term_is_too_high(c, m->term) && c->hard_state.term > 0);
 }
 
 /* Whether a reply is for this server as the leader of the current term. A newer
@@ -447,7 +448,7 @@ is_for_leader(struct core *c, const struct message *m)
 static int
 on_reply(struct core *c, const struct message *m)
 {
-	if (state_is_far(c, m->term))
+	if (state_term_is_too_high(c, m->term))
 		return CORE_INVALID;
 	if (m->type == MESSAGE_VOTE_REPLY)
 		return election_on_vote_reply(c, m);
@@ -471,17 +472,18 @@ on_message(struct core *c, const struct message *m)
 	case MESSAGE_VOTE:
 		return election_on_vote(c, m);
 	case MESSAGE_APPEND:
-		return is_refused(c, m) ? refuse(c, m, MESSAGE_APPEND_REPLY)
-					: follower_on_append(c, m);
+		return has_bad_term(c, m) ? reject(c, m, MESSAGE_APPEND_REPLY)
+					  : follower_on_append(c, m);
 	case MESSAGE_HEARTBEAT:
-		return is_refused(c, m) ? refuse(c, m, MESSAGE_HEARTBEAT_REPLY)
-					: follower_on_heartbeat(c, m);
+		return has_bad_term(c, m)
+			       ? reject(c, m, MESSAGE_HEARTBEAT_REPLY)
+			       : follower_on_heartbeat(c, m);
 	case MESSAGE_SNAPSHOT:
-		return is_refused(c, m) ? refuse(c, m, MESSAGE_SNAPSHOT_REPLY)
-					: install_on_chunk(c, m);
+		return has_bad_term(c, m) ? reject(c, m, MESSAGE_SNAPSHOT_REPLY)
+					  : install_on_chunk(c, m);
 	case MESSAGE_TIMEOUT_NOW:
-		return is_refused(c, m)
-			       ? refuse(c, m, MESSAGE_TIMEOUT_NOW_REPLY)
+		return has_bad_term(c, m)
+			       ? reject(c, m, MESSAGE_TIMEOUT_NOW_REPLY)
 			       : follower_on_timeout_now(c, m);
 	case MESSAGE_VOTE_REPLY:
 	case MESSAGE_APPEND_REPLY:
@@ -540,7 +542,7 @@ on_persist_failed(struct core *c)
 static int
 on_applied(struct core *c, rk_index index)
 {
-	if (index > c->handed)
+	if (index > c->applying)
 		return CORE_INVALID;
 	if (index <= c->applied)
 		return CORE_OK; /* From before a snapshot was installed. */
@@ -594,7 +596,7 @@ on_event(struct core *c, const struct event *ev)
 	case EVENT_PEER_UNREACHABLE:
 		replication_on_unreachable(c, &ev->as.unreachable);
 		if (ev->as.unreachable.request == 0)
-			election_on_gone(c, ev->as.unreachable.peer);
+			election_on_peer_down(c, ev->as.unreachable.peer);
 		return CORE_OK;
 	case EVENT_COMPACTED:
 		return compaction_on_compacted(c, ev->as.compacted);
@@ -637,12 +639,12 @@ deadline_ms(const struct core *c)
 }
 
 static void
-pass_time(struct core *c, uint64_t ms)
+advance_time(struct core *c, uint64_t ms)
 {
-	uint64_t most_ms = state_longest_step_ms(c);
+	uint64_t max_ms = state_longest_step_ms(c);
 
 	c->now_ms += ms;
-	c->awake_ms += ms < most_ms ? ms : most_ms;
+	c->awake_ms += ms < max_ms ? ms : max_ms;
 }
 
 int
@@ -659,11 +661,11 @@ core_step(struct core *c, const struct event *ev, struct effects *effects)
 	c->is_another = ev->is_another;
 	c->is_founding = ev->is_founding;
 	if (ev->is_misled) {
-		c->heard_commit = 0;
+		c->leader_commit = 0;
 		c->owed = (struct log_end){0, 0};
 	}
 	if (ev->now_ms > c->now_ms)
-		pass_time(c, ev->now_ms - c->now_ms);
+		advance_time(c, ev->now_ms - c->now_ms);
 	rc = c->failed ? on_event_failed(ev) : on_event(c, ev);
 	if (rc != CORE_OK) {
 		assert(c->out.now.persist.seq == 0);

@@ -5,14 +5,14 @@
  *                  |  +------------|--------------->|            |
  *                  +---------------+----------------+------------+
  *
- *   LEARNER   <-> FOLLOWER      role_on_configuration  gains or loses a vote
+ *   LEARNER   <-> FOLLOWER      role_on_configuration  promoted, demoted
  *   FOLLOWER   -> PRE_CANDIDATE campaign               timeout
  *   FOLLOWER   -> CANDIDATE     campaign               no pre-vote, or asked
- *   PRE_CAND.  -> CANDIDATE     count                  pre-vote won
- *   CANDIDATE  -> LEADER        count                  vote won
- *   ...        -> FOLLOWER      role_rest              lost, newer term,
+ *   PRE_CAND.  -> CANDIDATE     tally                  pre-vote won
+ *   CANDIDATE  -> LEADER        tally                  vote won
+ *   ...        -> FOLLOWER      role_revert            lost, newer term,
  *                                                      a leader, cut off
- *   LEADER     -> LEARNER       role_rest              removed
+ *   LEADER     -> LEARNER       role_revert            removed
  *   any        -> SHUTDOWN      core_step              the disk failed */
 
 #include "core/election.h"
@@ -95,16 +95,16 @@ role_become(struct core *c, enum role role)
 }
 
 void
-role_rest(struct core *c)
+role_revert(struct core *c)
 {
-	enum role rest = state_is_voter(c) ? ROLE_FOLLOWER : ROLE_LEARNER;
+	enum role role = state_is_voter(c) ? ROLE_FOLLOWER : ROLE_LEARNER;
 
 	/* A log truncation may have removed a candidate from the voters. It
 	 * becomes a follower first, and then a learner. */
 	if (c->role == ROLE_PRE_CANDIDATE || c->role == ROLE_CANDIDATE)
 		role_become(c, ROLE_FOLLOWER);
-	if (c->role != rest)
-		role_become(c, rest);
+	if (c->role != role)
+		role_become(c, role);
 }
 
 void
@@ -113,7 +113,7 @@ role_adopt_term(struct core *c, rk_term term)
 	assert(term > c->hard_state.term);
 	/* This must come first, because the results of pending proposals carry
 	 * the old term. */
-	role_rest(c);
+	role_revert(c);
 	c->leader = 0;
 	state_set_hard_state(c, (struct hard_state){.term = term});
 }
@@ -122,7 +122,7 @@ void
 role_on_configuration(struct core *c)
 {
 	if (c->role == ROLE_LEARNER || c->role == ROLE_FOLLOWER)
-		role_rest(c);
+		role_revert(c);
 }
 
 const char *
@@ -145,10 +145,10 @@ election_on_leader(struct core *c, rk_id leader)
 {
 	assert(c->role != ROLE_LEADER);
 	assert(c->leader == 0 || c->leader == leader);
-	role_rest(c);
+	role_revert(c);
 	c->leader = leader;
 	c->contact_ms = c->now_ms;
-	c->hurry_until_ms = 0;
+	c->fast_until_ms = 0;
 	election_restart_timer(c);
 }
 
@@ -157,12 +157,12 @@ election_on_leader(struct core *c, rk_id leader)
  * gives the others time to notice too; until then they would reject the vote
  * request. */
 static void
-hurry(struct core *c)
+campaign_soon(struct core *c)
 {
-	uint64_t most_ms = c->settings.heartbeat_interval_ms;
+	uint64_t max_ms = c->settings.heartbeat_interval_ms;
 	uint64_t soon_ms;
 
-	soon_ms = c->now_ms + prng_range(&c->prng, most_ms / 10, most_ms + 1);
+	soon_ms = c->now_ms + prng_range(&c->prng, max_ms / 10, max_ms + 1);
 	if (soon_ms < c->election_ms)
 		c->election_ms = soon_ms;
 }
@@ -171,7 +171,7 @@ static void campaign(struct core *c, enum campaign kind);
 
 /* Count the votes, and act on the result. */
 static void
-count(struct core *c)
+tally(struct core *c)
 {
 	assert(c->role == ROLE_PRE_CANDIDATE || c->role == ROLE_CANDIDATE);
 	/* The candidate's own vote must be durable first. The vote requests
@@ -188,33 +188,33 @@ count(struct core *c)
 			role_become(c, ROLE_LEADER);
 		break;
 	case QUORUM_LOST:
-		role_rest(c);
+		role_revert(c);
 		break;
 	}
 }
 
 /* Whether the election cannot be won without the dead leader's vote. */
 static bool
-is_lost_without(const struct core *c, rk_id gone)
+is_lost_without(const struct core *c, rk_id dead_leader)
 {
-	struct quorum_vote silence = {gone, false};
+	struct quorum_vote rejection = {dead_leader, false};
 	struct ballot ballot = c->ballot;
 
-	ballot_add(&ballot, state_configuration(c), silence);
+	ballot_add(&ballot, state_configuration(c), rejection);
 	return ballot_verdict(&ballot, state_configuration(c)) == QUORUM_LOST;
 }
 
 static void
-ask_for_votes(struct core *c, enum campaign kind)
+request_votes(struct core *c, enum campaign kind)
 {
-	uint64_t patience_ms = c->settings.election_timeout_min_ms;
+	uint64_t timeout_ms = c->settings.election_timeout_min_ms;
 	struct id_set members;
 	size_t i;
 
 	/* Allow for two writes in sequence: the candidate's vote, then the
 	 * voter's. */
 	if (kind != CAMPAIGN_PRE)
-		patience_ms += 2 * c->settings.disk_timeout_ms;
+		timeout_ms += 2 * c->settings.disk_timeout_ms;
 	configuration_members(state_configuration(c), &members);
 	for (i = 0; i < members.count; i++) {
 		struct effect_send *send;
@@ -230,7 +230,7 @@ ask_for_votes(struct core *c, enum campaign kind)
 		send->message.as.vote.transfer = kind == CAMPAIGN_TRANSFER;
 		send->message.as.vote.last = ledger_last(&c->ledger);
 		send->gate = durable_gate(&c->durable, 0);
-		send->deadline_ms = c->now_ms + patience_ms;
+		send->deadline_ms = c->now_ms + timeout_ms;
 	}
 }
 
@@ -246,8 +246,8 @@ campaign(struct core *c, enum campaign kind)
 	if (kind == CAMPAIGN_PRE) {
 		role_become(c, ROLE_PRE_CANDIDATE);
 		ballot_add(&c->ballot, state_configuration(c), own);
-		ask_for_votes(c, kind);
-		count(c);
+		request_votes(c, kind);
+		tally(c);
 		return;
 	}
 	role_become(c, ROLE_CANDIDATE);
@@ -257,7 +257,7 @@ campaign(struct core *c, enum campaign kind)
 				});
 	/* The candidate's own vote counts once this write is durable. */
 	c->campaign_seq = state_write(c);
-	ask_for_votes(c, kind);
+	request_votes(c, kind);
 }
 
 /* Whether this server may start an election. It must not if it knows that it
@@ -268,8 +268,8 @@ campaign(struct core *c, enum campaign kind)
 static bool
 may_campaign(const struct core *c)
 {
-	return state_is_voter(c) && c->ledger.last >= c->heard_commit &&
-	       !state_is_put_back(c) && !c->is_another &&
+	return state_is_voter(c) && c->ledger.last >= c->leader_commit &&
+	       !state_is_rolled_back(c) && !c->is_another &&
 	       c->hard_state.term < LIMIT_NUMBER &&
 	       c->ledger.last <= STATE_INDEX_MAX &&
 	       !durable_hangs(&c->durable, c->awake_ms,
@@ -284,12 +284,12 @@ election_tick(struct core *c)
 	if (!may_campaign(c)) {
 		election_restart_timer(c);
 	} else if (c->role == ROLE_CANDIDATE && c->settings.pre_vote &&
-		   !ballot_is_disputed(&c->ballot)) {
+		   !ballot_has_rejection(&c->ballot)) {
 		/* A majority is up, because it granted the pre-vote. A newer
 		 * term would not help: the silent voters have slow disks, or
 		 * missed the request. So ask them again. */
 		election_restart_timer(c);
-		ask_for_votes(c, CAMPAIGN_REAL);
+		request_votes(c, CAMPAIGN_REAL);
 	} else {
 		campaign(c,
 			 c->settings.pre_vote ? CAMPAIGN_PRE : CAMPAIGN_REAL);
@@ -334,7 +334,7 @@ reply_vote(struct core *c, const struct message *m, bool granted)
  * leader yet. It may already be a voter without knowing it, and its vote may be
  * needed. */
 static bool
-is_newcomer(const struct core *c)
+is_joining(const struct core *c)
 {
 	return c->hard_state.term == 0 && !state_is_voter(c);
 }
@@ -346,10 +346,10 @@ election_on_vote(struct core *c, const struct message *m)
 	struct log_end own = ledger_last(&c->ledger);
 	bool grants;
 
-	if (state_is_put_back(c))
+	if (state_is_rolled_back(c))
 		own = c->owed;
 	if (m->term < c->hard_state.term ||
-	    (state_is_far(c, m->term) && !is_newcomer(c)) ||
+	    (state_term_is_too_high(c, m->term) && !is_joining(c)) ||
 	    (is_sticky(c, m->from) && !vote->transfer)) {
 		reply_vote(c, m, false);
 		return CORE_OK;
@@ -368,7 +368,7 @@ election_on_vote(struct core *c, const struct message *m)
 	if (grants && !vote->pre) {
 		if (c->hard_state.vote == 0) {
 			/* This server may have been a pre-candidate. */
-			role_rest(c);
+			role_revert(c);
 			state_set_hard_state(c, (struct hard_state){
 							.term = m->term,
 							.vote = m->from,
@@ -399,11 +399,11 @@ election_on_vote_reply(struct core *c, const struct message *m)
 	if (!reply->pre && m->term != c->hard_state.term)
 		return CORE_OK;
 	ballot_add(&c->ballot, state_configuration(c), vote);
-	count(c);
+	tally(c);
 	/* Some voters rejected the request, because they were candidates too,
 	 * or had not yet noticed that the leader is dead. Retry soon. */
-	if (c->now_ms < c->hurry_until_ms && is_lost_without(c, c->gone))
-		hurry(c);
+	if (c->now_ms < c->fast_until_ms && is_lost_without(c, c->dead_leader))
+		campaign_soon(c);
 	return CORE_OK;
 }
 
@@ -417,14 +417,14 @@ election_on_timeout_now(struct core *c, const struct message *m)
 }
 
 void
-election_on_gone(struct core *c, rk_id peer)
+election_on_peer_down(struct core *c, rk_id peer)
 {
 	if (c->role != ROLE_FOLLOWER || c->leader != peer)
 		return;
 	c->leader = 0;
-	c->gone = peer;
-	c->hurry_until_ms = c->now_ms + c->settings.election_timeout_min_ms;
-	hurry(c);
+	c->dead_leader = peer;
+	c->fast_until_ms = c->now_ms + c->settings.election_timeout_min_ms;
+	campaign_soon(c);
 }
 
 /* The vote is durable, and is sent only now. So the wait for the election's
@@ -432,7 +432,7 @@ election_on_gone(struct core *c, rk_id peer)
 static void
 wait_for_outcome(struct core *c)
 {
-	uint64_t theirs_ms = 2 * (c->awake_ms - c->voted_ms);
+	uint64_t peer_write_ms = 2 * (c->awake_ms - c->voted_ms);
 
 	c->is_voting = false;
 	if (c->leader != 0)
@@ -440,9 +440,9 @@ wait_for_outcome(struct core *c)
 	c->election_ms = c->now_ms + c->timeout_ms;
 	/* The other servers' disks are probably as slow as this one. Allow for
 	 * a pending write, and then for their votes. */
-	if (theirs_ms > c->settings.disk_timeout_ms)
-		theirs_ms = c->settings.disk_timeout_ms;
-	c->election_ms += theirs_ms;
+	if (peer_write_ms > c->settings.disk_timeout_ms)
+		peer_write_ms = c->settings.disk_timeout_ms;
+	c->election_ms += peer_write_ms;
 }
 
 void
@@ -455,7 +455,7 @@ election_on_persisted(struct core *c)
 	if (c->role != ROLE_CANDIDATE || c->durable.confirmed < c->campaign_seq)
 		return;
 	ballot_add(&c->ballot, state_configuration(c), own);
-	count(c);
+	tally(c);
 }
 
 uint64_t

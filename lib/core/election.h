@@ -13,7 +13,7 @@
 void role_become(struct core *c, enum role role);
 
 /* Revert to follower, or to learner if this server is not a voter. */
-void role_rest(struct core *c);
+void role_revert(struct core *c);
 
 /* Adopt a newer term, with no vote and no known leader. */
 void role_adopt_term(struct core *c, rk_term term);
@@ -41,7 +41,7 @@ int election_on_timeout_now(struct core *c, const struct message *m);
 /* The process of `peer` has probably exited. If it was the leader, start an
  * election without waiting for the full timeout, and retry quickly if rejected.
  * The other voters still apply their usual rules. */
-void election_on_gone(struct core *c, rk_id peer);
+void election_on_peer_down(struct core *c, rk_id peer);
 
 /* A write has completed. A candidate's vote for itself counts once it is
  * durable. */

@@ -102,7 +102,7 @@ first_new(const struct ledger *l, const struct message_append *a)
 }
 
 static void
-cut(struct core *c, rk_index from)
+truncate_log(struct core *c, rk_index from)
 {
 	assert(from > c->commit);
 	c->uncommitted_bytes -=
@@ -115,7 +115,7 @@ cut(struct core *c, rk_index from)
 
 /* Append the entries of `a`, starting at index `from`. */
 static void
-take(struct core *c, const struct message_append *a, rk_index from)
+append_entries(struct core *c, const struct message_append *a, rk_index from)
 {
 	const uint32_t *sizes = a->sizes + (from - a->prev.index - 1);
 	rk_index end = a->prev.index;
@@ -143,17 +143,17 @@ take(struct core *c, const struct message_append *a, rk_index from)
 }
 
 static void
-hear_commit(struct core *c, rk_index commit)
+note_leader_commit(struct core *c, rk_index commit)
 {
-	if (commit > c->heard_commit)
-		c->heard_commit = commit;
+	if (commit > c->leader_commit)
+		c->leader_commit = commit;
 }
 
 /* Store the new entries of the request, and acknowledge all of its entries.
  * Advance the commit index to the leader's, but not past the request's last
  * entry. */
 static void
-store(struct core *c, const struct message *m, rk_index from)
+accept_append(struct core *c, const struct message *m, rk_index from)
 {
 	const struct message_append *a = &m->as.append;
 	rk_index verified = a->prev.index + a->count;
@@ -161,8 +161,8 @@ store(struct core *c, const struct message *m, rk_index from)
 
 	if (from <= verified) {
 		if (from <= c->ledger.last)
-			cut(c, from);
-		take(c, a, from);
+			truncate_log(c, from);
+		append_entries(c, a, from);
 		role_on_configuration(c);
 	}
 	send = state_reply(c, m, MESSAGE_APPEND_REPLY);
@@ -185,7 +185,7 @@ follower_on_append(struct core *c, const struct message *m)
 		return CORE_INVALID;
 	if (!agreement_at(&c->ledger, c->commit, a->prev, &conflict)) {
 		follower_accept(c, m);
-		hear_commit(c, a->commit);
+		note_leader_commit(c, a->commit);
 		send = state_reply(c, m, MESSAGE_APPEND_REPLY);
 		send->message.as.append_reply.conflict = conflict;
 		send->message.as.append_reply.last = c->ledger.last;
@@ -200,8 +200,8 @@ follower_on_append(struct core *c, const struct message *m)
 	    !ledger_has(&c->ledger, a->prev))
 		return CORE_INVALID;
 	follower_accept(c, m);
-	hear_commit(c, a->commit);
-	store(c, m, from);
+	note_leader_commit(c, a->commit);
+	accept_append(c, m, from);
 	return CORE_OK;
 }
 
@@ -211,7 +211,7 @@ follower_on_append(struct core *c, const struct message *m)
  * empty server does not: the others must see that it has neither an entry nor a
  * vote. */
 static void
-find_lost(struct core *c, const struct message *m)
+detect_rollback(struct core *c, const struct message *m)
 {
 	struct log_end confirmed = {m->as.heartbeat.commit, m->term};
 
@@ -232,7 +232,7 @@ follower_on_heartbeat(struct core *c, const struct message *m)
 	if (!follower_may_accept(c, m) || commit > LIMIT_NUMBER)
 		return CORE_INVALID;
 	follower_accept(c, m);
-	find_lost(c, m);
+	detect_rollback(c, m);
 	/* Only the leader creates entries of its term. So a log that ends with
 	 * such an entry matches the leader's up to there. Otherwise its last
 	 * entries may come from another leader. */
@@ -301,7 +301,7 @@ replace_log(struct core *c, const struct snapshot_meta *meta)
 	durable_add_entries(&c->durable, meta->last.index);
 	c->commit = meta->last.index;
 	c->uncommitted_bytes = 0;
-	c->compact_asked = meta->last.index;
+	c->compact_requested = meta->last.index;
 	role_on_configuration(c);
 }
 
@@ -316,14 +316,14 @@ install_on_received(struct core *c, const struct snapshot_meta *meta)
 		return CORE_OK;
 	/* Abandon any election: it was based on another log, and perhaps on
 	 * other voters. */
-	role_rest(c);
+	role_revert(c);
 	install->meta = *meta;
 	install->seq = state_write(c);
 	install->keep_tail = ledger_has(&c->ledger, meta->last);
 	c->out.now.snapshot_install = true;
 	/* The machine is reset to the snapshot's state, so earlier entries are
 	 * no longer applied. */
-	c->handed = c->applied = meta->last.index;
+	c->applying = c->applied = meta->last.index;
 	if (install->keep_tail) {
 		c->uncommitted_bytes -= ledger_bytes(&c->ledger, c->commit + 1,
 						     meta->last.index + 1);
@@ -332,6 +332,6 @@ install_on_received(struct core *c, const struct snapshot_meta *meta)
 	} else {
 		replace_log(c, meta);
 	}
-	assert(c->handed == c->commit);
+	assert(c->applying == c->commit);
 	return CORE_OK;
 }

@@ -16,7 +16,7 @@ static void
 leader_step_down(struct core *c)
 {
 	assert(c->role == ROLE_LEADER);
-	role_rest(c);
+	role_revert(c);
 	c->leader = 0;
 }
 
@@ -45,7 +45,7 @@ read_on_read(struct core *c, uint64_t token)
 
 /* The newest round that a majority has acknowledged. */
 static uint64_t
-proven_round(const struct core *c)
+confirmed_round(const struct core *c)
 {
 	struct quorum_value values[LIMIT_MEMBERS + 1];
 	size_t count = 0;
@@ -59,15 +59,15 @@ proven_round(const struct core *c)
 }
 
 static void
-grant(struct core *c)
+grant_reads(struct core *c)
 {
 	struct read_queue *q = &c->reads;
-	uint64_t proven = proven_round(c);
+	uint64_t confirmed = confirmed_round(c);
 	size_t granted = 0;
 
 	if (c->commit < c->lead.term_start)
 		return;
-	while (granted < q->count && q->items[granted].round <= proven) {
+	while (granted < q->count && q->items[granted].round <= confirmed) {
 		struct effect_read r = {
 			.token = q->items[granted].token,
 			.index = q->items[granted].index,
@@ -92,14 +92,14 @@ read_pump(struct core *c)
 
 	if (q->count == 0)
 		return;
-	grant(c);
+	grant_reads(c);
 	/* Only one round at a time. All reads that arrive during it share the
 	 * next one. */
 	if (q->count == 0 || q->items[q->count - 1].round <= c->lead.round ||
-	    proven_round(c) < c->lead.round)
+	    confirmed_round(c) < c->lead.round)
 		return;
 	replication_begin_round(c);
-	grant(c); /* For a leader that is the only voter. */
+	grant_reads(c); /* For a leader that is the only voter. */
 }
 
 /* This server has stepped down: refuse all pending reads. */
@@ -131,7 +131,7 @@ may_lead(const struct core *c, rk_id id)
 /* Whether the member has replied recently. A member that is down cannot take
  * over, even if its log is up to date. */
 static bool
-is_heard(const struct core *c, const struct stream *s)
+is_responsive(const struct core *c, const struct stream *s)
 {
 	return s->contact_ms != 0 &&
 	       c->now_ms - s->contact_ms < c->settings.election_timeout_min_ms;
@@ -140,13 +140,13 @@ is_heard(const struct core *c, const struct stream *s)
 static bool
 is_better(const struct core *c, const struct stream *a, const struct stream *b)
 {
-	if (is_heard(c, a) != is_heard(c, b))
-		return is_heard(c, a);
+	if (is_responsive(c, a) != is_responsive(c, b))
+		return is_responsive(c, a);
 	return a->match > b->match;
 }
 
 static rk_id
-furthest(const struct core *c)
+best_target(const struct core *c)
 {
 	const struct stream *best = NULL;
 	size_t i;
@@ -173,12 +173,12 @@ transfer_on_transfer(struct core *c, rk_id to)
 	if (lead->transfer_to != 0)
 		return to == 0 || to == lead->transfer_to ? CORE_OK : CORE_BUSY;
 	if (to == 0)
-		to = furthest(c);
+		to = best_target(c);
 	if (to == 0 || !may_lead(c, to))
 		return CORE_INVALID;
 	lead->transfer_to = to;
 	lead->transfer_sent = false;
-	lead->transfer_heard_ms = 0;
+	lead->transfer_acked_ms = 0;
 	lead->transfer_until_ms =
 		c->now_ms + c->settings.election_timeout_max_ms;
 	return CORE_OK;
@@ -188,21 +188,21 @@ void
 transfer_on_reply(struct core *c, rk_id from)
 {
 	if (from == c->lead.transfer_to && c->lead.transfer_sent)
-		c->lead.transfer_heard_ms = c->now_ms;
+		c->lead.transfer_acked_ms = c->now_ms;
 }
 
 /* Whether the target is probably persisting its vote for itself. It sends
  * nothing until that is durable; after that, this leader's term ends anyway. */
 static bool
-is_standing(struct core *c)
+target_is_campaigning(struct core *c)
 {
 	const struct leadership *lead = &c->lead;
 	const struct stream *s = replication_find(c, lead->transfer_to);
 
-	return lead->transfer_heard_ms != 0 && s != NULL &&
-	       s->contact_ms <= lead->transfer_heard_ms +
+	return lead->transfer_acked_ms != 0 && s != NULL &&
+	       s->contact_ms <= lead->transfer_acked_ms +
 					c->settings.heartbeat_interval_ms &&
-	       c->now_ms - lead->transfer_heard_ms <
+	       c->now_ms - lead->transfer_acked_ms <
 		       c->settings.disk_timeout_ms;
 }
 
@@ -214,7 +214,7 @@ transfer_tick(struct core *c)
 
 	if (lead->transfer_to == 0 || lead->transfer_until_ms > c->now_ms)
 		return;
-	if (is_standing(c))
+	if (target_is_campaigning(c))
 		lead->transfer_until_ms =
 			c->now_ms + c->settings.heartbeat_interval_ms;
 	else
@@ -249,7 +249,7 @@ transfer_pump(struct core *c)
  * appended then: the target would lack those entries, and members that have
  * them would not vote for it. */
 static bool
-transfer_is_out(const struct core *c)
+timeout_now_is_sent(const struct core *c)
 {
 	return c->lead.transfer_to != 0 && c->lead.transfer_sent;
 }
@@ -257,24 +257,24 @@ transfer_is_out(const struct core *c)
 /* ---- membership changes ---- */
 
 static const struct configuration_at *
-in_force(const struct core *c)
+latest(const struct core *c)
 {
 	return ledger_configuration(&c->ledger, c->ledger.last);
 }
 
 static void
-append(struct core *c, const struct configuration *configuration)
+append_configuration(struct core *c, const struct configuration *configuration)
 {
-	assert(!transfer_is_out(c));
+	assert(!timeout_now_is_sent(c));
 	state_append_own(c, RK_ENTRY_CONFIGURATION, configuration);
 	replication_reconcile(c);
 }
 
 /* Report that the change is committed, whether now or earlier. */
 static void
-answer(struct core *c, uint64_t token)
+report_change(struct core *c, uint64_t token)
 {
-	rk_index index = in_force(c)->index;
+	rk_index index = latest(c)->index;
 	struct effect_result r = {
 		.token = token,
 		.index = index,
@@ -290,44 +290,44 @@ answer(struct core *c, uint64_t token)
  * one change at a time, and after the leader has committed an entry of its own
  * term. */
 static int
-obstacle(const struct core *c)
+check_configure(const struct core *c)
 {
 	if (c->role != ROLE_LEADER)
 		return CORE_NOT_LEADER;
 	if (c->commit < c->lead.term_start)
 		return CORE_NOT_READY;
 	if (c->lead.transfer_to != 0 || c->lead.configuring ||
-	    in_force(c)->index > c->commit)
+	    latest(c)->index > c->commit)
 		return CORE_BUSY;
 	/* membership_pump() leaves a joint configuration in the step that
 	 * commits it. */
-	assert(!configuration_is_joint(&in_force(c)->configuration));
+	assert(!configuration_is_joint(&latest(c)->configuration));
 	return CORE_OK;
 }
 
 int
 membership_on_configure(struct core *c, const struct event_configure *ev)
 {
-	struct configuration now = in_force(c)->configuration;
-	struct configuration then = {
+	struct configuration now = latest(c)->configuration;
+	struct configuration next = {
 		.voters = ev->voters,
 		.learners = ev->learners,
 	};
-	int rc = obstacle(c);
+	int rc = check_configure(c);
 
 	if (rc != CORE_OK)
 		return rc;
-	if (!id_set_equals(&now.voters, &then.voters))
-		then.old = now.voters;
-	if (!configuration_is_valid(&then) || c->ledger.last > STATE_INDEX_MAX)
+	if (!id_set_equals(&now.voters, &next.voters))
+		next.old = now.voters;
+	if (!configuration_is_valid(&next) || c->ledger.last > STATE_INDEX_MAX)
 		return CORE_INVALID;
-	if (configuration_equals(&now, &then) && !ev->always) {
-		answer(c, ev->token);
+	if (configuration_equals(&now, &next) && !ev->always) {
+		report_change(c, ev->token);
 		return CORE_OK;
 	}
 	c->lead.configuring = true;
 	c->lead.configure_token = ev->token;
-	append(c, &then);
+	append_configuration(c, &next);
 	return CORE_OK;
 }
 
@@ -336,13 +336,13 @@ membership_on_configure(struct core *c, const struct event_configure *ev)
 static void
 membership_on_commit(struct core *c)
 {
-	const struct configuration_at *at = in_force(c);
+	const struct configuration_at *at = latest(c);
 
 	if (at->index > c->commit || configuration_is_joint(&at->configuration))
 		return;
 	if (c->lead.configuring) {
 		c->lead.configuring = false;
-		answer(c, c->lead.configure_token);
+		report_change(c, c->lead.configure_token);
 	}
 	if (configuration_is_voter(&at->configuration, c->settings.id))
 		return;
@@ -354,12 +354,12 @@ membership_on_commit(struct core *c)
 }
 
 static bool
-may_leave(const struct core *c)
+may_leave_joint(const struct core *c)
 {
 	assert(c->role == ROLE_LEADER);
-	return in_force(c)->index <= c->commit &&
-	       configuration_is_joint(&in_force(c)->configuration) &&
-	       !transfer_is_out(c);
+	return latest(c)->index <= c->commit &&
+	       configuration_is_joint(&latest(c)->configuration) &&
+	       !timeout_now_is_sent(c);
 }
 
 /* Append the final configuration once the joint one is committed. If another
@@ -368,20 +368,20 @@ static void
 membership_pump(struct core *c)
 {
 	const struct effect_persist *persist = &c->out.now.persist;
-	struct configuration then;
+	struct configuration next;
 
-	if (!may_leave(c) || persist->append_from != persist->append_to)
+	if (!may_leave_joint(c) || persist->append_from != persist->append_to)
 		return;
-	then = in_force(c)->configuration;
-	then.old.count = 0;
-	append(c, &then);
+	next = latest(c)->configuration;
+	next.old.count = 0;
+	append_configuration(c, &next);
 }
 
 /* Whether membership_pump() has something to do in the next step. */
 static bool
 membership_is_due(const struct core *c)
 {
-	return may_leave(c);
+	return may_leave_joint(c);
 }
 
 /* ---- proposals, commitment, and stepping down ---- */
@@ -507,7 +507,7 @@ leader_on_propose(struct core *c, const struct event_propose *ev)
 }
 
 static void
-answer_proposals(struct core *c)
+report_committed(struct core *c)
 {
 	struct proposal_queue *q = &c->proposals;
 
@@ -551,8 +551,8 @@ leader_advance(struct core *c)
 	if (index > c->commit &&
 	    ledger_term(&c->ledger, index) == c->hard_state.term) {
 		state_commit(c, index);
-		replication_tell_commit(c);
-		answer_proposals(c);
+		replication_notify_commit(c);
+		report_committed(c);
 	}
 	membership_on_commit(c);
 }
@@ -578,10 +578,9 @@ leader_quorum_contact_ms(const struct core *c)
 void
 leader_tick(struct core *c)
 {
-	uint64_t patience_ms = c->settings.election_timeout_max_ms;
-	bool is_cut_off =
-		c->settings.check_quorum &&
-		c->now_ms - leader_quorum_contact_ms(c) >= patience_ms;
+	uint64_t timeout_ms = c->settings.election_timeout_max_ms;
+	bool is_cut_off = c->settings.check_quorum &&
+			  c->now_ms - leader_quorum_contact_ms(c) >= timeout_ms;
 	/* Otherwise heartbeats would keep a leader in place that cannot
 	 * write. */
 	bool disk_hangs = durable_hangs(&c->durable, c->awake_ms,

@@ -23,7 +23,7 @@ static uint64_t
 set_reached(const struct id_set *set, const struct quorum_value *values,
 	    size_t count)
 {
-	uint64_t falling[LIMIT_MEMBERS];
+	uint64_t descending[LIMIT_MEMBERS];
 	size_t i;
 
 	assert(set->count <= LIMIT_MEMBERS);
@@ -33,12 +33,12 @@ set_reached(const struct id_set *set, const struct quorum_value *values,
 		uint64_t value = value_of(set->ids[i], values, count);
 		size_t at;
 
-		for (at = i; at > 0 && falling[at - 1] < value; at--)
-			falling[at] = falling[at - 1];
-		falling[at] = value;
+		for (at = i; at > 0 && descending[at - 1] < value; at--)
+			descending[at] = descending[at - 1];
+		descending[at] = value;
 	}
 	/* count / 2 + 1 members have at least the value at count / 2. */
-	return falling[set->count / 2];
+	return descending[set->count / 2];
 }
 
 uint64_t
@@ -59,7 +59,7 @@ set_verdict(const struct id_set *set, const struct quorum_vote *votes,
 	    size_t count)
 {
 	size_t granted = 0;
-	size_t refused = 0;
+	size_t rejected = 0;
 	size_t need = set->count / 2 + 1;
 	size_t i, j;
 
@@ -67,13 +67,13 @@ set_verdict(const struct id_set *set, const struct quorum_vote *votes,
 		for (j = 0; j < count; j++)
 			if (votes[j].id == set->ids[i]) {
 				granted += votes[j].granted;
-				refused += !votes[j].granted;
+				rejected += !votes[j].granted;
 				break; /* Only the first vote counts. */
 			}
-	assert(granted + refused <= set->count);
+	assert(granted + rejected <= set->count);
 	if (granted >= need)
 		return QUORUM_WON;
-	return set->count - refused < need ? QUORUM_LOST : QUORUM_OPEN;
+	return set->count - rejected < need ? QUORUM_LOST : QUORUM_OPEN;
 }
 
 enum quorum_verdict
@@ -114,7 +114,7 @@ ballot_has(const struct ballot *b, rk_id id)
 }
 
 bool
-ballot_is_disputed(const struct ballot *b)
+ballot_has_rejection(const struct ballot *b)
 {
 	size_t i;
 

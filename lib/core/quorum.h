@@ -58,7 +58,7 @@ void ballot_add(struct ballot *b, const struct configuration *c,
 
 /* Whether member `id` has replied; whether any voter has rejected. */
 bool ballot_has(const struct ballot *b, rk_id id);
-bool ballot_is_disputed(const struct ballot *b);
+bool ballot_has_rejection(const struct ballot *b);
 
 enum quorum_verdict ballot_verdict(const struct ballot *b,
 				   const struct configuration *c);

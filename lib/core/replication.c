@@ -14,7 +14,7 @@
 /* A member with more unanswered rounds than this gets only the regular
  * heartbeats, not an extra one per round. Each heartbeat occupies a connection
  * until its deadline, and thousands of rounds may start in that time. */
-#define ROUNDS_OWED 16
+#define ROUNDS_UNANSWERED 16
 
 struct stream_view
 replication_view(const struct core *c)
@@ -40,7 +40,7 @@ replication_find(struct core *c, rk_id target)
 
 /* Report that a stream entered or left line-rate, unless it has ended. */
 static void
-tell_rate(struct core *c, const struct stream *s, unsigned int reports)
+report_rate(struct core *c, const struct stream *s, unsigned int reports)
 {
 	struct effect_rate rate = {s->target, s->state == STREAM_LINE_RATE};
 
@@ -54,7 +54,7 @@ step(struct core *c, struct stream *s, struct stream_event ev)
 	struct stream_view view = replication_view(c);
 	unsigned int reports = stream_step(s, &view, &ev);
 
-	tell_rate(c, s, reports);
+	report_rate(c, s, reports);
 	return reports;
 }
 
@@ -106,13 +106,13 @@ add(struct core *c, rk_id target)
 void
 replication_reconcile(struct core *c)
 {
-	const struct configuration_at *in_force =
+	const struct configuration_at *latest =
 		ledger_configuration(&c->ledger, c->ledger.last);
 	struct leadership *lead = &c->lead;
 	struct id_set members;
 	size_t i;
 
-	configuration_members(&in_force->configuration, &members);
+	configuration_members(&latest->configuration, &members);
 	/* A member that is added again may have lost its entries. So it gets a
 	 * new stream, with nothing proven. */
 	for (i = lead->stream_count; i-- > 0;)
@@ -123,7 +123,7 @@ replication_reconcile(struct core *c)
 		if (id_set_contains(&members, lead->streams[i].target)) {
 			assert(lead->leaving[i].index == 0);
 		} else if (lead->leaving[i].index == 0) {
-			lead->leaving[i].index = in_force->index;
+			lead->leaving[i].index = latest->index;
 			lead->leaving[i].until_ms =
 				c->now_ms +
 				LEAVING_TIMEOUTS *
@@ -144,7 +144,7 @@ replication_terminate(struct core *c)
 }
 
 void
-replication_tell_commit(struct core *c)
+replication_notify_commit(struct core *c)
 {
 	size_t i;
 
@@ -156,7 +156,7 @@ replication_tell_commit(struct core *c)
 
 /* The stream that sent the request for `m`; NULL if it has ended. */
 static struct stream *
-answered(struct core *c, const struct message *m)
+stream_of_reply(struct core *c, const struct message *m)
 {
 	struct stream *s = replication_find(c, m->from);
 
@@ -166,7 +166,7 @@ answered(struct core *c, const struct message *m)
 /* The target's disk was rolled back. Its earlier acknowledgements no longer
  * count, and the entries are sent again, unless the member was removed. */
 static void
-begin_again(struct core *c, struct stream *s)
+reset_stream(struct core *c, struct stream *s)
 {
 	struct stream_view view = replication_view(c);
 
@@ -174,14 +174,14 @@ begin_again(struct core *c, struct stream *s)
 		return;
 	c->out.now.put_back = s->target;
 	step(c, s, (struct stream_event){.type = STREAM_EV_TERMINATE});
-	stream_begin_again(s, ++c->last_stream, &view);
+	stream_reset(s, ++c->last_stream, &view);
 }
 
 void
 replication_on_append_reply(struct core *c, const struct message *m)
 {
 	const struct message_append_reply *reply = &m->as.append_reply;
-	struct stream *s = answered(c, m);
+	struct stream *s = stream_of_reply(c, m);
 	struct stream_event ev = {
 		.type = reply->success ? STREAM_EV_ACKED : STREAM_EV_REJECTED,
 		.request = m->request,
@@ -195,8 +195,8 @@ replication_on_append_reply(struct core *c, const struct message *m)
 	if (s == NULL)
 		return;
 	reports = step(c, s, ev);
-	if (reports & STREAM_DENIED)
-		begin_again(c, s);
+	if (reports & STREAM_ROLLED_BACK)
+		reset_stream(c, s);
 	if (reports & STREAM_UPDATE_MATCH_INDEX)
 		leader_advance(c);
 }
@@ -205,19 +205,19 @@ replication_on_append_reply(struct core *c, const struct message *m)
  * heartbeat was sent. The current `match` may be newer than the reply, so it
  * cannot be used. */
 static bool
-lacks_proven(struct stream *s, const struct message *m)
+has_lost_entries(struct stream *s, const struct message *m)
 {
-	if (s->asked == 0 || m->request < s->asked)
+	if (s->check_request == 0 || m->request < s->check_request)
 		return false;
-	s->asked = 0;
-	return m->as.heartbeat_reply.last < s->asked_match;
+	s->check_request = 0;
+	return m->as.heartbeat_reply.last < s->check_match;
 }
 
 void
 replication_on_heartbeat_reply(struct core *c, const struct message *m)
 {
 	const struct message_heartbeat_reply *reply = &m->as.heartbeat_reply;
-	struct stream *s = answered(c, m);
+	struct stream *s = stream_of_reply(c, m);
 
 	if (s == NULL || reply->round > c->lead.round)
 		return;
@@ -225,16 +225,16 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 	if (reply->round > s->round)
 		s->round = reply->round;
 	s->received = reply->last;
-	if (lacks_proven(s, m)) {
+	if (has_lost_entries(s, m)) {
 		s->backwards++;
-		begin_again(c, s);
+		reset_stream(c, s);
 	}
 }
 
 void
 replication_on_reply(struct core *c, const struct message *m)
 {
-	struct stream *s = answered(c, m);
+	struct stream *s = stream_of_reply(c, m);
 
 	if (s != NULL)
 		step(c, s, (struct stream_event){.type = STREAM_EV_HEARD});
@@ -243,7 +243,7 @@ replication_on_reply(struct core *c, const struct message *m)
 void
 replication_on_newer_term(struct core *c, const struct message *m)
 {
-	struct stream *s = answered(c, m);
+	struct stream *s = stream_of_reply(c, m);
 
 	if (s != NULL)
 		step(c, s, (struct stream_event){.type = STREAM_EV_NEWER_TERM});
@@ -256,7 +256,7 @@ replication_on_snapshot_sent(struct core *c,
 	struct stream *s = replication_find(c, ev->peer);
 	bool is_known = ledger_has(&c->ledger, ev->match) ||
 			ev->match.index < c->ledger.compacted.index;
-	struct stream_event happened = {
+	struct stream_event event = {
 		.type = STREAM_EV_SNAPSHOT_FAILED,
 		.request = ev->request,
 		.match = ev->match.index,
@@ -267,8 +267,8 @@ replication_on_snapshot_sent(struct core *c,
 	/* If the snapshot's last entry is not in this log, the target's log has
 	 * diverged. */
 	if (ev->outcome == SNAPSHOT_INSTALLED && is_known)
-		happened.type = STREAM_EV_INSTALLED;
-	if (step(c, s, happened) & STREAM_UPDATE_MATCH_INDEX)
+		event.type = STREAM_EV_INSTALLED;
+	if (step(c, s, event) & STREAM_UPDATE_MATCH_INDEX)
 		leader_advance(c);
 	return CORE_OK;
 }
@@ -288,7 +288,7 @@ replication_on_unreachable(struct core *c,
 /* While `match` is in doubt, the last entry that the target probably has;
  * otherwise 0. */
 static rk_index
-presumed(const struct stream *s)
+presumed_match(const struct stream *s)
 {
 	bool probes = s->state == STREAM_LAGGING && s->as.lagging.probing;
 
@@ -308,12 +308,12 @@ heartbeat(struct core *c, struct stream *s, bool now)
 	send->message.stream = s->id;
 	send->message.as.heartbeat.commit =
 		s->owed > 0 ? s->owed : stream_heartbeat_commit(s, &view);
-	if (s->asked == 0) {
-		s->asked = send->message.request;
-		s->asked_match = s->match;
+	if (s->check_request == 0) {
+		s->check_request = send->message.request;
+		s->check_match = s->match;
 	}
 	send->message.as.heartbeat.round = c->lead.round;
-	send->message.held.index = presumed(s);
+	send->message.held.index = presumed_match(s);
 	send->deadline_ms = c->now_ms + c->settings.election_timeout_min_ms;
 }
 
@@ -334,7 +334,7 @@ replication_begin_round(struct core *c)
 
 	c->lead.round++;
 	for (i = 0; i < c->lead.stream_count; i++, s++)
-		heartbeat(c, s, c->lead.round - s->round <= ROUNDS_OWED);
+		heartbeat(c, s, c->lead.round - s->round <= ROUNDS_UNANSWERED);
 }
 
 void
@@ -351,7 +351,7 @@ replication_tick(struct core *c)
 /* End the streams of removed members that know of their removal, or have not
  * replied in time. */
 static void
-drop_left(struct core *c)
+drop_removed(struct core *c)
 {
 	struct leadership *lead = &c->lead;
 	size_t i = 0;
@@ -360,7 +360,7 @@ drop_left(struct core *c)
 		struct leaving leaving = lead->leaving[i];
 
 		if (leaving.index != 0 && leaving.index <= c->commit &&
-		    (lead->streams[i].commit_told >= leaving.index ||
+		    (lead->streams[i].commit_sent >= leaving.index ||
 		     leaving.until_ms <= c->now_ms))
 			drop(c, i);
 		else
@@ -369,17 +369,17 @@ drop_left(struct core *c)
 }
 
 static void
-send_append(struct core *c, const struct stream *s, struct stream_wish wish)
+send_append(struct core *c, const struct stream *s, struct stream_action action)
 {
 	struct effect_send *send = state_request(c, MESSAGE_APPEND, s->target);
 	struct message_append *a = &send->message.as.append;
 
 	send->message.stream = s->id;
-	send->deadline_ms = wish.deadline_ms;
-	send->message.held.index = presumed(s);
-	a->prev.index = wish.from - 1;
-	a->prev.term = ledger_term(&c->ledger, wish.from - 1);
-	a->count = wish.to - wish.from;
+	send->deadline_ms = action.deadline_ms;
+	send->message.held.index = presumed_match(s);
+	a->prev.index = action.from - 1;
+	a->prev.term = ledger_term(&c->ledger, action.from - 1);
+	a->count = action.to - action.from;
 	a->commit = c->commit;
 	assert(a->prev.index == 0 || a->prev.term != 0);
 }
@@ -390,18 +390,18 @@ pump(struct core *c, struct stream *s)
 {
 	struct stream_view view = replication_view(c);
 	struct effect_snapshot_send snapshot;
-	struct stream_wish wish;
+	struct stream_action action;
 	unsigned int reports;
 
 	for (;;) {
 		reports = 0;
-		wish = stream_next(s, &view, c->last_request + 1, &reports);
-		tell_rate(c, s, reports);
-		switch (wish.type) {
+		action = stream_next(s, &view, c->last_request + 1, &reports);
+		report_rate(c, s, reports);
+		switch (action.type) {
 		case STREAM_SENDS_NOTHING:
 			return;
 		case STREAM_SENDS_APPEND:
-			send_append(c, s, wish);
+			send_append(c, s, action);
 			break;
 		case STREAM_SENDS_SNAPSHOT:
 			snapshot.peer = s->target;
@@ -419,7 +419,7 @@ replication_pump(struct core *c)
 {
 	size_t i;
 
-	drop_left(c);
+	drop_removed(c);
 	for (i = 0; i < c->lead.stream_count; i++) {
 		pump(c, &c->lead.streams[i]);
 		heartbeat(c, &c->lead.streams[i], false);

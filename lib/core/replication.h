@@ -22,7 +22,7 @@ void replication_reconcile(struct core *c);
 void replication_terminate(struct core *c);
 
 /* Notify all streams that the commit index has advanced. */
-void replication_tell_commit(struct core *c);
+void replication_notify_commit(struct core *c);
 
 void replication_on_append_reply(struct core *c, const struct message *m);
 void replication_on_heartbeat_reply(struct core *c, const struct message *m);

@@ -172,13 +172,13 @@ state_is_voter(const struct core *c)
 }
 
 bool
-state_is_put_back(const struct core *c)
+state_is_rolled_back(const struct core *c)
 {
 	return !vote_may_grant(c->owed, ledger_last(&c->ledger));
 }
 
 bool
-state_is_far(const struct core *c, rk_term term)
+state_term_is_too_high(const struct core *c, rk_term term)
 {
 	return term > c->hard_state.term &&
 	       term - c->hard_state.term > LIMIT_TERM_STEP;
@@ -255,12 +255,12 @@ state_commit(struct core *c, rk_index index)
 			ledger_bytes(&c->ledger, c->commit + 1, index + 1);
 		c->commit = index;
 	}
-	if (c->handed == c->commit)
+	if (c->applying == c->commit)
 		return;
 	assert(apply->from == apply->to); /* Only once in a step. */
-	apply->from = c->handed + 1;
+	apply->from = c->applying + 1;
 	apply->to = c->commit + 1;
-	c->handed = c->commit;
+	c->applying = c->commit;
 }
 
 struct effect_send *

@@ -110,7 +110,7 @@ struct leadership {
 	rk_id transfer_to;
 	uint64_t transfer_until_ms;
 	/* When TimeoutNow was acknowledged; or 0. */
-	uint64_t transfer_heard_ms;
+	uint64_t transfer_acked_ms;
 	bool transfer_sent; /* TimeoutNow was sent. */
 	bool configuring;   /* A membership change is in progress. */
 	uint64_t configure_token;
@@ -133,11 +133,11 @@ struct core {
 	rk_index commit;
 	/* The highest commit index received from a leader. It may be past the
 	 * end of the log. */
-	rk_index heard_commit;
+	rk_index leader_commit;
 	/* See core_owed(). Stays set after the entries are recovered. */
 	struct log_end owed;
 	/* The last entry that the machine was told to apply. */
-	rk_index handed;
+	rk_index applying;
 	rk_index applied; /* The last entry that it has applied. */
 	uint64_t uncommitted_bytes;
 	uint64_t last_request; /* The newest request number. */
@@ -149,8 +149,8 @@ struct core {
 	uint64_t contact_ms; /* Last message from the leader. */
 	/* Until this time, retry elections quickly, because `dead_leader` has
 	 * exited; or 0. */
-	uint64_t hurry_until_ms;
-	rk_id gone;
+	uint64_t fast_until_ms;
+	rk_id dead_leader;
 	struct ballot ballot;
 	uint64_t campaign_request; /* The first request of this campaign. */
 	uint64_t campaign_seq;     /* The write with the server's own vote. */
@@ -158,10 +158,10 @@ struct core {
 	struct proposal_queue proposals;
 	struct read_queue reads;
 	/* `applied` when a snapshot was last requested. */
-	rk_index snapshot_asked;
+	rk_index snapshot_requested;
 	uint64_t applied_bytes; /* Bytes applied since the last snapshot. */
 	/* Compaction was requested up to here. */
-	rk_index compact_asked;
+	rk_index compact_requested;
 	rk_index trail_to;   /* The snapshot to which `trail_from` belongs. */
 	rk_index trail_from; /* The log keeps the entries after this one. */
 	struct effect_buffer out;
@@ -178,10 +178,10 @@ const struct configuration *state_configuration(const struct core *c);
 bool state_is_voter(const struct core *c);
 
 /* Whether this server has lost acknowledged entries: see core_owed(). */
-bool state_is_put_back(const struct core *c);
+bool state_is_rolled_back(const struct core *c);
 
 /* Whether `term` is too far ahead: see LIMIT_TERM_STEP. */
-bool state_is_far(const struct core *c, rk_term term);
+bool state_term_is_too_high(const struct core *c, rk_term term);
 
 /* The maximum by which awake_ms advances between two events. A longer gap means
  * that the process was paused, so a write may have completed without the core

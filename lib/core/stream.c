@@ -3,16 +3,16 @@
  *              proven, near             Terminate, newer term
  *   LAGGING ---------------> LINE_RATE ----------------------> SHUTDOWN
  *    |   ^ <---------------     |                                ^
- *    |   |  far, refused, lost  | compacted                      |
+ *    |   |  far, rejected, lost | compacted                      |
  *    |   |                      v                                |
  *    |   +-------------- SNAPSHOTTING ---------------------------+
  *    |    installed, failed   ^
  *    +------------------------+
  *            compacted
  *
- *   LAGGING      -> LINE_RATE     settle       proven, within the threshold
- *   LINE_RATE    -> LAGGING       settle       beyond the threshold
- *   LINE_RATE    -> LAGGING       restart      refused or lost
+ *   LAGGING      -> LINE_RATE     update_state proven, within the threshold
+ *   LINE_RATE    -> LAGGING       update_state beyond the threshold
+ *   LINE_RATE    -> LAGGING       restart      rejected or lost
  *   LAGGING      -> SNAPSHOTTING  stream_next  next <= compacted
  *   LINE_RATE    -> SNAPSHOTTING  stream_next  next <= compacted
  *   SNAPSHOTTING -> LAGGING       installed    the target says so
@@ -127,7 +127,7 @@ has_room(const struct stream *s, const struct core_settings *settings,
 	if (s->window.count == 0)
 		return true;
 	if (s->state == STREAM_LAGGING &&
-	    (s->as.lagging.probing || s->as.lagging.resting))
+	    (s->as.lagging.probing || s->as.lagging.throttled))
 		return false;
 	return s->window.count < settings->max_inflight_requests &&
 	       s->window.bytes + bytes <= settings->max_inflight_bytes;
@@ -139,19 +139,19 @@ static rk_index
 payload_end(const struct stream *s, const struct stream_view *v,
 	    uint64_t *bytes)
 {
-	uint64_t most = s->proven ? v->settings->max_payload_entries : 1;
-	uint64_t most_bytes = v->settings->max_payload_bytes;
+	uint64_t max_entries = s->proven ? v->settings->max_payload_entries : 1;
+	uint64_t max_bytes = v->settings->max_payload_bytes;
 	rk_index to = v->ledger->last + 1;
 
 	*bytes = 0;
 	if (s->next == to)
 		return to;
-	if (to - s->next > most)
-		to = s->next + most;
+	if (to - s->next > max_entries)
+		to = s->next + max_entries;
 	/* A throttled stream also sends smaller payloads. */
-	if (s->state == STREAM_LAGGING && s->as.lagging.resting)
-		most_bytes /= 4;
-	return ledger_fit(v->ledger, s->next, to, most_bytes, bytes);
+	if (s->state == STREAM_LAGGING && s->as.lagging.throttled)
+		max_bytes /= 4;
+	return ledger_fit(v->ledger, s->next, to, max_bytes, bytes);
 }
 
 /* The additional time for a slow target. */
@@ -174,37 +174,37 @@ stream_is_quick(const struct window_request *r, const struct stream_view *v)
 
 /* Prepare an append if the window has room, and there are entries to send or
  * the stream is probing. The append then counts as sent. */
-static struct stream_wish
+static struct stream_action
 stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 {
-	struct stream_wish wish = {.type = STREAM_SENDS_NOTHING};
+	struct stream_action action = {.type = STREAM_SENDS_NOTHING};
 	bool probe = s->state == STREAM_LAGGING && s->as.lagging.probing;
 	uint64_t bytes;
 	rk_index to;
 
 	s->retry_ms = 0;
 	if (!has_room(s, v->settings, 0))
-		return wish;
+		return action;
 	to = payload_end(s, v, &bytes);
 	if ((to == s->next && !probe) || !has_room(s, v->settings, bytes))
-		return wish;
-	wish.type = STREAM_SENDS_APPEND;
-	wish.from = s->next;
-	wish.to = to;
-	wish.deadline_ms = v->now_ms + v->settings->request_timeout_ms +
-			   bytes / BYTES_PER_MS;
+		return action;
+	action.type = STREAM_SENDS_APPEND;
+	action.from = s->next;
+	action.to = to;
+	action.deadline_ms = v->now_ms + v->settings->request_timeout_ms +
+			     bytes / BYTES_PER_MS;
 	/* Its disk may have to finish another write first. */
 	if (s->slow_at != 0)
-		wish.deadline_ms += slow_ms(v->settings);
-	window_add(&s->window,
-		   (struct window_request){
-			   .number = request,
-			   .prev = s->next - 1,
-			   .last = to - 1,
-			   .is_sure = s->match > 0 && s->next - 1 <= s->match,
-			   .bytes = bytes,
-			   .deadline_ms = wish.deadline_ms,
-		   });
+		action.deadline_ms += slow_ms(v->settings);
+	window_add(&s->window, (struct window_request){
+				       .number = request,
+				       .prev = s->next - 1,
+				       .last = to - 1,
+				       .was_proven = s->match > 0 &&
+						     s->next - 1 <= s->match,
+				       .bytes = bytes,
+				       .deadline_ms = action.deadline_ms,
+			       });
 	if (s->state == STREAM_LAGGING) {
 		s->as.lagging.sent_ms = v->now_ms;
 		s->as.lagging.commit = v->commit;
@@ -214,11 +214,11 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	if (!probe)
 		s->next = to;
 	/* The target commits no further than the last entry of this request. */
-	s->commit_told = v->commit < to ? v->commit : to - 1;
-	s->told_ms = v->now_ms;
+	s->commit_sent = v->commit < to ? v->commit : to - 1;
+	s->commit_sent_ms = v->now_ms;
 	s->commit_ms = 0;
 	s->retries += s->failures > 0;
-	return wish;
+	return action;
 }
 
 rk_index
@@ -238,9 +238,9 @@ stream_heartbeat(struct stream *s, const struct stream_view *v, bool now)
 	/* Heartbeats that were missed are not sent later. */
 	s->heartbeat_ms = v->now_ms + v->settings->heartbeat_interval_ms;
 	s->commit_ms = 0;
-	if (stream_heartbeat_commit(s, v) > s->commit_told)
-		s->commit_told = stream_heartbeat_commit(s, v);
-	s->told_ms = v->now_ms;
+	if (stream_heartbeat_commit(s, v) > s->commit_sent)
+		s->commit_sent = stream_heartbeat_commit(s, v);
+	s->commit_sent_ms = v->now_ms;
 	return true;
 }
 
@@ -275,8 +275,8 @@ stream_deadline_ms(const struct stream *s)
 
 /* A target that is not needed for commits is throttled: after each request it
  * pauses for this multiple of the request's duration, up to THROTTLE_MAX_MS. */
-#define RESTS       3
-#define REST_MAX_MS 50
+#define THROTTLE_FACTOR 3
+#define THROTTLE_MAX_MS 50
 
 /* The backoff stops growing after this many consecutive failures. */
 #define FAILURES_MAX 16
@@ -351,13 +351,13 @@ restart(struct stream *s)
 static unsigned int
 fail(struct stream *s, const struct stream_view *v)
 {
-	uint64_t most_ms = v->settings->election_timeout_min_ms;
+	uint64_t max_ms = v->settings->election_timeout_min_ms;
 	uint64_t pause_ms =
 		v->settings->heartbeat_interval_ms
 		<< (s->failures < FAILURES_MAX ? s->failures : FAILURES_MAX);
 
-	if (pause_ms > most_ms)
-		pause_ms = most_ms;
+	if (pause_ms > max_ms)
+		pause_ms = max_ms;
 	pause_ms = prng_range(&s->jitter, pause_ms / 2, pause_ms + 1);
 	s->failures++;
 	s->errors++;
@@ -376,9 +376,9 @@ fail(struct stream *s, const struct stream_view *v)
 static unsigned int
 raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 {
-	bool rose = match > s->match || !s->proven;
+	bool advanced = match > s->match || !s->proven;
 
-	if (rose)
+	if (advanced)
 		s->progress_ms = v->now_ms;
 	if (match > s->match)
 		s->match = match;
@@ -389,7 +389,7 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
 		s->next = s->match + 1;
 	s->failures = 0;
 	s->retry_ms = 0;
-	return rose ? STREAM_UPDATE_MATCH_INDEX : 0;
+	return advanced ? STREAM_UPDATE_MATCH_INDEX : 0;
 }
 
 /* Sending a long log keeps both members busy. If entries are being committed
@@ -397,17 +397,19 @@ raise_match(struct stream *s, const struct stream_view *v, rk_index match)
  * quarter of the time, provided that it still catches up twice as fast as the
  * log grows. */
 static void
-rest(struct stream *s, const struct stream_view *v, rk_index gained)
+throttle(struct stream *s, const struct stream_view *v, rk_index gained)
 {
-	uint64_t rest_ms = RESTS * (v->now_ms - s->as.lagging.sent_ms);
+	uint64_t pause_ms =
+		THROTTLE_FACTOR * (v->now_ms - s->as.lagging.sent_ms);
 	rk_index grown = v->ledger->last - s->as.lagging.last;
 
-	s->as.lagging.resting = v->commit > s->as.lagging.commit &&
-				v->commit > s->match &&
-				2 * (RESTS + 1) * grown <= gained;
-	if (s->as.lagging.resting && s->window.count == 0)
-		s->retry_ms = v->now_ms +
-			      (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
+	s->as.lagging.throttled = v->commit > s->as.lagging.commit &&
+				  v->commit > s->match &&
+				  2 * (THROTTLE_FACTOR + 1) * grown <= gained;
+	if (s->as.lagging.throttled && s->window.count == 0)
+		s->retry_ms = v->now_ms + (pause_ms < THROTTLE_MAX_MS
+						   ? pause_ms
+						   : THROTTLE_MAX_MS);
 }
 
 static unsigned int
@@ -434,7 +436,7 @@ acked(struct stream *s, const struct stream_view *v,
 	window_remove(&s->window, ev->request, s->match);
 	if (s->state == STREAM_LAGGING) {
 		s->as.lagging.probing = false;
-		rest(s, v, s->match - before);
+		throttle(s, v, s->match - before);
 	}
 	return reports;
 }
@@ -454,9 +456,9 @@ rejected(struct stream *s, const struct stream_view *v,
 		/* The target rejects an entry at or before `match`. That proves
 		 * a rollback only if the entry was proven when the request was
 		 * sent; otherwise the reply may just be stale. */
-		if (r->is_sure) {
+		if (r->was_proven) {
 			s->backwards++;
-			reports = STREAM_DENIED;
+			reports = STREAM_ROLLED_BACK;
 		}
 		return fail(s, v) | reports;
 	}
@@ -510,9 +512,9 @@ installed(struct stream *s, const struct stream_view *v,
 static void
 update_commit(struct stream *s, const struct stream_view *v)
 {
-	uint64_t from_ms = s->is_watched ? s->told_ms : v->now_ms;
+	uint64_t from_ms = s->is_watched ? s->commit_sent_ms : v->now_ms;
 
-	if (stream_heartbeat_commit(s, v) > s->commit_told && s->commit_ms == 0)
+	if (stream_heartbeat_commit(s, v) > s->commit_sent && s->commit_ms == 0)
 		s->commit_ms = from_ms + COMMIT_DELAY_MS;
 }
 
@@ -580,7 +582,7 @@ snapshotting_step(struct stream *s, const struct stream_view *v,
 
 /* Choose between lagging and line-rate. Only this function does that. */
 static unsigned int
-settle(struct stream *s, const struct stream_view *v)
+update_state(struct stream *s, const struct stream_view *v)
 {
 	uint64_t behind = v->ledger->last - s->match;
 	bool near = behind <= v->settings->replication_lag_threshold;
@@ -621,7 +623,7 @@ stream_init(struct stream *s, rk_id target, uint64_t id,
 }
 
 void
-stream_begin_again(struct stream *s, uint64_t id, const struct stream_view *v)
+stream_reset(struct stream *s, uint64_t id, const struct stream_view *v)
 {
 	struct stream old = *s;
 
@@ -657,32 +659,32 @@ stream_step(struct stream *s, const struct stream_view *v,
 		reports |= snapshotting_step(s, v, ev);
 	else
 		reports |= sending_step(s, v, ev);
-	reports |= settle(s, v);
+	reports |= update_state(s, v);
 	update_commit(s, v);
 	stream_check(s, v);
 	return reports;
 }
 
-struct stream_wish
+struct stream_action
 stream_next(struct stream *s, const struct stream_view *v, uint64_t request,
 	    unsigned int *reports)
 {
-	struct stream_wish wish = {.type = STREAM_SENDS_NOTHING};
+	struct stream_action action = {.type = STREAM_SENDS_NOTHING};
 
 	if (s->state == STREAM_SHUTDOWN || s->state == STREAM_SNAPSHOTTING ||
 	    s->retry_ms > v->now_ms)
-		return wish;
+		return action;
 	if (s->next > v->ledger->compacted.index) {
-		wish = stream_append(s, v, request);
+		action = stream_append(s, v, request);
 	} else if (s->window.count == 0) {
 		*reports |= become(s, STREAM_SNAPSHOTTING);
 		s->retry_ms = 0;
 		s->as.snapshotting.request = request;
 		s->as.snapshotting.index = v->ledger->snapshot.last.index;
-		wish.type = STREAM_SENDS_SNAPSHOT;
+		action.type = STREAM_SENDS_SNAPSHOT;
 	}
 	stream_check(s, v);
-	return wish;
+	return action;
 }
 
 void

@@ -27,8 +27,8 @@
 struct window_request {
 	uint64_t number;
 	rk_index prev;
-	rk_index last; /* Last entry; if equal to `prev`, there are none. */
-	bool is_sure;  /* `prev` was proven when it was sent. */
+	rk_index last;   /* Last entry; if equal to `prev`, there are none. */
+	bool was_proven; /* `prev` was proven when it was sent. */
 	uint64_t bytes;
 	uint64_t deadline_ms;
 };
@@ -74,7 +74,7 @@ enum stream_report {
 	STREAM_UPDATE_MATCH_INDEX = 2, /* `match` has advanced. */
 	STREAM_ENDED = 4,              /* The stream has ended. */
 	/* The target has lost acknowledged entries, and needs a new stream. */
-	STREAM_DENIED = 8,
+	STREAM_ROLLED_BACK = 8,
 };
 
 /* The leader state that a stream needs. */
@@ -106,29 +106,29 @@ struct stream {
 	/* Heartbeats have timers of their own. */
 	uint64_t heartbeat_ms; /* When the next one is due. */
 	uint64_t commit_ms;    /* When to send `commit` at the latest; or 0. */
-	rk_index commit_told;  /* The newest commit index sent... */
-	uint64_t told_ms;      /* ...and when. */
-	bool is_watched;       /* See message_append_reply. */
-	uint64_t round;        /* The newest read round it acknowledged. */
-	rk_index received;     /* Its last entry, perhaps not on disk yet. */
-	uint64_t since_ms;     /* When the stream began. */
-	uint64_t contact_ms;   /* When it last replied; 0: never. */
-	uint64_t errors;       /* Total number of failed requests. */
-	uint64_t retries;      /* Total number of retries. */
-	uint64_t rejections;   /* Total number of rejected appends. */
-	uint64_t backwards;    /* How often it lost acknowledged entries. */
+	rk_index commit_sent;  /* The newest commit index sent... */
+	uint64_t commit_sent_ms; /* ...and when. */
+	bool is_watched;         /* See message_append_reply. */
+	uint64_t round;          /* The newest read round it acknowledged. */
+	rk_index received;       /* Its last entry, perhaps not on disk yet. */
+	uint64_t since_ms;       /* When the stream began. */
+	uint64_t contact_ms;     /* When it last replied; 0: never. */
+	uint64_t errors;         /* Total number of failed requests. */
+	uint64_t retries;        /* Total number of retries. */
+	uint64_t rejections;     /* Total number of rejected appends. */
+	uint64_t backwards;      /* How often it lost acknowledged entries. */
 	/* The last committed entry that the target acknowledged to the previous
 	 * stream and then lost. 0: none, or it has recovered them all. */
 	rk_index owed;
 	/* A heartbeat in flight, and `match` when it was sent, to detect a
 	 * rollback. 0: none. */
-	uint64_t asked;
-	rk_index asked_match;
+	uint64_t check_request;
+	rk_index check_match;
 	struct prng jitter;
 	union {
 		struct {
-			bool probing; /* Send one request at a time. */
-			bool resting; /* Likewise, with pauses in between. */
+			bool probing;   /* Send one request at a time. */
+			bool throttled; /* Likewise, with pauses in between. */
 			/* The values when the last append was sent. */
 			uint64_t sent_ms;
 			rk_index commit;
@@ -148,21 +148,20 @@ void stream_init(struct stream *s, rk_id target, uint64_t id,
 
 /* Start over with nothing proven, because the target's disk was rolled back and
  * has lost acknowledged entries. */
-void stream_begin_again(struct stream *s, uint64_t id,
-			const struct stream_view *v);
+void stream_reset(struct stream *s, uint64_t id, const struct stream_view *v);
 
 /* Handle an event; returns a set of stream_reports. */
 unsigned int stream_step(struct stream *s, const struct stream_view *v,
 			 const struct stream_event *ev);
 
-enum stream_wish_type {
+enum stream_action_type {
 	STREAM_SENDS_NOTHING,
 	STREAM_SENDS_APPEND,   /* The entries [from, to); may be none. */
 	STREAM_SENDS_SNAPSHOT, /* The newest snapshot. */
 };
 
-struct stream_wish {
-	enum stream_wish_type type;
+struct stream_action {
+	enum stream_action_type type;
 	rk_index from;
 	rk_index to;
 	uint64_t deadline_ms;
@@ -170,8 +169,8 @@ struct stream_wish {
 
 /* Returns what to send now with the number `request`, and counts it as sent.
  * Call it until there is nothing to send. Adds its reports to `*reports`. */
-struct stream_wish stream_next(struct stream *s, const struct stream_view *v,
-			       uint64_t request, unsigned int *reports);
+struct stream_action stream_next(struct stream *s, const struct stream_view *v,
+				 uint64_t request, unsigned int *reports);
 
 /* Whether to send a heartbeat: one is due, or the caller wants it `now`. It
  * then counts as sent. Its commit index is stream_heartbeat_commit(), which is

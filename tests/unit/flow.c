@@ -43,15 +43,15 @@ flow_step(struct flow *f, struct stream_event ev)
 	f->reports = stream_step(&f->stream, &f->view, &ev);
 }
 
-struct stream_wish
+struct stream_action
 flow_next(struct flow *f)
 {
-	struct stream_wish wish;
+	struct stream_action action;
 
 	f->reports = 0;
-	wish = stream_next(&f->stream, &f->view, f->request + 1, &f->reports);
-	f->request += wish.type != STREAM_SENDS_NOTHING;
-	return wish;
+	action = stream_next(&f->stream, &f->view, f->request + 1, &f->reports);
+	f->request += action.type != STREAM_SENDS_NOTHING;
+	return action;
 }
 
 void
@@ -88,10 +88,10 @@ flow_install(struct flow *f, uint64_t request, rk_index match)
 void
 flow_prove(struct flow *f)
 {
-	struct stream_wish wish = flow_next(f);
+	struct stream_action action = flow_next(f);
 
-	assert_int_equal(wish.type, STREAM_SENDS_APPEND);
-	flow_ack(f, f->request, wish.to - 1);
+	assert_int_equal(action.type, STREAM_SENDS_APPEND);
+	flow_ack(f, f->request, action.to - 1);
 	assert_int_equal(f->stream.state, STREAM_LINE_RATE);
 }
 

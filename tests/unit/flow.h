@@ -21,7 +21,7 @@ int flow_teardown(void **state);
 void flow_step(struct flow *f, struct stream_event ev);
 
 /* What the stream sends next. */
-struct stream_wish flow_next(struct flow *f);
+struct stream_action flow_next(struct flow *f);
 
 /* What the target answers to `request`. */
 void flow_ack(struct flow *f, uint64_t request, rk_index match);

@@ -9,16 +9,16 @@ static void
 fault_l6_starts_with_nothing_proven_and_probes_at_once(void **state)
 {
 	struct flow *f = *state;
-	struct stream_wish wish;
+	struct stream_action action;
 
 	assert_int_equal(f->stream.state, STREAM_LAGGING);
 	assert_int_equal(f->stream.match, 0);
 	assert_int_equal(f->stream.next, 101);
-	wish = flow_next(f);
-	assert_int_equal(wish.type, STREAM_SENDS_APPEND);
-	assert_int_equal(wish.from, 101);
-	assert_int_equal(wish.to, 101);
-	assert_int_equal(wish.deadline_ms,
+	action = flow_next(f);
+	assert_int_equal(action.type, STREAM_SENDS_APPEND);
+	assert_int_equal(action.from, 101);
+	assert_int_equal(action.to, 101);
+	assert_int_equal(action.deadline_ms,
 			 1000 + f->settings.request_timeout_ms);
 }
 
@@ -26,12 +26,12 @@ static void
 lagging_probes_with_one_request_and_little_in_it(void **state)
 {
 	struct flow *f = *state;
-	struct stream_wish wish;
+	struct stream_action action;
 
 	flow_grow(f, 5);
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 101);
-	assert_int_equal(wish.to, 102);
+	action = flow_next(f);
+	assert_int_equal(action.from, 101);
+	assert_int_equal(action.to, 102);
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_NOTHING);
 }
 
@@ -71,22 +71,22 @@ static void
 fault_s4_lagging_streams_in_large_payloads_once_proven(void **state)
 {
 	struct flow *f = *state;
-	struct stream_wish wish;
+	struct stream_action action;
 
 	flow_next(f);
 	flow_reject(f, f->request, 41, 0);
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 41);
-	flow_ack(f, f->request, wish.to - 1);
+	action = flow_next(f);
+	assert_int_equal(action.from, 41);
+	flow_ack(f, f->request, action.to - 1);
 	assert_int_equal(f->stream.state, STREAM_LAGGING);
 	/* A window of three payloads of ten, with nothing left out. */
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 42);
-	assert_int_equal(wish.to, 52);
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 52);
-	wish = flow_next(f);
-	assert_int_equal(wish.to, 72);
+	action = flow_next(f);
+	assert_int_equal(action.from, 42);
+	assert_int_equal(action.to, 52);
+	action = flow_next(f);
+	assert_int_equal(action.from, 52);
+	action = flow_next(f);
+	assert_int_equal(action.to, 72);
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_NOTHING);
 	flow_ack(f, f->request - 2, 51);
 	assert_int_equal(flow_next(f).from, 72);
@@ -228,18 +228,18 @@ static void
 line_rate_keeps_several_requests_in_flight(void **state)
 {
 	struct flow *f = *state;
-	struct stream_wish wish;
+	struct stream_action action;
 
 	flow_prove(f);
 	assert_int_equal(flow_next(f).type, STREAM_SENDS_NOTHING);
 	flow_grow(f, 1);
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 101);
-	assert_int_equal(wish.to, 102);
+	action = flow_next(f);
+	assert_int_equal(action.from, 101);
+	assert_int_equal(action.to, 102);
 	flow_grow(f, 2);
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 102);
-	assert_int_equal(wish.to, 104);
+	action = flow_next(f);
+	assert_int_equal(action.from, 102);
+	assert_int_equal(action.to, 104);
 	assert_int_equal(f->stream.window.count, 2);
 	/* The later answer covers the earlier request. */
 	flow_ack(f, f->request, 103);

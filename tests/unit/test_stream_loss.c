@@ -185,7 +185,7 @@ fault_s20_match_never_falls_and_its_denial_is_counted(void **state)
 	assert_int_equal(f->stream.match, 100);
 	assert_int_equal(f->stream.next, 101);
 	assert_int_equal(f->stream.backwards, 1);
-	assert_true(f->reports & STREAM_DENIED);
+	assert_true(f->reports & STREAM_ROLLED_BACK);
 	assert_true(f->stream.retry_ms > f->view.now_ms);
 }
 
@@ -205,7 +205,7 @@ a_refusal_that_the_proof_has_overtaken_is_no_denial(void **state)
 	flow_reject(f, first + 1, 101, 0);
 	assert_int_equal(f->stream.match, 103);
 	assert_int_equal(f->stream.backwards, 0);
-	assert_false(f->reports & STREAM_DENIED);
+	assert_false(f->reports & STREAM_ROLLED_BACK);
 }
 
 static void
@@ -287,7 +287,7 @@ static void
 fault_l1_stream_that_repeats_is_not_deaf(void **state)
 {
 	struct flow *f = *state;
-	struct stream_wish wish;
+	struct stream_action action;
 	int i;
 
 	flow_prove(f);
@@ -300,10 +300,10 @@ fault_l1_stream_that_repeats_is_not_deaf(void **state)
 		f->view.now_ms += 1000;
 	}
 	f->view.commit = 105;
-	wish = flow_next(f);
-	assert_int_equal(wish.from, 101);
-	assert_int_equal(wish.to, 111); /* Not merely what was lost. */
-	assert_int_equal(f->stream.commit_told, 105);
+	action = flow_next(f);
+	assert_int_equal(action.from, 101);
+	assert_int_equal(action.to, 111); /* Not merely what was lost. */
+	assert_int_equal(f->stream.commit_sent, 105);
 	flow_lose(f, f->request);
 	end_for_good(f);
 }
