@@ -26,7 +26,7 @@ erased_close(struct erased_list *list)
 
 /* The position of this entry in the list, or where to insert it. */
 static size_t
-place_of(const struct erased_list *list, uint64_t index)
+position_of(const struct erased_list *list, uint64_t index)
 {
 	size_t low = 0, high = list->count, middle;
 
@@ -43,7 +43,7 @@ place_of(const struct erased_list *list, uint64_t index)
 void
 erased_add(struct erased_list *list, const struct erased *e)
 {
-	size_t at = place_of(list, e->index);
+	size_t at = position_of(list, e->index);
 
 	list->items = mem_grow(list->items, &list->cap, list->count + 1,
 			       sizeof *list->items);
@@ -56,7 +56,7 @@ erased_add(struct erased_list *list, const struct erased *e)
 const struct erased *
 erased_find(const struct erased_list *list, uint64_t index)
 {
-	size_t at = place_of(list, index);
+	size_t at = position_of(list, index);
 
 	return at < list->count && list->items[at].index == index
 		       ? &list->items[at]

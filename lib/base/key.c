@@ -25,7 +25,7 @@ find_bad_byte(const uint8_t *key, size_t len)
 }
 
 static const char *
-find_bad_part(const char *key, size_t len)
+find_bad_component(const char *key, size_t len)
 {
 	const char *end = key + len;
 	const char *slash;
@@ -52,7 +52,7 @@ find_fault(const void *key, size_t len)
 	if (len == 0)
 		return "it is empty";
 	fault = find_bad_byte(key, len);
-	return fault != NULL ? fault : find_bad_part(key, len);
+	return fault != NULL ? fault : find_bad_component(key, len);
 }
 
 bool
@@ -62,7 +62,8 @@ key_is_valid(const void *key, size_t len)
 }
 
 static enum rk_code
-complain(const char *key, size_t len, const char *fault, struct rk_error *err)
+invalid_key(const char *key, size_t len, const char *fault,
+	    struct rk_error *err)
 {
 	return error_set(err, RK_USAGE, "'%.*s%s' cannot be a key: %s",
 			 (int)(len > 60 ? 60 : len), key, len > 60 ? "..." : "",
@@ -74,7 +75,7 @@ key_check(const void *key, size_t len, struct rk_error *err)
 {
 	const char *fault = find_fault(key, len);
 
-	return fault == NULL ? RK_OK : complain(key, len, fault, err);
+	return fault == NULL ? RK_OK : invalid_key(key, len, fault, err);
 }
 
 enum rk_code
@@ -89,7 +90,7 @@ key_pattern_read(struct key_pattern *p, const char *text, struct rk_error *err)
 	fault = p->is_prefix ? find_bad_byte((const uint8_t *)text, len)
 			     : find_fault(text, len);
 	if (fault != NULL)
-		return complain(text, len, fault, err);
+		return invalid_key(text, len, fault, err);
 	memcpy(p->text, text, len);
 	p->text[len] = '\0';
 	p->len = len;

@@ -24,9 +24,9 @@
 #define EPOCH_DAYS 719468U
 
 /* Days in 400, 100 and 4 years. */
-#define ERA_DAYS      146097U
-#define CENTURY_DAYS  36524U
-#define OLYMPIAD_DAYS 1461U
+#define ERA_DAYS       146097U
+#define CENTURY_DAYS   36524U
+#define FOUR_YEAR_DAYS 1461U
 
 /* All eight bytes of a word set to `c`. */
 static inline uint64_t
@@ -49,7 +49,7 @@ put_date(char *text, uint32_t days)
 {
 	uint32_t era = days / ERA_DAYS;
 	uint32_t in_era = days % ERA_DAYS;
-	uint32_t year = (in_era - in_era / (OLYMPIAD_DAYS - 1) +
+	uint32_t year = (in_era - in_era / (FOUR_YEAR_DAYS - 1) +
 			 in_era / CENTURY_DAYS - in_era / (ERA_DAYS - 1)) /
 			365;
 	uint32_t in_year = in_era - (365 * year + year / 4 - year / 100);
@@ -110,9 +110,9 @@ days_in_month(uint32_t year, uint32_t month)
 {
 	static const uint8_t days[13] = {0,  31, 28, 31, 30, 31, 30,
 					 31, 31, 30, 31, 30, 31};
-	bool leaps = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
+	bool is_leap = year % 4 == 0 && (year % 100 != 0 || year % 400 == 0);
 
-	return days[month] + (month == 2 && leaps ? 1U : 0U);
+	return days[month] + (month == 2 && is_leap ? 1U : 0U);
 }
 
 /* Days from 1970-01-01 to this date. */
@@ -524,15 +524,15 @@ static bool
 skip_middle(struct cursor *c, struct line *line)
 {
 	struct slice middle = line->middle;
-	struct cursor behind;
+	struct cursor after;
 
 	if (middle.len == 0 || (size_t)(c->end - c->p) < middle.len ||
 	    memcmp(c->p, middle.data, middle.len) != 0)
 		return false;
-	behind = (struct cursor){c->p + middle.len, c->end};
-	if (line->session == NULL && skip(&behind, ",\"session\""))
+	after = (struct cursor){c->p + middle.len, c->end};
+	if (line->session == NULL && skip(&after, ",\"session\""))
 		return false;
-	*c = behind;
+	*c = after;
 	return true;
 }
 

@@ -57,14 +57,14 @@ prng_range(struct prng *p, uint64_t from, uint64_t to)
 {
 	uint64_t span = to - from;
 	/* Numbers below this are rejected, to avoid modulo bias. */
-	uint64_t uneven;
+	uint64_t threshold;
 	uint64_t n;
 
 	assert(from < to);
-	uneven = (UINT64_MAX - span + 1) % span;
+	threshold = (UINT64_MAX - span + 1) % span;
 	do
 		n = prng_next(p);
-	while (n < uneven);
+	while (n < threshold);
 	return from + n % span;
 }
 

@@ -50,7 +50,7 @@ static const struct unit sizes[] = {
 static const struct kind {
 	const struct unit *units;
 	size_t count;
-	uint64_t alone; /* The factor of a number without a unit. */
+	uint64_t default_factor; /* The factor of a number without a unit. */
 	const char *name;
 } kinds[] = {
 	[RK_COUNT] = {NULL, 0, 1, "number such as 100000"},
@@ -160,7 +160,7 @@ read_part(const struct kind *kind, const char *text, const char *p,
 	  const struct unit **unit, uint64_t *n, struct rk_error *err)
 {
 	struct number number;
-	uint64_t factor = kind->alone;
+	uint64_t factor = kind->default_factor;
 	size_t len;
 
 	p = read_number(p, &number);

@@ -58,7 +58,7 @@ sums_add(struct sums *s, const void *data, size_t len)
 
 /* The array index of the block that contains `offset`. */
 static size_t
-place_of(const struct sums *s, uint64_t offset)
+position_of(const struct sums *s, uint64_t offset)
 {
 	return (size_t)(offset / LIMIT_SUMS_BLOCK_BYTES -
 			s->begin.offset / LIMIT_SUMS_BLOCK_BYTES);
@@ -69,7 +69,7 @@ place_of(const struct sums *s, uint64_t offset)
 static size_t
 blocks_of(const struct sums *s, uint64_t bytes)
 {
-	return bytes > s->begin.offset ? place_of(s, bytes - 1) + 1 : 0;
+	return bytes > s->begin.offset ? position_of(s, bytes - 1) + 1 : 0;
 }
 
 /* The number of blocks with times, for a file of this size. */
@@ -93,7 +93,7 @@ sums_begin(struct sums *s, const struct beginning *begin)
 void
 sums_forget(struct sums *s, const struct beginning *begin)
 {
-	size_t gone = place_of(s, begin->offset);
+	size_t gone = position_of(s, begin->offset);
 
 	assert(begin->offset >= s->begin.offset);
 	if (begin->offset >= s->bytes) {
@@ -117,7 +117,7 @@ sums_forget(struct sums *s, const struct beginning *begin)
 void
 sums_skip(struct sums *s, uint64_t bytes, uint32_t crc32c)
 {
-	size_t count = place_of(s, bytes);
+	size_t count = position_of(s, bytes);
 
 	assert(s->bytes == s->begin.offset);
 	assert(bytes >= s->bytes);
@@ -151,13 +151,13 @@ sums_cut(struct sums *s, uint64_t bytes)
 		bytes = sums_block(s->bytes);
 	s->time_count = times_of(s, bytes);
 	s->bytes = sums_before(s, bytes, &s->crc32c);
-	s->count = place_of(s, s->bytes);
+	s->count = position_of(s, s->bytes);
 }
 
 uint32_t
 sums_at(const struct sums *s, uint64_t end)
 {
-	size_t blocks = place_of(s, end);
+	size_t blocks = position_of(s, end);
 
 	if (end == s->begin.offset)
 		return s->begin.crc32c;
@@ -183,9 +183,10 @@ sums_without(uint32_t crc, const void *data, size_t len)
 {
 	/* A difference repeats with this period in bytes: each byte multiplies
 	 * it by x^8, and x^(2^31 - 1) is 1 for this polynomial. */
-	const uint64_t round = (UINT64_C(1) << 31) - 1;
+	const uint64_t period = (UINT64_C(1) << 31) - 1;
 
-	return crc32c_join(crc ^ crc32c(0, data, len), 0, round - len % round);
+	return crc32c_join(crc ^ crc32c(0, data, len), 0,
+			   period - len % period);
 }
 
 void
@@ -199,7 +200,7 @@ sums_differ(struct sums *s, uint64_t end, uint32_t difference)
 	assert(end <= s->bytes);
 	s->crc32c ^= crc32c_join(difference, 0, s->bytes - end);
 	difference = crc32c_join(difference, 0, at - end);
-	for (i = place_of(s, end - 1); i < s->count; i++) {
+	for (i = position_of(s, end - 1); i < s->count; i++) {
 		s->ends[i] ^= difference;
 		difference = crc32c_shift(difference, power);
 	}
@@ -217,7 +218,7 @@ sums_note_times(struct sums *s, uint64_t from, uint64_t to,
 	while (s->time_count < end)
 		s->times[s->time_count++] =
 			(struct sums_times){UINT64_MAX, 0}; /* No entry. */
-	for (i = place_of(s, from); i < end; i++) {
+	for (i = position_of(s, from); i < end; i++) {
 		if (s->times[i].first_ms > times.first_ms)
 			s->times[i].first_ms = times.first_ms;
 		if (s->times[i].last_ms < times.last_ms)
@@ -235,7 +236,7 @@ uint64_t
 sums_find_times(const struct sums *s, uint64_t offset, struct sums_times wanted)
 {
 	uint64_t begin = sums_block(s->begin.offset);
-	size_t i = place_of(s, offset);
+	size_t i = position_of(s, offset);
 	size_t first = i;
 
 	while (i < s->time_count && (s->times[i].last_ms < wanted.first_ms ||

@@ -19,8 +19,8 @@
 
 #define ENDPOINT_DEFAULT "http://127.0.0.1:7400"
 
-#define LEARN_MS       1000
-#define LEARN_AGAIN_MS 2000
+#define DISCOVER_MS   1000
+#define REDISCOVER_MS 2000
 
 /* Find or add an endpoint; returns `otherwise` if the table is full. */
 static size_t
@@ -154,7 +154,7 @@ const char *
 rk_client_cluster(const struct rk_client *c)
 {
 	while (c != NULL && !c->has_cluster)
-		c = c->stand_in;
+		c = c->clone;
 	return c != NULL ? c->cluster : "";
 }
 
@@ -226,7 +226,7 @@ client_wait(struct rk_client *c, uint64_t until_ms)
 }
 
 static void
-learn_from(struct rk_client *c, const json_t *status)
+add_members(struct rk_client *c, const json_t *status)
 {
 	struct rk_error ignored;
 	const char *leader;
@@ -247,7 +247,7 @@ learn_from(struct rk_client *c, const json_t *status)
 }
 
 void
-client_learn(struct rk_client *c)
+client_discover(struct rk_client *c)
 {
 	const struct client_request request = {.method = "GET",
 					       .path = "/v1/status",
@@ -255,23 +255,23 @@ client_learn(struct rk_client *c)
 					       .max_reply_bytes =
 						       LIMIT_JSON_BYTES};
 	uint64_t now_ms = clock_now_ms();
-	struct client_deadline deadline = {now_ms, now_ms + LEARN_MS};
+	struct client_deadline deadline = {now_ms, now_ms + DISCOVER_MS};
 	struct rk_error ignored;
 	json_t *status;
 
-	c->learn_ms = now_ms + LEARN_AGAIN_MS;
+	c->discover_ms = now_ms + REDISCOVER_MS;
 	if (client_call_json(c, &request, &deadline, &status, &ignored) !=
 	    RK_OK)
 		return;
-	learn_from(c, status);
+	add_members(c, status);
 	json_decref(status);
 }
 
 void
-client_learn_again(struct rk_client *c)
+client_rediscover(struct rk_client *c)
 {
-	if (c->was_reached && clock_now_ms() >= c->learn_ms)
-		client_learn(c);
+	if (c->was_reached && clock_now_ms() >= c->discover_ms)
+		client_discover(c);
 }
 
 const char *
@@ -297,7 +297,7 @@ rk_session_new(char id[17])
 /* ---- a client that uses only TLS ---- */
 
 static bool
-is_there(const char *text)
+is_set(const char *text)
 {
 	return text != NULL && text[0] != '\0';
 }
@@ -308,7 +308,7 @@ rk_client_open_tls(const struct rk_client_options *options,
 		   struct rk_error *err)
 {
 	struct bytes token = {.data = NULL};
-	bool has_token = is_there(tls->token_file);
+	bool has_token = is_set(tls->token_file);
 	struct tls_files files;
 	enum rk_code rc;
 
@@ -341,7 +341,7 @@ rk_client_open_tls(const struct rk_client_options *options,
  * callback also uses a clone, because libcurl is not reentrant. */
 
 static bool
-take(struct rk_client *c)
+acquire(struct rk_client *c)
 {
 	int idle = CLIENT_IDLE;
 
@@ -370,7 +370,7 @@ free_all(struct rk_client *c)
 	struct rk_client *next;
 
 	for (; c != NULL; c = next) {
-		next = c->stand_in;
+		next = c->clone;
 		free_one(c);
 	}
 }
@@ -380,7 +380,7 @@ rk_client_close(struct rk_client *c)
 {
 	/* Do not free clients inherited from another process. */
 	while (c != NULL && c->process != getpid())
-		c = c->stand_in;
+		c = c->clone;
 	if (c == NULL)
 		return;
 	c->is_cancelled = true;
@@ -391,7 +391,7 @@ rk_client_close(struct rk_client *c)
 
 /* Clone the endpoints, leader, certificates and watched descriptors. */
 static struct rk_client *
-stand_in_new(struct rk_client *c, struct rk_error *err)
+clone_new(struct rk_client *c, struct rk_error *err)
 {
 	struct rk_client *s = mem_alloc(1, sizeof *s);
 
@@ -410,7 +410,7 @@ stand_in_new(struct rk_client *c, struct rk_error *err)
 	memcpy(s->cluster, c->cluster, sizeof s->cluster);
 	s->has_cluster = c->has_cluster;
 	s->was_reached = c->was_reached;
-	s->learn_ms = c->learn_ms;
+	s->discover_ms = c->discover_ms;
 	prng_init(&s->prng, prng_entropy());
 	s->watches = c->watches;
 	s->reply.node = c->reply.node;
@@ -421,14 +421,14 @@ stand_in_new(struct rk_client *c, struct rk_error *err)
 
 /* In a forked child, another thread may race to create the clone. */
 static struct rk_client *
-stand_in_of(struct rk_client *c, struct rk_error *err)
+clone_of(struct rk_client *c, struct rk_error *err)
 {
-	struct rk_client *none = NULL, *s = c->stand_in;
+	struct rk_client *none = NULL, *s = c->clone;
 
 	if (s != NULL)
 		return s;
-	s = stand_in_new(c, err);
-	if (s == NULL || atomic_compare_exchange_strong(&c->stand_in, &none, s))
+	s = clone_new(c, err);
+	if (s == NULL || atomic_compare_exchange_strong(&c->clone, &none, s))
 		return s;
 	free_one(s);
 	return none;
@@ -439,7 +439,7 @@ client_begin(struct rk_client *c, struct rk_error *err)
 {
 	while (c != NULL) {
 		if (c->process == getpid()) {
-			if (take(c))
+			if (acquire(c))
 				return c;
 			if (c->user != pthread_self()) {
 				error_set(err, RK_USAGE,
@@ -449,7 +449,7 @@ client_begin(struct rk_client *c, struct rk_error *err)
 				return NULL;
 			}
 		}
-		c = stand_in_of(c, err);
+		c = clone_of(c, err);
 	}
 	return NULL;
 }
@@ -470,7 +470,7 @@ client_end(struct rk_client **held)
 bool
 client_borrow(struct rk_client *c, struct rk_client **taken)
 {
-	*taken = take(c) ? c : NULL;
+	*taken = acquire(c) ? c : NULL;
 	return *taken != NULL || c->user == pthread_self() ||
 	       c->process != getpid();
 }

@@ -31,9 +31,9 @@
 
 struct endpoint {
 	char url[LIMIT_URL_BYTES];
-	bool is_given; /* Given by the user, not learned from the cluster. */
-	bool refuses;  /* Its last reply was RK_DENIED. */
-	char why[128]; /* Why the last attempt to reach it failed, or "". */
+	bool is_given;   /* Given by the user, not learned from the cluster. */
+	bool has_denied; /* Its last reply was RK_DENIED. */
+	char why[128];   /* Why the last attempt to reach it failed, or "". */
 };
 
 struct watch {
@@ -80,7 +80,7 @@ struct rk_client {
 	pid_t process;
 	atomic_int use;
 	_Atomic(pthread_t) user; /* The thread, while CLIENT_BUSY; or 0. */
-	_Atomic(struct rk_client *) stand_in;
+	_Atomic(struct rk_client *) clone;
 	/* The client that this is a clone of; or NULL. */
 	struct rk_client *outer;
 	struct outbound *out;
@@ -91,8 +91,8 @@ struct rk_client {
 	uint64_t timeout_ms;
 	char cluster[LIMIT_SESSION_ID + 1];
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
-	bool was_reached;  /* An endpoint has replied to this client before. */
-	uint64_t learn_ms; /* When to refresh the list of members. */
+	bool was_reached; /* An endpoint has replied to this client before. */
+	uint64_t discover_ms; /* When to refresh the list of members. */
 	atomic_bool is_cancelled;
 	struct prng prng;
 	struct watch *watches; /* CLIENT_WATCHES, shared with clones. */
@@ -138,13 +138,13 @@ struct client_request {
 	const char *nothing_done;
 	/* The hint for an unknown outcome; NULL: "it may be committed". */
 	const char *maybe_done;
-	bool changes;     /* Without a reply the outcome is unknown. */
-	bool is_safe;     /* Idempotent: it may be sent twice. */
-	bool given_only;  /* Try only endpoints that the user gave. */
-	bool any_serves;  /* A member without a leader can serve it too. */
-	bool stays;       /* Try only the endpoint at c->at. */
-	bool once;        /* Make only one attempt. */
-	uint64_t wait_ms; /* How long the member may hold the request. */
+	bool changes;         /* Without a reply the outcome is unknown. */
+	bool is_idempotent;   /* Idempotent: it may be sent twice. */
+	bool given_only;      /* Try only endpoints that the user gave. */
+	bool needs_no_leader; /* A member without a leader can serve it too. */
+	bool no_failover;     /* Try only the endpoint at c->at. */
+	bool once;            /* Make only one attempt. */
+	uint64_t wait_ms;     /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
 	 * connection breaks after some data, the call returns RK_OK and sets
@@ -184,17 +184,17 @@ RK_CHECKED enum rk_code client_parse(const struct rk_client *c,
 
 /* Prefix `err`, which says why the last reply is malformed, with its source.
  * Returns RK_FAILED. */
-enum rk_code client_misread(const struct rk_client *c, struct rk_error *err);
+enum rk_code client_bad_reply(const struct rk_client *c, struct rk_error *err);
 
 /* The name of a level in a query. */
 const char *client_level_name(enum rk_level level);
 
 /* Ask once for the leader and the members' addresses; errors are ignored. */
-void client_learn(struct rk_client *c);
+void client_discover(struct rk_client *c);
 
 /* The same, if the last refresh was a while ago. A long-lived client should
  * know the other members in case its endpoint fails. */
-void client_learn_again(struct rk_client *c);
+void client_rediscover(struct rk_client *c);
 
 /* Wait for `pause_ms`, but at most until the deadline. */
 void client_pause(struct rk_client *c, uint64_t pause_ms,
@@ -233,8 +233,9 @@ RK_CHECKED enum rk_code keys_put_query(struct bytes *path,
 				       struct rk_error *err);
 
 /* Whether the request was rejected by a member that does not support keys. */
-bool keys_are_unknown(const struct rk_client *c, const struct client_request *q,
-		      const struct rk_error *err);
+bool keys_are_unsupported(const struct rk_client *c,
+			  const struct client_request *q,
+			  const struct rk_error *err);
 
 /* If so, replace `err` with an RK_REJECTED that says so. Returns err->code. */
 enum rk_code keys_explain(struct rk_client *c, const struct client_request *q,
@@ -242,6 +243,6 @@ enum rk_code keys_explain(struct rk_client *c, const struct client_request *q,
 
 /* After a failed condition, the index of the key's newest entry; otherwise
  * RK_KEY_NO_INDEX. */
-rk_index keys_there(const struct rk_client *c, enum rk_code rc);
+rk_index keys_conflict_index(const struct rk_client *c, enum rk_code rc);
 
 #endif /* CLIENT_CLIENT_H */

@@ -19,7 +19,7 @@
 
 /* An idempotent admin request with a small JSON reply. If `deadline` is set,
  * the request shares it with an earlier one. */
-struct demand {
+struct admin_request {
 	const char *method;
 	const char *path;
 	const char *incarnation; /* "" or NULL: not sent. */
@@ -33,7 +33,7 @@ struct demand {
 };
 
 static void
-write_url(struct bytes *url, const struct demand *d)
+write_url(struct bytes *url, const struct admin_request *d)
 {
 	bytes_append_text(url, d->path);
 	if (d->dry_run)
@@ -47,8 +47,8 @@ write_url(struct bytes *url, const struct demand *d)
 /* Fill `err` for a malformed reply. The cluster did not reject the change, so
  * the outcome is unknown. */
 static enum rk_code
-demand_misread(const struct rk_client *c, const struct demand *d,
-	       struct rk_error *err)
+admin_bad_reply(const struct rk_client *c, const struct admin_request *d,
+		struct rk_error *err)
 {
 	bool changes = !d->dry_run && !d->reads;
 
@@ -60,7 +60,7 @@ demand_misread(const struct rk_client *c, const struct demand *d,
 
 /* On success the reply is in d->reply, until admin_end(). */
 static enum rk_code
-demand_send(struct rk_client *c, struct demand *d, struct rk_error *err)
+admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
 					      NULL};
@@ -70,7 +70,7 @@ demand_send(struct rk_client *c, struct demand *d, struct rk_error *err)
 					 .nothing_done = d->nothing_done,
 					 .maybe_done = d->maybe_done,
 					 .changes = !d->dry_run && !d->reads,
-					 .is_safe = true};
+					 .is_idempotent = true};
 	struct bytes text = {.data = NULL}, url = {.data = NULL};
 	enum rk_code rc;
 
@@ -90,17 +90,17 @@ demand_send(struct rk_client *c, struct demand *d, struct rk_error *err)
 	text = c->reply.body;
 	if (json_read((struct slice){text.data, text.len}, LIMIT_JSON_BYTES,
 		      &d->reply, err) != RK_OK)
-		return demand_misread(c, d, err);
+		return admin_bad_reply(c, d, err);
 	return RK_OK;
 }
 
 /* Release the reply; `rc` says whether it could be read. */
 static enum rk_code
-demand_end(const struct rk_client *c, struct demand *d, enum rk_code rc,
-	   struct rk_error *err)
+admin_end(const struct rk_client *c, struct admin_request *d, enum rk_code rc,
+	  struct rk_error *err)
 {
 	json_decref(d->reply);
-	return rc == RK_OK ? rc : demand_misread(c, d, err);
+	return rc == RK_OK ? rc : admin_bad_reply(c, d, err);
 }
 
 /* ---- membership changes and leadership transfer ---- */
@@ -146,21 +146,21 @@ read_change(const json_t *root, struct rk_member_change *change,
 }
 
 static enum rk_code
-change_members(struct rk_client *c, struct demand *d,
+change_members(struct rk_client *c, struct admin_request *d,
 	       struct rk_member_change *change, struct rk_error *err)
 {
 	d->nothing_done = "the members are as before";
 	d->maybe_done = "the members may have changed; repeat the command, "
 			"which then says so";
-	if (demand_send(c, d, err) != RK_OK)
+	if (admin_send(c, d, err) != RK_OK)
 		return err->code;
-	return demand_end(c, d, read_change(d->reply, change, err), err);
+	return admin_end(c, d, read_change(d->reply, change, err), err);
 }
 
 /* The same as a complete public call. */
 static enum rk_code
-change_alone(struct rk_client *client, struct demand *d,
-	     struct rk_member_change *change, struct rk_error *err)
+call_change(struct rk_client *client, struct admin_request *d,
+	    struct rk_member_change *change, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 
@@ -182,10 +182,10 @@ rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 		     struct rk_member_change *change, struct rk_error *err)
 {
 	json_t *body = json_object();
-	struct demand d = {.method = "POST",
-			   .path = "/v1/members",
-			   .dry_run = dry_run,
-			   .body = body};
+	struct admin_request d = {.method = "POST",
+				  .path = "/v1/members",
+				  .dry_run = dry_run,
+				  .body = body};
 
 	json_object_set_new(body, "id", json_integer((json_int_t)id));
 	/* json_string() fails if the URL is not UTF-8. Then send another
@@ -193,7 +193,7 @@ rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 	if (json_object_set_new(body, "url", json_string(url)) < 0)
 		json_object_set_new(body, "url", json_string("?"));
 	json_object_set_new(body, "role", json_string(kind_name[kind]));
-	return change_alone(c, &d, change, err);
+	return call_change(c, &d, change, err);
 }
 
 enum rk_code
@@ -201,29 +201,30 @@ rk_client_member_promote(struct rk_client *c, rk_id id, bool dry_run,
 			 struct rk_member_change *change, struct rk_error *err)
 {
 	char path[64];
-	struct demand d = {.method = "PUT",
-			   .path = path,
-			   .dry_run = dry_run,
-			   .body = json_pack("{s:s}", "role", "voter")};
+	struct admin_request d = {.method = "PUT",
+				  .path = path,
+				  .dry_run = dry_run,
+				  .body = json_pack("{s:s}", "role", "voter")};
 
 	member_path(path, id);
-	return change_alone(c, &d, change, err);
+	return call_change(c, &d, change, err);
 }
 
 /* Ask the leader for the incarnation of the member. "" if the leader does not
  * know it, or there is no such member. */
 static enum rk_code
-find_incarnation(struct rk_client *c, rk_id id, struct demand *d,
+find_incarnation(struct rk_client *c, rk_id id, struct admin_request *d,
 		 char incarnation[MEMBER_INCARNATION], struct rk_error *err)
 {
-	struct demand list = {.method = "GET",
-			      .path = "/v1/members?level=leader",
-			      .reads = true,
-			      .nothing_done = "the members are as before"};
+	struct admin_request list = {.method = "GET",
+				     .path = "/v1/members?level=leader",
+				     .reads = true,
+				     .nothing_done =
+					     "the members are as before"};
 	const char *text;
 	char name[24];
 
-	if (demand_send(c, &list, err) != RK_OK)
+	if (admin_send(c, &list, err) != RK_OK)
 		return err->code;
 	d->deadline = list.deadline;
 	snprintf(name, sizeof name, "%" PRIu64, id);
@@ -244,10 +245,10 @@ rk_client_member_remove(struct rk_client *client, rk_id id, bool dry_run,
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	char incarnation[MEMBER_INCARNATION] = "";
 	char path[64];
-	struct demand d = {.method = "DELETE",
-			   .path = path,
-			   .incarnation = incarnation,
-			   .dry_run = dry_run};
+	struct admin_request d = {.method = "DELETE",
+				  .path = path,
+				  .incarnation = incarnation,
+				  .dry_run = dry_run};
 
 	member_path(path, id);
 	if (c == NULL || find_incarnation(c, id, &d, incarnation, err) != RK_OK)
@@ -259,7 +260,7 @@ enum rk_code
 rk_client_member_set(struct rk_client *c, const char *list, bool dry_run,
 		     struct rk_member_change *change, struct rk_error *err)
 {
-	struct demand d = {
+	struct admin_request d = {
 		.method = "PUT", .path = "/v1/members", .dry_run = dry_run};
 	struct configuration sets;
 	json_t *members;
@@ -277,7 +278,7 @@ rk_client_member_set(struct rk_client *c, const char *list, bool dry_run,
 				    json_string(a.members[i].url));
 	}
 	json_object_set_new(d.body, "members", members);
-	return change_alone(c, &d, change, err);
+	return call_change(c, &d, change, err);
 }
 
 enum rk_code
@@ -285,12 +286,12 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 		   rk_id *from, rk_id *leader, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct demand d = {.method = "POST",
-			   .path = "/v1/leader/transfer",
-			   .dry_run = dry_run,
-			   .nothing_done = "the leader is as before",
-			   .maybe_done = "another member may lead; see: "
-					 "raft-status"};
+	struct admin_request d = {.method = "POST",
+				  .path = "/v1/leader/transfer",
+				  .dry_run = dry_run,
+				  .nothing_done = "the leader is as before",
+				  .maybe_done = "another member may lead; see: "
+						"raft-status"};
 	enum rk_code rc;
 
 	if (c == NULL)
@@ -298,12 +299,12 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 	d.body = json_object();
 	if (to != 0)
 		json_object_set_new(d.body, "to", json_integer((json_int_t)to));
-	if (demand_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err) != RK_OK)
 		return err->code;
 	rc = json_get_u64(d.reply, "from", LIMIT_NUMBER, from, err);
 	if (rc == RK_OK)
 		rc = json_get_u64(d.reply, "leader", LIMIT_NUMBER, leader, err);
-	return demand_end(c, &d, rc, err);
+	return admin_end(c, &d, rc, err);
 }
 
 /* ---- inviting a member, and joining by an invitation ---- */
@@ -319,7 +320,7 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 		 char invitation[RK_INVITATION], struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct demand d = {
+	struct admin_request d = {
 		.method = "POST",
 		.path = "/v1/invitations",
 		.nothing_done = "nothing was changed",
@@ -334,7 +335,7 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 	if (d.body == NULL)
 		return error_set(err, RK_USAGE, "'%.64s' is not HOST:PORT",
 				 address);
-	if (demand_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err) != RK_OK)
 		return err->code;
 	rc = json_get_text(d.reply, "inviter", &inviter, err);
 	if (rc == RK_OK)
@@ -345,7 +346,7 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 	    snprintf(invitation, RK_INVITATION, "%s %" PRIu64 " %s %s", inviter,
 		     id, pin, secret) >= RK_INVITATION)
 		rc = error_set(err, RK_FAILED, "the invitation is too long");
-	return demand_end(c, &d, rc, err);
+	return admin_end(c, &d, rc, err);
 }
 
 struct invitation {
@@ -375,13 +376,13 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 {
 	const struct rk_client_options options = {.endpoints = i->inviter,
 						  .timeout_ms = 10000};
-	struct demand d = {.method = "POST",
-			   .path = "/v1/join",
-			   .body = json_pack("{s:s, s:s#}", "secret", i->secret,
-					     "request", request->data,
-					     (int)request->len),
-			   .nothing_done = "no certificate came",
-			   .maybe_done = "ask for another invitation"};
+	struct admin_request d = {
+		.method = "POST",
+		.path = "/v1/join",
+		.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
+				  request->data, (int)request->len),
+		.nothing_done = "no certificate came",
+		.maybe_done = "ask for another invitation"};
 	struct rk_client *c;
 	enum rk_code rc;
 
@@ -390,7 +391,7 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 		return err->code;
 	}
 	outbound_use_pin(c->out, i->pin);
-	rc = demand_send(c, &d, err);
+	rc = admin_send(c, &d, err);
 	*reply = d.reply;
 	rk_client_close(c);
 	return rc;
@@ -501,12 +502,13 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		 struct rk_forgotten *done, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct demand d = {.method = "POST",
-			   .path = "/v1/forget",
-			   .dry_run = what->dry_run,
-			   .nothing_done = "nothing was forgotten",
-			   .maybe_done = "the entries may be forgotten; repeat "
-					 "the command, which does no harm"};
+	struct admin_request d = {
+		.method = "POST",
+		.path = "/v1/forget",
+		.dry_run = what->dry_run,
+		.nothing_done = "nothing was forgotten",
+		.maybe_done = "the entries may be forgotten; repeat "
+			      "the command, which does no harm"};
 
 	if (c == NULL)
 		return err->code;
@@ -516,9 +518,9 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		d.maybe_done = "the data may be erased; repeat the command, "
 			       "which does no harm";
 	}
-	if (demand_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err) != RK_OK)
 		return explain_forget(c, err);
-	return demand_end(c, &d, read_forgotten(d.reply, done, err), err);
+	return admin_end(c, &d, read_forgotten(d.reply, done, err), err);
 }
 
 enum rk_code

@@ -73,14 +73,14 @@ form_of(struct piece p)
 }
 
 /* The `key` of an entry in JSON. */
-enum own_key { KEY_NONE, KEY_GOOD, KEY_WRONG };
+enum own_key { KEY_NONE, KEY_VALID, KEY_INVALID };
 
 static enum own_key
 own_key(const struct rk_data *entry, struct rk_error *why)
 {
 	static const char name[] = "\"key\"";
 	struct slice key, text = {entry->data, entry->len};
-	enum own_key kind = KEY_GOOD;
+	enum own_key kind = KEY_VALID;
 	json_t *root;
 
 	if (memmem(text.data, text.len, name, sizeof name - 1) == NULL ||
@@ -90,14 +90,14 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 		kind = KEY_NONE;
 	else if (json_get_data(root, "key", &key, why) != RK_OK ||
 		 keys_check_own(key, why) != RK_OK)
-		kind = KEY_WRONG;
+		kind = KEY_INVALID;
 	json_decref(root);
 	return kind;
 }
 
 /* Whether any write option is set, apart from the entries' own keys. */
 static bool
-is_special(const struct rk_keyed *k)
+has_options(const struct rk_keyed *k)
 {
 	return k->key != NULL || k->separator != NULL || k->only_if != NULL ||
 	       k->ttl_ms != 0 || k->reserved;
@@ -112,7 +112,7 @@ needs_keys(struct piece p)
 
 	if (p.keyed == NULL || p.has_wrong_keys)
 		return false;
-	if (is_special(p.keyed))
+	if (has_options(p.keyed))
 		return true;
 	for (i = 0; p.batch->is_json && i < p.count; i++) {
 		if (own_key(&p.batch->entries[p.from + i], &ignored) !=
@@ -131,7 +131,7 @@ rk_client_ignore_wrong_keys(struct rk_client *c,
 
 	if (!client_borrow(c, &taken))
 		return;
-	for (; c != NULL; c = c->stand_in) {
+	for (; c != NULL; c = c->clone) {
 		c->on_wrong_key = ignored;
 		c->wrong_key_user = user;
 	}
@@ -140,14 +140,14 @@ rk_client_ignore_wrong_keys(struct rk_client *c,
 /* POST /v1/log ignores all keys, and POST /v1/keys rejects invalid ones. So
  * split the piece wherever valid and invalid keys alternate. */
 static struct piece
-part_by_keys(const struct rk_client *c, struct piece p)
+split_by_keys(const struct rk_client *c, struct piece p)
 {
 	enum own_key kind, before = KEY_NONE;
 	struct rk_error why;
 	size_t i;
 
 	if (c->on_wrong_key == NULL || !p.batch->is_json || p.keyed == NULL ||
-	    is_special(p.keyed))
+	    has_options(p.keyed))
 		return p;
 	for (i = 0; i < p.count; i++) {
 		kind = own_key(&p.batch->entries[p.from + i], &why);
@@ -156,11 +156,11 @@ part_by_keys(const struct rk_client *c, struct piece p)
 		if (before != KEY_NONE)
 			break;
 		before = kind;
-		if (kind == KEY_WRONG)
+		if (kind == KEY_INVALID)
 			c->on_wrong_key(c->wrong_key_user, why.text);
 	}
 	p.count = i;
-	p.has_wrong_keys = before == KEY_WRONG;
+	p.has_wrong_keys = before == KEY_INVALID;
 	return p;
 }
 
@@ -203,7 +203,7 @@ body_encode(struct bytes *out, struct piece p, enum form form)
  * `lines_bytes` of the log. At least one: the cluster must report an entry that
  * is too large. */
 static size_t
-fitting_count(struct piece p, size_t most, uint64_t lines_bytes)
+fitting_count(struct piece p, size_t max_count, uint64_t lines_bytes)
 {
 	bool has_key = p.keyed != NULL && p.keyed->key != NULL;
 	size_t overhead =
@@ -211,7 +211,7 @@ fitting_count(struct piece p, size_t most, uint64_t lines_bytes)
 	size_t room = LIMIT_CLIENT_BODY_BYTES;
 	size_t count = 0;
 
-	while (count < most && p.from + count < p.batch->count) {
+	while (count < max_count && p.from + count < p.batch->count) {
 		size_t len = p.batch->entries[p.from + count].len;
 		/* The size in base64, the longest form. */
 		size_t size = len / 3 * 4 + ENTRY_OVERHEAD;
@@ -225,17 +225,17 @@ fitting_count(struct piece p, size_t most, uint64_t lines_bytes)
 	return count > 0 ? count : 1;
 }
 
-/* The next piece of the batch, of at most `most` entries. */
+/* The next piece of the batch, of at most `max_count` entries. */
 static struct piece
-next_piece(const struct rk_client *c, struct piece p, size_t most)
+next_piece(const struct rk_client *c, struct piece p, size_t max_count)
 {
-	p.count = fitting_count(p, most,
+	p.count = fitting_count(p, max_count,
 				c->batch_bytes ? c->batch_bytes : UINT64_MAX);
 	/* The members cannot find a separator in base64. */
 	if (p.keyed != NULL && p.keyed->separator != NULL &&
 	    !p.batch->is_json && form_of(p) == FORM_JSON)
 		p.count = 1;
-	return part_by_keys(c, p);
+	return split_by_keys(c, p);
 }
 
 static void
@@ -380,7 +380,8 @@ append_piece(struct rk_client *c, struct piece p,
 					 .max_reply_bytes = REPLY_BYTES,
 					 .nothing_done = "nothing was appended",
 					 .changes = true,
-					 .is_safe = p.batch->session != NULL};
+					 .is_idempotent =
+						 p.batch->session != NULL};
 	enum rk_code rc;
 	size_t count = 1;
 
@@ -407,7 +408,7 @@ append_piece(struct rk_client *c, struct piece p,
 	/* A follower forwarded the request. Look up the leader, to send the
 	 * next request directly. */
 	if (c->reply.leader != 0 && c->reply.leader != c->reply.node)
-		c->learn_ms = 0;
+		c->discover_ms = 0;
 	c->batch_bytes = c->reply.batch_bytes;
 	return reply_decode(c, p.count, done, err);
 }
@@ -441,20 +442,20 @@ append_pieces(struct rk_client *c, const struct rk_batch *batch,
 	      struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
-	size_t most = LIMIT_REQUEST_ENTRIES;
+	size_t max_count = LIMIT_REQUEST_ENTRIES;
 	enum rk_code rc;
 	struct piece p;
 
 	while (done->count < batch->count) {
 		p = (struct piece){
 			.batch = batch, .keyed = keyed, .from = done->count};
-		p = next_piece(c, p, most);
+		p = next_piece(c, p, max_count);
 		rc = append_piece(c, p, &deadline, done, err);
 		if (rc == RK_OK)
 			done->count += p.count;
 		else if (is_refused_for_content(c, rc) && p.count > 1)
 			/* Bisect to find the invalid entry. */
-			most = p.count / 2;
+			max_count = p.count / 2;
 		else
 			return rc;
 	}
@@ -481,7 +482,7 @@ append_all(struct rk_client *c, const struct rk_batch *batch,
 	/* A single append can use any member, but later ones should go directly
 	 * to the leader. Refresh periodically, because the membership may
 	 * change. */
-	client_learn_again(c);
+	client_rediscover(c);
 	rc = append_pieces(c, batch, keyed, done, err);
 	done->replayed = done->replayed && done->count > 0;
 	done->expired = is_expired(c, rc);
@@ -515,6 +516,6 @@ rk_client_append_keyed(struct rk_client *c, const struct rk_batch *batch,
 	if (held == NULL)
 		return err->code;
 	rc = append_all(held, batch, keyed, done, err);
-	*there = keys_there(held, rc);
+	*there = keys_conflict_index(held, rc);
 	return rc;
 }

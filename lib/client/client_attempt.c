@@ -18,30 +18,30 @@
 /* Their sum is below the minimum election timeout, so the old leader is already
  * known to be silent when a new one is elected. */
 #define SILENCE_MS 200
-#define ANSWER_MS  250
+#define PROBE_MS   250
 
 /* If one member after another is silent, they are probably all overloaded. Each
  * failover adds load, especially through TLS handshakes. So both times double
  * with each failover, up to this many times. */
-#define DOUBLINGS_MOST 3
+#define DOUBLINGS_MAX 3
 
 /* A followed log is silent for long periods while no entries arrive. */
-#define SILENCE_MOST_MS 1000
+#define SILENCE_MAX_MS 1000
 
 /* The delay before members without a leader are probed again. */
-#define AGAIN_MS 100
+#define RETRY_MS 100
 
 /* A separate lane, because the silent call occupies a slot in the default
  * one. */
-#define SCOUT_LANE 1
+#define PROBE_LANE 1
 
 static void
-on_answer(void *user, struct outbound_call *call,
-	  const struct outbound_reply *reply)
+on_probe_reply(void *user, struct outbound_call *call,
+	       const struct outbound_reply *reply)
 {
 	bool serves = reply->outcome == OUTBOUND_OK && reply->status == 200;
-	struct scout_question *q = user;
-	struct scout *s = q->scout;
+	struct probe *q = user;
+	struct prober *s = q->prober;
 
 	(void)call;
 	q->call = NULL;
@@ -49,27 +49,28 @@ on_answer(void *user, struct outbound_call *call,
 		s->is_alive = serves;
 		return;
 	}
-	s->under_way--;
-	if (serves && s->found == SCOUT_NOBODY)
+	s->in_flight--;
+	if (serves && s->found == PROBE_NONE)
 		s->found = q->to;
 }
 
 static void
-ask(struct scout *s, size_t to)
+send_probe(struct prober *s, size_t to)
 {
-	struct scout_question *q = &s->questions[to];
+	struct probe *q = &s->probes[to];
 	char cluster[sizeof s->c->cluster + 16];
 	const char *headers[] = {NULL, NULL};
 	const struct outbound_request request = {
 		.method = "GET",
 		.url = s->c->endpoints[to].url,
-		.path = s->request->any_serves ? "/v1/log?limit=0&level=stale"
-					       : "/v1/log?limit=0",
-		.lane = SCOUT_LANE,
+		.path = s->request->needs_no_leader
+				? "/v1/log?limit=0&level=stale"
+				: "/v1/log?limit=0",
+		.lane = PROBE_LANE,
 		.headers = headers,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = q,
-		.done = on_answer};
+		.done = on_probe_reply};
 
 	if (q->call != NULL)
 		return;
@@ -78,96 +79,96 @@ ask(struct scout *s, size_t to)
 			 s->c->cluster);
 		headers[0] = cluster;
 	}
-	*q = (struct scout_question){.scout = s, .to = to};
+	*q = (struct probe){.prober = s, .to = to};
 	q->call = outbound_start(s->c->out, &request);
-	s->under_way += to != s->c->at;
+	s->in_flight += to != s->c->at;
 }
 
 static void
-ask_the_others(struct scout *s)
+probe_others(struct prober *s)
 {
 	const struct rk_client *c = s->c;
 	size_t i;
 
 	for (i = 0; i < c->endpoint_count; i++) {
-		if (i != c->at && !c->endpoints[i].refuses &&
+		if (i != c->at && !c->endpoints[i].has_denied &&
 		    (c->endpoints[i].is_given || !s->request->given_only))
-			ask(s, i);
+			send_probe(s, i);
 	}
 }
 
 static void
-cancel_all(struct scout *s)
+cancel_all(struct prober *s)
 {
 	size_t i;
 
 	for (i = 0; i < s->c->endpoint_count; i++) {
-		if (s->questions[i].call != NULL)
-			outbound_cancel(s->questions[i].call);
+		if (s->probes[i].call != NULL)
+			outbound_cancel(s->probes[i].call);
 	}
 }
 
 /* Start when `request` is sent to the endpoint at c->at. The call has already
  * failed over `failovers` times. */
 static void
-scout_begin(struct scout *s, struct rk_client *c,
-	    const struct client_request *request, unsigned left_count)
+prober_begin(struct prober *s, struct rk_client *c,
+	     const struct client_request *request, unsigned failovers)
 {
 	unsigned doublings =
-		left_count < DOUBLINGS_MOST ? left_count : DOUBLINGS_MOST;
+		failovers < DOUBLINGS_MAX ? failovers : DOUBLINGS_MAX;
 
-	*s = (struct scout){.c = c,
-			    .request = request,
-			    .pause_ms = (uint64_t)SILENCE_MS << doublings,
-			    .answer_ms = (uint64_t)ANSWER_MS << doublings,
-			    .due_ms = CLIENT_NEVER,
-			    .found = SCOUT_NOBODY};
-	if (!request->stays && c->endpoint_count > 1)
+	*s = (struct prober){.c = c,
+			     .request = request,
+			     .pause_ms = (uint64_t)SILENCE_MS << doublings,
+			     .answer_ms = (uint64_t)PROBE_MS << doublings,
+			     .due_ms = CLIENT_NEVER,
+			     .found = PROBE_NONE};
+	if (!request->no_failover && c->endpoint_count > 1)
 		s->due_ms = clock_now_ms() + s->pause_ms;
 }
 
 /* Restart the silence timer. */
 static void
-rest(struct scout *s)
+prober_reset(struct prober *s)
 {
 	cancel_all(s);
-	s->is_asked = false;
+	s->is_probed = false;
 	s->is_alive = false;
-	s->found = SCOUT_NOBODY;
+	s->found = PROBE_NONE;
 	s->due_ms = clock_now_ms() + s->pause_ms;
 }
 
 /* The endpoint has sent data, so it does not hang. */
 static void
-scout_heard(struct scout *s)
+prober_on_data(struct prober *s)
 {
-	if (s->due_ms != CLIENT_NEVER && !s->is_asked)
+	if (s->due_ms != CLIENT_NEVER && !s->is_probed)
 		s->due_ms = clock_now_ms() + s->pause_ms;
-	s->is_alive = s->is_asked;
+	s->is_alive = s->is_probed;
 }
 
 /* Send the probes that are due. Updates s->found and s->due_ms. */
 static void
-scout_step(struct scout *s)
+prober_step(struct prober *s)
 {
 	uint64_t now_ms = clock_now_ms();
 
 	if (s->is_alive) {
-		if (s->pause_ms < SILENCE_MOST_MS)
+		if (s->pause_ms < SILENCE_MAX_MS)
 			s->pause_ms *= 2;
-		rest(s);
+		prober_reset(s);
 	}
 	if (now_ms < s->due_ms)
 		return;
-	if (!s->is_asked) {
-		s->is_asked = true;
-		ask(s, s->c->at);
+	if (!s->is_probed) {
+		s->is_probed = true;
+		send_probe(s, s->c->at);
 		s->due_ms = now_ms + s->answer_ms;
 		return;
 	}
-	if (s->under_way == 0)
-		ask_the_others(s);
-	s->due_ms = now_ms + AGAIN_MS;
+	if (s->in_flight == 0)
+		probe_others(s);
+	s->due_ms = now_ms + RETRY_MS;
 }
 
 /* ---- the attempt ---- */
@@ -222,7 +223,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	if (a->c->reply.node == 0)
 		return true; /* Not from a member: discard it. */
 	a->had_data = true;
-	scout_heard(&a->scout);
+	prober_on_data(&a->prober);
 	a->was_stopped = !a->request->data(a->request->user, piece);
 	return !a->was_stopped;
 }
@@ -263,17 +264,17 @@ quiet_limit_ms(const struct attempt *a)
  * request that is not idempotent was already sent, keep waiting: knowing its
  * outcome matters more than the delay. */
 static bool
-is_left(const struct attempt *a, const struct outbound_call *call)
+should_fail_over(const struct attempt *a, const struct outbound_call *call)
 {
 	const struct client_request *q = a->request;
 
-	return a->scout.found != SCOUT_NOBODY &&
-	       (!q->changes || q->is_safe || !outbound_was_sent(call));
+	return a->prober.found != PROBE_NONE &&
+	       (!q->changes || q->is_idempotent || !outbound_was_sent(call));
 }
 
 /* Cancel the call, which has timed out. */
 static void
-leave(struct attempt *a, struct outbound_call *call)
+abandon(struct attempt *a, struct outbound_call *call)
 {
 	bool was_sent = outbound_was_sent(call);
 
@@ -290,18 +291,19 @@ wait_for_end(struct attempt *a, struct outbound_call *call)
 	uint64_t until_ms;
 
 	while (!a->is_done) {
-		scout_step(&a->scout);
+		prober_step(&a->prober);
 		limit_ms = quiet_limit_ms(a);
 		until_ms = limit_ms == CLIENT_NEVER ? CLIENT_NEVER
 						    : a->active_ms + limit_ms;
 		if (a->c->is_cancelled) {
 			outbound_cancel(call);
-		} else if (clock_now_ms() >= until_ms || is_left(a, call)) {
-			leave(a, call);
+		} else if (clock_now_ms() >= until_ms ||
+			   should_fail_over(a, call)) {
+			abandon(a, call);
 		} else {
-			client_wait(a->c, until_ms < a->scout.due_ms
+			client_wait(a->c, until_ms < a->prober.due_ms
 						  ? until_ms
-						  : a->scout.due_ms);
+						  : a->prober.due_ms);
 		}
 	}
 }
@@ -348,7 +350,7 @@ attempt_run(struct attempt *a)
 	if (q->data == NULL)
 		request.deadline_ms = a->limit_ms;
 	a->active_ms = clock_now_ms();
-	scout_begin(&a->scout, a->c, q, a->left_count);
+	prober_begin(&a->prober, a->c, q, a->failovers);
 	wait_for_end(a, outbound_start(a->c->out, &request));
-	cancel_all(&a->scout);
+	cancel_all(&a->prober);
 }

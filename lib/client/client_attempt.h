@@ -11,29 +11,29 @@
 #include "client/client.h"
 
 /* The value of prober.found if no other endpoint has replied. */
-#define SCOUT_NOBODY CLIENT_ENDPOINTS
+#define PROBE_NONE CLIENT_ENDPOINTS
 
-struct scout;
+struct prober;
 
 /* A probe to one endpoint. */
-struct scout_question {
-	struct scout *scout;
+struct probe {
+	struct prober *prober;
 	size_t to;
 	struct outbound_call *call; /* NULL: not in flight. */
 };
 
-struct scout {
+struct prober {
 	struct rk_client *c;
 	const struct client_request *request;
 	/* When prober_step() is due; CLIENT_NEVER: never. */
 	uint64_t due_ms;
 	uint64_t pause_ms;  /* How long a silence may last without a probe. */
 	uint64_t answer_ms; /* Timeout for that probe. */
-	bool is_asked;      /* The silent endpoint was probed, */
+	bool is_probed;     /* The silent endpoint was probed, */
 	bool is_alive;      /* and has replied. */
-	size_t under_way;   /* Probes in flight to other endpoints. */
+	size_t in_flight;   /* Probes in flight to other endpoints. */
 	size_t found;       /* Another endpoint that replied, or PROBE_NONE. */
-	struct scout_question questions[CLIENT_ENDPOINTS];
+	struct probe probes[CLIENT_ENDPOINTS];
 };
 
 /* The caller sets the first four fields and zeroes the others. */
@@ -43,7 +43,7 @@ struct attempt {
 	/* The timeout for the reply, or for the first data. */
 	uint64_t limit_ms;
 	/* How often this call has already failed over after a probe. */
-	unsigned left_count;
+	unsigned failovers;
 	/* When the attempt started, or data last arrived. */
 	uint64_t active_ms;
 	bool is_done;
@@ -53,7 +53,7 @@ struct attempt {
 	enum outbound_outcome outcome;
 	char why[128];
 	/* Looks for another member while this one is silent. */
-	struct scout scout;
+	struct prober prober;
 };
 
 /* Send the request to the endpoint at c->at and wait for the result. The reply

@@ -17,15 +17,15 @@
 
 /* With less time than this left, make no further attempt. It is unlikely to
  * succeed, and could turn a definite failure into an unknown outcome. */
-#define ATTEMPT_LEAST_MS 200U
+#define ATTEMPT_MIN_MS 200U
 
 /* If no endpoint accepts a connection, give up after this time. A cluster that
  * is starting needs less. */
 #define UNREACHABLE_MS 1000
 
-#define PAUSE_FIRST_MS  20U
-#define PAUSE_MOST_MS   400U
-#define ATTEMPT_MOST_MS 30000U
+#define PAUSE_FIRST_MS 20U
+#define PAUSE_MAX_MS   400U
+#define ATTEMPT_MAX_MS 30000U
 
 /* The assumed throughput of a slow network. */
 #define BODY_BYTES_PER_MS 4096
@@ -39,7 +39,7 @@ nothing_done(const struct client_request *q)
 static void
 next_endpoint(struct rk_client *c, const struct client_request *q)
 {
-	if (q->stays)
+	if (q->no_failover)
 		return;
 	do {
 		c->at = (c->at + 1) % c->endpoint_count;
@@ -57,27 +57,27 @@ enum step {
 
 /* Switch to the member that replied to a probe while this one was silent. */
 static enum step
-follow_scout(struct rk_client *c, const struct attempt *a)
+follow_prober(struct rk_client *c, const struct attempt *a)
 {
-	if (a->scout.found == SCOUT_NOBODY)
+	if (a->prober.found == PROBE_NONE)
 		return STEP_NEXT;
-	c->at = a->scout.found;
+	c->at = a->prober.found;
 	return STEP_SAME;
 }
 
 /* The attempts of one call. */
 struct tries {
 	unsigned count;
-	unsigned left_count; /* See struct attempt. */
+	unsigned failovers; /* See struct attempt. */
 	unsigned since_pause;
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
 	bool was_reached;      /* An endpoint replied. */
-	bool is_strange;       /* An endpoint belongs to another cluster. */
+	bool wrong_cluster;    /* An endpoint belongs to another cluster. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
 	/* The last unknown outcome that a member reported. */
-	struct rk_error told;
+	struct rk_error reported;
 	struct rk_error last; /* The error of the last reply. */
 };
 
@@ -101,17 +101,18 @@ hint_doubt(struct tries *t, const struct client_request *q)
 }
 
 static void
-doubt(struct tries *t, const struct rk_client *c, const struct attempt *a)
+set_in_doubt(struct tries *t, const struct rk_client *c,
+	     const struct attempt *a)
 {
 	const char *url = status_short_url(c->endpoints[c->at].url);
 
 	t->in_doubt = true;
 	t->last.code = RK_OK; /* Clear the error of an earlier reply. */
 	/* The deadline often cuts the last attempt short. */
-	if (a->outcome == OUTBOUND_TIMEOUT && t->told.code != RK_OK)
+	if (a->outcome == OUTBOUND_TIMEOUT && t->reported.code != RK_OK)
 		error_set(&t->doubt, RK_UNKNOWN,
 			  "%.400s; then: no answer from %s in time",
-			  t->told.text, url);
+			  t->reported.text, url);
 	else if (a->outcome == OUTBOUND_TIMEOUT)
 		error_set(&t->doubt, RK_UNKNOWN,
 			  "outcome unknown: no answer from %s in time", url);
@@ -128,22 +129,22 @@ doubt(struct tries *t, const struct rk_client *c, const struct attempt *a)
 
 /* Decide what to do after an attempt without an HTTP reply. */
 static enum step
-judge_silence(struct tries *t, const struct attempt *a)
+after_no_reply(struct tries *t, const struct attempt *a)
 {
 	struct endpoint *e = &a->c->endpoints[a->c->at];
 	const struct client_request *q = a->request;
 
 	snprintf(e->why, sizeof e->why, "%s", a->why);
 	if (a->outcome == OUTBOUND_DISTRUSTED) {
-		e->refuses = true;
+		e->has_denied = true;
 		error_set(&t->last, RK_DENIED, "%s is not trusted: %s",
 			  status_short_url(e->url), a->why);
 		return STEP_NEXT;
 	}
 	if (a->outcome == OUTBOUND_UNREACHABLE || !q->changes)
 		return STEP_NEXT;
-	doubt(t, a->c, a);
-	return q->is_safe ? STEP_NEXT : STEP_FAIL;
+	set_in_doubt(t, a->c, a);
+	return q->is_idempotent ? STEP_NEXT : STEP_FAIL;
 }
 
 /* Switch to the leader that the reply names, unless the reply came from it. */
@@ -153,7 +154,7 @@ follow_hint(struct rk_client *c, const struct client_request *q,
 {
 	size_t at = c->at;
 
-	if (leader[0] == '\0' || q->given_only || q->stays)
+	if (leader[0] == '\0' || q->given_only || q->no_failover)
 		return STEP_NEXT;
 	c->at = client_endpoint(c, leader, c->at);
 	return c->at != at ? STEP_SAME : STEP_NEXT;
@@ -163,18 +164,18 @@ follow_hint(struct rk_client *c, const struct client_request *q,
  * removed, lost its disk, does not accept this host name, or is behind a proxy
  * that wants a password. So try the others too. */
 static enum step
-judge_denial(struct tries *t, const struct attempt *a, const char *leader,
+after_denial(struct tries *t, const struct attempt *a, const char *leader,
 	     const struct rk_error *before)
 {
 	struct rk_client *c = a->c;
 	struct slice body = {c->reply.body.data, c->reply.body.len};
 
-	c->endpoints[c->at].refuses = true;
+	c->endpoints[c->at].has_denied = true;
 	if (before->code == RK_NO_LEADER)
 		/* "No leader" from a member says more about the cluster. */
 		t->last = *before;
 	if (problem_is(body, PROBLEM_WRONG_CLUSTER)) {
-		t->is_strange = true;
+		t->wrong_cluster = true;
 		/* The leader that it names belongs to the other cluster,
 		 * too. */
 		return STEP_NEXT;
@@ -185,7 +186,7 @@ judge_denial(struct tries *t, const struct attempt *a, const char *leader,
 /* The reply came from a gateway, so it says nothing about the cluster: the
  * endpoint counts as unreachable. */
 static void
-say_foreign(struct tries *t, const struct attempt *a)
+set_gateway_error(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
 	struct rk_client *c = a->c;
@@ -197,7 +198,7 @@ say_foreign(struct tries *t, const struct attempt *a)
 }
 
 static enum step
-judge_problem(struct tries *t, const struct attempt *a)
+after_problem(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
 	struct rk_client *c = a->c;
@@ -211,11 +212,11 @@ judge_problem(struct tries *t, const struct attempt *a)
 	if (t->last.code == RK_NO_LEADER)
 		return follow_hint(c, q, leader);
 	if (t->last.code == RK_DENIED)
-		return judge_denial(t, a, leader, &before);
+		return after_denial(t, a, leader, &before);
 	if (t->last.code != RK_UNKNOWN)
 		return STEP_FAIL;
 	if (!q->changes && !problem_is(body, PROBLEM_OUTCOME_UNKNOWN)) {
-		say_foreign(t, a);
+		set_gateway_error(t, a);
 		if (before.code == RK_NO_LEADER)
 			t->last = before; /* Keep what a member said. */
 		return STEP_NEXT;
@@ -231,12 +232,12 @@ judge_problem(struct tries *t, const struct attempt *a)
 		error_wrap(&t->doubt, "outcome unknown");
 	if (t->doubt.hint[0] == '\0')
 		hint_doubt(t, q);
-	t->told = t->doubt;
-	return q->is_safe ? follow_hint(c, q, leader) : STEP_FAIL;
+	t->reported = t->doubt;
+	return q->is_idempotent ? follow_hint(c, q, leader) : STEP_FAIL;
 }
 
 static enum step
-judge(struct tries *t, const struct attempt *a)
+after_attempt(struct tries *t, const struct attempt *a)
 {
 	struct rk_client *c = a->c;
 	enum step step;
@@ -245,33 +246,33 @@ judge(struct tries *t, const struct attempt *a)
 		return STEP_DONE;
 	if (c->is_cancelled && a->outcome != OUTBOUND_OK) {
 		if (a->outcome != OUTBOUND_UNREACHABLE && a->request->changes)
-			doubt(t, c, a);
+			set_in_doubt(t, c, a);
 		error_set(&t->last, RK_FAILED, "interrupted");
 		return STEP_FAIL;
 	}
 	if (a->outcome != OUTBOUND_OK && a->had_data) {
 		*a->request->was_cut = true;
-		if (follow_scout(c, a) == STEP_NEXT)
+		if (follow_prober(c, a) == STEP_NEXT)
 			next_endpoint(c, a->request);
 		return STEP_DONE;
 	}
 	if (a->outcome != OUTBOUND_OK) {
-		step = judge_silence(t, a);
-		return step == STEP_NEXT ? follow_scout(c, a) : step;
+		step = after_no_reply(t, a);
+		return step == STEP_NEXT ? follow_prober(c, a) : step;
 	}
-	c->endpoints[c->at].refuses = false;
+	c->endpoints[c->at].has_denied = false;
 	t->was_reached = true;
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
 	if (c->reply.status / 100 != 2)
-		return judge_problem(t, a);
+		return after_problem(t, a);
 	if (c->reply.node != 0 || a->request->changes)
 		return STEP_DONE;
 	/* For example a login page. */
 	error_set(&t->last, RK_UNREACHABLE,
 		  "HTTP status %d, it seems not from a member",
 		  c->reply.status);
-	say_foreign(t, a);
+	set_gateway_error(t, a);
 	return STEP_NEXT;
 }
 
@@ -349,14 +350,14 @@ add_refusal(const struct tries *t, struct rk_error *err)
 
 /* Whether all eligible endpoints replied RK_DENIED. */
 static bool
-do_all_refuse(const struct rk_client *c, const struct client_request *q)
+all_deny(const struct rk_client *c, const struct client_request *q)
 {
 	size_t i;
 
-	if (q->stays)
-		return c->endpoints[c->at].refuses;
+	if (q->no_failover)
+		return c->endpoints[c->at].has_denied;
 	for (i = 0; i < c->endpoint_count; i++) {
-		if (!c->endpoints[i].refuses &&
+		if (!c->endpoints[i].has_denied &&
 		    (c->endpoints[i].is_given || !q->given_only))
 			return false;
 	}
@@ -373,7 +374,7 @@ denied(const struct rk_client *c, const struct client_request *q,
 	struct bytes text = {.data = NULL};
 
 	*err = t->last;
-	if (q->once || t->is_strange || do_all_refuse(c, q))
+	if (q->once || t->wrong_cluster || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);
 	error_set(err, RK_NO_LEADER, "%.200s; the others did not serve%s%.*s",
@@ -407,10 +408,10 @@ give_up(struct rk_client *c, const struct client_request *q,
 
 /* Whether to give up before the deadline, because no attempt can succeed. */
 static bool
-is_hopeless(const struct rk_client *c, const struct client_request *q,
-	    const struct tries *t, const struct client_deadline *deadline)
+cannot_succeed(const struct rk_client *c, const struct client_request *q,
+	       const struct tries *t, const struct client_deadline *deadline)
 {
-	if (q->once || do_all_refuse(c, q))
+	if (q->once || all_deny(c, q))
 		return true;
 	return !c->was_reached && !t->in_doubt &&
 	       t->count >= c->endpoint_count &&
@@ -432,28 +433,29 @@ client_pause(struct rk_client *c, uint64_t pause_ms,
 
 /* Move to the next endpoint, and back off after each full round. */
 static void
-go_on(struct rk_client *c, const struct client_request *q, struct tries *t,
-      enum step step, const struct client_deadline *deadline)
+prepare_retry(struct rk_client *c, const struct client_request *q,
+	      struct tries *t, enum step step,
+	      const struct client_deadline *deadline)
 {
 	uint64_t pause_ms;
 
 	if (step == STEP_LATER) {
 		pause_ms = c->reply.retry_after_ms;
-		client_pause(c, pause_ms > 0 ? pause_ms : PAUSE_MOST_MS,
+		client_pause(c, pause_ms > 0 ? pause_ms : PAUSE_MAX_MS,
 			     deadline);
 		return;
 	}
 	if (step == STEP_NEXT)
 		next_endpoint(c, q);
-	if (++t->since_pause < c->endpoint_count && !q->stays)
+	if (++t->since_pause < c->endpoint_count && !q->no_failover)
 		return;
 	/* Add jitter, so that waiting clients do not all retry at once. */
 	pause_ms = prng_range(&c->prng, t->pause_ms / 2, t->pause_ms + 1);
 	client_pause(c, pause_ms, deadline);
 	t->since_pause = 0;
-	if (t->pause_ms < PAUSE_MOST_MS)
+	if (t->pause_ms < PAUSE_MAX_MS)
 		t->pause_ms *= 2;
-	if (t->attempt_ms < ATTEMPT_MOST_MS)
+	if (t->attempt_ms < ATTEMPT_MAX_MS)
 		t->attempt_ms *= 2;
 }
 
@@ -471,26 +473,26 @@ client_call(struct rk_client *c, const struct client_request *q,
 	t.last.code = RK_OK;
 	while (!c->is_cancelled) {
 		a = (struct attempt){
-			.c = c, .request = q, .left_count = t.left_count};
+			.c = c, .request = q, .failovers = t.failovers};
 		a.limit_ms = t.attempt_ms + q->wait_ms;
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
 		attempt_run(&a);
-		step = judge(&t, &a);
+		step = after_attempt(&t, &a);
 		if (step == STEP_DONE)
 			return RK_OK;
 		if (step == STEP_FAIL)
 			break;
 		t.count++;
-		t.left_count += a.scout.found != SCOUT_NOBODY;
-		if (is_hopeless(c, q, &t, deadline)) {
+		t.failovers += a.prober.found != PROBE_NONE;
+		if (cannot_succeed(c, q, &t, deadline)) {
 			if (step == STEP_NEXT && a.outcome != OUTBOUND_OK)
 				next_endpoint(c, q);
 			break;
 		}
-		go_on(c, q, &t, step, deadline);
+		prepare_retry(c, q, &t, step, deadline);
 		now_ms = clock_now_ms();
-		if (now_ms + (t.in_doubt ? 0 : ATTEMPT_LEAST_MS) >=
+		if (now_ms + (t.in_doubt ? 0 : ATTEMPT_MIN_MS) >=
 		    deadline->end_ms)
 			break;
 	}
@@ -500,7 +502,7 @@ client_call(struct rk_client *c, const struct client_request *q,
 }
 
 enum rk_code
-client_misread(const struct rk_client *c, struct rk_error *err)
+client_bad_reply(const struct rk_client *c, struct rk_error *err)
 {
 	err->code = RK_FAILED;
 	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
@@ -513,7 +515,7 @@ client_parse(const struct rk_client *c, const struct bytes *body, json_t **root,
 	struct slice text = {body->data, body->len};
 
 	if (json_read(text, LIMIT_JSON_BYTES, root, err) != RK_OK)
-		return client_misread(c, err);
+		return client_bad_reply(c, err);
 	return RK_OK;
 }
 

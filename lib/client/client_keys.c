@@ -198,8 +198,8 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
  * rejects the type `delete`, which every read of keyed entries includes for
  * this purpose. */
 bool
-keys_are_unknown(const struct rk_client *c, const struct client_request *q,
-		 const struct rk_error *err)
+keys_are_unsupported(const struct rk_client *c, const struct client_request *q,
+		     const struct rk_error *err)
 {
 	static const char resource[] = "no such resource: /v1/keys";
 	static const char body[] = "the body is larger than allowed here";
@@ -223,7 +223,7 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 {
 	char member[32] = "the member";
 
-	if (!keys_are_unknown(c, q, err))
+	if (!keys_are_unsupported(c, q, err))
 		return err->code;
 	c->reply.status = 0; /* The rejection says nothing about the entries. */
 	/* A rejected body gets a reply without the member's id. */
@@ -252,7 +252,7 @@ tagged_index(const struct rk_client *c, rk_index none)
 }
 
 rk_index
-keys_there(const struct rk_client *c, enum rk_code rc)
+keys_conflict_index(const struct rk_client *c, enum rk_code rc)
 {
 	if (rc != RK_REJECTED || c->reply.status != 412)
 		return RK_KEY_NO_INDEX;
@@ -275,7 +275,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 					 .nothing_done = "nothing was deleted",
 					 .maybe_done = "it may be deleted",
 					 .changes = true,
-					 .is_safe = true};
+					 .is_idempotent = true};
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 
@@ -300,7 +300,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		rc = client_call(c, &request, &deadline, err);
 		if (rc != RK_OK)
 			rc = keys_explain(c, &request, err);
-		*there = keys_there(c, rc);
+		*there = keys_conflict_index(c, rc);
 	}
 	bytes_close(&path);
 	return rc;
@@ -342,10 +342,10 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	rc = client_call(c, &request, &deadline, err);
 	if (rc != RK_OK)
 		rc = keys_explain(c, &request, err);
-	*there = keys_there(c, rc);
+	*there = keys_conflict_index(c, rc);
 	/* Afterwards, so that the renewal is not delayed. */
 	if (rc == RK_OK)
-		client_learn_again(c);
+		client_rediscover(c);
 	bytes_close(&path);
 	return rc;
 }
@@ -355,13 +355,13 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 /* A long wait is split into short ones, so that another member has time to
  * reply if this one fails. A client with a short timeout notices the failure
  * sooner. */
-#define WAIT_MS       5000U
-#define WAIT_LEAST_MS 1000U
+#define WAIT_MS     5000U
+#define WAIT_MIN_MS 1000U
 
 /* The pause between them, in case a member replies at once. */
 #define PAUSE_MS 20
 
-struct question {
+struct key_query {
 	const char *key;
 	enum rk_level level;
 	rk_index known;
@@ -369,7 +369,7 @@ struct question {
 };
 
 static enum rk_code
-ask(struct rk_client *c, const struct question *q, struct rk_error *err)
+get_once(struct rk_client *c, const struct key_query *q, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	const char *headers[] = {NULL, NULL};
@@ -378,7 +378,8 @@ ask(struct rk_client *c, const struct question *q, struct rk_error *err)
 					 .max_reply_bytes = LIMIT_ENTRY_BYTES,
 					 .nothing_done = "nothing was read",
 					 .given_only = q->level == RK_STALE,
-					 .any_serves = q->level == RK_STALE,
+					 .needs_no_leader =
+						 q->level == RK_STALE,
 					 .wait_ms = q->wait_ms};
 	struct bytes path = {.data = NULL};
 	char known[48];
@@ -415,16 +416,16 @@ is_unchanged(const struct rk_client *c, enum rk_code rc, rk_index known)
 
 /* How long the next request may wait: until `end_ms`, up to a limit. */
 static uint64_t
-part_of_wait(const struct rk_client *c, uint64_t end_ms)
+next_wait_ms(const struct rk_client *c, uint64_t end_ms)
 {
-	uint64_t now_ms = clock_now_ms(), most_ms = WAIT_MS;
+	uint64_t now_ms = clock_now_ms(), max_ms = WAIT_MS;
 
 	if (now_ms >= end_ms)
 		return 1;
 	if (c->timeout_ms > 0 && c->timeout_ms < WAIT_MS)
-		most_ms = c->timeout_ms > WAIT_LEAST_MS ? c->timeout_ms
-							: WAIT_LEAST_MS;
-	return end_ms - now_ms < most_ms ? end_ms - now_ms : most_ms;
+		max_ms = c->timeout_ms > WAIT_MIN_MS ? c->timeout_ms
+						     : WAIT_MIN_MS;
+	return end_ms - now_ms < max_ms ? end_ms - now_ms : max_ms;
 }
 
 enum rk_code
@@ -433,7 +434,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 		  struct rk_key_value *value, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct question q = {.key = key, .level = level, .known = known};
+	struct key_query q = {.key = key, .level = level, .known = known};
 	const struct client_deadline end = {.end_ms = clock_now_ms() + wait_ms};
 	/* Leave `err` untouched if the key is unchanged. */
 	struct rk_error last;
@@ -445,10 +446,10 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	if (rc != RK_OK)
 		return rc;
 	if (wait_ms > 0)
-		client_learn_again(c);
+		client_rediscover(c);
 	for (;;) {
-		q.wait_ms = wait_ms > 0 ? part_of_wait(c, end.end_ms) : 0;
-		rc = ask(c, &q, &last);
+		q.wait_ms = wait_ms > 0 ? next_wait_ms(c, end.end_ms) : 0;
+		rc = get_once(c, &q, &last);
 		if (!is_unchanged(c, rc, known) || clock_now_ms() >= end.end_ms)
 			break;
 		client_pause(c, PAUSE_MS, &end);

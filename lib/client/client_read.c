@@ -23,7 +23,7 @@
 
 /* Pause after a reply without entries, for example from a member that is
  * stopping. */
-#define STANDSTILL_MS 50
+#define RETRY_MS 50
 
 struct reader {
 	struct rk_client *c;
@@ -235,7 +235,7 @@ note_old(struct reader *r, const struct client_request *request,
 {
 	if (r->is_old || r->keys == NULL || r->keys->key != NULL)
 		return false;
-	r->is_old = keys_are_unknown(r->c, request, err);
+	r->is_old = keys_are_unsupported(r->c, request, err);
 	return r->is_old;
 }
 
@@ -252,7 +252,8 @@ read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = done,
 		.given_only = r->what->level == RK_STALE,
-		.any_serves = r->what->level == RK_STALE || r->what->follow,
+		.needs_no_leader =
+			r->what->level == RK_STALE || r->what->follow,
 		.data = on_data,
 		.user = r,
 		.was_cut = cut,
@@ -285,13 +286,13 @@ read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
 /* Whether a followed stream that has ended covered all entries up to r->to. The
  * last ones may have been filtered out, and then never arrive. */
 static bool
-was_all(const struct reader *r)
+reached_end(const struct reader *r)
 {
 	return r->to > 0 && r->c->reply.applied >= r->to;
 }
 
 static enum rk_code
-say_bad(const struct reader *r, struct rk_error *err)
+bad_line(const struct reader *r, struct rk_error *err)
 {
 	return error_set(err, RK_FAILED,
 			 "%s sent a line that is not an entry after index %llu",
@@ -313,8 +314,8 @@ read_all(struct reader *r, struct rk_error *err)
 		if (rc != RK_OK || r->is_stopped)
 			return rc;
 		if (r->is_bad)
-			return say_bad(r, err);
-		if (!cut && (!r->what->follow || was_all(r)))
+			return bad_line(r, err);
+		if (!cut && (!r->what->follow || reached_end(r)))
 			return RK_OK;
 		if (r->c->is_cancelled)
 			return error_set(err, RK_FAILED, "interrupted");
@@ -326,7 +327,7 @@ read_all(struct reader *r, struct rk_error *err)
 		if (r->next > before || r->what->follow)
 			deadline = client_deadline_begin(r->c);
 		if (r->next == before)
-			client_pause(r->c, STANDSTILL_MS, &deadline);
+			client_pause(r->c, RETRY_MS, &deadline);
 		if (clock_now_ms() >= deadline.end_ms)
 			return error_set(err, RK_UNREACHABLE,
 					 "the connection keeps breaking after "
@@ -348,7 +349,7 @@ read_end(struct rk_client *c, const struct rk_read *what, rk_index *end,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was read",
 		.given_only = what->level == RK_STALE,
-		.any_serves = what->level == RK_STALE};
+		.needs_no_leader = what->level == RK_STALE};
 	enum rk_code rc;
 
 	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
@@ -454,7 +455,7 @@ get_table(struct reader *r, struct rk_error *err)
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was read",
 		.given_only = r->what->level == RK_STALE,
-		.any_serves = r->what->level == RK_STALE,
+		.needs_no_leader = r->what->level == RK_STALE,
 		.data = on_table,
 		.user = r,
 		.was_cut = &cut,
@@ -493,7 +494,7 @@ read_latest(struct reader *r, struct rk_error *err)
 	on_data(r, (struct slice){r->table.data, r->table.len});
 	bytes_close(&r->table);
 	if (r->is_bad)
-		return say_bad(r, err);
+		return bad_line(r, err);
 	if (r->is_stopped || !r->what->follow)
 		return RK_OK;
 	r->next = applied + 1;
@@ -522,7 +523,7 @@ read_keys(struct rk_client *c, const struct rk_read *what,
 		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
 	r.to = r.what->to;
 	if (what->follow && what->level != RK_STALE)
-		client_learn(c);
+		client_discover(c);
 	rc = latest ? read_latest(&r, err) : find_start(&r, err);
 	if (rc == RK_OK && !latest)
 		rc = read_all(&r, err);
@@ -583,9 +584,9 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 	 * suggest that there are no entries. */
 	while ((rc = read_once(&r, &deadline, &cut, err)) == RK_OK && cut &&
 	       r.last == 0 && clock_now_ms() < deadline.end_ms)
-		client_pause(c, STANDSTILL_MS, &deadline);
+		client_pause(c, RETRY_MS, &deadline);
 	if (rc == RK_OK && r.is_bad)
-		rc = say_bad(&r, err);
+		rc = bad_line(&r, err);
 	else if (rc == RK_OK && cut && r.last == 0)
 		rc = error_set(err, RK_UNREACHABLE,
 			       "the connection keeps breaking");

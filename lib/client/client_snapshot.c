@@ -24,7 +24,7 @@
 	"a snapshot may have been taken; it does no harm to take another"
 
 /* Pause before another member is asked to take a snapshot. */
-#define AGAIN_MS 50
+#define RETRY_MS 50
 
 static enum rk_code
 snapshot_decode(const json_t *object, struct rk_snapshot *s,
@@ -45,7 +45,7 @@ snapshot_decode(const json_t *object, struct rk_snapshot *s,
 /* How long to wait for a member that may be busy: at most half of the time
  * left, so that another member can be asked, too. */
 static uint64_t
-patience_ms(const struct client_deadline *deadline)
+take_timeout_ms(const struct client_deadline *deadline)
 {
 	uint64_t now_ms = clock_now_ms();
 	uint64_t left_ms =
@@ -75,7 +75,7 @@ enum purpose {
 /* Fill `err` if the member took a snapshot, or started to, but the reply does
  * not say which. */
 static enum rk_code
-misread(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
+bad_reply(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
 {
 	if (purpose == TAKE_TO_FETCH)
 		return err->code;
@@ -88,9 +88,9 @@ misread(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
 /* Have a member take a snapshot of what it has applied: with TAKE_ANY the first
  * member that replies, otherwise only the one at c->at, with one attempt. */
 static enum rk_code
-take_there(struct rk_client *c, struct client_deadline *deadline,
-	   enum purpose purpose, struct rk_snapshot *snapshot,
-	   struct rk_error *err)
+take_at_member(struct rk_client *c, struct client_deadline *deadline,
+	       enum purpose purpose, struct rk_snapshot *snapshot,
+	       struct rk_error *err)
 {
 	bool any = purpose == TAKE_ANY;
 	struct bytes text = {.data = NULL};
@@ -103,14 +103,14 @@ take_there(struct rk_client *c, struct client_deadline *deadline,
 		.nothing_done = "no snapshot was taken",
 		.maybe_done = MAYBE_TAKEN,
 		.changes = purpose != TAKE_TO_FETCH,
-		.is_safe = true,
+		.is_idempotent = true,
 		.given_only = any,
-		.stays = !any,
+		.no_failover = !any,
 		.once = !any,
 		.data = on_text,
 		.user = &text,
 		.was_cut = &cut,
-		.first_ms = patience_ms(deadline)};
+		.first_ms = take_timeout_ms(deadline)};
 	enum rk_code rc;
 	json_t *root;
 
@@ -127,26 +127,26 @@ take_there(struct rk_client *c, struct client_deadline *deadline,
 		json_decref(root);
 	}
 	if (rc != RK_OK)
-		rc = misread(c, purpose, err);
+		rc = bad_reply(c, purpose, err);
 out:
 	bytes_close(&text);
 	return rc;
 }
 
 /* Find a member that has applied everything acknowledged before the call. Sets
- * c->at to that member, and `*applied` to its applied index. With `stays`, try
- * only the member at c->at, once. */
+ * c->at to that member, and `*applied` to its applied index. With
+ * `no_failover`, try only the member at c->at, once. */
 static enum rk_code
-find_current(struct rk_client *c, struct client_deadline *deadline, bool stays,
-	     rk_index *applied, struct rk_error *err)
+find_current(struct rk_client *c, struct client_deadline *deadline,
+	     bool no_failover, rk_index *applied, struct rk_error *err)
 {
 	const struct client_request request = {
 		.method = "GET",
 		.path = "/v1/log?limit=0",
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "no snapshot was taken",
-		.stays = stays,
-		.once = stays};
+		.no_failover = no_failover,
+		.once = no_failover};
 	enum rk_code rc = client_call(c, &request, deadline, err);
 
 	*applied = c->reply.applied;
@@ -155,7 +155,7 @@ find_current(struct rk_client *c, struct client_deadline *deadline, bool stays,
 
 /* Whether to ask another member after one has failed. */
 static bool
-may_go_on(const struct rk_client *c, const struct client_deadline *deadline,
+may_retry(const struct rk_client *c, const struct client_deadline *deadline,
 	  enum rk_code rc, size_t refusals)
 {
 	bool is_final =
@@ -181,7 +181,7 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 		if (rc != RK_OK)
 			break;
 		at = c->at;
-		rc = take_there(c, deadline, purpose, snapshot, &last);
+		rc = take_at_member(c, deadline, purpose, snapshot, &last);
 		if (rc == RK_OK && snapshot->index >= applied)
 			return RK_OK;
 		/* The second request may have reached another member at this
@@ -192,10 +192,10 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 				       c->endpoints[at].url);
 		if (rc == RK_UNKNOWN)
 			doubt = last;
-		if (!may_go_on(c, deadline, rc, ++refusals))
+		if (!may_retry(c, deadline, rc, ++refusals))
 			break;
 		c->at = (at + 1) % c->endpoint_count;
-		client_pause(c, AGAIN_MS, deadline);
+		client_pause(c, RETRY_MS, deadline);
 	}
 	/* A later rejection does not prove that the earlier attempt did
 	 * nothing. */
@@ -226,7 +226,7 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 		.path = "/v1/status",
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "what its log holds is not known",
-		.stays = true};
+		.no_failover = true};
 	enum rk_code rc;
 	json_t *root;
 
@@ -251,7 +251,7 @@ rk_client_snapshot_take_own(struct rk_client *client,
 	if (c == NULL)
 		return err->code;
 	deadline = client_deadline_begin(c);
-	rc = take_there(c, &deadline, TAKE_ANY, &own->snapshot, err);
+	rc = take_at_member(c, &deadline, TAKE_ANY, &own->snapshot, err);
 	own->node = c->reply.node;
 	if (rc == RK_OK)
 		return read_last(c, &deadline, &own->last, err);
@@ -350,8 +350,8 @@ on_piece(void *user, struct slice piece)
 /* Resume a download after the connection broke. This works only with the same
  * member: on another, the same snapshot may have a different header. */
 static enum rk_code
-go_on_there(struct rk_client *c, struct download *d, const char *path,
-	    struct rk_error *err)
+resume_download(struct rk_client *c, struct download *d, const char *path,
+		struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	char range[64];
@@ -363,7 +363,7 @@ go_on_there(struct rk_client *c, struct download *d, const char *path,
 		.headers = headers,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "the snapshot is not whole",
-		.stays = true,
+		.no_failover = true,
 		.data = on_piece,
 		.user = d,
 		.was_cut = &cut,
@@ -390,9 +390,9 @@ go_on_there(struct rk_client *c, struct download *d, const char *path,
 	return error_hint(err, "the saved part is not complete; save again");
 }
 
-/* Fetch a snapshot; with `stays` only from the member at c->at. */
+/* Fetch a snapshot; with `no_failover` only from the member at c->at. */
 static enum rk_code
-fetch(struct rk_client *c, const char *id, bool stays, struct download *d,
+fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
       struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -403,12 +403,12 @@ fetch(struct rk_client *c, const char *id, bool stays, struct download *d,
 		.path = path,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was saved",
-		.stays = stays,
-		.once = stays,
+		.no_failover = no_failover,
+		.once = no_failover,
 		.data = on_piece,
 		.user = d,
 		.was_cut = &cut,
-		.first_ms = patience_ms(&deadline),
+		.first_ms = take_timeout_ms(&deadline),
 		.idle_ms = SAVE_IDLE_MS};
 	enum rk_code rc;
 
@@ -418,7 +418,7 @@ fetch(struct rk_client *c, const char *id, bool stays, struct download *d,
 		snprintf(path, sizeof path, "/v1/snapshots/%.*s",
 			 (int)strcspn(c->reply.etag + 1, "\""),
 			 c->reply.etag + 1);
-		rc = go_on_there(c, d, path, err);
+		rc = resume_download(c, d, path, err);
 	}
 	return rc;
 }

@@ -17,7 +17,7 @@
 /* If a silent member was the leader, the others normally have a new one after
  * this time. */
 #define ELECTION_MS 1300
-#define AGAIN_MS    50
+#define RETRY_MS    50
 
 /* A separate lane, so that hung calls do not delay these requests. */
 #define ASK_LANE 1
@@ -47,7 +47,7 @@ ask_all(struct rk_client *c, struct census *s)
 	       census_lacks_leader(s)) {
 		census_again(s);
 		wait_for_all(c, s);
-		client_pause(c, AGAIN_MS, &until);
+		client_pause(c, RETRY_MS, &until);
 		now_ms = clock_now_ms();
 	}
 }
@@ -87,7 +87,7 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 					       .path = "/leaderz",
 					       .max_reply_bytes =
 						       LIMIT_JSON_BYTES,
-					       .stays = true,
+					       .no_failover = true,
 					       .once = true};
 	struct client_deadline deadline;
 	enum rk_code rc;
@@ -265,7 +265,7 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 		.method = "GET",
 		.path = any ? "/v1/recent" : "/v1/recent?level=leader",
 		.max_reply_bytes = LIMIT_JSON_BYTES,
-		.any_serves = any};
+		.needs_no_leader = any};
 	struct client_deadline deadline;
 	struct answer *a;
 	enum rk_code rc;
@@ -281,7 +281,7 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 	json_decref(root);
 	if (rc != RK_OK) {
 		rk_recent_free(&a->recent);
-		return client_misread(c, err);
+		return client_bad_reply(c, err);
 	}
 	*recent = &a->recent;
 	return RK_OK;

@@ -18,7 +18,7 @@
 
 /* The delay before restarting the machine after an error, and before asking the
  * other members for a state again. */
-#define AGAIN_MS 1000
+#define RESTART_MS 1000
 
 /* ---- starting the machine ---- */
 
@@ -29,8 +29,8 @@ feed_stop(struct node *n, uint64_t pause_ms)
 	struct feed *f = n->feed;
 
 	f->stage = FEED_STOPPED;
-	f->again_ms = n->now_ms + pause_ms;
-	f->given = f->done = 0;
+	f->retry_ms = n->now_ms + pause_ms;
+	f->submitted = f->done = 0;
 	f->mark = 0;
 	kept_begin(f->kept, 0, 0);
 }
@@ -42,9 +42,9 @@ feed_run_from(struct node *n, const struct state_head *from)
 	struct feed *f = n->feed;
 
 	f->stage = FEED_RUNNING;
-	f->trouble[0] = '\0';
+	f->error[0] = '\0';
 	f->has_asked = false;
-	f->given = f->done = f->loaded = from->index;
+	f->submitted = f->done = f->loaded = from->index;
 	f->knows_skips = from->skips;
 	f->looks_for_skips = true;
 	f->bytes = 0;
@@ -53,7 +53,7 @@ feed_run_from(struct node *n, const struct state_head *from)
 
 /* The machine has no saved state, so it needs the whole history. */
 static void
-run_from_nothing(struct node *n)
+run_from_empty(struct node *n)
 {
 	rk_index first = history_first(machine_history(n->machine));
 	struct rk_error ignored;
@@ -66,9 +66,9 @@ run_from_nothing(struct node *n)
 		feed_stop(n, 0);
 		return;
 	}
-	feed_stop(n, AGAIN_MS);
+	feed_stop(n, RESTART_MS);
 	n->feed->has_asked = false;
-	snprintf(n->feed->trouble, sizeof n->feed->trouble,
+	snprintf(n->feed->error, sizeof n->feed->error,
 		 "the machine needs the entries before %" PRIu64
 		 ", which are forgotten%s",
 		 first,
@@ -83,7 +83,7 @@ feed_restored(struct node *n, bool has_state)
 	if (has_state)
 		feed_stop(n, 0);
 	else
-		run_from_nothing(n);
+		run_from_empty(n);
 }
 
 static void
@@ -98,10 +98,10 @@ done_begin(struct job *job)
 		return;
 	}
 	if (j->rc) {
-		snprintf(f->trouble, sizeof f->trouble,
+		snprintf(f->error, sizeof f->error,
 			 "the machine does not start: %.280s", j->err.text);
-		trace_line(n->trace, TRACE_ERROR, "%s", f->trouble);
-		feed_stop(n, AGAIN_MS);
+		trace_line(n->trace, TRACE_ERROR, "%s", f->error);
+		feed_stop(n, RESTART_MS);
 		feed_job_free(j);
 		return;
 	}
@@ -120,7 +120,7 @@ done_begin(struct job *job)
 		f->stage = FEED_ASKING;
 		restore_begin(n);
 	} else {
-		run_from_nothing(n);
+		run_from_empty(n);
 	}
 	feed_job_free(j);
 }
@@ -149,10 +149,10 @@ note_failure(struct feed_job *j)
 	trace_line(n->trace, TRACE_ERROR,
 		   "the machine failed at entry %" PRIu64 ": %s", at,
 		   j->err.text);
-	feed_stop(n, AGAIN_MS);
+	feed_stop(n, RESTART_MS);
 	if (at == f->failed) {
 		f->stage = FEED_HALTED;
-		snprintf(f->trouble, sizeof f->trouble,
+		snprintf(f->error, sizeof f->error,
 			 "the machine fails at entry %" PRIu64
 			 " (%.120s); to go on without that entry: "
 			 "raft-node skip %" PRIu64,
@@ -183,7 +183,7 @@ done_apply(struct job *job)
 	struct feed_job *j = (struct feed_job *)job;
 	struct feed *f = j->node->feed;
 
-	if (f->stage != FEED_RUNNING || j->is_void) {
+	if (f->stage != FEED_RUNNING || j->is_cancelled) {
 		feed_job_free(j); /* The machine is restarting. */
 		return;
 	}
@@ -203,13 +203,13 @@ done_apply(struct job *job)
 static bool
 is_behind(const struct node *n)
 {
-	return n->feed->given < machine_applied(n->machine);
+	return n->feed->submitted < machine_applied(n->machine);
 }
 
 static bool
 is_far_behind(const struct node *n)
 {
-	return machine_applied(n->machine) > n->feed->given + BEHIND;
+	return machine_applied(n->machine) > n->feed->submitted + BEHIND;
 }
 
 /* Whether the machine can take another job now. */
@@ -218,13 +218,14 @@ is_ready(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	return f->stage == FEED_RUNNING && !f->apart && !f->looks_for_skips &&
-	       f->jobs < (is_far_behind(n) ? FEED_JOBS_MOST : 1) &&
-	       n->now_ms >= f->again_ms && !n->apply.is_paused;
+	return f->stage == FEED_RUNNING && !f->diverged &&
+	       !f->looks_for_skips &&
+	       f->jobs < (is_far_behind(n) ? FEED_JOBS_MAX : 1) &&
+	       n->now_ms >= f->retry_ms && !n->apply.is_paused;
 }
 
 static void
-give(struct node *n)
+submit_entries(struct node *n)
 {
 	struct history *h = machine_history(n->machine);
 	struct feed *f = n->feed;
@@ -232,16 +233,16 @@ give(struct node *n)
 	struct feed_job *j = feed_job_new(n, FEED_APPLY, done_apply);
 	struct rk_error err;
 
-	j->from = f->given + 1;
+	j->from = f->submitted + 1;
 	if (history_read(h, j->from, machine_applied(n->machine) + 1, bytes,
 			 &j->lines, &j->to, &err)) {
 		/* The member repairs damaged blocks from its peers. */
-		f->again_ms = n->now_ms + AGAIN_MS;
+		f->retry_ms = n->now_ms + RESTART_MS;
 		feed_job_free(j);
 		return;
 	}
 	f->bytes += j->lines.len;
-	f->given = j->to - 1;
+	f->submitted = j->to - 1;
 	feed_job_submit(j, is_far_behind(n));
 }
 
@@ -255,11 +256,11 @@ give(struct node *n)
 
 /* Save a new state once the lines since the last save exceed its size by this
  * factor. Saving then costs no more than writing the log. */
-#define WORTH 2
+#define SAVE_FACTOR 2
 
 /* The state is wrong: remove its file. */
 static void
-save_forget(struct node *n)
+save_discard(struct node *n)
 {
 	struct rk_error err;
 
@@ -276,34 +277,34 @@ done_save(struct job *job)
 
 	f->is_saving = false;
 	if (f->drops_save && !j->rc) {
-		save_forget(j->node);
+		save_discard(j->node);
 	} else if (j->rc) {
 		trace_line(j->node->trace, TRACE_WARNING,
 			   "the machine's state is not saved: %s", j->err.text);
 		f->save_ms = j->node->now_ms + RETRY_MS;
-	} else if (!j->is_void) {
+	} else if (!j->is_cancelled) {
 		f->saved = j->head;
 		f->must_save = false;
-		if (f->apart)
-			save_forget(j->node);
+		if (f->diverged)
+			save_discard(j->node);
 	}
 	f->drops_save = false;
 	feed_job_free(j);
 }
 
 static bool
-is_due(const struct node *n)
+save_is_due(const struct node *n)
 {
 	const struct feed *f = n->feed;
 	uint64_t every = n->settings.core.snapshot_logs_since_last;
 	rk_index to_forget = n->self.to_forget;
 
 	if (f->must_save ||
-	    (f->saved.index < to_forget && to_forget <= f->given) ||
+	    (f->saved.index < to_forget && to_forget <= f->submitted) ||
 	    f->saved.index + 1 < history_first(machine_history(n->machine)))
 		return true;
-	return every && f->given - f->saved.index >= every &&
-	       f->bytes >= WORTH * f->saved.bytes;
+	return every && f->submitted - f->saved.index >= every &&
+	       f->bytes >= SAVE_FACTOR * f->saved.bytes;
 }
 
 static void
@@ -312,20 +313,21 @@ save_tick(struct node *n)
 	struct feed *f = n->feed;
 	struct feed_job *j;
 
-	if (!f->machine->save || f->is_saving || f->apart ||
+	if (!f->machine->save || f->is_saving || f->diverged ||
 	    f->looks_for_skips || f->stage != FEED_RUNNING ||
-	    n->now_ms < f->save_ms || f->given <= f->saved.index || !is_due(n))
+	    n->now_ms < f->save_ms || f->submitted <= f->saved.index ||
+	    !save_is_due(n))
 		return;
 	f->is_saving = true;
 	f->bytes = 0;
 	j = feed_job_new(n, FEED_SAVE, done_save);
-	j->to = f->given + 1;
+	j->to = f->submitted + 1;
 	j->head.skips = f->knows_skips;
 	feed_job_submit(j, false);
 }
 
 void
-save_doubt(struct node *n)
+save_mark_suspect(struct node *n)
 {
 	struct rk_error err;
 
@@ -402,7 +404,7 @@ skips_contain(const struct skips *s, rk_index index)
 
 /* A halted machine reads no more entries, so look up the key in the table. */
 static bool
-is_helped(const struct feed *f, const struct keys *keys)
+is_failure_skipped(const struct feed *f, const struct keys *keys)
 {
 	struct key_entry ignored;
 	char key[40];
@@ -416,11 +418,11 @@ is_helped(const struct feed *f, const struct keys *keys)
 /* Whether the machine has applied an entry that the key at index `since` marks
  * to be skipped. */
 static bool
-has_done(const struct feed *f, rk_index index, rk_index since, bool is_new)
+was_applied(const struct feed *f, rk_index index, rk_index since, bool is_new)
 {
 	if (index <= f->loaded)
 		return since > f->knows_skips;
-	return is_new && index <= f->given;
+	return is_new && index <= f->submitted;
 }
 
 static void
@@ -436,7 +438,7 @@ add(struct node *n, rk_index index)
 
 /* Scan all skip keys. Returns whether the machine must restart. */
 static bool
-look(struct node *n, const struct keys *keys)
+scan_skips(struct node *n, const struct keys *keys)
 {
 	struct feed *f = n->feed;
 	rk_index index, newest = f->knows_skips;
@@ -454,10 +456,10 @@ look(struct node *n, const struct keys *keys)
 			add(n, index);
 		if (f->stage == FEED_HALTED
 			    ? index == f->failed
-			    : has_done(f, index, entry.index, is_new))
+			    : was_applied(f, index, entry.index, is_new))
 			is_late = true;
 		if (f->saved.index >= index && entry.index > f->saved.skips)
-			save_forget(n);
+			save_discard(n);
 		newest = entry.index > newest ? entry.index : newest;
 	}
 	f->knows_skips = newest;
@@ -476,14 +478,14 @@ skips_tick(struct node *n)
 	if (!keys || (f->stage == FEED_RUNNING
 			      ? !f->looks_for_skips || applied < f->loaded ||
 					applied < f->knows_skips
-			      : !is_helped(f, keys)))
+			      : !is_failure_skipped(f, keys)))
 		return;
 	f->looks_for_skips = false;
-	if (!look(n, keys))
+	if (!scan_skips(n, keys))
 		return;
 	f->drops_save = f->is_saving;
 	f->failed = 0;
-	f->trouble[0] = '\0';
+	f->error[0] = '\0';
 	feed_stop(n, LATE_MS);
 }
 
@@ -514,7 +516,7 @@ feed_close(struct node *n)
 	if (!f)
 		return;
 	restore_close(f);
-	atomic_store(&f->state.is_over, true);
+	atomic_store(&f->state.is_closing, true);
 	if (f->machine->stop)
 		f->machine->stop(f->machine->user);
 	janitor_close(f->reader);
@@ -537,14 +539,14 @@ feed_tick(struct node *n)
 	janitor_poll(f->thread);
 	skips_tick(n);
 	if (f->stage == FEED_RUNNING &&
-	    f->given + 1 < history_first(machine_history(n->machine)))
+	    f->submitted + 1 < history_first(machine_history(n->machine)))
 		feed_stop(n, 0); /* The entries that it needs were forgotten. */
-	if (f->stage == FEED_STOPPED && !f->jobs && n->now_ms >= f->again_ms &&
+	if (f->stage == FEED_STOPPED && !f->jobs && n->now_ms >= f->retry_ms &&
 	    !n->apply.is_paused)
 		begin(n);
 	restore_tick(n);
 	while (is_behind(n) && is_ready(n))
-		give(n);
+		submit_entries(n);
 	save_tick(n);
 	compare_tick(n);
 	n->self.saved = f->saved.index; /* Sent in replies to the leader. */
@@ -562,11 +564,11 @@ feed_deadline_ms(const struct node *n)
 					  : compare_deadline_ms(n);
 	if (f->jobs || n->apply.is_paused ||
 	    (f->stage != FEED_STOPPED &&
-	     (f->stage != FEED_RUNNING || f->apart || f->looks_for_skips ||
+	     (f->stage != FEED_RUNNING || f->diverged || f->looks_for_skips ||
 	      !is_behind(n))))
 		return next_ms;
-	if (!next_ms || f->again_ms < next_ms)
-		next_ms = f->again_ms;
+	if (!next_ms || f->retry_ms < next_ms)
+		next_ms = f->retry_ms;
 	return next_ms > n->now_ms ? next_ms : n->now_ms;
 }
 
@@ -601,9 +603,9 @@ feed_trouble(const struct node *n)
 
 	if (!f)
 		return NULL;
-	if (f->apart)
-		return f->apart_text;
-	return f->trouble[0] ? f->trouble : NULL;
+	if (f->diverged)
+		return f->diverged_text;
+	return f->error[0] ? f->error : NULL;
 }
 
 bool

@@ -16,14 +16,14 @@
 #include "node/reply.h"
 
 /* The interval between rounds, and the timeout for a request. */
-#define ROUND_MS  250
-#define ANSWER_MS 1000
+#define ROUND_MS   250
+#define TIMEOUT_MS 1000
 
 /* A leader whose machine is stuck on an entry for this long transfers
  * leadership, if another machine applied that entry at least half this long
  * ago. */
-#define PATIENCE_MS 2000
-#define PAUSE_MS    5000
+#define STUCK_MS 2000
+#define PAUSE_MS 5000
 
 /* ---- requests from other members ---- */
 
@@ -60,7 +60,8 @@ compare_handle(struct node *n, struct inbound_request *r)
 
 /* The peer's sum after the entry `at` is `sum`; NULL: it was evicted. */
 static void
-take_sum(const struct feed *f, struct rival *r, rk_index at, const char *sum)
+compare_sum(const struct feed *f, struct feed_peer *r, rk_index at,
+	    const char *sum)
 {
 	uint64_t own;
 	char text[20];
@@ -82,15 +83,15 @@ take_sum(const struct feed *f, struct rival *r, rk_index at, const char *sum)
 
 /* A diverged machine resumes only after it has seen matching sums. */
 static void
-forget_rival(const struct feed *f, struct rival *r)
+reset_peer(const struct feed *f, struct feed_peer *r)
 {
 	r->same = 0;
-	if (!f->apart)
+	if (!f->diverged)
 		r->differs = 0;
 }
 
 static void
-take_answer(struct rival *r, struct slice body)
+read_reply(struct feed_peer *r, struct slice body)
 {
 	struct feed *f = r->node->feed;
 	struct rk_error ignored;
@@ -106,15 +107,15 @@ take_answer(struct rival *r, struct slice body)
 		    json_get_text(root, "sum", &sum, &ignored))
 			sum = "";
 		if (done < r->done) /* Its machine has restarted. */
-			forget_rival(f, r);
+			reset_peer(f, r);
 		r->done = done;
-		r->is_heard = true;
+		r->has_replied = true;
 		/* Sums are comparable only if both skip the same entries. */
 		if (f->stage == FEED_RUNNING &&
 		    !json_get_u64(root, "skips", LIMIT_NUMBER, &skips,
 				  &ignored) &&
 		    skips == f->knows_skips)
-			take_sum(f, r, at, sum);
+			compare_sum(f, r, at, sum);
 	}
 	json_decref(root);
 }
@@ -123,34 +124,34 @@ static void
 done_ask(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
-	struct rival *r = user;
+	struct feed_peer *r = user;
 
 	(void)call;
 	r->node->feed->open--;
 	if (reply->outcome == OUTBOUND_OK && reply->status == 200)
-		take_answer(r, reply->body);
+		read_reply(r, reply->body);
 }
 
 /* The entry after which the sums are compared next. */
 static rk_index
-next_place(const struct feed *f, const struct rival *r)
+next_index(const struct feed *f, const struct feed_peer *r)
 {
 	return r->differs > r->same + 1 ? r->same + (r->differs - r->same) / 2
 					: f->done;
 }
 
 static void
-ask(struct node *n, struct rival *r, const char *url)
+ask(struct node *n, struct feed_peer *r, const char *url)
 {
 	char path[64], cluster[64];
 	const char *headers[] = {cluster, NULL};
 
 	snprintf(path, sizeof path, "/v1/peer/answers?at=%" PRIu64,
-		 next_place(n->feed, r));
+		 next_index(n->feed, r));
 	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
 		 n->self.cluster);
 	r->node = n;
-	r->is_heard = false;
+	r->has_replied = false;
 	n->feed->open++;
 	outbound_start(n->out,
 		       &(struct outbound_request){
@@ -159,7 +160,7 @@ ask(struct node *n, struct rival *r, const char *url)
 			       .path = path,
 			       .lane = LANE_STATUS,
 			       .headers = headers,
-			       .deadline_ms = ANSWER_MS,
+			       .deadline_ms = TIMEOUT_MS,
 			       .max_reply_bytes = LIMIT_ADMIN_BODY_BYTES,
 			       .user = r,
 			       .done = done_ask});
@@ -167,24 +168,24 @@ ask(struct node *n, struct rival *r, const char *url)
 
 /* Update the list of peers to match the membership. */
 static void
-set_rivals(struct node *n)
+update_peers(struct node *n)
 {
-	struct rival old[LIMIT_MEMBERS];
+	struct feed_peer old[LIMIT_MEMBERS];
 	struct feed *f = n->feed;
-	size_t count = f->rival_count, i, k;
+	size_t count = f->peer_count, i, k;
 
-	memcpy(old, f->rivals, sizeof old);
-	f->rival_count = 0;
+	memcpy(old, f->peers, sizeof old);
+	f->peer_count = 0;
 	for (i = 0; i < n->addresses.count; i++) {
 		rk_id id = n->addresses.members[i].id;
-		struct rival *r = &f->rivals[f->rival_count];
+		struct feed_peer *r = &f->peers[f->peer_count];
 
-		if (id == n->self.id || f->rival_count == LIMIT_MEMBERS)
+		if (id == n->self.id || f->peer_count == LIMIT_MEMBERS)
 			continue;
 		for (k = 0; k < count && old[k].id != id; k++)
 			continue;
-		*r = k < count ? old[k] : (struct rival){.id = id};
-		f->rival_count++;
+		*r = k < count ? old[k] : (struct feed_peer){.id = id};
+		f->peer_count++;
 	}
 }
 
@@ -194,73 +195,74 @@ begin_round(struct node *n)
 	struct feed *f = n->feed;
 	size_t i;
 
-	set_rivals(n);
-	for (i = 0; i < f->rival_count; i++) {
-		struct rival *r = &f->rivals[i];
+	update_peers(n);
+	for (i = 0; i < f->peer_count; i++) {
+		struct feed_peer *r = &f->peers[i];
 
 		/* An idle cluster has nothing to compare. */
-		if (!r->is_heard || r->differs || r->same < f->done || f->mark)
+		if (!r->has_replied || r->differs || r->same < f->done ||
+		    f->mark)
 			ask(n, r, addresses_find(&n->addresses, r->id));
 	}
-	f->is_judged = false;
+	f->is_evaluated = false;
 	f->round_ms = n->now_ms + ROUND_MS;
 }
 
 /* ---- the verdict ---- */
 
 static void
-set_apart(struct node *n, rk_index first, bool is_found)
+set_diverged(struct node *n, rk_index first, bool is_exact)
 {
 	struct feed *f = n->feed;
-	bool is_new = !f->apart;
+	bool is_new = !f->diverged;
 
-	f->apart = first;
-	f->is_placed = is_found;
+	f->diverged = first;
+	f->is_exact = is_exact;
 	if (!first) {
 		if (!is_new)
 			trace_line(n->trace, TRACE_INFO,
 				   "the machine's answers are as the others'");
 		return;
 	}
-	snprintf(f->apart_text, sizeof f->apart_text,
+	snprintf(f->diverged_text, sizeof f->diverged_text,
 		 "the machine differs from entry %" PRIu64
 		 "%s on; start this member again: its machine then begins anew",
-		 first, is_found ? "" : " or an earlier one");
+		 first, is_exact ? "" : " or an earlier one");
 	if (is_new)
-		save_doubt(n);
-	if (is_new || is_found)
-		trace_line(n->trace, TRACE_ERROR, "%s", f->apart_text);
+		save_mark_suspect(n);
+	if (is_new || is_exact)
+		trace_line(n->trace, TRACE_ERROR, "%s", f->diverged_text);
 }
 
 static void
-judge(struct node *n)
+evaluate_round(struct node *n)
 {
 	struct feed *f = n->feed;
 	size_t same = 1, differ = 0, i;
 	rk_index first = 0;
-	bool is_found = true;
+	bool is_exact = true;
 
-	for (i = 0; i < f->rival_count; i++) {
-		const struct rival *r = &f->rivals[i];
+	for (i = 0; i < f->peer_count; i++) {
+		const struct feed_peer *r = &f->peers[i];
 
-		same += r->is_heard && !r->differs;
-		if (!r->is_heard || !r->differs)
+		same += r->has_replied && !r->differs;
+		if (!r->has_replied || !r->differs)
 			continue;
 		differ++;
-		is_found = is_found && r->differs <= r->same + 1;
+		is_exact = is_exact && r->differs <= r->same + 1;
 		if (!first || r->differs < first)
 			first = r->differs;
 	}
 	/* Stay diverged until a peer agrees: the peers may be down. */
-	if (f->apart && same == 1 && !differ)
+	if (f->diverged && same == 1 && !differ)
 		return;
 	if ((differ < same || (differ == same && node_is_leader(n))) &&
-	    (!f->apart || same > 1))
+	    (!f->diverged || same > 1))
 		first = 0;
-	if (differ && !is_found)
+	if (differ && !is_exact)
 		f->round_ms = n->now_ms; /* Continue the bisection at once. */
-	if (f->apart != first || (first && f->is_placed != is_found))
-		set_apart(n, first, is_found);
+	if (f->diverged != first || (first && f->is_exact != is_exact))
+		set_diverged(n, first, is_exact);
 }
 
 /* ---- a leader whose machine is stuck ---- */
@@ -279,8 +281,8 @@ follow_mark(struct node *n)
 			  ? machine_applied(n->machine)
 			  : 0;
 	f->mark_ms = n->now_ms;
-	for (i = 0; i < f->rival_count; i++)
-		f->rivals[i].passed_ms = 0;
+	for (i = 0; i < f->peer_count; i++)
+		f->peers[i].passed_ms = 0;
 }
 
 bool
@@ -288,31 +290,31 @@ feed_is_stuck(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	return f && f->mark && n->now_ms - f->mark_ms >= PATIENCE_MS;
+	return f && f->mark && n->now_ms - f->mark_ms >= STUCK_MS;
 }
 
 static void
-hand_over(struct node *n)
+transfer_if_stuck(struct node *n)
 {
 	struct feed *f = n->feed;
 	struct event ev = {.type = EVENT_TRANSFER};
 	size_t i;
 
-	for (i = 0; i < f->rival_count; i++) {
-		struct rival *r = &f->rivals[i];
+	for (i = 0; i < f->peer_count; i++) {
+		struct feed_peer *r = &f->peers[i];
 
-		if (!r->passed_ms && r->is_heard && r->done >= f->mark)
+		if (!r->passed_ms && r->has_replied && r->done >= f->mark)
 			r->passed_ms = n->now_ms;
 		/* A diverged leader needs a peer that differs from it; any
 		 * other leader needs one that agrees. */
-		if (r->passed_ms && !r->differs == !f->apart &&
-		    n->now_ms - r->passed_ms >= PATIENCE_MS / 2)
+		if (r->passed_ms && !r->differs == !f->diverged &&
+		    n->now_ms - r->passed_ms >= STUCK_MS / 2)
 			ev.as.transfer_to = r->id;
 	}
 	if (!node_is_leader(n) || !feed_is_stuck(n) || !ev.as.transfer_to ||
-	    n->now_ms < f->handover_ms)
+	    n->now_ms < f->transfer_ms)
 		return;
-	f->handover_ms = n->now_ms + PAUSE_MS;
+	f->transfer_ms = n->now_ms + PAUSE_MS;
 	if (!node_step(n, &ev, NULL))
 		trace_line(n->trace, TRACE_WARNING,
 			   "the machine does not come to entry %" PRIu64
@@ -330,11 +332,11 @@ compare_tick(struct node *n)
 	follow_mark(n);
 	if (f->open)
 		return;
-	if (!f->is_judged) {
-		f->is_judged = true;
-		judge(n);
+	if (!f->is_evaluated) {
+		f->is_evaluated = true;
+		evaluate_round(n);
 	}
-	hand_over(n);
+	transfer_if_stuck(n);
 	if (n->now_ms >= f->round_ms)
 		begin_round(n);
 }

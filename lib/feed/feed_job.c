@@ -14,7 +14,7 @@
 
 /* Normalize the result of a machine's callback, which need not set `err`. */
 static enum rk_code
-returned(enum rk_code rc, struct rk_error *err)
+callback_result(enum rk_code rc, struct rk_error *err)
 {
 	if (rc && !err->text[0])
 		error_set(err, rc, "it does not say why");
@@ -96,10 +96,10 @@ run_apply(struct feed_job *j)
 	if (!j->is_read)
 		read_entries(j);
 	if (j->count)
-		j->rc = returned(j->machine->apply(j->machine->user, j->entries,
-						   j->count, j->replies,
-						   &j->err),
-				 &j->err);
+		j->rc = callback_result(j->machine->apply(j->machine->user,
+							  j->entries, j->count,
+							  j->replies, &j->err),
+					&j->err);
 	if (!j->rc && j->replies->count != j->count)
 		j->rc = error_set(&j->err, RK_FAILED,
 				  "the machine gave %zu answers to %zu entries",
@@ -123,7 +123,8 @@ write_name(char out[STATE_NAME_BYTES], const char *name)
 static enum rk_code
 begin(struct feed_job *j)
 {
-	return returned(j->machine->begin(j->machine->user, &j->err), &j->err);
+	return callback_result(j->machine->begin(j->machine->user, &j->err),
+			       &j->err);
 }
 
 static enum rk_code
@@ -140,7 +141,8 @@ load(struct feed_job *j, int fd, struct rk_error *err)
 	if (j->head.index + 1 < j->from)
 		return error_set(err, RK_REJECTED,
 				 "the entries behind it are forgotten");
-	return returned(j->machine->load(j->machine->user, fd, err), err);
+	return callback_result(j->machine->load(j->machine->user, fd, err),
+			       err);
 }
 
 /* Start from the saved state, if there is a usable one. Otherwise `err` says
@@ -183,8 +185,8 @@ run_save(struct feed_job *j)
 	j->rc = state_file_begin(j->dir, &fd, &j->err);
 	if (j->rc)
 		return;
-	j->rc = returned(j->machine->save(j->machine->user, fd, &j->err),
-			 &j->err);
+	j->rc = callback_result(j->machine->save(j->machine->user, fd, &j->err),
+				&j->err);
 	if (j->rc)
 		state_file_drop(j->dir, fd);
 	else
@@ -198,13 +200,13 @@ run(struct job *job)
 {
 	struct feed_job *j = (struct feed_job *)job;
 
-	if (atomic_load(&j->state->is_over)) {
-		j->is_void = true;
+	if (atomic_load(&j->state->is_closing)) {
+		j->is_cancelled = true;
 	} else if (j->work == FEED_BEGIN) {
 		run_begin(j);
 		j->state->is_broken = j->rc != RK_OK;
 	} else if (j->state->is_broken) {
-		j->is_void = true;
+		j->is_cancelled = true;
 	} else if (j->work == FEED_SAVE) {
 		run_save(j);
 	} else {
@@ -319,7 +321,7 @@ feed_job_free(struct feed_job *j)
 		return;
 	}
 	f->spare[f->spare_count++] = j;
-	if (f->given < machine_applied(j->node->machine))
+	if (f->submitted < machine_applied(j->node->machine))
 		return;
 	for (i = f->spare_count; i-- > 0;) {
 		if (f->spare[i]->lines.cap <= SPARE_BYTES)

@@ -9,13 +9,13 @@
 #include "feed/kept.h"
 #include "store/state_file.h"
 
-/* Where the machine is:
+/* The stages of the machine:
  *
- *   STOPPED -> BEGINNING    at `again_ms`
+ *   STOPPED -> BEGINNING    at `retry_ms`
  *   BEGINNING -> ASKING     it has no state, and could load one
- *   BEGINNING -> RUNNING    with its own state, or with nothing
+ *   BEGINNING -> RUNNING    from its saved state, or empty
  *   ASKING -> STOPPED       another member has sent a state
- *   ASKING -> RUNNING       with nothing: nobody has a state
+ *   ASKING -> RUNNING       empty: no member has a state
  *   RUNNING -> STOPPED      it has failed, or lacks entries
  *   RUNNING -> HALTED       it has failed twice at the same entry
  *   HALTED -> STOPPED       that entry is to be skipped */
@@ -34,27 +34,27 @@ struct skips {
 	size_t cap;
 };
 
-/* Used only by jobs on the machine's thread, except for `is_over`. */
+/* Used only by jobs on the machine's thread, except for `is_closing`. */
 struct feed_state {
 	uint64_t sum;   /* Running hash of all replies. */
 	bool is_broken; /* The machine has failed, and must be restarted. */
-	atomic_bool is_over; /* The member is shutting down: start no job. */
+	atomic_bool is_closing; /* The member is shutting down: start no job. */
 };
 
 /* The result of comparing replies with another member's machine. */
-struct rival {
+struct feed_peer {
 	rk_id id;
 	rk_index same;    /* The replies match up to here... */
 	rk_index differs; /* ...and differ by here; 0: no difference. */
 	rk_index done;    /* It has applied the entries up to here. */
 	rk_index asked;
-	bool is_heard;      /* It has replied in this round. */
+	bool has_replied;   /* It has replied in this round. */
 	uint64_t passed_ms; /* When it was first seen past feed.mark; or 0. */
 	struct node *node;
 };
 
 /* The maximum number of jobs queued for a machine that is behind. */
-#define FEED_JOBS_MOST 3
+#define FEED_JOBS_MAX 3
 
 struct feed {
 	struct janitor *thread;
@@ -63,15 +63,16 @@ struct feed {
 	const struct rk_machine *machine;
 	struct feed_state state;
 	enum feed_stage stage;
-	uint64_t again_ms;
-	size_t jobs;                            /* In progress. */
-	struct feed_job *spare[FEED_JOBS_MOST]; /* Kept for reuse. */
+	uint64_t retry_ms;
+	size_t jobs;                           /* In progress. */
+	struct feed_job *spare[FEED_JOBS_MAX]; /* Kept for reuse. */
 	size_t spare_count;
-	rk_index given; /* Entries up to here were submitted to the machine. */
+	rk_index submitted; /* Entries up to here were submitted to the machine.
+			     */
 	rk_index done;
 	struct kept *kept; /* Its replies. */
 	rk_index failed;   /* The entry at which it failed last; or 0. */
-	char trouble[320]; /* Why it has stopped; or "". */
+	char error[320];   /* Why it has stopped; or "". */
 	struct skips skips;
 	bool looks_for_skips; /* No entries are submitted until that is done. */
 	rk_index loaded;      /* The index of the state that it started from. */
@@ -88,18 +89,18 @@ struct feed {
 	struct restoring *restoring;
 	bool has_asked;
 	/* feed_compare.c */
-	struct rival rivals[LIMIT_MEMBERS];
-	size_t rival_count;
+	struct feed_peer peers[LIMIT_MEMBERS];
+	size_t peer_count;
 	size_t open; /* Requests in flight. */
-	bool is_judged;
+	bool is_evaluated;
 	uint64_t round_ms; /* The next round. */
-	rk_index apart;    /* The first reply that diverges; 0: none. */
-	bool is_placed;    /* That index is exact, not an upper bound. */
-	char apart_text[160];
+	rk_index diverged; /* The first reply that diverges; 0: none. */
+	bool is_exact;     /* That index is exact, not an upper bound. */
+	char diverged_text[160];
 	/* The entry that the machine has had to reach since `mark_ms`. */
 	rk_index mark;
 	uint64_t mark_ms;
-	uint64_t handover_ms; /* No leadership transfer before this time. */
+	uint64_t transfer_ms; /* No leadership transfer before this time. */
 };
 
 /* ---- feed.c ---- */
@@ -112,7 +113,7 @@ bool skips_parse_key(struct slice key, rk_index *index);
 bool skips_contain(const struct skips *s, rk_index index);
 
 /* The saved state may be wrong: use it only if no other member has one. */
-void save_doubt(struct node *n);
+void save_mark_suspect(struct node *n);
 
 /* ---- feed_job.c: jobs on the machine's thread ---- */
 
@@ -150,7 +151,7 @@ struct feed_job {
 	void (*done)(struct job *job);
 	/* Not run, because an earlier job failed or the member is shutting
 	 * down. */
-	bool is_void;
+	bool is_cancelled;
 	enum rk_code rc;
 	struct rk_error err;
 };

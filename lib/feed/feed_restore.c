@@ -12,9 +12,9 @@
 
 /* How long to wait for members that are saving their state; the pause before
  * asking them again; and the timeout for a stalled download. */
-#define PATIENCE_MS 10000
-#define PAUSE_MS    100
-#define STALL_MS    3000
+#define SAVE_WAIT_MS 10000
+#define PAUSE_MS     100
+#define STALL_MS     3000
 
 #define PIECE_BYTES (256U << 10)
 
@@ -67,7 +67,7 @@ restore_handle(struct node *n, struct inbound_request *r)
 	enum rk_code rc = RK_ABSENT;
 
 	s->trace = n->trace;
-	if (f && f->saved.index && !f->apart)
+	if (f && f->saved.index && !f->diverged)
 		rc = state_file_send(n->dir, &s->fd, &s->bytes, &err);
 	if (!rc) {
 		reply_add_headers(n, r);
@@ -77,7 +77,7 @@ restore_handle(struct node *n, struct inbound_request *r)
 		return;
 	}
 	mem_free(s);
-	if (f && f->machine->save && f->stage == FEED_RUNNING && !f->apart &&
+	if (f && f->machine->save && f->stage == FEED_RUNNING && !f->diverged &&
 	    f->done) {
 		f->must_save = true;
 		reply_problem(n, r, PROBLEM_BUSY, NULL,
@@ -96,10 +96,10 @@ struct restoring {
 	size_t next; /* The next member to ask, in node->addresses. */
 	int fd;
 	uint64_t offset;
-	bool is_saving;      /* A member is saving its state for us. */
-	uint64_t until_ms;   /* The deadline for that. */
-	uint64_t moved_ms;   /* Time of the last data or request. */
-	struct rk_error err; /* A local disk error; or RK_OK. */
+	bool is_saving;       /* A member is saving its state for us. */
+	uint64_t until_ms;    /* The deadline for that. */
+	uint64_t progress_ms; /* Time of the last data or request. */
+	struct rk_error err;  /* A local disk error; or RK_OK. */
 };
 
 static void
@@ -123,7 +123,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	if (file_write_at(r->fd, &part, 1, r->offset, &r->err))
 		return false;
 	r->offset += piece.len;
-	r->moved_ms = r->node->now_ms;
+	r->progress_ms = r->node->now_ms;
 	return true;
 }
 
@@ -152,7 +152,7 @@ on_done(void *user, struct outbound_call *call,
 	if (r->err.code)
 		trace_line(n->trace, TRACE_WARNING, "get a state: %s",
 			   r->err.text);
-	r->moved_ms = n->now_ms;
+	r->progress_ms = n->now_ms;
 	if (n->ending.is_closing)
 		end(r, false);
 }
@@ -171,7 +171,7 @@ ask_next(struct restoring *r)
 	if (r->next >= n->addresses.count)
 		return false;
 	r->offset = 0;
-	r->moved_ms = n->now_ms;
+	r->progress_ms = n->now_ms;
 	r->err.code = RK_OK;
 	if (state_file_receive(n->dir, &r->fd, &r->err)) {
 		trace_line(n->trace, TRACE_WARNING, "%s", r->err.text);
@@ -200,7 +200,7 @@ restore_begin(struct node *n)
 
 	n->feed->restoring = r;
 	r->node = n;
-	r->until_ms = n->now_ms + PATIENCE_MS;
+	r->until_ms = n->now_ms + SAVE_WAIT_MS;
 }
 
 void
@@ -211,7 +211,7 @@ restore_tick(struct node *n)
 	if (!r)
 		return;
 	if (r->call) {
-		if (n->now_ms - r->moved_ms >= STALL_MS)
+		if (n->now_ms - r->progress_ms >= STALL_MS)
 			outbound_cancel(r->call);
 		return;
 	}
@@ -219,7 +219,7 @@ restore_tick(struct node *n)
 		return;
 	if (!r->is_saving || n->now_ms >= r->until_ms) {
 		end(r, false);
-	} else if (n->now_ms - r->moved_ms >= PAUSE_MS) {
+	} else if (n->now_ms - r->progress_ms >= PAUSE_MS) {
 		r->next = 0;
 		r->is_saving = false;
 	}

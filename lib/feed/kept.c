@@ -8,7 +8,7 @@
 #include "base/mem.h"
 
 /* The maximum total size of the cached replies. */
-#define BYTES_MOST (64U << 20)
+#define BYTES_MAX (64U << 20)
 
 struct answer {
 	rk_index index;
@@ -97,7 +97,7 @@ kept_begin(struct kept *a, rk_index index, uint64_t sum)
 void
 kept_add(struct kept *a, rk_index index, struct slice answer, uint64_t sum)
 {
-	while (a->whole < a->count && a->bytes + answer.len > BYTES_MOST)
+	while (a->whole < a->count && a->bytes + answer.len > BYTES_MAX)
 		drop_data(a);
 	if (a->count == KEPT_MOST) {
 		if (!a->whole)
