@@ -249,11 +249,8 @@ add_members(struct rk_client *c, const json_t *status)
 void
 client_discover(struct rk_client *c)
 {
-	const struct client_request request = {.method = "GET",
-					       .path = "/v1/status",
-					       .once = true,
-					       .max_reply_bytes =
-						       LIMIT_JSON_BYTES};
+	const struct client_request request = {.path = "/v1/status",
+					       .once = true};
 	uint64_t now_ms = clock_now_ms();
 	struct client_deadline deadline = {now_ms, now_ms + DISCOVER_MS};
 	struct rk_error ignored;
@@ -277,15 +274,9 @@ client_rediscover(struct rk_client *c)
 const char *
 client_level_name(enum rk_level level)
 {
-	switch (level) {
-	case RK_LINEARIZABLE:
-		break;
-	case RK_LEADER:
-		return "leader";
-	case RK_STALE:
+	if (level == RK_STALE)
 		return "stale";
-	}
-	return "linearizable";
+	return level == RK_LEADER ? "leader" : "linearizable";
 }
 
 void

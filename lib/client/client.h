@@ -128,12 +128,12 @@ bool client_borrow(struct rk_client *c, struct rk_client **taken);
 
 /* A request to the cluster. */
 struct client_request {
-	const char *method;
+	const char *method; /* NULL: GET. */
 	const char *path;
 	/* NULL-terminated; Raft-Cluster is added. */
 	const char *const *headers;
 	struct slice body;
-	size_t max_reply_bytes;
+	size_t max_reply_bytes; /* 0: LIMIT_JSON_BYTES. */
 	/* The hint for a definite failure, such as "nothing was appended". */
 	const char *nothing_done;
 	/* The hint for an unknown outcome; NULL: "it may be committed". */
@@ -167,7 +167,8 @@ struct client_deadline {
 struct client_deadline client_deadline_begin(const struct rk_client *c);
 
 /* Try the endpoints in turn until the request succeeds, fails permanently, or
- * the deadline passes. The reply is in c->reply. */
+ * the deadline passes. The reply is in c->reply. If `deadline` is NULL, the
+ * client's timeout starts now. */
 RK_CHECKED enum rk_code client_call(struct rk_client *c,
 				    const struct client_request *request,
 				    struct client_deadline *deadline,
@@ -179,8 +180,11 @@ RK_CHECKED enum rk_code client_call_json(struct rk_client *c,
 					 struct client_deadline *deadline,
 					 json_t **root, struct rk_error *err);
 RK_CHECKED enum rk_code client_parse(const struct rk_client *c,
-				     const struct bytes *body, json_t **root,
+				     struct slice body, json_t **root,
 				     struct rk_error *err);
+
+/* The body of the last reply. */
+struct slice client_body(const struct rk_client *c);
 
 /* Prefix `err`, which says why the last reply is malformed, with its source.
  * Returns RK_FAILED. */

@@ -24,7 +24,6 @@ struct admin_request {
 	const char *path;
 	const char *incarnation; /* "" or NULL: not sent. */
 	bool dry_run;
-	bool reads;   /* The request changes nothing. */
 	json_t *body; /* Released by admin_send(); may be NULL. */
 	const char *nothing_done;
 	const char *maybe_done;
@@ -50,12 +49,12 @@ static enum rk_code
 admin_bad_reply(const struct rk_client *c, const struct admin_request *d,
 		struct rk_error *err)
 {
-	bool changes = !d->dry_run && !d->reads;
-
-	err->code = changes ? RK_UNKNOWN : RK_FAILED;
-	error_wrap(err, "%sreply of %s", changes ? "outcome unknown: " : "",
-		   c->endpoints[c->at].url);
-	return changes ? error_hint(err, "%s", d->maybe_done) : err->code;
+	client_bad_reply(c, err);
+	if (d->dry_run)
+		return err->code;
+	err->code = RK_UNKNOWN;
+	error_wrap(err, "outcome unknown");
+	return error_hint(err, "%s", d->maybe_done);
 }
 
 /* On success the reply is in d->reply, until admin_end(). */
@@ -66,10 +65,9 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 					      NULL};
 	struct client_request request = {.method = d->method,
 					 .headers = headers,
-					 .max_reply_bytes = LIMIT_JSON_BYTES,
 					 .nothing_done = d->nothing_done,
 					 .maybe_done = d->maybe_done,
-					 .changes = !d->dry_run && !d->reads,
+					 .changes = !d->dry_run,
 					 .is_idempotent = true};
 	struct bytes text = {.data = NULL}, url = {.data = NULL};
 	enum rk_code rc;
@@ -87,9 +85,8 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 	bytes_close(&url);
 	if (rc != RK_OK)
 		return rc;
-	text = c->reply.body;
-	if (json_read((struct slice){text.data, text.len}, LIMIT_JSON_BYTES,
-		      &d->reply, err) != RK_OK)
+	if (json_read(client_body(c), LIMIT_JSON_BYTES, &d->reply, err) !=
+	    RK_OK)
 		return admin_bad_reply(c, d, err);
 	return RK_OK;
 }
@@ -216,23 +213,22 @@ static enum rk_code
 find_incarnation(struct rk_client *c, rk_id id, struct admin_request *d,
 		 char incarnation[MEMBER_INCARNATION], struct rk_error *err)
 {
-	struct admin_request list = {.method = "GET",
-				     .path = "/v1/members?level=leader",
-				     .reads = true,
-				     .nothing_done =
-					     "the members are as before"};
+	const struct client_request request = {
+		.path = "/v1/members?level=leader",
+		.nothing_done = "the members are as before"};
 	const char *text;
 	char name[24];
+	json_t *root;
 
-	if (admin_send(c, &list, err) != RK_OK)
+	d->deadline = client_deadline_begin(c);
+	if (client_call_json(c, &request, &d->deadline, &root, err) != RK_OK)
 		return err->code;
-	d->deadline = list.deadline;
 	snprintf(name, sizeof name, "%" PRIu64, id);
-	text = json_string_value(json_object_get(
-		json_object_get(list.reply, "incarnations"), name));
+	text = json_string_value(
+		json_object_get(json_object_get(root, "incarnations"), name));
 	if (text != NULL && incarnation_is_valid(text))
 		memcpy(incarnation, text, MEMBER_INCARNATION);
-	json_decref(list.reply);
+	json_decref(root);
 	return RK_OK;
 }
 
@@ -485,11 +481,10 @@ read_forgotten(const json_t *root, struct rk_forgotten *f, struct rk_error *err)
 static enum rk_code
 explain_forget(const struct rk_client *c, struct rk_error *err)
 {
-	struct slice body = {c->reply.body.data, c->reply.body.len};
-
 	if ((err->code != RK_ABSENT ||
 	     !strstr(err->text, "no such resource")) &&
-	    (err->code != RK_REJECTED || !problem_is(body, PROBLEM_TOO_LARGE)))
+	    (err->code != RK_REJECTED ||
+	     !problem_is(client_body(c), PROBLEM_TOO_LARGE)))
 		return err->code;
 	error_set(err, RK_REJECTED,
 		  "a member has an older version, which cannot forget entries");

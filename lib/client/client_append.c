@@ -332,14 +332,13 @@ static enum rk_code
 reply_decode(struct rk_client *c, size_t count, struct rk_appended *done,
 	     struct rk_error *err)
 {
-	struct slice text = {c->reply.body.data, c->reply.body.len};
 	bool replayed = false;
 	enum rk_code rc;
 	json_t *root;
 	json_t *runs;
 	size_t i;
 
-	rc = json_read(text, REPLY_BYTES, &root, err);
+	rc = json_read(client_body(c), REPLY_BYTES, &root, err);
 	if (rc != RK_OK)
 		goto err_unknown;
 	rc = json_get_u64(root, "term", LIMIT_NUMBER, &done->term, err);
@@ -430,10 +429,8 @@ is_refused_for_content(const struct rk_client *c, enum rk_code rc)
 static bool
 is_expired(const struct rk_client *c, enum rk_code rc)
 {
-	struct slice body = {c->reply.body.data, c->reply.body.len};
-
 	return rc == RK_REJECTED && c->reply.status == 410 &&
-	       problem_is(body, PROBLEM_SESSION_EXPIRED);
+	       problem_is(client_body(c), PROBLEM_SESSION_EXPIRED);
 }
 
 static enum rk_code
@@ -462,15 +459,19 @@ append_pieces(struct rk_client *c, const struct rk_batch *batch,
 	return RK_OK;
 }
 
-static enum rk_code
-append_all(struct rk_client *c, const struct rk_batch *batch,
-	   const struct rk_keyed *keyed, struct rk_appended *done,
-	   struct rk_error *err)
+enum rk_code
+rk_client_append_keyed(struct rk_client *client, const struct rk_batch *batch,
+		       const struct rk_keyed *keyed, struct rk_appended *done,
+		       rk_index *there, struct rk_error *err)
 {
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	struct rk_client *outer;
 	enum rk_code rc;
 
-	*done = (struct rk_appended){.replayed = true};
+	*done = (struct rk_appended){.replayed = c != NULL};
+	*there = RK_KEY_NO_INDEX;
+	if (c == NULL)
+		return err->code;
 	for (outer = c; outer != NULL; outer = outer->outer)
 		outer->appended = c;
 	c->run_count = 0;
@@ -489,6 +490,7 @@ append_all(struct rk_client *c, const struct rk_batch *batch,
 	done->runs = c->runs;
 	done->run_count = c->run_count;
 	done->node = c->reply.node;
+	*there = keys_conflict_index(c, rc);
 	return rc;
 }
 
@@ -496,26 +498,7 @@ enum rk_code
 rk_client_append(struct rk_client *c, const struct rk_batch *batch,
 		 struct rk_appended *done, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *held = client_begin(c, err);
+	rk_index there;
 
-	*done = (struct rk_appended){.count = 0};
-	return held != NULL ? append_all(held, batch, NULL, done, err)
-			    : err->code;
-}
-
-enum rk_code
-rk_client_append_keyed(struct rk_client *c, const struct rk_batch *batch,
-		       const struct rk_keyed *keyed, struct rk_appended *done,
-		       rk_index *there, struct rk_error *err)
-{
-	CLIENT_HELD struct rk_client *held = client_begin(c, err);
-	enum rk_code rc;
-
-	*done = (struct rk_appended){.count = 0};
-	*there = RK_KEY_NO_INDEX;
-	if (held == NULL)
-		return err->code;
-	rc = append_all(held, batch, keyed, done, err);
-	*there = keys_conflict_index(held, rc);
-	return rc;
+	return rk_client_append_keyed(c, batch, NULL, done, &there, err);
 }

@@ -319,12 +319,13 @@ attempt_run(struct attempt *a)
 		a->limit_ms > q->wait_ms ? a->limit_ms - q->wait_ms : 0;
 	char wait[40];
 	struct outbound_request request = {
-		.method = q->method,
+		.method = q->method != NULL ? q->method : "GET",
 		.url = a->c->endpoints[a->c->at].url,
 		.path = q->path,
 		.headers = headers,
 		.head = q->body,
-		.max_reply_bytes = q->max_reply_bytes,
+		.max_reply_bytes = q->max_reply_bytes > 0 ? q->max_reply_bytes
+							  : LIMIT_JSON_BYTES,
 		.once = q->changes,
 		.user = a,
 		.done = on_done,

@@ -168,13 +168,12 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 	     const struct rk_error *before)
 {
 	struct rk_client *c = a->c;
-	struct slice body = {c->reply.body.data, c->reply.body.len};
 
 	c->endpoints[c->at].has_denied = true;
 	if (before->code == RK_NO_LEADER)
 		/* "No leader" from a member says more about the cluster. */
 		t->last = *before;
-	if (problem_is(body, PROBLEM_WRONG_CLUSTER)) {
+	if (problem_is(client_body(c), PROBLEM_WRONG_CLUSTER)) {
 		t->wrong_cluster = true;
 		/* The leader that it names belongs to the other cluster,
 		 * too. */
@@ -202,11 +201,10 @@ after_problem(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
 	struct rk_client *c = a->c;
-	struct slice body = {c->reply.body.data, c->reply.body.len};
 	const struct rk_error before = t->last;
 	char leader[LIMIT_URL_BYTES] = "";
 
-	problem_decode(c->reply.status, body, &t->last, leader);
+	problem_decode(c->reply.status, client_body(c), &t->last, leader);
 	if (c->reply.status == 429)
 		return STEP_LATER;
 	if (t->last.code == RK_NO_LEADER)
@@ -215,7 +213,8 @@ after_problem(struct tries *t, const struct attempt *a)
 		return after_denial(t, a, leader, &before);
 	if (t->last.code != RK_UNKNOWN)
 		return STEP_FAIL;
-	if (!q->changes && !problem_is(body, PROBLEM_OUTCOME_UNKNOWN)) {
+	if (!q->changes &&
+	    !problem_is(client_body(c), PROBLEM_OUTCOME_UNKNOWN)) {
 		set_gateway_error(t, a);
 		if (before.code == RK_NO_LEADER)
 			t->last = before; /* Keep what a member said. */
@@ -336,18 +335,6 @@ no_leader(struct rk_client *c, const struct client_request *q,
 			  waited_ms % 1000 / 100, c->endpoints[0].url);
 }
 
-/* A later rejection does not resolve the doubt, but it may name the cause, such
- * as a full disk. So add it to the text. */
-static void
-add_refusal(const struct tries *t, struct rk_error *err)
-{
-	size_t len = strlen(err->text);
-
-	if (t->last.code == RK_REJECTED)
-		snprintf(err->text + len, sizeof err->text - len, "; then: %s",
-			 t->last.text);
-}
-
 /* Whether all eligible endpoints replied RK_DENIED. */
 static bool
 all_deny(const struct rk_client *c, const struct client_request *q)
@@ -401,8 +388,14 @@ give_up(struct rk_client *c, const struct client_request *q,
 		return denied(c, q, t, err);
 	else
 		*err = t->last;
-	if (t->in_doubt)
-		add_refusal(t, err);
+	/* A later rejection does not resolve the doubt, but it may name the
+	 * cause, such as a full disk. */
+	if (t->in_doubt && t->last.code == RK_REJECTED) {
+		size_t len = strlen(err->text);
+
+		snprintf(err->text + len, sizeof err->text - len, "; then: %s",
+			 t->last.text);
+	}
 	return err->code;
 }
 
@@ -466,11 +459,13 @@ client_call(struct rk_client *c, const struct client_request *q,
 	struct tries t = {.pause_ms = PAUSE_FIRST_MS,
 			  .attempt_ms = CLIENT_ATTEMPT_MS +
 					q->body.len / BODY_BYTES_PER_MS};
+	struct client_deadline own = client_deadline_begin(c);
 	enum step step = STEP_NEXT;
 	uint64_t now_ms = clock_now_ms();
 	struct attempt a;
 
-	t.last.code = RK_OK;
+	if (deadline == NULL)
+		deadline = &own;
 	while (!c->is_cancelled) {
 		a = (struct attempt){
 			.c = c, .request = q, .failovers = t.failovers};
@@ -508,13 +503,17 @@ client_bad_reply(const struct rk_client *c, struct rk_error *err)
 	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
 }
 
+struct slice
+client_body(const struct rk_client *c)
+{
+	return (struct slice){c->reply.body.data, c->reply.body.len};
+}
+
 enum rk_code
-client_parse(const struct rk_client *c, const struct bytes *body, json_t **root,
+client_parse(const struct rk_client *c, struct slice body, json_t **root,
 	     struct rk_error *err)
 {
-	struct slice text = {body->data, body->len};
-
-	if (json_read(text, LIMIT_JSON_BYTES, root, err) != RK_OK)
+	if (json_read(body, LIMIT_JSON_BYTES, root, err) != RK_OK)
 		return client_bad_reply(c, err);
 	return RK_OK;
 }
@@ -526,5 +525,5 @@ client_call_json(struct rk_client *c, const struct client_request *q,
 {
 	enum rk_code rc = client_call(c, q, deadline, err);
 
-	return rc == RK_OK ? client_parse(c, &c->reply.body, root, err) : rc;
+	return rc == RK_OK ? client_parse(c, client_body(c), root, err) : rc;
 }

@@ -87,14 +87,10 @@ keys_check_own(struct slice key, struct rk_error *err)
 static enum rk_code
 check_own_key(const struct rk_keyed *keyed, struct rk_error *err)
 {
-	size_t len = strlen(keyed->key);
+	struct slice key = {(const uint8_t *)keyed->key, strlen(keyed->key)};
 
-	return keyed->reserved
-		       ? key_check(keyed->key, len, err)
-		       : keys_check_own(
-				 (struct slice){(const uint8_t *)keyed->key,
-						len},
-				 err);
+	return keyed->reserved ? key_check(key.data, key.len, err)
+			       : keys_check_own(key, err);
 }
 
 /* Append the condition in `text`, which may lack its key. */
@@ -115,15 +111,13 @@ put_condition(struct bytes *path, const char *text, size_t len, const char *own,
 		return error_set(err, RK_USAGE,
 				 "condition '%.*s' does not say of which key",
 				 (int)len, text);
-	if (equals != NULL) {
-		if (key_check(text, (size_t)(equals - text), err) != RK_OK)
-			return error_wrap(err, "condition");
-		put_escaped(path, text, len);
-	} else {
+	if (equals == NULL) {
 		keys_put_text(path, own);
 		put_escaped(path, "=", 1);
-		put_escaped(path, text, len);
+	} else if (key_check(text, (size_t)(equals - text), err) != RK_OK) {
+		return error_wrap(err, "condition");
 	}
+	put_escaped(path, text, len);
 	return RK_OK;
 }
 
@@ -261,17 +255,31 @@ keys_conflict_index(const struct rk_client *c, enum rk_code rc)
 
 /* ---- deleting and renewing ---- */
 
+/* Send `q` to `path`; `*there` as for rk_client_append_keyed(). */
+static enum rk_code
+call_key(struct rk_client *c, struct client_request q, struct bytes *path,
+	 rk_index *there, struct rk_error *err)
+{
+	enum rk_code rc;
+
+	bytes_append_char(path, '\0');
+	q.path = (const char *)path->data;
+	rc = client_call(c, &q, NULL, err);
+	if (rc != RK_OK)
+		rc = keys_explain(c, &q, err);
+	*there = keys_conflict_index(c, rc);
+	return rc;
+}
+
 enum rk_code
 rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		     rk_index *there, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct client_deadline deadline;
 	char session[17], number[48];
 	const char *headers[] = {number, NULL};
 	struct client_request request = {.method = "DELETE",
 					 .headers = headers,
-					 .max_reply_bytes = LIMIT_JSON_BYTES,
 					 .nothing_done = "nothing was deleted",
 					 .maybe_done = "it may be deleted",
 					 .changes = true,
@@ -282,7 +290,6 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	*there = RK_KEY_NO_INDEX;
 	if (c == NULL)
 		return err->code;
-	deadline = client_deadline_begin(c);
 	if (keyed->key == NULL)
 		return error_set(err, RK_USAGE, "delete which key?");
 	rc = check_own_key(keyed, err);
@@ -294,14 +301,8 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	keys_put_path(&path, keyed->key);
 	put_reserved(&path, keyed);
 	rc = keys_put_conditions(&path, keyed, err);
-	bytes_append_char(&path, '\0');
-	request.path = (const char *)path.data;
-	if (rc == RK_OK) {
-		rc = client_call(c, &request, &deadline, err);
-		if (rc != RK_OK)
-			rc = keys_explain(c, &request, err);
-		*there = keys_conflict_index(c, rc);
-	}
+	if (rc == RK_OK)
+		rc = call_key(c, request, &path, there, err);
 	bytes_close(&path);
 	return rc;
 }
@@ -311,13 +312,11 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 		    rk_index *there, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct client_deadline deadline;
 	char match[40];
 	const char *headers[] = {match, NULL};
 	/* Renewing twice is harmless, so the outcome is never unknown. */
 	struct client_request request = {.method = "POST",
 					 .headers = headers,
-					 .max_reply_bytes = LIMIT_JSON_BYTES,
 					 .nothing_done =
 						 "the lease was not renewed"};
 	struct bytes path = {.data = NULL};
@@ -326,7 +325,6 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	*there = RK_KEY_NO_INDEX;
 	if (c == NULL)
 		return err->code;
-	deadline = client_deadline_begin(c);
 	rc = rk_key_check(key, err);
 	if (rc != RK_OK)
 		return rc;
@@ -337,12 +335,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	/* A renewal is not a write, so any program may do it. */
 	if (key[0] == KEY_RESERVED)
 		bytes_append_text(&path, "&reserved=1");
-	bytes_append_char(&path, '\0');
-	request.path = (const char *)path.data;
-	rc = client_call(c, &request, &deadline, err);
-	if (rc != RK_OK)
-		rc = keys_explain(c, &request, err);
-	*there = keys_conflict_index(c, rc);
+	rc = call_key(c, request, &path, there, err);
 	/* Afterwards, so that the renewal is not delayed. */
 	if (rc == RK_OK)
 		client_rediscover(c);
@@ -373,8 +366,7 @@ get_once(struct rk_client *c, const struct key_query *q, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	const char *headers[] = {NULL, NULL};
-	struct client_request request = {.method = "GET",
-					 .headers = headers,
+	struct client_request request = {.headers = headers,
 					 .max_reply_bytes = LIMIT_ENTRY_BYTES,
 					 .nothing_done = "nothing was read",
 					 .given_only = q->level == RK_STALE,

@@ -248,8 +248,6 @@ read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
 	struct bytes path = {.data = NULL};
 	char done[64] = "nothing was read";
 	struct client_request request = {
-		.method = "GET",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = done,
 		.given_only = r->what->level == RK_STALE,
 		.needs_no_leader =
@@ -341,12 +339,9 @@ static enum rk_code
 read_end(struct rk_client *c, const struct rk_read *what, rk_index *end,
 	 struct rk_error *err)
 {
-	struct client_deadline deadline = client_deadline_begin(c);
 	char path[64];
 	const struct client_request request = {
-		.method = "GET",
 		.path = path,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was read",
 		.given_only = what->level == RK_STALE,
 		.needs_no_leader = what->level == RK_STALE};
@@ -354,7 +349,7 @@ read_end(struct rk_client *c, const struct rk_read *what, rk_index *end,
 
 	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
 		 client_level_name(what->level));
-	rc = client_call(c, &request, &deadline, err);
+	rc = client_call(c, &request, NULL, err);
 	if (rc == RK_OK)
 		*end = c->reply.commit;
 	return rc;
@@ -451,8 +446,6 @@ get_table(struct reader *r, struct rk_error *err)
 	struct bytes path = {.data = NULL};
 	bool cut = false;
 	struct client_request request = {
-		.method = "GET",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was read",
 		.given_only = r->what->level == RK_STALE,
 		.needs_no_leader = r->what->level == RK_STALE,

@@ -99,7 +99,6 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 	const struct client_request request = {
 		.method = "POST",
 		.path = "/v1/snapshots",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "no snapshot was taken",
 		.maybe_done = MAYBE_TAKEN,
 		.changes = purpose != TAKE_TO_FETCH,
@@ -121,7 +120,8 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 	else if (rc != RK_OK)
 		goto out;
 	if (rc == RK_OK)
-		rc = client_parse(c, &text, &root, err);
+		rc = client_parse(c, (struct slice){text.data, text.len}, &root,
+				  err);
 	if (rc == RK_OK) {
 		rc = snapshot_decode(root, snapshot, err);
 		json_decref(root);
@@ -140,13 +140,11 @@ static enum rk_code
 find_current(struct rk_client *c, struct client_deadline *deadline,
 	     bool no_failover, rk_index *applied, struct rk_error *err)
 {
-	const struct client_request request = {
-		.method = "GET",
-		.path = "/v1/log?limit=0",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
-		.nothing_done = "no snapshot was taken",
-		.no_failover = no_failover,
-		.once = no_failover};
+	const struct client_request request = {.path = "/v1/log?limit=0",
+					       .nothing_done =
+						       "no snapshot was taken",
+					       .no_failover = no_failover,
+					       .once = no_failover};
 	enum rk_code rc = client_call(c, &request, deadline, err);
 
 	*applied = c->reply.applied;
@@ -222,9 +220,7 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 	  struct rk_error *err)
 {
 	const struct client_request request = {
-		.method = "GET",
 		.path = "/v1/status",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "what its log holds is not known",
 		.no_failover = true};
 	enum rk_code rc;
@@ -276,30 +272,23 @@ rk_client_snapshot_list(struct rk_client *client,
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	const struct client_request request = {
-		.method = "GET",
-		.path = "/v1/snapshots",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
-		.nothing_done = "nothing was listed"};
-	struct client_deadline deadline;
+		.path = "/v1/snapshots", .nothing_done = "nothing was listed"};
 	struct rk_snapshot s;
 	enum rk_code rc;
-	json_t *object;
 	json_t *array;
 	json_t *root;
 	size_t i;
 
 	if (c == NULL)
 		return err->code;
-	deadline = client_deadline_begin(c);
-	rc = client_call_json(c, &request, &deadline, &root, err);
+	rc = client_call_json(c, &request, NULL, &root, err);
 	if (rc != RK_OK)
 		return rc;
 	rc = json_get_array(root, "snapshots", &array, err);
 	for (i = 0; rc == RK_OK && i < json_array_size(array) &&
 		    c->use != CLIENT_CLOSING;
 	     i++) {
-		object = json_array_get(array, i);
-		rc = snapshot_decode(object, &s, err);
+		rc = snapshot_decode(json_array_get(array, i), &s, err);
 		if (rc == RK_OK)
 			each(user, &s);
 	}
@@ -312,15 +301,13 @@ rk_client_in_touch(struct rk_client *client, rk_id *node)
 {
 	struct rk_error ignored;
 	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
-	struct client_deadline deadline;
 	rk_index applied;
 
 	*node = 0;
 	if (c == NULL)
 		return false;
-	deadline = client_deadline_begin(c);
 	*node = c->reply.node;
-	return find_current(c, &deadline, true, &applied, &ignored) == RK_OK;
+	return find_current(c, NULL, true, &applied, &ignored) == RK_OK;
 }
 
 /* ---- fetching ---- */
@@ -358,10 +345,8 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 	const char *headers[] = {range, NULL};
 	bool cut = false;
 	const struct client_request request = {
-		.method = "GET",
 		.path = path,
 		.headers = headers,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "the snapshot is not whole",
 		.no_failover = true,
 		.data = on_piece,
@@ -399,9 +384,7 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 	char path[128];
 	bool cut = false;
 	const struct client_request request = {
-		.method = "GET",
 		.path = path,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.nothing_done = "nothing was saved",
 		.no_failover = no_failover,
 		.once = no_failover,

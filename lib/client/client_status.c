@@ -83,21 +83,15 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 		      struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	const struct client_request request = {.method = "GET",
-					       .path = "/leaderz",
-					       .max_reply_bytes =
-						       LIMIT_JSON_BYTES,
-					       .no_failover = true,
-					       .once = true};
-	struct client_deadline deadline;
+	const struct client_request request = {
+		.path = "/leaderz", .no_failover = true, .once = true};
 	enum rk_code rc;
 
 	*leads = false;
 	if (c == NULL)
 		return err->code;
-	deadline = client_deadline_begin(c);
 	c->at = 0;
-	rc = client_call(c, &request, &deadline, err);
+	rc = client_call(c, &request, NULL, err);
 	*leads = rc == RK_OK;
 	return rc == RK_NO_LEADER ? RK_OK : rc;
 }
@@ -262,19 +256,15 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	const struct client_request request = {
-		.method = "GET",
 		.path = any ? "/v1/recent" : "/v1/recent?level=leader",
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.needs_no_leader = any};
-	struct client_deadline deadline;
 	struct answer *a;
 	enum rk_code rc;
 	json_t *root;
 
 	if (c == NULL)
 		return err->code;
-	deadline = client_deadline_begin(c);
-	if (client_call_json(c, &request, &deadline, &root, err))
+	if (client_call_json(c, &request, NULL, &root, err))
 		return err->code;
 	a = mem_alloc(1, sizeof *a);
 	rc = read_answer(root, a, err);
