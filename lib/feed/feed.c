@@ -87,22 +87,18 @@ feed_restored(struct node *n, bool has_state)
 }
 
 static void
-done_begin(struct job *job)
+done_begin(struct feed_job *j)
 {
-	struct feed_job *j = (struct feed_job *)job;
 	struct node *n = j->node;
 	struct feed *f = n->feed;
 
-	if (n->ending.is_closing) {
-		feed_job_free(j);
+	if (n->ending.is_closing)
 		return;
-	}
 	if (j->rc) {
 		snprintf(f->error, sizeof f->error,
 			 "the machine does not start: %.280s", j->err.text);
 		trace_line(n->trace, TRACE_ERROR, "%s", f->error);
 		feed_stop(n, RESTART_MS);
-		feed_job_free(j);
 		return;
 	}
 	f->saved = j->head;
@@ -122,7 +118,6 @@ done_begin(struct job *job)
 	} else {
 		run_from_empty(n);
 	}
-	feed_job_free(j);
 }
 
 static void
@@ -178,26 +173,21 @@ keep(struct feed *f, const struct feed_job *j, rk_index last)
 }
 
 static void
-done_apply(struct job *job)
+done_apply(struct feed_job *j)
 {
-	struct feed_job *j = (struct feed_job *)job;
 	struct feed *f = j->node->feed;
 
-	if (f->stage != FEED_RUNNING || j->is_cancelled) {
-		feed_job_free(j); /* The machine is restarting. */
-		return;
-	}
+	if (f->stage != FEED_RUNNING || j->is_cancelled)
+		return; /* The machine is restarting. */
 	f->looks_for_skips = f->looks_for_skips || j->has_skip;
 	if (j->rc) {
 		note_failure(j);
-		feed_job_free(j);
 		return;
 	}
 	keep(f, j, machine_applied(j->node->machine));
 	f->done = j->to - 1;
 	if (f->done >= f->failed)
 		f->failed = 0;
-	feed_job_free(j);
 }
 
 static bool
@@ -270,9 +260,8 @@ save_discard(struct node *n)
 }
 
 static void
-done_save(struct job *job)
+done_save(struct feed_job *j)
 {
-	struct feed_job *j = (struct feed_job *)job;
 	struct feed *f = j->node->feed;
 
 	f->is_saving = false;
@@ -289,7 +278,6 @@ done_save(struct job *job)
 			save_discard(j->node);
 	}
 	f->drops_save = false;
-	feed_job_free(j);
 }
 
 static bool

@@ -143,27 +143,21 @@ next_index(const struct feed *f, const struct feed_peer *r)
 static void
 ask(struct node *n, struct feed_peer *r, const char *url)
 {
-	char path[64], cluster[64];
-	const char *headers[] = {cluster, NULL};
+	char path[64];
 
 	snprintf(path, sizeof path, "/v1/peer/answers?at=%" PRIu64,
 		 next_index(n->feed, r));
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 n->self.cluster);
 	r->node = n;
 	r->has_replied = false;
 	n->feed->open++;
-	outbound_start(n->out,
-		       &(struct outbound_request){
-			       .method = "GET",
-			       .url = url,
-			       .path = path,
-			       .lane = LANE_STATUS,
-			       .headers = headers,
-			       .deadline_ms = TIMEOUT_MS,
-			       .max_reply_bytes = LIMIT_ADMIN_BODY_BYTES,
-			       .user = r,
-			       .done = done_ask});
+	node_ask(n, (struct outbound_request){.url = url,
+					      .path = path,
+					      .lane = LANE_STATUS,
+					      .deadline_ms = TIMEOUT_MS,
+					      .max_reply_bytes =
+						      LIMIT_ADMIN_BODY_BYTES,
+					      .user = r,
+					      .done = done_ask});
 }
 
 /* Update the list of peers to match the membership. */

@@ -216,6 +216,15 @@ run(struct job *job)
 }
 
 static void
+finish(struct job *job)
+{
+	struct feed_job *j = (struct feed_job *)job;
+
+	j->done(j);
+	feed_job_free(j);
+}
+
+static void
 run_read(struct job *job)
 {
 	read_entries((struct feed_job *)job);
@@ -229,7 +238,7 @@ done_read(struct job *job)
 
 	f->reading--;
 	j->job.run = run;
-	j->job.done = j->done;
+	j->job.done = finish;
 	janitor_submit(f->thread, &j->job);
 }
 
@@ -244,7 +253,6 @@ feed_job_submit(struct feed_job *j, bool reads_ahead)
 	}
 	f->reading++;
 	j->job.run = run_read;
-	j->done = j->job.done;
 	j->job.done = done_read;
 	janitor_submit(f->reader, &j->job);
 }
@@ -275,13 +283,15 @@ take_spare(struct feed *f)
 }
 
 struct feed_job *
-feed_job_new(struct node *n, enum feed_work work, void (*done)(struct job *job))
+feed_job_new(struct node *n, enum feed_work work,
+	     void (*done)(struct feed_job *j))
 {
 	struct feed *f = n->feed;
 	struct feed_job *j = take_spare(f);
 
 	j->job.run = run;
-	j->job.done = done;
+	j->job.done = finish;
+	j->done = done;
 	j->node = n;
 	j->machine = f->machine;
 	j->state = &f->state;

@@ -148,7 +148,7 @@ struct feed_job {
 	bool has_skip; /* One of the lines has a skip key. */
 	/* The state that was loaded or saved; index 0: none. */
 	struct state_head head;
-	void (*done)(struct job *job);
+	void (*done)(struct feed_job *j);
 	/* Not run, because an earlier job failed or the member is shutting
 	 * down. */
 	bool is_cancelled;
@@ -156,8 +156,9 @@ struct feed_job {
 	struct rk_error err;
 };
 
+/* The job is freed after `done` returns. */
 struct feed_job *feed_job_new(struct node *n, enum feed_work work,
-			      void (*done)(struct job *job));
+			      void (*done)(struct feed_job *j));
 void feed_job_free(struct feed_job *j);
 void feed_jobs_close(struct feed *f);
 /* `reads_ahead`: parse the lines on another thread while the machine is

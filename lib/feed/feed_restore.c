@@ -162,8 +162,6 @@ static bool
 ask_next(struct restoring *r)
 {
 	struct node *n = r->node;
-	char cluster[64];
-	const char *headers[] = {cluster, NULL};
 	const struct member_address *a = n->addresses.members;
 
 	while (r->next < n->addresses.count && a[r->next].id == n->self.id)
@@ -177,19 +175,14 @@ ask_next(struct restoring *r)
 		trace_line(n->trace, TRACE_WARNING, "%s", r->err.text);
 		return false;
 	}
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 n->self.cluster);
-	r->call = outbound_start(
-		n->out, &(struct outbound_request){
-				.method = "GET",
-				.url = a[r->next++].url,
-				.path = "/v1/peer/state",
-				.lane = LANE_STATUS,
-				.headers = headers,
-				.max_reply_bytes = LIMIT_ADMIN_BODY_BYTES,
-				.user = r,
-				.done = on_done,
-				.data = on_data});
+	r->call = node_ask(n, (struct outbound_request){
+				      .url = a[r->next++].url,
+				      .path = "/v1/peer/state",
+				      .lane = LANE_STATUS,
+				      .max_reply_bytes = LIMIT_ADMIN_BODY_BYTES,
+				      .user = r,
+				      .done = on_done,
+				      .data = on_data});
 	return true;
 }
 
