@@ -334,6 +334,14 @@ on_piece(void *user, struct slice piece)
 	return !d->is_refused;
 }
 
+static enum rk_code
+cut_off(const struct download *d, const char *why, struct rk_error *err)
+{
+	error_set(err, RK_FAILED, "cut off after %llu bytes, and %s",
+		  (unsigned long long)d->offset, why);
+	return error_hint(err, "the saved part is incomplete; save again");
+}
+
 /* Resume a download after the connection broke. This works only with the same
  * member: on another, the same snapshot may have a different header. */
 static enum rk_code
@@ -368,11 +376,9 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 	} while (rc == RK_OK && cut && !d->is_refused);
 	if (rc != RK_ABSENT)
 		return rc;
-	error_set(err, RK_FAILED,
-		  "cut off after %llu bytes, and the member has replaced this "
-		  "snapshot by newer ones",
-		  (unsigned long long)d->offset);
-	return error_hint(err, "the saved part is not complete; save again");
+	return cut_off(d,
+		       "the member has replaced this snapshot with newer ones",
+		       err);
 }
 
 /* Fetch a snapshot; with `no_failover` only from the member at c->at. */
@@ -397,13 +403,15 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 
 	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
 	rc = client_call(c, &request, &deadline, err);
-	if (rc == RK_OK && cut && c->reply.etag[0] == '"') {
-		snprintf(path, sizeof path, "/v1/snapshots/%.*s",
-			 (int)strcspn(c->reply.etag + 1, "\""),
-			 c->reply.etag + 1);
-		rc = resume_download(c, d, path, err);
-	}
-	return rc;
+	if (rc != RK_OK || !cut)
+		return rc;
+	/* Only the ETag identifies the snapshot: `id` may be "latest". */
+	if (c->reply.etag[0] != '"')
+		return cut_off(d, "the reply has no strong ETag to resume with",
+			       err);
+	snprintf(path, sizeof path, "/v1/snapshots/%.*s",
+		 (int)strcspn(c->reply.etag + 1, "\""), c->reply.etag + 1);
+	return resume_download(c, d, path, err);
 }
 
 /* Take a snapshot and fetch it. Retry if the snapshot is gone: a busy member

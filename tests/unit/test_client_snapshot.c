@@ -28,6 +28,7 @@ struct member {
 	unsigned dropped;  /* So many of those it takes are gone at once. */
 	bool breaks;       /* It sends one in pieces, */
 	bool forgets;      /* and only the first. */
+	bool is_weak;      /* A gateway has weakened the ETag. */
 	unsigned readings; /* Requests of each kind. */
 	unsigned takings;
 	unsigned fetches;
@@ -48,10 +49,10 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 	if (fake_header(r, "Range", range, sizeof range))
 		from = strtoul(range + strlen("bytes="), NULL, 10);
 	bytes_printf(out,
-		     "HTTP/1.1 %s\r\nETag: \"%" PRIu64 "-3\"\r\n"
+		     "HTTP/1.1 %s\r\nETag: %s\"%" PRIu64 "-3\"\r\n"
 		     "Raft-Node: 7\r\nContent-Length: %zu\r\n\r\n",
-		     from > 0 ? "206 Partial Content" : "200 OK", m->taken,
-		     SNAPSHOT_BYTES - from);
+		     from > 0 ? "206 Partial Content" : "200 OK",
+		     m->is_weak ? "W/" : "", m->taken, SNAPSHOT_BYTES - from);
 	for (i = from; i < from + most && i < SNAPSHOT_BYTES; i++)
 		bytes_append_char(out, (char)i);
 }
@@ -192,6 +193,23 @@ save_that_cannot_go_on_is_no_snapshot(void **state)
 	stop(&m, 1, c);
 }
 
+static void
+save_that_is_cut_without_a_strong_etag_fails(void **state)
+{
+	struct member m = {
+		.applied = 9, .taken = 9, .breaks = true, .is_weak = true};
+	struct rk_client *c = start(&m, 1, 2000);
+	struct bytes got = {.data = NULL};
+	struct rk_error err;
+
+	(void)state;
+	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
+			 RK_FAILED);
+	assert_non_null(strstr(err.text, "after 300 bytes"));
+	bytes_close(&got);
+	stop(&m, 1, c);
+}
+
 /* As behind an address that leads to one member now, and to another then. */
 static void
 snapshot_that_lacks_entries_is_not_taken_for_all(void **state)
@@ -291,6 +309,7 @@ main(void)
 		cmocka_unit_test(save_goes_on_where_it_was_cut),
 		cmocka_unit_test(save_takes_another_when_the_first_was_dropped),
 		cmocka_unit_test(save_that_cannot_go_on_is_no_snapshot),
+		cmocka_unit_test(save_that_is_cut_without_a_strong_etag_fails),
 		cmocka_unit_test(
 			snapshot_that_lacks_entries_is_not_taken_for_all),
 		cmocka_unit_test(member_that_is_cut_off_is_not_asked_for_one),
