@@ -192,7 +192,7 @@ erased_decode(const json_t *array, struct erased_list *list,
 	for (i = 0; i < json_array_size(array); i++) {
 		if (!decode_one(json_array_get(array, i), &e))
 			return error_set(err, RK_CORRUPT,
-					 "erased: %zu is no description", i);
+					 "erased: item %zu is malformed", i);
 		erased_add(list, &e);
 	}
 	return RK_OK;

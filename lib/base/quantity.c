@@ -132,9 +132,10 @@ find_unit(const struct kind *kind, const char *text, size_t len)
 static enum rk_code
 refuse(const struct kind *kind, const char *text, struct rk_error *err)
 {
-	return error_set(err, RK_USAGE, "'%.64s' is no %s%s", text, kind->name,
+	return error_set(err, RK_USAGE, "'%.64s' is not a %s%s", text,
+			 kind->name,
 			 kind->units && strchr(text, ',')
-				 ? "; a fraction has a point"
+				 ? "; use a point for a fraction"
 				 : "");
 }
 
@@ -176,13 +177,13 @@ read_part(const struct kind *kind, const char *text, const char *p,
 	}
 	if (len == 1 && *p == 'M' && kind->units == durations)
 		error_set(err, RK_USAGE,
-			  "'%.64s': M can be minutes or months; type m for "
+			  "'%.64s': M could mean minutes or months; use m for "
 			  "minutes",
 			  text);
 	else if (number.commas == 1 && factor > 1)
 		error_set(err, RK_USAGE,
-			  "'%.64s': the comma can be one of thousands or of a "
-			  "fraction; type no comma, or a point",
+			  "'%.64s': the comma is ambiguous; omit it, or use a "
+			  "decimal point",
 			  text);
 	else if (!factor || (number.has_point && factor == 1) ||
 		 !add(n, &number, factor))
@@ -241,18 +242,18 @@ quantity_parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 		return RK_OK;
 	if (is_size && is_only_m(text))
 		return error_set(err, RK_USAGE,
-				 "'%.64s' can be minutes or megabytes; type "
+				 "'%.64s' could mean minutes or megabytes; use "
 				 "min or MiB",
 				 text);
 	if (is_size && is_time)
-		return error_set(err, RK_USAGE,
-				 "'%.64s' has no unit; type for example 10GiB "
-				 "or 30d",
-				 text);
+		return error_set(
+			err, RK_USAGE,
+			"'%.64s' has no unit; use for example 10GiB or 30d",
+			text);
 	if (is_size || is_time)
 		return RK_OK;
 	return error_set(err, RK_USAGE,
-			 "'%.64s' is no size such as 10GiB, and no duration "
+			 "'%.64s' is not a size such as 10GiB or a duration "
 			 "such as 30d%s",
-			 text, strchr(text, ',') ? "; type no comma" : "");
+			 text, strchr(text, ',') ? "; omit the comma" : "");
 }

@@ -435,8 +435,8 @@ client_begin(struct rk_client *c, struct rk_error *err)
 			if (c->user != pthread_self()) {
 				error_set(err, RK_USAGE,
 					  "this client is in use");
-				error_hint(err, "another thread has called it: "
-						"open a client for each");
+				error_hint(err, "another thread is using it; "
+						"open one client per thread");
 				return NULL;
 			}
 		}

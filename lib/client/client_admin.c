@@ -146,9 +146,9 @@ static enum rk_code
 change_members(struct rk_client *c, struct admin_request *d,
 	       struct rk_member_change *change, struct rk_error *err)
 {
-	d->nothing_done = "the members are as before";
-	d->maybe_done = "the members may have changed; repeat the command, "
-			"which then says so";
+	d->nothing_done = "the membership is unchanged";
+	d->maybe_done = "the membership may have changed; repeat the command "
+			"to find out";
 	if (admin_send(c, d, err) != RK_OK)
 		return err->code;
 	return admin_end(c, d, read_change(d->reply, change, err), err);
@@ -215,7 +215,7 @@ find_incarnation(struct rk_client *c, rk_id id, struct admin_request *d,
 {
 	const struct client_request request = {
 		.path = "/v1/members?level=leader",
-		.nothing_done = "the members are as before"};
+		.nothing_done = "the membership is unchanged"};
 	const char *text;
 	char name[24];
 	json_t *root;
@@ -285,9 +285,10 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 	struct admin_request d = {.method = "POST",
 				  .path = "/v1/leader/transfer",
 				  .dry_run = dry_run,
-				  .nothing_done = "the leader is as before",
-				  .maybe_done = "another member may lead; see: "
-						"raft-status"};
+				  .nothing_done = "the leader is unchanged",
+				  .maybe_done =
+					  "the leader may have changed; see: "
+					  "raft-status"};
 	enum rk_code rc;
 
 	if (c == NULL)
@@ -316,11 +317,11 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 		 char invitation[RK_INVITATION], struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct admin_request d = {
-		.method = "POST",
-		.path = "/v1/invitations",
-		.nothing_done = "nothing was changed",
-		.maybe_done = "an invitation may be open, which nobody has"};
+	struct admin_request d = {.method = "POST",
+				  .path = "/v1/invitations",
+				  .nothing_done = "nothing was changed",
+				  .maybe_done = "an invitation may have been "
+						"issued, but was not received"};
 	const char *inviter, *pin, *secret;
 	enum rk_code rc;
 
@@ -377,7 +378,7 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 		.path = "/v1/join",
 		.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 				  request->data, (int)request->len),
-		.nothing_done = "no certificate came",
+		.nothing_done = "no certificate was received",
 		.maybe_done = "ask for another invitation"};
 	struct rk_client *c;
 	enum rk_code rc;
@@ -502,16 +503,16 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		.path = "/v1/forget",
 		.dry_run = what->dry_run,
 		.nothing_done = "nothing was forgotten",
-		.maybe_done = "the entries may be forgotten; repeat "
-			      "the command, which does no harm"};
+		.maybe_done = "the entries may have been forgotten; it is safe "
+			      "to repeat the command"};
 
 	if (c == NULL)
 		return err->code;
 	d.body = forget_body(what);
 	if (what->erase_count > 0) {
 		d.nothing_done = "nothing was erased";
-		d.maybe_done = "the data may be erased; repeat the command, "
-			       "which does no harm";
+		d.maybe_done = "the data may have been erased; it is safe to "
+			       "repeat the command";
 	}
 	if (admin_send(c, &d, err) != RK_OK)
 		return explain_forget(c, err);

@@ -269,7 +269,7 @@ after_attempt(struct tries *t, const struct attempt *a)
 		return STEP_DONE;
 	/* For example a login page. */
 	error_set(&t->last, RK_UNREACHABLE,
-		  "HTTP status %d, it seems not from a member",
+		  "HTTP status %d, and the reply is not from a member",
 		  c->reply.status);
 	set_gateway_error(t, a);
 	return STEP_NEXT;
@@ -315,8 +315,8 @@ unreachable(const struct rk_client *c, const struct client_request *q,
 		  (int)text.len, (const char *)text.data);
 	bytes_close(&text);
 	return error_hint(err,
-			  "%s. Is a member running there? -e or RAFT_ENDPOINTS "
-			  "say where",
+			  "%s. Is a member running there? Set the address with "
+			  "-e or RAFT_ENDPOINTS",
 			  nothing_done(q));
 }
 
@@ -364,7 +364,7 @@ denied(const struct rk_client *c, const struct client_request *q,
 	if (q->once || t->wrong_cluster || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);
-	error_set(err, RK_NO_LEADER, "%.200s; the others did not serve%s%.*s",
+	error_set(err, RK_NO_LEADER, "%.200s; the others are unavailable%s%.*s",
 		  t->last.text, text.len > 0 ? ": " : "", (int)text.len,
 		  (const char *)text.data);
 	bytes_close(&text);

@@ -108,8 +108,7 @@ put_condition(struct bytes *path, const char *text, size_t len, const char *own,
 				 "condition '%.*s' is not KEY=INDEX",
 				 (int)(len < 300 ? len : 300), text);
 	if (equals == NULL && own == NULL)
-		return error_set(err, RK_USAGE,
-				 "condition '%.*s' does not say of which key",
+		return error_set(err, RK_USAGE, "condition '%.*s' names no key",
 				 (int)len, text);
 	if (equals == NULL) {
 		keys_put_text(path, own);
@@ -167,12 +166,11 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
 	}
 	if (keyed->separator != NULL) {
 		if (keyed->key != NULL || keyed->separator[0] == '\0')
-			return error_set(err, RK_USAGE,
-					 keyed->key != NULL
-						 ? "a key for all entries, or "
-						   "one in front of each?"
-						 : "what ends the keys is "
-						   "empty");
+			return error_set(
+				err, RK_USAGE,
+				keyed->key != NULL
+					? "give a key or a separator, not both"
+					: "the separator is empty");
 		put_name(path, "separator");
 		keys_put_text(path, keyed->separator);
 	}
@@ -180,7 +178,7 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
 		if (keyed->ttl_ms < LIMIT_LEASE_MIN_MS ||
 		    keyed->ttl_ms > LIMIT_LEASE_MAX_MS)
 			return error_set(err, RK_USAGE,
-					 "a lease lasts between 3s and 1h");
+					 "a lease lasts from 3s to 1h");
 		put_name(path, "ttl");
 		bytes_printf(path, "%llums", (unsigned long long)keyed->ttl_ms);
 	}
@@ -278,12 +276,13 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	char session[17], number[48];
 	const char *headers[] = {number, NULL};
-	struct client_request request = {.method = "DELETE",
-					 .headers = headers,
-					 .nothing_done = "nothing was deleted",
-					 .maybe_done = "it may be deleted",
-					 .changes = true,
-					 .is_idempotent = true};
+	struct client_request request = {
+		.method = "DELETE",
+		.headers = headers,
+		.nothing_done = "nothing was deleted",
+		.maybe_done = "the key may have been deleted",
+		.changes = true,
+		.is_idempotent = true};
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 
@@ -291,7 +290,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	if (c == NULL)
 		return err->code;
 	if (keyed->key == NULL)
-		return error_set(err, RK_USAGE, "delete which key?");
+		return error_set(err, RK_USAGE, "no key to delete was given");
 	rc = check_own_key(keyed, err);
 	if (rc != RK_OK)
 		return rc;

@@ -20,8 +20,7 @@
  * start sending one. */
 #define TAKE_MS 30000U
 
-#define MAYBE_TAKEN                                                            \
-	"a snapshot may have been taken; it does no harm to take another"
+#define MAYBE_TAKEN "a snapshot may have been taken; it is safe to take another"
 
 /* Pause before another member is asked to take a snapshot. */
 #define RETRY_MS 50
@@ -116,7 +115,8 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 	rc = client_call(c, &request, deadline, err);
 	if (rc == RK_OK && cut)
 		rc = error_set(err, RK_UNREACHABLE,
-			       "cut off while it took a snapshot");
+			       "the connection broke while the snapshot was "
+			       "being taken");
 	else if (rc != RK_OK)
 		goto out;
 	if (rc == RK_OK)
@@ -221,7 +221,7 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 {
 	const struct client_request request = {
 		.path = "/v1/status",
-		.nothing_done = "what its log holds is not known",
+		.nothing_done = "the last index of its log is not known",
 		.no_failover = true};
 	enum rk_code rc;
 	json_t *root;
@@ -355,7 +355,7 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 	const struct client_request request = {
 		.path = path,
 		.headers = headers,
-		.nothing_done = "the snapshot is not whole",
+		.nothing_done = "the snapshot is incomplete",
 		.no_failover = true,
 		.data = on_piece,
 		.user = d,

@@ -53,7 +53,7 @@ timeouts_error(const struct core_settings *s)
 		       "maximum";
 	if (s->heartbeat_interval_ms > s->election_timeout_min_ms / 3)
 		return "the heartbeat interval must be at most a third of "
-		       "the least election timeout";
+		       "the minimum election timeout";
 	if (s->disk_timeout_ms < 1 || s->disk_timeout_ms > TIMEOUT_MAX_MS)
 		return "the disk timeout must be from 1 ms to an hour";
 	if (s->request_timeout_ms < 1 || s->request_timeout_ms > TIMEOUT_MAX_MS)
@@ -67,10 +67,10 @@ core_settings_error(const struct core_settings *s)
 	if (s->id < 1 || s->id > LIMIT_NUMBER)
 		return "the member's id must be from 1 to 2^53 - 1";
 	if (s->max_payload_entries < 1 || s->max_payload_entries > (1U << 20))
-		return "the entries of a payload must be from 1 to 1048576";
+		return "the entries per payload must be from 1 to 1048576";
 	if (s->max_payload_bytes < 1 ||
 	    s->max_payload_bytes > LIMIT_PEER_BODY_BYTES / 4)
-		return "the bytes of a payload must be from 1 to 16 MiB";
+		return "the size of a payload must be from 1 byte to 16 MiB";
 	if (s->max_inflight_requests < 1 ||
 	    s->max_inflight_requests > WINDOW_MAX)
 		return "the requests in flight must be from 1 to 64";

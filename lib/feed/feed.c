@@ -104,7 +104,7 @@ done_begin(struct feed_job *j)
 	f->saved = j->head;
 	if (j->head.index) {
 		trace_line(n->trace, TRACE_INFO,
-			   "the machine goes on behind entry %" PRIu64,
+			   "the machine resumes after entry %" PRIu64,
 			   j->head.index);
 		feed_run_from(n, &j->head);
 	} else if (f->machine->load && !f->has_asked) {
@@ -149,7 +149,7 @@ note_failure(struct feed_job *j)
 		f->stage = FEED_HALTED;
 		snprintf(f->error, sizeof f->error,
 			 "the machine fails at entry %" PRIu64
-			 " (%.120s); to go on without that entry: "
+			 " (%.120s); to skip that entry: "
 			 "raft-node skip %" PRIu64,
 			 at, j->err.text, at);
 	}
@@ -353,8 +353,7 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 		return err->code;
 	*may_come = true;
 	return error_set(err, RK_REJECTED,
-			 "the leader's machine has done the entries up to "
-			 "%" PRIu64 " only",
+			 "the leader's machine has only reached entry %" PRIu64,
 			 n->feed->done);
 }
 

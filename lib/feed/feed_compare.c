@@ -36,12 +36,13 @@ compare_handle(struct node *n, struct inbound_request *r)
 	uint64_t at, sum;
 
 	if (!text || !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &at)) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "at: no index");
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "at: not an index");
 		return;
 	}
 	if (!f || f->stage != FEED_RUNNING) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
-			      "no machine runs here");
+			      "no machine is running here");
 		return;
 	}
 	if (at > f->done)
@@ -215,12 +216,12 @@ set_diverged(struct node *n, rk_index first, bool is_exact)
 	if (!first) {
 		if (!is_new)
 			trace_line(n->trace, TRACE_INFO,
-				   "the machine's answers are as the others'");
+				   "the machine agrees with the others again");
 		return;
 	}
 	snprintf(f->diverged_text, sizeof f->diverged_text,
 		 "the machine differs from entry %" PRIu64
-		 "%s on; start this member again: its machine then begins anew",
+		 "%s on; restart this member to rebuild its state",
 		 first, is_exact ? "" : " or an earlier one");
 	if (is_new)
 		save_mark_suspect(n);
@@ -311,7 +312,7 @@ transfer_if_stuck(struct node *n)
 	f->transfer_ms = n->now_ms + PAUSE_MS;
 	if (!node_step(n, &ev, NULL))
 		trace_line(n->trace, TRACE_WARNING,
-			   "the machine does not come to entry %" PRIu64
+			   "the machine cannot reach entry %" PRIu64
 			   ": handing leadership over to member %" PRIu64,
 			   f->mark, ev.as.transfer_to);
 }

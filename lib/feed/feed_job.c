@@ -17,7 +17,7 @@ static enum rk_code
 callback_result(enum rk_code rc, struct rk_error *err)
 {
 	if (rc && !err->text[0])
-		error_set(err, rc, "it does not say why");
+		error_set(err, rc, "no reason given");
 	if (rc)
 		err->code = rc;
 	return rc;
@@ -136,11 +136,11 @@ load(struct feed_job *j, int fd, struct rk_error *err)
 	if (strcmp(name, j->head.name) != 0 ||
 	    j->head.version != j->machine->version)
 		return error_set(err, RK_REJECTED,
-				 "it is of machine '%s', version %" PRIu64,
+				 "it belongs to machine '%s', version %" PRIu64,
 				 j->head.name, j->head.version);
 	if (j->head.index + 1 < j->from)
 		return error_set(err, RK_REJECTED,
-				 "the entries behind it are forgotten");
+				 "the entries after it are forgotten");
 	return callback_result(j->machine->load(j->machine->user, fd, err),
 			       err);
 }

@@ -41,7 +41,7 @@ next_piece(void *user, struct bytes *out)
 			 s->offset, &got, &err) ||
 	    !got) {
 		trace_line(s->trace, TRACE_ERROR, "send a state: %s",
-			   got ? err.text : "the file was cut");
+			   got ? err.text : "the file was truncated");
 		return false;
 	}
 	out->len += got;
@@ -84,7 +84,7 @@ restore_handle(struct node *n, struct inbound_request *r)
 			      "the machine is saving its state");
 	} else {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
-			      "there is no state of a machine");
+			      "there is no saved machine state");
 	}
 }
 
@@ -142,7 +142,7 @@ on_done(void *user, struct outbound_call *call,
 		       (reply->outcome == OUTBOUND_OK && reply->status == 429);
 	if (has_state && !state_file_received(n->dir, r->fd, &r->err)) {
 		trace_line(n->trace, TRACE_INFO,
-			   "got a state of the machine, %" PRIu64 " bytes",
+			   "received a machine state of %" PRIu64 " bytes",
 			   r->offset);
 		end(r, true);
 		return;

@@ -89,7 +89,7 @@ leads_not() { # ID
 	raft-cluster restart 3
 	[ "$(raft-append more)" = "ok more" ]
 	says 2 differs
-	run -1 grep "as the others'" "$RAFT_CLUSTER_DIR/2.trace"
+	run -1 grep "agrees with the others" "$RAFT_CLUSTER_DIR/2.trace"
 }
 
 @test "machine: a leader whose answers are wrong hands over" {

@@ -67,7 +67,7 @@ answers() {
 	members_kill
 	members_start sh "$recipes/database.sh"
 	[ "$(raft-append 'select * from part order by name;')" = $'bolt|53\nnut|57' ]
-	wait_for grep -q 'the machine goes on behind entry' 1.trace
+	wait_for grep -q 'the machine resumes after entry' 1.trace
 }
 
 @test "machine-recipes: questions to a database do not go through the log" {

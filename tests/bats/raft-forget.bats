@@ -32,19 +32,19 @@ forget_and_say() { # TEXT [OPTION...]
 		--before=5 --keep=10GiB|only one of
 		--before=5 7|one argument too many: 7
 		--before=0|0 is not between 1 and
-		--before=1.5|no number
+		--before=1.5|not a number
 		--before=-5|not a time
 		--before=monday|not a time
 		--before=20261123|type 20,261,123 or 2026-11-23
 		--before=2126-11-23|in the future
-		--keep=10 GiB|type for example 10GiB or 30d
+		--keep=10 GiB|use for example 10GiB or 30d
 		--keep=10M|minutes or megabytes
 		--keep=0|would keep nothing
 		--kept=30d|did you mean --keep?
 		--erase|which entries?
 		--erase --before=5 7|only one of
 		--erase 0|0 is not between 1 and
-		--erase 7:|is no number
+		--erase 7:|is not a number
 		--erase 9:7|ends before it begins
 		--erase 1:1001|at most 1000 entries at once
 	END

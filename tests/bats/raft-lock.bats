@@ -55,7 +55,7 @@ has_ended() { # PID...
 		deploy --|the command is missing
 		--ttl=2s deploy true|not between 3s and 1h
 		--ttl=2h deploy true|not between 3s and 1h
-		-w x deploy true|no duration
+		-w x deploy true|not a duration
 		--no-wiat deploy true|did you mean --no-wait?
 		a*b true|*
 	END

@@ -65,7 +65,7 @@ changes_are_unknown(void **state)
 		assert_int_equal(rk_client_transfer(g.client, 0, false, &from,
 						    &leader, &err),
 				 RK_UNKNOWN);
-		assert_non_null(strstr(err.hint, "another member may lead"));
+		assert_non_null(strstr(err.hint, "leader may have changed"));
 		stop(&g);
 	}
 }
@@ -83,7 +83,7 @@ nothing_was_done_by_a_question(void **state)
 		rk_client_member_promote(g.client, 4, true, &change, &err),
 		RK_UNREACHABLE);
 	assert_non_null(strstr(err.text, "not from a member"));
-	assert_non_null(strstr(err.hint, "the members are as before"));
+	assert_non_null(strstr(err.hint, "the membership is unchanged"));
 	stop(&g);
 }
 

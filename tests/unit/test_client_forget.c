@@ -162,7 +162,7 @@ refusals_say_why_and_that_nothing_was_done(void **state)
 		{{200, "{\"changed\":true}"},
 		 RK_UNKNOWN,
 		 "outcome unknown",
-		 "does no harm"},
+		 "safe to repeat"},
 	};
 	struct rk_forget what = {.before = 9};
 	struct rk_forgotten f;
