@@ -305,50 +305,31 @@ bytes_decode_base64(struct bytes *b, const char *text, size_t len)
 
 /* ---- checking UTF-8 (Unicode 15, table 3-7) ---- */
 
-/* The allowed second bytes depend on the first byte. This excludes overlong
- * forms, surrogates and codes above U+10FFFF. */
-struct sequence {
-	uint8_t len;  /* 0: no character begins with this byte. */
-	uint8_t low;  /* Lowest allowed second byte. */
-	uint8_t high; /* Highest allowed second byte. */
-};
-
-static struct sequence
-sequence_of(uint8_t first)
-{
-	if (first < 0x80)
-		return (struct sequence){1, 0, 0};
-	if (first < 0xc2)
-		return (struct sequence){0, 0, 0};
-	if (first < 0xe0)
-		return (struct sequence){2, 0x80, 0xbf};
-	if (first < 0xf0)
-		return (struct sequence){3, first == 0xe0 ? 0xa0 : 0x80,
-					 first == 0xed ? 0x9f : 0xbf};
-	if (first < 0xf5)
-		return (struct sequence){4, first == 0xf0 ? 0x90 : 0x80,
-					 first == 0xf4 ? 0x8f : 0xbf};
-	return (struct sequence){0, 0, 0};
-}
-
 size_t
 bytes_utf8_length(const uint8_t *p, size_t len)
 {
-	struct sequence s;
-	size_t i;
+	uint8_t first, low, high;
+	size_t need, i;
 
 	if (len == 0)
 		return 0;
-	s = sequence_of(p[0]);
-	if (s.len <= 1)
-		return s.len;
-	if (s.len > len || p[1] < s.low || p[1] > s.high)
+	first = p[0];
+	if (first < 0x80)
+		return 1;
+	if (first < 0xc2)
 		return 0;
-	for (i = 2; i < s.len; i++) {
+	need = first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
+	/* The range of the second byte excludes overlong forms, surrogates and
+	 * codes above U+10FFFF. */
+	low = first == 0xe0 ? 0xa0 : first == 0xf0 ? 0x90 : 0x80;
+	high = first == 0xed ? 0x9f : first == 0xf4 ? 0x8f : 0xbf;
+	if (first > 0xf4 || need > len || p[1] < low || p[1] > high)
+		return 0;
+	for (i = 2; i < need; i++) {
 		if ((p[i] & 0xc0) != 0x80)
 			return 0;
 	}
-	return s.len;
+	return need;
 }
 
 bool

@@ -5,23 +5,22 @@
 #include <assert.h>
 #include <time.h>
 
-static struct timespec
-now(clockid_t id)
+static uint64_t
+read_us(clockid_t id)
 {
 	struct timespec t;
-	int rc;
+	int rc = clock_gettime(id, &t);
 
-	rc = clock_gettime(id, &t);
 	assert(rc == 0);
-	return t;
+	if (t.tv_sec < 0)
+		return 0; /* The wall clock is set to a time before 1970. */
+	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
 }
 
 uint64_t
 clock_now_us(void)
 {
-	struct timespec t = now(CLOCK_MONOTONIC);
-
-	return (uint64_t)t.tv_sec * 1000000 + (uint64_t)t.tv_nsec / 1000;
+	return read_us(CLOCK_MONOTONIC);
 }
 
 uint64_t
@@ -33,17 +32,11 @@ clock_now_ms(void)
 uint64_t
 clock_boot_ms(void)
 {
-	struct timespec t = now(CLOCK_BOOTTIME);
-
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	return read_us(CLOCK_BOOTTIME) / 1000;
 }
 
 uint64_t
 clock_wall_ms(void)
 {
-	struct timespec t = now(CLOCK_REALTIME);
-
-	if (t.tv_sec < 0)
-		return 0; /* The clock is set to a time before 1970. */
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+	return read_us(CLOCK_REALTIME) / 1000;
 }
