@@ -32,7 +32,7 @@ static bool
 next_piece(void *user, struct bytes *out)
 {
 	struct sending *s = user;
-	struct rk_error err;
+	struct rk_error err = {.text = "the file was truncated"};
 	size_t got;
 
 	if (s->offset == s->bytes)
@@ -40,8 +40,7 @@ next_piece(void *user, struct bytes *out)
 	if (file_read_at(s->fd, bytes_reserve(out, PIECE_BYTES), PIECE_BYTES,
 			 s->offset, &got, &err) ||
 	    !got) {
-		trace_line(s->trace, TRACE_ERROR, "send a state: %s",
-			   got ? err.text : "the file was truncated");
+		trace_line(s->trace, TRACE_ERROR, "send a state: %s", err.text);
 		return false;
 	}
 	out->len += got;
