@@ -208,6 +208,7 @@ note_headers(struct rk_client *c, const struct outbound_call *call)
 	r->time_ms = header_number(call, "Raft-Time-Ms");
 	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
 	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
+	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
 }

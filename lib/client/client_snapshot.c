@@ -320,6 +320,7 @@ struct download {
 	uint64_t offset;
 	size_t at;       /* The endpoint that sends the snapshot. */
 	bool is_refused; /* `piece` returned false. */
+	bool is_resumed;
 };
 
 static bool
@@ -327,6 +328,8 @@ on_piece(void *user, struct slice piece)
 {
 	struct download *d = user;
 
+	if (d->is_resumed && !d->c->reply.is_partial)
+		return false;
 	d->at = d->c->at;
 	d->offset += piece.len;
 	d->is_refused = !d->piece(d->user, piece.data, piece.len) ||
@@ -370,7 +373,10 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 			 (unsigned long long)d->offset);
 		c->at = d->at;
 		cut = false;
+		d->is_resumed = d->offset > 0;
 		rc = client_call(c, &request, &deadline, err);
+		if (rc == RK_OK && d->is_resumed && !c->reply.is_partial)
+			return cut_off(d, "the server cannot resume it", err);
 		if (d->offset > before)
 			deadline = client_deadline_begin(c);
 	} while (rc == RK_OK && cut && !d->is_refused);

@@ -21,15 +21,16 @@ struct member {
 	struct fake_server *server;
 	rk_index applied; /* It says, when it is read from. */
 	rk_index taken;
-	rk_index last;     /* Of its log. */
-	bool is_cut_off;   /* It knows no leader. */
-	const char *takes; /* Instead of the snapshot, to who wants one; */
-	int takes_status;  /* with this status. */
-	unsigned dropped;  /* So many of those it takes are gone at once. */
-	bool breaks;       /* It sends one in pieces, */
-	bool forgets;      /* and only the first. */
-	bool is_weak;      /* A gateway has weakened the ETag. */
-	unsigned readings; /* Requests of each kind. */
+	rk_index last;      /* Of its log. */
+	bool is_cut_off;    /* It knows no leader. */
+	const char *takes;  /* Instead of the snapshot, to who wants one; */
+	int takes_status;   /* with this status. */
+	unsigned dropped;   /* So many of those it takes are gone at once. */
+	bool breaks;        /* It sends one in pieces, */
+	bool forgets;       /* and only the first. */
+	bool is_weak;       /* A gateway has weakened the ETag. */
+	bool has_no_ranges; /* A gateway drops the header Range. */
+	unsigned readings;  /* Requests of each kind. */
 	unsigned takings;
 	unsigned fetches;
 };
@@ -46,13 +47,17 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 	m->dropped = m->forgets;
 	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3", m->taken);
 	assert_string_equal(r->path, path);
-	if (fake_header(r, "Range", range, sizeof range))
+	if (!m->has_no_ranges && fake_header(r, "Range", range, sizeof range))
 		from = strtoul(range + strlen("bytes="), NULL, 10);
 	bytes_printf(out,
 		     "HTTP/1.1 %s\r\nETag: %s\"%" PRIu64 "-3\"\r\n"
-		     "Raft-Node: 7\r\nContent-Length: %zu\r\n\r\n",
+		     "Raft-Node: 7\r\nContent-Length: %zu\r\n",
 		     from > 0 ? "206 Partial Content" : "200 OK",
 		     m->is_weak ? "W/" : "", m->taken, SNAPSHOT_BYTES - from);
+	if (from > 0)
+		bytes_printf(out, "Content-Range: bytes %zu-%d/%d\r\n", from,
+			     SNAPSHOT_BYTES - 1, SNAPSHOT_BYTES);
+	bytes_append_text(out, "\r\n");
 	for (i = from; i < from + most && i < SNAPSHOT_BYTES; i++)
 		bytes_append_char(out, (char)i);
 }
@@ -210,6 +215,26 @@ save_that_is_cut_without_a_strong_etag_fails(void **state)
 	stop(&m, 1, c);
 }
 
+static void
+save_that_cannot_be_resumed_repeats_no_bytes(void **state)
+{
+	struct member m = {.applied = 9,
+			   .taken = 9,
+			   .breaks = true,
+			   .has_no_ranges = true};
+	struct rk_client *c = start(&m, 1, 2000);
+	struct bytes got = {.data = NULL};
+	struct rk_error err;
+
+	(void)state;
+	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
+			 RK_FAILED);
+	assert_non_null(strstr(err.text, "cannot resume"));
+	assert_int_equal(got.len, PIECE_BYTES);
+	bytes_close(&got);
+	stop(&m, 1, c);
+}
+
 /* As behind an address that leads to one member now, and to another then. */
 static void
 snapshot_that_lacks_entries_is_not_taken_for_all(void **state)
@@ -310,6 +335,7 @@ main(void)
 		cmocka_unit_test(save_takes_another_when_the_first_was_dropped),
 		cmocka_unit_test(save_that_cannot_go_on_is_no_snapshot),
 		cmocka_unit_test(save_that_is_cut_without_a_strong_etag_fails),
+		cmocka_unit_test(save_that_cannot_be_resumed_repeats_no_bytes),
 		cmocka_unit_test(
 			snapshot_that_lacks_entries_is_not_taken_for_all),
 		cmocka_unit_test(member_that_is_cut_off_is_not_asked_for_one),
