@@ -129,8 +129,8 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 
 /* Read up to `most` entries with one request. If there are none yet, wait up to
  * `wait_ms` for the first. `*next` is the index to continue from. Only the
- * fields from, to, types and level of `what` are used. RK_ABSENT: the next
- * entry was forgotten. */
+ * fields from, to, types and level of `what` are used; `from` must not be
+ * negative. RK_ABSENT: the next entry was forgotten. */
 RK_CALL rk_client_fetch(struct rk_client *c, const struct rk_read *what,
 			const struct rk_key_read *keys, uint64_t most,
 			uint64_t wait_ms,

@@ -426,7 +426,9 @@ rk_client_key_get(struct rk_client *client, const char *key,
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	struct key_query q = {.key = key, .level = level, .known = known};
-	const struct client_deadline end = {.end_ms = clock_now_ms() + wait_ms};
+	const struct client_deadline end = {
+		.end_ms = clock_now_ms() +
+			  (wait_ms < LIMIT_NUMBER ? wait_ms : LIMIT_NUMBER)};
 	/* Leave `err` untouched if the key is unchanged. */
 	struct rk_error last;
 	enum rk_code rc;

@@ -570,6 +570,8 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 	*next = r.next;
 	if (c == NULL)
 		return err->code;
+	if (what->from < 0)
+		return error_set(err, RK_USAGE, "`from` must not be negative");
 	deadline = client_deadline_begin(c);
 	if (deadline.end_ms != CLIENT_NEVER)
 		deadline.end_ms += wait_ms;

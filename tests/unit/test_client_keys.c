@@ -324,7 +324,7 @@ get_waits_for_another_entry_or_for_the_first(void **state)
 				       "wait=5000ms \"5\"");
 	meet(&m, made);
 	assert_int_equal(rk_client_key_get(m.client, "a", RK_LINEARIZABLE, 0,
-					   30000, &value, &m.err),
+					   UINT64_MAX, &value, &m.err),
 			 RK_OK);
 	part(&m);
 	assert_int_equal(m.count, 3);
@@ -355,6 +355,23 @@ get_says_after_the_wait_that_nothing_changed(void **state)
 	part(&m);
 }
 
+static void
+fetch_refuses_to_count_from_the_end(void **state)
+{
+	static const struct answer none[] = {{200, "", ""}, {0}};
+	const struct rk_read what = {.from = -5};
+	struct member m;
+	rk_index next;
+
+	(void)state;
+	meet(&m, none);
+	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
+					 NULL, &next, &m.err),
+			 RK_USAGE);
+	part(&m);
+	assert_int_equal(m.count, 0);
+}
+
 int
 main(void)
 {
@@ -371,6 +388,7 @@ main(void)
 		cmocka_unit_test(get_gives_the_index_of_an_erased_entry),
 		cmocka_unit_test(get_waits_for_another_entry_or_for_the_first),
 		cmocka_unit_test(get_says_after_the_wait_that_nothing_changed),
+		cmocka_unit_test(fetch_refuses_to_count_from_the_end),
 	};
 
 	return unit_run("client_keys", tests, LEN(tests));
