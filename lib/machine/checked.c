@@ -1,5 +1,4 @@
-/* checked.c - read the bytes of a history's files, and compare them with their
- * checksum each time. */
+/* checked.c - read a history's files, and verify the checksum on every read. */
 
 #include "machine/checked.h"
 
@@ -16,7 +15,7 @@
 #define PIECES      256
 #define PIECE_BYTES (LIMIT_SUMS_BLOCK_BYTES / PIECES)
 
-/* So many blocks are known at most: a KiB for each. */
+/* The maximum number of cached blocks, at 1 KiB each. */
 #define KNOWN_MOST 8192
 
 /* The first `count` pieces are known: `ends` has the checksums of all bytes of
@@ -50,7 +49,7 @@ checked_close(struct checked *c)
 	bytes_close(&c->scratch);
 }
 
-/* What is known of the block that has the byte at `offset`. */
+/* The cached checksums of the block that contains `offset`. */
 static struct checked_block *
 find_block(struct checked *c, uint64_t offset)
 {
@@ -71,8 +70,8 @@ find_block(struct checked *c, uint64_t offset)
 	return c->blocks[i];
 }
 
-/* Find the fewest pieces that have the bytes [offset, to) of a block, and can
- * be compared with something. */
+/* Find the smallest range of pieces that contains the bytes [offset, to) of a
+ * block and has a known checksum. */
 static struct piece
 find_range(const struct checked *c, const struct checked_block *b,
 	   uint64_t offset, uint64_t to)
@@ -110,7 +109,7 @@ damaged(const struct piece *r, struct rk_error *err)
 			 r->from, r->to);
 }
 
-/* Read these pieces, and learn what is new of them. */
+/* Read and verify these pieces, and cache their checksums. */
 static enum rk_code
 load(struct checked *c, const struct parts *p, struct checked_block *b,
      const struct piece *r, struct rk_error *err)
@@ -145,8 +144,8 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 	return RK_OK;
 }
 
-/* Read pieces of which all is known to the reader's memory at once: to copy
- * many bytes takes longer than to check them. */
+/* Read pieces with known checksums directly into the caller's buffer: copying
+ * many bytes takes longer than verifying them. */
 static enum rk_code
 read_known(struct checked *c, const struct parts *p, const struct piece *r,
 	   uint8_t *data, size_t len, uint64_t offset, struct rk_error *err)
@@ -167,7 +166,7 @@ read_known(struct checked *c, const struct parts *p, const struct piece *r,
 	return crc32c(crc, edge, tail) == r->crc32c ? RK_OK : damaged(r, err);
 }
 
-/* Whether all pieces are known that have these bytes of a block. */
+/* Whether the checksums of all pieces with these bytes of a block are known. */
 static bool
 is_known(const struct checked_block *b, uint64_t offset, size_t len)
 {
@@ -180,8 +179,8 @@ is_here(const struct checked *c, uint64_t offset, size_t len)
 	return offset >= c->from && offset + len <= c->from + c->bytes.len;
 }
 
-/* Read as many of these bytes as are in one block, or in c->bytes; `*len` is
- * their number then. */
+/* Read as many of these bytes as lie in one block, or in c->bytes, and set
+ * `*len` to their number. */
 static enum rk_code
 read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 	  uint64_t offset, struct rk_error *err)
@@ -246,7 +245,7 @@ checked_read(struct checked *c, const struct parts *p, void *data, size_t len,
 		if (read_some(c, p, out, &part, offset, err)) {
 			c->is_damaged = true;
 			c->damaged = offset;
-			/* Also what the disk cannot read. */
+			/* Read errors count as corruption, too. */
 			return err->code = RK_CORRUPT;
 		}
 	}

@@ -1,12 +1,11 @@
-/* checked.h - read the bytes of a history's files, and compare them with their
- * checksum each time.
+/* checked.h - read a history's files, and verify the checksum on every read.
  *
- * A disk may lose what it had, also behind the back of a running member. So
- * bytes are used only from the memory in which they were compared. The last
- * ones stay there for the next reader.
+ * A disk can lose data at any time, even while a member runs. So bytes are used
+ * only from the buffer in which they were verified. The last bytes stay there
+ * for the next reader.
  *
- * A block is read as a whole once. The checksums up to the end of each of its
- * pieces are known from then on, and later reads need only some pieces. */
+ * Each block is read in full once. That yields a checksum for the end of each
+ * of its pieces, so later reads need only the pieces that they touch. */
 
 #ifndef MACHINE_CHECKED_H
 #define MACHINE_CHECKED_H
@@ -15,38 +14,39 @@
 #include "base/parts.h"
 #include "core/types.h"
 
-/* What is known of one block. */
+/* The cached checksums of one block. */
 struct checked_block;
 
 struct checked {
-	const struct sums *sums; /* Of the lines, also those in no file yet. */
-	uint64_t end;            /* So many bytes are in the files, */
-	uint32_t crc32c;         /* and this is their checksum. */
-	uint64_t from;           /* Where these bytes begin: */
+	const struct sums *sums; /* Of all lines, including unwritten ones. */
+	uint64_t end;            /* The number of bytes in the files, */
+	uint32_t crc32c;         /* and their checksum. */
+	uint64_t from;           /* The offset of `bytes`. */
 	struct bytes bytes;
-	struct bytes scratch;          /* For short reads that are not kept. */
-	struct checked_block **blocks; /* From the beginning on; NULL: none. */
+	struct bytes scratch; /* For short reads that are not kept. */
+	/* From the first block on; may be NULL. */
+	struct checked_block **blocks;
 	size_t count;
 	size_t cap;
-	size_t known;    /* Of these, how many are not NULL. */
-	bool is_damaged; /* The block that has the byte `damaged`. */
+	size_t known;    /* The number of blocks that are not NULL. */
+	bool is_damaged; /* Set if the block at `damaged` is corrupt. */
 	uint64_t damaged;
 };
 
 void checked_close(struct checked *c); /* Does not change `sums`. */
 
-/* Forget all bytes and what is known of them: some were changed, or the history
- * begins later. */
+/* Discard all cached bytes and checksums, because data were changed or the
+ * history starts later. */
 void checked_reset(struct checked *c);
 
-/* Read all of [offset, offset + len). RK_CORRUPT if the files end before, or if
- * a byte of these pieces is not what was written: c->damaged says where. */
+/* Read exactly [offset, offset + len). RK_CORRUPT if the files are too short,
+ * or if one of the pieces fails its checksum; c->damaged is the offset. */
 RK_CHECKED enum rk_code checked_read(struct checked *c, const struct parts *p,
 				     void *data, size_t len, uint64_t offset,
 				     struct rk_error *err);
 
-/* The same bytes, until the next call; NULL if that takes more than to read
- * their pieces, or if they are damaged. */
+/* Return a pointer to these bytes, valid until the next call. NULL if more than
+ * their own pieces would have to be read, or if they are corrupt. */
 const uint8_t *checked_look(struct checked *c, const struct parts *p,
 			    uint64_t offset, size_t len);
 

@@ -1,8 +1,8 @@
 /* history.c - the applied entries, one line each.
  *
- * To find a line, there is a mark in memory for about each 64 KiB of the file;
- * from there on, lines are counted. The part that was there when the history
- * was opened has no marks, as gigabytes would have to be read at each start. In
+ * A sparse index in memory has a mark about every 64 KiB; a line is found by
+ * counting from the nearest mark. The part that existed when the history was
+ * opened has no marks, as gigabytes would have to be read at every startup. In
  * that part, lines are found by binary search. */
 
 #include <assert.h>
@@ -18,7 +18,7 @@
 #include "machine/linefile.h"
 
 #define MARK_EVERY 65536
-#define HOLD_BYTES 65536 /* The most bytes of lines held in memory. */
+#define HOLD_BYTES 65536 /* The limit for lines buffered in memory. */
 
 /* ---- opening and appending ---- */
 
@@ -99,8 +99,8 @@ check_end(const struct history *h, rk_index last, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Only the checksum of all bytes is known: read them for those of the blocks.
- */
+/* Only the total checksum is known: read everything to get those of the
+ * blocks. */
 static enum rk_code
 read_all(struct history *h, struct rk_error *err)
 {
@@ -116,8 +116,8 @@ read_all(struct history *h, struct rk_error *err)
 	return rc;
 }
 
-/* Use a snapshot's payload as the history. If it is not read yet, its last line
- * was checked when the checksums were made. */
+/* Use a snapshot's payload as the history. If it is still unread, its last line
+ * was checked when the checksums were computed. */
 static enum rk_code
 take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
 {
@@ -203,10 +203,10 @@ write_lines(struct history *h, struct slice lines, struct rk_error *err)
 				 strerror(errno));
 	if (linefile_write(end->fd, lines, history_written(h) - end->from,
 			   err)) {
-		/* Readers of the file should not find an incomplete line. Cut
-		 * the file only to its old size: it may have a snapshot that is
-		 * ahead of the history. If this fails too, the next attempt
-		 * overwrites the line. */
+		/* Readers of the file should not see an incomplete line.
+		 * Truncate the file only to its old size: it may contain a
+		 * snapshot that is ahead of the history. If this fails too, the
+		 * next attempt overwrites the line. */
 		rc = ftruncate(end->fd, before.st_size);
 		(void)rc;
 		return error_wrap(err, "%s", h->path);
@@ -333,7 +333,7 @@ read_lines(const struct history *h, uint64_t at, size_t max, struct bytes *out,
 		out->len = (size_t)(newline + 1 - out->data);
 		return RK_OK;
 	}
-	/* The first line is longer than `max`, or in two blocks. */
+	/* The first line is longer than `max`, or spans two blocks. */
 	if (linefile_next(&h->parts, at + len, stop, &end, err))
 		return err->code;
 	if (linefile_read(&h->parts, bytes_reserve(out, (size_t)(end - at)),
@@ -354,7 +354,8 @@ cut_lines(struct bytes *out, size_t before, rk_index from, rk_index to,
 	const uint8_t *last = memrchr(p, '\n', (size_t)(stop - p) - 1);
 	rk_index index;
 
-	/* Most often all are wanted, and the last line says which that is. */
+	/* Usually all lines are wanted, and the last one tells the end
+	 * index. */
 	last = last == NULL ? p : last + 1;
 	if (linefile_parse(last, (size_t)(stop - last), &index) && index < to) {
 		*end = index + 1;
@@ -369,12 +370,12 @@ rk_index
 history_find_times(struct history *h, rk_index from, struct sums_times wanted)
 {
 	rk_index held = history_first_held(h);
-	struct rk_error ignored; /* Whoever reads there finds the same. */
+	struct rk_error ignored; /* A later read reports the same error. */
 	struct mark at;
 	uint64_t offset;
 
 	if (wanted.first_ms == 0 && wanted.last_ms == UINT64_MAX)
-		return from; /* Most readers want all. */
+		return from; /* The common case: no time filter. */
 	if (from < h->first || from >= held ||
 	    history_locate(h, from, &at, &ignored) || at.offset < h->untimed)
 		return from;
@@ -412,7 +413,7 @@ read_held(const struct history *h, rk_index to, size_t before, size_t max_bytes,
 }
 
 /* Check that the line found has the expected index. Lines are found by
- * counting, so it has another one if lines were lost. */
+ * counting, so the index differs if lines were lost. */
 static enum rk_code
 check_line(const struct bytes *text, size_t at, rk_index expected,
 	   struct rk_error *err)
@@ -427,7 +428,7 @@ check_line(const struct bytes *text, size_t at, rk_index expected,
 			 expected);
 }
 
-/* How many bytes so many lines have, unless they are longer than others. */
+/* Estimate the size of `count` lines from the average line length. */
 static uint64_t
 likely_bytes(const struct history *h, uint64_t count)
 {
@@ -493,7 +494,7 @@ history_newest(struct history *h, size_t max_bytes, struct bytes *out,
 	uint64_t from = begin;
 	const uint8_t *newline;
 
-	/* One byte more, which ends the line before. */
+	/* One extra byte: the newline of the previous line. */
 	if (!is_all)
 		from = h->sums.bytes - max_bytes - 1;
 	if (from < end) {
@@ -661,7 +662,7 @@ history_check(struct history *h, uint64_t from, uint64_t to,
 		ignored.bytes = h->parts.begin.offset;
 	if (to > h->checked.end)
 		to = h->checked.end;
-	/* The caller asks about the disk, not about what is kept in memory. */
+	/* The caller asks about the disk, so bypass the buffer. */
 	h->checked.bytes.len = 0;
 	rc = linefile_sum(&h->parts, &ignored, to, err);
 	sums_close(&ignored);

@@ -1,5 +1,5 @@
-/* history_forget.c - remove entries from the history: forget the first ones,
- * which takes several files, or erase the data of single ones. */
+/* history_forget.c - remove entries from the history: forget a prefix, which
+ * requires several files, or erase the data of individual entries. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -12,14 +12,14 @@
 #include "machine/history_parts.h"
 #include "machine/linefile.h"
 
-/* The last file gets a successor only if it has this share of all bytes. So the
- * files are few, and each is small compared with what is kept. */
+/* A new file is started only once the last one has this fraction of all bytes.
+ * So there are few files, and each is small relative to the history. */
 #define PARTS_ENOUGH 8
 
 /* ---- forgetting ---- */
 
-/* Compute the checksum of the first `offset` bytes from that of the blocks, and
- * from bytes that were compared with it. */
+/* Compute the checksum of the first `offset` bytes from the block checksums and
+ * from verified bytes. */
 static enum rk_code
 sum_up_to(struct history *h, uint64_t offset, uint32_t *crc32c,
 	  struct rk_error *err)
@@ -34,8 +34,8 @@ sum_up_to(struct history *h, uint64_t offset, uint32_t *crc32c,
 	return rc;
 }
 
-/* The same for a line that is held in memory. It need not be written for that:
- * the disk may be full, and forgetting helps. */
+/* The same for a line that is buffered in memory. Do not flush it: the disk may
+ * be full, and forgetting frees space. */
 static void
 find_held(const struct history *h, struct beginning *b)
 {
@@ -71,8 +71,8 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 	return RK_OK;
 }
 
-/* Whether the checksum in `told` is that of the bytes before it, or goes with
- * the rest of the block: a part of that is damaged. */
+/* For a partly corrupt block: whether the checksum in `told` matches the bytes
+ * before its offset, or is consistent with the rest of the block. */
 static bool
 agrees(const struct history *h, const struct beginning *told)
 {
@@ -120,7 +120,7 @@ history_place(struct history *h, rk_index index, uint64_t *offset,
 {
 	struct mark mark;
 
-	/* Not without need: the disk may be full. */
+	/* Flush only if necessary: the disk may be full. */
 	if ((h->held.len > 0 && index >= h->held_from &&
 	     history_flush(h, err)) ||
 	    history_locate(h, index, &mark, err))
@@ -149,7 +149,7 @@ history_index_at(const struct history *h, uint64_t offset, rk_index *index,
 	return RK_OK;
 }
 
-/* Forget the known places before the beginning. */
+/* Drop the marks before the beginning. */
 static void
 forget_marks(struct history *h)
 {
@@ -180,7 +180,7 @@ history_forget(struct history *h, const struct beginning *b)
 		h->sound = b->offset;
 	if (h->taken.offset > b->offset)
 		return;
-	/* Nothing is left of what the start took over. */
+	/* Nothing is left of the history that was found at startup. */
 	h->untimed = 0;
 }
 
@@ -204,8 +204,8 @@ history_is_split(const struct history *h)
 	return h->is_split;
 }
 
-/* Whether the last file has more than the `bytes` of the history: they are of a
- * snapshot that was received, and relies on them. */
+/* Whether the last file is longer than the history's `bytes` in it. The excess
+ * belongs to a received snapshot, which depends on it. */
 static bool
 is_ahead(const struct history *h, uint64_t bytes)
 {
@@ -236,15 +236,15 @@ history_add_part(struct history *h, int fd)
 
 /* ---- erasing ---- */
 
-/* By how much the checksum differs if `len` bytes are others. */
+/* The XOR of the checksums of two versions of `len` bytes. */
 static uint32_t
 difference(const uint8_t *was, const uint8_t *is, size_t len)
 {
 	return crc32c(0, was, len) ^ crc32c(0, is, len);
 }
 
-/* The bytes `was` at `offset` are `is` by now. A difference may only be told
- * for one block at a time. */
+/* The bytes at `offset` have changed from `was` to `is`. The checksums must be
+ * updated one block at a time. */
 static void
 adapt_sums(struct history *h, const uint8_t *was, const uint8_t *is, size_t len,
 	   uint64_t offset)
@@ -259,8 +259,8 @@ adapt_sums(struct history *h, const uint8_t *was, const uint8_t *is, size_t len,
 	}
 }
 
-/* Read the line up to the end of the data. `*is_sure`: it is as it was
- * written. */
+/* Read the line up to the end of the data. `*is_sure` tells whether its
+ * checksum was correct. */
 static enum rk_code
 read_line(const struct history *h, const struct erased *e, uint8_t *line,
 	  size_t len, bool *is_sure, struct rk_error *err)
@@ -282,21 +282,21 @@ read_line(const struct history *h, const struct erased *e, uint8_t *line,
 	return rc;
 }
 
-/* Erase what is in `was`; `is` is a copy of that. */
+/* Erase the data in the line `was`; `is` is a copy of it. */
 static enum rk_code
 erase(struct history *h, const struct erased *e, const uint8_t *was,
       uint8_t *is, bool is_sure, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint64_t room;
-	/* A line is in one file. */
+	/* A line never spans files. */
 	const struct part *part = parts_find(&h->parts, e->offset, &room);
 
 	erased_apply(e, is);
 	if (memcmp(is, was, len) == 0)
 		return RK_OK;
-	/* Damage to the data themselves goes with them, and the member that
-	 * described them knows the difference. */
+	/* Corruption within the data is erased with them, and `e` has the
+	 * correct difference of the checksums. */
 	is_sure |= difference(was, is, len) == e->crc32c;
 	if (!is_sure && sums_block_end(e->offset) < erased_end(e))
 		return error_set(err, RK_CORRUPT,

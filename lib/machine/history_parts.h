@@ -1,4 +1,4 @@
-/* history_parts.h - what the files history*.c share. */
+/* history_parts.h - private declarations of history*.c. */
 
 #ifndef MACHINE_HISTORY_PARTS_H
 #define MACHINE_HISTORY_PARTS_H
@@ -21,35 +21,36 @@ struct history {
 	rk_index last;
 	struct sums sums;
 	struct checked checked; /* All reads of `parts` go through this. */
-	uint64_t untimed;       /* The times of so many bytes are not known. */
-	uint64_t sound;         /* So many bytes are read back. */
-	/* The last lines, which are not written yet. `sums` has them. */
+	uint64_t untimed;       /* Length of the prefix with unknown times. */
+	uint64_t sound;         /* Length of the verified prefix. */
+	/* The last lines, not yet written. `sums` includes them. */
 	struct bytes held;
-	/* The most bytes of `held` while the disk is full. */
+	/* The limit for `held` while the disk is full. */
 	size_t held_most;
 	rk_index held_from;
 	struct mark *marks; /* Ascending, at least MARK_EVERY apart. */
 	size_t mark_count;
 	size_t mark_cap;
-	/* Where the last read ended; the next one often goes on there. */
+	/* Where the last read ended; the next one often starts there. */
 	struct mark read;
-	/* The first line after those of the snapshot; index 0: there was
-	 * none. */
+	/* The first line after the snapshot; index 0 if there was no
+	 * snapshot. */
 	struct mark taken;
 };
 
-/* The first entry that is not in the files; it may be the next one. */
+/* The first entry that is not in the files, possibly the next to be
+ * appended. */
 rk_index history_first_held(const struct history *h);
 
-/* All lines are in the files, and have h->sums. */
+/* Record that all lines in h->sums are in the files. */
 void history_note_written(struct history *h);
 
-/* Find where the line `index` begins, which is an existing one or the next. */
+/* Find the start of the line `index`, which exists or is the next to be
+ * appended. */
 RK_CHECKED enum rk_code history_locate(struct history *h, rk_index index,
 				       struct mark *mark, struct rk_error *err);
 
-/* The offset of a known place after the line to - 1, so that not much more is
- * read than needed. */
+/* A known offset after the line to - 1, to limit how much is read. */
 uint64_t history_bound(const struct history *h, rk_index to);
 
 #endif /* MACHINE_HISTORY_PARTS_H */

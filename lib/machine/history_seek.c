@@ -7,14 +7,14 @@
 #include "machine/history_parts.h"
 #include "machine/linefile.h"
 
-/* In a range of this size, lines are counted. */
+/* Within a range of this size, lines are counted. */
 #define NEAR_BYTES 65536
 
-/* How often a line is looked for where it is expected, in how many bytes. */
+/* The number of interpolation steps, and the bytes that each one reads. */
 #define GUESSES     4
 #define GUESS_BYTES 4096
 
-/* ---- by binary search ---- */
+/* ---- binary search ---- */
 
 enum rk_code
 history_line_at(const struct parts *p, uint64_t at, uint64_t *start,
@@ -23,8 +23,8 @@ history_line_at(const struct parts *p, uint64_t at, uint64_t *start,
 	uint64_t begin = p->begin.offset;
 	uint64_t end = at;
 
-	/* The index of the line must be before `at`. If it is not, go back to
-	 * the line before. */
+	/* The line's index field must end before `at`. If it does not, go back
+	 * to the previous line. */
 	do {
 		if (linefile_begin(p, end, start, err))
 			return err->code;
@@ -59,8 +59,8 @@ history_next(const struct parts *p, uint64_t from, uint64_t end,
 		return RK_OK;
 	if (linefile_index(p, *offset, end, index, err))
 		return err->code;
-	/* Without this, an entry behind a damaged newline would be passed
-	 * over. */
+	/* Without this check, an entry after a corrupt newline would be
+	 * skipped. */
 	if (*index != expected)
 		return error_set(err, RK_CORRUPT,
 				 "entry %" PRIu64 " is not at byte %" PRIu64,
@@ -106,9 +106,9 @@ history_seek(const struct parts *p, uint64_t end, rk_index index,
 	return linefile_walk(p, end, index, offset, &at, err);
 }
 
-/* ---- by a guess ---- */
+/* ---- interpolation search ---- */
 
-/* Whether that line begins there. */
+/* Whether the line of `mark` starts at its offset. */
 static bool
 is_at(const struct history *h, const struct mark *mark)
 {
@@ -121,8 +121,8 @@ is_at(const struct history *h, const struct mark *mark)
 	       found == mark->index;
 }
 
-/* The line that begins in [p, end) after the first newline; NULL: none does, or
- * not enough of it is there to see its index. */
+/* The line after the first newline in [p, end). NULL if there is none, or if
+ * its index is not within the range. */
 static const uint8_t *
 next_line(const uint8_t *p, const uint8_t *end)
 {
@@ -133,11 +133,10 @@ next_line(const uint8_t *p, const uint8_t *end)
 	return newline + 1;
 }
 
-/* Look for `index` where it should be if all lines between `low` and `high` had
- * the same size. If it is not there, move one of the two closer. False if there
- * are no lines, or their numbers are damaged: the line that is found follows
- * the one before it. The bytes may be unchecked: this only says where to look.
- */
+/* Look for `index` where it would be if all lines between `low` and `high` had
+ * the same size. If it is not there, narrow the range. False if there are no
+ * lines, or if their indexes are corrupt or not consecutive. The bytes may be
+ * unverified, because the result is only a hint. */
 static bool
 guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 {
@@ -186,9 +185,9 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 	return true;
 }
 
-/* Move `*low`, a line before `index`, to that line, which is before `high`.
- * This takes one or two short reads if lines have similar sizes. False if it
- * takes more, or if the line that is found is not that one. */
+/* Advance `*low`, a line before `index`, to the line `index`, which is before
+ * `high`. This takes one or two short reads if lines have similar sizes. False
+ * if it takes more, or if the wrong line is found. */
 static bool
 interpolate(struct history *h, struct mark *low, struct mark high,
 	    rk_index index)
@@ -196,7 +195,7 @@ interpolate(struct history *h, struct mark *low, struct mark high,
 	struct mark at = *low;
 	int i;
 
-	if (high.index <= index) { /* Nothing is behind the last line. */
+	if (high.index <= index) { /* The end of the last line. */
 		*low = high;
 		return true;
 	}
@@ -208,10 +207,10 @@ interpolate(struct history *h, struct mark *low, struct mark high,
 	return at.index == index && is_at(h, &at);
 }
 
-/* ---- by the marks in memory ---- */
+/* ---- the marks in memory ---- */
 
-/* The known places around the line `index`, which exists or is the next: `low`
- * is at that line or before it, and `high` behind it. */
+/* The known positions around the line `index`, which exists or is the next:
+ * `low` is at or before that line, and `high` after it. */
 static void
 find_around(const struct history *h, rk_index index, struct mark *low,
 	    struct mark *high)
@@ -237,7 +236,7 @@ find_around(const struct history *h, rk_index index, struct mark *low,
 		*high = h->marks[from];
 }
 
-/* Search from `mark` on, which is before the line or at it. */
+/* Search from `mark`, which is at or before the line. */
 static enum rk_code
 search(const struct history *h, const struct parts *p, rk_index index,
        struct mark *mark, struct rk_error *err)
@@ -261,8 +260,8 @@ history_locate(struct history *h, rk_index index, struct mark *mark,
 	*mark = low;
 	if (low.index == index || interpolate(h, mark, high, index))
 		return RK_OK;
-	/* What is damaged elsewhere does not matter, unless it leads to a wrong
-	 * place. */
+	/* Corruption elsewhere does not matter, unless it leads to a wrong
+	 * offset. */
 	*mark = low;
 	unchecked.checked = NULL;
 	if (search(h, &unchecked, index, mark, &ignored) == RK_OK &&

@@ -21,7 +21,7 @@
 #define REST_MIN_US 500
 #define REST_MAX_US 20000
 
-/* The largest pages of any machine. */
+/* The largest page size of any platform. */
 #define PAGE_BYTES 65536
 
 /* Pause for as long as the last piece took, so that others can use the disk. */
@@ -48,9 +48,9 @@ is_unsupported(int error)
 	       error == EOPNOTSUPP;
 }
 
-/* Write one piece at a time, wait for it, and pause. If all were written at
- * once, the log's syncs would have to wait for tens of milliseconds, and on all
- * members at the same time, as they take snapshots at the same entry. */
+/* Write one piece at a time, wait for it, and pause. Writing everything at once
+ * would stall the log's syncs for tens of milliseconds, and on all members at
+ * the same time, as they take snapshots at the same entry. */
 static int
 write_gently(int fd, off_t from, off_t to)
 {
@@ -68,9 +68,8 @@ write_gently(int fd, off_t from, off_t to)
 	return 0;
 }
 
-/* While the file is written, lines are added, and fdatasync() would write these
- * all at once. So repeat this until few are added, or no fewer than last
- * time. */
+/* Lines are appended during writeback, and fdatasync() would write them all at
+ * once. So repeat until few are added, or no fewer than last time. */
 static int
 write_growing(int fd, off_t from)
 {
@@ -96,7 +95,7 @@ history_sync(const struct parts *p, uint64_t from, struct rk_error *err)
 	uint64_t at = from;
 	uint64_t room;
 
-	/* Files may be gone that were not synced yet. */
+	/* Files may have been removed before they were synced. */
 	if (at < p->items[0].from)
 		at = p->items[0].from;
 	do {
@@ -121,8 +120,8 @@ history_drop(const struct parts *p, uint64_t from, uint64_t to)
 		part = parts_find(p, from, &room);
 		if (room > to - from)
 			room = to - from;
-		/* The kernel keeps a page of which only a part is meant. What
-		 * is forgotten may go, too. */
+		/* The kernel keeps a page that is only partly in the range.
+		 * Forgotten bytes may be dropped, too. */
 		before = from == p->begin.offset
 				 ? (from - part->from) % PAGE_BYTES
 				 : 0;
@@ -185,7 +184,8 @@ history_mend(const struct parts *p, struct slice text, uint64_t offset,
 	return RK_OK;
 }
 
-/* The cache may hold what the disk lacks; and it is for others. */
+/* The page cache may hold data that the disk lacks, and this read should not
+ * pollute it. */
 bool
 history_read_back(const struct parts *p, const struct piece *piece,
 		  uint64_t bytes, bool drops, struct sums_times *times)

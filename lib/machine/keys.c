@@ -1,7 +1,7 @@
 /* keys.c - the table of keys: the newest entry of each.
  *
- * Rows are in an array, where a search through all of them is fast. The first
- * byte of a key's text is its length. */
+ * Rows are in an array, so a full scan is fast. The first byte of a key's text
+ * is its length. */
 
 #include "machine/keys.h"
 
@@ -12,22 +12,22 @@
 #include "base/hash.h"
 #include "base/mem.h"
 
-/* So many that chains stay short up to a million keys. The system gives memory
- * only to those that are used. */
+/* Enough to keep chains short up to a million keys. The kernel allocates only
+ * the pages that are used. */
 #define BUCKETS (UINT32_C(1) << 20)
 
 struct row {
 	rk_index index;
 	rk_index at;
 	uint8_t *text;  /* NULL: the row is free. */
-	uint32_t chain; /* Next row + 1 in the bucket, or among the free. */
-	uint32_t lease; /* Its place among the leases + 1; 0: none. */
+	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
+	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
 };
 
 struct keys {
 	uint32_t *buckets; /* First row + 1; 0: none. */
 	struct row *rows;
-	size_t row_count; /* With those that are free. */
+	size_t row_count; /* Including free rows. */
 	size_t row_cap;
 	uint32_t free; /* First free row + 1; 0: none. */
 	size_t count;
@@ -64,7 +64,7 @@ text_of(const struct row *row)
 	return (struct slice){row->text + 1, row->text[0]};
 }
 
-/* Where the number of the key's row is, or would be. */
+/* The link that holds, or would hold, the number of the key's row. */
 static uint32_t *
 place_of(const struct keys *k, struct slice key)
 {
@@ -125,7 +125,7 @@ set_lease(struct keys *k, struct row *row, uint64_t ttl_ms)
 	struct key_lease *l;
 
 	if (row->lease != 0) {
-		/* The last one takes its place. */
+		/* Move the last lease into its slot. */
 		l = &k->leases[row->lease - 1];
 		*l = k->leases[--k->lease_count];
 		k->rows[l->row].lease = row->lease;
@@ -167,7 +167,7 @@ put(struct keys *k, struct slice key, const struct key_entry *entry)
 	if (row == NULL)
 		row = add(k, key);
 	row->at = entry->at;
-	/* A copy is the same entry: its lease goes on. */
+	/* A copy is the same entry, so its lease continues. */
 	if (row->index == entry->index)
 		return;
 	row->index = entry->index;
@@ -277,7 +277,7 @@ key_list_close(struct key_list *list)
 	*list = (struct key_list){.count = 0};
 }
 
-/* Let the entry `i` sink until none below it has a lower index. */
+/* Sift the entry `i` down to its position in the heap. */
 static void
 sink(struct key_list *list, size_t i)
 {
@@ -329,9 +329,9 @@ keys_select(const struct keys *k, const struct key_pattern *p,
 		sink(list, i - 1);
 }
 
-/* ---- as text ----
+/* ---- text format ----
  *
- * A row is `INDEX AT TTL KEY`, with a newline, which no key has. */
+ * A row is `INDEX AT TTL KEY` and a newline, which cannot occur in a key. */
 
 size_t
 keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
@@ -356,7 +356,7 @@ keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 	return from < k->row_count ? from : 0;
 }
 
-/* Read a number and the blank behind it. */
+/* Read a number and the space after it. */
 static bool
 read_number(struct slice *text, uint64_t max, uint64_t *n)
 {

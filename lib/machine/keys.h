@@ -1,10 +1,10 @@
 /* keys.h - the table of keys: the newest entry of each.
  *
- * The table follows from the applied entries alone, so it is the same on all
- * members that have applied the same ones. It is not needed to apply an entry:
- * the leader checks conditions before an entry gets into the log.
+ * The table is derived from the applied entries alone, so it is the same on all
+ * members that have applied the same entries. It is not needed to apply an
+ * entry: the leader checks conditions before an entry enters the log.
  *
- * With a million keys and 100 MB of their text it needs less than 200 MB. */
+ * With a million keys and 100 MB of key text it needs less than 200 MB. */
 
 #ifndef MACHINE_KEYS_H
 #define MACHINE_KEYS_H
@@ -18,46 +18,46 @@ struct keys;
 /* The newest entry of a key. */
 struct key_entry {
 	rk_index index;
-	/* Where its line is: at its index, or further on if the entries before
-	 * were forgotten. */
+	/* The index of its line: `index`, or that of a later copy if the
+	 * original was forgotten. */
 	rk_index at;
 	uint64_t ttl_ms; /* 0: it has no lease. */
 };
 
 struct keys *keys_new(void);
-void keys_free(struct keys *k); /* NULL is fine. */
+void keys_free(struct keys *k); /* `k` may be NULL. */
 
-/* Take in the line of an applied entry, if it has a key and is no repeat. Lines
- * come in the order of their indexes. */
+/* Update the table with an applied line, if it has a key and is not a repeat.
+ * Lines must come in index order. */
 void keys_note(struct keys *k, const struct line *line);
 
-/* The newest entry of a key; false: it has none. */
+/* Find the newest entry of a key; false if it has none. */
 bool keys_find(const struct keys *k, struct slice key, struct key_entry *entry);
 
 size_t keys_count(const struct keys *k);
 uint64_t keys_bytes(const struct keys *k); /* Of the keys' text. */
 
-/* All rows by number, some of which are free: then the result is false. */
+/* Iterate over the rows by number. keys_row() returns false for a free row. */
 size_t keys_rows(const struct keys *k);
 bool keys_row(const struct keys *k, size_t i, struct slice *key,
 	      struct key_entry *entry);
 
-/* A lease. The table makes it with `due_ms` 0; when it ends is the leader's
- * business. */
+/* A lease. The table creates it with `due_ms` 0; the leader decides when it
+ * expires. */
 struct key_lease {
 	uint32_t row;
 	uint32_t ttl_ms;
 	uint64_t due_ms;
 };
-/* All of them, in any order; valid until the next keys_note(). */
+/* All leases, in no particular order; valid until the next keys_note(). */
 struct key_lease *keys_leases(struct keys *k, size_t *count);
 /* The lease of a key; NULL: it has none. */
 struct key_lease *keys_lease(struct keys *k, struct slice key);
 struct slice keys_lease_key(const struct keys *k, const struct key_lease *l,
 			    struct key_entry *entry);
 
-/* Some entries, to be taken out in the order of their indexes. Finding them all
- * at once makes them the state at one moment. */
+/* A set of entries, popped in index order. They are selected in one call, so
+ * they form a consistent view. */
 struct key_list {
 	struct key_entry *entries; /* A heap. */
 	size_t count;
@@ -65,13 +65,13 @@ struct key_list {
 };
 void key_list_close(struct key_list *list);
 bool key_list_pop(struct key_list *list, struct key_entry *entry);
-/* Add the entries of all keys that `p` wants. */
+/* Add the entries of all keys that match `p`. */
 void keys_select(const struct keys *k, const struct key_pattern *p,
 		 struct key_list *list);
 
-/* Write the rows from the row `from` on, about `bytes` of them, as text.
- * Returns the next row, or 0 after the last one. Entries may be applied between
- * two calls: who reads the rows back must apply these once more. */
+/* Encode about `bytes` of rows as text, starting at the row `from`. Returns the
+ * next row, or 0 after the last one. Entries may be applied between two calls;
+ * they must be replayed after the rows are loaded. */
 size_t keys_encode(const struct keys *k, size_t from, size_t bytes,
 		   struct bytes *out);
 /* Read such rows into an empty table. False if they are damaged. */

@@ -18,10 +18,10 @@
 /* To find the end of a line, read pieces of this size. */
 #define PIECE 16384
 
-/* To sum a block up. */
+/* The size of the reads that checksum a block. */
 #define SUM_PIECE 65536
 
-/* A line has its time within so many bytes: behind two numbers and a type. */
+/* A line's time follows two numbers and a type, within this many bytes. */
 #define TIME_BYTES 128
 
 #define HEAD       "{\"index\":"
@@ -118,7 +118,8 @@ linefile_times(const struct parts *p, uint64_t from, uint64_t end,
 	    linefile_next(p, from - 1, bytes, &offset, err))
 		return err->code;
 	while (offset + at < end) {
-		/* The whole beginning of a line must be there. */
+		/* The start of the line, up to its time, must be in the
+		 * buffer. */
 		if (at + TIME_BYTES > len && offset + len < bytes) {
 			offset += at;
 			at = 0;
@@ -217,7 +218,7 @@ linefile_next(const struct parts *p, uint64_t from, uint64_t end,
 			*offset = from + (uint64_t)(newline - piece) + 1;
 			return RK_OK;
 		}
-		/* Do not search all of a file that was lost. */
+		/* Do not search through all the zeros of a lost file. */
 		if (len == PIECE && piece[0] == 0)
 			return error_set(err, RK_CORRUPT,
 					 "no entry's line at byte %" PRIu64,
@@ -240,7 +241,7 @@ linefile_begin(const struct parts *p, uint64_t end, uint64_t *offset,
 	*offset = begin;
 	if (end <= begin)
 		return RK_OK;
-	/* A file begins with a line, and the one before may not be open. */
+	/* A file starts with a line, and the previous file may not be open. */
 	*offset = parts_find(p, end - 1, &room)->from;
 	if (*offset < begin)
 		*offset = begin;

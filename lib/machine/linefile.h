@@ -1,6 +1,6 @@
 /* linefile.h - read and write files of canonical lines, and find lines in them.
  *
- * An offset is a place in all parts together: see parts.h. Used only in
+ * Offsets are relative to the whole history: see parts.h. Used only in
  * lib/machine. Messages do not name the file; the caller adds its name. */
 
 #ifndef MACHINE_LINEFILE_H
@@ -11,37 +11,37 @@
 #include "base/sums.h"
 #include "core/types.h"
 
-/* Read all of [offset, offset + len) as the files have it. RK_CORRUPT if they
- * end before. */
+/* Read exactly [offset, offset + len), without verification. RK_CORRUPT if the
+ * files are too short. */
 RK_CHECKED enum rk_code linefile_peek(const struct parts *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
 
-/* The same, but RK_CORRUPT also if p->checked finds other bytes than were
- * written. So do the functions below. */
+/* The same, but also RK_CORRUPT if p->checked finds a wrong checksum. The
+ * functions below read in this way. */
 RK_CHECKED enum rk_code linefile_read(const struct parts *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
 
-/* Go on with `sums` up to `end`; likewise. */
+/* Extend `sums` up to `end`. */
 RK_CHECKED enum rk_code linefile_sum(const struct parts *p, struct sums *sums,
 				     uint64_t end, struct rk_error *err);
 
-/* Find the times of the lines that begin in [from, end) of a file with `bytes`
- * bytes of lines. After a failure `*found` is as it was. */
+/* Find the time range of the lines that start in [from, end), in a history of
+ * size `bytes`. After a failure `*found` is unchanged. */
 RK_CHECKED enum rk_code linefile_times(const struct parts *p, uint64_t from,
 				       uint64_t end, uint64_t bytes,
 				       struct sums_times *found,
 				       struct rk_error *err);
 
-/* To change a part of a page, the kernel reads the rest of it. So if a call has
- * failed with EIO, and the page with the byte at `offset` of one file cannot be
- * read, fill it with zeros, which are mended like any damage. Returns whether
- * the call is worth repeating; errno stays. */
+/* To write part of a page, the kernel must read the rest. So if a call failed
+ * with EIO and the page at `offset` of this file is unreadable, fill it with
+ * zeros, which are repaired like any corruption. Returns whether to retry the
+ * call; preserves errno. */
 bool linefile_clear_page(int fd, uint64_t offset);
 
-/* Write all of `data` to one file, at an offset in that. RK_REJECTED if the
- * disk or the quota is full, RK_FAILED after other errors. */
+/* Write all of `data` to one file, at an offset within that file. RK_REJECTED
+ * if the disk or the quota is full, RK_FAILED after other errors. */
 RK_CHECKED enum rk_code linefile_write(int fd, struct slice data,
 				       uint64_t offset, struct rk_error *err);
 
@@ -56,7 +56,7 @@ RK_CHECKED enum rk_code linefile_next(const struct parts *p, uint64_t from,
 RK_CHECKED enum rk_code linefile_begin(const struct parts *p, uint64_t end,
 				       uint64_t *offset, struct rk_error *err);
 
-/* A line has its index within so many bytes. */
+/* The index ends within this many bytes of a line's start. */
 #define LINEFILE_HEAD_BYTES 32
 
 /* Read the index of the line that begins at `text`; false if no line begins
@@ -69,7 +69,7 @@ RK_CHECKED enum rk_code linefile_index(const struct parts *p, uint64_t offset,
 				       uint64_t end, rk_index *index,
 				       struct rk_error *err);
 
-/* The line with the index `*index` begins at `*offset`. Go on to the line
+/* The line with the index `*index` begins at `*offset`. Advance to the line
  * `wanted` by counting lines, or to `end` if there is no such line, and update
  * both. */
 RK_CHECKED enum rk_code linefile_walk(const struct parts *p, uint64_t end,

@@ -13,8 +13,8 @@
 struct machine {
 	struct history *history;
 	struct sessions *sessions;
-	/* The lines that are being applied: their number, their bytes, the
-	 * result of each, and, if any has a mark, the text for the history. */
+	/* The lines that are being applied: their count and size, the result of
+	 * each, and, if any is marked as a repeat, the text for the history. */
 	uint64_t pending;
 	size_t pending_len;
 	struct machine_reply *replies;
@@ -62,7 +62,7 @@ mark(struct machine *m, struct slice lines, size_t at, size_t len,
 	m->marked_from = at + len;
 }
 
-/* Apply the entry after that of `*line`. */
+/* Apply the entry that follows `*line`. */
 static enum rk_code
 apply_one(struct machine *m, struct slice lines, rk_index index,
 	  struct line *line, struct machine_reply *reply, struct rk_error *err)
@@ -94,8 +94,8 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 	return RK_OK;
 }
 
-/* Do everything but the writing. If writing failed before, these lines are
- * prepared already, and only the others are done. */
+/* Do everything except the write. After a failed write, the lines that are
+ * already prepared are skipped. */
 static enum rk_code
 prepare(struct machine *m, struct slice lines, uint64_t count,
 	struct rk_error *err)

@@ -2,7 +2,7 @@
  *
  * Its state is the list of all applied entries (history.h) and the sessions
  * (session.h). The reply to an entry is its index, or, for a repeat, the index
- * of the first one. */
+ * of the original. */
 
 #ifndef MACHINE_MACHINE_H
 #define MACHINE_MACHINE_H
@@ -16,21 +16,21 @@ struct machine;
 struct machine_reply {
 	/* SESSION_FRESH for an entry without a session. */
 	enum session_verdict verdict;
-	/* The entry's own index, or that of the first one for SESSION_REPEAT.
-	 * An entry with SESSION_OLD is not applied either: the history marks it
-	 * as a repeat of itself. A copy of an older entry (line.h) is marked as
-	 * a repeat of that one. */
+	/* The entry's own index, or that of the original for SESSION_REPEAT. An
+	 * entry with SESSION_OLD is not applied either: the history marks it as
+	 * a repeat of itself. A copy of an older entry (line.h) is marked as a
+	 * repeat of that entry. */
 	rk_index index;
 };
 
-/* Takes both over. The caller frees the result. */
+/* Takes ownership of both. The caller frees the result. */
 struct machine *machine_new(struct history *history, struct sessions *sessions);
 void machine_free(struct machine *m); /* `m` may be NULL. */
 
 /* Apply the next `count` entries. Their lines must be canonical: made by
  * line_encode() or checked by line_scan(), and with a correct checksum if they
- * were read from a disk. So only their heads are read here. `replies` gets one
- * reply for each entry; it may be NULL. Errors:
+ * were read from a disk. So only their headers are read here. `replies` gets
+ * one reply for each entry; it may be NULL. Errors:
  *
  *   RK_REJECTED  the disk is full
  *   RK_FAILED    writing failed for another reason

@@ -1,4 +1,5 @@
-/* program.c - a program as a machine: its life. */
+/* program.c - a program as a state machine: startup, shutdown, save and
+ * load. */
 
 #include "machine/program.h"
 
@@ -19,22 +20,21 @@
 #include "base/mem.h"
 #include "base/prng.h"
 
-/* For an answer, if struct rk_program does not say more. */
+/* The default time limit for a reply. */
 #define LIMIT_MS 60000
 
-/* ---- what it says on its standard error, as messages of the member ---- */
+/* ---- copying the program's standard error to the trace ---- */
 
-/* A thread of its own reads it, so that a program that says much never waits
- * for the machine. */
+/* A separate thread reads it, so that a verbose program never blocks. */
 
-/* A longer line is cut. So the message fits into a pipe at once, also if all
- * its bytes are escaped. */
+/* Longer lines are split, so that a message fits into one atomic pipe write
+ * even if every byte is escaped. */
 #define LINE_BYTES 900U
 
-/* After this time a line is written that has no end. */
+/* An unterminated line is written after this time. */
 #define UNFINISHED_MS 1000
 
-/* Whoever reads the trace may be slow: then rather lose a line than wait. */
+/* The reader of the trace may be slow: drop the line rather than block. */
 static void
 say(const struct program_voice *v, const uint8_t *line, size_t len)
 {
@@ -117,7 +117,7 @@ voice_open(struct program_voice *v, struct rk_error *err)
 	return error_set(err, RK_FAILED, "start a thread: %s", strerror(rc));
 }
 
-/* Make an eventfd readable; this fails only if it is so already. */
+/* Make an eventfd readable. This fails only if it already is. */
 static void
 wake(int fd)
 {
@@ -139,13 +139,13 @@ voice_close(struct program_voice *v)
 	v->runs = false;
 }
 
-/* ---- its state, as a stream ---- */
+/* ---- saving and loading the state ---- */
 
-/* The program writes it to a file in its folder. If there is a process for each
- * entry, and no command that would do that, the folder itself is the state, and
- * tar(1) makes a stream of it. */
+/* The program writes its state to a file in its directory. In one-shot mode
+ * without a save command, the directory itself is the state, and tar(1)
+ * serializes it. */
 
-/* In the folder. */
+/* Relative to the directory. */
 #define STATE_FILE "raftkit-state"
 
 #define PIECE_BYTES (256U << 10)
@@ -177,7 +177,7 @@ copy(const struct program *p, int from, int to, struct rk_error *err)
 	return len == 0 ? RK_OK : error_set(err, RK_FAILED, "the member ends");
 }
 
-/* Run a command in the folder. */
+/* Run a command in the directory. */
 static enum rk_code
 run(const struct program *p, char *const *command, int in, int out,
     struct rk_error *err)
@@ -192,7 +192,7 @@ run(const struct program *p, char *const *command, int in, int out,
 	return rc;
 }
 
-/* Have the program write or read the file, as `text` says. */
+/* Send the save or load command `text`, with %f replaced by the file name. */
 static enum rk_code
 tell(struct program *p, const char *text, struct rk_error *err)
 {
@@ -245,8 +245,8 @@ program_save(void *user, int fd, struct rk_error *err)
 		rc = error_set(err, RK_FAILED,
 			       "%s did not write its state to %%f: %s",
 			       p->command[0], strerror(errno));
-	/* A command that fails may leave an empty file, and give an answer. A
-	 * program without a state can begin with nothing. */
+	/* A failing command may still reply, and leave an empty file. A program
+	 * that needs no state can start from scratch. */
 	if (rc == RK_OK && lseek(file, 0, SEEK_END) <= 0)
 		rc = error_set(err, RK_FAILED, "%s wrote nothing to %%f",
 			       p->command[0]);
@@ -286,7 +286,7 @@ program_load(void *user, int fd, struct rk_error *err)
 	return rc;
 }
 
-/* ---- its life ---- */
+/* ---- startup and shutdown ---- */
 
 static enum rk_code
 begin(void *user, struct rk_error *err)
@@ -300,7 +300,7 @@ begin(void *user, struct rk_error *err)
 		*err = p->unusable;
 		return err->code;
 	}
-	/* A member can begin again after it has ended. */
+	/* Reset the stop event: a member can be restarted. */
 	(void)!read(p->stop, &count, sizeof count);
 	rc = program_folder_take(p, true, err);
 	if (rc == RK_OK && p->what.reply != RK_REPLY_ONE_SHOT)
@@ -318,7 +318,8 @@ stop(void *user)
 	wake(p->stop);
 }
 
-/* The whole path of a file that may not be there yet; mem_free() it. */
+/* `before` followed by the absolute path of a file, which need not exist. The
+ * caller frees the result with mem_free(). */
 static char *
 whole_path(const char *before, const char *path)
 {
@@ -333,7 +334,7 @@ whole_path(const char *before, const char *path)
 	return (char *)whole.data;
 }
 
-/* The program runs in another folder, so a path to it must be whole. */
+/* The program runs in another directory, so a path to it must be absolute. */
 static void
 copy_command(struct program *p)
 {
@@ -386,7 +387,7 @@ rk_program_new(const struct rk_program *program)
 	p->what.dir = p->home + strlen("HOME=");
 	copy_command(p);
 	set_functions(p);
-	/* Nobody can put this into an entry. */
+	/* Random, so that no client can put the marker into an entry. */
 	snprintf(p->mark, sizeof p->mark, "end-of-answer-%016" PRIx64 "-",
 		 prng_entropy());
 	p->stop = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);

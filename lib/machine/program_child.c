@@ -1,5 +1,5 @@
 /* program_child.c - the processes of a program, none of which outlives the
- * member, and their folder. */
+ * member, and their directory. */
 
 #include "machine/program.h"
 
@@ -22,7 +22,7 @@
 
 #define PIECE_BYTES (64U << 10)
 
-/* Between two looks whether a process has ended. */
+/* The interval for polling whether a process has exited. */
 #define LOOK_MS 2
 
 /* ---- processes ---- */
@@ -44,8 +44,8 @@ program_pipe(int ends[2], int ours, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Close what this process got from its parent: a program that kept a lock or a
- * pipe would hold up others. */
+/* Close inherited descriptors in the child: a program that held a lock or a
+ * pipe would block others. */
 static void
 close_inherited(posix_spawn_file_actions_t *actions)
 {
@@ -71,7 +71,7 @@ static int
 spawn(const struct program *p, pid_t leader, char *const *command,
       const int files[3], pid_t *pid)
 {
-	/* The same everywhere, but for the folder. */
+	/* The same on all members, except for HOME. */
 	static char path[] = "PATH=/usr/local/bin:/usr/bin:/bin";
 	static char locale[] = "LC_ALL=C", zone[] = "TZ=UTC";
 	char *environment[] = {path, locale, zone, p->home, NULL};
@@ -135,7 +135,7 @@ program_group_end(struct program_group *g)
 {
 	if (g->guard == 0)
 		return;
-	/* Nobody else can have the number before the guard is waited for. */
+	/* The pid cannot be reused until the guard is reaped. */
 	kill(-g->guard, SIGKILL);
 	while (waitpid(g->guard, NULL, 0) < 0 && errno == EINTR)
 		continue;
@@ -188,12 +188,12 @@ program_read(int fd, struct bytes *to)
 	return n != 0;
 }
 
-/* ---- the folder, which is empty at each start ---- */
+/* ---- the directory, which is emptied at every startup ---- */
 
 /* Symbolic links are removed and never followed, and other file systems are
- * left alone: so nothing outside of the folder can go. */
+ * left alone, so nothing outside the directory can be deleted. */
 
-/* How long to wait for an earlier program, and between two looks. */
+/* How long to wait for an earlier program's lock, and the polling interval. */
 #define LOCK_MS  10000
 #define AGAIN_MS 5
 
@@ -201,20 +201,20 @@ program_read(int fd, struct bytes *to)
 
 static bool clear(int fd, dev_t device);
 
-/* Remove a directory with all that is in it. */
+/* Remove a directory recursively. */
 static bool
 remove_directory(int parent, const char *name, dev_t device)
 {
 	int fd = openat(parent, name, AS_DIRECTORY);
 
-	/* One that its owner may not read; it is no link, as seen before. */
+	/* It may lack read permission. The caller saw that it is not a link. */
 	if (fd < 0 && errno == EACCES && fchmodat(parent, name, 0700, 0) == 0)
 		fd = openat(parent, name, AS_DIRECTORY);
 	return fd >= 0 && clear(fd, device) &&
 	       unlinkat(parent, name, AT_REMOVEDIR) == 0;
 }
 
-/* Remove all that is in a directory, and close it. */
+/* Remove the contents of a directory, and close it. */
 static bool
 clear(int fd, dev_t device)
 {
@@ -228,7 +228,7 @@ clear(int fd, dev_t device)
 		errno = EXDEV;
 		ok = false;
 	}
-	/* It may be one that its owner may not write. */
+	/* It may lack write permission. */
 	if (ok && (s.st_mode & 0700) != 0700)
 		ok = fchmod(fd, 0700) == 0;
 	while (ok && (errno = 0, entry = readdir(dir)) != NULL) {
@@ -250,8 +250,8 @@ clear(int fd, dev_t device)
 	return ok;
 }
 
-/* After kill -9 of the member, what it had started may still have entries to
- * apply for a moment: that must not go into the new folder. */
+/* After kill -9 of the member, its program may keep applying entries for a
+ * moment. These must not end up in the new directory. */
 static enum rk_code
 lock(const struct program *p, int fd, struct rk_error *err)
 {

@@ -1,5 +1,5 @@
-/* program_once.c - commands that are run to their end: one for each entry, or
- * one for a question. */
+/* program_once.c - commands that run to completion: one for each entry or
+ * query. */
 
 #include "machine/program.h"
 
@@ -15,16 +15,16 @@
 #include "base/mem.h"
 #include "machine/replies.h"
 
-/* How long a question may take. */
+/* The time limit for a query. */
 #define QUERY_MS 30000
 
-/* Between two looks whether a process has ended, if the system cannot tell. */
+/* The interval for polling whether a process has exited, without a pidfd. */
 #define LOOK_MS 10
 
-/* Of what a command says on its standard error only the last line counts. */
+/* Only the last line of a command's standard error is used. */
 #define ERRORS_BYTES 4096U
 
-/* Write more of the input, and close it behind that. */
+/* Write more of the input, and close the pipe after the last byte. */
 static void
 give(const struct program_run *r, size_t *given, int *fd)
 {
@@ -56,8 +56,8 @@ timeout_ms(int exit_fd, uint64_t until_ms)
 	return until_ms > now_ms ? (int)(until_ms - now_ms) : 0;
 }
 
-/* Exchange bytes with the process until it has ended. What it has started may
- * still have its output, and is not waited for. */
+/* Exchange data with the process until it exits. Its children may still hold
+ * its output, and are not waited for. */
 static enum rk_code
 attend(const struct program *p, struct program_run *r, int pipes[3][2],
        pid_t pid, struct rk_error *err)
@@ -76,7 +76,7 @@ attend(const struct program *p, struct program_run *r, int pipes[3][2],
 					  {pipes[1][0], POLLIN, 0},
 					  {pipes[2][0], POLLIN, 0}};
 		poll(polls, 5, timeout_ms(exit_fd, until_ms));
-		/* All that it has written before its end can be read then. */
+		/* Check this first, so that all its output is read below. */
 		has_ended = program_has_ended(pid, 0, &r->status);
 		take(&pipes[1][0], &r->output);
 		take(&pipes[2][0], &r->errors);
@@ -100,8 +100,8 @@ attend(const struct program *p, struct program_run *r, int pipes[3][2],
 	return rc;
 }
 
-/* Run it; also a command that fails is RK_OK. After an error what it has
- * started may still run, until the group is ended. */
+/* Run the command; RK_OK even if the command fails. After an error, its
+ * children may keep running until the group is killed. */
 static enum rk_code
 run(const struct program *p, const struct program_group *g,
     struct program_run *r, struct rk_error *err)
@@ -190,8 +190,8 @@ apply_one(struct program *p, const struct rk_entry *entry,
 	bytes_close(&answer);
 	if (!r->leaves)
 		return RK_OK;
-	/* What it has left in the background must not change the folder when
-	 * later entries are applied. */
+	/* Background processes of this command must not change the directory
+	 * while later entries are applied. */
 	program_group_end(&p->group);
 	return program_folder_take(p, false, err);
 }
@@ -218,7 +218,7 @@ program_once_apply(void *user, const struct rk_entry *entries, size_t count,
 	return rc;
 }
 
-/* ---- a question ---- */
+/* ---- a query ---- */
 
 enum rk_code
 program_query(void *user, const void *question, size_t len,

@@ -1,21 +1,20 @@
-/* program_talk.c - a program that runs all the time, and gets entries as lines
- * on its standard input.
+/* program_talk.c - a long-running program that reads entries as lines on its
+ * standard input.
  *
- * Several entries are written before their answers are read, as far as the pipe
- * takes them. Which answer is whose is then known by counting lines, so output
- * that answers no entry must be found:
+ * Entries are pipelined: as many as fit into the pipe are written before their
+ * replies are read. Replies are matched to entries by counting lines, so extra
+ * output must be detected:
  *
  *   - before an entry is written there is no output;
- *   - there are never more answers than entries that were written;
- *   - after the last answer nothing follows. Where that could still be on its
- *     way, because many entries were written at once, it gets some time.
+ *   - there are never more replies than entries that were written;
+ *   - nothing follows the last reply. If many entries were written at once,
+ *     more output could still be in flight, so there is a short wait.
  *
- * If there is such output, the program begins anew, and gets each entry only
- * after the answer to the last one, those that may be the cause with some time
- * between them: this shows which entry it is.
+ * After extra output the program is restarted, and gets each entry only after
+ * its reply to the previous one, with a pause after the suspect entries. This
+ * identifies the entry that is the cause.
  *
- * With a marker each answer ends with a number, so nothing of this is needed.
- */
+ * With a marker each reply ends with a number, so none of this is needed. */
 
 #include "machine/program.h"
 
@@ -37,30 +36,32 @@
 #include "base/mem.h"
 #include "machine/replies.h"
 
-/* So many entries before those whose answers were too many may be the cause. */
+/* This many entries before a batch with extra output are also suspect. */
 #define FEW 16U
 
-/* The time for output that answers no entry: after the first answer, which may
- * have been a greeting, and those to a few suspects; and after those to many
- * entries, unless the program sleeps before. */
+/* How long to wait for extra output. FIRST_MS applies after the first reply,
+ * which may be a banner, and after a few suspects. MANY_MS applies after a
+ * batch, unless the program goes to sleep sooner. */
 #define FIRST_MS 50
 #define MANY_MS  2
 
-/* With so many answers to come, read them only so often: a program that writes
- * each by itself would wake this thread each time, which takes both longer. */
+/* With more than MANY replies outstanding, sleep between reads: a program that
+ * flushes each reply would wake this thread every time, which slows down
+ * both. */
 #define MANY   256U
 #define NAP_NS 300000
 
-/* Of both pipes. */
+/* The capacity of both pipes. */
 #define PIPE_BYTES (1 << 20)
 
-/* Prepare so much to be written: the program has work while the rest is. */
+/* Encode this much ahead, so that the program has work while the rest is
+ * encoded. */
 #define AHEAD_BYTES (64U << 10)
 
-/* After this time the trace says that there is no answer. */
+/* A missing reply is traced after this time. */
 #define SILENT_MS 10000
 
-/* To learn why a program has closed its output. */
+/* How long to wait for the exit status of a program that closed its output. */
 #define END_MS 1000
 
 static int
@@ -72,7 +73,7 @@ open_stat(pid_t pid)
 	return open(path, O_RDONLY | O_CLOEXEC);
 }
 
-/* Whether the program waits for something. */
+/* Whether the program is blocked rather than running. */
 static bool
 sleeps(const struct program_child *c)
 {
@@ -103,13 +104,13 @@ program_end(struct program *p)
 	program_group_end(&p->group);
 	if (p->child.pid == 0)
 		return;
-	kill(p->child.pid, SIGKILL); /* If it has left the group. */
+	kill(p->child.pid, SIGKILL); /* In case it left the group. */
 	while (waitpid(p->child.pid, NULL, 0) < 0 && errno == EINTR)
 		continue;
 	close_child(&p->child);
 }
 
-/* It has ended, or closed its output: say why. */
+/* The program has exited or closed its output: report which. */
 static enum rk_code
 say_ended(struct program *p, struct rk_error *err)
 {
@@ -130,7 +131,6 @@ say_ended(struct program *p, struct rk_error *err)
 				   p->command[0], WEXITSTATUS(status));
 }
 
-/* Take what it has said. */
 static void
 hear(struct program *p)
 {
@@ -140,7 +140,7 @@ hear(struct program *p)
 		p->output.len = 0;
 }
 
-/* With a marker, add what makes the program print it. */
+/* In marker mode, add the command that makes the program print the marker. */
 static void
 add_question(struct program *p)
 {
@@ -167,7 +167,7 @@ add_entries(struct program *p)
 	}
 }
 
-/* False: there is nothing to write, or no room in the pipe. */
+/* False if there is nothing to write, or the pipe is full. */
 static bool
 write_more(struct program *p)
 {
@@ -187,7 +187,7 @@ write_more(struct program *p)
 	return true;
 }
 
-/* It has said nothing for `ms` more. */
+/* The program has been silent for another `ms`. */
 static enum rk_code
 note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 {
@@ -211,7 +211,7 @@ note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Write or read what is possible; wait if nothing is. */
+/* Read or write if possible; otherwise wait. */
 static enum rk_code
 exchange(struct program *p, struct rk_error *err)
 {
@@ -240,7 +240,7 @@ exchange(struct program *p, struct rk_error *err)
 	return RK_OK;
 }
 
-/* ---- answers ---- */
+/* ---- replies ---- */
 
 static enum rk_code
 say_surplus(struct program *p, size_t from, struct rk_error *err)
@@ -252,7 +252,7 @@ say_surplus(struct program *p, size_t from, struct rk_error *err)
 	if (end != NULL)
 		len = (size_t)(end - text);
 	p->is_careful = true;
-	/* It may have come while some more entries were answered. */
+	/* The output may have been caused by a slightly earlier entry. */
 	p->suspect_from = p->given_before > FEW ? p->given_before - FEW : 0;
 	p->suspect_to = p->given;
 	return error_set(err, RK_FAILED,
@@ -261,8 +261,8 @@ say_surplus(struct program *p, size_t from, struct rk_error *err)
 			 p->command[0], (int)(len < 80 ? len : 80), text);
 }
 
-/* Find the line that ends an answer. Its number tells whether the program has
- * printed all of these. */
+/* Find the marker line that ends a reply. Its number shows whether the program
+ * skipped or repeated a marker. */
 static enum rk_code
 find_mark(struct program *p, const uint8_t *at, size_t left, size_t *len,
 	  size_t *taken, struct rk_error *err)
@@ -294,15 +294,15 @@ find_mark(struct program *p, const uint8_t *at, size_t left, size_t *len,
 	return RK_OK;
 }
 
-/* Whether a part of an entry was written. */
+/* Whether an entry is partly written. */
 static bool
 is_amid_line(const struct program *p)
 {
 	return p->written > 0 && p->to_write.data[p->written - 1] != '\n';
 }
 
-/* Find the next answer; `*taken` is its length with what ends it, and 0 if not
- * all of it has come. */
+/* Find the next reply. `*taken` is its length including the terminator, or 0 if
+ * it is incomplete. */
 static enum rk_code
 find_answer(struct program *p, size_t from, size_t *len, size_t *taken,
 	    struct rk_error *err)
@@ -317,8 +317,7 @@ find_answer(struct program *p, size_t from, size_t *len, size_t *taken,
 	if (p->what.reply == RK_REPLY_MARKER)
 		return find_mark(p, at, left, len, taken, err);
 	end = memchr(at, '\n', left);
-	/* The beginning of an answer to the beginning of a long entry is
-	 * fine. */
+	/* A partial reply to a partly written entry is allowed. */
 	if (p->answered == p->lines_written &&
 	    (end != NULL || !is_amid_line(p)))
 		return say_surplus(p, from, err);
@@ -330,7 +329,7 @@ find_answer(struct program *p, size_t from, size_t *len, size_t *taken,
 	return RK_OK;
 }
 
-/* A program that sleeps waits for entries, and has said all. */
+/* A sleeping program is waiting for input, and has written all its output. */
 static void
 wait_for_sleep(const struct program *p)
 {
@@ -340,8 +339,8 @@ wait_for_sleep(const struct program *p)
 		sched_yield();
 }
 
-/* Whether there is output behind `from`, which answers nothing, or comes in
- * this time. */
+/* Fail if there is extra output after `from`, or if some arrives within
+ * `limit_ms`. */
 static enum rk_code
 look_for_surplus(struct program *p, size_t from, int limit_ms,
 		 struct rk_error *err)
@@ -359,7 +358,7 @@ look_for_surplus(struct program *p, size_t from, int limit_ms,
 	return p->output.len > from ? say_surplus(p, from, err) : RK_OK;
 }
 
-/* Take an answer if it has come; `*from` moves behind it. */
+/* Consume a reply if one is complete, and advance `*from` past it. */
 static enum rk_code
 take_answer(struct program *p, size_t *from, size_t *count,
 	    struct rk_replies *replies, struct rk_error *err)
@@ -370,7 +369,8 @@ take_answer(struct program *p, size_t *from, size_t *count,
 		return *count == 0 ? RK_OK : err->code;
 	if (taken == 0)
 		return RK_OK;
-	/* Before the answer is given: so the failure is of this entry. */
+	/* Check before delivering the reply, so that this entry gets the
+	 * error. */
 	if (*count == 1 &&
 	    look_for_surplus(p, *from + taken, p->settle_ms, err))
 		return err->code;
@@ -382,7 +382,7 @@ take_answer(struct program *p, size_t *from, size_t *count,
 	return RK_OK;
 }
 
-/* Write what is to be written, and take so many answers. */
+/* Write the pending input, and read `count` replies. */
 static enum rk_code
 converse(struct program *p, size_t count, struct rk_replies *replies,
 	 struct rk_error *err)
@@ -412,9 +412,9 @@ converse(struct program *p, size_t count, struct rk_replies *replies,
 	return rc;
 }
 
-/* ---- what it gets ---- */
+/* ---- sending entries ---- */
 
-/* How long to wait for more output after the last answer to these entries. */
+/* How long to wait for extra output after the last reply to these entries. */
 static int
 settle_ms(const struct program *p, rk_index first, size_t count)
 {
@@ -426,7 +426,7 @@ settle_ms(const struct program *p, rk_index first, size_t count)
 	return is_suspect || count > 1 ? MANY_MS : 0;
 }
 
-/* Write these entries, and take their answers. */
+/* Write these entries, and read their replies. */
 static enum rk_code
 give(struct program *p, const struct rk_entry *entries, size_t count,
      struct rk_replies *replies, struct rk_error *err)
@@ -446,7 +446,7 @@ give(struct program *p, const struct rk_entry *entries, size_t count,
 	return RK_OK;
 }
 
-/* How many entries come before the first that is more than a line. */
+/* The number of entries before the first that contains a newline. */
 static size_t
 count_lines(const struct rk_entry *entries, size_t count)
 {
@@ -466,7 +466,7 @@ give_lines(struct program *p, const struct rk_entry *entries, size_t count,
 	bool one_by_one = p->what.reply == RK_REPLY_LINE && p->is_careful;
 	size_t i = 0;
 
-	/* The answers to many are kept only if none was a greeting. */
+	/* The replies to a large batch are kept only if none was a banner. */
 	if (p->is_new && count > 0 && (p->is_careful || count <= MANY)) {
 		if (give(p, entries, 1, replies, err))
 			return err->code;
@@ -520,9 +520,9 @@ program_tell(struct program *p, const char *text, struct rk_replies *reply,
 	return rc;
 }
 
-/* ---- the start ---- */
+/* ---- startup ---- */
 
-/* What it says before the first marker is a greeting. */
+/* Discard the banner, which is any output before the first marker. */
 static enum rk_code
 skip_greeting(struct program *p, struct rk_error *err)
 {
@@ -549,7 +549,7 @@ program_start(struct program *p, struct rk_error *err)
 		close(in[1]);
 		return err->code;
 	}
-	/* If the system refuses this, they only take fewer lines at once. */
+	/* If this fails, the pipes merely hold fewer lines. */
 	fcntl(in[1], F_SETPIPE_SZ, PIPE_BYTES);
 	fcntl(out[0], F_SETPIPE_SZ, PIPE_BYTES);
 	rc = program_spawn(p, &p->group, p->command,

@@ -1,4 +1,4 @@
-/* replies.c - what a machine of the user's own answers. */
+/* replies.c - the replies of a user-defined state machine. */
 
 #include "machine/replies.h"
 
@@ -9,7 +9,7 @@ rk_replies_new(void)
 {
 	struct rk_replies *r = mem_alloc(1, sizeof *r);
 
-	/* So there is a place for answers also if all are empty. */
+	/* Allocate now, so that even empty replies have a valid pointer. */
 	bytes_reserve(&r->data, 1);
 	return r;
 }

@@ -1,4 +1,4 @@
-/* replies.h - what a machine of the user's own answers. */
+/* replies.h - the replies of a user-defined state machine. */
 
 #ifndef MACHINE_REPLIES_H
 #define MACHINE_REPLIES_H

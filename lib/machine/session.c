@@ -20,8 +20,8 @@
 #define BUCKETS 16384U /* A power of two above LIMIT_SESSIONS. */
 _Static_assert(BUCKETS > LIMIT_SESSIONS, "chains are short");
 
-/* The most bytes of each when encoded: a number has up to 16 digits, a hash
- * 32/3 characters. All together may use half of a snapshot's header. */
+/* The maximum encoded sizes: a number has up to 16 digits, a hash 32/3
+ * characters. The whole table may use half of a snapshot's header. */
 #define RUN_BYTES (3 * 16 + 5)
 #define SESSION_BYTES                                                          \
 	(LIMIT_SESSION_ID + 80 + LIMIT_SESSION_RUNS_SURE * RUN_BYTES)
@@ -72,10 +72,10 @@ struct sessions {
 	/* Number of runs above LIMIT_SESSION_RUNS_SURE for each session. */
 	size_t spare;
 	struct expired expired;
-	bool forgotten; /* Some expired session is not known any more. */
+	bool forgotten; /* An expired session has been forgotten. */
 };
 
-/* ---- the sessions that have expired most recently ---- */
+/* ---- the most recently expired sessions ---- */
 
 /* Only the hash of each session's id is kept. This is enough to refuse the
  * session later; another session has the same hash, and is refused by mistake,
@@ -391,7 +391,7 @@ use(struct sessions *s, const char *id, size_t len, uint64_t seq)
 	struct session *one = s->newest;
 	uint64_t hash;
 
-	/* Often the last entry was of the same session. */
+	/* Consecutive entries often belong to the same session. */
 	if (one != NULL && is_called(one, id, len))
 		return one;
 	hash = hash_bytes(id, len);
@@ -599,7 +599,7 @@ sessions_decode(struct slice text, struct sessions **sessions,
 		return RK_OK;
 	}
 	sessions_free(s);
-	/* Only a member writes this, so any error is damage. */
+	/* Only members write this text, so any error is corruption. */
 	err->code = RK_CORRUPT;
 	return error_wrap(err, "sessions");
 }

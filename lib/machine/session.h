@@ -31,14 +31,14 @@ struct sessions;
 enum session_verdict {
 	SESSION_FRESH,  /* Not applied before: apply it. */
 	SESSION_REPEAT, /* Applied before, at `*index`. */
-	SESSION_OLD,    /* So old that nothing is known about it. */
+	SESSION_OLD,    /* Too old: its outcome is unknown. */
 };
 
 struct sessions *sessions_new(void);
-void sessions_free(struct sessions *s); /* NULL is fine. */
+void sessions_free(struct sessions *s); /* `s` may be NULL. */
 
-/* What is known about a sequence number. The same is true for `count` numbers
- * from this one on (UINT64_MAX: for all later ones); repeats have consecutive
+/* The status of a sequence number. It also applies to the `count` numbers from
+ * this one on (UINT64_MAX: all later ones); repeats have consecutive
  * indexes. */
 struct session_found {
 	enum session_verdict verdict;
@@ -46,8 +46,8 @@ struct session_found {
 	uint64_t count; /* At least 1. */
 };
 
-/* Look up a sequence number, without a change to the table. The id must be
- * valid (line_session_is_valid()), and the number at least 1. */
+/* Look up a sequence number, without changing the table. The id must be valid
+ * (line_session_is_valid()), and the number at least 1. */
 struct session_found sessions_find(const struct sessions *s, const char *id,
 				   size_t id_len, uint64_t seq);
 

@@ -16,13 +16,13 @@
 
 #define PIECE (1U << 20) /* Bytes to read at a time. */
 
-/* If the file was cut, look at its size every LOOK_MS, and give up when it has
- * not grown for REGROWN_MS: long enough for a few elections. */
+/* If the file was truncated, poll its size every POLL_MS, and give up when it
+ * has not grown for REGROWN_MS: long enough for a few elections. */
 #define REGROWN_MS 10000
 #define LOOK_MS    10
 
-/* Where the lines end, or the first gap is. When a member starts, it removes
- * its newest files, which are still open here, and cuts the one before. */
+/* Find the end of the lines, or the first gap. At startup a member removes its
+ * newest files, which are still open here, and truncates the previous one. */
 static enum rk_code
 find_size(const struct archive *a, uint64_t *size, struct rk_error *err)
 {
@@ -39,9 +39,8 @@ find_size(const struct archive *a, uint64_t *size, struct rk_error *err)
 	return RK_OK;
 }
 
-/* When a member starts, it cuts its history to the entries of the newest
- * snapshot, and then writes the same lines again. Wait until the file has `end`
- * bytes again. */
+/* At startup a member truncates its history to the newest snapshot, and then
+ * rewrites the same lines. Wait until the file has `end` bytes again. */
 static enum rk_code
 wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 {
@@ -68,7 +67,7 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 			       "leader; read the file again");
 }
 
-/* Read all of the bytes [offset, offset + len). */
+/* Read exactly the bytes [offset, offset + len). */
 static enum rk_code
 read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 	     struct rk_error *err)
@@ -112,7 +111,7 @@ find(const struct archive *a, rk_index index, uint64_t *offset,
 	rc = history_seek(&a->parts, a->end, index, offset, err);
 	if (rc != RK_CORRUPT)
 		return rc ? error_wrap(err, "%s", a->path) : RK_OK;
-	/* The file may have been cut at this moment. */
+	/* The file may just have been truncated. */
 	if (wait_for(a, a->end, err))
 		return err->code;
 	if (history_seek(&a->parts, a->end, index, offset, err))
@@ -193,7 +192,7 @@ find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 				  : RK_OK;
 }
 
-/* The files are open. */
+/* Finish opening an archive whose files are open. */
 static enum rk_code
 begin(struct archive *a, uint64_t end, struct rk_error *err)
 {
@@ -203,7 +202,7 @@ begin(struct archive *a, uint64_t end, struct rk_error *err)
 	a->start = a->parts.begin.offset;
 	rc = find_size(a, &size, err);
 	a->end = end == UINT64_MAX ? size : end;
-	/* A member that has received a snapshot, but not begun to use it, still
+	/* A member that has received a snapshot but not yet installed it still
 	 * has its old files. */
 	if (rc == RK_OK && size < a->start)
 		rc = error_set(err, RK_ABSENT,
@@ -356,8 +355,7 @@ archive_cursor_close(struct archive_cursor *c)
 	*c = (struct archive_cursor){.archive = NULL};
 }
 
-/* Read more of the file into the buffer, after the bytes that are not used
- * yet. */
+/* Read more of the file into the buffer, after the unconsumed bytes. */
 static enum rk_code
 fill(struct archive_cursor *c, struct rk_error *err)
 {

@@ -2,9 +2,9 @@
  * files, without a member.
  *
  * The file is only read, and only up to its size when it was opened: a running
- * member may append to it. When a member starts, it cuts its history file and
- * writes the same lines again. Then reading waits until the bytes are back;
- * RK_ABSENT if they do not come. */
+ * member may append to it. When a member starts, it truncates its history file
+ * and rewrites the same lines. A read then waits until the bytes are back, and
+ * returns RK_ABSENT after a timeout. */
 
 #ifndef OFFLINE_ARCHIVE_H
 #define OFFLINE_ARCHIVE_H
@@ -22,8 +22,8 @@ struct archive {
 	uint64_t last_at; /* The last line begins here. */
 	rk_index first;   /* 1 if there are no lines. */
 	rk_index last;    /* first - 1 if there are no lines. */
-	/* The end is not known yet, so a read may go beyond it. What the disk
-	 * cannot read is given as zeros. */
+	/* The end is not known yet, so a read may go beyond it. Unreadable
+	 * bytes are returned as zeros. */
 	bool reads_ahead;
 };
 
@@ -40,8 +40,8 @@ RK_CHECKED enum rk_code archive_open_parts(const char *path,
 					   const struct parts *parts,
 					   uint64_t end, struct archive *a,
 					   struct rk_error *err);
-/* The same, with the lines up to the entry `last` only. They are all checked,
- * and damage behind them is ignored. Takes `parts` over. */
+/* The same, with the lines up to the entry `last` only. All of them are
+ * checked, and damage after them is ignored. Takes ownership of `parts`. */
 RK_CHECKED enum rk_code archive_open_until(const char *path,
 					   struct parts *parts, rk_index last,
 					   struct archive *a,
@@ -52,23 +52,22 @@ void archive_close(struct archive *a);
 RK_CHECKED enum rk_code archive_verify(const struct archive *a, uint32_t crc,
 				       struct rk_error *err);
 
-/* A place in an archive, for reading one line after another. The caller closes
- * it. */
+/* A position in an archive, for sequential reading. The caller closes it. */
 struct archive_cursor {
 	const struct archive *archive;
 	struct bytes buffer;
 	size_t at;       /* Where the next line begins in the buffer. */
 	uint64_t offset; /* Where the buffer begins in the file. */
 	rk_index next;
-	uint64_t half_erased; /* Entries whose data only the log has. */
+	uint64_t half_erased; /* Entries erased here, but not in the log. */
 };
 
-/* Go to the line of the entry `index`, or to the first line if `index` is
+/* Seek to the line of the entry `index`, or to the first line if `index` is
  * before it, or to the end if it is after the last. */
 RK_CHECKED enum rk_code archive_seek(const struct archive *a, rk_index index,
 				     struct archive_cursor *c,
 				     struct rk_error *err);
-/* Leave out the lines that begin before the byte `offset` of the file. */
+/* Skip the lines that start before `offset`. */
 RK_CHECKED enum rk_code archive_skip(struct archive_cursor *c, uint64_t offset,
 				     struct rk_error *err);
 void archive_cursor_close(struct archive_cursor *c);
@@ -80,9 +79,9 @@ RK_CHECKED enum rk_code archive_next(struct archive_cursor *c,
 				     struct slice *text, struct line *line,
 				     struct rk_error *err);
 
-/* RK_CORRUPT if the archive has the entry `index`, and not as in `text`, a line
- * of the log. Call it for consecutive entries, with a cursor that is all zeros
- * at first. */
+/* RK_CORRUPT if the archive has the entry `index` and it differs from `text`, a
+ * line of the log. Call this for consecutive entries, with an initially zeroed
+ * cursor. */
 RK_CHECKED enum rk_code archive_compare(const struct archive *a,
 					struct archive_cursor *c,
 					struct slice text, rk_index index,

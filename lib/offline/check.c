@@ -1,8 +1,8 @@
 /* check.c - verify a data directory without changing it.
  *
- * Log, history and snapshots have the same entries, so an error in one of them
- * can be found by comparing: log and history line by line, and the history with
- * the checksum of the newest snapshot. */
+ * Log, history and snapshots have the same entries, so errors are found by
+ * comparing: log and history line by line, and the history with the checksum of
+ * the newest snapshot. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -47,7 +47,6 @@ check_snapshot(struct source *s, struct snapshot_header *h,
 	return RK_OK;
 }
 
-/* Check the header in the file `path`, and its payload. */
 static enum rk_code
 check_header(struct check *c, const char *path, struct rk_error *err)
 {
@@ -108,8 +107,8 @@ check_history(struct check *c, struct rk_error *err)
 	if (s->archive.path == NULL)
 		return RK_OK;
 	covered = s->archive;
-	/* A member that has received it, but not begun to use it, still has all
-	 * older entries. */
+	/* A member that has received the snapshot but not yet installed it
+	 * still has all older entries. */
 	covered.start = s->snapshot.begin.offset;
 	covered.end = snapshot_end(&s->snapshot);
 	if (s->snapshot.meta.last.index != 0 &&
@@ -221,8 +220,8 @@ look(struct check *c, bool *gap, struct rk_error *err)
 	return check_log(c, gap, err);
 }
 
-/* A number that changes if the member erases data meanwhile: then checksums
- * that were read before are wrong. */
+/* A number that changes when the member erases data, which invalidates the
+ * checksums that were read earlier. */
 static uint64_t
 erasing_mark(struct source *s)
 {
@@ -269,8 +268,8 @@ enum rk_code
 rk_check_erased(const char *dir, struct rk_checked *checked, uint64_t *half,
 		struct rk_error *err)
 {
-	/* Also filled by what is no error, such as a file that may be absent.
-	 */
+	/* Also set on success, for example by an optional file that is
+	 * absent. */
 	struct rk_error own;
 	struct source s;
 	enum rk_code rc;

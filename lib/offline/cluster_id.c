@@ -6,7 +6,7 @@
 
 #include "offline/cluster_id.h"
 
-/* FNV-1a, then a last mixing, so that all digits of the id differ even if the
+/* FNV-1a, then a final mix, so that all digits of the id differ even if the
  * inputs are short and similar. */
 static uint64_t
 hash(const void *data, size_t len)

@@ -1,11 +1,11 @@
-/* cluster_id.h - the id of a cluster, by which members know each other.
+/* cluster_id.h - the id of a cluster, by which members recognize each other.
  *
  * The id is computed from the cluster's name, its first members and the
- * snapshot that it began with. So members that are started with the same
- * --cluster have the same id without asking each other, and members of
- * different clusters never accept messages from each other by mistake. This
- * could happen otherwise: a restored cluster may have the same addresses as the
- * one that the snapshot is from. */
+ * snapshot that it was bootstrapped from. So members that are started with the
+ * same --cluster have the same id without asking each other, and members of
+ * different clusters never accept messages from each other by mistake.
+ * Addresses alone would not do: a restored cluster may have the same addresses
+ * as the original. */
 
 #ifndef OFFLINE_CLUSTER_ID_H
 #define OFFLINE_CLUSTER_ID_H
@@ -15,8 +15,8 @@
 #include "wire/codec_members.h"
 
 /* Write the cluster's id to `text`. `name` may be empty. `a` must have an
- * address for each voter of `c`. `origin` is "" if the cluster began without a
- * snapshot. */
+ * address for each voter of `c`. `origin` is "" if the cluster was bootstrapped
+ * without a snapshot. */
 void cluster_id_derive(const char *name, const struct configuration *c,
 		       const struct addresses *a, const char *origin,
 		       char text[STORE_ID_TEXT]);

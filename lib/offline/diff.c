@@ -1,9 +1,8 @@
 /* diff.c - compare two replicas of a log.
  *
- * Raft guarantees that a committed entry is the same on all members for ever
+ * Raft guarantees that a committed entry is the same on all members forever
  * ("state machine safety" in section 3.6.3 of the Raft thesis). If two members
- * have different ones, there is a serious error; this finds the first such
- * entry. */
+ * disagree, that is a serious bug; this file finds the first such entry. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -17,13 +16,13 @@ same_bytes(const void *a, size_t a_len, const void *b, size_t b_len)
 	return a_len == b_len && (a_len == 0 || memcmp(a, b, a_len) == 0);
 }
 
-/* The entries whose data only one of both has erased. */
+/* The number of entries that are erased in only one replica. */
 struct erased_sides {
 	uint64_t only_a;
 	uint64_t only_b;
 };
 
-/* Whether the data are the same, or erased in one of both. */
+/* Whether the data are the same, or erased in one of the two. */
 static bool
 same_data(const struct line *a, const struct line *b)
 {

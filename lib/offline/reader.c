@@ -16,12 +16,12 @@ struct selection {
 	unsigned types;
 	bool repeats;
 	struct sums_times times;
-	const struct key_pattern *wanted; /* As of reader_read(). */
-	uint64_t skip; /* Leave out this many of the first selected entries. */
+	const struct key_pattern *wanted; /* See reader_read(). */
+	uint64_t skip; /* The number of selected entries to skip. */
 };
 
-/* `line` is called for the lines of a range, and returns false to stop. Those
- * of other times may be left out. */
+/* `line` is called for the lines of a range, and returns false to stop. Lines
+ * outside `times` may be skipped. */
 struct visitor {
 	bool (*line)(void *context, struct slice text, const struct line *line);
 	void *context;
@@ -68,8 +68,8 @@ reader_cursor_close(struct reader_cursor *c)
 	*c = (struct reader_cursor){.reader = NULL};
 }
 
-/* Whether a line of the archive is as in the log, but for the mark of a repeat.
- * The log may still have data that are erased. */
+/* Whether a line of the archive matches the log, apart from the mark of a
+ * repeat. The log may still have data that are erased. */
 static bool
 is_as_logged(const struct rk_reader *r, struct slice text,
 	     const struct line *line)
@@ -101,7 +101,7 @@ reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 	while (text->len == 0 && c->at < tail->len) {
 		canonical = line_scan(tail->data + c->at, tail->len - c->at,
 				      true, line);
-		assert(canonical); /* Checked before it was put there. */
+		assert(canonical); /* Checked when it was added. */
 		if (line->index >= c->from)
 			*text = (struct slice){tail->data + c->at, line->len};
 		c->at += line->len;
@@ -109,7 +109,7 @@ reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 	return RK_OK;
 }
 
-/* Go on in the block that may have entries of these times. */
+/* Skip to the next block that may have entries in this time range. */
 static enum rk_code
 skip_blocks(struct rk_reader *r, struct reader_cursor *c,
 	    struct sums_times times, struct rk_error *err)
@@ -178,8 +178,8 @@ count_line(void *context, struct slice text, const struct line *line)
 	return true;
 }
 
-/* Reduce the selection to its last `count` entries: search from the end, in a
- * larger range each time, until there are enough. */
+/* Reduce the selection to its last `count` entries: search from the end, with a
+ * growing window, until there are enough. */
 static enum rk_code
 select_last(struct rk_reader *r, struct selection *s, uint64_t count,
 	    struct rk_error *err)
@@ -291,8 +291,8 @@ resolve(const struct rk_reader *r, const struct rk_read *what,
 	return RK_OK;
 }
 
-/* Find out when the entries in each block of the archive were taken in. If the
- * member has not noted that, all are read. */
+/* Load the time range of each block of the archive. If the member has not
+ * recorded these, all blocks are read. */
 static void
 know_times(struct rk_reader *r)
 {
@@ -304,7 +304,7 @@ know_times(struct rk_reader *r)
 	/* The member writes this file before the header. */
 	if (!snapshot_has_sums(h, &r->sums))
 		sums_close(&r->sums);
-	/* The last block may have got more entries since. */
+	/* More entries may have been added to the last block since. */
 	if (r->sums.time_count > r->sums.count)
 		r->sums.time_count = r->sums.count;
 }
@@ -346,7 +346,7 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 	return RK_OK;
 }
 
-/* ---- information about what was opened ---- */
+/* ---- metadata ---- */
 
 /* Find the members: those of the newest configuration entry, or else those in
  * the snapshot's header. A configuration counts even if it is not committed

@@ -1,9 +1,10 @@
-/* reader.h - the inside of struct rk_reader, which reads entries from a path.
+/* reader.h - the internals of struct rk_reader, which reads entries from a
+ * path.
  *
  * Used only by the files in lib/offline. The entries come from two places:
  * first a file of lines (a history or a snapshot's payload), then `tail`, for
- * the entries that only the log has. These are in memory; usually there are
- * few. */
+ * the entries that only the log has. The tail is in memory, and usually
+ * short. */
 
 #ifndef OFFLINE_READER_H
 #define OFFLINE_READER_H
@@ -28,15 +29,15 @@ struct rk_reader {
 	rk_index last; /* first - 1: there are no entries. */
 	rk_index committed;
 	enum reader_check check;
-	/* For READER_CHECK_LINES: the checksums of the log's lines, from the
-	 * entry `logged` on, as far as the archive has these, too. */
+	/* For READER_CHECK_LINES: the checksums of the log's lines from the
+	 * entry `logged` on, for the entries that the archive also has. */
 	uint32_t *crcs;
 	size_t crc_count;
 	size_t crc_cap;
 	rk_index logged;
 	/* Damage after `last`, if its code is not RK_OK. */
 	struct rk_error damage;
-	/* Of the current entry, if they had to be decoded. */
+	/* The current entry's data, if they had to be decoded. */
 	struct bytes data;
 	char session[LIMIT_SESSION_ID + 1];
 };
@@ -44,8 +45,8 @@ struct rk_reader {
 RK_CHECKED enum rk_code reader_open(const char *path, enum reader_check check,
 				    struct rk_reader **r, struct rk_error *err);
 
-/* rk_reader_read() and rk_reader_follow() for the entries whose keys `wanted`
- * has; NULL: for all. */
+/* rk_reader_read() and rk_reader_follow() for the entries whose keys match
+ * `wanted` (NULL: all entries). */
 RK_CHECKED enum rk_code
 reader_read(struct rk_reader *r, const struct rk_read *what,
 	    const struct key_pattern *wanted,
@@ -61,11 +62,11 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 void reader_fill_entry(struct rk_reader *r, struct slice text,
 		       const struct line *line, struct rk_entry *entry);
 
-/* Reading has met damage: open the directory again, with all of it compared.
- * False if that was done before, or does not give the entry `from`. */
+/* A read has hit corruption: reopen the directory and compare everything. False
+ * if that was already done, or if it does not yield the entry `from`. */
 bool reader_recover(struct rk_reader *r, rk_index from);
 
-/* A place among the entries, for reading one after another. The caller closes
+/* A position among the entries, for sequential reading. The caller closes
  * it. */
 struct reader_cursor {
 	const struct rk_reader *reader;
@@ -74,7 +75,7 @@ struct reader_cursor {
 	size_t at; /* Offset in the tail. */
 };
 
-/* Go to the entry `from`, or to the first one after it that there is. */
+/* Seek to the entry `from`, or to the first existing entry after it. */
 RK_CHECKED enum rk_code reader_seek(const struct rk_reader *r, rk_index from,
 				    struct reader_cursor *c,
 				    struct rk_error *err);

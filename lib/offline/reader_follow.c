@@ -1,11 +1,10 @@
 /* reader_follow.c - read the entries of a data directory as its member applies
  * them.
  *
- * What is applied is committed, and is in the history within some ten
+ * Applied entries are committed, and reach the history within tens of
  * milliseconds. So the log is read only at the beginning, and after a failure.
- * When the member starts, it cuts the history or puts another file in its
- * place, and then writes the same lines again. So entries are found by their
- * indexes. */
+ * At startup the member truncates or replaces the history, and then rewrites
+ * the same lines. So entries are found by their indexes. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -15,8 +14,8 @@
 #include "offline/reader.h"
 #include "store/history_files.h"
 
-/* Between two looks at the size of the history. inotify would not see what
- * another machine writes to a network file system. */
+/* The interval for polling the size of the history. inotify would miss another
+ * machine's writes to a network file system. */
 #define LOOK_MS 100
 
 #define NOWHERE INT64_MIN
@@ -24,10 +23,10 @@
 struct follower {
 	struct rk_reader *r;
 	char incarnation[STORE_ID_TEXT];
-	struct rk_read what;              /* What is still to be read. */
-	const struct key_pattern *wanted; /* As of reader_follow(). */
+	struct rk_read what;              /* The entries still to be read. */
+	const struct key_pattern *wanted; /* See reader_follow(). */
 	uint64_t size;       /* Of the history, when it was last read. */
-	struct log_end seen; /* The last entry that was there. */
+	struct log_end seen; /* The last entry seen. */
 	int64_t failed_at;   /* what.from when reading failed, or NOWHERE. */
 	bool is_stopped;     /* `entry` returned false. */
 	bool (*entry)(void *user, const struct rk_entry *entry);
@@ -45,7 +44,7 @@ pass_on(void *user, const struct rk_entry *entry)
 	return !f->is_stopped;
 }
 
-/* Find the term of an entry that is there. */
+/* Find the term of an existing entry. */
 static enum rk_code
 find_term(const struct rk_reader *r, rk_index index, rk_term *term,
 	  struct rk_error *err)
@@ -63,8 +62,8 @@ find_term(const struct rk_reader *r, rk_index index, rk_term *term,
 	return rc;
 }
 
-/* If an older state of the directory was put back and the member went on from
- * there, its new entries have a newer term. */
+/* If the directory was restored from an older copy and the member continued
+ * from there, its new entries have a newer term. */
 static enum rk_code
 check_seen(const struct follower *f, struct rk_error *err)
 {
@@ -82,7 +81,7 @@ check_seen(const struct follower *f, struct rk_error *err)
 	return error_hint(err, "was an older copy of the directory put back?");
 }
 
-/* Read the committed entries that are new. */
+/* Read the newly committed entries. */
 static enum rk_code
 read_new(struct follower *f, struct rk_error *err)
 {
@@ -92,8 +91,8 @@ read_new(struct follower *f, struct rk_error *err)
 	if (r->last > r->committed)
 		r->last = r->committed;
 	if (r->last < f->seen.index)
-		return RK_OK; /* The member is writing these lines again. */
-	r->check = READER_CHECK_ALL; /* After a failure, by open_all(). */
+		return RK_OK;        /* The member is rewriting these lines. */
+	r->check = READER_CHECK_ALL; /* open_all() handles failures. */
 	if (check_seen(f, err) ||
 	    reader_read(r, &what, f->wanted, pass_on, f, err))
 		return err->code;
@@ -106,7 +105,7 @@ read_new(struct follower *f, struct rk_error *err)
 	return find_term(r, r->last, &f->seen.term, err);
 }
 
-/* Check that the directory is there and belongs to the same member. */
+/* Check that the directory exists and belongs to the same member. */
 static enum rk_code
 check_identity(const struct follower *f, struct rk_error *err)
 {
@@ -138,7 +137,7 @@ open_history(struct follower *f, struct rk_error *err)
 	return rc;
 }
 
-/* Open everything again, also the log. */
+/* Reopen everything, including the log. */
 static enum rk_code
 open_all(struct follower *f, struct rk_error *err)
 {
@@ -154,7 +153,7 @@ open_all(struct follower *f, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Read what is new if the history has changed, or if reading has failed. */
+/* Read new entries if the history has changed, or if the last read failed. */
 static enum rk_code
 look(struct follower *f, struct rk_error *err)
 {
@@ -162,8 +161,8 @@ look(struct follower *f, struct rk_error *err)
 	uint64_t size = UINT64_MAX;
 	enum rk_code rc;
 
-	/* To open the file also makes a network file system ask its server.
-	 * RK_ABSENT: the member makes the file when it starts. */
+	/* Opening the file also makes a network file system revalidate it.
+	 * RK_ABSENT: the member creates the file at startup. */
 	rc = history_files_end(f->r->source.path, &size, err);
 	if (rc != RK_OK && rc != RK_ABSENT)
 		return rc;
@@ -171,7 +170,7 @@ look(struct follower *f, struct rk_error *err)
 		return check_identity(f, err);
 	if (!has_failed && size == f->size)
 		return RK_OK;
-	/* The identity is read last: then it is that of the open files. */
+	/* Read the identity last, so that it is valid for the open files. */
 	if ((has_failed ? open_all(f, err) : open_history(f, err)) ||
 	    check_identity(f, err) || read_new(f, err))
 		return err->code;
@@ -179,9 +178,9 @@ look(struct follower *f, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Return `rc` if it is to be reported. The member may have cut the history at
- * the same moment, so the first failure only leads to another attempt. The
- * second one is reported if nothing was read in between. */
+/* Return `rc` if it must be reported. The member may just have truncated the
+ * history, so the first failure only causes a retry. The second is reported if
+ * nothing was read in between. */
 static enum rk_code
 judge(struct follower *f, enum rk_code rc)
 {

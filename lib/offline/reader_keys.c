@@ -1,6 +1,6 @@
 /* reader_keys.c - read entries by their keys, and the newest entry of each key.
  *
- * The table of keys is made from all entries. Then the entries that it points
+ * The table of keys is built from all entries. Then the entries that it points
  * to are read. */
 
 #include "base/error.h"
@@ -8,10 +8,10 @@
 #include "offline/reader.h"
 #include "raftkit_keys.h"
 
-/* Read over so many entries rather than search for a later one. */
+/* Skip up to this many entries by reading rather than seeking. */
 #define STEP_ENTRIES 1000
 
-/* Notes the entries of all keys. */
+/* Add an entry to the table of keys. */
 static bool
 note(void *user, const struct rk_entry *entry)
 {
@@ -55,8 +55,8 @@ find_line(struct rows *r, rk_index index, struct slice *text, struct line *line,
 	return RK_OK;
 }
 
-/* Hand over the line of a row. A copy is shown as the entry that it is a copy
- * of. */
+/* Pass the entry of a row to the callback. A copy is presented as its
+ * original. */
 static void
 hand_over(struct rows *r, const struct key_entry *row, struct slice text,
 	  const struct line *line)
@@ -102,8 +102,8 @@ read_rows(struct rows *r, struct rk_error *err)
 	return rc;
 }
 
-/* Read the newest entry of each key that is wanted. What is damaged is reported
- * after the good part. */
+/* Read the newest entry of each matching key. Corruption is reported after the
+ * valid entries. */
 static enum rk_code
 read_latest(struct rk_reader *r, const struct key_pattern *wanted,
 	    struct rows *rows, struct rk_error *err)
@@ -129,7 +129,7 @@ read_latest(struct rk_reader *r, const struct key_pattern *wanted,
 	return rows->is_stopped ? RK_OK : rc;
 }
 
-/* Read the pattern; `*wanted` is NULL if all entries are. */
+/* Parse the pattern. `*wanted` is NULL if all entries are wanted. */
 static enum rk_code
 read_pattern(const struct rk_key_read *keys, struct key_pattern *pattern,
 	     const struct key_pattern **wanted, struct rk_error *err)
@@ -180,7 +180,7 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 		return err->code;
 	if (!keys->latest)
 		return reader_follow(r, what, wanted, entry, idle, user, err);
-	/* What is not applied yet comes later. */
+	/* Entries that are not applied yet are delivered later. */
 	if (r->last > r->committed)
 		r->last = r->committed;
 	if (read_latest(r, wanted, &rows, err) != RK_OK || rows.is_stopped)

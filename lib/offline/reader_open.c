@@ -6,7 +6,7 @@
  * first: if entries are missing between the two, they are in the history by
  * now, and both are read again.
  *
- * The entries that both have are compared: at first only those that are read.
+ * Entries that are in both are compared, initially only when they are read.
  * Where one copy is damaged, the other is used. */
 
 #include <assert.h>
@@ -30,10 +30,10 @@ struct pass {
 	struct archive_cursor cursor;
 	bool differs;   /* From the archive. */
 	rk_index same;  /* The last entry that both have, so it is committed. */
-	rk_index reach; /* The archive has whole lines up to here; or 0. */
+	rk_index reach; /* The archive is intact up to here; or 0. */
 };
 
-/* After a difference, only the archive's last line can be found for sure. */
+/* After a difference, only the archive's last line can be located reliably. */
 static void
 compare(struct pass *p, struct slice text, rk_index index)
 {
@@ -52,13 +52,13 @@ compare(struct pass *p, struct slice text, rk_index index)
 		return;
 	}
 	p->differs = true;
-	/* Damage to the last line may be in its index. */
+	/* Damage to the last line may affect its index. */
 	if (p->cursor.offset + p->cursor.at < a->last_at)
 		p->reach = a->last;
 }
 
-/* Keep the checksum of a line for whoever reads it. The archive's first and
- * last line say which entries it has, so they are compared at once. */
+/* Store a line's checksum for later comparison. The archive's first and last
+ * lines determine its range, so they are compared immediately. */
 static void
 note_line(struct pass *p, struct slice text, rk_index index)
 {
@@ -102,8 +102,8 @@ take_line(void *context, struct slice text, const struct line *line,
 	return RK_OK;
 }
 
-/* The log is damaged. Take the entries behind the archive from what is left of
- * it, if that is all of them. */
+/* The log is damaged. Salvage the entries after the archive from it, provided
+ * that all of them survive. */
 static bool
 salvage_tail(struct rk_reader *r)
 {
@@ -158,7 +158,7 @@ take_log(struct pass *p, struct rk_error *err)
 	if (rc == RK_CORRUPT && s->identity.node != 0 && salvage_tail(r))
 		return RK_OK;
 	if (rc == RK_CORRUPT && (r->tail.len > 0 || s->archive.path != NULL)) {
-		r->damage = *err; /* Report it later, after the good entries. */
+		r->damage = *err; /* Reported after the valid entries. */
 		return RK_OK;
 	}
 	return rc;
@@ -171,8 +171,8 @@ has_text(const struct bytes *tail, const char *text)
 }
 
 /* Whether an entry may be a repeat: of its session, or as a copy. This text may
- * also be found in an entry's data: then the sessions are read without need,
- * which does no harm. */
+ * also be found in an entry's data: then the sessions are read needlessly,
+ * which is harmless. */
 static bool
 may_repeat(const struct bytes *tail)
 {
@@ -194,7 +194,7 @@ know_sessions(const struct rk_reader *r, struct sessions **sessions,
 	struct line line;
 	enum rk_code rc;
 
-	/* The table of the snapshot must not know entries of the tail. */
+	/* The snapshot's table must not include entries of the tail. */
 	if (from > r->source.archive.last + 1) {
 		from = r->source.archive.first;
 		text.len = 0;
@@ -233,7 +233,7 @@ mark_repeats(struct rk_reader *r, struct sessions *sessions)
 				      false, &line);
 		assert(canonical); /* Checked by the source. */
 		text = (struct slice){r->tail.data + at, line.len};
-		repeat = line.index; /* Stays if the number is too old. */
+		repeat = line.index; /* Kept if the number is too old. */
 		verdict = SESSION_FRESH;
 		if (line.session != NULL)
 			verdict = sessions_note(sessions, line.session,
@@ -267,7 +267,7 @@ know_repeats(struct rk_reader *r, struct rk_error *err)
 /* How much of the history is used. The log has the rest. */
 enum extent {
 	EXTENT_ALL,
-	/* Behind the snapshot it need not be on disk after a power cut. */
+	/* A power failure may lose the lines after the snapshot. */
 	EXTENT_SNAPSHOT,
 	EXTENT_BEFORE_LOG,
 };
@@ -347,7 +347,7 @@ look_until_whole(struct pass *p, enum extent extent, struct rk_error *err)
 }
 
 /* The history is damaged: use less of it. False if the log does not have all
- * that is left out then. `first` is the pass that has found the damage. */
+ * the omitted entries. `first` is the pass that found the damage. */
 static bool
 leave_history(const struct pass *first)
 {
@@ -383,7 +383,8 @@ look_closely(struct rk_reader *r, struct rk_error *err)
 	rc = look_until_whole(&p, EXTENT_ALL, err);
 	if (rc == RK_OK && !p.differs)
 		return RK_OK;
-	/* If that does not help, the entries before the damage can be read. */
+	/* If the log cannot fill in, the entries before the damage are still
+	 * readable. */
 	return leave_history(&p) ? RK_OK
 				 : look_until_whole(&p, EXTENT_ALL, err);
 }
@@ -408,8 +409,7 @@ open_directory(struct rk_reader *r, struct rk_error *err)
 	if (source_identify(&r->source, err))
 		return err->code;
 	rc = look_until_whole(&p, EXTENT_ALL, err);
-	/* The last index of the history is in doubt if the log ends before it.
-	 */
+	/* The history's last index is suspect if the log ends before it. */
 	if (rc == RK_OK && r->crc_count > 0 && p.same != r->source.archive.last)
 		p.differs = true;
 	return rc != RK_OK || p.differs ? look_closely(r, err) : RK_OK;
@@ -430,7 +430,7 @@ open_segment(struct rk_reader *r, struct rk_error *err)
 	return know_repeats(r, err);
 }
 
-/* If `path` ends with `from`, the same path with the ending `to`; else "". */
+/* If `path` ends with `from`, the same path with the suffix `to`; else "". */
 static struct path
 sibling(const char *path, const char *from, const char *to)
 {

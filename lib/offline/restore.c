@@ -1,12 +1,12 @@
-/* restore.c - begin a new cluster with a saved snapshot, or with the directory
- * of a member that is left.
+/* restore.c - bootstrap a new cluster from a saved snapshot, or from the
+ * directory of a surviving member.
  *
- * The data directory is made under another name, and renamed when it is
+ * The data directory is built under a temporary name, and renamed when it is
  * complete and synced. So no member can ever start with an incomplete one.
  *
- * Of an old directory, the new one gets the newest snapshot and the log behind
- * it. So its member starts like any other: it applies the entries, and also
- * forgets and erases what they say. */
+ * From an old directory, the new one gets the newest snapshot and the log after
+ * it. Its member then starts like any other: it applies the entries, including
+ * those that forget or erase data. */
 
 #include <errno.h>
 #include <ftw.h>
@@ -25,10 +25,10 @@
 #include "store/segment.h"
 #include "store/snapshot_files.h"
 
-/* Bytes that are read and written at once. */
+/* Bytes to read and write at a time. */
 #define PIECE (UINT32_C(1) << 20)
 
-/* What is being made. */
+/* The directory that is being built. */
 struct target {
 	struct path dir; /* Under its temporary name. */
 	struct identity identity;
@@ -122,12 +122,12 @@ write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 	struct configuration ignored;
 	enum rk_code rc;
 
-	/* The entries may be of a kind that came with this version. */
+	/* Keep the version: the entries may be of kinds that require it. */
 	if (members_decode((struct slice){h.addresses.data, h.addresses.len},
 			   &ignored, &before, err))
 		return error_wrap(err, "%s: members", s->name);
 	then.version = before.version;
-	/* What the old cluster has forgotten stays so. */
+	/* Entries that the old cluster forgot stay forgotten. */
 	then.kept = h.begin;
 	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
 	h.meta.configuration = (struct configuration_at){
@@ -139,7 +139,7 @@ write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 	return rc;
 }
 
-/* If the member ended while it erased data, some may still be there. */
+/* If the member stopped during an erasure, some of the data may remain. */
 static enum rk_code
 finish_erasing(const char *from, const char *to, struct rk_error *err)
 {
@@ -155,8 +155,7 @@ finish_erasing(const char *from, const char *to, struct rk_error *err)
 	return rc;
 }
 
-/* Copy the newest snapshot of a directory, if it has one, and check the copy.
- */
+/* Copy the newest snapshot of a directory, if any, and verify the copy. */
 static enum rk_code
 copy_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 {
@@ -182,11 +181,11 @@ copy_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 
 /* ---- the log ---- */
 
-/* Lines on their way to the new log. */
+/* Lines buffered for the new log. */
 struct lines {
 	struct log *log;
-	rk_index next; /* The first that was not written yet. */
-	rk_index last; /* The last that is to be copied. */
+	rk_index next; /* The first index that is not written yet. */
+	rk_index last; /* The last index to copy. */
 	uint64_t count;
 	struct bytes text;
 };
@@ -230,8 +229,8 @@ copy_line(void *context, struct slice text, const struct line *line,
 	return l->text.len < PIECE ? RK_OK : write_lines(l, 0, err);
 }
 
-/* The new members, as the next entry: each directory that is made of these
- * entries must have the same one. */
+/* Append the new configuration. This entry must be identical in every directory
+ * that is restored from these entries. */
 static void
 add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
 {
@@ -254,7 +253,7 @@ add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
 	bytes_close(&data);
 }
 
-/* Copy what the log of a directory has behind its snapshot. */
+/* Copy the log entries that follow the directory's snapshot. */
 static enum rk_code
 copy_log(struct rk_saved *s, const struct target *t, struct lines *l,
 	 struct rk_error *err)
@@ -318,8 +317,7 @@ remove_one(const char *path, const struct stat *status, int type,
 static void
 remove_all(const char *dir)
 {
-	/* Ignore errors: the next attempt tries again to remove what is
-	 * left. */
+	/* Ignore errors: the next attempt removes the rest. */
 	int rc = nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 
 	(void)rc;
@@ -394,7 +392,7 @@ rk_restore(struct rk_saved *s, const struct rk_restore *restore,
 		restore->cluster_name != NULL ? restore->cluster_name : "";
 	struct target t = {.identity.format = STORE_FORMAT,
 			   .identity.node = restore->id};
-	struct rk_error own; /* Most files are absent. */
+	struct rk_error own; /* Also set on success, by absent files. */
 
 	if (members_parse(restore->cluster, &t.members, &t.addresses, err))
 		return error_wrap(err, "--cluster");

@@ -1,5 +1,5 @@
-/* saved.c - read a saved snapshot, from a file or a pipe, or look at the
- * directory that stands in for one. */
+/* saved.c - read a saved snapshot from a file or a pipe, or inspect a data
+ * directory that is used instead. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -118,7 +118,7 @@ look_at_log(struct rk_saved *s, struct rk_error *err)
 
 	if (source_read_log(from, look_at_line, s, err))
 		return err->code;
-	/* If there were segments, entries are lost with them. */
+	/* If there ever were segments, their entries are lost. */
 	if (from->is_new && source_check_new(from, err))
 		return err->code != RK_CORRUPT
 			       ? err->code

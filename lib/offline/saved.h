@@ -1,9 +1,9 @@
-/* saved.h - the inside of struct rk_saved, which reads a saved snapshot.
+/* saved.h - the internals of struct rk_saved, which reads a saved snapshot.
  *
- * It may also be the data directory of a cluster whose majority is lost, which
- * is only read. All entries that it holds count, also those that the old
- * cluster may not have committed: one of them may have been acknowledged by a
- * member that is lost. */
+ * The source may also be the data directory of a cluster whose majority is
+ * lost, which is only read. All entries that it holds count, even those that
+ * the old cluster may not have committed: one of them may have been
+ * acknowledged by a member that is lost. */
 
 #ifndef OFFLINE_SAVED_H
 #define OFFLINE_SAVED_H
@@ -12,10 +12,10 @@
 #include "wire/codec_members.h"
 
 struct rk_saved {
-	/* A directory has no payload: what a log has behind its snapshot would
-	 * only become one if it was applied. `header` describes its last entry
-	 * and its newest configuration, which has no voters if the first
-	 * members never changed. */
+	/* A directory has no payload: the log entries after its snapshot would
+	 * have to be applied first. `header` describes its last entry and its
+	 * newest configuration, which has no voters if the initial members
+	 * never changed. */
 	bool is_directory;
 	struct source source;       /* Of a directory, */
 	struct addresses addresses; /* and its newest members. */
@@ -24,7 +24,7 @@ struct rk_saved {
 	struct snapshot_header header;
 	struct rk_saved_info info;
 	struct bytes line;     /* The header line as it was read. */
-	struct bytes buffer;   /* Bytes that were read, but not used yet. */
+	struct bytes buffer;   /* Bytes read, but not consumed yet. */
 	uint32_t crc;          /* Of all bytes before the trailer. */
 	uint32_t payload_crc;  /* Of the payload. */
 	uint64_t payload_left; /* Bytes of the payload that are not read yet. */

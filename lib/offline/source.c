@@ -1,4 +1,4 @@
-/* source.c - the lines of a data directory, for all that read it offline. */
+/* source.c - the lines of a data directory, for all offline readers. */
 
 #include "offline/source.h"
 
@@ -68,7 +68,7 @@ source_open_history(struct source *s, struct rk_error *err)
 {
 	struct beginning begin = s->snapshot.begin;
 	struct parts parts = {.count = 0};
-	struct rk_error why; /* Also filled if only DIR/history is absent. */
+	struct rk_error why; /* Also set if only DIR/history is absent. */
 	struct path where;
 	enum rk_code rc;
 
@@ -76,7 +76,7 @@ source_open_history(struct source *s, struct rk_error *err)
 	if (begin.index == 0)
 		begin.index = 1;
 	rc = history_files_find(s->path, &begin, &parts, &where, &why);
-	/* The member may have moved its file at this moment. */
+	/* The member may just have moved its file. */
 	if (rc == RK_ABSENT)
 		rc = history_files_find(s->path, &begin, &parts, &where, &why);
 	if (rc != RK_OK) {

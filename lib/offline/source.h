@@ -1,9 +1,9 @@
-/* source.h - the lines of a data directory, for all that read it offline.
+/* source.h - the lines of a data directory, for all offline readers.
  *
- * A directory has each entry up to twice: in the history, or the payload of the
- * newest snapshot, and in the log. A source finds both copies, in any layout,
- * and changes no file. What to do with them is up to its user: a reader joins
- * them and falls back to the copy that is whole, a check compares them, and a
+ * A directory has up to two copies of each entry: in the history or the newest
+ * snapshot's payload, and in the log. A source finds both copies, in any
+ * layout, and changes no file. The caller decides how to use them: a reader
+ * merges them and falls back to the intact copy, a check compares them, and a
  * restore copies them. */
 
 #ifndef OFFLINE_SOURCE_H
@@ -13,8 +13,8 @@
 #include "store/log.h"
 #include "store/snapshot.h"
 
-/* How often to look before an error is reported. A running member may remove or
- * change files while they are read. */
+/* The number of attempts before an error is reported. A running member may
+ * remove or change files while they are read. */
 #define SOURCE_LOOKS 5
 
 struct source {
@@ -22,11 +22,11 @@ struct source {
 	struct identity identity;        /* Of a directory; else all 0. */
 	struct snapshot_header snapshot; /* meta.last.index 0: none. */
 	struct archive archive; /* Its path is NULL if there is none. */
-	/* What source_read_log() has found; `log` is all 0 after damage. */
+	/* The results of source_read_log(); `log` is zeroed after damage. */
 	struct log_recovered log;
 	bool is_new;      /* There are no segments. */
-	bool is_replaced; /* The log does not fit the snapshot, which counts. */
-	bool has_bad_line; /* Reading stopped at one that is not canonical. */
+	bool is_replaced; /* The log conflicts with the snapshot, which wins. */
+	bool has_bad_line; /* Reading stopped at a non-canonical line. */
 };
 
 /* `path` is copied; nothing is read yet. */
@@ -36,7 +36,7 @@ void source_close(struct source *s);
 /* Read the identity. RK_ABSENT: this is not a data directory. */
 RK_CHECKED enum rk_code source_identify(struct source *s, struct rk_error *err);
 
-/* Read the header of the newest good snapshot, if there is one. Its payload is
+/* Read the header of the newest valid snapshot, if there is one. Its payload is
  * not checked. */
 RK_CHECKED enum rk_code source_find_snapshot(struct source *s,
 					     struct rk_error *err);
@@ -53,13 +53,13 @@ RK_CHECKED enum rk_code source_open_payload(struct source *s, const char *dir,
 
 /* Make the history the archive, or the snapshot's payload if that has later
  * entries; there may be neither. A damaged history is ignored, as the member
- * can write it again; but with `strict` it is RK_CORRUPT. */
+ * can rebuild it; but with `strict` it is RK_CORRUPT. */
 RK_CHECKED enum rk_code source_open_archive(struct source *s, bool strict,
 					    struct rk_error *err);
 
 /* Call `visit` for each entry of the log until it fails; without an identity,
- * the path is that of one segment. Errors as of log_inspect(), or of `visit`.
- * RK_ABSENT: the log was compacted at the same time. */
+ * the path is that of one segment. Returns the errors of log_inspect() or
+ * `visit`. RK_ABSENT: the log was compacted at the same time. */
 RK_CHECKED enum rk_code source_read_log(
 	struct source *s,
 	enum rk_code (*visit)(void *context, struct slice text,
@@ -67,10 +67,11 @@ RK_CHECKED enum rk_code source_read_log(
 	void *context, struct rk_error *err);
 
 /* Whether entries are missing between archive and log, perhaps only because the
- * member compacted its log in between; `*err` says so. */
+ * member compacted its log in between; if so, `*err` is set. */
 bool source_has_gap(const struct source *s, struct rk_error *err);
 
-/* There are no segments: RK_CORRUPT unless there never were any. */
+/* Call this if there are no segments: RK_CORRUPT unless there never were
+ * any. */
 RK_CHECKED enum rk_code source_check_new(const struct source *s,
 					 struct rk_error *err);
 

@@ -1,8 +1,8 @@
-/* erase.c - erase the data of single entries, in all files of this member.
+/* erase.c - erase the data of individual entries, in all files of this member.
  *
  *   NOTHING --data were overwritten--> FILES    remove the log's spare files
- *   FILES   --removed---------------> SEGMENT   begin a new segment
- *   SEGMENT --begun-----------------> SNAPSHOT  take one of all that is older
+ *   FILES   --removed---------------> SEGMENT   start a new segment
+ *   SEGMENT --done------------------> SNAPSHOT  snapshot all older entries
  *   SNAPSHOT --taken----------------> LOG       remove the older segments
  *   LOG     --removed---------------> NOTE      remove DIR/erasing
  *   NOTE    --removed---------------> NOTHING */
@@ -18,12 +18,12 @@
 #include "snapshots/transfers.h"
 #include "store/erasing.h"
 
-/* Pause before something is tried again, or looked at. */
+/* The interval for retries and polling. */
 #define RETRY_MS 100
 
-/* ---- what is erased ---- */
+/* ---- the list of erased entries ---- */
 
-/* Erase it later, unless that is done or planned. */
+/* Schedule the erasure, unless it is already done or scheduled. */
 static void
 plan(struct erasing *e, const struct erased *one)
 {
@@ -32,7 +32,7 @@ plan(struct erasing *e, const struct erased *one)
 		erased_add(&e->todo, one);
 }
 
-/* Add what `array` has and `done` has not. */
+/* Schedule the entries in `array`. */
 static enum rk_code
 add_new(struct erasing *e, const json_t *array, rk_index since,
 	struct rk_error *err)
@@ -61,8 +61,8 @@ erase_encode(const struct node *n, struct bytes *out)
 		if (done->items[i].index >= first)
 			erased_add(&list, &done->items[i]);
 	}
-	/* An empty list says that data were erased, in entries that are
-	 * forgotten since. */
+	/* An empty list means that data were erased in entries that have since
+	 * been forgotten. */
 	if (n->erasing.is_used)
 		erased_encode(&list, out);
 	erased_close(&list);
@@ -70,8 +70,8 @@ erase_encode(const struct node *n, struct bytes *out)
 
 /* ---- erasing ---- */
 
-/* Note on disk what is erased, then overwrite the data. RK_REJECTED: the disk
- * is full. */
+/* Record the erasure on disk, then overwrite the data. RK_REJECTED: the disk is
+ * full. */
 static enum rk_code
 overwrite(struct node *n, struct rk_error *err)
 {
@@ -94,8 +94,8 @@ overwrite(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The janitor may just now remove the note of the last time, or write lines
- * that have the data. */
+/* The janitor may be removing DIR/erasing for the previous erasure, or writing
+ * lines that contain the data. */
 static bool
 must_wait(const struct node *n)
 {
@@ -103,8 +103,8 @@ must_wait(const struct node *n)
 	       scrub_is_writing(n);
 }
 
-/* `rc` is the result of noting on disk what is erased, and of overwriting it.
- * If that is done, the log's files are next. */
+/* Handle `rc`, the result of recording the erasure and overwriting the data.
+ * After success, the log's files are next. */
 static bool
 go_on(struct node *n, enum rk_code rc, struct rk_error *err)
 {
@@ -113,8 +113,9 @@ go_on(struct node *n, enum rk_code rc, struct rk_error *err)
 	if (rc == RK_REJECTED) {
 		e->retry_ms = n->now_ms + RETRY_MS;
 	} else if (rc == RK_CORRUPT) {
-		/* The others have erased what would repair the line. The next
-		 * start has no checksums, and does without what is damaged. */
+		/* The other members have erased the data that could repair the
+		 * line. The next startup has no checksums, and discards the
+		 * corrupt part. */
 		node_retire(n, err);
 	} else if (rc) {
 		node_fail(n, err);
@@ -127,7 +128,7 @@ go_on(struct node *n, enum rk_code rc, struct rk_error *err)
 	return !rc;
 }
 
-/* Nothing is to be overwritten, but the log's files must go. */
+/* There is nothing to overwrite, but the log's files must be removed. */
 static void
 renew_log(struct node *n)
 {
@@ -137,8 +138,8 @@ renew_log(struct node *n)
 		go_on(n, erasing_write(n->dir, &n->erasing.noted, &err), &err);
 }
 
-/* Of a line in several blocks, the checksums can only be adapted if it is
- * whole. So its repair comes first, unless that has failed. */
+/* If a line spans several blocks, the checksums can be updated only if it is
+ * intact. So wait for its repair, unless that has failed. */
 static bool
 awaits_repair(struct node *n)
 {
@@ -176,7 +177,7 @@ carry_out(struct node *n)
 	transfers_restart(n);
 }
 
-/* Whether the data of a configuration entry say what to erase. */
+/* Schedule the erasures that a configuration entry lists, if any. */
 static enum rk_code
 look_at(struct node *n, const struct line *line, struct rk_error *err)
 {
@@ -205,7 +206,7 @@ erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 	struct rk_error err;
 	size_t at;
 
-	/* Mostly there is no configuration among them. */
+	/* Usually none of the entries is a configuration. */
 	if (n->addresses.version < VERSION_FORGETS ||
 	    core_configuration(n->core)->index < from)
 		return;
@@ -223,9 +224,9 @@ erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 		carry_out(n);
 }
 
-/* Whether the log's files may have data that were erased while this member was
- * away: of entries that it has not applied, that it has dropped from the end of
- * its log, or that were forgotten since. */
+/* Whether the log's files may contain data that were erased while this member
+ * was offline: in entries that it has not applied, that it truncated from its
+ * log, or that have since been forgotten. */
 static bool
 may_be_in_log(const struct node *n, const struct snapshot_header *h,
 	      const struct erased_list *list)
@@ -353,7 +354,7 @@ done_remove(struct job *job)
 
 	e->is_busy = false;
 	if (n->ending.is_closing) {
-		; /* The next start goes on. */
+		; /* The next startup resumes. */
 	} else if (j->job.rc) {
 		node_fail(n, &j->job.err);
 	} else if (e->stage != j->stage) {
@@ -380,21 +381,23 @@ submit(struct node *n)
 	snapshot_submit(n, &j->job, run_remove, done_remove);
 }
 
-/* All segments that there were must go, also the newest: it may have been
- * another one before, and have old bytes behind its end. */
+/* All existing segments must be removed, even the newest: it may be a recycled
+ * file with old bytes after its end. */
 static void
 leave_segment(struct node *n)
 {
 	struct erasing *e = &n->erasing;
 
-	/* What was queued for a slow disk would go to the new segment. */
+	/* Writes still queued for a slow disk would end up in the new
+	 * segment. */
 	if (n->disk.durable < e->seq)
 		return;
 	if (e->segment == 0)
 		e->segment = log_map_newest(n->map);
 	if (log_map_newest(n->map) > e->segment) {
-		/* A snapshot of this member that is not older than the erasing:
-		 * the header of an older one has another checksum. */
+		/* This member needs a snapshot that is not older than the
+		 * erasure: the header of an older one has a different
+		 * checksum. */
 		erase_is_unfinished(n, &e->upto);
 		if (e->upto < core_last(n->core).index)
 			e->upto = core_last(n->core).index;
@@ -417,8 +420,8 @@ drop_log(struct node *n)
 			snapshot_wanted(n);
 		return;
 	}
-	/* Also if the log begins later: a snapshot from the leader may have
-	 * emptied it while its newest segment was still an old one. */
+	/* Do this even if the log starts later: a snapshot from the leader may
+	 * have emptied it while its newest segment was still an old one. */
 	to.term = core_term_at(n->core, to.index);
 	snapshot_compact(n, to);
 	e->stage = ERASING_LOG;
@@ -467,7 +470,7 @@ erase_deadline_ms(const struct node *n)
 {
 	const struct erasing *e = &n->erasing;
 
-	/* The janitor wakes the reactor at the end of all these. */
+	/* The janitor wakes the reactor when any of these ends. */
 	if (e->is_busy || scrub_is_writing(n) || n->apply.is_paused ||
 	    (!e->todo.count && !e->is_in_log && e->stage == ERASING_NOTHING))
 		return 0;

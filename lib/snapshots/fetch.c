@@ -121,8 +121,8 @@ fetch_list(struct node *n, struct inbound_request *r, bool all)
 
 /* ---- one snapshot's bytes ---- */
 
-/* A snapshot that is being sent. It does not refer to the node, as parts of
- * that may be freed before the last stream is closed. */
+/* A snapshot that is being sent. It does not refer to the node, as parts of the
+ * node may be freed before the last stream is closed. */
 struct fetch {
 	const struct trace *trace;
 	struct snapshot_source *source;
@@ -185,7 +185,8 @@ run_open(struct job *job)
 					 &o->job.err);
 }
 
-/* Send the snapshot from the offset that the client wants. Takes the source. */
+/* Send the snapshot from the requested offset. Takes ownership of the
+ * source. */
 static void
 serve(struct node *n, struct open_job *o)
 {
@@ -214,7 +215,8 @@ serve(struct node *n, struct open_job *o)
 	range = fetch_parse_range(inbound_header(r, "Range"), total, &from);
 	if (status == 304 || inbound_method(r) == INBOUND_HEAD ||
 	    (only && strcmp(only, text) != 0)) {
-		/* Otherwise it could be the rest of another snapshot. */
+		/* Otherwise the client could be resuming a different
+		 * snapshot. */
 		range = FETCH_ALL;
 		from = 0;
 	}

@@ -2,15 +2,15 @@
  * snapshot.
  *
  * Headers may be large, as they have the sessions. So the janitor reads them,
- * and then the reactor's thread answers. */
+ * and then the reactor replies. */
 
 #ifndef SNAPSHOTS_FETCH_H
 #define SNAPSHOTS_FETCH_H
 
 #include "node/node.h"
 
-/* GET /v1/snapshots; or, unless `all`, answer with the JSON object of the
- * newest snapshot. Consumes `r`. */
+/* GET /v1/snapshots; or, unless `all`, reply with the JSON object of the newest
+ * snapshot. Consumes `r`. */
 void fetch_list(struct node *n, struct inbound_request *r, bool all);
 
 /* GET /v1/snapshots/{id}: `INDEX-TERM` or `latest`. Consumes `r`. */

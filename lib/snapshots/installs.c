@@ -1,12 +1,13 @@
 /* installs.c - receive a snapshot from the leader, check it and install it.
  *
  * install_chunk() writes each chunk to a sink on disk. After the last chunk the
- * janitor reads back what was there before, and names the files (check_some).
- * The core is told (received); if it wants the snapshot, the log is emptied and
- * the janitor opens a new state machine (install_switch).
+ * janitor verifies the bytes that existed before, and renames the files into
+ * place (check_some). The core is notified (received); if it wants the
+ * snapshot, the log is emptied and the janitor opens a new state machine
+ * (install_switch).
  *
- * A snapshot of another log must never exist here. So before it gets its name,
- * it must have the last entry that is committed here. */
+ * A snapshot of another log must never exist here. So it is accepted only if it
+ * contains the last entry that is committed here. */
 
 #include <assert.h>
 #include <string.h>
@@ -28,22 +29,23 @@
 #include "snapshots/snapshots.h"
 #include "store/history_files.h"
 
-/* After each piece that is read back, pause three times as long: to read
- * gigabytes at once would keep a processor and the disk busy for seconds. */
+/* After reading back a piece, pause for three times as long: reading gigabytes
+ * at once would keep a processor and the disk busy for seconds. */
 #define RESTS 3
-/* The first piece takes long, as it waits for a sync. */
+/* The first piece is slow, as it waits for a sync. */
 #define REST_MAX_MS 100
 
-/* Answer a request after this time, even if the check is not done: it may take
- * minutes, and the leader gives up a member that does not answer. */
+/* Reply after this time even if the check is not done: it may take minutes, and
+ * the leader gives up on a member that does not reply. */
 #define ANSWER_MS 5000
 
-/* The last entry that was committed here when the last chunk came, and the
+/* The last entry that was committed here when the last chunk arrived, and the
  * incarnation of the leader that sent it. */
 struct landmark {
 	struct log_end at;
 	uint64_t time_ms; /* 0: there is no such entry, or it cannot be read. */
-	/* A leader has lacked it, so a snapshot must show that it has it. */
+	/* A leader lacked this entry, so a snapshot must prove that it has
+	 * it. */
 	bool is_disputed;
 	char leader[MEMBER_INCARNATION];
 };
@@ -51,21 +53,22 @@ struct landmark {
 struct installs {
 	struct snapshot_sink *sink;   /* NULL: nothing is being received. */
 	struct message_snapshot what; /* The snapshot that the sink receives. */
-	bool finishing;               /* All bytes are there; check them. */
+	bool finishing;               /* All bytes are received; verifying. */
 	struct landmark landmark;     /* Valid if finishing. */
 	/* When to check the next piece; 0: the janitor is checking one. */
 	uint64_t check_ms;
-	/* The last snapshot that the disk was too full for ends here. */
+	/* The index of the last snapshot that was refused for lack of disk
+	 * space. */
 	rk_index unreceived;
-	/* The answer to the last chunk, which is still to be sent; `to` 0:
-	 * none. It is sent when `answer_seq` is on disk; 0: not known yet. */
+	/* The pending reply to the last chunk; none if `to` is 0. It is sent
+	 * once `answer_seq` is on disk, which is 0 while unknown. */
 	struct message answer;
-	uint64_t answer_ms; /* While finishing: when to answer at the latest. */
+	uint64_t answer_ms; /* While finishing: the reply's deadline. */
 	uint64_t answer_seq;
-	size_t switches; /* Switches that are not done. */
+	size_t switches; /* The number of switches in progress. */
 };
 
-/* ---- telling a snapshot of another log from one of this log ---- */
+/* ---- detecting a snapshot of another log ---- */
 
 static struct landmark
 landmark_find(struct node *n)
@@ -80,10 +83,10 @@ landmark_find(struct node *n)
 	return l;
 }
 
-/* Whether the snapshot has another entry than this member at the landmark's
- * index. Only true if its checksums are right: without that check, it could
- * begin with bytes that a leader of another log sent. A disputed one is also
- * missing if the snapshot begins behind it. Any thread. */
+/* Whether the snapshot has a different entry than this member at the landmark's
+ * index. The result is valid only after the checksums are verified: until then
+ * the payload could start with bytes from the leader of another log. A disputed
+ * landmark is also missing if the snapshot starts after it. Any thread. */
 static bool
 landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 {
@@ -132,7 +135,7 @@ close_sink(struct installs *i)
 	i->sink = NULL;
 }
 
-/* ---- answers ---- */
+/* ---- replies ---- */
 
 static struct message
 answer_to(const struct message *m)
@@ -157,9 +160,9 @@ answer_offset(struct node *n, struct message answer, uint64_t offset)
 }
 
 /* Tell the leader why the snapshot was not stored. RK_CORRUPT: it must be sent
- * again from the start. RK_DENIED: it is of another log, and is refused.
- * RK_REJECTED: the disk is full, and the leader may try again later. After any
- * other error this member ends, as its disk has failed. */
+ * again from the start. RK_DENIED: it belongs to another log, and is refused.
+ * RK_REJECTED: the disk is full, and the leader may retry later. After any
+ * other error this member exits, as its disk has failed. */
 static void
 fail(struct node *n, struct message answer, struct rk_error *err)
 {
@@ -195,7 +198,7 @@ struct finish_job {
 	/* The sink writes to the history, so nothing is applied meanwhile. */
 	bool in_history;
 	struct landmark landmark;
-	bool done; /* All pieces are checked. */
+	bool done; /* All pieces are verified. */
 	uint64_t elapsed_us;
 	struct snapshot_header header; /* Valid if done and rc is RK_OK. */
 };
@@ -220,7 +223,7 @@ run_finish(struct job *job)
 	f->elapsed_us = clock_now_us() - start_us;
 }
 
-/* Take the answer that is still to be sent out of `i`. */
+/* Take the pending reply out of `i`. */
 static struct message
 take_answer(struct installs *i)
 {
@@ -242,8 +245,8 @@ received(struct node *n, struct snapshot_header *h)
 	trace_line(n->trace, TRACE_INFO,
 		   "received the snapshot at %" PRIu64 ", %" PRIu64 " bytes",
 		   h->meta.last.index, h->bytes);
-	/* If it was not installed, the log has passed it: the core says so when
-	 * the leader asks next. */
+	/* If it was not installed, the log is already past it. The core reports
+	 * that at the leader's next request. */
 	if (node_step(n, &ev, &extra) || !extra.is_installed)
 		answer_offset(n, take_answer(n->installs), 0);
 }
@@ -259,7 +262,8 @@ done_finish(struct job *job)
 	assert(i->finishing);
 	assert(i->sink == f->sink);
 	if (!f->job.rc && !f->done) {
-		/* In the history, that is what the start has not read. */
+		/* In the history, these are the bytes not read since
+		 * startup. */
 		rest_ms = f->in_history ? 0 : RESTS * f->elapsed_us / 1000;
 		if (rest_ms > REST_MAX_MS)
 			rest_ms = REST_MAX_MS;
@@ -280,8 +284,8 @@ done_finish(struct job *job)
 	mem_free(f);
 }
 
-/* Let the janitor check the next piece; after the last one, it finishes the
- * snapshot. */
+/* Have the janitor verify the next piece, and finish the snapshot after the
+ * last one. */
 static void
 check_some(struct node *n)
 {
@@ -298,7 +302,7 @@ check_some(struct node *n)
 /* ---- chunks ---- */
 
 /* Whether `m` is a chunk of the snapshot that is being received. The sender
- * does not matter, as the bytes are the same: a new leader goes on where the
+ * does not matter, as the bytes are the same: a new leader resumes where the
  * old one stopped. */
 static bool
 is_same(const struct installs *i, const struct message_snapshot *m)
@@ -310,10 +314,10 @@ is_same(const struct installs *i, const struct message_snapshot *m)
 }
 
 /* Whether to receive the snapshot into this member's history, so that only the
- * missing part is sent. If the member then restarts, it cuts its history, and
- * the received part is lost. So the history must have at least a third of the
- * bytes: the loss is then at most twice what was saved. A damaged history would
- * stay so. */
+ * missing part is sent. If the member then restarts, it truncates its history,
+ * and the received part is lost. So the history must have at least a third of
+ * the bytes: the loss is then at most twice what was saved. A damaged history
+ * would stay damaged. */
 static bool
 is_worth_going_on(const struct node *n, uint64_t total_bytes)
 {
@@ -346,7 +350,8 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	goes_on = is_worth_going_on(n, s->total_bytes);
 	if (goes_on)
 		rc = history_flush(h, err);
-	/* All files, as the snapshot relies on them: the sink syncs them. */
+	/* Pass all files: the snapshot depends on them, so the sink syncs
+	 * them. */
 	goes_on = goes_on && history_copy_parts(h, 0, UINT64_MAX, &own.parts);
 	if (goes_on)
 		history_sums(h, own.bytes, own.crc32c, &own.sums);
@@ -374,8 +379,8 @@ owe(struct node *n, const struct message *answer)
 	n->installs->answer_ms = n->now_ms + ANSWER_MS;
 }
 
-/* A chunk came while the last one is still being handled: the leader asks
- * again, or sends a newer snapshot, which must wait. */
+/* A chunk arrived while the last one is still being processed: the leader is
+ * retrying, or is sending a newer snapshot, which must wait. */
 static void
 chunk_while_finishing(struct node *n, const struct message *m)
 {
@@ -408,7 +413,7 @@ install_chunk(struct node *n, const struct message *m,
 	}
 	rc = open_sink(n, m, &err);
 	/* Chunks with other offsets are late, repeated or too early: ignore
-	 * them, as the answer tells the leader the right offset. */
+	 * them, as the reply tells the leader the right offset. */
 	if (!rc && s->offset == snapshot_sink_offset(i->sink) && data.len) {
 		rc = snapshot_sink_write(i->sink, s->offset, data, &err);
 		if (!rc)
@@ -417,14 +422,14 @@ install_chunk(struct node *n, const struct message *m,
 	if (!rc && snapshot_sink_header(i->sink) &&
 	    erase_learn(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
-		/* The checksum of the history is another one by now. */
+		/* The erasure has changed the history's checksum. */
 		close_sink(i);
 		answer_offset(n, answer, 0);
 		return;
 	}
 	if (rc) {
-		/* After a full disk, the sink keeps the bytes that it has;
-		 * after a failure of the disk, fail() ends the member. */
+		/* If the disk is full, the sink keeps its bytes. If the disk
+		 * has failed, fail() stops the member. */
 		i->unreceived = s->meta.last.index;
 		fail(n, answer, &err);
 		return;
@@ -446,7 +451,7 @@ install_chunk(struct node *n, const struct message *m,
 struct switch_job {
 	struct snapshot_job job;
 	struct snapshot_header header;
-	rk_index least;  /* Older snapshots have erased data. */
+	rk_index least;  /* Older snapshots contain erased data. */
 	uint64_t in_use; /* The old history is read from this byte on. */
 	struct machine *machine; /* NULL after a failure. */
 };
@@ -480,7 +485,7 @@ run_switch(struct job *job)
 					  &ignored);
 }
 
-/* Replace the old state machine by the new one. Nothing was applied to either
+/* Replace the old state machine with the new one. Nothing was applied to either
  * of them since the core decided to install the snapshot. */
 static void
 exchange(struct node *n, struct switch_job *s)
@@ -512,9 +517,9 @@ done_switch(struct job *job)
 	if (--n->installs->switches || n->ending.is_closing) {
 		machine_free(s->machine);
 	} else if (s->job.rc) {
-		/* The log is emptied already, so this member cannot go on. The
-		 * next start tries the snapshot again, or an older one, and
-		 * gets a new one from the leader. */
+		/* The log is already emptied, so this member cannot continue.
+		 * The next startup retries the snapshot or uses an older one,
+		 * and gets a new one from the leader. */
 		error_wrap(&s->job.err, "install a snapshot");
 		node_fail(n, &s->job.err);
 	} else {
@@ -546,7 +551,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	struct installs *i = n->installs;
 	struct switch_job *s = mem_alloc(1, sizeof *s);
 
-	/* The core only installs a snapshot that it was told of. */
+	/* The core installs only a snapshot that was reported to it. */
 	assert(header);
 	assert(header->meta.last.index == install->meta.last.index);
 	n->apply.is_paused = true;
@@ -574,7 +579,8 @@ install_tick(struct node *n)
 	struct installs *i = n->installs;
 	struct message answer;
 
-	/* It got the entries themselves, so it needs no snapshot. */
+	/* The member received the entries themselves, so it needs no
+	 * snapshot. */
 	if (n->apply.is_unreceived &&
 	    machine_applied(n->machine) >= i->unreceived)
 		space_note(n, &n->apply.is_unreceived, false, NULL);
@@ -619,7 +625,7 @@ install_forget(struct node *n)
 	    (i->sink && i->what.meta.last.index > core_commit(n->core)))
 		return;
 	close_sink(i);
-	/* If this fails, the file only takes space. */
+	/* If this fails, the file merely wastes space. */
 	if (snapshot_sink_remove(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
 }

@@ -11,19 +11,20 @@ void installs_free(struct installs *i);
  * number is in `m`. */
 void install_chunk(struct node *n, const struct message *m,
 		   const struct step_lines *chunk);
-/* Take the `header` of the snapshot that was received and put it in force. */
+/* Take ownership of the received snapshot's `header`, and install the
+ * snapshot. */
 void install_switch(struct node *n,
 		    const struct effect_snapshot_install *install,
 		    struct snapshot_header *header);
 void install_tick(struct node *n);
-/* How much of a snapshot has come; false if none is being received. */
+/* How much of a snapshot has arrived; false if none is being received. */
 bool install_progress(const struct node *n, uint64_t *offset, uint64_t *bytes);
 uint64_t install_deadline_ms(const struct node *n);
 /* Call this before the state machine appends to its history. If a snapshot is
- * being received into the history, that ends now. */
+ * being received into the history, the transfer is aborted. */
 void install_yield(struct node *n);
-/* Remove an incomplete snapshot, if this member does not need it any more
- * because it gets entries again. */
+/* Remove an incomplete snapshot that this member no longer needs, because it
+ * receives entries again. */
 void install_forget(struct node *n);
 
 #endif /* SNAPSHOTS_INSTALLS_H */

@@ -1,10 +1,10 @@
-/* reclaim.c - give the space of forgotten entries back, also on a full disk.
+/* reclaim.c - reclaim the space of forgotten entries, even on a full disk.
  *
  *   NOTHING  --entries were forgotten--> SNAPSHOT  take one without them
  *   SNAPSHOT --taken-------------------> MEMBERS   others may need the log
  *   MEMBERS  --they have the entries---> LOG       remove its old segments
- *   LOG      --removed-----------------> RESERVE   make DIR/reserve again
- *   RESERVE  --made--------------------> NOTHING */
+ *   LOG      --removed-----------------> RESERVE   recreate DIR/reserve
+ *   RESERVE  --done--------------------> NOTHING */
 
 #include "snapshots/reclaim.h"
 
@@ -15,18 +15,19 @@
 
 #define RESERVE "reserve"
 
-/* Pause before a snapshot is tried again, and between looks at the log. */
+/* The delay before a snapshot is retried, and the interval for polling the
+ * log. */
 #define RETRY_MS 200
 #define LOOK_MS  20
 
-/* The longest wait for other members, and for the log's files to go. */
+/* The longest wait for other members, and for the log's files to be removed. */
 #define PATIENCE_MS 3000
 
-/* Pause after the disk had no space for all of the reserve. */
+/* The delay after the disk had no space for the full reserve. */
 #define REFILL_MS 10000
 
-/* With the setting `keep`, how much of the disk may hold what is forgotten,
- * compared with what is kept. */
+/* With the setting `keep`, forgotten entries may occupy this fraction of the
+ * space of the retained ones. */
 #define WAITING_PART 8
 
 /* ---- the reserve ---- */
@@ -35,22 +36,22 @@ struct reserve_job {
 	struct snapshot_job job;
 	uint64_t step;
 	uint64_t wanted;
-	uint64_t bytes; /* That the file has. */
+	uint64_t bytes; /* Reserved so far. */
 };
 
-/* The reserve grows in steps of 1 MiB, with the usual size of a segment. */
+/* The reserve grows in steps of 1 MiB at the default segment size. */
 static uint64_t
 step_bytes(const struct node *n)
 {
 	return n->segment_bytes / 64;
 }
 
-/* 24 steps are for what is waiting when a disk is full: the lines that were
- * under way and are not in the history yet, and as much for the log, which
- * takes the first free blocks for its own reserve. A member that is full before
- * the others holds up to 64 MiB of lines; a longer history is worth that. Then
- * come two headers, as the older one is written again, and the checksums with
- * 20 bytes a MiB. */
+/* 24 steps cover the backlog when a disk fills up: the lines in flight that are
+ * not in the history yet, and as much again for the log, which takes the first
+ * free blocks for its own reserve. A member that fills up before the others
+ * buffers up to 64 MiB of lines; a longer history justifies reserving that. Add
+ * two headers, as the older one is rewritten, and the checksums at 20 bytes per
+ * MiB. */
 static uint64_t
 wanted_bytes(const struct node *n)
 {
@@ -60,12 +61,12 @@ wanted_bytes(const struct node *n)
 	uint64_t more = kept / 4 < 56 * step ? kept / 4 : 56 * step;
 
 	if (kept < step)
-		return 0; /* There is next to nothing to give back. */
+		return 0; /* There is almost nothing to reclaim. */
 	more += 2 * n->reclaim.header_bytes + (kept >> 15);
 	return (24 + more / step) * step;
 }
 
-/* Step by step, so that a part is had if there is no space for all. */
+/* Reserve in steps, to get at least a part if space is short. */
 static void
 run_reserve(struct job *job)
 {
@@ -116,7 +117,7 @@ refill(struct node *n)
 void
 reclaim_make_room(struct node *n)
 {
-	struct rk_error ignored; /* The snapshot fails, and is tried again. */
+	struct rk_error ignored; /* The snapshot fails, and is retried. */
 
 	if (n->reclaim.is_tight)
 		(void)!file_unlink(path_join(n->dir, RESERVE).text, &ignored);
@@ -149,7 +150,8 @@ reclaim_begin(struct node *n, uint64_t bytes)
 	r->in_history += bytes;
 	r->in_log += bytes;
 	/* The setting `keep` forgets a little every second. While entries keep
-	 * coming, a snapshot that is only due may wait for long. */
+	 * coming, a snapshot that is merely due may be deferred for a long
+	 * time. */
 	if ((s->keep_bytes || s->keep_ms) && !r->is_tight &&
 	    s->core.snapshot_logs_since_last &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
@@ -208,8 +210,8 @@ reclaim_replaced(struct node *n)
 		become(n, RECLAIM_LOG);
 }
 
-/* The log keeps entries behind a snapshot for members that lag, but not
- * forgotten ones. Members that are about to get them are waited for: their
+/* The log retains entries before a snapshot's index for lagging members, but
+ * not forgotten entries. Wait for members that are about to receive them: their
  * disks may be too full for a snapshot. */
 static void
 drop_log(struct node *n)
@@ -219,7 +221,7 @@ drop_log(struct node *n)
 	struct core_status s;
 	size_t i;
 
-	/* Only whole segments can go. */
+	/* Only whole segments can be removed. */
 	if (r->is_tight || r->in_log >= n->segment_bytes / 2) {
 		core_status(n->core, &s);
 		for (i = 0; i < s.stream_count && n->now_ms < r->until_ms; i++)

@@ -1,8 +1,8 @@
-/* reclaim.h - give the space of forgotten entries back, also on a full disk.
+/* reclaim.h - reclaim the space of forgotten entries, even on a full disk.
  *
- * Their lines can only go behind a snapshot, which needs space itself. So
- * DIR/reserve holds disk blocks for that. On a full disk the file is removed
- * for the snapshot, and the disk counts as full until the file is made again:
+ * Their lines can be removed only after a snapshot, which itself needs space.
+ * So DIR/reserve holds disk blocks for that snapshot. On a full disk the file
+ * is removed, and the disk counts as full until the file is recreated:
  * otherwise new entries would take its space. */
 
 #ifndef SNAPSHOTS_RECLAIM_H
@@ -10,27 +10,28 @@
 
 #include "node/node.h"
 
-/* So many bytes of the history were forgotten just now. */
+/* Call this when `bytes` of the history have just been forgotten. */
 void reclaim_begin(struct node *n, uint64_t bytes);
 
-/* Whether a snapshot is needed for that. */
+/* Whether reclaiming is waiting for a snapshot. */
 bool reclaim_needs_snapshot(const struct node *n);
 
-/* Whether the newest one will do, but the removal behind it has failed. */
+/* Whether the newest snapshot is sufficient, but the pruning after it
+ * failed. */
 bool reclaim_repeats_snapshot(const struct node *n);
 
 /* Call this before anything is written for a snapshot. */
 void reclaim_make_room(struct node *n);
 
-/* The snapshot `h` was taken and what is older removed, or that has failed with
- * `err`; else `err` is NULL. */
+/* The snapshot `h` was taken and older files were pruned; or, if `err` is not
+ * NULL, that failed. */
 void reclaim_taken(struct node *n, const struct snapshot_header *h,
 		   const struct rk_error *err);
 
 /* A snapshot from the leader replaces the history. */
 void reclaim_replaced(struct node *n);
 
-/* Why the space is not back yet, for people; NULL if it is. */
+/* A description of what reclaiming is waiting for; NULL if it is done. */
 const char *reclaim_waits_for(const struct node *n);
 
 void reclaim_tick(struct node *n);

@@ -17,7 +17,7 @@
 #define PAUSE_MS    200
 
 /* Time limits: for a member to take a snapshot; to send it, as it may be large;
- * and without any new byte. */
+ * and for a stalled download. */
 #define TAKE_MS  30000
 #define SEND_MS  UINT64_C(3600000)
 #define STALL_MS 30000
@@ -52,15 +52,15 @@ on_done(void *user, struct outbound_call *call,
 	(void)call;
 	d->is_done = true;
 	if (d->err.code)
-		return; /* The error is of this member's own disk. */
+		return; /* The error is from this member's own disk. */
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&d->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status != 200)
 		problem_decode(reply->status, reply->body, &d->err, leader);
 }
 
-/* Whether a signal wants to end this member. The reactor, which reads the
- * signals, does not run yet, so they are pending. */
+/* Whether SIGTERM or SIGINT has arrived. The reactor, which reads signals, is
+ * not running yet, so they stay pending. */
 static bool
 is_told_to_end(void)
 {
@@ -71,8 +71,8 @@ is_told_to_end(void)
 		sigismember(&waiting, SIGINT) == 1);
 }
 
-/* Wait until the download ends. Cancel it if no more bytes come, or if a signal
- * wants to end this member. */
+/* Wait for the download to finish. Cancel it if it stalls, or if a signal stops
+ * this member. */
 static void
 see_it_through(struct node *n, struct download *d, struct outbound_call *call)
 {
@@ -153,8 +153,9 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	struct download d = {.fd = -1};
 	enum rk_code rc;
 
-	/* Let the member take a new snapshot, as its last one may end before
-	 * this log begins. If it cannot, its last one may still be enough. */
+	/* Ask the member for a new snapshot, as its last one may end before
+	 * this log begins. If it cannot take one, its last one may still be
+	 * enough. */
 	rc = ask(n, &d, "POST", url, "/v1/snapshots", TAKE_MS);
 	if (rc == RK_UNREACHABLE)
 		return error_set(err, rc, "%s: %s", url, d.err.text);
@@ -197,7 +198,7 @@ refill(struct node *n, rk_index base, struct rk_error *err)
 	       n->addresses.count > 1 && clock_now_ms() < until_ms &&
 	       !is_told_to_end())
 		outbound_wait(n->out, PAUSE_MS);
-	/* If this fails, the file only takes space. */
+	/* If this fails, the file merely wastes space. */
 	if (file_unlink(path.text, &ignored) && !rc)
 		trace_line(n->trace, TRACE_WARNING, "%s", ignored.text);
 	return rc;

@@ -1,18 +1,18 @@
 /* refill.h - get a snapshot from another member, if this one has lost its own.
  *
- * This happens during the start, before there is a core. The log is complete,
- * so the member still has its vote and all entries that it has acknowledged.
- * Only the entries in the lost snapshot are missing. Any snapshot of the
- * cluster that reaches the beginning of the log has them. */
+ * This happens during startup, before there is a core. The log is complete, so
+ * the member still has its vote and all entries that it has acknowledged. Only
+ * the entries in the lost snapshot are missing. Any snapshot of the cluster
+ * that reaches the beginning of the log has them. */
 
 #ifndef SNAPSHOTS_REFILL_H
 #define SNAPSHOTS_REFILL_H
 
 #include "node/node.h"
 
-/* Ask the other members, for some seconds, until one has sent a snapshot of
- * this cluster that has the entries up to `base`, after which the log begins.
- * The snapshot is then in the data directory. This call blocks. RK_ABSENT: no
+/* Ask the other members for some seconds, until one sends a snapshot of this
+ * cluster that covers the entries up to `base`, after which the log starts. The
+ * snapshot is stored in the data directory. This call blocks. RK_ABSENT: no
  * member has one. */
 RK_CHECKED enum rk_code refill(struct node *n, rk_index base,
 			       struct rk_error *err);

@@ -1,12 +1,12 @@
 /* snapshots.c - take snapshots, and remove the entries that they cover from the
  * log.
  *
- * The reactor's thread fills in the header of a snapshot after some entries
- * were applied. The janitor then syncs the history and writes the header to the
- * disk. After that the core is told, and decides which entries the log no
+ * The reactor fills in the header of a snapshot after some entries were
+ * applied. The janitor then syncs the history and writes the header to the
+ * disk. After that the core is notified, and decides which entries the log no
  * longer needs.
  *
- * The content of a snapshot only depends on the entries up to its index, not on
+ * The content of a snapshot depends only on the entries up to its index, not on
  * the time or the member. So a snapshot at the same index has the same bytes on
  * each member. */
 
@@ -26,7 +26,7 @@
 #include "snapshots/snapshots.h"
 #include "store/history_files.h"
 
-/* A snapshot that is due waits until no entries have come for QUIET_MS: its
+/* A snapshot that is due waits until no entries have arrived for QUIET_MS: its
  * sync of the history would delay the syncs of the log. But it does not wait
  * when its index passes a multiple of WAIT_TIMES the usual distance, or its
  * size a multiple of WAIT_BYTES. As these are the same on all members, most
@@ -35,16 +35,15 @@
 #define WAIT_BYTES (UINT64_C(256) << 20)
 #define QUIET_MS   100
 
-/* A file of the history gets a successor when it is as large as this part of a
- * segment of the log, or later if there are many entries. */
+/* A new history file is started when the last one reaches this fraction of a
+ * log segment, or later if the history is large. */
 #define LEAST_PART 64
 
 struct snapshots {
-	bool wanted; /* A snapshot of what is applied now is wanted. */
-	bool urgent; /* Somebody asked for it, so it must not wait. */
+	bool wanted; /* A snapshot of the applied entries is wanted. */
+	bool urgent; /* It was requested, so it must not be deferred. */
 	bool taking; /* The janitor is taking one. */
-	/* The header of a snapshot that still has to be taken; last.index 0:
-	 * none. */
+	/* The header of the pending snapshot; none if last.index is 0. */
 	struct snapshot_header due;
 	/* Bytes of the history in the last snapshot, which are synced. */
 	uint64_t synced;
@@ -53,11 +52,11 @@ struct snapshots {
 	struct inbound_request **waiting;
 	size_t waiting_count;
 	size_t waiting_cap;
-	/* The log may drop entries up to here (index 0: none), but only when it
+	/* The log may drop entries up to here (index 0: none), but only once it
 	 * is on disk up to `compact_seq`. */
 	struct log_end compact;
 	uint64_t compact_seq;
-	/* Files of the log that are not needed any more, oldest first. */
+	/* Obsolete files of the log, oldest first. */
 	char **spent;
 	size_t spent_count;
 	size_t spent_cap;
@@ -93,9 +92,9 @@ snapshot_submit(struct node *n, struct snapshot_job *j,
 
 /* ---- the files of the history ---- */
 
-/* Before the first snapshot that does not begin with entry 1: end the history's
- * only file, which would keep what is forgotten. Later this has no effect.
- * RK_REJECTED: the disk is full. */
+/* Before the first snapshot that does not start with entry 1: close off the
+ * single history file, which would retain the forgotten entries. Later calls do
+ * nothing. RK_REJECTED: the disk is full. */
 static enum rk_code
 split(struct node *n, struct rk_error *err)
 {
@@ -105,7 +104,7 @@ split(struct node *n, struct rk_error *err)
 	if (history_is_split(history))
 		return RK_OK;
 	install_yield(n);
-	/* Perhaps too many files are open: try later. */
+	/* Perhaps too many files are open: retry later. */
 	if (history_files_split(n->dir, history_path(history), err))
 		return err->code = RK_REJECTED;
 	trace_line(n->trace, TRACE_WARNING,
@@ -128,23 +127,23 @@ snapshot_next_part(struct node *n)
 	if (!history_wants_part(history, n->segment_bytes / LEAST_PART, &index,
 				&offset))
 		return;
-	/* If the disk is full, or too many files are open, the last one goes
-	 * on. */
+	/* If the disk is full or too many files are open, keep using the last
+	 * file. */
 	if (!history_files_add(n->dir, index, offset, &fd, &err))
 		history_add_part(history, fd);
 }
 
-/* ---- taking ---- */
+/* ---- taking a snapshot ---- */
 
 struct take_job {
 	struct snapshot_job job;
 	struct snapshot_header header;
-	struct parts parts;  /* What is not synced yet. */
+	struct parts parts;  /* The files that are not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
 	uint64_t synced_before;
 	struct sums sums;
-	bool keeps_all; /* A repair may need the older ones. */
-	rk_index least; /* Those that end before it have erased data. */
+	bool keeps_all; /* A repair may need the older snapshots. */
+	rk_index least; /* Older snapshots contain erased data. */
 	struct inbound_request **requests;
 	size_t request_count;
 	bool synced;
@@ -165,8 +164,8 @@ run_take(struct job *job)
 	if (t->job.rc)
 		return;
 	t->synced = true;
-	/* Before the snapshot, as they are of use for the last one, too.
-	 * Without them the next start reads the history. */
+	/* Save the checksums first: they are valid for the previous snapshot,
+	 * too. Without them the next startup reads the history. */
 	t->job.rc = snapshot_sums_save(t->job.dir, &t->sums, &ignored);
 	t->job.rc = snapshot_take(t->job.dir, NULL, &t->header, &t->job.err);
 	if (!t->job.rc && !t->keeps_all)
@@ -220,12 +219,12 @@ done_take(struct job *job)
 	n->snapshots->taking = false;
 	if (!n->ending.is_closing) {
 		/* A sync failed. The kernel may have dropped the data, and a
-		 * later sync would report success: this member must end. */
+		 * later sync would report success: this member must exit. */
 		if (!t->synced && t->job.rc != RK_REJECTED)
 			node_fail(n, &t->job.err);
 		else if (!t->job.rc)
 			note_taken(n, t);
-		else if (!n->reclaim.is_tight) /* Then it is tried often. */
+		else if (!n->reclaim.is_tight) /* Else it is retried often. */
 			trace_line(n->trace, TRACE_ERROR, "%s",
 				   t->job.err.text);
 		reclaim_taken(n, &t->header,
@@ -262,7 +261,7 @@ describe(struct node *n, struct snapshot_header *h)
 }
 
 /* Nothing was applied since the newest snapshot: answer all waiting requests
- * with that. */
+ * with that snapshot. */
 static void
 answer_at_once(struct node *n)
 {
@@ -293,8 +292,9 @@ describe_wanted(struct node *n)
 	if (machine_is_pending(n->machine) || erase_is_due(n) ||
 	    machine_applied(n->machine) != status.applied)
 		return;
-	/* The same one is taken again only if older files could not be removed.
-	 * One that begins later has to wait for the next entry. */
+	/* The same snapshot is retaken only if older files could not be
+	 * removed. A snapshot with a later beginning must wait for the next
+	 * entry. */
 	if (status.applied == status.snapshot.last.index &&
 	    !reclaim_repeats_snapshot(n)) {
 		answer_at_once(n);
@@ -330,7 +330,7 @@ take(struct node *n)
 	struct take_job *t;
 
 	if (!history_copy_parts(history, s->synced, UINT64_MAX, &parts))
-		return; /* Too many files are open: try later. */
+		return; /* Too many files are open: retry later. */
 	t = mem_alloc(1, sizeof *t);
 	t->parts = parts;
 	t->is_lost = &n->writeback.is_lost;
@@ -344,16 +344,16 @@ take(struct node *n)
 		     snapshot_end_crc32c(&s->due), &t->sums);
 	t->keeps_all = history_is_unread(history) || scrub_lacks_space(n);
 	erase_is_unfinished(n, &t->least);
-	if (!s->wanted) { /* If another one is wanted, the requests wait for
-			   * that. */
+	/* If another snapshot is wanted, the requests wait for that one. */
+	if (!s->wanted) {
 		t->requests = s->waiting;
 		t->request_count = s->waiting_count;
 		s->waiting = NULL;
 		s->waiting_count = s->waiting_cap = 0;
 		s->urgent = false;
 	}
-	if (!t->job.rc) /* Without an error, the job syncs these bytes, or the
-			 * member ends. */
+	/* The job either syncs these bytes or stops the member. */
+	if (!t->job.rc)
 		s->synced = snapshot_end(&s->due);
 	s->due = (struct snapshot_header){0};
 	s->taking = true;
@@ -397,7 +397,7 @@ void
 snapshot_renew(struct node *n)
 {
 	snapshot_header_close(&n->snapshots->due);
-	/* Bytes were changed that had been synced, perhaps in an older file. */
+	/* Synced bytes have changed, perhaps in an older file. */
 	n->snapshots->synced = 0;
 	snapshot_wanted(n);
 }
@@ -409,12 +409,11 @@ struct discard_job {
 	char **files; /* Oldest first. */
 	size_t count;
 	size_t gone;  /* How many of them are removed. */
-	bool removes; /* No file may be used again. */
+	bool removes; /* Files must not be recycled. */
 };
 
-/* Remove the files in order, and each only when the one before is gone for
- * certain: if a file is missing between two others, the log counts as
- * damaged. */
+/* Remove the files in order, each only after the previous one is durably gone:
+ * a gap between two files makes the log corrupt. */
 static void
 run_discard(struct job *job)
 {
@@ -447,8 +446,8 @@ done_discard(struct job *job)
 	memmove(s->spent, s->spent + d->gone,
 		s->spent_count * sizeof *s->spent);
 	/* After a failed sync it is not known whether the name is gone, and a
-	 * sync must never be tried again: this member ends. After other errors,
-	 * such as a full disk, the next compaction tries again. */
+	 * sync must never be retried, so this member exits. After other errors,
+	 * such as a full disk, the next compaction retries. */
 	if (d->job.rc == RK_FAILED && !n->ending.is_closing)
 		node_fail(n, &d->job.err);
 	else if (d->job.rc)
@@ -459,8 +458,8 @@ done_discard(struct job *job)
 	mem_free(d);
 }
 
-/* Start only one job at a time, so that no file is removed after a failure of
- * the one before. */
+/* Start only one job at a time, so that no file is removed after the removal of
+ * an earlier one failed. */
 static void
 discard(struct node *n)
 {
@@ -521,7 +520,7 @@ compact(struct node *n)
 	discard(n);
 }
 
-/* ---- from outside ---- */
+/* ---- requests and ticks ---- */
 
 void
 snapshot_handle(struct node *n, struct inbound_request *r, const char *id)
@@ -540,8 +539,8 @@ snapshot_handle(struct node *n, struct inbound_request *r, const char *id)
 	}
 }
 
-/* While the history is unread, a snapshot removes no older one. So one that is
- * meant to remove what is forgotten or erased has to wait. */
+/* While the history is unverified, a snapshot removes no older one. So a
+ * snapshot that is meant to remove forgotten or erased data must wait. */
 static bool
 awaits_reading(struct node *n)
 {
@@ -550,7 +549,7 @@ awaits_reading(struct node *n)
 	if (!history_is_unread(machine_history(n->machine)) ||
 	    !(reclaim_needs_snapshot(n) || erase_is_unfinished(n, &ignored)))
 		return false;
-	return !scrub_release_log(n); /* Which also hurries it. */
+	return !scrub_release_log(n); /* This also speeds up the scrub. */
 }
 
 void

@@ -2,9 +2,9 @@
  *
  *   OPENING    the janitor opens the snapshot's file; several transfers of the
  *              same snapshot share it
- *   SENDING    a chunk is on its way, or the next one waits for its time
+ *   SENDING    a chunk is in flight, or the next one is scheduled
  *   FAILED     there were too many errors; the next tick tells the core
- *   OVER       installed or not needed any more; the next tick frees it
+ *   OVER       installed or no longer needed; the next tick frees it
  *
  *   OPENING -> SENDING   advance     the file is open
  *   OPENING -> FAILED    advance     it cannot be opened
@@ -13,8 +13,8 @@
  *   OPENING, SENDING -> FAILED  transfers_restart
  *   any     -> OVER      transfers_start, transfers_tick
  *
- * Each answer of the peer names the next offset. The peer counts bytes that it
- * got from any leader, so a transfer goes on where an earlier one stopped. */
+ * Each reply from the peer names the next offset. The peer counts bytes that it
+ * got from any leader, so a transfer resumes where an earlier one stopped. */
 
 #include <assert.h>
 #include <string.h>
@@ -28,20 +28,20 @@
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"
 
-/* After this many failures in a row the core is told. It waits a little, then
- * asks for a transfer of the newest snapshot. Fewer failures are allowed if the
- * peer has no bytes of this snapshot yet. */
+/* After this many failures in a row the core is notified. It waits a little,
+ * then asks for a transfer of the newest snapshot. Fewer failures are allowed
+ * if the peer has no bytes of this snapshot yet. */
 #define FAILURES_MAX         10
 #define FAILURES_MAX_AT_ZERO 2
 
-/* Limits of the pause after a failure. The pause doubles each time; a random
- * time between half of it and all of it is used. */
+/* Limits of the pause after a failure. The pause doubles each time, and jitter
+ * shortens it by up to half. */
 #define RETRY_MIN_MS UINT64_C(50)
 #define RETRY_MAX_MS UINT64_C(1000)
 
 /* While entries are appended, a transfer pauses after each chunk, RESTS times
- * as long as the chunk took, but at most REST_MAX_MS. So appends have enough of
- * the network, disk and processor. */
+ * as long as the chunk took, but at most REST_MAX_MS. This leaves network, disk
+ * and processor capacity for appends. */
 #define RESTS       3
 #define REST_MAX_MS 50
 
@@ -66,7 +66,7 @@ struct transfer {
 	uint64_t number;
 	enum transfer_state state;
 	struct share *share;
-	struct outbound_call *call; /* NULL: none under way. */
+	struct outbound_call *call; /* NULL: none in flight. */
 	uint64_t offset; /* Of the next chunk, or the one that is being sent. */
 	struct exchange sent; /* The chunk that is being sent. */
 	rk_index last;     /* Last index of the log when the chunk was sent. */
@@ -79,7 +79,7 @@ struct transfers {
 	size_t count;
 	size_t cap;
 	struct share *shares; /* Of all transfers. */
-	uint64_t last_number; /* The last number of a transfer. */
+	uint64_t last_number; /* The number of the last transfer. */
 	uint64_t last_chunk;  /* Request number of the last chunk. */
 	struct prng jitter;
 };
@@ -100,7 +100,7 @@ struct share {
 	struct share *next;
 	struct log_end last;
 	size_t users;
-	bool is_old; /* Nobody else may begin to use it. */
+	bool is_old; /* Stale: not for new transfers. */
 	/* The janitor is opening it; `source` and job.rc are not valid yet. */
 	bool opening;
 	struct snapshot_source *source; /* NULL after a failure. */
@@ -167,9 +167,8 @@ share_use(struct node *n, struct log_end last)
 	return s;
 }
 
-/* Read a piece of a snapshot for another member, as snapshot_source_read()
- * does; but also RK_CORRUPT if the history is damaged there. Then it is mended
- * soon. */
+/* Like snapshot_source_read(), but also RK_CORRUPT if the history is corrupt in
+ * that range, which triggers a repair. */
 static enum rk_code
 share_read(struct node *n, struct snapshot_source *source, uint64_t offset,
 	   size_t max, struct bytes *out, struct rk_error *err)
@@ -181,7 +180,8 @@ share_read(struct node *n, struct snapshot_source *source, uint64_t offset,
 	rc = snapshot_source_read(source, offset, max, out, err);
 	if ((rc && rc != RK_CORRUPT) || n->apply.is_paused)
 		return rc;
-	/* Also if the source has met a hole: so it is mended at once. */
+	/* Check even if the source hit a hole, so that the repair starts at
+	 * once. */
 	if (!rc)
 		max = out->len - before;
 	if (!history_check(machine_history(n->machine),
@@ -219,7 +219,7 @@ transfers_free(struct transfers *t)
 		return;
 	while (t->count)
 		mem_free(t->items[--t->count]);
-	/* The janitor has ended, so none is being opened. */
+	/* The janitor has stopped, so none is being opened. */
 	while ((s = t->shares)) {
 		t->shares = s->next;
 		share_free(s);
@@ -265,7 +265,7 @@ step_sent(struct node *n, const struct transfer *t,
 	node_step(n, &ev, NULL);
 }
 
-/* Handle the peer's answer to the chunk at t->offset. */
+/* Handle the peer's reply to the chunk at t->offset. */
 static void
 on_answer(struct node *n, struct transfer *t, struct message *m)
 {
@@ -273,8 +273,8 @@ on_answer(struct node *n, struct transfer *t, struct message *m)
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = m};
 	uint64_t before = t->offset;
 
-	/* For the core, the whole transfer is one request. This step may tell
-	 * it of a newer term, or make it begin another transfer instead. */
+	/* For the core, the whole transfer is one request. This step may reveal
+	 * a newer term, or make the core start another transfer instead. */
 	m->request = t->what.request;
 	node_step(n, &ev, NULL);
 	if (t->state != TRANSFER_SENDING)
@@ -294,8 +294,8 @@ on_answer(struct node *n, struct transfer *t, struct message *m)
 		return;
 	}
 	t->offset = reply->offset;
-	/* A peer that has all bytes is checking them, which may take long: this
-	 * is no failure. */
+	/* A peer that has all bytes is verifying them. That may be slow, and is
+	 * not a failure. */
 	if (reply->offset > before ||
 	    reply->offset == snapshot_source_bytes(t->share->source))
 		t->failures = 0;
@@ -398,8 +398,8 @@ send_chunk(struct node *n, struct transfer *t)
 	}
 	m = make_chunk(n, t, chunk.len);
 	/* The first chunk also names the last entry. A peer that has committed
-	 * it takes no chunks, and must not answer that it has this snapshot if
-	 * its entry is another one. */
+	 * it accepts no chunks, and must not report that it has this snapshot
+	 * if its entry differs. */
 	if (!t->offset)
 		m.held.index = m.as.snapshot.meta.last.index;
 	if (rate)
@@ -412,7 +412,7 @@ send_chunk(struct node *n, struct transfer *t)
 	payload_unref(request.payload);
 }
 
-/* ---- life ---- */
+/* ---- starting and ending transfers ---- */
 
 void
 transfers_start(struct node *n, const struct effect_snapshot_send *send)
@@ -454,7 +454,7 @@ transfers_restart(struct node *n)
 		    t->state == TRANSFER_SENDING)
 			become(t, TRANSFER_FAILED);
 	}
-	/* The payloads have changed: the next transfers open them anew. */
+	/* The payloads have changed, so new transfers must reopen them. */
 	for (s = all->shares; s; s = s->next)
 		s->is_old = true;
 }
@@ -525,7 +525,7 @@ transfers_tick(struct node *n)
 		if (t->state == TRANSFER_FAILED) {
 			become(t, TRANSFER_OVER);
 			step_sent(n, t, SNAPSHOT_FAILED, (struct log_end){0});
-			continue; /* The next round of this loop ends it. */
+			continue; /* The next iteration frees it. */
 		}
 		i++;
 	}

@@ -8,7 +8,7 @@
 struct transfers *transfers_new(void);
 void transfers_free(struct transfers *t);
 void transfers_start(struct node *n, const struct effect_snapshot_send *send);
-/* Data were erased in the snapshots: begin all transfers again. */
+/* Data were erased in the snapshots: restart all transfers. */
 void transfers_restart(struct node *n);
 void transfers_tick(struct node *n);
 uint64_t transfers_deadline_ms(const struct node *n);

@@ -49,7 +49,7 @@ erasing_write(const char *dir, const struct erased_list *list,
 	return rc;
 }
 
-/* Otherwise a power cut could bring back the names of old files. */
+/* Otherwise a power failure could bring back files that were unlinked. */
 static enum rk_code
 sync_names(const char *dir, struct rk_error *err)
 {
@@ -81,9 +81,9 @@ has(const struct snapshot_header *h, const struct erased *e)
 	       erased_end(e) <= snapshot_end(h);
 }
 
-/* What the header lists was erased when it was written. The index does not tell
- * that: a member that was away may erase data, and then take a snapshot of old
- * entries. */
+/* Entries that the header lists were already erased when it was written. The
+ * index is no guide: a member that was offline may erase data, and then take a
+ * snapshot of old entries. */
 static enum rk_code
 adapt(const struct erased_list *list, struct snapshot_header *h,
       struct rk_error *err)
@@ -124,8 +124,8 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 	return rc;
 }
 
-/* By how much the checksum up to the end of the data differs from what it will
- * be. */
+/* The XOR of the checksums up to the end of the data, before and after they are
+ * erased. */
 static enum rk_code
 look_at(const struct parts *p, const struct erased *e, uint32_t *difference,
 	struct rk_error *err)
@@ -185,7 +185,7 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 				err);
 	}
 	mem_free(line);
-	/* What cannot be read is damaged, and its repair erases the data. */
+	/* An unreadable line is corrupt, and its repair erases the data. */
 	return rc == RK_CORRUPT ? RK_OK : rc;
 }
 
@@ -198,7 +198,7 @@ erase_in(const char *dir, const struct snapshot_header *h,
 	size_t i;
 
 	if (snapshot_open(dir, h, FILE_WRITE, &parts, err))
-		return RK_OK; /* A damaged one has no payload to keep. */
+		return RK_OK; /* A corrupt one has no payload to keep. */
 	for (i = 0; i < list->count && rc == RK_OK; i++) {
 		if (has(h, &list->items[i]))
 			rc = erase_one(&parts, &list->items[i], err);

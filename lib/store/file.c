@@ -30,8 +30,8 @@ static const int mode_flags[] = {
 	[FILE_CREATE_NEW] = O_RDWR | O_CREAT | O_EXCL,
 };
 
-/* RK_REJECTED: the caller may try again later. RK_ABSENT: there is no such
- * file. RK_FAILED: all other errors. */
+/* RK_REJECTED: the caller may retry later. RK_ABSENT: there is no such file.
+ * RK_FAILED: all other errors. */
 static enum rk_code
 code_of(int error)
 {
@@ -199,8 +199,8 @@ file_set_aside(int fd, uint64_t from, uint64_t to, bool *done,
 	return allocate(fd, FALLOC_FL_KEEP_SIZE, from, to, done, err);
 }
 
-/* The flags that chattr(1) sets; false if the file system writes in place
- * without them. */
+/* Get the flags that chattr(1) sets. False if the file system needs none to
+ * overwrite in place. */
 static bool
 get_flags(int fd, int *flags)
 {
@@ -218,7 +218,7 @@ file_write_in_place(const char *dir)
 	int flags;
 
 	if (fd >= 0 && get_flags(fd, &flags) && !(flags & FS_NOCOW_FL)) {
-		/* These exclude each other. */
+		/* These flags are mutually exclusive. */
 		flags &= ~(FS_COMPR_FL | FS_NOCOMP_FL);
 		flags |= FS_NOCOW_FL;
 		(void)ioctl(fd, FS_IOC_SETFLAGS, &flags);
@@ -261,7 +261,7 @@ file_write_behind(int fd, uint64_t from, uint64_t to)
 void
 file_drop(int fd)
 {
-	/* Ignore errors: file systems in memory do not support this. */
+	/* Ignore errors: in-memory file systems do not support this. */
 	(void)posix_fadvise(fd, 0, 0, POSIX_FADV_DONTNEED);
 }
 
@@ -428,7 +428,7 @@ file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 {
 	struct statvfs s;
 
-	/* A file system without a limit, as tmpfs can be, has no blocks. */
+	/* An unlimited file system, such as some tmpfs, reports no blocks. */
 	if (statvfs(path, &s) < 0 || s.f_blocks == 0)
 		return false;
 	*free_bytes = (uint64_t)s.f_bavail * s.f_frsize;
@@ -450,7 +450,7 @@ file_taken(const char *dir)
 	if (file_list(dir, &names, &count, &ignored) != RK_OK)
 		return 0;
 	for (i = 0; i < count; i++) {
-		/* A file may be gone by now. */
+		/* The file may have been removed meanwhile. */
 		if (lstat(path_join(dir, names[i]).text, &st) == 0)
 			blocks += (uint64_t)st.st_blocks;
 	}

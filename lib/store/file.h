@@ -1,10 +1,10 @@
 /* file.h - every call that the store makes to the file system.
  *
- * The functions do little, so that tests can link another file.c in place of
- * this one: it loses unsynced writes, writes only a part, lets the nth call
- * fail or flips bits. Each function fills `err` itself, from errno and with the
- * name of the file. Files are opened with O_CLOEXEC and O_NOFOLLOW. New files
- * have mode 0600, new directories 0700. */
+ * The functions are thin, so that tests can link another file.c that loses
+ * unsynced writes, tears writes, fails the nth call or flips bits. Each
+ * function fills `err` itself, with errno and the file name. Files are opened
+ * with O_CLOEXEC and O_NOFOLLOW. New files have mode 0600, new directories
+ * 0700. */
 
 #ifndef STORE_FILE_H
 #define STORE_FILE_H
@@ -37,8 +37,8 @@ RK_CHECKED enum rk_code file_read_at(int fd, void *data, size_t len,
 				     uint64_t offset, size_t *got,
 				     struct rk_error *err);
 
-/* The same, but each page of 4 KiB that the disk cannot read (EIO) is given as
- * zeros, and `*is_damaged` says whether there is one. */
+/* The same, but each 4 KiB page that the disk cannot read (EIO) is returned as
+ * zeros. `*is_damaged` tells whether there was such a page. */
 RK_CHECKED enum rk_code file_read_around(int fd, void *data, size_t len,
 					 uint64_t offset, size_t *got,
 					 bool *is_damaged,
@@ -62,36 +62,34 @@ RK_CHECKED enum rk_code file_allocate(int fd, uint64_t from, uint64_t to,
 RK_CHECKED enum rk_code file_set_aside(int fd, uint64_t from, uint64_t to,
 				       bool *done, struct rk_error *err);
 
-/* btrfs writes used blocks to a new place, which a full disk does not have,
- * even if they were reserved. Have it write new files of this directory in
- * place, as other file systems do. It then keeps no checksums of them, and does
- * not compress them (btrfs(5), chattr(1)). */
+/* btrfs is copy-on-write: an overwrite needs new blocks, which a full disk
+ * lacks even if the file was preallocated. Disable that for new files in this
+ * directory. btrfs then neither checksums nor compresses them (btrfs(5),
+ * chattr(1)). */
 void file_write_in_place(const char *dir);
-/* Whether new files of `dir` are written in place, but this one is not: once it
- * has data, that cannot be changed. */
+/* Whether this file is copy-on-write although new files in `dir` are not. That
+ * cannot be changed once a file has data. */
 bool file_has_old_place(const char *dir, const char *path);
 
-/* Give the disk space of the first `bytes` back, which then read as zeros. If
- * the file system does not support this, nothing happens. */
+/* Punch a hole: free the disk space of the first `bytes`, which then read as
+ * zeros. Does nothing if the file system does not support this. */
 void file_give_back(int fd, uint64_t bytes);
 
-/* Ask the kernel to begin to write the bytes [from, to) to the disk, so that a
- * later sync has less to do. Only that sync tells whether the data are on
- * disk. */
+/* Start writeback of the bytes [from, to), so that a later sync has less to do.
+ * Only that sync tells whether the data are on disk. */
 void file_write_behind(int fd, uint64_t from, uint64_t to);
 
-/* Ask the kernel to drop the file's pages from the page cache, except those
- * that are not on disk yet. */
+/* Ask the kernel to drop the file's clean pages from the page cache. */
 void file_drop(int fd);
 
-/* fdatasync, fsync. Never try again after a failure: the kernel may have
- * dropped the data that it could not write, and then reports success. */
+/* fdatasync, fsync. Never retry after a failure: the kernel may have dropped
+ * the data that it could not write, and then reports success. */
 RK_CHECKED enum rk_code file_sync_data(int fd, struct rk_error *err);
 RK_CHECKED enum rk_code file_sync(int fd, struct rk_error *err);
 RK_CHECKED enum rk_code file_sync_dir(const char *path, struct rk_error *err);
 
-/* fsync, then drop the file from the page cache. After that, reads show what is
- * on the disk; the cache may hold data that never got there. */
+/* fsync, then drop the file from the page cache, which may hold data that never
+ * reached the disk. Later reads come from the disk. */
 RK_CHECKED enum rk_code file_sync_and_drop(int fd, struct rk_error *err);
 
 RK_CHECKED enum rk_code file_size(int fd, uint64_t *size, struct rk_error *err);
@@ -113,24 +111,25 @@ RK_CHECKED enum rk_code file_list(const char *path, char ***names,
 				  size_t *count, struct rk_error *err);
 void file_list_free(char **names, size_t count);
 
-/* Take an fcntl lock on the whole file. RK_REJECTED if another process has the
- * lock; `*holder` is its pid. */
+/* Take an fcntl lock on the whole file. RK_REJECTED if another process holds
+ * the lock; `*holder` is its pid. */
 RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
 				  struct rk_error *err);
 
-/* Whether another process has such a lock; `*holder` is its pid. */
+/* Whether another process holds such a lock; `*holder` is its pid. */
 bool file_is_locked(int fd, int64_t *holder);
 
-/* The bytes that this user may still write to the disk of `path`, and all that
- * users have there, as df(1) counts them; false: not known. Like file_taken(),
- * slow if the disk is. */
+/* The bytes available to this user on the file system of `path`, and its total
+ * size for users, as df(1) counts them. False if unknown. Like file_taken(),
+ * this blocks on a slow disk. */
 bool file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes);
 
-/* The disk space that the files in the directory take, as du(1) counts it; not
- * of those in directories below. */
+/* The disk usage of the files in the directory, as du(1) counts it, without
+ * subdirectories. */
 uint64_t file_taken(const char *dir);
 
-/* path_join() for a path that is kept. The caller frees it with mem_free(). */
+/* Like path_join(), but on the heap. The caller frees the result with
+ * mem_free(). */
 char *file_path(const char *dir, const char *name);
 
 /* RK_OK if the file can be read, RK_ABSENT if it does not exist. */
@@ -139,7 +138,7 @@ RK_CHECKED enum rk_code file_find(const char *path, struct rk_error *err);
 /* file_unlink(), but RK_OK also if the file does not exist. */
 RK_CHECKED enum rk_code file_remove(const char *path, struct rk_error *err);
 
-/* Open the file for writing: a new one, or the old one without its bytes. */
+/* Open the file for writing: create it, or truncate it if it exists. */
 RK_CHECKED enum rk_code file_open_empty(const char *path, int *fd,
 					struct rk_error *err);
 
@@ -151,7 +150,7 @@ RK_CHECKED enum rk_code file_write(int fd, const void *data, size_t len,
 RK_CHECKED enum rk_code file_publish(const char *dir, const char *from,
 				     const char *to, struct rk_error *err);
 
-/* Replace the file `name` in `dir` in one step: after a crash it has either the
+/* Replace the file `name` in `dir` atomically: after a crash it has either the
  * old or the new content. A temporary file is written, synced and renamed, then
  * the directory is synced. */
 RK_CHECKED enum rk_code file_replace(const char *dir, const char *name,

@@ -1,7 +1,7 @@
-/* file_whole.c - what takes several file calls, such as to replace a file.
+/* file_whole.c - operations of several file calls, such as replacing a file.
  *
- * Only functions of file.c are called here: tests replace these, and then see
- * each step. */
+ * Only functions of file.c are called here, so tests that replace those see
+ * every step. */
 
 #include <errno.h>
 #include <string.h>

@@ -15,10 +15,9 @@
 #define NAME_BYTES 64
 #define ENDING     ".ndjson"
 
-/* Whoever looks at the files should find lines. So what is left of a file gets
- * a hole only for this many bytes that are not needed; or for HOLE_LEAST_BYTES,
- * if these are much compared with what is kept; or on a disk that is almost
- * full. */
+/* Users who open the files expect lines, not zeros. So a hole is punched in the
+ * first file only if it frees HOLE_BYTES; or HOLE_LEAST_BYTES, if that is large
+ * relative to the rest; or if the disk is almost full. */
 #define HOLE_BYTES       (UINT64_C(64) << 20)
 #define HOLE_LEAST_BYTES (UINT64_C(4) << 20)
 #define HOLE_KEPT_PART   4
@@ -29,7 +28,7 @@ struct file {
 	char name[NAME_BYTES];
 };
 
-/* The files, in order. */
+/* The files, sorted by offset. */
 struct files {
 	struct path dir;
 	struct file *items;
@@ -49,7 +48,7 @@ history_dir_path(const char *dir)
 	return path_join(dir, "history");
 }
 
-/* The path of the file that begins with this entry, at this place. */
+/* The path of the file that starts with this entry, at this offset. */
 static struct path
 path_at(const char *dir, rk_index index, uint64_t offset)
 {
@@ -115,7 +114,7 @@ list(const char *dir, struct files *files, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Remove the files from `first` on, the newest first: what is left has no
+/* Remove the files from `first` on, newest first, so that the rest never has a
  * gap. */
 static enum rk_code
 remove_from(struct files *files, size_t first, struct rk_error *err)
@@ -129,7 +128,7 @@ remove_from(struct files *files, size_t first, struct rk_error *err)
 	return rc == RK_OK ? file_sync_dir(files->dir.text, err) : rc;
 }
 
-/* The files with the bytes [from, end). */
+/* Find the files that hold the bytes [from, end). */
 static void
 find(const struct files *files, uint64_t from, uint64_t end, size_t *first,
      size_t *behind)
@@ -213,7 +212,7 @@ history_files_find(const char *dir, const struct beginning *begin,
 					     parts, err);
 	int fd;
 
-	/* DIR/history comes first: a power cut may bring the old name back. */
+	/* Prefer DIR/history: a power failure may bring the old name back. */
 	*where = rc == RK_ABSENT ? history_first_path(dir)
 				 : history_dir_path(dir);
 	if (rc != RK_ABSENT)
@@ -237,7 +236,7 @@ history_files_read(const char *dir, const struct beginning *begin,
 }
 
 /* Unlink the files that an earlier process left in DIR/machine. Never truncate
- * them: a file may also be that of a snapshot. */
+ * them: a file may be linked to a snapshot. */
 static enum rk_code
 empty_machine(const char *dir, bool syncs, struct rk_error *err)
 {
@@ -266,7 +265,7 @@ history_files_renew(const char *dir, const char *payload, struct parts *parts,
 	struct path path = history_first_path(dir);
 	int fd;
 
-	/* Files in DIR/history are of a later snapshot, which is lost. */
+	/* Any files in DIR/history belong to a later snapshot that is lost. */
 	if (history_files_remove(dir, err) || empty_machine(dir, false, err))
 		return err->code;
 	if (file_remove(path.text, err) ||
@@ -295,7 +294,7 @@ history_files_resume(const char *dir, const struct beginning *begin,
 	if (rc == RK_OK)
 		rc = open_some(&files, begin, FILE_WRITE, end, parts, err);
 	mem_free(files.items);
-	/* What was forgotten or erased must not come back with a name. */
+	/* Forgotten or erased data must not reappear under an old name. */
 	return rc == RK_OK ? empty_machine(dir, true, err) : rc;
 }
 
@@ -316,7 +315,7 @@ history_files_grow(const char *path, enum file_mode mode, uint64_t bytes,
 	return rc;
 }
 
-/* Make the file with which the history begins, and list them again. */
+/* Create the first file of the history, and list the files again. */
 static enum rk_code
 add_first(const char *dir, const struct beginning *begin, struct files *files,
 	  struct rk_error *err)
@@ -436,7 +435,7 @@ is_worth_a_hole(const char *dir, uint64_t from, uint64_t offset)
 	       offset + bytes * HOLE_KEPT_PART >= end;
 }
 
-/* Give back the space that the file has before `offset`. */
+/* Free the disk space of the file before `offset`. */
 static enum rk_code
 make_hole(const struct files *files, size_t i, uint64_t offset,
 	  struct rk_error *err)

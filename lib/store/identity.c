@@ -4,7 +4,8 @@
  *    [,"joined":true],"crc32c":N}
  *
  * on one line, without white space. The checksum covers all bytes before the
- * comma in front of its name. Files of old versions have no checksum. */
+ * comma in front of its name. Files written by old versions have no
+ * checksum. */
 
 #include "store/identity.h"
 
@@ -90,8 +91,8 @@ identity_encode(const struct identity *identity, struct bytes *text)
 	encode(identity, true, text);
 }
 
-/* Damage in a random id cannot be seen in the id itself. So encode the identity
- * again: each byte of the file must be the same. */
+/* Corruption of a random id is not visible in the id itself. So encode the
+ * identity again and compare it with the file, byte by byte. */
 static enum rk_code
 check_bytes(struct slice text, const struct identity *found,
 	    struct rk_error *err)
@@ -123,7 +124,7 @@ identity_is_founder(const struct identity *identity)
 	       strcmp(identity->origin, identity->incarnation) == 0;
 }
 
-/* Nobody writes this text by hand, so any error in it is damage. */
+/* The file is never edited by hand, so any error is corruption. */
 static enum rk_code
 parse(struct slice text, struct identity *found, struct rk_error *err)
 {
@@ -241,8 +242,8 @@ lock(const char *dir, int *fd, struct rk_error *err)
 		       : rc;
 }
 
-/* Whether a newer version has written the file. It has another format then, and
- * its checksum, if it has one, is right. */
+/* Whether a newer version wrote the file: it has a different format, and its
+ * checksum, if any, is correct. */
 static bool
 is_newer(const char *dir)
 {
@@ -335,10 +336,10 @@ identity_open(const char *dir, const struct identity *wanted,
 	if (rc != RK_OK)
 		return rc;
 	/* The directories are synced below even if the files exist: the process
-	 * that made them may have been killed before it did so. */
+	 * that created them may have been killed before syncing. */
 	rc = identity_read(dir, found, err);
 	if (rc == RK_ABSENT) {
-		/* So that the name of `dir` is on disk. */
+		/* Make the directory entry of `dir` durable. */
 		rc = file_sync_dir(dirname(copy.text), err);
 		if (rc == RK_OK)
 			rc = create(dir, wanted, found, err);

@@ -2,7 +2,7 @@
  * DIR/lock.
  *
  * The file is written once, when the directory is new, and checked at every
- * start, so that no other member and no other cluster uses the directory. */
+ * startup, so that no other member and no other cluster uses the directory. */
 
 #ifndef STORE_IDENTITY_H
 #define STORE_IDENTITY_H
@@ -20,29 +20,29 @@ struct identity {
 	char cluster[STORE_ID_TEXT];
 	rk_id node;
 	char incarnation[STORE_ID_TEXT]; /* Random id of this directory. */
-	/* What the cluster began with: the id of a snapshot, or the incarnation
-	 * of its first member, if that was alone. "" if it began with several
-	 * members that were all empty. */
+	/* The cluster's origin: the id of a snapshot, or the incarnation of its
+	 * first member if it was bootstrapped alone. "" if it was bootstrapped
+	 * with several empty members. */
 	char origin[STORE_ID_TEXT];
-	bool joined; /* Made for a new member of an existing cluster. */
+	bool joined; /* Created for a new member of an existing cluster. */
 };
 
 /* Create `dir` if it is missing, lock it, and read its identity. If it has
- * none, write `wanted` as its identity (`*created` is true then); an empty
+ * none, write `wanted` as its identity and set `*created`; an empty
  * wanted->incarnation is replaced by a new one. The lock lasts until the caller
  * closes `*lock_fd` with file_close(), or the process ends.
  *
- * RK_REJECTED if another process has the lock; the message names its pid.
+ * RK_REJECTED if another process holds the lock; the message names its pid.
  * RK_USAGE if the directory belongs to another member or cluster; an empty
- * wanted->cluster fits every cluster, wanted->node 0 every member. RK_CORRUPT
- * if the format is another one or the file is damaged. */
+ * wanted->cluster matches any cluster, and wanted->node 0 any member.
+ * RK_CORRUPT if the format is unsupported or the file is damaged. */
 RK_CHECKED enum rk_code identity_open(const char *dir,
 				      const struct identity *wanted,
 				      struct identity *found, bool *created,
 				      int *lock_fd, struct rk_error *err);
 
-/* If the file is damaged or missing, write it again from its copy in
- * DIR/log.begun. Without such a copy nothing is done. */
+/* If the file is damaged or missing, restore it from its copy in DIR/log.begun.
+ * Does nothing if there is no copy. */
 RK_CHECKED enum rk_code identity_repair(const char *dir, bool *is_repaired,
 					struct rk_error *err);
 
@@ -52,16 +52,15 @@ void identity_encode(const struct identity *identity, struct bytes *text);
 /* Write a new random incarnation id to `text`. */
 void identity_incarnate(char text[STORE_ID_TEXT]);
 
-/* Whether this member was the first and only one of a new cluster, and began it
- * in this directory. */
+/* Whether this member bootstrapped a new cluster alone, in this directory. */
 bool identity_is_founder(const struct identity *identity);
 
 /* Read the identity in `dir` without a lock. */
 RK_CHECKED enum rk_code identity_read(const char *dir, struct identity *found,
 				      struct rk_error *err);
 
-/* RK_REJECTED if another process uses the directory. Nothing is changed, so it
- * may be on a disk that is only readable. */
+/* RK_REJECTED if another process uses the directory. Works on a read-only file
+ * system. */
 RK_CHECKED enum rk_code identity_check_unused(const char *dir,
 					      struct rk_error *err);
 

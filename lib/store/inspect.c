@@ -3,9 +3,8 @@
  * First all files are scanned, then the entries that are still in the log are
  * visited. Meanwhile the member may compact the log and remove or reuse its
  * files. So after any error the files are listed and read again, and the error
- * is only reported if it comes again. If the log is damaged, the good entries
- * before the damage are visited all the same: there may be no other copy of
- * them. */
+ * is only reported if it recurs. If the log is damaged, the good entries before
+ * the damage are visited anyway: there may be no other copy of them. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -17,7 +16,7 @@
 
 #define TRIES 100
 
-/* About as many bytes of lines are read at a time. */
+/* The approximate number of bytes to read at a time. */
 #define VISIT_BYTES (1U << 20)
 
 /* The first batch of the oldest and of the newest segment in the list. They
@@ -27,13 +26,13 @@ struct extremes {
 	uint64_t newest;
 };
 
-/* One visit of all entries, which may take several tries. */
+/* One traversal of all entries, which may take several attempts. */
 struct tour {
 	bool (*visit)(void *context, struct slice line);
 	void *context;
 	rk_index next; /* The next entry to visit; 0: none was visited. */
 	bool stopped;
-	/* The error came again, so it is real: visit what is good. */
+	/* The error recurred, so it is real: visit the valid entries. */
 	bool last_try;
 };
 
@@ -98,7 +97,7 @@ newest_batch(const struct log_files *f)
 	return f->count > 0 ? f->files[f->count - 1].head.first_batch : 0;
 }
 
-/* Whether there is a segment now that is newer than all in `files`. */
+/* Whether a segment exists that is newer than all in `files`. */
 static bool
 is_followed(const char *log_dir, const struct log_files *files)
 {
@@ -113,9 +112,10 @@ is_followed(const char *log_dir, const struct log_files *files)
 	return followed;
 }
 
-/* A busy member may begin new segments while the listed ones are read. This is
- * no error: the result is then the log as it was when they were listed. But if
- * the last segment has a seal and there is no newer one, a segment is lost. */
+/* A busy member may start new segments while the listed ones are read. That is
+ * not an error: the result is then the log as it was when they were listed. But
+ * if the last segment is sealed and there is no newer one, a segment is
+ * lost. */
 static enum rk_code
 scan_live(struct log_scan *scan, const char *log_dir, const char *source,
 	  struct log_files *files, struct rk_error *err)

@@ -1,4 +1,4 @@
-/* key_file.c - DIR/keys: the table of keys as it once was. */
+/* key_file.c - DIR/keys: a checkpoint of the table of keys. */
 
 #include "store/key_file.h"
 
@@ -16,7 +16,7 @@
 #define HEAD  "rk-keys "
 #define END   "end "
 
-/* The longest first or last line; and so much is read at a time. */
+/* Bytes to read at a time. */
 #define FRAME_BYTES 64
 #define PIECE_BYTES (256U << 10)
 
@@ -112,10 +112,10 @@ key_writer_close(struct key_writer *w)
 
 struct key_reader {
 	int fd;
-	uint64_t offset; /* Of what is read next. */
-	uint32_t crc32c; /* Of all that was given. */
+	uint64_t offset; /* Of the next read. */
+	uint32_t crc32c; /* Of all bytes returned so far. */
 	struct bytes text;
-	size_t used; /* So many bytes of `text` were given. */
+	size_t used; /* Bytes of `text` that were returned. */
 	struct path path;
 };
 
@@ -147,7 +147,7 @@ read_more(struct key_reader *r, struct rk_error *err)
 			 PIECE_BYTES, r->offset, &got, err))
 		return err->code;
 	if (got == 0)
-		return damaged(r, err); /* Without its end. */
+		return damaged(r, err); /* The last line is missing. */
 	r->text.len += got;
 	r->offset += got;
 	return RK_OK;
@@ -202,8 +202,8 @@ key_reader_open(const char *dir, rk_index *from, struct key_reader **reader,
 	return RK_OK;
 }
 
-/* Where the last line begins, if `text` has the end of the file; else where its
- * last whole line ends. No row begins with a letter. */
+/* The offset of the `end` line if `text` includes it, or else the end of the
+ * last complete line. No row starts with a letter. */
 static size_t
 rows_end(struct slice text)
 {

@@ -1,15 +1,15 @@
-/* key_file.h - DIR/keys: the table of keys as it once was.
+/* key_file.h - DIR/keys: a checkpoint of the table of keys.
  *
- * The table follows from the history, so the file can be lost or damaged; then
- * the next start reads the whole history. It is text:
+ * The table is derived from the history, so the file may be lost or damaged;
+ * the next startup then reads the whole history. The file is text:
  *
  *   rk-keys FROM\n
  *   INDEX AT TTL_MS KEY\n       for each key
  *   end UPTO CRC32C\n           of all bytes before this line
  *
- * The rows are written in pieces while entries are applied. So they are the
- * table only after the entries from FROM on were applied to them once more, up
- * to UPTO at least. */
+ * The rows are written in pieces while entries are applied. So they are
+ * consistent only after the entries from FROM to at least UPTO have been
+ * replayed. */
 
 #ifndef STORE_KEY_FILE_H
 #define STORE_KEY_FILE_H
@@ -17,9 +17,9 @@
 #include "base/bytes.h"
 #include "raftkit.h"
 
-/* All these are slow, and may be called on any thread. */
+/* All these functions are slow, and may be called on any thread. */
 
-/* Write the file. It gets its name at the end, and replaces the old one. */
+/* Writes a temporary file, which replaces the old one when it is finished. */
 struct key_writer;
 RK_CHECKED enum rk_code key_writer_open(const char *dir, rk_index from,
 					struct key_writer **w,
@@ -29,19 +29,19 @@ RK_CHECKED enum rk_code key_writer_add(struct key_writer *w, struct slice rows,
 				       struct rk_error *err);
 RK_CHECKED enum rk_code key_writer_finish(struct key_writer *w, rk_index upto,
 					  struct rk_error *err);
-/* Also removes what is not finished. NULL is fine. */
+/* Also removes an unfinished file. `w` may be NULL. */
 void key_writer_close(struct key_writer *w);
 
-/* Read the file. RK_ABSENT: there is none. */
+/* Reads the file. RK_ABSENT if it does not exist. */
 struct key_reader;
 RK_CHECKED enum rk_code key_reader_open(const char *dir, rk_index *from,
 					struct key_reader **r,
 					struct rk_error *err);
-/* Get the next rows, which are valid until the next call. `*upto` is set after
- * the last ones; else it is 0. RK_CORRUPT: do not use any of them. */
+/* Get the next rows, which are valid until the next call. `*upto` is 0 until
+ * all rows have been returned. After RK_CORRUPT, discard all rows. */
 RK_CHECKED enum rk_code key_reader_next(struct key_reader *r,
 					struct slice *rows, rk_index *upto,
 					struct rk_error *err);
-void key_reader_close(struct key_reader *r); /* NULL is fine. */
+void key_reader_close(struct key_reader *r); /* `r` may be NULL. */
 
 #endif /* STORE_KEY_FILE_H */

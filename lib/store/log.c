@@ -15,10 +15,10 @@
 /* A buffer larger than this is not kept for the next batch. */
 #define BUFFER_KEPT (4U << 20)
 
-/* The batch that is being put into the buffer. */
+/* The batch that is being encoded into the buffer. */
 struct encoding {
 	struct log *log;
-	uint64_t start; /* Where the buffer will be in the file. */
+	uint64_t start; /* The file offset of the buffer. */
 	uint32_t records;
 	uint32_t crc32c;
 	struct log_end last;
@@ -86,8 +86,8 @@ look_at(const uint8_t *text, const uint8_t *end)
 	return line;
 }
 
-/* Versions before there were keys take a record with another type for damage;
- * at the end of the log they would remove it. */
+/* Versions that predate keys treat a record of any other type as corrupt, and
+ * would truncate it at the end of the log. */
 static enum rk_entry_type
 record_type(enum rk_entry_type first)
 {
@@ -106,7 +106,7 @@ add_lines(struct encoding *e, struct slice lines)
 	struct line last = first;
 	uint64_t offset;
 
-	if (lines.len <= RECORD_LINES_BYTES) /* More are a single line. */
+	if (lines.len <= RECORD_LINES_BYTES) /* Else it is a single line. */
 		newline = memrchr(lines.data, '\n', lines.len - 1);
 	if (newline != NULL)
 		last = look_at(newline + 1, end);
@@ -187,10 +187,10 @@ add_batch_end(struct encoding *e, rk_index commit)
 				      .payload = {payload, sizeof payload}});
 }
 
-/* ---- room ---- */
+/* ---- disk space ---- */
 
-/* The most records that this many lines with this many bytes need. Two
- * neighbouring records together always have more than RECORD_LINES_BYTES. */
+/* The maximum number of records for these lines and bytes. Any two adjacent
+ * records together exceed RECORD_LINES_BYTES. */
 static uint64_t
 record_count(uint64_t lines, size_t bytes)
 {
@@ -199,9 +199,9 @@ record_count(uint64_t lines, size_t bytes)
 	return lines < most ? lines : most;
 }
 
-/* Whether `op` has entries of clients. A leader's own entries come one at a
- * time, and must be stored even while the disk is full: until the first entry
- * of its term is stored, a leader cannot even answer reads. */
+/* Whether `op` has client entries. A leader's own entries come one at a time,
+ * and must be stored even while the disk is full: until the first entry of its
+ * term is stored, a leader cannot even answer reads. */
 static bool
 is_of_clients(const struct log_op *op)
 {
@@ -214,8 +214,8 @@ is_of_clients(const struct log_op *op)
 	return type != RK_ENTRY_NOOP && type != RK_ENTRY_CONFIGURATION;
 }
 
-/* The most bytes that a batch of these needs. `*entries`: some of its entries
- * are from clients. */
+/* The maximum size of a batch with these operations. `*entries` tells whether
+ * it has client entries. */
 static uint64_t
 batch_bytes(const struct log_op *ops, size_t count, bool *entries)
 {
@@ -234,8 +234,8 @@ batch_bytes(const struct log_op *ops, size_t count, bool *entries)
 	return bytes;
 }
 
-/* Make room for a batch of `bytes`, in this segment or in a new one. If a new
- * one is only wanted, it can wait for space. */
+/* Make room for a batch of `bytes`, in this segment or in a new one. A new
+ * segment that is wanted but not needed is postponed if the disk is full. */
 static enum rk_code
 make_room(struct log *log, uint64_t bytes, bool entries, bool is_wanted,
 	  struct log_placement *placement, struct rk_error *err)
@@ -271,10 +271,10 @@ log_batch_count(const struct log *log, const struct log_op *ops, size_t count)
 	return i;
 }
 
-/* The disk was full in the middle of a batch. Overwrite the head of its first
- * record, so that the batch is never taken for a complete one. If that head was
- * not written, nothing is to be done: some file systems have no space for these
- * zeros either. */
+/* The disk filled up in the middle of a batch. Zero the header of its first
+ * record, so that the batch is never mistaken for a complete one. Skip this if
+ * that header was not written: some file systems have no space for the zeros
+ * either. */
 static enum rk_code
 spoil(struct log *log, struct rk_error *err)
 {
@@ -304,7 +304,7 @@ write_buffer(struct log *log, struct rk_error *err)
 	return rc == RK_OK ? log_sync(log, log->fd, err) : rc;
 }
 
-/* Without syncs nothing is on disk for certain. */
+/* Without syncs, nothing is known to be durable. */
 struct log_note
 log_note(const struct log *log)
 {
@@ -318,8 +318,9 @@ log_note(const struct log *log)
 	};
 }
 
-/* A term or a vote counts only when both of its copies are on disk. Nor may a
- * member that loses its log believe that it is still alone. */
+/* A term or a vote counts only when both of its copies are on disk. The same
+ * holds for a new configuration: a member that loses its log must not believe
+ * that it is still alone. */
 static enum rk_code
 note_batch(const struct log *log, bool must_sync, struct rk_error *err)
 {
@@ -377,15 +378,15 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	log->last = e.last;
 	log->hard_state = e.hard_state;
 	log->commit = commit;
-	log->is_proven = e.records == 1; /* Nothing but its end. */
+	log->is_proven = e.records == 1; /* Only the batch end. */
 	if (log->buffer.cap > BUFFER_KEPT)
 		bytes_close(&log->buffer);
 	return note_batch(log, must_sync, err);
 }
 
-/* The disk is full, and may stay so for long. Write the proof for the last
- * batch now: an empty batch still fits. `*err` only changes if this fails for
- * another reason than a full disk. */
+/* The disk is full, and may stay full for a long time. Write the proof for the
+ * last batch now: an empty batch still fits. `*err` changes only if this fails
+ * for a reason other than a full disk. */
 static enum rk_code
 prove_meanwhile(struct log *log, struct log_placement *placement,
 		struct rk_error *err)
@@ -413,8 +414,8 @@ log_write(struct log *log, const struct log_op *ops, size_t count,
 	rc = write_batch(log, ops, count, placement, err);
 	if (rc == RK_OK)
 		return RK_OK;
-	/* The batch does not count, but a new segment may have been begun: only
-	 * that stays in `placement`. */
+	/* The batch is void, but a new segment may have been started: keep only
+	 * that in `placement`. */
 	while (placement->count > before &&
 	       placement->parts[placement->count - 1].kind != LOG_PART_SEGMENT)
 		placement->count--;
@@ -449,8 +450,8 @@ log_wants_segment(const struct log *log)
 	/* The longest line may not fit into the rest of this segment. */
 	if (log_under_way_bytes(log) > quarter)
 		return true;
-	/* To reserve blocks takes almost no time. So begin a little later:
-	 * compaction may free a segment by then, which can be used again. */
+	/* Reserving blocks takes almost no time, so start later: by then
+	 * compaction may have freed a segment that can be recycled. */
 	return log->at > (log_blocks(log) == LOG_BLOCKS_ZEROED ? 2 * quarter
 							       : 3 * quarter);
 }

@@ -1,15 +1,16 @@
-/* log.h - the log on disk: segment files DIR/log/<first index>.seg, to which
- * records are only appended.
+/* log.h - the log on disk: segment files DIR/log/<first index>.seg, which are
+ * append-only.
  *
  * The log has two sides, which share only the files. Only the writer thread
  * uses the writer's side (struct log); only the thread of the core uses the
  * reader's side (struct log_map). The writer's side reports where each entry
- * was written in a struct log_placement, and the caller hands this over to the
+ * was written in a struct log_placement, and the caller passes this to the
  * reader's side.
  *
- * One call of log_write() writes one batch: all its records, also term and
- * vote, with one write and one fdatasync. Raft wants a new term to be on disk
- * before the entries of that term: the order of the records ensures this. */
+ * One call of log_write() writes one batch: all its records, including term and
+ * vote, with one write and one fdatasync. Raft requires a new term to be on
+ * disk before the entries of that term: the order of the records ensures
+ * this. */
 
 #ifndef STORE_LOG_H
 #define STORE_LOG_H
@@ -26,7 +27,7 @@ struct log_map;
 struct log_op {
 	uint64_t seq; /* A number for the caller's own use. */
 	/* The highest index that is known to be committed and is in the log
-	 * after this change; stored as a hint for the next start. 0: nothing
+	 * after this change; stored as a hint for the next startup. 0: nothing
 	 * new. */
 	rk_index commit;
 	bool has_hard_state;
@@ -35,10 +36,10 @@ struct log_op {
 	 * `reset_to`. */
 	bool reset;
 	struct log_end reset_to;
-	/* Go on in a new segment, unless this one has no batch yet. */
+	/* Switch to a new segment, unless the current one is empty. */
 	bool new_segment;
 	bool changes_members;   /* The entry is a leader's new configuration. */
-	rk_index truncate_from; /* Not 0: drop the entries from here on. */
+	rk_index truncate_from; /* If not 0: drop entries from here on. */
 	/* `count` entries from index `first` on, as canonical lines, one after
 	 * another. */
 	rk_index first;
@@ -58,9 +59,9 @@ void log_placement_close(struct log_placement *p);
 struct log_options {
 	uint64_t segment_bytes; /* SEGMENT_BYTES_DEFAULT; smaller in tests. */
 	bool sync;              /* False: fdatasync is never called. */
-	/* The longest line that may come; 0: no line is long. */
+	/* The maximum size of a line; 0: all lines are short. */
 	uint64_t line_bytes;
-	/* Do not cut off an incomplete last batch: see log_open(). */
+	/* Do not truncate a torn last batch: see log_open(). */
 	bool keeps_torn_end;
 };
 
@@ -78,9 +79,8 @@ struct log_recovered {
 	size_t configuration_count;
 	rk_index commit_hint; /* Entries up to here are committed. */
 	uint64_t batch;       /* The number of the last batch. */
-	/* The size of the last batch, if a crash left it incomplete and it was
-	 * cut off, and the path of its copy; "" if there was no space for a
-	 * copy. */
+	/* The size of the last batch, if it was torn by a crash and truncated,
+	 * and the path of its copy ("" if there was no space for one). */
 	uint64_t torn_bytes;
 	char torn_copy[256];
 	/* The number of unknown files in DIR/log, which are not touched, and
@@ -91,19 +91,19 @@ struct log_recovered {
 void log_recovered_close(struct log_recovered *r);
 
 /* Open DIR/log; create it if it is missing. Each file is synced, dropped from
- * the page cache and scanned. If a crash left the last batch incomplete, it is
- * copied and cut off.
+ * the page cache and scanned. If a crash tore the last batch, that batch is
+ * copied and truncated.
  *
  * `snapshot` is the newest valid one. If the log ends before the snapshot, or
- * has another term at its index, the log is emptied and goes on after the
+ * has a different term at its index, the log is emptied and continues after the
  * snapshot: a crash interrupted the installation of this snapshot (see
  * snapshot.h).
  *
  * RK_CORRUPT if a segment is missing, or if there is damage and a valid batch
  * after it; the message names file, byte and index. RK_ABSENT if entries are
  * missing between the snapshot and the log; recovered->compacted says where the
- * log begins. With `keeps_torn_end`, an incomplete last batch is RK_CORRUPT,
- * too; recovered->torn_bytes is not 0 if nothing else is wrong. The log is not
+ * log begins. With `keeps_torn_end`, a torn last batch is RK_CORRUPT, too;
+ * recovered->torn_bytes is not 0 if nothing else is wrong. The log is not
  * changed in these cases: log_salvage.h repairs it. */
 RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
 				 const struct log_options *options,
@@ -116,60 +116,59 @@ RK_CHECKED enum rk_code log_open(const char *dir, const struct identity *id,
  * log_wants_proof()), it is written now. */
 void log_close(struct log *log);
 
-/* Whether the last batch needs a proof: another batch after it. Without one, a
- * later start takes damage in the last batch for a write that a crash
- * interrupted, and cuts off entries that were acknowledged. An empty batch is
- * enough as proof: log_write() with `count` 0. */
+/* Whether the last batch needs a proof that it was synced, which is any later
+ * batch. Without one, recovery mistakes corruption of the last batch for a torn
+ * write, and truncates acknowledged entries. An empty batch is sufficient:
+ * log_write() with `count` 0. */
 bool log_wants_proof(const struct log *log);
 
 /* How many of `ops` to write as one batch: at least one, and not much more than
- * a 16th of a segment. Without this limit, more and more would collect during
- * each long write, and the next write would take even longer. */
+ * a 16th of a segment. Without this limit, a backlog would build up during each
+ * long write, and the next write would take even longer. */
 size_t log_batch_count(const struct log *log, const struct log_op *ops,
 		       size_t count);
 
 /* Write one batch; after RK_OK it is on disk. Appends to `*placement`.
  * RK_REJECTED: the disk is full. Then nothing of the batch is in the log, and
- * the caller may try again. After any other failure all later calls fail with
- * the same error, as the kernel may have dropped data that it could not
- * write. */
+ * the caller may retry. After any other failure all later calls fail with the
+ * same error, as the kernel may have dropped data that it could not write. */
 RK_CHECKED enum rk_code log_write(struct log *log, const struct log_op *ops,
 				  size_t count, struct log_placement *placement,
 				  struct rk_error *err);
 
-/* Call this after each batch. It reserves disk space for clients' entries that
- * are on their way, and more for the member's own records (terms, votes, the
- * first entry of a leader), which clients' entries never use. The space is in
- * this segment or in a new one, which is added to `*placement`. RK_REJECTED:
- * the disk is full; log_room() tells how much still fits. */
+/* Call this after each batch. It reserves disk space for client entries in
+ * flight, and more for the member's own records (terms, votes, the first entry
+ * of a leader), which client entries never use. The space is in this segment or
+ * in a new one, which is added to `*placement`. RK_REJECTED: the disk is full;
+ * log_room() tells how much still fits. */
 RK_CHECKED enum rk_code log_reserve(struct log *log,
 				    struct log_placement *placement,
 				    struct rk_error *err);
 
 /* Call this only after log_reserve() found space. It reserves space for one
- * batch with `bytes` of clients' entries, which may be more than log_reserve()
+ * batch with `bytes` of client entries, which may be more than log_reserve()
  * allows for. RK_REJECTED: there is no space for this batch, but smaller ones
  * still fit. */
 RK_CHECKED enum rk_code log_reserve_for(struct log *log, uint64_t bytes,
 					struct log_placement *placement,
 					struct rk_error *err);
 
-/* How many bytes of clients' entries certainly fit, after the last
+/* How many bytes of client entries are guaranteed to fit, as of the last
  * log_reserve(). UINT64_MAX: the disk is not full. */
 uint64_t log_room(const struct log *log);
 
-/* How disk blocks are prepared for data to come. */
+/* How disk blocks are preallocated. */
 enum log_blocks {
 	/* Filled with zeros. A later sync then has no metadata to write: this
 	 * is best for small batches. */
 	LOG_BLOCKS_ZEROED,
-	/* Only reserved. For large batches, writing everything twice would take
-	 * longer than the metadata. */
+	/* Only reserved. For large batches, writing everything twice would cost
+	 * more than the metadata updates. */
 	LOG_BLOCKS_ALLOCATED,
 };
 
-/* Writer's side: whether the current segment is so full that the next one
- * should be prepared with log_prepare(), and how: this depends on the size of
+/* Writer's side: whether it is time to prepare the next segment with
+ * log_prepare(), and with which kind of blocks. That depends on the size of
  * recent batches. */
 bool log_wants_segment(const struct log *log);
 enum log_blocks log_blocks(const struct log *log);
@@ -185,8 +184,8 @@ void log_map_note(struct log_map *map, const struct log_placement *placement);
 
 /* Append the lines of the entries [from, to) to `out`: as many as fit into
  * `max_bytes`, but at least one. `*end` is the index after the last of them.
- * Checksums are verified. RK_ABSENT: the entry `from` is not in the log, or not
- * any more. */
+ * Checksums are verified. RK_ABSENT: the entry `from` is not in the log, or no
+ * longer. */
 RK_CHECKED enum rk_code log_map_read(struct log_map *map, rk_index from,
 				     rk_index to, size_t max_bytes,
 				     struct bytes *out, rk_index *end,
@@ -198,29 +197,29 @@ RK_CHECKED enum rk_code log_map_read(struct log_map *map, rk_index from,
 void log_map_compact(struct log_map *map, rk_index index, char ***files,
 		     size_t *count);
 
-/* Remove one segment file, or keep it for reuse under another name. After RK_OK
- * its old name is gone, also after a power cut. RK_OK also if the file is gone
- * already. After a failure, try again with the same file before the next one.
- * Slow; may be called on any thread. */
+/* Remove one segment file, or recycle it under another name. After RK_OK its
+ * old name is durably gone. RK_OK also if the file is gone already. After a
+ * failure, retry the same file before the next one. Slow; may be called on any
+ * thread. */
 RK_CHECKED enum rk_code log_discard(const char *dir, const char *file,
 				    struct rk_error *err);
 
-/* The same, but no file keeps the data: to erase entries. Remove also the
- * prepared files, which may have been segments, and copies of unfinished
+/* The same without recycling, to erase entries. log_remove_old() removes the
+ * prepared files, which may be recycled segments, and the copies of torn
  * writes. */
 RK_CHECKED enum rk_code log_remove(const char *dir, const char *file,
 				   struct rk_error *err);
 RK_CHECKED enum rk_code log_remove_old(const char *dir, struct rk_error *err);
 
-/* Which segment is the newest one: a number that rises. */
+/* The sequence number of the newest segment. */
 uint64_t log_map_newest(const struct log_map *map);
 
-/* Check the whole log, and call `visit` for each entry in order. Entries that
- * were truncated are left out. `visit` returns false to stop. The log is only
- * read, and not locked, so the member may be running.
+/* Check the whole log, and call `visit` for each entry in order. Truncated
+ * entries are skipped. `visit` returns false to stop. The log is only read, and
+ * not locked, so the member may be running.
  *
- * An incomplete last batch is reported in `*recovered` and is no error. After
- * RK_CORRUPT, the good entries before the damage have been visited, and
+ * A torn last batch is reported in `*recovered` and is not an error. After
+ * RK_CORRUPT, the valid entries before the damage have been visited, and
  * `*recovered` is unchanged. RK_ABSENT: there is no log, or the member
  * compacted entries before they were visited; these are in a snapshot now. */
 RK_CHECKED enum rk_code

@@ -88,7 +88,7 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 	if (file_read_around(fd, data, sizeof data, 0, &got, &is_unreadable,
 			     err))
 		return err->code;
-	/* A header that a newer version has written is no damage. */
+	/* A header written by a newer version is not corrupt. */
 	file->is_headless =
 		got < sizeof data || bytes_get_u32(data + sizeof data - 4) !=
 					     crc32c(0, data, sizeof data - 4);

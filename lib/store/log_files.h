@@ -8,9 +8,8 @@
 
 #define LOG_DIR_NAME "log"
 
-/* Two prepared files, for the next segment and the one after it; and two names
- * for files that are being made. A crash may leave files with these last two
- * names; the next start removes them. */
+/* Two prepared files, for the next segment and the one after it; and two
+ * temporary names. Recovery removes temporary files that a crash left. */
 #define LOG_NEXT_NAME     "next"
 #define LOG_SPARE_NAME    "spare"
 #define LOG_NEXT_TMP_NAME "next.tmp"
@@ -28,7 +27,7 @@ struct log_files {
 	struct log_file *files;
 	size_t count;
 	size_t cap;
-	uint64_t proven; /* This batch was on disk for certain; 0: not known. */
+	uint64_t proven; /* This batch is known to be durable; 0: unknown. */
 	bool alone;      /* Only one segment is read, without the others. */
 	bool open_ended; /* There may be newer segments that are not listed. */
 	size_t unknown_count; /* Unknown files, and the name of the first. */
@@ -39,15 +38,15 @@ void log_files_close(struct log_files *f);
 /* What to do with the files while they are listed. */
 enum log_files_mode {
 	LOG_FILES_LOOK, /* Nothing: they may belong to a running member. */
-	/* Sync segments and drop them from the page cache; remove what a crash
-	 * left. */
+	/* Sync segments and drop them from the page cache; remove temporary
+	 * files. */
 	LOG_FILES_RECOVER,
 	/* Also list segments that are damaged, renamed or copies. */
 	LOG_FILES_SALVAGE,
 };
 
 /* Read the headers of all segments in `log_dir`. RK_CORRUPT if a header is
- * damaged or does not fit the file's name. RK_USAGE if a segment belongs to
+ * damaged or does not match the file name. RK_USAGE if a segment belongs to
  * another member or cluster than `id`, or, if `id` is NULL, than the first
  * segment. */
 RK_CHECKED enum rk_code log_files_load(struct log_files *f, const char *log_dir,
@@ -66,7 +65,7 @@ log_files_load_one(struct log_files *f, const char *path, struct rk_error *err);
 char *log_dir_path(const char *dir);
 
 /* The file name of the segment with the header `head`; with `second`, the
- * longer name, for when another segment has the first one. */
+ * longer name, used if the short one is taken. */
 void log_file_name(char name[SEGMENT_NAME_BYTES],
 		   const struct segment_head *head, bool second);
 

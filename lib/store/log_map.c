@@ -167,8 +167,8 @@ log_map_newest(const struct log_map *map)
 	return map->files_before + map->file_count;
 }
 
-/* How many of the oldest files have no entry that is still in the log. The
- * newest file never counts, as the writer may use it. */
+/* The number of oldest files without a live entry. The newest file never
+ * counts, as the writer may use it. */
 static size_t
 dead_files(const struct log_map *map)
 {
@@ -202,11 +202,11 @@ log_map_compact(struct log_map *map, rk_index index, char ***files,
 
 /* ---- reading lines, and checking them ---- */
 
-/* The most files that stay open. Few are needed, as most reads are near the end
- * of the log. */
+/* The maximum number of open files. Few are needed, as most reads are near the
+ * end of the log. */
 #define OPEN_MAX 8
 
-/* The most bytes to read at a time; larger pieces are not faster. */
+/* The maximum size of one read; larger reads are not faster. */
 #define CHUNK_MAX (256U << 10)
 
 /* One call of log_map_read(). */
@@ -216,7 +216,7 @@ struct reading {
 	size_t room; /* Bytes that still fit into max_bytes. */
 	struct bytes *out;
 	struct log_mark at;
-	bool any; /* A line was taken; the first may have any size. */
+	bool any; /* A line was copied; the first may have any size. */
 	bool full;
 };
 
@@ -259,11 +259,12 @@ open_file(struct log_map *map, struct log_map_file *file, struct rk_error *err)
 	close_oldest_file(map);
 	rc = file_open(path_join(map->dir, file->name).text, FILE_READ,
 		       &file->fd, err);
-	/* By the map the entry is in this file, so a missing file is damage. */
+	/* The map says that the entry is in this file, so its absence is
+	 * corruption. */
 	return rc == RK_ABSENT ? err->code = RK_CORRUPT : rc;
 }
 
-/* The extent that has `index`, or the last one. */
+/* The extent that contains `index`, or the last one. */
 static size_t
 find_extent(const struct log_map *map, rk_index index)
 {
@@ -281,8 +282,8 @@ find_extent(const struct log_map *map, rk_index index)
 	return low;
 }
 
-/* Where to begin to look for the entry `from`: where an earlier read ended just
- * before it, or else at the start of its extent. */
+/* Where to start the search for the entry `from`: where an earlier read ended
+ * just before it, or else at the start of its extent. */
 static struct log_mark
 starting_point(const struct log_map *map, const struct log_extent *e,
 	       rk_index from)
@@ -290,7 +291,7 @@ starting_point(const struct log_map *map, const struct log_extent *e,
 	size_t i;
 
 	/* For the first entry of an extent, a mark would be at the end of the
-	 * extent before. Do not use that: there may be truncated entries
+	 * previous extent. Do not use that: there may be truncated entries
 	 * between the two. */
 	for (i = 0; i < LOG_MAP_MARKS && from > e->first; i++)
 		if (map->marks[i].index == from) {
@@ -300,7 +301,7 @@ starting_point(const struct log_map *map, const struct log_extent *e,
 	return (struct log_mark){e->first, e->file, e->offset};
 }
 
-/* Remember where this read ended, and forget the mark at which it began. */
+/* Remember where this read ended, replacing the mark at which it started. */
 static void
 set_mark(struct log_map *map, rk_index from, const struct log_mark *to)
 {
@@ -327,7 +328,7 @@ damaged(const struct log_map *map, const struct log_mark *at,
 			       "written; see: raft-dump --check");
 }
 
-/* Find the record that has the entry `at->index`, from `at->offset` on. */
+/* Find the record that contains the entry `at->index`, from `at->offset` on. */
 static enum rk_code
 find_record(struct log_map *map, struct log_mark *at, uint64_t end,
 	    struct record *record, struct rk_error *err)
@@ -347,7 +348,7 @@ find_record(struct log_map *map, struct log_mark *at, uint64_t end,
 	return record->index <= at->index ? RK_OK : damaged(map, at, err);
 }
 
-/* Append the wanted lines of a record. After its last line, go on to the next
+/* Append the wanted lines of a record. After its last line, advance to the next
  * record. */
 static void
 take_lines(struct reading *r, const struct record *record, rk_index stop)
@@ -399,8 +400,8 @@ read_extent(struct log_map *map, struct reading *r, const struct log_extent *e,
 	return RK_OK;
 }
 
-/* Let the reader read the file of extent `i`, but not much further than the
- * last wanted extent in that file. */
+/* Switch the reader to the file of extent `i`, and limit its read-ahead to
+ * about the last wanted extent in that file. */
 static enum rk_code
 enter_file(struct log_map *map, const struct reading *r, size_t i,
 	   struct rk_error *err)
@@ -472,7 +473,7 @@ log_map_read(struct log_map *map, rk_index from, rk_index to, size_t max_bytes,
 	return RK_OK;
 }
 
-/* ---- the list of places where a batch was written ---- */
+/* ---- placements: where a batch was written ---- */
 
 void
 log_placement_close(struct log_placement *p)

@@ -3,8 +3,8 @@
  *
  * The map does not list single entries, but extents: an extent is a run of
  * consecutive entries in one file, of up to LOG_EXTENT_BYTES. Other records may
- * lie between the entries. So a million entries that came one by one take as
- * little memory as one batch of a million. */
+ * lie between the entries. So a million entries that were written one by one
+ * take as little memory as one batch of a million. */
 
 #ifndef STORE_LOG_MAP_H
 #define STORE_LOG_MAP_H
@@ -20,13 +20,13 @@
  * NUL. */
 #define SEGMENT_NAME_BYTES 48
 
-/* The map remembers this many places where a read ended: the next read of the
- * same reader usually goes on there, and need not search. Enough for the number
- * of readers at one time that is likely. */
+/* The number of positions where reads ended that the map remembers. A reader
+ * usually continues where it stopped, and then needs no search. This covers the
+ * likely number of concurrent readers. */
 #define LOG_MAP_MARKS 16
 
 enum log_part_kind {
-	LOG_PART_SEGMENT,  /* All that follows is in the file `name`. */
+	LOG_PART_SEGMENT,  /* The following parts are in the file `name`. */
 	LOG_PART_RESET,    /* The log is empty and begins after `index`. */
 	LOG_PART_TRUNCATE, /* The entries from `index` on are gone. */
 	/* `count` entries from `index` on are in the bytes [offset, end). */
@@ -86,11 +86,10 @@ struct log_map {
 	struct log_extent *extents;
 	size_t count;
 	size_t cap;
-	bool closed; /* The next entries begin a new extent. */
+	bool closed; /* The next entries start a new extent. */
 	struct log_mark marks[LOG_MAP_MARKS];
 	size_t next_mark;
-	/* Counts uses of files, to close the one that was not used for
-	 * longest. */
+	/* Counts file accesses, to close the least recently used file. */
 	uint64_t clock;
 	struct segment_reader reader;
 };
@@ -102,7 +101,7 @@ struct log_map *log_map_new(const char *log_dir, rk_index base);
 /* The index after the last entry. */
 rk_index log_map_end(const struct log_map *map);
 
-/* Forget the entries up to `index`, which is not after the last one. */
+/* Forget the entries up to `index`, which must not exceed the last index. */
 void log_map_drop_to(struct log_map *map, rk_index index);
 
 #endif /* STORE_LOG_MAP_H */

@@ -1,8 +1,8 @@
-/* log_recover.c - open the log: scan it, repair what a crash left, and prepare
- * for writing.
+/* log_recover.c - open the log: scan it, recover from a crash, and prepare for
+ * writing.
  *
- * Nothing is changed before the scan has found that the whole log is good. A
- * crash may interrupt each step here; the next start then does it again. */
+ * Nothing is changed until the scan has validated the whole log. A crash may
+ * interrupt any step here; the next startup then repeats it. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -25,7 +25,7 @@ struct opening {
 	struct log_files files;
 	struct log_scan scan;
 	struct log *log;
-	bool is_torn; /* And may not be cut off. */
+	bool is_torn; /* Torn, and must not be truncated. */
 };
 
 static enum rk_code
@@ -39,7 +39,7 @@ make_log_dir(const struct opening *o, struct rk_error *err)
 	return rc == RK_OK && made ? file_sync_dir(o->dir, err) : rc;
 }
 
-/* ---- the first start ---- */
+/* ---- the first startup ---- */
 
 static enum rk_code
 check_never_begun(const struct opening *o, struct rk_error *err)
@@ -98,7 +98,7 @@ begin(struct opening *o, struct rk_error *err)
 	return mark_begun(o, err);
 }
 
-/* ---- the torn end ---- */
+/* ---- a torn last batch ---- */
 
 static enum rk_code
 copy_range(int from, const char *to, uint64_t start, uint64_t end,
@@ -139,9 +139,8 @@ write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 	return rc == RK_OK ? file_sync(fd, err) : rc;
 }
 
-/* Copy the incomplete last batch, in case somebody wants to look at it. None of
- * its entries was acknowledged, so if the disk is full, go on without a
- * copy. */
+/* Save a copy of the torn batch for inspection. None of its entries was
+ * acknowledged, so skip the copy if the disk is full. */
 static enum rk_code
 copy_torn_end(struct opening *o, struct rk_error *err)
 {
@@ -190,7 +189,7 @@ cut_torn_end(struct opening *o, struct rk_error *err)
 	return rc;
 }
 
-/* ---- going on ---- */
+/* ---- resuming ---- */
 
 static enum rk_code
 seal_older(struct opening *o, struct rk_error *err)
@@ -213,7 +212,7 @@ seal_older(struct opening *o, struct rk_error *err)
 	return rc;
 }
 
-/* Let the writer go on after the last batch. */
+/* Position the writer after the last batch. */
 static enum rk_code
 resume(struct opening *o, struct rk_error *err)
 {
@@ -235,9 +234,9 @@ resume(struct opening *o, struct rk_error *err)
 	mem_free(path);
 	if (rc == RK_OK)
 		rc = file_size(log->fd, &log->size, err);
-	/* The process that made the segment may have been killed before its
-	 * name was on disk. The name must be there before the older segment
-	 * gets a seal that refers to it. */
+	/* The process that created the segment may have been killed before it
+	 * synced the directory. The name must be durable before the previous
+	 * segment gets a seal that refers to it. */
 	if (rc == RK_OK)
 		rc = file_sync_dir(o->log_dir, err);
 	if (rc == RK_OK)
@@ -295,9 +294,9 @@ check_no_gap(const struct opening *o, struct rk_error *err)
 			       "held them");
 }
 
-/* Check that the log fits the snapshot: it must have the snapshot's last entry,
- * or begin right after that. If not, a crash interrupted the installation of
- * the snapshot: empty the log now. */
+/* Check that the log matches the snapshot: it must contain the snapshot's last
+ * entry, or begin right after it. If not, a crash interrupted the installation
+ * of the snapshot: empty the log now. */
 static enum rk_code
 reconcile(struct opening *o, struct rk_error *err)
 {
@@ -318,8 +317,8 @@ reconcile(struct opening *o, struct rk_error *err)
 		return reset_to_snapshot(o, err);
 	if (base->term == 0 && base->index > 0) {
 		/* The term of the entry before the first one is not known, as
-		 * its segment was removed. The snapshot has the first entry as
-		 * well, so drop that from the log: its term is known. */
+		 * its segment was removed. The snapshot also covers the first
+		 * entry, so drop that entry from the log: its term is known. */
 		log_state_drop_first(s);
 		log_map_drop_to(o->scan.map, base->index);
 	}
@@ -340,12 +339,12 @@ prove_end(struct opening *o, struct rk_error *err)
 	log_map_note(o->scan.map, &placement);
 	log_placement_close(&placement);
 	o->scan.state.now.batch = o->log->batch;
-	/* If the disk is full, the writer tries again later. */
+	/* If the disk is full, the writer retries later. */
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
 
-/* A member of an older version may have made a segment that btrfs writes to new
- * places. No space can be reserved there, so begin another one. */
+/* An older version may have created a copy-on-write segment on btrfs. No space
+ * can be reserved in such a file, so start a new segment. */
 static enum rk_code
 leave_old_place(struct opening *o, struct rk_error *err)
 {
@@ -366,7 +365,7 @@ leave_old_place(struct opening *o, struct rk_error *err)
 		log_placement_close(&placement);
 	}
 	mem_free(path);
-	/* If the disk is full, go on there. */
+	/* If the disk is full, stay in the old segment. */
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
 
@@ -427,7 +426,7 @@ log_open(const char *dir, const struct identity *id,
 		recovered->torn_bytes =
 			o.is_torn ? o.scan.torn_end - o.scan.end : 0;
 		if (o.log->failed.code == RK_OK)
-			/* So log_close() writes nothing. */
+			/* Keep log_close() from writing. */
 			o.log->failed = *err;
 	}
 	log_close(o.log);

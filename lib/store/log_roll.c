@@ -1,10 +1,10 @@
-/* log_roll.c - make, seal, prepare and reuse segment files, and reserve their
- * disk space.
+/* log_roll.c - create, seal, prepare and recycle segment files, and reserve
+ * their disk space.
  *
- * A new segment gets its name when its header is on disk. Only then is the
- * segment before it sealed. After a crash between these two steps the newest
- * segment is empty and a seal is missing: the next start uses the segment and
- * writes the seal. */
+ * A new segment is renamed into place once its header is on disk. Only then is
+ * the previous segment sealed. A crash between these two steps leaves an empty
+ * newest segment and a missing seal: recovery uses the segment and writes the
+ * seal. */
 
 #include <assert.h>
 #include <string.h>
@@ -22,9 +22,8 @@
 #define SMALL_BATCH_BYTES (16U << 10)
 #define SMALL_GROW_BYTES  (384U << 10)
 
-/* A segment that is being prepared is synced each time after this many zeros.
- * With more of them at once, the batches that are synced meanwhile would have
- * to wait. */
+/* The sync interval while a segment is filled with zeros. A larger sync would
+ * delay the syncs of concurrent batches. */
 #define PREPARE_SYNC_BYTES (1U << 20)
 
 static enum rk_code
@@ -74,8 +73,9 @@ log_sync(struct log *log, int fd, struct rk_error *err)
 	return log->options.sync ? file_sync_data(fd, err) : RK_OK;
 }
 
-/* The batch that makes the file grow waits for the zeros. Small batches come
- * from clients that wait for each entry, so their steps are short. */
+/* The batch that extends the file waits for the zeros. Small batches come from
+ * clients that wait for each entry, so the file grows in small steps for
+ * them. */
 static uint64_t
 grow_step(const struct log *log, enum log_blocks how)
 {
@@ -108,7 +108,7 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
 	if (rc == RK_OK)
 		log->size = size;
 	/* The disk is full, but an earlier process may have reserved blocks
-	 * here: the zeros then filled these, and they may be enough. */
+	 * here: the zeros then filled those, which may be enough. */
 	if (rc == RK_REJECTED && file_size(log->fd, &log->size, err))
 		return err->code;
 	return end <= log->size ? RK_OK : rc;
@@ -116,10 +116,10 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
 
 /* ---- a new segment ---- */
 
-/* Take the prepared file, or a new one, and see that it has blocks for `room`
- * bytes. The prepared file is renamed to `aside` first, so that no other thread
- * uses it. It may be short, if it was a segment that ended early because the
- * disk was full. */
+/* Take the prepared file, or create one, and make sure that it has blocks for
+ * `space` bytes. The prepared file is first renamed to `tmp`, so that no other
+ * thread uses it. It may be short, if it was a segment that ended early on a
+ * full disk. */
 static enum rk_code
 claim_file(const struct log *log, const char *aside, uint64_t room, int *fd,
 	   struct rk_error *err)
@@ -152,7 +152,7 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 	enum rk_code rc;
 	size_t got;
 
-	/* The first bytes are only zeros if the file was never a segment. */
+	/* The first bytes are zero only if the file was never a segment. */
 	rc = file_read_around(fd, data, 8, 0, &got, &is_unreadable, err);
 	if (rc != RK_OK)
 		return rc;
@@ -179,7 +179,7 @@ name_file(const struct log *log, const struct segment_head *head,
 	return file_publish(log->log_dir, LOG_ROLL_TMP_NAME, name, err);
 }
 
-/* The header of a segment that goes on where the log ends. */
+/* The header of a segment that continues the log. */
 static struct segment_head
 next_head(const struct log *log)
 {
@@ -245,10 +245,10 @@ log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 	return rc;
 }
 
-/* Segments with large entries are dropped from the page cache: they fill the
- * memory quickly and are seldom read again. Segments with small entries stay in
- * the cache, for members that are behind, and because a file that is used again
- * for small batches is overwritten in parts of pages. */
+/* Segments with large entries are dropped from the page cache: they fill memory
+ * quickly and are seldom read again. Segments with small entries stay in the
+ * cache, for members that lag, and because small batches overwrite partial
+ * pages of a recycled file. */
 static bool
 has_large_entries(const struct log *log)
 {
@@ -293,7 +293,7 @@ log_roll(struct log *log, uint64_t room, struct rk_error *err)
 
 /* ---- on other threads ---- */
 
-/* Prepare all blocks of a file, and sync it. */
+/* Preallocate all blocks of a file, and sync it. */
 static enum rk_code
 fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 {
@@ -301,8 +301,8 @@ fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 	enum rk_code rc;
 	bool ignored;
 
-	/* Reserve all blocks first. Otherwise zeros could fill the disk before
-	 * we see that the space is not enough. */
+	/* Reserve all blocks first. Otherwise the zeros could fill the disk
+	 * before the lack of space is detected. */
 	rc = file_set_aside(fd, 0, size, &ignored, err);
 	for (from = 0; from < size && rc == RK_OK; from = to) {
 		to = size;
@@ -316,9 +316,9 @@ fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 	return rc;
 }
 
-/* A new file takes its blocks before the log can use them. The writer may need
- * as many meanwhile, for the rest of its segment: without them it would count
- * the disk as full. */
+/* A new file occupies its blocks before the log can use them. Meanwhile the
+ * writer may need as many for the rest of its segment, and would consider the
+ * disk full without them. */
 static bool
 has_space(const char *log_dir, uint64_t segment_bytes)
 {
@@ -328,7 +328,8 @@ has_space(const char *log_dir, uint64_t segment_bytes)
 	       free_bytes / 2 >= segment_bytes;
 }
 
-/* Make a new file `next`; it gets this name when it is complete and on disk. */
+/* Create the file `next`. It is renamed into place when it is complete and
+ * synced. */
 static enum rk_code
 make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	  struct rk_error *err)
@@ -391,9 +392,9 @@ log_prepare(const char *dir, uint64_t segment_bytes, enum log_blocks how,
 		       : rc;
 }
 
-/* Rename a removed segment to `to`, for reuse. Before that, its old name must
- * be gone on the disk as well: the writer will give the file another header,
- * and after a power cut the old name could come back with that header. */
+/* Rename an obsolete segment to `to`, for reuse. Its old name must be durably
+ * gone first: the writer will give the file a new header, and after a power
+ * failure the old name could reappear with that header. */
 static enum rk_code
 recycle(const char *log_dir, const char *path, const char *to,
 	struct rk_error *err)
@@ -439,9 +440,10 @@ log_remove_old(const char *dir, struct rk_error *err)
 	return rc;
 }
 
-/* While many entries come, one old segment is free for each new one. It is used
- * again, as to remove one file and make another delays all syncs meanwhile, by
- * tens of milliseconds if the file system tells the disk about freed blocks. */
+/* Under heavy load, one old segment becomes free for each new one. It is
+ * recycled, because removing one file and creating another delays all
+ * concurrent syncs, by tens of milliseconds if the file system discards freed
+ * blocks. */
 enum rk_code
 log_discard(const char *dir, const char *file, struct rk_error *err)
 {
@@ -458,12 +460,12 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
 
 /* ---- reserving disk space before it is needed ---- */
 
-/* After the last batch there are always reserved blocks: first for clients'
- * entries that are on their way, then for the member's own records, such as
- * votes. When no more blocks can be reserved, the disk counts as full. Then the
- * member accepts no more entries, but those that it has accepted still fit, and
- * it can vote for a long time. The blocks belong to the log's files, so no
- * other program can use them, and they are still there after a restart. */
+/* After the last batch there are always reserved blocks: first for client
+ * entries in flight, then for the member's own records, such as votes. When no
+ * more blocks can be reserved, the disk counts as full. The member then accepts
+ * no more entries, but those that it has accepted still fit, and it can vote
+ * for a long time. The blocks belong to the log's files, so no other program
+ * can use them, and they are still there after a restart. */
 
 uint64_t
 log_share(const struct log *log, uint64_t bytes)
@@ -473,14 +475,14 @@ log_share(const struct log *log, uint64_t bytes)
 	return bytes < most ? bytes : most;
 }
 
-/* Space that clients' entries never use. */
+/* Space that client entries never use. */
 static uint64_t
 own_bytes(const struct log *log)
 {
 	return RECORD_SEAL_BYTES + log_share(log, LOG_RESERVE_BYTES);
 }
 
-/* The size of a batch with this many bytes of lines: each record has a head,
+/* The size of a batch with this many bytes of lines: each record has a header,
  * and the batch has an end. */
 static uint64_t
 batch_bytes(uint64_t lines)
@@ -516,7 +518,7 @@ set_aside(struct log *log, uint64_t end, struct rk_error *err)
 
 	if (end <= log->aside || end <= log->size)
 		return RK_OK;
-	/* Reserve a little more, so that not each batch has to do so. */
+	/* Reserve a little extra, so that most batches need not do this. */
 	to = (end + LOG_GROW_BYTES - 1) / LOG_GROW_BYTES * LOG_GROW_BYTES;
 	if (to > log->options.segment_bytes)
 		to = log->options.segment_bytes;
@@ -525,8 +527,7 @@ set_aside(struct log *log, uint64_t end, struct rk_error *err)
 	rc = log_set_aside(log->fd, log->size, end, err);
 	if (rc == RK_OK)
 		log->aside = end;
-	/* The file has grown if zeros were written instead, even if only
-	 * some. */
+	/* If zeros were written instead, even partly, the file has grown. */
 	if (rc == RK_OK || rc == RK_REJECTED)
 		return file_size(log->fd, &log->size, err) ? err->code : rc;
 	return rc;
@@ -538,8 +539,8 @@ static enum rk_code
 reserve(struct log *log, uint64_t bytes, bool one_batch,
 	struct log_placement *placement, struct rk_error *err)
 {
-	/* Do not leave a segment without a batch: the next one would begin with
-	 * the same batch number. */
+	/* Never leave an empty segment: the next one would start with the same
+	 * batch number. */
 	bool stays = log->at == SEGMENT_HEAD_BYTES;
 	uint64_t most = log->options.segment_bytes;
 	uint64_t end = log->at + bytes;

@@ -19,7 +19,7 @@ struct walk {
 	const char *log_dir;
 	const char *source;
 	const struct log_files *files;
-	size_t i; /* Of `files`. */
+	size_t i; /* Index into `files`. */
 	struct segment_reader reader;
 	uint64_t at;  /* Offset of the current record. */
 	uint64_t end; /* The end of the last complete batch. */
@@ -80,7 +80,7 @@ close_reader(struct segment_reader *reader)
 	file_close(reader->fd);
 }
 
-/* ---- what is wrong ---- */
+/* ---- error reports ---- */
 
 /* Count the valid batch ends after the damage, in this and all later
  * segments. */
@@ -179,7 +179,7 @@ gap(const struct walk *w, struct rk_error *err)
 
 /* ---- following the chain ---- */
 
-/* Whether a segment's header fits the records before it. */
+/* Whether a segment's header is consistent with the records before it. */
 static bool
 head_continues(const struct log_state *s, const struct segment_head *head)
 {
@@ -281,16 +281,15 @@ find_end(struct walk *w, struct rk_error *err)
 		return cut_short(w, err);
 	scan->end = w->end;
 	scan->torn_end = w->at > found.same_end ? w->at : found.same_end;
-	/* In a file that was a segment before, old data follow instead of
-	 * zeros. */
+	/* In a recycled file, old data follow instead of zeros. */
 	if (!file_at(w)->head.recycled && scan->torn_end < found.zeros_from)
 		scan->torn_end = found.zeros_from;
 	return RK_OK;
 }
 
-/* Check the end of an older segment. It must have a seal. Only the last of them
- * may have none, if the newest segment is still empty: a crash came before the
- * seal. */
+/* Check the end of an older segment, which must be sealed. Only the last of
+ * them may lack its seal, and only if the newest segment is empty: then a crash
+ * occurred before the seal was written. */
 static enum rk_code
 check_end(struct walk *w, struct rk_error *err)
 {
@@ -309,8 +308,9 @@ check_end(struct walk *w, struct rk_error *err)
 	return damage(w, err);
 }
 
-/* The newest segment has batches, so the one before it must have a seal. If we
- * found none, a running member may have written it since: look again. */
+/* The newest segment has batches, so the previous one must be sealed. The scan
+ * found no seal, but a running member may have written it since: check
+ * again. */
 static enum rk_code
 look_for_seal(struct walk *w, struct rk_error *err)
 {

@@ -3,9 +3,9 @@
  *
  * Nothing is written. In each segment, the records are read one after another
  * until one is not valid. In the newest segment this is the end of the log, or
- * a batch that a crash left incomplete. In both cases there is no valid record
- * of a later batch after it, because batch n + 1 is only written when batch n
- * is on disk. In all other cases, records that were on disk are damaged. */
+ * a batch torn by a crash. In both cases there is no valid record of a later
+ * batch after it, because batch n + 1 is written only after batch n is on disk.
+ * In all other cases, records that were on disk are damaged. */
 
 #ifndef STORE_LOG_SCAN_H
 #define STORE_LOG_SCAN_H
@@ -17,12 +17,12 @@ struct log_scan {
 	struct log_state state;
 	struct log_map *map;
 	/* In the newest segment: the end of the last complete batch, and the
-	 * end of what is left of an incomplete one. Both are the same if there
-	 * is none. */
+	 * end of the remains of a torn one. They are equal if no batch is
+	 * torn. */
 	uint64_t end;
 	uint64_t torn_end;
-	/* Not 0: the newest segment is empty, and the seal of the one before it
-	 * is missing. The seal belongs at this offset. */
+	/* If not 0: the newest segment is empty, and the previous one lacks its
+	 * seal, which belongs at this offset. */
 	uint64_t seal_at;
 	/* The newest segment in the list has a seal. Only possible if the list
 	 * is `alone` or `open_ended`. */
@@ -31,14 +31,14 @@ struct log_scan {
 
 /* Scan `files` in `log_dir`; there must be at least one. The caller closes
  * `*scan`, also after a failure. With RK_CORRUPT the message names file, byte
- * and index; its hint shows how to read the good entries with raft-dump, with
+ * and index; its hint shows how to read the valid entries with raft-dump, with
  * `source` as argument. */
 RK_CHECKED enum rk_code log_scan_run(struct log_scan *scan, const char *log_dir,
 				     const char *source,
 				     const struct log_files *files,
 				     struct rk_error *err);
 
-/* Frees all that the caller did not take out of `*scan`. */
+/* Frees everything that the caller did not take out of `*scan`. */
 void log_scan_close(struct log_scan *scan);
 
 #endif /* STORE_LOG_SCAN_H */

@@ -186,7 +186,7 @@ cut_back(struct log_state *s, rk_index from)
 
 	if (from <= now->compacted.index) {
 		/* The truncated entries were in an older segment, which has
-		 * been removed. So the log is empty now, and goes on at
+		 * been removed. So the log is empty now, and continues at
 		 * `from`. */
 		now->compacted = (struct log_end){from - 1, 0};
 		keep = 0;
@@ -276,7 +276,7 @@ apply(struct log_state *s, const struct log_pending *p,
 	case RECORD_SEAL:
 		break;
 	}
-	/* The other two are never in `pending`. */
+	/* The other two kinds are never in `pending`. */
 	assert(p->kind == RECORD_RESET);
 	log_state_reset(s, (struct log_end){p->index, p->term});
 	log_placement_reset(placement, p->index);

@@ -19,12 +19,12 @@ struct log_state {
 	size_t pending_cap;
 	uint32_t pending_records;
 	uint32_t pending_crc32c;
-	/* After the last batch that is not empty comes an empty one, or the
+	/* The last non-empty batch is followed by an empty one, or by the
 	 * header of another segment (see log_wants_proof()). */
 	bool is_proven;
 };
 
-/* Begin with the state in the first segment's header. */
+/* Initialize the state from the first segment's header. */
 void log_state_init(struct log_state *s, const struct segment_head *head);
 void log_state_close(struct log_state *s);
 
@@ -38,14 +38,14 @@ rk_term log_state_term(const struct log_state *s, rk_index index);
 void log_state_add(struct log_state *s, const struct record *r,
 		   uint64_t offset);
 
-/* Whether the batch that is being read is complete: `end` has the number of its
- * records and their checksum. */
+/* Whether the batch that is being read is complete: `end` matches the count and
+ * checksum of its records. */
 bool log_state_batch_is_whole(const struct log_state *s,
 			      const struct record *end);
 
 /* Apply the batch that was read, and add its entries to `placement`. False if a
- * record does not fit the log; `*offset` says which. As its checksum is right,
- * this is no damage by the disk. */
+ * record is inconsistent with the log; `*offset` says which. Its checksum is
+ * correct, so the disk is not the cause. */
 bool log_state_end_batch(struct log_state *s, const struct record *end,
 			 struct log_placement *placement, uint64_t *offset);
 void log_state_drop_batch(struct log_state *s);

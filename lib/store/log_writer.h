@@ -20,13 +20,13 @@
  * from the page cache when it is sealed. */
 #define LOG_LARGE_ENTRY_BYTES (64U << 10)
 
-/* Space that clients' entries never use. It is for the member's own records, so
+/* Space that client entries never use. It is for the member's own records, so
  * that it can still vote and lead while the disk is full. */
 #define LOG_RESERVE_BYTES (64U << 10)
 
-/* Space for clients' entries that are already on their way when the disk is
- * found to be full: as much as a leader sends ahead to a member
- * (--max-inflight-bytes), or one line, if that may be longer. */
+/* Space for client entries that are already in flight when the disk is found to
+ * be full: a leader's window for one member (--max-inflight-bytes), or one line
+ * if that can be longer. */
 #define LOG_UNDER_WAY_BYTES (8U << 20)
 
 struct log {
@@ -44,9 +44,9 @@ struct log {
 	uint32_t seed;
 	uint64_t at;    /* Offset of the next batch. */
 	uint64_t size;  /* Size of the file: it has blocks up to here... */
-	uint64_t aside; /* ...and reserved ones up to here, if this is more. */
+	uint64_t aside; /* ...and reserved ones up to here, if larger. */
 	bool is_full;   /* The last log_reserve() found no space. */
-	/* The segment begins after this entry; 0 after a start: not known. */
+	/* The segment starts after this entry; 0 (unknown) after startup. */
 	rk_index begun;
 
 	uint64_t batch;      /* The number of the last batch. */
@@ -65,17 +65,17 @@ struct log {
 struct log *log_writer_new(const char *dir, const struct identity *id,
 			   const struct log_options *options);
 
-/* What DIR/log.begun is to say of the log as it is. */
+/* The note for DIR/log.begun that describes the current state. */
 struct log_note log_note(const struct log *log);
 
-/* Begin a new segment with disk space for `room` bytes. Its first batch will be
- * `log->batch + 1`. RK_REJECTED: the disk is full, and the log stays in its
+/* Start a new segment with disk space for `space` bytes. Its first batch will
+ * be `log->batch + 1`. RK_REJECTED: the disk is full, and the log stays in its
  * segment. */
 RK_CHECKED enum rk_code log_roll(struct log *log, uint64_t room,
 				 struct rk_error *err);
 
-/* Let a writer without a segment write to the new file `path`, which gets the
- * header `*head`. */
+/* Direct a writer without a segment to the new file `path`, and return its
+ * header in `*head`. */
 RK_CHECKED enum rk_code log_begin_file(struct log *log, const char *path,
 				       struct segment_head *head,
 				       struct rk_error *err);
@@ -84,7 +84,7 @@ RK_CHECKED enum rk_code log_begin_file(struct log *log, const char *path,
  * a segment. */
 uint64_t log_share(const struct log *log, uint64_t bytes);
 
-/* Bytes to reserve for clients' entries that are on their way. */
+/* Bytes to reserve for client entries in flight. */
 uint64_t log_under_way_bytes(const struct log *log);
 
 /* Reserve blocks up to the offset `to` in the file `fd`, which has `size`

@@ -79,8 +79,8 @@ segment_head_decode(const uint8_t data[SEGMENT_HEAD_BYTES],
 
 	if (memcmp(data, magic, sizeof magic) != 0)
 		return error_set(err, RK_CORRUPT, "not a log segment (byte 0)");
-	if (format != STORE_FORMAT) /* Before the checksum: another format may
-				     * have it elsewhere. */
+	/* Check this first: another format may store its checksum elsewhere. */
+	if (format != STORE_FORMAT)
 		return error_set(err, RK_CORRUPT,
 				 "format %u; this program reads format %u",
 				 format, STORE_FORMAT);
@@ -146,8 +146,8 @@ record_append(struct bytes *out, const struct record *r, uint32_t seed,
 	bytes_put_u64(p + 24, r->term);
 	bytes_put_u64(p + 32, r->batch);
 	if (r->payload.len > 0) {
-		/* Clear the last 8 bytes for the padding; the payload then
-		 * overwrites those that it needs. */
+		/* Zero the last 8 bytes as padding; the payload then overwrites
+		 * as many as it needs. */
 		bytes_put_u64(p + size - RECORD_ALIGN, 0);
 		memcpy(p + RECORD_HEAD_BYTES, r->payload.data, r->payload.len);
 	}
@@ -214,7 +214,7 @@ record_check(const uint8_t *data, size_t len, uint32_t seed, uint64_t offset,
 	return true;
 }
 
-/* ---- reading in large pieces ---- */
+/* ---- buffered reading ---- */
 
 void
 segment_reader_init(struct segment_reader *r, int fd, size_t chunk)
@@ -306,8 +306,8 @@ note_found(struct segment_found *found, const struct record *r, uint64_t offset,
 	found->later_batches += r->kind == RECORD_BATCH_END;
 }
 
-/* How many of these bytes are zeros where no record can begin, in whole blocks:
- * most of a segment is empty, and members read it when they start. */
+/* The number of leading zero bytes at which no record can start, in whole
+ * blocks. Most of a segment is empty, and all of it is read at startup. */
 static size_t
 skip_zeros(const uint8_t *data, size_t len)
 {

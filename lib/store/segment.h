@@ -4,11 +4,11 @@
  *
  *     0   8  magic "rk-segm\n"
  *     8   4  format: 1
- *    12   4  flags: 1 if the file was used for another segment before
+ *    12   4  flags: 1 if the file is a recycled segment
  *    16  16  segment id, random
  *    32   8  cluster
  *    40   8  node
- *    48   8  index of the last entry when this segment was begun
+ *    48   8  index of the last entry when this segment was started
  *    56   8  term of that entry; 0 if not known
  *    64   8  hard state then: term
  *    72   8                   vote
@@ -18,12 +18,12 @@
  *   124   4  crc32c of the 124 bytes before it
  *
  * So a segment can be read without those before it, which may be removed. Its
- * name is the index of the next entry when the segment was begun, in 20 digits,
- * and `.seg`. If another segment has this name already (the log was truncated
- * to the same index), a hyphen and the number of the first batch, in 20 digits,
- * come before `.seg`.
+ * name is the index of the next entry when the segment was started, in 20
+ * digits, and `.seg`. If another segment already has this name (the log was
+ * truncated to the same index), a hyphen and the number of the first batch, in
+ * 20 digits, come before `.seg`.
  *
- * Then come the records, without gaps. The offset of each is a multiple of 8:
+ * The records follow without gaps. The offset of each is a multiple of 8:
  *
  *     0   4  crc32c, see below
  *     4   4  bytes of the payload
@@ -49,16 +49,16 @@
  * Records stay small, so that little is read to find one entry, and little is
  * lost if one is damaged. An entry with a longer line has its own record.
  *
- * A batch is all that was written with one write and one fdatasync. Each record
- * has the number of its batch. Batches are numbered without gaps. A batch whose
- * last record, the batch end, is missing is ignored. Each segment but the
- * newest ends with a seal after its last batch. A seal is only written when the
- * next segment exists, and has the number of that segment's first batch.
+ * A batch is the data of one write and one fdatasync. Each record has the
+ * number of its batch. Batches are numbered without gaps. A batch whose last
+ * record, the batch end, is missing is ignored. Each segment except the newest
+ * ends with a seal after its last batch. A seal is written only once the next
+ * segment exists, and has the number of that segment's first batch.
  *
  * A record's checksum covers the id of the segment, the record's offset (8
  * bytes) and all bytes of the record after the checksum. So old records in a
- * file that is used again are not valid, and neither is a record that the disk
- * wrote to a wrong place. */
+ * recycled file are invalid, and so is a record that the disk wrote to the
+ * wrong place. */
 
 #ifndef STORE_SEGMENT_H
 #define STORE_SEGMENT_H
@@ -74,7 +74,7 @@
 #define RECORD_HEAD_BYTES  40
 #define RECORD_ALIGN       8
 
-/* The most bytes of several lines in one record. */
+/* The maximum payload of a record with several lines. */
 #define RECORD_LINES_BYTES 8192
 
 /* Full sizes of two kinds of records. */
@@ -106,12 +106,13 @@ struct segment_head {
  * for the kind of record that their comment names. */
 struct record {
 	enum record_kind kind;
-	enum rk_entry_type type; /* Of the first entry; a client's: data. */
+	/* Of the first entry; data if from a client. */
+	enum rk_entry_type type;
 	rk_index index;
 	rk_term term;
 	uint64_t batch;
 	uint64_t size;        /* Of the whole record with its padding. */
-	uint32_t crc32c;      /* The checksum in the record, which is right. */
+	uint32_t crc32c;      /* The stored checksum, verified. */
 	struct slice payload; /* Points into the data that were checked. */
 	rk_id vote;           /* Hard state. */
 	rk_index commit;      /* Batch end. */
@@ -124,16 +125,15 @@ void segment_head_encode(const struct segment_head *head,
 			 uint8_t out[SEGMENT_HEAD_BYTES]);
 
 /* RK_CORRUPT if segment_head_encode() cannot have written these bytes, or if
- * the format is another one. The message does not name the file. */
+ * the format is unsupported. The message does not name the file. */
 RK_CHECKED enum rk_code
 segment_head_decode(const uint8_t data[SEGMENT_HEAD_BYTES],
 		    struct segment_head *head, struct rk_error *err);
 
-/* The crc32c of a segment's id, with which the checksums of its records
- * begin. */
+/* The crc32c of a segment's id, which seeds the checksums of its records. */
 uint32_t segment_seed(const uint8_t id[SEGMENT_ID_BYTES]);
 
-/* Append a record to `out`; `offset` is its place in the file. Of `r`, only
+/* Append a record to `out`; `offset` is its position in the file. Of `r`, only
  * `kind`, `type`, `index`, `term`, `batch` and `payload` are used. Returns the
  * record's checksum. */
 uint32_t record_append(struct bytes *out, const struct record *r, uint32_t seed,
@@ -142,9 +142,8 @@ uint32_t record_append(struct bytes *out, const struct record *r, uint32_t seed,
 /* The size of a record whose payload has this many bytes. */
 uint64_t record_size(uint64_t payload_bytes);
 
-/* The size of a record according to its head, without a check of its checksum;
- * 0 if this is not the head of a record. `data` has at least
- * RECORD_HEAD_BYTES. */
+/* The size of a record according to its header, without verifying the checksum;
+ * 0 if this is not a record header. `data` has at least RECORD_HEAD_BYTES. */
 uint64_t record_claimed_size(const uint8_t *data);
 
 /* Read the record at `data`, which are `len` bytes of the segment from `offset`
@@ -152,17 +151,17 @@ uint64_t record_claimed_size(const uint8_t *data);
 bool record_check(const uint8_t *data, size_t len, uint32_t seed,
 		  uint64_t offset, struct record *r);
 
-/* ---- a buffer that reads a segment in large pieces ---- */
+/* ---- a buffered reader for a segment ---- */
 
-/* The file may have changed since a piece was read. After
- * segment_reader_forget() the file is read again. */
+/* The file may change after it was read. segment_reader_forget() discards the
+ * buffer. */
 struct segment_reader {
 	int fd;       /* The caller opens and closes it. */
-	size_t chunk; /* Bytes to read at a time, if no more are needed. */
+	size_t chunk; /* The minimum number of bytes to read at a time. */
 	uint64_t start;
 	struct bytes window; /* The file's bytes from `start`. */
 	bool at_end;         /* The file ended after them. */
-	/* Some bytes so far could not be read, and were given as zeros. */
+	/* Some bytes were unreadable, and were returned as zeros. */
 	bool is_unreadable;
 };
 
@@ -184,11 +183,11 @@ RK_CHECKED enum rk_code
 segment_reader_record(struct segment_reader *r, uint64_t offset, uint32_t seed,
 		      struct record *record, bool *valid, struct rk_error *err);
 
-/* What segment_search() finds after an offset. */
+/* The result of segment_search(). */
 struct segment_found {
 	/* Number of batch ends of later batches than `batch`. */
 	uint64_t later_batches;
-	bool later; /* There is any record of a later batch. */
+	bool later; /* A record of a later batch was found. */
 	/* Where the last record of `batch` ends; 0: there is none. */
 	uint64_t same_end;
 	uint64_t zeros_from; /* From here on there are only zeros. */

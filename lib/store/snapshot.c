@@ -24,7 +24,7 @@ compare_newest_first(const void *a, const void *b)
 	return (one->term < other->term) - (one->term > other->term);
 }
 
-/* List the files in DIR/snapshot with this ending, newest first. The caller
+/* List the files in DIR/snapshot with this suffix, newest first. The caller
  * frees `*ends`. */
 static enum rk_code
 list_ends(const char *dir, const char *ending, struct log_end **ends,
@@ -54,8 +54,8 @@ list_ends(const char *dir, const char *ending, struct log_end **ends,
 	return RK_OK;
 }
 
-/* Read what `sums` does not know of it; and if it is another one than that
- * says, all of it. */
+/* Verify the payload, reading only the part that `sums` does not cover. If the
+ * checksum is then wrong, `sums` may be stale, so read all of it. */
 static enum rk_code
 verify(const struct parts *p, const struct snapshot_header *h,
        struct sums *sums, struct rk_error *err)
@@ -110,13 +110,13 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 	return rc;
 }
 
-/* ---- a wrong checksum of what is forgotten ---- */
+/* ---- a wrong checksum of the forgotten prefix ---- */
 
-/* Members of older versions may have such a checksum from a leader whose disk
- * was damaged. Their headers then have a wrong one of the payload, too. But the
- * two together still give the right one of the whole history up to the
- * payload's end, and so do those of the blocks in DIR/snapshot/checksums. Only
- * the block in which the payload begins cannot be checked with that. */
+/* An older version may have stored such a checksum, from a leader with a
+ * damaged disk. The payload's checksum in the header is then wrong, too. But
+ * the two combined still give the correct checksum of the whole history up to
+ * the payload's end, and so do the block checksums in DIR/snapshot/checksums.
+ * Only the block in which the payload starts cannot be verified that way. */
 
 static void
 set_before(struct snapshot_header *h, uint32_t before)
@@ -132,7 +132,7 @@ snapshot_sum_forgotten(const struct parts *p, uint32_t *crc)
 	uint8_t first;
 
 	*crc = 0;
-	/* If their space was given back, they are zeros. */
+	/* The lines read as zeros if their space was freed. */
 	return p->begin.index > 1 && p->items[0].from == 0 &&
 	       snapshot_read(p, &first, 1, 0, &ignored) == RK_OK &&
 	       first != 0 &&
@@ -158,8 +158,8 @@ snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before)
 	snapshot_list_free(headers, count);
 }
 
-/* Also use a payload if no more is wrong than the checksum of what was
- * forgotten before it. */
+/* Also accept a payload whose only fault is the checksum of the forgotten
+ * prefix. */
 static enum rk_code
 verify_or_amend(const char *dir, const struct parts *p,
 		struct snapshot_header *h, struct sums *sums, bool starts,
@@ -176,7 +176,7 @@ verify_or_amend(const char *dir, const struct parts *p,
 	sums_close(sums);
 	rc = verify(p, h, sums, err);
 	if (rc == RK_OK && starts && snapshot_write_header(dir, h, &ignored))
-		return RK_OK; /* The next start does this again. */
+		return RK_OK; /* The next startup retries. */
 	if (rc != RK_OK) {
 		h->begin.crc32c = before;
 		h->crc32c = crc;
@@ -186,8 +186,8 @@ verify_or_amend(const char *dir, const struct parts *p,
 
 /* ---- finding the newest ---- */
 
-/* That the payload is whole; by its size alone, if `sums` is NULL. Else `sums`
- * becomes that of it. */
+/* Check that the payload is intact, and store its checksums in `sums`. If
+ * `sums` is NULL, check only the size. */
 static enum rk_code
 check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	      bool starts, struct rk_error *err)
@@ -203,16 +203,16 @@ check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	return rc;
 }
 
-/* Make sure that the names in DIR/snapshot are on disk: the process that wrote
- * them may have been killed before it synced them. */
+/* Sync DIR/snapshot: the process that wrote its files may have been killed
+ * before doing so. */
 static enum rk_code
 sync_names(const char *dir, struct rk_error *err)
 {
 	return file_sync_dir(snapshot_dir_path(dir).text, err);
 }
 
-/* Give the payload all its files, and these their sizes: what was lost is zeros
- * then, and is mended in place. */
+/* Recreate the payload's missing files, and extend short ones. Lost data then
+ * read as zeros, and are repaired in place. */
 static enum rk_code
 complete_files(const char *dir, const struct snapshot_header *h,
 	       struct rk_error *err)
@@ -226,15 +226,15 @@ complete_files(const char *dir, const struct snapshot_header *h,
 	if (h->begin.index > 1)
 		return history_files_complete(dir, &h->begin, snapshot_end(h),
 					      err);
-	/* Only that name of the file may be lost. */
+	/* Perhaps only this link to the file is lost. */
 	(void)!file_link(history_first_path(dir).text, data.text, err);
 	if (history_files_grow(data.text, FILE_CREATE, h->bytes, err))
 		return err->code;
 	return sync_names(dir, err);
 }
 
-/* Use the payload unread. `sums`, which must be empty, gets the first part of
- * `known`. */
+/* Use the payload without reading it. `sums` must be empty, and receives the
+ * matching prefix of `known`. */
 static enum rk_code
 trust(const char *dir, const struct snapshot_header *h,
       const struct sums *known, struct sums *sums, struct rk_error *err)
@@ -254,7 +254,7 @@ trust(const char *dir, const struct snapshot_header *h,
 	return rc;
 }
 
-/* Whether these are the checksums of the very payload of `h`. */
+/* Whether `sums` describes exactly the payload of `h`. */
 static bool
 is_of(const struct sums *sums, const struct snapshot_header *h)
 {
@@ -262,8 +262,8 @@ is_of(const struct sums *sums, const struct snapshot_header *h)
 	       sums->begin.offset <= h->begin.offset;
 }
 
-/* Whether they are those of a later snapshot, and so of this one, too. While
- * data are erased, they may be from before that. */
+/* Whether `sums` describes a later snapshot, and so covers this one too. During
+ * an erasure it may be stale. */
 static bool
 is_of_later(const char *dir, const struct sums *sums,
 	    const struct snapshot_header *h)
@@ -279,8 +279,8 @@ is_of_later(const char *dir, const struct sums *sums,
 	return is;
 }
 
-/* For a start: find the checksums of the payload's blocks. If those on disk are
- * of another snapshot, as much is read as it takes to tell whether they fit. */
+/* At startup: find the checksums of the payload's blocks. If those on disk
+ * belong to another snapshot, read just enough to tell whether they match. */
 static enum rk_code
 resume_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	       struct rk_error *err)
@@ -329,7 +329,7 @@ snapshot_sync_names(const char *dir, struct rk_error *err)
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
-/* As snapshot_newest(), with the others as check_payload() takes them. */
+/* Like snapshot_newest(); see check_payload() for the other parameters. */
 static enum rk_code
 find_newest(const char *dir, struct sums *sums, bool starts,
 	    struct snapshot_header *h, size_t *skipped, struct rk_error *err)
@@ -357,11 +357,11 @@ find_newest(const char *dir, struct sums *sums, bool starts,
 			break;
 		if (*skipped == 0)
 			first = *err;
-		if (sums != NULL) /* They may be of what is damaged. */
+		if (sums != NULL) /* They may describe the damaged payload. */
 			sums_close(sums);
 	}
 	mem_free(ends);
-	/* RK_FAILED stays: a file that cannot be opened now may be good. */
+	/* Keep RK_FAILED: a file that cannot be opened now may be valid. */
 	if (rc != RK_OK && rc != RK_FAILED) {
 		*err = first; /* Report the error of the newest. */
 		err->code = RK_CORRUPT;
@@ -427,7 +427,7 @@ snapshot_list_free(struct snapshot_header *headers, size_t count)
 	mem_free(headers);
 }
 
-/* ---- the second copy of the header ---- */
+/* ---- the backup copy of the header ---- */
 
 void
 snapshot_copy_header(const char *dir, const struct snapshot_header *h)
@@ -476,11 +476,10 @@ snapshot_restore_header(const char *dir)
 	return is_restored;
 }
 
-/* ---- taking ---- */
+/* ---- taking a snapshot ---- */
 
-/* Make a hard link to the payload, or see that its files are on disk. A file
- * that has its name already was left by a crash, as there is no valid header
- * for it. */
+/* Hard-link the payload, or make sure that its files are durable. An existing
+ * .data file was left by a crash, as it has no valid header. */
 static enum rk_code
 link_payload(const char *dir, const char *payload_path,
 	     const struct snapshot_header *h, struct rk_error *err)
@@ -513,9 +512,9 @@ snapshot_take(const char *dir, const char *payload_path,
 	rc = load(dir, h->meta.last, &sums, false, &there, &ignored);
 	sums_close(&sums);
 	if (rc == RK_OK) {
-		/* There is such a snapshot, and it is good. The payload was
-		 * checked as well, because the log will be compacted and only
-		 * the snapshot will have these entries. */
+		/* This snapshot already exists and is valid. Its payload was
+		 * verified too, because after compaction only the snapshot will
+		 * have these entries. */
 		snapshot_header_close(&there);
 		return sync_names(dir, err);
 	}
@@ -527,7 +526,7 @@ snapshot_take(const char *dir, const char *payload_path,
 	return rc;
 }
 
-/* ---- removing, also to make way for a new history ---- */
+/* ---- removing snapshots, and replacing the history ---- */
 
 static enum rk_code
 remove_files(const char *dir, const struct log_end *ends, size_t count,
@@ -541,15 +540,15 @@ remove_files(const char *dir, const struct log_end *ends, size_t count,
 	return count > 0 ? sync_names(dir, err) : RK_OK;
 }
 
-/* RK_ABSENT: its lines are in DIR/history. */
+/* RK_ABSENT if the snapshot's lines are in DIR/history. */
 static enum rk_code
 find_own_file(const char *dir, struct log_end last, struct rk_error *err)
 {
 	return file_find(snapshot_data_path(dir, last).text, err);
 }
 
-/* The file of the snapshot `last` is to take the place of DIR/history: remove
- * all snapshots that have their lines there. */
+/* The file of the snapshot `last` is about to replace DIR/history: remove all
+ * snapshots whose lines are there. */
 static enum rk_code
 remove_others(const char *dir, struct log_end last, struct rk_error *err)
 {
@@ -585,7 +584,7 @@ snapshot_to_history(const char *dir, const struct snapshot_header *h,
 			err);
 	}
 	*where = history_dir_path(dir);
-	/* If the snapshot was received, it has a file of its own. */
+	/* A received snapshot has a file of its own. */
 	rc = file_find(data.text, err);
 	if (rc == RK_OK)
 		rc = remove_others(dir, h->meta.last, err);
@@ -597,10 +596,11 @@ snapshot_to_history(const char *dir, const struct snapshot_header *h,
 				    err);
 }
 
-/* Let a snapshot begin where a newer one does, if DIR/history has the lines
- * behind that: it has not while the newer one was received, but is not in use.
- * A file of its own has lines before that, and goes first. The header goes
- * before it, as it must not be left without its payload. */
+/* Trim a snapshot to start where a newer one does, provided that DIR/history
+ * has the lines from there on. It lacks them while the newer one is received
+ * but not yet in use. If the snapshot has its own file, that contains older
+ * lines and is removed first; and before it the header, which must never exist
+ * without its payload. */
 static enum rk_code
 shorten(const char *dir, struct snapshot_header *h,
 	const struct beginning *begin, struct rk_error *err)
@@ -627,8 +627,8 @@ shorten(const char *dir, struct snapshot_header *h,
 		       : rc;
 }
 
-/* Find the oldest snapshot to keep, and where the newest begins: so do the
- * others from then on. Damaged ones do not count, nor do those that have only
+/* Find the oldest snapshot to keep and the start of the newest, and trim the
+ * others to that start. Damaged snapshots do not count, nor do those with only
  * forgotten entries. */
 static enum rk_code
 find_oldest_kept(const char *dir, size_t keep, rk_index least,

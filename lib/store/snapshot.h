@@ -1,23 +1,23 @@
 /* snapshot.h - DIR/snapshot/<index>-<term>.json and .data.
  *
  * The .json file is the header, one line of JSON with a checksum. It holds the
- * last index and term, the members, the sessions, and size and checksum of the
- * payload. The .data file is the payload, which is the state of the state
+ * last index and term, the members, the sessions, and the size and checksum of
+ * the payload. The .data file is the payload, which is the state of the state
  * machine. For the log machine it is a hard link to the history file, which may
  * have grown since: only the first `bytes` belong to the snapshot.
  *
- * Once entries were forgotten, a snapshot begins with the first one that is
- * kept, and has no .data file if this member has taken it: its lines are in
+ * Once entries have been forgotten, a snapshot begins with the first one that
+ * is kept, and has no .data file if this member took it: its lines are in
  * DIR/history (history_files.h).
  *
  * A snapshot that is saved to a file, or sent to another member, consists of
  * the header line, the payload, and a trailer line {"trailer":{"crc32c":N}}
  * with a checksum of both.
  *
- * A snapshot exists as soon as its .json file has its name, which it gets last.
- * This is also true for a snapshot that a leader sent. The log must then be
- * emptied if it does not fit the snapshot; if a crash comes before that,
- * log_open() does it at the next start. */
+ * A snapshot exists as soon as its .json file is renamed into place, which is
+ * the last step. This is also true for a snapshot that a leader sent. The log
+ * must then be emptied if it does not match the snapshot; if a crash occurs
+ * before that, log_open() does it at the next startup. */
 
 #ifndef STORE_SNAPSHOT_H
 #define STORE_SNAPSHOT_H
@@ -43,17 +43,18 @@ struct snapshot_header {
 	 * read them. */
 	struct bytes addresses;
 	struct bytes sessions;
-	/* What is erased in the payload: a JSON array (erased.h), or empty. */
+	/* The erased entries in the payload: a JSON array (erased.h), or
+	 * empty. */
 	struct bytes erased;
 };
 void snapshot_header_close(struct snapshot_header *h);
 
-/* Add what is erased in the payload to `list`, which the caller closes. */
+/* Add the erased entries in the payload to `list`, which the caller closes. */
 RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
 					       struct erased_list *list,
 					       struct rk_error *err);
 
-/* Describe the snapshot as the library's users see it. */
+/* Convert the header to the public structure. */
 void snapshot_header_show(const struct snapshot_header *h,
 			  struct rk_snapshot *s);
 
@@ -73,65 +74,66 @@ RK_CHECKED enum rk_code snapshot_header_load(const char *path,
 					     struct snapshot_header *h,
 					     struct rk_error *err);
 
-/* Whether these are the checksums of a history that ends as the payload. */
+/* Whether the size and total checksum of `sums` match the end of the
+ * payload. */
 bool snapshot_has_sums(const struct snapshot_header *h,
 		       const struct sums *sums);
 
-/* Sync the directory of snapshots; RK_OK if there is none. Call this before you
- * rely on a snapshot: a process may have been killed after it named a file, but
- * before it synced the name. */
+/* Sync the snapshot directory; RK_OK if there is none. Call this before relying
+ * on a snapshot: a process may have been killed between a rename and the
+ * sync. */
 RK_CHECKED enum rk_code snapshot_sync_names(const char *dir,
 					    struct rk_error *err);
 
 /* Find the newest snapshot that is not damaged, and read its header. The
- * payload's checksum is only checked if `verify`. `*skipped` is the number of
+ * payload's checksum is verified only if `verify`. `*skipped` is the number of
  * newer ones that are damaged. RK_ABSENT if there are no snapshots, RK_CORRUPT
- * if all are damaged. What the disk cannot read (EIO) is damaged. RK_FAILED
- * after other errors: the snapshot may be good, so no older one is used. */
+ * if all are damaged. Unreadable data (EIO) count as damage. RK_FAILED after
+ * other errors: the snapshot may be good, so no older one is used. */
 RK_CHECKED enum rk_code snapshot_newest(const char *dir, bool verify,
 					struct snapshot_header *h,
 					size_t *skipped, struct rk_error *err);
 
-/* For a start: the same with `verify`, but if DIR/snapshot/checksums are those
- * of a payload, it is used unread, however damaged it is; files that are
- * missing or short are filled up with zeros. If they are of another snapshot,
- * only a part is read. Read the first `sums->unread` bytes back before anything
- * is removed that could repair them. `sums`, which must be empty, gets the
- * checksums of the payload; the caller closes it. `*is_new`: save them, once
+/* At startup: like snapshot_newest() with `verify`. But if
+ * DIR/snapshot/checksums matches a payload, that payload is used without
+ * reading it, even if it is damaged; missing or short files are padded with
+ * zeros. If the checksums belong to another snapshot, only part of the payload
+ * is read. The caller must verify the first `sums->unread` bytes before it
+ * removes anything that could repair them. `sums` must be empty, and receives
+ * the payload's checksums; the caller closes it. If `*is_new`, save them once
  * the payload is in use. */
 RK_CHECKED enum rk_code snapshot_resume(const char *dir,
 					struct snapshot_header *h,
 					struct sums *sums, bool *is_new,
 					size_t *skipped, struct rk_error *err);
 
-/* Replace DIR/snapshot/checksums. `sums` are of the payload of a snapshot that
- * exists or is about to, all of it synced. Without the file, the next start
- * reads everything. Any thread; slow. */
+/* Replace DIR/snapshot/checksums. `sums` describes the fully synced payload of
+ * a snapshot that exists or is about to. Without this file, the next startup
+ * reads the whole payload. Slow; any thread. */
 RK_CHECKED enum rk_code snapshot_sums_save(const char *dir,
 					   const struct sums *sums,
 					   struct rk_error *err);
-/* `sums`, which must be empty, stays so if there is no such file, or it is
- * damaged. */
+/* `sums` must be empty, and stays empty if the file is missing or damaged. */
 void snapshot_sums_load(const char *dir, struct sums *sums);
 RK_CHECKED enum rk_code snapshot_sums_remove(const char *dir,
 					     struct rk_error *err);
 
-/* Keep a second copy of the header of the newest snapshot, which exists, in
- * DIR/snapshot/header, as far as the disk allows. No other file has its members
- * and sessions, and the log may not reach back to the snapshot before. Any
- * thread; slow. */
+/* Save a copy of the newest snapshot's header in DIR/snapshot/header; errors
+ * are ignored. The snapshot must exist. No other file has its members and
+ * sessions, and the log may not reach back to the previous snapshot. Slow; any
+ * thread. */
 void snapshot_copy_header(const char *dir, const struct snapshot_header *h);
 
-/* For a start: if the newest header is damaged or missing, write it again from
- * that copy. Returns whether it did. */
+/* At startup: if the newest header is damaged or missing, restore it from that
+ * copy. Returns whether it was restored. */
 bool snapshot_restore_header(const char *dir);
 
-/* Compute the checksum of the lines before p->begin; false unless all are still
- * in these files. Any thread; slow. */
+/* Compute the checksum of the lines before p->begin. False unless all of them
+ * are still in these files. Slow; any thread. */
 bool snapshot_sum_forgotten(const struct parts *p, uint32_t *crc);
 
-/* The checksum of the first `offset` bytes is `before`: correct the headers of
- * the snapshots that begin there, as far as the disk allows. Likewise. */
+/* Correct the headers of the snapshots that start at `offset`: `before` is the
+ * checksum of the bytes up to there. Errors are ignored. Slow; any thread. */
 void snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before);
 
 /* The headers of all snapshots that are not damaged, newest first. */
@@ -151,27 +153,27 @@ RK_CHECKED enum rk_code snapshot_open(const char *dir,
 				      enum file_mode mode, struct parts *parts,
 				      struct rk_error *err);
 
-/* Take a snapshot: make a hard link to `payload_path`, which the caller has
- * synced, as the .data file, and write the header `h`. NULL: the payload is the
- * history. Slow; may be called on any thread. */
+/* Take a snapshot: hard-link `payload_path`, which the caller has synced, as
+ * the .data file, and write the header `h`. If the path is NULL, the payload is
+ * the history. Slow; may be called on any thread. */
 RK_CHECKED enum rk_code snapshot_take(const char *dir, const char *payload_path,
 				      const struct snapshot_header *h,
 				      struct rk_error *err);
 
-/* Remove all snapshots but the newest `keep`, which is at least 1, and all that
- * end before the entry `least` or the first one of the newest. Those that are
- * kept begin where the newest does from then on, if DIR/history has their other
- * lines. Then remove these entries from DIR/history, but only those before the
- * byte `begin`, where the member's history begins. Slow; may be called on any
- * thread. */
+/* Remove all snapshots except the newest `keep` (at least 1), and all that end
+ * before the entry `least` or before the newest one's first entry. The
+ * remaining snapshots are trimmed to start where the newest does, if
+ * DIR/history has the rest of their lines. Then the trimmed entries are removed
+ * from DIR/history, but only those before the offset `begin`, where the
+ * member's history starts. Slow; may be called on any thread. */
 RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
 				       rk_index least, uint64_t begin,
 				       struct rk_error *err);
 
-/* Make the payload of `h` the history, and open its files; if `h` has the index
- * 0, the history is empty. `h` must be the newest snapshot that is not damaged.
- * `*where` names the files for messages. The caller closes `parts`, also after
- * a failure. Slow; any thread. */
+/* Make the payload of `h` the history, and open its files; if `h` has index 0,
+ * the history is empty. `h` must be the newest snapshot that is not damaged.
+ * `*where` is their path, for messages. The caller closes `parts`, even after a
+ * failure. Slow; any thread. */
 RK_CHECKED enum rk_code snapshot_to_history(const char *dir,
 					    const struct snapshot_header *h,
 					    struct parts *parts,
@@ -187,8 +189,8 @@ RK_CHECKED enum rk_code snapshot_source_open(const char *dir,
 void snapshot_source_free(struct snapshot_source *source);
 uint64_t snapshot_source_bytes(const struct snapshot_source *source);
 uint32_t snapshot_source_crc32c(const struct snapshot_source *source);
-/* Where in the history the byte at `offset` is, or the next one of the payload.
- */
+/* Map `offset` in the stream to an offset in the history, clamped to the
+ * payload. */
 uint64_t snapshot_source_place(const struct snapshot_source *source,
 			       uint64_t offset);
 RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
@@ -196,39 +198,41 @@ RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
 					     struct bytes *out,
 					     struct rk_error *err);
 
-/* The history of this member: how many of its first bytes are known to be good,
- * and their checksum. The sink takes over `parts`, which has the others. */
+/* This member's history, with the length and checksum of the prefix that is
+ * known to be valid. The sink takes ownership of `parts`, which also has the
+ * remaining bytes. */
 struct snapshot_history {
 	const char *path; /* NULL: the files are in DIR/history. */
 	struct parts parts;
 	uint64_t bytes;
 	uint32_t crc32c;
-	struct sums sums; /* Of these bytes; the sink takes them over, too. */
+	struct sums sums; /* Of the prefix; also taken by the sink. */
 };
 
 /* A sink receives a snapshot. The payload is written to
  * DIR/snapshot/payload.part, in order.
  *
- * If this file exists, the sink goes on after its bytes, also if they are from
- * another snapshot. At first the sink has 0 bytes; when it has the whole header
- * line, the bytes in the file count as well. The sender may send bytes again
- * that the sink has already.
+ * If this file exists, the sink resumes after its bytes, even if they are from
+ * another snapshot. At first the sink has 0 bytes; once it has the whole header
+ * line, the bytes in the file count as well. The sender may resend bytes that
+ * the sink already has.
  *
- * If there is no such file and `history` is not NULL, the sink goes on after
- * the bytes of this member's history, in the history file itself. Nobody else
- * may write to that file while the sink is open. If the sink is freed before it
- * is finished, the history is as it was before.
+ * If there is no such file and `history` is not NULL, the sink resumes at the
+ * end of this member's history, in the history file itself. Nothing else may
+ * write to that file while the sink is open. If the sink is freed before it is
+ * finished, the history is restored to its previous size.
  *
  * snapshot_sink_write(): RK_REJECTED if bytes before `offset` are missing or
  * the disk is full, RK_CORRUPT if the header is not valid.
  *
- * snapshot_sink_check(), after all bytes have come: read the next piece of the
- * bytes that were there at the start back from the disk. `*done` is true after
- * the last piece, if all checksums are right; RK_CORRUPT if one is wrong.
+ * snapshot_sink_check(), after all bytes have arrived: read back from disk the
+ * next piece of the bytes that existed when the sink was opened. `*done` is
+ * true after the last piece, if all checksums are correct; RK_CORRUPT if one is
+ * wrong.
  *
- * snapshot_sink_finish(): check the pieces that are left, and give payload and
- * header their names; then the snapshot exists. RK_REJECTED if bytes are
- * missing or the disk is full.
+ * snapshot_sink_finish(): check the remaining pieces, and rename payload and
+ * header into place; then the snapshot exists. RK_REJECTED if bytes are missing
+ * or the disk is full.
  *
  * After RK_CORRUPT the sink has 0 bytes again. Use a sink on one thread at a
  * time; check and finish are slow. */
@@ -241,10 +245,10 @@ void snapshot_sink_free(struct snapshot_sink *sink); /* Keeps the .part file. */
 /* How many bytes of the snapshot the sink has. */
 uint64_t snapshot_sink_offset(const struct snapshot_sink *sink);
 bool snapshot_sink_is_history(const struct snapshot_sink *sink);
-/* NULL: it has not come yet. */
+/* NULL until the header has arrived. */
 const struct snapshot_header *
 snapshot_sink_header(const struct snapshot_sink *sink);
-/* The payload so far, and where it ends; also before the header has come. */
+/* The payload so far, and its end. Valid even before the header has arrived. */
 const struct parts *snapshot_sink_parts(const struct snapshot_sink *sink);
 uint64_t snapshot_sink_end(const struct snapshot_sink *sink);
 RK_CHECKED enum rk_code snapshot_sink_write(struct snapshot_sink *sink,

@@ -11,7 +11,7 @@
 #include "store/erasing.h"
 #include "store/file.h"
 
-/* Index, term and ending. */
+/* Index, term and suffix. */
 #define NAME "%" PRIu64 "-%" PRIu64 "%s"
 
 /* ---- names and headers ---- */
@@ -28,7 +28,7 @@ snapshot_dir_make(const char *dir, struct rk_error *err)
 	enum rk_code rc;
 	bool made;
 
-	/* Sync the name even if the directory exists: an earlier sync may have
+	/* Sync even if the directory exists: an earlier sync may have
 	 * failed. */
 	rc = file_make_dir(snapshot_dir_path(dir).text, &made, err);
 	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
@@ -207,13 +207,13 @@ snapshot_checksum(const struct parts *p, uint64_t offset, uint64_t bytes,
 	return rc;
 }
 
-/* ---- a snapshot as one range of bytes, to send it ---- */
+/* ---- a snapshot as one stream of bytes, for sending ---- */
 
 struct snapshot_source {
 	struct snapshot_header header;
 	struct bytes head;    /* The header line. */
 	struct bytes trailer; /* The trailer line. */
-	uint32_t crc32c;      /* Of all. */
+	uint32_t crc32c;      /* Of the whole stream. */
 	struct parts parts;   /* The payload. */
 };
 
@@ -268,8 +268,8 @@ snapshot_source_place(const struct snapshot_source *source, uint64_t offset)
 	return source->header.begin.offset + at;
 }
 
-/* `piece` is in the snapshot from `start` on. If `*offset` is in it, append its
- * bytes from there on to `out`, at most `*max`. */
+/* `piece` starts at `start` in the stream. If `*offset` is within it, append at
+ * most `*max` of its bytes from there to `out`. */
 static void
 take_piece(const struct bytes *piece, uint64_t start, uint64_t *offset,
 	   size_t *max, struct bytes *out)
@@ -301,7 +301,8 @@ take_payload(struct snapshot_source *s, uint64_t *offset, size_t *max,
 		return error_wrap(
 			err, "the payload of snapshot %llu",
 			(unsigned long long)s->header.meta.last.index);
-	/* Lines have no NUL. So the receiver need not find this at the end. */
+	/* Lines never contain NUL. Fail here, rather than in the receiver's
+	 * final check. */
 	if (memchr(out->data + out->len, '\0', want) != NULL)
 		return error_set(err, RK_CORRUPT,
 				 "the payload of snapshot %llu has a hole: it "

@@ -5,7 +5,7 @@
 
 #include "store/snapshot.h"
 
-/* Payloads are read and copied in pieces of this size. */
+/* Payloads are read and copied in chunks of this size. */
 #define SNAPSHOT_CHUNK (256U << 10)
 
 /* The path DIR/snapshot. */
@@ -44,23 +44,23 @@ RK_CHECKED enum rk_code snapshot_header_save(const char *dir, const char *name,
 uint32_t snapshot_trailer(const struct bytes *head,
 			  const struct snapshot_header *h, struct bytes *out);
 
-/* Read all bytes [offset, offset + len) of the lines. RK_CORRUPT if they end
- * before, or the disk cannot read some. */
+/* Read exactly the bytes [offset, offset + len) of the history. RK_CORRUPT if
+ * the files are too short or unreadable. */
 RK_CHECKED enum rk_code snapshot_read(const struct parts *p, void *data,
 				      size_t len, uint64_t offset,
 				      struct rk_error *err);
 
-/* Sync the files. `drops`: also from the cache, which may hold what the disk
- * lacks. */
+/* Sync the files. With `drops`, also drop them from the page cache, which may
+ * hold data that are not on disk. */
 RK_CHECKED enum rk_code snapshot_sync(const struct parts *p, bool drops,
 				      struct rk_error *err);
 
-/* Add the lines to `sums`, from where it ends up to `end`; likewise. */
+/* Extend `sums` up to `end`. Errors as for snapshot_read(). */
 RK_CHECKED enum rk_code snapshot_sum(const struct parts *p, uint64_t end,
 				     struct sums *sums, struct rk_error *err);
 
-/* Continue the checksum `*crc` with `bytes` bytes from `offset` on; likewise.
- */
+/* Extend the checksum `*crc` by `bytes` bytes from `offset` on. Errors as for
+ * snapshot_read(). */
 RK_CHECKED enum rk_code snapshot_checksum(const struct parts *p,
 					  uint64_t offset, uint64_t bytes,
 					  uint32_t *crc, struct rk_error *err);

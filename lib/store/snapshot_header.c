@@ -8,11 +8,12 @@
  *    "addresses_bytes":N,"sessions_bytes":N,
  *    "addresses":JSON,"sessions":JSON,"header_crc32c":N}
  *
- * in this order and without white space. `begin` is there only if entries were
- * forgotten, and `erased` if data were erased; the format is 2 then. The last
- * number is the checksum of all bytes before the comma in front of its name.
- * Addresses and sessions are cut out by their sizes, not parsed: so their bytes
- * stay the same, and the JSON parser need not read thousands of sessions. */
+ * in this order and without white space. `begin` is present only if entries
+ * were forgotten, and `erased` if data were erased; the format is 2 then. The
+ * last number is the checksum of all bytes before the comma in front of its
+ * name. Addresses and sessions are located by their sizes, not parsed, so that
+ * their bytes are preserved, and the JSON parser need not read thousands of
+ * sessions. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -32,12 +33,12 @@
 #define SESSIONS_KEY  ",\"sessions\":"
 #define CHECKSUM_KIND "crc32c:"
 
-/* Programs that do not know `begin` and `erased` must not take the payload for
- * a history as it was. */
+/* Programs that do not know `begin` and `erased` must not mistake the payload
+ * for an unmodified history. */
 #define FORMAT_LATER 2
 
-/* The most bytes of a header without addresses and sessions, but with a full
- * list of what is erased. */
+/* The maximum size of a header without addresses and sessions, but with a full
+ * list of erased entries. */
 #define FIXED_BYTES_MAX LIMIT_JSON_BYTES
 
 void
@@ -157,7 +158,8 @@ malformed(struct rk_error *err, const char *why)
 	return error_set(err, RK_CORRUPT, "snapshot header: %s", why);
 }
 
-/* Check the checksum at the end of the line. `*body` is the line without it. */
+/* Verify the checksum at the end of the line. `*body` is the line without
+ * it. */
 static enum rk_code
 check_line(struct slice line, struct slice *body, struct rk_error *err)
 {
@@ -288,7 +290,6 @@ get_begin(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The list is written again as it was read, so that its bytes are the same. */
 enum rk_code
 snapshot_header_erased(const struct snapshot_header *h,
 		       struct erased_list *list, struct rk_error *err)
@@ -325,7 +326,8 @@ get_erased(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	return rc;
 }
 
-/* Decode everything but addresses and sessions; for these, only their sizes. */
+/* Decode everything except addresses and sessions, of which only the sizes are
+ * read. */
 static enum rk_code
 decode_fixed(const json_t *root, struct snapshot_header *h,
 	     uint64_t *addresses_bytes, uint64_t *sessions_bytes,
@@ -429,7 +431,7 @@ snapshot_header_decode(struct slice line, struct snapshot_header *h,
 	if (rc == RK_OK)
 		return RK_OK;
 	snapshot_header_close(h);
-	/* Nobody writes headers by hand, so any error is damage. */
+	/* Headers are never edited by hand, so any error is corruption. */
 	err->code = RK_CORRUPT;
 	return RK_CORRUPT;
 }

@@ -5,22 +5,22 @@
  *   trailer line   in memory
  *
  * The payload is the history of all entries, so the payload of each snapshot
- * begins with that of any older one. If there is a payload.part of an older
- * snapshot, the sender need not send these bytes again: after the header it is
- * told to go on after them. If the part does not fit after all, or a power cut
- * damaged it, the checksum at the end is wrong, and the part is dropped. For
- * this checksum only the bytes that were there at the start are read back from
- * the disk. Those that came later were added to a checksum as they came, and a
- * sync tells whether they are on disk.
+ * starts with that of any older one. If there is a payload.part of an older
+ * snapshot, the sender need not resend these bytes: after the header it is told
+ * to skip them. If the part does not match after all, or a power failure
+ * damaged it, the final checksum is wrong, and the part is discarded. For this
+ * checksum only the bytes that existed when the sink was opened are read back
+ * from the disk. Later bytes are checksummed as they arrive, and a sync tells
+ * whether they are on disk.
  *
- * The history of this member is also the beginning of the payload. So if there
- * is no payload.part, the sink makes a hard link to the history file and goes
- * on in it: only the missing bytes need to be sent, however long the history
- * is. If the snapshot is not completed, they are removed again.
+ * The history of this member is also a prefix of the payload. So if there is no
+ * payload.part, the sink hard-links the history file and appends to it: only
+ * the missing bytes need to be sent, however long the history is. If the
+ * snapshot is not completed, they are removed again.
  *
- * If the leader has forgotten entries, the payload begins later. Then the name
- * of the .part file says where, and it is of use for a payload with the same
- * beginning. The history is of use if it reaches that far. */
+ * If the leader has forgotten entries, the payload begins later. The name of
+ * the .part file then has the offset, and the file can be reused for a payload
+ * with the same start. The history can be reused if it reaches that far. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -32,8 +32,8 @@
 #include "store/history_files.h"
 #include "store/snapshot_files.h"
 
-/* Of a payload that is being received; with its offset between the two if
- * entries were forgotten. */
+/* The name of a payload that is being received. If entries were forgotten, its
+ * offset is inserted between the two. */
 #define PART_NAME   "payload"
 #define PART_ENDING ".part"
 
@@ -45,7 +45,7 @@
 /* Enough for `{"trailer":{"crc32c":4294967295}}\n`. */
 #define TRAILER_BYTES_MAX 64
 
-/* All offsets are places in the history: see parts.h. */
+/* All offsets are relative to the whole history: see parts.h. */
 struct snapshot_sink {
 	char *dir;
 	/* Of the .part file. Empty: the bytes go to DIR/history. */
@@ -53,29 +53,29 @@ struct snapshot_sink {
 	struct log_end last;
 	uint64_t total;
 	uint32_t crc32c;
-	struct parts parts; /* The last one gets the next bytes. */
-	uint64_t end;       /* Where these go... */
-	uint64_t found;     /* ...and where that was at the start. */
+	struct parts parts; /* New bytes go to the last file. */
+	uint64_t end;       /* The offset of the next byte... */
+	uint64_t found;     /* ...and its value when the sink was opened. */
 	uint32_t added_crc; /* Of the bytes in between. */
-	/* Of the payload, if they end where that does: so they need not be
-	 * computed from what is on disk then. */
+	/* Block checksums. If they cover the whole payload, they need not be
+	 * computed from the disk afterwards. */
 	struct sums sums;
-	/* The files are the history: do not change the bytes found. */
+	/* The files are the history: its existing bytes must not change. */
 	bool in_history;
 	struct bytes head;
 	/* `head` is complete, and `header` is decoded from it. */
 	bool has_header;
 	struct snapshot_header header;
 	struct bytes trailer;
-	uint64_t checked;   /* How far the bytes found were read back... */
+	uint64_t checked;   /* How far the existing bytes are verified... */
 	uint32_t found_crc; /* ...and the checksum up to there. */
-	bool is_dropped;    /* From the cache: they are read from the disk. */
-	bool sound;         /* All checksums were right. */
+	bool is_dropped;    /* From the page cache, so reads hit the disk. */
+	bool sound;         /* All checksums were correct. */
 };
 
 /* ---- the .part files ---- */
 
-/* The file for a payload that begins at this place of the history. */
+/* The file for a payload that starts at this offset of the history. */
 static struct path
 part_path(const char *dir, uint64_t offset)
 {
@@ -87,7 +87,8 @@ part_path(const char *dir, uint64_t offset)
 			   snapshots.text, offset);
 }
 
-/* Whether `name` is that of such a file; if so, where its payload begins. */
+/* Whether `name` is such a file; if so, `*offset` is where its payload
+ * starts. */
 static bool
 parse_part(const char *name, uint64_t *offset)
 {
@@ -103,9 +104,9 @@ parse_part(const char *name, uint64_t *offset)
 				LIMIT_NUMBER, offset));
 }
 
-/* Find such a file, and where its payload begins; `*part`, which is empty,
- * stays so if there is none. Remove all other .part files, which an earlier
- * process left: for example links to an old history. */
+/* Find such a file, and the offset of its payload. `*part` must be empty, and
+ * stays empty if there is none. Remove all other .part files that an earlier
+ * process left, such as links to an old history. */
 static enum rk_code
 find_part(const char *dir, struct path *part, uint64_t *offset,
 	  struct rk_error *err)
@@ -177,7 +178,7 @@ open_history(struct snapshot_sink *s, struct snapshot_history *history,
 	}
 	s->parts = history->parts;
 	s->sums = history->sums;
-	s->sums.time_count = 0; /* Those of the last block change. */
+	s->sums.time_count = 0; /* The last block's times will change. */
 	history->parts = (struct parts){.count = 0};
 	history->sums = (struct sums){.bytes = 0};
 	if (find_end(s, err))
@@ -231,7 +232,7 @@ snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
 }
 
 /* Remove the link to the history, and the bytes that the sink added: readers of
- * the history should not find bytes that may not belong to it. If this fails,
+ * the history should not see bytes that may not belong to it. If this fails,
  * the history overwrites them later. */
 static void
 leave_history(const struct snapshot_sink *s)
@@ -300,8 +301,8 @@ unusable(const struct snapshot_sink *s, struct rk_error *err, const char *why)
 			 s->last.index, why);
 }
 
-/* Drop all bytes of the payload, and go on in an empty .part file. If that
- * cannot be made, nothing changes. */
+/* Discard the payload, and continue in an empty .part file. If that file cannot
+ * be created, nothing changes. */
 static enum rk_code
 drop_part(struct snapshot_sink *s, struct rk_error *err)
 {
@@ -328,7 +329,7 @@ drop_part(struct snapshot_sink *s, struct rk_error *err)
 	return file_truncate(fd, 0, err);
 }
 
-/* Drop all bytes, also the header. */
+/* Discard all bytes, including the header. */
 static enum rk_code
 begin_again(struct snapshot_sink *s, struct rk_error *err)
 {
@@ -341,7 +342,7 @@ begin_again(struct snapshot_sink *s, struct rk_error *err)
 
 /* ---- writing ---- */
 
-/* Whether the bytes that are here can be those of the payload. */
+/* Whether the existing bytes can be a prefix of the payload. */
 static bool
 fits(const struct snapshot_sink *s)
 {
@@ -353,7 +354,8 @@ fits(const struct snapshot_sink *s)
 	       s->end <= snapshot_end(&s->header);
 }
 
-/* Begin where the payload does. If the file is longer than that, cut it. */
+/* Position the sink at the payload. Truncate the file if it is longer than the
+ * payload. */
 static enum rk_code
 take_part(struct snapshot_sink *s, struct rk_error *err)
 {
@@ -394,7 +396,7 @@ take_header(struct snapshot_sink *s, struct rk_error *err)
 		return unusable(s, err, "sizes do not add up");
 	rc = take_part(s, err);
 	s->has_header = rc == RK_OK;
-	if (rc != RK_OK) { /* The disk is full: the header is sent again. */
+	if (rc != RK_OK) { /* Disk full: the header will be resent. */
 		snapshot_header_close(&s->header);
 		s->head.len = 0;
 	}
@@ -428,8 +430,8 @@ write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 
 	if (file_write(last->fd, data.data, len, at, err))
 		return err->code;
-	/* Begin to write to the disk now: to sync gigabytes at the end would
-	 * delay all other writes. */
+	/* Start writeback now: syncing gigabytes at the end would delay all
+	 * other writes. */
 	file_write_behind(last->fd, at, at + len);
 	if (s->sums.bytes == s->end)
 		sums_add(&s->sums, data.data, len);
@@ -475,7 +477,7 @@ snapshot_sink_write(struct snapshot_sink *sink, uint64_t offset,
 				 "snapshot: more than its %" PRIu64 " bytes",
 				 sink->total);
 	/* `held` may grow by more than the bytes written: after the header, the
-	 * bytes of the part count as well. */
+	 * existing bytes count as well. */
 	while (rc == RK_OK && held - offset < data.len) {
 		rest.data = data.data + (held - offset);
 		rest.len = data.len - (size_t)(held - offset);
@@ -487,8 +489,8 @@ snapshot_sink_write(struct snapshot_sink *sink, uint64_t offset,
 
 /* ---- finishing ---- */
 
-/* Read back the next piece of the bytes found at the start. `*done` is true
- * after the last piece. */
+/* Read back the next piece of the bytes that existed when the sink was opened.
+ * `*done` is true after the last piece. */
 static enum rk_code
 read_back(struct snapshot_sink *s, bool *done, struct rk_error *err)
 {
@@ -546,8 +548,8 @@ snapshot_sink_check(struct snapshot_sink *sink, bool *done,
 	return rc ? err->code : RK_OK;
 }
 
-/* The payload is in the history, which is in DIR/history, or must be by now:
- * its only file may have entries that the leader has forgotten. */
+/* The payload is in the history. Move that to DIR/history if it is still a
+ * single file, which may contain entries that the leader has forgotten. */
 static enum rk_code
 install_history(const struct snapshot_sink *s, const char *data,
 		struct rk_error *err)
@@ -560,9 +562,10 @@ install_history(const struct snapshot_sink *s, const char *data,
 	return snapshot_write_header(s->dir, &s->header, err);
 }
 
-/* Give the payload its name, then write the header: from then on the snapshot
- * exists. The payload is renamed, not linked, because this file will be the
- * history: the next sink must not find it as a .part file and write to it. */
+/* Rename the payload into place, then write the header: from then on the
+ * snapshot exists. The payload is renamed, not linked, because this file will
+ * be the history: the next sink must not find it as a .part file and write to
+ * it. */
 static enum rk_code
 install_part(const struct snapshot_sink *s, const char *data,
 	     struct rk_error *err)
@@ -577,8 +580,8 @@ install_part(const struct snapshot_sink *s, const char *data,
 		rc = file_sync_dir(snapshot_dir_path(s->dir).text, err);
 	if (rc == RK_OK)
 		rc = snapshot_write_header(s->dir, &s->header, err);
-	/* The disk is too full for the header: give the payload its old name,
-	 * so that it need not be sent again. */
+	/* The disk is too full for the header: rename the payload back, so that
+	 * it need not be resent. */
 	if (rc == RK_REJECTED && is_renamed &&
 	    file_rename(data, s->path.text, &second) != RK_OK)
 		rc = error_set(err, second.code, "%s", second.text);
@@ -593,7 +596,7 @@ install(const struct snapshot_sink *s, struct rk_error *err)
 
 	if (snapshot_sync(&s->parts, false, err))
 		return err->code;
-	/* Without the checksums, all is read once more. */
+	/* Without the checksums, the payload is read once more. */
 	if (snapshot_has_sums(&s->header, &s->sums))
 		(void)!snapshot_sums_save(s->dir, &s->sums, &ignored);
 	return s->in_history && s->header.begin.index > 1

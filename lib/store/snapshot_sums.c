@@ -1,5 +1,5 @@
-/* snapshot_sums.c - DIR/snapshot/checksums: of a payload's blocks, with the
- * times of their entries.
+/* snapshot_sums.c - DIR/snapshot/checksums: the checksums of a payload's
+ * blocks, and the times of their entries.
  *
  *     0   8  magic "rk-sum2\n"
  *     8   8  size of the payload, which is synced
@@ -9,12 +9,12 @@
  *            ..., also in an incomplete last one; or none of them
  *        4  crc32c of all bytes before this
  *
- * Once entries were forgotten, the magic is "rk-sum3\n". Then size and
- * checksums are of the whole history, and behind the crc32c of that come index
- * (8), offset (8) and crc32c (4) of the beginning. Blocks that end before it
- * are left out.
+ * Once entries have been forgotten, the magic is "rk-sum3\n". Size and
+ * checksums then cover the whole history, and the total crc32c is followed by
+ * the index (8), offset (8) and crc32c (4) of the beginning. Blocks that end
+ * before it are omitted.
  *
- * If the file is missing or belongs to another snapshot, the next start reads
+ * If the file is missing or belongs to another snapshot, the next startup reads
  * the whole payload. */
 
 #include <string.h>
@@ -29,7 +29,7 @@
 #define HEAD_BYTES  (MAGIC_BYTES + 12)
 #define BEGIN_BYTES 20
 
-/* No payload has more blocks. */
+/* An upper bound for the size of the file. */
 #define BYTES_MOST (256U << 20)
 
 #define TIMES_BYTES 16
@@ -79,7 +79,7 @@ snapshot_sums_save(const char *dir, const struct sums *sums,
 	return rc;
 }
 
-/* Read the head, after which `*at` is; false if it is none. */
+/* Decode the header and advance `*at` past it. False if it is invalid. */
 static bool
 decode_head(const uint8_t **at, size_t len, struct sums *sums, uint64_t *bytes,
 	    uint32_t *crc)

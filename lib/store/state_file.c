@@ -19,7 +19,7 @@
 
 #define PIECE_BYTES (256U << 10)
 
-/* The size and checksum of all behind the head. */
+/* The size and checksum of the data after the header. */
 static enum rk_code
 measure(int fd, uint64_t *bytes, uint32_t *crc, struct rk_error *err)
 {
@@ -102,7 +102,7 @@ state_file_drop(const char *dir, int fd)
 	(void)!file_unlink(path_join(dir, ASIDE).text, &ignored);
 }
 
-/* Read one number and the blank behind it. */
+/* Read a number and the space after it. */
 static bool
 take_number(const char **at, uint64_t *n)
 {

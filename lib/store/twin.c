@@ -1,4 +1,4 @@
-/* twin.c - a small JSON file that a start cannot do without, and its copy. */
+/* twin.c - a small JSON file that startup depends on, and its backup copy. */
 
 #include "store/twin.h"
 
@@ -46,7 +46,7 @@ twin_write(const char *dir, const char *name, struct slice text,
 	return rc;
 }
 
-/* Read the text of the copy; false if that is missing or damaged. */
+/* Read the text of the copy; false if it is missing or damaged. */
 static bool
 read_copy(const char *path, struct bytes *text)
 {
@@ -80,8 +80,8 @@ twin_read(const char *dir, const char *name, json_t **root,
 		error_wrap(err, "%s", path.text);
 		rc = err->code = RK_CORRUPT;
 	}
-	/* A valid file of another length is not a damaged one: a crash came
-	 * between the two writes, or an older version has written it. */
+	/* A valid file of a different length is not corrupt: a crash occurred
+	 * between the two writes, or an older version wrote it. */
 	if ((rc == RK_OK || rc == RK_CORRUPT) && read_copy(path.text, &copy) &&
 	    (rc == RK_CORRUPT || copy.len == text.len)) {
 		json_decref(*root);

@@ -1,14 +1,15 @@
-/* twin.h - a small JSON file that a start cannot do without, and its copy.
+/* twin.h - a small JSON file that startup depends on, and its backup copy.
  *
- * DIR/NAME has no checksum, as released versions read it. DIR/NAME.copy has the
- * same text behind a checksum, and is written first. */
+ * DIR/NAME has no checksum, because released versions read it. DIR/NAME.copy
+ * has a checksum followed by the same text, and is written first. */
 
 #ifndef STORE_TWIN_H
 #define STORE_TWIN_H
 
 #include "base/json.h"
 
-/* As file_replace(). Without space for both there is no copy. */
+/* Like file_replace(). If there is no space for both files, the copy is
+ * omitted. */
 RK_CHECKED enum rk_code twin_write(const char *dir, const char *name,
 				   struct slice text, struct rk_error *err);
 
@@ -17,7 +18,7 @@ RK_CHECKED enum rk_code twin_write(const char *dir, const char *name,
 RK_CHECKED enum rk_code twin_read(const char *dir, const char *name,
 				  json_t **root, struct rk_error *err);
 
-/* Remove both, without a sync. It is no error if they are not there. */
+/* Remove both files, without a sync. Missing files are not an error. */
 RK_CHECKED enum rk_code twin_remove(const char *dir, const char *name,
 				    struct rk_error *err);
 
