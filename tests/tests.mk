@@ -54,6 +54,9 @@ WRAP_test_resume = -Wl,--wrap=file_sync
 SYSTEM_CALLS = open pread pwritev fallocate readdir fcntl
 WRAP_test_file = $(SYSTEM_CALLS:%=-Wl,--wrap=%)
 
+# This stops a machine between its program's reply and the next step.
+WRAP_test_program_once = -Wl,--wrap=rk_replies_free
+
 # And this one lets the log go on while it is read.
 WRAP_test_log_live = -Wl,--wrap=file_open,--wrap=file_list
 

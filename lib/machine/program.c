@@ -156,13 +156,13 @@ copy(const struct program *p, int from, int to, struct rk_error *err)
 	struct pollfd stop = {p->stop, POLLIN, 0};
 	char *piece = mem_alloc(1, PIECE_BYTES);
 	ssize_t len = 0, done = 0, n = 0;
+	bool at_end = false;
 
-	while (n >= 0 && poll(&stop, 1, 0) == 0) {
+	while (n >= 0 && !at_end && poll(&stop, 1, 0) == 0) {
 		if (done == len) {
 			done = 0;
 			n = len = read(from, piece, PIECE_BYTES);
-			if (len == 0)
-				break;
+			at_end = len == 0;
 		} else {
 			n = write(to, piece + done, (size_t)(len - done));
 			done += n > 0 ? n : 0;
@@ -174,7 +174,7 @@ copy(const struct program *p, int from, int to, struct rk_error *err)
 	if (n < 0)
 		return error_set(err, RK_FAILED, "copy the state: %s",
 				 strerror(errno));
-	return len == 0 ? RK_OK : error_set(err, RK_FAILED, "the member ends");
+	return at_end ? RK_OK : error_set(err, RK_FAILED, "the member ends");
 }
 
 /* Run a command in the directory. */

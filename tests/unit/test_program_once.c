@@ -221,6 +221,41 @@ save_fails_when_there_is_no_file(void **state)
 	close_fixture(&f);
 }
 
+/* If set, this machine is stopped right after its program's next reply. */
+static struct rk_machine *stop_after_reply;
+
+void __real_rk_replies_free(struct rk_replies *replies);
+void __wrap_rk_replies_free(struct rk_replies *replies);
+
+void
+__wrap_rk_replies_free(struct rk_replies *replies)
+{
+	if (stop_after_reply != NULL)
+		stop_after_reply->stop(stop_after_reply->user);
+	stop_after_reply = NULL;
+	__real_rk_replies_free(replies);
+}
+
+static void
+save_fails_when_stopped_before_the_state_is_copied(void **state)
+{
+	char *words[4];
+	struct rk_program program = perl(words, DICTIONARY);
+	struct fixture f;
+
+	(void)state;
+	program.save = "save %f";
+	program.load = "load %f";
+	open_fixture(&f, program);
+	begin(&f);
+	assert_answer(&f, "set a 1", "ok");
+	stop_after_reply = f.machine;
+	assert_int_equal(f.machine->save(f.machine->user, 1, &f.err),
+			 RK_FAILED);
+	assert_string_equal(f.err.text, "the member ends");
+	close_fixture(&f);
+}
+
 /* ---- questions ---- */
 
 static void
@@ -333,6 +368,8 @@ main(void)
 		cmocka_unit_test(marker_saves_and_loads),
 		cmocka_unit_test(one_shot_saves_its_folder),
 		cmocka_unit_test(save_fails_when_there_is_no_file),
+		cmocka_unit_test(
+			save_fails_when_stopped_before_the_state_is_copied),
 		cmocka_unit_test(query_answers_from_the_folder),
 		cmocka_unit_test(stop_ends_a_call_that_hangs),
 		cmocka_unit_test(
