@@ -80,7 +80,8 @@ struct log_recovered {
 	rk_index commit_hint; /* Entries up to here are committed. */
 	uint64_t batch;       /* The number of the last batch. */
 	/* The size of the last batch, if it was torn by a crash and truncated,
-	 * and the path of its copy ("" if there was no space for one). */
+	 * and the path of its copy ("" if there was no space for one). The path
+	 * is only for messages: a long one is incomplete. */
 	uint64_t torn_bytes;
 	char torn_copy[256];
 	/* The number of unknown files in DIR/log, which are not touched, and

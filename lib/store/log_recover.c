@@ -145,18 +145,19 @@ static enum rk_code
 copy_torn_end(struct opening *o, struct rk_error *err)
 {
 	struct log_recovered *now = &o->scan.state.now;
+	struct path copy = path_printf("%s/%s.torn-%" PRIu64, o->log_dir,
+				       o->log->name, o->scan.end);
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	snprintf(now->torn_copy, sizeof now->torn_copy, "%s/%s.torn-%" PRIu64,
-		 o->log_dir, o->log->name, o->scan.end);
-	rc = copy_range(o->log->fd, now->torn_copy, o->scan.end,
-			o->scan.torn_end, err);
+	rc = copy_range(o->log->fd, copy.text, o->scan.end, o->scan.torn_end,
+			err);
 	if (rc == RK_REJECTED) {
-		(void)!file_unlink(now->torn_copy, &ignored);
-		now->torn_copy[0] = '\0';
+		(void)!file_unlink(copy.text, &ignored);
 		return RK_OK;
 	}
+	snprintf(now->torn_copy, sizeof now->torn_copy, "%.*s",
+		 (int)sizeof now->torn_copy - 1, copy.text);
 	return rc == RK_OK ? file_sync_dir(o->log_dir, err) : rc;
 }
 

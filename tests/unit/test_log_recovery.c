@@ -147,6 +147,28 @@ d1_copy_of_what_was_cut_is_kept(void **state)
 	store_crash(&c->f);
 }
 
+/* The first 255 bytes of the copy's path are the path of the segment. */
+static void
+d1_copy_with_a_long_path_leaves_the_segment_alone(void **state)
+{
+	struct crash *c = *state;
+	struct store_fixture *f = &c->f;
+	size_t len = strlen(f->dir);
+	char dir[256] = "";
+
+	memcpy(dir, f->dir, len);
+	memset(dir + len, '/', sizeof dir - 1 - strlen(c->path));
+	store_flip(c->path, c->to - 20, 1);
+	store_forget_begun(f);
+	assert_int_equal(log_open(dir, &f->id, &f->options, f->snapshot,
+				  &f->log, &f->map, &f->recovered, &f->err),
+			 RK_OK);
+	assert_int_equal(f->recovered.torn_bytes, c->to - c->from);
+	store_crash(f);
+	assert_false(start(c));
+	store_crash(f);
+}
+
 static void
 d1_batch_without_its_first_sector_is_cut(void **state)
 {
@@ -547,6 +569,7 @@ main(void)
 		TEST(d1_last_batch_cut_short_at_any_byte_is_cut),
 		TEST(d1_last_batch_zero_from_any_byte_is_cut),
 		TEST(d1_copy_of_what_was_cut_is_kept),
+		TEST(d1_copy_with_a_long_path_leaves_the_segment_alone),
 		TEST(d1_batch_without_its_first_sector_is_cut),
 		TEST(d1_any_sectors_of_the_last_batch_may_be_missing),
 		TEST(d1_batch_of_two_attempts_is_cut),
