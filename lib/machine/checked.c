@@ -193,11 +193,9 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 		if (*len > border - offset)
 			*len = (size_t)(border - offset);
 		b = find_block(c, offset);
-		if (*len > PIECE_BYTES && is_known(b, offset, *len)) {
-			r = find_range(c, b, offset, offset + *len);
-			return read_known(c, p, &r, data, *len, offset, err);
-		}
 		r = find_range(c, b, offset, offset + *len);
+		if (*len > PIECE_BYTES && is_known(b, offset, *len))
+			return read_known(c, p, &r, data, *len, offset, err);
 		if (load(c, p, b, &r, err))
 			return err->code;
 	}

@@ -178,10 +178,9 @@ history_forget(struct history *h, const struct beginning *b)
 	forget_marks(h);
 	if (h->sound < b->offset)
 		h->sound = b->offset;
-	if (h->taken.offset > b->offset)
-		return;
 	/* Nothing is left of the history that was found at startup. */
-	h->untimed = 0;
+	if (h->taken.offset <= b->offset)
+		h->untimed = 0;
 }
 
 const struct beginning *

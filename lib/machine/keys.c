@@ -6,7 +6,6 @@
 #include "machine/keys.h"
 
 #include <assert.h>
-#include <inttypes.h>
 #include <string.h>
 
 #include "base/hash.h"
@@ -337,20 +336,18 @@ size_t
 keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 {
 	struct key_entry entry;
-	const struct row *row;
+	struct slice key;
 
 	for (; from < k->row_count && out->len < bytes; from++) {
-		row = &k->rows[from];
-		if (row->text == NULL)
+		if (!keys_row(k, from, &key, &entry))
 			continue;
-		entry = entry_of(k, row);
 		bytes_append_u64(out, entry.index);
 		bytes_append_char(out, ' ');
 		bytes_append_u64(out, entry.at);
 		bytes_append_char(out, ' ');
 		bytes_append_u64(out, entry.ttl_ms);
 		bytes_append_char(out, ' ');
-		bytes_append(out, row->text + 1, row->text[0]);
+		bytes_append(out, key.data, key.len);
 		bytes_append_char(out, '\n');
 	}
 	return from < k->row_count ? from : 0;

@@ -30,6 +30,13 @@
  * byte. */
 #define HEAD_DIGITS_BYTES (HEAD_BYTES + 17)
 
+static enum rk_code
+no_line(struct rk_error *err, uint64_t offset)
+{
+	return error_set(err, RK_CORRUPT, "no entry's line at byte %" PRIu64,
+			 offset);
+}
+
 enum rk_code
 linefile_peek(const struct parts *p, void *data, size_t len, uint64_t offset,
 	      struct rk_error *err)
@@ -132,9 +139,7 @@ linefile_times(const struct parts *p, uint64_t from, uint64_t end,
 		if (!parse_time(piece + at,
 				len - at < TIME_BYTES ? len - at : TIME_BYTES,
 				&time_ms))
-			return error_set(err, RK_CORRUPT,
-					 "no entry's line at byte %" PRIu64,
-					 offset + at);
+			return no_line(err, offset + at);
 		if (times.first_ms > time_ms)
 			times.first_ms = time_ms;
 		if (times.last_ms < time_ms)
@@ -220,9 +225,7 @@ linefile_next(const struct parts *p, uint64_t from, uint64_t end,
 		}
 		/* Do not search through all the zeros of a lost file. */
 		if (len == PIECE && piece[0] == 0)
-			return error_set(err, RK_CORRUPT,
-					 "no entry's line at byte %" PRIu64,
-					 from);
+			return no_line(err, from);
 	}
 	*offset = end;
 	return RK_OK;
@@ -288,8 +291,7 @@ linefile_index(const struct parts *p, uint64_t offset, uint64_t end,
 		return err->code;
 	if (linefile_parse(head, len, index))
 		return RK_OK;
-	return error_set(err, RK_CORRUPT, "no entry's line at byte %" PRIu64,
-			 offset);
+	return no_line(err, offset);
 }
 
 enum rk_code
@@ -317,9 +319,7 @@ linefile_walk(const struct parts *p, uint64_t end, rk_index wanted,
 			++*index;
 		}
 		if (len == PIECE && next == piece && piece[0] == 0)
-			return error_set(err, RK_CORRUPT,
-					 "no entry's line at byte %" PRIu64,
-					 at);
+			return no_line(err, at);
 		at += len;
 	}
 	if (*index < wanted)

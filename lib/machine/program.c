@@ -71,14 +71,14 @@ say_lines(const struct program_voice *v, struct bytes *text, bool is_all)
 static void *
 listen_to(void *arg)
 {
-	const struct program_voice *v = arg;
+	struct program_voice *v = arg;
 	struct pollfd polls[2] = {{v->out, POLLIN, 0}, {v->quit, POLLIN, 0}};
 	struct bytes text = {.data = NULL};
 	int n;
 
 	do {
 		n = poll(polls, 2, text.len > 0 ? UNFINISHED_MS : -1);
-		program_read(v->out, &text);
+		program_read(&v->out, &text);
 		say_lines(v, &text, n == 0);
 	} while (polls[1].revents == 0);
 	say_lines(v, &text, true);

@@ -104,8 +104,8 @@ int program_exit_fd(pid_t pid);
 /* Whether the process exits within this time; if so, it is reaped. */
 bool program_has_ended(pid_t pid, unsigned limit_ms, int *status);
 
-/* Append the available input. False at end of file. */
-bool program_read(int fd, struct bytes *to);
+/* Append the available input. Closes `*fd` at end of file, and ignores -1. */
+void program_read(int *fd, struct bytes *to);
 
 /* Create the directory if it is missing, and empty it if `clears`. Then open
  * the program's group, whose guard holds a lock on the directory. */

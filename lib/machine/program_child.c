@@ -176,16 +176,19 @@ program_has_ended(pid_t pid, unsigned limit_ms, int *status)
 	return true;
 }
 
-bool
-program_read(int fd, struct bytes *to)
+void
+program_read(int *fd, struct bytes *to)
 {
 	ssize_t n;
 
+	if (*fd < 0)
+		return;
 	do {
-		n = read(fd, bytes_reserve(to, PIECE_BYTES), PIECE_BYTES);
+		n = read(*fd, bytes_reserve(to, PIECE_BYTES), PIECE_BYTES);
 		to->len += n > 0 ? (size_t)n : 0;
 	} while (n > 0 && to->len <= PROGRAM_REPLY_BYTES);
-	return n != 0;
+	if (n == 0)
+		program_close(fd);
 }
 
 /* ---- the directory, which is emptied at every startup ---- */

@@ -3,10 +3,8 @@
 
 #include "machine/program.h"
 
-#include <errno.h>
 #include <poll.h>
 #include <signal.h>
-#include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -34,13 +32,6 @@ give(const struct program_run *r, size_t *given, int *fd)
 		n = write(*fd, r->input.data + *given, r->input.len - *given);
 	*given += n > 0 ? (size_t)n : 0;
 	if (*given == r->input.len)
-		program_close(fd);
-}
-
-static void
-take(int *fd, struct bytes *to)
-{
-	if (*fd >= 0 && !program_read(*fd, to))
 		program_close(fd);
 }
 
@@ -78,8 +69,8 @@ attend(const struct program *p, struct program_run *r, int pipes[3][2],
 		poll(polls, 5, timeout_ms(exit_fd, until_ms));
 		/* Check this first, so that all its output is read below. */
 		has_ended = program_has_ended(pid, 0, &r->status);
-		take(&pipes[1][0], &r->output);
-		take(&pipes[2][0], &r->errors);
+		program_read(&pipes[1][0], &r->output);
+		program_read(&pipes[2][0], &r->errors);
 		if (r->errors.len > ERRORS_BYTES)
 			bytes_consume(&r->errors, r->errors.len - ERRORS_BYTES);
 		if (r->output.len > PROGRAM_REPLY_BYTES)

@@ -33,7 +33,6 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "machine/replies.h"
 
 /* This many entries before a batch with extra output are also suspect. */
@@ -134,8 +133,7 @@ say_ended(struct program *p, struct rk_error *err)
 static void
 hear(struct program *p)
 {
-	if (p->child.out >= 0 && !program_read(p->child.out, &p->output))
-		program_close(&p->child.out);
+	program_read(&p->child.out, &p->output);
 	if (p->what.reply == RK_REPLY_NONE)
 		p->output.len = 0;
 }
@@ -365,8 +363,8 @@ take_answer(struct program *p, size_t *from, size_t *count,
 {
 	size_t len = 0, taken = 0;
 
-	if (*count == 0 || find_answer(p, *from, &len, &taken, err))
-		return *count == 0 ? RK_OK : err->code;
+	if (*count > 0 && find_answer(p, *from, &len, &taken, err))
+		return err->code;
 	if (taken == 0)
 		return RK_OK;
 	/* Check before delivering the reply, so that this entry gets the

@@ -106,17 +106,14 @@ static enum rk_code
 find(const struct archive *a, rk_index index, uint64_t *offset,
      struct rk_error *err)
 {
-	enum rk_code rc;
+	enum rk_code rc = history_seek(&a->parts, a->end, index, offset, err);
 
-	rc = history_seek(&a->parts, a->end, index, offset, err);
-	if (rc != RK_CORRUPT)
-		return rc ? error_wrap(err, "%s", a->path) : RK_OK;
-	/* The file may just have been truncated. */
-	if (wait_for(a, a->end, err))
-		return err->code;
-	if (history_seek(&a->parts, a->end, index, offset, err))
-		return error_wrap(err, "%s", a->path);
-	return RK_OK;
+	if (rc == RK_CORRUPT) { /* The file may just have been truncated. */
+		if (wait_for(a, a->end, err))
+			return err->code;
+		rc = history_seek(&a->parts, a->end, index, offset, err);
+	}
+	return rc ? error_wrap(err, "%s", a->path) : RK_OK;
 }
 
 /* Find the offset after the last newline before `end`; a->start if there is

@@ -115,16 +115,15 @@ static enum rk_code
 check_clusters(const struct rk_reader *a, const struct rk_reader *b,
 	       struct rk_error *err)
 {
-	const char *own =
-		a->source.identity.node ? a->source.identity.cluster : "";
-	const char *other =
-		b->source.identity.node ? b->source.identity.cluster : "";
+	const struct identity *own = &a->source.identity;
+	const struct identity *other = &b->source.identity;
 
-	if (*own == '\0' || *other == '\0' || strcmp(own, other) == 0)
+	if (own->node == 0 || other->node == 0 ||
+	    strcmp(own->cluster, other->cluster) == 0)
 		return RK_OK;
-	return error_set(err, RK_DENIED,
-			 "%s belongs to cluster %s, %s to cluster %s",
-			 a->source.path, own, b->source.path, other);
+	return error_set(
+		err, RK_DENIED, "%s belongs to cluster %s, %s to cluster %s",
+		a->source.path, own->cluster, b->source.path, other->cluster);
 }
 
 static enum rk_code
@@ -132,20 +131,15 @@ compare_readers(const struct rk_reader *a, const struct rk_reader *b,
 		struct rk_difference *d, struct erased_sides *erased,
 		struct rk_error *err)
 {
-	enum rk_code rc = check_clusters(a, b, err);
+	const struct rk_error *damage =
+		a->damage.code != RK_OK ? &a->damage : &b->damage;
 
-	if (rc == RK_OK)
-		rc = find_common(a, b, d, err);
-	if (rc == RK_OK)
-		rc = compare(a, b, d, erased, err);
-	if (rc || d->index != 0)
-		return rc;
-	if (a->damage.code != RK_OK)
-		*err = a->damage;
-	else if (b->damage.code != RK_OK)
-		*err = b->damage;
-	else
+	if (check_clusters(a, b, err) || find_common(a, b, d, err) ||
+	    compare(a, b, d, erased, err))
+		return err->code;
+	if (d->index != 0 || damage->code == RK_OK)
 		return RK_OK;
+	*err = *damage;
 	return err->code;
 }
 

@@ -20,26 +20,13 @@ struct selection {
 	uint64_t skip; /* The number of selected entries to skip. */
 };
 
-/* `line` is called for the lines of a range, and returns false to stop. Lines
- * outside `times` may be skipped. */
-struct visitor {
-	bool (*line)(void *context, struct slice text, const struct line *line);
-	void *context;
-	struct sums_times times;
-};
-
-/* The context of the visitor in rk_reader_read(). */
+/* One call of reader_read(). */
 struct reading {
 	struct rk_reader *r;
 	struct selection selection;
+	uint64_t count; /* Selected entries that visit() has seen. */
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
-};
-
-/* The context of the visitor in select_last(). */
-struct counting {
-	struct selection selection;
-	uint64_t count;
 };
 
 void
@@ -121,33 +108,6 @@ skip_blocks(struct rk_reader *r, struct reader_cursor *c,
 			    err);
 }
 
-/* Visit the lines of all entries in [from, to), until the visitor returns
- * false. */
-static enum rk_code
-visit(struct rk_reader *r, rk_index from, rk_index to, const struct visitor *v,
-      struct rk_error *err)
-{
-	struct reader_cursor c;
-	struct slice text;
-	struct line line;
-	enum rk_code rc;
-
-	do {
-		rc = reader_seek(r, from, &c, err);
-		while (rc == RK_OK) {
-			rc = skip_blocks(r, &c, v->times, err);
-			if (rc == RK_OK)
-				rc = reader_next(&c, &text, &line, err);
-			if (rc || text.len == 0 || line.index >= to ||
-			    !v->line(v->context, text, &line))
-				break;
-			from = line.index + 1;
-		}
-		reader_cursor_close(&c);
-	} while (rc != RK_OK && reader_recover(r, from));
-	return rc;
-}
-
 static bool
 has_wanted_key(const struct key_pattern *wanted, const struct line *line)
 {
@@ -168,37 +128,63 @@ is_selected(const struct selection *s, const struct line *line)
 				  : s->repeats || !line_is_reserved(line));
 }
 
+/* Pass a line to the callback, unless it is to be skipped. False: stop. */
 static bool
-count_line(void *context, struct slice text, const struct line *line)
+deliver(struct reading *g, struct slice text, const struct line *line)
 {
-	struct counting *c = context;
+	struct rk_entry entry;
 
-	(void)text;
-	c->count += is_selected(&c->selection, line);
-	return true;
+	if (!is_selected(&g->selection, line) || g->count++ < g->selection.skip)
+		return true;
+	reader_fill_entry(g->r, text, line, &entry);
+	return g->entry(g->user, &entry);
+}
+
+/* Deliver the selected entries from `from` on. */
+static enum rk_code
+visit(struct reading *g, rk_index from, struct rk_error *err)
+{
+	const struct selection *s = &g->selection;
+	struct reader_cursor c;
+	struct slice text;
+	struct line line;
+	enum rk_code rc;
+
+	g->count = 0;
+	do {
+		rc = reader_seek(g->r, from, &c, err);
+		while (rc == RK_OK) {
+			rc = skip_blocks(g->r, &c, s->times, err);
+			if (rc == RK_OK)
+				rc = reader_next(&c, &text, &line, err);
+			if (rc || text.len == 0 || line.index >= s->to ||
+			    !deliver(g, text, &line))
+				break;
+			from = line.index + 1;
+		}
+		reader_cursor_close(&c);
+	} while (rc != RK_OK && reader_recover(g->r, from));
+	return rc;
 }
 
 /* Reduce the selection to its last `count` entries: search from the end, with a
  * growing window, until there are enough. */
 static enum rk_code
-select_last(struct rk_reader *r, struct selection *s, uint64_t count,
-	    struct rk_error *err)
+select_last(struct reading *g, uint64_t count, struct rk_error *err)
 {
-	struct counting c = {.selection = *s};
-	struct visitor v = {
-		.line = count_line, .context = &c, .times = s->times};
 	uint64_t window = count < LIMIT_NUMBER / 8 ? count : LIMIT_NUMBER / 8;
+	struct selection *s = &g->selection;
 	rk_index from;
 
+	s->skip = UINT64_MAX; /* Only count them. */
 	do {
 		window = 4 * window + 64;
 		from = s->to - s->from > window ? s->to - window : s->from;
-		c.count = 0;
-		if (visit(r, from, s->to, &v, err))
+		if (visit(g, from, err))
 			return err->code;
-	} while (c.count < count && from > s->from);
+	} while (g->count < count && from > s->from);
 	s->from = from;
-	s->skip = c.count > count ? c.count - count : 0;
+	s->skip = g->count > count ? g->count - count : 0;
 	return RK_OK;
 }
 
@@ -236,22 +222,6 @@ reader_fill_entry(struct rk_reader *r, struct slice text,
 	line_decode_data(line, &r->data);
 	entry->data = r->data.data;
 	entry->len = r->data.len;
-}
-
-static bool
-hand_over(void *context, struct slice text, const struct line *line)
-{
-	struct reading *reading = context;
-	struct rk_entry entry;
-
-	if (!is_selected(&reading->selection, line))
-		return true;
-	if (reading->selection.skip > 0) {
-		reading->selection.skip--;
-		return true;
-	}
-	reader_fill_entry(reading->r, text, line, &entry);
-	return reading->entry(reading->user, &entry);
 }
 
 static enum rk_code
@@ -324,19 +294,17 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 	    struct rk_error *err)
 {
 	struct reading reading = {.r = r, .entry = entry, .user = user};
-	struct visitor v = {.line = hand_over, .context = &reading};
 	struct selection *s = &reading.selection;
 
 	if (resolve(r, what, s, err))
 		return err->code;
 	s->wanted = wanted;
-	v.times = s->times;
 	if (what->since_ms > 0 || what->until_ms > 0)
 		know_times(r);
 	if (s->from < s->to) {
-		if (what->last != 0 && select_last(r, s, what->last, err))
+		if (what->last != 0 && select_last(&reading, what->last, err))
 			return err->code;
-		if (visit(r, s->from, s->to, &v, err))
+		if (visit(&reading, s->from, err))
 			return err->code;
 	}
 	if (r->damage.code != RK_OK && (what->to == 0 || what->to > r->last)) {

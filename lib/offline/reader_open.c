@@ -11,7 +11,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -164,20 +163,17 @@ take_log(struct pass *p, struct rk_error *err)
 	return rc;
 }
 
-static bool
-has_text(const struct bytes *tail, const char *text)
-{
-	return memmem(tail->data, tail->len, text, strlen(text)) != NULL;
-}
-
 /* Whether an entry may be a repeat: of its session, or as a copy. This text may
  * also be found in an entry's data: then the sessions are read needlessly,
  * which is harmless. */
 static bool
 may_repeat(const struct bytes *tail)
 {
-	return has_text(tail, "\",\"session\":\"") ||
-	       has_text(tail, ",\"was\":");
+	static const char session[] = "\",\"session\":\"", was[] = ",\"was\":";
+
+	return memmem(tail->data, tail->len, session, sizeof session - 1) !=
+		       NULL ||
+	       memmem(tail->data, tail->len, was, sizeof was - 1) != NULL;
 }
 
 /* Find the sequence numbers that each session has used up to the end of the

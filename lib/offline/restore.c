@@ -85,9 +85,8 @@ copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
 	struct copy copy = {.fd = -1};
 	enum rk_code rc;
 
-	rc = file_open(path, FILE_CREATE_NEW, &copy.fd, err);
-	if (rc)
-		return rc;
+	if (file_open(path, FILE_CREATE_NEW, &copy.fd, err))
+		return err->code;
 	rc = s->is_directory ? copy_newest(&s->source, copy.fd, err)
 			     : rk_saved_read(s, copy_piece, &copy, err);
 	if (rc && copy.err.code != RK_OK) {
@@ -318,9 +317,7 @@ static void
 remove_all(const char *dir)
 {
 	/* Ignore errors: the next attempt removes the rest. */
-	int rc = nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
-
-	(void)rc;
+	(void)!nftw(dir, remove_one, 16, FTW_DEPTH | FTW_PHYS);
 }
 
 /* RK_OK if `dir` does not exist or is empty. */

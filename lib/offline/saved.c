@@ -182,7 +182,6 @@ take_header(struct rk_saved *s, struct rk_error *err)
 	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},
 				   &s->header, err))
 		return error_wrap(err, "%s", s->name);
-	s->crc = crc32c(0, s->line.data, s->line.len);
 	s->payload_left = s->header.bytes;
 	return RK_OK;
 }
@@ -259,7 +258,6 @@ read_payload(struct rk_saved *s,
 					 s->name, s->payload_left);
 		if (len > s->payload_left)
 			len = (size_t)s->payload_left;
-		s->crc = crc32c(s->crc, s->buffer.data, len);
 		s->payload_crc = crc32c(s->payload_crc, s->buffer.data, len);
 		s->payload_left -= len;
 		if (piece != NULL && !piece(user, s->buffer.data, len))
@@ -304,7 +302,9 @@ rk_saved_read(struct rk_saved *s,
 				 s->name);
 	if (read_payload(s, piece, user, err) || read_trailer(s, &crc, err))
 		return err->code;
-	if (s->payload_crc != s->header.crc32c || s->crc != crc)
+	if (s->payload_crc != s->header.crc32c ||
+	    crc != crc32c_join(crc32c(0, s->line.data, s->line.len),
+			       s->payload_crc, s->header.bytes))
 		return error_set(err, RK_CORRUPT, "%s: bad checksum", s->name);
 	if (s->buffer.len == 0 && !s->ended && fill(s, err))
 		return err->code;

@@ -25,7 +25,6 @@ struct rk_saved {
 	struct rk_saved_info info;
 	struct bytes line;     /* The header line as it was read. */
 	struct bytes buffer;   /* Bytes read, but not consumed yet. */
-	uint32_t crc;          /* Of all bytes before the trailer. */
 	uint32_t payload_crc;  /* Of the payload. */
 	uint64_t payload_left; /* Bytes of the payload that are not read yet. */
 	bool ended;            /* The end of the file was read. */

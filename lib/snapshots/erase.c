@@ -9,7 +9,6 @@
 
 #include "snapshots/erase.h"
 
-#include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "node/disk.h"
@@ -30,23 +29,6 @@ plan(struct erasing *e, const struct erased *one)
 	if (!erased_find(&e->done, one->index) &&
 	    !erased_find(&e->todo, one->index))
 		erased_add(&e->todo, one);
-}
-
-/* Schedule the entries in `array`. */
-static enum rk_code
-add_new(struct erasing *e, const json_t *array, rk_index since,
-	struct rk_error *err)
-{
-	struct erased_list list = {.count = 0};
-	enum rk_code rc = erased_decode(array, &list, err);
-	size_t i;
-
-	for (i = 0; i < list.count && !rc; i++) {
-		list.items[i].since = since;
-		plan(e, &list.items[i]);
-	}
-	erased_close(&list);
-	return rc;
 }
 
 void
@@ -181,20 +163,25 @@ carry_out(struct node *n)
 static enum rk_code
 look_at(struct node *n, const struct line *line, struct rk_error *err)
 {
+	struct erased_list list = {.count = 0};
 	struct bytes data = {0};
+	json_t *root = NULL;
 	enum rk_code rc;
-	json_t *root;
+	size_t i;
 
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, err);
-	bytes_close(&data);
-	if (rc)
-		return rc;
-	if (json_object_get(root, ERASE_KEY))
-		rc = add_new(&n->erasing, json_object_get(root, ERASE_KEY),
-			     line->index, err);
+	if (!rc && json_object_get(root, ERASE_KEY))
+		rc = erased_decode(json_object_get(root, ERASE_KEY), &list,
+				   err);
+	for (i = 0; i < list.count && !rc; i++) {
+		list.items[i].since = line->index;
+		plan(&n->erasing, &list.items[i]);
+	}
+	erased_close(&list);
 	json_decref(root);
+	bytes_close(&data);
 	return rc;
 }
 

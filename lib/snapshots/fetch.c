@@ -185,8 +185,7 @@ run_open(struct job *job)
 					 &o->job.err);
 }
 
-/* Send the snapshot from the requested offset. Takes ownership of the
- * source. */
+/* Send the snapshot from the requested offset. The stream takes o->source. */
 static void
 serve(struct node *n, struct open_job *o)
 {
@@ -208,7 +207,6 @@ serve(struct node *n, struct open_job *o)
 	if (match && !field_has_tag(match, text, FIELD_STRONG)) {
 		reply_problem(n, r, PROBLEM_CONDITION, NULL,
 			      "If-Match does not name snapshot %s", id);
-		snapshot_source_free(o->source);
 		return;
 	}
 	status = field_has_tag(none, text, FIELD_WEAK) ? 304 : 200;
@@ -225,7 +223,6 @@ serve(struct node *n, struct open_job *o)
 		inbound_add_header(r, "Content-Range", text);
 		reply_problem(n, r, PROBLEM_RANGE, NULL,
 			      "snapshot %s has %" PRIu64 " bytes", id, total);
-		snapshot_source_free(o->source);
 		return;
 	}
 	if (range == FETCH_REST) {
@@ -237,6 +234,7 @@ serve(struct node *n, struct open_job *o)
 	}
 	f = mem_alloc(1, sizeof *f);
 	*f = (struct fetch){n->trace, o->source, from};
+	o->source = NULL;
 	reply_add_headers(n, r);
 	inbound_set_length(r, total - from);
 	inbound_stream(r, status, "application/octet-stream", f, next_piece,
@@ -250,7 +248,7 @@ done_open(struct job *job)
 	struct node *n = o->job.node;
 
 	if (n->ending.is_closing)
-		snapshot_source_free(o->source);
+		; /* inbound_close() answers all open requests. */
 	else if (o->job.rc)
 		reply_problem(n, o->request,
 			      o->job.rc == RK_ABSENT ? PROBLEM_NOT_FOUND
@@ -258,6 +256,7 @@ done_open(struct job *job)
 			      NULL, "%s", o->job.err.text);
 	else
 		serve(n, o);
+	snapshot_source_free(o->source);
 	mem_free(o);
 }
 

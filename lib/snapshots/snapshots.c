@@ -12,7 +12,6 @@
 
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/crc32c.h"
 #include "base/mem.h"
 #include "members/members.h"
@@ -166,7 +165,7 @@ run_take(struct job *job)
 	t->synced = true;
 	/* Save the checksums first: they are valid for the previous snapshot,
 	 * too. Without them the next startup reads the history. */
-	t->job.rc = snapshot_sums_save(t->job.dir, &t->sums, &ignored);
+	(void)!snapshot_sums_save(t->job.dir, &t->sums, &ignored);
 	t->job.rc = snapshot_take(t->job.dir, NULL, &t->header, &t->job.err);
 	if (!t->job.rc && !t->keeps_all)
 		t->prune_rc =

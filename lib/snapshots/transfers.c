@@ -17,7 +17,6 @@
  * got from any leader, so a transfer resumes where an earlier one stopped. */
 
 #include <assert.h>
-#include <string.h>
 
 #include "base/mem.h"
 #include "base/prng.h"

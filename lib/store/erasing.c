@@ -2,8 +2,6 @@
 
 #include "store/erasing.h"
 
-#include <string.h>
-
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/mem.h"

@@ -20,9 +20,6 @@
 #include "base/error.h"
 #include "base/mem.h"
 
-/* The most parts that the kernel accepts in one call (UIO_MAXIOV). */
-#define PARTS_MAX 1024
-
 static const int mode_flags[] = {
 	[FILE_READ] = O_RDONLY,
 	[FILE_WRITE] = O_RDWR,
@@ -147,22 +144,19 @@ file_write_at(int fd, const struct iovec *parts, int count, uint64_t offset,
 	      struct rk_error *err)
 {
 	struct iovec left[16];
-	enum rk_code code;
 	ssize_t n;
 
 	assert(count > 0);
 	assert((size_t)count <= LEN(left));
-	_Static_assert(LEN(left) <= PARTS_MAX, "one call takes them all");
+	_Static_assert(LEN(left) <= UIO_MAXIOV, "one call takes them all");
 	memcpy(left, parts, (size_t)count * sizeof *parts);
 	count = skip_parts(left, count, 0);
 	while (count > 0) {
 		n = pwritev(fd, left, count, (off_t)offset);
 		if (n < 0 && errno == EINTR)
 			continue;
-		if (n < 0) {
-			code = code_of(errno);
-			return fail_fd(err, code, "write", fd);
-		}
+		if (n < 0)
+			return fail_fd(err, code_of(errno), "write", fd);
 		offset += (uint64_t)n;
 		count = skip_parts(left, count, (size_t)n);
 	}

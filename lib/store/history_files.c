@@ -3,7 +3,6 @@
 #include "store/history_files.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -126,6 +125,19 @@ remove_from(struct files *files, size_t first, struct rk_error *err)
 	while (files->count > first && rc == RK_OK)
 		rc = file_remove(path_of(files, --files->count).text, err);
 	return rc == RK_OK ? file_sync_dir(files->dir.text, err) : rc;
+}
+
+static enum rk_code
+remove_all(const char *dir, struct rk_error *err)
+{
+	struct files files;
+	enum rk_code rc;
+
+	rc = list(dir, &files, err);
+	if (rc == RK_OK)
+		rc = remove_from(&files, 0, err);
+	mem_free(files.items);
+	return rc;
 }
 
 /* Find the files that hold the bytes [from, end). */
@@ -266,7 +278,7 @@ history_files_renew(const char *dir, const char *payload, struct parts *parts,
 	int fd;
 
 	/* Any files in DIR/history belong to a later snapshot that is lost. */
-	if (history_files_remove(dir, err) || empty_machine(dir, false, err))
+	if (remove_all(dir, err) || empty_machine(dir, false, err))
 		return err->code;
 	if (file_remove(path.text, err) ||
 	    (payload != NULL && file_link(payload, path.text, err)) ||
@@ -386,7 +398,7 @@ history_files_adopt(const char *dir, const char *path,
 				   begin->offset);
 	bool made;
 
-	if (history_files_remove(dir, err) ||
+	if (remove_all(dir, err) ||
 	    file_make_dir(history_dir_path(dir).text, &made, err) ||
 	    file_link(path, name.text, err))
 		return err->code;
@@ -459,14 +471,12 @@ prune(const char *dir, uint64_t offset, bool makes_hole, struct rk_error *err)
 	size_t i;
 
 	rc = list(dir, &files, err);
-	if (rc == RK_OK && files.count > 0) {
-		find(&files, offset, UINT64_MAX, &first, &behind);
-		for (i = 0; i < first && rc == RK_OK; i++)
-			rc = file_remove(path_of(&files, i).text, err);
-		if (rc == RK_OK && makes_hole &&
-		    is_worth_a_hole(dir, files.items[first].offset, offset))
-			rc = make_hole(&files, first, offset, err);
-	}
+	find(&files, offset, UINT64_MAX, &first, &behind);
+	for (i = 0; i < first && rc == RK_OK; i++)
+		rc = file_remove(path_of(&files, i).text, err);
+	if (rc == RK_OK && makes_hole && files.count > 0 &&
+	    is_worth_a_hole(dir, files.items[first].offset, offset))
+		rc = make_hole(&files, first, offset, err);
 	mem_free(files.items);
 	return rc;
 }
@@ -482,17 +492,4 @@ enum rk_code
 history_files_drop(const char *dir, uint64_t offset, struct rk_error *err)
 {
 	return prune(dir, offset, false, err);
-}
-
-enum rk_code
-history_files_remove(const char *dir, struct rk_error *err)
-{
-	struct files files;
-	enum rk_code rc;
-
-	rc = list(dir, &files, err);
-	if (rc == RK_OK)
-		rc = remove_from(&files, 0, err);
-	mem_free(files.items);
-	return rc;
 }

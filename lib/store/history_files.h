@@ -111,8 +111,4 @@ RK_CHECKED enum rk_code history_files_prune(const char *dir, uint64_t offset,
 RK_CHECKED enum rk_code history_files_drop(const char *dir, uint64_t offset,
 					   struct rk_error *err);
 
-/* Remove all files in DIR/history. */
-RK_CHECKED enum rk_code history_files_remove(const char *dir,
-					     struct rk_error *err);
-
 #endif /* STORE_HISTORY_FILES_H */

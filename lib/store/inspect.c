@@ -70,24 +70,15 @@ visit_all(struct tour *t, const struct log_scan *scan, struct rk_error *err)
 				 "entries %" PRIu64 " to %" PRIu64
 				 " were compacted while they were read",
 				 t->next, first - 1);
-	while (t->next < end && !t->stopped) {
+	while (t->next < end && !t->stopped && rc == RK_OK) {
 		lines.len = 0;
 		rc = log_map_read(scan->map, t->next, end, VISIT_BYTES, &lines,
 				  &got, err);
-		if (rc != RK_OK)
-			break;
-		visit_lines(t, &lines);
+		if (rc == RK_OK)
+			visit_lines(t, &lines);
 	}
 	bytes_close(&lines);
 	return rc;
-}
-
-static void
-take_recovered(struct log_scan *scan, struct log_recovered *recovered)
-{
-	*recovered = scan->state.now;
-	recovered->torn_bytes = scan->torn_end - scan->end;
-	scan->state.now = (struct log_recovered){0};
 }
 
 /* The number of the newest segment's first batch; 0 if there is none. */
@@ -149,7 +140,7 @@ scan_and_visit(struct tour *t, const char *log_dir, const char *source,
 	else if (rc == RK_CORRUPT && t->visit != NULL && t->last_try)
 		(void)(visit_all(t, &scan, &ignored) == RK_OK);
 	if (rc == RK_OK)
-		take_recovered(&scan, recovered);
+		log_scan_take(&scan, files, recovered);
 	log_scan_close(&scan);
 	return rc;
 }
@@ -176,11 +167,6 @@ inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
 		seen->oldest = files.files[0].head.first_batch;
 		rc = scan_and_visit(t, log_dir.text, dir, &files, recovered,
 				    err);
-	}
-	if (rc == RK_OK) {
-		recovered->unknown_files = files.unknown_count;
-		memcpy(recovered->unknown_file, files.unknown,
-		       sizeof recovered->unknown_file);
 	}
 	log_files_close(&files);
 	return rc;

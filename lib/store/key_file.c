@@ -3,6 +3,7 @@
 #include "store/key_file.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/crc32c.h"
@@ -16,8 +17,9 @@
 #define HEAD  "rk-keys "
 #define END   "end "
 
-/* Bytes to read at a time. */
+/* The longest first or last line. */
 #define FRAME_BYTES 64
+/* Bytes to read at a time. */
 #define PIECE_BYTES (256U << 10)
 
 struct key_writer {
@@ -28,30 +30,23 @@ struct key_writer {
 	bool is_finished;
 };
 
-static enum rk_code
-write_text(struct key_writer *w, struct slice text, struct rk_error *err)
+enum rk_code
+key_writer_add(struct key_writer *w, struct slice rows, struct rk_error *err)
 {
-	if (file_write(w->fd, text.data, text.len, w->bytes, err))
+	if (rows.len == 0)
+		return RK_OK;
+	if (file_write(w->fd, rows.data, rows.len, w->bytes, err))
 		return err->code;
-	w->crc32c = crc32c(w->crc32c, text.data, text.len);
-	w->bytes += text.len;
+	w->crc32c = crc32c(w->crc32c, rows.data, rows.len);
+	w->bytes += rows.len;
 	return RK_OK;
 }
 
 static enum rk_code
-write_frame(struct key_writer *w, const char *word, uint64_t n, uint64_t crc,
-	    struct rk_error *err)
+add_line(struct key_writer *w, const char *line, struct rk_error *err)
 {
-	struct bytes line = {.data = NULL};
-	enum rk_code rc;
-
-	bytes_printf(&line, "%s%" PRIu64, word, n);
-	if (strcmp(word, END) == 0)
-		bytes_printf(&line, " %" PRIu64, crc);
-	bytes_append_char(&line, '\n');
-	rc = write_text(w, (struct slice){line.data, line.len}, err);
-	bytes_close(&line);
-	return rc;
+	return key_writer_add(
+		w, (struct slice){(const uint8_t *)line, strlen(line)}, err);
 }
 
 enum rk_code
@@ -59,36 +54,29 @@ key_writer_open(const char *dir, rk_index from, struct key_writer **writer,
 		struct rk_error *err)
 {
 	struct key_writer *w = mem_alloc(1, sizeof *w);
-	enum rk_code rc =
-		file_open(path_join(dir, ASIDE).text, FILE_CREATE, &w->fd, err);
+	char line[FRAME_BYTES];
 
-	if (rc != RK_OK) {
-		mem_free(w);
-		return rc;
-	}
 	w->dir = mem_strdup(dir);
-	rc = file_truncate(w->fd, 0, err);
-	if (rc == RK_OK)
-		rc = write_frame(w, HEAD, from, 0, err);
-	if (rc != RK_OK) {
+	w->fd = -1;
+	snprintf(line, sizeof line, HEAD "%" PRIu64 "\n", from);
+	if (file_open_empty(path_join(dir, ASIDE).text, &w->fd, err) ||
+	    add_line(w, line, err)) {
 		key_writer_close(w);
-		return rc;
+		return err->code;
 	}
 	*writer = w;
 	return RK_OK;
 }
 
 enum rk_code
-key_writer_add(struct key_writer *w, struct slice rows, struct rk_error *err)
-{
-	return rows.len > 0 ? write_text(w, rows, err) : RK_OK;
-}
-
-enum rk_code
 key_writer_finish(struct key_writer *w, rk_index upto, struct rk_error *err)
 {
-	if (write_frame(w, END, upto, w->crc32c, err) ||
-	    file_sync(w->fd, err) || file_publish(w->dir, ASIDE, NAME, err))
+	char line[FRAME_BYTES];
+
+	snprintf(line, sizeof line, END "%" PRIu64 " %" PRIu32 "\n", upto,
+		 w->crc32c);
+	if (add_line(w, line, err) || file_sync(w->fd, err) ||
+	    file_publish(w->dir, ASIDE, NAME, err))
 		return err->code;
 	w->is_finished = true;
 	return RK_OK;
@@ -182,12 +170,10 @@ key_reader_open(const char *dir, rk_index *from, struct key_reader **reader,
 	enum rk_code rc;
 
 	r->path = path_join(dir, NAME);
+	r->fd = -1;
 	rc = file_open(r->path.text, FILE_READ, &r->fd, err);
-	if (rc != RK_OK) {
-		mem_free(r);
-		return rc;
-	}
-	rc = read_more(r, err);
+	if (rc == RK_OK)
+		rc = read_more(r, err);
 	newline = rc == RK_OK ? memchr(r->text.data, '\n', r->text.len) : NULL;
 	r->used = newline != NULL ? (size_t)(newline + 1 - r->text.data) : 0;
 	if (rc == RK_OK && !read_frame((struct slice){r->text.data, r->used},
@@ -223,14 +209,12 @@ enum rk_code
 key_reader_next(struct key_reader *r, struct slice *rows, rk_index *upto,
 		struct rk_error *err)
 {
-	struct slice left;
+	struct slice left = {r->text.data + r->used, r->text.len - r->used};
+	size_t end = left.len > 0 ? rows_end(left) : 0;
 	uint64_t crc;
-	size_t end;
 
 	*upto = 0;
 	*rows = (struct slice){.len = 0};
-	left = (struct slice){r->text.data + r->used, r->text.len - r->used};
-	end = left.len > 0 ? rows_end(left) : 0;
 	if (end > 0) {
 		*rows = (struct slice){left.data, end};
 		r->crc32c = crc32c(r->crc32c, left.data, end);

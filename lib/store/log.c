@@ -9,7 +9,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "store/file.h"
-#include "store/log_scan.h"
 #include "store/log_writer.h"
 
 /* A buffer larger than this is not kept for the next batch. */
@@ -33,7 +32,6 @@ log_writer_new(const char *dir, const struct identity *id,
 	struct log *log = mem_alloc(1, sizeof *log);
 
 	assert(options->segment_bytes > SEGMENT_HEAD_BYTES);
-	log->dir = mem_strdup(dir);
 	log->log_dir = log_dir_path(dir);
 	log->options = *options;
 	log->cluster = log_cluster_number(id);
@@ -477,6 +475,5 @@ log_close(struct log *log)
 	file_close(log->fd);
 	bytes_close(&log->buffer);
 	mem_free(log->log_dir);
-	mem_free(log->dir);
 	mem_free(log);
 }

@@ -57,16 +57,16 @@ log_map_end(const struct log_map *map)
 			      : map->base + 1;
 }
 
-static void
-note_segment(struct log_map *map, const struct log_placement_part *part)
+void
+log_map_add_segment(struct log_map *map, const char *name, uint32_t seed)
 {
 	struct log_map_file *file;
 
 	map->files = mem_grow(map->files, &map->file_cap, map->file_count + 1,
 			      sizeof *map->files);
 	file = &map->files[map->file_count++];
-	*file = (struct log_map_file){.fd = -1, .seed = part->seed};
-	memcpy(file->name, part->name, sizeof file->name);
+	*file = (struct log_map_file){.fd = -1, .seed = seed};
+	memcpy(file->name, name, strlen(name) + 1);
 	map->closed = true;
 }
 
@@ -125,7 +125,7 @@ log_map_note(struct log_map *map, const struct log_placement *placement)
 		part = &placement->parts[i];
 		switch (part->kind) {
 		case LOG_PART_SEGMENT:
-			note_segment(map, part);
+			log_map_add_segment(map, part->name, part->seed);
 			break;
 		case LOG_PART_RESET:
 			map->count = 0;

@@ -98,6 +98,9 @@ struct log_map {
  * 1. The text of `log_dir` is copied. */
 struct log_map *log_map_new(const char *log_dir, rk_index base);
 
+/* The following entries are in the segment `name`. */
+void log_map_add_segment(struct log_map *map, const char *name, uint32_t seed);
+
 /* The index after the last entry. */
 rk_index log_map_end(const struct log_map *map);
 

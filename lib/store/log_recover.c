@@ -20,7 +20,7 @@ struct opening {
 	const char *dir;
 	const struct identity *id;
 	struct log_end snapshot;
-	char *log_dir;
+	const char *log_dir;
 	struct log_begun begun;
 	struct log_files files;
 	struct log_scan scan;
@@ -44,17 +44,11 @@ make_log_dir(const struct opening *o, struct rk_error *err)
 static enum rk_code
 check_never_begun(const struct opening *o, struct rk_error *err)
 {
-	char *begun = file_path(o->dir, LOG_BEGUN_NAME);
-	enum rk_code rc;
-	int fd;
+	enum rk_code rc =
+		file_find(path_join(o->dir, LOG_BEGUN_NAME).text, err);
 
-	rc = file_open(begun, FILE_READ, &fd, err);
-	mem_free(begun);
-	if (rc == RK_ABSENT)
-		return RK_OK;
 	if (rc != RK_OK)
-		return rc;
-	file_close(fd);
+		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT,
 		  "%s: the log is lost: all segments are missing", o->log_dir);
 	return error_hint(err, "the member has lost its votes, so it must not "
@@ -78,7 +72,6 @@ mark_begun(const struct opening *o, struct rk_error *err)
 static enum rk_code
 begin(struct opening *o, struct rk_error *err)
 {
-	struct log_placement placement = {0};
 	enum rk_code rc;
 
 	rc = check_never_begun(o, err);
@@ -92,9 +85,7 @@ begin(struct opening *o, struct rk_error *err)
 	if (rc != RK_OK)
 		return rc;
 	o->scan.map = log_map_new(o->log_dir, o->snapshot.index);
-	log_placement_segment(&placement, o->log->name, o->log->seed);
-	log_map_note(o->scan.map, &placement);
-	log_placement_close(&placement);
+	log_map_add_segment(o->scan.map, o->log->name, o->log->seed);
 	return mark_begun(o, err);
 }
 
@@ -104,37 +95,24 @@ static enum rk_code
 copy_range(int from, const char *to, uint64_t start, uint64_t end,
 	   struct rk_error *err)
 {
-	size_t size = (size_t)(end - start);
+	size_t size = (size_t)(end - start), got;
 	uint8_t *data = mem_alloc(size, 1);
-	struct iovec part = {.iov_base = data};
-	enum rk_code rc;
-	int fd;
+	int fd = -1;
+	bool failed = file_read_at(from, data, size, start, &got, err) ||
+		      file_open_empty(to, &fd, err) ||
+		      file_write(fd, data, got, 0, err) || file_sync(fd, err);
 
-	rc = file_read_at(from, data, size, start, &part.iov_len, err);
-	if (rc == RK_OK)
-		rc = file_open(to, FILE_CREATE, &fd, err);
-	if (rc != RK_OK) {
-		mem_free(data);
-		return rc;
-	}
-	rc = file_truncate(fd, 0, err);
-	if (rc == RK_OK)
-		rc = file_write_at(fd, &part, 1, 0, err);
-	if (rc == RK_OK)
-		rc = file_sync(fd, err);
 	file_close(fd);
 	mem_free(data);
-	return rc;
+	return failed ? err->code : RK_OK;
 }
 
 static enum rk_code
 write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 {
 	uint8_t *zeros = mem_alloc((size_t)(to - from), 1);
-	struct iovec part = {zeros, (size_t)(to - from)};
-	enum rk_code rc;
+	enum rk_code rc = file_write(fd, zeros, (size_t)(to - from), from, err);
 
-	rc = file_write_at(fd, &part, 1, from, err);
 	mem_free(zeros);
 	return rc == RK_OK ? file_sync(fd, err) : rc;
 }
@@ -183,7 +161,6 @@ cut_torn_end(struct opening *o, struct rk_error *err)
 
 	if (from == to)
 		return RK_OK;
-	o->scan.state.now.torn_bytes = to - from;
 	rc = copy_torn_end(o, err);
 	if (rc == RK_OK)
 		rc = write_zeros(o->log->fd, from, to, err);
@@ -196,17 +173,14 @@ static enum rk_code
 seal_older(struct opening *o, struct rk_error *err)
 {
 	const struct log_file *older = &o->files.files[o->files.count - 2];
-	char *path;
 	enum rk_code rc;
 	int fd;
 
 	if (o->scan.seal_at == 0)
 		return RK_OK;
-	path = file_path(o->log_dir, older->name);
-	rc = file_open(path, FILE_WRITE, &fd, err);
-	mem_free(path);
-	if (rc != RK_OK)
-		return rc;
+	if (file_open(path_join(o->log_dir, older->name).text, FILE_WRITE, &fd,
+		      err))
+		return err->code;
 	rc = log_seal(o->log, fd, older->seed, o->scan.seal_at, &older[1].head,
 		      err);
 	file_close(fd);
@@ -219,7 +193,6 @@ resume(struct opening *o, struct rk_error *err)
 {
 	const struct log_file *newest = &o->files.files[o->files.count - 1];
 	struct log *log = o->log;
-	char *path;
 	enum rk_code rc;
 
 	memcpy(log->name, newest->name, sizeof log->name);
@@ -230,9 +203,8 @@ resume(struct opening *o, struct rk_error *err)
 	log->hard_state = o->scan.state.now.hard_state;
 	log->commit = o->scan.state.now.commit_hint;
 	log->is_proven = o->scan.state.is_proven;
-	path = file_path(o->log_dir, newest->name);
-	rc = file_open(path, FILE_WRITE, &log->fd, err);
-	mem_free(path);
+	rc = file_open(path_join(o->log_dir, newest->name).text, FILE_WRITE,
+		       &log->fd, err);
 	if (rc == RK_OK)
 		rc = file_size(log->fd, &log->size, err);
 	/* The process that created the segment may have been killed before it
@@ -249,6 +221,20 @@ resume(struct opening *o, struct rk_error *err)
 
 /* ---- the snapshot ---- */
 
+/* Write a batch, and add it to the map. */
+static enum rk_code
+write_batch(struct opening *o, const struct log_op *ops, size_t count,
+	    struct rk_error *err)
+{
+	struct log_placement placement = {0};
+	enum rk_code rc = log_write(o->log, ops, count, &placement, err);
+
+	log_map_note(o->scan.map, &placement);
+	log_placement_close(&placement);
+	o->scan.state.now.batch = o->log->batch;
+	return rc;
+}
+
 static enum rk_code
 reset_to_snapshot(struct opening *o, struct rk_error *err)
 {
@@ -258,8 +244,6 @@ reset_to_snapshot(struct opening *o, struct rk_error *err)
 		.reset = true,
 		.reset_to = o->snapshot,
 	};
-	struct log_placement placement = {0};
-	enum rk_code rc;
 
 	/* A snapshot may be on disk before the term in which it was sent. No
 	 * vote in that term is lost here: a vote would have been on disk, with
@@ -269,13 +253,9 @@ reset_to_snapshot(struct opening *o, struct rk_error *err)
 		op.has_hard_state = true;
 		op.hard_state = *now;
 	}
-	rc = log_write(o->log, &op, 1, &placement, err);
-	log_map_note(o->scan.map, &placement);
-	log_placement_close(&placement);
-	if (rc != RK_OK)
-		return rc;
+	if (write_batch(o, &op, 1, err))
+		return err->code;
 	log_state_reset(&o->scan.state, o->snapshot);
-	o->scan.state.now.batch = o->log->batch;
 	o->scan.state.now.commit_hint = o->snapshot.index;
 	return RK_OK;
 }
@@ -331,15 +311,9 @@ reconcile(struct opening *o, struct rk_error *err)
 static enum rk_code
 prove_end(struct opening *o, struct rk_error *err)
 {
-	struct log_placement placement = {0};
-	enum rk_code rc;
+	enum rk_code rc =
+		log_wants_proof(o->log) ? write_batch(o, NULL, 0, err) : RK_OK;
 
-	if (!log_wants_proof(o->log))
-		return RK_OK;
-	rc = log_write(o->log, NULL, 0, &placement, err);
-	log_map_note(o->scan.map, &placement);
-	log_placement_close(&placement);
-	o->scan.state.now.batch = o->log->batch;
 	/* If the disk is full, the writer retries later. */
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
@@ -349,23 +323,19 @@ prove_end(struct opening *o, struct rk_error *err)
 static enum rk_code
 leave_old_place(struct opening *o, struct rk_error *err)
 {
-	char *path = file_path(o->log_dir, o->log->name);
-	struct log_placement placement = {0};
 	struct log *log = o->log;
-	enum rk_code rc = RK_OK;
+	enum rk_code rc;
 
-	if (log->at > SEGMENT_HEAD_BYTES &&
-	    file_has_old_place(o->log_dir, path)) {
-		rc = log_roll(log,
-			      SEGMENT_HEAD_BYTES + RECORD_SEAL_BYTES +
-				      log_share(log, LOG_RESERVE_BYTES),
-			      err);
-		if (rc == RK_OK)
-			log_placement_segment(&placement, log->name, log->seed);
-		log_map_note(o->scan.map, &placement);
-		log_placement_close(&placement);
-	}
-	mem_free(path);
+	if (log->at == SEGMENT_HEAD_BYTES ||
+	    !file_has_old_place(o->log_dir,
+				path_join(o->log_dir, log->name).text))
+		return RK_OK;
+	rc = log_roll(log,
+		      SEGMENT_HEAD_BYTES + RECORD_SEAL_BYTES +
+			      log_share(log, LOG_RESERVE_BYTES),
+		      err);
+	if (rc == RK_OK)
+		log_map_add_segment(o->scan.map, log->name, log->seed);
 	/* If the disk is full, stay in the old segment. */
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
@@ -409,19 +379,15 @@ log_open(const char *dir, const struct identity *id,
 	struct opening o = {.dir = dir, .id = id, .snapshot = snapshot};
 	enum rk_code rc;
 
-	o.log_dir = log_dir_path(dir);
 	o.log = log_writer_new(dir, id, options);
+	o.log_dir = o.log->log_dir;
 	rc = open_log(&o, err);
 	if (rc == RK_OK) {
 		*log = o.log;
 		*map = o.scan.map;
-		*recovered = o.scan.state.now;
-		recovered->unknown_files = o.files.unknown_count;
-		memcpy(recovered->unknown_file, o.files.unknown,
-		       sizeof recovered->unknown_file);
+		log_scan_take(&o.scan, &o.files, recovered);
 		o.log = NULL;
 		o.scan.map = NULL;
-		o.scan.state.now = (struct log_recovered){0};
 	} else {
 		recovered->compacted = o.scan.state.now.compacted;
 		recovered->torn_bytes =
@@ -433,6 +399,5 @@ log_open(const char *dir, const struct identity *id,
 	log_close(o.log);
 	log_scan_close(&o.scan);
 	log_files_close(&o.files);
-	mem_free(o.log_dir);
 	return rc;
 }

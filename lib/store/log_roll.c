@@ -13,7 +13,6 @@
 #include "base/mem.h"
 #include "base/prng.h"
 #include "store/file.h"
-#include "store/log_scan.h"
 #include "store/log_writer.h"
 
 /* Zeros are written from a buffer of this size. */
@@ -379,14 +378,13 @@ log_prepare(const char *dir, uint64_t segment_bytes, enum log_blocks how,
 	    struct rk_error *err)
 {
 	struct path log_dir = path_join(dir, LOG_DIR_NAME);
-	const char *vacant;
-	enum rk_code rc;
+	struct path next = path_join(log_dir.text, LOG_NEXT_NAME);
+	enum rk_code rc = file_find(next.text, err);
 
-	rc = find_vacant(log_dir.text, &vacant, err);
-	if (rc != RK_OK || vacant == NULL || strcmp(vacant, LOG_NEXT_NAME) != 0)
+	if (rc != RK_ABSENT)
 		return rc;
 	rc = file_rename(path_join(log_dir.text, LOG_SPARE_NAME).text,
-			 path_join(log_dir.text, LOG_NEXT_NAME).text, err);
+			 next.text, err);
 	return rc == RK_ABSENT
 		       ? make_next(log_dir.text, segment_bytes, how, err)
 		       : rc;

@@ -41,33 +41,20 @@ expected_batch(const struct walk *w)
 	return w->scan->state.now.batch + 1;
 }
 
-static enum rk_code
-open_segment(const struct walk *w, size_t i, int *fd, struct rk_error *err)
-{
-	char *path = file_path(w->log_dir, w->files->files[i].name);
-	enum rk_code rc;
-
-	rc = file_open(path, FILE_READ, fd, err);
-	mem_free(path);
-	return rc;
-}
-
 /* Open a reader for segment `i`, with a buffer no larger than the file. */
 static enum rk_code
 open_reader(const struct walk *w, size_t i, struct segment_reader *reader,
 	    struct rk_error *err)
 {
+	struct path path = path_join(w->log_dir, w->files->files[i].name);
 	uint64_t size;
-	enum rk_code rc;
 	int fd;
 
-	rc = open_segment(w, i, &fd, err);
-	if (rc != RK_OK)
-		return rc;
-	rc = file_size(fd, &size, err);
-	if (rc != RK_OK) {
+	if (file_open(path.text, FILE_READ, &fd, err))
+		return err->code;
+	if (file_size(fd, &size, err)) {
 		file_close(fd);
-		return rc;
+		return err->code;
 	}
 	segment_reader_init(reader, fd, size < CHUNK ? (size_t)size : CHUNK);
 	return RK_OK;
@@ -124,11 +111,9 @@ static enum rk_code
 damage(const struct walk *w, struct rk_error *err)
 {
 	uint64_t batches;
-	enum rk_code rc;
 
-	rc = count_later_batches(w, &batches, err);
-	if (rc != RK_OK)
-		return rc;
+	if (count_later_batches(w, &batches, err))
+		return err->code;
 	error_set(err, RK_CORRUPT,
 		  "%s/%s: bad checksum at byte %" PRIu64 " (index %" PRIu64
 		  "); %" PRIu64 " valid batch%s",
@@ -258,21 +243,18 @@ find_end(struct walk *w, struct rk_error *err)
 {
 	struct log_scan *scan = w->scan;
 	struct segment_found found;
-	enum rk_code rc;
 
 	for (;;) {
 		found = (struct segment_found){0};
 		if (w->sealed)
 			break;
-		rc = segment_search(&w->reader, w->at, file_at(w)->seed,
-				    expected_batch(w), &found, err);
-		if (rc != RK_OK)
-			return rc;
+		if (segment_search(&w->reader, w->at, file_at(w)->seed,
+				   expected_batch(w), &found, err))
+			return err->code;
 		if (!found.later)
 			break;
-		rc = look_again(w, err);
-		if (rc != RK_OK)
-			return rc;
+		if (look_again(w, err))
+			return err->code;
 	}
 	scan->is_sealed = w->sealed;
 	if (w->sealed && !w->files->alone && !w->files->open_ended)
@@ -319,19 +301,16 @@ look_for_seal(struct walk *w, struct rk_error *err)
 	struct record r;
 	enum rk_code rc;
 	bool sealed;
-	int fd;
 
-	rc = open_segment(w, w->i - 1, &fd, err);
-	if (rc != RK_OK)
-		return rc;
-	segment_reader_init(&reader, fd, RECORD_SEAL_BYTES);
+	if (open_reader(w, w->i - 1, &reader, err))
+		return err->code;
+	reader.chunk = RECORD_SEAL_BYTES;
 	rc = segment_reader_record(&reader, w->scan->seal_at, newest[-1].seed,
 				   &r, &sealed, err);
 	sealed = rc == RK_OK && sealed && r.kind == RECORD_SEAL &&
 		 r.batch == newest->head.first_batch &&
 		 memcmp(r.payload.data, newest->head.id, SEGMENT_ID_BYTES) == 0;
-	segment_reader_close(&reader);
-	file_close(fd);
+	close_reader(&reader);
 	if (rc != RK_OK)
 		return rc;
 	if (!sealed) {
@@ -356,10 +335,7 @@ walk_segment(struct walk *w, struct rk_error *err)
 	w->end = SEGMENT_HEAD_BYTES;
 	w->sealed = false;
 	scan->state.is_proven = true;
-	w->placement.count = 0;
-	log_placement_segment(&w->placement, file_at(w)->name,
-			      file_at(w)->seed);
-	log_map_note(scan->map, &w->placement);
+	log_map_add_segment(scan->map, file_at(w)->name, file_at(w)->seed);
 	rc = follow(w, err);
 	if (rc == RK_OK)
 		rc = newest ? find_end(w, err) : check_end(w, err);
@@ -414,6 +390,18 @@ log_scan_run(struct log_scan *scan, const char *log_dir, const char *source,
 		now->commit_hint = log_state_last(&scan->state).index;
 	log_placement_close(&w.placement);
 	return rc;
+}
+
+void
+log_scan_take(struct log_scan *scan, const struct log_files *files,
+	      struct log_recovered *recovered)
+{
+	*recovered = scan->state.now;
+	scan->state.now = (struct log_recovered){0};
+	recovered->torn_bytes = scan->torn_end - scan->end;
+	recovered->unknown_files = files->unknown_count;
+	memcpy(recovered->unknown_file, files->unknown,
+	       sizeof recovered->unknown_file);
 }
 
 void

@@ -38,6 +38,10 @@ RK_CHECKED enum rk_code log_scan_run(struct log_scan *scan, const char *log_dir,
 				     const struct log_files *files,
 				     struct rk_error *err);
 
+/* Move the results of a successful scan of `files` to `*recovered`. */
+void log_scan_take(struct log_scan *scan, const struct log_files *files,
+		   struct log_recovered *recovered);
+
 /* Frees everything that the caller did not take out of `*scan`. */
 void log_scan_close(struct log_scan *scan);
 

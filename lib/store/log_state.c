@@ -175,25 +175,21 @@ append(struct log_state *s, const struct log_pending *p)
 	now->configurations[now->configuration_count++] = p->index;
 }
 
-/* Drop the entries from `from` on. */
+/* Drop the entries from `from` on, which is at most the next index. */
 static void
 cut_back(struct log_state *s, rk_index from)
 {
 	struct log_recovered *now = &s->now;
 	struct term_run *last;
-	uint64_t keep;
 	uint64_t drop;
 
-	if (from <= now->compacted.index) {
-		/* The truncated entries were in an older segment, which has
-		 * been removed. So the log is empty now, and continues at
-		 * `from`. */
-		now->compacted = (struct log_end){from - 1, 0};
-		keep = 0;
-	} else {
-		keep = from - 1 - now->compacted.index;
-	}
-	for (drop = now->count > keep ? now->count - keep : 0; drop > 0;) {
+	/* If the truncated entries were in an older segment, which has been
+	 * removed, the log is empty now and continues at `from`. */
+	if (from <= now->compacted.index)
+		log_state_reset(s, (struct log_end){from - 1, 0});
+	drop = now->compacted.index + now->count + 1 - from;
+	now->count -= drop;
+	while (drop > 0) {
 		last = &now->runs[now->run_count - 1];
 		if (last->count > drop) {
 			last->count -= drop;
@@ -202,8 +198,6 @@ cut_back(struct log_state *s, rk_index from)
 		drop -= last->count;
 		now->run_count--;
 	}
-	if (now->count > keep)
-		now->count = keep;
 	while (now->configuration_count > 0 &&
 	       now->configurations[now->configuration_count - 1] >= from)
 		now->configuration_count--;

@@ -30,7 +30,6 @@
 #define LOG_UNDER_WAY_BYTES (8U << 20)
 
 struct log {
-	char *dir;     /* DIR. */
 	char *log_dir; /* DIR/log. */
 	struct log_options options;
 	uint64_t cluster;

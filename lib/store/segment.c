@@ -7,7 +7,6 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "store/file.h"
 
 #define FLAG_RECYCLED 1U

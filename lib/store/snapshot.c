@@ -4,7 +4,6 @@
 
 #include <assert.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "base/crc32c.h"
 #include "base/error.h"
@@ -345,11 +344,9 @@ find_newest(const char *dir, struct sums *sums, bool starts,
 		return rc;
 	if (count == 0)
 		return error_set(err, RK_ABSENT, "%s: no snapshot", dir);
-	if (sums != NULL)
-		rc = sync_names(dir, err);
-	if (rc != RK_OK) {
+	if (sums != NULL && sync_names(dir, err)) {
 		mem_free(ends);
-		return rc;
+		return err->code;
 	}
 	for (; *skipped < count; ++*skipped) {
 		rc = load(dir, ends[*skipped], sums, starts, h, err);
@@ -364,8 +361,7 @@ find_newest(const char *dir, struct sums *sums, bool starts,
 	/* Keep RK_FAILED: a file that cannot be opened now may be valid. */
 	if (rc != RK_OK && rc != RK_FAILED) {
 		*err = first; /* Report the error of the newest. */
-		err->code = RK_CORRUPT;
-		return RK_CORRUPT;
+		return err->code = RK_CORRUPT;
 	}
 	return rc;
 }
@@ -540,13 +536,6 @@ remove_files(const char *dir, const struct log_end *ends, size_t count,
 	return count > 0 ? sync_names(dir, err) : RK_OK;
 }
 
-/* RK_ABSENT if the snapshot's lines are in DIR/history. */
-static enum rk_code
-find_own_file(const char *dir, struct log_end last, struct rk_error *err)
-{
-	return file_find(snapshot_data_path(dir, last).text, err);
-}
-
 /* The file of the snapshot `last` is about to replace DIR/history: remove all
  * snapshots whose lines are there. */
 static enum rk_code
@@ -561,7 +550,7 @@ remove_others(const char *dir, struct log_end last, struct rk_error *err)
 	for (i = 0; i < count && rc == RK_OK; i++) {
 		if (ends[i].index == last.index && ends[i].term == last.term)
 			continue;
-		rc = find_own_file(dir, ends[i], err);
+		rc = file_find(snapshot_data_path(dir, ends[i]).text, err);
 		if (rc == RK_ABSENT)
 			rc = remove_files(dir, &ends[i], 1, ".json", err);
 	}
@@ -617,7 +606,7 @@ shorten(const char *dir, struct snapshot_header *h,
 				end - begin->offset);
 	h->bytes = end - begin->offset;
 	h->begin = *begin;
-	rc = find_own_file(dir, h->meta.last, err);
+	rc = file_find(snapshot_data_path(dir, h->meta.last).text, err);
 	if (rc == RK_OK)
 		rc = remove_files(dir, &h->meta.last, 1, ".json", err);
 	if (rc == RK_OK)

@@ -261,12 +261,12 @@ static enum rk_code
 get_time(const json_t *root, uint64_t *time_ms, struct rk_error *err)
 {
 	const char *text;
-	enum rk_code rc;
 
-	rc = json_get_text(root, "time", &text, err);
-	if (rc == RK_OK && !line_parse_time(text, strlen(text), time_ms))
-		rc = malformed(err, "not a time");
-	return rc;
+	if (json_get_text(root, "time", &text, err))
+		return err->code;
+	return line_parse_time(text, strlen(text), time_ms)
+		       ? RK_OK
+		       : malformed(err, "not a time");
 }
 
 static enum rk_code
@@ -389,7 +389,7 @@ decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 	struct bytes fixed = {0};
 	uint64_t addresses_bytes;
 	uint64_t sessions_bytes;
-	json_t *root;
+	json_t *root = NULL;
 	enum rk_code rc;
 
 	rest.data = memmem(body.data, body.len, ADDRESSES_KEY,
@@ -402,9 +402,9 @@ decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 	rc = json_read((struct slice){fixed.data, fixed.len}, FIXED_BYTES_MAX,
 		       &root, err);
 	bytes_close(&fixed);
-	if (rc != RK_OK)
-		return rc;
-	rc = decode_fixed(root, h, &addresses_bytes, &sessions_bytes, err);
+	if (rc == RK_OK)
+		rc = decode_fixed(root, h, &addresses_bytes, &sessions_bytes,
+				  err);
 	json_decref(root);
 	if (rc != RK_OK)
 		return rc;

@@ -329,15 +329,19 @@ drop_part(struct snapshot_sink *s, struct rk_error *err)
 	return file_truncate(fd, 0, err);
 }
 
-/* Discard all bytes, including the header. */
+/* After RK_CORRUPT, discard all bytes, including the header. Returns `rc`, or
+ * the error of that step. */
 static enum rk_code
-begin_again(struct snapshot_sink *s, struct rk_error *err)
+restart_if_corrupt(struct snapshot_sink *s, enum rk_code rc,
+		   struct rk_error *err)
 {
+	if (rc != RK_CORRUPT)
+		return rc;
 	snapshot_header_close(&s->header);
 	s->has_header = false;
 	s->head.len = 0;
 	s->trailer.len = 0;
-	return drop_part(s, err);
+	return drop_part(s, err) ? err->code : rc;
 }
 
 /* ---- writing ---- */
@@ -444,19 +448,13 @@ write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 static enum rk_code
 write_some(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 {
-	struct rk_error second;
-	enum rk_code rc;
-
 	if (s->has_header && s->end < snapshot_end(&s->header))
 		return write_payload(s, data, err);
 	if (s->has_header) {
 		bytes_append(&s->trailer, data.data, data.len);
 		return RK_OK;
 	}
-	rc = write_head(s, data, err);
-	if (rc == RK_CORRUPT && begin_again(s, &second) != RK_OK)
-		*err = second;
-	return rc ? err->code : RK_OK;
+	return restart_if_corrupt(s, write_head(s, data, err), err);
 }
 
 enum rk_code
@@ -535,7 +533,6 @@ enum rk_code
 snapshot_sink_check(struct snapshot_sink *sink, bool *done,
 		    struct rk_error *err)
 {
-	struct rk_error second;
 	enum rk_code rc;
 
 	assert(snapshot_sink_offset(sink) == sink->total);
@@ -543,9 +540,7 @@ snapshot_sink_check(struct snapshot_sink *sink, bool *done,
 	if (rc == RK_OK && *done)
 		rc = compare(sink, err);
 	sink->sound = rc == RK_OK && *done;
-	if (rc == RK_CORRUPT && begin_again(sink, &second) != RK_OK)
-		*err = second;
-	return rc ? err->code : RK_OK;
+	return restart_if_corrupt(sink, rc, err);
 }
 
 /* The payload is in the history. Move that to DIR/history if it is still a
@@ -570,21 +565,17 @@ static enum rk_code
 install_part(const struct snapshot_sink *s, const char *data,
 	     struct rk_error *err)
 {
-	struct rk_error second;
 	enum rk_code rc;
-	bool is_renamed;
 
-	rc = file_rename(s->path.text, data, err);
-	is_renamed = rc == RK_OK;
-	if (rc == RK_OK)
-		rc = file_sync_dir(snapshot_dir_path(s->dir).text, err);
+	if (file_rename(s->path.text, data, err))
+		return err->code;
+	rc = file_sync_dir(snapshot_dir_path(s->dir).text, err);
 	if (rc == RK_OK)
 		rc = snapshot_write_header(s->dir, &s->header, err);
 	/* The disk is too full for the header: rename the payload back, so that
 	 * it need not be resent. */
-	if (rc == RK_REJECTED && is_renamed &&
-	    file_rename(data, s->path.text, &second) != RK_OK)
-		rc = error_set(err, second.code, "%s", second.text);
+	if (rc == RK_REJECTED && file_rename(data, s->path.text, err))
+		return err->code;
 	return rc;
 }
 
