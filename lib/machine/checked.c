@@ -16,7 +16,7 @@
 #define PIECE_BYTES (LIMIT_SUMS_BLOCK_BYTES / PIECES)
 
 /* The maximum number of cached blocks, at 1 KiB each. */
-#define KNOWN_MOST 8192
+#define CACHED_BLOCKS_MAX 8192
 
 /* The first `count` pieces are known: `ends` has the checksums of all bytes of
  * the history up to the end of each. */
@@ -55,7 +55,7 @@ find_block(struct checked *c, uint64_t offset)
 {
 	size_t i;
 
-	if (c->known == KNOWN_MOST)
+	if (c->known == CACHED_BLOCKS_MAX)
 		forget_blocks(c);
 	i = (size_t)((sums_block(offset) - sums_block(c->sums->begin.offset)) /
 		     LIMIT_SUMS_BLOCK_BYTES);
@@ -174,7 +174,7 @@ is_known(const struct checked_block *b, uint64_t offset, size_t len)
 }
 
 static bool
-is_here(const struct checked *c, uint64_t offset, size_t len)
+is_buffered(const struct checked *c, uint64_t offset, size_t len)
 {
 	return offset >= c->from && offset + len <= c->from + c->bytes.len;
 }
@@ -185,13 +185,13 @@ static enum rk_code
 read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 	  uint64_t offset, struct rk_error *err)
 {
-	uint64_t border = sums_block_end(offset);
+	uint64_t boundary = sums_block_end(offset);
 	struct checked_block *b;
 	struct piece r;
 
-	if (!is_here(c, offset, 1)) {
-		if (*len > border - offset)
-			*len = (size_t)(border - offset);
+	if (!is_buffered(c, offset, 1)) {
+		if (*len > boundary - offset)
+			*len = (size_t)(boundary - offset);
 		b = find_block(c, offset);
 		r = find_range(c, b, offset, offset + *len);
 		if (*len > PIECE_BYTES && is_known(b, offset, *len))
@@ -213,7 +213,7 @@ checked_look(struct checked *c, const struct parts *p, uint64_t offset,
 	struct rk_error ignored;
 	struct piece r;
 
-	if (!is_here(c, offset, len)) {
+	if (!is_buffered(c, offset, len)) {
 		b = find_block(c, offset);
 		if (sums_block_end(offset) < offset + len ||
 		    !is_known(b, offset, len))

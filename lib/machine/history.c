@@ -119,7 +119,8 @@ read_all(struct history *h, struct rk_error *err)
 /* Use a snapshot's payload as the history. If it is still unread, its last line
  * was checked when the checksums were computed. */
 static enum rk_code
-take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
+adopt_payload(struct history *h, bool has_sums, rk_index last,
+	      struct rk_error *err)
 {
 	uint64_t bytes = h->sums.bytes;
 	uint64_t begin = h->parts.begin.offset;
@@ -146,7 +147,7 @@ take_over(struct history *h, bool has_sums, rk_index last, struct rk_error *err)
 	if (bytes == 0)
 		return RK_OK;
 	h->last = last;
-	h->taken = (struct mark){.index = last + 1, .offset = bytes};
+	h->after_snapshot = (struct mark){.index = last + 1, .offset = bytes};
 	add_mark(h, last + 1, bytes);
 	return RK_OK;
 }
@@ -165,10 +166,10 @@ history_open(const char *path, struct parts *parts, struct sums *sums,
 	h->checked.sums = &h->sums;
 	h->untimed = sums_has_times(sums) ? 0 : sums->bytes;
 	h->first = parts_first(parts);
-	h->sound = parts->begin.offset;
+	h->verified = parts->begin.offset;
 	*parts = (struct parts){.count = 0};
 	*sums = (struct sums){.bytes = 0};
-	if (take_over(h, has_sums, last, err)) {
+	if (adopt_payload(h, has_sums, last, err)) {
 		history_free(h);
 		return error_wrap(err, "%s", path);
 	}
@@ -229,7 +230,7 @@ history_append(struct history *h, struct slice lines, uint64_t count,
 		rc = history_flush(h, err);
 	if (rc == RK_OK && !holds)
 		rc = write_lines(h, lines, err);
-	if (rc == RK_REJECTED && h->held.len + lines.len <= h->held_most)
+	if (rc == RK_REJECTED && h->held.len + lines.len <= h->held_max)
 		holds = true;
 	else if (rc != RK_OK)
 		return rc;
@@ -249,7 +250,7 @@ history_append(struct history *h, struct slice lines, uint64_t count,
 void
 history_hold(struct history *h, size_t bytes)
 {
-	h->held_most = bytes;
+	h->held_max = bytes;
 }
 
 enum rk_code
@@ -316,16 +317,16 @@ read_lines(const struct history *h, uint64_t at, size_t max, struct bytes *out,
 	   struct rk_error *err)
 {
 	uint64_t stop = history_written(h);
-	uint64_t border = sums_block_end(at);
+	uint64_t boundary = sums_block_end(at);
 	size_t before = out->len;
 	const uint8_t *newline;
 	uint64_t end;
 	size_t len;
 
 	/* The next block may be damaged. */
-	if (border > stop)
-		border = stop;
-	len = border - at < max ? (size_t)(border - at) : max;
+	if (boundary > stop)
+		boundary = stop;
+	len = boundary - at < max ? (size_t)(boundary - at) : max;
 	if (linefile_read(&h->parts, bytes_reserve(out, len), len, at, err))
 		return err->code;
 	newline = memrchr(out->data + before, '\n', len);
@@ -430,7 +431,7 @@ check_line(const struct bytes *text, size_t at, rk_index expected,
 
 /* Estimate the size of `count` lines from the average line length. */
 static uint64_t
-likely_bytes(const struct history *h, uint64_t count)
+estimate_bytes(const struct history *h, uint64_t count)
 {
 	uint64_t all = h->sums.bytes - h->parts.begin.offset;
 	uint64_t each = all / (h->last + 1 - h->first) + 1;
@@ -445,16 +446,16 @@ read_written(struct history *h, rk_index from, rk_index to, size_t max_bytes,
 {
 	size_t before = out->len;
 	struct mark mark;
-	uint64_t most;
+	uint64_t max;
 
 	if (history_locate(h, from, &mark, err))
 		return error_wrap(err, "%s", h->path);
-	most = likely_bytes(h, to - from);
-	if (most > history_bound(h, to) - mark.offset)
-		most = history_bound(h, to) - mark.offset;
-	if (most > max_bytes)
-		most = max_bytes;
-	if (read_lines(h, mark.offset, (size_t)most, out, err) ||
+	max = estimate_bytes(h, to - from);
+	if (max > history_bound(h, to) - mark.offset)
+		max = history_bound(h, to) - mark.offset;
+	if (max > max_bytes)
+		max = max_bytes;
+	if (read_lines(h, mark.offset, (size_t)max, out, err) ||
 	    check_line(out, before, from, err)) {
 		out->len = before;
 		return error_wrap(err, "%s", h->path);
@@ -530,13 +531,13 @@ history_to_read(const struct history *h)
 {
 	uint64_t end = h->untimed > 0 ? h->untimed : h->sums.unread;
 
-	return h->sound < end ? end : 0;
+	return h->verified < end ? end : 0;
 }
 
 uint64_t
 history_read_to(const struct history *h)
 {
-	return h->sound;
+	return h->verified;
 }
 
 bool
@@ -548,7 +549,7 @@ history_has_times(const struct history *h)
 bool
 history_is_unread(const struct history *h)
 {
-	return h->sound < h->sums.unread;
+	return h->verified < h->sums.unread;
 }
 
 uint64_t
@@ -556,20 +557,20 @@ history_sound(const struct history *h, uint32_t *crc32c)
 {
 	bool is_unread = history_is_unread(h);
 
-	*crc32c = is_unread ? sums_at(&h->sums, h->sound) : h->sums.crc32c;
-	return is_unread ? h->sound : h->sums.bytes;
+	*crc32c = is_unread ? sums_at(&h->sums, h->verified) : h->sums.crc32c;
+	return is_unread ? h->verified : h->sums.bytes;
 }
 
 void
 history_note_read(struct history *h, const struct piece *piece,
 		  struct sums_times times)
 {
-	if (h->sound < piece->from || h->sound >= piece->to)
+	if (h->verified < piece->from || h->verified >= piece->to)
 		return;
-	h->sound = piece->to;
+	h->verified = piece->to;
 	if (h->untimed > 0)
 		sums_note_times(&h->sums, piece->from, piece->to, times);
-	if (h->sound >= h->untimed)
+	if (h->verified >= h->untimed)
 		h->untimed = 0;
 }
 

@@ -110,12 +110,11 @@ RK_CHECKED enum rk_code history_find_beginning(struct history *h,
 					       struct rk_error *err);
 
 /* The same for a beginning that another member computed; `*b` is the correct
- * one for this history. If the block is corrupt, `told` is accepted if it
+ * one for this history. If the block is corrupt, `remote` is accepted if it
  * matches the part before or after it; otherwise RK_CORRUPT. */
-RK_CHECKED enum rk_code history_confirm_beginning(struct history *h,
-						  const struct beginning *told,
-						  struct beginning *b,
-						  struct rk_error *err);
+RK_CHECKED enum rk_code
+history_confirm_beginning(struct history *h, const struct beginning *remote,
+			  struct beginning *b, struct rk_error *err);
 
 /* The offset of an existing entry's line. */
 RK_CHECKED enum rk_code history_place(struct history *h, rk_index index,
@@ -142,10 +141,10 @@ RK_CHECKED enum rk_code history_erase(struct history *h, const struct erased *e,
  * follow it. */
 void history_split(struct history *h, const char *path);
 bool history_is_split(const struct history *h);
-/* Whether it is time for a new file, which requires `least_bytes` in the last
+/* Whether it is time for a new file, which requires `min_bytes` in the last
  * one; and the index and offset of its first line. Add the empty file before
  * appending more lines; the history takes ownership of `fd`. */
-bool history_wants_part(const struct history *h, uint64_t least_bytes,
+bool history_wants_part(const struct history *h, uint64_t min_bytes,
 			rk_index *index, uint64_t *offset);
 void history_add_part(struct history *h, int fd);
 

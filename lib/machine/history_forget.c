@@ -14,7 +14,7 @@
 
 /* A new file is started only once the last one has this fraction of all bytes.
  * So there are few files, and each is small relative to the history. */
-#define PARTS_ENOUGH 8
+#define PART_FRACTION 8
 
 /* ---- forgetting ---- */
 
@@ -71,46 +71,47 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 	return RK_OK;
 }
 
-/* For a partly corrupt block: whether the checksum in `told` matches the bytes
- * before its offset, or is consistent with the rest of the block. */
+/* For a partly corrupt block: whether the checksum in `remote` matches the
+ * bytes before its offset, or is consistent with the rest of the block. */
 static bool
-agrees(const struct history *h, const struct beginning *told)
+is_consistent(const struct history *h, const struct beginning *remote)
 {
 	struct sums before = {.bytes = 0};
-	struct sums behind = {.bytes = told->offset, .crc32c = told->crc32c};
-	uint64_t end = sums_block_end(told->offset);
-	uint32_t right = h->checked.crc32c;
+	struct sums after = {.bytes = remote->offset, .crc32c = remote->crc32c};
+	uint64_t end = sums_block_end(remote->offset);
+	uint32_t expected = h->checked.crc32c;
 	struct parts unchecked = h->parts;
 	struct rk_error ignored;
-	bool does;
+	bool matches;
 
-	if (told->offset < h->parts.begin.offset ||
-	    told->offset >= h->checked.end)
+	if (remote->offset < h->parts.begin.offset ||
+	    remote->offset >= h->checked.end)
 		return false;
 	if (end <= h->checked.end)
-		right = sums_at(&h->sums, end);
+		expected = sums_at(&h->sums, end);
 	else
 		end = h->checked.end;
 	unchecked.checked = NULL;
-	before.bytes = sums_before(&h->sums, told->offset, &before.crc32c);
-	does = (!linefile_sum(&unchecked, &before, told->offset, &ignored) &&
-		before.crc32c == told->crc32c) ||
-	       (!linefile_sum(&unchecked, &behind, end, &ignored) &&
-		behind.crc32c == right);
+	before.bytes = sums_before(&h->sums, remote->offset, &before.crc32c);
+	matches =
+		(!linefile_sum(&unchecked, &before, remote->offset, &ignored) &&
+		 before.crc32c == remote->crc32c) ||
+		(!linefile_sum(&unchecked, &after, end, &ignored) &&
+		 after.crc32c == expected);
 	sums_close(&before);
-	sums_close(&behind);
-	return does;
+	sums_close(&after);
+	return matches;
 }
 
 enum rk_code
-history_confirm_beginning(struct history *h, const struct beginning *told,
+history_confirm_beginning(struct history *h, const struct beginning *remote,
 			  struct beginning *b, struct rk_error *err)
 {
-	enum rk_code rc = history_find_beginning(h, told->index, b, err);
+	enum rk_code rc = history_find_beginning(h, remote->index, b, err);
 
-	if (rc != RK_CORRUPT || !agrees(h, told))
+	if (rc != RK_CORRUPT || !is_consistent(h, remote))
 		return rc;
-	*b = *told;
+	*b = *remote;
 	return RK_OK;
 }
 
@@ -153,13 +154,13 @@ history_index_at(const struct history *h, uint64_t offset, rk_index *index,
 static void
 forget_marks(struct history *h)
 {
-	size_t gone = 0;
+	size_t dropped = 0;
 
-	while (gone < h->mark_count && h->marks[gone].index < h->first)
-		gone++;
-	h->mark_count -= gone;
+	while (dropped < h->mark_count && h->marks[dropped].index < h->first)
+		dropped++;
+	h->mark_count -= dropped;
 	if (h->mark_count > 0)
-		memmove(h->marks, h->marks + gone,
+		memmove(h->marks, h->marks + dropped,
 			h->mark_count * sizeof *h->marks);
 	if (h->read.index < h->first)
 		h->read = (struct mark){.index = 0};
@@ -176,10 +177,10 @@ history_forget(struct history *h, const struct beginning *b)
 	checked_reset(&h->checked);
 	h->first = b->index;
 	forget_marks(h);
-	if (h->sound < b->offset)
-		h->sound = b->offset;
+	if (h->verified < b->offset)
+		h->verified = b->offset;
 	/* Nothing is left of the history that was found at startup. */
-	if (h->taken.offset <= b->offset)
+	if (h->after_snapshot.offset <= b->offset)
 		h->untimed = 0;
 }
 
@@ -215,16 +216,16 @@ is_ahead(const struct history *h, uint64_t bytes)
 }
 
 bool
-history_wants_part(const struct history *h, uint64_t least_bytes,
-		   rk_index *index, uint64_t *offset)
+history_wants_part(const struct history *h, uint64_t min_bytes, rk_index *index,
+		   uint64_t *offset)
 {
 	uint64_t all = history_written(h) - h->parts.begin.offset;
 	uint64_t last = history_written(h) - parts_last(&h->parts)->from;
 
 	*index = history_first_held(h);
 	*offset = history_written(h);
-	return h->is_split && last >= least_bytes &&
-	       last >= all / PARTS_ENOUGH && !is_ahead(h, last);
+	return h->is_split && last >= min_bytes &&
+	       last >= all / PART_FRACTION && !is_ahead(h, last);
 }
 
 void
@@ -237,37 +238,38 @@ history_add_part(struct history *h, int fd)
 
 /* The XOR of the checksums of two versions of `len` bytes. */
 static uint32_t
-difference(const uint8_t *was, const uint8_t *is, size_t len)
+difference(const uint8_t *old, const uint8_t *new, size_t len)
 {
-	return crc32c(0, was, len) ^ crc32c(0, is, len);
+	return crc32c(0, old, len) ^ crc32c(0, new, len);
 }
 
-/* The bytes at `offset` have changed from `was` to `is`. The checksums must be
+/* The bytes at `offset` have changed from `old` to `new`. The checksums must be
  * updated one block at a time. */
 static void
-adapt_sums(struct history *h, const uint8_t *was, const uint8_t *is, size_t len,
-	   uint64_t offset)
+adapt_sums(struct history *h, const uint8_t *old, const uint8_t *new,
+	   size_t len, uint64_t offset)
 {
-	uint64_t room;
+	uint64_t avail;
 	size_t part;
 
-	for (; len > 0; len -= part, offset += part, was += part, is += part) {
-		room = sums_block_end(offset) - offset;
-		part = len < room ? len : (size_t)room;
-		sums_differ(&h->sums, offset + part, difference(was, is, part));
+	for (; len > 0; len -= part, offset += part, old += part, new += part) {
+		avail = sums_block_end(offset) - offset;
+		part = len < avail ? len : (size_t)avail;
+		sums_differ(&h->sums, offset + part,
+			    difference(old, new, part));
 	}
 }
 
-/* Read the line up to the end of the data. `*is_sure` tells whether its
+/* Read the line up to the end of the data. `*is_verified` tells whether its
  * checksum was correct. */
 static enum rk_code
 read_line(const struct history *h, const struct erased *e, uint8_t *line,
-	  size_t len, bool *is_sure, struct rk_error *err)
+	  size_t len, bool *is_verified, struct rk_error *err)
 {
 	enum rk_code rc = linefile_read(&h->parts, line, len, e->offset, err);
 	rk_index index;
 
-	*is_sure = rc == RK_OK;
+	*is_verified = rc == RK_OK;
 	if (rc == RK_CORRUPT) {
 		memset(line, 0, len);
 		parts_salvage(&h->parts, line, len, e->offset);
@@ -281,31 +283,31 @@ read_line(const struct history *h, const struct erased *e, uint8_t *line,
 	return rc;
 }
 
-/* Erase the data in the line `was`; `is` is a copy of it. */
+/* Erase the data in the line `old`; `new` is a copy of it. */
 static enum rk_code
-erase(struct history *h, const struct erased *e, const uint8_t *was,
-      uint8_t *is, bool is_sure, struct rk_error *err)
+erase(struct history *h, const struct erased *e, const uint8_t *old,
+      uint8_t *new, bool is_verified, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
-	uint64_t room;
+	uint64_t avail;
 	/* A line never spans files. */
-	const struct part *part = parts_find(&h->parts, e->offset, &room);
+	const struct part *part = parts_find(&h->parts, e->offset, &avail);
 
-	erased_apply(e, is);
-	if (memcmp(is, was, len) == 0)
+	erased_apply(e, new);
+	if (memcmp(new, old, len) == 0)
 		return RK_OK;
 	/* Corruption within the data is erased with them, and `e` has the
 	 * correct difference of the checksums. */
-	is_sure |= difference(was, is, len) == e->crc32c;
-	if (!is_sure && sums_block_end(e->offset) < erased_end(e))
+	is_verified |= difference(old, new, len) == e->crc32c;
+	if (!is_verified && sums_block_end(e->offset) < erased_end(e))
 		return error_set(err, RK_CORRUPT,
 				 "entry %llu is damaged, and cannot be erased",
 				 (unsigned long long)e->index);
-	if (linefile_write(part->fd, (struct slice){is, len},
+	if (linefile_write(part->fd, (struct slice){new, len},
 			   e->offset - part->from, err))
 		return err->code;
-	if (is_sure)
-		adapt_sums(h, was, is, len, e->offset);
+	if (is_verified)
+		adapt_sums(h, old, new, len, e->offset);
 	else
 		sums_differ(&h->sums, erased_end(e), e->crc32c);
 	history_note_written(h);
@@ -318,9 +320,9 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	enum rk_code rc;
-	uint8_t *was;
-	uint8_t *is;
-	bool is_sure;
+	uint8_t *old;
+	uint8_t *new;
+	bool is_verified;
 
 	if (e->index < h->first || e->index > h->last)
 		return RK_OK;
@@ -329,12 +331,12 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 	if (erased_end(e) > h->sums.bytes)
 		return error_set(err, RK_CORRUPT, "%s: ends before erased data",
 				 h->path);
-	was = mem_resize(NULL, len, 1);
-	rc = read_line(h, e, was, len, &is_sure, err);
-	is = mem_dup(was, len);
+	old = mem_resize(NULL, len, 1);
+	rc = read_line(h, e, old, len, &is_verified, err);
+	new = mem_dup(old, len);
 	if (rc == RK_OK)
-		rc = erase(h, e, was, is, is_sure, err);
-	mem_free(was);
-	mem_free(is);
+		rc = erase(h, e, old, new, is_verified, err);
+	mem_free(old);
+	mem_free(new);
 	return rc ? error_wrap(err, "%s", h->path) : RK_OK;
 }

@@ -22,11 +22,11 @@ struct history {
 	struct sums sums;
 	struct checked checked; /* All reads of `parts` go through this. */
 	uint64_t untimed;       /* Length of the prefix with unknown times. */
-	uint64_t sound;         /* Length of the verified prefix. */
+	uint64_t verified;      /* Length of the verified prefix. */
 	/* The last lines, not yet written. `sums` includes them. */
 	struct bytes held;
 	/* The limit for `held` while the disk is full. */
-	size_t held_most;
+	size_t held_max;
 	rk_index held_from;
 	struct mark *marks; /* Ascending, at least MARK_EVERY apart. */
 	size_t mark_count;
@@ -35,7 +35,7 @@ struct history {
 	struct mark read;
 	/* The first line after the snapshot; index 0 if there was no
 	 * snapshot. */
-	struct mark taken;
+	struct mark after_snapshot;
 };
 
 /* The first entry that is not in the files, possibly the next to be

@@ -241,11 +241,12 @@ static enum rk_code
 search(const struct history *h, const struct parts *p, rk_index index,
        struct mark *mark, struct rk_error *err)
 {
-	if (index >= h->taken.index)
+	if (index >= h->after_snapshot.index)
 		return linefile_walk(p, history_written(h), index,
 				     &mark->offset, &mark->index, err);
 	mark->index = index;
-	return history_seek(p, h->taken.offset, index, &mark->offset, err);
+	return history_seek(p, h->after_snapshot.offset, index, &mark->offset,
+			    err);
 }
 
 enum rk_code

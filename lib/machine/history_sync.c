@@ -18,23 +18,23 @@
 
 /* ...with a pause after each, as long as the piece took, within these
  * limits. */
-#define REST_MIN_US 500
-#define REST_MAX_US 20000
+#define PAUSE_MIN_US 500
+#define PAUSE_MAX_US 20000
 
 /* The largest page size of any platform. */
 #define PAGE_BYTES 65536
 
 /* Pause for as long as the last piece took, so that others can use the disk. */
 static void
-rest(uint64_t since_us)
+throttle(uint64_t since_us)
 {
-	uint64_t rest_us = clock_now_us() - since_us;
-	struct timespec t = {.tv_nsec = 1000L * REST_MAX_US};
+	uint64_t pause_us = clock_now_us() - since_us;
+	struct timespec t = {.tv_nsec = 1000L * PAUSE_MAX_US};
 
-	if (rest_us < REST_MIN_US)
+	if (pause_us < PAUSE_MIN_US)
 		return; /* There was nothing to write. */
-	if (rest_us < REST_MAX_US)
-		t.tv_nsec = 1000L * (long)rest_us;
+	if (pause_us < PAUSE_MAX_US)
+		t.tv_nsec = 1000L * (long)pause_us;
 	nanosleep(&t, NULL);
 }
 
@@ -52,7 +52,7 @@ is_unsupported(int error)
  * would stall the log's syncs for tens of milliseconds, and on all members at
  * the same time, as they take snapshots at the same entry. */
 static int
-write_gently(int fd, off_t from, off_t to)
+write_throttled(int fd, off_t from, off_t to)
 {
 	const unsigned how = SYNC_FILE_RANGE_WAIT_BEFORE |
 			     SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER;
@@ -63,7 +63,7 @@ write_gently(int fd, off_t from, off_t to)
 		start_us = clock_now_us();
 		if (sync_file_range(fd, at, SYNC_PIECE, how) < 0)
 			return -1;
-		rest(start_us);
+		throttle(start_us);
 	}
 	return 0;
 }
@@ -79,7 +79,7 @@ write_growing(int fd, off_t from)
 
 	do {
 		if (fstat(fd, &st) < 0 ||
-		    write_gently(fd, from, st.st_size) < 0)
+		    write_throttled(fd, from, st.st_size) < 0)
 			return -1;
 		before = added;
 		added = st.st_size - from;
@@ -93,20 +93,20 @@ history_sync(const struct parts *p, uint64_t from, struct rk_error *err)
 {
 	const struct part *part;
 	uint64_t at = from;
-	uint64_t room;
+	uint64_t avail;
 
 	/* Files may have been removed before they were synced. */
 	if (at < p->items[0].from)
 		at = p->items[0].from;
 	do {
-		part = parts_find(p, at, &room);
+		part = parts_find(p, at, &avail);
 		if ((write_growing(part->fd, (off_t)(at - part->from)) < 0 &&
 		     !is_unsupported(errno)) ||
 		    fdatasync(part->fd) < 0)
 			return error_set(err, RK_FAILED, "sync the history: %s",
 					 strerror(errno));
-		at += room;
-	} while (room != UINT64_MAX);
+		at += avail;
+	} while (avail != UINT64_MAX);
 	return RK_OK;
 }
 
@@ -114,12 +114,12 @@ void
 history_drop(const struct parts *p, uint64_t from, uint64_t to)
 {
 	const struct part *part;
-	uint64_t room, before;
+	uint64_t avail, before;
 
-	for (; from < to; from += room) {
-		part = parts_find(p, from, &room);
-		if (room > to - from)
-			room = to - from;
+	for (; from < to; from += avail) {
+		part = parts_find(p, from, &avail);
+		if (avail > to - from)
+			avail = to - from;
 		/* The kernel keeps a page that is only partly in the range.
 		 * Forgotten bytes may be dropped, too. */
 		before = from == p->begin.offset
@@ -127,7 +127,7 @@ history_drop(const struct parts *p, uint64_t from, uint64_t to)
 				 : 0;
 		(void)posix_fadvise(
 			part->fd, (off_t)(from - before - part->from),
-			(off_t)(before + room), POSIX_FADV_DONTNEED);
+			(off_t)(before + avail), POSIX_FADV_DONTNEED);
 	}
 }
 
@@ -136,16 +136,16 @@ history_settle(const struct parts *p, uint64_t from, uint64_t to,
 	       struct rk_error *err)
 {
 	const struct part *part;
-	uint64_t room;
+	uint64_t avail;
 	uint64_t at;
 	off_t start;
 
-	for (at = from; at < to; at += room) {
-		part = parts_find(p, at, &room);
+	for (at = from; at < to; at += avail) {
+		part = parts_find(p, at, &avail);
 		start = (off_t)(at - part->from);
-		if (room > to - at)
-			room = to - at;
-		if (write_gently(part->fd, start, start + (off_t)room) == 0)
+		if (avail > to - at)
+			avail = to - at;
+		if (write_throttled(part->fd, start, start + (off_t)avail) == 0)
 			continue;
 		return is_unsupported(errno)
 			       ? RK_OK
@@ -163,13 +163,13 @@ history_mend(const struct parts *p, struct slice text, uint64_t offset,
 {
 	const struct part *part;
 	struct slice piece;
-	uint64_t room;
+	uint64_t avail;
 
 	while (text.len > 0) {
-		part = parts_find(p, offset, &room);
+		part = parts_find(p, offset, &avail);
 		piece = text;
-		if (piece.len > room)
-			piece.len = (size_t)room;
+		if (piece.len > avail)
+			piece.len = (size_t)avail;
 		if (linefile_write(part->fd, piece, offset - part->from, err)) {
 			err->code = RK_REJECTED;
 			return error_wrap(err, "mend the history");
@@ -192,17 +192,17 @@ history_read_back(const struct parts *p, const struct piece *piece,
 {
 	struct sums read = {.bytes = piece->from, .crc32c = piece->before};
 	struct rk_error ignored;
-	bool is_right;
+	bool is_valid;
 
 	if (drops)
 		history_drop(p, piece->from, piece->to);
-	is_right = linefile_sum(p, &read, piece->to, &ignored) == RK_OK &&
+	is_valid = linefile_sum(p, &read, piece->to, &ignored) == RK_OK &&
 		   read.crc32c == piece->crc32c;
 	sums_close(&read);
-	if (!is_right || bytes == 0 ||
+	if (!is_valid || bytes == 0 ||
 	    linefile_times(p, piece->from, piece->to, bytes, times, &ignored))
 		*times = SUMS_ANY_TIME;
 	if (drops)
 		history_drop(p, piece->from, piece->to);
-	return is_right;
+	return is_valid;
 }

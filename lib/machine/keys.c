@@ -65,7 +65,7 @@ text_of(const struct row *row)
 
 /* The link that holds, or would hold, the number of the key's row. */
 static uint32_t *
-place_of(const struct keys *k, struct slice key)
+find_link(const struct keys *k, struct slice key)
 {
 	uint32_t *at =
 		&k->buckets[hash_bytes(key.data, key.len) & (BUCKETS - 1)];
@@ -83,7 +83,7 @@ place_of(const struct keys *k, struct slice key)
 static struct row *
 find(const struct keys *k, struct slice key)
 {
-	uint32_t at = k->buckets != NULL ? *place_of(k, key) : 0;
+	uint32_t at = k->buckets != NULL ? *find_link(k, key) : 0;
 
 	return at != 0 ? &k->rows[at - 1] : NULL;
 }
@@ -105,7 +105,7 @@ add(struct keys *k, struct slice key)
 		k->rows[k->row_count++] = (struct row){.text = NULL};
 		k->free = (uint32_t)k->row_count;
 	}
-	at = place_of(k, key);
+	at = find_link(k, key);
 	assert(*at == 0);
 	*at = k->free;
 	row = &k->rows[k->free - 1];
@@ -142,7 +142,7 @@ set_lease(struct keys *k, struct row *row, uint64_t ttl_ms)
 static void
 drop(struct keys *k, struct slice key)
 {
-	uint32_t *at = k->buckets != NULL ? place_of(k, key) : NULL;
+	uint32_t *at = k->buckets != NULL ? find_link(k, key) : NULL;
 	uint32_t number = at != NULL ? *at : 0;
 	struct row *row;
 
@@ -278,7 +278,7 @@ key_list_close(struct key_list *list)
 
 /* Sift the entry `i` down to its position in the heap. */
 static void
-sink(struct key_list *list, size_t i)
+sift_down(struct key_list *list, size_t i)
 {
 	struct key_entry entry = list->entries[i];
 	size_t child;
@@ -303,7 +303,7 @@ key_list_pop(struct key_list *list, struct key_entry *entry)
 	*entry = list->entries[0];
 	list->entries[0] = list->entries[--list->count];
 	if (list->count > 0)
-		sink(list, 0);
+		sift_down(list, 0);
 	return true;
 }
 
@@ -325,7 +325,7 @@ keys_select(const struct keys *k, const struct key_pattern *p,
 		list->entries[list->count++] = entry_of(k, row);
 	}
 	for (i = list->count / 2; i > 0; i--)
-		sink(list, i - 1);
+		sift_down(list, i - 1);
 }
 
 /* ---- text format ----
@@ -357,8 +357,8 @@ keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 static bool
 read_number(struct slice *text, uint64_t max, uint64_t *n)
 {
-	const uint8_t *blank = memchr(text->data, ' ', text->len);
-	size_t len = blank != NULL ? (size_t)(blank - text->data) : 0;
+	const uint8_t *space = memchr(text->data, ' ', text->len);
+	size_t len = space != NULL ? (size_t)(space - text->data) : 0;
 
 	if (len == 0 || !bytes_parse_u64((char *)text->data, len, max, n))
 		return false;

@@ -43,12 +43,12 @@ linefile_peek(const struct parts *p, void *data, size_t len, uint64_t offset,
 {
 	const struct part *part;
 	uint8_t *to = data;
-	uint64_t room;
+	uint64_t avail;
 	ssize_t got;
 
 	while (len > 0) {
-		part = parts_find(p, offset, &room);
-		got = pread(part->fd, to, len < room ? len : (size_t)room,
+		part = parts_find(p, offset, &avail);
+		got = pread(part->fd, to, len < avail ? len : (size_t)avail,
 			    (off_t)(offset - part->from));
 		if (got < 0 && errno == EINTR)
 			continue;
@@ -238,14 +238,14 @@ linefile_begin(const struct parts *p, uint64_t end, uint64_t *offset,
 	uint64_t begin = p->begin.offset;
 	const uint8_t *newline;
 	uint8_t piece[PIECE];
-	uint64_t room;
+	uint64_t avail;
 	size_t len;
 
 	*offset = begin;
 	if (end <= begin)
 		return RK_OK;
 	/* A file starts with a line, and the previous file may not be open. */
-	*offset = parts_find(p, end - 1, &room)->from;
+	*offset = parts_find(p, end - 1, &avail)->from;
 	if (*offset < begin)
 		*offset = begin;
 	for (begin = *offset; end > begin; end -= len) {

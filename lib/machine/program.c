@@ -36,17 +36,17 @@
 
 /* The reader of the trace may be slow: drop the line rather than block. */
 static void
-say(const struct program_voice *v, const uint8_t *line, size_t len)
+log_line(const struct program_logger *l, const uint8_t *line, size_t len)
 {
-	struct pollfd ready = {v->trace.fd, POLLOUT, 0};
+	struct pollfd ready = {l->trace.fd, POLLOUT, 0};
 
 	if (len > 0 && poll(&ready, 1, 0) == 1)
-		trace_line(&v->trace, TRACE_INFO, "program: %.*s", (int)len,
+		trace_line(&l->trace, TRACE_INFO, "program: %.*s", (int)len,
 			   (const char *)line);
 }
 
 static void
-say_lines(const struct program_voice *v, struct bytes *text, bool is_all)
+log_lines(const struct program_logger *l, struct bytes *text, bool is_all)
 {
 	size_t at = 0, len;
 	const uint8_t *end;
@@ -62,32 +62,32 @@ say_lines(const struct program_voice *v, struct bytes *text, bool is_all)
 			len = LINE_BYTES;
 			end = NULL;
 		}
-		say(v, text->data + at, len);
+		log_line(l, text->data + at, len);
 		at += len + (end != NULL);
 	}
 	bytes_consume(text, at);
 }
 
 static void *
-listen_to(void *arg)
+run_logger(void *arg)
 {
-	struct program_voice *v = arg;
-	struct pollfd polls[2] = {{v->out, POLLIN, 0}, {v->quit, POLLIN, 0}};
+	struct program_logger *l = arg;
+	struct pollfd polls[2] = {{l->out, POLLIN, 0}, {l->quit, POLLIN, 0}};
 	struct bytes text = {.data = NULL};
 	int n;
 
 	do {
 		n = poll(polls, 2, text.len > 0 ? UNFINISHED_MS : -1);
-		program_read(&v->out, &text);
-		say_lines(v, &text, n == 0);
+		program_read(&l->out, &text);
+		log_lines(l, &text, n == 0);
 	} while (polls[1].revents == 0);
-	say_lines(v, &text, true);
+	log_lines(l, &text, true);
 	bytes_close(&text);
 	return NULL;
 }
 
 static enum rk_code
-voice_open(struct program_voice *v, struct rk_error *err)
+logger_open(struct program_logger *l, struct rk_error *err)
 {
 	const char *term = getenv("TERM");
 	int ends[2], rc;
@@ -95,25 +95,25 @@ voice_open(struct program_voice *v, struct rk_error *err)
 
 	if (program_pipe(ends, 0, err))
 		return err->code;
-	v->out = ends[0];
-	v->in = ends[1];
-	v->trace = (struct trace){.fd = STDERR_FILENO,
+	l->out = ends[0];
+	l->in = ends[1];
+	l->trace = (struct trace){.fd = STDERR_FILENO,
 				  .level = TRACE_INFO,
 				  .name = program_invocation_short_name,
 				  .erases = term && strcmp(term, "dumb") != 0 &&
 					    isatty(STDERR_FILENO) == 1};
-	v->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
+	l->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	/* Signals are for the other threads. */
 	sigfillset(&all);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
-	rc = pthread_create(&v->thread, NULL, listen_to, v);
+	rc = pthread_create(&l->thread, NULL, run_logger, l);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	v->runs = rc == 0;
-	if (v->runs)
+	l->runs = rc == 0;
+	if (l->runs)
 		return RK_OK;
-	close(v->out);
-	close(v->in);
-	close(v->quit);
+	close(l->out);
+	close(l->in);
+	close(l->quit);
 	return error_set(err, RK_FAILED, "start a thread: %s", strerror(rc));
 }
 
@@ -127,16 +127,16 @@ wake(int fd)
 }
 
 static void
-voice_close(struct program_voice *v)
+logger_close(struct program_logger *l)
 {
-	if (!v->runs)
+	if (!l->runs)
 		return;
-	wake(v->quit);
-	pthread_join(v->thread, NULL);
-	close(v->out);
-	close(v->in);
-	close(v->quit);
-	v->runs = false;
+	wake(l->quit);
+	pthread_join(l->thread, NULL);
+	close(l->out);
+	close(l->in);
+	close(l->quit);
+	l->runs = false;
 }
 
 /* ---- saving and loading the state ---- */
@@ -186,7 +186,7 @@ run(const struct program *p, char *const *command, int in, int out,
 	enum rk_code rc =
 		p->group.guard == 0
 			? error_set(err, RK_FAILED, "it has not begun")
-			: program_run_well(p, &p->group, &r, err);
+			: program_run_checked(p, &p->group, &r, err);
 
 	program_run_close(&r);
 	return rc;
@@ -194,7 +194,7 @@ run(const struct program *p, char *const *command, int in, int out,
 
 /* Send the save or load command `text`, with %f replaced by the file name. */
 static enum rk_code
-tell(struct program *p, const char *text, struct rk_error *err)
+send_command(struct program *p, const char *text, struct rk_error *err)
 {
 	static char sh[] = "/bin/sh", option[] = "-c";
 	struct rk_replies *reply = rk_replies_new();
@@ -208,22 +208,22 @@ tell(struct program *p, const char *text, struct rk_error *err)
 		text = at + 2;
 	}
 	bytes_append(&line, text, strlen(text) + 1);
-	rc = p->what.reply == RK_REPLY_ONE_SHOT
+	rc = p->config.reply == RK_REPLY_ONE_SHOT
 		     ? run(p, (char *[]){sh, option, (char *)line.data, NULL},
 			   -1, -1, err)
-		     : program_tell(p, (const char *)line.data, reply, err);
+		     : program_request(p, (const char *)line.data, reply, err);
 	bytes_close(&line);
 	rk_replies_free(reply);
 	return rc;
 }
 
 static enum rk_code
-open_folder(const struct program *p, int *dir, struct rk_error *err)
+open_dir(const struct program *p, int *dir, struct rk_error *err)
 {
-	*dir = open(p->what.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	*dir = open(p->config.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	return *dir >= 0 ? RK_OK
-			 : error_set(err, RK_FAILED, "open %s: %s", p->what.dir,
-				     strerror(errno));
+			 : error_set(err, RK_FAILED, "open %s: %s",
+				     p->config.dir, strerror(errno));
 }
 
 static enum rk_code
@@ -234,12 +234,12 @@ program_save(void *user, int fd, struct rk_error *err)
 	enum rk_code rc;
 	int dir, file;
 
-	if (p->what.save == NULL)
+	if (p->config.save == NULL)
 		return run(p, (char *[]){tar, how, all, NULL}, -1, fd, err);
-	if (open_folder(p, &dir, err))
+	if (open_dir(p, &dir, err))
 		return err->code;
 	unlinkat(dir, STATE_FILE, 0);
-	rc = tell(p, p->what.save, err);
+	rc = send_command(p, p->config.save, err);
 	file = openat(dir, STATE_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 	if (rc == RK_OK && file < 0)
 		rc = error_set(err, RK_FAILED,
@@ -266,9 +266,9 @@ program_load(void *user, int fd, struct rk_error *err)
 	enum rk_code rc;
 	int dir, file;
 
-	if (p->what.load == NULL)
+	if (p->config.load == NULL)
 		return run(p, (char *[]){tar, how, NULL}, fd, -1, err);
-	if (open_folder(p, &dir, err))
+	if (open_dir(p, &dir, err))
 		return err->code;
 	file = openat(dir, STATE_FILE,
 		      O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
@@ -280,7 +280,7 @@ program_load(void *user, int fd, struct rk_error *err)
 		rc = copy(p, fd, file, err);
 	program_close(&file);
 	if (rc == RK_OK)
-		rc = tell(p, p->what.load, err);
+		rc = send_command(p, p->config.load, err);
 	unlinkat(dir, STATE_FILE, 0);
 	close(dir);
 	return rc;
@@ -296,14 +296,14 @@ begin(void *user, struct rk_error *err)
 	enum rk_code rc;
 
 	program_end(p);
-	if (p->unusable.code != RK_OK) {
-		*err = p->unusable;
+	if (p->setup_error.code != RK_OK) {
+		*err = p->setup_error;
 		return err->code;
 	}
 	/* Reset the stop event: a member can be restarted. */
 	(void)!read(p->stop, &count, sizeof count);
-	rc = program_folder_take(p, true, err);
-	if (rc == RK_OK && p->what.reply != RK_REPLY_ONE_SHOT)
+	rc = program_claim_dir(p, true, err);
+	if (rc == RK_OK && p->config.reply != RK_REPLY_ONE_SHOT)
 		rc = program_start(p, err);
 	if (rc != RK_OK)
 		program_end(p);
@@ -321,24 +321,24 @@ stop(void *user)
 /* `before` followed by the absolute path of a file, which need not exist. The
  * caller frees the result with mem_free(). */
 static char *
-whole_path(const char *before, const char *path)
+absolute_path(const char *before, const char *path)
 {
 	char here[PATH_MAX] = "";
-	struct bytes whole = {.data = NULL};
+	struct bytes absolute = {.data = NULL};
 
 	if (path[0] != '/' && getcwd(here, sizeof here) != NULL)
-		bytes_printf(&whole, "%s%s/%s", before, here, path);
+		bytes_printf(&absolute, "%s%s/%s", before, here, path);
 	else
-		bytes_printf(&whole, "%s%s", before, path);
-	bytes_append_char(&whole, '\0');
-	return (char *)whole.data;
+		bytes_printf(&absolute, "%s%s", before, path);
+	bytes_append_char(&absolute, '\0');
+	return (char *)absolute.data;
 }
 
 /* The program runs in another directory, so a path to it must be absolute. */
 static void
 copy_command(struct program *p)
 {
-	char *const *command = p->what.command;
+	char *const *command = p->config.command;
 	size_t count = 0;
 
 	while (command[count] != NULL)
@@ -347,28 +347,28 @@ copy_command(struct program *p)
 	p->command = mem_alloc(count + 1, sizeof *p->command);
 	memcpy(p->command, command, count * sizeof *command);
 	p->command[0] = strchr(command[0], '/') != NULL
-				? whole_path("", command[0])
+				? absolute_path("", command[0])
 				: mem_strdup(command[0]);
 }
 
 static void
 set_functions(struct program *p)
 {
-	const struct rk_program *what = &p->what;
-	bool is_once = what->reply == RK_REPLY_ONE_SHOT;
-	bool is_folder = is_once && what->save == NULL && what->load == NULL;
-	bool is_file = what->reply != RK_REPLY_NONE && what->save != NULL &&
-		       what->load != NULL;
+	const struct rk_program *config = &p->config;
+	bool is_once = config->reply == RK_REPLY_ONE_SHOT;
+	bool is_dir = is_once && config->save == NULL && config->load == NULL;
+	bool is_file = config->reply != RK_REPLY_NONE && config->save != NULL &&
+		       config->load != NULL;
 
 	p->machine = (struct rk_machine){
 		.user = p,
 		.begin = begin,
 		.apply = is_once ? program_once_apply : program_apply,
-		.save = is_folder || is_file ? program_save : NULL,
-		.load = is_folder || is_file ? program_load : NULL,
-		.query = what->query != NULL ? program_query : NULL,
+		.save = is_dir || is_file ? program_save : NULL,
+		.load = is_dir || is_file ? program_load : NULL,
+		.query = config->query != NULL ? program_query : NULL,
 		.stop = stop,
-		.name = is_folder ? "folder" : "file",
+		.name = is_dir ? "folder" : "file",
 		.version = 1,
 		.takes_lines = !is_once};
 }
@@ -380,11 +380,11 @@ rk_program_new(const struct rk_program *program)
 
 	assert(program->reply != RK_REPLY_MARKER ||
 	       strstr(program->marker, "%m") != NULL);
-	p->what = *program;
-	if (p->what.limit_ms == 0)
-		p->what.limit_ms = LIMIT_MS;
-	p->home = whole_path("HOME=", program->dir);
-	p->what.dir = p->home + strlen("HOME=");
+	p->config = *program;
+	if (p->config.limit_ms == 0)
+		p->config.limit_ms = LIMIT_MS;
+	p->home = absolute_path("HOME=", program->dir);
+	p->config.dir = p->home + strlen("HOME=");
 	copy_command(p);
 	set_functions(p);
 	/* Random, so that no client can put the marker into an entry. */
@@ -392,10 +392,10 @@ rk_program_new(const struct rk_program *program)
 		 prng_entropy());
 	p->stop = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (p->stop < 0)
-		error_set(&p->unusable, RK_FAILED, "eventfd: %s",
+		error_set(&p->setup_error, RK_FAILED, "eventfd: %s",
 			  strerror(errno));
 	else
-		(void)!voice_open(&p->voice, &p->unusable);
+		(void)!logger_open(&p->logger, &p->setup_error);
 	return &p->machine;
 }
 
@@ -407,7 +407,7 @@ rk_program_free(struct rk_machine *machine)
 	if (p == NULL)
 		return;
 	program_end(p);
-	voice_close(&p->voice);
+	logger_close(&p->logger);
 	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);

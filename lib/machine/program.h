@@ -19,7 +19,7 @@
  * holds, and then kills the group. */
 struct program_group {
 	pid_t guard; /* 0: there is no group. */
-	int life;
+	int lifeline;
 };
 
 /* The running program and its two pipes. */
@@ -35,7 +35,7 @@ struct program_child {
 };
 
 /* A thread that copies the programs' standard error to the trace. */
-struct program_voice {
+struct program_logger {
 	pthread_t thread;
 	struct trace trace;
 	int in; /* The write end, for the programs. */
@@ -47,12 +47,12 @@ struct program_voice {
 struct program {
 	struct rk_machine machine; /* Must be the first member. */
 	/* These are constant, so queries may use them at any time. */
-	struct rk_program what;
+	struct rk_program config;
 	char **command; /* A relative path in command[0] is made absolute. */
 	char *home;     /* `HOME=` and the directory's absolute path. */
 	int stop;       /* An eventfd, readable when everything must stop. */
-	struct program_voice voice;
-	struct rk_error unusable; /* Why setup failed; or RK_OK. */
+	struct program_logger logger;
+	struct rk_error setup_error; /* Why setup failed; or RK_OK. */
 
 	struct program_group group;
 	struct program_child child;
@@ -68,11 +68,11 @@ struct program {
 	bool is_new;         /* The program has not replied yet. */
 	uint64_t silent_ms;  /* Time spent waiting for the next reply. */
 	bool is_late;        /* The missing reply has been traced. */
-	bool is_careful;     /* Wait for each reply before the next entry. */
+	bool is_lockstep;    /* Wait for each reply before the next entry. */
 	int settle_ms;       /* How long to wait for output after a reply. */
 	/* The last indexes of the last two batches that were written, and the
 	 * range of entries that may have caused extra output. */
-	rk_index given_before, given;
+	rk_index sent_before, sent;
 	rk_index suspect_from, suspect_to;
 };
 
@@ -109,8 +109,8 @@ void program_read(int *fd, struct bytes *to);
 
 /* Create the directory if it is missing, and empty it if `clears`. Then open
  * the program's group, whose guard holds a lock on the directory. */
-RK_CHECKED enum rk_code program_folder_take(struct program *p, bool clears,
-					    struct rk_error *err);
+RK_CHECKED enum rk_code program_claim_dir(struct program *p, bool clears,
+					  struct rk_error *err);
 
 /* ---- program_once.c: commands that run to completion ---- */
 
@@ -121,19 +121,19 @@ struct program_run {
 	struct slice input;
 	struct bytes output;
 	struct bytes errors;
-	uint64_t limit_ms; /* 0: none. */
-	int status;        /* From waitpid(2). */
-	bool leaves;       /* A background process still holds its output. */
+	uint64_t limit_ms;   /* 0: none. */
+	int status;          /* From waitpid(2). */
+	bool has_background; /* A background process still holds its output. */
 };
 
 void program_run_close(struct program_run *r);
 
 /* Run a command that must succeed. If it fails, the message includes the last
  * line of its standard error. */
-RK_CHECKED enum rk_code program_run_well(const struct program *p,
-					 const struct program_group *g,
-					 struct program_run *r,
-					 struct rk_error *err);
+RK_CHECKED enum rk_code program_run_checked(const struct program *p,
+					    const struct program_group *g,
+					    struct program_run *r,
+					    struct rk_error *err);
 
 /* The functions of struct rk_machine for RK_REPLY_ONE_SHOT, and for queries. */
 enum rk_code program_once_apply(void *user, const struct rk_entry *entries,
@@ -150,8 +150,8 @@ enum rk_code program_apply(void *user, const struct rk_entry *entries,
 RK_CHECKED enum rk_code program_start(struct program *p, struct rk_error *err);
 void program_end(struct program *p);
 /* Send a line that is not an entry, and wait for the reply. */
-RK_CHECKED enum rk_code program_tell(struct program *p, const char *text,
-				     struct rk_replies *reply,
-				     struct rk_error *err);
+RK_CHECKED enum rk_code program_request(struct program *p, const char *text,
+					struct rk_replies *reply,
+					struct rk_error *err);
 
 #endif /* MACHINE_PROGRAM_H */

@@ -23,7 +23,7 @@
 #define PIECE_BYTES (64U << 10)
 
 /* The interval for polling whether a process has exited. */
-#define LOOK_MS 2
+#define POLL_MS 2
 
 /* ---- processes ---- */
 
@@ -84,7 +84,7 @@ spawn(const struct program *p, pid_t leader, char *const *command,
 	for (i = 0; i < 3; i++)
 		posix_spawn_file_actions_adddup2(&actions, files[i], i);
 	close_inherited(&actions);
-	posix_spawn_file_actions_addchdir_np(&actions, p->what.dir);
+	posix_spawn_file_actions_addchdir_np(&actions, p->config.dir);
 	posix_spawnattr_init(&attributes);
 	sigfillset(&all);
 	sigemptyset(&blocked);
@@ -118,15 +118,15 @@ program_group_open(const struct program *p, struct program_group *g, int lock,
 		return err->code;
 	rc = spawn(
 		p, 0, command,
-		(int[]){ends[0], lock >= 0 ? lock : p->voice.in, p->voice.in},
+		(int[]){ends[0], lock >= 0 ? lock : p->logger.in, p->logger.in},
 		&g->guard);
 	close(ends[0]);
-	g->life = ends[1];
+	g->lifeline = ends[1];
 	if (rc == 0)
 		return RK_OK;
-	close(g->life);
+	close(g->lifeline);
 	g->guard = 0;
-	return error_set(err, RK_FAILED, "%s in %s: %s", sh, p->what.dir,
+	return error_set(err, RK_FAILED, "%s in %s: %s", sh, p->config.dir,
 			 strerror(rc));
 }
 
@@ -139,7 +139,7 @@ program_group_end(struct program_group *g)
 	kill(-g->guard, SIGKILL);
 	while (waitpid(g->guard, NULL, 0) < 0 && errno == EINTR)
 		continue;
-	close(g->life);
+	close(g->lifeline);
 	g->guard = 0;
 }
 
@@ -171,7 +171,7 @@ program_has_ended(pid_t pid, unsigned limit_ms, int *status)
 	       (ended < 0 && errno == EINTR)) {
 		if (clock_now_ms() >= until_ms)
 			return false;
-		poll(NULL, 0, LOOK_MS);
+		poll(NULL, 0, POLL_MS);
 	}
 	return true;
 }
@@ -197,8 +197,8 @@ program_read(int *fd, struct bytes *to)
  * left alone, so nothing outside the directory can be deleted. */
 
 /* How long to wait for an earlier program's lock, and the polling interval. */
-#define LOCK_MS  10000
-#define AGAIN_MS 5
+#define LOCK_MS      10000
+#define LOCK_POLL_MS 5
 
 #define AS_DIRECTORY (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
 
@@ -264,18 +264,19 @@ lock(const struct program *p, int fd, struct rk_error *err)
 	while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
 		if (errno != EWOULDBLOCK && errno != EINTR)
 			break; /* A file system without locks. */
-		if (clock_now_ms() >= until_ms || poll(&stop, 1, AGAIN_MS) > 0)
+		if (clock_now_ms() >= until_ms ||
+		    poll(&stop, 1, LOCK_POLL_MS) > 0)
 			return error_set(err, RK_FAILED,
 					 "%s: a program still runs there",
-					 p->what.dir);
+					 p->config.dir);
 	}
 	return RK_OK;
 }
 
 enum rk_code
-program_folder_take(struct program *p, bool clears, struct rk_error *err)
+program_claim_dir(struct program *p, bool clears, struct rk_error *err)
 {
-	const char *dir = p->what.dir;
+	const char *dir = p->config.dir;
 	struct stat s;
 	enum rk_code rc;
 	int fd;

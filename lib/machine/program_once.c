@@ -17,21 +17,21 @@
 #define QUERY_MS 30000
 
 /* The interval for polling whether a process has exited, without a pidfd. */
-#define LOOK_MS 10
+#define POLL_MS 10
 
 /* Only the last line of a command's standard error is used. */
 #define ERRORS_BYTES 4096U
 
 /* Write more of the input, and close the pipe after the last byte. */
 static void
-give(const struct program_run *r, size_t *given, int *fd)
+write_input(const struct program_run *r, size_t *sent, int *fd)
 {
 	ssize_t n = 0;
 
-	if (*fd >= 0 && *given < r->input.len)
-		n = write(*fd, r->input.data + *given, r->input.len - *given);
-	*given += n > 0 ? (size_t)n : 0;
-	if (*given == r->input.len)
+	if (*fd >= 0 && *sent < r->input.len)
+		n = write(*fd, r->input.data + *sent, r->input.len - *sent);
+	*sent += n > 0 ? (size_t)n : 0;
+	if (*sent == r->input.len)
 		program_close(fd);
 }
 
@@ -41,7 +41,7 @@ timeout_ms(int exit_fd, uint64_t until_ms)
 	uint64_t now_ms = clock_now_ms();
 
 	if (exit_fd < 0)
-		return LOOK_MS;
+		return POLL_MS;
 	if (until_ms == 0)
 		return -1;
 	return until_ms > now_ms ? (int)(until_ms - now_ms) : 0;
@@ -50,17 +50,17 @@ timeout_ms(int exit_fd, uint64_t until_ms)
 /* Exchange data with the process until it exits. Its children may still hold
  * its output, and are not waited for. */
 static enum rk_code
-attend(const struct program *p, struct program_run *r, int pipes[3][2],
-       pid_t pid, struct rk_error *err)
+communicate(const struct program *p, struct program_run *r, int pipes[3][2],
+	    pid_t pid, struct rk_error *err)
 {
 	uint64_t until_ms = r->limit_ms ? clock_now_ms() + r->limit_ms : 0;
 	int exit_fd = program_exit_fd(pid);
 	enum rk_code rc = RK_OK;
 	bool has_ended = false;
-	size_t given = 0;
+	size_t sent = 0;
 
 	while (!has_ended && rc == RK_OK) {
-		give(r, &given, &pipes[0][1]);
+		write_input(r, &sent, &pipes[0][1]);
 		struct pollfd polls[5] = {{p->stop, POLLIN, 0},
 					  {exit_fd, POLLIN, 0},
 					  {pipes[0][1], POLLOUT, 0},
@@ -116,8 +116,8 @@ run(const struct program *p, const struct program_group *g,
 	program_close(&pipes[1][1]);
 	program_close(&pipes[2][1]);
 	if (rc == RK_OK)
-		rc = attend(p, r, pipes, pid, err);
-	r->leaves = pipes[1][0] >= 0;
+		rc = communicate(p, r, pipes, pid, err);
+	r->has_background = pipes[1][0] >= 0;
 	for (i = 0; i < 3; i++) {
 		program_close(&pipes[i][0]);
 		program_close(&pipes[i][1]);
@@ -133,8 +133,8 @@ program_run_close(struct program_run *r)
 }
 
 enum rk_code
-program_run_well(const struct program *p, const struct program_group *g,
-		 struct program_run *r, struct rk_error *err)
+program_run_checked(const struct program *p, const struct program_group *g,
+		    struct program_run *r, struct rk_error *err)
 {
 	size_t len, from;
 
@@ -163,7 +163,7 @@ apply_one(struct program *p, const struct rk_entry *entry,
 	  struct program_run *r, struct rk_replies *replies,
 	  struct rk_error *err)
 {
-	struct bytes answer = {.data = NULL};
+	struct bytes reply = {.data = NULL};
 	size_t len;
 
 	r->input = (struct slice){entry->data, entry->len};
@@ -175,16 +175,16 @@ apply_one(struct program *p, const struct rk_entry *entry,
 	len = r->output.len;
 	if (len > 0 && r->output.data[len - 1] == '\n')
 		len--;
-	bytes_printf(&answer, "%d ", WEXITSTATUS(r->status));
-	bytes_append(&answer, r->output.data, len);
-	rk_reply(replies, answer.data, answer.len);
-	bytes_close(&answer);
-	if (!r->leaves)
+	bytes_printf(&reply, "%d ", WEXITSTATUS(r->status));
+	bytes_append(&reply, r->output.data, len);
+	rk_reply(replies, reply.data, reply.len);
+	bytes_close(&reply);
+	if (!r->has_background)
 		return RK_OK;
 	/* Background processes of this command must not change the directory
 	 * while later entries are applied. */
 	program_group_end(&p->group);
-	return program_folder_take(p, false, err);
+	return program_claim_dir(p, false, err);
 }
 
 enum rk_code
@@ -193,8 +193,8 @@ program_once_apply(void *user, const struct rk_entry *entries, size_t count,
 {
 	struct program *p = user;
 	struct program_run r = {.command = p->command,
-				.limit_ms = p->what.limit_ms,
-				.files = {-1, -1, p->voice.in}};
+				.limit_ms = p->config.limit_ms,
+				.files = {-1, -1, p->logger.in}};
 	enum rk_code rc = RK_OK;
 	size_t i;
 
@@ -217,21 +217,21 @@ program_query(void *user, const void *question, size_t len,
 {
 	static char sh[] = "/bin/sh", option[] = "-c";
 	const struct program *p = user;
-	char *text = mem_strdup(p->what.query);
+	char *text = mem_strdup(p->config.query);
 	char *const command[] = {sh, option, text, NULL};
 	struct program_run r = {.command = command,
 				.files = {-1, -1, -1},
 				.input = {question, len},
 				.limit_ms = QUERY_MS};
 	struct program_group group = {.guard = 0};
-	enum rk_code rc = p->unusable.code;
+	enum rk_code rc = p->setup_error.code;
 
 	if (rc != RK_OK)
-		*err = p->unusable;
+		*err = p->setup_error;
 	else
 		rc = program_group_open(p, &group, -1, err);
 	if (rc == RK_OK)
-		rc = program_run_well(p, &group, &r, err);
+		rc = program_run_checked(p, &group, &r, err);
 	if (rc == RK_OK)
 		rk_reply(reply, r.output.data, r.output.len);
 	program_group_end(&group);

@@ -36,7 +36,7 @@
 #include "machine/replies.h"
 
 /* This many entries before a batch with extra output are also suspect. */
-#define FEW 16U
+#define SUSPECT_ENTRIES 16U
 
 /* How long to wait for extra output. FIRST_MS applies after the first reply,
  * which may be a banner, and after a few suspects. MANY_MS applies after a
@@ -47,8 +47,8 @@
 /* With more than MANY replies outstanding, sleep between reads: a program that
  * flushes each reply would wake this thread every time, which slows down
  * both. */
-#define MANY   256U
-#define NAP_NS 300000
+#define MANY     256U
+#define SLEEP_NS 300000
 
 /* The capacity of both pipes. */
 #define PIPE_BYTES (1 << 20)
@@ -74,7 +74,7 @@ open_stat(pid_t pid)
 
 /* Whether the program is blocked rather than running. */
 static bool
-sleeps(const struct program_child *c)
+is_sleeping(const struct program_child *c)
 {
 	char text[64] = "";
 	const char *end;
@@ -111,7 +111,7 @@ program_end(struct program *p)
 
 /* The program has exited or closed its output: report which. */
 static enum rk_code
-say_ended(struct program *p, struct rk_error *err)
+report_exit(struct program *p, struct rk_error *err)
 {
 	int status = 0;
 
@@ -131,20 +131,20 @@ say_ended(struct program *p, struct rk_error *err)
 }
 
 static void
-hear(struct program *p)
+read_output(struct program *p)
 {
 	program_read(&p->child.out, &p->output);
-	if (p->what.reply == RK_REPLY_NONE)
+	if (p->config.reply == RK_REPLY_NONE)
 		p->output.len = 0;
 }
 
 /* In marker mode, add the command that makes the program print the marker. */
 static void
-add_question(struct program *p)
+add_marker(struct program *p)
 {
-	const char *marker = p->what.marker, *at;
+	const char *marker = p->config.marker, *at;
 
-	if (p->what.reply != RK_REPLY_MARKER)
+	if (p->config.reply != RK_REPLY_MARKER)
 		return;
 	at = strstr(marker, "%m");
 	assert(at != NULL);
@@ -159,7 +159,7 @@ add_entries(struct program *p)
 	       p->to_write.len - p->written < AHEAD_BYTES) {
 		bytes_append(&p->to_write, p->entries->data, p->entries->len);
 		bytes_append_char(&p->to_write, '\n');
-		add_question(p);
+		add_marker(p);
 		p->entries++;
 		p->entry_count--;
 	}
@@ -190,17 +190,17 @@ static enum rk_code
 note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 {
 	p->silent_ms += ms;
-	if (p->silent_ms >= p->what.limit_ms)
+	if (p->silent_ms >= p->config.limit_ms)
 		return error_set(err, RK_FAILED,
 				 "%s has not answered for %" PRIu64 " s",
 				 p->command[0], p->silent_ms / 1000);
 	if (p->silent_ms < SILENT_MS)
 		return RK_OK;
 	if (!p->is_late)
-		trace_line(&p->voice.trace, TRACE_WARNING,
+		trace_line(&p->logger.trace, TRACE_WARNING,
 			   "%s has not answered for %" PRIu64 " s; %s",
 			   p->command[0], p->silent_ms / 1000,
-			   p->what.reply == RK_REPLY_MARKER
+			   p->config.reply == RK_REPLY_MARKER
 				   ? "does it know the marker, and is the last "
 				     "entry complete?"
 				   : "does it write each answer at once, "
@@ -221,18 +221,18 @@ exchange(struct program *p, struct rk_error *err)
 				  {c->exit, POLLIN, 0}};
 	uint64_t limit_ms = SILENT_MS;
 
-	if (c->out < 0 && p->what.reply != RK_REPLY_NONE)
-		return say_ended(p, err);
-	if (p->what.limit_ms - p->silent_ms < SILENT_MS)
-		limit_ms = p->what.limit_ms - p->silent_ms;
+	if (c->out < 0 && p->config.reply != RK_REPLY_NONE)
+		return report_exit(p, err);
+	if (p->config.limit_ms - p->silent_ms < SILENT_MS)
+		limit_ms = p->config.limit_ms - p->silent_ms;
 	if (poll(polls, 4, (int)limit_ms) == 0)
 		return note_silence(p, limit_ms, err);
 	if (polls[1].revents != 0)
 		return error_set(err, RK_FAILED, "the member ends");
 	else if (polls[0].revents != 0)
-		hear(p);
+		read_output(p);
 	else if (polls[3].revents != 0)
-		return say_ended(p, err);
+		return report_exit(p, err);
 	else if (polls[2].revents != 0)
 		write_more(p);
 	return RK_OK;
@@ -241,7 +241,7 @@ exchange(struct program *p, struct rk_error *err)
 /* ---- replies ---- */
 
 static enum rk_code
-say_surplus(struct program *p, size_t from, struct rk_error *err)
+report_extra_output(struct program *p, size_t from, struct rk_error *err)
 {
 	const char *text = (const char *)p->output.data + from;
 	size_t len = p->output.len - from;
@@ -249,10 +249,12 @@ say_surplus(struct program *p, size_t from, struct rk_error *err)
 
 	if (end != NULL)
 		len = (size_t)(end - text);
-	p->is_careful = true;
+	p->is_lockstep = true;
 	/* The output may have been caused by a slightly earlier entry. */
-	p->suspect_from = p->given_before > FEW ? p->given_before - FEW : 0;
-	p->suspect_to = p->given;
+	p->suspect_from = p->sent_before > SUSPECT_ENTRIES
+				  ? p->sent_before - SUSPECT_ENTRIES
+				  : 0;
+	p->suspect_to = p->sent;
 	return error_set(err, RK_FAILED,
 			 "%s printed more lines than it got entries (`%.*s'): "
 			 "a greeting, or two for one entry?",
@@ -294,7 +296,7 @@ find_mark(struct program *p, const uint8_t *at, size_t left, size_t *len,
 
 /* Whether an entry is partly written. */
 static bool
-is_amid_line(const struct program *p)
+is_mid_line(const struct program *p)
 {
 	return p->written > 0 && p->to_write.data[p->written - 1] != '\n';
 }
@@ -302,8 +304,8 @@ is_amid_line(const struct program *p)
 /* Find the next reply. `*taken` is its length including the terminator, or 0 if
  * it is incomplete. */
 static enum rk_code
-find_answer(struct program *p, size_t from, size_t *len, size_t *taken,
-	    struct rk_error *err)
+find_reply(struct program *p, size_t from, size_t *len, size_t *taken,
+	   struct rk_error *err)
 {
 	size_t left = p->output.len - from;
 	const uint8_t *at, *end;
@@ -312,13 +314,12 @@ find_answer(struct program *p, size_t from, size_t *len, size_t *taken,
 	if (left == 0)
 		return RK_OK;
 	at = p->output.data + from;
-	if (p->what.reply == RK_REPLY_MARKER)
+	if (p->config.reply == RK_REPLY_MARKER)
 		return find_mark(p, at, left, len, taken, err);
 	end = memchr(at, '\n', left);
 	/* A partial reply to a partly written entry is allowed. */
-	if (p->answered == p->lines_written &&
-	    (end != NULL || !is_amid_line(p)))
-		return say_surplus(p, from, err);
+	if (p->answered == p->lines_written && (end != NULL || !is_mid_line(p)))
+		return report_extra_output(p, from, err);
 	if (end != NULL) {
 		p->answered++;
 		*taken = (size_t)(end + 1 - at);
@@ -333,44 +334,44 @@ wait_for_sleep(const struct program *p)
 {
 	uint64_t until_ms = clock_now_ms() + MANY_MS;
 
-	while (!sleeps(&p->child) && clock_now_ms() < until_ms)
+	while (!is_sleeping(&p->child) && clock_now_ms() < until_ms)
 		sched_yield();
 }
 
 /* Fail if there is extra output after `from`, or if some arrives within
  * `limit_ms`. */
 static enum rk_code
-look_for_surplus(struct program *p, size_t from, int limit_ms,
-		 struct rk_error *err)
+check_extra_output(struct program *p, size_t from, int limit_ms,
+		   struct rk_error *err)
 {
 	struct pollfd ready = {p->child.out, POLLIN, 0};
 
-	if (p->what.reply != RK_REPLY_LINE)
+	if (p->config.reply != RK_REPLY_LINE)
 		return RK_OK;
 	if (p->output.len == from && limit_ms == MANY_MS) {
 		wait_for_sleep(p);
 		limit_ms = 0;
 	}
 	if (p->output.len == from && poll(&ready, 1, limit_ms) == 1)
-		hear(p);
-	return p->output.len > from ? say_surplus(p, from, err) : RK_OK;
+		read_output(p);
+	return p->output.len > from ? report_extra_output(p, from, err) : RK_OK;
 }
 
 /* Consume a reply if one is complete, and advance `*from` past it. */
 static enum rk_code
-take_answer(struct program *p, size_t *from, size_t *count,
-	    struct rk_replies *replies, struct rk_error *err)
+take_reply(struct program *p, size_t *from, size_t *count,
+	   struct rk_replies *replies, struct rk_error *err)
 {
 	size_t len = 0, taken = 0;
 
-	if (*count > 0 && find_answer(p, *from, &len, &taken, err))
+	if (*count > 0 && find_reply(p, *from, &len, &taken, err))
 		return err->code;
 	if (taken == 0)
 		return RK_OK;
 	/* Check before delivering the reply, so that this entry gets the
 	 * error. */
 	if (*count == 1 &&
-	    look_for_surplus(p, *from + taken, p->settle_ms, err))
+	    check_extra_output(p, *from + taken, p->settle_ms, err))
 		return err->code;
 	rk_reply(replies, p->output.data + *from, len);
 	*from += taken;
@@ -382,23 +383,24 @@ take_answer(struct program *p, size_t *from, size_t *count,
 
 /* Write the pending input, and read `count` replies. */
 static enum rk_code
-converse(struct program *p, size_t count, struct rk_replies *replies,
-	 struct rk_error *err)
+round_trip(struct program *p, size_t count, struct rk_replies *replies,
+	   struct rk_error *err)
 {
-	enum rk_code rc = look_for_surplus(p, 0, 0, err);
+	enum rk_code rc = check_extra_output(p, 0, 0, err);
 	size_t from = 0, before;
 
 	p->silent_ms = 0;
 	p->lines_written = p->answered;
 	while (rc == RK_OK && (count > 0 || p->written < p->to_write.len)) {
 		before = from;
-		rc = take_answer(p, &from, &count, replies, err);
+		rc = take_reply(p, &from, &count, replies, err);
 		if (rc != RK_OK || from > before)
 			continue;
 		bytes_consume(&p->output, from);
 		from = 0;
 		if (count > MANY && !write_more(p))
-			nanosleep(&(struct timespec){.tv_nsec = NAP_NS}, NULL);
+			nanosleep(&(struct timespec){.tv_nsec = SLEEP_NS},
+				  NULL);
 		rc = p->output.len > PROGRAM_REPLY_BYTES
 			     ? error_set(err, RK_FAILED,
 					 "%s: an answer of more than 8 MiB",
@@ -418,28 +420,28 @@ settle_ms(const struct program *p, rk_index first, size_t count)
 {
 	bool is_suspect = p->suspect_from <= first && first <= p->suspect_to;
 
-	if (p->is_new ||
-	    (is_suspect && p->suspect_to - p->suspect_from <= 2 * FEW))
+	if (p->is_new || (is_suspect && p->suspect_to - p->suspect_from <=
+						2 * SUSPECT_ENTRIES))
 		return FIRST_MS;
 	return is_suspect || count > 1 ? MANY_MS : 0;
 }
 
 /* Write these entries, and read their replies. */
 static enum rk_code
-give(struct program *p, const struct rk_entry *entries, size_t count,
-     struct rk_replies *replies, struct rk_error *err)
+send_batch(struct program *p, const struct rk_entry *entries, size_t count,
+	   struct rk_replies *replies, struct rk_error *err)
 {
-	bool has_answers = p->what.reply != RK_REPLY_NONE;
+	bool has_replies = p->config.reply != RK_REPLY_NONE;
 
 	p->settle_ms = settle_ms(p, entries[0].index, count);
-	p->given_before = p->given;
-	p->given = entries[count - 1].index;
+	p->sent_before = p->sent;
+	p->sent = entries[count - 1].index;
 	p->entries = entries;
 	p->entry_count = count;
 	add_entries(p);
-	if (converse(p, has_answers ? count : 0, replies, err))
+	if (round_trip(p, has_replies ? count : 0, replies, err))
 		return err->code;
-	while (!has_answers && count-- > 0)
+	while (!has_replies && count-- > 0)
 		rk_reply(replies, "", 0);
 	return RK_OK;
 }
@@ -458,23 +460,23 @@ count_lines(const struct rk_entry *entries, size_t count)
 }
 
 static enum rk_code
-give_lines(struct program *p, const struct rk_entry *entries, size_t count,
+send_lines(struct program *p, const struct rk_entry *entries, size_t count,
 	   struct rk_replies *replies, struct rk_error *err)
 {
-	bool one_by_one = p->what.reply == RK_REPLY_LINE && p->is_careful;
+	bool one_by_one = p->config.reply == RK_REPLY_LINE && p->is_lockstep;
 	size_t i = 0;
 
 	/* The replies to a large batch are kept only if none was a banner. */
-	if (p->is_new && count > 0 && (p->is_careful || count <= MANY)) {
-		if (give(p, entries, 1, replies, err))
+	if (p->is_new && count > 0 && (p->is_lockstep || count <= MANY)) {
+		if (send_batch(p, entries, 1, replies, err))
 			return err->code;
 		i = 1;
 	}
 	p->is_new = p->is_new && count == 0;
 	for (; one_by_one && i < count; i++)
-		if (give(p, &entries[i], 1, replies, err))
+		if (send_batch(p, &entries[i], 1, replies, err))
 			return err->code;
-	return i < count ? give(p, &entries[i], count - i, replies, err)
+	return i < count ? send_batch(p, &entries[i], count - i, replies, err)
 			 : RK_OK;
 }
 
@@ -489,7 +491,7 @@ program_apply(void *user, const struct rk_entry *entries, size_t count,
 	if (p->child.pid == 0)
 		return error_set(err, RK_FAILED, "%s does not run",
 				 p->command[0]);
-	rc = give_lines(p, entries, lines, replies, err);
+	rc = send_lines(p, entries, lines, replies, err);
 	if (rc == RK_OK && lines < count)
 		rc = error_set(err, RK_FAILED,
 			       "%s gets lines, and entry %" PRIu64
@@ -501,8 +503,8 @@ program_apply(void *user, const struct rk_entry *entries, size_t count,
 }
 
 enum rk_code
-program_tell(struct program *p, const char *text, struct rk_replies *reply,
-	     struct rk_error *err)
+program_request(struct program *p, const char *text, struct rk_replies *reply,
+		struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -511,8 +513,8 @@ program_tell(struct program *p, const char *text, struct rk_replies *reply,
 				 p->command[0]);
 	bytes_append_text(&p->to_write, text);
 	bytes_append_char(&p->to_write, '\n');
-	add_question(p);
-	rc = converse(p, 1, reply, err);
+	add_marker(p);
+	rc = round_trip(p, 1, reply, err);
 	if (rc != RK_OK)
 		program_end(p);
 	return rc;
@@ -522,14 +524,14 @@ program_tell(struct program *p, const char *text, struct rk_replies *reply,
 
 /* Discard the banner, which is any output before the first marker. */
 static enum rk_code
-skip_greeting(struct program *p, struct rk_error *err)
+skip_banner(struct program *p, struct rk_error *err)
 {
-	struct rk_replies *greeting = rk_replies_new();
+	struct rk_replies *banner = rk_replies_new();
 	enum rk_code rc;
 
-	add_question(p);
-	rc = converse(p, 1, greeting, err);
-	rk_replies_free(greeting);
+	add_marker(p);
+	rc = round_trip(p, 1, banner, err);
+	rk_replies_free(banner);
 	return rc;
 }
 
@@ -551,7 +553,7 @@ program_start(struct program *p, struct rk_error *err)
 	fcntl(in[1], F_SETPIPE_SZ, PIPE_BYTES);
 	fcntl(out[0], F_SETPIPE_SZ, PIPE_BYTES);
 	rc = program_spawn(p, &p->group, p->command,
-			   (int[]){in[0], out[1], p->voice.in}, &c->pid, err);
+			   (int[]){in[0], out[1], p->logger.in}, &c->pid, err);
 	close(out[1]);
 	c->in = in[1];
 	c->in_end = in[0];
@@ -562,11 +564,11 @@ program_start(struct program *p, struct rk_error *err)
 		close_child(c);
 	p->entry_count = 0;
 	p->to_write.len = p->written = p->output.len = 0;
-	p->asked = p->answered = p->given = 0;
+	p->asked = p->answered = p->sent = 0;
 	p->settle_ms = 0;
-	p->is_new = p->what.reply == RK_REPLY_LINE;
+	p->is_new = p->config.reply == RK_REPLY_LINE;
 	p->is_late = false;
-	return rc == RK_OK && p->what.reply == RK_REPLY_MARKER
-		       ? skip_greeting(p, err)
+	return rc == RK_OK && p->config.reply == RK_REPLY_MARKER
+		       ? skip_banner(p, err)
 		       : rc;
 }

@@ -170,7 +170,7 @@ expired_decode(struct expired *e, const char *text)
 /* ---- the table ---- */
 
 static bool
-is_called(const struct session *one, const char *id, size_t len)
+has_id(const struct session *one, const char *id, size_t len)
 {
 	return one->id_len == len && memcmp(one->id, id, len) == 0;
 }
@@ -180,7 +180,7 @@ lookup(const struct sessions *s, const char *id, size_t len, uint64_t hash)
 {
 	struct session *one = s->buckets[hash & (BUCKETS - 1)];
 
-	while (one != NULL && !is_called(one, id, len))
+	while (one != NULL && !has_id(one, id, len))
 		one = one->chain;
 	return one;
 }
@@ -392,7 +392,7 @@ use(struct sessions *s, const char *id, size_t len, uint64_t seq)
 	uint64_t hash;
 
 	/* Consecutive entries often belong to the same session. */
-	if (one != NULL && is_called(one, id, len))
+	if (one != NULL && has_id(one, id, len))
 		return one;
 	hash = hash_bytes(id, len);
 	one = lookup(s, id, len, hash);

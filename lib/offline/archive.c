@@ -19,7 +19,7 @@
 /* If the file was truncated, poll its size every POLL_MS, and give up when it
  * has not grown for REGROWN_MS: long enough for a few elections. */
 #define REGROWN_MS 10000
-#define LOOK_MS    10
+#define POLL_MS    10
 
 /* Find the end of the lines, or the first gap. At startup a member removes its
  * newest files, which are still open here, and truncates the previous one. */
@@ -44,9 +44,9 @@ find_size(const struct archive *a, uint64_t *size, struct rk_error *err)
 static enum rk_code
 wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 {
-	const struct timespec pause = {.tv_nsec = 1000000L * LOOK_MS};
+	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
 	uint64_t size, before = 0;
-	unsigned looks = 0;
+	unsigned polls = 0;
 
 	for (;;) {
 		if (find_size(a, &size, err))
@@ -54,8 +54,8 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 		if (size >= end)
 			return RK_OK;
 		if (size != before)
-			looks = 0;
-		if (looks++ == REGROWN_MS / LOOK_MS)
+			polls = 0;
+		if (polls++ == REGROWN_MS / POLL_MS)
 			break;
 		before = size;
 		nanosleep(&pause, NULL);
@@ -119,7 +119,7 @@ find(const struct archive *a, rk_index index, uint64_t *offset,
 /* Find the offset after the last newline before `end`; a->start if there is
  * none. */
 static enum rk_code
-last_newline(const struct archive *a, uint64_t end, uint64_t *behind,
+last_newline(const struct archive *a, uint64_t end, uint64_t *after,
 	     struct rk_error *err)
 {
 	uint8_t *piece = mem_resize(NULL, PIECE, 1);
@@ -127,14 +127,14 @@ last_newline(const struct archive *a, uint64_t end, uint64_t *behind,
 	const uint8_t *newline;
 	size_t len;
 
-	for (*behind = a->start; end > a->start; end -= len) {
+	for (*after = a->start; end > a->start; end -= len) {
 		len = end - a->start < PIECE ? (size_t)(end - a->start) : PIECE;
 		rc = read_exactly(a, piece, len, end - len, err);
 		if (rc)
 			break;
 		newline = memrchr(piece, '\n', len);
 		if (newline != NULL) {
-			*behind = end - len + (uint64_t)(newline - piece) + 1;
+			*after = end - len + (uint64_t)(newline - piece) + 1;
 			break;
 		}
 	}
@@ -171,13 +171,13 @@ index_at(const struct archive *a, uint64_t offset, rk_index *index,
 static enum rk_code
 find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 {
-	uint64_t behind;
+	uint64_t after;
 
-	if (last_newline(a, a->end, &behind, err))
+	if (last_newline(a, a->end, &after, err))
 		return err->code;
-	if (behind != a->end && !whole_only)
-		return bad_line(a, behind, 0, err);
-	a->end = behind;
+	if (after != a->end && !whole_only)
+		return bad_line(a, after, 0, err);
+	a->end = after;
 	if (a->end == a->start)
 		return RK_OK;
 	if (last_newline(a, a->end - 1, &a->last_at, err) ||

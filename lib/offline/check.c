@@ -135,7 +135,7 @@ check_history(struct check *c, struct rk_error *err)
 }
 
 static enum rk_code
-not_the_line(const struct check *c, struct rk_error *err)
+unexpected_line(const struct check *c, struct rk_error *err)
 {
 	return error_set(err, RK_CORRUPT,
 			 "%s/log: not the line of index %" PRIu64,
@@ -150,7 +150,7 @@ check_line(void *context, struct slice text, const struct line *line,
 	const struct source *s = c->source;
 
 	if (c->next != 0 && line->index != c->next)
-		return not_the_line(c, err);
+		return unexpected_line(c, err);
 	if (c->next == 0 && line->index == s->archive.last + 1)
 		c->term = c->archive_term;
 	if (line->term < c->term)
@@ -171,9 +171,10 @@ check_owner(const struct source *s, struct rk_error *err)
 	struct log_files files = {.count = 0};
 	enum rk_code rc = RK_CORRUPT;
 	size_t count;
-	int looks;
+	int attempts;
 
-	for (looks = 0; rc == RK_CORRUPT && looks < SOURCE_LOOKS; looks++)
+	for (attempts = 0; rc == RK_CORRUPT && attempts < SOURCE_ATTEMPTS;
+	     attempts++)
 		rc = log_files_load(&files, log_dir.text, &s->identity,
 				    LOG_FILES_LOOK, err);
 	if (rc == RK_USAGE)
@@ -194,7 +195,7 @@ check_log(struct check *c, bool *gap, struct rk_error *err)
 	enum rk_code rc = source_read_log(s, check_line, c, err);
 
 	if (rc == RK_OK && s->has_bad_line)
-		rc = not_the_line(c, err);
+		rc = unexpected_line(c, err);
 	*gap = rc == RK_OK && source_has_gap(s, err);
 	checked->first = s->archive.first;
 	checked->last = s->archive.last;
@@ -211,7 +212,7 @@ check_log(struct check *c, bool *gap, struct rk_error *err)
 }
 
 static enum rk_code
-look(struct check *c, bool *gap, struct rk_error *err)
+check_once(struct check *c, bool *gap, struct rk_error *err)
 {
 	*gap = false;
 	if (check_snapshots(c, err) || source_find_snapshot(c->source, err) ||
@@ -223,42 +224,42 @@ look(struct check *c, bool *gap, struct rk_error *err)
 /* A number that changes when the member erases data, which invalidates the
  * checksums that were read earlier. */
 static uint64_t
-erasing_mark(struct source *s)
+erasure_generation(struct source *s)
 {
 	struct erased_list list = {.count = 0};
 	struct rk_error ignored;
-	uint64_t mark = 0;
+	uint64_t generation = 0;
 
 	if (source_find_snapshot(s, &ignored) == RK_OK)
-		mark = s->snapshot.meta.last.index * (LIMIT_ERASED + 1);
+		generation = s->snapshot.meta.last.index * (LIMIT_ERASED + 1);
 	if (erasing_read(s->path, &list, &ignored) == RK_OK)
-		mark += list.count;
+		generation += list.count;
 	erased_close(&list);
-	return mark;
+	return generation;
 }
 
 static enum rk_code
 check(struct source *s, struct rk_checked *checked, uint64_t *half,
       struct rk_error *err)
 {
-	uint64_t mark;
+	uint64_t generation;
 	struct check c;
 	enum rk_code rc;
 	bool gap;
-	int looks;
+	int attempts;
 
 	if (source_identify(s, err))
 		return err->code;
 	*checked = (struct rk_checked){.node = s->identity.node};
 	memcpy(checked->cluster, s->identity.cluster, STORE_ID_TEXT);
-	for (looks = 0; looks < SOURCE_LOOKS; looks++) {
+	for (attempts = 0; attempts < SOURCE_ATTEMPTS; attempts++) {
 		c = (struct check){.source = s, .checked = checked};
-		mark = erasing_mark(s);
-		rc = look(&c, &gap, err);
+		generation = erasure_generation(s);
+		rc = check_once(&c, &gap, err);
 		*half = c.cursor.half_erased;
 		archive_cursor_close(&c.cursor);
 		if (!gap && rc != RK_ABSENT &&
-		    (rc != RK_CORRUPT || erasing_mark(s) == mark))
+		    (rc != RK_CORRUPT || erasure_generation(s) == generation))
 			return rc;
 	}
 	return err->code;

@@ -58,8 +58,8 @@ reader_cursor_close(struct reader_cursor *c)
 /* Whether a line of the archive matches the log, apart from the mark of a
  * repeat. The log may still have data that are erased. */
 static bool
-is_as_logged(const struct rk_reader *r, struct slice text,
-	     const struct line *line)
+matches_log(const struct rk_reader *r, struct slice text,
+	    const struct line *line)
 {
 	const uint8_t *end;
 
@@ -81,7 +81,7 @@ reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
 
 	if (archive_next(&c->archive, text, line, err))
 		return err->code;
-	if (text->len > 0 && !is_as_logged(c->reader, *text, line))
+	if (text->len > 0 && !matches_log(c->reader, *text, line))
 		return error_set(err, RK_CORRUPT,
 				 "%s: index %" PRIu64 " differs from the log",
 				 c->reader->source.archive.path, line->index);
@@ -264,7 +264,7 @@ resolve(const struct rk_reader *r, const struct rk_read *what,
 /* Load the time range of each block of the archive. If the member has not
  * recorded these, all blocks are read. */
 static void
-know_times(struct rk_reader *r)
+load_times(struct rk_reader *r)
 {
 	const struct snapshot_header *h = &r->source.snapshot;
 
@@ -300,7 +300,7 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 		return err->code;
 	s->wanted = wanted;
 	if (what->since_ms > 0 || what->until_ms > 0)
-		know_times(r);
+		load_times(r);
 	if (s->from < s->to) {
 		if (what->last != 0 && select_last(&reading, what->last, err))
 			return err->code;

@@ -16,7 +16,7 @@
 
 /* The interval for polling the size of the history. inotify would miss another
  * machine's writes to a network file system. */
-#define LOOK_MS 100
+#define POLL_MS 100
 
 #define NOWHERE INT64_MIN
 
@@ -34,7 +34,7 @@ struct follower {
 };
 
 static bool
-pass_on(void *user, const struct rk_entry *entry)
+deliver(void *user, const struct rk_entry *entry)
 {
 	struct follower *f = user;
 
@@ -94,7 +94,7 @@ read_new(struct follower *f, struct rk_error *err)
 		return RK_OK;        /* The member is rewriting these lines. */
 	r->check = READER_CHECK_ALL; /* open_all() handles failures. */
 	if (check_seen(f, err) ||
-	    reader_read(r, &what, f->wanted, pass_on, f, err))
+	    reader_read(r, &what, f->wanted, deliver, f, err))
 		return err->code;
 	f->what.last = 0;
 	if (f->what.from <= (int64_t)r->last)
@@ -155,7 +155,7 @@ open_all(struct follower *f, struct rk_error *err)
 
 /* Read new entries if the history has changed, or if the last read failed. */
 static enum rk_code
-look(struct follower *f, struct rk_error *err)
+poll_history(struct follower *f, struct rk_error *err)
 {
 	bool has_failed = f->failed_at != NOWHERE;
 	uint64_t size = UINT64_MAX;
@@ -182,7 +182,7 @@ look(struct follower *f, struct rk_error *err)
  * history, so the first failure only causes a retry. The second is reported if
  * nothing was read in between. */
 static enum rk_code
-judge(struct follower *f, enum rk_code rc)
+retry_once(struct follower *f, enum rk_code rc)
 {
 	bool is_second = f->failed_at == f->what.from;
 
@@ -211,7 +211,7 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 	      bool (*entry)(void *user, const struct rk_entry *entry),
 	      bool (*idle)(void *user), void *user, struct rk_error *err)
 {
-	const struct timespec pause = {.tv_nsec = 1000000L * LOOK_MS};
+	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
 	struct follower f = {.r = r,
 			     .what = *what,
 			     .wanted = wanted,
@@ -228,10 +228,10 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 				 r->source.path);
 	memcpy(f.incarnation, r->source.identity.incarnation,
 	       sizeof f.incarnation);
-	rc = judge(&f, read_new(&f, &why));
+	rc = retry_once(&f, read_new(&f, &why));
 	while (rc == RK_OK && !is_done(&f) && idle(user)) {
 		nanosleep(&pause, NULL);
-		rc = judge(&f, look(&f, &why));
+		rc = retry_once(&f, poll_history(&f, &why));
 	}
 	if (rc != RK_OK)
 		*err = why;

@@ -13,7 +13,7 @@
 
 /* Add an entry to the table of keys. */
 static bool
-note(void *user, const struct rk_entry *entry)
+add_key(void *user, const struct rk_entry *entry)
 {
 	struct line line = {.len = 0};
 
@@ -58,8 +58,8 @@ find_line(struct rows *r, rk_index index, struct slice *text, struct line *line,
 /* Pass the entry of a row to the callback. A copy is presented as its
  * original. */
 static void
-hand_over(struct rows *r, const struct key_entry *row, struct slice text,
-	  const struct line *line)
+deliver(struct rows *r, const struct key_entry *row, struct slice text,
+	const struct line *line)
 {
 	char key[LIMIT_KEY_BYTES + 1];
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
@@ -96,7 +96,7 @@ read_rows(struct rows *r, struct rk_error *err)
 		}
 		if (rc == RK_OK && text.len > 0 && line.index == row.at &&
 		    (r->types >> line.type & 1) != 0)
-			hand_over(r, &row, text, &line);
+			deliver(r, &row, text, &line);
 	}
 	reader_cursor_close(&r->cursor);
 	return rc;
@@ -116,7 +116,7 @@ read_latest(struct rk_reader *r, const struct key_pattern *wanted,
 	struct rk_error why;
 	enum rk_code rc;
 
-	rc = reader_read(r, &all, NULL, note, keys, err);
+	rc = reader_read(r, &all, NULL, add_key, keys, err);
 	keys_select(keys, wanted, &rows->list);
 	if (rows->types == 0)
 		rows->types = 1U << RK_ENTRY_DATA;

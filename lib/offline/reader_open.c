@@ -80,8 +80,8 @@ note_line(struct pass *p, struct slice text, rk_index index)
 }
 
 static enum rk_code
-take_line(void *context, struct slice text, const struct line *line,
-	  struct rk_error *err)
+on_log_line(void *context, struct slice text, const struct line *line,
+	    struct rk_error *err)
 {
 	struct pass *p = context;
 	struct rk_reader *r = p->r;
@@ -140,7 +140,7 @@ salvage_tail(struct rk_reader *r)
 /* Read the entries of the log, or of one segment, that are not in the archive.
  * RK_ABSENT: the log was compacted at the same time. */
 static enum rk_code
-take_log(struct pass *p, struct rk_error *err)
+read_log(struct pass *p, struct rk_error *err)
 {
 	struct rk_reader *r = p->r;
 	struct source *s = &r->source;
@@ -150,7 +150,7 @@ take_log(struct pass *p, struct rk_error *err)
 	r->last = s->archive.last;
 	r->crc_count = 0;
 	r->damage.code = RK_OK;
-	rc = source_read_log(s, take_line, p, err);
+	rc = source_read_log(s, on_log_line, p, err);
 	archive_cursor_close(&p->cursor);
 	if (s->log.commit_hint > r->committed)
 		r->committed = s->log.commit_hint;
@@ -179,7 +179,7 @@ may_repeat(const struct bytes *tail)
 /* Find the sequence numbers that each session has used up to the end of the
  * archive. */
 static enum rk_code
-know_sessions(const struct rk_reader *r, struct sessions **sessions,
+load_sessions(const struct rk_reader *r, struct sessions **sessions,
 	      struct rk_error *err)
 {
 	const struct snapshot_header *snapshot = &r->source.snapshot;
@@ -247,13 +247,13 @@ mark_repeats(struct rk_reader *r, struct sessions *sessions)
 }
 
 static enum rk_code
-know_repeats(struct rk_reader *r, struct rk_error *err)
+find_repeats(struct rk_reader *r, struct rk_error *err)
 {
 	struct sessions *sessions;
 
 	if (r->tail.len == 0 || !may_repeat(&r->tail))
 		return RK_OK;
-	if (know_sessions(r, &sessions, err))
+	if (load_sessions(r, &sessions, err))
 		return err->code;
 	mark_repeats(r, sessions);
 	sessions_free(sessions);
@@ -280,7 +280,7 @@ open_before_log(struct rk_reader *r, struct rk_error *err)
 		begin.index = 1;
 	s->archive.first = begin.index;
 	s->archive.last = begin.index - 1;
-	if (take_log(&p, err))
+	if (read_log(&p, err))
 		return err->code;
 	if (s->log.compacted.index < begin.index)
 		return RK_OK;
@@ -310,7 +310,7 @@ open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
 /* Read history and log once. `*gap`: entries are missing between the two,
  * perhaps only because the member compacted its log in between. */
 static enum rk_code
-look(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
+read_once(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
 {
 	struct rk_reader *r = p->r;
 	struct source *s = &r->source;
@@ -320,7 +320,7 @@ look(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
 		*p = (struct pass){.r = r};
 		r->first = s->archive.first;
 		r->committed = s->archive.last;
-		rc = take_log(p, err);
+		rc = read_log(p, err);
 	}
 	/* RK_ABSENT: the snapshot or a segment was removed meanwhile. */
 	*gap = rc == RK_ABSENT || (rc == RK_OK && s->archive.path != NULL &&
@@ -329,23 +329,24 @@ look(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
 }
 
 static enum rk_code
-look_until_whole(struct pass *p, enum extent extent, struct rk_error *err)
+read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 	bool gap = true;
-	int looks;
+	int attempts;
 
-	for (looks = 0; rc == RK_OK && gap && looks < SOURCE_LOOKS; looks++)
-		rc = look(p, extent, &gap, err);
+	for (attempts = 0; rc == RK_OK && gap && attempts < SOURCE_ATTEMPTS;
+	     attempts++)
+		rc = read_once(p, extent, &gap, err);
 	if (rc == RK_OK)
-		rc = gap ? err->code : know_repeats(p->r, err);
+		rc = gap ? err->code : find_repeats(p->r, err);
 	return rc;
 }
 
 /* The history is damaged: use less of it. False if the log does not have all
  * the omitted entries. `first` is the pass that found the damage. */
 static bool
-leave_history(const struct pass *first)
+fall_back_to_log(const struct pass *first)
 {
 	struct rk_reader *r = first->r;
 	struct pass p = {.r = r};
@@ -354,7 +355,7 @@ leave_history(const struct pass *first)
 	rk_index applied;
 
 	for (extent = EXTENT_SNAPSHOT; extent <= EXTENT_BEFORE_LOG; extent++) {
-		if (look_until_whole(&p, extent, &ignored) || p.differs ||
+		if (read_until_complete(&p, extent, &ignored) || p.differs ||
 		    r->source.is_replaced)
 			continue;
 		applied = r->source.snapshot.meta.last.index;
@@ -370,19 +371,19 @@ leave_history(const struct pass *first)
 }
 
 static enum rk_code
-look_closely(struct rk_reader *r, struct rk_error *err)
+verify_all(struct rk_reader *r, struct rk_error *err)
 {
 	struct pass p = {.r = r};
 	enum rk_code rc;
 
 	r->check = READER_CHECK_ALL;
-	rc = look_until_whole(&p, EXTENT_ALL, err);
+	rc = read_until_complete(&p, EXTENT_ALL, err);
 	if (rc == RK_OK && !p.differs)
 		return RK_OK;
 	/* If the log cannot fill in, the entries before the damage are still
 	 * readable. */
-	return leave_history(&p) ? RK_OK
-				 : look_until_whole(&p, EXTENT_ALL, err);
+	return fall_back_to_log(&p) ? RK_OK
+				    : read_until_complete(&p, EXTENT_ALL, err);
 }
 
 bool
@@ -391,7 +392,7 @@ reader_recover(struct rk_reader *r, rk_index from)
 	struct rk_error ignored;
 
 	return r->check == READER_CHECK_LINES && r->source.identity.node != 0 &&
-	       look_closely(r, &ignored) == RK_OK && r->first <= from &&
+	       verify_all(r, &ignored) == RK_OK && r->first <= from &&
 	       r->last >= from;
 }
 
@@ -404,11 +405,11 @@ open_directory(struct rk_reader *r, struct rk_error *err)
 	r->kind = "directory";
 	if (source_identify(&r->source, err))
 		return err->code;
-	rc = look_until_whole(&p, EXTENT_ALL, err);
+	rc = read_until_complete(&p, EXTENT_ALL, err);
 	/* The history's last index is suspect if the log ends before it. */
 	if (rc == RK_OK && r->crc_count > 0 && p.same != r->source.archive.last)
 		p.differs = true;
-	return rc != RK_OK || p.differs ? look_closely(r, err) : RK_OK;
+	return rc != RK_OK || p.differs ? verify_all(r, err) : RK_OK;
 }
 
 static enum rk_code
@@ -417,13 +418,13 @@ open_segment(struct rk_reader *r, struct rk_error *err)
 	struct pass p = {.r = r};
 
 	r->kind = "segment";
-	if (take_log(&p, err))
+	if (read_log(&p, err))
 		return err->code;
 	if (r->tail.len == 0) {
 		r->last = r->source.log.compacted.index;
 		r->first = r->last + 1;
 	}
-	return know_repeats(r, err);
+	return find_repeats(r, err);
 }
 
 /* If `path` ends with `from`, the same path with the suffix `to`; else "". */
@@ -440,8 +441,8 @@ sibling(const char *path, const char *from, const char *to)
 /* Open the payload of the snapshot whose header is the file `path` of a data
  * directory: the .data file beside it, or the history. */
 static enum rk_code
-open_beside(struct source *s, const char *path, const char *data,
-	    struct rk_error *err)
+open_payload(struct source *s, const char *path, const char *data,
+	     struct rk_error *err)
 {
 	const struct snapshot_header *h = &s->snapshot;
 	const char *slash = strrchr(path, '/');
@@ -470,7 +471,7 @@ open_snapshot(struct rk_reader *r, const char *path, int fd,
 	    file_size(fd, &size, err))
 		return err->code;
 	if (data.text[0] != '\0' && size == len)
-		return open_beside(s, path, data.text, err);
+		return open_payload(s, path, data.text, err);
 	return archive_open(path, len, len + s->snapshot.bytes, &s->archive,
 			    err);
 }

@@ -117,7 +117,7 @@ static enum rk_code
 write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 {
 	struct snapshot_header h = s->header;
-	struct addresses then = t->addresses, before = {.version = 0};
+	struct addresses after = t->addresses, before = {.version = 0};
 	struct configuration ignored;
 	enum rk_code rc;
 
@@ -125,14 +125,14 @@ write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 	if (members_decode((struct slice){h.addresses.data, h.addresses.len},
 			   &ignored, &before, err))
 		return error_wrap(err, "%s: members", s->name);
-	then.version = before.version;
+	after.version = before.version;
 	/* Entries that the old cluster forgot stay forgotten. */
-	then.kept = h.begin;
+	after.kept = h.begin;
 	memcpy(h.cluster, t->identity.cluster, sizeof h.cluster);
 	h.meta.configuration = (struct configuration_at){
 		.index = h.meta.last.index, .configuration = t->members};
 	h.addresses = (struct bytes){.data = NULL};
-	members_encode(&h.addresses, &t->members, &then);
+	members_encode(&h.addresses, &t->members, &after);
 	rc = saved_take(s, t->dir.text, &h, err);
 	bytes_close(&h.addresses); /* `s` owns the sessions. */
 	return rc;
@@ -233,7 +233,7 @@ copy_line(void *context, struct slice text, const struct line *line,
 static void
 add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
 {
-	struct addresses then = t->addresses;
+	struct addresses after = t->addresses;
 	struct bytes data = {.data = NULL};
 	struct rk_entry entry = {
 		.index = l->last + 1,
@@ -242,9 +242,9 @@ add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
 		.time_ms = s->header.time_ms,
 	};
 
-	then.version = s->addresses.version;
-	then.kept = s->addresses.kept;
-	members_encode(&data, &t->members, &then);
+	after.version = s->addresses.version;
+	after.kept = s->addresses.kept;
+	members_encode(&data, &t->members, &after);
 	entry.data = data.data;
 	entry.len = data.len;
 	line_encode(&l->text, &entry);

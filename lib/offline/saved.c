@@ -38,7 +38,7 @@ fill(struct rk_saved *s, struct rk_error *err)
 
 /* Move the next line, of at most `max` bytes, from the buffer to `line`. */
 static enum rk_code
-take_text(struct rk_saved *s, const char *what, size_t max, struct bytes *line,
+read_line(struct rk_saved *s, const char *what, size_t max, struct bytes *line,
 	  struct rk_error *err)
 {
 	const uint8_t *newline = NULL;
@@ -89,7 +89,7 @@ note_members(struct rk_saved *s, const struct bytes *text, struct rk_error *err)
 }
 
 static enum rk_code
-look_at_line(void *context, struct slice text, const struct line *line,
+inspect_line(void *context, struct slice text, const struct line *line,
 	     struct rk_error *err)
 {
 	struct rk_saved *s = context;
@@ -111,12 +111,12 @@ look_at_line(void *context, struct slice text, const struct line *line,
 }
 
 static enum rk_code
-look_at_log(struct rk_saved *s, struct rk_error *err)
+inspect_log(struct rk_saved *s, struct rk_error *err)
 {
 	struct source *from = &s->source;
 	rk_index covered = from->snapshot.meta.last.index;
 
-	if (source_read_log(from, look_at_line, s, err))
+	if (source_read_log(from, inspect_line, s, err))
 		return err->code;
 	/* If there ever were segments, their entries are lost. */
 	if (from->is_new && source_check_new(from, err))
@@ -139,7 +139,7 @@ look_at_log(struct rk_saved *s, struct rk_error *err)
 }
 
 static enum rk_code
-look_at_snapshot(struct rk_saved *s, struct rk_error *err)
+inspect_snapshot(struct rk_saved *s, struct rk_error *err)
 {
 	struct snapshot_header *h = &s->source.snapshot;
 	size_t skipped;
@@ -162,8 +162,8 @@ open_directory(struct rk_saved *s, struct rk_error *err)
 
 	source_init(&s->source, s->name);
 	if (identity_read(s->name, identity, &own) ||
-	    identity_check_unused(s->name, &own) || look_at_snapshot(s, &own) ||
-	    look_at_log(s, &own)) {
+	    identity_check_unused(s->name, &own) || inspect_snapshot(s, &own) ||
+	    inspect_log(s, &own)) {
 		*err = own;
 		return err->code;
 	}
@@ -175,9 +175,9 @@ open_directory(struct rk_saved *s, struct rk_error *err)
 /* ---- a file ---- */
 
 static enum rk_code
-take_header(struct rk_saved *s, struct rk_error *err)
+read_header(struct rk_saved *s, struct rk_error *err)
 {
-	if (take_text(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
+	if (read_line(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
 		return err->code;
 	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},
 				   &s->header, err))
@@ -195,7 +195,7 @@ saved_read_header(int fd, const char *name, struct snapshot_header *h,
 
 	s->fd = fd;
 	s->name = mem_strdup(name);
-	rc = take_header(s, err);
+	rc = read_header(s, err);
 	*len = s->line.len;
 	*h = s->header;
 	s->header = (struct snapshot_header){.bytes = 0};
@@ -213,7 +213,7 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	s->fd = fd;
 	s->name = mem_strdup(name);
 	s->is_directory = fstat(fd, &status) == 0 && S_ISDIR(status.st_mode);
-	if (s->is_directory ? open_directory(s, err) : take_header(s, err)) {
+	if (s->is_directory ? open_directory(s, err) : read_header(s, err)) {
 		rk_saved_close(s);
 		return err->code;
 	}
@@ -276,7 +276,7 @@ read_trailer(struct rk_saved *s, uint64_t *crc, struct rk_error *err)
 	json_t *trailer;
 	enum rk_code rc;
 
-	rc = take_text(s, "trailer", TRAILER_BYTES_MAX, &line, err);
+	rc = read_line(s, "trailer", TRAILER_BYTES_MAX, &line, err);
 	if (rc == RK_OK &&
 	    (json_read((struct slice){line.data, line.len}, LIMIT_JSON_BYTES,
 		       &root, err) ||

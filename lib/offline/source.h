@@ -15,7 +15,7 @@
 
 /* The number of attempts before an error is reported. A running member may
  * remove or change files while they are read. */
-#define SOURCE_LOOKS 5
+#define SOURCE_ATTEMPTS 5
 
 struct source {
 	char *path;

@@ -24,7 +24,7 @@
 
 /* Schedule the erasure, unless it is already done or scheduled. */
 static void
-plan(struct erasing *e, const struct erased *one)
+schedule(struct erasing *e, const struct erased *one)
 {
 	if (!erased_find(&e->done, one->index) &&
 	    !erased_find(&e->todo, one->index))
@@ -88,7 +88,7 @@ must_wait(const struct node *n)
 /* Handle `rc`, the result of recording the erasure and overwriting the data.
  * After success, the log's files are next. */
 static bool
-go_on(struct node *n, enum rk_code rc, struct rk_error *err)
+handle_result(struct node *n, enum rk_code rc, struct rk_error *err)
 {
 	struct erasing *e = &n->erasing;
 
@@ -112,12 +112,13 @@ go_on(struct node *n, enum rk_code rc, struct rk_error *err)
 
 /* There is nothing to overwrite, but the log's files must be removed. */
 static void
-renew_log(struct node *n)
+purge_log(struct node *n)
 {
 	struct rk_error err;
 
 	if (!must_wait(n))
-		go_on(n, erasing_write(n->dir, &n->erasing.noted, &err), &err);
+		handle_result(n, erasing_write(n->dir, &n->erasing.noted, &err),
+			      &err);
 }
 
 /* If a line spans several blocks, the checksums can be updated only if it is
@@ -139,15 +140,16 @@ awaits_repair(struct node *n)
 }
 
 static void
-carry_out(struct node *n)
+erase_pending(struct node *n)
 {
 	struct erasing *e = &n->erasing;
 	struct rk_error err;
 	size_t i;
 
 	if (must_wait(n) ||
-	    !go_on(n, awaits_repair(n) ? RK_REJECTED : overwrite(n, &err),
-		   &err))
+	    !handle_result(n,
+			   awaits_repair(n) ? RK_REJECTED : overwrite(n, &err),
+			   &err))
 		return;
 	trace_line(n->trace, TRACE_INFO, "erased the data of %zu entries",
 		   e->todo.count);
@@ -161,7 +163,7 @@ carry_out(struct node *n)
 
 /* Schedule the erasures that a configuration entry lists, if any. */
 static enum rk_code
-look_at(struct node *n, const struct line *line, struct rk_error *err)
+schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 {
 	struct erased_list list = {.count = 0};
 	struct bytes data = {0};
@@ -177,7 +179,7 @@ look_at(struct node *n, const struct line *line, struct rk_error *err)
 				   err);
 	for (i = 0; i < list.count && !rc; i++) {
 		list.items[i].since = line->index;
-		plan(&n->erasing, &list.items[i]);
+		schedule(&n->erasing, &list.items[i]);
 	}
 	erased_close(&list);
 	json_decref(root);
@@ -203,12 +205,12 @@ erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 			break;
 		if (line.type == RK_ENTRY_CONFIGURATION &&
 		    line_scan(lines.data + at, lines.len - at, false, &line))
-			rc = look_at(n, &line, &err);
+			rc = schedule_listed(n, &line, &err);
 	}
 	if (rc)
 		node_fail(n, &err);
 	else if (n->erasing.todo.count)
-		carry_out(n);
+		erase_pending(n);
 }
 
 /* Whether the log's files may contain data that were erased while this member
@@ -243,15 +245,15 @@ erase_learn(struct node *n, const struct snapshot_header *h)
 	e->learnt = h->meta.last.index;
 	for (i = 0; i < list.count; i++) {
 		if (list.items[i].index <= applied)
-			plan(e, &list.items[i]);
+			schedule(e, &list.items[i]);
 	}
 	erased_close(&list);
 	if (e->todo.count) {
-		carry_out(n);
+		erase_pending(n);
 		return true;
 	}
 	if (e->is_in_log)
-		renew_log(n);
+		purge_log(n);
 	return false;
 }
 
@@ -423,11 +425,11 @@ erase_tick(struct node *n)
 	    n->ending.fatal.code)
 		return;
 	if (e->todo.count) {
-		carry_out(n);
+		erase_pending(n);
 		return;
 	}
 	if (e->is_in_log) {
-		renew_log(n);
+		purge_log(n);
 		return;
 	}
 	e->retry_ms = n->now_ms + RETRY_MS;

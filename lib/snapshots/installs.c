@@ -31,13 +31,13 @@
 
 /* After reading back a piece, pause for three times as long: reading gigabytes
  * at once would keep a processor and the disk busy for seconds. */
-#define RESTS 3
+#define PAUSE_FACTOR 3
 /* The first piece is slow, as it waits for a sync. */
-#define REST_MAX_MS 100
+#define PAUSE_MAX_MS 100
 
 /* Reply after this time even if the check is not done: it may take minutes, and
  * the leader gives up on a member that does not reply. */
-#define ANSWER_MS 5000
+#define REPLY_MS 5000
 
 /* The last entry that was committed here when the last chunk arrived, and the
  * incarnation of the leader that sent it. */
@@ -59,12 +59,12 @@ struct installs {
 	uint64_t check_ms;
 	/* The index of the last snapshot that was refused for lack of disk
 	 * space. */
-	rk_index unreceived;
+	rk_index refused_index;
 	/* The pending reply to the last chunk; none if `to` is 0. It is sent
-	 * once `answer_seq` is on disk, which is 0 while unknown. */
-	struct message answer;
-	uint64_t answer_ms; /* While finishing: the reply's deadline. */
-	uint64_t answer_seq;
+	 * once `reply_seq` is on disk, which is 0 while unknown. */
+	struct message reply;
+	uint64_t reply_ms; /* While finishing: the reply's deadline. */
+	uint64_t reply_seq;
 	size_t switches; /* The number of switches in progress. */
 };
 
@@ -95,20 +95,19 @@ landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 	struct slice text = {0};
 	struct rk_error ignored;
 	struct line line;
-	bool is_another = l->is_disputed;
+	bool differs = l->is_disputed;
 
 	if (!l->time_ms ||
 	    archive_open_parts("the snapshot", snapshot_sink_parts(sink),
 			       snapshot_sink_end(sink), &a, &ignored))
-		return is_another;
+		return differs;
 	if (!archive_seek(&a, l->at.index, &c, &ignored) &&
 	    !archive_next(&c, &text, &line, &ignored) && text.len &&
 	    line.index == l->at.index)
-		is_another =
-			line.term != l->at.term || line.time_ms != l->time_ms;
+		differs = line.term != l->at.term || line.time_ms != l->time_ms;
 	archive_cursor_close(&c);
 	archive_close(&a);
-	return is_another;
+	return differs;
 }
 
 /* ---- the transfer ---- */
@@ -138,7 +137,7 @@ close_sink(struct installs *i)
 /* ---- replies ---- */
 
 static struct message
-answer_to(const struct message *m)
+make_reply(const struct message *m)
 {
 	return (struct message){.type = MESSAGE_SNAPSHOT_REPLY,
 				.from = m->to,
@@ -150,13 +149,13 @@ answer_to(const struct message *m)
 }
 
 static void
-answer_offset(struct node *n, struct message answer, uint64_t offset)
+reply_offset(struct node *n, struct message reply, uint64_t offset)
 {
-	if (!answer.to)
+	if (!reply.to)
 		return;
-	answer.term = core_term(n->core);
-	answer.as.snapshot_reply.offset = offset;
-	peers_reply(n, &answer);
+	reply.term = core_term(n->core);
+	reply.as.snapshot_reply.offset = offset;
+	peers_reply(n, &reply);
 }
 
 /* Tell the leader why the snapshot was not stored. RK_CORRUPT: it must be sent
@@ -164,30 +163,30 @@ answer_offset(struct node *n, struct message answer, uint64_t offset)
  * RK_REJECTED: the disk is full, and the leader may retry later. After any
  * other error this member exits, as its disk has failed. */
 static void
-fail(struct node *n, struct message answer, struct rk_error *err)
+fail(struct node *n, struct message reply, struct rk_error *err)
 {
 	if (err->code == RK_CORRUPT) {
 		trace_line(n->trace, TRACE_WARNING,
 			   "receive a snapshot again: %s", err->text);
-		answer_offset(n, answer, 0);
+		reply_offset(n, reply, 0);
 		return;
 	}
 	if (err->code == RK_DENIED) {
 		diverged_note(n, 0);
 		members_estrange(n, n->installs->landmark.leader);
 		install_forget(n);
-		peers_refuse(n, &answer, PROBLEM_CONFLICT, err->text);
+		peers_refuse(n, &reply, PROBLEM_CONFLICT, err->text);
 		return;
 	}
 	if (err->code == RK_REJECTED) {
 		error_wrap(err, "receive a snapshot");
 		space_note(n, &n->apply.is_unreceived, true, err->text);
-		peers_refuse(n, &answer, PROBLEM_DISK_FULL, err->text);
+		peers_refuse(n, &reply, PROBLEM_DISK_FULL, err->text);
 		return;
 	}
 	error_wrap(err, "receive a snapshot");
 	node_fail(n, err);
-	peers_refuse(n, &answer, PROBLEM_INTERNAL, err->text);
+	peers_refuse(n, &reply, PROBLEM_INTERNAL, err->text);
 }
 
 /* ---- the last chunk ---- */
@@ -225,12 +224,12 @@ run_finish(struct job *job)
 
 /* Take the pending reply out of `i`. */
 static struct message
-take_answer(struct installs *i)
+take_reply(struct installs *i)
 {
-	struct message answer = i->answer;
+	struct message reply = i->reply;
 
-	i->answer = (struct message){0};
-	return answer;
+	i->reply = (struct message){0};
+	return reply;
 }
 
 /* The snapshot exists: tell the core. If the core wants to install it,
@@ -248,7 +247,7 @@ received(struct node *n, struct snapshot_header *h)
 	/* If it was not installed, the log is already past it. The core reports
 	 * that at the leader's next request. */
 	if (node_step(n, &ev, &extra) || !extra.is_installed)
-		answer_offset(n, take_answer(n->installs), 0);
+		reply_offset(n, take_reply(n->installs), 0);
 }
 
 static void
@@ -257,17 +256,18 @@ done_finish(struct job *job)
 	struct finish_job *f = (struct finish_job *)job;
 	struct node *n = f->job.node;
 	struct installs *i = n->installs;
-	uint64_t rest_ms;
+	uint64_t pause_ms;
 
 	assert(i->finishing);
 	assert(i->sink == f->sink);
 	if (!f->job.rc && !f->done) {
 		/* In the history, these are the bytes not read since
 		 * startup. */
-		rest_ms = f->in_history ? 0 : RESTS * f->elapsed_us / 1000;
-		if (rest_ms > REST_MAX_MS)
-			rest_ms = REST_MAX_MS;
-		i->check_ms = n->now_ms + rest_ms;
+		pause_ms =
+			f->in_history ? 0 : PAUSE_FACTOR * f->elapsed_us / 1000;
+		if (pause_ms > PAUSE_MAX_MS)
+			pause_ms = PAUSE_MAX_MS;
+		i->check_ms = n->now_ms + pause_ms;
 		mem_free(f);
 		return;
 	}
@@ -277,7 +277,7 @@ done_finish(struct job *job)
 		n->apply.is_paused = false;
 	snapshot_sink_free(f->sink);
 	if (!n->ending.is_closing && f->job.rc)
-		fail(n, take_answer(i), &f->job.err);
+		fail(n, take_reply(i), &f->job.err);
 	else if (!n->ending.is_closing)
 		received(n, &f->header);
 	snapshot_header_close(&f->header);
@@ -319,7 +319,7 @@ is_same(const struct installs *i, const struct message_snapshot *m)
  * the bytes: the loss is then at most twice what was saved. A damaged history
  * would stay damaged. */
 static bool
-is_worth_going_on(const struct node *n, uint64_t total_bytes)
+should_reuse_history(const struct node *n, uint64_t total_bytes)
 {
 	const struct history *h = machine_history(n->machine);
 
@@ -337,7 +337,7 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	struct snapshot_history own = {.path = NULL};
 	struct installs *i = n->installs;
 	enum rk_code rc = RK_OK;
-	bool goes_on;
+	bool reuses;
 
 	if (i->sink && is_same(i, s))
 		return RK_OK;
@@ -347,17 +347,17 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	own.bytes = history_sound(h, &own.crc32c);
 	if (!history_is_split(h))
 		own.path = history_path(h);
-	goes_on = is_worth_going_on(n, s->total_bytes);
-	if (goes_on)
+	reuses = should_reuse_history(n, s->total_bytes);
+	if (reuses)
 		rc = history_flush(h, err);
 	/* Pass all files: the snapshot depends on them, so the sink syncs
 	 * them. */
-	goes_on = goes_on && history_copy_parts(h, 0, UINT64_MAX, &own.parts);
-	if (goes_on)
+	reuses = reuses && history_copy_parts(h, 0, UINT64_MAX, &own.parts);
+	if (reuses)
 		history_sums(h, own.bytes, own.crc32c, &own.sums);
 	if (!rc)
 		rc = snapshot_sink_open(n->dir, s->meta.last, s->total_bytes,
-					s->total_crc32c, goes_on ? &own : NULL,
+					s->total_crc32c, reuses ? &own : NULL,
 					&i->sink, err);
 	parts_close(&own.parts);
 	sums_close(&own.sums);
@@ -373,10 +373,10 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 }
 
 static void
-owe(struct node *n, const struct message *answer)
+defer_reply(struct node *n, const struct message *reply)
 {
-	n->installs->answer = *answer;
-	n->installs->answer_ms = n->now_ms + ANSWER_MS;
+	n->installs->reply = *reply;
+	n->installs->reply_ms = n->now_ms + REPLY_MS;
 }
 
 /* A chunk arrived while the last one is still being processed: the leader is
@@ -385,15 +385,15 @@ static void
 chunk_while_finishing(struct node *n, const struct message *m)
 {
 	struct installs *i = n->installs;
-	struct message answer = answer_to(m);
+	struct message reply = make_reply(m);
 
 	if (!is_same(i, &m->as.snapshot)) {
-		peers_refuse(n, &answer, PROBLEM_BUSY,
+		peers_refuse(n, &reply, PROBLEM_BUSY,
 			     "another snapshot is being installed");
 		return;
 	}
-	answer_offset(n, i->answer, i->what.total_bytes);
-	owe(n, &answer);
+	reply_offset(n, i->reply, i->what.total_bytes);
+	defer_reply(n, &reply);
 }
 
 void
@@ -402,12 +402,12 @@ install_chunk(struct node *n, const struct message *m,
 {
 	const struct message_snapshot *s = &m->as.snapshot;
 	struct slice data = {chunk->lines, (size_t)s->chunk_bytes};
-	struct message answer = answer_to(m);
+	struct message reply = make_reply(m);
 	struct installs *i = n->installs;
 	enum rk_code rc;
 	struct rk_error err;
 
-	if (i->finishing || i->answer_seq) {
+	if (i->finishing || i->reply_seq) {
 		chunk_while_finishing(n, m);
 		return;
 	}
@@ -424,25 +424,25 @@ install_chunk(struct node *n, const struct message *m,
 	    snapshot_sink_is_history(i->sink)) {
 		/* The erasure has changed the history's checksum. */
 		close_sink(i);
-		answer_offset(n, answer, 0);
+		reply_offset(n, reply, 0);
 		return;
 	}
 	if (rc) {
 		/* If the disk is full, the sink keeps its bytes. If the disk
 		 * has failed, fail() stops the member. */
-		i->unreceived = s->meta.last.index;
-		fail(n, answer, &err);
+		i->refused_index = s->meta.last.index;
+		fail(n, reply, &err);
 		return;
 	}
 	if (snapshot_sink_offset(i->sink) < s->total_bytes) {
-		answer_offset(n, answer, snapshot_sink_offset(i->sink));
+		reply_offset(n, reply, snapshot_sink_offset(i->sink));
 		return;
 	}
 	i->finishing = true;
 	n->apply.is_paused |= snapshot_sink_is_history(i->sink);
 	i->landmark = landmark_find(n);
-	i->answer_seq = 0;
-	owe(n, &answer);
+	i->reply_seq = 0;
+	defer_reply(n, &reply);
 	check_some(n);
 }
 
@@ -488,7 +488,7 @@ run_switch(struct job *job)
 /* Replace the old state machine with the new one. Nothing was applied to either
  * of them since the core decided to install the snapshot. */
 static void
-exchange(struct node *n, struct switch_job *s)
+swap_machine(struct node *n, struct switch_job *s)
 {
 	struct event ev = {.type = EVENT_APPLIED,
 			   .as.applied = s->header.meta.last.index};
@@ -523,7 +523,7 @@ done_switch(struct job *job)
 		error_wrap(&s->job.err, "install a snapshot");
 		node_fail(n, &s->job.err);
 	} else {
-		exchange(n, s);
+		swap_machine(n, s);
 	}
 	snapshot_header_close(&s->header);
 	mem_free(s);
@@ -563,9 +563,9 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	take_addresses(n, header);
 	erase_install(n, header);
 	erase_is_unfinished(n, &s->least);
-	i->answer.as.snapshot_reply.installed = true;
-	i->answer.as.snapshot_reply.match = install->meta.last;
-	i->answer_seq = install->seq;
+	i->reply.as.snapshot_reply.installed = true;
+	i->reply.as.snapshot_reply.match = install->meta.last;
+	i->reply_seq = install->seq;
 	s->in_use = history_beginning(machine_history(n->machine))->offset;
 	i->switches++;
 	s->header = *header;
@@ -577,25 +577,25 @@ void
 install_tick(struct node *n)
 {
 	struct installs *i = n->installs;
-	struct message answer;
+	struct message reply;
 
 	/* The member received the entries themselves, so it needs no
 	 * snapshot. */
 	if (n->apply.is_unreceived &&
-	    machine_applied(n->machine) >= i->unreceived)
+	    machine_applied(n->machine) >= i->refused_index)
 		space_note(n, &n->apply.is_unreceived, false, NULL);
 	if (i->check_ms && i->check_ms <= n->now_ms)
 		check_some(n);
-	if (i->finishing && i->answer_ms <= n->now_ms) {
-		answer_offset(n, take_answer(i), i->what.total_bytes);
+	if (i->finishing && i->reply_ms <= n->now_ms) {
+		reply_offset(n, take_reply(i), i->what.total_bytes);
 		return;
 	}
-	if (!i->answer_seq || n->disk.durable < i->answer_seq)
+	if (!i->reply_seq || n->disk.durable < i->reply_seq)
 		return;
-	answer = take_answer(i);
-	i->answer_seq = 0;
-	answer.term = core_term(n->core);
-	peers_reply(n, &answer);
+	reply = take_reply(i);
+	i->reply_seq = 0;
+	reply.term = core_term(n->core);
+	peers_reply(n, &reply);
 }
 
 uint64_t

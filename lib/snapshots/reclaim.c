@@ -18,17 +18,17 @@
 /* The delay before a snapshot is retried, and the interval for polling the
  * log. */
 #define RETRY_MS 200
-#define LOOK_MS  20
+#define POLL_MS  20
 
 /* The longest wait for other members, and for the log's files to be removed. */
-#define PATIENCE_MS 3000
+#define WAIT_MAX_MS 3000
 
 /* The delay after the disk had no space for the full reserve. */
 #define REFILL_MS 10000
 
 /* With the setting `keep`, forgotten entries may occupy this fraction of the
  * space of the retained ones. */
-#define WAITING_PART 8
+#define FORGOTTEN_FRACTION 8
 
 /* ---- the reserve ---- */
 
@@ -130,7 +130,7 @@ become(struct node *n, enum reclaim_stage stage)
 {
 	n->reclaim.stage = stage;
 	n->reclaim.retry_ms = 0;
-	n->reclaim.until_ms = n->now_ms + PATIENCE_MS;
+	n->reclaim.until_ms = n->now_ms + WAIT_MAX_MS;
 }
 
 void
@@ -155,7 +155,7 @@ reclaim_begin(struct node *n, uint64_t bytes)
 	if ((s->keep_bytes || s->keep_ms) && !r->is_tight &&
 	    s->core.snapshot_logs_since_last &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
-				    WAITING_PART) {
+				    FORGOTTEN_FRACTION) {
 		snapshot_due(n);
 		return;
 	}
@@ -272,7 +272,7 @@ reclaim_deadline_ms(const struct node *n)
 	const struct reclaiming *r = &n->reclaim;
 
 	if (r->stage == RECLAIM_MEMBERS || r->stage == RECLAIM_LOG)
-		return n->now_ms + LOOK_MS;
+		return n->now_ms + POLL_MS;
 	return r->retry_ms;
 }
 

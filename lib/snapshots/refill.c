@@ -13,7 +13,7 @@
 
 /* How long to ask the other members, which may just be starting, and the pause
  * between two rounds. */
-#define PATIENCE_MS 10000
+#define WAIT_MAX_MS 10000
 #define PAUSE_MS    200
 
 /* Time limits: for a member to take a snapshot; to send it, as it may be large;
@@ -62,7 +62,7 @@ on_done(void *user, struct outbound_call *call,
 /* Whether SIGTERM or SIGINT has arrived. The reactor, which reads signals, is
  * not running yet, so they stay pending. */
 static bool
-is_told_to_end(void)
+is_stop_pending(void)
 {
 	sigset_t waiting;
 
@@ -74,19 +74,20 @@ is_told_to_end(void)
 /* Wait for the download to finish. Cancel it if it stalls, or if a signal stops
  * this member. */
 static void
-see_it_through(struct node *n, struct download *d, struct outbound_call *call)
+wait_for_download(struct node *n, struct download *d,
+		  struct outbound_call *call)
 {
-	uint64_t moved_ms = clock_now_ms();
+	uint64_t progress_ms = clock_now_ms();
 	uint64_t seen = d->offset;
 
 	while (!d->is_done) {
 		outbound_wait(n->out, PAUSE_MS);
 		if (d->offset != seen) {
 			seen = d->offset;
-			moved_ms = clock_now_ms();
+			progress_ms = clock_now_ms();
 		}
-		if (!d->is_done &&
-		    (is_told_to_end() || clock_now_ms() - moved_ms >= STALL_MS))
+		if (!d->is_done && (is_stop_pending() ||
+				    clock_now_ms() - progress_ms >= STALL_MS))
 			outbound_cancel(call);
 	}
 }
@@ -114,13 +115,13 @@ ask(struct node *n, struct download *d, const char *method, const char *url,
 		 n->self.cluster);
 	d->is_done = false;
 	d->err.code = RK_OK;
-	see_it_through(n, d, outbound_start(n->out, &request));
+	wait_for_download(n, d, outbound_start(n->out, &request));
 	return d->err.code;
 }
 
 /* Check the snapshot in the file `fd` and store it in the data directory. */
 static enum rk_code
-take(struct node *n, int fd, rk_index base, struct rk_error *err)
+store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 {
 	struct rk_saved *s;
 	enum rk_code rc;
@@ -164,7 +165,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
 	*err = d.err;
 	if (!rc)
-		rc = take(n, d.fd, base, err);
+		rc = store_snapshot(n, d.fd, base, err);
 	file_close(d.fd);
 	return rc ? error_wrap(err, "%s", url) : RK_OK;
 }
@@ -175,7 +176,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 {
 	size_t i;
 
-	for (i = 0; i < n->addresses.count && !is_told_to_end(); i++) {
+	for (i = 0; i < n->addresses.count && !is_stop_pending(); i++) {
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->id != n->self.id &&
@@ -188,7 +189,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 enum rk_code
 refill(struct node *n, rk_index base, struct rk_error *err)
 {
-	uint64_t until_ms = clock_now_ms() + PATIENCE_MS;
+	uint64_t until_ms = clock_now_ms() + WAIT_MAX_MS;
 	struct path path = path_join(n->dir, "refill.part");
 	struct rk_error ignored;
 	enum rk_code rc;
@@ -196,7 +197,7 @@ refill(struct node *n, rk_index base, struct rk_error *err)
 	error_set(err, RK_ABSENT, "there is no other member");
 	while ((rc = ask_all(n, path.text, base, err)) &&
 	       n->addresses.count > 1 && clock_now_ms() < until_ms &&
-	       !is_told_to_end())
+	       !is_stop_pending())
 		outbound_wait(n->out, PAUSE_MS);
 	/* If this fails, the file merely wastes space. */
 	if (file_unlink(path.text, &ignored) && !rc)

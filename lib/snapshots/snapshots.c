@@ -36,7 +36,7 @@
 
 /* A new history file is started when the last one reaches this fraction of a
  * log segment, or later if the history is large. */
-#define LEAST_PART 64
+#define PART_FRACTION 64
 
 struct snapshots {
 	bool wanted; /* A snapshot of the applied entries is wanted. */
@@ -56,9 +56,9 @@ struct snapshots {
 	struct log_end compact;
 	uint64_t compact_seq;
 	/* Obsolete files of the log, oldest first. */
-	char **spent;
-	size_t spent_count;
-	size_t spent_cap;
+	char **obsolete;
+	size_t obsolete_count;
+	size_t obsolete_cap;
 	bool discarding; /* The janitor is removing them. */
 };
 
@@ -74,7 +74,7 @@ snapshots_free(struct snapshots *s)
 	if (!s)
 		return;
 	snapshot_header_close(&s->due);
-	file_list_free(s->spent, s->spent_count);
+	file_list_free(s->obsolete, s->obsolete_count);
 	mem_free(s->waiting);
 	mem_free(s);
 }
@@ -123,8 +123,8 @@ snapshot_next_part(struct node *n)
 	rk_index index;
 	int fd;
 
-	if (!history_wants_part(history, n->segment_bytes / LEAST_PART, &index,
-				&offset))
+	if (!history_wants_part(history, n->segment_bytes / PART_FRACTION,
+				&index, &offset))
 		return;
 	/* If the disk is full or too many files are open, keep using the last
 	 * file. */
@@ -309,14 +309,15 @@ static bool
 may_wait(const struct node *n)
 {
 	const struct snapshots *s = n->snapshots;
-	uint64_t most = n->settings.core.snapshot_logs_since_last * WAIT_TIMES;
+	uint64_t interval =
+		n->settings.core.snapshot_logs_since_last * WAIT_TIMES;
 	struct core_status status;
 
-	if (s->urgent || !most || n->now_ms >= s->applied_ms + QUIET_MS)
+	if (s->urgent || !interval || n->now_ms >= s->applied_ms + QUIET_MS)
 		return false;
 	core_status(n->core, &status);
-	return s->due.meta.last.index / most ==
-		       status.snapshot.last.index / most &&
+	return s->due.meta.last.index / interval ==
+		       status.snapshot.last.index / interval &&
 	       snapshot_end(&s->due) / WAIT_BYTES == s->synced / WAIT_BYTES;
 }
 
@@ -407,8 +408,8 @@ struct discard_job {
 	struct snapshot_job job;
 	char **files; /* Oldest first. */
 	size_t count;
-	size_t gone;  /* How many of them are removed. */
-	bool removes; /* Files must not be recycled. */
+	size_t removed; /* How many of them are removed. */
+	bool removes;   /* Files must not be recycled. */
 };
 
 /* Remove the files in order, each only after the previous one is durably gone:
@@ -418,13 +419,14 @@ run_discard(struct job *job)
 {
 	struct discard_job *d = (struct discard_job *)job;
 
-	while (d->gone < d->count && !d->job.rc) {
-		d->job.rc = d->removes
-				    ? log_remove(d->job.dir, d->files[d->gone],
-						 &d->job.err)
-				    : log_discard(d->job.dir, d->files[d->gone],
-						  &d->job.err);
-		d->gone += !d->job.rc;
+	while (d->removed < d->count && !d->job.rc) {
+		d->job.rc =
+			d->removes
+				? log_remove(d->job.dir, d->files[d->removed],
+					     &d->job.err)
+				: log_discard(d->job.dir, d->files[d->removed],
+					      &d->job.err);
+		d->removed += !d->job.rc;
 	}
 }
 
@@ -439,11 +441,11 @@ done_discard(struct job *job)
 	size_t i;
 
 	s->discarding = false;
-	for (i = 0; i < d->gone; i++)
-		mem_free(s->spent[i]);
-	s->spent_count -= d->gone;
-	memmove(s->spent, s->spent + d->gone,
-		s->spent_count * sizeof *s->spent);
+	for (i = 0; i < d->removed; i++)
+		mem_free(s->obsolete[i]);
+	s->obsolete_count -= d->removed;
+	memmove(s->obsolete, s->obsolete + d->removed,
+		s->obsolete_count * sizeof *s->obsolete);
 	/* After a failed sync it is not known whether the name is gone, and a
 	 * sync must never be retried, so this member exits. After other errors,
 	 * such as a full disk, the next compaction retries. */
@@ -466,13 +468,13 @@ discard(struct node *n)
 	struct discard_job *d;
 	rk_index ignored;
 
-	if (s->discarding || !s->spent_count)
+	if (s->discarding || !s->obsolete_count)
 		return;
 	s->discarding = true;
 	d = mem_alloc(1, sizeof *d);
-	d->count = s->spent_count;
+	d->count = s->obsolete_count;
 	d->removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
-	d->files = mem_dup(s->spent, d->count * sizeof *d->files);
+	d->files = mem_dup(s->obsolete, d->count * sizeof *d->files);
 	snapshot_submit(n, &d->job, run_discard, done_discard);
 }
 
@@ -492,7 +494,7 @@ snapshot_has_compacted(const struct node *n)
 {
 	const struct snapshots *s = n->snapshots;
 
-	return !s->compact.index && !s->spent_count && !s->discarding;
+	return !s->compact.index && !s->obsolete_count && !s->discarding;
 }
 
 static void
@@ -510,12 +512,13 @@ compact(struct node *n)
 	trace_line(n->trace, TRACE_DEBUG,
 		   "compacted the log up to %" PRIu64 ": %zu files go",
 		   ev.as.compacted.index, count);
-	s->spent = mem_grow(s->spent, &s->spent_cap, s->spent_count + count,
-			    sizeof *s->spent);
+	s->obsolete = mem_grow(s->obsolete, &s->obsolete_cap,
+			       s->obsolete_count + count, sizeof *s->obsolete);
 	if (count)
-		memcpy(s->spent + s->spent_count, files, count * sizeof *files);
-	s->spent_count += count;
-	mem_free(files); /* Now `spent` owns the names. */
+		memcpy(s->obsolete + s->obsolete_count, files,
+		       count * sizeof *files);
+	s->obsolete_count += count;
+	mem_free(files); /* Now `obsolete` owns the names. */
 	discard(n);
 }
 

@@ -6,10 +6,10 @@
  *   FAILED     there were too many errors; the next tick tells the core
  *   OVER       installed or no longer needed; the next tick frees it
  *
- *   OPENING -> SENDING   advance     the file is open
- *   OPENING -> FAILED    advance     it cannot be opened
- *   SENDING -> FAILED    setback     too many failures in a row
- *   SENDING -> OVER      on_answer   the peer has installed the snapshot
+ *   OPENING -> SENDING   advance       the file is open
+ *   OPENING -> FAILED    advance       it cannot be opened
+ *   SENDING -> FAILED    back_off      too many failures in a row
+ *   SENDING -> OVER      handle_reply  the peer has installed the snapshot
  *   OPENING, SENDING -> FAILED  transfers_restart
  *   any     -> OVER      transfers_start, transfers_tick
  *
@@ -39,10 +39,10 @@
 #define RETRY_MAX_MS UINT64_C(1000)
 
 /* While entries are appended, a transfer pauses after each chunk, RESTS times
- * as long as the chunk took, but at most REST_MAX_MS. This leaves network, disk
- * and processor capacity for appends. */
-#define RESTS       3
-#define REST_MAX_MS 50
+ * as long as the chunk took, but at most PAUSE_MAX_MS. This leaves network,
+ * disk and processor capacity for appends. */
+#define PAUSE_FACTOR 3
+#define PAUSE_MAX_MS 50
 
 /* The deadline of a request depends on the size of the chunk; for the last
  * chunk also on the size of the snapshot, which the peer then has to check and
@@ -99,7 +99,7 @@ struct share {
 	struct share *next;
 	struct log_end last;
 	size_t users;
-	bool is_old; /* Stale: not for new transfers. */
+	bool is_stale; /* Stale: not for new transfers. */
 	/* The janitor is opening it; `source` and job.rc are not valid yet. */
 	bool opening;
 	struct snapshot_source *source; /* NULL after a failure. */
@@ -153,7 +153,7 @@ share_use(struct node *n, struct log_end last)
 
 	for (s = *list; s; s = s->next) {
 		if (s->last.index == last.index && s->last.term == last.term &&
-		    !s->job.rc && !s->is_old) {
+		    !s->job.rc && !s->is_stale) {
 			s->users++;
 			return s;
 		}
@@ -232,7 +232,7 @@ transfers_free(struct transfers *t)
 /* A chunk failed: wait before the next attempt. `why` is only traced for the
  * first of several failures in a row. */
 static void
-setback(struct node *n, struct transfer *t, const char *why)
+back_off(struct node *n, struct transfer *t, const char *why)
 {
 	uint64_t pause_ms = RETRY_MIN_MS << t->failures;
 
@@ -266,7 +266,7 @@ step_sent(struct node *n, const struct transfer *t,
 
 /* Handle the peer's reply to the chunk at t->offset. */
 static void
-on_answer(struct node *n, struct transfer *t, struct message *m)
+handle_reply(struct node *n, struct transfer *t, struct message *m)
 {
 	const struct message_snapshot_reply *reply = &m->as.snapshot_reply;
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = m};
@@ -289,7 +289,7 @@ on_answer(struct node *n, struct transfer *t, struct message *m)
 	}
 	if (reply->transfer != t->number ||
 	    reply->offset > snapshot_source_bytes(t->share->source)) {
-		setback(n, t, "the answer makes no sense");
+		back_off(n, t, "the answer makes no sense");
 		return;
 	}
 	t->offset = reply->offset;
@@ -299,21 +299,21 @@ on_answer(struct node *n, struct transfer *t, struct message *m)
 	    reply->offset == snapshot_source_bytes(t->share->source))
 		t->failures = 0;
 	else
-		setback(n, t, "it must begin again further back");
+		back_off(n, t, "it must begin again further back");
 }
 
 /* Pause before the next chunk, if entries were appended. */
 static void
-rest(struct node *n, struct transfer *t, uint64_t elapsed_us)
+throttle(struct node *n, struct transfer *t, uint64_t elapsed_us)
 {
-	uint64_t rest_ms = (RESTS * elapsed_us + 999) / 1000;
+	uint64_t pause_ms = (PAUSE_FACTOR * elapsed_us + 999) / 1000;
 
 	if (core_last(n->core).index == t->last)
 		return;
-	if (rest_ms > REST_MAX_MS)
-		rest_ms = REST_MAX_MS;
-	if (t->next_ms < n->now_ms + rest_ms)
-		t->next_ms = n->now_ms + rest_ms;
+	if (pause_ms > PAUSE_MAX_MS)
+		pause_ms = PAUSE_MAX_MS;
+	if (t->next_ms < n->now_ms + pause_ms)
+		t->next_ms = n->now_ms + pause_ms;
 }
 
 static void
@@ -332,12 +332,12 @@ on_reply(void *user, struct outbound_call *call,
 	    t->state != TRANSFER_SENDING)
 		return;
 	rc = exchange_end(n, &t->sent, reply, &m, &err);
-	rest(n, t, reply->elapsed_us);
+	throttle(n, t, reply->elapsed_us);
 	if (rc) {
-		setback(n, t, err.text);
+		back_off(n, t, err.text);
 		return;
 	}
-	on_answer(n, t, &m.message);
+	handle_reply(n, t, &m.message);
 	peer_message_close(&m);
 }
 
@@ -385,14 +385,14 @@ send_chunk(struct node *n, struct transfer *t)
 	struct message m;
 
 	if (!members_url(n, t->what.peer)) {
-		setback(n, t, "its address is not known");
+		back_off(n, t, "its address is not known");
 		return;
 	}
 	if (t->offset < snapshot_source_bytes(t->share->source) &&
 	    share_read(n, t->share->source, t->offset,
 		       n->settings.snapshot_chunk_bytes, &chunk, &err)) {
 		bytes_close(&chunk);
-		setback(n, t, err.text);
+		back_off(n, t, err.text);
 		return;
 	}
 	m = make_chunk(n, t, chunk.len);
@@ -455,7 +455,7 @@ transfers_restart(struct node *n)
 	}
 	/* The payloads have changed, so new transfers must reopen them. */
 	for (s = all->shares; s; s = s->next)
-		s->is_old = true;
+		s->is_stale = true;
 }
 
 /* Whether the core still wants this transfer. */

@@ -49,7 +49,7 @@ erasing_write(const char *dir, const struct erased_list *list,
 
 /* Otherwise a power failure could bring back files that were unlinked. */
 static enum rk_code
-sync_names(const char *dir, struct rk_error *err)
+sync_dirs(const char *dir, struct rk_error *err)
 {
 	static const char *const names[] = {"machine", "history", "snapshot"};
 	enum rk_code rc = RK_OK;
@@ -66,14 +66,14 @@ sync_names(const char *dir, struct rk_error *err)
 enum rk_code
 erasing_remove(const char *dir, struct rk_error *err)
 {
-	if (sync_names(dir, err) || twin_remove(dir, NAME, err))
+	if (sync_dirs(dir, err) || twin_remove(dir, NAME, err))
 		return err->code;
 	return file_sync_dir(dir, err);
 }
 
 /* Whether the entry is in the payload of `h`. */
 static bool
-has(const struct snapshot_header *h, const struct erased *e)
+is_in_payload(const struct snapshot_header *h, const struct erased *e)
 {
 	return e->offset >= h->begin.offset && e->index <= h->meta.last.index &&
 	       erased_end(e) <= snapshot_end(h);
@@ -97,7 +97,7 @@ adapt(const struct erased_list *list, struct snapshot_header *h,
 	before = listed.count;
 	for (i = 0; i < list->count && rc == RK_OK; i++) {
 		e = &list->items[i];
-		if (!has(h, e) || erased_find(&listed, e->index))
+		if (!is_in_payload(h, e) || erased_find(&listed, e->index))
 			continue;
 		h->crc32c ^= crc32c_join(e->crc32c, 0, end - erased_end(e));
 		erased_add(&listed, e);
@@ -125,8 +125,8 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 /* The XOR of the checksums up to the end of the data, before and after they are
  * erased. */
 static enum rk_code
-look_at(const struct parts *p, const struct erased *e, uint32_t *difference,
-	struct rk_error *err)
+checksum_delta(const struct parts *p, const struct erased *e,
+	       uint32_t *difference, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
@@ -155,9 +155,9 @@ erasing_look(const char *dir, const struct parts *p, struct snapshot_header *h,
 	rc = erasing_read(dir, &list, err);
 	for (i = 0; i < list.count && rc == RK_OK; i++) {
 		e = &list.items[i];
-		if (!has(h, e))
+		if (!is_in_payload(h, e))
 			continue;
-		rc = look_at(p, e, &difference, err);
+		rc = checksum_delta(p, e, &difference, err);
 		if (rc == RK_OK)
 			h->crc32c ^=
 				crc32c_join(difference, 0, end - erased_end(e));
@@ -172,13 +172,13 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
 	const struct part *part;
-	uint64_t room;
+	uint64_t avail;
 	enum rk_code rc;
 
 	rc = snapshot_read(p, line, len, e->offset, err);
 	if (rc == RK_OK) {
 		erased_apply(e, line);
-		part = parts_find(p, e->offset, &room);
+		part = parts_find(p, e->offset, &avail);
 		rc = file_write(part->fd, line, len, e->offset - part->from,
 				err);
 	}
@@ -198,7 +198,7 @@ erase_in(const char *dir, const struct snapshot_header *h,
 	if (snapshot_open(dir, h, FILE_WRITE, &parts, err))
 		return RK_OK; /* A corrupt one has no payload to keep. */
 	for (i = 0; i < list->count && rc == RK_OK; i++) {
-		if (has(h, &list->items[i]))
+		if (is_in_payload(h, &list->items[i]))
 			rc = erase_one(&parts, &list->items[i], err);
 	}
 	parts_close(&parts);

@@ -73,17 +73,17 @@ enum rk_code
 file_replace(const char *dir, const char *name, struct slice data,
 	     struct rk_error *err)
 {
-	struct path aside = path_printf("%s.tmp", name);
+	struct path tmp = path_printf("%s.tmp", name);
 	enum rk_code rc;
 	int fd;
 
-	if (file_open_empty(path_join(dir, aside.text).text, &fd, err))
+	if (file_open_empty(path_join(dir, tmp.text).text, &fd, err))
 		return err->code;
 	rc = file_write(fd, data.data, data.len, 0, err);
 	if (rc == RK_OK)
 		rc = file_sync(fd, err);
 	file_close(fd);
-	return rc == RK_OK ? file_publish(dir, aside.text, name, err) : rc;
+	return rc == RK_OK ? file_publish(dir, tmp.text, name, err) : rc;
 }
 
 enum rk_code

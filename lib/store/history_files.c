@@ -12,14 +12,14 @@
 #include "store/file.h"
 
 #define NAME_BYTES 64
-#define ENDING     ".ndjson"
+#define SUFFIX     ".ndjson"
 
 /* Users who open the files expect lines, not zeros. So a hole is punched in the
- * first file only if it frees HOLE_BYTES; or HOLE_LEAST_BYTES, if that is large
+ * first file only if it frees HOLE_BYTES; or HOLE_MIN_BYTES, if that is large
  * relative to the rest; or if the disk is almost full. */
-#define HOLE_BYTES       (UINT64_C(64) << 20)
-#define HOLE_LEAST_BYTES (UINT64_C(4) << 20)
-#define HOLE_KEPT_PART   4
+#define HOLE_BYTES      (UINT64_C(64) << 20)
+#define HOLE_MIN_BYTES  (UINT64_C(4) << 20)
+#define HOLE_KEPT_RATIO 4
 
 struct file {
 	rk_index index;
@@ -52,7 +52,7 @@ static struct path
 path_at(const char *dir, rk_index index, uint64_t offset)
 {
 	/* With leading zeros, so that `cat *` prints the lines in order. */
-	return path_printf("%s/%020" PRIu64 "-%" PRIu64 ENDING,
+	return path_printf("%s/%020" PRIu64 "-%" PRIu64 SUFFIX,
 			   history_dir_path(dir).text, index, offset);
 }
 
@@ -70,7 +70,7 @@ parse_name(const char *name, struct file *f)
 	const char *dot = strchr(name, '.');
 
 	if (hyphen == NULL || dot == NULL || dot < hyphen ||
-	    strcmp(dot, ENDING) != 0 || strlen(name) >= sizeof f->name ||
+	    strcmp(dot, SUFFIX) != 0 || strlen(name) >= sizeof f->name ||
 	    !bytes_parse_u64(index, (size_t)(hyphen - index), LIMIT_NUMBER,
 			     &f->index) ||
 	    !bytes_parse_u64(hyphen + 1, (size_t)(dot - hyphen - 1),
@@ -143,14 +143,14 @@ remove_all(const char *dir, struct rk_error *err)
 /* Find the files that hold the bytes [from, end). */
 static void
 find(const struct files *files, uint64_t from, uint64_t end, size_t *first,
-     size_t *behind)
+     size_t *past)
 {
-	*first = *behind = 0;
+	*first = *past = 0;
 	while (*first + 1 < files->count &&
 	       files->items[*first + 1].offset <= from)
 		++*first;
-	while (*behind < files->count && files->items[*behind].offset < end)
-		++*behind;
+	while (*past < files->count && files->items[*past].offset < end)
+		++*past;
 }
 
 /* Open one file, which must reach up to `end`, unless that is UINT64_MAX. */
@@ -179,21 +179,21 @@ open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
 }
 
 static enum rk_code
-open_some(const struct files *files, const struct beginning *begin,
-	  enum file_mode mode, uint64_t end, struct parts *parts,
-	  struct rk_error *err)
+open_range(const struct files *files, const struct beginning *begin,
+	   enum file_mode mode, uint64_t end, struct parts *parts,
+	   struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 	size_t first;
-	size_t behind;
+	size_t past;
 
 	if (files->count == 0 || files->items[0].offset > begin->offset)
 		return error_set(err, RK_ABSENT,
 				 "%s: no file with entry %" PRIu64,
 				 files->dir.text, begin->index);
 	parts->begin = *begin;
-	find(files, begin->offset, end, &first, &behind);
-	for (; first < behind && rc == RK_OK; first++)
+	find(files, begin->offset, end, &first, &past);
+	for (; first < past && rc == RK_OK; first++)
 		rc = open_one(files, first, mode, end, parts, err);
 	if (rc != RK_OK)
 		parts_close(parts);
@@ -210,7 +210,7 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 
 	rc = list(dir, &files, err);
 	if (rc == RK_OK)
-		rc = open_some(&files, begin, mode, end, parts, err);
+		rc = open_range(&files, begin, mode, end, parts, err);
 	mem_free(files.items);
 	return rc;
 }
@@ -250,7 +250,7 @@ history_files_read(const char *dir, const struct beginning *begin,
 /* Unlink the files that an earlier process left in DIR/machine. Never truncate
  * them: a file may be linked to a snapshot. */
 static enum rk_code
-empty_machine(const char *dir, bool syncs, struct rk_error *err)
+clear_machine_dir(const char *dir, bool syncs, struct rk_error *err)
 {
 	struct path machine = path_join(dir, "machine");
 	enum rk_code rc = RK_OK;
@@ -278,7 +278,7 @@ history_files_renew(const char *dir, const char *payload, struct parts *parts,
 	int fd;
 
 	/* Any files in DIR/history belong to a later snapshot that is lost. */
-	if (remove_all(dir, err) || empty_machine(dir, false, err))
+	if (remove_all(dir, err) || clear_machine_dir(dir, false, err))
 		return err->code;
 	if (file_remove(path.text, err) ||
 	    (payload != NULL && file_link(payload, path.text, err)) ||
@@ -296,18 +296,18 @@ history_files_resume(const char *dir, const struct beginning *begin,
 	struct files files;
 	enum rk_code rc;
 	size_t first;
-	size_t behind;
+	size_t past;
 
 	rc = list(dir, &files, err);
 	if (rc == RK_OK) {
-		find(&files, begin->offset, end, &first, &behind);
-		rc = remove_from(&files, behind, err);
+		find(&files, begin->offset, end, &first, &past);
+		rc = remove_from(&files, past, err);
 	}
 	if (rc == RK_OK)
-		rc = open_some(&files, begin, FILE_WRITE, end, parts, err);
+		rc = open_range(&files, begin, FILE_WRITE, end, parts, err);
 	mem_free(files.items);
 	/* Forgotten or erased data must not reappear under an old name. */
-	return rc == RK_OK ? empty_machine(dir, true, err) : rc;
+	return rc == RK_OK ? clear_machine_dir(dir, true, err) : rc;
 }
 
 enum rk_code
@@ -349,19 +349,19 @@ history_files_complete(const char *dir, const struct beginning *begin,
 {
 	const struct file *f;
 	struct files files;
-	size_t i, behind;
+	size_t i, past;
 	enum rk_code rc;
 
 	rc = list(dir, &files, err);
 	if (rc == RK_OK &&
 	    (files.count == 0 || files.items[0].offset > begin->offset))
 		rc = add_first(dir, begin, &files, err);
-	find(&files, begin->offset, end, &i, &behind);
-	for (; i < behind && rc == RK_OK; i++) {
+	find(&files, begin->offset, end, &i, &past);
+	for (; i < past && rc == RK_OK; i++) {
 		f = &files.items[i];
 		rc = history_files_grow(
 			path_of(&files, i).text, FILE_WRITE,
-			(i + 1 < behind ? f[1].offset : end) - f->offset, err);
+			(i + 1 < past ? f[1].offset : end) - f->offset, err);
 	}
 	mem_free(files.items);
 	return rc;
@@ -442,15 +442,15 @@ is_worth_a_hole(const char *dir, uint64_t from, uint64_t offset)
 	if (bytes >= HOLE_BYTES || (file_space(dir, &free_bytes, &disk_bytes) &&
 				    free_bytes < HOLE_BYTES))
 		return true;
-	return bytes >= HOLE_LEAST_BYTES &&
+	return bytes >= HOLE_MIN_BYTES &&
 	       history_files_end(dir, &end, &ignored) == RK_OK &&
-	       offset + bytes * HOLE_KEPT_PART >= end;
+	       offset + bytes * HOLE_KEPT_RATIO >= end;
 }
 
 /* Free the disk space of the file before `offset`. */
 static enum rk_code
-make_hole(const struct files *files, size_t i, uint64_t offset,
-	  struct rk_error *err)
+punch_hole(const struct files *files, size_t i, uint64_t offset,
+	   struct rk_error *err)
 {
 	int fd;
 
@@ -462,21 +462,21 @@ make_hole(const struct files *files, size_t i, uint64_t offset,
 }
 
 static enum rk_code
-prune(const char *dir, uint64_t offset, bool makes_hole, struct rk_error *err)
+prune(const char *dir, uint64_t offset, bool may_punch, struct rk_error *err)
 {
 	enum rk_code rc;
 	struct files files;
 	size_t first = 0;
-	size_t behind;
+	size_t past;
 	size_t i;
 
 	rc = list(dir, &files, err);
-	find(&files, offset, UINT64_MAX, &first, &behind);
+	find(&files, offset, UINT64_MAX, &first, &past);
 	for (i = 0; i < first && rc == RK_OK; i++)
 		rc = file_remove(path_of(&files, i).text, err);
-	if (rc == RK_OK && makes_hole && files.count > 0 &&
+	if (rc == RK_OK && may_punch && files.count > 0 &&
 	    is_worth_a_hole(dir, files.items[first].offset, offset))
-		rc = make_hole(&files, first, offset, err);
+		rc = punch_hole(&files, first, offset, err);
 	mem_free(files.items);
 	return rc;
 }

@@ -21,13 +21,13 @@
 
 /* The first batch of the oldest and of the newest segment in the list. They
  * show whether the member has changed its segments. */
-struct extremes {
+struct segment_range {
 	uint64_t oldest;
 	uint64_t newest;
 };
 
 /* One traversal of all entries, which may take several attempts. */
-struct tour {
+struct traversal {
 	bool (*visit)(void *context, struct slice line);
 	void *context;
 	rk_index next; /* The next entry to visit; 0: none was visited. */
@@ -37,7 +37,7 @@ struct tour {
 };
 
 static void
-visit_lines(struct tour *t, const struct bytes *lines)
+visit_lines(struct traversal *t, const struct bytes *lines)
 {
 	const uint8_t *p = lines->data;
 	const uint8_t *end = p + lines->len;
@@ -55,7 +55,8 @@ visit_lines(struct tour *t, const struct bytes *lines)
 }
 
 static enum rk_code
-visit_all(struct tour *t, const struct log_scan *scan, struct rk_error *err)
+visit_all(struct traversal *t, const struct log_scan *scan,
+	  struct rk_error *err)
 {
 	rk_index first = scan->state.now.compacted.index + 1;
 	rk_index end = log_map_end(scan->map);
@@ -90,7 +91,7 @@ newest_batch(const struct log_files *f)
 
 /* Whether a segment exists that is newer than all in `files`. */
 static bool
-is_followed(const char *log_dir, const struct log_files *files)
+has_newer_segment(const char *log_dir, const struct log_files *files)
 {
 	struct log_files now;
 	struct rk_error ignored;
@@ -115,7 +116,8 @@ scan_live(struct log_scan *scan, const char *log_dir, const char *source,
 
 	files->open_ended = true;
 	rc = log_scan_run(scan, log_dir, source, files, err);
-	if (rc != RK_OK || !scan->is_sealed || is_followed(log_dir, files))
+	if (rc != RK_OK || !scan->is_sealed ||
+	    has_newer_segment(log_dir, files))
 		return rc;
 	log_scan_close(scan);
 	files->open_ended = false;
@@ -123,7 +125,7 @@ scan_live(struct log_scan *scan, const char *log_dir, const char *source,
 }
 
 static enum rk_code
-scan_and_visit(struct tour *t, const char *log_dir, const char *source,
+scan_and_visit(struct traversal *t, const char *log_dir, const char *source,
 	       struct log_files *files, struct log_recovered *recovered,
 	       struct rk_error *err)
 {
@@ -146,15 +148,16 @@ scan_and_visit(struct tour *t, const char *log_dir, const char *source,
 }
 
 static enum rk_code
-inspect_once(struct tour *t, const char *dir, struct log_recovered *recovered,
-	     struct extremes *seen, struct rk_error *err)
+inspect_once(struct traversal *t, const char *dir,
+	     struct log_recovered *recovered, struct segment_range *seen,
+	     struct rk_error *err)
 {
 	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 	struct log_files files = {0};
 	struct log_begun begun;
 	enum rk_code rc;
 
-	*seen = (struct extremes){0};
+	*seen = (struct segment_range){0};
 	rc = log_begun_read(dir, &begun, err);
 	if (rc == RK_OK)
 		rc = log_files_load(&files, log_dir.text, NULL, LOG_FILES_LOOK,
@@ -177,9 +180,9 @@ log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
 	    void *context, struct log_recovered *recovered,
 	    struct rk_error *err)
 {
-	struct tour t = {.visit = visit, .context = context};
-	struct extremes before = {0};
-	struct extremes seen;
+	struct traversal t = {.visit = visit, .context = context};
+	struct segment_range before = {0};
+	struct segment_range seen;
 	struct rk_error last = {.code = RK_OK};
 	enum rk_code rc;
 	int i;
@@ -205,7 +208,8 @@ log_inspect_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,
 		 struct log_recovered *recovered, struct rk_error *err)
 {
-	struct tour t = {.visit = visit, .context = context, .last_try = true};
+	struct traversal t = {
+		.visit = visit, .context = context, .last_try = true};
 	const char *slash = strrchr(path, '/');
 	struct path log_dir = {"."};
 	struct log_files files;

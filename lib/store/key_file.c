@@ -12,10 +12,10 @@
 #include "base/mem.h"
 #include "store/file.h"
 
-#define NAME  "keys"
-#define ASIDE "keys.tmp"
-#define HEAD  "rk-keys "
-#define END   "end "
+#define NAME     "keys"
+#define TMP_NAME "keys.tmp"
+#define HEAD     "rk-keys "
+#define END      "end "
 
 /* The longest first or last line. */
 #define FRAME_BYTES 64
@@ -59,7 +59,7 @@ key_writer_open(const char *dir, rk_index from, struct key_writer **writer,
 	w->dir = mem_strdup(dir);
 	w->fd = -1;
 	snprintf(line, sizeof line, HEAD "%" PRIu64 "\n", from);
-	if (file_open_empty(path_join(dir, ASIDE).text, &w->fd, err) ||
+	if (file_open_empty(path_join(dir, TMP_NAME).text, &w->fd, err) ||
 	    add_line(w, line, err)) {
 		key_writer_close(w);
 		return err->code;
@@ -76,7 +76,7 @@ key_writer_finish(struct key_writer *w, rk_index upto, struct rk_error *err)
 	snprintf(line, sizeof line, END "%" PRIu64 " %" PRIu32 "\n", upto,
 		 w->crc32c);
 	if (add_line(w, line, err) || file_sync(w->fd, err) ||
-	    file_publish(w->dir, ASIDE, NAME, err))
+	    file_publish(w->dir, TMP_NAME, NAME, err))
 		return err->code;
 	w->is_finished = true;
 	return RK_OK;
@@ -91,7 +91,7 @@ key_writer_close(struct key_writer *w)
 		return;
 	file_close(w->fd);
 	if (!w->is_finished)
-		(void)!file_unlink(path_join(w->dir, ASIDE).text, &ignored);
+		(void)!file_unlink(path_join(w->dir, TMP_NAME).text, &ignored);
 	mem_free(w->dir);
 	mem_free(w);
 }

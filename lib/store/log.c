@@ -59,7 +59,7 @@ add_record(struct encoding *e, struct record r)
 /* How many bytes of `lines` go into the next record: complete lines, at least
  * one. */
 static size_t
-cut_lines(struct slice lines)
+next_record_bytes(struct slice lines)
 {
 	const uint8_t *newline;
 
@@ -75,7 +75,7 @@ cut_lines(struct slice lines)
 
 /* Read the head of a line, which is known to be valid. */
 static struct line
-look_at(const uint8_t *text, const uint8_t *end)
+line_header(const uint8_t *text, const uint8_t *end)
 {
 	struct line line = {0};
 	bool is_line = line_head(text, (size_t)(end - text), &line);
@@ -100,14 +100,14 @@ static void
 add_lines(struct encoding *e, struct slice lines)
 {
 	const uint8_t *end = lines.data + lines.len, *newline = NULL;
-	struct line first = look_at(lines.data, end);
+	struct line first = line_header(lines.data, end);
 	struct line last = first;
 	uint64_t offset;
 
 	if (lines.len <= RECORD_LINES_BYTES) /* Else it is a single line. */
 		newline = memrchr(lines.data, '\n', lines.len - 1);
 	if (newline != NULL)
-		last = look_at(newline + 1, end);
+		last = line_header(newline + 1, end);
 	assert(first.index == e->last.index + 1);
 	assert(first.term >= e->last.term);
 	assert(last.index >= first.index);
@@ -131,7 +131,7 @@ add_entries(struct encoding *e, const struct log_op *op)
 
 	assert(op->first == e->last.index + 1);
 	for (; rest.len > 0; rest.data += len, rest.len -= len) {
-		len = cut_lines(rest);
+		len = next_record_bytes(rest);
 		add_lines(e, (struct slice){rest.data, len});
 	}
 	assert(e->last.index == op->first + op->count - 1);
@@ -192,23 +192,23 @@ add_batch_end(struct encoding *e, rk_index commit)
 static uint64_t
 record_count(uint64_t lines, size_t bytes)
 {
-	uint64_t most = 2 * (bytes / RECORD_LINES_BYTES) + 1;
+	uint64_t max = 2 * (bytes / RECORD_LINES_BYTES) + 1;
 
-	return lines < most ? lines : most;
+	return lines < max ? lines : max;
 }
 
 /* Whether `op` has client entries. A leader's own entries come one at a time,
  * and must be stored even while the disk is full: until the first entry of its
  * term is stored, a leader cannot even answer reads. */
 static bool
-is_of_clients(const struct log_op *op)
+has_client_entries(const struct log_op *op)
 {
 	const uint8_t *lines = op->lines.data;
 	enum rk_entry_type type;
 
 	if (op->count != 1)
 		return op->count > 1;
-	type = look_at(lines, lines + op->lines.len).type;
+	type = line_header(lines, lines + op->lines.len).type;
 	return type != RK_ENTRY_NOOP && type != RK_ENTRY_CONFIGURATION;
 }
 
@@ -227,7 +227,7 @@ batch_bytes(const struct log_op *ops, size_t count, bool *entries)
 		bytes += ops[i].lines.len;
 		bytes += record_count(ops[i].count, ops[i].lines.len) *
 			 record_size(RECORD_ALIGN - 1);
-		*entries |= is_of_clients(&ops[i]);
+		*entries |= has_client_entries(&ops[i]);
 	}
 	return bytes;
 }
@@ -243,7 +243,7 @@ make_room(struct log *log, uint64_t bytes, bool entries, bool is_wanted,
 
 	bytes += RECORD_SEAL_BYTES;
 	if (entries)
-		bytes += log_share(log, LOG_RESERVE_BYTES);
+		bytes += log_cap_reserve(log, LOG_RESERVE_BYTES);
 	is_needed = log->at + bytes > log->options.segment_bytes;
 	if ((is_needed || is_wanted) && log->at > SEGMENT_HEAD_BYTES) {
 		rc = log_roll(log, SEGMENT_HEAD_BYTES + bytes, err);
@@ -274,7 +274,7 @@ log_batch_count(const struct log *log, const struct log_op *ops, size_t count)
  * that header was not written: some file systems have no space for the zeros
  * either. */
 static enum rk_code
-spoil(struct log *log, struct rk_error *err)
+invalidate_batch(struct log *log, struct rk_error *err)
 {
 	uint8_t zeros[RECORD_HEAD_BYTES] = {0}, head[RECORD_HEAD_BYTES];
 	size_t got;
@@ -295,7 +295,7 @@ write_buffer(struct log *log, struct rk_error *err)
 
 	rc = file_write(log->fd, log->buffer.data, log->buffer.len, log->at,
 			err);
-	if (rc == RK_REJECTED && spoil(log, &second) != RK_OK) {
+	if (rc == RK_REJECTED && invalidate_batch(log, &second) != RK_OK) {
 		err->code = RK_FAILED;
 		return RK_FAILED;
 	}
@@ -386,8 +386,8 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
  * last batch now: an empty batch still fits. `*err` changes only if this fails
  * for a reason other than a full disk. */
 static enum rk_code
-prove_meanwhile(struct log *log, struct log_placement *placement,
-		struct rk_error *err)
+prove_on_full_disk(struct log *log, struct log_placement *placement,
+		   struct rk_error *err)
 {
 	struct rk_error second;
 	enum rk_code rc = write_batch(log, NULL, 0, placement, &second);
@@ -418,7 +418,7 @@ log_write(struct log *log, const struct log_op *ops, size_t count,
 	       placement->parts[placement->count - 1].kind != LOG_PART_SEGMENT)
 		placement->count--;
 	if (rc == RK_REJECTED && count > 0 && !log->is_proven)
-		rc = prove_meanwhile(log, placement, err);
+		rc = prove_on_full_disk(log, placement, err);
 	if (rc != RK_REJECTED)
 		log->failed = *err;
 	error_wrap(err, "append to the log");
@@ -446,7 +446,7 @@ log_wants_segment(const struct log *log)
 	uint64_t quarter = log->options.segment_bytes / 4;
 
 	/* The longest line may not fit into the rest of this segment. */
-	if (log_under_way_bytes(log) > quarter)
+	if (log_in_flight_bytes(log) > quarter)
 		return true;
 	/* Reserving blocks takes almost no time, so start later: by then
 	 * compaction may have freed a segment that can be recycled. */

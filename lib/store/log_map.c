@@ -145,18 +145,18 @@ log_map_note(struct log_map *map, const struct log_placement *placement)
 void
 log_map_drop_to(struct log_map *map, rk_index index)
 {
-	size_t gone = 0;
+	size_t dropped = 0;
 
 	if (index <= map->base)
 		return;
 	assert(index < log_map_end(map));
 	map->base = index;
-	while (gone < map->count &&
-	       extent_end(&map->extents[gone]) <= index + 1)
-		gone++;
-	map->count -= gone;
-	if (gone > 0 && map->count > 0)
-		memmove(map->extents, map->extents + gone,
+	while (dropped < map->count &&
+	       extent_end(&map->extents[dropped]) <= index + 1)
+		dropped++;
+	map->count -= dropped;
+	if (dropped > 0 && map->count > 0)
+		memmove(map->extents, map->extents + dropped,
 			map->count * sizeof *map->extents);
 	forget_marks(map);
 }
@@ -213,7 +213,7 @@ log_map_compact(struct log_map *map, rk_index index, char ***files,
 struct reading {
 	rk_index from;
 	rk_index to;
-	size_t room; /* Bytes that still fit into max_bytes. */
+	size_t avail; /* Bytes that still fit into max_bytes. */
 	struct bytes *out;
 	struct log_mark at;
 	bool any; /* A line was copied; the first may have any size. */
@@ -351,7 +351,7 @@ find_record(struct log_map *map, struct log_mark *at, uint64_t end,
 /* Append the wanted lines of a record. After its last line, advance to the next
  * record. */
 static void
-take_lines(struct reading *r, const struct record *record, rk_index stop)
+copy_lines(struct reading *r, const struct record *record, rk_index stop)
 {
 	const uint8_t *line = record->payload.data;
 	const uint8_t *end = line + record->payload.len;
@@ -369,11 +369,11 @@ take_lines(struct reading *r, const struct record *record, rk_index stop)
 		if (taken == NULL)
 			taken = line;
 		len = (size_t)(newline + 1 - line);
-		r->full = r->any && len > r->room;
+		r->full = r->any && len > r->avail;
 		if (r->full)
 			break;
 		r->any = true;
-		r->room -= len < r->room ? len : r->room;
+		r->avail -= len < r->avail ? len : r->avail;
 	}
 	if (taken != NULL)
 		bytes_append(r->out, taken, (size_t)(line - taken));
@@ -395,7 +395,7 @@ read_extent(struct log_map *map, struct reading *r, const struct log_extent *e,
 	while (r->at.index < stop && !r->full) {
 		if (find_record(map, &r->at, e->end, &record, err))
 			return err->code;
-		take_lines(r, &record, stop);
+		copy_lines(r, &record, stop);
 	}
 	return RK_OK;
 }
@@ -403,8 +403,8 @@ read_extent(struct log_map *map, struct reading *r, const struct log_extent *e,
 /* Switch the reader to the file of extent `i`, and limit its read-ahead to
  * about the last wanted extent in that file. */
 static enum rk_code
-enter_file(struct log_map *map, const struct reading *r, size_t i,
-	   struct rk_error *err)
+select_file(struct log_map *map, const struct reading *r, size_t i,
+	    struct rk_error *err)
 {
 	const struct log_extent *e = &map->extents[i];
 	struct log_map_file *file = file_of(map, e->file);
@@ -430,14 +430,14 @@ read_extents(struct log_map *map, struct reading *r, struct rk_error *err)
 {
 	size_t i = find_extent(map, r->from);
 	const struct log_extent *e = &map->extents[i];
-	uint64_t entered = UINT64_MAX;
+	uint64_t selected = UINT64_MAX;
 	enum rk_code rc = RK_OK;
 
 	r->at = starting_point(map, e, r->from);
 	for (;;) {
-		if (e->file != entered)
-			rc = enter_file(map, r, i, err);
-		entered = e->file;
+		if (e->file != selected)
+			rc = select_file(map, r, i, err);
+		selected = e->file;
 		if (rc == RK_OK)
 			rc = read_extent(map, r, e, err);
 		if (rc != RK_OK || r->at.index >= r->to || r->full)
@@ -452,19 +452,19 @@ log_map_read(struct log_map *map, rk_index from, rk_index to, size_t max_bytes,
 	     struct bytes *out, rk_index *end, struct rk_error *err)
 {
 	struct reading r = {
-		.from = from, .to = to, .room = max_bytes, .out = out};
-	rk_index behind = log_map_end(map);
+		.from = from, .to = to, .avail = max_bytes, .out = out};
+	rk_index next = log_map_end(map);
 
 	assert(from < to);
 	*end = from;
-	if (from <= map->base || from >= behind)
+	if (from <= map->base || from >= next)
 		return error_set(err, RK_ABSENT,
 				 "no entry %llu; the log holds %llu to %llu",
 				 (unsigned long long)from,
 				 (unsigned long long)map->base + 1,
-				 (unsigned long long)behind - 1);
-	if (r.to > behind)
-		r.to = behind;
+				 (unsigned long long)next - 1);
+	if (r.to > next)
+		r.to = next;
 	if (read_extents(map, &r, err))
 		return err->code;
 	assert(r.at.index > from);

@@ -16,7 +16,7 @@
 #include "store/log_writer.h"
 
 /* One call of log_open(). */
-struct opening {
+struct recovery {
 	const char *dir;
 	const struct identity *id;
 	struct log_end snapshot;
@@ -29,7 +29,7 @@ struct opening {
 };
 
 static enum rk_code
-make_log_dir(const struct opening *o, struct rk_error *err)
+make_log_dir(const struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc;
 	bool made;
@@ -42,7 +42,7 @@ make_log_dir(const struct opening *o, struct rk_error *err)
 /* ---- the first startup ---- */
 
 static enum rk_code
-check_never_begun(const struct opening *o, struct rk_error *err)
+check_never_begun(const struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc =
 		file_find(path_join(o->dir, LOG_BEGUN_NAME).text, err);
@@ -60,7 +60,7 @@ check_never_begun(const struct opening *o, struct rk_error *err)
 /* From now on, a log without segments is an error. The note must be on disk
  * before the next batch: an earlier one may say that the log is closed. */
 static enum rk_code
-mark_begun(const struct opening *o, struct rk_error *err)
+mark_begun(const struct recovery *o, struct rk_error *err)
 {
 	struct log_note note = log_note(o->log);
 	enum rk_code rc;
@@ -70,7 +70,7 @@ mark_begun(const struct opening *o, struct rk_error *err)
 }
 
 static enum rk_code
-begin(struct opening *o, struct rk_error *err)
+create_log(struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -120,7 +120,7 @@ write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 /* Save a copy of the torn batch for inspection. None of its entries was
  * acknowledged, so skip the copy if the disk is full. */
 static enum rk_code
-copy_torn_end(struct opening *o, struct rk_error *err)
+copy_torn_end(struct recovery *o, struct rk_error *err)
 {
 	struct log_recovered *now = &o->scan.state.now;
 	struct path copy = path_printf("%s/%s.torn-%" PRIu64, o->log_dir,
@@ -140,7 +140,7 @@ copy_torn_end(struct opening *o, struct rk_error *err)
 }
 
 static enum rk_code
-check_not_torn(struct opening *o, struct rk_error *err)
+check_not_torn(struct recovery *o, struct rk_error *err)
 {
 	if (!o->log->options.keeps_torn_end || o->scan.end == o->scan.torn_end)
 		return RK_OK;
@@ -153,7 +153,7 @@ check_not_torn(struct opening *o, struct rk_error *err)
 }
 
 static enum rk_code
-cut_torn_end(struct opening *o, struct rk_error *err)
+truncate_torn_end(struct recovery *o, struct rk_error *err)
 {
 	uint64_t from = o->scan.end;
 	uint64_t to = o->scan.torn_end;
@@ -170,7 +170,7 @@ cut_torn_end(struct opening *o, struct rk_error *err)
 /* ---- resuming ---- */
 
 static enum rk_code
-seal_older(struct opening *o, struct rk_error *err)
+seal_older(struct recovery *o, struct rk_error *err)
 {
 	const struct log_file *older = &o->files.files[o->files.count - 2];
 	enum rk_code rc;
@@ -189,7 +189,7 @@ seal_older(struct opening *o, struct rk_error *err)
 
 /* Position the writer after the last batch. */
 static enum rk_code
-resume(struct opening *o, struct rk_error *err)
+resume(struct recovery *o, struct rk_error *err)
 {
 	const struct log_file *newest = &o->files.files[o->files.count - 1];
 	struct log *log = o->log;
@@ -213,7 +213,7 @@ resume(struct opening *o, struct rk_error *err)
 	if (rc == RK_OK)
 		rc = file_sync_dir(o->log_dir, err);
 	if (rc == RK_OK)
-		rc = cut_torn_end(o, err);
+		rc = truncate_torn_end(o, err);
 	if (rc == RK_OK)
 		rc = seal_older(o, err);
 	return rc == RK_OK ? mark_begun(o, err) : rc;
@@ -223,7 +223,7 @@ resume(struct opening *o, struct rk_error *err)
 
 /* Write a batch, and add it to the map. */
 static enum rk_code
-write_batch(struct opening *o, const struct log_op *ops, size_t count,
+write_batch(struct recovery *o, const struct log_op *ops, size_t count,
 	    struct rk_error *err)
 {
 	struct log_placement placement = {0};
@@ -236,7 +236,7 @@ write_batch(struct opening *o, const struct log_op *ops, size_t count,
 }
 
 static enum rk_code
-reset_to_snapshot(struct opening *o, struct rk_error *err)
+reset_to_snapshot(struct recovery *o, struct rk_error *err)
 {
 	struct hard_state *now = &o->scan.state.now.hard_state;
 	struct log_op op = {
@@ -261,7 +261,7 @@ reset_to_snapshot(struct opening *o, struct rk_error *err)
 }
 
 static enum rk_code
-check_no_gap(const struct opening *o, struct rk_error *err)
+check_no_gap(const struct recovery *o, struct rk_error *err)
 {
 	rk_index base = o->scan.state.now.compacted.index;
 
@@ -279,7 +279,7 @@ check_no_gap(const struct opening *o, struct rk_error *err)
  * entry, or begin right after it. If not, a crash interrupted the installation
  * of the snapshot: empty the log now. */
 static enum rk_code
-reconcile(struct opening *o, struct rk_error *err)
+reconcile(struct recovery *o, struct rk_error *err)
 {
 	struct log_state *s = &o->scan.state;
 	struct log_end *base = &s->now.compacted;
@@ -309,7 +309,7 @@ reconcile(struct opening *o, struct rk_error *err)
 /* The proof of the last batch may be missing (see log_wants_proof()). Write it
  * now, as the next batch may come much later. */
 static enum rk_code
-prove_end(struct opening *o, struct rk_error *err)
+prove_end(struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc =
 		log_wants_proof(o->log) ? write_batch(o, NULL, 0, err) : RK_OK;
@@ -321,7 +321,7 @@ prove_end(struct opening *o, struct rk_error *err)
 /* An older version may have created a copy-on-write segment on btrfs. No space
  * can be reserved in such a file, so start a new segment. */
 static enum rk_code
-leave_old_place(struct opening *o, struct rk_error *err)
+leave_cow_segment(struct recovery *o, struct rk_error *err)
 {
 	struct log *log = o->log;
 	enum rk_code rc;
@@ -332,7 +332,7 @@ leave_old_place(struct opening *o, struct rk_error *err)
 		return RK_OK;
 	rc = log_roll(log,
 		      SEGMENT_HEAD_BYTES + RECORD_SEAL_BYTES +
-			      log_share(log, LOG_RESERVE_BYTES),
+			      log_cap_reserve(log, LOG_RESERVE_BYTES),
 		      err);
 	if (rc == RK_OK)
 		log_map_add_segment(o->scan.map, log->name, log->seed);
@@ -341,7 +341,7 @@ leave_old_place(struct opening *o, struct rk_error *err)
 }
 
 static enum rk_code
-open_log(struct opening *o, struct rk_error *err)
+open_log(struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -354,7 +354,7 @@ open_log(struct opening *o, struct rk_error *err)
 	if (rc != RK_OK)
 		return rc;
 	if (o->files.count == 0)
-		return begin(o, err);
+		return create_log(o, err);
 	o->files.proven = o->begun.note.batch;
 	rc = log_scan_run(&o->scan, o->log_dir, o->dir, &o->files, err);
 	if (rc == RK_OK)
@@ -367,7 +367,7 @@ open_log(struct opening *o, struct rk_error *err)
 		rc = reconcile(o, err);
 	if (rc == RK_OK)
 		rc = prove_end(o, err);
-	return rc == RK_OK ? leave_old_place(o, err) : rc;
+	return rc == RK_OK ? leave_cow_segment(o, err) : rc;
 }
 
 enum rk_code
@@ -376,7 +376,7 @@ log_open(const char *dir, const struct identity *id,
 	 struct log **log, struct log_map **map,
 	 struct log_recovered *recovered, struct rk_error *err)
 {
-	struct opening o = {.dir = dir, .id = id, .snapshot = snapshot};
+	struct recovery o = {.dir = dir, .id = id, .snapshot = snapshot};
 	enum rk_code rc;
 
 	o.log = log_writer_new(dir, id, options);

@@ -43,7 +43,7 @@ write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 
 /* Prepare blocks for the bytes [from, to), as `how` says. */
 static enum rk_code
-make_blocks(int fd, uint64_t from, uint64_t to, enum log_blocks how,
+preallocate(int fd, uint64_t from, uint64_t to, enum log_blocks how,
 	    struct rk_error *err)
 {
 	bool done = false;
@@ -99,11 +99,11 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
 	if (size > log->options.segment_bytes)
 		size = log->options.segment_bytes;
 	/* Use all reserved blocks: the disk may be full by now. */
-	if (size > log->aside && log->aside > log->size)
-		size = log->aside;
+	if (size > log->reserved && log->reserved > log->size)
+		size = log->reserved;
 	if (size < end)
 		size = end;
-	rc = make_blocks(log->fd, log->size, size, how, err);
+	rc = preallocate(log->fd, log->size, size, how, err);
 	if (rc == RK_OK)
 		log->size = size;
 	/* The disk is full, but an earlier process may have reserved blocks
@@ -120,26 +120,25 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
  * thread uses it. It may be short, if it was a segment that ended early on a
  * full disk. */
 static enum rk_code
-claim_file(const struct log *log, const char *aside, uint64_t room, int *fd,
+claim_file(const struct log *log, const char *tmp, uint64_t space, int *fd,
 	   struct rk_error *err)
 {
 	struct path next = path_join(log->log_dir, LOG_NEXT_NAME);
-	enum rk_code rc = file_rename(next.text, aside, err);
+	enum rk_code rc = file_rename(next.text, tmp, err);
 	bool is_new = rc == RK_ABSENT;
 	struct rk_error ignored;
 	uint64_t size = 0;
 
 	if (rc == RK_OK || is_new)
-		rc = file_open(aside, is_new ? FILE_CREATE : FILE_WRITE, fd,
-			       err);
+		rc = file_open(tmp, is_new ? FILE_CREATE : FILE_WRITE, fd, err);
 	if (rc == RK_OK && !is_new)
 		rc = file_size(*fd, &size, err);
 	if (rc == RK_OK)
-		rc = log_set_aside(*fd, size, room, err);
+		rc = log_set_aside(*fd, size, space, err);
 	if (rc == RK_REJECTED && is_new)
-		(void)!file_unlink(aside, &ignored);
+		(void)!file_unlink(tmp, &ignored);
 	else if (rc == RK_REJECTED) /* Keep it: votes still fit. */
-		(void)!file_rename(aside, next.text, &ignored);
+		(void)!file_rename(tmp, next.text, &ignored);
 	return rc;
 }
 
@@ -164,8 +163,8 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 
 /* Rename the file to the first of its two possible names that is free. */
 static enum rk_code
-name_file(const struct log *log, const struct segment_head *head,
-	  char name[SEGMENT_NAME_BYTES], struct rk_error *err)
+publish_segment(const struct log *log, const struct segment_head *head,
+		char name[SEGMENT_NAME_BYTES], struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -209,15 +208,16 @@ log_begin_file(struct log *log, const char *path, struct segment_head *head,
 }
 
 static enum rk_code
-make_segment(const struct log *log, uint64_t room, struct segment_head *head,
+make_segment(const struct log *log, uint64_t space, struct segment_head *head,
 	     char name[SEGMENT_NAME_BYTES], int *fd, struct rk_error *err)
 {
-	struct path aside = path_join(log->log_dir, LOG_ROLL_TMP_NAME);
+	struct path tmp = path_join(log->log_dir, LOG_ROLL_TMP_NAME);
 
 	*head = next_head(log);
 	*fd = -1;
-	if (claim_file(log, aside.text, room, fd, err) ||
-	    write_head(*fd, head, err) || name_file(log, head, name, err)) {
+	if (claim_file(log, tmp.text, space, fd, err) ||
+	    write_head(*fd, head, err) ||
+	    publish_segment(log, head, name, err)) {
 		file_close(*fd);
 		return err->code;
 	}
@@ -255,14 +255,14 @@ has_large_entries(const struct log *log)
 }
 
 enum rk_code
-log_roll(struct log *log, uint64_t room, struct rk_error *err)
+log_roll(struct log *log, uint64_t space, struct rk_error *err)
 {
 	char name[SEGMENT_NAME_BYTES];
 	struct segment_head head;
 	enum rk_code rc;
 	int fd;
 
-	rc = make_segment(log, room, &head, name, &fd, err);
+	rc = make_segment(log, space, &head, name, &fd, err);
 	if (rc != RK_OK)
 		return rc;
 	if (log->fd >= 0) {
@@ -282,7 +282,7 @@ log_roll(struct log *log, uint64_t room, struct rk_error *err)
 	log->fd = fd;
 	log->seed = segment_seed(head.id);
 	log->at = SEGMENT_HEAD_BYTES;
-	log->aside = room;
+	log->reserved = space;
 	log->begun = log->last.index;
 	/* The batch number in the new header is the proof. */
 	log->is_proven = true;
@@ -308,7 +308,7 @@ fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 		if (how == LOG_BLOCKS_ZEROED &&
 		    size > from + PREPARE_SYNC_BYTES)
 			to = from + PREPARE_SYNC_BYTES;
-		rc = make_blocks(fd, from, to, how, err);
+		rc = preallocate(fd, from, to, how, err);
 		if (rc == RK_OK)
 			rc = file_sync(fd, err);
 	}
@@ -333,7 +333,7 @@ static enum rk_code
 make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	  struct rk_error *err)
 {
-	struct path aside = path_join(log_dir, LOG_NEXT_TMP_NAME);
+	struct path tmp = path_join(log_dir, LOG_NEXT_TMP_NAME);
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
@@ -341,7 +341,7 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	if (!has_space(log_dir, segment_bytes))
 		return error_set(err, RK_REJECTED,
 				 "too little disk space to prepare a segment");
-	rc = file_open(aside.text, FILE_CREATE, &fd, err);
+	rc = file_open(tmp.text, FILE_CREATE, &fd, err);
 	if (rc == RK_OK) {
 		rc = fill_file(fd, segment_bytes, how, err);
 		file_close(fd);
@@ -351,14 +351,14 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 				  err);
 	/* Free the space: the log itself needs it. */
 	if (rc != RK_OK)
-		(void)!file_unlink(aside.text, &ignored);
+		(void)!file_unlink(tmp.text, &ignored);
 	return rc;
 }
 
 /* Find a free name for a prepared file: "next" or "spare"; NULL if both
  * exist. */
 static enum rk_code
-find_vacant(const char *log_dir, const char **name, struct rk_error *err)
+find_free_name(const char *log_dir, const char **name, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -397,14 +397,14 @@ static enum rk_code
 recycle(const char *log_dir, const char *path, const char *to,
 	struct rk_error *err)
 {
-	struct path aside = path_join(log_dir, LOG_NEXT_TMP_NAME);
-	enum rk_code rc = file_rename(path, aside.text, err);
+	struct path tmp = path_join(log_dir, LOG_NEXT_TMP_NAME);
+	enum rk_code rc = file_rename(path, tmp.text, err);
 
 	if (rc == RK_ABSENT) /* An earlier call failed half-way. */
 		return file_sync_dir(log_dir, err);
 	if (rc != RK_OK || file_sync_dir(log_dir, err))
 		return err->code;
-	return file_rename(aside.text, path_join(log_dir, to).text, err);
+	return file_rename(tmp.text, path_join(log_dir, to).text, err);
 }
 
 enum rk_code
@@ -447,13 +447,13 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
 {
 	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 	struct path path = path_join(log_dir.text, file);
-	const char *vacant;
+	const char *free_name;
 
-	if (find_vacant(log_dir.text, &vacant, err))
+	if (find_free_name(log_dir.text, &free_name, err))
 		return err->code;
-	if (vacant == NULL || file_has_old_place(log_dir.text, path.text))
+	if (free_name == NULL || file_has_old_place(log_dir.text, path.text))
 		return log_remove(dir, file, err);
-	return recycle(log_dir.text, path.text, vacant, err);
+	return recycle(log_dir.text, path.text, free_name, err);
 }
 
 /* ---- reserving disk space before it is needed ---- */
@@ -466,18 +466,18 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
  * can use them, and they are still there after a restart. */
 
 uint64_t
-log_share(const struct log *log, uint64_t bytes)
+log_cap_reserve(const struct log *log, uint64_t bytes)
 {
-	uint64_t most = log->options.segment_bytes / 8;
+	uint64_t max = log->options.segment_bytes / 8;
 
-	return bytes < most ? bytes : most;
+	return bytes < max ? bytes : max;
 }
 
 /* Space that client entries never use. */
 static uint64_t
 own_bytes(const struct log *log)
 {
-	return RECORD_SEAL_BYTES + log_share(log, LOG_RESERVE_BYTES);
+	return RECORD_SEAL_BYTES + log_cap_reserve(log, LOG_RESERVE_BYTES);
 }
 
 /* The size of a batch with this many bytes of lines: each record has a header,
@@ -489,12 +489,13 @@ batch_bytes(uint64_t lines)
 }
 
 uint64_t
-log_under_way_bytes(const struct log *log)
+log_in_flight_bytes(const struct log *log)
 {
 	uint64_t line = batch_bytes(log->options.line_bytes);
 
-	return line > LOG_UNDER_WAY_BYTES ? line
-					  : log_share(log, LOG_UNDER_WAY_BYTES);
+	return line > LOG_IN_FLIGHT_BYTES
+		       ? line
+		       : log_cap_reserve(log, LOG_IN_FLIGHT_BYTES);
 }
 
 /* Whether the next segment is prepared. True also if that is not known. */
@@ -509,12 +510,12 @@ has_next(const struct log *log)
 
 /* Reserve blocks in this segment up to the offset `end`. */
 static enum rk_code
-set_aside(struct log *log, uint64_t end, struct rk_error *err)
+reserve_blocks(struct log *log, uint64_t end, struct rk_error *err)
 {
 	enum rk_code rc;
 	uint64_t to;
 
-	if (end <= log->aside || end <= log->size)
+	if (end <= log->reserved || end <= log->size)
 		return RK_OK;
 	/* Reserve a little extra, so that most batches need not do this. */
 	to = (end + LOG_GROW_BYTES - 1) / LOG_GROW_BYTES * LOG_GROW_BYTES;
@@ -524,7 +525,7 @@ set_aside(struct log *log, uint64_t end, struct rk_error *err)
 		end = to;
 	rc = log_set_aside(log->fd, log->size, end, err);
 	if (rc == RK_OK)
-		log->aside = end;
+		log->reserved = end;
 	/* If zeros were written instead, even partly, the file has grown. */
 	if (rc == RK_OK || rc == RK_REJECTED)
 		return file_size(log->fd, &log->size, err) ? err->code : rc;
@@ -540,14 +541,14 @@ reserve(struct log *log, uint64_t bytes, bool one_batch,
 	/* Never leave an empty segment: the next one would start with the same
 	 * batch number. */
 	bool stays = log->at == SEGMENT_HEAD_BYTES;
-	uint64_t most = log->options.segment_bytes;
+	uint64_t max = log->options.segment_bytes;
 	uint64_t end = log->at + bytes;
 	enum rk_code rc;
 
-	if (!one_batch && end > most && has_next(log))
-		end = most;
-	if (end <= most || stays) {
-		rc = set_aside(log, end, err);
+	if (!one_batch && end > max && has_next(log))
+		end = max;
+	if (end <= max || stays) {
+		rc = reserve_blocks(log, end, err);
 		if (rc != RK_REJECTED || stays || !has_next(log))
 			return rc;
 	}
@@ -573,7 +574,7 @@ enum rk_code
 log_reserve(struct log *log, struct log_placement *placement,
 	    struct rk_error *err)
 {
-	uint64_t bytes = own_bytes(log) + log_under_way_bytes(log);
+	uint64_t bytes = own_bytes(log) + log_in_flight_bytes(log);
 	enum rk_code rc;
 
 	if (log->failed.code != RK_OK) {
@@ -598,7 +599,7 @@ log_reserve_for(struct log *log, uint64_t bytes,
 uint64_t
 log_room(const struct log *log)
 {
-	uint64_t end = log->size > log->aside ? log->size : log->aside;
+	uint64_t end = log->size > log->reserved ? log->size : log->reserved;
 	uint64_t taken = log->at + own_bytes(log);
 
 	if (!log->is_full)

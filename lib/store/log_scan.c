@@ -95,7 +95,7 @@ count_later_batches(const struct walk *w, uint64_t *count, struct rk_error *err)
 }
 
 static enum rk_code
-hint_at_good(const struct walk *w, struct rk_error *err)
+hint_at_valid(const struct walk *w, struct rk_error *err)
 {
 	rk_index good = log_state_last(&w->scan->state).index;
 
@@ -108,7 +108,7 @@ hint_at_good(const struct walk *w, struct rk_error *err)
 }
 
 static enum rk_code
-damage(const struct walk *w, struct rk_error *err)
+report_damage(const struct walk *w, struct rk_error *err)
 {
 	uint64_t batches;
 
@@ -120,23 +120,23 @@ damage(const struct walk *w, struct rk_error *err)
 		  w->log_dir, file_at(w)->name, w->at,
 		  log_state_next_index(&w->scan->state), batches,
 		  batches == 1 ? " follows" : "es follow");
-	return hint_at_good(w, err);
+	return hint_at_valid(w, err);
 }
 
 /* Report that the end of the log is missing: a later batch was on disk. */
 static enum rk_code
-cut_short(const struct walk *w, struct rk_error *err)
+report_truncated(const struct walk *w, struct rk_error *err)
 {
 	error_set(err, RK_CORRUPT,
 		  "%s/%s: the end is missing from byte %" PRIu64
 		  " on (index %" PRIu64 "); it was on disk",
 		  w->log_dir, file_at(w)->name, w->end,
 		  log_state_last(&w->scan->state).index + 1);
-	return hint_at_good(w, err);
+	return hint_at_valid(w, err);
 }
 
 static enum rk_code
-impossible(const struct walk *w, uint64_t offset, struct rk_error *err)
+report_inconsistent(const struct walk *w, uint64_t offset, struct rk_error *err)
 {
 	return error_set(err, RK_CORRUPT,
 			 "%s/%s: a record with a good checksum does not fit at "
@@ -147,7 +147,7 @@ impossible(const struct walk *w, uint64_t offset, struct rk_error *err)
 
 /* Report that the segment after the current one is missing. */
 static enum rk_code
-gap(const struct walk *w, struct rk_error *err)
+report_gap(const struct walk *w, struct rk_error *err)
 {
 	if (w->i + 1 == w->files->count)
 		error_set(err, RK_CORRUPT,
@@ -178,13 +178,13 @@ head_continues(const struct log_state *s, const struct segment_head *head)
 }
 
 static enum rk_code
-take_batch(struct walk *w, const struct record *end, struct rk_error *err)
+apply_batch(struct walk *w, const struct record *end, struct rk_error *err)
 {
 	uint64_t offset = w->at;
 
 	w->placement.count = 0;
 	if (!log_state_end_batch(&w->scan->state, end, &w->placement, &offset))
-		return impossible(w, offset, err);
+		return report_inconsistent(w, offset, err);
 	log_map_note(w->scan->map, &w->placement);
 	w->end = w->at + end->size;
 	return RK_OK;
@@ -193,7 +193,7 @@ take_batch(struct walk *w, const struct record *end, struct rk_error *err)
 /* Read the records from w->at on, up to one that is not valid or does not
  * belong there. */
 static enum rk_code
-follow(struct walk *w, struct rk_error *err)
+scan_records(struct walk *w, struct rk_error *err)
 {
 	struct log_state *s = &w->scan->state;
 	struct record r;
@@ -218,7 +218,7 @@ follow(struct walk *w, struct rk_error *err)
 		}
 		if (!log_state_batch_is_whole(s, &r))
 			return RK_OK;
-		rc = take_batch(w, &r, err);
+		rc = apply_batch(w, &r, err);
 		if (rc != RK_OK)
 			return rc;
 	}
@@ -227,14 +227,14 @@ follow(struct walk *w, struct rk_error *err)
 /* Another process may be writing the log, and may have completed the record at
  * w->at since we read it. If it is still not valid now, it is damaged. */
 static enum rk_code
-look_again(struct walk *w, struct rk_error *err)
+rescan(struct walk *w, struct rk_error *err)
 {
 	uint64_t at = w->at;
 	enum rk_code rc;
 
 	segment_reader_forget(&w->reader);
-	rc = follow(w, err);
-	return rc == RK_OK && w->at == at ? damage(w, err) : rc;
+	rc = scan_records(w, err);
+	return rc == RK_OK && w->at == at ? report_damage(w, err) : rc;
 }
 
 /* Find the end of the log, in the newest segment. */
@@ -253,14 +253,14 @@ find_end(struct walk *w, struct rk_error *err)
 			return err->code;
 		if (!found.later)
 			break;
-		if (look_again(w, err))
+		if (rescan(w, err))
 			return err->code;
 	}
 	scan->is_sealed = w->sealed;
 	if (w->sealed && !w->files->alone && !w->files->open_ended)
-		return gap(w, err);
+		return report_gap(w, err);
 	if (scan->state.now.batch < w->files->proven)
-		return cut_short(w, err);
+		return report_truncated(w, err);
 	scan->end = w->end;
 	scan->torn_end = w->at > found.same_end ? w->at : found.same_end;
 	/* In a recycled file, old data follow instead of zeros. */
@@ -279,7 +279,7 @@ check_end(struct walk *w, struct rk_error *err)
 
 	if (w->sealed) {
 		if (memcmp(w->next_id, next->head.id, SEGMENT_ID_BYTES) != 0)
-			return gap(w, err);
+			return report_gap(w, err);
 		return RK_OK;
 	}
 	if (w->i + 2 == w->files->count &&
@@ -287,14 +287,14 @@ check_end(struct walk *w, struct rk_error *err)
 		w->scan->seal_at = w->end;
 		return RK_OK;
 	}
-	return damage(w, err);
+	return report_damage(w, err);
 }
 
 /* The newest segment has batches, so the previous one must be sealed. The scan
  * found no seal, but a running member may have written it since: check
  * again. */
 static enum rk_code
-look_for_seal(struct walk *w, struct rk_error *err)
+recheck_seal(struct walk *w, struct rk_error *err)
 {
 	const struct log_file *newest = file_at(w);
 	struct segment_reader reader;
@@ -316,7 +316,7 @@ look_for_seal(struct walk *w, struct rk_error *err)
 	if (!sealed) {
 		w->i--;
 		w->at = w->scan->seal_at;
-		return damage(w, err);
+		return report_damage(w, err);
 	}
 	w->scan->seal_at = 0;
 	return RK_OK;
@@ -330,18 +330,18 @@ walk_segment(struct walk *w, struct rk_error *err)
 	enum rk_code rc;
 
 	if (w->i > 0 && !head_continues(&scan->state, &file_at(w)->head))
-		return impossible(w, 0, err);
+		return report_inconsistent(w, 0, err);
 	w->at = SEGMENT_HEAD_BYTES;
 	w->end = SEGMENT_HEAD_BYTES;
 	w->sealed = false;
 	scan->state.is_proven = true;
 	log_map_add_segment(scan->map, file_at(w)->name, file_at(w)->seed);
-	rc = follow(w, err);
+	rc = scan_records(w, err);
 	if (rc == RK_OK)
 		rc = newest ? find_end(w, err) : check_end(w, err);
 	if (rc == RK_OK && newest && scan->seal_at != 0 &&
 	    w->end > SEGMENT_HEAD_BYTES)
-		rc = look_for_seal(w, err);
+		rc = recheck_seal(w, err);
 	log_state_drop_batch(&scan->state);
 	return rc;
 }

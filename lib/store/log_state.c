@@ -177,7 +177,7 @@ append(struct log_state *s, const struct log_pending *p)
 
 /* Drop the entries from `from` on, which is at most the next index. */
 static void
-cut_back(struct log_state *s, rk_index from)
+truncate_from(struct log_state *s, rk_index from)
 {
 	struct log_recovered *now = &s->now;
 	struct term_run *last;
@@ -262,7 +262,7 @@ apply(struct log_state *s, const struct log_pending *p,
 	case RECORD_TRUNCATE:
 		if (p->index == 0 || p->index > last.index + 1)
 			return false;
-		cut_back(s, p->index);
+		truncate_from(s, p->index);
 		log_placement_truncate(placement, p->index);
 		return true;
 	case RECORD_RESET:

@@ -27,7 +27,7 @@
 /* Space for client entries that are already in flight when the disk is found to
  * be full: a leader's window for one member (--max-inflight-bytes), or one line
  * if that can be longer. */
-#define LOG_UNDER_WAY_BYTES (8U << 20)
+#define LOG_IN_FLIGHT_BYTES (8U << 20)
 
 struct log {
 	char *log_dir; /* DIR/log. */
@@ -41,10 +41,10 @@ struct log {
 	int fd;
 	char name[SEGMENT_NAME_BYTES];
 	uint32_t seed;
-	uint64_t at;    /* Offset of the next batch. */
-	uint64_t size;  /* Size of the file: it has blocks up to here... */
-	uint64_t aside; /* ...and reserved ones up to here, if larger. */
-	bool is_full;   /* The last log_reserve() found no space. */
+	uint64_t at;       /* Offset of the next batch. */
+	uint64_t size;     /* Size of the file: it has blocks up to here... */
+	uint64_t reserved; /* ...and reserved ones up to here, if larger. */
+	bool is_full;      /* The last log_reserve() found no space. */
 	/* The segment starts after this entry; 0 (unknown) after startup. */
 	rk_index begun;
 
@@ -70,7 +70,7 @@ struct log_note log_note(const struct log *log);
 /* Start a new segment with disk space for `space` bytes. Its first batch will
  * be `log->batch + 1`. RK_REJECTED: the disk is full, and the log stays in its
  * segment. */
-RK_CHECKED enum rk_code log_roll(struct log *log, uint64_t room,
+RK_CHECKED enum rk_code log_roll(struct log *log, uint64_t space,
 				 struct rk_error *err);
 
 /* Direct a writer without a segment to the new file `path`, and return its
@@ -79,12 +79,12 @@ RK_CHECKED enum rk_code log_begin_file(struct log *log, const char *path,
 				       struct segment_head *head,
 				       struct rk_error *err);
 
-/* `bytes` (LOG_RESERVE_BYTES or LOG_UNDER_WAY_BYTES), but at most an eighth of
+/* `bytes` (LOG_RESERVE_BYTES or LOG_IN_FLIGHT_BYTES), but at most an eighth of
  * a segment. */
-uint64_t log_share(const struct log *log, uint64_t bytes);
+uint64_t log_cap_reserve(const struct log *log, uint64_t bytes);
 
 /* Bytes to reserve for client entries in flight. */
-uint64_t log_under_way_bytes(const struct log *log);
+uint64_t log_in_flight_bytes(const struct log *log);
 
 /* Reserve blocks up to the offset `to` in the file `fd`, which has `size`
  * bytes. If the file system does not support this, write zeros; the file then

@@ -26,7 +26,7 @@ compare_newest_first(const void *a, const void *b)
 /* List the files in DIR/snapshot with this suffix, newest first. The caller
  * frees `*ends`. */
 static enum rk_code
-list_ends(const char *dir, const char *ending, struct log_end **ends,
+list_ends(const char *dir, const char *suffix, struct log_end **ends,
 	  size_t *count, struct rk_error *err)
 {
 	struct log_end end;
@@ -42,7 +42,7 @@ list_ends(const char *dir, const char *ending, struct log_end **ends,
 	if (rc != RK_OK)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	for (i = 0; i < n; i++) {
-		if (!snapshot_name_parse(names[i], ending, &end))
+		if (!snapshot_name_parse(names[i], suffix, &end))
 			continue;
 		*ends = mem_grow(*ends, &cap, *count + 1, sizeof **ends);
 		(*ends)[(*count)++] = end;
@@ -161,20 +161,21 @@ snapshot_amend_all(const char *dir, uint64_t offset, uint32_t before)
  * prefix. */
 static enum rk_code
 verify_or_amend(const char *dir, const struct parts *p,
-		struct snapshot_header *h, struct sums *sums, bool starts,
+		struct snapshot_header *h, struct sums *sums, bool at_startup,
 		struct rk_error *err)
 {
-	uint32_t before = h->begin.crc32c, crc = h->crc32c, right;
+	uint32_t before = h->begin.crc32c, crc = h->crc32c, correct;
 	enum rk_code rc = verify(p, h, sums, err);
 	struct rk_error ignored;
 
-	if (rc != RK_CORRUPT || !snapshot_sum_forgotten(p, &right) ||
-	    right == before)
+	if (rc != RK_CORRUPT || !snapshot_sum_forgotten(p, &correct) ||
+	    correct == before)
 		return rc;
-	set_before(h, right);
+	set_before(h, correct);
 	sums_close(sums);
 	rc = verify(p, h, sums, err);
-	if (rc == RK_OK && starts && snapshot_write_header(dir, h, &ignored))
+	if (rc == RK_OK && at_startup &&
+	    snapshot_write_header(dir, h, &ignored))
 		return RK_OK; /* The next startup retries. */
 	if (rc != RK_OK) {
 		h->begin.crc32c = before;
@@ -189,13 +190,13 @@ verify_or_amend(const char *dir, const struct parts *p,
  * `sums` is NULL, check only the size. */
 static enum rk_code
 check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
-	      bool starts, struct rk_error *err)
+	      bool at_startup, struct rk_error *err)
 {
 	struct parts parts = {.count = 0};
 	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 
 	if (rc == RK_OK && sums != NULL &&
-	    verify_or_amend(dir, &parts, h, sums, starts, err))
+	    verify_or_amend(dir, &parts, h, sums, at_startup, err))
 		rc = error_wrap(err, "%s",
 				snapshot_data_path(dir, h->meta.last).text);
 	parts_close(&parts);
@@ -235,8 +236,9 @@ complete_files(const char *dir, const struct snapshot_header *h,
 /* Use the payload without reading it. `sums` must be empty, and receives the
  * matching prefix of `known`. */
 static enum rk_code
-trust(const char *dir, const struct snapshot_header *h,
-      const struct sums *known, struct sums *sums, struct rk_error *err)
+use_unverified(const char *dir, const struct snapshot_header *h,
+	       const struct sums *known, struct sums *sums,
+	       struct rk_error *err)
 {
 	struct parts parts = {.count = 0};
 	enum rk_code rc = complete_files(dir, h, err);
@@ -255,7 +257,7 @@ trust(const char *dir, const struct snapshot_header *h,
 
 /* Whether `sums` describes exactly the payload of `h`. */
 static bool
-is_of(const struct sums *sums, const struct snapshot_header *h)
+sums_match(const struct sums *sums, const struct snapshot_header *h)
 {
 	return snapshot_has_sums(h, sums) &&
 	       sums->begin.offset <= h->begin.offset;
@@ -264,8 +266,8 @@ is_of(const struct sums *sums, const struct snapshot_header *h)
 /* Whether `sums` describes a later snapshot, and so covers this one too. During
  * an erasure it may be stale. */
 static bool
-is_of_later(const char *dir, const struct sums *sums,
-	    const struct snapshot_header *h)
+sums_cover(const char *dir, const struct sums *sums,
+	   const struct snapshot_header *h)
 {
 	struct erased_list list = {.count = 0};
 	struct rk_error ignored;
@@ -288,15 +290,15 @@ resume_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	enum rk_code rc;
 
 	snapshot_sums_load(dir, &known);
-	if (is_of(&known, h)) {
-		rc = trust(dir, h, &known, sums, err);
+	if (sums_match(&known, h)) {
+		rc = use_unverified(dir, h, &known, sums, err);
 	} else {
 		sums_copy(sums, &known, known.bytes, known.crc32c);
 		rc = check_payload(dir, h, sums, true, err);
 		if ((rc == RK_CORRUPT || rc == RK_ABSENT) &&
-		    is_of_later(dir, &known, h)) {
+		    sums_cover(dir, &known, h)) {
 			sums_close(sums);
-			rc = trust(dir, h, &known, sums, err);
+			rc = use_unverified(dir, h, &known, sums, err);
 		}
 	}
 	sums_close(&known);
@@ -305,7 +307,7 @@ resume_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 
 /* Read the header and check the payload. The caller closes `*h` after RK_OK. */
 static enum rk_code
-load(const char *dir, struct log_end last, struct sums *sums, bool starts,
+load(const char *dir, struct log_end last, struct sums *sums, bool at_startup,
      struct snapshot_header *h, struct rk_error *err)
 {
 	enum rk_code rc;
@@ -313,8 +315,8 @@ load(const char *dir, struct log_end last, struct sums *sums, bool starts,
 	rc = snapshot_read_header(dir, last, h, err);
 	if (rc != RK_OK)
 		return rc;
-	rc = starts ? resume_payload(dir, h, sums, err)
-		    : check_payload(dir, h, sums, false, err);
+	rc = at_startup ? resume_payload(dir, h, sums, err)
+			: check_payload(dir, h, sums, false, err);
 	if (rc != RK_OK)
 		snapshot_header_close(h);
 	return rc;
@@ -330,7 +332,7 @@ snapshot_sync_names(const char *dir, struct rk_error *err)
 
 /* Like snapshot_newest(); see check_payload() for the other parameters. */
 static enum rk_code
-find_newest(const char *dir, struct sums *sums, bool starts,
+find_newest(const char *dir, struct sums *sums, bool at_startup,
 	    struct snapshot_header *h, size_t *skipped, struct rk_error *err)
 {
 	struct log_end *ends;
@@ -349,7 +351,7 @@ find_newest(const char *dir, struct sums *sums, bool starts,
 		return err->code;
 	}
 	for (; *skipped < count; ++*skipped) {
-		rc = load(dir, ends[*skipped], sums, starts, h, err);
+		rc = load(dir, ends[*skipped], sums, at_startup, h, err);
 		if (rc == RK_OK || rc == RK_FAILED)
 			break;
 		if (*skipped == 0)
@@ -386,7 +388,7 @@ snapshot_resume(const char *dir, struct snapshot_header *h, struct sums *sums,
 	enum rk_code rc = find_newest(dir, sums, true, h, skipped, err);
 
 	snapshot_sums_load(dir, &known);
-	*is_new = rc == RK_OK && !is_of(&known, h);
+	*is_new = rc == RK_OK && !sums_match(&known, h);
 	sums_close(&known);
 	if (rc != RK_OK)
 		sums_close(sums);
@@ -497,7 +499,7 @@ enum rk_code
 snapshot_take(const char *dir, const char *payload_path,
 	      const struct snapshot_header *h, struct rk_error *err)
 {
-	struct snapshot_header there;
+	struct snapshot_header existing;
 	struct sums sums = {0};
 	struct rk_error ignored;
 	enum rk_code rc;
@@ -505,13 +507,13 @@ snapshot_take(const char *dir, const char *payload_path,
 	rc = snapshot_dir_make(dir, err);
 	if (rc != RK_OK)
 		return rc;
-	rc = load(dir, h->meta.last, &sums, false, &there, &ignored);
+	rc = load(dir, h->meta.last, &sums, false, &existing, &ignored);
 	sums_close(&sums);
 	if (rc == RK_OK) {
 		/* This snapshot already exists and is valid. Its payload was
 		 * verified too, because after compaction only the snapshot will
 		 * have these entries. */
-		snapshot_header_close(&there);
+		snapshot_header_close(&existing);
 		return sync_names(dir, err);
 	}
 	rc = link_payload(dir, payload_path, h, err);
@@ -526,12 +528,12 @@ snapshot_take(const char *dir, const char *payload_path,
 
 static enum rk_code
 remove_files(const char *dir, const struct log_end *ends, size_t count,
-	     const char *ending, struct rk_error *err)
+	     const char *suffix, struct rk_error *err)
 {
 	size_t i;
 
 	for (i = 0; i < count; i++)
-		if (file_remove(snapshot_path(dir, ends[i], ending).text, err))
+		if (file_remove(snapshot_path(dir, ends[i], suffix).text, err))
 			return err->code;
 	return count > 0 ? sync_names(dir, err) : RK_OK;
 }
@@ -591,8 +593,8 @@ snapshot_to_history(const char *dir, const struct snapshot_header *h,
  * lines and is removed first; and before it the header, which must never exist
  * without its payload. */
 static enum rk_code
-shorten(const char *dir, struct snapshot_header *h,
-	const struct beginning *begin, struct rk_error *err)
+trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
+     struct rk_error *err)
 {
 	uint64_t end = snapshot_end(h);
 	struct parts parts = {.count = 0};
@@ -641,7 +643,7 @@ find_oldest_kept(const char *dir, size_t keep, rk_index least,
 		    (h->meta.last.index < least || snapshot_end(h) <= *begin))
 			break;
 		if (h->begin.offset < *begin)
-			rc = shorten(dir, h, &headers[0].begin, err);
+			rc = trim(dir, h, &headers[0].begin, err);
 		*oldest = h->meta.last;
 	}
 	*found = i == keep || i < count;
@@ -655,8 +657,8 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 {
 	/* Headers are removed first, so that no header is left without its
 	 * payload. */
-	static const char *const endings[] = {".json", ".json.tmp", ".data",
-					      ".data.tmp"};
+	static const char *const suffixes[] = {".json", ".json.tmp", ".data",
+					       ".data.tmp"};
 	struct log_end oldest = {0};
 	struct log_end *ends;
 	uint64_t newest;
@@ -667,14 +669,14 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 	enum rk_code rc;
 
 	rc = find_oldest_kept(dir, keep, least, &oldest, &newest, &found, err);
-	for (i = 0; i < LEN(endings) && rc == RK_OK && found; i++) {
-		rc = list_ends(dir, endings[i], &ends, &count, err);
+	for (i = 0; i < LEN(suffixes) && rc == RK_OK && found; i++) {
+		rc = list_ends(dir, suffixes[i], &ends, &count, err);
 		if (rc != RK_OK)
 			return rc;
 		for (kept = 0; kept < count; kept++)
 			if (compare_newest_first(&ends[kept], &oldest) > 0)
 				break;
-		rc = remove_files(dir, ends + kept, count - kept, endings[i],
+		rc = remove_files(dir, ends + kept, count - kept, suffixes[i],
 				  err);
 		mem_free(ends);
 	}

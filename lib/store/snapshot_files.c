@@ -35,10 +35,10 @@ snapshot_dir_make(const char *dir, struct rk_error *err)
 }
 
 struct path
-snapshot_path(const char *dir, struct log_end last, const char *ending)
+snapshot_path(const char *dir, struct log_end last, const char *suffix)
 {
 	return path_printf("%s/" NAME, snapshot_dir_path(dir).text, last.index,
-			   last.term, ending);
+			   last.term, suffix);
 }
 
 struct path
@@ -48,13 +48,13 @@ snapshot_data_path(const char *dir, struct log_end last)
 }
 
 bool
-snapshot_name_parse(const char *name, const char *ending, struct log_end *last)
+snapshot_name_parse(const char *name, const char *suffix, struct log_end *last)
 {
 	const char *hyphen = strchr(name, '-');
 	const char *dot = strchr(name, '.');
 
 	return hyphen != NULL && dot != NULL && hyphen < dot &&
-	       strcmp(dot, ending) == 0 &&
+	       strcmp(dot, suffix) == 0 &&
 	       bytes_parse_u64(name, (size_t)(hyphen - name), LIMIT_NUMBER,
 			       &last->index) &&
 	       bytes_parse_u64(hyphen + 1, (size_t)(dot - hyphen - 1),
@@ -139,14 +139,14 @@ snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
 {
 	const struct part *part;
 	uint8_t *to = data;
-	uint64_t room;
+	uint64_t avail;
 	size_t want;
 	size_t got;
 	bool is_damaged;
 
 	for (; len > 0; to += want, len -= want, offset += want) {
-		part = parts_find(p, offset, &room);
-		want = len < room ? len : (size_t)room;
+		part = parts_find(p, offset, &avail);
+		want = len < avail ? len : (size_t)avail;
 		if (file_read_around(part->fd, to, want, offset - part->from,
 				     &got, &is_damaged, err))
 			return err->code;
@@ -271,7 +271,7 @@ snapshot_source_place(const struct snapshot_source *source, uint64_t offset)
 /* `piece` starts at `start` in the stream. If `*offset` is within it, append at
  * most `*max` of its bytes from there to `out`. */
 static void
-take_piece(const struct bytes *piece, uint64_t start, uint64_t *offset,
+copy_piece(const struct bytes *piece, uint64_t start, uint64_t *offset,
 	   size_t *max, struct bytes *out)
 {
 	size_t skip;
@@ -287,7 +287,7 @@ take_piece(const struct bytes *piece, uint64_t start, uint64_t *offset,
 }
 
 static enum rk_code
-take_payload(struct snapshot_source *s, uint64_t *offset, size_t *max,
+copy_payload(struct snapshot_source *s, uint64_t *offset, size_t *max,
 	     struct bytes *out, struct rk_error *err)
 {
 	uint64_t end = s->head.len + s->header.bytes;
@@ -321,9 +321,9 @@ snapshot_source_read(struct snapshot_source *source, uint64_t offset,
 	uint64_t trailer_at = source->head.len + source->header.bytes;
 	enum rk_code rc;
 
-	take_piece(&source->head, 0, &offset, &max, out);
-	rc = take_payload(source, &offset, &max, out, err);
+	copy_piece(&source->head, 0, &offset, &max, out);
+	rc = copy_payload(source, &offset, &max, out, err);
 	if (rc == RK_OK)
-		take_piece(&source->trailer, trailer_at, &offset, &max, out);
+		copy_piece(&source->trailer, trailer_at, &offset, &max, out);
 	return rc;
 }

@@ -15,11 +15,11 @@ RK_CHECKED enum rk_code snapshot_dir_make(const char *dir,
 
 /* The path DIR/snapshot/<index>-<term><ending>. */
 struct path snapshot_path(const char *dir, struct log_end last,
-			  const char *ending);
+			  const char *suffix);
 
 /* Whether `name` is <index>-<term><ending>; if so, `*last` gets the two
  * numbers. */
-bool snapshot_name_parse(const char *name, const char *ending,
+bool snapshot_name_parse(const char *name, const char *suffix,
 			 struct log_end *last);
 
 /* Read and check one header. RK_CORRUPT if its index and term are not

@@ -35,7 +35,7 @@
 
 /* Programs that do not know `begin` and `erased` must not mistake the payload
  * for an unmodified history. */
-#define FORMAT_LATER 2
+#define FORMAT_EXTENDED 2
 
 /* The maximum size of a header without addresses and sessions, but with a full
  * list of erased entries. */
@@ -103,7 +103,7 @@ json_or_null(const struct bytes *json)
 }
 
 static bool
-is_later_format(const struct snapshot_header *h)
+is_extended_format(const struct snapshot_header *h)
 {
 	return h->begin.index > 1 || h->erased.len > 0;
 }
@@ -121,7 +121,7 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 	bytes_printf(out,
 		     "{\"format\":%d,\"cluster\":\"%s\",\"index\":%" PRIu64
 		     ",\"term\":%" PRIu64 ",\"members\":{\"index\":%" PRIu64,
-		     is_later_format(h) ? FORMAT_LATER : STORE_FORMAT,
+		     is_extended_format(h) ? FORMAT_EXTENDED : STORE_FORMAT,
 		     h->cluster, h->meta.last.index, h->meta.last.term,
 		     at->index);
 	append_ids(out, "voters", &at->configuration.voters);
@@ -338,11 +338,11 @@ decode_fixed(const json_t *root, struct snapshot_header *h,
 
 	if (json_get_u64(root, "format", LIMIT_NUMBER, &format, err))
 		return err->code;
-	if (format != STORE_FORMAT && format != FORMAT_LATER)
+	if (format != STORE_FORMAT && format != FORMAT_EXTENDED)
 		return error_set(err, RK_CORRUPT,
 				 "snapshot header: format %" PRIu64
 				 "; this program reads up to %d",
-				 format, FORMAT_LATER);
+				 format, FORMAT_EXTENDED);
 	if (get_copy(root, "cluster", h->cluster, sizeof h->cluster, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &last->index, err) ||
 	    json_get_u64(root, "term", LIMIT_NUMBER, &last->term, err) ||
@@ -352,10 +352,10 @@ decode_fixed(const json_t *root, struct snapshot_header *h,
 	    json_get_u64(root, "size", LIMIT_NUMBER, &h->bytes, err) ||
 	    get_checksum(root, &h->crc32c, err))
 		return err->code;
-	if (format == FORMAT_LATER &&
+	if (format == FORMAT_EXTENDED &&
 	    (get_begin(root, h, err) || get_erased(root, h, err)))
 		return err->code;
-	if (format == FORMAT_LATER && !is_later_format(h))
+	if (format == FORMAT_EXTENDED && !is_extended_format(h))
 		return malformed(err, "no \"begin\"");
 	if (json_get_u64(root, "addresses_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
 			 addresses_bytes, err))

@@ -35,7 +35,7 @@
 /* The name of a payload that is being received. If entries were forgotten, its
  * offset is inserted between the two. */
 #define PART_NAME   "payload"
-#define PART_ENDING ".part"
+#define PART_SUFFIX ".part"
 
 #define HISTORY_NAME "history.part" /* The link to the history file. */
 
@@ -70,7 +70,7 @@ struct snapshot_sink {
 	uint64_t checked;   /* How far the existing bytes are verified... */
 	uint32_t found_crc; /* ...and the checksum up to there. */
 	bool is_dropped;    /* From the page cache, so reads hit the disk. */
-	bool sound;         /* All checksums were correct. */
+	bool is_verified;   /* All checksums were correct. */
 };
 
 /* ---- the .part files ---- */
@@ -82,8 +82,8 @@ part_path(const char *dir, uint64_t offset)
 	struct path snapshots = snapshot_dir_path(dir);
 
 	if (offset == 0)
-		return path_join(snapshots.text, PART_NAME PART_ENDING);
-	return path_printf("%s/" PART_NAME "-%" PRIu64 PART_ENDING,
+		return path_join(snapshots.text, PART_NAME PART_SUFFIX);
+	return path_printf("%s/" PART_NAME "-%" PRIu64 PART_SUFFIX,
 			   snapshots.text, offset);
 }
 
@@ -112,7 +112,7 @@ find_part(const char *dir, struct path *part, uint64_t *offset,
 	  struct rk_error *err)
 {
 	struct path snapshots = snapshot_dir_path(dir);
-	const char *ending;
+	const char *suffix;
 	char **names = NULL;
 	size_t count = 0;
 	size_t i;
@@ -120,8 +120,8 @@ find_part(const char *dir, struct path *part, uint64_t *offset,
 
 	rc = file_list(snapshots.text, &names, &count, err);
 	for (i = 0; i < count && rc == RK_OK; i++) {
-		ending = strrchr(names[i], '.');
-		if (ending == NULL || strcmp(ending, PART_ENDING) != 0)
+		suffix = strrchr(names[i], '.');
+		if (suffix == NULL || strcmp(suffix, PART_SUFFIX) != 0)
 			continue;
 		if (part->text[0] == '\0' && parse_part(names[i], offset))
 			*part = path_join(snapshots.text, names[i]);
@@ -235,7 +235,7 @@ snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
  * the history should not see bytes that may not belong to it. If this fails,
  * the history overwrites them later. */
 static void
-leave_history(const struct snapshot_sink *s)
+roll_back_history(const struct snapshot_sink *s)
 {
 	const struct part *last = parts_last(&s->parts);
 	struct rk_error ignored;
@@ -251,7 +251,7 @@ snapshot_sink_free(struct snapshot_sink *sink)
 	if (sink == NULL)
 		return;
 	if (sink->in_history)
-		leave_history(sink);
+		roll_back_history(sink);
 	parts_close(&sink->parts);
 	sums_close(&sink->sums);
 	snapshot_header_close(&sink->header);
@@ -314,7 +314,7 @@ drop_part(struct snapshot_sink *s, struct rk_error *err)
 	if (file_open(path.text, FILE_CREATE, &fd, err))
 		return err->code;
 	if (s->in_history)
-		leave_history(s);
+		roll_back_history(s);
 	else if (strcmp(path.text, s->path.text) != 0)
 		(void)!file_unlink(s->path.text, &ignored);
 	parts_close(&s->parts);
@@ -361,7 +361,7 @@ fits(const struct snapshot_sink *s)
 /* Position the sink at the payload. Truncate the file if it is longer than the
  * payload. */
 static enum rk_code
-take_part(struct snapshot_sink *s, struct rk_error *err)
+seek_payload(struct snapshot_sink *s, struct rk_error *err)
 {
 	const struct part *last;
 
@@ -383,7 +383,7 @@ take_part(struct snapshot_sink *s, struct rk_error *err)
 
 /* The header is complete: check it. */
 static enum rk_code
-take_header(struct snapshot_sink *s, struct rk_error *err)
+accept_header(struct snapshot_sink *s, struct rk_error *err)
 {
 	struct slice line = {s->head.data, s->head.len};
 	uint64_t left = s->total - s->head.len;
@@ -398,7 +398,7 @@ take_header(struct snapshot_sink *s, struct rk_error *err)
 	if (s->header.bytes > left ||
 	    left - s->header.bytes > TRAILER_BYTES_MAX)
 		return unusable(s, err, "sizes do not add up");
-	rc = take_part(s, err);
+	rc = seek_payload(s, err);
 	s->has_header = rc == RK_OK;
 	if (rc != RK_OK) { /* Disk full: the header will be resent. */
 		snapshot_header_close(&s->header);
@@ -420,7 +420,7 @@ write_head(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 	else
 		bytes_append(&s->head, data.data, data.len);
 	if (rc == RK_OK && newline != NULL)
-		rc = take_header(s, err);
+		rc = accept_header(s, err);
 	return rc;
 }
 
@@ -428,9 +428,9 @@ static enum rk_code
 write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 {
 	const struct part *last = parts_last(&s->parts);
-	uint64_t room = snapshot_end(&s->header) - s->end;
+	uint64_t avail = snapshot_end(&s->header) - s->end;
 	uint64_t at = s->end - last->from;
-	size_t len = data.len < room ? data.len : (size_t)room;
+	size_t len = data.len < avail ? data.len : (size_t)avail;
 
 	if (file_write(last->fd, data.data, len, at, err))
 		return err->code;
@@ -539,7 +539,7 @@ snapshot_sink_check(struct snapshot_sink *sink, bool *done,
 	rc = read_back(sink, done, err);
 	if (rc == RK_OK && *done)
 		rc = compare(sink, err);
-	sink->sound = rc == RK_OK && *done;
+	sink->is_verified = rc == RK_OK && *done;
 	return restart_if_corrupt(sink, rc, err);
 }
 
@@ -600,7 +600,7 @@ snapshot_sink_finish(struct snapshot_sink *sink, struct snapshot_header *h,
 		     struct rk_error *err)
 {
 	uint64_t held = snapshot_sink_offset(sink);
-	bool done = sink->sound;
+	bool done = sink->is_verified;
 	enum rk_code rc = RK_OK;
 
 	if (held < sink->total)

@@ -30,7 +30,7 @@
 #define BEGIN_BYTES 20
 
 /* An upper bound for the size of the file. */
-#define BYTES_MOST (256U << 20)
+#define FILE_BYTES_MAX (256U << 20)
 
 #define TIMES_BYTES 16
 
@@ -150,7 +150,8 @@ snapshot_sums_load(const char *dir, struct sums *sums)
 	struct bytes text = {0};
 	struct rk_error ignored;
 
-	if (file_read_whole(path.text, BYTES_MOST, &text, &ignored) != RK_OK ||
+	if (file_read_whole(path.text, FILE_BYTES_MAX, &text, &ignored) !=
+		    RK_OK ||
 	    !decode(&text, sums))
 		sums_close(sums);
 	bytes_close(&text);

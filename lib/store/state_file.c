@@ -12,10 +12,10 @@
 #include "base/mem.h"
 #include "store/file.h"
 
-#define NAME  "state"
-#define ASIDE "state.tmp"
-#define OLD   "state.old"
-#define WORD  "rk-state "
+#define NAME     "state"
+#define TMP_NAME "state.tmp"
+#define OLD      "state.old"
+#define WORD     "rk-state "
 
 #define PIECE_BYTES (256U << 10)
 
@@ -44,7 +44,7 @@ measure(int fd, uint64_t *bytes, uint32_t *crc, struct rk_error *err)
 enum rk_code
 state_file_receive(const char *dir, int *fd, struct rk_error *err)
 {
-	return file_open_empty(path_join(dir, ASIDE).text, fd, err);
+	return file_open_empty(path_join(dir, TMP_NAME).text, fd, err);
 }
 
 enum rk_code
@@ -53,7 +53,7 @@ state_file_received(const char *dir, int fd, struct rk_error *err)
 	enum rk_code rc = file_sync(fd, err);
 
 	file_close(fd);
-	return rc == RK_OK ? file_publish(dir, ASIDE, NAME, err) : rc;
+	return rc == RK_OK ? file_publish(dir, TMP_NAME, NAME, err) : rc;
 }
 
 enum rk_code
@@ -62,7 +62,7 @@ state_file_begin(const char *dir, int *fd, struct rk_error *err)
 	enum rk_code rc = state_file_receive(dir, fd, err);
 
 	if (rc == RK_OK && lseek(*fd, STATE_HEAD_BYTES, SEEK_SET) < 0) {
-		rc = error_set(err, RK_FAILED, "%s/" ASIDE ": cannot seek",
+		rc = error_set(err, RK_FAILED, "%s/" TMP_NAME ": cannot seek",
 			       dir);
 		file_close(*fd);
 	}
@@ -99,12 +99,12 @@ state_file_drop(const char *dir, int fd)
 	struct rk_error ignored; /* The next file replaces this one. */
 
 	file_close(fd);
-	(void)!file_unlink(path_join(dir, ASIDE).text, &ignored);
+	(void)!file_unlink(path_join(dir, TMP_NAME).text, &ignored);
 }
 
 /* Read a number and the space after it. */
 static bool
-take_number(const char **at, uint64_t *n)
+parse_number(const char **at, uint64_t *n)
 {
 	size_t len = strcspn(*at, " ");
 	bool is_number = bytes_parse_u64(*at, len, UINT64_MAX, n);
@@ -122,9 +122,9 @@ parse(char text[STATE_HEAD_BYTES + 1], struct state_head *h)
 
 	if (strncmp(text, WORD, strlen(WORD)) != 0 ||
 	    text[STATE_HEAD_BYTES - 1] != '\n' ||
-	    !take_number(&at, &h->index) || !take_number(&at, &h->skips) ||
-	    !take_number(&at, &h->sum) || !take_number(&at, &h->version) ||
-	    !take_number(&at, &h->bytes) || !take_number(&at, &crc))
+	    !parse_number(&at, &h->index) || !parse_number(&at, &h->skips) ||
+	    !parse_number(&at, &h->sum) || !parse_number(&at, &h->version) ||
+	    !parse_number(&at, &h->bytes) || !parse_number(&at, &crc))
 		return false;
 	h->crc32c = (uint32_t)crc;
 	len = (size_t)(text + STATE_HEAD_BYTES - 1 - at);

@@ -80,8 +80,8 @@ check_first(struct checks *c, const struct host *h)
 		return; /* It cannot read what it needs for that. */
 	/* The start has passed over a damaged snapshot. The one before begins
 	 * with that, and so later than its last entry says. */
-	if (history->taken.index > 0 && history_first(history) > first &&
-	    history_first(history) <= c->kept)
+	if (history->after_snapshot.index > 0 &&
+	    history_first(history) > first && history_first(history) <= c->kept)
 		return;
 	check_that(CHECK_SAME_FIRST,
 		   history_first(history) == (first ? first : 1),

@@ -100,7 +100,7 @@ has_room(struct store_fixture *f)
 
 	log_map_note(f->map, &placement);
 	log_placement_close(&placement);
-	return rc == RK_OK && (f->log->at + LINE < f->log->aside ||
+	return rc == RK_OK && (f->log->at + LINE < f->log->reserved ||
 			       store_count_files(f, "next") == 1);
 }
 

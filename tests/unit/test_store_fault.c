@@ -334,7 +334,7 @@ f7_what_is_under_way_has_room_on_a_full_disk(void **state)
 	rk_term term;
 
 	append_until_full(f);
-	most = f->log->aside;
+	most = f->log->reserved;
 	assert_in_range(log_room(f->log), 1U << 20, 2U << 20);
 	while (f->log->at + 200000 < most)
 		assert_int_equal(store_append(f, 1, 1, 100000), RK_OK);
@@ -398,7 +398,7 @@ f7_room_for_a_large_batch_is_had_before_it_is_written(void **state)
 		assert_int_equal(
 			log_reserve_for(f->log, 5000000, &placement, &f->err),
 			RK_OK);
-		most = f->log->aside;
+		most = f->log->reserved;
 		log_map_note(f->map, &placement);
 		log_placement_close(&placement);
 		assert_int_equal(store_append(f, 1, 50, 99900), RK_OK);
