@@ -236,7 +236,7 @@ checked_read(struct checked *c, const struct parts *p, void *data, size_t len,
 	    len > c->end - offset)
 		return error_set(err, RK_CORRUPT,
 				 "bytes %" PRIu64 " to %" PRIu64
-				 " are not there",
+				 " are out of range",
 				 offset, offset + len);
 	for (; len > 0; len -= part, offset += part, out += part) {
 		part = len;

@@ -142,7 +142,7 @@ adopt_payload(struct history *h, bool has_sums, rk_index last,
 	if (ftruncate(end->fd, (off_t)(bytes - end->from)) < 0 &&
 	    (!linefile_clear_page(end->fd, bytes - end->from) ||
 	     ftruncate(end->fd, (off_t)(bytes - end->from)) < 0))
-		return error_set(err, RK_FAILED, "cut to size: %s",
+		return error_set(err, RK_FAILED, "truncate: %s",
 				 strerror(errno));
 	if (bytes == 0)
 		return RK_OK;

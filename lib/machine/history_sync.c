@@ -172,10 +172,11 @@ history_mend(const struct parts *p, struct slice text, uint64_t offset,
 			piece.len = (size_t)avail;
 		if (linefile_write(part->fd, piece, offset - part->from, err)) {
 			err->code = RK_REJECTED;
-			return error_wrap(err, "mend the history");
+			return error_wrap(err, "repair the history");
 		}
 		if (fdatasync(part->fd) < 0)
-			return error_set(err, RK_FAILED, "mend the history: %s",
+			return error_set(err, RK_FAILED,
+					 "repair the history: %s",
 					 strerror(errno));
 		text.data += piece.len;
 		text.len -= piece.len;

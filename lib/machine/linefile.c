@@ -33,7 +33,7 @@
 static enum rk_code
 no_line(struct rk_error *err, uint64_t offset)
 {
-	return error_set(err, RK_CORRUPT, "no entry's line at byte %" PRIu64,
+	return error_set(err, RK_CORRUPT, "no entry starts at byte %" PRIu64,
 			 offset);
 }
 

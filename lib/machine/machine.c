@@ -71,10 +71,11 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 
 	if (!line_step(lines.data + at, lines.len - at, line) ||
 	    line->index != index)
-		return error_set(err, RK_CORRUPT,
-				 "apply: entry %" PRIu64
-				 " is no canonical line, or another's",
-				 index);
+		return error_set(
+			err, RK_CORRUPT,
+			"apply: entry %" PRIu64
+			" is not a canonical line, or has the wrong index",
+			index);
 	*reply = (struct machine_reply){SESSION_FRESH, index};
 	if (line->session != NULL)
 		reply->verdict = sessions_note(m->sessions, line->session,

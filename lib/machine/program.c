@@ -174,7 +174,8 @@ copy(const struct program *p, int from, int to, struct rk_error *err)
 	if (n < 0)
 		return error_set(err, RK_FAILED, "copy the state: %s",
 				 strerror(errno));
-	return at_end ? RK_OK : error_set(err, RK_FAILED, "the member ends");
+	return at_end ? RK_OK
+		      : error_set(err, RK_FAILED, "the member is stopping");
 }
 
 /* Run a command in the directory. */
@@ -183,10 +184,10 @@ run(const struct program *p, char *const *command, int in, int out,
     struct rk_error *err)
 {
 	struct program_run r = {.command = command, .files = {in, out, -1}};
-	enum rk_code rc =
-		p->group.guard == 0
-			? error_set(err, RK_FAILED, "it has not begun")
-			: program_run_checked(p, &p->group, &r, err);
+	enum rk_code rc = p->group.guard == 0
+				  ? error_set(err, RK_FAILED,
+					      "the program is not started")
+				  : program_run_checked(p, &p->group, &r, err);
 
 	program_run_close(&r);
 	return rc;

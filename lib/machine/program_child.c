@@ -266,9 +266,10 @@ lock(const struct program *p, int fd, struct rk_error *err)
 			break; /* A file system without locks. */
 		if (clock_now_ms() >= until_ms ||
 		    poll(&stop, 1, LOCK_POLL_MS) > 0)
-			return error_set(err, RK_FAILED,
-					 "%s: a program still runs there",
-					 p->config.dir);
+			return error_set(
+				err, RK_FAILED,
+				"%s: an earlier program is still running there",
+				p->config.dir);
 	}
 	return RK_OK;
 }

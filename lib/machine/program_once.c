@@ -78,7 +78,8 @@ communicate(const struct program *p, struct program_run *r, int pipes[3][2],
 				       "%s: an answer of more than 8 MiB",
 				       r->command[0]);
 		else if (!has_ended && polls[0].revents != 0)
-			rc = error_set(err, RK_FAILED, "the member ends");
+			rc = error_set(err, RK_FAILED,
+				       "the member is stopping");
 		else if (!has_ended && until_ms && clock_now_ms() >= until_ms)
 			rc = error_set(err, RK_FAILED, "no answer in %u s",
 				       (unsigned)(r->limit_ms / 1000));
@@ -199,7 +200,7 @@ program_once_apply(void *user, const struct rk_entry *entries, size_t count,
 	size_t i;
 
 	if (p->group.guard == 0)
-		return error_set(err, RK_FAILED, "%s has not begun",
+		return error_set(err, RK_FAILED, "%s is not started",
 				 p->command[0]);
 	for (i = 0; i < count && rc == RK_OK; i++)
 		rc = apply_one(p, &entries[i], &r, replies, err);

@@ -118,7 +118,7 @@ report_exit(struct program *p, struct rk_error *err)
 	if (!program_has_ended(p->child.pid, END_MS, &status)) {
 		program_end(p);
 		return error_set(err, RK_FAILED,
-				 "%s: it has closed its standard output",
+				 "%s closed its standard output",
 				 p->command[0]);
 	}
 	close_child(&p->child);
@@ -228,7 +228,7 @@ exchange(struct program *p, struct rk_error *err)
 	if (poll(polls, 4, (int)limit_ms) == 0)
 		return note_silence(p, limit_ms, err);
 	if (polls[1].revents != 0)
-		return error_set(err, RK_FAILED, "the member ends");
+		return error_set(err, RK_FAILED, "the member is stopping");
 	else if (polls[0].revents != 0)
 		read_output(p);
 	else if (polls[3].revents != 0)
@@ -257,7 +257,7 @@ report_extra_output(struct program *p, size_t from, struct rk_error *err)
 	p->suspect_to = p->sent;
 	return error_set(err, RK_FAILED,
 			 "%s printed more lines than it got entries (`%.*s'): "
-			 "a greeting, or two for one entry?",
+			 "a banner, or two lines for one entry?",
 			 p->command[0], (int)(len < 80 ? len : 80), text);
 }
 
@@ -446,7 +446,7 @@ send_batch(struct program *p, const struct rk_entry *entries, size_t count,
 	return RK_OK;
 }
 
-/* The number of entries before the first that contains a newline. */
+/* The number of entries before the first that has a newline. */
 static size_t
 count_lines(const struct rk_entry *entries, size_t count)
 {
@@ -489,12 +489,12 @@ program_apply(void *user, const struct rk_entry *entries, size_t count,
 	enum rk_code rc;
 
 	if (p->child.pid == 0)
-		return error_set(err, RK_FAILED, "%s does not run",
+		return error_set(err, RK_FAILED, "%s is not running",
 				 p->command[0]);
 	rc = send_lines(p, entries, lines, replies, err);
 	if (rc == RK_OK && lines < count)
 		rc = error_set(err, RK_FAILED,
-			       "%s gets lines, and entry %" PRIu64
+			       "%s reads lines, but entry %" PRIu64
 			       " has a newline",
 			       p->command[0], entries[lines].index);
 	if (rc != RK_OK)
@@ -509,7 +509,7 @@ program_request(struct program *p, const char *text, struct rk_replies *reply,
 	enum rk_code rc;
 
 	if (p->child.pid == 0)
-		return error_set(err, RK_FAILED, "%s does not run",
+		return error_set(err, RK_FAILED, "%s is not running",
 				 p->command[0]);
 	bytes_append_text(&p->to_write, text);
 	bytes_append_char(&p->to_write, '\n');

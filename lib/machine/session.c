@@ -546,7 +546,8 @@ decode_one(struct sessions *s, const json_t *json, struct rk_error *err)
 	hash = hash_bytes(id, strlen(id));
 	if (!line_session_is_valid(id, strlen(id)) || floor < 1 ||
 	    lookup(s, id, strlen(id), hash) != NULL)
-		return error_set(err, RK_CORRUPT, "bad or double id or floor");
+		return error_set(err, RK_CORRUPT,
+				 "invalid or duplicate id, or invalid floor");
 	if (used <= before)
 		return error_set(err, RK_CORRUPT, "%s: out of order", id);
 	one = add(s, id, strlen(id), hash);
@@ -572,9 +573,10 @@ decode_all(struct sessions *s, const json_t *root, struct rk_error *err)
 	    json_get_array(root, "sessions", &list, err))
 		return err->code;
 	if (!expired_decode(&s->expired, expired))
-		return error_set(err, RK_CORRUPT, "bad list of the expired");
+		return error_set(err, RK_CORRUPT,
+				 "bad list of expired sessions");
 	if (json_array_size(list) > LIMIT_SESSIONS)
-		return error_set(err, RK_CORRUPT, "%zu of them; at most %d",
+		return error_set(err, RK_CORRUPT, "%zu sessions; at most %d",
 				 json_array_size(list), LIMIT_SESSIONS);
 	for (i = 0; i < json_array_size(list); i++) {
 		if (decode_one(s, json_array_get(list, i), err))

@@ -61,8 +61,8 @@ wait_for(const struct archive *a, uint64_t end, struct rk_error *err)
 		nanosleep(&pause, NULL);
 	}
 	error_set(err, RK_ABSENT,
-		  "%s: was cut at byte %" PRIu64 " while it was read", a->path,
-		  size);
+		  "%s: truncated at byte %" PRIu64 " while it was being read",
+		  a->path, size);
 	return error_hint(err, "the member has restarted and waits for a "
 			       "leader; read the file again");
 }
@@ -461,6 +461,6 @@ archive_compare(const struct archive *a, struct archive_cursor *c,
 		  "%s: line at byte %" PRIu64 " (index %" PRIu64
 		  ") differs from the log",
 		  a->path, c->offset + c->at - other.len, index);
-	return error_hint(err, "the member writes the history again when it "
-			       "starts");
+	return error_hint(err,
+			  "the member rebuilds the history when it starts");
 }

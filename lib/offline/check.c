@@ -121,13 +121,14 @@ check_history(struct check *c, struct rk_error *err)
 		if (rc || text.len == 0)
 			break;
 		if (line.term < c->archive_term)
-			rc = error_set(
-				err, RK_CORRUPT,
-				"%s: term falls from %" PRIu64 " to %" PRIu64
-				" at byte %" PRIu64 " (index %" PRIu64 ")",
-				s->archive.path, c->archive_term, line.term,
-				cursor.offset + cursor.at - text.len,
-				line.index);
+			rc = error_set(err, RK_CORRUPT,
+				       "%s: term decreases from %" PRIu64
+				       " to %" PRIu64 " at byte %" PRIu64
+				       " (index %" PRIu64 ")",
+				       s->archive.path, c->archive_term,
+				       line.term,
+				       cursor.offset + cursor.at - text.len,
+				       line.index);
 		c->archive_term = line.term;
 	}
 	archive_cursor_close(&cursor);
@@ -138,7 +139,7 @@ static enum rk_code
 unexpected_line(const struct check *c, struct rk_error *err)
 {
 	return error_set(err, RK_CORRUPT,
-			 "%s/log: not the line of index %" PRIu64,
+			 "%s/log: expected the line of index %" PRIu64,
 			 c->source->path, c->next);
 }
 
@@ -155,7 +156,7 @@ check_line(void *context, struct slice text, const struct line *line,
 		c->term = c->archive_term;
 	if (line->term < c->term)
 		return error_set(err, RK_CORRUPT,
-				 "%s/log: term falls from %" PRIu64
+				 "%s/log: term decreases from %" PRIu64
 				 " to %" PRIu64 " at index %" PRIu64,
 				 s->path, c->term, line->term, line->index);
 	c->next = line->index + 1;

@@ -78,7 +78,8 @@ check_seen(const struct follower *f, struct rk_error *err)
 	error_set(err, RK_CORRUPT,
 		  "%s: entry %" PRIu64 " was replaced after it was read",
 		  f->r->source.path, f->seen.index);
-	return error_hint(err, "was an older copy of the directory put back?");
+	return error_hint(err,
+			  "was the directory restored from an older copy?");
 }
 
 /* Read the newly committed entries. */
@@ -118,7 +119,7 @@ check_identity(const struct follower *f, struct rk_error *err)
 	if (rc != RK_OK || strcmp(now.incarnation, f->incarnation) == 0)
 		return rc;
 	return error_set(err, RK_DENIED,
-			 "%s: this is another data directory by now, of member "
+			 "%s: replaced by another data directory, of member "
 			 "%" PRIu64 " of cluster %s",
 			 f->r->source.path, now.node, now.cluster);
 }

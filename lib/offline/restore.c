@@ -261,7 +261,8 @@ copy_log(struct rk_saved *s, const struct target *t, struct lines *l,
 	    source_read_log(&s->source, copy_line, l, err))
 		return err->code;
 	if (l->next + l->count != l->last + 1)
-		return error_set(err, RK_FAILED, "%s: changed meanwhile",
+		return error_set(err, RK_FAILED,
+				 "%s: changed while it was being read",
 				 s->name);
 	add_members(s, t, l);
 	return write_lines(l, l->last + 1, err);

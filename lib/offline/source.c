@@ -115,8 +115,8 @@ source_open_archive(struct source *s, bool strict, struct rk_error *err)
 	if (rc == RK_OK && s->archive.last >= covered)
 		return RK_OK;
 	if (rc == RK_CORRUPT && strict)
-		return error_hint(err, "the member writes the history again "
-				       "when it starts");
+		return error_hint(
+			err, "the member rebuilds the history when it starts");
 	return covered == 0
 		       ? RK_OK
 		       : source_open_payload(s, s->path, &s->snapshot, err);

@@ -270,7 +270,7 @@ fetch_one(struct node *n, struct inbound_request *r, const char *id)
 	    (!fetch_parse_id(id, &last) || !last.index)) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "GET /v1/snapshots lists them",
-			      "no snapshot is called %.80s", id);
+			      "there is no snapshot %.80s", id);
 		return;
 	}
 	o = mem_alloc(1, sizeof *o);

@@ -167,7 +167,7 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 {
 	if (err->code == RK_CORRUPT) {
 		trace_line(n->trace, TRACE_WARNING,
-			   "receive a snapshot again: %s", err->text);
+			   "restarting the snapshot transfer: %s", err->text);
 		reply_offset(n, reply, 0);
 		return;
 	}
@@ -210,12 +210,11 @@ run_finish(struct job *job)
 
 	f->job.rc = snapshot_sink_check(f->sink, &f->done, &f->job.err);
 	if (!f->job.rc && f->done && landmark_is_missing(&f->landmark, f->sink))
-		f->job.rc =
-			error_set(&f->job.err, RK_DENIED,
-				  "the snapshot lacks entry %" PRIu64
-				  ", which is committed here: it is of another "
-				  "log",
-				  f->landmark.at.index);
+		f->job.rc = error_set(
+			&f->job.err, RK_DENIED,
+			"the snapshot lacks entry %" PRIu64
+			", which is committed here: it belongs to another log",
+			f->landmark.at.index);
 	if (!f->job.rc && f->done)
 		f->job.rc =
 			snapshot_sink_finish(f->sink, &f->header, &f->job.err);

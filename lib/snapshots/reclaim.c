@@ -284,7 +284,7 @@ reclaim_waits_for(const struct node *n)
 	if (!reclaim_needs_snapshot(n))
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))
-		return "its history to be checked after the start";
+		return "its history to be verified after startup";
 	return n->reclaim.is_tight && n->reclaim.retry_ms
 		       ? "free space for a snapshot"
 		       : "its next snapshot";

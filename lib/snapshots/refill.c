@@ -130,7 +130,8 @@ store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 	if (rc)
 		return rc;
 	if (strcmp(s->header.cluster, n->self.cluster) != 0)
-		rc = error_set(err, RK_DENIED, "it is of cluster %s",
+		rc = error_set(err, RK_DENIED,
+			       "the snapshot belongs to cluster %s",
 			       s->header.cluster);
 	else if (s->header.meta.last.index < base)
 		rc = error_set(err, RK_ABSENT, "its snapshot ends at %" PRIu64,

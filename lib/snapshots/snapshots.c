@@ -106,10 +106,10 @@ split(struct node *n, struct rk_error *err)
 	/* Perhaps too many files are open: retry later. */
 	if (history_files_split(n->dir, history_path(history), err))
 		return err->code = RK_REJECTED;
-	trace_line(n->trace, TRACE_WARNING,
-		   "entries were forgotten: %s ends, and the history goes on "
-		   "in %s",
-		   history_path(history), files.text);
+	trace_line(
+		n->trace, TRACE_WARNING,
+		"entries were forgotten: the history has moved from %s to %s",
+		history_path(history), files.text);
 	history_split(history, files.text);
 	return RK_OK;
 }
@@ -510,7 +510,7 @@ compact(struct node *n)
 		return; /* The log was replaced by a snapshot meanwhile. */
 	log_map_compact(n->map, ev.as.compacted.index, &files, &count);
 	trace_line(n->trace, TRACE_DEBUG,
-		   "compacted the log up to %" PRIu64 ": %zu files go",
+		   "compacted the log up to %" PRIu64 ": %zu files to remove",
 		   ev.as.compacted.index, count);
 	s->obsolete = mem_grow(s->obsolete, &s->obsolete_cap,
 			       s->obsolete_count + count, sizeof *s->obsolete);

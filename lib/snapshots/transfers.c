@@ -282,14 +282,14 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 		become(t, TRANSFER_OVER);
 		trace_line(n->trace, TRACE_INFO,
 			   "member %" PRIu64 " has installed the snapshot; "
-			   "it holds all up to %" PRIu64,
+			   "it has all entries up to %" PRIu64,
 			   t->what.peer, reply->match.index);
 		step_sent(n, t, SNAPSHOT_INSTALLED, reply->match);
 		return;
 	}
 	if (reply->transfer != t->number ||
 	    reply->offset > snapshot_source_bytes(t->share->source)) {
-		back_off(n, t, "the answer makes no sense");
+		back_off(n, t, "invalid reply");
 		return;
 	}
 	t->offset = reply->offset;
@@ -299,7 +299,7 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 	    reply->offset == snapshot_source_bytes(t->share->source))
 		t->failures = 0;
 	else
-		back_off(n, t, "it must begin again further back");
+		back_off(n, t, "the transfer must resume at an earlier offset");
 }
 
 /* Pause before the next chunk, if entries were appended. */

@@ -172,8 +172,7 @@ open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
 		return err->code;
 	if (end != UINT64_MAX && size < end - f->offset)
 		return error_set(err, RK_CORRUPT,
-				 "%s: %" PRIu64
-				 " bytes; there should be %" PRIu64,
+				 "%s: %" PRIu64 " bytes; expected %" PRIu64,
 				 path.text, size, end - f->offset);
 	return RK_OK;
 }

@@ -190,7 +190,7 @@ check_is_new(const char *dir, struct rk_error *err)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT, "%s holds a log, but no " IDENTITY_NAME,
 		  dir);
-	return error_hint(err, "put back the " IDENTITY_NAME
+	return error_hint(err, "restore the " IDENTITY_NAME
 			       " that belongs to this log");
 }
 
@@ -202,10 +202,10 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 	enum rk_code rc;
 
 	if (!is_id_text(wanted->cluster) || wanted->node == 0)
-		return error_set(err, RK_USAGE,
-				 "%s is new: which cluster and member is it "
-				 "for?",
-				 dir);
+		return error_set(
+			err, RK_USAGE,
+			"%s is new, and needs a cluster id and a member id",
+			dir);
 	rc = check_is_new(dir, err);
 	if (rc != RK_OK)
 		return rc;

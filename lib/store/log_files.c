@@ -129,8 +129,8 @@ check_name(const char *path, const char *name, const struct segment_head *head,
 	log_file_name(second, head, true);
 	if (strcmp(name, first) == 0 || strcmp(name, second) == 0)
 		return RK_OK;
-	error_set(err, RK_CORRUPT, "%s is the segment %s by its header", path,
-		  first);
+	error_set(err, RK_CORRUPT,
+		  "%s: its header says that it is the segment %s", path, first);
 	return error_hint(err, "the file was renamed or copied: give it its "
 			       "old name, or remove the copy");
 }

@@ -271,8 +271,8 @@ check_no_gap(const struct recovery *o, struct rk_error *err)
 		  "%s: entries %" PRIu64 " to %" PRIu64 " are missing between "
 		  "the snapshot and the log",
 		  o->dir, o->snapshot.index + 1, base);
-	return error_hint(err, "put back the snapshot or the segments that "
-			       "held them");
+	return error_hint(
+		err, "restore the snapshot or the segments that held them");
 }
 
 /* Check that the log matches the snapshot: it must contain the snapshot's last

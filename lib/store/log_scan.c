@@ -158,7 +158,7 @@ report_gap(const struct walk *w, struct rk_error *err)
 			  "%s: a segment is missing between %s and %s",
 			  w->log_dir, file_at(w)->name,
 			  w->files->files[w->i + 1].name);
-	return error_hint(err, "put the file back; without it the log of this "
+	return error_hint(err, "restore the file; without it the log of this "
 			       "member is incomplete");
 }
 

@@ -97,7 +97,7 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 		rc = file_size(fd, &size, err);
 		if (rc == RK_OK && size < h->bytes)
 			rc = error_set(err, RK_CORRUPT,
-				       "%s: %llu bytes; there should be %llu",
+				       "%s: %llu bytes; expected %llu",
 				       path.text, (unsigned long long)size,
 				       (unsigned long long)h->bytes);
 	} else if (rc == RK_ABSENT && h->begin.index > 1) {

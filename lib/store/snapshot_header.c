@@ -171,7 +171,7 @@ check_line(struct slice line, struct slice *body, struct rk_error *err)
 	uint64_t crc;
 
 	if (line.len < 2 || memcmp(line.data + end, "}\n", 2) != 0)
-		return malformed(err, "not a whole line");
+		return malformed(err, "incomplete line");
 	for (at = end; at > 0 && text[at - 1] >= '0' && text[at - 1] <= '9';)
 		at--;
 	if (at < key_len || memcmp(text + at - key_len, key, key_len) != 0 ||
@@ -200,7 +200,7 @@ get_ids(const json_t *members, const char *name, struct id_set *set,
 		id = json_array_get(array, i);
 		if (json_typeof(id) != JSON_INTEGER ||
 		    json_integer_value(id) <= 0)
-			return malformed(err, "a member's id is no number");
+			return malformed(err, "a member's id is not a number");
 		set->ids[i] = (rk_id)json_integer_value(id);
 		if (set->ids[i] > LIMIT_NUMBER ||
 		    (i > 0 && set->ids[i] <= set->ids[i - 1]))
@@ -236,7 +236,7 @@ get_copy(const json_t *root, const char *name, char *to, size_t size,
 		return malformed(err, "a name is too long");
 	/* The encoder writes these names without escapes. */
 	if (!line_session_is_valid(text, strlen(text)))
-		return malformed(err, "no plain name");
+		return malformed(err, "invalid name");
 	memcpy(to, text, strlen(text) + 1);
 	return RK_OK;
 }
@@ -286,7 +286,7 @@ get_begin(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	b->crc32c = (uint32_t)crc;
 	if (b->index < 2 || b->index > h->meta.last.index || b->offset == 0 ||
 	    b->offset > LIMIT_NUMBER - h->bytes)
-		return malformed(err, "it cannot begin there");
+		return malformed(err, "\"begin\" is out of range");
 	return RK_OK;
 }
 

@@ -394,7 +394,7 @@ accept_header(struct snapshot_sink *s, struct rk_error *err)
 		return rc;
 	if (s->header.meta.last.index != s->last.index ||
 	    s->header.meta.last.term != s->last.term)
-		return unusable(s, err, "another one than announced");
+		return unusable(s, err, "not the one that was announced");
 	if (s->header.bytes > left ||
 	    left - s->header.bytes > TRAILER_BYTES_MAX)
 		return unusable(s, err, "sizes do not add up");
@@ -467,8 +467,8 @@ snapshot_sink_write(struct snapshot_sink *sink, uint64_t offset,
 
 	if (offset > held)
 		return error_set(err, RK_REJECTED,
-				 "snapshot: bytes from %" PRIu64
-				 "; those from %" PRIu64 " are missing",
+				 "snapshot: got bytes from %" PRIu64
+				 ", but those from %" PRIu64 " are missing",
 				 offset, held);
 	if (data.len > sink->total || offset > sink->total - data.len)
 		return error_set(err, RK_USAGE,

@@ -148,7 +148,7 @@ check(int fd, const char *path, struct state_head *h, struct rk_error *err)
 	if (file_read_at(fd, text, STATE_HEAD_BYTES, 0, &got, err))
 		return err->code;
 	if (got != STATE_HEAD_BYTES || !parse(text, h))
-		return error_set(err, RK_CORRUPT, "%s: damaged head", path);
+		return error_set(err, RK_CORRUPT, "%s: damaged header", path);
 	if (measure(fd, &bytes, &crc, err))
 		return err->code;
 	if (bytes != h->bytes || crc != h->crc32c)

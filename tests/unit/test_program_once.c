@@ -252,7 +252,7 @@ save_fails_when_stopped_before_the_state_is_copied(void **state)
 	stop_after_reply = f.machine;
 	assert_int_equal(f.machine->save(f.machine->user, 1, &f.err),
 			 RK_FAILED);
-	assert_string_equal(f.err.text, "the member ends");
+	assert_string_equal(f.err.text, "the member is stopping");
 	close_fixture(&f);
 }
 
@@ -314,7 +314,7 @@ stop_ends_a_call_that_hangs(void **state)
 	begin(&f);
 	f.machine->stop(f.machine->user);
 	assert_int_equal(apply(&f, (const char *[]){"x", NULL}), RK_FAILED);
-	assert_string_equal(f.err.text, "the member ends");
+	assert_string_equal(f.err.text, "the member is stopping");
 	close_fixture(&f);
 }
 

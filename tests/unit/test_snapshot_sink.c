@@ -193,7 +193,8 @@ f20_what_was_announced_otherwise_is_refused(void **state)
 	add_trailer(t);
 	open_sink(t, (struct log_end){last.index, last.term + 1}, t->all.len);
 	assert_int_equal(write_all(t), RK_CORRUPT);
-	assert_non_null(strstr(t->f.err.text, "another one than announced"));
+	assert_non_null(
+		strstr(t->f.err.text, "not the one that was announced"));
 	open_sink(t, (struct log_end){last.index + 1, last.term}, t->all.len);
 	assert_int_equal(write_all(t), RK_CORRUPT);
 
