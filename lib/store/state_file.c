@@ -69,21 +69,38 @@ state_file_begin(const char *dir, int *fd, struct rk_error *err)
 	return rc;
 }
 
+/* Write the header, with `check` in the upper half of CRC32C. */
+static void
+format(char text[STATE_HEAD_BYTES + 1], const struct state_head *h,
+       uint32_t check)
+{
+	int len = snprintf(text, STATE_HEAD_BYTES + 1,
+			   WORD "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
+				" %" PRIu64 " %" PRIu64 " %s",
+			   h->index, h->skips, h->sum, h->version, h->bytes,
+			   (uint64_t)check << 32 | h->crc32c, h->name);
+
+	memset(text + len, ' ', STATE_HEAD_BYTES - (size_t)len);
+	text[STATE_HEAD_BYTES - 1] = '\n';
+}
+
+static uint32_t
+head_checksum(const struct state_head *h)
+{
+	char text[STATE_HEAD_BYTES + 1];
+
+	format(text, h, 0);
+	return crc32c(0, text, STATE_HEAD_BYTES);
+}
+
 enum rk_code
 state_file_finish(const char *dir, int fd, struct state_head *head,
 		  struct rk_error *err)
 {
 	char text[STATE_HEAD_BYTES + 1];
 	enum rk_code rc = measure(fd, &head->bytes, &head->crc32c, err);
-	int len;
 
-	len = snprintf(text, sizeof text,
-		       WORD "%" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64
-			    " %" PRIu64 " %" PRIu32 " %s",
-		       head->index, head->skips, head->sum, head->version,
-		       head->bytes, head->crc32c, head->name);
-	memset(text + len, ' ', STATE_HEAD_BYTES - (size_t)len);
-	text[STATE_HEAD_BYTES - 1] = '\n';
+	format(text, head, head_checksum(head));
 	if (rc == RK_OK)
 		rc = file_write(fd, text, STATE_HEAD_BYTES, 0, err);
 	if (rc != RK_OK) {
@@ -134,7 +151,7 @@ parse(char text[STATE_HEAD_BYTES + 1], struct state_head *h)
 		return false;
 	memcpy(h->name, at, len);
 	h->name[len] = '\0';
-	return true;
+	return crc >> 32 == 0 || crc >> 32 == head_checksum(h);
 }
 
 static enum rk_code

@@ -7,7 +7,9 @@
  *
  * The machine had applied the entries up to INDEX, except those that entries up
  * to SKIPS mark as skipped. SUM is the checksum of its replies (feed/kept.h).
- * BYTES and CRC32C describe the rest of the file. */
+ * BYTES and the lower 32 bits of CRC32C describe the rest of the file. The
+ * upper 32 bits are the checksum of the header, computed with those bits zero.
+ * Older versions write zero there, and ignore them. */
 
 #ifndef STORE_STATE_FILE_H
 #define STORE_STATE_FILE_H

@@ -95,7 +95,7 @@ damaged_or_cut_file_is_refused(void **state)
 		receive(f, (struct slice){whole.data, i});
 		assert_int_equal(load(f, &head, text), RK_CORRUPT);
 	}
-	for (i = STATE_HEAD_BYTES; i < whole.len; i++) {
+	for (i = 0; i < whole.len; i++) {
 		whole.data[i] ^= 1;
 		receive(f, (struct slice){whole.data, whole.len});
 		assert_int_equal(load(f, &head, text), RK_CORRUPT);
@@ -104,6 +104,21 @@ damaged_or_cut_file_is_refused(void **state)
 	receive(f, (struct slice){whole.data, whole.len});
 	assert_int_equal(load(f, &head, text), RK_OK);
 	bytes_close(&whole);
+}
+
+static void
+header_of_an_older_version_has_no_checksum(void **state)
+{
+	struct store_fixture *f = *state;
+	char file[STATE_HEAD_BYTES + 16], text[64];
+	struct state_head head;
+
+	snprintf(file, sizeof file, "%-*s\n123456789", STATE_HEAD_BYTES - 1,
+		 "rk-state 12 9 5 3 9 3808858755 counter");
+	receive(f, (struct slice){(const uint8_t *)file, strlen(file)});
+	assert_int_equal(load(f, &head, text), RK_OK);
+	assert_int_equal(head.index, 12);
+	assert_string_equal(text, "123456789");
 }
 
 static void
@@ -136,6 +151,9 @@ main(void)
 						fault_setup, fault_teardown),
 		cmocka_unit_test_setup_teardown(damaged_or_cut_file_is_refused,
 						fault_setup, fault_teardown),
+		cmocka_unit_test_setup_teardown(
+			header_of_an_older_version_has_no_checksum, fault_setup,
+			fault_teardown),
 		cmocka_unit_test_setup_teardown(failure_keeps_the_old_state,
 						fault_setup, fault_teardown),
 	};
