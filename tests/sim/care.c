@@ -106,8 +106,23 @@ has_whole_entries(const struct host *h)
 	return i == LEN(entries) && !h->care && !h->is_damaged && !h->has_holes;
 }
 
-/* Whether a member other than `spoiled` has whole entries; and all those of the
- * log of `owner`, unless that is NULL. */
+/* The last entry that some member has only in its history. */
+static rk_index
+newest_compacted(void)
+{
+	const struct world *w = world_now();
+	const struct host *h;
+	rk_index base = 0;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (base < h->kept.base)
+			base = h->kept.base;
+	}
+	return base;
+}
+
+/* Whether a member other than `spoiled` has whole entries: all that a log has
+ * compacted, and all those of the log of `owner`, unless that is NULL. */
 static bool
 has_other_copy(const struct host *spoiled, const struct host *owner)
 {
@@ -117,6 +132,7 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		if (h != spoiled && has_whole_entries(h) &&
+		    h->kept.last >= newest_compacted() &&
 		    (!owner ||
 		     (h->kept.last >= last && last > h->kept.base &&
 		      h->terms_kept[last] == owner->terms_kept[last])))
