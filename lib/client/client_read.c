@@ -420,11 +420,12 @@ find_start(struct reader *r, struct rk_error *err)
 		r->next = end + 1 - (uint64_t)-what->from;
 	if (what->from < 0 && r->next < first)
 		r->next = 0;
-	if (what->last == 0)
-		return RK_OK;
 	if (what->to > 0 && what->to < end)
 		end = what->to;
-	return find_last(r, first, end, err);
+	/* Entries that arrive during the read are not among the last ones. */
+	if (!what->follow && r->next <= end)
+		r->to = end;
+	return what->last > 0 ? find_last(r, first, end, err) : RK_OK;
 }
 
 static bool

@@ -22,7 +22,8 @@ struct member {
 	bool is_stranger;     /* ...by somebody else, such as a proxy. */
 	unsigned ends_after;  /* So many reads; 0: never. */
 	unsigned reads;
-	char path[512]; /* Of the last. */
+	rk_index growth; /* Entries that are appended after each read. */
+	char path[512];  /* Of the last. */
 };
 
 static uint64_t
@@ -85,6 +86,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 		     "Raft-Commit: %" PRIu64 "\r\n"
 		     "Raft-Applied: %" PRIu64 "\r\n\r\n",
 		     lines.len, m->last, m->last);
+	m->last += m->growth;
 	breaks = m->break_after > 0 && lines.len > m->break_after;
 	bytes_append(out, lines.data, breaks ? m->break_after : lines.len);
 	bytes_close(&lines);
@@ -266,6 +268,15 @@ last_counts_what_is_selected(void **state)
 	what = (struct rk_read){.last = 2, .from = 4000};
 	assert_int_equal(read_log(c, &what, &seen, &err), RK_OK);
 	assert_non_null(strstr(m.path, "from=4000"));
+	/* Entries that are appended during the read are not delivered. */
+	m.growth = 100;
+	what = (struct rk_read){.last = 1};
+	assert_int_equal(read_log(c, &what, &seen, &err), RK_OK);
+	assert_int_equal(seen.count, 1);
+	assert_int_equal(seen.indexes[0], 2999);
+	what = (struct rk_read){.from = -5, .types = 1U << RK_ENTRY_NOOP};
+	assert_int_equal(read_log(c, &what, &seen, &err), RK_OK);
+	assert_int_equal(seen.count, 1);
 	stop(&m, c);
 }
 
