@@ -509,6 +509,10 @@ open_file(struct rk_reader *r, struct rk_error *err)
 	if (rc)
 		return rc;
 	rc = file_read_at(fd, start, sizeof start, 0, &got, err);
+	if (rc == RK_OK)
+		rc = saved_refuse_compressed(
+			r->source.path,
+			(struct slice){(const uint8_t *)start, got}, err);
 	if (rc == RK_OK && start[0] != '{')
 		rc = open_segment(r, err);
 	else if (rc == RK_OK && memcmp(start, line_start, sizeof start) == 0)

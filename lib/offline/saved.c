@@ -174,9 +174,37 @@ open_directory(struct rk_saved *s, struct rk_error *err)
 
 /* ---- a file ---- */
 
+enum rk_code
+saved_refuse_compressed(const char *name, struct slice start,
+			struct rk_error *err)
+{
+	static const char *const formats[][2] = {{"\x1f\x8b", "gzip"},
+						 {"\x28\xb5\x2f\xfd", "zstd"},
+						 {"\xfd\x37zXZ", "xz"},
+						 {"BZh", "bzip2"}};
+	size_t i, len;
+
+	for (i = 0; i < LEN(formats); i++) {
+		len = strlen(formats[i][0]);
+		if (start.len < len ||
+		    memcmp(start.data, formats[i][0], len) != 0)
+			continue;
+		error_set(err, RK_CORRUPT, "%s: compressed with %s", name,
+			  formats[i][1]);
+		return error_hint(err, "decompress it first, with %s -d",
+				  formats[i][1]);
+	}
+	return RK_OK;
+}
+
 static enum rk_code
 read_header(struct rk_saved *s, struct rk_error *err)
 {
+	if (fill(s, err) ||
+	    saved_refuse_compressed(
+		    s->name, (struct slice){s->buffer.data, s->buffer.len},
+		    err))
+		return err->code;
 	if (read_line(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
 		return err->code;
 	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},

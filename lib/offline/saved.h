@@ -42,4 +42,10 @@ RK_CHECKED enum rk_code saved_take(struct rk_saved *s, const char *dir,
 				   const struct snapshot_header *h,
 				   struct rk_error *err);
 
+/* RK_CORRUPT if a file that begins with `start` is compressed. Backups often
+ * are, and must not be reported as damaged. */
+RK_CHECKED enum rk_code saved_refuse_compressed(const char *name,
+						struct slice start,
+						struct rk_error *err);
+
 #endif /* OFFLINE_SAVED_H */

@@ -93,6 +93,17 @@ flipped() { # OFFSET
 	run -3 raft-snapshot inspect nothing
 }
 
+@test "raft-snapshot: a compressed file is called that, not damaged" {
+	gzip <"$x" >x.gz
+	run -9 raft-snapshot restore x.gz -D new --id=1 --cluster=1=127.0.0.1:7401
+	[[ $output == *'x.gz: compressed with gzip'*'gzip -d'* ]]
+	run -9 raft-dump x.gz
+	[[ $output == *'x.gz: compressed with gzip'* ]]
+	run -9 raft-snapshot inspect - < <(xz <"$x")
+	[[ $output == *'compressed with xz'* ]]
+	gzip -dc x.gz | raft-snapshot restore - -D new --id=1 --cluster=1=127.0.0.1:7401
+}
+
 @test "raft-snapshot: restore refuses a directory that holds something" {
 	mkdir new
 	echo precious >new/file
