@@ -58,6 +58,15 @@ RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       struct rk_appended *done, rk_index *there,
 			       struct rk_error *err);
 
+/* The same in a single request of up to 65,536 entries and 16 MiB. If one entry
+ * is refused, none is appended. With a separator, the entries may contain
+ * newlines or NULs, but not both. */
+RK_CALL rk_client_append_whole(struct rk_client *c,
+			       const struct rk_batch *batch,
+			       const struct rk_keyed *keyed,
+			       struct rk_appended *done, rk_index *there,
+			       struct rk_error *err);
+
 /* By default, a JSON entry with an invalid `key` fails with RK_USAGE. After
  * this call, the entry is appended without a key, and `ignored` is first called
  * with the reason. NULL restores the default. */

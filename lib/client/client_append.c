@@ -183,6 +183,7 @@ body_encode(struct bytes *out, struct piece p, enum form form)
 {
 	const struct rk_data *e = p.batch->entries + p.from;
 	const struct rk_data *end = e + p.count;
+	size_t i;
 
 	for (; e < end; e++) {
 		if (form == FORM_JSON && !p.batch->is_json) {
@@ -191,6 +192,12 @@ body_encode(struct bytes *out, struct piece p, enum form form)
 			bytes_append_text(out, "\"}");
 		} else {
 			bytes_append(out, e->data, e->len);
+		}
+		/* Keep JSON on one line. A tab is valid where a newline is. */
+		for (i = out->len - e->len; p.batch->is_json && i < out->len;
+		     i++) {
+			if (out->data[i] == '\n')
+				out->data[i] = '\t';
 		}
 		if (form == FORM_LINES || form == FORM_JSON)
 			bytes_append_char(out, '\n');
@@ -434,8 +441,7 @@ is_expired(const struct rk_client *c, enum rk_code rc)
 }
 
 static enum rk_code
-append_pieces(struct rk_client *c, const struct rk_batch *batch,
-	      const struct rk_keyed *keyed, struct rk_appended *done,
+append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
 	      struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -443,10 +449,14 @@ append_pieces(struct rk_client *c, const struct rk_batch *batch,
 	enum rk_code rc;
 	struct piece p;
 
-	while (done->count < batch->count) {
-		p = (struct piece){
-			.batch = batch, .keyed = keyed, .from = done->count};
-		p = next_piece(c, p, max_count);
+	if (all.count > 0) {
+		rc = append_piece(c, all, &deadline, done, err);
+		done->count = rc == RK_OK ? all.count : 0;
+		return rc;
+	}
+	while (done->count < all.batch->count) {
+		all.from = done->count;
+		p = next_piece(c, all, max_count);
 		rc = append_piece(c, p, &deadline, done, err);
 		if (rc == RK_OK)
 			done->count += p.count;
@@ -459,12 +469,13 @@ append_pieces(struct rk_client *c, const struct rk_batch *batch,
 	return RK_OK;
 }
 
-enum rk_code
-rk_client_append_keyed(struct rk_client *client, const struct rk_batch *batch,
-		       const struct rk_keyed *keyed, struct rk_appended *done,
-		       rk_index *there, struct rk_error *err)
+/* Send the batch as the one piece `all`; if its count is 0, in any pieces. */
+static enum rk_code
+append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
+	   rk_index *there, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	const struct rk_batch *batch = all.batch;
 	struct rk_client *outer;
 	enum rk_code rc;
 
@@ -484,7 +495,7 @@ rk_client_append_keyed(struct rk_client *client, const struct rk_batch *batch,
 	 * to the leader. Refresh periodically, because the membership may
 	 * change. */
 	client_rediscover(c);
-	rc = append_pieces(c, batch, keyed, done, err);
+	rc = append_pieces(c, all, done, err);
 	done->replayed = done->replayed && done->count > 0;
 	done->expired = is_expired(c, rc);
 	done->runs = c->runs;
@@ -501,4 +512,25 @@ rk_client_append(struct rk_client *c, const struct rk_batch *batch,
 	rk_index there;
 
 	return rk_client_append_keyed(c, batch, NULL, done, &there, err);
+}
+
+enum rk_code
+rk_client_append_keyed(struct rk_client *c, const struct rk_batch *batch,
+		       const struct rk_keyed *keyed, struct rk_appended *done,
+		       rk_index *there, struct rk_error *err)
+{
+	const struct piece all = {.batch = batch, .keyed = keyed};
+
+	return append_all(c, all, done, there, err);
+}
+
+enum rk_code
+rk_client_append_whole(struct rk_client *c, const struct rk_batch *batch,
+		       const struct rk_keyed *keyed, struct rk_appended *done,
+		       rk_index *there, struct rk_error *err)
+{
+	const struct piece all = {
+		.batch = batch, .keyed = keyed, .count = batch->count};
+
+	return append_all(c, all, done, there, err);
 }
