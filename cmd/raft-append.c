@@ -1,5 +1,6 @@
-/* raft-append.c - put entries into the log. */
+/* raft-append.c - append entries to the log. */
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,18 +13,18 @@
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
-/* ---- what became of the entries ---- */
+/* ---- printing the results ---- */
 
 /* In the order of the words of raft-append --print. */
-enum cmd_appended {
-	CMD_APPENDED_REPLY, /* The machine's answer; of the log: the index. */
-	CMD_APPENDED_INDEX,
-	CMD_APPENDED_JSON,
-	CMD_APPENDED_NONE,
+enum print_mode {
+	PRINT_REPLY, /* The machine's reply, or else the index. */
+	PRINT_INDEX,
+	PRINT_JSON,
+	PRINT_NONE,
 };
 
 static void
-print_entry(const struct cmd *c, enum cmd_appended print,
+print_entry(const struct cmd *c, enum print_mode print,
 	    const struct rk_entry *e, const struct rk_data *reply)
 {
 	if (c->format != NULL) {
@@ -31,30 +32,28 @@ print_entry(const struct cmd *c, enum cmd_appended print,
 		return;
 	}
 	switch (print) {
-	case CMD_APPENDED_REPLY:
+	case PRINT_REPLY:
 		fwrite(reply->data, 1, reply->len, stdout);
 		break;
-	case CMD_APPENDED_INDEX:
+	case PRINT_INDEX:
 		printf("%" PRIu64, e->index);
 		break;
-	case CMD_APPENDED_JSON:
+	case PRINT_JSON:
 		printf("{\"index\":%" PRIu64 ",\"term\":%" PRIu64 "}\n",
 		       e->index, e->term);
 		return;
-	case CMD_APPENDED_NONE:
+	case PRINT_NONE:
 		return;
 	}
 	putchar(c->null ? '\0' : '\n');
 }
 
-/* Print a line for each entry of the client's last append; with --format as
- * that says. RK_UNKNOWN: an answer is not known any more, and its line is
- * empty. */
+/* Print a line for each entry of the client's last append. RK_UNKNOWN: a reply
+ * is no longer known, and its line is empty. */
 static enum rk_code
-cmd_print_appended(const struct cmd *c, enum cmd_appended print,
-		   const struct rk_client *client,
-		   const struct rk_data *entries,
-		   const struct rk_appended *done, struct rk_error *err)
+print_appended(const struct cmd *c, enum print_mode print,
+	       const struct rk_client *client, const struct rk_data *entries,
+	       const struct rk_appended *done, struct rk_error *err)
 {
 	struct rk_entry e = {.term = done->term, .node = done->node};
 	const struct rk_run *run = done->runs;
@@ -78,22 +77,22 @@ cmd_print_appended(const struct cmd *c, enum cmd_appended print,
 			if (reply.data == NULL)
 				rc = cmd_error(err, RK_UNKNOWN, NULL,
 					       "entry %" PRIu64 " is in the "
-					       "log, but its answer is not "
-					       "known any more",
+					       "log, but its answer is no "
+					       "longer known",
 					       e.index);
 			print_entry(c, print, &e, &reply);
 		}
 	}
-	(void)cmd_flush(); /* Go on even if it fails. */
+	(void)cmd_flush(); /* Continue even if this fails. */
 	return rc;
 }
 
-/* ---- entries that look like options; entries in errors ---- */
+/* ---- entries that look like options ---- */
 
 /* Refuse the argument - unless it follows --, because for many programs it
  * means standard input. Call this after all options are read. */
 static void
-cmd_entry_check(const struct cmd *c, char **argv)
+refuse_hyphen(const struct cmd *c, char **argv)
 {
 	char **arg;
 
@@ -107,11 +106,10 @@ cmd_entry_check(const struct cmd *c, char **argv)
 	}
 }
 
-/* How many entries an empty standard input is when all of it is one entry: one.
- * Ends the program if the option was -1 (`may_be_data`) and standard input is
- * not a file: an entry "-1" may have been meant. */
+/* With -1 or --one, an empty standard input is one empty entry. Exits if the
+ * option was -1 (`may_be_data`) and standard input is not a file. */
 static size_t
-cmd_entry_of_nothing(const struct cmd *c, bool may_be_data)
+count_empty_input(const struct cmd *c, bool may_be_data)
 {
 	struct stat st;
 
@@ -125,75 +123,177 @@ cmd_entry_of_nothing(const struct cmd *c, bool may_be_data)
 	return 1;
 }
 
-/* What stands behind `start` in `text`; NULL if it begins otherwise. */
-static const char *
-behind(const char *text, const char *start)
-{
-	size_t len = strlen(start);
+/* ---- keys, leases and conditions ---- */
 
-	return strncmp(text, start, len) == 0 ? text + len : NULL;
+enum {
+	OPTION_SESSION = 0x2000,
+	OPTION_RESUME,
+	OPTION_PRINT,
+	OPTION_ONE,
+	OPTION_WHOLE,
+	OPTION_IF,
+	OPTION_TTL,
+};
+
+struct keyed {
+	struct rk_keyed keyed;
+	char *only_if;  /* The conditions; keyed.only_if points to them. */
+	bool is_single; /* --if=INDEX: only a single entry makes sense. */
+	bool is_fenced; /* RAFT_IF has conditions. */
+};
+
+#define FENCE "RAFT_IF"
+
+/* The limits that members enforce; see raftkit_keys.h. */
+#define LEASE_MIN_MS 3000
+#define LEASE_MAX_MS 3600000
+
+/* Add a condition, and return whether it names its key. `what` names its source
+ * for messages. */
+static bool
+add_condition(const struct cmd *c, struct keyed *k, const char *what,
+	      const char *text, size_t len)
+{
+	size_t before = k->only_if != NULL ? strlen(k->only_if) : 0;
+	struct rk_error err;
+	char *equals;
+	char *line;
+
+	k->only_if = realloc(k->only_if, before + len + 2);
+	if (k->only_if == NULL)
+		abort();
+	line = k->only_if + before;
+	memcpy(line, text, len);
+	line[len] = '\0';
+	equals = strrchr(line, '=');
+	(void)cmd_number(c, what, equals != NULL ? equals + 1 : line, 0,
+			 CMD_NUMBER_MAX);
+	if (equals != NULL) {
+		*equals = '\0';
+		if (rk_key_check(line, &err) != RK_OK)
+			cmd_usage(c, "%s: %s", what, err.text);
+		*equals = '=';
+	}
+	memcpy(line + len, "\n", 2);
+	k->keyed.only_if = k->only_if;
+	return equals != NULL;
 }
 
-/* The error is about the first entry of a request. Name that entry by its
- * number in the input; `what` is "line" or "argument". */
 static void
-cmd_entry_name(const char *what, uint64_t number, struct rk_error *err)
+parse_key(const struct cmd *c, struct keyed *k)
 {
-	const struct rk_error plain = *err;
-	const char *why = behind(plain.text, "line 1: ");
+	struct rk_error err;
 
-	if (why == NULL)
-		why = behind(plain.text, "entry 1: ");
-	if (why == NULL)
-		why = behind(plain.text, "entry 1 of the request has ");
-	snprintf(err->text, sizeof err->text, "%s %" PRIu64 ": %.480s", what,
-		 number, why != NULL ? why : plain.text);
+	if (rk_key_check(optarg, &err) != RK_OK)
+		cmd_usage(c, "-k: %s", err.text);
+	if (optarg[0] == '@')
+		cmd_usage(c,
+			  "-k: '%s' begins with @, which is reserved for "
+			  "raftkit's own programs",
+			  optarg);
+	k->keyed.key = optarg;
 }
 
-/* Add that the first `count` are in, and nothing after them. */
+/* Handle the option -k, -K, --if or --ttl. */
 static void
-cmd_entry_count(const char *what, uint64_t count, struct rk_error *err)
+parse_keyed(const struct cmd *c, struct keyed *k, int option)
 {
-	const struct rk_error plain = *err;
-	const char *rest = behind(plain.hint, "nothing was appended");
-	char in[80] = "nothing was appended";
+	switch (option) {
+	case 'k':
+		parse_key(c, k);
+		break;
+	case 'K':
+		if (optarg[0] == '\0')
+			cmd_usage(c, "-K: the separator is empty");
+		k->keyed.separator = optarg;
+		break;
+	case OPTION_IF:
+		if (strchr(optarg, '\n') != NULL)
+			cmd_usage(c, "--if takes one condition; repeat the "
+				     "option for more");
+		if (!add_condition(c, k, "--if", optarg, strlen(optarg)))
+			k->is_single = true;
+		break;
+	case OPTION_TTL:
+		k->keyed.ttl_ms = cmd_duration_ms(c, "--ttl", optarg);
+		if (k->keyed.ttl_ms < LEASE_MIN_MS ||
+		    k->keyed.ttl_ms > LEASE_MAX_MS)
+			cmd_usage(c, "--ttl: %s is not between 3s and 1h",
+				  optarg);
+		break;
+	}
+}
 
-	if (count == 1)
-		snprintf(in, sizeof in, "%s 1 is in, nothing after", what);
-	else if (count > 1)
-		snprintf(in, sizeof in,
-			 "%s 1 to %" PRIu64 " are in, nothing after", what,
-			 count);
-	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", in,
-		 rest != NULL || plain.hint[0] == '\0' ? "" : "; ",
-		 rest != NULL ? rest : plain.hint);
+static void
+add_fence(const struct cmd *c, struct keyed *k)
+{
+	const char *text = getenv(FENCE);
+	size_t len;
+
+	for (; text != NULL && *text != '\0'; text += len + (text[len] != 0)) {
+		len = strcspn(text, "\n");
+		if (len == 0)
+			continue;
+		if (!add_condition(c, k, FENCE, text, len))
+			cmd_usage(c, "%s: '%.*s' is not KEY=INDEX", FENCE,
+				  (int)len, text);
+		k->is_fenced = true;
+	}
+}
+
+/* Add the conditions in RAFT_IF, and exit if the options conflict. `args` are
+ * the entries on the command line. */
+static void
+check_keyed(const struct cmd *c, struct keyed *k, char **args)
+{
+	const struct rk_keyed *keyed = &k->keyed;
+
+	if (keyed->separator != NULL && keyed->key != NULL)
+		cmd_usage(c, "only one of -k and -K");
+	if (keyed->separator != NULL && c->json)
+		cmd_usage(c, "-K cannot be used with -J; put the key in the "
+			     "field \"key\"");
+	if (keyed->ttl_ms != 0 && keyed->key == NULL &&
+	    keyed->separator == NULL && !c->json)
+		cmd_usage(c, "--ttl needs a key: give -k or -K");
+	if (k->is_single && keyed->key == NULL)
+		cmd_usage(c,
+			  "--if needs a key: give -k, or use --if=KEY=INDEX");
+	if (k->is_single && args[0] != NULL && args[1] != NULL)
+		cmd_usage(c, "--if=INDEX is for a single entry: the next one "
+			     "would find another index");
+	add_fence(c, k);
 }
 
 /* ---- the command line ---- */
 
 #define BATCH_DEFAULT 8192
-#define BATCH_MOST    65536
+#define BATCH_MAX     65536
 #define BATCH_BYTES   (1U << 20)
 
-enum { OPTION_SESSION = 0x2000, OPTION_RESUME, OPTION_PRINT, OPTION_ONE };
-
 static const struct cmd_option options[] = {
-	{'1', NULL, NULL, "all of standard input is one entry"},
-	{OPTION_ONE, "one", NULL, "the same, even if it is empty"},
-	{'w', "batch", "N", "at most N entries at once (8192)"},
+	{'1', NULL, NULL, "append all of standard input as one entry"},
+	{OPTION_ONE, "one", NULL, "the same, even if the input is empty"},
+	{'w', "batch", "N", "at most N entries per request (8192)"},
+	{OPTION_WHOLE, "all-or-nothing", NULL,
+	 "if one entry is refused, append none"},
 	{OPTION_SESSION, "session", "ID", "number the entries in this session"},
 	{OPTION_RESUME, "resume", "FILE",
-	 "keep in FILE how far it came; go on"},
-	{'k', NULL, "KEY", "their key; the newest entry of a key is its value"},
-	{'K', NULL, "SEP", "each begins with its key, which SEP ends"},
-	{CMD_KEYED_IF, "if", "KEY=INDEX",
-	 "only if that is the key's newest entry; 0: it has none"},
-	{CMD_KEYED_TTL, "ttl", "DUR", "delete them unless renewed in time"},
+	 "record progress in FILE, and continue from there"},
+	{'k', "entry-key", "KEY",
+	 "the key of all entries; the newest is its value"},
+	{'K', "key-separator", "SEP", "each entry begins with its key and SEP"},
+	{OPTION_IF, "if", "KEY=INDEX",
+	 "only if that is the key's newest entry; 0: only if the key does not "
+	 "exist"},
+	{OPTION_TTL, "ttl", "DUR",
+	 "delete the keys unless they are renewed in time"},
 	{OPTION_PRINT, "print", "reply|index|json|none",
-	 "what to print of each (reply)"},
-	{0, "format", NULL, "print each; %i index, %d data, ..."},
-	{0, "json", NULL, "JSON lines as of raft-dump -J"},
-	{0, "timeout", NULL, "for each batch (10s; 0: for ever)"},
+	 "what to print for each entry (reply)"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
+	{0, "format", NULL, "print STR for each entry: %i index, %d data, ..."},
+	{0, "json", NULL, "read and print JSON Lines, as raft-dump -J does"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -203,10 +303,10 @@ static const struct cmd_spec spec = {
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
 	.args = "[ENTRY...]",
-	.usage = "Usage: raft-append [OPTION]... [ENTRY...]\n"
+	.usage = "Usage: raft-append [-k KEY | -K SEP] [OPTION]... [ENTRY...]\n"
 		 "Append the arguments, or the lines of standard input.\n"
 		 "Exits 0 when all are committed and applied.\n"
-		 "Before an ENTRY that begins with - put --.\n",
+		 "Put -- before an ENTRY that begins with -.\n",
 	.examples = "  raft-append 'set a 1'\n"
 		    "  seq 100000 | raft-append --print=none\n"
 		    "  raft-append --session=load --resume=load.ck <load.txt\n",
@@ -215,31 +315,94 @@ static const struct cmd_spec spec = {
 struct append {
 	struct cmd cmd;
 	struct rk_client *client;
-	enum cmd_appended print;
+	enum print_mode print;
 	int one; /* '1' or OPTION_ONE: all input is one entry. */
 	size_t batch;
-	struct cmd_resume resume;
+	bool is_whole; /* --all-or-nothing. */
+	struct keyed keyed;
+	struct resume resume;
 	struct cmd_signals signals;
-	struct cmd_input input;
+	struct input input;
 	struct rk_data *entries;
 	uint64_t taken;   /* Entries read from the input. */
-	bool has_ignored; /* A key that cannot be one. */
+	bool has_ignored; /* An invalid key was reported. */
 };
 
-/* Add to the error which entry failed, which are in, and how to repeat. */
-static void
-explain(const struct append *a, size_t at, struct rk_error *err)
+/* The cluster names a refused entry by its number in the request, which began
+ * with entries[*at]. Advance `*at` to that entry, and return the reason. */
+static const char *
+find_refused(const char *text, size_t count, size_t *at)
 {
+	size_t number = 0;
+	int end = 0;
+
+	sscanf(text, "line %zu: %n", &number, &end);
+	if (end == 0)
+		sscanf(text, "entry %zu: %n", &number, &end);
+	if (end == 0)
+		sscanf(text, "entry %zu of the request has %n", &number, &end);
+	if (end == 0 || number == 0 || number > count - *at)
+		return text;
+	*at += number - 1;
+	return text + end;
+}
+
+/* A hint if the line is part of JSON that is not JSON Lines; else NULL. */
+static const char *
+json_hint(const struct rk_data *line)
+{
+	const char *p = line->data, *end = p + line->len;
+
+	while (p < end && isspace((unsigned char)*p))
+		p++;
+	while (p < end && isspace((unsigned char)end[-1]))
+		end--;
+	if (p < end && *p == '[')
+		return "-J reads one object per line; convert an array with jq "
+		       "-c '.[]'";
+	if (end - p == 1 && *p == '{')
+		return "-J reads one object per line; convert the input with "
+		       "jq -c .";
+	return NULL;
+}
+
+/* Add to the error which entry failed, which were appended, and how to repeat.
+ * The failed request began with entries[at], of `count`. */
+static void
+explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
+{
+	static const char nothing[] = "nothing was appended";
 	const char *what = a->input.args != NULL ? "argument" : "line";
-	uint64_t number = cmd_input_number(&a->input, a->entries, at);
+	const struct rk_error plain = *err;
+	const char *why = find_refused(plain.text, count, &at);
+	uint64_t number = input_number(&a->input, a->entries, at);
+	const char *hint = plain.hint, *gap = hint[0] != '\0' ? "; " : "";
+	char done[80];
 
 	if (!a->one && (a->input.args == NULL || a->taken > 1))
-		cmd_entry_name(what, number, err);
-	if (err->code == RK_UNKNOWN)
-		cmd_resume_explain(&a->resume, a->input.args != NULL, err);
+		snprintf(err->text, sizeof err->text, "%s %" PRIu64 ": %.480s",
+			 what, number, why);
+	if (err->code == RK_UNKNOWN) {
+		resume_explain(&a->resume, a->input.args != NULL, err);
+		return;
+	}
+	if (a->input.is_json && err->code == RK_USAGE &&
+	    json_hint(&a->entries[at]) != NULL) {
+		hint = json_hint(&a->entries[at]);
+		gap = "; ";
+	} else if (strncmp(hint, nothing, strlen(nothing)) == 0) {
+		hint += strlen(nothing);
+		gap = "";
+	}
+	if (a->resume.acknowledged == 0 || number == 1)
+		snprintf(done, sizeof done, "%s", nothing);
+	else if (number == 2)
+		snprintf(done, sizeof done, "only %s 1 was appended", what);
 	else
-		cmd_entry_count(what, a->resume.acknowledged ? number - 1 : 0,
-				err);
+		snprintf(done, sizeof done,
+			 "only %ss 1 to %" PRIu64 " were appended", what,
+			 number - 1);
+	snprintf(err->hint, sizeof err->hint, "%s%s%.400s", done, gap, hint);
 }
 
 /* Append the entries that were read, unless an earlier run has. */
@@ -249,36 +412,53 @@ append(struct append *a, size_t count, struct rk_error *err)
 	struct rk_batch batch = {.is_json = a->input.is_json};
 	struct rk_appended done;
 	struct rk_error unsaved;
-	char in[40];
+	char in[48];
+	rk_index there;
 	enum rk_code rc, printed = RK_OK;
 	size_t skip;
 
 	a->taken += count;
-	if (a->resume.keyed.is_about_one && a->taken > 1)
-		return cmd_keyed_refuse(err);
-	rc = cmd_resume_skip(&a->resume, a->entries, &count, &skip, err);
+	if (a->keyed.is_single && a->taken > 1)
+		return cmd_error(
+			err, RK_USAGE,
+			"for the whole input as one entry: -1; to check "
+			"another key: --if=KEY=INDEX",
+			"--if=INDEX is for a single entry, but there are more");
+	if (a->is_whole && a->input.error != 0)
+		return RK_OK; /* append_all() reports the error. */
+	if (a->is_whole && !input_is_done(&a->input))
+		return cmd_error(
+			err, RK_REJECTED, "nothing was appended",
+			"--all-or-nothing: more than 65536 entries or 16 MiB");
+	rc = resume_skip(&a->resume, a->entries, &count, &skip, err);
 	if (rc != RK_OK || skip == count)
 		return rc;
 	batch.entries = a->entries + skip;
 	batch.count = count - skip;
 	if (a->input.args == NULL && !a->input.at_end)
-		rk_client_watch(a->client, a->input.fd, cmd_input_fill,
-				&a->input);
-	rc = cmd_resume_append(&a->resume, a->client, &batch, &done, err);
+		rk_client_watch(a->client, a->input.fd, input_fill, &a->input);
+	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
+			   &done, &there, err);
 	if (done.count > 0) {
-		cmd_resume_say(&a->resume, in, sizeof in);
+		resume_summary(&a->resume, in, sizeof in);
 		cmd_done(&a->cmd, "%s", in);
-		printed = cmd_print_appended(&a->cmd, a->print, a->client,
-					     batch.entries, &done,
-					     rc == RK_OK ? err : &unsaved);
+		printed = print_appended(&a->cmd, a->print, a->client,
+					 batch.entries, &done,
+					 rc == RK_OK ? err : &unsaved);
 		if (rc == RK_OK && printed == RK_OK)
-			return cmd_resume_save(&a->resume, err);
-		if (cmd_resume_save(&a->resume, &unsaved) != RK_OK)
+			return resume_save(&a->resume, err);
+		if (resume_save(&a->resume, &unsaved) != RK_OK)
 			cmd_warn(&a->cmd, "%s", unsaved.text);
 	}
 	if (rc == RK_OK)
 		return printed;
-	explain(a, skip + done.count, err);
+	if (a->keyed.is_fenced && there != RK_KEY_NO_INDEX &&
+	    err->hint[0] == '\0')
+		snprintf(err->hint, sizeof err->hint,
+			 "a condition in " FENCE
+			 " no longer holds once its lock is lost, and never "
+			 "holds in another cluster");
+	explain(a, skip + done.count, count, err);
 	return rc;
 }
 
@@ -290,30 +470,30 @@ append_all(struct append *a, struct rk_error *err)
 
 	while (rc == RK_OK) {
 		if (a->input.args == NULL && isatty(a->input.fd))
-			cmd_progress_end(); /* The user types there. */
-		count = cmd_input_take(&a->input, &a->signals, a->entries,
-				       a->batch, BATCH_BYTES);
+			cmd_progress_end(); /* The user is typing. */
+		count = input_take(&a->input, &a->signals, a->entries, a->batch,
+				   a->is_whole ? SIZE_MAX : BATCH_BYTES);
 		if (count == 0 && a->signals.count == 0 && a->taken == 0 &&
 		    a->one && a->input.error == 0)
-			count = cmd_entry_of_nothing(&a->cmd, a->one == '1');
+			count = count_empty_input(&a->cmd, a->one == '1');
 		if (count == 0 || a->signals.count > 0)
 			break;
 		cmd_progress(&a->cmd, "appending");
 		rc = append(a, count, err);
-		cmd_input_progress(&a->input);
+		input_progress(&a->input);
 	}
 	if (rc == RK_OK && a->input.error != 0)
 		rc = cmd_error(err, RK_FAILED, a->cmd.done,
 			       "line %" PRIu64 ": read standard input: %s",
 			       a->taken + 1, strerror(a->input.error));
 	if (rc == RK_OK && a->signals.count == 0)
-		rc = cmd_resume_end(&a->resume, err);
+		rc = resume_end(&a->resume, err);
 	return rc;
 }
 
 /* One message is enough for all entries. */
 static void
-say_ignored(void *user, const char *why)
+warn_ignored_key(void *user, const char *why)
 {
 	struct append *a = user;
 
@@ -338,7 +518,10 @@ parse(struct append *a, int argc, char **argv)
 			break;
 		case 'w':
 			a->batch = cmd_count(&a->cmd, "--batch", optarg, 1,
-					     BATCH_MOST);
+					     BATCH_MAX);
+			break;
+		case OPTION_WHOLE:
+			a->is_whole = true;
 			break;
 		case OPTION_SESSION:
 			session = optarg;
@@ -347,21 +530,27 @@ parse(struct append *a, int argc, char **argv)
 			a->resume.path = optarg;
 			break;
 		case OPTION_PRINT:
-			a->print = (enum cmd_appended)cmd_choice(
+			a->print = (enum print_mode)cmd_choice(
 				&a->cmd, "--print", optarg);
 			break;
 		default:
-			cmd_keyed_option(&a->cmd, &a->resume.keyed, option);
+			parse_keyed(&a->cmd, &a->keyed, option);
 		}
 	}
-	if (a->cmd.json && a->print == CMD_APPENDED_REPLY)
-		a->print = CMD_APPENDED_JSON;
+	if (a->cmd.json && a->print == PRINT_REPLY)
+		a->print = PRINT_JSON;
 	if (a->one && (a->cmd.json || a->cmd.null || argv[optind] != NULL))
-		cmd_usage(&a->cmd, "--one: no -J, -0 or arguments (before data "
-				   "that begins with -, put --)");
-	cmd_entry_check(&a->cmd, argv);
-	cmd_keyed_check(&a->cmd, &a->resume.keyed, argv + optind);
-	cmd_resume_open(&a->cmd, session, &a->resume);
+		cmd_usage(&a->cmd,
+			  "--one cannot be used with -J, -0 or arguments (put "
+			  "-- before data that begins with -)");
+	if (a->is_whole && a->resume.path != NULL)
+		cmd_usage(&a->cmd, "--all-or-nothing cannot be used with "
+				   "--resume; use --session");
+	if (a->is_whole)
+		a->batch = BATCH_MAX;
+	refuse_hyphen(&a->cmd, argv);
+	check_keyed(&a->cmd, &a->keyed, argv + optind);
+	resume_open(&a->cmd, session, &a->resume);
 	if (a->cmd.client.cluster == NULL)
 		a->cmd.client.cluster = a->resume.cluster;
 }
@@ -378,28 +567,29 @@ main(int argc, char **argv)
 	a.entries = calloc(a.batch, sizeof *a.entries);
 	if (a.entries == NULL)
 		abort();
-	cmd_input_open(&a.input, argv[optind] != NULL ? argv + optind : NULL,
-		       STDIN_FILENO,
-		       a.one        ? -1
-		       : a.cmd.null ? 0
-				    : '\n');
-	a.input.is_whole = a.resume.keyed.is_about_one;
+	input_open(&a.input, argv[optind] != NULL ? argv + optind : NULL,
+		   STDIN_FILENO,
+		   a.one        ? -1
+		   : a.cmd.null ? 0
+				: '\n',
+		   a.is_whole || a.keyed.is_single);
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
-		rk_client_ignore_wrong_keys(a.client, say_ignored, &a);
-	cmd_resume_watch(&a.resume, &a.input);
+		rk_client_ignore_wrong_keys(a.client, warn_ignored_key, &a);
+	resume_watch(&a.resume, &a.input);
 	cmd_signals_catch(&a.signals, &a.cmd, a.client);
 	status = (int)append_all(&a, &err);
 	if (status != RK_OK)
 		cmd_fail(&a.cmd, &err);
 	if (a.signals.count > 0)
-		cmd_warn(&a.cmd, "interrupted: %" PRIu64 " entries are in",
+		cmd_warn(&a.cmd,
+			 "interrupted: %" PRIu64 " entries are in the log",
 			 a.resume.acknowledged);
 	if (a.signals.count > 0 && status == RK_OK)
 		return cmd_signals_end(&a.signals);
 	rk_client_close(a.client);
-	cmd_input_close(&a.input);
-	free(a.resume.keyed.only_if);
+	input_close(&a.input);
+	free(a.keyed.only_if);
 	free(a.entries);
 	return cmd_finish(&a.cmd, status);
 }

@@ -1,4 +1,4 @@
-/* raft-bench.c - measure how fast a cluster takes and gives entries. */
+/* raft-bench.c - measure how fast a cluster appends and reads entries. */
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 
 #define LEADER_PAUSE_MS 50
 
-/* A question for the status that failed after this time was not refused: the
+/* A status request that failed after this time was not refused: the
  * members are slow, and are asked again. */
 #define SILENT_MS 900
 
@@ -22,16 +22,14 @@ find_entries(struct bench *b, const struct rk_cluster_status *s,
 {
 	struct load_settings *set = &b->settings;
 	const struct rk_member_status *m = s->members;
-	rk_index first = 0, last = UINT64_MAX;
-	char kept[24];
+	rk_index first = 0, last = UINT64_MAX, kept;
 
 	for (; m < s->members + s->count; m++) {
 		if (m->id == 0 || !m->reachable)
 			continue;
 		last = m->applied < last ? m->applied : last;
-		if (rk_member_value(m, "kept", kept, sizeof kept) &&
-		    strtoull(kept, NULL, 10) > first)
-			first = strtoull(kept, NULL, 10);
+		kept = cmd_member_number(m, "kept", 0);
+		first = kept > first ? kept : first;
 	}
 	if (first == 0 || last < first || last - first + 1 < set->batch)
 		return cmd_error(
@@ -83,7 +81,7 @@ add_members(struct load *l, const struct rk_cluster_status *s,
 	return rc;
 }
 
-/* Make a load for the members that its settings want. */
+/* Make a load for the members that its settings select. */
 static enum rk_code
 make_load(struct bench *b, const struct load_settings *settings,
 	  const struct rk_cluster_status *s, struct load **l,
@@ -155,12 +153,12 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 /* Make the load for the cluster's members. Waits for a leader, at most until
  * the timeout. */
 static enum rk_code
-bench_find(struct bench *b, struct rk_client *client, struct rk_error *err)
+find_members(struct bench *b, struct rk_client *client, struct rk_error *err)
 {
 	uint64_t end_ms = cmd_now_ms() + b->cmd.client.timeout_ms;
 	struct rk_cluster_status *s;
 	uint64_t asked_ms;
-	bool may_come;
+	bool may_retry;
 	enum rk_code rc;
 
 	for (;;) {
@@ -172,10 +170,10 @@ bench_find(struct bench *b, struct rk_client *client, struct rk_error *err)
 			rc = make_loads(b, s, err);
 			rk_cluster_status_free(s);
 		}
-		may_come = rc == RK_NO_LEADER ||
-			   (rc == RK_UNREACHABLE &&
-			    cmd_now_ms() >= asked_ms + SILENT_MS);
-		if (!may_come || b->signals.count > 0 ||
+		may_retry = rc == RK_NO_LEADER ||
+			    (rc == RK_UNREACHABLE &&
+			     cmd_now_ms() >= asked_ms + SILENT_MS);
+		if (!may_retry || b->signals.count > 0 ||
 		    (b->cmd.client.timeout_ms > 0 && cmd_now_ms() >= end_ms))
 			return rc;
 		cmd_nap(LEADER_PAUSE_MS);
@@ -184,7 +182,8 @@ bench_find(struct bench *b, struct rk_client *client, struct rk_error *err)
 
 /* ---- the command line ---- */
 
-/* With --floor, cluster and floor are loaded in turns of this length. */
+/* With --floor, cluster and floor are loaded alternately, for this long each.
+ */
 #define SLICE_NS    UINT64_C(1000000000)
 #define FOR_EVER_NS (UINT64_MAX / 4)
 
@@ -201,7 +200,7 @@ open_floor(struct bench *b, struct rk_error *err)
 		rc = floor_open(b->floor_dir, &b->floor, err);
 	if (rc != RK_OK)
 		return rc;
-	settings.tls = NULL; /* The floor speaks clear text. */
+	settings.tls = NULL; /* The floor never uses TLS. */
 	b->floor_load = load_new(&settings);
 	rc = load_target(b->floor_load, 0, floor_url(b->floor), err);
 	if (rc != RK_OK || reads)
@@ -211,7 +210,7 @@ open_floor(struct bench *b, struct rk_error *err)
 			   &b->limits, err);
 }
 
-/* Load what the cluster is compared with for as long as that before. */
+/* Run the load that the cluster is compared with, for the same time. */
 static void
 measure_other(struct bench *b, uint64_t for_ns)
 {
@@ -229,21 +228,22 @@ measure_other(struct bench *b, uint64_t for_ns)
 		limits_measure(b->limits);
 }
 
-/* Load the cluster, and in turns with it the floor, so that both are measured
+/* Load the cluster and the floor alternately, so that both are measured
  * in the same state of the machine. */
 static void
 measure(struct bench *b)
 {
 	const struct load_result *r = load_result(b->load);
-	const bool turns = b->floor != NULL || b->alone != NULL;
+	const bool alternates = b->floor != NULL || b->alone != NULL;
 	uint64_t left_ns =
 		b->requests > 0 ? FOR_EVER_NS : b->duration_ms * 1000000;
 	uint64_t slice_ns = left_ns;
 
-	if (turns)
+	if (alternates)
 		slice_ns = left_ns < 2 * SLICE_NS ? left_ns / 2 : SLICE_NS;
 	if (b->requests == 0)
-		b->end_ms = cmd_now_ms() + b->duration_ms * (turns ? 2 : 1);
+		b->end_ms =
+			cmd_now_ms() + b->duration_ms * (alternates ? 2 : 1);
 	while (b->signals.count == 0 && left_ns > 0 &&
 	       load_tls_denial(b->settings.tls) == NULL &&
 	       (b->requests == 0 ||
@@ -251,7 +251,7 @@ measure(struct bench *b)
 		slice_ns = slice_ns < left_ns ? slice_ns : left_ns;
 		left_ns -= slice_ns;
 		load_run(b->load, slice_ns, b->requests, b->signals.fd);
-		if (turns && load_tls_denial(b->settings.tls) == NULL)
+		if (alternates && load_tls_denial(b->settings.tls) == NULL)
 			measure_other(b, slice_ns);
 		cmd_signals_take(&b->signals);
 	}
@@ -284,7 +284,7 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 	const struct load_result *r;
 
 	if (rc == RK_OK)
-		rc = bench_find(b, client, err);
+		rc = find_members(b, client, err);
 	if (rc == RK_OK && b->floor_dir != NULL)
 		rc = open_floor(b, err);
 	if (rc != RK_OK)

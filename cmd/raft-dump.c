@@ -5,12 +5,47 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dump/dump.h"
+#include "dump/rows.h"
+#include "dump/stats.h"
 #include "shared/progress.h"
+
+enum {
+	OPTION_ALL = 0x2000,
+	OPTION_RAW,
+	OPTION_STALE,
+	OPTION_SINCE,
+	OPTION_UNTIL,
+	OPTION_LATEST,
+	OPTION_CHECK, /* From here on, the options choose a mode. */
+	OPTION_DIFF,
+	OPTION_META,
+	OPTION_STATS,
+};
+
+struct dump {
+	struct cmd cmd;
+	struct rk_read what;
+	struct rk_key_read keys;
+	struct stats stats;
+	struct rows rows;
+	int mode; /* OPTION_CHECK to OPTION_STATS; 0: print entries. */
+	bool raw;
+	bool single;          /* Only one entry is asked for. */
+	bool exact;           /* Print nothing after its data. */
+	bool is_probe;        /* Count entries, but do not print them. */
+	uint64_t count;       /* Entries read. */
+	rk_index uncommitted; /* The first such entry; 0: none. */
+	/* For the progress line: the index before the source's first entry, and
+	 * the number of its entries, which is 0 if unknown. */
+	rk_index before;
+	uint64_t total;
+};
 
 /* ---- ranges and types of entries ---- */
 
 #define INDEX_MAX (UINT64_C(1) << 53)
+
+#define ALL_TYPES ((1U << (RK_ENTRY_DELETE + 1)) - 1)
 
 /* One end of a range; 0 if it is left open. */
 static rk_index
@@ -19,12 +54,10 @@ parse_end(const struct cmd *c, const char *text)
 	return *text == '\0' ? 0 : cmd_number(c, "--index", text, 1, INDEX_MAX);
 }
 
-/* cmd_read_range() reads a range of indexes (`7`, `7:20`, `7:`, `:20`, `-100:`)
- * into what->from and what->to, and returns whether it is a single index.
- * cmd_read_types() reads types separated by commas, returns them as bits, and
- * changes the text. */
+/* Parse a range of indexes (`7`, `7:20`, `7:`, `:20`, `-100:`) into what->from
+ * and what->to; returns whether it is a single index. */
 static bool
-cmd_read_range(const struct cmd *c, const char *text, struct rk_read *what)
+parse_range(const struct cmd *c, const char *text, struct rk_read *what)
 {
 	bool from_end = *text == '-';
 	const char *colon = strchr(text, ':');
@@ -50,8 +83,9 @@ cmd_read_range(const struct cmd *c, const char *text, struct rk_read *what)
 	return what->to != 0 && what->from == (int64_t)what->to;
 }
 
+/* Parse a list of types into bits. Modifies `text`. */
 static unsigned
-cmd_read_types(const struct cmd *c, char *text)
+parse_types(const struct cmd *c, char *text)
 {
 	unsigned types = 0;
 	char *word;
@@ -65,12 +99,12 @@ cmd_read_types(const struct cmd *c, char *text)
 	return types;
 }
 
-/* Check what --latest may be used with, and set which types it shows if none
- * are chosen. With `is_bare` only data are printed. Returns whether a single
- * entry is asked for. */
+/* Refuse options that conflict with --latest, and set its default types. With
+ * `is_bare` only data are printed. Returns whether a single entry is asked for.
+ */
 static bool
-cmd_read_latest(const struct cmd *c, struct rk_read *what,
-		const struct rk_key_read *keys, bool is_bare)
+check_latest(const struct cmd *c, struct rk_read *what,
+	     const struct rk_key_read *keys, bool is_bare)
 {
 	if (!keys->latest)
 		return false;
@@ -84,18 +118,273 @@ cmd_read_latest(const struct cmd *c, struct rk_read *what,
 	return keys->key != NULL && strchr(keys->key, '*') == NULL;
 }
 
+/* ---- printing entries ---- */
+
+/* Print an entry as its JSON line, with `"committed":false` if it is not known
+ * to be committed. */
+static void
+print_json(const struct rk_entry *entry)
+{
+	if (entry->committed) {
+		fwrite(entry->line, 1, entry->line_len, stdout);
+		return;
+	}
+	fwrite(entry->line, 1, entry->line_len - 2, stdout);
+	fputs(",\"committed\":false}\n", stdout);
+}
+
+static bool
+on_entry(void *user, const struct rk_entry *entry)
+{
+	struct dump *d = user;
+
+	d->count++;
+	if (d->is_probe)
+		return false;
+	if (!entry->committed && d->uncommitted == 0)
+		d->uncommitted = entry->index;
+	cmd_progress_at(d->total > 0 ? entry->index - d->before : d->count,
+			d->total, "entries");
+	if (d->mode == OPTION_STATS) {
+		stats_add(&d->stats, entry);
+	} else if (d->cmd.json) {
+		print_json(entry);
+	} else if (d->cmd.format != NULL) {
+		cmd_print_format(stdout, d->cmd.format, entry, NULL);
+	} else if (d->raw || d->cmd.null) {
+		fwrite(entry->data, 1, entry->len, stdout);
+		if (d->cmd.null || !d->exact)
+			putc(d->cmd.null ? '\0' : '\n', stdout);
+	} else {
+		rows_print(&d->rows, entry);
+	}
+	if (!d->what.follow)
+		return cmd_is_written();
+	table_flush(&d->rows.table);
+	return cmd_flush();
+}
+
+/* ---- sources: files or a cluster ---- */
+
+/* Whether the source is a cluster: the default one (NULL), a URL, or an address
+ * as for -e. An existing file takes precedence over an address. */
+static bool
+is_cluster(const char *source)
+{
+	const char *port;
+
+	if (source == NULL || strstr(source, "://") != NULL)
+		return true;
+	if (access(source, F_OK) == 0)
+		return false;
+	port = strrchr(source, ':');
+	return strncmp(source, "unix:", 5) == 0 ||
+	       (strchr(source, '/') == NULL && port != NULL &&
+		port[1] != '\0' &&
+		port[1 + strspn(port + 1, "0123456789")] == '\0');
+}
+
+/* Also reports which part is half written or not known to be committed. */
+static enum rk_code
+read_files(struct dump *d, const char *path, struct rk_error *err)
+{
+	struct rk_reader_info info;
+	struct rk_reader *r;
+	enum rk_code rc;
+
+	cmd_progress_reads(&d->cmd, "reading", path,
+			   cmd_reads_most(path, false));
+	rc = rk_reader_open(path, &r, err);
+	if (rc)
+		return rc;
+	if (d->what.follow) {
+		cmd_progress_end(); /* Waiting for entries is not work. */
+		rc = rk_reader_follow_keys(r, &d->what, &d->keys, on_entry,
+					   cmd_check_reader, d, err);
+		rk_reader_close(r);
+		return rc;
+	}
+	rk_reader_info(r, &info);
+	d->before = info.first - 1;
+	d->total = info.last - d->before;
+	cmd_progress_look(NULL, NULL);
+	rc = rk_reader_read_keys(r, &d->what, &d->keys, on_entry, d, err);
+	table_flush(&d->rows.table);
+	if (info.torn_bytes != 0)
+		cmd_note(&d->cmd,
+			 "%s: the last %" PRIu64
+			 " bytes were only half written; left out",
+			 path, info.torn_bytes);
+	if (d->uncommitted != 0)
+		cmd_note(&d->cmd,
+			 "%s: entries from index %" PRIu64
+			 " on are not known to be committed",
+			 path, d->uncommitted);
+	rk_reader_close(r);
+	return rc;
+}
+
+static enum rk_code
+read_source(struct dump *d, const char *source, struct rk_error *err)
+{
+	struct rk_client *client;
+	enum rk_code rc;
+
+	if (!is_cluster(source))
+		return read_files(d, source, err);
+	if (source != NULL)
+		d->cmd.client.endpoints = source;
+	client = cmd_client(&d->cmd);
+	cmd_progress(&d->cmd, "reading the log");
+	if (d->what.follow) {
+		cmd_progress_end(); /* Waiting for entries is not work. */
+		cmd_watch_reader(client);
+	}
+	rc = rk_client_read_keys(client, &d->what, &d->keys, on_entry, d, err);
+	table_flush(&d->rows.table);
+	rk_client_close(client);
+	return rc;
+}
+
+/* The error for a single entry that does not exist, or whose data were erased.
+ */
+static enum rk_code
+report_missing(const struct dump *d, const char *source, struct rk_error *err)
+{
+	struct dump probe = {.cmd = d->cmd,
+			     .keys = d->keys,
+			     .is_probe = true,
+			     .what = {.from = d->what.from,
+				      .to = d->what.to,
+				      .types = 1U << RK_ENTRY_GONE,
+				      .repeats = true,
+				      .level = d->what.level}};
+	bool is_erased;
+
+	/* An older member refuses this read; then nothing was erased. */
+	probe.cmd.quiet = true;
+	is_erased = d->what.from == (int64_t)d->what.to &&
+		    read_source(&probe, source, err) == RK_OK &&
+		    probe.count > 0;
+	if (d->keys.latest)
+		return cmd_error(err, RK_ABSENT, NULL,
+				 is_erased ? "the data of %s were erased"
+					   : "no such key: %s",
+				 d->keys.key);
+	if (is_erased)
+		return cmd_error(err, RK_ABSENT,
+				 "--all shows what is left of the entry",
+				 "the data of entry %" PRId64 " were erased",
+				 d->what.from);
+	return cmd_error(err, RK_ABSENT,
+			 "--all also shows no-ops, configurations and repeats",
+			 "no such entry at index %" PRId64, d->what.from);
+}
+
+/* ---- --meta: the metadata of files ---- */
+
+/* Print a field of the JSON object, or a line if the value is known. */
+static void
+meta_text(struct table *t, const char *name, const char *value)
+{
+	table_text(t, name, NULL, 0, value[0] != '\0' ? value : NULL);
+	if (!t->is_json && value[0] != '\0')
+		printf("%-12s %s\n", name, value);
+}
+
+static void
+meta_number(struct table *t, const char *name, uint64_t value, bool is_known)
+{
+	table_number(t, name, NULL, 0, value);
+	if (!t->is_json && is_known)
+		printf("%-12s %" PRIu64 "\n", name, value);
+}
+
+static void
+meta_snapshot(struct table *t, const struct rk_snapshot *s)
+{
+	struct table object = {.is_json = true};
+
+	if (s->index == 0) {
+		table_json(t, "snapshot", NULL);
+	} else if (t->is_json) {
+		table_json(t, "snapshot", "");
+		meta_text(&object, "id", s->id);
+		meta_number(&object, "index", s->index, true);
+		meta_number(&object, "term", s->term, true);
+		meta_number(&object, "bytes", s->bytes, true);
+		meta_text(&object, "time", s->time);
+		meta_text(&object, "machine", s->machine);
+		putchar('}');
+	} else {
+		printf("%-12s %s %" PRIu64 " bytes %s machine %s\n", "snapshot",
+		       s->id, s->bytes, s->time, s->machine);
+	}
+}
+
+static void
+print_meta(const struct cmd *c, const struct rk_reader_info *info,
+	   const struct rk_meta *m)
+{
+	struct table t = {.is_json = c->json};
+
+	meta_text(&t, "kind", m->kind);
+	meta_number(&t, "format", m->format, m->format != 0);
+	meta_text(&t, "cluster", m->cluster);
+	meta_number(&t, "id", m->node, m->node != 0);
+	meta_text(&t, "incarnation", m->incarnation);
+	meta_number(&t, "term", m->term, m->term != 0);
+	meta_number(&t, "vote", m->vote, m->term != 0);
+	meta_number(&t, "first", info->first, true);
+	meta_number(&t, "last", info->last, true);
+	meta_number(&t, "last_term", m->last_term, m->last_term != 0);
+	meta_number(&t, "committed", info->committed, true);
+	/* The two forms were released with these fields in different orders. */
+	if (!c->json)
+		meta_snapshot(&t, &m->snapshot);
+	meta_number(&t, "torn_bytes", info->torn_bytes, info->torn_bytes != 0);
+	if (c->json)
+		meta_snapshot(&t, &m->snapshot);
+	table_json(&t, "members", m->members);
+	if (!c->json && m->members != NULL)
+		meta_text(&t, "members", m->members);
+	table_end_row(&t);
+}
+
+static enum rk_code
+meta(const struct cmd *c, const char *source, struct rk_error *err)
+{
+	struct rk_reader_info info;
+	struct rk_reader *r;
+	struct rk_meta found;
+	enum rk_code rc;
+
+	if (is_cluster(source))
+		cmd_usage(c, "--meta reads files; raft-status asks members");
+	cmd_progress_reads(c, "reading", source, cmd_reads_most(source, false));
+	rc = rk_reader_open(source, &r, err);
+	if (rc)
+		return rc;
+	rk_reader_info(r, &info);
+	rc = rk_reader_meta(r, &found, err);
+	if (rc == RK_OK)
+		print_meta(c, &info, &found);
+	rk_reader_close(r);
+	return rc;
+}
+
 /* ---- --check: verifying a data directory ---- */
 
 /* Verify a data directory and print what was found. */
 static enum rk_code
-cmd_check(const struct cmd *c, const char *dir, struct rk_error *err)
+verify(const struct cmd *c, const char *dir, struct rk_error *err)
 {
 	struct rk_checked found;
 	uint64_t half;
 	enum rk_code rc;
 
 	if (dir == NULL)
-		cmd_usage(c, "--check: which directory?");
+		cmd_usage(c, "--check needs a data directory");
 	cmd_progress_reads(c, "checking", dir, cmd_reads_most(dir, true));
 	rc = rk_check_erased(dir, &found, &half, err);
 	if (rc)
@@ -133,27 +422,13 @@ cmd_check(const struct cmd *c, const char *dir, struct rk_error *err)
 
 /* ---- --diff: comparing two replicas ---- */
 
-static bool
-print_row(void *user, const struct rk_entry *entry)
-{
-	const struct cmd *c = user;
-
-	if (c->json)
-		fwrite(entry->line, 1, entry->line_len, stdout);
-	else
-		cmd_print_row(
-			stdout, entry,
-			(struct cmd_columns){.width = cmd_terminal_width()});
-	return true;
-}
-
 static enum rk_code
-print_entry(const struct cmd *c, const char *source, rk_index index,
+print_entry(struct dump *d, const char *source, rk_index index,
 	    struct rk_error *err)
 {
 	const struct rk_read what = {.from = (int64_t)index,
 				     .to = index,
-				     .types = CMD_ALL_TYPES,
+				     .types = ALL_TYPES,
 				     .repeats = true};
 	struct rk_reader *r;
 	enum rk_code rc;
@@ -161,7 +436,7 @@ print_entry(const struct cmd *c, const char *source, rk_index index,
 	rc = rk_reader_open(source, &r, err);
 	if (rc)
 		return rc;
-	rc = rk_reader_read(r, &what, print_row, (void *)(uintptr_t)c, err);
+	rc = rk_reader_read(r, &what, on_entry, d, err);
 	rk_reader_close(r);
 	return rc;
 }
@@ -178,9 +453,9 @@ note_erased(const struct cmd *c, const char *source, uint64_t count)
 /* Compare two sources: RK_CORRUPT if they differ, and then both entries have
  * been printed. */
 static enum rk_code
-cmd_diff(const struct cmd *c, const char *a, const char *b,
-	 struct rk_error *err)
+diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 {
+	const struct cmd *c = &dump->cmd;
 	struct rk_difference d;
 	uint64_t only_a, only_b;
 	enum rk_code rc;
@@ -199,9 +474,14 @@ cmd_diff(const struct cmd *c, const char *a, const char *b,
 		note_erased(c, b, only_b);
 		return RK_OK;
 	}
-	rc = print_entry(c, a, d.index, err);
+	/* Two rows or JSON lines, whatever other form was asked for. */
+	dump->cmd.format = NULL;
+	dump->cmd.null = dump->raw = dump->rows.has_key_column = false;
+	dump->rows.has_headings = true;
+	rc = print_entry(dump, a, d.index, err);
 	if (rc == RK_OK)
-		rc = print_entry(c, b, d.index, err);
+		rc = print_entry(dump, b, d.index, err);
+	table_flush(&dump->rows.table);
 	return rc ? rc
 		  : cmd_error(err, RK_CORRUPT,
 			      "two members have applied different entries; "
@@ -214,48 +494,39 @@ cmd_diff(const struct cmd *c, const char *a, const char *b,
 
 #define STDOUT_BYTES (1U << 20)
 
-enum {
-	OPTION_ALL = 0x2000,
-	OPTION_RAW,
-	OPTION_STALE,
-	OPTION_SINCE,
-	OPTION_UNTIL,
-	OPTION_LATEST,
-	OPTION_CHECK, /* From here on the options choose what to do. */
-	OPTION_DIFF,
-	OPTION_META,
-	OPTION_STATS,
-};
-
 static const struct cmd_option options[] = {
-	{'f', "follow", NULL,
-	 "go on as entries are committed, or applied in DIR"},
-	{'i', "index", "RANGE", "7, 7:20, 7:, :20, or -100: for the last 100"},
-	{'n', NULL, "N", "only the last N of what is selected"},
-	{'k', NULL, "KEY",
-	 "of this key; 'jobs/*': of all that begin with jobs/"},
+	{'f', "follow", NULL, "keep printing new entries"},
+	{'i', "index", "RANGE",
+	 "7, 7:20, 7:, :20, or -100: for the last 100 indexes"},
+	{'n', "last", "N", "only the last N of the selected entries"},
+	{'k', "entry-key", "KEY",
+	 "only this key; 'jobs/*': all that begin with jobs/"},
 	{OPTION_LATEST, "latest", NULL,
-	 "the newest entry of each key; with -f also what changes"},
+	 "the newest entry of each key; with -f also changes"},
 	{OPTION_SINCE, "since", "T",
-	 "taken in then or later: 2026-11-23T07:12:13Z, @1795417933, "
-	 "yesterday, today, or 10m for so long ago"},
-	{OPTION_UNTIL, "until", "T", "taken in then or before"},
-	{'y', NULL, "data|noop|configuration|gone|delete,...",
-	 "of these types; gone: erased; delete: of a key"},
+	 "accepted at or after T: 2026-11-23T07:12:13Z, @1795417933, "
+	 "yesterday, today, or 10m for ten minutes ago"},
+	{OPTION_UNTIL, "until", "T", "accepted at or before T"},
+	{'y', "type", "data|noop|configuration|gone|delete,...",
+	 "only these types; gone: erased; delete: a deleted key"},
 	{OPTION_ALL, "all", NULL,
-	 "all types, and repeats, too, marked as such"},
+	 "all types, and also repeats, marked as such"},
 	{OPTION_RAW, "raw", NULL,
-	 "bare data, each ended by a newline; a single entry (-n 1, -i 7) is "
-	 "exactly its bytes"},
-	{OPTION_STALE, "stale", NULL, "what one member has, without a leader"},
-	{OPTION_CHECK, "check", NULL, "verify every byte of a data directory"},
-	{OPTION_DIFF, "diff", NULL, "where two members' committed logs differ"},
+	 "only the data, each followed by a newline; a single entry (-n 1, -i "
+	 "7) is printed without one"},
+	{OPTION_STALE, "stale", NULL,
+	 "read from one member, even without a leader"},
+	{OPTION_CHECK, "verify", NULL, "verify every byte of a data directory"},
+	{OPTION_CHECK, "check", NULL, ""},
+	{OPTION_DIFF, "diff", NULL,
+	 "compare the committed entries of two members"},
 	{OPTION_META, "meta", NULL,
-	 "term, vote, commit, snapshot, members, format"},
+	 "print term, vote, commit, snapshot, members, format"},
 	{OPTION_STATS, "stats", NULL,
-	 "entries and bytes, and how many a second"},
-	{0, "null", NULL, "bare data, each ended by NUL"},
-	{0, "timeout", NULL, "500ms, 10s, 2m; 0: for ever (10s)"},
+	 "count entries and bytes, and show their rate"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
+	{0, "null", NULL, "only the data, each followed by NUL"},
 	{0, "format", NULL,
 	 "%i index %t term %y type %T time %s size %k key %d data %x hex "
 	 "%b base64; \\n \\t \\0 \\\\ \\xNN"},
@@ -267,36 +538,19 @@ static const struct cmd_spec spec = {
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
 	.args = "[DIR|FILE|URL...]",
-	.usage =
-		"Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
-		"[-y TYPES]\n"
-		"                 [--all] [-J|-0|--raw|--format=STR] [--stale] "
-		"[DIR|FILE|URL]\n"
-		"       raft-dump --check DIR | --diff DIR DIR | --meta "
-		"DIR|FILE\n"
-		"       raft-dump --stats [DIR|FILE|URL]\n"
-		"Print the entries of a log: of a cluster, or from a member's "
-		"data\n"
-		"directory, a segment, or a saved snapshot, which are only "
-		"read.\n"
-		"Without a form asked for: the columns INDEX TERM TYPE TIME "
-		"SIZE DATA.\n",
-	.examples = "  raft-dump -J -i -10: | jq -r '[.index,.data]|@tsv'\n"
+	.usage = "Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
+		 "[-y TYPES] [--all]\n"
+		 "                 [-J|-0|--raw|--format=STR] [--stale] "
+		 "[DIR|FILE|URL|HOST:PORT]\n"
+		 "       raft-dump --verify DIR | --diff DIR DIR | --meta "
+		 "DIR|FILE\n"
+		 "       raft-dump --stats [DIR|FILE|URL|HOST:PORT]\n"
+		 "Print the entries of a cluster, a data directory, a segment "
+		 "or a saved\n"
+		 "snapshot. Files are never changed.\n",
+	.examples = "  raft-dump -J -n 10 | jq -r '[.index,.data]|@tsv'\n"
 		    "  raft-dump -f -J | jq --unbuffered .data\n"
-		    "  raft-dump --check /var/lib/raft\n",
-};
-
-struct dump {
-	struct cmd cmd;
-	struct rk_read what;
-	struct rk_key_read keys;
-	struct cmd_stats stats;
-	bool raw;
-	int verb;    /* OPTION_CHECK to OPTION_STATS; 0: print entries. */
-	bool single; /* Only one entry is asked for. */
-	bool exact;  /* Print nothing after its data. */
-	struct cmd_columns columns;
-	uint64_t printed;
+		    "  raft-dump --verify /var/lib/raft\n",
 };
 
 static void
@@ -310,7 +564,7 @@ parse_options(struct dump *d, int argc, char **argv)
 			d->what.follow = true;
 			break;
 		case 'i':
-			d->single = cmd_read_range(&d->cmd, optarg, &d->what);
+			d->single = parse_range(&d->cmd, optarg, &d->what);
 			d->exact = strchr(optarg, ':') == NULL;
 			break;
 		case 'n':
@@ -324,10 +578,10 @@ parse_options(struct dump *d, int argc, char **argv)
 			d->keys.latest = true;
 			break;
 		case 'y':
-			d->what.types |= cmd_read_types(&d->cmd, optarg);
+			d->what.types |= parse_types(&d->cmd, optarg);
 			break;
 		case OPTION_ALL:
-			d->what.types = CMD_ALL_TYPES;
+			d->what.types = ALL_TYPES;
 			d->what.repeats = true;
 			break;
 		case OPTION_RAW:
@@ -345,10 +599,11 @@ parse_options(struct dump *d, int argc, char **argv)
 				cmd_time_ms(&d->cmd, "--until", optarg);
 			break;
 		default:
-			if (d->verb != 0 && d->verb != option)
-				cmd_usage(&d->cmd, "one of --check, --diff, "
-						   "--meta and --stats");
-			d->verb = option;
+			if (d->mode != 0 && d->mode != option)
+				cmd_usage(&d->cmd,
+					  "only one of --check, --diff, "
+					  "--meta and --stats");
+			d->mode = option;
 		}
 	}
 }
@@ -356,93 +611,59 @@ parse_options(struct dump *d, int argc, char **argv)
 static void
 check_options(struct dump *d, int sources, char **argv)
 {
-	int most = d->verb == OPTION_DIFF ? 2 : 1;
+	int most = d->mode == OPTION_DIFF ? 2 : 1;
+	int i;
 
-	cmd_sources_check(&d->cmd, argv);
+	for (i = 0; i < sources; i++) {
+		if (argv[i][0] == '\0')
+			cmd_usage(&d->cmd, "the name of the source is empty");
+		if (strcmp(argv[i], "-") == 0)
+			cmd_usage(&d->cmd,
+				  "standard input cannot be read here, only a "
+				  "file; for a saved snapshot use: "
+				  "raft-snapshot extract -");
+	}
 	if (sources > most)
 		cmd_usage(&d->cmd, "one source at a time: %s", argv[most]);
-	if (d->verb == OPTION_DIFF && sources < 2)
-		cmd_usage(&d->cmd, "--diff: which two?");
-	if (d->verb == OPTION_META && sources < 1)
-		cmd_usage(&d->cmd, "--meta: of which files?");
-	if (d->what.follow && (d->verb != 0 || d->what.until_ms != 0))
-		cmd_usage(&d->cmd, "-f has no end, as this needs");
+	if (d->mode == OPTION_DIFF && sources < 2)
+		cmd_usage(&d->cmd, "--diff needs two sources");
+	if (d->mode == OPTION_META && sources < 1)
+		cmd_usage(&d->cmd, "--meta needs a directory or a file");
+	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
+		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
+				   "--diff, --meta or --stats");
 	if (d->cmd.json + d->cmd.null + d->raw + (d->cmd.format != NULL) > 1)
 		cmd_usage(&d->cmd, "only one of -J, -0, --raw and --format");
-}
-
-static bool
-print(void *user, const struct rk_entry *entry)
-{
-	struct dump *d = user;
-	bool bare = d->raw || d->cmd.null;
-
-	if (d->verb == OPTION_STATS) {
-		cmd_stats_add(&d->stats, entry);
-	} else if (d->cmd.json) {
-		cmd_print_line(stdout, entry);
-	} else if (d->cmd.format != NULL) {
-		cmd_print_format(stdout, d->cmd.format, entry, NULL);
-	} else if (bare) {
-		fwrite(entry->data, 1, entry->len, stdout);
-		if (d->cmd.null || !d->exact)
-			putc(d->cmd.null ? '\0' : '\n', stdout);
-	} else {
-		if (d->printed == 0)
-			cmd_print_row_names(stdout, d->columns);
-		cmd_print_row(stdout, entry, d->columns);
-	}
-	d->printed++;
-	return d->what.follow ? cmd_flush() : cmd_is_written();
-}
-
-static enum rk_code
-dump(struct dump *d, const char *source, struct rk_error *err)
-{
-	const struct cmd_reading reading = {&d->what, &d->keys, print, d};
-	enum rk_code rc;
-
-	rc = cmd_source_read(&d->cmd, source, &reading, err);
-	if (rc == RK_OK && d->single && d->printed == 0 &&
-	    (d->what.from != 0 || d->keys.latest))
-		return cmd_source_lacks(&d->cmd, source, &reading, err);
-	return rc;
-}
-
-static enum rk_code
-stats(struct dump *d, const char *source, struct rk_error *err)
-{
-	enum rk_code rc;
-
-	if (d->what.types == 0)
-		d->what.types = CMD_ALL_TYPES;
-	d->single = false;
-	rc = dump(d, source, err);
-	if (rc == RK_OK)
-		cmd_stats_print(&d->cmd, &d->stats);
-	return rc;
 }
 
 static enum rk_code
 run(struct dump *d, char **sources, struct rk_error *err)
 {
-	switch (d->verb) {
-	case OPTION_CHECK:
-		return cmd_check(&d->cmd, sources[0], err);
-	case OPTION_DIFF:
-		return cmd_diff(&d->cmd, sources[0], sources[1], err);
-	case OPTION_META:
-		return cmd_meta(&d->cmd, sources[0], err);
-	case OPTION_STATS:
-		return stats(d, sources[0], err);
-	}
-	return dump(d, sources[0], err);
+	enum rk_code rc;
+
+	if (d->mode == OPTION_CHECK)
+		return verify(&d->cmd, sources[0], err);
+	if (d->mode == OPTION_DIFF)
+		return diff(d, sources[0], sources[1], err);
+	if (d->mode == OPTION_META)
+		return meta(&d->cmd, sources[0], err);
+	if (d->mode == OPTION_STATS && d->what.types == 0)
+		d->what.types = ALL_TYPES;
+	rc = read_source(d, sources[0], err);
+	if (rc != RK_OK)
+		return rc;
+	if (d->mode == OPTION_STATS)
+		stats_print(&d->cmd, &d->stats);
+	else if (d->single && d->count == 0 &&
+		 (d->what.from != 0 || d->keys.latest))
+		return report_missing(d, sources[0], err);
+	return RK_OK;
 }
 
 int
 main(int argc, char **argv)
 {
-	struct dump d = {.printed = 0};
+	struct dump d = {.count = 0};
 	struct rk_error err;
 	int status;
 	bool one;
@@ -451,9 +672,9 @@ main(int argc, char **argv)
 	parse_options(&d, argc, argv);
 	check_options(&d, argc - optind, argv + optind);
 	setvbuf(stdout, NULL, _IOFBF, STDOUT_BYTES);
-	d.columns.width = cmd_terminal_width();
-	d.columns.has_keys = d.keys.latest || d.keys.key != NULL;
-	one = cmd_read_latest(&d.cmd, &d.what, &d.keys, d.raw || d.cmd.null) ||
+	d.rows.table.terminal_width = cmd_terminal_width();
+	d.rows.has_key_column = d.keys.latest || d.keys.key != NULL;
+	one = check_latest(&d.cmd, &d.what, &d.keys, d.raw || d.cmd.null) ||
 	      d.what.last == 1;
 	d.single = !d.what.follow && (d.single || one);
 	d.exact = !d.what.follow && (d.exact || one);

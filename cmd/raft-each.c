@@ -179,7 +179,7 @@ static const struct cmd_option options[] = {
 	{'g', "group", "GROUP", "share the work with others of this name"},
 	{OPTION_LATEST, "latest", NULL,
 	 "instead: the newest entry of each key, then what changes"},
-	{'k', NULL, "KEY",
+	{'k', "entry-key", "KEY",
 	 "only entries of this key; 'jobs/*': all that begin so"},
 	{OPTION_BATCH, "batch", "N", "up to N entries at once, as lines (1)"},
 	{OPTION_TRIES, "tries", "N", "run it so often if it fails (1)"},
@@ -190,7 +190,8 @@ static const struct cmd_option options[] = {
 	 "if this host is lost, others take over then (10s)"},
 	{OPTION_REMOVE, "remove", NULL,
 	 "instead of a COMMAND: forget the group and its place"},
-	{0, "timeout", NULL, "for an answer of the cluster (10s)"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
 };
 

@@ -12,12 +12,10 @@
 #include "shared/groups.h"
 #include "shared/progress.h"
 
-/* ---- what is read, asked and printed ---- */
+/* ---- arguments, confirmation and results ---- */
 
-/* As many as a member takes in one request. */
-#define CMD_ERASE_MOST 1000
-
-#define INDEX_MAX ((UINT64_C(1) << 53) - 1)
+/* The limit of one request. */
+#define ERASE_MAX 1000
 
 static bool
 has(const rk_index *indexes, size_t count, rk_index index)
@@ -30,40 +28,40 @@ has(const rk_index *indexes, size_t count, rk_index index)
 }
 
 static void
-read_range(const struct cmd *c, char *text, rk_index *from, rk_index *to)
+parse_range(const struct cmd *c, char *text, rk_index *from, rk_index *to)
 {
 	char *colon = strchr(text, ':');
 
 	if (colon != NULL)
 		*colon = '\0';
-	*from = cmd_count(c, "--erase", text, 1, INDEX_MAX);
+	*from = cmd_count(c, "--erase", text, 1, CMD_NUMBER_MAX);
 	*to = *from;
 	if (colon != NULL)
-		*to = cmd_count(c, "--erase", colon + 1, 1, INDEX_MAX);
+		*to = cmd_count(c, "--erase", colon + 1, 1, CMD_NUMBER_MAX);
 	if (*to < *from)
 		cmd_usage(c, "--erase: '%s:%s' ends before it begins", text,
 			  colon + 1);
 }
 
 /* Read the indexes (`7`) and ranges (`7:20`) of the entries whose data are to
- * be erased into `indexes`, for `what`. Changes the texts. */
+ * be erased into `indexes`, for `what`. Modifies `texts`. */
 static void
-cmd_forget_read_erase(const struct cmd *c, char **texts, struct rk_forget *what,
-		      rk_index indexes[CMD_ERASE_MOST])
+parse_erase(const struct cmd *c, char **texts, struct rk_forget *what,
+	    rk_index indexes[ERASE_MAX])
 {
 	rk_index from, to;
 	size_t count = 0;
 
 	if (*texts == NULL)
-		cmd_usage(c, "--erase: which entries? Type their indexes");
+		cmd_usage(c, "--erase needs the indexes of the entries");
 	for (; *texts != NULL; texts++) {
-		for (read_range(c, *texts, &from, &to); from <= to; from++) {
+		for (parse_range(c, *texts, &from, &to); from <= to; from++) {
 			if (has(indexes, count, from))
 				continue;
-			if (count == CMD_ERASE_MOST)
+			if (count == ERASE_MAX)
 				cmd_usage(c,
 					  "--erase: at most %d entries at once",
-					  CMD_ERASE_MOST);
+					  ERASE_MAX);
 			indexes[count++] = from;
 		}
 	}
@@ -102,8 +100,8 @@ format_bytes(char text[64], uint64_t bytes)
 
 /* Ask the user whether to do what a dry run has found. */
 static bool
-cmd_forget_confirm(const struct cmd *c, const struct rk_forget *what,
-		   const struct rk_forgotten *f)
+confirm(const struct cmd *c, const struct rk_forget *what,
+	const struct rk_forgotten *f)
 {
 	char number[32], size[64], before[32] = "", answer[8] = "";
 
@@ -133,7 +131,7 @@ print_erased(const struct rk_forget *what, const struct rk_forgotten *f,
 	format_bytes(size, f->bytes);
 	for (i = 0; i < what->erase_count; i++)
 		forgotten += what->erase[i] < f->first;
-	/* What was forgotten may have a copy, as the newest entry of a key. */
+	/* A forgotten entry may have a copy, if it is the newest of its key. */
 	if (forgotten > what->erase_count - f->entries)
 		forgotten = what->erase_count - f->entries;
 	empty = what->erase_count - forgotten - f->entries;
@@ -156,10 +154,10 @@ print_erased(const struct rk_forget *what, const struct rk_forgotten *f,
 	putchar('\n');
 }
 
-/* Say what was done, or would be. */
+/* Print what was done, or would be done. */
 static void
-cmd_forget_print(const struct cmd *c, const struct rk_forget *what,
-		 const struct rk_forgotten *f, bool dry_run)
+print_result(const struct cmd *c, const struct rk_forget *what,
+	     const struct rk_forgotten *f, bool dry_run)
 {
 	char size[64];
 
@@ -186,9 +184,9 @@ cmd_forget_print(const struct cmd *c, const struct rk_forget *what,
 
 /* ---- the command line ---- */
 
-/* How long to wait for the members' disks, and between two looks at them. */
+/* How long to wait for the members' disks, and between two polls. */
 #define FREEING_MS      5000
-#define FREEING_LOOK_MS 50
+#define FREEING_POLL_MS 50
 
 #define WHY_BYTES 128
 
@@ -202,19 +200,20 @@ enum {
 
 static const struct cmd_option options[] = {
 	{OPTION_BEFORE, "before", "INDEX|TIME",
-	 "forget all entries before this one, or taken in before: 2026-11-23, "
+	 "forget the entries before this index or time: 2026-11-23, "
 	 "2026-11-23T07:12:13Z, @1795417933, yesterday, today, or 2h for two "
 	 "hours ago"},
 	{OPTION_KEEP, "keep", "SIZE|AGE",
-	 "forget all but the newest 10GiB, or what is older than 30d"},
+	 "forget all but the newest 10GiB, or entries older than 30d"},
 	{OPTION_ERASE, "erase", NULL,
 	 "erase the data of these entries: 7, or 7:20"},
 	{OPTION_FORCE, "force", NULL,
-	 "also what a group of raft-each has not done yet"},
-	{'n', "dry-run", NULL, "say what would be done"},
+	 "also forget entries that a raft-each group has not processed"},
+	{'n', "dry-run", NULL, "only print what would be done"},
 	{OPTION_YES, "yes", NULL,
-	 "do not ask; without a terminal on standard input the program never "
-	 "does"},
+	 "do not ask; it never asks without a terminal"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -250,7 +249,6 @@ static void
 parse_before(const struct cmd *c, const char *text, struct rk_forget *what)
 {
 	const char *name = "--before=INDEX|TIME";
-	struct timespec now;
 
 	*what = (struct rk_forget){.before = 0};
 	if (is_short_date(text))
@@ -261,14 +259,12 @@ parse_before(const struct cmd *c, const char *text, struct rk_forget *what)
 			  text + 6);
 	/* A number alone is never a time, as in other options. */
 	if (text[0] != '\0' && text[strspn(text, "0123456789,. ")] == '\0') {
-		what->before =
-			cmd_count(c, name, text, 1, (UINT64_C(1) << 53) - 1);
+		what->before = cmd_count(c, name, text, 1, CMD_NUMBER_MAX);
 		return;
 	}
 	what->before_ms = cmd_time_ms(c, name, text);
-	/* By a mistake in the year everything would go. */
-	clock_gettime(CLOCK_REALTIME, &now);
-	if (what->before_ms / 1000 > (uint64_t)now.tv_sec)
+	/* A mistyped year would forget everything. */
+	if (what->before_ms / 1000 > cmd_unix_ms() / 1000)
 		cmd_usage(c, "%s: '%s' is in the future", name, text);
 }
 
@@ -284,8 +280,8 @@ parse_keep(const struct cmd *c, const char *text, struct rk_forget *what)
 		cmd_usage(c, "--keep: '%s' would keep nothing", text);
 }
 
-/* Forget nothing that a group of workers has not done. RK_REJECTED: then there
- * is nothing to forget. */
+/* Forget nothing that a group of workers has not processed. RK_REJECTED: then
+ * there is nothing to forget. */
 static enum rk_code
 stop_at_groups(const struct cmd *c, struct rk_client *client,
 	       struct rk_forget *what, struct rk_error *err)
@@ -328,24 +324,23 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 	return rc;
 }
 
-/* Why the member has not given back the space of the entries before `first`;
- * NULL if it has. Older versions do not tell. */
+/* Why the member has not freed the space of the entries before `first`;
+ * NULL if it has. Older versions do not report this. */
 static const char *
 why_not_freed(const struct rk_member_status *m, rk_index first,
 	      char text[WHY_BYTES])
 {
 	if (!m->reachable)
 		return "a connection to the cluster";
-	if (rk_member_value(m, "kept", text, WHY_BYTES) &&
-	    strtoull(text, NULL, 10) < first)
+	if (cmd_member_number(m, "kept", first) < first)
 		return strcmp(m->disk, "full") == 0
 			       ? "free space for the entries that it lacks"
 			       : "the entries that it lacks";
 	return rk_member_value(m, "freeing", text, WHY_BYTES) ? text : NULL;
 }
 
-/* Wait a little until the members have the space back, so that the next command
- * finds it. Then name those that have not. */
+/* Wait briefly until the members have freed the space, so that the next command
+ * can use it. Then name those that have not. */
 static void
 await_space(struct cmd *c, struct rk_client *client, rk_index first,
 	    struct cmd_signals *signals)
@@ -374,7 +369,7 @@ await_space(struct cmd *c, struct rk_client *client, rk_index first,
 		}
 		rk_cluster_status_free(s);
 		if (waits)
-			cmd_nap(FREEING_LOOK_MS);
+			cmd_nap(FREEING_POLL_MS);
 		cmd_signals_take(signals);
 	}
 }
@@ -393,10 +388,10 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 			return rc;
 		what->dry_run = false;
 		if (!f.changed) {
-			cmd_forget_print(c, what, &f, false);
+			print_result(c, what, &f, false);
 			return RK_OK;
 		}
-		if (!cmd_forget_confirm(c, what, &f))
+		if (!confirm(c, what, &f))
 			return cmd_error(err, RK_FAILED, NULL, "nothing was %s",
 					 what->erase_count > 0 ? "erased"
 							       : "forgotten");
@@ -405,7 +400,7 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 		if (what->erase_count == 0)
 			*what = (struct rk_forget){.before = f.first};
 	}
-	/* If the user interrupts it, still say whether it was done. */
+	/* If the user interrupts it, still report the outcome. */
 	if (!what->dry_run)
 		cmd_signals_catch(signals, c, client);
 	rc = rk_client_forget(client, what, &f, err);
@@ -415,7 +410,7 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 		cmd_done(c, what->erase_count > 0
 				    ? "the data are erased"
 				    : "the entries are forgotten");
-	cmd_forget_print(c, what, &f, what->dry_run);
+	print_result(c, what, &f, what->dry_run);
 	if (!what->dry_run && what->erase_count == 0 && f.first > 1)
 		await_space(c, client, f.first, signals);
 	return RK_OK;
@@ -428,7 +423,7 @@ main(int argc, char **argv)
 	struct rk_forget what = {.before = 0};
 	bool asks = isatty(STDIN_FILENO) != 0;
 	bool dry_run = false, erases = false, forces = false;
-	rk_index indexes[CMD_ERASE_MOST];
+	rk_index indexes[ERASE_MAX];
 	struct rk_client *client;
 	int option, status, limits = 0;
 	struct rk_error err;
@@ -454,14 +449,13 @@ main(int argc, char **argv)
 	if (!erases && argv[optind] != NULL)
 		cmd_usage(&cmd, "one argument too many: %s", argv[optind]);
 	if (limits != 1)
-		cmd_usage(&cmd,
-			  limits == 0
-				  ? "which entries? Say --before or --keep, "
-				    "or --erase"
-				  : "only one of --before, --keep and "
-				    "--erase");
+		cmd_usage(&cmd, limits == 0
+					? "give --before or --keep, or "
+					  "--erase, to select the entries"
+					: "only one of --before, --keep and "
+					  "--erase");
 	if (erases)
-		cmd_forget_read_erase(&cmd, argv + optind, &what, indexes);
+		parse_erase(&cmd, argv + optind, &what, indexes);
 	what.dry_run = dry_run;
 	client = cmd_client(&cmd);
 	status = erases || forces

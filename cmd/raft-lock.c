@@ -8,11 +8,14 @@ enum { OPTION_NO_WAIT = 0x2000, OPTION_TTL, OPTION_DATA };
 
 static const struct cmd_option options[] = {
 	{OPTION_NO_WAIT, "no-wait", NULL, "if another has the lock, exit 124"},
-	{'w', "wait", "SEC", "wait so long for it (for ever)"},
+	{'w', "max-wait", "SEC",
+	 "wait at most this long for the lock (for ever)"},
+	{'w', "wait", "SEC", ""},
 	{OPTION_TTL, "ttl", "DUR", "if this host is lost, free it then (10s)"},
 	{OPTION_DATA, "data", "TEXT",
 	 "what others read in the lock (HOST PID)"},
-	{0, "timeout", NULL, "for an answer of the cluster (10s)"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
 };
 

@@ -220,7 +220,8 @@ static const struct cmd_option options[] = {
 	 "exit 0 if another host runs it, or has"},
 	{OPTION_TTL, "ttl", "DUR",
 	 "if its host is lost, another takes over then (30s)"},
-	{0, "timeout", NULL, "for an answer of the cluster (10s)"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
 };
 

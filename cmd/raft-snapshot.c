@@ -1,4 +1,4 @@
-/* raft-snapshot.c - take, keep and restore snapshots of a replicated log. */
+/* raft-snapshot.c - take, save and restore snapshots of a replicated log. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -9,41 +9,37 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "shared/cmd.h"
 #include "shared/progress.h"
+#include "shared/table.h"
+
+struct snapshot_cmd {
+	struct cmd cmd;
+	struct rk_restore restore;
+	bool verify;
+	/* The first member that answers is enough, even if it is cut off. */
+	bool stale;
+	/* NULL: a file named after the snapshot; "-": standard output. */
+	const char *output;
+};
 
 /* ---- take and list ---- */
 
 static void
-print_object(const struct rk_snapshot *s)
+add_row(void *table, const struct rk_snapshot *s)
 {
-	printf("{\"id\":");
-	cmd_print_json_text(stdout, s->id);
-	printf(",\"index\":%" PRIu64 ",\"term\":%" PRIu64 ",\"bytes\":%" PRIu64
-	       ",\"time\":",
-	       s->index, s->term, s->bytes);
-	cmd_print_json_text(stdout, s->time);
-	printf(",\"machine\":");
-	cmd_print_json_text(stdout, s->machine);
-	printf("}\n");
+	table_text(table, "id", "ID", -20, s->id);
+	table_number(table, "index", NULL, 0, s->index);
+	table_number(table, "term", NULL, 0, s->term);
+	table_number(table, "bytes", "BYTES", 12, s->bytes);
+	table_text(table, "time", "TIME", -24, s->time);
+	table_text(table, "machine", "MACHINE", -1, s->machine);
+	table_end_row(table);
 }
 
-/* Text from a member is escaped: control bytes in it could do harm to a
- * terminal. */
-static void
-print_column(const char *text, int width, char end)
-{
-	int len = (int)strlen(text);
-
-	cmd_print_escaped(stdout, text, (size_t)len, false);
-	printf("%*s%c", width > len ? width - len : 0, "", end);
-}
-
-/* Take a snapshot of what a single member has, and say up to which index that
- * is. */
+/* Take a snapshot of a single member's entries, and report its last index. */
 static enum rk_code
-cmd_take_own(const struct cmd *c, struct rk_client *client,
-	     struct rk_snapshot *s, struct rk_error *err)
+take_stale(const struct cmd *c, struct rk_client *client, struct rk_snapshot *s,
+	   struct rk_error *err)
 {
 	struct rk_own_snapshot own;
 	enum rk_code rc = rk_client_snapshot_take_own(client, &own, err);
@@ -57,69 +53,51 @@ cmd_take_own(const struct cmd *c, struct rk_client *client,
 		 own.node, s->index);
 	if (own.last > s->index)
 		cmd_note(c,
-			 "its log goes up to index %" PRIu64
-			 ": raft-dump reads "
+			 "its log ends at index %" PRIu64 ": raft-dump reads "
 			 "the rest from its data directory",
 			 own.last);
 	return RK_OK;
 }
 
-/* Take a snapshot of a cluster, list snapshots, or save one. With `stale` the
- * first member that answers is enough, even if it is cut off. cmd_save() writes
- * to `file`; NULL: to a file named after the snapshot; "-": to standard
- * output. */
 static enum rk_code
-cmd_take(struct cmd *c, bool stale, struct rk_error *err)
+take(void *program, char **args, struct rk_error *err)
 {
-	struct rk_client *client = cmd_client(c);
+	struct snapshot_cmd *o = program;
+	struct rk_client *client = cmd_client(&o->cmd);
+	struct table t = {.is_json = true};
 	struct rk_snapshot s;
 	enum rk_code rc;
 
-	rc = stale ? cmd_take_own(c, client, &s, err)
-		   : rk_client_snapshot_take(client, &s, err);
+	(void)args;
+	rc = o->stale ? take_stale(&o->cmd, client, &s, err)
+		      : rk_client_snapshot_take(client, &s, err);
 	rk_client_close(client);
-	if (rc == RK_OK)
-		cmd_done(c, "the snapshot is taken");
-	if (rc == RK_OK && c->json)
-		print_object(&s);
-	else if (rc == RK_OK)
-		print_column(s.id, 0, '\n');
-	return rc;
-}
-
-struct listing {
-	const struct cmd *cmd;
-	bool has_head;
-};
-
-static void
-print_row(void *user, const struct rk_snapshot *s)
-{
-	struct listing *l = user;
-
-	if (l->cmd->json) {
-		print_object(s);
-		return;
+	if (rc != RK_OK)
+		return rc;
+	cmd_done(&o->cmd, "the snapshot is taken");
+	if (o->cmd.json) {
+		add_row(&t, &s);
+	} else {
+		/* Control bytes from a member could harm a terminal. */
+		cmd_print_escaped(stdout, s.id, strlen(s.id), true);
+		putchar('\n');
 	}
-	if (!l->has_head)
-		printf("%-20s %12s %-24s %s\n", "ID", "BYTES", "TIME",
-		       "MACHINE");
-	l->has_head = true;
-	print_column(s->id, 20, ' ');
-	printf("%12" PRIu64 " ", s->bytes);
-	print_column(s->time, 24, ' ');
-	print_column(s->machine, 0, '\n');
+	return RK_OK;
 }
 
 static enum rk_code
-cmd_list(const struct cmd *c, bool stale, struct rk_error *err)
+list(void *program, char **args, struct rk_error *err)
 {
+	const struct snapshot_cmd *o = program;
+	const struct cmd *c = &o->cmd;
 	struct rk_client *client = cmd_client(c);
-	struct listing l = {.cmd = c};
-	enum rk_code rc = rk_client_snapshot_list(client, print_row, &l, err);
+	struct table t = {.is_json = c->json};
+	enum rk_code rc = rk_client_snapshot_list(client, add_row, &t, err);
 	rk_id node;
 
-	if (rc == RK_OK && !stale && !rk_client_in_touch(client, &node))
+	(void)args;
+	table_flush(&t);
+	if (rc == RK_OK && !o->stale && !rk_client_in_touch(client, &node))
 		cmd_note(c,
 			 "member %" PRIu64 " is cut off from the cluster, or "
 			 "was removed; others may have newer snapshots",
@@ -130,7 +108,7 @@ cmd_list(const struct cmd *c, bool stale, struct rk_error *err)
 
 /* ---- save: copying a snapshot to a file ---- */
 
-/* The file that gets the bytes of a snapshot. */
+/* The file that a snapshot is written to. */
 struct target {
 	struct cmd *cmd;
 	struct rk_client *client;
@@ -143,9 +121,9 @@ struct target {
 	struct cmd_signals signals;
 };
 
-/* The header, with which the first piece begins, says how large the rest is. */
+/* The first piece begins with the header, which has the size of the rest. */
 static void
-begin_to_save(struct target *t, const void *data, size_t len)
+begin_save(struct target *t, const void *data, size_t len)
 {
 	static const char name[] = "\"size\":";
 	const char *size = memmem(data, len, name, strlen(name));
@@ -166,23 +144,14 @@ static bool
 write_piece(void *user, const void *data, size_t len)
 {
 	struct target *t = user;
-	const char *p = data;
-	ssize_t n;
 
 	if (t->bytes == 0)
-		begin_to_save(t, data, len);
-	while (len > 0) {
-		n = write(t->fd, p, len);
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n < 0) {
-			t->error = errno;
-			return false;
-		}
-		p += n;
-		len -= (size_t)n;
-		t->bytes += (uint64_t)n;
+		begin_save(t, data, len);
+	if (cmd_write_all(t->fd, data, len) < len) {
+		t->error = errno;
+		return false;
 	}
+	t->bytes += len;
 	cmd_progress_at(t->bytes, t->total_bytes, NULL);
 	return true;
 }
@@ -194,7 +163,7 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 	enum rk_code rc;
 
 	if (t->stale) {
-		rc = cmd_take_own(t->cmd, t->client, &own, err);
+		rc = take_stale(t->cmd, t->client, &own, err);
 		/* The member may have taken a snapshot, but no file was
 		 * written. */
 		if (rc == RK_UNKNOWN) {
@@ -232,9 +201,9 @@ verify(const struct cmd *c, int fd, const char *name, char id[48],
 	return rc;
 }
 
-/* Give the checked file its name. */
+/* Rename the verified file. */
 static enum rk_code
-publish(const struct target *t, const char *aside, const char *file,
+publish(const struct target *t, const char *temporary, const char *file,
 	const char *id, struct rk_error *err)
 {
 	char name[PATH_MAX];
@@ -242,7 +211,7 @@ publish(const struct target *t, const char *aside, const char *file,
 	snprintf(name, sizeof name, "%s", file);
 	if (file[0] == '\0')
 		snprintf(name, sizeof name, "%s.snap", id);
-	if (fsync(t->fd) < 0 || rename(aside, name) < 0 ||
+	if (fsync(t->fd) < 0 || rename(temporary, name) < 0 ||
 	    !cmd_sync_directory_of(name))
 		return cmd_error(err, RK_FAILED, NULL, "write %s: %s", name,
 				 strerror(errno));
@@ -267,7 +236,7 @@ is_standard_output(const char *file)
 
 /* Whether `file` is a device or a pipe, which a new file must not replace. */
 static bool
-is_fixed(const char *file)
+is_special_file(const char *file)
 {
 	struct stat there;
 
@@ -276,7 +245,7 @@ is_fixed(const char *file)
 }
 
 static enum rk_code
-save_as_it_stands(struct target *t, const char *file, struct rk_error *err)
+save_in_place(struct target *t, const char *file, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -291,46 +260,49 @@ save_as_it_stands(struct target *t, const char *file, struct rk_error *err)
 
 /* Write to a file with a temporary name until the snapshot is complete. */
 static enum rk_code
-save_aside(struct target *t, const char *file, struct rk_error *err)
+save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 {
-	char aside[PATH_MAX];
+	char temporary[PATH_MAX];
 	char id[48] = "";
 	enum rk_code rc;
 
-	snprintf(aside, sizeof aside, "%s.%d.part",
+	snprintf(temporary, sizeof temporary, "%s.%d.part",
 		 file[0] != '\0' ? file : "raft-snapshot", (int)getpid());
 	cmd_signals_catch(&t->signals, t->cmd, t->client);
 	t->signals.is_final = true;
-	t->fd = open(aside, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+	t->fd = open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 	if (t->fd < 0)
-		return cmd_error(err, RK_FAILED, NULL, "%s: %s", aside,
+		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
-	rc = fetch(t, aside, err);
+	rc = fetch(t, temporary, err);
 	if (rc == RK_OK)
-		rc = verify(t->cmd, t->fd, aside, id, err);
+		rc = verify(t->cmd, t->fd, temporary, id, err);
 	cmd_signals_take(&t->signals);
 	if (rc == RK_OK && t->signals.count == 0)
-		rc = publish(t, aside, file, id, err);
-	unlink(aside); /* Fails if the file has been renamed. */
+		rc = publish(t, temporary, file, id, err);
+	unlink(temporary); /* Fails if the file has been renamed. */
 	close(t->fd);
 	return rc;
 }
 
 static enum rk_code
-cmd_save(struct cmd *c, const char *file, bool stale, struct rk_error *err)
+save(void *program, char **args, struct rk_error *err)
 {
-	struct target t = {.cmd = c,
-			   .client = cmd_client(c),
-			   .stale = stale,
+	struct snapshot_cmd *o = program;
+	struct target t = {.cmd = &o->cmd,
+			   .client = cmd_client(&o->cmd),
+			   .stale = o->stale,
 			   .fd = STDOUT_FILENO};
+	const char *file = o->output;
 	enum rk_code rc;
 
+	(void)args;
 	if (file != NULL && is_standard_output(file))
 		rc = fetch(&t, "standard output", err);
-	else if (file != NULL && is_fixed(file))
-		rc = save_as_it_stands(&t, file, err);
+	else if (file != NULL && is_special_file(file))
+		rc = save_in_place(&t, file, err);
 	else
-		rc = save_aside(&t, file != NULL ? file : "", err);
+		rc = save_to_temporary(&t, file != NULL ? file : "", err);
 	rk_client_close(t.client);
 	if (t.signals.count > 0)
 		exit(cmd_signals_end(&t.signals));
@@ -339,6 +311,7 @@ cmd_save(struct cmd *c, const char *file, bool stale, struct rk_error *err)
 
 /* ---- inspecting, extracting and restoring a saved snapshot ---- */
 
+/* `file` may be "-" for standard input. */
 static enum rk_code
 open_saved(const struct cmd *c, const char *file, int *fd, struct rk_saved **s,
 	   struct rk_error *err)
@@ -381,29 +354,24 @@ print_info(const struct rk_saved_info *info, bool verified)
 		printf("verified  whole\n");
 }
 
-/* Use a saved snapshot; "-" is standard input. cmd_inspect() prints what the
- * snapshot covers, and with `verify` checks the whole file. cmd_extract()
- * prints the payload. cmd_restore() makes a member's directory, and prints the
- * commands that start the members of the new cluster; of several `files`, which
- * end with NULL, it uses the one that has most. */
 static enum rk_code
-cmd_inspect(const struct cmd *c, const char *file, bool verify,
-	    struct rk_error *err)
+inspect(void *program, char **args, struct rk_error *err)
 {
+	const struct snapshot_cmd *o = program;
 	const struct rk_saved_info *info;
 	enum rk_code rc = RK_OK;
 	struct rk_saved *s;
 	int fd;
 
-	if (open_saved(c, file, &fd, &s, err))
+	if (open_saved(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
-	if (verify)
+	if (o->verify)
 		rc = rk_saved_read(s, NULL, NULL, err);
 	info = rk_saved_info(s);
-	if (rc == RK_OK && c->json)
+	if (rc == RK_OK && o->cmd.json)
 		fwrite(info->header, 1, info->header_len, stdout);
 	else if (rc == RK_OK)
-		print_info(info, verify);
+		print_info(info, o->verify);
 	close_saved(fd, s);
 	return rc;
 }
@@ -416,41 +384,20 @@ print_piece(void *user, const void *data, size_t len)
 }
 
 static enum rk_code
-cmd_extract(const struct cmd *c, const char *file, struct rk_error *err)
+extract(void *program, char **args, struct rk_error *err)
 {
+	const struct snapshot_cmd *o = program;
 	struct rk_saved *s;
 	enum rk_code rc;
 	int fd;
 
-	if (open_saved(c, file, &fd, &s, err))
+	if (open_saved(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
 	rc = rk_saved_read(s, print_piece, NULL, err);
 	if (!cmd_is_written())
-		rc = RK_OK; /* cmd_finish() says so. */
+		rc = RK_OK; /* cmd_finish() reports the error. */
 	close_saved(fd, s);
 	return rc;
-}
-
-/* Print one word of a shell command. */
-static void
-print_word(const char *text)
-{
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "0123456789%+,-./:=@[]_";
-
-	if (text[0] != '\0' && text[strspn(text, plain)] == '\0') {
-		printf("%s", text);
-		return;
-	}
-	putchar('\'');
-	for (; *text != '\0'; text++) {
-		if (*text == '\'')
-			printf("'\\''");
-		else
-			putchar(*text);
-	}
-	putchar('\'');
 }
 
 /* Print where a member listens: at its address, or, if that is a name, at all
@@ -458,7 +405,7 @@ print_word(const char *text)
 static void
 print_listen(const struct cmd *c, const char *address)
 {
-	bool is_safe = c->tls.dir != NULL && c->tls.dir[0] != '\0';
+	bool has_tls = c->tls.dir != NULL && c->tls.dir[0] != '\0';
 	const char *port = strrchr(address, ':');
 	size_t len = port != NULL ? (size_t)(port - address) : strlen(address);
 	bool is_number =
@@ -470,14 +417,12 @@ print_listen(const struct cmd *c, const char *address)
 	    strspn(address, "0123456789") == strlen(address))
 		printf(" -l %s", address);
 	else if (is_number)
-		printf(" -l %s%s", address, is_safe ? "" : " --insecure");
+		printf(" -l %s%s", address, has_tls ? "" : " --insecure");
 	else
 		printf(" -l 0.0.0.0%s%s", port != NULL ? port : "",
-		       is_safe ? "" : " --insecure");
-	if (is_safe) {
-		printf(" --tls=");
-		print_word(c->tls.dir);
-	}
+		       has_tls ? "" : " --insecure");
+	if (has_tls)
+		cmd_print_word("--tls=", c->tls.dir);
 }
 
 /* Print the command that starts each member of `1=URL,2=URL`. */
@@ -500,16 +445,13 @@ print_starts(const struct cmd *c, const struct rk_restore *what)
 		if (strncmp(url, "http://", 7) == 0)
 			url += 7;
 		url[strcspn(url, " /")] = '\0';
-		printf("raft-node serve -D ");
-		print_word(what->dir);
+		printf("raft-node serve");
+		cmd_print_word("-D ", what->dir);
 		printf(" --id=%s", member);
 		print_listen(c, url);
-		printf(" --cluster=");
-		print_word(what->cluster);
-		if (what->cluster_name != NULL) {
-			printf(" --cluster-name=");
-			print_word(what->cluster_name);
-		}
+		cmd_print_word("--cluster=", what->cluster);
+		if (what->cluster_name != NULL)
+			cmd_print_word("--cluster-name=", what->cluster_name);
 		putchar('\n');
 		if (strtoull(member, NULL, 10) != what->id)
 			cmd_note(c,
@@ -522,12 +464,12 @@ print_starts(const struct cmd *c, const struct rk_restore *what)
 
 /* Whether `a` has entries that `b` lacks, as Raft compares logs. */
 static bool
-has_more(const struct rk_snapshot *a, const struct rk_snapshot *b)
+is_newer(const struct rk_snapshot *a, const struct rk_snapshot *b)
 {
 	return a->term != b->term ? a->term > b->term : a->index > b->index;
 }
 
-/* Open the source that has most. */
+/* Open the most up-to-date of `files`, a list that ends with NULL. */
 static enum rk_code
 open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 	  struct rk_error *err)
@@ -545,7 +487,7 @@ open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 			close_saved(*fd, *s);
 			return err->code;
 		}
-		if (has_more(&rk_saved_info(next)->snapshot,
+		if (is_newer(&rk_saved_info(next)->snapshot,
 			     &rk_saved_info(*s)->snapshot)) {
 			close_saved(*fd, *s);
 			*fd = next_fd;
@@ -558,26 +500,29 @@ open_best(const struct cmd *c, char *const *files, int *fd, struct rk_saved **s,
 	has = &rk_saved_info(*s)->snapshot;
 	if (i > 1)
 		cmd_note(c,
-			 "%s has most, up to entry %" PRIu64
-			 " of term %" PRIu64,
+			 "%s is the most up to date, with entries up to index "
+			 "%" PRIu64 " of term %" PRIu64,
 			 best, has->index, has->term);
 	return RK_OK;
 }
 
 static enum rk_code
-cmd_restore(struct cmd *c, char *const *files, const struct rk_restore *what,
-	    struct rk_error *err)
+restore(void *program, char **args, struct rk_error *err)
 {
+	struct snapshot_cmd *o = program;
+	const struct rk_restore *what = &o->restore;
 	struct rk_saved *s;
 	enum rk_code rc;
 	int fd;
 
-	if (open_best(c, files, &fd, &s, err))
+	if (what->dir == NULL || what->id == 0 || what->cluster == NULL)
+		cmd_usage(&o->cmd, "restore needs -D, --id and --members");
+	if (open_best(&o->cmd, args, &fd, &s, err))
 		return err->code;
 	rc = rk_restore(s, what, err);
 	if (rc == RK_OK) {
-		cmd_done(c, "the directory is made");
-		print_starts(c, what);
+		cmd_done(&o->cmd, "the directory is made");
+		print_starts(&o->cmd, what);
 	}
 	close_saved(fd, s);
 	return rc;
@@ -589,101 +534,42 @@ enum {
 	OPTION_VERIFY = 0x2000,
 	OPTION_ID,
 	OPTION_MEMBERS,
+	OPTION_CLUSTER,
 	OPTION_CLUSTER_NAME,
 	OPTION_STALE,
 };
 
-struct snapshot_cmd {
-	struct cmd cmd;
-	struct rk_restore restore;
-	bool verify;
-	bool stale;
-	const char *output;
-};
-
-static enum rk_code
-take(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	(void)args;
-	return cmd_take(&s->cmd, s->stale, err);
-}
-
-static enum rk_code
-list(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	(void)args;
-	return cmd_list(&s->cmd, s->stale, err);
-}
-
-static enum rk_code
-save(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	(void)args;
-	return cmd_save(&s->cmd, s->output, s->stale, err);
-}
-
-static enum rk_code
-inspect(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	return cmd_inspect(&s->cmd, args[0], s->verify, err);
-}
-
-static enum rk_code
-extract(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	return cmd_extract(&s->cmd, args[0], err);
-}
-
-static enum rk_code
-restore(void *program, char **args, struct rk_error *err)
-{
-	struct snapshot_cmd *s = program;
-
-	if (s->restore.dir == NULL || s->restore.id == 0 ||
-	    s->restore.cluster == NULL)
-		cmd_usage(&s->cmd, "restore: -D, --id and --cluster say what "
-				   "to make");
-	return cmd_restore(&s->cmd, args, &s->restore, err);
-}
-
 static const struct cmd_command commands[] = {
-	{"take", "", "have a member take one of all entries, and print its id",
-	 take},
-	{"list", "", "those of the member that answers", list},
-	{"save", "", "take one, copy it to a file, and check it", save},
-	{"inspect", "FILE|-", "what a saved snapshot covers", inspect},
-	{"extract", "FILE|-", "its payload: the entries, as JSON Lines",
-	 extract},
+	{"take", "", "take a snapshot of all entries, and print its id", take},
+	{"list", "", "list the snapshots of the first member that answers",
+	 list},
+	{"save", "", "take a snapshot, copy it to a file, and verify it", save},
+	{"inspect", "FILE|-", "print what a saved snapshot covers", inspect},
+	{"extract", "FILE|-", "print its entries as JSON Lines", extract},
 	{"restore", "FILE|-|OLD-DIR...",
-	 "make a member's directory of a new cluster that begins with it, or "
-	 "with all that an old data directory has",
+	 "create a member's directory for a new cluster, from a snapshot or "
+	 "from an old data directory",
 	 restore},
 	{NULL, NULL, NULL, NULL},
 };
 
 static const struct cmd_option options[] = {
-	{'o', "output", "FILE", "where to save (INDEX-TERM.snap); -: print it"},
+	{'o', "output", "FILE",
+	 "save to FILE (INDEX-TERM.snap); -: standard output"},
 	{OPTION_STALE, "stale", NULL,
-	 "only what one member has, without a leader"},
-	{OPTION_VERIFY, "verify", NULL, "inspect: read all of it and check it"},
-	{'D', "data-dir", "DIR", "restore: the directory to make"},
-	{OPTION_ID, "id", "N", "restore: the member that it is for"},
-	{OPTION_MEMBERS, "cluster", "LIST|ID",
-	 "restore: all members of the new cluster, 1=HOST:PORT,2=...; else: "
-	 "talk to this cluster only"},
-	{OPTION_CLUSTER_NAME, "cluster-name", "S",
-	 "restore: as raft-node will be told"},
-	{0, "timeout", NULL, "until a member answers (10s)"},
+	 "use one member's entries, even without a leader"},
+	{OPTION_VERIFY, "verify", NULL,
+	 "inspect: read and verify the whole file"},
+	{'D', "data-dir", "DIR", "restore: the directory to create"},
+	{OPTION_ID, "id", "N", "restore: the id of its member"},
+	{OPTION_MEMBERS, "members", "LIST",
+	 "restore: all members of the new cluster: 1=HOST:PORT,2=..."},
+	{OPTION_CLUSTER, "cluster", "LIST|ID",
+	 "restore: same as --members; otherwise same as --cluster-id"},
+	{OPTION_CLUSTER_NAME, "cluster-name", "NAME",
+	 "restore: the name that raft-node will be given"},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -694,12 +580,12 @@ static const struct cmd_spec spec = {
 	.commands = commands,
 	.usage = "Usage: raft-snapshot [OPTION]... COMMAND\n"
 		 "       raft-snapshot restore FILE|-|OLD-DIR... -D DIR --id=N "
-		 "--cluster=LIST\n"
-		 "Keep snapshots of a replicated log.\n",
+		 "--members=LIST\n"
+		 "Take, save and restore snapshots of a replicated log.\n",
 	.examples = "  raft-snapshot save -o - | gzip >backup.snap.gz\n"
 		    "  raft-snapshot extract x.snap | jq -c .data | tail -n 3\n"
 		    "  raft-snapshot restore x.snap -D data/1 --id=1 "
-		    "--cluster=1=127.0.0.1:7401\n",
+		    "--members=1=127.0.0.1:7401\n",
 };
 
 static void
@@ -723,7 +609,11 @@ parse_options(struct snapshot_cmd *s, int argc, char **argv)
 			break;
 		case OPTION_ID:
 			s->restore.id = cmd_number(&s->cmd, "--id", optarg, 1,
-						   (UINT64_C(1) << 53) - 1);
+						   CMD_NUMBER_MAX);
+			break;
+		case OPTION_CLUSTER:
+			/* Only restore has a list, and it opens no client. */
+			s->restore.cluster = s->cmd.client.cluster = optarg;
 			break;
 		case OPTION_MEMBERS:
 			s->restore.cluster = optarg;
@@ -746,10 +636,6 @@ main(int argc, char **argv)
 	cmd_begin(&s.cmd, &spec);
 	parse_options(&s, argc, argv);
 	command = cmd_command(&s.cmd, argc, argv);
-	/* For commands without a file --cluster is the id of the only cluster
-	 * to talk to. */
-	if (argv[optind] == NULL && s.restore.cluster != NULL)
-		s.cmd.client.cluster = s.restore.cluster;
 	status = (int)command->run(&s, argv + optind, &err);
 	if (status != RK_OK)
 		status = cmd_fail(&s.cmd, &err);

@@ -13,21 +13,22 @@
 
 /* ---- --wait ---- */
 
-struct cmd_wait {
+struct wait {
 	enum {
-		CMD_WAIT_NOT,
-		CMD_WAIT_LEADER,
-		CMD_WAIT_HEALTHY,
-		CMD_WAIT_MEMBERS,
-		CMD_WAIT_APPLIED,
-	} what;
-	uint64_t n; /* Of members=N or applied=N. */
+		WAIT_NONE,
+		WAIT_LEADER,
+		WAIT_HEALTHY,
+		WAIT_MEMBERS,
+		WAIT_APPLIED
+	} state;
+	uint64_t n;       /* Of members=N or applied=N. */
+	const char *text; /* As on the command line. */
 };
 
 #define PAUSE_MS 50
 
 static bool
-is_there(const struct cmd_wait *w, const struct rk_cluster_status *s)
+is_reached(const struct wait *w, const struct rk_cluster_status *s)
 {
 	rk_index applied = 0;
 	uint64_t up = 0;
@@ -38,30 +39,34 @@ is_there(const struct cmd_wait *w, const struct rk_cluster_status *s)
 		if (s->members[i].id == s->leader)
 			applied = s->members[i].applied;
 	}
-	switch (w->what) {
-	case CMD_WAIT_NOT:
+	switch (w->state) {
+	case WAIT_NONE:
 		break;
-	case CMD_WAIT_LEADER:
+	case WAIT_LEADER:
 		return s->verdict != RK_NO_QUORUM;
-	case CMD_WAIT_HEALTHY:
+	case WAIT_HEALTHY:
 		return s->verdict == RK_HEALTHY;
-	case CMD_WAIT_MEMBERS:
+	case WAIT_MEMBERS:
 		return up >= w->n;
-	case CMD_WAIT_APPLIED:
+	case WAIT_APPLIED:
 		return applied >= w->n;
 	}
 	return true;
 }
 
-/* Ask the members until the cluster has that state; then, with `names_leader`,
- * print the leader's URL. Returns the exit status. */
+/* Poll the members until the cluster is in that state; then, with
+ * `prints_leader`, print the leader's URL. Returns the exit status. */
 static int
-cmd_wait(const struct cmd *c, struct rk_client *client,
-	 const struct cmd_wait *w, bool names_leader)
+wait_for(const struct cmd *c, struct rk_client *client, const struct wait *w,
+	 bool prints_leader)
 {
+	static const char *const verdicts[] = {[RK_HEALTHY] = "is healthy",
+					       [RK_DEGRADED] = "is degraded",
+					       [RK_NO_QUORUM] =
+						       "has no quorum"};
 	uint64_t end_ms = cmd_now_ms() + c->client.timeout_ms;
 	struct rk_cluster_status *s;
-	char state[300];
+	char state[320];
 	char url[CMD_URL_BYTES];
 	struct rk_error err;
 	enum rk_code rc;
@@ -71,40 +76,40 @@ cmd_wait(const struct cmd *c, struct rk_client *client,
 		if (rc == RK_DENIED)
 			return cmd_fail(c, &err);
 		if (rc == RK_OK) {
-			if (is_there(w, s))
+			if (is_reached(w, s))
 				break;
-			snprintf(state, sizeof state, "%s%s%s",
-				 rk_verdict_name(s->verdict),
+			snprintf(state, sizeof state, "the cluster %s%s%s",
+				 verdicts[s->verdict],
 				 s->reason[0] != '\0' ? ": " : "", s->reason);
 			cmd_error(&err, RK_NO_LEADER, NULL,
-				  "the wanted state was not reached: %s",
+				  "timed out waiting for %s; %s", w->text,
 				  state);
 			rk_cluster_status_free(s);
-			cmd_progress(c, "waiting; now %s", state);
+			cmd_progress(c, "waiting; %s", state);
 		}
 		if (c->client.timeout_ms > 0 && cmd_now_ms() >= end_ms)
 			return cmd_fail(c, &err);
 		cmd_nap(PAUSE_MS);
 	}
-	if (names_leader)
+	if (prints_leader)
 		puts(cmd_url(c, s->leader_url, url));
 	rk_cluster_status_free(s);
 	return RK_OK;
 }
 
-/* Read the value of --wait. */
 static void
-cmd_wait_read(const struct cmd *c, const char *text, struct cmd_wait *w)
+parse_wait(const struct cmd *c, const char *text, struct wait *w)
 {
+	w->text = text;
 	if (strcmp(text, "leader") == 0) {
-		w->what = CMD_WAIT_LEADER;
+		w->state = WAIT_LEADER;
 	} else if (strcmp(text, "healthy") == 0) {
-		w->what = CMD_WAIT_HEALTHY;
+		w->state = WAIT_HEALTHY;
 	} else if (strncmp(text, "members=", 8) == 0) {
-		w->what = CMD_WAIT_MEMBERS;
+		w->state = WAIT_MEMBERS;
 		w->n = cmd_number(c, "--wait", text + 8, 1, 1000);
 	} else if (strncmp(text, "applied=", 8) == 0) {
-		w->what = CMD_WAIT_APPLIED;
+		w->state = WAIT_APPLIED;
 		w->n = cmd_number(c, "--wait", text + 8, 0, UINT64_MAX);
 	} else {
 		cmd_usage(c,
@@ -124,18 +129,23 @@ enum {
 	OPTION_GROUPS,
 };
 
+#define STATES "leader|healthy|members=N|applied=N"
+
 static const struct cmd_option options[] = {
-	{'w', "watch", "[SEC]", "again every SEC seconds (1)"},
-	{OPTION_WAIT, "wait", "leader|healthy|members=N|applied=N",
-	 "wait until it is so"},
+	{'w', "watch", "[SEC]", "refresh every SEC seconds (1)"},
+	{OPTION_WAIT, "wait-for", STATES,
+	 "wait until the cluster is in this state"},
+	{OPTION_WAIT, "wait", STATES, ""},
 	{OPTION_LEADER, "leader", NULL, "print the leader's URL"},
 	{OPTION_IS_LEADER, "is-leader", NULL,
-	 "exit 0 if the first endpoint leads"},
-	{OPTION_CHECK, "check", NULL, "exit as monitoring plugins do"},
+	 "exit 0 if the first endpoint is the leader"},
+	{OPTION_CHECK, "plugin", NULL, "print and exit as a monitoring plugin"},
+	{OPTION_CHECK, "check", NULL, ""},
 	{OPTION_GROUPS, "groups", NULL,
-	 "how far the groups of raft-each have come"},
-	{0, "json", NULL, "a JSON object a member, or a group"},
-	{0, "timeout", NULL, "for --wait and --leader (10s)"},
+	 "show the progress of raft-each groups"},
+	{'t', "wait-timeout", "DUR",
+	 "limit for --wait and --leader; 0: none (10s)"},
+	{0, "json", NULL, "print a JSON object per member or group"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -148,7 +158,7 @@ static const struct cmd_spec spec = {
 		 "Print a row for every member and a verdict; with -v also\n"
 		 "requests and disk space.\n"
 		 "Exits 0 if healthy, 1 if degraded, 5 without a quorum.\n",
-	.examples = "  raft-status --wait=healthy -t 60s\n"
+	.examples = "  raft-status --wait-for=healthy -t 60s\n"
 		    "  curl \"$(raft-status --leader)/v1/status\"\n"
 		    "  raft-status -w2\n",
 };
@@ -157,10 +167,10 @@ struct status {
 	struct cmd_spec spec;
 	struct cmd cmd;
 	struct rk_client *client;
-	struct cmd_wait wait;
+	struct wait wait;
 	uint64_t watch_ms; /* 0: once. */
-	int verb;          /* One of the options, or 0. */
-	struct cmd_rates rates;
+	int mode;          /* One of the options, or 0. */
+	struct rates rates;
 };
 
 static const int exits[] = {[RK_HEALTHY] = RK_OK,
@@ -178,14 +188,11 @@ show(struct status *st)
 		return cmd_fail(&st->cmd, &err);
 	if (st->watch_ms > 0 && cmd_can_erase(STDOUT_FILENO))
 		printf("\033[H\033[J");
-	if (st->cmd.json) {
-		cmd_print_members(&st->cmd, s);
-	} else {
-		cmd_print_table(s, st->cmd.verbose);
-		cmd_print_verdict(s);
-	}
+	status_print_members(&st->cmd, s, isatty(STDOUT_FILENO));
+	if (!st->cmd.json)
+		status_print_verdict(s);
 	if (st->watch_ms > 0 && !st->cmd.json)
-		cmd_print_rates(&st->rates, s);
+		watch_print_rates(&st->rates, s);
 	status = exits[s->verdict];
 	rk_cluster_status_free(s);
 	return status;
@@ -208,9 +215,9 @@ check(struct status *st)
 		printf("RAFT %s - %s\n", word[status], err.text);
 		return status;
 	}
-	status = cmd_plugin_status(s);
+	status = status_for_plugin(s);
 	printf("RAFT %s - ", word[status]);
-	cmd_print_verdict(s);
+	status_print_verdict(s);
 	rk_cluster_status_free(s);
 	return status;
 }
@@ -246,53 +253,53 @@ parse(struct status *st, int argc, char **argv)
 
 	st->spec = spec;
 	for (i = 1; i < argc; i++) {
-		if (strcmp(argv[i], "--check") == 0)
+		if (strcmp(argv[i], "--check") == 0 ||
+		    strcmp(argv[i], "--plugin") == 0)
 			st->spec.failure = CMD_PLUGIN_UNKNOWN;
 	}
 	cmd_begin(&st->cmd, &st->spec);
 	while ((option = cmd_option(&st->cmd, argc, argv)) != -1) {
 		if (option == OPTION_WAIT) {
-			cmd_wait_read(&st->cmd, optarg, &st->wait);
+			parse_wait(&st->cmd, optarg, &st->wait);
 		} else if (option == 'w') {
 			st->watch_ms = 1000;
 			if (optarg != NULL)
 				st->watch_ms = cmd_duration_ms(
 					&st->cmd, "--watch", optarg);
 		} else {
-			st->verb = option;
+			st->mode = option;
 		}
 	}
 	if (argv[optind] != NULL)
-		cmd_usage(&st->cmd, "no arguments are wanted: '%s'",
-			  argv[optind]);
-	if (st->verb == OPTION_LEADER && st->wait.what == CMD_WAIT_NOT)
-		st->wait.what = CMD_WAIT_LEADER;
+		cmd_usage(&st->cmd, "unexpected argument '%s'", argv[optind]);
+	if (st->mode == OPTION_LEADER && st->wait.state == WAIT_NONE)
+		parse_wait(&st->cmd, "leader", &st->wait);
 }
 
 int
 main(int argc, char **argv)
 {
-	struct status st = {.verb = 0};
-	int status = RK_OK;
+	struct status st = {.mode = 0};
+	bool watches;
+	int status;
 
 	parse(&st, argc, argv);
-	if (st.watch_ms > 0 && st.wait.what == CMD_WAIT_NOT && st.verb == 0 &&
-	    !st.cmd.json && cmd_can_erase(STDOUT_FILENO))
-		return cmd_watch(&st.cmd, st.watch_ms);
+	watches = st.watch_ms > 0 && st.wait.state == WAIT_NONE && st.mode == 0;
+	if (watches && !st.cmd.json && cmd_can_erase(STDOUT_FILENO))
+		return watch_run(&st.cmd, st.watch_ms);
 	st.client = cmd_client(&st.cmd);
-	if (st.wait.what != CMD_WAIT_NOT)
-		status = cmd_wait(&st.cmd, st.client, &st.wait,
-				  st.verb == OPTION_LEADER);
-	else if (st.verb == OPTION_IS_LEADER)
+	if (st.wait.state != WAIT_NONE)
+		status = wait_for(&st.cmd, st.client, &st.wait,
+				  st.mode == OPTION_LEADER);
+	else if (st.mode == OPTION_IS_LEADER)
 		status = is_leader(&st);
-	else if (st.verb == OPTION_CHECK)
+	else if (st.mode == OPTION_CHECK)
 		status = check(&st);
-	else if (st.verb == OPTION_GROUPS)
+	else if (st.mode == OPTION_GROUPS)
 		status = show_groups(&st);
 	else
 		status = show(&st);
-	while (st.watch_ms > 0 && st.wait.what == CMD_WAIT_NOT &&
-	       st.verb == 0 && cmd_flush()) {
+	while (watches && cmd_flush()) {
 		cmd_progress_end();
 		cmd_nap(st.watch_ms);
 		status = show(&st);

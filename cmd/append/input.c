@@ -16,9 +16,9 @@
 #define BUFFER_BYTES (4U << 20)
 
 /* Every cluster refuses an entry of this length, also one in JSON or base64. */
-#define BUFFER_MOST_BYTES (64U << 20)
+#define BUFFER_MAX_BYTES (64U << 20)
 
-#define SILENCE_MS 1000
+#define IDLE_MS 1000
 
 /* A file that has not changed for this time is complete, even if its last line
  * has no newline. */
@@ -38,44 +38,44 @@ is_written(int fd)
 }
 
 static void
-grow(struct cmd_input *in, size_t cap)
+grow(struct input *in, size_t cap)
 {
 	char *data = realloc(in->data, cap);
 
-	if (data == NULL) {
-		fprintf(stderr, "out of memory\n");
+	if (data == NULL)
 		abort();
-	}
 	in->data = data;
 	in->cap = cap;
 }
 
 void
-cmd_input_open(struct cmd_input *in, char **args, int fd, int separator)
+input_open(struct input *in, char **args, int fd, int separator, bool is_whole)
 {
 	struct stat st;
 
-	*in = (struct cmd_input){
-		.args = args, .fd = fd, .separator = separator};
+	*in = (struct input){.args = args,
+			     .fd = fd,
+			     .separator = separator,
+			     .is_whole = is_whole};
 	in->at_end = args != NULL;
 	if (args != NULL)
 		return;
-	grow(in, BUFFER_BYTES);
+	grow(in, is_whole ? INPUT_WHOLE_BYTES + 1 : BUFFER_BYTES);
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
 		in->size_bytes = (uint64_t)st.st_size;
 }
 
 void
-cmd_input_close(struct cmd_input *in)
+input_close(struct input *in)
 {
 	free(in->data);
-	*in = (struct cmd_input){.fd = -1};
+	*in = (struct input){.fd = -1};
 }
 
 enum rk_watch
-cmd_input_fill(void *user)
+input_fill(void *user)
 {
-	struct cmd_input *in = user;
+	struct input *in = user;
 	ssize_t n;
 
 	if (in->at_end || in->len == in->cap)
@@ -95,7 +95,7 @@ cmd_input_fill(void *user)
 
 /* Whether a read would not block. */
 static bool
-is_ready(const struct cmd_input *in)
+is_ready(const struct input *in)
 {
 	struct pollfd p = {.fd = in->fd, .events = POLLIN};
 
@@ -104,17 +104,16 @@ is_ready(const struct cmd_input *in)
 
 /* Whether the buffer is full, but does not hold a whole entry. */
 static bool
-is_stuck(const struct cmd_input *in)
+is_stuck(const struct input *in)
 {
 	return in->len == in->cap &&
 	       (in->separator < 0 || memchr(in->data + in->start, in->separator,
 					    in->len - in->start) == NULL);
 }
 
-/* The caller does not use the entries taken before any more, so data may
- * move. */
+/* The caller no longer uses the earlier entries, so the data may move. */
 static void
-make_room(struct cmd_input *in)
+make_space(struct input *in)
 {
 	if (in->start > in->cap / 2 || in->start == in->len || is_stuck(in)) {
 		in->len -= in->start;
@@ -123,7 +122,7 @@ make_room(struct cmd_input *in)
 	}
 	if (!is_stuck(in))
 		return;
-	if (in->cap < BUFFER_MOST_BYTES) {
+	if (in->cap < BUFFER_MAX_BYTES) {
 		grow(in, 2 * in->cap);
 	} else {
 		in->error = EFBIG;
@@ -135,14 +134,13 @@ make_room(struct cmd_input *in)
 static bool
 is_blank(const char *p, const char *end)
 {
-	while (p < end && (*p == ' ' || *p == '\t' || *p == '\r'))
+	while (p < end && (*p == ' ' || *p == '\t' || *p == '\r' || *p == '\n'))
 		p++;
 	return p == end;
 }
 
 uint64_t
-cmd_input_number(const struct cmd_input *in, const struct rk_data *entries,
-		 size_t at)
+input_number(const struct input *in, const struct rk_data *entries, size_t at)
 {
 	const char *end = entries[at].data;
 	uint64_t number = in->passed + 1;
@@ -157,7 +155,7 @@ cmd_input_number(const struct cmd_input *in, const struct rk_data *entries,
 
 /* Take the entries that have been read completely. */
 static size_t
-take_ready(struct cmd_input *in, struct rk_data *entries, size_t most,
+take_ready(struct input *in, struct rk_data *entries, size_t most,
 	   size_t size_bytes)
 {
 	size_t count = 0;
@@ -168,7 +166,7 @@ take_ready(struct cmd_input *in, struct rk_data *entries, size_t most,
 
 	in->passed += in->passing;
 	in->passing = 0;
-	make_room(in);
+	make_space(in);
 	in->taken = in->start;
 	while (count < most && size < size_bytes && in->start < in->len) {
 		begin = in->data + in->start;
@@ -194,7 +192,7 @@ take_ready(struct cmd_input *in, struct rk_data *entries, size_t most,
 }
 
 static size_t
-take_args(struct cmd_input *in, struct rk_data *entries, size_t most)
+take_args(struct input *in, struct rk_data *entries, size_t most)
 {
 	size_t count;
 
@@ -208,24 +206,24 @@ take_args(struct cmd_input *in, struct rk_data *entries, size_t most)
 }
 
 static void
-wait_for_input(struct cmd_input *in, struct cmd_signals *signals)
+wait_for_input(struct input *in, struct cmd_signals *signals)
 {
 	struct pollfd p[2] = {{in->fd, POLLIN, 0}, {signals->fd, POLLIN, 0}};
-	int count = poll(p, 2, in->on_silence != NULL ? SILENCE_MS : -1);
+	int count = poll(p, 2, in->on_idle != NULL ? IDLE_MS : -1);
 
-	if (count == 0 && !in->on_silence(in->user))
-		in->on_silence = NULL;
+	if (count == 0 && !in->on_idle(in->user))
+		in->on_idle = NULL;
 	if (count <= 0)
 		return;
 	if (p[1].revents != 0)
 		cmd_signals_take(signals);
 	else
-		cmd_input_fill(in);
+		input_fill(in);
 }
 
 size_t
-cmd_input_take(struct cmd_input *in, struct cmd_signals *signals,
-	       struct rk_data *entries, size_t most, size_t size_bytes)
+input_take(struct input *in, struct cmd_signals *signals,
+	   struct rk_data *entries, size_t most, size_t size_bytes)
 {
 	size_t count = 0;
 
@@ -233,7 +231,7 @@ cmd_input_take(struct cmd_input *in, struct cmd_signals *signals,
 		return take_args(in, entries, most);
 	while (signals->count == 0) {
 		while (in->len - in->start < size_bytes && is_ready(in))
-			cmd_input_fill(in);
+			input_fill(in);
 		if (!in->is_whole || in->at_end || in->len == in->cap)
 			count = take_ready(in, entries, most, size_bytes);
 		if (count > 0 || in->at_end)
@@ -243,8 +241,16 @@ cmd_input_take(struct cmd_input *in, struct cmd_signals *signals,
 	return count;
 }
 
+bool
+input_is_done(const struct input *in)
+{
+	if (in->args != NULL)
+		return *in->args == NULL;
+	return in->at_end && in->start == in->len;
+}
+
 void
-cmd_input_progress(const struct cmd_input *in)
+input_progress(const struct input *in)
 {
 	if (in->size_bytes > 0)
 		cmd_progress_at(in->read_bytes - (in->len - in->start),

@@ -21,24 +21,24 @@
  *   session ID
  *   cluster ID                 or - while it is not known
  *   acknowledged N
- *   input N HASH               of the first N entries: those that follow belong
- *                              to them, or they would be taken for others */
+ *   input N HASH               of the first N entries; it detects a different
+ *                              input, whose entries would be skipped */
 
 #define FILE_BYTES 512
 
-/* The largest number that a session can have. */
-#define ENTRIES_MAX ((UINT64_C(1) << 53) - 1)
+/* The hash of no entries. */
+#define EMPTY_HASH UINT64_C(0xcbf29ce484222325)
 
 /* Read the line about the input. If it is missing, or is about another number
  * of entries, the hash is not known. */
 static const char *
-parse_input(const char *text, struct cmd_resume *r)
+parse_input(const char *text, struct resume *r)
 {
 	char number[17];
 	char hash[17];
 	int end = 0;
 
-	r->hash = r->acknowledged == 0 ? CMD_RESUME_HASH : 0;
+	r->hash = r->acknowledged == 0 ? EMPTY_HASH : 0;
 	sscanf(text, "input %16[0-9] %16[0-9a-f]%n", number, hash, &end);
 	if (end == 0)
 		return text;
@@ -48,7 +48,7 @@ parse_input(const char *text, struct cmd_resume *r)
 }
 
 static bool
-parse(const char *text, struct cmd_resume *r)
+parse(const char *text, struct resume *r)
 {
 	char number[17]; /* 2^53 - 1 has 16 digits. */
 	int end = 0;
@@ -66,13 +66,13 @@ parse(const char *text, struct cmd_resume *r)
 	text = parse_input(text + end, r);
 	/* sscanf() accepts the text without its last newline, too. */
 	return text[0] == '\0' && text[-1] == '\n' &&
-	       r->acknowledged <= ENTRIES_MAX;
+	       r->acknowledged <= CMD_NUMBER_MAX;
 }
 
 /* Remove what an editor may have added: a byte order mark, CR and blank
  * lines. */
 static void
-tidy(char *text)
+normalize(char *text)
 {
 	const char *from = text;
 	char *to = text;
@@ -89,7 +89,7 @@ tidy(char *text)
 }
 
 enum rk_code
-cmd_resume_read(struct cmd_resume *r, struct rk_error *err)
+resume_read(struct resume *r, struct rk_error *err)
 {
 	char text[FILE_BYTES] = "";
 	int fd = open(r->path, O_RDONLY | O_CLOEXEC);
@@ -99,7 +99,7 @@ cmd_resume_read(struct cmd_resume *r, struct rk_error *err)
 		rc = cmd_error(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
 			       NULL, "read %s: %s", r->path, strerror(errno));
 	} else {
-		tidy(text);
+		normalize(text);
 		if (!parse(text, r))
 			rc = cmd_error(err, RK_CORRUPT,
 				       "restore the file; without it the whole "
@@ -114,20 +114,21 @@ cmd_resume_read(struct cmd_resume *r, struct rk_error *err)
 
 /* The new file, which will replace the old one. Only this process may use it
  * until it is closed, as the same command may be running twice. */
-struct aside {
+struct temporary {
 	char path[PATH_MAX];
 	int fd;
 };
 
 static enum rk_code
-fail_to_write(const struct cmd_resume *r, struct rk_error *err)
+fail_to_write(const struct resume *r, struct rk_error *err)
 {
 	return cmd_error(err, RK_FAILED, NULL, "write %s: %s", r->path,
 			 strerror(errno));
 }
 
 static enum rk_code
-open_aside(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
+open_temporary(const struct resume *r, struct temporary *a,
+	       struct rk_error *err)
 {
 	int len = snprintf(a->path, sizeof a->path, "%s.new", r->path);
 	struct stat own, there;
@@ -147,9 +148,9 @@ open_aside(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
 	}
 }
 
-/* Write the new file and give it the name of the old one; closes it. */
+/* Write the new file, rename it over the old one, and close it. */
 static enum rk_code
-replace_file(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
+replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
 {
 	char text[FILE_BYTES];
 	ssize_t len;
@@ -169,21 +170,21 @@ replace_file(const struct cmd_resume *r, struct aside *a, struct rk_error *err)
 	return fail_to_write(r, err);
 }
 
-/* The same, but make the file if there is none. If the command runs several
- * times at once, one run makes the file and the others read it, so all use the
- * same session. */
+/* Read the file, or create it if there is none. If the command runs several
+ * times at once, one run creates the file and the others read it, so all use
+ * the same session. */
 static enum rk_code
-cmd_resume_begin(struct cmd_resume *r, struct rk_error *err)
+read_or_create(struct resume *r, struct rk_error *err)
 {
-	enum rk_code rc = cmd_resume_read(r, err);
-	struct aside a;
+	enum rk_code rc = resume_read(r, err);
+	struct temporary a;
 
 	if (rc != RK_ABSENT)
 		return rc;
-	rc = open_aside(r, &a, err);
+	rc = open_temporary(r, &a, err);
 	if (rc != RK_OK)
 		return rc;
-	rc = cmd_resume_read(r, err);
+	rc = resume_read(r, err);
 	if (rc == RK_ABSENT)
 		return replace_file(r, &a, err);
 	/* Another run has made the file in the meantime. */
@@ -193,22 +194,21 @@ cmd_resume_begin(struct cmd_resume *r, struct rk_error *err)
 }
 
 enum rk_code
-cmd_resume_save(const struct cmd_resume *r, struct rk_error *err)
+resume_save(const struct resume *r, struct rk_error *err)
 {
 	struct rk_error why;
-	struct aside a;
-	char in[40];
+	struct temporary a;
+	char in[48];
 
-	if (r->path == NULL || (open_aside(r, &a, &why) == RK_OK &&
+	if (r->path == NULL || (open_temporary(r, &a, &why) == RK_OK &&
 				replace_file(r, &a, &why) == RK_OK))
 		return RK_OK;
 	cmd_error(err, RK_UNKNOWN, NULL, "%s", why.text);
-	cmd_resume_say(r, in, sizeof in);
-	snprintf(
-		err->hint, sizeof err->hint,
-		"%s, but the file does not say so. Repeat the same command: it "
-		"goes on after these",
-		in);
+	resume_summary(r, in, sizeof in);
+	snprintf(err->hint, sizeof err->hint,
+		 "%s, but the file does not say so. Repeat the same command: "
+		 "it continues after them",
+		 in);
 	return err->code;
 }
 
@@ -229,7 +229,7 @@ hash_add(uint64_t hash, const struct rk_data *entry)
 }
 
 static void
-begin(const struct cmd *c, const char *name, struct cmd_resume *r)
+begin(const struct cmd *c, const char *name, struct resume *r)
 {
 	int end = 0;
 
@@ -246,58 +246,59 @@ begin(const struct cmd *c, const char *name, struct cmd_resume *r)
 }
 
 void
-cmd_resume_open(const struct cmd *c, const char *session, struct cmd_resume *r)
+resume_open(const struct cmd *c, const char *session, struct resume *r)
 {
 	struct rk_error err;
 
 	r->cmd = c;
-	r->hash = r->seen_hash = CMD_RESUME_HASH;
+	r->hash = r->seen_hash = EMPTY_HASH;
 	r->is_own = session == NULL && r->path == NULL;
 	begin(c, session, r);
-	if (r->path != NULL && cmd_resume_begin(r, &err) != RK_OK)
+	if (r->path != NULL && read_or_create(r, &err) != RK_OK)
 		exit(cmd_fail(c, &err));
 	if (session != NULL && strcmp(session, r->session) != 0)
-		cmd_usage(c, "%s is of session %s, not %s", r->path, r->session,
-			  session);
+		cmd_usage(c, "%s belongs to session %s, not %s", r->path,
+			  r->session, session);
 }
 
 static bool
-on_silence(void *user)
+on_idle(void *user)
 {
-	const struct cmd_resume *r = user;
+	const struct resume *r = user;
 
 	if (r->seen > 0 && r->seen < r->acknowledged)
 		cmd_warn(r->cmd,
-			 "nothing is appended yet: by %s, entries 1 to "
-			 "%" PRIu64 " are in, but only %" PRIu64
-			 " have come; if this is another input, such as a "
-			 "rotated log, use another file",
+			 "nothing is appended yet: according to %s, entries 1 "
+			 "to %" PRIu64 " are in the log, but only %" PRIu64
+			 " have been read; if this is a different input, such "
+			 "as a rotated log, use another file",
 			 r->path, r->acknowledged, r->seen);
 	return r->seen == 0 && r->acknowledged > 0;
 }
 
 void
-cmd_resume_watch(struct cmd_resume *r, struct cmd_input *input)
+resume_watch(struct resume *r, struct input *input)
 {
 	r->input = input;
 	input->user = r;
-	input->on_silence = r->path != NULL ? on_silence : NULL;
+	input->on_idle = r->path != NULL ? on_idle : NULL;
 }
 
 static enum rk_code
-refuse_input(const struct cmd_resume *r, struct rk_error *err)
+refuse_input(const struct resume *r, struct rk_error *err)
 {
-	return cmd_error(err, RK_REJECTED,
-			 "use another file for this input, or none; a rotated "
-			 "log is another input",
-			 "%s is of another input: its entries 1 to %" PRIu64
-			 " were different",
-			 r->path, r->acknowledged);
+	return cmd_error(
+		err, RK_REJECTED,
+		"use another file for this input, or none; a rotated log is a "
+		"different input",
+		"%s belongs to a different input: its entries 1 to %" PRIu64
+		" were different",
+		r->path, r->acknowledged);
 }
 
 enum rk_code
-cmd_resume_skip(struct cmd_resume *r, const struct rk_data *entries,
-		size_t *count, size_t *skip, struct rk_error *err)
+resume_skip(struct resume *r, const struct rk_data *entries, size_t *count,
+	    size_t *skip, struct rk_error *err)
 {
 	uint64_t left = r->acknowledged - r->seen;
 	size_t i;
@@ -318,15 +319,15 @@ cmd_resume_skip(struct cmd_resume *r, const struct rk_data *entries,
 }
 
 enum rk_code
-cmd_resume_end(const struct cmd_resume *r, struct rk_error *err)
+resume_end(const struct resume *r, struct rk_error *err)
 {
 	if (r->is_cut)
 		return cmd_error(
 			err, RK_REJECTED,
 			"repeat this in 10 seconds: a file that has not "
 			"changed for that time is complete",
-			"entry %" PRIu64 " is not appended: no %s "
-			"ends it yet",
+			"entry %" PRIu64
+			" is not appended: it does not end with a %s yet",
 			r->acknowledged + 1,
 			r->input->separator == 0 ? "NUL" : "newline");
 	if (r->seen == r->acknowledged || r->seen == 0)
@@ -336,7 +337,7 @@ cmd_resume_end(const struct cmd_resume *r, struct rk_error *err)
 
 /* Note that the next `count` entries are in the log, too. */
 static void
-note(struct cmd_resume *r, const struct rk_data *entries, size_t count)
+note(struct resume *r, const struct rk_data *entries, size_t count)
 {
 	size_t i;
 
@@ -347,29 +348,29 @@ note(struct cmd_resume *r, const struct rk_data *entries, size_t count)
 }
 
 enum rk_code
-cmd_resume_append(struct cmd_resume *r, struct rk_client *client,
-		  struct rk_batch *batch, struct rk_appended *done,
-		  struct rk_error *err)
+resume_append(struct resume *r, struct rk_client *client,
+	      struct rk_batch *batch, const struct rk_keyed *keyed,
+	      struct rk_appended *done, rk_index *there, struct rk_error *err)
 {
-	rk_index there;
+	enum rk_code (*append)(struct rk_client *, const struct rk_batch *,
+			       const struct rk_keyed *, struct rk_appended *,
+			       rk_index *, struct rk_error *) =
+		r->input->is_whole ? rk_client_append_whole
+				   : rk_client_append_keyed;
 	enum rk_code rc;
 
 	batch->session = r->session;
 	batch->first_seq = r->acknowledged + 1 - r->before;
-	rc = rk_client_append_keyed(client, batch, &r->keyed.keyed, done,
-				    &there, err);
-	/* While no input came, other clients may have begun so many sessions
-	 * that the cluster forgot this one. All entries of the old session are
-	 * known to be in the log, so the rest can go into a new one. */
+	rc = append(client, batch, keyed, done, there, err);
+	/* While the input was idle, other clients may have begun so many
+	 * sessions that this one expired. All entries of the old session are
+	 * known to be in the log, so the rest can use a new one. */
 	if (done->expired && r->is_own && r->acknowledged > r->before) {
 		rk_session_new(r->session);
 		r->before = r->acknowledged;
 		batch->first_seq = 1;
-		rc = rk_client_append_keyed(client, batch, &r->keyed.keyed,
-					    done, &there, err);
+		rc = append(client, batch, keyed, done, there, err);
 	}
-	if (rc != RK_OK)
-		cmd_keyed_explain(&r->keyed, there, err);
 	note(r, batch->entries, done->count);
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
@@ -377,15 +378,14 @@ cmd_resume_append(struct cmd_resume *r, struct rk_client *client,
 }
 
 void
-cmd_resume_say(const struct cmd_resume *r, char *to, size_t size)
+resume_summary(const struct resume *r, char *to, size_t size)
 {
-	snprintf(to, size, "%" PRIu64 " %s in", r->acknowledged,
+	snprintf(to, size, "%" PRIu64 " %s in the log", r->acknowledged,
 		 r->acknowledged == 1 ? "entry is" : "entries are");
 }
 
 void
-cmd_resume_explain(const struct cmd_resume *r, bool are_arguments,
-		   struct rk_error *err)
+resume_explain(const struct resume *r, bool are_arguments, struct rk_error *err)
 {
 	int len;
 
@@ -395,7 +395,7 @@ cmd_resume_explain(const struct cmd_resume *r, bool are_arguments,
 		       r->session, r->path != NULL ? " --resume=" : "",
 		       r->path != NULL ? r->path : "",
 		       are_arguments ? " and the same arguments"
-				     : " <the same input");
+				     : " with the same input");
 	if (r->before > 0)
 		snprintf(err->hint + len, sizeof err->hint - (size_t)len,
 			 ", from number %" PRIu64 " on", r->before + 1);

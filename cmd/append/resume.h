@@ -5,12 +5,9 @@
 #define APPEND_RESUME_H
 
 #include "append/input.h"
-#include "append/keyed.h"
+#include "raftkit_keys.h"
 
-/* The hash of no entries. */
-#define CMD_RESUME_HASH UINT64_C(0xcbf29ce484222325)
-
-struct cmd_resume {
+struct resume {
 	const struct cmd *cmd;
 	const char *path; /* The file of --resume; NULL: none. */
 	char session[65];
@@ -20,62 +17,59 @@ struct cmd_resume {
 	char cluster[65];      /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
 	uint64_t hash;         /* Hash of these entries; 0: not known. */
-	/* Entries that this run has read, as far as earlier runs had appended
-	 * them. */
+	/* Entries that this run has read and that are in the log. */
 	uint64_t seen;
 	uint64_t seen_hash; /* The hash of these. */
-	const struct cmd_input *input;
-	struct cmd_keyed keyed; /* What all are written with. */
+	const struct input *input;
 	bool is_cut; /* The last entry of the input is not complete yet. */
 };
 
-/* Begin a session, or go on with that in the file at r->path. `session` may be
- * NULL. Ends the program if the file has another session. */
-void cmd_resume_open(const struct cmd *c, const char *session,
-		     struct cmd_resume *r);
+/* Begin a session, or continue the one in the file at r->path. `session` may be
+ * NULL. Exits if the file has another session. */
+void resume_open(const struct cmd *c, const char *session, struct resume *r);
 
 /* Read the file at r->path. RK_ABSENT if there is none, RK_CORRUPT if --resume
- * has not written it. */
-RK_CHECKED enum rk_code cmd_resume_read(struct cmd_resume *r,
-					struct rk_error *err);
+ * did not write it. */
+RK_CHECKED enum rk_code resume_read(struct resume *r, struct rk_error *err);
 
 /* Watch the input. If it pauses before all entries that are in the log have
  * been read again, print a warning: it may be a different input. */
-void cmd_resume_watch(struct cmd_resume *r, struct cmd_input *input);
+void resume_watch(struct resume *r, struct input *input);
 
 /* Set `*skip` to the number of the next `*count` entries that are in the log
  * already. With --resume, `*count` is reduced by an entry that has no separator
  * yet: it may be half written, and a later run takes the whole one. RK_REJECTED
  * if other entries were appended under these numbers. */
-RK_CHECKED enum rk_code cmd_resume_skip(struct cmd_resume *r,
-					const struct rk_data *entries,
-					size_t *count, size_t *skip,
-					struct rk_error *err);
+RK_CHECKED enum rk_code resume_skip(struct resume *r,
+				    const struct rk_data *entries,
+				    size_t *count, size_t *skip,
+				    struct rk_error *err);
 
 /* The input has ended. RK_REJECTED if it had some entries, but fewer than are
  * in the log, or if its last entry was not complete. */
-RK_CHECKED enum rk_code cmd_resume_end(const struct cmd_resume *r,
-				       struct rk_error *err);
+RK_CHECKED enum rk_code resume_end(const struct resume *r,
+				   struct rk_error *err);
 
-/* Append the next entries: sets the session and numbers of the batch, then does
- * what rk_client_append_keyed() does. */
-RK_CHECKED enum rk_code cmd_resume_append(struct cmd_resume *r,
-					  struct rk_client *client,
-					  struct rk_batch *batch,
-					  struct rk_appended *done,
-					  struct rk_error *err);
+/* Append the next entries: set the batch's session and sequence numbers, then
+ * call rk_client_append_keyed(), or rk_client_append_whole() if the input is
+ * read as a whole. */
+RK_CHECKED enum rk_code
+resume_append(struct resume *r, struct rk_client *client,
+	      struct rk_batch *batch, const struct rk_keyed *keyed,
+	      struct rk_appended *done, rk_index *there, struct rk_error *err);
 
-/* Write `3 entries are in`. */
-void cmd_resume_say(const struct cmd_resume *r, char *to, size_t size);
+/* Write `3 entries are in the log`. */
+void resume_summary(const struct resume *r, char *to, size_t size);
 
-/* Put into the hint how to repeat an append with an unknown outcome. */
-void cmd_resume_explain(const struct cmd_resume *r, bool are_arguments,
-			struct rk_error *err);
+/* Set the hint to the command that repeats an append with an unknown outcome.
+ */
+void resume_explain(const struct resume *r, bool are_arguments,
+		    struct rk_error *err);
 
 /* Replace the file of --resume, if there is one: a new file is written, synced
  * and renamed. RK_UNKNOWN if that fails, because the entries are in the log
  * nevertheless. */
-RK_CHECKED enum rk_code cmd_resume_save(const struct cmd_resume *r,
-					struct rk_error *err);
+RK_CHECKED enum rk_code resume_save(const struct resume *r,
+				    struct rk_error *err);
 
 #endif /* APPEND_RESUME_H */

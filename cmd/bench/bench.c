@@ -17,7 +17,7 @@ expected(const struct bench *b)
 
 /* `a` divided by `b`; 0 if `b` is 0. */
 static double
-print_part_of(double a, double b)
+ratio_of(double a, double b)
 {
 	return b > 0 ? a / b : 0;
 }
@@ -25,18 +25,18 @@ print_part_of(double a, double b)
 static double
 ratio_alone(const struct bench *b)
 {
-	return print_part_of(bench_rate(load_result(b->load)),
-			     bench_rate(load_result(b->alone)));
+	return ratio_of(bench_rate(load_result(b->load)),
+			bench_rate(load_result(b->alone)));
 }
 
 /* Megabytes a second: of entries that are appended, or of replies with entries.
  */
 static double
-mb_a_second(const struct bench *b, const struct load_result *r)
+mb_per_second(const struct bench *b, const struct load_result *r)
 {
 	if (b->settings.what == LOAD_APPEND)
 		return bench_rate(r) * (double)b->settings.size_bytes / 1e6;
-	return print_part_of((double)r->bytes * 1e3, (double)r->elapsed_ns);
+	return ratio_of((double)r->bytes * 1e3, (double)r->elapsed_ns);
 }
 
 struct percentile {
@@ -54,41 +54,40 @@ static const struct percentile percentiles[] = {{"p50", "p50_ms", 0.5},
 
 /* The latency in ms that a `part` (0 to 1) of all requests did not exceed. */
 static double
-print_ms_at(const struct load_result *r, double part)
+ms_at(const struct load_result *r, double part)
 {
 	return (double)histogram_at(&r->latency, part) / 1e6;
 }
 
 static void
-print_latency(const struct load_result *r, const char *whose)
+print_latency(const struct load_result *r, const char *prefix)
 {
 	size_t i;
 
-	printf("%slatency", whose);
+	printf("%slatency", prefix);
 	for (i = 0; i < PERCENTILES; i++)
 		printf(" %s %.3f", percentiles[i].text,
-		       print_ms_at(r, percentiles[i].part));
+		       ms_at(r, percentiles[i].part));
 	puts(" ms");
 }
 
-/* Print rate and latencies, with `whose` before each line; or the members of a
- * JSON object. */
+/* Print rate and latencies, with `prefix` before each line. */
 static void
 print_rate(const struct bench *b, const struct load_result *r,
-	   const char *whose)
+	   const char *prefix)
 {
-	printf("%srate %.1f entries/s, %.2f MB/s\n", whose, bench_rate(r),
-	       mb_a_second(b, r));
-	print_latency(r, whose);
+	printf("%srate %.1f entries/s, %.2f MB/s\n", prefix, bench_rate(r),
+	       mb_per_second(b, r));
+	print_latency(r, prefix);
 }
 
 static void
-print_errors(const struct load_result *r, const char *whose)
+print_errors(const struct load_result *r, const char *prefix)
 {
 	const char *before = ":";
 	size_t i;
 
-	printf("%serrors %" PRIu64, whose, r->error_count);
+	printf("%serrors %" PRIu64, prefix, r->error_count);
 	for (i = 0; i < LOAD_CLASSES && r->errors[i].count > 0; i++) {
 		printf("%s %" PRIu64 " %s", before, r->errors[i].count,
 		       r->errors[i].name);
@@ -110,7 +109,7 @@ print_followers(const struct bench *b)
 	printf("ratio rate %.2f\n", ratio_alone(b));
 }
 
-/* Print what clients or readers beside the load had. */
+/* Print the results of the additional clients or readers. */
 static void
 print_beside(const struct bench *b)
 {
@@ -138,7 +137,7 @@ print_rate_json(const struct load_result *r)
 	       bench_rate(r));
 	for (i = 0; i < PERCENTILES; i++)
 		printf(",\"%s\":%.3f", percentiles[i].name,
-		       print_ms_at(r, percentiles[i].part));
+		       ms_at(r, percentiles[i].part));
 	printf(",\"errors\":%" PRIu64, r->error_count);
 }
 
@@ -168,11 +167,9 @@ us_at(const struct histogram *h, double part)
 }
 
 static double
-written_mb_a_second(const struct limits *l)
+written_mb_per_second(const struct limits *l)
 {
-	return l->written_ns > 0
-		       ? (double)l->written_bytes * 1e3 / (double)l->written_ns
-		       : 0;
+	return ratio_of((double)l->written_bytes * 1e3, (double)l->written_ns);
 }
 
 /* The cost of a thousand entries on the floor. */
@@ -184,8 +181,8 @@ per_thousand(const struct bench *b, double *cpu_s, double *syncs)
 	uint64_t cpu_ns, count;
 
 	floor_cost(b->floor, &cpu_ns, &count);
-	*cpu_s = print_part_of((double)cpu_ns / 1e9, thousands);
-	*syncs = print_part_of((double)count, thousands);
+	*cpu_s = ratio_of((double)cpu_ns / 1e9, thousands);
+	*syncs = ratio_of((double)count, thousands);
 }
 
 static void
@@ -195,7 +192,7 @@ print_limits(const struct limits *l)
 	       "p50 %.0f p99 %.0f us overwriting; %.0f MB/s\n",
 	       us_at(&l->append_sync, 0.5), us_at(&l->append_sync, 0.99),
 	       us_at(&l->overwrite_sync, 0.5), us_at(&l->overwrite_sync, 0.99),
-	       written_mb_a_second(l));
+	       written_mb_per_second(l));
 	printf("loopback round trip p50 %.0f p99 %.0f us\n",
 	       us_at(&l->round_trip, 0.5), us_at(&l->round_trip, 0.99));
 }
@@ -218,8 +215,8 @@ print_floor(const struct bench *b)
 	printf("floor cost %.4f CPU s and %.1f syncs per 1000 entries\n", cpu_s,
 	       syncs);
 	printf("ratio rate %.2f p50 %.2f p99 %.2f\n", bench_ratio(b),
-	       print_part_of(print_ms_at(r, 0.5), print_ms_at(f, 0.5)),
-	       print_part_of(print_ms_at(r, 0.99), print_ms_at(f, 0.99)));
+	       ratio_of(ms_at(r, 0.5), ms_at(f, 0.5)),
+	       ratio_of(ms_at(r, 0.99), ms_at(f, 0.99)));
 	if (b->limits != NULL)
 		print_limits(limits_result(b->limits));
 }
@@ -235,7 +232,7 @@ print_limits_json(const struct limits *l)
 	       us_at(&l->append_sync, 0.5), us_at(&l->append_sync, 0.99),
 	       us_at(&l->overwrite_sync, 0.5), us_at(&l->overwrite_sync, 0.99),
 	       us_at(&l->round_trip, 0.5), us_at(&l->round_trip, 0.99),
-	       written_mb_a_second(l));
+	       written_mb_per_second(l));
 }
 
 static void
@@ -270,21 +267,17 @@ static const char *const read_names[] = {[LOAD_APPEND] = "none",
 double
 bench_rate(const struct load_result *r)
 {
-	if (r->elapsed_ns == 0)
-		return 0;
-	return (double)r->requests * (double)r->batch * 1e9 /
-	       (double)r->elapsed_ns;
+	return ratio_of((double)r->requests * (double)r->batch * 1e9,
+			(double)r->elapsed_ns);
 }
 
 double
 bench_ratio(const struct bench *b)
 {
-	double rate;
-
 	if (b->floor_load == NULL)
 		return 0;
-	rate = bench_rate(load_result(b->floor_load));
-	return rate > 0 ? bench_rate(load_result(b->load)) / rate : 0;
+	return ratio_of(bench_rate(load_result(b->load)),
+			bench_rate(load_result(b->floor_load)));
 }
 
 static void
@@ -357,7 +350,7 @@ bench_progress(void *user)
 	uint64_t now_ms = cmd_now_ms();
 	char left[40] = "";
 
-	/* To find the percentile takes time. */
+	/* Finding the percentile takes time. */
 	if (now_ms - b->shown_ms < EVERY_MS)
 		return;
 	b->shown_ms = now_ms;
@@ -365,7 +358,7 @@ bench_progress(void *user)
 		snprintf(left, sizeof left, ", %" PRIu64 " s left",
 			 (b->end_ms - now_ms) / 1000);
 	cmd_progress(&b->cmd, "p99 %.3f ms, %" PRIu64 " errors%s",
-		     print_ms_at(r, 0.99), r->error_count, left);
+		     ms_at(r, 0.99), r->error_count, left);
 	cmd_progress_at(r->requests * b->settings.batch,
 			b->requests * b->settings.batch, "entries");
 }

@@ -64,8 +64,8 @@ enum load_what {
 	LOAD_FOLLOW, /* Reads new entries as they come, without end. */
 };
 
-/* When the last entries were acknowledged: from when on readers could have
- * them. */
+/* When the last entries were acknowledged. The readers' latency counts from
+ * then. */
 #define ACKS 262144
 
 struct acks {
@@ -80,7 +80,7 @@ struct load_settings {
 	enum load_what what;
 	const char *level; /* Of reads, as in `?level=`. */
 	rk_index first;    /* Reads begin at an index from here on, */
-	uint64_t places;   /* one of so many. */
+	uint64_t places;   /* out of this many. */
 	bool spread;       /* Load all targets alike, not only the first. */
 	size_t clients;
 	size_t size_bytes; /* Of an entry. */
@@ -114,13 +114,14 @@ struct load_result {
 
 struct load;
 
-/* A load whose clients connect when it runs. load_close() also accepts NULL. */
+/* A load whose clients connect when it runs. load_close() also accepts NULL.
+ */
 struct load *load_new(const struct load_settings *settings);
 void load_close(struct load *l);
 
 /* Add a member at `http://host:port` or `unix:path`. Whatever the scheme, TLS
- * is spoken if the settings have it, except on a unix socket. Requests go to
- * the first member, until a reply names another one as the leader. */
+ * is used if the settings have it, except on a unix socket. Requests go to the
+ * first member, until a reply names another one as the leader. */
 RK_CHECKED enum rk_code load_target(struct load *l, rk_id id, const char *url,
 				    struct rk_error *err);
 
@@ -140,7 +141,11 @@ const struct load_result *load_result(const struct load *l);
 /* ---- The floor: a lower bound for this machine ---- */
 
 /* Open a new file without a name, which disappears when it is closed. */
-int bench_nameless(const char *dir);
+int bench_tmpfile(const char *dir);
+
+/* Listen on a free port of loopback; `*at` is the address. */
+struct sockaddr_in;
+int bench_listen(int flags, struct sockaddr_in *at);
 
 /* Three processes that only copy what is sent to the URL into three files in
  * `dir`. floor_close() also accepts NULL. */
@@ -148,8 +153,8 @@ struct floor;
 RK_CHECKED enum rk_code floor_open(const char *dir, struct floor **f,
 				   struct rk_error *err);
 
-/* One process that answers each GET at the URL with so many bytes, head and
- * body. The number may change while no request waits. */
+/* One process that answers each GET at the URL with a reply of a set size, head
+ * included. The number may change while no request waits. */
 struct floor *floor_open_reads(void);
 void floor_set_reply(struct floor *f, uint64_t bytes);
 
@@ -184,7 +189,7 @@ const struct limits *limits_result(const struct limits_probe *p);
 
 /* ---- Conditions of --check ---- */
 
-#define CHECK_MOST 16
+#define CHECK_MAX 16
 
 /* `p99<5ms && rate>1000` */
 struct check {
@@ -194,7 +199,7 @@ struct check {
 		size_t comparison;
 		double value; /* For times in ms. */
 		char text[64];
-	} conditions[CHECK_MOST];
+	} conditions[CHECK_MAX];
 };
 
 struct bench;
@@ -223,7 +228,7 @@ struct bench {
 	struct load *beside; /* One of these two; or NULL. */
 	struct load *alone;  /* With followers: the load without. */
 	struct check check;
-	char leader[256]; /* Where the load goes at the start. */
+	char leader[256]; /* The initial target of the load. */
 	struct load *load;
 	uint64_t shown_ms; /* For bench_progress(). */
 	uint64_t end_ms;   /* When it will end; 0: not known. */

@@ -45,7 +45,7 @@ struct floor_log {
 	uint64_t *syncs; /* Counter in memory that is shared with raft-bench. */
 };
 
-/* A long file is emptied when nothing has come for this time. */
+/* A long file is emptied when nothing has arrived for this time. */
 #define FLOOR_PAUSE_MS 20
 
 /* A file that a thread of its own writes. Each write has all records that have
@@ -69,14 +69,14 @@ struct floor_frame {
 /* ---- writing the files ---- */
 
 /* A file is emptied from time to time, so that a long run does not fill the
- * disk. From the first size on that waits for a pause, because it may take
- * long; at the second size it is done at once. */
-#define LOG_SOME (UINT64_C(256) << 20)
-#define LOG_MOST (UINT64_C(2) << 30)
+ * disk. Above the soft limit this waits for a pause, because it may take long;
+ * at the hard limit it is done at once. */
+#define LOG_SOFT_LIMIT (UINT64_C(256) << 20)
+#define LOG_HARD_LIMIT (UINT64_C(2) << 30)
 
-/* Make room for `more` bytes at the end, and return where to write them. */
+/* Make space for `more` bytes at the end, and return where to write them. */
 static char *
-floor_room(struct floor_bytes *b, size_t more)
+floor_reserve(struct floor_bytes *b, size_t more)
 {
 	if (b->start > 0 && b->start + b->len + more > b->cap) {
 		memmove(b->data, b->data + b->start, b->len);
@@ -94,7 +94,7 @@ floor_room(struct floor_bytes *b, size_t more)
 static void
 floor_add(struct floor_bytes *b, const void *data, size_t len)
 {
-	memcpy(floor_room(b, len), data, len);
+	memcpy(floor_reserve(b, len), data, len);
 	b->len += len;
 }
 
@@ -110,14 +110,14 @@ floor_drop(struct floor_bytes *b, size_t len)
 static bool
 floor_log_open(struct floor_log *log, const char *dir, uint64_t *syncs)
 {
-	*log = (struct floor_log){.fd = bench_nameless(dir), .syncs = syncs};
+	*log = (struct floor_log){.fd = bench_tmpfile(dir), .syncs = syncs};
 	return log->fd >= 0;
 }
 
 static bool
 floor_log_is_long(const struct floor_log *log)
 {
-	return log->end > LOG_SOME;
+	return log->end > LOG_SOFT_LIMIT;
 }
 
 static void
@@ -132,7 +132,7 @@ floor_log_restart(struct floor_log *log)
 static void
 floor_log_add(struct floor_log *log, const void *data, size_t len)
 {
-	if (log->end > LOG_MOST)
+	if (log->end > LOG_HARD_LIMIT)
 		floor_log_restart(log);
 	if (pwrite(log->fd, data, len, (off_t)log->end) != (ssize_t)len ||
 	    fdatasync(log->fd) < 0)
@@ -198,8 +198,7 @@ floor_disk_start(struct floor_disk *d, const char *dir, uint64_t *syncs)
 	       pthread_create(&thread, NULL, write_all, d) == 0;
 }
 
-/* floor_disk_give() hands over records; `last` is the number of the last one.
- * floor_disk_synced() returns the number of the last record on disk. */
+/* Queue records for the disk; `last` is the number of the last one. */
 static void
 floor_disk_give(struct floor_disk *d, const void *data, size_t len,
 		uint64_t last)
@@ -211,6 +210,7 @@ floor_disk_give(struct floor_disk *d, const void *data, size_t len,
 	pthread_mutex_unlock(&d->lock);
 }
 
+/* The number of the last record on disk. */
 static uint64_t
 floor_disk_synced(struct floor_disk *d)
 {
@@ -226,7 +226,7 @@ floor_disk_synced(struct floor_disk *d)
 
 #define EVENTS            256
 #define LEADER_READ_BYTES (256U << 10)
-#define WAITING_MOST      4096
+#define WAITING_MAX       4096
 
 struct peer { /* A connection: of a client or a follower. */
 	int fd;
@@ -246,7 +246,7 @@ struct leader {
 	struct floor_bytes batch;
 	uint64_t last;
 	/* Clients that wait for their record, in the order of the records. */
-	struct peer *waiting[WAITING_MOST];
+	struct peer *waiting[WAITING_MAX];
 	size_t first_waiting;
 	size_t waiting_count;
 };
@@ -274,7 +274,7 @@ floor_accept(int listener)
 }
 
 static void
-take_clients(struct leader *l)
+accept_clients(struct leader *l)
 {
 	struct peer *c;
 	int fd;
@@ -307,7 +307,7 @@ send_to_follower(struct leader *l, struct peer *f)
 }
 
 static void
-hear_follower(struct peer *f)
+read_follower(struct peer *f)
 {
 	uint64_t numbers[512];
 	ssize_t n = recv(f->fd, numbers, sizeof numbers, 0);
@@ -319,7 +319,7 @@ hear_follower(struct peer *f)
 		f->number = numbers[(size_t)n / sizeof numbers[0] - 1];
 }
 
-/* Take a record from the client's next request, if all of that has come. */
+/* Take a record from the client's next request, if the request is complete. */
 static bool
 take_record(struct leader *l, struct peer *c)
 {
@@ -344,15 +344,15 @@ take_record(struct leader *l, struct peer *c)
 	floor_add(&l->batch, &frame, sizeof frame);
 	floor_add(&l->batch, head_end, frame.len);
 	floor_drop(&c->in, all);
-	assert(l->waiting_count < WAITING_MOST);
-	l->waiting[(l->first_waiting + l->waiting_count++) % WAITING_MOST] = c;
+	assert(l->waiting_count < WAITING_MAX);
+	l->waiting[(l->first_waiting + l->waiting_count++) % WAITING_MAX] = c;
 	return true;
 }
 
 static void
-hear_client(struct leader *l, struct peer *c)
+read_client(struct leader *l, struct peer *c)
 {
-	ssize_t n = recv(c->fd, floor_room(&c->in, LEADER_READ_BYTES),
+	ssize_t n = recv(c->fd, floor_reserve(&c->in, LEADER_READ_BYTES),
 			 LEADER_READ_BYTES, 0);
 
 	if (n < 0 && errno == EAGAIN)
@@ -368,7 +368,7 @@ hear_client(struct leader *l, struct peer *c)
 }
 
 static void
-hand_on(struct leader *l)
+replicate(struct leader *l)
 {
 	struct floor_frame frame = {.last = l->last, .len = l->batch.len};
 	size_t i;
@@ -416,7 +416,7 @@ answer(struct leader *l)
 		if (c->fd >= 0 &&
 		    send(c->fd, reply, (size_t)len, MSG_NOSIGNAL) != len)
 			close(c->fd);
-		l->first_waiting = (l->first_waiting + 1) % WAITING_MOST;
+		l->first_waiting = (l->first_waiting + 1) % WAITING_MAX;
 		l->waiting_count--;
 	}
 }
@@ -433,19 +433,19 @@ serve(struct leader *l)
 	for (i = 0; i < count; i++) {
 		p = events[i].data.ptr;
 		if (events[i].data.ptr == &l->clients) {
-			take_clients(l);
+			accept_clients(l);
 		} else if (events[i].data.ptr == &l->disk) {
 			if (read(l->disk.done, &ignored, sizeof ignored) < 0)
 				continue;
 		} else if (p == &l->followers[0] || p == &l->followers[1]) {
-			hear_follower(p);
+			read_follower(p);
 			if (p->out.len > 0)
 				send_to_follower(l, p);
 		} else {
-			hear_client(l, p);
+			read_client(l, p);
 		}
 	}
-	hand_on(l);
+	replicate(l);
 	answer(l);
 }
 
@@ -474,7 +474,6 @@ floor_lead(const char *dir, uint64_t *syncs, int clients, int peers)
 
 /* ---- reads: the same reply to each request ---- */
 
-#define EVENTS        256
 #define REQUEST_BYTES 4096
 
 struct reader {
@@ -525,7 +524,7 @@ send_rest(const struct replier *r, struct reader *c)
 		return;
 	}
 	c->left -= n > 0 ? (size_t)n : 0;
-	/* Wait for room only if a reply does not fit in at once. */
+	/* Wait for EPOLLOUT only if a reply cannot be sent at once. */
 	if (c->left > 0 && before == r->len)
 		watch_reader(r, EPOLL_CTL_MOD, c->fd, c, EPOLLIN | EPOLLOUT);
 	else if (c->left == 0 && before < r->len)
@@ -533,7 +532,7 @@ send_rest(const struct replier *r, struct reader *c)
 }
 
 static void
-hear(struct replier *r, struct reader *c, size_t reply_bytes)
+read_request(struct replier *r, struct reader *c, size_t reply_bytes)
 {
 	char request[REQUEST_BYTES];
 	/* Loopback does not split a request that is this small. */
@@ -553,7 +552,7 @@ hear(struct replier *r, struct reader *c, size_t reply_bytes)
 }
 
 static void
-take_readers(struct replier *r)
+accept_readers(struct replier *r)
 {
 	struct reader *c;
 	int fd;
@@ -581,11 +580,11 @@ floor_answer(const uint64_t *reply_bytes, int clients)
 		for (i = 0; i < count; i++) {
 			c = events[i].data.ptr;
 			if (c == NULL)
-				take_readers(&r);
+				accept_readers(&r);
 			else if (c->left > 0)
 				send_rest(&r, c);
 			else
-				hear(&r, c, *reply_bytes);
+				read_request(&r, c, *reply_bytes);
 		}
 	}
 }
@@ -643,7 +642,8 @@ follow(const char *dir, uint64_t *syncs, const struct sockaddr_in *leader)
 		while (floor_log_is_long(&log) &&
 		       poll(&ready, 1, FLOOR_PAUSE_MS) == 0)
 			floor_log_restart(&log);
-		n = recv(fd, floor_room(&in, RECEIVE_BYTES), RECEIVE_BYTES, 0);
+		n = recv(fd, floor_reserve(&in, RECEIVE_BYTES), RECEIVE_BYTES,
+			 0);
 		if (n <= 0)
 			_exit(1);
 		in.len += (size_t)n;
@@ -657,9 +657,8 @@ follow(const char *dir, uint64_t *syncs, const struct sockaddr_in *leader)
 	}
 }
 
-/* Listen on a free port of loopback; `*at` is the address. */
-static int
-listen_somewhere(int flags, struct sockaddr_in *at)
+int
+bench_listen(int flags, struct sockaddr_in *at)
 {
 	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | flags, 0);
 	socklen_t len = sizeof *at;
@@ -685,7 +684,7 @@ new_floor(int *clients)
 			 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 	if (f->shared == MAP_FAILED)
 		abort();
-	*clients = listen_somewhere(SOCK_NONBLOCK, &at);
+	*clients = bench_listen(SOCK_NONBLOCK, &at);
 	snprintf(f->url, sizeof f->url, "http://127.0.0.1:%u",
 		 (unsigned)ntohs(at.sin_port));
 	return f;
@@ -711,14 +710,14 @@ floor_open(const char *dir, struct floor **floor, struct rk_error *err)
 {
 	struct floor *f;
 	struct sockaddr_in peers_at;
-	int clients, peers, probe = bench_nameless(dir);
+	int clients, peers, probe = bench_tmpfile(dir);
 
 	if (probe < 0)
 		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
 				 strerror(errno));
 	close(probe);
 	*floor = f = new_floor(&clients);
-	peers = listen_somewhere(0, &peers_at);
+	peers = bench_listen(0, &peers_at);
 	if (start(f))
 		floor_lead(dir, f->shared->syncs, clients, peers);
 	close(clients);

@@ -10,12 +10,12 @@
 #define STEP_BITS 7
 #define STEPS     (1U << STEP_BITS)
 
-#define BAR_MOST 40
+#define BAR_WIDTH 40
 
 /* Upper bounds of the printed rows in us: six for each power of ten. */
 static const uint64_t first_bounds[] = {10, 15, 20, 30, 50, 70};
-#define BOUNDS_A_DECADE (sizeof first_bounds / sizeof first_bounds[0])
-#define ROWS            (7 * BOUNDS_A_DECADE)
+#define BOUNDS_PER_DECADE (sizeof first_bounds / sizeof first_bounds[0])
+#define ROWS              (7 * BOUNDS_PER_DECADE)
 
 uint64_t
 bench_now_ns(void)
@@ -80,9 +80,9 @@ histogram_at(const struct histogram *h, double part)
 static uint64_t
 bound_ns(size_t row)
 {
-	uint64_t ns = first_bounds[row % BOUNDS_A_DECADE] * 1000;
+	uint64_t ns = first_bounds[row % BOUNDS_PER_DECADE] * 1000;
 
-	for (row /= BOUNDS_A_DECADE; row > 0; row--)
+	for (row /= BOUNDS_PER_DECADE; row > 0; row--)
 		ns *= 10;
 	return ns;
 }
@@ -105,9 +105,8 @@ rows_fill(const struct histogram *h, uint64_t rows[ROWS])
 void
 histogram_print(const struct histogram *h)
 {
-	bool plot = cmd_terminal_width() > 0;
 	uint64_t rows[ROWS], most = 0;
-	size_t first = 0, last = ROWS, i, bar;
+	size_t first = 0, last = ROWS, i;
 
 	rows_fill(h, rows);
 	for (i = 0; i < ROWS; i++)
@@ -122,12 +121,7 @@ histogram_print(const struct histogram *h)
 	for (i = first; i < last; i++) {
 		printf("%10g %10" PRIu64 " %8.3f", (double)bound_ns(i) / 1e6,
 		       rows[i], 100 * (double)rows[i] / (double)h->count);
-		bar = plot ? (size_t)((double)rows[i] / (double)most * BAR_MOST)
-			   : 0;
-		if (bar > 0)
-			putchar(' ');
-		for (; bar > 0; bar--)
-			fputs("█", stdout);
+		cmd_print_bar((double)rows[i] / (double)most * BAR_WIDTH);
 		putchar('\n');
 	}
 }

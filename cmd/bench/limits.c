@@ -33,7 +33,7 @@ struct limits_probe {
 };
 
 int
-bench_nameless(const char *dir)
+bench_tmpfile(const char *dir)
 {
 	char path[4096];
 	int fd;
@@ -93,23 +93,17 @@ echo(struct limits_probe *p, int listener)
 static bool
 open_echo(struct limits_probe *p)
 {
-	struct sockaddr_in at = {.sin_family = AF_INET,
-				 .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-	int listener = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
-	socklen_t len = sizeof at;
+	struct sockaddr_in at;
+	int listener = bench_listen(0, &at), on = 1;
 	bool done;
 
-	if (bind(listener, (struct sockaddr *)&at, len) < 0 ||
-	    listen(listener, 1) < 0 ||
-	    getsockname(listener, (struct sockaddr *)&at, &len) < 0)
-		return false;
 	p->echo = fork();
 	if (p->echo == 0)
 		echo(p, listener);
 	p->peer = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	setsockopt(p->peer, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 	done = p->echo > 0 &&
-	       connect(p->peer, (struct sockaddr *)&at, len) == 0;
+	       connect(p->peer, (struct sockaddr *)&at, sizeof at) == 0;
 	close(listener);
 	return done;
 }
@@ -124,8 +118,8 @@ limits_open(const char *dir, size_t size_bytes, struct limits_probe **probe,
 	p->size_bytes = size_bytes;
 	p->data = bench_alloc(most, 1);
 	memset(p->data, 'x', most);
-	p->growing = bench_nameless(dir);
-	p->written = bench_nameless(dir);
+	p->growing = bench_tmpfile(dir);
+	p->written = bench_tmpfile(dir);
 	if (p->growing < 0 || p->written < 0 || !write_through(p, p->written))
 		return cmd_error(err, RK_FAILED, NULL, "--floor: %s: %s", dir,
 				 strerror(errno));
@@ -166,7 +160,7 @@ sync_once(const struct limits_probe *p, int fd, size_t *at)
 }
 
 static bool
-go_round(const struct limits_probe *p)
+round_trip(const struct limits_probe *p)
 {
 	char byte;
 
@@ -191,7 +185,7 @@ limits_measure(struct limits_probe *p)
 			done = i == 0 ? sync_once(p, p->growing, &p->growing_at)
 			       : i == 1 ? sync_once(p, p->written,
 						    &p->written_at)
-					: go_round(p);
+					: round_trip(p);
 			now_ns = bench_now_ns();
 			if (done)
 				histogram_add(h[i], now_ns - before_ns);

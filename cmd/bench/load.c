@@ -17,15 +17,16 @@
 
 /* ---- the members that get a load, and the request for each ---- */
 
-/* So many keys are written, and then again: the table of a cluster takes a
+/* This many keys are written, and then overwritten: a cluster holds at most a
  * million. */
 #define KEYS       500000
 #define KEY_DIGITS 6
 
-#define DIGITS_MOST 20
+#define DIGITS_MAX 20
 
 #define URL_OF_PATH "unix:"
 
+/* Marsaglia's xorshift64. */
 static uint64_t
 next_random(struct load *l)
 {
@@ -80,7 +81,7 @@ load_head(const struct head *h, uint64_t number, size_t *len)
 	return p;
 }
 
-/* The start of a request, and the parameters behind it. */
+/* The start of a request, and its query parameters. */
 static void
 make_path(const struct load_settings *s, struct head *h, char query[64])
 {
@@ -121,19 +122,19 @@ make_head(const struct load *l, const char *host, const char *query,
 	  const char *headers, struct head *h)
 {
 	const char *token = load_tls_token(l->settings.tls);
-	int room = (int)strlen(h->start) + DIGITS_MOST;
-	int len = asprintf(&h->room,
-			   "%*s%s HTTP/1.1\r\nHost: %s\r\nRaft-Cluster: %s\r\n"
-			   "%s%s%s%s\r\n",
-			   room, "", query, host, l->settings.cluster, headers,
-			   token != NULL ? "Authorization: Bearer " : "",
-			   token != NULL ? token : "",
-			   token != NULL ? "\r\n" : "");
+	int buffer = (int)strlen(h->start) + DIGITS_MAX;
+	int len = asprintf(
+		&h->buffer,
+		"%*s%s HTTP/1.1\r\nHost: %s\r\nRaft-Cluster: %s\r\n"
+		"%s%s%s%s\r\n",
+		buffer, "", query, host, l->settings.cluster, headers,
+		token != NULL ? "Authorization: Bearer " : "",
+		token != NULL ? token : "", token != NULL ? "\r\n" : "");
 
 	if (len < 0)
 		abort();
-	h->rest = h->room + room;
-	h->rest_len = (size_t)(len - room);
+	h->rest = h->buffer + buffer;
+	h->rest_len = (size_t)(len - buffer);
 }
 
 static void
@@ -220,8 +221,8 @@ load_target(struct load *l, rk_id id, const char *url, struct rk_error *err)
 
 /* How long to wait for the readers at the beginning, and for what has not
  * arrived at the end. */
-#define PATIENCE_NS UINT64_C(2000000000)
-#define STEP_NS     UINT64_C(1000000)
+#define READERS_WAIT_NS UINT64_C(2000000000)
+#define STEP_NS         UINT64_C(1000000)
 
 static const char line_start[] = "{\"index\":";
 
@@ -259,7 +260,7 @@ load_tick(struct load *l, uint64_t now_ns)
 	for (; k < l->links + l->settings.clients; k++) {
 		if (k->state == LINK_DOWN && k->resume_ns <= now_ns) {
 			link_connect(l, k);
-		} else if (k->state == LINK_RESTING && k->resume_ns <= now_ns) {
+		} else if (k->state == LINK_BACKOFF && k->resume_ns <= now_ns) {
 			k->state = LINK_IDLE;
 			l->idle[l->idle_count++] = k;
 		} else if (is_timed(l, k) && timeout_ns > 0 &&
@@ -269,13 +270,12 @@ load_tick(struct load *l, uint64_t now_ns)
 	}
 }
 
-/* Connect readers that follow; then wait until they have all, and disconnect
- * them. `l` is the load that they follow. Both do nothing for other loads. */
+/* Connect the readers that follow the load `l`, if there are any. */
 static void
 follow_begin(struct load *l)
 {
 	struct load *r = l->beside;
-	uint64_t now_ns = bench_now_ns(), end_ns = now_ns + PATIENCE_NS;
+	uint64_t now_ns = bench_now_ns(), end_ns = now_ns + READERS_WAIT_NS;
 
 	if (r == NULL || r->settings.what != LOAD_FOLLOW)
 		return;
@@ -290,11 +290,12 @@ follow_begin(struct load *l)
 	}
 }
 
+/* Wait until those readers have all entries, and disconnect them. */
 static void
 follow_end(struct load *l)
 {
 	struct load *r = l->beside;
-	uint64_t end_ns = bench_now_ns() + PATIENCE_NS;
+	uint64_t end_ns = bench_now_ns() + READERS_WAIT_NS;
 	size_t i;
 
 	if (r->settings.what != LOAD_FOLLOW)
@@ -304,7 +305,7 @@ follow_end(struct load *l)
 	       load_wait(l, bench_now_ns() + STEP_NS))
 		continue;
 	for (i = 0; i < r->settings.clients; i++)
-		link_hang_up(r, &r->links[i]);
+		link_close(r, &r->links[i]);
 }
 
 void
@@ -357,18 +358,18 @@ follow_read(struct load *l, struct link *k, const char *data, size_t len)
 		data++;
 	}
 	if (k->body_bytes == 0)
-		link_fail(l, k, "ended"); /* Goes on at the next member. */
+		link_fail(l, k, "ended"); /* Continue at the next member. */
 }
 
 /* ---- the load ---- */
 
 #define EVENTS 256
 
-/* How often tick() looks for timeouts and pauses that are over. */
+/* How often load_tick() looks for timeouts and pauses that are over. */
 #define TICK_NS UINT64_C(10000000)
 
 /* A load begins without the clients that are still connecting if nothing has
- * happened for so long. */
+ * happened for this long. */
 #define SILENCE_NS UINT64_C(2000000000)
 
 void *
@@ -390,7 +391,7 @@ load_new(const struct load_settings *settings)
 
 	l->settings = *settings;
 	l->result.batch = settings->what == LOAD_FOLLOW ? 1 : settings->batch;
-	l->random = 88172645463325252;
+	l->random = 88172645463325252; /* Any seed but 0 would do. */
 	load_make_body(l);
 	if (getrlimit(RLIMIT_NOFILE, &files) == 0) {
 		files.rlim_cur = files.rlim_max;
@@ -419,8 +420,8 @@ load_close(struct load *l)
 			close(l->links[i].fd);
 	}
 	for (i = 0; i < l->target_count; i++) {
-		free(l->targets[i].head.room);
-		free(l->targets[i].probe.room);
+		free(l->targets[i].head.buffer);
+		free(l->targets[i].probe.buffer);
 	}
 	close(l->epoll);
 	free(l->links);
@@ -451,10 +452,10 @@ load_wait(struct load *l, uint64_t until_ns)
 	struct epoll_event events[EVENTS];
 	uint64_t now_ns = bench_now_ns();
 	uint64_t wait_ns = until_ns > now_ns ? until_ns - now_ns : 0;
-	/* As Linux takes them; musl has no function for the call. */
+	/* The kernel's timespec; musl has no wrapper for this call. */
 	const int64_t wait[] = {(int64_t)(wait_ns / 1000000000),
 				(int64_t)(wait_ns % 1000000000)};
-	bool go_on = true;
+	bool running = true;
 	int count, i;
 
 	count = (int)syscall(SYS_epoll_pwait2, l->epoll, events, EVENTS, wait,
@@ -466,13 +467,13 @@ load_wait(struct load *l, uint64_t until_ns)
 	for (i = 0; i < count; i++) {
 		l->event_count++;
 		if (events[i].data.ptr == NULL)
-			go_on = false;
+			running = false;
 		else if (events[i].data.ptr == l->beside)
 			load_wait(l->beside, 0);
 		else
 			link_step(l, events[i].data.ptr, events[i].events);
 	}
-	return go_on;
+	return running;
 }
 
 static bool
@@ -487,7 +488,7 @@ is_opening(const struct load *l)
 	return false;
 }
 
-/* Connect the clients before the time is taken. Handshakes would delay the
+/* Connect the clients before the measurement begins. Handshakes would delay the
  * requests of others, and with a rate those that are due meanwhile. */
 static void
 connect_all(struct load *l)
@@ -505,7 +506,7 @@ connect_all(struct load *l)
 }
 
 /* One call of load_run(). */
-struct stretch {
+struct phase {
 	uint64_t end_ns;
 	uint64_t left;    /* Requests that may still be sent. */
 	double step_ns;   /* Time between requests; 0: no rate is set. */
@@ -516,7 +517,7 @@ struct stretch {
 /* Send the requests that are due, as far as clients are idle. Returns when to
  * call this again. */
 static uint64_t
-start_due(struct load *l, struct stretch *s)
+start_due(struct load *l, struct phase *s)
 {
 	uint64_t now_ns = bench_now_ns();
 	uint64_t next_ns;
@@ -554,26 +555,26 @@ load_join(struct load *l, struct load *other)
 static bool
 drain(struct load *l, const struct load *of)
 {
-	bool go_on = true;
+	bool running = true;
 
-	while (go_on && of->busy > 0) {
+	while (running && of->busy > 0) {
 		load_tick(l, bench_now_ns());
 		if (l->beside != NULL)
 			load_tick(l->beside, bench_now_ns());
-		go_on = load_wait(l, bench_now_ns() + TICK_NS);
+		running = load_wait(l, bench_now_ns() + TICK_NS);
 	}
-	return go_on;
+	return running;
 }
 
-/* Run until the end of the stretch; returns false if the load has to stop. */
+/* Run until the end of the phase; returns false if the load has to stop. */
 static bool
-run_stretch(struct load *l, struct stretch *s)
+run_phase(struct load *l, struct phase *s)
 {
-	struct stretch other = {.end_ns = s->end_ns, .left = UINT64_MAX};
+	struct phase other = {.end_ns = s->end_ns, .left = UINT64_MAX};
 	uint64_t now_ns = bench_now_ns(), next_ns;
-	bool go_on = true;
+	bool running = true;
 
-	while (go_on && now_ns < s->end_ns && (s->left > 0 || l->busy > 0)) {
+	while (running && now_ns < s->end_ns && (s->left > 0 || l->busy > 0)) {
 		if (now_ns >= s->tick_ns) {
 			load_tick(l, now_ns);
 			if (l->beside != NULL)
@@ -583,11 +584,11 @@ run_stretch(struct load *l, struct stretch *s)
 		next_ns = start_due(l, s);
 		if (l->beside != NULL)
 			start_due(l->beside, &other);
-		go_on = load_wait(l, next_ns);
+		running = load_wait(l, next_ns);
 		now_ns = bench_now_ns();
 	}
 	start_due(l, s);
-	return go_on;
+	return running;
 }
 
 void
@@ -595,9 +596,9 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 {
 	struct epoll_event stop = {.events = EPOLLIN};
 	const struct load_settings *set = &l->settings;
-	struct stretch s = {.left = most > 0 ? most - l->started : UINT64_MAX};
+	struct phase s = {.left = most > 0 ? most - l->started : UINT64_MAX};
 	uint64_t start_ns;
-	bool go_on;
+	bool running;
 
 	epoll_ctl(l->epoll, EPOLL_CTL_ADD, stop_fd, &stop);
 	if (l->beside != NULL)
@@ -610,18 +611,19 @@ load_run(struct load *l, uint64_t for_ns, uint64_t most, int stop_fd)
 		s.step_ns = 1e9 * (double)set->batch / set->rate;
 		s.due_ns = (double)start_ns;
 	}
-	go_on = run_stretch(l, &s);
+	running = run_phase(l, &s);
 	/* Requests that were due, but no client was free. */
-	if (go_on && s.step_ns > 0 && s.due_ns < (double)s.end_ns && s.left > 0)
+	if (running && s.step_ns > 0 && s.due_ns < (double)s.end_ns &&
+	    s.left > 0)
 		load_count_error(
 			l, "not sent in time",
 			(uint64_t)(((double)s.end_ns - s.due_ns) / s.step_ns) +
 				1);
-	go_on = go_on && drain(l, l);
+	running = running && drain(l, l);
 	l->result.elapsed_ns += bench_now_ns() - start_ns;
 	if (l->beside != NULL) {
 		follow_end(l);
-		if (go_on)
+		if (running)
 			drain(l, l->beside);
 		l->beside->result.elapsed_ns += bench_now_ns() - start_ns;
 	}

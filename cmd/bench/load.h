@@ -14,9 +14,9 @@
 /* The head of all requests to a member. They differ by a number in the path. */
 struct head {
 	const char *start; /* Up to the number. */
-	size_t digits;     /* At least so many; 0: there is no number. */
-	char *room;        /* For the start and a number, and then */
-	char *rest;        /* what follows them. */
+	size_t digits;     /* Minimum width; 0: there is no number. */
+	char *buffer;      /* Space for the start and a number, */
+	char *rest;        /* and the text that follows them. */
 	size_t rest_len;
 };
 
@@ -62,7 +62,7 @@ bool session_has_more(const struct session *s);
 
 /* A reader of chunks. A zeroed structure is at the beginning of a body. */
 struct chunks {
-	size_t left;   /* Bytes of this chunk that have not come yet. */
+	size_t left;   /* Bytes of this chunk still to be received. */
 	size_t size;   /* Of the next chunk, as far as it was read, */
 	size_t digits; /* and the digits of that. */
 	bool is_last;
@@ -76,7 +76,7 @@ enum link_state {
 	/* The member ends a handshake later than the client. A request that is
 	 * not measured waits for that. */
 	LINK_PROBING,
-	LINK_RESTING, /* Pauses after an error, until resume_ns. */
+	LINK_BACKOFF, /* Pauses after an error, until resume_ns. */
 	LINK_IDLE,
 	LINK_BUSY, /* Waits for an answer. */
 };
@@ -87,7 +87,7 @@ struct link {
 	enum link_state state;
 	size_t target;
 	/* The next reply may name another member as the leader. */
-	bool strayed;
+	bool checks_leader;
 	bool wants_out; /* epoll reports when more can be sent. */
 	uint64_t resume_ns;
 	uint64_t due_ns;   /* When the request was due, */
@@ -97,7 +97,7 @@ struct link {
 	size_t got;        /* Bytes of the reply in `in`. */
 	size_t head_len; /* Length of the reply's head; 0: not complete yet. */
 	uint64_t reply_bytes; /* Of the reply's body, */
-	uint64_t body_bytes;  /* and those that have not come yet. */
+	uint64_t body_bytes;  /* and those still to be received. */
 	/* The length is not known; then body_bytes is 1 until the end. */
 	bool is_chunked;
 	struct chunks chunks;
@@ -157,7 +157,7 @@ void link_start(struct load *l, struct link *k, uint64_t due_ns);
 void link_step(struct load *l, struct link *k, uint32_t events);
 
 /* Close the connection. */
-void link_hang_up(struct load *l, struct link *k);
+void link_close(struct load *l, struct link *k);
 
 /* Count an error of this class, close the connection, and after a pause connect
  * to the next member. */

@@ -36,7 +36,7 @@ end_line(struct chunks *c)
 	c->size = c->digits = 0;
 }
 
-/* Take the data out of what came, in place; returns their length. */
+/* Decode chunks in place; returns the length of their data. */
 static size_t
 chunks_decode(struct chunks *c, char *data, size_t len)
 {
@@ -64,9 +64,7 @@ chunks_decode(struct chunks *c, char *data, size_t len)
 
 /* ---- replies ---- */
 
-/* Read a reply, and count errors.
- *
- * This understands only the HTTP that members send: each reply has a
+/* This parser understands only the HTTP that members send: each reply has a
  * Content-Length or chunks. */
 
 /* The value of a header in a complete head, up to a CR; NULL: not there. */
@@ -87,7 +85,7 @@ link_header(const struct link *k, const char *name)
 }
 
 /* Receive more of the reply, as recv(2). `*data` is where it is; what does not
- * fit in is only counted. */
+ * fit is only counted. */
 static ssize_t
 link_receive(struct load *l, struct link *k, char **data)
 {
@@ -109,7 +107,7 @@ link_receive(struct load *l, struct link *k, char **data)
 				  : recv(k->fd, to, room, 0);
 }
 
-/* Count `len` more bytes of the body, and take chunks apart in place. Returns
+/* Count `len` more bytes of the body, and decode chunks in place. Returns
  * the length of the data. */
 static size_t
 link_read_body(struct link *k, char *data, size_t len)
@@ -169,7 +167,7 @@ link_count_refusal(struct load *l, const struct link *k)
 /* ---- the connection ---- */
 
 /* The pause after an error. */
-#define REST_NS UINT64_C(20000000)
+#define BACKOFF_NS UINT64_C(20000000)
 
 static void
 watch(struct load *l, struct link *k, int how, bool out)
@@ -183,7 +181,7 @@ watch(struct load *l, struct link *k, int how, bool out)
 }
 
 void
-link_hang_up(struct load *l, struct link *k)
+link_close(struct load *l, struct link *k)
 {
 	size_t i;
 
@@ -205,17 +203,17 @@ void
 link_fail(struct load *l, struct link *k, const char *class)
 {
 	load_count_error(l, class, 1);
-	link_hang_up(l, k);
+	link_close(l, k);
 	k->target = (k->target + 1) % l->target_count;
-	k->strayed = true;
-	k->resume_ns = bench_now_ns() + REST_NS;
+	k->checks_leader = true;
+	k->resume_ns = bench_now_ns() + BACKOFF_NS;
 }
 
 static void
 rest(struct load *l, struct link *k, bool idle)
 {
-	k->state = idle ? LINK_IDLE : LINK_RESTING;
-	k->resume_ns = idle ? 0 : bench_now_ns() + REST_NS;
+	k->state = idle ? LINK_IDLE : LINK_BACKOFF;
+	k->resume_ns = idle ? 0 : bench_now_ns() + BACKOFF_NS;
 	if (idle)
 		l->idle[l->idle_count++] = k;
 }
@@ -323,7 +321,7 @@ handshake(struct load *l, struct link *k)
 		link_fail(l, k, "cut off in the TLS handshake");
 		break;
 	case HANDSHAKE_DENIED:
-		link_hang_up(l, k);
+		link_close(l, k);
 		k->resume_ns = UINT64_MAX;
 		break;
 	}
@@ -374,12 +372,12 @@ follow_leader(struct load *l, struct link *k)
 
 	if (leader == 0)
 		return false;
-	k->strayed = false;
+	k->checks_leader = false;
 	for (i = 0; i < l->target_count && l->targets[i].id != leader; i++)
 		continue;
 	if (i == l->target_count || i == k->target)
 		return false;
-	link_hang_up(l, k);
+	link_close(l, k);
 	k->target = i;
 	return true;
 }
@@ -408,13 +406,13 @@ finish(struct load *l, struct link *k)
 		l->result.bytes += k->head_len + k->reply_bytes;
 	} else {
 		link_count_refusal(l, k);
-		k->strayed = true;
+		k->checks_leader = true;
 	}
-	if (k->strayed && follow_leader(l, k))
+	if (k->checks_leader && follow_leader(l, k))
 		return;
-	/* After a part of a request, the connection can take no other. */
+	/* After a part of a request, the connection cannot be reused. */
 	if (k->wants_out)
-		link_hang_up(l, k);
+		link_close(l, k);
 	else
 		rest(l, k, done);
 }
@@ -430,7 +428,7 @@ receive(struct load *l, struct link *k)
 		return;
 	if (!awaits_reply(k)) {
 		/* Closed while no request was sent: not an error. */
-		link_hang_up(l, k);
+		link_close(l, k);
 		return;
 	}
 	if (n <= 0) {

@@ -23,7 +23,7 @@
 /* What one record can hold. */
 #define RECORD_BYTES (16U << 10)
 
-/* The most for one recv(2), and the most text for one send(2). */
+/* The maximum for one recv(2), and of plain text for one send(2). */
 #define RECEIVE_BYTES (64U << 10)
 #define SEND_BYTES    (256U << 10)
 
@@ -82,7 +82,7 @@ read_authority(struct load_tls *t, const struct rk_tls *files,
 		return cmd_error(err, RK_USAGE, NULL,
 				 "%s: no certificate of an authority", path);
 	choose(files->dir, "revoked.pem", NULL, path);
-	/* A list that cannot be read may revoke somebody. */
+	/* A list that cannot be read may revoke a certificate. */
 	if (access(path, F_OK) < 0 && errno == ENOENT)
 		return RK_OK;
 	gnutls_certificate_set_flags(t->credentials,

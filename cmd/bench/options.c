@@ -93,9 +93,9 @@ check_parse(struct bench *b, const char *text)
 	const char *p = skip_blanks(text), *start, *end;
 
 	for (;;) {
-		if (b->check.count == CHECK_MOST)
+		if (b->check.count == CHECK_MAX)
 			cmd_usage(&b->cmd, "--check: at most %d conditions",
-				  CHECK_MOST);
+				  CHECK_MAX);
 		c = &b->check.conditions[b->check.count++];
 		start = p;
 		c->figure = word_at(&p, figures, COUNT(figures));
@@ -199,10 +199,10 @@ check_holds(const struct bench *b, struct rk_error *err)
 
 /* ---- options ---- */
 
-#define CLIENTS_MOST 4096
-#define BATCH_MOST   65536
-#define SIZE_MOST    (8U << 20)
-#define RATE_MOST    100000000
+#define CLIENTS_MAX     4096
+#define BATCH_MAX       65536
+#define ENTRY_MAX_BYTES (8U << 20)
+#define RATE_MAX        100000000
 
 /* Entries in a request that reads a range. */
 #define RANGE 100
@@ -220,29 +220,35 @@ enum {
 };
 
 static const struct cmd_option options[] = {
-	{'c', "clients", "N", "at once, a request each (1)"},
-	{'d', "duration", "DUR", "for so long (10s)"},
-	{'N', "count", "N", "until so many entries, instead"},
-	{'s', "size", "BYTES", "of each entry (100)"},
+	{'c', "clients", "N", "concurrent clients, with one request each (1)"},
+	{'d', "duration", "DUR", "how long to measure (10s)"},
+	{'N', "count", "N", "instead, stop after N entries"},
+	{'s', "size", "BYTES", "size of each entry (100)"},
 	{'r', "rate", "N",
-	 "no more than N entries a second, timed from when each was to be "
-	 "sent"},
-	{OPTION_BATCH, "batch", "N", "entries in a request (1)"},
-	{OPTION_KEYS, "keys", NULL, "write each to another key"},
-	{OPTION_READ, "read", "[WHAT]",
-	 "instead read: entry (any one), range (--batch of them, 100), newest"},
-	{OPTION_LEVEL, "level", "LEVEL",
-	 "of reads: linearizable, leader or stale (linearizable)"},
-	{OPTION_ANY, "any", NULL, "at the members of -e, not at the leader"},
-	{OPTION_BESIDE, "beside", "N", "so many more clients append meanwhile"},
-	{OPTION_FOLLOW, "follow", "N",
-	 "so many readers follow what is appended; in turns with none"},
+	 "at most N entries per second; latency counts from when each was due"},
+	{OPTION_BATCH, "batch", "N", "entries per request (1)"},
+	{OPTION_KEYS, "keys", NULL, "write each entry to a different key"},
+	{OPTION_READ, "read", "[entry|range|newest]",
+	 "read instead: a random entry, a range of 100 or --batch entries, or "
+	 "the newest entry"},
+	{OPTION_LEVEL, "level", "linearizable|leader|stale",
+	 "consistency of reads (linearizable)"},
+	{OPTION_ANY, "any", NULL,
+	 "send to the members of -e, not to the leader"},
+	{OPTION_BESIDE, "beside", "N",
+	 "N more clients append during the reads"},
+	{OPTION_FOLLOW, "readers", "N",
+	 "N readers follow the log; compare with none"},
+	{OPTION_FOLLOW, "follow", "N", ""},
 	{OPTION_FLOOR, "floor", "[DIR]",
-	 "beside it, in turns, the least that it can cost here, with files "
-	 "in DIR"},
-	{OPTION_CHECK, "check", "EXPR", "exit 1 unless 'p99<5ms && rate>1000'"},
-	{0, "json", NULL, "one JSON object"},
-	{0, "timeout", NULL, "for each request (10s)"},
+	 "also measure the fastest that this machine allows, with files in "
+	 "DIR"},
+	{OPTION_CHECK, "assert", "EXPR",
+	 "exit 1 unless EXPR holds: 'p99<5ms && rate>1000'"},
+	{OPTION_CHECK, "check", "EXPR", ""},
+	{'t', "request-timeout", "DUR",
+	 "time limit for each request; 0: none (10s)"},
+	{0, "json", NULL, "print one JSON object"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -252,21 +258,20 @@ static const struct cmd_spec spec = {
 	.options = options,
 	.args = "",
 	.usage = "Usage: raft-bench [OPTION]...\n"
-		 "Append entries as fast as a cluster takes them, or read "
-		 "them,\n"
-		 "and say how many and how soon. What it appends stays in the\n"
-		 "log.\n",
+		 "Append or read entries as fast as a cluster allows, and "
+		 "print throughput\n"
+		 "and latency. The appended entries stay in the log.\n",
 	.examples =
 		"  raft-cluster run -- raft-bench -c 64\n"
 		"  raft-bench -c 8 --batch=500 -d 5s\n"
 		"  raft-bench --read --level=stale --any -e host2:7400 -c 64\n"
-		"  raft-bench -r 1000 -c 32 --check='p99<20ms && errors==0'\n",
+		"  raft-bench -r 1000 -c 32 --assert='p99<20ms && errors==0'\n",
 };
 
 /* The directory of the local cluster, if there is one; else one for large
  * temporary files. */
 static const char *
-disk_of_ours(void)
+default_floor_dir(void)
 {
 	const char *dir = getenv("RAFT_CLUSTER_DIR");
 
@@ -275,43 +280,9 @@ disk_of_ours(void)
 	return dir != NULL ? dir : "/var/tmp";
 }
 
-/* Find `text` in a list that ends with NULL. */
-static size_t
-word(const struct bench *b, const char *option, const char *text,
-     const char *const *words)
-{
-	size_t i;
-
-	for (i = 0; words[i] != NULL; i++) {
-		if (strcmp(text, words[i]) == 0)
-			return i;
-	}
-	cmd_usage(&b->cmd, "%s: '%s' is not %s, %s or %s", option, text,
-		  words[0], words[1], words[2]);
-}
-
-static enum load_what
-what_to_read(const struct bench *b, const char *text)
-{
-	static const char *const words[] = {"entry", "range", "newest", NULL};
-	static const enum load_what what[] = {LOAD_ENTRY, LOAD_RANGE,
-					      LOAD_NEWEST};
-
-	return what[text == NULL ? 0 : word(b, "--read", text, words)];
-}
-
-static const char *
-level(const struct bench *b, const char *text)
-{
-	static const char *const words[] = {"linearizable", "leader", "stale",
-					    NULL};
-
-	return words[word(b, "--level", text, words)];
-}
-
-/* Refuse options that do not fit together, and fill in what they leave open. */
+/* Refuse conflicting options, and fill in the defaults. */
 static void
-settle(struct bench *b, uint64_t count)
+check_options(struct bench *b, uint64_t count)
 {
 	struct load_settings *s = &b->settings;
 
@@ -324,12 +295,12 @@ settle(struct bench *b, uint64_t count)
 		cmd_usage(&b->cmd, "%s is not for --read",
 			  s->has_keys ? "--keys" : "--follow");
 	if (b->floor_dir != NULL && b->followers + b->writers > 0)
-		cmd_usage(&b->cmd, "--floor has no --%s",
+		cmd_usage(&b->cmd, "--floor cannot be used with --%s",
 			  b->writers > 0 ? "beside" : "follow");
 	if (s->batch > 1 && (s->has_keys || b->followers > 0 ||
 			     (reads && s->what != LOAD_RANGE)))
-		cmd_usage(&b->cmd, "--batch is for more than single entries, "
-				   "and not for --keys and --follow");
+		cmd_usage(&b->cmd, "--batch cannot be used with --keys, "
+				   "--follow, or reads of single entries");
 	if (b->duration_ms == 0)
 		cmd_usage(&b->cmd, "--duration: 0 is too short");
 	if (b->floor_dir == NULL && check_wants_floor(&b->check))
@@ -358,8 +329,8 @@ bench_options(struct bench *b, int argc, char **argv)
 	while ((option = cmd_option(&b->cmd, argc, argv)) != -1) {
 		switch (option) {
 		case 'c':
-			b->settings.clients = cmd_count(
-				&b->cmd, "--clients", optarg, 1, CLIENTS_MOST);
+			b->settings.clients = cmd_count(&b->cmd, "--clients",
+							optarg, 1, CLIENTS_MAX);
 			break;
 		case 'd':
 			b->duration_ms =
@@ -370,39 +341,45 @@ bench_options(struct bench *b, int argc, char **argv)
 					  UINT64_C(1) << 40);
 			break;
 		case 's':
-			b->settings.size_bytes = cmd_size(&b->cmd, "--size",
-							  optarg, 1, SIZE_MOST);
+			b->settings.size_bytes = cmd_size(
+				&b->cmd, "--size", optarg, 1, ENTRY_MAX_BYTES);
 			break;
 		case 'r':
 			b->settings.rate = (double)cmd_count(
-				&b->cmd, "--rate", optarg, 1, RATE_MOST);
+				&b->cmd, "--rate", optarg, 1, RATE_MAX);
 			break;
 		case OPTION_BATCH:
 			b->settings.batch = cmd_count(&b->cmd, "--batch",
-						      optarg, 1, BATCH_MOST);
+						      optarg, 1, BATCH_MAX);
 			break;
 		case OPTION_KEYS:
 			b->settings.has_keys = true;
 			break;
 		case OPTION_READ:
-			b->settings.what = what_to_read(b, optarg);
+			/* The words are in the order of the enumeration. */
+			b->settings.what = LOAD_ENTRY;
+			if (optarg != NULL)
+				b->settings.what += (enum load_what)cmd_choice(
+					&b->cmd, "--read", optarg);
 			break;
 		case OPTION_LEVEL:
-			b->settings.level = level(b, optarg);
+			(void)cmd_choice(&b->cmd, "--level", optarg);
+			b->settings.level = optarg;
 			break;
 		case OPTION_ANY:
 			b->any = true;
 			break;
 		case OPTION_BESIDE:
 			b->writers = cmd_count(&b->cmd, "--beside", optarg, 1,
-					       CLIENTS_MOST);
+					       CLIENTS_MAX);
 			break;
 		case OPTION_FOLLOW:
 			b->followers = cmd_count(&b->cmd, "--follow", optarg, 1,
-						 CLIENTS_MOST);
+						 CLIENTS_MAX);
 			break;
 		case OPTION_FLOOR:
-			b->floor_dir = optarg != NULL ? optarg : disk_of_ours();
+			b->floor_dir =
+				optarg != NULL ? optarg : default_floor_dir();
 			break;
 		case OPTION_CHECK:
 			check_parse(b, optarg);
@@ -410,7 +387,6 @@ bench_options(struct bench *b, int argc, char **argv)
 		}
 	}
 	if (argv[optind] != NULL)
-		cmd_usage(&b->cmd, "no arguments are wanted: '%s'",
-			  argv[optind]);
-	settle(b, count);
+		cmd_usage(&b->cmd, "unexpected argument '%s'", argv[optind]);
+	check_options(b, count);
 }

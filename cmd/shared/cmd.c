@@ -1,4 +1,4 @@
-/* cmd.c - the start of all programs, their commands, and their end at a signal.
+/* cmd.c - startup, commands and signal handling of all programs.
  */
 
 #include <errno.h>
@@ -17,7 +17,7 @@
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
-/* ---- signals: ending after what was done is printed ---- */
+/* ---- signals: report what was done, then exit ---- */
 
 void
 cmd_signals_take(struct cmd_signals *s)
@@ -38,9 +38,8 @@ on_signal(void *user)
 	cmd_signals_take(s);
 	if (s->count > 1 || s->is_final)
 		return RK_WATCH_CANCEL;
-	cmd_note(s->cmd,
-		 "interrupted: waiting for the answer to what was sent; "
-		 "interrupt again to give up");
+	cmd_note(s->cmd, "interrupted: waiting for the reply to the last "
+			 "request; interrupt again to give up");
 	return RK_WATCH_ON;
 }
 
@@ -74,7 +73,7 @@ cmd_signals_end(const struct cmd_signals *s)
 }
 
 static void
-end(int number)
+exit_ok(int number)
 {
 	(void)number;
 	_exit(RK_OK);
@@ -83,9 +82,9 @@ end(int number)
 void
 cmd_signals_end_early(void)
 {
-	if (signal(SIGTERM, end) == SIG_IGN)
+	if (signal(SIGTERM, exit_ok) == SIG_IGN)
 		signal(SIGTERM, SIG_IGN);
-	if (signal(SIGINT, end) == SIG_IGN)
+	if (signal(SIGINT, exit_ok) == SIG_IGN)
 		signal(SIGINT, SIG_IGN);
 }
 
@@ -183,16 +182,16 @@ size_t
 cmd_choice(const struct cmd *c, const char *option, const char *text)
 {
 	const struct cmd_option *o = c->spec->options;
-	const char *word;
+	const char *choices, *word;
 	size_t len, i;
 
 	while (option[1] == '-'
 		       ? o->name == NULL || strcmp(o->name, option + 2) != 0
 		       : o->code != option[1])
 		o++;
-	word = o->value;
+	choices = word = o->value + (o->value[0] == '[');
 	for (i = 0;; i++) {
-		len = strcspn(word, "|,");
+		len = strcspn(word, "|,]");
 		if (strlen(text) == len && strncmp(word, text, len) == 0)
 			return i;
 		if (word[len] != '|')
@@ -200,10 +199,10 @@ cmd_choice(const struct cmd *c, const char *option, const char *text)
 		word += len + 1;
 	}
 	cmd_usage(c, "%s: '%s' is none of: %.*s", option, text,
-		  (int)strcspn(o->value, ","), o->value);
+		  (int)strcspn(choices, ",]"), choices);
 }
 
-/* ---- the start ---- */
+/* ---- startup ---- */
 
 #define TIMEOUT_DEFAULT_MS 10000
 
@@ -245,12 +244,12 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	hold_standard_descriptors();
 	*c = (struct cmd){.spec = spec};
 	c->client.timeout_ms = TIMEOUT_DEFAULT_MS;
-	/* The parent process may have set SIGPIPE to be ignored. But when the
-	 * reader of our output goes away, this program has to end, without a
-	 * message. */
+	/* The parent process may have set SIGPIPE to be ignored. But this
+	 * program must exit quietly when the reader of its output closes the
+	 * pipe. */
 	signal(SIGPIPE, SIG_DFL);
-	/* Without these two, a program would not learn how a command has ended,
-	 * and could not be told to end. */
+	/* Without these two, a program would not get the exit status of a
+	 * command, and could not be stopped by a signal. */
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
@@ -314,6 +313,32 @@ cmd_client(const struct cmd *c)
 	}
 	cmd_progress(c, "waiting for the cluster");
 	return client;
+}
+
+uint64_t
+cmd_member_number(const struct rk_member_status *m, const char *name,
+		  uint64_t absent)
+{
+	char text[32];
+
+	return rk_member_value(m, name, text, sizeof text)
+		       ? strtoull(text, NULL, 10)
+		       : absent;
+}
+
+size_t
+cmd_write_all(int fd, const void *data, size_t len)
+{
+	size_t done = 0;
+	ssize_t n;
+
+	while (done < len) {
+		n = write(fd, (const char *)data + done, len - done);
+		if (n < 0 && errno != EINTR)
+			break;
+		done += n > 0 ? (size_t)n : 0;
+	}
+	return done;
 }
 
 bool

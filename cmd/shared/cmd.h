@@ -1,7 +1,8 @@
 /* cmd.h - the command line, output and errors of all programs.
  *
- * Standard output has only data. Messages go to standard error, one on each
- * line, after the program's name. The exit status is an enum rk_code. */
+ * Standard output carries only data. Messages are printed to standard error,
+ * one per line, after the program's name. The exit status is an enum rk_code.
+ */
 
 #ifndef SHARED_CMD_H
 #define SHARED_CMD_H
@@ -25,8 +26,8 @@ enum cmd_group {
  * does. Both tables end with a zero row. */
 struct cmd_spec {
 	const char *name;
-	const char *usage; /* The first paragraph of --help; and the last: */
-	const char *examples;
+	const char *usage;    /* The first paragraph of --help. */
+	const char *examples; /* Its last paragraph. */
 	/* The arguments are data, and may look like options. So the message
 	 * about an unknown option says how to give it as data. */
 	bool takes_data;
@@ -34,13 +35,17 @@ struct cmd_spec {
 	const struct cmd_option *options; /* Those that are not common. */
 	const struct cmd_command *commands;
 	const char *args;
-	/* Every error exits with this status, as those of RK_USAGE and others
-	 * have another meaning here; 0: they have the common one. */
+	/* The exit status of every error, for a program in which RK_USAGE and
+	 * the other codes mean something else; 0: use the common statuses. */
 	int failure;
 	/* What follows the first argument is a command with its own options. */
 	bool runs_command;
 };
-#define CMD_PLUGIN_UNKNOWN 3 /* Of a monitoring plugin: `failure`. */
+
+/* The largest id, index, or sequence number. */
+#define CMD_NUMBER_MAX ((UINT64_C(1) << 53) - 1)
+
+#define CMD_PLUGIN_UNKNOWN 3 /* The `failure` of a monitoring plugin. */
 
 /* The values of the common options. All are zero except those that cmd_begin()
  * sets. */
@@ -59,11 +64,11 @@ struct cmd {
 	bool may_have_more; /* Whether more was done is not known. */
 };
 
-/* Set the defaults, read the environment, and reset what this process has
- * inherited: blocked signals, and what SIGPIPE and SIGCHLD do. */
+/* Set the defaults, read the environment, and reset the inherited signal mask
+ * and the actions of SIGPIPE and SIGCHLD. */
 void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
 
-/* Say what is wrong with the command line and exit with 2. */
+/* Report an error in the command line, and exit with status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -81,24 +86,24 @@ uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
 uint64_t cmd_size(const struct cmd *c, const char *what, const char *text,
 		  uint64_t min, uint64_t max);
 
-/* Whether `tls` has anything, so that a client speaks TLS. */
+/* Whether any field of `tls` is set, so that a client uses TLS. */
 bool cmd_is_encrypted(const struct rk_tls *tls);
 
 /* The URL by which this program reaches a member. The cluster records every
- * `address` with http://. It stays so if the endpoints are written with
- * http://: scripts that do that replace the scheme themselves. Returns
- * `address` or `url`. */
+ * `address` with http://. That scheme is kept if the endpoints are written with
+ * http://, as such scripts replace the scheme themselves. Returns `address` or
+ * `url`. */
 #define CMD_URL_BYTES 257
 const char *cmd_url(const struct cmd *c, const char *address,
 		    char url[CMD_URL_BYTES]);
 
-/* Open a client, which speaks TLS if `tls` has anything. */
+/* Open a client, with TLS if cmd_is_encrypted(). */
 RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 					const struct rk_tls *tls,
 					struct rk_client **client,
 					struct rk_error *err);
 
-/* Open a client as the common options say; ends the program if that fails. */
+/* Open a client with the common options; exits if that fails. */
 struct rk_client *cmd_client(const struct cmd *c);
 
 /* Print `name: message` on stderr; with -q, cmd_note() prints nothing. */
@@ -116,7 +121,7 @@ enum rk_code cmd_error(struct rk_error *err, enum rk_code code,
 		       const char *hint, const char *format, ...)
 	__attribute__((format(printf, 4, 5)));
 
-/* Note what was done and stays done if a later step fails. */
+/* Record what was done and stays done if a later step fails. */
 void cmd_done(struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
@@ -126,67 +131,59 @@ bool cmd_is_written(void);
 bool cmd_flush(void);
 
 /* Close stdout and return the exit status, which is `status`. If writing
- * failed, says so, and returns RK_FAILED instead of RK_OK, or RK_UNKNOWN if
- * `c->done` names something that was done. */
+ * failed, reports that, and returns RK_FAILED instead of RK_OK, or RK_UNKNOWN
+ * if `c->done` names something that was done. */
 int cmd_finish(const struct cmd *c, int status);
 
 /* Print text as a JSON string with its quotes; bytes that are not UTF-8 are
  * replaced. */
 void cmd_print_json_text(FILE *to, const char *text);
 
-#define CMD_TIME_BYTES 64
+/* Print an option, which may be "", and its value as one word for a shell. */
+void cmd_print_word(const char *option, const char *value);
 
-/* Print an entry as --format says; `reply` may be NULL. */
+/* Write a time as 2026-11-23T07:12:13.794Z, with a NUL; returns its length. */
+#define CMD_TIME_BYTES 64
+size_t cmd_format_time(char *to, uint64_t time_ms);
+
+/* Write a number, padded to `width`, without a NUL; returns its length.
+ * printf() is several times slower, which matters for a million rows. */
+size_t cmd_put_number(char *to, uint64_t number, size_t width, char fill);
+
+/* Print an entry according to --format; `reply` may be NULL. */
 void cmd_print_format(FILE *to, const char *format,
 		      const struct rk_entry *entry,
 		      const struct rk_data *reply);
 
-/* Print an entry as a row of the columns INDEX TERM TYPE TIME SIZE DATA, or the
- * row of headings. The type of a repeated or uncommitted entry is marked. */
-struct cmd_columns {
-	size_t width;  /* Cut rows to this many characters; 0: do not. */
-	bool has_keys; /* KEY is before DATA; else a key is behind the type. */
-};
-void cmd_print_row(FILE *to, const struct rk_entry *entry,
-		   struct cmd_columns columns);
-void cmd_print_row_names(FILE *to, struct cmd_columns columns);
-
-/* Print an entry as its JSON line, with `"committed":false` if it is not known
- * to be committed. */
-void cmd_print_line(FILE *to, const struct rk_entry *entry);
-
 /* The width of the terminal on stdout; 0 if stdout is not a terminal. */
 size_t cmd_terminal_width(void);
 
-/* Whether it is a terminal on which text can be erased and written again. */
+/* Whether `fd` is a terminal that can erase and redraw text. */
 bool cmd_can_erase(int fd);
 
 /* Print data so that control bytes and bytes that are not UTF-8 become \xNN.
- * For a terminal also the other control characters, and those that turn the
- * direction of the text. */
-void cmd_print_escaped(FILE *to, const void *data, size_t len,
-		       bool is_terminal);
+ * For a terminal, also escape the other control characters, and those that
+ * change the direction of text. Returns the width in terminal columns. */
+size_t cmd_print_escaped(FILE *to, const void *data, size_t len,
+			 bool is_terminal);
 
-/* Write a size with one unit, such as `1.2GiB`; `gap` stands before the unit.
+/* Print as much of an escaped text as fits into `width` columns; returns the
+ * columns used. */
+size_t cmd_print_cut(FILE *to, const char *text, size_t width);
+
+/* On a terminal, print a blank and a horizontal bar of `width` columns. */
+void cmd_print_bar(double width);
+
+/* Write a size with one unit, such as `1.2GiB`; `gap` precedes the unit.
  */
 void cmd_format_size(char text[64], uint64_t bytes, const char *gap);
 
-/* Print a small plot of the commits a second between calls, newest on the
- * right. */
-#define CMD_RATES 40
-struct cmd_rates {
-	double rates[CMD_RATES];
-	size_t count;
-	rk_index commit; /* At the last call. */
-	uint64_t at_ms;
-};
-void cmd_print_rates(struct cmd_rates *r, const struct rk_cluster_status *s);
-
 uint64_t cmd_now_ms(void); /* Monotonic. */
+uint64_t cmd_unix_ms(void);
 void cmd_nap(uint64_t ms);
 
 /* SIGINT and SIGTERM while a client waits. The first signal asks the program to
- * end after the present request; the second one cancels that request. */
+ * stop after the current request; the second one cancels that request. */
 struct cmd_signals {
 	const struct cmd *cmd;
 	bool is_final; /* The first signal cancels the request. */
@@ -205,15 +202,24 @@ void cmd_signals_take(struct cmd_signals *s);
  * complete. */
 int cmd_signals_end(const struct cmd_signals *s);
 
-/* From now on exit with 0 at SIGTERM and SIGINT, unless they are ignored. For a
- * program that has not begun its work yet. */
+/* From now on, exit with status 0 on SIGTERM and SIGINT, unless they are
+ * ignored. For a program that has not begun its work yet. */
 void cmd_signals_end_early(void);
 
-/* End the program by SIGPIPE when the reader of standard output has gone, even
- * while there is nothing to write. */
+/* End the program by SIGPIPE when the reader of standard output closes the
+ * pipe, even while there is nothing to write. */
 void cmd_watch_reader(struct rk_client *client);
-/* The same at this moment; returns true otherwise. `user` is not used. */
+/* Check that once; returns true if the reader is still there. `user` is not
+ * used. */
 bool cmd_check_reader(void *user);
+
+/* A number in a member's status; `absent` if the status has no such field. */
+uint64_t cmd_member_number(const struct rk_member_status *m, const char *name,
+			   uint64_t absent);
+
+/* Write all bytes; if that fails, returns how many were written, with errno
+ * set. */
+size_t cmd_write_all(int fd, const void *data, size_t len);
 
 /* Sync the directory of `path`, so that the file keeps its name after a power
  * cut. */

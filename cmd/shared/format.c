@@ -1,4 +1,4 @@
-/* format.c - print an entry as a row, or as --format says. */
+/* format.c - numbers, times and sizes as text, and entries by --format. */
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -10,9 +10,7 @@
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
 
-/* ---- a row of columns ---- */
-
-#define KEY_WIDTH 16
+/* ---- the terminal ---- */
 
 size_t
 cmd_terminal_width(void)
@@ -35,39 +33,9 @@ cmd_can_erase(int fd)
 	       strcmp(term, "dumb") != 0;
 }
 
-void
-cmd_print_row_names(FILE *to, struct cmd_columns columns)
-{
-	fprintf(to, "%8s %5s %-4s %-24s %7s ", "INDEX", "TERM", "TYPE", "TIME",
-		"SIZE");
-	if (columns.has_keys)
-		fprintf(to, "%-*s ", KEY_WIDTH, "KEY");
-	fputs("DATA\n", to);
-}
+/* ---- numbers, times and sizes ---- */
 
-/* Also escape blanks, as the key is one column, and fill up to `width`. */
-static void
-print_key(FILE *to, const char *key, size_t width, bool is_terminal)
-{
-	size_t done = 0;
-	size_t len;
-
-	for (;; key += len + 1) {
-		len = strcspn(key, " ");
-		cmd_print_escaped(to, key, len, is_terminal);
-		done += len;
-		if (key[len] == '\0')
-			break;
-		done += (size_t)fprintf(to, "\\x20");
-	}
-	for (; done < width; done++)
-		fputc(' ', to);
-}
-
-/* Write a number, filled up to `width`, or a time as 2026-11-23T07:12:13.794Z.
- * printf() takes many times as long, which counts for a million rows. Both
- * return the length. */
-static size_t
+size_t
 cmd_put_number(char *to, uint64_t number, size_t width, char fill)
 {
 	char digits[20];
@@ -84,8 +52,8 @@ cmd_put_number(char *to, uint64_t number, size_t width, char fill)
 	return at;
 }
 
-static size_t
-cmd_put_time(char *to, uint64_t time_ms)
+size_t
+cmd_format_time(char *to, uint64_t time_ms)
 {
 	time_t seconds = (time_t)(time_ms / 1000);
 	char *p = to;
@@ -107,103 +75,20 @@ cmd_put_time(char *to, uint64_t time_ms)
 	*p++ = '.';
 	p += cmd_put_number(p, time_ms % 1000, 3, '0');
 	*p++ = 'Z';
+	*p = '\0';
 	return (size_t)(p - to);
 }
 
-static void
-print_uncut(FILE *to, const struct rk_entry *entry, bool has_keys,
-	    bool is_terminal)
-{
-	char key[RK_KEY_BYTES + 1] = "";
-	bool has_key = rk_entry_key(entry, key);
-	const char *type = rk_entry_type_name(entry->type);
-	size_t type_len = strlen(type);
-	char text[128]; /* Numbers, and a time. */
-	size_t len;
-
-	len = cmd_put_number(text, entry->index, 8, ' ');
-	text[len++] = ' ';
-	len += cmd_put_number(text + len, entry->term, 5, ' ');
-	text[len++] = ' ';
-	fwrite(text, 1, len, to);
-	fwrite(type, 1, type_len, to);
-	for (; type_len < 4; type_len++)
-		fputc(' ', to);
-	if (has_key && !has_keys) {
-		fputc(':', to);
-		print_key(to, key, 0, is_terminal);
-	}
-	if (entry->repeat != 0)
-		fputs("(repeat)", to);
-	if (!entry->committed)
-		fputs("(uncommitted)", to);
-	text[0] = ' ';
-	len = 1 + cmd_put_time(text + 1, entry->time_ms);
-	text[len++] = ' ';
-	len += cmd_put_number(text + len, entry->len, 7, ' ');
-	text[len++] = ' ';
-	fwrite(text, 1, len, to);
-	if (has_keys) {
-		print_key(to, key, KEY_WIDTH, is_terminal);
-		fputc(' ', to);
-	}
-	cmd_print_escaped(to, entry->data, entry->len, is_terminal);
-}
-
-/* The number of bytes of the first `width` characters. */
-static size_t
-cut(const char *text, size_t len, size_t width)
-{
-	size_t i;
-
-	for (i = 0; i < len; i++) {
-		if (((unsigned char)text[i] & 0xc0) == 0x80)
-			continue; /* A later byte of the same character. */
-		if (width-- == 0)
-			break;
-	}
-	return i;
-}
-
 void
-cmd_print_row(FILE *to, const struct rk_entry *entry,
-	      struct cmd_columns columns)
+cmd_format_size(char text[64], uint64_t bytes, const char *gap)
 {
-	size_t width = columns.width;
-	struct rk_entry start = *entry;
-	char *text = NULL;
-	size_t len = 0;
-	FILE *row;
+	static const char *const unit[] = {"KiB", "MiB", "GiB", "TiB"};
+	double n = (double)bytes / 1024;
+	size_t i = 0;
 
-	if (width == 0) {
-		print_uncut(to, entry, columns.has_keys, false);
-		putc('\n', to);
-		return;
-	}
-	/* Escape only as much as can fit, but cut no character in two: one has
-	 * up to four bytes. */
-	if (start.len > 4 * width)
-		start.len = 4 * width;
-	row = open_memstream(&text, &len);
-	if (row == NULL)
-		abort();
-	print_uncut(row, &start, columns.has_keys, true);
-	if (fclose(row) != 0)
-		abort();
-	fwrite(text, 1, cut(text, len, width), to);
-	putc('\n', to);
-	free(text);
-}
-
-void
-cmd_print_line(FILE *to, const struct rk_entry *entry)
-{
-	if (entry->committed) {
-		fwrite(entry->line, 1, entry->line_len, to);
-		return;
-	}
-	fwrite(entry->line, 1, entry->line_len - 2, to);
-	fputs(",\"committed\":false}\n", to);
+	for (; n >= 1000 && i < 3; i++)
+		n /= 1024;
+	snprintf(text, 64, "%.*f%s%s", n < 10 ? 1 : 0, n, gap, unit[i]);
 }
 
 /* ---- --format ---- */
@@ -233,18 +118,6 @@ print_base64(FILE *to, const unsigned char *p, size_t len)
 	}
 }
 
-void
-cmd_format_size(char text[64], uint64_t bytes, const char *gap)
-{
-	static const char *const unit[] = {"KiB", "MiB", "GiB", "TiB"};
-	double n = (double)bytes / 1024;
-	size_t i = 0;
-
-	for (; n >= 1000 && i < 3; i++)
-		n /= 1024;
-	snprintf(text, 64, "%.*f%s%s", n < 10 ? 1 : 0, n, gap, unit[i]);
-}
-
 static void
 print_field(FILE *to, char field, const struct rk_entry *e,
 	    const struct rk_data *reply)
@@ -267,7 +140,7 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 		fputs(rk_entry_type_name(e->type), to);
 		break;
 	case 'T':
-		fwrite(time, 1, cmd_put_time(time, e->time_ms), to);
+		fwrite(time, 1, cmd_format_time(time, e->time_ms), to);
 		break;
 	case 's':
 		fprintf(to, "%zu", e->len);
@@ -301,32 +174,16 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 static size_t
 print_escape(FILE *to, const char *p)
 {
-	char digits[3] = {p[0] != '\0' ? p[1] : '\0', '\0', '\0'};
-	char *end;
-	long byte;
+	static const char letters[] = "nt0\\", bytes[] = "\n\t\0\\";
+	const char *letter = p[0] != '\0' ? strchr(letters, p[0]) : NULL;
 
-	switch (p[0]) {
-	case 'n':
-		fputc('\n', to);
+	if (letter != NULL) {
+		fputc(bytes[letter - letters], to);
 		return 1;
-	case 't':
-		fputc('\t', to);
-		return 1;
-	case '0':
-		fputc('\0', to);
-		return 1;
-	case '\\':
-		fputc('\\', to);
-		return 1;
-	case 'x':
-		if (digits[0] != '\0')
-			digits[1] = p[2];
-		byte = strtol(digits, &end, 16);
-		if (end == digits + 2) {
-			fputc((int)byte, to);
-			return 3;
-		}
-		break;
+	}
+	if (p[0] == 'x' && strspn(p + 1, "0123456789abcdefABCDEF") >= 2) {
+		fputc((int)strtol((char[]){p[1], p[2], '\0'}, NULL, 16), to);
+		return 3;
 	}
 	fputc('\\', to); /* Not an escape: print the backslash itself. */
 	return 0;

@@ -3,6 +3,7 @@
 
 #include <assert.h>
 #include <ctype.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -12,10 +13,35 @@
 
 #include "shared/cmd.h"
 
+#define LEN(array)  (sizeof(array) / sizeof(array)[0])
+#define OPTIONS_MAX 64
+#define NAME_BYTES  64
+
+/* All options of a program, also in the form of getopt_long(3). */
+struct option_set {
+	struct cmd_option rows[OPTIONS_MAX];
+	size_t count;
+	size_t brief; /* From this row on, --help lists only the names. */
+	char letters[3 * OPTIONS_MAX + 3];
+	struct option longs[OPTIONS_MAX + 1]; /* The last is zero. */
+	size_t long_count;
+};
+
+/* The first row with this code. */
+static const struct cmd_option *
+find_row(const struct option_set *o, int code)
+{
+	const struct cmd_option *row = o->rows;
+
+	while (row->code != code)
+		row++;
+	return row;
+}
+
 /* ---- --help ---- */
 
-#define COLUMN   24 /* Where the texts begin; */
-#define SETTINGS 31 /* those under a heading. */
+#define COLUMN   26 /* Where the descriptions begin. */
+#define SETTINGS 31 /* The same under a heading. */
 #define WIDTH    80
 
 static void
@@ -24,6 +50,9 @@ print_row(int column, const char *names, const char *text)
 	int at = printf("  %-*s ", column - 4, names);
 	int len;
 
+	/* The description of a long option begins on the next line. */
+	if (at >= column && strstr(names, "--") != NULL)
+		at = WIDTH;
 	for (; *text != '\0'; text += len + (text[len] == ' ')) {
 		len = (int)strcspn(text, " ");
 		if (at + 1 + len > WIDTH)
@@ -54,7 +83,7 @@ write_names(char *to, size_t size, const struct cmd_option *o)
 
 /* Print only the names, many on a line. */
 static void
-print_brief(const struct cmd_options *o)
+print_brief(const struct option_set *o)
 {
 	char names[128];
 	const char *name;
@@ -72,13 +101,14 @@ print_brief(const struct cmd_options *o)
 	putchar('\n');
 }
 
-/* Print the text of --help. */
 static void
-cmd_help(const struct cmd_spec *spec, const struct cmd_options *o)
+print_help(const struct cmd_spec *spec, const struct option_set *o)
 {
 	const struct cmd_command *c = spec->commands;
+	const struct cmd_option *first;
+	struct cmd_option row;
 	int column = COLUMN;
-	char names[128];
+	char names[128], same[NAME_BYTES];
 	size_t i;
 
 	printf("%s\n", spec->usage);
@@ -89,16 +119,25 @@ cmd_help(const struct cmd_spec *spec, const struct cmd_options *o)
 	if (spec->commands != NULL)
 		putchar('\n');
 	for (i = 0; i < o->brief; i++) {
-		if (o->rows[i].code == 0) {
-			printf("\n%s\n", o->rows[i].text);
+		row = o->rows[i];
+		if (row.code == 0) {
+			printf("\n%s\n", row.text);
 			column = SETTINGS;
 			continue;
 		}
+		first = find_row(o, row.code);
+		if (first != &o->rows[i]) {
+			snprintf(same, sizeof same, "same as --%s",
+				 first->name);
+			row.text = same;
+			row.code = 0x2000; /* The letter is shown only once. */
+		}
 		if (column == COLUMN)
-			write_names(names, sizeof names, &o->rows[i]);
-		else /* The names are long, so that there is no more space. */
-			snprintf(names, sizeof names, "--%s", o->rows[i].name);
-		print_row(column, names, o->rows[i].text);
+			write_names(names, sizeof names, &row);
+		else /* Settings have long names, so their values are omitted.
+		      */
+			snprintf(names, sizeof names, "--%s", row.name);
+		print_row(column, names, row.text);
 	}
 	print_brief(o);
 	printf("\nExamples:\n%s", spec->examples);
@@ -106,20 +145,18 @@ cmd_help(const struct cmd_spec *spec, const struct cmd_options *o)
 
 /* ---- completion ---- */
 
-/* Answer the shell at the TAB key, from the program's table.
- *
- * The words may be anything, and half typed. So nothing is refused, and nothing
- * is printed but candidates. */
+/* The words on the line may be anything, and half typed. So the completion
+ * refuses nothing, and prints nothing but candidates. */
 
-/* Somebody waits at the keyboard. One answer is enough to know all members, but
- * the others are waited for: so a member that hangs must leave some time. */
+/* The user is waiting. One reply names all members, but the client also waits
+ * for the others, so its timeout must end before the overall limit. */
 #define ANSWER_MS 200
 #define ALL_MS    300
 
 /* The word at the cursor. */
 struct word {
 	const char *text;
-	size_t done; /* How much of it stands before what is completed. */
+	size_t done; /* Bytes before the part that is completed. */
 };
 
 /* Print a candidate; the shell chooses those that fit what was typed. */
@@ -134,7 +171,7 @@ offer(const struct word *w, const char *candidate, const char *about)
 }
 
 static void
-offer_options(const struct word *w, const struct cmd_options *o)
+offer_options(const struct word *w, const struct option_set *o)
 {
 	const struct cmd_option *row;
 	char text[64];
@@ -148,12 +185,12 @@ offer_options(const struct word *w, const struct cmd_options *o)
 		else
 			snprintf(text, sizeof text, "-%c", row->code);
 		if (row->code != 0)
-			offer(w, text, row->text);
+			offer(w, text, find_row(o, row->code)->text);
 	}
 }
 
 static void
-end_in_time(int number)
+on_timeout(int number)
 {
 	(void)number;
 	_exit(RK_OK);
@@ -169,8 +206,8 @@ describe(const struct rk_cluster_status *s, const struct rk_member_status *m)
 	return m->voter ? "voter" : "learner";
 }
 
-/* Of what the cluster answers only numbers are printed, which no shell can
- * misunderstand. */
+/* Only numbers from the cluster's reply are printed, so no shell can
+ * misinterpret them. */
 static void
 offer_members(struct cmd *c, const struct word *w)
 {
@@ -181,7 +218,7 @@ offer_members(struct cmd *c, const struct word *w)
 	struct rk_error err;
 	char id[24];
 
-	signal(SIGALRM, end_in_time);
+	signal(SIGALRM, on_timeout);
 	setitimer(ITIMER_REAL, &limit, NULL);
 	c->client.timeout_ms = ANSWER_MS;
 	if (c->tls.dir == NULL)
@@ -196,11 +233,11 @@ offer_members(struct cmd *c, const struct word *w)
 		}
 		rk_cluster_status_free(s);
 	}
-	fflush(stdout); /* The time may end while the client is closed. */
+	fflush(stdout); /* The timer may expire while the client closes. */
 	rk_client_close(client);
 }
 
-/* Offer what the word for a value stands for; see option.h. */
+/* Offer the candidates for a value; see option.h. */
 static void
 offer_value(struct cmd *c, struct word w, const char *value)
 {
@@ -232,7 +269,7 @@ offer_value(struct cmd *c, struct word w, const char *value)
 	} while (*value++ == '|');
 }
 
-/* Offer what may be argument `n` of those in `args`. */
+/* Offer the candidates for argument `n` of `args`. */
 static void
 offer_argument(struct cmd *c, const struct word *w, const char *args, int n)
 {
@@ -244,7 +281,7 @@ offer_argument(struct cmd *c, const struct word *w, const char *args, int n)
 		len = strcspn(args, " ");
 	}
 	if (n > 0 && strstr(args, "...") == NULL)
-		return; /* There are not so many. */
+		return; /* There is no such argument. */
 	snprintf(value, sizeof value, "%.*s", (int)len, args);
 	offer_value(c, *w, value);
 }
@@ -264,51 +301,57 @@ offer_arguments(struct cmd *c, const struct word *w, int count, char **args)
 	}
 }
 
-#define LEN(array) (sizeof(array) / sizeof(array)[0])
-#define NAME_MOST  64
-
 #define AT(field) offsetof(struct cmd, field)
 
-/* These letters and codes are nobody else's. */
+/* --key, which is easily mistaken for the long form of -k. */
+#define OPTION_KEY 0x1007
+
+/* Programs use these letters and codes for nothing else. */
 static const struct common {
 	unsigned group; /* 0: all programs have it. */
-	size_t at;      /* Where the value goes; 0: see take_common(). */
+	size_t at;      /* Where to store the value; 0: see handle_common(). */
 	struct cmd_option row;
 } commons[] = {
 	{CMD_JSON, AT(json), {'J', "json", NULL, "print JSON Lines"}},
-	{CMD_NULL, AT(null), {'0', "null", NULL, "a NUL ends each entry"}},
+	{CMD_NULL, AT(null), {'0', "null", NULL, "end each entry with NUL"}},
 	{CMD_FORMAT,
 	 AT(format),
-	 {0x1000, "format", "STR", "print each entry so"}},
+	 {0x1000, "format", "STR", "print each entry in this format"}},
 	{CMD_CLIENT,
 	 AT(client.endpoints),
 	 {'e', "endpoints", "LIST",
 	  "members to try in order ($RAFT_ENDPOINTS)"}},
-	{CMD_CLIENT,
-	 0,
-	 {'t', "timeout", "DUR", "how long it may take; 0: for ever (10s)"}},
+	{CMD_CLIENT, 0, {'t', "timeout", "DUR", "time limit; 0: none (10s)"}},
 	{CMD_CLIENT,
 	 AT(client.cluster),
-	 {0x1001, "cluster", "ID",
-	  "talk to this cluster only ($RAFT_CLUSTER)"}},
+	 {0x1001, "cluster-id", "ID",
+	  "talk only to this cluster ($RAFT_CLUSTER)"}},
+	{CMD_CLIENT, AT(client.cluster), {0x1001, "cluster", "ID", ""}},
 	{CMD_CLIENT,
 	 AT(tls.dir),
 	 {0x1002, "tls", "DIR", "certificates; see raft-cert ($RAFT_TLS)"}},
-	{CMD_CLIENT, AT(tls.cacert), {0x1003, "cacert", "FILE", "authority"}},
-	{CMD_CLIENT, AT(tls.cert), {0x1004, "cert", "FILE", "certificate"}},
-	{CMD_CLIENT, AT(tls.key), {0x1005, "key", "FILE", "its key"}},
+	{CMD_CLIENT,
+	 AT(tls.cacert),
+	 {0x1003, "cacert", "FILE", "CA certificate"}},
+	{CMD_CLIENT, AT(tls.cert), {0x1004, "cert", "FILE", "TLS certificate"}},
+	{CMD_CLIENT,
+	 AT(tls.key),
+	 {0x1005, "tls-key", "FILE", "TLS private key"}},
+	{CMD_CLIENT,
+	 AT(tls.key),
+	 {OPTION_KEY, "key", "FILE", "TLS private key"}},
 	{CMD_CLIENT,
 	 AT(tls.token_file),
-	 {0x1006, "token-file", "FILE", "has a token"}},
-	{0, AT(quiet), {'q', "quiet", NULL, "say less"}},
-	{0, AT(verbose), {'v', "verbose", NULL, "say more"}},
-	{0, 0, {'h', "help", NULL, "explain the program"}},
+	 {0x1006, "token-file", "FILE", "bearer token"}},
+	{0, AT(quiet), {'q', "quiet", NULL, "print fewer messages"}},
+	{0, AT(verbose), {'v', "verbose", NULL, "print more messages"}},
+	{0, 0, {'h', "help", NULL, "print help"}},
 	{0, 0, {'V', "version", NULL, "print the version"}},
 };
-#define FIRST_BRIEF 7
+#define FIRST_BRIEF 8
 
 static void
-keep(struct cmd *c, size_t i, const char *value)
+store(struct cmd *c, size_t i, const char *value)
 {
 	void *to = (char *)c + commons[i].at;
 
@@ -318,24 +361,24 @@ keep(struct cmd *c, size_t i, const char *value)
 		*(bool *)to = true;
 }
 
-/* Keep the value of the common option of this name, if there is one. */
+/* Store the value of the common option of this name, if there is one. */
 static void
-cmd_options_keep(struct cmd *c, const char *name, const char *value)
+store_by_name(struct cmd *c, const char *name, const char *value)
 {
 	size_t i;
 
 	for (i = 0; i < LEN(commons); i++) {
 		if (commons[i].at != 0 &&
 		    strcmp(commons[i].row.name, name) == 0)
-			keep(c, i, value);
+			store(c, i, value);
 	}
 }
 
-/* Print what may stand for the last of the words on a command line, each with a
- * tab and a text behind it; or only FILE or DIR, which the shell completes. The
- * first word is not looked at. */
+/* Print the candidates for the last word of a command line, each followed by a
+ * tab and a description; or only FILE or DIR, which the shell completes. The
+ * first word is ignored. */
 static void
-cmd_complete(struct cmd *c, const struct cmd_options *o, int argc, char **argv)
+complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 {
 	const struct cmd_option *row;
 	struct word w = {.text = argv[argc - 1]};
@@ -346,22 +389,20 @@ cmd_complete(struct cmd *c, const struct cmd_options *o, int argc, char **argv)
 	       -1) {
 		if (optarg == NULL || option == '?' || option == ':')
 			continue;
-		row = o->rows;
-		while (row->code != option)
-			row++;
+		row = find_row(o, option);
 		if (optind == argc) {
 			/* The last word is the value, or ends with it. */
 			w.done = strlen(w.text) - strlen(optarg);
 			offer_value(c, w, row->value);
 			return;
 		}
-		/* Where the cluster is, in case that a member is wanted. */
+		/* Note the cluster's address, for completing a member's id. */
 		if (row->name != NULL)
-			cmd_options_keep(c,
-					 strcmp(row->name, "join") == 0
-						 ? "endpoints"
-						 : row->name,
-					 optarg);
+			store_by_name(c,
+				      strcmp(row->name, "join") == 0
+					      ? "endpoints"
+					      : row->name,
+				      optarg);
 	}
 	if (optind < argc && argv[argc - 1] == w.text &&
 	    strcmp(w.text, "-") != 0)
@@ -373,14 +414,14 @@ cmd_complete(struct cmd *c, const struct cmd_options *o, int argc, char **argv)
 /* ---- reading options ---- */
 
 static void
-add(struct cmd_options *o, const struct cmd_option *row)
+add(struct option_set *o, const struct cmd_option *row)
 {
 	size_t len = strlen(o->letters);
 	int has_arg = row->value == NULL     ? no_argument
 		      : row->value[0] == '[' ? optional_argument
 					     : required_argument;
 
-	assert(o->count < CMD_OPTIONS_MOST);
+	assert(o->count < OPTIONS_MAX);
 	o->rows[o->count++] = *row;
 	if (row->code > 0 && row->code < 128)
 		snprintf(o->letters + len, sizeof o->letters - len, "%c%.*s",
@@ -404,7 +445,7 @@ own_row(const struct cmd_spec *spec, const char *name)
 }
 
 static void
-cmd_options_fill(struct cmd_options *o, const struct cmd_spec *spec)
+collect_options(struct option_set *o, const struct cmd_spec *spec)
 {
 	const struct cmd_option *own;
 	struct cmd_option row;
@@ -412,7 +453,7 @@ cmd_options_fill(struct cmd_options *o, const struct cmd_spec *spec)
 
 	/* With the colon, getopt reports a missing value and an unknown option
 	 * differently. */
-	*o = (struct cmd_options){.count = 0};
+	*o = (struct option_set){.count = 0};
 	snprintf(o->letters, sizeof o->letters,
 		 "%s:", spec->runs_command ? "+" : "");
 	for (own = spec->options; own->text != NULL; own++) {
@@ -440,19 +481,19 @@ least(size_t a, size_t b)
 	return a < b ? a : b;
 }
 
-/* How many letters must be inserted, removed or changed to make `b` of `a`. */
+/* The Levenshtein distance. */
 static size_t
 edit_distance(const char *a, const char *b)
 {
-	size_t row[NAME_MOST];
+	size_t row[NAME_BYTES];
 	size_t len = strlen(b);
 	size_t diagonal;
 	size_t above;
 	size_t i;
 	size_t j;
 
-	if (strlen(a) >= NAME_MOST || len >= NAME_MOST)
-		return NAME_MOST;
+	if (strlen(a) >= NAME_BYTES || len >= NAME_BYTES)
+		return NAME_BYTES;
 	for (j = 0; j <= len; j++)
 		row[j] = j;
 	for (i = 0; a[i] != '\0'; i++) {
@@ -469,24 +510,23 @@ edit_distance(const char *a, const char *b)
 }
 
 static const char *
-aside(const struct cmd *c)
+data_hint(const struct cmd *c)
 {
-	return c->spec->takes_data ? " (before data that begins with -, put --)"
+	return c->spec->takes_data ? " (put -- before data that begins with -)"
 				   : "";
 }
 
 _Noreturn static void
-refuse_option(const struct cmd *c, const struct cmd_options *o,
-	      const char *word)
+refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
 	const char *best = NULL;
 	size_t best_distance = 4;
-	char name[NAME_MOST];
+	char name[NAME_BYTES];
 	size_t distance;
 	size_t i;
 
 	if (strncmp(word, "--", 2) != 0)
-		cmd_usage(c, "unknown option -%c%s", optopt, aside(c));
+		cmd_usage(c, "unknown option -%c%s", optopt, data_hint(c));
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="),
 		 word + 2);
 	for (i = 0; o->longs[i].name != NULL; i++) {
@@ -500,14 +540,26 @@ refuse_option(const struct cmd *c, const struct cmd_options *o,
 		}
 	}
 	if (best == NULL)
-		cmd_usage(c, "unknown option --%s%s", name, aside(c));
+		cmd_usage(c, "unknown option --%s%s", name, data_hint(c));
 	cmd_usage(c, "unknown option --%s%s; did you mean --%s?", name,
-		  aside(c), best);
+		  data_hint(c), best);
+}
+
+/* Suggest -k if the program has that option, and --key names no file. */
+static void
+check_key_file(const struct cmd *c, const struct option_set *o)
+{
+	if (strchr(o->letters, 'k') != NULL && optarg[0] != '\0' &&
+	    access(optarg, F_OK) < 0)
+		cmd_usage(c,
+			  "--key=%s: %s; --key names a TLS private key; for "
+			  "the key of an entry, use -k %s",
+			  optarg, strerror(errno), optarg);
 }
 
 /* Returns false if the option is one of the program's own. */
 static bool
-take_common(struct cmd *c, const struct cmd_options *o, int option)
+handle_common(struct cmd *c, const struct option_set *o, int option)
 {
 	size_t i = 0;
 
@@ -516,12 +568,14 @@ take_common(struct cmd *c, const struct cmd_options *o, int option)
 	if (i == LEN(commons))
 		return false;
 	if (commons[i].at != 0) {
-		keep(c, i, optarg);
+		store(c, i, optarg);
+		if (option == OPTION_KEY)
+			check_key_file(c, o);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
 	} else {
 		if (option == 'h')
-			cmd_help(c->spec, o);
+			print_help(c->spec, o);
 		else
 			printf("%s %s\n", c->spec->name, rk_version());
 		exit(cmd_finish(c, RK_OK));
@@ -532,12 +586,12 @@ take_common(struct cmd *c, const struct cmd_options *o, int option)
 int
 cmd_option(struct cmd *c, int argc, char **argv)
 {
-	struct cmd_options o;
+	struct option_set o;
 	int option;
 
-	cmd_options_fill(&o, c->spec);
+	collect_options(&o, c->spec);
 	if (optind == 1 && argc > 2 && strcmp(argv[1], "--complete") == 0) {
-		cmd_complete(c, &o, argc - 1, argv + 1);
+		complete(c, &o, argc - 1, argv + 1);
 		exit(cmd_finish(c, RK_OK));
 	}
 	opterr = 0;
@@ -545,15 +599,15 @@ cmd_option(struct cmd *c, int argc, char **argv)
 		option = getopt_long(argc, argv, o.letters, o.longs, NULL);
 		if (option == ':')
 			cmd_usage(c, "option %s needs a value%s",
-				  argv[optind - 1], aside(c));
+				  argv[optind - 1], data_hint(c));
 		if (option == '?' && optopt != 0 &&
 		    strncmp(argv[optind - 1], "--", 2) == 0)
 			cmd_usage(c, "option %.*s takes no value%s",
 				  (int)strcspn(argv[optind - 1], "="),
-				  argv[optind - 1], aside(c));
+				  argv[optind - 1], data_hint(c));
 		if (option == '?')
 			refuse_option(c, &o, optopt ? "" : argv[optind - 1]);
-		if (option == -1 || !take_common(c, &o, option))
+		if (option == -1 || !handle_common(c, &o, option))
 			return option;
 	}
 }

@@ -1,13 +1,15 @@
 /* print.c - print messages, errors and text. */
 
 #include <errno.h>
+#include <locale.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <wchar.h>
 
 #include "shared/progress.h"
 
-/* Why stdout, of which there is one, did not take all. */
+/* errno of the first failed write to stdout; 0: none. */
 static int output_error;
 
 bool
@@ -56,9 +58,10 @@ cmd_note(const struct cmd *c, const char *format, ...)
 	va_end(args);
 }
 
-/* The length of the UTF-8 character at `p`; 0 if the bytes are not one. */
+/* The length of the UTF-8 character at `p`, whose number is put in `*code`; 0
+ * if the bytes are not valid UTF-8. */
 static size_t
-utf8_length(const unsigned char *p, size_t len)
+utf8_decode(const unsigned char *p, size_t len, uint32_t *code)
 {
 	static const uint32_t smallest[] = {0, 0, 0x80, 0x800, 0x10000};
 	size_t need = p[0] < 0x80       ? 1
@@ -66,21 +69,40 @@ utf8_length(const unsigned char *p, size_t len)
 		      : p[0] >> 4 == 14 ? 3
 		      : p[0] >> 3 == 30 ? 4
 					: 0;
-	uint32_t code;
 	size_t i;
 
+	*code = p[0];
 	if (need <= 1 || need > len)
 		return need == 1;
-	code = p[0] & (0x7fU >> need);
+	*code &= 0x7fU >> need;
 	for (i = 1; i < need; i++) {
 		if ((p[i] & 0xc0) != 0x80)
 			return 0;
-		code = code << 6 | (p[i] & 0x3fU);
+		*code = *code << 6 | (p[i] & 0x3fU);
 	}
-	if (code < smallest[need] || code > 0x10ffff ||
-	    (code >= 0xd800 && code < 0xe000))
+	if (*code < smallest[need] || *code > 0x10ffff ||
+	    (*code >= 0xd800 && *code < 0xe000))
 		return 0;
 	return need;
+}
+
+/* The columns that a character occupies. Output is UTF-8 in every locale, so
+ * the user's locale is not asked. */
+static size_t
+character_width(uint32_t code)
+{
+	static locale_t utf8;
+	locale_t before;
+	int width;
+
+	if (code < 0x80)
+		return 1;
+	if (utf8 == (locale_t)0)
+		utf8 = newlocale(LC_CTYPE_MASK, "C.UTF-8", (locale_t)0);
+	before = uselocale(utf8);
+	width = wcwidth((wchar_t)code);
+	uselocale(before);
+	return width < 0 ? 1 : (size_t)width;
 }
 
 static bool
@@ -94,11 +116,12 @@ cmd_print_json_text(FILE *to, const char *text)
 {
 	const unsigned char *p = (const unsigned char *)text;
 	size_t left = strlen(text);
+	uint32_t code;
 	size_t len;
 
 	fputc('"', to);
 	for (; left > 0; p += len, left -= len) {
-		len = utf8_length(p, left);
+		len = utf8_decode(p, left, &code);
 		if (len == 0) {
 			fputs("\\ufffd", to);
 			len = 1;
@@ -113,20 +136,17 @@ cmd_print_json_text(FILE *to, const char *text)
 	fputc('"', to);
 }
 
-/* Whether a terminal would also obey this character of `size` bytes instead of
- * showing it: a control character beyond ASCII, or one that changes the
- * direction of the text behind it (U+202A to U+202E, U+2066 to U+2069). */
+/* Whether a terminal would interpret this character instead of showing it: a
+ * control character beyond ASCII, or one that changes the direction of text. */
 static bool
-is_obeyed(const unsigned char *p, size_t size)
+is_terminal_control(uint32_t code)
 {
-	if (size == 2)
-		return p[0] == 0xc2 && p[1] < 0xa0;
-	return size == 3 && p[0] == 0xe2 &&
-	       ((p[1] == 0x80 && p[2] >= 0xaa && p[2] <= 0xae) ||
-		(p[1] == 0x81 && p[2] >= 0xa6 && p[2] <= 0xa9));
+	return (code >= 0x80 && code < 0xa0) ||
+	       (code >= 0x202a && code <= 0x202e) ||
+	       (code >= 0x2066 && code <= 0x2069);
 }
 
-/* How many bytes from `p` on are printed as they are, and are ASCII. */
+/* The number of ASCII bytes at `p` that need no escape. */
 static size_t
 plain_length(const unsigned char *p, size_t len)
 {
@@ -137,34 +157,87 @@ plain_length(const unsigned char *p, size_t len)
 	return i;
 }
 
-void
+size_t
 cmd_print_escaped(FILE *to, const void *data, size_t len, bool is_terminal)
 {
 	const unsigned char *p = data;
-	size_t size, i;
+	size_t width = 0, size, i;
+	uint32_t code;
 
 	for (; len > 0; p += size, len -= size) {
 		size = plain_length(p, len);
 		if (size > 0) {
 			fwrite(p, 1, size, to);
+			width += size;
 			continue;
 		}
-		size = utf8_length(p, len);
-		if (p[0] == '\\')
-			fputs("\\\\", to);
-		else if (p[0] == '\n')
-			fputs("\\n", to);
-		else if (p[0] == '\t')
-			fputs("\\t", to);
-		else if (size > 0 && !is_control(p[0]) &&
-			 !(is_terminal && is_obeyed(p, size)))
+		size = utf8_decode(p, len, &code);
+		if (p[0] == '\\' || p[0] == '\n' || p[0] == '\t') {
+			fputs(p[0] == '\n'   ? "\\n"
+			      : p[0] == '\t' ? "\\t"
+					     : "\\\\",
+			      to);
+			width += 2;
+		} else if (size > 1 &&
+			   !(is_terminal && is_terminal_control(code))) {
 			fwrite(p, 1, size, to);
-		else
-			for (i = 0; i == 0 || i < size; i++)
+			width += character_width(code);
+		} else {
+			size += size == 0;
+			for (i = 0; i < size; i++)
 				fprintf(to, "\\x%02x", p[i]);
-		if (size == 0)
-			size = 1;
+			width += 4 * size;
+		}
 	}
+	return width;
+}
+
+size_t
+cmd_print_cut(FILE *to, const char *text, size_t width)
+{
+	const unsigned char *p = (const unsigned char *)text;
+	size_t len = strlen(text), used = 0, at = 0, size;
+	uint32_t code;
+
+	while (at < len && (size = utf8_decode(p + at, len - at, &code)) > 0 &&
+	       used + character_width(code) <= width) {
+		used += character_width(code);
+		at += size;
+	}
+	fwrite(text, 1, at, to);
+	return used;
+}
+
+void
+cmd_print_word(const char *option, const char *value)
+{
+	static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
+				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ%+,-./:=@_";
+	bool is_plain = value[0] != '\0' && value[strspn(value, plain)] == '\0';
+
+	printf(" %s%s", option, is_plain ? "" : "'");
+	for (; *value != '\0'; value++) {
+		if (*value == '\'')
+			fputs("'\\''", stdout);
+		else
+			putchar(*value);
+	}
+	fputs(is_plain ? "" : "'", stdout);
+}
+
+void
+cmd_print_bar(double width)
+{
+	static const char *const eighth[] = {"",  "▏", "▎", "▍",
+					     "▌", "▋", "▊", "▉"};
+	unsigned eighths = (unsigned)(width * 8 + 0.5);
+
+	if (eighths == 0 || cmd_terminal_width() == 0)
+		return;
+	putchar(' ');
+	for (; eighths >= 8; eighths -= 8)
+		fputs("█", stdout);
+	fputs(eighth[eighths], stdout);
 }
 
 static void

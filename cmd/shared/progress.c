@@ -1,7 +1,6 @@
-/* progress.c - a line on the terminal while work takes long. */
+/* progress.c - a progress line on the terminal during long operations. */
 
 #include <dirent.h>
-#include <errno.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <pthread.h>
@@ -19,15 +18,27 @@
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
-/* ---- a small plot of the commits a second ---- */
+/* ---- time ---- */
+
+static uint64_t
+clock_ms(clockid_t clock)
+{
+	struct timespec t;
+
+	clock_gettime(clock, &t);
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
 
 uint64_t
 cmd_now_ms(void)
 {
-	struct timespec t;
+	return clock_ms(CLOCK_MONOTONIC);
+}
 
-	clock_gettime(CLOCK_MONOTONIC, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+uint64_t
+cmd_unix_ms(void)
+{
+	return clock_ms(CLOCK_REALTIME);
 }
 
 void
@@ -38,47 +49,9 @@ cmd_nap(uint64_t ms)
 	nanosleep(&t, NULL);
 }
 
-static void
-add_commit(struct cmd_rates *r, rk_index commit)
-{
-	uint64_t now_ms = cmd_now_ms();
-	double seconds = (double)(now_ms - r->at_ms) / 1000;
-
-	if (r->count == CMD_RATES) {
-		r->count--;
-		memmove(r->rates, r->rates + 1, r->count * sizeof r->rates[0]);
-	}
-	if (r->at_ms > 0 && seconds > 0)
-		r->rates[r->count++] = (double)(commit - r->commit) / seconds;
-	r->commit = commit;
-	r->at_ms = now_ms;
-}
-
-void
-cmd_print_rates(struct cmd_rates *r, const struct rk_cluster_status *s)
-{
-	static const char *const bar[] = {"▁", "▂", "▃", "▄",
-					  "▅", "▆", "▇", "█"};
-	rk_index commit = r->commit;
-	double most = 1;
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		if (s->members[i].reachable && s->members[i].commit > commit)
-			commit = s->members[i].commit;
-	}
-	add_commit(r, commit);
-	for (i = 0; i < r->count; i++)
-		most = r->rates[i] > most ? r->rates[i] : most;
-	for (i = 0; i < r->count; i++)
-		fputs(bar[(size_t)(r->rates[i] / most * 7)], stdout);
-	if (r->count > 0)
-		printf(" %.0f commits/s\n", r->rates[r->count - 1]);
-}
-
 /* ---- how much this process has read ---- */
 
-/* Less than this is no progress: to look counts as well. */
+/* Less than this is not progress: reading /proc/self/io counts, too. */
 #define NOISE_BYTES 65536
 
 struct reads {
@@ -101,7 +74,7 @@ bytes_read(void)
 }
 
 static void
-look_at_reads(void *user)
+poll_reads(void *user)
 {
 	struct reads *r = user;
 	uint64_t bytes = bytes_read();
@@ -116,7 +89,7 @@ void
 cmd_progress_reads(const struct cmd *c, const char *what, const char *path,
 		   uint64_t most)
 {
-	/* For the one line that there is. */
+	/* There is only one progress line. */
 	static struct reads reads;
 	char size[64];
 	struct stat s;
@@ -130,10 +103,11 @@ cmd_progress_reads(const struct cmd *c, const char *what, const char *path,
 	reads.seen = reads.before;
 	if (most == 0 && stat(path, &s) == 0 && S_ISREG(s.st_mode))
 		reads.total = (uint64_t)s.st_size;
-	cmd_progress_look(look_at_reads, &reads);
+	cmd_progress_look(poll_reads, &reads);
 }
 
-/* The size of all files in PATH/`name` whose names end so, and their number. */
+/* The size of all files in PATH/`name` whose names end with `end`, and their
+ * number. */
 static uint64_t
 bytes_in(const char *path, const char *name, const char *end, size_t *count)
 {
@@ -185,44 +159,25 @@ cmd_reads_most(const char *path, bool checks)
 static void (*call_before)(int fd);
 static void (*call_after)(char last);
 
-/* A stream takes a part for an error. */
+/* `cookie` is the descriptor. stdio would treat a short write as an error. */
 static ssize_t
-write_all(int fd, const char *data, size_t len)
+write_stream(void *cookie, const char *data, size_t len)
 {
-	size_t done = 0;
-	ssize_t n;
+	int fd = (int)(intptr_t)cookie;
+	size_t done;
 
 	call_before(fd);
-	while (done < len) {
-		n = write(fd, data + done, len - done);
-		if (n < 0 && errno != EINTR)
-			break;
-		done += n > 0 ? (size_t)n : 0;
-	}
+	done = cmd_write_all(fd, data, len);
 	if (len > 0)
 		call_after(data[len - 1]);
 	return (ssize_t)done;
 }
 
-static ssize_t
-write_output(void *cookie, const char *data, size_t len)
-{
-	(void)cookie;
-	return write_all(STDOUT_FILENO, data, len);
-}
-
-static ssize_t
-write_error(void *cookie, const char *data, size_t len)
-{
-	(void)cookie;
-	return write_all(STDERR_FILENO, data, len);
-}
-
 static FILE *
-stream(ssize_t (*how)(void *, const char *, size_t), int mode)
+stream(intptr_t fd, int mode)
 {
-	const cookie_io_functions_t calls = {.write = how};
-	FILE *f = fopencookie(NULL, "w", calls);
+	const cookie_io_functions_t calls = {.write = write_stream};
+	FILE *f = fopencookie((void *)fd, "w", calls);
 
 	if (f == NULL)
 		abort();
@@ -230,31 +185,31 @@ stream(ssize_t (*how)(void *, const char *, size_t), int mode)
 	return f;
 }
 
-/* From now on call `before` before standard output or standard error is
- * written, and `after` then, with the last byte. Standard output is left alone
- * if it is a file, which nobody sees. False: this C library does not let a
- * program replace its streams. */
+/* From now on, call `before` ahead of each write to standard output or standard
+ * error, and `after` when it is done, with the last byte. Standard output is
+ * left alone if it is a file, which nobody sees. False: this C library does not
+ * let a program replace its streams. */
 static bool
-cmd_streams_take(void (*before)(int fd), void (*after)(char last))
+intercept_streams(void (*before)(int fd), void (*after)(char last))
 {
 	struct stat out;
 
 	call_before = before;
 	call_after = after;
 	fflush(stdout);
-	stderr = stream(write_error, _IONBF);
+	stderr = stream(STDERR_FILENO, _IONBF);
 	if (isatty(STDOUT_FILENO))
-		stdout = stream(write_output, _IOLBF);
+		stdout = stream(STDOUT_FILENO, _IOLBF);
 	else if (fstat(STDOUT_FILENO, &out) == 0 &&
 		 (S_ISFIFO(out.st_mode) || S_ISSOCK(out.st_mode)))
-		stdout = stream(write_output, _IOFBF);
+		stdout = stream(STDOUT_FILENO, _IOFBF);
 	return true;
 }
 
 #else
 
-bool
-cmd_streams_take(void (*before)(int fd), void (*after)(char last))
+static bool
+intercept_streams(void (*before)(int fd), void (*after)(char last))
 {
 	(void)before;
 	(void)after;
@@ -263,20 +218,20 @@ cmd_streams_take(void (*before)(int fd), void (*after)(char last))
 
 #endif
 
-/* ---- the work in words ---- */
+/* ---- describing the operation ---- */
 
-#define CMD_WORK_TEXT 256
+#define TEXT_BYTES 256
 
-/* Work that is done by then shows nothing. */
-#define CMD_WORK_SILENT_MS 2000
+/* Shorter operations show no line. */
+#define DELAY_MS 2000
 
-struct cmd_work {
-	char what[CMD_WORK_TEXT]; /* "reading data/1" */
-	const char *unit;         /* "entries"; NULL: bytes. */
-	uint64_t total;           /* 0: not known. */
-	uint64_t since_ms;        /* When it began. */
-	/* How much is done, since when; and how much was some seconds ago. */
-	struct cmd_work_mark {
+struct work {
+	char what[TEXT_BYTES]; /* "reading data/1" */
+	const char *unit;      /* "entries"; NULL: bytes. */
+	uint64_t total;        /* 0: not known. */
+	uint64_t since_ms;     /* When it began. */
+	/* The latest progress and its time; and the same a few seconds ago. */
+	struct mark {
 		uint64_t ms;
 		uint64_t done;
 	} now, before[2];
@@ -286,30 +241,27 @@ struct cmd_work {
  * work gets slower. */
 #define SPEED_MS 3000
 
-/* Work begins. */
 static void
-cmd_work_begin(struct cmd_work *w, uint64_t now_ms)
+work_begin(struct work *w, uint64_t now_ms)
 {
-	*w = (struct cmd_work){.since_ms = now_ms, .now = {.ms = now_ms}};
+	*w = (struct work){.since_ms = now_ms, .now = {.ms = now_ms}};
 	w->before[0] = w->before[1] = w->now;
 }
 
-/* So much is done. */
 static void
-cmd_work_note(struct cmd_work *w, uint64_t now_ms, uint64_t done,
-	      uint64_t total, const char *unit)
+work_update(struct work *w, uint64_t now_ms, uint64_t done, uint64_t total,
+	    const char *unit)
 {
 	if (unit != w->unit || done < w->now.done)
-		/* It is the next part of the work. */
-		w->before[0] = w->before[1] =
-			(struct cmd_work_mark){now_ms, done};
+		/* The next phase has begun. */
+		w->before[0] = w->before[1] = (struct mark){now_ms, done};
 	w->unit = unit;
 	w->total = total;
 	if (done != w->now.done)
-		w->now = (struct cmd_work_mark){now_ms, done};
+		w->now = (struct mark){now_ms, done};
 	if (now_ms - w->before[1].ms >= SPEED_MS) {
 		w->before[0] = w->before[1];
-		w->before[1] = (struct cmd_work_mark){now_ms, done};
+		w->before[1] = (struct mark){now_ms, done};
 	}
 }
 
@@ -320,14 +272,14 @@ add(char *text, size_t len, const char *format, ...)
 	int n;
 
 	va_start(args, format);
-	n = vsnprintf(text + len, CMD_WORK_TEXT - len, format, args);
+	n = vsnprintf(text + len, TEXT_BYTES - len, format, args);
 	va_end(args);
 	len += n > 0 ? (size_t)n : 0;
-	return len < CMD_WORK_TEXT ? len : CMD_WORK_TEXT - 1;
+	return len < TEXT_BYTES ? len : TEXT_BYTES - 1;
 }
 
 static size_t
-add_amount(const struct cmd_work *w, char *text, size_t len, uint64_t n)
+add_amount(const struct work *w, char *text, size_t len, uint64_t n)
 {
 	char size[64];
 
@@ -338,15 +290,15 @@ add_amount(const struct cmd_work *w, char *text, size_t len, uint64_t n)
 }
 
 static size_t
-add_speed(const struct cmd_work *w, char *text, size_t len, uint64_t now_ms)
+add_speed(const struct work *w, char *text, size_t len, uint64_t now_ms)
 {
 	uint64_t silent_ms = now_ms - w->now.ms;
 	uint64_t ms = now_ms - w->before[0].ms;
 	uint64_t speed, left_s;
 
-	if (silent_ms >= CMD_WORK_SILENT_MS)
+	if (silent_ms >= DELAY_MS)
 		return add(text, len, ", %s%" PRIu64 " s",
-			   w->now.done > 0 ? "nothing more for " : "",
+			   w->now.done > 0 ? "no progress for " : "",
 			   silent_ms / 1000);
 	speed = ms > 0 ? (w->now.done - w->before[0].done) * 1000 / ms : 0;
 	if (speed == 0)
@@ -361,11 +313,10 @@ add_speed(const struct cmd_work *w, char *text, size_t len, uint64_t now_ms)
 		       : add(text, len, ", %" PRIu64 " min left", left_s / 60);
 }
 
-/* Write what is done, how far, and how fast or for how long nothing has
- * happened. Returns the length. */
+/* Write the operation, its progress, and its speed or for how long it has
+ * stalled. Returns the length. */
 static size_t
-cmd_work_say(const struct cmd_work *w, uint64_t now_ms,
-	     char text[CMD_WORK_TEXT])
+work_describe(const struct work *w, uint64_t now_ms, char text[TEXT_BYTES])
 {
 	size_t len = add(text, 0, "%s", w->what);
 	/* A file may have grown since its size was read. */
@@ -396,42 +347,42 @@ cmd_work_say(const struct cmd_work *w, uint64_t now_ms,
 
 #define EVERY_MS 200
 
-/* From the cursor on. A line that was wider than the terminal is after a resize
- * may go on in the next row. */
+/* Erase to the end of the screen: after a resize the line may have wrapped to
+ * the next row. */
 #define ERASE "\033[J"
 #define BACK  "\r"
 
-/* There is one standard error, so there is one line. The lock is for all of
- * this, but a signal handler reads `is_shown`. */
+/* There is one standard error, so there is one line. The lock protects all
+ * fields, but a signal handler reads `is_shown`. */
 static struct {
 	pthread_mutex_t lock;
 	const char *name; /* The program's. */
 	bool is_started;
-	bool is_on;      /* There is a terminal, and the thread. */
-	bool is_over;    /* No line will be shown any more. */
-	bool is_working; /* Between cmd_progress() and cmd_progress_end(). */
-	bool is_inside;  /* Output has left the cursor within a line. */
+	bool is_on;       /* There is a terminal, and the thread. */
+	bool is_disabled; /* No line will be shown any more. */
+	bool is_working;  /* Between cmd_progress() and cmd_progress_end(). */
+	bool is_mid_line; /* Output has left the cursor within a line. */
 	volatile sig_atomic_t is_shown;
-	struct cmd_work work;
-	/* How far it is. Told for each entry, so without the lock. */
+	struct work work;
+	/* The progress is set for each entry, so without the lock. */
 	_Atomic uint64_t done, total;
 	const char *_Atomic unit;
 	void (*look)(void *user);
 	void *user;
-	void (*next[2])(int number); /* What SIGINT and SIGTERM did before. */
+	void (*next[2])(int number); /* Earlier handlers of SIGINT, SIGTERM. */
 } p;
 
 /* ---- the terminal ---- */
 
 /* A job in the background would write into what the user types. */
 static bool
-is_in_front(void)
+is_foreground(void)
 {
 	return tcgetpgrp(STDERR_FILENO) == getpgrp();
 }
 
-/* Write if the terminal takes it within `wait_ms`: Ctrl-S may have stopped it,
- * and the program's work must go on. */
+/* Write only if the terminal is ready within `wait_ms`: Ctrl-S may have stopped
+ * it, and the program must not block. */
 static void
 put(const char *text, size_t len, int wait_ms)
 {
@@ -444,11 +395,11 @@ put(const char *text, size_t len, int wait_ms)
 	(void)ignored;
 }
 
-/* The cursor is at the begin of the line already. */
+/* The cursor is already at the start of the line. */
 static void
 erase(int wait_ms)
 {
-	if (p.is_shown && is_in_front())
+	if (p.is_shown && is_foreground())
 		put(ERASE, strlen(ERASE), wait_ms);
 	p.is_shown = false;
 }
@@ -456,16 +407,15 @@ erase(int wait_ms)
 static void
 show(uint64_t now_ms)
 {
-	char text[CMD_WORK_TEXT], line[2 * CMD_WORK_TEXT];
+	char text[TEXT_BYTES], line[2 * TEXT_BYTES];
 	struct winsize size;
 	size_t len, width = 80;
 
 	if (ioctl(STDERR_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col > 0)
 		width = size.ws_col;
-	cmd_work_say(&p.work, now_ms, text);
+	work_describe(&p.work, now_ms, text);
 	len = (size_t)snprintf(line, sizeof line, "%s: %s", p.name, text);
-	/* A line that reached the edge could go on in the next row. Cut no
-	 * character in two. */
+	/* A line that reached the edge could wrap. Do not split a character. */
 	if (len >= width) {
 		for (len = width - 1; len > 0 && (line[len] & 0xc0) == 0x80;)
 			len--;
@@ -500,13 +450,13 @@ before_output(int fd)
 {
 	pthread_mutex_lock(&p.lock);
 	erase(isatty(fd) ? -1 : 0);
-	p.is_over |= !isatty(fd);
+	p.is_disabled |= !isatty(fd);
 }
 
 static void
 after_output(char last)
 {
-	p.is_inside = last != '\n';
+	p.is_mid_line = last != '\n';
 	pthread_mutex_unlock(&p.lock);
 }
 
@@ -521,7 +471,7 @@ make_lock(void)
 	pthread_mutexattr_destroy(&kind);
 }
 
-/* A process that this one forks has no thread, and the lock as it was. */
+/* A forked child has no progress thread, and may inherit a held lock. */
 static void
 after_fork(void)
 {
@@ -543,10 +493,9 @@ run(void *arg)
 		if (p.look != NULL)
 			p.look(p.user);
 		now_ms = cmd_now_ms();
-		cmd_work_note(&p.work, now_ms, p.done, p.total, p.unit);
-		if (p.is_working && !p.is_over && !p.is_inside &&
-		    now_ms - p.work.since_ms >= CMD_WORK_SILENT_MS &&
-		    is_in_front())
+		work_update(&p.work, now_ms, p.done, p.total, p.unit);
+		if (p.is_working && !p.is_disabled && !p.is_mid_line &&
+		    now_ms - p.work.since_ms >= DELAY_MS && is_foreground())
 			show(now_ms);
 		pthread_mutex_unlock(&p.lock);
 	}
@@ -564,7 +513,7 @@ start(const struct cmd *c)
 	if (c->quiet || !cmd_can_erase(STDERR_FILENO))
 		return;
 	make_lock();
-	if (!cmd_streams_take(before_output, after_output))
+	if (!intercept_streams(before_output, after_output))
 		return;
 	pthread_atfork(NULL, NULL, after_fork);
 	atexit(cmd_progress_end);
@@ -590,7 +539,7 @@ cmd_progress(const struct cmd *c, const char *format, ...)
 		return false;
 	pthread_mutex_lock(&p.lock);
 	if (!p.is_working) {
-		cmd_work_begin(&p.work, cmd_now_ms());
+		work_begin(&p.work, cmd_now_ms());
 		p.done = p.total = 0;
 	}
 	va_start(args, format);

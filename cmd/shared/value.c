@@ -11,12 +11,9 @@
 
 /* ---- times ---- */
 
-/* Read times on a command line: a date with or without a time and a zone, Unix
- * time, today, yesterday, or a duration before now. */
-
 #define MINUTE_MS 60000
 
-/* A number from here on is Unix time, not a duration before now: as a duration
+/* A number this large is Unix time, not a duration before now: as a duration
  * it would be 31 years or more. A thousand times as much is Unix time in ms. */
 #define UNIX_MIN UINT64_C(1000000000)
 
@@ -121,7 +118,7 @@ parse_unix(const char *text, uint64_t *time_ms)
 	return *time_ms > 0;
 }
 
-/* Read `today` or `yesterday`: local midnight at the begin of that day, as in
+/* Read `today` or `yesterday`: local midnight at the start of that day, as in
  * journalctl(1). */
 static bool
 parse_day(const char *text, time_t now, uint64_t *time_ms)
@@ -142,13 +139,11 @@ parse_day(const char *text, time_t now, uint64_t *time_ms)
 uint64_t
 cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 {
-	struct timespec now;
-	uint64_t time_ms, ago_ms, now_ms;
+	uint64_t time_ms, ago_ms, now_ms = cmd_unix_ms();
 	char ago[64], *end;
 
-	clock_gettime(CLOCK_REALTIME, &now);
 	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
-	    parse_day(text, now.tv_sec, &time_ms))
+	    parse_day(text, (time_t)(now_ms / 1000), &time_ms))
 		return time_ms;
 	if (!isdigit((unsigned char)*text) || strchr(text, '-') != NULL)
 		cmd_usage(c,
@@ -161,7 +156,6 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 	if (end != NULL && end[strlen(" ago")] == '\0')
 		*end = '\0';
 	ago_ms = cmd_duration_ms(c, what, ago);
-	now_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 	return ago_ms < now_ms ? now_ms - ago_ms : 1;
 }
 

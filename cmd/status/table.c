@@ -1,184 +1,169 @@
 /* table.c - print the status of a cluster, as a table or as JSON. */
 
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
+#include "shared/table.h"
 #include "status/table.h"
 
-#define COLUMNS 18
+#define CELL_BYTES 64
 
-/* Columns that are shown only with -v. */
-#define FIRST_EXTRA 11
-#define LAST_EXTRA  16
-
-static void
-put_number(char cell[64], bool is_known, uint64_t n)
+static uint64_t
+known(bool is_known, uint64_t number)
 {
-	snprintf(cell, 64, "%s", "-");
-	if (is_known)
-		snprintf(cell, 64, "%" PRIu64, n);
+	return is_known ? number : TABLE_NONE;
 }
 
-void
-cmd_format_stream(char cell[64], const struct rk_member_status *m)
+static const char *
+warning_of(const struct rk_member_status *m, char text[CELL_BYTES])
+{
+	return rk_member_value(m, "disk_warning", text, CELL_BYTES) ||
+			       rk_member_value(m, "certificate_warning", text,
+					       CELL_BYTES)
+		       ? text
+		       : NULL;
+}
+
+static const char *
+host_and_port(const struct rk_member_status *m)
+{
+	return m->address + 7 * (m->address[0] == 'h');
+}
+
+/* The member's lag, and the state of the leader's stream to it; for a snapshot
+ * also how much was sent. */
+static void
+add_stream(struct table *t, const struct rk_member_status *m)
 {
 	const struct rk_stream_status *s = &m->stream;
+	char text[CELL_BYTES];
 
-	if (!m->has_stream)
-		snprintf(cell, 64, "-");
-	else if (s->snapshot_bytes > 0)
-		snprintf(cell, 64, "%s(%.0f%%)", s->state,
+	if (s->snapshot_bytes > 0)
+		snprintf(text, sizeof text, "%s(%.0f%%)", s->state,
 			 100 * (double)s->snapshot_offset /
 				 (double)s->snapshot_bytes);
 	else
-		snprintf(cell, 64, "%s", s->state);
+		snprintf(text, sizeof text, "%s", s->state);
+	table_number(t, NULL, "LAG", 1, known(m->has_stream, s->lag));
+	table_text(t, NULL, "STREAM", -1, m->has_stream ? text : NULL);
 }
 
 static void
-put_time(char cell[64], uint64_t ms)
+add_size(struct table *t, const char *heading, const struct rk_member_status *m,
+	 const char *name, bool is_terminal)
 {
-	uint64_t minutes = ms / 60000;
+	uint64_t bytes = cmd_member_number(m, name, TABLE_NONE);
+	char text[CELL_BYTES] = "-";
 
+	if (bytes != TABLE_NONE)
+		cmd_format_size(text, bytes, is_terminal ? " " : "");
+	table_text(t, NULL, heading, 1, text);
+}
+
+static void
+add_verbose(struct table *t, const struct rk_member_status *m, bool is_terminal)
+{
+	uint64_t lasts_ms = cmd_member_number(m, "disk_lasts_ms", TABLE_NONE);
+	uint64_t minutes = lasts_ms / 60000;
+	char text[CELL_BYTES];
+
+	snprintf(text, sizeof text, "%" PRIu64 "/%" PRIu64 "B",
+		 m->stream.inflight_requests, m->stream.inflight_bytes);
+	table_text(t, NULL, "INFLIGHT", 1, m->has_stream ? text : NULL);
+	table_number(t, NULL, "FAILED", 1,
+		     known(m->has_stream, m->stream.errors));
+	table_number(t, NULL, "FIRST", 1,
+		     cmd_member_number(m, "kept", TABLE_NONE));
+	add_size(t, "USED", m, "disk_used_bytes", is_terminal);
+	add_size(t, "FREE", m, "disk_free_bytes", is_terminal);
 	if (minutes >= 2 * 24 * 60)
-		snprintf(cell, 64, "%" PRIu64 "d", minutes / (24 * 60));
+		snprintf(text, sizeof text, "%" PRIu64 "d",
+			 minutes / (24 * 60));
 	else
-		snprintf(cell, 64, "%" PRIu64 "h%02" PRIu64 "m", minutes / 60,
-			 minutes % 60);
-}
-
-static bool
-has_warning(const struct rk_member_status *m, char text[64])
-{
-	return rk_member_value(m, "disk_warning", text, 64) ||
-	       rk_member_value(m, "certificate_warning", text, 64);
-}
-
-/* How full its disk is, and at the end what is wrong or will be soon. */
-static void
-put_disk(char row[COLUMNS][64], const struct rk_member_status *m)
-{
-	char value[64];
-
-	snprintf(row[14], 64, "-");
-	snprintf(row[15], 64, "-");
-	snprintf(row[16], 64, "-");
-	if (rk_member_value(m, "disk_used_bytes", value, sizeof value))
-		cmd_format_size(row[14], strtoull(value, NULL, 10), "");
-	if (rk_member_value(m, "disk_free_bytes", value, sizeof value))
-		cmd_format_size(row[15], strtoull(value, NULL, 10), "");
-	if (rk_member_value(m, "disk_lasts_ms", value, sizeof value))
-		put_time(row[16], strtoull(value, NULL, 10));
-	if (m->error[0] != '\0')
-		snprintf(row[17], 64, "%.63s", m->error);
-	else if (!has_warning(m, row[17]))
-		snprintf(row[17], 64, "-");
+		snprintf(text, sizeof text, "%" PRIu64 "h%02" PRIu64 "m",
+			 minutes / 60, minutes % 60);
+	table_text(t, NULL, "LASTS", 1, lasts_ms != TABLE_NONE ? text : NULL);
 }
 
 static void
-fill_row(char row[COLUMNS][64], const struct rk_member_status *m)
+add_member(struct table *t, const struct cmd *c,
+	   const struct rk_member_status *m, bool is_terminal)
 {
-	const struct rk_stream_status *s = &m->stream;
+	const char *error = m->error[0] != '\0' ? m->error : NULL;
+	char text[CELL_BYTES] = "never", url[CMD_URL_BYTES];
 	bool up = m->reachable;
 
-	put_number(row[0], m->id != 0, m->id);
-	snprintf(row[1], 64, "%s", up ? m->role : "-");
-	snprintf(row[2], 64, "%.63s", m->address + 7 * (m->address[0] == 'h'));
-	put_number(row[3], up, m->term);
-	put_number(row[4], up, m->last);
-	put_number(row[5], up, m->commit);
-	put_number(row[6], up, m->applied);
-	put_number(row[7], m->has_stream, s->lag);
-	cmd_format_stream(row[8], m);
-	put_number(row[9], up && m->snapshot_index > 0, m->snapshot_index);
-	if (!m->has_stream)
-		snprintf(row[10], 64, "-");
-	else if (s->contact_ms_ago == UINT64_MAX)
-		snprintf(row[10], 64, "never");
-	else
-		snprintf(row[10], 64, "%" PRIu64 "ms", s->contact_ms_ago);
-	snprintf(row[11], 64, "-");
-	if (m->has_stream)
-		snprintf(row[11], 64, "%" PRIu64 "/%" PRIu64 "B",
-			 s->inflight_requests, s->inflight_bytes);
-	put_number(row[12], m->has_stream, s->errors);
-	if (!rk_member_value(m, "kept", row[13], 64))
-		snprintf(row[13], 64, "-");
-	put_disk(row, m);
+	table_number(t, "id", "ID", -1, known(m->id != 0 || c->json, m->id));
+	table_text(t, NULL, "ROLE", -1, up ? m->role : NULL);
+	table_text(t, NULL, "ADDR", -1, host_and_port(m));
+	table_text(t, "address", NULL, 0, cmd_url(c, m->address, url));
+	table_bool(t, "voter", m->voter);
+	table_bool(t, "reachable", up);
+	table_number(t, NULL, "TERM", 1, known(up, m->term));
+	table_number(t, NULL, "LAST", 1, known(up, m->last));
+	table_number(t, NULL, "COMMIT", 1, known(up, m->commit));
+	table_number(t, NULL, "APPLIED", 1, known(up, m->applied));
+	add_stream(t, m);
+	table_number(t, NULL, "SNAPSHOT", 1,
+		     known(up && m->snapshot_index > 0, m->snapshot_index));
+	if (m->stream.contact_ms_ago != UINT64_MAX)
+		snprintf(text, sizeof text, "%" PRIu64 "ms",
+			 m->stream.contact_ms_ago);
+	table_text(t, NULL, "CONTACT", 1, m->has_stream ? text : NULL);
+	if (c->verbose)
+		add_verbose(t, m, is_terminal);
+	table_text(t, "error", "ERROR", -1,
+		   error != NULL || c->json ? error : warning_of(m, text));
+	table_json(t, "status", m->json);
+	table_end_row(t);
 }
 
 void
-cmd_print_table(const struct rk_cluster_status *s, bool is_full)
+status_print_members(const struct cmd *c, const struct rk_cluster_status *s,
+		     bool is_terminal)
 {
-	static const char *const head[COLUMNS] = {
-		"ID",      "ROLE",  "ADDR",   "TERM",     "LAST",    "COMMIT",
-		"APPLIED", "LAG",   "STREAM", "SNAPSHOT", "CONTACT", "INFLIGHT",
-		"FAILED",  "FIRST", "USED",   "FREE",     "LASTS",   "ERROR"};
-	char(*rows)[COLUMNS][64] = calloc(s->count + 1, sizeof *rows);
-	size_t width[COLUMNS] = {0};
-	size_t row;
+	struct table t = {.is_json = c->json};
 	size_t i;
 
-	if (rows == NULL)
-		abort();
-	for (row = 0; row <= s->count; row++) {
-		if (row > 0)
-			fill_row(rows[row], &s->members[row - 1]);
-		for (i = 0; i < COLUMNS; i++) {
-			if (row == 0)
-				snprintf(rows[0][i], 64, "%s", head[i]);
-			if (strlen(rows[row][i]) > width[i])
-				width[i] = strlen(rows[row][i]);
-		}
-	}
-	for (row = 0; row <= s->count; row++) {
-		for (i = 0; i < COLUMNS - 1; i++) {
-			if (is_full || i < FIRST_EXTRA || i > LAST_EXTRA)
-				printf("%-*s ", (int)width[i], rows[row][i]);
-		}
-		printf("%s\n", rows[row][COLUMNS - 1]);
-	}
-	free(rows);
+	for (i = 0; i < s->count; i++)
+		add_member(&t, c, &s->members[i], is_terminal);
+	table_flush(&t);
 }
 
 void
-cmd_print_members(const struct cmd *c, const struct rk_cluster_status *s)
+status_print_brief(const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m;
-	char url[CMD_URL_BYTES];
+	struct table t = {.is_json = false};
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		printf("{\"id\":%" PRIu64 ",\"address\":", m->id);
-		cmd_print_json_text(stdout, cmd_url(c, m->address, url));
-		printf(",\"voter\":%s,\"reachable\":%s,\"error\":",
-		       m->voter ? "true" : "false",
-		       m->reachable ? "true" : "false");
-		if (m->error[0] != '\0')
-			cmd_print_json_text(stdout, m->error);
-		else
-			printf("null");
-		printf(",\"status\":%s}\n", m->json != NULL ? m->json : "null");
+		table_number(&t, NULL, "ID", -1, m->id);
+		table_text(&t, NULL, "ROLE", -1, m->reachable ? m->role : NULL);
+		add_stream(&t, m);
+		table_text(&t, NULL, "ADDR", -1, host_and_port(m));
+		table_text(&t, NULL, "ERROR", 0, m->error);
+		table_end_row(&t);
 	}
-}
-
-int
-cmd_plugin_status(const struct rk_cluster_status *s)
-{
-	char text[64];
-	size_t i;
-
-	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
-		if (has_warning(&s->members[i], text))
-			return RK_DEGRADED;
-	}
-	return (int)s->verdict;
+	table_flush(&t);
 }
 
 void
-cmd_print_verdict(const struct rk_cluster_status *s)
+status_print_verdict(const struct rk_cluster_status *s)
 {
 	char text[2048];
 
 	rk_cluster_status_text(s, text, sizeof text);
 	puts(text);
+}
+
+int
+status_for_plugin(const struct rk_cluster_status *s)
+{
+	char text[CELL_BYTES];
+	size_t i;
+
+	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
+		if (warning_of(&s->members[i], text) != NULL)
+			return RK_DEGRADED;
+	}
+	return (int)s->verdict;
 }

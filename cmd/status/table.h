@@ -5,18 +5,19 @@
 
 #include "shared/cmd.h"
 
-/* Print a cluster's status: a row for each member (with `is_full` also the
- * columns from INFLIGHT to LASTS), a JSON object for each member, or the
- * verdict on one line. */
-void cmd_print_table(const struct rk_cluster_status *s, bool is_full);
-void cmd_print_members(const struct cmd *c, const struct rk_cluster_status *s);
-void cmd_print_verdict(const struct rk_cluster_status *s);
+/* Print a row or a JSON object for each member. With -v the rows include the
+ * columns from INFLIGHT to LASTS. Except on a terminal, a size has no blank
+ * before its unit, so that it is one field. */
+void status_print_members(const struct cmd *c,
+			  const struct rk_cluster_status *s, bool is_terminal);
 
-/* The state of the leader's stream to the member; for a snapshot also how much
- * of it was sent. */
-void cmd_format_stream(char cell[64], const struct rk_member_status *m);
+/* Print the few columns that the dashboard shows without -v. */
+void status_print_brief(const struct rk_cluster_status *s);
 
-/* The status as monitoring plugins give it. */
-int cmd_plugin_status(const struct rk_cluster_status *s);
+/* Print the verdict on one line. */
+void status_print_verdict(const struct rk_cluster_status *s);
+
+/* The exit status of a monitoring plugin. */
+int status_for_plugin(const struct rk_cluster_status *s);
 
 #endif /* STATUS_TABLE_H */

@@ -1,7 +1,6 @@
 /* watch.c - watch a cluster on a terminal: its state, the last minutes, and
  * the newest entries. */
 
-#include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <langinfo.h>
@@ -25,11 +24,9 @@
 
 /* ---- the screen ---- */
 
-/* A picture on the whole terminal, drawn again and again.
- *
- * It uses the alternate screen, so that what was on the terminal comes back at
- * the end. Each row is written over the old one, and the whole picture in one
- * piece: nothing is cleared before, so nothing flickers. */
+/* The dashboard uses the alternate screen, so that the terminal's contents are
+ * restored at the end. A frame is written in one piece, each row over the old
+ * one: nothing is cleared first, so nothing flickers. */
 
 /* The alternate screen, without a cursor; and back. */
 #define ENTER "\033[?1049h\033[?25l"
@@ -42,8 +39,8 @@
 /* There is one terminal. */
 static struct {
 	volatile sig_atomic_t is_open;
-	int fd;      /* The terminal. */
-	int picture; /* Standard output leads there while one is printed. */
+	int fd;    /* The terminal. */
+	int frame; /* Captures standard output during a frame. */
 	char *text;
 	size_t len;
 } screen;
@@ -51,18 +48,7 @@ static struct {
 static bool
 put(const char *text, size_t len)
 {
-	ssize_t n;
-
-	while (len > 0) {
-		n = write(screen.fd, text, len);
-		if (n < 0 && errno != EINTR)
-			return false;
-		if (n > 0) {
-			text += n;
-			len -= (size_t)n;
-		}
-	}
-	return true;
+	return cmd_write_all(screen.fd, text, len) == len;
 }
 
 static void
@@ -85,7 +71,7 @@ static void on_signal(int number);
 static void
 intercept(int number)
 {
-	/* In the handler the signal does what it does by itself. */
+	/* In the handler, the signal has its default action. */
 	const struct sigaction ours = {.sa_handler = on_signal,
 				       .sa_flags =
 					       (int)SA_RESETHAND | SA_NODEFER};
@@ -96,7 +82,7 @@ intercept(int number)
 		sigaction(number, &before, NULL);
 }
 
-/* The program ends, or the user stops it for a while. */
+/* The program is terminated or suspended. */
 static void
 on_signal(int number)
 {
@@ -104,32 +90,32 @@ on_signal(int number)
 
 	leave();
 	raise(number);
-	/* Here it was continued; or nobody could have done so, then the kernel
-	 * has not stopped it. */
+	/* The program was continued; or the kernel did not stop it, as its
+	 * process group is orphaned. */
 	intercept(number);
 	if (was_open)
 		enter();
 }
 
-/* It only ends the pause between two pictures. */
+/* The signal only interrupts the pause between two frames. */
 static void
 on_resize(int number)
 {
 	(void)number;
 }
 
-/* Take the terminal on standard output. It is given back when the program ends
- * or is stopped. */
+/* Take over the terminal on standard output. It is restored when the program
+ * exits or is suspended. */
 static void
-cmd_screen_open(void)
+screen_open(void)
 {
 	const struct sigaction resize = {.sa_handler = on_resize};
 
 	setlocale(LC_CTYPE, "");
 	fflush(stdout);
 	screen.fd = fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0);
-	screen.picture = memfd_create("picture", MFD_CLOEXEC);
-	if (screen.fd < 0 || screen.picture < 0)
+	screen.frame = memfd_create("frame", MFD_CLOEXEC);
+	if (screen.fd < 0 || screen.frame < 0)
 		abort();
 	intercept(SIGTSTP);
 	intercept(SIGHUP);
@@ -150,29 +136,30 @@ size(void)
 	return size;
 }
 
-/* What there is room for. After a character in the last column, terminals
- * differ in where they are. */
+/* The last column is not used: terminals differ in where it leaves the cursor.
+ */
 static size_t
-cmd_screen_columns(void)
+screen_columns(void)
 {
 	return size().ws_col - 1U;
 }
 
 static size_t
-cmd_screen_rows(void)
+screen_rows(void)
 {
 	return size().ws_row;
 }
 
-/* Whether it shows UTF-8, as the locale says. */
+/* Whether the terminal shows UTF-8, according to the locale. */
 static bool
-cmd_screen_is_utf8(void)
+screen_is_utf8(void)
 {
 	return strcmp(nl_langinfo(CODESET), "UTF-8") == 0;
 }
 
-/* Print the row at `p` as far as it fits. What the terminal cannot show, or
- * would obey, becomes a question mark. Returns the start of the next row. */
+/* Print the row at `p` as far as it fits. A character that the terminal cannot
+ * show, or would interpret, becomes a question mark. Returns the start of the
+ * next row. */
 static const char *
 print_row(FILE *to, const char *p, const char *end, size_t columns)
 {
@@ -202,12 +189,12 @@ print_row(FILE *to, const char *p, const char *end, size_t columns)
 	return newline != NULL ? newline + 1 : end;
 }
 
-/* Write the first `rows` rows of the picture; between them stands `between`. */
+/* Write the first `rows` rows of the frame, separated by `between`. */
 static bool
-print_picture(size_t rows, const char *before, const char *between,
-	      const char *after)
+print_frame(size_t rows, const char *before, const char *between,
+	    const char *after)
 {
-	size_t columns = cmd_screen_columns(), len;
+	size_t columns = screen_columns(), len;
 	const char *p = screen.text, *end = screen.text + screen.len;
 	char *text = NULL;
 	FILE *to = open_memstream(&text, &len);
@@ -229,60 +216,60 @@ print_picture(size_t rows, const char *before, const char *between,
 	return is_written;
 }
 
-/* All that is printed to standard output between these two is the next picture.
- * It is cut to the size of the terminal. cmd_screen_draw() returns false if it
- * cannot be written. */
+/* Everything printed to standard output between screen_begin() and
+ * screen_draw() is the next frame, which is cut to the size of the terminal.
+ * screen_draw() returns false if writing fails. */
 static void
-cmd_screen_begin(void)
+screen_begin(void)
 {
 	fflush(stdout);
-	if (ftruncate(screen.picture, 0) < 0 ||
-	    lseek(screen.picture, 0, SEEK_SET) < 0 ||
-	    dup2(screen.picture, STDOUT_FILENO) < 0)
+	if (ftruncate(screen.frame, 0) < 0 ||
+	    lseek(screen.frame, 0, SEEK_SET) < 0 ||
+	    dup2(screen.frame, STDOUT_FILENO) < 0)
 		abort();
 }
 
 static bool
-cmd_screen_draw(void)
+screen_draw(void)
 {
 	off_t len;
 
 	if (fflush(stdout) != 0 || dup2(screen.fd, STDOUT_FILENO) < 0)
 		abort();
-	len = lseek(screen.picture, 0, SEEK_END);
+	len = lseek(screen.frame, 0, SEEK_END);
 	free(screen.text);
 	screen.text = malloc((size_t)len + 1);
 	if (screen.text == NULL ||
-	    pread(screen.picture, screen.text, (size_t)len, 0) != len)
+	    pread(screen.frame, screen.text, (size_t)len, 0) != len)
 		abort();
 	screen.len = (size_t)len;
-	return print_picture(cmd_screen_rows(), HOME, ERASE_LINE "\r\n",
-			     ERASE_LINE ERASE_REST);
+	return print_frame(screen_rows(), HOME, ERASE_LINE "\r\n",
+			   ERASE_LINE ERASE_REST);
 }
 
-/* Give it back, and leave the last picture on it as normal output. */
+/* Restore the terminal, and print the last frame as normal output. */
 static void
-cmd_screen_close(void)
+screen_close(void)
 {
-	size_t rows = cmd_screen_rows();
+	size_t rows = screen_rows();
 
 	leave();
-	/* With the prompt below, its first row can still be seen. */
+	/* Leave space for the prompt, so that the first row stays visible. */
 	if (screen.text != NULL)
-		print_picture(rows > 2 ? rows - 2 : 1, "", "\n", "\n");
+		print_frame(rows > 2 ? rows - 2 : 1, "", "\n", "\n");
 	free(screen.text);
 	screen.text = NULL;
 }
 
-/* ---- the last minutes as lines of small bars ---- */
+/* ---- sparklines ---- */
 
-/* The most bars; and the characters for the name before them and the numbers
- * behind. */
-#define BARS_MOST 300
-#define NAME      10
-#define NUMBERS   22
+/* The maximum number of bars, and the widths of the name and the numbers beside
+ * them. */
+#define BARS_MAX 300
+#define NAME     10
+#define NUMBERS  22
 
-/* The least time for a bar: there are about two samples in it, so none is
+/* The shortest time for a bar: it covers about two samples, so none is
  * empty by chance. */
 #define BAR_MS 4000
 
@@ -296,7 +283,7 @@ static const char *const names[ROWS] = {
 
 /* The newest bar is the last one; below 0: there is nothing to show. */
 struct bars {
-	double height[BARS_MOST];
+	double height[BARS_MAX];
 	size_t count;
 };
 
@@ -325,7 +312,7 @@ value_of(const struct rk_recent *r, enum row row, size_t i)
 }
 
 /* How many bars lie between now and then. A bar begins at a round time, so that
- * it looks the same until it leaves. */
+ * it looks the same until it scrolls out. */
 static uint64_t
 bars_ago(uint64_t ms_ago, uint64_t bar_ms)
 {
@@ -358,21 +345,57 @@ fill(struct bars *b, const struct rk_recent *r, enum row row)
 	}
 }
 
-static void
-print_bars(const struct bars *b, double most)
+/* Returns the height of the highest bar. */
+static double
+print_bars(const double *height, size_t count, bool is_utf8)
 {
 	static const char *const utf8[] = {"▁", "▂", "▃", "▄",
 					   "▅", "▆", "▇", "█"};
 	static const char *const ascii[] = {"_", ".", "-", "=",
 					    "+", "*", "%", "#"};
-	const char *const *bar = cmd_screen_is_utf8() ? utf8 : ascii;
+	const char *const *bar = is_utf8 ? utf8 : ascii;
+	double most = 0;
 	size_t i;
 
-	for (i = 0; i < b->count; i++)
-		fputs(b->height[i] < 0 ? " "
-		      : most > 0       ? bar[(size_t)(b->height[i] / most * 7)]
-				       : bar[0],
+	for (i = 0; i < count; i++)
+		most = height[i] > most ? height[i] : most;
+	for (i = 0; i < count; i++)
+		fputs(height[i] < 0 ? " "
+		      : most > 0    ? bar[(size_t)(height[i] / most * 7)]
+				    : bar[0],
 		      stdout);
+	return most;
+}
+
+static rk_index
+highest_commit(const struct rk_cluster_status *s, rk_index commit)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->members[i].reachable && s->members[i].commit > commit)
+			commit = s->members[i].commit;
+	}
+	return commit;
+}
+
+void
+watch_print_rates(struct rates *r, const struct rk_cluster_status *s)
+{
+	rk_index commit = highest_commit(s, r->commit);
+	uint64_t now_ms = cmd_now_ms();
+
+	if (r->count == WATCH_RATES)
+		memmove(r->rates, r->rates + 1,
+			--r->count * sizeof r->rates[0]);
+	if (r->at_ms > 0 && now_ms > r->at_ms)
+		r->rates[r->count++] = (double)(commit - r->commit) * 1000 /
+				       (double)(now_ms - r->at_ms);
+	r->commit = commit;
+	r->at_ms = now_ms;
+	print_bars(r->rates, r->count, true);
+	if (r->count > 0)
+		printf(" %.0f commits/s\n", r->rates[r->count - 1]);
 }
 
 static void
@@ -386,31 +409,27 @@ print_number(double n)
 /* Print three rows of at most `columns` characters: commits a second, the 99th
  * percentile of appends, and how far a follower lags. */
 static void
-cmd_plot(const struct rk_recent *r, size_t columns)
+plot(const struct rk_recent *r, size_t columns)
 {
 	struct bars b = {.count = columns > NAME + NUMBERS
 					  ? columns - NAME - NUMBERS
 					  : 1};
 	double most, last;
 	enum row row;
-	size_t i;
 
-	if (b.count > BARS_MOST)
-		b.count = BARS_MOST;
+	if (b.count > BARS_MAX)
+		b.count = BARS_MAX;
 	for (row = 0; row < ROWS && r->sample_count > 1; row++) {
 		fill(&b, r, row);
-		most = 0;
-		for (i = 0; i < b.count; i++)
-			most = b.height[i] > most ? b.height[i] : most;
 		last = value_of(r, row, r->sample_count - 1);
 		printf("%-*s", NAME, names[row]);
-		print_bars(&b, most);
+		most = print_bars(b.height, b.count, screen_is_utf8());
 		if (last >= 0)
 			print_number(last);
 		else
 			fputs(" -", stdout);
 		if (most > 0) {
-			fputs(", most", stdout);
+			fputs(", max", stdout);
 			print_number(most);
 		}
 		putchar('\n');
@@ -419,21 +438,21 @@ cmd_plot(const struct rk_recent *r, size_t columns)
 
 /* ---- events and new entries ---- */
 
-/* The most entries to keep, and of each the most bytes to show. */
-#define CMD_NEWS_ENTRIES 64
-#define CMD_NEWS_BYTES   256
+/* How many entries to keep, and how many bytes of each. */
+#define FEED_ENTRIES 64
+#define FEED_BYTES   256
 
-/* A zeroed structure has none. */
-struct cmd_news {
-	struct rk_recent *recent; /* NULL: it has not come yet. */
-	uint64_t recent_ms;       /* When it came. */
+/* A zeroed structure is empty. */
+struct feed {
+	struct rk_recent *recent; /* NULL: not received yet. */
+	uint64_t recent_ms;       /* When it was received. */
 	/* The newest entries, the oldest of them first. */
-	struct cmd_news_entry {
+	struct feed_entry {
 		rk_index index;
 		uint64_t time_ms;
 		size_t len;
-		char data[CMD_NEWS_BYTES];
-	} entries[CMD_NEWS_ENTRIES];
+		char data[FEED_BYTES];
+	} entries[FEED_ENTRIES];
 	size_t count;
 	rk_index read; /* The last one. */
 };
@@ -441,16 +460,16 @@ struct cmd_news {
 static bool
 keep(void *user, const struct rk_entry *e)
 {
-	struct cmd_news *n = user;
-	struct cmd_news_entry *to;
+	struct feed *n = user;
+	struct feed_entry *to;
 
-	if (n->count == CMD_NEWS_ENTRIES)
+	if (n->count == FEED_ENTRIES)
 		memmove(n->entries, n->entries + 1,
 			--n->count * sizeof n->entries[0]);
 	to = &n->entries[n->count++];
 	to->index = e->index;
 	to->time_ms = e->time_ms;
-	to->len = e->len < CMD_NEWS_BYTES ? e->len : CMD_NEWS_BYTES;
+	to->len = e->len < FEED_BYTES ? e->len : FEED_BYTES;
 	memcpy(to->data, e->data, to->len);
 	n->read = e->index;
 	return true;
@@ -458,15 +477,15 @@ keep(void *user, const struct rk_entry *e)
 
 /* Read the entries that are new, but no more than can be kept. */
 static void
-read_entries(struct cmd_news *n, struct rk_client *client, rk_index commit)
+read_entries(struct feed *n, struct rk_client *client, rk_index commit)
 {
-	struct rk_read what = {.from = -CMD_NEWS_ENTRIES, .level = RK_STALE};
+	struct rk_read what = {.from = -FEED_ENTRIES, .level = RK_STALE};
 	struct rk_error ignored;
 	enum rk_code rc;
 
 	if (commit <= n->read)
 		return;
-	if (n->read > 0 && commit - n->read < CMD_NEWS_ENTRIES)
+	if (n->read > 0 && commit - n->read < FEED_ENTRIES)
 		what.from = (int64_t)n->read + 1;
 	else
 		n->count = 0;
@@ -475,19 +494,17 @@ read_entries(struct cmd_news *n, struct rk_client *client, rk_index commit)
 	(void)rc;
 }
 
-/* Ask for the news of a cluster that has this status. False: the member that
- * was asked has a version that is too old for that. */
+/* Fetch recent events and entries. Returns false if the member's version is too
+ * old for that. */
 static bool
-cmd_news_ask(struct cmd_news *n, struct rk_client *client,
-	     const struct rk_cluster_status *s)
+feed_update(struct feed *n, struct rk_client *client,
+	    const struct rk_cluster_status *s)
 {
 	struct rk_recent *recent;
 	enum rk_code rc = RK_NO_LEADER;
-	rk_index commit = 0;
 	struct rk_error err;
-	size_t i;
 
-	/* Only a leader has all. */
+	/* Only the leader has all figures. */
 	if (s->leader != 0)
 		rc = rk_client_recent(client, false, &recent, &err);
 	if (rc != RK_OK && rc != RK_ABSENT)
@@ -499,11 +516,7 @@ cmd_news_ask(struct cmd_news *n, struct rk_client *client,
 		n->recent = recent;
 		n->recent_ms = cmd_now_ms();
 	}
-	for (i = 0; i < s->count; i++) {
-		if (s->members[i].commit > commit)
-			commit = s->members[i].commit;
-	}
-	read_entries(n, client, commit);
+	read_entries(n, client, highest_commit(s, 0));
 	return true;
 }
 
@@ -520,21 +533,16 @@ print_clock(uint64_t time_ms)
 }
 
 static void
-print_events(const struct cmd_news *n, size_t count)
+print_events(const struct feed *n, size_t count)
 {
 	const struct rk_recent *r = n->recent;
 	const struct rk_recent_event *e;
-	struct timespec now;
-	uint64_t came_ms;
+	uint64_t received_ms = cmd_unix_ms() - (cmd_now_ms() - n->recent_ms);
 	size_t i;
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	came_ms = (uint64_t)now.tv_sec * 1000 +
-		  (uint64_t)now.tv_nsec / 1000000 -
-		  (cmd_now_ms() - n->recent_ms);
 	for (i = r->event_count - count; i < r->event_count; i++) {
 		e = r->events[i];
-		print_clock(came_ms - e->ms_ago);
+		print_clock(received_ms - e->ms_ago);
 		cmd_print_escaped(stdout, e->text, strlen(e->text), true);
 		putchar('\n');
 	}
@@ -543,12 +551,12 @@ print_events(const struct cmd_news *n, size_t count)
 /* Print the newest events and entries, as many as fit into `rows`: at most half
  * of them events, unless there are few entries. */
 static void
-cmd_news_print(const struct cmd_news *n, size_t rows)
+feed_print(const struct feed *n, size_t rows)
 {
 	size_t events = n->recent != NULL ? n->recent->event_count : 0;
 	size_t count = n->count;
 	size_t most = count < rows - rows / 2 ? rows - count : rows / 2;
-	const struct cmd_news_entry *e;
+	const struct feed_entry *e;
 
 	if (events > most)
 		events = most;
@@ -567,106 +575,85 @@ cmd_news_print(const struct cmd_news *n, size_t rows)
 
 /* ---- watching ---- */
 
-/* A cluster that does not answer must not stop the picture for longer. */
+/* A cluster that does not answer must not freeze the dashboard for longer. */
 #define TIMEOUT_MS 2000
 
 struct watch {
 	struct cmd cmd;
 	struct rk_client *client;
 	struct cmd_signals signals;
-	struct cmd_rates rates;
-	struct cmd_news news;
+	struct rates rates;
+	struct feed feed;
 	uint64_t lost_ms; /* When the cluster was last lost; 0: not. */
-	bool is_written;  /* The terminal takes the pictures. */
+	bool is_written;  /* Writing to the terminal works. */
 };
-
-static void
-print_members(const struct rk_cluster_status *s)
-{
-	const struct rk_member_status *m;
-	char stream[64];
-
-	printf("%2s %-13s %7s %-12s %s\n", "ID", "ROLE", "LAG", "STREAM",
-	       "ADDR");
-	for (m = s->members; m < s->members + s->count; m++) {
-		cmd_format_stream(stream, m);
-		printf("%2" PRIu64 " %-13s ", m->id,
-		       m->reachable ? m->role : "-");
-		if (m->has_stream)
-			printf("%7" PRIu64, m->stream.lag);
-		else
-			printf("%7s", "-");
-		printf(" %-12s %s %s\n", stream,
-		       m->address + 7 * (m->address[0] == 'h'), m->error);
-	}
-}
 
 static void
 print_lost(struct watch *w, const struct rk_error *err)
 {
-	size_t rows = cmd_screen_rows();
+	size_t rows = screen_rows();
 
 	if (w->lost_ms == 0)
 		w->lost_ms = cmd_now_ms();
 	printf("no answer for %" PRIu64 " s: %s\n",
 	       (cmd_now_ms() - w->lost_ms) / 1000, err->text);
 	if (rows > 1)
-		cmd_news_print(&w->news, rows - 1);
+		feed_print(&w->feed, rows - 1);
 }
 
 static void
-print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_news)
+print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_feed)
 {
-	size_t rows = cmd_screen_rows(), used = s->count + 5;
-	/* Empty rows between the parts, if there is room. */
+	size_t rows = screen_rows(), used = s->count + 5;
+	/* Empty rows between the parts, if there is space. */
 	const char *gap = rows > used + 12 ? "\n" : "";
 
 	w->lost_ms = 0;
-	if (!has_news) {
-		cmd_print_table(s, w->cmd.verbose);
-		cmd_print_verdict(s);
-		cmd_print_rates(&w->rates, s);
+	if (!has_feed) {
+		status_print_members(&w->cmd, s, true);
+		status_print_verdict(s);
+		watch_print_rates(&w->rates, s);
 		return;
 	}
-	cmd_print_verdict(s);
+	status_print_verdict(s);
 	fputs(gap, stdout);
 	if (w->cmd.verbose)
-		cmd_print_table(s, true);
+		status_print_members(&w->cmd, s, true);
 	else
-		print_members(s);
+		status_print_brief(s);
 	fputs(gap, stdout);
-	if (w->news.recent != NULL)
-		cmd_plot(w->news.recent, cmd_screen_columns());
+	if (w->feed.recent != NULL)
+		plot(w->feed.recent, screen_columns());
 	fputs(gap, stdout);
 	used += 3 * strlen(gap);
 	if (rows > used)
-		cmd_news_print(&w->news, rows - used);
+		feed_print(&w->feed, rows - used);
 }
 
-/* Draw one picture. False: it is the last one. */
+/* Draw one frame. False: it is the last one. */
 static bool
 draw(struct watch *w)
 {
 	struct rk_cluster_status *s = NULL;
 	struct rk_error err;
 	enum rk_code rc = rk_client_status(w->client, &s, &err);
-	bool has_news = rc == RK_OK && cmd_news_ask(&w->news, w->client, s);
+	bool has_feed = rc == RK_OK && feed_update(&w->feed, w->client, s);
 
-	/* What a signal has cut short is not shown. */
+	/* Do not show a request that a signal cancelled. */
 	if (w->signals.count == 0) {
-		cmd_screen_begin();
+		screen_begin();
 		if (rc == RK_OK)
-			print_cluster(w, s, has_news);
+			print_cluster(w, s, has_feed);
 		else
 			print_lost(w, &err);
-		w->is_written = cmd_screen_draw();
+		w->is_written = screen_draw();
 	}
 	rk_cluster_status_free(s);
 	return w->signals.count == 0 && w->is_written;
 }
 
 int
-cmd_watch(const struct cmd *c, uint64_t every_ms)
+watch_run(const struct cmd *c, uint64_t every_ms)
 {
 	struct watch w = {.cmd = *c, .is_written = true};
 	int pause_ms = every_ms < INT_MAX ? (int)every_ms : INT_MAX;
@@ -680,14 +667,14 @@ cmd_watch(const struct cmd *c, uint64_t every_ms)
 	cmd_signals_catch(&w.signals, c, w.client);
 	w.signals.is_final = true;
 	signal.fd = w.signals.fd;
-	cmd_screen_open();
+	screen_open();
 	while (draw(&w)) {
 		if (poll(&signal, 1, pause_ms) > 0)
 			break;
 	}
 	cmd_signals_take(&w.signals);
-	cmd_screen_close();
-	rk_recent_free(w.news.recent);
+	screen_close();
+	rk_recent_free(w.feed.recent);
 	rk_client_close(w.client);
 	return w.is_written ? cmd_signals_end(&w.signals) : RK_FAILED;
 }

@@ -78,7 +78,7 @@ has() { # TEXT FILE
 	run -2 --separate-stderr raft-append -K= e=1 none f=2
 	[ "$output" = 6 ]
 	[[ $stderr == *"argument 2: no separator"* ]]
-	[[ $stderr == *"argument 1 is in, nothing after"* ]]
+	[[ $stderr == *"only argument 1 was appended"* ]]
 	run -2 --separate-stderr raft-append -K= '@x=1'
 	[[ $stderr == *"@"* ]]
 }
@@ -283,4 +283,27 @@ has_all() { # ID
 	run -0 raft-dump -k 'a b'
 	[[ ${lines[0]} == *'SIZE KEY              DATA' ]]
 	[[ ${lines[1]} == *'    4 a\x20b           data' ]]
+	# Keys are padded by their width, in every locale.
+	raft-append -K= 'grün=1' '鍵=2' 'a\b=3'
+	run -0 env LC_ALL=C raft-dump --latest
+	[[ ${lines[1]} == *' 1 grün             1' ]]
+	[[ ${lines[2]} == *' 1 鍵               2' ]]
+	[[ ${lines[3]} == *' 1 a\\b             3' ]]
+}
+
+@test "keys: on a terminal they have a column, and shift no other" {
+	cluster_start 1
+	raft-append plain
+	on_terminal() {
+		script -qec 'stty cols 60; raft-dump' /dev/null </dev/null |
+			tr -d '\r' | sed -E 's/[-0-9]{10}T[:.0-9]{12}Z/(time)/; s/TIME {20}/(time)/'
+	}
+	[ "$(on_terminal | head -n 1)" = 'INDEX TERM TYPE (time) SIZE DATA' ]
+	raft-append -K= jobs=1 "鍵=$(seq -s '' 200)"
+	diff - <(on_terminal | cut -c 12-) <<-'END'
+		TYPE (time) SIZE KEY  DATA
+		data (time)    5      plain
+		data (time)    1 jobs 1
+		data (time)  492 鍵   123456789
+	END
 }

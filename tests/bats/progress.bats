@@ -45,7 +45,7 @@ left_over() {
 	on_terminal 'raft-append -w1 --print=none <input'
 	wait_for raft-dump -i 3
 	raft-cluster pause all
-	wait_for shows_seconds ', nothing more for' 3
+	wait_for shows_seconds ', no progress for' 3
 	grep -aqE 'appending: [0-9]+%, .* of 6.6 MiB' screen
 	kill "$terminal"
 }

@@ -195,6 +195,20 @@ most 1048576" ]]
 	[ "$(jq -r .detail <<<"$stderr")" = 'line 3: field "data": missing' ]
 }
 
+@test "raft-append: -J suggests jq -c for other JSON, or takes it with -0" {
+	cluster_start 1
+	run -2 raft-append -J <<<'[{"data":"a"}]'
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -2 raft-append -J < <(jq . <<<'[{"data":"a"}]')
+	[[ $output == *"jq -c '.[]'"* ]]
+	run -2 raft-append -J < <(jq . <<<'{"data":"a"}')
+	[[ $output == *'jq -c ."'* ]]
+	run -2 raft-append -J -0 < <(printf '{"data":"a"}\n{"data":"b"}\0')
+	run -2 raft-append -J -0 < <(printf '{"data":"a\nb"}\0')
+	printf '{\n"data":"c"\n}\n\0\n' | raft-append -J -0
+	[ "$(raft-dump --raw)" = c ]
+}
+
 @test "raft-append: -J takes JSON Lines as others write them" {
 	cluster_start 1
 	{
@@ -304,7 +318,7 @@ a" ]
 	cluster_start 1
 	printf 'a\nb\n' | raft-append --resume=ck --print=none
 	run -7 --separate-stderr raft-append --resume=ck c d
-	[[ $stderr == *"ck is of another input: its entries 1 to 2 were different"* ]]
+	[[ $stderr == *"ck belongs to a different input: its entries 1 to 2 were different"* ]]
 	run -7 raft-append --resume=ck c
 	run -7 raft-append -w 1 --resume=ck a c d
 	run -0 raft-append --resume=ck </dev/null
@@ -320,7 +334,7 @@ c" ]
 	touch -d '1 hour' log # However long this takes, it is new.
 	run -7 --separate-stderr raft-append --resume=ck <log
 	[ "${#lines[@]}" = 1 ]
-	[[ $stderr == *"entry 2 is not appended: no newline ends it yet"* ]]
+	[[ $stderr == *"entry 2 is not appended: it does not end with a newline yet"* ]]
 	run -7 raft-append -w 1 --resume=ck <log
 	printf 'o\nthree\n' >>log
 	raft-append --resume=ck --print=none <log
@@ -347,12 +361,12 @@ c" ]
 	raft-append --resume=ck <log 2>err &
 	exec 4>log
 	echo new >&4
-	wait_for grep -q 'entries 1 to 5 are in, but only 1 have come' err
+	wait_for grep -q 'entries 1 to 5 are in the log, but only 1 have been read' err
 	exec 4>&-
 	status=0
 	wait $! || status=$?
 	[ "$status" -eq 7 ]
-	grep -q 'a rotated log is another input' err
+	grep -q 'a rotated log is a different input' err
 }
 
 @test "raft-append: --resume, the same command twice at a time" {
@@ -420,7 +434,7 @@ c" ]
 	kill -TERM "$append"
 	wait "$append" || [ $? -eq 143 ]
 	exec 4>&-
-	grep -q 'interrupted: 3 entries are in' err
+	grep -q 'interrupted: 3 entries are in the log' err
 }
 
 @test "raft-append: a reader that goes away ends it quietly" {
@@ -433,24 +447,73 @@ c" ]
 	cluster_start 1 --max-entry-bytes=9
 	run -7 --separate-stderr raft-append <<<$'a\nb\n1234567890\nc'
 	[ "${stderr_lines[0]}" = 'raft-append: line 3: 10 bytes; at most 9' ]
-	[[ ${stderr_lines[1]} == '  line 1 to 2 are in, nothing after; split it'* ]]
+	[[ ${stderr_lines[1]} == '  only lines 1 to 2 were appended; split it'* ]]
 	run -7 --separate-stderr raft-append 1234567890 a
 	[[ ${stderr_lines[1]} == '  nothing was appended; split it'* ]]
 	run -2 --separate-stderr raft-append -J <<<$'{"data":"c"}\n{"data":'
 	jq -e '.outcome == "partial" and (.hint |
-		startswith("line 1 is in, nothing after; "))' <<<"$stderr"
+		startswith("only line 1 was appended; "))' <<<"$stderr"
 	[ "$(raft-dump --raw | paste -sd ' ')" = 'a b c' ]
+}
+
+@test "raft-append: --all-or-nothing names a refused line and appends no other" {
+	cluster_start 1 --max-entry-bytes=9
+	refuses() { # STATUS MESSAGE INPUT OPTION...
+		run "-$1" --separate-stderr raft-append --all-or-nothing "${@:4}" \
+			< <(printf '%b' "$3")
+		[ -z "$output" ]
+		[[ $stderr == *"$2"*"nothing was appended"* ]]
+	}
+	refuses 7 'line 3: 10 bytes' 'a\nb\n1234567890\nc\n'
+	refuses 7 'line 2: 10 bytes' 'a\nb\x001234567890' -0
+	refuses 7 'argument 2: 10 bytes' '' a 1234567890
+	refuses 2 'line 2: no separator' 'a=1\nb\nc=3\n' -K=
+	refuses 2 'line 3: ' 'a=1\nb=2\nc*=3\n' -K=
+	refuses 2 'line 4: field' '\n{"data":"a"}\n\n{}\n' -J
+	refuses 7 'line 3: 10 bytes' '{"data":"a"}\n\n{"data":"1234567890"}\n' -J
+	refuses 7 'more than 65536 entries' "$(seq 65537)"
+	[ -z "$(raft-dump --raw)" ]
+	seq 20000 | raft-append --all-or-nothing --print=none
+	raft-dump --raw | cmp - <(seq 20000)
+	run -2 raft-append --all-or-nothing --resume=ck a
+}
+
+@test "raft-append: --key is not the long name of -k, and the message says so" {
+	local program
+	for program in raft-append raft-dump raft-each; do
+		run ! "$program" --key=flags/x on
+		[[ $output == *"for the key of an entry, use -k flags/x"* ]]
+	done
+	run -2 raft-append --tls-key=flags/x on
+	[[ $output == *"a certificate and its key"* ]]
+}
+
+@test "raft-append: options with an ambiguous letter or name have a clear one" {
+	cluster_start 1
+	id=$(raft-status -J | jq -r .status.cluster)
+	raft-append --entry-key=a --request-timeout=1m --cluster-id="$id" 1 2
+	raft-append --key-separator=: b:3
+	run -8 raft-append --cluster-id=0123456789abcdef x
+	[ "$(raft-dump --entry-key=a --last=1 --type=data --raw)" = 2 ]
+	[ "$(raft-dump --latest -k b --raw "${RAFT_ENDPOINTS#http://}")" = 3 ]
+	raft-dump --verify "$RAFT_CLUSTER_DIR/1"
+	raft-lock --max-wait=1m --request-timeout=1m l -- true
+	[ "$(raft-each --entry-key=b --latest --drain -- cat)" = 3 ]
+	raft-bench -N 1 --readers=1 --assert='errors==0'
+	raft-snapshot save --cluster-id="$id" -o x.snap
+	raft-snapshot restore x.snap -D new --id=1 --members=1=127.0.0.1:7401
+	[[ $(raft-lock --help) == *'  --wait=SEC '*' same as --max-wait'* ]]
 }
 
 @test "raft-append: what is in but cannot be printed exits 6 and says so" {
 	cluster_start 1
 	run -6 --separate-stderr sh -c 'raft-append x >/dev/full'
 	[[ $stderr == "raft-append: write to standard output: No space"* ]]
-	[[ $stderr == *"  1 entry is in" ]]
+	[[ $stderr == *"  1 entry is in the log" ]]
 	run -6 --separate-stderr sh -c 'raft-append y >&-'
 	[[ $stderr == "raft-append: write to standard output: Bad file"* ]]
 	run -6 --separate-stderr sh -c 'raft-append -w 2 -J 1 2 3 4 5 6 7 8 9 >/dev/full'
-	jq -e '.outcome == "applied" and .hint == "9 entries are in" and
+	jq -e '.outcome == "applied" and .hint == "9 entries are in the log" and
 		(.detail | endswith("No space left on device"))' <<<"$stderr"
 	[ "$(raft-dump --raw | wc -l)" -eq 11 ]
 	run -1 --separate-stderr sh -c 'raft-append --help >/dev/full'
@@ -471,7 +534,7 @@ c" ]
 	wait "$append" || status=$?
 	exec 4>&-
 	[ "$status" -eq 6 ]
-	grep -q '^  1 entry is in, but the file does not say so' \
+	grep -q '^  1 entry is in the log, but the file does not say so' \
 		"$BATS_TEST_TMPDIR/err"
 }
 

@@ -27,8 +27,8 @@ forget_and_say() { # TEXT [OPTION...]
 		run -2 raft-forget $arguments
 		[[ $output == *"$why"* ]]
 	done <<-'END'
-		|Say --before or --keep
-		--yes|Say --before or --keep
+		|give --before or --keep
+		--yes|give --before or --keep
 		--before=5 --keep=10GiB|only one of
 		--before=5 7|one argument too many: 7
 		--before=0|0 is not between 1 and
@@ -41,7 +41,7 @@ forget_and_say() { # TEXT [OPTION...]
 		--keep=10M|minutes or megabytes
 		--keep=0|would keep nothing
 		--kept=30d|did you mean --keep?
-		--erase|which entries?
+		--erase|needs the indexes
 		--erase --before=5 7|only one of
 		--erase 0|0 is not between 1 and
 		--erase 7:|is not a number

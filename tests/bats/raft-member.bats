@@ -191,7 +191,7 @@ has_unread() { # URL
 	wait_for grep 'SigBlk:.*4002$' "/proc/$member/status"
 	wait_for has_unread "$(url_of 1)"
 	kill -INT "$member"
-	wait_for grep 'waiting for the answer to what was sent' "$BATS_TEST_TMPDIR/err"
+	wait_for grep 'waiting for the reply to the last request' "$BATS_TEST_TMPDIR/err"
 	kill -INT "$member"
 	wait "$member" || status=$?
 	[ "$status" -eq 6 ]

@@ -99,7 +99,7 @@ has_uncommitted() { # URL
 	last=$(raft-snapshot extract x.snap | tail -n 1 | jq .index)
 	[[ $stderr == *"up to index $last are committed; the cluster may have more"* ]]
 	last=$(field_of "$url" last)
-	[[ $stderr == *"its log goes up to index $last:"* ]]
+	[[ $stderr == *"its log ends at index $last:"* ]]
 	[ "$last" -gt 1000 ]
 	raft-dump -q --raw "$RAFT_CLUSTER_DIR/$id" | cmp - <(seq 1000)
 }

@@ -73,6 +73,13 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	[ "$(grep -c ' line-rate ' <<<"$output")" -eq 2 ]
 	run_census 0 raft-status --check
 	[[ $output == "RAFT OK - "* ]]
+	run_census 0 raft-status --plugin
+	[[ $output == "RAFT OK - "* ]]
+	run -3 raft-status --plugin --nothing
+	# Numbers end where their heading ends, as in all tables.
+	run_census 0 raft-status
+	head=${lines[0]%% STREAM*}
+	[[ ${lines[1]:0:${#head}} =~ [0-9]\ +[-0-9]$ ]]
 }
 
 @test "raft-status: one endpoint is enough to see all members" {
@@ -94,8 +101,8 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	run_census 1 raft-status --check
 	[[ $output == "RAFT WARNING - "* ]]
 	run -5 --separate-stderr raft-status --wait=healthy -t 2s
-	[[ $stderr == *degraded* ]]
-	raft-status --wait=leader
+	[[ $stderr == "raft-status: timed out waiting for healthy; the cluster is degraded: "* ]]
+	raft-status --wait-for=leader --wait-timeout=1m
 	run -5 raft-status --wait=members=3 -t 2s
 }
 

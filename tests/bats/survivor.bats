@@ -67,7 +67,7 @@ begin_again() { # OLD-DIR...
 	run -6 raft-append -t 5s perhaps
 	raft-cluster kill all
 	begin_again "$RAFT_CLUSTER_DIR"/[123]
-	grep -q "cluster/$leader has most, up to entry " notes
+	grep -q "cluster/$leader is the most up to date, with entries up to index " notes
 	raft-dump --raw | cmp - <(printf '%s\n' first perhaps)
 }
 

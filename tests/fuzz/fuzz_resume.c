@@ -10,17 +10,17 @@
 #include "fuzz.h"
 
 static void
-check(const struct cmd_resume *r)
+check(const struct resume *r)
 {
-	struct cmd_resume again = {.path = r->path};
+	struct resume again = {.path = r->path};
 	struct rk_error err;
 	enum rk_code rc;
 
 	assert(line_session_is_valid(r->session, strlen(r->session)));
 	assert(r->acknowledged <= LIMIT_NUMBER);
-	rc = cmd_resume_save(r, &err);
+	rc = resume_save(r, &err);
 	assert(rc == RK_OK);
-	rc = cmd_resume_read(&again, &err);
+	rc = resume_read(&again, &err);
 	assert(rc == RK_OK);
 	assert(strcmp(again.session, r->session) == 0);
 	assert(strcmp(again.cluster, r->cluster) == 0);
@@ -32,10 +32,10 @@ int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
 	const char *path = fuzz_file("resume", (struct slice){data, size});
-	struct cmd_resume r = {.path = path};
+	struct resume r = {.path = path};
 	struct rk_error err;
 
-	if (cmd_resume_read(&r, &err) == RK_OK)
+	if (resume_read(&r, &err) == RK_OK)
 		check(&r);
 	return 0;
 }

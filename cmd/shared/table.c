@@ -1,0 +1,154 @@
+/* table.c - print rows as aligned columns or as JSON Lines. */
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "shared/table.h"
+
+/* Where rows are cut, one long cell must not push the rest of every row off the
+ * screen. A wider cell shifts only its own row. */
+#define CUT_COLUMN_WIDTH 32
+
+/* Print the name of a JSON field; false if the table has no such field. */
+static bool
+begin_field(struct table *t, const char *name)
+{
+	if (!t->is_json || name == NULL)
+		return false;
+	printf("%c\"%s\":", t->field_count++ == 0 ? '{' : ',', name);
+	return true;
+}
+
+static void
+widen(struct table *t, struct table_column *column, size_t width)
+{
+	if (t->terminal_width > 0 && width > CUT_COLUMN_WIDTH)
+		width = CUT_COLUMN_WIDTH;
+	if (width <= column->width)
+		return;
+	/* The last column moves no other. */
+	if (column + 1 < t->columns + t->column_count)
+		t->has_headings = false;
+	column->width = width;
+}
+
+void
+table_data(struct table *t, const char *heading, int width, const void *data,
+	   size_t len)
+{
+	struct table_column *column;
+
+	if (t->is_json || heading == NULL)
+		return;
+	assert(t->field_count < TABLE_COLUMNS);
+	if (t->cells == NULL)
+		t->cells = open_memstream(&t->text, &t->len);
+	if (t->cells == NULL)
+		abort();
+	column = &t->columns[t->field_count++];
+	column->heading = heading;
+	column->is_right = width > 0;
+	widen(t, column, (size_t)abs(width));
+	widen(t, column, cmd_print_escaped(t->cells, data, len, true));
+	if (column->width > 0)
+		widen(t, column, strlen(heading));
+	putc('\0', t->cells);
+}
+
+void
+table_text(struct table *t, const char *name, const char *heading, int width,
+	   const char *text)
+{
+	if (text == NULL) {
+		table_json(t, name, NULL);
+		text = "-";
+	} else if (begin_field(t, name)) {
+		cmd_print_json_text(stdout, text);
+	}
+	table_data(t, heading, width, text, strlen(text));
+}
+
+void
+table_number(struct table *t, const char *name, const char *heading, int width,
+	     uint64_t number)
+{
+	char text[24] = "-";
+
+	if (number != TABLE_NONE) {
+		snprintf(text, sizeof text, "%" PRIu64, number);
+		table_json(t, name, text);
+	}
+	table_data(t, heading, width, text, strlen(text));
+}
+
+void
+table_json(struct table *t, const char *name, const char *json)
+{
+	if (begin_field(t, name))
+		fputs(json != NULL ? json : "null", stdout);
+}
+
+void
+table_bool(struct table *t, const char *name, bool value)
+{
+	table_json(t, name, value ? "true" : "false");
+}
+
+void
+table_end_row(struct table *t)
+{
+	if (t->is_json)
+		puts("}");
+	t->column_count = t->field_count;
+	t->field_count = 0;
+	t->row_count++;
+}
+
+/* Print the row that begins at `cell`, or the headings if that is NULL. Returns
+ * the first cell of the next row. */
+static const char *
+print_row(const struct table *t, const char *cell)
+{
+	const size_t edge = t->terminal_width ? t->terminal_width : SIZE_MAX;
+	const struct table_column *c;
+	size_t at = 0, start = 0, from;
+	const char *text;
+
+	for (c = t->columns; c < t->columns + t->column_count; c++) {
+		text = cell != NULL ? cell : c->heading;
+		if (cell != NULL)
+			cell += strlen(cell) + 1;
+		if (c->width == 0)
+			continue;
+		from = c->is_right ? start + c->width - strlen(text) : start;
+		if (at > 0 && from <= at)
+			from = at + 1;
+		start += c->width + 1;
+		if (text[0] == '\0' || from >= edge)
+			continue;
+		printf("%*s", (int)(from - at), "");
+		at = from + cmd_print_cut(stdout, text, edge - from);
+	}
+	putchar('\n');
+	return cell;
+}
+
+void
+table_flush(struct table *t)
+{
+	const char *cell;
+
+	if (t->cells == NULL)
+		return;
+	if (fclose(t->cells) != 0)
+		abort();
+	if (!t->has_headings)
+		print_row(t, NULL);
+	t->has_headings = true;
+	for (cell = t->text; t->row_count > 0; t->row_count--)
+		cell = print_row(t, cell);
+	free(t->text);
+	t->cells = NULL;
+}
