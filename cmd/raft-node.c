@@ -7,148 +7,43 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/un.h>
-#include <time.h>
 #include <unistd.h>
 
-#include "node/options.h"
+#include "node/check.h"
+#include "node/harness.h"
 #include "node/program.h"
-#include "node/trial.h"
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
-/* ---- options that are not settings ---- */
-
-struct cmd_own {
-	size_t offset;
-	struct cmd_option row; /* Without a text it is a common one. */
-};
-
-#define CMD_OWN_MOST 24
-
-struct cmd_own_options {
-	const struct cmd_own *rows;
-	size_t count;
-	size_t in_file; /* A configuration file may have the first ones. */
-	void *values;   /* The structure. */
-	char *of_file[CMD_OWN_MOST]; /* Owns the file's values. */
-};
-
-/* Plus i for the i-th option that has no letter. */
-#define CODE 0x2000
-
-static const char **
-text_place(const struct cmd_own_options *o, size_t i)
+/* The value of a setting; NULL if there is none of that name. */
+static const char *
+setting_value(const struct rk_settings *settings, const char *name)
 {
-	return (const char **)((uintptr_t)o->values + o->rows[i].offset);
-}
-
-static bool *
-flag_place(const struct cmd_own_options *o, size_t i)
-{
-	return (bool *)((uintptr_t)o->values + o->rows[i].offset);
-}
-
-static int
-code_of(const struct cmd_own_options *o, size_t i)
-{
-	return o->rows[i].row.code != 0 ? o->rows[i].row.code : CODE + (int)i;
-}
-
-/* Fill in a row for each option; returns where the next row goes. */
-static struct cmd_option *
-cmd_own_rows(const struct cmd_own_options *o, struct cmd_option *row)
-{
+	struct rk_setting s;
 	size_t i;
 
-	assert(o->count <= CMD_OWN_MOST);
-	for (i = 0; i < o->count; i++) {
-		*row = o->rows[i].row;
-		row->code = code_of(o, i);
-		row += row->text != NULL;
+	for (i = 0; rk_settings_get(settings, i, &s); i++) {
+		if (strcmp(s.name, name) == 0)
+			return s.value;
 	}
-	return row;
-}
-
-/* Take the option that cmd_option() returned; false: it is none of these. */
-static bool
-cmd_own_take(const struct cmd_own_options *o, int option)
-{
-	size_t i = 0;
-
-	while (i < o->count && code_of(o, i) != option)
-		i++;
-	if (i == o->count)
-		return false;
-	if (o->rows[i].row.value == NULL)
-		*flag_place(o, i) = true;
-	else
-		*text_place(o, i) = optarg;
-	return true;
-}
-
-/* Take an option from a file, for rk_settings_load(); that of the command line
- * wins. `user` is a struct cmd_own_options. */
-static bool
-cmd_own_load(void *user, const char *name, const char *value)
-{
-	struct cmd_own_options *o = user;
-	size_t i = 0;
-	bool is_on;
-
-	while (i < o->in_file && strcmp(name, o->rows[i].row.name) != 0)
-		i++;
-	if (i == o->in_file)
-		return false;
-	if (o->rows[i].row.value == NULL) {
-		if (!cmd_flag(value, &is_on))
-			return false;
-		*flag_place(o, i) |= is_on;
-	} else if (*text_place(o, i) == NULL && value[0] != '\0') {
-		*text_place(o, i) = o->of_file[i] = strdup(value);
-	}
-	return true;
-}
-
-/* Print the values in the form of such a file. */
-static void
-cmd_own_print(const struct cmd_own_options *o)
-{
-	size_t i;
-
-	for (i = 0; i < o->in_file; i++)
-		cmd_print_setting(o->rows[i].row.name,
-				  o->rows[i].row.value != NULL
-					  ? *text_place(o, i)
-				  : *flag_place(o, i) ? "true"
-						      : "false");
-}
-
-static void
-cmd_own_close(struct cmd_own_options *o)
-{
-	size_t i;
-
-	for (i = 0; i < o->in_file; i++)
-		free(o->of_file[i]);
+	return NULL;
 }
 
 /* ---- the service manager ---- */
 
-/* Show what a member tells its service manager.
- *
- * On a terminal there is none, so raft-node takes that part itself: see
- * sd_notify(3). */
-
+/* On a terminal there is no service manager, so raft-node receives the member's
+ * notifications itself and shows them as progress; see sd_notify(3). */
 struct manager {
 	const struct cmd *cmd;
 	int fd;
 };
 
 static void
-look(void *user)
+read_status(void *user)
 {
 	static const char name[] = "STATUS=";
 	const struct manager *m = user;
@@ -168,9 +63,9 @@ look(void *user)
 	}
 }
 
-/* Show what the member takes long for that this process will run. */
+/* Show the progress of slow steps of the member that this process will run. */
 static void
-cmd_progress_member(const struct cmd *c)
+show_startup(const struct cmd *c)
 {
 	static struct manager manager;
 	struct sockaddr_un at = {.sun_family = AF_UNIX};
@@ -191,43 +86,29 @@ cmd_progress_member(const struct cmd *c)
 		 (int)(len - offsetof(struct sockaddr_un, sun_path) - 1),
 		 at.sun_path + 1);
 	setenv("NOTIFY_SOCKET", name, 1);
-	cmd_progress_look(look, &manager);
+	cmd_progress_look(read_status, &manager);
 }
 
 /* ---- raft-node skip ---- */
 
-/* Let machines go on without an entry.
- *
- * It has the options of a client, so it is a command line of its own. */
-
+/* This command has the options of a client, so it has its own table. */
 static const struct cmd_option skip_options[] = {{0, NULL, NULL, NULL}};
 
 static const struct cmd_spec skip_spec = {
 	.name = "raft-node skip",
 	.groups = CMD_CLIENT,
 	.usage = "Usage: raft-node skip [OPTION]... INDEX\n"
-		 "Let the programs of all members go on without the entry at "
-		 "which they have failed.\n",
+		 "Make the programs of all members skip the entry at which "
+		 "they have failed.\n",
 	.examples = "  raft-node skip 1207\n",
 	.options = skip_options,
 	.args = "INDEX",
 };
 
-/* A number in a member's status; 0: it has none. */
-static uint64_t
-value_of(const struct rk_member_status *m, const char *name)
-{
-	char text[32];
-
-	return rk_member_value(m, name, text, sizeof text)
-		       ? strtoull(text, NULL, 10)
-		       : 0;
-}
-
-/* Whoever has done the entry would have to begin anew without it. So it is only
- * skipped if nobody could do it. */
+/* A program that has processed the entry would have to start over without it.
+ * So an entry is skipped only if no program could process it. */
 static enum rk_code
-check(struct rk_client *client, rk_index index, struct rk_error *err)
+check_has_failed(struct rk_client *client, rk_index index, struct rk_error *err)
 {
 	struct rk_cluster_status *status;
 	enum rk_code rc = RK_OK;
@@ -241,11 +122,11 @@ check(struct rk_client *client, rk_index index, struct rk_error *err)
 
 		if (!m->reachable)
 			continue;
-		if (value_of(m, "machine_failed") == index)
+		if (cmd_member_number(m, "machine_failed", 0) == index)
 			has_failed = true;
-		else if (value_of(m, "machine_done") >= index)
+		else if (cmd_member_number(m, "machine_done", 0) >= index)
 			rc = cmd_error(err, RK_REJECTED,
-				       "start the members again that failed",
+				       "restart the members that have failed",
 				       "member %" PRIu64 " has done entry "
 				       "%" PRIu64,
 				       m->id, index);
@@ -264,7 +145,8 @@ skip(struct rk_client *client, rk_index index, struct rk_error *err)
 	char key[64];
 	struct rk_data data = {"", 0};
 	struct rk_batch batch = {.entries = &data, .count = 1};
-	/* Saved states know the key's entry: another one would void them. */
+	/* Saved states refer to the key's entry; a newer one would invalidate
+	 * them. */
 	struct rk_keyed keyed = {.key = key, .only_if = "0", .reserved = true};
 	struct rk_appended done;
 	rk_index there;
@@ -273,13 +155,13 @@ skip(struct rk_client *client, rk_index index, struct rk_error *err)
 	if (rk_client_append_keyed(client, &batch, &keyed, &done, &there,
 				   err) == RK_REJECTED &&
 	    there && there != RK_KEY_NO_INDEX)
-		return RK_OK; /* Somebody else was first. */
+		return RK_OK; /* Another client was first. */
 	return err->code;
 }
 
 /* The command's main(). */
 static int
-cmd_skip(int argc, char **argv)
+skip_main(int argc, char **argv)
 {
 	struct rk_client *client;
 	struct rk_error err;
@@ -292,10 +174,9 @@ cmd_skip(int argc, char **argv)
 		continue;
 	if (optind != argc - 1)
 		cmd_usage(&cmd, "the INDEX of one entry is needed");
-	index = cmd_number(&cmd, "INDEX", argv[optind], 1,
-			   (UINT64_C(1) << 53) - 1);
+	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
 	client = cmd_client(&cmd);
-	rc = check(client, index, &err);
+	rc = check_has_failed(client, index, &err);
 	if (rc == RK_OK)
 		rc = skip(client, index, &err);
 	rk_client_close(client);
@@ -306,23 +187,23 @@ cmd_skip(int argc, char **argv)
 
 #define TIMEOUT_MS 10000
 
-/* A member that the leader has heard within this time may be up, though this
+/* A member that has answered the leader within this time may be up, though this
  * machine cannot reach it. */
 #define SILENT_MS 2000
-#define LOOKS     6
-#define LOOK_MS   500
+#define POLLS     6
+#define POLL_MS   500
 
 /* If the lost member led, the others need some time to elect another. */
-#define ELECTION_LOOKS (TIMEOUT_MS / LOOK_MS)
+#define ELECTION_POLLS (TIMEOUT_MS / POLL_MS)
 
-/* What the looks at the cluster have shown. */
+/* What polling the cluster has shown. */
 struct watch {
-	rk_term term;      /* Of the last look... */
+	rk_term term;      /* Of the last poll... */
 	uint64_t since_ms; /* ...and when it was first seen. */
-	bool is_heard; /* The leader may have heard the member a moment ago. */
+	bool was_heard;    /* It may have answered the leader just now. */
 };
 
-/* Whether the directory has a member already: then this was done before. */
+/* Whether the directory has a member already: then the replacement is done. */
 static bool
 has_member(const char *dir)
 {
@@ -334,14 +215,15 @@ has_member(const char *dir)
 }
 
 /* RK_REJECTED if the member answers, here or to the leader; RK_ABSENT if there
- * is none; RK_NO_LEADER if the leader does not answer, as nobody else knows. */
+ * is none; RK_NO_LEADER if the leader does not answer, as only the leader
+ * knows. */
 static enum rk_code
-look_at(struct rk_client *client, rk_id id, struct watch *w,
-	struct rk_error *err)
+poll_member(struct rk_client *client, rk_id id, struct watch *w,
+	    struct rk_error *err)
 {
 	struct rk_cluster_status *status;
 	const struct rk_member_status *m = NULL;
-	bool knows = false;
+	bool has_leader = false;
 	enum rk_code rc = RK_OK;
 	size_t i;
 
@@ -352,8 +234,8 @@ look_at(struct rk_client *client, rk_id id, struct watch *w,
 	for (i = 0; i < status->count; i++) {
 		if (status->members[i].id == id)
 			m = &status->members[i];
-		knows |= status->members[i].id == status->leader &&
-			 status->members[i].reachable;
+		has_leader |= status->members[i].id == status->leader &&
+			      status->members[i].reachable;
 	}
 	if (m == NULL)
 		rc = cmd_error(err, RK_ABSENT, NULL, "no member %" PRIu64, id);
@@ -361,7 +243,7 @@ look_at(struct rk_client *client, rk_id id, struct watch *w,
 		rc = cmd_error(err, RK_REJECTED, "stop it first",
 			       "--replace: member %" PRIu64 " is up, at %s", id,
 			       m->address);
-	else if (!knows || status->leader == id)
+	else if (!has_leader || status->leader == id)
 		rc = cmd_error(err, RK_NO_LEADER,
 			       "this machine must reach all members, on their "
 			       "ports",
@@ -369,9 +251,9 @@ look_at(struct rk_client *client, rk_id id, struct watch *w,
 			       "whether member %" PRIu64 " is up is not known",
 			       id);
 	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
-		w->is_heard = m->stream.contact_ms_ago < SILENT_MS;
-	else /* A new leader has not heard anybody yet. */
-		w->is_heard = cmd_now_ms() < w->since_ms + SILENT_MS;
+		w->was_heard = m->stream.contact_ms_ago < SILENT_MS;
+	else /* A new leader has had no reply yet. */
+		w->was_heard = cmd_now_ms() < w->since_ms + SILENT_MS;
 	rk_cluster_status_free(status);
 	return rc;
 }
@@ -379,26 +261,25 @@ look_at(struct rk_client *client, rk_id id, struct watch *w,
 static enum rk_code
 check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 {
-	const struct timespec pause = {.tv_nsec = LOOK_MS * 1000000L};
 	struct watch w = {.since_ms = cmd_now_ms()};
 	enum rk_code rc;
-	int looks;
+	int polls;
 
-	rc = look_at(client, id, &w, err);
-	for (looks = 1; rc == RK_NO_LEADER && looks < ELECTION_LOOKS; looks++) {
-		nanosleep(&pause, NULL);
-		rc = look_at(client, id, &w, err);
+	rc = poll_member(client, id, &w, err);
+	for (polls = 1; rc == RK_NO_LEADER && polls < ELECTION_POLLS; polls++) {
+		cmd_nap(POLL_MS);
+		rc = poll_member(client, id, &w, err);
 	}
 	/* It may have been stopped a moment ago. */
-	for (looks = 1; rc == RK_OK && w.is_heard; looks++) {
-		if (looks == LOOKS)
+	for (polls = 1; rc == RK_OK && w.was_heard; polls++) {
+		if (polls == POLLS)
 			return cmd_error(err, RK_REJECTED, "stop it first",
 					 "--replace: member %" PRIu64
-					 " is up: the leader hears it, though "
-					 "this machine does not",
+					 " is up: the leader reaches it, "
+					 "though this machine does not",
 					 id);
-		nanosleep(&pause, NULL);
-		rc = look_at(client, id, &w, err);
+		cmd_nap(POLL_MS);
+		rc = poll_member(client, id, &w, err);
 	}
 	return rc;
 }
@@ -407,16 +288,16 @@ check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
  * and which must be down. If the directory is not new, or `old` is NULL,
  * nothing happens. */
 static enum rk_code
-cmd_replace(const struct cmd *c, const struct rk_member *member,
-	    const char *old, struct rk_error *err)
+replace(const struct cmd *c, const struct rk_member *member, const char *old,
+	struct rk_error *err)
 {
 	const struct rk_client_options options = {.endpoints = member->join,
 						  .timeout_ms = TIMEOUT_MS};
 	const struct rk_tls tls = {
-		.dir = cmd_setting(member->settings, "tls"),
-		.cacert = cmd_setting(member->settings, "cacert"),
-		.cert = cmd_setting(member->settings, "cert"),
-		.key = cmd_setting(member->settings, "key"),
+		.dir = setting_value(member->settings, "tls"),
+		.cacert = setting_value(member->settings, "cacert"),
+		.cert = setting_value(member->settings, "cert"),
+		.key = setting_value(member->settings, "key"),
 	};
 	struct rk_member_change change;
 	struct rk_client *client;
@@ -427,12 +308,12 @@ cmd_replace(const struct cmd *c, const struct rk_member *member,
 		return RK_OK;
 	if (member->join == NULL)
 		cmd_usage(c, "--replace is for a member with --join");
-	id = cmd_number(c, "--replace", old, 1, (UINT64_C(1) << 53) - 1);
+	id = cmd_number(c, "--replace", old, 1, CMD_NUMBER_MAX);
 	if (has_member(member->dir))
 		return RK_OK;
 	if (cmd_open_client(&options, &tls, &client, err))
 		return err->code;
-	cmd_progress(c, "looking whether member %" PRIu64 " is lost", id);
+	cmd_progress(c, "checking whether member %" PRIu64 " is lost", id);
 	rc = check_is_lost(client, id, err);
 	if (rc == RK_OK)
 		rc = rk_client_member_remove(client, id, false, &change, err);
@@ -447,30 +328,36 @@ cmd_replace(const struct cmd *c, const struct rk_member *member,
 
 /* ---- the command line ---- */
 
-/* getopt_long() returns this plus i for the i-th setting. */
+/* getopt_long() returns these plus i for the i-th of own[], unless it has a
+ * letter, and for the i-th setting. */
+#define OPTION_OWN     0x2000
 #define OPTION_SETTING 0x3000
 
 #define LEN(array) (sizeof(array) / sizeof(array)[0])
 
 static const char usage[] =
-	"Usage: raft-node serve -D DIR --id=N [-l HOST:PORT] --cluster=LIST\n"
+	"Usage: raft-node serve -D DIR --id=N [-l HOST:PORT] --members=LIST\n"
 	"       raft-node serve -D DIR --id=N [--join=URL | --new-cluster]\n"
 	"       raft-node serve --dev [-l HOST:PORT]\n"
 	"       raft-node serve ... -- PROGRAM [ARG]...\n"
-	"       raft-node check ... -- PROGRAM [ARG]... [<LINES]\n";
+	"       raft-node check ... -- PROGRAM [ARG]... [<LINES]\n"
+	"       raft-node skip [-e LIST] INDEX\n";
 
 static const char examples[] =
 	"  raft-node serve --dev\n"
 	"  raft-node serve -D data/1 --id=1 \\\n"
-	"    --cluster=1=127.0.0.1:7401,2=127.0.0.1:7402,3=127.0.0.1:7403\n";
+	"    --members=1=127.0.0.1:7401,2=127.0.0.1:7402,3=127.0.0.1:7403\n";
 
 static const struct cmd_command commands[] = {
 	{"serve", "[PROGRAM...]",
-	 "run a member until SIGTERM; kill -9 is fine, too", NULL},
-	{"skip", "INDEX", "let PROGRAM go on without an entry", NULL},
-	{"check", "PROGRAM...", "try whether PROGRAM can be served", NULL},
+	 "run a member until SIGTERM; kill -9 is safe, too", NULL},
+	{"check", "PROGRAM...", "test whether PROGRAM can be served", NULL},
+	{"skip", "INDEX", "skip the entry at which PROGRAM has failed", NULL},
 	{NULL, NULL, NULL, NULL},
 };
+
+#define OWN_MAX      24
+#define SETTINGS_MAX 40
 
 /* All values of command line, environment and configuration file. */
 struct config {
@@ -478,95 +365,265 @@ struct config {
 	struct rk_settings *settings;
 	const char *dir, *id, *listen, *cluster, *join, *replace;
 	const char *file, *record, *ready_fd;
-	struct cmd_program program;
+	struct program_options program;
 	bool new_cluster, insecure, dev, print;
-	struct cmd_own_options own;
-	struct cmd_option options[CMD_OWN_MOST + CMD_SETTINGS_MOST + 2];
-	char texts[CMD_SETTINGS_MOST][CMD_SETTING_TEXT];
+	char *from_file[OWN_MAX]; /* For each of own[]; NULL: not used. */
+	struct cmd_option options[OWN_MAX + SETTINGS_MAX + 2];
+	size_t option_count;
+	char texts[SETTINGS_MAX][96];
 };
 
 #define AT(field) offsetof(struct config, field)
 
 /* Options that are not settings; a file may have those before `config`. */
-static const struct cmd_own own[] = {
-	{AT(dir),
-	 {'D', "data-dir", "DIR", "where this member keeps everything"}},
-	{AT(id), {0, "id", "N", "which member this is"}},
+static const struct own {
+	size_t offset; /* Of a string; of a bool if the option has no value. */
+	struct cmd_option row; /* Without a text it is a common option. */
+} own[] = {
+	{AT(dir), {'D', "data-dir", "DIR", "the data directory"}},
+	{AT(id), {0, "id", "N", "this member's id"}},
 	{AT(listen),
 	 {'l', "listen", "ADDR,...",
-	  "HOST:PORT (of --cluster, or 127.0.0.1:7400), unix:PATH"}},
+	  "HOST:PORT or unix:PATH (the address in --cluster, or "
+	  "127.0.0.1:7400)"}},
 	{AT(cluster),
-	 {0, "cluster", "LIST", "the members: 1=HOST:PORT,2=HOST:PORT,..."}},
-	{AT(join),
-	 {0, "join", "URL", "become a member of that member's cluster"}},
+	 {0, "cluster", "LIST",
+	  "the initial members: 1=HOST:PORT,2=HOST:PORT,..."}},
+	{AT(join), {0, "join", "URL", "join the cluster of the member at URL"}},
 	{AT(replace),
-	 {0, "replace", "MEMBER",
-	  "and take the place of this one, which is lost"}},
+	 {0, "replace", "MEMBER", "with --join: replace this lost member"}},
 	{AT(record),
-	 {0, "record", "FILE", "append every event, to be replayed"}},
+	 {0, "record", "FILE", "append every event to FILE, for replay"}},
 	{AT(ready_fd),
-	 {0, "ready-fd", "N", "write `ready URL' there when it serves"}},
+	 {0, "ready-fd", "N",
+	  "write `ready URL' to this descriptor once listening"}},
 	{AT(program.reply),
 	 {0, "reply", "line|marker|none",
-	  "what PROGRAM answers to an entry (line)"}},
+	  "how PROGRAM answers an entry (line)"}},
 	{AT(program.marker),
-	 {0, "marker", "TEXT", "this makes PROGRAM print the line %m"}},
+	 {0, "marker", "TEXT", "input that makes PROGRAM print the line %m"}},
 	{AT(program.one_shot),
 	 {0, "one-shot", NULL, "run PROGRAM once for each entry"}},
 	{AT(program.save),
-	 {0, "save", "TEXT", "this makes PROGRAM write its state to %f"}},
+	 {0, "save", "TEXT", "input that makes PROGRAM write its state to %f"}},
 	{AT(program.load),
-	 {0, "load", "TEXT", "and this makes it read that again"}},
+	 {0, "load", "TEXT",
+	  "input that makes PROGRAM read its state from %f"}},
 	{AT(program.limit),
-	 {0, "limit", "DUR", "so long it has for an answer (1m)"}},
+	 {0, "limit", "DUR", "how long PROGRAM may take to answer (1m)"}},
 	{AT(program.query),
-	 {0, "query", "COMMAND", "answers questions, in PROGRAM's folder"}},
+	 {0, "query", "COMMAND",
+	  "answers queries; runs in PROGRAM's directory"}},
 	{AT(new_cluster),
 	 {0, "new-cluster", NULL,
-	  "begin a cluster alone, once; others join it"}},
+	  "create a cluster of one member, which others join"}},
 	{AT(dev), {0, "dev", NULL, "one member, in a temporary directory"}},
 	{AT(insecure),
 	 {0, "insecure", NULL, "allow an address that is not loopback"}},
 	{AT(cmd.verbose), {'v', "verbose", NULL, NULL}},
 	{AT(cmd.quiet), {'q', "quiet", NULL, NULL}},
 	{AT(file),
-	 {0, "config", "FILE", "`key = value' lines, keys as options"}},
+	 {0, "config", "FILE", "read options from `name = value' lines"}},
 	{AT(print),
 	 {0, "print-config", NULL,
-	  "print each value and its origin; then end"}},
+	  "print each value and its source, and exit"}},
 };
 #define FILE_OPTIONS (LEN(own) - 2)
+_Static_assert(LEN(own) <= OWN_MAX, "space for all options");
 
-static void
-take_option(struct config *c, int option)
+/* A clearer name, and the name that --print-config uses. */
+static const char *const aliases[][2] = {{"members", "cluster"},
+					 {"tls-key", "key"}};
+
+static void *
+field(struct config *c, size_t i)
 {
-	struct rk_setting s;
-	struct rk_error err;
-
-	if (cmd_own_take(&c->own, option))
-		return;
-	rk_settings_get(c->settings, (size_t)(option - OPTION_SETTING), &s);
-	if (rk_settings_set(c->settings, s.name, optarg ? optarg : "yes",
-			    "option", &err))
-		cmd_usage(&c->cmd, "option: %s", err.text);
-}
-
-/* Print the values in the form that --config reads. */
-static void
-print_config(const struct config *c)
-{
-	struct rk_setting s;
-	size_t i;
-
-	cmd_own_print(&c->own);
-	for (i = 0; rk_settings_get(c->settings, i, &s); i++)
-		printf("%s = %s  # %s\n", s.name, s.value, s.origin);
+	return (char *)c + own[i].offset;
 }
 
 static int
-serve(struct config *c, char **command)
+code_of(size_t i)
+{
+	return own[i].row.code != 0 ? own[i].row.code : OPTION_OWN + (int)i;
+}
+
+static bool
+is_set(struct config *c, size_t i)
+{
+	return own[i].row.value != NULL ? *(const char **)field(c, i) != NULL
+					: *(bool *)field(c, i);
+}
+
+static void
+add_option(struct config *c, struct cmd_option row)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(aliases); i++) {
+		if (strcmp(row.name, aliases[i][1]) != 0)
+			continue;
+		c->options[c->option_count] = row;
+		c->options[c->option_count++].name = aliases[i][0];
+		row.text = "";
+	}
+	c->options[c->option_count++] = row;
+}
+
+static void
+add_options(struct config *c)
+{
+	struct cmd_option row;
+	struct rk_setting s;
+	size_t i;
+
+	for (i = 0; i < LEN(own); i++) {
+		row = own[i].row;
+		row.code = code_of(i);
+		if (row.text != NULL)
+			add_option(c, row);
+	}
+	c->options[c->option_count++].text = "Settings (and defaults):";
+	for (i = 0; rk_settings_get(c->settings, i, &s); i++) {
+		assert(i < SETTINGS_MAX);
+		snprintf(c->texts[i], sizeof c->texts[i],
+			 s.initial[0] != '\0' ? "%s (%s)" : "%s", s.help,
+			 s.initial);
+		add_option(c, (struct cmd_option){OPTION_SETTING + (int)i,
+						  s.name, rk_settings_word(i),
+						  c->texts[i]});
+	}
+}
+
+static void
+parse_option(struct config *c, int option)
+{
+	struct rk_setting s;
+	struct rk_error err;
+	size_t i = 0;
+
+	if (option >= OPTION_SETTING) {
+		rk_settings_get(c->settings, (size_t)(option - OPTION_SETTING),
+				&s);
+		if (rk_settings_set(c->settings, s.name,
+				    optarg ? optarg : "yes", "option", &err))
+			cmd_usage(&c->cmd, "option: %s", err.text);
+		return;
+	}
+	while (code_of(i) != option)
+		i++;
+	if (own[i].row.value == NULL)
+		*(bool *)field(c, i) = true;
+	else
+		*(const char **)field(c, i) = optarg;
+}
+
+/* Read `true`, `no` and the like. Returns false if `text` is another word. */
+static bool
+parse_flag(const char *text, bool *is_on)
+{
+	static const char *const words[] = {"false", "true", "no", "yes",
+					    "off",   "on",   "0",  "1"};
+	size_t i = 0;
+
+	while (i < LEN(words) && strcasecmp(text, words[i]) != 0)
+		i++;
+	*is_on = i % 2 == 1;
+	return i < LEN(words);
+}
+
+/* Handle a line of the file for rk_settings_load(); false if it is a setting,
+ * or is wrong. The command line takes precedence. */
+static bool
+load_option(void *user, const char *name, const char *value)
+{
+	struct config *c = user;
+	struct rk_error ignored;
+	bool is_on = false;
+	size_t i;
+
+	if (strcmp(name, "tls-key") == 0)
+		return setting_value(c->settings, "key")[0] != '\0' ||
+		       rk_settings_set(c->settings, "key", value, c->file,
+				       &ignored) == RK_OK;
+	if (strcmp(name, "members") == 0)
+		name = "cluster";
+	for (i = 0; i < FILE_OPTIONS && strcmp(name, own[i].row.name) != 0;)
+		i++;
+	if (i == FILE_OPTIONS ||
+	    (own[i].row.value == NULL && !parse_flag(value, &is_on)))
+		return false;
+	if (is_set(c, i) || value[0] == '\0')
+		return true;
+	free(c->from_file[i]);
+	c->from_file[i] = strdup(value);
+	if (own[i].row.value == NULL)
+		*(bool *)field(c, i) = is_on;
+	else
+		*(const char **)field(c, i) = c->from_file[i];
+	return true;
+}
+
+/* Use RAFT_TLS, unless an option or the file names the certificates. */
+static enum rk_code
+load_environment(struct rk_settings *settings, struct rk_error *err)
+{
+	const char *dir = getenv("RAFT_TLS");
+
+	if (dir == NULL || setting_value(settings, "tls")[0] != '\0' ||
+	    setting_value(settings, "cert")[0] != '\0')
+		return RK_OK;
+	return rk_settings_set(settings, "tls", dir, "RAFT_TLS", err);
+}
+
+/* Print a line of a configuration file, with quotes if the value needs them. */
+static void
+print_setting(const char *name, const char *value, const char *source)
+{
+	size_t len = strlen(value);
+	/* The last two bytes begin the typographic quotes and blanks, which a
+	 * file may have only within quotes. */
+	bool is_quoted = len > 0 && (strpbrk(value, "#'\"\xc2\xe2") != NULL ||
+				     strchr(" \t", value[0]) != NULL ||
+				     strchr(" \t", value[len - 1]) != NULL);
+
+	printf("%s = %s", name, is_quoted ? "\"" : "");
+	for (; *value != '\0'; value++) {
+		if (*value == '"')
+			putchar('"'); /* Inside quotes, two stand for one. */
+		putchar(*value);
+	}
+	printf("%s  # %s\n", is_quoted ? "\"" : "", source);
+}
+
+/* Print the values in the form that --config reads, each with its source. */
+static void
+print_config(struct config *c)
+{
+	const char *value, *source;
+	struct rk_setting s;
+	size_t i;
+
+	for (i = 0; i < FILE_OPTIONS; i++) {
+		if (own[i].row.value == NULL)
+			value = is_set(c, i) ? "true" : "false";
+		else
+			value = is_set(c, i) ? *(const char **)field(c, i) : "";
+		source = is_set(c, i) ? "option" : "default";
+		if (c->from_file[i] != NULL)
+			source = c->file;
+		else if (value == getenv("RAFT_DATA_DIR"))
+			source = "RAFT_DATA_DIR";
+		print_setting(own[i].row.name, value, source);
+	}
+	for (i = 0; rk_settings_get(c->settings, i, &s); i++)
+		print_setting(s.name, s.value, s.origin);
+}
+
+static int
+serve(struct config *c, struct rk_program program)
 {
 	char temporary[] = "/tmp/raft-node.XXXXXX";
+	char program_dir[PATH_MAX + sizeof "/program"];
 	struct rk_member member = {.dir = c->dir,
 				   .listen = c->listen,
 				   .cluster = c->cluster,
@@ -577,13 +634,13 @@ serve(struct config *c, char **command)
 				   .program = "raft-node",
 				   .settings = c->settings,
 				   .record = c->record};
-	struct rk_machine *machine;
+	struct rk_machine *machine = NULL;
 	struct rk_error err;
 	enum rk_code rc;
 
-	cmd_program_check(&c->cmd, &c->program, command);
 	if (c->join && (c->cluster || c->dev))
-		cmd_usage(&c->cmd, "--join goes without --cluster and --dev");
+		cmd_usage(&c->cmd,
+			  "--join cannot be used with --cluster or --dev");
 	if (c->dev && (member.dir = mkdtemp(temporary)) == NULL)
 		cmd_usage(&c->cmd, "%s: %s", temporary, strerror(errno));
 	if (member.dir == NULL)
@@ -591,20 +648,23 @@ serve(struct config *c, char **command)
 	if (c->id == NULL && !c->dev)
 		cmd_usage(&c->cmd, "--id=N is missing");
 	member.id = cmd_number(&c->cmd, "--id", c->id ? c->id : "1", 1,
-			       (UINT64_C(1) << 53) - 1);
+			       CMD_NUMBER_MAX);
 	if (c->ready_fd)
 		member.ready_fd = (int)cmd_number(&c->cmd, "--ready-fd",
 						  c->ready_fd, 3, 65535);
-	if (cmd_replace(&c->cmd, &member, c->replace, &err))
+	if (replace(&c->cmd, &member, c->replace, &err))
 		return cmd_fail(&c->cmd, &err);
-	cmd_progress_member(&c->cmd);
-	machine = cmd_program(&c->cmd, &c->program, member.dir, command);
+	show_startup(&c->cmd);
+	snprintf(program_dir, sizeof program_dir, "%s/program", member.dir);
+	program.dir = program_dir;
+	if (program.command[0] != NULL)
+		machine = rk_program_new(&program);
 	rc = c->new_cluster || (c->dev && !c->cluster)
 		     ? rk_serve_machine_new_cluster(&member, machine, &err)
 		     : rk_serve_machine(&member, machine, &err);
 	rk_program_free(machine);
 	if (c->dev)
-		cmd_remove_tree(temporary);
+		remove_tree(temporary);
 	return rc ? cmd_fail(&c->cmd, &err) : RK_OK;
 }
 
@@ -619,35 +679,36 @@ main(int argc, char **argv)
 				      .options = c.options};
 	const struct cmd_command *command;
 	struct rk_error err;
+	struct rk_program program;
 	int option, status = RK_OK;
+	size_t i;
 
 	if (argc > 1 && strcmp(argv[1], "skip") == 0)
-		return cmd_skip(argc - 1, argv + 1);
+		return skip_main(argc - 1, argv + 1);
 	cmd_signals_end_early();
 	if (c.dir && !*c.dir)
 		c.dir = NULL;
 	c.settings = rk_settings_new();
-	c.own = (struct cmd_own_options){.rows = own,
-					 .count = LEN(own),
-					 .in_file = FILE_OPTIONS,
-					 .values = &c};
-	cmd_settings_options(c.settings, OPTION_SETTING,
-			     cmd_own_rows(&c.own, c.options), c.texts);
+	add_options(&c);
 	cmd_begin(&c.cmd, &spec);
 	while ((option = cmd_option(&c.cmd, argc, argv)) >= 0)
-		take_option(&c, option);
+		parse_option(&c, option);
 	command = cmd_command(&c.cmd, argc, argv);
-	if ((c.file && rk_settings_load(c.settings, c.file, cmd_own_load,
-					&c.own, &err)) ||
-	    cmd_settings_environment(c.settings, &err))
+	if ((c.file &&
+	     rk_settings_load(c.settings, c.file, load_option, &c, &err)) ||
+	    load_environment(c.settings, &err)) {
 		status = cmd_fail(&c.cmd, &err);
-	else if (c.print)
+	} else if (c.print) {
 		print_config(&c);
-	else if (command != commands)
-		status = cmd_trial(&c.cmd, &c.program, argv + optind);
-	else
-		status = serve(&c, argv + optind);
-	cmd_own_close(&c.own);
+	} else if (strcmp(command->name, "skip") == 0) {
+		cmd_usage(&c.cmd, "skip must be the first argument");
+	} else {
+		program = program_parse(&c.cmd, &c.program, argv + optind);
+		status = command == commands ? serve(&c, program)
+					     : check_run(&c.cmd, &program);
+	}
+	for (i = 0; i < FILE_OPTIONS; i++)
+		free(c.from_file[i]);
 	rk_settings_free(c.settings);
 	return cmd_finish(&c.cmd, status);
 }

@@ -10,71 +10,67 @@
 #include "node/program.h"
 
 static enum rk_program_reply
-reply_of(const struct cmd *c, const struct cmd_program *p)
+reply_of(const struct cmd *c, const struct program_options *p)
 {
-	static const char *const words[] = {[RK_REPLY_LINE] = "line",
-					    [RK_REPLY_MARKER] = "marker",
-					    [RK_REPLY_NONE] = "none"};
-	const char *reply = p->reply != NULL    ? p->reply
-			    : p->marker != NULL ? "marker"
-						: "line";
-	unsigned i = 0;
+	enum rk_program_reply reply =
+		p->marker != NULL ? RK_REPLY_MARKER : RK_REPLY_LINE;
 
 	if (p->one_shot) {
 		if (p->reply != NULL || p->marker != NULL)
-			cmd_usage(c, "--one-shot goes without --reply and "
-				     "--marker: all output is the answer");
+			cmd_usage(c, "--one-shot cannot be used with --reply "
+				     "or --marker: all output is the answer");
 		return RK_REPLY_ONE_SHOT;
 	}
-	while (i < 3 && strcmp(words[i], reply) != 0)
-		i++;
-	if (i == 3)
-		cmd_usage(c, "--reply: '%s' is none of: line, marker, none",
-			  reply);
-	if ((i == RK_REPLY_MARKER) !=
+	/* The option's words are in the order of the enumeration. */
+	if (p->reply != NULL)
+		reply = (enum rk_program_reply)cmd_choice(c, "--reply",
+							  p->reply);
+	if ((reply == RK_REPLY_MARKER) !=
 	    (p->marker != NULL && strstr(p->marker, "%m") != NULL))
-		cmd_usage(c, "--marker=TEXT goes with --reply=marker, and has "
-			     "%%m: for example --marker='.print %%m'");
-	return (enum rk_program_reply)i;
+		cmd_usage(c, "--reply=marker and --marker=TEXT must be used "
+			     "together, and TEXT must contain %%m: for example "
+			     "--marker='.print %%m'");
+	return reply;
 }
 
 static void
-check_state(const struct cmd *c, const struct cmd_program *p,
+check_state(const struct cmd *c, const struct program_options *p,
 	    enum rk_program_reply reply)
 {
 	if (p->save == NULL && p->load == NULL)
 		return;
 	if (p->save == NULL || p->load == NULL ||
 	    strstr(p->save, "%f") == NULL || strstr(p->load, "%f") == NULL)
-		cmd_usage(c, "--save and --load go together, and each has %%f: "
+		cmd_usage(c, "--save and --load must be used together, and "
+			     "each must contain %%f: "
 			     "for example --save='save %%f' --load='load %%f'");
 	if (reply == RK_REPLY_NONE)
-		cmd_usage(c, "--save needs an answer, which tells that the "
-			     "file is complete: not with --reply=none");
+		cmd_usage(c, "--save cannot be used with --reply=none: the "
+			     "answer shows that the file is complete");
 }
 
-/* Whether such a program can be started, as execvp(3) looks for it. */
-static bool
-is_program(const char *name)
+bool
+program_find(const char *name, char path[PATH_MAX])
 {
 	const char *at = getenv("PATH");
-	char path[PATH_MAX];
+	bool has_slash = strchr(name, '/') != NULL;
 	size_t len;
 
-	if (strchr(name, '/') != NULL || at == NULL)
-		return at == NULL || access(name, X_OK) == 0;
-	for (;; at += len + 1) {
+	if (has_slash && realpath(name, path) != NULL)
+		return access(path, X_OK) == 0;
+	for (; !has_slash && at != NULL && *at != '\0';
+	     at += len + (at[len] == ':')) {
 		len = strcspn(at, ":");
-		snprintf(path, sizeof path, "%.*s/%s", (int)len, at, name);
+		snprintf(path, PATH_MAX, "%.*s/%s", (int)len, at, name);
 		if (access(path, X_OK) == 0)
 			return true;
-		if (at[len] == '\0')
-			return false;
 	}
+	snprintf(path, PATH_MAX, "%s", name);
+	return !has_slash && at == NULL;
 }
 
-/* A database that lies here is not meant: one of that name is the program's
- * own, in its folder. So only a text is, such as a script. */
+/* Only text files count, such as scripts. An argument that names a database is
+ * meant for the program's own directory, even if there is such a file here. */
 static bool
 is_text_here(const char *name)
 {
@@ -93,55 +89,41 @@ is_text_here(const char *name)
 	return len > 0 && memchr(text, '\0', len) == NULL;
 }
 
-void
-cmd_program_check(const struct cmd *c, const struct cmd_program *p,
-		  char *const *command)
-{
-	if (command[0] != NULL) {
-		check_state(c, p, reply_of(c, p));
-		if (!is_program(command[0]))
-			cmd_usage(c, "%s: no such program%s", command[0],
-				  access(command[0], X_OK) == 0
-					  ? "; for the one here put ./ before "
-					    "it"
-					  : "");
-	} else if (p->reply || p->marker || p->save || p->load || p->query ||
-		   p->limit || p->one_shot) {
-		cmd_usage(c, "--reply, --marker, --one-shot, --save, --load, "
-			     "--limit and --query are for a program: raft-node "
-			     "serve ... -- PROGRAM");
-	}
-}
-
-struct rk_machine *
-cmd_program(const struct cmd *c, const struct cmd_program *p, const char *dir,
-	    char **command)
+struct rk_program
+program_parse(const struct cmd *c, const struct program_options *p,
+	      char **command)
 {
 	struct rk_program program = {.command = command,
 				     .marker = p->marker,
 				     .save = p->save,
 				     .load = p->load,
 				     .query = p->query};
-	struct rk_machine *machine;
-	char here[PATH_MAX];
-	char *own;
+	char path[PATH_MAX];
 	size_t i;
 
-	if (command[0] == NULL)
-		return NULL;
+	if (command[0] == NULL) {
+		if (p->reply || p->marker || p->save || p->load || p->query ||
+		    p->limit || p->one_shot)
+			cmd_usage(c, "--reply, --marker, --one-shot, --save, "
+				     "--load, --limit and --query are for a "
+				     "program: raft-node serve ... -- PROGRAM");
+		return program;
+	}
 	program.reply = reply_of(c, p);
+	check_state(c, p, program.reply);
+	if (!program_find(command[0], path))
+		cmd_usage(c, "%s: no such program%s", command[0],
+			  access(command[0], X_OK) == 0
+				  ? "; for the one in this directory, put ./ "
+				    "before it"
+				  : "");
 	if (p->limit != NULL)
 		program.limit_ms = cmd_duration_ms(c, "--limit", p->limit);
-	/* These live as long as the process. */
+	/* These paths live as long as the process. */
 	for (i = 1; command[i] != NULL; i++) {
-		if (is_text_here(command[i]) && getcwd(here, sizeof here) &&
-		    asprintf(&command[i], "%s/%s", here, command[i]) < 0)
+		if (is_text_here(command[i]) && getcwd(path, sizeof path) &&
+		    asprintf(&command[i], "%s/%s", path, command[i]) < 0)
 			abort();
 	}
-	if (asprintf(&own, "%s/program", dir) < 0)
-		abort();
-	program.dir = own;
-	machine = rk_program_new(&program);
-	free(own);
-	return machine;
+	return program;
 }

@@ -3,25 +3,27 @@
 #ifndef NODE_PROGRAM_H
 #define NODE_PROGRAM_H
 
+#include <limits.h>
+
 #include "raftkit_machine.h"
 #include "shared/cmd.h"
 
-/* Options, as struct rk_program has them; NULL: not given. */
-struct cmd_program {
+/* The options for a struct rk_program; NULL: not given. */
+struct program_options {
 	const char *reply; /* line, marker or none. */
 	const char *marker, *save, *load, *query, *limit;
 	bool one_shot;
 };
 
-/* End this program if the options are wrong, or if `command` has a program that
- * is not there. */
-void cmd_program_check(const struct cmd *c, const struct cmd_program *p,
-		       char *const *command);
+/* Find a program as execvp(3) does. Returns false if there is none; `path` is
+ * `name` then. */
+bool program_find(const char *name, char path[PATH_MAX]);
 
-/* Make the machine for `command`, which runs in DIR/program; NULL: there is no
- * command. Words of it that name a text here, such as a script, get its whole
- * path. */
-struct rk_machine *cmd_program(const struct cmd *c, const struct cmd_program *p,
-			       const char *dir, char **command);
+/* Describe `command`, which may be empty, with these options. Exits if they are
+ * wrong, or if the program does not exist. Arguments that name a text file in
+ * the current directory, such as a script, become absolute paths. */
+struct rk_program program_parse(const struct cmd *c,
+				const struct program_options *p,
+				char **command);
 
 #endif /* NODE_PROGRAM_H */

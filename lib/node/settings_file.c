@@ -220,7 +220,7 @@ rk_settings_load(struct rk_settings *settings, const char *path,
 	struct bytes text = {.data = NULL};
 	enum rk_code rc = read_file(path, &text, err);
 	char *line, *next;
-	char origin[32];
+	char origin[256];
 	int number = 0;
 	bool is_text;
 
@@ -235,7 +235,7 @@ rk_settings_load(struct rk_settings *settings, const char *path,
 		goto out;
 	for (line = (char *)text.data; line && !rc; line = next) {
 		next = cut_line(line, (char *)text.data + text.len - 1);
-		snprintf(origin, sizeof origin, "%.20s:%d", path, ++number);
+		snprintf(origin, sizeof origin, "%.240s:%d", path, ++number);
 		rc = read_line(settings, line, origin, other, user, err);
 	}
 	if (rc)

@@ -81,10 +81,10 @@ is_gone() { # PID
 		--print-config >first
 	raft-node serve --config=first --print-config >second
 	diff <(sed 's/  # .*//' first) <(sed 's/  # .*//' second)
-	grep -qx 'one-shot = false' second
+	grep -qx 'one-shot = false  # first' second
 	printf 'id = 1\ndata-dir = d\none-shot = yes\nmarker = %%m\n' >bad
 	run -2 raft-node serve --config=bad -- cat
-	[[ "$output" == *"--one-shot goes without --reply and --marker"* ]]
+	[[ "$output" == *"--one-shot cannot be used with --reply or --marker"* ]]
 }
 
 @test "raft-node: a program that is not there, and options that make no sense are refused" {
@@ -93,17 +93,17 @@ is_gone() { # PID
 	run -2 "${serve[@]}" --one-shot
 	[[ "$output" == *"are for a program"* ]]
 	run -2 "${serve[@]}" --reply=words -- cat
-	[[ "$output" == *"'words' is none of: line, marker, none"* ]]
+	[[ "$output" == *"'words' is none of: line|marker|none"* ]]
 	run -2 "${serve[@]}" --marker=.print -- cat
-	[[ "$output" == *"has %m"* ]]
+	[[ "$output" == *"must contain %m"* ]]
 	run -2 "${serve[@]}" --save='save %f' -- cat
-	[[ "$output" == *"--save and --load go together"* ]]
+	[[ "$output" == *"--save and --load must be used together"* ]]
 	run -2 "${serve[@]}" --reply=none --save=%f --load=%f -- cat
-	[[ "$output" == *"not with --reply=none"* ]]
+	[[ "$output" == *"cannot be used with --reply=none"* ]]
 	run -2 "${serve[@]}" -- no-such-program
 	[[ "$output" == *"no-such-program: no such program"* ]]
 	printf '#!/bin/sh\ncat\n' >here && chmod +x here
 	run -2 "${serve[@]}" -- here
-	[[ "$output" == *"for the one here put ./ before it"* ]]
+	[[ "$output" == *"for the one in this directory, put ./ before it"* ]]
 	[ ! -e d ]
 }

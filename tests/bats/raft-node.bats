@@ -23,12 +23,32 @@ load helpers
 		--print-config >first
 	raft-node serve --config=first --print-config >second
 	diff <(sed 's/  # .*//' first) <(sed 's/  # .*//' second)
-	grep -qx 'data-dir = " a ""disk"" #1"' second
-	grep -qx 'new-cluster = true' second
+	grep -qx 'data-dir = " a ""disk"" #1"  # first' second
+	grep -qx 'new-cluster = true  # first' second
+	grep -qx 'new-cluster = true  # option' first
+	grep -qx 'join =   # default' second
+	RAFT_DATA_DIR=d raft-node serve --print-config >third
+	grep -qx 'data-dir = d  # RAFT_DATA_DIR' third
+	run -1 grep -v '  # .' first second third
 	grep -qx 'heartbeat-interval = 50ms  # first:[0-9]*' second
 	grep -qx 'disk-timeout = 1m 30s  # first:[0-9]*' second
 	grep -qx 'trailing-bytes = 64 MiB  # first:[0-9]*' second
 	grep -qx 'trailing-entries = 5,000  # first:[0-9]*' second
+}
+
+@test "raft-node: --members and --tls-key are names of --cluster and --key" {
+	cd "$BATS_TEST_TMPDIR"
+	printf 'members = 1=a:1\ntls-key = a.pem\n' >config
+	run -0 raft-node serve --config=config --print-config
+	[[ $output == *$'\ncluster = 1=a:1  # config\n'*$'\nkey = a.pem  # config\n'* ]]
+	run -0 raft-node serve --config=config --members=1=b:1 --tls-key=b.pem --print-config
+	[[ $output == *$'\ncluster = 1=b:1  # option\n'*$'\nkey = b.pem  # option\n'* ]]
+}
+
+@test "raft-node: --help shows how to skip, and skip comes first" {
+	[[ $(raft-node --help) == *'raft-node skip '* ]]
+	run -2 raft-node -q skip 7
+	[[ $output == *'skip must be the first argument'* ]]
 }
 
 @test "raft-node: a file may have the options without a value" {
