@@ -56,7 +56,7 @@ read_file(const struct node *n, const char *name, size_t max,
 	  struct bytes *text, struct rk_error *err)
 {
 	char *path = file_path(n->settings.tls, name);
-	enum rk_code rc = file_read_whole(path, max, text, err);
+	enum rk_code rc = tls_file_read(path, max, text, err);
 
 	mem_free(path);
 	return rc;

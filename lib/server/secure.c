@@ -39,9 +39,9 @@ read_own(const struct node *n, struct bytes *cert, struct bytes *request,
 	struct bytes key = {0};
 	enum rk_code rc;
 
-	rc = file_read_whole(cert_path, PEM_BYTES, cert, err);
+	rc = tls_file_read(cert_path, PEM_BYTES, cert, err);
 	if (!rc)
-		rc = file_read_whole(key_path, PEM_BYTES, &key, err);
+		rc = tls_file_read(key_path, PEM_BYTES, &key, err);
 	if (!rc)
 		rc = request_make(&key, request, err);
 	bytes_wipe(&key);

@@ -122,7 +122,7 @@ read_file(const char *dir, const char *name, size_t most, struct bytes *out,
 	  struct rk_error *err)
 {
 	char *path = file_path(dir, name);
-	enum rk_code rc = file_read_whole(path, most, out, err);
+	enum rk_code rc = tls_file_read(path, most, out, err);
 
 	mem_free(path);
 	return rc;

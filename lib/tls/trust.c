@@ -2,6 +2,7 @@
  */
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -19,7 +20,38 @@
 #define TOKENS_BYTES     (4U << 20)
 #define TOKEN_FILE_BYTES 4096
 
+/* A key fits into one piece, so a growing buffer leaves no copy of it. */
+#define PIECE_BYTES (16U << 10)
+
 /* ---- the files ---- */
+
+enum rk_code
+tls_file_read(const char *path, size_t max, struct bytes *out,
+	      struct rk_error *err)
+{
+	const int fd = open(path, O_RDONLY | O_CLOEXEC);
+	const size_t start = out->len;
+	enum rk_code rc = RK_OK;
+	ssize_t n = 1;
+
+	if (fd < 0)
+		return error_set(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
+				 "%s: %s", path, strerror(errno));
+	while (n != 0 && rc == RK_OK) {
+		if (out->len == out->cap)
+			bytes_reserve(out, PIECE_BYTES);
+		n = read(fd, out->data + out->len, out->cap - out->len);
+		out->len += n > 0 ? (size_t)n : 0;
+		if (n < 0 && errno != EINTR)
+			rc = error_set(err, RK_FAILED, "%s: %s", path,
+				       strerror(errno));
+		else if (out->len - start > max)
+			rc = error_set(err, RK_CORRUPT,
+				       "%s: larger than %zu bytes", path, max);
+	}
+	close(fd);
+	return rc;
+}
 
 static char *
 choose(const char *dir, const char *name, const char *path)
@@ -94,7 +126,7 @@ hold(struct tls_files *files, char **path)
 	int fd = -1;
 
 	if (*path != NULL &&
-	    file_read_whole(*path, TOKENS_BYTES, &data, &ignored) == RK_OK)
+	    tls_file_read(*path, TOKENS_BYTES, &data, &ignored) == RK_OK)
 		fd = memfd_create("raftkit", MFD_CLOEXEC);
 	if (fd >= 0) {
 		bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
@@ -286,7 +318,7 @@ read_tokens(struct trust *t, const char *path, struct rk_error *err)
 
 	if (path == NULL)
 		return RK_OK;
-	rc = file_read_whole(path, TOKENS_BYTES, &text, err);
+	rc = tls_file_read(path, TOKENS_BYTES, &text, err);
 	bytes_append_char(&text, '\0');
 	if (rc == RK_ABSENT)
 		rc = RK_OK;
@@ -331,12 +363,12 @@ enum rk_code
 token_read(const char *path, struct bytes *token, struct rk_error *err)
 {
 	static const char blanks[] = " \t\r\n";
-	enum rk_code rc = file_read_whole(path, TOKEN_FILE_BYTES, token, err);
+	enum rk_code rc = tls_file_read(path, TOKEN_FILE_BYTES, token, err);
 	size_t len;
 
 	bytes_append_char(token, '\0');
 	if (rc != RK_OK)
-		return rc == RK_ABSENT ? RK_USAGE : rc;
+		return err->code = rc == RK_ABSENT ? RK_USAGE : rc;
 	bytes_consume(token, strspn((char *)token->data, blanks));
 	len = strcspn((char *)token->data, blanks);
 	token->data[len] = '\0';

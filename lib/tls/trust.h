@@ -32,6 +32,14 @@ struct tls_files {
 	size_t held_count;
 };
 
+/* Append the contents of a file that the operator provides. Unlike
+ * file_read_whole(), this follows symbolic links and reads pipes: Kubernetes
+ * mounts secrets as links, and the shell's <(...) is a link to a pipe.
+ * RK_ABSENT if there is no such file, RK_CORRUPT if it has more than `max`
+ * bytes. */
+RK_CHECKED enum rk_code tls_file_read(const char *path, size_t max,
+				      struct bytes *out, struct rk_error *err);
+
 /* Take the files of `dir`, if it is not NULL, and in place of them those whose
  * paths are not NULL or empty. RK_USAGE if one of the first three is missing;
  * with `has_token` a client needs only the first, and gets the two others if

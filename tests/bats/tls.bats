@@ -171,7 +171,16 @@ serve() { # OPTION...
 @test "tls: a token is as good as a certificate" {
 	raft-cert new -q certs
 	raft-cert token -q --scope=append certs carl >secret
+	# Kubernetes mounts the files of a secret as symbolic links.
+	mv certs ..data
+	mkdir certs
+	ln -sr ..data/* certs
+	ln -s secret link
 	serve
+	raft-append --cacert=certs/ca.pem --token-file=link x
+	raft-append --cacert=certs/ca.pem --token-file=<(cat secret) x
+	run -2 raft-append --cacert=certs/ca.pem --token-file=none x
+	raft-member invite --tls=certs 2 127.0.0.1:7402 | raft-cert join two
 	export RAFT_TOKEN_FILE=secret
 	raft-append --cacert=certs/ca.pem x
 	run -8 raft-member transfer --cacert=certs/ca.pem
