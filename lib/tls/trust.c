@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -17,7 +18,10 @@
 
 #define PRIORITY "NORMAL:-VERS-ALL:+VERS-TLS1.3:+VERS-TLS1.2"
 
-#define TOKENS_BYTES     (4U << 20)
+#define PEM_CERT "CERTIFICATE-----"
+#define PEM_KEY  "PRIVATE KEY-----"
+
+#define FILE_BYTES       (16U << 20)
 #define TOKEN_FILE_BYTES 4096
 
 /* A key fits into one piece, so a growing buffer leaves no copy of it. */
@@ -103,21 +107,6 @@ tls_files_revoked(const struct tls_files *files)
 		       : NULL;
 }
 
-enum rk_code
-tls_files_check(const struct tls_files *files, struct rk_error *err)
-{
-	const char *const paths[] = {files->authority, files->cert, files->key,
-				     tls_files_revoked(files)};
-	size_t i;
-
-	for (i = 0; i < LEN(paths); i++) {
-		if (paths[i] != NULL && access(paths[i], R_OK) < 0)
-			return error_set(err, RK_USAGE, "%s: %s", paths[i],
-					 strerror(errno));
-	}
-	return RK_OK;
-}
-
 static void
 hold(struct tls_files *files, char **path)
 {
@@ -126,7 +115,7 @@ hold(struct tls_files *files, char **path)
 	int fd = -1;
 
 	if (*path != NULL &&
-	    tls_file_read(*path, TOKENS_BYTES, &data, &ignored) == RK_OK)
+	    tls_file_read(*path, FILE_BYTES, &data, &ignored) == RK_OK)
 		fd = memfd_create("raftkit", MFD_CLOEXEC);
 	if (fd >= 0) {
 		bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
@@ -318,7 +307,7 @@ read_tokens(struct trust *t, const char *path, struct rk_error *err)
 
 	if (path == NULL)
 		return RK_OK;
-	rc = tls_file_read(path, TOKENS_BYTES, &text, err);
+	rc = tls_file_read(path, FILE_BYTES, &text, err);
 	bytes_append_char(&text, '\0');
 	if (rc == RK_ABSENT)
 		rc = RK_OK;
@@ -376,21 +365,58 @@ token_read(const char *path, struct bytes *token, struct rk_error *err)
 		       : error_set(err, RK_USAGE, "%s: no token in it", path);
 }
 
-/* ---- reading all ---- */
+/* ---- loading ---- */
+
+static bool
+has_text(const struct bytes *b, const char *text)
+{
+	return memmem(b->data, b->len, text, strlen(text)) != NULL;
+}
+
+/* GnuTLS has refused the file, which should hold `what` in a PEM block that
+ * ends with `label`. Its own messages do not say what to do, so look for the
+ * usual reasons. RK_OK if there is none. */
+static enum rk_code
+diagnose(const char *path, const char *what, const char *label,
+	 struct rk_error *err)
+{
+	struct bytes text = {.data = NULL};
+	enum rk_code rc = tls_file_read(path, FILE_BYTES, &text, err);
+
+	if (rc == RK_ABSENT) {
+		error_hint(err,
+			   "`raft-cert new' creates the files of the first "
+			   "member, `raft-cert join' those of another, "
+			   "and `raft-cert client' those of a client");
+	} else if (rc == RK_OK && !has_text(&text, label)) {
+		error_set(err, RK_USAGE, "%s: no %s in PEM format", path, what);
+		rc = error_hint(err,
+				"PEM is text with a line -----BEGIN %s; "
+				"openssl(1) converts DER and PKCS #12",
+				label);
+	} else if (rc == RK_OK && strcmp(label, PEM_KEY) == 0 &&
+		   has_text(&text, "ENCRYPTED")) {
+		error_set(err, RK_USAGE,
+			  "%s: the key is protected by a password", path);
+		rc = error_hint(err, "write a copy without one: openssl pkey "
+				     "-in KEY -out COPY");
+	}
+	bytes_wipe(&text);
+	return rc == RK_OK ? RK_OK : (err->code = RK_USAGE);
+}
 
 static enum rk_code
-read_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
+load_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
 	const char *revoked = tls_files_revoked(f);
 
-	if (gnutls_x509_trust_list_add_trust_file(t->list, f->authority, NULL,
-						  GNUTLS_X509_FMT_PEM, 0,
-						  0) <= 0)
-		return error_set(err, RK_USAGE, "%s: %s", f->authority,
-				 access(f->authority, R_OK) < 0
-					 ? strerror(errno)
-					 : "no certificate of an authority");
-	/* It counts only if the authority has signed it. */
+	if (f->authority != NULL && gnutls_x509_trust_list_add_trust_file(
+					    t->list, f->authority, NULL,
+					    GNUTLS_X509_FMT_PEM, 0, 0) <= 0) {
+		if (diagnose(f->authority, "certificate", PEM_CERT, err))
+			return err->code;
+		return error_set(err, RK_USAGE, "%s: damaged", f->authority);
+	}
 	if (revoked != NULL &&
 	    gnutls_x509_trust_list_add_trust_file(t->list, NULL, revoked,
 						  GNUTLS_X509_FMT_PEM,
@@ -402,23 +428,76 @@ read_authority(struct trust *t, const struct tls_files *f, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Check the own certificate as others will. */
 static enum rk_code
-read_own(struct trust *t, const struct tls_files *f, struct rk_error *err)
+load_key_pair(struct trust *t, const struct tls_files *f, struct rk_error *err)
+{
+	const int rc = gnutls_certificate_set_x509_key_file2(
+		t->credentials, f->cert, f->key, GNUTLS_X509_FMT_PEM, NULL, 0);
+
+	if (rc >= 0)
+		return RK_OK;
+	if (diagnose(f->cert, "certificate", PEM_CERT, err) ||
+	    diagnose(f->key, "private key", PEM_KEY, err))
+		return err->code;
+	if (rc == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
+		return error_set(err, RK_USAGE, "%s is not the key of %s",
+				 f->key, f->cert);
+	return error_set(err, RK_USAGE, "%s or %s is damaged: %s", f->cert,
+			 f->key, gnutls_strerror(rc));
+}
+
+/* Load those files that have a path, except the tokens. The caller releases
+ * `*trust`, also after a failure. */
+static enum rk_code
+load(const struct tls_files *files, struct trust **trust, struct rk_error *err)
+{
+	struct trust *t = mem_alloc(1, sizeof *t);
+
+	*trust = trust_ref(t);
+	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
+	    gnutls_x509_trust_list_init(&t->list, 0) < 0 ||
+	    gnutls_priority_init2(&t->priority, PRIORITY, NULL, 0) < 0)
+		return error_set(err, RK_FAILED, "initialise GnuTLS");
+	if (load_authority(t, files, err))
+		return err->code;
+	return files->cert != NULL ? load_key_pair(t, files, err) : RK_OK;
+}
+
+static bool
+is_pipe(const char *path)
+{
+	struct stat st;
+
+	return path != NULL && stat(path, &st) == 0 && S_ISFIFO(st.st_mode);
+}
+
+enum rk_code
+tls_files_check(const struct tls_files *files, struct rk_error *err)
+{
+	struct tls_files regular = *files;
+	struct trust *t;
+	enum rk_code rc;
+
+	if (is_pipe(files->authority))
+		regular.authority = regular.revoked = NULL;
+	if (is_pipe(files->cert) || is_pipe(files->key))
+		regular.cert = NULL;
+	rc = load(&regular, &t, err);
+	trust_unref(t);
+	return rc;
+}
+
+/* Verify the member's own certificate as the others will. */
+static enum rk_code
+verify_own(struct trust *t, struct rk_error *err)
 {
 	gnutls_x509_crt_t *crts;
 	gnutls_datum_t chain[CHAIN_MOST];
 	unsigned count = 0, n = 0;
-	int rc;
 
-	rc = gnutls_certificate_set_x509_key_file2(
-		t->credentials, f->cert, f->key, GNUTLS_X509_FMT_PEM, NULL, 0);
-	if (rc < 0 || gnutls_certificate_get_x509_crt(t->credentials, 0, &crts,
-						      &count) < 0)
-		return tls_files_check(f, err) != RK_OK
-			       ? err->code
-			       : error_set(err, RK_USAGE, "%s, %s: %s", f->cert,
-					   f->key, gnutls_strerror(rc));
+	if (gnutls_certificate_get_x509_crt(t->credentials, 0, &crts, &count) <
+	    0)
+		return error_set(err, RK_FAILED, "read the certificate");
 	t->from_ms =
 		1000 * (uint64_t)gnutls_x509_crt_get_activation_time(crts[0]);
 	t->until_ms =
@@ -442,25 +521,15 @@ enum rk_code
 trust_open(const struct tls_files *files, struct trust **trust,
 	   struct rk_error *err)
 {
-	struct trust *t = mem_alloc(1, sizeof *t);
-	enum rk_code rc = RK_OK;
+	struct trust *t;
 
-	t->refs = 1;
-	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
-	    gnutls_x509_trust_list_init(&t->list, 0) < 0 ||
-	    gnutls_priority_init2(&t->priority, PRIORITY, NULL, 0) < 0)
-		rc = error_set(err, RK_FAILED, "initialise GnuTLS");
-	if (rc == RK_OK)
-		rc = read_authority(t, files, err);
-	if (rc == RK_OK)
-		rc = read_own(t, files, err);
-	if (rc == RK_OK)
-		rc = read_tokens(t, files->tokens, err);
-	if (rc == RK_OK)
-		*trust = t;
-	else
+	if (load(files, &t, err) || verify_own(t, err) ||
+	    read_tokens(t, files->tokens, err)) {
 		trust_unref(t);
-	return rc;
+		return err->code;
+	}
+	*trust = t;
+	return RK_OK;
 }
 
 struct trust *

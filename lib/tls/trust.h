@@ -51,8 +51,9 @@ RK_CHECKED enum rk_code tls_files_find(const char *dir, const char *authority,
 /* The list of what was revoked; NULL: there is none. One that cannot be looked
  * at may revoke somebody. */
 const char *tls_files_revoked(const struct tls_files *files);
-/* RK_USAGE if one of the first three cannot be read, or a list that is there.
- */
+/* Check a client's files before it connects. RK_USAGE names a file that cannot
+ * be used, and the reason. A pipe can be read only once, so it is left to
+ * libcurl. */
 RK_CHECKED enum rk_code tls_files_check(const struct tls_files *files,
 					struct rk_error *err);
 /* Replace the paths of all but the tokens by those of copies in memory: libcurl

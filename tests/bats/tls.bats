@@ -102,6 +102,35 @@ serve() { # OPTION...
 	run -2 raft-append --tls=nowhere x
 	[[ $output == *"nowhere/ca.pem: No such file"* ]]
 	[ "$(raft-dump --tls=certs/bob --raw)" = "" ]
+	# The check must not drain a pipe.
+	raft-append --tls=certs --key=<(cat certs/key.pem) x
+}
+
+@test "tls: a file that cannot be used is named, before anything is sent" {
+	raft-cert new -q certs
+	raft-cert client -q certs ann
+	openssl pkey -in certs/key.pem -aes256 -passout pass:x -out locked
+	openssl ec -in certs/key.pem -aes256 -passout pass:x -out old
+	openssl pkey -in certs/key.pem -outform DER -out der
+	sed '2s/^..../!!!!/' certs/ca.pem >torn
+	: >empty
+	while IFS='|' read -r option text; do
+		for command in "append x" "node serve -D d --id=1 --new-cluster"; do
+			# shellcheck disable=SC2086 # Several words.
+			run -2 raft-$command --tls=certs "$option" </dev/null
+			[[ $output == *"$text"* && $output != *"pass phrase"* ]]
+		done
+	done <<-end
+		--key=locked|locked: the key is protected by a password
+		--key=old|old: the key is protected by a password
+		--key=der|der: no private key in PEM format
+		--key=certs|certs: Is a directory
+		--key=certs/ann/key.pem|certs/ann/key.pem is not the key of certs/cert.pem
+		--cert=empty|empty: no certificate in PEM format
+		--cacert=empty|empty: no certificate in PEM format
+		--cacert=torn|torn: damaged
+		--tls=new|raft-cert join
+	end
 }
 
 @test "tls: who has no certificate of this cluster gets nothing that needs a right" {
