@@ -24,7 +24,8 @@ struct admin_request {
 	const char *path;
 	const char *incarnation; /* "" or NULL: not sent. */
 	bool dry_run;
-	json_t *body; /* Released by admin_send(); may be NULL. */
+	bool given_only; /* Do not follow a hint to the leader. */
+	json_t *body;    /* Released by admin_send(); may be NULL. */
 	const char *nothing_done;
 	const char *maybe_done;
 	struct client_deadline deadline;
@@ -68,6 +69,7 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 					 .nothing_done = d->nothing_done,
 					 .maybe_done = d->maybe_done,
 					 .changes = !d->dry_run,
+					 .given_only = d->given_only,
 					 .is_idempotent = true};
 	struct bytes text = {.data = NULL}, url = {.data = NULL};
 	enum rk_code rc;
@@ -376,6 +378,7 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 	struct admin_request d = {
 		.method = "POST",
 		.path = "/v1/join",
+		.given_only = true,
 		.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 				  request->data, (int)request->len),
 		.nothing_done = "no certificate was received",

@@ -245,6 +245,11 @@ serve() { # OPTION...
 		--join="$RAFT_ENDPOINTS" 2>2.trace 3>&- 4>&- &
 	echo $! >>pids
 	wait_for quorum_is "2 of 2, 2 up"
+	# The inviter's answer stands, also if another member leads.
+	wait_for raft-member transfer 2
+	run -8 raft-cert join again <invitation
+	[[ $output == *"no such invitation"*"each works once, for an hour"* ]]
+	wait_for raft-member transfer 1
 	# Who has no key of the authority cannot invite, but another member can.
 	raft-member invite -e "$two" 3 127.0.0.1:7403 | grep "^http://$RAFT_ENDPOINTS 3 "
 	kill "$node"
