@@ -212,8 +212,13 @@ cmd_count(const struct cmd *c, const char *what, const char *text, uint64_t min,
 uint64_t
 cmd_duration_ms(const struct cmd *c, const char *what, const char *text)
 {
-	return within(c, what, quantity(c, what, RK_DURATION, text), 0,
-		      UINT64_C(1) << 40);
+	const uint64_t max_ms = UINT64_C(1) << 40;
+	const uint64_t ms = quantity(c, what, RK_DURATION, text);
+
+	if (ms > max_ms)
+		cmd_usage(c, "%s: %s is too long; at most %" PRIu64 "d", what,
+			  text, max_ms / 86400000);
+	return ms;
 }
 
 uint64_t

@@ -124,13 +124,18 @@ request_make(const struct bytes *key, struct bytes *request,
 
 /* ---- certificates ---- */
 
+static time_t
+now_s(void)
+{
+	return (time_t)(clock_wall_ms() / 1000);
+}
+
 /* What all certificates have: a serial, times, and names for people. */
 static int
 describe(gnutls_x509_crt_t crt, const char *unit, const char *name,
-	 int64_t seconds)
+	 time_t until)
 {
 	uint8_t serial[SERIAL_BYTES];
-	time_t now = (time_t)(clock_wall_ms() / 1000);
 	int rc = gnutls_rnd(GNUTLS_RND_NONCE, serial, sizeof serial);
 
 	/* It is a positive number, without zeros before it. */
@@ -140,9 +145,10 @@ describe(gnutls_x509_crt_t crt, const char *unit, const char *name,
 	if (rc >= 0)
 		rc = gnutls_x509_crt_set_serial(crt, serial, sizeof serial);
 	if (rc >= 0)
-		rc = gnutls_x509_crt_set_activation_time(crt, now - EARLY_S);
+		rc = gnutls_x509_crt_set_activation_time(crt,
+							 now_s() - EARLY_S);
 	if (rc >= 0)
-		rc = gnutls_x509_crt_set_expiration_time(crt, now + seconds);
+		rc = gnutls_x509_crt_set_expiration_time(crt, until);
 	if (rc >= 0)
 		rc = gnutls_x509_crt_set_dn_by_oid(
 			crt, GNUTLS_OID_X520_ORGANIZATIONAL_UNIT_NAME, 0, unit,
@@ -208,7 +214,7 @@ authority_make(const struct bytes *key, struct bytes *cert,
 		return failed(err, "make a certificate", rc);
 	}
 	rc = describe(crt, "raftkit authority", "raftkit",
-		      AUTHORITY_DAYS * DAY_S);
+		      now_s() + AUTHORITY_DAYS * DAY_S);
 	if (rc >= 0)
 		rc = gnutls_x509_crt_set_key(crt, k);
 	if (rc >= 0)
@@ -268,12 +274,6 @@ copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
 	if (rc >= 0 && (status != 0 || !cert_read(wish->like, &facts) ||
 			facts.who.member != wish->who.member))
 		rc = GNUTLS_E_CERTIFICATE_ERROR;
-	/* It lives as long as the old one was made for. */
-	if (rc >= 0)
-		rc = gnutls_x509_crt_set_expiration_time(
-			crt, gnutls_x509_crt_get_activation_time(crt) +
-				     gnutls_x509_crt_get_expiration_time(old) -
-				     gnutls_x509_crt_get_activation_time(old));
 	for (i = 0; rc >= 0; i++) {
 		size = sizeof name;
 		kind = gnutls_x509_crt_get_subject_alt_name(old, i, name, &size,
@@ -388,6 +388,21 @@ take_request(gnutls_x509_crt_t crt, struct slice request)
 	return rc;
 }
 
+/* A renewed certificate has the lifetime of the old one. */
+static time_t
+expiry(const struct cert_wish *wish, gnutls_x509_crt_t authority)
+{
+	const time_t latest = gnutls_x509_crt_get_expiration_time(authority);
+	int64_t seconds = CERT_DAYS * DAY_S;
+	struct cert_facts old;
+
+	if (wish->like.len > 0 && cert_read(wish->like, &old))
+		seconds = old.until_s - old.from_s - EARLY_S;
+	else if (wish->valid_ms > 0)
+		seconds = (int64_t)((wish->valid_ms - 1) / 1000 + 1);
+	return now_s() + seconds < latest ? now_s() + seconds : latest;
+}
+
 enum rk_code
 authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 	       struct slice request, const struct cert_wish *wish,
@@ -415,9 +430,7 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 				 "not a request for a certificate: %s",
 				 gnutls_strerror(rc));
 	}
-	rc = describe(crt, unit, wish->who.name,
-		      wish->seconds > 0 ? (int64_t)wish->seconds
-					: CERT_DAYS * DAY_S);
+	rc = describe(crt, unit, wish->who.name, expiry(wish, s.crt));
 	if (rc >= 0)
 		rc = dedicate(crt, wish);
 	if (rc >= 0 && wish->like.len > 0)
@@ -460,6 +473,7 @@ cert_read(struct slice cert, struct cert_facts *facts)
 	if (gnutls_x509_crt_import(crt, &data, GNUTLS_X509_FMT_PEM) >= 0 &&
 	    gnutls_x509_crt_get_serial(crt, serial, &size) >= 0) {
 		write_serial(facts, serial, size);
+		facts->from_s = gnutls_x509_crt_get_activation_time(crt);
 		facts->until_s = gnutls_x509_crt_get_expiration_time(crt);
 		ok = trust_read_owner(crt, &facts->who);
 	}
@@ -505,7 +519,7 @@ static int
 fill_list(gnutls_x509_crl_t crl, const struct signer *s,
 	  const struct cert_facts *revoked, size_t count)
 {
-	time_t now = (time_t)(clock_wall_ms() / 1000);
+	const time_t now = now_s();
 	uint8_t number[8], serial[20], id[64];
 	size_t size = sizeof id;
 	size_t i, j;

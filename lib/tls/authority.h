@@ -23,14 +23,16 @@ struct cert_wish {
 	/* Or an older certificate of the same owner, by the same authority,
 	 * which has them. */
 	struct slice like;
-	uint64_t seconds; /* How long it is valid; 0: CERT_DAYS. */
+	/* Its lifetime; 0: CERT_DAYS. It never outlives the authority. */
+	uint64_t valid_ms;
 };
 
 /* What is known of a certificate. */
 struct cert_facts {
 	struct who who;
 	char serial[41]; /* In hex. */
-	int64_t until_s; /* Unix time. */
+	int64_t from_s;  /* Unix time. */
+	int64_t until_s;
 };
 
 /* A new key (ECDSA P-256). The caller clears it with bytes_wipe(). */

@@ -317,9 +317,8 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 					    TLS_CERT, TLS_KEY};
 	struct bytes key = {.data = NULL}, cert = {.data = NULL};
 	struct hosts own;
-	struct cert_wish wish = {.who = who_member(1),
-				 .hosts = hosts,
-				 .seconds = valid_ms / 1000};
+	struct cert_wish wish = {
+		.who = who_member(1), .hosts = hosts, .valid_ms = valid_ms};
 	enum rk_code rc;
 	size_t i;
 	bool made;
@@ -351,9 +350,8 @@ enum rk_code
 rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	const struct cert_wish wish = {.who = who_member(id),
-				       .hosts = hosts,
-				       .seconds = valid_ms / 1000};
+	const struct cert_wish wish = {
+		.who = who_member(id), .hosts = hosts, .valid_ms = valid_ms};
 	char name[40];
 
 	if (hosts == NULL || hosts[0] == NULL)
@@ -383,7 +381,7 @@ enum rk_code
 rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	struct cert_wish wish = {.seconds = valid_ms / 1000};
+	struct cert_wish wish = {.valid_ms = valid_ms};
 
 	if (client(name, scope, &wish.who, err) != RK_OK)
 		return err->code;

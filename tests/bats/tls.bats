@@ -195,6 +195,19 @@ serve() { # OPTION...
 	[[ $output == *"list: one argument too many: bob"* ]]
 	run -2 raft-cert list --scope=read certs
 	[[ $output == *"--scope is for client and token"* ]]
+	run -2 raft-cert new --for=36500d long
+	[[ $output == *"--for: 36500d is too long; at most 12725d"* ]]
+}
+
+@test "tls: no certificate outlives its authority" {
+	end_of() { openssl x509 -noout -enddate -in "$1"; }
+	raft-cert new -q --for=10000d certs
+	raft-cert client --for=10000d certs ann
+	[ "$(end_of certs/cert.pem)" = "$(end_of certs/ca.pem)" ]
+	[ "$(end_of certs/ann/cert.pem)" = "$(end_of certs/ca.pem)" ]
+	# Less than a second is not the default of a year.
+	raft-cert client --for=500ms certs brief
+	run ! openssl x509 -noout -checkend 60 -in certs/brief/cert.pem
 }
 
 @test "tls: a token is as good as a certificate" {
