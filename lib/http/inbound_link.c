@@ -220,10 +220,6 @@ sniff(struct link *l)
 		l->who.scope = SCOPE_MEMBER;
 	else if (clear == CLEAR_TEXT_NEAR && l->is_near)
 		l->who.scope = SCOPE_ADMIN;
-	else
-		request_refuse(l, PROBLEM_TLS_REQUIRED,
-			       "only encrypted requests are answered here: use "
-			       "https, or --tls=DIR");
 	return true;
 }
 

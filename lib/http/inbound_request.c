@@ -123,6 +123,45 @@ request_free(struct link *l)
 	l->request = NULL;
 }
 
+/* Whether a browser asks for the status page of a member with certificates. */
+static bool
+is_for_page(const struct inbound_request *r)
+{
+	const char *accept = inbound_header(r, "Accept");
+
+	return r->link->in->trust != NULL && strcmp(r->path, "/") == 0 &&
+	       accept != NULL && strstr(accept, "text/html") != NULL;
+}
+
+/* Tell the user of that browser how to get access. `why` never quotes a
+ * request, and names have no characters that HTML must escape. */
+static void
+write_help_page(struct bytes *out, const struct inbound *in, const char *why)
+{
+	bytes_printf(out,
+		     "<!DOCTYPE html>\n<title>raftkit: access denied</title>\n"
+		     "<h1>Access denied</h1>\n<p>The member says: %s.\n"
+		     "<p>To see its status page, forward a port to its host:\n",
+		     why);
+	if (in->settings.clear_text == CLEAR_TEXT_NONE)
+		bytes_printf(out,
+			     "<pre>ssh -L %u:SOCKET HOST</pre>\n"
+			     "<p>SOCKET is the path that the member has in "
+			     "--listen=unix:SOCKET.\n",
+			     in->port);
+	else
+		bytes_printf(out,
+			     "<pre>ssh -L %u:localhost:%u HOST</pre>\n"
+			     "<p>The member must listen on 0.0.0.0 or "
+			     "127.0.0.1 for this.\n",
+			     in->port, in->port);
+	bytes_printf(out,
+		     "Then open http://localhost:%u/.\n"
+		     "<p>Or import ca.pem and a client certificate into this "
+		     "browser, and use https: see raft-cert(1).\n",
+		     in->port);
+}
+
 void
 request_refuse(struct link *l, enum problem_kind kind, const char *why)
 {
@@ -130,6 +169,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 	const struct inbound_settings *s = &l->in->settings;
 	char allow[INBOUND_ALLOW_BYTES] = "GET, HEAD, POST, PUT, DELETE";
 	struct inbound_request *r = l->request;
+	const char *type = "application/problem+json";
 	struct bytes body = {.data = NULL};
 
 	if (r == NULL)
@@ -150,9 +190,13 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 		inbound_add_header(r, "Retry-After", "1");
 	/* Nobody knows where the next request would begin. */
 	l->is_last = l->lingers = true;
-	problem_encode(&body, kind, why, NULL, NULL);
-	inbound_reply(r, problem_status(kind), "application/problem+json",
-		      &body);
+	if (problem_code(kind) == RK_DENIED && is_for_page(r)) {
+		type = "text/html; charset=utf-8";
+		write_help_page(&body, l->in, why);
+	} else {
+		problem_encode(&body, kind, why, NULL, NULL);
+	}
+	inbound_reply(r, problem_status(kind), type, &body);
 }
 
 /* ---- the head ---- */
@@ -191,6 +235,11 @@ accept_head(struct link *l, const struct head *h)
 	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
 	size_t most;
 
+	if (l->conn.tls == NULL && l->who.scope == SCOPE_NONE)
+		return (struct head_fault){
+			PROBLEM_TLS_REQUIRED,
+			"only encrypted requests are answered here: use "
+			"https, or --tls=DIR"};
 	if (fault.why != NULL)
 		return fault;
 	if (!has_method)

@@ -99,6 +99,12 @@ serve() { # OPTION...
 	[[ $output == *"the certificate has expired"* ]]
 	run -8 raft-append x
 	[[ $output == *"only encrypted requests are answered here"* ]]
+	for url in "403 http" "401 https"; do
+		run -0 curl -sS --cacert certs/ca.pem -H 'Accept: text/html' \
+			-w '%{content_type} %{http_code}' "${url#* }://$RAFT_ENDPOINTS/"
+		[[ $output == *"ssh -L ${RAFT_ENDPOINTS#*:}:SOCKET"*"text/html"*"${url% *}" ]]
+	done
+	curl -sS "$RAFT_ENDPOINTS/" | jq -e '.status == 403'
 	run -2 raft-append --tls=nowhere x
 	[[ $output == *"nowhere/ca.pem: No such file"* ]]
 	[ "$(raft-dump --tls=certs/bob --raw)" = "" ]
@@ -222,6 +228,8 @@ serve() { # OPTION...
 	raft-append --cacert=certs/ca.pem --token-file=link x
 	raft-append --cacert=certs/ca.pem --token-file=<(cat secret) x
 	run -2 raft-append --cacert=certs/ca.pem --token-file=none x
+	curl -sS --cacert certs/ca.pem -H 'Accept: text/html' "https://$RAFT_ENDPOINTS/" |
+		grep -F "ssh -L ${RAFT_ENDPOINTS#*:}:localhost:${RAFT_ENDPOINTS#*:} "
 	raft-member invite --tls=certs 2 127.0.0.1:7402 | raft-cert join two
 	export RAFT_TOKEN_FILE=secret
 	raft-append --cacert=certs/ca.pem x
