@@ -1,15 +1,17 @@
-/* outbound.c - the HTTP client: start, run and end calls.
+/* outbound.c - the HTTP client: its lanes, its transfers and its event loop.
  *
  * Each lane has its own curl multi handle, and so its own pool of connections.
- * One poller watches the sockets of all lanes; an event has the
- * lane's place and the socket. */
+ * One poller watches the sockets of all lanes; the tag of an event holds the
+ * lane's index and the socket. */
 
 #include "wire/outbound.h"
 
 #include <assert.h>
+#include <ctype.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -24,91 +26,242 @@
 /* The most idle connections that a lane keeps. */
 #define LANE_CONNECTIONS 64L
 
-/* A lane for looking up names again, because that needs a cache of its own. */
-#define NAME_LANE UINT_MAX
-
 /* CURLMOPT_QUICK_EXIT, which headers before version 8.20 do not have. */
 #define QUICK_EXIT ((CURLMoption)21)
 
-struct outbound_lane {
-	struct outbound *out;
-	size_t at; /* Place in out->lanes. */
-	unsigned number;
-	CURLM *multi;
-	uint64_t due_ms; /* When libcurl wants to be called. */
-	/* Calls that have ended, to be used again. */
-	struct outbound_call *idle;
-	struct outbound_links links;
-};
+/* A host that drops all packets must not use up a long deadline. If the host
+ * has several addresses, the first one gets half of this time, which is less
+ * than a client waits for an answer. */
+#define CONNECT_TIMEOUT_MS 3000L
 
-struct outbound {
-	int poller;
-	struct outbound_lane **lanes;
-	size_t lane_count;
-	size_t lane_cap;
-	struct outbound_call *active;
-	struct outbound_call *to_members; /* Active calls to members. */
-	struct outbound_names names;
-	struct outbound_tls tls;
-	bool has_left_address; /* See go_on_connecting(). */
-	bool has_unwatched;    /* See finish_unwatched(). */
-};
+/* Trust only the cluster's authority, not those of the system. Since version
+ * 8.17 libcurl uses those if the path is NULL. This path can have no files
+ * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
+#define NO_AUTHORITIES "/dev/null"
 
-/* Whether the transfer already got its connection. */
-static bool
-is_connected(CURL *easy)
+/* ---- transfers ---- */
+
+void
+transfer_move(struct transfer *t, struct transfer **list)
 {
-	const struct outbound_call *c = NULL;
-
-	curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&c);
-	return c != NULL && c->was_sent;
+	if (t->as_next != NULL) {
+		*t->as_next = t->next;
+		if (t->next != NULL)
+			t->next->as_next = t->as_next;
+	}
+	t->as_next = list;
+	if (list == NULL)
+		return;
+	t->next = *list;
+	if (t->next != NULL)
+		t->next->as_next = &t->next;
+	*list = t;
 }
 
-/* The poller cannot watch the socket of `easy`. Only note that here;
- * outbound_run() ends the call later. If this callback returned an error,
- * libcurl would end all transfers of the lane. */
+void
+transfer_init(struct transfer *t, struct outbound_lane *lane,
+	      void (*end)(struct transfer *t, CURLcode result))
+{
+	CURL *e = curl_easy_init();
+
+	assert(e != NULL); /* Out of memory aborts. */
+	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
+	MUST(curl_easy_setopt(e, CURLOPT_PRIVATE, t));
+	MUST(curl_easy_setopt(e, CURLOPT_ERRORBUFFER, t->why));
+	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http"));
+	MUST(curl_easy_setopt(e, CURLOPT_HTTP_VERSION,
+			      (long)CURL_HTTP_VERSION_1_1));
+	MUST(curl_easy_setopt(e, CURLOPT_PROXY, ""));
+	MUST(curl_easy_setopt(e, CURLOPT_NOPROXY, "*"));
+	MUST(curl_easy_setopt(e, CURLOPT_FOLLOWLOCATION, 0L));
+	/* Do not normalize a path with "..": its sender may have no access to
+	 * the resulting path. */
+	MUST(curl_easy_setopt(e, CURLOPT_PATH_AS_IS, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED));
+	MUST(curl_easy_setopt(e, CURLOPT_NOSIGNAL, 1L));
+	/* When a call ends, do not wait for a silent name server. */
+	MUST(curl_easy_setopt(e, CURLOPT_QUICK_EXIT, 1L));
+	/* Use an address until it fails; see outbound_host.c. */
+	MUST(curl_easy_setopt(e, CURLOPT_DNS_CACHE_TIMEOUT,
+			      OUTBOUND_FOR_EVER_S));
+	MUST(curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_TCP_KEEPALIVE, 1L));
+	MUST(curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS,
+			      CONNECT_TIMEOUT_MS));
+}
+
 static void
-note_unwatched(struct outbound_lane *lane, CURL *easy)
+set_tls(CURL *e, const struct outbound_tls *tls)
 {
-	struct outbound_call *c = NULL;
+	const struct tls_files *f = &tls->files;
 
-	curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&c);
-	if (c != NULL)
-		c->is_unwatched = true;
-	else if (!outbound_link_unwatched(&lane->links, easy))
-		outbound_name_unwatched(&lane->out->names, easy);
-	lane->out->has_unwatched = true;
+	/* Plain HTTP remains for unix sockets, and for the migration to TLS. */
+	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https"));
+	/* Otherwise libcurl would not read a changed file again. */
+	MUST(curl_easy_setopt(e, CURLOPT_CA_CACHE_TIMEOUT, 0L));
+	MUST(curl_easy_setopt(e, CURLOPT_SSLVERSION,
+			      (long)CURL_SSLVERSION_TLSv1_2));
+	if (tls->pin != NULL) {
+		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYPEER, 0L));
+		MUST(curl_easy_setopt(e, CURLOPT_SSL_VERIFYHOST, 0L));
+		MUST(curl_easy_setopt(e, CURLOPT_PINNEDPUBLICKEY, tls->pin));
+	}
+	MUST(curl_easy_setopt(e, CURLOPT_CAINFO, f->authority));
+	MUST(curl_easy_setopt(e, CURLOPT_CAPATH, NO_AUTHORITIES));
+	if (f->cert != NULL) {
+		MUST(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert));
+		MUST(curl_easy_setopt(e, CURLOPT_SSLKEY, f->key));
+	}
+	MUST(curl_easy_setopt(e, CURLOPT_CRLFILE, tls_files_revoked(f)));
 }
+
+void
+transfer_set_url(struct transfer *t)
+{
+	const struct outbound_tls *tls = &t->lane->out->tls;
+	struct bytes url = {.data = NULL};
+
+	t->is_clear =
+		!tls->is_on || (tls->is_clear_allowed && !host_requires_tls(t));
+	bytes_append_text(&url, t->is_clear ? "http://" : "https://");
+	bytes_append_text(&url, outbound_host(&t->url));
+	bytes_append_char(&url, '\0');
+	MUST(curl_easy_setopt(t->easy, CURLOPT_URL, (char *)url.data));
+	bytes_close(&url);
+	if (tls->is_on)
+		set_tls(t->easy, tls);
+}
+
+void
+transfer_start(struct transfer *t)
+{
+	t->is_connected = t->is_unwatched = false;
+	t->why[0] = '\0';
+	transfer_move(t, &t->lane->out->transfers);
+	MUST(curl_multi_add_handle(t->lane->multi, t->easy));
+}
+
+void
+transfer_stop(struct transfer *t)
+{
+	if (t->easy != NULL && t->as_next != NULL)
+		curl_multi_remove_handle(t->lane->multi, t->easy);
+	transfer_move(t, NULL);
+	curl_slist_free_all(t->to);
+	curl_slist_free_all(t->unknown);
+	t->to = t->unknown = NULL;
+}
+
+void
+transfer_close(struct transfer *t)
+{
+	transfer_stop(t);
+	curl_easy_cleanup(t->easy); /* NULL is fine. */
+	t->easy = NULL;
+	bytes_close(&t->url);
+}
+
+bool
+transfer_has_resolved(const struct transfer *t)
+{
+	curl_off_t found_us = 0; /* Time from the start of the transfer. */
+
+	curl_easy_getinfo(t->easy, CURLINFO_NAMELOOKUP_TIME_T, &found_us);
+	return found_us != 0;
+}
+
+/* libcurl passes on the numbers of OpenSSL or of GnuTLS, whichever it uses. */
+static const char *
+certificate_fault(const struct transfer *t)
+{
+	long code = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT, &code);
+	if (code == 10 || code == 1024 + 2)
+		return "its certificate has expired";
+	if (code == 23 || code == 32 + 2)
+		return "its certificate was revoked";
+	if (code == 9 || code == 512 + 2)
+		return "its certificate is not valid yet";
+	if (code == 0 || strstr(t->why, "name") != NULL)
+		return "its certificate has other names";
+	return "its certificate is of another authority";
+}
+
+/* libcurl's own messages are about its internals, so they come last. */
+bool
+transfer_explain(struct transfer *t, CURLcode result)
+{
+	const char *text = NULL;
+	long number = 0;
+
+	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
+	if (result == CURLE_COULDNT_RESOLVE_HOST)
+		host_not_found(t);
+	if (t->is_unwatched)
+		text = OUTBOUND_UNWATCHED;
+	else if (result == CURLE_SSL_PINNEDPUBKEYNOTMATCH)
+		text = "its public key is not the expected one";
+	else if (result == CURLE_PEER_FAILED_VERIFICATION)
+		text = certificate_fault(t);
+	else if (result == CURLE_COULDNT_CONNECT)
+		text = number != 0 ? strerror((int)number) : "cannot connect";
+	else if (result == CURLE_COULDNT_RESOLVE_HOST)
+		text = "cannot resolve the host's name";
+	else if (result == CURLE_OPERATION_TIMEDOUT)
+		text = "timed out while connecting";
+	else if (result == CURLE_SSL_CONNECT_ERROR)
+		text = "no TLS connection";
+	else if (t->why[0] == '\0')
+		text = curl_easy_strerror(result);
+	if (text != NULL)
+		snprintf(t->why, sizeof t->why, "%s", text);
+	if (result == CURLE_COULDNT_CONNECT)
+		t->why[0] = (char)tolower((unsigned char)t->why[0]);
+	return result == CURLE_SSL_PINNEDPUBKEYNOTMATCH ||
+	       result == CURLE_PEER_FAILED_VERIFICATION;
+}
+
+/* NULL for a handle that libcurl has made for itself. */
+static struct transfer *
+transfer_of(CURL *easy)
+{
+	char *t = NULL;
+
+	curl_easy_getinfo(easy, CURLINFO_PRIVATE, &t);
+	return (void *)t;
+}
+
+/* ---- lanes ---- */
 
 /* libcurl calls this to have a socket watched. `known` is not NULL if the
- * socket is watched already. */
+ * socket is watched already. An error result would end all transfers of the
+ * lane, so a failure is only noted here. */
 static int
 on_socket(CURL *easy, curl_socket_t fd, int what, void *user, void *known)
 {
 	struct outbound_lane *lane = user;
-	const uint64_t tag = (uint64_t)lane->at << 32 | (uint32_t)fd;
+	struct transfer *t = transfer_of(easy);
+	const uint64_t tag = lane->tag | (uint32_t)fd;
 	const int poller = lane->out->poller;
-	unsigned wanted = 0;
+	const unsigned wanted = (what != CURL_POLL_OUT ? POLLER_IN : 0U) |
+				(what != CURL_POLL_IN ? POLLER_OUT : 0U);
 	bool ok;
 
 	if (what == CURL_POLL_REMOVE) {
-		lane->out->has_left_address |= !is_connected(easy);
+		lane->out->has_left_address |= t == NULL || !t->is_connected;
 		poller_remove(poller, fd);
 		curl_multi_assign(lane->multi, fd, NULL);
 		return 0;
 	}
-	if (what == CURL_POLL_IN)
-		outbound_link_listens(&lane->links, easy);
-	if (what != CURL_POLL_OUT)
-		wanted |= POLLER_IN;
-	if (what != CURL_POLL_IN)
-		wanted |= POLLER_OUT;
+	if (what == CURL_POLL_IN && t != NULL && transfer_has_resolved(t))
+		t->is_in_handshake = !t->is_connected;
 	ok = known == NULL && poller_add(poller, fd, wanted, tag);
 	if (!ok && (known != NULL || errno == EEXIST))
 		ok = poller_change(poller, fd, wanted, tag);
-	if (!ok)
-		note_unwatched(lane, easy);
-	else if (known == NULL)
+	if (!ok && t != NULL)
+		t->is_unwatched = lane->out->has_unwatched = true;
+	else if (ok && known == NULL)
 		curl_multi_assign(lane->multi, fd, lane);
 	return 0;
 }
@@ -130,18 +283,12 @@ lane_new(struct outbound *out, unsigned number)
 	struct outbound_lane *lane = mem_alloc(1, sizeof *lane);
 	CURLM *m = curl_multi_init();
 
-	assert(m != NULL); /* NULL only if there is no memory. */
-	*lane = (struct outbound_lane){
-		.out = out,
-		.at = out->lane_count,
-		.number = number,
-		.multi = m,
-		.due_ms = NEVER,
-		.links = {.multi = m,
-			  .poller = out->poller,
-			  .names = &out->names,
-			  .tls = &out->tls,
-			  .mark = (uint64_t)out->lane_count << 32}};
+	assert(m != NULL); /* Out of memory aborts. */
+	*lane = (struct outbound_lane){.out = out,
+				       .number = number,
+				       .tag = (uint64_t)out->lane_count << 32,
+				       .multi = m,
+				       .due_ms = NEVER};
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket));
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
 	MUST(curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer));
@@ -149,7 +296,7 @@ lane_new(struct outbound *out, unsigned number)
 	MUST(curl_multi_setopt(m, CURLMOPT_MAXCONNECTS, LANE_CONNECTIONS));
 	MUST(curl_multi_setopt(m, CURLMOPT_PIPELINING, (long)CURLPIPE_NOTHING));
 	/* Do not wait for a silent name server at the end; older versions do
-	 * not need this, and do not know it. */
+	 * not need this, and reject it. */
 	(void)curl_multi_setopt(m, QUICK_EXIT, 1L);
 	out->lanes = mem_grow(out->lanes, &out->lane_cap, out->lane_count + 1,
 			      sizeof(struct outbound_lane *));
@@ -160,20 +307,19 @@ lane_new(struct outbound *out, unsigned number)
 static void
 lane_free(struct outbound_lane *lane)
 {
-	struct outbound_call *c;
+	struct transfer *t;
 
-	while ((c = lane->idle) != NULL) {
-		lane->idle = c->next;
-		outbound_call_free(c);
+	while ((t = lane->idle) != NULL) {
+		transfer_move(t, NULL);
+		outbound_call_free((struct outbound_call *)t);
 	}
-	outbound_links_close(&lane->links);
-	curl_slist_free_all(lane->links.unknown);
+	curl_slist_free_all(lane->unknown);
 	curl_multi_cleanup(lane->multi);
 	mem_free(lane);
 }
 
-static struct outbound_lane *
-lane_of(struct outbound *out, unsigned number)
+struct outbound_lane *
+outbound_lane(struct outbound *out, unsigned number)
 {
 	size_t i;
 
@@ -184,140 +330,7 @@ lane_of(struct outbound *out, unsigned number)
 	return lane_new(out, number);
 }
 
-static void
-put(struct outbound_call **list, struct outbound_call *c)
-{
-	c->next = *list;
-	if (c->next != NULL)
-		c->next->as_next = &c->next;
-	c->as_next = list;
-	*list = c;
-}
-
-/* End a call. `done` is called after the call is off all lists, because it may
- * start and cancel other calls. */
-static void
-finish(struct outbound_call *c, const struct outbound_reply *reply)
-{
-	struct outbound_lane *lane = c->lane;
-	struct outbound *out = lane->out;
-
-	if (c->is_astray)
-		outbound_name_doubt(&out->names, (const char *)c->url.data,
-				    lane_of(out, NAME_LANE)->multi);
-	if (c->easy != NULL)
-		curl_multi_remove_handle(lane->multi, c->easy);
-	*c->as_next = c->next;
-	if (c->next != NULL)
-		c->next->as_next = c->as_next;
-	c->as_next = NULL;
-	c->done(c->user, c, reply);
-	/* A handle can repeat a request only five times in its whole life. So
-	 * one that may have done that is not kept. */
-	if (c->easy == NULL || c->was_repeated ||
-	    reply->outcome != OUTBOUND_OK) {
-		outbound_call_free(c);
-		return;
-	}
-	outbound_call_reset(c);
-	c->next = lane->idle;
-	lane->idle = c;
-}
-
-/* Send the request again: clear text was refused, so nothing was done. */
-static void
-send_encrypted(struct outbound_lane *lane, struct outbound_call *c)
-{
-	curl_multi_remove_handle(lane->multi, c->easy);
-	c->sent = 0;
-	c->reply.len = 0;
-	c->was_sent = c->was_repeated = false;
-	outbound_call_set_url(c);
-	MUST(curl_multi_add_handle(lane->multi, c->easy));
-}
-
-static void
-finish_ended(struct outbound_lane *lane)
-{
-	struct outbound_reply reply;
-	struct outbound_call *c;
-	CURLMsg *m;
-	int left;
-
-	while ((m = curl_multi_info_read(lane->multi, &left)) != NULL) {
-		assert(m->msg == CURLMSG_DONE);
-		if (outbound_name_found(&lane->out->names, m->easy_handle,
-					m->data.result))
-			continue;
-		if (m->data.result == CURLE_COULDNT_RESOLVE_HOST)
-			outbound_name_failed(&lane->links.unknown,
-					     m->easy_handle);
-		if (outbound_link_made(&lane->links, m->easy_handle,
-				       m->data.result))
-			continue;
-		curl_easy_getinfo(m->easy_handle, CURLINFO_PRIVATE,
-				  (char **)&c);
-		reply = outbound_call_reply(c, m->data.result);
-		if (reply.outcome == OUTBOUND_OK &&
-		    outbound_tls_is_wanted(
-			    &lane->out->tls, (const char *)c->url.data,
-			    c->is_clear, reply.status, reply.body)) {
-			send_encrypted(lane, c);
-			continue;
-		}
-		if (reply.outcome == OUTBOUND_UNREACHABLE)
-			outbound_tls_failed(&lane->out->tls,
-					    (const char *)c->url.data);
-		finish(c, &reply);
-	}
-}
-
-/* End calls whose sockets the poller cannot watch. */
-static void
-finish_unwatched(struct outbound *out)
-{
-	struct outbound_call *c = out->active;
-	struct outbound_reply reply;
-	size_t i;
-
-	if (!out->has_unwatched)
-		return;
-	out->has_unwatched = false;
-	while (c != NULL) {
-		if (!c->is_unwatched) {
-			c = c->next;
-			continue;
-		}
-		reply = outbound_call_reply(c, CURLE_RECV_ERROR);
-		finish(c, &reply);
-		c = out->active; /* `done` may have ended others. */
-	}
-	for (i = 0; i < out->lane_count; i++)
-		outbound_links_end_unwatched(&out->lanes[i]->links);
-	outbound_names_end_unwatched(&out->names);
-}
-
-/* Finish the calls to members that have ended, or whose deadline has passed.
- * Try again to find a connection for those that have none. */
-static void
-finish_to_members(struct outbound *out)
-{
-	uint64_t now_ms = clock_now_ms();
-	struct outbound_call *c = out->to_members;
-
-	while (c != NULL) {
-		if (!c->has_ended && c->until_ms != 0 && c->until_ms <= now_ms)
-			outbound_link_expire(c);
-		if (!c->has_ended && c->link == NULL)
-			outbound_link_place(&c->lane->links, c);
-		if (!c->has_ended) {
-			c = c->next;
-			continue;
-		}
-		finish(c, &c->result);
-		c = out->to_members; /* `done` may have ended others. */
-	}
-}
+/* ---- opening and closing ---- */
 
 enum rk_code
 outbound_open(struct outbound **out, struct rk_error *err)
@@ -338,6 +351,15 @@ outbound_open(struct outbound **out, struct rk_error *err)
 	return RK_OK;
 }
 
+static void
+tls_close(struct outbound_tls *tls)
+{
+	tls_files_free(&tls->files);
+	tls_files_free(&tls->files_before);
+	mem_free(tls->token);
+	mem_free(tls->pin);
+}
+
 void
 outbound_close(struct outbound *out)
 {
@@ -345,12 +367,16 @@ outbound_close(struct outbound *out)
 
 	if (out == NULL)
 		return;
-	while (out->active != NULL)
-		outbound_cancel(out->active);
-	while (out->to_members != NULL)
-		outbound_cancel(out->to_members);
-	outbound_names_close(&out->names);
-	outbound_tls_close(&out->tls);
+	while (out->peer_calls != NULL || out->transfers != NULL) {
+		if (out->peer_calls != NULL)
+			outbound_cancel(
+				(struct outbound_call *)out->peer_calls);
+		else
+			out->transfers->end(out->transfers,
+					    CURLE_ABORTED_BY_CALLBACK);
+	}
+	hosts_free_all(out);
+	tls_close(&out->tls);
 	for (i = 0; i < out->lane_count; i++)
 		lane_free(out->lanes[i]);
 	close(out->poller);
@@ -386,7 +412,7 @@ outbound_use_tls_of(struct outbound *out, const struct outbound *other)
 	const struct outbound_tls *t = &other->tls;
 
 	assert(!t->is_clear_allowed);
-	outbound_tls_close(&out->tls);
+	tls_close(&out->tls);
 	out->tls = (struct outbound_tls){
 		.files = {.authority = copy(t->files.authority),
 			  .cert = copy(t->files.cert),
@@ -410,9 +436,11 @@ outbound_renew_tls(struct outbound *out, struct tls_files *files)
 void
 outbound_use_pin(struct outbound *out, const char *pin)
 {
-	outbound_tls_close(&out->tls);
+	tls_close(&out->tls);
 	out->tls = (struct outbound_tls){.pin = mem_strdup(pin), .is_on = true};
 }
+
+/* ---- the event loop ---- */
 
 int
 outbound_fd(const struct outbound *out)
@@ -425,6 +453,7 @@ outbound_timeout_ms(struct outbound *out)
 {
 	uint64_t now_ms = clock_now_ms();
 	const struct outbound_call *c;
+	const struct transfer *t;
 	uint64_t due_ms = NEVER;
 	size_t i;
 
@@ -432,7 +461,8 @@ outbound_timeout_ms(struct outbound *out)
 		if (out->lanes[i]->due_ms < due_ms)
 			due_ms = out->lanes[i]->due_ms;
 	}
-	for (c = out->to_members; c != NULL; c = c->next) {
+	for (t = out->peer_calls; t != NULL; t = t->next) {
+		c = (const struct outbound_call *)t;
 		if (c->has_ended)
 			return 0;
 		if (c->until_ms != 0 && c->until_ms < due_ms)
@@ -455,7 +485,7 @@ on_event(struct outbound *out, const struct poller_event *ev)
 	int what = 0;
 	int running;
 
-	if (outbound_link_event(&lane->links, fd, ev->what))
+	if (outbound_link_event(lane, fd, ev->what))
 		return;
 	if (ev->what & (POLLER_IN | POLLER_HUNG))
 		what |= CURL_CSELECT_IN;
@@ -466,26 +496,53 @@ on_event(struct outbound *out, const struct poller_event *ev)
 	curl_multi_socket_action(lane->multi, fd, what, &running);
 }
 
-/* If a host has several addresses and the first one is silent, libcurl gives it
- * up after half of the time to connect. But libcurl 7.88 tries the next address
+/* If a host has several addresses and the first one is silent, libcurl abandons
+ * it after half of the connect timeout. But libcurl 7.88 tries the next address
  * only at the next event of that transfer, and there is none. So trigger
  * one. */
 static void
-go_on_connecting(struct outbound *out)
+resume_connecting(struct outbound *out)
 {
-	struct outbound_call *c = out->active;
-	size_t i;
+	struct transfer *t;
 
-	if (!out->has_left_address)
-		return;
 	out->has_left_address = false;
-	for (; c != NULL; c = c->next) {
-		if (!c->was_sent)
-			outbound_go_on(c->easy);
+	for (t = out->transfers; t != NULL; t = t->next) {
+		if (t->is_connected)
+			continue;
+		curl_easy_pause(t->easy, CURLPAUSE_RECV);
+		curl_easy_pause(t->easy, CURLPAUSE_CONT);
 	}
-	for (i = 0; i < out->lane_count; i++)
-		outbound_links_go_on(&out->lanes[i]->links);
-	outbound_names_go_on(&out->names);
+}
+
+/* End the transfers whose sockets the poller cannot watch. */
+static void
+end_unwatched(struct outbound *out)
+{
+	struct transfer *t = out->transfers;
+
+	out->has_unwatched = false;
+	while (t != NULL) {
+		if (!t->is_unwatched) {
+			t = t->next;
+			continue;
+		}
+		t->end(t, CURLE_RECV_ERROR);
+		t = out->transfers; /* `done` may have ended others. */
+	}
+}
+
+static void
+end_completed(struct outbound_lane *lane)
+{
+	struct transfer *t;
+	CURLMsg *m;
+	int left;
+
+	while ((m = curl_multi_info_read(lane->multi, &left)) != NULL) {
+		assert(m->msg == CURLMSG_DONE);
+		t = transfer_of(m->easy_handle);
+		t->end(t, m->data.result);
+	}
 }
 
 void
@@ -509,12 +566,14 @@ outbound_run(struct outbound *out)
 		curl_multi_socket_action(out->lanes[i]->multi,
 					 CURL_SOCKET_TIMEOUT, 0, &running);
 	}
-	go_on_connecting(out);
+	if (out->has_left_address)
+		resume_connecting(out);
 	/* This comes last, because `done` of a call may start others. */
-	finish_unwatched(out);
+	if (out->has_unwatched)
+		end_unwatched(out);
 	for (i = 0; i < out->lane_count; i++)
-		finish_ended(out->lanes[i]);
-	finish_to_members(out);
+		end_completed(out->lanes[i]);
+	outbound_links_run(out);
 }
 
 void
@@ -527,61 +586,4 @@ outbound_wait(struct outbound *out, int timeout_ms)
 		timeout_ms = due_ms;
 	poll(&p, 1, timeout_ms);
 	outbound_run(out);
-}
-
-static struct outbound_call *
-start_to_member(struct outbound_lane *lane,
-		const struct outbound_request *request)
-{
-	struct outbound_call *c = mem_alloc(1, sizeof *c);
-
-	assert(request->data == NULL);
-	c->lane = lane;
-	c->user = request->user;
-	c->done = request->done;
-	c->once = request->once;
-	c->max_reply_bytes = request->max_reply_bytes;
-	c->started_us = clock_now_us();
-	if (request->deadline_ms != 0)
-		c->until_ms = clock_now_ms() + request->deadline_ms;
-	put(&lane->out->to_members, c);
-	outbound_link_start(&lane->links, c, request);
-	return c;
-}
-
-struct outbound_call *
-outbound_start(struct outbound *out, const struct outbound_request *request)
-{
-	struct outbound_lane *lane = lane_of(out, request->lane);
-	struct outbound_call *c = lane->idle;
-
-	if (request->is_peer)
-		return start_to_member(lane, request);
-	if (c != NULL)
-		lane->idle = c->next;
-	else
-		c = outbound_call_new(lane, &out->tls);
-	outbound_call_prepare(c, request);
-	c->to = outbound_name_use(&out->names, request->url, c->easy);
-	c->unknown = outbound_name_retry(&lane->links.unknown, c->easy);
-	put(&out->active, c);
-	MUST(curl_multi_add_handle(lane->multi, c->easy));
-	return c;
-}
-
-bool
-outbound_was_sent(const struct outbound_call *call)
-{
-	return call->was_sent;
-}
-
-void
-outbound_cancel(struct outbound_call *call)
-{
-	struct outbound_reply reply = {.outcome = OUTBOUND_CANCELLED,
-				       .why = "cancelled"};
-
-	if (call->easy == NULL && !call->has_ended)
-		outbound_link_cancel(call);
-	finish(call, &reply);
 }

@@ -1,7 +1,7 @@
-/* outbound.h - the HTTP client. Only this part uses libcurl.
+/* outbound.h - the HTTP client. Nothing else uses libcurl.
  *
- * It has no thread: the caller's loop watches its descriptor and runs it;
- * a caller without a loop uses outbound_wait(). It uses only http, without
+ * It has no thread: the caller's loop watches its descriptor and runs it; a
+ * caller without a loop uses outbound_wait(). It speaks only HTTP/1.1, without
  * proxies, redirects, .netrc or Expect. Connections are kept for later calls.
  * Each lane has its own connections, so that for example a heartbeat does not
  * wait for data. */
@@ -27,7 +27,7 @@ void payload_unref(struct payload *p); /* NULL is fine. */
 struct slice payload_slice(const struct payload *p);
 
 enum outbound_outcome {
-	OUTBOUND_OK,          /* An HTTP reply came, whatever its status. */
+	OUTBOUND_OK,          /* An HTTP reply came, with any status. */
 	OUTBOUND_UNREACHABLE, /* No part of the request was sent. */
 	OUTBOUND_DISTRUSTED,  /* The same: its certificate is not accepted. */
 	OUTBOUND_CUT,     /* The connection broke; may have been received. */
@@ -39,7 +39,7 @@ struct outbound_reply {
 	enum outbound_outcome outcome;
 	int status;        /* HTTP status; only with OUTBOUND_OK. */
 	struct slice body; /* Valid only during the callback. */
-	const char *why;   /* The reason in words, if the outcome is not OK. */
+	const char *why;   /* A message, if the outcome is not OK. */
 	uint64_t elapsed_us;
 };
 
@@ -61,13 +61,13 @@ struct outbound_request {
 	 * Content-Length. `data` and outbound_reply_header() cannot be used. */
 	bool is_peer;
 	const char *const *headers; /* "Name: value", NULL-ended, copied. */
-	uint64_t deadline_ms;       /* Time from now; 0: for ever. */
+	uint64_t deadline_ms;       /* Time from now; 0: none. */
 	size_t max_reply_bytes;
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);
 	/* If not NULL, gets the pieces of a 2xx body as they come. Returns
-	 * false to cancel the call. Of this file it may only call
+	 * false to cancel the call. It may call no function of this header but
 	 * outbound_reply_header(). */
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
@@ -78,21 +78,21 @@ RK_CHECKED enum rk_code outbound_open(struct outbound **out,
 /* Cancels all calls; NULL is fine. */
 void outbound_close(struct outbound *out);
 
-/* Encrypt all calls from now on. The files are moved; those of the certificate
- * may be missing, if `token`, which is copied, says who the client is. With
- * `is_clear_allowed` only hosts that ask for TLS get it. */
+/* Encrypt all later calls. The files are moved; certificate and key may be
+ * missing if `token`, which is copied, identifies the client. With
+ * `is_clear_allowed`, only calls to hosts that ask for TLS are encrypted. */
 void outbound_use_tls(struct outbound *out, struct tls_files *files,
 		      const char *token, bool is_clear_allowed);
 
-/* Use the same certificates and token as `other`, which does not encrypt in
- * part only. */
+/* Use the same certificates and token as `other`, which must not allow clear
+ * text. */
 void outbound_use_tls_of(struct outbound *out, const struct outbound *other);
 
 /* Use other files, which are moved, for all calls from now on. */
 void outbound_renew_tls(struct outbound *out, struct tls_files *files);
 
-/* Encrypt all calls, and accept only a server with this public key, as
- * cert_pin() has written it. */
+/* Encrypt all calls, and accept only a server with this public key, in the
+ * format of cert_pin(). */
 void outbound_use_pin(struct outbound *out, const char *pin);
 
 int outbound_fd(const struct outbound *out);
@@ -115,7 +115,7 @@ void outbound_cancel(struct outbound_call *call);
 bool outbound_was_sent(const struct outbound_call *call);
 
 /* A header of the reply; only `done` and `data` may call this. NULL if it is
- * not there. */
+ * missing. */
 const char *outbound_reply_header(const struct outbound_call *call,
 				  const char *name);
 

@@ -1,4 +1,10 @@
-/* outbound_link.c - kept connections to other members.
+/* outbound_link.c - persistent connections to peers.
+ *
+ * Members exchange thousands of short messages a second. For each, libcurl
+ * would prepare a transfer, look for a connection and parse the reply, which
+ * takes as long as everything else that a member does for a small append. So
+ * libcurl only opens these connections and sends and receives the bytes; the
+ * simple HTTP that members need is here.
  *
  *        +--------------------------+
  *        |                          v
@@ -8,26 +14,26 @@
  *        |                          |
  *        +--------------------------+-----> closed
  *
- *   CONNECTING -> BUSY    outbound_link_made   libcurl has the connection
+ *   CONNECTING -> BUSY    on_connected         libcurl has the connection
  *   CONNECTING -> IDLE    the same             and its call is over
- *   BUSY       -> IDLE    finish               the reply is whole
- *   IDLE       -> BUSY    outbound_link_place  the next request
- *   BUSY       -> LATE    leave                the call ended at its deadline
+ *   BUSY       -> IDLE    finish               the reply is complete
+ *   IDLE       -> BUSY    assign               the next request
+ *   BUSY       -> LATE    abandon              the call ended at its deadline
  *   LATE       -> IDLE    finish               the late reply is dropped
  *   any        -> closed  link_close
  *
  * A link serves one call at a time, from start to end. If the call ends while
- * the link still looks up the host's name, the link stays, and the next call
- * waits for its result. libcurl uses a thread for each look-up, which cannot be
+ * the link still resolves the host's name, the link stays, and the next call
+ * waits for its result. libcurl uses a thread for each lookup, which cannot be
  * stopped; with a silent name server there would otherwise be hundreds of them.
- * A link also stays during its TLS handshake, which takes both sides much
+ * A link also stays during its TLS handshake, which costs both sides much
  * processor time: if each heartbeat began another one, busy members would do
  * nothing else, and never elect a leader.
  *
  * For the same reason a link stays if only the reply is late. Besides, a
- * follower takes a leader for dead that closes its connection. No call waits
- * for a late link, because the host may be cut off: only the reply shows that
- * the link still works.
+ * follower assumes that its leader is dead if the leader closes its connection.
+ * No call waits for a late link, because the host may be cut off: only the
+ * reply shows that the link still works.
  *
  * For a silent host there is also one link without a call, which has enough
  * time to try all addresses of the host. */
@@ -50,12 +56,12 @@
  * with one call. */
 #define SMALL_BYTES (16U << 10)
 
-/* After this time the next call begins a link of its own, because the question
- * to the name server may have been lost, or the host be gone. */
+/* After this time the next call begins a link of its own, because the DNS query
+ * may have been lost, or the host may be down. */
 #define CONNECT_AGAIN_MS 2000
 
-/* How long a link waits for a late reply, and how many links to a host do. Busy
- * members take seconds to answer. */
+/* How long a link waits for a late reply, and how many links to one host may
+ * wait. Busy members take seconds to answer. */
 #define LATE_MS    10000
 #define LATE_LINKS 16
 
@@ -64,187 +70,168 @@
 #define ROUND_MS 2000L
 
 struct outbound_link {
-	struct outbound_links *links;
+	struct transfer transfer; /* Its handle owns the connection. */
 	struct outbound_link *next;
-	CURL *easy; /* Handle that owns the connection. */
-	int fd;     /* -1: connecting. */
-	struct bytes url;
-	struct curl_slist *to;      /* See outbound_name_use(). */
-	struct curl_slist *unknown; /* See outbound_name_retry(). */
+	int fd; /* -1: connecting. */
 	uint64_t begun_ms;
 	uint64_t generation; /* See struct outbound_tls. */
 	/* NULL: idle, late, or connecting without a call. */
 	struct outbound_call *call;
 	uint64_t late_until_ms; /* 0: not late. */
 	size_t max_reply_bytes;
-	bool tries_all;    /* The link without a call; see above. */
-	bool shakes_hands; /* Its TLS handshake has begun. */
-	bool is_clear;     /* Without TLS. */
-	bool is_kept;      /* A reply has come on this connection before. */
-	/* The socket does not take the rest of the request yet. */
-	bool is_stuck;
-	bool is_unwatched; /* The poller cannot watch its socket. */
-	size_t sent;       /* Bytes of the request that were sent. */
-	struct bytes in;   /* The reply so far. */
-	char why[CURL_ERROR_SIZE];
+	bool tries_all;  /* The link without a call; see above. */
+	bool is_reused;  /* A reply has come on this connection before. */
+	bool is_blocked; /* The socket does not accept the rest of the request.
+			  */
+	size_t sent;     /* Bytes of the request that were sent. */
+	struct bytes in; /* The reply so far. */
 };
 
-/* ---- life ---- */
+static void on_connected(struct transfer *t, CURLcode result);
+static void assign(struct outbound_call *c);
+static void fail(struct outbound_link *l, const char *why);
+
+/* ---- opening and closing ---- */
 
 static void
 link_close(struct outbound_link *l)
 {
-	struct outbound_link **at = &l->links->first;
+	struct outbound_lane *lane = l->transfer.lane;
+	struct outbound_link **at = &lane->links;
 
 	while (*at != l)
 		at = &(*at)->next;
 	*at = l->next;
 	if (l->fd >= 0)
-		poller_remove(l->links->poller, l->fd);
-	curl_multi_remove_handle(l->links->multi, l->easy);
-	curl_easy_cleanup(l->easy);
-	curl_slist_free_all(l->to);
-	curl_slist_free_all(l->unknown);
-	bytes_close(&l->url);
+		poller_remove(lane->out->poller, l->fd);
+	transfer_close(&l->transfer);
 	bytes_close(&l->in);
 	mem_free(l);
 }
 
+/* Open a link to the host of the call. */
 static struct outbound_link *
-link_new(struct outbound_links *links, const char *url, long connect_ms)
+link_new(const struct outbound_call *c, long connect_ms)
 {
+	struct outbound_lane *lane = c->transfer.lane;
 	struct outbound_link *l = mem_alloc(1, sizeof *l);
+	struct transfer *t = &l->transfer;
 
-	l->links = links;
 	l->fd = -1;
 	l->begun_ms = clock_now_ms();
-	l->generation = links->tls->generation;
-	l->easy = curl_easy_init();
-	assert(l->easy != NULL); /* Out of memory aborts. */
-	bytes_append(&l->url, url, strlen(url) + 1);
-	l->to = outbound_name_use(links->names, url, l->easy);
-	l->unknown = outbound_name_retry(&links->unknown, l->easy);
-	l->is_clear = !outbound_tls_set_url(links->tls, l->easy, url);
-	outbound_set_network(l->easy, links->tls);
-	MUST(curl_easy_setopt(l->easy, CURLOPT_ERRORBUFFER, l->why));
-	MUST(curl_easy_setopt(l->easy, CURLOPT_CONNECT_ONLY, 1L));
-	MUST(curl_easy_setopt(l->easy, CURLOPT_CONNECTTIMEOUT_MS, connect_ms));
-	MUST(curl_multi_add_handle(links->multi, l->easy));
-	l->next = links->first;
-	links->first = l;
+	l->generation = lane->out->tls.generation;
+	l->next = lane->links;
+	lane->links = l;
+	transfer_init(t, lane, on_connected);
+	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
+	transfer_set_url(t);
+	host_use_address(t);
+	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECT_ONLY, 1L));
+	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECTTIMEOUT_MS, connect_ms));
+	transfer_start(t);
 	return l;
 }
 
-/* Whether it was made with the present certificates. */
+static bool
+is_for(const struct outbound_link *l, const struct outbound_call *c)
+{
+	return strcmp((const char *)l->transfer.url.data,
+		      (const char *)c->transfer.url.data) == 0;
+}
+
+/* Whether the link was opened with the current certificates. */
 static bool
 is_current(const struct outbound_link *l)
 {
-	return l->generation == l->links->tls->generation;
+	return l->generation == l->transfer.lane->out->tls.generation;
 }
 
-/* Whether a later call can wait for the link: it still looks up its name, or is
- * in its TLS handshake. With old certificates it may trust who was revoked. */
+/* Whether a later call can wait for the link: it still resolves its name, or is
+ * in its TLS handshake. With old certificates it may trust a revoked member. */
 static bool
 is_worth_waiting(const struct outbound_link *l)
 {
 	return l->fd < 0 && !l->tries_all && is_current(l) &&
-	       (l->shakes_hands || !outbound_has_looked_up(l->easy));
+	       (l->transfer.is_in_handshake ||
+		!transfer_has_resolved(&l->transfer));
 }
 
 /* ---- the call ---- */
 
-/* Set the result of the call, which has ended. */
+/* Set the result of the call, which has ended. `why` must outlive it. */
 static void
 end(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 {
 	c->result.outcome = outcome;
+	c->result.why = why;
 	c->result.elapsed_us = clock_now_us() - c->started_us;
-	if (why != NULL) {
-		snprintf(c->why, sizeof c->why, "%s", why);
-		c->result.why = c->why;
-	}
 	if (c->link != NULL)
 		c->link->call = NULL;
 	c->link = NULL;
 	c->has_ended = true;
 }
 
-static void fail(struct outbound_link *l, const char *why);
-
 static bool
 watch(struct outbound_link *l, bool is_new)
 {
+	const struct outbound_lane *lane = l->transfer.lane;
+
 	return (is_new ? poller_add : poller_change)(
-		l->links->poller, l->fd,
-		POLLER_IN | (l->is_stuck ? POLLER_OUT : 0U),
-		l->links->mark | (uint32_t)l->fd);
+		lane->out->poller, l->fd,
+		POLLER_IN | (l->is_blocked ? POLLER_OUT : 0U),
+		lane->tag | (uint32_t)l->fd);
 }
 
-/* Send as much of the request as the socket takes now. */
+/* Send as much of the request as the socket accepts. */
 static void
 send_some(struct outbound_link *l)
 {
 	struct slice piece = outbound_call_body(l->call, l->sent);
-	bool was_stuck = l->is_stuck;
+	bool was_blocked = l->is_blocked;
 	CURLcode rc = CURLE_OK;
 	size_t n;
 
 	l->call->was_sent = true;
 	while (piece.len > 0) {
-		rc = curl_easy_send(l->easy, piece.data, piece.len, &n);
+		rc = curl_easy_send(l->transfer.easy, piece.data, piece.len,
+				    &n);
 		if (rc != CURLE_OK)
 			break;
 		l->sent += n;
 		piece = outbound_call_body(l->call, l->sent);
 	}
-	/* If the server takes no more, it may have answered already:
+	/* If the server accepts no more, it may have answered already:
 	 * receive_some() reads that first. */
-	l->is_stuck = rc != CURLE_OK;
-	if (l->is_stuck != was_stuck && !watch(l, false))
+	l->is_blocked = rc != CURLE_OK;
+	if (l->is_blocked != was_blocked && !watch(l, false))
 		fail(l, OUTBOUND_LOST);
 }
 
-static void
-carry(struct outbound_link *l, struct outbound_call *c)
-{
-	assert(l->call == NULL);
-	l->call = c;
-	l->max_reply_bytes = c->max_reply_bytes;
-	c->link = l;
-	l->sent = 0;
-	l->in.len = 0;
-	if (l->fd >= 0)
-		send_some(l);
-}
-
-/* Close the link. If it still has a call, place that on another one. */
+/* Close the link. If it still has a call, move the call to another link. */
 static void
 try_again(struct outbound_link *l)
 {
-	struct outbound_links *links = l->links;
 	struct outbound_call *c = l->call;
 
 	if (c != NULL)
 		c->link = NULL;
 	link_close(l);
 	if (c != NULL)
-		outbound_link_place(links, c);
-}
-
-/* The connection has failed. If it was kept from an earlier call, the server
- * may have closed it before the request came. Then send the request on another
- * one, unless it must not be sent twice. */
+		assign(c);
+} /* The connection has failed. If an earlier call has used it, the server may
+     have closed it before the request came. Then send the request on another
+     one, unless it must not be sent twice. */
 static void
 fail(struct outbound_link *l, const char *why)
 {
 	struct outbound_call *c = l->call;
 
-	if (c != NULL && (!l->is_kept || l->in.len > 0 || c->once))
+	if (c != NULL && (!l->is_reused || l->in.len > 0 || c->once))
 		end(c, OUTBOUND_CUT, why);
 	try_again(l);
 }
 
-/* End the call with its reply. False: the host wants TLS, and the call has
+/* End the call with its reply. False: the host asks for TLS, and the call has
  * another link. */
 static bool
 deliver(struct outbound_link *l, const struct reply_form *form)
@@ -253,8 +240,7 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 				   form->body_bytes};
 	struct outbound_call *c = l->call;
 
-	if (outbound_tls_is_wanted(l->links->tls, (const char *)l->url.data,
-				   l->is_clear, form->status, body)) {
+	if (host_asks_for_tls(&l->transfer, form->status, body)) {
 		c->was_sent = false;
 		try_again(l);
 		return false;
@@ -263,7 +249,7 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 	c->result.status = form->status;
 	/* If the answer is an error, another member may have this address
 	 * now. */
-	c->is_astray = form->status != 200;
+	c->may_have_moved = form->status != 200;
 	c->result.body = (struct slice){c->reply.data, c->reply.len};
 	end(c, OUTBOUND_OK, NULL);
 	return true;
@@ -275,16 +261,16 @@ finish(struct outbound_link *l, const struct reply_form *form)
 	if (l->call != NULL && !deliver(l, form))
 		return;
 	l->late_until_ms = 0;
-	l->is_kept = true;
+	l->is_reused = true;
 	/* There are bytes after the reply, or the reply came before the whole
 	 * request was sent. */
-	if (form->closes || l->is_stuck || !is_current(l) ||
+	if (form->closes || l->is_blocked || !is_current(l) ||
 	    l->in.len > form->head_bytes + form->body_bytes)
 		link_close(l);
 }
 
 static void
-take_reply(struct outbound_link *l)
+parse_reply(struct outbound_link *l)
 {
 	struct reply_form form;
 
@@ -293,7 +279,7 @@ take_reply(struct outbound_link *l)
 	case REPLY_HEAD_SHORT:
 		return;
 	case REPLY_HEAD_BAD:
-		fail(l, "not an answer of a member");
+		fail(l, "the reply is not from a member");
 		return;
 	case REPLY_HEAD_WHOLE:
 		break;
@@ -304,7 +290,7 @@ take_reply(struct outbound_link *l)
 		finish(l, &form);
 }
 
-/* Read all: what TLS has decrypted already wakes nobody. */
+/* Read everything: data that TLS has already buffered cause no event. */
 static void
 receive_some(struct outbound_link *l)
 {
@@ -313,10 +299,11 @@ receive_some(struct outbound_link *l)
 	size_t n;
 
 	do {
-		rc = curl_easy_recv(l->easy, bytes_reserve(&l->in, PIECE_BYTES),
+		rc = curl_easy_recv(l->transfer.easy,
+				    bytes_reserve(&l->in, PIECE_BYTES),
 				    PIECE_BYTES, &n);
 		l->in.len += rc == CURLE_OK ? n : 0;
-	} while (rc == CURLE_OK && n > 0 && l->links->tls->is_on);
+	} while (rc == CURLE_OK && n > 0 && !l->transfer.is_clear);
 	if (l->in.len == before && rc == CURLE_AGAIN)
 		return;
 	if (l->call == NULL && l->late_until_ms == 0)
@@ -324,24 +311,146 @@ receive_some(struct outbound_link *l)
 	else if (l->in.len == before)
 		fail(l, OUTBOUND_LOST);
 	else
-		take_reply(l);
+		parse_reply(l);
 }
 
-/* ---- for outbound.c ---- */
+/* Find a link for a call that has none, and send the request. */
+static void
+assign(struct outbound_call *c)
+{
+	struct outbound_link *pending = NULL, *idle = NULL;
+	uint64_t now_ms = clock_now_ms();
+	struct outbound_link *l, *next;
+
+	for (l = c->transfer.lane->links; l != NULL; l = next) {
+		next = l->next;
+		if (!is_for(l, c))
+			continue;
+		if (l->call == NULL && l->fd >= 0 &&
+		    (!is_current(l) ||
+		     (l->late_until_ms != 0 && l->late_until_ms <= now_ms)))
+			link_close(l);
+		else if (idle == NULL && l->call == NULL && l->fd >= 0 &&
+			 l->late_until_ms == 0 &&
+			 host_address_is_current(&l->transfer))
+			idle = l;
+		else if (is_worth_waiting(l) &&
+			 now_ms < l->begun_ms + CONNECT_AGAIN_MS)
+			pending = l;
+	}
+	l = idle != NULL ? idle : pending;
+	if (l == NULL)
+		l = link_new(c, OUTBOUND_RESOLVE_MS);
+	if (l->call != NULL)
+		return;
+	l->call = c;
+	l->max_reply_bytes = c->max_reply_bytes;
+	c->link = l;
+	l->sent = l->in.len = 0;
+	if (l->fd >= 0)
+		send_some(l);
+}
+
+static void
+on_connected(struct transfer *t, CURLcode result)
+{
+	struct outbound_link *l = (struct outbound_link *)t;
+	struct outbound_call *c = l->call;
+	curl_socket_t fd = CURL_SOCKET_BAD;
+	const char *why = OUTBOUND_UNWATCHED;
+
+	if (result == CURLE_OK) {
+		curl_easy_getinfo(t->easy, CURLINFO_ACTIVESOCKET, &fd);
+		l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
+		t->is_connected = true;
+		if (l->fd >= 0 && watch(l, true)) {
+			if (c != NULL)
+				send_some(l);
+			return;
+		}
+	} else {
+		host_forget_tls(t);
+		transfer_explain(t, result);
+		why = t->why;
+	}
+	if (c != NULL) {
+		c->may_have_moved = result != CURLE_OK &&
+				    result != CURLE_COULDNT_RESOLVE_HOST;
+		snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
+		end(c, c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
+		    c->transfer.why);
+	}
+	link_close(l);
+}
+
+/* Open a link without a call, which tries all addresses of the host, unless
+ * there is one already. */
+static void
+try_all_addresses(const struct outbound_call *c)
+{
+	struct outbound_link *l = c->transfer.lane->links;
+
+	while (l != NULL && (!l->tries_all || l->fd >= 0 || !is_for(l, c)))
+		l = l->next;
+	if (l == NULL)
+		link_new(c, ROUND_MS)->tries_all = true;
+}
+
+/* Let the link wait for the reply that comes too late for `c`. False: the host
+ * has only a part of the request, or enough links wait. */
+static bool
+wait_for_late_reply(struct outbound_link *l, const struct outbound_call *c)
+{
+	const struct outbound_link *other = l->transfer.lane->links;
+	size_t count = 0;
+
+	for (; other != NULL; other = other->next)
+		count += other->late_until_ms != 0 && is_for(other, c);
+	if (l->fd < 0 || l->is_blocked || count >= LATE_LINKS)
+		return false;
+	l->late_until_ms = clock_now_ms() + LATE_MS;
+	return true;
+}
+
+/* End a call before its reply has come. The late reply must not be mistaken for
+ * that of the next call. */
+static void
+abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
+{
+	struct outbound_link *l = c->link;
+
+	end(c, outcome, why);
+	if (l == NULL)
+		return;
+	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE &&
+			    transfer_has_resolved(&l->transfer);
+	if (is_worth_waiting(l) ||
+	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l, c)))
+		return;
+	link_close(l);
+	if (outcome == OUTBOUND_UNREACHABLE)
+		try_all_addresses(c);
+}
+
+/* ---- for the other files ---- */
 
 void
-outbound_link_start(struct outbound_links *links, struct outbound_call *c,
+outbound_link_start(struct outbound_call *c,
 		    const struct outbound_request *request)
 {
+	struct transfer *t = &c->transfer;
 	struct slice rest = {.len = 0};
 	const char *const *header;
 
+	assert(request->data == NULL);
+	c->started_us = clock_now_us();
+	if (request->deadline_ms != 0)
+		c->until_ms = clock_now_ms() + request->deadline_ms;
 	if (request->payload != NULL)
 		rest = payload_slice(request->payload);
-	bytes_append(&c->url, request->url, strlen(request->url) + 1);
+	bytes_append(&t->url, request->url, strlen(request->url) + 1);
 	bytes_printf(&c->head, "%s %s HTTP/1.1\r\nHost: %s\r\n",
-		     request->method, request->path,
-		     outbound_host(request->url));
+		     request->method, request->path, outbound_host(&t->url));
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++)
 		bytes_printf(&c->head, "%s\r\n", *header);
@@ -352,223 +461,57 @@ outbound_link_start(struct outbound_links *links, struct outbound_call *c,
 		bytes_append(&c->head, rest.data, rest.len);
 	else
 		c->payload = payload_ref(request->payload);
-	outbound_link_place(links, c);
-}
-
-void
-outbound_link_place(struct outbound_links *links, struct outbound_call *c)
-{
-	const char *url = (const char *)c->url.data;
-	struct outbound_link *finder = NULL, *idle = NULL;
-	uint64_t now_ms = clock_now_ms();
-	struct outbound_link *l, *next;
-
-	for (l = links->first; l != NULL; l = next) {
-		next = l->next;
-		if (strcmp((const char *)l->url.data, url) != 0)
-			continue;
-		if (l->call == NULL && l->fd >= 0 &&
-		    (!is_current(l) ||
-		     (l->late_until_ms != 0 && l->late_until_ms <= now_ms)))
-			link_close(l);
-		else if (idle == NULL && l->call == NULL && l->fd >= 0 &&
-			 l->late_until_ms == 0 &&
-			 outbound_name_is_current(links->names, url, l->to))
-			idle = l;
-		else if (is_worth_waiting(l) &&
-			 now_ms < l->begun_ms + CONNECT_AGAIN_MS)
-			finder = l;
-	}
-	l = idle != NULL ? idle : finder;
-	if (l == NULL)
-		l = link_new(links, url, OUTBOUND_LOOK_UP_MS);
-	if (l->call == NULL)
-		carry(l, c);
-}
-
-/* Start a link without a call, which tries all addresses of the host, unless
- * there is one already. */
-static void
-try_all_addresses(struct outbound_links *links, const char *url)
-{
-	struct outbound_link *l = links->first;
-
-	while (l != NULL && (!l->tries_all || l->fd >= 0 ||
-			     strcmp((const char *)l->url.data, url) != 0))
-		l = l->next;
-	if (l == NULL)
-		link_new(links, url, ROUND_MS)->tries_all = true;
-}
-
-/* Let the link wait for the reply that comes too late for its call. False: the
- * host has only a part of the request, or enough links wait. */
-static bool
-wait_for_late_reply(struct outbound_link *l)
-{
-	const struct outbound_link *other = l->links->first;
-	size_t count = 0;
-
-	for (; other != NULL; other = other->next)
-		count += other->late_until_ms != 0 &&
-			 strcmp((const char *)other->url.data,
-				(const char *)l->url.data) == 0;
-	if (l->fd < 0 || l->is_stuck || count >= LATE_LINKS)
-		return false;
-	l->late_until_ms = clock_now_ms() + LATE_MS;
-	return true;
-}
-
-/* End a call before its reply has come. The late reply must not be taken for
- * that of the next call. */
-static void
-leave(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
-{
-	struct outbound_link *l = c->link;
-	struct outbound_links *links;
-
-	end(c, outcome, why);
-	if (l == NULL)
-		return;
-	c->is_astray = outcome == OUTBOUND_UNREACHABLE &&
-		       outbound_has_looked_up(l->easy);
-	if (is_worth_waiting(l) ||
-	    (outcome == OUTBOUND_TIMEOUT && wait_for_late_reply(l)))
-		return;
-	links = l->links;
-	link_close(l);
-	if (outcome == OUTBOUND_UNREACHABLE)
-		try_all_addresses(links, (const char *)c->url.data);
-}
-
-void
-outbound_link_expire(struct outbound_call *c)
-{
-	if (c->was_sent)
-		leave(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
-	else
-		leave(c, OUTBOUND_UNREACHABLE, "timed out while connecting");
+	transfer_move(t, &t->lane->out->peer_calls);
+	assign(c);
 }
 
 void
 outbound_link_cancel(struct outbound_call *c)
 {
-	leave(c, OUTBOUND_CANCELLED, "cancelled");
+	abandon(c, OUTBOUND_CANCELLED, "cancelled");
 }
 
 bool
-outbound_link_event(struct outbound_links *links, int fd, uint32_t events)
+outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 {
-	struct outbound_link *l = links->first;
+	struct outbound_link *l = lane->links;
 
 	while (l != NULL && l->fd != fd)
 		l = l->next;
 	if (l == NULL)
 		return false;
-	if (l->is_stuck && !(events & POLLER_IN))
+	if (l->is_blocked && !(events & POLLER_IN))
 		send_some(l);
 	else
 		receive_some(l);
 	return true;
 }
 
-static struct outbound_link *
-link_of(const struct outbound_links *links, CURL *easy)
-{
-	struct outbound_link *l = links->first;
-
-	while (l != NULL && l->easy != easy)
-		l = l->next;
-	return l;
-}
-
-/* End a link that has no connection that can be used, and its call. */
-static void
-give_up(struct outbound_link *l, const char *why)
-{
-	if (l->call != NULL)
-		end(l->call,
-		    l->call->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
-		    why);
-	link_close(l);
-}
-
-bool
-outbound_link_made(struct outbound_links *links, CURL *easy, CURLcode result)
-{
-	struct outbound_link *l = link_of(links, easy);
-	curl_socket_t fd = CURL_SOCKET_BAD;
-	char why[CURL_ERROR_SIZE] = OUTBOUND_UNWATCHED;
-
-	if (l == NULL)
-		return false;
-	if (result == CURLE_OK)
-		curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &fd);
-	l->fd = fd == CURL_SOCKET_BAD ? -1 : fd;
-	if (l->fd >= 0 && watch(l, true)) {
-		if (l->call != NULL)
-			send_some(l);
-		return true;
-	}
-	if (result != CURLE_OK) {
-		outbound_tls_failed(links->tls, (const char *)l->url.data);
-		memcpy(why, l->why, sizeof why);
-		if (!outbound_tls_distrusts(easy, result, why, sizeof why))
-			outbound_say_unreachable(easy, result, why, sizeof why);
-	}
-	if (l->call != NULL)
-		l->call->is_astray = result != CURLE_OK &&
-				     result != CURLE_COULDNT_RESOLVE_HOST;
-	give_up(l, why);
-	return true;
-}
-
 void
-outbound_link_listens(struct outbound_links *links, CURL *easy)
+outbound_links_run(struct outbound *out)
 {
-	struct outbound_link *l = link_of(links, easy);
+	const uint64_t now_ms = clock_now_ms();
+	struct transfer *t = out->peer_calls;
 
-	if (l != NULL && outbound_has_looked_up(easy))
-		l->shakes_hands = true;
-}
+	while (t != NULL) {
+		struct outbound_call *c = (struct outbound_call *)t;
+		const bool has_expired = !c->has_ended && c->until_ms != 0 &&
+					 c->until_ms <= now_ms;
 
-bool
-outbound_link_unwatched(struct outbound_links *links, CURL *easy)
-{
-	struct outbound_link *l = link_of(links, easy);
-
-	if (l != NULL)
-		l->is_unwatched = true;
-	return l != NULL;
-}
-
-void
-outbound_links_end_unwatched(struct outbound_links *links)
-{
-	struct outbound_link *l = links->first, *next;
-
-	for (; l != NULL; l = next) {
-		next = l->next;
-		if (l->is_unwatched)
-			give_up(l, OUTBOUND_UNWATCHED);
+		if (has_expired && c->was_sent)
+			abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
+		else if (has_expired)
+			abandon(c, OUTBOUND_UNREACHABLE,
+				"timed out while connecting");
+		else if (!c->has_ended && c->link == NULL)
+			assign(c);
+		if (!c->has_ended) {
+			t = t->next;
+			continue;
+		}
+		outbound_call_finish(c, &c->result);
+		t = out->peer_calls; /* `done` may have ended others. */
 	}
-}
-
-void
-outbound_links_go_on(struct outbound_links *links)
-{
-	struct outbound_link *l;
-
-	for (l = links->first; l != NULL; l = l->next) {
-		if (l->fd < 0)
-			outbound_go_on(l->easy);
-	}
-}
-
-void
-outbound_links_close(struct outbound_links *links)
-{
-	while (links->first != NULL)
-		link_close(links->first);
 }
 
 /* ---- the head of a reply ---- */
@@ -582,7 +525,7 @@ outbound_links_close(struct outbound_links *links)
 
 static const char end_of_head[] = "\r\n\r\n";
 
-/* Whether the line is the header `name`; gets its value. */
+/* Whether the line is the header `name`; if so, `*value` gets its value. */
 static bool
 is_header(struct slice line, const char *name, struct slice *value)
 {

@@ -1,4 +1,4 @@
-/* outbound_parts.h - what the files outbound*.c share. */
+/* outbound_parts.h - declarations that the files outbound*.c share. */
 
 #ifndef WIRE_OUTBOUND_PARTS_H
 #define WIRE_OUTBOUND_PARTS_H
@@ -18,233 +18,168 @@
 		assert(succeeded);                                             \
 	} while (0)
 
-/* ---- outbound_call.c: encrypted connections to other hosts ---- */
+/* The time limit for resolving a name. The system waits 5 s for a silent name
+ * server before it asks the next one. Calls are often shorter, but later ones
+ * use the result. */
+#define OUTBOUND_RESOLVE_MS 12000L
 
-/* While a cluster moves to encryption, its members speak clear text to one
- * another as long as that is answered. Who wants TLS says so, and the same
- * request is sent again. */
+/* How long libcurl caches an address. Its own value for this, -1, disables the
+ * cache in version 8.14. */
+#define OUTBOUND_FOR_EVER_S 2000000000L
 
-struct tls_host;
+/* Reasons why a call failed. */
+#define OUTBOUND_LATE      "no answer in time"
+#define OUTBOUND_LOST      "lost connection"
+#define OUTBOUND_TOO_LONG  "the reply is too long"
+#define OUTBOUND_UNWATCHED "the system cannot watch the connection"
+
+/* ---- outbound.c ---- */
 
 /* A zeroed structure uses no TLS. */
 struct outbound_tls {
 	struct tls_files files;
-	struct tls_files files_before; /* For connections that have begun. */
-	uint64_t generation;           /* How often the files were changed. */
+	struct tls_files files_before; /* For handshakes in progress. */
+	uint64_t generation;           /* Counts the changes of the files. */
 	char *token;                   /* A header; NULL: none. */
-	/* The server's public key counts, not its certificate; NULL: not
-	 * so. */
-	char *pin;
+	char *pin; /* Verify this public key instead of a certificate. */
 	bool is_on;
 	bool is_clear_allowed;
-	struct tls_host *first; /* Hosts that want TLS, if it is allowed. */
 };
 
-void outbound_tls_close(struct outbound_tls *tls);
+struct outbound {
+	int poller;
+	struct outbound_lane **lanes;
+	size_t lane_count;
+	size_t lane_cap;
+	struct transfer *transfers;  /* Started, on all lanes. */
+	struct transfer *peer_calls; /* Calls that use links. */
+	struct outbound_host *hosts;
+	struct outbound_tls tls;
+	bool has_left_address; /* See resume_connecting(). */
+	bool has_unwatched;    /* See end_unwatched(). */
+};
 
-/* Give `url` to `easy`, with the scheme that its host needs. Returns whether
- * that is https. */
-bool outbound_tls_set_url(const struct outbound_tls *tls, CURL *easy,
-			  const char *url);
+struct outbound_lane {
+	struct outbound *out;
+	unsigned number;
+	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
+	CURLM *multi;
+	uint64_t due_ms;       /* When libcurl wants to be called. */
+	struct transfer *idle; /* Ended calls, for reuse. */
+	struct outbound_link *links;
+	struct curl_slist *unknown; /* Names that were not found. */
+};
 
-/* A reply has come. True: the host wants TLS, and the caller is to send the
- * same request again. */
-bool outbound_tls_is_wanted(struct outbound_tls *tls, const char *url,
-			    bool was_clear, int status, struct slice body);
-/* A connection has failed: next time the host may speak clear text again. */
-void outbound_tls_failed(struct outbound_tls *tls, const char *url);
+/* A libcurl easy handle on a lane. It is the first member of a call, of a link
+ * and of a host. */
+struct transfer {
+	struct outbound_lane *lane;
+	struct transfer *next;
+	struct transfer **as_next; /* The pointer to it in its list, or NULL. */
+	CURL *easy;
+	struct bytes url;           /* With a NUL. */
+	struct curl_slist *to;      /* For CURLOPT_CONNECT_TO. */
+	struct curl_slist *unknown; /* For CURLOPT_RESOLVE. */
+	/* libcurl is done, or the transfer is aborted. After a failure this
+	 * must stop the transfer. */
+	void (*end)(struct transfer *t, CURLcode result);
+	bool is_clear; /* Without TLS. */
+	bool is_in_handshake;
+	bool is_connected;
+	bool is_unwatched; /* The poller cannot watch its socket. */
+	char why[CURL_ERROR_SIZE];
+};
 
-/* Whether the certificate of the other side was not accepted; then `why` gets
- * the reason. */
-bool outbound_tls_distrusts(CURL *easy, CURLcode result, char *why,
-			    size_t size);
+struct outbound_lane *outbound_lane(struct outbound *out, unsigned number);
 
-/* The host in a URL, with its port. */
-const char *outbound_host(const char *url);
+/* Move `t` to the front of `list`; NULL: off its list. */
+void transfer_move(struct transfer *t, struct transfer **list);
+
+/* Create the handle. It speaks only HTTP, directly to the host, without
+ * proxies, redirects or credentials from files, even if the environment asks
+ * for them. */
+void transfer_init(struct transfer *t, struct outbound_lane *lane,
+		   void (*end)(struct transfer *t, CURLcode result));
+/* Pass t->url to libcurl, with TLS if its host needs it. */
+void transfer_set_url(struct transfer *t);
+void transfer_start(struct transfer *t);
+void transfer_stop(struct transfer *t);  /* It can be started again. */
+void transfer_close(struct transfer *t); /* Also stops it. */
+
+bool transfer_has_resolved(const struct transfer *t);
+
+/* The transfer has failed: write the reason to t->why. Returns whether the
+ * server's certificate was rejected. */
+bool transfer_explain(struct transfer *t, CURLcode result);
 
 /* ---- outbound_call.c: one request and its reply ---- */
 
-/* A call uses a libcurl easy handle, which serves many requests one after
- * the other: preparing a handle takes longer than sending a small request. A
- * call to another member uses a link instead (see below). */
-
-struct outbound_lane;
-
-/* How long to look up a name. The system needs 5 s to give up a silent name
- * server and ask the next one. Calls are often shorter, but the result is used
- * by later ones. */
-#define OUTBOUND_LOOK_UP_MS 12000L
-
-/* How long libcurl keeps the address of a name. Its own value for this, -1,
- * means no time at all to version 8.14. */
-#define OUTBOUND_FOR_EVER_S 2000000000L
-
-/* Reasons why a call failed after sending. */
-#define OUTBOUND_LATE     "no answer in time"
-#define OUTBOUND_LOST     "lost connection"
-#define OUTBOUND_TOO_LONG "the reply is too long"
-
-/* The poller accepts no more descriptors. */
-#define OUTBOUND_UNWATCHED "the system cannot wait for the connection"
-
 struct outbound_call {
-	struct outbound_lane *lane;
-	const struct outbound_tls *tls;
-	/* In the list of active or of idle calls. */
-	struct outbound_call *next;
-	/* The pointer to this call in that list, while it is active. */
-	struct outbound_call **as_next;
-	CURL *easy; /* NULL: a call to a member. */
+	struct transfer transfer; /* A call to a peer has no handle. */
 	struct curl_slist *headers;
-	struct curl_slist *to;      /* See outbound_name_use(). */
-	struct curl_slist *unknown; /* See outbound_name_retry(). */
-	struct bytes url;
 	struct bytes head; /* The start of the body, or all of a small one. */
 	struct payload *payload; /* The rest of the body. */
 	size_t sent; /* Bytes of head and payload that libcurl has read. */
 	struct bytes reply;
 	size_t max_reply_bytes;
-	bool once;         /* The request must not be sent twice. */
-	bool is_clear;     /* Without TLS. */
-	bool was_sent;     /* The request was sent, or may have been. */
-	bool was_repeated; /* libcurl has sent it again, or tried to. */
-	bool stopped;      /* `data` returned false. */
-	bool too_long;     /* The reply went over max_reply_bytes. */
-	bool is_astray;    /* The host may have another address by now. */
-	bool is_unwatched; /* The poller cannot watch its socket. */
-	char why[CURL_ERROR_SIZE];
-	/* From here to `result` the fields are only for calls to members. */
-	/* NULL: the call waits for a link, or has ended. */
-	struct outbound_link *link;
-	uint64_t started_us;
-	uint64_t until_ms; /* 0: for ever. */
-	bool has_ended;
-	struct outbound_reply result; /* Valid after the end. */
+	bool once;           /* The request must not be sent twice. */
+	bool was_sent;       /* The request was sent, or may have been. */
+	bool was_repeated;   /* libcurl has sent it again, or tried to. */
+	bool stopped;        /* `data` returned false. */
+	bool too_long;       /* The reply exceeded max_reply_bytes. */
+	bool may_have_moved; /* The host may have a new address. */
 	void *user;
 	void (*done)(void *user, struct outbound_call *call,
 		     const struct outbound_reply *reply);
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
+	/* The rest is only for calls to peers. */
+	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
+	uint64_t started_us;
+	uint64_t until_ms; /* 0: no deadline. */
+	bool has_ended;
+	struct outbound_reply result; /* Valid after the end. */
 };
 
-/* Make a call, with the options that are the same for all requests. */
-struct outbound_call *outbound_call_new(struct outbound_lane *lane,
-					const struct outbound_tls *tls);
 void outbound_call_free(struct outbound_call *c);
-
-/* Set the request; then the handle can be added to the lane. */
-void outbound_call_prepare(struct outbound_call *c,
-			   const struct outbound_request *request);
-
-/* Make the reply from libcurl's result. It points into `c`. */
-struct outbound_reply outbound_call_reply(struct outbound_call *c,
-					  CURLcode result);
-
-/* Remove all data of a request that has ended. */
-void outbound_call_reset(struct outbound_call *c);
 
 /* The next piece of the request's body after its first `at` bytes; empty at the
  * end. */
 struct slice outbound_call_body(const struct outbound_call *c, size_t at);
 
-/* Take the URL of the call again: its host may not speak TLS. */
-void outbound_call_set_url(struct outbound_call *c);
+/* Call `done`, and release the call. */
+void outbound_call_finish(struct outbound_call *c,
+			  const struct outbound_reply *reply);
 
-/* Set the network options: only HTTP, directly to that host, without proxies,
- * redirects or credentials from files, even if the environment asks for
- * them. */
-void outbound_set_network(CURL *easy, const struct outbound_tls *tls);
+/* ---- outbound_host.c: a host's address, and whether it requires TLS ---- */
 
-/* Whether libcurl has finished looking up the host's name. */
-bool outbound_has_looked_up(CURL *easy);
+/* A URL without its scheme. */
+const char *outbound_host(const struct bytes *url);
 
-/* Make libcurl continue a transfer that has no connection yet. */
-void outbound_go_on(CURL *easy);
+/* Make the transfer connect to the newest known address of its host. */
+void host_use_address(struct transfer *t);
+bool host_address_is_current(const struct transfer *t);
+void host_not_found(const struct transfer *t);
 
-/* Write the reason in words why `easy` failed before sending. */
-void outbound_say_unreachable(CURL *easy, CURLcode result, char *why,
-			      size_t size);
+/* The host may have a new address: resolve its name in the background, unless
+ * that is in progress or was done a moment ago. */
+void host_refresh(const struct transfer *t);
 
-/* ---- outbound_name.c: hosts whose address may have changed ---- */
+bool host_requires_tls(const struct transfer *t);
+/* Whether this reply asks for TLS. Then the caller sends the request again. */
+bool host_asks_for_tls(const struct transfer *t, int status, struct slice body);
+/* A connection has failed: next time the host may speak clear text again. */
+void host_forget_tls(const struct transfer *t);
 
-/* The address of a name is used until it fails, so a dead name server does
- * no harm. If the host cannot be reached there, or another one answers, the
- * name is looked up again in the background. If a host answers at the new
- * address, the next connections go there. */
+void hosts_free_all(struct outbound *out);
 
-struct outbound_name;
-
-/* A zeroed structure is valid and empty. */
-struct outbound_names {
-	struct outbound_name *first;
-};
-
-/* Let `easy` connect to the newest known address of the host of `url`. Returns
- * NULL if libcurl finds that by itself. Otherwise the caller frees the list
- * after the end of `easy`. */
-struct curl_slist *outbound_name_use(const struct outbound_names *names,
-				     const char *url, CURL *easy);
-
-/* Whether a connection that was made with the list `used` leads to the newest
- * known address. */
-bool outbound_name_is_current(const struct outbound_names *names,
-			      const char *url, const struct curl_slist *used);
-
-/* Since version 8.16 libcurl keeps in its cache that a name was not found, as
- * long as it keeps an address. Note that this happened to `easy`; then let the
- * next transfer with the same cache remove it from there. The caller frees the
- * list after the end of that one. */
-void outbound_name_failed(struct curl_slist **unknown, CURL *easy);
-struct curl_slist *outbound_name_retry(struct curl_slist **unknown, CURL *easy);
-
-/* The host of `url` may have another address: look up its name, unless that was
- * done a moment ago or is under way. `multi` must be used only for this. */
-void outbound_name_doubt(struct outbound_names *names, const char *url,
-			 CURLM *multi);
-
-/* libcurl has finished with `easy`; false if that was not for looking up a
- * name. */
-bool outbound_name_found(struct outbound_names *names, CURL *easy,
-			 CURLcode result);
-
-/* The poller cannot watch the socket of `easy`: outbound_names_end_unwatched()
- * ends the look-up later. */
-void outbound_name_unwatched(struct outbound_names *names, const CURL *easy);
-void outbound_names_end_unwatched(struct outbound_names *names);
-
-/* Continue connecting, at the next address of the host: see
- * go_on_connecting(). */
-void outbound_names_go_on(struct outbound_names *names);
-
-void outbound_names_close(struct outbound_names *names);
-
-/* ---- outbound_link.c: kept connections to other members ---- */
-
-/* Members exchange thousands of short messages a second. For each, libcurl
- * would prepare a transfer, look for a connection and parse the reply, which
- * takes as long as everything else that a member does for a small append. So
- * libcurl only makes these connections and sends and receives the bytes; the
- * simple HTTP that members need is here. */
-
-struct outbound_link;
-
-/* The links of one lane. `multi` and `poller` belong to the lane. */
-struct outbound_links {
-	CURLM *multi;
-	int poller;
-	/* The lane's place in the upper half of an event's data. */
-	uint64_t mark;
-	const struct outbound_names *names;
-	struct curl_slist *unknown; /* Names that were not found. */
-	struct outbound_tls *tls;
-	struct outbound_link *first;
-};
+/* ---- outbound_link.c: persistent connections to peers ---- */
 
 /* The result of reading the head of a reply. */
 enum reply_head {
 	REPLY_HEAD_SHORT, /* The head is not complete yet. */
 	REPLY_HEAD_WHOLE,
-	REPLY_HEAD_BAD, /* Members do not answer like this. */
+	REPLY_HEAD_BAD, /* No member sends such a reply. */
 };
 struct reply_form {
 	int status;
@@ -254,40 +189,16 @@ struct reply_form {
 };
 enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
 
-/* Send the request, or as much of it as the socket takes now. The call may end
- * during this function and the next ones: then c->has_ended is true, and
- * c->result has the outcome. */
-void outbound_link_start(struct outbound_links *links, struct outbound_call *c,
+/* Send the request, or as much of it as the socket accepts. */
+void outbound_link_start(struct outbound_call *c,
 			 const struct outbound_request *request);
-
-/* Find a link for a call that has none yet, and send the request. */
-void outbound_link_place(struct outbound_links *links, struct outbound_call *c);
-
-/* End a call whose deadline has passed, or that was cancelled. */
-void outbound_link_expire(struct outbound_call *c);
 void outbound_link_cancel(struct outbound_call *c);
 
 /* Handle an event of `fd`; false if no link has this descriptor. */
-bool outbound_link_event(struct outbound_links *links, int fd, uint32_t events);
+bool outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events);
 
-/* libcurl has made the connection `easy`, or failed to; false if it is not for
- * a link. */
-bool outbound_link_made(struct outbound_links *links, CURL *easy,
-			CURLcode result);
-
-/* libcurl waits for the host of `easy`, which may be for a link, to speak. */
-void outbound_link_listens(struct outbound_links *links, CURL *easy);
-
-/* The poller cannot watch the socket of `easy` while it connects; false if it
- * is not for a link. outbound_links_end_unwatched() ends the link and its call
- * later. */
-bool outbound_link_unwatched(struct outbound_links *links, CURL *easy);
-void outbound_links_end_unwatched(struct outbound_links *links);
-
-/* Continue connecting, at the next address of the host: see
- * go_on_connecting(). */
-void outbound_links_go_on(struct outbound_links *links);
-
-void outbound_links_close(struct outbound_links *links);
+/* Finish the calls to peers that have ended or expired, and try again to find a
+ * link for those that have none. */
+void outbound_links_run(struct outbound *out);
 
 #endif /* WIRE_OUTBOUND_PARTS_H */

@@ -1,0 +1,235 @@
+/* outbound_host.c - a host's address, and whether it requires TLS.
+ *
+ * The address of a name is used until it fails, so a dead name server does no
+ * harm. If the host cannot be reached there, or another one answers, the name
+ * is resolved again in the background. If a host answers at the new address,
+ * later connections use it.
+ *
+ * That probe has two steps: ask the name server, and connect. The name server
+ * may take long. A silent host must not, because it may soon have yet another
+ * address. libcurl has only one time limit for both. So the second step is a
+ * separate transfer, which finds the result of the first one in the cache.
+ *
+ * While a cluster migrates to TLS, its members use clear text until a host asks
+ * for TLS. Then the same request is sent again. */
+
+#include <assert.h>
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "wire/outbound_parts.h"
+#include "wire/problem.h"
+
+/* Probes have a lane of their own, because they need a separate cache. */
+#define PROBE_LANE UINT_MAX
+
+/* The delay after the first failure, which may be transient. */
+#define FIRST_PROBE_MS 100
+
+/* The shortest time between two probes of one name. While a host is down, many
+ * messages fail. */
+#define PROBE_AGAIN_MS 500
+
+/* The time to connect after the name was resolved. If there are several
+ * addresses, the first one gets half of it. */
+#define CONNECT_MS 1000L
+
+struct outbound_host {
+	struct transfer probe; /* Without a handle if none is in progress. */
+	struct outbound_host *next;
+	struct bytes url;  /* http://host:port */
+	char to[80];       /* For CURLOPT_CONNECT_TO; "": not needed. */
+	uint64_t next_ms;  /* The earliest next probe; 0: nothing has failed. */
+	bool is_resolving; /* The probe is in its first step. */
+	bool requires_tls;
+};
+
+const char *
+outbound_host(const struct bytes *url)
+{
+	const char *host = strstr((const char *)url->data, "://");
+
+	return host != NULL ? host + 3 : (const char *)url->data;
+}
+
+/* The length of `host:port`. */
+static int
+length_of(const char *host)
+{
+	return (int)strcspn(host, "/");
+}
+
+/* The host of the transfer; NULL if there is no record of it. */
+static struct outbound_host *
+find(const struct transfer *t)
+{
+	struct outbound_host *h;
+	const char *host, *known;
+
+	for (h = t->lane->out->hosts; h != NULL; h = h->next) {
+		host = outbound_host(&t->url);
+		known = outbound_host(&h->url);
+		if (length_of(host) == length_of(known) &&
+		    strncmp(host, known, strlen(known)) == 0)
+			break;
+	}
+	return h;
+}
+
+static struct outbound_host *
+find_or_add(const struct transfer *t)
+{
+	const char *host = outbound_host(&t->url);
+	struct outbound_host *h = find(t);
+
+	if (h != NULL)
+		return h;
+	h = mem_alloc(1, sizeof *h);
+	bytes_printf(&h->url, "http://%.*s%c", length_of(host), host, '\0');
+	h->next = t->lane->out->hosts;
+	return t->lane->out->hosts = h;
+}
+
+void
+hosts_free_all(struct outbound *out)
+{
+	struct outbound_host *h;
+
+	while ((h = out->hosts) != NULL) {
+		out->hosts = h->next;
+		bytes_close(&h->url);
+		mem_free(h);
+	}
+}
+
+/* ---- addresses ---- */
+
+void
+host_use_address(struct transfer *t)
+{
+	const struct outbound_host *h = find(t);
+
+	if (h != NULL && h->to[0] != '\0') {
+		t->to = curl_slist_append(NULL, h->to);
+		assert(t->to != NULL); /* Out of memory aborts. */
+	}
+	t->unknown = t->lane->unknown;
+	t->lane->unknown = NULL;
+	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECT_TO, t->to));
+	MUST(curl_easy_setopt(t->easy, CURLOPT_RESOLVE, t->unknown));
+}
+
+bool
+host_address_is_current(const struct transfer *t)
+{
+	const struct outbound_host *h = find(t);
+
+	return strcmp(h != NULL ? h->to : "",
+		      t->to != NULL ? t->to->data : "") == 0;
+}
+
+/* Since version 8.16 libcurl caches that a name was not found, for as long as
+ * it caches an address. The next transfer of the lane removes that entry. */
+void
+host_not_found(const struct transfer *t)
+{
+	const char *host = outbound_host(&t->url);
+	struct bytes entry = {.data = NULL};
+
+	bytes_printf(&entry, "-%.*s%c", length_of(host), host, '\0');
+	t->lane->unknown =
+		curl_slist_append(t->lane->unknown, (char *)entry.data);
+	assert(t->lane->unknown != NULL); /* Out of memory aborts. */
+	bytes_close(&entry);
+}
+
+static void
+end_probe(struct transfer *t, CURLcode result)
+{
+	struct outbound_host *h = (struct outbound_host *)t;
+	char *address = NULL;
+
+	curl_easy_getinfo(t->easy, CURLINFO_PRIMARY_IP, &address);
+	/* Do not use a link-local address: it needs the name of an interface,
+	 * which is missing here. */
+	if (result == CURLE_OK && address != NULL &&
+	    strncmp(address, "fe80", 4) != 0)
+		snprintf(h->to, sizeof h->to,
+			 strchr(address, ':') != NULL ? "::[%s]:" : "::%s:",
+			 address);
+	/* Keep the result in the cache for the second step. */
+	curl_easy_setopt(t->easy, CURLOPT_DNS_CACHE_TIMEOUT,
+			 OUTBOUND_FOR_EVER_S);
+	transfer_close(t);
+}
+
+/* Only the address matters, so a probe never uses TLS. */
+static void
+begin_probe(struct outbound *out, struct outbound_host *h, bool is_resolving)
+{
+	struct transfer *t = &h->probe;
+
+	h->is_resolving = is_resolving;
+	transfer_init(t, outbound_lane(out, PROBE_LANE), end_probe);
+	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECT_ONLY, 1L));
+	MUST(curl_easy_setopt(t->easy, CURLOPT_DNS_CACHE_TIMEOUT,
+			      is_resolving ? 0L : OUTBOUND_FOR_EVER_S));
+	MUST(curl_easy_setopt(t->easy, CURLOPT_CONNECTTIMEOUT_MS,
+			      is_resolving ? OUTBOUND_RESOLVE_MS : CONNECT_MS));
+	MUST(curl_easy_setopt(t->easy, CURLOPT_URL, h->url.data));
+	transfer_start(t);
+}
+
+void
+host_refresh(const struct transfer *t)
+{
+	const char *host = outbound_host(&t->url);
+	const uint64_t now_ms = clock_now_ms();
+	struct outbound_host *h;
+
+	if (host[0] == '[' ||
+	    strspn(host, "0123456789.") >= strcspn(host, ":/"))
+		return; /* An address, not a name. */
+	h = find_or_add(t);
+	if (h->next_ms == 0)
+		h->next_ms = now_ms + FIRST_PROBE_MS;
+	if (h->probe.easy == NULL && now_ms >= h->next_ms) {
+		h->next_ms = now_ms + PROBE_AGAIN_MS;
+		begin_probe(t->lane->out, h, true);
+	} else if (h->probe.easy != NULL && h->is_resolving &&
+		   transfer_has_resolved(&h->probe)) {
+		end_probe(&h->probe, CURLE_ABORTED_BY_CALLBACK);
+		begin_probe(t->lane->out, h, false);
+	}
+}
+
+/* ---- TLS ---- */
+
+bool
+host_requires_tls(const struct transfer *t)
+{
+	const struct outbound_host *h = find(t);
+
+	return h != NULL && h->requires_tls;
+}
+
+bool
+host_asks_for_tls(const struct transfer *t, int status, struct slice body)
+{
+	if (!t->lane->out->tls.is_clear_allowed || !t->is_clear ||
+	    status != problem_status(PROBLEM_TLS_REQUIRED) ||
+	    !problem_is(body, PROBLEM_TLS_REQUIRED))
+		return false;
+	find_or_add(t)->requires_tls = true;
+	return true;
+}
+
+void
+host_forget_tls(const struct transfer *t)
+{
+	if (host_requires_tls(t))
+		find(t)->requires_tls = false;
+}
