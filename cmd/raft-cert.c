@@ -21,8 +21,9 @@ struct cert_cmd {
 	uint64_t valid_ms; /* 0: not given. */
 };
 
-/* Who owns `dir`, or the directory that it will be in. But whoever owns a
- * symbolic link on the way decides where it leads. */
+/* Find the owner of `dir`, or of the directory that will contain it. The owner
+ * of a symbolic link in the path takes precedence, as that user controls where
+ * it leads. */
 static bool
 find_owner(const char *dir, struct stat *owner)
 {
@@ -44,15 +45,16 @@ find_owner(const char *dir, struct stat *owner)
 	return found;
 }
 
-/* What root makes for a member must belong to the user that runs it: so go on
- * as the owner. */
+/* Files that root creates for a member must belong to the user that runs it, so
+ * switch to the owner. */
 static void
 become_owner(const char *dir)
 {
 	struct stat st;
 
 	if (geteuid() == 0 && find_owner(dir, &st) && st.st_uid != 0)
-		/* In a user namespace an owner may have no number: stay. */
+		/* In a user namespace the owner may be unmapped: remain
+		 * root. */
 		(void)(setgroups(0, NULL) == 0 && setgid(st.st_gid) == 0 &&
 		       setuid(st.st_uid) == 0);
 }
@@ -66,8 +68,8 @@ new_authority(void *program, char **args, struct rk_error *err)
 			err) != RK_OK)
 		return err->code;
 	cmd_note(&o->cmd,
-		 "%s/ca-key.pem can make certificates: keep a copy in a safe "
-		 "place, and give it to nobody",
+		 "%s/ca-key.pem can sign certificates: keep a copy in a safe "
+		 "place, and do not share it",
 		 args[0]);
 	return RK_OK;
 }
@@ -86,7 +88,8 @@ new_member(void *program, char **args, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The invitation comes from standard input, where nobody else sees it. */
+/* The invitation comes from standard input, so that other users cannot see
+ * it. */
 static enum rk_code
 join(void *program, char **args, struct rk_error *err)
 {
@@ -168,28 +171,28 @@ revoke_name(void *program, char **args, struct rk_error *err)
 
 static const struct cmd_command commands[] = {
 	{"new", "DIR [HOST...]",
-	 "make an authority, and what member 1 needs, in DIR", new_authority},
+	 "create an authority, and the files of member 1, in DIR",
+	 new_authority},
 	{"member", "DIR ID HOST...",
-	 "make what member ID needs, in DIR/member-ID", new_member},
+	 "create the files of member ID in DIR/member-ID", new_member},
 	{"join", "DIR",
-	 "make DIR by an invitation of `raft-member invite', which it reads "
-	 "from standard input",
+	 "create DIR from an invitation of `raft-member invite', read from "
+	 "standard input",
 	 join},
-	{"client", "DIR NAME", "make what a client needs, in DIR/NAME",
+	{"client", "DIR NAME", "create the files of a client in DIR/NAME",
 	 new_client},
 	{"token", "DIR NAME",
 	 "print a token, for a client without a certificate", new_token},
-	{"list", "DIR", "who has a certificate, and until when", list},
-	{"revoke", "DIR NAME", "refuse a client or member from now on",
+	{"list", "DIR", "list the certificates and their expiry dates", list},
+	{"revoke", "DIR NAME", "revoke all certificates and tokens of NAME",
 	 revoke_name},
 	{NULL, NULL, NULL, NULL},
 };
 
 static const struct cmd_option options[] = {
 	{OPTION_SCOPE, "scope", "read|append|admin",
-	 "of a client or token (append)"},
-	{OPTION_FOR, "for", "DUR",
-	 "new, member, client: how long it is valid (365d)"},
+	 "client, token: the access to grant (append)"},
+	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -199,9 +202,9 @@ static const struct cmd_spec spec = {
 	.options = options,
 	.commands = commands,
 	.usage = "Usage: raft-cert [OPTION]... COMMAND\n"
-		 "Make the keys and certificates by which a cluster knows its "
-		 "members\n"
-		 "and clients.\n",
+		 "Create the keys and certificates that authenticate the "
+		 "members and\n"
+		 "clients of a cluster.\n",
 	.examples = "  raft-cert new /etc/raft-tls\n"
 		    "  raft-cert client --scope=read /etc/raft-tls "
 		    "prometheus\n",

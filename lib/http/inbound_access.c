@@ -18,7 +18,7 @@ access_judge(struct link *l)
 {
 	char why[TLS_WHY_BYTES];
 
-	if (tls_session_judge(l->conn.tls, l->in->trust, &l->who, why))
+	if (tls_session_verify(l->conn.tls, l->in->trust, &l->who, why))
 		return;
 	l->who = (struct who){.scope = SCOPE_NONE};
 	l->refusal = mem_strdup(why);

@@ -1,4 +1,4 @@
-/* authority.h - make keys and certificates, in memory. All text is PEM. */
+/* authority.h - create keys and certificates, in memory. All text is PEM. */
 
 #ifndef TLS_AUTHORITY_H
 #define TLS_AUTHORITY_H
@@ -11,23 +11,23 @@
 #define CERT_DAYS      365
 #define AUTHORITY_DAYS 7300
 
-/* A clock that is behind ours by less accepts a new certificate at once: also
- * one that was set to local time. */
+/* Certificates are backdated by this much, so that a host whose clock is
+ * behind, or set to local time, accepts them at once. */
 #define EARLY_S 86400
 
-/* A certificate to be made. */
+/* The contents of a new certificate. */
 struct cert_wish {
 	struct who who;
 	/* Names and addresses by which others reach a member; NULL-ended. */
 	const char *const *hosts;
-	/* Or an older certificate of the same owner, by the same authority,
-	 * which has them. */
+	/* Or copy them from this older certificate, which must have the same
+	 * owner and authority. */
 	struct slice like;
 	/* Its lifetime; 0: CERT_DAYS. It never outlives the authority. */
 	uint64_t valid_ms;
 };
 
-/* What is known of a certificate. */
+/* The fields of an existing certificate. */
 struct cert_facts {
 	struct who who;
 	char serial[41]; /* In hex. */
@@ -38,35 +38,36 @@ struct cert_facts {
 /* A new key (ECDSA P-256). The caller clears it with bytes_wipe(). */
 RK_CHECKED enum rk_code key_make(struct bytes *key, struct rk_error *err);
 
-/* A new authority, which signs itself. */
+/* A new, self-signed authority. */
 RK_CHECKED enum rk_code authority_make(const struct bytes *key,
 				       struct bytes *cert,
 				       struct rk_error *err);
 
-/* What somebody with a key sends, to get a certificate for it. */
+/* A certificate signing request for `key`. */
 RK_CHECKED enum rk_code request_make(const struct bytes *key,
 				     struct bytes *request,
 				     struct rk_error *err);
 
-/* Sign a certificate for the key of a request. Nothing else of the request
- * counts. RK_USAGE if it is none. */
+/* Sign a certificate for the key of a request. The rest of the request is
+ * ignored. RK_USAGE if the request is not valid. */
 RK_CHECKED enum rk_code
 authority_sign(const struct bytes *authority, const struct bytes *authority_key,
-	       struct slice request, const struct cert_wish *wish,
+	       struct slice request, const struct cert_wish *spec,
 	       struct bytes *cert, struct rk_error *err);
 
-/* The list of what the authority revoked, made anew of these serials. */
+/* A new revocation list with these serial numbers. */
 RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
 					 const struct bytes *authority_key,
 					 const struct cert_facts *revoked,
 					 size_t count, struct bytes *list,
 					 struct rk_error *err);
-/* The serials in such a list, which the caller frees with mem_free(); false: it
- * is damaged. */
+/* The serial numbers in such a list, which the caller frees with mem_free();
+ * false if the list is damaged. */
 bool revoked_read(struct slice list, struct cert_facts **revoked,
 		  size_t *count);
 
-/* Read a certificate; false: it is none, or has no owner that raftkit knows. */
+/* Read a certificate; false if it is not valid PEM, or names no member or
+ * client. */
 bool cert_read(struct slice cert, struct cert_facts *facts);
 
 /* The SHA-256 of a certificate's public key, in the form that libcurl's

@@ -1,10 +1,10 @@
-/* cert_dir.c - the files of an authority: who got a certificate.
+/* cert_dir.c - directories of certificates.
  *
  *   ca.pem ca-key.pem     the authority
  *   issued/SERIAL.pem     each certificate that it has signed
- *   revoked.pem           its list of those that count no more
+ *   revoked.pem           its revocation list
  *   tokens                hashes of tokens; see trust.c
- *   member-2/ alice/      what that member, or client, needs */
+ *   member-2/ alice/      the files of that member or client */
 
 #include "tls/cert_dir.h"
 
@@ -16,6 +16,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -33,15 +34,16 @@
 
 /* ---- the names and addresses of this machine ---- */
 
-#define HOSTS_MOST 32
+#define HOSTS_MAX 32
 
 struct hosts {
-	const char *names[HOSTS_MOST + 1]; /* Ended by NULL. */
+	const char *names[HOSTS_MAX + 1]; /* Ended by NULL. */
+	char texts[HOSTS_MAX][256];
 	size_t count;
 };
 
 static void
-add(struct hosts *h, const char *name)
+add_name(struct hosts *h, const char *name)
 {
 	size_t i;
 
@@ -49,8 +51,10 @@ add(struct hosts *h, const char *name)
 		if (strcmp(h->names[i], name) == 0)
 			return;
 	}
-	if (name[0] != '\0' && h->count < HOSTS_MOST)
-		h->names[h->count++] = mem_strdup(name);
+	if (name[0] == '\0' || h->count == HOSTS_MAX)
+		return;
+	snprintf(h->texts[i], sizeof h->texts[i], "%s", name);
+	h->names[h->count++] = h->texts[i];
 }
 
 /* The name with its domain, if a name server knows it. */
@@ -64,7 +68,7 @@ add_full_name(struct hosts *h, const char *name)
 	if (getaddrinfo(name, NULL, &hints, &found) != 0)
 		return;
 	if (found->ai_canonname != NULL)
-		add(h, found->ai_canonname);
+		add_name(h, found->ai_canonname);
 	freeaddrinfo(found);
 }
 
@@ -76,11 +80,12 @@ add_address(struct hosts *h, const struct sockaddr *address)
 				? sizeof(struct sockaddr_in)
 				: sizeof(struct sockaddr_in6);
 
-	/* One with a zone, such as fe80::1%eth0, means nothing elsewhere. */
+	/* An address with a zone, such as fe80::1%eth0, means nothing
+	 * elsewhere. */
 	if (getnameinfo(address, len, number, sizeof number, NULL, 0,
 			NI_NUMERICHOST) == 0 &&
 	    strchr(number, '%') == NULL)
-		add(h, number);
+		add_name(h, number);
 }
 
 static void
@@ -92,12 +97,12 @@ hosts_of_machine(struct hosts *h)
 
 	*h = (struct hosts){.count = 0};
 	if (gethostname(name, sizeof name - 1) == 0) {
-		add(h, name);
+		add_name(h, name);
 		add_full_name(h, name);
 	}
-	add(h, "localhost");
-	add(h, "127.0.0.1");
-	add(h, "::1");
+	add_name(h, "localhost");
+	add_name(h, "127.0.0.1");
+	add_name(h, "::1");
 	if (getifaddrs(&all) < 0)
 		return;
 	for (i = all; i != NULL; i = i->ifa_next) {
@@ -106,13 +111,6 @@ hosts_of_machine(struct hosts *h)
 			add_address(h, i->ifa_addr);
 	}
 	freeifaddrs(all);
-}
-
-static void
-hosts_free(struct hosts *h)
-{
-	while (h->count > 0)
-		mem_free((void *)(uintptr_t)h->names[--h->count]);
 }
 
 /* ---- files ---- */
@@ -142,18 +140,17 @@ read_list(const char *dir, const char *name, struct bytes *out,
 	return rc;
 }
 
-static enum rk_code
-write_file(const char *dir, const char *name, const struct bytes *data,
-	   struct rk_error *err)
-{
-	return file_replace(dir, name, (struct slice){data->data, data->len},
-			    err);
-}
-
 static struct slice
 slice_of(const struct bytes *b)
 {
 	return (struct slice){b->data, b->len};
+}
+
+static enum rk_code
+write_file(const char *dir, const char *name, const struct bytes *data,
+	   struct rk_error *err)
+{
+	return file_replace(dir, name, slice_of(data), err);
 }
 
 /* ---- the authority ---- */
@@ -173,8 +170,8 @@ authority_read(const char *dir, struct authority *a, struct rk_error *err)
 	if (rc == RK_OK)
 		rc = read_file(dir, TLS_AUTHORITY_KEY, PEM_BYTES, &a->key, err);
 	if (rc == RK_ABSENT)
-		error_hint(err, "the key of the authority is where "
-				"`raft-cert new' was run");
+		error_hint(err, "use the directory that `raft-cert new' has "
+				"created: it has the authority's key");
 	return rc;
 }
 
@@ -187,7 +184,7 @@ authority_close(struct authority *a)
 
 /* Keep a copy, so that the certificate can be listed and revoked. */
 static enum rk_code
-note_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
+save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 {
 	char *issued = file_path(dir, ISSUED);
 	struct cert_facts facts;
@@ -208,23 +205,23 @@ note_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 
 enum rk_code
 cert_dir_sign(const char *dir, struct slice request,
-	      const struct cert_wish *wish, struct bytes *cert,
+	      const struct cert_wish *spec, struct bytes *cert,
 	      struct rk_error *err)
 {
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
 
 	if (rc == RK_OK)
-		rc = authority_sign(&a.cert, &a.key, request, wish, cert, err);
+		rc = authority_sign(&a.cert, &a.key, request, spec, cert, err);
 	authority_close(&a);
-	return rc == RK_OK ? note_issued(dir, cert, err) : rc;
+	return rc == RK_OK ? save_issued(dir, cert, err) : rc;
 }
 
 /* ---- directories for members and clients ---- */
 
-/* Copy a list, if there is one. */
+/* Copy a file, if it exists. */
 static enum rk_code
-copy_list(const char *dir, const char *to, const char *name,
+copy_file(const char *dir, const char *to, const char *name,
 	  struct rk_error *err)
 {
 	struct bytes list = {.data = NULL};
@@ -236,75 +233,66 @@ copy_list(const char *dir, const char *to, const char *name,
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
-/* Make a key and a certificate for it, and write both, with the authority, to
+/* Create a key and a certificate for it, and write both, with the authority, to
  * the directory `to`. */
 static enum rk_code
-furnish(const char *dir, const char *to, const struct cert_wish *wish,
-	struct rk_error *err)
+issue_files(const char *dir, const char *to, const struct cert_wish *spec,
+	    struct rk_error *err)
 {
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
-	struct bytes cert = {.data = NULL}, authority = {.data = NULL};
+	struct bytes cert = {.data = NULL};
 	enum rk_code rc = key_make(&key, err);
 
 	if (rc == RK_OK)
 		rc = request_make(&key, &request, err);
 	if (rc == RK_OK)
-		rc = cert_dir_sign(dir, slice_of(&request), wish, &cert, err);
-	if (rc == RK_OK)
-		rc = read_file(dir, TLS_AUTHORITY, PEM_BYTES, &authority, err);
+		rc = cert_dir_sign(dir, slice_of(&request), spec, &cert, err);
 	if (rc == RK_OK)
 		rc = write_file(to, TLS_KEY, &key, err);
 	if (rc == RK_OK && strcmp(dir, to) != 0)
-		rc = write_file(to, TLS_AUTHORITY, &authority, err);
+		rc = copy_file(dir, to, TLS_AUTHORITY, err);
 	if (rc == RK_OK && strcmp(dir, to) != 0)
-		rc = copy_list(dir, to, TLS_REVOKED, err);
-	if (rc == RK_OK && strcmp(dir, to) != 0 && wish->who.member != 0)
-		rc = copy_list(dir, to, TLS_TOKENS, err);
+		rc = copy_file(dir, to, TLS_REVOKED, err);
+	if (rc == RK_OK && strcmp(dir, to) != 0 && spec->who.member != 0)
+		rc = copy_file(dir, to, TLS_TOKENS, err);
 	/* This comes last: a directory that has it is complete. */
 	if (rc == RK_OK)
 		rc = write_file(to, TLS_CERT, &cert, err);
 	bytes_wipe(&key);
 	bytes_close(&request);
 	bytes_close(&cert);
-	bytes_close(&authority);
 	return rc;
 }
 
-/* RK_REJECTED if the file is there. */
+/* RK_REJECTED if the file exists. Other errors show when it is written. */
 static enum rk_code
-check_free(const char *dir, const char *name, struct rk_error *err)
+check_absent(const char *dir, const char *name, struct rk_error *err)
 {
 	char *path = file_path(dir, name);
-	struct rk_error own;
-	enum rk_code rc;
-	int fd;
+	enum rk_code rc = RK_OK;
+	struct stat st;
 
-	rc = file_open(path, FILE_READ, &fd, &own);
-	if (rc == RK_OK) {
-		file_close(fd);
-		error_set(&own, RK_REJECTED, "%s exists", path);
-		rc = error_hint(&own, "use another directory, or remove it");
+	if (lstat(path, &st) == 0) {
+		error_set(err, RK_REJECTED, "%s exists", path);
+		rc = error_hint(err, "use another directory, or remove it");
 	}
 	mem_free(path);
-	if (rc == RK_ABSENT)
-		return RK_OK;
-	*err = own;
 	return rc;
 }
 
 static enum rk_code
-make_for(const char *dir, const char *name, const struct cert_wish *wish,
-	 struct rk_error *err)
+issue_dir(const char *dir, const char *name, const struct cert_wish *spec,
+	  struct rk_error *err)
 {
 	char *to = file_path(dir, name);
 	enum rk_code rc;
 	bool is_new;
 
-	rc = check_free(to, TLS_CERT, err);
+	rc = check_absent(to, TLS_CERT, err);
 	if (rc == RK_OK)
 		rc = file_make_dir(to, &is_new, err);
 	if (rc == RK_OK)
-		rc = furnish(dir, to, wish, err);
+		rc = issue_files(dir, to, spec, err);
 	mem_free(to);
 	return rc;
 }
@@ -317,7 +305,7 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 					    TLS_CERT, TLS_KEY};
 	struct bytes key = {.data = NULL}, cert = {.data = NULL};
 	struct hosts own;
-	struct cert_wish wish = {
+	struct cert_wish spec = {
 		.who = who_member(1), .hosts = hosts, .valid_ms = valid_ms};
 	enum rk_code rc;
 	size_t i;
@@ -325,7 +313,7 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 
 	rc = file_make_dir(dir, &made, err);
 	for (i = 0; i < LEN(names) && rc == RK_OK; i++)
-		rc = check_free(dir, names[i], err);
+		rc = check_absent(dir, names[i], err);
 	if (rc == RK_OK)
 		rc = key_make(&key, err);
 	if (rc == RK_OK)
@@ -338,39 +326,37 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	bytes_close(&cert);
 	if (rc != RK_OK)
 		return rc;
-	hosts_of_machine(&own);
-	if (hosts == NULL || hosts[0] == NULL)
-		wish.hosts = own.names;
-	rc = furnish(dir, dir, &wish, err);
-	hosts_free(&own);
-	return rc;
+	if (hosts == NULL || hosts[0] == NULL) {
+		hosts_of_machine(&own);
+		spec.hosts = own.names;
+	}
+	return issue_files(dir, dir, &spec, err);
 }
 
 enum rk_code
 rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	const struct cert_wish wish = {
+	const struct cert_wish spec = {
 		.who = who_member(id), .hosts = hosts, .valid_ms = valid_ms};
 	char name[40];
 
 	if (hosts == NULL || hosts[0] == NULL)
-		return error_set(err, RK_USAGE,
-				 "by which name or address do others reach "
-				 "member %" PRIu64 "?",
-				 id);
+		return error_set(
+			err, RK_USAGE,
+			"member %" PRIu64 " needs a host name or address", id);
 	snprintf(name, sizeof name, "member-%" PRIu64, id);
-	return make_for(dir, name, &wish, err);
+	return issue_dir(dir, name, &spec, err);
 }
 
 static enum rk_code
-client(const char *name, enum rk_scope scope, struct who *who,
-       struct rk_error *err)
+make_client(const char *name, enum rk_scope scope, struct who *who,
+	    struct rk_error *err)
 {
 	if (!who_name_is_valid(name))
 		return error_set(err, RK_USAGE,
-				 "'%.64s' is not a name: up to 64 of A-Z a-z "
-				 "0-9 . _ -",
+				 "invalid name '%.64s': use up to 64 of A-Z "
+				 "a-z 0-9 . _ -",
 				 name);
 	*who = (struct who){.scope = (enum who_scope)scope};
 	snprintf(who->name, sizeof who->name, "%s", name);
@@ -381,26 +367,27 @@ enum rk_code
 rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	struct cert_wish wish = {.valid_ms = valid_ms};
+	struct cert_wish spec = {.valid_ms = valid_ms};
 
-	if (client(name, scope, &wish.who, err) != RK_OK)
+	if (make_client(name, scope, &spec.who, err) != RK_OK)
 		return err->code;
-	return make_for(dir, name, &wish, err);
+	return issue_dir(dir, name, &spec, err);
 }
 
 enum rk_code
 cert_dir_begin(const char *dir, bool *made, struct rk_error *err)
 {
-	enum rk_code rc = check_free(dir, TLS_KEY, err);
+	enum rk_code rc = check_absent(dir, TLS_KEY, err);
 
 	*made = false;
 	if (rc == RK_OK)
-		rc = check_free(dir, TLS_CERT, err);
+		rc = check_absent(dir, TLS_CERT, err);
 	return rc == RK_OK ? file_make_dir(dir, made, err) : rc;
 }
 
 static enum rk_code
-keep(const char *dir, const char *name, const char *text, struct rk_error *err)
+write_text(const char *dir, const char *name, const char *text,
+	   struct rk_error *err)
 {
 	if (text == NULL)
 		return RK_OK;
@@ -416,12 +403,12 @@ cert_dir_keep(const char *dir, const struct bytes *key,
 	enum rk_code rc = write_file(dir, TLS_KEY, key, err);
 
 	if (rc == RK_OK)
-		rc = keep(dir, TLS_AUTHORITY, texts->authority, err);
+		rc = write_text(dir, TLS_AUTHORITY, texts->authority, err);
 	if (rc == RK_OK)
-		rc = keep(dir, TLS_REVOKED, texts->revoked, err);
+		rc = write_text(dir, TLS_REVOKED, texts->revoked, err);
 	if (rc == RK_OK)
-		rc = keep(dir, TLS_TOKENS, texts->tokens, err);
-	return rc == RK_OK ? keep(dir, TLS_CERT, texts->cert, err) : rc;
+		rc = write_text(dir, TLS_TOKENS, texts->tokens, err);
+	return rc == RK_OK ? write_text(dir, TLS_CERT, texts->cert, err) : rc;
 }
 
 /* ---- tokens ---- */
@@ -436,7 +423,7 @@ rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	struct who who;
 	enum rk_code rc;
 
-	if (client(name, scope, &who, err) != RK_OK)
+	if (make_client(name, scope, &who, err) != RK_OK)
 		return err->code;
 	if (!secret_make(secret))
 		return error_set(err, RK_FAILED, "no random numbers");
@@ -507,7 +494,7 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 		struct rk_error own;
 
 		rc = read_file(issued, names[i], PEM_BYTES, &cert, &own);
-		if (rc == RK_ABSENT) /* It was only the draft of another. */
+		if (rc == RK_ABSENT) /* A temporary file, renamed meanwhile. */
 			rc = RK_OK;
 		else if (rc != RK_OK)
 			*err = own;
@@ -533,7 +520,6 @@ by_name(const void *a, const void *b)
 				    (one->until_s < two->until_s);
 }
 
-/* Those that were revoked. */
 static enum rk_code
 read_revoked(const char *dir, struct issued *all, struct rk_error *err)
 {
@@ -632,7 +618,8 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 	if (rc == RK_OK)
 		rc = drop_tokens(dir, name, count, err);
 	if (rc == RK_OK && *count == 0)
-		rc = error_set(err, RK_ABSENT, "nobody here is named '%.64s'",
+		rc = error_set(err, RK_ABSENT,
+			       "no certificate or token has the name '%.64s'",
 			       name);
 	authority_close(&a);
 	bytes_close(&list);

@@ -1,24 +1,25 @@
-/* cert_dir.h - the files of an authority: who got a certificate. */
+/* cert_dir.h - directories of certificates. */
 
 #ifndef TLS_CERT_DIR_H
 #define TLS_CERT_DIR_H
 
 #include "tls/authority.h"
 
-/* The authority's key, where it lives. */
+/* Only the directory in which the authority was created has this file. */
 #define TLS_AUTHORITY_KEY "ca-key.pem"
 
-/* Sign a certificate with the authority of `dir`, and note it there. RK_ABSENT
- * if `dir` has no key of an authority. */
+/* Sign a certificate with the authority of `dir`, and keep a copy there.
+ * RK_ABSENT if `dir` has no key of an authority. */
 RK_CHECKED enum rk_code cert_dir_sign(const char *dir, struct slice request,
-				      const struct cert_wish *wish,
+				      const struct cert_wish *spec,
 				      struct bytes *cert, struct rk_error *err);
 
-/* Make a directory for a key and a certificate. RK_REJECTED if it has one. */
+/* Create a directory for a key and a certificate. RK_REJECTED if it already has
+ * either. */
 RK_CHECKED enum rk_code cert_dir_begin(const char *dir, bool *made,
 				       struct rk_error *err);
 
-/* What somebody gets with a certificate; NULL: there is none. */
+/* The files that come with a new certificate; each may be NULL. */
 struct cert_texts {
 	const char *cert;
 	const char *authority;

@@ -1,6 +1,4 @@
-/* secret.c - random words that prove who somebody is, and their hashes. */
-
-#include <stddef.h>
+/* secret.c - random secrets for tokens and invitations, and their hashes. */
 
 #include "tls/secret.h"
 
@@ -31,7 +29,8 @@ secret_hash(const char *text, uint8_t hash[SECRET_HASH])
 void
 secret_hash_bytes(const void *data, size_t len, uint8_t hash[SECRET_HASH])
 {
-	/* Fails only if there is no SHA-256. Then nothing is equal. */
+	/* Fails only if there is no SHA-256. A random hash then matches
+	 * nothing. */
 	if (gnutls_hash_fast(GNUTLS_DIG_SHA256, data, len, hash) < 0 &&
 	    gnutls_rnd(GNUTLS_RND_NONCE, hash, SECRET_HASH) < 0)
 		memset(hash, 0, SECRET_HASH);

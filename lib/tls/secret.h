@@ -1,4 +1,4 @@
-/* secret.h - random words that prove who somebody is, and their hashes. */
+/* secret.h - random secrets for tokens and invitations, and their hashes. */
 
 #ifndef TLS_SECRET_H
 #define TLS_SECRET_H
@@ -15,10 +15,10 @@ bool secret_make(char text[SECRET_BYTES]);
 void secret_hash(const char *text, uint8_t hash[SECRET_HASH]);
 void secret_hash_bytes(const void *data, size_t len, uint8_t hash[SECRET_HASH]);
 
-/* Compare in a time that tells nothing. */
+/* Compare in constant time. */
 bool secret_equal(const uint8_t a[SECRET_HASH], const uint8_t b[SECRET_HASH]);
 
-/* Overwrite, though nobody reads the memory again. */
+/* Overwrite memory in a way that the compiler cannot optimize away. */
 void secret_wipe(void *data, size_t len);
 
 #endif /* TLS_SECRET_H */

@@ -1,5 +1,4 @@
-/* tls_session.c - the encrypted side of one connection that a client has
- * opened.
+/* tls_session.c - the server side of one TLS connection.
  *
  * GnuTLS reads and writes memory here, not the socket. It would read a record
  * in two steps, and write each one by itself: these are system calls, which
@@ -13,8 +12,11 @@
 #include "base/mem.h"
 #include "tls/trust_parts.h"
 
-/* What one record can hold. */
+/* The most data in one record. */
 #define RECORD_BYTES (16U << 10)
+
+/* Further certificates of a client's chain are ignored. */
+#define CHAIN_MAX 8
 
 struct tls_session {
 	gnutls_session_t gnutls;
@@ -64,8 +66,8 @@ tls_session_new(struct trust *trust)
 		return NULL;
 	}
 	gnutls_certificate_server_set_request(s->gnutls, GNUTLS_CERT_REQUEST);
-	/* If the client knew our authority, it would keep another one's
-	 * certificate back, and not learn what is wrong with it. */
+	/* Do not name our authority: the client would withhold a certificate of
+	 * another one, and never learn what is wrong with it. */
 	gnutls_certificate_send_x509_rdn_sequence(s->gnutls, 1);
 	gnutls_transport_set_ptr(s->gnutls, s);
 	gnutls_transport_set_pull_function(s->gnutls, pull);
@@ -84,8 +86,8 @@ tls_session_free(struct tls_session *s)
 	mem_free(s);
 }
 
-/* Go on with the handshake, or decrypt a record. Returns what GnuTLS does, but
- * 1 at the end of the handshake. */
+/* Continue the handshake, or decrypt a record. Returns the result of GnuTLS,
+ * but 1 at the end of the handshake. */
 static int
 advance(struct tls_session *s, struct bytes *clear)
 {
@@ -159,14 +161,24 @@ tls_session_end(struct tls_session *s, struct bytes *out)
 }
 
 bool
-tls_session_judge(const struct tls_session *s, const struct trust *trust,
-		  struct who *who, char why[TLS_WHY_BYTES])
+tls_session_verify(const struct tls_session *s, const struct trust *trust,
+		   struct who *who, char why[TLS_WHY_BYTES])
 {
-	const gnutls_datum_t *chain;
-	unsigned count = 0;
+	gnutls_x509_crt_t crts[CHAIN_MAX] = {NULL};
+	unsigned count = 0, n = 0;
+	const gnutls_datum_t *chain =
+		gnutls_certificate_get_peers(s->gnutls, &count);
+	bool ok;
 
 	*who = (struct who){.scope = SCOPE_NONE};
-	chain = gnutls_certificate_get_peers(s->gnutls, &count);
-	return chain == NULL || count == 0 ||
-	       trust_judge(trust, chain, count, false, who, why, TLS_WHY_BYTES);
+	if (chain == NULL || count == 0)
+		return true;
+	while (n < count && n < CHAIN_MAX &&
+	       cert_import((struct slice){chain[n].data, chain[n].size},
+			   GNUTLS_X509_FMT_DER, &crts[n]) >= 0)
+		n++;
+	ok = trust_verify(trust, crts, n, false, who, why);
+	for (n = 0; n < CHAIN_MAX; n++)
+		gnutls_x509_crt_deinit(crts[n]);
+	return ok;
 }

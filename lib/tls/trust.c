@@ -1,5 +1,4 @@
-/* trust.c - whom a member trusts, and the certificate by which it is trusted.
- */
+/* trust.c - the authority, certificate and tokens of a member. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -58,7 +57,7 @@ tls_file_read(const char *path, size_t max, struct bytes *out,
 }
 
 static char *
-choose(const char *dir, const char *name, const char *path)
+choose_path(const char *dir, const char *name, const char *path)
 {
 	if (path != NULL && path[0] != '\0')
 		return mem_strdup(path);
@@ -66,7 +65,7 @@ choose(const char *dir, const char *name, const char *path)
 }
 
 static void
-drop(char **path)
+drop_path(char **path)
 {
 	mem_free(*path);
 	*path = NULL;
@@ -78,23 +77,23 @@ tls_files_find(const char *dir, const char *authority, const char *cert,
 	       struct rk_error *err)
 {
 	*files = (struct tls_files){
-		.authority = choose(dir, TLS_AUTHORITY, authority),
-		.cert = choose(dir, TLS_CERT, cert),
-		.key = choose(dir, TLS_KEY, key),
-		.revoked = choose(dir, TLS_REVOKED, NULL),
-		.tokens = choose(dir, TLS_TOKENS, NULL),
+		.authority = choose_path(dir, TLS_AUTHORITY, authority),
+		.cert = choose_path(dir, TLS_CERT, cert),
+		.key = choose_path(dir, TLS_KEY, key),
+		.revoked = choose_path(dir, TLS_REVOKED, NULL),
+		.tokens = choose_path(dir, TLS_TOKENS, NULL),
 	};
 	if (has_token && (files->cert == NULL || files->key == NULL ||
 			  access(files->cert, R_OK) < 0)) {
-		drop(&files->cert);
-		drop(&files->key);
+		drop_path(&files->cert);
+		drop_path(&files->key);
 	}
 	if (files->authority != NULL &&
 	    (has_token || (files->cert != NULL && files->key != NULL)))
 		return RK_OK;
 	tls_files_free(files);
 	error_set(err, RK_USAGE,
-		  "an authority, a certificate and its key belong together");
+		  "TLS needs an authority, a certificate and its key");
 	return error_hint(err, "give --tls=DIR, or --cacert, --cert and --key");
 }
 
@@ -108,7 +107,7 @@ tls_files_revoked(const struct tls_files *files)
 }
 
 static void
-hold(struct tls_files *files, char **path)
+copy_to_memory(struct tls_files *files, char **path)
 {
 	struct bytes data = {.data = NULL}, held = {.data = NULL};
 	struct rk_error ignored;
@@ -125,25 +124,24 @@ hold(struct tls_files *files, char **path)
 			*path = (char *)held.data;
 			files->held[files->held_count++] = fd;
 		} else {
-			/* Without /proc the file itself has to do. */
+			/* Without /proc, use the file itself. */
 			bytes_close(&held);
 			close(fd);
 		}
 	}
-	secret_wipe(data.data, data.len);
-	bytes_close(&data);
+	bytes_wipe(&data);
 }
 
 void
 tls_files_hold(struct tls_files *files)
 {
-	hold(files, &files->authority);
-	hold(files, &files->cert);
-	hold(files, &files->key);
-	hold(files, &files->revoked);
-	/* If one comes later, it counts when all files are read again. */
+	copy_to_memory(files, &files->authority);
+	copy_to_memory(files, &files->cert);
+	copy_to_memory(files, &files->key);
+	copy_to_memory(files, &files->revoked);
+	/* A list that appears later takes effect at the next reload. */
 	if (tls_files_revoked(files) == NULL)
-		drop(&files->revoked);
+		drop_path(&files->revoked);
 }
 
 void
@@ -159,7 +157,7 @@ tls_files_free(struct tls_files *files)
 	*files = (struct tls_files){.authority = NULL};
 }
 
-/* ---- judging ---- */
+/* ---- verifying ---- */
 
 static const char *
 reason(unsigned status)
@@ -200,27 +198,9 @@ trust_read_owner(gnutls_x509_crt_t crt, struct who *who)
 	}
 }
 
-static unsigned
-import_chain(const gnutls_datum_t *chain, unsigned count,
-	     gnutls_x509_crt_t *crts)
-{
-	unsigned n;
-
-	for (n = 0; n < count && n < CHAIN_MOST; n++) {
-		if (gnutls_x509_crt_init(&crts[n]) < 0)
-			break;
-		if (gnutls_x509_crt_import(crts[n], &chain[n],
-					   GNUTLS_X509_FMT_DER) < 0) {
-			gnutls_x509_crt_deinit(crts[n]);
-			break;
-		}
-	}
-	return n;
-}
-
 bool
-trust_judge(const struct trust *t, const gnutls_datum_t *chain, unsigned count,
-	    bool is_server, struct who *who, char *why, size_t size)
+trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
+	     bool is_server, struct who *who, char why[TLS_WHY_BYTES])
 {
 	gnutls_typed_vdata_st purpose = {
 		.type = GNUTLS_DT_KEY_PURPOSE_OID,
@@ -228,65 +208,39 @@ trust_judge(const struct trust *t, const gnutls_datum_t *chain, unsigned count,
 						       ? GNUTLS_KP_TLS_WWW_SERVER
 						       : GNUTLS_KP_TLS_WWW_CLIENT),
 	};
-	gnutls_x509_crt_t crts[CHAIN_MOST];
 	unsigned status = GNUTLS_CERT_INVALID;
-	unsigned n = import_chain(chain, count, crts);
-	const char *wrong = NULL;
+	const char *wrong;
 
 	*who = (struct who){.scope = SCOPE_NONE};
-	if (n > 0)
-		(void)trust_read_owner(crts[0], who);
-	if (n == 0 ||
-	    gnutls_x509_trust_list_verify_crt2(t->list, crts, n, &purpose, 1, 0,
-					       &status, NULL) < 0 ||
+	if (count > 0)
+		(void)trust_read_owner(chain[0], who);
+	if (count == 0 ||
+	    gnutls_x509_trust_list_verify_crt2(t->list, chain, count, &purpose,
+					       1, 0, &status, NULL) < 0 ||
 	    status != 0)
 		wrong = reason(status);
 	else if (who->name[0] == '\0')
 		wrong = "names neither a member nor a client of raftkit";
-	if (wrong != NULL)
-		snprintf(why, size, "the certificate %s", wrong);
-	if (wrong != NULL)
-		who->scope = SCOPE_NONE;
-	while (n > 0)
-		gnutls_x509_crt_deinit(crts[--n]);
-	return wrong == NULL;
+	else
+		return true;
+	snprintf(why, TLS_WHY_BYTES, "the certificate %s", wrong);
+	who->scope = SCOPE_NONE;
+	return false;
 }
 
 /* ---- tokens ---- */
-
-static int
-hex_digit(char c)
-{
-	static const char digits[] = "0123456789abcdef";
-	const char *at = c != '\0' ? strchr(digits, c) : NULL;
-
-	return at != NULL ? (int)(at - digits) : -1;
-}
-
-static bool
-read_hash(const char *text, uint8_t hash[32])
-{
-	size_t i;
-	int high, low;
-
-	for (i = 0; i < 32; i++) {
-		high = hex_digit(text[2 * i]);
-		low = high < 0 ? -1 : hex_digit(text[2 * i + 1]);
-		if (low < 0)
-			return false;
-		hash[i] = (uint8_t)(high << 4 | low);
-	}
-	return text[64] == ' ';
-}
 
 /* A line is `HASH SCOPE NAME`. */
 static bool
 read_token(char *line, struct token *token)
 {
-	char *scope = line + 65;
+	const size_t digits = strspn(line, "0123456789abcdef");
+	size_t size = sizeof token->hash;
+	char *scope = line + digits + 1;
 	char *name;
 
-	if (!read_hash(line, token->hash))
+	if (digits != 2 * size || line[digits] != ' ' ||
+	    gnutls_hex2bin(line, digits, token->hash, &size) < 0)
 		return false;
 	name = strchr(scope, ' ');
 	if (name == NULL)
@@ -338,7 +292,7 @@ trust_find_token(const struct trust *t, const char *token, struct who *who)
 	size_t i;
 
 	secret_hash(token, hash);
-	/* Each one is compared, so that the time tells nothing. */
+	/* Compare all of them, so that the timing reveals nothing. */
 	for (i = 0; i < t->token_count; i++) {
 		if (secret_equal(t->tokens[i].hash, hash))
 			found = &t->tokens[i];
@@ -492,8 +446,7 @@ static enum rk_code
 verify_own(struct trust *t, struct rk_error *err)
 {
 	gnutls_x509_crt_t *crts;
-	gnutls_datum_t chain[CHAIN_MOST];
-	unsigned count = 0, n = 0;
+	unsigned count = 0;
 
 	if (gnutls_certificate_get_x509_crt(t->credentials, 0, &crts, &count) <
 	    0)
@@ -502,15 +455,7 @@ verify_own(struct trust *t, struct rk_error *err)
 		1000 * (uint64_t)gnutls_x509_crt_get_activation_time(crts[0]);
 	t->until_ms =
 		1000 * (uint64_t)gnutls_x509_crt_get_expiration_time(crts[0]);
-	for (n = 0; n < count && n < CHAIN_MOST; n++) {
-		if (gnutls_x509_crt_export2(crts[n], GNUTLS_X509_FMT_DER,
-					    &chain[n]) < 0)
-			break;
-	}
-	if (trust_judge(t, chain, n, false, &t->own, t->fault, sizeof t->fault))
-		t->fault[0] = '\0';
-	while (n > 0)
-		gnutls_free(chain[--n].data);
+	(void)trust_verify(t, crts, count, false, &t->own, t->fault);
 	while (count > 0)
 		gnutls_x509_crt_deinit(crts[--count]);
 	gnutls_free(crts);
@@ -590,17 +535,16 @@ trust_own_fault(const struct trust *t)
 bool
 trust_accepts(const struct trust *t, struct slice cert, char why[TLS_WHY_BYTES])
 {
-	const gnutls_datum_t pem = {(uint8_t *)(uintptr_t)cert.data,
-				    (unsigned)cert.len};
-	gnutls_datum_t der = {.data = NULL};
+	gnutls_x509_crt_t crt = NULL;
 	struct who who;
-	bool ok = gnutls_pem_base64_decode2("CERTIFICATE", &pem, &der) >= 0;
+	bool ok;
 
 	snprintf(why, TLS_WHY_BYTES, "the certificate cannot be read");
-	ok = ok && trust_judge(t, &der, 1, true, &who, why, TLS_WHY_BYTES);
-	gnutls_free(der.data);
+	ok = cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+	     trust_verify(t, &crt, 1, true, &who, why);
+	gnutls_x509_crt_deinit(crt);
 	if (ok && who.member != t->own.member) {
-		snprintf(why, TLS_WHY_BYTES, "it is of %s", who.name);
+		snprintf(why, TLS_WHY_BYTES, "it belongs to %s", who.name);
 		ok = false;
 	}
 	return ok;

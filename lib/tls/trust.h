@@ -1,7 +1,7 @@
-/* trust.h - whom a member trusts, and the certificate by which it is trusted.
+/* trust.h - the authority, certificate and tokens of a member.
  *
- * Read from files as a whole. Later files make a new one, and connections that
- * began with the old one are judged again. */
+ * They are loaded together. A reload creates a new struct trust, and
+ * connections that began with the old one are verified again. */
 
 #ifndef TLS_TRUST_H
 #define TLS_TRUST_H
@@ -25,9 +25,8 @@ struct tls_files {
 	char *authority;
 	char *cert;
 	char *key;
-	char *revoked; /* A list of the authority; NULL or no such file: none.
-			*/
-	char *tokens;  /* Hashes of tokens; the same. */
+	char *revoked; /* May be NULL, or not exist. */
+	char *tokens;  /* Hashes of tokens; likewise. */
 	int held[4];   /* See tls_files_hold(). */
 	size_t held_count;
 };
@@ -40,16 +39,16 @@ struct tls_files {
 RK_CHECKED enum rk_code tls_file_read(const char *path, size_t max,
 				      struct bytes *out, struct rk_error *err);
 
-/* Take the files of `dir`, if it is not NULL, and in place of them those whose
- * paths are not NULL or empty. RK_USAGE if one of the first three is missing;
- * with `has_token` a client needs only the first, and gets the two others if
- * both are there. */
+/* Find the paths: each one that is neither NULL nor empty overrides the file in
+ * `dir`, which may be NULL. RK_USAGE if authority, certificate or key has no
+ * path. With `has_token` only the authority is needed; certificate and key are
+ * used if both are available. */
 RK_CHECKED enum rk_code tls_files_find(const char *dir, const char *authority,
 				       const char *cert, const char *key,
 				       bool has_token, struct tls_files *files,
 				       struct rk_error *err);
-/* The list of what was revoked; NULL: there is none. One that cannot be looked
- * at may revoke somebody. */
+/* The path of the revocation list; NULL if there is none. A list that cannot be
+ * accessed counts as present: it may revoke a certificate. */
 const char *tls_files_revoked(const struct tls_files *files);
 /* Check a client's files before it connects. RK_USAGE names a file that cannot
  * be used, and the reason. A pipe can be read only once, so it is left to
@@ -69,19 +68,19 @@ RK_CHECKED enum rk_code trust_open(const struct tls_files *files,
 struct trust *trust_ref(struct trust *t);
 void trust_unref(struct trust *t); /* NULL is fine. */
 
-/* Why others will not accept this certificate, such as that it was revoked;
- * NULL: they will. */
+/* Why others will reject this member's certificate, for example because it was
+ * revoked; NULL if they will accept it. */
 const char *trust_own_fault(const struct trust *t);
 
-/* Whether this certificate is good, and of the same owner as that of `t`. */
+/* Whether `cert` is valid, and has the same owner as the certificate of `t`. */
 bool trust_accepts(const struct trust *t, struct slice cert,
 		   char why[TLS_WHY_BYTES]);
 
-/* Whose certificate is that of this process, and when it is valid. */
+/* The owner and the validity of this member's certificate. */
 const struct who *trust_own(const struct trust *t);
 uint64_t trust_from_ms(const struct trust *t); /* Unix time. */
 uint64_t trust_until_ms(const struct trust *t);
-/* When two thirds of its time are over. */
+/* When two thirds of its lifetime are over. */
 uint64_t trust_renew_ms(const struct trust *t);
 
 /* Read a client's token: the first word of a file. RK_USAGE if there is none.
@@ -89,7 +88,7 @@ uint64_t trust_renew_ms(const struct trust *t);
 RK_CHECKED enum rk_code token_read(const char *path, struct bytes *token,
 				   struct rk_error *err);
 
-/* Who has this token; false: nobody. */
+/* Find the owner of a token; false if the token is unknown. */
 bool trust_find_token(const struct trust *t, const char *token,
 		      struct who *who);
 

@@ -1,4 +1,4 @@
-/* trust_parts.h - what trust.c shares with other files here. */
+/* trust_parts.h - GnuTLS types and functions that the files of tls share. */
 
 #ifndef TLS_TRUST_PARTS_H
 #define TLS_TRUST_PARTS_H
@@ -9,9 +9,6 @@
 #include "tls/secret.h"
 #include "tls/trust.h"
 
-/* A chain from a certificate to its authority is never longer. */
-#define CHAIN_MOST 8
-
 struct token {
 	uint8_t hash[SECRET_HASH];
 	struct who who;
@@ -21,22 +18,27 @@ struct trust {
 	unsigned refs;
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
-	gnutls_x509_trust_list_t list; /* Authorities, and what they revoked. */
+	gnutls_x509_trust_list_t list; /* Authorities, and revocations. */
 	struct who own;
-	char fault[TLS_WHY_BYTES]; /* What is wrong with it; "": nothing. */
+	char fault[TLS_WHY_BYTES]; /* Of its certificate; "": none. */
 	uint64_t from_ms;          /* Unix time. */
 	uint64_t until_ms;
 	struct token *tokens;
 	size_t token_count;
 };
 
-/* Whether an authority vouches for this chain, for a client, or for a server.
- * Then `*who` says whose it is; else `why` says what is wrong. */
-bool trust_judge(const struct trust *t, const gnutls_datum_t *chain,
-		 unsigned count, bool is_server, struct who *who, char *why,
-		 size_t size);
+/* Whether an authority has signed this chain for a client, or for a server. If
+ * so, `*who` is its owner; otherwise `why` has the reason. */
+bool trust_verify(const struct trust *t, gnutls_x509_crt_t *chain,
+		  unsigned count, bool is_server, struct who *who,
+		  char why[TLS_WHY_BYTES]);
 
-/* Find the URI that says whose the certificate is. */
+/* Returns the result of GnuTLS. `*crt` must be NULL; the caller frees it, also
+ * after a failure. */
+int cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
+		gnutls_x509_crt_t *crt);
+
+/* Find the URI that names the certificate's owner. */
 bool trust_read_owner(gnutls_x509_crt_t crt, struct who *who);
 
 #endif /* TLS_TRUST_PARTS_H */

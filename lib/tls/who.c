@@ -1,4 +1,4 @@
-/* who.c - who is at the other end of a connection, and what this one may do. */
+/* who.c - the identity and the scope of a member or client. */
 
 #include "tls/who.h"
 
