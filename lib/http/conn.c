@@ -1,4 +1,4 @@
-/* conn.c - a connection that a client has opened.
+/* conn.c - an accepted connection.
  *
  * The poller reports edges, so a socket is registered once, and `can_read` and
  * `is_blocked` remember its state. */
@@ -41,7 +41,8 @@ void
 conn_init(struct conn *c, struct conn_pool *pool, int fd, uint64_t tag)
 {
 	*c = (struct conn){.pool = pool, .fd = fd, .tag = tag};
-	/* Otherwise a reply would wait until the one before is acknowledged. */
+	/* Otherwise a reply would wait until the previous one is
+	 * acknowledged. */
 	set_option(c, TCP_NODELAY);
 	c->is_broken = !poller_add(pool->poller, fd, WATCHED, tag);
 }
@@ -54,14 +55,14 @@ conn_close(struct conn *c)
 	poller_remove(c->pool->poller, c->fd);
 	close(c->fd);
 	c->used = c->in.len;
-	conn_rest(c);
+	conn_release_input(c);
 	bytes_close(&c->out);
 	tls_session_free(c->tls);
 	*c = (struct conn){.pool = c->pool, .fd = -1, .is_broken = true};
 }
 
 void
-conn_notice(struct conn *c, unsigned what)
+conn_note_event(struct conn *c, unsigned what)
 {
 	c->can_read |= (what & ~POLLER_OUT) != 0;
 	c->is_shut |= (what & (POLLER_SHUT | POLLER_HUNG)) != 0;
@@ -177,7 +178,7 @@ conn_consume(struct conn *c, size_t len)
 }
 
 void
-conn_rest(struct conn *c)
+conn_release_input(struct conn *c)
 {
 	const struct slice rest = conn_input(c);
 
@@ -218,7 +219,8 @@ conn_commit(struct conn *c)
 }
 
 /* Most sockets never block, and a unix socket would report each time that the
- * client has read something. So output is watched from the first time on. */
+ * client has read something. So output is watched only after the socket has
+ * blocked once. */
 static void
 block(struct conn *c)
 {

@@ -1,5 +1,5 @@
-/* conn.h - a connection that a client has opened: its socket, its TLS, and the
- * bytes on their way. It knows nothing of requests.
+/* conn.h - an accepted connection: its socket, its TLS session and its buffers.
+ * It knows nothing of requests.
  *
  * No call waits. An idle connection holds no buffer: all of them read into the
  * memory of their pool, and keep only what they could not use yet. */
@@ -10,12 +10,12 @@
 #include "base/bytes.h"
 #include "tls/tls_session.h"
 
-/* What the connections of one thread share. */
+/* Resources that the connections of one thread share. */
 struct conn_pool {
 	int poller;
 	struct bytes input;  /* Lent to one connection at a time. */
-	struct bytes cipher; /* What has come, before it is decrypted. */
-	struct bytes clear;  /* What is to be sent, before it is encrypted. */
+	struct bytes cipher; /* Input, before it is decrypted. */
+	struct bytes clear;  /* Output, before it is encrypted. */
 };
 
 struct conn {
@@ -23,7 +23,7 @@ struct conn {
 	uint64_t tag; /* Of its events. */
 	int fd;       /* -1: closed. */
 	bool can_read;
-	bool is_blocked;     /* The socket takes no more. */
+	bool is_blocked;     /* The socket's buffer is full. */
 	bool watches_output; /* It has been blocked before. */
 	bool has_borrowed;   /* `in` is the pool's memory. */
 	bool is_shut;        /* The client sends no more; some may be unread. */
@@ -41,12 +41,13 @@ struct conn {
 
 void conn_pool_close(struct conn_pool *pool); /* Also its poller. */
 
-/* Take the socket `fd`; it is broken if it cannot be watched. */
+/* Take ownership of the socket `fd`. The connection is broken if the poller
+ * cannot watch it. */
 void conn_init(struct conn *c, struct conn_pool *pool, int fd, uint64_t tag);
 void conn_close(struct conn *c); /* Fine if it is closed already. */
 
 /* Note an event of the pool's poller. */
-void conn_notice(struct conn *c, unsigned what);
+void conn_note_event(struct conn *c, unsigned what);
 
 /* Look at the first byte without reading it; false if there is none. */
 bool conn_peek(struct conn *c, uint8_t *byte);
@@ -54,25 +55,25 @@ bool conn_peek(struct conn *c, uint8_t *byte);
 /* All that follows is TLS, from the handshake on. */
 void conn_start_tls(struct conn *c, struct trust *trust);
 
-/* Read at most `most` bytes off the socket; false if there were none. Call
- * conn_rest() before another connection reads. */
-bool conn_receive(struct conn *c, size_t most);
+/* Read at most `max` bytes from the socket; false if there were none. Call
+ * conn_release_input() before another connection reads. */
+bool conn_receive(struct conn *c, size_t max);
 
-/* What was received and is not consumed yet, in clear text. */
+/* The decrypted input that is not consumed yet. */
 struct slice conn_input(const struct conn *c);
 void conn_consume(struct conn *c, size_t len);
-void conn_rest(struct conn *c);
+void conn_release_input(struct conn *c);
 
 /* Where to append clear text for the client. Call conn_commit() before anything
  * else is done with any connection. */
 struct bytes *conn_output(struct conn *c);
 void conn_commit(struct conn *c);
 
-/* Send what the socket takes; true if nothing is left. */
+/* Send as much as the socket accepts; true if nothing is left. */
 bool conn_flush(struct conn *c);
 
-/* Tell the client that nothing more will be sent, after what is left to send.
- * What it still sends is not decrypted. */
+/* Shut down the output once the rest is sent. Further input is not
+ * decrypted. */
 void conn_finish(struct conn *c);
 
 #endif /* HTTP_CONN_H */

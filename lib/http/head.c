@@ -22,9 +22,9 @@ after(struct slice s, size_t len)
 	return (struct slice){s.data + len, s.len - len};
 }
 
-/* The place of the first `c`, or the length. */
+/* The index of the first `c`, or the length. */
 static size_t
-place_of(struct slice s, char c)
+index_of(struct slice s, char c)
 {
 	const uint8_t *p = s.len > 0 ? memchr(s.data, c, s.len) : NULL;
 
@@ -79,7 +79,7 @@ token_length(struct slice s)
 	return i;
 }
 
-/* Another server may take a control byte for the end of a line. */
+/* Another server may mistake a control byte for the end of a line. */
 static bool
 has_control(struct slice s)
 {
@@ -112,10 +112,10 @@ struct line_of_head {
 static bool
 take_line(struct slice *in, size_t most, struct line_of_head *line)
 {
-	const struct slice room = before(*in, most);
-	const size_t len = place_of(room, '\n');
+	const struct slice window = before(*in, most);
+	const size_t len = index_of(window, '\n');
 
-	if (len == room.len)
+	if (len == window.len)
 		return false;
 	line->is_bare = len == 0 || in->data[len - 1] != '\r';
 	line->text = before(*in, line->is_bare ? len : len - 1);
@@ -164,7 +164,7 @@ read_request_line(struct slice line, struct head *h, struct head_fault *fault)
 	const size_t end_len = strlen(" HTTP/1.1");
 	const uint8_t *end;
 
-	h->method = before(line, place_of(line, ' '));
+	h->method = before(line, index_of(line, ' '));
 	if (line.len <= h->method.len + 1 + end_len)
 		return refuse(fault, PROBLEM_BAD_REQUEST, "not HTTP/1.1");
 	h->target = after(before(line, line.len - end_len), h->method.len + 1);
@@ -174,9 +174,9 @@ read_request_line(struct slice line, struct head *h, struct head_fault *fault)
 		return refuse(fault, PROBLEM_BAD_REQUEST, "not HTTP/1.1");
 	if (end[6] != '1')
 		return refuse(fault, PROBLEM_HTTP_VERSION,
-			      "a member speaks HTTP/1.1");
+			      "only HTTP/1.x is supported");
 	h->is_old = end[8] == '0';
-	if (has_control(h->target) || place_of(h->target, '\t') < h->target.len)
+	if (has_control(h->target) || index_of(h->target, '\t') < h->target.len)
 		return refuse(fault, PROBLEM_BAD_REQUEST,
 			      "a control byte in the target");
 	return HEAD_WHOLE;
@@ -207,8 +207,7 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 		return HEAD_FOREIGN;
 	if (!take_line(&rest, rest.len, &first))
 		return is_full ? refuse(fault, PROBLEM_TARGET_TOO_LONG,
-					"the first line of the request has no "
-					"end")
+					"the request line is too long")
 			       : HEAD_SHORT;
 	if (read_request_line(first.text, h, fault) == HEAD_BAD)
 		return HEAD_BAD;
@@ -261,7 +260,7 @@ head_lists(const struct head *h, const char *name, const char *word)
 		if (!head_word_is(h->fields[i].name, name))
 			continue;
 		for (rest = h->fields[i].value;; rest = after(rest, len + 1)) {
-			len = place_of(rest, ',');
+			len = index_of(rest, ',');
 			if (head_word_is(trimmed(before(rest, len)), word))
 				return true;
 			if (len == rest.len)
@@ -280,8 +279,8 @@ head_split_target(struct slice target, struct slice *host)
 	if (!head_word_is(before(target, strlen(SCHEME)), SCHEME))
 		return target;
 	target = after(target, strlen(SCHEME));
-	*host = before(target, place_of(target, '/'));
-	*host = before(*host, place_of(*host, '?'));
+	*host = before(target, index_of(target, '/'));
+	*host = before(*host, index_of(*host, '?'));
 	return after(target, host->len);
 }
 
@@ -290,12 +289,12 @@ head_check_path(struct slice path)
 {
 	if (path.len == 0 || path.data[0] != '/')
 		return "the target is not a path";
-	if (place_of(path, ' ') < path.len)
+	if (index_of(path, ' ') < path.len)
 		return "a space in the target";
 	/* A target has no fragment (RFC 9112, 3.2). A proxy that reads one as
 	 * such would ask for another path. */
-	if (place_of(path, '#') < path.len)
-		return "a # in the target: there it is %23";
+	if (index_of(path, '#') < path.len)
+		return "a # in the target must be encoded as %23";
 	if (memmem(path.data, path.len, "%00", 3) != NULL)
 		return "a control byte in the target";
 	return NULL;
@@ -392,14 +391,13 @@ read_chunk_line(struct body *b, struct slice *in, struct head_fault *fault)
 	struct head_field ignored;
 	const char *why;
 
-	if (!take_line(in, most, &line))
+	if (!take_line(in, most, &line)) {
+		why = b->stage == BODY_CHUNK_END
+			      ? "a chunk is longer than its size"
+			      : "a line in the chunks is too long";
 		return in->len < most ? HEAD_SHORT
-				      : refuse(fault, PROBLEM_BAD_REQUEST,
-					       b->stage == BODY_CHUNK_END
-						       ? "a chunk is longer "
-							 "than it says"
-						       : "a line in the chunks "
-							 "has no end");
+				      : refuse(fault, PROBLEM_BAD_REQUEST, why);
+	}
 	if (line.is_bare)
 		return refuse(fault, PROBLEM_BAD_REQUEST,
 			      "a line in the chunks does not end with CR LF");

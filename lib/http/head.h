@@ -3,8 +3,8 @@
  *
  * Pure: no socket, and no memory of its own. Where a proxy might read a request
  * differently, a client could hide a second request in it. So nothing is
- * guessed: what does not fit the grammar is refused. The result never depends
- * on how the bytes were cut into packets. */
+ * guessed: input that does not fit the grammar is refused. The result never
+ * depends on how the bytes were cut into packets. */
 
 #ifndef HTTP_HEAD_H
 #define HTTP_HEAD_H
@@ -15,7 +15,7 @@
 
 #define HEAD_FIELDS 48
 
-/* A request that a member passes on has a few fields more than the client
+/* A request that a member forwards has a few more fields than the client
  * sent. */
 #define HEAD_BYTES (LIMIT_HTTP_HEAD_BYTES + 512U)
 
@@ -67,11 +67,11 @@ bool head_lists(const struct head *h, const char *name, const char *word);
  * target: `host->data` is NULL if it has no host. The rest is returned. */
 struct slice head_split_target(struct slice target, struct slice *host);
 
-/* What is wrong with a path and its query; NULL: nothing. */
+/* Check a path and its query. Returns the fault, or NULL. */
 const char *head_check_path(struct slice path);
 
 /* Write `text` with %XX decoded, and a NUL. In a query `+` is a space. Returns
- * the place after the NUL. */
+ * the position after the NUL. */
 char *head_decode(char *to, struct slice text, bool is_query);
 
 enum body_stage {
@@ -86,16 +86,15 @@ enum body_stage {
 /* How far a body has been read. */
 struct body {
 	enum body_stage stage;
-	uint64_t left; /* Bytes of the body, the chunk, or at most the trailer.
-			*/
+	/* Bytes left of the body or the chunk; or the limit of the trailer. */
+	uint64_t left;
 	uint64_t allowed; /* Bytes that further chunks may have. */
 };
 
-/* Find out how the body of a request is framed. Returns what is wrong with
- * that, or NULL. */
+/* Find out how the body of a request is framed. Returns the fault, or NULL. */
 const char *body_init(struct body *b, const struct head *h);
 
-/* Allow so many bytes; false if the body is known to have more. */
+/* Limit the body to `most` bytes; false if it is known to be larger. */
 bool body_limit(struct body *b, uint64_t most);
 
 /* Take the next piece off `in`. `*data` gets the part of it that is content,

@@ -21,7 +21,8 @@
 struct inbound;
 
 /* A request. It must be answered exactly once, by inbound_reply() or
- * inbound_stream(), and is valid until then, even if the client has gone. */
+ * inbound_stream(), and is valid until then, even if the client has
+ * disconnected. */
 struct inbound_request;
 
 enum inbound_method {
@@ -35,8 +36,8 @@ enum inbound_method {
 /* Enough for the names of all methods. */
 #define INBOUND_ALLOW_BYTES sizeof "GET, HEAD, POST, PUT, DELETE"
 
-/* Whose requests are answered that are not encrypted, if others can be. A unix
- * socket needs no encryption. */
+/* Which unencrypted requests a member with TLS serves. A unix socket needs no
+ * encryption. */
 enum inbound_clear_text {
 	CLEAR_TEXT_NEAR, /* Those of clients on this machine. */
 	CLEAR_TEXT_ALL,  /* Also of members. */
@@ -44,24 +45,24 @@ enum inbound_clear_text {
 };
 
 struct inbound_settings {
-	const char *host; /* An address in numbers, or "localhost". */
+	const char *host; /* A numeric address, or "localhost". */
 	uint16_t port;    /* 0: any. */
 	/* More names that a client may use as the Host, separated by commas;
 	 * may be NULL. The address itself, localhost and loopback addresses are
-	 * always allowed; and all addresses in numbers if 0.0.0.0 or :: is one
-	 * of them. */
+	 * always allowed; and all numeric addresses if 0.0.0.0 or :: is one of
+	 * them. */
 	const char *allowed_hosts;
-	/* Beyond these two, some client has to give way: see inbound_room.c. */
+	/* Beyond these two limits a client is evicted: see inbound_evict.c. */
 	unsigned max_connections;
-	size_t max_unfinished_bytes; /* Of all bodies that are still coming. */
+	size_t max_unfinished_bytes; /* Of all incomplete bodies. */
 	uint64_t header_deadline_ms; /* For a complete head. */
 	uint64_t body_deadline_ms;   /* For the body; plus 1 s for each MiB. */
 	/* NULL: nothing is encrypted, and everybody may do everything. A
 	 * reference is taken. */
 	struct trust *trust;
 	enum inbound_clear_text clear_text;
-	/* What a client needs for a request, if there is `trust`. NULL: it must
-	 * be a member. */
+	/* The scope that a request needs, if there is `trust`. NULL: only
+	 * members have access. */
 	enum who_scope (*scope)(void *context, enum inbound_method method,
 				const char *path);
 	const struct trace *trace;
@@ -75,7 +76,7 @@ struct inbound_settings {
 	 * not called by inbound_close(). May be NULL. */
 	void (*gone)(void *context, uint64_t mark);
 	/* The largest body for this request; called before the body is read. 0:
-	 * the request has no body, and what comes is ignored. */
+	 * the request has no body, and any that is sent is ignored. */
 	size_t (*body_limit)(void *context, enum inbound_method method,
 			     const char *path);
 	/* Write the methods of a path, for the header Allow. NULL: all
@@ -89,8 +90,8 @@ struct inbound_settings {
 RK_CHECKED enum rk_code inbound_open(const struct inbound_settings *settings,
 				     struct inbound **in, struct rk_error *err);
 
-/* Listen at another place, too: at an address, or at the path after
- * URL_OF_PATH. `*bound` gets the port. */
+/* Also listen on another address, or on the path after URL_OF_PATH. `*bound`
+ * gets the port. */
 RK_CHECKED enum rk_code inbound_open_door(struct inbound *in, const char *host,
 					  uint16_t port, uint16_t *bound,
 					  struct rk_error *err);
@@ -100,8 +101,8 @@ RK_CHECKED enum rk_code inbound_open_door(struct inbound *in, const char *host,
  * fine. */
 void inbound_close(struct inbound *in);
 
-/* Use other certificates from now on. Clients whom these do not let in are cut
- * off. */
+/* Replace the certificates. Clients that the new ones reject are
+ * disconnected. */
 void inbound_set_trust(struct inbound *in, struct trust *trust);
 
 uint16_t inbound_port(const struct inbound *in);
@@ -112,7 +113,7 @@ int inbound_fd(const struct inbound *in);
 int inbound_timeout_ms(struct inbound *in);
 void inbound_run(struct inbound *in); /* Must not be called by `handle`. */
 
-/* Send the replies that were given since the last run. They do not leave
+/* Send the replies that were given since the last run. They are not sent
  * earlier, so the caller can finish its work first. The next run would send
  * them, too. */
 void inbound_flush(struct inbound *in);
@@ -121,35 +122,34 @@ struct inbound_counts {
 	uint64_t connections; /* Accepted. */
 	uint64_t requests;    /* Complete ones, given to `handle`. */
 	uint64_t refused;     /* Answered here with an error. */
-	uint64_t reaped;      /* Closed as too slow, or to make room. */
+	uint64_t reaped;      /* Closed as too slow, or evicted. */
 	uint64_t open;        /* Connections that are open now. */
 };
 struct inbound_counts inbound_counts(const struct inbound *in);
 
-/* The parts of a request. Query values are decoded; NULL: the name is not
- * there, "": it has no value. The case of header names does not matter. */
+/* The parts of a request. Query values are decoded; NULL: the name is missing,
+ * "": it has no value. The case of header names does not matter. */
 enum inbound_method inbound_method(const struct inbound_request *r);
 const char *inbound_path(const struct inbound_request *r);
 const char *inbound_url(const struct inbound_request *r); /* With query. */
 const char *inbound_query(const struct inbound_request *r, const char *name);
-/* Append all values of a name that may be there several times, each with a
- * newline. */
+/* Append all values of a name that may be repeated, each with a newline. */
 void inbound_query_all(const struct inbound_request *r, const char *name,
 		       struct bytes *values);
 const char *inbound_header(const struct inbound_request *r, const char *name);
 struct slice inbound_body(const struct inbound_request *r);
-/* The member that has sent the request, by its certificate; 0: it is not known,
- * or has passed on that of a client. */
+/* The member that has sent the request, by its certificate; 0 if it is unknown,
+ * or has forwarded a client's request. */
 rk_id inbound_member(const struct inbound_request *r);
-/* Whether the client may speak as this member: by its certificate, or because
+/* Whether the client may act as this member: by its certificate, or because
  * members need none. */
 bool inbound_speaks_for(const struct inbound_request *r, rk_id member);
 /* Move the body to `to`, which must be empty. Results of inbound_body() are not
  * valid afterwards. */
 void inbound_take_body(struct inbound_request *r, struct bytes *to);
 
-/* What the client may do. A member that passes its request on to another member
- * says so in this header, and that member allows no more. */
+/* The client's scope. A member that forwards a request states the scope in this
+ * header, and the receiving member grants no more. */
 #define INBOUND_SCOPE "Raft-Scope"
 enum who_scope inbound_scope(const struct inbound_request *r);
 
@@ -160,7 +160,7 @@ void inbound_mark(struct inbound_request *r, uint64_t mark);
 
 /* Whether no answer can reach the client any more. */
 bool inbound_is_gone(const struct inbound_request *r);
-/* Whether the client has gone, or has closed its sending side. */
+/* Whether the client has disconnected, or has closed its sending side. */
 bool inbound_has_left(const struct inbound_request *r);
 
 /* Add a header to the reply. The strings are copied. */
@@ -176,12 +176,12 @@ void inbound_add_lines(struct inbound_request *r, const struct bytes *lines);
 void inbound_reply(struct inbound_request *r, int status, const char *type,
 		   struct bytes *body);
 
-/* Answer with a stream. `next` is called when the client can take more data. It
- * appends them to `out`, and returns false at the end. If it appends nothing,
- * it is called again after inbound_wake(). While the server closes, it is
- * called once more; a stream that has not ended then is cut off. `closed` is
- * called once, when the stream has ended or the client has gone; the stream is
- * not valid afterwards. */
+/* Answer with a stream. `next` is called when the client can accept more data.
+ * It appends them to `out`, and returns false at the end. If it appends
+ * nothing, it is called again after inbound_wake(). While the server closes, it
+ * is called once more; a stream that has not ended then is cut off. `closed` is
+ * called once, when the stream has ended or the client has disconnected; the
+ * stream is not valid afterwards. */
 struct inbound_stream;
 struct inbound_stream *
 inbound_stream(struct inbound_request *r, int status, const char *type,

@@ -1,7 +1,8 @@
-/* inbound_access.c - who may ask for what.
+/* inbound_access.c - decide whether a request is allowed.
  *
- * A client is known by its certificate, or by the token of a request. */
+ * A client is identified by its certificate, or by the token of a request. */
 
+#include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +14,10 @@
 
 #define BEARER "Bearer "
 
+/* ---- certificates, tokens and scopes ---- */
+
 void
-access_judge(struct link *l)
+access_verify(struct link *l)
 {
 	char why[TLS_WHY_BYTES];
 
@@ -26,12 +29,12 @@ access_judge(struct link *l)
 }
 
 void
-access_judge_again(struct link *l)
+access_verify_again(struct link *l)
 {
-	if (!l->is_doubted)
+	if (!l->must_verify)
 		return;
-	l->is_doubted = false;
-	access_judge(l);
+	l->must_verify = false;
+	access_verify(l);
 	if (l->refusal != NULL)
 		link_close(l);
 }
@@ -48,9 +51,9 @@ token_of(const struct inbound_request *r)
 	return value + strspn(value, " ");
 }
 
-/* What the connection allows. A member may do everything. But if it passes on a
- * request, its client must have the right, too. A scope that is not known here
- * gives no right. */
+/* The scope of the connection. A member may do everything, but a request that
+ * it forwards is limited to the scope of its client. An unknown scope grants
+ * nothing. */
 static enum who_scope
 link_scope(const struct inbound_request *r)
 {
@@ -148,7 +151,7 @@ access_check(struct inbound_request *r)
 			 "this needs a certificate or a token with the scope "
 			 "%s",
 			 scope_name(wanted));
-		/* No token makes its bearer a member. */
+		/* No token has the scope of a member. */
 		if (wanted != SCOPE_MEMBER)
 			fault.kind = PROBLEM_UNAUTHORIZED;
 	}
@@ -168,4 +171,142 @@ inbound_speaks_for(const struct inbound_request *r, rk_id member)
 
 	return who->scope == SCOPE_MEMBER &&
 	       (who->member == member || who->member == 0);
+}
+
+/* ---- Host and Origin ---- */
+
+/* A web page can point its own name at our address, to send requests here (DNS
+ * rebinding). Such requests have that name as their Host, so only known names
+ * are served. Requests from a page of another origin are refused. */
+
+static void
+add_name(struct inbound_hosts *h, const void *name, size_t len)
+{
+	const struct slice s = {name, len};
+
+	h->any_number |= head_word_is(s, "0.0.0.0") || head_word_is(s, "::") ||
+			 head_word_is(s, "[::]");
+	bytes_append(&h->names, name, len);
+	bytes_append_char(&h->names, '\0');
+}
+
+void
+hosts_init(struct inbound_hosts *h, const char *host, const char *more)
+{
+	struct slice name;
+
+	add_name(h, "localhost", strlen("localhost"));
+	add_name(h, host, strlen(host));
+	while (more != NULL) {
+		more = bytes_list_part(more, &name);
+		if (name.len > 0)
+			add_name(h, name.data, name.len);
+	}
+}
+
+/* Whether `text` is a numeric address that this server may have. */
+static bool
+number_is_allowed(const struct inbound_hosts *h, const char *text)
+{
+	struct in_addr v4;
+	struct in6_addr v6;
+
+	if (inet_pton(AF_INET, text, &v4) == 1)
+		return h->any_number || ntohl(v4.s_addr) >> 24 == 127;
+	if (inet_pton(AF_INET6, text, &v6) == 1)
+		return h->any_number || IN6_IS_ADDR_LOOPBACK(&v6);
+	return false;
+}
+
+/* The length of the host in `host:port` or `[host]:port`; 0 if the rest is not
+ * a port. */
+static size_t
+host_length(const char *text)
+{
+	const char *end;
+	uint64_t port;
+	size_t len;
+
+	if (text[0] == '[') {
+		end = strchr(text, ']');
+		if (end == NULL)
+			return 0;
+		len = (size_t)(end - text) + 1;
+	} else {
+		len = strcspn(text, ":");
+	}
+	if (text[len] == '\0')
+		return len;
+	if (text[len] != ':' ||
+	    !bytes_parse_u64(text + len + 1, strlen(text + len + 1), UINT16_MAX,
+			     &port))
+		return 0;
+	return len;
+}
+
+static bool
+is_allowed(const struct inbound_hosts *h, struct slice text)
+{
+	char copy[LIMIT_URL_BYTES + sizeof "[]:65535"], *host = copy;
+	const char *name;
+	size_t len, at;
+
+	if (text.len >= sizeof copy)
+		return false;
+	memcpy(copy, text.data, text.len);
+	copy[text.len] = '\0';
+	len = host_length(copy);
+	if (len == 0)
+		return false;
+	if (host[0] == '[') {
+		host++;
+		len -= 2;
+	}
+	host[len] = '\0';
+	for (at = 0; at < h->names.len; at += strlen(name) + 1) {
+		name = (const char *)h->names.data + at;
+		if (strcasecmp(name, host) == 0)
+			return true;
+	}
+	return number_is_allowed(h, host);
+}
+
+/* Whether the web page that sent the request came from this server. */
+static bool
+is_own_origin(struct slice origin, struct slice host)
+{
+	const struct slice scheme = {origin.data, origin.len - host.len};
+
+	return host.len > 0 && origin.len > host.len &&
+	       (head_word_is(scheme, "http://") ||
+		head_word_is(scheme, "https://")) &&
+	       strncasecmp((const char *)origin.data + scheme.len,
+			   (const char *)host.data, host.len) == 0;
+}
+
+struct head_fault
+hosts_check(const struct inbound_hosts *hosts, const struct head *h,
+	    struct slice target_host)
+{
+	struct slice host = {NULL, 0}, origin = {NULL, 0};
+	const size_t host_count = head_find(h, "Host", &host);
+	const size_t origin_count = head_find(h, "Origin", &origin);
+
+	/* HTTP/1.0 needs no Host. That is safe, as browsers do not use it. */
+	if (host_count > 1 || (host_count == 0 && !h->is_old))
+		return (struct head_fault){
+			PROBLEM_BAD_REQUEST,
+			"exactly one Host header is required"};
+	if ((host_count > 0 && !is_allowed(hosts, host)) ||
+	    (target_host.data != NULL && !is_allowed(hosts, target_host)))
+		return (struct head_fault){
+			PROBLEM_FORBIDDEN,
+			"unknown Host; a proxy must send the "
+			"member's address, or localhost"};
+	if (origin_count > 1 ||
+	    (origin_count == 1 && !is_own_origin(origin, host)))
+		return (struct head_fault){
+			PROBLEM_FORBIDDEN,
+			"requests from another Origin are refused"};
+	return (struct head_fault){.why = NULL};
 }

@@ -6,8 +6,8 @@
  *          LINGERING <-------+------------- SENDING <------+
  *
  *   OPENING   -> HANDSHAKE  sniff              the first byte is that of TLS
- *   OPENING   -> HEAD       sniff, link_open   it is not, or nobody speaks TLS
- *   HANDSHAKE -> HEAD       shake_hands        the certificate was judged
+ *   OPENING   -> HEAD       sniff, link_open   it is not, or TLS is off
+ *   HANDSHAKE -> HEAD       handshake          the certificate is verified
  *   HEAD      -> BODY       request_read_head  the head is accepted
  *   BODY      -> WAITING    request_read_body  the request is complete
  *   WAITING   -> STREAMING  inbound_stream
@@ -20,7 +20,7 @@
  * A client that is answered while it still sends may read the answer only after
  * it has sent everything. If the socket were closed with unread bytes, the
  * kernel would reset the connection, and the answer would be lost. So a link
- * lingers: it ignores what comes until the client closes, too. */
+ * lingers: it discards its input until the client closes, too. */
 
 #include <assert.h>
 
@@ -37,13 +37,13 @@
 #define LINGER_MS        30000
 #define LINGER_SILENT_MS 5000
 
-/* What is read at once. The link keeps what comes after a request until that is
- * answered, so the first one is small. */
+/* The most to read at once. The link buffers the input that follows a request
+ * until that is answered, so the first size is small. */
 #define HEAD_PIECE_BYTES (16U << 10)
 #define BODY_PIECE_BYTES (256U << 10)
 
-/* After so many steps it is the turn of other links. */
-#define STEPS_MOST 12
+/* After this many steps a link yields to the others. */
+#define STEPS_MAX 12
 
 static const bool may_become[LINK_CLOSED][LINK_CLOSED] = {
 	[LINK_OPENING] = {[LINK_HANDSHAKE] = true, [LINK_HEAD] = true},
@@ -66,8 +66,8 @@ link_become(struct link *l, enum link_state state)
 	l->state = state;
 	l->deadline_ms = NEVER;
 	l->is_idle = false;
-	room_count_body(l, 0);
-	room_rank(l);
+	evict_count_body(l, 0);
+	evict_rank(l);
 }
 
 void
@@ -97,9 +97,9 @@ link_schedule(struct link *l)
 	struct link_list *queue =
 		l->state == LINK_HANDSHAKE ? &l->in->handshakes : &l->in->ready;
 
-	if (l->turn.list == queue)
+	if (l->queue.list == queue)
 		return;
-	list_move(&l->turn, queue);
+	list_move(&l->queue, queue);
 	if (l->state == LINK_HANDSHAKE)
 		suspend_deadline(l);
 }
@@ -112,7 +112,7 @@ await_head(struct link *l)
 }
 
 void
-link_open(struct inbound *in, int fd, uint64_t address, bool is_near,
+link_open(struct inbound *in, int fd, uint64_t address, bool is_loopback,
 	  bool is_local)
 {
 	struct link *l = mem_alloc(1, sizeof *l);
@@ -120,17 +120,17 @@ link_open(struct inbound *in, int fd, uint64_t address, bool is_near,
 	*l = (struct link){.in = in,
 			   .state = LINK_OPENING,
 			   .who = {.scope = SCOPE_NONE},
-			   .place = {.link = l},
-			   .turn = {.link = l},
+			   .rank = {.link = l},
+			   .queue = {.link = l},
 			   .client = address,
-			   .is_near = is_near};
+			   .is_loopback = is_loopback};
 	in->counts.connections++;
 	in->counts.open++;
 	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
-	room_rank(l);
+	evict_rank(l);
 	link_set_deadline(l, in->settings.header_deadline_ms);
 	if (in->trust == NULL || is_local) {
-		/* The mode of a unix socket says who may connect. */
+		/* The mode of a unix socket controls who may connect. */
 		l->who.scope = in->trust == NULL ? SCOPE_MEMBER : SCOPE_ADMIN;
 		await_head(l);
 	}
@@ -147,12 +147,12 @@ link_close(struct link *l)
 		request_free(l);
 	conn_close(&l->conn);
 	l->who = (struct who){.scope = SCOPE_NONE};
-	l->is_doubted = false;
+	l->must_verify = false;
 	l->in->counts.open--;
 	link_become(l, LINK_CLOSED);
 	link_schedule(l);
-	if (l->in->is_crowded)
-		l->in->doors_ms = 0;
+	if (l->in->is_full)
+		l->in->accept_ms = 0;
 }
 
 static bool
@@ -179,8 +179,8 @@ link_end(struct link *l)
 	if (l->request != NULL)
 		return;
 	streams_free(l);
-	list_move(&l->turn, NULL);
-	list_move(&l->place, NULL);
+	list_move(&l->queue, NULL);
+	list_move(&l->rank, NULL);
 	mem_free(l->refusal);
 	mem_free(l);
 }
@@ -218,7 +218,7 @@ sniff(struct link *l)
 	await_head(l);
 	if (clear == CLEAR_TEXT_ALL)
 		l->who.scope = SCOPE_MEMBER;
-	else if (clear == CLEAR_TEXT_NEAR && l->is_near)
+	else if (clear == CLEAR_TEXT_NEAR && l->is_loopback)
 		l->who.scope = SCOPE_ADMIN;
 	return true;
 }
@@ -233,7 +233,7 @@ link_linger(struct link *l)
 }
 
 static bool
-shake_hands(struct link *l)
+handshake(struct link *l)
 {
 	if (!receive(l, HEAD_PIECE_BYTES))
 		return false;
@@ -241,7 +241,7 @@ shake_hands(struct link *l)
 		inbound_warn(l->in, "no TLS connection", l->conn.tls_fault);
 		link_linger(l);
 	} else if (!l->conn.is_in_handshake) {
-		access_judge(l);
+		access_verify(l);
 		await_head(l);
 	}
 	return true;
@@ -304,7 +304,7 @@ step(struct link *l)
 	case LINK_OPENING:
 		return sniff(l);
 	case LINK_HANDSHAKE:
-		return shake_hands(l);
+		return handshake(l);
 	case LINK_HEAD:
 		return request_read_head(l) || receive(l, HEAD_PIECE_BYTES);
 	case LINK_BODY:
@@ -327,22 +327,22 @@ link_drive(struct link *l)
 {
 	int steps = 0;
 
-	access_judge_again(l);
+	access_verify_again(l);
 	if (l->state == LINK_HANDSHAKE && l->deadline_ms == NEVER)
 		link_set_deadline(l, l->left_ms);
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	while (step(l)) {
-		if (++steps < STEPS_MOST)
+		if (++steps < STEPS_MAX)
 			continue;
 		link_schedule(l);
 		break;
 	}
-	conn_rest(&l->conn);
+	conn_release_input(&l->conn);
 	if (l->conn.is_broken)
 		link_close(l);
-	if (l->turn.list == &l->in->answered)
-		list_move(&l->turn, NULL); /* A step has sent it. */
+	if (l->queue.list == &l->in->answered)
+		list_move(&l->queue, NULL); /* A step has sent it. */
 	if (l->state == LINK_CLOSED)
 		link_end(l);
 }
@@ -350,7 +350,7 @@ link_drive(struct link *l)
 void
 link_flush(struct link *l)
 {
-	access_judge_again(l);
+	access_verify_again(l);
 	if (l->state != LINK_SENDING || !conn_flush(&l->conn) || end_reply(l))
 		link_schedule(l);
 }

@@ -1,7 +1,7 @@
 /* inbound_parts.h - structures and functions that several inbound files use.
  *
  * Private to inbound_*.c. A link is a connection on which one request follows
- * another. A door is a socket that listens. */
+ * another. */
 
 #ifndef HTTP_INBOUND_PARTS_H
 #define HTTP_INBOUND_PARTS_H
@@ -16,7 +16,7 @@
 
 #define CLOSING_TEXT "this member is stopping"
 
-/* Links in order. A link's `place`, and its `turn`, is in one list at most. */
+/* A doubly linked list of links. A node is in at most one list. */
 struct link_node {
 	struct link_node *prev;
 	struct link_node *next;
@@ -28,7 +28,7 @@ struct link_list {
 	struct link_node *first;
 	struct link_node *last;
 	size_t count;
-	size_t body_bytes; /* Of the links that have their place here. */
+	size_t body_bytes; /* Of the links that have this rank. */
 };
 
 /* See inbound_link.c. */
@@ -48,25 +48,25 @@ struct link {
 	struct inbound *in;
 	struct conn conn;
 	enum link_state state;
-	struct link_node place; /* In one of in->ranks. */
-	struct link_node turn;  /* In one of the server's queues. */
+	struct link_node rank;  /* In one of in->ranks. */
+	struct link_node queue; /* In one of the server's queues. */
 	uint64_t since_ms;      /* When it got this rank. */
 	uint64_t deadline_ms;
 	uint64_t left_ms;  /* Of the deadline, while a handshake is queued. */
 	uint64_t client;   /* A hash of the client's address and name. */
 	uint64_t mark;     /* See inbound_mark(); 0: none. */
-	size_t body_bytes; /* What has come of an unfinished body. */
-	bool is_near;      /* The client is on this machine. */
-	bool has_spoken;
-	bool is_known;   /* It has shown that it has some right. */
-	bool is_member;  /* It carries the messages of a member. */
-	bool is_idle;    /* No request has begun after the last one. */
-	bool is_last;    /* The connection ends after this reply... */
-	bool lingers;    /* ...and the client may not expect that. */
-	bool has_token;  /* A token has allowed a request. */
-	bool is_doubted; /* The certificate must be judged again. */
-	struct who who;  /* Nobody, until the client was judged. */
-	char *refusal; /* What is wrong with its certificate; NULL: nothing. */
+	size_t body_bytes; /* Received of an incomplete body. */
+	bool is_loopback;  /* The client is on this machine. */
+	bool has_sent;
+	bool is_known;    /* It has authenticated, with any scope. */
+	bool is_member;   /* It carries the messages of a member. */
+	bool is_idle;     /* No request has begun after the last one. */
+	bool is_last;     /* The connection ends after this reply... */
+	bool lingers;     /* ...and the client may not expect that. */
+	bool has_token;   /* A token has allowed a request. */
+	bool must_verify; /* The certificate must be verified again. */
+	struct who who;   /* Anonymous until it is verified. */
+	char *refusal;    /* Why its certificate was rejected, or NULL. */
 	struct inbound_request *request; /* NULL: none, or answered. */
 	struct inbound_stream *stream;
 };
@@ -90,13 +90,13 @@ struct inbound_request {
 	char text[];
 };
 
-/* Who loses the connection first when all places are taken; see
- * inbound_room.c. */
+/* The order in which connections are evicted when all slots are taken; see
+ * inbound_evict.c. */
 #define CLIENT_RANKS 64
 enum rank {
-	RANK_LEAVING,  /* The last reply was sent, or the client has closed. */
-	RANK_SILENT,   /* Nothing has come yet. */
-	RANK_STRANGER, /* It has shown no right yet. */
+	RANK_LEAVING,   /* The last reply was sent, or the client has closed. */
+	RANK_SILENT,    /* Nothing has come yet. */
+	RANK_ANONYMOUS, /* It has not authenticated yet. */
 	RANK_IDLE,
 	RANK_BUSY, /* The first of CLIENT_RANKS, by the hash of the client. */
 	RANK_MEMBER = RANK_BUSY + CLIENT_RANKS,
@@ -106,13 +106,12 @@ enum rank {
 
 /* Hosts that a client may use for this server. */
 struct inbound_hosts {
-	/* Each name ends with a NUL; an empty name ends the list. */
-	char *names;
+	struct bytes names; /* Each ends with a NUL. */
 	bool any_number;
 };
 
-#define INBOUND_DOORS 16
-struct inbound_door {
+#define INBOUND_LISTENERS 16
+struct inbound_listener {
 	int fd;
 	bool is_pending; /* A client may be waiting. */
 	char path[108];  /* Of a unix socket, as long as the system allows; */
@@ -124,31 +123,33 @@ struct inbound {
 	struct inbound_settings settings;
 	struct inbound_hosts hosts;
 	struct conn_pool pool;
-	/* The tag of a door's events is its index; a link's is its address. */
-	struct inbound_door doors[INBOUND_DOORS];
-	size_t door_count;
-	uint64_t doors_ms; /* When to accept more clients. */
+	/* The tag of a listener's events is its index; a link's is its
+	 * address. */
+	struct inbound_listener listeners[INBOUND_LISTENERS];
+	size_t listener_count;
+	uint64_t accept_ms; /* When to accept more clients. */
 	uint16_t port;
-	bool is_crowded; /* A client waits for a place. */
+	bool is_full; /* A client waits for a slot. */
 	bool is_closing;
 	struct trust *trust;
-	uint64_t judged_ms; /* When all certificates were judged. */
+	uint64_t verified_ms; /* When all certificates were verified. */
 	struct link_list ranks[RANKS];
 	size_t body_bytes; /* Of all ranks. */
 	/* The queues: links that have a reply to send, that have something else
-	 * to do, that are in a handshake, and whose certificate is doubted. */
+	 * to do, that are in a handshake, and whose certificate must be
+	 * verified again. */
 	struct link_list answered;
 	struct link_list ready;
 	struct link_list handshakes;
-	struct link_list doubted;
+	struct link_list unverified;
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
-	struct bytes piece; /* What a stream has given. */
+	struct bytes piece; /* The output of a stream's source. */
 	uint64_t date_s;    /* The Unix time of `date`. */
 	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
 	char refusal[256]; /* Why the last request was refused. */
 	struct inbound_counts counts;
-	uint64_t warned_ms; /* When the last warning was traced. */
-	uint64_t unsaid;    /* Warnings since then that were not traced. */
+	uint64_t warned_ms;  /* When the last warning was traced. */
+	uint64_t suppressed; /* Warnings since then that were not traced. */
 };
 
 /* inbound_server.c: move a node to the end of a list; NULL: off its list. */
@@ -156,35 +157,34 @@ void list_move(struct link_node *node, struct link_list *list);
 /* Trace a warning, but at most one a second. */
 void inbound_warn(struct inbound *in, const char *what, const char *why);
 
-/* inbound_door.c: accept the clients that are waiting, or some of them. */
-void doors_run(struct inbound *in);
-void doors_close(struct inbound *in);
+/* inbound_listen.c: accept the clients that are waiting, or some of them. */
+void listeners_run(struct inbound *in);
+void listeners_close(struct inbound *in);
 
-/* inbound_room.c: give the link the rank that fits its state. */
-void room_rank(struct link *l);
-/* The link that has to make room for the first of `waiting` new clients; NULL:
- * none yet. */
-struct link *room_victim(struct inbound *in, size_t waiting);
+/* inbound_evict.c: give the link the rank that fits its state. */
+void evict_rank(struct link *l);
+/* The link to evict for the first of `waiting` new clients; NULL: none yet. */
+struct link *evict_victim(struct inbound *in, size_t waiting);
 /* Note the size of the link's unfinished body. */
-void room_count_body(struct link *l, size_t bytes);
-/* The link whose body has to be given up; NULL: there is enough memory. */
-struct link *room_body_victim(struct inbound *in);
+void evict_count_body(struct link *l, size_t bytes);
+/* The link whose body must be dropped; NULL: there is enough memory. */
+struct link *evict_body_victim(struct inbound *in);
 
-/* inbound_link.c: take a connection. A `local` one is to a unix socket. */
-void link_open(struct inbound *in, int fd, uint64_t address, bool is_near,
+/* inbound_link.c: add a connection. A `local` one is to a unix socket. */
+void link_open(struct inbound *in, int fd, uint64_t address, bool is_loopback,
 	       bool is_local);
 void link_become(struct link *l, enum link_state state);
 void link_set_deadline(struct link *l, uint64_t after_ms);
 void link_schedule(struct link *l); /* Have link_drive() called. */
-/* Do what can be done now. Only this calls `handle`, `gone`, and the functions
- * of streams; and it frees a link that was closed. */
+/* Make all progress that is possible now. Only this calls `handle`, `gone`, and
+ * the functions of streams; and it frees a link that was closed. */
 void link_drive(struct link *l);
 void link_flush(struct link *l); /* Send a reply; if there is more, schedule. */
-void
-link_linger(struct link *l); /* Send no more, and close when the client does. */
+/* Send no more, and close when the client does. */
+void link_linger(struct link *l);
 void link_close(struct link *l);
 
-/* inbound_request.c: use what has come; false if more has to come first. */
+/* inbound_request.c: parse the input; false if more is needed. */
 bool request_read_head(struct link *l);
 bool request_read_body(struct link *l);
 /* Answer with an error, also if there is no request, and end the connection. */
@@ -194,26 +194,18 @@ void request_free(struct link *l);
 const char *request_header(const struct inbound_request *r, const char *name,
 			   const char *last);
 
-/* inbound_reply.c: write the head of the reply to `r`, except its last lines:
- * those about the length, and the empty one. Returns where it was written, for
- * conn_commit(); NULL if the client has gone. */
-struct bytes *reply_begin(struct inbound_request *r, int status,
-			  const char *type);
-
-/* inbound_stream.c: send the next piece; false if there is none. */
+/* inbound_reply.c: send a stream's next piece; false if there is none. */
 bool streams_step(struct link *l);
 void streams_free(struct link *l);
 
-/* inbound_access.c: judge the client by its certificate. */
-void access_judge(struct link *l);
-/* Judge it again if it is doubted, and close the link if it fails. */
-void access_judge_again(struct link *l);
-/* Why the client may not ask for this. If it may, it is known. */
+/* inbound_access.c: verify the client's certificate. */
+void access_verify(struct link *l);
+/* Verify it again if that is due, and close the link if it is rejected. */
+void access_verify_again(struct link *l);
+/* Why the request is denied. If it is allowed, the link becomes known. */
 struct head_fault access_check(struct inbound_request *r);
 
-/* inbound_hosts.c */
 void hosts_init(struct inbound_hosts *h, const char *host, const char *more);
-void hosts_close(struct inbound_hosts *h);
 /* Check the Host, the host in the target (data NULL: none), and the Origin. */
 struct head_fault hosts_check(const struct inbound_hosts *hosts,
 			      const struct head *h, struct slice target_host);

@@ -63,8 +63,8 @@ put_arguments(char *to, const char *query)
 	return to + 1;
 }
 
-/* Write the field `i`. A list of entity tags may go on in further fields (RFC
- * 9110, 5.3), and a condition must not be lost: so these are joined. */
+/* Write the field `i`. A list of entity tags may continue in further fields
+ * (RFC 9110, 5.3), and a condition must not be lost: so these are joined. */
 static char *
 put_field(char *to, const struct head *h, size_t i)
 {
@@ -88,12 +88,12 @@ put_field(char *to, const struct head *h, size_t i)
 	return to;
 }
 
-/* Make the link's request, with a copy of all that the head says. */
+/* Make the link's request, with a copy of the head's contents. */
 static struct inbound_request *
 request_new(struct link *l, const struct head *h, struct slice url)
 {
-	/* The head has room for the URL and the fields. The arguments are at
-	 * most 1.5 times as long as the URL: `a&` becomes three bytes. */
+	/* The URL and the fields are no longer than the head. The arguments are
+	 * at most 1.5 times as long as the URL: `a&` becomes three bytes. */
 	struct inbound_request *r =
 		mem_resize(NULL, sizeof *r + h->len + 2 * url.len + 8, 1);
 	const char *query;
@@ -176,7 +176,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 		r = request_new(l, &none,
 				(struct slice){(const uint8_t *)"", 0});
 	l->in->counts.refused++;
-	/* Members that move to TLS try clear text first. */
+	/* Members that migrate to TLS try clear text first. */
 	if (kind != PROBLEM_SHUTTING_DOWN && kind != PROBLEM_TLS_REQUIRED)
 		inbound_warn(l->in, "request refused", why);
 	if (kind == PROBLEM_METHOD && s->allow != NULL)
@@ -188,7 +188,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 				   "Bearer realm=\"raftkit\"");
 	if (kind == PROBLEM_BUSY)
 		inbound_add_header(r, "Retry-After", "1");
-	/* Nobody knows where the next request would begin. */
+	/* The start of the next request is unknown. */
 	l->is_last = l->lingers = true;
 	if (problem_code(kind) == RK_DENIED && is_for_page(r)) {
 		type = "text/html; charset=utf-8";
@@ -233,7 +233,7 @@ accept_head(struct link *l, const struct head *h)
 	struct inbound_request *r = request_new(l, h, url);
 	const bool has_method = find_method(h->method, &r->method);
 	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
-	size_t most;
+	size_t max;
 
 	if (l->conn.tls == NULL && l->who.scope == SCOPE_NONE)
 		return (struct head_fault){
@@ -243,8 +243,7 @@ accept_head(struct link *l, const struct head *h)
 	if (fault.why != NULL)
 		return fault;
 	if (!has_method)
-		return (struct head_fault){PROBLEM_METHOD,
-					   "not a method known here"};
+		return (struct head_fault){PROBLEM_METHOD, "unknown method"};
 	if (why == NULL)
 		why = body_init(&r->framing, h);
 	if (why == NULL && is_of_peer(r) && r->method == INBOUND_POST &&
@@ -252,9 +251,9 @@ accept_head(struct link *l, const struct head *h)
 		why = "Content-Length is missing";
 	if (why != NULL)
 		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
-	most = s->body_limit(s->context, r->method, r->path);
-	r->drops_body = most == 0;
-	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : most))
+	max = s->body_limit(s->context, r->method, r->path);
+	r->drops_body = max == 0;
+	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
 		return (struct head_fault){
 			PROBLEM_TOO_LARGE,
 			"the body is larger than allowed here"};
@@ -320,14 +319,14 @@ request_read_head(struct link *l)
 /* ---- the body ---- */
 
 static void
-keep(struct inbound_request *r, struct slice data)
+append_body(struct inbound_request *r, struct slice data)
 {
 	const size_t need = r->body.len + data.len;
 	const size_t all = need + r->framing.left;
 	size_t size = BODY_GROWTH * need;
 
 	if (need > r->body.cap && r->framing.stage <= BODY_DATA) {
-		/* Not almost all: then it would all be copied soon. */
+		/* Round up to the full size, to avoid another large copy. */
 		if (size > all / 2)
 			size = all;
 		r->body.data = mem_resize(r->body.data, size, 1);
@@ -336,16 +335,16 @@ keep(struct inbound_request *r, struct slice data)
 	bytes_append(&r->body, data.data, data.len);
 }
 
-/* More of the body has to come. True if the request was refused. */
+/* The body is incomplete. True if the request was refused. */
 static bool
 wait_for_more(struct link *l)
 {
 	struct link *victim;
 
-	room_count_body(l, l->request->body.len);
-	while ((victim = room_body_victim(l->in)) != NULL)
+	evict_count_body(l, l->request->body.len);
+	while ((victim = evict_body_victim(l->in)) != NULL)
 		request_refuse(victim, PROBLEM_BUSY,
-			       "too many large bodies are coming at once");
+			       "too many large bodies at once");
 	return l->state != LINK_BODY;
 }
 
@@ -362,7 +361,7 @@ request_read_body(struct link *l)
 	while (r->framing.stage != BODY_DONE && result == HEAD_WHOLE) {
 		result = body_read(&r->framing, &rest, &data, &fault);
 		if (!r->drops_body)
-			keep(r, data);
+			append_body(r, data);
 	}
 	conn_consume(&l->conn, input.len - rest.len);
 	if (result == HEAD_SHORT)
@@ -464,7 +463,7 @@ inbound_mark(struct inbound_request *r, uint64_t mark)
 	assert(mark != 0);
 	r->link->mark = mark;
 	r->link->is_member = true;
-	room_rank(r->link);
+	evict_rank(r->link);
 }
 
 bool

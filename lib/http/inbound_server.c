@@ -14,13 +14,13 @@
 #include "base/poller.h"
 #include "http/inbound_parts.h"
 
-/* How long a run looks for more requests while they keep coming. Then more of
- * them go to the disk and to the other members together. */
+/* How long a run looks for more requests while they keep coming. This makes
+ * larger batches for the disk and for the other members. */
 #define TURN_US 1000
 
 /* After this time a run ends although links are ready: the rest of the member
  * has work, too. */
-#define TURN_MOST_US 10000
+#define TURN_MAX_US 10000
 
 /* How many rounds the server makes at its end, to send the last replies. */
 #define CLOSING_ROUNDS 8
@@ -31,7 +31,7 @@
 #define WARNING_STEP_MS 1000
 
 /* Certificates expire while connections are kept. */
-#define JUDGE_STEP_MS 600000
+#define VERIFY_STEP_MS 600000
 
 void
 list_move(struct link_node *node, struct link_list *list)
@@ -76,18 +76,18 @@ inbound_warn(struct inbound *in, const char *what, const char *why)
 	uint64_t now_ms = clock_now_ms();
 
 	if (in->warned_ms != 0 && now_ms < in->warned_ms + WARNING_STEP_MS) {
-		in->unsaid++;
+		in->suppressed++;
 		return;
 	}
-	if (in->unsaid > 0)
+	if (in->suppressed > 0)
 		trace_line(in->settings.trace, TRACE_WARNING,
-			   "http: %s: %s (and %" PRIu64 " such before)", what,
-			   why, in->unsaid);
+			   "http: %s: %s (and %" PRIu64 " suppressed)", what,
+			   why, in->suppressed);
 	else
 		trace_line(in->settings.trace, TRACE_WARNING, "http: %s: %s",
 			   what, why);
 	in->warned_ms = now_ms;
-	in->unsaid = 0;
+	in->suppressed = 0;
 }
 
 enum rk_code
@@ -105,8 +105,8 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	n->settings.host = NULL;
 	n->settings.allowed_hosts = NULL;
 	hosts_init(&n->hosts, settings->host, settings->allowed_hosts);
-	n->reap_ms = n->doors_ms = NEVER;
-	n->judged_ms = clock_now_ms();
+	n->reap_ms = n->accept_ms = NEVER;
+	n->verified_ms = clock_now_ms();
 	if (settings->trust != NULL)
 		n->trust = trust_ref(settings->trust);
 	n->pool.poller = poller_open();
@@ -125,27 +125,27 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 
 /* ---- certificates ---- */
 
-/* To judge thousands of certificates takes seconds. So that is done one by one,
- * and for each link before anything else is done with it. */
+/* Verifying thousands of certificates takes seconds. So links are verified one
+ * by one, each before any other work on it. */
 static void
-doubt(struct link *l)
+schedule_verify(struct link *l)
 {
 	if (l->conn.tls == NULL || l->state == LINK_HANDSHAKE ||
 	    l->refusal != NULL)
 		return;
-	l->is_doubted = true;
-	if (l->turn.list == NULL)
-		list_move(&l->turn, &l->in->doubted);
+	l->must_verify = true;
+	if (l->queue.list == NULL)
+		list_move(&l->queue, &l->in->unverified);
 }
 
 /* A token may have been revoked. If not, its client reconnects. */
 static void
-doubt_all(struct link *l)
+recheck_credentials(struct link *l)
 {
 	if (l->has_token)
 		link_close(l);
 	else
-		doubt(l);
+		schedule_verify(l);
 }
 
 void
@@ -154,8 +154,8 @@ inbound_set_trust(struct inbound *in, struct trust *trust)
 	trust_ref(trust);
 	trust_unref(in->trust);
 	in->trust = trust;
-	in->judged_ms = clock_now_ms();
-	for_each_link(in, doubt_all);
+	in->verified_ms = clock_now_ms();
+	for_each_link(in, recheck_credentials);
 }
 
 /* ---- runs ---- */
@@ -169,15 +169,15 @@ take_events(struct inbound *in)
 	int i;
 
 	for (i = 0; i < count; i++) {
-		if (events[i].tag < INBOUND_DOORS) {
-			in->doors[events[i].tag].is_pending = true;
-			in->doors_ms = 0;
+		if (events[i].tag < INBOUND_LISTENERS) {
+			in->listeners[events[i].tag].is_pending = true;
+			in->accept_ms = 0;
 			continue;
 		}
 		l = (struct link *)(uintptr_t)events[i].tag;
-		conn_notice(&l->conn, events[i].what);
-		l->has_spoken = true;
-		room_rank(l);
+		conn_note_event(&l->conn, events[i].what);
+		l->has_sent = true;
+		evict_rank(l);
 		link_schedule(l);
 	}
 }
@@ -191,7 +191,7 @@ drive_queue(struct link_list *queue, uint64_t end_us)
 
 	while (count-- > 0 && queue->first != NULL) {
 		l = queue->first->link;
-		list_move(&l->turn, NULL);
+		list_move(&l->queue, NULL);
 		link_drive(l);
 		if (clock_now_us() >= end_us)
 			break;
@@ -205,12 +205,12 @@ inbound_flush(struct inbound *in)
 
 	while (in->answered.first != NULL) {
 		l = in->answered.first->link;
-		list_move(&l->turn, NULL);
+		list_move(&l->queue, NULL);
 		link_flush(l);
 	}
 }
 
-/* Each stage of a request has a deadline of its own. One that began again with
+/* Each stage of a request has a deadline of its own. One that restarted with
  * each byte would let a slow client keep its connection for ever. */
 static void
 reap(struct link *l)
@@ -234,21 +234,21 @@ run_timers(struct inbound *in)
 {
 	const uint64_t now_ms = clock_now_ms();
 
-	if (now_ms >= in->doors_ms)
-		doors_run(in);
+	if (now_ms >= in->accept_ms)
+		listeners_run(in);
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
 		for_each_link(in, reap);
 		if (in->reap_ms < now_ms + REAP_STEP_MS)
 			in->reap_ms = now_ms + REAP_STEP_MS;
 	}
-	if (in->trust != NULL && now_ms >= in->judged_ms + JUDGE_STEP_MS) {
-		in->judged_ms = now_ms;
-		for_each_link(in, doubt);
+	if (in->trust != NULL && now_ms >= in->verified_ms + VERIFY_STEP_MS) {
+		in->verified_ms = now_ms;
+		for_each_link(in, schedule_verify);
 	}
 }
 
-/* Handshakes come after all requests, and mostly one in a run. So a crowd of
+/* Handshakes come after all requests, and mostly one in a run. So a burst of
  * new clients does not delay the messages of the members. */
 void
 inbound_run(struct inbound *in)
@@ -260,11 +260,11 @@ inbound_run(struct inbound *in)
 	do {
 		requests = in->counts.requests;
 		take_events(in);
-		drive_queue(&in->ready, begun_us + TURN_MOST_US);
+		drive_queue(&in->ready, begun_us + TURN_MAX_US);
 	} while ((in->counts.requests > requests || in->ready.count > 0) &&
 		 clock_now_us() < begun_us + TURN_US);
 	drive_queue(&in->handshakes, begun_us + TURN_US);
-	drive_queue(&in->doubted, begun_us + TURN_US);
+	drive_queue(&in->unverified, begun_us + TURN_US);
 	run_timers(in);
 }
 
@@ -272,11 +272,11 @@ int
 inbound_timeout_ms(struct inbound *in)
 {
 	const uint64_t next_ms =
-		in->doors_ms < in->reap_ms ? in->doors_ms : in->reap_ms;
+		in->accept_ms < in->reap_ms ? in->accept_ms : in->reap_ms;
 	uint64_t now_ms;
 
 	if (in->answered.count + in->ready.count + in->handshakes.count +
-		    in->doubted.count >
+		    in->unverified.count >
 	    0)
 		return 0;
 	if (next_ms == NEVER)
@@ -294,21 +294,21 @@ inbound_close(struct inbound *in)
 		return;
 	in->is_closing = true;
 	for_each_link(in, link_schedule);
-	for (i = 0; i < CLOSING_ROUNDS && in->door_count > 0; i++) {
+	for (i = 0; i < CLOSING_ROUNDS && in->listener_count > 0; i++) {
 		inbound_flush(in);
 		take_events(in);
 		drive_queue(&in->ready, NEVER);
 		drive_queue(&in->handshakes, 0);
-		doors_run(in);
+		listeners_run(in);
 	}
-	doors_close(in);
+	listeners_close(in);
 	for_each_link(in, link_close);
 	for_each_link(in, link_drive);
 	assert(in->counts.open == 0);
 	assert(in->ranks[RANK_CLOSED].count == 0);
 	conn_pool_close(&in->pool);
 	trust_unref(in->trust);
-	hosts_close(&in->hosts);
+	bytes_close(&in->hosts.names);
 	bytes_close(&in->piece);
 	mem_free(in);
 }

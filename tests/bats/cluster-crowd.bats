@@ -42,7 +42,7 @@ gather() { # TEXT
 		}' "$1" ${RAFT_ENDPOINTS//,/ }) 3>&- &
 	crowd=$!
 	wait_for test -e gathered
-	wait_for grep -q 'all places are taken' "$RAFT_CLUSTER_DIR"/*.trace
+	wait_for grep -q 'all connection slots are in use' "$RAFT_CLUSTER_DIR"/*.trace
 }
 
 @test "crowd: silent strangers prevent no election" {

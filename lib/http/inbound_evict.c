@@ -1,20 +1,20 @@
-/* inbound_room.c - who has to give way when all places for connections, or all
- * memory for bodies, are taken.
+/* inbound_evict.c - choose the client to evict when all slots for connections,
+ * or all memory for bodies, are taken.
  *
- * Nothing is known of a client that waits to be accepted, and it may be a
- * member that asks for a vote. So it always gets a place, at the expense of the
+ * Nothing is known about a client that waits to be accepted, and it may be a
+ * member that asks for a vote. So it always gets a slot, at the expense of the
  * first of these:
  *
  *   1. a connection that is ending anyway;
- *   2. the oldest one on which nothing has come;
- *   3. the oldest one that has not shown any right;
+ *   2. the oldest one that has sent nothing;
+ *   3. the oldest one that has not authenticated;
  *   4. the one that has been idle for longest;
  *   5. the oldest request of the client with the most requests.
  *
- * All but the first get a grace period before that. Meanwhile, new clients
- * wait, and each reply ends its connection. The first three kinds take places
- * from the other two only while they have fewer than their share. A connection
- * that carries the messages of a member never gives way. */
+ * All but the first get a grace period. Meanwhile, new clients wait, and each
+ * reply ends its connection. The last two kinds are evicted only while silent
+ * and anonymous connections have no more than their share. A connection that
+ * carries the messages of a member is never evicted. */
 
 #include "base/clock.h"
 #include "http/inbound_parts.h"
@@ -24,8 +24,8 @@
 /* Enough for a handshake, and for most requests. */
 #define GRACE_MS 500
 
-/* Connections without a right may have one place in this many. */
-#define STRANGERS_ONE_IN 8
+/* The share of anonymous connections: one slot in this many. */
+#define ANONYMOUS_ONE_IN 8
 
 static size_t
 rank_of(const struct link *l)
@@ -37,77 +37,77 @@ rank_of(const struct link *l)
 	if (l->state == LINK_LINGERING || l->conn.is_shut)
 		return RANK_LEAVING;
 	if (!l->is_known)
-		return l->has_spoken ? RANK_STRANGER : RANK_SILENT;
+		return l->has_sent ? RANK_ANONYMOUS : RANK_SILENT;
 	if (l->state == LINK_HEAD)
 		return RANK_IDLE;
 	return RANK_BUSY + l->client % CLIENT_RANKS;
 }
 
 void
-room_rank(struct link *l)
+evict_rank(struct link *l)
 {
-	struct link_list *rank = &l->in->ranks[rank_of(l)];
+	struct link_list *list = &l->in->ranks[rank_of(l)];
 
-	if (rank == l->place.list)
+	if (list == l->rank.list)
 		return;
 	l->since_ms = clock_now_ms();
-	if (l->place.list != NULL)
-		l->place.list->body_bytes -= l->body_bytes;
-	rank->body_bytes += l->body_bytes;
-	list_move(&l->place, rank);
+	if (l->rank.list != NULL)
+		l->rank.list->body_bytes -= l->body_bytes;
+	list->body_bytes += l->body_bytes;
+	list_move(&l->rank, list);
 }
 
-/* The oldest link of a rank, if it has had that rank for so long. */
+/* The oldest link of a rank, if its grace period is over. */
 static struct link *
-oldest(const struct link_list *rank, uint64_t grace_ms)
+oldest(const struct link_list *list, uint64_t grace_ms)
 {
-	struct link *l = rank->first != NULL ? rank->first->link : NULL;
+	struct link *l = list->first != NULL ? list->first->link : NULL;
 
 	return l != NULL && l->since_ms + grace_ms <= clock_now_ms() ? l : NULL;
 }
 
-/* On a busy member, the event of a link may not have been taken yet. */
+/* On a busy member, the event of a link may not have been handled yet. */
 static struct link *
-oldest_silent(const struct link_list *rank)
+oldest_silent(const struct link_list *list)
 {
 	struct link *l;
 	uint8_t byte;
 
-	while ((l = oldest(rank, SILENT_GRACE_MS)) != NULL) {
+	while ((l = oldest(list, SILENT_GRACE_MS)) != NULL) {
 		l->conn.can_read = true;
 		if (!conn_peek(&l->conn, &byte))
 			break;
-		l->has_spoken = true;
-		room_rank(l);
+		l->has_sent = true;
+		evict_rank(l);
 	}
 	return l;
 }
 
-/* Each place turns over once in a grace period. If more clients wait than there
- * are places, the period shrinks so that the last one, which may be a member,
- * still gets its place in GRACE_MS. */
+/* Each slot turns over once in a grace period. If more clients wait than there
+ * are slots, the period shrinks so that the last one, which may be a member,
+ * still gets its slot within GRACE_MS. */
 static uint64_t
-grace_for(size_t places, size_t waiting)
+grace_for(size_t slots, size_t waiting)
 {
 	const uint64_t grace_ms =
-		waiting > places ? GRACE_MS * places / waiting : GRACE_MS;
+		waiting > slots ? GRACE_MS * slots / waiting : GRACE_MS;
 
 	return grace_ms > SILENT_GRACE_MS ? grace_ms : SILENT_GRACE_MS;
 }
 
 /* A handshake needs its round trips however many clients wait. */
 static struct link *
-oldest_stranger(const struct link_list *rank, uint64_t grace_ms)
+oldest_anonymous(const struct link_list *list, uint64_t grace_ms)
 {
-	const struct link *l = oldest(rank, 0);
+	const struct link *l = oldest(list, 0);
 
 	if (l != NULL && l->state == LINK_HANDSHAKE)
 		grace_ms = GRACE_MS;
-	return oldest(rank, grace_ms);
+	return oldest(list, grace_ms);
 }
 
 struct link *
-room_victim(struct inbound *in, size_t waiting)
+evict_victim(struct inbound *in, size_t waiting)
 {
 	const struct link_list *ranks = in->ranks, *most = &ranks[RANK_BUSY];
 	const uint64_t grace_ms = grace_for(in->counts.open, waiting);
@@ -116,10 +116,10 @@ room_victim(struct inbound *in, size_t waiting)
 
 	if ((l = oldest(&ranks[RANK_LEAVING], 0)) != NULL ||
 	    (l = oldest_silent(&ranks[RANK_SILENT])) != NULL ||
-	    (l = oldest_stranger(&ranks[RANK_STRANGER], grace_ms)) != NULL)
+	    (l = oldest_anonymous(&ranks[RANK_ANONYMOUS], grace_ms)) != NULL)
 		return l;
-	if (ranks[RANK_SILENT].count + ranks[RANK_STRANGER].count >
-	    in->counts.open / STRANGERS_ONE_IN)
+	if (ranks[RANK_SILENT].count + ranks[RANK_ANONYMOUS].count >
+	    in->counts.open / ANONYMOUS_ONE_IN)
 		return NULL;
 	if ((l = oldest(&ranks[RANK_IDLE], grace_ms)) != NULL)
 		return l;
@@ -131,17 +131,17 @@ room_victim(struct inbound *in, size_t waiting)
 }
 
 void
-room_count_body(struct link *l, size_t bytes)
+evict_count_body(struct link *l, size_t bytes)
 {
 	l->in->body_bytes += bytes - l->body_bytes;
-	l->place.list->body_bytes += bytes - l->body_bytes;
+	l->rank.list->body_bytes += bytes - l->body_bytes;
 	l->body_bytes = bytes;
 }
 
 /* The newest body of the client with the most bytes, so that its older ones can
  * be finished. */
 struct link *
-room_body_victim(struct inbound *in)
+evict_body_victim(struct inbound *in)
 {
 	const struct link_list *most = &in->ranks[0];
 	const struct link_node *node;

@@ -1,0 +1,314 @@
+/* inbound_listen.c - the listening sockets, TCP and unix. */
+
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/hash.h"
+#include "base/poller.h"
+#include "http/inbound_parts.h"
+#include "wire/codec_members.h"
+
+/* How long to wait if a client cannot be accepted. */
+#define AGAIN_MS 10
+
+/* The most clients to accept from one socket in a run. */
+#define ACCEPTS_MAX 64
+
+/* Bits of a new file's mode that others do not get, whatever the umask is. */
+#define OTHERS 0007
+
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+	struct sockaddr_un path;
+};
+
+/* Only numeric addresses: no name server is needed to listen. */
+static enum rk_code
+find_address(const char *host, uint16_t port, struct addrinfo **found,
+	     struct rk_error *err)
+{
+	const struct addrinfo hints = {
+		.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV | AI_PASSIVE,
+		.ai_socktype = SOCK_STREAM,
+	};
+	char bare[64];
+	char service[8];
+	size_t len = strlen(host);
+
+	if (strcmp(host, "localhost") == 0)
+		host = "127.0.0.1";
+	if (host[0] == '[' && host[len - 1] == ']' && len < sizeof bare) {
+		memcpy(bare, host + 1, len - 2);
+		bare[len - 2] = '\0';
+		host = bare;
+	}
+	snprintf(service, sizeof service, "%u", (unsigned)port);
+	if (getaddrinfo(host, service, &hints, found) != 0)
+		return error_set(err, RK_USAGE,
+				 "listen on %s: not a numeric address", host);
+	return RK_OK;
+}
+
+static enum rk_code
+listen_at_port(const char *host, uint16_t port, int *fd, uint16_t *bound_port,
+	       struct rk_error *err)
+{
+	const int on = 1;
+	union address bound = {.v6.sin6_port = 0};
+	socklen_t len = sizeof bound;
+	struct addrinfo *found;
+	enum rk_code rc = RK_OK;
+	int s;
+
+	if (find_address(host, port, &found, err))
+		return err->code;
+	s = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK,
+		   0);
+	if (s < 0 ||
+	    setsockopt(s, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) < 0 ||
+	    bind(s, found->ai_addr, found->ai_addrlen) < 0 ||
+	    listen(s, SOMAXCONN) < 0 || getsockname(s, &bound.any, &len) < 0)
+		rc = error_set(err, RK_FAILED, "listen on %s:%u: %s", host,
+			       (unsigned)port, strerror(errno));
+	freeaddrinfo(found);
+	if (rc) {
+		if (s >= 0)
+			close(s);
+		return rc;
+	}
+	*fd = s;
+	*bound_port =
+		ntohs(bound.any.sa_family == AF_INET6 ? bound.v6.sin6_port
+						      : bound.v4.sin_port);
+	return RK_OK;
+}
+
+/* A killed member leaves its socket file behind. Remove it, but neither that of
+ * a running member nor a file of another kind. */
+static bool
+remove_stale(const struct sockaddr_un *address)
+{
+	struct stat st;
+	bool is_stale;
+	int fd;
+
+	if (lstat(address->sun_path, &st) < 0)
+		return errno == ENOENT;
+	if (!S_ISSOCK(st.st_mode)) {
+		errno = EEXIST;
+		return false;
+	}
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (fd < 0)
+		return false;
+	is_stale = connect(fd, (const struct sockaddr *)address,
+			   sizeof *address) < 0 &&
+		   errno == ECONNREFUSED;
+	close(fd);
+	errno = EADDRINUSE;
+	return is_stale && unlink(address->sun_path) == 0;
+}
+
+static enum rk_code
+listen_at_path(const char *path, struct inbound_listener *listener,
+	       struct rk_error *err)
+{
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	struct stat st;
+	mode_t old;
+	bool ok;
+	int s;
+
+	if (strlen(path) >= sizeof address.sun_path)
+		return error_set(err, RK_USAGE,
+				 "listen on unix:%s: longer than %zu bytes",
+				 path, sizeof address.sun_path - 1);
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	s = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	old = umask(OTHERS);
+	umask(old | OTHERS);
+	ok = s >= 0 && remove_stale(&address) &&
+	     bind(s, (const struct sockaddr *)&address, sizeof address) == 0 &&
+	     listen(s, SOMAXCONN) == 0 && lstat(path, &st) == 0;
+	if (!ok)
+		error_set(err, RK_FAILED, "listen on unix:%s: %s", path,
+			  strerror(errno));
+	umask(old);
+	if (!ok && s >= 0)
+		close(s);
+	if (!ok)
+		return err->code;
+	listener->fd = s;
+	listener->device = st.st_dev;
+	listener->inode = st.st_ino;
+	memcpy(listener->path, path, strlen(path) + 1);
+	return RK_OK;
+}
+
+enum rk_code
+inbound_open_door(struct inbound *in, const char *host, uint16_t port,
+		  uint16_t *bound, struct rk_error *err)
+{
+	struct inbound_listener *listener = &in->listeners[in->listener_count];
+	size_t prefix = strlen(URL_OF_PATH);
+	bool is_path = strncmp(host, URL_OF_PATH, prefix) == 0;
+	enum rk_code rc;
+
+	if (in->listener_count == INBOUND_LISTENERS)
+		return error_set(err, RK_USAGE, "more than %d addresses",
+				 INBOUND_LISTENERS);
+	rc = is_path ? listen_at_path(host + prefix, listener, err)
+		     : listen_at_port(host, port, &listener->fd, bound, err);
+	if (rc != RK_OK)
+		return rc;
+	/* From here on listeners_close() closes it. */
+	if (!poller_add(in->pool.poller, listener->fd, POLLER_IN | POLLER_EDGE,
+			in->listener_count++))
+		return error_set(err, RK_FAILED, "listen on %s: %s", host,
+				 strerror(errno));
+	return RK_OK;
+}
+
+/* Links are grouped by a hash of the client's address without its port. */
+static void
+open_link(struct inbound *in, int fd, const union address *from)
+{
+	const struct in6_addr *v6 = &from->v6.sin6_addr;
+	const struct in_addr *v4 = &from->v4.sin_addr;
+
+	if (from->any.sa_family == AF_INET)
+		link_open(in, fd, hash_bytes(v4, sizeof *v4),
+			  ntohl(v4->s_addr) >> 24 == 127, false);
+	else if (from->any.sa_family == AF_INET6)
+		link_open(in, fd, hash_bytes(v6, sizeof *v6),
+			  IN6_IS_ADDR_LOOPBACK(v6) ||
+				  (IN6_IS_ADDR_V4MAPPED(v6) &&
+				   v6->s6_addr[12] == 127),
+			  false);
+	else
+		link_open(in, fd, 0, false, from->any.sa_family == AF_UNIX);
+}
+
+/* For a listening socket, Linux reports the length of its backlog in
+ * tcpi_unacked. For a unix socket, only whether it is empty is known. */
+static size_t
+count_waiting(const struct inbound_listener *listener)
+{
+	struct pollfd p = {.fd = listener->fd, .events = POLLIN};
+	struct tcp_info info = {.tcpi_unacked = 0};
+	socklen_t len = sizeof info;
+
+	if (getsockopt(listener->fd, IPPROTO_TCP, TCP_INFO, &info, &len) == 0 &&
+	    info.tcpi_unacked > 0)
+		return info.tcpi_unacked;
+	return poll(&p, 1, 0) != 0;
+}
+
+/* If a client waits to be accepted, close another connection for it. False if
+ * none can be closed yet. */
+static bool
+evict_for_client(struct inbound *in, struct inbound_listener *listener,
+		 const char *why)
+{
+	const size_t waiting = count_waiting(listener);
+	struct link *victim;
+
+	listener->is_pending = waiting > 0;
+	if (!listener->is_pending)
+		return true;
+	victim = evict_victim(in, waiting);
+	if (victim == NULL) {
+		inbound_warn(in, "connections have to wait", why);
+		return false;
+	}
+	if (victim->rank.list != &in->ranks[RANK_LEAVING]) {
+		in->counts.reaped++;
+		inbound_warn(in, "connection closed for a new one", why);
+	}
+	link_close(victim);
+	return true;
+}
+
+/* Try to accept the next client. False if it has to wait. */
+static bool
+accept_next(struct inbound *in, struct inbound_listener *listener)
+{
+	union address from = {.any.sa_family = AF_UNSPEC};
+	socklen_t len = sizeof from;
+	int fd;
+
+	if (in->counts.open >= in->settings.max_connections)
+		return evict_for_client(in, listener,
+					"all connection slots are in use");
+	fd = accept4(listener->fd, &from.any, &len,
+		     SOCK_CLOEXEC | SOCK_NONBLOCK);
+	if (fd >= 0)
+		open_link(in, fd, &from);
+	else if (errno == EMFILE || errno == ENFILE)
+		return evict_for_client(in, listener, "no descriptors left");
+	else if (errno == EAGAIN)
+		listener->is_pending = false;
+	else if (errno != ECONNABORTED)
+		return false;
+	return true;
+}
+
+void
+listeners_run(struct inbound *in)
+{
+	struct inbound_listener *listener;
+	bool has_slot;
+	int count;
+
+	in->accept_ms = NEVER;
+	in->is_full = false;
+	for (listener = in->listeners;
+	     listener < in->listeners + in->listener_count; listener++) {
+		has_slot = true;
+		for (count = 0;
+		     count < ACCEPTS_MAX && has_slot && listener->is_pending;
+		     count++)
+			has_slot = accept_next(in, listener);
+		in->is_full |= !has_slot;
+		if (has_slot && listener->is_pending)
+			in->accept_ms = 0;
+	}
+	if (in->is_full && in->accept_ms != 0)
+		in->accept_ms = clock_now_ms() + AGAIN_MS;
+}
+
+/* Whether the file is still the one that this listener has created. */
+static bool
+is_own(const struct inbound_listener *listener)
+{
+	struct stat st;
+
+	return listener->path[0] != '\0' && lstat(listener->path, &st) == 0 &&
+	       st.st_dev == listener->device && st.st_ino == listener->inode;
+}
+
+void
+listeners_close(struct inbound *in)
+{
+	size_t i;
+
+	for (i = 0; i < in->listener_count; i++) {
+		if (is_own(&in->listeners[i]))
+			unlink(in->listeners[i].path);
+		close(in->listeners[i].fd);
+	}
+	in->listener_count = 0;
+}
