@@ -62,23 +62,10 @@ check_voters(const struct membership *m, struct rk_error *err)
 	return error_hint(err, "add another one first, or stop the member");
 }
 
-/* The member that has this URL; 0: none. */
-static rk_id
-whose(const struct addresses *a, const char *url)
-{
-	size_t i;
-
-	for (i = 0; i < a->count; i++) {
-		if (strcmp(a->members[i].url, url) == 0)
-			return a->members[i].id;
-	}
-	return 0;
-}
-
 static enum rk_code
 set_url(struct membership *m, rk_id id, const char *url, struct rk_error *err)
 {
-	rk_id owner = whose(&m->addresses, url);
+	rk_id owner = addresses_owner(&m->addresses, url);
 
 	if (owner && owner != id)
 		return error_set(err, RK_REJECTED, "%s is member %" PRIu64, url,
@@ -96,8 +83,7 @@ add_new(struct membership *m, const struct member_wish *w, struct rk_error *err)
 {
 	if (m->sets.voters.count + m->sets.learners.count == LIMIT_MEMBERS)
 		return error_set(err, RK_REJECTED,
-				 "there are %d members: no "
-				 "more are allowed",
+				 "there are %d members: no more are allowed",
 				 LIMIT_MEMBERS);
 	if (set_url(m, w->id, w->url, err))
 		return err->code;
@@ -128,11 +114,11 @@ add_again(struct membership *m, const struct member_wish *w,
 	}
 	if (strcmp(a->url, w->url) != 0 && !is_same) {
 		error_set(err, RK_REJECTED,
-			  "member %" PRIu64 " is there already, at %s", w->id,
+			  "member %" PRIu64 " already exists, at %s", w->id,
 			  a->url);
 		return error_hint(err,
 				  "raft-member set changes addresses; remove "
-				  "it first if it is to be another");
+				  "the member first to replace it");
 	}
 	if (set_url(m, w->id, w->url, err))
 		return err->code;
@@ -168,11 +154,12 @@ remove_one(struct membership *m, const struct member_wish *w,
 	if (a && w->incarnation[0] &&
 	    strcmp(a->incarnation, w->incarnation) != 0) {
 		error_set(err, RK_REJECTED,
-			  "member %" PRIu64 " is another one now than "
-			  "incarnation %s, which was to be removed",
+			  "member %" PRIu64
+			  " was replaced: it is no longer incarnation %s, "
+			  "which was to be removed",
 			  w->id, w->incarnation);
-		return error_hint(err, "if this one is to go, too: remove it "
-				       "again");
+		return error_hint(
+			err, "to remove the new one too, repeat the command");
 	}
 	id_set_remove(&m->sets.voters, w->id);
 	id_set_remove(&m->sets.learners, w->id);
@@ -227,22 +214,10 @@ record(struct membership *m, const struct addresses *seen)
 }
 
 static void
-raise(struct membership *m, uint64_t version)
+raise_version(struct membership *m, uint64_t version)
 {
 	if (m->addresses.version < version)
 		m->addresses.version = version;
-}
-
-/* What is forgotten never comes back. */
-static void
-forget(struct membership *m, const struct beginning *kept)
-{
-	struct addresses *a = &m->addresses;
-
-	if (kept->index <= a->kept.index)
-		return;
-	a->kept = *kept;
-	raise(m, VERSION_FORGETS);
 }
 
 static bool
@@ -296,13 +271,17 @@ member_change(const struct membership *now, const struct member_wish *w,
 		record(then, &w->members);
 		break;
 	case WISH_FORGET:
-		forget(then, &w->kept);
+		/* Forgotten entries never come back. */
+		if (w->kept.index <= now->addresses.kept.index)
+			break;
+		then->addresses.kept = w->kept;
+		raise_version(then, VERSION_FORGETS);
 		break;
 	case WISH_ERASE:
-		raise(then, VERSION_FORGETS);
+		raise_version(then, VERSION_FORGETS);
 		break;
 	case WISH_KEYS:
-		raise(then, VERSION_KEYS);
+		raise_version(then, VERSION_KEYS);
 		break;
 	}
 	*changed = rc == RK_OK && differs(now, then);

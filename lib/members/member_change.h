@@ -1,8 +1,7 @@
 /* member_change.h - compute the new members from a requested change.
  *
- * These functions change nothing else. The result is the new membership, or the
- * reason why the change is not possible. A change that is done already has no
- * effect. */
+ * These functions are pure. The result is the new membership, or the reason why
+ * the change is not possible. A change that is done already has no effect. */
 
 #ifndef MEMBERS_MEMBER_CHANGE_H
 #define MEMBERS_MEMBER_CHANGE_H
@@ -16,7 +15,7 @@ struct membership {
 	struct addresses addresses;
 };
 
-/* What a member can be, from the least to the most. */
+/* The kinds of members, in ascending order of rights. */
 enum member_kind {
 	MEMBER_NONE,
 	MEMBER_LEARNER,
@@ -25,7 +24,7 @@ enum member_kind {
 };
 
 enum wish_type {
-	WISH_ADD, /* Add `id` at `url` as `kind`, or leave it if it is more. */
+	WISH_ADD,    /* Add `id` at `url` as `kind`; it is never demoted. */
 	WISH_ASSIGN, /* Change the existing member `id` to `kind` and `url`. */
 	WISH_REMOVE, /* Remove `id`, if it has that incarnation. */
 	WISH_SET,    /* Make `members` the only voters. */
@@ -50,17 +49,17 @@ struct member_wish {
 	struct beginning kept;
 };
 
-/* What `id` is in `m`. In a joint configuration, the new voters count. */
+/* The kind of `id` in `m`. In a joint configuration, the new voters count. */
 enum member_kind membership_kind(const struct membership *m, rk_id id);
 
-/* Drop the addresses of all who are not in the sets. */
+/* Drop the addresses of members that are not in the sets. */
 void membership_trim(struct membership *m);
 
-/* Apply `wish` to `now`. The result is `*then`; `*changed` tells whether it
+/* Apply `change` to `now`. The result is `*then`; `*changed` tells whether it
  * differs. RK_ABSENT if there is no such member, RK_REJECTED if the change does
  * not fit the members; both with a hint. */
 RK_CHECKED enum rk_code member_change(const struct membership *now,
-				      const struct member_wish *wish,
+				      const struct member_wish *change,
 				      struct membership *then, bool *changed,
 				      struct rk_error *err);
 

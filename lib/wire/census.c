@@ -13,12 +13,11 @@
 #include "wire/codec_status.h"
 #include "wire/problem.h"
 
-struct ask {
+struct query {
 	struct census *census;
 	char url[LIMIT_URL_BYTES];
-	bool is_done;
 	bool is_given;   /* By the user; not learned from a member. */
-	bool is_strange; /* The endpoint belongs to another cluster. */
+	bool is_foreign; /* The endpoint belongs to another cluster. */
 	json_t *root;    /* NULL: no valid answer. */
 	char *json;
 	struct rk_member_status member;
@@ -27,9 +26,9 @@ struct ask {
 
 struct census {
 	struct census_options options;
-	struct ask *asks[CENSUS_MOST];
+	struct query *queries[CENSUS_MOST];
 	size_t count;
-	size_t open; /* Questions that are not answered yet. */
+	size_t open; /* Queries that are not answered yet. */
 };
 
 struct census *
@@ -42,13 +41,13 @@ census_new(const struct census_options *options)
 }
 
 static void
-forget_reply(struct ask *a)
+clear_reply(struct query *q)
 {
-	json_decref(a->root);
-	mem_free(a->json);
-	a->root = NULL;
-	a->json = NULL;
-	a->member = (struct rk_member_status){.id = 0};
+	json_decref(q->root);
+	mem_free(q->json);
+	q->root = NULL;
+	q->json = NULL;
+	q->member = (struct rk_member_status){.id = 0};
 }
 
 void
@@ -57,35 +56,35 @@ census_free(struct census *s)
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		forget_reply(s->asks[i]);
-		mem_free(s->asks[i]);
+		clear_reply(s->queries[i]);
+		mem_free(s->queries[i]);
 	}
 	mem_free(s);
 }
 
 static void
-take_reply(struct ask *a, struct slice body)
+store_reply(struct query *q, struct slice body)
 {
 	const char *id;
 	json_t *url;
 
-	if (status_read(body, &a->root, &a->err) != RK_OK)
+	if (status_read(body, &q->root, &q->err) != RK_OK)
 		return;
-	a->member.reachable = true;
-	if (status_decode(a->root, &a->member, &a->err) != RK_OK) {
-		json_decref(a->root);
-		a->root = NULL;
+	q->member.reachable = true;
+	if (status_decode(q->root, &q->member, &q->err) != RK_OK) {
+		json_decref(q->root);
+		q->root = NULL;
 		return;
 	}
-	a->json = mem_alloc(body.len + 1, 1);
-	memcpy(a->json, body.data, body.len);
-	a->json[strcspn(a->json, "\n")] = '\0';
-	/* Ask the members that this one names at once. Asked one after the
-	 * other, each silent member would add its own timeout. */
-	json_object_foreach(json_object_get(a->root, "addresses"), id, url)
+	q->json = mem_alloc(body.len + 1, 1);
+	memcpy(q->json, body.data, body.len);
+	q->json[strcspn(q->json, "\n")] = '\0';
+	/* Query the members that this one names immediately. If they were
+	 * queried in turn, each silent member would add its own timeout. */
+	json_object_foreach(json_object_get(q->root, "addresses"), id, url)
 	{
 		if (json_is_string(url))
-			census_ask(a->census, json_string_value(url), false);
+			census_ask(q->census, json_string_value(url), false);
 	}
 }
 
@@ -93,28 +92,26 @@ static void
 on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
 {
-	char leader[LIMIT_URL_BYTES];
-	struct ask *a = user;
+	struct query *q = user;
 
 	(void)call;
-	a->is_done = true;
-	a->census->open--;
+	q->census->open--;
 	if (reply->outcome != OUTBOUND_OK)
-		error_set(&a->err, RK_UNREACHABLE, "%s", reply->why);
+		error_set(&q->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status == 200)
-		take_reply(a, reply->body);
+		store_reply(q, reply->body);
 	else
-		problem_decode(reply->status, reply->body, &a->err, leader);
-	a->is_strange = a->root == NULL &&
+		problem_decode(reply->status, reply->body, &q->err, NULL);
+	q->is_foreign = q->root == NULL &&
 			problem_is(reply->body, PROBLEM_WRONG_CLUSTER);
-	if (a->census->open == 0 && a->census->options.done != NULL)
-		a->census->options.done(a->census->options.user);
+	if (q->census->open == 0 && q->census->options.done != NULL)
+		q->census->options.done(q->census->options.user);
 }
 
 static void
-send_question(struct ask *a)
+send_query(struct query *q)
 {
-	struct census *s = a->census;
+	struct census *s = q->census;
 	char cluster[LIMIT_SESSION_ID + 16];
 	const char *headers[] = {NULL, NULL};
 	uint64_t timeout_ms = s->options.timeout_ms;
@@ -130,59 +127,53 @@ send_question(struct ask *a)
 	outbound_start(
 		s->options.out,
 		&(struct outbound_request){.method = "GET",
-					   .url = a->url,
+					   .url = q->url,
 					   .path = "/v1/status",
 					   .lane = s->options.lane,
 					   .headers = headers,
 					   .deadline_ms = timeout_ms,
 					   .max_reply_bytes = LIMIT_JSON_BYTES,
-					   .user = a,
+					   .user = q,
 					   .done = on_done});
 }
 
-/* Find the question to `url`, or add one. NULL: there are too many. */
-static struct ask *
-place(struct census *s, const char *url, bool *is_new)
+/* The query to `url`; NULL if there is none. */
+static struct query *
+find(const struct census *s, const char *url)
 {
-	struct ask *a;
 	size_t i;
 
-	*is_new = false;
 	for (i = 0; i < s->count; i++) {
-		if (strcmp(s->asks[i]->url, url) == 0)
-			return s->asks[i];
+		if (strcmp(s->queries[i]->url, url) == 0)
+			return s->queries[i];
 	}
-	if (s->count == LEN(s->asks))
-		return NULL;
-	*is_new = true;
-	a = mem_alloc(1, sizeof *a);
-	a->census = s;
-	snprintf(a->url, sizeof a->url, "%s", url);
-	s->asks[s->count++] = a;
-	return a;
+	return NULL;
+}
+
+static struct query *
+add(struct census *s, const char *url, bool is_given)
+{
+	struct query *q = mem_alloc(1, sizeof *q);
+
+	assert(s->count < LEN(s->queries));
+	q->census = s;
+	q->is_given = is_given;
+	snprintf(q->url, sizeof q->url, "%s", url);
+	return s->queries[s->count++] = q;
 }
 
 void
 census_ask(struct census *s, const char *url, bool is_given)
 {
-	bool is_new;
-	struct ask *a = place(s, url, &is_new);
-
-	if (!is_new)
-		return;
-	a->is_given = is_given;
-	send_question(a);
+	if (s->count < LEN(s->queries) && find(s, url) == NULL)
+		send_query(add(s, url, is_given));
 }
 
 void
 census_tell(struct census *s, const char *url, struct slice status)
 {
-	bool is_new;
-	struct ask *a = place(s, url, &is_new);
-
-	assert(is_new);
-	a->is_done = true;
-	take_reply(a, status);
+	assert(s->count == 0);
+	store_reply(add(s, url, false), status);
 }
 
 bool
@@ -197,38 +188,39 @@ census_again(struct census *s)
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (s->asks[i]->root == NULL)
+		if (s->queries[i]->root == NULL)
 			continue;
-		forget_reply(s->asks[i]);
-		send_question(s->asks[i]);
+		clear_reply(s->queries[i]);
+		send_query(s->queries[i]);
 	}
 }
 
-static struct ask *
-ask_of_member(const struct census *s, rk_id id)
+static struct query *
+query_of_member(const struct census *s, rk_id id)
 {
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (s->asks[i]->root != NULL && s->asks[i]->member.id == id)
-			return s->asks[i];
+		if (s->queries[i]->root != NULL &&
+		    s->queries[i]->member.id == id)
+			return s->queries[i];
 	}
 	return NULL;
 }
 
 /* Choose the cluster if the answers come from several: a member that lost its
- * disk may have begun another cluster alone, at an address that the others
- * still use. It is the cluster with the most members; if two have as many, the
- * one of the first answer. */
+ * disk may have bootstrapped another cluster alone, at an address that the
+ * others still use. The cluster with the most members wins; in a tie, that of
+ * the first answer. */
 static const char *
-cluster_meant(const struct census *s)
+chosen_cluster(const struct census *s)
 {
 	const char *cluster = "";
 	size_t most = 0;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		const json_t *root = s->asks[i]->root;
+		const json_t *root = s->queries[i]->root;
 		size_t count =
 			json_object_size(json_object_get(root, "addresses"));
 
@@ -242,26 +234,26 @@ cluster_meant(const struct census *s)
 
 /* The answer that describes the members best: that of the leader, or of the
  * member with the highest term. NULL if there is no answer. */
-static struct ask *
+static struct query *
 best_source(const struct census *s)
 {
-	const char *cluster = cluster_meant(s);
-	struct ask *best = NULL;
+	const char *cluster = chosen_cluster(s);
+	struct query *best = NULL;
 	bool best_leads = false;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		struct ask *a = s->asks[i];
-		bool leads = a->root != NULL &&
-			     strcmp(a->member.role, "leader") == 0;
+		struct query *q = s->queries[i];
+		bool leads = q->root != NULL &&
+			     strcmp(q->member.role, "leader") == 0;
 
-		if (a->root == NULL ||
-		    strcmp(status_cluster(a->root), cluster) != 0)
+		if (q->root == NULL ||
+		    strcmp(status_cluster(q->root), cluster) != 0)
 			continue;
 		if (best == NULL || (leads && !best_leads) ||
 		    (leads == best_leads &&
-		     a->member.term > best->member.term)) {
-			best = a;
+		     q->member.term > best->member.term)) {
+			best = q;
 			best_leads = leads;
 		}
 	}
@@ -271,43 +263,37 @@ best_source(const struct census *s)
 bool
 census_lacks_leader(const struct census *s)
 {
-	const struct ask *source = best_source(s);
+	const struct query *source = best_source(s);
 
 	return source != NULL && strcmp(source->member.role, "leader") != 0;
 }
 
-/* Remove answers of other clusters. A member that lost its disk may have begun
- * one at its old address. */
+/* Remove answers of other clusters. */
 static void
-leave_out_strangers(struct census *s, const struct ask *source)
+drop_foreign(struct census *s, const struct query *source)
 {
 	const char *cluster = status_cluster(source->root);
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		struct ask *a = s->asks[i];
+		struct query *q = s->queries[i];
 
-		if (a->root == NULL ||
-		    strcmp(status_cluster(a->root), cluster) == 0)
+		if (q->root == NULL ||
+		    strcmp(status_cluster(q->root), cluster) == 0)
 			continue;
-		a->is_strange = true;
-		error_set(&a->err, RK_DENIED, "belongs to cluster %.40s",
-			  status_cluster(a->root));
-		forget_reply(a);
+		q->is_foreign = true;
+		error_set(&q->err, RK_DENIED, "belongs to cluster %.40s",
+			  status_cluster(q->root));
+		clear_reply(q);
 	}
 }
 
 static void
-fill_unreachable(const struct census *s, struct rk_member_status *m)
+set_error(struct rk_member_status *m, const struct query *q)
 {
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		if (strcmp(s->asks[i]->url, m->address) == 0)
-			snprintf(m->error, sizeof m->error, "%.*s",
-				 (int)sizeof m->error - 1,
-				 s->asks[i]->err.text);
-	}
+	if (q != NULL)
+		snprintf(m->error, sizeof m->error, "%.*s",
+			 (int)sizeof m->error - 1, q->err.text);
 }
 
 static int
@@ -320,13 +306,13 @@ compare_members(const void *a, const void *b)
 }
 
 static void
-fill_members(struct census *s, const struct ask *source,
+fill_members(struct census *s, const struct query *source,
 	     struct rk_cluster_status *status)
 {
 	const json_t *addresses = json_object_get(source->root, "addresses");
 	struct rk_member_status *m;
 	const char *name;
-	struct ask *a;
+	struct query *q;
 	json_t *url;
 
 	status->members = mem_alloc(json_object_size(addresses) + s->count,
@@ -335,17 +321,17 @@ fill_members(struct census *s, const struct ask *source,
 	{
 		m = &status->members[status->count++];
 		m->id = strtoull(name, NULL, 10);
-		a = ask_of_member(s, m->id);
-		if (a != NULL) {
-			*m = a->member;
-			m->json = a->json;
-			a->json = NULL;
+		q = query_of_member(s, m->id);
+		if (q != NULL) {
+			*m = q->member;
+			m->json = q->json;
+			q->json = NULL;
 		}
 		if (json_is_string(url))
 			snprintf(m->address, sizeof m->address, "%s",
 				 json_string_value(url));
-		if (a == NULL)
-			fill_unreachable(s, m);
+		if (q == NULL)
+			set_error(m, find(s, m->address));
 		m->voter = status_lists(source->root, "voters", m->id);
 		m->joining = status_lists(source->root, "joining", m->id);
 		status_decode_stream(source->root, m);
@@ -359,39 +345,38 @@ fill_members(struct census *s, const struct ask *source,
  * to another cluster, after those of the members. If it is the address of a
  * member, that member's row already has the error. */
 static void
-add_strangers(const struct census *s, struct rk_cluster_status *status)
+add_foreign(const struct census *s, struct rk_cluster_status *status)
 {
 	size_t members = status->count;
 	size_t i;
 	size_t j;
 
 	for (i = 0; i < s->count; i++) {
-		const struct ask *a = s->asks[i];
+		const struct query *q = s->queries[i];
 		struct rk_member_status *m = &status->members[status->count];
 
 		for (j = 0; j < members; j++) {
-			if (strcmp(status->members[j].address, a->url) == 0)
+			if (strcmp(status->members[j].address, q->url) == 0)
 				break;
 		}
-		if (!a->is_strange || j < members || !a->is_given)
+		if (!q->is_foreign || j < members || !q->is_given)
 			continue;
-		snprintf(m->address, sizeof m->address, "%s", a->url);
-		snprintf(m->error, sizeof m->error, "%.*s",
-			 (int)sizeof m->error - 1, a->err.text);
+		snprintf(m->address, sizeof m->address, "%s", q->url);
+		set_error(m, q);
 		status->count++;
 	}
 }
 
 static enum rk_code
-nobody(const struct census *s, struct rk_error *err)
+explain_silence(const struct census *s, struct rk_error *err)
 {
-	const struct rk_error *why = &s->asks[0]->err;
+	const struct rk_error *why = &s->queries[0]->err;
 	size_t denied = 0;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (s->asks[i]->err.code == RK_DENIED) {
-			why = &s->asks[i]->err;
+		if (s->queries[i]->err.code == RK_DENIED) {
+			why = &s->queries[i]->err;
 			denied++;
 		}
 	}
@@ -406,10 +391,10 @@ nobody(const struct census *s, struct rk_error *err)
 	err->code = RK_UNREACHABLE;
 	if (s->count > 1)
 		error_wrap(err, "no endpoint reachable (%zu tried): %s",
-			   s->count, status_short_url(s->asks[0]->url));
+			   s->count, status_short_url(s->queries[0]->url));
 	else
 		error_wrap(err, "cannot reach %s",
-			   status_short_url(s->asks[0]->url));
+			   status_short_url(s->queries[0]->url));
 	return error_hint(err, "is a member running there? -e or "
 			       "RAFT_ENDPOINTS say where");
 }
@@ -418,17 +403,17 @@ enum rk_code
 census_result(struct census *s, struct rk_cluster_status **out,
 	      struct rk_error *err)
 {
-	struct ask *source = best_source(s);
+	struct query *source = best_source(s);
 	struct rk_cluster_status *status;
 
 	if (source == NULL)
-		return nobody(s, err);
-	leave_out_strangers(s, source);
+		return explain_silence(s, err);
+	drop_foreign(s, source);
 	status = mem_alloc(1, sizeof *status);
 	snprintf(status->cluster, sizeof status->cluster, "%s",
 		 status_cluster(source->root));
 	fill_members(s, source, status);
-	add_strangers(s, status);
+	add_foreign(s, status);
 	status_judge(status);
 	*out = status;
 	return RK_OK;

@@ -11,29 +11,30 @@
 /* The most members and endpoints to ask. */
 #define CENSUS_MOST 128
 
-/* A member that does not answer within this time counts as hanging. */
+/* A member that does not answer within this time counts as hung. */
 #define CENSUS_MS 1000
 
 struct census;
 
 struct census_options {
 	struct outbound *out;
-	unsigned lane;       /* Of its own, as some calls may hang. */
-	const char *cluster; /* "": any. Not copied. */
-	uint64_t timeout_ms; /* If it is less than CENSUS_MS; 0: it is not. */
+	unsigned lane;            /* Not shared, as some calls may hang. */
+	const char *cluster;      /* "": any. Not copied. */
+	uint64_t timeout_ms;      /* At most CENSUS_MS, which 0 also means. */
 	void (*done)(void *user); /* All have answered. May be NULL. */
 	void *user;
 };
 
 struct census *census_new(const struct census_options *options);
-/* Only when it is over. */
+/* Call this only when census_is_over(). */
 void census_free(struct census *s);
 
 /* Ask the member at `url`, if it was not asked yet. `is_given`: it belongs to
- * the result even if it is of another cluster. */
+ * the result even if it belongs to another cluster. */
 void census_ask(struct census *s, const char *url, bool is_given);
 
-/* The status of the member at `url` is this. Call it first. */
+/* Supply the status of the member at `url` instead of asking for it. Call this
+ * before census_ask(). */
 void census_tell(struct census *s, const char *url, struct slice status);
 
 /* Whether no answer is missing. */
@@ -42,11 +43,11 @@ bool census_is_over(const struct census *s);
 /* Whether members have answered, but no leader. */
 bool census_lacks_leader(const struct census *s);
 
-/* Ask those again that have answered; the others would be silent again. */
+/* Repeat the queries that were answered; the others would be silent again. */
 void census_again(struct census *s);
 
-/* What the answers say. The caller frees `*out` with rk_cluster_status_free().
- * An error if nobody has answered. */
+/* Combine the answers. The caller frees `*out` with rk_cluster_status_free().
+ * An error if no member has answered. */
 RK_CHECKED enum rk_code census_result(struct census *s,
 				      struct rk_cluster_status **out,
 				      struct rk_error *err);

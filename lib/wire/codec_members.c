@@ -18,9 +18,9 @@
 
 /* ---- addresses ---- */
 
-/* The place of `id` in the array, or the place where it would be. */
+/* The index of `id` in the array, or the index that it would get. */
 static size_t
-find_place(const struct addresses *a, rk_id id)
+find_index(const struct addresses *a, rk_id id)
 {
 	size_t i = 0;
 
@@ -32,7 +32,7 @@ find_place(const struct addresses *a, rk_id id)
 const struct member_address *
 addresses_member(const struct addresses *a, rk_id id)
 {
-	size_t i = find_place(a, id);
+	size_t i = find_index(a, id);
 
 	return i < a->count && a->members[i].id == id ? &a->members[i] : NULL;
 }
@@ -45,10 +45,22 @@ addresses_find(const struct addresses *a, rk_id id)
 	return m != NULL ? m->url : NULL;
 }
 
+rk_id
+addresses_owner(const struct addresses *a, const char *url)
+{
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		if (strcmp(a->members[i].url, url) == 0)
+			return a->members[i].id;
+	}
+	return 0;
+}
+
 bool
 addresses_set(struct addresses *a, rk_id id, const char *url)
 {
-	size_t i = find_place(a, id);
+	size_t i = find_index(a, id);
 	struct member_address *m = &a->members[i];
 
 	assert(id >= 1 && id <= LIMIT_NUMBER);
@@ -69,7 +81,7 @@ addresses_set(struct addresses *a, rk_id id, const char *url)
 static struct member_address *
 existing(struct addresses *a, rk_id id)
 {
-	size_t i = find_place(a, id);
+	size_t i = find_index(a, id);
 
 	assert(i < a->count && a->members[i].id == id);
 	return &a->members[i];
@@ -106,7 +118,7 @@ addresses_keep(struct addresses *a, const struct member_address *was)
 void
 addresses_remove(struct addresses *a, rk_id id)
 {
-	size_t i = find_place(a, id);
+	size_t i = find_index(a, id);
 
 	if (i == a->count || a->members[i].id != id)
 		return;
@@ -224,18 +236,6 @@ parse_member(const char *text, size_t len, struct member_address *m,
 			 (int)len, text);
 }
 
-static bool
-url_is_taken(const struct addresses *a, const char *url)
-{
-	size_t i;
-
-	for (i = 0; i < a->count; i++) {
-		if (strcmp(a->members[i].url, url) == 0)
-			return true;
-	}
-	return false;
-}
-
 static enum rk_code
 add_member(struct addresses *a, const struct member_address *m,
 	   struct rk_error *err)
@@ -243,12 +243,13 @@ add_member(struct addresses *a, const struct member_address *m,
 	bool added;
 
 	if (addresses_find(a, m->id) != NULL)
-		return error_set(err, RK_USAGE, "member %" PRIu64 ": twice",
-				 m->id);
-	if (url_is_taken(a, m->url))
 		return error_set(err, RK_USAGE,
-				 "member %" PRIu64 ": %s is another's", m->id,
-				 m->url);
+				 "member %" PRIu64 " is listed twice", m->id);
+	if (addresses_owner(a, m->url) != 0)
+		return error_set(err, RK_USAGE,
+				 "member %" PRIu64
+				 ": another member has the address %s",
+				 m->id, m->url);
 	if (a->count == LIMIT_MEMBERS)
 		return error_set(err, RK_USAGE, "more than %d members",
 				 LIMIT_MEMBERS);
@@ -353,30 +354,28 @@ sets_encode(struct bytes *out, const struct configuration *c)
 	encode_ids(out, "learners", &c->learners);
 }
 
-static enum rk_code
-check_version(const json_t *object, struct rk_error *err)
+/* Read the version in use, if the object has one. */ static enum rk_code
+decode_version(const json_t *object, uint64_t *version, struct rk_error *err)
 {
-	uint64_t version;
-
-	if (json_object_get(object, "version") == NULL)
-		return RK_OK;
-	if (json_get_u64(object, "version", LIMIT_NUMBER, &version, err))
+	if (json_object_get(object, "version") != NULL &&
+	    json_get_u64(object, "version", LIMIT_NUMBER, version, err))
 		return err->code;
-	if (version <= CLUSTER_VERSION)
+	if (*version <= CLUSTER_VERSION)
 		return RK_OK;
 	return error_set(err, RK_CORRUPT,
 			 "the cluster uses version %" PRIu64
 			 ", this program knows %d: run a newer one",
-			 version, CLUSTER_VERSION);
+			 *version, CLUSTER_VERSION);
 }
 
 enum rk_code
 sets_decode(const json_t *object, struct configuration *c, struct rk_error *err)
 {
 	struct configuration found = {.voters = {.count = 0}};
+	uint64_t version = 0;
 	size_t i;
 
-	if (check_version(object, err) ||
+	if (decode_version(object, &version, err) ||
 	    set_decode(object, "voters", &found.voters, err) ||
 	    set_decode(object, "learners", &found.learners, err))
 		return err->code;
@@ -385,11 +384,11 @@ sets_decode(const json_t *object, struct configuration *c, struct rk_error *err)
 		return err->code;
 	if (found.voters.count == 0)
 		return error_set(err, RK_USAGE,
-				 "field \"voters\": there must be one");
+				 "field \"voters\": must not be empty");
 	for (i = 0; i < found.voters.count; i++) {
 		if (set_has(&found.learners, found.voters.ids[i]))
 			return error_set(err, RK_USAGE,
-					 "a voter is a learner, too");
+					 "a voter is also a learner");
 	}
 	*c = found;
 	return RK_OK;
@@ -405,8 +404,8 @@ id_name(const struct member_address *m, char name[24])
 	return name;
 }
 
-/* Close the object or array that was opened at `start`, or take it back if it
- * is empty. */
+/* Close the object or array that was opened at `start`, or remove it if it is
+ * empty. */
 static void
 close_or_omit(struct bytes *out, size_t start, char bracket)
 {
@@ -418,7 +417,7 @@ close_or_omit(struct bytes *out, size_t start, char bracket)
 		bytes_append_char(out, bracket);
 }
 
-/* Write what only some members have. */
+/* Write the fields that only some members have. */
 static void
 encode_optional(struct bytes *out, const struct addresses *a)
 {
@@ -480,35 +479,22 @@ members_encode(struct bytes *out, const struct configuration *c,
 /* ---- reading ---- */
 
 static enum rk_code
-decode_addresses(json_t *object, struct addresses *a, struct rk_error *err)
+decode_address(json_t *object, const char *key, struct addresses *a, rk_id id,
+	       struct rk_error *err)
 {
-	const char *key, *url;
-	void *at;
-	rk_id id;
+	const char *url;
 
-	*a = (struct addresses){.count = 0};
-	for (at = json_object_iter(object); at != NULL;
-	     at = json_object_iter_next(object, at)) {
-		key = json_object_iter_key(at);
-		if (!bytes_parse_u64(key, strlen(key), LIMIT_NUMBER, &id) ||
-		    id == 0)
-			return error_set(err, RK_USAGE,
-					 "addresses: \"%.20s\": not an id",
-					 key);
-		if (json_get_text(object, key, &url, err))
-			return error_wrap(err, "addresses");
-		if (!addresses_set(a, id, url))
-			return error_set(err, RK_USAGE,
-					 "addresses: \"%s\": not a URL, or "
-					 "one too many",
-					 key);
-	}
+	if (json_get_text(object, key, &url, err))
+		return err->code;
+	if (!addresses_set(a, id, url))
+		return error_set(err, RK_USAGE,
+				 "\"%s\": not a URL, or too many members", key);
 	return RK_OK;
 }
 
 static enum rk_code
-take_incarnation(json_t *object, const char *key, struct addresses *a, rk_id id,
-		 struct rk_error *err)
+decode_incarnation(json_t *object, const char *key, struct addresses *a,
+		   rk_id id, struct rk_error *err)
 {
 	const char *text;
 
@@ -522,8 +508,8 @@ take_incarnation(json_t *object, const char *key, struct addresses *a, rk_id id,
 }
 
 static enum rk_code
-take_knows(json_t *object, const char *key, struct addresses *a, rk_id id,
-	   struct rk_error *err)
+decode_knows(json_t *object, const char *key, struct addresses *a, rk_id id,
+	     struct rk_error *err)
 {
 	uint64_t version;
 
@@ -533,32 +519,33 @@ take_knows(json_t *object, const char *key, struct addresses *a, rk_id id,
 	return RK_OK;
 }
 
-/* Read the object `name`, which may be missing: it has a value for some of the
- * members, under their ids. */
+/* Read the object `name`, whose keys are ids. Only "addresses" is required, and
+ * may name new members. */
 static enum rk_code
 decode_each(const json_t *root, const char *name,
-	    enum rk_code (*take)(json_t *object, const char *key,
-				 struct addresses *a, rk_id id,
-				 struct rk_error *err),
+	    enum rk_code (*decode_value)(json_t *object, const char *key,
+					 struct addresses *a, rk_id id,
+					 struct rk_error *err),
 	    struct addresses *a, struct rk_error *err)
 {
+	const bool is_addresses = decode_value == decode_address;
+	json_t *object, *value;
 	const char *key;
-	json_t *object;
-	void *at;
 	rk_id id;
 
-	if (json_object_get(root, name) == NULL)
+	if (!is_addresses && json_object_get(root, name) == NULL)
 		return RK_OK;
 	if (json_get_object(root, name, &object, err))
 		return err->code;
-	for (at = json_object_iter(object); at != NULL;
-	     at = json_object_iter_next(object, at)) {
-		key = json_object_iter_key(at);
+	json_object_foreach(object, key, value)
+	{
 		if (!bytes_parse_u64(key, strlen(key), LIMIT_NUMBER, &id) ||
-		    addresses_member(a, id) == NULL)
+		    id == 0 ||
+		    (!is_addresses && addresses_member(a, id) == NULL))
 			return error_set(err, RK_USAGE,
-					 "%s: \"%.20s\": no member", name, key);
-		if (take(object, key, a, id, err))
+					 "%s: \"%.20s\": not an id of a member",
+					 name, key);
+		if (decode_value(object, key, a, id, err))
 			return error_wrap(err, "%s", name);
 	}
 	return RK_OK;
@@ -579,24 +566,20 @@ decode_joining(const json_t *root, const struct configuration *c,
 		if (!set_has(&c->learners, joining.ids[i]))
 			return error_set(err, RK_USAGE,
 					 "joining: member %" PRIu64
-					 " is no learner",
+					 " is not a learner",
 					 joining.ids[i]);
 		addresses_set_joining(a, joining.ids[i], true);
 	}
 	return RK_OK;
 }
 
-/* Read the version in use, which sets_decode() has checked, and the first entry
- * that is kept. */
+/* Read the first entry that is not forgotten. */
 static enum rk_code
 decode_kept(const json_t *root, struct addresses *a, struct rk_error *err)
 {
 	json_t *object;
 	uint64_t crc32c;
 
-	if (json_object_get(root, "version") != NULL &&
-	    json_get_u64(root, "version", LIMIT_NUMBER, &a->version, err))
-		return err->code;
 	if (json_object_get(root, "kept") == NULL)
 		return RK_OK;
 	if (json_get_object(root, "kept", &object, err))
@@ -620,28 +603,9 @@ check_addresses(const struct id_set *set, const struct addresses *a,
 	for (i = 0; i < set->count; i++) {
 		if (addresses_find(a, set->ids[i]) == NULL)
 			return error_set(err, RK_USAGE,
-					 "addresses: none of member %" PRIu64,
+					 "addresses: none for member %" PRIu64,
 					 set->ids[i]);
 	}
-	return RK_OK;
-}
-
-static enum rk_code
-decode(const json_t *root, struct configuration *c, struct addresses *a,
-       struct rk_error *err)
-{
-	json_t *object;
-
-	if (sets_decode(root, c, err) ||
-	    json_get_object(root, "addresses", &object, err) ||
-	    decode_addresses(object, a, err) ||
-	    check_addresses(&c->voters, a, err) ||
-	    check_addresses(&c->old, a, err) ||
-	    check_addresses(&c->learners, a, err) ||
-	    decode_each(root, "incarnations", take_incarnation, a, err) ||
-	    decode_each(root, "knows", take_knows, a, err) ||
-	    decode_joining(root, c, a, err) || decode_kept(root, a, err))
-		return err->code;
 	return RK_OK;
 }
 
@@ -649,16 +613,26 @@ enum rk_code
 members_decode(struct slice text, struct configuration *c, struct addresses *a,
 	       struct rk_error *err)
 {
+	struct addresses urls = {.count = 0};
 	struct configuration sets;
-	struct addresses urls;
-	enum rk_code rc;
 	json_t *root;
+	bool failed;
 
 	if (json_read(text, LIMIT_JSON_BYTES, &root, err))
 		return error_wrap(err, "configuration");
-	rc = decode(root, &sets, &urls, err);
+	failed = sets_decode(root, &sets, err) ||
+		 decode_each(root, "addresses", decode_address, &urls, err) ||
+		 check_addresses(&sets.voters, &urls, err) ||
+		 check_addresses(&sets.old, &urls, err) ||
+		 check_addresses(&sets.learners, &urls, err) ||
+		 decode_each(root, "incarnations", decode_incarnation, &urls,
+			     err) ||
+		 decode_each(root, "knows", decode_knows, &urls, err) ||
+		 decode_joining(root, &sets, &urls, err) ||
+		 decode_version(root, &urls.version, err) ||
+		 decode_kept(root, &urls, err);
 	json_decref(root);
-	if (rc)
+	if (failed)
 		return error_wrap(err, "configuration");
 	*c = sets;
 	*a = urls;

@@ -46,13 +46,13 @@ struct member_address {
 	char incarnation[MEMBER_INCARNATION];
 	/* A learner that becomes a voter once it has caught up. */
 	bool joining;
-	/* The newest version of the cluster that it has said it knows; 0: it
-	 * has not said it to a leader that records it. */
+	/* The newest cluster version that it has reported; 0: no leader has
+	 * recorded one. */
 	uint64_t knows;
 };
 
-/* What a configuration has besides the sets. The members are in ascending order
- * of ids. Every voter, old voter and learner has an address. */
+/* The parts of a configuration besides the sets. The members are in ascending
+ * order of ids. Every voter, old voter and learner has an address. */
 struct addresses {
 	uint64_t version;      /* In use; 0: the first. */
 	struct beginning kept; /* The first entry that is not forgotten. */
@@ -65,8 +65,11 @@ const char *addresses_find(const struct addresses *a, rk_id id);
 const struct member_address *addresses_member(const struct addresses *a,
 					      rk_id id);
 
-/* Add a member, or only replace its URL if it exists. False if there is no
- * room, or `url` is not valid (see url_is_valid()). */
+/* The member that has this URL; 0: none. */
+rk_id addresses_owner(const struct addresses *a, const char *url);
+
+/* Add a member, or only replace its URL if it exists. False if the array is
+ * full, or `url` is not valid (see url_is_valid()). */
 bool addresses_set(struct addresses *a, rk_id id, const char *url);
 
 /* Change a member, which must exist. `incarnation` may be "". */
@@ -74,7 +77,7 @@ void addresses_set_incarnation(struct addresses *a, rk_id id,
 			       const char *incarnation);
 void addresses_set_joining(struct addresses *a, rk_id id, bool joining);
 void addresses_set_knows(struct addresses *a, rk_id id, uint64_t version);
-/* Take over what `was` has of the same member besides its URL and kind. */
+/* Copy the incarnation and the version of a member from `was`. */
 void addresses_keep(struct addresses *a, const struct member_address *was);
 
 void addresses_remove(struct addresses *a, rk_id id);

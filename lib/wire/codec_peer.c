@@ -21,7 +21,7 @@
 
 enum field_kind {
 	FIELD_NUMBER,
-	/* The term of the index before it. Either both are 0 or none is. */
+	/* The term of the index before it. Either both are 0, or neither is. */
 	FIELD_TERM,
 	FIELD_BOOL,
 	FIELD_IF_TRUE, /* Left out if it is false. */
@@ -31,8 +31,9 @@ enum field_kind {
 struct field {
 	const char *name;
 	enum field_kind kind;
-	size_t offset;        /* In struct message. */
-	const char *recorded; /* Its name in recorded events, if another. */
+	size_t offset; /* In struct message. */
+	/* Its name in recorded events, if that differs. */
+	const char *recorded;
 };
 
 #define AT(member) .offset = offsetof(struct message, member)
@@ -106,13 +107,6 @@ static const struct {
 };
 _Static_assert(LEN(types) == MESSAGE_TIMEOUT_NOW_REPLY + 1,
 	       "describe every type");
-
-const char *
-peer_type_name(enum message_type type)
-{
-	assert((size_t)type < LEN(types));
-	return types[type].name;
-}
 
 const char *
 peer_path(enum message_type type)
@@ -225,7 +219,7 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		json_put_bool(out, "disk_full", true);
 	put_u64(out, "protocol", PEER_PROTOCOL);
 	put_u64(out, "knows", CLUSTER_VERSION);
-	json_put_word(out, "type", peer_type_name(m->type));
+	json_put_word(out, "type", types[m->type].name);
 	put_fields(out, common_fields, m, false);
 	if (m->held.time_ms > 0)
 		put_fields(out, held_fields, m, false);
@@ -254,7 +248,7 @@ peer_message_close(struct peer_message *m)
 
 /* A message may come from another cluster or version, or may be damaged or
  * forged. So every value is checked here, and a wrong one is an error. It must
- * not get to the core, which would stop at an assertion. */
+ * not reach the core, which would fail an assertion. */
 
 /* Read a number that may be missing. Then `*n` stays as it is. */
 static enum rk_code
@@ -358,8 +352,7 @@ decode_runs(struct header *header, struct peer_message *m, struct rk_error *err)
 	}
 	if (left != 0 || i < append->run_count)
 		return error_set(err, RK_USAGE,
-				 "the runs' counts are not %" PRIu64
-				 " together",
+				 "the runs' counts do not add up to %" PRIu64,
 				 append->count);
 	return RK_OK;
 }
@@ -440,7 +433,7 @@ decode_lines(struct peer_message *m, struct rk_error *err)
 	}
 	if (rest.len > 0)
 		return error_set(err, RK_USAGE,
-				 "%zu bytes behind the last entry", rest.len);
+				 "%zu bytes after the last entry", rest.len);
 	return RK_OK;
 }
 
@@ -456,14 +449,16 @@ decode_append(struct header *header, struct peer_message *m,
 	if (header_u64(header, "count", LIMIT_NUMBER, &append->count, err))
 		return err->code;
 	if (append->prev.term > m->message.term)
-		return error_set(err, RK_USAGE,
-				 "the entry before is of a later term");
+		return error_set(
+			err, RK_USAGE,
+			"the previous entry has a later term than the leader");
 	if (append->count > m->body.len / LINE_BYTES_MIN)
 		return error_set(err, RK_USAGE,
 				 "%" PRIu64 " entries in %zu bytes",
 				 append->count, m->body.len);
 	if (append->prev.index + append->count > LIMIT_NUMBER)
-		return error_set(err, RK_USAGE, "indexes end before this");
+		return error_set(err, RK_USAGE,
+				 "the last index is out of range");
 	if (decode_runs(header, m, err))
 		return err->code;
 	return decode_lines(m, err);
@@ -471,30 +466,19 @@ decode_append(struct header *header, struct peer_message *m,
 
 /* ---- reading a whole message ---- */
 
-/* Copy the id of a cluster or an incarnation, which must have 16 hex digits. */
-static bool
-copy_id(const char *text, char to[17])
-{
-	if (!incarnation_is_valid(text))
-		return false;
-	memcpy(to, text, 17);
-	return true;
-}
-
-/* Read the incarnation that the sender expects here, if there is one. */
+/* Read the id of a cluster or an incarnation, which must have 16 hex digits. */
 static enum rk_code
-decode_expects(struct header *header, struct peer_message *m,
-	       struct rk_error *err)
+get_id(struct header *header, const char *name, char id[17],
+       struct rk_error *err)
 {
 	char text[HEADER_TEXT_BYTES];
 
-	if (!header_has(header, "expects"))
-		return RK_OK;
-	if (header_text(header, "expects", text, err))
+	if (header_text(header, name, text, err))
 		return err->code;
-	if (!copy_id(text, m->expects))
+	if (!incarnation_is_valid(text))
 		return error_set(err, RK_USAGE,
-				 "field \"expects\": not 16 hex digits");
+				 "field \"%s\": not 16 hex digits", name);
+	memcpy(id, text, 17);
 	return RK_OK;
 }
 
@@ -505,15 +489,13 @@ check_identity(struct header *header, const struct peer_identity *self,
 	       struct peer_message *m, struct rk_error *err)
 {
 	struct message *message = &m->message;
-	char incarnation[HEADER_TEXT_BYTES];
 	char cluster[HEADER_TEXT_BYTES];
 	uint64_t protocol;
 
 	if (header_u64(header, "protocol", LIMIT_NUMBER, &protocol, err) ||
 	    header_text(header, "cluster", cluster, err) ||
 	    header_u64(header, "from", LIMIT_NUMBER, &message->from, err) ||
-	    header_u64(header, "to", LIMIT_NUMBER, &message->to, err) ||
-	    header_text(header, "incarnation", incarnation, err))
+	    header_u64(header, "to", LIMIT_NUMBER, &message->to, err))
 		return err->code;
 	if (protocol != PEER_PROTOCOL)
 		return error_set(err, RK_DENIED,
@@ -531,15 +513,15 @@ check_identity(struct header *header, const struct peer_identity *self,
 		return error_set(err, RK_DENIED,
 				 "member %" PRIu64 " cannot have sent this",
 				 message->from);
-	if (!copy_id(incarnation, m->incarnation))
-		return error_set(err, RK_USAGE,
-				 "field \"incarnation\": not 16 hex digits");
+	if (get_id(header, "incarnation", m->incarnation, err))
+		return err->code;
 	if (header_has(header, "disk_full") &&
 	    header_bool(header, "disk_full", &m->is_full, err))
 		return err->code;
-	if (decode_expects(header, m, err))
+	if (header_has(header, "expects") &&
+	    get_id(header, "expects", m->expects, err))
 		return err->code;
-	m->knows = 1; /* As members do from before this field was added. */
+	m->knows = 1; /* Members of version 1 omit the field. */
 	return get_optional(header, "knows", &m->knows, err);
 }
 
@@ -591,7 +573,7 @@ decode_snapshot(struct header *header, struct peer_message *m,
 	return RK_OK;
 }
 
-/* Read and check what the table of types does not describe. */
+/* Read and check the fields that the table of types does not describe. */
 static enum rk_code
 decode_special(struct header *header, struct peer_message *m,
 	       struct rk_error *err)
@@ -599,10 +581,9 @@ decode_special(struct header *header, struct peer_message *m,
 	switch (m->message.type) {
 	case MESSAGE_VOTE:
 		if (m->message.as.vote.last.term > m->message.term)
-			return error_set(
-				err, RK_USAGE,
-				"the candidate's last entry is of a later "
-				"term than its own");
+			return error_set(err, RK_USAGE,
+					 "the candidate's last entry has a "
+					 "later term than the candidate");
 		break;
 	case MESSAGE_APPEND:
 		return decode_append(header, m, err);
@@ -610,10 +591,7 @@ decode_special(struct header *header, struct peer_message *m,
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
 		m->tells_saved = header_has(header, "saved");
-		if (m->tells_saved)
-			return header_u64(header, "saved", LIMIT_NUMBER,
-					  &m->saved, err);
-		break;
+		return get_optional(header, "saved", &m->saved, err);
 	case MESSAGE_SNAPSHOT:
 		return decode_snapshot(header, m, err);
 	case MESSAGE_VOTE_REPLY:
@@ -637,11 +615,11 @@ check_body(struct header *header, struct slice body, struct rk_error *err)
 		return err->code;
 	if (bytes != body.len)
 		return error_set(err, RK_USAGE,
-				 "%" PRIu64 " bytes announced, %zu came", bytes,
-				 body.len);
+				 "%" PRIu64 " bytes announced, %zu received",
+				 bytes, body.len);
 	if (crc != crc32c(0, body.data, body.len))
 		return error_set(err, RK_USAGE,
-				 "damaged on its way: wrong checksum");
+				 "damaged in transit: wrong checksum");
 	return RK_OK;
 }
 
@@ -657,7 +635,7 @@ decode_rest(struct header *header, struct peer_message *m, struct rk_error *err)
 		if (check_body(header, m->body, err))
 			return err->code;
 	} else if (m->body.len > 0) {
-		return error_set(err, RK_USAGE, "%zu bytes behind the message",
+		return error_set(err, RK_USAGE, "%zu bytes after the message",
 				 m->body.len);
 	}
 	if (get_fields(header, types[m->message.type].fields, &m->message, err))
@@ -712,13 +690,14 @@ decode_message(struct header *header, const char *path, enum message_type of,
 		/* In the enumeration each reply comes right after its
 		 * request. */
 		m->message.type = (enum message_type)(of + 1);
-		if (strcmp(name, peer_type_name(m->message.type)) != 0)
+		if (strcmp(name, types[of + 1].name) != 0)
 			return error_set(err, RK_USAGE,
-					 "\"%.20s\" is no reply to %s", name,
-					 peer_type_name(of));
+					 "\"%.20s\" is not a reply to %s", name,
+					 types[of].name);
 	} else if (!find_request(name, path, &m->message.type)) {
-		return error_set(err, RK_USAGE, "\"%.20s\" does not go to %s",
-				 name, path);
+		return error_set(err, RK_USAGE,
+				 "\"%.20s\" is not a request for %s", name,
+				 path);
 	}
 	if (decode_rest(header, m, err))
 		return err->code;
@@ -734,17 +713,19 @@ decode(struct slice body, const char *path, enum message_type of,
 {
 	struct peer_message found = {.runs = NULL};
 	struct header header;
-	enum rk_code rc;
+	enum rk_code rc = read_header(body, &found.body, &header, err);
 
-	if (read_header(body, &found.body, &header, err))
-		return err->code;
-	rc = decode_message(&header, path, of, self, &found, err);
-	header_close(&header);
-	if (rc)
+	if (rc == RK_OK) {
+		rc = decode_message(&header, path, of, self, &found, err);
+		header_close(&header);
+	}
+	if (rc != RK_OK) {
 		peer_message_close(&found);
-	else
-		*m = found;
-	return rc;
+		return error_wrap(err, "peer %s",
+				  path != NULL ? "request" : "reply");
+	}
+	*m = found;
+	return RK_OK;
 }
 
 enum rk_code
@@ -753,9 +734,7 @@ peer_decode_request(struct slice body, const char *path,
 		    struct rk_error *err)
 {
 	assert(path != NULL);
-	if (decode(body, path, MESSAGE_VOTE, self, m, err))
-		return error_wrap(err, "peer request");
-	return RK_OK;
+	return decode(body, path, MESSAGE_VOTE, self, m, err);
 }
 
 enum rk_code
@@ -763,43 +742,29 @@ peer_decode_reply(struct slice body, enum message_type of,
 		  const struct peer_identity *self, struct peer_message *m,
 		  struct rk_error *err)
 {
-	if (decode(body, NULL, of, self, m, err))
-		return error_wrap(err, "peer reply");
-	return RK_OK;
-}
-
-static bool
-is_of_former(struct header *header, const struct peer_identity *self,
-	     char cluster[17])
-{
-	struct peer_message m = {.runs = NULL};
-	char text[HEADER_TEXT_BYTES];
-	struct rk_error ignored;
-	uint64_t protocol, to;
-
-	return !header_u64(header, "protocol", LIMIT_NUMBER, &protocol,
-			   &ignored) &&
-	       protocol == PEER_PROTOCOL &&
-	       !header_u64(header, "to", LIMIT_NUMBER, &to, &ignored) &&
-	       to == self->id &&
-	       !header_text(header, "cluster", text, &ignored) &&
-	       copy_id(text, cluster) && strcmp(cluster, self->cluster) != 0 &&
-	       !decode_expects(header, &m, &ignored) && m.expects[0] != '\0' &&
-	       strcmp(m.expects, self->incarnation) != 0;
+	return decode(body, NULL, of, self, m, err);
 }
 
 bool
 peer_is_of_former(struct slice body, const struct peer_identity *self,
 		  char cluster[17])
 {
+	char expects[MEMBER_INCARNATION];
 	struct rk_error ignored;
-	struct header header;
+	uint64_t protocol, to;
+	struct header h;
 	struct slice rest;
-	bool is;
+	bool is_valid;
 
-	if (read_header(body, &rest, &header, &ignored))
+	if (read_header(body, &rest, &h, &ignored))
 		return false;
-	is = is_of_former(&header, self, cluster);
-	header_close(&header);
-	return is;
+	is_valid = !header_u64(&h, "protocol", LIMIT_NUMBER, &protocol,
+			       &ignored) &&
+		   !header_u64(&h, "to", LIMIT_NUMBER, &to, &ignored) &&
+		   !get_id(&h, "cluster", cluster, &ignored) &&
+		   !get_id(&h, "expects", expects, &ignored);
+	header_close(&h);
+	return is_valid && protocol == PEER_PROTOCOL && to == self->id &&
+	       strcmp(cluster, self->cluster) != 0 &&
+	       strcmp(expects, self->incarnation) != 0;
 }

@@ -11,9 +11,9 @@
  * to, incarnation and protocol, which are checked first. `knows` is the newest
  * version of the cluster that the sender knows. `expects`, if the sender knows
  * it, is the incarnation that the receiver should have: so a member learns that
- * its directory was replaced. `disk_full` is true if the sender's disk is
- * full. Heartbeats say with `to_forget` up to which entry a machine's state
- * must be saved, and their answers with `saved` up to which it is:
+ * its directory was replaced. `disk_full` is true if the sender's disk is full.
+ * In a heartbeat, `to_forget` is the entry up to which a machine's state must
+ * be saved; in its reply, `saved` is the entry up to which it is: see
  * node/states.h. */
 
 #ifndef WIRE_CODEC_PEER_H
@@ -63,7 +63,7 @@ struct peer_message {
 	char expects[17];
 	uint64_t knows;   /* Newest cluster version that the sender knows. */
 	bool is_full;     /* The sender's disk is full. */
-	bool tells_saved; /* The sender has said `saved`. */
+	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget; /* As in struct peer_identity; or 0. */
 	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;
@@ -92,8 +92,5 @@ RK_CHECKED enum rk_code peer_decode_reply(struct slice body,
  * `cluster` gets the id of that cluster. */
 bool peer_is_of_former(struct slice body, const struct peer_identity *self,
 		       char cluster[17]);
-
-/* The value of "type" in a header: "append", "append-reply". Static. */
-const char *peer_type_name(enum message_type type);
 
 #endif /* WIRE_CODEC_PEER_H */

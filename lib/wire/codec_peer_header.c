@@ -3,9 +3,9 @@
  * The JSON parser needs 45,000 instructions for the header of an append or of
  * its reply. That is more than everything else that a member does for a single
  * entry. But members write simple JSON, without spaces, escapes or nested
- * objects. So cut() splits a header into its fields in one pass. If a header or
- * a value is not as simple, the JSON parser reads it, and makes the error
- * message if it is wrong. */
+ * objects. So split() cuts a header into its fields in one pass. If a header
+ * or a value is more complex, the JSON parser reads it, and also writes any
+ * error message. */
 
 #include "wire/codec_peer_header.h"
 
@@ -128,7 +128,7 @@ between(const char *p, const char *end)
 
 /* Split the text into its fields. False if it is not simple enough. */
 static bool
-cut(struct header *h)
+split(struct header *h)
 {
 	const char *p = (const char *)h->text.data;
 	const char *end = p + h->text.len;
@@ -164,7 +164,7 @@ header_read(struct header *h, struct slice text, struct rk_error *err)
 	h->text = text;
 	h->json = h->array = NULL;
 	h->count = h->next = 0;
-	if (cut(h))
+	if (split(h))
 		return RK_OK;
 	h->count = 0;
 	if (json_read(text, LIMIT_JSON_BYTES, &h->json, err))
@@ -172,11 +172,11 @@ header_read(struct header *h, struct slice text, struct rk_error *err)
 	if (json_typeof(h->json) == JSON_OBJECT)
 		return RK_OK;
 	header_close(h);
-	return error_set(err, RK_USAGE, "the header is no object");
+	return error_set(err, RK_USAGE, "the header is not an object");
 }
 
 /* The result of the JSON parser, for a field that is missing or has another
- * type. NULL, which has no fields, if cut() accepted a text that the parser
+ * type. NULL, which has no fields, if split() accepted a text that the parser
  * refuses. */
 static const json_t *
 parsed(struct header *h)

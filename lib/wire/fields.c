@@ -1,4 +1,4 @@
-/* fields.c - understand the values of HTTP headers (RFC 9110). */
+/* fields.c - parse the values of HTTP headers (RFC 9110). */
 
 #include "wire/fields.h"
 
@@ -9,14 +9,14 @@
 #include "base/mem.h"
 
 /* The highest quality of a type, which is counted in thousandths. */
-#define QUALITY_MOST 1000
+#define QUALITY_MAX 1000
 
 /* How one part of the header Accept fits a type. */
 struct range {
 	/* 0: does not fit; 1: any type; 2: any of its family; 3: this type. */
 	unsigned precision;
 	unsigned quality;
-	size_t place; /* Place in the list. */
+	size_t position; /* In the list. */
 };
 
 /* The length of a part without its parameters. */
@@ -40,7 +40,7 @@ is_text(const void *data, size_t len, const char *text)
 
 /* Remove `prefix` from the type, if the type begins with it. */
 static bool
-pass(struct slice *type, const char *prefix)
+skip_prefix(struct slice *type, const char *prefix)
 {
 	size_t len = strlen(prefix);
 
@@ -64,9 +64,9 @@ field_is_json_lines(const char *value)
 		return false;
 	type = (struct slice){(const uint8_t *)value, strlen(value)};
 	type.len = bare_length(type);
-	if (!pass(&type, "application/") && !pass(&type, "text/"))
+	if (!skip_prefix(&type, "application/") && !skip_prefix(&type, "text/"))
 		return false;
-	(void)pass(&type, "x-");
+	(void)skip_prefix(&type, "x-");
 	for (i = 0; i < LEN(names); i++) {
 		if (is_text(type.data, type.len, names[i]))
 			return true;
@@ -82,22 +82,22 @@ field_is_ndjson(const char *value)
 	return value != NULL && strncmp(value, name, sizeof name - 1) == 0;
 }
 
-/* Read a quality such as `0`, `1` or `0.25`. A wrong one counts as 1. */
+/* Read a quality such as `0`, `1` or `0.25`. An invalid one counts as 1. */
 static unsigned
 parse_quality(const uint8_t *p, const uint8_t *end)
 {
-	unsigned step = QUALITY_MOST, quality = 0;
+	unsigned step = QUALITY_MAX, quality = 0;
 
 	for (; p < end && step > 0; p++) {
-		if (*p == '.' && step == QUALITY_MOST / 10)
+		if (*p == '.' && step == QUALITY_MAX / 10)
 			continue;
 		if (*p < '0' || *p > '9')
 			break;
 		quality += (unsigned)(*p - '0') * step;
 		step /= 10;
 	}
-	return step == QUALITY_MOST || quality > QUALITY_MOST ? QUALITY_MOST
-							      : quality;
+	return step == QUALITY_MAX || quality > QUALITY_MAX ? QUALITY_MAX
+							    : quality;
 }
 
 static unsigned
@@ -113,7 +113,7 @@ find_quality(struct slice part)
 		if (end - p > 2 && (*p == 'q' || *p == 'Q') && p[1] == '=')
 			return parse_quality(p + 2, end);
 	}
-	return QUALITY_MOST;
+	return QUALITY_MAX;
 }
 
 static unsigned
@@ -137,14 +137,14 @@ find_range(const char *accept, const char *type)
 	struct range best = {.precision = 0};
 	unsigned precision;
 	struct slice part;
-	size_t place = 0;
+	size_t position = 0;
 
-	for (; accept != NULL; place++) {
+	for (; accept != NULL; position++) {
 		accept = bytes_list_part(accept, &part);
 		precision = find_precision(part, type);
 		if (precision > best.precision)
 			best = (struct range){precision, find_quality(part),
-					      place};
+					      position};
 	}
 	return best;
 }
@@ -158,7 +158,7 @@ is_better(const struct range *a, const struct range *b)
 		return a->quality > b->quality;
 	if (a->precision != b->precision)
 		return a->precision > b->precision;
-	return a->place < b->place;
+	return a->position < b->position;
 }
 
 size_t

@@ -1,4 +1,4 @@
-/* fields.h - understand the values of HTTP headers (RFC 9110). */
+/* fields.h - parse the values of HTTP headers (RFC 9110). */
 
 #ifndef WIRE_FIELDS_H
 #define WIRE_FIELDS_H

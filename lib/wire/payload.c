@@ -1,4 +1,4 @@
-/* payload.c - a body that several calls can use. */
+/* payload.c - a body that several calls share. */
 
 #include <assert.h>
 

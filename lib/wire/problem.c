@@ -3,6 +3,7 @@
 #include "wire/problem.h"
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -103,7 +104,7 @@ problem_code(enum problem_kind kind)
 }
 
 /* Add a text field. The text may quote a client, and so may not be UTF-8; then
- * other bytes than ASCII are replaced. */
+ * non-ASCII bytes are replaced. */
 static void
 set_text(json_t *object, const char *name, const char *text)
 {
@@ -190,19 +191,28 @@ text_of(const json_t *object, const char *name)
 	return text != NULL ? text : "";
 }
 
+/* The slug in the object's type; NULL if the type is not one of ours. */
+static const char *
+slug_of(const json_t *object)
+{
+	const char *type = text_of(object, "type");
+	const size_t len = strlen(TYPE_PREFIX);
+
+	return strncmp(type, TYPE_PREFIX, len) == 0 ? type + len : NULL;
+}
+
 static enum rk_code
 code_of_problem(const json_t *object, int status)
 {
-	const char *type = text_of(object, "type");
+	const char *slug = slug_of(object);
 	size_t i;
 
 	if (strcmp(text_of(object, "outcome"), "unknown") == 0)
 		return RK_UNKNOWN;
-	if (strncmp(type, TYPE_PREFIX, strlen(TYPE_PREFIX)) != 0)
+	if (slug == NULL)
 		return code_of_status(status);
-	type += strlen(TYPE_PREFIX);
 	for (i = 0; i < LEN(problems); i++) {
-		if (strcmp(type, problems[i].slug) == 0)
+		if (strcmp(slug, problems[i].slug) == 0)
 			return problems[i].code;
 	}
 	/* A kind that only newer members know. If the outcome were unknown, the
@@ -212,56 +222,49 @@ code_of_problem(const json_t *object, int status)
 	return status == 507 ? RK_REJECTED : code_of_status(status);
 }
 
-static void
-decode(const json_t *object, int status, struct rk_error *err, char *leader)
+/* NULL, which has no fields, if the body is not JSON. */
+static json_t *
+parse(struct slice body)
 {
-	const char *text = text_of(object, "detail");
-	const char *hint = text_of(object, "hint");
-	const char *url = text_of(object, "leader");
+	struct rk_error ignored;
+	json_t *root;
 
-	if (text[0] == '\0')
-		text = text_of(object, "title");
-	if (text[0] == '\0')
-		error_set(err, code_of_problem(object, status),
-			  "HTTP status %d", status);
-	else
-		error_set(err, code_of_problem(object, status), "%s", text);
-	if (hint[0] != '\0')
-		error_hint(err, "%s", hint);
-	if (strlen(url) < LIMIT_URL_BYTES)
-		memcpy(leader, url, strlen(url) + 1);
+	return json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored) ? NULL
+									: root;
 }
 
 void
 problem_decode(int status, struct slice body, struct rk_error *err,
 	       char *leader)
 {
-	struct rk_error ignored;
-	json_t *root;
+	json_t *root = parse(body);
+	const enum rk_code code = code_of_problem(root, status);
+	const char *text = text_of(root, "detail");
+	const char *url = text_of(root, "leader");
 
-	leader[0] = '\0';
-	if (json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored)) {
-		error_set(err, code_of_status(status),
-			  "HTTP status %d, it seems not from a member", status);
-		return;
-	}
-	decode(root, status, err, leader);
+	if (text[0] == '\0')
+		text = text_of(root, "title");
+	if (text[0] != '\0')
+		error_set(err, code, "%s", text);
+	else
+		error_set(err, code, "HTTP status %d%s", status,
+			  root != NULL ? ""
+				       : ", and the reply is not from a "
+					 "raftkit member");
+	error_hint(err, "%s", text_of(root, "hint"));
+	if (leader != NULL)
+		snprintf(leader, LIMIT_URL_BYTES, "%s",
+			 strlen(url) < LIMIT_URL_BYTES ? url : "");
 	json_decref(root);
 }
 
 bool
 problem_is(struct slice body, enum problem_kind kind)
 {
-	struct rk_error ignored;
-	const char *type;
-	json_t *root;
-	bool is;
+	json_t *root = parse(body);
+	const char *slug = slug_of(root);
+	const bool is = slug != NULL && strcmp(slug, problem_slug(kind)) == 0;
 
-	if (json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored))
-		return false;
-	type = text_of(root, "type");
-	is = strncmp(type, TYPE_PREFIX, strlen(TYPE_PREFIX)) == 0 &&
-	     strcmp(type + strlen(TYPE_PREFIX), problem_slug(kind)) == 0;
 	json_decref(root);
 	return is;
 }

@@ -20,7 +20,7 @@ enum problem_kind {
 	PROBLEM_FORBIDDEN,       /* 403, denied */
 	PROBLEM_TLS_REQUIRED,    /* 403, denied; clear text */
 	PROBLEM_REMOVED,         /* 403, denied; that member was removed */
-	PROBLEM_WAS_REMOVED,     /* 403, denied; a removed one wants to join */
+	PROBLEM_WAS_REMOVED,     /* 403, denied; a removed member rejoins */
 	PROBLEM_REPLACED,        /* 403, denied; it has another incarnation */
 	PROBLEM_NOT_FOUND,       /* 404, absent */
 	PROBLEM_METHOD,          /* 405, usage */
@@ -60,8 +60,8 @@ void problem_encode_partial(struct bytes *out, enum problem_kind kind,
 			    const char *hint);
 
 /* Fill `err` from a server's error reply. If the body is not a problem object,
- * the HTTP status decides. `leader` has LIMIT_URL_BYTES, and gets the leader's
- * URL or "". */
+ * the HTTP status decides. `leader` is NULL, or has LIMIT_URL_BYTES and gets
+ * the leader's URL or "". */
 void problem_decode(int status, struct slice body, struct rk_error *err,
 		    char *leader);
 
