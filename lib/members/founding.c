@@ -1,4 +1,5 @@
-/* founding.c - how a cluster begins, and its first election after a start. */
+/* founding.c - bootstrapping a cluster, and its first election after a
+ * start. */
 
 #include <stdio.h>
 #include <string.h>
@@ -23,15 +24,15 @@
  * vote for candidates with entries (incarnations.c).
  *
  * A lost directory must also be recognized if it was lost very early. The first
- * leader has heard all members, so its first entry is a configuration with the
- * incarnations of their directories. Each later leader has this entry, and so
- * never takes a new directory for the lost one. Otherwise a member could vote
- * for a slow candidate, lose its disk, and then acknowledge entries that this
- * candidate does not have.
+ * leader has heard from all members, so its first entry is a configuration with
+ * the incarnations of their directories. Each later leader has this entry, and
+ * so never mistakes a new directory for the lost one. Otherwise a member could
+ * vote for a slow candidate, lose its disk, and then acknowledge entries that
+ * this candidate does not have.
  *
  * Some clusters began with a configuration without incarnations. There, the
  * leader first appends a configuration with the incarnations of all members
- * that it hears, and only then entries of clients.
+ * that answer it, and only then entries of clients.
  *
  * A cluster that is restored from a snapshot also begins with such an election:
  * all its members have the same entries and have not voted.
@@ -42,15 +43,14 @@
  * A member that is started alone begins a cluster at once. But it may be the
  * first member of a larger cluster, and have lost its directory. So the new
  * cluster gets a new id, and members and clients of the old cluster do not
- * accept it. When a member of the old cluster sends it a request, it ends, and
- * stores the reason in a file. Without the file, it would go on after the next
- * start, until the next request.
+ * accept it. When a member of the old cluster sends it a request, it exits, and
+ * stores the reason in a file. Without the file, it would run again after a
+ * restart, until the next request.
  *
  * The core does not know these rules, and only needs a majority of votes. So
  * its votes are held back here until all have come. */
 
-/* This file has the id of the old cluster, because of which this member
- * ended. */
+/* This file holds the id of the old cluster that made this member exit. */
 #define OLD_CLUSTER "old-cluster"
 
 bool
@@ -76,7 +76,7 @@ founding_is_ahead(const struct node *n)
 
 /* Tell the operator what the cluster is waiting for. */
 static void
-say_who_is_missing(struct node *n, size_t voters)
+trace_missing(struct node *n, size_t voters)
 {
 	struct founding *f = &n->founding;
 
@@ -91,14 +91,14 @@ say_who_is_missing(struct node *n, size_t voters)
 
 /* Keep a vote. False if the member has voted already, in an earlier round. */
 static bool
-add(struct founding *f, const struct message *m)
+add_vote(struct founding *f, const struct message *m)
 {
 	size_t i = 0;
 
 	while (i < f->count && f->grants[i].from != m->from)
 		i++;
 	if (i == LEN(f->grants))
-		return true; /* Ignore it: there are never so many voters. */
+		return true; /* Ignore it: there are never that many voters. */
 	f->grants[i] = *m;
 	if (i < f->count)
 		return false;
@@ -108,7 +108,7 @@ add(struct founding *f, const struct message *m)
 
 /* The core ignores votes that came too late. */
 static void
-give_to_core(struct node *n)
+release_votes(struct node *n)
 {
 	struct event ev = {.type = EVENT_RECEIVE};
 	struct founding *f = &n->founding;
@@ -122,7 +122,7 @@ give_to_core(struct node *n)
 }
 
 bool
-founding_keep(struct node *n, const struct message *m)
+founding_hold_vote(struct node *n, const struct message *m)
 {
 	size_t voters = core_configuration(n->core)->configuration.voters.count;
 	struct founding *f = &n->founding;
@@ -142,10 +142,10 @@ founding_keep(struct node *n, const struct message *m)
 		f->count = 0;
 	f->term = core_term(n->core);
 	f->pre = m->as.vote_reply.pre;
-	if (!add(f, m))
-		say_who_is_missing(n, voters);
+	if (!add_vote(f, m))
+		trace_missing(n, voters);
 	if (f->count == voters - 1)
-		give_to_core(n);
+		release_votes(n);
 	return true;
 }
 
@@ -178,7 +178,7 @@ founding_alone(rk_id id, struct configuration *c, struct addresses *a)
 }
 
 static enum rk_code
-give_way(const struct node *n, const char *old, struct rk_error *err)
+refuse_to_run(const struct node *n, const char *old, struct rk_error *err)
 {
 	error_set(err, RK_REJECTED,
 		  "cluster %.16s has another data directory for member "
@@ -197,7 +197,7 @@ give_way(const struct node *n, const char *old, struct rk_error *err)
 }
 
 void
-founding_outlived(struct node *n, struct slice request)
+founding_detect_old_cluster(struct node *n, struct slice request)
 {
 	char old[STORE_ID_TEXT], line[STORE_ID_TEXT + 1];
 	struct rk_error err;
@@ -211,7 +211,7 @@ founding_outlived(struct node *n, struct slice request)
 			 (struct slice){(const uint8_t *)line, (size_t)len},
 			 &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	give_way(n, old, &err);
+	refuse_to_run(n, old, &err);
 	node_fail(n, &err);
 }
 
@@ -229,7 +229,7 @@ founding_check(const struct node *n, struct rk_error *err)
 	mem_free(path);
 	if (!rc) {
 		bytes_append_char(&old, '\0');
-		rc = give_way(n, (const char *)old.data, err);
+		rc = refuse_to_run(n, (const char *)old.data, err);
 	}
 	bytes_close(&old);
 	return rc == RK_ABSENT ? RK_OK : rc;
@@ -259,7 +259,7 @@ campaign_trouble(const struct node *n)
 {
 	if (core_term(n->core) < LIMIT_NUMBER)
 		return NULL;
-	return "the numbers of terms are used up: nobody can be elected any "
+	return "the term has reached its limit: no leader can be elected any "
 	       "more; copy the entries to a new cluster: raft-dump -J DIR | "
 	       "raft-append -J";
 }
@@ -279,7 +279,6 @@ campaign_tick(struct node *n)
 
 /* ---- a directory that has never run ---- */
 
-/* Whether there are files in DIR/snapshot. */
 static enum rk_code
 has_snapshots(const char *dir, bool *has, struct rk_error *err)
 {
@@ -289,9 +288,8 @@ has_snapshots(const char *dir, bool *has, struct rk_error *err)
 	enum rk_code rc = file_list(path, &names, &count, err);
 
 	mem_free(path);
-	*has = !rc && count;
-	if (!rc)
-		file_list_free(names, count);
+	*has = count > 0;
+	file_list_free(names, count);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -323,31 +321,6 @@ has_run(const char *dir, const struct identity *id, bool *has,
 }
 
 static enum rk_code
-remove_log(const char *dir, struct rk_error *err)
-{
-	char *log = file_path(dir, "log");
-	char **names;
-	size_t count, i;
-	enum rk_code rc = file_list(log, &names, &count, err);
-
-	if (rc) {
-		mem_free(log);
-		return rc;
-	}
-	for (i = 0; !rc && i < count; i++) {
-		char *path = file_path(log, names[i]);
-
-		rc = file_unlink(path, err);
-		mem_free(path);
-	}
-	if (!rc)
-		rc = file_sync_dir(log, err);
-	file_list_free(names, count);
-	mem_free(log);
-	return rc;
-}
-
-static enum rk_code
 remove_file(const char *dir, const char *name, struct rk_error *err)
 {
 	char *path = file_path(dir, name);
@@ -357,11 +330,28 @@ remove_file(const char *dir, const char *name, struct rk_error *err)
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
+static enum rk_code
+remove_log(const char *dir, struct rk_error *err)
+{
+	char *log = file_path(dir, "log");
+	char **names = NULL;
+	size_t count = 0, i;
+	enum rk_code rc = file_list(log, &names, &count, err);
+
+	for (i = 0; !rc && i < count; i++)
+		rc = remove_file(log, names[i], err);
+	if (!rc)
+		rc = file_sync_dir(log, err);
+	file_list_free(names, count);
+	mem_free(log);
+	return rc;
+}
+
 /* If a crash interrupts this, the next start does it again. So the order
  * matters: log.begun is removed before the log, or the log would count as lost,
  * and the identity is removed last. */
 static enum rk_code
-forget(const char *dir, struct rk_error *err)
+remove_identity(const char *dir, struct rk_error *err)
 {
 	enum rk_code rc = remove_file(dir, "log.begun", err);
 
@@ -391,7 +381,7 @@ birth_forget(const char *dir, bool *is_forgotten, struct rk_error *err)
 	if (!there.joined && (!there.origin[0] || identity_is_founder(&there)))
 		rc = has_run(dir, &there, &has, err);
 	if (!rc && !has) {
-		rc = forget(dir, err);
+		rc = remove_identity(dir, err);
 		*is_forgotten = !rc;
 	}
 	file_close(lock_fd);
@@ -405,8 +395,9 @@ birth_relist(struct node *n, const struct addresses *list)
 {
 	n->members->listed = *list;
 	trace_line(n->trace, TRACE_WARNING,
-		   "--cluster is not what %s began with: the log says who is a "
-		   "member, and these addresses are tried to find them",
+		   "--cluster differs from the list that %s began with: the "
+		   "log determines the members, and these addresses are tried "
+		   "to find them",
 		   n->dir);
 }
 
@@ -442,7 +433,7 @@ birth_listen(struct node *n)
 }
 
 void
-birth_look_elsewhere(struct node *n, rk_id id)
+birth_switch_address(struct node *n, rk_id id)
 {
 	const char *known = addresses_find(&n->addresses, id);
 	const char *listed = addresses_find(&n->members->listed, id);

@@ -1,4 +1,5 @@
-/* founding.h - how a cluster begins, and its first election after a start. */
+/* founding.h - bootstrapping a cluster, and its first election after a
+ * start. */
 
 #ifndef MEMBERS_FOUNDING_H
 #define MEMBERS_FOUNDING_H
@@ -7,15 +8,15 @@
 
 /* ---- the first election needs the votes of all members ---- */
 
-/* What a member that begins alone has as its address until others join. */
+/* The address of a member that bootstraps alone, until others join. */
 #define FOUNDING_URL "http://localhost:1"
 
 /* Whether this directory has no entries of a leader yet: it is empty, or has
  * only the snapshot from which it was restored. */
 bool founding_is_ahead(const struct node *n);
-/* Keep this reply until there are others, if the core is to have them together.
- * False: it is for the core at once. */
-bool founding_keep(struct node *n, const struct message *m);
+/* Hold back this vote until all have come, if this is the first election.
+ * False: pass the reply to the core now. */
+bool founding_hold_vote(struct node *n, const struct message *m);
 /* For a leader: whether the configuration has the members' incarnations, so
  * that it may accept entries of clients. */
 bool founding_is_over(const struct node *n);
@@ -24,10 +25,10 @@ const char *founding_trouble(const struct node *n);
 /* The configuration and addresses of a member that is started alone. */
 void founding_alone(rk_id id, struct configuration *c, struct addresses *a);
 /* A request from another cluster was refused. If this member was in that
- * cluster, lost its directory and then began a new cluster alone, it ends
+ * cluster, lost its directory and then began a new cluster alone, it exits
  * now. */
-void founding_outlived(struct node *n, struct slice request);
-/* RK_REJECTED if the member ended for this reason before. */
+void founding_detect_old_cluster(struct node *n, struct slice request);
+/* RK_REJECTED if the member exited for this reason before. */
 RK_CHECKED enum rk_code founding_check(const struct node *n,
 				       struct rk_error *err);
 
@@ -41,7 +42,7 @@ const char *campaign_trouble(const struct node *n);
 /* ---- what --cluster means if the data directory is not new ---- */
 
 /* The list of first members is only used once, to begin a cluster. Later the
- * log says who is a member. If --cluster then has another list, it does not
+ * log determines the members. If --cluster then has another list, it does not
  * change the members, but its addresses are tried to find them. If the
  * directory never took part in a cluster, it may begin again with another id or
  * list. */
@@ -57,12 +58,12 @@ void birth_relist(struct node *n, const struct addresses *list);
 /* This member's own address in that list; NULL: there is none. */
 const char *birth_own_url(const struct node *n);
 
-/* Others reach this member at n->url. Tell them, if they know another address.
- */
+/* Others reach this member at n->url. Notify them if they know another
+ * address. */
 void birth_listen(struct node *n);
 
 /* The member `id` was not reached. If it has two addresses, in the log and in
  * the list, use the other one next time. */
-void birth_look_elsewhere(struct node *n, rk_id id);
+void birth_switch_address(struct node *n, rk_id id);
 
 #endif /* MEMBERS_FOUNDING_H */

@@ -2,7 +2,7 @@
  *
  * Each data directory has a random id, its incarnation. If a directory is lost,
  * the new one does not have the member's votes and entries. So it must not be
- * taken for the old one:
+ * mistaken for the old one:
  *
  *   - A reply is ignored if it is from another incarnation than the one in the
  *     configuration, or the first one seen in this term.
@@ -110,10 +110,10 @@ members_accept_reply(struct node *n, const struct peer_message *pm)
 	if (!known && seen)
 		known = seen->incarnation;
 	if (known && strcmp(known, pm->incarnation) != 0) {
-		members_note_anew(m, from, true);
+		id_set_add(&m->wiped, from);
 		return false;
 	}
-	members_note_anew(m, from, false);
+	id_set_remove(&m->wiped, from);
 	m->told_removed = false;
 	if (!known && url && addresses_set(&m->seen, from, url))
 		addresses_set_incarnation(&m->seen, from, pm->incarnation);
@@ -155,7 +155,7 @@ is_blank(const struct node *n)
 }
 
 bool
-members_may_hear(const struct node *n, const struct message *reply)
+members_may_step_reply(const struct node *n, const struct message *reply)
 {
 	return reply->type != MESSAGE_VOTE_REPLY ||
 	       reply->as.vote_reply.granted || !is_blank(n);
@@ -185,7 +185,7 @@ members_lead_alone(const struct node *n)
 
 /* Whether `m` shows that there is a committed entry that this member lacks. */
 static bool
-knows_better(const struct node *n, const struct message *m)
+has_more_committed(const struct node *n, const struct message *m)
 {
 	const struct message_append *a = &m->as.append;
 	rk_term own;
@@ -219,75 +219,76 @@ confirm(struct node *n)
 
 /* ---- whether to accept a request ---- */
 
-/* The table only decides. The functions behind it collect the facts, and act
- * on the result. */
+/* The table only decides. The functions after it collect the facts, and act on
+ * the result. */
 
-const struct judgement judgements[] = {
+const struct request_rule request_rules[] = {
 	/* A leader expects another directory here, so this one was replaced.
 	 * But the request may be late, from a time before this directory was
 	 * added. */
 	{FACT_FOR_ANOTHER | FACT_OF_LEADER | FACT_NEWER_TERM, 0,
-	 VERDICT_NOT_MEANT, LESSON_REPLACED},
-	{FACT_FOR_ANOTHER | FACT_LEADS, FACT_RECORDED, VERDICT_NOT_MEANT,
-	 LESSON_REPLACED},
+	 VERDICT_MISDIRECTED, FINDING_REPLACED},
+	{FACT_FOR_ANOTHER | FACT_LEADS, FACT_RECORDED, VERDICT_MISDIRECTED,
+	 FINDING_REPLACED},
 	/* This member leads alone: perhaps it lost its directory and began a
 	 * new cluster. Then its term may be the higher one. But a real leader
 	 * has all committed entries. */
 	{FACT_FOR_ANOTHER | FACT_OF_LEADER | FACT_LEADS_ALONE, FACT_RECORDED,
-	 VERDICT_NOT_MEANT, LESSON_REPLACED},
+	 VERDICT_MISDIRECTED, FINDING_REPLACED},
 	{FACT_FOR_ANOTHER | FACT_OF_LEADER | FACT_LEADS_ALONE |
-		 FACT_KNOWS_BETTER,
-	 0, VERDICT_NOT_MEANT, LESSON_REPLACED},
+		 FACT_HAS_MORE_COMMITTED,
+	 0, VERDICT_MISDIRECTED, FINDING_REPLACED},
 	/* If this member was replaced after all, it is told so when it asks for
 	 * votes. */
-	{FACT_FOR_ANOTHER, 0, VERDICT_NOT_MEANT, 0},
+	{FACT_FOR_ANOTHER, 0, VERDICT_MISDIRECTED, 0},
 
 	/* There are two different logs, and a member cannot know which is
-	 * right. But if by its own log nobody else can lead, it was
+	 * right. But if its own log says that no other member can lead, it was
 	 * replaced. */
-	{FACT_LEADS | FACT_OTHER_ENTRY | FACT_RULES_ALONE, 0, VERDICT_OTHER_LOG,
-	 LESSON_STRANGER | LESSON_REPLACED},
-	{FACT_LEADS | FACT_OTHER_ENTRY, 0, VERDICT_OTHER_LOG, LESSON_STRANGER},
-	{FACT_LEADS | FACT_RULES_ALONE, 0, VERDICT_OTHER_LOG, LESSON_REPLACED},
-	{FACT_OF_LEADER | FACT_RULES_ALONE | FACT_KNOWS_BETTER, 0,
-	 VERDICT_OTHER_LOG, LESSON_REPLACED},
-	{FACT_OF_LEADER | FACT_RULES_ALONE, 0, VERDICT_OTHER_LOG, 0},
-	{FACT_OF_LEADER | FACT_IS_STRANGER, 0, VERDICT_OTHER_LOG, 0},
+	{FACT_LEADS | FACT_OTHER_ENTRY | FACT_SOLE_VOTER, 0, VERDICT_OTHER_LOG,
+	 FINDING_FOREIGN_LOG | FINDING_REPLACED},
+	{FACT_LEADS | FACT_OTHER_ENTRY, 0, VERDICT_OTHER_LOG,
+	 FINDING_FOREIGN_LOG},
+	{FACT_LEADS | FACT_SOLE_VOTER, 0, VERDICT_OTHER_LOG, FINDING_REPLACED},
+	{FACT_OF_LEADER | FACT_SOLE_VOTER | FACT_HAS_MORE_COMMITTED, 0,
+	 VERDICT_OTHER_LOG, FINDING_REPLACED},
+	{FACT_OF_LEADER | FACT_SOLE_VOTER, 0, VERDICT_OTHER_LOG, 0},
+	{FACT_OF_LEADER | FACT_HAS_FOREIGN_LOG, 0, VERDICT_OTHER_LOG, 0},
 
-	{FACT_LEADS, 0, VERDICT_LET_IN, LESSON_LEADER},
+	{FACT_LEADS, 0, VERDICT_ACCEPT, FINDING_LEADER},
 
 	/* This member is blank. It may have voted before it lost its disk, so
 	 * it must not vote again. But if the candidate expects this directory,
 	 * the cluster knows it, and it may vote. */
 	{FACT_OF_VOTE | FACT_BLANK | FACT_IS_LONGER, FACT_FOR_THIS,
-	 VERDICT_UNFILLED, 0},
-	{FACT_OF_VOTE | FACT_REPLACED | FACT_SUCCEEDED, FACT_FOR_THIS,
+	 VERDICT_BLANK, 0},
+	{FACT_OF_VOTE | FACT_REPLACED | FACT_KNOWS_SUCCESSOR, FACT_FOR_THIS,
 	 VERDICT_NO_VOTE, 0},
 	{FACT_OF_VOTE | FACT_REPLACED | FACT_BLANK, FACT_FOR_THIS,
 	 VERDICT_NO_VOTE, 0},
 	/* The candidate may know a newer configuration than this member. */
-	{FACT_OF_VOTE | FACT_IS_AHEAD, 0, VERDICT_LET_IN, 0},
+	{FACT_OF_VOTE | FACT_IS_AHEAD, 0, VERDICT_ACCEPT, 0},
 	{FACT_OF_VOTE | FACT_WAS_REPLACED, 0, VERDICT_REPLACED, 0},
 	{FACT_OF_VOTE | FACT_WAS_REMOVED, 0, VERDICT_REMOVED, 0},
 
-	{0, 0, VERDICT_LET_IN, 0},
+	{0, 0, VERDICT_ACCEPT, 0},
 };
-const size_t judgement_count = LEN(judgements);
+const size_t request_rule_count = LEN(request_rules);
 
-const struct judgement *
-judgement_of(unsigned int facts)
+const struct request_rule *
+request_rule_for(unsigned int facts)
 {
-	const struct judgement *j = judgements;
+	const struct request_rule *rule = request_rules;
 
-	while ((facts & j->all) != j->all || (facts & j->none))
-		j++;
-	return j;
+	while ((facts & rule->all) != rule->all || (facts & rule->none))
+		rule++;
+	return rule;
 }
 
-/* ---- what is known of a request ---- */
+/* ---- the facts of a request ---- */
 
 static void
-add(unsigned int *facts, enum fact fact, bool holds)
+add_fact(unsigned int *facts, enum fact fact, bool holds)
 {
 	if (holds)
 		*facts |= fact;
@@ -297,20 +298,21 @@ static unsigned int
 leader_facts(struct node *n, const struct peer_message *pm)
 {
 	const struct message *m = &pm->message;
-	const char *stranger = n->members->stranger;
+	const char *foreign_leader = n->members->foreign_leader;
 	bool leads = m->term >= core_term(n->core);
 	unsigned int facts = FACT_OF_LEADER;
 
-	add(&facts, FACT_LEADS, leads);
-	add(&facts, FACT_NEWER_TERM, m->term > core_term(n->core));
-	add(&facts, FACT_KNOWS_BETTER, knows_better(n, m));
-	add(&facts, FACT_OTHER_ENTRY,
-	    leads && members_have_another_entry(n, pm));
-	add(&facts, FACT_IS_STRANGER,
-	    stranger[0] && strcmp(stranger, pm->incarnation) == 0);
-	add(&facts, FACT_RECORDED, is_recorded(n));
-	add(&facts, FACT_LEADS_ALONE, members_lead_alone(n));
-	add(&facts, FACT_RULES_ALONE, members_rule_alone(n));
+	add_fact(&facts, FACT_LEADS, leads);
+	add_fact(&facts, FACT_NEWER_TERM, m->term > core_term(n->core));
+	add_fact(&facts, FACT_HAS_MORE_COMMITTED, has_more_committed(n, m));
+	add_fact(&facts, FACT_OTHER_ENTRY,
+		 leads && members_have_another_entry(n, pm));
+	add_fact(&facts, FACT_HAS_FOREIGN_LOG,
+		 foreign_leader[0] &&
+			 strcmp(foreign_leader, pm->incarnation) == 0);
+	add_fact(&facts, FACT_RECORDED, is_recorded(n));
+	add_fact(&facts, FACT_LEADS_ALONE, members_lead_alone(n));
+	add_fact(&facts, FACT_SOLE_VOTER, members_is_sole_voter(n));
 	return facts;
 }
 
@@ -322,14 +324,14 @@ vote_facts(const struct node *n, const struct peer_message *pm)
 	const char *known = recorded(n, m->from);
 	unsigned int facts = FACT_OF_VOTE;
 
-	add(&facts, FACT_IS_LONGER, last.index > core_last(n->core).index);
-	add(&facts, FACT_IS_AHEAD, is_ahead(n, last));
-	add(&facts, FACT_WAS_REPLACED,
-	    known && strcmp(known, pm->incarnation) != 0);
-	add(&facts, FACT_WAS_REMOVED, was_removed(n, m->from));
-	add(&facts, FACT_BLANK, is_blank(n));
-	add(&facts, FACT_REPLACED, n->members->replaced);
-	add(&facts, FACT_SUCCEEDED, n->members->known_as[0]);
+	add_fact(&facts, FACT_IS_LONGER, last.index > core_last(n->core).index);
+	add_fact(&facts, FACT_IS_AHEAD, is_ahead(n, last));
+	add_fact(&facts, FACT_WAS_REPLACED,
+		 known && strcmp(known, pm->incarnation) != 0);
+	add_fact(&facts, FACT_WAS_REMOVED, was_removed(n, m->from));
+	add_fact(&facts, FACT_BLANK, is_blank(n));
+	add_fact(&facts, FACT_REPLACED, n->members->replaced);
+	add_fact(&facts, FACT_KNOWS_SUCCESSOR, n->members->known_as[0]);
 	return facts;
 }
 
@@ -349,17 +351,18 @@ facts_of(struct node *n, const struct peer_message *pm)
 	return facts;
 }
 
-/* ---- what follows ---- */
+/* ---- acting on the result ---- */
 
 static void
-learn(struct node *n, const struct peer_message *pm, const struct judgement *j)
+apply_findings(struct node *n, const struct peer_message *pm,
+	       const struct request_rule *rule)
 {
 	struct members *m = n->members;
 
-	if (j->lessons & LESSON_STRANGER)
+	if (rule->findings & FINDING_FOREIGN_LOG)
 		members_note_other_entry(n, pm);
-	if (j->verdict == VERDICT_OTHER_LOG) {
-		m->claimed_ms = n->now_ms;
+	if (rule->verdict == VERDICT_OTHER_LOG) {
+		m->foreign_ms = n->now_ms;
 		/* Earlier messages of this leader may have been accepted. If it
 		 * is the current leader, and not another directory with the
 		 * same id, let the core forget it. */
@@ -367,17 +370,18 @@ learn(struct node *n, const struct peer_message *pm, const struct judgement *j)
 		    strcmp(m->leader, pm->incarnation) == 0)
 			peers_gone(n, pm->message.from);
 	}
-	if ((j->lessons & LESSON_REPLACED) && !m->replaced) {
+	if ((rule->findings & FINDING_REPLACED) && !m->replaced) {
 		m->replaced = true;
-		if (j->verdict == VERDICT_NOT_MEANT)
+		if (rule->verdict == VERDICT_MISDIRECTED)
 			memcpy(m->known_as, pm->expects, sizeof m->known_as);
 		members_trace_standing(n);
 	}
-	if (j->lessons & LESSON_LEADER) {
+	if (rule->findings & FINDING_LEADER) {
 		m->led_term = pm->message.term;
 		memcpy(m->leader, pm->incarnation, sizeof m->leader);
 		confirm(n);
-		/* That is never more than the logs are known to share. */
+		/* A heartbeat's commit index never exceeds the part that both
+		 * logs are known to share. */
 		if (pm->message.type == MESSAGE_HEARTBEAT)
 			diverged_agreed(n, pm->message.as.heartbeat.commit);
 	}
@@ -391,9 +395,9 @@ explain(const struct node *n, const struct peer_message *pm,
 	struct core_status s;
 
 	switch (verdict) {
-	case VERDICT_LET_IN:
+	case VERDICT_ACCEPT:
 		break;
-	case VERDICT_NOT_MEANT:
+	case VERDICT_MISDIRECTED:
 		snprintf(why, 256,
 			 "its data directory was lost or replaced: it is "
 			 "incarnation %s, not %s; remove the member and add "
@@ -402,10 +406,10 @@ explain(const struct node *n, const struct peer_message *pm,
 		break;
 	case VERDICT_OTHER_LOG:
 		snprintf(why, 256,
-			 "it has entries that are none of this log; if this is "
-			 "the one to keep: " MEMBERS_BEGIN_AGAIN);
+			 "it has entries that are not in this log; if this is "
+			 "the one to keep: " MEMBERS_REJOIN_ADVICE);
 		break;
-	case VERDICT_UNFILLED:
+	case VERDICT_BLANK:
 		snprintf(why, 256,
 			 "member %" PRIu64 " has a new data directory and "
 			 "waits for a leader to fill it: it does not vote "
@@ -414,8 +418,8 @@ explain(const struct node *n, const struct peer_message *pm,
 		break;
 	case VERDICT_NO_VOTE:
 		snprintf(why, 256,
-			 "member %" PRIu64 " has a data directory that was "
-			 "made anew, and no vote",
+			 "member %" PRIu64
+			 " has a new data directory, and no vote",
 			 n->self.id);
 		break;
 	case VERDICT_REPLACED:
@@ -436,18 +440,19 @@ explain(const struct node *n, const struct peer_message *pm,
 }
 
 bool
-members_let_in(struct node *n, const struct peer_message *pm,
-	       enum problem_kind *kind, char why[256])
+members_accept_request(struct node *n, const struct peer_message *pm,
+		       enum problem_kind *kind, char why[256])
 {
-	const struct judgement *j = judgement_of(facts_of(n, pm));
+	const struct request_rule *rule = request_rule_for(facts_of(n, pm));
 	struct members *m = n->members;
 
-	learn(n, pm, j);
-	if (j->verdict == VERDICT_LET_IN)
+	apply_findings(n, pm, rule);
+	if (rule->verdict == VERDICT_ACCEPT)
 		return true;
-	*kind = explain(n, pm, j->verdict, why);
-	if (j->verdict != VERDICT_NOT_MEANT &&
-	    j->verdict != VERDICT_OTHER_LOG && m->refused != pm->message.from) {
+	*kind = explain(n, pm, rule->verdict, why);
+	if (rule->verdict != VERDICT_MISDIRECTED &&
+	    rule->verdict != VERDICT_OTHER_LOG &&
+	    m->refused != pm->message.from) {
 		m->refused = pm->message.from;
 		trace_line(n->trace, TRACE_WARNING, "refused: %s", why);
 	}
@@ -461,7 +466,7 @@ members_note_refusal(struct node *n, rk_id by, struct slice problem,
 	struct members *m = n->members;
 
 	if (problem_is(problem, PROBLEM_CONFLICT))
-		members_note_anew(m, by, true);
+		id_set_add(&m->wiped, by);
 
 	if (node_is_leader(n))
 		/* This member was elected, so the refusal does not matter. */

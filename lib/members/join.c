@@ -4,7 +4,7 @@
  * members. Then it starts as a learner, and asks to be added until a committed
  * configuration lists it: an entry that is not committed may be lost with its
  * leader. If it is removed before that, the leader says so, and it stops
- * asking. After a restart it goes on like this, but does not ask if it is
+ * asking. After a restart it continues in this way, but does not ask if it is
  * already a member. It has no vote until its own log says so. */
 
 #include <stdio.h>
@@ -44,10 +44,10 @@ struct join {
 	char traced[128]; /* The last reason for a refusal, as traced. */
 };
 
-/* ---- before there is a directory ---- */
+/* ---- before the directory is opened ---- */
 
 /* A request during the start, when the reactor does not run yet. */
-struct question {
+struct lookup {
 	bool is_done;
 	struct bytes body;
 	struct rk_error err; /* Code RK_OK: there was a good answer. */
@@ -57,8 +57,7 @@ static void
 on_found(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
-	struct question *q = user;
-	char leader[LIMIT_URL_BYTES];
+	struct lookup *q = user;
 
 	(void)call;
 	q->is_done = true;
@@ -66,17 +65,17 @@ on_found(void *user, struct outbound_call *call,
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&q->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status != 200)
-		problem_decode(reply->status, reply->body, &q->err, leader);
+		problem_decode(reply->status, reply->body, &q->err, NULL);
 	else
 		bytes_append(&q->body, reply->body.data, reply->body.len);
 }
 
 static enum rk_code
-find(struct node *n, const char *path, uint64_t patience_ms, struct question *q,
-     struct rk_error *err)
+get(struct node *n, const char *path, uint64_t timeout_ms, struct lookup *q,
+    struct rk_error *err)
 {
 	const char *url = n->join->url;
-	uint64_t until_ms = clock_now_ms() + patience_ms;
+	uint64_t until_ms = clock_now_ms() + timeout_ms;
 	const struct outbound_request request = {
 		.method = "GET",
 		.url = url,
@@ -126,14 +125,14 @@ read_reply(struct slice text, struct membership *m, char cluster[17],
 	return rc ? error_wrap(err, "--join: the answer") : RK_OK;
 }
 
-/* Ask for the id and the members of the cluster. By `path`, the asked member
- * answers itself, or its leader does. */
+/* Ask for the id and the members of the cluster. Depending on `path`, the asked
+ * member or its leader answers. */
 static enum rk_code
-learn(struct node *n, const char *path, uint64_t patience_ms,
-      struct membership *m, char cluster[17], struct rk_error *err)
+fetch_members(struct node *n, const char *path, uint64_t timeout_ms,
+	      struct membership *m, char cluster[17], struct rk_error *err)
 {
-	struct question q = {.is_done = false};
-	enum rk_code rc = find(n, path, patience_ms, &q, err);
+	struct lookup q = {.is_done = false};
+	enum rk_code rc = get(n, path, timeout_ms, &q, err);
 
 	if (!rc)
 		rc = read_reply((struct slice){q.body.data, q.body.len}, m,
@@ -145,8 +144,8 @@ learn(struct node *n, const char *path, uint64_t patience_ms,
 /* If the cluster has a member with this id and another directory, this new
  * directory cannot have the id. */
 static enum rk_code
-check_is_free(const struct membership *m, const struct rk_member *member,
-	      struct rk_error *err)
+check_id_is_free(const struct membership *m, const struct rk_member *member,
+		 struct rk_error *err)
 {
 	const struct member_address *a =
 		addresses_member(&m->addresses, member->id);
@@ -172,13 +171,14 @@ check_with_leader(struct node *n, const struct rk_member *member,
 {
 	struct rk_error why;
 
-	if (!check_is_free(m, member, err))
+	if (!check_id_is_free(m, member, err))
 		return RK_OK;
-	if (!learn(n, "/v1/members?level=leader", FIND_MS, m, cluster, &why))
-		return check_is_free(m, member, err);
+	if (!fetch_members(n, "/v1/members?level=leader", FIND_MS, m, cluster,
+			   &why))
+		return check_id_is_free(m, member, err);
 	error_set(err, why.code,
 		  "--join: %s has member %" PRIu64 " in its cluster already, "
-		  "and no leader says that it has gone",
+		  "and no leader confirms that it was removed",
 		  n->join->url, member->id);
 	return error_hint(err, "try again when the cluster has a leader, or "
 			       "choose another id");
@@ -187,7 +187,7 @@ check_with_leader(struct node *n, const struct rk_member *member,
 /* Use a configuration in which only another member votes: without a log, this
  * member only knows that there are others. */
 static void
-stand_in(struct membership *m, rk_id id, const char *url)
+use_placeholder(struct membership *m, rk_id id, const char *url)
 {
 	rk_id other = id == 1 ? 2 : 1;
 
@@ -195,8 +195,8 @@ stand_in(struct membership *m, rk_id id, const char *url)
 	addresses_set(&m->addresses, other, url);
 }
 
-/* The same for a directory with an identity. The answer matters little, as the
- * log usually has the members. */
+/* Like fetch_members(), for a directory with an identity. The answer matters
+ * little, as the log usually has the members. */
 static enum rk_code
 learn_again(struct node *n, const struct rk_member *member,
 	    const struct identity *own, struct membership *m,
@@ -206,8 +206,8 @@ learn_again(struct node *n, const struct rk_member *member,
 	struct rk_error ignored;
 	char cluster[17];
 
-	if (learn(n, "/v1/members", 0, m, cluster, &ignored)) {
-		stand_in(m, member->id, url);
+	if (fetch_members(n, "/v1/members", 0, m, cluster, &ignored)) {
+		use_placeholder(m, member->id, url);
 		return RK_OK;
 	}
 	if (strcmp(cluster, own->cluster) == 0)
@@ -227,12 +227,11 @@ learn_again(struct node *n, const struct rk_member *member,
 	trace_line(n->trace, TRACE_WARNING,
 		   "--join: %s belongs to cluster %s, not to this one", url,
 		   cluster);
-	stand_in(m, member->id, url);
+	use_placeholder(m, member->id, url);
 	return RK_OK;
 }
 
-/* Remove this member from `m`, and see that at least one other voter is
- * there. */
+/* Remove this member from `m`, and make sure that another voter remains. */
 static void
 leave_out(struct membership *m, rk_id id, const char *url)
 {
@@ -240,7 +239,7 @@ leave_out(struct membership *m, rk_id id, const char *url)
 	id_set_remove(&m->sets.voters, id);
 	id_set_remove(&m->sets.learners, id);
 	if (!m->sets.voters.count)
-		stand_in(m, id, url);
+		use_placeholder(m, id, url);
 	membership_trim(m);
 }
 
@@ -266,7 +265,7 @@ join_begin(struct node *n, const struct rk_member *member,
 				 "http://127.0.0.1:7401",
 				 member->join);
 	is_new = identity_read(member->dir, &identity, err) == RK_ABSENT;
-	rc = is_new ? learn(n, "/v1/members", FIND_MS, &m, cluster, err)
+	rc = is_new ? fetch_members(n, "/v1/members", FIND_MS, &m, cluster, err)
 		    : learn_again(n, member, &identity, &m, err);
 	if (rc)
 		return rc;
@@ -305,7 +304,6 @@ on_answer(void *user, struct outbound_call *call,
 	struct node *n = user;
 	struct join *j = n->join;
 	struct rk_error err;
-	char leader[LIMIT_URL_BYTES];
 
 	(void)call;
 	if (reply->outcome == OUTBOUND_CANCELLED)
@@ -319,10 +317,10 @@ on_answer(void *user, struct outbound_call *call,
 	if (reply->outcome != OUTBOUND_OK) {
 		error_set(&err, RK_UNREACHABLE, "%s", reply->why);
 	} else if (problem_is(reply->body, PROBLEM_WAS_REMOVED)) {
-		members_give_up(n);
+		members_abandon_join(n);
 		return;
 	} else {
-		problem_decode(reply->status, reply->body, &err, leader);
+		problem_decode(reply->status, reply->body, &err, NULL);
 	}
 	if (strncmp(j->traced, err.text, sizeof j->traced - 1) == 0)
 		return;
@@ -331,7 +329,7 @@ on_answer(void *user, struct outbound_call *call,
 	trace_line(n->trace, TRACE_WARNING, "asked to be added: %s", err.text);
 }
 
-/* The role to ask for, which never changes what this member is already. */
+/* The role to ask for, which never changes this member's current role. */
 static const char *
 role_wanted(const struct node *n)
 {
@@ -382,9 +380,10 @@ join_tick(struct node *n)
 	members_note_joined(n);
 	if (!n->url[0] || n->now_ms < j->next_ms)
 		return;
-	/* Ask to be added; or, if the address has changed, tell the new one. */
-	if (members_wants_in(n) || (members_standing(n) == STANDING_MEMBER &&
-				    !j->was_answered && members_moved(n)))
+	/* Ask to be added; or, if the address has changed, report the new
+	 * one. */
+	if (members_is_joining(n) || (members_standing(n) == STANDING_MEMBER &&
+				      !j->was_answered && members_moved(n)))
 		ask(n);
 }
 
@@ -393,7 +392,7 @@ join_deadline_ms(const struct node *n)
 {
 	const struct join *j = n->join;
 
-	if (!j || j->asking || !members_wants_in(n))
+	if (!j || j->asking || !members_is_joining(n))
 		return 0;
 	return j->next_ms ? j->next_ms : n->now_ms;
 }

@@ -12,7 +12,7 @@ RK_CHECKED enum rk_code join_begin(struct node *n,
 				   struct configuration *initial,
 				   struct addresses *addresses,
 				   char cluster[17], struct rk_error *err);
-/* This member has a new address: tell the member at `url`. */
+/* This member has a new address: report it to the member at `url`. */
 void join_moved(struct node *n, const char *url);
 void join_tick(struct node *n);
 uint64_t join_deadline_ms(const struct node *n);

@@ -1,7 +1,7 @@
 /* members.c - the addresses and incarnations of the members.
  *
- * The core only knows the ids. Addresses, incarnations and who is joining are
- * kept here. Older configurations are kept as well, as they may be needed
+ * The core only knows the ids. Addresses, incarnations and the flag "joining"
+ * are kept here. Older configurations are kept as well, as they may be needed
  * again: after a truncation an older one is valid, and a snapshot may have an
  * older one than the end of the log. */
 
@@ -34,7 +34,7 @@ members_free(struct members *m)
 	mem_free(m);
 }
 
-/* ---- what is in force ---- */
+/* ---- the current configuration ---- */
 
 static struct members_at_index *
 top(const struct members *m)
@@ -127,6 +127,15 @@ publish(struct node *n, rk_index index)
 	note_left(n, &before, index);
 }
 
+static void
+insert(struct members *m, size_t at, rk_index index, const struct addresses *a)
+{
+	m->items = mem_grow(m->items, &m->cap, m->count + 1, sizeof *m->items);
+	memmove(m->items + at + 1, m->items + at,
+		(m->count++ - at) * sizeof *m->items);
+	m->items[at] = (struct members_at_index){index, *a};
+}
+
 void
 members_push(struct node *n, rk_index index, const struct addresses *a)
 {
@@ -135,8 +144,7 @@ members_push(struct node *n, rk_index index, const struct addresses *a)
 	prune(n);
 	if (m->count)
 		assert(top(m)->index < index);
-	m->items = mem_grow(m->items, &m->cap, m->count + 1, sizeof *m->items);
-	m->items[m->count++] = (struct members_at_index){index, *a};
+	insert(m, m->count, index, a);
 	publish(n, index);
 }
 
@@ -257,10 +265,8 @@ members_install(struct node *n, rk_index index, const struct addresses *a)
 		    m->items[i].index <= core_configuration(n->core)->index)
 			m->items[kept++] = m->items[i];
 	}
-	m->items = mem_grow(m->items, &m->cap, kept + 1, sizeof *m->items);
-	memmove(m->items + 1, m->items, kept * sizeof *m->items);
-	m->items[0] = (struct members_at_index){index, *a};
-	m->count = kept + 1;
+	m->count = kept;
+	insert(m, 0, index, a);
 	publish(n, 0);
 }
 
@@ -281,10 +287,7 @@ members_at(struct node *n, rk_index index)
 	 * kept: read this one from the log. */
 	if (!read_entry(n, index, &a))
 		return &n->addresses;
-	m->items = mem_grow(m->items, &m->cap, m->count + 1, sizeof *m->items);
-	memmove(m->items + i + 1, m->items + i,
-		(m->count++ - i) * sizeof *m->items);
-	m->items[i] = (struct members_at_index){index, a};
+	insert(m, i, index, &a);
 	return &m->items[i].addresses;
 }
 

@@ -24,7 +24,7 @@ void members_listen_at(struct node *n, const char *url);
 /* Whether the configuration has another URL for this member. */
 bool members_moved(const struct node *n);
 
-/* Take over the core's configuration after a step has changed the log. */
+/* Adopt the core's configuration after a step has changed the log. */
 void members_truncate(struct node *n, rk_index from);
 void members_follow(struct node *n);
 /* A snapshot is installed, whose configuration is that of entry `index`. */
@@ -37,7 +37,7 @@ const struct addresses *members_at(struct node *n, rk_index index);
 void members_encode_own(const struct node *n, const struct configuration *c,
 			const struct addresses *next, struct bytes *out);
 
-/* The URL of a member, also of one that was just removed and must be told;
+/* The URL of a member, also of one that was just removed and must be notified;
  * NULL: not known. */
 const char *members_url(const struct node *n, rk_id id);
 /* The leader's URL, or NULL. */

@@ -1,7 +1,6 @@
 /* members_parts.h - data that several files in lib/members share.
  *
- * Private to members.c, incarnations.c, same_log.c, standing.c and
- * founding.c. */
+ * Private to this module. */
 
 #ifndef MEMBERS_MEMBERS_PARTS_H
 #define MEMBERS_MEMBERS_PARTS_H
@@ -9,9 +8,9 @@
 #include "members/members.h"
 #include "members/standing.h"
 
-/* The advice for a directory with entries that the cluster does not have.
- * Perhaps no other member has them, so they must be saved first. */
-#define MEMBERS_BEGIN_AGAIN                                                    \
+/* Advice for a directory with entries that the cluster does not have. Perhaps
+ * no other member has them, so they must be saved first. */
+#define MEMBERS_REJOIN_ADVICE                                                  \
 	"save what only this one has (raft-dump), remove the member, empty "   \
 	"its directory and start it with --join"
 
@@ -23,7 +22,7 @@ struct members_at_index {
 	struct addresses addresses;
 };
 
-/* A member that was removed and must be told. */
+/* A member that was removed and must be notified. */
 struct left {
 	/* Its incarnation is "" if it was not known. */
 	struct member_address was;
@@ -31,7 +30,7 @@ struct left {
 	rk_index index;
 };
 
-/* A learner that hears no leader: standing.c. */
+/* A learner without contact to a leader: standing.c. */
 struct unsure {
 	bool is_asking;
 	uint64_t next_ms; /* 0: it is not unsure. */
@@ -47,12 +46,13 @@ struct members {
 	struct left left[LIMIT_MEMBERS]; /* The oldest first. */
 	size_t left_count;
 	/* Members that have another directory than recorded. */
-	struct id_set anew;
+	struct id_set wiped;
 	/* The addresses in --cluster, if that has changed... */
 	struct addresses listed;
 	/* ...and members for which these are used now. */
 	struct id_set elsewhere;
-	/* Not in the configuration, but heard in seen_term. */
+	/* Incarnations that are not in the configuration, but were seen in
+	 * seen_term. */
 	struct addresses seen;
 	rk_term seen_term;
 	char own_url[LIMIT_URL_BYTES];
@@ -66,9 +66,9 @@ struct members {
 	char leader[MEMBER_INCARNATION];
 	rk_term led_term; /* The term of that leader. */
 	/* Incarnation of the last leader with another log; or "". */
-	char stranger[MEMBER_INCARNATION];
-	uint64_t claimed_ms; /* When that leader was last refused. */
-	bool misled;         /* The core must still be told of it. */
+	char foreign_leader[MEMBER_INCARNATION];
+	uint64_t foreign_ms; /* When that leader was last refused. */
+	bool misled;         /* The core has not been notified yet. */
 	uint64_t asked_ms;
 	uint64_t ask_ms; /* When a refused member may ask again. */
 	enum standing traced;

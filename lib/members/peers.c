@@ -41,7 +41,7 @@ struct peers {
 	struct early_append *early;
 	size_t early_count;
 	size_t early_cap;
-	/* Failures during a step; the core is told later. */
+	/* Failures during a step; the core is notified later. */
 	struct event_peer_unreachable *failed;
 	size_t failed_count;
 	size_t failed_cap;
@@ -78,9 +78,9 @@ peers_free(struct peers *p)
 /* ---- requests that wait for the core's reply ---- */
 
 /* The most requests of one peer. This is more than a peer normally sends at a
- * time. Each has its own connection, and the peer gives up the oldest long
+ * time. Each has its own connection, and the peer abandons the oldest long
  * before. */
-#define HELD_MOST 128
+#define HELD_MAX 128
 
 void
 held_close(struct held_list *list)
@@ -98,7 +98,7 @@ held_add(struct held_list *list, const struct held_request *h)
 }
 
 static void
-take(struct held_list *list, size_t at, struct held_request *h)
+take_at(struct held_list *list, size_t at, struct held_request *h)
 {
 	assert(at < list->count);
 	*h = list->items[at];
@@ -121,7 +121,7 @@ held_take(struct held_list *list, const struct message *reply,
 
 	for (i = 0; i < list->count; i++) {
 		if (held_is_answered(&list->items[i], reply)) {
-			take(list, i, h);
+			take_at(list, i, h);
 			return true;
 		}
 	}
@@ -136,7 +136,7 @@ held_take_expired(struct held_list *list, uint64_t now_ms,
 
 	for (i = 0; i < list->count; i++) {
 		if (list->items[i].until_ms <= now_ms) {
-			take(list, i, h);
+			take_at(list, i, h);
 			return true;
 		}
 	}
@@ -157,9 +157,9 @@ held_take_crowded(struct held_list *list, rk_id from, struct held_request *h)
 			oldest = i;
 		count++;
 	}
-	if (count < HELD_MOST)
+	if (count < HELD_MAX)
 		return false;
-	take(list, oldest, h);
+	take_at(list, oldest, h);
 	return true;
 }
 
@@ -170,7 +170,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 {
 	const char *url = members_url(n, id);
 
-	birth_look_elsewhere(n, id);
+	birth_switch_address(n, id);
 	if (!id_set_add(&n->down, id))
 		return;
 	trace_line(n->trace, TRACE_WARNING,
@@ -191,37 +191,17 @@ contact_found(struct node *n, rk_id id)
  * core then ignores its messages, and it ignores those of the others: an
  * operator must act. */
 static void
-lost_far(struct node *n, const struct message *m)
+report_far_term(struct node *n, const struct message *m)
 {
 	char why[256];
 
 	snprintf(why, sizeof why,
 		 "it is in term %" PRIu64 ", too far ahead of %" PRIu64
-		 " to be believed; save what only one of them has (raft-dump), "
-		 "remove the one that is alone with its term, empty its "
+		 " to be plausible; save the entries that only one of them has "
+		 "(raft-dump), remove the member whose term differs, empty its "
 		 "directory and add it again",
 		 m->term, core_term(n->core));
 	contact_lost(n, m->from, why);
-}
-
-/* The core was stepped by the reply `m`, with the result `rc`. */
-static void
-contact_answered(struct node *n, const struct message *m, int rc)
-{
-	if (rc == CORE_INVALID)
-		lost_far(n, m);
-	else
-		contact_found(n, m->from);
-}
-
-/* The core was stepped by the request `m`. */
-static void
-contact_asked(struct node *n, const struct message *m)
-{
-	/* After a message from a leader with a believable term, the core has
-	 * the same term. */
-	if (m->type != MESSAGE_VOTE && m->term > core_term(n->core))
-		lost_far(n, m);
 }
 
 bool
@@ -307,13 +287,12 @@ exchange_end(struct node *n, const struct exchange *x,
 				 : x->bytes,
 		.elapsed_us = reply->elapsed_us,
 	};
-	char leader[LIMIT_URL_BYTES];
 
 	meters_ended(n->meters, &end);
 	if (reply->outcome != OUTBOUND_OK)
 		return error_set(err, RK_UNREACHABLE, "%s", reply->why);
 	if (reply->status != 200) {
-		problem_decode(reply->status, reply->body, err, leader);
+		problem_decode(reply->status, reply->body, err, NULL);
 		return err->code;
 	}
 	if (peer_decode_reply(reply->body, x->type, &n->self, m, err))
@@ -331,9 +310,7 @@ exchange_end(struct node *n, const struct exchange *x,
 			 "member and add it again");
 }
 
-/* ---- requests out ---- */
-
-/* Each request is sent with outbound, and the core is stepped by the reply. */
+/* ---- outgoing requests ---- */
 
 /* A request that was sent. */
 struct peer_call {
@@ -343,8 +320,9 @@ struct peer_call {
 	uint64_t number;
 };
 
-/* A request has failed. peer_calls_tick() tells the core, as this may be called
- * during a step. Request 0: all connections to that member are closed. */
+/* A request has failed. peer_calls_tick() notifies the core, as this may be
+ * called during a step. Request 0: all connections to that member are
+ * closed. */
 static void
 peer_call_failed(struct node *n, rk_id to, uint64_t stream, uint64_t number)
 {
@@ -378,9 +356,13 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	space_heard(n, c->sent.to, m->is_full);
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
 		states_heard(n, m);
-	if (!founding_keep(n, &m->message) && members_may_hear(n, &m->message))
+	if (!founding_hold_vote(n, &m->message) &&
+	    members_may_step_reply(n, &m->message))
 		rc = node_step(n, &ev, NULL);
-	contact_answered(n, &m->message, rc);
+	if (rc == CORE_INVALID)
+		report_far_term(n, &m->message);
+	else
+		contact_found(n, m->message.from);
 }
 
 static void
@@ -488,7 +470,7 @@ peer_call(struct node *n, const struct effect_send *send)
 	payload_unref(request.payload);
 }
 
-/* ---- replies out ---- */
+/* ---- outgoing replies ---- */
 
 void
 peers_reply(struct node *n, const struct message *reply)
@@ -498,7 +480,7 @@ peers_reply(struct node *n, const struct message *reply)
 	struct held_request h;
 
 	if (!held_take(&n->peers->held, reply, &h))
-		/* The request was answered already, as it was too old. */
+		/* The request was answered already, because it had expired. */
 		return;
 	if (m.type == MESSAGE_APPEND_REPLY)
 		m.as.append_reply.is_watched = n->watchers > 0;
@@ -557,12 +539,12 @@ peers_release(struct node *n)
 	p->gated_count = kept;
 }
 
-/* ---- requests in ---- */
+/* ---- incoming requests ---- */
 
 /* The core has not answered in time, or the disk hangs. Answer with an error,
  * and drop the reply that may still wait for the disk. */
 static void
-give_up_held(struct node *n, const struct held_request *h)
+expire_held(struct node *n, const struct held_request *h)
 {
 	struct peers *p = n->peers;
 	size_t kept = 0, i;
@@ -588,7 +570,7 @@ hold(struct node *n, struct inbound_request *r, const struct message *m)
 					 .until_ms = n->now_ms + HELD_MS};
 
 	if (held_take_crowded(held, m->from, &oldest))
-		give_up_held(n, &oldest);
+		expire_held(n, &oldest);
 	held_add(held, &h);
 }
 
@@ -643,8 +625,9 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	payload_unref(lines.payload);
 	if (rc)
 		refuse(n, m, rc);
-	else
-		contact_asked(n, m);
+	else if (m->type != MESSAGE_VOTE && m->term > core_term(n->core))
+		/* The core adopts a leader's term if it is plausible. */
+		report_far_term(n, m);
 	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core))
 		n->self.to_forget = pm->to_forget;
 }
@@ -681,43 +664,49 @@ is_early(const struct node *n, const struct message *m)
 	       n->peers->early_count < n->settings.core.max_inflight_requests;
 }
 
+/* Whether to accept the request; if not, it is answered. */
+static bool
+admit(struct node *n, struct inbound_request *r, const struct peer_message *m)
+{
+	enum problem_kind kind;
+	struct rk_error err;
+	char why[256];
+
+	if (!inbound_speaks_for(r, m->message.from))
+		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+			      "this needs the certificate of member %" PRIu64,
+			      m->message.from);
+	else if (versions_accept(n, m->message.from, m->knows, &err))
+		reply_problem(n, r, PROBLEM_CONFLICT, err.hint, "%s", err.text);
+	else if (!members_accept_request(n, m, &kind, why))
+		reply_problem(n, r, kind, NULL, "%s", why);
+	else
+		return true;
+	return false;
+}
+
 void
 peers_handle(struct node *n, struct inbound_request *r)
 {
 	struct peers *p = n->peers;
-	enum problem_kind kind;
 	struct peer_message m;
 	struct rk_error err;
-	char why[256];
 
 	if (peer_decode_request(inbound_body(r), inbound_path(r), &n->self, &m,
 				&err)) {
 		if (err.code == RK_DENIED)
-			founding_outlived(n, inbound_body(r));
+			founding_detect_old_cluster(n, inbound_body(r));
 		reply_problem(n, r,
 			      err.code == RK_DENIED ? PROBLEM_WRONG_CLUSTER
 						    : PROBLEM_BAD_REQUEST,
 			      NULL, "%s", err.text);
 		return;
 	}
-	if (!inbound_speaks_for(r, m.message.from)) {
-		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
-			      "this needs the certificate of member %" PRIu64,
-			      m.message.from);
+	if (!admit(n, r, &m)) {
 		peer_message_close(&m);
 		return;
 	}
-	if (versions_accept(n, m.message.from, m.knows, &err)) {
-		reply_problem(n, r, PROBLEM_CONFLICT, err.hint, "%s", err.text);
-		peer_message_close(&m);
-		return;
-	}
-	if (!members_let_in(n, &m, &kind, why)) {
-		reply_problem(n, r, kind, NULL, "%s", why);
-		peer_message_close(&m);
-		return;
-	}
-	/* If this connection closes, that member has probably ended. */
+	/* If this connection closes, that member has probably exited. */
 	if (m.message.type == MESSAGE_HEARTBEAT)
 		inbound_mark(r, m.message.from);
 	if (is_early(n, &m.message)) {
@@ -737,7 +726,7 @@ peers_handle(struct node *n, struct inbound_request *r)
 void
 peers_gone(void *node, uint64_t peer)
 {
-	/* peers_tick() tells the core. */
+	/* peers_tick() notifies the core. */
 	peer_call_failed(node, peer, 0, 0);
 }
 
@@ -751,7 +740,7 @@ peers_tick(struct node *n)
 	peer_calls_tick(n);
 	retry_early(n);
 	while (held_take_expired(&n->peers->held, n->now_ms, &h))
-		give_up_held(n, &h);
+		expire_held(n, &h);
 }
 
 uint64_t

@@ -21,7 +21,7 @@ uint64_t peers_deadline_ms(const struct node *n); /* 0: none. */
 void peers_stop(struct node *n);
 
 /* Answer a peer's request with `reply`, or with a problem; then `reply` only
- * tells which request is meant. Nothing happens if the request is gone. */
+ * identifies the request. Nothing happens if the request is gone. */
 void peers_reply(struct node *n, const struct message *reply);
 void peers_refuse(struct node *n, const struct message *reply,
 		  enum problem_kind kind, const char *why);
@@ -53,8 +53,8 @@ struct held_list {
 void held_close(struct held_list *list);
 void held_add(struct held_list *list, const struct held_request *h);
 
-/* Take a request out of the list: the one that `reply` answers, or one whose
- * time is over. False if there is none. */
+/* Take a request out of the list: the one that `reply` answers, or one that has
+ * expired. False if there is none. */
 bool held_take(struct held_list *list, const struct message *reply,
 	       struct held_request *h);
 bool held_take_expired(struct held_list *list, uint64_t now_ms,

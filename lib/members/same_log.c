@@ -2,8 +2,8 @@
  *
  * In one cluster, two entries with the same index and term are the same. But if
  * a first member lost its directory and began again, it makes other entries
- * with the same numbers. So do members that were put back to an earlier state,
- * if they are a majority. Such entries have different times, so the times are
+ * with the same numbers. So do members that were restored from old copies, if
+ * they are a majority. Such entries have different times, so the times are
  * compared. This file also finds out whether this member may be the only one
  * that has its entries. */
 
@@ -17,9 +17,9 @@
 #include "members/members_parts.h"
 #include "members/same_log.h"
 
-#define CLAIMED                                                                \
-	"keep this directory: a leader with another log takes this for its "   \
-	"member; if that log is the one to keep: " MEMBERS_BEGIN_AGAIN
+#define FOREIGN_LEADER                                                         \
+	"keep this directory: a leader with another log claims this "          \
+	"member; if that log is the one to keep: " MEMBERS_REJOIN_ADVICE
 
 /* ---- committed entries that the leader lacks ---- */
 
@@ -29,7 +29,8 @@
 
 #define RETRY_MS 10000
 
-/* A file that is damaged counts as none: the next leader is compared again. */
+/* A damaged file is ignored: the log is compared again with the next
+ * leader's. */
 void
 diverged_read(struct node *n)
 {
@@ -86,7 +87,8 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	snprintf(text, MEMBERS_TROUBLE_BYTES,
 		 "keep this directory: the leader lacks entries %s to %" PRIu64
 		 "; see \"Entries that others lost\" in raftkit-operations(7); "
-		 "if the leader's log is the one to keep: " MEMBERS_BEGIN_AGAIN,
+		 "if the leader's log is the one to "
+		 "keep: " MEMBERS_REJOIN_ADVICE,
 		 first, d->last);
 	return text;
 }
@@ -116,7 +118,7 @@ diverged_tick(struct node *n)
 	char text[MEMBERS_TROUBLE_BYTES];
 	struct rk_error err;
 
-	/* The commit index only goes past them with a majority. */
+	/* The commit index only passes them with a majority. */
 	if (core_commit(n->core) > d->last)
 		diverged_agreed(n, d->last);
 	if (!d->is_unsaved || n->now_ms < d->retry_ms)
@@ -133,15 +135,15 @@ diverged_tick(struct node *n)
 /* ---- comparing the logs ---- */
 
 static bool
-is_of_another_time(struct node *n, rk_index index, uint64_t time_ms)
+has_other_time(struct node *n, rk_index index, uint64_t time_ms)
 {
 	uint64_t own_ms = node_entry_time_ms(n, index);
 
 	return own_ms && time_ms && own_ms != time_ms;
 }
 
-/* The first entry that is sent and is another one in this log; 0: none. Terms
- * are compared of all that are committed, times of the first entry only. */
+/* The first entry of an append that differs in this log; 0: none. Terms are
+ * compared for all committed entries, times only for the first entry. */
 static rk_index
 first_other(struct node *n, const struct peer_message *pm)
 {
@@ -159,7 +161,7 @@ first_other(struct node *n, const struct peer_message *pm)
 	if (pm->message.held.time_ms && at <= core_last(n->core).index &&
 	    core_term_at(n->core, at) == a->runs[0].term &&
 	    line_step(pm->body.data, pm->body.len, &line) &&
-	    is_of_another_time(n, at, line.time_ms))
+	    has_other_time(n, at, line.time_ms))
 		return at;
 	for (i = 0; i < a->run_count; i++) {
 		for (j = 0; j < a->runs[i].count && at <= commit; j++, at++) {
@@ -171,7 +173,7 @@ first_other(struct node *n, const struct peer_message *pm)
 	return 0;
 }
 
-/* Whether the entry that the leader takes for held here is another one. */
+/* Whether the entry that the leader assumes this member holds differs here. */
 static bool
 holds_another(struct node *n, const struct message *m)
 {
@@ -185,13 +187,13 @@ holds_another(struct node *n, const struct message *m)
 	if (!m->held.time_ms || at > core_last(n->core).index)
 		return false;
 	/* An entry that is not committed may be replaced, so it may differ. But
-	 * the leader must not take it for its own entry because the term is the
-	 * same. */
+	 * the leader must not mistake it for its own entry because the term is
+	 * the same. */
 	if (at > core_commit(n->core) &&
 	    (m->type != MESSAGE_APPEND ||
 	     core_term_at(n->core, at) != m->as.append.prev.term))
 		return false;
-	return is_of_another_time(n, at, m->held.time_ms);
+	return has_other_time(n, at, m->held.time_ms);
 }
 
 bool
@@ -207,20 +209,12 @@ members_note_other_entry(struct node *n, const struct peer_message *pm)
 	rk_index first = holds_another(n, m) ? 0 : first_other(n, pm);
 	rk_id leader = core_leader(n->core);
 
-	/* A member that has another leader is not alone with its entries. */
+	/* A member that has another leader is not the only one with its
+	 * entries. */
 	if ((first ? first : m->held.index) <= core_commit(n->core) &&
 	    (!leader || leader == m->from))
 		diverged_note(n, first);
 	members_estrange(n, pm->incarnation);
-}
-
-void
-members_note_anew(struct members *m, rk_id id, bool is_anew)
-{
-	if (is_anew)
-		id_set_add(&m->anew, id);
-	else
-		id_set_remove(&m->anew, id);
 }
 
 const char *
@@ -233,7 +227,7 @@ members_survivor_trouble(const struct node *n)
 	if (core_leader(n->core) || !core_last(n->core).index)
 		return NULL;
 	for (i = 0; i < voters->count; i++)
-		lost += id_set_contains(&n->members->anew, voters->ids[i]);
+		lost += id_set_contains(&n->members->wiped, voters->ids[i]);
 	if (voters->count - lost > voters->count / 2)
 		return NULL;
 	return "keep this directory: most voters lost theirs, and nobody else "
@@ -254,7 +248,7 @@ has_voted_for_itself(const struct node *n)
  * is one exception: this member lost the election to another one, which was
  * removed since and leads until the term ends. */
 bool
-members_rule_alone(const struct node *n)
+members_is_sole_voter(const struct node *n)
 {
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
@@ -269,10 +263,10 @@ members_estrange(struct node *n, const char *leader)
 {
 	struct members *m = n->members;
 
-	if (strcmp(m->stranger, leader) != 0)
-		trace_line(n->trace, TRACE_WARNING, CLAIMED);
-	memcpy(m->stranger, leader, MEMBER_INCARNATION);
-	m->claimed_ms = n->now_ms;
+	if (strcmp(m->foreign_leader, leader) != 0)
+		trace_line(n->trace, TRACE_WARNING, FOREIGN_LEADER);
+	memcpy(m->foreign_leader, leader, MEMBER_INCARNATION);
+	m->foreign_ms = n->now_ms;
 	m->misled = true;
 }
 
@@ -289,14 +283,14 @@ members_take_misled(struct node *n)
  * lost its directory and began again. So it keeps its log and warns the
  * operator. */
 const char *
-members_claimed_trouble(const struct node *n)
+members_foreign_leader_trouble(const struct node *n)
 {
 	const struct members *m = n->members;
 	uint64_t silent_ms = n->now_ms - core_contact_ms(n->core);
 
-	if (!m->stranger[0] || node_is_leader(n) ||
-	    n->now_ms - m->claimed_ms >= MEMBERS_ASK_AGAIN_MS ||
+	if (!m->foreign_leader[0] || node_is_leader(n) ||
+	    n->now_ms - m->foreign_ms >= MEMBERS_ASK_AGAIN_MS ||
 	    silent_ms < n->settings.core.election_timeout_max_ms)
 		return NULL;
-	return CLAIMED;
+	return FOREIGN_LEADER;
 }

@@ -6,11 +6,8 @@
 #include "members/members.h"
 #include "members/standing.h"
 
-/* Note whether `id` has another directory than the recorded one. */
-void members_note_anew(struct members *m, rk_id id, bool is_anew);
-
 /* A warning for a member without a leader, if most voters lost their
- * directories, so that perhaps nobody else has its entries; else NULL. */
+ * directories, so that it may have the only copy of its entries; else NULL. */
 const char *members_survivor_trouble(const struct node *n);
 
 /* Whether this log and that of the leader have different entries at the same
@@ -21,8 +18,8 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
  * more. */
 void members_estrange(struct node *n, const char *leader);
 
-/* The same for the sender of `pm`, which has another entry. If that one is
- * committed here, that is remembered: see below. */
+/* The same for the sender of `pm`, which has another entry. If the entry is
+ * committed here, the divergence is recorded: see below. */
 void members_note_other_entry(struct node *n, const struct peer_message *pm);
 
 /* Whether that has happened since the last call. */
@@ -30,30 +27,30 @@ bool members_take_misled(struct node *n);
 
 /* A warning while a leader with another log sends messages to this member; else
  * NULL. */
-const char *members_claimed_trouble(const struct node *n);
+const char *members_foreign_leader_trouble(const struct node *n);
 
-/* Whether, by this member's log, nobody else can be the leader. */
-bool members_rule_alone(const struct node *n);
+/* Whether, by this member's log, no other member can be the leader. */
+bool members_is_sole_voter(const struct node *n);
 
 /* ---- committed entries that this member has, and its leader lacks ---- */
 
-/* That only happens if a majority has lost them, as when their directories were
- * put back. This member may have the last copy, so it keeps them until a person
- * decides. The functions above find out; these remember it, also for the next
- * start: once the others have forgotten the entries at these indexes, nothing
- * is left to compare. */
+/* This only happens if a majority has lost them, for example because their
+ * directories were restored from old copies. This member may have the last
+ * copy, so it keeps the entries until an operator decides. The functions above
+ * detect the divergence; these record it, also across restarts: once the others
+ * have forgotten the entries at these indexes, nothing is left to compare. */
 
 void diverged_read(struct node *n); /* Call this at the start. */
 
-/* The leader lacks what is committed here from `first` on; 0: it is not known
- * from where. */
+/* The leader lacks the entries that are committed here, from `first` on; 0: the
+ * first one is unknown. */
 void diverged_note(struct node *n, rk_index first);
 
 /* A leader, or this member, has found that a majority has the same log up to
  * `index`. */
 void diverged_agreed(struct node *n, rk_index index);
 
-/* Which entries these are, and how to go on; NULL if there are none. */
+/* Which entries these are, and what to do; NULL if there are none. */
 const char *diverged_trouble(const struct node *n,
 			     char text[MEMBERS_TROUBLE_BYTES]);
 

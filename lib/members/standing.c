@@ -17,7 +17,7 @@ members_set_joining(struct node *n, bool joining)
 }
 
 void
-members_give_up(struct node *n)
+members_abandon_join(struct node *n)
 {
 	n->members->joining = false;
 	n->members->told_removed = true;
@@ -35,7 +35,7 @@ is_committed(const struct node *n)
 }
 
 bool
-members_wants_in(const struct node *n)
+members_is_joining(const struct node *n)
 {
 	const struct members *m = n->members;
 
@@ -69,26 +69,14 @@ members_standing(const struct node *n)
 const char *
 standing_name(enum standing standing)
 {
-	switch (standing) {
-	case STANDING_MEMBER:
-		return "member";
-	case STANDING_JOINING:
-		return "joining";
-	case STANDING_REMOVED:
-		return "removed";
-	case STANDING_REPLACED:
-		return "replaced";
-	}
-	return "";
-}
+	static const char *const names[] = {
+		[STANDING_MEMBER] = "member",
+		[STANDING_JOINING] = "joining",
+		[STANDING_REMOVED] = "removed",
+		[STANDING_REPLACED] = "replaced",
+	};
 
-static void
-explain_removal(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
-{
-	snprintf(text, MEMBERS_TROUBLE_BYTES,
-		 "removed from the cluster; to take it back in: "
-		 "raft-member add %" PRIu64 " %s",
-		 n->self.id, n->url);
+	return names[standing];
 }
 
 static void
@@ -98,12 +86,12 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	rk_index last = core_last(n->core).index;
 	rk_id id = n->self.id;
 
-	if (members_rule_alone(n))
+	if (members_is_sole_voter(n))
 		snprintf(
 			text, MEMBERS_TROUBLE_BYTES,
 			"keep this directory: the cluster has another log than "
 			"this member; if that is the one to "
-			"keep: " MEMBERS_BEGIN_AGAIN);
+			"keep: " MEMBERS_REJOIN_ADVICE);
 	else if (last)
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
 			 "keep this directory until the cluster is healthy "
@@ -115,8 +103,8 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	else
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
 			 "the cluster knows member %" PRIu64 " by another "
-			 "data directory%s%s, and this one was made anew; to "
-			 "take it in: raft-member remove %" PRIu64
+			 "data directory%s%s, and this one is new; to "
+			 "add it: raft-member remove %" PRIu64
 			 ", then raft-member add %" PRIu64 " %s",
 			 id, known_as[0] ? ", incarnation " : "", known_as, id,
 			 id, n->url);
@@ -125,7 +113,7 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 const char *
 members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
-	const char *claimed = members_claimed_trouble(n);
+	const char *claimed = members_foreign_leader_trouble(n);
 
 	if (n->diverged.last && members_standing(n) == STANDING_MEMBER)
 		return diverged_trouble(n, text);
@@ -137,7 +125,10 @@ members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	case STANDING_JOINING:
 		return "asking to be added to the cluster";
 	case STANDING_REMOVED:
-		explain_removal(n, text);
+		snprintf(text, MEMBERS_TROUBLE_BYTES,
+			 "removed from the cluster; to add it again: "
+			 "raft-member add %" PRIu64 " %s",
+			 n->self.id, n->url);
 		break;
 	case STANDING_REPLACED:
 		explain_replacement(n, text);
@@ -172,64 +163,54 @@ members_trace_standing(struct node *n)
 	n->members->traced = standing;
 }
 
-/* ---- a learner that hears no leader asks whether it was removed ---- */
+/* ---- a learner without a leader asks whether it was removed ---- */
 
-/* A leader tells those that it removes, but not for ever, and they may be down.
- * A voter is told later, when it asks for votes. A learner asks for none, and
- * without this it would wait for a leader without an end. */
+/* A leader notifies the members that it removes, but only for a while, and they
+ * may be down. A voter finds out later, when it asks for votes. A learner never
+ * asks for votes, so without this it would wait for a leader forever. */
 
 #define ASK_MS 5000
 
 static uint64_t
-patience_ms(const struct node *n)
+timeout_ms(const struct node *n)
 {
 	return 2 * n->settings.core.election_timeout_max_ms;
 }
 
-/* Who joins asks to be added, and is told then. */
+/* A joining member finds out when it asks to be added. */
 static bool
 is_unsure(const struct node *n)
 {
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
 
-	return n->now_ms >= core_contact_ms(n->core) + patience_ms(n) &&
+	return n->now_ms >= core_contact_ms(n->core) + timeout_ms(n) &&
 	       id_set_contains(&c->learners, n->self.id) &&
-	       members_standing(n) == STANDING_MEMBER && !members_wants_in(n);
+	       members_standing(n) == STANDING_MEMBER && !members_is_joining(n);
 }
 
-/* Whether an answer is about committed entries behind those that have this
- * member; an old leader, or one with another log, may have older ones. */
+/* Whether an answer has a committed configuration that is newer than any that
+ * lists this member; an old leader, or one with another log, may have older
+ * ones. */
 static bool
-is_newer(const struct node *n, const json_t *answer)
+is_newer(const struct node *n, struct slice text)
 {
-	bool is_committed;
+	bool is_committed, ok;
+	json_t *answer;
 	struct rk_error err;
 	struct core_status s;
 	rk_index index;
 
+	if (json_read(text, LIMIT_JSON_BYTES, &answer, &err))
+		return false;
+	ok = !json_get_bool(answer, "committed", &is_committed, &err) &&
+	     !json_get_u64(answer, "index", LIMIT_NUMBER, &index, &err);
+	json_decref(answer);
 	core_status(n->core, &s);
-	return !json_get_bool(answer, "committed", &is_committed, &err) &&
-	       is_committed &&
-	       !json_get_u64(answer, "index", LIMIT_NUMBER, &index, &err) &&
+	return ok && is_committed &&
 	       (index > s.committed_configuration.index ||
 		!configuration_has(&s.committed_configuration.configuration,
 				   n->self.id));
-}
-
-static bool
-read_answer(const struct node *n, struct slice text, struct addresses *members)
-{
-	struct configuration sets;
-	struct rk_error err;
-	json_t *root;
-	bool is_of_use;
-
-	if (json_read(text, LIMIT_JSON_BYTES, &root, &err))
-		return false;
-	is_of_use = is_newer(n, root);
-	json_decref(root);
-	return is_of_use && !members_decode(text, &sets, members, &err);
 }
 
 static void
@@ -239,7 +220,9 @@ on_answer(void *user, struct outbound_call *call,
 	struct node *n = user;
 	struct members *m = n->members;
 	const struct member_address *self;
+	struct configuration sets;
 	struct addresses members;
+	struct rk_error err;
 
 	(void)call;
 	if (reply->outcome == OUTBOUND_CANCELLED)
@@ -247,7 +230,8 @@ on_answer(void *user, struct outbound_call *call,
 	m->unsure.is_asking = false;
 	/* A leader may have come meanwhile. */
 	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
-	    !is_unsure(n) || !read_answer(n, reply->body, &members))
+	    !is_unsure(n) || !is_newer(n, reply->body) ||
+	    members_decode(reply->body, &sets, &members, &err))
 		return;
 	self = addresses_member(&members, n->self.id);
 	if (!self) {
@@ -258,22 +242,6 @@ on_answer(void *user, struct outbound_call *call,
 		memcpy(m->known_as, self->incarnation, sizeof m->known_as);
 	}
 	members_trace_standing(n);
-}
-
-static void
-ask(struct node *n, const char *url)
-{
-	const struct outbound_request request = {
-		.url = url,
-		.path = "/v1/members?level=leader",
-		.lane = LANE_STATUS,
-		.deadline_ms = ASK_MS,
-		.user = n,
-		.done = on_answer,
-	};
-
-	n->members->unsure.is_asking = true;
-	node_ask(n, request);
 }
 
 void
@@ -289,11 +257,18 @@ unsure_tick(struct node *n)
 		return;
 	}
 	if (!u->next_ms)
-		u->next_ms = n->now_ms + patience_ms(n);
+		u->next_ms = n->now_ms + timeout_ms(n);
 	if (n->now_ms < u->next_ms)
 		return;
 	u->next_ms = n->now_ms + MEMBERS_ASK_AGAIN_MS;
 	if (a->members[++u->turn % a->count].id == n->self.id)
 		u->turn++;
-	ask(n, a->members[u->turn % a->count].url);
+	u->is_asking = true;
+	node_ask(n, (struct outbound_request){
+			    .url = a->members[u->turn % a->count].url,
+			    .path = "/v1/members?level=leader",
+			    .lane = LANE_STATUS,
+			    .deadline_ms = ASK_MS,
+			    .user = n,
+			    .done = on_answer});
 }

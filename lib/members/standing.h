@@ -5,7 +5,7 @@
 
 #include "node/node.h"
 
-/* What this process is to the cluster. */
+/* The relation of this process to the cluster. */
 enum standing {
 	STANDING_MEMBER,
 	STANDING_JOINING,  /* It has asked to be added. */
@@ -22,10 +22,10 @@ const char *members_trouble(const struct node *n,
 			    char text[MEMBERS_TROUBLE_BYTES]);
 void members_set_joining(struct node *n, bool joining);
 /* The leader says that this member was removed: stop asking to be added. */
-void members_give_up(struct node *n);
+void members_abandon_join(struct node *n);
 /* Whether this member still wants to be added: it is joining, and no committed
  * configuration lists it. */
-bool members_wants_in(const struct node *n);
+bool members_is_joining(const struct node *n);
 /* Call this from time to time: when a committed configuration lists this
  * member, it never asks to be added again, not even after a removal. */
 void members_note_joined(struct node *n);
@@ -33,7 +33,7 @@ void members_note_joined(struct node *n);
 /* Trace the standing, if it has changed. */
 void members_trace_standing(struct node *n);
 
-/* A learner that hears no leader asks whether it was removed. */
+/* A learner without contact to a leader asks whether it was removed. */
 void unsure_tick(struct node *n);
 
 #endif /* MEMBERS_STANDING_H */

@@ -1,19 +1,19 @@
 /* versions.c - which version of the cluster's format all members support.
  *
- * What a member has said in the leader's own term counts. While it is silent,
- * what the configuration has of it counts: so any majority can begin to use a
- * new version, once each member has been heard a single time. A member that was
- * added but has never answered does not count.
+ * The version that a member has reported in the leader's own term applies.
+ * While the member is silent, the version in the configuration applies. So any
+ * majority can begin to use a new version, once each member has answered at
+ * least once. A member that was added but has never answered is ignored.
  *
- * If a member goes back to an older program, others may follow while an old
- * member leads, which records nothing. So from then on the configuration has no
- * newer version of any member, until this one has a newer program again.
+ * If a member is downgraded, others may follow while an old member leads, which
+ * records nothing. So from then on the configuration has no newer version of
+ * any member, until this one is upgraded again.
  *
- * Still a silent member may have got an older program meanwhile, or be started
- * for the first time with one. That does no harm: from the entry on that has
- * the version in use, no member accepts its messages (versions_accept()). So it
- * has no vote and confirms nothing, as if it were down, until a newer program
- * runs there. */
+ * A silent member may still have been downgraded meanwhile, or be started for
+ * the first time with an older program. That does no harm: after the entry that
+ * sets the version in use, no member accepts its messages (versions_accept()).
+ * So it has no vote and confirms nothing, as if it were down, until a newer
+ * program runs there. */
 
 #include <assert.h>
 
@@ -39,8 +39,8 @@ versions_heard(struct node *n, rk_id from, uint64_t known)
 	struct rk_error err;
 	size_t i = 0;
 
-	/* A late answer of one that was removed says nothing about the next
-	 * member with its id. */
+	/* A late answer of a removed member says nothing about the next member
+	 * with its id. */
 	if (!addresses_member(&n->addresses, from))
 		return;
 	if (v->term != core_term(n->core))
@@ -88,7 +88,7 @@ versions_said(const struct node *n, rk_id id)
 	return 0;
 }
 
-/* The oldest version that `a` has of a member; UINT64_MAX: none. */
+/* The oldest version that `a` records for any member; UINT64_MAX: none. */
 static uint64_t
 least_recorded(const struct addresses *a)
 {
@@ -125,7 +125,7 @@ versions_record(const struct node *n, struct addresses *a)
 	}
 }
 
-/* The newest version that the member knows, as far as anybody can tell. */
+/* The newest version that the member knows, as far as this leader can tell. */
 static uint64_t
 known_of(const struct node *n, rk_id id)
 {
@@ -136,7 +136,8 @@ known_of(const struct node *n, rk_id id)
 		known = a->knows;
 	if (known)
 		return known;
-	/* A leader without this file has heard it, or nobody has. */
+	/* Either it has never answered, or only to a leader too old to record
+	 * versions. */
 	return a && !a->incarnation[0] ? CLUSTER_VERSION : 1;
 }
 
@@ -221,7 +222,7 @@ versions_check(const struct node *n, const struct member_wish *w,
 	uint64_t used = after->addresses.version, known;
 	size_t i;
 
-	/* Only a member that asks for itself says its incarnation. */
+	/* Only a member that asks for itself sends its incarnation. */
 	if (w->type == WISH_ADD && w->incarnation[0] && w->version < used)
 		return refuse(w->id, w->version, used, err);
 	for (i = 0; i < voters->count; i++) {

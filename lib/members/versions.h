@@ -14,16 +14,15 @@ void versions_left(struct node *n, rk_id id);
  * version, for messages; else 0. */
 uint64_t versions_usable(const struct node *n, rk_id *oldest);
 /* Whether all members support `version`. RK_REJECTED names one that does not:
- * it `cannot` do something, such as "forget entries". `*may_come`: a member
- * that matters has not answered in this term yet, so a little later the result
- * may be another one. */
+ * it `cannot` do something, such as "forget entries". `*may_come`: a relevant
+ * member has not answered in this term yet, so the result may soon change. */
 RK_CHECKED enum rk_code versions_need(const struct node *n, uint64_t version,
 				      const char *cannot, bool *may_come,
 				      struct rk_error *err);
-/* For a leader: note in `a`, for a new configuration, what each member has
- * said. */
+/* For a leader: note in `a`, for a new configuration, the version that each
+ * member has reported. */
 void versions_record(const struct node *n, struct addresses *a);
-/* What the member `id` has said in this term; 0: nothing yet. */
+/* The version that member `id` has reported in this term; 0: none yet. */
 uint64_t versions_said(const struct node *n, rk_id id);
 
 /* Whether a member that knows the version `known` may take part. If not, it was
@@ -32,8 +31,8 @@ uint64_t versions_said(const struct node *n, rk_id id);
 RK_CHECKED enum rk_code versions_accept(const struct node *n, rk_id from,
 					uint64_t known, struct rk_error *err);
 
-/* RK_REJECTED if a member asks to be added, or is to become a voter, that does
- * not know the version of the cluster that is in use. */
+/* RK_REJECTED if a member that does not know the cluster version in use asks to
+ * be added, or is to become a voter. */
 RK_CHECKED enum rk_code versions_check(const struct node *n,
 				       const struct member_wish *w,
 				       const struct membership *before,

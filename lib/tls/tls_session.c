@@ -1,7 +1,7 @@
 /* tls_session.c - the server side of one TLS connection.
  *
  * GnuTLS reads and writes memory here, not the socket. It would read a record
- * in two steps, and write each one by itself: these are system calls, which
+ * in two steps, and write each one separately: these are system calls, which
  * take longer than the encryption of a small request. */
 
 #include "tls/tls_session.h"

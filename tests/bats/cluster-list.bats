@@ -71,7 +71,7 @@ members_are() { # ID...
 	[ "$(raft-dump --raw)" = "old
 new" ]
 	wait_for are_at 4 5 6 # Each tells the leader by itself.
-	grep -q 'cluster is not what d2 began with' trace-d2
+	grep -q 'cluster differs from the list that d2 began with' trace-d2
 }
 
 @test "list: another list later changes nothing about who is a member" {

@@ -72,7 +72,7 @@ hear_vote(struct node *n, rk_id from, bool pre, bool granted)
 			    .to = 1,
 			    .as.vote_reply = {.pre = pre, .granted = granted}};
 
-	return founding_keep(n, &m);
+	return founding_hold_vote(n, &m);
 }
 
 static void

@@ -89,7 +89,7 @@ refuses(struct node *n, const struct peer_message *pm)
 	enum problem_kind kind;
 	char why[256];
 
-	return !members_let_in(n, pm, &kind, why);
+	return !members_accept_request(n, pm, &kind, why);
 }
 
 static const char *
