@@ -32,6 +32,7 @@ enum cmd_record_state {
 
 struct cmd_record {
 	rk_index index; /* 0: there is none. */
+	bool is_erased; /* Then the state is CMD_RECORD_NONE. */
 	enum cmd_record_state state;
 	char host[64];
 	int status; /* Exit status; not for CMD_RECORD_BEGAN. */
@@ -158,13 +159,14 @@ cmd_record_get(struct rk_client *client, const char *key, struct cmd_record *r,
 
 	*r = (struct cmd_record){.index = 0};
 	rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value, err);
-	if (rc != RK_OK)
-		return rc == RK_ABSENT ? RK_OK : rc;
+	if (rc != RK_OK && rc != RK_ABSENT)
+		return rc;
 	snprintf(text, sizeof text, "%.*s",
 		 (int)(value.len < sizeof text ? value.len : sizeof text - 1),
 		 (const char *)value.data);
 	parse_record(r, text);
 	r->index = value.index;
+	r->is_erased = rc == RK_ABSENT && value.index != 0;
 	return RK_OK;
 }
 
@@ -284,6 +286,26 @@ fail(const struct once *o, const struct rk_error *err)
 	return CMD_STATUS_FAILED;
 }
 
+/* The result of the last run is unknown if its record was erased. A periodic
+ * command runs anyway: otherwise it would never run again. Any other command
+ * may have succeeded, and then must not run again. */
+static enum rk_code
+check_erased(const struct once *o, const struct cmd_record *r,
+	     struct rk_error *err)
+{
+	if (!r->is_erased)
+		return RK_OK;
+	cmd_error(err, RK_FAILED,
+		  "the command may have succeeded before; to run it anyway, "
+		  "use another name",
+		  "the record of %s was erased (entry %" PRIu64 ")", o->name,
+		  r->index);
+	if (o->rule.every_ms == 0)
+		return RK_FAILED;
+	cmd_warn(&o->cmd, "%s; starting a new period", err->text);
+	return RK_OK;
+}
+
 /* This host has the lock. Run the command if that is due; otherwise the status
  * is that of the last run. `*again`: it failed and shall be tried again. */
 static int
@@ -295,7 +317,8 @@ run(struct once *o, bool *again)
 	uint64_t now_ms;
 
 	if (get_time(o, &now_ms, &err) != RK_OK ||
-	    cmd_record_get(h->lease.client, o->key, &r, &err) != RK_OK)
+	    cmd_record_get(h->lease.client, o->key, &r, &err) != RK_OK ||
+	    check_erased(o, &r, &err) != RK_OK)
 		return fail(o, &err);
 	if (!cmd_record_begin(&r, &o->rule, now_ms, h->holder))
 		return o->is_hasty ? 0 : r.status;

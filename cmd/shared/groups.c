@@ -12,6 +12,10 @@
 /* The most bytes of a range as text, with three numbers. */
 #define RANGE_BYTES 60
 
+/* A group or a worker exists even if the data of its entry were erased. */
+static const struct rk_read with_erased = {.types = 1U << RK_ENTRY_DATA |
+						    1U << RK_ENTRY_GONE};
+
 rk_index
 cmd_place_first(const struct cmd_place *g)
 {
@@ -97,6 +101,23 @@ name_of(const struct cmd_place *g)
 	return g->key + strlen(CMD_PLACE_TREE);
 }
 
+/* The group cannot continue: it needs the data of this entry. */
+static enum rk_code
+fail_erased(const struct cmd_place *g, const char *what, rk_index index,
+	    struct rk_error *err)
+{
+	char hint[2 * RK_KEY_BYTES];
+
+	snprintf(hint, sizeof hint,
+		 "to start over at the first entry that is kept: "
+		 "raft-each --remove -g %s",
+		 name_of(g));
+	return cmd_error(err, RK_FAILED, hint,
+			 "the %s of the group %s was erased (entry %" PRIu64
+			 ")",
+			 what, name_of(g), index);
+}
+
 enum rk_code
 cmd_place_get(struct rk_client *client, struct cmd_place *g,
 	      struct rk_error *err)
@@ -105,6 +126,8 @@ cmd_place_get(struct rk_client *client, struct cmd_place *g,
 	enum rk_code rc = rk_client_key_get(client, g->key, RK_LINEARIZABLE, 0,
 					    0, &value, err);
 
+	if (rc == RK_ABSENT && value.index != 0)
+		return fail_erased(g, "position", value.index, err);
 	if (rc == RK_ABSENT) {
 		g->index = g->next = g->count = 0;
 		return RK_OK;
@@ -161,10 +184,12 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 		return rc;
 	rc = rk_client_key_get(client, g->selection_key, RK_LEADER, 0, 0,
 			       &value, err);
-	if (rc == RK_ABSENT || (rc == RK_OK && value.index != g->selection))
+	if (rc != RK_OK && rc != RK_ABSENT)
+		return rc;
+	if (value.index != g->selection)
 		return cmd_error(err, RK_REJECTED, NULL,
 				 "the group %s was removed", name_of(g));
-	return rc == RK_OK ? RK_ABSENT : rc;
+	return RK_ABSENT;
 }
 
 /* ---- what it works on ---- */
@@ -197,6 +222,9 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 	do {
 		rc = rk_client_key_get(client, g->selection_key,
 				       RK_LINEARIZABLE, 0, 0, &there, err);
+		if (rc == RK_ABSENT && there.index != 0)
+			return fail_erased(g, "choice of keys", there.index,
+					   err);
 		*is_first = rc == RK_ABSENT;
 		if (*is_first)
 			rc = put(client, g->selection_key, "0", wanted,
@@ -246,14 +274,14 @@ cmd_place_find_left(struct rk_client *client, const struct cmd_place *g,
 {
 	char tree[RK_KEY_BYTES + 32];
 	const struct rk_key_read keys = {.key = tree, .latest = true};
-	const struct rk_read what = {.from = 0};
 	struct workers *w = calloc(1, sizeof *w);
 	enum rk_code rc;
 
 	if (w == NULL)
 		abort();
 	snprintf(tree, sizeof tree, CMD_PLACE_WORKER "%s/*", name_of(g));
-	rc = rk_client_read_keys(client, &what, &keys, note_worker, w, err);
+	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, w,
+				 err);
 	for (*i = 0; rc == RK_OK && *i < g->count; ++*i) {
 		if (!is_there(w, g->ranges[*i].worker))
 			break;
@@ -299,7 +327,8 @@ note(void *user, const struct rk_entry *entry)
 		*strrchr(key, '/') = '\0';
 		find(g, key + strlen(workers))->workers++;
 	} else {
-		/* If a newer program has written it, the place is not known. */
+		/* The position stays 1 if the entry was erased, or a newer
+		 * version wrote it. */
 		row = find(g, key + strlen(CMD_PLACE_TREE));
 		if (cmd_place_parse(&place, entry->data, entry->len))
 			row->place = cmd_place_first(&place);
@@ -320,13 +349,12 @@ cmd_groups_get(struct rk_client *client, struct cmd_groups *g,
 {
 	const struct rk_key_read keys = {.key = CMD_PLACE_TREE "*",
 					 .latest = true};
-	const struct rk_read what = {.from = 0};
 	struct rk_cluster_status *s;
 	enum rk_code rc;
 	size_t i;
 
 	*g = (struct cmd_groups){.count = 0};
-	rc = rk_client_read_keys(client, &what, &keys, note, g, err);
+	rc = rk_client_read_keys(client, &with_erased, &keys, note, g, err);
 	if (rc == RK_OK)
 		rc = rk_client_status(client, &s, err);
 	if (rc != RK_OK) {

@@ -50,13 +50,13 @@ struct cmd_place {
 rk_index cmd_place_first(const struct cmd_place *g);
 
 /* Have the group work on the entries of `key`, as of struct rk_key_read.
- * RK_USAGE: it works on others. `*is_first`: nothing said so before. To be
- * called when this worker has its own key. */
+ * RK_USAGE: it works on others. RK_FAILED: that entry was erased. `*is_first`:
+ * nothing said so before. To be called when this worker has its own key. */
 RK_CHECKED enum rk_code cmd_place_select(struct rk_client *client,
 					 struct cmd_place *g, const char *key,
 					 bool *is_first, struct rk_error *err);
 
-/* Get the group's entry. */
+/* Get the group's entry. RK_FAILED: it was erased. */
 RK_CHECKED enum rk_code cmd_place_get(struct rk_client *client,
 				      struct cmd_place *g,
 				      struct rk_error *err);

@@ -70,10 +70,11 @@ cmd_lease_wait(struct cmd_lease *l, struct rk_error *err)
 	struct rk_key_value value = {.index = l->other};
 	enum rk_code rc;
 
+	/* An entry whose data were erased still holds the key. */
 	do {
 		rc = rk_client_key_get(l->client, l->key, RK_LINEARIZABLE,
 				       value.index, WAIT_MS, &value, err);
-	} while (rc == RK_OK);
+	} while (rc == RK_OK || (rc == RK_ABSENT && value.index != 0));
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 

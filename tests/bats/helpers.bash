@@ -231,3 +231,15 @@ down_with() { # FILE
 	raft-cluster down
 	members_hold "$1"
 }
+
+# Erase the data of the newest entry of KEY.
+erase_key() { # KEY
+	local index
+	index=$(raft-dump --latest -k "$1" --format=%i) || return
+	raft-forget --yes --erase "$index"
+	wait_for is_erased_key "$1"
+}
+
+is_erased_key() { # KEY
+	[ "$(raft-dump --latest --all -k "$1" --format=%y)" = gone ]
+}

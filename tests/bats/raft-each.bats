@@ -546,6 +546,39 @@ all_done() { # N
 	[ "$(raft-each -g old --drain -- cat)" = 123 ]
 }
 
+@test "raft-each: a group whose position or -k was erased stops until it is removed" {
+	local key
+	cluster_start 1
+	raft-append -k a 1
+	raft-each -g g -k a --drain -- true
+	for key in @each/g @each-selection/g; do
+		erase_key "$key"
+		run -125 timeout 100 raft-each -g g -k a --drain -- cat
+		[[ $output == *" of the group g was erased"*"raft-each --remove -g g" ]]
+		raft-status --groups | grep '^g '
+		raft-each --remove -g g
+		[ "$(raft-each -g g -k a --drain -- cat)" = 1 ]
+	done
+}
+
+@test "raft-each: a worker keeps its range if its own entry is erased" {
+	local first
+	cluster_start 1
+	raft-append 1
+	start_worker -g a --ttl=1h -- sh -c 'cat >"$OUT.first"; exec sleep 1000'
+	first=$worker
+	wait_for test -s "$OUT.first"
+	erase_key '@each/@workers/*'
+	raft-status --groups | grep '^a .* 1$'
+	# A new worker looks for abandoned ranges before it takes new entries.
+	raft-append 2
+	start_worker -g a -- sh -c 'cat >>"$OUT"'
+	wait_for grep 2 "$OUT"
+	[ "$(cat "$OUT")" = 2 ]
+	kill "$worker" "$first"
+	wait "$worker" "$first" || [ "$?" -eq 143 ]
+}
+
 @test "raft-each: a group remembers its -k, and refuses another" {
 	local other
 	cluster_start 1

@@ -123,6 +123,9 @@ has_ended() { # PID...
 	[[ $output == *'taken by 10.0.0.5:80' ]]
 	run -124 raft-lock -w 4.5 web true
 	[[ $output == *'taken by 10.0.0.5:80' ]]
+	# Erasing the value does not release the lock.
+	erase_key @lock/web
+	run -124 raft-lock -w 0.5 web true
 	kill "$lock"
 	lock_ends_with 143
 }

@@ -101,6 +101,19 @@ three() { # ARG...
 	[ "$(runs)" -eq 2 ]
 }
 
+@test "raft-once: after its record is erased, only a periodic command runs again" {
+	cluster_start 1
+	raft-once job ./job
+	erase_key @once/job
+	run -125 raft-once job ./job
+	[[ $output == *'the record of job was erased'*'use another name' ]]
+	[ "$(runs)" -eq 1 ]
+	run -0 raft-once --every=1h job ./job
+	[[ $output == *'was erased'*'starting a new period' ]]
+	raft-once --every=1h job ./job
+	[ "$(runs)" -eq 2 ]
+}
+
 # Start a host that runs the job, and one that waits.
 two_begin() { # ARG...
 	# shellcheck disable=SC2016 # For the job.
