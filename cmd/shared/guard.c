@@ -140,12 +140,11 @@ descends(const struct processes *all, const struct process *p, pid_t from)
 }
 
 /* Send a signal to the process group `group` (0: none), and to all descendants
- * outside of it. With 0 nothing is sent. Returns how many descendants there
- * are. */
+ * of `root` outside of it. With 0 nothing is sent. Returns how many descendants
+ * there are. */
 static size_t
-cmd_family_signal(pid_t group, int number)
+cmd_family_signal(pid_t root, pid_t group, int number)
 {
-	pid_t self = getpid();
 	struct processes all;
 	size_t count = 0;
 	size_t i;
@@ -157,7 +156,7 @@ cmd_family_signal(pid_t group, int number)
 	list(&all);
 	has_group = all.count == 0 && group != 0;
 	for (i = 0; i < all.count; i++) {
-		if (!descends(&all, &all.rows[i], self))
+		if (!descends(&all, &all.rows[i], root))
 			continue;
 		count++;
 		if (all.rows[i].group == group)
@@ -173,9 +172,9 @@ cmd_family_signal(pid_t group, int number)
 
 /* Kill all descendants, and return when none is left. */
 static void
-cmd_family_end(pid_t group)
+cmd_family_end(pid_t root, pid_t group)
 {
-	while (cmd_family_signal(group, SIGKILL) > 0) {
+	while (cmd_family_signal(root, group, SIGKILL) > 0) {
 		cmd_nap(AGAIN_MS);
 		while (waitpid(-1, NULL, WNOHANG) > 0)
 			continue;
@@ -263,9 +262,9 @@ end(struct ward *w)
 	assert(w->state == RUNNING);
 	w->state = ENDING;
 	w->ended.is_lost = true;
-	cmd_family_signal(w->job.group, SIGTERM);
+	cmd_family_signal(getpid(), w->job.group, SIGTERM);
 	/* What is stopped would not hear it. */
-	cmd_family_signal(w->job.group, SIGCONT);
+	cmd_family_signal(getpid(), w->job.group, SIGCONT);
 }
 
 static void
@@ -273,8 +272,9 @@ settle(struct ward *w)
 {
 	assert(w->state == ENDING);
 	if (cmd_boot_ms() >= w->limits.kill_ms)
-		cmd_family_end(w->job.group);
-	else if (w->job.pid != 0 || cmd_family_signal(w->job.group, 0) > 0)
+		cmd_family_end(getpid(), w->job.group);
+	else if (w->job.pid != 0 ||
+		 cmd_family_signal(getpid(), w->job.group, 0) > 0)
 		return;
 	if (w->job.pid != 0)
 		cmd_job_ended(&w->job);
@@ -543,16 +543,17 @@ cmd_guard_take(struct cmd_guard *g, struct cmd_ended *ended)
 		return true;
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
-	cmd_guard_kill(g);
+	cmd_family_end(getpid(), 0);
+	cmd_guard_close(g);
 	*ended = (struct cmd_ended){.status = SIGKILL, .is_lost = true};
 	return true;
 }
 
 void
-cmd_guard_kill(struct cmd_guard *g)
+cmd_guard_kill(const struct cmd_guard *g)
 {
-	cmd_family_end(0);
-	cmd_guard_close(g);
+	cmd_family_end(g->pid, 0);
+	kill(g->pid, SIGCONT);
 }
 
 void

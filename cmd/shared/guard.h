@@ -75,8 +75,10 @@ void cmd_guard_signal(const struct cmd_guard *g, int number);
  * behind is ended first. */
 bool cmd_guard_take(struct cmd_guard *g, struct cmd_ended *ended);
 
-/* End the command and the guard at once. */
-void cmd_guard_kill(struct cmd_guard *g);
+/* Kill the command and its descendants without the guard's help. Then continue
+ * the guard, in case it is stopped, so that cmd_guard_take() gets its report.
+ */
+void cmd_guard_kill(const struct cmd_guard *g);
 
 /* End the guard. What the command has left in the background stays. */
 void cmd_guard_close(struct cmd_guard *g);

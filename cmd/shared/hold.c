@@ -337,6 +337,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	/* The first time at once: so the client knows the other members when
 	 * its own one fails. But not for each of many short tasks. */
 	uint64_t due_ms = task != NULL ? cmd_lease_due_ms(l) : 0;
+	bool is_killed = false;
 	int status;
 
 	cmd_progress_end();
@@ -357,9 +358,10 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 			continue;
 		}
 		cmd_guard_kill(&h->guard);
-		h->ended.is_lost = true;
-		h->is_running = false;
+		is_killed = true;
+		due_ms = cmd_boot_ms() + PAUSE_MS;
 	}
+	h->ended.is_lost |= is_killed;
 	h->is_ending = true;
 	status = h->ended.status;
 	if (h->ended.error != 0 && task == NULL)

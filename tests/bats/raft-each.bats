@@ -417,6 +417,24 @@ all_done() { # N
 	wait "$worker" || [ "$?" -eq 143 ]
 }
 
+@test "raft-each: frozen with its guard while a command runs, it resumes with a new lease" {
+	local guard
+	cluster_start 1
+	raft-append 1
+	start_worker -g a --ttl=3s --drain -- sh -c '
+		[ -e "$OUT.back" ] || { echo $$ >"$OUT.pid"; exec sleep 1000; }
+		cat >"$OUT"'
+	wait_for test -s "$OUT.pid"
+	guard=$(pgrep -P "$worker")
+	kill -STOP "$worker" "$guard"
+	wait_for eval '[ -z "$(raft-dump --latest -k "@each/@workers/*")" ]'
+	touch "$OUT.back"
+	kill -CONT "$worker"
+	wait "$worker"
+	[ "$(cat "$OUT")" = 1 ]
+	run ! kill -0 "$(cat "$OUT.pid")"
+}
+
 # The command ignores SIGTERM, so an entry that is begun then is done twice. If the
 # machine is so slow that all of the lease is over, nothing can be seen.
 @test "raft-each: stopped between two entries, it begins none with its old lease" {
