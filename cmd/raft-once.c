@@ -1,4 +1,4 @@
-/* raft-once.c - have one host of many run a command, once in each period. */
+/* raft-once.c - run a command on one host of many, once in each period. */
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -7,54 +7,51 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "raftkit_keys.h"
-#include "shared/cmd.h"
 #include "shared/hold.h"
 #include "shared/progress.h"
 
 /* ---- the record of runs ---- */
 
-/* What is known of the runs of a command.
- *
- * It is the newest entry of a key, as words that people can read:
+/* The record of the last run is the newest entry of a key, as readable text:
  *
  *   done web1 status=0 try=1 since=2026-11-23T03:00:01.042Z
  *
  * `since` is when the first try began, by the cluster's time. */
 
-enum cmd_record_state {
-	CMD_RECORD_NONE,
-	CMD_RECORD_BEGAN, /* It runs while its host has the lock. */
-	CMD_RECORD_DONE,
-	CMD_RECORD_FAILED,
-	CMD_RECORD_ABANDONED, /* Its host was told to end it. */
+enum record_state {
+	RECORD_NONE,
+	RECORD_BEGAN, /* Running, if its host still holds the lock. */
+	RECORD_DONE,
+	RECORD_FAILED,
+	RECORD_ABANDONED, /* A signal told its host to stop. */
 };
 
-struct cmd_record {
+struct record {
 	rk_index index; /* 0: there is none. */
-	bool is_erased; /* Then the state is CMD_RECORD_NONE. */
-	enum cmd_record_state state;
+	bool is_erased; /* Then the state is RECORD_NONE. */
+	enum record_state state;
 	char host[64];
-	int status; /* Exit status; not for CMD_RECORD_BEGAN. */
+	int status; /* Exit status; not for RECORD_BEGAN. */
 	unsigned try;
 	uint64_t since_ms; /* Unix time. */
 };
 
 /* When a command is run. */
-struct cmd_rule {
-	uint64_t every_ms; /* 0: once for all. */
-	unsigned tries;    /* How often, if it fails. */
-	/* The first entry of its lock that this program has seen: what is newer
-	 * is of a run that this program has taken part in, or waited for. */
+struct rule {
+	uint64_t every_ms; /* 0: only once, ever. */
+	unsigned tries;    /* The most runs of a command that fails. */
+	/* The first entry of the lock that this program has seen. A newer
+	 * record belongs to a run that this program took part in, or waited
+	 * for. */
 	rk_index first;
 };
 
 #define TEXT_BYTES 256
 
 static const char *const state_name[] = {
-	[CMD_RECORD_NONE] = "none",           [CMD_RECORD_BEGAN] = "began",
-	[CMD_RECORD_DONE] = "done",           [CMD_RECORD_FAILED] = "failed",
-	[CMD_RECORD_ABANDONED] = "abandoned",
+	[RECORD_NONE] = "none",           [RECORD_BEGAN] = "began",
+	[RECORD_DONE] = "done",           [RECORD_FAILED] = "failed",
+	[RECORD_ABANDONED] = "abandoned",
 };
 #define STATES (sizeof state_name / sizeof state_name[0])
 
@@ -82,9 +79,9 @@ write_time(char *text, size_t size, uint64_t time_ms)
 	snprintf(text + len, size - len, ".%03uZ", (unsigned)(time_ms % 1000));
 }
 
-/* What follows ` name=`; "": there is no such word. */
+/* The text after `name`; "" if there is no such field. */
 static const char *
-word(const char *text, const char *name)
+field(const char *text, const char *name)
 {
 	const char *at = strstr(text, name);
 
@@ -92,72 +89,72 @@ word(const char *text, const char *name)
 }
 
 static void
-parse_record(struct cmd_record *r, const char *text)
+parse_record(struct record *r, const char *text)
 {
 	char state[16] = "";
 
-	r->state = CMD_RECORD_NONE;
+	r->state = RECORD_NONE;
 	if (sscanf(text, "%15s %63s", state, r->host) != 2)
 		return;
-	r->status = atoi(word(text, " status="));
-	r->try = (unsigned)atoi(word(text, " try="));
-	r->since_ms = read_time(word(text, " since="));
+	r->status = atoi(field(text, " status="));
+	r->try = (unsigned)atoi(field(text, " try="));
+	r->since_ms = read_time(field(text, " since="));
 	for (size_t i = 0; i < STATES; i++) {
 		if (strcmp(state, state_name[i]) == 0 && r->since_ms != 0)
-			r->state = (enum cmd_record_state)i;
+			r->state = (enum record_state)i;
 	}
 }
 
-/* Whether the run has come to its end: no other host shall try it. */
+/* Whether the run is over, so that no other host may try it. */
 static bool
-cmd_record_is_final(const struct cmd_record *r, const struct cmd_rule *rule)
+is_final(const struct record *r, const struct rule *rule)
 {
-	return r->state == CMD_RECORD_DONE ||
-	       (r->state == CMD_RECORD_FAILED && r->try >= rule->tries);
+	return r->state == RECORD_DONE ||
+	       (r->state == RECORD_FAILED && r->try >= rule->tries);
 }
 
 /* Whether the record is of an earlier period. Clocks may differ, and a run may
  * begin late, both by less than half of a period. */
 static bool
-is_old(const struct cmd_record *r, const struct cmd_rule *rule, uint64_t now_ms)
+is_old(const struct record *r, const struct rule *rule, uint64_t now_ms)
 {
-	if (r->state == CMD_RECORD_NONE)
+	if (r->state == RECORD_NONE)
 		return true;
 	if (rule->every_ms != 0)
 		return now_ms >= r->since_ms + rule->every_ms / 2;
-	/* Without a period a success is for ever, and a failure for those that
-	 * were there. */
-	return r->state == CMD_RECORD_FAILED && r->index < rule->first;
+	/* Without a period a success is permanent. A failure counts only for
+	 * the programs that took part in it. */
+	return r->state == RECORD_FAILED && r->index < rule->first;
 }
 
-/* Make of the last record that of a run which begins now; false: none is due.
- * `host` is up to the first blank the name of this host. */
+/* Turn the last record into that of a run which begins now; false: none is due.
+ * `host` is the name of this host, up to the first blank. */
 static bool
-cmd_record_begin(struct cmd_record *r, const struct cmd_rule *rule,
-		 uint64_t now_ms, const char *host)
+begin_run(struct record *r, const struct rule *rule, uint64_t now_ms,
+	  const char *host)
 {
 	if (is_old(r, rule, now_ms))
-		*r = (struct cmd_record){.try = 1, .since_ms = now_ms};
-	else if (cmd_record_is_final(r, rule))
+		*r = (struct record){.try = 1, .since_ms = now_ms};
+	else if (is_final(r, rule))
 		return false;
-	else if (r->state == CMD_RECORD_FAILED)
+	else if (r->state == RECORD_FAILED)
 		r->try++;
-	r->state = CMD_RECORD_BEGAN;
+	r->state = RECORD_BEGAN;
 	snprintf(r->host, sizeof r->host, "%.*s", (int)strcspn(host, " "),
 		 host);
 	return true;
 }
 
-/* Get the record; what cannot be read is as none. */
+/* A record that cannot be parsed counts as none. */
 static enum rk_code
-cmd_record_get(struct rk_client *client, const char *key, struct cmd_record *r,
-	       struct rk_error *err)
+get_record(struct rk_client *client, const char *key, struct record *r,
+	   struct rk_error *err)
 {
 	struct rk_key_value value;
 	char text[TEXT_BYTES];
 	enum rk_code rc;
 
-	*r = (struct cmd_record){.index = 0};
+	*r = (struct record){.index = 0};
 	rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value, err);
 	if (rc != RK_OK && rc != RK_ABSENT)
 		return rc;
@@ -170,25 +167,17 @@ cmd_record_get(struct rk_client *client, const char *key, struct cmd_record *r,
 	return RK_OK;
 }
 
-/* Write it, on a condition as in struct rk_keyed. RK_REJECTED: it does not
- * hold. */
+/* RK_REJECTED: the lease is lost. */
 static enum rk_code
-cmd_record_put(struct rk_client *client, const char *key, const char *only_if,
-	       const struct cmd_record *r, struct rk_error *err)
+put_record(const struct cmd_lease *l, const char *key, const struct record *r,
+	   struct rk_error *err)
 {
 	char text[TEXT_BYTES], status[24] = "", since[40], session[17];
 	struct rk_data data = {text, 0};
-	struct rk_batch batch = {.entries = &data,
-				 .count = 1,
-				 .session = session,
-				 .first_seq = 1};
-	struct rk_keyed keyed = {
-		.key = key, .only_if = only_if, .reserved = true};
-	struct rk_appended done;
 	rk_index there;
 	enum rk_code rc;
 
-	if (r->state != CMD_RECORD_BEGAN)
+	if (r->state != RECORD_BEGAN)
 		snprintf(status, sizeof status, " status=%d", r->status);
 	write_time(since, sizeof since, r->since_ms);
 	data.len = (size_t)snprintf(
@@ -196,32 +185,33 @@ cmd_record_put(struct rk_client *client, const char *key, const char *only_if,
 		state_name[r->state], r->host, status, r->try, since);
 	rk_session_new(session);
 	do {
-		rc = rk_client_append_keyed(client, &batch, &keyed, &done,
-					    &there, err);
+		rc = cmd_lease_put(l, key, data, session, &there, err);
 	} while (rc == RK_UNKNOWN);
 	return rc;
 }
 
 /* ---- the command line ---- */
 
-/* It outlasts most troubles of a cluster; and a host that is lost is no reason
- * to hurry. */
+/* Longer than most outages of a cluster; taking over from a failed host is not
+ * urgent. */
 #define TTL_DEFAULT_MS 30000
 
 #define TRIES_MOST 1000
 
-/* After a try that failed, others may go first for so long. */
+/* After a failed try, how long another host has to make the next one. */
 #define OTHERS_MS 1000
 
 enum { OPTION_EVERY = 0x2000, OPTION_TRIES, OPTION_NO_WAIT, OPTION_TTL };
 
 static const struct cmd_option options[] = {
-	{OPTION_EVERY, "every", "DUR", "once in each period (once for all)"},
-	{OPTION_TRIES, "tries", "N", "if it fails, run it so often (1)"},
+	{OPTION_EVERY, "every", "DUR",
+	 "run once in each period (only once, ever)"},
+	{OPTION_TRIES, "tries", "N",
+	 "run COMMAND up to N times if it fails (1)"},
 	{OPTION_NO_WAIT, "no-wait", NULL,
-	 "exit 0 if another host runs it, or has"},
+	 "exit 0 if another host is running it, or has run it"},
 	{OPTION_TTL, "ttl", "DUR",
-	 "if its host is lost, another takes over then (30s)"},
+	 "when another host takes over from a failed one (30s)"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -234,10 +224,11 @@ static const struct cmd_spec spec = {
 	.args = "NAME FILE...",
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
-	.usage = "Usage: raft-once [OPTION]... NAME -- COMMAND [ARG]...\n"
-		 "Of all hosts that say this at about the same time, one runs "
-		 "COMMAND.\n"
-		 "All exit with its status.\n",
+	.usage =
+		"Usage: raft-once [OPTION]... NAME -- COMMAND [ARG]...\n"
+		"If several hosts run this line at about the same time, one of "
+		"them runs\n"
+		"COMMAND. All exit with its status.\n",
 	.examples = "  raft-once --every=1d backup -- /usr/local/bin/backup\n"
 		    "  raft-once --tries=3 schema-42 -- ./migrate\n"
 		    "  raft-dump --latest -k '@once/*'\n",
@@ -248,8 +239,8 @@ struct once {
 	struct cmd_hold hold;
 	const char *name;
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
-	struct cmd_rule rule;
-	bool is_hasty;
+	struct rule rule;
+	bool no_wait;
 };
 
 /* The cluster's time, as of the entry that this host has just written. */
@@ -267,21 +258,11 @@ get_time(struct once *o, uint64_t *now_ms, struct rk_error *err)
 	return rc;
 }
 
-static enum rk_code
-put_record(struct once *o, const struct cmd_record *r, struct rk_error *err)
-{
-	const struct cmd_lease *l = &o->hold.lease;
-	char fence[RK_KEY_BYTES + 32];
-
-	snprintf(fence, sizeof fence, "%s=%" PRIu64, l->key, l->index);
-	return cmd_record_put(l->client, o->key, fence, r, err);
-}
-
 static int
 fail(const struct once *o, const struct rk_error *err)
 {
-	if (o->hold.number != 0)
-		return 128 + o->hold.number;
+	if (o->hold.idle_signal != 0)
+		return 128 + o->hold.idle_signal;
 	cmd_fail(&o->cmd, err);
 	return CMD_STATUS_FAILED;
 }
@@ -290,8 +271,7 @@ fail(const struct once *o, const struct rk_error *err)
  * command runs anyway: otherwise it would never run again. Any other command
  * may have succeeded, and then must not run again. */
 static enum rk_code
-check_erased(const struct once *o, const struct cmd_record *r,
-	     struct rk_error *err)
+check_erased(const struct once *o, const struct record *r, struct rk_error *err)
 {
 	if (!r->is_erased)
 		return RK_OK;
@@ -306,63 +286,63 @@ check_erased(const struct once *o, const struct cmd_record *r,
 	return RK_OK;
 }
 
-/* This host has the lock. Run the command if that is due; otherwise the status
- * is that of the last run. `*again`: it failed and shall be tried again. */
+/* This host holds the lock. Run the command if it is due; otherwise return the
+ * status of the last run. `*again`: it failed, and has tries left. */
 static int
 run(struct once *o, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
-	struct cmd_record r;
+	struct record r;
 	struct rk_error err;
 	uint64_t now_ms;
 
 	if (get_time(o, &now_ms, &err) != RK_OK ||
-	    cmd_record_get(h->lease.client, o->key, &r, &err) != RK_OK ||
+	    get_record(h->lease.client, o->key, &r, &err) != RK_OK ||
 	    check_erased(o, &r, &err) != RK_OK)
 		return fail(o, &err);
-	if (!cmd_record_begin(&r, &o->rule, now_ms, h->holder))
-		return o->is_hasty ? 0 : r.status;
-	if (put_record(o, &r, &err) != RK_OK)
+	if (!begin_run(&r, &o->rule, now_ms, h->holder))
+		return o->no_wait ? 0 : r.status;
+	if (put_record(&h->lease, o->key, &r, &err) != RK_OK)
 		return fail(o, &err);
 	r.status = cmd_hold_run(h, NULL);
-	if (h->ended.is_lost)
+	if (h->result.is_lost)
 		return r.status;
 	cmd_hold_await_signal(h);
-	r.state = r.status == 0  ? CMD_RECORD_DONE
-		  : h->told != 0 ? CMD_RECORD_ABANDONED
-				 : CMD_RECORD_FAILED;
-	cmd_hold_limit(h, h->lease.since_ms + h->lease.ttl_ms);
-	if (put_record(o, &r, &err) != RK_OK)
+	r.state = r.status == 0        ? RECORD_DONE
+		  : h->run_signal != 0 ? RECORD_ABANDONED
+				       : RECORD_FAILED;
+	cmd_hold_set_deadline(h, h->lease.since_ms + h->lease.ttl_ms);
+	if (put_record(&h->lease, o->key, &r, &err) != RK_OK)
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
 			 "another host may run it again",
 			 err.text);
-	*again = r.state == CMD_RECORD_FAILED && r.try < o->rule.tries;
-	if (*again ? WIFSIGNALED(h->ended.status)
-		   : r.state == CMD_RECORD_ABANDONED)
+	*again = r.state == RECORD_FAILED && r.try < o->rule.tries;
+	if (*again ? WIFSIGNALED(h->result.status)
+		   : r.state == RECORD_ABANDONED)
 		cmd_note(&o->cmd, "the command was interrupted; %s",
 			 *again ? "trying again"
-				: "another host that waits runs it again");
+				: "a waiting host will run it again");
 	return r.status;
 }
 
-/* Another host has the lock. Wait until it has not, and get the status if the
- * command has ended. False: it has not, and this host may take over. */
+/* Another host holds the lock. Wait until it is free, and get the status of the
+ * run. False: the run is not over, and this host may take over. */
 static bool
 wait_for_other(struct once *o, int *status)
 {
 	struct cmd_lease *l = &o->hold.lease;
-	struct cmd_record r;
+	struct record r;
 	struct rk_error err;
 
 	cmd_progress(&o->cmd, "waiting for another host");
 	if (cmd_lease_wait(l, &err) != RK_OK ||
-	    cmd_record_get(l->client, o->key, &r, &err) != RK_OK) {
+	    get_record(l->client, o->key, &r, &err) != RK_OK) {
 		*status = fail(o, &err);
 		return true;
 	}
 	*status = r.status;
-	return r.index > l->other && cmd_record_is_final(&r, &o->rule);
+	return r.index > l->other && is_final(&r, &o->rule);
 }
 
 static void
@@ -374,7 +354,7 @@ note_first(struct once *o, rk_index lock)
 
 /* Returns the exit status. */
 static int
-take_part(struct once *o)
+participate(struct once *o)
 {
 	struct cmd_hold *h = &o->hold;
 	struct rk_key_value ignored;
@@ -383,24 +363,24 @@ take_part(struct once *o)
 	int status;
 
 	for (;;) {
-		cmd_hold_limit(h, CMD_NEVER);
-		if (cmd_hold_take(h, true, &err) == RK_OK) {
+		cmd_hold_set_deadline(h, CMD_NEVER);
+		if (cmd_hold_acquire(h, true, &err) == RK_OK) {
 			note_first(o, h->lease.index);
 			again = false;
 			status = run(o, &again);
 			if (!again)
 				return status;
 			cmd_hold_release(h);
-			/* Another host may have more luck. */
+			/* The command may succeed on another host. */
 			(void)!rk_client_key_get(h->lease.client, h->lease.key,
 						 RK_LINEARIZABLE, 0, OTHERS_MS,
 						 &ignored, &err);
 			continue;
 		}
-		if (h->lease.other == 0 || h->number != 0)
+		if (h->lease.other == 0 || h->idle_signal != 0)
 			return fail(o, &err);
 		note_first(o, h->lease.other);
-		if (o->is_hasty)
+		if (o->no_wait)
 			return 0;
 		if (wait_for_other(o, &status))
 			return status;
@@ -425,7 +405,7 @@ parse(struct once *o, int argc, char **argv)
 				&o->cmd, "--tries", optarg, 1, TRIES_MOST);
 			break;
 		case OPTION_NO_WAIT:
-			o->is_hasty = true;
+			o->no_wait = true;
 			break;
 		case OPTION_TTL:
 			o->hold.lease.ttl_ms =
@@ -442,11 +422,11 @@ main(int argc, char **argv)
 	int status;
 
 	parse(&o, argc, argv);
-	/* No name begins with @, so this key is no record. */
+	/* No name begins with @, so this key cannot be that of a record. */
 	cmd_hold_open(&o.hold, &o.cmd, "@once/@running/", o.name,
 		      argv + optind);
 	snprintf(o.key, sizeof o.key, "@once/%s", o.name);
-	status = take_part(&o);
+	status = participate(&o);
 	cmd_hold_release(&o.hold);
 	cmd_hold_exit(&o.hold, status);
 }

@@ -1,4 +1,7 @@
-/* each.c - run the command for the entries of a range. */
+/* each.c - run the command for entries: those of a range, or the latest ones.
+ *
+ * The command gets their data on standard input, and the other fields in its
+ * environment. */
 
 #include <errno.h>
 #include <inttypes.h>
@@ -11,8 +14,18 @@
 #include <unistd.h>
 
 #include "each/each.h"
+#include "shared/progress.h"
 
-/* ---- the entries at hand ---- */
+/* How long a range should take: this work is repeated if a worker fails. */
+#define RANGE_MS 100
+
+/* The pause before the next try of a failed command; doubled each time. */
+#define PAUSE_MS      100
+#define PAUSE_MOST_MS 10000
+
+#define FAILURE_BYTES 64
+
+/* ---- the queue ---- */
 
 static void *
 grow(void *p, size_t *cap, size_t need, size_t size)
@@ -27,42 +40,43 @@ grow(void *p, size_t *cap, size_t need, size_t size)
 }
 
 void
-cmd_jobs_add(struct cmd_jobs *j, const struct rk_entry *entry)
+each_queue_add(struct each_queue *q, const struct rk_entry *entry)
 {
-	struct cmd_jobs_entry *e;
+	struct each_entry *e;
 
-	j->entries = grow(j->entries, &j->cap, j->count + 1, sizeof *e);
-	j->data = grow(j->data, &j->data_cap, j->len + entry->len + 1, 1);
-	e = &j->entries[j->count++];
-	*e = (struct cmd_jobs_entry){.index = entry->index,
-				     .time_ms = entry->time_ms,
-				     .at = j->len,
-				     .len = entry->len};
+	q->entries = grow(q->entries, &q->cap, q->count + 1, sizeof *e);
+	q->data = grow(q->data, &q->data_cap, q->len + entry->len + 1, 1);
+	e = &q->entries[q->count++];
+	*e = (struct each_entry){.index = entry->index,
+				 .time_ms = entry->time_ms,
+				 .at = q->len,
+				 .len = entry->len};
 	if (!rk_entry_key(entry, e->key))
 		e->key[0] = '\0';
-	memcpy(j->data + j->len, entry->data, entry->len);
-	/* So lines are ready as they stand. */
-	j->data[j->len + entry->len] = '\n';
-	j->len += entry->len + 1;
+	memcpy(q->data + q->len, entry->data, entry->len);
+	/* So that a batch of lines is contiguous. */
+	q->data[q->len + entry->len] = '\n';
+	q->len += entry->len + 1;
 }
 
 void
-cmd_jobs_clear(struct cmd_jobs *j)
+each_queue_clear(struct each_queue *q)
 {
-	j->count = j->len = 0;
+	q->count = q->len = 0;
 }
 
 void
-cmd_jobs_close(struct cmd_jobs *j)
+each_queue_close(struct each_queue *q)
 {
-	free(j->entries);
-	free(j->data);
-	*j = (struct cmd_jobs){.count = 0};
+	free(q->entries);
+	free(q->data);
+	*q = (struct each_queue){.count = 0};
 }
 
-/* Set the variables RAFT_INDEX, RAFT_KEY and RAFT_TIME; of the first one. */
+/* ---- a single run ---- */
+
 static void
-name(const struct cmd_jobs_entry *e, struct cmd_task *t)
+set_variables(const struct each_entry *e, struct cmd_task *t)
 {
 	const size_t size = sizeof t->variables[0];
 	time_t seconds = (time_t)(e->time_ms / 1000);
@@ -77,20 +91,22 @@ name(const struct cmd_jobs_entry *e, struct cmd_task *t)
 		 (unsigned)(e->time_ms % 1000));
 }
 
-bool
-cmd_jobs_task(const struct cmd_jobs *j, size_t from, size_t count,
-	      bool as_lines, struct cmd_task *t)
+/* Make the command's input from the entries [from, from + count): as lines, or
+ * a single entry unchanged. The caller closes `t->input`. False: see errno. */
+static bool
+make_task(const struct each_queue *q, size_t from, size_t count, bool as_lines,
+	  struct cmd_task *t)
 {
-	const struct cmd_jobs_entry *e = &j->entries[from];
-	const struct cmd_jobs_entry *last = e + count - 1;
+	const struct each_entry *e = &q->entries[from];
+	const struct each_entry *last = e + count - 1;
 	size_t len = last->at + last->len - e->at + as_lines;
 	size_t at = 0;
 	ssize_t n;
 
-	name(e, t);
+	set_variables(e, t);
 	t->input = memfd_create("entry", MFD_CLOEXEC);
 	for (; t->input >= 0 && at < len; at += (size_t)n) {
-		n = write(t->input, j->data + e->at + at, len - at);
+		n = write(t->input, q->data + e->at + at, len - at);
 		if (n < 0) {
 			close(t->input);
 			return false;
@@ -99,124 +115,101 @@ cmd_jobs_task(const struct cmd_jobs *j, size_t from, size_t count,
 	return t->input >= 0 && lseek(t->input, 0, SEEK_SET) == 0;
 }
 
-void
-cmd_jobs_say_failure(int status, char text[CMD_JOBS_FAILURE])
+static void
+describe_failure(const struct cmd_result *r, char text[FAILURE_BYTES])
 {
-	if (WIFSIGNALED(status))
-		snprintf(text, CMD_JOBS_FAILURE, "was ended by signal %d",
-			 WTERMSIG(status));
+	if (WIFSIGNALED(r->status))
+		snprintf(text, FAILURE_BYTES, "was ended by signal %d",
+			 WTERMSIG(r->status));
 	else
-		snprintf(text, CMD_JOBS_FAILURE, "failed with status %d",
-			 WEXITSTATUS(status));
+		snprintf(text, FAILURE_BYTES, "failed with status %d",
+			 WEXITSTATUS(r->status));
 }
 
-/* ---- running the command ---- */
-
-/* A range should take about so long: what is done again if a worker is lost. */
-#define RANGE_MS 100
-
-/* The exit status of shells if a command cannot be run. */
-#define NOT_EXECUTABLE 126
-
-/* Before the next try of a command that failed; doubled each time. */
-#define PAUSE_MS      100
-#define PAUSE_MOST_MS 10000
-
-enum rk_code
-cmd_each_select(struct cmd_each *e, struct rk_error *err)
+/* The pause after `tries` failures. */
+static uint64_t
+backoff_ms(unsigned tries)
 {
-	struct rk_client *client = e->hold.lease.client;
-	struct cmd_place *g = &e->group;
-	bool is_first;
-	enum rk_code rc;
+	uint64_t pause_ms = PAUSE_MS;
 
-	rc = cmd_place_select(client, g, e->key, &is_first, err);
-	if (rc == RK_OK && is_first)
-		rc = cmd_place_get(client, g, err);
-	if (rc == RK_OK && is_first && g->index != 0)
-		cmd_warn(e->cmd,
-			 "the group %s is of an older version, which did not "
-			 "remember its -k\n"
-			 "  if that was another one, entries before %" PRIu64
-			 " are left out: use a new group for them",
-			 g->key + strlen(CMD_PLACE_TREE), cmd_place_first(g));
-	return rc;
+	while (--tries > 0 && pause_ms < PAUSE_MOST_MS)
+		pause_ms *= 2;
+	return pause_ms < PAUSE_MOST_MS ? pause_ms : PAUSE_MOST_MS;
 }
+
+/* An entry whose command a signal has ended is never repeated silently. */
+static void
+note_interrupted(const struct each *e, const char *consequence)
+{
+	cmd_note(e->cmd, "entry %" PRIu64 " was interrupted; %s",
+		 e->queue.entries[e->done].index, consequence);
+}
+
+/* ---- the entries of a range ---- */
 
 /* Run the command once. Returns its exit status, or CMD_STATUS_LOST. If it
- * cannot be started, that says nothing about the entries, and the worker ends.
- */
+ * cannot be started, the entries are not at fault, and the worker exits. */
 static int
-run_once(struct cmd_each *e, size_t count)
+run_once(struct each *e, size_t count)
 {
 	struct cmd_task task;
-	int status = NOT_EXECUTABLE;
+	int status = CMD_STATUS_NOT_EXECUTABLE;
 	int error;
 
-	if (cmd_jobs_task(&e->jobs, e->done, count, e->batch > 1, &task)) {
+	if (make_task(&e->queue, e->done, count, e->batch > 1, &task)) {
 		status = cmd_hold_run(&e->hold, &task);
 		cmd_hold_await_signal(&e->hold);
-		error = e->hold.ended.error;
+		error = e->hold.result.error;
 		close(task.input);
 	} else {
 		error = errno;
 	}
 	if (error != 0) {
 		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " is not done",
-			 e->hold.guarded.command[0], strerror(error),
-			 e->jobs.entries[e->done].index);
+			 e->command[0], strerror(error),
+			 e->queue.entries[e->done].index);
 		e->status = status;
 	}
 	return status;
 }
 
-/* Whether the worker goes on after this run. */
 static bool
-goes_on(const struct cmd_each *e)
+may_continue(const struct each *e)
 {
-	return e->status == 0 && !e->hold.ended.is_lost && e->hold.told == 0 &&
-	       e->hold.number == 0;
+	return e->status == 0 && !e->hold.result.is_lost &&
+	       e->hold.run_signal == 0 && e->hold.idle_signal == 0;
 }
 
-/* Keep an entry that failed for good below a key of its own. False: the cluster
- * is away, or the worker has lost its key; so the entry has to come again. */
+/* Keep an entry that has failed every try under a key of its own. False: the
+ * cluster is unreachable or the worker has lost its key, so the entry must be
+ * processed again. */
 static bool
-keep_failed(struct cmd_each *e, const struct cmd_jobs_entry *entry)
+keep_failed(struct each *e, const struct each_entry *entry)
 {
-	char key[RK_KEY_BYTES + 32], fence[RK_KEY_BYTES + 32], session[17];
-	char failure[CMD_JOBS_FAILURE];
-	const struct rk_data data = {e->jobs.data + entry->at, entry->len};
-	const struct rk_batch batch = {.entries = &data,
-				       .count = 1,
-				       .session = session,
-				       .first_seq = 1};
-	const struct rk_keyed keyed = {.key = key, .only_if = fence};
-	struct rk_appended done;
+	char key[RK_KEY_BYTES + 32], session[17], failure[FAILURE_BYTES];
+	const struct rk_data data = {e->queue.data + entry->at, entry->len};
 	struct rk_error err;
 	enum rk_code rc;
 	rk_index there;
 
 	rk_session_new(session);
 	snprintf(key, sizeof key, "%s%" PRIu64, e->failed, entry->index);
-	snprintf(fence, sizeof fence, "%s=%" PRIu64, e->hold.lease.key,
-		 e->hold.lease.index);
-	rc = rk_client_append_keyed(e->hold.lease.client, &batch, &keyed, &done,
-				    &there, &err);
-	cmd_jobs_say_failure(e->hold.ended.status, failure);
+	rc = cmd_lease_put(&e->hold.lease, key, data, session, &there, &err);
+	describe_failure(&e->hold.result, failure);
 	if (rc == RK_OK)
 		cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s",
 			 entry->index, failure, key);
 	else
 		cmd_warn(e->cmd, "entry %" PRIu64 " %s, and is not kept: %s",
 			 entry->index, failure, err.text);
-	/* What is refused for another reason, such as its size, always is. */
+	/* A refusal for another reason, such as the size, is permanent. */
 	return rc == RK_OK || (rc == RK_REJECTED && there == RK_KEY_NO_INDEX);
 }
 
-/* Wait before the next try, and keep the worker's key meanwhile. False: there
- * must not be one. */
+/* Pause before the next try, and keep renewing the worker's lease. False: there
+ * must be no further try. */
 static bool
-wait_to_try(struct cmd_each *e, uint64_t pause_ms)
+wait_to_retry(struct each *e, uint64_t pause_ms)
 {
 	uint64_t until_ms = cmd_boot_ms() + pause_ms;
 	struct cmd_hold *h = &e->hold;
@@ -224,90 +217,163 @@ wait_to_try(struct cmd_each *e, uint64_t pause_ms)
 	struct rk_error err;
 	uint64_t due_ms;
 
-	h->is_ending = false; /* So a signal ends the pause. */
-	while (rc == RK_OK && goes_on(e) && cmd_boot_ms() < until_ms) {
+	h->is_ending = false; /* So that a signal ends the pause. */
+	while (rc == RK_OK && may_continue(e) && cmd_boot_ms() < until_ms) {
 		due_ms = cmd_lease_due_ms(&h->lease);
 		cmd_hold_wait(h, due_ms < until_ms ? due_ms : until_ms);
-		cmd_hold_limit(h, CMD_NEVER);
-		rc = cmd_hold_freshen(h, &err);
+		cmd_hold_set_deadline(h, CMD_NEVER);
+		rc = cmd_lease_renew_if_due(&h->lease, &err);
 	}
-	if (rc != RK_OK && goes_on(e))
+	if (rc != RK_OK && may_continue(e))
 		cmd_warn(e->cmd, "%s; trying again", err.text);
-	return rc == RK_OK && goes_on(e);
-}
-
-/* What a signal has ended does not begin again without a message. */
-static void
-say_again(const struct cmd_each *e, const char *when)
-{
-	if (e->hold.told != 0 || WIFSIGNALED(e->hold.ended.status))
-		cmd_note(e->cmd, "entry %" PRIu64 " was interrupted; %s",
-			 e->jobs.entries[e->done].index, when);
+	return rc == RK_OK && may_continue(e);
 }
 
 /* Run the command for the next `count` entries until it succeeds or has used up
  * its tries. False: the worker must stop before that. */
 static bool
-run(struct cmd_each *e, size_t count)
+run_batch(struct each *e, size_t count)
 {
-	uint64_t pause_ms = PAUSE_MS;
+	const struct each_queue *q = &e->queue;
 	unsigned try = 0;
 	size_t i;
 	int status;
 
-	while ((status = run_once(e, count)) != 0 && goes_on(e) &&
+	while ((status = run_once(e, count)) != 0 && may_continue(e) &&
 	       ++try < e->tries) {
-		say_again(e, "trying again");
-		if (!wait_to_try(e, pause_ms))
+		if (WIFSIGNALED(e->hold.result.status))
+			note_interrupted(e, "trying again");
+		if (!wait_to_retry(e, backoff_ms(try)))
 			return false;
-		pause_ms *= 2;
-		if (pause_ms > PAUSE_MOST_MS)
-			pause_ms = PAUSE_MOST_MS;
 	}
-	/* No time limits what is asked of the cluster next; but a signal ends
-	 * it. */
-	cmd_hold_limit(&e->hold, CMD_NEVER);
+	/* The next requests have no deadline, but a signal cancels them. */
+	cmd_hold_set_deadline(&e->hold, CMD_NEVER);
 	e->hold.is_ending = false;
-	if (status != 0 && !goes_on(e)) {
-		if (e->hold.told != 0)
-			say_again(e, "a worker will begin it again");
+	if (status != 0 && !may_continue(e)) {
+		if (e->hold.run_signal != 0)
+			note_interrupted(e, "a worker will run it again");
 		return false;
 	}
 	for (i = e->done; status != 0 && i < e->done + count; i++) {
-		if (!keep_failed(e, &e->jobs.entries[i]))
+		if (!keep_failed(e, &q->entries[i]))
 			return false;
 	}
 	e->done += count;
-	e->rest = e->done < e->jobs.count ? e->jobs.entries[e->done].index : 0;
-	return goes_on(e);
+	e->rest = e->done < q->count ? q->entries[e->done].index : 0;
+	return may_continue(e);
 }
 
-/* Take more entries next time if these took less than RANGE_MS. */
+/* Size the next range so that it takes about RANGE_MS. */
 static void
-adapt(struct cmd_each *e, uint64_t took_ms)
+adapt_span(struct each *e, uint64_t took_ms)
 {
-	uint64_t span = e->jobs.count * RANGE_MS / (took_ms > 0 ? took_ms : 1);
+	uint64_t span = e->queue.count * RANGE_MS / (took_ms > 0 ? took_ms : 1);
 
 	if (span > 2 * e->span)
 		span = 2 * e->span;
-	if (span > CMD_JOBS_MOST)
-		span = CMD_JOBS_MOST;
+	if (span > EACH_RANGE_ENTRIES)
+		span = EACH_RANGE_ENTRIES;
 	e->span = span > e->batch ? span - span % e->batch : e->batch;
 }
 
 bool
-cmd_each_run(struct cmd_each *e)
+each_run(struct each *e)
 {
 	uint64_t began_ms = cmd_boot_ms();
 	size_t count;
 
-	while (e->done < e->jobs.count) {
-		count = e->jobs.count - e->done;
+	while (e->done < e->queue.count) {
+		count = e->queue.count - e->done;
 		if (count > e->batch)
 			count = e->batch;
-		if (!run(e, count))
+		if (!run_batch(e, count))
 			return false;
 	}
-	adapt(e, cmd_boot_ms() - began_ms);
+	adapt_span(e, cmd_boot_ms() - began_ms);
 	return true;
+}
+
+/* ---- --latest ---- */
+
+struct latest {
+	struct each *each;
+	struct cmd_task task;      /* The environment points to it. */
+	struct cmd_result failure; /* The last one that was not retried. */
+	rk_index last;             /* The last entry that was processed. */
+};
+
+static struct cmd_result
+run_latest_once(struct latest *l)
+{
+	struct cmd_result r;
+
+	if (!make_task(&l->each->queue, 0, 1, false, &l->task))
+		return (struct cmd_result){.error = errno};
+	r = cmd_task_run(&l->task, l->each->command);
+	close(l->task.input);
+	return r;
+}
+
+static bool
+on_latest(void *user, const struct rk_entry *entry)
+{
+	struct latest *l = user;
+	struct each *e = l->each;
+	char failure[FAILURE_BYTES];
+	struct cmd_result r;
+	unsigned try = 0;
+
+	if (entry->type != RK_ENTRY_DATA || entry->index <= l->last)
+		return true;
+	l->last = entry->index;
+	cmd_progress_end();
+	each_queue_clear(&e->queue);
+	each_queue_add(&e->queue, entry);
+	while ((r = run_latest_once(l)).error == 0 && r.status != 0 &&
+	       ++try < e->tries) {
+		if (WIFSIGNALED(r.status))
+			note_interrupted(e, "trying again");
+		cmd_nap(backoff_ms(try));
+	}
+	if (cmd_result_status(&r) == 0)
+		return true;
+	l->failure = r;
+	if (r.error != 0) {
+		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " of %s is not done",
+			 e->command[0], strerror(r.error), entry->index,
+			 e->queue.entries[0].key);
+		return false;
+	}
+	describe_failure(&r, failure);
+	cmd_warn(e->cmd, "entry %" PRIu64 " of %s %s; continuing", entry->index,
+		 e->queue.entries[0].key, failure);
+	return true;
+}
+
+int
+each_latest(struct each *e)
+{
+	struct latest l = {.each = e};
+	struct rk_read all = {.follow = false};
+	const struct rk_key_read keys = {.key = e->key, .latest = true};
+	struct rk_client *client = cmd_client(e->cmd);
+	struct rk_error err;
+	enum rk_code rc;
+
+	rc = rk_client_read_keys(client, &all, &keys, on_latest, &l, &err);
+	all.follow = true;
+	while (rc == RK_OK && !e->is_draining && l.failure.error == 0) {
+		rc = rk_client_read_keys(client, &all, &keys, on_latest, &l,
+					 &err);
+		if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
+			continue;
+		/* The cluster may be back soon. */
+		cmd_warn(e->cmd, "%s; trying again", err.text);
+		cmd_nap(EACH_RECONNECT_MS);
+		rc = RK_OK;
+	}
+	rk_client_close(client);
+	each_queue_close(&e->queue);
+	return rc == RK_OK ? cmd_result_status(&l.failure)
+			   : cmd_fail(e->cmd, &err);
 }

@@ -1,10 +1,10 @@
-/* each.h - work through the log with others of the same group.
+/* each.h - process the log together with the other workers of a group.
  *
- * A worker fetches the next entries, then writes into the group's entry that it
- * works on this range: one conditional write a range. The same write says that
- * its last range is done. If two want the same entries, the second write is
- * refused, and that worker fetches the next ones. Each worker has a key with a
- * lease; what a worker has left behind whose key is gone comes first. */
+ * A worker fetches the next entries, then claims this range in the group's
+ * entry: one conditional write for each range. The same write marks its
+ * previous range as done. If two workers claim the same entries, the second
+ * write is refused, and that worker fetches the next ones. Each worker has a
+ * key with a lease; the ranges of expired workers are claimed first. */
 
 #ifndef EACH_EACH_H
 #define EACH_EACH_H
@@ -12,20 +12,12 @@
 #include "shared/groups.h"
 #include "shared/hold.h"
 
-/* ---- jobs ---- */
+/* The most entries in a range. */
+#define EACH_RANGE_ENTRIES 10000
 
-/* Entries for which a command is run.
- *
- * The command gets their data on standard input, and what else is known of them
- * in its environment. */
-
-/* The most entries to have at once. */
-#define CMD_JOBS_MOST 10000
-
-#define CMD_JOBS_FAILURE 64
-
-struct cmd_jobs {
-	struct cmd_jobs_entry {
+/* Copies of the entries for which the command is to be run. */
+struct each_queue {
+	struct each_entry {
 		rk_index index;
 		uint64_t time_ms;
 		char key[RK_KEY_BYTES + 1]; /* "": none. */
@@ -36,62 +28,62 @@ struct cmd_jobs {
 	size_t len, data_cap;
 };
 
-/* Copy an entry. */
-void cmd_jobs_add(struct cmd_jobs *j, const struct rk_entry *entry);
-void cmd_jobs_clear(struct cmd_jobs *j);
-void cmd_jobs_close(struct cmd_jobs *j);
-
-/* Make what the command gets of the entries [from, from + count): as lines, or
- * a single one as it is. The caller closes `t->input`. False: see errno. */
-bool cmd_jobs_task(const struct cmd_jobs *j, size_t from, size_t count,
-		   bool as_lines, struct cmd_task *t);
-
-/* Say how a run of the command failed, from its status as of waitpid(2), such
- * as `failed with status 1`. */
-void cmd_jobs_say_failure(int status, char text[CMD_JOBS_FAILURE]);
-
-/* ---- the worker ---- */
-
-struct cmd_each {
+/* A worker. With --latest it has only the first six fields. */
+struct each {
 	const struct cmd *cmd;
-	struct cmd_hold hold; /* Of the worker's own key. */
-	struct cmd_place group;
-	bool is_known; /* `group` was read since others may have changed it. */
+	char **command;  /* As for execvp(3). */
 	const char *key; /* Only entries of these keys; NULL: all. */
-	char failed[RK_KEY_BYTES + 1]; /* How keys of failed entries begin. */
-	uint64_t batch;                /* Entries for one run of the command. */
 	unsigned tries;
-	bool is_draining;       /* End when all is done. */
-	bool skips;             /* Go on behind what was forgotten. */
-	bool has_skipped;       /* The group's entry does not say so yet. */
-	struct cmd_range range; /* At hand; from 0: none. */
-	rk_index rest;          /* Its first entry not done; 0: all are. */
-	struct cmd_jobs jobs;   /* Its entries, or those to take next. */
-	size_t done;            /* So many of them are. */
-	bool has_come;      /* The last answer had entries, wanted or not. */
-	uint64_t span;      /* How many entries to take next. */
-	rk_index seen;      /* Nothing is wanted before it that is free. */
-	unsigned refusals;  /* Of the last writes. */
-	uint64_t looked_ms; /* When others' ranges were last looked at. */
-	bool is_over;       /* All is done. */
-	int status;         /* The command cannot be started: 126, 127. */
+	bool is_draining;        /* Exit when all entries are done. */
+	struct each_queue queue; /* Those of `range`, or the next to claim. */
+
+	uint64_t batch; /* Entries for one run of the command. */
+	bool skips;     /* Continue after entries that were forgotten. */
+	char failed[RK_KEY_BYTES + 1]; /* The key prefix of failed entries. */
+	struct cmd_hold hold;          /* Of the worker's own key. */
+	struct cmd_place group;
+	bool is_current;        /* `group` need not be read again. */
+	bool has_skipped;       /* The group's entry does not record it yet. */
+	struct cmd_range range; /* The claimed range; from 0: none. */
+	rk_index rest;          /* Its first entry not done; 0: all are done. */
+	size_t done;            /* How many entries of `queue` are done. */
+	bool has_fetched;    /* The last answer had entries, wanted or not. */
+	uint64_t span;       /* How many entries to claim next. */
+	rk_index seen;       /* No unclaimed entry before this one is wanted. */
+	unsigned refusals;   /* Consecutive writes that were refused. */
+	uint64_t scanned_ms; /* The last search for abandoned ranges. */
+	bool is_drained;     /* All entries are done. */
+	int status;          /* 126 or 127 if the command cannot be started. */
 };
 
-/* Have the group work on the entries that this worker is to have. RK_USAGE: it
- * works on others. */
-RK_CHECKED enum rk_code cmd_each_select(struct cmd_each *e,
-					struct rk_error *err);
+/* ---- claim.c ---- */
 
-/* Say that the last range is done, and get the next one; wait for it, unless
- * `e->is_over`. RK_ABSENT: entries were forgotten that were not done. */
-RK_CHECKED enum rk_code cmd_each_claim(struct cmd_each *e,
-				       struct rk_error *err);
+/* Record or check which keys the group works on. RK_USAGE: on other keys than
+ * this worker. */
+RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
 
-/* Give back what is not done of the range at hand. */
-void cmd_each_return(struct cmd_each *e);
+/* Mark the last range as done, and claim the next one. Waits until there is
+ * one, or `e->is_drained`. RK_ABSENT: unprocessed entries were forgotten. */
+RK_CHECKED enum rk_code each_claim(struct each *e, struct rk_error *err);
 
-/* Run the command for the entries of the range. False: not for all, as the
- * worker has lost its key, or was told to end. */
-bool cmd_each_run(struct cmd_each *e);
+/* Return the unprocessed part of the claimed range to the group. */
+void each_unclaim(struct each *e);
+
+/* ---- each.c ---- */
+
+void each_queue_add(struct each_queue *q, const struct rk_entry *entry);
+void each_queue_clear(struct each_queue *q);
+void each_queue_close(struct each_queue *q);
+
+/* Run the command for the entries of the range. False: not for all, because the
+ * worker has lost its key or must exit. */
+bool each_run(struct each *e);
+
+/* The pause before the next attempt to reach the cluster. */
+#define EACH_RECONNECT_MS 1000
+
+/* --latest: run the command for the newest entry of each key, then for each
+ * change. Returns the exit status. */
+int each_latest(struct each *e);
 
 #endif /* EACH_EACH_H */

@@ -1,4 +1,4 @@
-/* groups.c - the groups that work through the log. */
+/* groups.c - the positions and workers of the groups of raft-each. */
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 #include "shared/cmd.h"
 #include "shared/groups.h"
 
-/* ---- the place of a group ---- */
+/* ---- the position of a group ---- */
 
 /* The most bytes of a range as text, with three numbers. */
 #define RANGE_BYTES 60
@@ -44,11 +44,11 @@ cmd_place_remove(struct cmd_place *g, size_t i)
 		(g->count - i) * sizeof g->ranges[0]);
 }
 
-/* ---- words ---- */
+/* ---- as text ---- */
 
-/* Read and write the words. False: they are not of this form. */
+/* False: the text is malformed. */
 static bool
-cmd_place_parse(struct cmd_place *g, const char *text, size_t len)
+parse_place(struct cmd_place *g, const char *text, size_t len)
 {
 	char *copy = strndup(text, len);
 	struct cmd_range r;
@@ -75,7 +75,7 @@ cmd_place_parse(struct cmd_place *g, const char *text, size_t len)
 
 /* The caller frees the result. */
 static char *
-cmd_place_format(const struct cmd_place *g)
+format_place(const struct cmd_place *g)
 {
 	size_t size = (g->count + 1) * RANGE_BYTES;
 	char *text = malloc(size);
@@ -135,11 +135,12 @@ cmd_place_get(struct rk_client *client, struct cmd_place *g,
 	if (rc != RK_OK)
 		return rc;
 	g->index = value.index;
-	if (cmd_place_parse(g, value.data, value.len))
+	if (parse_place(g, value.data, value.len))
 		return RK_OK;
-	return cmd_error(err, RK_CORRUPT,
-			 "a newer program may have written it, or another one",
-			 "%s: not how far a group has come", g->key);
+	return cmd_error(
+		err, RK_CORRUPT,
+		"a newer version or another program may have written it",
+		"%s: not the position of a group", g->key);
 }
 
 /* Write an entry of a key on these conditions. RK_ABSENT: one does not hold. */
@@ -171,7 +172,7 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 	      struct rk_error *err)
 {
 	char conditions[3 * RK_KEY_BYTES];
-	char *text = cmd_place_format(g);
+	char *text = format_place(g);
 	struct rk_key_value value;
 	enum rk_code rc;
 
@@ -192,7 +193,7 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 	return RK_ABSENT;
 }
 
-/* ---- what it works on ---- */
+/* ---- the keys that a group works on ---- */
 
 static enum rk_code
 refuse(const struct cmd_place *g, const struct rk_key_value *there,
@@ -201,7 +202,7 @@ refuse(const struct cmd_place *g, const struct rk_key_value *there,
 	char hint[2 * RK_KEY_BYTES];
 
 	snprintf(hint, sizeof hint,
-		 "use another group, or forget this one and its place: "
+		 "use another group, or delete this one and its position: "
 		 "raft-each --remove -g %s",
 		 name_of(g));
 	return cmd_error(err, RK_USAGE, hint,
@@ -241,7 +242,7 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 
 /* ---- workers ---- */
 
-/* The entries of all workers that are there. */
+/* The entries of all live workers. */
 struct workers {
 	rk_index indexes[2 * CMD_PLACE_RANGES];
 	size_t count;
@@ -257,7 +258,7 @@ note_worker(void *user, const struct rk_entry *entry)
 }
 
 static bool
-is_there(const struct workers *w, rk_index worker)
+has_worker(const struct workers *w, rk_index worker)
 {
 	size_t i;
 
@@ -269,8 +270,8 @@ is_there(const struct workers *w, rk_index worker)
 }
 
 enum rk_code
-cmd_place_find_left(struct rk_client *client, const struct cmd_place *g,
-		    size_t *i, struct rk_error *err)
+cmd_place_find_abandoned(struct rk_client *client, const struct cmd_place *g,
+			 size_t *i, struct rk_error *err)
 {
 	char tree[RK_KEY_BYTES + 32];
 	const struct rk_key_read keys = {.key = tree, .latest = true};
@@ -283,7 +284,7 @@ cmd_place_find_left(struct rk_client *client, const struct cmd_place *g,
 	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, w,
 				 err);
 	for (*i = 0; rc == RK_OK && *i < g->count; ++*i) {
-		if (!is_there(w, g->ranges[*i].worker))
+		if (!has_worker(w, g->ranges[*i].worker))
 			break;
 	}
 	free(w);
@@ -330,7 +331,7 @@ note(void *user, const struct rk_entry *entry)
 		/* The position stays 1 if the entry was erased, or a newer
 		 * version wrote it. */
 		row = find(g, key + strlen(CMD_PLACE_TREE));
-		if (cmd_place_parse(&place, entry->data, entry->len))
+		if (parse_place(&place, entry->data, entry->len))
 			row->place = cmd_place_first(&place);
 	}
 	return true;
@@ -395,7 +396,7 @@ enum rk_code
 cmd_groups_remove(struct rk_client *client, const char *name,
 		  struct rk_error *err)
 {
-	/* If this is interrupted between them, it can be done again. */
+	/* If interrupted between the two, the removal can be repeated. */
 	static const char *const trees[] = {CMD_PLACE_TREE,
 					    CMD_PLACE_SELECTION};
 	char key[2 * RK_KEY_BYTES];

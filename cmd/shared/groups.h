@@ -1,37 +1,35 @@
-/* groups.h - the groups that work through the log, for people and scripts. */
+/* groups.h - the positions and workers of the groups of raft-each. */
 
 #ifndef SHARED_GROUPS_H
 #define SHARED_GROUPS_H
 
 #include "raftkit_keys.h"
 
-/* ---- the place of a group ---- */
+/* ---- the position of a group ---- */
 
-/* How far a group of workers has come in the log.
- *
- * It is the newest entry of the group's key, as words that people can read:
+/* The position of a group in the log is the newest entry of the group's key, as
+ * readable text:
  *
  *   1201 next=1501 1201:1300@991 1401:1500@1002
  *
  * All entries before the first number are done. A range `FROM:TO@WORKER` is
- * being worked on; what is behind `next` is not yet. WORKER is the index of the
- * entry by which a worker holds its own key; 0: whoever had the range has given
- * it back. */
+ * claimed; entries from `next` on are not. WORKER is the index of the entry by
+ * which a worker holds its own key; 0: the range was returned. */
 
-/* The trees of keys: of groups, and of their workers below the group's name. */
+/* The key prefixes of groups, and of workers (followed by `GROUP/`). */
 #define CMD_PLACE_TREE   "@each/"
 #define CMD_PLACE_WORKER "@each/@workers/"
 
-/* What each group works on, such as `-k jobs` or `all entries`. Older workers
- * know nothing of it, so it is in a tree of its own: what they do not know
- * below `@each/`, they take for a group, or refuse. */
+/* What each group works on, such as `-k jobs` or `all entries`. It has a
+ * prefix of its own, because older workers take an unknown key below `@each/`
+ * for a group, or refuse it. */
 #define CMD_PLACE_SELECTION "@each-selection/"
 
-/* So many workers can be busy at once. */
+/* The most workers that can be busy at once. */
 #define CMD_PLACE_RANGES 1000
 
 struct cmd_range {
-	rk_index from, to; /* With `to`. */
+	rk_index from, to; /* Inclusive. */
 	rk_index worker;
 };
 
@@ -49,9 +47,9 @@ struct cmd_place {
 /* The first entry that is not done. */
 rk_index cmd_place_first(const struct cmd_place *g);
 
-/* Have the group work on the entries of `key`, as of struct rk_key_read.
- * RK_USAGE: it works on others. RK_FAILED: that entry was erased. `*is_first`:
- * nothing said so before. To be called when this worker has its own key. */
+/* Record that the group works on `key`, as in struct rk_key_read, or check it;
+ * `*is_first`: it was recorded now. Call this while the worker holds its key.
+ * RK_USAGE: the group works on other keys. RK_FAILED: the record was erased. */
 RK_CHECKED enum rk_code cmd_place_select(struct rk_client *client,
 					 struct cmd_place *g, const char *key,
 					 bool *is_first, struct rk_error *err);
@@ -72,11 +70,12 @@ RK_CHECKED enum rk_code cmd_place_put(struct rk_client *client,
 bool cmd_place_add(struct cmd_place *g, struct cmd_range range);
 void cmd_place_remove(struct cmd_place *g, size_t i);
 
-/* Find the first range whose worker is not there any more, or has given it
- * back. RK_ABSENT: there is none. */
-RK_CHECKED enum rk_code cmd_place_find_left(struct rk_client *client,
-					    const struct cmd_place *g,
-					    size_t *i, struct rk_error *err);
+/* Find the first range that was returned, or whose worker has lost its
+ * key. RK_ABSENT: there is none. */
+RK_CHECKED enum rk_code cmd_place_find_abandoned(struct rk_client *client,
+						 const struct cmd_place *g,
+						 size_t *i,
+						 struct rk_error *err);
 
 /* ---- all groups ---- */
 
@@ -90,16 +89,16 @@ struct cmd_groups {
 	rk_index last; /* Of the log. */
 };
 
-/* Ask for all groups. The caller frees them. */
+/* Get all groups. The caller frees them. */
 RK_CHECKED enum rk_code cmd_groups_get(struct rk_client *client,
 				       struct cmd_groups *g,
 				       struct rk_error *err);
 void cmd_groups_free(struct cmd_groups *g);
 
-/* The group that has come least far; NULL: there is none. */
+/* The group that is furthest behind; NULL: there is none. */
 const struct cmd_groups_row *cmd_groups_last(const struct cmd_groups *g);
 
-/* Forget how far a group has come. RK_ABSENT: there is no such group.
+/* Delete a group and its position. RK_ABSENT: there is no such group.
  * RK_REJECTED: it has workers. */
 RK_CHECKED enum rk_code cmd_groups_remove(struct rk_client *client,
 					  const char *name,

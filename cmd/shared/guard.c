@@ -1,13 +1,10 @@
-/* guard.c - a process that runs a command, and ends it before its lease does.
- */
+/* guard.c - the process that terminates a command before its lease expires. */
 
 #include <assert.h>
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,44 +12,62 @@
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/timerfd.h>
-#include <sys/types.h>
-#include <sys/uio.h>
 #include <sys/wait.h>
 #include <time.h>
 #include <unistd.h>
 
 #include "shared/cmd.h"
 #include "shared/guard.h"
-#include "shared/job.h"
+
+/* ---- the clock ---- */
+
+uint64_t
+cmd_boot_ms(void)
+{
+	struct timespec t = {0, 0};
+
+	clock_gettime(CLOCK_BOOTTIME, &t);
+	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
+}
+
+int
+cmd_timer_open(void)
+{
+	return timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+}
+
+void
+cmd_timer_set(int fd, uint64_t at_ms)
+{
+	struct itimerspec when = {.it_value = {0, 0}};
+
+	if (at_ms != CMD_NEVER) {
+		when.it_value.tv_sec = (time_t)(at_ms / 1000);
+		/* Zero would disarm the timer. */
+		when.it_value.tv_nsec = (long)(at_ms % 1000) * 1000000 + 1;
+	}
+	timerfd_settime(fd, TFD_TIMER_ABSTIME, &when, NULL);
+}
 
 /* ---- descendants ---- */
 
-/* Signals to all processes that descend from this one.
- *
- * A process can leave its process group, but not its descent: whose own parent
- * has ended becomes a child of this process. What another service starts on
- * request, such as systemd or a container's, does not descend from it. */
+/* A process can leave its process group, but remains a descendant: the guard is
+ * a subreaper, and adopts orphans. Processes that a service starts on request,
+ * such as systemd or a container runtime, are not descendants. */
 
-#define AGAIN_MS 10
+#define KILL_AGAIN_MS 10
 
 struct process {
 	pid_t pid, parent, group;
 };
 
-/* All that run on this machine, by pid. */
+/* All processes of this machine, sorted by pid. */
 struct processes {
 	struct process *rows;
-	size_t count, room;
+	size_t count, capacity;
 };
 
-/* Become the parent of all descendants whose own parent ends. */
-static void
-cmd_family_begin(void)
-{
-	prctl(PR_SET_CHILD_SUBREAPER, 1);
-}
-
-/* False: it has ended, though its parent may not know that yet. */
+/* False: the process has ended, though it may still be a zombie. */
 static bool
 read_process(const char *pid, struct process *p)
 {
@@ -100,60 +115,60 @@ open_processes(void)
 }
 
 static void
-list(struct processes *all)
+list_processes(struct processes *all)
 {
 	const struct dirent *entry;
 	DIR *dir = open_processes();
 
 	*all = (struct processes){.rows = NULL};
-	while (dir != NULL && (entry = readdir(dir)) != NULL) {
+	if (dir == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
 		if (!isdigit((unsigned char)entry->d_name[0]))
 			continue;
-		if (all->count == all->room) {
-			all->room = all->room * 2 + 64;
-			all->rows = realloc(all->rows,
-					    all->room * sizeof *all->rows);
+		if (all->count == all->capacity) {
+			all->capacity = all->capacity * 2 + 64;
+			all->rows = reallocarray(all->rows, all->capacity,
+						 sizeof *all->rows);
 			if (all->rows == NULL)
 				abort();
 		}
 		all->count +=
 			read_process(entry->d_name, &all->rows[all->count]);
 	}
-	if (dir != NULL)
-		closedir(dir);
+	closedir(dir);
 	if (all->count > 0)
 		qsort(all->rows, all->count, sizeof *all->rows, compare);
 }
 
 static bool
-descends(const struct processes *all, const struct process *p, pid_t from)
+descends(const struct processes *all, const struct process *p, pid_t root)
 {
 	struct process key = {0, 0, 0};
 	size_t steps = 0;
 
-	/* The list is of several moments, so it could have a circle. */
-	while (p != NULL && p->parent != from && steps++ < all->count) {
+	/* The list is not read atomically, so it could have a cycle. */
+	while (p != NULL && p->parent != root && steps++ < all->count) {
 		key.pid = p->parent;
 		p = bsearch(&key, all->rows, all->count, sizeof key, compare);
 	}
-	return p != NULL && p->parent == from;
+	return p != NULL && p->parent == root;
 }
 
-/* Send a signal to the process group `group` (0: none), and to all descendants
- * of `root` outside of it. With 0 nothing is sent. Returns how many descendants
- * there are. */
+/* Send a signal to the process group `group` (0: none), and to the descendants
+ * of `root` outside that group. Signal 0 sends nothing. Returns the number of
+ * descendants. */
 static size_t
-cmd_family_signal(pid_t root, pid_t group, int number)
+signal_descendants(pid_t root, pid_t group, int number)
 {
 	struct processes all;
 	size_t count = 0;
 	size_t i;
-	/* Without /proc only the group is known. Otherwise it gets a signal
-	 * only if it has a descendant: an empty group's number may be another
-	 * one's by now. */
+	/* Without /proc only the group is known. Otherwise it is signalled only
+	 * if it has a descendant: an empty group's id may have been reused. */
 	bool has_group;
 
-	list(&all);
+	list_processes(&all);
 	has_group = all.count == 0 && group != 0;
 	for (i = 0; i < all.count; i++) {
 		if (!descends(&all, &all.rows[i], root))
@@ -172,146 +187,63 @@ cmd_family_signal(pid_t root, pid_t group, int number)
 
 /* Kill all descendants, and return when none is left. */
 static void
-cmd_family_end(pid_t root, pid_t group)
+kill_descendants(pid_t root, pid_t group)
 {
-	while (cmd_family_signal(root, group, SIGKILL) > 0) {
-		cmd_nap(AGAIN_MS);
+	while (signal_descendants(root, group, SIGKILL) > 0) {
+		cmd_nap(KILL_AGAIN_MS);
 		while (waitpid(-1, NULL, WNOHANG) > 0)
 			continue;
 	}
 }
 
-/* ---- the guard process ---- */
+/* ---- requests from the program to the guard ---- */
 
-/* The guard process: it waits for the command, and ends it in time.
- *
- *   IDLE -> RUNNING   start()   told to
- *   RUNNING -> IDLE   reap()    the command has ended
- *   RUNNING -> ENDING end()     the lease is nearly over, or the program gone
- *   ENDING -> IDLE    settle()  nothing that descends from the guard is left */
-
-/* What the program tells its guard; it answers with a struct cmd_ended. */
-struct cmd_order {
+/* The guard replies to REQUEST_START with a struct cmd_result. */
+struct request {
 	enum {
-		CMD_ORDER_START,
-		CMD_ORDER_LIMIT,
-		CMD_ORDER_SIGNAL,
-		CMD_ORDER_CLOSE, /* The program will end as it should. */
-	} what;
+		REQUEST_START,
+		REQUEST_DEADLINES,
+		REQUEST_SIGNAL,
+		REQUEST_CLOSE, /* The program is exiting normally. */
+	} type;
 	int number;
-	rk_index index;
-	struct cmd_limits limits;
+	char fence[CMD_FENCE_BYTES];
+	struct cmd_deadlines deadlines;
 	struct cmd_task task;
 };
 
-/* When the program is gone, its command has so long to end by itself, or until
- * the lease is nearly over. */
-#define ALONE_MS 5000
-
-/* As if the command had exited with 126. */
-#define NOT_STARTED (126 << 8)
-
-enum state { IDLE, RUNNING, ENDING };
-
-struct ward {
-	const struct cmd_guarded *what;
-	int program, signals, timer;
-	enum state state;
-	struct cmd_job job;
-	struct cmd_limits limits;
-	struct cmd_ended ended;
-	rk_index index;
-	bool is_alone; /* The program is gone. */
-};
-
-static void
-say_ended(struct ward *w)
-{
-	w->state = IDLE;
-	/* If this fails, the program is gone, which is seen next. */
-	(void)send(w->program, &w->ended, sizeof w->ended, MSG_NOSIGNAL);
-}
-
-static void
-start(struct ward *w, const struct cmd_order *order)
-{
-	char fence[RK_KEY_BYTES + 32];
-
-	assert(w->state == IDLE);
-	snprintf(fence, sizeof fence, "%s=%" PRIu64, w->what->key,
-		 order->index);
-	w->index = order->index;
-	w->limits = order->limits;
-	w->ended = (struct cmd_ended){.status = NOT_STARTED};
-	w->state = RUNNING;
-	/* The program may have been stopped since it renewed the lease. */
-	w->ended.is_lost = cmd_boot_ms() >= w->limits.term_ms;
-	if (!w->ended.is_lost)
-		w->ended.error =
-			cmd_job_start(&w->job, w->what, fence, &order->task);
-	if (order->task.input >= 0)
-		close(order->task.input);
-	if (w->job.pid == 0)
-		say_ended(w);
-}
-
-/* Ask the command to end. */
-static void
-end(struct ward *w)
-{
-	assert(w->state == RUNNING);
-	w->state = ENDING;
-	w->ended.is_lost = true;
-	cmd_family_signal(getpid(), w->job.group, SIGTERM);
-	/* What is stopped would not hear it. */
-	cmd_family_signal(getpid(), w->job.group, SIGCONT);
-}
-
-static void
-settle(struct ward *w)
-{
-	assert(w->state == ENDING);
-	if (cmd_boot_ms() >= w->limits.kill_ms)
-		cmd_family_end(getpid(), w->job.group);
-	else if (w->job.pid != 0 ||
-		 cmd_family_signal(getpid(), w->job.group, 0) > 0)
-		return;
-	if (w->job.pid != 0)
-		cmd_job_ended(&w->job);
-	say_ended(w);
-}
-
-/* Wait for children, also those whose own parent has ended. */
-static void
-reap(struct ward *w)
-{
-	int status;
-	pid_t pid;
-
-	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
-		if (pid != w->job.pid)
-			continue;
-		if (WIFSTOPPED(status)) {
-			cmd_job_stopped(&w->job, WSTOPSIG(status));
-			continue;
-		}
-		w->ended.status = status;
-		w->ended.had_terminal = cmd_job_ended(&w->job);
-		if (w->state == RUNNING)
-			say_ended(w);
-	}
-}
-
-/* Room for the one descriptor that a message may have. */
+/* Space for the one descriptor that a request may have: `task.input`. */
 union control {
 	struct cmsghdr align;
 	char bytes[CMSG_SPACE(sizeof(int))];
 };
 
-static bool
-cmd_order_receive(int fd, struct cmd_order *order)
+static void
+send_request(const struct cmd_guard *g, struct request *r)
 {
-	struct iovec part = {order, sizeof *order};
+	struct iovec part = {r, sizeof *r};
+	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
+	union control control = {.bytes = {0}};
+	struct cmsghdr *head;
+
+	if (r->type == REQUEST_START && r->task.input >= 0) {
+		message.msg_control = control.bytes;
+		message.msg_controllen = sizeof control.bytes;
+		head = CMSG_FIRSTHDR(&message);
+		head->cmsg_level = SOL_SOCKET;
+		head->cmsg_type = SCM_RIGHTS;
+		head->cmsg_len = CMSG_LEN(sizeof(int));
+		memcpy(CMSG_DATA(head), &r->task.input, sizeof(int));
+	}
+	/* If the guard has died, cmd_guard_poll() finds out. */
+	(void)sendmsg(g->fd, &message, MSG_NOSIGNAL);
+}
+
+/* False: the program has exited. */
+static bool
+receive_request(int fd, struct request *r)
+{
+	struct iovec part = {r, sizeof *r};
 	union control control;
 	struct msghdr message = {.msg_iov = &part,
 				 .msg_iovlen = 1,
@@ -319,167 +251,196 @@ cmd_order_receive(int fd, struct cmd_order *order)
 				 .msg_controllen = sizeof control.bytes};
 	const struct cmsghdr *head;
 
-	if (recvmsg(fd, &message, MSG_CMSG_CLOEXEC) != sizeof *order)
+	if (recvmsg(fd, &message, MSG_CMSG_CLOEXEC) != sizeof *r)
 		return false;
 	head = CMSG_FIRSTHDR(&message);
-	order->task.input = -1;
+	r->task.input = -1;
 	if (head != NULL && head->cmsg_type == SCM_RIGHTS)
-		memcpy(&order->task.input, CMSG_DATA(head),
-		       sizeof order->task.input);
+		memcpy(&r->task.input, CMSG_DATA(head), sizeof(int));
 	return true;
 }
 
-static void
-obey(struct ward *w)
-{
-	struct cmd_order order;
-	uint64_t now_ms = cmd_boot_ms();
+/* ---- the guard process ---- */
 
-	if (!cmd_order_receive(w->program, &order)) {
-		w->is_alone = true;
-		w->limits.term_ms = 0;
-		if (w->limits.kill_ms > now_ms + ALONE_MS)
-			w->limits.kill_ms = now_ms + ALONE_MS;
+/*   IDLE -> RUNNING    start()      the program requests it
+ *   RUNNING -> IDLE    reap()       the command has ended
+ *   RUNNING -> ENDING  terminate()  the lease runs out, or the program has died
+ *   ENDING -> IDLE     finish()     the guard has no descendants left */
+enum state { IDLE, RUNNING, ENDING };
+
+/* The longest time between SIGTERM and SIGKILL if the program has died. */
+#define ORPHAN_GRACE_MS 5000
+
+struct guard {
+	int program, signals, timer;
+	enum state state;
+	struct cmd_job job;
+	struct cmd_deadlines deadlines;
+	struct cmd_result result;
+	char fence[CMD_FENCE_BYTES]; /* "": there is no lock to release. */
+	bool is_orphan;              /* The program has exited. */
+};
+
+static void
+report(struct guard *g)
+{
+	g->state = IDLE;
+	/* If this fails, the program has exited, which the next poll shows. */
+	(void)send(g->program, &g->result, sizeof g->result, MSG_NOSIGNAL);
+}
+
+static void
+start(struct guard *g, const struct request *r)
+{
+	assert(g->state == IDLE);
+	g->state = RUNNING;
+	memcpy(g->fence, r->fence, sizeof g->fence);
+	g->deadlines = r->deadlines;
+	/* The program may have been stopped since it renewed the lease. */
+	g->result = (struct cmd_result){.is_lost = cmd_boot_ms() >=
+						   g->deadlines.term_ms};
+	if (!g->result.is_lost)
+		g->result.error = cmd_job_start(&g->job, g->fence, &r->task);
+	if (r->task.input >= 0)
+		close(r->task.input);
+	if (g->job.pid == 0)
+		report(g);
+}
+
+static void
+terminate(struct guard *g)
+{
+	assert(g->state == RUNNING);
+	g->state = ENDING;
+	g->result.is_lost = true;
+	signal_descendants(getpid(), g->job.group, SIGTERM);
+	/* A stopped process does not handle signals. */
+	signal_descendants(getpid(), g->job.group, SIGCONT);
+}
+
+static void
+finish(struct guard *g)
+{
+	assert(g->state == ENDING);
+	if (cmd_boot_ms() >= g->deadlines.kill_ms)
+		kill_descendants(getpid(), g->job.group);
+	else if (g->job.pid != 0 ||
+		 signal_descendants(getpid(), g->job.group, 0) > 0)
+		return;
+	if (g->job.pid != 0)
+		cmd_job_ended(&g->job);
+	report(g);
+}
+
+/* Reap children, including adopted ones. */
+static void
+reap(struct guard *g)
+{
+	int status;
+	pid_t pid;
+
+	while ((pid = waitpid(-1, &status, WNOHANG | WUNTRACED)) > 0) {
+		if (pid != g->job.pid)
+			continue;
+		if (WIFSTOPPED(status)) {
+			cmd_job_stopped(&g->job, WSTOPSIG(status));
+			continue;
+		}
+		g->result.status = status;
+		g->result.had_terminal = cmd_job_ended(&g->job);
+		if (g->state == RUNNING)
+			report(g);
+	}
+}
+
+static void
+handle_request(struct guard *g)
+{
+	uint64_t grace_ms = cmd_boot_ms() + ORPHAN_GRACE_MS;
+	struct request r;
+
+	if (!receive_request(g->program, &r)) {
+		g->is_orphan = true;
+		g->deadlines.term_ms = 0;
+		if (g->deadlines.kill_ms > grace_ms)
+			g->deadlines.kill_ms = grace_ms;
 		return;
 	}
-	switch (order.what) {
-	case CMD_ORDER_START:
-		start(w, &order);
+	switch (r.type) {
+	case REQUEST_START:
+		start(g, &r);
 		break;
-	case CMD_ORDER_LIMIT:
-		/* A renewal may have crossed the end of the command. */
-		if (w->state == RUNNING)
-			w->limits = order.limits;
+	case REQUEST_DEADLINES:
+		/* The command may have ended during the renewal. */
+		if (g->state == RUNNING)
+			g->deadlines = r.deadlines;
 		break;
-	case CMD_ORDER_SIGNAL:
-		if (w->job.pid != 0)
-			cmd_job_signal(&w->job, order.number);
+	case REQUEST_SIGNAL:
+		if (g->job.pid != 0)
+			cmd_job_signal(&g->job, r.number);
 		break;
-	case CMD_ORDER_CLOSE:
-		w->index = 0;
+	case REQUEST_CLOSE:
+		g->fence[0] = '\0';
 		break;
 	}
 }
 
-/* Wait for something to do, at most until the next limit. */
+/* Wait for a request, a child or the next deadline, and handle it. */
 static void
-wait_for_work(struct ward *w, struct pollfd polls[3])
+step(struct guard *g)
 {
-	uint64_t at_ms =
-		w->state == RUNNING ? w->limits.term_ms : w->limits.kill_ms;
-	struct itimerspec when = {.it_value = {.tv_nsec = 1}};
-
-	when.it_value.tv_sec = (time_t)(at_ms / 1000);
-	when.it_value.tv_nsec += (long)(at_ms % 1000) * 1000000;
-	if (w->state == IDLE)
-		when.it_value = (struct timespec){0, 0};
-	timerfd_settime(w->timer, TFD_TIMER_ABSTIME, &when, NULL);
-	polls[0] = (struct pollfd){w->is_alone ? -1 : w->program, POLLIN, 0};
-	polls[1] = (struct pollfd){w->signals, POLLIN, 0};
-	polls[2] = (struct pollfd){w->timer, POLLIN, 0};
-	poll(polls, 3, cmd_job_is_waiting(&w->job) ? CMD_JOB_ASK_MS : -1);
-}
-
-static void
-watch(struct ward *w)
-{
+	struct pollfd polls[] = {{g->is_orphan ? -1 : g->program, POLLIN, 0},
+				 {g->signals, POLLIN, 0},
+				 {g->timer, POLLIN, 0}};
+	const uint64_t deadline_ms[] = {[IDLE] = CMD_NEVER,
+					[RUNNING] = g->deadlines.term_ms,
+					[ENDING] = g->deadlines.kill_ms};
 	struct signalfd_siginfo info;
-	struct pollfd polls[3];
 
-	while (w->state != IDLE || !w->is_alone) {
-		wait_for_work(w, polls);
-		if (polls[1].revents != 0 &&
-		    read(w->signals, &info, sizeof info) > 0)
-			reap(w);
-		if (polls[0].revents != 0)
-			obey(w);
-		if (w->state == RUNNING && cmd_boot_ms() >= w->limits.term_ms)
-			end(w);
-		if (w->state == ENDING)
-			settle(w);
-	}
+	cmd_timer_set(g->timer, deadline_ms[g->state]);
+	poll(polls, 3, cmd_job_poll_terminal(&g->job) ? CMD_JOB_POLL_MS : -1);
+	if (polls[1].revents != 0 && read(g->signals, &info, sizeof info) > 0)
+		reap(g);
+	if (polls[0].revents != 0)
+		handle_request(g);
+	if (g->state == RUNNING && cmd_boot_ms() >= g->deadlines.term_ms)
+		terminate(g);
+	if (g->state == ENDING)
+		finish(g);
 }
 
 /* Be the guard until the other end of `fd` is closed. */
-static void
-cmd_ward(const struct cmd_guarded *what, int fd)
+_Noreturn static void
+serve(const struct cmd_guard *options, int fd)
 {
-	struct ward w = {.what = what, .program = fd};
+	struct guard g = {.program = fd, .timer = cmd_timer_open()};
 	sigset_t set;
 
-	cmd_job_open(&w.job);
+	/* If the program is killed by name (pkill -9, with or without -f), the
+	 * guard must survive to clean up. */
+	prctl(PR_SET_NAME, "raft-guard");
+	snprintf(program_invocation_name, strlen(program_invocation_name) + 1,
+		 "(guard)");
+	cmd_job_open(&g.job, options->command, &options->mask);
 	/* Signals for the program's group are not for the guard. */
 	setpgid(0, 0);
 	sigfillset(&set);
 	sigprocmask(SIG_SETMASK, &set, NULL);
 	sigemptyset(&set);
 	sigaddset(&set, SIGCHLD);
-	w.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
-	w.timer = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
-	cmd_family_begin();
-	watch(&w);
-	if (w.index != 0)
-		what->orphaned(what->user, w.index);
+	g.signals = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK);
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
+	while (g.state != IDLE || !g.is_orphan)
+		step(&g);
+	if (g.fence[0] != '\0')
+		options->orphaned(options->user, g.fence);
 	_exit(0);
-}
-
-/* ---- orders to the guard ---- */
-
-static void
-add_input(struct msghdr *message, union control *control, int input)
-{
-	struct cmsghdr *head;
-
-	memset(control, 0, sizeof *control);
-	message->msg_control = control->bytes;
-	message->msg_controllen = sizeof control->bytes;
-	head = CMSG_FIRSTHDR(message);
-	head->cmsg_level = SOL_SOCKET;
-	head->cmsg_type = SCM_RIGHTS;
-	head->cmsg_len = CMSG_LEN(sizeof input);
-	memcpy(CMSG_DATA(head), &input, sizeof input);
-}
-
-/* Send and receive an order, with the descriptor in it. If the other end is
- * gone, sending does nothing, and receiving returns false. */
-static void
-cmd_order_send(int fd, const struct cmd_order *order)
-{
-	struct cmd_order copy = *order;
-	struct iovec part = {&copy, sizeof copy};
-	struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1};
-	union control control;
-
-	if (order->what == CMD_ORDER_START && order->task.input >= 0)
-		add_input(&message, &control, order->task.input);
-	/* If the guard is gone, cmd_guard_take() finds out. */
-	(void)sendmsg(fd, &message, MSG_NOSIGNAL);
 }
 
 /* ---- the program's side ---- */
 
-uint64_t
-cmd_boot_ms(void)
-{
-	struct timespec t = {0, 0};
-
-	clock_gettime(CLOCK_BOOTTIME, &t);
-	return (uint64_t)t.tv_sec * 1000 + (uint64_t)t.tv_nsec / 1000000;
-}
-
-/* Whoever kills all processes of the program's name (pkill -9, with -f or not)
- * does not mean the guard, which has to tidy up then. */
-static void
-rename_self(void)
-{
-	size_t len = strlen(program_invocation_name);
-
-	prctl(PR_SET_NAME, "raft-guard");
-	snprintf(program_invocation_name, len + 1, "(guard)");
-}
-
 bool
-cmd_guard_open(struct cmd_guard *g, const struct cmd_guarded *what)
+cmd_guard_open(struct cmd_guard *g)
 {
 	int ends[2];
 
@@ -489,81 +450,79 @@ cmd_guard_open(struct cmd_guard *g, const struct cmd_guarded *what)
 	g->pid = fork();
 	if (g->pid == 0) {
 		close(ends[0]);
-		rename_self();
-		cmd_ward(what, ends[1]);
+		serve(g, ends[1]);
 	}
 	close(ends[1]);
 	if (g->pid < 0) {
 		close(g->fd);
 		return false;
 	}
-	/* If the guard is killed, its children become this process'. */
-	cmd_family_begin();
+	/* If the guard is killed, this process adopts its children. */
+	prctl(PR_SET_CHILD_SUBREAPER, 1);
 	return true;
 }
 
 void
-cmd_guard_start(const struct cmd_guard *g, rk_index index,
-		struct cmd_limits limits, const struct cmd_task *task)
+cmd_guard_start(const struct cmd_guard *g, const char *fence,
+		struct cmd_deadlines deadlines, const struct cmd_task *task)
 {
-	struct cmd_order order = {.what = CMD_ORDER_START,
-				  .index = index,
-				  .limits = limits,
-				  .task.input = -1};
+	struct request r = {.type = REQUEST_START,
+			    .deadlines = deadlines,
+			    .task.input = -1};
 
+	snprintf(r.fence, sizeof r.fence, "%s", fence);
 	if (task != NULL)
-		order.task = *task;
-	cmd_order_send(g->fd, &order);
+		r.task = *task;
+	send_request(g, &r);
 }
 
 void
-cmd_guard_limit(const struct cmd_guard *g, struct cmd_limits limits)
+cmd_guard_set_deadlines(const struct cmd_guard *g,
+			struct cmd_deadlines deadlines)
 {
-	const struct cmd_order order = {.what = CMD_ORDER_LIMIT,
-					.limits = limits};
+	struct request r = {.type = REQUEST_DEADLINES, .deadlines = deadlines};
 
-	cmd_order_send(g->fd, &order);
+	send_request(g, &r);
 }
 
 void
 cmd_guard_signal(const struct cmd_guard *g, int number)
 {
-	const struct cmd_order order = {.what = CMD_ORDER_SIGNAL,
-					.number = number};
+	struct request r = {.type = REQUEST_SIGNAL, .number = number};
 
-	cmd_order_send(g->fd, &order);
+	send_request(g, &r);
 }
 
 bool
-cmd_guard_take(struct cmd_guard *g, struct cmd_ended *ended)
+cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 {
-	ssize_t len = recv(g->fd, ended, sizeof *ended, MSG_DONTWAIT);
+	ssize_t len = recv(g->fd, result, sizeof *result, MSG_DONTWAIT);
 
-	if (len == sizeof *ended)
+	if (len == sizeof *result)
 		return true;
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
-	cmd_family_end(getpid(), 0);
+	kill_descendants(getpid(), 0);
 	cmd_guard_close(g);
-	*ended = (struct cmd_ended){.status = SIGKILL, .is_lost = true};
+	*result = (struct cmd_result){.status = SIGKILL, .is_lost = true};
 	return true;
 }
 
 void
-cmd_guard_kill(const struct cmd_guard *g)
+cmd_guard_kill_command(const struct cmd_guard *g)
 {
-	cmd_family_end(g->pid, 0);
+	kill_descendants(g->pid, 0);
 	kill(g->pid, SIGCONT);
 }
 
 void
 cmd_guard_close(struct cmd_guard *g)
 {
-	const struct cmd_order order = {.what = CMD_ORDER_CLOSE};
+	struct request r = {.type = REQUEST_CLOSE};
 
 	if (g->fd < 0)
 		return;
-	cmd_order_send(g->fd, &order);
+	send_request(g, &r);
 	close(g->fd);
 	g->fd = -1;
 	waitpid(g->pid, NULL, 0);

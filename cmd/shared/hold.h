@@ -1,12 +1,12 @@
-/* hold.h - hold a lock, and run a command meanwhile.
+/* hold.h - hold a lock while a command runs.
  *
- * All that may happen while the program waits, for the cluster or for the
- * command, is handled here: signals, the end of the command, and the time. */
+ * This module handles all events that can occur while the program waits for the
+ * cluster or for the command: signals, the end of the command, and deadlines.
+ * Times are those of cmd_boot_ms(). */
 
 #ifndef SHARED_HOLD_H
 #define SHARED_HOLD_H
 
-#include "raftkit_keys.h"
 #include "shared/cmd.h"
 #include "shared/guard.h"
 
@@ -15,109 +15,109 @@
 /* A key that belongs to this program while it renews the lease.
  *
  * Its entry is written on the condition that the key has none. The lease counts
- * from the moment when the request was first sent, so it ends here before it
- * ends in the cluster. */
-
+ * from the moment when the request was first sent, so it expires here before it
+ * expires in the cluster. */
 struct cmd_lease {
 	struct rk_client *client;
 	char key[RK_KEY_BYTES + 1];
 	const char *data; /* Of its entry. */
 	uint64_t ttl_ms;
-	rk_index index;    /* Of its entry; 0: the key is not ours. */
-	uint64_t since_ms; /* Since when the lease counts, as cmd_boot_ms(). */
-	rk_index other;    /* The entry of who has the key instead. */
-	/* Of a request without an answer: the key may be ours. */
+	rk_index index;              /* Of its entry; 0: the key is not ours. */
+	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */
+	uint64_t since_ms;           /* When the lease was last renewed. */
+	rk_index other;              /* The entry of another holder; or 0. */
+	/* The last request for the key. If it is in doubt, it got no answer,
+	 * and the key may be ours. */
 	char session[17];
 	uint64_t sent_ms;
 	bool in_doubt;
 };
 
-/* Wait until nobody has the key. */
+/* Wait until the key is free. */
 RK_CHECKED enum rk_code cmd_lease_wait(struct cmd_lease *l,
 				       struct rk_error *err);
 
-/* When to renew the lease next. */
+/* When the next renewal is due. */
 uint64_t cmd_lease_due_ms(const struct cmd_lease *l);
 
-/* Renew it. RK_REJECTED or RK_ABSENT: the key is lost. */
+/* Renew the lease: now, or only if that is due. RK_REJECTED or RK_ABSENT: the
+ * key is lost. */
 RK_CHECKED enum rk_code cmd_lease_renew(struct cmd_lease *l,
 					struct rk_error *err);
+RK_CHECKED enum rk_code cmd_lease_renew_if_due(struct cmd_lease *l,
+					       struct rk_error *err);
+
+/* Write an entry of another key, on the condition that the lease is still held.
+ * It is the first entry of `session`, so it can be sent again after RK_UNKNOWN.
+ * `there` is as for rk_client_append_keyed(). */
+RK_CHECKED enum rk_code cmd_lease_put(const struct cmd_lease *l,
+				      const char *key, struct rk_data data,
+				      const char *session, rk_index *there,
+				      struct rk_error *err);
 
 /* ---- holding a lock ---- */
 
-/* The exit statuses of programs that run a command; 126 and 127 are for a
- * command that cannot be run. Any other one is the command's. */
+/* The exit statuses of programs that run a command, besides those in job.h. Any
+ * other status is the command's. */
 #define CMD_STATUS_LOST   123 /* The lock was lost, and the command ended. */
 #define CMD_STATUS_LATE   124 /* The lock was not free in time. */
 #define CMD_STATUS_FAILED 125 /* Something failed before the command ran. */
 
-#define CMD_NEVER UINT64_MAX
-
 struct cmd_hold {
 	const struct cmd *cmd;
 	struct cmd_lease lease;
-	struct cmd_guarded guarded;
 	struct cmd_guard guard;
-	int events; /* Can be read when there is something to handle. */
+	int events; /* Readable when there is an event to handle. */
 	int signals, timer;
-	/* What has happened. */
-	int number;        /* A signal that asks to end, before or after the
-			    * command; 0: none. */
-	bool is_late;      /* The time of the timer has come. */
-	uint64_t limit_ms; /* That time. */
-	bool is_running;   /* The command is. */
-	bool is_ending;    /* It has ended, and the lock is to be released. */
-	struct cmd_ended ended;
-	int told; /* By this signal to end, while the command ran; or 0. */
-	bool is_cancelled; /* So the client can no longer be used. */
+	uint64_t deadline_ms; /* Of the timer. */
+	bool is_late;         /* The deadline has passed. */
+	bool is_running;      /* The command is running. */
+	bool is_ending; /* It has ended: a first signal cancels no request. */
+	struct cmd_result result;
+	/* The signal that asked the program to exit while no command was
+	 * running, and the one that did so during the last run; or 0. */
+	int idle_signal, run_signal;
+	bool is_cancelled; /* A call was cancelled: the client is unusable. */
 	char holder[80];   /* HOST PID */
 };
 
-/* Prepare to run `command` while this program has the key `name` below `tree`.
- * `h->lease.ttl_ms` must be set, and its data if they are not to be HOST PID.
- * Ends the program if that fails. */
+/* Prepare to run `command` while this program holds the key `name` below
+ * `tree`. Set `h->lease.ttl_ms` first, and `h->lease.data` unless it is to be
+ * HOST PID. Exits on failure. */
 void cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 		   const char *name, char **command);
 
-/* Wait until then, on the clock of cmd_boot_ms(), or until something else has
- * happened. */
+/* Wait until this time, or until a signal arrives or the command ends. */
 void cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms);
 
-/* Have calls of `h->lease.client` be cancelled then. To be called before any of
- * them that follows another call of these functions. */
-void cmd_hold_limit(struct cmd_hold *h, uint64_t until_ms);
+/* Cancel calls of `h->lease.client` at this time. After any other cmd_hold
+ * function, call this before using the client again. */
+void cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms);
 
-/* Get the lock. If others have it, wait until the limit; with `is_hasty` do not
- * wait. The cluster may take no longer for an answer than --timeout says.
- * RK_REJECTED: others still have it. RK_FAILED with `h->number`: a signal
- * came. In any case release it. */
-RK_CHECKED enum rk_code cmd_hold_take(struct cmd_hold *h, bool is_hasty,
-				      struct rk_error *err);
-
-/* Say on standard error who has the lock instead. */
-void cmd_hold_say_other(struct cmd_hold *h);
-
-/* Run the command, and renew the lease. Returns its exit status, as a shell
- * does; or CMD_STATUS_LOST, after a message. `task` may be NULL; if there is
- * one, the caller looks at `h->ended.error`, and says it. */
-int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
-
-/* After a run: if a signal has ended the command, it may have been for this
- * program as well: who ends a service sends it to all of its processes, and a
- * terminal only to the group that has it. So this waits a moment for the other
- * one, and then `h->told` says whether this program is to end. */
-void cmd_hold_await_signal(struct cmd_hold *h);
-
-/* Renew the lease if that is due. RK_REJECTED or RK_ABSENT: it is lost. */
-RK_CHECKED enum rk_code cmd_hold_freshen(struct cmd_hold *h,
+/* Acquire the lock. If it is held, wait until the deadline, unless `no_wait`.
+ * Each answer of the cluster must arrive within --timeout. RK_REJECTED: the
+ * lock is still held. RK_FAILED with `h->idle_signal`: interrupted. Call
+ * cmd_hold_release() in any case. */
+RK_CHECKED enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,
 					 struct rk_error *err);
 
-/* Release the lock if it is held, and say if that fails. False: others may have
- * had it before the command ended. */
+/* Run the command, and keep renewing the lease. Returns its exit status, as a
+ * shell does; or CMD_STATUS_LOST, after a message. `task` may be NULL; if it is
+ * not, the caller reports `h->result.error`. */
+int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
+
+/* Call this after a run. A signal that ended the command may be meant for this
+ * program too: a service manager signals all processes of a service, and a
+ * terminal only its foreground group. So this waits briefly for the program's
+ * own signal; `h->run_signal` then says whether the program must exit. */
+void cmd_hold_await_signal(struct cmd_hold *h);
+
+/* Release the lock if it is held, and warn if that fails. False: another host
+ * may have held it before the command ended. */
 bool cmd_hold_release(struct cmd_hold *h);
 
-/* End the program with this status; if it is that of a signal that has ended
- * the command or this program, by the same signal. */
+/* Exit with this status. If it stands for the signal that ended the command or
+ * interrupted this program, die from the same signal. */
 _Noreturn void cmd_hold_exit(struct cmd_hold *h, int status);
 
 #endif /* SHARED_HOLD_H */

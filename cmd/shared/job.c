@@ -1,125 +1,136 @@
-/* job.c - a command in a process group of its own, and the terminal. */
+/* job.c - start a command, and share the terminal with it. */
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/prctl.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "shared/job.h"
 
-/* As of timeout(1) and of shells. */
-#define NOT_EXECUTABLE 126
-#define NOT_FOUND      127
-
-void
-cmd_job_open(struct cmd_job *j)
-{
-	const char *outer = getenv("RAFT_IF");
-
-	*j = (struct cmd_job){.front = getpgrp()};
-	j->outer = strdup(outer != NULL ? outer : "");
-	if (j->outer == NULL)
-		abort();
-	j->terminal = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
-}
-
-/* Give the terminal to the command if the program has it. Whether the command
- * has it then. */
+/* Give the terminal to `group` if the program has it. Returns whether `group`
+ * has it afterwards. */
 static bool
 give_terminal(const struct cmd_job *j, pid_t group)
 {
-	pid_t has = j->terminal >= 0 ? tcgetpgrp(j->terminal) : -1;
+	pid_t owner = j->terminal >= 0 ? tcgetpgrp(j->terminal) : -1;
 
-	return has == group ||
-	       (has == j->front && tcsetpgrp(j->terminal, group) == 0);
+	return owner == group || (owner == j->program_group &&
+				  tcsetpgrp(j->terminal, group) == 0);
 }
 
-/* Make the fence a further line of RAFT_IF. */
-static void
-put_fence(struct cmd_job *j, const char *fence)
+/* Become the command. This runs in the parent's memory, so it only makes system
+ * calls. */
+_Noreturn static void
+exec_child(char **command, int input, const struct cmd_job *j, pid_t parent,
+	   volatile int *error)
 {
-	size_t size = sizeof "RAFT_IF=\n" + strlen(j->outer) + strlen(fence);
-	char *before = j->fence;
-
-	j->fence = malloc(size);
-	if (j->fence == NULL)
-		abort();
-	snprintf(j->fence, size, "RAFT_IF=%s%s%s", j->outer,
-		 j->outer[0] != '\0' ? "\n" : "", fence);
-	putenv(j->fence);
-	free(before);
+	if (input >= 0)
+		dup2(input, STDIN_FILENO);
+	signal(SIGPIPE, SIG_DFL); /* A library may be ignoring it. */
+	if (j != NULL) {
+		setpgid(0, 0);
+		/* In a pipeline the terminal may be another program's input.
+		 * Then the command gets the terminal only when it uses it. */
+		if (isatty(STDIN_FILENO))
+			give_terminal(j, getpid());
+		prctl(PR_SET_PDEATHSIG, SIGKILL);
+		if (getppid() != parent)
+			_exit(CMD_STATUS_NOT_EXECUTABLE);
+		sigprocmask(SIG_SETMASK, &j->mask, NULL);
+	}
+	execvp(command[0], command);
+	*error = errno;
+	_exit(errno == ENOENT ? CMD_STATUS_NOT_FOUND
+			      : CMD_STATUS_NOT_EXECUTABLE);
 }
 
-void
-cmd_job_put(struct cmd_task *task)
+/* Start the command, as the job `j` unless that is NULL. Returns 0 or an errno.
+ * `*pid` is the child to wait for, even after an error; or 0.
+ *
+ * vfork() matters for short commands: fork() copies the page tables of all
+ * libraries, which takes as long as the command itself. */
+static int
+spawn(char **command, struct cmd_task *task, const struct cmd_job *j,
+      pid_t *pid)
 {
+	volatile int error = 0;
+	pid_t self = getpid();
+	pid_t child;
 	size_t i;
 
 	for (i = 0; i < CMD_TASK_VARIABLES; i++) {
 		if (task->variables[i][0] != '\0')
 			putenv(task->variables[i]);
 	}
+	child = vfork();
+	if (child == 0)
+		exec_child(command, task->input, j, self, &error);
+	*pid = child > 0 ? child : 0;
+	return child > 0 ? error : errno;
+}
+
+int
+cmd_result_status(const struct cmd_result *r)
+{
+	if (r->error != 0)
+		return r->error == ENOENT ? CMD_STATUS_NOT_FOUND
+					  : CMD_STATUS_NOT_EXECUTABLE;
+	return WIFSIGNALED(r->status) ? 128 + WTERMSIG(r->status)
+				      : WEXITSTATUS(r->status);
+}
+
+struct cmd_result
+cmd_task_run(struct cmd_task *task, char **command)
+{
+	struct cmd_result r = {.status = 0};
+	pid_t pid;
+
+	r.error = spawn(command, task, NULL, &pid);
+	while (pid != 0 && waitpid(pid, &r.status, 0) < 0 && errno == EINTR)
+		continue;
+	return r;
 }
 
 void
-cmd_job_exec(char **command, volatile int *error)
+cmd_job_open(struct cmd_job *j, char **command, const sigset_t *mask)
 {
-	execvp(command[0], command);
-	*error = errno;
-	_exit(*error == ENOENT ? NOT_FOUND : NOT_EXECUTABLE);
+	const char *outer = getenv("RAFT_IF");
+	bool is_nested = outer != NULL && outer[0] != '\0';
+
+	*j = (struct cmd_job){
+		.command = command, .mask = *mask, .program_group = getpgrp()};
+	if (asprintf(&j->prefix, "RAFT_IF=%s%s", is_nested ? outer : "",
+		     is_nested ? "\n" : "") < 0)
+		abort();
+	j->terminal = open("/dev/tty", O_RDWR | O_NOCTTY | O_CLOEXEC);
 }
 
-/* Become the command. This runs in the memory of the guard, so it only makes
- * system calls. */
-_Noreturn static void
-become(const struct cmd_job *j, const struct cmd_guarded *what, pid_t parent,
-       volatile int *error)
-{
-	setpgid(0, 0);
-	if (j->task.input >= 0)
-		dup2(j->task.input, STDIN_FILENO);
-	/* In a pipeline the terminal may be another program's input. Then the
-	 * command gets the terminal only when it asks for it. */
-	if (isatty(STDIN_FILENO))
-		give_terminal(j, getpid());
-	prctl(PR_SET_PDEATHSIG, SIGKILL);
-	if (getppid() != parent)
-		_exit(NOT_EXECUTABLE);
-	sigprocmask(SIG_SETMASK, &what->signals, NULL);
-	cmd_job_exec(what->command, error);
-}
-
-/* For short commands vfork() matters: fork() copies the page tables of all
- * libraries, which takes as long as the command itself. */
 int
-cmd_job_start(struct cmd_job *j, const struct cmd_guarded *what,
-	      const char *fence, const struct cmd_task *task)
+cmd_job_start(struct cmd_job *j, const char *fence, const struct cmd_task *task)
 {
-	volatile int error = 0;
-	pid_t self = getpid();
+	char *previous = j->variable;
+	int error;
 
-	put_fence(j, fence);
+	if (asprintf(&j->variable, "%s%s", j->prefix, fence) < 0)
+		abort();
+	putenv(j->variable);
+	free(previous);
 	j->task = *task; /* The environment points to it. */
-	cmd_job_put(&j->task);
-	j->pid = vfork();
-	if (j->pid == 0)
-		become(j, what, self, &error);
-	if (j->pid < 0) {
-		j->pid = 0;
-		return errno;
+	error = spawn(j->command, &j->task, j, &j->pid);
+	if (j->pid != 0) {
+		/* The parent creates the group too: a signal for the group may
+		 * arrive before the child has done so. */
+		setpgid(j->pid, j->pid);
+		j->group = j->pid;
 	}
-	/* Also here: a signal may be for the group before the command has made
-	 * it. */
-	setpgid(j->pid, j->pid);
-	j->group = j->pid;
 	return error;
 }
 
 static void
-go_on(struct cmd_job *j)
+resume(struct cmd_job *j)
 {
 	j->stopped = 0;
 	kill(-j->group, SIGCONT);
@@ -130,17 +141,17 @@ cmd_job_stopped(struct cmd_job *j, int number)
 {
 	j->stopped = number;
 	if (number == SIGTSTP)
-		go_on(j);
+		resume(j);
 }
 
 bool
-cmd_job_is_waiting(struct cmd_job *j)
+cmd_job_poll_terminal(struct cmd_job *j)
 {
 	if (j->stopped != SIGTTIN && j->stopped != SIGTTOU)
 		return false;
 	if (!give_terminal(j, j->group))
 		return true;
-	go_on(j);
+	resume(j);
 	return false;
 }
 
@@ -151,9 +162,9 @@ cmd_job_signal(struct cmd_job *j, int number)
 		give_terminal(j, j->group);
 	if (number != SIGCONT)
 		kill(-j->group, number);
-	/* What is stopped would not hear it. */
+	/* A stopped process does not handle signals. */
 	if (number == SIGCONT || j->stopped != 0)
-		go_on(j);
+		resume(j);
 }
 
 bool
@@ -163,7 +174,7 @@ cmd_job_ended(struct cmd_job *j)
 		j->terminal >= 0 && tcgetpgrp(j->terminal) == j->group;
 
 	if (had_terminal)
-		tcsetpgrp(j->terminal, j->front);
+		tcsetpgrp(j->terminal, j->program_group);
 	j->pid = 0;
 	j->stopped = 0;
 	return had_terminal;

@@ -1,55 +1,83 @@
-/* job.h - a command in a process group of its own, and the terminal.
+/* job.h - start a command: the one place where the programs do that.
  *
- * The terminal lets only one group read, and sends its signals to that group.
- * So the command's group gets the terminal as long as the program would have
- * it. */
+ * A job is a command in a process group of its own. A terminal lets only its
+ * foreground group read, and sends its signals to that group. So the job gets
+ * the terminal whenever the program would have it. */
 
 #ifndef SHARED_JOB_H
 #define SHARED_JOB_H
 
-#include "shared/guard.h"
+#include <signal.h>
+#include <sys/types.h>
 
-struct cmd_job {
-	int terminal; /* -1: there is none. */
-	pid_t front;  /* The group of the program that the shell has started. */
-	pid_t group;  /* The command's. */
-	pid_t pid;    /* The command's; 0: it does not run. */
-	int stopped;  /* By this signal; 0: it is not. */
-	struct cmd_task task;
-	char *outer; /* $RAFT_IF of the program. */
-	char *fence; /* The variable for the command. */
+#include "raftkit_keys.h"
+
+/* The exit statuses of shells and timeout(1) for a command that cannot run. */
+#define CMD_STATUS_NOT_EXECUTABLE 126
+#define CMD_STATUS_NOT_FOUND      127
+
+#define CMD_TASK_VARIABLES 3
+
+/* The input of a single run of a command. */
+struct cmd_task {
+	int input; /* Its standard input; -1: that of the program. */
+	/* `NAME=VALUE`, or "". The environment points to these strings, so a
+	 * name must have the same position in all tasks. */
+	char variables[CMD_TASK_VARIABLES][RK_KEY_BYTES + 16];
 };
 
-/* A shell does not tell when a job in the background comes to the front. So ask
- * so often while the command waits for the terminal. */
-#define CMD_JOB_ASK_MS 200
+/* How a command ended. */
+struct cmd_result {
+	int status;        /* As from waitpid(2). */
+	int error;         /* The errno if it could not be started; or 0. */
+	bool is_lost;      /* It was terminated because its lease ran out. */
+	bool had_terminal; /* So the terminal's signals reached only the job. */
+};
 
-/* To be called in the program's group. Block SIGTTOU before. */
-void cmd_job_open(struct cmd_job *j);
+/* The exit status that a shell would report. */
+int cmd_result_status(const struct cmd_result *r);
 
-/* Start the command, with `fence` as a further line of $RAFT_IF. It is killed
- * if this process is. Returns 0, or why it cannot be started, as errno. */
-int cmd_job_start(struct cmd_job *j, const struct cmd_guarded *what,
-		  const char *fence, const struct cmd_task *task);
+/* Run a command in the program's own process group, and wait for it. The
+ * environment points to `task` afterwards. */
+struct cmd_result cmd_task_run(struct cmd_task *task, char **command);
 
-/* In a child made by vfork(2): become the command, or tell why not. */
-_Noreturn void cmd_job_exec(char **command, volatile int *error);
+struct cmd_job {
+	char **command; /* As for execvp(3). */
+	sigset_t mask;  /* The command's signal mask. */
+	int terminal;   /* -1: there is none. */
+	pid_t program_group;
+	pid_t group; /* The command's. */
+	pid_t pid;   /* The command's; 0: it is not running. */
+	int stopped; /* The signal that has stopped it; or 0. */
+	struct cmd_task task;
+	char *prefix;   /* `RAFT_IF=`, and the lines of outer locks. */
+	char *variable; /* The same, and the current fence. */
+};
 
-/* Put the variables of a task into the environment, which points to them from
- * then on. */
-void cmd_job_put(struct cmd_task *task);
+/* A shell does not announce that it moves a background job to the foreground.
+ * So poll at this interval while the command waits for the terminal. */
+#define CMD_JOB_POLL_MS 200
 
-/* The command was stopped by a signal. If the terminal did it, have it go on:
- * its lease would not wait. */
+/* Call this in the program's process group, with SIGTTOU blocked. */
+void cmd_job_open(struct cmd_job *j, char **command, const sigset_t *mask);
+
+/* Start the command, with `fence` as another line of $RAFT_IF. It is killed if
+ * this process dies. Returns 0, or the errno if it cannot be started. */
+int cmd_job_start(struct cmd_job *j, const char *fence,
+		  const struct cmd_task *task);
+
+/* A signal has stopped the command. If it was suspended from the terminal,
+ * continue it: its lease keeps running. */
 void cmd_job_stopped(struct cmd_job *j, int number);
 
-/* Whether the command waits for the terminal; if it can have it, it gets it. */
-bool cmd_job_is_waiting(struct cmd_job *j);
+/* Give the terminal to a command that waits for it, if possible. Returns
+ * whether the command is still waiting. */
+bool cmd_job_poll_terminal(struct cmd_job *j);
 
-/* Pass on a signal that the program got. */
+/* Forward a signal that the program has received. */
 void cmd_job_signal(struct cmd_job *j, int number);
 
-/* The command has ended: give the terminal back. Whether it had it. */
+/* The command has ended: take the terminal back. Returns whether it had it. */
 bool cmd_job_ended(struct cmd_job *j);
 
 #endif /* SHARED_JOB_H */

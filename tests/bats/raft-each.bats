@@ -27,10 +27,10 @@ all_done() { # N
 	run -0 --separate-stderr raft-each --help
 	[[ $output == Usage:* ]]
 	run -125 raft-each -- true
-	[[ $output == *"one of -g GROUP and --latest"* ]]
+	[[ $output == *"give either -g GROUP or --latest"* ]]
 	run -125 raft-each -g a --latest -- true
 	run -125 raft-each -g a
-	[[ $output == *"which command?"* || $output == *"too few"* ]]
+	[[ $output == *"the command is missing"* ]]
 	run -125 raft-each -g @a -- true
 }
 
@@ -148,8 +148,8 @@ all_done() { # N
 	raft-append -k c 'echo 1 >>"$OUT"'
 	run -143 --separate-stderr raft-each --latest --drain -- sh
 	[ "$(cat "$OUT")" = 1 ]
-	[[ $stderr == *" of a failed with status 127; going on"* ]]
-	[[ $stderr == *" of b was ended by signal 15; going on" ]]
+	[[ $stderr == *" of a failed with status 127; continuing"* ]]
+	[[ $stderr == *" of b was ended by signal 15; continuing" ]]
 }
 
 @test "raft-each: the worker goes on when somebody ends a job that hangs" {
@@ -178,7 +178,7 @@ all_done() { # N
 	while kill -0 "$job" 2>/dev/null; do :; done
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
-	grep "was interrupted; a worker will begin it again" "$OUT.err"
+	grep "was interrupted; a worker will run it again" "$OUT.err"
 	[ "$(raft-each --drain -g a -- cat)" = 'echo $$ >>"$OUT"; exec sleep 1000' ]
 }
 
@@ -200,7 +200,7 @@ all_done() { # N
 			wait "$!" || status=$?
 		} >"$OUT.keys"
 		[ "$status" -eq 130 ]
-		grep "was interrupted; a worker will begin it again" "$OUT.screen"
+		grep "was interrupted; a worker will run it again" "$OUT.screen"
 		[[ $(raft-each --drain -g a -- cat) == "$job; "* ]]
 	done
 }
@@ -643,7 +643,7 @@ all_done() { # N
 	raft-append -k a a2
 	run -0 --separate-stderr raft-each -g g -k a --drain -- cat
 	[ "$output" = a2 ]
-	[[ $stderr == *"entries before $next are left out"* ]]
+	[[ $stderr == *"entries before $next are skipped"* ]]
 	run -0 --separate-stderr raft-each -g g -k a --drain -- cat
 	[ -z "$stderr" ]
 	run -125 raft-each -g g -k b --drain -- cat

@@ -223,7 +223,7 @@ passes_on_soon() {
 	cluster_start 1
 	raft-cluster pause all
 	run -124 raft-lock --ttl=3s -w 0.5 deploy touch it
-	[[ $output == *'no answer of the cluster in time'* ]]
+	[[ $output == *'no answer from the cluster in time'* ]]
 	raft-cluster resume all
 	raft-lock deploy true
 	[ ! -e it ]
