@@ -1,15 +1,25 @@
 #!/bin/sh
 # raft-cluster - start, break and stop a cluster on this machine
 #
-# Tests of users start many clusters, and a process costs more than all that this
-# script computes. So it prefers what the shell has built in.
-# shellcheck disable=SC2046,SC2086 # Ids and options are words.
+# Test suites start many clusters, and starting a process costs more than anything
+# that this script computes. So it prefers the shell's builtins.
+# shellcheck disable=SC2086 # Lists of ids and options are split into words.
 set -euf
+
 usage="usage: raft-cluster up [-s] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
        raft-cluster down|env|status [-d DIR]
        raft-cluster kill|pause|resume|restart [-d DIR] WHO
        raft-cluster run [-s] [-n N] [-d DIR] [-o OPTIONS] -- COMMAND [ARG...]
-WHO is the id of a member, leader, follower (the first that runs) or all.
+Run all members of a cluster on this machine, for experiments and tests.
+WHO is the id of a member, leader, follower (the first running one) or all.
+
+  -s             encrypt all connections
+  -n N           number of members (3)
+  -d DIR         the cluster's directory (\$RAFT_CLUSTER_DIR, or raft-cluster)
+  -o OPTIONS     more options for each raft-node
+  -h, --help     print this help
+  -V, --version  print the version
+
 examples:
   eval \"\$(raft-cluster up)\" && seq 9 | raft-append && raft-cluster status
   raft-cluster run -n 5 -o --sync=off -- sh -c 'seq 9 | raft-append'"
@@ -21,42 +31,58 @@ die() { # STATUS MESSAGE
 	exit "$1"
 }
 
-quote() { # TEXT, for a shell
+usage_error() { # MESSAGE
+	die 2 "$1${newline}Try 'raft-cluster --help'."
+}
+
+shell_quote() { # TEXT
 	case $1 in
 	*\'*) printf '%s\n' "$1" | sed "s/'/'\\\\''/g; 1s/^/'/; \$s/\$/'/" ;;
 	*) printf "'%s'\n" "$1" ;;
 	esac
 }
 
+# ---- the directory ----
+
+# The usual case of check_owner, without starting a process.
 has_only_own_files() {
 	set +f
 	set -- "$dir" "$dir"/*
 	set -f
-	[ "$2" != "$dir/*" ] || [ ! -r "$dir" ] || set -- "$dir"
+	if [ "$2" = "$dir/*" ] && [ -r "$dir" ]; then
+		set -- "$dir" # It is empty.
+	fi
 	for file; do
-		# shellcheck disable=SC3067 # Every sh of Linux has it.
-		[ -O "$file" ] && [ ! -L "$file" ] || return
+		# shellcheck disable=SC3067 # Every sh on Linux has -O.
+		if [ ! -O "$file" ] || [ -L "$file" ]; then
+			return 1
+		fi
 	done
 }
 
-# The files there say what to run and what to print for eval. So they must be this
-# user's own, and so must be what a link leads to.
+# The files determine what is run, and what is printed for eval. So they and the
+# targets of links must belong to this user.
 check_owner() {
-	! has_only_own_files || return 0
+	if has_only_own_files; then
+		return
+	fi
 	me=$(id -u)
 	for links in -P -L; do
-		other=$(find "$links" "$dir" -maxdepth 1 ! -user "$me" \
+		foreign=$(find "$links" "$dir" -maxdepth 1 ! -user "$me" \
 			-printf '%p belongs to %u: run this as %u, as with sudo -u %u' -quit) ||
-			die 2 "$dir: cannot tell whose files are there"
-		[ -z "$other" ] || die 2 "$other, or name another directory with -d"
+			die 2 "$dir: cannot determine the owners of its files"
+		[ -z "$foreign" ] || die 2 "$foreign, or name another directory with -d"
 	done
 }
 
 make_directory() {
-	[ -d "$dir" ] || (umask 077 && mkdir "$dir") || exit 2
+	if [ ! -d "$dir" ]; then
+		mkdir -m 700 "$dir" || exit 2
+	fi
 	check_owner
 }
 
+# Sets $ids, $urls, and $cluster, which is ID=URL,...
 read_members() {
 	ids='' urls='' cluster=''
 	while read -r member url; do
@@ -66,278 +92,394 @@ read_members() {
 	done <"$dir/members"
 }
 
-# A member holds a lock as long as it lives: so no pid that has become another
-# process' can deceive, and one can wait for a member's end.
-gone() { # SECONDS ID
-	[ ! -e "$dir/$2.lock" ] || flock -w "$1" 9 9<"$dir/$2.lock"
-}
-
-signal() { # SIGNAL ID...
-	name=$1
-	shift
-	for id; do
-		gone 0 "$id" ||
-			{ read -r pid <"$dir/$id.pid" && kill -s "$name" "$pid"; } 2>/dev/null ||
-			gone 1 "$id"
-	done
-}
-
-end() { # SIGNAL ID...
-	signal "$@" || :
-	shift
-	[ "$name" = KILL ] || signal CONT "$@" || :
-	for id; do
-		gone 2 "$id" || wait_for_end "$id" || {
-			signal KILL "$id"
-			gone 9 "$id"
-		}
-	done
-}
-
-wait_for_end() { # ID
-	[ ! -t 2 ] || printf 'waiting for member %s to end\n' "$1" >&2
-	gone 18 "$1"
-}
-
-start() { # ID... If that takes long, a terminal shows it.
-	shown='' rc=0
-	if [ -t 2 ]; then
-		raft-status -t 0 --wait=members=99 >/dev/null &
-		shown=$!
-	fi
-	start_each "$@" || rc=$?
-	[ -z "$shown" ] || { kill "$shown" && wait "$shown"; } 2>/dev/null || :
-	return "$rc"
-}
-
-start_each() { # ID...
-	from=$(cat "$dir/from" 2>/dev/null || pwd)
-	# xargs knows the quotes in the options, and prints a word a line.
-	words=$(xargs -r printf '%s\n' <"$dir/options")
-	for id; do
-		gone 0 "$id" || continue
-		[ -p "$dir/$id.ready" ] || mkfifo "$dir/$id.ready"
-		serve "$id" 3>"$dir/$id.ready" </dev/null >"$dir/$id.trace" 2>&1 &
-		printf '%s\n' "$!" >"$dir/$id.pid"
-		read -r _ <"$dir/$id.ready" || return
-	done
-}
-
-serve() { # ID
-	address=,$cluster
-	address=${address#*,"$1"=http://}
-	IFS=$newline
-	cd "$from" || exit
-	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
-		-l "${address%%,*}" --cluster="$cluster" \
-		--tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" --ready-fd=3 $words
-}
-
-failed() {
-	tail -n 3 "$dir/$id.trace" >&2
-	[ "$verb$keep" = run ] || die 1 "member $id did not start; see $dir/$id.trace"
-	die 1 "member $id did not start"
-}
-
-choose_ports() { # Below those that the kernel gives out by itself.
-	port=$(shuf -n 1 -i 20000-32000) member=0
-	while [ $((member += 1)) -le "$count" ]; do
+# The ports are below those that the kernel assigns by itself.
+choose_ports() {
+	port=$(shuf -n 1 -i 20000-32000)
+	member=1
+	while [ "$member" -le "$count" ]; do
 		printf '%d http://127.0.0.1:%d\n' "$member" $((port + member))
+		member=$((member + 1))
 	done >"$dir/members"
 	read_members
 }
 
-create() {
-	[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or a cluster's"
+create_cluster() {
+	[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
 	printf '%s\n' "$options$program" >"$dir/options"
 	pwd >"$dir/from"
 	choose_ports
-	[ "$safe" ] || return 0
-	raft-cert new -q "$dir/tls"
-	for id in $ids; do
-		raft-cert member "$dir/tls" "$id" 127.0.0.1 >/dev/null
+	if [ "$encrypt" ]; then
+		raft-cert new -q "$dir/tls"
+		for id in $ids; do
+			raft-cert member "$dir/tls" "$id" 127.0.0.1 >/dev/null
+		done
+	fi
+}
+
+# Read the members, and export the variables that clients need.
+load_cluster() {
+	[ -e "$dir/members" ] || die 3 "$dir: no cluster there"
+	check_owner
+	read_members
+	export RAFT_CLUSTER_DIR="$dir" RAFT_ENDPOINTS="$urls" RAFT_TLS=
+	if [ -e "$dir/tls" ]; then
+		RAFT_TLS=$dir/tls
+	fi
+}
+
+print_exports() {
+	exports="export RAFT_CLUSTER_DIR=$(shell_quote "$dir")"
+	exports="$exports RAFT_ENDPOINTS=$(shell_quote "$urls")"
+	if [ "$RAFT_TLS" ]; then
+		exports="$exports${newline}export RAFT_TLS=\"\$RAFT_CLUSTER_DIR/tls\""
+	elif [ "$inherited_tls" ]; then
+		exports="$exports${newline}export RAFT_TLS="
+	fi
+	printf '%s\n' "$exports" ||
+		die 6 'the cluster is running, but its addresses could not be printed'
+}
+
+# ---- stopping members ----
+
+# A member holds a file lock for as long as it lives. Unlike a pid, the lock is never
+# reused by another process, and it can be waited for.
+exits_within() { # SECONDS ID
+	[ ! -e "$dir/$2.lock" ] || flock -w "$1" 9 9<"$dir/$2.lock"
+}
+
+is_running() { # ID
+	! exits_within 0 "$1"
+}
+
+signal_member() { # SIGNAL ID
+	read -r pid <"$dir/$2.pid" && kill -s "$1" "$pid"
+}
+
+signal_members() { # SIGNAL IDS
+	for id in $2; do
+		if is_running "$id"; then
+			# It may be exiting at this moment.
+			signal_member "$1" "$id" 2>/dev/null || exits_within 1 "$id"
+		fi
 	done
 }
 
+# Wait 20 seconds for a member to exit, then kill it.
+await_exit() { # ID
+	if exits_within 2 "$1"; then
+		return
+	fi
+	if [ -t 2 ]; then
+		printf 'waiting for member %s to exit\n' "$1" >&2
+	fi
+	if ! exits_within 18 "$1"; then
+		signal_members KILL "$1"
+		exits_within 9 "$1"
+	fi
+}
+
+stop_members() { # SIGNAL IDS
+	signal_members "$1" "$2" || true
+	if [ "$1" != KILL ]; then
+		signal_members CONT "$2" || true # They may be paused.
+	fi
+	for id in $2; do
+		await_exit "$id"
+	done
+}
+
+# ---- starting members ----
+
+# Become member ID. It writes a line to descriptor 3 when it is ready.
+exec_member() { # ID
+	address=,$cluster
+	address=${address#*,"$1"=http://}
+	address=${address%%,*}
+	IFS=$newline
+	cd "$work_dir" || exit
+	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
+		-l "$address" --cluster="$cluster" \
+		--tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" --ready-fd=3 $arguments
+}
+
+start_member() { # ID
+	[ -p "$dir/$1.ready" ] || mkfifo "$dir/$1.ready"
+	exec_member "$1" 3>"$dir/$1.ready" </dev/null >"$dir/$1.trace" 2>&1 &
+	printf '%s\n' "$!" >"$dir/$1.pid"
+	read -r _ <"$dir/$1.ready"
+}
+
+# Start those that are not running. If one fails, $failed is its id.
+start_members() { # IDS
+	work_dir=$(cat "$dir/from" 2>/dev/null || pwd)
+	# xargs removes the quotes, and prints one argument on each line.
+	arguments=$(xargs -r printf '%s\n' <"$dir/options")
+	progress='' failed=''
+	if [ -t 2 ]; then
+		# It waits for ever, and shows progress if the start is slow.
+		raft-status -t 0 --wait=members=99 >/dev/null &
+		progress=$!
+	fi
+	for id in $1; do
+		if ! is_running "$id" && ! start_member "$id"; then
+			failed=$id
+			break
+		fi
+	done
+	if [ "$progress" ] && kill "$progress" 2>/dev/null; then
+		wait "$progress" 2>/dev/null || true
+	fi
+	[ -z "$failed" ]
+}
+
+die_of_failed_start() {
+	tail -n 3 "$dir/$failed.trace" >&2
+	if [ "$is_temporary" ]; then
+		die 1 "member $failed did not start"
+	fi
+	die 1 "member $failed did not start; see $dir/$failed.trace"
+}
+
+# ---- commands ----
+
 up() {
 	make_directory
-	tries=1 # A cluster that exists cannot move to other ports.
+	tries=1 # An existing cluster cannot move to other ports.
 	if [ ! -e "$dir/members" ]; then
-		create
+		create_cluster
 		tries=5
 	fi
-	case ${program:+$(cat "$dir/options")} in
-	*"$program") ;;
-	*) die 2 "$dir: this cluster does not serve that program; name another directory with -d" ;;
-	esac
-	enter
-	until start $ids; do
+	if [ "$program" ]; then
+		case $(cat "$dir/options") in
+		*"$program") ;;
+		*) die 2 "$dir: this cluster does not serve that program; name another directory with -d" ;;
+		esac
+	fi
+	load_cluster
+	until start_members "$ids"; do
 		tries=$((tries - 1))
-		[ "$tries" -gt 0 ] || failed
-		grep -q 'in use' "$dir/$id.trace" || failed
-		end KILL $ids
-		for id in $ids; do rm -rf "${dir:?}/$id"; done
+		if [ "$tries" -eq 0 ] || ! grep -q 'in use' "$dir/$failed.trace"; then
+			die_of_failed_start
+		fi
+		stop_members KILL "$ids"
+		for id in $ids; do
+			rm -rf "${dir:?}/$id"
+		done
 		choose_ports
-		enter
+		load_cluster
 	done
 	raft-status -t 30s --wait=leader >/dev/null
 }
 
-enter() {
-	[ -e "$dir/members" ] || die 3 "$dir: no cluster there"
-	check_owner
-	RAFT_CLUSTER_DIR=$dir
-	read_members
-	RAFT_ENDPOINTS=$urls
-	RAFT_TLS=
-	[ ! -e "$dir/tls" ] || RAFT_TLS=$dir/tls
-	export RAFT_CLUSTER_DIR RAFT_ENDPOINTS RAFT_TLS
-}
-
-print_exports() {
-	exports="export RAFT_CLUSTER_DIR=$(quote "$dir") RAFT_ENDPOINTS=$(quote "$RAFT_ENDPOINTS")"
-	if [ "$RAFT_TLS" ]; then
-		exports="$exports${newline}export RAFT_TLS=\"\$RAFT_CLUSTER_DIR/tls\""
-	elif [ "$other_tls" ]; then
-		exports="$exports${newline}export RAFT_TLS="
+# Sets $selected to a list of ids.
+select_members() { # WHO
+	selected='' leader=''
+	if [ "$1" = leader ] || [ "$1" = follower ]; then
+		leader=$(raft-status --leader)
 	fi
-	printf '%s\n' "$exports" ||
-		die 6 'the cluster is there, not all its addresses were printed'
-}
-
-pick() { # WHO; sets $who.
-	who='' leader=''
-	case $1 in
-	leader | follower) leader=$(raft-status --leader) ;;
-	esac
 	while read -r id url; do
-		case $1:${url#*://} in
-		all:* | "$id":* | leader:"${leader#*://}") who="$who $id" ;;
-		follower:"${leader#*://}") ;;
-		follower:*)
-			gone 0 "$id" || {
-				who=$id
+		role=follower
+		if [ "${url#*://}" = "${leader#*://}" ]; then
+			role=leader
+		fi
+		case $1 in
+		all | "$id") selected="$selected $id" ;;
+		"$role")
+			if [ "$role" = leader ] || is_running "$id"; then
+				selected=$id
 				break
-			}
+			fi
 			;;
 		esac
 	done <"$dir/members"
-	[ "$who" ] || die 3 "$1: no such member"
+	[ "$selected" ] || die 3 "$1: no such member"
 }
 
-# The last of these words is to be completed.
-complete_words() { # WORD...
-	if [ $# -eq 1 ]; then
-		printf '%s\n' "$usage" |
-			sed -n '1,4s/.*raft-cluster \([^ ]*\).*/\1/p' | tr '|' '\n'
-		return
-	fi
-	who=$1
-	while [ $# -gt 2 ]; do
-		shift
-		[ "$1" != -d ] || dir=$2
-	done
-	case $1:$2:$who in
-	-d:*) echo DIR ;;
-	*:-*:*) printf '%s\n' "${usage%%WHO is*}" | grep -wFe "$who" | grep -oe '-[a-z]\>' ;;
-	*:kill | *:pause | *:resume | *:restart)
-		printf '%s\n' leader follower all
-		[ ! -e "$dir/members" ] || check_owner
-		cut -d ' ' -f 1 "$dir/members"
+control_members() { # kill|pause|resume|restart WHO
+	load_cluster
+	select_members "$2"
+	case $1 in
+	kill) stop_members KILL "$selected" ;;
+	pause) signal_members STOP "$selected" ;;
+	resume) signal_members CONT "$selected" ;;
+	restart)
+		stop_members TERM "$selected"
+		start_members "$selected" || die_of_failed_start
 		;;
 	esac
 }
 
-run() { # COMMAND [ARG...]
-	make_directory # Before anything there is believed, also at the end.
-	trap 'ids=""
-		[ ! -e "$dir/members" ] || read_members
-		if [ "$keep" ]; then
-			end TERM $ids
-		else
-			end KILL $ids
-			rm -r "$dir"
-		fi' EXIT
-	trap '${command:+wait $command} || :; exit 130' INT
-	trap '${command:+kill $command} || :; ${command:+wait $command} || :; exit 143' TERM HUP
-	up
-	{ env --default-signal=INT,QUIT "$@" <&4 4<&- & } 4<&0
-	command=$!
-	wait "$command" # Which a signal can end.
+end_run() {
+	ids=''
+	if [ -e "$dir/members" ]; then
+		read_members
+	fi
+	if [ "$is_temporary" ]; then
+		stop_members KILL "$ids"
+		rm -r "$dir"
+	else
+		stop_members TERM "$ids"
+	fi
 }
 
+# The terminal has sent SIGINT to the command, too.
+on_interrupt() {
+	if [ "$command" ]; then
+		wait "$command" || true
+	fi
+	exit 130
+}
+
+on_terminate() {
+	if [ "$command" ]; then
+		kill "$command" || true
+		wait "$command" || true
+	fi
+	exit 143
+}
+
+run() { # COMMAND [ARG...]
+	make_directory # Before the trap, which trusts the files there.
+	command=''
+	trap end_run EXIT
+	trap on_interrupt INT
+	trap on_terminate TERM HUP
+	up
+	# In the background, because only `wait` lets a trap run at once. The shell
+	# would then ignore SIGINT and SIGQUIT for it, and replace its input.
+	{ env --default-signal=INT,QUIT "$@" <&4 4<&- & } 4<&0
+	command=$!
+	wait "$command"
+}
+
+# ---- the command line ----
+
+# Print the completions of the last word.
+complete_words() { # WORD...
+	if [ $# -eq 1 ]; then
+		printf '%s\n' up down env status kill pause resume restart run
+		return
+	fi
+	verb=$1
+	while [ $# -gt 2 ]; do
+		shift
+		if [ "$1" = -d ]; then
+			dir=$2
+		fi
+	done
+	case $1:$2:$verb in # The previous word, the last one, and the command.
+	-d:*) echo DIR ;;
+	*:-*:up | *:-*:run) printf '%s\n' -s -n -d -o ;;
+	*:-*:*) printf '%s\n' -d ;;
+	*:kill | *:pause | *:resume | *:restart)
+		printf '%s\n' leader follower all
+		if [ -e "$dir/members" ]; then
+			check_owner
+			cut -d ' ' -f 1 "$dir/members"
+		fi
+		;;
+	esac
+}
+
+parse_options() { # ARG...
+	while getopts :sn:d:o:hV-: option; do
+		case $option:${OPTARG-} in
+		s:*) encrypt=1 ;;
+		n:[1-9] | n:1[0-6]) count=$OPTARG ;;
+		n:*) usage_error "-n: '$OPTARG' is not a number from 1 to 16" ;;
+		d:*)
+			dir=$(realpath -ms "$OPTARG")
+			is_temporary=''
+			;;
+		o:*) options=$OPTARG ;;
+		h:* | -:help)
+			printf '%s\n' "$usage"
+			exit
+			;;
+		V:* | -:version)
+			version=$(raft-node --version)
+			printf 'raft-cluster %s\n' "${version#* }"
+			exit
+			;;
+		-:*) usage_error "unknown option --${OPTARG%%=*}" ;;
+		::*) usage_error "option -$OPTARG needs a value" ;;
+		*) usage_error "unknown option -$OPTARG" ;;
+		esac
+	done
+}
+
+# The other programs are in the same directory as this script.
 bin=$(readlink -f "$0")
-bin=${bin%/*} # With the other programs.
+bin=${bin%/*}
 case :$PATH: in
 *":$bin:"*) ;;
 *) PATH=$bin:$PATH ;;
 esac
-verb=${1-} count=3 options='' program='' safe='' keep='' command='' OPTIND=2
-other_tls=${RAFT_TLS-}
+
+verb='' count=3 options='' program='' encrypt='' is_temporary=''
+inherited_tls=${RAFT_TLS-}
 dir=${RAFT_CLUSTER_DIR:-$PWD/raft-cluster}
-[ "$verb" != run ] || dir=$(mktemp -du)
-while getopts sn:d:o:hV-: option; do
-	case $option in
-	s) safe=1 ;;
-	n) count=$OPTARG ;;
-	d) dir=$(realpath -ms "$OPTARG") keep=1 ;;
-	o) options=$OPTARG ;;
-	h | V | -) verb=-$option${OPTARG-} ;;
-	*) exit 2 ;;
-	esac
-done
-case $count in
-[1-9] | 1[0-6]) ;;
-*) die 2 "-n $count: not 1 to 16" ;;
+
+case $#:${1-} in
+0:)
+	printf '%s\n' "$usage" >&2
+	exit 2
+	;;
+1:--complete) ;; # An unknown option.
+*:--complete)
+	shift
+	complete_words "$@"
+	exit
+	;;
+*:-*) ;;
+*)
+	verb=$1
+	shift
+	;;
 esac
-if [ $# -gt 0 ]; then
+if [ "$verb" = run ]; then
+	dir=$(mktemp -du)
+	is_temporary=1
+fi
+
+parse_options "$@"
+last_option=''
+if [ "$OPTIND" -gt 1 ]; then
 	shift $((OPTIND - 2))
-	before=$1
+	last_option=$1
 	shift
 fi
-if [ "$verb:${before-}" = up:-- ]; then
-	program=" -- $(for word; do quote "$word"; done)"
+if [ "$verb" = up ] && [ "$last_option" = -- ]; then
+	program=" -- $(for word; do shell_quote "$word"; done)"
 	set --
 fi
-[ -z "$options$program" ] || printf '%s\n' "$options$program" | xargs true ||
-	die 2 'a quote in the options is open, or a word has a newline: use a script'
+if [ "$options$program" ]; then
+	printf '%s\n' "$options$program" | xargs true ||
+		die 2 'the options have an unmatched quote, or an argument has a newline: use a script'
+fi
 
 case $verb:$# in
---complete:*) complete_words "$@" ;;
--h:* | --help:*) printf '%s\n' "$usage" ;;
--V:* | --version:*) exec raft-node --version ;;
 up:0)
 	up
 	print_exports
 	;;
 env:0)
-	enter
+	load_cluster
 	print_exports
 	;;
-run:[!0]*) run "$@" ;;
 down:0)
-	enter
-	end TERM $ids
+	load_cluster
+	stop_members TERM "$ids"
 	;;
 status:0)
-	enter
+	load_cluster
 	raft-status
 	;;
-kill:1 | pause:1 | resume:1 | restart:1)
-	enter
-	pick "$1"
-	case $verb in
-	kill) end KILL $who ;;
-	pause) signal STOP $who ;;
-	resume) signal CONT $who ;;
-	restart)
-		end TERM $who
-		start $who || failed
-		;;
-	esac
-	;;
-*)
-	printf '%s\n' "$usage" >&2
-	exit 2
-	;;
+kill:1 | pause:1 | resume:1 | restart:1) control_members "$verb" "$1" ;;
+run:0) usage_error 'run: the command is missing' ;;
+run:*) run "$@" ;;
+up:* | env:* | down:* | status:*) usage_error "$verb: one argument too many: $1" ;;
+kill:* | pause:* | resume:* | restart:*) usage_error "$verb needs one argument: WHO" ;;
+:*) usage_error 'the first argument must be a command' ;;
+*) usage_error "unknown command '$verb'" ;;
 esac

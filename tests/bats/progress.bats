@@ -59,7 +59,7 @@ left_over() {
 	echo $! >c/1.pid
 	wait_for test -e c/up
 	on_terminal 'raft-cluster down -d c'
-	wait_for shows 'waiting for member 1 to end'
+	wait_for shows 'waiting for member 1 to exit'
 	echo 1<>go
 	wait "$terminal"
 }

@@ -70,9 +70,13 @@ load helpers
 	run -2 raft-backup --keep=0 .
 	run -2 raft-backup -k many .
 	run -2 raft-backup --kept=3 .
+	[[ $output == 'raft-backup: unknown option --kept'$'\n'Try* ]]
+	run -2 raft-backup -e .
+	[ "$output" = $'raft-backup: unknown option -e\nTry \'raft-backup --help\'.' ]
 	run -0 raft-backup --help
 	[[ "$output" == 'usage: raft-backup'* ]]
 	run -0 raft-backup --version
+	[[ $output == 'raft-backup '[0-9]* ]]
 }
 
 @test "raft-backup: a clock that went back removes nothing" {

@@ -22,8 +22,20 @@ dead() { # ID
 	[ -z "$stderr" ]
 }
 
+@test "raft-cluster: --version names this program" {
+	run -0 raft-cluster --version
+	[ "$output" = "raft-cluster $(raft-node --version | cut -d ' ' -f 2-)" ]
+}
+
 @test "raft-cluster: an unknown option or count exits 2" {
 	run -2 raft-cluster up -x
+	[ "$output" = $'raft-cluster: unknown option -x\nTry \'raft-cluster --help\'.' ]
+	run -2 raft-cluster up --size=3
+	[[ $output == 'raft-cluster: unknown option --size'$'\n'Try* ]]
+	run -2 raft-cluster up -n
+	[[ $output == 'raft-cluster: option -n needs a value'$'\n'Try* ]]
+	run -2 raft-cluster start
+	[[ $output == "raft-cluster: unknown command 'start'"$'\n'Try* ]]
 	run -2 raft-cluster up -n 0
 	run -2 raft-cluster up -n three
 	[ ! -e "$RAFT_CLUSTER_DIR" ]
@@ -185,7 +197,7 @@ dead() { # ID
 
 @test "raft-cluster: up exits 6 when its output cannot be written" {
 	run -6 --separate-stderr sh -c 'raft-cluster up -n 1 >/dev/full'
-	[[ $stderr == *'raft-cluster: the cluster is there'* ]]
+	[[ $stderr == *'raft-cluster: the cluster is running'* ]]
 	alive 1
 }
 
