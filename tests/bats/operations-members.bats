@@ -8,7 +8,7 @@ load ../operations/on_hosts
 
 @test "operations: a new host takes the place of a lost one" {
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		lose host3
 		follow 'Replace a host'
@@ -20,10 +20,14 @@ load ../operations/on_hosts
 
 @test "operations: a member with a new disk joins again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		on host3 'kill -9 %raft-node; wait %raft-node; rm -rf /srv/raft'
-		follow 'Replace a disk'
+		follow 'When a disk is lost'
+		# Once more, and the certificate was on that disk, too.
+		lose host3
+		furnish host3 3
+		follow 'When a disk is lost'
 		load_end
 		on host3 'until raft-dump --raw /srv/raft | cmp - /mnt/lines; do sleep 0.1; done'
 	end
@@ -31,7 +35,7 @@ load ../operations/on_hosts
 
 @test "operations: a host that the new one cannot reach is not replaced" {
 	on_hosts host1 host2 host3 host4 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		on host4 'ip route add unreachable "$(
 			getent hosts host3 | cut -d " " -f 1)"'
 		on host1 'raft-member invite 4 host4:7400 >/mnt/invitation'
@@ -57,7 +61,7 @@ load ../operations/on_hosts
 
 @test "operations: all members move to other addresses" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		sleep 1
 		follow 'Move to other addresses'

@@ -8,7 +8,7 @@ load ../operations/on_hosts
 
 @test "operations: a new cluster begins with a backup" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		# What was sent to the old cluster has no outcome.
 		on client 'export RAFT_TIMEOUT=30s'
 		load_begin
@@ -27,7 +27,7 @@ load ../operations/on_hosts
 
 @test "operations: cron saves one backup a night, though no majority was up" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		follow 'Back up and restore' host1 2
 		on host2 'kill -9 %raft-node; wait %raft-node; true'
 		on host3 'kill -9 %raft-node; wait %raft-node; true'
@@ -44,7 +44,7 @@ load ../operations/on_hosts
 
 @test "operations: the survivor's entries go on after a majority is lost" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		sleep 1
 		load_end
@@ -63,7 +63,7 @@ load ../operations/on_hosts
 
 @test "operations: entries that two hosts lost are appended again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		for name in host2 host3; do
 			on "$name" 'kill -STOP %raft-node; cp -a /srv/raft /srv/yesterday
 				kill -CONT %raft-node'
@@ -96,7 +96,7 @@ load ../operations/on_hosts
 
 @test "operations: a full disk gets room again" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		on host1 'mkdir /srv/other && ! cat /dev/zero >/srv/other/large'
 		on host1 'until raft-status | grep "disk full"; do sleep 0.1; done'
@@ -108,7 +108,7 @@ load ../operations/on_hosts
 
 @test "operations: every line of a file that is rotated is in the log once" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		on host1 'seq -f "app %g" 100 >/var/log/app.log'
 		follow 'Append a log file that is rotated'

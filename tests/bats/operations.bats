@@ -9,7 +9,7 @@ load ../operations/on_hosts
 @test "operations: three hosts begin a cluster" {
 	on_hosts host1 host2 host3 <<-'end'
 		"$RAFTKIT_TESTS/sniff" >captured 2>captured.err & sniffer=$!
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		on client 'raft-append "a word on its way"'
 		sleep 1
@@ -22,7 +22,7 @@ load ../operations/on_hosts
 
 @test "operations: all hosts are upgraded, one by one" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		load_begin
 		for name in host1 host2 host3; do follow Upgrade "$name"; done
 		load_end
@@ -31,7 +31,7 @@ load ../operations/on_hosts
 
 @test "operations: a client is let in, and out" {
 	on_hosts host1 host2 host3 <<-'end'
-		follow 'Begin a cluster'
+		follow 'Run members without systemd'
 		follow 'Give a client access, and take it away' host1 1
 		on client 'cp -r /mnt/alice /srv && export RAFT_TLS=/srv/alice \
 			RAFT_ENDPOINTS=host1:7400,host2:7400,host3:7400'

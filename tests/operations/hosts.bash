@@ -74,7 +74,7 @@ follow() { # SECTION [INSTEAD [N]]
 furnish() { # NAME ID
 	on host1 "raft-member invite $2 $1:7400 >/mnt/invitation"
 	on "$1" "raft-cert join /etc/raft-tls </mnt/invitation"
-	commands_of 'Begin a cluster' |
+	commands_of 'Run members without systemd' |
 		awk -v RS='\0' -v ORS='\0' '/raft.conf <<end/' |
 		sed -z "s/^all#/$1#/" >commands
 	run_commands host1

@@ -223,7 +223,8 @@ groups:
             It should have been renewed. After its end the others refuse this member,
             and clients refuse to talk to it. The member on the host with ca-key.pem
             renews all certificates: run raft-status to see whether it is up. If that
-            key is lost, see "Begin a cluster" in raftkit-operations(7).
+            key is lost, see "Back up the certificate authority" in
+            raftkit-operations(7).
 
       # Files that are replaced one by one do not match for a moment.
       - alert: RaftkitCertificateRefused
