@@ -108,8 +108,8 @@ answers() {
 		grep -q "^\.It Pa.* ${file##*/}\( \|$\)" "$page"
 	done
 	# The start that it shows is the whole way.
-	cd "$recipes"
-	eval "$(raft-cluster up -- perl kv.pl)"
+	cp "$recipes/kv.pl" .
+	eval "$(raft-cluster up -d kv -- perl kv.pl)"
 	[ "$(raft-append 'set motd hello' 'get motd')" = $'ok\nhello' ]
 }
 
