@@ -97,26 +97,24 @@ append_wait_free(struct wait_list *spare, struct append_wait *w)
 	wait_list_push(spare, w);
 }
 
-struct appends *
-appends_new(void)
+void
+appends_open(struct node *n)
 {
-	struct appends *a = mem_alloc(1, sizeof *a);
+	struct appends *a = n->appends = mem_alloc(1, sizeof *a);
 
 	wait_list_init(&a->large);
 	wait_list_init(&a->pending);
 	wait_list_init(&a->waiting);
 	wait_list_init(&a->fed);
 	wait_list_init(&a->spare);
-	return a;
 }
 
 void
-appends_free(struct appends *a)
+appends_close(struct node *n)
 {
+	struct appends *a = n->appends;
 	struct append_wait *w;
 
-	if (!a)
-		return;
 	while ((w = wait_list_pop(&a->large)) ||
 	       (w = wait_list_pop(&a->pending)) ||
 	       (w = wait_list_pop(&a->waiting)) || (w = wait_list_pop(&a->fed)))
@@ -164,6 +162,7 @@ take_in(struct node *n, struct inbound_request *r)
 		append_wait_free(&n->appends->spare, w);
 		return; /* The request was answered. */
 	}
+	n->schedule.is_replicating = true;
 	w->request = r;
 	w->came_ms = n->now_ms;
 	enter(n->appends, w);

@@ -7,8 +7,8 @@
 
 /* ---- POST /v1/log ---- */
 
-struct appends *appends_new(void);
-void appends_free(struct appends *a);
+void appends_open(struct node *n);
+void appends_close(struct node *n);
 void append_handle(struct node *n, struct inbound_request *r);
 /* Propose the entries of all requests that have come, or wait for more: see
  * append_held_us(). */
@@ -35,8 +35,8 @@ void keyed_handle(struct node *n, struct inbound_request *r);
 void keyed_tick(struct node *n);
 uint64_t keyed_deadline_ms(const struct node *n);
 
-struct keyed *keyed_new(void);
-void keyed_free(struct node *n);
+void keyed_open(struct node *n);
+void keyed_close(struct node *n);
 
 /* This member did not run for some time. */
 void leases_restart(struct node *n);

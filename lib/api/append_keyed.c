@@ -20,6 +20,7 @@
 #include "api/changes.h"
 #include "api/confirm.h"
 #include "api/proxy.h"
+#include "api/waiter.h"
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/mem.h"
@@ -40,19 +41,18 @@
 
 /* A request that is not decided yet. */
 struct key_request {
-	struct key_request *next;
-	struct inbound_request *request;
+	struct waiter held;
 	struct key_terms terms;
 	struct append_wait *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
-	uint64_t until_ms;
 	uint64_t round; /* In confirm.c, for a refusal or a renewal; or 0. */
 	bool was_confirmed; /* That round was over in the last keyed_tick(). */
 };
 
 struct keyed {
-	struct key_request *head;
-	struct key_request **tail;
+	/* Not in n->waiters, as they are decided before entries are proposed.
+	 */
+	struct waiter_list requests;
 	rk_index applied; /* In the last keyed_tick(). */
 	bool is_allowed;  /* The cluster's version is committed. */
 	uint64_t raise_ms;
@@ -215,41 +215,22 @@ leases_tick(struct node *n)
 				delete_key(n, key);
 			l->due_ms = n->now_ms + AGAIN_MS;
 		}
-		if (!s->next_ms || l->due_ms < s->next_ms)
-			s->next_ms = l->due_ms;
+		s->next_ms = deadline_min(s->next_ms, l->due_ms);
 	}
 }
 
 /* ---- requests ---- */
 
-struct keyed *
-keyed_new(void)
+void
+keyed_open(struct node *n)
 {
-	struct keyed *k = mem_alloc(1, sizeof *k);
-
-	k->tail = &k->head;
-	return k;
-}
-
-/* The request itself was answered, or is handled elsewhere. */
-static void
-end(struct node *n, struct key_request *q)
-{
-	if (q->w)
-		append_wait_free(&n->appends->spare, q->w);
-	key_terms_close(&q->terms);
-	mem_free(q);
+	n->keyed = mem_alloc(1, sizeof *n->keyed);
 }
 
 void
-keyed_free(struct node *n)
+keyed_close(struct node *n)
 {
-	struct key_request *q;
-
-	while (n->keyed && (q = n->keyed->head)) {
-		n->keyed->head = q->next;
-		end(n, q);
-	}
+	waiter_list_close(n, &n->keyed->requests);
 	mem_free(n->keyed);
 }
 
@@ -329,12 +310,12 @@ check_keys(const struct key_terms *t, const struct append_body *b,
 static bool
 read_entries(struct node *n, struct key_request *q, bool is_one)
 {
-	const char *separator = inbound_query(q->request, "separator");
+	const char *separator = inbound_query(q->held.request, "separator");
 	struct append_body *b = &q->w->body;
 	struct rk_error err;
 	enum rk_code rc = RK_OK;
 
-	if (!append_body_parse(n, q->request,
+	if (!append_body_parse(n, q->held.request,
 			       is_one ? APPEND_ONE : APPEND_KEYED, b))
 		return false;
 	b->keys.ttl_ms = q->terms.ttl_ms;
@@ -344,7 +325,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 	if (!rc)
 		rc = check_keys(&q->terms, b, &err);
 	if (rc)
-		reply_problem(n, q->request, PROBLEM_BAD_REQUEST,
+		reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST,
 			      err.hint[0] ? err.hint : NULL, "%s", err.text);
 	return !rc;
 }
@@ -353,7 +334,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 static bool
 read_request(struct node *n, struct key_request *q)
 {
-	struct inbound_request *r = q->request;
+	struct inbound_request *r = q->held.request;
 	const char *path = inbound_path(r);
 	bool is_one = strncmp(path, PREFIX, strlen(PREFIX)) == 0;
 	const char *key =
@@ -411,12 +392,12 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 				core_commit(n->core);
 		return k->is_allowed;
 	}
-	patience_ms = proxy_patience_ms(q->request);
+	patience_ms = proxy_patience_ms(q->held.request);
 	if (versions_need(n, VERSION_KEYS, "use keys", &may_come, &err)) {
 		if (may_come && waited_ms < patience_ms)
 			return false;
-		reply_problem(n, q->request, PROBLEM_CONFLICT, err.hint, "%s",
-			      err.text);
+		reply_problem(n, q->held.request, PROBLEM_CONFLICT, err.hint,
+			      "%s", err.text);
 		*is_answered = true;
 	} else if (n->now_ms >= k->raise_ms &&
 		   (!may_come || waited_ms >= patience_ms / 2)) {
@@ -488,7 +469,7 @@ is_confirmed(struct node *n, struct key_request *q)
 	rk_index index;
 
 	if (!q->round)
-		q->round = confirm_want(n, q->until_ms);
+		q->round = confirm_want(n, q->held.until_ms);
 	return confirm_is_done(n, q->round, &index) &&
 	       index <= machine_applied(n->machine);
 }
@@ -508,7 +489,7 @@ refuse_false(struct node *n, struct key_request *q,
 	struct bytes why = {0};
 
 	if (is_of_deletion(q, c)) {
-		reply_problem(n, q->request, PROBLEM_NOT_FOUND, NULL,
+		reply_problem(n, q->held.request, PROBLEM_NOT_FOUND, NULL,
 			      "no such key: %s", c->key);
 		return;
 	}
@@ -523,18 +504,18 @@ refuse_false(struct node *n, struct key_request *q,
 		bytes_append_text(&why, ", and no tag of If-Match matches");
 	else if (c->wanted.index && c->wanted.index != KEY_EXISTS)
 		bytes_printf(&why, ", not %" PRIu64, c->wanted.index);
-	reply_add_tag(q->request, there);
+	reply_add_tag(q->held.request, there);
 	if (q->w && q->w->before) {
 		/* The leader of then could not replicate the others. */
 		bytes_printf(&why,
 			     "; %" PRIu64 " of %" PRIu64
 			     " entries were applied before%c",
 			     q->w->before, q->w->count, '\0');
-		reply_problem_partial(n, q->request, PROBLEM_CONDITION, NULL,
-				      (char *)why.data);
+		reply_problem_partial(n, q->held.request, PROBLEM_CONDITION,
+				      NULL, (char *)why.data);
 	} else {
 		bytes_append_char(&why, '\0');
-		reply_problem(n, q->request, PROBLEM_CONDITION, NULL, "%s",
+		reply_problem(n, q->held.request, PROBLEM_CONDITION, NULL, "%s",
 			      (char *)why.data);
 	}
 	bytes_close(&why);
@@ -582,12 +563,12 @@ renew(struct node *n, struct key_request *q, struct keys *keys)
 
 	keys_find(keys, slice_of(key), &entry);
 	if (!leases_renew(n, keys, key)) {
-		reply_problem(n, q->request, PROBLEM_CONFLICT, NULL,
+		reply_problem(n, q->held.request, PROBLEM_CONFLICT, NULL,
 			      "%s has no lease", key);
 		return;
 	}
-	reply_add_tag(q->request, entry.index);
-	reply_send(n, q->request, 200, NULL, &body);
+	reply_add_tag(q->held.request, entry.index);
+	reply_send(n, q->held.request, 200, NULL, &body);
 }
 
 /* Decide `q`, whose turn it is. False: not yet. */
@@ -620,7 +601,7 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 	} else if (!has_room(n, keys, &q->w->body)) {
 		keys_leases(keys, &leases);
 		reply_problem(
-			n, q->request, PROBLEM_CONFLICT,
+			n, q->held.request, PROBLEM_CONFLICT,
 			"delete some first; see raft-http(5)",
 			"the table of keys is full: %zu keys, %zu of them "
 			"with a lease",
@@ -641,18 +622,18 @@ advance(struct node *n, struct key_request *q)
 	bool is_answered = false, may_use;
 	char why[256];
 
-	if (!proxy_check_leader(n, q->request, keyed_handle))
+	if (!proxy_check_leader(n, q->held.request, keyed_handle))
 		return true;
 	may_use = is_allowed(n, q, &is_answered);
 	if (is_answered)
 		return true;
 	if (!may_use && space_refuses(n, why)) {
-		reply_problem(n, q->request, PROBLEM_DISK_FULL,
+		reply_problem(n, q->held.request, PROBLEM_DISK_FULL,
 			      "free space there", "%s", why);
 		return true;
 	}
-	if (n->now_ms >= q->until_ms) {
-		reply_problem(n, q->request, PROBLEM_NO_LEADER, NULL,
+	if (n->now_ms >= q->held.until_ms) {
+		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, NULL,
 			      "%s; nothing was written",
 			      keys ? "the leader could not decide this in time"
 				   : "the leader is still reading its keys");
@@ -668,79 +649,87 @@ advance(struct node *n, struct key_request *q)
 	return false;
 }
 
+static bool
+advance_held(struct node *n, struct waiter *held)
+{
+	struct key_request *q = (struct key_request *)held;
+	rk_index ignored;
+
+	if (advance(n, q))
+		return true;
+	q->was_confirmed = q->round && confirm_is_done(n, q->round, &ignored);
+	return false;
+}
+
+static uint64_t
+deadline_ms(const struct node *n, const struct waiter *held)
+{
+	const struct key_request *q = (const struct key_request *)held;
+	rk_index ignored;
+
+	if (n->keyed->applied != machine_applied(n->machine) ||
+	    (q->round && !q->was_confirmed &&
+	     confirm_is_done(n, q->round, &ignored)))
+		return n->now_ms; /* This happened after keyed_tick(). */
+	return n->keyed->is_allowed ? held->until_ms : n->now_ms + RAISE_MS;
+}
+
+static void
+request_free(struct node *n, struct waiter *held)
+{
+	struct key_request *q = (struct key_request *)held;
+
+	if (q->w)
+		append_wait_free(&n->appends->spare, q->w);
+	key_terms_close(&q->terms);
+	mem_free(q);
+}
+
+static const struct waiter_type request_type = {advance_held, deadline_ms,
+						request_free};
+
 void
 keyed_handle(struct node *n, struct inbound_request *r)
 {
-	struct keyed *k = n->keyed;
+	struct waiter_list *requests = &n->keyed->requests;
 	struct key_request *q;
+	bool is_done;
 
 	if (!proxy_check_leader(n, r, keyed_handle))
 		return;
 	q = mem_alloc(1, sizeof *q);
-	q->request = r;
+	q->held.type = &request_type;
+	q->held.request = r;
 	q->came_ms = n->now_ms;
-	q->until_ms = n->now_ms + (inbound_header(r, "Raft-Wait-Ms")
-					   ? ROUND_MS + proxy_patience_ms(r)
-					   : PATIENCE_MS);
-	if (!read_request(n, q)) {
-		end(n, q);
-		return;
-	}
+	q->held.until_ms =
+		n->now_ms + (inbound_header(r, "Raft-Wait-Ms")
+				     ? ROUND_MS + proxy_patience_ms(r)
+				     : PATIENCE_MS);
+	is_done = !read_request(n, q);
 	/* Most requests need not wait for others. */
-	if (!k->head) {
+	if (!is_done && !requests->head) {
 		claims_begin_round(&n->appends->claims);
-		if (advance(n, q)) {
-			end(n, q);
-			return;
-		}
+		is_done = advance(n, q);
 	}
-	*k->tail = q;
-	k->tail = &q->next;
+	if (is_done)
+		request_free(n, &q->held);
+	else
+		waiter_add(n, requests, &q->held);
 }
 
 void
 keyed_tick(struct node *n)
 {
-	struct keyed *k = n->keyed;
-	struct key_request **link = &k->head, *q;
-	rk_index ignored;
-
-	k->applied = machine_applied(n->machine);
+	n->keyed->applied = machine_applied(n->machine);
 	claims_begin_round(&n->appends->claims);
-	while ((q = *link)) {
-		if (!advance(n, q)) {
-			q->was_confirmed =
-				q->round &&
-				confirm_is_done(n, q->round, &ignored);
-			link = &q->next;
-			continue;
-		}
-		*link = q->next;
-		end(n, q);
-	}
-	k->tail = link;
-	/* After the renewals that have come. */
+	waiter_list_advance(n, &n->keyed->requests);
+	/* After the renewals that have arrived. */
 	leases_tick(n);
 }
 
 uint64_t
 keyed_deadline_ms(const struct node *n)
 {
-	const struct keyed *k = n->keyed;
-	uint64_t deadline = n->leasing.next_ms, at;
-	const struct key_request *q;
-	rk_index ignored;
-
-	for (q = k->head; q; q = q->next) {
-		at = q->until_ms;
-		if (k->applied != machine_applied(n->machine) ||
-		    (q->round && !q->was_confirmed &&
-		     confirm_is_done(n, q->round, &ignored)))
-			at = n->now_ms; /* This came after keyed_tick(). */
-		else if (!k->is_allowed)
-			at = n->now_ms + RAISE_MS;
-		if (!deadline || at < deadline)
-			deadline = at;
-	}
-	return deadline;
+	return deadline_min(n->leasing.next_ms,
+			    waiter_list_deadline_ms(n, &n->keyed->requests));
 }

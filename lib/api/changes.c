@@ -42,28 +42,12 @@ struct changes {
 	uint64_t awake_ms;
 };
 
-struct changes *
-changes_new(void)
-{
-	struct changes *all = mem_alloc(1, sizeof *all);
-
-	all->tail = &all->head;
-	all->last_token = TOKEN_FIRST;
-	return all;
-}
-
 void
-changes_free(struct changes *all)
+changes_open(struct node *n)
 {
-	struct change *c;
-
-	if (!all)
-		return;
-	while ((c = all->head)) {
-		all->head = c->next;
-		change_free(c);
-	}
-	mem_free(all);
+	n->changes = mem_alloc(1, sizeof *n->changes);
+	n->changes->tail = &n->changes->head;
+	n->changes->last_token = TOKEN_FIRST;
 }
 
 void
@@ -72,6 +56,7 @@ changes_push(struct node *n, struct change *c)
 	c->next = NULL;
 	*n->changes->tail = c;
 	n->changes->tail = &c->next;
+	node_wake(n);
 }
 
 /* Take out the first change. */
@@ -84,6 +69,14 @@ pop(struct changes *all)
 	if (!all->head)
 		all->tail = &all->head;
 	return c;
+}
+
+void
+changes_close(struct node *n)
+{
+	while (n->changes->head)
+		change_free(pop(n->changes));
+	mem_free(n->changes);
 }
 
 void

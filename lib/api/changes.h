@@ -83,8 +83,8 @@ bool changes_is_young(const struct node *n);
 /* The members from which the leader has heard recently, and itself. */
 void changes_up(const struct node *n, struct id_set *up);
 
-struct changes *changes_new(void);
-void changes_free(struct changes *changes);
+void changes_open(struct node *n);
+void changes_close(struct node *n);
 
 /* Handle a result of the core; false if it does not belong to a change. */
 bool changes_result(struct node *n, const struct effect_result *result);
@@ -105,8 +105,5 @@ struct change *own_change(const struct node *n, enum wish_type type);
 
 void members_handle(struct node *n, struct inbound_request *r);
 void handover_handle(struct node *n, struct inbound_request *r);
-void handover_tick(struct node *n);
-uint64_t handover_deadline_ms(const struct node *n);
-void handovers_free(struct handover *list);
 
 #endif /* API_CHANGES_H */

@@ -6,6 +6,7 @@
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/proxy.h"
+#include "api/waiter.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/mem.h"
@@ -518,13 +519,6 @@ members_handle(struct node *n, struct inbound_request *r)
 /* The request is answered when another member leads, or when the leader has
  * given up, which it does after an election timeout. */
 
-/* A request that is not answered yet. */
-struct handover {
-	struct handover *next;
-	struct inbound_request *request;
-	uint64_t until_ms;
-};
-
 static void
 handover_reply(struct node *n, struct inbound_request *r, rk_id to,
 	       bool dry_run)
@@ -591,12 +585,43 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	return can;
 }
 
+/* Answer `h` if the result is known. */
+static bool
+handover_decide(struct node *n, struct waiter *h)
+{
+	rk_id leader = core_leader(n->core);
+
+	if (node_is_leader(n)) {
+		if (core_is_transferring(n->core))
+			return false;
+		reply_problem(
+			n, h->request, PROBLEM_CONFLICT,
+			"it must be up and have caught up; see raft-status",
+			"the other member did not take over within an "
+			"election timeout; %" PRIu64 " leads still",
+			n->self.id);
+		return true;
+	}
+	if (leader) {
+		handover_reply(n, h->request, leader, false);
+		return true;
+	}
+	if (!waiter_is_expired(n, h))
+		return false;
+	reply_problem(n, h->request, PROBLEM_OUTCOME_UNKNOWN,
+		      "raft-status --wait=leader says who leads",
+		      "leadership was given up, and nobody has taken it yet");
+	return true;
+}
+
+static const struct waiter_type handover_type = {.advance = handover_decide};
+
 static void
 handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 {
 	struct event ev = {.type = EVENT_TRANSFER,
 			   .as.transfer_to = to ? to : space_successor(n)};
-	struct handover *h;
+	struct waiter *h;
 	int rc;
 
 	rc = node_step(n, &ev, NULL);
@@ -607,10 +632,10 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 	}
 	trace_line(n->trace, TRACE_INFO, "handing leadership over");
 	h = mem_alloc(1, sizeof *h);
+	h->type = &handover_type;
 	h->request = r;
 	h->until_ms = n->now_ms + 3 * n->settings.core.election_timeout_max_ms;
-	h->next = n->handovers;
-	n->handovers = h;
+	waiter_add(n, &n->waiters, h);
 }
 
 void
@@ -632,66 +657,4 @@ handover_handle(struct node *n, struct inbound_request *r)
 		handover_reply(n, r, to, true);
 	else
 		handover_begin(n, r, to);
-}
-
-/* Answer `h` if the result is known. */
-static bool
-handover_decide(struct node *n, const struct handover *h)
-{
-	rk_id leader = core_leader(n->core);
-
-	if (node_is_leader(n)) {
-		if (core_is_transferring(n->core))
-			return false;
-		reply_problem(
-			n, h->request, PROBLEM_CONFLICT,
-			"it must be up and have caught up; see raft-status",
-			"the other member did not take over within an "
-			"election timeout; %" PRIu64 " leads still",
-			n->self.id);
-		return true;
-	}
-	if (leader) {
-		handover_reply(n, h->request, leader, false);
-		return true;
-	}
-	if (n->now_ms < h->until_ms && !n->ending.is_stopping)
-		return false;
-	reply_problem(n, h->request, PROBLEM_OUTCOME_UNKNOWN,
-		      "raft-status --wait=leader says who leads",
-		      "leadership was given up, and nobody has taken it yet");
-	return true;
-}
-
-void
-handover_tick(struct node *n)
-{
-	struct handover **link = &n->handovers;
-	struct handover *h;
-
-	while ((h = *link)) {
-		if (handover_decide(n, h)) {
-			*link = h->next;
-			mem_free(h);
-		} else {
-			link = &h->next;
-		}
-	}
-}
-
-uint64_t
-handover_deadline_ms(const struct node *n)
-{
-	return n->handovers ? n->handovers->until_ms : 0;
-}
-
-void
-handovers_free(struct handover *list)
-{
-	struct handover *h;
-
-	while ((h = list)) {
-		list = h->next;
-		mem_free(h);
-	}
 }

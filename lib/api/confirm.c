@@ -51,16 +51,16 @@ struct confirms {
 	struct sight sights[2];
 };
 
-struct confirms *
-confirms_new(void)
+void
+confirms_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct confirms));
+	n->confirms = mem_alloc(1, sizeof *n->confirms);
 }
 
 void
-confirms_free(struct confirms *c)
+confirms_close(struct node *n)
 {
-	mem_free(c);
+	mem_free(n->confirms);
 }
 
 uint64_t

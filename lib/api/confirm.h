@@ -5,8 +5,8 @@
 
 #include "node/node.h"
 
-struct confirms *confirms_new(void);
-void confirms_free(struct confirms *c);
+void confirms_open(struct node *n);
+void confirms_close(struct node *n);
 /* The number of the round for which a new read must wait. The read waits until
  * `until_ms` at the latest. */
 uint64_t confirm_want(struct node *n, uint64_t until_ms);

@@ -30,16 +30,16 @@ struct invites {
 	size_t count;
 };
 
-struct invites *
-invites_new(void)
+void
+invites_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct invites));
+	n->invites = mem_alloc(1, sizeof *n->invites);
 }
 
 void
-invites_free(struct invites *i)
+invites_close(struct node *n)
 {
-	mem_free(i);
+	mem_free(n->invites);
 }
 
 static void

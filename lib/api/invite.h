@@ -9,8 +9,8 @@
 
 struct invites;
 
-struct invites *invites_new(void);
-void invites_free(struct invites *i);
+void invites_open(struct node *n);
+void invites_close(struct node *n);
 
 /* POST /v1/invitations: invite a member. The reply has a word that works
  * once. */

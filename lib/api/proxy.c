@@ -575,19 +575,17 @@ hop_doubt(struct node *n)
 
 /* ---- parking ---- */
 
-struct proxies *
-proxies_new(void)
+void
+proxies_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct proxies));
+	n->proxies = mem_alloc(1, sizeof *n->proxies);
 }
 
 void
-proxies_free(struct proxies *p)
+proxies_close(struct node *n)
 {
-	if (!p)
-		return;
-	mem_free(p->parked);
-	mem_free(p);
+	mem_free(n->proxies->parked);
+	mem_free(n->proxies);
 }
 
 static void
@@ -813,8 +811,9 @@ proxy_deadline_ms(const struct node *n)
 {
 	const struct proxies *p = n->proxies;
 	bool can_go =
-		proxy_is_outside(n) ||
-		(members_leader_url(n) && (has_room(n) || node_is_leader(n)));
+		p->count &&
+		(proxy_is_outside(n) ||
+		 (members_leader_url(n) && (has_room(n) || node_is_leader(n))));
 	const struct forward *f;
 	uint64_t deadline = 0;
 	size_t i;
@@ -826,12 +825,9 @@ proxy_deadline_ms(const struct node *n)
 
 		if (can_go && go_ms < at)
 			at = go_ms ? go_ms : n->now_ms;
-		if (!deadline || at < deadline)
-			deadline = at;
+		deadline = deadline_min(deadline, at);
 	}
-	for (f = p->forwards; f; f = f->next) {
-		if (f->until_ms && (!deadline || f->until_ms < deadline))
-			deadline = f->until_ms;
-	}
+	for (f = p->forwards; f; f = f->next)
+		deadline = deadline_min(deadline, f->until_ms);
 	return deadline;
 }

@@ -5,8 +5,8 @@
 
 #include "node/node.h"
 
-struct proxies *proxies_new(void);
-void proxies_free(struct proxies *p);
+void proxies_open(struct node *n);
+void proxies_close(struct node *n);
 /* How long a request may wait for a leader or its answer, in ms. */
 uint64_t proxy_patience_ms(const struct inbound_request *r);
 

@@ -15,9 +15,11 @@
 
 #include <assert.h>
 #include <stdatomic.h>
+#include <stddef.h>
 
 #include "api/confirm.h"
 #include "api/proxy.h"
+#include "api/waiter.h"
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "node/reply.h"
@@ -26,9 +28,6 @@
  * work for clients that have left. */
 #define PLACES  8U
 #define THREADS 32U
-
-/* Time between checks whether a client is still there. */
-#define LOOK_MS 1000
 
 /* A state of the machine: it has done the entries up to `index`. */
 struct mark {
@@ -44,6 +43,9 @@ enum stage {
 };
 
 struct question {
+	/* Its request is NULL if the client has left. It waits for `mark` until
+	 * held.until_ms. */
+	struct waiter held;
 	struct job job;
 	/* For the thread. */
 	struct queries *queries;
@@ -52,25 +54,19 @@ struct question {
 	enum rk_code rc;
 	struct rk_error err;
 	/* For the reactor. */
-	struct inbound_request *request; /* NULL: the client has left. */
 	enum stage stage;
 	enum level level;
 	struct mark mark;
-	uint64_t round;    /* In confirm.c; 0: none yet. */
-	uint64_t until_ms; /* When to give up waiting for `mark`. */
-	uint64_t look_ms;  /* When to look whether the client is there. */
+	uint64_t round; /* In confirm.c; 0: none yet. */
 	size_t thread;
 	bool is_void; /* The machine began anew while it was asked. */
-	struct question *next;
 };
 
 struct queries {
 	const struct rk_machine *machine; /* NULL: it answers no questions. */
 	bool has_machine;
 	int event_fd;
-	atomic_bool is_over;    /* No question may begin. */
-	struct question *list;  /* In the order in which they came. */
-	struct question **tail; /* Where the next one goes. */
+	atomic_bool is_over; /* No question may begin. */
 	struct janitor *threads[THREADS];
 	struct question *asked[THREADS]; /* NULL: the thread is idle. */
 	/* What the machine has done, as far as is known; and the state that is
@@ -79,50 +75,39 @@ struct queries {
 	struct mark next;
 };
 
-static void
-question_free(struct question *q)
+void
+queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
 {
-	bytes_close(&q->text);
-	rk_replies_free(q->reply);
-	mem_free(q);
-}
-
-struct queries *
-queries_new(const struct rk_machine *machine, int event_fd)
-{
-	struct queries *qs = mem_alloc(1, sizeof *qs);
+	struct queries *qs = n->queries = mem_alloc(1, sizeof *qs);
 
 	qs->has_machine = machine != NULL;
 	qs->machine = machine && machine->query ? machine : NULL;
 	qs->event_fd = event_fd;
-	qs->tail = &qs->list;
 	atomic_init(&qs->is_over, false);
-	return qs;
 }
 
 void
-queries_stop(struct queries *qs)
+queries_stop(struct node *n)
 {
-	if (qs)
-		atomic_store(&qs->is_over, true);
+	atomic_store(&n->queries->is_over, true);
 }
 
 void
-queries_free(struct queries *qs)
+queries_close(struct node *n)
 {
-	struct question *q;
 	size_t i;
 
-	if (!qs)
-		return;
-	assert(atomic_load(&qs->is_over));
+	assert(atomic_load(&n->queries->is_over));
 	for (i = 0; i < THREADS; i++)
-		janitor_close(qs->threads[i]);
-	while ((q = qs->list)) {
-		qs->list = q->next;
-		question_free(q);
-	}
-	mem_free(qs);
+		janitor_close(n->queries->threads[i]);
+	mem_free(n->queries);
+}
+
+static struct question *
+question_of(struct job *job)
+{
+	return (struct question *)((char *)job -
+				   offsetof(struct question, job));
 }
 
 /* ---- on a question's thread ---- */
@@ -130,7 +115,7 @@ queries_free(struct queries *qs)
 static void
 run_question(struct job *job)
 {
-	struct question *q = (struct question *)job;
+	struct question *q = question_of(job);
 	const struct rk_machine *m = q->queries->machine;
 
 	if (atomic_load(&q->queries->is_over))
@@ -183,13 +168,13 @@ find_mark(struct node *n, struct question *q)
 		return true;
 	}
 	if (proxy_is_outside(n)) {
-		proxy_refuse_outside(n, q->request);
+		proxy_refuse_outside(n, q->held.request);
 		return false;
 	}
 	if (q->level == LEVEL_LEADER && node_is_leader(n))
 		q->mark = mark_applied(n);
 	else if (!q->round)
-		q->round = confirm_want(n, q->until_ms);
+		q->round = confirm_want(n, q->held.until_ms);
 	else if (confirm_is_done(n, q->round, &q->mark.index))
 		q->level = LEVEL_LINEARIZABLE;
 	return true;
@@ -200,7 +185,7 @@ find_mark(struct node *n, struct question *q)
 static void
 done_question(struct job *job)
 {
-	struct question *q = (struct question *)job;
+	struct question *q = question_of(job);
 
 	assert(q->stage == STAGE_ASKED);
 	q->stage = STAGE_ANSWERED;
@@ -216,7 +201,7 @@ find_thread(const struct queries *qs)
 	for (i = 0; i < THREADS; i++) {
 		if (!qs->asked[i])
 			idle = idle < i ? idle : i;
-		else if (qs->asked[i]->request)
+		else if (qs->asked[i]->held.request)
 			places++;
 	}
 	return places < PLACES ? idle : THREADS;
@@ -231,7 +216,7 @@ ask(struct node *n, struct question *q, size_t thread)
 
 	if (!qs->threads[thread] &&
 	    janitor_open(qs->event_fd, &qs->threads[thread], &err)) {
-		reply_problem(n, q->request, PROBLEM_BUSY, NULL, "%s",
+		reply_problem(n, q->held.request, PROBLEM_BUSY, NULL, "%s",
 			      err.text);
 		return false;
 	}
@@ -251,30 +236,27 @@ give_up(struct node *n, struct question *q)
 	const char *hint = "level=stale asks the machine as it is";
 
 	if (q->level == LEVEL_STALE)
-		reply_problem(n, q->request, PROBLEM_NO_LEADER,
+		reply_problem(n, q->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "the machine is still beginning");
 	else if (!q->mark.index)
-		reply_problem(n, q->request, PROBLEM_NO_LEADER, hint,
+		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, hint,
 			      "no leader has confirmed the question");
 	else
-		reply_problem(n, q->request, PROBLEM_NO_LEADER, hint,
+		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, hint,
 			      "the machine has not done all entries yet");
 }
 
 /* Ask the machine, if it is ready and there is a place. True: the question was
  * refused. */
 static bool
-advance(struct node *n, struct question *q)
+try_to_ask(struct node *n, struct question *q)
 {
-	const char *why;
+	const char *why = feed_trouble(n);
 	size_t thread;
 
-	if (q->stage != STAGE_WAITING)
-		return false;
-	why = feed_trouble(n);
 	if (why) {
-		reply_problem(n, q->request, PROBLEM_INTERNAL,
+		reply_problem(n, q->held.request, PROBLEM_INTERNAL,
 			      "ask another member", "%s", why);
 		return true;
 	}
@@ -284,7 +266,7 @@ advance(struct node *n, struct question *q)
 		thread = find_thread(n->queries);
 		return thread < THREADS && !ask(n, q, thread);
 	}
-	if (n->now_ms < q->until_ms && !n->ending.is_stopping)
+	if (!waiter_is_expired(n, &q->held))
 		return false;
 	give_up(n, q);
 	return true;
@@ -295,7 +277,7 @@ advance(struct node *n, struct question *q)
 static void
 answer(struct node *n, struct question *q)
 {
-	struct inbound_request *r = q->request;
+	struct inbound_request *r = q->held.request;
 	struct rk_replies *reply = q->reply;
 
 	if (q->is_void) {
@@ -323,48 +305,61 @@ answer(struct node *n, struct question *q)
 	}
 }
 
-/* Look after a question: its client, and what the machine has answered. True:
- * it is over. */
-static bool
-look_after(struct node *n, struct question *q)
-{
-	/* What it is asked now, it may answer before it has done all entries
-	 * again. */
-	if (q->stage != STAGE_WAITING && !feed_has_done(n, q->mark.index))
-		q->is_void = true;
-	if (q->request && q->stage == STAGE_ANSWERED) {
-		answer(n, q);
-		q->request = NULL;
-	}
-	if (q->request && n->now_ms >= q->look_ms) {
-		q->look_ms = n->now_ms + LOOK_MS;
-		if (inbound_has_left(q->request)) {
-			reply_problem(n, q->request, PROBLEM_BAD_REQUEST, NULL,
-				      "the client did not wait");
-			q->request = NULL;
-		}
-	}
-	return !q->request && q->stage != STAGE_ASKED;
-}
-
-/* Call `step` for each question, in order, and free those for which it returns
- * true. */
 static void
-for_each(struct node *n, bool (*step)(struct node *n, struct question *q))
+check_client(struct node *n, struct question *q)
 {
-	struct question **link = &n->queries->list;
-	struct question *q;
-
-	while ((q = *link)) {
-		if (!step(n, q)) {
-			link = &q->next;
-			continue;
-		}
-		*link = q->next;
-		question_free(q);
-	}
-	n->queries->tail = link;
+	if (!q->held.request || !waiter_has_left(n, &q->held))
+		return;
+	reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST, NULL,
+		      "the client did not wait");
+	q->held.request = NULL;
 }
+
+static bool
+advance(struct node *n, struct waiter *held)
+{
+	struct question *q = (struct question *)held;
+
+	if (atomic_load(&n->queries->is_over))
+		return false; /* inbound_close() answers it. */
+	if (q->stage == STAGE_WAITING) {
+		check_client(n, q);
+		return !held->request || try_to_ask(n, q);
+	}
+	/* A restarted machine may answer before it has applied all entries
+	 * again. */
+	if (!feed_has_done(n, q->mark.index))
+		q->is_void = true;
+	if (held->request && q->stage == STAGE_ANSWERED)
+		answer(n, q);
+	return q->stage == STAGE_ANSWERED;
+}
+
+static uint64_t
+deadline_ms(const struct node *n, const struct waiter *held)
+{
+	const struct question *q = (const struct question *)held;
+
+	if (!held->request)
+		return 0;
+	return q->stage == STAGE_WAITING && held->until_ms > n->now_ms
+		       ? deadline_min(held->check_ms, held->until_ms)
+		       : held->check_ms;
+}
+
+static void
+question_free(struct node *n, struct waiter *held)
+{
+	struct question *q = (struct question *)held;
+
+	(void)n;
+	bytes_close(&q->text);
+	rk_replies_free(q->reply);
+	mem_free(q);
+}
+
+static const struct waiter_type question_type = {advance, deadline_ms,
+						 question_free};
 
 void
 query_tick(struct node *n)
@@ -377,29 +372,11 @@ query_tick(struct node *n)
 	for (i = 0; i < THREADS; i++) {
 		if (qs->asked[i])
 			janitor_poll(qs->threads[i]);
+		/* Still running. If its client has left, its place is free. */
+		if (qs->asked[i])
+			check_client(n, qs->asked[i]);
 	}
 	note_done(n);
-	for_each(n, look_after); /* First: this makes places free. */
-	for_each(n, advance);
-}
-
-uint64_t
-query_deadline_ms(const struct node *n)
-{
-	const struct question *q;
-	uint64_t deadline = 0, at;
-
-	for (q = n->queries->list; q; q = q->next) {
-		if (!q->request)
-			continue;
-		at = q->look_ms;
-		if (q->stage == STAGE_WAITING && q->until_ms > n->now_ms &&
-		    q->until_ms < at)
-			at = q->until_ms;
-		if (!deadline || at < deadline)
-			deadline = at;
-	}
-	return deadline;
 }
 
 /* ---- in ---- */
@@ -445,14 +422,14 @@ query_handle(struct node *n, struct inbound_request *r)
 	if (!level_parse(n, r, &level) || !take_text(n, r, &text))
 		return;
 	q = mem_alloc(1, sizeof *q);
+	q->held.type = &question_type;
 	q->queries = qs;
 	q->text = text;
-	q->request = r;
+	q->held.request = r;
 	q->level = level;
-	q->until_ms = n->now_ms + proxy_patience_ms(r);
-	q->look_ms = n->now_ms + LOOK_MS;
+	q->held.until_ms = n->now_ms + proxy_patience_ms(r);
+	q->held.check_ms = n->now_ms + WAITER_CHECK_MS;
 	if (level == LEVEL_LINEARIZABLE)
-		q->round = confirm_want(n, q->until_ms);
-	*qs->tail = q;
-	qs->tail = &q->next;
+		q->round = confirm_want(n, q->held.until_ms);
+	waiter_add(n, &n->waiters, &q->held);
 }

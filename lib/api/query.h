@@ -7,16 +7,17 @@
 #include "machine/replies.h"
 #include "node/node.h"
 
-/* `machine` may be NULL. The threads of the questions write to `event_fd`. */
-struct queries *queries_new(const struct rk_machine *machine, int event_fd);
-/* Let no question begin any more. NULL is fine here and below. */
-void queries_stop(struct queries *qs);
-/* Waits for the questions that are under way, so tell the machine to stop
- * before. Their requests stay without an answer. */
-void queries_free(struct queries *qs);
+/* `machine` may be NULL. The threads of the queries write to `event_fd`. */
+void queries_open(struct node *n, const struct rk_machine *machine,
+		  int event_fd);
+/* Start no more queries. */
+void queries_stop(struct node *n);
+/* Waits for the running queries, so stop the machine first. Their requests
+ * stay unanswered. */
+void queries_close(struct node *n);
 
 void query_handle(struct node *n, struct inbound_request *r);
+/* Collect the machine's answers. Call this before the waiters are advanced. */
 void query_tick(struct node *n);
-uint64_t query_deadline_ms(const struct node *n);
 
 #endif /* API_QUERY_H */

@@ -16,6 +16,7 @@
 #include "api/confirm.h"
 #include "api/proxy.h"
 #include "api/reads.h"
+#include "api/waiter.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
@@ -29,9 +30,6 @@
 #define POLL_MS     300000
 #define KEY_POLL_MS 30000
 
-/* Time between checks whether a client that waits for a key is still there. */
-#define LOOK_MS 1000
-
 /* Time between attempts to read what is damaged, and is being mended. */
 #define MEND_MS 50
 
@@ -42,7 +40,8 @@ enum stage {
 };
 
 struct read {
-	struct inbound_request *request;
+	/* At held.until_ms it fails, or is answered without new entries. */
+	struct waiter held;
 	struct log_reader reader;
 	enum stage stage;
 	enum level level;
@@ -52,17 +51,12 @@ struct read {
 	uint64_t poll_ms; /* wait=; 0: none. */
 	uint64_t round;   /* Its round in confirm.c. */
 	rk_index index;   /* Answer when entries up to here are applied. */
-	uint64_t look_ms; /* When to look whether the client is still there. */
 	uint64_t mend_ms; /* The entries are damaged: try again then. */
-	/* When to give up, or to answer without new entries. */
-	uint64_t until_ms;
 	struct key_tags wanted; /* If-Match; without it, any entry. */
 	struct key_tags known;  /* If-None-Match; without it, no entry. */
-	struct read *next;
 };
 
 struct reads {
-	struct read *list;
 	struct follower *followers;
 	/* When one of them has something to do; 0: look at each. There may be
 	 * ten thousand. */
@@ -174,8 +168,10 @@ follower_next(void *user, struct bytes *out)
 	}
 	done = log_reader_is_done(&f->reader);
 	f->looking = !done && !out->len;
-	if (f->looking)
+	if (f->looking) {
 		n->reads->due_ms = 0;
+		node_wake(n);
+	}
 	if (!out->len && f->ping_due)
 		bytes_append_char(out, '\n');
 	f->ping_due = false;
@@ -273,7 +269,7 @@ due_ms(const struct node *n, const struct follower *f)
 	return f->looking ? n->now_ms : at;
 }
 
-static void
+void
 followers_tick(struct node *n)
 {
 	struct reads *all = n->reads;
@@ -296,7 +292,7 @@ followers_tick(struct node *n)
 	}
 }
 
-static uint64_t
+uint64_t
 followers_deadline_ms(const struct node *n)
 {
 	const struct reads *all = n->reads;
@@ -309,8 +305,11 @@ followers_deadline_ms(const struct node *n)
 /* ---- reads ---- */
 
 static void
-read_free(struct read *read)
+read_free(struct node *n, struct waiter *held)
 {
+	struct read *read = (struct read *)held;
+
+	(void)n;
 	log_reader_close(&read->reader);
 	mem_free(read->key);
 	mem_free(read->wanted.list);
@@ -318,24 +317,16 @@ read_free(struct read *read)
 	mem_free(read);
 }
 
-struct reads *
-reads_new(void)
+void
+reads_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct reads));
+	n->reads = mem_alloc(1, sizeof *n->reads);
 }
 
 void
-reads_free(struct reads *reads)
+reads_close(struct node *n)
 {
-	struct read *read;
-
-	if (!reads)
-		return;
-	while ((read = reads->list)) {
-		reads->list = read->next;
-		read_free(read);
-	}
-	mem_free(reads);
+	mem_free(n->reads);
 }
 
 /* ---- headers ---- */
@@ -343,9 +334,9 @@ reads_free(struct reads *reads)
 static void
 say_level(struct node *n, const struct read *read)
 {
-	inbound_add_number(read->request, "Raft-First",
+	inbound_add_number(read->held.request, "Raft-First",
 			   history_first(machine_history(n->machine)));
-	level_say(read->request, read->level,
+	level_say(read->held.request, read->level,
 		  read->level == LEVEL_LINEARIZABLE ? 0 : confirm_age_ms(n));
 }
 
@@ -358,11 +349,12 @@ wait_for_mending(const struct node *n, struct read *read)
 {
 	/* The time of `wait=` may be short. */
 	if (!read->mend_ms)
-		read->until_ms = n->now_ms + proxy_patience_ms(read->request);
+		read->held.until_ms =
+			n->now_ms + proxy_patience_ms(read->held.request);
 	read->mend_ms = n->now_ms + MEND_MS;
-	if (read->mend_ms > read->until_ms)
-		read->mend_ms = read->until_ms;
-	return n->now_ms < read->until_ms && !n->ending.is_stopping;
+	if (read->mend_ms > read->held.until_ms)
+		read->mend_ms = read->held.until_ms;
+	return !waiter_is_expired(n, &read->held);
 }
 
 /* Answer with the data of an entry; `row` if that is the newest one of a key.
@@ -370,7 +362,7 @@ wait_for_mending(const struct node *n, struct read *read)
 static bool
 serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 {
-	struct inbound_request *r = read->request;
+	struct inbound_request *r = read->held.request;
 	struct bytes data = {0};
 	bool is_damaged;
 	struct line line;
@@ -402,7 +394,8 @@ begin_poll(struct node *n, struct read *read)
 {
 	read->stage = STAGE_POLL;
 	read->index = machine_applied(n->machine) + 1;
-	read->look_ms = read->key ? n->now_ms + LOOK_MS : UINT64_MAX;
+	read->held.check_ms =
+		read->key ? n->now_ms + WAITER_CHECK_MS : UINT64_MAX;
 }
 
 /* Answer a read of a range; false if it still waits for entries. */
@@ -417,7 +410,7 @@ serve_range(struct node *n, struct read *read)
 		bytes_close(&body);
 		if (wait_for_mending(n, read))
 			return false;
-		reply_problem(n, read->request, PROBLEM_INTERNAL, NULL,
+		reply_problem(n, read->held.request, PROBLEM_INTERNAL, NULL,
 			      "the history cannot be read");
 		return true;
 	}
@@ -426,22 +419,24 @@ serve_range(struct node *n, struct read *read)
 		if (!body.len && !done)
 			return false; /* There is more to read. */
 		if (!body.len && !log_reader_is_over(reader) &&
-		    n->now_ms < read->until_ms && !n->ending.is_stopping) {
+		    !waiter_is_expired(n, &read->held)) {
 			begin_poll(n, read);
 			return false;
 		}
-		inbound_add_number(read->request, "Raft-Next", reader->next);
+		inbound_add_number(read->held.request, "Raft-Next",
+				   reader->next);
 	} else if (!done) {
 		/* Stop at the last entry of now: with many new entries and a
 		 * slow client, the reply might never end. */
 		if (reader->to > machine_applied(n->machine))
 			reader->to = machine_applied(n->machine);
 		say_level(n, read);
-		followers_add(n, read->request, FOLLOW_TO_END, reader, &body);
+		followers_add(n, read->held.request, FOLLOW_TO_END, reader,
+			      &body);
 		return true;
 	}
 	say_level(n, read);
-	reply_send(n, read->request, 200,
+	reply_send(n, read->held.request, 200,
 		   reader->raw ? "application/octet-stream"
 			       : "application/x-ndjson",
 		   &body);
@@ -455,8 +450,8 @@ say_unchanged(struct node *n, struct read *read, rk_index index)
 	struct bytes none = {0};
 
 	say_level(n, read);
-	reply_add_tag(read->request, index);
-	reply_send(n, read->request, 304, NULL, &none);
+	reply_add_tag(read->held.request, index);
+	reply_send(n, read->held.request, 304, NULL, &none);
 }
 
 /* Answer a read of a key; false if it still waits for a change. */
@@ -464,7 +459,7 @@ static bool
 serve_key(struct node *n, struct read *read)
 {
 	struct slice key = {(const uint8_t *)read->key, strlen(read->key)};
-	struct inbound_request *r = read->request;
+	struct inbound_request *r = read->held.request;
 	struct key_entry entry = {0};
 	bool is_known;
 
@@ -480,8 +475,8 @@ serve_key(struct node *n, struct read *read)
 		return true;
 	}
 	is_known = key_tags_have(&read->known, entry.index, FIELD_WEAK);
-	if (is_known && read->poll_ms && n->now_ms < read->until_ms &&
-	    !n->ending.is_stopping && !inbound_has_left(r)) {
+	if (is_known && read->poll_ms && !waiter_is_expired(n, &read->held) &&
+	    !inbound_has_left(r)) {
 		begin_poll(n, read);
 		return false;
 	}
@@ -508,11 +503,11 @@ serve(struct node *n, struct read *read)
 		return serve_key(n, read);
 	if (read->reader.wants_table)
 		log_reader_take_table(&read->reader);
-	if (log_reader_refuse(&read->reader, read->request))
+	if (log_reader_refuse(&read->reader, read->held.request))
 		return true;
 	if (read->follows) {
 		say_level(n, read);
-		followers_add(n, read->request,
+		followers_add(n, read->held.request,
 			      read->level == LEVEL_STALE ? FOLLOW_HERE : FOLLOW,
 			      &read->reader, &none);
 		return true;
@@ -534,15 +529,15 @@ static void
 give_up(struct node *n, struct read *read)
 {
 	if (read->stage == STAGE_CONFIRM)
-		reply_problem(n, read->request, PROBLEM_NO_LEADER,
+		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "level=stale reads what this member has",
 			      "no leader has confirmed the read");
 	else if (needs_table(read) && !key_table(n))
-		reply_problem(n, read->request, PROBLEM_NO_LEADER,
+		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "this member is still reading its keys");
 	else
-		reply_problem(n, read->request, PROBLEM_NO_LEADER,
+		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "level=stale reads what this member has",
 			      "this member has not applied all entries yet");
 }
@@ -554,20 +549,20 @@ static bool
 confirm(struct node *n, struct read *read)
 {
 	if (!node_is_leader(n) &&
-	    inbound_header(read->request, "Raft-Forwarded")) {
-		reply_problem(n, read->request, PROBLEM_HOPS, NULL,
+	    inbound_header(read->held.request, "Raft-Forwarded")) {
+		reply_problem(n, read->held.request, PROBLEM_HOPS, NULL,
 			      "forwarded here, but this is not the leader");
 		return false;
 	}
 	if (proxy_is_outside(n)) {
-		proxy_refuse_outside(n, read->request);
+		proxy_refuse_outside(n, read->held.request);
 		return false;
 	}
 	if (read->level == LEVEL_LEADER && node_is_leader(n)) {
 		read->stage = STAGE_APPLY;
 		read->index = machine_applied(n->machine);
 	} else if (!read->round) {
-		read->round = confirm_want(n, read->until_ms);
+		read->round = confirm_want(n, read->held.until_ms);
 	} else if (confirm_is_done(n, read->round, &read->index)) {
 		read->stage = STAGE_APPLY;
 		read->level = LEVEL_LINEARIZABLE;
@@ -584,14 +579,16 @@ is_due(const struct node *n, const struct read *read)
 	if (read->index <= machine_applied(n->machine))
 		return true;
 	return read->stage == STAGE_POLL &&
-	       (n->now_ms >= read->until_ms || n->now_ms >= read->look_ms ||
-		n->ending.is_stopping);
+	       (waiter_is_expired(n, &read->held) ||
+		n->now_ms >= read->held.check_ms);
 }
 
 /* Do the next step of a read; true if it is done. */
 static bool
-advance(struct node *n, struct read *read)
+advance(struct node *n, struct waiter *held)
 {
+	struct read *read = (struct read *)held;
+
 	if (read->stage == STAGE_CONFIRM && !confirm(n, read))
 		return true;
 	if (is_due(n, read)) {
@@ -599,16 +596,38 @@ advance(struct node *n, struct read *read)
 		 * send. */
 		if (read->poll_ms && read->stage == STAGE_APPLY &&
 		    !read->mend_ms)
-			read->until_ms = n->now_ms + read->poll_ms;
+			read->held.until_ms = n->now_ms + read->poll_ms;
 		return serve(n, read);
 	}
-	if (n->now_ms < read->until_ms && !n->ending.is_stopping)
+	if (!waiter_is_expired(n, &read->held))
 		return false;
 	give_up(n, read);
 	return true;
 }
 
-/* ---- in ---- */
+static uint64_t
+deadline_ms(const struct node *n, const struct waiter *held)
+{
+	const struct read *read = (const struct read *)held;
+	uint64_t at = is_due(n, read) ? n->now_ms : held->until_ms;
+
+	if (read->stage == STAGE_POLL)
+		at = deadline_min(at, held->check_ms);
+	return n->now_ms < read->mend_ms ? deadline_min(at, read->mend_ms) : at;
+}
+
+static const struct waiter_type read_type = {advance, deadline_ms, read_free};
+
+/* ---- requests ---- */
+
+static struct read *
+read_new(struct inbound_request *r)
+{
+	struct read *read = mem_alloc(1, sizeof *read);
+
+	read->held = (struct waiter){.type = &read_type, .request = r};
+	return read;
+}
 
 /* Read `wait=30s`, `wait=500ms`, or a number of seconds. */
 static bool
@@ -640,32 +659,29 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 static void
 begin(struct node *n, struct read *read)
 {
-	read->until_ms = n->now_ms + proxy_patience_ms(read->request);
+	read->held.until_ms = n->now_ms + proxy_patience_ms(read->held.request);
 	read->stage = STAGE_APPLY;
 	if (read->level != LEVEL_STALE)
 		read->stage = STAGE_CONFIRM;
 	if (read->level == LEVEL_LINEARIZABLE)
-		read->round = confirm_want(n, read->until_ms);
-	if (advance(n, read)) {
-		read_free(read);
-		return;
-	}
-	read->next = n->reads->list;
-	n->reads->list = read;
+		read->round = confirm_want(n, read->held.until_ms);
+	if (advance(n, &read->held))
+		read_free(n, &read->held);
+	else
+		waiter_add(n, &n->waiters, &read->held);
 }
 
 void
 read_handle(struct node *n, struct inbound_request *r)
 {
-	struct read *read = mem_alloc(1, sizeof *read);
+	struct read *read = read_new(r);
 	struct bytes none = {0};
 	bool is_here;
 
-	read->request = r;
 	if (!log_reader_parse(n, r, &read->reader) ||
 	    !level_parse(n, r, &read->level) ||
 	    !parse_wait(n, r, POLL_MS, &read->poll_ms)) {
-		read_free(read);
+		read_free(n, &read->held);
 		return;
 	}
 	if (!inbound_query(r, "follow")) {
@@ -683,30 +699,28 @@ read_handle(struct node *n, struct inbound_request *r)
 		followers_add(n, r, is_here ? FOLLOW_HERE : FOLLOW,
 			      &read->reader, &none);
 	}
-	read_free(read);
+	read_free(n, &read->held);
 }
 
 void
 read_keys_handle(struct node *n, struct inbound_request *r)
 {
-	struct read *read = mem_alloc(1, sizeof *read);
+	struct read *read = read_new(r);
 
-	read->request = r;
 	read->follows = inbound_query(r, "follow") != NULL;
 	if (log_reader_parse_table(n, r, &read->reader) &&
 	    level_parse(n, r, &read->level))
 		begin(n, read);
 	else
-		read_free(read);
+		read_free(n, &read->held);
 }
 
 void
 read_key_handle(struct node *n, struct inbound_request *r, const char *key)
 {
-	struct read *read = mem_alloc(1, sizeof *read);
+	struct read *read = read_new(r);
 	struct rk_error err;
 
-	read->request = r;
 	read->entry = true;
 	read->reader.node = n;
 	read->key = mem_strdup(key);
@@ -720,68 +734,28 @@ read_key_handle(struct node *n, struct inbound_request *r, const char *key)
 		begin(n, read);
 		return;
 	}
-	read_free(read);
+	read_free(n, &read->held);
 }
 
 void
 read_entry_handle(struct node *n, struct inbound_request *r, const char *index)
 {
-	struct read *read = mem_alloc(1, sizeof *read);
+	struct read *read = read_new(r);
 
-	read->request = r;
 	read->reader = (struct log_reader){.node = n,
 					   .has_begun = true,
 					   .to = LIMIT_NUMBER,
 					   .remaining = 1};
 	read->entry = true;
 	if (!level_parse(n, r, &read->level)) {
-		read_free(read);
-		return;
-	}
-	if (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
-			     &read->reader.next) ||
-	    read->reader.next == 0) {
+		read_free(n, &read->held);
+	} else if (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
+				    &read->reader.next) ||
+		   read->reader.next == 0) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "%.40s is no index: a number from 1", index);
-		read_free(read);
-		return;
+		read_free(n, &read->held);
+	} else {
+		begin(n, read);
 	}
-	begin(n, read);
-}
-
-/* ---- time ---- */
-
-void
-read_tick(struct node *n)
-{
-	struct read **link = &n->reads->list;
-	struct read *read;
-
-	while ((read = *link)) {
-		if (!advance(n, read)) {
-			link = &read->next;
-			continue;
-		}
-		*link = read->next;
-		read_free(read);
-	}
-	followers_tick(n);
-}
-
-uint64_t
-read_deadline_ms(const struct node *n)
-{
-	const struct read *read;
-	uint64_t deadline = followers_deadline_ms(n), at;
-
-	for (read = n->reads->list; read; read = read->next) {
-		at = is_due(n, read) ? n->now_ms : read->until_ms;
-		if (read->stage == STAGE_POLL && read->look_ms < at)
-			at = read->look_ms;
-		if (n->now_ms < read->mend_ms && read->mend_ms < at)
-			at = read->mend_ms;
-		if (!deadline || at < deadline)
-			deadline = at;
-	}
-	return deadline;
 }

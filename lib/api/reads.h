@@ -6,8 +6,8 @@
 #include "api/log_reader.h"
 #include "node/node.h"
 
-struct reads *reads_new(void);
-void reads_free(struct reads *r);
+void reads_open(struct node *n);
+void reads_close(struct node *n);
 void read_handle(struct node *n, struct inbound_request *r);
 void read_entry_handle(struct node *n, struct inbound_request *r,
 		       const char *index);
@@ -15,9 +15,10 @@ void read_entry_handle(struct node *n, struct inbound_request *r,
 void read_keys_handle(struct node *n, struct inbound_request *r);
 void read_key_handle(struct node *n, struct inbound_request *r,
 		     const char *key);
-void read_tick(struct node *n);
-uint64_t read_deadline_ms(const struct node *n);
 
+/* Send pings to the clients that follow the log, and end lost streams. */
+void followers_tick(struct node *n);
+uint64_t followers_deadline_ms(const struct node *n);
 /* More entries are applied: tell the clients that follow the log. */
 void followers_applied(struct node *n);
 

@@ -25,8 +25,8 @@ void recent_handle(struct node *n, struct inbound_request *r);
 
 /* ---- GET /: the state of the cluster for people ---- */
 
-struct pages *pages_new(void);
-void pages_free(struct pages *p);
+void pages_open(struct node *n);
+void pages_close(struct node *n);
 
 void page_handle(struct node *n, struct inbound_request *r);
 

@@ -33,19 +33,17 @@ struct pages {
 	struct rk_cluster_status *status;
 };
 
-struct pages *
-pages_new(void)
+void
+pages_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct pages));
+	n->pages = mem_alloc(1, sizeof *n->pages);
 }
 
 void
-pages_free(struct pages *p)
+pages_close(struct node *n)
 {
-	if (!p)
-		return;
-	mem_free(p->viewers);
-	mem_free(p);
+	mem_free(n->pages->viewers);
+	mem_free(n->pages);
 }
 
 /* What viewers get. */

@@ -222,13 +222,9 @@ disk_new_segment(struct node *n)
 
 /* The job that prepares the next segment. */
 struct segment_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct node_job job;
 	uint64_t segment_bytes;
 	enum log_blocks blocks;
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -236,7 +232,8 @@ run_segment(struct job *job)
 {
 	struct segment_job *s = (struct segment_job *)job;
 
-	s->rc = log_prepare(s->dir, s->segment_bytes, s->blocks, &s->err);
+	s->job.rc = log_prepare(s->job.dir, s->segment_bytes, s->blocks,
+				&s->job.err);
 }
 
 static void
@@ -246,11 +243,13 @@ done_segment(struct job *job)
 
 	/* This is not fatal: the writer then makes the segment itself, but
 	 * slower. Of little space the trace warns elsewhere. */
-	if (s->rc != RK_OK && s->rc != RK_REJECTED)
-		trace_line(s->node->trace, TRACE_WARNING, "%s", s->err.text);
-	if (s->rc != RK_OK)
-		s->node->segment.retry_ms = s->node->now_ms + SEGMENT_RETRY_MS;
-	s->node->segment.is_wanted = false;
+	if (s->job.rc != RK_OK && s->job.rc != RK_REJECTED)
+		trace_line(s->job.node->trace, TRACE_WARNING, "%s",
+			   s->job.err.text);
+	if (s->job.rc != RK_OK)
+		s->job.node->segment.retry_ms =
+			s->job.node->now_ms + SEGMENT_RETRY_MS;
+	s->job.node->segment.is_wanted = false;
 	mem_free(s);
 }
 
@@ -263,13 +262,9 @@ want_segment(struct node *n, enum log_blocks blocks)
 		return;
 	n->segment.is_wanted = true;
 	s = mem_alloc(1, sizeof *s);
-	s->job.run = run_segment;
-	s->job.done = done_segment;
-	s->node = n;
-	s->dir = n->dir;
 	s->segment_bytes = n->segment_bytes;
 	s->blocks = blocks;
-	janitor_submit(n->janitor, &s->job);
+	node_submit(n, &s->job, run_segment, done_segment);
 }
 
 static void

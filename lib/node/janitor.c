@@ -131,17 +131,18 @@ janitor_submit(struct janitor *j, struct job *job)
 	pthread_mutex_unlock(&j->lock);
 }
 
-void
+bool
 janitor_poll(struct janitor *j)
 {
 	struct job *job;
+	bool any;
 
-	for (;;) {
+	for (any = false;; any = true) {
 		pthread_mutex_lock(&j->lock);
 		job = pop(&j->ran);
 		pthread_mutex_unlock(&j->lock);
 		if (!job)
-			return;
+			return any;
 		job->done(job);
 	}
 }

@@ -29,7 +29,7 @@ void janitor_close(struct janitor *janitor);
 
 void janitor_submit(struct janitor *janitor, struct job *job);
 
-/* Call `done` for each job that has run. */
-void janitor_poll(struct janitor *janitor);
+/* Call `done` for each job that has run. False if there was none. */
+bool janitor_poll(struct janitor *janitor);
 
 #endif /* NODE_JANITOR_H */

@@ -39,15 +39,11 @@
 #define SAVE_RETRY_MS 60000
 
 struct save_job {
-	struct job job;
-	struct node *node;
+	struct node_job job;
 	struct key_writer *writer; /* NULL at first. */
-	const char *dir;
 	rk_index from;
 	struct bytes rows;
 	rk_index upto; /* 0: more rows follow. */
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -56,31 +52,33 @@ run_save(struct job *job)
 	struct save_job *s = (struct save_job *)job;
 
 	if (!s->writer)
-		s->rc = key_writer_open(s->dir, s->from, &s->writer, &s->err);
-	if (!s->rc)
-		s->rc = key_writer_add(
+		s->job.rc = key_writer_open(s->job.dir, s->from, &s->writer,
+					    &s->job.err);
+	if (!s->job.rc)
+		s->job.rc = key_writer_add(
 			s->writer, (struct slice){s->rows.data, s->rows.len},
-			&s->err);
-	if (!s->rc && s->upto)
-		s->rc = key_writer_finish(s->writer, s->upto, &s->err);
+			&s->job.err);
+	if (!s->job.rc && s->upto)
+		s->job.rc = key_writer_finish(s->writer, s->upto, &s->job.err);
 }
 
 static void
 done_save(struct job *job)
 {
 	struct save_job *s = (struct save_job *)job;
-	struct node *n = s->node;
+	struct node *n = s->job.node;
 	struct key_saving *k = &n->table.saving;
 
 	k->is_busy = false;
 	k->writer = s->writer;
-	if (s->rc) {
+	if (s->job.rc) {
 		trace_line(n->trace, TRACE_DEBUG,
-			   "the table of keys is not saved: %s", s->err.text);
+			   "the table of keys is not saved: %s",
+			   s->job.err.text);
 		k->retry_ms = n->now_ms + SAVE_RETRY_MS;
 	}
-	if (s->rc || s->upto || k->is_void) {
-		if (!s->rc && !k->is_void)
+	if (s->job.rc || s->upto || k->is_void) {
+		if (!s->job.rc && !k->is_void)
 			n->table.bytes -= k->bytes;
 		key_writer_close(k->writer);
 		k->writer = NULL;
@@ -93,11 +91,12 @@ done_save(struct job *job)
 static bool
 is_due(const struct node *n, const struct keys *keys)
 {
-	uint64_t size = keys_bytes(keys) + keys_count(keys) * ROW_BYTES;
 	uint64_t bytes = n->table.bytes;
 
 	return n->addresses.version >= VERSION_KEYS &&
-	       bytes >= LIMIT_UNSAVED_BYTES && bytes >= LEAST_TIMES * size &&
+	       bytes >= LIMIT_UNSAVED_BYTES &&
+	       bytes >= LEAST_TIMES * (keys_bytes(keys) +
+				       keys_count(keys) * ROW_BYTES) &&
 	       n->now_ms >= n->table.saving.retry_ms;
 }
 
@@ -119,17 +118,13 @@ key_save_tick(struct node *n)
 		k->bytes = n->table.bytes;
 	}
 	s = mem_alloc(1, sizeof *s);
-	s->job.run = run_save;
-	s->job.done = done_save;
-	s->node = n;
 	s->writer = k->writer;
-	s->dir = n->dir;
 	s->from = k->from;
 	k->row = keys_encode(keys, k->row, SAVE_BYTES, &s->rows);
 	if (!k->row)
 		s->upto = n->table.upto;
 	k->is_busy = true;
-	janitor_submit(n->janitor, &s->job);
+	node_submit(n, &s->job, run_save, done_save);
 }
 
 /* The table was emptied: what was written so far is no use. */

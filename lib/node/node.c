@@ -32,6 +32,16 @@ node_is_leader(const struct node *n)
 	return core_role(n->core) == ROLE_LEADER;
 }
 
+void
+node_submit(struct node *n, struct node_job *j, void (*run)(struct job *job),
+	    void (*done)(struct job *job))
+{
+	j->job = (struct job){.run = run, .done = done};
+	j->node = n;
+	j->dir = n->dir;
+	janitor_submit(n->janitor, &j->job);
+}
+
 enum rk_code
 node_read_lines(struct node *n, rk_index from, rk_index to, size_t max_bytes,
 		struct bytes *out, rk_index *end, struct rk_error *err)
@@ -101,7 +111,8 @@ node_step(struct node *n, struct event *ev, struct step_extra *extra)
 	assert(!n->stepping);
 	ev->now_ms = n->now_ms;
 	n->duties->prepare(n, ev);
-	record_event(n->record, n->self.id, ev);
+	if (n->record)
+		record_event(n->record, n->self.id, ev);
 	rc = core_step(n->core, ev, &fx);
 	if (rc)
 		return rc;

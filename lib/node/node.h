@@ -307,6 +307,30 @@ enum debt {
 	DEBT_TORN, /* They may have been in a last write that is incomplete. */
 };
 
+/* Requests that are held: api/waiter.h. All fields 0: none. */
+struct waiter_list {
+	struct waiter *head;
+	struct waiter **tail;
+};
+
+/* When the background parts of the member run: server/server.c. */
+struct schedule {
+	bool is_replicating; /* This pass appends or replicates entries. */
+	bool has_deferred;   /* It has skipped a background part. */
+	/* They must run in the first pass from this time on. */
+	uint64_t background_ms;
+};
+
+/* A job for the janitor. Put this first in a struct with the job's own data;
+ * see struct job. */
+struct node_job {
+	struct job job;
+	struct node *node; /* Only for `done`. */
+	const char *dir;
+	enum rk_code rc;
+	struct rk_error err;
+};
+
 struct node {
 	const struct node_duties *duties;
 	struct node_settings settings;
@@ -346,6 +370,9 @@ struct node {
 	struct meters *meters;
 	struct recent *recent;
 	struct ending ending;
+	struct schedule schedule;
+	struct waiter_list waiters;
+	size_t waiter_count; /* In all lists. */
 
 	struct log_end owed;      /* put_back.c */
 	enum debt debt;           /* put_back.c */
@@ -359,7 +386,6 @@ struct node {
 	struct prng prng;            /* For that. */
 	struct members *members;     /* members.c */
 	struct changes *changes;     /* changes.c */
-	struct handover *handovers;  /* changes_api.c */
 	struct join *join;           /* join.c; NULL: no --join. */
 	struct peers *peers;         /* peers.c */
 	struct appends *appends;     /* append.c */
@@ -420,6 +446,24 @@ RK_CHECKED enum rk_code node_read_lines(struct node *n, rk_index from,
 uint64_t node_entry_time_ms(struct node *n, rk_index index);
 
 bool node_is_leader(const struct node *n);
+
+/* Let the janitor call `run`; the reactor calls `done` afterwards. */
+void node_submit(struct node *n, struct node_job *j,
+		 void (*run)(struct job *job), void (*done)(struct job *job));
+
+/* A background part has work that must not be deferred. */
+static inline void
+node_wake(struct node *n)
+{
+	n->schedule.background_ms = 0;
+}
+
+/* The earlier of two deadlines, where 0 means none. */
+static inline uint64_t
+deadline_min(uint64_t a, uint64_t b)
+{
+	return !a || (b && b < a) ? b : a;
+}
 
 /* Like outbound_start(), for a member of this cluster. The request names the
  * cluster, as another one may use the address by now. It may have one header of

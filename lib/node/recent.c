@@ -20,16 +20,16 @@ static const char *const kind_name[] = {
 };
 _Static_assert(LEN(kind_name) == RECENT_DISK + 1, "name every kind");
 
-struct recent *
-recent_new(void)
+void
+recent_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct recent));
+	n->recent = mem_alloc(1, sizeof *n->recent);
 }
 
 void
-recent_free(struct recent *r)
+recent_close(struct node *n)
 {
-	mem_free(r);
+	mem_free(n->recent);
 }
 
 const char *

@@ -79,8 +79,8 @@ struct recent {
 	struct recent_seen seen;
 };
 
-struct recent *recent_new(void);
-void recent_free(struct recent *r); /* `r` may be NULL. */
+void recent_open(struct node *n);
+void recent_close(struct node *n); /* `r` may be NULL. */
 
 /* Call this at the end of each pass: notes what has changed. */
 void recent_tick(struct node *n);

@@ -82,7 +82,7 @@ record_start(struct record *r, const struct core_settings *settings,
 void
 record_event(struct record *r, rk_id id, const struct event *ev)
 {
-	if (!r || r->fd < 0)
+	if (r->fd < 0)
 		return;
 	event_text_step(&r->line, id, ev);
 	write_line(r);

@@ -27,6 +27,7 @@ void record_close(struct record *r); /* `r` may be NULL. */
  * recorded if `r` is NULL. */
 void record_start(struct record *r, const struct core_settings *settings,
 		  const struct core_start *start);
+/* `r` must not be NULL. */
 void record_event(struct record *r, rk_id id, const struct event *ev);
 
 #endif /* NODE_RECORD_H */

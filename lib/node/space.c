@@ -293,9 +293,7 @@ space_tick(struct node *n)
 #define BETTER(limit) ((limit) + (limit) / 4)
 
 struct look_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
+	struct node_job job;
 	uint64_t log_bytes;
 	uint64_t history_bytes;
 	uint64_t free_bytes;
@@ -381,18 +379,19 @@ run_look(struct job *job)
 {
 	struct look_job *l = (struct look_job *)job;
 
-	l->is_known = file_space(l->dir, &l->free_bytes, &l->disk_bytes);
+	l->is_known = file_space(l->job.dir, &l->free_bytes, &l->disk_bytes);
 	if (!l->is_known)
 		return;
-	l->log_bytes = taken(l->dir, "log");
-	l->history_bytes = taken(l->dir, "machine") + taken(l->dir, "history");
+	l->log_bytes = taken(l->job.dir, "log");
+	l->history_bytes =
+		taken(l->job.dir, "machine") + taken(l->job.dir, "history");
 }
 
 static void
 done_look(struct job *job)
 {
 	struct look_job *l = (struct look_job *)job;
-	struct node *n = l->node;
+	struct node *n = l->job.node;
 
 	n->fullness.is_busy = false;
 	n->fullness.is_known = l->is_known;
@@ -413,11 +412,7 @@ fullness_tick(struct node *n)
 	f->is_busy = true;
 	f->next_ms = n->now_ms + LOOK_MS;
 	l = mem_alloc(1, sizeof *l);
-	l->job.run = run_look;
-	l->job.done = done_look;
-	l->node = n;
-	l->dir = n->dir;
-	janitor_submit(n->janitor, &l->job);
+	node_submit(n, &l->job, run_look, done_look);
 }
 
 static uint64_t

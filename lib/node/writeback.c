@@ -16,14 +16,11 @@
 #define JOB_BYTES (UINT64_C(64) << 20)
 
 struct writeback_job {
-	struct job job;
-	struct node *node;
+	struct node_job job;
 	bool *is_lost;
 	struct parts parts;
 	uint64_t from;
 	uint64_t to;
-	enum rk_code rc;
-	struct rk_error err;
 };
 
 static void
@@ -31,9 +28,9 @@ run_writeback(struct job *job)
 {
 	struct writeback_job *w = (struct writeback_job *)job;
 
-	w->rc = history_settle(&w->parts, w->from, w->to, &w->err);
+	w->job.rc = history_settle(&w->parts, w->from, w->to, &w->job.err);
 	/* The kernel has dropped the data that it could not write. */
-	if (w->rc)
+	if (w->job.rc)
 		*w->is_lost = true;
 }
 
@@ -41,11 +38,11 @@ static void
 done_writeback(struct job *job)
 {
 	struct writeback_job *w = (struct writeback_job *)job;
-	struct node *n = w->node;
+	struct node *n = w->job.node;
 
 	n->writeback.is_busy = false;
-	if (w->rc && !n->ending.is_closing)
-		node_fail(n, &w->err);
+	if (w->job.rc && !n->ending.is_closing)
+		node_fail(n, &w->job.err);
 	parts_close(&w->parts);
 	mem_free(w);
 }
@@ -80,9 +77,6 @@ writeback_tick(struct node *n)
 		/* Too many files are open: the next pass tries again. */
 		return;
 	w = mem_alloc(1, sizeof *w);
-	w->job.run = run_writeback;
-	w->job.done = done_writeback;
-	w->node = n;
 	w->is_lost = &n->writeback.is_lost;
 	w->parts = parts;
 	w->from = n->writeback.bytes;
@@ -91,5 +85,5 @@ writeback_tick(struct node *n)
 		w->to = w->from + JOB_BYTES;
 	n->writeback.bytes = w->to;
 	n->writeback.is_busy = true;
-	janitor_submit(n->janitor, &w->job);
+	node_submit(n, &w->job, run_writeback, done_writeback);
 }

@@ -16,9 +16,6 @@
 #include <unistd.h>
 
 #include "api/append.h"
-#include "api/changes.h"
-#include "api/proxy.h"
-#include "api/reads.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
@@ -375,7 +372,7 @@ is_ready(const struct poller_event *ready, int count, int fd)
 }
 
 /* Call only the parts that have something to do. Each call costs some system
- * calls, and a single request takes about six passes. */
+ * calls, and a single request takes about four passes. */
 static void
 run_ready(struct reactor *r, const struct poller_event *ready, int count)
 {
@@ -437,21 +434,6 @@ repair_loop(struct reactor *r)
 		outbound_run(n->out);
 		beat(r);
 	}
-}
-
-static void
-stop_answering(struct node *n)
-{
-	append_stop(n);
-	changes_stop(n);
-	peers_stop(n);
-	n->ending.is_stopping = true;
-	keyed_tick(n);
-	handover_tick(n);
-	proxy_tick(n);
-	read_tick(n);
-	if (n->in)
-		inbound_run(n->in);
 }
 
 /* Check that --ready-fd is open. If not, a descriptor that is opened later
@@ -541,7 +523,8 @@ serve_once(const struct rk_member *member, bool new_cluster,
 		if (!r.stop_ms && !*again)
 			notify_send("STOPPING=1\nSTATUS=Stopping");
 		more = more_time_begin(NULL, MORE_TIME_MS);
-		stop_answering(r.node);
+		server_stop(r.node);
+		inbound_run(r.node->in);
 		/* Closing waits for the disk, which may hang. From here on,
 		 * another signal ends the process at once. */
 		if (!*again)

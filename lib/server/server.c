@@ -12,6 +12,7 @@
 #include "api/query.h"
 #include "api/reads.h"
 #include "api/status.h"
+#include "api/waiter.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -41,6 +42,13 @@
 
 /* Time between checks whether another member leads. */
 #define RETIRE_TICK_MS 10
+
+/* The longest time for which replication defers the background parts. */
+#define DEFER_MS 10
+
+/* The longest time between two passes: some parts check a timer of their own
+ * without reporting a deadline. */
+#define IDLE_MS 1000
 
 /* ---- before and after each step of the core ---- */
 
@@ -80,6 +88,20 @@ trace_rate(const struct node *n, const struct effect_rate *r)
 				   : "lags behind");
 }
 
+/* Whether a step only moves entries toward their commit, so that it gives the
+ * background parts no urgent work. */
+static bool
+is_replication(const struct event *ev, const struct effects *fx)
+{
+	if (fx->role_changed || fx->snapshot_take || fx->snapshot_send_count)
+		return false;
+	if (ev->type == EVENT_RECEIVE)
+		return ev->as.receive->type == MESSAGE_APPEND ||
+		       ev->as.receive->type == MESSAGE_APPEND_REPLY;
+	return ev->type == EVENT_PROPOSE || ev->type == EVENT_PERSISTED ||
+	       ev->type == EVENT_APPLIED;
+}
+
 /* Do what a step asked for, in the order that core.h demands. */
 static void
 carry_out(struct node *n, const struct event *ev, const struct effects *fx,
@@ -87,6 +109,10 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 {
 	size_t i;
 
+	if (is_replication(ev, fx))
+		n->schedule.is_replicating = true;
+	else
+		node_wake(n);
 	put_back_follow(n);
 	if (fx->put_back)
 		put_back_found(n, fx->put_back);
@@ -376,6 +402,7 @@ apply_close(struct node *n)
 	if (n->machine && !n->apply.is_paused &&
 	    !history_flush(machine_history(n->machine), &ignored))
 		note_checkpoint(n);
+	bytes_close(&n->apply.slice);
 }
 
 /* ---- the member ---- */
@@ -416,6 +443,12 @@ retire_tick(struct node *n)
 		e->fatal = e->retired;
 }
 
+static uint64_t
+retire_deadline_ms(const struct node *n)
+{
+	return n->ending.retired.code ? n->now_ms + RETIRE_TICK_MS : 0;
+}
+
 void
 server_begin(struct node *n)
 {
@@ -442,7 +475,8 @@ server_collect(struct node *n)
 	n->disk.answer = ROOM_IS_UNKNOWN;
 	if (!n->ending.fatal.code)
 		peers_release(n);
-	janitor_poll(n->janitor);
+	if (janitor_poll(n->janitor))
+		node_wake(n);
 }
 
 /* Tell the clients that wait for new entries. */
@@ -466,97 +500,167 @@ step_time(struct node *n)
 		node_step(n, &ev, NULL);
 }
 
-/* What a part of the member does at the end of each pass, and when it needs the
- * next pass at the latest; 0: only when something happens. */
-struct member_part {
-	void (*tick)(struct node *n);
-	uint64_t (*deadline_ms)(const struct node *n); /* NULL: always 0. */
+static void
+waiters_tick(struct node *n)
+{
+	waiter_list_advance(n, &n->waiters);
+}
+
+static uint64_t
+waiters_deadline_ms(const struct node *n)
+{
+	return waiter_list_deadline_ms(n, &n->waiters);
+}
+
+static void
+waiters_close(struct node *n)
+{
+	waiter_list_close(n, &n->waiters);
+}
+
+/* ---- the table of parts ---- */
+
+enum part_class {
+	FOREGROUND, /* It ticks in each pass. */
+	/* A pass that only appends or replicates entries skips it, unless a
+	 * background deadline has come or node_wake() was called. It then ticks
+	 * at most DEFER_MS later, so safety must not depend on its tick. */
+	BACKGROUND,
 };
 
-/* Where the order matters, it is said why. The loops over this table are
- * unrolled, so that the calls are direct: an append takes several passes. */
-static const struct member_part parts[] = {
-	/* First what decides who leads: a leader that has to go takes in no
-	 * more entries, for which its successor would have to wait. */
-	{step_time, NULL},
-	{campaign_tick, NULL},
-	{retire_tick, NULL},
-	{space_tick, NULL},
-	{keyed_tick, keyed_deadline_ms},
-	{append_propose, NULL},
-	{changes_tick, changes_deadline_ms},
-	/* The disk works while entries are applied: others wait for it. */
-	{disk_submit, NULL},
-	{apply_some, apply_deadline_ms},
-	{key_table_tick, key_table_deadline_ms},
-	{keep_keys_tick, NULL},
-	{feed_tick, feed_deadline_ms},
-	{append_tick, NULL},
-	{tell_readers, NULL},
-	/* A member alone confirms at once what its readers wait for. */
-	{confirm_tick, confirm_deadline_ms},
-	{read_tick, read_deadline_ms},
-	{query_tick, query_deadline_ms},
-	/* These go in any order. */
-	{handover_tick, handover_deadline_ms},
-	{join_tick, join_deadline_ms},
-	{unsure_tick, NULL},
-	{diverged_tick, NULL},
-	{peers_tick, peers_deadline_ms},
-	{proxy_tick, proxy_deadline_ms},
-	{transfers_tick, transfers_deadline_ms},
-	{install_tick, install_deadline_ms},
-	{fullness_tick, NULL},
-	{renew_tick, NULL},
-	{scrub_tick, scrub_deadline_ms},
-	{erase_tick, erase_deadline_ms},
-	{forget_applied, NULL}, /* If it had to wait for the erasing. */
-	{reclaim_tick, reclaim_deadline_ms},
-	{snapshot_tick, NULL},
-	/* Last, as any part above may have stepped the core. */
-	{disk_tick, disk_deadline_ms},
-	{recent_tick, NULL},
+/* A part of the member. Each function may be NULL. */
+struct member_part {
+	enum part_class class;
+	void (*tick)(struct node *n); /* At the end of a pass. */
+	/* When it needs the next tick even if nothing happens; 0: never. */
+	uint64_t (*deadline_ms)(const struct node *n);
+	void (*open)(struct node *n);  /* Before the directory is read. */
+	void (*close)(struct node *n); /* After the threads have ended. */
 };
+
+/* Parts are opened, ticked and closed in this order; comments say where it
+ * matters. The loops of a pass are unrolled, so that the calls are direct. */
+static const struct member_part parts[] = {
+	/* First the parts that decide on leadership: a leader that must step
+	 * down accepts no more entries, as its successor would have to wait for
+	 * them. */
+	{FOREGROUND, step_time, NULL, NULL, NULL},
+	{FOREGROUND, campaign_tick, NULL, NULL, NULL},
+	{FOREGROUND, retire_tick, retire_deadline_ms, NULL, NULL},
+	{FOREGROUND, space_tick, NULL, NULL, NULL},
+	/* Keyed writes become appends, and use their memory. */
+	{BACKGROUND, keyed_tick, keyed_deadline_ms, keyed_open, keyed_close},
+	{FOREGROUND, append_propose, NULL, appends_open, appends_close},
+	{BACKGROUND, changes_tick, changes_deadline_ms, changes_open,
+	 changes_close},
+	/* The disk writes while entries are applied: others wait for it. */
+	{FOREGROUND, disk_submit, NULL, NULL, NULL},
+	{FOREGROUND, apply_some, apply_deadline_ms, NULL, apply_close},
+	{FOREGROUND, key_table_tick, key_table_deadline_ms, key_table_open,
+	 key_table_close},
+	{BACKGROUND, keep_keys_tick, NULL, NULL, NULL},
+	{BACKGROUND, feed_tick, feed_deadline_ms, NULL, NULL},
+	{BACKGROUND, append_tick, NULL, NULL, NULL},
+	{FOREGROUND, tell_readers, NULL, NULL, NULL},
+	/* Waiters see the results of these two in the same pass: a single
+	 * member confirms a read at once. */
+	{BACKGROUND, confirm_tick, confirm_deadline_ms, confirms_open,
+	 confirms_close},
+	{BACKGROUND, query_tick, NULL, NULL, NULL},
+	{BACKGROUND, waiters_tick, waiters_deadline_ms, NULL, waiters_close},
+	/* These may be in any order. */
+	{BACKGROUND, followers_tick, followers_deadline_ms, reads_open,
+	 reads_close},
+	{BACKGROUND, join_tick, join_deadline_ms, NULL, NULL},
+	{BACKGROUND, unsure_tick, NULL, NULL, NULL},
+	{BACKGROUND, diverged_tick, NULL, NULL, NULL},
+	{FOREGROUND, peers_tick, peers_deadline_ms, NULL, NULL},
+	{FOREGROUND, proxy_tick, proxy_deadline_ms, proxies_open,
+	 proxies_close},
+	{BACKGROUND, transfers_tick, transfers_deadline_ms, transfers_open,
+	 transfers_close},
+	{BACKGROUND, install_tick, install_deadline_ms, installs_open,
+	 installs_close},
+	{BACKGROUND, fullness_tick, NULL, NULL, NULL},
+	{BACKGROUND, renew_tick, NULL, NULL, NULL},
+	{BACKGROUND, NULL, NULL, invites_open, invites_close},
+	{BACKGROUND, NULL, NULL, pages_open, pages_close},
+	{BACKGROUND, scrub_tick, scrub_deadline_ms, NULL, NULL},
+	{BACKGROUND, erase_tick, erase_deadline_ms, NULL, erase_close},
+	/* In case it had to wait for the erasing. */
+	{BACKGROUND, forget_applied, NULL, NULL, NULL},
+	{BACKGROUND, reclaim_tick, reclaim_deadline_ms, NULL, NULL},
+	{BACKGROUND, snapshot_tick, NULL, snapshots_open, snapshots_close},
+	/* Last, as any part above may have stepped the core. */
+	{FOREGROUND, disk_tick, disk_deadline_ms, NULL, disk_close},
+	{BACKGROUND, recent_tick, NULL, recent_open, recent_close},
+};
+
+/* Waiters and a user's machine depend on the applied entries, so they need
+ * each pass. */
+static bool
+may_defer(const struct node *n)
+{
+	return n->schedule.is_replicating && !n->waiter_count && !n->feed &&
+	       n->now_ms < n->schedule.background_ms;
+}
 
 void
 server_end(struct node *n)
 {
+	bool defers = may_defer(n);
 	size_t i;
 
 #pragma GCC unroll 64
-	for (i = 0; i < LEN(parts); i++)
-		parts[i].tick(n);
+	for (i = 0; i < LEN(parts); i++) {
+		if (parts[i].tick && (parts[i].class == FOREGROUND || !defers))
+			parts[i].tick(n);
+	}
+	n->schedule.has_deferred = defers;
+	n->schedule.is_replicating = false;
 }
 
-static uint64_t
-sooner(uint64_t deadline_ms, uint64_t other_ms)
+/* The first deadline of the parts of a class, but `latest_ms` at most. */
+static inline uint64_t
+first_deadline_ms(const struct node *n, enum part_class class,
+		  uint64_t latest_ms)
 {
-	return other_ms && other_ms < deadline_ms ? other_ms : deadline_ms;
+	size_t i;
+
+#pragma GCC unroll 64
+	for (i = 0; i < LEN(parts); i++) {
+		if (parts[i].deadline_ms && parts[i].class == class)
+			latest_ms = deadline_min(latest_ms,
+						 parts[i].deadline_ms(n));
+	}
+	return latest_ms;
 }
 
 static uint64_t
 find_timeout_us(struct node *n)
 {
-	uint64_t deadline = n->deadline_ms;
+	struct schedule *s = &n->schedule;
 	uint64_t held_us = append_held_us(n);
-	uint64_t now_us;
-	size_t i;
+	uint64_t at_ms, timeout_us, now_us;
 
-	deadline = sooner(deadline, n->campaign_ms);
-#pragma GCC unroll 64
-	for (i = 0; i < LEN(parts); i++) {
-		if (parts[i].deadline_ms)
-			deadline = sooner(deadline, parts[i].deadline_ms(n));
-	}
-	if (n->ending.retired.code)
-		deadline = sooner(deadline, n->now_ms + RETIRE_TICK_MS);
-	if (deadline <= n->now_ms)
+	if (!s->has_deferred)
+		s->background_ms =
+			first_deadline_ms(n, BACKGROUND, n->now_ms + IDLE_MS);
+	else if (s->background_ms > n->now_ms + DEFER_MS)
+		s->background_ms = n->now_ms + DEFER_MS;
+	at_ms = n->deadline_ms < s->background_ms ? n->deadline_ms
+						  : s->background_ms;
+	if (at_ms > n->now_ms)
+		at_ms = first_deadline_ms(n, FOREGROUND,
+					  deadline_min(at_ms, n->campaign_ms));
+	if (at_ms <= n->now_ms)
 		return 0;
-	deadline = sooner(deadline - n->now_ms, 1000) * 1000;
+	timeout_us = (at_ms - n->now_ms) * 1000;
 	if (!held_us)
-		return deadline;
+		return timeout_us;
 	now_us = clock_now_us();
-	return held_us <= now_us ? 0 : sooner(deadline, held_us - now_us);
+	return held_us <= now_us ? 0
+				 : deadline_min(timeout_us, held_us - now_us);
 }
 
 uint64_t
@@ -574,6 +678,7 @@ server_open(const struct server_start *start, struct node **node,
 {
 	struct node *n = mem_alloc(1, sizeof *n);
 	enum rk_code rc;
+	size_t i;
 
 	n->duties = &duties;
 	n->trace = start->trace;
@@ -582,22 +687,13 @@ server_open(const struct server_start *start, struct node **node,
 	n->now_ms = n->started_ms = clock_now_ms();
 	n->members = members_new();
 	n->meters = meters_new();
-	n->recent = recent_new();
-	n->changes = changes_new();
 	n->peers = peers_new();
-	n->appends = appends_new();
-	n->keyed = keyed_new();
-	n->confirms = confirms_new();
-	n->reads = reads_new();
-	n->queries = queries_new(start->machine, start->event_fd);
-	n->proxies = proxies_new();
-	n->pages = pages_new();
-	n->snapshots = snapshots_new();
-	n->transfers = transfers_new();
-	n->installs = installs_new();
 	n->scrub = scrub_new();
-	key_table_open(n);
-	n->invites = invites_new();
+	queries_open(n, start->machine, start->event_fd);
+	for (i = 0; i < LEN(parts); i++) {
+		if (parts[i].open)
+			parts[i].open(n);
+	}
 	rc = outbound_open(&n->out, err);
 	if (!rc)
 		rc = server_recover(n, start, err);
@@ -612,56 +708,57 @@ server_open(const struct server_start *start, struct node **node,
 	return RK_OK;
 }
 
+void
+server_stop(struct node *n)
+{
+	append_stop(n);
+	changes_stop(n);
+	peers_stop(n);
+	n->ending.is_stopping = true;
+	queries_stop(n);
+	keyed_tick(n);
+	proxy_tick(n);
+	waiters_tick(n);
+}
+
 /* The order matters: first end and answer all requests, then close the port,
- * then end the threads, then free what they used. */
+ * then end the threads, then free the memory that they used. */
 void
 server_close(struct node *n)
 {
+	size_t i;
+
 	if (!n)
 		return;
 	n->ending.is_closing = true;
 	outbound_close(n->out);
 	repair_free(n->repair);
-	/* The machine is told to stop in between: then no question begins any
-	 * more, and those under way return. */
-	queries_stop(n->queries);
+	/* The machine is stopped in between: then no query starts any more, and
+	 * the running ones return. */
+	queries_stop(n);
 	feed_close(n);
-	queries_free(n->queries);
+	queries_close(n);
 	janitor_close(n->janitor);
 	if (n->in)
 		inbound_close(n->in);
 	trust_unref(n->trust);
-	invites_free(n->invites);
 	writer_close(n->writer);
-	apply_close(n);
-	proxies_free(n->proxies);
-	pages_free(n->pages);
-	reads_free(n->reads);
-	confirms_free(n->confirms);
-	keyed_free(n);
-	appends_free(n->appends);
-	transfers_free(n->transfers);
-	installs_free(n->installs);
-	erase_close(n);
-	snapshots_free(n->snapshots);
+	for (i = 0; i < LEN(parts); i++) {
+		if (parts[i].close)
+			parts[i].close(n);
+	}
 	scrub_free(n->scrub);
 	peers_free(n->peers);
-	changes_free(n->changes);
-	handovers_free(n->handovers);
 	mem_free(n->join);
 	members_free(n->members);
 	log_map_free(n->map);
-	key_table_close(n);
 	mem_free(n->copies.items);
 	machine_free(n->machine);
 	core_free(n->core);
 	record_close(n->record);
 	meters_free(n->meters);
-	recent_free(n->recent);
 	tail_close(&n->tail);
-	bytes_close(&n->apply.slice);
 	bytes_close(&n->place_lines);
-	disk_close(n);
 	if (n->lock_fd > 0)
 		file_close(n->lock_fd);
 	mem_free(n->dir);

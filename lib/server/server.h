@@ -26,6 +26,8 @@ struct server_start {
 };
 RK_CHECKED enum rk_code server_open(const struct server_start *start,
 				    struct node **node, struct rk_error *err);
+/* Answer the requests that are still held. No pass may follow. */
+void server_stop(struct node *n);
 void server_close(struct node *n);
 
 /* Open the member's port: set n->in and n->url. */

@@ -320,7 +320,7 @@ erase_is_unfinished(const struct node *n, rk_index *since)
 /* ---- the other files ---- */
 
 struct erase_job {
-	struct snapshot_job job;
+	struct node_job job;
 	enum erasing_stage stage;
 };
 
@@ -367,7 +367,7 @@ submit(struct node *n)
 
 	j->stage = n->erasing.stage;
 	n->erasing.is_busy = true;
-	snapshot_submit(n, &j->job, run_remove, done_remove);
+	node_submit(n, &j->job, run_remove, done_remove);
 }
 
 /* All existing segments must be removed, even the newest: it may be a recycled

@@ -60,7 +60,7 @@ fetch_encode(struct bytes *out, const struct snapshot_header *h)
 /* ---- the list ---- */
 
 struct list_job {
-	struct snapshot_job job;
+	struct node_job job;
 	struct inbound_request *request;
 	bool all; /* False: only the newest one. */
 	struct bytes body;
@@ -116,7 +116,7 @@ fetch_list(struct node *n, struct inbound_request *r, bool all)
 
 	l->request = r;
 	l->all = all;
-	snapshot_submit(n, &l->job, run_list, done_list);
+	node_submit(n, &l->job, run_list, done_list);
 }
 
 /* ---- one snapshot's bytes ---- */
@@ -160,7 +160,7 @@ close_fetch(void *user)
 }
 
 struct open_job {
-	struct snapshot_job job;
+	struct node_job job;
 	struct inbound_request *request;
 	struct log_end last; /* index 0: the newest. */
 	struct snapshot_source *source;
@@ -276,5 +276,5 @@ fetch_one(struct node *n, struct inbound_request *r, const char *id)
 	o = mem_alloc(1, sizeof *o);
 	o->request = r;
 	o->last = last;
-	snapshot_submit(n, &o->job, run_open, done_open);
+	node_submit(n, &o->job, run_open, done_open);
 }

@@ -112,19 +112,17 @@ landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 
 /* ---- the transfer ---- */
 
-struct installs *
-installs_new(void)
+void
+installs_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct installs));
+	n->installs = mem_alloc(1, sizeof *n->installs);
 }
 
 void
-installs_free(struct installs *i)
+installs_close(struct node *n)
 {
-	if (!i)
-		return;
-	snapshot_sink_free(i->sink);
-	mem_free(i);
+	snapshot_sink_free(n->installs->sink);
+	mem_free(n->installs);
 }
 
 static void
@@ -192,7 +190,7 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 /* ---- the last chunk ---- */
 
 struct finish_job {
-	struct snapshot_job job;
+	struct node_job job;
 	struct snapshot_sink *sink;
 	/* The sink writes to the history, so nothing is applied meanwhile. */
 	bool in_history;
@@ -295,7 +293,7 @@ check_some(struct node *n)
 	f->in_history = snapshot_sink_is_history(i->sink);
 	f->landmark = i->landmark;
 	i->check_ms = 0;
-	snapshot_submit(n, &f->job, run_finish, done_finish);
+	node_submit(n, &f->job, run_finish, done_finish);
 }
 
 /* ---- chunks ---- */
@@ -448,7 +446,7 @@ install_chunk(struct node *n, const struct message *m,
 /* ---- the switch ---- */
 
 struct switch_job {
-	struct snapshot_job job;
+	struct node_job job;
 	struct snapshot_header header;
 	rk_index least;  /* Older snapshots contain erased data. */
 	uint64_t in_use; /* The old history is read from this byte on. */
@@ -569,7 +567,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	i->switches++;
 	s->header = *header;
 	*header = (struct snapshot_header){0}; /* Now `s` owns it. */
-	snapshot_submit(n, &s->job, run_switch, done_switch);
+	node_submit(n, &s->job, run_switch, done_switch);
 }
 
 void

@@ -5,8 +5,8 @@
 
 #include "node/node.h"
 
-struct installs *installs_new(void);
-void installs_free(struct installs *i);
+void installs_open(struct node *n);
+void installs_close(struct node *n);
 /* Handle a chunk of a snapshot. Its bytes are in `chunk->lines`, and their
  * number is in `m`. */
 void install_chunk(struct node *n, const struct message *m,

@@ -33,7 +33,7 @@
 /* ---- the reserve ---- */
 
 struct reserve_job {
-	struct snapshot_job job;
+	struct node_job job;
 	uint64_t step;
 	uint64_t wanted;
 	uint64_t bytes; /* Reserved so far. */
@@ -111,7 +111,7 @@ refill(struct node *n)
 	j = mem_alloc(1, sizeof *j);
 	j->step = step_bytes(n);
 	j->wanted = wanted_bytes(n);
-	snapshot_submit(n, &j->job, run_reserve, done_reserve);
+	node_submit(n, &j->job, run_reserve, done_reserve);
 }
 
 void

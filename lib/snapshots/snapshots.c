@@ -62,31 +62,21 @@ struct snapshots {
 	bool discarding; /* The janitor is removing them. */
 };
 
-struct snapshots *
-snapshots_new(void)
+void
+snapshots_open(struct node *n)
 {
-	return mem_alloc(1, sizeof(struct snapshots));
+	n->snapshots = mem_alloc(1, sizeof *n->snapshots);
 }
 
 void
-snapshots_free(struct snapshots *s)
+snapshots_close(struct node *n)
 {
-	if (!s)
-		return;
+	struct snapshots *s = n->snapshots;
+
 	snapshot_header_close(&s->due);
 	file_list_free(s->obsolete, s->obsolete_count);
 	mem_free(s->waiting);
 	mem_free(s);
-}
-
-void
-snapshot_submit(struct node *n, struct snapshot_job *j,
-		void (*run)(struct job *job), void (*done)(struct job *job))
-{
-	j->job = (struct job){.run = run, .done = done};
-	j->node = n;
-	j->dir = n->dir;
-	janitor_submit(n->janitor, &j->job);
 }
 
 /* ---- the files of the history ---- */
@@ -135,7 +125,7 @@ snapshot_next_part(struct node *n)
 /* ---- taking a snapshot ---- */
 
 struct take_job {
-	struct snapshot_job job;
+	struct node_job job;
 	struct snapshot_header header;
 	struct parts parts;  /* The files that are not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
@@ -358,7 +348,7 @@ take(struct node *n)
 	s->due = (struct snapshot_header){0};
 	s->taking = true;
 	install_forget(n);
-	snapshot_submit(n, &t->job, run_take, done_take);
+	node_submit(n, &t->job, run_take, done_take);
 }
 
 void
@@ -405,7 +395,7 @@ snapshot_renew(struct node *n)
 /* ---- compaction ---- */
 
 struct discard_job {
-	struct snapshot_job job;
+	struct node_job job;
 	char **files; /* Oldest first. */
 	size_t count;
 	size_t removed; /* How many of them are removed. */
@@ -475,7 +465,7 @@ discard(struct node *n)
 	d->count = s->obsolete_count;
 	d->removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
 	d->files = mem_dup(s->obsolete, d->count * sizeof *d->files);
-	snapshot_submit(n, &d->job, run_discard, done_discard);
+	node_submit(n, &d->job, run_discard, done_discard);
 }
 
 void

@@ -9,20 +9,8 @@
 /* The newest, and one more in case that is damaged. */
 #define SNAPSHOTS_KEPT 2
 
-/* The common first member of this module's jobs (janitor.h). */
-struct snapshot_job {
-	struct job job;
-	struct node *node; /* Only for `done`. */
-	const char *dir;
-	enum rk_code rc;
-	struct rk_error err;
-};
-void snapshot_submit(struct node *n, struct snapshot_job *j,
-		     void (*run)(struct job *job),
-		     void (*done)(struct job *job));
-
-struct snapshots *snapshots_new(void);
-void snapshots_free(struct snapshots *s);
+void snapshots_open(struct node *n);
+void snapshots_close(struct node *n);
 void snapshot_handle(struct node *n, struct inbound_request *r, const char *id);
 /* A snapshot is due according to the settings; it may be deferred briefly. */
 void snapshot_due(struct node *n);

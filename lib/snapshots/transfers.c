@@ -95,7 +95,7 @@ static const bool may_become[4][4] = {
 /* ---- the open file of a snapshot, which all its transfers share ---- */
 
 struct share {
-	struct snapshot_job job;
+	struct node_job job;
 	struct share *next;
 	struct log_end last;
 	size_t users;
@@ -162,7 +162,7 @@ share_use(struct node *n, struct log_end last)
 	*s = (struct share){
 		.next = *list, .last = last, .users = 1, .opening = true};
 	*list = s;
-	snapshot_submit(n, &s->job, run_open, done_open);
+	node_submit(n, &s->job, run_open, done_open);
 	return s;
 }
 
@@ -200,22 +200,19 @@ become(struct transfer *t, enum transfer_state state)
 	t->state = state;
 }
 
-struct transfers *
-transfers_new(void)
+void
+transfers_open(struct node *n)
 {
-	struct transfers *t = mem_alloc(1, sizeof *t);
-
-	prng_init(&t->jitter, prng_entropy());
-	return t;
+	n->transfers = mem_alloc(1, sizeof *n->transfers);
+	prng_init(&n->transfers->jitter, prng_entropy());
 }
 
 void
-transfers_free(struct transfers *t)
+transfers_close(struct node *n)
 {
+	struct transfers *t = n->transfers;
 	struct share *s;
 
-	if (!t)
-		return;
 	while (t->count)
 		mem_free(t->items[--t->count]);
 	/* The janitor has stopped, so none is being opened. */

@@ -5,8 +5,8 @@
 
 #include "node/node.h"
 
-struct transfers *transfers_new(void);
-void transfers_free(struct transfers *t);
+void transfers_open(struct node *n);
+void transfers_close(struct node *n);
 void transfers_start(struct node *n, const struct effect_snapshot_send *send);
 /* Data were erased in the snapshots: restart all transfers. */
 void transfers_restart(struct node *n);

@@ -110,9 +110,10 @@ janitor_submit(struct janitor *j, struct job *job)
 	j->last = &job->next;
 }
 
-void
+bool
 janitor_poll(struct janitor *j)
 {
+	bool any = j->ran != NULL;
 	struct job *job;
 
 	while ((job = j->ran) != NULL) {
@@ -121,6 +122,7 @@ janitor_poll(struct janitor *j)
 			j->last = &j->ran;
 		job->done(job);
 	}
+	return any;
 }
 
 void

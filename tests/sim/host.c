@@ -6,9 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api/append.h"
-#include "api/proxy.h"
-#include "api/reads.h"
 #include "base/error.h"
 #include "care.h"
 #include "check.h"
@@ -213,12 +210,7 @@ end_orderly(void *host)
 	struct host *h = host;
 	struct node *n = h->node;
 
-	append_stop(n);
-	peers_stop(n);
-	n->ending.is_stopping = true;
-	keyed_tick(n);
-	proxy_tick(n);
-	read_tick(n);
+	server_stop(n);
 	in_run(h);
 	h->node = NULL;
 	server_close(n);

@@ -391,13 +391,15 @@ janitor_submit(struct janitor *j, struct job *job)
 	world_after(world_draw(100, 20000), j->host, work, NULL, j);
 }
 
-void
+bool
 janitor_poll(struct janitor *j)
 {
+	bool any = j->ran != NULL;
 	struct job *job;
 
 	while ((job = pop(&j->ran)))
 		job->done(job);
+	return any;
 }
 
 void

@@ -72,7 +72,7 @@ setup_with(size_t voters, void **state)
 	core_settings_init(&settings);
 	settings.id = 1;
 	n->core = core_new(&settings, &start);
-	n->confirms = confirms_new();
+	confirms_open(n);
 	n->now_ms = 1000;
 	asked = 0;
 	*state = n;
@@ -96,7 +96,7 @@ teardown(void **state)
 {
 	struct node *n = *state;
 
-	confirms_free(n->confirms);
+	confirms_close(n);
 	core_free(n->core);
 	mem_free(n);
 	return 0;

@@ -139,7 +139,7 @@ setup(void **state)
 	f->node.machine = f->member.machine;
 	f->node.map = f->member.map;
 	f->node.dir = f->member.dir;
-	f->node.installs = installs_new();
+	installs_open(&f->node);
 	*state = f;
 	return 0;
 }
@@ -149,7 +149,7 @@ teardown(void **state)
 {
 	struct fixture *f = *state;
 
-	installs_free(f->node.installs);
+	installs_close(&f->node);
 	disk_close(&f->node);
 	tail_close(&f->node.tail);
 	bytes_close(&f->node.apply.slice);

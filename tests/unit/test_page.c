@@ -147,7 +147,7 @@ viewers_share_the_questions_and_the_page(void **state)
 	n->self.id = 1;
 	snprintf(n->url, sizeof n->url, "http://127.0.0.1:7401");
 	n->self.cluster = "123abc";
-	n->pages = pages_new();
+	pages_open(n);
 	for (i = 1; i <= VIEWERS; i++)
 		page_handle(n, (struct inbound_request *)i);
 	assert_int_equal(did.questions, 1);
@@ -161,7 +161,7 @@ viewers_share_the_questions_and_the_page(void **state)
 	assert_int_equal(did.questions, 2);
 	did.question.done(did.question.user, NULL, &silence);
 	assert_int_equal(did.written, 2);
-	pages_free(n->pages);
+	pages_close(n);
 	mem_free(n);
 }
 

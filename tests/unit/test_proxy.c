@@ -244,7 +244,7 @@ begin(void **state)
 	memset(asked, 0, sizeof asked);
 	call_count = 0;
 	leader = 2;
-	n->proxies = proxies_new();
+	proxies_open(n);
 	n->self.cluster = "123abc";
 	n->now_ms = 1000;
 	*state = n;
@@ -256,7 +256,7 @@ end(void **state)
 {
 	struct node *n = *state;
 
-	proxies_free(n->proxies);
+	proxies_close(n);
 	mem_free(n);
 	return 0;
 }

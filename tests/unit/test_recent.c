@@ -57,7 +57,7 @@ setup(void **state)
 	f->node.core = f->lone.core;
 	f->node.self.id = 1;
 	f->node.meters = meters_new();
-	f->node.recent = recent_new();
+	recent_open(&f->node);
 	f->node.now_ms = 1000;
 	boot_ms = 5000;
 	recent_tick(&f->node);
@@ -70,7 +70,7 @@ teardown(void **state)
 {
 	struct fixture *f = *state;
 
-	recent_free(f->node.recent);
+	recent_close(&f->node);
 	meters_free(f->node.meters);
 	lone_close(&f->lone);
 	mem_free(f);

@@ -1,0 +1,48 @@
+/* waiter.h - requests that are held until they can be answered.
+ *
+ * A handler that cannot reply at once puts a struct waiter first in its state
+ * of the request, and adds it to n->waiters. That list is advanced in each
+ * pass, after entries were applied, and once more when the member stops. */
+
+#ifndef API_WAITER_H
+#define API_WAITER_H
+
+#include "node/node.h"
+
+/* Time between checks whether a waiting client is still connected. */
+#define WAITER_CHECK_MS 1000
+
+struct waiter_type {
+	/* Do the next step. True: the waiter is done, and is freed. */
+	bool (*advance)(struct node *n, struct waiter *w);
+	/* When `advance` is due even if nothing happens; 0: never. NULL: at
+	 * w->until_ms. */
+	uint64_t (*deadline_ms)(const struct node *n, const struct waiter *w);
+	/* Free the waiter without a reply. NULL: mem_free(). */
+	void (*free)(struct node *n, struct waiter *w);
+};
+
+struct waiter {
+	const struct waiter_type *type;
+	struct inbound_request *request;
+	uint64_t until_ms; /* When to give up. */
+	uint64_t check_ms; /* When to check for the client next. */
+	struct waiter *next;
+};
+
+/* Append `w` to `list`, which owns it from now on. */
+void waiter_add(struct node *n, struct waiter_list *list, struct waiter *w);
+
+/* Whether it must be answered now: its time is up, or the member stops. */
+bool waiter_is_expired(const struct node *n, const struct waiter *w);
+
+/* Whether its client has left. Checks only at w->check_ms, and moves that. */
+bool waiter_has_left(const struct node *n, struct waiter *w);
+
+/* These work on the waiters of `list` in the order of their arrival. */
+void waiter_list_advance(struct node *n, struct waiter_list *list);
+uint64_t waiter_list_deadline_ms(const struct node *n,
+				 const struct waiter_list *list);
+void waiter_list_close(struct node *n, struct waiter_list *list);
+
+#endif /* API_WAITER_H */
