@@ -72,7 +72,7 @@ struct route {
 	 * stands for the rest of the path. */
 	const char *path;
 	unsigned methods;
-	/* For methods that do more than read: see api_scope(). */
+	/* For methods that do more than read: see scope_of(). */
 	enum who_scope scope;
 	size_t body_limit;
 	void (*handle)(struct node *n, struct inbound_request *r);
@@ -235,38 +235,37 @@ find_route(const char *path)
 	return &no_route;
 }
 
-enum who_scope
-api_scope(void *node, enum inbound_method method, const char *path)
+static enum who_scope
+scope_of(const struct route *route, enum inbound_method method,
+	 const char *path)
 {
-	enum who_scope scope = find_route(path)->scope;
+	if (route == &no_route && matches("/v1/peer/{name}", path))
+		return SCOPE_MEMBER;
+	if (route->scope == SCOPE_NONE || route->scope == SCOPE_MEMBER)
+		return route->scope;
+	return only_reads(method) ? SCOPE_READ : route->scope;
+}
+
+struct inbound_route
+api_route(void *node, enum inbound_method method, const char *path)
+{
+	const struct route *route = find_route(path);
+	bool has_body = method == INBOUND_PUT ||
+			(method == INBOUND_POST && !strchr(route->path, '{'));
 
 	(void)node;
-	/* Also for a path that is no route. */
-	if (matches("/v1/peer/{name}", path))
-		return SCOPE_MEMBER;
-	if (scope == SCOPE_NONE || scope == SCOPE_MEMBER)
-		return scope;
-	return only_reads(method) ? SCOPE_READ : scope;
+	return (struct inbound_route){scope_of(route, method, path),
+				      has_body ? route->body_limit : 0, route};
 }
 
 void
 api_answered(void *node, const struct inbound_request *r, int status)
 {
+	const struct route *route = inbound_route(r);
 	struct node *n = node;
 
-	meters_replied(n->meters, method_name[inbound_method(r)],
-		       find_route(inbound_path(r))->path, status);
-}
-
-size_t
-api_body_limit(void *node, enum inbound_method method, const char *path)
-{
-	const struct route *route = find_route(path);
-
-	(void)node;
-	if (method == INBOUND_POST)
-		return strchr(route->path, '{') ? 0 : route->body_limit;
-	return method == INBOUND_PUT ? route->body_limit : 0;
+	meters_replied(n->meters, method_name[inbound_method(r)], route->path,
+		       status);
 }
 
 void
@@ -332,7 +331,7 @@ api_handle(void *node, struct inbound_request *r)
 {
 	struct node *n = node;
 	const char *path = inbound_path(r);
-	const struct route *route = find_route(path);
+	const struct route *route = inbound_route(r);
 
 	if (!check_cluster(n, r))
 		return;

@@ -5,11 +5,11 @@
 
 #include "node/node.h"
 
+/* The callbacks of struct inbound_settings. */
+struct inbound_route api_route(void *node, enum inbound_method method,
+			       const char *path);
 void api_handle(void *node, struct inbound_request *r);
 void api_answered(void *node, const struct inbound_request *r, int status);
-size_t api_body_limit(void *node, enum inbound_method method, const char *path);
-enum who_scope api_scope(void *node, enum inbound_method method,
-			 const char *path);
 void api_allow(void *node, const char *path, char *names, size_t size);
 
 #endif /* API_API_H */

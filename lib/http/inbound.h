@@ -44,6 +44,14 @@ enum inbound_clear_text {
 	CLEAR_TEXT_NONE,
 };
 
+/* How the server treats the requests with some method and path. */
+struct inbound_route {
+	enum who_scope scope; /* What a client needs, if there is `trust`. */
+	/* The largest body. 0: the request has none, and any is ignored. */
+	size_t body_limit;
+	const void *user; /* For inbound_route(). */
+};
+
 struct inbound_settings {
 	const char *host; /* A numeric address, or "localhost". */
 	uint16_t port;    /* 0: any. */
@@ -61,10 +69,6 @@ struct inbound_settings {
 	 * reference is taken. */
 	struct trust *trust;
 	enum inbound_clear_text clear_text;
-	/* The scope that a request needs, if there is `trust`. NULL: only
-	 * members have access. */
-	enum who_scope (*scope)(void *context, enum inbound_method method,
-				const char *path);
 	const struct trace *trace;
 	void *context;
 	/* A complete request has come. Its data are valid until the answer. */
@@ -75,10 +79,9 @@ struct inbound_settings {
 	/* The last connection with this mark was closed, see inbound_mark();
 	 * not called by inbound_close(). May be NULL. */
 	void (*gone)(void *context, uint64_t mark);
-	/* The largest body for this request; called before the body is read. 0:
-	 * the request has no body, and any that is sent is ignored. */
-	size_t (*body_limit)(void *context, enum inbound_method method,
-			     const char *path);
+	/* Called once for each request, before its body is read. */
+	struct inbound_route (*route)(void *context, enum inbound_method method,
+				      const char *path);
 	/* Write the methods of a path, for the header Allow. NULL: all
 	 * methods. */
 	void (*allow)(void *context, const char *path, char *names,
@@ -131,7 +134,8 @@ struct inbound_counts inbound_counts(const struct inbound *in);
  * "": it has no value. The case of header names does not matter. */
 enum inbound_method inbound_method(const struct inbound_request *r);
 const char *inbound_path(const struct inbound_request *r);
-const char *inbound_url(const struct inbound_request *r); /* With query. */
+const void *inbound_route(const struct inbound_request *r); /* Its `user`. */
+const char *inbound_url(const struct inbound_request *r);   /* With query. */
 const char *inbound_query(const struct inbound_request *r, const char *name);
 /* Append all values of a name that may be repeated, each with a newline. */
 void inbound_query_all(const struct inbound_request *r, const char *name,

@@ -109,16 +109,13 @@ access_check(struct inbound_request *r)
 	struct link *l = r->link;
 	struct inbound *in = l->in;
 	struct head_fault fault = {PROBLEM_FORBIDDEN, in->refusal};
-	enum who_scope wanted = SCOPE_MEMBER;
+	const enum who_scope wanted = r->route.scope;
 	const struct who *who = &l->who;
 	const char *token;
 	struct who bearer;
 
 	if (in->trust == NULL)
 		return allow(l, who);
-	if (in->settings.scope != NULL)
-		wanted = in->settings.scope(in->settings.context, r->method,
-					    r->path);
 	if (link_scope(r) >= wanted)
 		return allow(l, who);
 	if (who->scope >= wanted) {

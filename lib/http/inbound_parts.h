@@ -83,6 +83,7 @@ struct inbound_request {
 	const char *path;
 	const char *arguments;
 	const char *fields;
+	struct inbound_route route;
 	struct body framing;
 	struct bytes body;
 	struct bytes headers; /* Of the reply, as lines. */

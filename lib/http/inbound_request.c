@@ -251,7 +251,8 @@ accept_head(struct link *l, const struct head *h)
 		why = "Content-Length is missing";
 	if (why != NULL)
 		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
-	max = s->body_limit(s->context, r->method, r->path);
+	r->route = s->route(s->context, r->method, r->path);
+	max = r->route.body_limit;
 	r->drops_body = max == 0;
 	if (!body_limit(&r->framing, r->drops_body ? DROPPED_BYTES : max))
 		return (struct head_fault){
@@ -437,6 +438,12 @@ const char *
 inbound_path(const struct inbound_request *r)
 {
 	return r->path;
+}
+
+const void *
+inbound_route(const struct inbound_request *r)
+{
+	return r->route.user;
 }
 
 const char *

@@ -98,7 +98,7 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	enum rk_code rc;
 
 	assert(settings->handle != NULL);
-	assert(settings->body_limit != NULL);
+	assert(settings->route != NULL);
 	n->settings = *settings;
 	/* Only hosts_init() uses these two strings, which belong to the
 	 * caller. */

@@ -445,13 +445,12 @@ open_places(struct node *n, struct listen_place *places, size_t count,
 		.clear_text = n->settings.require_tls ? CLEAR_TEXT_NONE
 			      : is_insecure           ? CLEAR_TEXT_ALL
 						      : CLEAR_TEXT_NEAR,
-		.scope = api_scope,
 		.trace = n->trace,
 		.context = n,
 		.handle = api_handle,
 		.gone = peers_gone,
 		.answered = api_answered,
-		.body_limit = api_body_limit,
+		.route = api_route,
 		.allow = api_allow,
 	};
 

@@ -27,6 +27,7 @@ struct inbound_request {
 	char *head; /* What is pointed to below. */
 	char *url;
 	char *path;
+	struct inbound_route route;
 	struct pairs query;
 	struct pairs headers;
 	char *body;
@@ -209,8 +210,10 @@ parse(struct inbound_request *r)
 		*query++ = '\0';
 	r->path = target;
 	parse_headers(headers, &r->headers);
-	return decode(r->path) && parse_query(query, &r->query) &&
-	       r->body_len <= api_body_limit(r->in->node, r->method, r->path);
+	if (!decode(r->path) || !parse_query(query, &r->query))
+		return false;
+	r->route = api_route(r->in->node, r->method, r->path);
+	return r->body_len <= r->route.body_limit;
 }
 
 void
@@ -277,6 +280,12 @@ enum inbound_method
 inbound_method(const struct inbound_request *r)
 {
 	return r->method;
+}
+
+const void *
+inbound_route(const struct inbound_request *r)
+{
+	return r->route.user;
 }
 
 const char *

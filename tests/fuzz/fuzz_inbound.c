@@ -92,21 +92,14 @@ handle(void *context, struct inbound_request *r)
 		answer(r);
 }
 
-static size_t
-limit_of(void *context, enum inbound_method method, const char *path)
+static struct inbound_route
+route_of(void *context, enum inbound_method method, const char *path)
 {
 	(void)context;
 	(void)path;
-	return method == INBOUND_DELETE ? 0 : 2000;
-}
-
-static enum who_scope
-open_to_all(void *context, enum inbound_method method, const char *path)
-{
-	(void)context;
-	(void)method;
-	(void)path;
-	return SCOPE_NONE;
+	return (struct inbound_route){
+		.scope = SCOPE_NONE,
+		.body_limit = method == INBOUND_DELETE ? 0 : 2000};
 }
 
 static void
@@ -119,10 +112,9 @@ server_open(struct server *s)
 					    .header_deadline_ms = 600000,
 					    .body_deadline_ms = 600000,
 					    .clear_text = CLEAR_TEXT_ALL,
-					    .scope = open_to_all,
 					    .context = s,
 					    .handle = handle,
-					    .body_limit = limit_of};
+					    .route = route_of};
 	char *dir = fuzz_path("certs");
 	struct tls_files files;
 	struct rk_error err;

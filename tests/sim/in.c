@@ -180,6 +180,8 @@ request_begin(struct inbound *in, struct parcel *p)
 	struct inbound_request *r = request_new(p);
 
 	r->in = in;
+	r->route = in->settings.route(in->settings.context, inbound_method(r),
+				      r->path);
 	r->next = in->open;
 	in->open = r;
 	return r;
@@ -269,8 +271,7 @@ inbound_run(struct inbound *in)
 		in->arrived = p->next;
 		in->counts.requests++;
 		r = request_begin(in, p);
-		if (p->who.scope <
-		    api_scope(in->host->node, inbound_method(r), r->path))
+		if (p->who.scope < r->route.scope)
 			world_fail("%s %s needs more than the scope %s",
 				   p->method, p->url, scope_name(p->who.scope));
 		if (is_unknown_route(r))
@@ -311,7 +312,7 @@ in_open(struct host *h)
 		.handle = n->repair ? repair_handle : api_handle,
 		.answered = api_answered,
 		.gone = peers_gone,
-		.body_limit = api_body_limit,
+		.route = api_route,
 	};
 	struct rk_error err;
 	enum rk_code rc = inbound_open(&settings, &n->in, &err);

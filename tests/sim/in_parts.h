@@ -19,6 +19,7 @@ struct inbound_request {
 	struct inbound_request *next;
 	struct parcel *parcel;
 	char *path;
+	struct inbound_route route;
 	const char *names[PARAMETERS_MOST]; /* In `query`. */
 	const char *values[PARAMETERS_MOST];
 	size_t count;

@@ -96,6 +96,12 @@ inbound_method(const struct inbound_request *r)
 	}
 }
 
+const void *
+inbound_route(const struct inbound_request *r)
+{
+	return r->route.user;
+}
+
 const char *
 inbound_path(const struct inbound_request *r)
 {

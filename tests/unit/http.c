@@ -59,13 +59,16 @@ on_request(void *context, struct inbound_request *r)
 	}
 }
 
-static size_t
-body_limit(void *context, enum inbound_method method, const char *path)
+static struct inbound_route
+route(void *context, enum inbound_method method, const char *path)
 {
 	const struct http *h = context;
 
-	(void)method;
-	return strcmp(path, "/unknown") == 0 ? 0 : h->body_limit;
+	return (struct inbound_route){
+		.scope = h->scope ? h->scope(context, method, path)
+				  : SCOPE_MEMBER,
+		.body_limit = strcmp(path, "/unknown") == 0 ? 0 : h->body_limit,
+	};
 }
 
 void
@@ -78,7 +81,7 @@ http_init(struct http *h)
 			     .header_deadline_ms = PATIENCE_MS,
 			     .body_deadline_ms = PATIENCE_MS,
 			     .handle = on_request,
-			     .body_limit = body_limit},
+			     .route = route},
 		.body_limit = 4U << 20,
 	};
 	h->settings.context = h;

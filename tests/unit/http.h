@@ -21,6 +21,9 @@ struct http {
 	struct inbound_settings settings; /* Changed before http_open(). */
 	struct inbound *in;
 	size_t body_limit;
+	/* What a client needs. NULL: it must be a member. */
+	enum who_scope (*scope)(void *context, enum inbound_method method,
+				const char *path);
 	bool holds; /* Requests are kept in `held` instead of answered. */
 	struct inbound_request *held[HTTP_HELD_MAX];
 	size_t held_count;

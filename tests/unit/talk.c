@@ -39,7 +39,7 @@ talk_begin(struct talk *t, enum inbound_clear_text clear_text)
 	certs_make(&t->certs);
 	http_init(&t->http);
 	t->http.settings.clear_text = clear_text;
-	t->http.settings.scope = scope_of;
+	t->http.scope = scope_of;
 	talk_serve(t, certs_trust(&t->certs, ""));
 }
 

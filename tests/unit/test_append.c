@@ -91,7 +91,7 @@ setup(void **state)
 	http_init(&f->http);
 	f->http.settings.context = f->node;
 	f->http.settings.handle = api_handle;
-	f->http.settings.body_limit = api_body_limit;
+	f->http.settings.route = api_route;
 	http_open(&f->http);
 	f->node->in = f->http.in;
 	http_connect(&f->http, &f->client);

@@ -39,7 +39,7 @@ begin(struct slow *t, uint64_t header_deadline_ms)
 	certs_make(&t->certs);
 	http_init(&t->http);
 	t->http.settings.trust = certs_trust(&t->certs, "");
-	t->http.settings.scope = open_to_all;
+	t->http.scope = open_to_all;
 	t->http.settings.header_deadline_ms = header_deadline_ms;
 	http_open(&t->http);
 	trust_unref(t->http.settings.trust);

@@ -463,7 +463,7 @@ walk_through_tls(struct http *h, unsigned sessions)
 
 	certs_make(&certs);
 	h->settings.trust = certs_trust(&certs, "");
-	h->settings.scope = open_to_all;
+	h->scope = open_to_all;
 	certs_remove(&certs);
 	walk(h, sessions);
 	trust_unref(h->settings.trust);

@@ -214,7 +214,7 @@ start(struct fixture *f, const struct rk_machine *machine)
 	http_init(&f->http);
 	f->http.settings.context = f->node;
 	f->http.settings.handle = api_handle;
-	f->http.settings.body_limit = api_body_limit;
+	f->http.settings.route = api_route;
 	http_open(&f->http);
 	f->node->in = f->http.in;
 	for (i = 0; i < LEN(f->clients); i++)
@@ -430,8 +430,9 @@ static void
 who_may_read_may_ask(void **state)
 {
 	(void)state;
-	assert_int_equal(api_scope(NULL, INBOUND_GET, "/v1/query"), SCOPE_READ);
-	assert_int_equal(api_scope(NULL, INBOUND_POST, "/v1/query"),
+	assert_int_equal(api_route(NULL, INBOUND_GET, "/v1/query").scope,
+			 SCOPE_READ);
+	assert_int_equal(api_route(NULL, INBOUND_POST, "/v1/query").scope,
 			 SCOPE_READ);
 }
 
