@@ -36,32 +36,23 @@
 /* ---- lists of requests ---- */
 
 void
-wait_list_init(struct wait_list *list)
-{
-	*list = (struct wait_list){.tail = &list->head};
-}
-
-void
 wait_list_push(struct wait_list *list, struct append_wait *w)
 {
 	w->next = NULL;
-	*list->tail = w;
+	*(list->head ? list->tail : &list->head) = w;
 	list->tail = &w->next;
 	list->count++;
 }
 
-/* Move all of `first` to the front of `list`. */
+/* Put `first`, which is not empty, in front of `list`. */
 static void
 wait_list_push_before(struct wait_list *list, struct wait_list *first)
 {
-	if (!first->head)
-		return;
 	*first->tail = list->head;
 	if (!list->head)
 		list->tail = first->tail;
 	list->head = first->head;
 	list->count += first->count;
-	wait_list_init(first);
 }
 
 struct append_wait *
@@ -71,17 +62,15 @@ wait_list_pop(struct wait_list *list)
 
 	if (w) {
 		list->head = w->next;
-		if (!list->head)
-			list->tail = &list->head;
 		list->count--;
 	}
 	return w;
 }
 
 struct append_wait *
-append_wait_new(struct wait_list *spare)
+append_wait_new(struct appends *a)
 {
-	struct append_wait *w = wait_list_pop(spare);
+	struct append_wait *w = wait_list_pop(&a->spare);
 
 	if (!w)
 		return mem_alloc(1, sizeof *w);
@@ -90,23 +79,17 @@ append_wait_new(struct wait_list *spare)
 }
 
 void
-append_wait_free(struct wait_list *spare, struct append_wait *w)
+append_wait_free(struct appends *a, struct append_wait *w)
 {
 	append_body_close(&w->body);
 	append_reply_close(&w->reply);
-	wait_list_push(spare, w);
+	wait_list_push(&a->spare, w);
 }
 
 void
 appends_open(struct node *n)
 {
-	struct appends *a = n->appends = mem_alloc(1, sizeof *a);
-
-	wait_list_init(&a->large);
-	wait_list_init(&a->pending);
-	wait_list_init(&a->waiting);
-	wait_list_init(&a->fed);
-	wait_list_init(&a->spare);
+	n->appends = mem_alloc(1, sizeof *n->appends);
 }
 
 void
@@ -156,10 +139,10 @@ push_pending(struct appends *a, struct append_wait *w)
 static void
 take_in(struct node *n, struct inbound_request *r)
 {
-	struct append_wait *w = append_wait_new(&n->appends->spare);
+	struct append_wait *w = append_wait_new(n->appends);
 
 	if (!append_body_parse(n, r, APPEND_ENTRIES, &w->body)) {
-		append_wait_free(&n->appends->spare, w);
+		append_wait_free(n->appends, w);
 		return; /* The request was answered. */
 	}
 	n->schedule.is_replicating = true;
@@ -227,44 +210,31 @@ under_way(const struct node *n)
 }
 
 bool
-room_is_awaited(const struct node *n, const struct append_wait *w)
+append_awaits_space(const struct node *n, const struct append_wait *w)
 {
 	size_t bytes = w->group_bytes ? w->group_bytes : w->bytes;
 	size_t waiting = under_way(n);
 
 	return !n->ending.is_stopping &&
-	       (w->room == ROOM_ASKED ||
+	       (w->reservation == RESERVATION_PENDING ||
 		(waiting && waiting + bytes > SPACE_AHEAD_BYTES));
 }
 
 /* Ask for room for the group, by its size in `w->group_bytes`. True: it is
  * there, and the group can be proposed. */
 static bool
-room_ask(struct node *n, struct append_wait *w)
+reserve_space(struct node *n, struct append_wait *w)
 {
 	size_t waiting = under_way(n);
 
-	if (n->ending.is_stopping || w->room == ROOM_FOUND ||
+	if (n->ending.is_stopping || w->reservation == RESERVATION_GRANTED ||
 	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
 		return true;
 	if (!waiting) {
 		writer_reserve(n->writer, w->group_bytes);
-		w->room = ROOM_ASKED;
+		w->reservation = RESERVATION_PENDING;
 	}
 	return false;
-}
-
-/* Whether the disk is too full for this group; then `why` says so. */
-static bool
-room_is_lacking(const struct node *n, const struct append_wait *w,
-		char why[256])
-{
-	if (w->room != ROOM_LACKING)
-		return false;
-	snprintf(why, 256,
-		 "member %" PRIu64 ": disk full for so large a request",
-		 n->self.id);
-	return true;
 }
 
 /* ---- propose ---- */
@@ -324,16 +294,12 @@ refuse(struct node *n, struct append_wait *w, int rc)
 {
 	if (rc == OUTCOME_UNKNOWN) {
 		append_fail_unknown(n, w);
-		return;
-	}
-	if (rc == CORE_FULL) {
+	} else if (rc == CORE_FULL) {
 		append_fail(
 			n, w, PROBLEM_BUSY, NULL,
 			"too much is waiting to be committed; nothing of this "
 			"was appended");
-		return;
-	}
-	if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
+	} else if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
 		/* The leader is handing over leadership: wait for the next
 		 * one. */
 		if (w->request)
@@ -341,30 +307,23 @@ refuse(struct node *n, struct append_wait *w, int rc)
 				     w->body.keys.is_used ? keyed_handle
 							  : append_handle);
 		append_end(n->appends, w);
-		return;
+	} else {
+		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
+			    core_rc_text(rc));
 	}
-	append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL, core_rc_text(rc));
 }
 
 /* Refuse all waiting requests that were proposed with `token`. */
 static void
 refuse_group(struct node *n, uint64_t token, int rc)
 {
-	struct wait_list *waiting = &n->appends->waiting;
-	struct wait_list group = {.tail = &group.head};
-	struct append_wait **link = &waiting->head;
+	struct wait_list all = n->appends->waiting, group = {0};
 	struct append_wait *w;
 
-	while ((w = *link)) {
-		if (w->token != token) {
-			link = &w->next;
-			continue;
-		}
-		*link = w->next;
-		waiting->count--;
-		wait_list_push(&group, w);
-	}
-	waiting->tail = link;
+	n->appends->waiting = (struct wait_list){0};
+	while ((w = wait_list_pop(&all)))
+		wait_list_push(
+			w->token == token ? &group : &n->appends->waiting, w);
 	while ((w = wait_list_pop(&group)))
 		refuse(n, w, rc);
 }
@@ -399,7 +358,7 @@ propose_group(struct node *n)
 	struct appends *a = n->appends;
 	rk_index first = core_last(n->core).index + 1;
 	struct event ev = {.type = EVENT_PROPOSE};
-	struct wait_list group = {.tail = &group.head};
+	struct wait_list group = {0};
 	uint64_t now = clock_wall_ms(), now_us = clock_now_us();
 	struct step_lines lines;
 	struct append_wait *w;
@@ -421,7 +380,7 @@ propose_group(struct node *n)
 		wait_list_push(&group, w);
 	}
 	group.head->group_bytes = a->lines.len;
-	if (!room_ask(n, group.head)) {
+	if (!reserve_space(n, group.head)) {
 		wait_list_push_before(&a->pending, &group);
 		return false;
 	}
@@ -471,17 +430,17 @@ take_turns(struct node *n)
 }
 
 void
-append_reserved(struct node *n, bool is_reserved)
+append_reserved(struct node *n, enum reservation result)
 {
 	struct append_wait *w = n->appends->pending.head;
 
-	if (w && w->room == ROOM_ASKED)
-		w->room = is_reserved ? ROOM_FOUND : ROOM_LACKING;
+	if (w && w->reservation == RESERVATION_PENDING)
+		w->reservation = result;
 }
 
 /* Whether a request waits for space, as long as its client lets it. */
 static bool
-waits_for_space(const struct node *n, const struct append_wait *w)
+waits_for_free_disk(const struct node *n, const struct append_wait *w)
 {
 	return w->request && space_may_come(n, w->came_ms) &&
 	       n->now_ms < w->came_ms + proxy_patience_ms(w->request);
@@ -502,17 +461,22 @@ append_propose(struct node *n)
 	a->pending_bytes = 0;
 	while ((w = a->pending.head)) {
 		is_short = !w->is_squeezed && space_refuses(n, why);
-		if (is_short && waits_for_space(n, w))
+		if (is_short && waits_for_free_disk(n, w))
 			return;
 		if (!node_is_leader(n)) {
 			wait_list_pop(&a->pending);
 			refuse(n, w, CORE_NOT_LEADER);
-		} else if (is_short || room_is_lacking(n, w, why)) {
+		} else if (is_short || w->reservation == RESERVATION_DENIED) {
+			if (!is_short)
+				snprintf(why, sizeof why,
+					 "member %" PRIu64
+					 ": disk full for so large a request",
+					 n->self.id);
 			wait_list_pop(&a->pending);
 			append_fail(n, w, PROBLEM_DISK_FULL,
 				    "nothing was appended; free space there",
 				    why);
-		} else if (!founding_is_over(n) || room_is_awaited(n, w) ||
+		} else if (!founding_is_over(n) || append_awaits_space(n, w) ||
 			   !propose_group(n)) {
 			return; /* Try again soon. */
 		}
@@ -523,12 +487,10 @@ uint64_t
 append_held_us(const struct node *n)
 {
 	const struct appends *a = n->appends;
-	uint64_t until_us = a->gather.until_us;
 
-	if (a->large.head && a->turn.until_us != TURN_ANSWER &&
-	    (!until_us || a->turn.until_us < until_us))
-		until_us = a->turn.until_us;
-	return until_us;
+	if (a->large.head && a->turn.until_us != TURN_ANSWER)
+		return deadline_min(a->gather.until_us, a->turn.until_us);
+	return a->gather.until_us;
 }
 
 /* ---- results ---- */

@@ -14,7 +14,7 @@ void append_handle(struct node *n, struct inbound_request *r);
  * append_held_us(). */
 void append_propose(struct node *n);
 /* The writer has reserved space for a large request, or there is none. */
-void append_reserved(struct node *n, bool is_reserved);
+void append_reserved(struct node *n, enum reservation result);
 /* Until when requests wait for others to join them; 0: none wait. */
 uint64_t append_held_us(const struct node *n);
 void append_result(struct node *n, const struct effect_result *result);

@@ -5,6 +5,7 @@
 
 #include "api/append.h"
 #include "api/append_parts.h"
+#include "api/waiter.h"
 #include "base/clock.h"
 #include "base/json.h"
 #include "base/line.h"
@@ -12,9 +13,6 @@
 #include "feed/feed.h"
 #include "node/reply.h"
 #include "wire/fields.h"
-
-/* Time between checks whether clients still wait for the machine. */
-#define LOOK_MS 1000
 
 /* ---- the indexes in a reply ---- */
 
@@ -172,7 +170,7 @@ append_end(struct appends *a, struct append_wait *w)
 {
 	turn_leave(&a->turn, w->bytes, clock_now_us());
 	claims_release(&a->claims, &w->claim);
-	append_wait_free(&a->spare, w);
+	append_wait_free(a, w);
 }
 
 /* Answer 200 and free `w`. */
@@ -230,8 +228,8 @@ append_tick(struct node *n)
 	if (!fed.head)
 		return;
 	if (looks)
-		n->appends->look_ms = n->now_ms + LOOK_MS;
-	wait_list_init(&n->appends->fed);
+		n->appends->look_ms = n->now_ms + WAITER_CHECK_MS;
+	n->appends->fed = (struct wait_list){0};
 	while ((w = wait_list_pop(&fed))) {
 		why = feed_trouble(n);
 		if (!why && !node_is_leader(n) && feed_is_stuck(n))

@@ -165,17 +165,16 @@ leases_renew(const struct node *n, struct keys *keys, const char *key)
 {
 	struct key_lease *l = keys_lease(keys, slice_of(key));
 
-	if (!l)
-		return false;
-	l->due_ms = n->now_ms + l->ttl_ms;
-	return true;
+	if (l)
+		l->due_ms = n->now_ms + l->ttl_ms;
+	return l != NULL;
 }
 
 /* Append the deletion of a key, which nobody else writes at this moment. */
 static void
 delete_key(struct node *n, struct slice key)
 {
-	struct append_wait *w = append_wait_new(&n->appends->spare);
+	struct append_wait *w = append_wait_new(n->appends);
 	struct append_body *b = &w->body;
 
 	b->entries = mem_alloc(1, sizeof *b->entries);
@@ -325,8 +324,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 	if (!rc)
 		rc = check_keys(&q->terms, b, &err);
 	if (rc)
-		reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST,
-			      err.hint[0] ? err.hint : NULL, "%s", err.text);
+		reply_error(n, q->held.request, PROBLEM_BAD_REQUEST, &err);
 	return !rc;
 }
 
@@ -340,10 +338,6 @@ read_request(struct node *n, struct key_request *q)
 	const char *key =
 		is_one ? path + strlen(PREFIX) : inbound_query(r, "key");
 
-	if (is_one && !*key) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "no key");
-		return false;
-	}
 	if (!key_terms_read(n, r, key, &q->terms))
 		return false;
 	if (is_one && q->terms.ttl_ms && inbound_method(r) != INBOUND_PUT) {
@@ -352,7 +346,7 @@ read_request(struct node *n, struct key_request *q)
 		return false;
 	}
 	if (!is_one || inbound_method(r) != INBOUND_POST) {
-		q->w = append_wait_new(&n->appends->spare);
+		q->w = append_wait_new(n->appends);
 		q->w->request = r;
 		if (!read_entries(n, q, is_one))
 			return false;
@@ -675,18 +669,18 @@ deadline_ms(const struct node *n, const struct waiter *held)
 }
 
 static void
-request_free(struct node *n, struct waiter *held)
+key_request_free(struct node *n, struct waiter *held)
 {
 	struct key_request *q = (struct key_request *)held;
 
 	if (q->w)
-		append_wait_free(&n->appends->spare, q->w);
+		append_wait_free(n->appends, q->w);
 	key_terms_close(&q->terms);
 	mem_free(q);
 }
 
 static const struct waiter_type request_type = {advance_held, deadline_ms,
-						request_free};
+						key_request_free};
 
 void
 keyed_handle(struct node *n, struct inbound_request *r)
@@ -712,7 +706,7 @@ keyed_handle(struct node *n, struct inbound_request *r)
 		is_done = advance(n, q);
 	}
 	if (is_done)
-		request_free(n, &q->held);
+		key_request_free(n, &q->held);
 	else
 		waiter_add(n, requests, &q->held);
 }

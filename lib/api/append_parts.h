@@ -79,15 +79,6 @@ const char *append_reply_write(const struct append_reply *r, const char *accept,
 
 /* ---- requests that are not answered yet ---- */
 
-/* Whether the log has space for a request that is larger than the space it
- * always reserves. */
-enum append_room {
-	ROOM_UNKNOWN,
-	ROOM_ASKED, /* The writer was asked. */
-	ROOM_FOUND,
-	ROOM_LACKING,
-};
-
 /* A request to append. First it is pending; when it is proposed, `first` is
  * set, and it waits until its entries are applied. */
 struct append_wait {
@@ -100,7 +91,7 @@ struct append_wait {
 	/* The same with the requests that are proposed with it; 0: not
 	 * known. */
 	size_t group_bytes;
-	enum append_room room;
+	enum reservation reservation;
 	bool is_squeezed; /* Full disks take it, too: see keep_keys.c. */
 	uint64_t came_ms;
 	uint64_t count;
@@ -120,22 +111,17 @@ struct append_wait {
 	uint64_t before;
 };
 
+/* A queue. All fields 0: it is empty. */
 struct wait_list {
 	struct append_wait *head;
-	struct append_wait **tail;
+	struct append_wait **tail; /* Valid only if there is a `head`. */
 	size_t count;
 };
 
-void wait_list_init(struct wait_list *list);
 void wait_list_push(struct wait_list *list, struct append_wait *w);
 
 /* Take out the first one; NULL if the list is empty. */
 struct append_wait *wait_list_pop(struct wait_list *list);
-
-/* Get a structure with all members 0, from `spare` if possible; and put one
- * back there. */
-struct append_wait *append_wait_new(struct wait_list *spare);
-void append_wait_free(struct wait_list *spare, struct append_wait *w);
 
 /* ---- all of them ---- */
 
@@ -161,6 +147,11 @@ struct appends {
 	uint64_t look_ms;     /* When to look whether their clients left. */
 };
 
+/* Get a zeroed request, from a->spare if possible; and return one that was not
+ * admitted. */
+struct append_wait *append_wait_new(struct appends *a);
+void append_wait_free(struct appends *a, struct append_wait *w);
+
 /* Free `w`. Each function that answers a request does that as well. */
 void append_end(struct appends *a, struct append_wait *w);
 
@@ -183,8 +174,7 @@ bool append_replay(struct node *n, struct append_wait *w);
 /* The same for a request that was not admitted yet. */
 bool append_is_repeated(struct node *n, struct append_wait *w);
 
-/* Whether the group of requests that begins with `w` must still wait for
- * space. */
-bool room_is_awaited(const struct node *n, const struct append_wait *w);
+/* Whether the group that begins with `w` must still wait for disk space. */
+bool append_awaits_space(const struct node *n, const struct append_wait *w);
 
 #endif /* API_APPEND_PARTS_H */

@@ -282,7 +282,6 @@ append_body_parse(struct node *n, struct inbound_request *r,
 		  enum append_form form, struct append_body *b)
 {
 	struct cutter c = {.node = n, .request = r, .body = b};
-
 	struct slice all = inbound_body(r);
 
 	memset(b, 0, sizeof *b);
@@ -481,15 +480,14 @@ key_terms_read(struct node *n, struct inbound_request *r, const char *key,
 	*t = (struct key_terms){.is_reserved = inbound_query(r, "reserved")};
 	if (key && *key) {
 		rc = key_check(key, strlen(key), &err);
-		if (!rc)
+		if (!rc) {
 			memcpy(t->key, key, strlen(key) + 1);
-		if (!rc && inbound_method(r) != INBOUND_GET &&
-		    inbound_method(r) != INBOUND_HEAD)
 			rc = key_terms_allow(
 				t,
 				(struct slice){(const uint8_t *)key,
 					       strlen(key)},
 				&err);
+		}
 	}
 	if (!rc)
 		rc = read_ttl(t, inbound_query(r, "ttl"), &err);
@@ -499,8 +497,7 @@ key_terms_read(struct node *n, struct inbound_request *r, const char *key,
 		rc = read_headers(t, r, &err);
 	if (!rc)
 		return true;
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, err.hint[0] ? err.hint : NULL,
-		      "%s", err.text);
+	reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 	key_terms_close(t);
 	return false;
 }

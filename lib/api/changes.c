@@ -56,26 +56,34 @@ changes_push(struct node *n, struct change *c)
 	c->next = NULL;
 	*n->changes->tail = c;
 	n->changes->tail = &c->next;
+	n->waiter_count++;
 	node_wake(n);
 }
 
-/* Take out the first change. */
+/* Remove the change at `*link` from the queue. */
 static struct change *
-pop(struct changes *all)
+unlink_change(struct node *n, struct change **link)
 {
-	struct change *c = all->head;
+	struct change *c = *link;
 
-	all->head = c->next;
-	if (!all->head)
-		all->tail = &all->head;
+	*link = c->next;
+	if (!c->next)
+		n->changes->tail = link;
+	n->waiter_count--;
 	return c;
+}
+
+static struct change *
+pop(struct node *n)
+{
+	return unlink_change(n, &n->changes->head);
 }
 
 void
 changes_close(struct node *n)
 {
 	while (n->changes->head)
-		change_free(pop(n->changes));
+		change_free(pop(n));
 	mem_free(n->changes);
 }
 
@@ -359,17 +367,13 @@ refuse_busy(struct node *n, struct change *c)
 static void
 refuse_late(struct node *n)
 {
-	struct change *before = n->changes->head, *c;
+	struct change *before = n->changes->head;
 
-	while (before && (c = before->next)) {
-		if (n->now_ms < c->until_ms) {
-			before = c;
-			continue;
-		}
-		before->next = c->next;
-		if (!c->next)
-			n->changes->tail = &before->next;
-		refuse_busy(n, c);
+	while (before && before->next) {
+		if (n->now_ms < before->next->until_ms)
+			before = before->next;
+		else
+			refuse_busy(n, unlink_change(n, &before->next));
 	}
 }
 
@@ -459,18 +463,18 @@ advance(struct node *n, struct change *c)
 	if (c->token)
 		return false; /* Wait for the core's result. */
 	if (!node_is_leader(n) || proxy_is_outside(n)) {
-		change_move_on(n, pop(n->changes));
+		change_move_on(n, pop(n));
 		return true;
 	}
 	if (!is_busy(n) && !must_catch_up(n, c)) {
 		if (work_out(n, c, &err)) {
 			if (may_be_hasty(n, c, &err))
 				return false;
-			refuse(n, pop(n->changes), &err);
+			refuse(n, pop(n), &err);
 			return true;
 		}
 		if (!c->is_changed || c->dry_run) {
-			change_answer(n, pop(n->changes));
+			change_answer(n, pop(n));
 			return true;
 		}
 		if (handover_to_stay(n, c))
@@ -482,13 +486,13 @@ advance(struct node *n, struct change *c)
 	if (rc == CORE_BUSY || rc == CORE_NOT_READY) {
 		if (n->now_ms < c->until_ms || is_leaving(n, c))
 			return false;
-		refuse_busy(n, pop(n->changes));
+		refuse_busy(n, pop(n));
 		return true;
 	}
 	error_set(&err, RK_REJECTED, "%s",
 		  space_is_out(n) ? "the leader's disk is full"
 				  : core_rc_text(rc));
-	refuse(n, pop(n->changes), &err);
+	refuse(n, pop(n), &err);
 	return true;
 }
 
@@ -510,7 +514,7 @@ changes_result(struct node *n, const struct effect_result *result)
 		c->until_ms = n->now_ms + HEARD_MS;
 		return true;
 	}
-	pop(n->changes);
+	pop(n);
 	if (result->status == RESULT_COMMITTED) {
 		change_answer(n, c);
 		return true;
@@ -653,33 +657,25 @@ remove_dead(struct node *n, uint64_t awake_ms)
 	return false;
 }
 
-/* Push the next change that is due, if any. This member leads since `led_ms`,
- * and was not stopped since `awake_ms`. `may_repeat`: also one that may have
- * failed before. */
+/* Push the leader's next own change that is due, if any. */
 static void
-own_changes_push(struct node *n, uint64_t led_ms, uint64_t awake_ms,
-		 bool may_repeat)
+own_changes_push(struct node *n)
 {
+	const struct changes *all = n->changes;
+
 	/* New incarnations come first: a member's acknowledgements count
 	 * already, so the loss of its directory must be noticed. */
-	if (some_unrecorded(n) && !space_is_out(n) && record_heard(n, led_ms))
+	if (some_unrecorded(n) && !space_is_out(n) &&
+	    record_heard(n, all->led_ms))
 		return;
-	if (!may_repeat)
+	/* The others may have failed a moment ago. */
+	if (n->now_ms < all->pause_ms)
 		return;
-	if ((some_joining(n) && promote(n)) || remove_dead(n, awake_ms))
+	if ((some_joining(n) && promote(n)) || remove_dead(n, all->awake_ms))
 		return;
 	/* A new leader does not know yet which versions the members have. */
-	if (n->now_ms - led_ms >= n->settings.core.election_timeout_max_ms)
+	if (!changes_is_young(n))
 		forget_by_setting(n);
-}
-
-/* Whether an entry of this leader's term is committed: before that, members
- * must not be changed. */
-static bool
-has_committed(const struct node *n)
-{
-	return core_term_at(n->core, core_commit(n->core)) ==
-	       core_term(n->core);
 }
 
 static void
@@ -689,10 +685,10 @@ consider_own(struct node *n)
 
 	if (!node_is_leader(n) || proxy_is_outside(n) || n->ending.is_stopping)
 		return;
-	if (is_busy(n) || !has_committed(n))
+	/* A new leader must not change the members before it has committed. */
+	if (is_busy(n) || !node_has_committed(n))
 		return;
-	own_changes_push(n, all->led_ms, all->awake_ms,
-			 n->now_ms >= all->pause_ms);
+	own_changes_push(n);
 	if (all->head)
 		all->pause_ms = n->now_ms + PAUSE_MS;
 }
@@ -736,9 +732,8 @@ changes_stop(struct node *n)
 	struct change *c;
 
 	while (n->changes->head) {
-		c = pop(n->changes);
+		c = pop(n);
 		error_set(&err, RK_NO_LEADER, "this member is shutting down");
-		err.hint[0] = '\0';
 		if (c->token)
 			error_set(&err, RK_UNKNOWN,
 				  "this member is shutting down; the change "

@@ -258,8 +258,7 @@ change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 	if (!c->request && c->wish.type == WISH_FORGET)
 		forget_failed(n, err);
 	else if (c->request)
-		reply_problem(n, c->request, kind,
-			      err->hint[0] ? err->hint : NULL, "%s", err->text);
+		reply_error(n, c->request, kind, err);
 	else
 		trace_line(n->trace, TRACE_DEBUG, "members: %s", err->text);
 	change_free(c);
@@ -483,32 +482,22 @@ take_in(struct node *n, struct inbound_request *r, rk_id id)
 	go_on(v);
 }
 
-/* Whether any member may answer with what it knows. */
-static bool
-is_for_anybody(const struct inbound_request *r)
-{
-	const char *level = inbound_query(r, "level");
-
-	return (inbound_method(r) == INBOUND_GET ||
-		inbound_method(r) == INBOUND_HEAD) &&
-	       (!level || strcmp(level, "leader") != 0);
-}
-
 void
 members_handle(struct node *n, struct inbound_request *r)
 {
+	const char *level = inbound_query(r, "level");
 	rk_id id;
 
 	if (!path_id(r, &id))
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "%.100s: not the id of a member",
 			      inbound_path(r));
-	else if (is_for_anybody(r))
-		reply_members(n, r);
+	else if (request_only_reads(r) &&
+		 (!level || strcmp(level, "leader") != 0))
+		reply_members(n, r); /* Any member may answer. */
 	else if (!proxy_check_leader(n, r, members_handle))
 		return;
-	else if (inbound_method(r) == INBOUND_GET ||
-		 inbound_method(r) == INBOUND_HEAD)
+	else if (request_only_reads(r))
 		reply_members(n, r);
 	else
 		take_in(n, r, id);

@@ -204,17 +204,12 @@ note_applied(struct node *n)
 	}
 }
 
-/* Whether this member is the only voter and has applied all entries. An entry
- * of its own term must be committed, as only then all earlier ones are known to
- * be. */
+/* Whether this member is the only voter and has applied all entries. */
 static bool
 has_all(const struct node *n)
 {
-	rk_index commit = core_commit(n->core);
-
-	return members_lead_alone(n) &&
-	       core_term_at(n->core, commit) == core_term(n->core) &&
-	       machine_applied(n->machine) >= commit;
+	return members_lead_alone(n) && node_has_committed(n) &&
+	       machine_applied(n->machine) >= core_commit(n->core);
 }
 
 uint64_t
@@ -279,11 +274,11 @@ level_parse(struct node *n, struct inbound_request *r, enum level *level)
 	const char *text = inbound_query(r, "level");
 
 	*level = LEVEL_LINEARIZABLE;
-	if (!text || strcmp(text, "linearizable") == 0)
-		return true;
-	*level = strcmp(text, "leader") == 0 ? LEVEL_LEADER : LEVEL_STALE;
-	if (*level == LEVEL_LEADER || strcmp(text, "stale") == 0)
-		return true;
+	while (*level < LEN(level_name)) {
+		if (!text || strcmp(text, level_name[*level]) == 0)
+			return true;
+		++*level;
+	}
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 		      "level=%.40s: linearizable, leader or stale", text);
 	return false;

@@ -55,7 +55,7 @@ static void
 copy(struct node *n, const struct line *line, struct slice key,
      const struct key_entry *entry, bool is_squeezed)
 {
-	struct append_wait *w = append_wait_new(&n->appends->spare);
+	struct append_wait *w = append_wait_new(n->appends);
 	struct append_body *b = &w->body;
 
 	line_decode_data(line, &b->decoded);

@@ -249,14 +249,6 @@ delist(struct proxies *p, struct forward *f)
 	p->joined_count -= f->parked[0].joins;
 }
 
-/* Whether the request changes something, so that it must not be sent twice. */
-static bool
-changes(const struct inbound_request *r)
-{
-	return inbound_method(r) != INBOUND_GET &&
-	       inbound_method(r) != INBOUND_HEAD;
-}
-
 /* The leader did not take the request: send it again soon. */
 static void
 park_again(struct node *n, struct forward *f)
@@ -344,8 +336,8 @@ on_relayed(void *user, struct outbound_call *call,
 
 	delist(n->proxies, f);
 	/* A request that only reads can be sent again. */
-	if (outcome != OUTBOUND_OK && !changes(f->parked[0].request) &&
-	    !n->ending.is_closing)
+	if (outcome != OUTBOUND_OK &&
+	    request_only_reads(f->parked[0].request) && !n->ending.is_closing)
 		outcome = OUTBOUND_UNREACHABLE;
 	switch (outcome) {
 	case OUTBOUND_OK:
@@ -471,7 +463,7 @@ send_one(struct node *n, struct forward *f)
 		.head = inbound_body(r),
 		/* If this were sent twice, the leader could do it twice, and
 		 * the client would get the answer to the second one. */
-		.once = changes(r),
+		.once = !request_only_reads(r),
 	};
 	struct bytes text = {0};
 	size_t count = 0, i;
@@ -549,7 +541,7 @@ hop_take(struct node *n, const struct parked *parked)
 static uint64_t
 patience_ms(const struct node *n, const struct forward *f)
 {
-	if (!changes(f->parked[0].request))
+	if (request_only_reads(f->parked[0].request))
 		return 0;
 	return inbound_header(f->parked[0].request, "Idempotency-Key")
 		       ? 2 * n->settings.core.heartbeat_interval_ms

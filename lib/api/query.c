@@ -285,11 +285,10 @@ answer(struct node *n, struct question *q)
 			      "try again, or ask another member",
 			      "the machine began anew during the question");
 	} else if (q->rc) {
-		reply_problem(n, r,
-			      q->rc == RK_USAGE ? PROBLEM_BAD_REQUEST
-						: PROBLEM_INTERNAL,
-			      q->err.hint[0] ? q->err.hint : NULL, "%s",
-			      q->err.text);
+		reply_error(n, r,
+			    q->rc == RK_USAGE ? PROBLEM_BAD_REQUEST
+					      : PROBLEM_INTERNAL,
+			    &q->err);
 	} else if (reply->count != 1) {
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
 			      "the machine gave %zu answers to a question",

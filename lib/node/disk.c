@@ -333,8 +333,9 @@ disk_collect(struct node *n)
 		space_note(n, &n->disk.full, n->disk.room != UINT64_MAX,
 			   done.err.text);
 		if (done.asked)
-			n->disk.answer =
-				done.is_reserved ? ROOM_IS_THERE : ROOM_IS_NOT;
+			n->disk.reservation = done.is_reserved
+						      ? RESERVATION_GRANTED
+						      : RESERVATION_DENIED;
 		if (done.rc || done.seq == n->disk.durable)
 			continue;
 		n->disk.durable = done.seq;

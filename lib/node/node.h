@@ -75,11 +75,13 @@ struct step_extra {
  * fewer bytes costs less than the unused end of such a buffer. */
 #define KEEP_LINES_BYTES (32U << 10)
 
-/* Whether the disk has room for a large request. */
-enum room_answer {
-	ROOM_IS_UNKNOWN,
-	ROOM_IS_THERE,
-	ROOM_IS_NOT,
+/* The disk space for a request that is larger than the space that the log
+ * always reserves. */
+enum reservation {
+	RESERVATION_NONE,
+	RESERVATION_PENDING, /* The writer was asked. */
+	RESERVATION_GRANTED,
+	RESERVATION_DENIED,
 };
 
 /* Data that are not on disk yet: the operations of this pass, and the lines
@@ -98,7 +100,8 @@ struct disk_queue {
 	size_t chunk_cap;
 	bool full;     /* The disk has no space left... */
 	uint64_t room; /* ...but this many bytes for clients' entries. */
-	enum room_answer answer; /* Until server_collect() has told it. */
+	/* The writer's answer, until server_collect() passes it on. */
+	enum reservation reservation;
 };
 
 /* The votes that a campaign with an empty log has won so far. */
@@ -372,7 +375,7 @@ struct node {
 	struct ending ending;
 	struct schedule schedule;
 	struct waiter_list waiters;
-	size_t waiter_count; /* In all lists. */
+	size_t waiter_count; /* In all lists, and the queued changes. */
 
 	struct log_end owed;      /* put_back.c */
 	enum debt debt;           /* put_back.c */
@@ -446,6 +449,15 @@ RK_CHECKED enum rk_code node_read_lines(struct node *n, rk_index from,
 uint64_t node_entry_time_ms(struct node *n, rk_index index);
 
 bool node_is_leader(const struct node *n);
+
+/* Whether an entry of the current term is committed. Only then does a leader
+ * know that all earlier entries are. */
+static inline bool
+node_has_committed(const struct node *n)
+{
+	return core_term_at(n->core, core_commit(n->core)) ==
+	       core_term(n->core);
+}
 
 /* Let the janitor call `run`; the reactor calls `done` afterwards. */
 void node_submit(struct node *n, struct node_job *j,

@@ -87,6 +87,14 @@ reply_problem(struct node *n, struct inbound_request *r, enum problem_kind kind,
 }
 
 void
+reply_error(struct node *n, struct inbound_request *r, enum problem_kind kind,
+	    const struct rk_error *err)
+{
+	reply_problem(n, r, kind, err->hint[0] ? err->hint : NULL, "%s",
+		      err->text);
+}
+
+void
 reply_problem_partial(struct node *n, struct inbound_request *r,
 		      enum problem_kind kind, const char *hint,
 		      const char *detail)

@@ -13,6 +13,9 @@ void reply_send(struct node *n, struct inbound_request *r, int status,
 void reply_problem(struct node *n, struct inbound_request *r,
 		   enum problem_kind kind, const char *hint, const char *format,
 		   ...) __attribute__((format(printf, 5, 6)));
+/* The same with the text and the hint of `err`. */
+void reply_error(struct node *n, struct inbound_request *r,
+		 enum problem_kind kind, const struct rk_error *err);
 /* The same, for a request of which only a part was done. */
 void reply_problem_partial(struct node *n, struct inbound_request *r,
 			   enum problem_kind kind, const char *hint,
@@ -20,5 +23,13 @@ void reply_problem_partial(struct node *n, struct inbound_request *r,
 
 /* Answer 200 with `root` on one line, and release it. */
 void reply_json(struct node *n, struct inbound_request *r, json_t *root);
+
+/* Whether the method is GET or HEAD. */
+static inline bool
+request_only_reads(const struct inbound_request *r)
+{
+	return inbound_method(r) == INBOUND_GET ||
+	       inbound_method(r) == INBOUND_HEAD;
+}
 
 #endif /* NODE_REPLY_H */

@@ -470,9 +470,9 @@ void
 server_collect(struct node *n)
 {
 	disk_collect(n);
-	if (n->disk.answer)
-		append_reserved(n, n->disk.answer == ROOM_IS_THERE);
-	n->disk.answer = ROOM_IS_UNKNOWN;
+	if (n->disk.reservation)
+		append_reserved(n, n->disk.reservation);
+	n->disk.reservation = RESERVATION_NONE;
 	if (!n->ending.fatal.code)
 		peers_release(n);
 	if (janitor_poll(n->janitor))
