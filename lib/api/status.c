@@ -94,27 +94,37 @@ address_object(const struct node *n)
 	return object;
 }
 
-static json_t *
-stream_object(const struct node *n, const struct core_stream_status *s,
-	      rk_index last)
+struct stream_numbers
+status_stream(const struct node *n, const struct core_status *s, size_t i)
 {
-	uint64_t offset = 0, bytes = 0;
+	const struct core_stream_status *c = &s->streams[i];
+	struct stream_numbers t = {*c, s->last.index - c->match, STATUS_NONE,
+				   STATUS_NONE, STATUS_NONE};
+
+	if (c->contact_ms)
+		t.contact_ms_ago = n->now_ms - c->contact_ms;
+	transfers_progress(n, c->peer, &t.snapshot_offset, &t.snapshot_bytes);
+	return t;
+}
+
+static json_t *
+stream_object(struct stream_numbers s)
+{
+	bool is_sending = s.snapshot_bytes != STATUS_NONE;
 	json_t *o = json_object();
 
-	transfers_progress(n, s->peer, &offset, &bytes);
-	put(o, "id", number(s->peer));
-	put_text(o, "state", stream_state_name(s->state));
-	put(o, "match", number(s->match));
-	put(o, "next", number(s->next));
-	put(o, "lag", number(last - s->match));
-	put(o, "inflight_requests", number(s->inflight_requests));
-	put(o, "inflight_bytes", number(s->inflight_bytes));
-	put_known(o, "contact_ms_ago", s->contact_ms,
-		  n->now_ms - s->contact_ms);
-	put(o, "errors", number(s->errors));
-	put(o, "owed", number(s->owed));
-	put(o, "snapshot_offset", number(offset));
-	put(o, "snapshot_bytes", number(bytes));
+	put(o, "id", number(s.core.peer));
+	put_text(o, "state", stream_state_name(s.core.state));
+	put(o, "match", number(s.core.match));
+	put(o, "next", number(s.core.next));
+	put(o, "lag", number(s.lag));
+	put(o, "inflight_requests", number(s.core.inflight_requests));
+	put(o, "inflight_bytes", number(s.core.inflight_bytes));
+	put_known(o, "contact_ms_ago", s.core.contact_ms, s.contact_ms_ago);
+	put(o, "errors", number(s.core.errors));
+	put(o, "owed", number(s.core.owed));
+	put(o, "snapshot_offset", number(is_sending ? s.snapshot_offset : 0));
+	put(o, "snapshot_bytes", number(is_sending ? s.snapshot_bytes : 0));
 	return o;
 }
 
@@ -299,8 +309,8 @@ status_object(struct node *n)
 	put(o, "joining", joining_array(n));
 	put(o, "addresses", address_object(n));
 	for (i = 0; i < s.stream_count; i++)
-		json_array_append_new(
-			streams, stream_object(n, &s.streams[i], s.last.index));
+		json_array_append_new(streams,
+				      stream_object(status_stream(n, &s, i)));
 	put(o, "streams", streams);
 	add_machine(o, n);
 	put_known(o, "diverged", n->diverged.last, n->diverged.last);
@@ -356,7 +366,6 @@ struct survey {
 struct question {
 	struct survey *survey;
 	json_t *member; /* In survey->members. */
-	bool voter;
 };
 
 static const char *
@@ -385,9 +394,10 @@ finish(struct survey *s)
 /* Add a member's answer; this owns `status` from now on. NULL: the member was
  * not reached, for the reason `why`. */
 static void
-note_member(struct survey *s, json_t *member, bool voter, json_t *status,
-	    const char *why)
+note_member(struct survey *s, json_t *member, json_t *status, const char *why)
 {
+	bool voter = json_is_true(json_object_get(member, "voter"));
+
 	put(member, "reachable", json_boolean(status != NULL));
 	put_text(member, "error", why);
 	put(member, "status", status ? status : json_null());
@@ -408,18 +418,17 @@ on_answer(void *user, struct outbound_call *call,
 	json_t *status = NULL;
 
 	(void)call;
-	if (reply->outcome == OUTBOUND_OK) {
-		if (json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
-			why = "its answer is no status";
-	}
-	note_member(s, q->member, q->voter, status, status ? NULL : why);
+	if (reply->outcome == OUTBOUND_OK &&
+	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
+		why = "its answer is no status";
+	note_member(s, q->member, status, status ? NULL : why);
 	mem_free(q);
 	if (!s->waiting)
 		finish(s);
 }
 
 static void
-ask(struct survey *s, json_t *member, rk_id id, bool voter)
+ask(struct survey *s, json_t *member, rk_id id)
 {
 	struct node *n = s->node;
 	struct outbound_request request = {
@@ -434,11 +443,11 @@ ask(struct survey *s, json_t *member, rk_id id, bool voter)
 	struct question *q;
 
 	if (id == n->self.id) {
-		note_member(s, member, voter, status_object(n), NULL);
+		note_member(s, member, status_object(n), NULL);
 		return;
 	}
 	q = mem_alloc(1, sizeof *q);
-	*q = (struct question){.survey = s, .member = member, .voter = voter};
+	*q = (struct question){.survey = s, .member = member};
 	request.user = q;
 	outbound_start(n->out, &request);
 }
@@ -456,7 +465,7 @@ ask_set(struct survey *s, const struct id_set *set, bool voter)
 			 addresses_find(&s->node->addresses, set->ids[i]));
 		put(member, "voter", json_boolean(voter));
 		json_array_append_new(s->members, member);
-		ask(s, member, set->ids[i], voter);
+		ask(s, member, set->ids[i]);
 	}
 }
 
@@ -464,16 +473,15 @@ void
 status_cluster_handle(struct node *n, struct inbound_request *r)
 {
 	struct survey *s = mem_alloc(1, sizeof *s);
-	struct core_status status;
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
 
-	core_status(n->core, &status);
 	s->node = n;
 	s->request = r;
 	s->members = json_array();
-	s->waiting = status.configuration.configuration.voters.count +
-		     status.configuration.configuration.learners.count;
-	ask_set(s, &status.configuration.configuration.voters, true);
-	ask_set(s, &status.configuration.configuration.learners, false);
+	s->waiting = c->voters.count + c->learners.count;
+	ask_set(s, &c->voters, true);
+	ask_set(s, &c->learners, false);
 	if (!s->waiting)
 		finish(s);
 }

@@ -12,7 +12,6 @@
 #include "base/mem.h"
 #include "node/reply.h"
 #include "node/scrub.h"
-#include "snapshots/transfers.h"
 
 static const char *const kind_name[] = {
 	[METER_APPEND] = "append",
@@ -26,18 +25,9 @@ _Static_assert(LEN(kind_name) == METER_KINDS, "name every kind");
 /* A family has a name, a help text and a type, and then all its samples. Label
  * values must not have quotes, backslashes or newlines. */
 
-enum family_type {
-	FAMILY_COUNTER,
-	FAMILY_GAUGE,
-	FAMILY_HISTOGRAM,
-};
-
-static const char *const type_name[] = {
-	[FAMILY_COUNTER] = "counter",
-	[FAMILY_GAUGE] = "gauge",
-	[FAMILY_HISTOGRAM] = "histogram",
-};
-_Static_assert(LEN(type_name) == FAMILY_HISTOGRAM + 1, "name every type");
+#define COUNTER   "counter"
+#define GAUGE     "gauge"
+#define HISTOGRAM "histogram"
 
 static void
 put_name(struct bytes *out, const char *name, const char *labels)
@@ -77,14 +67,10 @@ exposition_seconds(struct bytes *out, const char *name, const char *labels,
 static void
 put_value(struct bytes *out, const struct histogram *h, uint64_t value)
 {
-	switch (h->scale) {
-	case HISTOGRAM_MICROSECONDS:
+	if (h->scale == HISTOGRAM_MICROSECONDS)
 		put_seconds(out, value);
-		break;
-	case HISTOGRAM_COUNT:
+	else
 		bytes_append_u64(out, value);
-		break;
-	}
 }
 
 void
@@ -125,11 +111,10 @@ struct view {
 };
 
 static void
-family(struct view *v, const char *name, enum family_type type,
-       const char *help)
+family(struct view *v, const char *name, const char *type, const char *help)
 {
 	bytes_printf(v->out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name,
-		     type_name[type]);
+		     type);
 	v->name = name;
 	v->labels[0] = '\0';
 }
@@ -161,14 +146,14 @@ sample_ms(struct view *v, uint64_t ms)
 static void
 gauge(struct view *v, const char *name, uint64_t value, const char *help)
 {
-	family(v, name, FAMILY_GAUGE, help);
+	family(v, name, GAUGE, help);
 	sample(v, value);
 }
 
 static void
 counter(struct view *v, const char *name, uint64_t value, const char *help)
 {
-	family(v, name, FAMILY_COUNTER, help);
+	family(v, name, COUNTER, help);
 	sample(v, value);
 }
 
@@ -176,7 +161,7 @@ static void
 histogram(struct view *v, const char *name, const struct histogram *h,
 	  const char *help)
 {
-	family(v, name, FAMILY_HISTOGRAM, help);
+	family(v, name, HISTOGRAM, help);
 	exposition_histogram(v->out, name, "", h);
 }
 
@@ -188,14 +173,14 @@ print_self(struct view *v)
 	const struct node *n = v->node;
 	int role;
 
-	family(v, "raftkit_info", FAMILY_GAUGE, "Always 1; who this is.");
+	family(v, "raftkit_info", GAUGE, "Always 1; who this is.");
 	label(v, "node=\"%" PRIu64 "\",cluster=\"%s\",version=\"%.100s\"",
 	      n->self.id, n->self.cluster, rk_version());
 	sample(v, 1);
-	family(v, "raftkit_uptime_seconds", FAMILY_GAUGE,
+	family(v, "raftkit_uptime_seconds", GAUGE,
 	       "Time since this member was started.");
 	sample_ms(v, n->now_ms - n->started_ms);
-	family(v, "raftkit_role", FAMILY_GAUGE,
+	family(v, "raftkit_role", GAUGE,
 	       "1 for the role that this member has.");
 	for (role = ROLE_LEARNER; role <= ROLE_SHUTDOWN; role++) {
 		label(v, "role=\"%s\"", role_name((enum role)role));
@@ -211,7 +196,7 @@ print_members(struct view *v)
 	const struct addresses *a = &v->node->addresses;
 	size_t i;
 
-	family(v, "raftkit_member_info", FAMILY_GAUGE,
+	family(v, "raftkit_member_info", GAUGE,
 	       "Always 1; a member of the cluster.");
 	for (i = 0; i < a->count; i++) {
 		label(v, "cluster=\"%s\",node=\"%" PRIu64 "\",address=\"%s\"",
@@ -261,7 +246,7 @@ print_states(struct view *v)
 	size_t i;
 	int state;
 
-	family(v, "raftkit_stream_state", FAMILY_GAUGE,
+	family(v, "raftkit_stream_state", GAUGE,
 	       "1 for the state that the stream to a peer has.");
 	for (i = 0; i < v->core.stream_count; i++) {
 		const struct core_stream_status *s = &v->core.streams[i];
@@ -278,98 +263,63 @@ print_states(struct view *v)
 /* A number that each stream has. */
 struct stream_row {
 	const char *name;
-	enum family_type type;
-	size_t offset; /* Offset in struct core_stream_status. */
+	const char *type;
+	size_t offset; /* Offset in struct stream_numbers. */
 	const char *help;
 };
 
-#define AT(member) offsetof(struct core_stream_status, member)
+#define AT(member) offsetof(struct stream_numbers, member)
 
 static const struct stream_row stream_rows[] = {
-	{"raftkit_stream_match_index", FAMILY_GAUGE, AT(match),
+	{"raftkit_stream_match_index", GAUGE, AT(core.match),
 	 "Last entry that the peer is proven to have on disk."},
-	{"raftkit_stream_next_index", FAMILY_GAUGE, AT(next),
+	{"raftkit_stream_next_index", GAUGE, AT(core.next),
 	 "Entry that is sent to the peer next."},
-	{"raftkit_stream_inflight_requests", FAMILY_GAUGE,
-	 AT(inflight_requests), "Appends that the peer has not answered yet."},
-	{"raftkit_stream_inflight_bytes", FAMILY_GAUGE, AT(inflight_bytes),
+	{"raftkit_stream_inflight_requests", GAUGE, AT(core.inflight_requests),
+	 "Appends that the peer has not answered yet."},
+	{"raftkit_stream_inflight_bytes", GAUGE, AT(core.inflight_bytes),
 	 "Bytes of entries in these."},
-	{"raftkit_stream_errors_total", FAMILY_COUNTER, AT(errors),
+	{"raftkit_stream_errors_total", COUNTER, AT(core.errors),
 	 "Requests of this leader's stream that failed."},
-	{"raftkit_stream_retries_total", FAMILY_COUNTER, AT(retries),
+	{"raftkit_stream_retries_total", COUNTER, AT(core.retries),
 	 "Times that this leader's stream began again after a failure."},
-	{"raftkit_stream_rejections_total", FAMILY_COUNTER, AT(rejections),
+	{"raftkit_stream_rejections_total", COUNTER, AT(core.rejections),
 	 "Appends that the peer could not add to its log as it was."},
-	{"raftkit_stream_backwards_total", FAMILY_COUNTER, AT(backwards),
+	{"raftkit_stream_backwards_total", COUNTER, AT(core.backwards),
 	 "Times that the peer lacked what it had proven to hold."},
-	{"raftkit_stream_owed_index", FAMILY_GAUGE, AT(owed),
+	{"raftkit_stream_owed_index", GAUGE, AT(core.owed),
 	 "The peer lacks what it had confirmed, up to this entry; 0: nothing."},
+	{"raftkit_stream_lag_entries", GAUGE, AT(lag),
+	 "Entries that the peer is behind the leader's last."},
+	{"raftkit_stream_contact_seconds", GAUGE, AT(contact_ms_ago),
+	 "Time since the peer last answered, if it ever did."},
+	{"raftkit_stream_snapshot_bytes", GAUGE, AT(snapshot_bytes),
+	 "Size of the snapshot that is being sent to the peer."},
+	{"raftkit_stream_snapshot_offset_bytes", GAUGE, AT(snapshot_offset),
+	 "How much of that snapshot it has."},
 };
 
 static void
 print_streams(struct view *v)
 {
-	size_t row, i;
-
-	print_states(v);
-	for (row = 0; row < LEN(stream_rows); row++) {
-		const struct stream_row *r = &stream_rows[row];
-
-		family(v, r->name, r->type, r->help);
-		for (i = 0; i < v->core.stream_count; i++) {
-			const char *s = (const char *)&v->core.streams[i];
-			const uint64_t *value = (const void *)(s + r->offset);
-
-			peer_label(v, v->core.streams[i].peer);
-			sample(v, *value);
-		}
-	}
-	family(v, "raftkit_stream_lag_entries", FAMILY_GAUGE,
-	       "Entries that the peer is behind the leader's last.");
-	for (i = 0; i < v->core.stream_count; i++) {
-		peer_label(v, v->core.streams[i].peer);
-		sample(v, v->core.last.index - v->core.streams[i].match);
-	}
-}
-
-static void
-print_contact(struct view *v)
-{
-	const struct core_stream_status *s;
+	const struct stream_row *r;
+	struct stream_numbers s;
+	uint64_t value;
 	size_t i;
 
-	family(v, "raftkit_stream_contact_seconds", FAMILY_GAUGE,
-	       "Time since the peer last answered, if it ever did.");
-	for (i = 0; i < v->core.stream_count; i++) {
-		s = &v->core.streams[i];
-		if (!s->contact_ms)
-			continue;
-		peer_label(v, s->peer);
-		sample_ms(v, v->node->now_ms - s->contact_ms);
-	}
-}
-
-static void
-print_transfers(struct view *v)
-{
-	static const char *const names[] = {"raftkit_stream_snapshot_bytes",
-					    "raftkit_stream_snapshot_offset_"
-					    "bytes"};
-	static const char *const help[] = {
-		"Size of the snapshot that is being sent to the peer.",
-		"How much of that snapshot it has."};
-	uint64_t offset, bytes;
-	size_t row, i;
-
-	for (row = 0; row < LEN(names); row++) {
-		family(v, names[row], FAMILY_GAUGE, help[row]);
+	print_states(v);
+	for (r = stream_rows; r < stream_rows + LEN(stream_rows); r++) {
+		family(v, r->name, r->type, r->help);
 		for (i = 0; i < v->core.stream_count; i++) {
-			if (!transfers_progress(v->node,
-						v->core.streams[i].peer,
-						&offset, &bytes))
+			s = status_stream(v->node, &v->core, i);
+			memcpy(&value, (char *)&s + r->offset, sizeof value);
+			if (value == STATUS_NONE)
 				continue;
-			peer_label(v, v->core.streams[i].peer);
-			sample(v, row == 0 ? bytes : offset);
+			peer_label(v, s.core.peer);
+			if (r->offset == AT(contact_ms_ago))
+				sample_ms(v, value);
+			else
+				sample(v, value);
 		}
 	}
 }
@@ -390,7 +340,7 @@ print_kinds(struct view *v, const char *name, size_t offset, const char *help)
 	const uint64_t *values;
 	size_t i, kind;
 
-	family(v, name, FAMILY_COUNTER, help);
+	family(v, name, COUNTER, help);
 	for (i = 0; i < v->meters->peer_count; i++) {
 		const struct meter_peer *p = v->meters->peers[i];
 
@@ -417,13 +367,13 @@ print_peers(struct view *v)
 	print_kinds(v, "raftkit_peer_errors_total",
 		    offsetof(struct meter_peer, failures),
 		    "Those that failed, or had no answer of use.");
-	family(v, "raftkit_peer_sent_entries_total", FAMILY_COUNTER,
+	family(v, "raftkit_peer_sent_entries_total", COUNTER,
 	       "Entries sent to a peer.");
 	for (i = 0; i < m->peer_count; i++) {
 		peer_label(v, m->peers[i]->id);
 		sample(v, m->peers[i]->entries);
 	}
-	family(v, "raftkit_peer_round_trip_seconds", FAMILY_HISTOGRAM,
+	family(v, "raftkit_peer_round_trip_seconds", HISTOGRAM,
 	       "From sending a request to a peer to its answer.");
 	for (i = 0; i < m->peer_count; i++)
 		for (kind = 0; kind < METER_KINDS; kind++) {
@@ -448,7 +398,7 @@ print_fullness(struct view *v)
 	      "Disk space that is free for them.");
 	gauge(v, "raftkit_disk_size_bytes", f->disk_bytes,
 	      "Size of the disk, without what is reserved for root.");
-	family(v, "raftkit_disk_lasts_seconds", FAMILY_GAUGE,
+	family(v, "raftkit_disk_lasts_seconds", GAUGE,
 	       "Time until it is used up at the present rate, if "
 	       "that is known.");
 	if (f->lasts_ms != GROWTH_NO_TIME)
@@ -483,7 +433,7 @@ print_disk(struct view *v)
 	const char *state = status_disk(v->node, &v->core);
 	size_t i;
 
-	family(v, "raftkit_disk_state", FAMILY_GAUGE,
+	family(v, "raftkit_disk_state", GAUGE,
 	       "1 for the state that the disk is in.");
 	for (i = 0; i < LEN(states); i++) {
 		label(v, "state=\"%s\"", states[i]);
@@ -496,7 +446,7 @@ print_disk(struct view *v)
 	print_fullness(v);
 	histogram(v, "raftkit_log_write_seconds", &v->meters->write,
 		  "One write of the log, with its fdatasync.");
-	family(v, "raftkit_log_write_pending_seconds", FAMILY_GAUGE,
+	family(v, "raftkit_log_write_pending_seconds", GAUGE,
 	       "How long the present write has taken so far.");
 	sample_ms(v, v->core.writing_ms);
 	histogram(v, "raftkit_log_batch_entries", &v->meters->batch,
@@ -543,7 +493,7 @@ print_http(struct view *v)
 	struct inbound_counts counts = inbound_counts(v->node->in);
 	size_t i;
 
-	family(v, "raftkit_http_requests_total", FAMILY_COUNTER,
+	family(v, "raftkit_http_requests_total", COUNTER,
 	       "Requests answered, by route and status.");
 	for (i = 0; i < v->meters->replies_count; i++) {
 		const struct meter_replies *r = &v->meters->replies[i];
@@ -573,8 +523,6 @@ metrics_handle(struct node *n, struct inbound_request *r)
 	print_members(&v);
 	print_raft(&v);
 	print_streams(&v);
-	print_contact(&v);
-	print_transfers(&v);
 	print_peers(&v);
 	print_disk(&v);
 	print_machine(&v);

@@ -88,23 +88,21 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	};
 	const json_t *snapshot = json_object_get(root, "snapshot");
 	const json_t *error = json_object_get(root, "error");
-	enum rk_code rc = RK_OK;
+	const struct number_field of_snapshot[] = {
+		{"index", &m->snapshot_index},
+		{"term", &m->snapshot_term},
+	};
 
+	m->knows = read_knows(root);
 	if (read_numbers(root, fields, LEN(fields), err) ||
 	    json_get_copy(root, "role", m->role, sizeof m->role, err) ||
 	    json_get_copy(root, "disk", m->disk, sizeof m->disk, err) ||
-	    json_get_copy(root, "address", m->address, sizeof m->address, err))
-		rc = err->code;
-	if (rc == RK_OK && json_is_object(snapshot)) {
-		const struct number_field of_snapshot[] = {
-			{"index", &m->snapshot_index},
-			{"term", &m->snapshot_term},
-		};
-
-		rc = read_numbers(snapshot, of_snapshot, LEN(of_snapshot), err);
-	}
-	m->knows = read_knows(root);
-	if (rc == RK_OK && json_is_string(error) &&
+	    json_get_copy(root, "address", m->address, sizeof m->address,
+			  err) ||
+	    (json_is_object(snapshot) &&
+	     read_numbers(snapshot, of_snapshot, LEN(of_snapshot), err)))
+		return error_wrap(err, "status");
+	if (json_is_string(error) &&
 	    snprintf(m->error, sizeof m->error, "%s",
 		     json_string_value(error)) >= (int)sizeof m->error) {
 		/* It is cut: leave out the stump of a last clause. */
@@ -113,7 +111,7 @@ status_decode(const json_t *root, struct rk_member_status *m,
 		if (end != NULL)
 			*end = '\0';
 	}
-	return rc != RK_OK ? error_wrap(err, "status") : RK_OK;
+	return RK_OK;
 }
 
 bool
@@ -328,18 +326,14 @@ status_judge(struct rk_cluster_status *s)
 		if (what == NULL)
 			continue;
 		s->verdict = RK_DEGRADED;
-		if (s->members[i].id == 0) {
+		if (s->members[i].id == 0)
 			snprintf(s->reason, sizeof s->reason, "%.120s: %s",
 				 status_short_url(s->members[i].address), what);
-			break;
-		}
-		if (is_full(&s->members[i])) {
-			/* Names all members with a full disk. */
-			add_full_disks(s);
-			break;
-		}
-		snprintf(s->reason, sizeof s->reason, "member %llu: %s",
-			 (unsigned long long)s->members[i].id, what);
+		else if (is_full(&s->members[i]))
+			add_full_disks(s); /* It names all such members. */
+		else
+			snprintf(s->reason, sizeof s->reason, "member %llu: %s",
+				 (unsigned long long)s->members[i].id, what);
 	}
 }
 
