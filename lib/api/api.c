@@ -84,15 +84,6 @@ only_reads(enum inbound_method method)
 	return ACCESS_GET & 1U << method;
 }
 
-/* The parameter in the path, such as `7` in `/v1/log/7`; or NULL. */
-static const char *
-parameter(const struct inbound_request *r)
-{
-	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
-
-	return slash ? slash + 1 : NULL;
-}
-
 /* Whether the request has a body; if not, answer it. */
 static bool
 check_has_body(struct node *n, struct inbound_request *r)
@@ -141,21 +132,15 @@ static void
 handle_key(struct node *n, struct inbound_request *r)
 {
 	if (only_reads(inbound_method(r)))
-		read_key_handle(n, r, parameter(r));
+		read_key_handle(n, r);
 	else if (inbound_method(r) != INBOUND_PUT || check_has_body(n, r))
 		keyed_handle(n, r);
 }
 
 static void
-handle_entry(struct node *n, struct inbound_request *r)
-{
-	read_entry_handle(n, r, parameter(r));
-}
-
-static void
 handle_snapshots(struct node *n, struct inbound_request *r)
 {
-	snapshot_handle(n, r, parameter(r));
+	snapshot_handle(n, r, request_parameter(r));
 }
 
 #define CLIENT_BYTES LIMIT_CLIENT_BODY_BYTES
@@ -169,7 +154,7 @@ static const struct route routes[] = {
 	 peers_handle},
 	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
-	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, handle_entry},
+	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
 	/* A question changes nothing. */
 	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
 	 query_handle},

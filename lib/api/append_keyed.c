@@ -28,8 +28,6 @@
 #include "node/key_table.h"
 #include "node/reply.h"
 
-#define PREFIX "/v1/keys/"
-
 /* How long a request may wait for earlier ones, if its client does not say. */
 #define PATIENCE_MS 10000
 
@@ -333,10 +331,9 @@ static bool
 read_request(struct node *n, struct key_request *q)
 {
 	struct inbound_request *r = q->held.request;
-	const char *path = inbound_path(r);
-	bool is_one = strncmp(path, PREFIX, strlen(PREFIX)) == 0;
+	bool is_one = request_parameter(r) != NULL;
 	const char *key =
-		is_one ? path + strlen(PREFIX) : inbound_query(r, "key");
+		is_one ? request_parameter(r) : inbound_query(r, "key");
 
 	if (!key_terms_read(n, r, key, &q->terms))
 		return false;

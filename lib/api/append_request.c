@@ -64,7 +64,7 @@ add_entry(struct cutter *c, const uint8_t *data, size_t len)
 			      b->count + 1, len, n->settings.max_entry_bytes);
 		return false;
 	}
-	if (feed_refuses(n, (struct slice){data, len})) {
+	if (n->feed && feed_refuses(n, (struct slice){data, len})) {
 		reply_problem(n, c->request, PROBLEM_BAD_REQUEST,
 			      "the machine takes one line an entry",
 			      "entry %" PRIu64 " of the request has a newline",

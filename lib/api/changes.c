@@ -16,9 +16,6 @@
 #include "members/versions.h"
 #include "snapshots/erase.h"
 
-/* The first token for changes; those of appends are lower. */
-#define TOKEN_FIRST (UINT64_C(1) << 52)
-
 /* Pause before a change that was not possible is tried again. */
 #define RETRY_MS 20
 
@@ -47,7 +44,7 @@ changes_open(struct node *n)
 {
 	n->changes = mem_alloc(1, sizeof *n->changes);
 	n->changes->tail = &n->changes->head;
-	n->changes->last_token = TOKEN_FIRST;
+	n->changes->last_token = CHANGE_TOKEN_FIRST;
 }
 
 void
@@ -496,28 +493,26 @@ advance(struct node *n, struct change *c)
 	return true;
 }
 
-bool
+void
 changes_result(struct node *n, const struct effect_result *result)
 {
 	struct rk_error err;
 	struct change *c = n->changes->head;
 	char why[256];
 
-	if (result->token < TOKEN_FIRST)
-		return false;
 	if (!c || c->token != result->token)
-		return true;
+		return;
 	if (result->status == RESULT_COMMITTED && c->is_introducing) {
 		/* The first of two entries is committed; the second one
 		 * follows. */
 		c->token = 0;
 		c->until_ms = n->now_ms + HEARD_MS;
-		return true;
+		return;
 	}
 	pop(n);
 	if (result->status == RESULT_COMMITTED) {
 		change_answer(n, c);
-		return true;
+		return;
 	}
 	error_set(&err, RK_UNKNOWN,
 		  "leadership was lost while the change was being made; it may "
@@ -526,7 +521,6 @@ changes_result(struct node *n, const struct effect_result *result)
 		error_wrap(&err, "%s", why);
 	error_hint(&err, "repeat it: what is done is not done again");
 	change_refuse(n, c, PROBLEM_OUTCOME_UNKNOWN, &err);
-	return true;
 }
 
 /* ---- the leader's own ---- */

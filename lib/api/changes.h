@@ -86,8 +86,9 @@ void changes_up(const struct node *n, struct id_set *up);
 void changes_open(struct node *n);
 void changes_close(struct node *n);
 
-/* Handle a result of the core; false if it does not belong to a change. */
-bool changes_result(struct node *n, const struct effect_result *result);
+/* The first token for proposals of changes; those of appends are lower. */
+#define CHANGE_TOKEN_FIRST (UINT64_C(1) << 52)
+void changes_result(struct node *n, const struct effect_result *result);
 void changes_tick(struct node *n);
 uint64_t changes_deadline_ms(const struct node *n);
 void changes_stop(struct node *n);

@@ -431,19 +431,6 @@ take_body(struct inbound_request *r, struct member_wish *w,
 	return rc;
 }
 
-/* Read the id in the path; 0: there is none. False if it is not valid. */
-static bool
-path_id(const struct inbound_request *r, rk_id *id)
-{
-	const char *text = inbound_path(r) + strlen("/v1/members");
-
-	*id = 0;
-	if (!*text)
-		return true;
-	text++;
-	return bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, id) && *id;
-}
-
 struct change *
 change_new(const struct node *n, struct inbound_request *r)
 {
@@ -486,9 +473,11 @@ void
 members_handle(struct node *n, struct inbound_request *r)
 {
 	const char *level = inbound_query(r, "level");
-	rk_id id;
+	const char *text = request_parameter(r);
+	rk_id id = 0;
 
-	if (!path_id(r, &id))
+	if (text &&
+	    (!bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &id) || !id))
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "%.100s: not the id of a member",
 			      inbound_path(r));

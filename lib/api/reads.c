@@ -91,9 +91,7 @@ struct follower {
 	struct log_reader reader;
 	struct inbound_stream *stream;
 	struct bytes ready; /* Bytes that were read before the stream began. */
-	bool endless;
-	/* With `level=stale` it stays with this member in any case. */
-	bool stays;
+	enum follow_kind kind;
 	bool waits; /* It ends only if this member was removed. */
 	bool ends;  /* It ends, and the client must go on at another member. */
 	bool looking;  /* There is more to read in the next pass. */
@@ -119,7 +117,7 @@ lost_ms(const struct node *n, const struct follower *f)
 {
 	uint64_t from_ms = n->reads->touch_ms;
 
-	if (!f->endless || f->stays || f->waits || f->ends)
+	if (f->kind != FOLLOW || f->waits || f->ends)
 		return UINT64_MAX;
 	if (from_ms < f->begun_ms)
 		from_ms = f->begun_ms;
@@ -131,7 +129,7 @@ lost_ms(const struct node *n, const struct follower *f)
 static bool
 is_lost(const struct node *n, const struct follower *f)
 {
-	return f->endless && !f->stays && !f->ends &&
+	return f->kind == FOLLOW && !f->ends &&
 	       (proxy_is_outside(n) || n->now_ms >= lost_ms(n, f));
 }
 
@@ -177,7 +175,7 @@ follower_next(void *user, struct bytes *out)
 	f->ping_due = false;
 	if (out->len)
 		f->ping_ms = n->now_ms + f->ping_every_ms;
-	if (f->endless && !log_reader_is_over(&f->reader) &&
+	if (f->kind != FOLLOW_TO_END && !log_reader_is_over(&f->reader) &&
 	    !n->ending.is_stopping)
 		return true;
 	return !done;
@@ -192,7 +190,7 @@ follower_closed(void *user)
 	while (*link != f)
 		link = &(*link)->next;
 	*link = f->next;
-	f->reader.node->watchers -= f->endless;
+	f->reader.node->watchers -= f->kind != FOLLOW_TO_END;
 	log_reader_close(&f->reader);
 	bytes_close(&f->ready);
 	mem_free(f);
@@ -209,18 +207,17 @@ followers_add(struct node *n, struct inbound_request *r, enum follow_kind kind,
 				       : "application/x-ndjson";
 
 	log_reader_take(&f->reader, reader);
-	f->endless = kind != FOLLOW_TO_END;
-	n->watchers += f->endless;
-	f->stays = kind == FOLLOW_HERE;
+	f->kind = kind;
+	n->watchers += f->kind != FOLLOW_TO_END;
 	f->waits = !inbound_header(r, "Raft-Wait-Ms");
 	f->begun_ms = n->now_ms;
-	if (f->endless)
+	if (f->kind != FOLLOW_TO_END)
 		f->ping_every_ms = PING_MS;
 	else if (!f->reader.raw && inbound_header(r, "Raft-Wait-Ms"))
 		f->ping_every_ms = SEARCH_PING_MS;
 	f->ping_ms = n->now_ms + f->ping_every_ms;
 	/* The search may take longer than the client waits for a first byte. */
-	f->ping_due = !f->endless && f->ping_every_ms && !ready->len;
+	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms && !ready->len;
 	bytes_take(&f->ready, ready);
 	f->next = n->reads->followers;
 	n->reads->followers = f;
@@ -512,9 +509,7 @@ serve(struct node *n, struct read *read)
 			      &read->reader, &none);
 		return true;
 	}
-	if (!read->entry)
-		return serve_range(n, read);
-	return serve_entry(n, read, NULL);
+	return read->entry ? serve_entry(n, read, NULL) : serve_range(n, read);
 }
 
 /* ---- confirming ---- */
@@ -654,21 +649,24 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 	return true;
 }
 
-/* Begin a read, at the stage that its level needs. If nothing has to be waited
- * for, it is answered at once. */
+/* Begin a read, at the stage that its level needs; it may be answered at once.
+ * Unless it `is_valid`, it was answered before, and is only freed. */
 static void
-begin(struct node *n, struct read *read)
+begin(struct node *n, struct read *read, bool is_valid)
 {
-	read->held.until_ms = n->now_ms + proxy_patience_ms(read->held.request);
-	read->stage = STAGE_APPLY;
-	if (read->level != LEVEL_STALE)
-		read->stage = STAGE_CONFIRM;
-	if (read->level == LEVEL_LINEARIZABLE)
-		read->round = confirm_want(n, read->held.until_ms);
-	if (advance(n, &read->held))
-		read_free(n, &read->held);
+	struct waiter *held = &read->held;
+
+	if (is_valid) {
+		held->until_ms = n->now_ms + proxy_patience_ms(held->request);
+		read->stage = read->level == LEVEL_STALE ? STAGE_APPLY
+							 : STAGE_CONFIRM;
+		if (read->level == LEVEL_LINEARIZABLE)
+			read->round = confirm_want(n, held->until_ms);
+	}
+	if (!is_valid || advance(n, held))
+		read_free(n, held);
 	else
-		waiter_add(n, &n->waiters, &read->held);
+		waiter_add(n, &n->waiters, held);
 }
 
 void
@@ -676,19 +674,15 @@ read_handle(struct node *n, struct inbound_request *r)
 {
 	struct read *read = read_new(r);
 	struct bytes none = {0};
-	bool is_here;
+	bool is_valid = log_reader_parse(n, r, &read->reader) &&
+			level_parse(n, r, &read->level) &&
+			parse_wait(n, r, POLL_MS, &read->poll_ms);
+	bool is_here = read->level == LEVEL_STALE;
 
-	if (!log_reader_parse(n, r, &read->reader) ||
-	    !level_parse(n, r, &read->level) ||
-	    !parse_wait(n, r, POLL_MS, &read->poll_ms)) {
-		read_free(n, &read->held);
+	if (!is_valid || !inbound_query(r, "follow")) {
+		begin(n, read, is_valid);
 		return;
 	}
-	if (!inbound_query(r, "follow")) {
-		begin(n, read);
-		return;
-	}
-	is_here = read->level == LEVEL_STALE;
 	if (!is_here && proxy_is_outside(n)) {
 		proxy_refuse_outside(n, r);
 	} else if (!log_reader_refuse(&read->reader, r)) {
@@ -708,18 +702,18 @@ read_keys_handle(struct node *n, struct inbound_request *r)
 	struct read *read = read_new(r);
 
 	read->follows = inbound_query(r, "follow") != NULL;
-	if (log_reader_parse_table(n, r, &read->reader) &&
-	    level_parse(n, r, &read->level))
-		begin(n, read);
-	else
-		read_free(n, &read->held);
+	begin(n, read,
+	      log_reader_parse_table(n, r, &read->reader) &&
+		      level_parse(n, r, &read->level));
 }
 
 void
-read_key_handle(struct node *n, struct inbound_request *r, const char *key)
+read_key_handle(struct node *n, struct inbound_request *r)
 {
+	const char *key = request_parameter(r);
 	struct read *read = read_new(r);
 	struct rk_error err;
+	bool is_valid = false;
 
 	read->entry = true;
 	read->reader.node = n;
@@ -729,33 +723,30 @@ read_key_handle(struct node *n, struct inbound_request *r, const char *key)
 	    key_tags_read(r, "If-Match", &read->wanted, &err) ||
 	    key_tags_read(r, "If-None-Match", &read->known, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	else if (level_parse(n, r, &read->level) &&
-		 parse_wait(n, r, KEY_POLL_MS, &read->poll_ms)) {
-		begin(n, read);
-		return;
-	}
-	read_free(n, &read->held);
+	else
+		is_valid = level_parse(n, r, &read->level) &&
+			   parse_wait(n, r, KEY_POLL_MS, &read->poll_ms);
+	begin(n, read, is_valid);
 }
 
 void
-read_entry_handle(struct node *n, struct inbound_request *r, const char *index)
+read_entry_handle(struct node *n, struct inbound_request *r)
 {
+	const char *index = request_parameter(r);
 	struct read *read = read_new(r);
+	bool is_valid = level_parse(n, r, &read->level);
 
 	read->reader = (struct log_reader){.node = n,
 					   .has_begun = true,
 					   .to = LIMIT_NUMBER,
 					   .remaining = 1};
 	read->entry = true;
-	if (!level_parse(n, r, &read->level)) {
-		read_free(n, &read->held);
-	} else if (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
-				    &read->reader.next) ||
-		   read->reader.next == 0) {
+	if (is_valid && (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
+					  &read->reader.next) ||
+			 read->reader.next == 0)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "%.40s is no index: a number from 1", index);
-		read_free(n, &read->held);
-	} else {
-		begin(n, read);
+		is_valid = false;
 	}
+	begin(n, read, is_valid);
 }

@@ -9,12 +9,10 @@
 void reads_open(struct node *n);
 void reads_close(struct node *n);
 void read_handle(struct node *n, struct inbound_request *r);
-void read_entry_handle(struct node *n, struct inbound_request *r,
-		       const char *index);
+void read_entry_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/keys; and the newest entry of one key. */
 void read_keys_handle(struct node *n, struct inbound_request *r);
-void read_key_handle(struct node *n, struct inbound_request *r,
-		     const char *key);
+void read_key_handle(struct node *n, struct inbound_request *r);
 
 /* Send pings to the clients that follow the log, and end lost streams. */
 void followers_tick(struct node *n);

@@ -6,6 +6,14 @@
 
 #include "node/reply.h"
 
+const char *
+request_parameter(const struct inbound_request *r)
+{
+	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
+
+	return slash ? slash + 1 : NULL;
+}
+
 static const char *
 leader_url(const struct node *n)
 {

@@ -113,7 +113,8 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 		n->schedule.is_replicating = true;
 	else
 		node_wake(n);
-	put_back_follow(n);
+	if (n->debt || n->owed.index || core_owed(n->core).index)
+		put_back_follow(n);
 	if (fx->put_back)
 		put_back_found(n, fx->put_back);
 	persist(n, &fx->persist, extra);
@@ -130,7 +131,9 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 	if (fx->apply.to > n->apply.to)
 		n->apply.to = fx->apply.to;
 	for (i = 0; i < fx->result_count; i++) {
-		if (!changes_result(n, &fx->results[i]))
+		if (fx->results[i].token >= CHANGE_TOKEN_FIRST)
+			changes_result(n, &fx->results[i]);
+		else
 			append_result(n, &fx->results[i]);
 	}
 	for (i = 0; i < fx->read_count; i++)

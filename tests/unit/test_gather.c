@@ -1,6 +1,6 @@
 /* test_gather.c - when what has come is proposed, and when it waits. */
 
-#include "api/append_pace.h"
+#include "api/append_parts.h"
 
 #include "unit.h"
 
