@@ -1,4 +1,4 @@
-/* api.c - which function answers which path. */
+/* api.c - the table of routes: which function handles which path. */
 
 #include <stdio.h>
 #include <string.h>
@@ -97,7 +97,8 @@ check_has_body(struct node *n, struct inbound_request *r)
 	return false;
 }
 
-/* Whoever writes on a condition means that. If not, answer the request. */
+/* Whether the request has no condition, key or lease, which /v1/log would
+ * silently ignore. If it has, refuse it. */
 static bool
 check_is_plain(struct node *n, struct inbound_request *r)
 {
@@ -155,7 +156,7 @@ static const struct route routes[] = {
 	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
 	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
-	/* A question changes nothing. */
+	/* A query changes nothing. */
 	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
 	 query_handle},
 	{"/v1/status", ACCESS_GET, SCOPE_ADMIN, 0, status_handle},
@@ -173,7 +174,7 @@ static const struct route routes[] = {
 	{"/v1/forget", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES, forget_handle},
 	{"/v1/invitations", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES,
 	 invite_handle},
-	/* A member that joins shows an invitation. */
+	/* A member that joins presents an invitation. */
 	{"/v1/join", ACCESS_POST, SCOPE_NONE, ADMIN_BYTES, invite_join_handle},
 	{"/v1/certificate", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES,
 	 invite_renew_handle},
@@ -277,7 +278,7 @@ refuse_method(struct node *n, struct inbound_request *r)
 	api_allow(n, inbound_path(r), names, sizeof names);
 	inbound_add_header(r, "Allow", names);
 	reply_problem(n, r, PROBLEM_METHOD, NULL,
-		      "%s does not take this method", inbound_path(r));
+		      "%s does not allow this method", inbound_path(r));
 }
 
 /* If the request is for another cluster, answer it and return false. */
@@ -300,7 +301,7 @@ check_cluster(struct node *n, struct inbound_request *r)
 }
 
 /* Whether the request is a write with a condition that its route would not
- * evaluate. Only keys have conditions, and a question changes nothing. */
+ * evaluate. Only keys have conditions, and a query changes nothing. */
 static bool
 has_stray_condition(const struct route *route, const struct inbound_request *r)
 {

@@ -1,4 +1,4 @@
-/* api.h - which function answers which path. */
+/* api.h - the table of routes: which function handles which path. */
 
 #ifndef API_API_H
 #define API_API_H

@@ -1,10 +1,10 @@
 /* append.c - POST /v1/log: append the entries in a request's body.
  *
- * At the end of each pass of the reactor, all requests that have come are
- * proposed together, in groups. A group needs one step of the core, one write
- * and one append to each peer. If there are many clients, the first requests
- * wait a moment for the rest (struct gather). A request is answered when its
- * entries are applied. */
+ * At the end of each pass of the reactor, all requests that have arrived are
+ * proposed together, in batches ("groups"). A group needs one step of the core,
+ * one write and one append to each peer. If there are many clients, the first
+ * requests wait a moment for the rest (struct gather). A request is answered
+ * when its entries are applied. */
 
 #include <assert.h>
 #include <stdio.h>
@@ -20,8 +20,8 @@
 #include "node/disk.h"
 #include "node/reply.h"
 
-/* About how many bytes of lines go into one proposal. With more, the disks
- * would have to wait while lines are read, sent and checked. */
+/* About how many bytes of lines one proposal has. With more, the disks would
+ * have to wait while lines are read, sent and checked. */
 #define GROUP_BYTES (128U << 10)
 
 /* Usual size of a line without its data. */
@@ -39,12 +39,12 @@
 /* Requests wait at most this long, and not longer than an answer takes. */
 #define HOLD_US 1000
 
-/* The number of requests at one time is remembered for one to three of these
+/* The number of concurrent requests is remembered for one to three of these
  * windows. */
 #define WINDOW_US 5000
 
 static size_t
-at_once(struct gather *g, size_t now, uint64_t now_us)
+concurrency(struct gather *g, size_t now, uint64_t now_us)
 {
 	uint64_t age_us = now_us - g->since_us;
 
@@ -59,16 +59,15 @@ at_once(struct gather *g, size_t now, uint64_t now_us)
 }
 
 bool
-gather_holds(struct gather *g, size_t pending, size_t under_way,
-	     uint64_t now_us)
+gather_holds(struct gather *g, size_t pending, size_t inflight, uint64_t now_us)
 {
-	size_t others = at_once(g, pending + under_way, now_us) - 1;
+	size_t others = concurrency(g, pending + inflight, now_us) - 1;
 
 	if (g->until_us == 0)
 		g->until_us =
 			now_us + (g->took_us < HOLD_US ? g->took_us : HOLD_US);
 	/* Do not wait for all of them: the last ones may be late or never
-	 * come. */
+	 * arrive. */
 	return 4 * pending < 3 * others && now_us < g->until_us;
 }
 
@@ -83,16 +82,16 @@ gather_note(struct gather *g, uint64_t took_us)
 /* Requests up to this size count as small. */
 #define SMALL_BYTES (16U << 10)
 
-/* How long to remember that there were small and large requests at the same
- * time. Some clients append an entry only every few seconds, and should be
- * fast, too. */
+/* How long to remember that there were concurrent small and large requests.
+ * Some clients append an entry only every few seconds, and should be fast,
+ * too. */
 #define SHARED_US 10000000
 
 /* The longest time that a large request waits for its turn. */
 #define WAIT_US 100000
 
 static void
-note_meeting(struct turn *t, uint64_t now_us)
+note_mixed_load(struct turn *t, uint64_t now_us)
 {
 	if (t->small == 0 || t->large == 0)
 		return;
@@ -107,7 +106,7 @@ turn_enter(struct turn *t, size_t bytes, uint64_t now_us)
 		t->large++;
 	else
 		t->small++;
-	note_meeting(t, now_us);
+	note_mixed_load(t, now_us);
 }
 
 void
@@ -219,12 +218,12 @@ appends_close(struct node *n)
 	mem_free(a);
 }
 
-/* ---- in ---- */
+/* ---- accepting requests ---- */
 
-/* Count the request among those that take turns. The bytes of its lines are an
+/* Count the request for pacing (struct turn). The size of its lines is an
  * estimate; clients that use Raft-Batch-Bytes count in the same way. */
 static void
-enter(struct appends *a, struct append_wait *w)
+count_request(struct appends *a, struct append_wait *w)
 {
 	size_t bytes = w->body.count * HEAD_BYTES;
 	uint64_t i;
@@ -244,7 +243,7 @@ push_pending(struct appends *a, struct append_wait *w)
 }
 
 static void
-take_in(struct node *n, struct inbound_request *r)
+accept_request(struct node *n, struct inbound_request *r)
 {
 	struct append_wait *w = append_wait_new(n->appends);
 
@@ -255,7 +254,7 @@ take_in(struct node *n, struct inbound_request *r)
 	n->schedule.is_replicating = true;
 	w->request = r;
 	w->came_ms = n->now_ms;
-	enter(n->appends, w);
+	count_request(n->appends, w);
 	if (w->body.session[0] && append_replay(n, w))
 		return;
 	if (w->bytes > TURN_BYTES)
@@ -269,7 +268,7 @@ append_is_repeated(struct node *n, struct append_wait *w)
 {
 	if (!w->body.session[0])
 		return false;
-	enter(n->appends, w); /* Its answer counts it out. */
+	count_request(n->appends, w); /* Its reply undoes this. */
 	if (append_replay(n, w))
 		return true;
 	turn_leave(&n->appends->turn, w->bytes, clock_now_us());
@@ -280,7 +279,7 @@ void
 append_admit(struct node *n, struct append_wait *w)
 {
 	w->came_ms = n->now_ms;
-	enter(n->appends, w);
+	count_request(n->appends, w);
 	claims_take(&n->appends->claims, &w->body, &w->claim);
 	push_pending(n->appends, w);
 }
@@ -295,20 +294,20 @@ append_handle(struct node *n, struct inbound_request *r)
 			n, r, PROBLEM_CONFLICT, NULL,
 			"the machine answers each entry: send them alone");
 	else
-		take_in(n, r);
+		accept_request(n, r);
 }
 
 /* ---- disk space ---- */
 
 /* A disk may become full at any time, and entries that do not fit would also
- * stop the member from voting. So there are never more entries on their way
- * than the log has reserved space for. For a larger request, space is reserved
+ * stop the member from voting. So there are never more entries in flight than
+ * the log has reserved space for. For a larger request, space is reserved
  * before it is proposed. */
 
 /* Bytes that are not on this member's disk yet, or not on those of a
  * majority. */
 static size_t
-under_way(const struct node *n)
+inflight(const struct node *n)
 {
 	size_t uncommitted = core_uncommitted_bytes(n->core);
 	size_t waiting = disk_waiting_bytes(n);
@@ -320,19 +319,19 @@ bool
 append_awaits_space(const struct node *n, const struct append_wait *w)
 {
 	size_t bytes = w->group_bytes ? w->group_bytes : w->bytes;
-	size_t waiting = under_way(n);
+	size_t waiting = inflight(n);
 
 	return !n->ending.is_stopping &&
 	       (w->reservation == RESERVATION_PENDING ||
 		(waiting && waiting + bytes > SPACE_AHEAD_BYTES));
 }
 
-/* Ask for room for the group, by its size in `w->group_bytes`. True: it is
- * there, and the group can be proposed. */
+/* Reserve disk space for the group, whose size is `w->group_bytes`. True: the
+ * space is available, and the group can be proposed. */
 static bool
 reserve_space(struct node *n, struct append_wait *w)
 {
-	size_t waiting = under_way(n);
+	size_t waiting = inflight(n);
 
 	if (n->ending.is_stopping || w->reservation == RESERVATION_GRANTED ||
 	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
@@ -402,10 +401,9 @@ refuse(struct node *n, struct append_wait *w, int rc)
 	if (rc == OUTCOME_UNKNOWN) {
 		append_fail_unknown(n, w);
 	} else if (rc == CORE_FULL) {
-		append_fail(
-			n, w, PROBLEM_BUSY, NULL,
-			"too much is waiting to be committed; nothing of this "
-			"was appended");
+		append_fail(n, w, PROBLEM_BUSY, NULL,
+			    "too many entries are waiting to be committed; "
+			    "nothing was appended");
 	} else if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
 		/* The leader is handing over leadership: wait for the next
 		 * one. */
@@ -439,7 +437,7 @@ refuse_group(struct node *n, uint64_t token, int rc)
  * bytes. A large request is a group of its own, as it may have to wait for disk
  * space, or be refused. */
 static bool
-joins(const struct append_wait *w, size_t bytes)
+joins_group(const struct append_wait *w, size_t bytes)
 {
 	return w && bytes < GROUP_BYTES && (!bytes || w->bytes < GROUP_BYTES);
 }
@@ -452,7 +450,7 @@ reserve_lines(struct appends *a)
 	const struct append_wait *w;
 	size_t bytes = 0;
 
-	for (w = a->pending.head; joins(w, bytes); w = w->next)
+	for (w = a->pending.head; joins_group(w, bytes); w = w->next)
 		bytes += w->bytes;
 	bytes_reserve(&a->lines, bytes + HEAD_BYTES_MAX);
 }
@@ -474,7 +472,7 @@ propose_group(struct node *n)
 
 	a->lines.len = 0;
 	reserve_lines(a);
-	while (joins(a->pending.head, a->lines.len) &&
+	while (joins_group(a->pending.head, a->lines.len) &&
 	       (!count ||
 		a->pending.head->is_squeezed == group.head->is_squeezed)) {
 		w = wait_list_pop(&a->pending);
@@ -498,7 +496,7 @@ propose_group(struct node *n)
 				    .count = count,
 				    .lines = a->lines.data,
 				    .sizes = a->sizes};
-	/* If this member is alone, the results may come during the step. */
+	/* If this member is alone, the results may arrive during the step. */
 	while ((w = wait_list_pop(&group)))
 		wait_list_push(&a->waiting, w);
 	if (a->lines.len >= KEEP_LINES_BYTES)
@@ -526,7 +524,7 @@ is_held(struct node *n)
 /* Move large requests to the pending ones, if it is their turn; or all, if they
  * will be refused. */
 static void
-take_turns(struct node *n)
+release_large(struct node *n)
 {
 	struct appends *a = n->appends;
 
@@ -545,7 +543,7 @@ append_reserved(struct node *n, enum reservation result)
 		w->reservation = result;
 }
 
-/* Whether a request waits for space, as long as its client lets it. */
+/* Whether a request may still wait for a disk to get free space. */
 static bool
 waits_for_free_disk(const struct node *n, const struct append_wait *w)
 {
@@ -561,7 +559,7 @@ append_propose(struct node *n)
 	char why[256];
 	bool is_short;
 
-	take_turns(n);
+	release_large(n);
 	if (is_held(n))
 		return;
 	a->gather.until_us = 0;
@@ -577,7 +575,8 @@ append_propose(struct node *n)
 			if (!is_short)
 				snprintf(why, sizeof why,
 					 "member %" PRIu64
-					 ": disk full for so large a request",
+					 ": disk full: not enough space for a "
+					 "request this large",
 					 n->self.id);
 			wait_list_pop(&a->pending);
 			append_fail(n, w, PROBLEM_DISK_FULL,

@@ -10,10 +10,10 @@
 void appends_open(struct node *n);
 void appends_close(struct node *n);
 void append_handle(struct node *n, struct inbound_request *r);
-/* Propose the entries of all requests that have come, or wait for more: see
+/* Propose the entries of all requests that have arrived, or wait for more: see
  * append_held_us(). */
 void append_propose(struct node *n);
-/* The writer has reserved space for a large request, or there is none. */
+/* Pass on whether the writer could reserve space for a large request. */
 void append_reserved(struct node *n, enum reservation result);
 /* Until when requests wait for others to join them; 0: none wait. */
 uint64_t append_held_us(const struct node *n);
@@ -21,9 +21,9 @@ void append_result(struct node *n, const struct effect_result *result);
 /* The entries [first, first + count) have been applied. */
 void append_applied(struct node *n, rk_index first, uint64_t count,
 		    const struct machine_reply *replies);
-/* Answer those for whom the user's machine has done its work. */
+/* Answer the requests whose entries the user's machine has applied. */
 void append_tick(struct node *n);
-/* How many copies of entries are under way (keep_keys.h), and their bytes. */
+/* How many copies of entries are in flight (keep_keys.h), and their bytes. */
 size_t append_copies(const struct node *n, size_t *bytes);
 void append_stop(struct node *n); /* Answer all requests. */
 
@@ -38,7 +38,7 @@ uint64_t keyed_deadline_ms(const struct node *n);
 void keyed_open(struct node *n);
 void keyed_close(struct node *n);
 
-/* This member did not run for some time. */
+/* Restart all leases, as this member did not run for some time. */
 void leases_restart(struct node *n);
 
 #endif /* API_APPEND_H */

@@ -105,10 +105,10 @@ append_reply_write(const struct append_reply *r, const char *accept,
 	return types[chosen];
 }
 
-/* Write an answer as a JSON string; if it is no text, as {"base64":...}; or
+/* Write an answer as a JSON string; if it is not text, as {"base64":...}; or
  * null: it is not known any more. */
 static void
-put_reply(const struct node *n, rk_index index, struct bytes *out)
+put_machine_reply(const struct node *n, rk_index index, struct bytes *out)
 {
 	struct slice reply;
 	json_t *text;
@@ -129,8 +129,8 @@ put_reply(const struct node *n, rk_index index, struct bytes *out)
 
 /* Like append_reply_write(), with what the user's machine has answered. */
 static const char *
-append_reply_write_fed(const struct append_reply *r, const struct node *n,
-		       const char *accept, struct bytes *out)
+write_machine_replies(const struct append_reply *r, const struct node *n,
+		      const char *accept, struct bytes *out)
 {
 	const char *type = append_reply_write(r, accept, out);
 	bool is_json = strcmp(type, "application/json") == 0;
@@ -149,7 +149,7 @@ append_reply_write_fed(const struct append_reply *r, const struct node *n,
 		for (k = 0; k < r->runs[i].count; k++) {
 			if (is_json) {
 				bytes_append_text(out, gap);
-				put_reply(n, r->runs[i].index + k, out);
+				put_machine_reply(n, r->runs[i].index + k, out);
 				gap = ",";
 				continue;
 			}
@@ -199,13 +199,13 @@ append_succeed(struct node *n, struct append_wait *w)
 		inbound_add_number(w->request, "Raft-Batch-Bytes", TURN_BYTES);
 	/* Machines do not get entries with keys. */
 	type = n->feed && !w->body.keys.is_used
-		       ? append_reply_write_fed(&w->reply, n, accept, &body)
+		       ? write_machine_replies(&w->reply, n, accept, &body)
 		       : append_reply_write(&w->reply, accept, &body);
 	reply_send(n, w->request, 200, type, &body);
 	append_end(n->appends, w);
 }
 
-/* The entries are in the log, but the machine does not come to them. */
+/* The entries are in the log, but the machine cannot apply them. */
 static void
 fail_halted(struct node *n, struct append_wait *w, const char *why)
 {
@@ -221,13 +221,13 @@ void
 append_tick(struct node *n)
 {
 	struct wait_list fed = n->appends->fed;
-	bool looks = n->now_ms >= n->appends->look_ms;
+	bool checks = n->now_ms >= n->appends->look_ms;
 	struct append_wait *w;
 	const char *why;
 
 	if (!fed.head)
 		return;
-	if (looks)
+	if (checks)
 		n->appends->look_ms = n->now_ms + WAITER_CHECK_MS;
 	n->appends->fed = (struct wait_list){0};
 	while ((w = wait_list_pop(&fed))) {
@@ -236,10 +236,10 @@ append_tick(struct node *n)
 			why = "this member's machine does not answer";
 		if (why)
 			fail_halted(n, w, why);
-		else if (looks && inbound_has_left(w->request))
+		else if (checks && inbound_has_left(w->request))
 			fail_halted(n, w, "the client did not wait");
 		else
-			append_succeed(n, w); /* Or it waits on. */
+			append_succeed(n, w); /* Or it keeps waiting. */
 	}
 }
 
@@ -271,8 +271,8 @@ append_fail_unknown(struct node *n, struct append_wait *w)
 		detail);
 }
 
-/* Refuse `w` because of one of its entries. The answer tells what happened to
- * the others. */
+/* Refuse `w` because of one of its entries. The reply says what happened to the
+ * others. */
 static void
 fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
 	   const char *hint, const char *what)
@@ -301,8 +301,8 @@ append_fail_too_old(struct node *n, struct append_wait *w)
 		 " is too old: what was applied under it is not known any more",
 		 w->body.session, w->body.seq);
 	fail_entry(n, w, PROBLEM_SESSION_EXPIRED,
-		   "read the log to see whether it was applied; then go on in "
-		   "a new session",
+		   "read the log to see whether it was applied; then continue "
+		   "in a new session",
 		   what);
 }
 
@@ -353,7 +353,7 @@ originals_match(struct originals *o, struct node *n, rk_index index,
 	    (line.type == RK_ENTRY_DELETE) != (b->keys.type == RK_ENTRY_DELETE))
 		return false;
 	if (line.type == RK_ENTRY_GONE)
-		return true; /* Nobody knows its data any more. */
+		return true; /* Its data were erased. */
 	o->data.len = 0;
 	line_decode_data(&line, &o->data);
 	return o->data.len == data.len &&
@@ -378,9 +378,9 @@ append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
 	}
 }
 
-/* Whether all entries that were acknowledged are applied here. If not, as on a
- * new leader, a session may be unknown only because its entries are not applied
- * yet. It must not be taken for an expired one. */
+/* On a new leader that is not up to date, a session may be unknown only because
+ * its entries are not applied yet. It must not be mistaken for an expired
+ * one. */
 bool
 append_is_up_to_date(const struct node *n)
 {
@@ -464,7 +464,7 @@ note_replies(struct node *n, struct append_wait *w, rk_index from, rk_index to,
 static void
 finish(struct node *n, struct append_wait *w)
 {
-	/* Other entries have these indexes now; or the entries came with a
+	/* Other entries have these indexes now; or the entries arrived in a
 	 * snapshot, so that the machine's replies are not known. */
 	if (core_term_at(n->core, w->first + w->count - 1) != w->term ||
 	    w->answered < w->count)

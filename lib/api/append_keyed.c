@@ -1,15 +1,15 @@
 /* append_keyed.c - /v1/keys: write entries that have keys or conditions, and
  * renew leases.
  *
- * The leader decides the conditions of a request when it gives its entries
- * their places in the log: when no other write of these keys is under way, and
- * all earlier entries are applied. What comes before an entry in the log is the
- * same on all members, so a condition that held there holds when the entry is
- * applied, by whichever leader that happens. So the log has only writes that
- * take effect, and nobody else has to judge them.
+ * The leader decides the conditions of a request when it queues its entries for
+ * the log: when no other write of these keys is in flight, and all earlier
+ * entries are applied. The entries before an entry are the same on all members,
+ * so a condition that held there still holds when the entry is applied, under
+ * any leader. So the log has only writes that take effect, and no other member
+ * has to check conditions.
  *
- * A refusal is a read, and so is a renewal: this member must still have led
- * after the request had come, which a round of confirm.c shows. */
+ * A refusal is a read, and so is a renewal: a round of confirm.c must show that
+ * this member was still the leader after the request arrived. */
 
 #include <assert.h>
 #include <string.h>
@@ -31,7 +31,7 @@
 /* How long a request may wait for earlier ones, if its client does not say. */
 #define PATIENCE_MS 10000
 
-/* If its client says so, it may still take so long to ask a majority. */
+/* Extra time for asking a majority, if the client sets a limit. */
 #define ROUND_MS 100
 
 /* Time between attempts to raise the version of the cluster. */
@@ -44,7 +44,7 @@ struct key_request {
 	struct append_wait *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
 	uint64_t round; /* In confirm.c, for a refusal or a renewal; or 0. */
-	bool was_confirmed; /* That round was over in the last keyed_tick(). */
+	bool was_confirmed; /* That round was done in the last keyed_tick(). */
 };
 
 struct keyed {
@@ -65,7 +65,7 @@ slice_of(const char *key)
 }
 
 static uint32_t
-place_of(struct slice key)
+slot_of(struct slice key)
 {
 	return (uint32_t)hash_bytes(key.data, key.len) & (CLAIMS - 1);
 }
@@ -91,7 +91,7 @@ claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
 		key = append_body_key(b, i);
 		if (!key.len)
 			continue;
-		claim->places[claim->count] = place_of(key);
+		claim->places[claim->count] = slot_of(key);
 		c->counts[claim->places[claim->count++]]++;
 	}
 	claim->leases = b->keys.ttl_ms ? claim->count : 0;
@@ -117,7 +117,7 @@ claims_release(struct claims *c, struct claim *claim)
 bool
 claims_has(const struct claims *c, struct slice key)
 {
-	return c->entries && c->counts[place_of(key)];
+	return c->entries && c->counts[slot_of(key)];
 }
 
 void
@@ -131,25 +131,25 @@ claims_want(struct claims *c, struct slice key)
 {
 	if (!c->wanted)
 		c->wanted = mem_alloc(CLAIMS, sizeof *c->wanted);
-	c->wanted[place_of(key)] = c->round;
+	c->wanted[slot_of(key)] = c->round;
 }
 
 bool
 claims_is_wanted(const struct claims *c, struct slice key)
 {
-	return c->wanted && c->wanted[place_of(key)] == c->round;
+	return c->wanted && c->wanted[slot_of(key)] == c->round;
 }
 
-/* ---- delete keys whose leases nobody renews ---- */
+/* ---- delete keys whose leases have expired ---- */
 
-/* Only the leader's clock counts. A new leader gives each lease its whole time
- * again, as it does not know when it was renewed; and so does one that did not
- * run for a while, as renewals may wait to be read, or that had no table of
- * keys, as with a full disk. */
+/* Only the leader's clock counts. A new leader restarts each lease, as it does
+ * not know when the lease was renewed. So does a leader that did not run for a
+ * while, as renewals may be waiting to be read, and one that had no table of
+ * keys, for example with a full disk. */
 
-/* Time between attempts to delete a key: one may be refused, as by a full
- * disk. */
-#define AGAIN_MS 200
+/* Time between attempts to delete a key: an attempt may be refused, for example
+ * by a full disk. */
+#define RETRY_MS 200
 
 void
 leases_restart(struct node *n)
@@ -157,7 +157,7 @@ leases_restart(struct node *n)
 	n->leasing.term = 0;
 }
 
-/* Let the lease of a key begin again. False: it has none. */
+/* Restart the lease of a key. False: it has none. */
 static bool
 leases_renew(const struct node *n, struct keys *keys, const char *key)
 {
@@ -168,7 +168,7 @@ leases_renew(const struct node *n, struct keys *keys, const char *key)
 	return l != NULL;
 }
 
-/* Append the deletion of a key, which nobody else writes at this moment. */
+/* Append the deletion of a key that has no other write in flight. */
 static void
 delete_key(struct node *n, struct slice key)
 {
@@ -210,7 +210,7 @@ leases_tick(struct node *n)
 			key = keys_lease_key(keys, l, &entry);
 			if (!claims_has(&n->appends->claims, key))
 				delete_key(n, key);
-			l->due_ms = n->now_ms + AGAIN_MS;
+			l->due_ms = n->now_ms + RETRY_MS;
 		}
 		s->next_ms = deadline_min(s->next_ms, l->due_ms);
 	}
@@ -231,11 +231,11 @@ keyed_close(struct node *n)
 	mem_free(n->keyed);
 }
 
-/* ---- in ---- */
+/* ---- parsing requests ---- */
 
 /* Cut the key off the front of each entry, up to `separator`. */
 static enum rk_code
-cut_keys(struct append_body *b, const char *separator, struct rk_error *err)
+split_keys(struct append_body *b, const char *separator, struct rk_error *err)
 {
 	size_t len = strlen(separator);
 	const uint8_t *at;
@@ -270,7 +270,7 @@ cut_keys(struct append_body *b, const char *separator, struct rk_error *err)
 
 /* Give entries without a key of their own the one of the request. */
 static void
-take_key(struct append_body *b, const char *key)
+set_default_key(struct append_body *b, const char *key)
 {
 	struct body_keys *k = &b->keys;
 	uint64_t i;
@@ -317,8 +317,8 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 		return false;
 	b->keys.ttl_ms = q->terms.ttl_ms;
 	if (separator && !is_one)
-		rc = cut_keys(b, separator, &err);
-	take_key(b, q->terms.key);
+		rc = split_keys(b, separator, &err);
+	set_default_key(b, q->terms.key);
 	if (!rc)
 		rc = check_keys(&q->terms, b, &err);
 	if (rc)
@@ -365,9 +365,9 @@ read_request(struct node *n, struct key_request *q)
 
 /* ---- whether it is its turn ---- */
 
-/* Whether all members know keys. The first request lets the leader say so in
- * the configuration. If one does not, answer `q`, and set `*is_answered`. Wait
- * less for a silent member if it was heard before. */
+/* Whether all members support keys. The first request makes the leader record
+ * that in the configuration. If a member does not, answer `q`, and set
+ * `*is_answered`. Wait less for a silent member if it was heard before. */
 static bool
 is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 {
@@ -398,7 +398,7 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 	return false;
 }
 
-/* Whether an earlier request, or a write that is under way, must come first. */
+/* Whether an earlier request, or a write in flight, must come first. */
 static bool
 must_wait(const struct claims *c, const struct key_request *q)
 {
@@ -430,10 +430,11 @@ want_keys(struct claims *c, const struct key_request *q)
 
 /* ---- conditions and limits ---- */
 
-/* The first condition that does not hold, and the index that is there instead;
- * NULL: all hold. */
+/* The first condition that does not hold, and the key's actual index; NULL: all
+ * hold. */
 static const struct key_condition *
-find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
+find_failed_condition(const struct keys *keys, const struct key_terms *t,
+		      rk_index *actual)
 {
 	const struct key_condition *c;
 	struct key_entry entry;
@@ -443,7 +444,7 @@ find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
 		c = &t->conditions[i];
 		entry.index = 0;
 		keys_find(keys, slice_of(c->key), &entry);
-		*there = entry.index;
+		*actual = entry.index;
 		if (key_tags_have(&c->wanted, entry.index,
 				  c->is_negated ? FIELD_WEAK : FIELD_STRONG) ==
 		    c->is_negated)
@@ -452,8 +453,8 @@ find_false(const struct keys *keys, const struct key_terms *t, rk_index *there)
 	return NULL;
 }
 
-/* Whether this member still led after the request had come, and has applied all
- * that was acknowledged before. */
+/* Whether this member was still the leader after the request arrived, and has
+ * applied all entries that were acknowledged before. */
 static bool
 is_confirmed(struct node *n, struct key_request *q)
 {
@@ -465,39 +466,41 @@ is_confirmed(struct node *n, struct key_request *q)
 	       index <= machine_applied(n->machine);
 }
 
-/* Whether `c` is what each deletion needs; read_request() adds it last. */
+/* Whether `c` is the condition of each deletion, that its key exists;
+ * read_request() adds it last. */
 static bool
-is_of_deletion(const struct key_request *q, const struct key_condition *c)
+is_implied_by_deletion(const struct key_request *q,
+		       const struct key_condition *c)
 {
 	return q->w && q->w->body.keys.type == RK_ENTRY_DELETE &&
 	       c == &q->terms.conditions[q->terms.count - 1];
 }
 
 static void
-refuse_false(struct node *n, struct key_request *q,
-	     const struct key_condition *c, rk_index there)
+refuse_condition(struct node *n, struct key_request *q,
+		 const struct key_condition *c, rk_index actual)
 {
 	struct bytes why = {0};
 
-	if (is_of_deletion(q, c)) {
+	if (is_implied_by_deletion(q, c)) {
 		reply_problem(n, q->held.request, PROBLEM_NOT_FOUND, NULL,
 			      "no such key: %s", c->key);
 		return;
 	}
-	if (!there)
+	if (!actual)
 		bytes_printf(&why, "%s has no entry", c->key);
 	else
 		bytes_printf(&why, "the newest entry of %s is %" PRIu64, c->key,
-			     there);
+			     actual);
 	if (c->is_negated)
 		bytes_append_text(&why, ", and If-None-Match names that");
 	else if (c->wanted.list)
 		bytes_append_text(&why, ", and no tag of If-Match matches");
 	else if (c->wanted.index && c->wanted.index != KEY_EXISTS)
 		bytes_printf(&why, ", not %" PRIu64, c->wanted.index);
-	reply_add_tag(q->held.request, there);
+	reply_add_tag(q->held.request, actual);
 	if (q->w && q->w->before) {
-		/* The leader of then could not replicate the others. */
+		/* The previous leader could not replicate the others. */
 		bytes_printf(&why,
 			     "; %" PRIu64 " of %" PRIu64
 			     " entries were applied before%c",
@@ -512,12 +515,12 @@ refuse_false(struct node *n, struct key_request *q,
 	bytes_close(&why);
 }
 
-/* Whether the table has room for the new keys and leases. A full table takes
- * what has a key there already, and all that makes it smaller. */
+/* Whether the table has room for the new keys and leases. A full table still
+ * accepts writes to existing keys, and deletions. */
 static bool
 has_room(struct node *n, struct keys *keys, const struct append_body *b)
 {
-	uint64_t under_way = n->appends->claims.entries, added = 0, i;
+	uint64_t inflight = n->appends->claims.entries, added = 0, i;
 	uint64_t leased = 0; /* Keys that have no lease yet. */
 	struct key_entry entry;
 	size_t lease_count;
@@ -526,8 +529,8 @@ has_room(struct node *n, struct keys *keys, const struct append_body *b)
 	keys_leases(keys, &lease_count);
 	lease_count += n->appends->claims.leases;
 	if (b->keys.type == RK_ENTRY_DELETE ||
-	    (keys_count(keys) + under_way + b->count <= LIMIT_KEYS &&
-	     keys_bytes(keys) + (under_way + b->count) * LIMIT_KEY_BYTES <=
+	    (keys_count(keys) + inflight + b->count <= LIMIT_KEYS &&
+	     keys_bytes(keys) + (inflight + b->count) * LIMIT_KEY_BYTES <=
 		     LIMIT_KEYS_BYTES &&
 	     (!b->keys.ttl_ms || lease_count + b->count <= LIMIT_LEASES)))
 		return true;
@@ -543,7 +546,7 @@ has_room(struct node *n, struct keys *keys, const struct append_body *b)
 	return !added && (!leased || lease_count + leased <= LIMIT_LEASES);
 }
 
-/* ---- time ---- */
+/* ---- deciding requests ---- */
 
 static void
 renew(struct node *n, struct key_request *q, struct keys *keys)
@@ -567,26 +570,26 @@ static bool
 decide(struct node *n, struct key_request *q, struct keys *keys)
 {
 	const struct key_condition *c;
-	rk_index there;
+	rk_index actual;
 	size_t leases;
 
 	if (q->w && append_is_repeated(n, q->w)) {
 		q->w = NULL;
 		return true;
 	}
-	c = find_false(keys, &q->terms, &there);
-	/* Its lease must not end while the request waits for a round. */
+	c = find_failed_condition(keys, &q->terms, &actual);
+	/* Its lease must not expire while the request waits for a round. */
 	if (!c && !q->w)
 		leases_renew(n, keys, q->terms.key);
 	if ((c || !q->w) && !is_confirmed(n, q))
 		return false;
-	/* Perhaps it is a repetition, and its own entry is there: while the
+	/* The request may be a retry that fails on its own entry: while the
 	 * disk is full, append_replay() cannot tell. */
 	if (c && q->w && q->w->body.session[0] &&
 	    machine_is_pending(n->machine))
 		return false;
 	if (c) {
-		refuse_false(n, q, c, there);
+		refuse_condition(n, q, c, actual);
 	} else if (!q->w) {
 		renew(n, q, keys);
 	} else if (!has_room(n, keys, &q->w->body)) {

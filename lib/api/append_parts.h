@@ -12,21 +12,21 @@
 /* Many clients send their next request as soon as they have an answer. If the
  * first of these requests were proposed alone, the others would have to wait
  * while all disks sync. So the first few wait a moment for the rest. If there
- * was only one request at a time recently, it does not wait. */
+ * were no concurrent requests recently, a request does not wait. */
 
-/* All members 0 is a valid start. */
+/* Initialize with zeros. */
 struct gather {
 	/* Requests wait until then; the caller sets 0 when they do not wait. */
 	uint64_t until_us;
-	uint64_t took_us;  /* Average time from a proposal to its answers. */
-	uint64_t since_us; /* When this window began. */
-	size_t most;       /* The most requests at one time in this window... */
+	uint64_t took_us;   /* Average time from a proposal to its answers. */
+	uint64_t since_us;  /* When this window began. */
+	size_t most;        /* Most concurrent requests in this window... */
 	size_t most_before; /* ...and in the one before it. */
 };
 
 /* Whether `pending` requests, at least one, must wait for others. `under_way`
  * requests are proposed but not answered. Call this again at until_us, or when
- * another request has come. */
+ * another request has arrived. */
 bool gather_holds(struct gather *g, size_t pending, size_t under_way,
 		  uint64_t now_us);
 
@@ -37,17 +37,17 @@ void gather_note(struct gather *g, uint64_t took_us);
 
 /* A request with thousands of entries keeps all members busy for milliseconds,
  * and a request after it has to wait. So if there are large and small requests
- * at the same time, the reply to a large one tells how large the next one
- * should be. If a client ignores this, its next large request has to wait as
- * long as the last one took. */
+ * at the same time, the reply to a large one says how large the next one should
+ * be. If a client ignores this, its next large request has to wait as long as
+ * the last one took. */
 
 /* While others append single entries, a request should have at most this many
  * bytes of lines: it then delays them by little more than a sync. */
 #define TURN_BYTES (64U << 10)
 
-/* All members 0 is a valid start. */
+/* Initialize with zeros. */
 struct turn {
-	size_t small; /* Present requests with few entries... */
+	size_t small; /* Current requests with few entries... */
 	size_t large; /* ...and with more. */
 	bool have_met;
 	uint64_t met_us;   /* When there were last both kinds. */
@@ -59,7 +59,8 @@ struct turn {
 
 #define TURN_ANSWER UINT64_MAX
 
-/* A request has come whose lines have `bytes` bytes; and it was answered. */
+/* Call these when a request with `bytes` bytes of lines arrives, and when it is
+ * answered. */
 void turn_enter(struct turn *t, size_t bytes, uint64_t now_us);
 void turn_leave(struct turn *t, size_t bytes, uint64_t now_us);
 
@@ -72,42 +73,42 @@ bool turn_takes(struct turn *t, uint64_t now_us);
 
 /* ---- which keys are being written ---- */
 
-/* A key is claimed from the moment when its entry takes its place among those
- * to be proposed, until the entry is applied. While it is not claimed, the
- * table of keys shows its newest entry, and a condition on it can be decided.
- * Keys share claims by their hash; that only makes a request wait longer. */
+/* A key is claimed from the moment its entry is queued for proposal until the
+ * entry is applied. While it is not claimed, the table of keys shows its newest
+ * entry, and a condition on it can be decided. Keys share claims by their hash;
+ * that only makes a request wait longer. */
 
 #define CLAIMS (1U << 16)
 
-/* All members 0 is a valid start. */
+/* Initialize with zeros. */
 struct claims {
-	uint32_t *counts; /* How many entries are under way. */
+	uint32_t *counts; /* Entries in flight, by hash. */
 	/* Keys on which an earlier request waits have the number of this
 	 * round. */
 	uint32_t *wanted;
 	uint32_t round;
-	uint64_t entries; /* All that are under way, */
-	uint64_t leases;  /* and how many of them have one. */
+	uint64_t entries; /* All entries in flight, */
+	uint64_t leases;  /* and those with a lease. */
 };
 
 void claims_close(struct claims *c);
 
-/* The claims of one request; all members 0: none. */
+/* The claims of one request; all fields 0: none. */
 struct claim {
 	uint32_t *places;
 	uint64_t count;
 	uint64_t leases;
 };
 
-/* Claim the keys of these entries; and release them, also if the entries are
- * not there any more. */
+/* Claim the keys of these entries; and release them, which works even after the
+ * entries were freed. */
 void claims_take(struct claims *c, const struct append_body *b,
 		 struct claim *claim);
 void claims_release(struct claims *c, struct claim *claim);
 bool claims_has(const struct claims *c, struct slice key);
 
-/* Requests are looked at in order, in rounds. One that has to wait wants its
- * keys, so that later ones do not overtake it for ever. */
+/* Requests are examined in order, in rounds. A request that has to wait marks
+ * its keys as wanted, so that later ones cannot starve it. */
 void claims_begin_round(struct claims *c);
 void claims_want(struct claims *c, struct slice key);
 bool claims_is_wanted(const struct claims *c, struct slice key);
@@ -148,13 +149,13 @@ struct append_wait {
 	struct inbound_request *request; /* NULL: the leader's own entry. */
 	struct claim claim;              /* Of its keys. */
 	struct append_body body; /* Kept to compare it with repeated entries. */
-	/* About how many bytes its lines have; 0: it has no turn yet. */
+	/* About how many bytes its lines have; 0: it is not counted for pacing
+	 * yet. */
 	size_t bytes;
-	/* The same with the requests that are proposed with it; 0: not
-	 * known. */
+	/* The same for its whole group; 0: not known. */
 	size_t group_bytes;
 	enum reservation reservation;
-	bool is_squeezed; /* Full disks take it, too: see keep_keys.c. */
+	bool is_squeezed; /* Even on full disks: see keep_keys.c. */
 	uint64_t came_ms;
 	uint64_t count;
 	uint64_t token;
@@ -185,7 +186,7 @@ void wait_list_push(struct wait_list *list, struct append_wait *w);
 /* Take out the first one; NULL if the list is empty. */
 struct append_wait *wait_list_pop(struct wait_list *list);
 
-/* ---- all of them ---- */
+/* ---- the state of all appends ---- */
 
 struct appends {
 	struct wait_list large; /* Large requests that wait for their turn. */
@@ -195,7 +196,7 @@ struct appends {
 	struct gather gather;
 	struct turn turn;
 	uint64_t last_token;
-	struct wait_list spare; /* Structures to use again. */
+	struct wait_list spare; /* For reuse. */
 	/* To compare repeated entries with those that were applied. */
 	struct originals {
 		struct line_cursor cursor;
@@ -206,7 +207,7 @@ struct appends {
 	size_t sizes_cap;
 	struct claims claims;
 	struct wait_list fed; /* Applied; the machine has not answered. */
-	uint64_t look_ms;     /* When to look whether their clients left. */
+	uint64_t look_ms;     /* When to check for their clients. */
 };
 
 /* Get a zeroed request, from a->spare if possible; and return one that was not

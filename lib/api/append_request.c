@@ -1,4 +1,5 @@
-/* append_request.c - read a request to append: its entries, and their terms. */
+/* append_request.c - parse an append request: its entries, keys and
+ * conditions. */
 
 #include <stdio.h>
 #include <string.h>
@@ -18,13 +19,13 @@
 
 /* Used while the entries are read. It has offsets, not pointers, as the decoded
  * bytes may move in memory when they grow. */
-struct cutter {
+struct splitter {
 	struct node *node;
 	struct inbound_request *request;
 	struct append_body *body;
 	size_t cap;
-	/* Only one name of JSON Lines is certain: under the others programs
-	 * also send lines of their own, without `data`. */
+	/* Only one media type for JSON Lines is unambiguous: with the others,
+	 * programs also send their own lines, without `data`. */
 	bool may_be_other;
 	bool is_other;
 };
@@ -50,7 +51,7 @@ append_body_key(const struct append_body *b, uint64_t i)
 /* Add an entry. If it is too large, or there are too many, answer the request
  * and return false. */
 static bool
-add_entry(struct cutter *c, const uint8_t *data, size_t len)
+add_entry(struct splitter *c, const uint8_t *data, size_t len)
 {
 	struct append_body *b = c->body;
 	struct node *n = c->node;
@@ -66,7 +67,7 @@ add_entry(struct cutter *c, const uint8_t *data, size_t len)
 	}
 	if (n->feed && feed_refuses(n, (struct slice){data, len})) {
 		reply_problem(n, c->request, PROBLEM_BAD_REQUEST,
-			      "the machine takes one line an entry",
+			      "the machine accepts only one line per entry",
 			      "entry %" PRIu64 " of the request has a newline",
 			      b->count + 1);
 		return false;
@@ -87,7 +88,7 @@ add_entry(struct cutter *c, const uint8_t *data, size_t len)
 /* Read entries that end with the byte `end`; it may be missing after the last
  * one. */
 static bool
-cut_at(struct cutter *c, struct slice text, char end)
+split_at(struct splitter *c, struct slice text, char end)
 {
 	const uint8_t *p = text.data, *stop = text.data + text.len;
 	const uint8_t *next;
@@ -103,9 +104,9 @@ cut_at(struct cutter *c, struct slice text, char end)
 	return true;
 }
 
-/* Note the key of the JSON line that was added last. The line needs none. */
+/* Note the key of the JSON line that was added last. The key is optional. */
 static bool
-take_key(struct cutter *c, const json_t *root, struct rk_error *err)
+add_key(struct splitter *c, const json_t *root, struct rk_error *err)
 {
 	struct body_keys *k = &c->body->keys;
 	struct slice key = {0};
@@ -122,7 +123,7 @@ take_key(struct cutter *c, const json_t *root, struct rk_error *err)
 
 /* Decode the data of a JSON line and append them to `decoded`. */
 static bool
-decode_line(struct cutter *c, struct slice text, struct rk_error *err)
+decode_line(struct splitter *c, struct slice text, struct rk_error *err)
 {
 	struct bytes *out = &c->body->decoded;
 	size_t before = out->len;
@@ -147,7 +148,7 @@ decode_line(struct cutter *c, struct slice text, struct rk_error *err)
 	}
 	ok = ok && add_entry(c, NULL, out->len - before);
 	if (ok && c->body->keys.is_used)
-		ok = take_key(c, root, err);
+		ok = add_key(c, root, err);
 	json_decref(root);
 	return ok;
 }
@@ -162,7 +163,7 @@ is_blank(const uint8_t *p, const uint8_t *end)
 }
 
 static bool
-cut_json(struct cutter *c, struct slice text)
+split_json(struct splitter *c, struct slice text)
 {
 	const uint8_t *p = text.data, *stop = text.data + text.len;
 	struct body_keys *k = &c->body->keys;
@@ -233,7 +234,7 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 /* Refuse compressed bodies: they have no lines, but some of their bytes may
  * look like newlines. */
 static bool
-check_encoding(struct cutter *c)
+check_encoding(struct splitter *c)
 {
 	const char *encoding = inbound_header(c->request, "Content-Encoding");
 
@@ -242,13 +243,13 @@ check_encoding(struct cutter *c)
 	inbound_add_header(c->request, "Accept-Encoding", "identity");
 	reply_problem(c->node, c->request, PROBLEM_ENCODING,
 		      "send the entries as they are",
-		      "Content-Encoding: %.40s cannot be cut into entries",
+		      "Content-Encoding: %.40s cannot be split into entries",
 		      encoding);
 	return false;
 }
 
 static bool
-cut(struct cutter *c)
+split_body(struct splitter *c)
 {
 	const char *type = inbound_header(c->request, "Content-Type");
 	const char *split = inbound_query(c->request, "split");
@@ -260,7 +261,7 @@ cut(struct cutter *c)
 	if (is_json) {
 		c->may_be_other =
 			!c->body->keys.is_used && !field_is_ndjson(type);
-		if (cut_json(c, text))
+		if (split_json(c, text))
 			return true;
 		if (!c->is_other)
 			return false;
@@ -269,9 +270,9 @@ cut(struct cutter *c)
 	if (!split)
 		return add_entry(c, text.data, text.len);
 	if (strcmp(split, "lines") == 0)
-		return cut_at(c, text, '\n');
+		return split_at(c, text, '\n');
 	if (strcmp(split, "null") == 0)
-		return cut_at(c, text, '\0');
+		return split_at(c, text, '\0');
 	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST, NULL,
 		      "split=%.20s: lines or null", split);
 	return false;
@@ -281,14 +282,14 @@ bool
 append_body_parse(struct node *n, struct inbound_request *r,
 		  enum append_form form, struct append_body *b)
 {
-	struct cutter c = {.node = n, .request = r, .body = b};
+	struct splitter c = {.node = n, .request = r, .body = b};
 	struct slice all = inbound_body(r);
 
 	memset(b, 0, sizeof *b);
 	b->keys.is_used = form != APPEND_ENTRIES;
 	if (!parse_key(n, r, b) ||
 	    !(form == APPEND_ONE ? add_entry(&c, all.data, all.len)
-				 : cut(&c))) {
+				 : split_body(&c))) {
 		append_body_close(b);
 		return false;
 	}
@@ -429,8 +430,8 @@ read_conditions(struct key_terms *t, const struct inbound_request *r,
 	return rc;
 }
 
-/* If-Match names the entries that may be there, If-None-Match those that may
- * not. */
+/* If-Match names the entries that may be the key's newest, If-None-Match those
+ * that may not. */
 static enum rk_code
 read_headers(struct key_terms *t, const struct inbound_request *r,
 	     struct rk_error *err)
@@ -511,5 +512,5 @@ key_terms_allow(const struct key_terms *t, struct slice key,
 	error_set(err, RK_USAGE,
 		  "%.*s: keys that begin with @ belong to raftkit's programs",
 		  (int)key.len, key.data);
-	return error_hint(err, "reserved=1 writes them in spite of that");
+	return error_hint(err, "reserved=1 writes them anyway");
 }

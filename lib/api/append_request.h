@@ -1,4 +1,5 @@
-/* append_request.h - read a request to append: its entries, and their terms. */
+/* append_request.h - parse an append request: its entries, keys and
+ * conditions. */
 
 #ifndef API_APPEND_REQUEST_H
 #define API_APPEND_REQUEST_H
@@ -12,14 +13,14 @@
 struct body_keys {
 	bool is_used;     /* The request may have some. */
 	struct bytes all; /* The key of all entries; empty: see `each`. */
-	/* That of each entry; empty: it has none. NULL: all have none. */
+	/* The key of each entry; empty: it has none. NULL: all have none. */
 	struct slice *each;
 	size_t cap;
-	struct bytes decoded; /* Keys that came as JSON. */
+	struct bytes decoded; /* Keys from JSON lines. */
 	uint64_t ttl_ms;
 	enum rk_entry_type type;
 	rk_index was;     /* The entry is a copy of this one... */
-	uint64_t time_ms; /* ...which had this time. 0: the present time. */
+	uint64_t time_ms; /* ...which had this time. 0: the current time. */
 };
 
 struct append_body {
@@ -28,11 +29,11 @@ struct append_body {
 	uint64_t count;
 	char session[LIMIT_SESSION_ID + 1]; /* "": none. */
 	uint64_t seq;                       /* Of the first entry. */
-	struct bytes decoded;               /* Data that came as JSON. */
+	struct bytes decoded;               /* Data from JSON lines. */
 	struct body_keys keys;
 };
 
-/* What the body of a request is. */
+/* The form of a request's body. */
 enum append_form {
 	APPEND_ENTRIES, /* One or many, as the request says. */
 	APPEND_KEYED,   /* The same, and JSON may have keys. */
@@ -60,9 +61,9 @@ struct key_tags {
 struct key_condition {
 	char key[LIMIT_KEY_BYTES + 1];
 	struct key_tags wanted;
-	bool is_negated; /* It is not. */
+	bool is_negated; /* It is not among them. */
 };
-#define KEY_EXISTS UINT64_MAX /* There is one, with any index. */
+#define KEY_EXISTS UINT64_MAX /* Any index matches. */
 
 struct key_terms {
 	char key[LIMIT_KEY_BYTES +

@@ -20,8 +20,8 @@
 #define RETRY_MS 20
 
 /* How long to wait for the first answer of a new member. The client is waiting
- * meanwhile, and gives up a leader that is silent for 2 s. */
-#define HEARD_MS 1000
+ * meanwhile, and gives up on a leader that is silent for 2 s. */
+#define FIRST_REPLY_MS 1000
 
 /* Pause after the leader's own change has failed. */
 #define PAUSE_MS 500
@@ -35,7 +35,8 @@ struct changes {
 	rk_term led_term; /* This member became the leader in this term... */
 	uint64_t led_ms;  /* ...and at this time. */
 	uint64_t pass_ms; /* The time of the last pass. */
-	/* Since then this process leads, and was never stopped for long. */
+	/* Since then this member has led without a long pause of its
+	 * process. */
 	uint64_t awake_ms;
 };
 
@@ -59,7 +60,7 @@ changes_push(struct node *n, struct change *c)
 
 /* Remove the change at `*link` from the queue. */
 static struct change *
-unlink_change(struct node *n, struct change **link)
+dequeue(struct node *n, struct change **link)
 {
 	struct change *c = *link;
 
@@ -73,7 +74,7 @@ unlink_change(struct node *n, struct change **link)
 static struct change *
 pop(struct node *n)
 {
-	return unlink_change(n, &n->changes->head);
+	return dequeue(n, &n->changes->head);
 }
 
 void
@@ -96,7 +97,7 @@ changes_now(const struct node *n, struct membership *now)
 
 /* Whether the leader has heard from that member recently. */
 static bool
-changes_is_fresh(const struct node *n, const struct core_stream_status *s)
+is_reachable(const struct node *n, const struct core_stream_status *s)
 {
 	return s->contact_ms &&
 	       n->now_ms - s->contact_ms <
@@ -112,7 +113,7 @@ changes_up(const struct node *n, struct id_set *up)
 	core_status(n->core, &s);
 	*up = (struct id_set){.count = 1, .ids = {n->self.id}};
 	for (i = 0; i < s.stream_count; i++) {
-		if (changes_is_fresh(n, &s.streams[i]))
+		if (is_reachable(n, &s.streams[i]))
 			id_set_add(up, s.streams[i].peer);
 	}
 }
@@ -136,14 +137,14 @@ check_caught_up(const struct node *n, const struct change *c,
 		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
 		    (was != MEMBER_LEARNER && was != MEMBER_JOINING))
 			continue;
-		if (t->state == STREAM_LINE_RATE && changes_is_fresh(n, t))
+		if (t->state == STREAM_LINE_RATE && is_reachable(n, t))
 			continue;
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64 " has not caught up yet: it is %s, "
 			  "%" PRIu64 " entries behind",
 			  t->peer,
-			  changes_is_fresh(n, t) ? stream_state_name(t->state)
-						 : "not reachable",
+			  is_reachable(n, t) ? stream_state_name(t->state)
+					     : "not reachable",
 			  s.last.index - t->match);
 		return error_hint(err, "wait until raft-status shows it at "
 				       "line-rate");
@@ -159,7 +160,7 @@ votes_change(const struct change *c)
 
 /* A new voter whose incarnation is not known yet; 0: there is none. */
 static rk_id
-find_stranger(const struct node *n, const struct change *c)
+find_unknown_voter(const struct node *n, const struct change *c)
 {
 	const struct id_set *voters = &c->after.sets.voters;
 	struct addresses then = c->after.addresses;
@@ -184,7 +185,7 @@ static enum rk_code
 introduce(const struct node *n, struct change *c, struct rk_error *err)
 {
 	struct member_wish w = {.type = WISH_ADD,
-				.id = find_stranger(n, c),
+				.id = find_unknown_voter(n, c),
 				.kind = MEMBER_JOINING};
 	enum rk_code rc;
 
@@ -202,8 +203,8 @@ introduce(const struct node *n, struct change *c, struct rk_error *err)
 }
 
 /* A new member asks to be added until its own log lists it. If it was removed
- * before that, it must not be added again by itself. People can add it again:
- * their requests have no incarnation. */
+ * before that, it must not be added again by itself. An operator can add it
+ * again: such a request has no incarnation. */
 static enum rk_code
 check_is_wanted(const struct node *n, const struct member_wish *w,
 		struct rk_error *err)
@@ -217,9 +218,9 @@ check_is_wanted(const struct node *n, const struct member_wish *w,
 			  w->id, w->url);
 }
 
-/* This leader knows where it is. But another address than that of the log is
- * only recorded when it asks for that, as then it is checked. One that began
- * alone has no other yet. */
+/* The leader knows its current address. But an address that differs from the
+ * log is recorded only on request, as only then is it checked. A member that
+ * bootstrapped alone has no recorded address yet. */
 static void
 keep_own_address(struct node *n, struct membership *m)
 {
@@ -232,7 +233,7 @@ keep_own_address(struct node *n, struct membership *m)
 }
 
 static enum rk_code
-work_out(struct node *n, struct change *c, struct rk_error *err)
+plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct id_set up;
 	enum rk_code rc;
@@ -261,7 +262,7 @@ work_out(struct node *n, struct change *c, struct rk_error *err)
 	return rc || c->dry_run ? rc : introduce(n, c, err);
 }
 
-/* ---- doing it ---- */
+/* ---- making the change ---- */
 
 bool
 changes_is_young(const struct node *n)
@@ -336,9 +337,9 @@ is_busy(const struct node *n)
 	       at->configuration.old.count > 0 || core_is_transferring(n->core);
 }
 
-/* What is forgotten has a checksum, for which all that was to be erased before
- * must be erased here. And a new leader may have entries, and copies of them,
- * that are not in its history yet. */
+/* The checksum of forgotten entries requires that all earlier erasures are
+ * complete on this member. And a new leader may have entries, and copies of
+ * them, that are not in its history yet. */
 static bool
 must_catch_up(const struct node *n, const struct change *c)
 {
@@ -362,7 +363,7 @@ refuse_busy(struct node *n, struct change *c)
 /* Refuse changes that have waited too long. The client must hear this before it
  * gives up, or the change could be made later without its knowledge. */
 static void
-refuse_late(struct node *n)
+refuse_expired(struct node *n)
 {
 	struct change *before = n->changes->head;
 
@@ -370,17 +371,17 @@ refuse_late(struct node *n)
 		if (n->now_ms < before->next->until_ms)
 			before = before->next;
 		else
-			refuse_busy(n, unlink_change(n, &before->next));
+			refuse_busy(n, dequeue(n, &before->next));
 	}
 }
 
-/* Whether the change may only fail because the leader needs more time, or has
- * not heard from all members yet. */
+/* Whether the change may have failed only because the leader needs more time,
+ * or has not heard from all members yet. */
 static bool
-may_be_hasty(const struct node *n, const struct change *c,
-	     const struct rk_error *err)
+may_succeed_later(const struct node *n, const struct change *c,
+		  const struct rk_error *err)
 {
-	/* What is damaged is being mended. */
+	/* RK_CORRUPT: the damage is being repaired. */
 	if ((err->code != RK_REJECTED && err->code != RK_CORRUPT) ||
 	    n->now_ms >= c->until_ms)
 		return false;
@@ -404,7 +405,7 @@ find_successor(const struct node *n, const struct change *c)
 	for (i = 0; i < s.stream_count; i++) {
 		const struct core_stream_status *t = &s.streams[i];
 
-		if (!changes_is_fresh(n, t) || t->state != STREAM_LINE_RATE ||
+		if (!is_reachable(n, t) || t->state != STREAM_LINE_RATE ||
 		    t->match <= match || !space_is_had(n, t->peer) ||
 		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
 		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)
@@ -441,8 +442,8 @@ is_leaving(const struct node *n, const struct change *c)
 	return c->has_handed_over && core_is_transferring(n->core);
 }
 
-/* Every log has some space for entries of the leader's own. On a full disk only
- * a change that people make to free space gets it. */
+/* Every log has some space for the leader's own entries. On a full disk only an
+ * operator's request to free space may use it. */
 static bool
 has_space(const struct node *n, const struct change *c)
 {
@@ -464,8 +465,8 @@ advance(struct node *n, struct change *c)
 		return true;
 	}
 	if (!is_busy(n) && !must_catch_up(n, c)) {
-		if (work_out(n, c, &err)) {
-			if (may_be_hasty(n, c, &err))
+		if (plan(n, c, &err)) {
+			if (may_succeed_later(n, c, &err))
 				return false;
 			refuse(n, pop(n), &err);
 			return true;
@@ -506,7 +507,7 @@ changes_result(struct node *n, const struct effect_result *result)
 		/* The first of two entries is committed; the second one
 		 * follows. */
 		c->token = 0;
-		c->until_ms = n->now_ms + HEARD_MS;
+		c->until_ms = n->now_ms + FIRST_REPLY_MS;
 		return;
 	}
 	pop(n);
@@ -516,14 +517,14 @@ changes_result(struct node *n, const struct effect_result *result)
 	}
 	error_set(&err, RK_UNKNOWN,
 		  "leadership was lost while the change was being made; it may "
-		  "yet be in force");
+		  "still take effect");
 	if (space_is_short(n, why))
 		error_wrap(&err, "%s", why);
-	error_hint(&err, "repeat it: what is done is not done again");
+	error_hint(&err, "repeat it: a completed change is not made twice");
 	change_refuse(n, c, PROBLEM_OUTCOME_UNKNOWN, &err);
 }
 
-/* ---- the leader's own ---- */
+/* ---- the leader's own changes ---- */
 
 struct change *
 own_change(const struct node *n, enum wish_type type)
@@ -535,8 +536,9 @@ own_change(const struct node *n, enum wish_type type)
 	return c;
 }
 
-/* Whether something of a member is not in the configuration, and whether one is
- * joining. These are checked in each pass, so they must be fast. */
+/* Whether a member's incarnation or version is missing from the configuration,
+ * and whether a member is joining. These are checked in each tick, so they must
+ * be fast. */
 static bool
 some_unrecorded(const struct node *n)
 {
@@ -566,8 +568,8 @@ some_joining(const struct node *n)
 	return false;
 }
 
-/* Add the incarnations and versions of members that were heard for the first
- * time, or with another program. Wait until all were heard or some time has
+/* Add the incarnations and versions of members that have replied for the first
+ * time, or with another version. Wait until all have replied or some time has
  * passed, so that usually one entry is enough. */
 static bool
 record_heard(struct node *n, uint64_t led_ms)
@@ -610,7 +612,7 @@ promote(struct node *n)
 		if (membership_kind(&now, s.streams[i].peer) !=
 			    MEMBER_JOINING ||
 		    s.streams[i].state != STREAM_LINE_RATE ||
-		    !changes_is_fresh(n, &s.streams[i]))
+		    !is_reachable(n, &s.streams[i]))
 			continue;
 		c = own_change(n, WISH_ASSIGN);
 		c->wish.id = s.streams[i].peer;
@@ -637,7 +639,7 @@ remove_dead(struct node *n, uint64_t awake_ms)
 		return false;
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
-		/* One that has joined just now has not answered yet. */
+		/* A member that has just joined has not answered yet. */
 		since_ms = s.streams[i].contact_ms;
 		if (since_ms < s.streams[i].since_ms)
 			since_ms = s.streams[i].since_ms;
@@ -673,7 +675,7 @@ own_changes_push(struct node *n)
 }
 
 static void
-consider_own(struct node *n)
+push_own_if_idle(struct node *n)
 {
 	struct changes *all = n->changes;
 
@@ -697,16 +699,16 @@ changes_tick(struct node *n)
 		all->led_ms = all->awake_ms = n->now_ms;
 		all->pause_ms = 0;
 	}
-	/* If others are there, heartbeats make passes more frequent. */
+	/* If there are other members, heartbeats make passes more frequent. */
 	if (n->now_ms - all->pass_ms >=
 	    n->settings.core.election_timeout_max_ms)
 		all->awake_ms = n->now_ms;
 	all->pass_ms = n->now_ms;
 	if (!all->head)
-		consider_own(n);
+		push_own_if_idle(n);
 	while (all->head && advance(n, all->head))
 		;
-	refuse_late(n);
+	refuse_expired(n);
 }
 
 uint64_t
@@ -731,7 +733,7 @@ changes_stop(struct node *n)
 		if (c->token)
 			error_set(&err, RK_UNKNOWN,
 				  "this member is shutting down; the change "
-				  "may yet be in force");
+				  "may still take effect");
 		change_refuse(n, c,
 			      c->token ? PROBLEM_OUTCOME_UNKNOWN
 				       : PROBLEM_SHUTTING_DOWN,

@@ -27,7 +27,7 @@ struct forget_wish {
 struct erase_wish {
 	rk_index *indexes;
 	size_t count;
-	/* Of these, those that have data; and how much. */
+	/* How many of these have data, and their bytes. */
 	size_t found;
 	uint64_t bytes;
 	struct bytes list; /* Their descriptions, as JSON. */
@@ -62,10 +62,10 @@ struct change {
  * leader. */
 void changes_push(struct node *n, struct change *c);
 
-/* These are in changes_api.c. The first one reads what the requests have in
- * common; the caller frees its result, or pushes it. Each of the others
- * answers c->request, or writes to the trace
- * if there is none, and frees `c`. */
+/* These are in changes_api.c. change_new() reads the parameters that all such
+ * requests share; the caller frees or pushes the result. The last three answer
+ * or forward c->request, or write to the trace if there is none, and free
+ * `c`. */
 struct change *change_new(const struct node *n, struct inbound_request *r);
 void change_free(struct change *c);
 void change_answer(struct node *n, struct change *c);
@@ -77,7 +77,7 @@ void change_move_on(struct node *n, struct change *c);
 void changes_now(const struct node *n, struct membership *now);
 
 /* Whether this leader is new: then it does not know yet which members are up,
- * and what they have. */
+ * and which entries they have. */
 bool changes_is_young(const struct node *n);
 
 /* The members from which the leader has heard recently, and itself. */

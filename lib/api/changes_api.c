@@ -1,5 +1,5 @@
-/* changes_api.c - read and answer the requests that change the members, or who
- * leads: /v1/members, /v1/members/{id} and /v1/leader/transfer. */
+/* changes_api.c - read and answer the requests that change the members or the
+ * leader: /v1/members, /v1/members/{id} and /v1/leader/transfer. */
 
 #include <string.h>
 
@@ -24,20 +24,21 @@ _Static_assert(LEN(kind_name) == MEMBER_VOTER + 1, "name every kind");
 
 /* ---- new addresses ---- */
 
-/* Otherwise an error in an address would cost a member its place, and perhaps
- * the cluster its quorum. A member that is down anyway may get any address: it
- * may be on its way there. */
+/* A member must answer at its new address before that is recorded. Otherwise a
+ * wrong address would cut the member off, and might cost the cluster its
+ * quorum. A member that is down may get any address: it may be moving there. */
 
-/* The client gives up a leader that is silent for 2 s. In that time two
+/* The client gives up on a leader that is silent for 2 s. In that time two
  * addresses are asked. */
 #define ASK_MS 900
 
-struct visit {
+struct probe {
 	struct node *node;
 	struct change *change;
-	/* The member that is asked. A wish may have addresses for several. */
+	/* The member that is asked. A request may have addresses for
+	 * several. */
 	struct member_address member;
-	/* Where it was until now, and why it was not found at the new one. */
+	/* Its old address, and why it was not found at the new one. */
 	char old_url[LIMIT_URL_BYTES];
 	struct rk_error why;
 	bool asks_old;
@@ -51,10 +52,10 @@ wanted_url(const struct member_wish *w, rk_id id)
 	return w->id == id && w->url[0] ? w->url : NULL;
 }
 
-/* The next member behind v->member that is up, and is to get another address.
+/* The next member after v->member that is up, and is to get another address.
  * False: there is none. */
 static bool
-find_next(struct visit *v)
+find_next(struct probe *v)
 {
 	const struct member_wish *w = &v->change->wish;
 	const struct addresses *now =
@@ -84,9 +85,9 @@ find_next(struct visit *v)
 	return false;
 }
 
-/* Whether the answer is that of the member. */
+/* Whether the reply is from the member. */
 static bool
-is_from(const struct visit *v, const struct outbound_reply *reply)
+is_from(const struct probe *v, const struct outbound_reply *reply)
 {
 	const char *cluster, *incarnation;
 	json_t *status = NULL;
@@ -106,11 +107,11 @@ is_from(const struct visit *v, const struct outbound_reply *reply)
 	return ok;
 }
 
-static void go_on(struct visit *v);
-static void ask(struct visit *v, const char *url);
+static void probe_next(struct probe *v);
+static void ask(struct probe *v, const char *url);
 
 static void
-refuse(struct visit *v, enum problem_kind kind)
+refuse(struct probe *v, enum problem_kind kind)
 {
 	change_refuse(v->node, v->change, kind, &v->why);
 	mem_free(v);
@@ -120,7 +121,7 @@ static void
 on_answer(void *user, struct outbound_call *call,
 	  const struct outbound_reply *reply)
 {
-	struct visit *v = user;
+	struct probe *v = user;
 	bool is_there = reply->outcome == OUTBOUND_OK && is_from(v, reply);
 
 	(void)call;
@@ -132,7 +133,7 @@ on_answer(void *user, struct outbound_call *call,
 	}
 	if (v->asks_old != is_there) {
 		/* It is at its new address, or at none. */
-		go_on(v);
+		probe_next(v);
 		return;
 	}
 	if (v->asks_old) {
@@ -156,7 +157,7 @@ on_answer(void *user, struct outbound_call *call,
 }
 
 static void
-ask(struct visit *v, const char *url)
+ask(struct probe *v, const char *url)
 {
 	const struct outbound_request request = {
 		.method = "GET",
@@ -173,7 +174,7 @@ ask(struct visit *v, const char *url)
 }
 
 static void
-go_on(struct visit *v)
+probe_next(struct probe *v)
 {
 	v->asks_old = false;
 	if (find_next(v)) {
@@ -217,9 +218,9 @@ change_free(struct change *c)
 	mem_free(c);
 }
 
-/* Whether the change is one of what the log keeps. */
+/* Whether the change forgets or erases entries. */
 static bool
-is_of_log(const struct change *c)
+changes_retention(const struct change *c)
 {
 	return c->wish.type == WISH_FORGET || c->wish.type == WISH_ERASE;
 }
@@ -229,7 +230,7 @@ change_answer(struct node *n, struct change *c)
 {
 	struct bytes body = {0};
 
-	if (is_of_log(c)) {
+	if (changes_retention(c)) {
 		forget_answer(n, c);
 	} else if (c->request) {
 		bytes_printf(
@@ -269,7 +270,8 @@ change_move_on(struct node *n, struct change *c)
 {
 	if (c->request)
 		proxy_handle(n, c->request,
-			     is_of_log(c) ? forget_handle : members_handle);
+			     changes_retention(c) ? forget_handle
+						  : members_handle);
 	change_free(c);
 }
 
@@ -300,7 +302,7 @@ reply_members(struct node *n, struct inbound_request *r)
 
 /* Read an address, as `host:port` or as a URL. */
 static enum rk_code
-take_url(const char *text, char url[LIMIT_URL_BYTES], struct rk_error *err)
+parse_url(const char *text, char url[LIMIT_URL_BYTES], struct rk_error *err)
 {
 	bool whole = strstr(text, "://") != NULL;
 
@@ -313,7 +315,7 @@ take_url(const char *text, char url[LIMIT_URL_BYTES], struct rk_error *err)
 }
 
 static enum rk_code
-take_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
+parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 {
 	const char *text;
 	size_t i;
@@ -335,7 +337,7 @@ take_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 
 /* Read an incarnation; `text` is NULL if there is none. */
 static enum rk_code
-take_incarnation(const char *text, struct member_wish *w, struct rk_error *err)
+parse_incarnation(const char *text, struct member_wish *w, struct rk_error *err)
 {
 	if (!text)
 		return RK_OK;
@@ -347,7 +349,7 @@ take_incarnation(const char *text, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-take_add(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_add(const json_t *body, struct member_wish *w, struct rk_error *err)
 {
 	const char *url, *incarnation = NULL;
 
@@ -357,7 +359,7 @@ take_add(const json_t *body, struct member_wish *w, struct rk_error *err)
 	w->version = 1;
 	if (json_get_u64(body, "id", LIMIT_NUMBER, &w->id, err) ||
 	    json_get_text(body, "url", &url, err) ||
-	    take_url(url, w->url, err) || take_kind(body, &w->kind, err))
+	    parse_url(url, w->url, err) || parse_kind(body, &w->kind, err))
 		return err->code;
 	if (!w->id)
 		return error_set(err, RK_USAGE, "id: must be at least 1");
@@ -368,11 +370,11 @@ take_add(const json_t *body, struct member_wish *w, struct rk_error *err)
 	    (json_object_get(body, "knows") &&
 	     json_get_u64(body, "knows", LIMIT_NUMBER, &w->version, err)))
 		return err->code;
-	return take_incarnation(incarnation, w, err);
+	return parse_incarnation(incarnation, w, err);
 }
 
 static enum rk_code
-take_set(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_set(const json_t *body, struct member_wish *w, struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
 	json_t *members, *value;
@@ -389,7 +391,7 @@ take_set(const json_t *body, struct member_wish *w, struct rk_error *err)
 			return error_set(err, RK_USAGE,
 					 "members: \"%.20s\": not an id", key);
 		if (json_get_text(members, key, &text, err) ||
-		    take_url(text, url, err))
+		    parse_url(text, url, err))
 			return err->code;
 		if (!addresses_set(&w->members, id, url))
 			return error_set(err, RK_USAGE, "too many members");
@@ -398,23 +400,23 @@ take_set(const json_t *body, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-take_assign(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_assign(const json_t *body, struct member_wish *w, struct rk_error *err)
 {
 	const char *url;
 
 	w->type = WISH_ASSIGN;
-	if (take_kind(body, &w->kind, err))
+	if (parse_kind(body, &w->kind, err))
 		return err->code;
 	if (!json_object_get(body, "url"))
 		return RK_OK;
 	if (json_get_text(body, "url", &url, err))
 		return err->code;
-	return take_url(url, w->url, err);
+	return parse_url(url, w->url, err);
 }
 
 static enum rk_code
-take_body(struct inbound_request *r, struct member_wish *w,
-	  struct rk_error *err)
+parse_body(struct inbound_request *r, struct member_wish *w,
+	   struct rk_error *err)
 {
 	enum rk_code rc;
 	json_t *body;
@@ -422,11 +424,11 @@ take_body(struct inbound_request *r, struct member_wish *w,
 	if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
 	if (w->id)
-		rc = take_assign(body, w, err);
+		rc = parse_assign(body, w, err);
 	else if (inbound_method(r) == INBOUND_PUT)
-		rc = take_set(body, w, err);
+		rc = parse_set(body, w, err);
 	else
-		rc = take_add(body, w, err);
+		rc = parse_add(body, w, err);
 	json_decref(body);
 	return rc;
 }
@@ -444,20 +446,20 @@ change_new(const struct node *n, struct inbound_request *r)
 }
 
 static void
-take_in(struct node *n, struct inbound_request *r, rk_id id)
+accept_change(struct node *n, struct inbound_request *r, rk_id id)
 {
 	struct change *c = change_new(n, r);
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
-	struct visit *v;
+	struct probe *v;
 
 	c->wish.type = WISH_REMOVE;
 	c->wish.id = id;
 	if (inbound_method(r) == INBOUND_DELETE)
-		rc = take_incarnation(inbound_query(r, "incarnation"), &c->wish,
-				      &err);
+		rc = parse_incarnation(inbound_query(r, "incarnation"),
+				       &c->wish, &err);
 	else
-		rc = take_body(r, &c->wish, &err);
+		rc = parse_body(r, &c->wish, &err);
 	if (rc) {
 		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
 		return;
@@ -466,7 +468,7 @@ take_in(struct node *n, struct inbound_request *r, rk_id id)
 	v = mem_alloc(1, sizeof *v);
 	v->node = n;
 	v->change = c;
-	go_on(v);
+	probe_next(v);
 }
 
 void
@@ -489,7 +491,7 @@ members_handle(struct node *n, struct inbound_request *r)
 	else if (request_only_reads(r))
 		reply_members(n, r);
 	else
-		take_in(n, r, id);
+		accept_change(n, r, id);
 }
 
 /* ---- POST /v1/leader/transfer: hand over leadership ---- */
@@ -512,7 +514,7 @@ handover_reply(struct node *n, struct inbound_request *r, rk_id to,
 }
 
 static enum rk_code
-take_target(const struct inbound_request *r, rk_id *to, struct rk_error *err)
+parse_target(const struct inbound_request *r, rk_id *to, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 	json_t *body;
@@ -576,7 +578,7 @@ handover_decide(struct node *n, struct waiter *h)
 			n, h->request, PROBLEM_CONFLICT,
 			"it must be up and have caught up; see raft-status",
 			"the other member did not take over within an "
-			"election timeout; %" PRIu64 " leads still",
+			"election timeout; %" PRIu64 " is still the leader",
 			n->self.id);
 		return true;
 	}
@@ -586,9 +588,10 @@ handover_decide(struct node *n, struct waiter *h)
 	}
 	if (!waiter_is_expired(n, h))
 		return false;
-	reply_problem(n, h->request, PROBLEM_OUTCOME_UNKNOWN,
-		      "raft-status --wait=leader says who leads",
-		      "leadership was given up, and nobody has taken it yet");
+	reply_problem(
+		n, h->request, PROBLEM_OUTCOME_UNKNOWN,
+		"raft-status --wait=leader says who leads",
+		"leadership was given up, and no member has taken over yet");
 	return true;
 }
 
@@ -623,7 +626,7 @@ handover_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	rk_id to;
 
-	if (take_target(r, &to, &err))
+	if (parse_target(r, &to, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	else if (!proxy_check_leader(n, r, handover_handle))
 		return;

@@ -1,10 +1,11 @@
-/* confirm.c - ask the leader and a majority which entries are safe to read.
+/* confirm.c - ReadIndex: ask the leader and a majority which entries are safe
+ * to read.
  *
  * A linearizable read must first ask up to which index entries must be applied.
  * This is called a round. A leader asks its core, which needs answers of a
  * majority (Raft thesis, section 6.4); any other member asks the leader. There
- * is only one round at a time, and all reads that come during a round share the
- * next one. So a hundred reads need no more than two rounds.
+ * is only one round at a time, and all reads that arrive during a round share
+ * the next one. So a hundred reads need no more than two rounds.
  *
  * Rounds also show how old a member's state is. Heartbeats cannot show this, as
  * they may be delayed, and a member may lack entries although it hears the
@@ -23,11 +24,11 @@
 #define RETRY_MS 20
 
 /* Time between two rounds without a read. */
-#define LOOK_MS 500
+#define REFRESH_MS 500
 
 /* All entries that were acknowledged before `began_ms` (by clock_boot_ms())
  * have an index up to `index`. */
-struct sight {
+struct bound {
 	uint64_t began_ms; /* 0: there is none. */
 	rk_index index;
 };
@@ -39,16 +40,16 @@ struct confirms {
 	uint64_t until_ms;  /* Reads wait for a round until then. */
 	uint64_t wanted;    /* The last round for which a read waits. */
 	uint64_t retry_ms;
-	bool under_way;
+	bool is_running;
 	rk_id leader;               /* The leader that was asked... */
 	rk_term term;               /* ...and its term. */
 	struct outbound_call *call; /* NULL: this member's core was asked. */
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
-	uint64_t look_ms;  /* When to begin a round without a read. */
-	uint64_t fresh_ms; /* From the last sight whose entries are applied. */
+	uint64_t refresh_ms; /* When to begin a round without a read. */
+	uint64_t fresh_ms; /* From the last bound whose entries are applied. */
 	/* The next one whose entries will be applied, and the newest. */
-	struct sight sights[2];
+	struct bound bounds[2];
 };
 
 void
@@ -89,17 +90,17 @@ confirm_is_done(const struct node *n, uint64_t round, rk_index *index)
 static void
 succeed(struct confirms *c, rk_index index)
 {
-	c->under_way = false;
+	c->is_running = false;
 	c->confirmed = c->begun;
 	c->index = index;
-	c->sights[c->sights[0].began_ms != 0] =
-		(struct sight){c->began_ms, index};
+	c->bounds[c->bounds[0].began_ms != 0] =
+		(struct bound){c->began_ms, index};
 }
 
 static void
 fail(struct node *n)
 {
-	n->confirms->under_way = false;
+	n->confirms->is_running = false;
 	n->confirms->retry_ms = n->now_ms + RETRY_MS;
 }
 
@@ -108,7 +109,7 @@ confirm_released(struct node *n, const struct effect_read *released)
 {
 	struct confirms *c = n->confirms;
 
-	if (!c->under_way || released->token != c->begun)
+	if (!c->is_running || released->token != c->begun)
 		return; /* The answer to a round that was given up. */
 	if (released->granted)
 		succeed(c, released->index);
@@ -161,7 +162,7 @@ begin(struct node *n)
 
 	if (!url)
 		return;
-	c->under_way = true;
+	c->is_running = true;
 	c->began_ms = clock_boot_ms();
 	c->leader = core_leader(n->core);
 	c->term = core_term(n->core);
@@ -180,14 +181,14 @@ drop(struct node *n)
 
 	if (c->call)
 		outbound_cancel(c->call);
-	c->under_way = false;
+	c->is_running = false;
 	c->retry_ms = 0;
 }
 
 void
 confirm_distrust(struct node *n)
 {
-	if (n->confirms->under_way)
+	if (n->confirms->is_running)
 		drop(n);
 }
 
@@ -196,17 +197,17 @@ note_applied(struct node *n)
 {
 	struct confirms *c = n->confirms;
 
-	while (c->sights[0].began_ms &&
-	       c->sights[0].index <= machine_applied(n->machine)) {
-		c->fresh_ms = c->sights[0].began_ms;
-		c->sights[0] = c->sights[1];
-		c->sights[1].began_ms = 0;
+	while (c->bounds[0].began_ms &&
+	       c->bounds[0].index <= machine_applied(n->machine)) {
+		c->fresh_ms = c->bounds[0].began_ms;
+		c->bounds[0] = c->bounds[1];
+		c->bounds[1].began_ms = 0;
 	}
 }
 
 /* Whether this member is the only voter and has applied all entries. */
 static bool
-has_all(const struct node *n)
+is_alone_and_current(const struct node *n)
 {
 	return members_lead_alone(n) && node_has_committed(n) &&
 	       machine_applied(n->machine) >= core_commit(n->core);
@@ -217,18 +218,18 @@ confirm_age_ms(struct node *n)
 {
 	const struct confirms *c = n->confirms;
 
-	if (has_all(n))
+	if (is_alone_and_current(n))
 		return 0;
 	note_applied(n);
 	return c->fresh_ms ? clock_boot_ms() - c->fresh_ms : LIMIT_NUMBER;
 }
 
 static void
-look(struct node *n)
+refresh(struct node *n)
 {
-	if (members_lead_alone(n) || n->now_ms < n->confirms->look_ms)
+	if (members_lead_alone(n) || n->now_ms < n->confirms->refresh_ms)
 		return;
-	n->confirms->look_ms = n->now_ms + LOOK_MS;
+	n->confirms->refresh_ms = n->now_ms + REFRESH_MS;
 	note_applied(n);
 	confirm_want(n, n->now_ms + 1);
 }
@@ -238,13 +239,13 @@ confirm_tick(struct node *n)
 {
 	struct confirms *c = n->confirms;
 
-	look(n);
+	refresh(n);
 	/* The member that was asked does not lead any more: do not wait for its
 	 * answer. */
-	if (c->under_way && (c->leader != core_leader(n->core) ||
-			     c->term != core_term(n->core)))
+	if (c->is_running && (c->leader != core_leader(n->core) ||
+			      c->term != core_term(n->core)))
 		drop(n);
-	if (!c->under_way && c->wanted > c->confirmed &&
+	if (!c->is_running && c->wanted > c->confirmed &&
 	    n->now_ms < c->until_ms && n->now_ms >= c->retry_ms)
 		begin(n);
 }
@@ -254,13 +255,13 @@ confirm_deadline_ms(const struct node *n)
 {
 	const struct confirms *c = n->confirms;
 
-	if (c->under_way || c->wanted <= c->confirmed ||
+	if (c->is_running || c->wanted <= c->confirmed ||
 	    n->now_ms >= c->until_ms || !members_leader_url(n))
-		return 0; /* Another event will end this. */
+		return 0; /* It waits for an event. */
 	return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
 }
 
-/* ---- how fresh a read must be ---- */
+/* ---- levels of reads ---- */
 
 static const char *const level_name[] = {
 	[LEVEL_LINEARIZABLE] = "linearizable",

@@ -1,4 +1,5 @@
-/* confirm.h - ask the leader and a majority which entries are safe to read. */
+/* confirm.h - ReadIndex: ask the leader and a majority which entries are safe
+ * to read. */
 
 #ifndef API_CONFIRM_H
 #define API_CONFIRM_H
@@ -33,8 +34,8 @@ enum level {
 /* Read `level=`. False: it is none of these, and the request was answered. */
 bool level_parse(struct node *n, struct inbound_request *r, enum level *level);
 
-/* Tell in the reply's headers which level it has, and the state's greatest
- * possible age; LIMIT_NUMBER: not known. */
+/* Add headers with the reply's level and an upper bound of the state's age;
+ * LIMIT_NUMBER: not known. */
 void level_say(struct inbound_request *r, enum level level, uint64_t age_ms);
 
 #endif /* API_CONFIRM_H */

@@ -24,13 +24,13 @@
 /* Bytes to read from the history at a time, and in one pass: the member has
  * other work as well. */
 #define PIECE_BYTES (64U << 10)
-#define LOOK_BYTES  (1U << 20)
+#define PASS_BYTES  (1U << 20)
 
 /* How many entries without data to keep at most before the first one. */
 #define BACK_MOST 64
 
-/* The setting `keep` is obeyed in steps, as each is an entry of its own: a 16th
- * of a size, a 100th of a duration. These are the shortest pauses between
+/* The setting `keep` is enforced in steps, as each is an entry of its own: a
+ * 16th of a size, a 100th of a duration. These are the shortest pauses between
  * them, and the pause after a failure. */
 #define SIZE_PART     16
 #define SIZE_PAUSE_MS 1000
@@ -38,10 +38,10 @@
 #define AGE_PAUSE_MS  10000
 #define RETRY_MS      10000
 
-/* Time between attempts to forget while damage is in the way. */
-#define MEND_MS 1000
+/* Time between attempts to forget while the history is damaged. */
+#define REPAIR_MS 1000
 
-/* How long a step may look for the first entry. Requests wait meanwhile. */
+/* How long a step may search for the first entry. Requests wait meanwhile. */
 #define OWN_MS 500
 
 /* ---- which entries ---- */
@@ -50,7 +50,7 @@
  * then its index, or the one after the last entry. Returns whether there is
  * one. */
 static bool
-find_young(struct forget_wish *w, const struct bytes *piece)
+find_recent(struct forget_wish *w, const struct bytes *piece)
 {
 	struct line line;
 	size_t at;
@@ -66,16 +66,16 @@ find_young(struct forget_wish *w, const struct bytes *piece)
 	return false;
 }
 
-/* Go on with the search for the first entry that is not too old. It ends at the
+/* Continue the search for the first entry that is not too old. It ends at the
  * entry `last`, which is kept in any case. */
 static enum rk_code
-look_for_time(struct history *h, struct forget_wish *w, rk_index last,
-	      struct rk_error *err)
+search_time(struct history *h, struct forget_wish *w, rk_index last,
+	    struct rk_error *err)
 {
 	struct sums_times young = {w->limit, UINT64_MAX};
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t looked_at = 0;
+	size_t scanned = 0;
 	bool found = false;
 	rk_index end;
 
@@ -85,7 +85,7 @@ look_for_time(struct history *h, struct forget_wish *w, rk_index last,
 		w->next = history_find_times(h, w->next, young);
 		if (w->next >= last)
 			break;
-		if (looked_at >= LOOK_BYTES) {
+		if (scanned >= PASS_BYTES) {
 			rc = error_set(err, RK_REJECTED,
 				       "still looking for the first entry to "
 				       "keep");
@@ -94,8 +94,8 @@ look_for_time(struct history *h, struct forget_wish *w, rk_index last,
 		piece.len = 0;
 		rc = history_read(h, w->next, last, PIECE_BYTES, &piece, &end,
 				  err);
-		found = !rc && find_young(w, &piece);
-		looked_at += piece.len;
+		found = !rc && find_recent(w, &piece);
+		scanned += piece.len;
 	}
 	bytes_close(&piece);
 	return rc;
@@ -119,7 +119,7 @@ find_first(struct history *h, struct forget_wish *w, rk_index *first,
 				 "; the last one is %" PRIu64,
 				 *first, last);
 	case FORGET_BEFORE_MS:
-		rc = look_for_time(h, w, last, err);
+		rc = search_time(h, w, last, err);
 		*first = w->next;
 		break;
 	case FORGET_ALL_BUT_BYTES:
@@ -134,8 +134,8 @@ find_first(struct history *h, struct forget_wish *w, rk_index *first,
 	return rc;
 }
 
-/* RK_REJECTED if a member is too old to forget entries: it would keep them,
- * and would take the snapshots of the others for damaged. */
+/* RK_REJECTED if a member is too old to forget entries: it would keep them, and
+ * would consider the other members' snapshots damaged. */
 static enum rk_code
 forget_check_versions(const struct node *n, struct change *c,
 		      struct rk_error *err)
@@ -152,8 +152,9 @@ forget_check_versions(const struct node *n, struct change *c,
 }
 
 /* Also keep the no-ops and configurations right before the entry `*first`. A
- * client that has read all data then finds where it goes on. And a quiet
- * cluster does not forget the last configuration by another one, for ever. */
+ * client that has read all data can then resume at its index. And an idle
+ * cluster does not endlessly append one configuration to forget the previous
+ * one. */
 static enum rk_code
 step_back(struct history *h, rk_index before, rk_index *first,
 	  struct rk_error *err)
@@ -177,10 +178,11 @@ step_back(struct history *h, rk_index before, rk_index *first,
 	return rc;
 }
 
-/* Whether the end of the log decides where the wish ends, so that copies of
- * entries would move that place on. */
+/* Whether the limit is relative to the end of the log, so that appending copies
+ * of entries would advance it. */
 static bool
-moves(const struct history *h, const struct forget_wish *w, rk_index first)
+is_relative_to_end(const struct history *h, const struct forget_wish *w,
+		   rk_index first)
 {
 	switch (w->by) {
 	case FORGET_BEFORE_INDEX:
@@ -193,11 +195,11 @@ moves(const struct history *h, const struct forget_wish *w, rk_index first)
 	return true;
 }
 
-/* Machines must have saved their states first. A dry run only has them begin,
- * and the setting `keep` forgets as much as it can meanwhile. */
+/* Machines must have saved their states first. A dry run only makes them start
+ * saving, and the setting `keep` forgets as much as it can meanwhile. */
 static enum rk_code
-stop_at_machines(struct node *n, struct change *c, rk_index before,
-		 rk_index *first, struct rk_error *err)
+limit_to_saved(struct node *n, struct change *c, rk_index before,
+	       rk_index *first, struct rk_error *err)
 {
 	rk_index last = machine_applied(n->machine);
 	bool may_come;
@@ -234,14 +236,13 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 	c->wish.kept = c->before.addresses.kept;
 	before = c->wish.kept.index ? c->wish.kept.index : 1;
 	rc = find_first(h, &c->forget, &first, err);
-	may_stop = !rc && moves(h, &c->forget, first);
+	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (may_stop && keep_keys_until(n) > before &&
 	    keep_keys_until(n) < first)
 		first = keep_keys_until(n);
-	if (!rc && first > before &&
-	    stop_at_machines(n, c, before, &first, err))
+	if (!rc && first > before && limit_to_saved(n, c, before, &first, err))
 		return err->code;
 	if (!rc && first > before && !c->request && !keep_keys_until(n) &&
 	    !keep_keys_is_worth_it(n, first))
@@ -252,7 +253,7 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 			rc = keep_keys(n, first, c->request != NULL,
 				       &c->needs_time, err);
 		if (rc && !c->request && keep_keys_until(n))
-			c->until_ms = n->now_ms + OWN_MS; /* It goes on. */
+			c->until_ms = n->now_ms + OWN_MS; /* It continues. */
 		if (!rc)
 			rc = history_find_beginning(h, first, &c->wish.kept,
 						    err);
@@ -264,9 +265,10 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 
 /* ---- where copies of entries are ---- */
 
-/* The newest entry of a key is copied before it is forgotten (keep_keys.h). Who
- * erases its data must find the copies, also those that a newer entry has
- * replaced. That is rare, so they are looked for only then, and remembered. */
+/* The newest entry of a key is copied before it is forgotten (keep_keys.h).
+ * Erasing its data must include the copies, also those that a newer entry has
+ * replaced. That is rare, so they are searched for only then, and
+ * remembered. */
 
 /* Bytes to read from the history at a time, and in one pass: the member has
  * other work as well. */
@@ -321,20 +323,20 @@ copies_find(struct node *n, struct rk_error *err)
 	struct copies *c = &n->copies;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t looked_at = 0;
+	size_t scanned = 0;
 
 	if (n->addresses.version < VERSION_KEYS)
 		return RK_OK;
 	drop_old(c, history_first(h));
 	if (c->upto + 1 < history_first(h))
 		c->upto = history_first(h) - 1;
-	while (!rc && c->upto < applied && looked_at < COPIES_PASS_BYTES) {
+	while (!rc && c->upto < applied && scanned < COPIES_PASS_BYTES) {
 		piece.len = 0;
 		rc = history_read(h, c->upto + 1, applied + 1,
 				  COPIES_PIECE_BYTES, &piece, &end, err);
 		if (!rc)
 			rc = note_all(c, &piece, err);
-		looked_at += piece.len;
+		scanned += piece.len;
 	}
 	bytes_close(&piece);
 	if (rc || c->upto == applied)
@@ -343,7 +345,7 @@ copies_find(struct node *n, struct rk_error *err)
 	return error_hint(err, "try again soon");
 }
 
-/* The next copy of the entry `index` from the number `*i` on, which moves on;
+/* The next copy of the entry `index` from position `*i` on, which is advanced;
  * 0: there is none. */
 static rk_index
 copies_next(const struct node *n, rk_index index, size_t *i)
@@ -369,7 +371,7 @@ copies_next(const struct node *n, rk_index index, size_t *i)
 
 /* Read the indexes that a client wants. */
 static enum rk_code
-erase_data_take(const json_t *array, struct erase_wish *w, struct rk_error *err)
+parse_erase(const json_t *array, struct erase_wish *w, struct rk_error *err)
 {
 	size_t count = json_array_size(array), i;
 
@@ -384,7 +386,8 @@ erase_data_take(const json_t *array, struct erase_wish *w, struct rk_error *err)
 		if (!json_is_integer(value) || json_integer_value(value) < 1 ||
 		    json_integer_value(value) > (json_int_t)LIMIT_NUMBER)
 			return error_set(err, RK_USAGE,
-					 "erase: value %zu is no index", i + 1);
+					 "erase: value %zu is not an index",
+					 i + 1);
 		w->indexes[w->count++] = (rk_index)json_integer_value(value);
 	}
 	return RK_OK;
@@ -466,8 +469,8 @@ erase_data_work_out(struct node *n, struct change *c, struct rk_error *err)
 
 	if (states_exist(n)) {
 		error_set(err, RK_REJECTED,
-			  "the machine has got the data, and would differ from "
-			  "one that begins without them");
+			  "the machine has applied the data, and would differ "
+			  "from one that starts without them");
 		return error_hint(err, "see raftkit-machine(7)");
 	}
 	w->list.len = 0;
@@ -521,8 +524,8 @@ time_before(uint64_t age_ms)
 }
 
 static enum rk_code
-take_field(const json_t *body, const struct field *f, struct forget_wish *w,
-	   struct rk_error *err)
+parse_field(const json_t *body, const struct field *f, struct forget_wish *w,
+	    struct rk_error *err)
 {
 	const char *text;
 
@@ -548,7 +551,7 @@ take_field(const json_t *body, const struct field *f, struct forget_wish *w,
 }
 
 static enum rk_code
-take_body(struct slice text, struct change *c, struct rk_error *err)
+parse_body(struct slice text, struct change *c, struct rk_error *err)
 {
 	const struct field *found = NULL;
 	enum rk_code rc;
@@ -565,10 +568,10 @@ take_body(struct slice text, struct change *c, struct rk_error *err)
 	}
 	if (json_object_get(body, "erase") && !count) {
 		c->wish.type = WISH_ERASE;
-		rc = erase_data_take(json_object_get(body, "erase"), &c->erase,
-				     err);
+		rc = parse_erase(json_object_get(body, "erase"), &c->erase,
+				 err);
 	} else if (count == 1) {
-		rc = take_field(body, found, &c->forget, err);
+		rc = parse_field(body, found, &c->forget, err);
 	} else {
 		rc = error_set(err, RK_USAGE,
 			       "body: one of before_index, before_time, "
@@ -588,7 +591,7 @@ forget_handle(struct node *n, struct inbound_request *r)
 		return;
 	c = change_new(n, r);
 	c->wish.type = WISH_FORGET;
-	if (take_body(inbound_body(r), c, &err))
+	if (parse_body(inbound_body(r), c, &err))
 		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
 	else
 		changes_push(n, c);
@@ -674,12 +677,13 @@ forget_failed(struct node *n, const struct rk_error *err)
 	n->forgetting.next_ms = n->now_ms + RETRY_MS;
 }
 
-/* ---- doing it ---- */
+/* ---- forgetting on each member ---- */
 
-/* Find where the history is to begin. `told` is what the leader has found. Its
- * disk may have lost something, so the checksum of this member counts. */
+/* Find where the history is to begin. `announced` is the leader's result. The
+ * leader's disk may be damaged, so this member's own checksum takes
+ * precedence. */
 static bool
-find_beginning(struct node *n, const struct beginning *told,
+find_beginning(struct node *n, const struct beginning *announced,
 	       struct beginning *kept)
 {
 	struct history *h = machine_history(n->machine);
@@ -688,28 +692,30 @@ find_beginning(struct node *n, const struct beginning *told,
 
 	if (n->now_ms < n->forgetting.mend_ms)
 		return false;
-	rc = history_confirm_beginning(h, told, kept, &err);
+	rc = history_confirm_beginning(h, announced, kept, &err);
 	if (rc == RK_CORRUPT && scrub_trouble(n)) {
-		/* The others have forgotten what would mend the lines before
-		 * it. Those behind it then show whether `told` is right. */
-		*kept = *told;
-		history_note_damage(h, told->offset);
+		/* The other members have forgotten the entries that could
+		 * repair the lines before it. The lines after it then show
+		 * whether `announced` is right. */
+		*kept = *announced;
+		history_note_damage(h, announced->offset);
 	} else if (rc) {
 		if (!n->forgetting.mend_ms)
 			trace_line(n->trace, TRACE_WARNING,
 				   "the entries before %" PRIu64
 				   " are not forgotten yet: %s",
-				   told->index, err.text);
-		n->forgetting.mend_ms = n->now_ms + MEND_MS;
+				   announced->index, err.text);
+		n->forgetting.mend_ms = n->now_ms + REPAIR_MS;
 		return false;
 	}
 	n->forgetting.mend_ms = 0;
-	if (kept->offset != told->offset || kept->crc32c != told->crc32c)
+	if (kept->offset != announced->offset ||
+	    kept->crc32c != announced->crc32c)
 		trace_line(n->trace, TRACE_WARNING,
 			   "the entries before %" PRIu64
 			   " had another checksum on the leader's disk, which "
 			   "is damaged: this member keeps its own",
-			   told->index);
+			   announced->index);
 	return true;
 }
 
@@ -717,7 +723,7 @@ void
 forget_applied(struct node *n)
 {
 	struct history *h = machine_history(n->machine);
-	struct beginning told, kept;
+	struct beginning announced, kept;
 	struct snapshot_meta meta;
 	uint64_t bytes;
 
@@ -726,8 +732,9 @@ forget_applied(struct node *n)
 	    erase_is_due(n))
 		return;
 	core_snapshot_meta(n->core, &meta);
-	told = members_at(n, meta.configuration.index)->kept;
-	if (told.index <= history_first(h) || !find_beginning(n, &told, &kept))
+	announced = members_at(n, meta.configuration.index)->kept;
+	if (announced.index <= history_first(h) ||
+	    !find_beginning(n, &announced, &kept))
 		return;
 	bytes = kept.offset - history_beginning(h)->offset;
 	history_forget(h, &kept);

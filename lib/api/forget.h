@@ -14,7 +14,7 @@ void forget_handle(struct node *n, struct inbound_request *r);
 
 /* For a leader: push a change if the setting `keep` asks for one. */
 void forget_by_setting(struct node *n);
-/* When to look at the setting again; 0: when entries were applied. */
+/* When to check the setting again; 0: when entries were applied. */
 uint64_t forget_deadline_ms(const struct node *n);
 
 /* Set c->wish.kept to the first entry that is to be kept. RK_REJECTED with
@@ -22,8 +22,8 @@ uint64_t forget_deadline_ms(const struct node *n);
 RK_CHECKED enum rk_code forget_work_out(struct node *n, struct change *c,
 					struct rk_error *err);
 
-/* For changes_push(): the change `c` is made, or was refused though the leader
- * itself wanted it. */
+/* For changes_push(): the change `c` is made, or the leader's own change was
+ * refused. */
 void forget_answer(struct node *n, struct change *c);
 void forget_failed(struct node *n, const struct rk_error *err);
 

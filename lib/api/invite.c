@@ -1,4 +1,5 @@
-/* invite.c - certificates for new members, and new ones for old members. */
+/* invite.c - issue certificates to new members, and renew those of existing
+ * ones. */
 
 #include "api/invite.h"
 
@@ -24,7 +25,7 @@ struct invitation {
 	uint64_t until_ms;
 };
 
-/* The oldest first. They end with the process. */
+/* The oldest first. They are lost when the process ends. */
 struct invites {
 	struct invitation open[INVITES_MOST];
 	size_t count;
@@ -137,7 +138,7 @@ invite_handle(struct node *n, struct inbound_request *r)
 	json_t *body;
 
 	if (!inbound_member(r)) {
-		/* Who can make members can do all that they can. */
+		/* Anybody who can create members gains their rights. */
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "use the certificate of a member, such as "
 			      "--tls=/etc/raft-tls there",
@@ -194,7 +195,7 @@ add_file(const struct node *n, json_t *o, const char *key, const char *name,
 }
 
 /* Sign a request for a certificate, and answer with that, the authority, and
- * its lists: a new member must not accept whom the others refuse. */
+ * its lists: a new member must not accept clients that the others refuse. */
 static void
 sign(struct node *n, struct inbound_request *r, const char *request,
      const struct cert_wish *wish)
@@ -214,7 +215,7 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 			      NULL, "%s", err.text);
 		json_decref(o);
 	} else {
-		trace_line(n->trace, TRACE_INFO, "gave a certificate to %s",
+		trace_line(n->trace, TRACE_INFO, "issued a certificate to %s",
 			   wish->who.name);
 		json_object_set_new(o, "cert",
 				    json_stringn((char *)cert.data, cert.len));
@@ -223,7 +224,7 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	bytes_close(&cert);
 }
 
-/* Find the invitation for this secret, and end it: it works once. */
+/* Find the invitation for this secret, and remove it: it works once. */
 static bool
 redeem(struct node *n, const char *secret, struct invitation *found)
 {
@@ -261,7 +262,7 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 	} else if (!redeem(n, secret, &i)) {
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "each works once, for an hour, and until the "
-			      "member ends that has given it",
+			      "member that issued it stops",
 			      "no such invitation");
 	} else {
 		const char *const hosts[] = {i.host, NULL};
@@ -282,7 +283,7 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 	json_t *body;
 
 	if (!wish.who.member) {
-		/* It has come in clear text; the member then uses TLS. */
+		/* The request was in clear text; the member then uses TLS. */
 		reply_problem(n, r,
 			      n->trust ? PROBLEM_TLS_REQUIRED
 				       : PROBLEM_FORBIDDEN,

@@ -1,6 +1,7 @@
-/* invite.h - certificates for new members, and new ones for old members.
+/* invite.h - issue certificates to new members, and renew those of existing
+ * ones.
  *
- * Only the member that has the authority's key can give them. */
+ * Only the member that has the authority's key can issue them. */
 
 #ifndef API_INVITE_H
 #define API_INVITE_H
@@ -12,14 +13,14 @@ struct invites;
 void invites_open(struct node *n);
 void invites_close(struct node *n);
 
-/* POST /v1/invitations: invite a member. The reply has a word that works
+/* POST /v1/invitations: invite a member. The reply has a secret that works
  * once. */
 void invite_handle(struct node *n, struct inbound_request *r);
 
-/* POST /v1/join: who has such a word gets a certificate. */
+/* POST /v1/join: exchange such a secret for a certificate. */
 void invite_join_handle(struct node *n, struct inbound_request *r);
 
-/* POST /v1/certificate: a member gets a new one for the same names. */
+/* POST /v1/certificate: renew a member's certificate for the same names. */
 void invite_renew_handle(struct node *n, struct inbound_request *r);
 
 #endif /* API_INVITE_H */

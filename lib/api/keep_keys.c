@@ -12,16 +12,16 @@
 #include "members/members.h"
 #include "node/key_table.h"
 
-/* How many rows to look at in one pass: the member has other work as well. */
+/* How many rows to scan in one pass: the member has other work as well. */
 #define PASS_ROWS 100000
 
-/* The most copies that are under way, and their bytes: they must leave room for
- * what clients write. */
+/* The most copies in flight, and their bytes: they must leave room for clients'
+ * writes. */
 #define COPIES_MOST  1000
 #define COPIES_BYTES (4U << 20)
 
 /* On full disks, copies may have this part of a segment, 512 KiB. Each log has
- * reserved 1 MiB more than may be under way, so a majority can store them. */
+ * reserved 1 MiB more than may be in flight, so a majority can store them. */
 #define SQUEEZE_PART 128
 
 /* What a copy takes in the log, at most, besides the line that is copied. */
@@ -50,7 +50,7 @@ keep_keys_is_worth_it(const struct node *n, rk_index first)
 	return keys && live <= (first - from) / 2;
 }
 
-/* Append a copy of the entry, which nobody writes at this moment. */
+/* Append a copy of an entry whose key has no write in flight. */
 static void
 copy(struct node *n, const struct line *line, struct slice key,
      const struct key_entry *entry, bool is_squeezed)
@@ -75,8 +75,8 @@ copy(struct node *n, const struct line *line, struct slice key,
 /* Count a copy of `line` against what full disks have left. If there is no room
  * for it, say how much can be forgotten without copies. */
 static enum rk_code
-squeeze(struct node *n, const struct keys *keys, const struct line *line,
-	const char *why, struct rk_error *err)
+charge_copy(struct node *n, const struct keys *keys, const struct line *line,
+	    const char *why, struct rk_error *err)
 {
 	uint64_t bytes = n->forgetting.squeezed + line->len + COPY_MORE_BYTES;
 	rk_index oldest = line->index;
@@ -100,10 +100,10 @@ squeeze(struct node *n, const struct keys *keys, const struct line *line,
 			  oldest);
 }
 
-/* Look at the next rows, and copy entries before k->first. */
+/* Scan the next rows, and copy entries before k->first. */
 static enum rk_code
-copy_some(struct node *n, const struct keys *keys, bool asks, bool *may_come,
-	  struct rk_error *err)
+copy_some(struct node *n, const struct keys *keys, bool is_requested,
+	  bool *may_come, struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
 	const struct claims *claims = &n->appends->claims;
@@ -130,12 +130,12 @@ copy_some(struct node *n, const struct keys *keys, bool asks, bool *may_come,
 			continue; /* It gets a newer entry. */
 		rc = line_cursor_read(&cursor, n, entry.at, true, &line, &text,
 				      err);
-		if (!rc && is_short && asks) {
-			rc = squeeze(n, keys, &line, why, err);
+		if (!rc && is_short && is_requested) {
+			rc = charge_copy(n, keys, &line, why, err);
 			*may_come = !rc || copies > 0;
 		}
 		if (!rc)
-			copy(n, &line, key, &entry, is_short && asks);
+			copy(n, &line, key, &entry, is_short && is_requested);
 		copies++;
 		bytes += line.len;
 	}
@@ -144,7 +144,7 @@ copy_some(struct node *n, const struct keys *keys, bool asks, bool *may_come,
 }
 
 enum rk_code
-keep_keys(struct node *n, rk_index first, bool asks, bool *may_come,
+keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 	  struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
@@ -155,7 +155,7 @@ keep_keys(struct node *n, rk_index first, bool asks, bool *may_come,
 	if (k->first != first)
 		*k = (struct keeping){.first = first};
 	if (keys && append_is_up_to_date(n) &&
-	    copy_some(n, keys, asks, may_come, err)) {
+	    copy_some(n, keys, is_requested, may_come, err)) {
 		if (!*may_come)
 			*k = (struct keeping){.first = 0};
 		return err->code;

@@ -11,18 +11,19 @@
 
 /* Whether no key has its newest entry before `first`, so that all these may be
  * forgotten. If not, some are copied; ask again in the next pass, unless
- * `*may_come` is set to false. If a person `asks`, a few copies are made even
- * though the disks are full. */
-RK_CHECKED enum rk_code keep_keys(struct node *n, rk_index first, bool asks,
-				  bool *may_come, struct rk_error *err);
+ * `*may_come` is set to false. With `is_requested` (by an operator), a few
+ * copies are made even though the disks are full. */
+RK_CHECKED enum rk_code keep_keys(struct node *n, rk_index first,
+				  bool is_requested, bool *may_come,
+				  struct rk_error *err);
 
 /* The entry for which keep_keys() has been asked and that is not reached yet;
  * 0: none. A later one would never be reached, as copies make the log longer.
  */
 rk_index keep_keys_until(const struct node *n);
 
-/* Whether at least half of the entries before `first` can go. Otherwise it is
- * not worth it: copies would take their place. */
+/* Whether at least half of the entries before `first` can be dropped. Otherwise
+ * it is not worth it: copies would take their place. */
 bool keep_keys_is_worth_it(const struct node *n, rk_index first);
 
 /* Call this after key_table_tick(). A table that was made after entries were
@@ -30,8 +31,8 @@ bool keep_keys_is_worth_it(const struct node *n, rk_index first);
 void keep_keys_tick(struct node *n);
 
 /* The leader has forgotten all entries before `first` by itself: warn if some
- * group of raft-each(1) had not come that far. Its key is `@each/GROUP`, and
- * its data begin with the first entry that is not done. */
+ * group of raft-each(1) had not reached that entry. Its key is `@each/GROUP`,
+ * and its data begin with the first entry that is not done. */
 void keep_keys_warn(struct node *n, rk_index first);
 
 #endif /* API_KEEP_KEYS_H */

@@ -11,17 +11,17 @@
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
 
-/* Most entries fit into so many bytes, and are read with one system call. */
+/* Most entries fit into this many bytes, and are read with one system call. */
 #define ENTRY_BYTES 4096
 
 /* The most bytes to search in one pass, even if few entries are wanted: the
  * member has other work as well. */
-#define LOOK_BYTES (1U << 20)
+#define PASS_BYTES (1U << 20)
 
 /* The same for entries that the table of keys points to. */
 #define PASS_ROWS 5000
 
-/* Entries that are so close are read together. */
+/* Entries within this distance are read together. */
 #define NEAR_ENTRIES 100
 
 /* Older programs do not know erased entries, so these must be asked for. */
@@ -31,7 +31,7 @@
 
 /* ---- single lines ---- */
 
-/* Some entries too many take less time than another read. */
+/* Reading a few extra entries is cheaper than another read. */
 #define AHEAD_BYTES (64U << 10)
 
 void
@@ -233,7 +233,7 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 	    !query_time(n, r, "until", &reader->times.last_ms) ||
 	    !parse_pattern(n, r, reader))
 		return false;
-	/* Who asks for deletions knows keys. */
+	/* A client that asks for deletions supports keys. */
 	reader->keys = reader->has_pattern || inbound_query(r, "keys") ||
 		       reader->types & 1U << RK_ENTRY_DELETE;
 	if (reader->keys && inbound_query(r, "all"))
@@ -344,8 +344,8 @@ log_reader_refuse(const struct log_reader *reader, struct inbound_request *r)
 	return true;
 }
 
-/* Where the key, and all that belongs to it, stands in the line: `,"key":"..."`
- * up to the data. */
+/* Where the key and its attributes are in the line: `,"key":"..."` up to the
+ * data. */
 static struct slice
 find_key_part(const struct line *line)
 {
@@ -406,7 +406,7 @@ has_wanted_key(const struct log_reader *reader, const struct line *line)
 
 /* Write an entry if it is wanted. `is_row`: the table of keys points to it. */
 static void
-show(struct log_reader *reader, const uint8_t *text, const struct line *line,
+emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
      bool is_row, struct bytes *out)
 {
 	if (!(reader->types & 1U << line->type))
@@ -429,11 +429,11 @@ show(struct log_reader *reader, const uint8_t *text, const struct line *line,
 	reader->remaining--;
 }
 
-/* Show the wanted entries in `piece`, up to the last one that is wanted, after
- * which the next request goes on. False if `piece` has something else than
+/* Write the wanted entries in `piece`, up to the last one that is wanted; the
+ * next request continues after that. False if `piece` has anything but
  * lines. */
 static bool
-show_all(struct log_reader *reader, struct slice piece, struct bytes *out)
+emit_all(struct log_reader *reader, struct slice piece, struct bytes *out)
 {
 	struct line line;
 	size_t at;
@@ -441,7 +441,7 @@ show_all(struct log_reader *reader, struct slice piece, struct bytes *out)
 	for (at = 0; at < piece.len && reader->remaining; at += line.len) {
 		if (!line_scan(piece.data + at, piece.len - at, true, &line))
 			return false;
-		show(reader, piece.data + at, &line, false, out);
+		emit(reader, piece.data + at, &line, false, out);
 		reader->next = line.index + 1;
 	}
 	return true;
@@ -459,7 +459,7 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	if (history_read(history, reader->next, stop, PIECE_BYTES, piece, &end,
 			 err))
 		return err->code;
-	if (!show_all(reader, (struct slice){piece->data, piece->len}, out))
+	if (!emit_all(reader, (struct slice){piece->data, piece->len}, out))
 		return error_set(err, RK_CORRUPT,
 				 "history: no entries from index %" PRIu64
 				 " on",
@@ -467,7 +467,7 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	return RK_OK;
 }
 
-/* Whether an entry that is read soon is right behind the next one. */
+/* Whether an entry that is read soon closely follows the next one. */
 static bool
 is_near(const struct key_list *list)
 {
@@ -500,7 +500,7 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 				     &text, err))
 			return err->code;
 		key_list_pop(list, &ignored);
-		show(reader, text, &line, true, out);
+		emit(reader, text, &line, true, out);
 	}
 	return RK_OK;
 }
@@ -511,7 +511,7 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 	struct node *n = reader->node;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t looked_at = 0;
+	size_t scanned = 0;
 	struct rk_error err;
 	rk_index stop;
 
@@ -520,7 +520,7 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 	if (reader->list.count)
 		rc = read_rows(reader, max_bytes, out, &err);
 	while (!rc && !reader->list.count && !log_reader_is_done(reader) &&
-	       out->len < max_bytes && looked_at < LOOK_BYTES) {
+	       out->len < max_bytes && scanned < PASS_BYTES) {
 		reader->next = history_find_times(machine_history(n->machine),
 						  reader->next, reader->times);
 		if (log_reader_is_done(reader))
@@ -532,9 +532,9 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		    reader->remaining < stop - reader->next)
 			stop = reader->next + reader->remaining;
 		rc = read_piece(reader, stop, &piece, out, &err);
-		looked_at += piece.len;
+		scanned += piece.len;
 	}
-	/* Damage is told of by scrub.c, once. */
+	/* scrub.c reports damage, once. */
 	if (rc && rc != RK_CORRUPT)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);
 	bytes_close(&piece);
@@ -542,7 +542,7 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 }
 
 static void
-tell_row(struct inbound_request *r, const struct key_entry *row)
+add_row_headers(struct inbound_request *r, const struct key_entry *row)
 {
 	reply_add_tag(r, row->index);
 	if (row->ttl_ms)
@@ -575,7 +575,7 @@ log_reader_entry(const struct log_reader *reader, struct inbound_request *r,
 		return false;
 	}
 	if (row)
-		tell_row(r, row);
+		add_row_headers(r, row);
 	has_data = line->type != RK_ENTRY_GONE;
 	if (has_data)
 		line_decode_data(line, data);

@@ -9,7 +9,7 @@
 
 /* ---- single lines, which are mostly neighbours ---- */
 
-/* It reads several lines at a time. All members 0 is a valid start. */
+/* It reads several lines at a time. Initialize with zeros. */
 struct line_cursor {
 	/* Lines of the entries [from, to), from byte `at` on. */
 	struct bytes lines;
@@ -31,8 +31,8 @@ RK_CHECKED enum rk_code line_cursor_read(struct line_cursor *c, struct node *n,
 
 struct log_reader {
 	struct node *node;
-	rk_index next;      /* The next index to look at. */
-	bool has_begun;     /* It must go on there. Else it may begin later. */
+	rk_index next;      /* The next index to read. */
+	bool has_begun;     /* It must continue there, not later. */
 	uint64_t back;      /* Not 0: begin this many entries before the end. */
 	rk_index to;        /* The last one wanted. */
 	uint64_t remaining; /* How many entries to show at most. */
@@ -45,7 +45,7 @@ struct log_reader {
 	struct key_pattern pattern; /* Only entries of these keys. */
 	/* First the newest entry of each key, in the order of their indexes. */
 	bool wants_table;
-	bool is_only_table; /* Without what changes after that. */
+	bool is_only_table; /* Without later changes. */
 	struct key_list list;
 	struct line_cursor cursor;
 };
@@ -60,19 +60,19 @@ bool log_reader_parse(struct node *n, struct inbound_request *r,
 bool log_reader_parse_table(struct node *n, struct inbound_request *r,
 			    struct log_reader *reader);
 
-/* With `wants_table`, call this before it is read: find what is in the table of
- * keys at this moment. That must be complete, which it may not be when a stream
- * is read later. */
+/* With `wants_table`, call this before it is read: select the current rows of
+ * the table of keys. The table must be complete, which it may not be when a
+ * stream is read later. */
 void log_reader_take_table(struct log_reader *reader);
 
-/* Move all to `to`. */
+/* Move the reader to `to`. */
 void log_reader_take(struct log_reader *to, struct log_reader *from);
 void log_reader_close(struct log_reader *reader);
 
-/* Whether all is read, even if more entries are applied later. */
+/* Whether the reader is finished, even if more entries are applied later. */
 bool log_reader_is_over(const struct log_reader *reader);
 
-/* Whether all is read of the entries that are applied now. */
+/* Whether it has read all entries that are applied so far. */
 bool log_reader_is_done(const struct log_reader *reader);
 
 /* Whether entries that are still to be read were forgotten. */
@@ -90,8 +90,9 @@ bool log_reader_read(struct log_reader *reader, size_t max_bytes,
 
 /* Read the data of the entry reader->next, which is the newest of a key with
  * this `row`, unless that is NULL. If there are none, the request is answered,
- * and the result is false. So it is if `*is_damaged`, but without an answer, as
- * it may be tried again. `line` has only the numbers. */
+ * and the result is false. With `*is_damaged` the result is also false, but the
+ * request is not answered, as the read may be retried. `line` has only the
+ * numbers. */
 bool log_reader_entry(const struct log_reader *reader,
 		      struct inbound_request *r, const struct key_entry *row,
 		      struct line *line, struct bytes *data, bool *is_damaged);

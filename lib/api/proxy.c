@@ -31,10 +31,10 @@
  * Raft-Wait-Ms it may wait less. */
 #define PARKED_MS 1500
 
-/* While so many forwarded requests could take others with them, the next ones
- * wait, but no longer than this: then they all go in one. */
-#define JOINED_MOST 4
-#define HOLD_MS     10
+/* While this many bundles are in flight, further requests that fit a bundle
+ * wait for up to HOLD_MS, and are then sent as one. */
+#define BUNDLES_MOST 4
+#define HOLD_MS      10
 
 /* Pause before a leader that was not reached is tried again. */
 #define PROXY_RETRY_MS 20
@@ -45,7 +45,7 @@ struct parked {
 	uint64_t until_ms;
 	uint64_t retry_ms; /* Try again at this time or later. */
 	size_t bytes;      /* Bytes of its body. */
-	bool joins;        /* It may go together with others, in a bundle. */
+	bool can_bundle;   /* It may share a bundle with others. */
 	uint64_t hold_ms;  /* Until then it may wait for them. */
 };
 
@@ -71,26 +71,25 @@ struct proxies {
 	size_t bytes; /* Bytes of all bodies, parked and forwarded. */
 	struct forward *forwards;
 	size_t forward_count;
-	size_t joined_count;   /* Those of them that take such as may join. */
+	size_t bundle_count;   /* Those with requests that fit a bundle. */
 	struct forward *ready; /* Others may still join it; or NULL. */
 };
 
 /* Take the request out of `parked`; the caller now has to answer it. */
 static struct inbound_request *
-proxy_let_go(struct node *n, const struct parked *parked)
+unpark(struct node *n, const struct parked *parked)
 {
 	n->proxies->bytes -= parked->bytes;
 	return parked->request;
 }
 
-static void proxy_park(struct node *n, const struct parked *parked);
+static void park(struct node *n, const struct parked *parked);
 
 /* ---- entries of several clients in one request ---- */
 
-/* A request that a member passes on costs the leader as much as one that comes
- * from a client, and this member twice that. So plain entries that come at
- * about the same time go together, in a form that all released versions
- * read. */
+/* A request that a member forwards costs the leader as much as one from a
+ * client, and this member twice that. So plain entries that arrive at about the
+ * same time are bundled, in a form that all released versions read. */
 
 /* How it is sent. */
 #define BUNDLE_PATH      "/v1/log?split=null"
@@ -108,14 +107,14 @@ struct bundle_place {
 
 #define ANSWER_BYTES 4096U
 
-/* Whether this request may go together with others: it has one small entry, and
+/* Whether this request may be bundled with others: it has one small entry, and
  * asks for nothing special. */
 static bool
-bundle_takes(const struct node *n, const struct inbound_request *r)
+fits_bundle(const struct node *n, const struct inbound_request *r)
 {
 	struct slice body = inbound_body(r);
 
-	/* What a machine of the user's own answers is passed on as it is. */
+	/* The reply of a user's machine must be relayed unchanged. */
 	return !n->feed && inbound_method(r) == INBOUND_POST &&
 	       strcmp(inbound_url(r), "/v1/log") == 0 &&
 	       body.len <= ENTRY_BYTES &&
@@ -173,7 +172,7 @@ bundle_answer(struct node *n, struct inbound_request *r, rk_index index,
 #define FORWARD_MS    60000
 #define FORWARD_BYTES (16U << 20)
 
-/* A HEAD is passed on as a GET. */
+/* A HEAD is forwarded as a GET. */
 static const char *const method_name[] = {
 	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "GET",
 	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
@@ -181,13 +180,13 @@ static const char *const method_name[] = {
 };
 _Static_assert(LEN(method_name) == INBOUND_DELETE + 1, "name every method");
 
-/* The headers that start() adds, and the NULL behind them. */
+/* The headers that start() adds, and the NULL after them. */
 #define OWN_HEADERS 5
 
 /* Whether the other member refused because it does not lead. Then nothing was
  * proposed. */
 static bool
-is_elsewhere(const struct outbound_reply *reply)
+is_not_leader(const struct outbound_reply *reply)
 {
 	char leader[LIMIT_URL_BYTES];
 	struct rk_error err;
@@ -198,12 +197,12 @@ is_elsewhere(const struct outbound_reply *reply)
 	return err.code == RK_NO_LEADER;
 }
 
-/* Whether the leader has a released version that does not know keys: it then
- * says one of these. */
+/* Whether the leader has a released version that does not support keys: its
+ * reply then has one of these messages. */
 static bool
 lacks_keys(const struct inbound_request *r, const struct outbound_reply *reply)
 {
-	static const char *const said[] = {
+	static const char *const messages[] = {
 		"\"no such resource: /v1/keys",
 		"\"the body is larger than allowed here",
 	};
@@ -212,8 +211,8 @@ lacks_keys(const struct inbound_request *r, const struct outbound_reply *reply)
 	if ((reply->status != 404 && reply->status != 413) ||
 	    strncmp(inbound_path(r), "/v1/keys", strlen("/v1/keys")) != 0)
 		return false;
-	return memmem(body.data, body.len, said[0], strlen(said[0])) ||
-	       memmem(body.data, body.len, said[1], strlen(said[1]));
+	return memmem(body.data, body.len, messages[0], strlen(messages[0])) ||
+	       memmem(body.data, body.len, messages[1], strlen(messages[1]));
 }
 
 static void
@@ -246,10 +245,10 @@ delist(struct proxies *p, struct forward *f)
 		link = &(*link)->next;
 	*link = f->next;
 	p->forward_count--;
-	p->joined_count -= f->parked[0].joins;
+	p->bundle_count -= f->parked[0].can_bundle;
 }
 
-/* The leader did not take the request: send it again soon. */
+/* The leader did not accept the request: send it again soon. */
 static void
 park_again(struct node *n, struct forward *f)
 {
@@ -257,19 +256,18 @@ park_again(struct node *n, struct forward *f)
 
 	for (i = 0; i < f->count; i++) {
 		f->parked[i].retry_ms = n->now_ms + PROXY_RETRY_MS;
-		proxy_park(n, &f->parked[i]);
+		park(n, &f->parked[i]);
 	}
 }
 
 static void
-doubt_all(struct node *n, struct forward *f, const char *why)
+fail_unknown(struct node *n, struct forward *f, const char *why)
 {
 	size_t i;
 
 	for (i = 0; i < f->count; i++)
 		reply_problem(
-			n, proxy_let_go(n, &f->parked[i]),
-			PROBLEM_OUTCOME_UNKNOWN,
+			n, unpark(n, &f->parked[i]), PROBLEM_OUTCOME_UNKNOWN,
 			"repeat with the same Idempotency-Key",
 			"lost the leader after forwarding to it (%s); it may "
 			"be committed",
@@ -278,8 +276,8 @@ doubt_all(struct node *n, struct forward *f, const char *why)
 
 /* The leader has answered to several clients' entries. */
 static void
-share_answer(struct node *n, struct forward *f, struct outbound_call *call,
-	     const struct outbound_reply *reply)
+split_reply(struct node *n, struct forward *f, struct outbound_call *call,
+	    const struct outbound_reply *reply)
 {
 	struct bundle_place place;
 	struct rk_error err;
@@ -287,43 +285,43 @@ share_answer(struct node *n, struct forward *f, struct outbound_call *call,
 
 	if (reply->status == 200 &&
 	    bundle_read(reply->body, f->count, &place, &err)) {
-		doubt_all(n, f, err.text);
+		fail_unknown(n, f, err.text);
 		return;
 	}
 	for (i = 0; i < f->count; i++) {
 		struct parked *parked = &f->parked[i];
 
 		if (reply->status == 200) {
-			bundle_answer(n, proxy_let_go(n, parked),
-				      place.first + i, place.term);
+			bundle_answer(n, unpark(n, parked), place.first + i,
+				      place.term);
 		} else if (reply->status / 100 != 4 || reply->status == 429) {
-			relay(n, proxy_let_go(n, parked), call, reply);
+			relay(n, unpark(n, parked), call, reply);
 		} else {
-			/* One of them is refused, and with it all. */
-			parked->joins = false;
-			proxy_park(n, parked);
+			/* One bad entry fails the whole bundle. */
+			parked->can_bundle = false;
+			park(n, parked);
 		}
 	}
 }
 
 static void
-pass_back(struct node *n, struct forward *f, struct outbound_call *call,
-	  const struct outbound_reply *reply)
+handle_reply(struct node *n, struct forward *f, struct outbound_call *call,
+	     const struct outbound_reply *reply)
 {
 	struct parked *only = &f->parked[0];
 
-	if (is_elsewhere(reply))
+	if (is_not_leader(reply))
 		park_again(n, f); /* Nothing was proposed there. */
 	else if (f->count > 1)
-		share_answer(n, f, call, reply);
+		split_reply(n, f, call, reply);
 	else if (lacks_keys(only->request, reply))
-		reply_problem(n, proxy_let_go(n, only), PROBLEM_CONFLICT,
+		reply_problem(n, unpark(n, only), PROBLEM_CONFLICT,
 			      "upgrade it first",
 			      "member %" PRIu64
 			      " has an older version, which cannot use keys",
 			      f->leader);
 	else
-		relay(n, proxy_let_go(n, only), call, reply);
+		relay(n, unpark(n, only), call, reply);
 }
 
 static void
@@ -341,7 +339,7 @@ on_relayed(void *user, struct outbound_call *call,
 		outcome = OUTBOUND_UNREACHABLE;
 	switch (outcome) {
 	case OUTBOUND_OK:
-		pass_back(n, f, call, reply);
+		handle_reply(n, f, call, reply);
 		break;
 	case OUTBOUND_UNREACHABLE:
 	case OUTBOUND_DISTRUSTED:
@@ -349,12 +347,12 @@ on_relayed(void *user, struct outbound_call *call,
 		break;
 	case OUTBOUND_CUT:
 	case OUTBOUND_TIMEOUT:
-		doubt_all(n, f, reply->why);
+		fail_unknown(n, f, reply->why);
 		break;
 	case OUTBOUND_CANCELLED:
-		doubt_all(n, f,
-			  n->ending.is_closing ? "shutting down"
-					       : "another leads now");
+		fail_unknown(n, f,
+			     n->ending.is_closing ? "shutting down"
+						  : "the leader has changed");
 		break;
 	}
 	mem_free(f->parked);
@@ -369,7 +367,7 @@ keep_header(struct bytes *text, const char **headers, size_t *count,
 
 	if (!value)
 		return;
-	/* libcurl sends no header without a value, but for this form of it. */
+	/* libcurl sends no header without a value, except in this form. */
 	if (value[0])
 		bytes_printf(text, "%s: %s", name, value);
 	else
@@ -380,7 +378,8 @@ keep_header(struct bytes *text, const char **headers, size_t *count,
 }
 
 /* Write how long the leader may let the requests wait: what is left of the time
- * that their clients gave. False if none did: the leader then knows best. */
+ * that their clients gave. False if none gave a limit: the leader's default
+ * then applies. */
 static bool
 put_wait(const struct node *n, const struct forward *f, char text[40])
 {
@@ -397,7 +396,7 @@ put_wait(const struct node *n, const struct forward *f, char text[40])
 	return until_ms != UINT64_MAX;
 }
 
-/* What each of the clients may do; the leader looks at it, too. */
+/* The lowest scope of the clients; the leader checks it, too. */
 static enum who_scope
 least_scope(const struct forward *f)
 {
@@ -445,7 +444,7 @@ start(struct node *n, struct forward *f, struct outbound_request *request,
 	f->next = p->forwards;
 	p->forwards = f;
 	p->forward_count++;
-	p->joined_count += f->parked[0].joins;
+	p->bundle_count += f->parked[0].can_bundle;
 	f->call = outbound_start(n->out, request);
 }
 
@@ -499,7 +498,7 @@ send_bundle(struct node *n, struct forward *f)
 }
 
 static void
-hop_go(struct node *n)
+forward_flush(struct node *n)
 {
 	struct forward *f = n->proxies->ready;
 
@@ -510,16 +509,18 @@ hop_go(struct node *n)
 		send_one(n, f);
 }
 
-/* Forward a request; or, if it may join others, when hop_go() is called. */
+/* Forward a request; or, if it may be bundled, when forward_flush() is
+ * called. */
 static void
-hop_take(struct node *n, const struct parked *parked)
+forward_add(struct node *n, const struct parked *parked)
 {
 	struct proxies *p = n->proxies;
 	struct forward *f = p->ready;
 
-	if (!parked->joins || (f && (f->count == BUNDLE_ENTRIES ||
-				     f->bytes + parked->bytes > BUNDLE_BYTES)))
-		hop_go(n);
+	if (!parked->can_bundle ||
+	    (f && (f->count == BUNDLE_ENTRIES ||
+		   f->bytes + parked->bytes > BUNDLE_BYTES)))
+		forward_flush(n);
 	if (!p->ready) {
 		p->ready = mem_alloc(1, sizeof *p->ready);
 		p->ready->node = n;
@@ -529,8 +530,8 @@ hop_take(struct node *n, const struct parked *parked)
 		mem_grow(f->parked, &f->cap, f->count + 1, sizeof *f->parked);
 	f->parked[f->count++] = *parked;
 	f->bytes += parked->bytes;
-	if (!parked->joins)
-		hop_go(n);
+	if (!parked->can_bundle)
+		forward_flush(n);
 }
 
 /* How long to wait for the old leader when another one leads: it may still
@@ -539,7 +540,7 @@ hop_take(struct node *n, const struct parked *parked)
  * until the old leader has heard of the new one. A request that only reads does
  * not wait. */
 static uint64_t
-patience_ms(const struct node *n, const struct forward *f)
+grace_ms(const struct node *n, const struct forward *f)
 {
 	if (request_only_reads(f->parked[0].request))
 		return 0;
@@ -550,7 +551,7 @@ patience_ms(const struct node *n, const struct forward *f)
 
 /* Do not wait for ever for an old leader. */
 static void
-hop_doubt(struct node *n)
+expire_forwards(struct node *n)
 {
 	struct forward *f = n->proxies->forwards, *next;
 
@@ -559,7 +560,7 @@ hop_doubt(struct node *n)
 		if (!f->until_ms && core_leader(n->core) &&
 		    (f->leader != core_leader(n->core) ||
 		     f->term != core_term(n->core)))
-			f->until_ms = n->now_ms + patience_ms(n, f);
+			f->until_ms = n->now_ms + grace_ms(n, f);
 		if (f->until_ms && n->now_ms >= f->until_ms)
 			outbound_cancel(f->call);
 	}
@@ -588,8 +589,8 @@ refuse(struct node *n, struct inbound_request *r)
 		      "no leader; nothing was proposed");
 }
 
-/* A member that lost its disk and began a new cluster leads that cluster alone,
- * until the members of the old cluster find it. */
+/* A member that lost its disk and bootstrapped a new cluster leads that cluster
+ * alone, until the members of the old cluster find it. */
 bool
 proxy_is_outside(const struct node *n)
 {
@@ -600,7 +601,7 @@ proxy_is_outside(const struct node *n)
 	return standing == STANDING_REMOVED || standing == STANDING_REPLACED;
 }
 
-/* This member may not know the leader, but it knows the members of before. */
+/* This member may not know the leader, but it knows the former members. */
 void
 proxy_refuse_outside(struct node *n, struct inbound_request *r)
 {
@@ -631,22 +632,22 @@ proxy_refuse_outside(struct node *n, struct inbound_request *r)
 static void
 refuse_busy(struct node *n, struct inbound_request *r)
 {
-	reply_problem(n, r, PROBLEM_BUSY, NULL,
-		      "too many requests wait for the leader; nothing of this "
-		      "was done");
+	reply_problem(
+		n, r, PROBLEM_BUSY, NULL,
+		"too many requests wait for the leader; nothing was done");
 }
 
 static void
-proxy_park(struct node *n, const struct parked *parked)
+park(struct node *n, const struct parked *parked)
 {
 	struct proxies *p = n->proxies;
 
 	if (n->ending.is_stopping) {
-		refuse(n, proxy_let_go(n, parked));
+		refuse(n, unpark(n, parked));
 		return;
 	}
 	if (p->count >= PARKED_MOST) {
-		refuse_busy(n, proxy_let_go(n, parked));
+		refuse_busy(n, unpark(n, parked));
 		return;
 	}
 	p->parked =
@@ -675,7 +676,7 @@ proxy_handle(struct node *n, struct inbound_request *r,
 		.local = local,
 		.until_ms = n->now_ms + patience_ms,
 		.bytes = inbound_body(r).len,
-		.joins = bundle_takes(n, r),
+		.can_bundle = fits_bundle(n, r),
 		.hold_ms = n->now_ms +
 			   (patience_ms < HOLD_MS ? patience_ms : HOLD_MS),
 	};
@@ -695,7 +696,7 @@ proxy_handle(struct node *n, struct inbound_request *r,
 		return;
 	}
 	n->proxies->bytes += parked.bytes;
-	proxy_park(n, &parked);
+	park(n, &parked);
 }
 
 bool
@@ -715,16 +716,16 @@ proxy_check_leader(struct node *n, struct inbound_request *r,
 /* ---- time ---- */
 
 static bool
-has_room(const struct node *n)
+can_forward(const struct node *n)
 {
 	return n->proxies->forward_count < FORWARD_MOST;
 }
 
-/* When it can go, if there is a leader and room. */
+/* When it can be sent, if there is a leader and a free connection. */
 static uint64_t
 ready_ms(const struct node *n, const struct parked *parked)
 {
-	if (parked->joins && n->proxies->joined_count >= JOINED_MOST &&
+	if (parked->can_bundle && n->proxies->bundle_count >= BUNDLES_MOST &&
 	    parked->hold_ms > parked->retry_ms)
 		return parked->hold_ms;
 	return parked->retry_ms;
@@ -733,40 +734,40 @@ ready_ms(const struct node *n, const struct parked *parked)
 /* Whether it has waited as long as it may. If there is a leader, also a request
  * that may not wait at all is sent to it once. */
 static bool
-is_over(const struct node *n, const struct parked *parked)
+is_expired(const struct node *n, const struct parked *parked)
 {
 	return n->now_ms >= parked->until_ms &&
-	       (parked->retry_ms || !members_leader_url(n) || !has_room(n));
+	       (parked->retry_ms || !members_leader_url(n) || !can_forward(n));
 }
 
 /* Do the next step for a parked request. True if it is no longer parked. */
 static bool
-move_on(struct node *n, const struct parked *parked)
+advance(struct node *n, const struct parked *parked)
 {
 	const char *url = members_leader_url(n);
 
-	/* A client that has gone has no rights, and would take those of the
-	 * requests that are forwarded with its own. */
+	/* A client that has gone has no rights, and would lower the scope of
+	 * its whole bundle. */
 	if (inbound_is_gone(parked->request)) {
-		reply_problem(n, proxy_let_go(n, parked), PROBLEM_NO_LEADER,
-			      NULL, "the client did not wait");
+		reply_problem(n, unpark(n, parked), PROBLEM_NO_LEADER, NULL,
+			      "the client did not wait");
 		return true;
 	}
-	if (is_over(n, parked) || n->ending.is_stopping) {
-		if (url && !has_room(n) && !n->ending.is_stopping)
-			refuse_busy(n, proxy_let_go(n, parked));
+	if (is_expired(n, parked) || n->ending.is_stopping) {
+		if (url && !can_forward(n) && !n->ending.is_stopping)
+			refuse_busy(n, unpark(n, parked));
 		else
-			refuse(n, proxy_let_go(n, parked));
+			refuse(n, unpark(n, parked));
 		return true;
 	}
 	if (n->now_ms < ready_ms(n, parked))
 		return false;
 	if (proxy_is_outside(n))
-		proxy_refuse_outside(n, proxy_let_go(n, parked));
+		proxy_refuse_outside(n, unpark(n, parked));
 	else if (node_is_leader(n))
-		parked->local(n, proxy_let_go(n, parked));
-	else if (url && has_room(n))
-		hop_take(n, parked);
+		parked->local(n, unpark(n, parked));
+	else if (url && can_forward(n))
+		forward_add(n, parked);
 	else
 		return false;
 	return true;
@@ -780,21 +781,22 @@ proxy_tick(struct node *n)
 	size_t count, kept = 0, i;
 
 	/* First, as it may park requests again. */
-	hop_doubt(n);
+	expire_forwards(n);
 	count = p->count;
 	parked = p->parked;
 	if (!count)
 		return;
-	/* Requests that are parked again in this loop go to a new list. */
+	/* Requests that are parked again in this loop are added to a new
+	 * list. */
 	p->parked = NULL;
 	p->count = p->cap = 0;
 	for (i = 0; i < count; i++) {
-		if (!move_on(n, &parked[i]))
+		if (!advance(n, &parked[i]))
 			parked[kept++] = parked[i];
 	}
-	hop_go(n);
+	forward_flush(n);
 	for (i = 0; i < kept; i++)
-		proxy_park(n, &parked[i]);
+		park(n, &parked[i]);
 	mem_free(parked);
 }
 
@@ -802,10 +804,9 @@ uint64_t
 proxy_deadline_ms(const struct node *n)
 {
 	const struct proxies *p = n->proxies;
-	bool can_go =
-		p->count &&
-		(proxy_is_outside(n) ||
-		 (members_leader_url(n) && (has_room(n) || node_is_leader(n))));
+	bool can_send = p->count && (proxy_is_outside(n) ||
+				     (members_leader_url(n) &&
+				      (can_forward(n) || node_is_leader(n))));
 	const struct forward *f;
 	uint64_t deadline = 0;
 	size_t i;
@@ -813,10 +814,10 @@ proxy_deadline_ms(const struct node *n)
 	for (i = 0; i < p->count; i++) {
 		const struct parked *parked = &p->parked[i];
 		uint64_t at = parked->until_ms;
-		uint64_t go_ms = ready_ms(n, parked);
+		uint64_t send_ms = ready_ms(n, parked);
 
-		if (can_go && go_ms < at)
-			at = go_ms ? go_ms : n->now_ms;
+		if (can_send && send_ms < at)
+			at = send_ms ? send_ms : n->now_ms;
 		deadline = deadline_min(deadline, at);
 	}
 	for (f = p->forwards; f; f = f->next)

@@ -10,8 +10,8 @@ void proxies_close(struct node *n);
 /* How long a request may wait for a leader or its answer, in ms. */
 uint64_t proxy_patience_ms(const struct inbound_request *r);
 
-/* Whether this member was removed or replaced. Then it does not learn who
- * leads, so it refuses requests for the leader at once. */
+/* Whether this member was removed or replaced. Then it does not learn which
+ * member leads, so it refuses requests for the leader at once. */
 bool proxy_is_outside(const struct node *n);
 void proxy_refuse_outside(struct node *n, struct inbound_request *r);
 
@@ -19,8 +19,8 @@ void proxy_refuse_outside(struct node *n, struct inbound_request *r);
  * until there is a leader, or refuse it. Consumes `r`. */
 void proxy_handle(struct node *n, struct inbound_request *r,
 		  void (*local)(struct node *n, struct inbound_request *r));
-/* Whether this member leads, and goes on, so that it handles `r` itself. If
- * not, `r` is refused, or given to proxy_handle() with `local`. */
+/* Whether this member leads and is not stopping, so that it handles `r` itself.
+ * If not, `r` is refused, or given to proxy_handle() with `local`. */
 bool proxy_check_leader(struct node *n, struct inbound_request *r,
 			void (*local)(struct node *n,
 				      struct inbound_request *r));
@@ -32,9 +32,9 @@ uint64_t proxy_deadline_ms(const struct node *n);
 #define BUNDLE_BYTES   (32U << 10)
 #define BUNDLE_ENTRIES 256U
 
-/* Whether a leader refuses this bundle, so that each entry comes alone: a
- * machine of the user's own answers each client, and the member that sent the
- * request has none yet. */
+/* Whether a leader refuses this bundle, so that each entry is sent separately:
+ * a user's machine answers each client, and the member that sent the request
+ * has none yet. */
 bool bundle_is_unwanted(const struct node *n, const struct inbound_request *r);
 
 #endif /* API_PROXY_H */

@@ -1,15 +1,15 @@
-/* query.c - questions to a machine of the user's own, beside the log.
+/* query.c - queries to a user's machine, which bypass the log.
  *
- *   WAITING --the machine has done `mark`, and a place is free--> ASKED
+ *   WAITING --the machine has applied `mark`, and a slot is free--> ASKED
  *   ASKED --the machine has answered--> ANSWERED --> the client gets it
  *
  * `mark` is an entry: by default the last one that a round of confirm.c, begun
- * after the question came, has found. So the answer knows of everything that
- * was acknowledged before the question.
+ * after the query arrived, has found. So the answer reflects everything that
+ * was acknowledged before the query.
  *
- * Each question that is ASKED has a thread. Nothing can end the machine's work
- * on one but its end. So if the client leaves meanwhile, the thread works on,
- * and the place is free for another question, with another thread. */
+ * Each query that is ASKED has a thread. The machine's work on a query cannot
+ * be cancelled. So if the client leaves, that thread keeps running, and the
+ * slot is free for another query on another thread. */
 
 #include "api/query.h"
 
@@ -24,12 +24,12 @@
 #include "feed/feed.h"
 #include "node/reply.h"
 
-/* Questions that are asked at the same time; and threads, of which the rest
- * work for clients that have left. */
-#define PLACES  8U
+/* The most concurrent queries; and threads, of which the rest may still work
+ * for clients that have left. */
+#define SLOTS   8U
 #define THREADS 32U
 
-/* A state of the machine: it has done the entries up to `index`. */
+/* A state of the machine: it has applied the entries up to `index`. */
 struct mark {
 	rk_index index;  /* 0: not known yet. */
 	uint64_t age_ms; /* Of that state, at `at_ms`; or LIMIT_NUMBER. */
@@ -42,7 +42,7 @@ enum stage {
 	STAGE_ANSWERED,
 };
 
-struct question {
+struct query {
 	/* Its request is NULL if the client has left. It waits for `mark` until
 	 * held.until_ms. */
 	struct waiter held;
@@ -59,18 +59,18 @@ struct question {
 	struct mark mark;
 	uint64_t round; /* In confirm.c; 0: none yet. */
 	size_t thread;
-	bool is_void; /* The machine began anew while it was asked. */
+	bool is_invalid; /* The machine restarted during the query. */
 };
 
 struct queries {
-	const struct rk_machine *machine; /* NULL: it answers no questions. */
+	const struct rk_machine *machine; /* NULL: it accepts no queries. */
 	bool has_machine;
 	int event_fd;
-	atomic_bool is_over; /* No question may begin. */
+	atomic_bool is_stopped; /* No query may start. */
 	struct janitor *threads[THREADS];
-	struct question *asked[THREADS]; /* NULL: the thread is idle. */
-	/* What the machine has done, as far as is known; and the state that is
-	 * looked for next. */
+	struct query *asked[THREADS]; /* NULL: the thread is idle. */
+	/* The last known state of the machine, and the next state to check
+	 * for. */
 	struct mark done;
 	struct mark next;
 };
@@ -83,13 +83,13 @@ queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
 	qs->has_machine = machine != NULL;
 	qs->machine = machine && machine->query ? machine : NULL;
 	qs->event_fd = event_fd;
-	atomic_init(&qs->is_over, false);
+	atomic_init(&qs->is_stopped, false);
 }
 
 void
 queries_stop(struct node *n)
 {
-	atomic_store(&n->queries->is_over, true);
+	atomic_store(&n->queries->is_stopped, true);
 }
 
 void
@@ -97,28 +97,27 @@ queries_close(struct node *n)
 {
 	size_t i;
 
-	assert(atomic_load(&n->queries->is_over));
+	assert(atomic_load(&n->queries->is_stopped));
 	for (i = 0; i < THREADS; i++)
 		janitor_close(n->queries->threads[i]);
 	mem_free(n->queries);
 }
 
-static struct question *
-question_of(struct job *job)
+static struct query *
+query_of(struct job *job)
 {
-	return (struct question *)((char *)job -
-				   offsetof(struct question, job));
+	return (struct query *)((char *)job - offsetof(struct query, job));
 }
 
-/* ---- on a question's thread ---- */
+/* ---- on a query's thread ---- */
 
 static void
-run_question(struct job *job)
+run_query(struct job *job)
 {
-	struct question *q = question_of(job);
+	struct query *q = query_of(job);
 	const struct rk_machine *m = q->queries->machine;
 
-	if (atomic_load(&q->queries->is_over))
+	if (atomic_load(&q->queries->is_stopped))
 		return;
 	q->rc = m->query(m->user, q->text.data ? q->text.data : (uint8_t *)"",
 			 q->text.len, q->reply, &q->err);
@@ -135,7 +134,7 @@ mark_applied(struct node *n)
 }
 
 static uint64_t
-age_ms(const struct node *n, const struct question *q)
+age_ms(const struct node *n, const struct query *q)
 {
 	if (q->level == LEVEL_LINEARIZABLE)
 		return 0;
@@ -155,13 +154,13 @@ note_done(struct node *n)
 	qs->next = mark_applied(n);
 }
 
-/* Learn which entries the machine must have done. False: the question was
+/* Learn which entries the machine must have applied. False: the query was
  * refused. */
 static bool
-find_mark(struct node *n, struct question *q)
+find_mark(struct node *n, struct query *q)
 {
 	if (q->level == LEVEL_STALE) {
-		/* The second call finds that it has done all, if so. */
+		/* The second call finds whether it has applied everything. */
 		note_done(n);
 		note_done(n);
 		q->mark = n->queries->done;
@@ -183,33 +182,33 @@ find_mark(struct node *n, struct question *q)
 /* ---- asking ---- */
 
 static void
-done_question(struct job *job)
+done_query(struct job *job)
 {
-	struct question *q = question_of(job);
+	struct query *q = query_of(job);
 
 	assert(q->stage == STAGE_ASKED);
 	q->stage = STAGE_ANSWERED;
 	q->queries->asked[q->thread] = NULL;
 }
 
-/* A thread for the next question; THREADS: there is no place for it yet. */
+/* A thread for the next query; THREADS: no slot is free. */
 static size_t
 find_thread(const struct queries *qs)
 {
-	size_t idle = THREADS, places = 0, i;
+	size_t idle = THREADS, slots = 0, i;
 
 	for (i = 0; i < THREADS; i++) {
 		if (!qs->asked[i])
 			idle = idle < i ? idle : i;
 		else if (qs->asked[i]->held.request)
-			places++;
+			slots++;
 	}
-	return places < PLACES ? idle : THREADS;
+	return slots < SLOTS ? idle : THREADS;
 }
 
-/* False: there can be no thread, and the question was refused. */
+/* False: no thread could be started, and the query was refused. */
 static bool
-ask(struct node *n, struct question *q, size_t thread)
+ask(struct node *n, struct query *q, size_t thread)
 {
 	struct queries *qs = n->queries;
 	struct rk_error err;
@@ -220,8 +219,8 @@ ask(struct node *n, struct question *q, size_t thread)
 			      err.text);
 		return false;
 	}
-	q->job.run = run_question;
-	q->job.done = done_question;
+	q->job.run = run_query;
+	q->job.done = done_query;
 	q->reply = rk_replies_new();
 	q->stage = STAGE_ASKED;
 	q->thread = thread;
@@ -231,14 +230,14 @@ ask(struct node *n, struct question *q, size_t thread)
 }
 
 static void
-give_up(struct node *n, struct question *q)
+give_up(struct node *n, struct query *q)
 {
 	const char *hint = "level=stale asks the machine as it is";
 
 	if (q->level == LEVEL_STALE)
 		reply_problem(n, q->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
-			      "the machine is still beginning");
+			      "the machine is still starting");
 	else if (!q->mark.index)
 		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, hint,
 			      "no leader has confirmed the question");
@@ -247,10 +246,10 @@ give_up(struct node *n, struct question *q)
 			      "the machine has not done all entries yet");
 }
 
-/* Ask the machine, if it is ready and there is a place. True: the question was
+/* Ask the machine, if it is ready and a slot is free. True: the query was
  * refused. */
 static bool
-try_to_ask(struct node *n, struct question *q)
+try_to_ask(struct node *n, struct query *q)
 {
 	const char *why = feed_trouble(n);
 	size_t thread;
@@ -275,12 +274,12 @@ try_to_ask(struct node *n, struct question *q)
 /* ---- answering ---- */
 
 static void
-answer(struct node *n, struct question *q)
+answer(struct node *n, struct query *q)
 {
 	struct inbound_request *r = q->held.request;
 	struct rk_replies *reply = q->reply;
 
-	if (q->is_void) {
+	if (q->is_invalid) {
 		reply_problem(n, r, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "the machine began anew during the question");
@@ -305,7 +304,7 @@ answer(struct node *n, struct question *q)
 }
 
 static void
-check_client(struct node *n, struct question *q)
+check_client(struct node *n, struct query *q)
 {
 	if (!q->held.request || !waiter_has_left(n, &q->held))
 		return;
@@ -317,9 +316,9 @@ check_client(struct node *n, struct question *q)
 static bool
 advance(struct node *n, struct waiter *held)
 {
-	struct question *q = (struct question *)held;
+	struct query *q = (struct query *)held;
 
-	if (atomic_load(&n->queries->is_over))
+	if (atomic_load(&n->queries->is_stopped))
 		return false; /* inbound_close() answers it. */
 	if (q->stage == STAGE_WAITING) {
 		check_client(n, q);
@@ -328,7 +327,7 @@ advance(struct node *n, struct waiter *held)
 	/* A restarted machine may answer before it has applied all entries
 	 * again. */
 	if (!feed_has_done(n, q->mark.index))
-		q->is_void = true;
+		q->is_invalid = true;
 	if (held->request && q->stage == STAGE_ANSWERED)
 		answer(n, q);
 	return q->stage == STAGE_ANSWERED;
@@ -337,7 +336,7 @@ advance(struct node *n, struct waiter *held)
 static uint64_t
 deadline_ms(const struct node *n, const struct waiter *held)
 {
-	const struct question *q = (const struct question *)held;
+	const struct query *q = (const struct query *)held;
 
 	if (!held->request)
 		return 0;
@@ -347,9 +346,9 @@ deadline_ms(const struct node *n, const struct waiter *held)
 }
 
 static void
-question_free(struct node *n, struct waiter *held)
+query_free(struct node *n, struct waiter *held)
 {
-	struct question *q = (struct question *)held;
+	struct query *q = (struct query *)held;
 
 	(void)n;
 	bytes_close(&q->text);
@@ -357,8 +356,7 @@ question_free(struct node *n, struct waiter *held)
 	mem_free(q);
 }
 
-static const struct waiter_type question_type = {advance, deadline_ms,
-						 question_free};
+static const struct waiter_type query_type = {advance, deadline_ms, query_free};
 
 void
 query_tick(struct node *n)
@@ -371,18 +369,19 @@ query_tick(struct node *n)
 	for (i = 0; i < THREADS; i++) {
 		if (qs->asked[i])
 			janitor_poll(qs->threads[i]);
-		/* Still running. If its client has left, its place is free. */
+		/* Still running. If its client has left, its slot is free. */
 		if (qs->asked[i])
 			check_client(n, qs->asked[i]);
 	}
 	note_done(n);
 }
 
-/* ---- in ---- */
+/* ---- requests ---- */
 
-/* Take the question out of the request. False: it has none, and was refused. */
+/* Take the query's text from the request. False: it has none, and was
+ * refused. */
 static bool
-take_text(struct node *n, struct inbound_request *r, struct bytes *text)
+parse_text(struct node *n, struct inbound_request *r, struct bytes *text)
 {
 	const char *q = inbound_query(r, "q");
 
@@ -405,7 +404,7 @@ query_handle(struct node *n, struct inbound_request *r)
 {
 	struct queries *qs = n->queries;
 	struct bytes text = {0};
-	struct question *q;
+	struct query *q;
 	enum level level;
 
 	if (!qs->machine) {
@@ -418,10 +417,10 @@ query_handle(struct node *n, struct inbound_request *r)
 				      : "this member has no machine to ask");
 		return;
 	}
-	if (!level_parse(n, r, &level) || !take_text(n, r, &text))
+	if (!level_parse(n, r, &level) || !parse_text(n, r, &text))
 		return;
 	q = mem_alloc(1, sizeof *q);
-	q->held.type = &question_type;
+	q->held.type = &query_type;
 	q->queries = qs;
 	q->text = text;
 	q->held.request = r;

@@ -1,5 +1,5 @@
-/* query.h - GET and POST /v1/query: questions to a machine of the user's own,
- * beside the log. */
+/* query.h - GET and POST /v1/query: queries to a user's machine, which bypass
+ * the log. */
 
 #ifndef API_QUERY_H
 #define API_QUERY_H

@@ -8,7 +8,7 @@
  * began after it, and then until this member has applied the entries. The
  * answer comes from this member's own history. With `level=leader` the leader
  * answers without a round, and with `level=stale` this member answers at once.
- * The reply tells the level and how old the state may be. */
+ * The reply has the level and how old the state may be. */
 
 #include <string.h>
 
@@ -30,8 +30,8 @@
 #define POLL_MS     300000
 #define KEY_POLL_MS 30000
 
-/* Time between attempts to read what is damaged, and is being mended. */
-#define MEND_MS 50
+/* Time between attempts to read damaged entries while they are repaired. */
+#define REPAIR_MS 50
 
 enum stage {
 	STAGE_CONFIRM,
@@ -45,45 +45,45 @@ struct read {
 	struct log_reader reader;
 	enum stage stage;
 	enum level level;
-	bool entry;       /* Only the data of the entry reader.next. */
-	bool follows;     /* After the table of keys, what changes. */
-	char *key;        /* Only its newest entry; NULL: see above. */
-	uint64_t poll_ms; /* wait=; 0: none. */
-	uint64_t round;   /* Its round in confirm.c. */
-	rk_index index;   /* Answer when entries up to here are applied. */
-	uint64_t mend_ms; /* The entries are damaged: try again then. */
+	bool entry;         /* Only the data of the entry reader.next. */
+	bool follows;       /* After the table of keys, its changes. */
+	char *key;          /* Only its newest entry; NULL: see above. */
+	uint64_t poll_ms;   /* wait=; 0: none. */
+	uint64_t round;     /* Its round in confirm.c. */
+	rk_index index;     /* Answer when entries up to here are applied. */
+	uint64_t repair_ms; /* The entries are damaged: try again then. */
 	struct key_tags wanted; /* If-Match; without it, any entry. */
 	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };
 
 struct reads {
 	struct follower *followers;
-	/* When one of them has something to do; 0: look at each. There may be
-	 * ten thousand. */
+	/* When the first stream has work; 0: check each. There may be ten
+	 * thousand. */
 	uint64_t due_ms;
-	uint64_t touch_ms; /* When this member last heard from the others. */
+	uint64_t heard_ms; /* When this member last heard from the others. */
 };
 
 /* ---- replies that are sent as a stream ---- */
 
 enum follow_kind {
 	FOLLOW_TO_END, /* It ends after the last entry that is wanted. */
-	FOLLOW,        /* It goes on for ever, but perhaps at another member. */
-	FOLLOW_HERE,   /* It goes on with this member in any case. */
+	FOLLOW,        /* Endless; it may move to another member. */
+	FOLLOW_HERE,   /* Endless; it stays at this member. */
 };
 
 /* A client that follows the log gets a blank line this often, which shows that
  * the member is alive. */
 #define PING_MS 15000
 
-/* The library's client, which tells how long it waits, gets one this often
- * while nothing is found for it. It would give the member up. */
+/* The library's client, which sends Raft-Wait-Ms, gets one this often while a
+ * search finds nothing. Otherwise it would give up on the member. */
 #define SEARCH_PING_MS 1000
 
 /* If this member has not heard from the leader, or a leader from a majority,
  * for this many of the longest election timeouts, the library's clients that
- * follow the log must go to another member. Others, such as curl, would only
- * stop: they wait until this member has new entries again. */
+ * follow the log must switch to another member. Others, such as curl, would
+ * only stop: they wait until this member has new entries again. */
 #define LOST_ELECTIONS 5
 
 /* A reply that is sent as a stream: a long one, or one that follows the log. */
@@ -92,9 +92,9 @@ struct follower {
 	struct inbound_stream *stream;
 	struct bytes ready; /* Bytes that were read before the stream began. */
 	enum follow_kind kind;
-	bool waits; /* It ends only if this member was removed. */
-	bool ends;  /* It ends, and the client must go on at another member. */
-	bool looking;  /* There is more to read in the next pass. */
+	bool waits;    /* It ends only if this member was removed. */
+	bool ends;     /* It ends, and the client must switch members. */
+	bool has_more; /* There is more to read in the next pass. */
 	bool ping_due; /* Send at least a blank line. */
 	uint64_t ping_ms;
 	uint64_t ping_every_ms; /* 0: never. */
@@ -111,11 +111,11 @@ contact_ms(const struct node *n)
 	return members_lead_alone(n) ? n->now_ms : core_contact_ms(n->core);
 }
 
-/* When the client must go to another member. */
+/* When the client must switch to another member. */
 static uint64_t
 lost_ms(const struct node *n, const struct follower *f)
 {
-	uint64_t from_ms = n->reads->touch_ms;
+	uint64_t from_ms = n->reads->heard_ms;
 
 	if (f->kind != FOLLOW || f->waits || f->ends)
 		return UINT64_MAX;
@@ -125,7 +125,7 @@ lost_ms(const struct node *n, const struct follower *f)
 	       LOST_ELECTIONS * n->settings.core.election_timeout_max_ms;
 }
 
-/* Whether other members may have new entries that do not come here. */
+/* Whether other members may have new entries that do not reach this one. */
 static bool
 is_lost(const struct node *n, const struct follower *f)
 {
@@ -134,7 +134,7 @@ is_lost(const struct node *n, const struct follower *f)
 }
 
 /* End the stream with a blank line and without its proper end. So the client
- * knows that this member is alive, and goes on at another one. */
+ * knows that this member is alive, and continues at another one. */
 static bool
 follower_end(struct follower *f, struct bytes *out)
 {
@@ -157,7 +157,7 @@ follower_next(void *user, struct bytes *out)
 		bytes_close(&f->ready);
 		return true;
 	}
-	/* The client goes on at the next index, and is told there. */
+	/* The client asks again for the next index, and then gets the error. */
 	if (log_reader_is_behind(&f->reader))
 		return follower_end(f, out);
 	if (!log_reader_read(&f->reader, 64U << 10, out)) {
@@ -165,8 +165,8 @@ follower_next(void *user, struct bytes *out)
 		return false;
 	}
 	done = log_reader_is_done(&f->reader);
-	f->looking = !done && !out->len;
-	if (f->looking) {
+	f->has_more = !done && !out->len;
+	if (f->has_more) {
 		n->reads->due_ms = 0;
 		node_wake(n);
 	}
@@ -234,9 +234,9 @@ follower_tick(const struct node *n, struct follower *f)
 	bool ping = f->ping_every_ms && n->now_ms >= f->ping_ms;
 	bool lost = is_lost(n, f);
 
-	if (!f->stream || (!f->looking && !ping && !lost))
+	if (!f->stream || (!f->has_more && !ping && !lost))
 		return;
-	f->looking = false;
+	f->has_more = false;
 	f->ping_due |= ping;
 	f->ends |= lost;
 	/* Only once in each period, even if the client does not read. */
@@ -263,7 +263,7 @@ due_ms(const struct node *n, const struct follower *f)
 
 	if (f->ping_every_ms && f->ping_ms < at)
 		at = f->ping_ms;
-	return f->looking ? n->now_ms : at;
+	return f->has_more ? n->now_ms : at;
 }
 
 void
@@ -275,8 +275,8 @@ followers_tick(struct node *n)
 
 	/* Keep the latest time: a leader that steps down has not heard from
 	 * another leader for a long time. */
-	if (heard_ms > all->touch_ms)
-		all->touch_ms = heard_ms;
+	if (heard_ms > all->heard_ms)
+		all->heard_ms = heard_ms;
 	if (!all->followers ||
 	    (n->now_ms < all->due_ms && !proxy_is_outside(n)))
 		return;
@@ -329,7 +329,7 @@ reads_close(struct node *n)
 /* ---- headers ---- */
 
 static void
-say_level(struct node *n, const struct read *read)
+add_level(struct node *n, const struct read *read)
 {
 	inbound_add_number(read->held.request, "Raft-First",
 			   history_first(machine_history(n->machine)));
@@ -339,18 +339,18 @@ say_level(struct node *n, const struct read *read)
 
 /* ---- serving ---- */
 
-/* The disk has lost what is wanted. Mostly it comes from another member at once
+/* The wanted entries are damaged. Usually another member supplies them at once
  * (node/scrub.c). False if the client must not wait any longer. */
 static bool
-wait_for_mending(const struct node *n, struct read *read)
+wait_for_repair(const struct node *n, struct read *read)
 {
 	/* The time of `wait=` may be short. */
-	if (!read->mend_ms)
+	if (!read->repair_ms)
 		read->held.until_ms =
 			n->now_ms + proxy_patience_ms(read->held.request);
-	read->mend_ms = n->now_ms + MEND_MS;
-	if (read->mend_ms > read->held.until_ms)
-		read->mend_ms = read->held.until_ms;
+	read->repair_ms = n->now_ms + REPAIR_MS;
+	if (read->repair_ms > read->held.until_ms)
+		read->repair_ms = read->held.until_ms;
 	return !waiter_is_expired(n, &read->held);
 }
 
@@ -366,7 +366,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 
 	if (log_reader_entry(&read->reader, r, row, &line, &data,
 			     &is_damaged)) {
-		say_level(n, read);
+		add_level(n, read);
 		inbound_add_number(r, "Raft-Index",
 				   line.was ? line.was : line.index);
 		inbound_add_number(r, "Raft-Time-Ms", line.time_ms);
@@ -374,7 +374,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 		inbound_add_header(r, "Raft-Type",
 				   rk_entry_type_name(line.type));
 		reply_send(n, r, 200, "application/octet-stream", &data);
-	} else if (is_damaged && wait_for_mending(n, read)) {
+	} else if (is_damaged && wait_for_repair(n, read)) {
 		return false;
 	} else if (is_damaged) {
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
@@ -405,7 +405,7 @@ serve_range(struct node *n, struct read *read)
 
 	if (!log_reader_read(reader, WHOLE_BYTES, &body) && !body.len) {
 		bytes_close(&body);
-		if (wait_for_mending(n, read))
+		if (wait_for_repair(n, read))
 			return false;
 		reply_problem(n, read->held.request, PROBLEM_INTERNAL, NULL,
 			      "the history cannot be read");
@@ -423,16 +423,16 @@ serve_range(struct node *n, struct read *read)
 		inbound_add_number(read->held.request, "Raft-Next",
 				   reader->next);
 	} else if (!done) {
-		/* Stop at the last entry of now: with many new entries and a
+		/* Stop at the current last entry: with many new entries and a
 		 * slow client, the reply might never end. */
 		if (reader->to > machine_applied(n->machine))
 			reader->to = machine_applied(n->machine);
-		say_level(n, read);
+		add_level(n, read);
 		followers_add(n, read->held.request, FOLLOW_TO_END, reader,
 			      &body);
 		return true;
 	}
-	say_level(n, read);
+	add_level(n, read);
 	reply_send(n, read->held.request, 200,
 		   reader->raw ? "application/octet-stream"
 			       : "application/x-ndjson",
@@ -440,13 +440,13 @@ serve_range(struct node *n, struct read *read)
 	return true;
 }
 
-/* Nothing has changed until now. */
+/* Reply 304. */
 static void
-say_unchanged(struct node *n, struct read *read, rk_index index)
+reply_unchanged(struct node *n, struct read *read, rk_index index)
 {
 	struct bytes none = {0};
 
-	say_level(n, read);
+	add_level(n, read);
 	reply_add_tag(read->held.request, index);
 	reply_send(n, read->held.request, 304, NULL, &none);
 }
@@ -464,7 +464,7 @@ serve_key(struct node *n, struct read *read)
 	/* If-Match comes first, and 404 before both (RFC 9110, 13.2). */
 	if (entry.index &&
 	    !key_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
-		say_level(n, read);
+		add_level(n, read);
 		reply_add_tag(r, entry.index);
 		reply_problem(n, r, PROBLEM_CONDITION, NULL,
 			      "the newest entry of %s is %" PRIu64, read->key,
@@ -483,7 +483,7 @@ serve_key(struct node *n, struct read *read)
 		return true;
 	}
 	if (is_known) {
-		say_unchanged(n, read, entry.index);
+		reply_unchanged(n, read, entry.index);
 		return true;
 	}
 	read->reader.next = entry.at;
@@ -503,7 +503,7 @@ serve(struct node *n, struct read *read)
 	if (log_reader_refuse(&read->reader, read->held.request))
 		return true;
 	if (read->follows) {
-		say_level(n, read);
+		add_level(n, read);
 		followers_add(n, read->held.request,
 			      read->level == LEVEL_STALE ? FOLLOW_HERE : FOLLOW,
 			      &read->reader, &none);
@@ -568,7 +568,7 @@ confirm(struct node *n, struct read *read)
 static bool
 is_due(const struct node *n, const struct read *read)
 {
-	if (read->stage == STAGE_CONFIRM || n->now_ms < read->mend_ms ||
+	if (read->stage == STAGE_CONFIRM || n->now_ms < read->repair_ms ||
 	    (needs_table(read) && !key_table(n)))
 		return false;
 	if (read->index <= machine_applied(n->machine))
@@ -590,7 +590,7 @@ advance(struct node *n, struct waiter *held)
 		/* The time of `wait=` begins when there are no entries to
 		 * send. */
 		if (read->poll_ms && read->stage == STAGE_APPLY &&
-		    !read->mend_ms)
+		    !read->repair_ms)
 			read->held.until_ms = n->now_ms + read->poll_ms;
 		return serve(n, read);
 	}
@@ -608,7 +608,8 @@ deadline_ms(const struct node *n, const struct waiter *held)
 
 	if (read->stage == STAGE_POLL)
 		at = deadline_min(at, held->check_ms);
-	return n->now_ms < read->mend_ms ? deadline_min(at, read->mend_ms) : at;
+	return n->now_ms < read->repair_ms ? deadline_min(at, read->repair_ms)
+					   : at;
 }
 
 static const struct waiter_type read_type = {advance, deadline_ms, read_free};
@@ -689,7 +690,7 @@ read_handle(struct node *n, struct inbound_request *r)
 		/* A client that follows the log may always be a little behind,
 		 * but gets only committed entries. */
 		read->level = LEVEL_STALE;
-		say_level(n, read);
+		add_level(n, read);
 		followers_add(n, r, is_here ? FOLLOW_HERE : FOLLOW,
 			      &read->reader, &none);
 	}
@@ -745,7 +746,7 @@ read_entry_handle(struct node *n, struct inbound_request *r)
 					  &read->reader.next) ||
 			 read->reader.next == 0)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-			      "%.40s is no index: a number from 1", index);
+			      "%.40s is not an index: a number from 1", index);
 		is_valid = false;
 	}
 	begin(n, read, is_valid);

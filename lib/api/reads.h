@@ -17,7 +17,7 @@ void read_key_handle(struct node *n, struct inbound_request *r);
 /* Send pings to the clients that follow the log, and end lost streams. */
 void followers_tick(struct node *n);
 uint64_t followers_deadline_ms(const struct node *n);
-/* More entries are applied: tell the clients that follow the log. */
+/* More entries are applied: wake the clients that follow the log. */
 void followers_applied(struct node *n);
 
 #endif /* API_READS_H */

@@ -233,8 +233,8 @@ add_fullness(json_t *o, const struct node *n)
 	put_text(o, "freeing", reclaim_waits_for(n));
 }
 
-/* Until when others trust this member, and a warning if that is soon though it
- * should have a new certificate by now. */
+/* When the certificate expires, and a warning if that is soon and its renewal
+ * is overdue. */
 static void
 add_certificate(json_t *o, const struct node *n)
 {
@@ -257,7 +257,8 @@ add_certificate(json_t *o, const struct node *n)
 	put(o, "certificate_warning", warning);
 }
 
-/* How far a machine of the user's own is; and where it has stopped. */
+/* The last entry that a user's machine has applied, and the one on which it
+ * failed. */
 static void
 add_machine(json_t *o, const struct node *n)
 {
@@ -348,7 +349,7 @@ status_leader_handle(struct node *n, struct inbound_request *r)
 	reply_json(n, r, o);
 }
 
-/* ---- /v1/cluster: everybody's status ---- */
+/* ---- /v1/cluster: the status of all members ---- */
 
 /* A request for the status of all members. It ends when each member has
  * answered or failed. */
@@ -359,11 +360,11 @@ struct survey {
 	size_t waiting;
 	size_t voters;
 	size_t voters_up;
-	size_t ailing; /* Members that are up but report a problem. */
+	size_t unhealthy; /* Members that are up but report a problem. */
 };
 
-/* The question to one member. */
-struct question {
+/* The request to one member. */
+struct survey_call {
 	struct survey *survey;
 	json_t *member; /* In survey->members. */
 };
@@ -373,7 +374,8 @@ verdict(const struct survey *s)
 {
 	if (s->voters_up <= s->voters / 2)
 		return "no-quorum";
-	return s->voters_up == s->voters && !s->ailing ? "healthy" : "degraded";
+	return s->voters_up == s->voters && !s->unhealthy ? "healthy"
+							  : "degraded";
 }
 
 static void
@@ -403,7 +405,7 @@ note_member(struct survey *s, json_t *member, json_t *status, const char *why)
 	put(member, "status", status ? status : json_null());
 	s->voters += voter;
 	s->voters_up += voter && status;
-	s->ailing += json_is_string(json_object_get(status, "error"));
+	s->unhealthy += json_is_string(json_object_get(status, "error"));
 	s->waiting--;
 }
 
@@ -411,7 +413,7 @@ static void
 on_answer(void *user, struct outbound_call *call,
 	  const struct outbound_reply *reply)
 {
-	struct question *q = user;
+	struct survey_call *q = user;
 	struct survey *s = q->survey;
 	const char *why = reply->why;
 	struct rk_error err;
@@ -420,7 +422,7 @@ on_answer(void *user, struct outbound_call *call,
 	(void)call;
 	if (reply->outcome == OUTBOUND_OK &&
 	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
-		why = "its answer is no status";
+		why = "its reply is not a status";
 	note_member(s, q->member, status, status ? NULL : why);
 	mem_free(q);
 	if (!s->waiting)
@@ -440,14 +442,14 @@ ask(struct survey *s, json_t *member, rk_id id)
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.done = on_answer,
 	};
-	struct question *q;
+	struct survey_call *q;
 
 	if (id == n->self.id) {
 		note_member(s, member, status_object(n), NULL);
 		return;
 	}
 	q = mem_alloc(1, sizeof *q);
-	*q = (struct question){.survey = s, .member = member};
+	*q = (struct survey_call){.survey = s, .member = member};
 	request.user = q;
 	outbound_start(n->out, &request);
 }

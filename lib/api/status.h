@@ -1,4 +1,4 @@
-/* status.h - what a member reports of itself and of its cluster. */
+/* status.h - what a member reports about itself and its cluster. */
 
 #ifndef API_STATUS_H
 #define API_STATUS_H
@@ -33,11 +33,11 @@ const char *status_trust_error(const struct node *n);
 
 /* ---- GET /v1/recent ---- */
 
-/* Append the memory of this member. */
+/* Append this member's recent samples and events. */
 void recent_write(const struct node *n, struct bytes *out);
 void recent_handle(struct node *n, struct inbound_request *r);
 
-/* ---- GET /: the state of the cluster for people ---- */
+/* ---- GET /: the status page ---- */
 
 void pages_open(struct node *n);
 void pages_close(struct node *n);

@@ -106,7 +106,7 @@ struct view {
 	const struct meters *meters;
 	struct core_status core;
 	struct bytes *out;
-	const char *name;                   /* Of the present family. */
+	const char *name;                   /* Of the current family. */
 	char labels[LIMIT_URL_BYTES + 128]; /* Of its next sample. */
 };
 
@@ -165,7 +165,7 @@ histogram(struct view *v, const char *name, const struct histogram *h,
 	exposition_histogram(v->out, name, "", h);
 }
 
-/* ---- where Raft stands ---- */
+/* ---- the state of Raft ---- */
 
 static void
 print_self(struct view *v)
@@ -188,8 +188,8 @@ print_self(struct view *v)
 	}
 }
 
-/* Every member tells who the members are. So it is also known which one is
- * missing if that, or the leader, does not answer. */
+/* Every member lists all members. So a missing member can be named even if it,
+ * or the leader, does not answer. */
 static void
 print_members(struct view *v)
 {

@@ -1,9 +1,9 @@
-/* status_page.c - GET /: the state of the cluster for people.
+/* status_page.c - GET /: the status page of the cluster.
  *
- * The member asks all others how they are, as raft-status does, and then the
- * leader for its memory of the last minutes: only that knows how long appends
- * take and how far followers lag. Whoever asks for the page in the meantime
- * gets the same one, so many people who look do not mean more questions. */
+ * The member asks all others for their status, as raft-status does, and then
+ * the leader for its recent samples: only the leader knows how long appends
+ * take and how far followers lag. Clients that request the page meanwhile get
+ * the same one, so more viewers cause no more requests. */
 
 #include "api/status.h"
 #include "base/clock.h"
@@ -14,10 +14,11 @@
 #include "wire/codec_status.h"
 #include "wire/fields.h"
 
-/* Time limit for the leader's memory; without it, the own one is shown. */
+/* Time limit for the leader's samples; without them, this member's are
+ * shown. */
 #define RECENT_MS 1000
 
-/* The newest entries are in so many bytes, or are not shown. */
+/* The newest entries are shown only as far as they fit into this many bytes. */
 #define NEWEST_BYTES (256U << 10)
 
 struct viewer {
@@ -26,10 +27,10 @@ struct viewer {
 };
 
 struct pages {
-	struct viewer *viewers; /* Who waits for the page. */
+	struct viewer *viewers; /* Clients that wait for the page. */
 	size_t count;
 	size_t cap;
-	struct census *census; /* NULL: nobody is asked now. */
+	struct census *census; /* NULL: no census is running. */
 	struct rk_cluster_status *status;
 };
 
@@ -46,7 +47,7 @@ pages_close(struct node *n)
 	mem_free(n->pages);
 }
 
-/* What viewers get. */
+/* The replies, which all viewers share. */
 struct answers {
 	struct bytes page;
 	struct bytes policy; /* For the page; ended by a NUL. */
@@ -83,9 +84,9 @@ answer_terminal(struct node *n, struct inbound_request *r, struct answers *a,
 	reply_send(n, r, 200, "text/plain; charset=utf-8", &body);
 }
 
-/* All get copies of the same. To write the page takes a millisecond or more: if
- * it were written for each of a thousand viewers, the others would elect
- * another leader in the meantime. */
+/* All viewers get copies. Writing the page takes a millisecond or more: if it
+ * were written for each of a thousand viewers, the others would elect another
+ * leader in the meantime. */
 static void
 answer_all(struct node *n, const struct viewer *viewers, size_t count,
 	   const struct view *view)
@@ -125,8 +126,8 @@ describe_self(struct node *n, struct rk_member_status *self)
 	self->json = (char *)text.data;
 }
 
-/* Answer everybody who waits. `recent` is the leader's memory, or the own
- * one. */
+/* Answer all viewers. `recent` is the leader's GET /v1/recent, or this
+ * member's. */
 static void
 finish(struct node *n, const json_t *recent)
 {
@@ -231,7 +232,7 @@ ask_all(struct node *n)
 	struct bytes own = {0};
 	size_t i;
 
-	/* Another cluster may have got the address of a lost member. */
+	/* Another cluster may have taken over the address of a lost member. */
 	p->census =
 		census_new(&(struct census_options){.out = n->out,
 						    .lane = LANE_STATUS,

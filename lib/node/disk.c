@@ -1,4 +1,4 @@
-/* disk.c - give the writer what the core wants to have on disk. */
+/* disk.c - pass the core's persist effects to the writer. */
 
 #include <assert.h>
 #include <string.h>
@@ -17,8 +17,9 @@
 /* Pause after the next segment could not be prepared. */
 #define SEGMENT_RETRY_MS 10000
 
-/* When nothing was written for so long, a newer commit index is. That is just
- * before the writer would prove the last batch, which this one does as well. */
+/* When nothing was written for this long, a newer commit index is written. That
+ * is just before the writer would prove the last batch, which this one does as
+ * well. */
 #define NOTE_MS (WRITER_IDLE_MS - 20)
 
 /* A chunk that an operation uses, until that is on disk. */
@@ -242,7 +243,7 @@ done_segment(struct job *job)
 	struct segment_job *s = (struct segment_job *)job;
 
 	/* This is not fatal: the writer then makes the segment itself, but
-	 * slower. Of little space the trace warns elsewhere. */
+	 * slower. Low space is reported elsewhere. */
 	if (s->job.rc != RK_OK && s->job.rc != RK_REJECTED)
 		trace_line(s->job.node->trace, TRACE_WARNING, "%s",
 			   s->job.err.text);

@@ -1,12 +1,12 @@
-/* disk.h - give the writer what the core wants to have on disk. */
+/* disk.h - pass the core's persist effects to the writer. */
 
 #ifndef NODE_DISK_H
 #define NODE_DISK_H
 
 #include "node/node.h"
 
-/* Queue what the core wants to have on disk. `own` is the data of an entry that
- * the core made itself. */
+/* Queue a persist effect. `own` is the data of an entry that the core made
+ * itself. */
 void disk_persist(struct node *n, const struct effect_persist *p,
 		  const struct step_lines *lines, struct slice own);
 void disk_reset(struct node *n, uint64_t seq, struct log_end to,
@@ -20,7 +20,7 @@ void disk_note_commit(struct node *n);
  */
 void disk_tick(struct node *n);
 uint64_t disk_deadline_ms(const struct node *n);
-/* Let the log go on in a new segment, if this one has a batch. */
+/* Continue the log in a new segment, if this one has a batch. */
 void disk_new_segment(struct node *n);
 void disk_collect(struct node *n); /* Handle the writer's results. */
 /* Bytes of the lines that are not on disk yet. */

@@ -27,7 +27,7 @@
  * its size, piece by piece on the janitor's thread. */
 
 /* Save the table when entries with LIMIT_UNSAVED_BYTES, and with this many
- * times the bytes of the table, have come since the last time. */
+ * times the bytes of the table, have arrived since the last time. */
 #define LEAST_TIMES 4
 
 /* About the bytes of a row besides its key. */
@@ -127,7 +127,7 @@ key_save_tick(struct node *n)
 	node_submit(n, &s->job, run_save, done_save);
 }
 
-/* The table was emptied: what was written so far is no use. */
+/* The table was emptied: what was written so far is obsolete. */
 static void
 key_save_drop(struct node *n)
 {
@@ -264,9 +264,10 @@ key_table_applied(struct node *n, struct slice lines, rk_index from,
 }
 
 /* Entries that the table lacks were forgotten. The newest of each key was
- * copied, so all is in what is left, once those copies are applied. */
+ * copied, so the remaining entries are enough, once those copies are
+ * applied. */
 static void
-begin_anew(struct node *n, rk_index first)
+rebuild_table(struct node *n, rk_index first)
 {
 	struct key_table *t = &n->table;
 
@@ -287,12 +288,12 @@ catch_up(struct node *n, struct rk_error *err)
 	struct key_table *t = &n->table;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t looked_at = 0;
+	size_t scanned = 0;
 	rk_index end;
 
 	if (t->upto + 1 < history_first(h))
-		begin_anew(n, history_first(h));
-	while (!rc && is_behind(n) && looked_at < PASS_BYTES) {
+		rebuild_table(n, history_first(h));
+	while (!rc && is_behind(n) && scanned < PASS_BYTES) {
 		piece.len = 0;
 		rc = history_read(h, t->upto + 1,
 				  machine_applied(n->machine) + 1, PIECE_BYTES,
@@ -300,7 +301,7 @@ catch_up(struct node *n, struct rk_error *err)
 		if (!rc)
 			rc = note_all(t, (struct slice){piece.data, piece.len},
 				      NULL, err);
-		looked_at += piece.len;
+		scanned += piece.len;
 		t->bytes += piece.len;
 	}
 	bytes_close(&piece);

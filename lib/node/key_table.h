@@ -1,8 +1,8 @@
 /* key_table.h - keep the table of keys up to date with the history.
  *
- * What is applied comes in at once. After a start, or when a snapshot has
- * replaced the history, the table first reads what it lacks, some in each pass.
- * Only requests for keys wait for that. */
+ * Applied entries are added at once. After a start, or when a snapshot has
+ * replaced the history, the table first reads the entries that it lacks, some
+ * in each pass. Only requests for keys wait for that. */
 
 #ifndef NODE_KEY_TABLE_H
 #define NODE_KEY_TABLE_H

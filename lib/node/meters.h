@@ -37,9 +37,9 @@ struct histogram {
 
 void histogram_add(struct histogram *h, uint64_t value);
 
-/* The value that so many percent of the values reach at most, estimated within
- * the bounds. Only what was added since `before`, a copy of `now`, counts;
- * `*count` is the number of these values. 0 if there are none. */
+/* The percentile `percent`, interpolated between the bounds. Only what was
+ * added since `before`, a copy of `now`, counts; `*count` is the number of
+ * these values. 0 if there are none. */
 uint64_t histogram_quantile(const struct histogram *now,
 			    const struct histogram *before, unsigned percent,
 			    uint64_t *count);
@@ -109,7 +109,8 @@ struct meters_end {
 };
 void meters_ended(struct meters *m, const struct meters_end *end);
 
-/* Count a request of a client that was proposed so long ago, and is applied. */
+/* Count a request of a client that is applied, `elapsed_us` after it was
+ * proposed. */
 void meters_appended(struct meters *m, uint64_t elapsed_us);
 
 /* Count a batch, if it was written. */

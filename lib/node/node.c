@@ -1,4 +1,4 @@
-/* node.c - the step of a member, and its end. */
+/* node.c - step a member's core, and handle fatal errors. */
 
 #include <assert.h>
 #include <stdio.h>

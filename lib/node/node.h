@@ -71,8 +71,8 @@ struct step_extra {
 	struct slice erase;
 };
 
-/* From this size on, lines are kept in the buffer in which they came. A copy of
- * fewer bytes costs less than the unused end of such a buffer. */
+/* From this size on, lines are kept in the buffer in which they arrived. A copy
+ * of fewer bytes costs less than the unused end of such a buffer. */
 #define KEEP_LINES_BYTES (32U << 10)
 
 /* The disk space for a request that is larger than the space that the log
@@ -121,7 +121,8 @@ struct place {
 	rk_index applied;
 };
 
-/* Which version of the cluster each member has said to know in `term`. */
+/* Which version of the cluster each member has reported as supported in
+ * `term`. */
 struct versions {
 	rk_term term;
 	size_t count;
@@ -134,7 +135,7 @@ struct applying {
 	rk_index to;         /* Entries before this one are committed. */
 	bool is_paused;      /* While a snapshot is being installed. */
 	struct bytes slice;  /* Lines that are being applied. */
-	rk_index told;       /* Readers were told of the entries up to here. */
+	rk_index told;       /* Readers were woken for entries up to here. */
 	bool is_unwritten;   /* The history's disk is full... */
 	uint64_t retry_ms;   /* ...and is tried again at this time. */
 	bool is_unreceived;  /* It is too full for the leader's snapshot. */
@@ -145,8 +146,8 @@ struct applying {
 /* The history on its way from the page cache to the disk: writeback.c. */
 struct writing_back {
 	uint64_t bytes; /* On disk. */
-	bool is_busy;   /* The janitor does it now. */
-	bool is_lost; /* It failed. The janitor's: its jobs have the address. */
+	bool is_busy;   /* The janitor is at work. */
+	bool is_lost;   /* It failed. Only janitor jobs use this. */
 };
 
 /* The next segment of the log, which the janitor makes ahead of time. */
@@ -158,11 +159,11 @@ struct next_segment {
 /* Entries that are copied before they are forgotten: api/keep_keys.c. */
 struct keeping {
 	rk_index first; /* All before this one are to be forgotten; 0: none. */
-	size_t row;     /* The next row of the table of keys to look at. */
+	size_t row;     /* The next row of the table of keys to examine. */
 	bool is_found;  /* Some row was not ready yet. */
 };
 
-/* Copies of entries, as far as they were looked for: api/forget.c. */
+/* Copies of entries, as far as they were searched for: api/forget.c. */
 struct copies {
 	struct copy {
 		rk_index was;
@@ -176,8 +177,8 @@ struct copies {
 /* The setting `keep`: api/forget.c. */
 struct forgetting {
 	uint64_t next_ms; /* Not before this time. */
-	bool is_told;     /* The trace says why it is not obeyed. */
-	uint64_t mend_ms; /* Damage is in the way: look again then. */
+	bool is_told;     /* The trace says why it is not enforced. */
+	uint64_t mend_ms; /* The history is damaged: retry then. */
 	struct keeping keeping;
 	uint64_t squeezed; /* Bytes of copies since the disks are full. */
 };
@@ -194,7 +195,7 @@ enum reclaim_stage {
 struct reclaiming {
 	rk_index taken_first; /* Where the newest own snapshot begins. */
 	enum reclaim_stage stage;
-	rk_index first; /* The entries before this one go in this round... */
+	rk_index first; /* The entries before this one are dropped now... */
 	bool is_behind; /* ...and no snapshot is without all forgotten ones. */
 	bool is_tight;  /* The disk is full, so the reserve is used. */
 	uint64_t
@@ -205,7 +206,7 @@ struct reclaiming {
 	uint64_t header_bytes; /* About those of the last snapshot. */
 	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
 	uint64_t refill_ms;    /* It gets more, but not before this time. */
-	bool is_busy;          /* The janitor does that now. */
+	bool is_busy;          /* The janitor is at work. */
 };
 
 /* Committed entries that a leader lacks: members/same_log.c. */
@@ -232,10 +233,10 @@ struct erasing {
 	struct erased_list noted; /* In DIR/erasing. */
 	bool is_used;             /* Some data were erased, ever. */
 	bool is_in_log;  /* Others may be in the log, and are not noted yet. */
-	rk_index learnt; /* The leader's last snapshot that was looked at. */
+	rk_index learnt; /* The leader's last snapshot that was examined. */
 	enum erasing_stage stage;
 	bool is_busy;      /* The janitor removes files now. */
-	uint64_t retry_ms; /* Look again then. */
+	uint64_t retry_ms; /* Check again then. */
 	uint64_t seq;      /* Until this is on disk, the data may be written. */
 	uint64_t segment;  /* The newest one that may have the data; 0: that is
 			    * not known yet. */
@@ -243,7 +244,7 @@ struct erasing {
 };
 
 /* Functions that node_step() calls before and after each step of the core. They
- * are in server/server.c, as they use the directories above this one. */
+ * are in server/server.c, as they use the modules above this one. */
 struct node_duties {
 	/* Add to the event what the core cannot know. */
 	void (*prepare)(struct node *n, struct event *ev);
@@ -254,11 +255,11 @@ struct node_duties {
 	void (*finish)(struct node *n);
 };
 
-/* How this member ends. If it is told to stop, it answers its requests first.
- * If its log cannot be read, it hands over leadership first. If it cannot go
- * on, it ends after this pass. */
+/* How this member ends. If it is asked to stop, it answers its requests first.
+ * If its log cannot be read, it hands over leadership first. If it cannot
+ * continue, it ends after this pass. */
 struct ending {
-	bool is_stopping;        /* It was told to stop; see server/serve.c. */
+	bool is_stopping;        /* It was asked to stop; see server/serve.c. */
 	struct rk_error retired; /* The error in node_retire(); or RK_OK. */
 	/* When that ends at the latest; 0: not begun. */
 	uint64_t retire_ms;
@@ -275,8 +276,8 @@ struct key_saving {
 	bool is_loaded;
 	struct key_writer *writer; /* While it is written. */
 	bool is_begun;
-	bool is_busy;   /* The janitor does it now. */
-	bool is_void;   /* What was written is no use. */
+	bool is_busy;   /* The janitor is at work. */
+	bool is_void;   /* What was written is obsolete. */
 	size_t row;     /* The next one to write. */
 	rk_index from;  /* As in the file. */
 	uint64_t bytes; /* As in the table, when it began. */
@@ -299,8 +300,8 @@ struct key_table {
 
 /* The leases of keys, while this member leads: api/append_keyed.c. */
 struct leasing {
-	rk_term term;     /* All have an end since this term. */
-	uint64_t next_ms; /* When the next one ends. */
+	rk_term term;     /* All have a deadline since this term. */
+	uint64_t next_ms; /* When the next one expires. */
 };
 
 /* Why a member lacks entries that it may have confirmed: put_back.c. */
@@ -359,7 +360,7 @@ struct node {
 	struct writer *writer;
 	struct janitor *janitor;
 	struct trust *trust; /* NULL: nothing is encrypted. */
-	uint64_t renew_ms;   /* When to look at the own certificate. */
+	uint64_t renew_ms;   /* When to check its own certificate. */
 	/* Why `trust` is older than its files; or "". */
 	char trust_error[160];
 	bool has_revoked; /* There was a list of revoked certificates. */

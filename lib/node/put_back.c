@@ -1,5 +1,4 @@
-/* put_back.c - members whose data directory was put back to an earlier
- * state. */
+/* put_back.c - members whose data directory was restored from an old copy. */
 
 #include "node/put_back.h"
 
@@ -31,7 +30,7 @@ put_back_read(struct node *n, struct rk_error *err)
 }
 
 static enum rk_code
-write_down(const struct node *n, struct log_end owed, struct rk_error *err)
+save(const struct node *n, struct log_end owed, struct rk_error *err)
 {
 	struct bytes line = {.data = NULL};
 	enum rk_code rc;
@@ -54,7 +53,7 @@ note(const struct node *n, struct log_end owed)
 {
 	struct rk_error err;
 
-	if (write_down(n, owed, &err))
+	if (save(n, owed, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
 	if (owed.index && n->debt != DEBT_PUT_BACK)
 		return;
@@ -71,7 +70,7 @@ note(const struct node *n, struct log_end owed)
 
 /* The core cannot drop a debt, so the member starts again without it. */
 static void
-give_up_torn(struct node *n)
+expire_torn_debt(struct node *n)
 {
 	uint64_t most_ms = PUT_BACK_TORN_TIMEOUTS *
 			   n->settings.core.election_timeout_max_ms;
@@ -79,7 +78,7 @@ give_up_torn(struct node *n)
 
 	if (n->debt != DEBT_TORN || core_leader(n->core) ||
 	    n->now_ms < n->started_ms + most_ms || n->ending.retired.code ||
-	    write_down(n, (struct log_end){0, 0}, &err))
+	    save(n, (struct log_end){0, 0}, &err))
 		return;
 	error_set(&err, RK_CORRUPT,
 		  "no leader has sent what the torn write may have had");
@@ -92,7 +91,7 @@ put_back_follow(struct node *n)
 	struct log_end owed = core_owed(n->core);
 
 	if (owed.index == n->owed.index && owed.term == n->owed.term) {
-		give_up_torn(n);
+		expire_torn_debt(n);
 		return;
 	}
 	n->owed = owed;
@@ -109,9 +108,9 @@ put_back_owe(struct node *n, struct log_end owed, enum debt debt,
 {
 	if (vote_may_grant(owed, n->owed))
 		owed = n->owed;
-	/* An earlier debt that does not end must not become one that does. */
+	/* An earlier debt that never expires must not become one that does. */
 	n->debt = n->owed.index && n->debt != DEBT_TORN ? DEBT_DAMAGED : debt;
-	if (write_down(n, owed, err))
+	if (save(n, owed, err))
 		return err->code;
 	n->owed = owed;
 	trace_line(n->trace, TRACE_WARNING,

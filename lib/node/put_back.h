@@ -1,4 +1,4 @@
-/* put_back.h - members whose data directory was put back to an earlier state.
+/* put_back.h - members whose data directory was restored from an old copy.
  *
  * This happens when somebody restores a backup of the machine or the file
  * system. The core detects it (see core_owed()). The functions here store this
@@ -11,8 +11,8 @@
 
 /* After a power cut, the last write may have been acknowledged and then
  * damaged. But nearly always it was just unfinished, and a member that is gone
- * for good must not stop the others. So DEBT_TORN ends after so many election
- * timeouts, if there is no leader. */
+ * for good must not stop the others. So DEBT_TORN expires after this many
+ * election timeouts, if there is no leader. */
 #define PUT_BACK_TORN_TIMEOUTS 100
 
 /* Call this at the start: it sets n->owed, for struct core_start. */

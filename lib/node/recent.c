@@ -1,4 +1,4 @@
-/* recent.c - what a member remembers of the last minutes, for people. */
+/* recent.c - samples and events of the last minutes, for operators. */
 
 #include <assert.h>
 #include <stdarg.h>
@@ -65,8 +65,8 @@ recent_note(struct recent *r, const struct recent_event *event)
 }
 
 static void __attribute__((format(printf, 4, 5)))
-say(struct node *n, enum recent_kind kind, rk_id member, const char *format,
-    ...)
+add_event(struct node *n, enum recent_kind kind, rk_id member,
+	  const char *format, ...)
 {
 	struct recent_event event = {.at_ms = clock_boot_ms(),
 				     .kind = kind,
@@ -81,7 +81,7 @@ say(struct node *n, enum recent_kind kind, rk_id member, const char *format,
 }
 
 static void
-see_leader(struct node *n, struct recent_seen *seen)
+check_leader(struct node *n, struct recent_seen *seen)
 {
 	rk_id leader = core_leader(n->core);
 	rk_term term = core_term(n->core);
@@ -91,10 +91,11 @@ see_leader(struct node *n, struct recent_seen *seen)
 	seen->leader = leader;
 	seen->leader_term = term;
 	if (leader)
-		say(n, RECENT_LEADER, leader,
-		    "member %" PRIu64 " leads in term %" PRIu64, leader, term);
+		add_event(n, RECENT_LEADER, leader,
+			  "member %" PRIu64 " leads in term %" PRIu64, leader,
+			  term);
 	else
-		say(n, RECENT_NO_LEADER, 0, "no leader is known");
+		add_event(n, RECENT_NO_LEADER, 0, "no leader is known");
 }
 
 static void
@@ -113,7 +114,7 @@ list_ids(char *text, size_t size, const char *name, const struct id_set *set)
 }
 
 static void
-see_members(struct node *n, struct recent_seen *seen)
+check_members(struct node *n, struct recent_seen *seen)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 	char text[RECENT_TEXT_BYTES] = "";
@@ -129,11 +130,11 @@ see_members(struct node *n, struct recent_seen *seen)
 	seen->members = at->configuration;
 	list_ids(text, sizeof text, "voter", &at->configuration.voters);
 	list_ids(text, sizeof text, "learner", &at->configuration.learners);
-	say(n, RECENT_MEMBERS, 0, "%s", text);
+	add_event(n, RECENT_MEMBERS, 0, "%s", text);
 }
 
 static void
-see_contacts(struct node *n, struct recent_seen *seen)
+check_contacts(struct node *n, struct recent_seen *seen)
 {
 	struct id_set before = seen->down;
 	size_t i;
@@ -143,19 +144,19 @@ see_contacts(struct node *n, struct recent_seen *seen)
 	seen->down = n->down;
 	for (i = 0; i < before.count; i++) {
 		if (!id_set_contains(&n->down, before.ids[i]))
-			say(n, RECENT_BACK, before.ids[i],
-			    "member %" PRIu64 " is back", before.ids[i]);
+			add_event(n, RECENT_BACK, before.ids[i],
+				  "member %" PRIu64 " is back", before.ids[i]);
 	}
 	for (i = 0; i < n->down.count; i++) {
 		if (!id_set_contains(&before, n->down.ids[i]))
-			say(n, RECENT_LOST, n->down.ids[i],
-			    "member %" PRIu64 " cannot be reached",
-			    n->down.ids[i]);
+			add_event(n, RECENT_LOST, n->down.ids[i],
+				  "member %" PRIu64 " cannot be reached",
+				  n->down.ids[i]);
 	}
 }
 
 static void
-see_disk(struct node *n, struct recent_seen *seen)
+check_disk(struct node *n, struct recent_seen *seen)
 {
 	char text[FULLNESS_TEXT_BYTES];
 	bool is_full = space_is_out(n), is_low = fullness_warns(n, text);
@@ -168,24 +169,25 @@ see_disk(struct node *n, struct recent_seen *seen)
 	else if (!is_full && !is_low && (seen->is_full || seen->is_low))
 		what = "the disk has enough free space again";
 	if (what)
-		say(n, RECENT_DISK, n->self.id, "member %" PRIu64 ": %s",
-		    n->self.id, what);
+		add_event(n, RECENT_DISK, n->self.id, "member %" PRIu64 ": %s",
+			  n->self.id, what);
 	seen->is_full = is_full;
 	seen->is_low = is_low;
 }
 
 static void
-see_log(struct node *n, struct recent_seen *seen, rk_index snapshot)
+check_log(struct node *n, struct recent_seen *seen, rk_index snapshot)
 {
 	rk_index kept = history_first(machine_history(n->machine));
 
 	if (snapshot > seen->snapshot)
-		say(n, RECENT_SNAPSHOT, n->self.id,
-		    "member %" PRIu64 " has a snapshot up to entry %" PRIu64,
-		    n->self.id, snapshot);
+		add_event(n, RECENT_SNAPSHOT, n->self.id,
+			  "member %" PRIu64
+			  " has a snapshot up to entry %" PRIu64,
+			  n->self.id, snapshot);
 	if (kept > seen->kept)
-		say(n, RECENT_FORGOTTEN, 0,
-		    "entries before %" PRIu64 " are forgotten", kept);
+		add_event(n, RECENT_FORGOTTEN, 0,
+			  "entries before %" PRIu64 " are forgotten", kept);
 	seen->snapshot = snapshot;
 	seen->kept = kept;
 }
@@ -222,7 +224,7 @@ take_sample(struct node *n, const struct core_status *s)
 	for (i = 0; i < s->stream_count; i++) {
 		uint64_t lag = s->last.index - s->streams[i].match;
 
-		/* It has not told this leader yet what it has. */
+		/* This leader does not know its match index yet. */
 		if (!s->streams[i].match)
 			continue;
 		sample->has_lag = true;
@@ -238,7 +240,7 @@ take_sample(struct node *n, const struct core_status *s)
 	r->seen.append = n->meters->append;
 }
 
-/* The first look is at what there was before this process. */
+/* The first tick notes the state from before this process started. */
 static void
 begin(struct node *n, const struct core_status *s)
 {
@@ -248,8 +250,8 @@ begin(struct node *n, const struct core_status *s)
 	seen->members = s->configuration.configuration;
 	seen->snapshot = s->snapshot.last.index;
 	seen->kept = history_first(machine_history(n->machine));
-	say(n, RECENT_START, n->self.id, "member %" PRIu64 " was started",
-	    n->self.id);
+	add_event(n, RECENT_START, n->self.id, "member %" PRIu64 " was started",
+		  n->self.id);
 }
 
 void
@@ -264,10 +266,10 @@ recent_tick(struct node *n)
 			begin(n, &s);
 		r->next_ms = n->now_ms + RECENT_EVERY_MS;
 		take_sample(n, &s);
-		see_log(n, &r->seen, s.snapshot.last.index);
-		see_disk(n, &r->seen);
+		check_log(n, &r->seen, s.snapshot.last.index);
+		check_disk(n, &r->seen);
 	}
-	see_members(n, &r->seen);
-	see_contacts(n, &r->seen);
-	see_leader(n, &r->seen);
+	check_members(n, &r->seen);
+	check_contacts(n, &r->seen);
+	check_leader(n, &r->seen);
 }

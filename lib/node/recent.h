@@ -1,4 +1,4 @@
-/* recent.h - what a member remembers of the last minutes, for people.
+/* recent.h - samples and events of the last minutes, for operators.
  *
  * A sample every two seconds, and the last events. The memory is allocated once
  * and never grows, and no timer wakes the member for it. */
@@ -29,8 +29,8 @@ struct recent_sample {
 	rk_index commit;
 	uint64_t appends; /* Requests that were answered since the last one. */
 	uint64_t append_p99_us; /* Of these. */
-	/* The most entries that a follower lacks, of those that have told this
-	 * leader what they have. */
+	/* The most entries that a follower lacks, of those whose match index
+	 * this leader knows. */
 	bool has_lag; /* There are any. */
 	uint64_t lag;
 };
@@ -51,7 +51,7 @@ struct recent_event {
 	uint64_t at_ms; /* The same. */
 	enum recent_kind kind;
 	rk_term term;
-	rk_id member; /* Whom it is about; 0: nobody in particular. */
+	rk_id member; /* Its subject; 0: no particular member. */
 	char text[RECENT_TEXT_BYTES];
 };
 
@@ -80,17 +80,17 @@ struct recent {
 };
 
 void recent_open(struct node *n);
-void recent_close(struct node *n); /* `r` may be NULL. */
+void recent_close(struct node *n);
 
-/* Call this at the end of each pass: notes what has changed. */
+/* Note the changes since the last call. */
 void recent_tick(struct node *n);
 
 /* Sample `i`; 0 is the oldest. */
 const struct recent_sample *recent_sample_at(const struct recent *r, size_t i);
 
-/* Remember an event; the oldest one goes if there are too many. Of snapshots,
- * and of what is forgotten, only the newest is kept: there may be one every few
- * seconds. */
+/* Remember an event; the oldest one is dropped if there are too many. Of the
+ * events for snapshots and for forgotten entries only the newest is kept: there
+ * may be one every few seconds. */
 void recent_note(struct recent *r, const struct recent_event *event);
 
 /* As in GET /v1/recent. */

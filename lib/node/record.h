@@ -4,8 +4,8 @@
  * The lines are those of event_text.h. Each is written before the step, and so
  * before any message that the step sends. So a member that is killed lacks no
  * step, and if all members of a machine write to one file, the steps are there
- * in their order. The file is only for finding errors: if it cannot be written,
- * the recording ends, and the member goes on. */
+ * in their order. The file is only for debugging: if it cannot be written, the
+ * recording ends, and the member keeps running. */
 
 #ifndef NODE_RECORD_H
 #define NODE_RECORD_H

@@ -58,7 +58,7 @@ struct row {
 #define DAY_MS    UINT64_C(86400000)
 #define GIB       (UINT64_C(1) << 30)
 
-/* A member that is only slow, or starts again, must not be removed. */
+/* A member that is only slow, or restarts, must not be removed. */
 #define SILENCE_TIMES 10
 
 #define KEEP_LEAST_BYTES (1U << 20)
@@ -122,7 +122,7 @@ static const struct row rows[] = {
 	{"max-entry-bytes", KIND_BYTES, "1MiB", 1, LIMIT_ENTRY_BYTES,
 	 "largest entry", AT(max_entry_bytes)},
 	{"max-uncommitted-bytes", KIND_BYTES, "64MiB", 4096, GIB,
-	 "appends beyond it are told to wait", AT(core.max_uncommitted_bytes)},
+	 "appends beyond it must be retried", AT(core.max_uncommitted_bytes)},
 	{"scrub", KIND_DURATION, "7d", 0, 366 * DAY_MS,
 	 "verify all entries once in this period; 0: never", AT(scrub_ms)},
 	{"keep", KIND_KEEP, "0", 0, LIMIT_NUMBER,
@@ -170,7 +170,7 @@ parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 	if ((*bytes && *bytes < KEEP_LEAST_BYTES) ||
 	    (*ms && *ms < KEEP_LEAST_MS))
 		return error_set(err, RK_USAGE,
-				 "%s is too little: at least 1MiB or 1s", text);
+				 "%s is too small: at least 1MiB or 1s", text);
 	return RK_OK;
 }
 

@@ -97,7 +97,7 @@ read_value(char **text, struct rk_error *err)
 		return RK_OK;
 	error_set(err, RK_USAGE, "'%.64s' has typographic quotes or blanks",
 		  *text);
-	return error_hint(err, "type them anew; if they are meant, put \" "
+	return error_hint(err, "retype them; if they are intended, put \" "
 			       "around the value");
 }
 

@@ -1,12 +1,12 @@
 /* space.c - disk space: warn before a disk is full; when it is, refuse entries,
  * and let another member lead.
  *
- * A member whose disk is full still votes, and stores the entries that are on
- * their way, as its log has reserved space for them. Each of its replies tells
- * the leader that the disk is full. When entries could not be committed any
- * more, the leader accepts no new ones. So all members can store the entries
- * that it has accepted, their logs become equal, and the next leader can store
- * the first entry of its term. */
+ * A member whose disk is full still votes, and stores the entries in flight, as
+ * its log has reserved space for them. Each of its replies tells the leader
+ * that the disk is full. When entries could not be committed any more, the
+ * leader accepts no new ones. So all members can store the entries that it has
+ * accepted, their logs become equal, and the next leader can store the first
+ * entry of its term. */
 
 #include <stdio.h>
 #include <string.h>
@@ -23,16 +23,16 @@
 /* At least the bytes of a record's head and padding. */
 #define RECORD_MOST_BYTES 64
 
-/* Where another member has space again, this one often has, too, and sees it
+/* If another member has space again, this one often has, too, and notices
  * within this time. */
 #define SEEN_MS 1000
 
-/* Within so many intervals between heartbeats, all members have reported
- * whether they have space. */
+/* Within this many heartbeat intervals, all members have reported whether they
+ * have space. */
 #define REPORTS 3
 
 static uint64_t
-heard_ms(const struct node *n)
+report_ms(const struct node *n)
 {
 	return REPORTS * n->settings.core.heartbeat_interval_ms;
 }
@@ -54,7 +54,7 @@ space_note(struct node *n, bool *state, bool is_full, const char *why)
 	if (is_full && !was_out)
 		trace_line(n->trace, TRACE_ERROR,
 			   "the disk is full: %s; entries are refused until "
-			   "there is space; votes and reads go on",
+			   "there is space; votes and reads continue",
 			   why);
 	if (was_out && !space_is_out(n))
 		trace_line(n->trace, TRACE_WARNING, "the disk has space again");
@@ -65,7 +65,7 @@ space_note(struct node *n, bool *state, bool is_full, const char *why)
 /* Whether the core would probably append entries of `m`. It needs no space for
  * entries that it refuses or has already. */
 static bool
-brings_entries(const struct node *n, const struct message_append *a)
+has_new_entries(const struct node *n, const struct message_append *a)
 {
 	rk_term before = core_term_at(n->core, a->prev.index);
 
@@ -78,7 +78,7 @@ brings_entries(const struct node *n, const struct message_append *a)
 /* Whether the entries are from clients. The log has other space for a leader's
  * own entries. */
 static bool
-is_of_clients(const struct message_append *a, struct slice lines)
+has_client_entries(const struct message_append *a, struct slice lines)
 {
 	const uint8_t *text = lines.data;
 	struct line line;
@@ -102,8 +102,8 @@ space_turn_down(struct node *n, struct inbound_request *r,
 	size_t bytes = lines.len + disk_waiting_bytes(n);
 
 	if (!n->disk.full || m->type != MESSAGE_APPEND ||
-	    !brings_entries(n, &m->as.append) ||
-	    !is_of_clients(&m->as.append, lines) ||
+	    !has_new_entries(n, &m->as.append) ||
+	    !has_client_entries(&m->as.append, lines) ||
 	    bytes + m->as.append.count * RECORD_MOST_BYTES <= n->disk.room)
 		return false;
 	reply_problem(n, r, PROBLEM_DISK_FULL, NULL,
@@ -205,7 +205,7 @@ space_refuses(const struct node *n, char why[256])
 /* Of the voters with space and all committed entries, find the one that has
  * most entries; 0: there is none. */
 static rk_id
-find_roomy(const struct node *n)
+find_voter_with_space(const struct node *n)
 {
 	const struct id_set *voters =
 		&core_configuration(n->core)->configuration.voters;
@@ -231,7 +231,8 @@ find_roomy(const struct node *n)
 rk_id
 space_heir(const struct node *n)
 {
-	return space_is_out(n) && node_is_leader(n) ? find_roomy(n) : 0;
+	return space_is_out(n) && node_is_leader(n) ? find_voter_with_space(n)
+						    : 0;
 }
 
 bool
@@ -241,13 +242,13 @@ space_may_come(const struct node *n, uint64_t since_ms)
 		return false;
 	if (space_is_out(n))
 		return space_heir(n) != 0;
-	return n->now_ms < since_ms + heard_ms(n);
+	return n->now_ms < since_ms + report_ms(n);
 }
 
 rk_id
 space_successor(const struct node *n)
 {
-	return n->space.full.count ? find_roomy(n) : 0;
+	return n->space.full.count ? find_voter_with_space(n) : 0;
 }
 
 /* A leader whose disk is full refuses all entries, so hand over leadership to a
@@ -264,7 +265,7 @@ space_tick(struct node *n)
 	}
 	if (!s->since_ms) {
 		s->since_ms = n->now_ms;
-		s->retry_ms = n->now_ms + heard_ms(n);
+		s->retry_ms = n->now_ms + report_ms(n);
 	}
 	ev.as.transfer_to = space_heir(n);
 	if (!ev.as.transfer_to) {
@@ -279,20 +280,20 @@ space_tick(struct node *n)
 	node_step(n, &ev, NULL);
 }
 
-#define LOOK_MS 5000
+#define MEASURE_MS 5000
 
-/* So that somebody can act before the disk is full. */
+/* So that an operator can act before the disk is full. */
 #define LOW_MS (UINT64_C(24) * 3600000)
 /* One of 20 is 5 %, as much as ext4 keeps for root. */
 #define LOW_PART 20
 /* The log takes its space by whole segments, and makes two ahead of time. */
 #define LOW_SEGMENTS 4
 
-/* To end a warning, the disk must be better by a quarter: else each entry could
- * end it and begin it again. */
+/* To end a warning, the disk must be better by a quarter: otherwise each entry
+ * could toggle the warning. */
 #define BETTER(limit) ((limit) + (limit) / 4)
 
-struct look_job {
+struct measure_job {
 	struct node_job job;
 	uint64_t log_bytes;
 	uint64_t history_bytes;
@@ -375,9 +376,9 @@ taken(const char *dir, const char *name)
 }
 
 static void
-run_look(struct job *job)
+run_measure(struct job *job)
 {
-	struct look_job *l = (struct look_job *)job;
+	struct measure_job *l = (struct measure_job *)job;
 
 	l->is_known = file_space(l->job.dir, &l->free_bytes, &l->disk_bytes);
 	if (!l->is_known)
@@ -388,9 +389,9 @@ run_look(struct job *job)
 }
 
 static void
-done_look(struct job *job)
+done_measure(struct job *job)
 {
-	struct look_job *l = (struct look_job *)job;
+	struct measure_job *l = (struct measure_job *)job;
 	struct node *n = l->job.node;
 
 	n->fullness.is_busy = false;
@@ -405,14 +406,14 @@ void
 fullness_tick(struct node *n)
 {
 	struct fullness *f = &n->fullness;
-	struct look_job *l;
+	struct measure_job *l;
 
 	if (f->is_busy || n->now_ms < f->next_ms)
 		return;
 	f->is_busy = true;
-	f->next_ms = n->now_ms + LOOK_MS;
+	f->next_ms = n->now_ms + MEASURE_MS;
 	l = mem_alloc(1, sizeof *l);
-	node_submit(n, &l->job, run_look, done_look);
+	node_submit(n, &l->job, run_measure, done_measure);
 }
 
 static uint64_t

@@ -12,7 +12,7 @@ struct node;
 
 /* ---- full disks ---- */
 
-/* The most bytes that may be on their way to a member's log: as much as the log
+/* The most bytes that may be in flight to a member's log: as much as the log
  * has reserved for them, less the heads of records. A single line may be
  * longer: see struct log_options. */
 #define SPACE_AHEAD_BYTES (7U << 20)
@@ -31,8 +31,8 @@ bool space_is_out(const struct node *n);
 /* Set `*state`, for one of these, to `is_full`, and trace it if it has
  * changed. */
 void space_note(struct node *n, bool *state, bool is_full, const char *why);
-/* Refuse what a leader sends if it is more than the log has room for. False: it
- * is not. */
+/* Refuse a leader's entries if the log has no room for them. False: they were
+ * not refused. */
 bool space_turn_down(struct node *n, struct inbound_request *r,
 		     const struct message *m, struct slice lines);
 /* Note whether the disk of `peer` is full, as its answer says. */
@@ -49,9 +49,9 @@ bool space_is_had(const struct node *n, rk_id id);
 /* For a leader without space: a voter that has space and all committed entries;
  * 0: there is none. */
 rk_id space_heir(const struct node *n);
-/* For a leader that lacks space: whether entries that came at `since_ms` should
- * wait. It is about to hand over to a member with space, or others may have
- * space again, and tell with their next answer. */
+/* For a leader that lacks space: whether entries that arrived at `since_ms`
+ * should wait. It is about to hand over to a member with space, or others may
+ * have space again, and report that in their next reply. */
 bool space_may_come(const struct node *n, uint64_t since_ms);
 /* Write `member 1` or `members 1, 2`; a list that is too long is cut. */
 #define SPACE_NAMES_BYTES 200
@@ -68,12 +68,12 @@ void space_tick(struct node *n);
  *
  *   - the growth of the last day. So a burst does not count as the usual load,
  *     nor does an idle night.
- *   - what each ten minutes of the last hour have brought at least. So a load
- *     that has begun to go on and on does not take a day to be seen, also after
+ *   - the smallest growth in any ten minutes of the last hour. So a new,
+ *     sustained load does not take a day to be noticed, also after
  *     a start.
  *
  * The first ten minutes after a start do not count: the member then applies the
- * end of its log once more, and gets what it has missed. */
+ * end of its log once more, and catches up. */
 
 #define GROWTH_SPAN_MS UINT64_C(600000)
 /* Spans in a day and in an hour. */
@@ -81,7 +81,7 @@ void space_tick(struct node *n);
 #define GROWTH_HOUR 6
 
 /* The result if the data do not grow, if that is not known yet, and for times
- * of more than ten years, which say nothing. */
+ * of more than ten years, which mean nothing. */
 #define GROWTH_NO_TIME UINT64_MAX
 
 /* How much data there were, at the end of each span. */
@@ -106,18 +106,18 @@ uint64_t growth_lasts_ms(const struct growth *g, uint64_t free_bytes);
 #define FULLNESS_TEXT_BYTES 64
 
 struct fullness {
-	uint64_t next_ms;    /* When to look again. */
-	bool is_busy;        /* The janitor looks now. */
-	bool is_known;       /* If not, the next members are 0. */
+	uint64_t next_ms;    /* When to measure again. */
+	bool is_busy;        /* The janitor is measuring. */
+	bool is_known;       /* If not, the next fields are 0. */
 	uint64_t used_bytes; /* Taken by the log and the history. */
 	uint64_t free_bytes; /* That this member may use. */
 	uint64_t disk_bytes; /* What all may use, as df(1) counts it. */
 	uint64_t lasts_ms;   /* GROWTH_NO_TIME: not known. */
 	struct growth growth;
-	bool is_low; /* Since then, the trace has said so. */
+	bool is_low; /* The trace has a warning. */
 };
 
-/* Look at the disk every few seconds. */
+/* Measure the disk every few seconds. */
 void fullness_tick(struct node *n);
 
 /* Note what was found; fullness_tick() calls it. */

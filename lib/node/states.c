@@ -74,8 +74,8 @@ states_exist(const struct node *n)
 	return n->self.saved < LIMIT_NUMBER;
 }
 
-/* What a majority of the voters with a machine has saved; `later`: what it can
- * save, as far as is known. */
+/* The index up to which a majority of the voters with a machine has saved its
+ * state; `later`: can save it, as far as is known. */
 static rk_index
 reached(const struct node *n, bool later)
 {
@@ -144,7 +144,7 @@ states_need(struct node *n, rk_index upto, bool *may_come, struct rk_error *err)
 				  states_saved(n) + 1);
 	}
 	error_set(err, RK_REJECTED,
-		  "%s: an older version, which does not tell whether the "
+		  "%s: an older version, which does not report whether the "
 		  "machine's state is saved",
 		  names);
 	return error_hint(err, "upgrade most members first");

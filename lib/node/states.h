@@ -1,11 +1,10 @@
 /* states.h - how far the members have saved the states of their machines.
  *
- * A machine of the user's own begins with its saved state, and needs all
- * entries behind it. If only the leader had saved its state when older entries
- * are forgotten, and its disk were lost, no machine could begin again. So the
- * leader waits for a majority. Its heartbeats say up to where entries are to be
- * forgotten, so that each member saves its state in time; the answers say how
- * far it has. */
+ * A user's machine starts from its saved state, and needs all entries after it.
+ * If only the leader had saved its state when older entries are forgotten, and
+ * its disk were lost, no machine could restart. So the leader waits for a
+ * majority. Its heartbeats say up to where entries are to be forgotten, so that
+ * each member saves its state in time; the answers say how far it has. */
 
 #ifndef NODE_STATES_H
 #define NODE_STATES_H
@@ -23,7 +22,7 @@ struct states {
 	struct saved_state {
 		rk_id id;
 		bool is_heard;
-		bool is_told;  /* Members of older versions do not tell. */
+		bool is_told;  /* Older versions do not report it. */
 		rk_index upto; /* LIMIT_NUMBER: it has no machine. */
 	} items[LIMIT_MEMBERS];
 };
@@ -40,10 +39,11 @@ bool states_exist(const struct node *n);
 
 /* For a leader: the last entry that no machine needs any more, as a majority of
  * the voters with a machine has saved its state; LIMIT_NUMBER: no voter has a
- * machine. A voter that has not told counts as one that has saved nothing. */
+ * machine. A voter that has not reported counts as one that has saved
+ * nothing. */
 rk_index states_saved(const struct node *n);
 
-/* Have all members save their states up to the entry `upto`, if a majority has
+/* Make all members save their states up to the entry `upto`, if a majority has
  * not. RK_REJECTED: it has not yet, and `err` names those that have not;
  * `*may_come`: it will. */
 RK_CHECKED enum rk_code states_need(struct node *n, rk_index upto,

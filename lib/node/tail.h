@@ -11,7 +11,7 @@
 #include "core/types.h"
 #include "wire/outbound.h"
 
-/* Consecutive lines that came together. They never change. The writer's
+/* Consecutive lines that arrived together. They never change. The writer's
  * operations also have references to a chunk, so it counts them. */
 struct chunk {
 	unsigned refs;

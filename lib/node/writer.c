@@ -32,8 +32,8 @@ struct writer {
 	size_t done_cap;
 	bool stop;
 	int event_fd;
-	struct log *log;     /* The thread's alone. */
-	struct op_list todo; /* The thread's alone. */
+	struct log *log;     /* Only for the thread. */
+	struct op_list todo; /* Only for the thread. */
 	uint64_t asked;      /* Only for the thread: bytes to reserve; or 0. */
 	/* Only for the thread: operations up to this number are on disk. */
 	uint64_t durable;
@@ -86,7 +86,7 @@ static bool
 gather(struct writer *w, bool full, bool stuck)
 {
 	bool idle = false;
-	bool go_on;
+	bool has_work;
 
 	pthread_mutex_lock(&w->lock);
 	if (stuck && !w->stop)
@@ -106,9 +106,9 @@ gather(struct writer *w, bool full, bool stuck)
 	if (w->wanted)
 		w->asked = w->wanted;
 	w->wanted = 0;
-	go_on = (w->todo.count || w->asked || idle) && !(stuck && w->stop);
+	has_work = (w->todo.count || w->asked || idle) && !(stuck && w->stop);
 	pthread_mutex_unlock(&w->lock);
-	return go_on;
+	return has_work;
 }
 
 /* Reserve space after each batch, and from time to time while the disk is

@@ -1,13 +1,13 @@
 /* writer.h - the thread that writes the log to the disk.
  *
- * All operations that come while a batch is being written go into the next
+ * All operations that arrive while a batch is being written go into the next
  * batch, if that does not get too large (see log_batch_count()). So one write
  * and one fdatasync store many entries, without a timer. If the disk is full,
  * the writer tries again until there is space, also if nothing is waiting.
  * After any other failure it writes nothing more.
  *
- * When nothing has come for WRITER_IDLE_MS, an empty batch is written as proof
- * of the last one (see log_wants_proof()). It is reported like any other
+ * When nothing has arrived for WRITER_IDLE_MS, an empty batch is written as
+ * proof of the last one (see log_wants_proof()). It is reported like any other
  * batch. */
 
 #ifndef NODE_WRITER_H
@@ -15,9 +15,9 @@
 
 #include "store/log.h"
 
-/* An append that comes during the sync of a proof has to wait for it. So this
+/* An append that arrives during the sync of a proof has to wait for it. So this
  * time is long compared with a sync, and not a round number, which people would
- * choose for the pause between two appends. If entries come more often than
+ * choose for the pause between two appends. If entries arrive more often than
  * this, no proofs are written. */
 #define WRITER_IDLE_MS 150
 

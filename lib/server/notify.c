@@ -80,14 +80,15 @@ notify_watchdog_ms(void)
 
 /* ---- more time for a start or a stop ---- */
 
-/* The time to ask for. A start that makes no progress for so long is ended. */
+/* The time to ask for. A start that makes no progress for this long is
+ * ended. */
 #define EXTEND_US 90000000
 
 /* If a stop waits longer than this, the disk does not respond any more. */
 #define STOP_MS 600000
 
-/* Fewer bytes than this are no progress: to read /proc/self/io counts as
- * well. */
+/* Fewer bytes than this do not count as progress: reading /proc/self/io counts
+ * as well. */
 #define NOISE_BYTES 65536
 
 #define MB 1000000
@@ -229,7 +230,7 @@ more_time_begin(const char *dir, uint64_t every_ms)
 	pthread_condattr_destroy(&monotonic);
 	if (pthread_create(&m->thread, NULL, work, m) == 0)
 		return m;
-	mem_free(m); /* Go on without asking for more time. */
+	mem_free(m); /* Continue without asking for more time. */
 	return NULL;
 }
 

@@ -1,5 +1,5 @@
-/* secure.c - the certificates of a member: read at its start and when it is
- * told to, and renewed in time. */
+/* secure.c - the certificates of a member: read at startup and on SIGHUP, and
+ * renewed in time. */
 
 #include "server/secure.h"
 
@@ -16,7 +16,7 @@
 #include "tls/cert_dir.h"
 #include "tls/trust.h"
 
-/* ---- a new certificate before the old one ends ---- */
+/* ---- renewing the certificate before it expires ---- */
 
 /* The key stays: then there is one file to replace, and no moment in which key
  * and certificate do not match. */
@@ -27,7 +27,7 @@
 /* Try again after this part of the time that is left. */
 #define RETRY_PART 20
 #define RETRY_MS   1000
-#define LATE_MS    60000 /* Once it has ended. */
+#define LATE_MS    60000 /* Once it has expired. */
 
 /* The certificate, and a request with the same key. */
 static enum rk_code
@@ -52,12 +52,13 @@ read_own(const struct node *n, struct bytes *cert, struct bytes *request,
 
 /* Write the new certificate, if others will accept it. */
 static enum rk_code
-keep(const struct node *n, struct slice cert, struct rk_error *err)
+store_certificate(const struct node *n, struct slice cert, struct rk_error *err)
 {
 	char why[TLS_WHY_BYTES];
 
 	if (!trust_accepts(n->trust, cert, why))
-		return error_set(err, RK_FAILED, "a wrong one came: %s", why);
+		return error_set(err, RK_FAILED, "received an invalid one: %s",
+				 why);
 	return file_replace(n->settings.tls, TLS_CERT, cert, err);
 }
 
@@ -82,7 +83,9 @@ on_answer(void *user, struct outbound_call *call,
 	    json_read(reply->body, LIMIT_JSON_BYTES, &body, &err))
 		return; /* Another member has the authority's key. */
 	if (json_get_text(body, "cert", &cert, &err) ||
-	    keep(n, (struct slice){(const uint8_t *)cert, strlen(cert)}, &err))
+	    store_certificate(
+		    n, (struct slice){(const uint8_t *)cert, strlen(cert)},
+		    &err))
 		warn(n, &err);
 	else
 		secure_again(n);
@@ -114,7 +117,8 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 	bytes_close(&body);
 }
 
-/* Certificates that are named one by one are for others to renew. */
+/* Certificates that are given as single files must be renewed by the
+ * operator. */
 static bool
 is_ours(const struct node *n)
 {
@@ -140,7 +144,8 @@ renew_alone(const struct node *n, struct rk_error *err)
 				   (struct slice){request.data, request.len},
 				   &wish, &cert, err);
 	if (!rc)
-		rc = keep(n, (struct slice){cert.data, cert.len}, err);
+		rc = store_certificate(n, (struct slice){cert.data, cert.len},
+				       err);
 	bytes_close(&old);
 	bytes_close(&request);
 	bytes_close(&cert);
@@ -185,7 +190,7 @@ renew_tick(struct node *n)
 	line_format_time(until_ms, time);
 	if (left_ms < (until_ms - from_ms) / 2)
 		trace_line(n->trace, TRACE_WARNING,
-			   "the certificate ends at %s, and no member has "
+			   "the certificate expires at %s, and no member has "
 			   "renewed it",
 			   time);
 	if (!renew_alone(n, &ignored))
@@ -216,7 +221,8 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 				  files->cert,
 				  own->name[0] ? own->name : "nobody", id);
 		else if (n->has_revoked && access(files->revoked, F_OK) < 0)
-			/* Without it, all whom it revokes would come back. */
+			/* Without it, revoked certificates would be accepted
+			 * again. */
 			error_set(err, RK_USAGE, "%s: %s", files->revoked,
 				  strerror(errno));
 		else
@@ -260,7 +266,7 @@ secure_open(struct node *n, const struct rk_member *member,
 					   "--require-tls needs --tls=DIR")
 			       : RK_OK;
 	rc = read_files(n, member->id, &files, &n->trust, err);
-	/* It was down when the time to renew it came. */
+	/* The member was down when the renewal was due. */
 	if (!rc && trust_until_ms(n->trust) <= clock_wall_ms() &&
 	    !renew_alone(n, &ignored)) {
 		tls_files_free(&files);
@@ -292,8 +298,8 @@ note_error(struct node *n, const struct rk_error *err)
 		text += len + strspn(text + len, "/");
 	snprintf(n->trust_error, sizeof n->trust_error,
 		 "certificates not read again: %.120s", text);
-	trace_line(n->trace, TRACE_WARNING, "%s; the old certificates go on",
-		   err->text);
+	trace_line(n->trace, TRACE_WARNING,
+		   "%s; the old certificates stay in use", err->text);
 }
 
 void

@@ -5,14 +5,15 @@
 
 #include "node/node.h"
 
-/* Read what the settings name, if they name any, and encrypt all calls to other
- * members. Those that cannot do so yet get clear text, if it is allowed. */
+/* Read the files that the settings name, if any, and encrypt all calls to other
+ * members. Members without TLS get clear text, if it is allowed. */
 RK_CHECKED enum rk_code secure_open(struct node *n,
 				    const struct rk_member *member,
 				    struct rk_error *err);
 
-/* Read the files again. If one of them is wrong or cannot be read, what was
- * read before goes on, also whom it revokes, and this member says so. */
+/* Read the files again. If one of them is wrong or cannot be read, the previous
+ * files stay in effect, including their revocations, and the member reports the
+ * error. */
 void secure_again(struct node *n);
 
 /* When it is time for a new certificate: sign one, if this member has the

@@ -39,7 +39,7 @@
 /* Time between two requests to the service manager for more time. */
 #define MORE_TIME_MS 5000
 
-/* The same for a program that shows on a terminal what it is told. */
+/* The same for a program that shows the status on a terminal. */
 #define SHOW_MS 1000
 
 struct reactor {
@@ -51,11 +51,11 @@ struct reactor {
 	uint64_t stop_ms; /* When to end at the latest; 0: not stopping. */
 	bool stop_now;
 	/* For the service manager's watchdog; 0: none. */
-	uint64_t beat_every_ms;
-	uint64_t beat_ms; /* When to notify the watchdog next. */
-	/* When to tell next what takes long; 0: there is no terminal. */
+	uint64_t watchdog_every_ms;
+	uint64_t watchdog_ms; /* When to notify the watchdog next. */
+	/* When to report progress next; 0: there is no terminal. */
 	uint64_t show_ms;
-	bool is_busy; /* It was told that something does. */
+	bool is_busy; /* The last report was of a long operation. */
 };
 
 /* ---- signals ---- */
@@ -83,8 +83,8 @@ signals_block(sigset_t *old_mask)
 	pthread_sigmask(SIG_BLOCK, &set, old_mask);
 }
 
-/* Block only SIGPIPE and what `old_mask` has: the reader of the trace may have
- * gone, and the member must still end in order. */
+/* Block only SIGPIPE and the signals in `old_mask`: the reader of the trace may
+ * have gone, and the member must still end in order. */
 static void
 signals_unblock(const sigset_t *old_mask)
 {
@@ -94,7 +94,7 @@ signals_unblock(const sigset_t *old_mask)
 	pthread_sigmask(SIG_SETMASK, &set, NULL);
 }
 
-/* Forget a SIGPIPE that came, and block only what `old_mask` has. */
+/* Discard a pending SIGPIPE, and restore `old_mask`. */
 static void
 signals_restore(const sigset_t *old_mask)
 {
@@ -103,18 +103,18 @@ signals_restore(const sigset_t *old_mask)
 
 	sigemptyset(&set);
 	sigaddset(&set, SIGPIPE);
-	(void)sigtimedwait(&set, NULL, &at_once); /* Forget that it came. */
+	(void)sigtimedwait(&set, NULL, &at_once);
 	pthread_sigmask(SIG_SETMASK, old_mask, NULL);
 }
 
-/* ---- what takes long ---- */
+/* ---- progress of long operations ---- */
 
 #define MB 1000000
 
 /* Whether the trace goes to a terminal. There a program may show, in a line
- * that it erases, what a service manager is told: see notify.h. */
+ * that it erases, the status for the service manager: see notify.h. */
 static bool
-busy_has_terminal(void)
+has_terminal(void)
 {
 	const char *term = getenv("TERM");
 
@@ -123,7 +123,7 @@ busy_has_terminal(void)
 }
 
 static bool
-say_sending(const struct node *n, char *text, size_t size)
+describe_sending(const struct node *n, char *text, size_t size)
 {
 	const struct addresses *a = &n->addresses;
 	uint64_t offset, bytes;
@@ -141,10 +141,10 @@ say_sending(const struct node *n, char *text, size_t size)
 	return false;
 }
 
-/* Write what the member is doing for others to wait for, such as `Receiving a
- * snapshot: 12 of 300 MB`. False if there is nothing. */
+/* Describe the current long operation, such as `Receiving a snapshot: 12 of 300
+ * MB`. False if there is none. */
 static bool
-busy_say(const struct node *n, char *text, size_t size)
+describe_progress(const struct node *n, char *text, size_t size)
 {
 	uint64_t offset, bytes;
 
@@ -152,7 +152,7 @@ busy_say(const struct node *n, char *text, size_t size)
 		snprintf(text, size,
 			 offset < bytes ? "Receiving a snapshot: %" PRIu64
 					  " of %" PRIu64 " MB"
-					: "Checking a snapshot that has come",
+					: "Checking a received snapshot",
 			 offset / MB, bytes / MB);
 		return true;
 	}
@@ -160,7 +160,7 @@ busy_say(const struct node *n, char *text, size_t size)
 		snprintf(text, size, "Waiting to be added to the cluster");
 		return true;
 	}
-	return say_sending(n, text, size);
+	return describe_sending(n, text, size);
 }
 
 /* ---- descriptors ---- */
@@ -202,10 +202,10 @@ close_descriptors(struct reactor *r)
 		close(r->signal_fd);
 }
 
-/* ---- the start ---- */
+/* ---- startup ---- */
 
 static void
-say_serving(const struct node *n, const char *before)
+notify_serving(const struct node *n, const char *before)
 {
 	notify_send("%sSTATUS=Serving at %s%s", before,
 		    n->trust ? "https" : "http", n->url + strlen("http"));
@@ -213,18 +213,18 @@ say_serving(const struct node *n, const char *before)
 
 /* Write one line to --ready-fd, for the program that started this member. */
 static void
-say_ready(const struct reactor *r, int fd)
+notify_ready(const struct reactor *r, int fd)
 {
 	char line[LIMIT_URL_BYTES + 16];
 	int len = snprintf(line, sizeof line, "ready %s\n", r->node->url);
 	ssize_t n;
 
-	say_serving(r->node, "READY=1\n");
+	notify_serving(r->node, "READY=1\n");
 	if (fd < 0)
 		return;
 	n = write(fd, line, (size_t)len);
-	/* Ignore errors: that program may have ended, but the member goes
-	 * on. */
+	/* Ignore errors: that program may have ended, but the member keeps
+	 * running. */
 	(void)n;
 	close(fd);
 }
@@ -253,7 +253,7 @@ begin_stop(struct reactor *r)
 }
 
 static void
-take_signals(struct reactor *r)
+handle_signals(struct reactor *r)
 {
 	struct signalfd_siginfo info;
 
@@ -262,14 +262,14 @@ take_signals(struct reactor *r)
 			snapshot_wanted(r->node);
 		else if (info.ssi_signo == SIGHUP) {
 			secure_again(r->node);
-			r->node->renew_ms = 0; /* It may end sooner. */
+			r->node->renew_ms = 0; /* It may expire sooner. */
 		} else
 			begin_stop(r);
 	}
 }
 
 static void
-take_events(struct reactor *r)
+handle_events(struct reactor *r)
 {
 	uint64_t count;
 
@@ -296,10 +296,10 @@ wait_for_work(struct reactor *r, struct poller_event *ready, int most)
 
 	us = shorter(server_timeout_us(n), inbound_timeout_ms(n->in));
 	us = shorter(us, outbound_timeout_ms(n->out));
-	if (r->beat_every_ms)
-		us = shorter(us, r->beat_ms <= n->now_ms
+	if (r->watchdog_every_ms)
+		us = shorter(us, r->watchdog_ms <= n->now_ms
 					 ? 0
-					 : (int)(r->beat_ms - n->now_ms));
+					 : (int)(r->watchdog_ms - n->now_ms));
 	return poller_wait(r->poller, ready, most, us);
 }
 
@@ -315,7 +315,7 @@ is_handing_over(const struct node *n)
 }
 
 static bool
-is_over(const struct reactor *r)
+should_exit(const struct reactor *r)
 {
 	const struct node *n = r->node;
 
@@ -323,8 +323,8 @@ is_over(const struct reactor *r)
 		return true;
 	if (!r->stop_ms)
 		return false;
-	/* End when leadership is handed over, or nobody can take it, and all
-	 * data are on disk; or when the time is over. */
+	/* End when leadership is handed over, or no member can take it, and all
+	 * data are on disk; or when the time is up. */
 	return n->now_ms >= r->stop_ms ||
 	       (!is_handing_over(n) && n->disk.durable == n->disk.seq);
 }
@@ -332,18 +332,18 @@ is_over(const struct reactor *r)
 /* Notify the watchdog: if the loop hangs, the service manager restarts the
  * member. */
 static void
-beat(struct reactor *r)
+ping_watchdog(struct reactor *r)
 {
 	uint64_t now = r->node->now_ms;
 
-	if (!r->beat_every_ms || now < r->beat_ms)
+	if (!r->watchdog_every_ms || now < r->watchdog_ms)
 		return;
-	r->beat_ms = now + r->beat_every_ms;
+	r->watchdog_ms = now + r->watchdog_every_ms;
 	notify_send("WATCHDOG=1");
 }
 
 static void
-show(struct reactor *r)
+show_progress(struct reactor *r)
 {
 	const struct node *n = r->node;
 	char text[128];
@@ -352,11 +352,11 @@ show(struct reactor *r)
 	if (!r->show_ms || n->now_ms < r->show_ms)
 		return;
 	r->show_ms = n->now_ms + SHOW_MS;
-	r->is_busy = busy_say(n, text, sizeof text);
+	r->is_busy = describe_progress(n, text, sizeof text);
 	if (r->is_busy)
 		notify_send("STATUS=%s", text);
 	else if (was_busy)
-		say_serving(n, "");
+		notify_serving(n, "");
 }
 
 static bool
@@ -379,9 +379,9 @@ run_ready(struct reactor *r, const struct poller_event *ready, int count)
 	struct node *n = r->node;
 
 	if (is_ready(ready, count, r->signal_fd))
-		take_signals(r);
+		handle_signals(r);
 	if (is_ready(ready, count, r->event_fd))
-		take_events(r);
+		handle_events(r);
 	if (is_ready(ready, count, inbound_fd(n->in)) ||
 	    inbound_timeout_ms(n->in) == 0)
 		inbound_run(n->in);
@@ -397,7 +397,7 @@ loop(struct reactor *r)
 	struct poller_event ready[8];
 	int count;
 
-	while (!is_over(r)) {
+	while (!should_exit(r)) {
 		count = wait_for_work(r, ready, LEN(ready));
 		if (count < 0)
 			continue; /* A signal, or a debugger. */
@@ -405,8 +405,8 @@ loop(struct reactor *r)
 		run_ready(r, ready, count);
 		server_end(n);
 		inbound_flush(n->in);
-		beat(r);
-		show(r);
+		ping_watchdog(r);
+		show_progress(r);
 	}
 }
 
@@ -432,7 +432,7 @@ repair_loop(struct reactor *r)
 		}
 		inbound_run(n->in);
 		outbound_run(n->out);
-		beat(r);
+		ping_watchdog(r);
 	}
 }
 
@@ -447,7 +447,7 @@ check_ready_fd(int fd, struct rk_error *err)
 	return error_hint(err, "in a shell: raft-node ... %d>FILE", fd);
 }
 
-/* What a program that embeds a member may have left out. */
+/* Check the arguments of a program that embeds a member. */
 static enum rk_code
 check_call(const struct rk_member *member, const struct rk_machine *machine,
 	   struct rk_error *err)
@@ -475,12 +475,12 @@ serve_once(const struct rk_member *member, bool new_cluster,
 		.poller = -1,
 		.event_fd = -1,
 		.signal_fd = -1,
-		.beat_every_ms = notify_watchdog_ms(),
+		.watchdog_every_ms = notify_watchdog_ms(),
 		.trace = {.fd = STDERR_FILENO,
 			  .level = member->verbose ? TRACE_DEBUG : TRACE_INFO,
 			  .name = member->program ? member->program
 						  : "raft-node",
-			  .erases = busy_has_terminal()},
+			  .erases = has_terminal()},
 	};
 	struct server_start start = {
 		.member = member,
@@ -510,7 +510,7 @@ serve_once(const struct rk_member *member, bool new_cluster,
 	more_time_end(more);
 	more = NULL;
 	if (!rc)
-		say_ready(&r, member->ready_fd);
+		notify_ready(&r, member->ready_fd);
 	if (!rc && r.node->repair) {
 		repair_loop(&r);
 		*err = r.node->ending.fatal;
@@ -562,7 +562,7 @@ serve(const struct rk_member *member, bool new_cluster,
 	do {
 		rc = serve_once(&m, new_cluster, machine, &old_mask, &again,
 				&own);
-		m.ready_fd = -1; /* It was told, and closed. */
+		m.ready_fd = -1; /* It was written to and closed. */
 	} while (again);
 	signals_restore(&old_mask);
 	if (rc)

@@ -1,4 +1,4 @@
-/* server.c - one member: its start, its passes, and its end. */
+/* server.c - one member: its startup, its passes, and its shutdown. */
 
 #include <assert.h>
 
@@ -120,7 +120,7 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 	persist(n, &fx->persist, extra);
 	if (fx->persist.has_hard_state && fx->persist.hard_state.vote) {
 		n->has_voted = true;
-		/* Do not compete with the candidate that got this vote. */
+		/* Do not compete with the candidate that received this vote. */
 		n->campaign_ms = 0;
 	}
 	/* Before messages are sent: one may be for a new member. */
@@ -233,8 +233,8 @@ slice_end(const struct node *n, rk_index from)
 }
 
 /* The disk is full, so the history cannot be written. The log has these entries
- * on disk, so they are still applied, and reads go on. The history is written
- * when there is space. */
+ * on disk, so they are still applied, and reads continue. The history is
+ * written when there is space. */
 static void
 wait_for_space(struct node *n, const struct rk_error *err)
 {
@@ -298,8 +298,8 @@ apply_slice(struct node *n, size_t *budget)
 		append_applied(n, from, count, replies);
 		ev.as.applied = end - 1;
 		node_step(n, &ev, NULL);
-		/* In this order: the checksum of what is forgotten is without
-		 * the erased data. */
+		/* In this order: the checksum of forgotten entries must not
+		 * include erased data. */
 		erase_applied(n, lines, from, end);
 		forget_applied(n);
 		snapshot_applied(n);
@@ -423,7 +423,7 @@ is_handing_over(const struct node *n)
 }
 
 /* This member must end, as it cannot read an entry of its log (node_retire()).
- * If it leads, hand over leadership first; all other work goes on until
+ * If it leads, hand over leadership first; all other work continues until
  * then. */
 static void
 retire_tick(struct node *n)
@@ -458,11 +458,12 @@ server_begin(struct node *n)
 	uint64_t now = clock_now_ms();
 	uint64_t long_ms = n->settings.core.election_timeout_min_ms;
 
-	/* Others may lead by now: do not rely on what was confirmed before. */
+	/* Another member may lead by now: do not rely on what was confirmed
+	 * before. */
 	if (now > n->now_ms + long_ms)
 		confirm_distrust(n);
 	/* The process did not run although it should have: clients may have
-	 * asked meanwhile for their leases. */
+	 * tried to renew their leases meanwhile. */
 	if (now > n->wake_ms + long_ms)
 		leases_restart(n);
 	if (now > n->now_ms)
@@ -482,9 +483,9 @@ server_collect(struct node *n)
 		node_wake(n);
 }
 
-/* Tell the clients that wait for new entries. */
+/* Wake the clients that wait for new entries. */
 static void
-tell_readers(struct node *n)
+wake_readers(struct node *n)
 {
 	rk_index applied = machine_applied(n->machine);
 
@@ -564,7 +565,7 @@ static const struct member_part parts[] = {
 	{BACKGROUND, keep_keys_tick, NULL, NULL, NULL},
 	{BACKGROUND, feed_tick, feed_deadline_ms, NULL, NULL},
 	{BACKGROUND, append_tick, NULL, NULL, NULL},
-	{FOREGROUND, tell_readers, NULL, NULL, NULL},
+	{FOREGROUND, wake_readers, NULL, NULL, NULL},
 	/* Waiters see the results of these two in the same pass: a single
 	 * member confirms a read at once. */
 	{BACKGROUND, confirm_tick, confirm_deadline_ms, confirms_open,

@@ -1,4 +1,4 @@
-/* server.h - one member: its start, its passes, and its end.
+/* server.h - one member: its startup, its passes, and its shutdown.
  *
  * This is the only place that connects all parts of the library. The reactor
  * (serve.c) runs in passes:
@@ -41,7 +41,7 @@ void server_end(struct node *n);
 /* Microseconds until the next pass must begin, at the latest. */
 uint64_t server_timeout_us(struct node *n);
 
-/* Handle what the writer and the janitor have finished. */
+/* Handle the results of the writer and the janitor. */
 void server_collect(struct node *n);
 
 /* ---- parts of server_end() and server_timeout_us() ---- */

@@ -23,7 +23,7 @@
 #include "members/repair.h"
 #include "raftkit.h"
 
-/* Most of them may follow the log, or wait for a key. With fewer than the
+/* Most connections may follow the log, or wait for a key. With fewer than the
  * second number, clients may soon have to wait. */
 #define CONNECTIONS_MOST 16384
 #define CONNECTIONS_FEW  4096
@@ -36,9 +36,9 @@
 
 /* ---- the addresses of --listen ---- */
 
-#define PLACES_MOST 16
+#define ENDPOINTS_MOST 16
 
-struct listen_place {
+struct endpoint {
 	/* As it was given: a name, an address, or "unix:" and a path. */
 	char host[LIMIT_URL_BYTES];
 	/* Its address in numbers, or the same as `host` for a path. */
@@ -50,8 +50,8 @@ struct listen_place {
 /* Split `HOST:PORT`, `[V6]:PORT` or a port of this machine; with or without
  * http://. `:PORT` is refused: elsewhere it means all addresses. */
 static enum rk_code
-place_split(const char *text, char host[LIMIT_URL_BYTES], uint16_t *port,
-	    struct rk_error *err)
+split_address(const char *text, char host[LIMIT_URL_BYTES], uint16_t *port,
+	      struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
 	bool ok = *text != ':' && url_complete(text, strlen(text), url);
@@ -85,7 +85,7 @@ is_loopback(const char *number)
 
 /* Whether only this machine can connect to it. */
 static bool
-place_is_private(const struct listen_place *p)
+is_private(const struct endpoint *p)
 {
 	return p->is_path || is_loopback(p->number);
 }
@@ -105,28 +105,28 @@ is_known_outside(const struct addrinfo *all)
 	return false;
 }
 
-/* Add a place for each address of the name p->host: others may know any of
- * them. Those of loopback count only if there is no other, and one with a zone,
- * such as fe80::1%eth0, is none for others. */
+/* Add an endpoint for each address of the name p->host: others may know any of
+ * them. Loopback addresses count only if there is no other. An address with a
+ * zone, such as fe80::1%eth0, is of no use to other hosts. */
 static enum rk_code
-add_addresses(struct listen_place *places, size_t *count, struct rk_error *err)
+add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_STREAM};
-	const struct listen_place named = places[*count];
+	const struct endpoint named = endpoints[*count];
 	struct addrinfo *found, *a;
 	bool is_outside;
 	int failure = getaddrinfo(named.host, NULL, &hints, &found);
 
 	if (failure)
-		/* A name server may answer later: only a name that is wrong
-		 * for good is a wrong setting. */
+		/* A name server may answer later: only a name that is
+		 * permanently wrong is a wrong setting. */
 		return error_set(err,
 				 failure == EAI_NONAME ? RK_USAGE : RK_FAILED,
 				 "cannot listen on %s: %s", named.host,
 				 gai_strerror(failure));
 	is_outside = is_known_outside(found);
-	for (a = found; a && *count < PLACES_MOST; a = a->ai_next) {
-		struct listen_place *p = &places[*count];
+	for (a = found; a && *count < ENDPOINTS_MOST; a = a->ai_next) {
+		struct endpoint *p = &endpoints[*count];
 
 		*p = named;
 		if (!getnameinfo(a->ai_addr, a->ai_addrlen, p->number,
@@ -143,11 +143,11 @@ add_addresses(struct listen_place *places, size_t *count, struct rk_error *err)
 }
 
 static enum rk_code
-read_place(struct slice part, struct listen_place *places, size_t *count,
-	   struct rk_error *err)
+read_endpoint(struct slice part, struct endpoint *endpoints, size_t *count,
+	      struct rk_error *err)
 {
 	size_t prefix = strlen(URL_OF_PATH);
-	struct listen_place *p = &places[*count];
+	struct endpoint *p = &endpoints[*count];
 	char text[LIMIT_URL_BYTES];
 
 	if (part.len >= sizeof text)
@@ -159,59 +159,59 @@ read_place(struct slice part, struct listen_place *places, size_t *count,
 	p->is_path = strncmp(text, URL_OF_PATH, prefix) == 0 && text[prefix];
 	if (p->is_path)
 		memcpy(p->host, text, sizeof text);
-	else if (place_split(text, p->host, &p->port, err))
+	else if (split_address(text, p->host, &p->port, err))
 		return err->code;
 	if (!p->is_path && strcmp(p->host, "localhost") != 0)
-		return add_addresses(places, count, err);
+		return add_addresses(endpoints, count, err);
 	memcpy(p->number, p->host, sizeof p->number);
 	++*count;
 	return RK_OK;
 }
 
-/* Put the place that others use first. */
+/* Put the endpoint that others use first. */
 static enum rk_code
-sort_places(struct listen_place *places, size_t count, struct rk_error *err)
+sort_endpoints(struct endpoint *endpoints, size_t count, struct rk_error *err)
 {
 	size_t first = count;
-	struct listen_place moved;
+	struct endpoint moved;
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		if (!places[i].is_path &&
-		    (first == count || (place_is_private(&places[first]) &&
-					!place_is_private(&places[i]))))
+		if (!endpoints[i].is_path &&
+		    (first == count || (is_private(&endpoints[first]) &&
+					!is_private(&endpoints[i]))))
 			first = i;
 	}
 	if (first == count)
 		return error_set(err, RK_USAGE,
 				 "a member listens at HOST:PORT, too, not only "
 				 "at a path");
-	moved = places[first];
-	places[first] = places[0];
-	places[0] = moved;
+	moved = endpoints[first];
+	endpoints[first] = endpoints[0];
+	endpoints[0] = moved;
 	return RK_OK;
 }
 
-/* Read one address or several, separated by commas. The first in `places` is
+/* Read one address or several, separated by commas. The first in `endpoints` is
  * the one that others use: never a path, and loopback only if all are. */
 static enum rk_code
-places_read(const char *list, struct listen_place places[PLACES_MOST],
-	    size_t *count, struct rk_error *err)
+read_endpoints(const char *list, struct endpoint endpoints[ENDPOINTS_MOST],
+	       size_t *count, struct rk_error *err)
 {
 	struct slice part;
 
 	*count = 0;
 	while (list) {
 		list = bytes_list_part(list, &part);
-		if (*count == PLACES_MOST)
+		if (*count == ENDPOINTS_MOST)
 			return error_set(err, RK_USAGE,
 					 "cannot listen on more than %d "
 					 "addresses",
-					 PLACES_MOST);
-		if (read_place(part, places, count, err))
+					 ENDPOINTS_MOST);
+		if (read_endpoint(part, endpoints, count, err))
 			return err->code;
 	}
-	return sort_places(places, *count, err);
+	return sort_endpoints(endpoints, *count, err);
 }
 
 /* ---- an address of this machine that others can use ---- */
@@ -229,7 +229,7 @@ as_text(const struct sockaddr *address, socklen_t len,
 /* A datagram socket that is connected has sent nothing, but knows its own
  * address. */
 static bool
-towards(const char *other, char host[LIMIT_URL_BYTES])
+source_address(const char *other, char host[LIMIT_URL_BYTES])
 {
 	const struct addrinfo hints = {.ai_socktype = SOCK_DGRAM};
 	struct sockaddr_storage own;
@@ -284,13 +284,13 @@ first_of(const struct ifaddrs *i, int family, char host[LIMIT_URL_BYTES])
 	return false;
 }
 
-/* The one from which this machine reaches the host `other`; or, if that is NULL
- * or not known, its first address that is not loopback; or localhost. */
+/* The address from which this machine reaches the host `other`; or, if that is
+ * NULL or not known, its first address that is not loopback; or localhost. */
 static void
 own_host(const char *other, char host[LIMIT_URL_BYTES])
 {
 	struct ifaddrs *all;
-	bool ok = other && towards(other, host);
+	bool ok = other && source_address(other, host);
 
 	if (!ok && !getifaddrs(&all)) {
 		ok = first_of(all, AF_INET, host) ||
@@ -305,9 +305,9 @@ own_host(const char *other, char host[LIMIT_URL_BYTES])
 
 static enum rk_code
 check_exposure(const struct node *n, const struct rk_member *member,
-	       const struct listen_place *p, struct rk_error *err)
+	       const struct endpoint *p, struct rk_error *err)
 {
-	if (place_is_private(p) ||
+	if (is_private(p) ||
 	    (n->trust && (!member->insecure || n->settings.require_tls)))
 		return RK_OK;
 	if (!member->insecure) {
@@ -341,7 +341,7 @@ connections_most(const struct node *n)
 		return CONNECTIONS_MOST;
 	if (limit.rlim_cur < wanted) {
 		limit.rlim_cur = limit.rlim_max;
-		/* If the limit cannot be raised, use the present one. */
+		/* If the limit cannot be raised, use the current one. */
 		if (setrlimit(RLIMIT_NOFILE, &limit) < 0 ||
 		    getrlimit(RLIMIT_NOFILE, &limit) < 0)
 			return CONNECTIONS_MOST / 8;
@@ -352,8 +352,8 @@ connections_most(const struct node *n)
 			       : limit.rlim_cur / 2;
 	if (most < CONNECTIONS_FEW)
 		trace_line(n->trace, TRACE_WARNING,
-			   "at most %u clients at once: so few descriptors "
-			   "are allowed",
+			   "at most %u clients at once: the limit of open "
+			   "files is low",
 			   (unsigned)most);
 	return (unsigned)most;
 }
@@ -366,7 +366,7 @@ is_any(const char *host)
 }
 
 /* The host by which others reach this member, which listens at `host`. `own` is
- * what they know, or "". */
+ * the host that they know, or "". */
 static void
 public_host(const struct rk_member *member, const char *own,
 	    char host[LIMIT_URL_BYTES])
@@ -380,7 +380,7 @@ public_host(const struct rk_member *member, const char *own,
 	if (own[0] && !is_any(own))
 		snprintf(host, LIMIT_URL_BYTES, "%s", own);
 	else if (member->join &&
-		 !place_split(member->join, other, &port, &ignored))
+		 !split_address(member->join, other, &port, &ignored))
 		own_host(other, host);
 	else
 		own_host(NULL, host);
@@ -406,20 +406,21 @@ add_host(struct bytes *names, const char *url)
 	struct rk_error ignored;
 	uint16_t port;
 
-	if (url && !place_split(url, host, &port, &ignored))
+	if (url && !split_address(url, host, &port, &ignored))
 		bytes_printf(names, "%s,", host);
 }
 
 /* Write the names by which others may call this host. Until the cluster has
  * recorded a new address, the other members use an older one. */
 static void
-list_names(const struct node *n, const struct listen_place *places,
-	   size_t count, struct bytes *names)
+list_names(const struct node *n, const struct endpoint *endpoints, size_t count,
+	   struct bytes *names)
 {
 	size_t i;
 
 	for (i = 0; i < count; i++)
-		bytes_printf(names, "%s,%s,", places[i].host, places[i].number);
+		bytes_printf(names, "%s,%s,", endpoints[i].host,
+			     endpoints[i].number);
 	add_host(names, n->settings.advertise);
 	add_host(names, birth_own_url(n));
 	add_host(names, members_own_url(n));
@@ -428,15 +429,15 @@ list_names(const struct node *n, const struct listen_place *places,
 }
 
 static enum rk_code
-open_places(struct node *n, struct listen_place *places, size_t count,
-	    bool is_insecure, struct rk_error *err)
+open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
+	       bool is_insecure, struct rk_error *err)
 {
 	struct bytes names = {0};
 	enum rk_code rc;
 	size_t i;
 	struct inbound_settings settings = {
-		.host = places[0].number,
-		.port = places[0].port,
+		.host = endpoints[0].number,
+		.port = endpoints[0].port,
 		.max_connections = connections_most(n),
 		.max_unfinished_bytes = LIMIT_UNFINISHED_BYTES,
 		.header_deadline_ms = HEADER_DEADLINE_MS,
@@ -458,38 +459,40 @@ open_places(struct node *n, struct listen_place *places, size_t count,
 		settings.handle = repair_handle;
 		settings.gone = NULL;
 	}
-	list_names(n, places, count, &names);
+	list_names(n, endpoints, count, &names);
 	settings.allowed_hosts = (const char *)names.data;
 	rc = inbound_open(&settings, &n->in, err);
 	for (i = 1; i < count && !rc; i++)
-		rc = inbound_open_door(n->in, places[i].number, places[i].port,
-				       &places[i].port, err);
+		rc = inbound_open_door(n->in, endpoints[i].number,
+				       endpoints[i].port, &endpoints[i].port,
+				       err);
 	bytes_close(&names);
 	return rc;
 }
 
 /* Say where else the member listens. */
 static void
-trace_others(const struct node *n, const struct listen_place *places,
+trace_others(const struct node *n, const struct endpoint *endpoints,
 	     size_t count)
 {
 	size_t i;
 
 	for (i = 1; i < count; i++) {
-		if (places[i].is_path)
+		if (endpoints[i].is_path)
 			trace_line(n->trace, TRACE_INFO, "and on %s",
-				   places[i].host);
+				   endpoints[i].host);
 		else
 			trace_line(n->trace, TRACE_INFO, "and on %s, port %u",
-				   places[i].number, (unsigned)places[i].port);
+				   endpoints[i].number,
+				   (unsigned)endpoints[i].port);
 	}
 }
 
 /* On many machines /etc/hosts has 127.0.1.1 for the machine's own name. */
 static void
-warn_if_hidden(const struct node *n, const struct listen_place *p)
+warn_if_hidden(const struct node *n, const struct endpoint *p)
 {
-	if (place_is_private(p) && strcmp(p->host, p->number) != 0)
+	if (is_private(p) && strcmp(p->host, p->number) != 0)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s is %s here, where no other machine can connect: "
 			   "listen on an address, or correct /etc/hosts",
@@ -500,45 +503,46 @@ enum rk_code
 listen_open(struct node *n, const struct rk_member *member,
 	    struct rk_error *err)
 {
-	const char *told = n->settings.advertise;
+	const char *advertised = n->settings.advertise;
 	const char *listed = listed_url(n, member);
-	const char *known = told[0] ? told : listed;
+	const char *known = advertised[0] ? advertised : listed;
 	const char *address = member->listen    ? member->listen
 			      : member->cluster ? listed
 						: "127.0.0.1:7400";
 	char host[LIMIT_URL_BYTES], own[LIMIT_URL_BYTES] = "";
-	struct listen_place places[PLACES_MOST];
+	struct endpoint endpoints[ENDPOINTS_MOST];
 	uint16_t own_port;
 	size_t count, i;
 	enum rk_code rc;
 
-	if (told[0] && !place_split(told, own, &own_port, err) && is_any(own))
+	if (advertised[0] && !split_address(advertised, own, &own_port, err) &&
+	    is_any(own))
 		return error_set(err, RK_USAGE,
 				 "--advertise=%s: others cannot connect to "
 				 "that",
 				 own);
 
-	rc = places_read(address, places, &count, err);
+	rc = read_endpoints(address, endpoints, &count, err);
 	if (!rc && known)
-		rc = place_split(known, own, &own_port, err);
+		rc = split_address(known, own, &own_port, err);
 	for (i = 0; i < count && !rc; i++)
-		rc = check_exposure(n, member, &places[i], err);
+		rc = check_exposure(n, member, &endpoints[i], err);
 	if (!rc)
-		rc = open_places(n, places, count, member->insecure, err);
+		rc = open_endpoints(n, endpoints, count, member->insecure, err);
 	if (rc)
 		return rc;
-	warn_if_hidden(n, &places[0]);
-	memcpy(host, places[0].host, sizeof host);
+	warn_if_hidden(n, &endpoints[0]);
+	memcpy(host, endpoints[0].host, sizeof host);
 	public_host(member, own, host);
 	snprintf(n->url, sizeof n->url,
 		 strchr(host, ':') ? "http://[%.200s]:%u" : "http://%.200s:%u",
 		 host, (unsigned)inbound_port(n->in));
-	if (member->cluster || told[0])
+	if (member->cluster || advertised[0])
 		snprintf(n->url, sizeof n->url, "%s", known);
-	if (!member->cluster || told[0] || birth_own_url(n))
+	if (!member->cluster || advertised[0] || birth_own_url(n))
 		birth_listen(n);
 	trace_line(n->trace, TRACE_INFO, "listening on %s%s",
 		   n->trust ? "https" : "http", n->url + strlen("http"));
-	trace_others(n, places, count);
+	trace_others(n, endpoints, count);
 	return RK_OK;
 }

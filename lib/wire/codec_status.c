@@ -1,5 +1,5 @@
-/* codec_status.c - read the status of members, judge the cluster, and say
- * the result. */
+/* codec_status.c - read the status of members, judge the cluster's health, and
+ * describe it. */
 
 #include "wire/codec_status.h"
 
@@ -14,8 +14,8 @@
 
 /* ---- reading ---- */
 
-/* A member is well if it has applied all but this many committed entries. Under
- * load there are always some. */
+/* A member is healthy if it has applied all but this many committed entries.
+ * Under load there are always some. */
 #define APPLY_LAG_MOST 1000
 
 static const char *const verdict_name[] = {
@@ -105,7 +105,7 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	if (json_is_string(error) &&
 	    snprintf(m->error, sizeof m->error, "%s",
 		     json_string_value(error)) >= (int)sizeof m->error) {
-		/* It is cut: leave out the stump of a last clause. */
+		/* It is truncated: drop the incomplete last clause. */
 		char *end = strchr(m->error + sizeof m->error * 3 / 4, ';');
 
 		if (end != NULL)
@@ -172,7 +172,7 @@ status_decode_stream(const json_t *leader, struct rk_member_status *m)
 				  &ignored) != RK_OK)
 			return;
 		s->id = id;
-		/* The leader only knows that the member takes no entries. */
+		/* The leader only knows that the member accepts no entries. */
 		if (rk_member_value(m, "diverged", number, sizeof number))
 			snprintf(s->state, sizeof s->state, "diverged");
 		contact = json_object_get(stream, "contact_ms_ago");
@@ -236,7 +236,8 @@ find_leader(const struct rk_cluster_status *s)
 
 /* What is wrong with a member; NULL: nothing. */
 static const char *
-ailment(const struct rk_member_status *m, const struct rk_member_status *leader)
+find_problem(const struct rk_member_status *m,
+	     const struct rk_member_status *leader)
 {
 	if (!m->reachable)
 		return m->error[0] != '\0' ? m->error : "not reachable";
@@ -250,7 +251,7 @@ ailment(const struct rk_member_status *m, const struct rk_member_status *leader)
 		return "does not follow the leader";
 	if (m != leader && !m->has_stream)
 		return "no stream from the leader";
-	/* A member without lag is well in any state of its stream. */
+	/* A member without lag is healthy in any state of its stream. */
 	if (m != leader && strcmp(m->stream.state, "line-rate") != 0 &&
 	    m->stream.lag > 0)
 		return m->stream.state;
@@ -321,7 +322,7 @@ status_judge(struct rk_cluster_status *s)
 	}
 	s->verdict = RK_HEALTHY;
 	for (i = 0; i < s->count && s->verdict == RK_HEALTHY; i++) {
-		const char *what = ailment(&s->members[i], leader);
+		const char *what = find_problem(&s->members[i], leader);
 
 		if (what == NULL)
 			continue;
@@ -362,7 +363,7 @@ add(struct sentence *s, const char *format, ...)
 		s->len = s->size - 1;
 }
 
-/* Name the members whose disk or certificate needs somebody soon. */
+/* Name the members whose disk or certificate needs attention soon. */
 static void
 add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 {

@@ -251,7 +251,7 @@ has_read() { # ID RESULT
 	raft-cert client -q "$RAFT_TLS" alice
 	raft-cert revoke -q "$RAFT_TLS" alice
 	install -m 0 "$RAFT_TLS/revoked.pem" "$list"
-	has_read "$id" 'revoked.pem: Permission denied; the old certificates go on'
+	has_read "$id" 'revoked.pem: Permission denied; the old certificates stay in use'
 	run_census 1 raft-status
 	[[ $output == *"degraded: member $id: $why; leader "* ]]
 	run_census 1 raft-status --check

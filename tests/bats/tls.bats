@@ -337,7 +337,7 @@ serve() { # OPTION...
 	[ "$(curl -sS "$RAFT_ENDPOINTS/v1/status" | jq .certificate_warning)" = null ]
 	echo garbage >certs/cert.pem
 	kill -HUP "$node"
-	wait_for grep 'the old certificates go on' trace
+	wait_for grep 'the old certificates stay in use' trace
 	curl -sSf --cacert certs/ca.pem "https://localhost:${RAFT_ENDPOINTS#*:}/livez"
 	kill "$node"
 	wait "$node"

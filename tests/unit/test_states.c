@@ -131,7 +131,7 @@ older_versions_count_as_unsaved_and_are_named(void **state)
 	assert_false(may_come);
 	assert_string_equal(err.text,
 			    "members 2, 3: an older version, which does not "
-			    "tell whether the machine's state is saved");
+			    "report whether the machine's state is saved");
 	end(n);
 }
 
