@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "alone.h"
+#include "api/append_parts.h"
 
 static void
 lease_ends_when_nobody_has_renewed_it_for_its_time(void **state)
@@ -39,6 +40,30 @@ lease_ends_at_a_member_that_has_nothing_else_to_do(void **state)
 		alone_pass(f);
 	}
 	assert_int_equal(alone_find(f), 0);
+}
+
+/* Replication defers the background parts, which give a new lease its deadline
+ * and end it. */
+static void
+lease_ends_at_a_member_that_replicates_in_every_pass(void **state)
+{
+	struct alone *f = *state;
+	unsigned deferred = 0;
+	uint64_t end_ms;
+
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/a?ttl=3s", ""), 200);
+	end_ms = alone_now_ms + 3100;
+	while (alone_now_ms < end_ms && !f->node->appends->claims.entries &&
+	       alone_find(f)) {
+		f->node->schedule.is_replicating = true;
+		alone_pass(f);
+		if (!f->node->schedule.has_deferred)
+			continue;
+		deferred++;
+		assert_in_range(f->timeout_us, 0, 10000);
+	}
+	assert_true(alone_now_ms < end_ms);
+	assert_true(deferred > 2000);
 }
 
 static void
@@ -130,6 +155,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(lease_ends_when_nobody_has_renewed_it_for_its_time),
 		TEST(lease_ends_at_a_member_that_has_nothing_else_to_do),
+		TEST(lease_ends_at_a_member_that_replicates_in_every_pass),
 		TEST(pause_of_the_leader_lets_leases_begin_again),
 		TEST(leader_rests_while_a_deletion_is_under_way),
 		TEST(leases_begin_again_when_the_table_of_keys_was_not_complete),
