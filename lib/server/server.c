@@ -723,6 +723,7 @@ server_stop(struct node *n)
 	keyed_tick(n);
 	proxy_tick(n);
 	waiters_tick(n);
+	followers_tick(n);
 }
 
 /* The order matters: first end and answer all requests, then close the port,
