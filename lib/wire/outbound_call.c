@@ -176,7 +176,8 @@ outbound_call_finish(struct outbound_call *c,
 static enum outbound_outcome
 failure_of(struct outbound_call *c, CURLcode result)
 {
-	if (transfer_explain(&c->transfer, result))
+	/* libcurl may have connected again, after the request was sent. */
+	if (transfer_explain(&c->transfer, result) && !c->was_sent)
 		return OUTBOUND_DISTRUSTED;
 	if (is_lost(c))
 		return OUTBOUND_CUT;

@@ -88,6 +88,30 @@ authority_that_only_the_host_trusts_does_not_count(void **state)
 	talk_end(&t);
 }
 
+/* libcurl connects again if a reused connection closes without a reply. */
+static void
+request_that_was_sent_stays_so_if_the_next_server_is_not_trusted(void **state)
+{
+	struct trust *other;
+	struct talk t;
+	int i;
+
+	(void)state;
+	talk_begin(&t, CLEAR_TEXT_NONE);
+	talk_be(&t, "alice");
+	assert_int_equal(talk_ask(&t, "/read"), 200);
+	talk_start(&t, "/read", (struct slice){NULL, 0}, false);
+	for (i = 0; i < 5; i++)
+		outbound_wait(t.out, 1);
+	/* This closes alice's connection. */
+	other = certs_trust(&t.certs, "other");
+	inbound_set_trust(t.http.in, other);
+	trust_unref(other);
+	talk_await(&t);
+	assert_int_equal(t.reply.outcome, OUTBOUND_CUT);
+	talk_end(&t);
+}
+
 static void
 on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
@@ -186,6 +210,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(
 			authority_that_only_the_host_trusts_does_not_count),
+		cmocka_unit_test(
+			request_that_was_sent_stays_so_if_the_next_server_is_not_trusted),
 		cmocka_unit_test(
 			heartbeats_wait_for_the_handshake_of_the_first),
 		cmocka_unit_test(
