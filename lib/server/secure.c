@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -39,7 +40,8 @@ read_own(const struct node *n, struct bytes *cert, struct bytes *request,
 	struct bytes key = {0};
 	enum rk_code rc;
 
-	rc = tls_file_read(cert_path, PEM_BYTES, cert, err);
+	/* Not through a symbolic link, which a renewal would replace. */
+	rc = file_read_whole(cert_path, PEM_BYTES, cert, err);
 	if (!rc)
 		rc = tls_file_read(key_path, PEM_BYTES, &key, err);
 	if (!rc)
@@ -201,6 +203,26 @@ renew_tick(struct node *n)
 
 /* ---- reading the files ---- */
 
+/* A member reads each file more than once, and must not block. */
+static enum rk_code
+refuse_pipes(const struct tls_files *files, struct rk_error *err)
+{
+	const char *const paths[] = {files->authority, files->cert, files->key,
+				     files->revoked, files->tokens};
+	struct stat file;
+	size_t i;
+
+	for (i = 0; i < LEN(paths); i++) {
+		if (paths[i] && stat(paths[i], &file) == 0 &&
+		    S_ISFIFO(file.st_mode))
+			return error_set(
+				err, RK_USAGE,
+				"%s: a member needs a file, not a pipe",
+				paths[i]);
+	}
+	return RK_OK;
+}
+
 /* Read the files that the settings name. */
 static enum rk_code
 read_files(const struct node *n, rk_id id, struct tls_files *files,
@@ -212,7 +234,7 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
 			   false, files, err))
 		return err->code;
-	if (!trust_open(files, trust, err)) {
+	if (!refuse_pipes(files, err) && !trust_open(files, trust, err)) {
 		own = trust_own(*trust);
 		if (own->member != id)
 			error_set(err, RK_USAGE,

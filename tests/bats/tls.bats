@@ -137,6 +137,9 @@ serve() { # OPTION...
 		--cacert=torn|torn: damaged
 		--tls=new|raft-cert join
 	end
+	mkfifo pipe
+	run -2 raft-node serve -D d --id=1 --new-cluster --tls=certs --key=pipe
+	[[ $output == *"pipe: a member needs a file, not a pipe"* ]]
 }
 
 @test "tls: who has no certificate of this cluster gets nothing that needs a right" {
@@ -361,6 +364,12 @@ serve() { # OPTION...
 	sleep 2
 	run -2 raft-node serve -D 2 --id=2 --new-cluster --tls=two -l 127.0.0.1:0
 	[[ $output == *"two/cert.pem: the certificate has expired"* ]]
+	# A link shows that something else manages the file.
+	mv certs/cert.pem managed
+	ln -s ../managed certs/cert.pem
+	run -2 raft-node serve -D 1 --id=1 --new-cluster --tls=certs -l 127.0.0.1:0
+	[ -L certs/cert.pem ]
+	mv managed certs/cert.pem
 	# Where the authority is, the member makes it.
 	serve
 	wait_for raft-append --tls=certs x
