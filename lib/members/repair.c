@@ -705,11 +705,14 @@ end_round(struct node *n, const struct log_salvaged *s)
 	struct survey v = take_survey(n, s);
 	struct rk_error err;
 	struct log_end owed;
+	bool continues = may_continue(n, s, &v, &owed);
 
+	if (!continues && s->missing_to && merge_histories(n))
+		return false;
 	rk_cluster_status_free(r->found);
 	r->found = NULL;
 	r->next_ms = n->now_ms + ROUND_MS;
-	if (!may_continue(n, s, &v, &owed)) {
+	if (!continues) {
 		explain(n, s, &v);
 		if (!r->histories.next_ms)
 			r->histories.next_ms = n->now_ms;
@@ -743,8 +746,7 @@ repair_tick(struct node *n)
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
-	if (s.missing_to &&
-	    (ask_for_lines(n, s.whole.index + 1) || merge_histories(n)))
+	if (s.missing_to && ask_for_lines(n, s.whole.index + 1))
 		return false;
 	return end_round(n, &s);
 }
