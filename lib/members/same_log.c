@@ -64,6 +64,7 @@ diverged_note(struct node *n, rk_index first)
 	*d = (struct diverged){.first = first,
 			       .last = core_commit(n->core),
 			       .is_unsaved = true};
+	node_wake(n);
 }
 
 void

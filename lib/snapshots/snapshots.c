@@ -361,6 +361,7 @@ void
 snapshot_wanted(struct node *n)
 {
 	n->snapshots->wanted = n->snapshots->urgent = true;
+	node_wake(n);
 }
 
 void
