@@ -30,6 +30,8 @@ struct segment_range {
 struct traversal {
 	bool (*visit)(void *context, struct slice line);
 	void *context;
+	const char *source; /* The directory or the single file. */
+	bool is_file;
 	rk_index next; /* The next entry to visit; 0: none was visited. */
 	bool stopped;
 	/* The error recurred, so it is real: visit the valid entries. */
@@ -58,7 +60,7 @@ static enum rk_code
 visit_all(struct traversal *t, const struct log_scan *scan,
 	  struct rk_error *err)
 {
-	rk_index first = scan->state.now.compacted.index + 1;
+	rk_index first = scan->now.compacted.index + 1;
 	rk_index end = log_map_end(scan->map);
 	struct bytes lines = {0};
 	enum rk_code rc = RK_OK;
@@ -91,52 +93,39 @@ newest_batch(const struct log_files *f)
 
 /* Whether a segment exists that is newer than all in `files`. */
 static bool
-has_newer_segment(const char *log_dir, const struct log_files *files)
+has_newer_segment(const struct log_files *files)
 {
 	struct log_files now;
 	struct rk_error ignored;
 	bool followed;
 
-	followed = log_files_load(&now, log_dir, NULL, LOG_FILES_LOOK,
+	followed = log_files_load(&now, files->dir.text, NULL, LOG_FILES_LOOK,
 				  &ignored) == RK_OK &&
 		   newest_batch(&now) > newest_batch(files);
 	log_files_close(&now);
 	return followed;
 }
 
-/* A busy member may start new segments while the listed ones are read. That is
- * not an error: the result is then the log as it was when they were listed. But
- * if the last segment is sealed and there is no newer one, a segment is
- * lost. */
 static enum rk_code
-scan_live(struct log_scan *scan, const char *log_dir, const char *source,
-	  struct log_files *files, struct rk_error *err)
-{
-	enum rk_code rc;
-
-	files->open_ended = true;
-	rc = log_scan_run(scan, log_dir, source, files, err);
-	if (rc != RK_OK || !scan->is_sealed ||
-	    has_newer_segment(log_dir, files))
-		return rc;
-	log_scan_close(scan);
-	files->open_ended = false;
-	return log_scan_run(scan, log_dir, source, files, err);
-}
-
-static enum rk_code
-scan_and_visit(struct traversal *t, const char *log_dir, const char *source,
-	       struct log_files *files, struct log_recovered *recovered,
-	       struct rk_error *err)
+scan_and_visit(struct traversal *t, struct log_files *files,
+	       struct log_recovered *recovered, struct rk_error *err)
 {
 	struct log_scan scan;
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	if (files->alone)
-		rc = log_scan_run(&scan, log_dir, source, files, err);
-	else
-		rc = scan_live(&scan, log_dir, source, files, err);
+	/* A busy member may start new segments while the listed ones are read.
+	 * That is not an error: the result is then the log as it was when they
+	 * were listed. But if the last segment is sealed and there is no newer
+	 * one, a segment is lost. */
+	files->open_ended = true;
+	rc = log_scan_run(&scan, t->source, files, err);
+	if (rc == RK_OK && scan.is_sealed && !t->is_file &&
+	    !has_newer_segment(files)) {
+		log_scan_close(&scan);
+		files->open_ended = false;
+		rc = log_scan_run(&scan, t->source, files, err);
+	}
 	if (rc == RK_OK && t->visit != NULL)
 		rc = visit_all(t, &scan, err);
 	else if (rc == RK_CORRUPT && t->visit != NULL && t->last_try)
@@ -148,29 +137,25 @@ scan_and_visit(struct traversal *t, const char *log_dir, const char *source,
 }
 
 static enum rk_code
-inspect_once(struct traversal *t, const char *dir,
-	     struct log_recovered *recovered, struct segment_range *seen,
-	     struct rk_error *err)
+inspect_once(struct traversal *t, struct log_recovered *recovered,
+	     struct segment_range *seen, struct rk_error *err)
 {
-	struct path log_dir = path_join(dir, LOG_DIR_NAME);
-	struct log_files files = {0};
+	struct path log_dir = path_join(t->source, LOG_DIR_NAME);
+	struct log_files files;
 	struct log_begun begun;
 	enum rk_code rc;
 
 	*seen = (struct segment_range){0};
-	rc = log_begun_read(dir, &begun, err);
-	if (rc == RK_OK)
-		rc = log_files_load(&files, log_dir.text, NULL, LOG_FILES_LOOK,
-				    err);
+	if (log_begun_read(t->source, &begun, err) ||
+	    log_files_load(&files, log_dir.text, NULL, LOG_FILES_LOOK, err))
+		return err->code;
+	if (files.count == 0)
+		return error_set(err, RK_ABSENT, "%s: no segments",
+				 log_dir.text);
 	files.proven = begun.note.batch;
+	seen->oldest = files.files[0].head.first_batch;
 	seen->newest = newest_batch(&files);
-	if (rc == RK_OK && files.count == 0) {
-		rc = error_set(err, RK_ABSENT, "%s: no segments", log_dir.text);
-	} else if (rc == RK_OK) {
-		seen->oldest = files.files[0].head.first_batch;
-		rc = scan_and_visit(t, log_dir.text, dir, &files, recovered,
-				    err);
-	}
+	rc = scan_and_visit(t, &files, recovered, err);
 	log_files_close(&files);
 	return rc;
 }
@@ -180,16 +165,15 @@ log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
 	    void *context, struct log_recovered *recovered,
 	    struct rk_error *err)
 {
-	struct traversal t = {.visit = visit, .context = context};
+	struct traversal t = {
+		.visit = visit, .context = context, .source = dir};
 	struct segment_range before = {0};
 	struct segment_range seen;
 	struct rk_error last = {.code = RK_OK};
-	enum rk_code rc;
 	int i;
 
 	for (i = 0; i < TRIES; i++) {
-		rc = inspect_once(&t, dir, recovered, &seen, err);
-		if (rc == RK_OK)
+		if (inspect_once(&t, recovered, &seen, err) == RK_OK)
 			return RK_OK;
 		if (strcmp(err->text, last.text) == 0 &&
 		    seen.oldest == before.oldest &&
@@ -200,7 +184,7 @@ log_inspect(const char *dir, bool (*visit)(void *context, struct slice line),
 	}
 	/* The error is real. Visit the good entries before it. */
 	t.last_try = true;
-	return inspect_once(&t, dir, recovered, &seen, err);
+	return inspect_once(&t, recovered, &seen, err);
 }
 
 enum rk_code
@@ -208,19 +192,16 @@ log_inspect_file(const char *path,
 		 bool (*visit)(void *context, struct slice line), void *context,
 		 struct log_recovered *recovered, struct rk_error *err)
 {
-	struct traversal t = {
-		.visit = visit, .context = context, .last_try = true};
-	const char *slash = strrchr(path, '/');
-	struct path log_dir = {"."};
+	struct traversal t = {.visit = visit,
+			      .context = context,
+			      .source = path,
+			      .is_file = true,
+			      .last_try = true};
 	struct log_files files;
-	enum rk_code rc;
+	enum rk_code rc = log_files_load_one(&files, path, err);
 
-	if (slash != NULL)
-		log_dir = path_printf("%.*s", (int)(slash + 1 - path), path);
-	rc = log_files_load_one(&files, path, err);
 	if (rc == RK_OK)
-		rc = scan_and_visit(&t, log_dir.text, path, &files, recovered,
-				    err);
+		rc = scan_and_visit(&t, &files, recovered, err);
 	log_files_close(&files);
 	return rc;
 }

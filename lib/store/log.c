@@ -4,7 +4,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/crc32c.h"
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -32,7 +31,7 @@ log_writer_new(const char *dir, const struct identity *id,
 	struct log *log = mem_alloc(1, sizeof *log);
 
 	assert(options->segment_bytes > SEGMENT_HEAD_BYTES);
-	log->log_dir = log_dir_path(dir);
+	log->log_dir = file_path(dir, LOG_DIR_NAME);
 	log->options = *options;
 	log->cluster = log_cluster_number(id);
 	log->node = id->node;
@@ -47,11 +46,10 @@ add_record(struct encoding *e, struct record r)
 {
 	struct bytes *buffer = &e->log->buffer;
 	uint64_t offset = e->start + buffer->len;
-	uint8_t crc[4];
 
 	r.batch = e->log->batch + 1;
-	bytes_put_u32(crc, record_append(buffer, &r, e->log->seed, offset));
-	e->crc32c = crc32c(e->crc32c, crc, sizeof crc);
+	e->crc32c = record_add_checksum(
+		e->crc32c, record_append(buffer, &r, e->log->seed, offset));
 	e->records++;
 	return offset;
 }
@@ -102,7 +100,7 @@ add_lines(struct encoding *e, struct slice lines)
 	const uint8_t *end = lines.data + lines.len, *newline = NULL;
 	struct line first = line_header(lines.data, end);
 	struct line last = first;
-	uint64_t offset;
+	struct log_placement_part part = {.kind = LOG_PART_ENTRIES};
 
 	if (lines.len <= RECORD_LINES_BYTES) /* Else it is a single line. */
 		newline = memrchr(lines.data, '\n', lines.len - 1);
@@ -112,14 +110,16 @@ add_lines(struct encoding *e, struct slice lines)
 	assert(first.term >= e->last.term);
 	assert(last.index >= first.index);
 	assert(last.term >= first.term);
-	offset = add_record(e, (struct record){.kind = RECORD_ENTRIES,
-					       .type = record_type(first.type),
-					       .index = first.index,
-					       .term = first.term,
-					       .payload = lines});
-	log_placement_entries(e->placement, first.index,
-			      last.index - first.index + 1, offset,
-			      e->start + e->log->buffer.len);
+	part.offset =
+		add_record(e, (struct record){.kind = RECORD_ENTRIES,
+					      .type = record_type(first.type),
+					      .index = first.index,
+					      .term = first.term,
+					      .payload = lines});
+	part.end = e->start + e->log->buffer.len;
+	part.index = first.index;
+	part.count = last.index - first.index + 1;
+	log_placement_add(e->placement, part);
 	e->last = (struct log_end){last.index, last.term};
 }
 
@@ -159,14 +159,20 @@ add_op(struct encoding *e, const struct log_op *op)
 		add_record(e, (struct record){.kind = RECORD_RESET,
 					      .index = op->reset_to.index,
 					      .term = op->reset_to.term});
-		log_placement_reset(e->placement, op->reset_to.index);
+		log_placement_add(e->placement,
+				  (struct log_placement_part){
+					  .kind = LOG_PART_RESET,
+					  .index = op->reset_to.index});
 		e->last = op->reset_to;
 	}
 	if (op->truncate_from != 0) {
 		assert(op->truncate_from <= e->last.index + 1);
 		add_record(e, (struct record){.kind = RECORD_TRUNCATE,
 					      .index = op->truncate_from});
-		log_placement_truncate(e->placement, op->truncate_from);
+		log_placement_add(e->placement,
+				  (struct log_placement_part){
+					  .kind = LOG_PART_TRUNCATE,
+					  .index = op->truncate_from});
 		e->last = (struct log_end){op->truncate_from - 1, 0};
 	}
 	if (op->count > 0)
@@ -295,10 +301,8 @@ write_buffer(struct log *log, struct rk_error *err)
 
 	rc = file_write(log->fd, log->buffer.data, log->buffer.len, log->at,
 			err);
-	if (rc == RK_REJECTED && invalidate_batch(log, &second) != RK_OK) {
-		err->code = RK_FAILED;
-		return RK_FAILED;
-	}
+	if (rc == RK_REJECTED && invalidate_batch(log, &second) != RK_OK)
+		return err->code = RK_FAILED;
 	return rc == RK_OK ? log_sync(log, log->fd, err) : rc;
 }
 
@@ -358,9 +362,8 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	bytes = batch_bytes(ops, count, &entries);
 	if (count > 0)
 		log->batch_bytes = (7 * log->batch_bytes + bytes) / 8;
-	rc = make_room(log, bytes, entries, new_segment, placement, err);
-	if (rc != RK_OK)
-		return rc;
+	if (make_room(log, bytes, entries, new_segment, placement, err))
+		return err->code;
 	e.start = log->at;
 	log->buffer.len = 0;
 	bytes_reserve(&log->buffer, (size_t)bytes);
@@ -421,8 +424,7 @@ log_write(struct log *log, const struct log_op *ops, size_t count,
 		rc = prove_on_full_disk(log, placement, err);
 	if (rc != RK_REJECTED)
 		log->failed = *err;
-	error_wrap(err, "append to the log");
-	return rc;
+	return error_wrap(err, "append to the log");
 }
 
 enum log_blocks
@@ -438,20 +440,6 @@ log_wants_proof(const struct log *log)
 	/* Without syncs a later batch may be on disk before an earlier one, so
 	 * it proves nothing. */
 	return !log->is_proven && log->options.sync;
-}
-
-bool
-log_wants_segment(const struct log *log)
-{
-	uint64_t quarter = log->options.segment_bytes / 4;
-
-	/* The longest line may not fit into the rest of this segment. */
-	if (log_in_flight_bytes(log) > quarter)
-		return true;
-	/* Reserving blocks takes almost no time, so start later: by then
-	 * compaction may have freed a segment that can be recycled. */
-	return log->at > (log_blocks(log) == LOG_BLOCKS_ZEROED ? 2 * quarter
-							       : 3 * quarter);
 }
 
 void

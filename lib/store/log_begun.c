@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/mem.h"
 #include "store/file.h"
 
 #define STATE_AT         12
@@ -56,7 +55,7 @@ decode_note(const uint8_t *data)
 enum rk_code
 log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 {
-	char *path = file_path(dir, LOG_BEGUN_NAME);
+	struct path path = path_join(dir, LOG_BEGUN_NAME);
 	uint8_t data[BEGUN_BYTES] = {0};
 	const uint8_t *at = data + CHECKPOINTS_AT;
 	enum rk_code rc;
@@ -67,8 +66,7 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 	_Static_assert(IDENTITY_AT + sizeof b->identity == BEGUN_BYTES,
 		       "the identity has the rest of the sector");
 	*b = (struct log_begun){.is_unreadable = false};
-	rc = file_open(path, FILE_READ, &fd, err);
-	mem_free(path);
+	rc = file_open(path.text, FILE_READ, &fd, err);
 	if (rc != RK_OK)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	rc = file_read_around(fd, data, sizeof data, 0, &got, &b->is_unreadable,
@@ -98,14 +96,6 @@ log_begun_is_of(const struct log_begun *b, const struct identity *id)
 	return is_same;
 }
 
-static enum rk_code
-write_at(int fd, void *data, size_t len, uint64_t offset, struct rk_error *err)
-{
-	struct iovec part = {data, len};
-
-	return file_write_at(fd, &part, 1, offset, err);
-}
-
 /* Give the file this identity, and remove all else. */
 static enum rk_code
 write_identity(int fd, const struct identity *id, struct rk_error *err)
@@ -117,7 +107,7 @@ write_identity(int fd, const struct identity *id, struct rk_error *err)
 	identity_encode(id, &text);
 	memcpy(data + IDENTITY_AT, text.data, text.len);
 	bytes_close(&text);
-	rc = write_at(fd, data, sizeof data, 0, err);
+	rc = file_write(fd, data, sizeof data, 0, err);
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
 
@@ -125,18 +115,14 @@ enum rk_code
 log_begun_open(const char *dir, const struct identity *id,
 	       const struct log_begun *was, int *fd, struct rk_error *err)
 {
-	char *path = file_path(dir, LOG_BEGUN_NAME);
-	enum rk_code rc = RK_OK;
+	struct path path = path_join(dir, LOG_BEGUN_NAME);
 
 	*fd = -1;
-	if (was->is_unreadable)
-		rc = file_unlink(path, err);
-	if (rc == RK_OK)
-		rc = file_open(path, FILE_CREATE, fd, err);
-	mem_free(path);
-	if (rc == RK_OK && !log_begun_is_of(was, id))
-		rc = write_identity(*fd, id, err);
-	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
+	if ((was->is_unreadable && file_unlink(path.text, err)) ||
+	    file_open(path.text, FILE_CREATE, fd, err) ||
+	    (!log_begun_is_of(was, id) && write_identity(*fd, id, err)))
+		return err->code;
+	return file_sync_dir(dir, err);
 }
 
 static enum rk_code
@@ -155,7 +141,7 @@ write_note(int fd, const struct log_note *note, struct rk_error *err)
 		bytes_put_u64(data + 48, note->last.term);
 		put_checksum(data + STATE_AT, NOTE_BYTES - STATE_AT);
 	}
-	return write_at(fd, data, sizeof data, 0, err);
+	return file_write(fd, data, sizeof data, 0, err);
 }
 
 void
@@ -184,7 +170,7 @@ log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
 		     uint64_t now_ms)
 {
 	uint64_t slot = now_ms / CHECKPOINT_MS % LOG_CHECKPOINTS;
-	char *path = file_path(dir, LOG_BEGUN_NAME);
+	struct path path = path_join(dir, LOG_BEGUN_NAME);
 	uint8_t data[CHECKPOINT_BYTES];
 	struct rk_error ignored;
 	int fd;
@@ -192,10 +178,10 @@ log_begun_checkpoint(const char *dir, struct log_checkpoint checkpoint,
 	bytes_put_u64(data, checkpoint.bytes);
 	bytes_put_u32(data + 8, checkpoint.crc32c);
 	put_checksum(data, sizeof data);
-	if (file_open(path, FILE_WRITE, &fd, &ignored) == RK_OK) {
-		(void)!write_at(fd, data, sizeof data,
-				CHECKPOINTS_AT + slot * sizeof data, &ignored);
+	if (file_open(path.text, FILE_WRITE, &fd, &ignored) == RK_OK) {
+		(void)!file_write(fd, data, sizeof data,
+				  CHECKPOINTS_AT + slot * sizeof data,
+				  &ignored);
 		file_close(fd);
 	}
-	mem_free(path);
 }

@@ -1,12 +1,16 @@
 /* log_begun.h - the file DIR/log.begun. It shows that there was a log, and has
  * a second copy of the state that no other member can restore.
  *
- *     0   8  number of a batch that is on disk  *     8   4  crc32c of that
- * number  *    12   4  flags: 1 if the log was closed after this batch  *    16
- * 8  the same number again  *    24  16  term and vote  *    40  16  index and
- * term of the last entry  *    56   4  crc32c of bytes 12 to 55  *    64 128  8
- * checkpoints of the history: its size (8), its crc32c (4), and  *
- * the crc32c of these (4)  *   192      the text of DIR/identity.json
+ *     0   8  number of a batch that is on disk
+ *     8   4  crc32c of that number
+ *    12   4  flags: 1 if the log was closed after this batch
+ *    16   8  the same number again
+ *    24  16  term and vote
+ *    40  16  index and term of the last entry
+ *    56   4  crc32c of bytes 12 to 55
+ *    64 128  8 checkpoints of the history: its size (8), its crc32c (4), and
+ *            the crc32c of these (4)
+ *   192      the text of DIR/identity.json
  *
  * All of it is in one sector. Released versions write only the first 12 bytes.
  * Then the two numbers differ, and term and vote are not trusted. */

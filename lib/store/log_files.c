@@ -21,10 +21,10 @@ log_files_close(struct log_files *f)
 	*f = (struct log_files){0};
 }
 
-char *
-log_dir_path(const char *dir)
+struct path
+log_files_path(const struct log_files *f, size_t i)
 {
-	return file_path(dir, LOG_DIR_NAME);
+	return path_join(f->dir.text, f->files[i].name);
 }
 
 uint64_t
@@ -57,27 +57,6 @@ is_segment_name(const char *name)
 	       strcmp(name + NAME_DIGITS, ".seg") == 0;
 }
 
-static bool
-is_left_by_crash(const char *name)
-{
-	return strcmp(name, LOG_NEXT_TMP_NAME) == 0 ||
-	       strcmp(name, LOG_ROLL_TMP_NAME) == 0;
-}
-
-static bool
-is_prepared(const char *name)
-{
-	return strcmp(name, LOG_NEXT_NAME) == 0 ||
-	       strcmp(name, LOG_SPARE_NAME) == 0;
-}
-
-static bool
-is_other_known_name(const char *name)
-{
-	return is_left_by_crash(name) || is_prepared(name) ||
-	       strstr(name, ".seg.torn-") != NULL;
-}
-
 static enum rk_code
 read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 {
@@ -104,10 +83,16 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 	return RK_OK;
 }
 
+/* If `id` is NULL, the segments may belong to any member, but all to the same
+ * as `first`. */
 static enum rk_code
-check_owner(const char *path, const struct segment_head *head, uint64_t cluster,
-	    rk_id node, struct rk_error *err)
+check_owner(const char *path, const struct segment_head *head,
+	    const struct identity *id, const struct segment_head *first,
+	    struct rk_error *err)
 {
+	uint64_t cluster = id != NULL ? log_cluster_number(id) : first->cluster;
+	rk_id node = id != NULL ? id->node : first->node;
+
 	if (head->cluster == cluster && head->node == node)
 		return RK_OK;
 	error_set(err, RK_USAGE,
@@ -160,45 +145,43 @@ load_file(struct log_files *f, const char *path, const char *name,
 	return RK_OK;
 }
 
-/* If `id` is NULL, the segments may belong to any member, but all to the
- * same. */
 static enum rk_code
 load_segment(struct log_files *f, const char *path, const char *name,
 	     const struct identity *id, enum log_files_mode mode,
 	     struct rk_error *err)
 {
-	const struct segment_head *head;
-	enum rk_code rc;
+	const struct log_file *file;
 
-	rc = load_file(f, path, name, mode, err);
-	if (rc != RK_OK || f->files[f->count - 1].is_headless)
-		return rc;
-	head = &f->files[f->count - 1].head;
-	if (id != NULL)
-		rc = check_owner(path, head, log_cluster_number(id), id->node,
-				 err);
-	else
-		rc = check_owner(path, head, f->files[0].head.cluster,
-				 f->files[0].head.node, err);
-	if (rc != RK_OK || mode == LOG_FILES_SALVAGE)
-		return rc;
-	return check_name(path, name, head, err);
+	if (load_file(f, path, name, mode, err))
+		return err->code;
+	file = &f->files[f->count - 1];
+	if (file->is_headless)
+		return RK_OK;
+	if (check_owner(path, &file->head, id, &f->files[0].head, err))
+		return err->code;
+	return mode == LOG_FILES_SALVAGE
+		       ? RK_OK
+		       : check_name(path, name, &file->head, err);
 }
 
 static enum rk_code
-load_name(struct log_files *f, const char *log_dir, const char *name,
-	  const struct identity *id, enum log_files_mode mode,
-	  struct rk_error *err)
+load_name(struct log_files *f, const char *name, const struct identity *id,
+	  enum log_files_mode mode, struct rk_error *err)
 {
-	struct path path = path_join(log_dir, name);
+	struct path path = path_join(f->dir.text, name);
+	bool is_temporary = strcmp(name, LOG_NEXT_TMP_NAME) == 0 ||
+			    strcmp(name, LOG_ROLL_TMP_NAME) == 0;
+	bool is_prepared = strcmp(name, LOG_NEXT_NAME) == 0 ||
+			   strcmp(name, LOG_SPARE_NAME) == 0;
 
 	if (is_segment_name(name))
 		return load_segment(f, path.text, name, id, mode, err);
 	if (mode == LOG_FILES_RECOVER &&
-	    (is_left_by_crash(name) ||
-	     (is_prepared(name) && file_has_old_place(log_dir, path.text))))
+	    (is_temporary ||
+	     (is_prepared && file_has_old_place(f->dir.text, path.text))))
 		return file_unlink(path.text, err);
-	if (!is_other_known_name(name) && f->unknown_count++ == 0)
+	if (!is_temporary && !is_prepared &&
+	    strstr(name, ".seg.torn-") == NULL && f->unknown_count++ == 0)
 		snprintf(f->unknown, sizeof f->unknown, "%s", name);
 	return RK_OK;
 }
@@ -219,22 +202,6 @@ log_files_sort(struct log_files *f)
 		qsort(f->files, f->count, sizeof *f->files, compare_files);
 }
 
-static enum rk_code
-check_copies(const struct log_files *f, const char *log_dir,
-	     struct rk_error *err)
-{
-	size_t i;
-
-	for (i = 1; i < f->count; i++)
-		if (f->files[i - 1].head.first_batch ==
-		    f->files[i].head.first_batch)
-			return error_set(err, RK_CORRUPT,
-					 "%s: one of %s and %s is a copy",
-					 log_dir, f->files[i - 1].name,
-					 f->files[i].name);
-	return RK_OK;
-}
-
 enum rk_code
 log_files_load(struct log_files *f, const char *log_dir,
 	       const struct identity *id, enum log_files_mode mode,
@@ -245,16 +212,21 @@ log_files_load(struct log_files *f, const char *log_dir,
 	size_t i;
 	enum rk_code rc;
 
-	*f = (struct log_files){0};
+	*f = (struct log_files){.dir = path_printf("%s", log_dir)};
 	rc = file_list(log_dir, &names, &count, err);
 	if (rc != RK_OK)
 		return rc;
 	for (i = 0; i < count && rc == RK_OK; i++)
-		rc = load_name(f, log_dir, names[i], id, mode, err);
+		rc = load_name(f, names[i], id, mode, err);
 	file_list_free(names, count);
 	log_files_sort(f);
-	if (rc == RK_OK && mode != LOG_FILES_SALVAGE)
-		rc = check_copies(f, log_dir, err);
+	for (i = 1; i < f->count && rc == RK_OK; i++)
+		if (mode != LOG_FILES_SALVAGE &&
+		    compare_files(&f->files[i - 1], &f->files[i]) == 0)
+			rc = error_set(err, RK_CORRUPT,
+				       "%s: one of %s and %s is a copy",
+				       log_dir, f->files[i - 1].name,
+				       f->files[i].name);
 	if (rc != RK_OK)
 		log_files_close(f);
 	return rc;
@@ -266,7 +238,9 @@ log_files_load_one(struct log_files *f, const char *path, struct rk_error *err)
 	const char *slash = strrchr(path, '/');
 	const char *name = slash == NULL ? path : slash + 1;
 
-	*f = (struct log_files){.alone = true};
+	*f = (struct log_files){.dir = {"."}};
+	if (slash != NULL)
+		f->dir = path_printf("%.*s", (int)(name - path), path);
 	if (strlen(name) >= SEGMENT_NAME_BYTES)
 		return error_set(err, RK_USAGE, "%s: not a segment's name",
 				 path);

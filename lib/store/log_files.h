@@ -3,6 +3,7 @@
 #ifndef STORE_LOG_FILES_H
 #define STORE_LOG_FILES_H
 
+#include "base/path.h"
 #include "store/log_begun.h"
 #include "store/log_map.h"
 
@@ -24,11 +25,11 @@ struct log_file {
 
 /* Segments in the order in which they were written. */
 struct log_files {
+	struct path dir;
 	struct log_file *files;
 	size_t count;
 	size_t cap;
 	uint64_t proven; /* This batch is known to be durable; 0: unknown. */
-	bool alone;      /* Only one segment is read, without the others. */
 	bool open_ended; /* There may be newer segments that are not listed. */
 	size_t unknown_count; /* Unknown files, and the name of the first. */
 	char unknown[64];
@@ -61,8 +62,8 @@ void log_files_sort(struct log_files *f);
 RK_CHECKED enum rk_code
 log_files_load_one(struct log_files *f, const char *path, struct rk_error *err);
 
-/* The path DIR/log. The caller frees it with mem_free(). */
-char *log_dir_path(const char *dir);
+/* The path of the segment at position `i`. */
+struct path log_files_path(const struct log_files *f, size_t i);
 
 /* The file name of the segment with the header `head`; with `second`, the
  * longer name, used if the short one is taken. */

@@ -167,26 +167,18 @@ log_map_newest(const struct log_map *map)
 	return map->files_before + map->file_count;
 }
 
-/* The number of oldest files without a live entry. The newest file never
- * counts, as the writer may use it. */
-static size_t
-dead_files(const struct log_map *map)
-{
-	assert(map->file_count > 0);
-	if (map->count > 0)
-		return (size_t)(map->extents[0].file - map->files_before);
-	return map->file_count - 1;
-}
-
 void
 log_map_compact(struct log_map *map, rk_index index, char ***files,
 		size_t *count)
 {
-	size_t dead;
+	/* The newest file always stays, as the writer may use it. */
+	size_t dead = map->file_count - 1;
 	size_t i;
 
+	assert(map->file_count > 0);
 	log_map_drop_to(map, index);
-	dead = dead_files(map);
+	if (map->count > 0)
+		dead = (size_t)(map->extents[0].file - map->files_before);
 	*files = mem_alloc(dead, sizeof **files);
 	*count = dead;
 	for (i = 0; i < dead; i++) {
@@ -195,9 +187,8 @@ log_map_compact(struct log_map *map, rk_index index, char ***files,
 	}
 	map->files_before += dead;
 	map->file_count -= dead;
-	if (dead > 0)
-		memmove(map->files, map->files + dead,
-			map->file_count * sizeof *map->files);
+	memmove(map->files, map->files + dead,
+		map->file_count * sizeof *map->files);
 }
 
 /* ---- reading lines, and checking them ---- */
@@ -382,24 +373,6 @@ copy_lines(struct reading *r, const struct record *record, rk_index stop)
 		r->at.offset += record->size;
 }
 
-/* Append the wanted lines of one extent. */
-static enum rk_code
-read_extent(struct log_map *map, struct reading *r, const struct log_extent *e,
-	    struct rk_error *err)
-{
-	rk_index stop = e->first + e->count;
-	struct record record;
-
-	if (stop > r->to)
-		stop = r->to;
-	while (r->at.index < stop && !r->full) {
-		if (find_record(map, &r->at, e->end, &record, err))
-			return err->code;
-		copy_lines(r, &record, stop);
-	}
-	return RK_OK;
-}
-
 /* Switch the reader to the file of extent `i`, and limit its read-ahead to
  * about the last wanted extent in that file. */
 static enum rk_code
@@ -430,21 +403,25 @@ read_extents(struct log_map *map, struct reading *r, struct rk_error *err)
 {
 	size_t i = find_extent(map, r->from);
 	const struct log_extent *e = &map->extents[i];
-	uint64_t selected = UINT64_MAX;
-	enum rk_code rc = RK_OK;
+	struct record record;
 
 	r->at = starting_point(map, e, r->from);
-	for (;;) {
-		if (e->file != selected)
-			rc = select_file(map, r, i, err);
-		selected = e->file;
-		if (rc == RK_OK)
-			rc = read_extent(map, r, e, err);
-		if (rc != RK_OK || r->at.index >= r->to || r->full)
-			return rc;
-		e = &map->extents[++i];
-		r->at = (struct log_mark){e->first, e->file, e->offset};
+	if (select_file(map, r, i, err))
+		return err->code;
+	while (r->at.index < r->to && !r->full) {
+		if (r->at.index >= extent_end(e)) {
+			e = &map->extents[++i];
+			r->at = (struct log_mark){e->first, e->file, e->offset};
+			if (e->file != e[-1].file &&
+			    select_file(map, r, i, err))
+				return err->code;
+		}
+		if (find_record(map, &r->at, e->end, &record, err))
+			return err->code;
+		copy_lines(r, &record,
+			   extent_end(e) < r->to ? extent_end(e) : r->to);
 	}
+	return RK_OK;
 }
 
 enum rk_code
@@ -482,56 +459,31 @@ log_placement_close(struct log_placement *p)
 	*p = (struct log_placement){0};
 }
 
-static struct log_placement_part *
-add_part(struct log_placement *p, enum log_part_kind kind)
+void
+log_placement_add(struct log_placement *p, struct log_placement_part part)
 {
-	struct log_placement_part *part;
+	struct log_placement_part *last;
 
-	p->parts = mem_grow(p->parts, &p->cap, p->count + 1, sizeof *p->parts);
-	part = &p->parts[p->count++];
-	*part = (struct log_placement_part){.kind = kind};
-	return part;
+	last = p->count > 0 ? &p->parts[p->count - 1] : NULL;
+	if (part.kind == LOG_PART_ENTRIES && last != NULL &&
+	    last->kind == LOG_PART_ENTRIES &&
+	    part.end - last->offset <= LOG_EXTENT_BYTES) {
+		assert(last->index + last->count == part.index);
+		last->count += part.count;
+		last->end = part.end;
+		return;
+	}
+	p->parts = mem_grow(p->parts, &p->cap, p->count + 1, sizeof part);
+	p->parts[p->count++] = part;
 }
 
 void
 log_placement_segment(struct log_placement *p, const char *name, uint32_t seed)
 {
-	struct log_placement_part *part = add_part(p, LOG_PART_SEGMENT);
+	struct log_placement_part part = {.kind = LOG_PART_SEGMENT,
+					  .seed = seed};
 
-	assert(strlen(name) < sizeof part->name);
-	memcpy(part->name, name, strlen(name) + 1);
-	part->seed = seed;
-}
-
-void
-log_placement_reset(struct log_placement *p, rk_index index)
-{
-	add_part(p, LOG_PART_RESET)->index = index;
-}
-
-void
-log_placement_truncate(struct log_placement *p, rk_index from)
-{
-	add_part(p, LOG_PART_TRUNCATE)->index = from;
-}
-
-void
-log_placement_entries(struct log_placement *p, rk_index index, uint64_t count,
-		      uint64_t offset, uint64_t end)
-{
-	struct log_placement_part *last;
-
-	last = p->count > 0 ? &p->parts[p->count - 1] : NULL;
-	if (last != NULL && last->kind == LOG_PART_ENTRIES &&
-	    end - last->offset <= LOG_EXTENT_BYTES) {
-		assert(last->index + last->count == index);
-		last->count += count;
-		last->end = end;
-		return;
-	}
-	last = add_part(p, LOG_PART_ENTRIES);
-	last->index = index;
-	last->count = count;
-	last->offset = offset;
-	last->end = end;
+	assert(strlen(name) < sizeof part.name);
+	memcpy(part.name, name, strlen(name) + 1);
+	log_placement_add(p, part);
 }

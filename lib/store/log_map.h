@@ -43,13 +43,10 @@ struct log_placement_part {
 	char name[SEGMENT_NAME_BYTES];
 };
 
+/* Entries that continue the previous part are merged with it. */
+void log_placement_add(struct log_placement *p, struct log_placement_part part);
 void log_placement_segment(struct log_placement *p, const char *name,
 			   uint32_t seed);
-void log_placement_reset(struct log_placement *p, rk_index index);
-void log_placement_truncate(struct log_placement *p, rk_index from);
-/* Entries in one record, or one entry of a record that has several. */
-void log_placement_entries(struct log_placement *p, rk_index index,
-			   uint64_t count, uint64_t offset, uint64_t end);
 
 struct log_map_file {
 	char name[SEGMENT_NAME_BYTES];

@@ -25,21 +25,9 @@ struct recovery {
 	struct log_files files;
 	struct log_scan scan;
 	struct log *log;
-	bool is_torn; /* Torn, and must not be truncated. */
+	struct log_placement placement; /* Of all that recovery writes. */
+	bool is_torn;                   /* Torn, and must not be truncated. */
 };
-
-static enum rk_code
-make_log_dir(const struct recovery *o, struct rk_error *err)
-{
-	enum rk_code rc;
-	bool made;
-
-	rc = file_make_dir(o->log_dir, &made, err);
-	file_write_in_place(o->log_dir);
-	return rc == RK_OK && made ? file_sync_dir(o->dir, err) : rc;
-}
-
-/* ---- the first startup ---- */
 
 static enum rk_code
 check_never_begun(const struct recovery *o, struct rk_error *err)
@@ -63,33 +51,27 @@ static enum rk_code
 mark_begun(const struct recovery *o, struct rk_error *err)
 {
 	struct log_note note = log_note(o->log);
-	enum rk_code rc;
 
-	rc = log_begun_open(o->dir, o->id, &o->begun, &o->log->begun_fd, err);
-	return rc == RK_OK ? log_begun_sync(o->log->begun_fd, &note, err) : rc;
+	if (log_begun_open(o->dir, o->id, &o->begun, &o->log->begun_fd, err))
+		return err->code;
+	return log_begun_sync(o->log->begun_fd, &note, err);
 }
 
 static enum rk_code
 create_log(struct recovery *o, struct rk_error *err)
 {
-	enum rk_code rc;
-
-	rc = check_never_begun(o, err);
-	if (rc != RK_OK)
-		return rc;
-	o->scan.state.now.compacted = o->snapshot;
-	o->scan.state.now.hard_state.term = o->snapshot.term;
+	if (check_never_begun(o, err))
+		return err->code;
+	o->scan.now.compacted = o->snapshot;
+	o->scan.now.hard_state.term = o->snapshot.term;
 	o->log->last = o->snapshot;
 	o->log->hard_state.term = o->snapshot.term;
-	rc = log_roll(o->log, SEGMENT_HEAD_BYTES, err);
-	if (rc != RK_OK)
-		return rc;
+	if (log_roll(o->log, SEGMENT_HEAD_BYTES, err))
+		return err->code;
 	o->scan.map = log_map_new(o->log_dir, o->snapshot.index);
 	log_map_add_segment(o->scan.map, o->log->name, o->log->seed);
 	return mark_begun(o, err);
 }
-
-/* ---- a torn last batch ---- */
 
 static enum rk_code
 copy_range(int from, const char *to, uint64_t start, uint64_t end,
@@ -107,22 +89,12 @@ copy_range(int from, const char *to, uint64_t start, uint64_t end,
 	return failed ? err->code : RK_OK;
 }
 
-static enum rk_code
-write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
-{
-	uint8_t *zeros = mem_alloc((size_t)(to - from), 1);
-	enum rk_code rc = file_write(fd, zeros, (size_t)(to - from), from, err);
-
-	mem_free(zeros);
-	return rc == RK_OK ? file_sync(fd, err) : rc;
-}
-
 /* Save a copy of the torn batch for inspection. None of its entries was
  * acknowledged, so skip the copy if the disk is full. */
 static enum rk_code
 copy_torn_end(struct recovery *o, struct rk_error *err)
 {
-	struct log_recovered *now = &o->scan.state.now;
+	struct log_recovered *now = &o->scan.now;
 	struct path copy = path_printf("%s/%s.torn-%" PRIu64, o->log_dir,
 				       o->log->name, o->scan.end);
 	struct rk_error ignored;
@@ -155,19 +127,13 @@ check_not_torn(struct recovery *o, struct rk_error *err)
 static enum rk_code
 truncate_torn_end(struct recovery *o, struct rk_error *err)
 {
-	uint64_t from = o->scan.end;
-	uint64_t to = o->scan.torn_end;
-	enum rk_code rc;
-
-	if (from == to)
+	if (o->scan.end == o->scan.torn_end)
 		return RK_OK;
-	rc = copy_torn_end(o, err);
-	if (rc == RK_OK)
-		rc = write_zeros(o->log->fd, from, to, err);
-	return rc;
+	if (copy_torn_end(o, err) ||
+	    log_write_zeros(o->log->fd, o->scan.end, o->scan.torn_end, err))
+		return err->code;
+	return file_sync(o->log->fd, err);
 }
-
-/* ---- resuming ---- */
 
 static enum rk_code
 seal_older(struct recovery *o, struct rk_error *err)
@@ -193,52 +159,32 @@ resume(struct recovery *o, struct rk_error *err)
 {
 	const struct log_file *newest = &o->files.files[o->files.count - 1];
 	struct log *log = o->log;
-	enum rk_code rc;
 
 	memcpy(log->name, newest->name, sizeof log->name);
 	log->seed = newest->seed;
 	log->at = o->scan.end;
-	log->batch = o->scan.state.now.batch;
-	log->last = log_state_last(&o->scan.state);
-	log->hard_state = o->scan.state.now.hard_state;
-	log->commit = o->scan.state.now.commit_hint;
-	log->is_proven = o->scan.state.is_proven;
-	rc = file_open(path_join(o->log_dir, newest->name).text, FILE_WRITE,
-		       &log->fd, err);
-	if (rc == RK_OK)
-		rc = file_size(log->fd, &log->size, err);
+	log->batch = o->scan.now.batch;
+	log->last = log_recovered_last(&o->scan.now);
+	log->hard_state = o->scan.now.hard_state;
+	log->commit = o->scan.now.commit_hint;
+	log->is_proven = o->scan.is_proven;
+	if (file_open(path_join(o->log_dir, newest->name).text, FILE_WRITE,
+		      &log->fd, err) ||
+	    file_size(log->fd, &log->size, err))
+		return err->code;
 	/* The process that created the segment may have been killed before it
 	 * synced the directory. The name must be durable before the previous
 	 * segment gets a seal that refers to it. */
-	if (rc == RK_OK)
-		rc = file_sync_dir(o->log_dir, err);
-	if (rc == RK_OK)
-		rc = truncate_torn_end(o, err);
-	if (rc == RK_OK)
-		rc = seal_older(o, err);
-	return rc == RK_OK ? mark_begun(o, err) : rc;
-}
-
-/* ---- the snapshot ---- */
-
-/* Write a batch, and add it to the map. */
-static enum rk_code
-write_batch(struct recovery *o, const struct log_op *ops, size_t count,
-	    struct rk_error *err)
-{
-	struct log_placement placement = {0};
-	enum rk_code rc = log_write(o->log, ops, count, &placement, err);
-
-	log_map_note(o->scan.map, &placement);
-	log_placement_close(&placement);
-	o->scan.state.now.batch = o->log->batch;
-	return rc;
+	if (file_sync_dir(o->log_dir, err) || truncate_torn_end(o, err) ||
+	    seal_older(o, err))
+		return err->code;
+	return mark_begun(o, err);
 }
 
 static enum rk_code
 reset_to_snapshot(struct recovery *o, struct rk_error *err)
 {
-	struct hard_state *now = &o->scan.state.now.hard_state;
+	struct hard_state *now = &o->scan.now.hard_state;
 	struct log_op op = {
 		.commit = o->snapshot.index,
 		.reset = true,
@@ -253,17 +199,17 @@ reset_to_snapshot(struct recovery *o, struct rk_error *err)
 		op.has_hard_state = true;
 		op.hard_state = *now;
 	}
-	if (write_batch(o, &op, 1, err))
+	if (log_write(o->log, &op, 1, &o->placement, err))
 		return err->code;
-	log_state_reset(&o->scan.state, o->snapshot);
-	o->scan.state.now.commit_hint = o->snapshot.index;
+	log_recovered_reset(&o->scan.now, o->snapshot);
+	o->scan.now.commit_hint = o->snapshot.index;
 	return RK_OK;
 }
 
 static enum rk_code
 check_no_gap(const struct recovery *o, struct rk_error *err)
 {
-	rk_index base = o->scan.state.now.compacted.index;
+	rk_index base = o->scan.now.compacted.index;
 
 	if (o->snapshot.index >= base)
 		return RK_OK;
@@ -275,47 +221,71 @@ check_no_gap(const struct recovery *o, struct rk_error *err)
 		err, "restore the snapshot or the segments that held them");
 }
 
+/* The term of the entry `index`, which must be in the log or right before it.
+ */
+static rk_term
+term_at(const struct log_recovered *now, rk_index index)
+{
+	/* The last index before runs[i]. */
+	rk_index before = now->compacted.index;
+	size_t i;
+
+	assert(index >= before);
+	assert(index <= log_recovered_last(now).index);
+	if (index == before)
+		return now->compacted.term;
+	for (i = 0; index > before + now->runs[i].count; i++)
+		before += now->runs[i].count;
+	return now->runs[i].term;
+}
+
+/* Remove the first of `*count` items. */
+static void
+drop_first(void *items, size_t *count, size_t size)
+{
+	--*count;
+	memmove(items, (char *)items + size, *count * size);
+}
+
+/* Forget the first entry; the log then begins after it. */
+static void
+drop_first_entry(struct log_recovered *now)
+{
+	assert(now->count > 0);
+	now->compacted.index++;
+	now->compacted.term = now->runs[0].term;
+	drop_first(now->sizes, &now->count, sizeof *now->sizes);
+	if (--now->runs[0].count == 0)
+		drop_first(now->runs, &now->run_count, sizeof *now->runs);
+	if (now->configuration_count > 0 &&
+	    now->configurations[0] == now->compacted.index)
+		drop_first(now->configurations, &now->configuration_count,
+			   sizeof *now->configurations);
+}
+
 /* Check that the log matches the snapshot: it must contain the snapshot's last
  * entry, or begin right after it. If not, a crash interrupted the installation
  * of the snapshot: empty the log now. */
 static enum rk_code
 reconcile(struct recovery *o, struct rk_error *err)
 {
-	struct log_state *s = &o->scan.state;
-	struct log_end *base = &s->now.compacted;
+	struct log_recovered *now = &o->scan.now;
+	struct log_end *base = &now->compacted;
 	struct log_end snapshot = o->snapshot;
-	struct log_end last = log_state_last(s);
 
-	assert(snapshot.index >= base->index);
-	if (snapshot.index > last.index)
-		return reset_to_snapshot(o, err);
-	if (snapshot.index > base->index &&
-	    log_state_term(s, snapshot.index) != snapshot.term)
-		return reset_to_snapshot(o, err);
 	if (snapshot.index == base->index && base->term == 0)
 		base->term = snapshot.term;
-	if (snapshot.index == base->index && base->term != snapshot.term)
+	if (snapshot.index > log_recovered_last(now).index ||
+	    term_at(now, snapshot.index) != snapshot.term)
 		return reset_to_snapshot(o, err);
 	if (base->term == 0 && base->index > 0) {
 		/* The term of the entry before the first one is not known, as
 		 * its segment was removed. The snapshot also covers the first
 		 * entry, so drop that entry from the log: its term is known. */
-		log_state_drop_first(s);
+		drop_first_entry(now);
 		log_map_drop_to(o->scan.map, base->index);
 	}
 	return RK_OK;
-}
-
-/* The proof of the last batch may be missing (see log_wants_proof()). Write it
- * now, as the next batch may come much later. */
-static enum rk_code
-prove_end(struct recovery *o, struct rk_error *err)
-{
-	enum rk_code rc =
-		log_wants_proof(o->log) ? write_batch(o, NULL, 0, err) : RK_OK;
-
-	/* If the disk is full, the writer retries later. */
-	return rc == RK_REJECTED ? RK_OK : rc;
 }
 
 /* An older version may have created a copy-on-write segment on btrfs. No space
@@ -335,7 +305,7 @@ leave_cow_segment(struct recovery *o, struct rk_error *err)
 			      log_cap_reserve(log, LOG_RESERVE_BYTES),
 		      err);
 	if (rc == RK_OK)
-		log_map_add_segment(o->scan.map, log->name, log->seed);
+		log_placement_segment(&o->placement, log->name, log->seed);
 	/* If the disk is full, stay in the old segment. */
 	return rc == RK_REJECTED ? RK_OK : rc;
 }
@@ -343,31 +313,30 @@ leave_cow_segment(struct recovery *o, struct rk_error *err)
 static enum rk_code
 open_log(struct recovery *o, struct rk_error *err)
 {
-	enum rk_code rc;
+	bool made;
 
-	rc = make_log_dir(o, err);
-	if (rc == RK_OK)
-		rc = log_files_load(&o->files, o->log_dir, o->id,
-				    LOG_FILES_RECOVER, err);
-	if (rc == RK_OK)
-		rc = log_begun_read(o->dir, &o->begun, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_make_dir(o->log_dir, &made, err))
+		return err->code;
+	file_write_in_place(o->log_dir);
+	if ((made && file_sync_dir(o->dir, err)) ||
+	    log_files_load(&o->files, o->log_dir, o->id, LOG_FILES_RECOVER,
+			   err) ||
+	    log_begun_read(o->dir, &o->begun, err))
+		return err->code;
 	if (o->files.count == 0)
 		return create_log(o, err);
 	o->files.proven = o->begun.note.batch;
-	rc = log_scan_run(&o->scan, o->log_dir, o->dir, &o->files, err);
-	if (rc == RK_OK)
-		rc = check_no_gap(o, err);
-	if (rc == RK_OK)
-		rc = check_not_torn(o, err);
-	if (rc == RK_OK)
-		rc = resume(o, err);
-	if (rc == RK_OK)
-		rc = reconcile(o, err);
-	if (rc == RK_OK)
-		rc = prove_end(o, err);
-	return rc == RK_OK ? leave_cow_segment(o, err) : rc;
+	if (log_scan_run(&o->scan, o->dir, &o->files, err) ||
+	    check_no_gap(o, err) || check_not_torn(o, err) || resume(o, err) ||
+	    reconcile(o, err))
+		return err->code;
+	/* Write a missing proof now, as the next batch may come much later. If
+	 * the disk is full, the writer retries. */
+	if (log_wants_proof(o->log) &&
+	    log_write(o->log, NULL, 0, &o->placement, err) &&
+	    err->code != RK_REJECTED)
+		return err->code;
+	return leave_cow_segment(o, err);
 }
 
 enum rk_code
@@ -383,13 +352,15 @@ log_open(const char *dir, const struct identity *id,
 	o.log_dir = o.log->log_dir;
 	rc = open_log(&o, err);
 	if (rc == RK_OK) {
+		log_map_note(o.scan.map, &o.placement);
+		o.scan.now.batch = o.log->batch;
 		*log = o.log;
 		*map = o.scan.map;
 		log_scan_take(&o.scan, &o.files, recovered);
 		o.log = NULL;
 		o.scan.map = NULL;
 	} else {
-		recovered->compacted = o.scan.state.now.compacted;
+		recovered->compacted = o.scan.now.compacted;
 		recovered->torn_bytes =
 			o.is_torn ? o.scan.torn_end - o.scan.end : 0;
 		if (o.log->failed.code == RK_OK)
@@ -397,6 +368,7 @@ log_open(const char *dir, const struct identity *id,
 			o.log->failed = *err;
 	}
 	log_close(o.log);
+	log_placement_close(&o.placement);
 	log_scan_close(&o.scan);
 	log_files_close(&o.files);
 	return rc;

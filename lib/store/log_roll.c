@@ -25,8 +25,8 @@
  * delay the syncs of concurrent batches. */
 #define PREPARE_SYNC_BYTES (1U << 20)
 
-static enum rk_code
-write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
+enum rk_code
+log_write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 {
 	uint8_t *zeros = mem_alloc(ZEROS_BYTES, 1);
 	enum rk_code rc = RK_OK;
@@ -51,7 +51,7 @@ preallocate(int fd, uint64_t from, uint64_t to, enum log_blocks how,
 	if (how == LOG_BLOCKS_ALLOCATED &&
 	    file_allocate(fd, from, to, &done, err))
 		return err->code;
-	return done ? RK_OK : write_zeros(fd, from, to, err);
+	return done ? RK_OK : log_write_zeros(fd, from, to, err);
 }
 
 enum rk_code
@@ -63,7 +63,7 @@ log_set_aside(int fd, uint64_t size, uint64_t to, struct rk_error *err)
 		return RK_OK;
 	if (file_set_aside(fd, size, to, &done, err))
 		return err->code;
-	return done ? RK_OK : write_zeros(fd, size, to, err);
+	return done ? RK_OK : log_write_zeros(fd, size, to, err);
 }
 
 enum rk_code
@@ -147,18 +147,17 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 {
 	uint8_t data[SEGMENT_HEAD_BYTES];
 	bool is_unreadable;
-	enum rk_code rc;
 	size_t got;
 
 	/* The first bytes are zero only if the file was never a segment. */
-	rc = file_read_around(fd, data, 8, 0, &got, &is_unreadable, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_read_around(fd, data, 8, 0, &got, &is_unreadable, err))
+		return err->code;
 	head->recycled =
 		is_unreadable || (got == 8 && bytes_get_u64(data) != 0);
 	segment_head_encode(head, data);
-	rc = file_write(fd, data, sizeof data, 0, err);
-	return rc == RK_OK ? file_sync(fd, err) : rc;
+	if (file_write(fd, data, sizeof data, 0, err))
+		return err->code;
+	return file_sync(fd, err);
 }
 
 /* Rename the file to the first of its two possible names that is free. */
@@ -207,23 +206,6 @@ log_begin_file(struct log *log, const char *path, struct segment_head *head,
 	return write_head(log->fd, head, err);
 }
 
-static enum rk_code
-make_segment(const struct log *log, uint64_t space, struct segment_head *head,
-	     char name[SEGMENT_NAME_BYTES], int *fd, struct rk_error *err)
-{
-	struct path tmp = path_join(log->log_dir, LOG_ROLL_TMP_NAME);
-
-	*head = next_head(log);
-	*fd = -1;
-	if (claim_file(log, tmp.text, space, fd, err) ||
-	    write_head(*fd, head, err) ||
-	    publish_segment(log, head, name, err)) {
-		file_close(*fd);
-		return err->code;
-	}
-	return RK_OK;
-}
-
 enum rk_code
 log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 	 const struct segment_head *next, struct rk_error *err)
@@ -257,28 +239,27 @@ has_large_entries(const struct log *log)
 enum rk_code
 log_roll(struct log *log, uint64_t space, struct rk_error *err)
 {
+	struct path tmp = path_join(log->log_dir, LOG_ROLL_TMP_NAME);
+	struct segment_head head = next_head(log);
 	char name[SEGMENT_NAME_BYTES];
-	struct segment_head head;
-	enum rk_code rc;
-	int fd;
+	int fd = -1;
 
-	rc = make_segment(log, space, &head, name, &fd, err);
-	if (rc != RK_OK)
-		return rc;
-	if (log->fd >= 0) {
-		rc = log_seal(log, log->fd, log->seed, log->at, &head, err);
-		if (rc != RK_OK) {
-			/* There is always room for a seal, so even a full disk
-			 * is a real failure here. Nothing more may be written
-			 * to the old segment. */
-			file_close(fd);
-			err->code = RK_FAILED;
-			return RK_FAILED;
-		}
-		if (log->options.sync && has_large_entries(log))
-			file_drop(log->fd);
-		file_close(log->fd);
+	if (claim_file(log, tmp.text, space, &fd, err) ||
+	    write_head(fd, &head, err) ||
+	    publish_segment(log, &head, name, err)) {
+		file_close(fd);
+		return err->code;
 	}
+	/* There is always room for a seal, so even a full disk is a real
+	 * failure here. Nothing more may be written to the old segment. */
+	if (log->fd >= 0 &&
+	    log_seal(log, log->fd, log->seed, log->at, &head, err)) {
+		file_close(fd);
+		return err->code = RK_FAILED;
+	}
+	if (log->fd >= 0 && log->options.sync && has_large_entries(log))
+		file_drop(log->fd);
+	file_close(log->fd);
 	log->fd = fd;
 	log->seed = segment_seed(head.id);
 	log->at = SEGMENT_HEAD_BYTES;
@@ -296,35 +277,20 @@ log_roll(struct log *log, uint64_t space, struct rk_error *err)
 static enum rk_code
 fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 {
+	uint64_t step = how == LOG_BLOCKS_ZEROED ? PREPARE_SYNC_BYTES : size;
 	uint64_t from, to;
-	enum rk_code rc;
 	bool ignored;
 
 	/* Reserve all blocks first. Otherwise the zeros could fill the disk
 	 * before the lack of space is detected. */
-	rc = file_set_aside(fd, 0, size, &ignored, err);
-	for (from = 0; from < size && rc == RK_OK; from = to) {
-		to = size;
-		if (how == LOG_BLOCKS_ZEROED &&
-		    size > from + PREPARE_SYNC_BYTES)
-			to = from + PREPARE_SYNC_BYTES;
-		rc = preallocate(fd, from, to, how, err);
-		if (rc == RK_OK)
-			rc = file_sync(fd, err);
+	if (file_set_aside(fd, 0, size, &ignored, err))
+		return err->code;
+	for (from = 0; from < size; from = to) {
+		to = size - from > step ? from + step : size;
+		if (preallocate(fd, from, to, how, err) || file_sync(fd, err))
+			return err->code;
 	}
-	return rc;
-}
-
-/* A new file occupies its blocks before the log can use them. Meanwhile the
- * writer may need as many for the rest of its segment, and would consider the
- * disk full without them. */
-static bool
-has_space(const char *log_dir, uint64_t segment_bytes)
-{
-	uint64_t free_bytes, disk_bytes;
-
-	return !file_space(log_dir, &free_bytes, &disk_bytes) ||
-	       free_bytes / 2 >= segment_bytes;
+	return RK_OK;
 }
 
 /* Create the file `next`. It is renamed into place when it is complete and
@@ -334,11 +300,16 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	  struct rk_error *err)
 {
 	struct path tmp = path_join(log_dir, LOG_NEXT_TMP_NAME);
+	uint64_t free_bytes, disk_bytes;
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
 
-	if (!has_space(log_dir, segment_bytes))
+	/* A new file occupies its blocks before the log can use them. Meanwhile
+	 * the writer may need as many for the rest of its segment, and would
+	 * consider the disk full without them. */
+	if (file_space(log_dir, &free_bytes, &disk_bytes) &&
+	    free_bytes / 2 < segment_bytes)
 		return error_set(err, RK_REJECTED,
 				 "too little disk space to prepare a segment");
 	rc = file_open(tmp.text, FILE_CREATE, &fd, err);
@@ -353,24 +324,6 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	if (rc != RK_OK)
 		(void)!file_unlink(tmp.text, &ignored);
 	return rc;
-}
-
-/* Find a free name for a prepared file: "next" or "spare"; NULL if both
- * exist. */
-static enum rk_code
-find_free_name(const char *log_dir, const char **name, struct rk_error *err)
-{
-	enum rk_code rc;
-
-	*name = LOG_NEXT_NAME;
-	rc = file_find(path_join(log_dir, *name).text, err);
-	if (rc == RK_OK) {
-		*name = LOG_SPARE_NAME;
-		rc = file_find(path_join(log_dir, *name).text, err);
-	}
-	if (rc == RK_OK)
-		*name = NULL;
-	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 enum rk_code
@@ -447,11 +400,17 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
 {
 	struct path log_dir = path_join(dir, LOG_DIR_NAME);
 	struct path path = path_join(log_dir.text, file);
-	const char *free_name;
+	const char *free_name = LOG_NEXT_NAME;
+	enum rk_code rc =
+		file_find(path_join(log_dir.text, free_name).text, err);
 
-	if (find_free_name(log_dir.text, &free_name, err))
-		return err->code;
-	if (free_name == NULL || file_has_old_place(log_dir.text, path.text))
+	if (rc == RK_OK) {
+		free_name = LOG_SPARE_NAME;
+		rc = file_find(path_join(log_dir.text, free_name).text, err);
+	}
+	if (rc != RK_OK && rc != RK_ABSENT)
+		return rc;
+	if (rc == RK_OK || file_has_old_place(log_dir.text, path.text))
 		return log_remove(dir, file, err);
 	return recycle(log_dir.text, path.text, free_name, err);
 }
@@ -488,14 +447,29 @@ batch_bytes(uint64_t lines)
 	return lines + lines / 64 + RECORD_LINES_BYTES;
 }
 
-uint64_t
-log_in_flight_bytes(const struct log *log)
+/* Bytes to reserve for client entries in flight. */
+static uint64_t
+in_flight_bytes(const struct log *log)
 {
 	uint64_t line = batch_bytes(log->options.line_bytes);
 
 	return line > LOG_IN_FLIGHT_BYTES
 		       ? line
 		       : log_cap_reserve(log, LOG_IN_FLIGHT_BYTES);
+}
+
+bool
+log_wants_segment(const struct log *log)
+{
+	uint64_t quarter = log->options.segment_bytes / 4;
+
+	/* The longest line may not fit into the rest of this segment. */
+	if (in_flight_bytes(log) > quarter)
+		return true;
+	/* Reserving blocks takes almost no time, so start later: by then
+	 * compaction may have freed a segment that can be recycled. */
+	return log->at > (log_blocks(log) == LOG_BLOCKS_ZEROED ? 2 * quarter
+							       : 3 * quarter);
 }
 
 /* Whether the next segment is prepared. True also if that is not known. */
@@ -574,7 +548,7 @@ enum rk_code
 log_reserve(struct log *log, struct log_placement *placement,
 	    struct rk_error *err)
 {
-	uint64_t bytes = own_bytes(log) + log_in_flight_bytes(log);
+	uint64_t bytes = own_bytes(log) + in_flight_bytes(log);
 	enum rk_code rc;
 
 	if (log->failed.code != RK_OK) {

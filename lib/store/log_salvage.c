@@ -43,7 +43,6 @@ struct span {
 
 struct log_salvage {
 	char *dir;
-	char *log_dir;
 	const struct identity *id;
 	const struct snapshot_header *snapshot;
 	struct log_begun begun;
@@ -179,9 +178,6 @@ static enum rk_code
 enter_file(struct log_salvage *s, size_t file, size_t chunk,
 	   struct rk_error *err)
 {
-	char *path;
-	enum rk_code rc;
-
 	s->reader.chunk = chunk;
 	if (s->reader.fd >= 0 && s->reading == file)
 		return RK_OK;
@@ -189,10 +185,8 @@ enter_file(struct log_salvage *s, size_t file, size_t chunk,
 	segment_reader_close(&s->reader);
 	segment_reader_init(&s->reader, -1, chunk);
 	s->reading = file;
-	path = file_path(s->log_dir, s->files.files[file].name);
-	rc = file_open(path, FILE_READ, &s->reader.fd, err);
-	mem_free(path);
-	return rc;
+	return file_open(log_files_path(&s->files, file).text, FILE_READ,
+			 &s->reader.fd, err);
 }
 
 /* Read a record of the current file that was valid before. */
@@ -208,9 +202,10 @@ read_again(struct log_salvage *s, uint64_t offset, struct record *r,
 		return err->code;
 	return valid ? RK_OK
 		     : error_set(err, RK_FAILED,
-				 "%s/%s: byte %" PRIu64
+				 "%s: byte %" PRIu64
 				 " differs from one read to the next",
-				 s->log_dir, file->name, offset);
+				 log_files_path(&s->files, s->reading).text,
+				 offset);
 }
 
 /* Without the header, the start value of the checksums follows from any record.
@@ -258,23 +253,23 @@ static enum rk_code
 list_files(struct log_salvage *s, struct rk_error *err)
 {
 	struct log_file *file;
-	enum rk_code rc;
 	size_t i;
 
-	rc = log_files_load(&s->files, s->log_dir, s->id, LOG_FILES_SALVAGE,
-			    err);
-	for (i = 0; i < s->files.count && rc == RK_OK; i++) {
+	if (log_files_load(&s->files, path_join(s->dir, LOG_DIR_NAME).text,
+			   s->id, LOG_FILES_SALVAGE, err))
+		return err->code;
+	for (i = 0; i < s->files.count; i++) {
 		file = &s->files.files[i];
 		if (!file->is_headless)
 			continue;
 		file->head = (struct segment_head){.first_batch = 0};
-		rc = enter_file(s, i, CHUNK_BYTES, err);
-		if (rc == RK_OK)
-			rc = find_seed(s, file, err);
+		if (enter_file(s, i, CHUNK_BYTES, err) ||
+		    find_seed(s, file, err))
+			return err->code;
 	}
 	log_files_sort(&s->files);
 	s->reading = SIZE_MAX;
-	return rc;
+	return RK_OK;
 }
 
 /* ---- applying records ---- */
@@ -448,7 +443,6 @@ take_record(struct scan *c, const struct record *r, uint64_t offset,
 	    struct rk_error *err)
 {
 	struct pending p = {offset, offset - c->next_at};
-	uint8_t crc[4];
 	bool is_whole;
 
 	if (r->batch != c->pending_batch && apply_batch(c, err))
@@ -474,8 +468,7 @@ take_record(struct scan *c, const struct record *r, uint64_t offset,
 			      sizeof p);
 	c->pending[c->pending_count++] = p;
 	c->pending_batch = r->batch;
-	bytes_put_u32(crc, r->crc32c);
-	c->pending_crc32c = crc32c(c->pending_crc32c, crc, sizeof crc);
+	c->pending_crc32c = record_add_checksum(c->pending_crc32c, r->crc32c);
 	c->next_at = offset + r->size;
 	return is_whole ? apply_batch(c, err) : RK_OK;
 }
@@ -679,7 +672,6 @@ log_salvage_open(const char *dir, const struct identity *id,
 	enum rk_code rc;
 
 	s->dir = mem_strdup(dir);
-	s->log_dir = log_dir_path(dir);
 	s->id = id;
 	s->snapshot = snapshot;
 	s->reader.fd = -1;
@@ -709,7 +701,6 @@ log_salvage_free(struct log_salvage *s)
 	file_close(s->reader.fd);
 	segment_reader_close(&s->reader);
 	log_files_close(&s->files);
-	mem_free(s->log_dir);
 	mem_free(s->dir);
 	mem_free(s);
 }
@@ -761,21 +752,20 @@ log_salvage_configuration(const struct log_salvage *s)
 	return i > 0 ? s->spans[i - 1].first : 0;
 }
 
-/* The size of the first `count` lines, or of all if there are fewer. `*count`
- * is lowered by their number. */
-static size_t
+/* The rest of `lines` after the first `*count` of them, or after all if there
+ * are fewer. `*count` is lowered by their number. */
+static struct slice
 skip_lines(struct slice lines, uint64_t *count)
 {
-	const uint8_t *newline;
-	size_t len = 0;
+	const uint8_t *end = lines.data + lines.len;
+	const uint8_t *at = lines.data;
 
-	for (; *count > 0 && len < lines.len; --*count) {
-		newline = memchr(lines.data + len, '\n', lines.len - len);
-		if (newline == NULL)
-			return lines.len;
-		len = (size_t)(newline + 1 - lines.data);
+	for (; *count > 0 && at < end; --*count, at++) {
+		at = memchr(at, '\n', (size_t)(end - at));
+		if (at == NULL)
+			return (struct slice){end, 0};
 	}
-	return len;
+	return (struct slice){at, (size_t)(end - at)};
 }
 
 /* Append the lines of a span from the entry `from` on. */
@@ -785,18 +775,18 @@ read_span(struct log_salvage *s, const struct span *span, rk_index from,
 {
 	struct record r = {.index = span->first,
 			   .payload = {span->lines.data, span->lines.len}};
+	struct slice lines;
 	uint64_t count;
-	size_t len;
 
 	if (span->lines.len == 0 &&
 	    (enter_file(s, span->file, LOG_EXTENT_BYTES, err) ||
 	     read_again(s, span->offset, &r, err)))
 		return err->code;
 	count = from - r.index;
-	len = skip_lines(r.payload, &count);
-	r.payload = (struct slice){r.payload.data + len, r.payload.len - len};
+	lines = skip_lines(r.payload, &count);
 	count = span_last(span) + 1 - from;
-	bytes_append(out, r.payload.data, skip_lines(r.payload, &count));
+	bytes_append(out, lines.data,
+		     lines.len - skip_lines(lines, &count).len);
 	return RK_OK;
 }
 
@@ -989,8 +979,9 @@ log_salvage_use_history(struct log_salvage *s)
 	const struct log_checkpoint *next;
 	struct bytes lines = {0};
 	size_t confirmed = 0;
-	size_t len, skipped;
+	struct slice wanted;
 	uint64_t count;
+	size_t len;
 
 	while ((next = next_checkpoint(s, at)) != NULL) {
 		len = next->bytes - at < CHUNK_BYTES
@@ -1002,9 +993,9 @@ log_salvage_use_history(struct log_salvage *s)
 			break;
 		at += len;
 		crc = crc32c(crc, data, len);
-		skipped = skip_lines((struct slice){data, len}, &unwanted);
+		wanted = skip_lines((struct slice){data, len}, &unwanted);
 		if (lines.len < HISTORY_MOST_BYTES)
-			bytes_append(&lines, data + skipped, len - skipped);
+			bytes_append(&lines, wanted.data, wanted.len);
 		if (at == next->bytes && crc == next->crc32c)
 			confirmed = lines.len;
 	}
@@ -1023,7 +1014,7 @@ log_salvage_use_histories(struct log_salvage *s, uint8_t *const *copies,
 	uint64_t unwanted = count_unwanted(s);
 	const struct log_checkpoint *last;
 	uint64_t taken = 0;
-	size_t len, skipped;
+	struct slice lines;
 	uint8_t *text;
 
 	log_salvage_history_range(s, &piece.from, &piece.to);
@@ -1033,11 +1024,9 @@ log_salvage_use_histories(struct log_salvage *s, uint8_t *const *copies,
 		piece.crc32c = last->crc32c;
 		if (!merge_copies(&piece, copies, count, text))
 			continue;
-		len = (size_t)(piece.to - piece.from);
-		skipped = skip_lines((struct slice){text, len}, &unwanted);
-		taken = log_salvage_offer(
-			s, (struct slice){text + skipped, len - skipped},
-			LIMIT_NUMBER);
+		lines = (struct slice){text, (size_t)(piece.to - piece.from)};
+		taken = log_salvage_offer(s, skip_lines(lines, &unwanted),
+					  LIMIT_NUMBER);
 		break;
 	}
 	mem_free(text);
@@ -1097,8 +1086,7 @@ write_segment(struct log_salvage *s, const char *path,
 	const struct log_options options = {.segment_bytes = LIMIT_NUMBER};
 	struct log_salvaged state = log_salvage_state(s);
 	struct log *log = log_writer_new(s->dir, s->id, &options);
-	uint64_t size;
-	enum rk_code rc;
+	bool failed;
 
 	/* No batch of the old segments has such a number, nor is it next. */
 	log->batch = 2 + (s->batch > s->begun.note.batch ? s->batch
@@ -1106,43 +1094,33 @@ write_segment(struct log_salvage *s, const char *path,
 	log->last = find_base(s);
 	log->hard_state = state.hard_state;
 	log->commit = log->last.index;
-	rc = log_begin_file(log, path, head, err);
-	if (rc == RK_OK)
-		rc = copy_entries(s, log, state.whole.index, err);
-	size = log->at + RECORD_SEAL_BYTES;
-	if (rc == RK_OK)
-		rc = file_truncate(log->fd, size, err);
-	if (rc == RK_OK)
-		rc = file_sync(log->fd, err);
+	failed = log_begin_file(log, path, head, err) ||
+		 copy_entries(s, log, state.whole.index, err) ||
+		 file_truncate(log->fd, log->at + RECORD_SEAL_BYTES, err) ||
+		 file_sync(log->fd, err);
 	log->is_proven = true; /* Write nothing more. */
 	log_close(log);
-	return rc;
+	return failed ? err->code : RK_OK;
 }
 
 enum rk_code
 log_salvage_write(struct log_salvage *s, struct rk_error *err)
 {
-	char *aside = file_path(s->log_dir, LOG_ROLL_TMP_NAME);
+	struct path tmp = path_join(s->files.dir.text, LOG_ROLL_TMP_NAME);
 	char name[SEGMENT_NAME_BYTES];
 	struct segment_head head;
 	struct rk_error ignored;
-	char *path;
-	enum rk_code rc = write_segment(s, aside, &head, err);
+	enum rk_code rc = write_segment(s, tmp.text, &head, err);
 	size_t i;
 
-	if (rc == RK_OK) {
-		log_file_name(name, &head, true);
-		path = file_path(s->log_dir, name);
-		rc = file_rename(aside, path, err);
-		mem_free(path);
-	}
+	log_file_name(name, &head, true);
 	if (rc == RK_OK)
-		rc = file_sync_dir(s->log_dir, err);
-	else
-		(void)!file_unlink(aside, &ignored);
+		rc = file_publish(s->files.dir.text, LOG_ROLL_TMP_NAME, name,
+				  err);
+	if (rc != RK_OK)
+		(void)!file_unlink(tmp.text, &ignored);
 	for (i = 0; i < s->files.count && rc == RK_OK; i++)
 		if (strcmp(s->files.files[i].name, name) != 0)
 			rc = log_remove(s->dir, s->files.files[i].name, err);
-	mem_free(aside);
 	return rc == RK_OK ? RK_OK : error_wrap(err, "repair the log");
 }

@@ -11,11 +11,13 @@
 #define STORE_LOG_SCAN_H
 
 #include "store/log_files.h"
-#include "store/log_state.h"
 
 struct log_scan {
-	struct log_state state;
+	struct log_recovered now; /* The state after all complete batches. */
 	struct log_map *map;
+	/* The last non-empty batch is followed by an empty one, or by the
+	 * header of another segment (see log_wants_proof()). */
+	bool is_proven;
 	/* In the newest segment: the end of the last complete batch, and the
 	 * end of the remains of a torn one. They are equal if no batch is
 	 * torn. */
@@ -25,16 +27,15 @@ struct log_scan {
 	 * seal, which belongs at this offset. */
 	uint64_t seal_at;
 	/* The newest segment in the list has a seal. Only possible if the list
-	 * is `alone` or `open_ended`. */
+	 * is `open_ended`. */
 	bool is_sealed;
 };
 
-/* Scan `files` in `log_dir`; there must be at least one. The caller closes
+/* Scan `files`; there must be at least one. The caller closes
  * `*scan`, also after a failure. With RK_CORRUPT the message names file, byte
  * and index; its hint shows how to read the valid entries with raft-dump, with
  * `source` as argument. */
-RK_CHECKED enum rk_code log_scan_run(struct log_scan *scan, const char *log_dir,
-				     const char *source,
+RK_CHECKED enum rk_code log_scan_run(struct log_scan *scan, const char *source,
 				     const struct log_files *files,
 				     struct rk_error *err);
 
@@ -44,5 +45,11 @@ void log_scan_take(struct log_scan *scan, const struct log_files *files,
 
 /* Frees everything that the caller did not take out of `*scan`. */
 void log_scan_close(struct log_scan *scan);
+
+/* The last entry; term 0 if its term is not known. */
+struct log_end log_recovered_last(const struct log_recovered *r);
+
+/* Empty the log; it then begins after `to`. */
+void log_recovered_reset(struct log_recovered *r, struct log_end to);
 
 #endif /* STORE_LOG_SCAN_H */

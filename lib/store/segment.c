@@ -122,6 +122,15 @@ checksum(const uint8_t *data, uint64_t size, uint32_t seed, uint64_t offset)
 		      (size_t)size - 4);
 }
 
+uint32_t
+record_add_checksum(uint32_t batch_crc32c, uint32_t record_crc32c)
+{
+	uint8_t data[4];
+
+	bytes_put_u32(data, record_crc32c);
+	return crc32c(batch_crc32c, data, sizeof data);
+}
+
 uint64_t
 record_size(uint64_t payload)
 {

@@ -139,6 +139,9 @@ uint32_t segment_seed(const uint8_t id[SEGMENT_ID_BYTES]);
 uint32_t record_append(struct bytes *out, const struct record *r, uint32_t seed,
 		       uint64_t offset);
 
+/* Extend a batch's checksum (see the batch end) by that of one record. */
+uint32_t record_add_checksum(uint32_t batch_crc32c, uint32_t record_crc32c);
+
 /* The size of a record whose payload has this many bytes. */
 uint64_t record_size(uint64_t payload_bytes);
 

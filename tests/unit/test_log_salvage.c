@@ -491,7 +491,7 @@ static void
 damage_a_segment(struct life *l, struct prng *prng)
 {
 	struct log_files files;
-	char path[256], *dir = log_dir_path(l->f.dir);
+	char path[256], *dir = file_path(l->f.dir, LOG_DIR_NAME);
 	uint64_t at = draw(prng, 4) ? draw(prng, 16U << 10) : 0;
 
 	assert_int_equal(log_files_load(&files, dir, &l->f.id,
