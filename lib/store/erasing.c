@@ -47,28 +47,19 @@ erasing_write(const char *dir, const struct erased_list *list,
 	return rc;
 }
 
-/* Otherwise a power failure could bring back files that were unlinked. */
-static enum rk_code
-sync_dirs(const char *dir, struct rk_error *err)
-{
-	static const char *const names[] = {"machine", "history", "snapshot"};
-	enum rk_code rc = RK_OK;
-	size_t i;
-
-	for (i = 0; i < LEN(names) && rc == RK_OK; i++) {
-		rc = file_sync_dir(path_join(dir, names[i]).text, err);
-		if (rc == RK_ABSENT)
-			rc = RK_OK;
-	}
-	return rc;
-}
-
 enum rk_code
 erasing_remove(const char *dir, struct rk_error *err)
 {
-	if (sync_dirs(dir, err) || twin_remove(dir, NAME, err))
-		return err->code;
-	return file_sync_dir(dir, err);
+	static const char *const names[] = {"machine", "history", "snapshot"};
+	size_t i;
+
+	/* Otherwise a power failure could bring back unlinked files. */
+	for (i = 0; i < LEN(names); i++)
+		if (file_sync_dir(path_join(dir, names[i]).text, err) &&
+		    err->code != RK_ABSENT)
+			return err->code;
+	return twin_remove(dir, NAME, err) ? err->code
+					   : file_sync_dir(dir, err);
 }
 
 /* Whether the entry is in the payload of `h`. */
@@ -82,10 +73,10 @@ is_in_payload(const struct snapshot_header *h, const struct erased *e)
 /* Entries that the header lists were already erased when it was written. The
  * index is no guide: a member that was offline may erase data, and then take a
  * snapshot of old entries. */
-static enum rk_code
-adapt(const struct erased_list *list, struct snapshot_header *h,
-      struct rk_error *err)
+enum rk_code
+erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 {
+	struct erased_list list = {.count = 0};
 	struct erased_list listed = {.count = 0};
 	uint64_t end = snapshot_end(h);
 	const struct erased *e;
@@ -93,10 +84,12 @@ adapt(const struct erased_list *list, struct snapshot_header *h,
 	size_t before;
 	size_t i;
 
-	rc = snapshot_header_erased(h, &listed, err);
+	rc = erasing_read(dir, &list, err);
+	if (rc == RK_OK && list.count > 0)
+		rc = snapshot_header_erased(h, &listed, err);
 	before = listed.count;
-	for (i = 0; i < list->count && rc == RK_OK; i++) {
-		e = &list->items[i];
+	for (i = 0; i < list.count && rc == RK_OK; i++) {
+		e = &list.items[i];
 		if (!is_in_payload(h, e) || erased_find(&listed, e->index))
 			continue;
 		h->crc32c ^= crc32c_join(e->crc32c, 0, end - erased_end(e));
@@ -107,35 +100,26 @@ adapt(const struct erased_list *list, struct snapshot_header *h,
 		erased_encode(&listed, &h->erased);
 	}
 	erased_close(&listed);
-	return rc;
-}
-
-enum rk_code
-erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
-{
-	struct erased_list list = {.count = 0};
-	enum rk_code rc = erasing_read(dir, &list, err);
-
-	if (rc == RK_OK && list.count > 0)
-		rc = adapt(&list, h, err);
 	erased_close(&list);
 	return rc;
 }
 
-/* The XOR of the checksums up to the end of the data, before and after they are
- * erased. */
+/* Adjust `*crc`, the checksum up to `end`, by the difference that erasing `e`
+ * would make. */
 static enum rk_code
-checksum_delta(const struct parts *p, const struct erased *e,
-	       uint32_t *difference, struct rk_error *err)
+adjust_checksum(const struct parts *p, const struct erased *e, uint64_t end,
+		uint32_t *crc, struct rk_error *err)
 {
 	size_t len = e->data + e->len;
 	uint8_t *line = mem_resize(NULL, len, 1);
 	enum rk_code rc = snapshot_read(p, line, len, e->offset, err);
+	uint32_t before;
 
 	if (rc == RK_OK) {
-		*difference = crc32c(0, line, len);
+		before = crc32c(0, line, len);
 		erased_apply(e, line);
-		*difference ^= crc32c(0, line, len);
+		*crc ^= crc32c_join(before ^ crc32c(0, line, len), 0,
+				    end - erased_end(e));
 	}
 	mem_free(line);
 	return rc;
@@ -146,22 +130,13 @@ erasing_look(const char *dir, const struct parts *p, struct snapshot_header *h,
 	     struct rk_error *err)
 {
 	struct erased_list list = {.count = 0};
-	uint64_t end = snapshot_end(h);
-	const struct erased *e;
-	uint32_t difference;
-	enum rk_code rc;
+	enum rk_code rc = erasing_read(dir, &list, err);
 	size_t i;
 
-	rc = erasing_read(dir, &list, err);
-	for (i = 0; i < list.count && rc == RK_OK; i++) {
-		e = &list.items[i];
-		if (!is_in_payload(h, e))
-			continue;
-		rc = checksum_delta(p, e, &difference, err);
-		if (rc == RK_OK)
-			h->crc32c ^=
-				crc32c_join(difference, 0, end - erased_end(e));
-	}
+	for (i = 0; i < list.count && rc == RK_OK; i++)
+		if (is_in_payload(h, &list.items[i]))
+			rc = adjust_checksum(p, &list.items[i], snapshot_end(h),
+					     &h->crc32c, err);
 	erased_close(&list);
 	return rc;
 }

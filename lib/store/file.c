@@ -32,15 +32,9 @@ static const int mode_flags[] = {
 static enum rk_code
 code_of(int error)
 {
-	switch (error) {
-	case ENOSPC:
-	case EDQUOT:
+	if (error == ENOSPC || error == EDQUOT)
 		return RK_REJECTED;
-	case ENOENT:
-		return RK_ABSENT;
-	default:
-		return RK_FAILED;
-	}
+	return error == ENOENT ? RK_ABSENT : RK_FAILED;
 }
 
 static enum rk_code
@@ -52,31 +46,16 @@ fail(struct rk_error *err, const char *what, const char *path)
 			 strerror(error));
 }
 
-/* The name of an open file; only for messages. */
-static const char *
-fd_name(int fd, char *name, size_t size)
-{
-	char link[64];
-	ssize_t len;
-
-	snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
-	len = readlink(link, name, size - 1);
-	if (len < 0) {
-		snprintf(name, size, "descriptor %d", fd);
-		return name;
-	}
-	name[len] = '\0';
-	return name;
-}
-
 static enum rk_code
 fail_fd(struct rk_error *err, enum rk_code code, const char *what, int fd)
 {
-	char name[256];
+	char name[256] = "";
 	int error = errno;
 
-	error_set(err, code, "%s %s: %s", what, fd_name(fd, name, sizeof name),
-		  strerror(error));
+	if (readlink(path_printf("/proc/self/fd/%d", fd).text, name,
+		     sizeof name - 1) < 0)
+		snprintf(name, sizeof name, "descriptor %d", fd);
+	error_set(err, code, "%s %s: %s", what, name, strerror(error));
 	errno = error;
 	return code;
 }
@@ -274,14 +253,12 @@ file_sync(int fd, struct rk_error *err)
 enum rk_code
 file_sync_dir(const char *path, struct rk_error *err)
 {
-	enum rk_code rc = RK_OK;
-	int fd;
+	int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	enum rk_code rc;
 
-	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	if (fd < 0)
 		return fail(err, "open", path);
-	if (fsync(fd) < 0)
-		rc = fail_fd(err, RK_FAILED, "sync", fd);
+	rc = file_sync(fd, err);
 	file_close(fd);
 	return rc;
 }
@@ -414,8 +391,6 @@ file_lock(int fd, int64_t *holder, struct rk_error *err)
 	return error_set(err, RK_REJECTED, "locked by process %lld",
 			 (long long)*holder);
 }
-
-/* ---- disk space ---- */
 
 bool
 file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)

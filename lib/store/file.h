@@ -132,6 +132,10 @@ uint64_t file_taken(const char *dir);
  * mem_free(). */
 char *file_path(const char *dir, const char *name);
 
+/* Whether `name` is <first>-<second><suffix>, with two decimal numbers. */
+bool file_name_parse(const char *name, const char *suffix, uint64_t *first,
+		     uint64_t *second);
+
 /* RK_OK if the file can be read, RK_ABSENT if it does not exist. */
 RK_CHECKED enum rk_code file_find(const char *path, struct rk_error *err);
 
@@ -140,6 +144,11 @@ RK_CHECKED enum rk_code file_remove(const char *path, struct rk_error *err);
 
 /* Open the file for writing: create it, or truncate it if it exists. */
 RK_CHECKED enum rk_code file_open_empty(const char *path, int *fd,
+					struct rk_error *err);
+
+/* file_open() and file_size(). After a failure the file is not open. */
+RK_CHECKED enum rk_code file_open_sized(const char *path, enum file_mode mode,
+					int *fd, uint64_t *size,
 					struct rk_error *err);
 
 /* file_write_at() for one part. */

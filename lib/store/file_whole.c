@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/limits.h"
 #include "base/mem.h"
 #include "store/file.h"
 
@@ -17,6 +18,21 @@ char *
 file_path(const char *dir, const char *name)
 {
 	return mem_strdup(path_join(dir, name).text);
+}
+
+bool
+file_name_parse(const char *name, const char *suffix, uint64_t *first,
+		uint64_t *second)
+{
+	const char *hyphen = strchr(name, '-');
+	const char *dot = strchr(name, '.');
+
+	return hyphen != NULL && dot != NULL && hyphen < dot &&
+	       strcmp(dot, suffix) == 0 &&
+	       bytes_parse_u64(name, (size_t)(hyphen - name), LIMIT_NUMBER,
+			       first) &&
+	       bytes_parse_u64(hyphen + 1, (size_t)(dot - hyphen - 1),
+			       LIMIT_NUMBER, second);
 }
 
 enum rk_code
@@ -44,6 +60,19 @@ file_open_empty(const char *path, int *fd, struct rk_error *err)
 	if (file_open(path, FILE_CREATE, fd, err))
 		return err->code;
 	if (file_truncate(*fd, 0, err) == RK_OK)
+		return RK_OK;
+	file_close(*fd);
+	*fd = -1;
+	return err->code;
+}
+
+enum rk_code
+file_open_sized(const char *path, enum file_mode mode, int *fd, uint64_t *size,
+		struct rk_error *err)
+{
+	if (file_open(path, mode, fd, err))
+		return err->code;
+	if (file_size(*fd, size, err) == RK_OK)
 		return RK_OK;
 	file_close(*fd);
 	*fd = -1;
@@ -101,8 +130,9 @@ file_read_around(int fd, void *data, size_t len, uint64_t offset, size_t *got,
 	rc = file_read_at(fd, data, len, offset, got, err);
 	if (rc == RK_OK || errno != EIO)
 		return rc;
-	rc = file_size(fd, &size, err);
-	for (*got = 0; rc == RK_OK && *got < len && offset < size;
+	if (file_size(fd, &size, err))
+		return err->code;
+	for (*got = 0; *got < len && offset < size;
 	     *got += want, offset += want) {
 		want = PAGE_BYTES - (size_t)(offset % PAGE_BYTES);
 		if (want > len - *got)
@@ -110,16 +140,15 @@ file_read_around(int fd, void *data, size_t len, uint64_t offset, size_t *got,
 		if (want > size - offset)
 			want = (size_t)(size - offset);
 		errno = 0;
-		rc = file_read_at(fd, to + *got, want, offset, &read, err);
-		if (rc != RK_OK && errno == EIO) {
+		if (file_read_at(fd, to + *got, want, offset, &read, err)) {
+			if (errno != EIO)
+				return err->code;
 			*is_damaged = true;
 			read = 0;
-			rc = RK_OK;
 		}
-		if (rc == RK_OK)
-			memset(to + *got + read, 0, want - read);
+		memset(to + *got + read, 0, want - read);
 	}
-	return rc;
+	return RK_OK;
 }
 
 enum rk_code
@@ -132,14 +161,12 @@ file_read_whole(const char *path, size_t max, struct bytes *out,
 	enum rk_code rc;
 	int fd;
 
-	rc = file_open(path, FILE_READ, &fd, err);
-	if (rc != RK_OK)
-		return rc;
-	rc = file_size(fd, &size, err);
-	if (rc == RK_OK && size > max)
+	if (file_open_sized(path, FILE_READ, &fd, &size, err))
+		return err->code;
+	if (size > max)
 		rc = error_set(err, RK_CORRUPT, "%s: %llu bytes; at most %zu",
 			       path, (unsigned long long)size, max);
-	if (rc == RK_OK)
+	else
 		rc = file_read_around(fd, bytes_reserve(out, (size_t)size),
 				      (size_t)size, 0, &got, &is_damaged, err);
 	if (rc == RK_OK && is_damaged)

@@ -3,11 +3,11 @@
 #include "store/history_files.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "base/error.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "store/file.h"
 
@@ -65,19 +65,10 @@ path_of(const struct files *files, size_t i)
 static bool
 parse_name(const char *name, struct file *f)
 {
-	const char *index = name + strspn(name, "0");
-	const char *hyphen = strchr(name, '-');
-	const char *dot = strchr(name, '.');
-
-	if (hyphen == NULL || dot == NULL || dot < hyphen ||
-	    strcmp(dot, SUFFIX) != 0 || strlen(name) >= sizeof f->name ||
-	    !bytes_parse_u64(index, (size_t)(hyphen - index), LIMIT_NUMBER,
-			     &f->index) ||
-	    !bytes_parse_u64(hyphen + 1, (size_t)(dot - hyphen - 1),
-			     LIMIT_NUMBER, &f->offset))
-		return false;
-	memcpy(f->name, name, strlen(name) + 1);
-	return true;
+	snprintf(f->name, sizeof f->name, "%s", name);
+	return strlen(name) < sizeof f->name &&
+	       file_name_parse(name + strspn(name, "0"), SUFFIX, &f->index,
+			       &f->offset);
 }
 
 static int
@@ -118,13 +109,12 @@ list(const char *dir, struct files *files, struct rk_error *err)
 static enum rk_code
 remove_from(struct files *files, size_t first, struct rk_error *err)
 {
-	enum rk_code rc = RK_OK;
-
 	if (files->count <= first)
 		return RK_OK;
-	while (files->count > first && rc == RK_OK)
-		rc = file_remove(path_of(files, --files->count).text, err);
-	return rc == RK_OK ? file_sync_dir(files->dir.text, err) : rc;
+	while (files->count > first)
+		if (file_remove(path_of(files, --files->count).text, err))
+			return err->code;
+	return file_sync_dir(files->dir.text, err);
 }
 
 static enum rk_code
@@ -165,11 +155,9 @@ open_one(const struct files *files, size_t i, enum file_mode mode, uint64_t end,
 
 	if (i + 1 < files->count && files->items[i + 1].offset < end)
 		end = files->items[i + 1].offset;
-	if (file_open(path.text, mode, &fd, err))
+	if (file_open_sized(path.text, mode, &fd, &size, err))
 		return err->code;
 	parts_add(parts, fd, f->offset);
-	if (file_size(fd, &size, err))
-		return err->code;
 	if (end != UINT64_MAX && size < end - f->offset)
 		return error_set(err, RK_CORRUPT,
 				 "%s: %" PRIu64 " bytes; expected %" PRIu64,
@@ -317,11 +305,9 @@ history_files_grow(const char *path, enum file_mode mode, uint64_t bytes,
 	enum rk_code rc;
 	int fd;
 
-	if (file_open(path, mode, &fd, err))
+	if (file_open_sized(path, mode, &fd, &size, err))
 		return err->code;
-	rc = file_size(fd, &size, err);
-	if (rc == RK_OK && size < bytes)
-		rc = file_truncate(fd, bytes, err);
+	rc = size < bytes ? file_truncate(fd, bytes, err) : RK_OK;
 	file_close(fd);
 	return rc;
 }
@@ -380,13 +366,11 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 		offset = files.items[files.count - 1].offset;
 	}
 	mem_free(files.items);
-	if (rc != RK_OK || file_open(last.text, FILE_READ, &fd, err))
+	if (rc != RK_OK || file_open_sized(last.text, FILE_READ, &fd, end, err))
 		return err->code;
-	rc = file_size(fd, end, err);
 	file_close(fd);
-	if (rc == RK_OK)
-		*end += offset;
-	return rc;
+	*end += offset;
+	return RK_OK;
 }
 
 enum rk_code
@@ -463,13 +447,12 @@ punch_hole(const struct files *files, size_t i, uint64_t offset,
 static enum rk_code
 prune(const char *dir, uint64_t offset, bool may_punch, struct rk_error *err)
 {
-	enum rk_code rc;
 	struct files files;
-	size_t first = 0;
+	enum rk_code rc = list(dir, &files, err);
+	size_t first;
 	size_t past;
 	size_t i;
 
-	rc = list(dir, &files, err);
 	find(&files, offset, UINT64_MAX, &first, &past);
 	for (i = 0; i < first && rc == RK_OK; i++)
 		rc = file_remove(path_of(&files, i).text, err);

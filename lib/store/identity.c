@@ -206,9 +206,8 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 			err, RK_USAGE,
 			"%s is new, and needs a cluster id and a member id",
 			dir);
-	rc = check_is_new(dir, err);
-	if (rc != RK_OK)
-		return rc;
+	if (check_is_new(dir, err))
+		return err->code;
 	*found = *wanted;
 	found->format = STORE_FORMAT;
 	if (found->incarnation[0] == '\0')
@@ -226,9 +225,8 @@ lock(const char *dir, int *fd, struct rk_error *err)
 	int64_t holder;
 	enum rk_code rc;
 
-	rc = file_open(path_join(dir, LOCK_NAME).text, FILE_CREATE, fd, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_open(path_join(dir, LOCK_NAME).text, FILE_CREATE, fd, err))
+		return err->code;
 	rc = file_lock(*fd, &holder, err);
 	if (rc == RK_OK)
 		return RK_OK;
@@ -330,11 +328,8 @@ identity_open(const char *dir, const struct identity *wanted,
 	int fd;
 
 	*created = false;
-	rc = file_make_dir(dir, &made, err);
-	if (rc == RK_OK)
-		rc = lock(dir, &fd, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_make_dir(dir, &made, err) || lock(dir, &fd, err))
+		return err->code;
 	/* The directories are synced below even if the files exist: the process
 	 * that created them may have been killed before syncing. */
 	rc = identity_read(dir, found, err);

@@ -11,7 +11,6 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/path.h"
 #include "store/log_scan.h"
 
 #define TRIES 100

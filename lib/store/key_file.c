@@ -96,8 +96,6 @@ key_writer_close(struct key_writer *w)
 	mem_free(w);
 }
 
-/* ---- reading ---- */
-
 struct key_reader {
 	int fd;
 	uint64_t offset; /* Of the next read. */

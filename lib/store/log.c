@@ -119,7 +119,7 @@ add_lines(struct encoding *e, struct slice lines)
 	part.end = e->start + e->log->buffer.len;
 	part.index = first.index;
 	part.count = last.index - first.index + 1;
-	log_placement_add(e->placement, part);
+	log_placement_add(e->placement, &part);
 	e->last = (struct log_end){last.index, last.term};
 }
 
@@ -151,6 +151,14 @@ add_hard_state(struct encoding *e, struct hard_state hard_state)
 }
 
 static void
+add_part(struct encoding *e, enum log_part_kind kind, rk_index index)
+{
+	struct log_placement_part part = {.kind = kind, .index = index};
+
+	log_placement_add(e->placement, &part);
+}
+
+static void
 add_op(struct encoding *e, const struct log_op *op)
 {
 	if (op->has_hard_state)
@@ -159,20 +167,14 @@ add_op(struct encoding *e, const struct log_op *op)
 		add_record(e, (struct record){.kind = RECORD_RESET,
 					      .index = op->reset_to.index,
 					      .term = op->reset_to.term});
-		log_placement_add(e->placement,
-				  (struct log_placement_part){
-					  .kind = LOG_PART_RESET,
-					  .index = op->reset_to.index});
+		add_part(e, LOG_PART_RESET, op->reset_to.index);
 		e->last = op->reset_to;
 	}
 	if (op->truncate_from != 0) {
 		assert(op->truncate_from <= e->last.index + 1);
 		add_record(e, (struct record){.kind = RECORD_TRUNCATE,
 					      .index = op->truncate_from});
-		log_placement_add(e->placement,
-				  (struct log_placement_part){
-					  .kind = LOG_PART_TRUNCATE,
-					  .index = op->truncate_from});
+		add_part(e, LOG_PART_TRUNCATE, op->truncate_from);
 		e->last = (struct log_end){op->truncate_from - 1, 0};
 	}
 	if (op->count > 0)

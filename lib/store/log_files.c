@@ -125,12 +125,11 @@ load_file(struct log_files *f, const char *path, const char *name,
 	  enum log_files_mode mode, struct rk_error *err)
 {
 	struct log_file file = {.seed = 0};
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 	int fd;
 
-	rc = file_open(path, FILE_READ, &fd, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_open(path, FILE_READ, &fd, err))
+		return err->code;
 	if (mode != LOG_FILES_LOOK)
 		rc = file_sync_and_drop(fd, err);
 	if (rc == RK_OK)

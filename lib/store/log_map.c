@@ -460,21 +460,22 @@ log_placement_close(struct log_placement *p)
 }
 
 void
-log_placement_add(struct log_placement *p, struct log_placement_part part)
+log_placement_add(struct log_placement *p,
+		  const struct log_placement_part *part)
 {
 	struct log_placement_part *last;
 
 	last = p->count > 0 ? &p->parts[p->count - 1] : NULL;
-	if (part.kind == LOG_PART_ENTRIES && last != NULL &&
+	if (part->kind == LOG_PART_ENTRIES && last != NULL &&
 	    last->kind == LOG_PART_ENTRIES &&
-	    part.end - last->offset <= LOG_EXTENT_BYTES) {
-		assert(last->index + last->count == part.index);
-		last->count += part.count;
-		last->end = part.end;
+	    part->end - last->offset <= LOG_EXTENT_BYTES) {
+		assert(last->index + last->count == part->index);
+		last->count += part->count;
+		last->end = part->end;
 		return;
 	}
-	p->parts = mem_grow(p->parts, &p->cap, p->count + 1, sizeof part);
-	p->parts[p->count++] = part;
+	p->parts = mem_grow(p->parts, &p->cap, p->count + 1, sizeof *part);
+	p->parts[p->count++] = *part;
 }
 
 void
@@ -485,5 +486,5 @@ log_placement_segment(struct log_placement *p, const char *name, uint32_t seed)
 
 	assert(strlen(name) < sizeof part.name);
 	memcpy(part.name, name, strlen(name) + 1);
-	log_placement_add(p, part);
+	log_placement_add(p, &part);
 }

@@ -44,7 +44,8 @@ struct log_placement_part {
 };
 
 /* Entries that continue the previous part are merged with it. */
-void log_placement_add(struct log_placement *p, struct log_placement_part part);
+void log_placement_add(struct log_placement *p,
+		       const struct log_placement_part *part);
 void log_placement_segment(struct log_placement *p, const char *name,
 			   uint32_t seed);
 

@@ -168,9 +168,8 @@ resume(struct recovery *o, struct rk_error *err)
 	log->hard_state = o->scan.now.hard_state;
 	log->commit = o->scan.now.commit_hint;
 	log->is_proven = o->scan.is_proven;
-	if (file_open(path_join(o->log_dir, newest->name).text, FILE_WRITE,
-		      &log->fd, err) ||
-	    file_size(log->fd, &log->size, err))
+	if (file_open_sized(path_join(o->log_dir, newest->name).text,
+			    FILE_WRITE, &log->fd, &log->size, err))
 		return err->code;
 	/* The process that created the segment may have been killed before it
 	 * synced the directory. The name must be durable before the previous
@@ -221,8 +220,7 @@ check_no_gap(const struct recovery *o, struct rk_error *err)
 		err, "restore the snapshot or the segments that held them");
 }
 
-/* The term of the entry `index`, which must be in the log or right before it.
- */
+/* The term of the entry `index`: one in the log, or the one right before it. */
 static rk_term
 term_at(const struct log_recovered *now, rk_index index)
 {

@@ -373,14 +373,13 @@ log_remove(const char *dir, const char *file, struct rk_error *err)
 enum rk_code
 log_remove_old(const char *dir, struct rk_error *err)
 {
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 	char **names;
 	size_t count;
 	size_t i;
 
-	rc = file_list(path_join(dir, LOG_DIR_NAME).text, &names, &count, err);
-	if (rc != RK_OK)
-		return rc;
+	if (file_list(path_join(dir, LOG_DIR_NAME).text, &names, &count, err))
+		return err->code;
 	for (i = 0; i < count && rc == RK_OK; i++) {
 		if (strcmp(names[i], LOG_NEXT_NAME) == 0 ||
 		    strcmp(names[i], LOG_SPARE_NAME) == 0 ||

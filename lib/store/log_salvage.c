@@ -650,6 +650,8 @@ scan_log(struct log_salvage *s, struct rk_error *err)
 	enum rk_code rc = list_files(s, err);
 	size_t i;
 
+	if (!log_begun_is_of(&s->begun, s->id))
+		s->begun.note = (struct log_note){.batch = s->begun.note.batch};
 	for (i = 0; i < s->files.count && rc == RK_OK; i++)
 		if (s->files.files[i].head.first_batch != 0)
 			rc = scan_file(&c, i, err);
@@ -669,20 +671,14 @@ log_salvage_open(const char *dir, const struct identity *id,
 		 struct log_salvage **salvage, struct rk_error *err)
 {
 	struct log_salvage *s = mem_alloc(1, sizeof *s);
-	enum rk_code rc;
 
 	s->dir = mem_strdup(dir);
 	s->id = id;
 	s->snapshot = snapshot;
 	s->reader.fd = -1;
-	rc = log_begun_read(dir, &s->begun, err);
-	if (!log_begun_is_of(&s->begun, id))
-		s->begun.note = (struct log_note){.batch = s->begun.note.batch};
-	if (rc == RK_OK)
-		rc = scan_log(s, err);
-	if (rc != RK_OK) {
+	if (log_begun_read(dir, &s->begun, err) || scan_log(s, err)) {
 		log_salvage_free(s);
-		return rc;
+		return err->code;
 	}
 	*salvage = s;
 	return RK_OK;

@@ -172,9 +172,9 @@ apply(struct walk *w, const struct pending *p)
 		break;
 	case RECORD_BATCH_END:
 	case RECORD_SEAL:
-		assert(!"these are never pending");
+		return false; /* These are never pending. */
 	}
-	log_placement_add(&w->placement, part);
+	log_placement_add(&w->placement, &part);
 	return true;
 }
 
@@ -260,12 +260,9 @@ open_reader(const struct walk *w, size_t i, struct segment_reader *reader,
 	uint64_t size;
 	int fd;
 
-	if (file_open(log_files_path(w->files, i).text, FILE_READ, &fd, err))
+	if (file_open_sized(log_files_path(w->files, i).text, FILE_READ, &fd,
+			    &size, err))
 		return err->code;
-	if (file_size(fd, &size, err)) {
-		file_close(fd);
-		return err->code;
-	}
 	segment_reader_init(reader, fd, size < CHUNK ? (size_t)size : CHUNK);
 	return RK_OK;
 }

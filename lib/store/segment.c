@@ -26,8 +26,6 @@ static const uint32_t payload_bytes[] = {
 	[RECORD_RESET] = 0,     [RECORD_SEAL] = SEGMENT_ID_BYTES,
 };
 
-/* ---- the format ---- */
-
 static bool
 all_zero(const uint8_t *data, size_t len)
 {
@@ -87,7 +85,6 @@ segment_head_decode(const uint8_t data[SEGMENT_HEAD_BYTES],
 		return error_set(err, RK_CORRUPT,
 				 "bad checksum in the header (byte 0)");
 	*head = (struct segment_head){
-		.format = format,
 		.recycled = (flags & FLAG_RECYCLED) != 0,
 		.cluster = bytes_get_u64(data + 32),
 		.node = bytes_get_u64(data + 40),
@@ -222,8 +219,6 @@ record_check(const uint8_t *data, size_t len, uint32_t seed, uint64_t offset,
 	return true;
 }
 
-/* ---- buffered reading ---- */
-
 void
 segment_reader_init(struct segment_reader *r, int fd, size_t chunk)
 {
@@ -276,22 +271,15 @@ segment_reader_record(struct segment_reader *r, uint64_t offset, uint32_t seed,
 	const uint8_t *data;
 	uint64_t size;
 	size_t got;
-	enum rk_code rc;
 
 	*valid = false;
-	rc = segment_reader_get(r, offset, RECORD_HEAD_BYTES, &data, &got, err);
-	if (rc != RK_OK || got < RECORD_HEAD_BYTES)
-		return rc;
-	size = record_claimed_size(data);
-	if (size == 0)
-		return RK_OK;
-	if (size > got) {
-		rc = segment_reader_get(r, offset, (size_t)size, &data, &got,
-					err);
-		if (rc != RK_OK)
-			return rc;
-	}
-	*valid = record_check(data, got, seed, offset, record);
+	if (segment_reader_get(r, offset, RECORD_HEAD_BYTES, &data, &got, err))
+		return err->code;
+	size = got < RECORD_HEAD_BYTES ? 0 : record_claimed_size(data);
+	if (size > got &&
+	    segment_reader_get(r, offset, (size_t)size, &data, &got, err))
+		return err->code;
+	*valid = size > 0 && record_check(data, got, seed, offset, record);
 	return RK_OK;
 }
 
@@ -300,18 +288,6 @@ may_begin_record(const uint8_t *data, size_t len, uint64_t batch)
 {
 	return len >= RECORD_HEAD_BYTES && record_claimed_size(data) != 0 &&
 	       bytes_get_u64(data + 32) >= batch;
-}
-
-static void
-note_found(struct segment_found *found, const struct record *r, uint64_t offset,
-	   uint64_t batch)
-{
-	if (r->batch == batch) {
-		found->same_end = offset + r->size;
-		return;
-	}
-	found->later = true;
-	found->later_batches += r->kind == RECORD_BATCH_END;
 }
 
 /* The number of leading zero bytes at which no record can start, in whole
@@ -355,16 +331,18 @@ segment_search(struct segment_reader *r, uint64_t from, uint32_t seed,
 		step = got < RECORD_ALIGN ? got : RECORD_ALIGN;
 		if (memcmp(data, "\0\0\0\0\0\0\0", step) != 0)
 			found->zeros_from = at + step;
-		if (may_begin_record(data, got, batch)) {
-			rc = segment_reader_record(r, at, seed, &record, &valid,
-						   err);
-			if (rc != RK_OK)
-				return rc;
-			if (valid) {
-				note_found(found, &record, at, batch);
-				step = (size_t)record.size;
-				found->zeros_from = at + step;
-			}
+		valid = false;
+		if (may_begin_record(data, got, batch) &&
+		    segment_reader_record(r, at, seed, &record, &valid, err))
+			return err->code;
+		if (valid) {
+			step = (size_t)record.size;
+			found->zeros_from = at + step;
+			found->later |= record.batch != batch;
+			if (record.batch == batch)
+				found->same_end = at + step;
+			else if (record.kind == RECORD_BATCH_END)
+				found->later_batches++;
 		}
 		at += step;
 	}

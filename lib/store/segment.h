@@ -91,7 +91,6 @@ enum record_kind {
 };
 
 struct segment_head {
-	uint32_t format;
 	bool recycled;
 	uint8_t id[SEGMENT_ID_BYTES];
 	uint64_t cluster;
@@ -120,7 +119,6 @@ struct record {
 	uint32_t batch_crc32c;
 };
 
-/* Fill `out` from `head`; `head->format` is not read. */
 void segment_head_encode(const struct segment_head *head,
 			 uint8_t out[SEGMENT_HEAD_BYTES]);
 

@@ -3,6 +3,7 @@
 #include "store/snapshot.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "base/crc32c.h"
@@ -34,15 +35,13 @@ list_ends(const char *dir, const char *suffix, struct log_end **ends,
 	size_t cap = 0;
 	size_t n;
 	size_t i;
-	enum rk_code rc;
 
 	*ends = NULL;
 	*count = 0;
-	rc = file_list(snapshot_dir_path(dir).text, &names, &n, err);
-	if (rc != RK_OK)
-		return rc == RK_ABSENT ? RK_OK : rc;
+	if (file_list(snapshot_dir_path(dir).text, &names, &n, err))
+		return err->code == RK_ABSENT ? RK_OK : err->code;
 	for (i = 0; i < n; i++) {
-		if (!snapshot_name_parse(names[i], suffix, &end))
+		if (!file_name_parse(names[i], suffix, &end.index, &end.term))
 			continue;
 		*ends = mem_grow(*ends, &cap, *count + 1, sizeof **ends);
 		(*ends)[(*count)++] = end;
@@ -60,9 +59,7 @@ verify(const struct parts *p, const struct snapshot_header *h,
        struct sums *sums, struct rk_error *err)
 {
 	uint64_t end = snapshot_end(h);
-	uint32_t crc = snapshot_end_crc32c(h);
 	bool is_known;
-	enum rk_code rc;
 
 	if (sums->begin.offset > h->begin.offset)
 		sums_close(sums);
@@ -70,11 +67,10 @@ verify(const struct parts *p, const struct snapshot_header *h,
 	sums_cut(sums, end);
 	sums->unread = sums->bytes;
 	is_known = sums->bytes > h->begin.offset;
-	rc = snapshot_sync(p, true, err);
-	if (rc == RK_OK)
-		rc = snapshot_sum(p, end, sums, err);
-	if (rc != RK_OK || sums->crc32c == crc)
-		return rc;
+	if (snapshot_sync(p, true, err) || snapshot_sum(p, end, sums, err))
+		return err->code;
+	if (sums->crc32c == snapshot_end_crc32c(h))
+		return RK_OK;
 	if (!is_known)
 		return error_set(err, RK_CORRUPT, "bad checksum");
 	sums_close(sums);
@@ -86,27 +82,24 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 	      enum file_mode mode, struct parts *parts, struct rk_error *err)
 {
 	struct path path = snapshot_data_path(dir, h->meta.last);
-	enum rk_code rc;
 	uint64_t size;
 	int fd;
+	enum rk_code rc = file_open_sized(path.text, mode, &fd, &size, err);
 
-	rc = file_open(path.text, mode, &fd, err);
-	if (rc == RK_OK) {
-		parts->begin = h->begin;
-		parts_add(parts, fd, h->begin.offset);
-		rc = file_size(fd, &size, err);
-		if (rc == RK_OK && size < h->bytes)
-			rc = error_set(err, RK_CORRUPT,
-				       "%s: %llu bytes; expected %llu",
-				       path.text, (unsigned long long)size,
-				       (unsigned long long)h->bytes);
-	} else if (rc == RK_ABSENT && h->begin.index > 1) {
-		rc = history_files_open(dir, &h->begin, snapshot_end(h), mode,
-					parts, err);
-	}
+	if (rc == RK_ABSENT && h->begin.index > 1)
+		return history_files_open(dir, &h->begin, snapshot_end(h), mode,
+					  parts, err);
 	if (rc != RK_OK)
-		parts_close(parts);
-	return rc;
+		return rc;
+	if (size < h->bytes) {
+		file_close(fd);
+		return error_set(err, RK_CORRUPT,
+				 "%s: %" PRIu64 " bytes; expected %" PRIu64,
+				 path.text, size, h->bytes);
+	}
+	parts->begin = h->begin;
+	parts_add(parts, fd, h->begin.offset);
+	return RK_OK;
 }
 
 /* ---- a wrong checksum of the forgotten prefix ---- */
@@ -312,9 +305,8 @@ load(const char *dir, struct log_end last, struct sums *sums, bool at_startup,
 {
 	enum rk_code rc;
 
-	rc = snapshot_read_header(dir, last, h, err);
-	if (rc != RK_OK)
-		return rc;
+	if (snapshot_read_header(dir, last, h, err))
+		return err->code;
 	rc = at_startup ? resume_payload(dir, h, sums, err)
 			: check_payload(dir, h, sums, false, err);
 	if (rc != RK_OK)
@@ -338,12 +330,11 @@ find_newest(const char *dir, struct sums *sums, bool at_startup,
 	struct log_end *ends;
 	struct rk_error first = {.code = RK_ABSENT};
 	size_t count;
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 
 	*skipped = 0;
-	rc = list_ends(dir, ".json", &ends, &count, err);
-	if (rc != RK_OK)
-		return rc;
+	if (list_ends(dir, ".json", &ends, &count, err))
+		return err->code;
 	if (count == 0)
 		return error_set(err, RK_ABSENT, "%s: no snapshot", dir);
 	if (sums != NULL && sync_names(dir, err)) {
@@ -435,42 +426,29 @@ snapshot_copy_header(const char *dir, const struct snapshot_header *h)
 	(void)!snapshot_header_save(dir, "header", h, &ignored);
 }
 
-/* Whether the header of `last` is damaged or missing, and there is no newer
- * one. */
-static bool
-is_newest_lost(const char *dir, struct log_end last)
-{
-	struct snapshot_header h;
-	struct rk_error ignored;
-	struct log_end *ends;
-	size_t count;
-	bool is_newest;
-	enum rk_code rc;
-
-	is_newest = list_ends(dir, ".json", &ends, &count, &ignored) == RK_OK &&
-		    (count == 0 || ends[0].index <= last.index);
-	mem_free(ends);
-	if (!is_newest)
-		return false;
-	rc = snapshot_read_header(dir, last, &h, &ignored);
-	if (rc == RK_OK)
-		snapshot_header_close(&h);
-	return rc == RK_CORRUPT || rc == RK_ABSENT;
-}
-
 bool
 snapshot_restore_header(const char *dir)
 {
-	struct snapshot_header h;
+	struct snapshot_header copy;
+	struct snapshot_header h = {0};
 	struct rk_error ignored;
+	struct log_end *ends;
+	enum rk_code rc = RK_OK;
 	bool is_restored;
+	size_t count;
 
-	if (snapshot_header_load(path_join(dir, "snapshot/header").text, &h,
+	if (snapshot_header_load(path_join(dir, "snapshot/header").text, &copy,
 				 &ignored))
 		return false;
-	is_restored = is_newest_lost(dir, h.meta.last) &&
-		      !snapshot_write_header(dir, &h, &ignored);
+	/* The copy is of no use if there is a newer snapshot. */
+	if (list_ends(dir, ".json", &ends, &count, &ignored) == RK_OK &&
+	    (count == 0 || ends[0].index <= copy.meta.last.index))
+		rc = snapshot_read_header(dir, copy.meta.last, &h, &ignored);
+	is_restored = (rc == RK_CORRUPT || rc == RK_ABSENT) &&
+		      snapshot_write_header(dir, &copy, &ignored) == RK_OK;
+	mem_free(ends);
 	snapshot_header_close(&h);
+	snapshot_header_close(&copy);
 	return is_restored;
 }
 
@@ -484,15 +462,13 @@ link_payload(const char *dir, const char *payload_path,
 {
 	struct path data = snapshot_data_path(dir, h->meta.last);
 	struct path first = history_first_path(dir);
-	enum rk_code rc = file_remove(data.text, err);
 
 	if (payload_path == NULL && h->begin.index <= 1)
 		payload_path = first.text;
-	if (rc == RK_OK)
-		rc = payload_path == NULL
-			     ? history_files_sync(dir, err)
-			     : file_link(payload_path, data.text, err);
-	return rc == RK_OK ? sync_names(dir, err) : rc;
+	if (file_remove(data.text, err))
+		return err->code;
+	return payload_path == NULL ? history_files_sync(dir, err)
+				    : file_link(payload_path, data.text, err);
 }
 
 enum rk_code
@@ -504,9 +480,8 @@ snapshot_take(const char *dir, const char *payload_path,
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	rc = snapshot_dir_make(dir, err);
-	if (rc != RK_OK)
-		return rc;
+	if (snapshot_dir_make(dir, err))
+		return err->code;
 	rc = load(dir, h->meta.last, &sums, false, &existing, &ignored);
 	sums_close(&sums);
 	if (rc == RK_OK) {
@@ -516,12 +491,10 @@ snapshot_take(const char *dir, const char *payload_path,
 		snapshot_header_close(&existing);
 		return sync_names(dir, err);
 	}
-	rc = link_payload(dir, payload_path, h, err);
-	if (rc == RK_OK)
-		rc = snapshot_write_header(dir, h, err);
-	if (rc != RK_OK)
-		error_wrap(err, "take a snapshot");
-	return rc;
+	if (link_payload(dir, payload_path, h, err) || sync_names(dir, err) ||
+	    snapshot_write_header(dir, h, err))
+		return error_wrap(err, "take a snapshot");
+	return RK_OK;
 }
 
 /* ---- removing snapshots, and replacing the history ---- */
@@ -618,61 +591,22 @@ trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
 		       : rc;
 }
 
-/* Find the oldest snapshot to keep and the start of the newest, and trim the
- * others to that start. Damaged snapshots do not count, nor do those with only
- * forgotten entries. */
+/* Remove the files of all snapshots before `oldest`. Headers are removed first,
+ * so that no header is left without its payload. */
 static enum rk_code
-find_oldest_kept(const char *dir, size_t keep, rk_index least,
-		 struct log_end *oldest, uint64_t *begin, bool *found,
-		 struct rk_error *err)
+remove_older(const char *dir, struct log_end oldest, struct rk_error *err)
 {
-	struct snapshot_header *headers;
-	struct snapshot_header *h;
-	size_t count;
-	size_t i;
-	enum rk_code rc;
-
-	assert(keep > 0);
-	rc = snapshot_list(dir, &headers, &count, err);
-	if (rc != RK_OK)
-		return rc;
-	*begin = count > 0 ? headers[0].begin.offset : 0;
-	for (i = 0; i < count && i < keep && rc == RK_OK; i++) {
-		h = &headers[i];
-		if (i > 0 &&
-		    (h->meta.last.index < least || snapshot_end(h) <= *begin))
-			break;
-		if (h->begin.offset < *begin)
-			rc = trim(dir, h, &headers[0].begin, err);
-		*oldest = h->meta.last;
-	}
-	*found = i == keep || i < count;
-	snapshot_list_free(headers, count);
-	return rc;
-}
-
-enum rk_code
-snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
-	       struct rk_error *err)
-{
-	/* Headers are removed first, so that no header is left without its
-	 * payload. */
 	static const char *const suffixes[] = {".json", ".json.tmp", ".data",
 					       ".data.tmp"};
-	struct log_end oldest = {0};
+	enum rk_code rc = RK_OK;
 	struct log_end *ends;
-	uint64_t newest;
 	size_t count;
 	size_t kept;
 	size_t i;
-	bool found;
-	enum rk_code rc;
 
-	rc = find_oldest_kept(dir, keep, least, &oldest, &newest, &found, err);
-	for (i = 0; i < LEN(suffixes) && rc == RK_OK && found; i++) {
-		rc = list_ends(dir, suffixes[i], &ends, &count, err);
-		if (rc != RK_OK)
-			return rc;
+	for (i = 0; i < LEN(suffixes) && rc == RK_OK; i++) {
+		if (list_ends(dir, suffixes[i], &ends, &count, err))
+			return err->code;
 		for (kept = 0; kept < count; kept++)
 			if (compare_newest_first(&ends[kept], &oldest) > 0)
 				break;
@@ -680,6 +614,37 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 				  err);
 		mem_free(ends);
 	}
+	return rc;
+}
+
+enum rk_code
+snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
+	       struct rk_error *err)
+{
+	struct snapshot_header *headers;
+	struct snapshot_header *h;
+	enum rk_code rc = RK_OK;
+	uint64_t newest;
+	size_t count;
+	size_t i;
+
+	assert(keep > 0);
+	if (snapshot_list(dir, &headers, &count, err))
+		return err->code;
+	newest = count > 0 ? headers[0].begin.offset : 0;
+	/* Damaged snapshots do not count as kept, nor do those with only
+	 * forgotten entries. */
+	for (i = 0; i < count && i < keep && rc == RK_OK; i++) {
+		h = &headers[i];
+		if (i > 0 &&
+		    (h->meta.last.index < least || snapshot_end(h) <= newest))
+			break;
+		if (h->begin.offset < newest)
+			rc = trim(dir, h, &headers[0].begin, err);
+	}
+	if (rc == RK_OK && (i == keep || i < count))
+		rc = remove_older(dir, headers[i - 1].meta.last, err);
+	snapshot_list_free(headers, count);
 	return rc == RK_OK && newest > 0
 		       ? history_files_prune(dir, newest, begin, err)
 		       : rc;

@@ -14,8 +14,6 @@
 /* Index, term and suffix. */
 #define NAME "%" PRIu64 "-%" PRIu64 "%s"
 
-/* ---- names and headers ---- */
-
 struct path
 snapshot_dir_path(const char *dir)
 {
@@ -25,13 +23,13 @@ snapshot_dir_path(const char *dir)
 enum rk_code
 snapshot_dir_make(const char *dir, struct rk_error *err)
 {
-	enum rk_code rc;
 	bool made;
 
 	/* Sync even if the directory exists: an earlier sync may have
 	 * failed. */
-	rc = file_make_dir(snapshot_dir_path(dir).text, &made, err);
-	return rc == RK_OK ? file_sync_dir(dir, err) : rc;
+	if (file_make_dir(snapshot_dir_path(dir).text, &made, err))
+		return err->code;
+	return file_sync_dir(dir, err);
 }
 
 struct path
@@ -45,20 +43,6 @@ struct path
 snapshot_data_path(const char *dir, struct log_end last)
 {
 	return snapshot_path(dir, last, ".data");
-}
-
-bool
-snapshot_name_parse(const char *name, const char *suffix, struct log_end *last)
-{
-	const char *hyphen = strchr(name, '-');
-	const char *dot = strchr(name, '.');
-
-	return hyphen != NULL && dot != NULL && hyphen < dot &&
-	       strcmp(dot, suffix) == 0 &&
-	       bytes_parse_u64(name, (size_t)(hyphen - name), LIMIT_NUMBER,
-			       &last->index) &&
-	       bytes_parse_u64(hyphen + 1, (size_t)(dot - hyphen - 1),
-			       LIMIT_NUMBER, &last->term);
 }
 
 enum rk_code
@@ -130,8 +114,6 @@ snapshot_trailer(const struct bytes *head, const struct snapshot_header *h,
 	bytes_printf(out, "{\"trailer\":{\"crc32c\":%" PRIu32 "}}\n", crc);
 	return crc32c(crc, out->data + start, out->len - start);
 }
-
-/* ---- the payload ---- */
 
 enum rk_code
 snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
@@ -207,8 +189,6 @@ snapshot_checksum(const struct parts *p, uint64_t offset, uint64_t bytes,
 	return rc;
 }
 
-/* ---- a snapshot as one stream of bytes, for sending ---- */
-
 struct snapshot_source {
 	struct snapshot_header header;
 	struct bytes head;    /* The header line. */
@@ -268,49 +248,41 @@ snapshot_source_place(const struct snapshot_source *source, uint64_t offset)
 	return source->header.begin.offset + at;
 }
 
-/* `piece` starts at `start` in the stream. If `*offset` is within it, append at
- * most `*max` of its bytes from there to `out`. */
+/* Append the bytes of `piece` that are in the range [from, to) of the stream.
+ * It starts at `start` there. */
 static void
-copy_piece(const struct bytes *piece, uint64_t start, uint64_t *offset,
-	   size_t *max, struct bytes *out)
+copy_piece(const struct bytes *piece, uint64_t start, uint64_t from,
+	   uint64_t to, struct bytes *out)
 {
-	size_t skip;
-	size_t len;
-
-	if (*offset < start || *offset >= start + piece->len)
-		return;
-	skip = (size_t)(*offset - start);
-	len = piece->len - skip < *max ? piece->len - skip : *max;
-	bytes_append(out, piece->data + skip, len);
-	*offset += len;
-	*max -= len;
+	if (from < start)
+		from = start;
+	if (to > start + piece->len)
+		to = start + piece->len;
+	if (from < to)
+		bytes_append(out, piece->data + (from - start),
+			     (size_t)(to - from));
 }
 
+/* Append the bytes [offset, offset + len) of the history. */
 static enum rk_code
-copy_payload(struct snapshot_source *s, uint64_t *offset, size_t *max,
+copy_payload(struct snapshot_source *s, uint64_t offset, size_t len,
 	     struct bytes *out, struct rk_error *err)
 {
-	uint64_t end = s->head.len + s->header.bytes;
-	size_t want;
+	rk_index index = s->header.meta.last.index;
+	uint8_t *data = bytes_reserve(out, len);
 
-	if (*offset < s->head.len || *offset >= end || *max == 0)
-		return RK_OK;
-	want = end - *offset < *max ? (size_t)(end - *offset) : *max;
-	if (snapshot_read(&s->parts, bytes_reserve(out, want), want,
-			  s->header.begin.offset + *offset - s->head.len, err))
-		return error_wrap(
-			err, "the payload of snapshot %llu",
-			(unsigned long long)s->header.meta.last.index);
+	if (snapshot_read(&s->parts, data, len, offset, err))
+		return error_wrap(err, "the payload of snapshot %" PRIu64,
+				  index);
 	/* Lines never contain NUL. Fail here, rather than in the receiver's
 	 * final check. */
-	if (memchr(out->data + out->len, '\0', want) != NULL)
-		return error_set(err, RK_CORRUPT,
-				 "the payload of snapshot %llu has a hole: it "
-				 "is damaged, or entries were forgotten",
-				 (unsigned long long)s->header.meta.last.index);
-	out->len += want;
-	*offset += want;
-	*max -= want;
+	if (memchr(data, '\0', len) != NULL)
+		return error_set(
+			err, RK_CORRUPT,
+			"the payload of snapshot %" PRIu64
+			" has a hole: it is damaged, or entries were forgotten",
+			index);
+	out->len += len;
 	return RK_OK;
 }
 
@@ -319,11 +291,13 @@ snapshot_source_read(struct snapshot_source *source, uint64_t offset,
 		     size_t max, struct bytes *out, struct rk_error *err)
 {
 	uint64_t trailer_at = source->head.len + source->header.bytes;
-	enum rk_code rc;
+	uint64_t end = max < UINT64_MAX - offset ? offset + max : UINT64_MAX;
+	uint64_t from = snapshot_source_place(source, offset);
+	size_t len = (size_t)(snapshot_source_place(source, end) - from);
 
-	copy_piece(&source->head, 0, &offset, &max, out);
-	rc = copy_payload(source, &offset, &max, out, err);
-	if (rc == RK_OK)
-		copy_piece(&source->trailer, trailer_at, &offset, &max, out);
-	return rc;
+	copy_piece(&source->head, 0, offset, end, out);
+	if (len > 0 && copy_payload(source, from, len, out, err))
+		return err->code;
+	copy_piece(&source->trailer, trailer_at, offset, end, out);
+	return RK_OK;
 }

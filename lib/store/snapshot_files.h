@@ -13,14 +13,9 @@ struct path snapshot_dir_path(const char *dir);
 RK_CHECKED enum rk_code snapshot_dir_make(const char *dir,
 					  struct rk_error *err);
 
-/* The path DIR/snapshot/<index>-<term><ending>. */
+/* The path DIR/snapshot/<index>-<term><suffix>. */
 struct path snapshot_path(const char *dir, struct log_end last,
 			  const char *suffix);
-
-/* Whether `name` is <index>-<term><ending>; if so, `*last` gets the two
- * numbers. */
-bool snapshot_name_parse(const char *name, const char *suffix,
-			 struct log_end *last);
 
 /* Read and check one header. RK_CORRUPT if its index and term are not
  * `last`. */

@@ -81,8 +81,6 @@ snapshot_has_sums(const struct snapshot_header *h, const struct sums *sums)
 	       sums->crc32c == snapshot_end_crc32c(h);
 }
 
-/* ---- encoding ---- */
-
 static void
 append_ids(struct bytes *out, const char *name, const struct id_set *set)
 {
@@ -92,14 +90,6 @@ append_ids(struct bytes *out, const char *name, const struct id_set *set)
 	for (i = 0; i < set->count; i++)
 		bytes_printf(out, "%s%" PRIu64, i == 0 ? "" : ",", set->ids[i]);
 	bytes_append_char(out, ']');
-}
-
-static struct slice
-json_or_null(const struct bytes *json)
-{
-	if (json->len == 0)
-		return (struct slice){(const uint8_t *)"null", 4};
-	return (struct slice){json->data, json->len};
 }
 
 static bool
@@ -112,8 +102,9 @@ void
 snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 {
 	const struct configuration_at *at = &h->meta.configuration;
-	struct slice addresses = json_or_null(&h->addresses);
-	struct slice sessions = json_or_null(&h->sessions);
+	const struct bytes null = {.data = (uint8_t[]){"null"}, .len = 4};
+	struct bytes addresses = h->addresses.len > 0 ? h->addresses : null;
+	struct bytes sessions = h->sessions.len > 0 ? h->sessions : null;
 	size_t start = out->len;
 	char time[25];
 
@@ -149,8 +140,6 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 	bytes_printf(out, CRC_KEY "%" PRIu32 "}\n",
 		     crc32c(0, out->data + start, out->len - start));
 }
-
-/* ---- decoding ---- */
 
 static enum rk_code
 malformed(struct rk_error *err, const char *why)
@@ -326,14 +315,32 @@ get_erased(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	return rc;
 }
 
-/* Decode everything except addresses and sessions, of which only the sizes are
- * read. */
+/* Remove `key` and `bytes` bytes of JSON from the front of `rest`, and append
+ * the JSON to `out`, unless it is null. */
+static bool
+take_json(struct slice *rest, const char *key, uint64_t bytes,
+	  struct bytes *out)
+{
+	size_t key_len = strlen(key);
+
+	if (rest->len < key_len || memcmp(rest->data, key, key_len) != 0 ||
+	    rest->len - key_len < bytes)
+		return false;
+	if (bytes != 4 || memcmp(rest->data + key_len, "null", 4) != 0)
+		bytes_append(out, rest->data + key_len, (size_t)bytes);
+	rest->data += key_len + bytes;
+	rest->len -= key_len + (size_t)bytes;
+	return true;
+}
+
+/* `root` has everything except addresses and sessions, which are in `rest`. */
 static enum rk_code
-decode_fixed(const json_t *root, struct snapshot_header *h,
-	     uint64_t *addresses_bytes, uint64_t *sessions_bytes,
-	     struct rk_error *err)
+decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
+	      struct rk_error *err)
 {
 	struct log_end *last = &h->meta.last;
+	uint64_t addresses_bytes;
+	uint64_t sessions_bytes;
 	uint64_t format;
 
 	if (json_get_u64(root, "format", LIMIT_NUMBER, &format, err))
@@ -358,28 +365,15 @@ decode_fixed(const json_t *root, struct snapshot_header *h,
 	if (format == FORMAT_EXTENDED && !is_extended_format(h))
 		return malformed(err, "no \"begin\"");
 	if (json_get_u64(root, "addresses_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
-			 addresses_bytes, err))
+			 &addresses_bytes, err) ||
+	    json_get_u64(root, "sessions_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
+			 &sessions_bytes, err))
 		return err->code;
-	return json_get_u64(root, "sessions_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
-			    sessions_bytes, err);
-}
-
-/* Remove `key` and `bytes` bytes of JSON from the front of `rest`, and append
- * the JSON to `out`, unless it is null. */
-static bool
-take_json(struct slice *rest, const char *key, uint64_t bytes,
-	  struct bytes *out)
-{
-	size_t key_len = strlen(key);
-
-	if (rest->len < key_len || memcmp(rest->data, key, key_len) != 0 ||
-	    rest->len - key_len < bytes)
-		return false;
-	if (bytes != 4 || memcmp(rest->data + key_len, "null", 4) != 0)
-		bytes_append(out, rest->data + key_len, (size_t)bytes);
-	rest->data += key_len + bytes;
-	rest->len -= key_len + (size_t)bytes;
-	return true;
+	if (!take_json(&rest, ADDRESSES_KEY, addresses_bytes, &h->addresses) ||
+	    !take_json(&rest, SESSIONS_KEY, sessions_bytes, &h->sessions) ||
+	    rest.len != 0)
+		return malformed(err, "sizes do not add up");
+	return RK_OK;
 }
 
 static enum rk_code
@@ -387,8 +381,6 @@ decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 {
 	struct slice rest = body;
 	struct bytes fixed = {0};
-	uint64_t addresses_bytes;
-	uint64_t sessions_bytes;
 	json_t *root = NULL;
 	enum rk_code rc;
 
@@ -403,16 +395,9 @@ decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 		       &root, err);
 	bytes_close(&fixed);
 	if (rc == RK_OK)
-		rc = decode_fixed(root, h, &addresses_bytes, &sessions_bytes,
-				  err);
+		rc = decode_fields(root, rest, h, err);
 	json_decref(root);
-	if (rc != RK_OK)
-		return rc;
-	if (!take_json(&rest, ADDRESSES_KEY, addresses_bytes, &h->addresses) ||
-	    !take_json(&rest, SESSIONS_KEY, sessions_bytes, &h->sessions) ||
-	    rest.len != 0)
-		return malformed(err, "sizes do not add up");
-	return RK_OK;
+	return rc;
 }
 
 enum rk_code
@@ -420,18 +405,14 @@ snapshot_header_decode(struct slice line, struct snapshot_header *h,
 		       struct rk_error *err)
 {
 	struct slice body = {0};
-	enum rk_code rc;
 
 	*h = (struct snapshot_header){0};
 	if (line.len > LIMIT_SNAPSHOT_HEAD_BYTES)
 		return malformed(err, "too long");
-	rc = check_line(line, &body, err);
-	if (rc == RK_OK)
-		rc = decode_body(body, h, err);
-	if (rc == RK_OK)
+	if (check_line(line, &body, err) == RK_OK &&
+	    decode_body(body, h, err) == RK_OK)
 		return RK_OK;
 	snapshot_header_close(h);
 	/* Headers are never edited by hand, so any error is corruption. */
-	err->code = RK_CORRUPT;
-	return RK_CORRUPT;
+	return err->code = RK_CORRUPT;
 }

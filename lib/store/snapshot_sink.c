@@ -217,12 +217,10 @@ snapshot_sink_open(const char *dir, struct log_end last, uint64_t total_bytes,
 {
 	struct snapshot_sink *s = mem_alloc(1, sizeof *s);
 
-	*s = (struct snapshot_sink){
-		.dir = mem_strdup(dir),
-		.last = last,
-		.total = total_bytes,
-		.crc32c = total_crc32c,
-	};
+	s->dir = mem_strdup(dir);
+	s->last = last;
+	s->total = total_bytes;
+	s->crc32c = total_crc32c;
 	if (snapshot_dir_make(dir, err) || open_part(s, history, err)) {
 		snapshot_sink_free(s);
 		return err->code;
@@ -240,9 +238,8 @@ roll_back_history(const struct snapshot_sink *s)
 	const struct part *last = parts_last(&s->parts);
 	struct rk_error ignored;
 
-	if ((has_part(s) && file_unlink(s->path.text, &ignored)) ||
-	    file_truncate(last->fd, s->found - last->from, &ignored))
-		return;
+	if (!has_part(s) || file_unlink(s->path.text, &ignored) == RK_OK)
+		(void)!file_truncate(last->fd, s->found - last->from, &ignored);
 }
 
 void
@@ -389,9 +386,8 @@ accept_header(struct snapshot_sink *s, struct rk_error *err)
 	uint64_t left = s->total - s->head.len;
 	enum rk_code rc;
 
-	rc = snapshot_header_decode(line, &s->header, err);
-	if (rc != RK_OK)
-		return rc;
+	if (snapshot_header_decode(line, &s->header, err))
+		return err->code;
 	if (s->header.meta.last.index != s->last.index ||
 	    s->header.meta.last.term != s->last.term)
 		return unusable(s, err, "not the one that was announced");
@@ -411,17 +407,13 @@ static enum rk_code
 write_head(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 {
 	const uint8_t *newline = memchr(data.data, '\n', data.len);
-	enum rk_code rc = RK_OK;
 
 	if (newline != NULL)
 		data.len = (size_t)(newline + 1 - data.data);
 	if (s->head.len + data.len > LIMIT_SNAPSHOT_HEAD_BYTES)
-		rc = unusable(s, err, "no header");
-	else
-		bytes_append(&s->head, data.data, data.len);
-	if (rc == RK_OK && newline != NULL)
-		rc = accept_header(s, err);
-	return rc;
+		return unusable(s, err, "no header");
+	bytes_append(&s->head, data.data, data.len);
+	return newline != NULL ? accept_header(s, err) : RK_OK;
 }
 
 static enum rk_code
@@ -442,19 +434,6 @@ write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 	s->end += len;
 	s->added_crc = crc32c(s->added_crc, data.data, len);
 	return RK_OK;
-}
-
-/* Write the next bytes, up to the end of the header or the payload. */
-static enum rk_code
-write_some(struct snapshot_sink *s, struct slice data, struct rk_error *err)
-{
-	if (s->has_header && s->end < snapshot_end(&s->header))
-		return write_payload(s, data, err);
-	if (s->has_header) {
-		bytes_append(&s->trailer, data.data, data.len);
-		return RK_OK;
-	}
-	return restart_if_corrupt(s, write_head(s, data, err), err);
 }
 
 enum rk_code
@@ -479,7 +458,13 @@ snapshot_sink_write(struct snapshot_sink *sink, uint64_t offset,
 	while (rc == RK_OK && held - offset < data.len) {
 		rest.data = data.data + (held - offset);
 		rest.len = data.len - (size_t)(held - offset);
-		rc = write_some(sink, rest, err);
+		if (!sink->has_header)
+			rc = restart_if_corrupt(
+				sink, write_head(sink, rest, err), err);
+		else if (sink->end < snapshot_end(&sink->header))
+			rc = write_payload(sink, rest, err);
+		else
+			bytes_append(&sink->trailer, rest.data, rest.len);
 		held = snapshot_sink_offset(sink);
 	}
 	return rc;
@@ -494,20 +479,17 @@ read_back(struct snapshot_sink *s, bool *done, struct rk_error *err)
 {
 	uint64_t left = s->found - s->checked;
 	uint64_t len = left < CHECK_BYTES ? left : CHECK_BYTES;
-	enum rk_code rc = RK_OK;
 
+	*done = len == left;
 	/* A sync may have failed in an earlier process: then the page cache
 	 * holds data that are not on the disk. */
-	if (!s->is_dropped && len > 0)
-		rc = snapshot_sync(&s->parts, true, err);
-	s->is_dropped |= rc == RK_OK;
-	if (rc == RK_OK)
-		rc = snapshot_checksum(&s->parts, s->checked, len,
-				       &s->found_crc, err);
-	if (rc == RK_OK)
-		s->checked += len;
-	*done = len == left;
-	return rc;
+	if (!s->is_dropped && len > 0 && snapshot_sync(&s->parts, true, err))
+		return err->code;
+	s->is_dropped = true;
+	if (snapshot_checksum(&s->parts, s->checked, len, &s->found_crc, err))
+		return err->code;
+	s->checked += len;
+	return RK_OK;
 }
 
 /* Compare all checksums with those that were sent. */
@@ -601,18 +583,16 @@ snapshot_sink_finish(struct snapshot_sink *sink, struct snapshot_header *h,
 {
 	uint64_t held = snapshot_sink_offset(sink);
 	bool done = sink->is_verified;
-	enum rk_code rc = RK_OK;
 
 	if (held < sink->total)
 		return error_set(err, RK_REJECTED,
 				 "snapshot: %" PRIu64 " bytes of %" PRIu64,
 				 held, sink->total);
-	while (rc == RK_OK && !done)
-		rc = snapshot_sink_check(sink, &done, err);
-	if (rc == RK_OK)
-		rc = install(sink, err);
-	if (rc != RK_OK)
-		return rc;
+	while (!done)
+		if (snapshot_sink_check(sink, &done, err))
+			return err->code;
+	if (install(sink, err))
+		return err->code;
 	sink->in_history = false; /* The new bytes stay in the file. */
 	*h = sink->header;
 	sink->header = (struct snapshot_header){0};

@@ -79,34 +79,11 @@ snapshot_sums_save(const char *dir, const struct sums *sums,
 	return rc;
 }
 
-/* Decode the header and advance `*at` past it. False if it is invalid. */
-static bool
-decode_head(const uint8_t **at, size_t len, struct sums *sums, uint64_t *bytes,
-	    uint32_t *crc)
-{
-	const uint8_t *head = *at;
-	struct beginning begin = {.index = 0};
-
-	*bytes = bytes_get_u64(head + MAGIC_BYTES);
-	*crc = bytes_get_u32(head + MAGIC_BYTES + 8);
-	*at += HEAD_BYTES;
-	if (memcmp(head, MAGIC, MAGIC_BYTES) == 0)
-		return true;
-	if (memcmp(head, MAGIC_BEGIN, MAGIC_BYTES) != 0 ||
-	    len < HEAD_BYTES + BEGIN_BYTES)
-		return false;
-	begin.index = bytes_get_u64(*at);
-	begin.offset = bytes_get_u64(*at + 8);
-	begin.crc32c = bytes_get_u32(*at + 16);
-	*at += BEGIN_BYTES;
-	sums_begin(sums, &begin);
-	return begin.offset <= *bytes;
-}
-
 static bool
 decode(const struct bytes *text, struct sums *sums)
 {
 	const uint8_t *at = text->data;
+	struct beginning begin;
 	const uint8_t *end;
 	struct sums_times times;
 	uint64_t offset;
@@ -118,12 +95,25 @@ decode(const struct bytes *text, struct sums *sums)
 	if (text->len < HEAD_BYTES + sizeof(uint32_t))
 		return false;
 	end = at + text->len - sizeof(uint32_t);
-	if (crc32c(0, at, (size_t)(end - at)) != bytes_get_u32(end) ||
-	    !decode_head(&at, (size_t)(end - at), sums, &bytes, &crc))
+	if (crc32c(0, at, (size_t)(end - at)) != bytes_get_u32(end))
 		return false;
+	bytes = bytes_get_u64(at + MAGIC_BYTES);
+	crc = bytes_get_u32(at + MAGIC_BYTES + 8);
+	at += HEAD_BYTES;
+	if (memcmp(text->data, MAGIC_BEGIN, MAGIC_BYTES) == 0 &&
+	    end - at >= BEGIN_BYTES) {
+		begin = (struct beginning){bytes_get_u64(at),
+					   bytes_get_u64(at + 8),
+					   bytes_get_u32(at + 16)};
+		sums_begin(sums, &begin);
+		at += BEGIN_BYTES;
+	} else if (memcmp(text->data, MAGIC, MAGIC_BYTES) != 0) {
+		return false;
+	}
 	left = (size_t)(end - at);
-	if ((bytes - sums->begin.offset) / sums_block_end(0) >
-	    left / sizeof(uint32_t))
+	if (bytes < sums->begin.offset ||
+	    (bytes - sums->begin.offset) / sums_block_end(0) >
+		    left / sizeof(uint32_t))
 		return false;
 	sums_skip(sums, bytes, crc);
 	if (sums->count > left / sizeof(uint32_t))

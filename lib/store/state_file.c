@@ -192,12 +192,8 @@ state_file_open(const char *dir, struct state_head *head, int *fd,
 enum rk_code
 state_file_send(const char *dir, int *fd, uint64_t *bytes, struct rk_error *err)
 {
-	if (file_open(path_join(dir, NAME).text, FILE_READ, fd, err))
-		return err->code;
-	if (file_size(*fd, bytes, err) == RK_OK)
-		return RK_OK;
-	file_close(*fd);
-	return err->code;
+	return file_open_sized(path_join(dir, NAME).text, FILE_READ, fd, bytes,
+			       err);
 }
 
 enum rk_code

@@ -74,7 +74,8 @@ taker_complaint(const struct taker *f)
 	if (file_list(snapshots, &names, &count, &err) == RK_FAILED)
 		complaint = "the snapshots cannot be listed";
 	for (i = 0; i < count; i++)
-		if (snapshot_name_parse(names[i], ".json", &last) &&
+		if (file_name_parse(names[i], ".json", &last.index,
+				    &last.term) &&
 		    !snapshot_is_log(f, last))
 			complaint = "a snapshot is not the log";
 	if (!history_is_log(f))
