@@ -369,13 +369,13 @@ leave_nothing(struct host *h)
 }
 
 static void
-start_failed(struct host *h, const struct rk_error *err)
+start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 {
 	world_say(h, "does not start: %s", err->text);
 	leave_nothing(h);
 	if (h->joins && err->code == RK_REJECTED)
 		h->is_refused = true; /* Whomever it asks next time. */
-	if (platter_is_ill(h->disk) || h->is_blank) {
+	if (was_ill || platter_is_ill(h->disk) || h->is_blank) {
 		host_start_later(h);
 		return;
 	}
@@ -451,7 +451,7 @@ end_repair(struct host *h)
 		return;
 	forget(h);
 	if (err.code) {
-		start_failed(h, &err);
+		start_failed(h, false, &err);
 		return;
 	}
 	world_now()->repaired++;
@@ -510,6 +510,8 @@ void
 host_start(struct host *h)
 {
 	struct opening o = {.host = h};
+	/* A start may outlast the faults of its disk. */
+	const bool was_ill = platter_is_ill(h->disk);
 	bool runs;
 
 	h->life++;
@@ -522,7 +524,7 @@ host_start(struct host *h)
 	if (!runs)
 		return;
 	if (o.rc) {
-		start_failed(h, &o.err);
+		start_failed(h, was_ill, &o.err);
 		return;
 	}
 	if (o.node->repair) {
