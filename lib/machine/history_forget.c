@@ -288,7 +288,7 @@ static enum rk_code
 erase(struct history *h, const struct erased *e, const uint8_t *old,
       uint8_t *new, bool is_verified, struct rk_error *err)
 {
-	size_t len = e->data + e->len;
+	size_t len = e->data + e->len, at, run;
 	uint64_t avail;
 	/* A line never spans files. */
 	const struct part *part = parts_find(&h->parts, e->offset, &avail);
@@ -303,9 +303,13 @@ erase(struct history *h, const struct erased *e, const uint8_t *old,
 		return error_set(err, RK_CORRUPT,
 				 "entry %llu is damaged, and cannot be erased",
 				 (unsigned long long)e->index);
-	if (linefile_write(part->fd, (struct slice){new, len},
-			   e->offset - part->from, err))
-		return err->code;
+	/* Bytes that could not be read may still be intact: skip them. */
+	for (at = 0; at < len; at += run + 1) {
+		run = strnlen((const char *)new + at, len - at);
+		if (linefile_write(part->fd, (struct slice){new + at, run},
+				   e->offset - part->from + at, err))
+			return err->code;
+	}
 	if (is_verified)
 		adapt_sums(h, old, new, len, e->offset);
 	else

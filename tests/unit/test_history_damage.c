@@ -12,6 +12,7 @@
 #include "base/mem.h"
 #include "base/prng.h"
 #include "machine/history.h"
+#include "machine/history_parts.h"
 #include "sample.h"
 
 #define LINES 30000
@@ -227,6 +228,29 @@ checksum_of_another_member_is_compared(void **state)
 	}
 }
 
+static void
+erasing_keeps_the_bytes_that_cannot_be_read(void **state)
+{
+	struct fixture *f = *state;
+	const rk_index index = any_cut(f);
+	const int fd = f->h->parts.items[0].fd;
+	const int readable = dup(fd);
+	const int unreadable = open(history_path(f->h), O_WRONLY | O_CLOEXEC);
+	uint8_t *line = f->lines.data + f->starts[index];
+	struct erased e;
+
+	assert_true(erased_describe(
+		(struct slice){line, f->starts[index + 1] - f->starts[index]},
+		f->starts[index], &e));
+	assert_int_equal(dup2(unreadable, fd), fd);
+	assert_int_equal(history_erase(f->h, &e, &f->err), RK_OK);
+	assert_int_equal(dup2(readable, fd), fd);
+	erased_apply(&e, line);
+	assert_true(reads(f, index, index + 1, 1));
+	close(readable);
+	close(unreadable);
+}
+
 /* The sums must be those of the lines without the data. */
 static void
 erased_damage_leaves_the_right_checksums(void **state)
@@ -349,6 +373,7 @@ main(void)
 		TEST(damaged_block_does_not_prevent_opening),
 		TEST(damaged_block_gives_no_checksum),
 		TEST(checksum_of_another_member_is_compared),
+		TEST(erasing_keeps_the_bytes_that_cannot_be_read),
 		TEST(erased_damage_leaves_the_right_checksums),
 		TEST(checksum_before_is_found_from_what_follows),
 		TEST(lines_in_memory_can_be_forgotten_while_the_disk_is_full),
