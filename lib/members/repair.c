@@ -214,8 +214,12 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	struct rk_error damage = *err;
 	char missing[80];
 
+	/* Learners may have entries, but cannot tell where the log ended. */
 	if (is_alone(n) &&
-	    (s->missing_to || (s->ending == LOG_ENDING_LOST && !s->was_idle))) {
+	    (s->ending == LOG_ENDING_LOST
+		     ? s->missing_to || !s->was_idle
+		     : s->missing_to &&
+			       !n->repair->configuration.learners.count)) {
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);
@@ -266,8 +270,8 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	}
 	if (!rc && !is_torn)
 		trace_line(n->trace, TRACE_WARNING, "%s", damage.text);
-	if (!rc && !is_alone(n) &&
-	    (s.missing_to || s.ending != LOG_ENDING_KNOWN)) {
+	if (!rc &&
+	    (s.missing_to || (!is_alone(n) && s.ending != LOG_ENDING_KNOWN))) {
 		snprintf(r->trouble, sizeof r->trouble,
 			 "asking the other members for what the log may lack");
 		trace_line(n->trace, TRACE_INFO, "%s", r->trouble);

@@ -113,6 +113,17 @@ says() { # ID TEXT
 	all_are_whole
 }
 
+@test "log repair: a sole voter gets a lost entry from its learner" {
+	cluster_start 2
+	wait_for curl -sSf -X PUT -d '{"role":"learner"}' "$(url_of 1)/v1/members/2"
+	raft-append --print=none -w 1 <lines
+	wait_for members_hold lines
+	raft-cluster down
+	spoil_both 1 'line 30.'
+	raft-cluster restart all
+	all_are_whole
+}
+
 @test "log repair: members wait for the only whole copy of an entry, and name it" {
 	local index
 	fill_and_stop 3
