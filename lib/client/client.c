@@ -1,4 +1,5 @@
-/* client.c - open a client, manage its endpoints, and wait for events. */
+/* client.c - open a client, manage its endpoints, wait for events, and parse
+ * replies. */
 
 #include "client/client.h"
 
@@ -58,6 +59,12 @@ read_endpoint(const char *text, size_t len, char url[LIMIT_URL_BYTES])
 	return len - prefix < sizeof((struct sockaddr_un *)0)->sun_path;
 }
 
+static bool
+is_set(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
 static enum rk_code
 endpoints_parse(struct rk_client *c, const char *list, struct rk_error *err)
 {
@@ -67,7 +74,7 @@ endpoints_parse(struct rk_client *c, const char *list, struct rk_error *err)
 	bool is_https;
 	size_t at;
 
-	if (list == NULL || list[0] == '\0')
+	if (!is_set(list))
 		list = ENDPOINT_DEFAULT;
 	while (list != NULL) {
 		list = bytes_list_part(list, &part);
@@ -108,45 +115,68 @@ rk_client_open(const struct rk_client_options *options, struct rk_client **out,
 	return client_open(options, false, out, err);
 }
 
+static enum rk_code
+set_cluster(struct rk_client *c, const char *id, struct rk_error *err)
+{
+	if (!is_set(id))
+		return RK_OK;
+	if (!line_session_is_valid(id, strlen(id)))
+		return error_set(err, RK_USAGE, "'%s' is not a cluster id", id);
+	snprintf(c->cluster, sizeof c->cluster, "%s", id);
+	c->has_cluster = true;
+	return RK_OK;
+}
+
 enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
 {
 	struct rk_client *c = mem_alloc(1, sizeof *c);
-	enum rk_code rc;
-	size_t len;
 	size_t i;
 
 	c->is_tls = is_tls;
+	if (endpoints_parse(c, options->endpoints, err) ||
+	    set_cluster(c, options->cluster, err) ||
+	    outbound_open(&c->out, err)) {
+		mem_free(c);
+		return err->code;
+	}
 	c->timeout_ms = options->timeout_ms;
 	prng_init(&c->prng, prng_entropy());
 	c->process = getpid();
 	c->watches = mem_alloc(CLIENT_WATCHES, sizeof *c->watches);
 	for (i = 0; i < CLIENT_WATCHES; i++)
 		c->watches[i].fd = -1;
-	rc = endpoints_parse(c, options->endpoints, err);
-	if (rc != RK_OK)
-		goto err_free;
-	if (options->cluster != NULL) {
-		len = strlen(options->cluster);
-		if (len > 0 && !line_session_is_valid(options->cluster, len)) {
-			rc = error_set(err, RK_USAGE,
-				       "'%s' is not a cluster id",
-				       options->cluster);
-			goto err_free;
-		}
-		memcpy(c->cluster, options->cluster, len + 1);
-		c->has_cluster = len > 0;
-	}
-	rc = outbound_open(&c->out, err);
-	if (rc != RK_OK)
-		goto err_free;
 	*out = c;
 	return RK_OK;
+}
 
-err_free:
-	mem_free(c->watches);
-	mem_free(c);
+enum rk_code
+rk_client_open_tls(const struct rk_client_options *options,
+		   const struct rk_tls *tls, struct rk_client **out,
+		   struct rk_error *err)
+{
+	struct bytes token = {.data = NULL};
+	bool has_token = is_set(tls->token_file);
+	struct tls_files files;
+	enum rk_code rc;
+
+	/* A token replaces the certificate, but the directory may still have
+	 * one. */
+	rc = tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
+			    has_token, &files, err);
+	if (rc == RK_OK)
+		rc = tls_files_check(&files, err);
+	if (rc == RK_OK && has_token)
+		rc = token_read(tls->token_file, &token, err);
+	if (rc == RK_OK)
+		rc = client_open(options, true, out, err);
+	if (rc == RK_OK)
+		outbound_use_tls((*out)->out, &files,
+				 has_token ? (char *)token.data : NULL, false);
+	else
+		tls_files_free(&files);
+	bytes_close(&token);
 	return rc;
 }
 
@@ -192,6 +222,16 @@ serve_watch(struct rk_client *c, struct watch *w)
 		c->is_cancelled = true;
 }
 
+struct client_deadline
+client_deadline_begin(const struct rk_client *c)
+{
+	uint64_t now_ms = clock_now_ms();
+
+	if (c->timeout_ms == 0)
+		return (struct client_deadline){now_ms, CLIENT_NEVER};
+	return (struct client_deadline){now_ms, now_ms + c->timeout_ms};
+}
+
 void
 client_wait(struct rk_client *c, uint64_t until_ms)
 {
@@ -225,25 +265,49 @@ client_wait(struct rk_client *c, uint64_t until_ms)
 	}
 }
 
-static void
-add_members(struct rk_client *c, const json_t *status)
+void
+client_pause(struct rk_client *c, uint64_t pause_ms,
+	     const struct client_deadline *deadline)
 {
-	struct rk_error ignored;
-	const char *leader;
-	json_t *addresses;
-	const char *id;
-	json_t *url;
+	uint64_t until_ms = clock_now_ms() + pause_ms;
 
-	if (json_get_object(status, "addresses", &addresses, &ignored) != RK_OK)
-		return;
-	json_object_foreach(addresses, id, url)
-	{
-		if (json_is_string(url))
-			client_endpoint(c, json_string_value(url), 0);
-	}
-	if (json_get_text(status, "leader_url", &leader, &ignored) != RK_OK)
-		return;
-	c->at = client_endpoint(c, leader, c->at);
+	if (until_ms > deadline->end_ms)
+		until_ms = deadline->end_ms;
+	while (clock_now_ms() < until_ms && !c->is_cancelled)
+		client_wait(c, until_ms);
+}
+
+enum rk_code
+client_bad_reply(const struct rk_client *c, struct rk_error *err)
+{
+	err->code = RK_FAILED;
+	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
+}
+
+struct slice
+client_body(const struct rk_client *c)
+{
+	return (struct slice){c->reply.body.data, c->reply.body.len};
+}
+
+enum rk_code
+client_parse(struct rk_client *c, struct slice text, size_t max,
+	     struct rk_error *err)
+{
+	json_decref(c->reply.json);
+	c->reply.json = NULL;
+	return json_read(text, max, &c->reply.json, err);
+}
+
+enum rk_code
+client_call_json(struct rk_client *c, const struct client_request *q,
+		 struct client_deadline *deadline, struct rk_error *err)
+{
+	if (client_call(c, q, deadline, err) != RK_OK)
+		return err->code;
+	if (client_parse(c, client_body(c), LIMIT_JSON_BYTES, err) != RK_OK)
+		return client_bad_reply(c, err);
+	return RK_OK;
 }
 
 void
@@ -254,14 +318,20 @@ client_discover(struct rk_client *c)
 	uint64_t now_ms = clock_now_ms();
 	struct client_deadline deadline = {now_ms, now_ms + DISCOVER_MS};
 	struct rk_error ignored;
-	json_t *status;
+	const char *id, *leader;
+	json_t *addresses, *url;
 
 	c->discover_ms = now_ms + REDISCOVER_MS;
-	if (client_call_json(c, &request, &deadline, &status, &ignored) !=
-	    RK_OK)
+	if (client_call_json(c, &request, &deadline, &ignored) ||
+	    json_get_object(c->reply.json, "addresses", &addresses, &ignored))
 		return;
-	add_members(c, status);
-	json_decref(status);
+	json_object_foreach(addresses, id, url)
+	{
+		if (json_is_string(url))
+			client_endpoint(c, json_string_value(url), 0);
+	}
+	if (!json_get_text(c->reply.json, "leader_url", &leader, &ignored))
+		c->at = client_endpoint(c, leader, c->at);
 }
 
 void
@@ -285,43 +355,6 @@ rk_session_new(char id[17])
 	snprintf(id, 17, "%016llx", (unsigned long long)prng_entropy());
 }
 
-/* ---- a client that uses only TLS ---- */
-
-static bool
-is_set(const char *text)
-{
-	return text != NULL && text[0] != '\0';
-}
-
-enum rk_code
-rk_client_open_tls(const struct rk_client_options *options,
-		   const struct rk_tls *tls, struct rk_client **out,
-		   struct rk_error *err)
-{
-	struct bytes token = {.data = NULL};
-	bool has_token = is_set(tls->token_file);
-	struct tls_files files;
-	enum rk_code rc;
-
-	/* A token replaces the certificate, but the directory may still have
-	 * one. */
-	rc = tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
-			    has_token, &files, err);
-	if (rc == RK_OK)
-		rc = tls_files_check(&files, err);
-	if (rc == RK_OK && has_token)
-		rc = token_read(tls->token_file, &token, err);
-	if (rc == RK_OK)
-		rc = client_open(options, true, out, err);
-	if (rc == RK_OK)
-		outbound_use_tls((*out)->out, &files,
-				 has_token ? (char *)token.data : NULL, false);
-	else
-		tls_files_free(&files);
-	bytes_close(&token);
-	return rc;
-}
-
 /* ---- one call at a time, in one process ---- */
 
 /* A client's connections belong to the running call, and to the process that
@@ -343,26 +376,20 @@ acquire(struct rk_client *c)
 }
 
 static void
-free_one(struct rk_client *c)
-{
-	outbound_close(c->out);
-	bytes_close(&c->reply.body);
-	mem_free(c->runs);
-	mem_free(c->answers);
-	bytes_close(&c->answer_text);
-	if (c->outer == NULL)
-		mem_free(c->watches);
-	mem_free(c);
-}
-
-static void
 free_all(struct rk_client *c)
 {
 	struct rk_client *next;
 
 	for (; c != NULL; c = next) {
 		next = c->clone;
-		free_one(c);
+		outbound_close(c->out);
+		bytes_close(&c->reply.body);
+		json_decref(c->reply.json);
+		mem_free(c->runs);
+		json_decref(c->answers);
+		if (c->outer == NULL)
+			mem_free(c->watches);
+		mem_free(c);
 	}
 }
 
@@ -421,7 +448,7 @@ clone_of(struct rk_client *c, struct rk_error *err)
 	s = clone_new(c, err);
 	if (s == NULL || atomic_compare_exchange_strong(&c->clone, &none, s))
 		return s;
-	free_one(s);
+	free_all(s);
 	return none;
 }
 

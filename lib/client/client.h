@@ -47,6 +47,8 @@ struct watch {
 struct client_reply {
 	int status;
 	struct bytes body;
+	json_t *json; /* Set by client_parse(). */
+	bool was_cut; /* See `data` in struct client_request. */
 	rk_index commit;
 	rk_index applied;
 	rk_index first; /* From Raft-First; 0: absent. */
@@ -61,13 +63,6 @@ struct client_reply {
 	uint64_t ttl_ms;
 	uint64_t retry_after_ms; /* 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */
-};
-
-/* The machine's reply to an entry, as a range in `answer_text`. */
-struct client_answer {
-	size_t at;
-	size_t len;
-	bool is_known;
 };
 
 enum client_use {
@@ -102,11 +97,9 @@ struct rk_client {
 	struct rk_run *runs;  /* The indexes of the last append. */
 	size_t run_count;
 	size_t run_cap;
-	/* The machine's replies to the last append. */
-	struct client_answer *answers;
-	size_t answer_count;
-	size_t answer_cap;
-	struct bytes answer_text;
+	/* The machine's replies to the last append: strings of any bytes, or
+	 * null where a reply is unavailable. */
+	json_t *answers;
 	struct rk_client *appended; /* Holds them: this client or a clone. */
 	/* See rk_client_ignore_wrong_keys(). */
 	void (*on_wrong_key)(void *user, const char *why);
@@ -149,10 +142,9 @@ struct client_request {
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
 	 * connection breaks after some data, the call returns RK_OK and sets
-	 * `*was_cut`, so that the caller can resume. */
+	 * reply.was_cut, so that the caller can resume. */
 	bool (*data)(void *user, struct slice piece);
 	void *user;
-	bool *was_cut;
 	/* With `data`: the timeout for the first piece. */
 	uint64_t first_ms;
 	/* The timeout between pieces. For both, 0 means the default. */
@@ -175,14 +167,15 @@ RK_CHECKED enum rk_code client_call(struct rk_client *c,
 				    struct client_deadline *deadline,
 				    struct rk_error *err);
 
-/* The same for a reply in JSON; the caller releases `*root`. */
+/* The same for a reply in JSON, which is parsed into c->reply.json. */
 RK_CHECKED enum rk_code client_call_json(struct rk_client *c,
 					 const struct client_request *request,
 					 struct client_deadline *deadline,
-					 json_t **root, struct rk_error *err);
-RK_CHECKED enum rk_code client_parse(const struct rk_client *c,
-				     struct slice body, json_t **root,
-				     struct rk_error *err);
+					 struct rk_error *err);
+
+/* Replace c->reply.json with this document of at most `max` bytes. */
+RK_CHECKED enum rk_code client_parse(struct rk_client *c, struct slice text,
+				     size_t max, struct rk_error *err);
 
 /* The body of the last reply. */
 struct slice client_body(const struct rk_client *c);
@@ -229,8 +222,9 @@ RK_CHECKED enum rk_code client_open(const struct rk_client_options *options,
 /* Append percent-encoded text; `/` is not escaped. */
 void keys_put_text(struct bytes *path, const char *text);
 
-/* RK_USAGE: the key is invalid or reserved. */
-RK_CHECKED enum rk_code keys_check_own(struct slice key, struct rk_error *err);
+/* RK_USAGE: the key is invalid, or it is reserved and `reserved` is false. */
+RK_CHECKED enum rk_code keys_check_own(struct slice key, bool reserved,
+				       struct rk_error *err);
 
 /* Append the write options as query parameters. */
 RK_CHECKED enum rk_code keys_put_query(struct bytes *path,

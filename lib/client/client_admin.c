@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/line.h"
+#include "base/path.h"
 #include "base/quantity.h"
 #include "client/client.h"
 #include "raftkit_tls.h"
@@ -22,26 +23,21 @@
 struct admin_request {
 	const char *method;
 	const char *path;
-	const char *incarnation; /* "" or NULL: not sent. */
+	char incarnation[MEMBER_INCARNATION]; /* "": not sent. */
 	bool dry_run;
 	bool given_only; /* Do not follow a hint to the leader. */
 	json_t *body;    /* Released by admin_send(); may be NULL. */
 	const char *nothing_done;
 	const char *maybe_done;
 	struct client_deadline deadline;
-	json_t *reply;
 };
 
+/* Add a field, unless the number is 0. */
 static void
-write_url(struct bytes *url, const struct admin_request *d)
+put_number(json_t *body, const char *name, uint64_t n)
 {
-	bytes_append_text(url, d->path);
-	if (d->dry_run)
-		bytes_append_text(url, "?dry_run=1");
-	if (d->incarnation && d->incarnation[0])
-		bytes_printf(url, "%cincarnation=%s", d->dry_run ? '&' : '?',
-			     d->incarnation);
-	bytes_append_char(url, '\0');
+	if (n > 0)
+		json_object_set_new(body, name, json_integer((json_int_t)n));
 }
 
 /* Fill `err` for a malformed reply. The cluster did not reject the change, so
@@ -58,7 +54,7 @@ admin_bad_reply(const struct rk_client *c, const struct admin_request *d,
 	return error_hint(err, "%s", d->maybe_done);
 }
 
-/* On success the reply is in d->reply, until admin_end(). */
+/* On success the reply is in c->reply.json. */
 static enum rk_code
 admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 {
@@ -76,7 +72,11 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 
 	if (d->deadline.end_ms == 0)
 		d->deadline = client_deadline_begin(c);
-	write_url(&url, d);
+	bytes_printf(&url, "%s%s", d->path, d->dry_run ? "?dry_run=1" : "");
+	if (d->incarnation[0] != '\0')
+		bytes_printf(&url, "%cincarnation=%s", d->dry_run ? '&' : '?',
+			     d->incarnation);
+	bytes_append_char(&url, '\0');
 	request.path = (const char *)url.data;
 	if (d->body != NULL) {
 		json_write_steal(&text, d->body);
@@ -85,21 +85,10 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 	rc = client_call(c, &request, &d->deadline, err);
 	bytes_close(&text);
 	bytes_close(&url);
-	if (rc != RK_OK)
-		return rc;
-	if (json_read(client_body(c), LIMIT_JSON_BYTES, &d->reply, err) !=
-	    RK_OK)
+	if (rc == RK_OK &&
+	    client_parse(c, client_body(c), LIMIT_JSON_BYTES, err))
 		return admin_bad_reply(c, d, err);
-	return RK_OK;
-}
-
-/* Release the reply; `rc` says whether it could be read. */
-static enum rk_code
-admin_end(const struct rk_client *c, struct admin_request *d, enum rk_code rc,
-	  struct rk_error *err)
-{
-	json_decref(d->reply);
-	return rc == RK_OK ? rc : admin_bad_reply(c, d, err);
+	return rc;
 }
 
 /* ---- membership changes and leadership transfer ---- */
@@ -131,29 +120,25 @@ read_side(const json_t *root, const char *name, size_t *voters,
 }
 
 static enum rk_code
-read_change(const json_t *root, struct rk_member_change *change,
-	    struct rk_error *err)
+change_members(struct rk_client *c, struct admin_request *d,
+	       struct rk_member_change *change, struct rk_error *err)
 {
+	const json_t *root;
+
+	d->nothing_done = "the membership is unchanged";
+	d->maybe_done = "the membership may have changed; repeat the command "
+			"to find out";
+	if (admin_send(c, d, err) != RK_OK)
+		return err->code;
+	root = c->reply.json;
 	if (json_get_bool(root, "changed", &change->changed, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &change->index, err) ||
 	    read_side(root, "before", &change->voters_before,
 		      &change->learners_before, &change->quorum_before, err) ||
 	    read_side(root, "after", &change->voters_after,
 		      &change->learners_after, &change->quorum_after, err))
-		return err->code;
+		return admin_bad_reply(c, d, err);
 	return RK_OK;
-}
-
-static enum rk_code
-change_members(struct rk_client *c, struct admin_request *d,
-	       struct rk_member_change *change, struct rk_error *err)
-{
-	d->nothing_done = "the membership is unchanged";
-	d->maybe_done = "the membership may have changed; repeat the command "
-			"to find out";
-	if (admin_send(c, d, err) != RK_OK)
-		return err->code;
-	return admin_end(c, d, read_change(d->reply, change, err), err);
 }
 
 /* The same as a complete public call. */
@@ -169,29 +154,20 @@ call_change(struct rk_client *client, struct admin_request *d,
 	return err->code;
 }
 
-static void
-member_path(char path[64], rk_id id)
-{
-	snprintf(path, 64, "/v1/members/%" PRIu64, id);
-}
-
 enum rk_code
 rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 		     enum rk_member_kind kind, bool dry_run,
 		     struct rk_member_change *change, struct rk_error *err)
 {
-	json_t *body = json_object();
-	struct admin_request d = {.method = "POST",
-				  .path = "/v1/members",
-				  .dry_run = dry_run,
-				  .body = body};
+	struct admin_request d = {
+		.method = "POST", .path = "/v1/members", .dry_run = dry_run};
+	json_t *text = json_string(url);
 
-	json_object_set_new(body, "id", json_integer((json_int_t)id));
 	/* json_string() fails if the URL is not UTF-8. Then send another
 	 * invalid URL, so that the server reports the error. */
-	if (json_object_set_new(body, "url", json_string(url)) < 0)
-		json_object_set_new(body, "url", json_string("?"));
-	json_object_set_new(body, "role", json_string(kind_name[kind]));
+	d.body = json_pack("{s:I, s:o, s:s}", "id", (json_int_t)id, "url",
+			   text != NULL ? text : json_string("?"), "role",
+			   kind_name[kind]);
 	return call_change(c, &d, change, err);
 }
 
@@ -199,58 +175,42 @@ enum rk_code
 rk_client_member_promote(struct rk_client *c, rk_id id, bool dry_run,
 			 struct rk_member_change *change, struct rk_error *err)
 {
-	char path[64];
+	struct path path = path_printf("/v1/members/%" PRIu64, id);
 	struct admin_request d = {.method = "PUT",
-				  .path = path,
+				  .path = path.text,
 				  .dry_run = dry_run,
 				  .body = json_pack("{s:s}", "role", "voter")};
 
-	member_path(path, id);
 	return call_change(c, &d, change, err);
 }
 
-/* Ask the leader for the incarnation of the member. "" if the leader does not
- * know it, or there is no such member. */
-static enum rk_code
-find_incarnation(struct rk_client *c, rk_id id, struct admin_request *d,
-		 char incarnation[MEMBER_INCARNATION], struct rk_error *err)
-{
-	const struct client_request request = {
-		.path = "/v1/members?level=leader",
-		.nothing_done = "the membership is unchanged"};
-	const char *text;
-	char name[24];
-	json_t *root;
-
-	d->deadline = client_deadline_begin(c);
-	if (client_call_json(c, &request, &d->deadline, &root, err) != RK_OK)
-		return err->code;
-	snprintf(name, sizeof name, "%" PRIu64, id);
-	text = json_string_value(
-		json_object_get(json_object_get(root, "incarnations"), name));
-	if (text != NULL && incarnation_is_valid(text))
-		memcpy(incarnation, text, MEMBER_INCARNATION);
-	json_decref(root);
-	return RK_OK;
-}
-
-/* The request carries the member's incarnation, so a delayed request cannot
- * remove another member that has since taken the same id. */
+/* The request carries the member's incarnation, if the leader knows one, so a
+ * delayed request cannot remove another member that has since taken the same
+ * id. */
 enum rk_code
 rk_client_member_remove(struct rk_client *client, rk_id id, bool dry_run,
 			struct rk_member_change *change, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	char incarnation[MEMBER_INCARNATION] = "";
-	char path[64];
-	struct admin_request d = {.method = "DELETE",
-				  .path = path,
-				  .incarnation = incarnation,
-				  .dry_run = dry_run};
+	const struct client_request lookup = {
+		.path = "/v1/members?level=leader",
+		.nothing_done = "the membership is unchanged"};
+	struct path path = path_printf("/v1/members/%" PRIu64, id);
+	struct admin_request d = {
+		.method = "DELETE", .path = path.text, .dry_run = dry_run};
+	const char *text;
+	char name[24];
 
-	member_path(path, id);
-	if (c == NULL || find_incarnation(c, id, &d, incarnation, err) != RK_OK)
+	if (c == NULL)
 		return err->code;
+	d.deadline = client_deadline_begin(c);
+	if (client_call_json(c, &lookup, &d.deadline, err) != RK_OK)
+		return err->code;
+	snprintf(name, sizeof name, "%" PRIu64, id);
+	text = json_string_value(json_object_get(
+		json_object_get(c->reply.json, "incarnations"), name));
+	if (text != NULL && incarnation_is_valid(text))
+		memcpy(d.incarnation, text, MEMBER_INCARNATION);
 	return change_members(c, &d, change, err);
 }
 
@@ -268,14 +228,13 @@ rk_client_member_set(struct rk_client *c, const char *list, bool dry_run,
 
 	if (members_parse(list, &sets, &a, err) != RK_OK)
 		return err->code;
-	d.body = json_object();
 	members = json_object();
 	for (i = 0; i < a.count; i++) {
 		snprintf(name, sizeof name, "%" PRIu64, a.members[i].id);
 		json_object_set_new(members, name,
 				    json_string(a.members[i].url));
 	}
-	json_object_set_new(d.body, "members", members);
+	d.body = json_pack("{s:o}", "members", members);
 	return call_change(c, &d, change, err);
 }
 
@@ -291,19 +250,17 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 				  .maybe_done =
 					  "the leader may have changed; see: "
 					  "raft-status"};
-	enum rk_code rc;
 
 	if (c == NULL)
 		return err->code;
 	d.body = json_object();
-	if (to != 0)
-		json_object_set_new(d.body, "to", json_integer((json_int_t)to));
+	put_number(d.body, "to", to);
 	if (admin_send(c, &d, err) != RK_OK)
 		return err->code;
-	rc = json_get_u64(d.reply, "from", LIMIT_NUMBER, from, err);
-	if (rc == RK_OK)
-		rc = json_get_u64(d.reply, "leader", LIMIT_NUMBER, leader, err);
-	return admin_end(c, &d, rc, err);
+	if (json_get_u64(c->reply.json, "from", LIMIT_NUMBER, from, err) ||
+	    json_get_u64(c->reply.json, "leader", LIMIT_NUMBER, leader, err))
+		return admin_bad_reply(c, &d, err);
+	return RK_OK;
 }
 
 /* ---- inviting a member, and joining by an invitation ---- */
@@ -325,7 +282,6 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 				  .maybe_done = "an invitation may have been "
 						"issued, but was not received"};
 	const char *inviter, *pin, *secret;
-	enum rk_code rc;
 
 	if (c == NULL)
 		return err->code;
@@ -336,16 +292,15 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 				 address);
 	if (admin_send(c, &d, err) != RK_OK)
 		return err->code;
-	rc = json_get_text(d.reply, "inviter", &inviter, err);
-	if (rc == RK_OK)
-		rc = json_get_text(d.reply, "pin", &pin, err);
-	if (rc == RK_OK)
-		rc = json_get_text(d.reply, "secret", &secret, err);
-	if (rc == RK_OK &&
-	    snprintf(invitation, RK_INVITATION, "%s %" PRIu64 " %s %s", inviter,
-		     id, pin, secret) >= RK_INVITATION)
-		rc = error_set(err, RK_FAILED, "the invitation is too long");
-	return admin_end(c, &d, rc, err);
+	if (json_get_text(c->reply.json, "inviter", &inviter, err) ||
+	    json_get_text(c->reply.json, "pin", &pin, err) ||
+	    json_get_text(c->reply.json, "secret", &secret, err))
+		return admin_bad_reply(c, &d, err);
+	if (snprintf(invitation, RK_INVITATION, "%s %" PRIu64 " %s %s", inviter,
+		     id, pin, secret) < RK_INVITATION)
+		return RK_OK;
+	error_set(err, RK_FAILED, "the invitation is too long");
+	return admin_bad_reply(c, &d, err);
 }
 
 struct invitation {
@@ -368,33 +323,35 @@ read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 	return error_hint(err, "`raft-member invite' prints one");
 }
 
-/* Contact the inviter, which is authenticated only by its pinned key. */
+/* Get a certificate from the inviter, which is authenticated only by its pinned
+ * key. `texts` points into `*c`, which the caller closes. */
 static enum rk_code
 ask_inviter(const struct invitation *i, const struct bytes *request,
-	    json_t **reply, struct rk_error *err)
+	    struct rk_client **c, struct cert_texts *texts,
+	    struct rk_error *err)
 {
 	const struct rk_client_options options = {.endpoints = i->inviter,
 						  .timeout_ms = 10000};
-	struct admin_request d = {
-		.method = "POST",
-		.path = "/v1/join",
-		.given_only = true,
-		.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
-				  request->data, (int)request->len),
-		.nothing_done = "no certificate was received",
-		.maybe_done = "ask for another invitation"};
-	struct rk_client *c;
-	enum rk_code rc;
+	struct admin_request d = {.method = "POST",
+				  .path = "/v1/join",
+				  .given_only = true,
+				  .nothing_done = "no certificate was received",
+				  .maybe_done = "ask for another invitation"};
+	const json_t *reply;
 
-	if (client_open(&options, true, &c, err) != RK_OK) {
-		json_decref(d.body);
+	if (client_open(&options, true, c, err) != RK_OK)
 		return err->code;
-	}
-	outbound_use_pin(c->out, i->pin);
-	rc = admin_send(c, &d, err);
-	*reply = d.reply;
-	rk_client_close(c);
-	return rc;
+	outbound_use_pin((*c)->out, i->pin);
+	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
+			   request->data, (int)request->len);
+	if (admin_send(*c, &d, err) != RK_OK)
+		return err->code;
+	reply = (*c)->reply.json;
+	texts->revoked = json_string_value(json_object_get(reply, "revoked"));
+	texts->tokens = json_string_value(json_object_get(reply, "tokens"));
+	if (json_get_text(reply, "cert", &texts->cert, err) != RK_OK)
+		return err->code;
+	return json_get_text(reply, "authority", &texts->authority, err);
 }
 
 enum rk_code
@@ -403,43 +360,25 @@ rk_cert_join(const char *dir, const char *invitation, struct rk_error *err)
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
 	struct cert_texts texts = {.cert = NULL};
 	struct invitation i;
-	json_t *reply = NULL;
-	enum rk_code rc = read_invitation(invitation, &i, err);
+	struct rk_client *c = NULL;
 	bool made = false;
-
 	/* An invitation works only once, so do the local steps first. */
-	if (rc == RK_OK)
-		rc = cert_dir_begin(dir, &made, err);
-	if (rc == RK_OK)
-		rc = key_make(&key, err);
-	if (rc == RK_OK)
-		rc = request_make(&key, &request, err);
-	if (rc == RK_OK)
-		rc = ask_inviter(&i, &request, &reply, err);
-	if (rc == RK_OK)
-		rc = json_get_text(reply, "cert", &texts.cert, err);
-	if (rc == RK_OK)
-		rc = json_get_text(reply, "authority", &texts.authority, err);
-	texts.revoked = json_string_value(json_object_get(reply, "revoked"));
-	texts.tokens = json_string_value(json_object_get(reply, "tokens"));
-	if (rc == RK_OK)
-		rc = cert_dir_keep(dir, &key, &texts, err);
-	if (rc != RK_OK && made)
+	bool has_failed = read_invitation(invitation, &i, err) ||
+			  cert_dir_begin(dir, &made, err) ||
+			  key_make(&key, err) ||
+			  request_make(&key, &request, err) ||
+			  ask_inviter(&i, &request, &c, &texts, err) ||
+			  cert_dir_keep(dir, &key, &texts, err);
+
+	if (has_failed && made)
 		(void)rmdir(dir); /* Only if it is empty. */
-	json_decref(reply);
+	rk_client_close(c);
 	bytes_wipe(&key);
 	bytes_close(&request);
-	return rc;
+	return has_failed ? err->code : RK_OK;
 }
 
 /* ---- forgetting old entries, and erasing data ---- */
-
-static void
-put_number(json_t *body, const char *name, uint64_t n)
-{
-	if (n > 0)
-		json_object_set_new(body, name, json_integer((json_int_t)n));
-}
 
 static json_t *
 forget_body(const struct rk_forget *what)
@@ -465,18 +404,6 @@ forget_body(const struct rk_forget *what)
 		json_object_set_new(body, "erase", erase);
 	}
 	return body;
-}
-
-static enum rk_code
-read_forgotten(const json_t *root, struct rk_forgotten *f, struct rk_error *err)
-{
-	if (json_get_bool(root, "changed", &f->changed, err) ||
-	    json_get_u64(root, "first", LIMIT_NUMBER, &f->first, err) ||
-	    json_get_u64(root, "entries", LIMIT_NUMBER, &f->entries, err) ||
-	    json_get_u64(root, "bytes", LIMIT_NUMBER, &f->bytes, err) ||
-	    json_get_u64(root, "index", LIMIT_NUMBER, &f->index, err))
-		return err->code;
-	return RK_OK;
 }
 
 /* An older member does not have this route: it replies that there is no such
@@ -508,6 +435,7 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		.nothing_done = "nothing was forgotten",
 		.maybe_done = "the entries may have been forgotten; it is safe "
 			      "to repeat the command"};
+	const json_t *root;
 
 	if (c == NULL)
 		return err->code;
@@ -519,7 +447,14 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 	}
 	if (admin_send(c, &d, err) != RK_OK)
 		return explain_forget(c, err);
-	return admin_end(c, &d, read_forgotten(d.reply, done, err), err);
+	root = c->reply.json;
+	if (json_get_bool(root, "changed", &done->changed, err) ||
+	    json_get_u64(root, "first", LIMIT_NUMBER, &done->first, err) ||
+	    json_get_u64(root, "entries", LIMIT_NUMBER, &done->entries, err) ||
+	    json_get_u64(root, "bytes", LIMIT_NUMBER, &done->bytes, err) ||
+	    json_get_u64(root, "index", LIMIT_NUMBER, &done->index, err))
+		return admin_bad_reply(c, &d, err);
+	return RK_OK;
 }
 
 enum rk_code

@@ -89,7 +89,7 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 	if (json_object_get(root, "key") == NULL)
 		kind = KEY_NONE;
 	else if (json_get_data(root, "key", &key, why) != RK_OK ||
-		 keys_check_own(key, why) != RK_OK)
+		 keys_check_own(key, false, why) != RK_OK)
 		kind = KEY_INVALID;
 	json_decref(root);
 	return kind;
@@ -162,20 +162,6 @@ split_by_keys(const struct rk_client *c, struct piece p)
 	p.count = i;
 	p.has_wrong_keys = before == KEY_INVALID;
 	return p;
-}
-
-static enum rk_code
-path_encode(struct bytes *path, struct piece p, enum form form, bool has_keys,
-	    struct rk_error *err)
-{
-	enum rk_code rc = RK_OK;
-
-	bytes_printf(path, "%s%s", has_keys ? "/v1/keys" : "/v1/log",
-		     form_query[form]);
-	if (has_keys)
-		rc = keys_put_query(path, p.keyed, err);
-	bytes_append_char(path, '\0');
-	return rc;
 }
 
 static void
@@ -292,45 +278,37 @@ runs_decode(struct rk_client *c, const json_t *runs, size_t expected)
 
 /* A machine's reply is a string, {"base64":...}, or null if unavailable. */
 static void
-add_answer(struct rk_client *c, const json_t *value)
+add_answer(struct rk_client *c, json_t *value)
 {
-	struct client_answer a = {.at = c->answer_text.len};
 	const json_t *base64 = json_object_get(value, "base64");
+	struct bytes data = {.data = NULL};
 
-	if (json_is_string(value)) {
-		bytes_append(&c->answer_text, json_string_value(value),
-			     json_string_length(value));
-		a.is_known = true;
-	} else if (json_is_string(base64)) {
-		a.is_known = bytes_decode_base64(&c->answer_text,
-						 json_string_value(base64),
-						 json_string_length(base64));
-	}
-	a.len = c->answer_text.len - a.at;
-	c->answers = mem_grow(c->answers, &c->answer_cap, c->answer_count + 1,
-			      sizeof c->answers[0]);
-	c->answers[c->answer_count++] = a;
+	if (json_is_string(base64) &&
+	    bytes_decode_base64(&data, json_string_value(base64),
+				json_string_length(base64)))
+		value = json_stringn_nocheck(
+			data.len > 0 ? (char *)data.data : "", data.len);
+	else
+		value = json_is_string(value) ? json_incref(value)
+					      : json_null();
+	json_array_append_new(c->answers, value);
+	bytes_close(&data);
 }
 
 bool
 rk_client_reply(const struct rk_client *c, size_t i, struct rk_data *reply)
 {
 	CLIENT_HELD struct rk_client *taken = NULL;
-	const struct client_answer *a;
+	const json_t *a;
 
-	if (!client_borrow((struct rk_client *)c, &taken))
+	if (!client_borrow((struct rk_client *)c, &taken) ||
+	    c->appended == NULL)
 		return false;
-	c = c->appended;
-	if (c == NULL || i >= c->answer_count)
-		return false;
-	a = &c->answers[i];
-	*reply = (struct rk_data){NULL, 0};
-	if (a->is_known)
-		*reply = (struct rk_data){a->len > 0
-						  ? c->answer_text.data + a->at
-						  : (const uint8_t *)"",
-					  a->len};
-	return true;
+	a = json_array_get(c->appended->answers, i);
+	if (a != NULL)
+		*reply = (struct rk_data){json_string_value(a),
+					  json_string_length(a)};
+	return a != NULL;
 }
 
 /* {"index":FIRST,"count":N,"term":T,"runs":[[index,count],...],
@@ -339,35 +317,25 @@ static enum rk_code
 reply_decode(struct rk_client *c, size_t count, struct rk_appended *done,
 	     struct rk_error *err)
 {
-	bool replayed = false;
-	enum rk_code rc;
-	json_t *root;
-	json_t *runs;
+	json_t *root, *runs, *answers;
+	bool replayed;
 	size_t i;
 
-	rc = json_read(client_body(c), REPLY_BYTES, &root, err);
-	if (rc != RK_OK)
-		goto err_unknown;
-	rc = json_get_u64(root, "term", LIMIT_NUMBER, &done->term, err);
-	if (rc == RK_OK)
-		rc = json_get_bool(root, "replayed", &replayed, err);
-	if (rc == RK_OK)
-		rc = json_get_array(root, "runs", &runs, err);
-	if (rc == RK_OK && !runs_decode(c, runs, count))
-		rc = error_set(err, RK_USAGE, "field \"runs\": not %zu entries",
-			       count);
-	for (i = 0; i < json_array_size(json_object_get(root, "replies")); i++)
-		add_answer(c,
-			   json_array_get(json_object_get(root, "replies"), i));
-	json_decref(root);
-	if (rc != RK_OK)
-		goto err_unknown;
+	if (client_parse(c, client_body(c), REPLY_BYTES, err) != RK_OK)
+		return err->code;
+	root = c->reply.json;
+	answers = json_object_get(root, "replies");
+	for (i = 0; i < json_array_size(answers); i++)
+		add_answer(c, json_array_get(answers, i));
+	if (json_get_u64(root, "term", LIMIT_NUMBER, &done->term, err) ||
+	    json_get_bool(root, "replayed", &replayed, err) ||
+	    json_get_array(root, "runs", &runs, err))
+		return err->code;
+	if (!runs_decode(c, runs, count))
+		return error_set(err, RK_USAGE,
+				 "field \"runs\": not %zu entries", count);
 	done->replayed = done->replayed && replayed;
 	return RK_OK;
-
-err_unknown: /* The entries were appended, but the indexes are not known. */
-	err->code = RK_UNKNOWN;
-	return error_wrap(err, "outcome unknown: reply");
 }
 
 static enum rk_code
@@ -400,7 +368,10 @@ append_piece(struct rk_client *c, struct piece p,
 		headers[count++] = key;
 	}
 	c->reply.status = 0;
-	rc = path_encode(&path, p, form, has_keys, err);
+	bytes_printf(&path, "%s%s", has_keys ? "/v1/keys" : "/v1/log",
+		     form_query[form]);
+	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
+	bytes_append_char(&path, '\0');
 	if (rc == RK_OK) {
 		request.path = (const char *)path.data;
 		body_encode(&body, p, form);
@@ -416,7 +387,11 @@ append_piece(struct rk_client *c, struct piece p,
 	if (c->reply.leader != 0 && c->reply.leader != c->reply.node)
 		c->discover_ms = 0;
 	c->batch_bytes = c->reply.batch_bytes;
-	return reply_decode(c, p.count, done, err);
+	if (reply_decode(c, p.count, done, err) == RK_OK)
+		return RK_OK;
+	/* The entries were appended, but the indexes are not known. */
+	err->code = RK_UNKNOWN;
+	return error_wrap(err, "outcome unknown: reply");
 }
 
 /* Whether the cluster rejected the request because of one entry, so that it may
@@ -431,36 +406,24 @@ is_refused_for_content(const struct rk_client *c, enum rk_code rc)
 		status == 422);
 }
 
-/* Whether the session has expired, and no earlier attempt can have appended
- * anything. */
-static bool
-is_expired(const struct rk_client *c, enum rk_code rc)
-{
-	return rc == RK_REJECTED && c->reply.status == 410 &&
-	       problem_is(client_body(c), PROBLEM_SESSION_EXPIRED);
-}
-
 static enum rk_code
 append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
 	      struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	size_t max_count = LIMIT_REQUEST_ENTRIES;
+	bool is_whole = all.count > 0;
 	enum rk_code rc;
 	struct piece p;
 
-	if (all.count > 0) {
-		rc = append_piece(c, all, &deadline, done, err);
-		done->count = rc == RK_OK ? all.count : 0;
-		return rc;
-	}
 	while (done->count < all.batch->count) {
 		all.from = done->count;
-		p = next_piece(c, all, max_count);
+		p = is_whole ? all : next_piece(c, all, max_count);
 		rc = append_piece(c, p, &deadline, done, err);
 		if (rc == RK_OK)
 			done->count += p.count;
-		else if (is_refused_for_content(c, rc) && p.count > 1)
+		else if (!is_whole && is_refused_for_content(c, rc) &&
+			 p.count > 1)
 			/* Bisect to find the invalid entry. */
 			max_count = p.count / 2;
 		else
@@ -476,6 +439,8 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	const struct rk_batch *batch = all.batch;
+	/* Released last: the entries may point into the earlier replies. */
+	json_auto_t *earlier = NULL;
 	struct rk_client *outer;
 	enum rk_code rc;
 
@@ -486,7 +451,8 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	for (outer = c; outer != NULL; outer = outer->outer)
 		outer->appended = c;
 	c->run_count = 0;
-	c->answer_count = c->answer_text.len = 0;
+	earlier = c->answers;
+	c->answers = json_array();
 	if (batch->session != NULL &&
 	    !line_session_is_valid(batch->session, strlen(batch->session)))
 		return error_set(err, RK_USAGE, "'%s' is not a session id",
@@ -497,7 +463,9 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	client_rediscover(c);
 	rc = append_pieces(c, all, done, err);
 	done->replayed = done->replayed && done->count > 0;
-	done->expired = is_expired(c, rc);
+	/* With RK_REJECTED, no earlier attempt can have appended anything. */
+	done->expired = rc == RK_REJECTED && c->reply.status == 410 &&
+			problem_is(client_body(c), PROBLEM_SESSION_EXPIRED);
 	done->runs = c->runs;
 	done->run_count = c->run_count;
 	done->node = c->reply.node;

@@ -4,16 +4,365 @@
  * call is then in doubt. A later rejection does not prove that nothing was
  * done; only a successful retry resolves the doubt. */
 
-#include "client/client_attempt.h"
+#include "client/client.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/line.h"
 #include "wire/codec_status.h"
 #include "wire/problem.h"
+
+/* ---- one attempt ---- */
+
+/* A request may be slow, or the member may hang. To tell the two apart, a
+ * silent member is sent a cheap probe. If that gets no reply either, the other
+ * members are probed; they reply as soon as they have a leader. Probes read no
+ * entries and change nothing. */
+
+/* Their sum is below the minimum election timeout, so the old leader is already
+ * known to be silent when a new one is elected. */
+#define SILENCE_MS 200
+#define PROBE_MS   250
+
+/* If one member after another is silent, they are probably all overloaded. Each
+ * failover adds load, especially through TLS handshakes. So both times double
+ * with each failover, up to this many times. */
+#define DOUBLINGS_MAX 3
+
+/* A followed log is silent for long periods while no entries arrive. */
+#define SILENCE_MAX_MS 1000
+
+/* The delay before members without a leader are probed again. */
+#define RETRY_MS 100
+
+/* A separate lane, because the silent call occupies a slot in the default
+ * one. */
+#define PROBE_LANE 1
+
+/* The value of `found` if no other endpoint has replied. */
+#define PROBE_NONE CLIENT_ENDPOINTS
+
+#define HEADERS_MAX 8
+
+/* A probe to one endpoint. */
+struct probe {
+	struct attempt *attempt;
+	struct outbound_call *call; /* NULL: not in flight. */
+};
+
+struct attempt {
+	struct rk_client *c;
+	const struct client_request *request;
+	uint64_t limit_ms;  /* Timeout for the reply, or for the first data. */
+	uint64_t active_ms; /* When it started, or data last arrived. */
+	bool is_done;
+	bool had_data;
+	bool was_stopped; /* The data callback returned false. */
+	enum outbound_outcome outcome;
+	char why[128];
+
+	uint64_t due_ms;     /* Of the next probe; CLIENT_NEVER: none. */
+	uint64_t silence_ms; /* How long a silence may last without a probe. */
+	uint64_t probe_ms;   /* Timeout for that probe. */
+	bool is_probed;      /* The silent endpoint was probed, */
+	bool is_alive;       /* and has replied. */
+	size_t in_flight;    /* Probes in flight to other endpoints. */
+	size_t found;        /* Another endpoint that replied, or PROBE_NONE. */
+	struct probe probes[CLIENT_ENDPOINTS];
+};
+
+/* Whether the request may still be sent to this endpoint. */
+static bool
+is_eligible(const struct endpoint *e, const struct client_request *q)
+{
+	return !e->has_denied && (e->is_given || !q->given_only);
+}
+
+/* Write the header Raft-Cluster to `text`. NULL if the id is not known. */
+static const char *
+cluster_header(const struct rk_client *c, char text[LIMIT_SESSION_ID + 16])
+{
+	snprintf(text, LIMIT_SESSION_ID + 16, "Raft-Cluster: %s", c->cluster);
+	return c->cluster[0] != '\0' ? text : NULL;
+}
+
+static void
+on_probe_reply(void *user, struct outbound_call *call,
+	       const struct outbound_reply *reply)
+{
+	bool serves = reply->outcome == OUTBOUND_OK && reply->status == 200;
+	struct probe *q = user;
+	struct attempt *a = q->attempt;
+	size_t to = (size_t)(q - a->probes);
+
+	(void)call;
+	q->call = NULL;
+	if (to == a->c->at) {
+		a->is_alive = serves;
+		return;
+	}
+	a->in_flight--;
+	if (serves && a->found == PROBE_NONE)
+		a->found = to;
+}
+
+static void
+send_probe(struct attempt *a, size_t to)
+{
+	struct probe *q = &a->probes[to];
+	char cluster[LIMIT_SESSION_ID + 16];
+	const char *headers[] = {cluster_header(a->c, cluster), NULL};
+	const struct outbound_request request = {
+		.method = "GET",
+		.url = a->c->endpoints[to].url,
+		.path = a->request->needs_no_leader
+				? "/v1/log?limit=0&level=stale"
+				: "/v1/log?limit=0",
+		.lane = PROBE_LANE,
+		.headers = headers,
+		.max_reply_bytes = LIMIT_JSON_BYTES,
+		.user = q,
+		.done = on_probe_reply};
+
+	if (q->call != NULL)
+		return;
+	q->attempt = a;
+	q->call = outbound_start(a->c->out, &request);
+	a->in_flight += to != a->c->at;
+}
+
+static void
+cancel_probes(struct attempt *a)
+{
+	size_t i;
+
+	for (i = 0; i < a->c->endpoint_count; i++) {
+		if (a->probes[i].call != NULL)
+			outbound_cancel(a->probes[i].call);
+	}
+}
+
+/* Send the probes that are due. */
+static void
+step_probes(struct attempt *a)
+{
+	const struct rk_client *c = a->c;
+	uint64_t now_ms = clock_now_ms();
+	size_t i;
+
+	if (a->is_alive) {
+		if (a->silence_ms < SILENCE_MAX_MS)
+			a->silence_ms *= 2;
+		cancel_probes(a);
+		a->is_probed = false;
+		a->is_alive = false;
+		a->found = PROBE_NONE;
+		a->due_ms = now_ms + a->silence_ms;
+	}
+	if (now_ms < a->due_ms)
+		return;
+	if (!a->is_probed) {
+		a->is_probed = true;
+		send_probe(a, c->at);
+		a->due_ms = now_ms + a->probe_ms;
+		return;
+	}
+	a->due_ms = now_ms + RETRY_MS;
+	if (a->in_flight > 0)
+		return;
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (i != c->at && is_eligible(&c->endpoints[i], a->request))
+			send_probe(a, i);
+	}
+}
+
+static uint64_t
+header_number(const struct outbound_call *call, const char *name)
+{
+	const char *text = outbound_reply_header(call, name);
+	uint64_t n = 0;
+
+	if (text == NULL ||
+	    !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &n))
+		return 0;
+	return n;
+}
+
+static void
+note_headers(struct rk_client *c, const struct outbound_call *call)
+{
+	const char *text = outbound_reply_header(call, "Raft-Cluster");
+	struct client_reply *r = &c->reply;
+
+	/* raft-append --resume stores this id in a file, so validate it. */
+	if (text != NULL && !c->has_cluster &&
+	    line_session_is_valid(text, strlen(text))) {
+		snprintf(c->cluster, sizeof c->cluster, "%s", text);
+		c->has_cluster = true;
+	}
+	r->commit = header_number(call, "Raft-Commit");
+	r->first = header_number(call, "Raft-First");
+	r->next = header_number(call, "Raft-Next");
+	r->applied = header_number(call, "Raft-Applied");
+	r->node = header_number(call, "Raft-Node");
+	r->leader = header_number(call, "Raft-Leader");
+	r->batch_bytes = header_number(call, "Raft-Batch-Bytes");
+	r->index = header_number(call, "Raft-Index");
+	r->time_ms = header_number(call, "Raft-Time-Ms");
+	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
+	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
+	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
+	text = outbound_reply_header(call, "ETag");
+	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
+}
+
+static bool
+on_data(void *user, struct outbound_call *call, struct slice piece)
+{
+	struct attempt *a = user;
+
+	if (!a->had_data)
+		note_headers(a->c, call);
+	a->active_ms = clock_now_ms();
+	if (a->c->reply.node == 0)
+		return true; /* Not from a member: discard it. */
+	a->had_data = true;
+	/* The endpoint has sent data, so it does not hang. */
+	if (a->due_ms != CLIENT_NEVER && !a->is_probed)
+		a->due_ms = a->active_ms + a->silence_ms;
+	a->is_alive = a->is_probed;
+	a->was_stopped = !a->request->data(a->request->user, piece);
+	return !a->was_stopped;
+}
+
+static void
+on_done(void *user, struct outbound_call *call,
+	const struct outbound_reply *reply)
+{
+	struct attempt *a = user;
+	struct client_reply *r = &a->c->reply;
+
+	a->is_done = true;
+	a->outcome = reply->outcome;
+	snprintf(a->why, sizeof a->why, "%s",
+		 reply->why != NULL ? reply->why : "");
+	r->status = reply->status;
+	r->body.len = 0;
+	if (reply->outcome != OUTBOUND_OK)
+		return;
+	note_headers(a->c, call);
+	bytes_append(&r->body, reply->body.data, reply->body.len);
+}
+
+/* When the attempt times out unless data arrive. */
+static uint64_t
+quiet_until_ms(const struct attempt *a)
+{
+	const struct client_request *q = a->request;
+
+	if (q->data == NULL)
+		/* outbound_start() has the deadline of the request. */
+		return CLIENT_NEVER;
+	if (!a->had_data)
+		return a->active_ms +
+		       (q->first_ms > 0 ? q->first_ms : a->limit_ms);
+	return a->active_ms + (q->idle_ms > 0 ? q->idle_ms : CLIENT_ATTEMPT_MS);
+}
+
+/* Whether to abandon this member because it hangs and another one replies. If a
+ * request that is not idempotent was already sent, keep waiting: knowing its
+ * outcome matters more than the delay. */
+static bool
+should_fail_over(const struct attempt *a, const struct outbound_call *call)
+{
+	const struct client_request *q = a->request;
+
+	return a->found != PROBE_NONE &&
+	       (!q->changes || q->is_idempotent || !outbound_was_sent(call));
+}
+
+/* Cancel the call, which has timed out. */
+static void
+abandon(struct attempt *a, struct outbound_call *call)
+{
+	bool was_sent = outbound_was_sent(call);
+
+	outbound_cancel(call);
+	a->outcome = was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE;
+	snprintf(a->why, sizeof a->why, "%s",
+		 was_sent ? "no answer in time" : "timed out while connecting");
+}
+
+static void
+wait_for_end(struct attempt *a, struct outbound_call *call)
+{
+	uint64_t until_ms;
+
+	while (!a->is_done) {
+		step_probes(a);
+		until_ms = quiet_until_ms(a);
+		if (a->c->is_cancelled)
+			outbound_cancel(call);
+		else if (clock_now_ms() >= until_ms ||
+			 should_fail_over(a, call))
+			abandon(a, call);
+		else
+			client_wait(a->c, until_ms < a->due_ms ? until_ms
+							       : a->due_ms);
+	}
+}
+
+/* Send the request to the endpoint at c->at and wait for the result. The reply
+ * is in c->reply. */
+static void
+run_attempt(struct attempt *a)
+{
+	const struct client_request *q = a->request;
+	const char *headers[HEADERS_MAX + 1];
+	char cluster[LIMIT_SESSION_ID + 16];
+	/* The time left for the reply after the member's wait. */
+	uint64_t answer_ms =
+		a->limit_ms > q->wait_ms ? a->limit_ms - q->wait_ms : 0;
+	char wait[40];
+	struct outbound_request request = {
+		.method = q->method != NULL ? q->method : "GET",
+		.url = a->c->endpoints[a->c->at].url,
+		.path = q->path,
+		.headers = headers,
+		.head = q->body,
+		.max_reply_bytes = q->max_reply_bytes > 0 ? q->max_reply_bytes
+							  : LIMIT_JSON_BYTES,
+		.deadline_ms = q->data == NULL ? a->limit_ms : 0,
+		.once = q->changes,
+		.user = a,
+		.done = on_done,
+		.data = q->data != NULL ? on_data : NULL,
+	};
+	size_t count = 0;
+
+	for (; q->headers != NULL && q->headers[count] != NULL; count++) {
+		assert(count < HEADERS_MAX - 2);
+		headers[count] = q->headers[count];
+	}
+	/* A member that waits for a leader should reply "nothing was proposed"
+	 * before this attempt ends. Otherwise the outcome would be unknown. */
+	snprintf(wait, sizeof wait, "Raft-Wait-Ms: %" PRIu64, answer_ms / 2);
+	headers[count++] = wait;
+	headers[count++] = cluster_header(a->c, cluster);
+	headers[count] = NULL;
+	a->active_ms = clock_now_ms();
+	if (!q->no_failover && a->c->endpoint_count > 1)
+		a->due_ms = a->active_ms + a->silence_ms;
+	wait_for_end(a, outbound_start(a->c->out, &request));
+	cancel_probes(a);
+}
+
+/* ---- the attempts of a call ---- */
 
 /* With less time than this left, make no further attempt. It is unlikely to
  * succeed, and could turn a definite failure into an unknown outcome. */
@@ -57,18 +406,18 @@ enum step {
 
 /* Switch to the member that replied to a probe while this one was silent. */
 static enum step
-follow_prober(struct rk_client *c, const struct attempt *a)
+follow_probe(struct rk_client *c, const struct attempt *a)
 {
-	if (a->prober.found == PROBE_NONE)
+	if (a->found == PROBE_NONE)
 		return STEP_NEXT;
-	c->at = a->prober.found;
+	c->at = a->found;
 	return STEP_SAME;
 }
 
 /* The attempts of one call. */
 struct tries {
 	unsigned count;
-	unsigned failovers; /* See struct attempt. */
+	unsigned failovers; /* After a probe; at most DOUBLINGS_MAX. */
 	unsigned since_pause;
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
@@ -80,16 +429,6 @@ struct tries {
 	struct rk_error reported;
 	struct rk_error last; /* The error of the last reply. */
 };
-
-struct client_deadline
-client_deadline_begin(const struct rk_client *c)
-{
-	uint64_t now_ms = clock_now_ms();
-
-	if (c->timeout_ms == 0)
-		return (struct client_deadline){now_ms, CLIENT_NEVER};
-	return (struct client_deadline){now_ms, now_ms + c->timeout_ms};
-}
 
 /* Add the hint for an unknown outcome. */
 static void
@@ -250,14 +589,14 @@ after_attempt(struct tries *t, const struct attempt *a)
 		return STEP_FAIL;
 	}
 	if (a->outcome != OUTBOUND_OK && a->had_data) {
-		*a->request->was_cut = true;
-		if (follow_prober(c, a) == STEP_NEXT)
+		c->reply.was_cut = true;
+		if (follow_probe(c, a) == STEP_NEXT)
 			next_endpoint(c, a->request);
 		return STEP_DONE;
 	}
 	if (a->outcome != OUTBOUND_OK) {
 		step = after_no_reply(t, a);
-		return step == STEP_NEXT ? follow_prober(c, a) : step;
+		return step == STEP_NEXT ? follow_probe(c, a) : step;
 	}
 	c->endpoints[c->at].has_denied = false;
 	t->was_reached = true;
@@ -335,7 +674,7 @@ no_leader(struct rk_client *c, const struct client_request *q,
 			  waited_ms % 1000 / 100, c->endpoints[0].url);
 }
 
-/* Whether all eligible endpoints replied RK_DENIED. */
+/* Whether all usable endpoints replied RK_DENIED. */
 static bool
 all_deny(const struct rk_client *c, const struct client_request *q)
 {
@@ -344,8 +683,7 @@ all_deny(const struct rk_client *c, const struct client_request *q)
 	if (q->no_failover)
 		return c->endpoints[c->at].has_denied;
 	for (i = 0; i < c->endpoint_count; i++) {
-		if (!c->endpoints[i].has_denied &&
-		    (c->endpoints[i].is_given || !q->given_only))
+		if (is_eligible(&c->endpoints[i], q))
 			return false;
 	}
 	return true;
@@ -412,18 +750,6 @@ cannot_succeed(const struct rk_client *c, const struct client_request *q,
 	       clock_now_ms() - deadline->start_ms >= UNREACHABLE_MS;
 }
 
-void
-client_pause(struct rk_client *c, uint64_t pause_ms,
-	     const struct client_deadline *deadline)
-{
-	uint64_t until_ms = clock_now_ms() + pause_ms;
-
-	if (until_ms > deadline->end_ms)
-		until_ms = deadline->end_ms;
-	while (clock_now_ms() < until_ms && !c->is_cancelled)
-		client_wait(c, until_ms);
-}
-
 /* Move to the next endpoint, and back off after each full round. */
 static void
 prepare_retry(struct rk_client *c, const struct client_request *q,
@@ -460,26 +786,33 @@ client_call(struct rk_client *c, const struct client_request *q,
 			  .attempt_ms = CLIENT_ATTEMPT_MS +
 					q->body.len / BODY_BYTES_PER_MS};
 	struct client_deadline own = client_deadline_begin(c);
-	enum step step = STEP_NEXT;
 	uint64_t now_ms = clock_now_ms();
 	struct attempt a;
+	enum step step;
 
 	if (deadline == NULL)
 		deadline = &own;
+	c->reply.was_cut = false;
 	while (!c->is_cancelled) {
 		a = (struct attempt){
-			.c = c, .request = q, .failovers = t.failovers};
-		a.limit_ms = t.attempt_ms + q->wait_ms;
+			.c = c,
+			.request = q,
+			.limit_ms = t.attempt_ms + q->wait_ms,
+			.due_ms = CLIENT_NEVER,
+			.silence_ms = (uint64_t)SILENCE_MS << t.failovers,
+			.probe_ms = (uint64_t)PROBE_MS << t.failovers,
+			.found = PROBE_NONE};
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
-		attempt_run(&a);
+		run_attempt(&a);
 		step = after_attempt(&t, &a);
 		if (step == STEP_DONE)
 			return RK_OK;
 		if (step == STEP_FAIL)
 			break;
 		t.count++;
-		t.failovers += a.prober.found != PROBE_NONE;
+		if (a.found != PROBE_NONE && t.failovers < DOUBLINGS_MAX)
+			t.failovers++;
 		if (cannot_succeed(c, q, &t, deadline)) {
 			if (step == STEP_NEXT && a.outcome != OUTBOUND_OK)
 				next_endpoint(c, q);
@@ -494,36 +827,4 @@ client_call(struct rk_client *c, const struct client_request *q,
 	if (c->is_cancelled && t.last.code == RK_OK)
 		error_set(&t.last, RK_FAILED, "interrupted");
 	return give_up(c, q, &t, deadline, err);
-}
-
-enum rk_code
-client_bad_reply(const struct rk_client *c, struct rk_error *err)
-{
-	err->code = RK_FAILED;
-	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
-}
-
-struct slice
-client_body(const struct rk_client *c)
-{
-	return (struct slice){c->reply.body.data, c->reply.body.len};
-}
-
-enum rk_code
-client_parse(const struct rk_client *c, struct slice body, json_t **root,
-	     struct rk_error *err)
-{
-	if (json_read(body, LIMIT_JSON_BYTES, root, err) != RK_OK)
-		return client_bad_reply(c, err);
-	return RK_OK;
-}
-
-enum rk_code
-client_call_json(struct rk_client *c, const struct client_request *q,
-		 struct client_deadline *deadline, json_t **root,
-		 struct rk_error *err)
-{
-	enum rk_code rc = client_call(c, q, deadline, err);
-
-	return rc == RK_OK ? client_parse(c, client_body(c), root, err) : rc;
 }

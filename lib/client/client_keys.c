@@ -71,11 +71,11 @@ put_name(struct bytes *path, const char *name)
 }
 
 enum rk_code
-keys_check_own(struct slice key, struct rk_error *err)
+keys_check_own(struct slice key, bool reserved, struct rk_error *err)
 {
 	if (key_check(key.data, key.len, err) != RK_OK)
 		return err->code;
-	if (key.data[0] == KEY_RESERVED)
+	if (!reserved && key.data[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
 				 "'%.*s' cannot be written: keys that begin "
 				 "with @ are for raftkit's own programs",
@@ -89,8 +89,7 @@ check_own_key(const struct rk_keyed *keyed, struct rk_error *err)
 {
 	struct slice key = {(const uint8_t *)keyed->key, strlen(keyed->key)};
 
-	return keyed->reserved ? key_check(key.data, key.len, err)
-			       : keys_check_own(key, err);
+	return keys_check_own(key, keyed->reserved, err);
 }
 
 /* Append the condition in `text`, which may lack its key. */
@@ -291,9 +290,8 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		return err->code;
 	if (keyed->key == NULL)
 		return error_set(err, RK_USAGE, "no key to delete was given");
-	rc = check_own_key(keyed, err);
-	if (rc != RK_OK)
-		return rc;
+	if (check_own_key(keyed, err) != RK_OK)
+		return err->code;
 	/* A retry must not delete a value that was written in between. */
 	rk_session_new(session);
 	snprintf(number, sizeof number, "Idempotency-Key: %s/1", session);
@@ -322,11 +320,8 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	enum rk_code rc;
 
 	*there = RK_KEY_NO_INDEX;
-	if (c == NULL)
+	if (c == NULL || rk_key_check(key, err) != RK_OK)
 		return err->code;
-	rc = rk_key_check(key, err);
-	if (rc != RK_OK)
-		return rc;
 	snprintf(match, sizeof match, "If-Match: \"%llu\"",
 		 (unsigned long long)index);
 	keys_put_path(&path, key);
@@ -353,43 +348,36 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 /* The pause between them, in case a member replies at once. */
 #define PAUSE_MS 20
 
-struct key_query {
-	const char *key;
-	enum rk_level level;
-	rk_index known;
-	uint64_t wait_ms;
-};
-
 static enum rk_code
-get_once(struct rk_client *c, const struct key_query *q, struct rk_error *err)
+get_once(struct rk_client *c, const char *key, enum rk_level level,
+	 rk_index known, uint64_t wait_ms, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	const char *headers[] = {NULL, NULL};
 	struct client_request request = {.headers = headers,
 					 .max_reply_bytes = LIMIT_ENTRY_BYTES,
 					 .nothing_done = "nothing was read",
-					 .given_only = q->level == RK_STALE,
-					 .needs_no_leader =
-						 q->level == RK_STALE,
-					 .wait_ms = q->wait_ms};
+					 .given_only = level == RK_STALE,
+					 .needs_no_leader = level == RK_STALE,
+					 .wait_ms = wait_ms};
 	struct bytes path = {.data = NULL};
-	char known[48];
+	char match[48];
 	enum rk_code rc;
 
-	keys_put_path(&path, q->key);
-	bytes_printf(&path, "?level=%s", client_level_name(q->level));
-	if (q->wait_ms > 0)
+	keys_put_path(&path, key);
+	bytes_printf(&path, "?level=%s", client_level_name(level));
+	if (wait_ms > 0)
 		bytes_printf(&path, "&wait=%llums",
-			     (unsigned long long)q->wait_ms);
+			     (unsigned long long)wait_ms);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
-	if (q->wait_ms > 0 && q->known > 0) {
-		snprintf(known, sizeof known, "If-None-Match: \"%llu\"",
-			 (unsigned long long)q->known);
-		headers[0] = known;
+	if (wait_ms > 0 && known > 0) {
+		snprintf(match, sizeof match, "If-None-Match: \"%llu\"",
+			 (unsigned long long)known);
+		headers[0] = match;
 	}
 	if (deadline.end_ms != CLIENT_NEVER)
-		deadline.end_ms += q->wait_ms;
+		deadline.end_ms += wait_ms;
 	c->reply.status = 0;
 	rc = client_call(c, &request, &deadline, err);
 	bytes_close(&path);
@@ -425,7 +413,6 @@ rk_client_key_get(struct rk_client *client, const char *key,
 		  struct rk_key_value *value, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct key_query q = {.key = key, .level = level, .known = known};
 	const struct client_deadline end = {
 		.end_ms = clock_now_ms() +
 			  (wait_ms < LIMIT_NUMBER ? wait_ms : LIMIT_NUMBER)};
@@ -433,16 +420,14 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	struct rk_error last;
 	enum rk_code rc;
 
-	if (c == NULL)
+	if (c == NULL || rk_key_check(key, err) != RK_OK)
 		return err->code;
-	rc = rk_key_check(key, err);
-	if (rc != RK_OK)
-		return rc;
 	if (wait_ms > 0)
 		client_rediscover(c);
 	for (;;) {
-		q.wait_ms = wait_ms > 0 ? next_wait_ms(c, end.end_ms) : 0;
-		rc = get_once(c, &q, &last);
+		rc = get_once(c, key, level, known,
+			      wait_ms > 0 ? next_wait_ms(c, end.end_ms) : 0,
+			      &last);
 		if (!is_unchanged(c, rc, known) || clock_now_ms() >= end.end_ms)
 			break;
 		client_pause(c, PAUSE_MS, &end);

@@ -40,8 +40,6 @@ struct reader {
 	void *user;
 	/* The incomplete last line. */
 	struct bytes line;
-	/* Buffers the newest entries until all have arrived. */
-	struct bytes table;
 	struct bytes data;
 	char session[LIMIT_SESSION_ID + 1];
 	uint64_t most;    /* Maximum number of entries; 0: all. */
@@ -239,10 +237,9 @@ note_old(struct reader *r, const struct client_request *request,
 	return r->is_old;
 }
 
-/* Read from r->next to r->to with one call. `*cut` is set if the connection
- * broke after some data. */
+/* Read from r->next to r->to with one call, which may be cut. */
 static enum rk_code
-read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
+read_once(struct reader *r, struct client_deadline *deadline,
 	  struct rk_error *err)
 {
 	struct bytes path = {.data = NULL};
@@ -254,14 +251,12 @@ read_once(struct reader *r, struct client_deadline *deadline, bool *cut,
 			r->what->level == RK_STALE || r->what->follow,
 		.data = on_data,
 		.user = r,
-		.was_cut = cut,
 		.wait_ms = r->wait_ms,
 		.first_ms = r->what->follow ? FOLLOW_IDLE_MS : 0,
 		.idle_ms = r->what->follow ? FOLLOW_IDLE_MS : READ_IDLE_MS};
 	struct rk_error last;
 	enum rk_code rc;
 
-	*cut = false;
 	if (r->last > 0)
 		snprintf(done, sizeof done, "read up to index %llu",
 			 (unsigned long long)r->last);
@@ -304,16 +299,16 @@ read_all(struct reader *r, struct rk_error *err)
 	struct client_deadline deadline = client_deadline_begin(r->c);
 	rk_index before;
 	enum rk_code rc;
-	bool cut;
 
 	for (;;) {
 		before = r->next;
-		rc = read_once(r, &deadline, &cut, err);
+		rc = read_once(r, &deadline, err);
 		if (rc != RK_OK || r->is_stopped)
 			return rc;
 		if (r->is_bad)
 			return bad_line(r, err);
-		if (!cut && (!r->what->follow || reached_end(r)))
+		if (!r->c->reply.was_cut &&
+		    (!r->what->follow || reached_end(r)))
 			return RK_OK;
 		if (r->c->is_cancelled)
 			return error_set(err, RK_FAILED, "interrupted");
@@ -334,43 +329,6 @@ read_all(struct reader *r, struct rk_error *err)
 	}
 }
 
-/* Ask for the last committed index. */
-static enum rk_code
-read_end(struct rk_client *c, const struct rk_read *what, rk_index *end,
-	 struct rk_error *err)
-{
-	char path[64];
-	const struct client_request request = {
-		.path = path,
-		.nothing_done = "nothing was read",
-		.given_only = what->level == RK_STALE,
-		.needs_no_leader = what->level == RK_STALE};
-	enum rk_code rc;
-
-	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
-		 client_level_name(what->level));
-	rc = client_call(c, &request, NULL, err);
-	if (rc == RK_OK)
-		*end = c->reply.commit;
-	return rc;
-}
-
-static bool
-count_entry(void *user, const struct rk_entry *entry)
-{
-	uint64_t *count = user;
-
-	(void)entry;
-	++*count;
-	return true;
-}
-
-static enum rk_code read_keys(struct rk_client *c, const struct rk_read *what,
-			      const struct rk_key_read *keys,
-			      bool (*entry)(void *user,
-					    const struct rk_entry *entry),
-			      void *user, struct rk_error *err);
-
 /* Set r->next and r->skip so that the last `what->last` selected entries up to
  * `end` are read; `first` is the first one kept. To find them, count selected
  * entries backwards from `end`, in growing steps. */
@@ -378,43 +336,52 @@ static enum rk_code
 find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 {
 	struct rk_read what = *r->what;
+	/* This reader only counts: each selected entry decrements `skip`. */
+	struct reader part = {
+		.c = r->c, .what = &what, .keys = r->keys, .skip = UINT64_MAX};
 	uint64_t step = what.last + LOOK_BACK_MORE;
 	rk_index least = r->next > 0 ? r->next : first;
 	rk_index from = end + 1;
+	enum rk_code rc = RK_OK;
 	uint64_t count = 0;
-	enum rk_code rc;
 
-	what.last = 0;
 	what.follow = false;
-	while (count < r->what->last && from > least) {
-		what.to = from - 1;
+	for (; rc == RK_OK && count < what.last && from > least; step *= 4) {
+		part.to = from - 1;
 		from = from - least > step ? from - step : least;
-		what.from = (int64_t)(from > least ? from : r->next);
-		rc = read_keys(r->c, &what, r->keys, count_entry, &count, err);
-		if (rc != RK_OK)
-			return rc;
-		step *= 4;
+		part.next = from > least ? from : r->next;
+		part.last = 0;
+		rc = read_all(&part, err);
+		count = UINT64_MAX - part.skip;
 	}
+	bytes_close(&part.line);
 	if (from > least)
 		r->next = from;
-	r->skip = count > r->what->last ? count - r->what->last : 0;
-	return RK_OK;
+	r->skip = count > what.last ? count - what.last : 0;
+	return rc;
 }
 
 static enum rk_code
 find_start(struct reader *r, struct rk_error *err)
 {
 	const struct rk_read *what = r->what;
-	rk_index first, end = what->to;
-	enum rk_code rc = RK_OK;
+	char path[64];
+	const struct client_request request = {
+		.path = path,
+		.nothing_done = "nothing was read",
+		.given_only = what->level == RK_STALE,
+		.needs_no_leader = what->level == RK_STALE};
+	rk_index first, end;
 
 	if (what->from > 0)
 		r->next = (rk_index)what->from;
 	if (what->from >= 0 && what->last == 0)
 		return RK_OK;
-	rc = read_end(r->c, what, &end, err);
-	if (rc != RK_OK)
-		return rc;
+	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
+		 client_level_name(what->level));
+	if (client_call(r->c, &request, NULL, err) != RK_OK)
+		return err->code;
+	end = r->c->reply.commit;
 	first = r->c->reply.first > 0 ? r->c->reply.first : 1;
 	if (what->from < 0 && (uint64_t)-what->from < end)
 		r->next = end + 1 - (uint64_t)-what->from;
@@ -431,9 +398,7 @@ find_start(struct reader *r, struct rk_error *err)
 static bool
 on_table(void *user, struct slice piece)
 {
-	struct reader *r = user;
-
-	bytes_append(&r->table, piece.data, piece.len);
+	bytes_append(user, piece.data, piece.len);
 	return true;
 }
 
@@ -441,18 +406,16 @@ on_table(void *user, struct slice piece)
  * arrived: if the connection breaks, another member may have a newer entry for
  * a key that was already received. */
 static enum rk_code
-get_table(struct reader *r, struct rk_error *err)
+get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(r->c);
 	struct bytes path = {.data = NULL};
-	bool cut = false;
 	struct client_request request = {
 		.nothing_done = "nothing was read",
 		.given_only = r->what->level == RK_STALE,
 		.needs_no_leader = r->what->level == RK_STALE,
 		.data = on_table,
-		.user = r,
-		.was_cut = &cut,
+		.user = table,
 		.idle_ms = READ_IDLE_MS};
 	enum rk_code rc;
 
@@ -463,16 +426,17 @@ get_table(struct reader *r, struct rk_error *err)
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	do {
-		r->table.len = 0;
-		cut = false;
+		table->len = 0;
 		rc = client_call(r->c, &request, &deadline, err);
-	} while (rc == RK_OK && cut && clock_now_ms() < deadline.end_ms);
+	} while (rc == RK_OK && r->c->reply.was_cut &&
+		 clock_now_ms() < deadline.end_ms);
 	bytes_close(&path);
 	if (rc != RK_OK)
 		return keys_explain(r->c, &request, err);
-	return cut ? error_set(err, RK_UNREACHABLE,
-			       "the connection keeps breaking")
-		   : RK_OK;
+	if (r->c->reply.was_cut)
+		return error_set(err, RK_UNREACHABLE,
+				 "the connection keeps breaking");
+	return RK_OK;
 }
 
 /* Read the newest entry of each key. Later changes are read from the log, so
@@ -480,27 +444,27 @@ get_table(struct reader *r, struct rk_error *err)
 static enum rk_code
 read_latest(struct reader *r, struct rk_error *err)
 {
-	enum rk_code rc = get_table(r, err);
-	rk_index applied = r->c->reply.applied;
+	struct bytes table = {.data = NULL};
+	enum rk_code rc = get_table(r, &table, err);
 
-	if (rc != RK_OK)
-		return rc;
-	on_data(r, (struct slice){r->table.data, r->table.len});
-	bytes_close(&r->table);
+	if (rc == RK_OK)
+		on_data(r, (struct slice){table.data, table.len});
+	bytes_close(&table);
 	if (r->is_bad)
 		return bad_line(r, err);
-	if (r->is_stopped || !r->what->follow)
-		return RK_OK;
-	r->next = applied + 1;
+	if (rc != RK_OK || r->is_stopped || !r->what->follow)
+		return rc;
+	r->next = r->c->reply.applied + 1;
 	return read_all(r, err);
 }
 
-static enum rk_code
-read_keys(struct rk_client *c, const struct rk_read *what,
-	  const struct rk_key_read *keys,
-	  bool (*entry)(void *user, const struct rk_entry *entry), void *user,
-	  struct rk_error *err)
+enum rk_code
+rk_client_read_keys(struct rk_client *client, const struct rk_read *what,
+		    const struct rk_key_read *keys,
+		    bool (*entry)(void *user, const struct rk_entry *entry),
+		    void *user, struct rk_error *err)
 {
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	bool latest = keys != NULL && keys->latest;
 	struct rk_key_read all = {.key = "*", .latest = true};
 	struct rk_read rest = {.types = what->types,
@@ -513,6 +477,8 @@ read_keys(struct rk_client *c, const struct rk_read *what,
 			   .user = user};
 	enum rk_code rc;
 
+	if (c == NULL)
+		return err->code;
 	if (rest.types == 0 && rest.follow)
 		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
 	r.to = r.what->to;
@@ -522,21 +488,8 @@ read_keys(struct rk_client *c, const struct rk_read *what,
 	if (rc == RK_OK && !latest)
 		rc = read_all(&r, err);
 	bytes_close(&r.line);
-	bytes_close(&r.table);
 	bytes_close(&r.data);
 	return rc;
-}
-
-enum rk_code
-rk_client_read_keys(struct rk_client *c, const struct rk_read *what,
-		    const struct rk_key_read *keys,
-		    bool (*entry)(void *user, const struct rk_entry *entry),
-		    void *user, struct rk_error *err)
-{
-	CLIENT_HELD struct rk_client *held = client_begin(c, err);
-
-	return held != NULL ? read_keys(held, what, keys, entry, user, err)
-			    : err->code;
 }
 
 enum rk_code
@@ -566,7 +519,6 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 			   .entry = entry,
 			   .user = user};
 	enum rk_code rc;
-	bool cut;
 
 	*next = r.next;
 	if (c == NULL)
@@ -578,16 +530,18 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		deadline.end_ms += wait_ms;
 	/* Retry a reply that was cut before its first line: `*next` would
 	 * suggest that there are no entries. */
-	while ((rc = read_once(&r, &deadline, &cut, err)) == RK_OK && cut &&
-	       r.last == 0 && clock_now_ms() < deadline.end_ms)
+	while ((rc = read_once(&r, &deadline, err)) == RK_OK &&
+	       c->reply.was_cut && r.last == 0 &&
+	       clock_now_ms() < deadline.end_ms)
 		client_pause(c, RETRY_MS, &deadline);
 	if (rc == RK_OK && r.is_bad)
 		rc = bad_line(&r, err);
-	else if (rc == RK_OK && cut && r.last == 0)
+	else if (rc == RK_OK && c->reply.was_cut && r.last == 0)
 		rc = error_set(err, RK_UNREACHABLE,
 			       "the connection keeps breaking");
 	*next = r.next;
-	if (rc == RK_OK && !cut && !r.is_stopped && c->reply.next > r.next)
+	if (rc == RK_OK && !c->reply.was_cut && !r.is_stopped &&
+	    c->reply.next > r.next)
 		*next = c->reply.next;
 	bytes_close(&r.line);
 	bytes_close(&r.data);

@@ -71,17 +71,19 @@ enum purpose {
 	TAKE_ANY, /* Likewise, at the first member that replies. */
 };
 
-/* Fill `err` if the member took a snapshot, or started to, but the reply does
- * not say which. */
+/* Read the reply `text` of a member that took a snapshot, or started to. */
 static enum rk_code
-bad_reply(const struct rk_client *c, enum purpose purpose, struct rk_error *err)
+read_taken(struct rk_client *c, const struct bytes *text,
+	   struct rk_snapshot *snapshot, struct rk_error *err)
 {
-	if (purpose == TAKE_TO_FETCH)
-		return err->code;
-	err->code = RK_UNKNOWN;
-	error_wrap(err, "outcome unknown: %s",
-		   status_short_url(c->endpoints[c->at].url));
-	return error_hint(err, "%s", MAYBE_TAKEN);
+	if (c->reply.was_cut)
+		return error_set(err, RK_UNREACHABLE,
+				 "the connection broke while the snapshot was "
+				 "being taken");
+	if (client_parse(c, (struct slice){text->data, text->len},
+			 LIMIT_JSON_BYTES, err) != RK_OK)
+		return client_bad_reply(c, err);
+	return snapshot_decode(c->reply.json, snapshot, err);
 }
 
 /* Have a member take a snapshot of what it has applied: with TAKE_ANY the first
@@ -93,7 +95,6 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 {
 	bool any = purpose == TAKE_ANY;
 	struct bytes text = {.data = NULL};
-	bool cut = false;
 	/* Taking two snapshots is harmless, so the request may be retried. */
 	const struct client_request request = {
 		.method = "POST",
@@ -107,48 +108,35 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 		.once = !any,
 		.data = on_text,
 		.user = &text,
-		.was_cut = &cut,
 		.first_ms = take_timeout_ms(deadline)};
-	enum rk_code rc;
-	json_t *root;
+	enum rk_code rc = client_call(c, &request, deadline, err);
+	bool is_taken = rc == RK_OK;
 
-	rc = client_call(c, &request, deadline, err);
-	if (rc == RK_OK && cut)
-		rc = error_set(err, RK_UNREACHABLE,
-			       "the connection broke while the snapshot was "
-			       "being taken");
-	else if (rc != RK_OK)
-		goto out;
-	if (rc == RK_OK)
-		rc = client_parse(c, (struct slice){text.data, text.len}, &root,
-				  err);
-	if (rc == RK_OK) {
-		rc = snapshot_decode(root, snapshot, err);
-		json_decref(root);
-	}
-	if (rc != RK_OK)
-		rc = bad_reply(c, purpose, err);
-out:
+	if (is_taken)
+		rc = read_taken(c, &text, snapshot, err);
 	bytes_close(&text);
-	return rc;
+	if (rc == RK_OK || !is_taken || purpose == TAKE_TO_FETCH)
+		return rc;
+	err->code = RK_UNKNOWN;
+	error_wrap(err, "outcome unknown: %s",
+		   status_short_url(c->endpoints[c->at].url));
+	return error_hint(err, "%s", MAYBE_TAKEN);
 }
 
 /* Find a member that has applied everything acknowledged before the call. Sets
- * c->at to that member, and `*applied` to its applied index. With
- * `no_failover`, try only the member at c->at, once. */
+ * c->at to that member. With `no_failover`, try only the member at c->at,
+ * once. */
 static enum rk_code
 find_current(struct rk_client *c, struct client_deadline *deadline,
-	     bool no_failover, rk_index *applied, struct rk_error *err)
+	     bool no_failover, struct rk_error *err)
 {
 	const struct client_request request = {.path = "/v1/log?limit=0",
 					       .nothing_done =
 						       "no snapshot was taken",
 					       .no_failover = no_failover,
 					       .once = no_failover};
-	enum rk_code rc = client_call(c, &request, deadline, err);
 
-	*applied = c->reply.applied;
-	return rc;
+	return client_call(c, &request, deadline, err);
 }
 
 /* Whether to ask another member after one has failed. */
@@ -175,10 +163,11 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 	size_t at;
 
 	for (;;) {
-		rc = find_current(c, deadline, false, &applied, &last);
+		rc = find_current(c, deadline, false, &last);
 		if (rc != RK_OK)
 			break;
 		at = c->at;
+		applied = c->reply.applied;
 		rc = take_at_member(c, deadline, purpose, snapshot, &last);
 		if (rc == RK_OK && snapshot->index >= applied)
 			return RK_OK;
@@ -223,15 +212,10 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 		.path = "/v1/status",
 		.nothing_done = "the last index of its log is not known",
 		.no_failover = true};
-	enum rk_code rc;
-	json_t *root;
 
-	rc = client_call_json(c, &request, deadline, &root, err);
-	if (rc != RK_OK)
-		return rc;
-	rc = json_get_u64(root, "last", LIMIT_NUMBER, last, err);
-	json_decref(root);
-	return rc;
+	if (client_call_json(c, &request, deadline, err) != RK_OK)
+		return err->code;
+	return json_get_u64(c->reply.json, "last", LIMIT_NUMBER, last, err);
 }
 
 enum rk_code
@@ -274,26 +258,19 @@ rk_client_snapshot_list(struct rk_client *client,
 	const struct client_request request = {
 		.path = "/v1/snapshots", .nothing_done = "nothing was listed"};
 	struct rk_snapshot s;
-	enum rk_code rc;
 	json_t *array;
-	json_t *root;
 	size_t i;
 
-	if (c == NULL)
+	if (c == NULL || client_call_json(c, &request, NULL, err) ||
+	    json_get_array(c->reply.json, "snapshots", &array, err))
 		return err->code;
-	rc = client_call_json(c, &request, NULL, &root, err);
-	if (rc != RK_OK)
-		return rc;
-	rc = json_get_array(root, "snapshots", &array, err);
-	for (i = 0; rc == RK_OK && i < json_array_size(array) &&
-		    c->use != CLIENT_CLOSING;
+	for (i = 0; i < json_array_size(array) && c->use != CLIENT_CLOSING;
 	     i++) {
-		rc = snapshot_decode(json_array_get(array, i), &s, err);
-		if (rc == RK_OK)
-			each(user, &s);
+		if (snapshot_decode(json_array_get(array, i), &s, err))
+			return err->code;
+		each(user, &s);
 	}
-	json_decref(root);
-	return rc;
+	return RK_OK;
 }
 
 bool
@@ -301,13 +278,12 @@ rk_client_in_touch(struct rk_client *client, rk_id *node)
 {
 	struct rk_error ignored;
 	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
-	rk_index applied;
 
 	*node = 0;
 	if (c == NULL)
 		return false;
 	*node = c->reply.node;
-	return find_current(c, NULL, true, &applied, &ignored) == RK_OK;
+	return find_current(c, NULL, true, &ignored) == RK_OK;
 }
 
 /* ---- fetching ---- */
@@ -354,7 +330,6 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 	struct client_deadline deadline = client_deadline_begin(c);
 	char range[64];
 	const char *headers[] = {range, NULL};
-	bool cut = false;
 	const struct client_request request = {
 		.path = path,
 		.headers = headers,
@@ -362,7 +337,6 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 		.no_failover = true,
 		.data = on_piece,
 		.user = d,
-		.was_cut = &cut,
 		.idle_ms = SAVE_IDLE_MS};
 	uint64_t before;
 	enum rk_code rc;
@@ -372,14 +346,13 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 		snprintf(range, sizeof range, "Range: bytes=%llu-",
 			 (unsigned long long)d->offset);
 		c->at = d->at;
-		cut = false;
 		d->is_resumed = d->offset > 0;
 		rc = client_call(c, &request, &deadline, err);
 		if (rc == RK_OK && d->is_resumed && !c->reply.is_partial)
 			return cut_off(d, "the server cannot resume it", err);
 		if (d->offset > before)
 			deadline = client_deadline_begin(c);
-	} while (rc == RK_OK && cut && !d->is_refused);
+	} while (rc == RK_OK && c->reply.was_cut && !d->is_refused);
 	if (rc != RK_ABSENT)
 		return rc;
 	return cut_off(d,
@@ -394,7 +367,6 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	char path[128];
-	bool cut = false;
 	const struct client_request request = {
 		.path = path,
 		.nothing_done = "nothing was saved",
@@ -402,14 +374,13 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 		.once = no_failover,
 		.data = on_piece,
 		.user = d,
-		.was_cut = &cut,
 		.first_ms = take_timeout_ms(&deadline),
 		.idle_ms = SAVE_IDLE_MS};
 	enum rk_code rc;
 
 	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
 	rc = client_call(c, &request, &deadline, err);
-	if (rc != RK_OK || !cut)
+	if (rc != RK_OK || !c->reply.was_cut)
 		return rc;
 	/* Only the ETag identifies the snapshot: `id` may be "latest". */
 	if (c->reply.etag[0] != '"')

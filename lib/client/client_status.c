@@ -259,17 +259,11 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 		.path = any ? "/v1/recent" : "/v1/recent?level=leader",
 		.needs_no_leader = any};
 	struct answer *a;
-	enum rk_code rc;
-	json_t *root;
 
-	if (c == NULL)
-		return err->code;
-	if (client_call_json(c, &request, NULL, &root, err))
+	if (c == NULL || client_call_json(c, &request, NULL, err))
 		return err->code;
 	a = mem_alloc(1, sizeof *a);
-	rc = read_answer(root, a, err);
-	json_decref(root);
-	if (rc != RK_OK) {
+	if (read_answer(c->reply.json, a, err) != RK_OK) {
 		rk_recent_free(&a->recent);
 		return client_bad_reply(c, err);
 	}
