@@ -101,21 +101,6 @@ read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 	return RK_OK;
 }
 
-/* Find the offset of the line with this index. */
-static enum rk_code
-find(const struct archive *a, rk_index index, uint64_t *offset,
-     struct rk_error *err)
-{
-	enum rk_code rc = history_seek(&a->parts, a->end, index, offset, err);
-
-	if (rc == RK_CORRUPT) { /* The file may just have been truncated. */
-		if (wait_for(a, a->end, err))
-			return err->code;
-		rc = history_seek(&a->parts, a->end, index, offset, err);
-	}
-	return rc ? error_wrap(err, "%s", a->path) : RK_OK;
-}
-
 /* Find the offset after the last newline before `end`; a->start if there is
  * none. */
 static enum rk_code
@@ -313,14 +298,21 @@ enum rk_code
 archive_seek(const struct archive *a, rk_index index, struct archive_cursor *c,
 	     struct rk_error *err)
 {
+	enum rk_code rc = RK_OK;
+
 	*c = (struct archive_cursor){.archive = a, .offset = a->end};
 	if (index > a->last || a->last < a->first)
 		return RK_OK;
 	c->next = index > a->first ? index : a->first;
-	if (index > a->first)
-		return find(a, index, &c->offset, err);
 	c->offset = a->start;
-	return RK_OK;
+	if (index > a->first)
+		rc = history_seek(&a->parts, a->end, index, &c->offset, err);
+	if (rc == RK_CORRUPT) { /* The file may just have been truncated. */
+		if (wait_for(a, a->end, err))
+			return err->code;
+		rc = history_seek(&a->parts, a->end, index, &c->offset, err);
+	}
+	return rc ? error_wrap(err, "%s", a->path) : RK_OK;
 }
 
 enum rk_code
@@ -336,7 +328,7 @@ archive_skip(struct archive_cursor *c, uint64_t offset, struct rk_error *err)
 	if (offset < a->end)
 		rc = history_next(&a->parts, offset, a->end, &start, &c->next,
 				  err);
-	/* As in find(). */
+	/* As in archive_seek(). */
 	if (rc == RK_CORRUPT && !wait_for(a, a->end, err))
 		rc = history_next(&a->parts, offset, a->end, &start, &c->next,
 				  err);

@@ -20,6 +20,7 @@ struct check {
 	struct archive_cursor cursor;
 	rk_index next; /* 0: at the first line. */
 	rk_term term;
+	bool has_gap; /* Between the history and the log. */
 };
 
 /* Check the payload of a snapshot, which becomes the archive. */
@@ -189,7 +190,7 @@ check_owner(const struct source *s, struct rk_error *err)
 }
 
 static enum rk_code
-check_log(struct check *c, bool *gap, struct rk_error *err)
+check_log(struct check *c, struct rk_error *err)
 {
 	struct rk_checked *checked = c->checked;
 	struct source *s = c->source;
@@ -197,7 +198,7 @@ check_log(struct check *c, bool *gap, struct rk_error *err)
 
 	if (rc == RK_OK && s->has_bad_line)
 		rc = unexpected_line(c, err);
-	*gap = rc == RK_OK && source_has_gap(s, err);
+	c->has_gap = rc == RK_OK && source_has_gap(s, err);
 	checked->first = s->archive.first;
 	checked->last = s->archive.last;
 	checked->term = c->archive_term;
@@ -210,16 +211,6 @@ check_log(struct check *c, bool *gap, struct rk_error *err)
 				     : s->archive.last;
 	checked->torn_bytes = s->log.torn_bytes;
 	return rc;
-}
-
-static enum rk_code
-check_once(struct check *c, bool *gap, struct rk_error *err)
-{
-	*gap = false;
-	if (check_snapshots(c, err) || source_find_snapshot(c->source, err) ||
-	    check_history(c, err) || check_owner(c->source, err))
-		return err->code;
-	return check_log(c, gap, err);
 }
 
 /* A number that changes when the member erases data, which invalidates the
@@ -246,7 +237,6 @@ check(struct source *s, struct rk_checked *checked, uint64_t *half,
 	uint64_t generation;
 	struct check c;
 	enum rk_code rc;
-	bool gap;
 	int attempts;
 
 	if (source_identify(s, err))
@@ -256,10 +246,14 @@ check(struct source *s, struct rk_checked *checked, uint64_t *half,
 	for (attempts = 0; attempts < SOURCE_ATTEMPTS; attempts++) {
 		c = (struct check){.source = s, .checked = checked};
 		generation = erasure_generation(s);
-		rc = check_once(&c, &gap, err);
+		if (check_snapshots(&c, err) || source_find_snapshot(s, err) ||
+		    check_history(&c, err) || check_owner(s, err))
+			rc = err->code;
+		else
+			rc = check_log(&c, err);
 		*half = c.cursor.half_erased;
 		archive_cursor_close(&c.cursor);
-		if (!gap && rc != RK_ABSENT &&
+		if (!c.has_gap && rc != RK_ABSENT &&
 		    (rc != RK_CORRUPT || erasure_generation(s) == generation))
 			return rc;
 	}

@@ -5,27 +5,19 @@
 
 #include "offline/cluster_id.h"
 
-/* FNV-1a, then a final mix, so that all digits of the id differ even if the
- * inputs are short and similar. */
-static uint64_t
-hash(const void *data, size_t len)
-{
-	const uint8_t *p = data;
-	uint64_t h = UINT64_C(0xcbf29ce484222325);
-	size_t i;
-
-	for (i = 0; i < len; i++)
-		h = (h ^ p[i]) * UINT64_C(0x100000001b3);
-	h = (h ^ (h >> 32)) * UINT64_C(0x9e3779b97f4a7c15);
-	return h ^ (h >> 29);
-}
-
-/* Write the hash of `seed` to `text`, and close `seed`. */
+/* Write the hash of `seed` to `text`, and close `seed`. The hash is FNV-1a,
+ * then a final mix, so that all digits of the id differ even if the inputs are
+ * short and similar. */
 static void
 finish(struct bytes *seed, char text[STORE_ID_TEXT])
 {
-	snprintf(text, STORE_ID_TEXT, "%016" PRIx64,
-		 hash(seed->data, seed->len));
+	uint64_t h = UINT64_C(0xcbf29ce484222325);
+	size_t i;
+
+	for (i = 0; i < seed->len; i++)
+		h = (h ^ seed->data[i]) * UINT64_C(0x100000001b3);
+	h = (h ^ (h >> 32)) * UINT64_C(0x9e3779b97f4a7c15);
+	snprintf(text, STORE_ID_TEXT, "%016" PRIx64, h ^ (h >> 29));
 	bytes_close(seed);
 }
 

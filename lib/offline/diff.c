@@ -16,12 +16,6 @@ same_bytes(const void *a, size_t a_len, const void *b, size_t b_len)
 	return a_len == b_len && (a_len == 0 || memcmp(a, b, a_len) == 0);
 }
 
-/* The number of entries that are erased in only one replica. */
-struct erased_sides {
-	uint64_t only_a;
-	uint64_t only_b;
-};
-
 /* Whether the data are the same, or erased in one of the two. */
 static bool
 same_data(const struct line *a, const struct line *b)
@@ -46,43 +40,6 @@ same_entry(const struct line *a, const struct line *b)
 	       same_bytes(a->session, a->session_len, b->session,
 			  b->session_len) &&
 	       same_data(a, b);
-}
-
-static enum rk_code
-compare(const struct rk_reader *a, const struct rk_reader *b,
-	struct rk_difference *d, struct erased_sides *erased,
-	struct rk_error *err)
-{
-	struct reader_cursor at_a = {.at = 0}, at_b = {.at = 0};
-	struct slice text_a, text_b;
-	struct line line_a, line_b;
-	enum rk_code rc;
-	rk_index i;
-
-	rc = reader_seek(a, d->first, &at_a, err);
-	if (rc == RK_OK)
-		rc = reader_seek(b, d->first, &at_b, err);
-	for (i = d->first; rc == RK_OK && i <= d->last; i++) {
-		rc = reader_next(&at_a, &text_a, &line_a, err);
-		if (rc == RK_OK)
-			rc = reader_next(&at_b, &text_b, &line_b, err);
-		if (rc == RK_OK && (text_a.len == 0 || text_b.len == 0))
-			rc = error_set(err, RK_CORRUPT,
-				       "%s: entry %" PRIu64 " is missing",
-				       text_a.len == 0 ? a->source.path
-						       : b->source.path,
-				       i);
-		if (rc == RK_OK && !same_entry(&line_a, &line_b)) {
-			d->index = i;
-			break;
-		}
-		if (rc == RK_OK && line_a.type != line_b.type)
-			++*(line_a.type == RK_ENTRY_GONE ? &erased->only_a
-							 : &erased->only_b);
-	}
-	reader_cursor_close(&at_a);
-	reader_cursor_close(&at_b);
-	return rc;
 }
 
 /* Find the range of committed entries that both have. */
@@ -111,6 +68,36 @@ find_common(const struct rk_reader *a, const struct rk_reader *b,
 	return RK_OK;
 }
 
+/* Count the entries that are erased in only one replica, up to the first
+ * difference. */
+static enum rk_code
+compare(const struct rk_reader *a, const struct rk_reader *b,
+	struct rk_difference *d, uint64_t *only_a, uint64_t *only_b,
+	struct rk_error *err)
+{
+	struct reader_cursor at_a = {.reader = a, .from = d->first};
+	struct reader_cursor at_b = {.reader = b, .from = d->first};
+	enum rk_code rc = RK_OK;
+	rk_index i;
+
+	for (i = d->first; rc == RK_OK && d->index == 0 && i <= d->last; i++) {
+		if (reader_next(&at_a, err) || reader_next(&at_b, err))
+			rc = err->code;
+		else if (at_a.text.len == 0 || at_b.text.len == 0)
+			rc = error_set(
+				err, RK_CORRUPT,
+				"%s: entry %" PRIu64 " is missing",
+				(at_a.text.len == 0 ? a : b)->source.path, i);
+		else if (!same_entry(&at_a.line, &at_b.line))
+			d->index = i;
+		else if (at_a.line.type != at_b.line.type)
+			++*(at_a.line.type == RK_ENTRY_GONE ? only_a : only_b);
+	}
+	archive_cursor_close(&at_a.archive);
+	archive_cursor_close(&at_b.archive);
+	return rc;
+}
+
 static enum rk_code
 check_clusters(const struct rk_reader *a, const struct rk_reader *b,
 	       struct rk_error *err)
@@ -126,40 +113,26 @@ check_clusters(const struct rk_reader *a, const struct rk_reader *b,
 		a->source.path, own->cluster, b->source.path, other->cluster);
 }
 
-static enum rk_code
-compare_readers(const struct rk_reader *a, const struct rk_reader *b,
-		struct rk_difference *d, struct erased_sides *erased,
-		struct rk_error *err)
-{
-	const struct rk_error *damage =
-		a->damage.code != RK_OK ? &a->damage : &b->damage;
-
-	if (check_clusters(a, b, err) || find_common(a, b, d, err) ||
-	    compare(a, b, d, erased, err))
-		return err->code;
-	if (d->index != 0 || damage->code == RK_OK)
-		return RK_OK;
-	*err = *damage;
-	return err->code;
-}
-
 enum rk_code
 rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 	       uint64_t *only_a, uint64_t *only_b, struct rk_error *err)
 {
-	struct erased_sides erased = {0};
 	struct rk_reader *a = NULL, *b = NULL;
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 
-	rc = rk_reader_open(path_a, &a, err);
-	if (rc == RK_OK)
-		rc = rk_reader_open(path_b, &b, err);
-	if (rc == RK_OK)
-		rc = compare_readers(a, b, d, &erased, err);
+	*only_a = *only_b = 0;
+	if (rk_reader_open(path_a, &a, err) ||
+	    rk_reader_open(path_b, &b, err) || check_clusters(a, b, err) ||
+	    find_common(a, b, d, err) ||
+	    compare(a, b, d, only_a, only_b, err)) {
+		rc = err->code;
+	} else if (d->index == 0 &&
+		   (a->damage.code != RK_OK || b->damage.code != RK_OK)) {
+		*err = a->damage.code != RK_OK ? a->damage : b->damage;
+		rc = err->code;
+	}
 	rk_reader_close(a);
 	rk_reader_close(b);
-	*only_a = erased.only_a;
-	*only_b = erased.only_b;
 	return rc;
 }
 

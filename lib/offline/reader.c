@@ -7,26 +7,28 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "machine/keys.h"
 #include "offline/reader.h"
+#include "raftkit_keys.h"
 
-/* Which entries to read: struct rk_read with all defaults filled in. */
-struct selection {
+/* Skip up to this many entries by reading rather than seeking. */
+#define STEP_ENTRIES 1000
+
+/* One call that reads entries. */
+struct reading {
+	struct rk_reader *r;
+	bool (*entry)(void *user, const struct rk_entry *entry);
+	void *user;
+	bool is_stopped; /* `entry` returned false. */
+	/* The selection: struct rk_read with all defaults filled in. */
 	rk_index from; /* [from, to) */
 	rk_index to;
 	unsigned types;
 	bool repeats;
 	struct sums_times times;
-	const struct key_pattern *wanted; /* See reader_read(). */
-	uint64_t skip; /* The number of selected entries to skip. */
-};
-
-/* One call of reader_read(). */
-struct reading {
-	struct rk_reader *r;
-	struct selection selection;
+	const struct key_pattern *wanted; /* NULL: with any key, or none. */
+	uint64_t skip;  /* The number of selected entries to skip. */
 	uint64_t count; /* Selected entries that visit() has seen. */
-	bool (*entry)(void *user, const struct rk_entry *entry);
-	void *user;
 };
 
 void
@@ -38,21 +40,6 @@ rk_reader_info(const struct rk_reader *r, struct rk_reader_info *info)
 		.committed = r->committed,
 		.torn_bytes = r->source.log.torn_bytes,
 	};
-}
-
-enum rk_code
-reader_seek(const struct rk_reader *r, rk_index from, struct reader_cursor *c,
-	    struct rk_error *err)
-{
-	*c = (struct reader_cursor){.reader = r, .from = from};
-	return archive_seek(&r->source.archive, from, &c->archive, err);
-}
-
-void
-reader_cursor_close(struct reader_cursor *c)
-{
-	archive_cursor_close(&c->archive);
-	*c = (struct reader_cursor){.reader = NULL};
 }
 
 /* Whether a line of the archive matches the log, apart from the mark of a
@@ -73,40 +60,39 @@ matches_log(const struct rk_reader *r, struct slice text,
 }
 
 enum rk_code
-reader_next(struct reader_cursor *c, struct slice *text, struct line *line,
-	    struct rk_error *err)
+reader_next(struct reader_cursor *c, struct rk_error *err)
 {
-	const struct bytes *tail = &c->reader->tail;
+	const struct rk_reader *r = c->reader;
+	struct archive_cursor *a = &c->archive;
 	bool canonical;
 
-	if (archive_next(&c->archive, text, line, err))
+	if (a->archive == NULL &&
+	    archive_seek(&r->source.archive, c->from, a, err))
 		return err->code;
-	if (text->len > 0 && !matches_log(c->reader, *text, line))
+	if (c->times != NULL &&
+	    archive_skip(
+		    a, sums_find_times(&r->sums, a->offset + a->at, *c->times),
+		    err))
+		return err->code;
+	if (archive_next(a, &c->text, &c->line, err))
+		return err->code;
+	if (c->text.len > 0 && !matches_log(r, c->text, &c->line))
 		return error_set(err, RK_CORRUPT,
 				 "%s: index %" PRIu64 " differs from the log",
-				 c->reader->source.archive.path, line->index);
-	while (text->len == 0 && c->at < tail->len) {
-		canonical = line_scan(tail->data + c->at, tail->len - c->at,
-				      true, line);
+				 r->source.archive.path, c->line.index);
+	while (c->text.len == 0 && c->at < r->tail.len) {
+		canonical = line_scan(r->tail.data + c->at, r->tail.len - c->at,
+				      true, &c->line);
 		assert(canonical); /* Checked when it was added. */
-		if (line->index >= c->from)
-			*text = (struct slice){tail->data + c->at, line->len};
-		c->at += line->len;
+		if (c->line.index >= c->from)
+			c->text = (struct slice){r->tail.data + c->at,
+						 c->line.len};
+		c->at += c->line.len;
 	}
 	return RK_OK;
 }
 
-/* Skip to the next block that may have entries in this time range. */
-static enum rk_code
-skip_blocks(struct rk_reader *r, struct reader_cursor *c,
-	    struct sums_times times, struct rk_error *err)
-{
-	return archive_skip(&c->archive,
-			    sums_find_times(&r->sums,
-					    c->archive.offset + c->archive.at,
-					    times),
-			    err);
-}
+/* ---- a range of entries ---- */
 
 static bool
 has_wanted_key(const struct key_pattern *wanted, const struct line *line)
@@ -118,79 +104,20 @@ has_wanted_key(const struct key_pattern *wanted, const struct line *line)
 }
 
 static bool
-is_selected(const struct selection *s, const struct line *line)
+is_selected(const struct reading *g, const struct line *line)
 {
-	return (s->types & 1U << line->type) != 0 &&
-	       (s->repeats || line->repeat == 0) &&
-	       line->time_ms >= s->times.first_ms &&
-	       line->time_ms <= s->times.last_ms &&
-	       (s->wanted != NULL ? has_wanted_key(s->wanted, line)
-				  : s->repeats || !line_is_reserved(line));
+	return (g->types & 1U << line->type) != 0 &&
+	       (g->repeats || line->repeat == 0) &&
+	       line->time_ms >= g->times.first_ms &&
+	       line->time_ms <= g->times.last_ms &&
+	       (g->wanted != NULL ? has_wanted_key(g->wanted, line)
+				  : g->repeats || !line_is_reserved(line));
 }
 
-/* Pass a line to the callback, unless it is to be skipped. False: stop. */
-static bool
-deliver(struct reading *g, struct slice text, const struct line *line)
-{
-	struct rk_entry entry;
-
-	if (!is_selected(&g->selection, line) || g->count++ < g->selection.skip)
-		return true;
-	reader_fill_entry(g->r, text, line, &entry);
-	return g->entry(g->user, &entry);
-}
-
-/* Deliver the selected entries from `from` on. */
-static enum rk_code
-visit(struct reading *g, rk_index from, struct rk_error *err)
-{
-	const struct selection *s = &g->selection;
-	struct reader_cursor c;
-	struct slice text;
-	struct line line;
-	enum rk_code rc;
-
-	g->count = 0;
-	do {
-		rc = reader_seek(g->r, from, &c, err);
-		while (rc == RK_OK) {
-			rc = skip_blocks(g->r, &c, s->times, err);
-			if (rc == RK_OK)
-				rc = reader_next(&c, &text, &line, err);
-			if (rc || text.len == 0 || line.index >= s->to ||
-			    !deliver(g, text, &line))
-				break;
-			from = line.index + 1;
-		}
-		reader_cursor_close(&c);
-	} while (rc != RK_OK && reader_recover(g->r, from));
-	return rc;
-}
-
-/* Reduce the selection to its last `count` entries: search from the end, with a
- * growing window, until there are enough. */
-static enum rk_code
-select_last(struct reading *g, uint64_t count, struct rk_error *err)
-{
-	uint64_t window = count < LIMIT_NUMBER / 8 ? count : LIMIT_NUMBER / 8;
-	struct selection *s = &g->selection;
-	rk_index from;
-
-	s->skip = UINT64_MAX; /* Only count them. */
-	do {
-		window = 4 * window + 64;
-		from = s->to - s->from > window ? s->to - window : s->from;
-		if (visit(g, from, err))
-			return err->code;
-	} while (g->count < count && from > s->from);
-	s->from = from;
-	s->skip = g->count > count ? g->count - count : 0;
-	return RK_OK;
-}
-
-void
-reader_fill_entry(struct rk_reader *r, struct slice text,
-		  const struct line *line, struct rk_entry *entry)
+/* Fill `entry` from a line. Its pointers are valid until the next call. */
+static void
+fill_entry(struct rk_reader *r, struct slice text, const struct line *line,
+	   struct rk_entry *entry)
 {
 	*entry = (struct rk_entry){
 		.index = line->index,
@@ -224,29 +151,76 @@ reader_fill_entry(struct rk_reader *r, struct slice text,
 	entry->len = r->data.len;
 }
 
-static enum rk_code
-resolve(const struct rk_reader *r, const struct rk_read *what,
-	struct selection *s, struct rk_error *err)
+/* Pass a line to the callback, unless it is to be skipped. False: stop. */
+static bool
+deliver(struct reading *g, struct slice text, const struct line *line)
 {
+	struct rk_entry entry;
+
+	if (!is_selected(g, line) || g->count++ < g->skip)
+		return true;
+	fill_entry(g->r, text, line, &entry);
+	return g->entry(g->user, &entry);
+}
+
+/* Deliver the selected entries from `from` on. */
+static enum rk_code
+visit(struct reading *g, rk_index from, struct rk_error *err)
+{
+	struct reader_cursor c;
+	enum rk_code rc;
+
+	g->count = 0;
+	do {
+		c = (struct reader_cursor){
+			.reader = g->r, .from = from, .times = &g->times};
+		while ((rc = reader_next(&c, err)) == RK_OK && c.text.len > 0 &&
+		       c.line.index < g->to && deliver(g, c.text, &c.line))
+			from = c.line.index + 1;
+		archive_cursor_close(&c.archive);
+	} while (rc != RK_OK && reader_recover(g->r, from));
+	return rc;
+}
+
+/* Reduce the selection to its last `count` entries: search from the end, with a
+ * growing window, until there are enough. */
+static enum rk_code
+select_last(struct reading *g, uint64_t count, struct rk_error *err)
+{
+	uint64_t window = count < LIMIT_NUMBER / 8 ? count : LIMIT_NUMBER / 8;
+	rk_index from;
+
+	g->skip = UINT64_MAX; /* Only count them. */
+	do {
+		window = 4 * window + 64;
+		from = g->to - g->from > window ? g->to - window : g->from;
+		if (visit(g, from, err))
+			return err->code;
+	} while (g->count < count && from > g->from);
+	g->from = from;
+	g->skip = g->count > count ? g->count - count : 0;
+	return RK_OK;
+}
+
+static enum rk_code
+resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
+{
+	const struct rk_reader *r = g->r;
 	uint64_t back = 0 - (uint64_t)what->from;
 
-	*s = (struct selection){
-		.from = r->first,
-		.to = r->last + 1,
-		.types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA,
-		.repeats = what->repeats,
-		.times = {what->since_ms,
-			  what->until_ms ? what->until_ms : UINT64_MAX},
-	};
-	if (what->to != 0 && what->to < r->last)
-		s->to = what->to + 1;
+	g->from = r->first;
+	g->to = (what->to != 0 && what->to < r->last ? what->to : r->last) + 1;
+	g->types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA;
+	g->repeats = what->repeats;
+	g->times.first_ms = what->since_ms;
+	g->times.last_ms = what->until_ms ? what->until_ms : UINT64_MAX;
 	if (what->from > 0) {
-		s->from = (rk_index)what->from;
-		if (s->from < r->first) {
+		g->from = (rk_index)what->from;
+		if (g->from < r->first) {
 			error_set(err, RK_ABSENT,
 				  "%s: entry %" PRIu64
 				  " has been %s; the first held is %" PRIu64,
-				  r->source.path, s->from,
+				  r->source.path, g->from,
 				  r->source.snapshot.begin.index > 1
 					  ? "forgotten"
 					  : "compacted",
@@ -256,7 +230,7 @@ resolve(const struct rk_reader *r, const struct rk_read *what,
 		}
 	} else if (what->from < 0 && back <= r->last &&
 		   r->last + 1 - back > r->first) {
-		s->from = r->last + 1 - back;
+		g->from = r->last + 1 - back;
 	}
 	return RK_OK;
 }
@@ -279,32 +253,19 @@ load_times(struct rk_reader *r)
 		r->sums.time_count = r->sums.count;
 }
 
-enum rk_code
-rk_reader_read(struct rk_reader *r, const struct rk_read *what,
-	       bool (*entry)(void *user, const struct rk_entry *entry),
-	       void *user, struct rk_error *err)
+static enum rk_code
+read_range(struct reading *g, const struct rk_read *what, struct rk_error *err)
 {
-	return reader_read(r, what, NULL, entry, user, err);
-}
+	struct rk_reader *r = g->r;
 
-enum rk_code
-reader_read(struct rk_reader *r, const struct rk_read *what,
-	    const struct key_pattern *wanted,
-	    bool (*entry)(void *user, const struct rk_entry *entry), void *user,
-	    struct rk_error *err)
-{
-	struct reading reading = {.r = r, .entry = entry, .user = user};
-	struct selection *s = &reading.selection;
-
-	if (resolve(r, what, s, err))
+	if (resolve(g, what, err))
 		return err->code;
-	s->wanted = wanted;
 	if (what->since_ms > 0 || what->until_ms > 0)
 		load_times(r);
-	if (s->from < s->to) {
-		if (what->last != 0 && select_last(&reading, what->last, err))
+	if (g->from < g->to) {
+		if (what->last != 0 && select_last(g, what->last, err))
 			return err->code;
-		if (visit(&reading, s->from, err))
+		if (visit(g, g->from, err))
 			return err->code;
 	}
 	if (r->damage.code != RK_OK && (what->to == 0 || what->to > r->last)) {
@@ -312,6 +273,138 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 		return err->code;
 	}
 	return RK_OK;
+}
+
+enum rk_code
+rk_reader_read(struct rk_reader *r, const struct rk_read *what,
+	       bool (*entry)(void *user, const struct rk_entry *entry),
+	       void *user, struct rk_error *err)
+{
+	struct reading g = {.r = r, .entry = entry, .user = user};
+
+	return read_range(&g, what, err);
+}
+
+/* ---- the newest entry of each key ---- */
+
+/* Add an entry to the table of keys. */
+static bool
+add_key(void *user, const struct rk_entry *entry)
+{
+	struct line line = {.len = 0};
+
+	if (line_step(entry->line, entry->line_len, &line)) {
+		line.repeat = entry->repeat;
+		keys_note(user, &line);
+	}
+	return true;
+}
+
+/* Advance the cursor to the entry `index`. */
+static enum rk_code
+find_line(struct reader_cursor *c, rk_index index, struct rk_error *err)
+{
+	if (c->text.len == 0 || index <= c->line.index ||
+	    index > c->line.index + STEP_ENTRIES) {
+		archive_cursor_close(&c->archive);
+		*c = (struct reader_cursor){.reader = c->reader, .from = index};
+	}
+	do {
+		if (reader_next(c, err))
+			return err->code;
+	} while (c->text.len > 0 && c->line.index < index);
+	return RK_OK;
+}
+
+/* Pass the entry of a row to the callback. A copy is presented as its
+ * original. */
+static void
+deliver_row(struct reading *g, const struct key_entry *row, struct slice text,
+	    const struct line *line)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
+				   .ttl_ms = line->ttl_ms};
+	struct bytes original = {.data = NULL};
+	struct rk_entry entry;
+
+	fill_entry(g->r, text, line, &entry);
+	if (row->at != row->index) {
+		keyed.key.len = line_key(line, key);
+		entry.index = row->index;
+		entry.repeat = 0;
+		line_encode_keyed(&original, &entry, &keyed);
+		entry.line = (const char *)original.data;
+		entry.line_len = original.len;
+	}
+	g->is_stopped = !g->entry(g->user, &entry);
+	bytes_close(&original);
+}
+
+static enum rk_code
+read_rows(struct reading *g, struct key_list *list, struct rk_error *err)
+{
+	struct reader_cursor c = {.reader = g->r};
+	struct key_entry row;
+	enum rk_code rc = RK_OK;
+
+	while (rc == RK_OK && !g->is_stopped && key_list_pop(list, &row)) {
+		rc = find_line(&c, row.at, err);
+		if (rc != RK_OK && reader_recover(g->r, row.at)) {
+			c.text.len = 0; /* Seek again. */
+			rc = find_line(&c, row.at, err);
+		}
+		if (rc == RK_OK && c.text.len > 0 && c.line.index == row.at &&
+		    (g->types >> c.line.type & 1) != 0)
+			deliver_row(g, &row, c.text, &c.line);
+	}
+	archive_cursor_close(&c.archive);
+	return rc;
+}
+
+/* Build the table of keys from all entries, then read those that the matching
+ * keys point to. Corruption is reported after the valid entries. */
+static enum rk_code
+read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
+{
+	const struct rk_read all = {.types = 1U << RK_ENTRY_DATA |
+					     1U << RK_ENTRY_GONE |
+					     1U << RK_ENTRY_DELETE,
+				    .repeats = true};
+	struct key_list list = {.count = 0};
+	struct keys *keys = keys_new();
+	struct rk_error why;
+	enum rk_code rc;
+
+	rc = rk_reader_read(g->r, &all, add_key, keys, err);
+	keys_select(keys, g->wanted, &list);
+	g->types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA;
+	if (read_rows(g, &list, &why) != RK_OK && rc == RK_OK) {
+		*err = why;
+		rc = why.code;
+	}
+	key_list_close(&list);
+	keys_free(keys);
+	return g->is_stopped ? RK_OK : rc;
+}
+
+enum rk_code
+rk_reader_read_keys(struct rk_reader *r, const struct rk_read *what,
+		    const struct rk_key_read *keys,
+		    bool (*entry)(void *user, const struct rk_entry *entry),
+		    void *user, struct rk_error *err)
+{
+	struct reading g = {.r = r, .entry = entry, .user = user};
+	struct key_pattern pattern;
+
+	if (keys->key == NULL && !keys->latest)
+		return read_range(&g, what, err);
+	if (key_pattern_read(&pattern, keys->key != NULL ? keys->key : "*",
+			     err))
+		return err->code;
+	g.wanted = &pattern;
+	return keys->latest ? read_latest(&g, what, err)
+			    : read_range(&g, what, err);
 }
 
 /* ---- metadata ---- */
@@ -322,27 +415,21 @@ reader_read(struct rk_reader *r, const struct rk_read *what,
 static enum rk_code
 find_members(struct rk_reader *r, rk_term *last_term, struct rk_error *err)
 {
-	struct reader_cursor c;
-	struct slice text;
-	struct line line;
+	const struct snapshot_header *h = &r->source.snapshot;
+	struct reader_cursor c = {.reader = r, .from = h->meta.last.index + 1};
 	enum rk_code rc;
 
 	r->members.len = 0;
-	bytes_append(&r->members, r->source.snapshot.addresses.data,
-		     r->source.snapshot.addresses.len);
-	*last_term = r->source.snapshot.meta.last.term;
-	rc = reader_seek(r, r->source.snapshot.meta.last.index + 1, &c, err);
-	while (rc == RK_OK) {
-		rc = reader_next(&c, &text, &line, err);
-		if (rc || text.len == 0)
-			break;
-		*last_term = line.term;
-		if (line.type != RK_ENTRY_CONFIGURATION)
+	bytes_append(&r->members, h->addresses.data, h->addresses.len);
+	*last_term = h->meta.last.term;
+	while ((rc = reader_next(&c, err)) == RK_OK && c.text.len > 0) {
+		*last_term = c.line.term;
+		if (c.line.type != RK_ENTRY_CONFIGURATION)
 			continue;
 		r->members.len = 0;
-		line_decode_data(&line, &r->members);
+		line_decode_data(&c.line, &r->members);
 	}
-	reader_cursor_close(&c);
+	archive_cursor_close(&c.archive);
 	return rc;
 }
 

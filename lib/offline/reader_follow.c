@@ -11,7 +11,9 @@
 #include <time.h>
 
 #include "base/error.h"
+#include "base/key.h"
 #include "offline/reader.h"
+#include "raftkit_keys.h"
 #include "store/history_files.h"
 
 /* The interval for polling the size of the history. inotify would miss another
@@ -23,8 +25,8 @@
 struct follower {
 	struct rk_reader *r;
 	char incarnation[STORE_ID_TEXT];
-	struct rk_read what;              /* The entries still to be read. */
-	const struct key_pattern *wanted; /* See reader_follow(). */
+	struct rk_read what; /* The entries still to be read. */
+	struct rk_key_read keys;
 	uint64_t size;       /* Of the history, when it was last read. */
 	struct log_end seen; /* The last entry seen. */
 	int64_t failed_at;   /* what.from when reading failed, or NOWHERE. */
@@ -49,16 +51,11 @@ static enum rk_code
 find_term(const struct rk_reader *r, rk_index index, rk_term *term,
 	  struct rk_error *err)
 {
-	struct line line = {.term = 0};
-	struct reader_cursor c;
-	struct slice text;
-	enum rk_code rc;
+	struct reader_cursor c = {.reader = r, .from = index};
+	enum rk_code rc = reader_next(&c, err);
 
-	rc = reader_seek(r, index, &c, err);
-	if (rc == RK_OK)
-		rc = reader_next(&c, &text, &line, err);
-	reader_cursor_close(&c);
-	*term = line.term;
+	*term = c.line.term;
+	archive_cursor_close(&c.archive);
 	return rc;
 }
 
@@ -92,10 +89,10 @@ read_new(struct follower *f, struct rk_error *err)
 	if (r->last > r->committed)
 		r->last = r->committed;
 	if (r->last < f->seen.index)
-		return RK_OK;        /* The member is rewriting these lines. */
-	r->check = READER_CHECK_ALL; /* open_all() handles failures. */
+		return RK_OK; /* The member is rewriting these lines. */
+	r->checks_all = true; /* open_all() handles failures. */
 	if (check_seen(f, err) ||
-	    reader_read(r, &what, f->wanted, deliver, f, err))
+	    rk_reader_read_keys(r, &what, &f->keys, deliver, f, err))
 		return err->code;
 	f->what.last = 0;
 	if (f->what.from <= (int64_t)r->last)
@@ -146,7 +143,7 @@ open_all(struct follower *f, struct rk_error *err)
 	struct rk_reader *r;
 
 	if (check_identity(f, err) ||
-	    reader_open(old.source.path, READER_CHECK_ALL, &r, err))
+	    reader_open(old.source.path, true, &r, err))
 		return err->code;
 	*f->r = *r;
 	*r = old;
@@ -198,31 +195,51 @@ is_done(const struct follower *f)
 				 (rk_index)f->what.from > f->what.to);
 }
 
-enum rk_code
-rk_reader_follow(struct rk_reader *r, const struct rk_read *what,
-		 bool (*entry)(void *user, const struct rk_entry *entry),
-		 bool (*idle)(void *user), void *user, struct rk_error *err)
+/* Read the newest entry of each key, and select the changes after them. */
+static enum rk_code
+read_latest(struct follower *f, struct rk_error *err)
 {
-	return reader_follow(r, what, NULL, entry, idle, user, err);
+	struct rk_reader *r = f->r;
+	struct rk_read rest = {.types = f->what.types};
+
+	/* Entries that are not applied yet are delivered later. */
+	r->last = r->last < r->committed ? r->last : r->committed;
+	if (rk_reader_read_keys(r, &rest, &f->keys, deliver, f, err))
+		return err->code;
+	rest.from = (int64_t)r->last + 1;
+	if (rest.types == 0)
+		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
+	f->what = rest;
+	f->keys = (struct rk_key_read){.key = f->keys.key != NULL ? f->keys.key
+								  : "*"};
+	return RK_OK;
 }
 
 enum rk_code
-reader_follow(struct rk_reader *r, const struct rk_read *what,
-	      const struct key_pattern *wanted,
-	      bool (*entry)(void *user, const struct rk_entry *entry),
-	      bool (*idle)(void *user), void *user, struct rk_error *err)
+rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
+		      const struct rk_key_read *keys,
+		      bool (*entry)(void *user, const struct rk_entry *entry),
+		      bool (*idle)(void *user), void *user,
+		      struct rk_error *err)
 {
 	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
 	struct follower f = {.r = r,
 			     .what = *what,
-			     .wanted = wanted,
+			     .keys = *keys,
 			     .size = UINT64_MAX,
 			     .failed_at = NOWHERE,
 			     .entry = entry,
 			     .user = user};
+	struct key_pattern ignored;
 	struct rk_error why;
 	enum rk_code rc;
 
+	/* Check the pattern here, because a read that fails is retried. */
+	if ((keys->key != NULL && key_pattern_read(&ignored, keys->key, err)) ||
+	    (keys->latest && read_latest(&f, err)))
+		return err->code;
+	if (f.is_stopped)
+		return RK_OK;
 	if (r->source.identity.node == 0)
 		return error_set(err, RK_USAGE,
 				 "%s: only a data directory can be followed",
@@ -237,4 +254,14 @@ reader_follow(struct rk_reader *r, const struct rk_read *what,
 	if (rc != RK_OK)
 		*err = why;
 	return rc;
+}
+
+enum rk_code
+rk_reader_follow(struct rk_reader *r, const struct rk_read *what,
+		 bool (*entry)(void *user, const struct rk_entry *entry),
+		 bool (*idle)(void *user), void *user, struct rk_error *err)
+{
+	const struct rk_key_read all = {.key = NULL};
+
+	return rk_reader_follow_keys(r, what, &all, entry, idle, user, err);
 }

@@ -88,7 +88,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 
 	(void)err;
 	if (line->index <= r->source.archive.last) {
-		if (r->check == READER_CHECK_ALL)
+		if (r->checks_all)
 			compare(p, text, line->index);
 		else
 			note_line(p, text, line->index);
@@ -307,40 +307,32 @@ open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
 	return source_open_payload(s, s->path, &s->snapshot, err);
 }
 
-/* Read history and log once. `*gap`: entries are missing between the two,
- * perhaps only because the member compacted its log in between. */
-static enum rk_code
-read_once(struct pass *p, enum extent extent, bool *gap, struct rk_error *err)
-{
-	struct rk_reader *r = p->r;
-	struct source *s = &r->source;
-	enum rk_code rc = open_archive(r, extent, err);
-
-	if (rc == RK_OK) {
-		*p = (struct pass){.r = r};
-		r->first = s->archive.first;
-		r->committed = s->archive.last;
-		rc = read_log(p, err);
-	}
-	/* RK_ABSENT: the snapshot or a segment was removed meanwhile. */
-	*gap = rc == RK_ABSENT || (rc == RK_OK && s->archive.path != NULL &&
-				   source_has_gap(s, err));
-	return *gap ? RK_OK : rc;
-}
-
+/* Read history and log. Retry if entries are missing between the two: the
+ * member may have compacted its log in between. */
 static enum rk_code
 read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 {
-	enum rk_code rc = RK_OK;
-	bool gap = true;
+	struct rk_reader *r = p->r;
+	struct source *s = &r->source;
+	enum rk_code rc;
 	int attempts;
 
-	for (attempts = 0; rc == RK_OK && gap && attempts < SOURCE_ATTEMPTS;
-	     attempts++)
-		rc = read_once(p, extent, &gap, err);
-	if (rc == RK_OK)
-		rc = gap ? err->code : find_repeats(p->r, err);
-	return rc;
+	for (attempts = 0; attempts < SOURCE_ATTEMPTS; attempts++) {
+		rc = open_archive(r, extent, err);
+		if (rc == RK_OK) {
+			*p = (struct pass){.r = r};
+			r->first = s->archive.first;
+			r->committed = s->archive.last;
+			rc = read_log(p, err);
+		}
+		/* RK_ABSENT: the snapshot or a segment was just removed. */
+		if (rc != RK_OK && rc != RK_ABSENT)
+			return rc;
+		if (rc == RK_OK &&
+		    (s->archive.path == NULL || !source_has_gap(s, err)))
+			return find_repeats(r, err);
+	}
+	return err->code;
 }
 
 /* The history is damaged: use less of it. False if the log does not have all
@@ -376,7 +368,7 @@ verify_all(struct rk_reader *r, struct rk_error *err)
 	struct pass p = {.r = r};
 	enum rk_code rc;
 
-	r->check = READER_CHECK_ALL;
+	r->checks_all = true;
 	rc = read_until_complete(&p, EXTENT_ALL, err);
 	if (rc == RK_OK && !p.differs)
 		return RK_OK;
@@ -391,7 +383,7 @@ reader_recover(struct rk_reader *r, rk_index from)
 {
 	struct rk_error ignored;
 
-	return r->check == READER_CHECK_LINES && r->source.identity.node != 0 &&
+	return !r->checks_all && r->source.identity.node != 0 &&
 	       verify_all(r, &ignored) == RK_OK && r->first <= from &&
 	       r->last >= from;
 }
@@ -463,12 +455,18 @@ open_snapshot(struct rk_reader *r, const char *path, int fd,
 {
 	struct path data = sibling(path, ".json", ".data");
 	struct source *s = &r->source;
+	struct rk_saved *saved;
 	uint64_t size;
 	size_t len;
 
 	r->kind = "snapshot";
-	if (saved_read_header(fd, path, &s->snapshot, &len, err) ||
-	    file_size(fd, &size, err))
+	if (rk_saved_open(fd, path, &saved, err))
+		return err->code;
+	len = saved->line.len;
+	s->snapshot = saved->header;
+	saved->header = (struct snapshot_header){.bytes = 0};
+	rk_saved_close(saved);
+	if (file_size(fd, &size, err))
 		return err->code;
 	if (data.text[0] != '\0' && size == len)
 		return open_payload(s, path, data.text, err);
@@ -505,19 +503,18 @@ open_file(struct rk_reader *r, struct rk_error *err)
 	size_t got;
 	int fd;
 
-	rc = file_open(r->source.path, FILE_READ, &fd, err);
-	if (rc)
-		return rc;
-	rc = file_read_at(fd, start, sizeof start, 0, &got, err);
-	if (rc == RK_OK)
-		rc = saved_refuse_compressed(
-			r->source.path,
-			(struct slice){(const uint8_t *)start, got}, err);
-	if (rc == RK_OK && start[0] != '{')
+	if (file_open(r->source.path, FILE_READ, &fd, err))
+		return err->code;
+	if (file_read_at(fd, start, sizeof start, 0, &got, err) ||
+	    saved_refuse_compressed(r->source.path,
+				    (struct slice){(const uint8_t *)start, got},
+				    err))
+		rc = err->code;
+	else if (start[0] != '{')
 		rc = open_segment(r, err);
-	else if (rc == RK_OK && memcmp(start, line_start, sizeof start) == 0)
+	else if (memcmp(start, line_start, sizeof start) == 0)
 		rc = open_lines(r, err);
-	else if (rc == RK_OK)
+	else
 		rc = open_snapshot(r, r->source.path, fd, err);
 	file_close(fd);
 	if (rc == RK_OK && r->source.archive.path != NULL) {
@@ -532,12 +529,12 @@ enum rk_code
 rk_reader_open(const char *path, struct rk_reader **reader,
 	       struct rk_error *err)
 {
-	return reader_open(path, READER_CHECK_LINES, reader, err);
+	return reader_open(path, false, reader, err);
 }
 
 enum rk_code
-reader_open(const char *path, enum reader_check check,
-	    struct rk_reader **reader, struct rk_error *err)
+reader_open(const char *path, bool checks_all, struct rk_reader **reader,
+	    struct rk_error *err)
 {
 	struct rk_reader *r;
 	struct stat status;
@@ -548,7 +545,7 @@ reader_open(const char *path, enum reader_check check,
 				 "%s: %s", path, strerror(errno));
 	r = mem_alloc(1, sizeof *r);
 	source_init(&r->source, path);
-	r->check = check;
+	r->checks_all = checks_all;
 	r->first = 1;
 	rc = S_ISDIR(status.st_mode) ? open_directory(r, err)
 				     : open_file(r, err);

@@ -64,20 +64,6 @@ read_line(struct rk_saved *s, const char *what, size_t max, struct bytes *line,
 	return RK_OK;
 }
 
-static void
-fill_info(struct rk_saved *s)
-{
-	const struct snapshot_header *h = &s->header;
-
-	snapshot_header_show(h, &s->info.snapshot);
-	memcpy(s->info.cluster, h->cluster, sizeof h->cluster);
-	s->info.crc32c = h->crc32c;
-	s->info.voters = h->meta.configuration.configuration.voters.count;
-	s->info.learners = h->meta.configuration.configuration.learners.count;
-	s->info.header = (const char *)s->line.data;
-	s->info.header_len = s->line.len;
-}
-
 /* ---- a directory ---- */
 
 static enum rk_code
@@ -203,9 +189,8 @@ read_header(struct rk_saved *s, struct rk_error *err)
 	if (fill(s, err) ||
 	    saved_refuse_compressed(
 		    s->name, (struct slice){s->buffer.data, s->buffer.len},
-		    err))
-		return err->code;
-	if (read_line(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
+		    err) ||
+	    read_line(s, "header", LIMIT_SNAPSHOT_HEAD_BYTES, &s->line, err))
 		return err->code;
 	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},
 				   &s->header, err))
@@ -215,27 +200,11 @@ read_header(struct rk_saved *s, struct rk_error *err)
 }
 
 enum rk_code
-saved_read_header(int fd, const char *name, struct snapshot_header *h,
-		  size_t *len, struct rk_error *err)
-{
-	struct rk_saved *s = mem_alloc(1, sizeof *s);
-	enum rk_code rc;
-
-	s->fd = fd;
-	s->name = mem_strdup(name);
-	rc = read_header(s, err);
-	*len = s->line.len;
-	*h = s->header;
-	s->header = (struct snapshot_header){.bytes = 0};
-	rk_saved_close(s);
-	return rc;
-}
-
-enum rk_code
 rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	      struct rk_error *err)
 {
 	struct rk_saved *s = mem_alloc(1, sizeof *s);
+	const struct snapshot_header *h = &s->header;
 	struct stat status;
 
 	s->fd = fd;
@@ -245,7 +214,13 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 		rk_saved_close(s);
 		return err->code;
 	}
-	fill_info(s);
+	snapshot_header_show(h, &s->info.snapshot);
+	memcpy(s->info.cluster, h->cluster, sizeof h->cluster);
+	s->info.crc32c = h->crc32c;
+	s->info.voters = h->meta.configuration.configuration.voters.count;
+	s->info.learners = h->meta.configuration.configuration.learners.count;
+	s->info.header = (const char *)s->line.data;
+	s->info.header_len = s->line.len;
 	*saved = s;
 	return RK_OK;
 }

@@ -30,12 +30,6 @@ struct rk_saved {
 	bool ended;            /* The end of the file was read. */
 };
 
-/* Read the header line at the beginning of the file `fd`, which has `*len`
- * bytes. The caller closes `*h`. */
-RK_CHECKED enum rk_code saved_read_header(int fd, const char *name,
-					  struct snapshot_header *h,
-					  size_t *len, struct rk_error *err);
-
 /* Store the payload as a snapshot in the data directory `dir`, with the header
  * `h`. The checksums are verified before the snapshot exists. */
 RK_CHECKED enum rk_code saved_take(struct rk_saved *s, const char *dir,
