@@ -108,8 +108,7 @@ logger_open(struct program_logger *l, struct rk_error *err)
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	rc = pthread_create(&l->thread, NULL, run_logger, l);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	l->runs = rc == 0;
-	if (l->runs)
+	if (rc == 0)
 		return RK_OK;
 	close(l->out);
 	close(l->in);
@@ -129,14 +128,11 @@ wake(int fd)
 static void
 logger_close(struct program_logger *l)
 {
-	if (!l->runs)
-		return;
 	wake(l->quit);
 	pthread_join(l->thread, NULL);
 	close(l->out);
 	close(l->in);
 	close(l->quit);
-	l->runs = false;
 }
 
 /* ---- saving and loading the state ---- */
@@ -178,27 +174,11 @@ copy(const struct program *p, int from, int to, struct rk_error *err)
 		      : error_set(err, RK_FAILED, "the member is stopping");
 }
 
-/* Run a command in the directory. */
-static enum rk_code
-run(const struct program *p, char *const *command, int in, int out,
-    struct rk_error *err)
-{
-	struct program_run r = {.command = command, .files = {in, out, -1}};
-	enum rk_code rc = p->group.guard == 0
-				  ? error_set(err, RK_FAILED,
-					      "the program is not started")
-				  : program_run_checked(p, &p->group, &r, err);
-
-	program_run_close(&r);
-	return rc;
-}
-
 /* Send the save or load command `text`, with %f replaced by the file name. */
 static enum rk_code
 send_command(struct program *p, const char *text, struct rk_error *err)
 {
 	static char sh[] = "/bin/sh", option[] = "-c";
-	struct rk_replies *reply = rk_replies_new();
 	struct bytes line = {.data = NULL};
 	const char *at;
 	enum rk_code rc;
@@ -210,11 +190,12 @@ send_command(struct program *p, const char *text, struct rk_error *err)
 	}
 	bytes_append(&line, text, strlen(text) + 1);
 	rc = p->config.reply == RK_REPLY_ONE_SHOT
-		     ? run(p, (char *[]){sh, option, (char *)line.data, NULL},
-			   -1, -1, err)
-		     : program_request(p, (const char *)line.data, reply, err);
+		     ? program_run(
+			       p,
+			       (char *[]){sh, option, (char *)line.data, NULL},
+			       -1, -1, err)
+		     : program_request(p, (const char *)line.data, err);
 	bytes_close(&line);
-	rk_replies_free(reply);
 	return rc;
 }
 
@@ -236,7 +217,8 @@ program_save(void *user, int fd, struct rk_error *err)
 	int dir, file;
 
 	if (p->config.save == NULL)
-		return run(p, (char *[]){tar, how, all, NULL}, -1, fd, err);
+		return program_run(p, (char *[]){tar, how, all, NULL}, -1, fd,
+				   err);
 	if (open_dir(p, &dir, err))
 		return err->code;
 	unlinkat(dir, STATE_FILE, 0);
@@ -268,7 +250,7 @@ program_load(void *user, int fd, struct rk_error *err)
 	int dir, file;
 
 	if (p->config.load == NULL)
-		return run(p, (char *[]){tar, how, NULL}, fd, -1, err);
+		return program_run(p, (char *[]){tar, how, NULL}, fd, -1, err);
 	if (open_dir(p, &dir, err))
 		return err->code;
 	file = openat(dir, STATE_FILE,
@@ -408,7 +390,8 @@ rk_program_free(struct rk_machine *machine)
 	if (p == NULL)
 		return;
 	program_end(p);
-	logger_close(&p->logger);
+	if (p->setup_error.code == RK_OK)
+		logger_close(&p->logger);
 	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);

@@ -41,7 +41,6 @@ struct program_logger {
 	int in; /* The write end, for the programs. */
 	int out;
 	int quit;
-	bool runs;
 };
 
 struct program {
@@ -85,10 +84,6 @@ void program_close(int *fd);
 RK_CHECKED enum rk_code program_pipe(int ends[2], int ours,
 				     struct rk_error *err);
 
-/* The guard keeps `lock` open; -1: none. */
-RK_CHECKED enum rk_code program_group_open(const struct program *p,
-					   struct program_group *g, int lock,
-					   struct rk_error *err);
 /* Kill all processes in the group. */
 void program_group_end(struct program_group *g);
 
@@ -112,28 +107,11 @@ void program_read(int *fd, struct bytes *to);
 RK_CHECKED enum rk_code program_claim_dir(struct program *p, bool clears,
 					  struct rk_error *err);
 
-/* ---- program_once.c: commands that run to completion ---- */
-
-struct program_run {
-	char *const *command;
-	/* Its standard input, output and error; -1: use the buffers below. */
-	int files[3];
-	struct slice input;
-	struct bytes output;
-	struct bytes errors;
-	uint64_t limit_ms;   /* 0: none. */
-	int status;          /* From waitpid(2). */
-	bool has_background; /* A background process still holds its output. */
-};
-
-void program_run_close(struct program_run *r);
-
-/* Run a command that must succeed. If it fails, the message includes the last
- * line of its standard error. */
-RK_CHECKED enum rk_code program_run_checked(const struct program *p,
-					    const struct program_group *g,
-					    struct program_run *r,
-					    struct rk_error *err);
+/* Run a command that must succeed, in the directory. `in` and `out` are its
+ * standard input and output; -1: none. */
+RK_CHECKED enum rk_code program_run(const struct program *p,
+				    char *const *command, int in, int out,
+				    struct rk_error *err);
 
 /* The functions of struct rk_machine for RK_REPLY_ONE_SHOT, and for queries. */
 enum rk_code program_once_apply(void *user, const struct rk_entry *entries,
@@ -149,9 +127,9 @@ enum rk_code program_apply(void *user, const struct rk_entry *entries,
 			   struct rk_error *err);
 RK_CHECKED enum rk_code program_start(struct program *p, struct rk_error *err);
 void program_end(struct program *p);
-/* Send a line that is not an entry, and wait for the reply. */
+/* Send a line that is not an entry, and wait for the reply, which is ignored.
+ */
 RK_CHECKED enum rk_code program_request(struct program *p, const char *text,
-					struct rk_replies *reply,
 					struct rk_error *err);
 
 #endif /* MACHINE_PROGRAM_H */

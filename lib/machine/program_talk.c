@@ -502,37 +502,29 @@ program_apply(void *user, const struct rk_entry *entries, size_t count,
 	return rc;
 }
 
-enum rk_code
-program_request(struct program *p, const char *text, struct rk_replies *reply,
-		struct rk_error *err)
+/* Write the pending input and a marker, and discard the reply. */
+static enum rk_code
+skip_reply(struct program *p, struct rk_error *err)
 {
+	struct rk_replies *reply = rk_replies_new();
 	enum rk_code rc;
 
-	if (p->child.pid == 0)
-		return error_set(err, RK_FAILED, "%s is not running",
-				 p->command[0]);
-	bytes_append_text(&p->to_write, text);
-	bytes_append_char(&p->to_write, '\n');
 	add_marker(p);
 	rc = round_trip(p, 1, reply, err);
+	rk_replies_free(reply);
 	if (rc != RK_OK)
 		program_end(p);
 	return rc;
 }
 
-/* ---- startup ---- */
-
-/* Discard the banner, which is any output before the first marker. */
-static enum rk_code
-skip_banner(struct program *p, struct rk_error *err)
+enum rk_code
+program_request(struct program *p, const char *text, struct rk_error *err)
 {
-	struct rk_replies *banner = rk_replies_new();
-	enum rk_code rc;
-
-	add_marker(p);
-	rc = round_trip(p, 1, banner, err);
-	rk_replies_free(banner);
-	return rc;
+	if (p->child.pid == 0)
+		return error_set(err, RK_FAILED, "%s is not running",
+				 p->command[0]);
+	bytes_printf(&p->to_write, "%s\n", text);
+	return skip_reply(p, err);
 }
 
 enum rk_code
@@ -568,7 +560,8 @@ program_start(struct program *p, struct rk_error *err)
 	p->settle_ms = 0;
 	p->is_new = p->config.reply == RK_REPLY_LINE;
 	p->is_late = false;
-	return rc == RK_OK && p->config.reply == RK_REPLY_MARKER
-		       ? skip_banner(p, err)
-		       : rc;
+	/* Any output before the first marker is a banner. */
+	if (rc == RK_OK && p->config.reply == RK_REPLY_MARKER)
+		return skip_reply(p, err);
+	return rc;
 }
