@@ -18,24 +18,8 @@
 
 /* ---- forgetting ---- */
 
-/* Compute the checksum of the first `offset` bytes from the block checksums and
- * from verified bytes. */
-static enum rk_code
-sum_up_to(struct history *h, uint64_t offset, uint32_t *crc32c,
-	  struct rk_error *err)
-{
-	struct sums sums = {.bytes = 0};
-	enum rk_code rc;
-
-	sums.bytes = sums_before(&h->sums, offset, &sums.crc32c);
-	rc = linefile_sum(&h->parts, &sums, offset, err);
-	*crc32c = sums.crc32c;
-	sums_close(&sums);
-	return rc;
-}
-
-/* The same for a line that is buffered in memory. Do not flush it: the disk may
- * be full, and forgetting frees space. */
+/* Compute the beginning at a line that is buffered in memory. Do not flush it:
+ * the disk may be full, and forgetting frees space. */
 static void
 find_held(const struct history *h, struct beginning *b)
 {
@@ -53,6 +37,8 @@ enum rk_code
 history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 		       struct rk_error *err)
 {
+	uint64_t from;
+
 	*b = h->parts.begin;
 	if (index < h->first || index > h->last)
 		return error_set(err, RK_ABSENT, "there is no entry %" PRIu64,
@@ -60,13 +46,14 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 	if (index == h->first)
 		return RK_OK;
 	b->index = index;
-	if (h->held.len > 0 && index >= h->held_from) {
+	if (index >= history_first_held(h)) {
 		find_held(h, b);
 		return RK_OK;
 	}
 	if (history_place(h, index, &b->offset, err))
 		return err->code;
-	if (sum_up_to(h, b->offset, &b->crc32c, err))
+	from = sums_before(&h->sums, b->offset, &b->crc32c);
+	if (linefile_crc(&h->parts, from, b->offset, &b->crc32c, err))
 		return error_wrap(err, "%s", h->path);
 	return RK_OK;
 }
@@ -76,31 +63,20 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 static bool
 is_consistent(const struct history *h, const struct beginning *remote)
 {
-	struct sums before = {.bytes = 0};
-	struct sums after = {.bytes = remote->offset, .crc32c = remote->crc32c};
-	uint64_t end = sums_block_end(remote->offset);
-	uint32_t expected = h->checked.crc32c;
 	struct parts unchecked = h->parts;
+	uint32_t after = remote->crc32c;
+	uint64_t at = remote->offset;
 	struct rk_error ignored;
-	bool matches;
+	struct piece p;
 
-	if (remote->offset < h->parts.begin.offset ||
-	    remote->offset >= h->checked.end)
+	if (at < h->parts.begin.offset || at >= h->checked.end)
 		return false;
-	if (end <= h->checked.end)
-		expected = sums_at(&h->sums, end);
-	else
-		end = h->checked.end;
+	p = history_piece(h, at);
 	unchecked.checked = NULL;
-	before.bytes = sums_before(&h->sums, remote->offset, &before.crc32c);
-	matches =
-		(!linefile_sum(&unchecked, &before, remote->offset, &ignored) &&
-		 before.crc32c == remote->crc32c) ||
-		(!linefile_sum(&unchecked, &after, end, &ignored) &&
-		 after.crc32c == expected);
-	sums_close(&before);
-	sums_close(&after);
-	return matches;
+	return (!linefile_crc(&unchecked, p.from, at, &p.before, &ignored) &&
+		p.before == remote->crc32c) ||
+	       (!linefile_crc(&unchecked, at, p.to, &after, &ignored) &&
+		after == p.crc32c);
 }
 
 enum rk_code
@@ -112,41 +88,6 @@ history_confirm_beginning(struct history *h, const struct beginning *remote,
 	if (rc != RK_CORRUPT || !is_consistent(h, remote))
 		return rc;
 	*b = *remote;
-	return RK_OK;
-}
-
-enum rk_code
-history_place(struct history *h, rk_index index, uint64_t *offset,
-	      struct rk_error *err)
-{
-	struct mark mark;
-
-	/* Flush only if necessary: the disk may be full. */
-	if ((h->held.len > 0 && index >= h->held_from &&
-	     history_flush(h, err)) ||
-	    history_locate(h, index, &mark, err))
-		return error_wrap(err, "%s", h->path);
-	*offset = mark.offset;
-	return RK_OK;
-}
-
-enum rk_code
-history_index_at(const struct history *h, uint64_t offset, rk_index *index,
-		 struct rk_error *err)
-{
-	uint64_t end = history_written(h);
-	uint64_t found;
-
-	if (offset <= h->parts.begin.offset) {
-		*index = h->first;
-		return RK_OK;
-	}
-	*index = 0;
-	if (offset < end &&
-	    history_next(&h->parts, offset, end, &found, index, err))
-		return error_wrap(err, "%s", h->path);
-	if (*index == 0)
-		*index = history_first_held(h);
 	return RK_OK;
 }
 

@@ -45,12 +45,4 @@ rk_index history_first_held(const struct history *h);
 /* Record that all lines in h->sums are in the files. */
 void history_note_written(struct history *h);
 
-/* Find the start of the line `index`, which exists or is the next to be
- * appended. */
-RK_CHECKED enum rk_code history_locate(struct history *h, rk_index index,
-				       struct mark *mark, struct rk_error *err);
-
-/* A known offset after the line to - 1, to limit how much is read. */
-uint64_t history_bound(const struct history *h, rk_index to);
-
 #endif /* MACHINE_HISTORY_PARTS_H */

@@ -191,15 +191,14 @@ bool
 history_read_back(const struct parts *p, const struct piece *piece,
 		  uint64_t bytes, bool drops, struct sums_times *times)
 {
-	struct sums read = {.bytes = piece->from, .crc32c = piece->before};
+	uint32_t crc = piece->before;
 	struct rk_error ignored;
 	bool is_valid;
 
 	if (drops)
 		history_drop(p, piece->from, piece->to);
-	is_valid = linefile_sum(p, &read, piece->to, &ignored) == RK_OK &&
-		   read.crc32c == piece->crc32c;
-	sums_close(&read);
+	is_valid = !linefile_crc(p, piece->from, piece->to, &crc, &ignored) &&
+		   crc == piece->crc32c;
 	if (!is_valid || bytes == 0 ||
 	    linefile_times(p, piece->from, piece->to, bytes, times, &ignored))
 		*times = SUMS_ANY_TIME;

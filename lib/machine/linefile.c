@@ -94,6 +94,18 @@ linefile_sum(const struct parts *p, struct sums *sums, uint64_t end,
 	return RK_OK;
 }
 
+enum rk_code
+linefile_crc(const struct parts *p, uint64_t from, uint64_t to, uint32_t *crc,
+	     struct rk_error *err)
+{
+	struct sums sums = {.bytes = from, .crc32c = *crc};
+	enum rk_code rc = linefile_sum(p, &sums, to, err);
+
+	*crc = sums.crc32c;
+	sums_close(&sums);
+	return rc;
+}
+
 /* Read the time of the line that begins at `text`. It comes before anything
  * that a client sent. */
 static bool

@@ -27,6 +27,11 @@ RK_CHECKED enum rk_code linefile_read(const struct parts *p, void *data,
 RK_CHECKED enum rk_code linefile_sum(const struct parts *p, struct sums *sums,
 				     uint64_t end, struct rk_error *err);
 
+/* Extend the checksum `*crc` by the bytes [from, to). */
+RK_CHECKED enum rk_code linefile_crc(const struct parts *p, uint64_t from,
+				     uint64_t to, uint32_t *crc,
+				     struct rk_error *err);
+
 /* Find the time range of the lines that start in [from, end), in a history of
  * size `bytes`. After a failure `*found` is unchanged. */
 RK_CHECKED enum rk_code linefile_times(const struct parts *p, uint64_t from,

@@ -62,6 +62,7 @@ struct expired {
 	uint32_t heads[EXPIRED_BUCKETS];        /* Slot + 1; 0: none. */
 	size_t first;
 	size_t count;
+	bool forgotten; /* An expired session has been forgotten. */
 };
 
 struct sessions {
@@ -72,7 +73,6 @@ struct sessions {
 	/* Number of runs above LIMIT_SESSION_RUNS_SURE for each session. */
 	size_t spare;
 	struct expired expired;
-	bool forgotten; /* An expired session has been forgotten. */
 };
 
 /* ---- the most recently expired sessions ---- */
@@ -104,23 +104,21 @@ forget_first(struct expired *e)
 	*at = e->chain[e->first];
 	e->first = slot_at(e, 1);
 	e->count--;
+	e->forgotten = true;
 }
 
-/* Returns true if another session had to be forgotten to make room. */
-static bool
+static void
 expired_add(struct expired *e, uint64_t hash)
 {
-	bool is_full = e->count == LIMIT_EXPIRED_SESSIONS;
 	uint32_t *head = &e->heads[hash % EXPIRED_BUCKETS];
 	size_t slot;
 
-	if (is_full)
+	if (e->count == LIMIT_EXPIRED_SESSIONS)
 		forget_first(e);
 	slot = slot_at(e, e->count++);
 	e->hashes[slot] = hash;
 	e->chain[slot] = *head;
 	*head = (uint32_t)slot + 1;
-	return is_full;
 }
 
 static bool
@@ -218,13 +216,14 @@ spare_of(const struct session *one)
 		       : 0;
 }
 
-/* Remove the least recently used session, and free it. */
+/* Remove the least recently used session, and remember only its hash. */
 static void
-drop_oldest(struct sessions *s)
+expire_oldest(struct sessions *s)
 {
 	struct session *one = s->oldest;
 	struct session **at = &s->buckets[one->hash & (BUCKETS - 1)];
 
+	expired_add(&s->expired, one->hash);
 	while (*at != one)
 		at = &(*at)->chain;
 	*at = one->chain;
@@ -233,14 +232,6 @@ drop_oldest(struct sessions *s)
 	mem_free(one->runs);
 	mem_free(one);
 	s->count--;
-}
-
-static void
-expire_oldest(struct sessions *s)
-{
-	if (expired_add(&s->expired, s->oldest->hash))
-		s->forgotten = true;
-	drop_oldest(s);
 }
 
 static struct session *
@@ -307,7 +298,7 @@ find_unknown(const struct sessions *s, uint64_t hash, uint64_t seq)
 {
 	if (expired_has(&s->expired, hash))
 		return SESSION_OLD;
-	return s->forgotten && seq != 1 ? SESSION_OLD : SESSION_FRESH;
+	return s->expired.forgotten && seq != 1 ? SESSION_OLD : SESSION_FRESH;
 }
 
 static bool
@@ -365,7 +356,7 @@ sessions_free(struct sessions *s)
 	if (s == NULL)
 		return;
 	while (s->oldest != NULL)
-		drop_oldest(s);
+		expire_oldest(s);
 	mem_free(s);
 }
 
@@ -466,8 +457,8 @@ sessions_encode(const struct sessions *s, struct bytes *out)
 {
 	const struct session *one;
 
-	bytes_append_text(out, s->forgotten ? "{\"forgotten\":true"
-					    : "{\"forgotten\":false");
+	bytes_append_text(out, s->expired.forgotten ? "{\"forgotten\":true"
+						    : "{\"forgotten\":false");
 	bytes_append_text(out, ",\"expired\":\"");
 	expired_encode(&s->expired, out);
 	bytes_append_text(out, "\",\"sessions\":[");
@@ -568,7 +559,7 @@ decode_all(struct sessions *s, const json_t *root, struct rk_error *err)
 	json_t *list;
 	size_t i;
 
-	if (json_get_bool(root, "forgotten", &s->forgotten, err) ||
+	if (json_get_bool(root, "forgotten", &s->expired.forgotten, err) ||
 	    json_get_text(root, "expired", &expired, err) ||
 	    json_get_array(root, "sessions", &list, err))
 		return err->code;

@@ -1,5 +1,6 @@
-/* history_seek.c - find a line of the history. */
+/* history_read.c - find and read lines of the history. */
 
+#include <assert.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -249,9 +250,11 @@ search(const struct history *h, const struct parts *p, rk_index index,
 			    err);
 }
 
-enum rk_code
-history_locate(struct history *h, rk_index index, struct mark *mark,
-	       struct rk_error *err)
+/* Find the start of the line `index`, which exists or is the next to be
+ * appended. */
+static enum rk_code
+locate(struct history *h, rk_index index, struct mark *mark,
+       struct rk_error *err)
 {
 	struct parts unchecked = h->parts;
 	struct rk_error ignored;
@@ -272,11 +275,247 @@ history_locate(struct history *h, rk_index index, struct mark *mark,
 	return search(h, &h->parts, index, mark, err);
 }
 
-uint64_t
-history_bound(const struct history *h, rk_index to)
+enum rk_code
+history_place(struct history *h, rk_index index, uint64_t *offset,
+	      struct rk_error *err)
 {
-	struct mark low, high;
+	struct mark mark;
 
+	/* Flush only if necessary: the disk may be full. */
+	if ((index >= history_first_held(h) && history_flush(h, err)) ||
+	    locate(h, index, &mark, err))
+		return error_wrap(err, "%s", h->path);
+	*offset = mark.offset;
+	return RK_OK;
+}
+
+enum rk_code
+history_index_at(const struct history *h, uint64_t offset, rk_index *index,
+		 struct rk_error *err)
+{
+	uint64_t end = history_written(h);
+	uint64_t found;
+
+	if (offset <= h->parts.begin.offset) {
+		*index = h->first;
+		return RK_OK;
+	}
+	*index = 0;
+	if (offset < end &&
+	    history_next(&h->parts, offset, end, &found, index, err))
+		return error_wrap(err, "%s", h->path);
+	if (*index == 0)
+		*index = history_first_held(h);
+	return RK_OK;
+}
+
+/* ---- reading ---- */
+
+/* Read complete lines into `out`, from `at` on, where a line begins: up to
+ * `max` bytes, but at least one line. */
+static enum rk_code
+read_lines(const struct history *h, uint64_t at, size_t max, struct bytes *out,
+	   struct rk_error *err)
+{
+	uint64_t stop = history_written(h);
+	uint64_t boundary = sums_block_end(at);
+	size_t before = out->len;
+	const uint8_t *newline;
+	uint64_t end;
+	size_t len;
+
+	/* The next block may be damaged. */
+	if (boundary > stop)
+		boundary = stop;
+	len = boundary - at < max ? (size_t)(boundary - at) : max;
+	if (linefile_read(&h->parts, bytes_reserve(out, len), len, at, err))
+		return err->code;
+	newline = memrchr(out->data + before, '\n', len);
+	if (newline != NULL) {
+		out->len = (size_t)(newline + 1 - out->data);
+		return RK_OK;
+	}
+	/* The first line is longer than `max`, or spans two blocks. */
+	if (linefile_next(&h->parts, at + len, stop, &end, err))
+		return err->code;
+	if (linefile_read(&h->parts, bytes_reserve(out, (size_t)(end - at)),
+			  (size_t)(end - at), at, err))
+		return err->code;
+	out->len = before + (size_t)(end - at);
+	return RK_OK;
+}
+
+/* Of the lines that were appended to `out` after `before`, keep those up to to
+ * - 1. */
+static void
+cut_lines(struct bytes *out, size_t before, rk_index from, rk_index to,
+	  rk_index *end)
+{
+	const uint8_t *p = out->data + before;
+	const uint8_t *stop = out->data + out->len;
+	const uint8_t *last = memrchr(p, '\n', (size_t)(stop - p) - 1);
+	rk_index index;
+
+	/* Usually all lines are wanted, and the last one tells the end
+	 * index. */
+	last = last == NULL ? p : last + 1;
+	if (linefile_parse(last, (size_t)(stop - last), &index) && index < to) {
+		*end = index + 1;
+		return;
+	}
+	for (*end = from; *end < to && p < stop; ++*end)
+		p = (const uint8_t *)memchr(p, '\n', (size_t)(stop - p)) + 1;
+	out->len = (size_t)(p - out->data);
+}
+
+rk_index
+history_find_times(struct history *h, rk_index from, struct sums_times wanted)
+{
+	rk_index held = history_first_held(h);
+	struct rk_error ignored; /* A later read reports the same error. */
+	struct mark at;
+	uint64_t offset;
+
+	if (wanted.first_ms == 0 && wanted.last_ms == UINT64_MAX)
+		return from; /* The common case: no time filter. */
+	if (from < h->first || from >= held || locate(h, from, &at, &ignored) ||
+	    at.offset < h->untimed)
+		return from;
+	offset = sums_find_times(&h->sums, at.offset, wanted);
+	if (offset >= history_written(h))
+		return held;
+	if (offset == at.offset ||
+	    history_next(&h->parts, offset, history_written(h), &at.offset,
+			 &at.index, &ignored))
+		return from;
+	if (at.index == 0)
+		return held;
+	h->read = at;
+	return at.index;
+}
+
+/* Append the lines from `*end` on that are held in memory. */
+static void
+read_held(const struct history *h, rk_index to, size_t before, size_t max_bytes,
+	  struct bytes *out, rk_index *end)
+{
+	const uint8_t *p = h->held.data, *stop = p + h->held.len, *next;
+	rk_index at;
+
+	for (at = h->held_from; at < to && p < stop; at++, p = next) {
+		next = (const uint8_t *)memchr(p, '\n', (size_t)(stop - p)) + 1;
+		if (at < *end)
+			continue;
+		if (out->len > before &&
+		    out->len - before + (size_t)(next - p) > max_bytes)
+			return;
+		bytes_append(out, p, (size_t)(next - p));
+		*end = at + 1;
+	}
+}
+
+/* Check that the line found has the expected index. Lines are found by
+ * counting, so the index differs if lines were lost. */
+static enum rk_code
+check_line(const struct bytes *text, size_t at, rk_index expected,
+	   struct rk_error *err)
+{
+	rk_index index;
+
+	if (linefile_parse(text->data + at, text->len - at, &index) &&
+	    index == expected)
+		return RK_OK;
+	return error_set(err, RK_CORRUPT,
+			 "entry %" PRIu64 " is not where it should be",
+			 expected);
+}
+
+/* Estimate the size of `count` lines from the average line length. */
+static uint64_t
+estimate_bytes(const struct history *h, uint64_t count)
+{
+	uint64_t all = h->sums.bytes - h->parts.begin.offset;
+	uint64_t each = all / (h->last + 1 - h->first) + 1;
+
+	return count < all / each ? (count + count / 8 + 1) * each : all;
+}
+
+/* Read the lines that are in the file. */
+static enum rk_code
+read_written(struct history *h, rk_index from, rk_index to, size_t max_bytes,
+	     struct bytes *out, rk_index *end, struct rk_error *err)
+{
+	size_t before = out->len;
+	struct mark mark, low, high;
+	uint64_t max;
+
+	if (locate(h, from, &mark, err))
+		return error_wrap(err, "%s", h->path);
+	max = estimate_bytes(h, to - from);
 	find_around(h, to - 1, &low, &high);
-	return high.offset;
+	if (max > high.offset - mark.offset)
+		max = high.offset - mark.offset;
+	if (max > max_bytes)
+		max = max_bytes;
+	if (read_lines(h, mark.offset, (size_t)max, out, err) ||
+	    check_line(out, before, from, err)) {
+		out->len = before;
+		return error_wrap(err, "%s", h->path);
+	}
+	cut_lines(out, before, from, to, end);
+	h->read = (struct mark){.index = *end,
+				.offset = mark.offset + out->len - before};
+	return RK_OK;
+}
+
+enum rk_code
+history_read(struct history *h, rk_index from, rk_index to, size_t max_bytes,
+	     struct bytes *out, rk_index *end, struct rk_error *err)
+{
+	rk_index held = history_first_held(h);
+	size_t before = out->len;
+
+	assert(from < to);
+	if (from < h->first || from > h->last)
+		return error_set(err, RK_ABSENT, "%s: no entry %" PRIu64,
+				 h->path, from);
+	*end = from;
+	if (from < held && read_written(h, from, to < held ? to : held,
+					max_bytes, out, end, err))
+		return err->code;
+	if (*end >= held)
+		read_held(h, to, before, max_bytes, out, end);
+	return RK_OK;
+}
+
+enum rk_code
+history_newest(struct history *h, size_t max_bytes, struct bytes *out,
+	       struct rk_error *err)
+{
+	uint64_t begin = h->parts.begin.offset, end = history_written(h);
+	bool is_all = h->sums.bytes - begin <= max_bytes;
+	uint64_t from = begin;
+	const uint8_t *newline;
+
+	/* One extra byte: the newline of the previous line. */
+	if (!is_all)
+		from = h->sums.bytes - max_bytes - 1;
+	if (from < end) {
+		size_t len = (size_t)(end - from);
+
+		if (linefile_read(&h->parts, bytes_reserve(out, len), len, from,
+				  err))
+			return error_wrap(err, "%s", h->path);
+		out->len = len;
+		from = end;
+	}
+	if (h->held.len > 0)
+		bytes_append(out, h->held.data + (from - end),
+			     h->sums.bytes - from);
+	if (is_all)
+		return RK_OK;
+	newline = memchr(out->data, '\n', out->len);
+	bytes_consume(out, newline != NULL ? (size_t)(newline + 1 - out->data)
+					   : out->len);
+	return RK_OK;
 }
