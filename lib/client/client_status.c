@@ -123,17 +123,16 @@ describe_members(struct bytes *out, const struct rk_cluster_status *s)
 		}
 		if (j < i)
 			continue; /* Written with an earlier member. */
-		if (out->len > 0)
-			bytes_append_text(out, "; ");
-		if (m[i].id == 0)
-			bytes_append_text(out, status_short_url(m[i].address));
-		else
-			bytes_append_u64(out, m[i].id);
-		for (j = i + 1; j < s->count; j++) {
+		for (j = i; j < s->count; j++) {
 			if (strcmp(why, condition(&m[j])) != 0)
 				continue;
-			bytes_append_text(out, ", ");
-			bytes_append_u64(out, m[j].id);
+			if (j > 0)
+				bytes_append_text(out, j == i ? "; " : ", ");
+			if (m[j].id == 0)
+				bytes_append_text(
+					out, status_short_url(m[j].address));
+			else
+				bytes_append_u64(out, m[j].id);
 		}
 		bytes_append_text(out, why[0] == '\0' ? " up" : ": ");
 		bytes_append_text(out, why);

@@ -381,6 +381,32 @@ no_leader_says_who_can_be_reached(void **state)
 	stop(&k, c);
 }
 
+static void
+no_leader_names_each_endpoint_of_another_cluster(void **state)
+{
+	struct rk_client_options options = {.timeout_ms = 500,
+					    .cluster = "5c1e"};
+	char all[3 * sizeof(((struct member *)0)->url)];
+	struct cluster k, other;
+	struct rk_client *c;
+	struct rk_error err;
+
+	(void)state;
+	rk_client_close(start(&k, 1));
+	rk_client_close(start(&other, 2));
+	k.members[0].leader = 0;
+	other.members[0].is_other = other.members[1].is_other = true;
+	snprintf(all, sizeof all, "%s,%s,%s", k.members[0].url,
+		 other.members[0].url, other.members[1].url);
+	options.endpoints = all;
+	assert_int_equal(rk_client_open(&options, &c, &err), RK_OK);
+	assert_int_equal(append(c, &err), RK_NO_LEADER);
+	assert_non_null(strstr(err.text, strrchr(other.members[0].url, ':')));
+	assert_non_null(strstr(err.text, strrchr(other.members[1].url, ':')));
+	stop(&other, NULL);
+	stop(&k, c);
+}
+
 static enum fake_action
 confuse(void *user, const struct fake_request *r, struct bytes *out)
 {
@@ -474,6 +500,8 @@ main(void)
 		cmocka_unit_test(
 			cluster_begun_anew_does_not_speak_for_the_old_one),
 		cmocka_unit_test(no_leader_says_who_can_be_reached),
+		cmocka_unit_test(
+			no_leader_names_each_endpoint_of_another_cluster),
 		cmocka_unit_test(reply_that_is_no_status_is_an_error),
 	};
 
