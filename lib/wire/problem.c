@@ -248,9 +248,9 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 		error_set(err, code, "%s", text);
 	else
 		error_set(err, code, "HTTP status %d%s", status,
-			  root != NULL ? ""
-				       : ", and the reply is not from a "
-					 "raftkit member");
+			  root != NULL
+				  ? ""
+				  : ", and the reply is not from a member");
 	error_hint(err, "%s", text_of(root, "hint"));
 	if (leader != NULL)
 		snprintf(leader, LIMIT_URL_BYTES, "%s",

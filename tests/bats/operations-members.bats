@@ -53,7 +53,7 @@ load ../operations/on_hosts
 			done
 			return 1
 		}
-		refused_while_leading 2 7 'the leader hears it, though this machine does not'
+		refused_while_leading 2 7 'the leader reaches it, though this machine does not'
 		# Nor if it leads, and nobody else can tell.
 		refused_while_leading 3 5 'the leader does not answer here'
 	end
