@@ -222,23 +222,41 @@ end_second() {
 	wait "$SECOND" || true
 }
 
-# That member lags behind: it still has the data, which are being erased here.
-@test "erase: who has lost its snapshot can start with that of another member" {
-	local one note=$BATS_TEST_TMPDIR/note
+# A stopped member alone that has the secret in a snapshot; and in the file NOTE,
+# what DIR/erasing would say while the secret is being erased.
+stop_before_erasing() { # NOTE
+	local one=$RAFT_CLUSTER_DIR/1
 	cluster_start 1 --trailing-entries=0
-	one=$RAFT_CLUSTER_DIR/1
 	append_secret 50
 	raft-snapshot take
 	raft-cluster kill 1
-	cp -r "$one" "$BATS_TEST_TMPDIR/before"
+	cp -a "$one" "$BATS_TEST_TMPDIR/before"
 	raft-cluster restart 1
 	raft-forget --erase "$INDEX"
 	wait_for is_erased_by 1
 	raft-cluster kill 1
 	cat "$one"/snapshot/*.json | jq -ce '.erased | select(. != null)' |
-		tail -n 1 >"$note"
+		tail -n 1 >"$1"
 	rm -r "$one"
 	mv "$BATS_TEST_TMPDIR/before" "$one"
+}
+
+@test "erase: a start finishes it also in a snapshot whose header is damaged" {
+	local one=$RAFT_CLUSTER_DIR/1
+	stop_before_erasing "$BATS_TEST_TMPDIR/note"
+	cp "$BATS_TEST_TMPDIR/note" "$one/erasing"
+	rm "$one/snapshot/checksums" # As erasing does.
+	echo damaged >"$(echo "$one"/snapshot/*.json)"
+	raft-cluster restart 1
+	grep -q 'restored from its copy' "$RAFT_CLUSTER_DIR/1.trace"
+	run -1 grep -F "$SECRET" "$one/machine/history.ndjson"
+	run -1 grep 'checksum\|damaged between' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+# That member lags behind: it still has the data, which are being erased here.
+@test "erase: who has lost its snapshot can start with that of another member" {
+	local note=$BATS_TEST_TMPDIR/note
+	stop_before_erasing "$note"
 	raft-cluster restart 1
 	serve_second --join="$(url_of 1)"
 	end_second
