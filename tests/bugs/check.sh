@@ -103,12 +103,18 @@ work() { # SEED KIND FAULT VIOLATION
 	seed=$1 kind=$2 fault=$3
 	shift 3
 	programs
-	LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE PROGRAM=work-round \
-		PATIENCE=20 sh tests/net/history.sh \
-		--seed="$seed" --kind="$kind" --fault="$fault" >"$dir/out"
-	cat "$dir/out" >&2
-	grep -qE "^# ($*): " "$dir/out" || no 'that is not found'
-	printf 'fails'
+	# The faults of a round may all hit workers that are idle.
+	for _ in 1 2 3 4; do
+		LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE \
+			PROGRAM=work-round PATIENCE=20 sh tests/net/history.sh \
+			--seed="$seed" --kind="$kind" --fault="$fault" >"$dir/out"
+		cat "$dir/out" >&2
+		if grep -qE "^# ($*): " "$dir/out"; then
+			printf 'fails'
+			return
+		fi
+	done
+	no 'that is not found'
 }
 
 "$@"
