@@ -5,15 +5,15 @@ set -eu
 usage="usage: raft-backup [-q] [-k COUNT] [-m DIR] DIR
 Save a snapshot of the log in DIR, and keep this cluster's newest snapshots.
 
-  -k, --keep=COUNT   how many to keep (14)
-  -m, --metrics=DIR  write a metric there for Prometheus' node_exporter
-  -q, --quiet        print no notes
-  -h, --help         print this help
-  -V, --version      print the version
+  -k, --keep-count=COUNT  how many to keep (14); also --keep=COUNT
+  -m, --metrics=DIR       write a metric there for Prometheus' node_exporter
+  -q, --quiet             print no notes
+  -h, --help              print this help
+  -V, --version           print the version
 
 examples:
   raft-backup /mnt/backup
-  raft-backup --keep=3 /mnt/backup"
+  raft-backup --keep-count=3 /mnt/backup"
 
 warn() { # MESSAGE
 	printf 'raft-backup: %s\n' "$1" >&2
@@ -29,7 +29,7 @@ usage_error() { # MESSAGE
 complete_words() { # WORD...
 	shift $(($# - 1))
 	case $1 in
-	-*) printf '%s\n' --keep= --metrics= --quiet --help --version ;;
+	-*) printf '%s\n' --keep-count= --keep= --metrics= --quiet --help --version ;;
 	*) echo DIR ;;
 	esac
 }
@@ -38,7 +38,7 @@ parse_options() { # ARG...
 	while getopts :k:m:qhV-: option; do
 		case $option:${OPTARG-} in
 		k:*) keep=$OPTARG ;;
-		-:keep=*) keep=${OPTARG#*=} ;;
+		-:keep=* | -:keep-count=*) keep=${OPTARG#*=} ;;
 		m:*) metrics=$OPTARG ;;
 		-:metrics=*) metrics=${OPTARG#*=} ;;
 		q:* | -:quiet) quiet=-q ;;
@@ -51,7 +51,9 @@ parse_options() { # ARG...
 			printf 'raft-backup %s\n' "${version#* }"
 			exit
 			;;
-		-:keep | -:metrics) usage_error "option --$OPTARG needs a value after =" ;;
+		-:keep | -:keep-count | -:metrics)
+			usage_error "option --$OPTARG needs a value after ="
+			;;
 		-:*) usage_error "unknown option --${OPTARG%%=*}" ;;
 		::*) usage_error "option -$OPTARG needs a value" ;;
 		*) usage_error "unknown option -$OPTARG" ;;

@@ -13,12 +13,12 @@ usage="usage: raft-cluster up [-s] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG
 Run all members of a cluster on this machine, for experiments and tests.
 WHO is the id of a member, leader, follower (the first running one) or all.
 
-  -s             encrypt all connections
-  -n N           number of members (3)
-  -d DIR         the cluster's directory (\$RAFT_CLUSTER_DIR, or raft-cluster)
-  -o OPTIONS     more options for each raft-node
-  -h, --help     print this help
-  -V, --version  print the version
+  -s, --encrypt               encrypt all connections
+  -n, --count=N               number of members (3)
+  -d, --dir=DIR               its directory (\$RAFT_CLUSTER_DIR, or raft-cluster)
+  -o, --node-options=OPTIONS  more options for each raft-node
+  -h, --help                  print this help
+  -V, --version               print the version
 
 examples:
   eval \"\$(raft-cluster up)\" && seq 9 | raft-append && raft-cluster status
@@ -369,8 +369,8 @@ complete_words() { # WORD...
 	done
 	case $1:$2:$verb in # The previous word, the last one, and the command.
 	-d:*) echo DIR ;;
-	*:-*:up | *:-*:run) printf '%s\n' -s -n -d -o ;;
-	*:-*:*) printf '%s\n' -d ;;
+	*:-*:up | *:-*:run) printf '%s\n' --encrypt --count= --dir= --node-options= ;;
+	*:-*:*) printf '%s\n' --dir= ;;
 	*:kill | *:pause | *:resume | *:restart)
 		printf '%s\n' leader follower all
 		if [ -e "$dir/members" ]; then
@@ -384,7 +384,12 @@ complete_words() { # WORD...
 parse_options() { # ARG...
 	while getopts :sn:d:o:hV-: option; do
 		case $option:${OPTARG-} in
-		s:*) encrypt=1 ;;
+		-:count=*) option=n OPTARG=${OPTARG#*=} ;;
+		-:dir=*) option=d OPTARG=${OPTARG#*=} ;;
+		-:node-options=*) option=o OPTARG=${OPTARG#*=} ;;
+		esac
+		case $option:${OPTARG-} in
+		s:* | -:encrypt) encrypt=1 ;;
 		n:[1-9] | n:1[0-6]) count=$OPTARG ;;
 		n:*) usage_error "-n: '$OPTARG' is not a number from 1 to 16" ;;
 		d:*)
@@ -400,6 +405,9 @@ parse_options() { # ARG...
 			version=$(raft-node --version)
 			printf 'raft-cluster %s\n' "${version#* }"
 			exit
+			;;
+		-:count | -:dir | -:node-options)
+			usage_error "option --$OPTARG needs a value after ="
 			;;
 		-:*) usage_error "unknown option --${OPTARG%%=*}" ;;
 		::*) usage_error "option -$OPTARG needs a value" ;;

@@ -17,7 +17,7 @@ load helpers
 	cp b/raft-* "${first%-*}-20200102T020000Z.snap"
 	cp b/*0102T* b/raft-0123456789abcdef-20190101T020000Z.snap
 	raft-append --print=none two
-	run -0 raft-backup -q --keep=2 b
+	run -0 raft-backup -q --keep-count=2 b
 	[ "$(raft-snapshot extract "$output" | jq -r .data | xargs)" = 'one two' ]
 	run -0 ls b
 	[ "${#lines[@]}" -eq 3 ]

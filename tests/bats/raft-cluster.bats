@@ -36,9 +36,19 @@ dead() { # ID
 	[[ $output == 'raft-cluster: option -n needs a value'$'\n'Try* ]]
 	run -2 raft-cluster start
 	[[ $output == "raft-cluster: unknown command 'start'"$'\n'Try* ]]
+	run -2 raft-cluster up --count
+	[[ $output == 'raft-cluster: option --count needs a value after ='* ]]
 	run -2 raft-cluster up -n 0
 	run -2 raft-cluster up -n three
 	[ ! -e "$RAFT_CLUSTER_DIR" ]
+}
+
+@test "raft-cluster: options have long names" {
+	local dir=$BATS_TEST_TMPDIR/long
+	raft-cluster run --encrypt --count=1 --dir="$dir" --node-options=--sync=off -- true
+	[ "$(wc -l <"$dir/members")" -eq 1 ]
+	[ -e "$dir/tls/ca.pem" ]
+	grep -qx -e --sync=off "$dir/options"
 }
 
 @test "raft-cluster: a directory without a cluster exits 3" {
