@@ -257,7 +257,7 @@ say_full(struct bytes *out, const struct view *v)
 	}
 }
 
-/* Who has lost its disk comes back as a new member. */
+/* A member that lost its disk comes back as a new member. */
 static void
 say_replaced(struct bytes *out, const struct view *v)
 {

@@ -20,7 +20,7 @@ tests:
               description: >-
                 If all members were lost now, newer entries would be gone. Save a backup
                 at once: raft-snapshot save -o /mnt/raft-$(date +%F).snap. Then find out
-                why the nightly job did not, or did not tell Prometheus, as "Watch a
+                why the nightly job did not, or did not report it to Prometheus, as "Watch a
                 cluster" in raftkit-operations(7) describes.
 
   - name: the job's host is gone, or there never was one

@@ -18,7 +18,7 @@ tests:
             exp_annotations:
               summary: The certificate of member 1 of cluster a ends in 29d 0h 0m 0s.
               description: >-
-                It should have been renewed. After its end the others refuse this
+                It should have been renewed. Once it has expired, the others refuse this
                 member, and clients refuse to talk to it. The member on the host with
                 ca-key.pem renews all certificates: run raft-status to see whether it is
                 up. If that key is lost, see "Back up the certificate authority" in

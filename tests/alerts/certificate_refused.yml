@@ -18,9 +18,9 @@ tests:
               summary: Member 1 of cluster a cannot use its certificates.
               description: >-
                 It cannot read its files with certificates, revocations and tokens, and
-                goes on with the old ones: who was revoked since then still gets in. Or
+                keeps using the old ones: newly revoked clients still have access. Or
                 other members refuse its certificate. Run raft-status: it has the
-                reason. Then put the files in order, and have them read again: pkill -HUP
+                reason. Then correct the files, and reload them: pkill -HUP
                 -x raft-node.
 
   - name: only while the files are replaced, and on another member never

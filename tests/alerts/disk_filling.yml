@@ -20,7 +20,7 @@ tests:
             exp_annotations:
               summary: The disk of member 1 of cluster a is filling up.
               description: >-
-                It is full within three days, or almost full now. Once the disks of a
+                It will be full within three days, or almost full now. Once the disks of a
                 majority are full, clients can append nothing. Run raft-status -v: FREE
                 and LASTS tell how much time is left. Remove what does not belong to the
                 cluster, or forget old entries, for example with raft-forget --keep=30d.

@@ -24,7 +24,7 @@ tests:
             exp_annotations:
               summary: Member 2 of cluster a is more than five minutes behind.
               description: >-
-                It lacks 1100 older entries. Who reads from it with --stale gets old
+                It lacks 1100 older entries. Reads from it with --stale get old
                 data, and if another member is lost, appends may have to wait for this
                 one. Run raft-status -v: the columns CONTACT, FAILED and ERROR tell
                 whether the network, the disk or the member is at fault.

@@ -26,5 +26,5 @@ tests:
                 It has committed entries up to 1234567 that the leader lacks, as the
                 directories of other members were put back. It keeps them, and takes no
                 part. Keep its directory: it may have the only copy. Run raft-status: it
-                names the entries. Then go on as "Entries that others lost" in
-                raftkit-operations(7) says.
+                names the entries. Then follow "Entries that others lost" in
+                raftkit-operations(7).

@@ -25,9 +25,9 @@ tests:
                 Clients can append nothing, and cannot read the newest entries. What
                 was acknowledged is safe. Run raft-status: it names the members that
                 are down. Start them; the cluster works again once a majority is up.
-                If a majority is lost for good, go on as raftkit-operations(7) says. If
-                there is a leader, Prometheus cannot reach the members: perhaps its
-                certificate has ended.
+                If a majority is lost for good, see raftkit-operations(7). If
+                there is a leader, Prometheus cannot reach the members: its certificate
+                may have expired.
 
   - name: all members have been down for two days
     interval: 1m

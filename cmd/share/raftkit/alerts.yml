@@ -19,8 +19,8 @@ groups:
       # are not, as they are not told when it is lost. If no member is up, the
       # cluster is known from the last seven days, so that an outage on a long
       # weekend does not look as if it were over. When a cluster was restored
-      # from a snapshot, its members tell of another cluster, and the old one is
-      # not missed. For a cluster that you end for good, make a silence.
+      # from a snapshot, its members report another cluster, and the old one is
+      # not missed. For a cluster that you retire, create a silence.
       #
       # An election takes about a second, but the new leader may be scraped only
       # a minute after the old one was lost: hence two minutes.
@@ -55,12 +55,12 @@ groups:
             Clients can append nothing, and cannot read the newest entries. What
             was acknowledged is safe. Run raft-status: it names the members that
             are down. Start them; the cluster works again once a majority is up.
-            If a majority is lost for good, go on as raftkit-operations(7) says. If
-            there is a leader, Prometheus cannot reach the members: perhaps its
-            certificate has ended.
+            If a majority is lost for good, see raftkit-operations(7). If
+            there is a leader, Prometheus cannot reach the members: its certificate
+            may have expired.
 
-      # Who should be there is what the leader says, or without a leader what any
-      # member says. So this also fires if Prometheus has no target for the member,
+      # The expected members are those that the leader lists, or without a leader
+      # any member. So this also fires if Prometheus has no target for the member,
       # and not for one that was removed. If no member answers at all,
       # RaftkitNoLeader fires.
       #
@@ -88,7 +88,7 @@ groups:
             start it, or replace its host as raftkit-operations(7) says. If it is
             up, Prometheus cannot reach it, or has no target for it.
 
-      # Behind is who lacks entries that were committed five minutes ago: a number
+      # A member is behind if it lacks entries that were committed five minutes ago: a number
       # of entries would say little, as a busy cluster commits in a second what an
       # idle one does in a year. A member that was down for long may take ten
       # minutes to catch up. Learners do not count, as a new member is one until it
@@ -117,13 +117,13 @@ groups:
             Member {{ $labels.node }} of cluster {{ $labels.cluster }} is more than
             five minutes behind.
           description: >-
-            It lacks {{ $value }} older entries. Who reads from it with --stale gets
+            It lacks {{ $value }} older entries. Reads from it with --stale get
             old data, and if another member is lost, appends may have to wait for
             this one. Run raft-status -v: the columns CONTACT, FAILED and ERROR tell
             whether the network, the disk or the member is at fault.
 
-      # A member that meets the leader of another cluster says so, too, until it
-      # hears its own again.
+      # A member also reports this if the leader of another cluster contacts it, until
+      # it hears its own.
       - alert: RaftkitMemberDiverged
         expr: |
           (raftkit_diverged_index > 0)
@@ -139,13 +139,13 @@ groups:
             It has committed entries up to {{ printf "%.0f" $value }} that the leader
             lacks, as the directories of other members were put back.
             It keeps them, and takes no part. Keep its directory: it may have the
-            only copy. Run raft-status: it names the entries. Then go on as
-            "Entries that others lost" in raftkit-operations(7) says.
+            only copy. Run raft-status: it names the entries. Then follow "Entries
+            that others lost" in raftkit-operations(7).
 
       # A good disk takes 1 to 20 ms for a write with fdatasync. A vote has to be
       # on disk before it is given, and elections begin again after 500 ms: at half
       # of that they begin to fail. A write that does not end is in no histogram, so
-      # the one under way counts, too. A full disk also keeps writes waiting, but
+      # the one in progress counts, too. A full disk also keeps writes waiting, but
       # has an alert of its own.
       - alert: RaftkitDiskSlow
         expr: |
@@ -195,7 +195,7 @@ groups:
             The disk of member {{ $labels.node }} of cluster {{ $labels.cluster }}
             is filling up.
           description: >-
-            It is full within three days, or almost full now. Once the disks of a
+            It will be full within three days, or almost full now. Once the disks of a
             majority are full, clients can append nothing. Run raft-status -v: FREE
             and LASTS tell how much time is left. Remove what does not belong to the
             cluster, or forget old entries, for example with raft-forget --keep=30d.
@@ -220,7 +220,7 @@ groups:
             The certificate of member {{ $labels.node }} of cluster
             {{ $labels.cluster }} ends in {{ humanizeDuration $value }}.
           description: >-
-            It should have been renewed. After its end the others refuse this member,
+            It should have been renewed. Once it has expired, the others refuse this member,
             and clients refuse to talk to it. The member on the host with ca-key.pem
             renews all certificates: run raft-status to see whether it is up. If that
             key is lost, see "Back up the certificate authority" in
@@ -242,15 +242,15 @@ groups:
             certificates.
           description: >-
             It cannot read its files with certificates, revocations and tokens, and
-            goes on with the old ones: who was revoked since then still gets in. Or
+            keeps using the old ones: newly revoked clients still have access. Or
             other members refuse its certificate. Run raft-status: it has the
-            reason. Then put the files in order, and have them read again: pkill -HUP
+            reason. Then correct the files, and reload them: pkill -HUP
             -x raft-node.
 
-      # Only who saves a backup knows that it is whole and on its disk. So the job
-      # that does so tells the time, through node_exporter: "Watch a cluster" in
+      # Only the backup job knows that a backup is complete and on disk. So
+      # that job reports the time, through node_exporter: "Watch a cluster" in
       # raftkit-operations(7) has the commands. Any host will do, and the newest
-      # backup of any host counts. The rule also fires if the job has never told
+      # backup of any host counts. The rule also fires if the job has never reported
       # anything, or its host is gone; but only for clusters that were there 36 hours
       # ago.
       #
@@ -270,5 +270,5 @@ groups:
           description: >-
             If all members were lost now, newer entries would be gone. Save a backup
             at once: raft-snapshot save -o /mnt/raft-$(date +%F).snap. Then find out why
-            the nightly job did not, or did not tell Prometheus, as "Watch a cluster"
+            the nightly job did not, or did not report it to Prometheus, as "Watch a cluster"
             in raftkit-operations(7) describes.
