@@ -223,49 +223,40 @@ disk_new_segment(struct node *n)
 
 /* The job that prepares the next segment. */
 struct segment_job {
-	struct node_job job;
 	uint64_t segment_bytes;
 	enum log_blocks blocks;
 };
 
-static void
-run_segment(struct job *job)
+static enum rk_code
+run_segment(void *job, const char *dir, struct rk_error *err)
 {
-	struct segment_job *s = (struct segment_job *)job;
+	const struct segment_job *s = job;
 
-	s->job.rc = log_prepare(s->job.dir, s->segment_bytes, s->blocks,
-				&s->job.err);
+	return log_prepare(dir, s->segment_bytes, s->blocks, err);
 }
 
 static void
-done_segment(struct job *job)
+done_segment(struct node *n, void *job, struct rk_error *err)
 {
-	struct segment_job *s = (struct segment_job *)job;
-
+	(void)job;
 	/* This is not fatal: the writer then makes the segment itself, but
 	 * slower. Low space is reported elsewhere. */
-	if (s->job.rc != RK_OK && s->job.rc != RK_REJECTED)
-		trace_line(s->job.node->trace, TRACE_WARNING, "%s",
-			   s->job.err.text);
-	if (s->job.rc != RK_OK)
-		s->job.node->segment.retry_ms =
-			s->job.node->now_ms + SEGMENT_RETRY_MS;
-	s->job.node->segment.is_wanted = false;
-	mem_free(s);
+	if (err->code && err->code != RK_REJECTED)
+		trace_line(n->trace, TRACE_WARNING, "%s", err->text);
+	if (err->code)
+		n->segment.retry_ms = n->now_ms + SEGMENT_RETRY_MS;
+	n->segment.is_wanted = false;
 }
 
 static void
 want_segment(struct node *n, enum log_blocks blocks)
 {
-	struct segment_job *s;
+	struct segment_job s = {n->segment_bytes, blocks};
 
 	if (n->segment.is_wanted || n->now_ms < n->segment.retry_ms)
 		return;
 	n->segment.is_wanted = true;
-	s = mem_alloc(1, sizeof *s);
-	s->segment_bytes = n->segment_bytes;
-	s->blocks = blocks;
-	node_submit(n, &s->job, run_segment, done_segment);
+	node_submit(n, run_segment, done_segment, &s, sizeof s);
 }
 
 static void

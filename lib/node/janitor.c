@@ -4,7 +4,7 @@
 #include <pthread.h>
 #include <stdint.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/eventfd.h>
 
 #include "base/error.h"
 #include "base/mem.h"
@@ -47,17 +47,6 @@ pop(struct job_queue *q)
 	return job;
 }
 
-static void
-notify(const struct janitor *j)
-{
-	const uint64_t one = 1;
-	ssize_t n = write(j->event_fd, &one, sizeof one);
-
-	/* Ignore errors: this only fails if the counter is at its highest
-	 * value, and then the other thread is woken anyway. */
-	(void)n;
-}
-
 static void *
 work(void *arg)
 {
@@ -77,7 +66,9 @@ work(void *arg)
 		job->run(job);
 		pthread_mutex_lock(&j->lock);
 		push(&j->ran, job);
-		notify(j);
+		/* This only fails if the counter is at its highest value, and
+		 * then the other thread is woken anyway. */
+		(void)eventfd_write(j->event_fd, 1);
 	}
 	pthread_mutex_unlock(&j->lock);
 	return NULL;

@@ -39,53 +39,45 @@
 #define SAVE_RETRY_MS 60000
 
 struct save_job {
-	struct node_job job;
 	struct key_writer *writer; /* NULL at first. */
 	rk_index from;
 	struct bytes rows;
 	rk_index upto; /* 0: more rows follow. */
 };
 
-static void
-run_save(struct job *job)
+static enum rk_code
+run_save(void *job, const char *dir, struct rk_error *err)
 {
-	struct save_job *s = (struct save_job *)job;
+	struct save_job *s = job;
 
-	if (!s->writer)
-		s->job.rc = key_writer_open(s->job.dir, s->from, &s->writer,
-					    &s->job.err);
-	if (!s->job.rc)
-		s->job.rc = key_writer_add(
-			s->writer, (struct slice){s->rows.data, s->rows.len},
-			&s->job.err);
-	if (!s->job.rc && s->upto)
-		s->job.rc = key_writer_finish(s->writer, s->upto, &s->job.err);
+	if ((!s->writer && key_writer_open(dir, s->from, &s->writer, err)) ||
+	    key_writer_add(s->writer, (struct slice){s->rows.data, s->rows.len},
+			   err))
+		return err->code;
+	return s->upto ? key_writer_finish(s->writer, s->upto, err) : RK_OK;
 }
 
 static void
-done_save(struct job *job)
+done_save(struct node *n, void *job, struct rk_error *err)
 {
-	struct save_job *s = (struct save_job *)job;
-	struct node *n = s->job.node;
+	struct save_job *s = job;
 	struct key_saving *k = &n->table.saving;
 
 	k->is_busy = false;
 	k->writer = s->writer;
-	if (s->job.rc) {
+	if (err->code) {
 		trace_line(n->trace, TRACE_DEBUG,
-			   "the table of keys is not saved: %s",
-			   s->job.err.text);
+			   "the table of keys is not saved: %s", err->text);
 		k->retry_ms = n->now_ms + SAVE_RETRY_MS;
 	}
-	if (s->job.rc || s->upto || k->is_void) {
-		if (!s->job.rc && !k->is_void)
+	if (err->code || s->upto || k->is_void) {
+		if (!err->code && !k->is_void)
 			n->table.bytes -= k->bytes;
 		key_writer_close(k->writer);
 		k->writer = NULL;
 		k->is_begun = k->is_void = false;
 	}
 	bytes_close(&s->rows);
-	mem_free(s);
 }
 
 static bool
@@ -106,7 +98,7 @@ key_save_tick(struct node *n)
 {
 	struct key_saving *k = &n->table.saving;
 	const struct keys *keys = key_table(n);
-	struct save_job *s;
+	struct save_job s;
 
 	if (!keys || k->is_busy || n->ending.is_stopping ||
 	    (!k->is_begun && !is_due(n, keys)))
@@ -117,14 +109,12 @@ key_save_tick(struct node *n)
 		k->from = n->table.upto;
 		k->bytes = n->table.bytes;
 	}
-	s = mem_alloc(1, sizeof *s);
-	s->writer = k->writer;
-	s->from = k->from;
-	k->row = keys_encode(keys, k->row, SAVE_BYTES, &s->rows);
+	s = (struct save_job){.writer = k->writer, .from = k->from};
+	k->row = keys_encode(keys, k->row, SAVE_BYTES, &s.rows);
 	if (!k->row)
-		s->upto = n->table.upto;
+		s.upto = n->table.upto;
 	k->is_busy = true;
-	node_submit(n, &s->job, run_save, done_save);
+	node_submit(n, run_save, done_save, &s, sizeof s);
 }
 
 /* The table was emptied: what was written so far is obsolete. */

@@ -2,8 +2,10 @@
 
 #include <assert.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/line.h"
+#include "base/mem.h"
 #include "node/node.h"
 
 void
@@ -32,13 +34,47 @@ node_is_leader(const struct node *n)
 	return core_role(n->core) == ROLE_LEADER;
 }
 
-void
-node_submit(struct node *n, struct node_job *j, void (*run)(struct job *job),
-	    void (*done)(struct job *job))
+struct node_job {
+	struct job job;
+	struct node *node;
+	enum rk_code (*run)(void *job, const char *dir, struct rk_error *err);
+	void (*done)(struct node *n, void *job, struct rk_error *err);
+	struct rk_error err;
+	max_align_t data[];
+};
+
+static void
+run_job(struct job *job)
 {
-	j->job = (struct job){.run = run, .done = done};
-	j->node = n;
-	j->dir = n->dir;
+	struct node_job *j = (struct node_job *)job;
+
+	/* The directory's name never changes, so this thread may read it. */
+	j->err.code = j->run(j->data, j->node->dir, &j->err);
+}
+
+static void
+done_job(struct job *job)
+{
+	struct node_job *j = (struct node_job *)job;
+
+	j->done(j->node, j->data, &j->err);
+	mem_free(j);
+}
+
+void
+node_submit(struct node *n,
+	    enum rk_code (*run)(void *job, const char *dir,
+				struct rk_error *err),
+	    void (*done)(struct node *n, void *job, struct rk_error *err),
+	    const void *job, size_t size)
+{
+	struct node_job *j = mem_alloc(1, sizeof *j + size);
+
+	*j = (struct node_job){.job = {.run = run_job, .done = done_job},
+			       .node = n,
+			       .run = run,
+			       .done = done};
+	memcpy(j->data, job, size);
 	janitor_submit(n->janitor, &j->job);
 }
 

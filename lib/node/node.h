@@ -325,16 +325,6 @@ struct schedule {
 	uint64_t background_ms;
 };
 
-/* A job for the janitor. Put this first in a struct with the job's own data;
- * see struct job. */
-struct node_job {
-	struct job job;
-	struct node *node; /* Only for `done`. */
-	const char *dir;
-	enum rk_code rc;
-	struct rk_error err;
-};
-
 struct node {
 	const struct node_duties *duties;
 	struct node_settings settings;
@@ -460,9 +450,14 @@ node_has_committed(const struct node *n)
 	       core_term(n->core);
 }
 
-/* Let the janitor call `run`; the reactor calls `done` afterwards. */
-void node_submit(struct node *n, struct node_job *j,
-		 void (*run)(struct job *job), void (*done)(struct job *job));
+/* Let the janitor call `run`, which must not use a struct node; `dir` is the
+ * data directory. The reactor calls `done` afterwards, with the result in
+ * err->code. Both get the same copy of `job`, which has `size` bytes. */
+void node_submit(struct node *n,
+		 enum rk_code (*run)(void *job, const char *dir,
+				     struct rk_error *err),
+		 void (*done)(struct node *n, void *job, struct rk_error *err),
+		 const void *job, size_t size);
 
 /* A background part has work that must not be deferred. */
 static inline void

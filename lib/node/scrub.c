@@ -52,9 +52,6 @@ struct scrub {
 };
 
 struct scrub_job {
-	struct job job;
-	struct node *node;
-	const char *dir;
 	uint64_t generation;
 	bool *is_lost; /* As in writeback.c. */
 	struct parts parts;
@@ -69,8 +66,6 @@ struct scrub_job {
 	uint8_t *own; /* If not: as for rebuild_new(). */
 	uint8_t *older;
 	uint64_t took_us;
-	enum rk_code rc; /* Of writing. */
-	struct rk_error err;
 };
 
 struct scrub *
@@ -105,35 +100,36 @@ is_first(const struct scrub_job *j)
 	       j->piece.from == j->parts.begin.offset;
 }
 
-static void
-write_text(struct scrub_job *j)
+static enum rk_code
+write_text(struct scrub_job *j, struct rk_error *err)
 {
 	size_t len = piece_bytes(j), at;
+	enum rk_code rc = RK_OK;
 	struct slice run;
 
-	for (at = 0; at < len && !j->rc; at += run.len + 1) {
+	for (at = 0; at < len && !rc; at += run.len + 1) {
 		run.data = j->text + at;
 		run.len = strnlen((const char *)run.data, len - at);
-		j->rc = history_mend(&j->parts, run, j->piece.from + at,
-				     &j->err);
+		rc = history_mend(&j->parts, run, j->piece.from + at, err);
 	}
 	/* Only this sync gets the error, not that of a snapshot. */
-	*j->is_lost |= j->rc == RK_FAILED;
+	*j->is_lost |= rc == RK_FAILED;
+	return rc;
 }
 
 /* An older snapshot has a file of its own if the newer one was received, or the
  * directory is a copy. */
 static void
-read_older(struct scrub_job *j)
+read_older(struct scrub_job *j, const char *dir)
 {
-	struct snapshot_header *headers;
+	struct snapshot_header *headers = NULL;
 	struct parts parts = {.count = 0};
 	uint8_t *copy = mem_alloc(piece_bytes(j), 1);
 	struct rk_error ignored;
-	size_t count = 0, i;
+	size_t count = 0;
 
-	if (!snapshot_list(j->dir, &headers, &count, &ignored) && count &&
-	    !snapshot_open(j->dir, &headers[count - 1], FILE_READ, &parts,
+	if (!snapshot_list(dir, &headers, &count, &ignored) && count &&
+	    !snapshot_open(dir, &headers[count - 1], FILE_READ, &parts,
 			   &ignored)) {
 		parts_salvage(&parts, copy, piece_bytes(j), j->piece.from);
 		if (memcmp(copy, j->own, piece_bytes(j)) != 0)
@@ -142,15 +138,13 @@ read_older(struct scrub_job *j)
 	if (!j->older)
 		mem_free(copy);
 	parts_close(&parts);
-	for (i = 0; i < count; i++)
-		snapshot_header_close(&headers[i]);
-	mem_free(headers);
+	snapshot_list_free(headers, count);
 }
 
 /* The piece fails its checksum: read what is left of it. The piece is intact if
  * only the checksum of the forgotten lines before it is wrong. */
 static void
-salvage(struct scrub_job *j)
+salvage(struct scrub_job *j, const char *dir)
 {
 	uint32_t before;
 
@@ -163,30 +157,29 @@ salvage(struct scrub_job *j)
 		j->piece.before = before;
 		j->is_intact = true;
 	} else {
-		read_older(j);
+		read_older(j, dir);
 	}
 }
 
-static void
-run_scrub(struct job *job)
+static enum rk_code
+run_scrub(void *job, const char *dir, struct rk_error *err)
 {
-	struct scrub_job *j = (struct scrub_job *)job;
+	struct scrub_job *j = job;
 	uint64_t start_us = clock_now_us();
 
-	if (j->text)
-		write_text(j);
-	if (j->rc)
-		return;
+	if (j->text && write_text(j, err))
+		return err->code;
 	/* All at once: a page that two pieces share would stay. */
 	history_drop(&j->parts, j->piece.from, j->unread);
 	j->is_intact = history_read_back(&j->parts, &j->piece, j->timed,
 					 j->drops, &j->times);
 	if (!j->is_intact && !j->text)
-		salvage(j);
+		salvage(j, dir);
 	if (j->is_intact && is_first(j) &&
 	    j->piece.before != j->parts.begin.crc32c)
-		snapshot_amend_all(j->dir, j->piece.from, j->piece.before);
+		snapshot_amend_all(dir, j->piece.from, j->piece.before);
 	j->took_us = clock_now_us() - start_us;
+	return RK_OK;
 }
 
 /* ---- pieces that could not be repaired ---- */
@@ -327,18 +320,17 @@ note_intact(struct node *n, const struct scrub_job *j)
 }
 
 static void
-done_scrub(struct job *job)
+done_scrub(struct node *n, void *job, struct rk_error *err)
 {
-	struct scrub_job *j = (struct scrub_job *)job;
-	struct node *n = j->node;
+	struct scrub_job *j = job;
 	struct scrub *s = n->scrub;
 
 	s->is_busy = s->writes = false;
 	if (n->ending.is_closing) {
 		; /* The result is not needed. */
-	} else if (j->rc == RK_FAILED) {
+	} else if (err->code == RK_FAILED) {
 		/* Another state machine may have the same file. */
-		node_fail(n, &j->err);
+		node_fail(n, err);
 	} else if (j->generation != s->generation ||
 		   is_forgotten(n, &j->piece)) {
 		/* The history was replaced, or cut at its beginning. */
@@ -347,7 +339,7 @@ done_scrub(struct job *job)
 		note_intact(n, j);
 	} else if (j->text) {
 		/* The disk is full, or has lost the write: retry later. */
-		s->lacks_space |= j->rc == RK_REJECTED;
+		s->lacks_space |= err->code == RK_REJECTED;
 		give_up(n);
 	} else {
 		history_doubt_times(machine_history(n->machine), &j->piece);
@@ -359,7 +351,6 @@ done_scrub(struct job *job)
 	mem_free(j->own);
 	mem_free(j->older);
 	parts_close(&j->parts);
-	mem_free(j);
 }
 
 /* Write `text`, unless it is NULL, and then read the piece. Takes ownership of
@@ -368,36 +359,26 @@ static bool
 submit(struct node *n, const struct piece *p, uint8_t *text)
 {
 	const struct history *h = machine_history(n->machine);
-	struct parts parts = {.count = 0};
 	struct scrub *s = n->scrub;
-	uint64_t unread = 0;
-	struct scrub_job *j;
+	struct scrub_job j = {.generation = s->generation,
+			      .is_lost = &n->writeback.is_lost,
+			      .piece = *p,
+			      .text = text};
 
 	if (history_is_unread(h) && p->from == history_beginning(h)->offset)
-		unread = history_to_read(h);
-	if (!history_copy_parts(h, p->from, unread > p->to ? unread : p->to,
-				&parts)) {
+		j.unread = history_to_read(h);
+	if (!history_copy_parts(h, p->from, j.unread > p->to ? j.unread : p->to,
+				&j.parts)) {
 		mem_free(text);
 		return false;
 	}
-	j = mem_alloc(1, sizeof *j);
-	j->job.run = run_scrub;
-	j->job.done = done_scrub;
-	j->node = n;
-	j->dir = n->dir;
-	j->generation = s->generation;
-	j->is_lost = &n->writeback.is_lost;
-	j->parts = parts;
-	j->piece = *p;
-	j->text = text;
-	j->unread = unread;
-	j->timed = history_has_times(h) ? 0 : history_written(h);
+	j.timed = history_has_times(h) ? 0 : history_written(h);
 	/* Not if it is only read for its times. */
-	j->drops = !j->timed || history_is_unread(h) || text;
-	find_lost(s, p->from, &j->is_retry);
+	j.drops = !j.timed || history_is_unread(h) || text;
+	find_lost(s, p->from, &j.is_retry);
 	s->is_busy = true;
 	s->writes = text != NULL;
-	janitor_submit(n->janitor, &j->job);
+	node_submit(n, run_scrub, done_scrub, &j, sizeof j);
 	return true;
 }
 

@@ -11,6 +11,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
@@ -294,12 +295,10 @@ space_tick(struct node *n)
 #define BETTER(limit) ((limit) + (limit) / 4)
 
 struct measure_job {
-	struct node_job job;
 	uint64_t log_bytes;
 	uint64_t history_bytes;
 	uint64_t free_bytes;
 	uint64_t disk_bytes;
-	bool is_known;
 };
 
 /* ---- how the data have grown ---- */
@@ -365,55 +364,42 @@ growth_lasts_ms(const struct growth *g, uint64_t free_bytes)
 
 /* ---- how full this member's disk is ---- */
 
-static uint64_t
-taken(const char *dir, const char *name)
+static enum rk_code
+run_measure(void *job, const char *dir, struct rk_error *err)
 {
-	char *path = file_path(dir, name);
-	uint64_t bytes = file_taken(path);
+	struct measure_job *m = job;
 
-	mem_free(path);
-	return bytes;
+	if (!file_space(dir, &m->free_bytes, &m->disk_bytes))
+		return error_set(err, RK_FAILED, "the free space is not known");
+	m->log_bytes = file_taken(path_join(dir, "log").text);
+	m->history_bytes = file_taken(path_join(dir, "machine").text) +
+			   file_taken(path_join(dir, "history").text);
+	return RK_OK;
 }
 
 static void
-run_measure(struct job *job)
+done_measure(struct node *n, void *job, struct rk_error *err)
 {
-	struct measure_job *l = (struct measure_job *)job;
-
-	l->is_known = file_space(l->job.dir, &l->free_bytes, &l->disk_bytes);
-	if (!l->is_known)
-		return;
-	l->log_bytes = taken(l->job.dir, "log");
-	l->history_bytes =
-		taken(l->job.dir, "machine") + taken(l->job.dir, "history");
-}
-
-static void
-done_measure(struct job *job)
-{
-	struct measure_job *l = (struct measure_job *)job;
-	struct node *n = l->job.node;
+	const struct measure_job *m = job;
 
 	n->fullness.is_busy = false;
-	n->fullness.is_known = l->is_known;
-	if (l->is_known && !n->ending.is_closing)
-		fullness_note(n, l->log_bytes, l->history_bytes, l->free_bytes,
-			      l->disk_bytes);
-	mem_free(l);
+	n->fullness.is_known = !err->code;
+	if (!err->code && !n->ending.is_closing)
+		fullness_note(n, m->log_bytes, m->history_bytes, m->free_bytes,
+			      m->disk_bytes);
 }
 
 void
 fullness_tick(struct node *n)
 {
 	struct fullness *f = &n->fullness;
-	struct measure_job *l;
+	struct measure_job m = {0};
 
 	if (f->is_busy || n->now_ms < f->next_ms)
 		return;
 	f->is_busy = true;
 	f->next_ms = n->now_ms + MEASURE_MS;
-	l = mem_alloc(1, sizeof *l);
-	node_submit(n, &l->job, run_measure, done_measure);
+	node_submit(n, run_measure, done_measure, &m, sizeof m);
 }
 
 static uint64_t

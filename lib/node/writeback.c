@@ -16,35 +16,34 @@
 #define JOB_BYTES (UINT64_C(64) << 20)
 
 struct writeback_job {
-	struct node_job job;
 	bool *is_lost;
 	struct parts parts;
 	uint64_t from;
 	uint64_t to;
 };
 
-static void
-run_writeback(struct job *job)
+static enum rk_code
+run_writeback(void *job, const char *dir, struct rk_error *err)
 {
-	struct writeback_job *w = (struct writeback_job *)job;
+	struct writeback_job *w = job;
+	enum rk_code rc = history_settle(&w->parts, w->from, w->to, err);
 
-	w->job.rc = history_settle(&w->parts, w->from, w->to, &w->job.err);
+	(void)dir;
 	/* The kernel has dropped the data that it could not write. */
-	if (w->job.rc)
+	if (rc)
 		*w->is_lost = true;
+	return rc;
 }
 
 static void
-done_writeback(struct job *job)
+done_writeback(struct node *n, void *job, struct rk_error *err)
 {
-	struct writeback_job *w = (struct writeback_job *)job;
-	struct node *n = w->job.node;
+	struct writeback_job *w = job;
 
 	n->writeback.is_busy = false;
-	if (w->job.rc && !n->ending.is_closing)
-		node_fail(n, &w->job.err);
+	if (err->code && !n->ending.is_closing)
+		node_fail(n, err);
 	parts_close(&w->parts);
-	mem_free(w);
 }
 
 enum rk_code
@@ -63,8 +62,7 @@ writeback_tick(struct node *n)
 	struct history *history = machine_history(n->machine);
 	uint64_t bytes = history_bytes(history) - history_held(history).len;
 	uint64_t begin = history_beginning(history)->offset;
-	struct parts parts = {.count = 0};
-	struct writeback_job *w;
+	struct writeback_job w = {.is_lost = &n->writeback.is_lost};
 
 	if (bytes < n->writeback.bytes)
 		n->writeback.bytes = bytes; /* The history was replaced. */
@@ -73,17 +71,14 @@ writeback_tick(struct node *n)
 	if (n->writeback.is_busy ||
 	    bytes < n->writeback.bytes + KERNEL_BYTES + PIECE_BYTES)
 		return;
-	if (!history_copy_parts(history, n->writeback.bytes, bytes, &parts))
+	if (!history_copy_parts(history, n->writeback.bytes, bytes, &w.parts))
 		/* Too many files are open: the next pass tries again. */
 		return;
-	w = mem_alloc(1, sizeof *w);
-	w->is_lost = &n->writeback.is_lost;
-	w->parts = parts;
-	w->from = n->writeback.bytes;
-	w->to = bytes - KERNEL_BYTES;
-	if (w->to - w->from > JOB_BYTES)
-		w->to = w->from + JOB_BYTES;
-	n->writeback.bytes = w->to;
+	w.from = n->writeback.bytes;
+	w.to = bytes - KERNEL_BYTES;
+	if (w.to - w.from > JOB_BYTES)
+		w.to = w.from + JOB_BYTES;
+	n->writeback.bytes = w.to;
 	n->writeback.is_busy = true;
-	node_submit(n, &w->job, run_writeback, done_writeback);
+	node_submit(n, run_writeback, done_writeback, &w, sizeof w);
 }

@@ -4,8 +4,8 @@
 #include <errno.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/error.h"
@@ -51,18 +51,14 @@ op_list_add(struct op_list *list, const struct log_op *ops, size_t count)
 static void
 report(struct writer *w, const struct writer_done *done)
 {
-	const uint64_t one = 1;
-	ssize_t n;
-
 	pthread_mutex_lock(&w->lock);
 	w->done = mem_grow(w->done, &w->done_cap, w->done_count + 1,
 			   sizeof *w->done);
 	w->done[w->done_count++] = *done;
 	pthread_mutex_unlock(&w->lock);
-	n = write(w->event_fd, &one, sizeof one);
-	/* Ignore errors: this only fails if the counter is at its highest
-	 * value, and then the other thread is woken anyway. */
-	(void)n;
+	/* This only fails if the counter is at its highest value, and then the
+	 * other thread is woken anyway. */
+	(void)eventfd_write(w->event_fd, 1);
 }
 
 /* Wait until another thread wakes this one; false after `ms`. */

@@ -319,36 +319,29 @@ erase_is_unfinished(const struct node *n, rk_index *since)
 
 /* ---- the other files ---- */
 
-struct erase_job {
-	struct node_job job;
-	enum erasing_stage stage;
-};
-
-static void
-run_remove(struct job *job)
+static enum rk_code
+run_remove(void *job, const char *dir, struct rk_error *err)
 {
-	struct erase_job *j = (struct erase_job *)job;
+	const enum erasing_stage *stage = job;
 
-	j->job.rc = j->stage == ERASING_FILES
-			    ? log_remove_old(j->job.dir, &j->job.err)
-			    : erasing_remove(j->job.dir, &j->job.err);
+	return *stage == ERASING_FILES ? log_remove_old(dir, err)
+				       : erasing_remove(dir, err);
 }
 
 static void
-done_remove(struct job *job)
+done_remove(struct node *n, void *job, struct rk_error *err)
 {
-	struct erase_job *j = (struct erase_job *)job;
-	struct node *n = j->job.node;
+	const enum erasing_stage *stage = job;
 	struct erasing *e = &n->erasing;
 
 	e->is_busy = false;
 	if (n->ending.is_closing) {
 		; /* The next startup resumes. */
-	} else if (j->job.rc) {
-		node_fail(n, &j->job.err);
-	} else if (e->stage != j->stage) {
+	} else if (err->code) {
+		node_fail(n, err);
+	} else if (e->stage != *stage) {
 		; /* More was erased meanwhile. */
-	} else if (j->stage == ERASING_FILES) {
+	} else if (*stage == ERASING_FILES) {
 		e->segment = 0;
 		e->stage = ERASING_SEGMENT;
 	} else {
@@ -357,17 +350,6 @@ done_remove(struct job *job)
 		trace_line(n->trace, TRACE_INFO,
 			   "no file has the erased data any more");
 	}
-	mem_free(j);
-}
-
-static void
-submit(struct node *n)
-{
-	struct erase_job *j = mem_alloc(1, sizeof *j);
-
-	j->stage = n->erasing.stage;
-	n->erasing.is_busy = true;
-	node_submit(n, &j->job, run_remove, done_remove);
 }
 
 /* All existing segments must be removed, even the newest: it may be a recycled
@@ -439,7 +421,9 @@ erase_tick(struct node *n)
 		break;
 	case ERASING_FILES:
 	case ERASING_NOTE:
-		submit(n);
+		e->is_busy = true;
+		node_submit(n, run_remove, done_remove, &e->stage,
+			    sizeof e->stage);
 		break;
 	case ERASING_SEGMENT:
 		leave_segment(n);

@@ -60,23 +60,21 @@ fetch_encode(struct bytes *out, const struct snapshot_header *h)
 /* ---- the list ---- */
 
 struct list_job {
-	struct node_job job;
 	struct inbound_request *request;
 	bool all; /* False: only the newest one. */
 	struct bytes body;
 	size_t count;
 };
 
-static void
-run_list(struct job *job)
+static enum rk_code
+run_list(void *job, const char *dir, struct rk_error *err)
 {
-	struct list_job *l = (struct list_job *)job;
-	struct snapshot_header *headers = NULL;
+	struct list_job *l = job;
+	struct snapshot_header *headers;
 	size_t i;
 
-	l->job.rc = snapshot_list(l->job.dir, &headers, &l->count, &l->job.err);
-	if (l->job.rc)
-		return;
+	if (snapshot_list(dir, &headers, &l->count, err))
+		return err->code;
 	if (l->all)
 		bytes_append_text(&l->body, "{\"snapshots\":[");
 	for (i = 0; i < l->count; i++) {
@@ -87,36 +85,33 @@ run_list(struct job *job)
 	}
 	bytes_append_text(&l->body, l->all ? "]}\n" : "\n");
 	snapshot_list_free(headers, l->count);
+	return RK_OK;
 }
 
 static void
-done_list(struct job *job)
+done_list(struct node *n, void *job, struct rk_error *err)
 {
-	struct list_job *l = (struct list_job *)job;
-	struct node *n = l->job.node;
+	struct list_job *l = job;
 
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
-	else if (l->job.rc)
+	else if (err->code)
 		reply_problem(n, l->request, PROBLEM_INTERNAL, NULL, "%s",
-			      l->job.err.text);
+			      err->text);
 	else if (!l->all && !l->count)
 		reply_problem(n, l->request, PROBLEM_NOT_FOUND, NULL,
 			      "there is no snapshot");
 	else
 		reply_send(n, l->request, 200, "application/json", &l->body);
 	bytes_close(&l->body);
-	mem_free(l);
 }
 
 void
 fetch_list(struct node *n, struct inbound_request *r, bool all)
 {
-	struct list_job *l = mem_alloc(1, sizeof *l);
+	struct list_job l = {.request = r, .all = all};
 
-	l->request = r;
-	l->all = all;
-	node_submit(n, &l->job, run_list, done_list);
+	node_submit(n, run_list, done_list, &l, sizeof l);
 }
 
 /* ---- one snapshot's bytes ---- */
@@ -160,29 +155,25 @@ close_fetch(void *user)
 }
 
 struct open_job {
-	struct node_job job;
 	struct inbound_request *request;
 	struct log_end last; /* index 0: the newest. */
 	struct snapshot_source *source;
 };
 
-static void
-run_open(struct job *job)
+static enum rk_code
+run_open(void *job, const char *dir, struct rk_error *err)
 {
-	struct open_job *o = (struct open_job *)job;
+	struct open_job *o = job;
 	struct snapshot_header h;
 	size_t skipped;
 
 	if (!o->last.index) {
-		o->job.rc = snapshot_newest(o->job.dir, false, &h, &skipped,
-					    &o->job.err);
-		if (o->job.rc)
-			return;
+		if (snapshot_newest(dir, false, &h, &skipped, err))
+			return err->code;
 		o->last = h.meta.last;
 		snapshot_header_close(&h);
 	}
-	o->job.rc = snapshot_source_open(o->job.dir, o->last, &o->source,
-					 &o->job.err);
+	return snapshot_source_open(dir, o->last, &o->source, err);
 }
 
 /* Send the snapshot from the requested offset. The stream takes o->source. */
@@ -242,39 +233,33 @@ serve(struct node *n, struct open_job *o)
 }
 
 static void
-done_open(struct job *job)
+done_open(struct node *n, void *job, struct rk_error *err)
 {
-	struct open_job *o = (struct open_job *)job;
-	struct node *n = o->job.node;
+	struct open_job *o = job;
 
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
-	else if (o->job.rc)
+	else if (err->code)
 		reply_problem(n, o->request,
-			      o->job.rc == RK_ABSENT ? PROBLEM_NOT_FOUND
+			      err->code == RK_ABSENT ? PROBLEM_NOT_FOUND
 						     : PROBLEM_INTERNAL,
-			      NULL, "%s", o->job.err.text);
+			      NULL, "%s", err->text);
 	else
 		serve(n, o);
 	snapshot_source_free(o->source);
-	mem_free(o);
 }
 
 void
 fetch_one(struct node *n, struct inbound_request *r, const char *id)
 {
-	struct log_end last = {0};
-	struct open_job *o;
+	struct open_job o = {.request = r};
 
 	if (strcmp(id, "latest") != 0 &&
-	    (!fetch_parse_id(id, &last) || !last.index)) {
+	    (!fetch_parse_id(id, &o.last) || !o.last.index)) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "GET /v1/snapshots lists them",
 			      "there is no snapshot %.80s", id);
 		return;
 	}
-	o = mem_alloc(1, sizeof *o);
-	o->request = r;
-	o->last = last;
-	node_submit(n, &o->job, run_open, done_open);
+	node_submit(n, run_open, done_open, &o, sizeof o);
 }

@@ -190,33 +190,33 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 /* ---- the last chunk ---- */
 
 struct finish_job {
-	struct node_job job;
 	struct snapshot_sink *sink;
 	/* The sink writes to the history, so nothing is applied meanwhile. */
 	bool in_history;
 	struct landmark landmark;
 	bool done; /* All pieces are verified. */
 	uint64_t elapsed_us;
-	struct snapshot_header header; /* Valid if done and rc is RK_OK. */
+	struct snapshot_header header; /* Valid if done without an error. */
 };
 
-static void
-run_finish(struct job *job)
+static enum rk_code
+run_finish(void *job, const char *dir, struct rk_error *err)
 {
-	struct finish_job *f = (struct finish_job *)job;
+	struct finish_job *f = job;
 	uint64_t start_us = clock_now_us();
+	enum rk_code rc = snapshot_sink_check(f->sink, &f->done, err);
 
-	f->job.rc = snapshot_sink_check(f->sink, &f->done, &f->job.err);
-	if (!f->job.rc && f->done && landmark_is_missing(&f->landmark, f->sink))
-		f->job.rc = error_set(
-			&f->job.err, RK_DENIED,
+	(void)dir;
+	f->elapsed_us = clock_now_us() - start_us;
+	if (rc || !f->done)
+		return rc;
+	if (landmark_is_missing(&f->landmark, f->sink))
+		return error_set(
+			err, RK_DENIED,
 			"the snapshot lacks entry %" PRIu64
 			", which is committed here: it belongs to another log",
 			f->landmark.at.index);
-	if (!f->job.rc && f->done)
-		f->job.rc =
-			snapshot_sink_finish(f->sink, &f->header, &f->job.err);
-	f->elapsed_us = clock_now_us() - start_us;
+	return snapshot_sink_finish(f->sink, &f->header, err);
 }
 
 /* Take the pending reply out of `i`. */
@@ -248,16 +248,15 @@ received(struct node *n, struct snapshot_header *h)
 }
 
 static void
-done_finish(struct job *job)
+done_finish(struct node *n, void *job, struct rk_error *err)
 {
-	struct finish_job *f = (struct finish_job *)job;
-	struct node *n = f->job.node;
+	struct finish_job *f = job;
 	struct installs *i = n->installs;
 	uint64_t pause_ms;
 
 	assert(i->finishing);
 	assert(i->sink == f->sink);
-	if (!f->job.rc && !f->done) {
+	if (!err->code && !f->done) {
 		/* In the history, these are the bytes not read since
 		 * startup. */
 		pause_ms =
@@ -265,7 +264,6 @@ done_finish(struct job *job)
 		if (pause_ms > PAUSE_MAX_MS)
 			pause_ms = PAUSE_MAX_MS;
 		i->check_ms = n->now_ms + pause_ms;
-		mem_free(f);
 		return;
 	}
 	i->finishing = false;
@@ -273,12 +271,11 @@ done_finish(struct job *job)
 	if (f->in_history)
 		n->apply.is_paused = false;
 	snapshot_sink_free(f->sink);
-	if (!n->ending.is_closing && f->job.rc)
-		fail(n, take_reply(i), &f->job.err);
+	if (!n->ending.is_closing && err->code)
+		fail(n, take_reply(i), err);
 	else if (!n->ending.is_closing)
 		received(n, &f->header);
 	snapshot_header_close(&f->header);
-	mem_free(f);
 }
 
 /* Have the janitor verify the next piece, and finish the snapshot after the
@@ -287,13 +284,12 @@ static void
 check_some(struct node *n)
 {
 	struct installs *i = n->installs;
-	struct finish_job *f = mem_alloc(1, sizeof *f);
+	struct finish_job f = {.sink = i->sink,
+			       .in_history = snapshot_sink_is_history(i->sink),
+			       .landmark = i->landmark};
 
-	f->sink = i->sink;
-	f->in_history = snapshot_sink_is_history(i->sink);
-	f->landmark = i->landmark;
 	i->check_ms = 0;
-	node_submit(n, &f->job, run_finish, done_finish);
+	node_submit(n, run_finish, done_finish, &f, sizeof f);
 }
 
 /* ---- chunks ---- */
@@ -446,40 +442,40 @@ install_chunk(struct node *n, const struct message *m,
 /* ---- the switch ---- */
 
 struct switch_job {
-	struct node_job job;
 	struct snapshot_header header;
 	rk_index least;  /* Older snapshots contain erased data. */
 	uint64_t in_use; /* The old history is read from this byte on. */
 	struct machine *machine; /* NULL after a failure. */
 };
 
-static void
-run_switch(struct job *job)
+static enum rk_code
+run_switch(void *job, const char *dir, struct rk_error *err)
 {
-	struct switch_job *s = (struct switch_job *)job;
+	struct switch_job *s = job;
 	struct sums sums = {.bytes = 0};
 	struct rk_error ignored;
+	enum rk_code rc;
 	bool has_sums;
 
-	snapshot_sums_load(s->job.dir, &sums);
+	snapshot_sums_load(dir, &sums);
 	has_sums = snapshot_has_sums(&s->header, &sums) &&
 		   sums.begin.offset == s->header.begin.offset;
-	s->job.rc = machine_from_snapshot(s->job.dir, &s->header,
-					  has_sums ? &sums : NULL, &s->machine,
-					  &s->job.err);
+	rc = machine_from_snapshot(dir, &s->header, has_sums ? &sums : NULL,
+				   &s->machine, err);
 	sums_close(&sums);
-	if (s->job.rc)
-		return;
+	if (rc)
+		return rc;
 	if (!has_sums)
-		machine_save_sums(s->job.dir, &s->header, s->machine);
-	snapshot_copy_header(s->job.dir, &s->header);
+		machine_save_sums(dir, &s->header, s->machine);
+	snapshot_copy_header(dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */
-	if (!snapshot_prune(s->job.dir, SNAPSHOTS_KEPT, s->least, s->in_use,
+	if (!snapshot_prune(dir, SNAPSHOTS_KEPT, s->least, s->in_use,
 			    &ignored) &&
 	    s->header.begin.offset > s->in_use)
-		(void)!history_files_drop(s->job.dir, s->header.begin.offset,
+		(void)!history_files_drop(dir, s->header.begin.offset,
 					  &ignored);
+	return RK_OK;
 }
 
 /* Replace the old state machine with the new one. Nothing was applied to either
@@ -505,25 +501,23 @@ swap_machine(struct node *n, struct switch_job *s)
 }
 
 static void
-done_switch(struct job *job)
+done_switch(struct node *n, void *job, struct rk_error *err)
 {
-	struct switch_job *s = (struct switch_job *)job;
-	struct node *n = s->job.node;
+	struct switch_job *s = job;
 
 	/* The janitor works in order, so only the last switch counts. */
 	if (--n->installs->switches || n->ending.is_closing) {
 		machine_free(s->machine);
-	} else if (s->job.rc) {
+	} else if (err->code) {
 		/* The log is already emptied, so this member cannot continue.
 		 * The next startup retries the snapshot or uses an older one,
 		 * and gets a new one from the leader. */
-		error_wrap(&s->job.err, "install a snapshot");
-		node_fail(n, &s->job.err);
+		error_wrap(err, "install a snapshot");
+		node_fail(n, err);
 	} else {
 		swap_machine(n, s);
 	}
 	snapshot_header_close(&s->header);
-	mem_free(s);
 }
 
 /* Take the members' addresses from the snapshot. */
@@ -546,7 +540,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	       struct snapshot_header *header)
 {
 	struct installs *i = n->installs;
-	struct switch_job *s = mem_alloc(1, sizeof *s);
+	struct switch_job s = {.machine = NULL};
 
 	/* The core installs only a snapshot that was reported to it. */
 	assert(header);
@@ -559,15 +553,15 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 		snapshot_compact(n, install->meta.last);
 	take_addresses(n, header);
 	erase_install(n, header);
-	erase_is_unfinished(n, &s->least);
+	erase_is_unfinished(n, &s.least);
 	i->reply.as.snapshot_reply.installed = true;
 	i->reply.as.snapshot_reply.match = install->meta.last;
 	i->reply_seq = install->seq;
-	s->in_use = history_beginning(machine_history(n->machine))->offset;
+	s.in_use = history_beginning(machine_history(n->machine))->offset;
 	i->switches++;
-	s->header = *header;
+	s.header = *header;
 	*header = (struct snapshot_header){0}; /* Now `s` owns it. */
-	node_submit(n, &s->job, run_switch, done_switch);
+	node_submit(n, run_switch, done_switch, &s, sizeof s);
 }
 
 void

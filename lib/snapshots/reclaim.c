@@ -33,7 +33,6 @@
 /* ---- the reserve ---- */
 
 struct reserve_job {
-	struct node_job job;
 	uint64_t step;
 	uint64_t wanted;
 	uint64_t bytes; /* Reserved so far. */
@@ -67,51 +66,46 @@ wanted_bytes(const struct node *n)
 }
 
 /* Reserve in steps, to get at least a part if space is short. */
-static void
-run_reserve(struct job *job)
+static enum rk_code
+run_reserve(void *job, const char *dir, struct rk_error *err)
 {
-	struct reserve_job *j = (struct reserve_job *)job;
-	struct rk_error ignored;
+	struct reserve_job *j = job;
 	uint64_t size = 0;
 	int fd;
 
-	if (file_open(path_join(j->job.dir, RESERVE).text, FILE_CREATE, &fd,
-		      &ignored))
-		return;
-	while (j->bytes < j->wanted && !file_size(fd, &size, &ignored) &&
+	if (file_open(path_join(dir, RESERVE).text, FILE_CREATE, &fd, err))
+		return err->code;
+	while (j->bytes < j->wanted && !file_size(fd, &size, err) &&
 	       !log_set_aside(fd, size > j->bytes ? size : j->bytes,
-			      j->bytes + j->step, &ignored))
+			      j->bytes + j->step, err))
 		j->bytes += j->step;
 	file_close(fd);
+	return j->bytes < j->wanted ? err->code : RK_OK;
 }
 
 static void
-done_reserve(struct job *job)
+done_reserve(struct node *n, void *job, struct rk_error *err)
 {
-	struct reserve_job *j = (struct reserve_job *)job;
-	struct reclaiming *r = &j->job.node->reclaim;
+	const struct reserve_job *j = job;
 
-	r->is_busy = false;
-	r->reserved = j->bytes;
-	if (j->bytes < j->wanted)
-		r->refill_ms = j->job.node->now_ms + REFILL_MS;
-	mem_free(j);
+	n->reclaim.is_busy = false;
+	n->reclaim.reserved = j->bytes;
+	if (err->code)
+		n->reclaim.refill_ms = n->now_ms + REFILL_MS;
 }
 
 static void
 refill(struct node *n)
 {
 	struct reclaiming *r = &n->reclaim;
-	struct reserve_job *j;
+	struct reserve_job j;
 
 	if (r->is_busy || n->now_ms < r->refill_ms ||
 	    r->reserved >= wanted_bytes(n))
 		return;
 	r->is_busy = true;
-	j = mem_alloc(1, sizeof *j);
-	j->step = step_bytes(n);
-	j->wanted = wanted_bytes(n);
-	node_submit(n, &j->job, run_reserve, done_reserve);
+	j = (struct reserve_job){step_bytes(n), wanted_bytes(n), 0};
+	node_submit(n, run_reserve, done_reserve, &j, sizeof j);
 }
 
 void
@@ -184,12 +178,12 @@ reclaim_taken(struct node *n, const struct snapshot_header *h,
 	struct reclaiming *r = &n->reclaim;
 
 	r->header_bytes = h->addresses.len + h->sessions.len + h->erased.len;
-	if (!err)
+	if (!err->code)
 		r->is_behind = h->begin.index <
 			       history_first(machine_history(n->machine));
 	if (!reclaim_needs_snapshot(n))
 		return;
-	if (err) {
+	if (err->code) {
 		r->retry_ms = n->now_ms + (r->is_tight ? RETRY_MS : 0);
 		if (err->code == RK_REJECTED)
 			space_note(n, &r->is_tight, true, err->text);

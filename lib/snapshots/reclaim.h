@@ -23,8 +23,8 @@ bool reclaim_repeats_snapshot(const struct node *n);
 /* Call this before anything is written for a snapshot. */
 void reclaim_make_room(struct node *n);
 
-/* The snapshot `h` was taken and older files were pruned; or, if `err` is not
- * NULL, that failed. */
+/* The snapshot `h` was taken and older files were pruned; or, unless err->code
+ * is RK_OK, that failed. */
 void reclaim_taken(struct node *n, const struct snapshot_header *h,
 		   const struct rk_error *err);
 

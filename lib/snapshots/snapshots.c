@@ -125,7 +125,6 @@ snapshot_next_part(struct node *n)
 /* ---- taking a snapshot ---- */
 
 struct take_job {
-	struct node_job job;
 	struct snapshot_header header;
 	struct parts parts;  /* The files that are not synced yet. */
 	const bool *is_lost; /* Some of the history could not be written. */
@@ -136,48 +135,49 @@ struct take_job {
 	struct inbound_request **requests;
 	size_t request_count;
 	bool synced;
-	enum rk_code prune_rc;
-	struct rk_error prune_err;
+	struct rk_error flush_err; /* The history was not written; or RK_OK. */
+	struct rk_error prune_err; /* Older files remain; or RK_OK. */
 };
 
-static void
-run_take(struct job *job)
+static enum rk_code
+run_take(void *job, const char *dir, struct rk_error *err)
 {
-	struct take_job *t = (struct take_job *)job;
+	struct take_job *t = job;
 	struct rk_error ignored;
 
-	if (t->job.rc) /* The disk was too full to write the history. */
-		return;
-	t->job.rc = writeback_finish(t->is_lost, &t->parts, t->synced_before,
-				     &t->job.err);
-	if (t->job.rc)
-		return;
+	*err = t->flush_err;
+	if (err->code)
+		return err->code;
+	if (writeback_finish(t->is_lost, &t->parts, t->synced_before, err))
+		return err->code;
 	t->synced = true;
 	/* Save the checksums first: they are valid for the previous snapshot,
 	 * too. Without them the next startup reads the history. */
-	(void)!snapshot_sums_save(t->job.dir, &t->sums, &ignored);
-	t->job.rc = snapshot_take(t->job.dir, NULL, &t->header, &t->job.err);
-	if (!t->job.rc && !t->keeps_all)
-		t->prune_rc =
-			snapshot_prune(t->job.dir, SNAPSHOTS_KEPT, t->least,
+	(void)!snapshot_sums_save(dir, &t->sums, &ignored);
+	if (snapshot_take(dir, NULL, &t->header, err))
+		return err->code;
+	if (!t->keeps_all)
+		t->prune_err.code =
+			snapshot_prune(dir, SNAPSHOTS_KEPT, t->least,
 				       t->header.begin.offset, &t->prune_err);
-	if (!t->job.rc)
-		snapshot_copy_header(t->job.dir, &t->header);
+	snapshot_copy_header(dir, &t->header);
+	return RK_OK;
 }
 
 static void
-answer(struct node *n, const struct take_job *t, struct inbound_request *r)
+answer(struct node *n, struct inbound_request *r,
+       const struct snapshot_header *h, const struct rk_error *err)
 {
 	struct bytes body = {0};
 
-	if (t->job.rc) {
+	if (err->code) {
 		reply_problem(n, r,
-			      t->job.rc == RK_REJECTED ? PROBLEM_DISK_FULL
+			      err->code == RK_REJECTED ? PROBLEM_DISK_FULL
 						       : PROBLEM_INTERNAL,
-			      NULL, "%s", t->job.err.text);
+			      NULL, "%s", err->text);
 		return;
 	}
-	fetch_encode(&body, &t->header);
+	fetch_encode(&body, h);
 	bytes_append_char(&body, '\n');
 	reply_send(n, r, 200, "application/json", &body);
 }
@@ -192,42 +192,36 @@ note_taken(struct node *n, const struct take_job *t)
 	trace_line(n->trace, TRACE_INFO,
 		   "took a snapshot at %" PRIu64 ", %" PRIu64 " bytes",
 		   t->header.meta.last.index, t->header.bytes);
-	if (t->prune_rc)
+	if (t->prune_err.code)
 		trace_line(n->trace, TRACE_WARNING, "%s", t->prune_err.text);
 	/* The core ignores it if a newer snapshot was installed meanwhile. */
 	node_step(n, &ev, NULL);
 }
 
 static void
-done_take(struct job *job)
+done_take(struct node *n, void *job, struct rk_error *err)
 {
-	struct take_job *t = (struct take_job *)job;
-	struct node *n = t->job.node;
+	struct take_job *t = job;
 	size_t i;
 
 	n->snapshots->taking = false;
 	if (!n->ending.is_closing) {
 		/* A sync failed. The kernel may have dropped the data, and a
 		 * later sync would report success: this member must exit. */
-		if (!t->synced && t->job.rc != RK_REJECTED)
-			node_fail(n, &t->job.err);
-		else if (!t->job.rc)
+		if (!t->synced && err->code != RK_REJECTED)
+			node_fail(n, err);
+		else if (!err->code)
 			note_taken(n, t);
 		else if (!n->reclaim.is_tight) /* Else it is retried often. */
-			trace_line(n->trace, TRACE_ERROR, "%s",
-				   t->job.err.text);
-		reclaim_taken(n, &t->header,
-			      t->job.rc     ? &t->job.err
-			      : t->prune_rc ? &t->prune_err
-					    : NULL);
+			trace_line(n->trace, TRACE_ERROR, "%s", err->text);
+		reclaim_taken(n, &t->header, err->code ? err : &t->prune_err);
 		for (i = 0; i < t->request_count; i++)
-			answer(n, t, t->requests[i]);
+			answer(n, t->requests[i], &t->header, err);
 	}
 	snapshot_header_close(&t->header);
 	sums_close(&t->sums);
 	parts_close(&t->parts);
 	mem_free(t->requests);
-	mem_free(t);
 }
 
 static void
@@ -316,39 +310,35 @@ take(struct node *n)
 {
 	struct history *history = machine_history(n->machine);
 	struct snapshots *s = n->snapshots;
-	struct parts parts = {.count = 0};
-	struct take_job *t;
+	struct take_job t = {.header = s->due,
+			     .is_lost = &n->writeback.is_lost,
+			     .synced_before = s->synced};
 
-	if (!history_copy_parts(history, s->synced, UINT64_MAX, &parts))
+	if (!history_copy_parts(history, s->synced, UINT64_MAX, &t.parts))
 		return; /* Too many files are open: retry later. */
-	t = mem_alloc(1, sizeof *t);
-	t->parts = parts;
-	t->is_lost = &n->writeback.is_lost;
-	t->header = s->due;
 	reclaim_make_room(n);
-	t->job.rc = history_flush(history, &t->job.err);
-	if (!t->job.rc && t->header.begin.index > 1)
-		t->job.rc = split(n, &t->job.err);
-	t->synced_before = s->synced;
+	t.flush_err.code = history_flush(history, &t.flush_err);
+	if (!t.flush_err.code && t.header.begin.index > 1)
+		t.flush_err.code = split(n, &t.flush_err);
 	history_sums(history, snapshot_end(&s->due),
-		     snapshot_end_crc32c(&s->due), &t->sums);
-	t->keeps_all = history_is_unread(history) || scrub_lacks_space(n);
-	erase_is_unfinished(n, &t->least);
+		     snapshot_end_crc32c(&s->due), &t.sums);
+	t.keeps_all = history_is_unread(history) || scrub_lacks_space(n);
+	erase_is_unfinished(n, &t.least);
 	/* If another snapshot is wanted, the requests wait for that one. */
 	if (!s->wanted) {
-		t->requests = s->waiting;
-		t->request_count = s->waiting_count;
+		t.requests = s->waiting;
+		t.request_count = s->waiting_count;
 		s->waiting = NULL;
 		s->waiting_count = s->waiting_cap = 0;
 		s->urgent = false;
 	}
 	/* The job either syncs these bytes or stops the member. */
-	if (!t->job.rc)
+	if (!t.flush_err.code)
 		s->synced = snapshot_end(&s->due);
 	s->due = (struct snapshot_header){0};
 	s->taking = true;
 	install_forget(n);
-	node_submit(n, &t->job, run_take, done_take);
+	node_submit(n, run_take, done_take, &t, sizeof t);
 }
 
 void
@@ -396,7 +386,6 @@ snapshot_renew(struct node *n)
 /* ---- compaction ---- */
 
 struct discard_job {
-	struct node_job job;
 	char **files; /* Oldest first. */
 	size_t count;
 	size_t removed; /* How many of them are removed. */
@@ -405,29 +394,25 @@ struct discard_job {
 
 /* Remove the files in order, each only after the previous one is durably gone:
  * a gap between two files makes the log corrupt. */
-static void
-run_discard(struct job *job)
+static enum rk_code
+run_discard(void *job, const char *dir, struct rk_error *err)
 {
-	struct discard_job *d = (struct discard_job *)job;
+	struct discard_job *d = job;
 
-	while (d->removed < d->count && !d->job.rc) {
-		d->job.rc =
-			d->removes
-				? log_remove(d->job.dir, d->files[d->removed],
-					     &d->job.err)
-				: log_discard(d->job.dir, d->files[d->removed],
-					      &d->job.err);
-		d->removed += !d->job.rc;
+	for (; d->removed < d->count; d->removed++) {
+		if (d->removes ? log_remove(dir, d->files[d->removed], err)
+			       : log_discard(dir, d->files[d->removed], err))
+			return err->code;
 	}
+	return RK_OK;
 }
 
 static void discard(struct node *n);
 
 static void
-done_discard(struct job *job)
+done_discard(struct node *n, void *job, struct rk_error *err)
 {
-	struct discard_job *d = (struct discard_job *)job;
-	struct node *n = d->job.node;
+	struct discard_job *d = job;
 	struct snapshots *s = n->snapshots;
 	size_t i;
 
@@ -440,14 +425,13 @@ done_discard(struct job *job)
 	/* After a failed sync it is not known whether the name is gone, and a
 	 * sync must never be retried, so this member exits. After other errors,
 	 * such as a full disk, the next compaction retries. */
-	if (d->job.rc == RK_FAILED && !n->ending.is_closing)
-		node_fail(n, &d->job.err);
-	else if (d->job.rc)
-		trace_line(n->trace, TRACE_WARNING, "%s", d->job.err.text);
+	if (err->code == RK_FAILED && !n->ending.is_closing)
+		node_fail(n, err);
+	else if (err->code)
+		trace_line(n->trace, TRACE_WARNING, "%s", err->text);
 	else if (!n->ending.is_closing)
 		discard(n);
 	mem_free(d->files);
-	mem_free(d);
 }
 
 /* Start only one job at a time, so that no file is removed after the removal of
@@ -456,17 +440,15 @@ static void
 discard(struct node *n)
 {
 	struct snapshots *s = n->snapshots;
-	struct discard_job *d;
+	struct discard_job d = {.count = s->obsolete_count};
 	rk_index ignored;
 
 	if (s->discarding || !s->obsolete_count)
 		return;
 	s->discarding = true;
-	d = mem_alloc(1, sizeof *d);
-	d->count = s->obsolete_count;
-	d->removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
-	d->files = mem_dup(s->obsolete, d->count * sizeof *d->files);
-	node_submit(n, &d->job, run_discard, done_discard);
+	d.removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
+	d.files = mem_dup(s->obsolete, d.count * sizeof *d.files);
+	node_submit(n, run_discard, done_discard, &d, sizeof d);
 }
 
 void

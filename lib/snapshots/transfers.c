@@ -95,52 +95,46 @@ static const bool may_become[4][4] = {
 /* ---- the open file of a snapshot, which all its transfers share ---- */
 
 struct share {
-	struct node_job job;
 	struct share *next;
 	struct log_end last;
 	size_t users;
 	bool is_stale; /* Stale: not for new transfers. */
-	/* The janitor is opening it; `source` and job.rc are not valid yet. */
+	/* The janitor is opening it; `source` is not valid yet. */
 	bool opening;
-	struct snapshot_source *source; /* NULL after a failure. */
+	struct snapshot_source *source; /* NULL after a failure... */
+	struct rk_error err;            /* ...which is this one. */
 };
 
 static void
-share_free(struct share *s)
+drop_unused(struct transfers *all, struct share *s)
 {
-	snapshot_source_free(s->source);
-	mem_free(s);
-}
-
-static void
-drop_unused(struct share *s)
-{
-	struct share **at = &s->job.node->transfers->shares;
+	struct share **at = &all->shares;
 
 	if (s->users || s->opening)
 		return;
 	while (*at != s)
 		at = &(*at)->next;
 	*at = s->next;
-	share_free(s);
+	snapshot_source_free(s->source);
+	mem_free(s);
+}
+
+static enum rk_code
+run_open(void *job, const char *dir, struct rk_error *err)
+{
+	struct share *s = *(struct share **)job;
+
+	return snapshot_source_open(dir, s->last, &s->source, err);
 }
 
 static void
-run_open(struct job *job)
+done_open(struct node *n, void *job, struct rk_error *err)
 {
-	struct share *s = (struct share *)job;
-
-	s->job.rc = snapshot_source_open(s->job.dir, s->last, &s->source,
-					 &s->job.err);
-}
-
-static void
-done_open(struct job *job)
-{
-	struct share *s = (struct share *)job;
+	struct share *s = *(struct share **)job;
 
 	s->opening = false;
-	drop_unused(s);
+	s->err = *err;
+	drop_unused(n->transfers, s);
 }
 
 /* Use the snapshot that ends at `last`. If it is not open, the janitor opens
@@ -153,7 +147,7 @@ share_use(struct node *n, struct log_end last)
 
 	for (s = *list; s; s = s->next) {
 		if (s->last.index == last.index && s->last.term == last.term &&
-		    !s->job.rc && !s->is_stale) {
+		    !s->err.code && !s->is_stale) {
 			s->users++;
 			return s;
 		}
@@ -162,7 +156,7 @@ share_use(struct node *n, struct log_end last)
 	*s = (struct share){
 		.next = *list, .last = last, .users = 1, .opening = true};
 	*list = s;
-	node_submit(n, &s->job, run_open, done_open);
+	node_submit(n, run_open, done_open, &s, sizeof(struct share *));
 	return s;
 }
 
@@ -207,21 +201,30 @@ transfers_open(struct node *n)
 	prng_init(&n->transfers->jitter, prng_entropy());
 }
 
+/* Free transfer `i`, and cancel its request. */
+static void
+end(struct transfers *all, size_t i)
+{
+	struct transfer *t = all->items[i];
+
+	all->items[i] = all->items[--all->count];
+	if (t->call)
+		outbound_cancel(t->call);
+	t->share->users--;
+	drop_unused(all, t->share);
+	mem_free(t);
+}
+
 void
 transfers_close(struct node *n)
 {
-	struct transfers *t = n->transfers;
-	struct share *s;
+	struct transfers *all = n->transfers;
 
-	while (t->count)
-		mem_free(t->items[--t->count]);
-	/* The janitor has stopped, so none is being opened. */
-	while ((s = t->shares)) {
-		t->shares = s->next;
-		share_free(s);
-	}
-	mem_free(t->items);
-	mem_free(t);
+	/* The janitor has stopped, so each share goes with its last user. */
+	while (all->count)
+		end(all, 0);
+	mem_free(all->items);
+	mem_free(all);
 }
 
 /* ---- chunks ---- */
@@ -476,28 +479,14 @@ static void
 advance(struct node *n, struct transfer *t)
 {
 	if (t->state == TRANSFER_OPENING && !t->share->opening) {
-		if (t->share->job.rc)
+		if (t->share->err.code)
 			trace_line(n->trace, TRACE_ERROR, "%s",
-				   t->share->job.err.text);
+				   t->share->err.text);
 		become(t,
-		       t->share->job.rc ? TRANSFER_FAILED : TRANSFER_SENDING);
+		       t->share->err.code ? TRANSFER_FAILED : TRANSFER_SENDING);
 	}
 	if (t->state == TRANSFER_SENDING && !t->call && t->next_ms <= n->now_ms)
 		send_chunk(n, t);
-}
-
-/* Free transfer `i`, and cancel its request. */
-static void
-end(struct transfers *all, size_t i)
-{
-	struct transfer *t = all->items[i];
-
-	all->items[i] = all->items[--all->count];
-	if (t->call)
-		outbound_cancel(t->call);
-	t->share->users--;
-	drop_unused(t->share);
-	mem_free(t);
 }
 
 void
@@ -542,8 +531,7 @@ transfers_deadline_ms(const struct node *n)
 		ms = n->now_ms;
 		if (t->state == TRANSFER_SENDING && t->next_ms > ms)
 			ms = t->next_ms;
-		if (!deadline_ms || ms < deadline_ms)
-			deadline_ms = ms;
+		deadline_ms = deadline_min(deadline_ms, ms);
 	}
 	return deadline_ms;
 }
