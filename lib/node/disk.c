@@ -86,9 +86,9 @@ append_own(struct node *n, const struct effect_persist *p, struct slice data)
 	line_encode(&line, &entry);
 	size = (uint32_t)line.len;
 	chunk = tail_append(&n->tail,
-			    &(struct tail_lines){.first = p->append_from,
+			    &(struct step_lines){.first = p->append_from,
 						 .count = 1,
-						 .data = line.data,
+						 .lines = line.data,
 						 .sizes = &size});
 	bytes_close(&line);
 	return chunk;
@@ -96,25 +96,17 @@ append_own(struct node *n, const struct effect_persist *p, struct slice data)
 
 static struct chunk *
 append_given(struct node *n, const struct effect_persist *p,
-	     const struct step_lines *given)
+	     struct step_lines given)
 {
-	const uint8_t *lines = given->lines;
-	uint64_t skip = p->append_from - given->first;
-	uint64_t i;
-
-	assert(p->append_from >= given->first);
-	assert(p->append_to <= given->first + given->count);
-	/* The first lines are in the log already: append only the new ones. */
-	for (i = 0; i < skip; i++)
-		lines += given->sizes[i];
-	return tail_append(
-		&n->tail,
-		&(struct tail_lines){.first = p->append_from,
-				     .count = p->append_to - p->append_from,
-				     .data = lines,
-				     .sizes = given->sizes + skip,
-				     .payload = skip == 0 ? given->payload
-							  : NULL});
+	assert(p->append_from >= given.first);
+	assert(p->append_to <= given.first + given.count);
+	/* The first lines are in the log already: copy only the new ones. */
+	for (; given.first < p->append_from; given.first++) {
+		given.lines += *given.sizes++;
+		given.payload = NULL;
+	}
+	given.count = p->append_to - p->append_from;
+	return tail_append(&n->tail, &given);
 }
 
 void
@@ -136,7 +128,7 @@ disk_persist(struct node *n, const struct effect_persist *p,
 		return;
 	if (p->append_type == RK_ENTRY_DATA) {
 		assert(given);
-		chunk = append_given(n, p, given);
+		chunk = append_given(n, p, *given);
 	} else {
 		chunk = append_own(n, p, own);
 		op->changes_members = p->append_type == RK_ENTRY_CONFIGURATION;
@@ -259,15 +251,6 @@ want_segment(struct node *n, enum log_blocks blocks)
 	node_submit(n, run_segment, done_segment, &s, sizeof s);
 }
 
-static void
-disk_failed(struct node *n, const struct rk_error *err)
-{
-	struct event ev = {.type = EVENT_PERSIST_FAILED};
-
-	node_step(n, &ev, NULL);
-	node_fail(n, err);
-}
-
 /* The last entry up to `safe` that is on disk, so that its line may leave
  * memory. A leader may commit and apply entries that are not on its own disk
  * yet. */
@@ -318,7 +301,10 @@ disk_collect(struct node *n)
 		log_map_note(n->map, &done.placement);
 		log_placement_close(&done.placement);
 		if (done.rc && done.rc != RK_REJECTED) {
-			disk_failed(n, &done.err);
+			node_step(n,
+				  &(struct event){.type = EVENT_PERSIST_FAILED},
+				  NULL);
+			node_fail(n, &done.err);
 			return;
 		}
 		n->disk.room = done.rc ? 0 : done.room;

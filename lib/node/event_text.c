@@ -1,6 +1,7 @@
 /* event_text.c - the events of a core as lines of JSON. */
 
 #include <assert.h>
+#include <string.h>
 
 #include "base/json.h"
 #include "base/mem.h"
@@ -181,43 +182,6 @@ message(struct bytes *out, const struct message *m)
 /* ---- events ---- */
 
 static void
-propose(struct bytes *out, const struct event_propose *ev)
-{
-	json_put_u64(out, "token", ev->token);
-	sizes(out, ev->sizes, ev->count);
-}
-
-static void
-configure(struct bytes *out, const struct event_configure *ev)
-{
-	json_put_u64(out, "token", ev->token);
-	ids(out, "voters", &ev->voters);
-	ids(out, "learners", &ev->learners);
-	if (ev->always)
-		json_put_bool(out, "always", true);
-}
-
-static void
-snapshot_sent(struct bytes *out, const struct event_snapshot_sent *ev)
-{
-	json_put_u64(out, "peer", ev->peer);
-	json_put_u64(out, "stream", ev->stream);
-	json_put_u64(out, "request", ev->request);
-	json_put_word(out, "outcome",
-		      ev->outcome == SNAPSHOT_INSTALLED ? "installed"
-							: "failed");
-	end_object(out, "match", ev->match);
-}
-
-static void
-unreachable(struct bytes *out, const struct event_peer_unreachable *ev)
-{
-	json_put_u64(out, "peer", ev->peer);
-	json_put_u64(out, "stream", ev->stream);
-	json_put_u64(out, "request", ev->request);
-}
-
-static void
 fields(struct bytes *out, const struct event *ev)
 {
 	switch (ev->type) {
@@ -229,10 +193,15 @@ fields(struct bytes *out, const struct event *ev)
 		message(out, ev->as.receive);
 		break;
 	case EVENT_PROPOSE:
-		propose(out, &ev->as.propose);
+		json_put_u64(out, "token", ev->as.propose.token);
+		sizes(out, ev->as.propose.sizes, ev->as.propose.count);
 		break;
 	case EVENT_CONFIGURE:
-		configure(out, &ev->as.configure);
+		json_put_u64(out, "token", ev->as.configure.token);
+		ids(out, "voters", &ev->as.configure.voters);
+		ids(out, "learners", &ev->as.configure.learners);
+		if (ev->as.configure.always)
+			json_put_bool(out, "always", true);
 		break;
 	case EVENT_READ:
 		json_put_u64(out, "token", ev->as.read_token);
@@ -250,13 +219,22 @@ fields(struct bytes *out, const struct event *ev)
 		meta(out, &ev->as.snapshot_taken);
 		break;
 	case EVENT_SNAPSHOT_SENT:
-		snapshot_sent(out, &ev->as.snapshot_sent);
+		json_put_u64(out, "peer", ev->as.snapshot_sent.peer);
+		json_put_u64(out, "stream", ev->as.snapshot_sent.stream);
+		json_put_u64(out, "request", ev->as.snapshot_sent.request);
+		json_put_word(out, "outcome",
+			      ev->as.snapshot_sent.outcome == SNAPSHOT_INSTALLED
+				      ? "installed"
+				      : "failed");
+		end_object(out, "match", ev->as.snapshot_sent.match);
 		break;
 	case EVENT_SNAPSHOT_RECEIVED:
 		meta(out, &ev->as.snapshot_received);
 		break;
 	case EVENT_PEER_UNREACHABLE:
-		unreachable(out, &ev->as.unreachable);
+		json_put_u64(out, "peer", ev->as.unreachable.peer);
+		json_put_u64(out, "stream", ev->as.unreachable.stream);
+		json_put_u64(out, "request", ev->as.unreachable.request);
 		break;
 	case EVENT_COMPACTED:
 		end(out, ev->as.compacted);
@@ -289,14 +267,12 @@ event_text_step(struct bytes *out, rk_id id, const struct event *ev)
 
 /* ---- the start ---- */
 
-struct setting {
-	const char *name;
-	size_t offset;
-};
-
 #define AT(member) offsetof(struct core_settings, member)
 
-static const struct setting settings_table[] = {
+static const struct {
+	const char *name;
+	size_t offset;
+} settings_table[] = {
 	{"election_timeout_min_ms", AT(election_timeout_min_ms)},
 	{"election_timeout_max_ms", AT(election_timeout_max_ms)},
 	{"election_timeout_fixed_ms", AT(election_timeout_fixed_ms)},
@@ -323,15 +299,15 @@ _Static_assert((LEN(settings_table) + 2) * sizeof(uint64_t) ==
 static void
 settings(struct bytes *out, const struct core_settings *s)
 {
+	uint64_t value;
 	size_t i;
 
 	json_put_open(out, "settings", '{');
-	for (i = 0; i < LEN(settings_table); i++)
-		json_put_u64(
-			out, settings_table[i].name,
-			*(const uint64_t *)(const void *)((const char *)s +
-							  settings_table[i]
-								  .offset));
+	for (i = 0; i < LEN(settings_table); i++) {
+		memcpy(&value, (const char *)s + settings_table[i].offset,
+		       sizeof value);
+		json_put_u64(out, settings_table[i].name, value);
+	}
 	json_put_bool(out, "pre_vote", s->pre_vote);
 	json_put_bool(out, "check_quorum", s->check_quorum);
 	bytes_append_char(out, '}');

@@ -108,21 +108,10 @@ find_peer(struct meters *m, rk_id id)
 static enum meter_kind
 kind_of(enum message_type type)
 {
-	switch (type) {
-	case MESSAGE_APPEND:
-	case MESSAGE_APPEND_REPLY:
+	if (type == MESSAGE_APPEND || type == MESSAGE_APPEND_REPLY)
 		return METER_APPEND;
-	case MESSAGE_SNAPSHOT:
-	case MESSAGE_SNAPSHOT_REPLY:
+	if (type == MESSAGE_SNAPSHOT || type == MESSAGE_SNAPSHOT_REPLY)
 		return METER_SNAPSHOT;
-	case MESSAGE_VOTE:
-	case MESSAGE_VOTE_REPLY:
-	case MESSAGE_HEARTBEAT:
-	case MESSAGE_HEARTBEAT_REPLY:
-	case MESSAGE_TIMEOUT_NOW:
-	case MESSAGE_TIMEOUT_NOW_REPLY:
-		break;
-	}
 	return METER_HEARTBEAT;
 }
 

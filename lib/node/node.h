@@ -45,17 +45,6 @@ enum lane {
 	LANE_STATUS,
 };
 
-/* The lines of the entries in a proposal or a message. */
-struct step_lines {
-	rk_index first;
-	uint64_t count;
-	const uint8_t *lines;
-	const uint32_t *sizes;
-	/* The buffer that holds the lines. It is kept while they are needed;
-	 * NULL: the lines are copied. */
-	struct payload *payload;
-};
-
 /* Parts of an event that the core does not see, and its result. */
 struct step_extra {
 	const struct step_lines *lines; /* NULL: the event has no entries. */

@@ -48,26 +48,6 @@ save(const struct node *n, struct log_end owed, struct rk_error *err)
 	return rc;
 }
 
-static void
-note(const struct node *n, struct log_end owed)
-{
-	struct rk_error err;
-
-	if (save(n, owed, &err))
-		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	if (owed.index && n->debt != DEBT_PUT_BACK)
-		return;
-	if (owed.index)
-		trace_line(n->trace, TRACE_WARNING,
-			   "%s was put back to an earlier state: entries up to "
-			   "%" PRIu64 ", which this member had confirmed, are "
-			   "missing; the leader sends them again",
-			   n->dir, owed.index);
-	else
-		trace_line(n->trace, TRACE_INFO,
-			   "all that this member had confirmed is here again");
-}
-
 /* The core cannot drop a debt, so the member starts again without it. */
 static void
 expire_torn_debt(struct node *n)
@@ -89,6 +69,7 @@ void
 put_back_follow(struct node *n)
 {
 	struct log_end owed = core_owed(n->core);
+	struct rk_error err;
 
 	if (owed.index == n->owed.index && owed.term == n->owed.term) {
 		expire_torn_debt(n);
@@ -99,7 +80,17 @@ put_back_follow(struct node *n)
 		n->debt = DEBT_DAMAGED; /* The leader knows of more. */
 	if (!owed.index)
 		n->debt = DEBT_PUT_BACK;
-	note(n, owed);
+	if (save(n, owed, &err))
+		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
+	if (!owed.index)
+		trace_line(n->trace, TRACE_INFO,
+			   "all that this member had confirmed is here again");
+	else if (n->debt == DEBT_PUT_BACK)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s was put back to an earlier state: entries up to "
+			   "%" PRIu64 ", which this member had confirmed, are "
+			   "missing; the leader sends them again",
+			   n->dir, owed.index);
 }
 
 enum rk_code

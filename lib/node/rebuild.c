@@ -344,9 +344,11 @@ on_done(void *user, struct outbound_call *call,
 			 reply->outcome == OUTBOUND_OK && reply->status == 404;
 }
 
-static void
-ask(struct rebuild *r)
+/* Ask the next member, or the same one for lines. False if all were asked. */
+static bool
+ask_next(struct rebuild *r)
 {
+	const struct node *n = r->node;
 	char path[128];
 	struct outbound_request request = {
 		.url = r->other.url,
@@ -358,6 +360,13 @@ ask(struct rebuild *r)
 		.data = on_data,
 	};
 
+	while (!r->lacks_route) {
+		if (r->asked >= n->addresses.count)
+			return false;
+		r->other = n->addresses.members[r->asked++];
+		if (r->other.id != n->self.id)
+			break;
+	}
 	r->at = r->lacks_route ? r->start : r->piece.from;
 	if (r->lacks_route)
 		snprintf(path, sizeof path,
@@ -367,23 +376,7 @@ ask(struct rebuild *r)
 		snprintf(path, sizeof path,
 			 "/v1/peer/history?from=%" PRIu64 "&to=%" PRIu64,
 			 r->piece.from, r->piece.to);
-	r->call = node_ask(r->node, request);
-}
-
-/* False if all were asked. */
-static bool
-ask_next(struct rebuild *r)
-{
-	const struct node *n = r->node;
-
-	while (!r->lacks_route) {
-		if (r->asked >= n->addresses.count)
-			return false;
-		r->other = n->addresses.members[r->asked++];
-		if (r->other.id != n->self.id)
-			break;
-	}
-	ask(r);
+	r->call = node_ask(n, request);
 	return true;
 }
 

@@ -67,17 +67,8 @@ tail_close(struct tail *t)
 	memset(t, 0, sizeof *t);
 }
 
-static struct payload *
-copy(const struct tail_lines *lines, size_t len)
-{
-	struct bytes bytes = {0};
-
-	bytes_append(&bytes, lines->data, len);
-	return payload_new_take(&bytes);
-}
-
 struct chunk *
-tail_append(struct tail *t, const struct tail_lines *lines)
+tail_append(struct tail *t, const struct step_lines *lines)
 {
 	struct chunk *c = mem_alloc(1, sizeof *c);
 	uint32_t end = 0;
@@ -95,9 +86,12 @@ tail_append(struct tail *t, const struct tail_lines *lines)
 	}
 	if (lines->payload) {
 		c->payload = payload_ref(lines->payload);
-		c->lines = (struct slice){lines->data, end};
+		c->lines = (struct slice){lines->lines, end};
 	} else {
-		c->payload = copy(lines, end);
+		struct bytes copy = {0};
+
+		bytes_append(&copy, lines->lines, end);
+		c->payload = payload_new_take(&copy);
 		c->lines = payload_slice(c->payload);
 	}
 	/* Move the chunks to the front, or the array would grow for ever. */

@@ -34,19 +34,20 @@ struct tail {
 
 void tail_close(struct tail *t);
 
-/* Lines to append, and their sizes. */
-struct tail_lines {
+/* The lines of the entries in a proposal or a message. */
+struct step_lines {
 	rk_index first;
 	uint64_t count;
-	const uint8_t *data;
+	const uint8_t *lines;
 	const uint32_t *sizes;
-	/* The buffer that has the lines; NULL: they are copied. */
+	/* The buffer that holds the lines. It is kept while they are needed;
+	 * NULL: the lines are copied. */
 	struct payload *payload;
 };
 
 /* Append the next lines, or the first ones. The tail owns the chunk that is
  * returned; take a reference to keep it. */
-struct chunk *tail_append(struct tail *t, const struct tail_lines *lines);
+struct chunk *tail_append(struct tail *t, const struct step_lines *lines);
 
 /* Drop the lines from `from` on; drop all lines. */
 void tail_truncate(struct tail *t, rk_index from);

@@ -12,11 +12,11 @@ static const uint32_t sizes[] = {2, 3, 4};
 static struct chunk *
 append(struct tail *t, rk_index first)
 {
-	return tail_append(
-		t, &(struct tail_lines){.first = first,
-					.count = 3,
-					.data = (const uint8_t *)"a\nbb\nccc\n",
-					.sizes = sizes});
+	return tail_append(t, &(struct step_lines){
+				      .first = first,
+				      .count = 3,
+				      .lines = (const uint8_t *)"a\nbb\nccc\n",
+				      .sizes = sizes});
 }
 
 static void
@@ -154,10 +154,10 @@ keeps_lines_in_the_payload_that_they_came_in(void **state)
 	(void)state;
 	bytes_append_text(&bytes, "head\na\nbb\nccc\n");
 	payload = payload_new_take(&bytes);
-	c = tail_append(&t, &(struct tail_lines){
+	c = tail_append(&t, &(struct step_lines){
 				    .first = 1,
 				    .count = 3,
-				    .data = payload_slice(payload).data + 5,
+				    .lines = payload_slice(payload).data + 5,
 				    .sizes = sizes,
 				    .payload = payload});
 	assert_ptr_equal(c->lines.data, payload_slice(payload).data + 5);
