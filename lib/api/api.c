@@ -138,12 +138,6 @@ handle_key(struct node *n, struct inbound_request *r)
 		keyed_handle(n, r);
 }
 
-static void
-handle_snapshots(struct node *n, struct inbound_request *r)
-{
-	snapshot_handle(n, r, request_parameter(r));
-}
-
 #define CLIENT_BYTES LIMIT_CLIENT_BODY_BYTES
 #define PEER_BYTES   LIMIT_PEER_BODY_BYTES
 #define ADMIN_BYTES  LIMIT_ADMIN_BODY_BYTES
@@ -181,8 +175,8 @@ static const struct route routes[] = {
 	/* A snapshot takes no space, so anybody who may read may ask for one.
 	 */
 	{"/v1/snapshots", ACCESS_GET_POST, SCOPE_READ, ADMIN_BYTES,
-	 handle_snapshots},
-	{"/v1/snapshots/{id}", ACCESS_GET, SCOPE_ADMIN, 0, handle_snapshots},
+	 snapshot_handle},
+	{"/v1/snapshots/{id}", ACCESS_GET, SCOPE_ADMIN, 0, snapshot_handle},
 	{"/livez", ACCESS_GET, SCOPE_NONE, 0, reply_ok},
 	{"/readyz", ACCESS_GET, SCOPE_NONE, 0, handle_readyz},
 	{"/leaderz", ACCESS_GET, SCOPE_NONE, 0, handle_leaderz},

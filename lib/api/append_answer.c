@@ -205,24 +205,13 @@ append_succeed(struct node *n, struct append_wait *w)
 	append_end(n->appends, w);
 }
 
-/* The entries are in the log, but the machine cannot apply them. */
-static void
-fail_halted(struct node *n, struct append_wait *w, const char *why)
-{
-	char detail[400];
-
-	snprintf(detail, sizeof detail,
-		 "%s; the entries are in the log, from %" PRIu64 " on", why,
-		 w->reply.runs[0].index);
-	append_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, NULL, detail);
-}
-
 void
 append_tick(struct node *n)
 {
 	struct wait_list fed = n->appends->fed;
 	bool checks = n->now_ms >= n->appends->look_ms;
 	struct append_wait *w;
+	char detail[400];
 	const char *why;
 
 	if (!fed.head)
@@ -234,12 +223,16 @@ append_tick(struct node *n)
 		why = feed_trouble(n);
 		if (!why && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
-		if (why)
-			fail_halted(n, w, why);
-		else if (checks && inbound_has_left(w->request))
-			fail_halted(n, w, "the client did not wait");
-		else
+		if (!why && checks && inbound_has_left(w->request))
+			why = "the client did not wait";
+		if (!why) {
 			append_succeed(n, w); /* Or it keeps waiting. */
+			continue;
+		}
+		snprintf(detail, sizeof detail,
+			 "%s; the entries are in the log, from %" PRIu64 " on",
+			 why, w->reply.runs[0].index);
+		append_fail(n, w, PROBLEM_OUTCOME_UNKNOWN, NULL, detail);
 	}
 }
 

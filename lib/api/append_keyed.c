@@ -334,9 +334,12 @@ read_request(struct node *n, struct key_request *q)
 	bool is_one = request_parameter(r) != NULL;
 	const char *key =
 		is_one ? request_parameter(r) : inbound_query(r, "key");
+	struct rk_error err;
 
-	if (!key_terms_read(n, r, key, &q->terms))
+	if (key_terms_read(r, key, &q->terms, &err)) {
+		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 		return false;
+	}
 	if (is_one && q->terms.ttl_ms && inbound_method(r) != INBOUND_PUT) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "ttl: only an entry that is written has a lease");

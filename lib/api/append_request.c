@@ -289,17 +289,12 @@ append_body_parse(struct node *n, struct inbound_request *r,
 	b->keys.is_used = form != APPEND_ENTRIES;
 	if (!parse_key(n, r, b) ||
 	    !(form == APPEND_ONE ? add_entry(&c, all.data, all.len)
-				 : split_body(&c))) {
-		append_body_close(b);
+				 : split_body(&c)))
 		return false;
-	}
-	if (!b->count) {
+	if (!b->count)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "no entries in the request");
-		append_body_close(b);
-		return false;
-	}
-	return true;
+	return b->count > 0;
 }
 
 /* ---- which key, under which conditions, for how long ---- */
@@ -471,36 +466,30 @@ read_ttl(struct key_terms *t, const char *text, struct rk_error *err)
 			 "ttl=%.40s: a lease lasts from 3s to 1h", text);
 }
 
-bool
-key_terms_read(struct node *n, struct inbound_request *r, const char *key,
-	       struct key_terms *t)
+static enum rk_code
+read_key(struct key_terms *t, const char *key, struct rk_error *err)
 {
-	struct rk_error err;
-	enum rk_code rc = RK_OK;
+	size_t len = key ? strlen(key) : 0;
 
+	if (!len)
+		return RK_OK;
+	if (key_check(key, len, err))
+		return err->code;
+	memcpy(t->key, key, len + 1);
+	return key_terms_allow(t, (struct slice){(const uint8_t *)key, len},
+			       err);
+}
+
+enum rk_code
+key_terms_read(const struct inbound_request *r, const char *key,
+	       struct key_terms *t, struct rk_error *err)
+{
 	*t = (struct key_terms){.is_reserved = inbound_query(r, "reserved")};
-	if (key && *key) {
-		rc = key_check(key, strlen(key), &err);
-		if (!rc) {
-			memcpy(t->key, key, strlen(key) + 1);
-			rc = key_terms_allow(
-				t,
-				(struct slice){(const uint8_t *)key,
-					       strlen(key)},
-				&err);
-		}
-	}
-	if (!rc)
-		rc = read_ttl(t, inbound_query(r, "ttl"), &err);
-	if (!rc)
-		rc = read_conditions(t, r, &err);
-	if (!rc)
-		rc = read_headers(t, r, &err);
-	if (!rc)
-		return true;
-	reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
-	key_terms_close(t);
-	return false;
+	if (read_key(t, key, err) ||
+	    read_ttl(t, inbound_query(r, "ttl"), err) ||
+	    read_conditions(t, r, err))
+		return err->code;
+	return read_headers(t, r, err);
 }
 
 enum rk_code

@@ -41,7 +41,7 @@ enum append_form {
 };
 
 /* If the body or a header is not valid, answer the request and return false.
- * The slices are valid as long as `r`. */
+ * The slices are valid as long as `r`. Close `b` in either case. */
 bool append_body_parse(struct node *n, struct inbound_request *r,
 		       enum append_form form, struct append_body *b);
 
@@ -77,10 +77,11 @@ struct key_terms {
 };
 
 /* Read the parameters if, ttl and reserved, and the headers If-Match and
- * If-None-Match, which are about `key`; "" or NULL: there is none. If one is
- * not valid, the request is answered, and the result is false. */
-bool key_terms_read(struct node *n, struct inbound_request *r, const char *key,
-		    struct key_terms *t);
+ * If-None-Match, which are about `key`; "" or NULL: there is none. RK_USAGE if
+ * one is not valid. Close `t` in either case. */
+RK_CHECKED enum rk_code key_terms_read(const struct inbound_request *r,
+				       const char *key, struct key_terms *t,
+				       struct rk_error *err);
 void key_terms_close(struct key_terms *t);
 
 /* Add a condition. */

@@ -184,15 +184,8 @@ static bool
 is_relative_to_end(const struct history *h, const struct forget_wish *w,
 		   rk_index first)
 {
-	switch (w->by) {
-	case FORGET_BEFORE_INDEX:
-		return false;
-	case FORGET_BEFORE_MS:
-		return first == history_last(h);
-	case FORGET_ALL_BUT_BYTES:
-		return true;
-	}
-	return true;
+	return w->by == FORGET_ALL_BUT_BYTES ||
+	       (w->by == FORGET_BEFORE_MS && first == history_last(h));
 }
 
 /* Machines must have saved their states first. A dry run only makes them start
@@ -304,8 +297,6 @@ drop_old(struct copies *c, rk_index first)
 {
 	size_t count = c->count, i;
 
-	if (!count || c->items[0].at >= first)
-		return;
 	c->count = 0;
 	for (i = 0; i < count; i++) {
 		if (c->items[i].at >= first)
@@ -343,22 +334,6 @@ copies_find(struct node *n, struct rk_error *err)
 		return rc;
 	error_set(err, RK_REJECTED, "still looking for copies of the entries");
 	return error_hint(err, "try again soon");
-}
-
-/* The next copy of the entry `index` from position `*i` on, which is advanced;
- * 0: there is none. */
-static rk_index
-copies_next(const struct node *n, rk_index index, size_t *i)
-{
-	const struct copies *c = &n->copies;
-
-	while (*i < c->count) {
-		const struct copy *copy = &c->items[(*i)++];
-
-		if (copy->was == index)
-			return copy->at;
-	}
-	return 0;
 }
 
 /* ---- `erase`: erase the data of single entries ---- */
@@ -437,11 +412,12 @@ describe_all(const struct node *n, rk_index index, struct erased_list *list,
 {
 	struct history *h = machine_history(n->machine);
 	enum rk_code rc = describe(h, index, list, err);
-	rk_index copy;
-	size_t i = 0;
+	size_t i;
 
-	while (!rc && (copy = copies_next(n, index, &i)))
-		rc = describe(h, copy, list, err);
+	for (i = 0; i < n->copies.count && !rc; i++) {
+		if (n->copies.items[i].was == index)
+			rc = describe(h, n->copies.items[i].at, list, err);
+	}
 	return rc;
 }
 

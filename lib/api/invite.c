@@ -63,36 +63,26 @@ read_file(const struct node *n, const char *name, size_t max,
 	return rc;
 }
 
-/* Whether this member can sign; if not, answer the request. A client then asks
- * the next member. */
-static bool
-has_authority(struct node *n, struct inbound_request *r)
+/* The request's body. NULL: the request was answered, as the body is not valid,
+ * or this member cannot sign. A client then asks the next member. */
+static json_t *
+accept_request(struct node *n, struct inbound_request *r)
 {
 	struct bytes key = {0};
 	struct rk_error err;
-	bool ok = n->settings.tls[0] &&
-		  !read_file(n, TLS_AUTHORITY_KEY, PEM_BYTES, &key, &err);
+	json_t *body = NULL;
 
-	bytes_wipe(&key);
-	if (!ok)
+	if (!n->settings.tls[0] ||
+	    read_file(n, TLS_AUTHORITY_KEY, PEM_BYTES, &key, &err))
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "ask the member that has it, or use raft-cert "
 			      "there",
 			      "member %" PRIu64 " has no key of the authority",
 			      n->self.id);
-	return ok;
-}
-
-static json_t *
-read_body(struct node *n, struct inbound_request *r)
-{
-	struct rk_error err;
-	json_t *body = NULL;
-
-	if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body, &err)) {
+	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
+			   &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-		return NULL;
-	}
+	bytes_wipe(&key);
 	return body;
 }
 
@@ -145,7 +135,7 @@ invite_handle(struct node *n, struct inbound_request *r)
 			      "only members invite others");
 		return;
 	}
-	if (!has_authority(n, r) || !(body = read_body(n, r)))
+	if (!(body = accept_request(n, r)))
 		return;
 	if (json_get_u64(body, "id", LIMIT_NUMBER, &i.id, &err) ||
 	    json_get_text(body, "address", &address, &err)) {
@@ -254,7 +244,7 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	json_t *body;
 
-	if (!has_authority(n, r) || !(body = read_body(n, r)))
+	if (!(body = accept_request(n, r)))
 		return;
 	if (json_get_text(body, "secret", &secret, &err) ||
 	    json_get_text(body, "request", &request, &err)) {
@@ -292,7 +282,7 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 			      "one here");
 		return;
 	}
-	if (!has_authority(n, r) || !(body = read_body(n, r)))
+	if (!(body = accept_request(n, r)))
 		return;
 	if (json_get_text(body, "request", &request, &err) ||
 	    json_get_text(body, "cert", &old, &err)) {

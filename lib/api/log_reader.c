@@ -11,9 +11,6 @@
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
 
-/* Most entries fit into this many bytes, and are read with one system call. */
-#define ENTRY_BYTES 4096
-
 /* The most bytes to search in one pass, even if few entries are wanted: the
  * member has other work as well. */
 #define PASS_BYTES (1U << 20)
@@ -190,6 +187,8 @@ parse_types(struct node *n, struct inbound_request *r, unsigned *types)
 	}
 	if (!*types)
 		*types = 1U << RK_ENTRY_DATA;
+	if (inbound_query(r, "gone"))
+		*types |= 1U << RK_ENTRY_GONE;
 	return true;
 }
 
@@ -242,8 +241,6 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 		reader->types |= ALL_TYPES;
 		reader->repeats = true;
 	}
-	if (inbound_query(r, "gone"))
-		reader->types |= 1U << RK_ENTRY_GONE;
 	reader->raw = inbound_query(r, "raw") != NULL;
 	return true;
 }
@@ -269,8 +266,6 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 		return false;
 	if (!inbound_query(r, "type"))
 		reader->types |= 1U << RK_ENTRY_DELETE;
-	if (inbound_query(r, "gone"))
-		reader->types |= 1U << RK_ENTRY_GONE;
 	return true;
 }
 
@@ -287,14 +282,6 @@ log_reader_take_table(struct log_reader *reader)
 	reader->next = applied + 1;
 	if (reader->is_only_table)
 		reader->to = applied;
-}
-
-void
-log_reader_take(struct log_reader *to, struct log_reader *from)
-{
-	*to = *from;
-	from->list = (struct key_list){.count = 0};
-	from->cursor = (struct line_cursor){.at = 0};
 }
 
 void
@@ -429,41 +416,30 @@ emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
 	reader->remaining--;
 }
 
-/* Write the wanted entries in `piece`, up to the last one that is wanted; the
- * next request continues after that. False if `piece` has anything but
- * lines. */
-static bool
-emit_all(struct log_reader *reader, struct slice piece, struct bytes *out)
-{
-	struct line line;
-	size_t at;
-
-	for (at = 0; at < piece.len && reader->remaining; at += line.len) {
-		if (!line_scan(piece.data + at, piece.len - at, true, &line))
-			return false;
-		emit(reader, piece.data + at, &line, false, out);
-		reader->next = line.index + 1;
-	}
-	return true;
-}
-
-/* Read the next piece of the history, up to `stop`. */
+/* Read the next piece of the history, up to `stop`, and write its wanted
+ * entries. The next request continues after the last of these. */
 static enum rk_code
 read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	   struct bytes *out, struct rk_error *err)
 {
 	struct history *history = machine_history(reader->node->machine);
+	struct line line;
 	rk_index end;
+	size_t at;
 
 	piece->len = 0;
 	if (history_read(history, reader->next, stop, PIECE_BYTES, piece, &end,
 			 err))
 		return err->code;
-	if (!emit_all(reader, (struct slice){piece->data, piece->len}, out))
-		return error_set(err, RK_CORRUPT,
-				 "history: no entries from index %" PRIu64
-				 " on",
-				 reader->next);
+	for (at = 0; at < piece->len && reader->remaining; at += line.len) {
+		if (!line_scan(piece->data + at, piece->len - at, true, &line))
+			return error_set(
+				err, RK_CORRUPT,
+				"history: no entries from index %" PRIu64 " on",
+				reader->next);
+		emit(reader, piece->data + at, &line, false, out);
+		reader->next = line.index + 1;
+	}
 	return RK_OK;
 }
 
@@ -539,50 +515,4 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);
 	bytes_close(&piece);
 	return rc == RK_OK;
-}
-
-static void
-add_row_headers(struct inbound_request *r, const struct key_entry *row)
-{
-	reply_add_tag(r, row->index);
-	if (row->ttl_ms)
-		inbound_add_number(r, "Raft-Ttl-Ms", row->ttl_ms);
-}
-
-bool
-log_reader_entry(const struct log_reader *reader, struct inbound_request *r,
-		 const struct key_entry *row, struct line *line,
-		 struct bytes *data, bool *is_damaged)
-{
-	rk_index index = reader->next, end;
-	struct node *n = reader->node;
-	struct bytes text = {0};
-	struct rk_error err;
-	bool has_data;
-
-	*is_damaged = false;
-	if (index > machine_applied(n->machine)) {
-		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
-			      "no entry %" PRIu64 "; the last one is %" PRIu64,
-			      index, machine_applied(n->machine));
-		return false;
-	}
-	if (history_read(machine_history(n->machine), index, index + 1,
-			 ENTRY_BYTES, &text, &end, &err) ||
-	    !line_scan(text.data, text.len, true, line)) {
-		*is_damaged = true;
-		bytes_close(&text);
-		return false;
-	}
-	if (row)
-		add_row_headers(r, row);
-	has_data = line->type != RK_ENTRY_GONE;
-	if (has_data)
-		line_decode_data(line, data);
-	else
-		reply_problem(n, r, PROBLEM_ERASED, NULL,
-			      "the data of entry %" PRIu64 " were erased",
-			      index);
-	bytes_close(&text);
-	return has_data;
 }

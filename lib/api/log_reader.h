@@ -65,8 +65,6 @@ bool log_reader_parse_table(struct node *n, struct inbound_request *r,
  * stream is read later. */
 void log_reader_take_table(struct log_reader *reader);
 
-/* Move the reader to `to`. */
-void log_reader_take(struct log_reader *to, struct log_reader *from);
 void log_reader_close(struct log_reader *reader);
 
 /* Whether the reader is finished, even if more entries are applied later. */
@@ -87,14 +85,5 @@ bool log_reader_refuse(const struct log_reader *reader,
  * it may be tried again. */
 bool log_reader_read(struct log_reader *reader, size_t max_bytes,
 		     struct bytes *out);
-
-/* Read the data of the entry reader->next, which is the newest of a key with
- * this `row`, unless that is NULL. If there are none, the request is answered,
- * and the result is false. With `*is_damaged` the result is also false, but the
- * request is not answered, as the read may be retried. `line` has only the
- * numbers. */
-bool log_reader_entry(const struct log_reader *reader,
-		      struct inbound_request *r, const struct key_entry *row,
-		      struct line *line, struct bytes *data, bool *is_damaged);
 
 #endif /* API_LOG_READER_H */

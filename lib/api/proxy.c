@@ -96,12 +96,6 @@ static void park(struct node *n, const struct parked *parked);
 #define BUNDLE_ACCEPT    "Accept: application/json"
 #define BUNDLE_FORWARDED "Raft-Forwarded: 2"
 
-/* Where the entries are. */
-struct bundle_place {
-	rk_index first;
-	rk_term term;
-};
-
 /* A larger entry gains little. */
 #define ENTRY_BYTES 4096U
 
@@ -131,9 +125,9 @@ bundle_is_unwanted(const struct node *n, const struct inbound_request *r)
 	return n->feed && forwarded && strcmp(forwarded, "2") == 0;
 }
 
-/* Read the leader's answer to `count` entries. */
+/* Read the leader's answer to `count` entries: where they are. */
 static enum rk_code
-bundle_read(struct slice answer, size_t count, struct bundle_place *place,
+bundle_read(struct slice answer, size_t count, rk_index *first, rk_term *term,
 	    struct rk_error *err)
 {
 	uint64_t had = 0;
@@ -141,8 +135,8 @@ bundle_read(struct slice answer, size_t count, struct bundle_place *place,
 
 	if (json_read(answer, ANSWER_BYTES, &root, err))
 		return err->code;
-	if (!json_get_u64(root, "index", LIMIT_NUMBER, &place->first, err) &&
-	    !json_get_u64(root, "term", LIMIT_NUMBER, &place->term, err) &&
+	if (!json_get_u64(root, "index", LIMIT_NUMBER, first, err) &&
+	    !json_get_u64(root, "term", LIMIT_NUMBER, term, err) &&
 	    !json_get_u64(root, "count", LIMIT_NUMBER, &had, err) &&
 	    had != count)
 		error_set(err, RK_FAILED, "it is about other entries");
@@ -279,12 +273,13 @@ static void
 split_reply(struct node *n, struct forward *f, struct outbound_call *call,
 	    const struct outbound_reply *reply)
 {
-	struct bundle_place place;
 	struct rk_error err;
+	rk_index first;
+	rk_term term;
 	size_t i;
 
 	if (reply->status == 200 &&
-	    bundle_read(reply->body, f->count, &place, &err)) {
+	    bundle_read(reply->body, f->count, &first, &term, &err)) {
 		fail_unknown(n, f, err.text);
 		return;
 	}
@@ -292,8 +287,7 @@ split_reply(struct node *n, struct forward *f, struct outbound_call *call,
 		struct parked *parked = &f->parked[i];
 
 		if (reply->status == 200) {
-			bundle_answer(n, unpark(n, parked), place.first + i,
-				      place.term);
+			bundle_answer(n, unpark(n, parked), first + i, term);
 		} else if (reply->status / 100 != 4 || reply->status == 429) {
 			relay(n, unpark(n, parked), call, reply);
 		} else {
@@ -357,24 +351,6 @@ on_relayed(void *user, struct outbound_call *call,
 	}
 	mem_free(f->parked);
 	mem_free(f);
-}
-
-static void
-keep_header(struct bytes *text, const char **headers, size_t *count,
-	    const struct inbound_request *r, const char *name)
-{
-	const char *value = inbound_header(r, name);
-
-	if (!value)
-		return;
-	/* libcurl sends no header without a value, except in this form. */
-	if (value[0])
-		bytes_printf(text, "%s: %s", name, value);
-	else
-		bytes_printf(text, "%s;", name);
-	bytes_append_char(text, '\0');
-	/* An offset, which becomes a pointer when the text is complete. */
-	headers[(*count)++] = name;
 }
 
 /* Write how long the leader may let the requests wait: what is left of the time
@@ -466,13 +442,17 @@ send_one(struct node *n, struct forward *f)
 	};
 	struct bytes text = {0};
 	size_t count = 0, i;
-	const char *p;
 
-	for (i = 0; i < LEN(kept); i++)
-		keep_header(&text, headers, &count, r, kept[i]);
-	p = (const char *)text.data;
-	for (i = 0; i < count; i++, p += strlen(p) + 1)
-		headers[i] = p;
+	for (i = 0; i < LEN(kept); i++) {
+		const char *value = inbound_header(r, kept[i]);
+
+		/* libcurl sends a header without a value only as `Name;`. */
+		if (value)
+			bytes_printf(&text, "%s%s%s%c", kept[i],
+				     value[0] ? ": " : ";", value, '\0');
+	}
+	for (i = 0; i < text.len; i += strlen(headers[count++]) + 1)
+		headers[count] = (const char *)text.data + i;
 	start(n, f, &request, headers, count);
 	bytes_close(&text);
 }

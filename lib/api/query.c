@@ -64,7 +64,6 @@ struct query {
 
 struct queries {
 	const struct rk_machine *machine; /* NULL: it accepts no queries. */
-	bool has_machine;
 	int event_fd;
 	atomic_bool is_stopped; /* No query may start. */
 	struct janitor *threads[THREADS];
@@ -80,7 +79,6 @@ queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
 {
 	struct queries *qs = n->queries = mem_alloc(1, sizeof *qs);
 
-	qs->has_machine = machine != NULL;
 	qs->machine = machine && machine->query ? machine : NULL;
 	qs->event_fd = event_fd;
 	atomic_init(&qs->is_stopped, false);
@@ -411,8 +409,7 @@ query_handle(struct node *n, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "start it with a program that answers: raft-node "
 			      "serve ... --query=COMMAND -- PROGRAM",
-			      qs->has_machine
-				      ? "this member's machine takes no "
+			      n->feed ? "this member's machine takes no "
 					"questions"
 				      : "this member has no machine to ask");
 		return;

@@ -26,6 +26,9 @@
 /* A reply up to this size is sent as a whole; a longer one as a stream. */
 #define WHOLE_BYTES (256U << 10)
 
+/* Most entries fit into this many bytes, and are read with one system call. */
+#define ENTRY_BYTES 4096
+
 /* The longest that wait= may ask for. */
 #define POLL_MS     300000
 #define KEY_POLL_MS 30000
@@ -63,6 +66,24 @@ struct reads {
 	uint64_t due_ms;
 	uint64_t heard_ms; /* When this member last heard from the others. */
 };
+
+/* ---- headers ---- */
+
+static void
+add_level(struct node *n, const struct read *read)
+{
+	inbound_add_number(read->held.request, "Raft-First",
+			   history_first(machine_history(n->machine)));
+	level_say(read->held.request, read->level,
+		  read->level == LEVEL_LINEARIZABLE ? 0 : confirm_age_ms(n));
+}
+
+static const char *
+content_type(const struct log_reader *reader)
+{
+	return reader->raw ? "application/octet-stream"
+			   : "application/x-ndjson";
+}
 
 /* ---- replies that are sent as a stream ---- */
 
@@ -196,17 +217,18 @@ follower_closed(void *user)
 	mem_free(f);
 }
 
-/* Answer `r` with what `reader` reads, which is taken over; first with the
+/* Answer `read` with a stream, which takes over its reader; first with the
  * bytes in `ready`. */
 static void
-followers_add(struct node *n, struct inbound_request *r, enum follow_kind kind,
-	      struct log_reader *reader, struct bytes *ready)
+followers_add(struct node *n, struct read *read, enum follow_kind kind,
+	      struct bytes ready)
 {
+	struct inbound_request *r = read->held.request;
 	struct follower *f = mem_alloc(1, sizeof *f);
-	const char *type = reader->raw ? "application/octet-stream"
-				       : "application/x-ndjson";
 
-	log_reader_take(&f->reader, reader);
+	add_level(n, read);
+	f->reader = read->reader;
+	read->reader = (struct log_reader){.node = n};
 	f->kind = kind;
 	n->watchers += f->kind != FOLLOW_TO_END;
 	f->waits = !inbound_header(r, "Raft-Wait-Ms");
@@ -217,14 +239,14 @@ followers_add(struct node *n, struct inbound_request *r, enum follow_kind kind,
 		f->ping_every_ms = SEARCH_PING_MS;
 	f->ping_ms = n->now_ms + f->ping_every_ms;
 	/* The search may take longer than the client waits for a first byte. */
-	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms && !ready->len;
-	bytes_take(&f->ready, ready);
+	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms && !ready.len;
+	f->ready = ready;
 	f->next = n->reads->followers;
 	n->reads->followers = f;
 	n->reads->due_ms = 0;
 	reply_add_headers(n, r);
-	f->stream =
-		inbound_stream(r, 200, type, f, follower_next, follower_closed);
+	f->stream = inbound_stream(r, 200, content_type(&f->reader), f,
+				   follower_next, follower_closed);
 }
 
 /* Wake the stream if there is something to send. */
@@ -326,17 +348,6 @@ reads_close(struct node *n)
 	mem_free(n->reads);
 }
 
-/* ---- headers ---- */
-
-static void
-add_level(struct node *n, const struct read *read)
-{
-	inbound_add_number(read->held.request, "Raft-First",
-			   history_first(machine_history(n->machine)));
-	level_say(read->held.request, read->level,
-		  read->level == LEVEL_LINEARIZABLE ? 0 : confirm_age_ms(n));
-}
-
 /* ---- serving ---- */
 
 /* The wanted entries are damaged. Usually another member supplies them at once
@@ -355,34 +366,60 @@ wait_for_repair(const struct node *n, struct read *read)
 }
 
 /* Answer with the data of an entry; `row` if that is the newest one of a key.
- * False if it still waits for them. */
+ */
+static void
+reply_entry(struct node *n, const struct read *read, const struct line *line,
+	    const struct key_entry *row)
+{
+	struct inbound_request *r = read->held.request;
+	struct bytes data = {0};
+
+	if (row)
+		reply_add_tag(r, row->index);
+	if (row && row->ttl_ms)
+		inbound_add_number(r, "Raft-Ttl-Ms", row->ttl_ms);
+	if (line->type == RK_ENTRY_GONE) {
+		reply_problem(n, r, PROBLEM_ERASED, NULL,
+			      "the data of entry %" PRIu64 " were erased",
+			      read->reader.next);
+		return;
+	}
+	line_decode_data(line, &data);
+	add_level(n, read);
+	inbound_add_number(r, "Raft-Index",
+			   line->was ? line->was : line->index);
+	inbound_add_number(r, "Raft-Time-Ms", line->time_ms);
+	inbound_add_number(r, "Raft-Entry-Term", line->term);
+	inbound_add_header(r, "Raft-Type", rk_entry_type_name(line->type));
+	reply_send(n, r, 200, "application/octet-stream", &data);
+}
+
+/* Answer a read of the entry reader.next; false if it waits for a repair. */
 static bool
 serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 {
 	struct inbound_request *r = read->held.request;
-	struct bytes data = {0};
-	bool is_damaged;
+	rk_index index = read->reader.next, end;
+	struct bytes text = {0};
+	struct rk_error ignored;
+	bool is_done = true;
 	struct line line;
 
-	if (log_reader_entry(&read->reader, r, row, &line, &data,
-			     &is_damaged)) {
-		add_level(n, read);
-		inbound_add_number(r, "Raft-Index",
-				   line.was ? line.was : line.index);
-		inbound_add_number(r, "Raft-Time-Ms", line.time_ms);
-		inbound_add_number(r, "Raft-Entry-Term", line.term);
-		inbound_add_header(r, "Raft-Type",
-				   rk_entry_type_name(line.type));
-		reply_send(n, r, 200, "application/octet-stream", &data);
-	} else if (is_damaged && wait_for_repair(n, read)) {
-		return false;
-	} else if (is_damaged) {
+	if (index > machine_applied(n->machine))
+		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+			      "no entry %" PRIu64 "; the last one is %" PRIu64,
+			      index, machine_applied(n->machine));
+	else if (!history_read(machine_history(n->machine), index, index + 1,
+			       ENTRY_BYTES, &text, &end, &ignored) &&
+		 line_scan(text.data, text.len, true, &line))
+		reply_entry(n, read, &line, row);
+	else if (wait_for_repair(n, read))
+		is_done = false;
+	else
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
-			      "entry %" PRIu64 " cannot be read",
-			      read->reader.next);
-	}
-	bytes_close(&data);
-	return true;
+			      "entry %" PRIu64 " cannot be read", index);
+	bytes_close(&text);
+	return is_done;
 }
 
 /* Wait until more entries are applied. */
@@ -427,28 +464,12 @@ serve_range(struct node *n, struct read *read)
 		 * slow client, the reply might never end. */
 		if (reader->to > machine_applied(n->machine))
 			reader->to = machine_applied(n->machine);
-		add_level(n, read);
-		followers_add(n, read->held.request, FOLLOW_TO_END, reader,
-			      &body);
+		followers_add(n, read, FOLLOW_TO_END, body);
 		return true;
 	}
 	add_level(n, read);
-	reply_send(n, read->held.request, 200,
-		   reader->raw ? "application/octet-stream"
-			       : "application/x-ndjson",
-		   &body);
+	reply_send(n, read->held.request, 200, content_type(reader), &body);
 	return true;
-}
-
-/* Reply 304. */
-static void
-reply_unchanged(struct node *n, struct read *read, rk_index index)
-{
-	struct bytes none = {0};
-
-	add_level(n, read);
-	reply_add_tag(read->held.request, index);
-	reply_send(n, read->held.request, 304, NULL, &none);
 }
 
 /* Answer a read of a key; false if it still waits for a change. */
@@ -483,7 +504,9 @@ serve_key(struct node *n, struct read *read)
 		return true;
 	}
 	if (is_known) {
-		reply_unchanged(n, read, entry.index);
+		add_level(n, read);
+		reply_add_tag(r, entry.index);
+		reply_send(n, r, 304, NULL, &(struct bytes){0});
 		return true;
 	}
 	read->reader.next = entry.at;
@@ -503,10 +526,9 @@ serve(struct node *n, struct read *read)
 	if (log_reader_refuse(&read->reader, read->held.request))
 		return true;
 	if (read->follows) {
-		add_level(n, read);
-		followers_add(n, read->held.request,
+		followers_add(n, read,
 			      read->level == LEVEL_STALE ? FOLLOW_HERE : FOLLOW,
-			      &read->reader, &none);
+			      none);
 		return true;
 	}
 	return read->entry ? serve_entry(n, read, NULL) : serve_range(n, read);
@@ -690,9 +712,7 @@ read_handle(struct node *n, struct inbound_request *r)
 		/* A client that follows the log may always be a little behind,
 		 * but gets only committed entries. */
 		read->level = LEVEL_STALE;
-		add_level(n, read);
-		followers_add(n, r, is_here ? FOLLOW_HERE : FOLLOW,
-			      &read->reader, &none);
+		followers_add(n, read, is_here ? FOLLOW_HERE : FOLLOW, none);
 	}
 	read_free(n, &read->held);
 }
@@ -716,7 +736,6 @@ read_key_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	bool is_valid = false;
 
-	read->entry = true;
 	read->reader.node = n;
 	read->key = mem_strdup(key);
 	read->wanted.index = KEY_EXISTS;

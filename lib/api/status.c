@@ -63,35 +63,24 @@ ids(const struct id_set *set)
 	return array;
 }
 
-/* List the learners that wait for their vote. */
-static json_t *
-joining_array(const struct node *n)
+/* Add the learners that wait for their vote, and all addresses. */
+static void
+add_addresses(json_t *o, const struct node *n)
 {
-	json_t *array = json_array();
+	json_t *joining = json_array(), *urls = json_object();
+	char name[24];
 	size_t i;
 
 	for (i = 0; i < n->addresses.count; i++) {
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->joining)
-			json_array_append_new(array, number(a->id));
+			json_array_append_new(joining, number(a->id));
+		snprintf(name, sizeof name, "%" PRIu64, a->id);
+		put_text(urls, name, a->url);
 	}
-	return array;
-}
-
-static json_t *
-address_object(const struct node *n)
-{
-	json_t *object = json_object();
-	char name[24];
-	size_t i;
-
-	for (i = 0; i < n->addresses.count; i++) {
-		snprintf(name, sizeof name, "%" PRIu64,
-			 n->addresses.members[i].id);
-		put_text(object, name, n->addresses.members[i].url);
-	}
-	return object;
+	put(o, "joining", joining);
+	put(o, "addresses", urls);
 }
 
 struct stream_numbers
@@ -307,8 +296,7 @@ status_object(struct node *n)
 	add_certificate(o, n);
 	put(o, "voters", ids(&c->voters));
 	put(o, "learners", ids(&c->learners));
-	put(o, "joining", joining_array(n));
-	put(o, "addresses", address_object(n));
+	add_addresses(o, n);
 	for (i = 0; i < s.stream_count; i++)
 		json_array_append_new(streams,
 				      stream_object(status_stream(n, &s, i)));
@@ -518,8 +506,8 @@ event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
 			 "member", (json_int_t)e->member, "text", e->text);
 }
 
-void
-recent_write(const struct node *n, struct bytes *out)
+json_t *
+recent_object(const struct node *n)
 {
 	json_t *samples = json_array(), *events = json_array();
 	const struct recent *recent = n->recent;
@@ -535,19 +523,14 @@ recent_write(const struct node *n, struct bytes *out)
 		json_array_append_new(events, event_object(&recent->events[i],
 							   now_ms, wall_ms));
 	line_format_time(wall_ms, time);
-	json_write_steal(out, json_pack("{s:I, s:s, s:o, s:o}", "id",
-					(json_int_t)n->self.id, "time", time,
-					"samples", samples, "events", events));
-	bytes_append_char(out, '\n');
+	return json_pack("{s:I, s:s, s:o, s:o}", "id", (json_int_t)n->self.id,
+			 "time", time, "samples", samples, "events", events);
 }
 
 static void
 reply_recent(struct node *n, struct inbound_request *r)
 {
-	struct bytes body = {0};
-
-	recent_write(n, &body);
-	reply_send(n, r, 200, "application/json", &body);
+	reply_json(n, r, recent_object(n));
 }
 
 void

@@ -47,43 +47,6 @@ pages_close(struct node *n)
 	mem_free(n->pages);
 }
 
-/* The replies, which all viewers share. */
-struct answers {
-	struct bytes page;
-	struct bytes policy; /* For the page; ended by a NUL. */
-	struct bytes text;
-};
-
-static void
-answer_browser(struct node *n, struct inbound_request *r, struct answers *a,
-	       const struct view *view)
-{
-	struct bytes body = {0};
-
-	if (!a->page.len) {
-		view_write(&a->page, view);
-		view_policy(&a->policy);
-		bytes_append_char(&a->policy, '\0');
-	}
-	bytes_append(&body, a->page.data, a->page.len);
-	inbound_add_header(r, "Content-Security-Policy",
-			   (const char *)a->policy.data);
-	inbound_add_header(r, "Referrer-Policy", "no-referrer");
-	reply_send(n, r, 200, "text/html; charset=utf-8", &body);
-}
-
-static void
-answer_terminal(struct node *n, struct inbound_request *r, struct answers *a,
-		const struct view *view)
-{
-	struct bytes body = {0};
-
-	if (!a->text.len)
-		view_write_text(&a->text, view);
-	bytes_append(&body, a->text.data, a->text.len);
-	reply_send(n, r, 200, "text/plain; charset=utf-8", &body);
-}
-
 /* All viewers get copies. Writing the page takes a millisecond or more: if it
  * were written for each of a thousand viewers, the others would elect another
  * leader in the meantime. */
@@ -91,19 +54,36 @@ static void
 answer_all(struct node *n, const struct viewer *viewers, size_t count,
 	   const struct view *view)
 {
-	struct answers a = {.page = {0}};
+	struct bytes page = {0}, policy = {0}, text = {0};
 	size_t i;
 
 	for (i = 0; i < count; i++) {
-		inbound_add_header(viewers[i].request, "Vary", "Accept");
-		if (viewers[i].is_browser)
-			answer_browser(n, viewers[i].request, &a, view);
-		else
-			answer_terminal(n, viewers[i].request, &a, view);
+		struct inbound_request *r = viewers[i].request;
+		struct bytes body = {0};
+
+		inbound_add_header(r, "Vary", "Accept");
+		if (!viewers[i].is_browser) {
+			if (!text.len)
+				view_write_text(&text, view);
+			bytes_append(&body, text.data, text.len);
+			reply_send(n, r, 200, "text/plain; charset=utf-8",
+				   &body);
+			continue;
+		}
+		if (!page.len) {
+			view_write(&page, view);
+			view_policy(&policy);
+			bytes_append_char(&policy, '\0');
+		}
+		bytes_append(&body, page.data, page.len);
+		inbound_add_header(r, "Content-Security-Policy",
+				   (const char *)policy.data);
+		inbound_add_header(r, "Referrer-Policy", "no-referrer");
+		reply_send(n, r, 200, "text/html; charset=utf-8", &body);
 	}
-	bytes_close(&a.page);
-	bytes_close(&a.policy);
-	bytes_close(&a.text);
+	bytes_close(&page);
+	bytes_close(&policy);
+	bytes_close(&text);
 }
 
 /* This member's own status, also if the cluster does not list it. */
@@ -127,9 +107,9 @@ describe_self(struct node *n, struct rk_member_status *self)
 }
 
 /* Answer all viewers. `recent` is the leader's GET /v1/recent, or this
- * member's. */
+ * member's; it is released. */
 static void
-finish(struct node *n, const json_t *recent)
+finish(struct node *n, json_t *recent)
 {
 	struct pages *p = n->pages;
 	struct viewer *viewers = p->viewers;
@@ -155,24 +135,9 @@ finish(struct node *n, const json_t *recent)
 	mem_free(viewers);
 	mem_free(self.json);
 	bytes_close(&lines);
+	json_decref(recent);
 	rk_cluster_status_free(p->status);
 	p->status = NULL;
-}
-
-static void
-finish_alone(struct node *n)
-{
-	struct bytes text = {0};
-	struct rk_error ignored;
-	json_t *recent = NULL;
-
-	recent_write(n, &text);
-	if (json_read((struct slice){text.data, text.len}, LIMIT_JSON_BYTES,
-		      &recent, &ignored))
-		recent = NULL;
-	finish(n, recent);
-	json_decref(recent);
-	bytes_close(&text);
 }
 
 static void
@@ -185,12 +150,9 @@ on_recent(void *user, struct outbound_call *call,
 
 	(void)call;
 	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
-	    json_read(reply->body, LIMIT_JSON_BYTES, &recent, &ignored)) {
-		finish_alone(n);
-		return;
-	}
+	    json_read(reply->body, LIMIT_JSON_BYTES, &recent, &ignored))
+		recent = recent_object(n);
 	finish(n, recent);
-	json_decref(recent);
 }
 
 /* All members have answered, or will not. */
@@ -220,7 +182,7 @@ on_census(void *user)
 	request.url = p->status->leader_url;
 	if (!p->status->leader || p->status->leader == n->self.id ||
 	    n->ending.is_closing)
-		finish_alone(n);
+		finish(n, recent_object(n));
 	else
 		outbound_start(n->out, &request);
 }

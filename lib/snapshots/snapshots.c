@@ -498,8 +498,9 @@ compact(struct node *n)
 /* ---- requests and ticks ---- */
 
 void
-snapshot_handle(struct node *n, struct inbound_request *r, const char *id)
+snapshot_handle(struct node *n, struct inbound_request *r)
 {
+	const char *id = request_parameter(r);
 	struct snapshots *s = n->snapshots;
 
 	if (id) {

@@ -11,7 +11,7 @@
 
 void snapshots_open(struct node *n);
 void snapshots_close(struct node *n);
-void snapshot_handle(struct node *n, struct inbound_request *r, const char *id);
+void snapshot_handle(struct node *n, struct inbound_request *r);
 /* A snapshot is due according to the settings; it may be deferred briefly. */
 void snapshot_due(struct node *n);
 void snapshot_wanted(struct node *n); /* Take one without delay. */

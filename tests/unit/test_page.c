@@ -22,7 +22,7 @@ static struct {
 } did;
 
 void __wrap_status_write(struct node *n, struct bytes *out);
-void __wrap_recent_write(const struct node *n, struct bytes *out);
+json_t *__wrap_recent_object(const struct node *n);
 struct history *__wrap_machine_history(struct machine *m);
 rk_index __wrap_history_first(const struct history *h);
 enum rk_code __wrap_history_newest(struct history *h, size_t max_bytes,
@@ -51,11 +51,11 @@ __wrap_status_write(struct node *n, struct bytes *out)
 		     "\"2\":\"http://127.0.0.1:7402\"},\"voters\":[1,2]}\n");
 }
 
-void
-__wrap_recent_write(const struct node *n, struct bytes *out)
+json_t *
+__wrap_recent_object(const struct node *n)
 {
 	(void)n;
-	bytes_append_text(out, "{}");
+	return json_object();
 }
 
 struct history *
