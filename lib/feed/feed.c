@@ -412,22 +412,12 @@ was_applied(const struct feed *f, rk_index index, rk_index since, bool is_new)
 	return is_new && index <= f->submitted;
 }
 
-static void
-add(struct node *n, rk_index index)
-{
-	struct skips *s = &n->feed->skips;
-
-	s->items = mem_grow(s->items, &s->cap, s->count + 1, sizeof *s->items);
-	s->items[s->count++] = index;
-	trace_line(n->trace, TRACE_INFO, "the machine skips entry %" PRIu64,
-		   index);
-}
-
 /* Scan all skip keys. Returns whether the machine must restart. */
 static bool
 scan_skips(struct node *n, const struct keys *keys)
 {
 	struct feed *f = n->feed;
+	struct skips *s = &f->skips;
 	rk_index index, newest = f->knows_skips;
 	struct key_entry entry;
 	struct slice key;
@@ -438,9 +428,14 @@ scan_skips(struct node *n, const struct keys *keys)
 		if (!keys_row(keys, i, &key, &entry) ||
 		    !skips_parse_key(key, &index))
 			continue;
-		is_new = !skips_contain(&f->skips, index);
-		if (is_new)
-			add(n, index);
+		is_new = !skips_contain(s, index);
+		if (is_new) {
+			s->items = mem_grow(s->items, &s->cap, s->count + 1,
+					    sizeof *s->items);
+			s->items[s->count++] = index;
+			trace_line(n->trace, TRACE_INFO,
+				   "the machine skips entry %" PRIu64, index);
+		}
 		if (f->stage == FEED_HALTED
 			    ? index == f->failed
 			    : was_applied(f, index, entry.index, is_new))

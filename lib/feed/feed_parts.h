@@ -44,10 +44,9 @@ struct feed_state {
 /* The result of comparing replies with another member's machine. */
 struct feed_peer {
 	rk_id id;
-	rk_index same;    /* The replies match up to here... */
-	rk_index differs; /* ...and differ by here; 0: no difference. */
-	rk_index done;    /* It has applied the entries up to here. */
-	rk_index asked;
+	rk_index same;      /* The replies match up to here... */
+	rk_index differs;   /* ...and differ by here; 0: no difference. */
+	rk_index done;      /* It has applied the entries up to here. */
 	bool has_replied;   /* It has replied in this round. */
 	uint64_t passed_ms; /* When it was first seen past feed.mark; or 0. */
 	struct node *node;

@@ -116,10 +116,9 @@ static bool
 on_data(void *user, struct outbound_call *call, struct slice piece)
 {
 	struct restoring *r = user;
-	struct iovec part = {(void *)(uintptr_t)piece.data, piece.len};
 
 	(void)call;
-	if (file_write_at(r->fd, &part, 1, r->offset, &r->err))
+	if (file_write(r->fd, piece.data, piece.len, r->offset, &r->err))
 		return false;
 	r->offset += piece.len;
 	r->progress_ms = r->node->now_ms;

@@ -30,7 +30,6 @@ notify_send(const char *format, ...)
 	char text[MESSAGE_BYTES];
 	socklen_t len;
 	va_list args;
-	ssize_t n;
 	int fd;
 
 	/* A path, or, with an @, a name in the abstract namespace. */
@@ -48,10 +47,9 @@ notify_send(const char *format, ...)
 	fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
 	if (fd < 0)
 		return;
-	n = sendto(fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT,
-		   (const struct sockaddr *)&to, len);
 	/* Ignore errors: the member can run without a service manager. */
-	(void)n;
+	(void)sendto(fd, text, strlen(text), MSG_NOSIGNAL | MSG_DONTWAIT,
+		     (const struct sockaddr *)&to, len);
 	close(fd);
 }
 

@@ -147,35 +147,29 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	const struct rk_member *m = r->member;
 	struct identity wanted = {.format = STORE_FORMAT, .node = m->id};
 	struct addresses addresses = {.count = 0};
-	enum rk_code rc;
 
 	if (m->cluster) {
-		rc = members_parse(m->cluster, &r->initial, &addresses, err);
-		if (rc)
+		if (members_parse(m->cluster, &r->initial, &addresses, err))
 			return error_wrap(err, "--cluster");
 		if (!addresses_find(&addresses, m->id))
 			return error_set(err, RK_USAGE,
 					 "--cluster does not name member "
 					 "%" PRIu64 ", which this is",
 					 m->id);
-		rc = check_new_cluster(r, r->initial.voters.count, err);
-		if (rc)
-			return rc;
+		if (check_new_cluster(r, r->initial.voters.count, err))
+			return err->code;
 	} else if (m->join) {
 		wanted.joined = true;
-		rc = check_new_cluster(r, 0, err);
-		if (!rc)
-			rc = join_begin(n, m, &r->initial, &addresses,
-					wanted.cluster, err);
-		if (rc)
-			return rc;
+		if (check_new_cluster(r, 0, err) ||
+		    join_begin(n, m, &r->initial, &addresses, wanted.cluster,
+			       err))
+			return err->code;
 	} else {
 		founding_alone(m->id, &r->initial, &addresses);
 	}
 	members_push(n, 0, &addresses);
-	rc = open_identity(n, r, &addresses, &wanted, err);
-	if (rc)
-		return rc;
+	if (open_identity(n, r, &addresses, &wanted, err))
+		return err->code;
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;
 	n->self.id = n->identity.node;
@@ -361,25 +355,20 @@ try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)
 static bool
 find_others(struct node *n)
 {
-	struct snapshot_header *headers;
+	struct snapshot_header *h;
 	struct configuration ignored;
 	struct rk_error err;
-	struct slice text;
-	size_t count, i;
+	size_t count;
 	bool found;
 
-	if (snapshot_list(n->dir, &headers, &count, &err))
+	if (snapshot_list(n->dir, &h, &count, &err))
 		return false;
-	found = count && strcmp(headers[0].cluster, n->self.cluster) == 0;
-	if (found) {
-		text = (struct slice){headers[0].addresses.data,
-				      headers[0].addresses.len};
-		found = text.len &&
-			!members_decode(text, &ignored, &n->addresses, &err);
-	}
-	for (i = 0; i < count; i++)
-		snapshot_header_close(&headers[i]);
-	mem_free(headers);
+	found = count && strcmp(h->cluster, n->self.cluster) == 0 &&
+		h->addresses.len &&
+		!members_decode(
+			(struct slice){h->addresses.data, h->addresses.len},
+			&ignored, &n->addresses, &err);
+	snapshot_list_free(h, count);
 	return found;
 }
 
@@ -415,14 +404,6 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 	sums_close(&r->sums);
 	rc = open_snapshot(n, r, err);
 	return rc ? rc : try_repaired_log(n, r, err);
-}
-
-static enum rk_code
-open_log(struct node *n, struct recovery *r, struct rk_error *err)
-{
-	enum rk_code rc = try_repaired_log(n, r, err);
-
-	return rc == RK_ABSENT ? fill_gap(n, r, err) : rc;
 }
 
 static enum rk_code
@@ -506,11 +487,22 @@ start_core(struct node *n, struct recovery *r)
 		   start.snapshot.last.index, r->snapshot.bytes);
 }
 
-/* All that follows once the log is open. */
+/* Open the snapshot and the log, and start the member from them, unless the log
+ * awaits a repair. */
 static enum rk_code
-start_member(struct node *n, struct recovery *r, int event_fd,
-	     struct rk_error *err)
+read_directory(struct node *n, struct recovery *r, int event_fd,
+	       struct rk_error *err)
 {
+	enum rk_code rc;
+
+	if (founding_check(n, err) || open_snapshot(n, r, err) ||
+	    put_back_read(n, err))
+		return err->code;
+	rc = try_repaired_log(n, r, err);
+	if (rc == RK_ABSENT)
+		rc = fill_gap(n, r, err);
+	if (rc || n->repair)
+		return rc;
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
 	    look_for_space(n, r->writer_log, err) || open_machine(n, r, err) ||
@@ -536,40 +528,25 @@ server_recover(struct node *n, const struct server_start *how,
 	enum rk_code rc;
 
 	n->dir = mem_strdup(member->dir);
-	rc = node_settings_read(member->settings, &n->settings, err);
-	if (!rc)
-		rc = secure_open(n, member, err);
-	if (!rc)
-		rc = identity_repair(n->dir, &is_repaired, err);
-	if (rc)
-		return rc;
+	if (node_settings_read(member->settings, &n->settings, err) ||
+	    secure_open(n, member, err) ||
+	    identity_repair(n->dir, &is_repaired, err))
+		return err->code;
 	if (is_repaired)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s/identity.json was damaged, and is repaired",
 			   n->dir);
-	rc = read_members(n, &r, err);
-	if (rc)
-		return rc;
-	if (member->record) {
-		rc = record_open(member->record, n->trace, &n->record, err);
-		if (rc)
-			return rc;
-	}
+	if (read_members(n, &r, err) ||
+	    (member->record &&
+	     record_open(member->record, n->trace, &n->record, err)))
+		return err->code;
 	trace_line(n->trace, TRACE_INFO, "%s", rk_version());
 	trace_line(n->trace, TRACE_INFO,
 		   "member %" PRIu64 " of cluster %s in %s", n->self.id,
 		   n->self.cluster, n->dir);
 	if (r.created && identity_is_founder(&n->identity))
 		report_new_cluster(n, how->new_cluster);
-	rc = founding_check(n, err);
-	if (!rc)
-		rc = open_snapshot(n, &r, err);
-	if (!rc)
-		rc = put_back_read(n, err);
-	if (!rc)
-		rc = open_log(n, &r, err);
-	if (!rc && !n->repair)
-		rc = start_member(n, &r, how->event_fd, err);
+	rc = read_directory(n, &r, how->event_fd, err);
 	log_close(r.writer_log);
 	log_recovered_close(&r.log);
 	snapshot_header_close(&r.snapshot);

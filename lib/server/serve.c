@@ -122,31 +122,14 @@ has_terminal(void)
 	       strcmp(term, "dumb") != 0;
 }
 
-static bool
-describe_sending(const struct node *n, char *text, size_t size)
-{
-	const struct addresses *a = &n->addresses;
-	uint64_t offset, bytes;
-	size_t i;
-
-	for (i = 0; i < a->count; i++) {
-		if (!transfers_progress(n, a->members[i].id, &offset, &bytes))
-			continue;
-		snprintf(text, size,
-			 "Sending member %" PRIu64 " a snapshot: %" PRIu64
-			 " of %" PRIu64 " MB",
-			 a->members[i].id, offset / MB, bytes / MB);
-		return true;
-	}
-	return false;
-}
-
 /* Describe the current long operation, such as `Receiving a snapshot: 12 of 300
  * MB`. False if there is none. */
 static bool
 describe_progress(const struct node *n, char *text, size_t size)
 {
+	const struct addresses *a = &n->addresses;
 	uint64_t offset, bytes;
+	size_t i;
 
 	if (install_progress(n, &offset, &bytes)) {
 		snprintf(text, size,
@@ -160,7 +143,16 @@ describe_progress(const struct node *n, char *text, size_t size)
 		snprintf(text, size, "Waiting to be added to the cluster");
 		return true;
 	}
-	return describe_sending(n, text, size);
+	for (i = 0; i < a->count; i++) {
+		if (!transfers_progress(n, a->members[i].id, &offset, &bytes))
+			continue;
+		snprintf(text, size,
+			 "Sending member %" PRIu64 " a snapshot: %" PRIu64
+			 " of %" PRIu64 " MB",
+			 a->members[i].id, offset / MB, bytes / MB);
+		return true;
+	}
+	return false;
 }
 
 /* ---- descriptors ---- */
@@ -268,17 +260,6 @@ handle_signals(struct reactor *r)
 	}
 }
 
-static void
-handle_events(struct reactor *r)
-{
-	uint64_t count;
-
-	/* This is a counter. Reset it before looking for results, so that none
-	 * is missed. */
-	if (read(r->event_fd, &count, sizeof count) > 0)
-		server_collect(r->node);
-}
-
 static uint64_t
 shorter(uint64_t timeout_us, int other_ms)
 {
@@ -377,11 +358,15 @@ static void
 run_ready(struct reactor *r, const struct poller_event *ready, int count)
 {
 	struct node *n = r->node;
+	eventfd_t ignored;
 
 	if (is_ready(ready, count, r->signal_fd))
 		handle_signals(r);
-	if (is_ready(ready, count, r->event_fd))
-		handle_events(r);
+	/* Reset the counter before looking for results, so that none is missed.
+	 */
+	if (is_ready(ready, count, r->event_fd) &&
+	    !eventfd_read(r->event_fd, &ignored))
+		server_collect(n);
 	if (is_ready(ready, count, inbound_fd(n->in)) ||
 	    inbound_timeout_ms(n->in) == 0)
 		inbound_run(n->in);

@@ -80,14 +80,6 @@ persist(struct node *n, const struct effect_persist *p,
 	bytes_close(&own);
 }
 
-static void
-trace_rate(const struct node *n, const struct effect_rate *r)
-{
-	trace_line(n->trace, TRACE_DEBUG, "member %" PRIu64 " %s", r->peer,
-		   r->is_line_rate ? "gets entries as they are appended"
-				   : "lags behind");
-}
-
 /* Whether a step only moves entries toward their commit, so that it gives the
  * background parts no urgent work. */
 static bool
@@ -153,7 +145,11 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 	if (fx->compact.index)
 		snapshot_compact(n, fx->compact);
 	for (i = 0; i < fx->rate_count; i++)
-		trace_rate(n, &fx->rates[i]);
+		trace_line(n->trace, TRACE_DEBUG, "member %" PRIu64 " %s",
+			   fx->rates[i].peer,
+			   fx->rates[i].is_line_rate
+				   ? "gets entries as they are appended"
+				   : "lags behind");
 	n->deadline_ms = fx->deadline_ms;
 }
 

@@ -90,6 +90,14 @@ is_private(const struct endpoint *p)
 	return p->is_path || is_loopback(p->number);
 }
 
+static bool
+as_text(const struct sockaddr *address, socklen_t len,
+	char host[LIMIT_URL_BYTES])
+{
+	return getnameinfo(address, len, host, LIMIT_URL_BYTES, NULL, 0,
+			   NI_NUMERICHOST) == 0;
+}
+
 /* Whether a name has an address that others can use. */
 static bool
 is_known_outside(const struct addrinfo *all)
@@ -97,8 +105,7 @@ is_known_outside(const struct addrinfo *all)
 	char number[LIMIT_URL_BYTES];
 
 	for (; all; all = all->ai_next) {
-		if (!getnameinfo(all->ai_addr, all->ai_addrlen, number,
-				 sizeof number, NULL, 0, NI_NUMERICHOST) &&
+		if (as_text(all->ai_addr, all->ai_addrlen, number) &&
 		    !is_loopback(number))
 			return true;
 	}
@@ -129,8 +136,7 @@ add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 		struct endpoint *p = &endpoints[*count];
 
 		*p = named;
-		if (!getnameinfo(a->ai_addr, a->ai_addrlen, p->number,
-				 sizeof p->number, NULL, 0, NI_NUMERICHOST) &&
+		if (as_text(a->ai_addr, a->ai_addrlen, p->number) &&
 		    !strchr(p->number, '%') &&
 		    (!is_outside || !is_loopback(p->number)))
 			++*count;
@@ -217,14 +223,6 @@ read_endpoints(const char *list, struct endpoint endpoints[ENDPOINTS_MOST],
 /* ---- an address of this machine that others can use ---- */
 
 #define ANY_PORT "7400"
-
-static bool
-as_text(const struct sockaddr *address, socklen_t len,
-	char host[LIMIT_URL_BYTES])
-{
-	return getnameinfo(address, len, host, LIMIT_URL_BYTES, NULL, 0,
-			   NI_NUMERICHOST) == 0;
-}
 
 /* A datagram socket that is connected has sent nothing, but knows its own
  * address. */
@@ -513,7 +511,6 @@ listen_open(struct node *n, const struct rk_member *member,
 	struct endpoint endpoints[ENDPOINTS_MOST];
 	uint16_t own_port;
 	size_t count, i;
-	enum rk_code rc;
 
 	if (advertised[0] && !split_address(advertised, own, &own_port, err) &&
 	    is_any(own))
@@ -522,15 +519,15 @@ listen_open(struct node *n, const struct rk_member *member,
 				 "that",
 				 own);
 
-	rc = read_endpoints(address, endpoints, &count, err);
-	if (!rc && known)
-		rc = split_address(known, own, &own_port, err);
-	for (i = 0; i < count && !rc; i++)
-		rc = check_exposure(n, member, &endpoints[i], err);
-	if (!rc)
-		rc = open_endpoints(n, endpoints, count, member->insecure, err);
-	if (rc)
-		return rc;
+	if (read_endpoints(address, endpoints, &count, err) ||
+	    (known && split_address(known, own, &own_port, err)))
+		return err->code;
+	for (i = 0; i < count; i++) {
+		if (check_exposure(n, member, &endpoints[i], err))
+			return err->code;
+	}
+	if (open_endpoints(n, endpoints, count, member->insecure, err))
+		return err->code;
 	warn_if_hidden(n, &endpoints[0]);
 	memcpy(host, endpoints[0].host, sizeof host);
 	public_host(member, own, host);

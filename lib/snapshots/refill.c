@@ -96,26 +96,20 @@ static enum rk_code
 ask(struct node *n, struct download *d, const char *method, const char *url,
     const char *path, uint64_t deadline_ms)
 {
-	char cluster[64];
-	const char *headers[] = {cluster, NULL};
 	struct outbound_request request = {
 		.method = method,
 		.url = url,
 		.path = path,
 		.lane = LANE_STATUS,
-		.headers = headers,
 		.deadline_ms = deadline_ms,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = d,
 		.done = on_done,
 		.data = d->fd >= 0 ? on_data : NULL,
 	};
 
-	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
-		 n->self.cluster);
 	d->is_done = false;
 	d->err.code = RK_OK;
-	wait_for_download(n, d, outbound_start(n->out, &request));
+	wait_for_download(n, d, node_ask(n, request));
 	return d->err.code;
 }
 
