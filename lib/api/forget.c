@@ -481,16 +481,6 @@ erase_data_work_out(struct node *n, struct change *c, struct rk_error *err)
 
 /* ---- requests ---- */
 
-static const struct field {
-	const char *name;
-	enum forget_by by;
-} fields[] = {
-	{"before_index", FORGET_BEFORE_INDEX},
-	{"before_time", FORGET_BEFORE_MS},
-	{"keep_bytes", FORGET_ALL_BUT_BYTES},
-	{"keep_ms", FORGET_BEFORE_MS},
-};
-
 static uint64_t
 time_before(uint64_t age_ms)
 {
@@ -500,36 +490,41 @@ time_before(uint64_t age_ms)
 }
 
 static enum rk_code
-parse_field(const json_t *body, const struct field *f, struct forget_wish *w,
+parse_field(const json_t *body, const char *name, struct forget_wish *w,
 	    struct rk_error *err)
 {
 	const char *text;
 
-	w->by = f->by;
-	if (strcmp(f->name, "before_time") == 0) {
-		if (json_get_text(body, f->name, &text, err))
+	w->by = FORGET_BEFORE_MS;
+	if (strcmp(name, "before_time") == 0) {
+		if (json_get_text(body, name, &text, err))
 			return err->code;
 		if (line_parse_time(text, strlen(text), &w->limit))
 			return RK_OK;
 		return error_set(err, RK_USAGE,
 				 "%s: \"%.40s\" is not a time like "
 				 "2026-11-23T07:12:13.794Z",
-				 f->name, text);
+				 name, text);
 	}
-	if (json_get_u64(body, f->name, LIMIT_NUMBER, &w->limit, err))
+	if (json_get_u64(body, name, LIMIT_NUMBER, &w->limit, err))
 		return err->code;
 	if (!w->limit)
-		return error_set(err, RK_USAGE, "%s: must be at least 1",
-				 f->name);
-	if (strcmp(f->name, "keep_ms") == 0)
+		return error_set(err, RK_USAGE, "%s: must be at least 1", name);
+	if (strcmp(name, "keep_ms") == 0)
 		w->limit = time_before(w->limit);
+	else if (strcmp(name, "keep_bytes") == 0)
+		w->by = FORGET_ALL_BUT_BYTES;
+	else
+		w->by = FORGET_BEFORE_INDEX;
 	return RK_OK;
 }
 
 static enum rk_code
 parse_body(struct slice text, struct change *c, struct rk_error *err)
 {
-	const struct field *found = NULL;
+	static const char *const fields[] = {"before_index", "before_time",
+					     "keep_bytes", "keep_ms"};
+	const char *found = NULL;
 	enum rk_code rc;
 	size_t count = 0, i;
 	json_t *body;
@@ -537,9 +532,9 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 	if (json_read(text, LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
 	for (i = 0; i < LEN(fields); i++) {
-		if (!json_object_get(body, fields[i].name))
+		if (!json_object_get(body, fields[i]))
 			continue;
-		found = &fields[i];
+		found = fields[i];
 		count++;
 	}
 	if (json_object_get(body, "erase") && !count) {

@@ -220,20 +220,17 @@ redeem(struct node *n, const char *secret, struct invitation *found)
 {
 	struct invites *all = n->invites;
 	uint8_t hash[SECRET_HASH];
-	size_t i = 0;
-	bool ok = false;
+	size_t i;
 
 	secret_hash(secret, hash);
-	while (i < all->count) {
-		if (secret_equal(all->open[i].hash, hash)) {
-			*found = all->open[i];
-			ok = n->now_ms < found->until_ms;
-			drop(all, i);
-		} else {
-			i++;
-		}
+	for (i = 0; i < all->count; i++) {
+		if (!secret_equal(all->open[i].hash, hash))
+			continue;
+		*found = all->open[i];
+		drop(all, i);
+		return n->now_ms < found->until_ms;
 	}
-	return ok;
+	return false;
 }
 
 void

@@ -230,18 +230,6 @@ relay(struct node *n, struct inbound_request *r, struct outbound_call *call,
 	reply_send(n, r, reply->status, type, &body);
 }
 
-static void
-delist(struct proxies *p, struct forward *f)
-{
-	struct forward **link = &p->forwards;
-
-	while (*link != f)
-		link = &(*link)->next;
-	*link = f->next;
-	p->forward_count--;
-	p->bundle_count -= f->parked[0].can_bundle;
-}
-
 /* The leader did not accept the request: send it again soon. */
 static void
 park_again(struct node *n, struct forward *f)
@@ -325,8 +313,13 @@ on_relayed(void *user, struct outbound_call *call,
 	enum outbound_outcome outcome = reply->outcome;
 	struct forward *f = user;
 	struct node *n = f->node;
+	struct forward **link = &n->proxies->forwards;
 
-	delist(n->proxies, f);
+	while (*link != f)
+		link = &(*link)->next;
+	*link = f->next;
+	n->proxies->forward_count--;
+	n->proxies->bundle_count -= f->parked[0].can_bundle;
 	/* A request that only reads can be sent again. */
 	if (outcome != OUTBOUND_OK &&
 	    request_only_reads(f->parked[0].request) && !n->ending.is_closing)

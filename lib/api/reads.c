@@ -365,8 +365,7 @@ wait_for_repair(const struct node *n, struct read *read)
 	return !waiter_is_expired(n, &read->held);
 }
 
-/* Answer with the data of an entry; `row` if that is the newest one of a key.
- */
+/* Answer with the data of an entry; `row` if it is the newest of a key. */
 static void
 reply_entry(struct node *n, const struct read *read, const struct line *line,
 	    const struct key_entry *row)

@@ -260,16 +260,12 @@ add_machine(json_t *o, const struct node *n)
 }
 
 static json_t *
-snapshot_object(const struct core_status *s)
+snapshot_object(struct log_end last)
 {
-	json_t *o;
-
-	if (!s->snapshot.last.index)
+	if (!last.index)
 		return json_null();
-	o = json_object();
-	put(o, "index", number(s->snapshot.last.index));
-	put(o, "term", number(s->snapshot.last.term));
-	return o;
+	return json_pack("{s:o, s:o}", "index", number(last.index), "term",
+			 number(last.term));
 }
 
 static json_t *
@@ -288,7 +284,7 @@ status_object(struct node *n)
 	put_text(o, "version", rk_version());
 	add_versions(o, n);
 	add_raft(o, n, &s);
-	put(o, "snapshot", snapshot_object(&s));
+	put(o, "snapshot", snapshot_object(s.snapshot.last));
 	put(o, "uncommitted_bytes", number(s.uncommitted_bytes));
 	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
 	put_text(o, "disk", status_disk(n, &s));
@@ -418,9 +414,11 @@ on_answer(void *user, struct outbound_call *call,
 }
 
 static void
-ask(struct survey *s, json_t *member, rk_id id)
+ask(struct survey *s, rk_id id, bool voter)
 {
 	struct node *n = s->node;
+	json_t *member = json_object();
+	struct survey_call call = {s, member};
 	struct outbound_request request = {
 		.method = "GET",
 		.url = addresses_find(&n->addresses, id),
@@ -430,33 +428,17 @@ ask(struct survey *s, json_t *member, rk_id id)
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.done = on_answer,
 	};
-	struct survey_call *q;
 
+	put(member, "id", number(id));
+	put_text(member, "address", request.url);
+	put(member, "voter", json_boolean(voter));
+	json_array_append_new(s->members, member);
 	if (id == n->self.id) {
 		note_member(s, member, status_object(n), NULL);
 		return;
 	}
-	q = mem_alloc(1, sizeof *q);
-	*q = (struct survey_call){.survey = s, .member = member};
-	request.user = q;
+	request.user = mem_dup(&call, sizeof call);
 	outbound_start(n->out, &request);
-}
-
-static void
-ask_set(struct survey *s, const struct id_set *set, bool voter)
-{
-	json_t *member;
-	size_t i;
-
-	for (i = 0; i < set->count; i++) {
-		member = json_object();
-		put(member, "id", number(set->ids[i]));
-		put_text(member, "address",
-			 addresses_find(&s->node->addresses, set->ids[i]));
-		put(member, "voter", json_boolean(voter));
-		json_array_append_new(s->members, member);
-		ask(s, member, set->ids[i]);
-	}
 }
 
 void
@@ -465,13 +447,16 @@ status_cluster_handle(struct node *n, struct inbound_request *r)
 	struct survey *s = mem_alloc(1, sizeof *s);
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
+	size_t i;
 
 	s->node = n;
 	s->request = r;
 	s->members = json_array();
 	s->waiting = c->voters.count + c->learners.count;
-	ask_set(s, &c->voters, true);
-	ask_set(s, &c->learners, false);
+	for (i = 0; i < c->voters.count; i++)
+		ask(s, c->voters.ids[i], true);
+	for (i = 0; i < c->learners.count; i++)
+		ask(s, c->learners.ids[i], false);
 	if (!s->waiting)
 		finish(s);
 }

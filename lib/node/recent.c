@@ -201,22 +201,18 @@ recent_sample_at(const struct recent *r, size_t i)
 	return &r->samples[(r->oldest + i) % RECENT_SAMPLES];
 }
 
-static struct recent_sample *
-next_sample(struct recent *r)
-{
-	if (r->sample_count < RECENT_SAMPLES)
-		return &r->samples[r->sample_count++];
-	r->oldest = (r->oldest + 1) % RECENT_SAMPLES;
-	return &r->samples[(r->oldest + RECENT_SAMPLES - 1) % RECENT_SAMPLES];
-}
-
 static void
 take_sample(struct node *n, const struct core_status *s)
 {
 	struct recent *r = n->recent;
-	struct recent_sample *sample = next_sample(r);
+	struct recent_sample *sample =
+		&r->samples[(r->oldest + r->sample_count) % RECENT_SAMPLES];
 	size_t i;
 
+	if (r->sample_count < RECENT_SAMPLES)
+		r->sample_count++;
+	else
+		r->oldest = (r->oldest + 1) % RECENT_SAMPLES;
 	*sample = (struct recent_sample){.at_ms = clock_boot_ms(),
 					 .term = s->hard_state.term,
 					 .leader = s->leader,

@@ -47,7 +47,7 @@ struct scrub {
 	struct piece piece;      /* This one is damaged, */
 	struct rebuild *rebuild; /* unless this is NULL. */
 	bool lacks_space;        /* Lost bytes were found, and not written. */
-	char trouble[256];
+	char trouble[256];       /* Describes `lost`, unless that is empty. */
 	uint64_t mended;
 };
 
@@ -208,15 +208,6 @@ describe(char *text, size_t size, const struct lost *first,
 		 first->from, last->to, first->first, last->last);
 }
 
-static void
-describe_lost(struct scrub *s)
-{
-	s->trouble[0] = '\0';
-	if (s->lost_count)
-		describe(s->trouble, sizeof s->trouble, s->lost,
-			 &s->lost[s->lost_count - 1]);
-}
-
 /* The next piece is retried at once: the same source may have it. */
 static void
 drop_lost(struct scrub *s, size_t i)
@@ -227,7 +218,9 @@ drop_lost(struct scrub *s, size_t i)
 	s->lost_at = i;
 	s->lacks_space &= s->lost_count > 0;
 	s->retry_ms = s->pause_ms = 0;
-	describe_lost(s);
+	if (s->lost_count)
+		describe(s->trouble, sizeof s->trouble, s->lost,
+			 &s->lost[s->lost_count - 1]);
 }
 
 static void
@@ -263,7 +256,8 @@ give_up(struct node *n)
 			   text);
 	}
 	s->lost[i] = lost;
-	describe_lost(s);
+	describe(s->trouble, sizeof s->trouble, s->lost,
+		 &s->lost[s->lost_count - 1]);
 	if (is_there || s->lost_count == 1) {
 		s->pause_ms = s->pause_ms ? 2 * s->pause_ms : RETRY_MIN_MS;
 		if (s->pause_ms > RETRY_MAX_MS)
@@ -584,7 +578,7 @@ scrub_is_writing(const struct node *n)
 const char *
 scrub_trouble(const struct node *n)
 {
-	return n->scrub->trouble[0] ? n->scrub->trouble : NULL;
+	return n->scrub->lost_count ? n->scrub->trouble : NULL;
 }
 
 uint64_t

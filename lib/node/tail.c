@@ -31,17 +31,6 @@ newest(const struct tail *t)
 }
 
 static void
-drop_oldest(struct tail *t)
-{
-	struct chunk *c = at(t, 0);
-
-	t->bytes -= c->lines.len;
-	t->head++;
-	t->count--;
-	chunk_unref(c);
-}
-
-static void
 drop_newest(struct tail *t)
 {
 	struct chunk *c = newest(t);
@@ -126,8 +115,12 @@ void
 tail_trim(struct tail *t, rk_index safe, size_t max_bytes)
 {
 	while (t->count && t->bytes > max_bytes &&
-	       at(t, 0)->first + at(t, 0)->count - 1 <= safe)
-		drop_oldest(t);
+	       at(t, 0)->first + at(t, 0)->count - 1 <= safe) {
+		t->bytes -= at(t, 0)->lines.len;
+		chunk_unref(at(t, 0));
+		t->head++;
+		t->count--;
+	}
 }
 
 rk_index

@@ -30,7 +30,6 @@
 #include "node/put_back.h"
 #include "node/scrub.h"
 #include "node/writeback.h"
-#include "server/recover.h"
 #include "server/secure.h"
 #include "server/server.h"
 #include "snapshots/erase.h"

@@ -30,6 +30,11 @@ RK_CHECKED enum rk_code server_open(const struct server_start *start,
 void server_stop(struct node *n);
 void server_close(struct node *n);
 
+/* Set all parts of `n` that depend on the data directory. */
+RK_CHECKED enum rk_code server_recover(struct node *n,
+				       const struct server_start *how,
+				       struct rk_error *err);
+
 /* Open the member's port: set n->in and n->url. */
 RK_CHECKED enum rk_code listen_open(struct node *n,
 				    const struct rk_member *member,

@@ -7,7 +7,6 @@
 #include "base/mem.h"
 #include "node/reply.h"
 #include "snapshots/fetch.h"
-#include "snapshots/snapshots.h"
 #include "wire/fields.h"
 
 /* Bytes that a stream reads at a time. */

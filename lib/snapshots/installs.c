@@ -176,13 +176,12 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 		peers_refuse(n, &reply, PROBLEM_CONFLICT, err->text);
 		return;
 	}
+	error_wrap(err, "receive a snapshot");
 	if (err->code == RK_REJECTED) {
-		error_wrap(err, "receive a snapshot");
 		space_note(n, &n->apply.is_unreceived, true, err->text);
 		peers_refuse(n, &reply, PROBLEM_DISK_FULL, err->text);
 		return;
 	}
-	error_wrap(err, "receive a snapshot");
 	node_fail(n, err);
 	peers_refuse(n, &reply, PROBLEM_INTERNAL, err->text);
 }

@@ -2,7 +2,6 @@
  * own. */
 
 #include <signal.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"

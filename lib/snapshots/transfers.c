@@ -23,7 +23,6 @@
 #include "members/members.h"
 #include "members/peers.h"
 #include "node/node.h"
-#include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"
 

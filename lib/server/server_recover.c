@@ -1,4 +1,4 @@
-/* recover.c - read a data directory and start the core from it.
+/* server_recover.c - read a data directory and start the core from it.
  *
  * In this order: check which member the directory belongs to, find the newest
  * good snapshot, open the log, start the state machine from the snapshot, and
@@ -7,7 +7,6 @@
  * help of others (members/repair.h). */
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "base/clock.h"
@@ -16,7 +15,6 @@
 #include "base/mem.h"
 #include "base/prng.h"
 #include "members/founding.h"
-#include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
 #include "members/repair.h"
@@ -24,7 +22,6 @@
 #include "node/from_snapshot.h"
 #include "node/put_back.h"
 #include "offline/cluster_id.h"
-#include "server/recover.h"
 #include "server/secure.h"
 #include "server/server.h"
 #include "snapshots/erase.h"
@@ -406,17 +403,6 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 	return rc ? rc : try_repaired_log(n, r, err);
 }
 
-static enum rk_code
-open_machine(struct node *n, struct recovery *r, struct rk_error *err)
-{
-	enum rk_code rc = machine_from_snapshot(n->dir, &r->snapshot, &r->sums,
-						&n->machine, err);
-
-	if (!rc && r->has_new_sums)
-		machine_save_sums(n->dir, &r->snapshot, n->machine);
-	return rc;
-}
-
 /* Reserve disk space before any entry is accepted: if entries filled the disk,
  * the member could not vote. */
 static enum rk_code
@@ -505,8 +491,13 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 		return rc;
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
-	    look_for_space(n, r->writer_log, err) || open_machine(n, r, err) ||
-	    writer_open(r->writer_log, event_fd, &n->writer, err))
+	    look_for_space(n, r->writer_log, err) ||
+	    machine_from_snapshot(n->dir, &r->snapshot, &r->sums, &n->machine,
+				  err))
+		return err->code;
+	if (r->has_new_sums)
+		machine_save_sums(n->dir, &r->snapshot, n->machine);
+	if (writer_open(r->writer_log, event_fd, &n->writer, err))
 		return err->code;
 	r->writer_log = NULL; /* The writer owns it. */
 	if (janitor_open(event_fd, &n->janitor, err))
