@@ -433,15 +433,22 @@ parse_body(struct inbound_request *r, struct member_wish *w,
 	return rc;
 }
 
+static bool
+is_dry_run(const struct inbound_request *r)
+{
+	const char *text = inbound_query(r, "dry_run");
+
+	return text && strcmp(text, "0") != 0;
+}
+
 struct change *
 change_new(const struct node *n, struct inbound_request *r)
 {
 	struct change *c = mem_alloc(1, sizeof *c);
-	const char *dry_run = inbound_query(r, "dry_run");
 
 	c->request = r;
 	c->until_ms = n->now_ms + proxy_patience_ms(r);
-	c->dry_run = dry_run && strcmp(dry_run, "0") != 0;
+	c->dry_run = is_dry_run(r);
 	return c;
 }
 
@@ -622,7 +629,6 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 void
 handover_handle(struct node *n, struct inbound_request *r)
 {
-	const char *dry_run = inbound_query(r, "dry_run");
 	struct rk_error err;
 	rk_id to;
 
@@ -631,10 +637,10 @@ handover_handle(struct node *n, struct inbound_request *r)
 	else if (!proxy_check_leader(n, r, handover_handle))
 		return;
 	else if (to == n->self.id)
-		handover_reply(n, r, to, dry_run != NULL);
+		handover_reply(n, r, to, is_dry_run(r));
 	else if (!check_target(n, r, to))
 		return;
-	else if (dry_run && strcmp(dry_run, "0") != 0)
+	else if (is_dry_run(r))
 		handover_reply(n, r, to, true);
 	else
 		handover_begin(n, r, to);

@@ -141,6 +141,8 @@ voters_are_known() {
 		raft-append "$to"
 	done
 	[ "$(raft-member transfer 1)" = "leader 1 -> 1" ]
+	curl -sSf -d '{"to":1}' "$(url_of 1)/v1/leader/transfer?dry_run=0" |
+		jq -e '.dry_run == false'
 	raft-member transfer
 	[ "$(raft-status --leader)" != "$(url_of 1)" ]
 }
