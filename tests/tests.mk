@@ -82,7 +82,7 @@ WRAP_test_inbound_walk = -Wl,--wrap=send,--wrap=recv \
 # Its clock is the test's.
 WRAP_test_inbound_still = -Wl,--wrap=clock_now_ms
 WRAP_test_inbound_room = $(WRAP_test_inbound_still)
-WRAP_ALONE = $(WRAP_test_inbound_still),--wrap=confirm_is_done
+WRAP_ALONE = $(WRAP_test_inbound_still),--wrap=read_index_is_done
 WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_leases = $(WRAP_ALONE)
 WRAP_test_keep_keys = $(WRAP_ALONE)
@@ -96,7 +96,7 @@ WRAP_test_install_random = $(WRAP_test_install) \
 	-Wl,--wrap=linefile_write,--wrap=file_open,--wrap=file_link \
 	-Wl,--wrap=file_rename
 WRAP_test_snapshots = $(WRAP_test_install) -Wl,--wrap=clock_now_ms
-WRAP_test_confirm = -Wl,--wrap=node_step,--wrap=node_is_leader \
+WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
 	-Wl,--wrap=members_leader_url \
 	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied
 WRAP_test_campaign = -Wl,--wrap=node_step

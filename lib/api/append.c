@@ -16,7 +16,7 @@
 #include "base/clock.h"
 #include "base/line.h"
 #include "base/mem.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "node/disk.h"
 #include "node/reply.h"
 
@@ -59,7 +59,8 @@ concurrency(struct gather *g, size_t now, uint64_t now_us)
 }
 
 bool
-gather_holds(struct gather *g, size_t pending, size_t inflight, uint64_t now_us)
+batching_holds(struct gather *g, size_t pending, size_t inflight,
+	       uint64_t now_us)
 {
 	size_t others = concurrency(g, pending + inflight, now_us) - 1;
 
@@ -72,7 +73,7 @@ gather_holds(struct gather *g, size_t pending, size_t inflight, uint64_t now_us)
 }
 
 void
-gather_note(struct gather *g, uint64_t took_us)
+batching_note(struct gather *g, uint64_t took_us)
 {
 	g->took_us = (7 * g->took_us + took_us) / 8;
 }
@@ -517,8 +518,8 @@ is_held(struct node *n)
 	return a->pending.head && a->pending_bytes < GROUP_BYTES &&
 	       node_is_leader(n) && !n->ending.is_stopping &&
 	       !space_is_out(n) &&
-	       gather_holds(&a->gather, a->pending.count, a->waiting.count,
-			    clock_now_us());
+	       batching_holds(&a->gather, a->pending.count, a->waiting.count,
+			      clock_now_us());
 }
 
 /* Move large requests to the pending ones, if it is their turn; or all, if they
@@ -548,7 +549,7 @@ static bool
 waits_for_free_disk(const struct node *n, const struct append_wait *w)
 {
 	return w->request && space_may_come(n, w->came_ms) &&
-	       n->now_ms < w->came_ms + proxy_patience_ms(w->request);
+	       n->now_ms < w->came_ms + proxy_wait_limit_ms(w->request);
 }
 
 void
@@ -582,8 +583,8 @@ append_propose(struct node *n)
 			append_fail(n, w, PROBLEM_DISK_FULL,
 				    "nothing was appended; free space there",
 				    why);
-		} else if (!founding_is_over(n) || append_awaits_space(n, w) ||
-			   !propose_group(n)) {
+		} else if (!bootstrap_is_complete(n) ||
+			   append_awaits_space(n, w) || !propose_group(n)) {
 			return; /* Try again soon. */
 		}
 	}

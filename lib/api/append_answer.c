@@ -184,7 +184,7 @@ append_succeed(struct node *n, struct append_wait *w)
 		append_end(n->appends, w);
 		return;
 	}
-	if (!feed_has_done(n, append_reply_last(&w->reply))) {
+	if (!feed_has_applied(n, append_reply_last(&w->reply))) {
 		wait_list_push(&n->appends->fed, w); /* append_tick() */
 		return;
 	}
@@ -220,7 +220,7 @@ append_tick(struct node *n)
 		n->appends->look_ms = n->now_ms + WAITER_CHECK_MS;
 	n->appends->fed = (struct wait_list){0};
 	while ((w = wait_list_pop(&fed))) {
-		why = feed_trouble(n);
+		why = feed_error(n);
 		if (!why && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
 		if (!why && checks && inbound_has_left(w->request))
@@ -492,7 +492,7 @@ append_applied(struct node *n, rk_index first, uint64_t count,
 		wait_list_pop(&a->waiting);
 		took_us = clock_now_us() - w->proposed_us;
 		meters_appended(n->meters, took_us);
-		gather_note(&a->gather, took_us);
+		batching_note(&a->gather, took_us);
 		finish(n, w);
 	}
 }

@@ -8,8 +8,8 @@
  * any leader. So the log has only writes that take effect, and no other member
  * has to check conditions.
  *
- * A refusal is a read, and so is a renewal: a round of confirm.c must show that
- * this member was still the leader after the request arrived. */
+ * A refusal is a read, and so is a renewal: a round of read_index.c must show
+ * that this member was still the leader after the request arrived. */
 
 #include <assert.h>
 #include <string.h>
@@ -18,8 +18,8 @@
 #include "api/append_parts.h"
 #include "api/append_request.h"
 #include "api/changes.h"
-#include "api/confirm.h"
 #include "api/proxy.h"
+#include "api/read_index.h"
 #include "api/waiter.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -43,7 +43,7 @@ struct key_request {
 	struct key_terms terms;
 	struct append_wait *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
-	uint64_t round; /* In confirm.c, for a refusal or a renewal; or 0. */
+	uint64_t round; /* In read_index.c, for a refusal or a renewal; or 0. */
 	bool was_confirmed; /* That round was done in the last keyed_tick(). */
 };
 
@@ -386,7 +386,7 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 				core_commit(n->core);
 		return k->is_allowed;
 	}
-	patience_ms = proxy_patience_ms(q->held.request);
+	patience_ms = proxy_wait_limit_ms(q->held.request);
 	if (versions_need(n, VERSION_KEYS, "use keys", &may_come, &err)) {
 		if (may_come && waited_ms < patience_ms)
 			return false;
@@ -396,7 +396,7 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 	} else if (n->now_ms >= k->raise_ms &&
 		   (!may_come || waited_ms >= patience_ms / 2)) {
 		k->raise_ms = n->now_ms + RAISE_MS;
-		changes_push(n, own_change(n, WISH_KEYS));
+		changes_push(n, own_change(n, CHANGE_KEYS));
 	}
 	return false;
 }
@@ -464,8 +464,8 @@ is_confirmed(struct node *n, struct key_request *q)
 	rk_index index;
 
 	if (!q->round)
-		q->round = confirm_want(n, q->held.until_ms);
-	return confirm_is_done(n, q->round, &index) &&
+		q->round = read_index_want(n, q->held.until_ms);
+	return read_index_is_done(n, q->round, &index) &&
 	       index <= machine_applied(n->machine);
 }
 
@@ -654,7 +654,8 @@ advance_held(struct node *n, struct waiter *held)
 
 	if (advance(n, q))
 		return true;
-	q->was_confirmed = q->round && confirm_is_done(n, q->round, &ignored);
+	q->was_confirmed =
+		q->round && read_index_is_done(n, q->round, &ignored);
 	return false;
 }
 
@@ -666,7 +667,7 @@ deadline_ms(const struct node *n, const struct waiter *held)
 
 	if (n->keyed->applied != machine_applied(n->machine) ||
 	    (q->round && !q->was_confirmed &&
-	     confirm_is_done(n, q->round, &ignored)))
+	     read_index_is_done(n, q->round, &ignored)))
 		return n->now_ms; /* This happened after keyed_tick(). */
 	return n->keyed->is_allowed ? held->until_ms : n->now_ms + RAISE_MS;
 }
@@ -700,7 +701,7 @@ keyed_handle(struct node *n, struct inbound_request *r)
 	q->came_ms = n->now_ms;
 	q->held.until_ms =
 		n->now_ms + (inbound_header(r, "Raft-Wait-Ms")
-				     ? ROUND_MS + proxy_patience_ms(r)
+				     ? ROUND_MS + proxy_wait_limit_ms(r)
 				     : PATIENCE_MS);
 	is_done = !read_request(n, q);
 	/* Most requests need not wait for others. */

@@ -27,11 +27,11 @@ struct gather {
 /* Whether `pending` requests, at least one, must wait for others. `under_way`
  * requests are proposed but not answered. Call this again at until_us, or when
  * another request has arrived. */
-bool gather_holds(struct gather *g, size_t pending, size_t under_way,
-		  uint64_t now_us);
+bool batching_holds(struct gather *g, size_t pending, size_t under_way,
+		    uint64_t now_us);
 
 /* Note that a request was answered `took_us` after it was proposed. */
-void gather_note(struct gather *g, uint64_t took_us);
+void batching_note(struct gather *g, uint64_t took_us);
 
 /* ---- small requests are fast beside large ones ---- */
 

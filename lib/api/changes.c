@@ -10,7 +10,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/versions.h"
@@ -127,7 +127,7 @@ check_caught_up(const struct node *n, const struct change *c,
 	struct core_status s;
 	size_t i;
 
-	if (c->wish.type == WISH_ADD)
+	if (c->spec.type == CHANGE_ADD)
 		return RK_OK;
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
@@ -166,7 +166,7 @@ find_unknown_voter(const struct node *n, const struct change *c)
 	struct addresses then = c->after.addresses;
 	size_t i;
 
-	members_name_heard(n, &then);
+	members_record_seen(n, &then);
 	for (i = 0; i < voters->count; i++) {
 		rk_id id = voters->ids[i];
 
@@ -184,7 +184,7 @@ find_unknown_voter(const struct node *n, const struct change *c)
 static enum rk_code
 introduce(const struct node *n, struct change *c, struct rk_error *err)
 {
-	struct member_wish w = {.type = WISH_ADD,
+	struct change_spec w = {.type = CHANGE_ADD,
 				.id = find_unknown_voter(n, c),
 				.kind = MEMBER_JOINING};
 	enum rk_code rc;
@@ -206,10 +206,10 @@ introduce(const struct node *n, struct change *c, struct rk_error *err)
  * before that, it must not be added again by itself. An operator can add it
  * again: such a request has no incarnation. */
 static enum rk_code
-check_is_wanted(const struct node *n, const struct member_wish *w,
+check_is_wanted(const struct node *n, const struct change_spec *w,
 		struct rk_error *err)
 {
-	if (w->type != WISH_ADD || !members_has_left(n, w))
+	if (w->type != CHANGE_ADD || !members_was_removed(n, w))
 		return RK_OK;
 	error_set(err, RK_DENIED,
 		  "member %" PRIu64 " was removed from the cluster", w->id);
@@ -228,7 +228,7 @@ keep_own_address(struct node *n, struct membership *m)
 		members_at(n, core_configuration(n->core)->index);
 	const char *url = addresses_find(recorded, n->self.id);
 
-	if (url && strcmp(url, FOUNDING_URL) != 0)
+	if (url && strcmp(url, BOOTSTRAP_URL) != 0)
 		addresses_set(&m->addresses, n->self.id, url);
 }
 
@@ -238,20 +238,20 @@ plan(struct node *n, struct change *c, struct rk_error *err)
 	struct id_set up;
 	enum rk_code rc;
 
-	if (check_is_wanted(n, &c->wish, err))
+	if (check_is_wanted(n, &c->spec, err))
 		return err->code;
 	changes_now(n, &c->before);
 	keep_own_address(n, &c->before);
-	if (c->wish.type == WISH_FORGET && forget_work_out(n, c, err))
+	if (c->spec.type == CHANGE_FORGET && forget_plan(n, c, err))
 		return err->code;
-	if (c->wish.type == WISH_ERASE && erase_data_work_out(n, c, err))
+	if (c->spec.type == CHANGE_ERASE && erase_data_plan(n, c, err))
 		return err->code;
-	rc = member_change(&c->before, &c->wish, &c->after, &c->is_changed,
+	rc = member_change(&c->before, &c->spec, &c->after, &c->is_changed,
 			   err);
-	if (c->wish.type == WISH_ERASE)
+	if (c->spec.type == CHANGE_ERASE)
 		c->is_changed = c->erase.found > 0;
 	if (!rc)
-		rc = versions_check(n, &c->wish, &c->before, &c->after, err);
+		rc = versions_check(n, &c->spec, &c->before, &c->after, err);
 	c->needs_contact = !rc && c->is_changed && votes_change(c);
 	if (!c->needs_contact)
 		return rc;
@@ -343,7 +343,8 @@ is_busy(const struct node *n)
 static bool
 must_catch_up(const struct node *n, const struct change *c)
 {
-	return (c->wish.type == WISH_FORGET || c->wish.type == WISH_ERASE) &&
+	return (c->spec.type == CHANGE_FORGET ||
+		c->spec.type == CHANGE_ERASE) &&
 	       (!append_is_up_to_date(n) ||
 		core_configuration(n->core)->index >
 			machine_applied(n->machine) ||
@@ -406,7 +407,7 @@ find_successor(const struct node *n, const struct change *c)
 		const struct core_stream_status *t = &s.streams[i];
 
 		if (!is_reachable(n, t) || t->state != STREAM_LINE_RATE ||
-		    t->match <= match || !space_is_had(n, t->peer) ||
+		    t->match <= match || !space_is_available(n, t->peer) ||
 		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
 		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)
 			continue;
@@ -447,7 +448,8 @@ is_leaving(const struct node *n, const struct change *c)
 static bool
 has_space(const struct node *n, const struct change *c)
 {
-	return !space_is_out(n) || (c->wish.type == WISH_FORGET && c->request);
+	return !space_is_out(n) ||
+	       (c->spec.type == CHANGE_FORGET && c->request);
 }
 
 /* Do the next step of the first change. Returns true if it has been
@@ -461,7 +463,7 @@ advance(struct node *n, struct change *c)
 	if (c->token)
 		return false; /* Wait for the core's result. */
 	if (!node_is_leader(n) || proxy_is_outside(n)) {
-		change_move_on(n, pop(n));
+		change_forward(n, pop(n));
 		return true;
 	}
 	if (!is_busy(n) && !must_catch_up(n, c)) {
@@ -527,11 +529,11 @@ changes_result(struct node *n, const struct effect_result *result)
 /* ---- the leader's own changes ---- */
 
 struct change *
-own_change(const struct node *n, enum wish_type type)
+own_change(const struct node *n, enum change_type type)
 {
 	struct change *c = mem_alloc(1, sizeof *c);
 
-	c->wish.type = type;
+	c->spec.type = type;
 	c->until_ms = n->now_ms;
 	return c;
 }
@@ -549,7 +551,7 @@ some_unrecorded(const struct node *n)
 	for (i = 0; n->addresses.count > 1 && i < n->addresses.count; i++) {
 		const struct member_address *a = &n->addresses.members[i];
 
-		knows = versions_said(n, a->id);
+		knows = versions_reported(n, a->id);
 		if (!a->incarnation[0] || (knows && knows != a->knows))
 			return true;
 	}
@@ -580,7 +582,7 @@ record_heard(struct node *n, uint64_t led_ms)
 	struct change *c;
 	size_t i;
 
-	members_name_heard(n, &heard);
+	members_record_seen(n, &heard);
 	for (i = 0; i < heard.count; i++) {
 		const struct member_address *a = &n->addresses.members[i];
 		const struct member_address *h = &heard.members[i];
@@ -591,8 +593,8 @@ record_heard(struct node *n, uint64_t led_ms)
 	}
 	if (!some || (!all && n->now_ms - led_ms < patience_ms))
 		return false;
-	c = own_change(n, WISH_RECORD);
-	c->wish.members = heard;
+	c = own_change(n, CHANGE_RECORD);
+	c->spec.members = heard;
 	changes_push(n, c);
 	return true;
 }
@@ -614,9 +616,9 @@ promote(struct node *n)
 		    s.streams[i].state != STREAM_LINE_RATE ||
 		    !is_reachable(n, &s.streams[i]))
 			continue;
-		c = own_change(n, WISH_ASSIGN);
-		c->wish.id = s.streams[i].peer;
-		c->wish.kind = MEMBER_VOTER;
+		c = own_change(n, CHANGE_ASSIGN);
+		c->spec.id = s.streams[i].peer;
+		c->spec.kind = MEMBER_VOTER;
 		changes_push(n, c);
 		return true;
 	}
@@ -645,8 +647,8 @@ remove_dead(struct node *n, uint64_t awake_ms)
 			since_ms = s.streams[i].since_ms;
 		if (n->now_ms - since_ms < patience_ms)
 			continue;
-		c = own_change(n, WISH_REMOVE);
-		c->wish.id = s.streams[i].peer;
+		c = own_change(n, CHANGE_REMOVE);
+		c->spec.id = s.streams[i].peer;
 		changes_push(n, c);
 		return true;
 	}

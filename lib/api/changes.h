@@ -13,7 +13,7 @@
 #include "node/node.h"
 
 /* Which of the oldest entries to forget. */
-struct forget_wish {
+struct forget_spec {
 	enum forget_by {
 		FORGET_BEFORE_INDEX,
 		FORGET_BEFORE_MS, /* Unix time. */
@@ -24,7 +24,7 @@ struct forget_wish {
 };
 
 /* Which entries' data to erase. */
-struct erase_wish {
+struct erase_spec {
 	rk_index *indexes;
 	size_t count;
 	/* How many of these have data, and their bytes. */
@@ -38,9 +38,9 @@ struct change {
 	struct change *next;
 	/* NULL: the leader makes this change itself. */
 	struct inbound_request *request;
-	struct member_wish wish;
-	struct forget_wish forget; /* For WISH_FORGET. */
-	struct erase_wish erase;   /* For WISH_ERASE. */
+	struct change_spec spec;
+	struct forget_spec forget; /* For CHANGE_FORGET. */
+	struct erase_spec erase;   /* For CHANGE_ERASE. */
 	bool dry_run;
 	bool is_changed;
 	/* Whether it is allowed depends on which members are up. */
@@ -71,7 +71,7 @@ void change_free(struct change *c);
 void change_answer(struct node *n, struct change *c);
 void change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 		   const struct rk_error *err);
-void change_move_on(struct node *n, struct change *c);
+void change_forward(struct node *n, struct change *c);
 
 /* The members in the current configuration. */
 void changes_now(const struct node *n, struct membership *now);
@@ -100,7 +100,7 @@ void changes_stop(struct node *n);
 bool handover_to_stay(struct node *n, struct change *c);
 
 /* A change without a request. */
-struct change *own_change(const struct node *n, enum wish_type type);
+struct change *own_change(const struct node *n, enum change_type type);
 
 /* ---- the routes: changes_api.c ---- */
 

@@ -45,9 +45,9 @@ struct probe {
 };
 
 static const char *
-wanted_url(const struct member_wish *w, rk_id id)
+wanted_url(const struct change_spec *w, rk_id id)
 {
-	if (w->type == WISH_SET)
+	if (w->type == CHANGE_SET)
 		return addresses_find(&w->members, id);
 	return w->id == id && w->url[0] ? w->url : NULL;
 }
@@ -57,7 +57,7 @@ wanted_url(const struct member_wish *w, rk_id id)
 static bool
 find_next(struct probe *v)
 {
-	const struct member_wish *w = &v->change->wish;
+	const struct change_spec *w = &v->change->spec;
 	const struct addresses *now =
 		members_at(v->node, core_configuration(v->node->core)->index);
 	struct id_set up;
@@ -148,7 +148,7 @@ on_answer(void *user, struct outbound_call *call,
 	error_hint(&v->why, "start it there first, or stop it");
 	/* It may have been stopped a moment ago. A member that asks for itself
 	 * was not. */
-	if (v->change->wish.incarnation[0]) {
+	if (v->change->spec.incarnation[0]) {
 		refuse(v, PROBLEM_CONFLICT);
 		return;
 	}
@@ -184,7 +184,7 @@ probe_next(struct probe *v)
 	if (node_is_leader(v->node))
 		changes_push(v->node, v->change);
 	else
-		change_move_on(v->node, v->change);
+		change_forward(v->node, v->change);
 	mem_free(v);
 }
 
@@ -222,7 +222,7 @@ change_free(struct change *c)
 static bool
 changes_retention(const struct change *c)
 {
-	return c->wish.type == WISH_FORGET || c->wish.type == WISH_ERASE;
+	return c->spec.type == CHANGE_FORGET || c->spec.type == CHANGE_ERASE;
 }
 
 void
@@ -243,11 +243,11 @@ change_answer(struct node *n, struct change *c)
 		put_membership(&body, "after", &c->after);
 		bytes_append_text(&body, "}\n");
 		reply_send(n, c->request, 200, "application/json", &body);
-	} else if (c->wish.type == WISH_REMOVE) {
+	} else if (c->spec.type == CHANGE_REMOVE) {
 		trace_line(n->trace, TRACE_WARNING,
 			   "removed member %" PRIu64
 			   ", which was silent for too long",
-			   c->wish.id);
+			   c->spec.id);
 	}
 	change_free(c);
 }
@@ -256,7 +256,7 @@ void
 change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 	      const struct rk_error *err)
 {
-	if (!c->request && c->wish.type == WISH_FORGET)
+	if (!c->request && c->spec.type == CHANGE_FORGET)
 		forget_failed(n, err);
 	else if (c->request)
 		reply_error(n, c->request, kind, err);
@@ -266,7 +266,7 @@ change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 }
 
 void
-change_move_on(struct node *n, struct change *c)
+change_forward(struct node *n, struct change *c)
 {
 	if (c->request)
 		proxy_handle(n, c->request,
@@ -337,7 +337,7 @@ parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 
 /* Read an incarnation; `text` is NULL if there is none. */
 static enum rk_code
-parse_incarnation(const char *text, struct member_wish *w, struct rk_error *err)
+parse_incarnation(const char *text, struct change_spec *w, struct rk_error *err)
 {
 	if (!text)
 		return RK_OK;
@@ -349,11 +349,11 @@ parse_incarnation(const char *text, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-parse_add(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_add(const json_t *body, struct change_spec *w, struct rk_error *err)
 {
 	const char *url, *incarnation = NULL;
 
-	w->type = WISH_ADD;
+	w->type = CHANGE_ADD;
 	w->kind = MEMBER_JOINING;
 	w->known = LIMIT_NUMBER;
 	w->version = 1;
@@ -374,14 +374,14 @@ parse_add(const json_t *body, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-parse_set(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_set(const json_t *body, struct change_spec *w, struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
 	json_t *members, *value;
 	const char *key, *text;
 	rk_id id;
 
-	w->type = WISH_SET;
+	w->type = CHANGE_SET;
 	if (json_get_object(body, "members", &members, err))
 		return err->code;
 	json_object_foreach(members, key, value)
@@ -400,11 +400,11 @@ parse_set(const json_t *body, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-parse_assign(const json_t *body, struct member_wish *w, struct rk_error *err)
+parse_assign(const json_t *body, struct change_spec *w, struct rk_error *err)
 {
 	const char *url;
 
-	w->type = WISH_ASSIGN;
+	w->type = CHANGE_ASSIGN;
 	if (parse_kind(body, &w->kind, err))
 		return err->code;
 	if (!json_object_get(body, "url"))
@@ -415,7 +415,7 @@ parse_assign(const json_t *body, struct member_wish *w, struct rk_error *err)
 }
 
 static enum rk_code
-parse_body(struct inbound_request *r, struct member_wish *w,
+parse_body(struct inbound_request *r, struct change_spec *w,
 	   struct rk_error *err)
 {
 	enum rk_code rc;
@@ -447,7 +447,7 @@ change_new(const struct node *n, struct inbound_request *r)
 	struct change *c = mem_alloc(1, sizeof *c);
 
 	c->request = r;
-	c->until_ms = n->now_ms + proxy_patience_ms(r);
+	c->until_ms = n->now_ms + proxy_wait_limit_ms(r);
 	c->dry_run = is_dry_run(r);
 	return c;
 }
@@ -460,13 +460,13 @@ accept_change(struct node *n, struct inbound_request *r, rk_id id)
 	struct rk_error err;
 	struct probe *v;
 
-	c->wish.type = WISH_REMOVE;
-	c->wish.id = id;
+	c->spec.type = CHANGE_REMOVE;
+	c->spec.id = id;
 	if (inbound_method(r) == INBOUND_DELETE)
 		rc = parse_incarnation(inbound_query(r, "incarnation"),
-				       &c->wish, &err);
+				       &c->spec, &err);
 	else
-		rc = parse_body(r, &c->wish, &err);
+		rc = parse_body(r, &c->spec, &err);
 	if (rc) {
 		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
 		return;

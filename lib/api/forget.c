@@ -50,7 +50,7 @@
  * then its index, or the one after the last entry. Returns whether there is
  * one. */
 static bool
-find_recent(struct forget_wish *w, const struct bytes *piece)
+find_recent(struct forget_spec *w, const struct bytes *piece)
 {
 	struct line line;
 	size_t at;
@@ -69,7 +69,7 @@ find_recent(struct forget_wish *w, const struct bytes *piece)
 /* Continue the search for the first entry that is not too old. It ends at the
  * entry `last`, which is kept in any case. */
 static enum rk_code
-search_time(struct history *h, struct forget_wish *w, rk_index last,
+search_time(struct history *h, struct forget_spec *w, rk_index last,
 	    struct rk_error *err)
 {
 	struct sums_times young = {w->limit, UINT64_MAX};
@@ -103,7 +103,7 @@ search_time(struct history *h, struct forget_wish *w, rk_index last,
 
 /* Find the index before which the entries are to be forgotten. */
 static enum rk_code
-find_first(struct history *h, struct forget_wish *w, rk_index *first,
+find_first(struct history *h, struct forget_spec *w, rk_index *first,
 	   struct rk_error *err)
 {
 	rk_index last = history_last(h);
@@ -181,7 +181,7 @@ step_back(struct history *h, rk_index before, rk_index *first,
 /* Whether the limit is relative to the end of the log, so that appending copies
  * of entries would advance it. */
 static bool
-is_relative_to_end(const struct history *h, const struct forget_wish *w,
+is_relative_to_end(const struct history *h, const struct forget_spec *w,
 		   rk_index first)
 {
 	return w->by == FORGET_ALL_BUT_BYTES ||
@@ -218,7 +218,7 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 }
 
 enum rk_code
-forget_work_out(struct node *n, struct change *c, struct rk_error *err)
+forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	rk_index before, first;
@@ -226,8 +226,8 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 	bool may_stop;
 
 	c->needs_time = true;
-	c->wish.kept = c->before.addresses.kept;
-	before = c->wish.kept.index ? c->wish.kept.index : 1;
+	c->spec.kept = c->before.addresses.kept;
+	before = c->spec.kept.index ? c->spec.kept.index : 1;
 	rc = find_first(h, &c->forget, &first, err);
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
@@ -248,7 +248,7 @@ forget_work_out(struct node *n, struct change *c, struct rk_error *err)
 		if (rc && !c->request && keep_keys_until(n))
 			c->until_ms = n->now_ms + OWN_MS; /* It continues. */
 		if (!rc)
-			rc = history_find_beginning(h, first, &c->wish.kept,
+			rc = history_find_beginning(h, first, &c->spec.kept,
 						    err);
 	}
 	if (!rc)
@@ -346,7 +346,7 @@ copies_find(struct node *n, struct rk_error *err)
 
 /* Read the indexes that a client wants. */
 static enum rk_code
-parse_erase(const json_t *array, struct erase_wish *w, struct rk_error *err)
+parse_erase(const json_t *array, struct erase_spec *w, struct rk_error *err)
 {
 	size_t count = json_array_size(array), i;
 
@@ -389,7 +389,7 @@ describe(struct history *h, rk_index index, struct erased_list *list,
 				 index, history_last(h));
 	rc = history_read(h, index, index + 1, 1, &text, &end, err);
 	if (!rc)
-		rc = history_place(h, index, &offset, err);
+		rc = history_offset(h, index, &offset, err);
 	if (!rc &&
 	    erased_describe((struct slice){text.data, text.len}, offset, &e))
 		erased_add(list, &e);
@@ -435,9 +435,9 @@ count_erased(const struct node *n)
 }
 
 enum rk_code
-erase_data_work_out(struct node *n, struct change *c, struct rk_error *err)
+erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 {
-	struct erase_wish *w = &c->erase;
+	struct erase_spec *w = &c->erase;
 	struct erased_list list = {.count = 0};
 	size_t erased = count_erased(n), i;
 	enum rk_code rc = RK_OK;
@@ -490,7 +490,7 @@ time_before(uint64_t age_ms)
 }
 
 static enum rk_code
-parse_field(const json_t *body, const char *name, struct forget_wish *w,
+parse_field(const json_t *body, const char *name, struct forget_spec *w,
 	    struct rk_error *err)
 {
 	const char *text;
@@ -538,7 +538,7 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 		count++;
 	}
 	if (json_object_get(body, "erase") && !count) {
-		c->wish.type = WISH_ERASE;
+		c->spec.type = CHANGE_ERASE;
 		rc = parse_erase(json_object_get(body, "erase"), &c->erase,
 				 err);
 	} else if (count == 1) {
@@ -561,7 +561,7 @@ forget_handle(struct node *n, struct inbound_request *r)
 	if (!proxy_check_leader(n, r, forget_handle))
 		return;
 	c = change_new(n, r);
-	c->wish.type = WISH_FORGET;
+	c->spec.type = CHANGE_FORGET;
 	if (parse_body(inbound_body(r), c, &err))
 		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
 	else
@@ -578,7 +578,7 @@ forget_answer(struct node *n, struct change *c)
 	uint64_t bytes = is->offset - was->offset;
 	struct bytes body = {0};
 
-	if (c->wish.type == WISH_ERASE) {
+	if (c->spec.type == CHANGE_ERASE) {
 		entries = c->erase.found;
 		bytes = c->erase.bytes;
 	}
@@ -605,7 +605,7 @@ forget_by_setting(struct node *n)
 {
 	const struct node_settings *s = &n->settings;
 	const struct history *h = machine_history(n->machine);
-	struct forget_wish w = {.by = FORGET_ALL_BUT_BYTES};
+	struct forget_spec w = {.by = FORGET_ALL_BUT_BYTES};
 	uint64_t pause_ms = SIZE_PAUSE_MS;
 	struct change *c;
 
@@ -625,7 +625,7 @@ forget_by_setting(struct node *n)
 		return;
 	}
 	n->forgetting.next_ms = n->now_ms + pause_ms;
-	c = own_change(n, WISH_FORGET);
+	c = own_change(n, CHANGE_FORGET);
 	c->until_ms = n->now_ms + OWN_MS;
 	c->forget = w;
 	changes_push(n, c);

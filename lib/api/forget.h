@@ -17,10 +17,10 @@ void forget_by_setting(struct node *n);
 /* When to check the setting again; 0: when entries were applied. */
 uint64_t forget_deadline_ms(const struct node *n);
 
-/* Set c->wish.kept to the first entry that is to be kept. RK_REJECTED with
+/* Set c->spec.kept to the first entry that is to be kept. RK_REJECTED with
  * c->needs_time: try again in the next pass. */
-RK_CHECKED enum rk_code forget_work_out(struct node *n, struct change *c,
-					struct rk_error *err);
+RK_CHECKED enum rk_code forget_plan(struct node *n, struct change *c,
+				    struct rk_error *err);
 
 /* For changes_push(): the change `c` is made, or the leader's own change was
  * refused. */
@@ -31,8 +31,8 @@ void forget_failed(struct node *n, const struct rk_error *err);
  * keep. */
 void forget_applied(struct node *n);
 
-/* For WISH_ERASE: describe the entries that have data. */
-RK_CHECKED enum rk_code erase_data_work_out(struct node *n, struct change *c,
-					    struct rk_error *err);
+/* For CHANGE_ERASE: describe the entries that have data. */
+RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,
+					struct rk_error *err);
 
 #endif /* API_FORGET_H */

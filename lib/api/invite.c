@@ -188,7 +188,7 @@ add_file(const struct node *n, json_t *o, const char *key, const char *name,
  * its lists: a new member must not accept clients that the others refuse. */
 static void
 sign(struct node *n, struct inbound_request *r, const char *request,
-     const struct cert_wish *wish)
+     const struct cert_spec *spec)
 {
 	const struct slice text = {(const uint8_t *)request, strlen(request)};
 	json_t *o = json_object();
@@ -198,7 +198,7 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	if (add_file(n, o, "authority", TLS_AUTHORITY, &err) ||
 	    add_file(n, o, "revoked", TLS_REVOKED, &err) ||
 	    add_file(n, o, "tokens", TLS_TOKENS, &err) ||
-	    cert_dir_sign(n->settings.tls, text, wish, &cert, &err)) {
+	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
 		reply_problem(n, r,
 			      err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
 						   : PROBLEM_INTERNAL,
@@ -206,7 +206,7 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 		json_decref(o);
 	} else {
 		trace_line(n->trace, TRACE_INFO, "issued a certificate to %s",
-			   wish->who.name);
+			   spec->who.name);
 		json_object_set_new(o, "cert",
 				    json_stringn((char *)cert.data, cert.len));
 		reply_json(n, r, o);
@@ -253,10 +253,10 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 			      "no such invitation");
 	} else {
 		const char *const hosts[] = {i.host, NULL};
-		struct cert_wish wish = {.who = who_member(i.id),
+		struct cert_spec spec = {.who = who_member(i.id),
 					 .hosts = hosts};
 
-		sign(n, r, request, &wish);
+		sign(n, r, request, &spec);
 	}
 	json_decref(body);
 }
@@ -264,12 +264,12 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 void
 invite_renew_handle(struct node *n, struct inbound_request *r)
 {
-	struct cert_wish wish = {.who = who_member(inbound_member(r))};
+	struct cert_spec spec = {.who = who_member(inbound_member(r))};
 	const char *request, *old;
 	struct rk_error err;
 	json_t *body;
 
-	if (!wish.who.member) {
+	if (!spec.who.member) {
 		/* The request was in clear text; the member then uses TLS. */
 		reply_problem(n, r,
 			      n->trust ? PROBLEM_TLS_REQUIRED
@@ -285,8 +285,8 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 	    json_get_text(body, "cert", &old, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	} else {
-		wish.like = (struct slice){(const uint8_t *)old, strlen(old)};
-		sign(n, r, request, &wish);
+		spec.like = (struct slice){(const uint8_t *)old, strlen(old)};
+		sign(n, r, request, &spec);
 	}
 	json_decref(body);
 }

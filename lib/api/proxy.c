@@ -629,7 +629,7 @@ park(struct node *n, const struct parked *parked)
 }
 
 uint64_t
-proxy_patience_ms(const struct inbound_request *r)
+proxy_wait_limit_ms(const struct inbound_request *r)
 {
 	const char *text = inbound_header(r, "Raft-Wait-Ms");
 	uint64_t ms;
@@ -643,7 +643,7 @@ void
 proxy_handle(struct node *n, struct inbound_request *r,
 	     void (*local)(struct node *n, struct inbound_request *r))
 {
-	uint64_t patience_ms = proxy_patience_ms(r);
+	uint64_t patience_ms = proxy_wait_limit_ms(r);
 	struct parked parked = {
 		.request = r,
 		.local = local,

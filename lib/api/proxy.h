@@ -8,7 +8,7 @@
 void proxies_open(struct node *n);
 void proxies_close(struct node *n);
 /* How long a request may wait for a leader or its answer, in ms. */
-uint64_t proxy_patience_ms(const struct inbound_request *r);
+uint64_t proxy_wait_limit_ms(const struct inbound_request *r);
 
 /* Whether this member was removed or replaced. Then it does not learn which
  * member leads, so it refuses requests for the leader at once. */

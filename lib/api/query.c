@@ -3,9 +3,9 @@
  *   WAITING --the machine has applied `mark`, and a slot is free--> ASKED
  *   ASKED --the machine has answered--> ANSWERED --> the client gets it
  *
- * `mark` is an entry: by default the last one that a round of confirm.c, begun
- * after the query arrived, has found. So the answer reflects everything that
- * was acknowledged before the query.
+ * `mark` is an entry: by default the last one that a round of read_index.c,
+ * begun after the query arrived, has found. So the answer reflects everything
+ * that was acknowledged before the query.
  *
  * Each query that is ASKED has a thread. The machine's work on a query cannot
  * be cancelled. So if the client leaves, that thread keeps running, and the
@@ -17,8 +17,8 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
-#include "api/confirm.h"
 #include "api/proxy.h"
+#include "api/read_index.h"
 #include "api/waiter.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -57,7 +57,7 @@ struct query {
 	enum stage stage;
 	enum level level;
 	struct mark mark;
-	uint64_t round; /* In confirm.c; 0: none yet. */
+	uint64_t round; /* In read_index.c; 0: none yet. */
 	size_t thread;
 	bool is_invalid; /* The machine restarted during the query. */
 };
@@ -127,7 +127,7 @@ static struct mark
 mark_applied(struct node *n)
 {
 	return (struct mark){.index = machine_applied(n->machine),
-			     .age_ms = confirm_age_ms(n),
+			     .age_ms = read_index_age_ms(n),
 			     .at_ms = n->now_ms};
 }
 
@@ -146,7 +146,7 @@ note_done(struct node *n)
 {
 	struct queries *qs = n->queries;
 
-	if (!feed_has_done(n, qs->next.index))
+	if (!feed_has_applied(n, qs->next.index))
 		return;
 	qs->done = qs->next;
 	qs->next = mark_applied(n);
@@ -171,8 +171,8 @@ find_mark(struct node *n, struct query *q)
 	if (q->level == LEVEL_LEADER && node_is_leader(n))
 		q->mark = mark_applied(n);
 	else if (!q->round)
-		q->round = confirm_want(n, q->held.until_ms);
-	else if (confirm_is_done(n, q->round, &q->mark.index))
+		q->round = read_index_want(n, q->held.until_ms);
+	else if (read_index_is_done(n, q->round, &q->mark.index))
 		q->level = LEVEL_LINEARIZABLE;
 	return true;
 }
@@ -249,7 +249,7 @@ give_up(struct node *n, struct query *q)
 static bool
 try_to_ask(struct node *n, struct query *q)
 {
-	const char *why = feed_trouble(n);
+	const char *why = feed_error(n);
 	size_t thread;
 
 	if (why) {
@@ -259,7 +259,7 @@ try_to_ask(struct node *n, struct query *q)
 	}
 	if (!q->mark.index && !find_mark(n, q))
 		return true;
-	if (q->mark.index && feed_has_done(n, q->mark.index)) {
+	if (q->mark.index && feed_has_applied(n, q->mark.index)) {
 		thread = find_thread(n->queries);
 		return thread < THREADS && !ask(n, q, thread);
 	}
@@ -295,7 +295,7 @@ answer(struct node *n, struct query *q)
 			      "the answer has %zu bytes; at most %u",
 			      reply->data.len, LIMIT_ANSWER_BYTES);
 	} else {
-		level_say(r, q->level, age_ms(n, q));
+		level_add_headers(r, q->level, age_ms(n, q));
 		inbound_add_number(r, "Raft-Index", q->mark.index);
 		reply_send(n, r, 200, "application/octet-stream", &reply->data);
 	}
@@ -324,7 +324,7 @@ advance(struct node *n, struct waiter *held)
 	}
 	/* A restarted machine may answer before it has applied all entries
 	 * again. */
-	if (!feed_has_done(n, q->mark.index))
+	if (!feed_has_applied(n, q->mark.index))
 		q->is_invalid = true;
 	if (held->request && q->stage == STAGE_ANSWERED)
 		answer(n, q);
@@ -422,9 +422,9 @@ query_handle(struct node *n, struct inbound_request *r)
 	q->text = text;
 	q->held.request = r;
 	q->level = level;
-	q->held.until_ms = n->now_ms + proxy_patience_ms(r);
+	q->held.until_ms = n->now_ms + proxy_wait_limit_ms(r);
 	q->held.check_ms = n->now_ms + WAITER_CHECK_MS;
 	if (level == LEVEL_LINEARIZABLE)
-		q->round = confirm_want(n, q->held.until_ms);
+		q->round = read_index_want(n, q->held.until_ms);
 	waiter_add(n, &n->waiters, &q->held);
 }

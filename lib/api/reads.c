@@ -4,7 +4,7 @@
  *                                   |
  *                    POLL (wait=) <-+
  *
- * By default a read is linearizable: it waits for a round of confirm.c that
+ * By default a read is linearizable: it waits for a round of read_index.c that
  * began after it, and then until this member has applied the entries. The
  * answer comes from this member's own history. With `level=leader` the leader
  * answers without a round, and with `level=stale` this member answers at once.
@@ -13,8 +13,8 @@
 #include <string.h>
 
 #include "api/append_request.h"
-#include "api/confirm.h"
 #include "api/proxy.h"
+#include "api/read_index.h"
 #include "api/reads.h"
 #include "api/waiter.h"
 #include "base/line.h"
@@ -52,7 +52,7 @@ struct read {
 	bool follows;       /* After the table of keys, its changes. */
 	char *key;          /* Only its newest entry; NULL: see above. */
 	uint64_t poll_ms;   /* wait=; 0: none. */
-	uint64_t round;     /* Its round in confirm.c. */
+	uint64_t round;     /* Its round in read_index.c. */
 	rk_index index;     /* Answer when entries up to here are applied. */
 	uint64_t repair_ms; /* The entries are damaged: try again then. */
 	struct key_tags wanted; /* If-Match; without it, any entry. */
@@ -74,8 +74,9 @@ add_level(struct node *n, const struct read *read)
 {
 	inbound_add_number(read->held.request, "Raft-First",
 			   history_first(machine_history(n->machine)));
-	level_say(read->held.request, read->level,
-		  read->level == LEVEL_LINEARIZABLE ? 0 : confirm_age_ms(n));
+	level_add_headers(
+		read->held.request, read->level,
+		read->level == LEVEL_LINEARIZABLE ? 0 : read_index_age_ms(n));
 }
 
 static const char *
@@ -358,7 +359,7 @@ wait_for_repair(const struct node *n, struct read *read)
 	/* The time of `wait=` may be short. */
 	if (!read->repair_ms)
 		read->held.until_ms =
-			n->now_ms + proxy_patience_ms(read->held.request);
+			n->now_ms + proxy_wait_limit_ms(read->held.request);
 	read->repair_ms = n->now_ms + REPAIR_MS;
 	if (read->repair_ms > read->held.until_ms)
 		read->repair_ms = read->held.until_ms;
@@ -578,8 +579,8 @@ confirm(struct node *n, struct read *read)
 		read->stage = STAGE_APPLY;
 		read->index = machine_applied(n->machine);
 	} else if (!read->round) {
-		read->round = confirm_want(n, read->held.until_ms);
-	} else if (confirm_is_done(n, read->round, &read->index)) {
+		read->round = read_index_want(n, read->held.until_ms);
+	} else if (read_index_is_done(n, read->round, &read->index)) {
 		read->stage = STAGE_APPLY;
 		read->level = LEVEL_LINEARIZABLE;
 	}
@@ -679,11 +680,11 @@ begin(struct node *n, struct read *read, bool is_valid)
 	struct waiter *held = &read->held;
 
 	if (is_valid) {
-		held->until_ms = n->now_ms + proxy_patience_ms(held->request);
+		held->until_ms = n->now_ms + proxy_wait_limit_ms(held->request);
 		read->stage = read->level == LEVEL_STALE ? STAGE_APPLY
 							 : STAGE_CONFIRM;
 		if (read->level == LEVEL_LINEARIZABLE)
-			read->round = confirm_want(n, held->until_ms);
+			read->round = read_index_want(n, held->until_ms);
 	}
 	if (!is_valid || advance(n, held))
 		read_free(n, held);

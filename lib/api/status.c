@@ -9,7 +9,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/standing.h"
@@ -169,12 +169,12 @@ trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
 	if (!text)
 		text = status_trust_error(n);
 	if (!text)
-		text = feed_trouble(n);
+		text = feed_error(n);
 	if (!text)
 		text = scrub_trouble(n);
 	if (!text)
 		text = campaign_trouble(n);
-	return text ? text : founding_trouble(n);
+	return text ? text : bootstrap_trouble(n);
 }
 
 static json_t *
@@ -251,9 +251,9 @@ add_certificate(json_t *o, const struct node *n)
 static void
 add_machine(json_t *o, const struct node *n)
 {
-	struct feed_place place;
+	struct feed_progress place;
 
-	if (!feed_place(n, &place))
+	if (!feed_progress(n, &place))
 		return;
 	put(o, "machine_done", number(place.done));
 	put_known(o, "machine_failed", place.failed, place.failed);

@@ -468,7 +468,7 @@ print_machine(struct view *v)
 		"Bytes of these.");
 	counter(v, "raftkit_repeated_entries_total", m->repeated_entries,
 		"Those that repeated a number of their session.");
-	counter(v, "raftkit_history_mended_total", scrub_mended(v->node),
+	counter(v, "raftkit_history_mended_total", scrub_repaired(v->node),
 		"Pieces of the history that the disk had lost, and others "
 		"gave.");
 }

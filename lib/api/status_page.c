@@ -202,14 +202,14 @@ ask_all(struct node *n)
 						    .done = on_census,
 						    .user = n});
 	status_write(n, &own);
-	census_tell(p->census, n->url, (struct slice){own.data, own.len});
+	census_supply(p->census, n->url, (struct slice){own.data, own.len});
 	bytes_close(&own);
 	for (i = 0; i < n->addresses.count; i++) {
 		if (n->addresses.members[i].id != n->self.id)
 			census_ask(p->census, n->addresses.members[i].url,
 				   false);
 	}
-	if (census_is_over(p->census))
+	if (census_is_complete(p->census))
 		on_census(n);
 }
 

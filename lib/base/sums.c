@@ -190,7 +190,7 @@ sums_without(uint32_t crc, const void *data, size_t len)
 }
 
 void
-sums_differ(struct sums *s, uint64_t end, uint32_t difference)
+sums_patch(struct sums *s, uint64_t end, uint32_t difference)
 {
 	uint32_t power = crc32c_power(LIMIT_SUMS_BLOCK_BYTES);
 	uint64_t at = sums_block_end(end - 1);

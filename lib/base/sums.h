@@ -87,7 +87,7 @@ uint32_t sums_without(uint32_t crc32c, const void *data, size_t len);
 
 /* Update the checksums after bytes before `end`, and none after it, were
  * changed. `difference` is the XOR difference of the checksum at `end`. */
-void sums_differ(struct sums *s, uint64_t end, uint32_t difference);
+void sums_patch(struct sums *s, uint64_t end, uint32_t difference);
 
 /* Record that the entries in the bytes [from, to) lie in this time range. */
 void sums_note_times(struct sums *s, uint64_t from, uint64_t to,

@@ -25,7 +25,7 @@
 static void
 wait_for_all(struct rk_client *c, const struct census *s)
 {
-	while (!census_is_over(s))
+	while (!census_is_complete(s))
 		/* Each request has its own deadline. */
 		client_wait(c, CLIENT_NEVER);
 }

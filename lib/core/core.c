@@ -660,7 +660,7 @@ core_step(struct core *c, const struct event *ev, struct effects *effects)
 	effects_begin(&c->out);
 	c->is_another = ev->is_another;
 	c->is_founding = ev->is_founding;
-	if (ev->is_misled) {
+	if (ev->leader_diverged) {
 		c->leader_commit = 0;
 		c->owed = (struct log_end){0, 0};
 	}

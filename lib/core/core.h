@@ -162,7 +162,7 @@ struct event {
 	bool is_another;
 	/* An earlier leader's log had diverged from this one, so discard the
 	 * commit index that it sent. */
-	bool is_misled;
+	bool leader_diverged;
 	/* The cluster is bootstrapping. A new leader appends the current
 	 * configuration instead of a no-op, and the node adds the members'
 	 * incarnations to that entry. */

@@ -62,7 +62,7 @@ run_from_empty(struct node *n)
 		feed_run_from(n, &(struct state_head){0});
 		return;
 	}
-	if (n->feed->machine->load && !state_file_take_back(n->dir, &ignored)) {
+	if (n->feed->machine->load && !state_file_restore(n->dir, &ignored)) {
 		feed_stop(n, 0);
 		return;
 	}
@@ -163,7 +163,7 @@ keep(struct feed *f, const struct feed_job *j, rk_index last)
 	const uint8_t *p = j->replies->data.data;
 	size_t i;
 
-	if (j->count && j->to + KEPT_MOST < last) {
+	if (j->count && j->to + KEPT_MAX < last) {
 		kept_begin(f->kept, j->to - 1, j->sums[j->count - 1]);
 		return;
 	}
@@ -319,7 +319,7 @@ save_mark_suspect(struct node *n)
 {
 	struct rk_error err;
 
-	if (n->feed->saved.index && state_file_doubt(n->dir, &err))
+	if (n->feed->saved.index && state_file_quarantine(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
 	n->feed->saved = (struct state_head){0};
 }
@@ -555,7 +555,7 @@ feed_deadline_ms(const struct node *n)
 }
 
 bool
-feed_has_done(const struct node *n, rk_index index)
+feed_has_applied(const struct node *n, rk_index index)
 {
 	return !n->feed || n->feed->done >= index;
 }
@@ -567,7 +567,7 @@ feed_reply(const struct node *n, rk_index index, struct slice *reply)
 }
 
 bool
-feed_place(const struct node *n, struct feed_place *place)
+feed_progress(const struct node *n, struct feed_progress *place)
 {
 	const struct feed *f = n->feed;
 
@@ -579,7 +579,7 @@ feed_place(const struct node *n, struct feed_place *place)
 }
 
 const char *
-feed_trouble(const struct node *n)
+feed_error(const struct node *n)
 {
 	const struct feed *f = n->feed;
 

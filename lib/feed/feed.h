@@ -28,21 +28,21 @@ uint64_t feed_deadline_ms(const struct node *n);
 
 /* Whether the machine has applied all entries up to `index`. True without a
  * machine. */
-bool feed_has_done(const struct node *n, rk_index index);
+bool feed_has_applied(const struct node *n, rk_index index);
 
 /* The reply to an entry; false: there is none, or it was evicted. */
 bool feed_reply(const struct node *n, rk_index index, struct slice *reply);
 
 /* The machine's progress: it has applied the entries up to `done`, or has
  * halted at the entry `failed`. False: there is no machine. */
-struct feed_place {
+struct feed_progress {
 	rk_index done;
 	rk_index failed;
 };
-bool feed_place(const struct node *n, struct feed_place *place);
+bool feed_progress(const struct node *n, struct feed_progress *place);
 
 /* Why this member's machine has stopped applying entries; NULL: it has not. */
-const char *feed_trouble(const struct node *n);
+const char *feed_error(const struct node *n);
 
 /* Whether clients should ask another member for their replies. */
 bool feed_is_stuck(const struct node *n);

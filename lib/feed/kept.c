@@ -22,7 +22,7 @@ struct kept {
 	rk_index index;
 	uint64_t sum;
 	/* A ring, ascending by index. Those before `whole` have no data. */
-	struct answer ring[KEPT_MOST];
+	struct answer ring[KEPT_MAX];
 	size_t first, count;
 	size_t whole;
 	uint64_t bytes;
@@ -71,13 +71,13 @@ kept_next_sum(uint64_t sum, rk_index index, struct slice answer)
 static const struct answer *
 at(const struct kept *a, size_t i)
 {
-	return &a->ring[(a->first + i) % KEPT_MOST];
+	return &a->ring[(a->first + i) % KEPT_MAX];
 }
 
 static void
 drop_data(struct kept *a)
 {
-	struct answer *oldest = &a->ring[(a->first + a->whole++) % KEPT_MOST];
+	struct answer *oldest = &a->ring[(a->first + a->whole++) % KEPT_MAX];
 
 	a->bytes -= oldest->len;
 	mem_free(oldest->data);
@@ -99,16 +99,16 @@ kept_add(struct kept *a, rk_index index, struct slice answer, uint64_t sum)
 {
 	while (a->whole < a->count && a->bytes + answer.len > BYTES_MAX)
 		drop_data(a);
-	if (a->count == KEPT_MOST) {
+	if (a->count == KEPT_MAX) {
 		if (!a->whole)
 			drop_data(a);
 		a->index = at(a, 0)->index;
 		a->sum = at(a, 0)->sum;
-		a->first = (a->first + 1) % KEPT_MOST;
+		a->first = (a->first + 1) % KEPT_MAX;
 		a->count--;
 		a->whole--;
 	}
-	a->ring[(a->first + a->count++) % KEPT_MOST] = (struct answer){
+	a->ring[(a->first + a->count++) % KEPT_MAX] = (struct answer){
 		index, sum, mem_dup(answer.data, answer.len), answer.len};
 	a->bytes += answer.len;
 }

@@ -11,7 +11,7 @@
 
 /* The number of sums that are kept. Clients that retry a request need the
  * replies, and members that compare their machines need the sums. */
-#define KEPT_MOST 65536U
+#define KEPT_MAX 65536U
 
 struct kept;
 

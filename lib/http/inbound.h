@@ -39,8 +39,8 @@ enum inbound_method {
 /* Which unencrypted requests a member with TLS serves. A unix socket needs no
  * encryption. */
 enum inbound_clear_text {
-	CLEAR_TEXT_NEAR, /* Those of clients on this machine. */
-	CLEAR_TEXT_ALL,  /* Also of members. */
+	CLEAR_TEXT_LOOPBACK, /* Those of clients on this machine. */
+	CLEAR_TEXT_ALL,      /* Also of members. */
 	CLEAR_TEXT_NONE,
 };
 

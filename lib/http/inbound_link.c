@@ -218,7 +218,7 @@ sniff(struct link *l)
 	await_head(l);
 	if (clear == CLEAR_TEXT_ALL)
 		l->who.scope = SCOPE_MEMBER;
-	else if (clear == CLEAR_TEXT_NEAR && l->is_loopback)
+	else if (clear == CLEAR_TEXT_LOOPBACK && l->is_loopback)
 		l->who.scope = SCOPE_ADMIN;
 	return true;
 }

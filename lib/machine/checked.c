@@ -206,7 +206,7 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 }
 
 const uint8_t *
-checked_look(struct checked *c, const struct parts *p, uint64_t offset,
+checked_view(struct checked *c, const struct parts *p, uint64_t offset,
 	     size_t len)
 {
 	struct checked_block *b;

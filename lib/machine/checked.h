@@ -47,7 +47,7 @@ RK_CHECKED enum rk_code checked_read(struct checked *c, const struct parts *p,
 
 /* Return a pointer to these bytes, valid until the next call. NULL if more than
  * their own pieces would have to be read, or if they are corrupt. */
-const uint8_t *checked_look(struct checked *c, const struct parts *p,
+const uint8_t *checked_view(struct checked *c, const struct parts *p,
 			    uint64_t offset, size_t len);
 
 #endif /* MACHINE_CHECKED_H */

@@ -343,7 +343,7 @@ history_is_unread(const struct history *h)
 }
 
 uint64_t
-history_sound(const struct history *h, uint32_t *crc32c)
+history_verified(const struct history *h, uint32_t *crc32c)
 {
 	bool is_unread = history_is_unread(h);
 
@@ -365,7 +365,7 @@ history_note_read(struct history *h, const struct piece *piece,
 }
 
 void
-history_doubt_times(struct history *h, const struct piece *piece)
+history_invalidate_times(struct history *h, const struct piece *piece)
 {
 	if (h->untimed > 0)
 		sums_note_times(
@@ -404,7 +404,7 @@ history_is_damaged(const struct history *h, uint64_t *offset)
 }
 
 void
-history_look_again(struct history *h)
+history_clear_damage(struct history *h)
 {
 	h->checked.is_damaged = false;
 }

@@ -117,8 +117,8 @@ history_confirm_beginning(struct history *h, const struct beginning *remote,
 			  struct beginning *b, struct rk_error *err);
 
 /* The offset of an existing entry's line. */
-RK_CHECKED enum rk_code history_place(struct history *h, rk_index index,
-				      uint64_t *offset, struct rk_error *err);
+RK_CHECKED enum rk_code history_offset(struct history *h, rk_index index,
+				       uint64_t *offset, struct rk_error *err);
 
 /* The index of the first line that starts at or after this offset. */
 RK_CHECKED enum rk_code history_index_at(const struct history *h,
@@ -156,8 +156,8 @@ RK_CHECKED enum rk_code history_sync(const struct parts *p, uint64_t from,
 /* Write the bytes [from, to) of the history to the disk, then drop them
  * from the page cache. RK_FAILED if they cannot be written. Slow; may be called
  * on any thread. */
-RK_CHECKED enum rk_code history_settle(const struct parts *p, uint64_t from,
-				       uint64_t to, struct rk_error *err);
+RK_CHECKED enum rk_code history_write_back(const struct parts *p, uint64_t from,
+					   uint64_t to, struct rk_error *err);
 
 /* The offset up to which the history found at startup must be read back,
  * because it is unverified or its times are unknown (0: nothing to read); and
@@ -168,7 +168,7 @@ bool history_has_times(const struct history *h);
 /* Whether part of the history has not been verified since it was opened. */
 bool history_is_unread(const struct history *h);
 /* The length and checksum of the prefix that was verified or newly written. */
-uint64_t history_sound(const struct history *h, uint32_t *crc32c);
+uint64_t history_verified(const struct history *h, uint32_t *crc32c);
 /* The block that contains `offset`, without forgotten and unwritten bytes. */
 struct piece history_piece(const struct history *h, uint64_t offset);
 /* Record that the piece was verified, and the time range of its entries. Does
@@ -176,7 +176,7 @@ struct piece history_piece(const struct history *h, uint64_t offset);
 void history_note_read(struct history *h, const struct piece *piece,
 		       struct sums_times times);
 /* The piece is corrupt, so times read in or next to it may be wrong. */
-void history_doubt_times(struct history *h, const struct piece *piece);
+void history_invalidate_times(struct history *h, const struct piece *piece);
 /* Drop these bytes from the page cache, so that the next read hits the disk.
  * Call this only after a sync: until then the cache may have the only valid
  * copy. */
@@ -204,18 +204,18 @@ RK_CHECKED enum rk_code history_line_before(const struct history *h,
 /* Rewrite lost bytes with their original content. RK_REJECTED: the write
  * failed, but nothing else is lost. RK_FAILED: the member must exit, as after
  * any failed sync. Slow; any thread. */
-RK_CHECKED enum rk_code history_mend(const struct parts *p, struct slice text,
-				     uint64_t offset, struct rk_error *err);
+RK_CHECKED enum rk_code history_repair(const struct parts *p, struct slice text,
+				       uint64_t offset, struct rk_error *err);
 
 /* Fill the empty `sums` with the checksums of the first `bytes`, whose total
  * checksum is `crc32c`. */
 void history_sums(const struct history *h, uint64_t bytes, uint32_t crc32c,
 		  struct sums *sums);
 
-/* Whether a read has found corruption since the last history_look_again().
+/* Whether a read has found corruption since the last history_clear_damage().
  * `*offset` is in the corrupt block. */
 bool history_is_damaged(const struct history *h, uint64_t *offset);
-void history_look_again(struct history *h);
+void history_clear_damage(struct history *h);
 /* Record corruption that was detected by other means. */
 void history_note_damage(struct history *h, uint64_t offset);
 

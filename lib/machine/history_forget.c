@@ -50,7 +50,7 @@ history_find_beginning(struct history *h, rk_index index, struct beginning *b,
 		find_held(h, b);
 		return RK_OK;
 	}
-	if (history_place(h, index, &b->offset, err))
+	if (history_offset(h, index, &b->offset, err))
 		return err->code;
 	from = sums_before(&h->sums, b->offset, &b->crc32c);
 	if (linefile_crc(&h->parts, from, b->offset, &b->crc32c, err))
@@ -196,8 +196,7 @@ adapt_sums(struct history *h, const uint8_t *old, const uint8_t *new,
 	for (; len > 0; len -= part, offset += part, old += part, new += part) {
 		avail = sums_block_end(offset) - offset;
 		part = len < avail ? len : (size_t)avail;
-		sums_differ(&h->sums, offset + part,
-			    difference(old, new, part));
+		sums_patch(&h->sums, offset + part, difference(old, new, part));
 	}
 }
 
@@ -254,7 +253,7 @@ erase(struct history *h, const struct erased *e, const uint8_t *old,
 	if (is_verified)
 		adapt_sums(h, old, new, len, e->offset);
 	else
-		sums_differ(&h->sums, erased_end(e), e->crc32c);
+		sums_patch(&h->sums, erased_end(e), e->crc32c);
 	history_note_written(h);
 	checked_reset(&h->checked);
 	return RK_OK;

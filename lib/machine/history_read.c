@@ -159,7 +159,7 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 	if (at >= end)
 		return false;
 	len = end - at < GUESS_BYTES ? (size_t)(end - at) : GUESS_BYTES;
-	piece = checked_look(&h->checked, &h->parts, at, len);
+	piece = checked_view(&h->checked, &h->parts, at, len);
 	if (piece == NULL) {
 		if (linefile_peek(&h->parts, bytes_reserve(scratch, len), len,
 				  at, &ignored))
@@ -276,8 +276,8 @@ locate(struct history *h, rk_index index, struct mark *mark,
 }
 
 enum rk_code
-history_place(struct history *h, rk_index index, uint64_t *offset,
-	      struct rk_error *err)
+history_offset(struct history *h, rk_index index, uint64_t *offset,
+	       struct rk_error *err)
 {
 	struct mark mark;
 

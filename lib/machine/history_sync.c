@@ -132,8 +132,8 @@ history_drop(const struct parts *p, uint64_t from, uint64_t to)
 }
 
 enum rk_code
-history_settle(const struct parts *p, uint64_t from, uint64_t to,
-	       struct rk_error *err)
+history_write_back(const struct parts *p, uint64_t from, uint64_t to,
+		   struct rk_error *err)
 {
 	const struct part *part;
 	uint64_t avail;
@@ -158,8 +158,8 @@ history_settle(const struct parts *p, uint64_t from, uint64_t to,
 }
 
 enum rk_code
-history_mend(const struct parts *p, struct slice text, uint64_t offset,
-	     struct rk_error *err)
+history_repair(const struct parts *p, struct slice text, uint64_t offset,
+	       struct rk_error *err)
 {
 	const struct part *part;
 	struct slice piece;

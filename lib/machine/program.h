@@ -120,7 +120,7 @@ enum rk_code program_once_apply(void *user, const struct rk_entry *entries,
 enum rk_code program_query(void *user, const void *question, size_t len,
 			   struct rk_replies *reply, struct rk_error *err);
 
-/* ---- program_talk.c: a long-running program ---- */
+/* ---- program_pipeline.c: a long-running program ---- */
 
 enum rk_code program_apply(void *user, const struct rk_entry *entries,
 			   size_t count, struct rk_replies *replies,

@@ -9,7 +9,7 @@
  *   - A member refuses a request that is for another incarnation.
  *   - A member with a blank directory (also a restored one) only votes for
  *     another blank one, or for a candidate that expects its incarnation. Blank
- *     ones need the votes of all members (founding.c).
+ *     ones need the votes of all members (bootstrap.c).
  *
  * The incarnation of a leader is not checked: it was checked when the members
  * voted. A slow follower may not know yet that the leader's directory was
@@ -20,7 +20,7 @@
 
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
@@ -46,7 +46,7 @@ is_recorded(const struct node *n)
 }
 
 bool
-members_mean_another(const struct node *n)
+members_lists_other_directory(const struct node *n)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 	const char *known = recorded(n, n->self.id);
@@ -72,7 +72,7 @@ members_identity(const struct node *n, rk_id to)
 }
 
 void
-members_name_heard(const struct node *n, struct addresses *a)
+members_record_seen(const struct node *n, struct addresses *a)
 {
 	const struct member_address *seen;
 	size_t i;
@@ -149,7 +149,7 @@ is_blank(const struct node *n)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 
-	return founding_is_ahead(n) &&
+	return bootstrap_is_pending(n) &&
 	       (!n->has_voted ||
 		!configuration_has(&at->configuration, n->self.id));
 }

@@ -32,7 +32,7 @@ void members_elected(struct node *n);
 const char *members_leader(const struct node *n);
 /* Whether the current configuration has another directory for this member's id:
  * an older one, which this directory has replaced. */
-bool members_mean_another(const struct node *n);
+bool members_lists_other_directory(const struct node *n);
 /* Whether this member leads and is the only voter. */
 bool members_lead_alone(const struct node *n);
 /* Whether this member may send requests for votes now. If it is not a member of
@@ -42,7 +42,7 @@ bool members_try_campaign(struct node *n);
  * for a new configuration. If another directory later gets the id of one of
  * them, this entry shows that it is not that member; and it shows the right
  * directory that it may become a candidate. */
-void members_name_heard(const struct node *n, struct addresses *a);
+void members_record_seen(const struct node *n, struct addresses *a);
 
 /* ---- the table by which a request is accepted or refused ---- */
 

@@ -15,7 +15,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/join.h"
 #include "members/member_change.h"
 #include "members/members.h"
@@ -274,7 +274,7 @@ join_begin(struct node *n, const struct rk_member *member,
 	if (!is_new)
 		cluster[0] = '\0';
 	if (identity_is_founder(&identity))
-		founding_alone(member->id, &m.sets, &m.addresses);
+		bootstrap_alone(member->id, &m.sets, &m.addresses);
 	else
 		leave_out(&m, member->id, n->join->url);
 	*initial = m.sets;

@@ -79,7 +79,7 @@ set_url(struct membership *m, rk_id id, const char *url, struct rk_error *err)
 }
 
 static enum rk_code
-add_new(struct membership *m, const struct member_wish *w, struct rk_error *err)
+add_new(struct membership *m, const struct change_spec *w, struct rk_error *err)
 {
 	if (m->sets.voters.count + m->sets.learners.count == LIMIT_MEMBERS)
 		return error_set(err, RK_REJECTED,
@@ -95,7 +95,7 @@ add_new(struct membership *m, const struct member_wish *w, struct rk_error *err)
 /* The id to add exists already. It may be the same member, perhaps with a new
  * address, or another one. */
 static enum rk_code
-add_again(struct membership *m, const struct member_wish *w,
+add_again(struct membership *m, const struct change_spec *w,
 	  struct rk_error *err)
 {
 	const struct member_address *a = addresses_member(&m->addresses, w->id);
@@ -130,7 +130,7 @@ add_again(struct membership *m, const struct member_wish *w,
 }
 
 static enum rk_code
-assign_one(struct membership *m, const struct member_wish *w,
+assign_one(struct membership *m, const struct change_spec *w,
 	   struct rk_error *err)
 {
 	if (membership_kind(m, w->id) == MEMBER_NONE)
@@ -146,7 +146,7 @@ assign_one(struct membership *m, const struct member_wish *w,
 /* Remove a member. If an incarnation is given, another directory may have
  * replaced it meanwhile. */
 static enum rk_code
-remove_one(struct membership *m, const struct member_wish *w,
+remove_one(struct membership *m, const struct change_spec *w,
 	   struct rk_error *err)
 {
 	const struct member_address *a = addresses_member(&m->addresses, w->id);
@@ -245,7 +245,7 @@ differs(const struct membership *a, const struct membership *b)
 }
 
 enum rk_code
-member_change(const struct membership *now, const struct member_wish *w,
+member_change(const struct membership *now, const struct change_spec *w,
 	      struct membership *then, bool *changed, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
@@ -253,34 +253,34 @@ member_change(const struct membership *now, const struct member_wish *w,
 	*then = *now;
 	then->sets.old.count = 0;
 	switch (w->type) {
-	case WISH_ADD:
+	case CHANGE_ADD:
 		rc = membership_kind(now, w->id) == MEMBER_NONE
 			     ? add_new(then, w, err)
 			     : add_again(then, w, err);
 		break;
-	case WISH_ASSIGN:
+	case CHANGE_ASSIGN:
 		rc = assign_one(then, w, err);
 		break;
-	case WISH_REMOVE:
+	case CHANGE_REMOVE:
 		rc = remove_one(then, w, err);
 		break;
-	case WISH_SET:
+	case CHANGE_SET:
 		rc = set_all(then, &w->members, err);
 		break;
-	case WISH_RECORD:
+	case CHANGE_RECORD:
 		record(then, &w->members);
 		break;
-	case WISH_FORGET:
+	case CHANGE_FORGET:
 		/* Forgotten entries never come back. */
 		if (w->kept.index <= now->addresses.kept.index)
 			break;
 		then->addresses.kept = w->kept;
 		raise_version(then, VERSION_FORGETS);
 		break;
-	case WISH_ERASE:
+	case CHANGE_ERASE:
 		raise_version(then, VERSION_FORGETS);
 		break;
-	case WISH_KEYS:
+	case CHANGE_KEYS:
 		raise_version(then, VERSION_KEYS);
 		break;
 	}

@@ -23,25 +23,26 @@ enum member_kind {
 	MEMBER_VOTER,
 };
 
-enum wish_type {
-	WISH_ADD,    /* Add `id` at `url` as `kind`; it is never demoted. */
-	WISH_ASSIGN, /* Change the existing member `id` to `kind` and `url`. */
-	WISH_REMOVE, /* Remove `id`, if it has that incarnation. */
-	WISH_SET,    /* Make `members` the only voters. */
-	WISH_RECORD, /* Add the incarnations and versions in `members`. */
-	WISH_FORGET, /* Keep only the entries from `kept` on. */
-	WISH_ERASE,  /* Erase data: no member changes. */
-	WISH_KEYS,   /* Allow entries with keys. */
+enum change_type {
+	CHANGE_ADD,    /* Add `id` at `url` as `kind`; it is never demoted. */
+	CHANGE_ASSIGN, /* Change the existing member `id` to `kind` and `url`.
+			*/
+	CHANGE_REMOVE, /* Remove `id`, if it has that incarnation. */
+	CHANGE_SET,    /* Make `members` the only voters. */
+	CHANGE_RECORD, /* Add the incarnations and versions in `members`. */
+	CHANGE_FORGET, /* Keep only the entries from `kept` on. */
+	CHANGE_ERASE,  /* Erase data: no member changes. */
+	CHANGE_KEYS,   /* Allow entries with keys. */
 };
 
-struct member_wish {
-	enum wish_type type;
+struct change_spec {
+	enum change_type type;
 	rk_id id;
 	enum member_kind kind;                /* MEMBER_NONE: no change. */
 	char url[LIMIT_URL_BYTES];            /* "": no change. */
 	char incarnation[MEMBER_INCARNATION]; /* ADD, REMOVE; "": any. */
-	/* For WISH_ADD, if the member itself asks: the last entry that it knew
-	 * when it began to ask. */
+	/* For CHANGE_ADD, if the member itself asks: the last entry that it
+	 * knew when it began to ask. */
 	rk_index known;
 	/* ...and the newest version of the cluster that it knows. */
 	uint64_t version;
@@ -59,7 +60,7 @@ void membership_trim(struct membership *m);
  * differs. RK_ABSENT if there is no such member, RK_REJECTED if the change does
  * not fit the members; both with a hint. */
 RK_CHECKED enum rk_code member_change(const struct membership *now,
-				      const struct member_wish *change,
+				      const struct change_spec *change,
 				      struct membership *then, bool *changed,
 				      struct rk_error *err);
 

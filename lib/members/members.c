@@ -149,7 +149,7 @@ members_push(struct node *n, rk_index index, const struct addresses *a)
 }
 
 bool
-members_was_one(const struct node *n)
+members_was_listed(const struct node *n)
 {
 	size_t i;
 
@@ -299,7 +299,7 @@ members_encode_own(const struct node *n, const struct configuration *c,
 			       .addresses = next ? *next : n->addresses};
 
 	membership_trim(&m);
-	members_name_heard(n, &m.addresses);
+	members_record_seen(n, &m.addresses);
 	members_encode(out, c, &m.addresses);
 }
 
@@ -323,7 +323,7 @@ members_leader_url(const struct node *n)
 }
 
 bool
-members_has_left(const struct node *n, const struct member_wish *w)
+members_was_removed(const struct node *n, const struct change_spec *w)
 {
 	const struct left *l = find_left(n->members, w->id);
 

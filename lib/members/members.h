@@ -14,7 +14,7 @@ void members_free(struct members *m);
 void members_push(struct node *n, rk_index index, const struct addresses *a);
 /* Whether a committed configuration lists this member; and its URL in the
  * newest configuration that lists it, or NULL. */
-bool members_was_one(const struct node *n);
+bool members_was_listed(const struct node *n);
 const char *members_own_url(const struct node *n);
 
 /* Set the URL at which this member listens. It is used instead of the one in
@@ -45,6 +45,6 @@ const char *members_leader_url(const struct node *n);
 /* Whether the member that asks to be added has been removed: its directory was,
  * or, if that is not known, its id was removed after it began to ask. Only the
  * last LIMIT_MEMBERS removals since the start are known. */
-bool members_has_left(const struct node *n, const struct member_wish *w);
+bool members_was_removed(const struct node *n, const struct change_spec *w);
 
 #endif /* MEMBERS_MEMBERS_H */

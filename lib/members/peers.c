@@ -12,7 +12,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/peers.h"
@@ -170,7 +170,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 {
 	const char *url = members_url(n, id);
 
-	birth_switch_address(n, id);
+	bootstrap_switch_address(n, id);
 	if (!id_set_add(&n->down, id))
 		return;
 	trace_line(n->trace, TRACE_WARNING,
@@ -298,7 +298,7 @@ exchange_end(struct node *n, const struct exchange *x,
 	if (peer_decode_reply(reply->body, x->type, &n->self, m, err))
 		return err->code;
 	if (versions_accept(n, x->to, m->knows, err)) {
-		versions_heard(n, x->to, m->knows);
+		versions_note(n, x->to, m->knows);
 		peer_message_close(m);
 		return err->code;
 	}
@@ -352,11 +352,11 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	struct event ev = {.type = EVENT_RECEIVE, .as.receive = &m->message};
 	int rc = CORE_OK;
 
-	versions_heard(n, c->sent.to, m->knows);
+	versions_note(n, c->sent.to, m->knows);
 	space_heard(n, c->sent.to, m->is_full);
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
 		states_heard(n, m);
-	if (!founding_hold_vote(n, &m->message) &&
+	if (!bootstrap_hold_vote(n, &m->message) &&
 	    members_may_step_reply(n, &m->message))
 		rc = node_step(n, &ev, NULL);
 	if (rc == CORE_INVALID)
@@ -611,7 +611,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	struct step_lines lines = {.lines = pm->body.data};
 	int rc;
 
-	if (space_turn_down(n, r, m, pm->body))
+	if (space_refuse_append(n, r, m, pm->body))
 		return;
 	if (m->type == MESSAGE_APPEND) {
 		lines.first = m->as.append.prev.index + 1;
@@ -695,7 +695,7 @@ peers_handle(struct node *n, struct inbound_request *r)
 	if (peer_decode_request(inbound_body(r), inbound_path(r), &n->self, &m,
 				&err)) {
 		if (err.code == RK_DENIED)
-			founding_detect_old_cluster(n, inbound_body(r));
+			bootstrap_detect_old_cluster(n, inbound_body(r));
 		reply_problem(n, r,
 			      err.code == RK_DENIED ? PROBLEM_WRONG_CLUSTER
 						    : PROBLEM_BAD_REQUEST,

@@ -435,7 +435,7 @@ begin_round(struct node *n)
 
 	r->census = census_new(&options);
 	write_status(n, &own);
-	census_tell(r->census, n->url, (struct slice){own.data, own.len});
+	census_supply(r->census, n->url, (struct slice){own.data, own.len});
 	bytes_close(&own);
 	for (k = 0; k < LEN(lists); k++) {
 		for (i = 0; i < lists[k]->count; i++) {
@@ -735,7 +735,7 @@ repair_tick(struct node *n)
 	struct log_salvaged s;
 
 	n->now_ms = clock_now_ms();
-	if (r->census && census_is_over(r->census)) {
+	if (r->census && census_is_complete(r->census)) {
 		if (census_result(r->census, &r->found, &ignored))
 			r->found = NULL;
 		census_free(r->census);

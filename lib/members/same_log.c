@@ -215,7 +215,7 @@ members_note_other_entry(struct node *n, const struct peer_message *pm)
 	if ((first ? first : m->held.index) <= core_commit(n->core) &&
 	    (!leader || leader == m->from))
 		diverged_note(n, first);
-	members_estrange(n, pm->incarnation);
+	members_reject_leader(n, pm->incarnation);
 }
 
 const char *
@@ -260,7 +260,7 @@ members_is_sole_voter(const struct node *n)
 }
 
 void
-members_estrange(struct node *n, const char *leader)
+members_reject_leader(struct node *n, const char *leader)
 {
 	struct members *m = n->members;
 

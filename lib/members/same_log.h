@@ -16,7 +16,7 @@ bool members_have_another_entry(struct node *n, const struct peer_message *pm);
 
 /* The leader with this incarnation has another log: do not follow it any
  * more. */
-void members_estrange(struct node *n, const char *leader);
+void members_reject_leader(struct node *n, const char *leader);
 
 /* The same for the sender of `pm`, which has another entry. If the entry is
  * committed here, the divergence is recorded: see below. */

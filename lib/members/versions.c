@@ -33,7 +33,7 @@ refuse(rk_id id, uint64_t known, uint64_t used, struct rk_error *err)
 }
 
 void
-versions_heard(struct node *n, rk_id from, uint64_t known)
+versions_note(struct node *n, rk_id from, uint64_t known)
 {
 	struct versions *v = &n->versions;
 	struct rk_error err;
@@ -74,7 +74,7 @@ versions_left(struct node *n, rk_id id)
 }
 
 uint64_t
-versions_said(const struct node *n, rk_id id)
+versions_reported(const struct node *n, rk_id id)
 {
 	const struct versions *v = &n->versions;
 	size_t i;
@@ -110,14 +110,14 @@ versions_record(const struct node *n, struct addresses *a)
 	size_t i;
 
 	for (i = 0; i < a->count; i++) {
-		said = versions_said(n, a->members[i].id);
+		said = versions_reported(n, a->members[i].id);
 		went_back |= said && said < a->members[i].knows;
 		if (said && a->members[i].knows)
 			a->members[i].knows = said;
 	}
 	least = least_recorded(a);
 	for (i = 0; i < a->count; i++) {
-		said = versions_said(n, a->members[i].id);
+		said = versions_reported(n, a->members[i].id);
 		if (went_back && a->members[i].knows > least)
 			a->members[i].knows = 0;
 		else if (!a->members[i].knows && said <= least)
@@ -130,7 +130,7 @@ static uint64_t
 known_of(const struct node *n, rk_id id)
 {
 	const struct member_address *a = addresses_member(&n->addresses, id);
-	uint64_t known = versions_said(n, id);
+	uint64_t known = versions_reported(n, id);
 
 	if (!known && a)
 		known = a->knows;
@@ -169,7 +169,7 @@ some_silent(const struct node *n)
 	size_t i;
 
 	for (i = 0; i < n->addresses.count; i++) {
-		if (!versions_said(n, n->addresses.members[i].id))
+		if (!versions_reported(n, n->addresses.members[i].id))
 			return true;
 	}
 	return false;
@@ -189,7 +189,7 @@ versions_need(const struct node *n, uint64_t version, const char *cannot,
 		*may_come = some_silent(n);
 		return RK_OK;
 	}
-	*may_come = !versions_said(n, oldest);
+	*may_come = !versions_reported(n, oldest);
 	a = addresses_member(&n->addresses, oldest);
 	if (*may_come && !(a && a->knows)) {
 		error_set(err, RK_REJECTED,
@@ -214,7 +214,7 @@ versions_accept(const struct node *n, rk_id from, uint64_t known,
 }
 
 enum rk_code
-versions_check(const struct node *n, const struct member_wish *w,
+versions_check(const struct node *n, const struct change_spec *w,
 	       const struct membership *before, const struct membership *after,
 	       struct rk_error *err)
 {
@@ -223,10 +223,10 @@ versions_check(const struct node *n, const struct member_wish *w,
 	size_t i;
 
 	/* Only a member that asks for itself sends its incarnation. */
-	if (w->type == WISH_ADD && w->incarnation[0] && w->version < used)
+	if (w->type == CHANGE_ADD && w->incarnation[0] && w->version < used)
 		return refuse(w->id, w->version, used, err);
 	for (i = 0; i < voters->count; i++) {
-		known = versions_said(n, voters->ids[i]);
+		known = versions_reported(n, voters->ids[i]);
 		if (known && known < used &&
 		    !id_set_contains(&before->sets.voters, voters->ids[i]))
 			return refuse(voters->ids[i], known, used, err);

@@ -6,7 +6,7 @@
 #include "members/member_change.h"
 #include "node/node.h"
 
-void versions_heard(struct node *n, rk_id from, uint64_t known);
+void versions_note(struct node *n, rk_id from, uint64_t known);
 /* The member was removed. Another one may get its id. */
 void versions_left(struct node *n, rk_id id);
 /* For a leader: the newest version of the cluster that all members support. If
@@ -23,7 +23,7 @@ RK_CHECKED enum rk_code versions_need(const struct node *n, uint64_t version,
  * member has reported. */
 void versions_record(const struct node *n, struct addresses *a);
 /* The version that member `id` has reported in this term; 0: none yet. */
-uint64_t versions_said(const struct node *n, rk_id id);
+uint64_t versions_reported(const struct node *n, rk_id id);
 
 /* Whether a member that knows the version `known` may take part. If not, it was
  * started with a program that is too old: it would not understand the log, and
@@ -34,7 +34,7 @@ RK_CHECKED enum rk_code versions_accept(const struct node *n, rk_id from,
 /* RK_REJECTED if a member that does not know the cluster version in use asks to
  * be added, or is to become a voter. */
 RK_CHECKED enum rk_code versions_check(const struct node *n,
-				       const struct member_wish *w,
+				       const struct change_spec *w,
 				       const struct membership *before,
 				       const struct membership *after,
 				       struct rk_error *err);

@@ -257,7 +257,7 @@ event_text_step(struct bytes *out, rk_id id, const struct event *ev)
 	json_put_word(out, "event", event_name[ev->type]);
 	if (ev->is_another)
 		json_put_bool(out, "another", true);
-	if (ev->is_misled)
+	if (ev->leader_diverged)
 		json_put_bool(out, "misled", true);
 	if (ev->is_founding)
 		json_put_bool(out, "founding", true);

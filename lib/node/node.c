@@ -15,7 +15,7 @@ node_fail(struct node *n, const struct rk_error *err)
 		return; /* Only the first error counts. */
 	trace_line(n->trace, TRACE_ERROR, "%s", err->text);
 	n->ending.fatal = *err;
-	n->ending.is_mendable = false;
+	n->ending.is_repairable = false;
 }
 
 void
@@ -25,7 +25,7 @@ node_retire(struct node *n, const struct rk_error *err)
 		return;
 	trace_line(n->trace, TRACE_ERROR, "%s", err->text);
 	n->ending.retired = *err;
-	n->ending.is_mendable = err->code == RK_CORRUPT;
+	n->ending.is_repairable = err->code == RK_CORRUPT;
 }
 
 bool

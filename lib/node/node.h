@@ -234,7 +234,7 @@ struct erasing {
 
 /* Functions that node_step() calls before and after each step of the core. They
  * are in server/server.c, as they use the modules above this one. */
-struct node_duties {
+struct node_hooks {
 	/* Add to the event what the core cannot know. */
 	void (*prepare)(struct node *n, struct event *ev);
 	/* Do what the step asked for. */
@@ -254,7 +254,7 @@ struct ending {
 	uint64_t retire_ms;
 	struct rk_error fatal; /* The error in node_fail(); or RK_OK. */
 	/* After this error the member starts again by itself. */
-	bool is_mendable;
+	bool is_repairable;
 	/* In server_close(): no more steps, sends or answers. */
 	bool is_closing;
 };
@@ -315,7 +315,7 @@ struct schedule {
 };
 
 struct node {
-	const struct node_duties *duties;
+	const struct node_hooks *duties;
 	struct node_settings settings;
 	struct identity identity;
 	struct peer_identity self;
@@ -363,8 +363,8 @@ struct node {
 	struct id_set down;       /* peers.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
-	struct founding founding; /* founding.c */
-	/* founding.c: when to become a candidate; or 0. */
+	struct founding founding; /* bootstrap.c */
+	/* bootstrap.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;
 	struct prng prng;            /* For that. */
 	struct members *members;     /* members.c */
@@ -374,7 +374,7 @@ struct node {
 	struct appends *appends;     /* append.c */
 	struct keyed *keyed;         /* append_keyed.c */
 	struct feed *feed;           /* feed.c; NULL: no machine. */
-	struct confirms *confirms;   /* confirm.c */
+	struct confirms *confirms;   /* read_index.c */
 	struct reads *reads;         /* reads.c */
 	struct queries *queries;     /* query.c */
 	size_t watchers;             /* Clients that follow the log here. */

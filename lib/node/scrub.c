@@ -110,7 +110,7 @@ write_text(struct scrub_job *j, struct rk_error *err)
 	for (at = 0; at < len && !rc; at += run.len + 1) {
 		run.data = j->text + at;
 		run.len = strnlen((const char *)run.data, len - at);
-		rc = history_mend(&j->parts, run, j->piece.from + at, err);
+		rc = history_repair(&j->parts, run, j->piece.from + at, err);
 	}
 	/* Only this sync gets the error, not that of a snapshot. */
 	*j->is_lost |= rc == RK_FAILED;
@@ -336,7 +336,8 @@ done_scrub(struct node *n, void *job, struct rk_error *err)
 		s->lacks_space |= err->code == RK_REJECTED;
 		give_up(n);
 	} else {
-		history_doubt_times(machine_history(n->machine), &j->piece);
+		history_invalidate_times(machine_history(n->machine),
+					 &j->piece);
 		s->piece = j->piece;
 		s->rebuild = rebuild_new(n, &j->piece, j->own, j->older);
 		j->own = j->older = NULL;
@@ -424,7 +425,7 @@ read_damaged(struct node *n, uint64_t offset)
 	struct history *h = machine_history(n->machine);
 	bool is_lost;
 
-	history_look_again(h);
+	history_clear_damage(h);
 	find_lost(n->scrub, offset, &is_lost);
 	if (!is_lost && offset >= history_beginning(h)->offset &&
 	    offset < history_written(h))
@@ -582,7 +583,7 @@ scrub_trouble(const struct node *n)
 }
 
 uint64_t
-scrub_mended(const struct node *n)
+scrub_repaired(const struct node *n)
 {
 	return n->scrub->mended;
 }

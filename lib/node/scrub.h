@@ -46,6 +46,6 @@ bool scrub_is_writing(const struct node *n);
 const char *scrub_trouble(const struct node *n);
 
 /* How many pieces were repaired. */
-uint64_t scrub_mended(const struct node *n);
+uint64_t scrub_repaired(const struct node *n);
 
 #endif /* NODE_SCRUB_H */

@@ -97,8 +97,8 @@ has_client_entries(const struct message_append *a, struct slice lines)
 /* Entries without reserved space are refused, as they would take the space for
  * votes. */
 bool
-space_turn_down(struct node *n, struct inbound_request *r,
-		const struct message *m, struct slice lines)
+space_refuse_append(struct node *n, struct inbound_request *r,
+		    const struct message *m, struct slice lines)
 {
 	size_t bytes = lines.len + disk_waiting_bytes(n);
 
@@ -139,7 +139,7 @@ is_full(const struct node *n, rk_id id)
 }
 
 bool
-space_is_had(const struct node *n, rk_id id)
+space_is_available(const struct node *n, rk_id id)
 {
 	return !is_full(n, id) && !id_set_contains(&n->down, id);
 }
@@ -191,7 +191,7 @@ space_is_short(const struct node *n, char why[256])
 	configuration_members(c, &members);
 	for (i = 0; i < members.count; i++)
 		values[i] = (struct quorum_value){
-			members.ids[i], space_is_had(n, members.ids[i])};
+			members.ids[i], space_is_available(n, members.ids[i])};
 	if (!space_is_out(n) && quorum_reached(c, values, members.count))
 		return false;
 	return name_full(n, &members, why);
@@ -221,7 +221,7 @@ find_voter_with_space(const struct node *n)
 	for (i = 0; i < s.stream_count; i++) {
 		if (id_set_contains(voters, s.streams[i].peer) &&
 		    s.streams[i].match >= match &&
-		    space_is_had(n, s.streams[i].peer)) {
+		    space_is_available(n, s.streams[i].peer)) {
 			match = s.streams[i].match;
 			best = s.streams[i].peer;
 		}
@@ -230,7 +230,7 @@ find_voter_with_space(const struct node *n)
 }
 
 rk_id
-space_heir(const struct node *n)
+space_handover_target(const struct node *n)
 {
 	return space_is_out(n) && node_is_leader(n) ? find_voter_with_space(n)
 						    : 0;
@@ -242,7 +242,7 @@ space_may_come(const struct node *n, uint64_t since_ms)
 	if (n->ending.is_stopping)
 		return false;
 	if (space_is_out(n))
-		return space_heir(n) != 0;
+		return space_handover_target(n) != 0;
 	return n->now_ms < since_ms + report_ms(n);
 }
 
@@ -268,7 +268,7 @@ space_tick(struct node *n)
 		s->since_ms = n->now_ms;
 		s->retry_ms = n->now_ms + report_ms(n);
 	}
-	ev.as.transfer_to = space_heir(n);
+	ev.as.transfer_to = space_handover_target(n);
 	if (!ev.as.transfer_to) {
 		s->since_ms = n->now_ms;
 		s->retry_ms = n->now_ms + SEEN_MS;
@@ -371,9 +371,9 @@ run_measure(void *job, const char *dir, struct rk_error *err)
 
 	if (!file_space(dir, &m->free_bytes, &m->disk_bytes))
 		return error_set(err, RK_FAILED, "the free space is not known");
-	m->log_bytes = file_taken(path_join(dir, "log").text);
-	m->history_bytes = file_taken(path_join(dir, "machine").text) +
-			   file_taken(path_join(dir, "history").text);
+	m->log_bytes = file_disk_usage(path_join(dir, "log").text);
+	m->history_bytes = file_disk_usage(path_join(dir, "machine").text) +
+			   file_disk_usage(path_join(dir, "history").text);
 	return RK_OK;
 }
 

@@ -33,8 +33,8 @@ bool space_is_out(const struct node *n);
 void space_note(struct node *n, bool *state, bool is_full, const char *why);
 /* Refuse a leader's entries if the log has no room for them. False: they were
  * not refused. */
-bool space_turn_down(struct node *n, struct inbound_request *r,
-		     const struct message *m, struct slice lines);
+bool space_refuse_append(struct node *n, struct inbound_request *r,
+			 const struct message *m, struct slice lines);
 /* Note whether the disk of `peer` is full, as its answer says. */
 void space_heard(struct node *n, rk_id peer, bool is_full);
 /* For a leader, or one that led a moment ago: whether clients' entries cannot
@@ -45,10 +45,10 @@ bool space_is_short(const struct node *n, char why[256]);
  * reason. */
 bool space_refuses(const struct node *n, char why[256]);
 /* For a leader: whether member `id` can be reached and has space. */
-bool space_is_had(const struct node *n, rk_id id);
+bool space_is_available(const struct node *n, rk_id id);
 /* For a leader without space: a voter that has space and all committed entries;
  * 0: there is none. */
-rk_id space_heir(const struct node *n);
+rk_id space_handover_target(const struct node *n);
 /* For a leader that lacks space: whether entries that arrived at `since_ms`
  * should wait. It is about to hand over to a member with space, or others may
  * have space again, and report that in their next reply. */

@@ -26,7 +26,7 @@ static enum rk_code
 run_writeback(void *job, const char *dir, struct rk_error *err)
 {
 	struct writeback_job *w = job;
-	enum rk_code rc = history_settle(&w->parts, w->from, w->to, err);
+	enum rk_code rc = history_write_back(&w->parts, w->from, w->to, err);
 
 	(void)dir;
 	/* The kernel has dropped the data that it could not write. */

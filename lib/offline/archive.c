@@ -84,9 +84,9 @@ read_exactly(const struct archive *a, void *data, size_t len, uint64_t offset,
 		if (room > len)
 			room = len;
 		if (a->reads_ahead)
-			rc = file_read_around(part->fd, to, (size_t)room,
-					      offset - part->from, &got,
-					      &is_unreadable, err);
+			rc = file_read_lenient(part->fd, to, (size_t)room,
+					       offset - part->from, &got,
+					       &is_unreadable, err);
 		else
 			rc = file_read_at(part->fd, to, (size_t)room,
 					  offset - part->from, &got, err);

@@ -32,7 +32,7 @@ check_snapshot(struct source *s, struct snapshot_header *h,
 
 	if (erasing_adapt(s->path, h, err) ||
 	    source_open_payload(s, s->path, h, err) ||
-	    erasing_look(s->path, &a->parts, h, err) ||
+	    erasing_adapt_to_files(s->path, &a->parts, h, err) ||
 	    archive_verify(a, h->crc32c, err))
 		return err->code;
 	if (a->last != h->meta.last.index)
@@ -113,7 +113,8 @@ check_history(struct check *c, struct rk_error *err)
 	covered.start = s->snapshot.begin.offset;
 	covered.end = snapshot_end(&s->snapshot);
 	if (s->snapshot.meta.last.index != 0 &&
-	    (erasing_look(s->path, &covered.parts, &s->snapshot, err) ||
+	    (erasing_adapt_to_files(s->path, &covered.parts, &s->snapshot,
+				    err) ||
 	     archive_verify(&covered, s->snapshot.crc32c, err)))
 		return err->code;
 	rc = archive_seek(&s->archive, s->archive.first, &cursor, err);
@@ -178,7 +179,7 @@ check_owner(const struct source *s, struct rk_error *err)
 	for (attempts = 0; rc == RK_CORRUPT && attempts < SOURCE_ATTEMPTS;
 	     attempts++)
 		rc = log_files_load(&files, log_dir.text, &s->identity,
-				    LOG_FILES_LOOK, err);
+				    LOG_FILES_READ_ONLY, err);
 	if (rc == RK_USAGE)
 		/* There are files of another member. */
 		return err->code = RK_CORRUPT;

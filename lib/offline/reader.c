@@ -450,7 +450,7 @@ rk_reader_meta(struct rk_reader *r, struct rk_meta *meta, struct rk_error *err)
 	if (find_members(r, &m.last_term, err))
 		return err->code;
 	if (r->source.snapshot.meta.last.index > 0)
-		snapshot_header_show(&r->source.snapshot, &m.snapshot);
+		snapshot_header_describe(&r->source.snapshot, &m.snapshot);
 	if (r->members.len > 0) {
 		bytes_append_char(&r->members, '\0');
 		m.members = (const char *)r->members.data;

@@ -214,7 +214,7 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 		rk_saved_close(s);
 		return err->code;
 	}
-	snapshot_header_show(h, &s->info.snapshot);
+	snapshot_header_describe(h, &s->info.snapshot);
 	memcpy(s->info.cluster, h->cluster, sizeof h->cluster);
 	s->info.crc32c = h->crc32c;
 	s->info.voters = h->meta.configuration.configuration.voters.count;

@@ -90,7 +90,7 @@ on_answer(void *user, struct outbound_call *call,
 		    &err))
 		warn(n, &err);
 	else
-		secure_again(n);
+		secure_reload(n);
 	json_decref(body);
 }
 
@@ -132,7 +132,7 @@ is_ours(const struct node *n)
 static enum rk_code
 renew_alone(const struct node *n, struct rk_error *err)
 {
-	struct cert_wish wish = {
+	struct cert_spec spec = {
 		.who = who_member(trust_own(n->trust)->member)};
 	struct bytes old = {0}, request = {0}, cert = {0};
 	enum rk_code rc;
@@ -140,11 +140,11 @@ renew_alone(const struct node *n, struct rk_error *err)
 	if (!is_ours(n))
 		return error_set(err, RK_ABSENT, "not ours to renew");
 	rc = read_own(n, &old, &request, err);
-	wish.like = (struct slice){old.data, old.len};
+	spec.like = (struct slice){old.data, old.len};
 	if (!rc)
 		rc = cert_dir_sign(n->settings.tls,
 				   (struct slice){request.data, request.len},
-				   &wish, &cert, err);
+				   &spec, &cert, err);
 	if (!rc)
 		rc = store_certificate(n, (struct slice){cert.data, cert.len},
 				       err);
@@ -196,7 +196,7 @@ renew_tick(struct node *n)
 			   "renewed it",
 			   time);
 	if (!renew_alone(n, &ignored))
-		secure_again(n);
+		secure_reload(n);
 	else
 		ask_all(n);
 }
@@ -325,7 +325,7 @@ note_error(struct node *n, const struct rk_error *err)
 }
 
 void
-secure_again(struct node *n)
+secure_reload(struct node *n)
 {
 	struct tls_files files;
 	struct trust *trust;

@@ -253,7 +253,7 @@ handle_signals(struct reactor *r)
 		if (info.ssi_signo == SIGUSR1)
 			snapshot_wanted(r->node);
 		else if (info.ssi_signo == SIGHUP) {
-			secure_again(r->node);
+			secure_reload(r->node);
 			r->node->renew_ms = 0; /* It may expire sooner. */
 		} else
 			begin_stop(r);
@@ -411,7 +411,7 @@ repair_loop(struct reactor *r)
 		(void)poller_wait(r->poller, ready, LEN(ready), us);
 		while (read(r->signal_fd, &info, sizeof info) > 0) {
 			if (info.ssi_signo == SIGHUP)
-				secure_again(n);
+				secure_reload(n);
 			else if (info.ssi_signo != SIGUSR1)
 				r->stop_now = true;
 		}
@@ -504,7 +504,7 @@ serve_once(const struct rk_member *member, bool new_cluster,
 	} else if (!rc) {
 		r.show_ms = r.trace.erases ? clock_now_ms() : 0;
 		loop(&r);
-		*again = r.node->ending.is_mendable && !r.stop_ms;
+		*again = r.node->ending.is_repairable && !r.stop_ms;
 		if (!r.stop_ms && !*again)
 			notify_send("STOPPING=1\nSTATUS=Stopping");
 		more = more_time_begin(NULL, MORE_TIME_MS);

@@ -4,19 +4,19 @@
 
 #include "api/append.h"
 #include "api/changes.h"
-#include "api/confirm.h"
 #include "api/forget.h"
 #include "api/invite.h"
 #include "api/keep_keys.h"
 #include "api/proxy.h"
 #include "api/query.h"
+#include "api/read_index.h"
 #include "api/reads.h"
 #include "api/status.h"
 #include "api/waiter.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/join.h"
 #include "members/members.h"
@@ -54,9 +54,9 @@
 static void
 prepare(struct node *n, struct event *ev)
 {
-	ev->is_another = members_mean_another(n);
-	ev->is_misled = members_take_misled(n);
-	ev->is_founding = n->addresses.count > 1 && founding_is_ahead(n);
+	ev->is_another = members_lists_other_directory(n);
+	ev->leader_diverged = members_take_misled(n);
+	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
 }
 
 static void
@@ -128,7 +128,7 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 			append_result(n, &fx->results[i]);
 	}
 	for (i = 0; i < fx->read_count; i++)
-		confirm_released(n, &fx->reads[i]);
+		read_index_released(n, &fx->reads[i]);
 	for (i = 0; i < fx->snapshot_send_count; i++)
 		transfers_start(n, &fx->snapshot_send[i]);
 	if (fx->chunk_wanted) {
@@ -187,7 +187,7 @@ trace_role(struct node *n)
 		trace_line(n->trace, TRACE_ERROR, "%s", campaign_trouble(n));
 }
 
-static const struct node_duties duties = {
+static const struct node_hooks duties = {
 	.prepare = prepare,
 	.carry_out = carry_out,
 	.finish = trace_role,
@@ -456,7 +456,7 @@ server_begin(struct node *n)
 	/* Another member may lead by now: do not rely on what was confirmed
 	 * before. */
 	if (now > n->now_ms + long_ms)
-		confirm_distrust(n);
+		read_index_distrust(n);
 	/* The process did not run although it should have: clients may have
 	 * tried to renew their leases meanwhile. */
 	if (now > n->wake_ms + long_ms)
@@ -563,8 +563,8 @@ static const struct member_part parts[] = {
 	{FOREGROUND, wake_readers, NULL, NULL, NULL},
 	/* Waiters see the results of these two in the same pass: a single
 	 * member confirms a read at once. */
-	{BACKGROUND, confirm_tick, confirm_deadline_ms, confirms_open,
-	 confirms_close},
+	{BACKGROUND, read_index_tick, read_index_deadline_ms, read_index_open,
+	 read_index_close},
 	{BACKGROUND, query_tick, NULL, NULL, NULL},
 	{BACKGROUND, waiters_tick, waiters_deadline_ms, NULL, waiters_close},
 	/* These may be in any order. */

@@ -17,7 +17,7 @@
 #include "base/bytes.h"
 #include "base/error.h"
 #include "base/limits.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"
@@ -388,11 +388,11 @@ public_host(const struct rk_member *member, const char *own,
 static const char *
 listed_url(const struct node *n, const struct rk_member *member)
 {
-	const char *url = birth_own_url(n);
+	const char *url = bootstrap_own_url(n);
 
 	if (!url)
 		url = members_own_url(n);
-	if (url && !member->cluster && strcmp(url, FOUNDING_URL) == 0)
+	if (url && !member->cluster && strcmp(url, BOOTSTRAP_URL) == 0)
 		return NULL;
 	return url;
 }
@@ -420,7 +420,7 @@ list_names(const struct node *n, const struct endpoint *endpoints, size_t count,
 		bytes_printf(names, "%s,%s,", endpoints[i].host,
 			     endpoints[i].number);
 	add_host(names, n->settings.advertise);
-	add_host(names, birth_own_url(n));
+	add_host(names, bootstrap_own_url(n));
 	add_host(names, members_own_url(n));
 	bytes_append_text(names, n->settings.allow_host);
 	bytes_append_char(names, '\0');
@@ -443,7 +443,7 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.trust = n->trust,
 		.clear_text = n->settings.require_tls ? CLEAR_TEXT_NONE
 			      : is_insecure           ? CLEAR_TEXT_ALL
-						      : CLEAR_TEXT_NEAR,
+						      : CLEAR_TEXT_LOOPBACK,
 		.trace = n->trace,
 		.context = n,
 		.handle = api_handle,
@@ -536,8 +536,8 @@ listen_open(struct node *n, const struct rk_member *member,
 		 host, (unsigned)inbound_port(n->in));
 	if (member->cluster || advertised[0])
 		snprintf(n->url, sizeof n->url, "%s", known);
-	if (!member->cluster || advertised[0] || birth_own_url(n))
-		birth_listen(n);
+	if (!member->cluster || advertised[0] || bootstrap_own_url(n))
+		bootstrap_announce(n);
 	trace_line(n->trace, TRACE_INFO, "listening on %s%s",
 		   n->trust ? "https" : "http", n->url + strlen("http"));
 	trace_others(n, endpoints, count);

@@ -14,7 +14,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "base/prng.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/join.h"
 #include "members/members.h"
 #include "members/repair.h"
@@ -59,7 +59,7 @@ derive_cluster(const struct node *n, const struct recovery *r,
 	if (rc && rc != RK_ABSENT)
 		return rc;
 	if (rc == RK_ABSENT && r->initial.voters.count == 1) {
-		identity_incarnate(wanted->incarnation);
+		identity_new_incarnation(wanted->incarnation);
 		memcpy(there.origin, wanted->incarnation, STORE_ID_TEXT);
 		memcpy(wanted->origin, wanted->incarnation, STORE_ID_TEXT);
 	}
@@ -121,7 +121,7 @@ open_identity(struct node *n, struct recovery *r,
 				   &n->lock_fd, err);
 	if (rc != RK_USAGE || r->member->join)
 		return rc;
-	if (birth_forget(dir, &is_forgotten, &why))
+	if (bootstrap_reset_unused(dir, &is_forgotten, &why))
 		return rc;
 	if (is_forgotten) {
 		trace_line(n->trace, TRACE_INFO,
@@ -162,7 +162,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 			       err))
 			return err->code;
 	} else {
-		founding_alone(m->id, &r->initial, &addresses);
+		bootstrap_alone(m->id, &r->initial, &addresses);
 	}
 	members_push(n, 0, &addresses);
 	if (open_identity(n, r, &addresses, &wanted, err))
@@ -171,7 +171,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	n->self.incarnation = n->identity.incarnation;
 	n->self.id = n->identity.node;
 	if (r->is_relisted && m->cluster)
-		birth_relist(n, &addresses);
+		bootstrap_use_list(n, &addresses);
 	return RK_OK;
 }
 
@@ -481,7 +481,7 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 {
 	enum rk_code rc;
 
-	if (founding_check(n, err) || open_snapshot(n, r, err) ||
+	if (bootstrap_check(n, err) || open_snapshot(n, r, err) ||
 	    put_back_read(n, err))
 		return err->code;
 	rc = try_repaired_log(n, r, err);
@@ -505,7 +505,7 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 	/* The steps before took some time. */
 	n->now_ms = clock_now_ms();
 	start_core(n, r);
-	members_set_joining(n, r->member->join && !members_was_one(n));
+	members_set_joining(n, r->member->join && !members_was_listed(n));
 	return RK_OK;
 }
 

@@ -230,7 +230,7 @@ may_be_in_log(const struct node *n, const struct snapshot_header *h,
 }
 
 bool
-erase_learn(struct node *n, const struct snapshot_header *h)
+erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 {
 	rk_index applied = machine_applied(n->machine);
 	struct erased_list list = {.count = 0};

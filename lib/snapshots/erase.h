@@ -31,7 +31,7 @@ void erase_applied(struct node *n, struct slice lines, rk_index from,
 
 /* The leader sends a snapshot with the header `h`. Returns whether data had to
  * be erased in this member's history. */
-bool erase_learn(struct node *n, const struct snapshot_header *h);
+bool erase_from_snapshot(struct node *n, const struct snapshot_header *h);
 
 /* The snapshot `h` replaces the state of this member. */
 void erase_install(struct node *n, const struct snapshot_header *h);

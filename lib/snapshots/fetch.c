@@ -48,7 +48,7 @@ fetch_encode(struct bytes *out, const struct snapshot_header *h)
 {
 	struct rk_snapshot s;
 
-	snapshot_header_show(h, &s);
+	snapshot_header_describe(h, &s);
 	bytes_printf(out,
 		     "{\"id\":\"%s\",\"index\":%" PRIu64 ",\"term\":%" PRIu64
 		     ",\"bytes\":%" PRIu64

@@ -171,7 +171,7 @@ fail(struct node *n, struct message reply, struct rk_error *err)
 	}
 	if (err->code == RK_DENIED) {
 		diverged_note(n, 0);
-		members_estrange(n, n->installs->landmark.leader);
+		members_reject_leader(n, n->installs->landmark.leader);
 		install_forget(n);
 		peers_refuse(n, &reply, PROBLEM_CONFLICT, err->text);
 		return;
@@ -336,7 +336,7 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	/* The core has checked that this snapshot is from the current
 	 * leader. */
 	close_sink(i);
-	own.bytes = history_sound(h, &own.crc32c);
+	own.bytes = history_verified(h, &own.crc32c);
 	if (!history_is_split(h))
 		own.path = history_path(h);
 	reuses = should_reuse_history(n, s->total_bytes);
@@ -412,7 +412,7 @@ install_chunk(struct node *n, const struct message *m,
 			space_note(n, &n->apply.is_unreceived, false, NULL);
 	}
 	if (!rc && snapshot_sink_header(i->sink) &&
-	    erase_learn(n, snapshot_sink_header(i->sink)) &&
+	    erase_from_snapshot(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
 		/* The erasure has changed the history's checksum. */
 		close_sink(i);

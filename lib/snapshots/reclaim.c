@@ -76,8 +76,8 @@ run_reserve(void *job, const char *dir, struct rk_error *err)
 	if (file_open(path_join(dir, RESERVE).text, FILE_CREATE, &fd, err))
 		return err->code;
 	while (j->bytes < j->wanted && !file_size(fd, &size, err) &&
-	       !log_set_aside(fd, size > j->bytes ? size : j->bytes,
-			      j->bytes + j->step, err))
+	       !log_reserve_blocks(fd, size > j->bytes ? size : j->bytes,
+				   j->bytes + j->step, err))
 		j->bytes += j->step;
 	file_close(fd);
 	return j->bytes < j->wanted ? err->code : RK_OK;

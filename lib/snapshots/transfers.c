@@ -177,8 +177,9 @@ share_read(struct node *n, struct snapshot_source *source, uint64_t offset,
 	if (!rc)
 		max = out->len - before;
 	if (!history_check(machine_history(n->machine),
-			   snapshot_source_place(source, offset),
-			   snapshot_source_place(source, offset + max), &why))
+			   snapshot_source_history_offset(source, offset),
+			   snapshot_source_history_offset(source, offset + max),
+			   &why))
 		return rc;
 	*err = why;
 	return why.code;

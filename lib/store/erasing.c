@@ -126,8 +126,8 @@ adjust_checksum(const struct parts *p, const struct erased *e, uint64_t end,
 }
 
 enum rk_code
-erasing_look(const char *dir, const struct parts *p, struct snapshot_header *h,
-	     struct rk_error *err)
+erasing_adapt_to_files(const char *dir, const struct parts *p,
+		       struct snapshot_header *h, struct rk_error *err)
 {
 	struct erased_list list = {.count = 0};
 	enum rk_code rc = erasing_read(dir, &list, err);

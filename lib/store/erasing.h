@@ -32,9 +32,10 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err);
 
 /* For read-only users: set the checksum of an adjusted header to that of the
  * payload in `p` as it is, including data that are not yet overwritten. */
-RK_CHECKED enum rk_code erasing_look(const char *dir, const struct parts *p,
-				     struct snapshot_header *h,
-				     struct rk_error *err);
+RK_CHECKED enum rk_code erasing_adapt_to_files(const char *dir,
+					       const struct parts *p,
+					       struct snapshot_header *h,
+					       struct rk_error *err);
 
 /* At startup: overwrite the data in the payloads of all snapshots. */
 RK_CHECKED enum rk_code erasing_resume(const char *dir, struct rk_error *err);

@@ -185,7 +185,7 @@ get_flags(int fd, int *flags)
 }
 
 void
-file_write_in_place(const char *dir)
+file_disable_cow(const char *dir)
 {
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int flags;
@@ -211,20 +211,20 @@ is_in_place(const char *path)
 }
 
 bool
-file_has_old_place(const char *dir, const char *path)
+file_is_cow(const char *dir, const char *path)
 {
 	return is_in_place(dir) && !is_in_place(path);
 }
 
 void
-file_give_back(int fd, uint64_t bytes)
+file_punch_hole(int fd, uint64_t bytes)
 {
 	(void)fallocate(fd, FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0,
 			(off_t)bytes);
 }
 
 void
-file_write_behind(int fd, uint64_t from, uint64_t to)
+file_start_writeback(int fd, uint64_t from, uint64_t to)
 {
 	assert(from <= to);
 	(void)sync_file_range(fd, (off_t)from, (off_t)(to - from),
@@ -407,7 +407,7 @@ file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
 }
 
 uint64_t
-file_taken(const char *dir)
+file_disk_usage(const char *dir)
 {
 	struct rk_error ignored;
 	uint64_t blocks = 0;

@@ -39,10 +39,10 @@ RK_CHECKED enum rk_code file_read_at(int fd, void *data, size_t len,
 
 /* The same, but each 4 KiB page that the disk cannot read (EIO) is returned as
  * zeros. `*is_damaged` tells whether there was such a page. */
-RK_CHECKED enum rk_code file_read_around(int fd, void *data, size_t len,
-					 uint64_t offset, size_t *got,
-					 bool *is_damaged,
-					 struct rk_error *err);
+RK_CHECKED enum rk_code file_read_lenient(int fd, void *data, size_t len,
+					  uint64_t offset, size_t *got,
+					  bool *is_damaged,
+					  struct rk_error *err);
 
 /* Write all parts. RK_REJECTED if the disk or the quota is full (ENOSPC,
  * EDQUOT), RK_FAILED after other errors. After a failure some of the data may
@@ -66,18 +66,18 @@ RK_CHECKED enum rk_code file_set_aside(int fd, uint64_t from, uint64_t to,
  * lacks even if the file was preallocated. Disable that for new files in this
  * directory. btrfs then neither checksums nor compresses them (btrfs(5),
  * chattr(1)). */
-void file_write_in_place(const char *dir);
+void file_disable_cow(const char *dir);
 /* Whether this file is copy-on-write although new files in `dir` are not. That
  * cannot be changed once a file has data. */
-bool file_has_old_place(const char *dir, const char *path);
+bool file_is_cow(const char *dir, const char *path);
 
 /* Punch a hole: free the disk space of the first `bytes`, which then read as
  * zeros. Does nothing if the file system does not support this. */
-void file_give_back(int fd, uint64_t bytes);
+void file_punch_hole(int fd, uint64_t bytes);
 
 /* Start writeback of the bytes [from, to), so that a later sync has less to do.
  * Only that sync tells whether the data are on disk. */
-void file_write_behind(int fd, uint64_t from, uint64_t to);
+void file_start_writeback(int fd, uint64_t from, uint64_t to);
 
 /* Ask the kernel to drop the file's clean pages from the page cache. */
 void file_drop(int fd);
@@ -120,13 +120,13 @@ RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
 bool file_is_locked(int fd, int64_t *holder);
 
 /* The bytes available to this user on the file system of `path`, and its total
- * size for users, as df(1) counts them. False if unknown. Like file_taken(),
- * this blocks on a slow disk. */
+ * size for users, as df(1) counts them. False if unknown. Like
+ * file_disk_usage(), this blocks on a slow disk. */
 bool file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes);
 
 /* The disk usage of the files in the directory, as du(1) counts it, without
  * subdirectories. */
-uint64_t file_taken(const char *dir);
+uint64_t file_disk_usage(const char *dir);
 
 /* Like path_join(), but on the heap. The caller frees the result with
  * mem_free(). */

@@ -116,8 +116,8 @@ file_replace(const char *dir, const char *name, struct slice data,
 }
 
 enum rk_code
-file_read_around(int fd, void *data, size_t len, uint64_t offset, size_t *got,
-		 bool *is_damaged, struct rk_error *err)
+file_read_lenient(int fd, void *data, size_t len, uint64_t offset, size_t *got,
+		  bool *is_damaged, struct rk_error *err)
 {
 	uint8_t *to = data;
 	uint64_t size;
@@ -167,8 +167,8 @@ file_read_whole(const char *path, size_t max, struct bytes *out,
 		rc = error_set(err, RK_CORRUPT, "%s: %llu bytes; at most %zu",
 			       path, (unsigned long long)size, max);
 	else
-		rc = file_read_around(fd, bytes_reserve(out, (size_t)size),
-				      (size_t)size, 0, &got, &is_damaged, err);
+		rc = file_read_lenient(fd, bytes_reserve(out, (size_t)size),
+				       (size_t)size, 0, &got, &is_damaged, err);
 	if (rc == RK_OK && is_damaged)
 		rc = error_set(err, RK_CORRUPT, "read %s: %s", path,
 			       strerror(EIO));

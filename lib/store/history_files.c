@@ -439,7 +439,7 @@ punch_hole(const struct files *files, size_t i, uint64_t offset,
 
 	if (file_open(path_of(files, i).text, FILE_WRITE, &fd, err))
 		return err->code;
-	file_give_back(fd, offset - files->items[i].offset);
+	file_punch_hole(fd, offset - files->items[i].offset);
 	file_close(fd);
 	return RK_OK;
 }

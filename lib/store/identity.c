@@ -112,7 +112,7 @@ check_bytes(struct slice text, const struct identity *found,
 }
 
 void
-identity_incarnate(char text[STORE_ID_TEXT])
+identity_new_incarnation(char text[STORE_ID_TEXT])
 {
 	snprintf(text, STORE_ID_TEXT, "%016" PRIx64, prng_entropy());
 }
@@ -211,7 +211,7 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 	*found = *wanted;
 	found->format = STORE_FORMAT;
 	if (found->incarnation[0] == '\0')
-		identity_incarnate(found->incarnation);
+		identity_new_incarnation(found->incarnation);
 	encode(found, true, &text);
 	rc = file_replace(dir, IDENTITY_NAME,
 			  (struct slice){text.data, text.len}, err);

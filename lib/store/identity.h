@@ -50,7 +50,7 @@ RK_CHECKED enum rk_code identity_repair(const char *dir, bool *is_repaired,
 void identity_encode(const struct identity *identity, struct bytes *text);
 
 /* Write a new random incarnation id to `text`. */
-void identity_incarnate(char text[STORE_ID_TEXT]);
+void identity_new_incarnation(char text[STORE_ID_TEXT]);
 
 /* Whether this member bootstrapped a new cluster alone, in this directory. */
 bool identity_is_founder(const struct identity *identity);

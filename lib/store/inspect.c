@@ -98,8 +98,8 @@ has_newer_segment(const struct log_files *files)
 	struct rk_error ignored;
 	bool followed;
 
-	followed = log_files_load(&now, files->dir.text, NULL, LOG_FILES_LOOK,
-				  &ignored) == RK_OK &&
+	followed = log_files_load(&now, files->dir.text, NULL,
+				  LOG_FILES_READ_ONLY, &ignored) == RK_OK &&
 		   newest_batch(&now) > newest_batch(files);
 	log_files_close(&now);
 	return followed;
@@ -146,7 +146,8 @@ inspect_once(struct traversal *t, struct log_recovered *recovered,
 
 	*seen = (struct segment_range){0};
 	if (log_begun_read(t->source, &begun, err) ||
-	    log_files_load(&files, log_dir.text, NULL, LOG_FILES_LOOK, err))
+	    log_files_load(&files, log_dir.text, NULL, LOG_FILES_READ_ONLY,
+			   err))
 		return err->code;
 	if (files.count == 0)
 		return error_set(err, RK_ABSENT, "%s: no segments",

@@ -69,8 +69,8 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 	rc = file_open(path.text, FILE_READ, &fd, err);
 	if (rc != RK_OK)
 		return rc == RK_ABSENT ? RK_OK : rc;
-	rc = file_read_around(fd, data, sizeof data, 0, &got, &b->is_unreadable,
-			      err);
+	rc = file_read_lenient(fd, data, sizeof data, 0, &got,
+			       &b->is_unreadable, err);
 	file_close(fd);
 	if (rc != RK_OK)
 		return rc;

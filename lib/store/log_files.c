@@ -64,8 +64,8 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 	bool is_unreadable;
 	size_t got;
 
-	if (file_read_around(fd, data, sizeof data, 0, &got, &is_unreadable,
-			     err))
+	if (file_read_lenient(fd, data, sizeof data, 0, &got, &is_unreadable,
+			      err))
 		return err->code;
 	/* A header written by a newer version is not corrupt. */
 	file->is_headless =
@@ -130,7 +130,7 @@ load_file(struct log_files *f, const char *path, const char *name,
 
 	if (file_open(path, FILE_READ, &fd, err))
 		return err->code;
-	if (mode != LOG_FILES_LOOK)
+	if (mode != LOG_FILES_READ_ONLY)
 		rc = file_sync_and_drop(fd, err);
 	if (rc == RK_OK)
 		rc = read_head(path, fd, &file, err);
@@ -177,7 +177,7 @@ load_name(struct log_files *f, const char *name, const struct identity *id,
 		return load_segment(f, path.text, name, id, mode, err);
 	if (mode == LOG_FILES_RECOVER &&
 	    (is_temporary ||
-	     (is_prepared && file_has_old_place(f->dir.text, path.text))))
+	     (is_prepared && file_is_cow(f->dir.text, path.text))))
 		return file_unlink(path.text, err);
 	if (!is_temporary && !is_prepared &&
 	    strstr(name, ".seg.torn-") == NULL && f->unknown_count++ == 0)
@@ -243,5 +243,5 @@ log_files_load_one(struct log_files *f, const char *path, struct rk_error *err)
 	if (strlen(name) >= SEGMENT_NAME_BYTES)
 		return error_set(err, RK_USAGE, "%s: not a segment's name",
 				 path);
-	return load_file(f, path, name, LOG_FILES_LOOK, err);
+	return load_file(f, path, name, LOG_FILES_READ_ONLY, err);
 }

@@ -38,7 +38,7 @@ void log_files_close(struct log_files *f);
 
 /* What to do with the files while they are listed. */
 enum log_files_mode {
-	LOG_FILES_LOOK, /* Nothing: they may belong to a running member. */
+	LOG_FILES_READ_ONLY, /* Nothing: they may belong to a running member. */
 	/* Sync segments and drop them from the page cache; remove temporary
 	 * files. */
 	LOG_FILES_RECOVER,

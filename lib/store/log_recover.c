@@ -295,8 +295,7 @@ leave_cow_segment(struct recovery *o, struct rk_error *err)
 	enum rk_code rc;
 
 	if (log->at == SEGMENT_HEAD_BYTES ||
-	    !file_has_old_place(o->log_dir,
-				path_join(o->log_dir, log->name).text))
+	    !file_is_cow(o->log_dir, path_join(o->log_dir, log->name).text))
 		return RK_OK;
 	rc = log_roll(log,
 		      SEGMENT_HEAD_BYTES + RECORD_SEAL_BYTES +
@@ -315,7 +314,7 @@ open_log(struct recovery *o, struct rk_error *err)
 
 	if (file_make_dir(o->log_dir, &made, err))
 		return err->code;
-	file_write_in_place(o->log_dir);
+	file_disable_cow(o->log_dir);
 	if ((made && file_sync_dir(o->dir, err)) ||
 	    log_files_load(&o->files, o->log_dir, o->id, LOG_FILES_RECOVER,
 			   err) ||

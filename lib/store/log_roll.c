@@ -55,7 +55,7 @@ preallocate(int fd, uint64_t from, uint64_t to, enum log_blocks how,
 }
 
 enum rk_code
-log_set_aside(int fd, uint64_t size, uint64_t to, struct rk_error *err)
+log_reserve_blocks(int fd, uint64_t size, uint64_t to, struct rk_error *err)
 {
 	bool done;
 
@@ -134,7 +134,7 @@ claim_file(const struct log *log, const char *tmp, uint64_t space, int *fd,
 	if (rc == RK_OK && !is_new)
 		rc = file_size(*fd, &size, err);
 	if (rc == RK_OK)
-		rc = log_set_aside(*fd, size, space, err);
+		rc = log_reserve_blocks(*fd, size, space, err);
 	if (rc == RK_REJECTED && is_new)
 		(void)!file_unlink(tmp, &ignored);
 	else if (rc == RK_REJECTED) /* Keep it: votes still fit. */
@@ -150,7 +150,7 @@ write_head(int fd, struct segment_head *head, struct rk_error *err)
 	size_t got;
 
 	/* The first bytes are zero only if the file was never a segment. */
-	if (file_read_around(fd, data, 8, 0, &got, &is_unreadable, err))
+	if (file_read_lenient(fd, data, 8, 0, &got, &is_unreadable, err))
 		return err->code;
 	head->recycled =
 		is_unreadable || (got == 8 && bytes_get_u64(data) != 0);
@@ -409,7 +409,7 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
 	}
 	if (rc != RK_OK && rc != RK_ABSENT)
 		return rc;
-	if (rc == RK_OK || file_has_old_place(log_dir.text, path.text))
+	if (rc == RK_OK || file_is_cow(log_dir.text, path.text))
 		return log_remove(dir, file, err);
 	return recycle(log_dir.text, path.text, free_name, err);
 }
@@ -496,7 +496,7 @@ reserve_blocks(struct log *log, uint64_t end, struct rk_error *err)
 		to = log->options.segment_bytes;
 	if (end < to)
 		end = to;
-	rc = log_set_aside(log->fd, log->size, end, err);
+	rc = log_reserve_blocks(log->fd, log->size, end, err);
 	if (rc == RK_OK)
 		log->reserved = end;
 	/* If zeros were written instead, even partly, the file has grown. */

@@ -547,8 +547,8 @@ is_end_unreadable(const struct scan *c)
 
 	return c->s->reader.is_unreadable &&
 	       (c->pending_count > 0 ||
-		file_read_around(c->s->reader.fd, data, sizeof data, c->next_at,
-				 &got, &is_unreadable, &ignored) ||
+		file_read_lenient(c->s->reader.fd, data, sizeof data,
+				  c->next_at, &got, &is_unreadable, &ignored) ||
 		is_unreadable);
 }
 

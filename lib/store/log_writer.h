@@ -86,8 +86,8 @@ uint64_t log_cap_reserve(const struct log *log, uint64_t bytes);
 /* Reserve blocks up to the offset `to` in the file `fd`, which has `size`
  * bytes. If the file system does not support this, write zeros; the file then
  * grows. */
-RK_CHECKED enum rk_code log_set_aside(int fd, uint64_t size, uint64_t to,
-				      struct rk_error *err);
+RK_CHECKED enum rk_code log_reserve_blocks(int fd, uint64_t size, uint64_t to,
+					   struct rk_error *err);
 
 /* Write zeros to the bytes [from, to) of the file `fd`. */
 RK_CHECKED enum rk_code log_write_zeros(int fd, uint64_t from, uint64_t to,

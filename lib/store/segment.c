@@ -251,9 +251,9 @@ segment_reader_get(struct segment_reader *r, uint64_t offset, size_t need,
 	    (offset + need > end && !r->at_end)) {
 		r->window.len = 0;
 		r->start = offset;
-		if (file_read_around(r->fd, bytes_reserve(&r->window, want),
-				     want, offset, &r->window.len,
-				     &is_unreadable, err))
+		if (file_read_lenient(r->fd, bytes_reserve(&r->window, want),
+				      want, offset, &r->window.len,
+				      &is_unreadable, err))
 			return err->code;
 		r->is_unreadable |= is_unreadable;
 		r->at_end = r->window.len < want;

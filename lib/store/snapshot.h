@@ -55,8 +55,8 @@ RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
 					       struct rk_error *err);
 
 /* Convert the header to the public structure. */
-void snapshot_header_show(const struct snapshot_header *h,
-			  struct rk_snapshot *s);
+void snapshot_header_describe(const struct snapshot_header *h,
+			      struct rk_snapshot *s);
 
 /* Where the payload ends in the history, and the checksum up to there. */
 uint64_t snapshot_end(const struct snapshot_header *h);
@@ -191,8 +191,8 @@ uint64_t snapshot_source_bytes(const struct snapshot_source *source);
 uint32_t snapshot_source_crc32c(const struct snapshot_source *source);
 /* Map `offset` in the stream to an offset in the history, clamped to the
  * payload. */
-uint64_t snapshot_source_place(const struct snapshot_source *source,
-			       uint64_t offset);
+uint64_t snapshot_source_history_offset(const struct snapshot_source *source,
+					uint64_t offset);
 RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
 					     uint64_t offset, size_t max,
 					     struct bytes *out,

@@ -129,8 +129,8 @@ snapshot_read(const struct parts *p, void *data, size_t len, uint64_t offset,
 	for (; len > 0; to += want, len -= want, offset += want) {
 		part = parts_find(p, offset, &avail);
 		want = len < avail ? len : (size_t)avail;
-		if (file_read_around(part->fd, to, want, offset - part->from,
-				     &got, &is_damaged, err))
+		if (file_read_lenient(part->fd, to, want, offset - part->from,
+				      &got, &is_damaged, err))
 			return err->code;
 		if (is_damaged)
 			return error_set(err, RK_CORRUPT,
@@ -239,7 +239,8 @@ snapshot_source_crc32c(const struct snapshot_source *source)
 }
 
 uint64_t
-snapshot_source_place(const struct snapshot_source *source, uint64_t offset)
+snapshot_source_history_offset(const struct snapshot_source *source,
+			       uint64_t offset)
 {
 	uint64_t at = offset < source->head.len ? 0 : offset - source->head.len;
 
@@ -292,8 +293,9 @@ snapshot_source_read(struct snapshot_source *source, uint64_t offset,
 {
 	uint64_t trailer_at = source->head.len + source->header.bytes;
 	uint64_t end = max < UINT64_MAX - offset ? offset + max : UINT64_MAX;
-	uint64_t from = snapshot_source_place(source, offset);
-	size_t len = (size_t)(snapshot_source_place(source, end) - from);
+	uint64_t from = snapshot_source_history_offset(source, offset);
+	size_t len =
+		(size_t)(snapshot_source_history_offset(source, end) - from);
 
 	copy_piece(&source->head, 0, offset, end, out);
 	if (len > 0 && copy_payload(source, from, len, out, err))

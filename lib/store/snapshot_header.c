@@ -51,7 +51,7 @@ snapshot_header_close(struct snapshot_header *h)
 }
 
 void
-snapshot_header_show(const struct snapshot_header *h, struct rk_snapshot *s)
+snapshot_header_describe(const struct snapshot_header *h, struct rk_snapshot *s)
 {
 	s->index = h->meta.last.index;
 	s->term = h->meta.last.term;

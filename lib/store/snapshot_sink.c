@@ -428,7 +428,7 @@ write_payload(struct snapshot_sink *s, struct slice data, struct rk_error *err)
 		return err->code;
 	/* Start writeback now: syncing gigabytes at the end would delay all
 	 * other writes. */
-	file_write_behind(last->fd, at, at + len);
+	file_start_writeback(last->fd, at, at + len);
 	if (s->sums.bytes == s->end)
 		sums_add(&s->sums, data.data, len);
 	s->end += len;

@@ -203,7 +203,7 @@ state_file_remove(const char *dir, struct rk_error *err)
 }
 
 enum rk_code
-state_file_doubt(const char *dir, struct rk_error *err)
+state_file_quarantine(const char *dir, struct rk_error *err)
 {
 	enum rk_code rc = file_rename(path_join(dir, NAME).text,
 				      path_join(dir, OLD).text, err);
@@ -212,7 +212,7 @@ state_file_doubt(const char *dir, struct rk_error *err)
 }
 
 enum rk_code
-state_file_take_back(const char *dir, struct rk_error *err)
+state_file_restore(const char *dir, struct rk_error *err)
 {
 	return file_rename(path_join(dir, OLD).text, path_join(dir, NAME).text,
 			   err);

@@ -68,8 +68,9 @@ RK_CHECKED enum rk_code state_file_remove(const char *dir,
 
 /* Rename a suspect state, if any, to DIR/state.old; and restore it if there is
  * no better one. The latter returns RK_ABSENT if there is no such file. */
-RK_CHECKED enum rk_code state_file_doubt(const char *dir, struct rk_error *err);
-RK_CHECKED enum rk_code state_file_take_back(const char *dir,
-					     struct rk_error *err);
+RK_CHECKED enum rk_code state_file_quarantine(const char *dir,
+					      struct rk_error *err);
+RK_CHECKED enum rk_code state_file_restore(const char *dir,
+					   struct rk_error *err);
 
 #endif /* STORE_STATE_FILE_H */

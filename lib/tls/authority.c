@@ -212,7 +212,7 @@ add_host(gnutls_x509_crt_t crt, const char *host)
  * authority. */
 static int
 copy_hosts(gnutls_x509_crt_t crt, gnutls_x509_crt_t authority,
-	   const struct cert_wish *spec)
+	   const struct cert_spec *spec)
 {
 	unsigned status = GNUTLS_CERT_INVALID, i;
 	gnutls_x509_crt_t old = NULL;
@@ -265,7 +265,7 @@ add_hosts(gnutls_x509_crt_t crt, const char *const *hosts)
 
 /* Set the certificate's owner and purposes. */
 static int
-set_owner(gnutls_x509_crt_t crt, const struct cert_wish *spec)
+set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 {
 	struct bytes uri = {.data = NULL};
 	int rc;
@@ -343,11 +343,11 @@ begin_from_request(struct slice request, gnutls_x509_crt_t *crt)
 
 /* A renewed certificate has the lifetime of the old one. */
 static time_t
-expiry(const struct cert_wish *spec, gnutls_x509_crt_t authority)
+expiry(const struct cert_spec *spec, gnutls_x509_crt_t authority)
 {
 	const time_t latest = gnutls_x509_crt_get_expiration_time(authority);
 	int64_t seconds = CERT_DAYS * DAY_S;
-	struct cert_facts old;
+	struct cert_info old;
 
 	if (spec->like.len > 0 && cert_read(spec->like, &old))
 		seconds = old.until_s - old.from_s - EARLY_S;
@@ -358,7 +358,7 @@ expiry(const struct cert_wish *spec, gnutls_x509_crt_t authority)
 
 enum rk_code
 authority_sign(const struct bytes *authority, const struct bytes *authority_key,
-	       struct slice request, const struct cert_wish *spec,
+	       struct slice request, const struct cert_spec *spec,
 	       struct bytes *cert, struct rk_error *err)
 {
 	const char *unit = spec->who.scope == SCOPE_MEMBER ? "raftkit member"
@@ -395,7 +395,7 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 }
 
 static void
-write_serial(struct cert_facts *facts, const uint8_t *serial, size_t size)
+write_serial(struct cert_info *facts, const uint8_t *serial, size_t size)
 {
 	size_t i;
 
@@ -404,14 +404,14 @@ write_serial(struct cert_facts *facts, const uint8_t *serial, size_t size)
 }
 
 bool
-cert_read(struct slice cert, struct cert_facts *facts)
+cert_read(struct slice cert, struct cert_info *facts)
 {
 	uint8_t serial[SERIAL_MAX_BYTES];
 	size_t size = sizeof serial;
 	gnutls_x509_crt_t crt = NULL;
 	bool ok = false;
 
-	*facts = (struct cert_facts){.until_s = 0};
+	*facts = (struct cert_info){.until_s = 0};
 	if (cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
 	    gnutls_x509_crt_get_serial(crt, serial, &size) >= 0) {
 		write_serial(facts, serial, size);
@@ -457,7 +457,7 @@ add_serial(gnutls_x509_crl_t crl, const char *hex, time_t now)
 enum rk_code
 authority_revoke(const struct bytes *authority,
 		 const struct bytes *authority_key,
-		 const struct cert_facts *revoked, size_t count,
+		 const struct cert_info *revoked, size_t count,
 		 struct bytes *list, struct rk_error *err)
 {
 	const time_t now = now_s();
@@ -498,7 +498,7 @@ authority_revoke(const struct bytes *authority,
 }
 
 bool
-revoked_read(struct slice list, struct cert_facts **revoked, size_t *count)
+revoked_read(struct slice list, struct cert_info **revoked, size_t *count)
 {
 	gnutls_datum_t data = datum(list);
 	gnutls_x509_crl_t crl;

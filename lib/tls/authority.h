@@ -16,7 +16,7 @@
 #define EARLY_S 86400
 
 /* The contents of a new certificate. */
-struct cert_wish {
+struct cert_spec {
 	struct who who;
 	/* Names and addresses by which others reach a member; NULL-ended. */
 	const char *const *hosts;
@@ -28,7 +28,7 @@ struct cert_wish {
 };
 
 /* The fields of an existing certificate. */
-struct cert_facts {
+struct cert_info {
 	struct who who;
 	char serial[41]; /* In hex. */
 	int64_t from_s;  /* Unix time. */
@@ -52,23 +52,22 @@ RK_CHECKED enum rk_code request_make(const struct bytes *key,
  * ignored. RK_USAGE if the request is not valid. */
 RK_CHECKED enum rk_code
 authority_sign(const struct bytes *authority, const struct bytes *authority_key,
-	       struct slice request, const struct cert_wish *spec,
+	       struct slice request, const struct cert_spec *spec,
 	       struct bytes *cert, struct rk_error *err);
 
 /* A new revocation list with these serial numbers. */
 RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
 					 const struct bytes *authority_key,
-					 const struct cert_facts *revoked,
+					 const struct cert_info *revoked,
 					 size_t count, struct bytes *list,
 					 struct rk_error *err);
 /* The serial numbers in such a list, which the caller frees with mem_free();
  * false if the list is damaged. */
-bool revoked_read(struct slice list, struct cert_facts **revoked,
-		  size_t *count);
+bool revoked_read(struct slice list, struct cert_info **revoked, size_t *count);
 
 /* Read a certificate; false if it is not valid PEM, or names no member or
  * client. */
-bool cert_read(struct slice cert, struct cert_facts *facts);
+bool cert_read(struct slice cert, struct cert_info *facts);
 
 /* The SHA-256 of a certificate's public key, in the form that libcurl's
  * CURLOPT_PINNEDPUBLICKEY takes. */

@@ -187,7 +187,7 @@ static enum rk_code
 save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 {
 	char *issued = file_path(dir, ISSUED);
-	struct cert_facts facts;
+	struct cert_info facts;
 	char name[sizeof facts.serial + 8];
 	enum rk_code rc;
 	bool made;
@@ -205,7 +205,7 @@ save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 
 enum rk_code
 cert_dir_sign(const char *dir, struct slice request,
-	      const struct cert_wish *spec, struct bytes *cert,
+	      const struct cert_spec *spec, struct bytes *cert,
 	      struct rk_error *err)
 {
 	struct authority a;
@@ -236,7 +236,7 @@ copy_file(const char *dir, const char *to, const char *name,
 /* Create a key and a certificate for it, and write both, with the authority, to
  * the directory `to`. */
 static enum rk_code
-issue_files(const char *dir, const char *to, const struct cert_wish *spec,
+issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	    struct rk_error *err)
 {
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
@@ -281,7 +281,7 @@ check_absent(const char *dir, const char *name, struct rk_error *err)
 }
 
 static enum rk_code
-issue_dir(const char *dir, const char *name, const struct cert_wish *spec,
+issue_dir(const char *dir, const char *name, const struct cert_spec *spec,
 	  struct rk_error *err)
 {
 	char *to = file_path(dir, name);
@@ -305,7 +305,7 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 					    TLS_CERT, TLS_KEY};
 	struct bytes key = {.data = NULL}, cert = {.data = NULL};
 	struct hosts own;
-	struct cert_wish spec = {
+	struct cert_spec spec = {
 		.who = who_member(1), .hosts = hosts, .valid_ms = valid_ms};
 	enum rk_code rc;
 	size_t i;
@@ -337,7 +337,7 @@ enum rk_code
 rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	const struct cert_wish spec = {
+	const struct cert_spec spec = {
 		.who = who_member(id), .hosts = hosts, .valid_ms = valid_ms};
 	char name[40];
 
@@ -367,7 +367,7 @@ enum rk_code
 rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	struct cert_wish spec = {.valid_ms = valid_ms};
+	struct cert_spec spec = {.valid_ms = valid_ms};
 
 	if (make_client(name, scope, &spec.who, err) != RK_OK)
 		return err->code;
@@ -476,7 +476,7 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 /* ---- the list ---- */
 
 struct issued {
-	struct cert_facts *facts;
+	struct cert_info *facts;
 	size_t count;
 };
 
@@ -512,7 +512,7 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 static int
 by_name(const void *a, const void *b)
 {
-	const struct cert_facts *one = a, *two = b;
+	const struct cert_info *one = a, *two = b;
 	int order = strcmp(one->who.name, two->who.name);
 
 	return order != 0 ? order
@@ -536,7 +536,7 @@ read_revoked(const char *dir, struct issued *all, struct rk_error *err)
 }
 
 static bool
-has_serial(const struct issued *all, const struct cert_facts *f)
+has_serial(const struct issued *all, const struct cert_info *f)
 {
 	size_t i;
 
@@ -553,7 +553,7 @@ rk_cert_list(const char *dir,
 	     struct rk_error *err)
 {
 	struct issued all, revoked = {.facts = NULL};
-	const struct cert_facts *f;
+	const struct cert_info *f;
 	struct rk_cert c;
 	enum rk_code rc;
 

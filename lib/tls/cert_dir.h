@@ -11,7 +11,7 @@
 /* Sign a certificate with the authority of `dir`, and keep a copy there.
  * RK_ABSENT if `dir` has no key of an authority. */
 RK_CHECKED enum rk_code cert_dir_sign(const char *dir, struct slice request,
-				      const struct cert_wish *spec,
+				      const struct cert_spec *spec,
 				      struct bytes *cert, struct rk_error *err);
 
 /* Create a directory for a key and a certificate. RK_REJECTED if it already has

@@ -26,7 +26,7 @@ struct query {
 
 struct census {
 	struct census_options options;
-	struct query *queries[CENSUS_MOST];
+	struct query *queries[CENSUS_MAX];
 	size_t count;
 	size_t open; /* Queries that are not answered yet. */
 };
@@ -170,14 +170,14 @@ census_ask(struct census *s, const char *url, bool is_given)
 }
 
 void
-census_tell(struct census *s, const char *url, struct slice status)
+census_supply(struct census *s, const char *url, struct slice status)
 {
 	assert(s->count == 0);
 	store_reply(add(s, url, false), status);
 }
 
 bool
-census_is_over(const struct census *s)
+census_is_complete(const struct census *s)
 {
 	return s->open == 0;
 }

@@ -9,7 +9,7 @@
 #include "wire/outbound.h"
 
 /* The most members and endpoints to ask. */
-#define CENSUS_MOST 128
+#define CENSUS_MAX 128
 
 /* A member that does not answer within this time counts as hung. */
 #define CENSUS_MS 1000
@@ -26,7 +26,7 @@ struct census_options {
 };
 
 struct census *census_new(const struct census_options *options);
-/* Call this only when census_is_over(). */
+/* Call this only when census_is_complete(). */
 void census_free(struct census *s);
 
 /* Ask the member at `url`, if it was not asked yet. `is_given`: it belongs to
@@ -35,10 +35,10 @@ void census_ask(struct census *s, const char *url, bool is_given);
 
 /* Supply the status of the member at `url` instead of asking for it. Call this
  * before census_ask(). */
-void census_tell(struct census *s, const char *url, struct slice status);
+void census_supply(struct census *s, const char *url, struct slice status);
 
 /* Whether no answer is missing. */
-bool census_is_over(const struct census *s);
+bool census_is_complete(const struct census *s);
 
 /* Whether members have answered, but no leader. */
 bool census_lacks_leader(const struct census *s);

@@ -746,8 +746,8 @@ peer_decode_reply(struct slice body, enum message_type of,
 }
 
 bool
-peer_is_of_former(struct slice body, const struct peer_identity *self,
-		  char cluster[17])
+peer_is_from_former_cluster(struct slice body, const struct peer_identity *self,
+			    char cluster[17])
 {
 	char expects[MEMBER_INCARNATION];
 	struct rk_error ignored;

@@ -90,7 +90,8 @@ RK_CHECKED enum rk_code peer_decode_reply(struct slice body,
 /* Whether this request, which was refused with RK_DENIED, comes from the former
  * cluster of this member: one that knows it under another incarnation. If so,
  * `cluster` gets the id of that cluster. */
-bool peer_is_of_former(struct slice body, const struct peer_identity *self,
-		       char cluster[17]);
+bool peer_is_from_former_cluster(struct slice body,
+				 const struct peer_identity *self,
+				 char cluster[17]);
 
 #endif /* WIRE_CODEC_PEER_H */

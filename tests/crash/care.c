@@ -218,7 +218,7 @@ care_mend(struct work *w, const struct model *next)
 		return error_set(&w->err, RK_FAILED, "no descriptor");
 	rc = lose_byte(w, &parts, at, next->lines.data[at]);
 	if (rc == RK_OK)
-		rc = history_mend(&parts, text, from, &w->err);
+		rc = history_repair(&parts, text, from, &w->err);
 	parts_close(&parts);
 	return rc;
 }

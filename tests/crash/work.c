@@ -129,10 +129,10 @@ repair(struct work *w, const struct parts *parts, const struct piece *piece)
 
 	w->is_damaged = true;
 	if (lines->len >= piece->to &&
-	    history_mend(parts,
-			 (struct slice){lines->data + piece->from,
-					(size_t)(piece->to - piece->from)},
-			 piece->from, &w->err))
+	    history_repair(parts,
+			   (struct slice){lines->data + piece->from,
+					  (size_t)(piece->to - piece->from)},
+			   piece->from, &w->err))
 		return w->err.code;
 	return history_read_back(parts, piece, 0, true, &times)
 		       ? RK_OK

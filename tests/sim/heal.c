@@ -272,7 +272,7 @@ is_settled(void)
 	char why[256];
 
 	return leader && space_refuses(leader->node, why) &&
-	       !space_heir(leader->node);
+	       !space_handover_target(leader->node);
 }
 
 /* It notices once it needs more room, which takes long where entries come

@@ -128,12 +128,12 @@ machines_look(struct host *h)
 bool
 machines_are_safe(const struct host *h)
 {
-	struct feed_place place;
+	struct feed_progress place;
 
 	if (!h->machine)
 		return true;
-	return h->node && feed_place(h->node, &place) &&
-	       !feed_trouble(h->node) && h->node->self.saved &&
+	return h->node && feed_progress(h->node, &place) &&
+	       !feed_error(h->node) && h->node->self.saved &&
 	       h->node->self.saved + 1 >= checks_first();
 }
 
@@ -181,12 +181,12 @@ static bool
 have_ended(const struct world *w)
 {
 	const struct node *n;
-	struct feed_place place;
+	struct feed_progress place;
 	size_t i;
 
 	for (i = 0; i < w->plan.hosts; i++) {
 		n = w->hosts[i].node;
-		if (!n || !feed_place(n, &place) ||
+		if (!n || !feed_progress(n, &place) ||
 		    place.done < checks_entries())
 			return false;
 	}

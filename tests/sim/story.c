@@ -19,7 +19,7 @@
 #include "care.h"
 #include "checks.h"
 #include "faults.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/peers.h"
 #include "network.h"
 #include "platter.h"
@@ -107,7 +107,8 @@ next_one_serves(struct story *s)
 {
 	struct host *leader = faults_leader();
 
-	if (!leader || leader == s->lost || !founding_is_over(leader->node))
+	if (!leader || leader == s->lost ||
+	    !bootstrap_is_complete(leader->node))
 		return false;
 	if (leader != s->leader) {
 		s->other = s->leader;

@@ -6,7 +6,7 @@
 #include <inttypes.h>
 
 #include "faults.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "store/log.h"
 
 /* Of so many seeds two begin high up, two near the end of all numbers, and one

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "api/api.h"
-#include "api/confirm.h"
+#include "api/read_index.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "node/key_table.h"
@@ -27,15 +27,15 @@ __wrap_clock_now_ms(void)
 
 bool alone_is_doubted;
 
-bool __real_confirm_is_done(const struct node *n, uint64_t round,
-			    rk_index *index);
-bool __wrap_confirm_is_done(const struct node *n, uint64_t round,
-			    rk_index *index);
+bool __real_read_index_is_done(const struct node *n, uint64_t round,
+			       rk_index *index);
+bool __wrap_read_index_is_done(const struct node *n, uint64_t round,
+			       rk_index *index);
 
 bool
-__wrap_confirm_is_done(const struct node *n, uint64_t round, rk_index *index)
+__wrap_read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 {
-	return !alone_is_doubted && __real_confirm_is_done(n, round, index);
+	return !alone_is_doubted && __real_read_index_is_done(n, round, index);
 }
 
 void

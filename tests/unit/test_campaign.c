@@ -5,7 +5,7 @@
 
 #include "unit.h"
 
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/members_parts.h"
 #include "members/peers.h"
 #include "node/node.h"
@@ -72,7 +72,7 @@ hear_vote(struct node *n, rk_id from, bool pre, bool granted)
 			    .to = 1,
 			    .as.vote_reply = {.pre = pre, .granted = granted}};
 
-	return founding_hold_vote(n, &m);
+	return bootstrap_hold_vote(n, &m);
 }
 
 static void

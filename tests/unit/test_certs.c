@@ -241,10 +241,10 @@ token_is_known_by_its_hash(void **state)
 static void
 new_certificate_is_like_the_old_one(void **state)
 {
-	struct cert_wish wish = {.who = who_member(2)};
+	struct cert_spec spec = {.who = who_member(2)};
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
 	struct bytes cert = {.data = NULL}, old = {.data = NULL};
-	struct cert_facts facts;
+	struct cert_info facts;
 	struct rk_error err;
 	char text[4096];
 	FILE *f = fopen(path("member-2/cert.pem"), "r");
@@ -252,24 +252,24 @@ new_certificate_is_like_the_old_one(void **state)
 	(void)state;
 	bytes_append(&old, text, fread(text, 1, sizeof text, f));
 	fclose(f);
-	wish.like = (struct slice){old.data, old.len};
+	spec.like = (struct slice){old.data, old.len};
 	assert_int_equal(key_make(&key, &err), RK_OK);
 	assert_int_equal(request_make(&key, &request, &err), RK_OK);
 	assert_int_equal(
 		cert_dir_sign(certs.dir,
-			      (struct slice){request.data, request.len}, &wish,
+			      (struct slice){request.data, request.len}, &spec,
 			      &cert, &err),
 		RK_OK);
 	assert_true(cert_read((struct slice){cert.data, cert.len}, &facts));
 	assert_int_equal(facts.who.member, 2);
-	wish.who = who_member(3);
+	spec.who = who_member(3);
 	assert_int_not_equal(
 		cert_dir_sign(certs.dir,
-			      (struct slice){request.data, request.len}, &wish,
+			      (struct slice){request.data, request.len}, &spec,
 			      &cert, &err),
 		RK_OK);
 	assert_int_equal(cert_dir_sign(certs.dir, (struct slice){key.data, 9},
-				       &wish, &cert, &err),
+				       &spec, &cert, &err),
 			 RK_USAGE);
 	bytes_wipe(&key);
 	bytes_close(&request);

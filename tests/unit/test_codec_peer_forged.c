@@ -180,8 +180,9 @@ former_cluster_knows_another_incarnation(void **state)
 	for (i = 0; i < LEN(rows); i++) {
 		body = peers_with_field(i == 2 ? &other : &known, rows[i].name,
 					rows[i].value);
-		assert_int_equal(peer_is_of_former(peers_slice(&body),
-						   &peers_two, cluster),
+		assert_int_equal(peer_is_from_former_cluster(peers_slice(&body),
+							     &peers_two,
+							     cluster),
 				 rows[i].is_former);
 		if (rows[i].is_former)
 			assert_string_equal(cluster, "0123456789abcdee");

@@ -213,8 +213,8 @@ sums_follow_a_change_anywhere(void **state)
 			was = crc32c(0, text + from, len);
 			text[from] ^= (uint8_t)prng_range(&p, 1, 256);
 			text[from + len - 1] ^= (uint8_t)prng_range(&p, 1, 9);
-			sums_differ(&sums, begin.offset + from + len,
-				    was ^ crc32c(0, text + from, len));
+			sums_patch(&sums, begin.offset + from + len,
+				   was ^ crc32c(0, text + from, len));
 		}
 		sums_are_of(&sums, (struct slice){text, size});
 		sums_close(&sums);

@@ -68,7 +68,7 @@ erase_up_to(struct member *m, enum point point)
 		assert_int_equal(history_read(h, erased[i], erased[i] + 1, 1,
 					      &line, &end, &err),
 				 RK_OK);
-		assert_int_equal(history_place(h, erased[i], &offset, &err),
+		assert_int_equal(history_offset(h, erased[i], &offset, &err),
 				 RK_OK);
 		assert_true(erased_describe((struct slice){line.data, line.len},
 					    offset, &e));

@@ -155,7 +155,7 @@ skip_bad(struct alone *f)
 		alone_pass(f);
 	}
 	assert_int_not_equal(alone_hear(f, &f->clients[0]), 200);
-	assert_non_null(strstr(feed_trouble(f->node), "no reason given"));
+	assert_non_null(strstr(feed_error(f->node), "no reason given"));
 	snprintf(what, sizeof what,
 		 "PUT /v1/keys/%%40machine%%2Fskip%%2F%" PRIu64 "?reserved=1",
 		 machine_applied(f->node->machine));

@@ -260,8 +260,8 @@ page_that_cannot_be_read_is_zeros(void **state)
 	assert_int_equal(file_write_at(p->fd, &part, 1, 0, &p->f.err), RK_OK);
 	break_next("pread", EIO);
 	broken.times = 2; /* All at once, and the first page alone. */
-	assert_int_equal(file_read_around(p->fd, data, sizeof data, 100, &got,
-					  &is_damaged, &p->f.err),
+	assert_int_equal(file_read_lenient(p->fd, data, sizeof data, 100, &got,
+					   &is_damaged, &p->f.err),
 			 RK_OK);
 	assert_true(is_damaged);
 	assert_int_equal(got, sizeof want - 100);

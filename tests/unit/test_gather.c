@@ -12,10 +12,10 @@ serve_all(struct gather *g, size_t count, uint64_t now_us)
 {
 	size_t i;
 
-	assert_false(gather_holds(g, count, 0, now_us));
+	assert_false(batching_holds(g, count, 0, now_us));
 	g->until_us = 0;
 	for (i = 0; i < count; i++)
-		gather_note(g, TOOK_US);
+		batching_note(g, TOOK_US);
 }
 
 static void
@@ -38,7 +38,7 @@ two_clients_do_not_wait_for_one_another(void **state)
 	(void)state;
 	for (now_us = 1000; now_us < 100000; now_us += TOOK_US) {
 		serve_all(&g, 1, now_us);
-		assert_false(gather_holds(&g, 1, 1, now_us + 100));
+		assert_false(batching_holds(&g, 1, 1, now_us + 100));
 		g.until_us = 0;
 	}
 }
@@ -50,9 +50,9 @@ first_of_many_wait_for_the_rest(void **state)
 
 	(void)state;
 	serve_all(&g, 64, 1000);
-	assert_true(gather_holds(&g, 1, 0, 2000));
-	assert_true(gather_holds(&g, 20, 0, 2050));
-	assert_false(gather_holds(&g, 60, 0, 2100));
+	assert_true(batching_holds(&g, 1, 0, 2000));
+	assert_true(batching_holds(&g, 20, 0, 2050));
+	assert_false(batching_holds(&g, 60, 0, 2100));
 }
 
 static void
@@ -62,10 +62,10 @@ late_ones_wait_for_those_under_way(void **state)
 
 	(void)state;
 	serve_all(&g, 64, 1000);
-	assert_false(gather_holds(&g, 60, 0, 2000));
+	assert_false(batching_holds(&g, 60, 0, 2000));
 	g.until_us = 0;
-	assert_true(gather_holds(&g, 4, 60, 2050));
-	assert_false(gather_holds(&g, 64, 0, 2500));
+	assert_true(batching_holds(&g, 4, 60, 2050));
+	assert_false(batching_holds(&g, 64, 0, 2500));
 }
 
 static void
@@ -76,12 +76,12 @@ those_that_do_not_come_are_not_waited_for_long(void **state)
 
 	(void)state;
 	serve_all(&g, 64, 1000);
-	assert_true(gather_holds(&g, 1, 0, 2000));
+	assert_true(batching_holds(&g, 1, 0, 2000));
 	until_us = g.until_us;
 	assert_in_range(until_us, 2001, 2000 + TOOK_US);
-	assert_true(gather_holds(&g, 2, 0, until_us - 1));
+	assert_true(batching_holds(&g, 2, 0, until_us - 1));
 	assert_int_equal(g.until_us, until_us);
-	assert_false(gather_holds(&g, 2, 0, until_us));
+	assert_false(batching_holds(&g, 2, 0, until_us));
 }
 
 static void
@@ -92,10 +92,10 @@ nobody_is_held_for_long_where_answers_take_long(void **state)
 
 	(void)state;
 	for (i = 0; i < 100; i++)
-		gather_note(&g, 50000);
-	assert_false(gather_holds(&g, 64, 0, 1000));
+		batching_note(&g, 50000);
+	assert_false(batching_holds(&g, 64, 0, 1000));
 	g.until_us = 0;
-	assert_true(gather_holds(&g, 1, 0, 2000));
+	assert_true(batching_holds(&g, 1, 0, 2000));
 	assert_in_range(g.until_us, 2001, 3000);
 }
 
@@ -106,9 +106,9 @@ load_that_is_over_is_forgotten(void **state)
 
 	(void)state;
 	serve_all(&g, 64, 1000);
-	assert_false(gather_holds(&g, 1, 0, 11000));
+	assert_false(batching_holds(&g, 1, 0, 11000));
 	g.until_us = 0;
-	assert_false(gather_holds(&g, 1, 0, 12000));
+	assert_false(batching_holds(&g, 1, 0, 12000));
 }
 
 int

@@ -124,7 +124,7 @@ damage_is_read_for_nobody(void **state)
 			assert_int_equal(damaged - damaged % BLOCK, block);
 		}
 		put(f, at, true);
-		history_look_again(f->h);
+		history_clear_damage(f->h);
 	}
 	assert_true(refused > 0);
 }

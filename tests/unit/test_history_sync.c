@@ -208,12 +208,12 @@ only_what_is_on_the_disk_leaves_the_cache(void **state)
 	(void)state;
 	parts_add(&parts, -1, 0);
 	write_back.error = EIO;
-	assert_int_equal(history_settle(&parts, 10, 30, &err), RK_FAILED);
+	assert_int_equal(history_write_back(&parts, 10, 30, &err), RK_FAILED);
 	write_back.error = ENOSYS;
-	assert_int_equal(history_settle(&parts, 10, 30, &err), RK_OK);
+	assert_int_equal(history_write_back(&parts, 10, 30, &err), RK_OK);
 	assert_int_equal(dropped.to, 0);
 	write_back.error = 0;
-	assert_int_equal(history_settle(&parts, 10, 30, &err), RK_OK);
+	assert_int_equal(history_write_back(&parts, 10, 30, &err), RK_OK);
 	assert_int_equal(dropped.from, 10);
 	assert_int_equal(dropped.to, 30);
 	parts_close(&parts);

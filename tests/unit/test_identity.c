@@ -108,7 +108,7 @@ founder_is_told_by_its_origin(void **state)
 	bool created;
 
 	assert_false(identity_is_founder(&(struct identity){.node = 1}));
-	identity_incarnate(lone.incarnation);
+	identity_new_incarnation(lone.incarnation);
 	memcpy(lone.origin, lone.incarnation, sizeof lone.origin);
 	assert_int_equal(try_open(f, &lone, &created), RK_OK);
 	assert_string_equal(f->id.incarnation, lone.incarnation);

@@ -104,7 +104,7 @@ others_gain_nothing_by_naming_a_scope(void **state)
 	struct talk t;
 
 	(void)state;
-	talk_begin(&t, CLEAR_TEXT_NEAR);
+	talk_begin(&t, CLEAR_TEXT_LOOPBACK);
 	talk_be(&t, "alice");
 	assert_int_equal(ask(&t, "/append", "member"), 200);
 	assert_int_equal(ask(&t, "/admin", "member"), 403);

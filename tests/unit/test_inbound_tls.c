@@ -77,7 +77,7 @@ clear_text_is_for_neighbours_but_not_as_members(void **state)
 	struct talk t;
 
 	(void)state;
-	talk_begin(&t, CLEAR_TEXT_NEAR);
+	talk_begin(&t, CLEAR_TEXT_LOOPBACK);
 	talk_be(&t, NULL);
 	assert_int_equal(talk_ask(&t, "/admin"), 200);
 	assert_int_equal(talk_ask(&t, "/member"), 403);
@@ -376,7 +376,7 @@ client_gets_no_place_of_a_member(void **state)
 	struct talk t;
 
 	(void)state;
-	talk_begin(&t, CLEAR_TEXT_NEAR);
+	talk_begin(&t, CLEAR_TEXT_LOOPBACK);
 	http_close(&t.http);
 	t.http.settings.max_connections = 1;
 	talk_serve(&t, certs_trust(&t.certs, ""));

@@ -1,4 +1,4 @@
-/* test_member_change.c - from a wish to a membership. */
+/* test_member_change.c - from a spec to a membership. */
 
 #include "unit.h"
 
@@ -22,11 +22,11 @@ three(void)
 	return m;
 }
 
-static struct member_wish
+static struct change_spec
 add(rk_id id, const char *url, const char *incarnation)
 {
-	struct member_wish w = {
-		.type = WISH_ADD, .id = id, .kind = MEMBER_JOINING};
+	struct change_spec w = {
+		.type = CHANGE_ADD, .id = id, .kind = MEMBER_JOINING};
 
 	memcpy(w.url, url, strlen(url) + 1);
 	memcpy(w.incarnation, incarnation, strlen(incarnation) + 1);
@@ -34,7 +34,7 @@ add(rk_id id, const char *url, const char *incarnation)
 }
 
 static void
-expect(struct member_wish w, enum rk_code code, bool changed,
+expect(struct change_spec w, enum rk_code code, bool changed,
        struct membership *then)
 {
 	struct membership now = three();
@@ -85,7 +85,7 @@ add_moves_only_the_same_incarnation(void **state)
 static void
 remove_forgets_address_and_incarnation(void **state)
 {
-	struct member_wish w = {.type = WISH_REMOVE, .id = 3};
+	struct change_spec w = {.type = CHANGE_REMOVE, .id = 3};
 	struct membership then;
 
 	(void)state;
@@ -99,8 +99,8 @@ remove_forgets_address_and_incarnation(void **state)
 static void
 remove_spares_another_incarnation(void **state)
 {
-	struct member_wish w = {
-		.type = WISH_REMOVE, .id = 3, .incarnation = TWO};
+	struct change_spec w = {
+		.type = CHANGE_REMOVE, .id = 3, .incarnation = TWO};
 	struct membership then;
 
 	(void)state;
@@ -109,15 +109,15 @@ remove_spares_another_incarnation(void **state)
 	expect(w, RK_REJECTED, false, &then);
 	w.id = 9;
 	expect(w, RK_OK, false, &then);
-	w = (struct member_wish){
-		.type = WISH_REMOVE, .id = 3, .incarnation = ONE};
+	w = (struct change_spec){
+		.type = CHANGE_REMOVE, .id = 3, .incarnation = ONE};
 	expect(w, RK_OK, true, &then);
 }
 
 static void
 record_leaves_what_is_known(void **state)
 {
-	struct member_wish w = {.type = WISH_RECORD};
+	struct change_spec w = {.type = CHANGE_RECORD};
 	struct membership then;
 
 	(void)state;
@@ -135,7 +135,7 @@ record_leaves_what_is_known(void **state)
 static void
 record_follows_a_version_up_and_down(void **state)
 {
-	struct member_wish w = {.type = WISH_RECORD};
+	struct change_spec w = {.type = CHANGE_RECORD};
 	struct membership now = three(), then;
 	struct rk_error err;
 	static const uint64_t said[] = {4, 1};
@@ -174,7 +174,7 @@ the_quorum_must_be_up(void **state)
 static void
 forget_keeps_fewer_entries_and_raises_the_version(void **state)
 {
-	struct member_wish w = {.type = WISH_FORGET,
+	struct change_spec w = {.type = CHANGE_FORGET,
 				.kept = {.index = 9, .offset = 900}};
 	struct membership now = three(), then;
 	struct rk_error err;
@@ -198,12 +198,12 @@ forget_keeps_fewer_entries_and_raises_the_version(void **state)
 static void
 no_other_change_brings_back_what_is_forgotten(void **state)
 {
-	struct member_wish wishes[] = {
+	struct change_spec specs[] = {
 		add(4, "http://h:4", TWO),
-		{.type = WISH_ASSIGN, .id = 2, .kind = MEMBER_LEARNER},
-		{.type = WISH_REMOVE, .id = 2},
-		{.type = WISH_SET},
-		{.type = WISH_RECORD},
+		{.type = CHANGE_ASSIGN, .id = 2, .kind = MEMBER_LEARNER},
+		{.type = CHANGE_REMOVE, .id = 2},
+		{.type = CHANGE_SET},
+		{.type = CHANGE_RECORD},
 	};
 	struct membership now = three(), then;
 	struct rk_error err;
@@ -213,12 +213,12 @@ no_other_change_brings_back_what_is_forgotten(void **state)
 	(void)state;
 	now.addresses.version = 3;
 	now.addresses.kept = (struct beginning){9, 900, 7};
-	assert_true(addresses_set(&wishes[3].members, 1, "http://h:1"));
-	assert_true(addresses_set(&wishes[4].members, 1, "http://h:1"));
-	addresses_set_incarnation(&wishes[4].members, 1, TWO);
-	for (i = 0; i < LEN(wishes); i++) {
+	assert_true(addresses_set(&specs[3].members, 1, "http://h:1"));
+	assert_true(addresses_set(&specs[4].members, 1, "http://h:1"));
+	addresses_set_incarnation(&specs[4].members, 1, TWO);
+	for (i = 0; i < LEN(specs); i++) {
 		assert_int_equal(
-			member_change(&now, &wishes[i], &then, &changed, &err),
+			member_change(&now, &specs[i], &then, &changed, &err),
 			RK_OK);
 		assert_true(changed);
 		assert_int_equal(then.addresses.version, 3);

@@ -354,7 +354,7 @@ all_pieces_are_mended(void **state)
 	damage(f, f->lines.len - 5);
 	steps(f, 20);
 	assert_true(is_whole(f));
-	assert_int_equal(scrub_mended(&f->node), 4);
+	assert_int_equal(scrub_repaired(&f->node), 4);
 	assert_null(scrub_trouble(&f->node));
 	assert_int_equal(world.failures, 0);
 }
@@ -382,7 +382,7 @@ lost_piece_does_not_keep_others_from_being_mended(void **state)
 	damage(f, 2 * BLOCK + 5);
 	world.damaged = 5;
 	steps(f, 300);
-	assert_int_equal(scrub_mended(n), 1);
+	assert_int_equal(scrub_repaired(n), 1);
 	assert_non_null(strstr(scrub_trouble(n), "between bytes 0 and"));
 	world.damaged = 0;
 	steps(f, 10);
@@ -459,7 +459,7 @@ lost_entries_are_named_and_those_of_the_log_are_saved(void **state)
 	snprintf(named, sizeof named, "(entries %" PRIu64 " to %" PRIu64 ")",
 		 first, last);
 	assert_non_null(strstr(scrub_trouble(&f->node), named));
-	assert_int_equal(scrub_mended(&f->node), 0);
+	assert_int_equal(scrub_repaired(&f->node), 0);
 	text = sample_read(history_path(machine_history(f->node.machine)));
 	memset(f->lines.data + f->ends[497], 0, f->ends[499] - f->ends[497]);
 	assert_memory_equal(text.data, f->lines.data, f->lines.len);
@@ -494,7 +494,7 @@ disk_that_is_asked_twice_counts_once(void **state)
 	world.damaged = f->ends[20] + 2;
 	steps(f, 300);
 	assert_non_null(scrub_trouble(&f->node));
-	assert_int_equal(scrub_mended(&f->node), 0);
+	assert_int_equal(scrub_repaired(&f->node), 0);
 	assert_int_equal(history_beginning(h)->crc32c, b.crc32c);
 	world.damaged = 0;
 	steps(f, 10);
@@ -543,7 +543,7 @@ first_piece_of_a_member_alone_comes_from_its_log(void **state)
 	world.log_first = 20;
 	steps(f, 10);
 	assert_true(is_whole(f));
-	assert_int_equal(scrub_mended(&f->node), 1);
+	assert_int_equal(scrub_repaired(&f->node), 1);
 	assert_null(scrub_trouble(&f->node));
 }
 
@@ -614,7 +614,7 @@ erased_data_do_not_come_back_from_two_others(void **state)
 	damage(f, at + 200);
 	damage(f, f->ends[30] + 100);
 	steps(f, 20);
-	assert_int_equal(scrub_mended(n), 1);
+	assert_int_equal(scrub_repaired(n), 1);
 	text = sample_read(history_path(machine_history(n->machine)));
 	erased_apply(&e, f->lines.data + at);
 	assert_memory_equal(text.data, f->lines.data, f->lines.len);
@@ -644,7 +644,7 @@ data_are_not_erased_before_that_is_applied(void **state)
 	erased_apply(&e, f->lines.data + at);
 	steps(f, 20);
 	assert_int_equal(history_beginning(h)->crc32c, b.crc32c);
-	assert_int_equal(scrub_mended(n), 0);
+	assert_int_equal(scrub_repaired(n), 0);
 	assert_non_null(scrub_trouble(n));
 	memcpy(f->lines.data + at, whole.data, whole.len);
 	steps(f, 20);

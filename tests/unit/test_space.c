@@ -133,13 +133,13 @@ heir_has_space_and_all_that_is_committed(void **state)
 	struct fixture *f = *state;
 	struct node *n = &f->node;
 
-	assert_int_equal(space_heir(n), 0); /* There is space. */
+	assert_int_equal(space_handover_target(n), 0); /* There is space. */
 	space_note(n, &n->disk.full, true, "no space");
-	assert_int_equal(space_heir(n), 2);
+	assert_int_equal(space_handover_target(n), 2);
 	space_heard(n, 2, true);
-	assert_int_equal(space_heir(n), 0);
+	assert_int_equal(space_handover_target(n), 0);
 	lone_ack(&f->lone, 3);
-	assert_int_equal(space_heir(n), 3);
+	assert_int_equal(space_handover_target(n), 3);
 }
 
 static void
@@ -272,8 +272,8 @@ first_entries_of_leaders_have_room_of_their_own(void **state)
 	}
 	space_note(n, &n->disk.full, true, "no space");
 	n->disk.room = 0;
-	assert_false(space_turn_down(n, NULL, &m,
-				     (struct slice){lines.data, lines.len}));
+	assert_false(space_refuse_append(
+		n, NULL, &m, (struct slice){lines.data, lines.len}));
 	bytes_close(&lines);
 }
 

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "file_fault.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "store.h"
 #include "store/log_writer.h"
 
@@ -491,13 +491,14 @@ directory_that_never_ran_can_always_begin_anew(void **state)
 		store_close_log(f);
 		fault_arm(n, RK_FAILED);
 		fault.for_ever = true;
-		rc = birth_forget(f->dir, &is_forgotten, &f->err);
+		rc = bootstrap_reset_unused(f->dir, &is_forgotten, &f->err);
 		fault_disarm();
 		f->id.node = 2;
 		if (identity_read(f->dir, &there, &f->err) == RK_OK)
-			assert_int_equal(
-				birth_forget(f->dir, &is_forgotten, &f->err),
-				RK_OK);
+			assert_int_equal(bootstrap_reset_unused(f->dir,
+								&is_forgotten,
+								&f->err),
+					 RK_OK);
 		assert_int_equal(identity_open(f->dir, &f->id, &there, &is_new,
 					       &lock_fd, &f->err),
 				 RK_OK);

@@ -42,7 +42,7 @@ hear_all(struct node *n, uint64_t known)
 	rk_id id;
 
 	for (id = 2; id <= 5; id++)
-		versions_heard(n, id, known);
+		versions_note(n, id, known);
 }
 
 static void
@@ -68,10 +68,10 @@ an_older_learner_counts_and_is_named(void **state)
 
 	(void)state;
 	hear_all(n, CLUSTER_VERSION + 1); /* More than we know. */
-	versions_heard(n, 5, 1);
+	versions_note(n, 5, 1);
 	assert_int_equal(versions_usable(n, &oldest), 1);
 	assert_int_equal(oldest, 5);
-	versions_heard(n, 5, CLUSTER_VERSION);
+	versions_note(n, 5, CLUSTER_VERSION);
 	assert_int_equal(versions_usable(n, &oldest), CLUSTER_VERSION);
 	assert_int_equal(oldest, 0);
 	end(n);
@@ -87,7 +87,7 @@ what_was_said_in_another_term_is_forgotten(void **state)
 	hear_all(n, CLUSTER_VERSION);
 	n->versions.term--;
 	assert_int_equal(versions_usable(n, &oldest), 1);
-	versions_heard(n, 2, CLUSTER_VERSION);
+	versions_note(n, 2, CLUSTER_VERSION);
 	assert_int_equal(versions_usable(n, &oldest), 1);
 	assert_int_equal(oldest, 3);
 	end(n);
@@ -99,14 +99,14 @@ a_member_that_left_says_nothing_of_the_next_one(void **state)
 	struct node *n = leader();
 
 	(void)state;
-	versions_heard(n, 2, 1);
-	versions_heard(n, 3, CLUSTER_VERSION);
+	versions_note(n, 2, 1);
+	versions_note(n, 3, CLUSTER_VERSION);
 	versions_left(n, 2);
-	assert_int_equal(versions_said(n, 2), 0);
-	assert_int_equal(versions_said(n, 3), CLUSTER_VERSION);
+	assert_int_equal(versions_reported(n, 2), 0);
+	assert_int_equal(versions_reported(n, 3), CLUSTER_VERSION);
 	addresses_remove(&n->addresses, 2);
-	versions_heard(n, 2, 1); /* A late answer. */
-	assert_int_equal(versions_said(n, 2), 0);
+	versions_note(n, 2, 1); /* A late answer. */
+	assert_int_equal(versions_reported(n, 2), 0);
 	end(n);
 }
 
@@ -131,7 +131,7 @@ a_silent_member_has_the_version_that_is_recorded(void **state)
 		RK_OK);
 	assert_false(may_come);
 	/* It has gone back. */
-	versions_heard(n, 4, 1);
+	versions_note(n, 4, 1);
 	assert_int_equal(
 		versions_need(n, VERSION_KEYS, "use keys", &may_come, &err),
 		RK_REJECTED);
@@ -184,7 +184,7 @@ upgraded_members_are_recorded_one_by_one(void **state)
 	versions_left(n, 5);
 	versions_record(n, &n->addresses);
 	recorded_are(n, (uint64_t[]){CLUSTER_VERSION, 1, 1, 1, 0});
-	versions_heard(n, 3, CLUSTER_VERSION);
+	versions_note(n, 3, CLUSTER_VERSION);
 	versions_record(n, &n->addresses);
 	recorded_are(n,
 		     (uint64_t[]){CLUSTER_VERSION, 1, CLUSTER_VERSION, 1, 0});
@@ -205,12 +205,12 @@ after_one_went_back_no_newer_version_is_recorded(void **state)
 	hear_all(n, CLUSTER_VERSION);
 	versions_record(n, &n->addresses);
 	recorded_are(n, all);
-	versions_heard(n, 3, 1);
+	versions_note(n, 3, 1);
 	for (i = 0; i < 2; i++) {
 		versions_record(n, &n->addresses);
 		recorded_are(n, (uint64_t[]){0, 0, 1, 0, 0});
 	}
-	versions_heard(n, 3, CLUSTER_VERSION);
+	versions_note(n, 3, CLUSTER_VERSION);
 	versions_record(n, &n->addresses);
 	recorded_are(n, all);
 	end(n);
@@ -227,7 +227,7 @@ a_member_that_never_started_does_not_count(void **state)
 	versions_left(n, 5);
 	addresses_set_incarnation(&n->addresses, 5, "");
 	assert_int_equal(versions_usable(n, &oldest), CLUSTER_VERSION);
-	versions_heard(n, 5, 1);
+	versions_note(n, 5, 1);
 	assert_int_equal(versions_usable(n, &oldest), 1);
 	assert_int_equal(oldest, 5);
 	end(n);
@@ -239,20 +239,20 @@ an_older_member_gets_no_vote_in_a_newer_cluster(void **state)
 	struct membership before = {.sets.voters = {.count = 2, .ids = {1, 2}}};
 	struct membership after = {
 		.sets.voters = {.count = 3, .ids = {1, 2, 4}}};
-	struct member_wish w = {.type = WISH_ASSIGN, .id = 4};
+	struct change_spec w = {.type = CHANGE_ASSIGN, .id = 4};
 	struct node *n = leader();
 	struct rk_error err;
 
 	(void)state;
-	versions_heard(n, 2, 1);
-	versions_heard(n, 4, 2);
+	versions_note(n, 2, 1);
+	versions_note(n, 4, 2);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err), RK_OK);
 	after.addresses.version = 3;
 	assert_int_equal(versions_check(n, &w, &before, &after, &err),
 			 RK_REJECTED);
 	assert_string_equal(err.text, "the cluster uses version 3, and member "
 				      "4 only knows version 2");
-	versions_heard(n, 4, 3);
+	versions_note(n, 4, 3);
 	assert_int_equal(versions_check(n, &w, &before, &after, &err), RK_OK);
 	end(n);
 }
@@ -261,7 +261,7 @@ static void
 an_older_member_does_not_join_a_newer_cluster(void **state)
 {
 	struct membership m = {.sets.voters = {.count = 1, .ids = {1}}};
-	struct member_wish w = {.type = WISH_ADD, .id = 4, .version = 1};
+	struct change_spec w = {.type = CHANGE_ADD, .id = 4, .version = 1};
 	struct node *n = leader();
 	struct rk_error err;
 

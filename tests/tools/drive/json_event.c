@@ -272,7 +272,7 @@ json_event_read(const struct driven *n, const json_t *line,
 				     &e->event.is_another, err);
 	if (!rc)
 		rc = json_field_read(line, "misled", JFIELD_FLAG,
-				     &e->event.is_misled, err);
+				     &e->event.leader_diverged, err);
 	if (!rc)
 		rc = json_field_read(line, "founding", JFIELD_FLAG,
 				     &e->event.is_founding, err);

@@ -1,4 +1,4 @@
-/* founding.c - bootstrapping a cluster, and its first election after a
+/* bootstrap.c - bootstrapping a cluster, and its first election after a
  * start. */
 
 #include <stdio.h>
@@ -7,7 +7,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "members/founding.h"
+#include "members/bootstrap.h"
 #include "members/join.h"
 #include "members/members_parts.h"
 #include "store/log.h"
@@ -54,7 +54,7 @@
 #define OLD_CLUSTER "old-cluster"
 
 bool
-founding_is_ahead(const struct node *n)
+bootstrap_is_pending(const struct node *n)
 {
 	struct log_end last = core_last(n->core);
 	size_t i;
@@ -122,12 +122,12 @@ release_votes(struct node *n)
 }
 
 bool
-founding_hold_vote(struct node *n, const struct message *m)
+bootstrap_hold_vote(struct node *n, const struct message *m)
 {
 	size_t voters = core_configuration(n->core)->configuration.voters.count;
 	struct founding *f = &n->founding;
 
-	if (m->type != MESSAGE_VOTE_REPLY || !founding_is_ahead(n) ||
+	if (m->type != MESSAGE_VOTE_REPLY || !bootstrap_is_pending(n) ||
 	    voters < 2)
 		return false;
 	if (!m->as.vote_reply.granted) {
@@ -150,7 +150,7 @@ founding_hold_vote(struct node *n, const struct message *m)
 }
 
 bool
-founding_is_over(const struct node *n)
+bootstrap_is_complete(const struct node *n)
 {
 	const struct member_address *self =
 		addresses_member(&n->addresses, n->self.id);
@@ -159,9 +159,9 @@ founding_is_over(const struct node *n)
 }
 
 const char *
-founding_trouble(const struct node *n)
+bootstrap_trouble(const struct node *n)
 {
-	if (!n->founding.is_told || !founding_is_ahead(n))
+	if (!n->founding.is_told || !bootstrap_is_pending(n))
 		return NULL;
 	return "a new cluster: it begins when all first members are up";
 }
@@ -169,12 +169,12 @@ founding_trouble(const struct node *n)
 /* ---- a cluster that began in this directory ---- */
 
 void
-founding_alone(rk_id id, struct configuration *c, struct addresses *a)
+bootstrap_alone(rk_id id, struct configuration *c, struct addresses *a)
 {
 	*c = (struct configuration){.voters = {.count = 1, .ids = {id}}};
 	/* The same address at each start, although the port may change. */
 	*a = (struct addresses){.count = 0};
-	addresses_set(a, id, FOUNDING_URL);
+	addresses_set(a, id, BOOTSTRAP_URL);
 }
 
 static enum rk_code
@@ -197,14 +197,14 @@ refuse_to_run(const struct node *n, const char *old, struct rk_error *err)
 }
 
 void
-founding_detect_old_cluster(struct node *n, struct slice request)
+bootstrap_detect_old_cluster(struct node *n, struct slice request)
 {
 	char old[STORE_ID_TEXT], line[STORE_ID_TEXT + 1];
 	struct rk_error err;
 	int len;
 
 	if (!identity_is_founder(&n->identity) || n->ending.fatal.code ||
-	    !peer_is_of_former(request, &n->self, old))
+	    !peer_is_from_former_cluster(request, &n->self, old))
 		return;
 	len = snprintf(line, sizeof line, "%s\n", old);
 	if (file_replace(n->dir, OLD_CLUSTER,
@@ -216,7 +216,7 @@ founding_detect_old_cluster(struct node *n, struct slice request)
 }
 
 enum rk_code
-founding_check(const struct node *n, struct rk_error *err)
+bootstrap_check(const struct node *n, struct rk_error *err)
 {
 	struct bytes old = {.data = NULL};
 	enum rk_code rc;
@@ -367,7 +367,8 @@ remove_identity(const char *dir, struct rk_error *err)
 }
 
 enum rk_code
-birth_forget(const char *dir, bool *is_forgotten, struct rk_error *err)
+bootstrap_reset_unused(const char *dir, bool *is_forgotten,
+		       struct rk_error *err)
 {
 	struct identity any = {.node = 0}, there;
 	bool is_new, has = true;
@@ -391,7 +392,7 @@ birth_forget(const char *dir, bool *is_forgotten, struct rk_error *err)
 /* ---- another list in --cluster ---- */
 
 void
-birth_relist(struct node *n, const struct addresses *list)
+bootstrap_use_list(struct node *n, const struct addresses *list)
 {
 	n->members->listed = *list;
 	trace_line(n->trace, TRACE_WARNING,
@@ -402,7 +403,7 @@ birth_relist(struct node *n, const struct addresses *list)
 }
 
 const char *
-birth_own_url(const struct node *n)
+bootstrap_own_url(const struct node *n)
 {
 	return addresses_find(&n->members->listed, n->self.id);
 }
@@ -421,7 +422,7 @@ find_other(const struct addresses *a, rk_id self)
 }
 
 void
-birth_listen(struct node *n)
+bootstrap_announce(struct node *n)
 {
 	const char *other = find_other(&n->members->listed, n->self.id);
 
@@ -433,7 +434,7 @@ birth_listen(struct node *n)
 }
 
 void
-birth_switch_address(struct node *n, rk_id id)
+bootstrap_switch_address(struct node *n, rk_id id)
 {
 	const char *known = addresses_find(&n->addresses, id);
 	const char *listed = addresses_find(&n->members->listed, id);

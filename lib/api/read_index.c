@@ -1,5 +1,5 @@
-/* confirm.c - ReadIndex: ask the leader and a majority which entries are safe
- * to read.
+/* read_index.c - ReadIndex: ask the leader and a majority which entries are
+ * safe to read.
  *
  * A linearizable read must first ask up to which index entries must be applied.
  * This is called a round. A leader asks its core, which needs answers of a
@@ -13,7 +13,7 @@
 
 #include <string.h>
 
-#include "api/confirm.h"
+#include "api/read_index.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
@@ -53,19 +53,19 @@ struct confirms {
 };
 
 void
-confirms_open(struct node *n)
+read_index_open(struct node *n)
 {
 	n->confirms = mem_alloc(1, sizeof *n->confirms);
 }
 
 void
-confirms_close(struct node *n)
+read_index_close(struct node *n)
 {
 	mem_free(n->confirms);
 }
 
 uint64_t
-confirm_want(struct node *n, uint64_t until_ms)
+read_index_want(struct node *n, uint64_t until_ms)
 {
 	struct confirms *c = n->confirms;
 
@@ -77,7 +77,7 @@ confirm_want(struct node *n, uint64_t until_ms)
 }
 
 bool
-confirm_is_done(const struct node *n, uint64_t round, rk_index *index)
+read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 {
 	const struct confirms *c = n->confirms;
 
@@ -105,7 +105,7 @@ fail(struct node *n)
 }
 
 void
-confirm_released(struct node *n, const struct effect_read *released)
+read_index_released(struct node *n, const struct effect_read *released)
 {
 	struct confirms *c = n->confirms;
 
@@ -186,7 +186,7 @@ drop(struct node *n)
 }
 
 void
-confirm_distrust(struct node *n)
+read_index_distrust(struct node *n)
 {
 	if (n->confirms->is_running)
 		drop(n);
@@ -214,7 +214,7 @@ is_alone_and_current(const struct node *n)
 }
 
 uint64_t
-confirm_age_ms(struct node *n)
+read_index_age_ms(struct node *n)
 {
 	const struct confirms *c = n->confirms;
 
@@ -231,11 +231,11 @@ refresh(struct node *n)
 		return;
 	n->confirms->refresh_ms = n->now_ms + REFRESH_MS;
 	note_applied(n);
-	confirm_want(n, n->now_ms + 1);
+	read_index_want(n, n->now_ms + 1);
 }
 
 void
-confirm_tick(struct node *n)
+read_index_tick(struct node *n)
 {
 	struct confirms *c = n->confirms;
 
@@ -251,7 +251,7 @@ confirm_tick(struct node *n)
 }
 
 uint64_t
-confirm_deadline_ms(const struct node *n)
+read_index_deadline_ms(const struct node *n)
 {
 	const struct confirms *c = n->confirms;
 
@@ -286,7 +286,7 @@ level_parse(struct node *n, struct inbound_request *r, enum level *level)
 }
 
 void
-level_say(struct inbound_request *r, enum level level, uint64_t age_ms)
+level_add_headers(struct inbound_request *r, enum level level, uint64_t age_ms)
 {
 	inbound_add_header(r, "Raft-Level", level_name[level]);
 	inbound_add_number(r, "Raft-Stale-Ms", age_ms);

@@ -1,4 +1,4 @@
-/* test_confirm.c - the rounds that make reads linearizable.
+/* test_read_index.c - the rounds that make reads linearizable.
  *
  * The linker puts the functions below in place of the node's
  * (-Wl,--wrap; see tests.mk): this member leads, and its core has been asked
@@ -6,7 +6,7 @@
 
 #include "unit.h"
 
-#include "api/confirm.h"
+#include "api/read_index.h"
 #include "node/node.h"
 
 /* What the core was asked last; the wrappers have no other place for it. */
@@ -72,7 +72,7 @@ setup_with(size_t voters, void **state)
 	core_settings_init(&settings);
 	settings.id = 1;
 	n->core = core_new(&settings, &start);
-	confirms_open(n);
+	read_index_open(n);
 	n->now_ms = 1000;
 	asked = 0;
 	*state = n;
@@ -96,7 +96,7 @@ teardown(void **state)
 {
 	struct node *n = *state;
 
-	confirms_close(n);
+	read_index_close(n);
 	core_free(n->core);
 	mem_free(n);
 	return 0;
@@ -108,7 +108,7 @@ answer(struct node *n, uint64_t token, rk_index index, bool granted)
 	struct effect_read read = {
 		.token = token, .index = index, .granted = granted};
 
-	confirm_released(n, &read);
+	read_index_released(n, &read);
 }
 
 static void
@@ -118,19 +118,19 @@ q3_read_is_not_confirmed_by_a_round_that_began_before_it(void **state)
 	uint64_t first, second;
 	rk_index index;
 
-	first = confirm_want(n, 2000);
-	confirm_tick(n);
+	first = read_index_want(n, 2000);
+	read_index_tick(n);
 	assert_int_equal(asked, first);
-	second = confirm_want(n, 2000);
-	confirm_tick(n); /* One round at a time. */
+	second = read_index_want(n, 2000);
+	read_index_tick(n); /* One round at a time. */
 	assert_int_equal(asked, first);
 	answer(n, asked, 7, true);
-	assert_true(confirm_is_done(n, first, &index));
+	assert_true(read_index_is_done(n, first, &index));
 	assert_int_equal(index, 7);
-	assert_false(confirm_is_done(n, second, &index));
-	confirm_tick(n);
+	assert_false(read_index_is_done(n, second, &index));
+	read_index_tick(n);
 	answer(n, asked, 9, true);
-	assert_true(confirm_is_done(n, second, &index));
+	assert_true(read_index_is_done(n, second, &index));
 	assert_int_equal(index, 9);
 }
 
@@ -141,16 +141,16 @@ reads_that_come_during_a_round_share_the_next(void **state)
 	rk_index index;
 	uint64_t round;
 
-	confirm_want(n, 2000);
-	confirm_tick(n);
-	round = confirm_want(n, 2000);
-	assert_int_equal(confirm_want(n, 2000), round);
+	read_index_want(n, 2000);
+	read_index_tick(n);
+	round = read_index_want(n, 2000);
+	assert_int_equal(read_index_want(n, 2000), round);
 	answer(n, asked, 7, true);
-	confirm_tick(n);
+	read_index_tick(n);
 	answer(n, asked, 8, true);
-	assert_true(confirm_is_done(n, round, &index));
+	assert_true(read_index_is_done(n, round, &index));
 	asked = 0;
-	confirm_tick(n);
+	read_index_tick(n);
 	assert_int_equal(asked, 0); /* Nobody wants another. */
 }
 
@@ -161,16 +161,16 @@ q3_answer_to_a_round_that_was_given_up_counts_for_none(void **state)
 	uint64_t late, round;
 	rk_index index;
 
-	round = confirm_want(n, 5000);
-	confirm_tick(n);
+	round = read_index_want(n, 5000);
+	read_index_tick(n);
 	late = asked;
-	confirm_distrust(n);
-	confirm_tick(n);
+	read_index_distrust(n);
+	read_index_tick(n);
 	assert_int_not_equal(asked, late);
 	answer(n, late, 7, true);
-	assert_false(confirm_is_done(n, round, &index));
+	assert_false(read_index_is_done(n, round, &index));
 	answer(n, asked, 8, true);
-	assert_true(confirm_is_done(n, round, &index));
+	assert_true(read_index_is_done(n, round, &index));
 	assert_int_equal(index, 8);
 }
 
@@ -181,17 +181,17 @@ round_that_failed_is_begun_again_after_a_pause(void **state)
 	uint64_t round;
 	rk_index index;
 
-	round = confirm_want(n, 5000);
-	confirm_tick(n);
+	round = read_index_want(n, 5000);
+	read_index_tick(n);
 	answer(n, asked, 0, false);
 	asked = 0;
-	confirm_tick(n);
+	read_index_tick(n);
 	assert_int_equal(asked, 0);
 	n->now_ms += 100;
-	confirm_tick(n);
+	read_index_tick(n);
 	assert_int_not_equal(asked, 0);
 	answer(n, asked, 8, true);
-	assert_true(confirm_is_done(n, round, &index));
+	assert_true(read_index_is_done(n, round, &index));
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -203,25 +203,25 @@ age_counts_from_the_last_round_whose_entries_are_applied(void **state)
 
 	applied = 0;
 	boot_ms = 50000;
-	assert_int_equal(confirm_age_ms(n), LIMIT_NUMBER);
-	confirm_tick(n); /* Nobody reads. */
+	assert_int_equal(read_index_age_ms(n), LIMIT_NUMBER);
+	read_index_tick(n); /* Nobody reads. */
 	assert_int_not_equal(asked, 0);
 	boot_ms += 30;
 	answer(n, asked, 7, true);
 	/* It hears of the others, and lacks what they have. */
-	assert_int_equal(confirm_age_ms(n), LIMIT_NUMBER);
+	assert_int_equal(read_index_age_ms(n), LIMIT_NUMBER);
 	applied = 7;
-	assert_int_equal(confirm_age_ms(n), 30);
+	assert_int_equal(read_index_age_ms(n), 30);
 	n->now_ms += 1000;
 	boot_ms += 1000;
-	confirm_tick(n);
+	read_index_tick(n);
 	answer(n, asked, 9, true);
-	assert_int_equal(confirm_age_ms(n), 1030);
+	assert_int_equal(read_index_age_ms(n), 1030);
 	applied = 9;
-	assert_int_equal(confirm_age_ms(n), 0);
+	assert_int_equal(read_index_age_ms(n), 0);
 	/* The other clock stands still while the machine sleeps. */
 	boot_ms += 3600000;
-	assert_int_equal(confirm_age_ms(n), 3600000);
+	assert_int_equal(read_index_age_ms(n), 3600000);
 }
 
 static void
@@ -231,10 +231,10 @@ answer_from_before_a_sleep_is_as_old_as_its_question(void **state)
 
 	applied = 7;
 	boot_ms = 50000;
-	confirm_tick(n);
+	read_index_tick(n);
 	boot_ms += 3600000;
 	answer(n, asked, 7, true);
-	assert_int_equal(confirm_age_ms(n), 3600000);
+	assert_int_equal(read_index_age_ms(n), 3600000);
 }
 
 int
@@ -253,5 +253,5 @@ main(void)
 			setup_three, teardown),
 	};
 
-	return unit_run("confirm", tests, LEN(tests));
+	return unit_run("read_index", tests, LEN(tests));
 }

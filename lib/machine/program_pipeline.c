@@ -1,5 +1,5 @@
-/* program_talk.c - a long-running program that reads entries as lines on its
- * standard input.
+/* program_pipeline.c - a long-running program that reads entries as lines on
+ * its standard input.
  *
  * Entries are pipelined: as many as fit into the pipe are written before their
  * replies are read. Replies are matched to entries by counting lines, so extra
