@@ -170,7 +170,7 @@ add_condition(const struct cmd *c, struct keyed *k, const char *what,
 			 CMD_NUMBER_MAX);
 	if (equals != NULL) {
 		*equals = '\0';
-		if (rk_key_check(line, &err) != RK_OK)
+		if (rk_key_check(line, &err))
 			cmd_usage(c, "%s: %s", what, err.text);
 		*equals = '=';
 	}
@@ -184,7 +184,7 @@ parse_key(const struct cmd *c, struct keyed *k)
 {
 	struct rk_error err;
 
-	if (rk_key_check(optarg, &err) != RK_OK)
+	if (rk_key_check(optarg, &err))
 		cmd_usage(c, "-k: %s", err.text);
 	if (optarg[0] == '@')
 		cmd_usage(c,
@@ -379,7 +379,7 @@ explain(const struct append *a, size_t at, size_t count, struct rk_error *err)
 	const char *hint = plain.hint, *gap = hint[0] != '\0' ? "; " : "";
 	char done[80];
 
-	if (!a->one && (a->input.args == NULL || a->taken > 1))
+	if (a->one == 0 && (a->input.args == NULL || a->taken > 1))
 		snprintf(err->text, sizeof err->text, "%s %" PRIu64 ": %.480s",
 			 what, number, why);
 	if (err->code == RK_UNKNOWN) {
@@ -431,7 +431,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 			err, RK_REJECTED, "nothing was appended",
 			"--all-or-nothing: more than 65536 entries or 16 MiB");
 	rc = resume_skip(&a->resume, a->entries, &count, &skip, err);
-	if (rc != RK_OK || skip == count)
+	if (rc || skip == count)
 		return rc;
 	batch.entries = a->entries + skip;
 	batch.count = count - skip;
@@ -444,13 +444,13 @@ append(struct append *a, size_t count, struct rk_error *err)
 		cmd_done(&a->cmd, "%s", in);
 		printed = print_appended(&a->cmd, a->print, a->client,
 					 batch.entries, &done,
-					 rc == RK_OK ? err : &unsaved);
-		if (rc == RK_OK && printed == RK_OK)
+					 !rc ? err : &unsaved);
+		if (!rc && printed == RK_OK)
 			return resume_save(&a->resume, err);
-		if (resume_save(&a->resume, &unsaved) != RK_OK)
+		if (resume_save(&a->resume, &unsaved))
 			cmd_warn(&a->cmd, "%s", unsaved.text);
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		return printed;
 	if (a->keyed.is_fenced && there != RK_KEY_NO_INDEX &&
 	    err->hint[0] == '\0')
@@ -468,13 +468,13 @@ append_all(struct append *a, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 	size_t count;
 
-	while (rc == RK_OK) {
+	while (!rc) {
 		if (a->input.args == NULL && isatty(a->input.fd))
 			cmd_progress_end(); /* The user is typing. */
 		count = input_take(&a->input, &a->signals, a->entries, a->batch,
 				   a->is_whole ? SIZE_MAX : BATCH_BYTES);
 		if (count == 0 && a->signals.count == 0 && a->taken == 0 &&
-		    a->one && a->input.error == 0)
+		    a->one != 0 && a->input.error == 0)
 			count = count_empty_input(&a->cmd, a->one == '1');
 		if (count == 0 || a->signals.count > 0)
 			break;
@@ -482,11 +482,11 @@ append_all(struct append *a, struct rk_error *err)
 		rc = append(a, count, err);
 		input_progress(&a->input);
 	}
-	if (rc == RK_OK && a->input.error != 0)
+	if (!rc && a->input.error != 0)
 		rc = cmd_error(err, RK_FAILED, a->cmd.done,
 			       "line %" PRIu64 ": read standard input: %s",
 			       a->taken + 1, strerror(a->input.error));
-	if (rc == RK_OK && a->signals.count == 0)
+	if (!rc && a->signals.count == 0)
 		rc = resume_end(&a->resume, err);
 	return rc;
 }
@@ -539,7 +539,7 @@ parse(struct append *a, int argc, char **argv)
 	}
 	if (a->cmd.json && a->print == PRINT_REPLY)
 		a->print = PRINT_JSON;
-	if (a->one && (a->cmd.json || a->cmd.null || argv[optind] != NULL))
+	if (a->one != 0 && (a->cmd.json || a->cmd.null || argv[optind] != NULL))
 		cmd_usage(&a->cmd,
 			  "--one cannot be used with -J, -0 or arguments (put "
 			  "-- before data that begins with -)");
@@ -569,7 +569,7 @@ main(int argc, char **argv)
 		abort();
 	input_open(&a.input, argv[optind] != NULL ? argv + optind : NULL,
 		   STDIN_FILENO,
-		   a.one        ? -1
+		   a.one != 0   ? -1
 		   : a.cmd.null ? 0
 				: '\n',
 		   a.is_whole || a.keyed.is_single);
@@ -579,7 +579,7 @@ main(int argc, char **argv)
 	resume_watch(&a.resume, &a.input);
 	cmd_signals_catch(&a.signals, &a.cmd, a.client);
 	status = (int)append_all(&a, &err);
-	if (status != RK_OK)
+	if (status)
 		cmd_fail(&a.cmd, &err);
 	if (a.signals.count > 0)
 		cmd_warn(&a.cmd,

@@ -51,7 +51,7 @@ add_endpoints(struct bench *b, struct load *l, struct rk_error *err)
 	char url[256];
 	size_t len;
 
-	for (; rc == RK_OK && *p != '\0'; p += len + strspn(p + len, ", ")) {
+	for (; !rc && *p != '\0'; p += len + strspn(p + len, ", ")) {
 		len = strcspn(p, ", ");
 		snprintf(url, sizeof url, "%s%.*s",
 			 strspn(p, "0123456789") == len ? "127.0.0.1:" : "",
@@ -71,7 +71,7 @@ add_members(struct load *l, const struct rk_cluster_status *s,
 	int pass;
 
 	for (pass = 0; pass < 2; pass++) {
-		for (i = 0; rc == RK_OK && i < s->count; i++) {
+		for (i = 0; !rc && i < s->count; i++) {
 			if (s->members[i].id != 0 &&
 			    (s->members[i].id == s->leader) == (pass == 0))
 				rc = load_target(l, s->members[i].id,
@@ -115,9 +115,9 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 		other.spread = false;
 		other.batch = 1;
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = make_load(b, &other, s, &b->beside, err);
-	if (rc == RK_OK)
+	if (!rc)
 		load_join(b->load, b->beside);
 	return rc;
 }
@@ -143,9 +143,9 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 		 set->spread && b->cmd.client.endpoints != NULL
 			 ? b->cmd.client.endpoints
 			 : s->leader_url);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = make_load(b, set, s, &b->load, err);
-	if (rc == RK_OK && b->followers + b->writers > 0)
+	if (!rc && b->followers + b->writers > 0)
 		rc = make_others(b, s, err);
 	return rc;
 }
@@ -164,7 +164,7 @@ find_members(struct bench *b, struct rk_client *client, struct rk_error *err)
 	for (;;) {
 		asked_ms = cmd_now_ms();
 		rc = rk_client_status(client, &s, err);
-		if (rc == RK_OK) {
+		if (!rc) {
 			snprintf(b->cluster, sizeof b->cluster, "%s",
 				 s->cluster);
 			rc = make_loads(b, s, err);
@@ -198,12 +198,12 @@ open_floor(struct bench *b, struct rk_error *err)
 		b->floor = floor_open_reads();
 	else
 		rc = floor_open(b->floor_dir, &b->floor, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	settings.tls = NULL; /* The floor never uses TLS. */
 	b->floor_load = load_new(&settings);
 	rc = load_target(b->floor_load, 0, floor_url(b->floor), err);
-	if (rc != RK_OK || reads)
+	if (rc || reads)
 		return rc;
 	return limits_open(b->floor_dir,
 			   b->settings.batch * b->settings.size_bytes,
@@ -283,11 +283,11 @@ run(struct bench *b, struct rk_client *client, struct rk_error *err)
 	const bool appends = b->settings.what == LOAD_APPEND || b->writers > 0;
 	const struct load_result *r;
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = find_members(b, client, err);
-	if (rc == RK_OK && b->floor_dir != NULL)
+	if (!rc && b->floor_dir != NULL)
 		rc = open_floor(b, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	measure(b);
 	r = load_result(b->load);
@@ -321,7 +321,7 @@ main(int argc, char **argv)
 	client = cmd_client(&b.cmd);
 	cmd_signals_catch(&b.signals, &b.cmd, client);
 	status = (int)run(&b, client, &err);
-	if (status != RK_OK)
+	if (status)
 		cmd_fail(&b.cmd, &err);
 	limits_close(b.limits);
 	load_close(b.floor_load);

@@ -65,7 +65,7 @@ new_authority(void *program, char **args, struct rk_error *err)
 	const struct cert_cmd *o = program;
 
 	if (rk_cert_new(args[0], (const char *const *)args + 1, o->valid_ms,
-			err) != RK_OK)
+			err))
 		return err->code;
 	cmd_note(&o->cmd,
 		 "%s/ca-key.pem can sign certificates: keep a copy in a safe "
@@ -82,7 +82,7 @@ new_member(void *program, char **args, struct rk_error *err)
 		cmd_number(&o->cmd, "ID", args[1], 1, (UINT64_C(1) << 53) - 1);
 
 	if (rk_cert_member(args[0], id, (const char *const *)args + 2,
-			   o->valid_ms, err) != RK_OK)
+			   o->valid_ms, err))
 		return err->code;
 	printf("%s/member-%" PRIu64 "\n", args[0], id);
 	return RK_OK;
@@ -110,8 +110,7 @@ new_client(void *program, char **args, struct rk_error *err)
 {
 	const struct cert_cmd *o = program;
 
-	if (rk_cert_client(args[0], args[1], o->scope, o->valid_ms, err) !=
-	    RK_OK)
+	if (rk_cert_client(args[0], args[1], o->scope, o->valid_ms, err))
 		return err->code;
 	printf("%s/%s\n", args[0], args[1]);
 	return RK_OK;
@@ -123,7 +122,7 @@ new_token(void *program, char **args, struct rk_error *err)
 	const struct cert_cmd *o = program;
 	char token[68];
 
-	if (rk_cert_token(args[0], args[1], o->scope, token, err) != RK_OK)
+	if (rk_cert_token(args[0], args[1], o->scope, token, err))
 		return err->code;
 	printf("%s\n", token);
 	cmd_note(&o->cmd,
@@ -160,7 +159,7 @@ revoke_name(void *program, char **args, struct rk_error *err)
 	const struct cert_cmd *o = program;
 	size_t count;
 
-	if (rk_cert_revoke(args[0], args[1], &count, err) != RK_OK)
+	if (rk_cert_revoke(args[0], args[1], &count, err))
 		return err->code;
 	cmd_note(&o->cmd,
 		 "revoked %zu; copy revoked.pem and tokens of %s to the same "
@@ -235,7 +234,7 @@ main(int argc, char **argv)
 	    c->run != new_client)
 		cmd_usage(&o.cmd, "--for is for new, member and client");
 	become_owner(argv[optind]);
-	if (c->run(&o, argv + optind, &err) != RK_OK)
+	if (c->run(&o, argv + optind, &err))
 		return cmd_finish(&o.cmd, cmd_fail(&o.cmd, &err));
 	return cmd_finish(&o.cmd, RK_OK);
 }

@@ -367,7 +367,7 @@ meta(const struct cmd *c, const char *source, struct rk_error *err)
 		return rc;
 	rk_reader_info(r, &info);
 	rc = rk_reader_meta(r, &found, err);
-	if (rc == RK_OK)
+	if (!rc)
 		print_meta(c, &info, &found);
 	rk_reader_close(r);
 	return rc;
@@ -479,7 +479,7 @@ diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 	dump->cmd.null = dump->raw = dump->rows.has_key_column = false;
 	dump->rows.has_headings = true;
 	rc = print_entry(dump, a, d.index, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = print_entry(dump, b, d.index, err);
 	table_flush(&dump->rows.table);
 	return rc ? rc
@@ -650,7 +650,7 @@ run(struct dump *d, char **sources, struct rk_error *err)
 	if (d->mode == OPTION_STATS && d->what.types == 0)
 		d->what.types = ALL_TYPES;
 	rc = read_source(d, sources[0], err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (d->mode == OPTION_STATS)
 		stats_print(&d->cmd, &d->stats);
@@ -679,7 +679,7 @@ main(int argc, char **argv)
 	d.single = !d.what.follow && (d.single || one);
 	d.exact = !d.what.follow && (d.exact || one);
 	status = (int)run(&d, argv + optind, &err);
-	if (status != RK_OK)
+	if (status)
 		status = cmd_fail(&d.cmd, &err);
 	return cmd_finish(&d.cmd, status);
 }

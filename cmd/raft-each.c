@@ -123,7 +123,7 @@ work(struct each *e, struct rk_error *err)
 
 	do {
 		rc = each_claim(e, err);
-	} while (rc == RK_OK && !e->is_drained && each_run(e));
+	} while (!rc && !e->is_drained && each_run(e));
 	return rc;
 }
 
@@ -144,7 +144,7 @@ must_exit(struct each *e, int *status)
 static bool
 is_transient(enum rk_code rc)
 {
-	return rc == RK_OK || rc == RK_UNREACHABLE || rc == RK_NO_LEADER ||
+	return !rc || rc == RK_UNREACHABLE || rc == RK_NO_LEADER ||
 	       rc == RK_UNKNOWN || rc == RK_REJECTED;
 }
 
@@ -160,11 +160,11 @@ run_worker(struct program *p)
 
 	for (;;) {
 		rc = cmd_hold_acquire(&e->hold, true, &err);
-		if (rc == RK_OK) {
+		if (!rc) {
 			has_begun = true;
 			e->is_current = false;
 			rc = each_select(e, &err);
-			if (rc == RK_OK)
+			if (!rc)
 				rc = work(e, &err);
 		}
 		cmd_hold_set_deadline(&e->hold, CMD_NEVER);
@@ -180,7 +180,7 @@ run_worker(struct program *p)
 			return CMD_STATUS_FAILED;
 		}
 		/* The cluster may be back soon. The range is claimed again. */
-		if (rc != RK_OK)
+		if (rc)
 			cmd_warn(&p->cmd, "%s; trying again", err.text);
 		cmd_hold_release(&e->hold);
 		cmd_hold_wait(&e->hold, cmd_boot_ms() + EACH_RECONNECT_MS);
@@ -196,7 +196,7 @@ remove_group(const struct program *p)
 	enum rk_code rc = cmd_groups_remove(client, p->group, &err);
 
 	rk_client_close(client);
-	return rc == RK_OK ? 0 : cmd_fail(&p->cmd, &err);
+	return !rc ? 0 : cmd_fail(&p->cmd, &err);
 }
 
 int

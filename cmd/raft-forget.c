@@ -294,14 +294,14 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 
 	trial.dry_run = true;
 	rc = rk_client_forget(client, &trial, &f, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	/* The end of the log may move on before the cluster is ready. */
 	if (f.changed)
 		*what = (struct rk_forget){.before = f.first,
 					   .dry_run = what->dry_run};
 	rc = cmd_groups_get(client, &groups, err);
-	if (rc != RK_OK)
+	if (rc)
 		/* Members without keys have no groups. */
 		return rc == RK_REJECTED ? RK_OK : rc;
 	last = cmd_groups_last(&groups);
@@ -314,7 +314,7 @@ stop_at_groups(const struct cmd *c, struct rk_client *client,
 			 "--groups",
 			 last->name, last->place);
 		rc = rk_client_forget(client, &trial, &f, err);
-		if (rc == RK_OK && !f.changed)
+		if (!rc && !f.changed)
 			rc = cmd_error(err, RK_REJECTED, NULL,
 				       "nothing was forgotten");
 		what->before = last->place;
@@ -384,7 +384,7 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 	if (asks) {
 		what->dry_run = true;
 		rc = rk_client_forget(client, what, &f, err);
-		if (rc != RK_OK)
+		if (rc)
 			return rc;
 		what->dry_run = false;
 		if (!f.changed) {
@@ -404,7 +404,7 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 	if (!what->dry_run)
 		cmd_signals_catch(signals, c, client);
 	rc = rk_client_forget(client, what, &f, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (f.changed && !what->dry_run)
 		cmd_done(c, what->erase_count > 0
@@ -465,7 +465,7 @@ main(int argc, char **argv)
 		status = (int)forget(&cmd, client, &what, asks && !dry_run,
 				     &signals, &err);
 	rk_client_close(client);
-	if (status != RK_OK)
+	if (status)
 		status = cmd_fail(&cmd, &err);
 	else if (signals.count > 0)
 		return cmd_signals_end(&signals);

@@ -86,7 +86,7 @@ print_holder(struct cmd_hold *h)
 
 	cmd_hold_set_deadline(h, cmd_boot_ms() + HOLDER_MS);
 	if (rk_client_key_get(h->lease.client, h->lease.key, RK_LEADER, 0, 0,
-			      &value, &ignored) != RK_OK) {
+			      &value, &ignored)) {
 		cmd_warn(h->cmd, "the lock is taken by another process");
 		return;
 	}
@@ -108,7 +108,7 @@ acquire(struct lock *l)
 	rc = cmd_hold_acquire(&l->hold, l->no_wait, &err);
 	if (l->hold.idle_signal != 0)
 		return 128 + l->hold.idle_signal;
-	if (rc == RK_OK)
+	if (!rc)
 		return 0;
 	if (!l->hold.is_late &&
 	    (rc != RK_REJECTED || l->hold.lease.other == 0)) {

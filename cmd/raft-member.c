@@ -62,7 +62,7 @@ list(void *program, char **args, struct rk_error *err)
 	size_t voters = 0, up = 0;
 
 	(void)args;
-	if (rk_client_status(m->client, &s, err) != RK_OK)
+	if (rk_client_status(m->client, &s, err))
 		return err->code;
 	for (member = s->members; member < s->members + s->count; member++) {
 		if (member->id == 0)
@@ -88,7 +88,7 @@ report(struct member_cmd *m, enum rk_code rc)
 {
 	const struct rk_member_change *c = &m->change;
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (c->changed && !m->dry_run)
 		cmd_done(&m->cmd, "the change is made");
@@ -192,7 +192,7 @@ transfer(void *program, char **args, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = rk_client_transfer(m->client, to, m->dry_run, &from, &leader, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (!m->dry_run)
 		cmd_done(&m->cmd, "member %" PRIu64 " leads", leader);
@@ -287,7 +287,7 @@ main(int argc, char **argv)
 		cmd_signals_catch(&m.signals, &m.cmd, m.client);
 	status = (int)command->run(&m, argv + optind, &err);
 	rk_client_close(m.client);
-	if (status != RK_OK)
+	if (status)
 		status = cmd_fail(&m.cmd, &err);
 	else if (m.signals.count > 0)
 		return cmd_signals_end(&m.signals);

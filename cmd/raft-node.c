@@ -115,9 +115,9 @@ check_has_failed(struct rk_client *client, rk_index index, struct rk_error *err)
 	bool has_failed = false;
 	size_t i;
 
-	if (rk_client_status(client, &status, err) != RK_OK)
+	if (rk_client_status(client, &status, err))
 		return err->code;
-	for (i = 0; i < status->count && rc == RK_OK; i++) {
+	for (i = 0; i < status->count && !rc; i++) {
 		const struct rk_member_status *m = &status->members[i];
 
 		if (!m->reachable)
@@ -132,7 +132,7 @@ check_has_failed(struct rk_client *client, rk_index index, struct rk_error *err)
 				       m->id, index);
 	}
 	rk_cluster_status_free(status);
-	if (rc == RK_OK && !has_failed)
+	if (!rc && !has_failed)
 		rc = cmd_error(err, RK_ABSENT, "see raft-status",
 			       "no program has failed at entry %" PRIu64,
 			       index);
@@ -154,7 +154,7 @@ skip(struct rk_client *client, rk_index index, struct rk_error *err)
 	snprintf(key, sizeof key, "@machine/skip/%" PRIu64, index);
 	if (rk_client_append_keyed(client, &batch, &keyed, &done, &there,
 				   err) == RK_REJECTED &&
-	    there && there != RK_KEY_NO_INDEX)
+	    there != 0 && there != RK_KEY_NO_INDEX)
 		return RK_OK; /* Another client was first. */
 	return err->code;
 }
@@ -177,10 +177,10 @@ skip_main(int argc, char **argv)
 	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
 	client = cmd_client(&cmd);
 	rc = check_has_failed(client, index, &err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = skip(client, index, &err);
 	rk_client_close(client);
-	return cmd_finish(&cmd, rc == RK_OK ? RK_OK : cmd_fail(&cmd, &err));
+	return cmd_finish(&cmd, !rc ? RK_OK : cmd_fail(&cmd, &err));
 }
 
 /* ---- --replace: taking the place of a lost member ---- */
@@ -271,7 +271,7 @@ check_is_lost(struct rk_client *client, rk_id id, struct rk_error *err)
 		rc = poll_member(client, id, &w, err);
 	}
 	/* It may have been stopped a moment ago. */
-	for (polls = 1; rc == RK_OK && w.was_heard; polls++) {
+	for (polls = 1; !rc && w.was_heard; polls++) {
 		if (polls == POLLS)
 			return cmd_error(err, RK_REJECTED, "stop it first",
 					 "--replace: member %" PRIu64
@@ -315,9 +315,9 @@ replace(const struct cmd *c, const struct rk_member *member, const char *old,
 		return err->code;
 	cmd_progress(c, "checking whether member %" PRIu64 " is lost", id);
 	rc = check_is_lost(client, id, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = rk_client_member_remove(client, id, false, &change, err);
-	if (rc == RK_OK)
+	if (!rc)
 		cmd_note(c,
 			 "member %" PRIu64 " is removed; %" PRIu64
 			 " takes its place",
@@ -505,7 +505,8 @@ parse_option(struct config *c, int option)
 		rk_settings_get(c->settings, (size_t)(option - OPTION_SETTING),
 				&s);
 		if (rk_settings_set(c->settings, s.name,
-				    optarg ? optarg : "yes", "option", &err))
+				    optarg != NULL ? optarg : "yes", "option",
+				    &err))
 			cmd_usage(&c->cmd, "option: %s", err.text);
 		return;
 	}
@@ -638,7 +639,7 @@ serve(struct config *c, struct rk_program program)
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (c->join && (c->cluster || c->dev))
+	if (c->join != NULL && (c->cluster != NULL || c->dev))
 		cmd_usage(&c->cmd,
 			  "--join cannot be used with --cluster or --dev");
 	if (c->dev && (member.dir = mkdtemp(temporary)) == NULL)
@@ -647,9 +648,9 @@ serve(struct config *c, struct rk_program program)
 		cmd_usage(&c->cmd, "-D DIR is missing (or use --dev)");
 	if (c->id == NULL && !c->dev)
 		cmd_usage(&c->cmd, "--id=N is missing");
-	member.id = cmd_number(&c->cmd, "--id", c->id ? c->id : "1", 1,
+	member.id = cmd_number(&c->cmd, "--id", c->id != NULL ? c->id : "1", 1,
 			       CMD_NUMBER_MAX);
-	if (c->ready_fd)
+	if (c->ready_fd != NULL)
 		member.ready_fd = (int)cmd_number(&c->cmd, "--ready-fd",
 						  c->ready_fd, 3, 65535);
 	if (replace(&c->cmd, &member, c->replace, &err))
@@ -659,7 +660,7 @@ serve(struct config *c, struct rk_program program)
 	program.dir = program_dir;
 	if (program.command[0] != NULL)
 		machine = rk_program_new(&program);
-	rc = c->new_cluster || (c->dev && !c->cluster)
+	rc = c->new_cluster || (c->dev && c->cluster == NULL)
 		     ? rk_serve_machine_new_cluster(&member, machine, &err)
 		     : rk_serve_machine(&member, machine, &err);
 	rk_program_free(machine);
@@ -686,7 +687,7 @@ main(int argc, char **argv)
 	if (argc > 1 && strcmp(argv[1], "skip") == 0)
 		return skip_main(argc - 1, argv + 1);
 	cmd_signals_end_early();
-	if (c.dir && !*c.dir)
+	if (c.dir != NULL && *c.dir == '\0')
 		c.dir = NULL;
 	c.settings = rk_settings_new();
 	add_options(&c);
@@ -694,7 +695,7 @@ main(int argc, char **argv)
 	while ((option = cmd_option(&c.cmd, argc, argv)) >= 0)
 		parse_option(&c, option);
 	command = cmd_command(&c.cmd, argc, argv);
-	if ((c.file &&
+	if ((c.file != NULL &&
 	     rk_settings_load(c.settings, c.file, load_option, &c, &err)) ||
 	    load_environment(c.settings, &err)) {
 		status = cmd_fail(&c.cmd, &err);

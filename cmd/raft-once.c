@@ -156,7 +156,7 @@ get_record(struct rk_client *client, const char *key, struct record *r,
 
 	*r = (struct record){.index = 0};
 	rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value, err);
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
 	snprintf(text, sizeof text, "%.*s",
 		 (int)(value.len < sizeof text ? value.len : sizeof text - 1),
@@ -253,7 +253,7 @@ get_time(struct once *o, uint64_t *now_ms, struct rk_error *err)
 
 	rc = rk_client_key_get(l->client, l->key, RK_LINEARIZABLE, 0, 0, &value,
 			       err);
-	if (rc == RK_OK)
+	if (!rc)
 		*now_ms = value.time_ms;
 	return rc;
 }
@@ -296,13 +296,13 @@ run(struct once *o, bool *again)
 	struct rk_error err;
 	uint64_t now_ms;
 
-	if (get_time(o, &now_ms, &err) != RK_OK ||
-	    get_record(h->lease.client, o->key, &r, &err) != RK_OK ||
-	    check_erased(o, &r, &err) != RK_OK)
+	if (get_time(o, &now_ms, &err) ||
+	    get_record(h->lease.client, o->key, &r, &err) ||
+	    check_erased(o, &r, &err))
 		return fail(o, &err);
 	if (!begin_run(&r, &o->rule, now_ms, h->holder))
 		return o->no_wait ? 0 : r.status;
-	if (put_record(&h->lease, o->key, &r, &err) != RK_OK)
+	if (put_record(&h->lease, o->key, &r, &err))
 		return fail(o, &err);
 	r.status = cmd_hold_run(h, NULL);
 	if (h->result.is_lost)
@@ -312,7 +312,7 @@ run(struct once *o, bool *again)
 		  : h->run_signal != 0 ? RECORD_ABANDONED
 				       : RECORD_FAILED;
 	cmd_hold_set_deadline(h, h->lease.since_ms + h->lease.ttl_ms);
-	if (put_record(&h->lease, o->key, &r, &err) != RK_OK)
+	if (put_record(&h->lease, o->key, &r, &err))
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
 			 "another host may run it again",
@@ -336,8 +336,8 @@ wait_for_other(struct once *o, int *status)
 	struct rk_error err;
 
 	cmd_progress(&o->cmd, "waiting for another host");
-	if (cmd_lease_wait(l, &err) != RK_OK ||
-	    get_record(l->client, o->key, &r, &err) != RK_OK) {
+	if (cmd_lease_wait(l, &err) ||
+	    get_record(l->client, o->key, &r, &err)) {
 		*status = fail(o, &err);
 		return true;
 	}

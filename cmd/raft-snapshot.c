@@ -44,7 +44,7 @@ take_stale(const struct cmd *c, struct rk_client *client, struct rk_snapshot *s,
 	struct rk_own_snapshot own;
 	enum rk_code rc = rk_client_snapshot_take_own(client, &own, err);
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	*s = own.snapshot;
 	cmd_note(c,
@@ -72,7 +72,7 @@ take(void *program, char **args, struct rk_error *err)
 	rc = o->stale ? take_stale(&o->cmd, client, &s, err)
 		      : rk_client_snapshot_take(client, &s, err);
 	rk_client_close(client);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	cmd_done(&o->cmd, "the snapshot is taken");
 	if (o->cmd.json) {
@@ -97,7 +97,7 @@ list(void *program, char **args, struct rk_error *err)
 
 	(void)args;
 	table_flush(&t);
-	if (rc == RK_OK && !o->stale && !rk_client_in_touch(client, &node))
+	if (!rc && !o->stale && !rk_client_in_touch(client, &node))
 		cmd_note(c,
 			 "member %" PRIu64 " is cut off from the cluster, or "
 			 "was removed; others may have newer snapshots",
@@ -171,7 +171,7 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 			snprintf(err->hint, sizeof err->hint,
 				 "nothing was saved");
 		}
-		if (rc != RK_OK)
+		if (rc)
 			return rc;
 	}
 	rc = rk_client_snapshot_save(t->client, t->stale ? own.id : NULL,
@@ -193,7 +193,7 @@ verify(const struct cmd *c, int fd, const char *name, char id[48],
 	lseek(fd, 0, SEEK_SET);
 	cmd_progress_reads(c, "checking", name, 0);
 	rc = rk_saved_open(fd, name, &s, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	rc = rk_saved_read(s, NULL, NULL, err);
 	memcpy(id, rk_saved_info(s)->snapshot.id, 48);
@@ -275,10 +275,10 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
 	rc = fetch(t, temporary, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = verify(t->cmd, t->fd, temporary, id, err);
 	cmd_signals_take(&t->signals);
-	if (rc == RK_OK && t->signals.count == 0)
+	if (!rc && t->signals.count == 0)
 		rc = publish(t, temporary, file, id, err);
 	unlink(temporary); /* Fails if the file has been renamed. */
 	close(t->fd);
@@ -368,9 +368,9 @@ inspect(void *program, char **args, struct rk_error *err)
 	if (o->verify)
 		rc = rk_saved_read(s, NULL, NULL, err);
 	info = rk_saved_info(s);
-	if (rc == RK_OK && o->cmd.json)
+	if (!rc && o->cmd.json)
 		fwrite(info->header, 1, info->header_len, stdout);
-	else if (rc == RK_OK)
+	else if (!rc)
 		print_info(info, o->verify);
 	close_saved(fd, s);
 	return rc;
@@ -520,7 +520,7 @@ restore(void *program, char **args, struct rk_error *err)
 	if (open_best(&o->cmd, args, &fd, &s, err))
 		return err->code;
 	rc = rk_restore(s, what, err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		cmd_done(&o->cmd, "the directory is made");
 		print_starts(&o->cmd, what);
 	}
@@ -637,7 +637,7 @@ main(int argc, char **argv)
 	parse_options(&s, argc, argv);
 	command = cmd_command(&s.cmd, argc, argv);
 	status = (int)command->run(&s, argv + optind, &err);
-	if (status != RK_OK)
+	if (status)
 		status = cmd_fail(&s.cmd, &err);
 	return cmd_finish(&s.cmd, status);
 }

@@ -75,7 +75,7 @@ wait_for(const struct cmd *c, struct rk_client *client, const struct wait *w,
 		rc = rk_client_status(client, &s, &err);
 		if (rc == RK_DENIED)
 			return cmd_fail(c, &err);
-		if (rc == RK_OK) {
+		if (!rc) {
 			if (is_reached(w, s))
 				break;
 			snprintf(state, sizeof state, "the cluster %s%s%s",
@@ -184,7 +184,7 @@ show(struct status *st)
 	struct rk_error err;
 	int status;
 
-	if (rk_client_status(st->client, &s, &err) != RK_OK)
+	if (rk_client_status(st->client, &s, &err))
 		return cmd_fail(&st->cmd, &err);
 	if (st->watch_ms > 0 && cmd_can_erase(STDOUT_FILENO))
 		printf("\033[H\033[J");
@@ -207,7 +207,7 @@ check(struct status *st)
 	struct rk_error err;
 	int status;
 
-	if (rk_client_status(st->client, &s, &err) != RK_OK) {
+	if (rk_client_status(st->client, &s, &err)) {
 		/* A refusal says nothing about the cluster's state; but no
 		 * answer means that the cluster is down. */
 		status = err.code == RK_DENIED ? CMD_PLUGIN_UNKNOWN
@@ -228,7 +228,7 @@ show_groups(struct status *st)
 	struct cmd_groups groups;
 	struct rk_error err;
 
-	if (cmd_groups_get(st->client, &groups, &err) != RK_OK)
+	if (cmd_groups_get(st->client, &groups, &err))
 		return cmd_fail(&st->cmd, &err);
 	cmd_groups_print(&groups, st->cmd.json);
 	cmd_groups_free(&groups);
@@ -241,7 +241,7 @@ is_leader(struct status *st)
 	struct rk_error err;
 	bool leads;
 
-	if (rk_client_first_leads(st->client, &leads, &err) != RK_OK)
+	if (rk_client_first_leads(st->client, &leads, &err))
 		return cmd_fail(&st->cmd, &err);
 	return leads ? RK_OK : RK_FAILED;
 }

@@ -182,7 +182,7 @@ read_or_create(struct resume *r, struct rk_error *err)
 	if (rc != RK_ABSENT)
 		return rc;
 	rc = open_temporary(r, &a, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	rc = resume_read(r, err);
 	if (rc == RK_ABSENT)
@@ -254,7 +254,7 @@ resume_open(const struct cmd *c, const char *session, struct resume *r)
 	r->hash = r->seen_hash = EMPTY_HASH;
 	r->is_own = session == NULL && r->path == NULL;
 	begin(c, session, r);
-	if (r->path != NULL && read_or_create(r, &err) != RK_OK)
+	if (r->path != NULL && read_or_create(r, &err))
 		exit(cmd_fail(c, &err));
 	if (session != NULL && strcmp(session, r->session) != 0)
 		cmd_usage(c, "%s belongs to session %s, not %s", r->path,

@@ -208,7 +208,7 @@ load_target(struct load *l, rk_id id, const char *url, struct rk_error *err)
 	snprintf(t->name, sizeof t->name, "%s", name);
 	rc = is_path ? resolve_path(url, t, err)
 		     : resolve_host(url, name, t, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	make_heads(l, is_path ? "127.0.0.1" : name, t);
 	l->target_count++;

@@ -147,13 +147,13 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	if (gnutls_certificate_allocate_credentials(&t->credentials) < 0 ||
 	    gnutls_priority_init(&t->priority, PRIORITY, NULL) < 0)
 		rc = cmd_error(err, RK_FAILED, NULL, "initialise GnuTLS");
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_authority(t, files, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_own(t, files, err);
-	if (rc == RK_OK && is_given(files->token_file))
+	if (!rc && is_given(files->token_file))
 		rc = read_token(t, files->token_file, err);
-	if (rc == RK_OK)
+	if (!rc)
 		*tls = t;
 	else
 		load_tls_close(t);
@@ -181,7 +181,7 @@ load_tls_token(const struct load_tls *t)
 const struct rk_error *
 load_tls_denial(const struct load_tls *t)
 {
-	return t != NULL && t->denial.code != RK_OK ? &t->denial : NULL;
+	return t != NULL && t->denial.code ? &t->denial : NULL;
 }
 
 /* ---- A connection ---- */
@@ -304,18 +304,18 @@ session_free(struct session *s)
 static const char *
 fault(unsigned status)
 {
-	if (status &
-	    (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE))
+	if ((status & (GNUTLS_CERT_SIGNER_NOT_FOUND |
+		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0)
 		return "is of another authority";
-	if (status & GNUTLS_CERT_REVOKED)
+	if ((status & GNUTLS_CERT_REVOKED) != 0)
 		return "was revoked";
-	if (status & GNUTLS_CERT_EXPIRED)
+	if ((status & GNUTLS_CERT_EXPIRED) != 0)
 		return "has expired";
-	if (status & GNUTLS_CERT_NOT_ACTIVATED)
+	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
 		return "is not valid yet";
-	if (status & GNUTLS_CERT_PURPOSE_MISMATCH)
+	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "is for another purpose";
-	if (status & GNUTLS_CERT_UNEXPECTED_OWNER)
+	if ((status & GNUTLS_CERT_UNEXPECTED_OWNER) != 0)
 		return "has other names";
 	return "is not valid";
 }

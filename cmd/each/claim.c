@@ -82,7 +82,7 @@ fetch_range(struct each *e, struct cmd_range r, struct rk_error *err)
 	do {
 		from = next;
 		rc = fetch(e, from, r.to, EACH_RANGE_ENTRIES, 0, &next, err);
-	} while (rc == RK_OK && next > from && next <= r.to);
+	} while (!rc && next > from && next <= r.to);
 	return rc;
 }
 
@@ -98,9 +98,8 @@ fetch_next(struct each *e, uint64_t wait_ms, struct rk_error *err)
 	 * that waits need not reach the end, and has a lease to renew. */
 	do {
 		rc = fetch(e, next, 0, e->span, wait_ms, &next, err);
-	} while (rc == RK_OK && e->has_fetched && e->queue.count == 0 &&
-		 wait_ms == 0);
-	if (rc == RK_OK)
+	} while (!rc && e->has_fetched && e->queue.count == 0 && wait_ms == 0);
+	if (!rc)
 		e->seen = e->queue.count > 0 ? e->queue.entries[0].index : next;
 	return rc;
 }
@@ -197,7 +196,7 @@ choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
 		return fetch_range(e, *range, err);
 	}
 	rc = fetch_next(e, wait_ms, err);
-	if (rc != RK_OK || e->queue.count == 0)
+	if (rc || e->queue.count == 0)
 		return rc;
 	range->from = e->queue.entries[0].index;
 	range->to = e->queue.entries[e->queue.count - 1].index;
@@ -251,7 +250,7 @@ try_claim(struct each *e, bool *has_range, struct rk_error *err)
 	rc = choose(e, was_done ? 0 : fetch_wait_ms(e), &range, err);
 	if (rc == RK_ABSENT)
 		return fail_forgotten(e, place, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (range.from > 0 && !cmd_place_add(&e->group, range))
 		return cmd_error(err, RK_REJECTED, NULL,
@@ -282,9 +281,9 @@ each_select(struct each *e, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = cmd_place_select(client, g, e->key, &is_first, err);
-	if (rc == RK_OK && is_first)
+	if (!rc && is_first)
 		rc = cmd_place_get(client, g, err);
-	if (rc == RK_OK && is_first && g->index != 0)
+	if (!rc && is_first && g->index != 0)
 		cmd_warn(e->cmd,
 			 "the group %s is from an older version, which did not "
 			 "record its -k\n"
@@ -300,13 +299,13 @@ each_claim(struct each *e, struct rk_error *err)
 	bool has_range = false;
 	enum rk_code rc = RK_OK;
 
-	while (rc == RK_OK && !has_range && !e->is_drained) {
+	while (!rc && !has_range && !e->is_drained) {
 		rc = cmd_lease_renew_if_due(&e->hold.lease, err);
-		if (rc == RK_OK && !e->is_current)
+		if (!rc && !e->is_current)
 			rc = cmd_place_get(e->hold.lease.client, &e->group,
 					   err);
-		e->is_current = rc == RK_OK;
-		if (rc == RK_OK)
+		e->is_current = !rc;
+		if (!rc)
 			rc = try_claim(e, &has_range, err);
 	}
 	return rc;
@@ -327,10 +326,10 @@ each_unclaim(struct each *e)
 		if (!e->is_current)
 			rc = cmd_place_get(e->hold.lease.client, &e->group,
 					   &ignored);
-		if (rc != RK_OK || !drop_own(e))
+		if (rc || !drop_own(e))
 			break;
 		if (e->rest > 0)
 			(void)cmd_place_add(&e->group, rest);
-	} while (!put(e, &rc, &ignored) && rc == RK_OK);
+	} while (!put(e, &rc, &ignored) && !rc);
 	e->range.from = 0;
 }

@@ -196,14 +196,14 @@ keep_failed(struct each *e, const struct each_entry *entry)
 	snprintf(key, sizeof key, "%s%" PRIu64, e->failed, entry->index);
 	rc = cmd_lease_put(&e->hold.lease, key, data, session, &there, &err);
 	describe_failure(&e->hold.result, failure);
-	if (rc == RK_OK)
+	if (!rc)
 		cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s",
 			 entry->index, failure, key);
 	else
 		cmd_warn(e->cmd, "entry %" PRIu64 " %s, and is not kept: %s",
 			 entry->index, failure, err.text);
 	/* A refusal for another reason, such as the size, is permanent. */
-	return rc == RK_OK || (rc == RK_REJECTED && there == RK_KEY_NO_INDEX);
+	return !rc || (rc == RK_REJECTED && there == RK_KEY_NO_INDEX);
 }
 
 /* Pause before the next try, and keep renewing the worker's lease. False: there
@@ -218,15 +218,15 @@ wait_to_retry(struct each *e, uint64_t pause_ms)
 	uint64_t due_ms;
 
 	h->is_ending = false; /* So that a signal ends the pause. */
-	while (rc == RK_OK && may_continue(e) && cmd_boot_ms() < until_ms) {
+	while (!rc && may_continue(e) && cmd_boot_ms() < until_ms) {
 		due_ms = cmd_lease_due_ms(&h->lease);
 		cmd_hold_wait(h, due_ms < until_ms ? due_ms : until_ms);
 		cmd_hold_set_deadline(h, CMD_NEVER);
 		rc = cmd_lease_renew_if_due(&h->lease, &err);
 	}
-	if (rc != RK_OK && may_continue(e))
+	if (rc && may_continue(e))
 		cmd_warn(e->cmd, "%s; trying again", err.text);
-	return rc == RK_OK && may_continue(e);
+	return !rc && may_continue(e);
 }
 
 /* Run the command for the next `count` entries until it succeeds or has used up
@@ -362,7 +362,7 @@ each_latest(struct each *e)
 
 	rc = rk_client_read_keys(client, &all, &keys, on_latest, &l, &err);
 	all.follow = true;
-	while (rc == RK_OK && !e->is_draining && l.failure.error == 0) {
+	while (!rc && !e->is_draining && l.failure.error == 0) {
 		rc = rk_client_read_keys(client, &all, &keys, on_latest, &l,
 					 &err);
 		if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
@@ -374,6 +374,5 @@ each_latest(struct each *e)
 	}
 	rk_client_close(client);
 	each_queue_close(&e->queue);
-	return rc == RK_OK ? cmd_result_status(&l.failure)
-			   : cmd_fail(e->cmd, &err);
+	return !rc ? cmd_result_status(&l.failure) : cmd_fail(e->cmd, &err);
 }

@@ -44,11 +44,11 @@ end_call(struct instance *instance, enum rk_code rc, struct rk_error *err)
 
 	pthread_mutex_lock(&h->lock);
 	h->machine = NULL;
-	if (rc != RK_OK && h->is_late)
+	if (rc && h->is_late)
 		cmd_error(err, RK_FAILED, NULL, "no answer within %.1f s",
 			  (double)h->limit_ms / 1000);
 	pthread_mutex_unlock(&h->lock);
-	return rc == RK_OK;
+	return !rc;
 }
 
 bool

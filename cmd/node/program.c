@@ -102,8 +102,9 @@ program_parse(const struct cmd *c, const struct program_options *p,
 	size_t i;
 
 	if (command[0] == NULL) {
-		if (p->reply || p->marker || p->save || p->load || p->query ||
-		    p->limit || p->one_shot)
+		if (p->reply != NULL || p->marker != NULL || p->save != NULL ||
+		    p->load != NULL || p->query != NULL || p->limit != NULL ||
+		    p->one_shot)
 			cmd_usage(c, "--reply, --marker, --one-shot, --save, "
 				     "--load, --limit and --query are for a "
 				     "program: raft-node serve ... -- PROGRAM");
@@ -121,7 +122,8 @@ program_parse(const struct cmd *c, const struct program_options *p,
 		program.limit_ms = cmd_duration_ms(c, "--limit", p->limit);
 	/* These paths live as long as the process. */
 	for (i = 1; command[i] != NULL; i++) {
-		if (is_text_here(command[i]) && getcwd(path, sizeof path) &&
+		if (is_text_here(command[i]) &&
+		    getcwd(path, sizeof path) != NULL &&
 		    asprintf(&command[i], "%s/%s", path, command[i]) < 0)
 			abort();
 	}

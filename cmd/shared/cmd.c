@@ -307,7 +307,7 @@ cmd_client(const struct cmd *c)
 	struct rk_error err;
 	int status;
 
-	if (cmd_open_client(&c->client, &c->tls, &client, &err) != RK_OK) {
+	if (cmd_open_client(&c->client, &c->tls, &client, &err)) {
 		status = cmd_fail(c, &err);
 		exit(c->spec->failure != 0 ? c->spec->failure : status);
 	}

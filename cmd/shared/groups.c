@@ -132,7 +132,7 @@ cmd_place_get(struct rk_client *client, struct cmd_place *g,
 		g->index = g->next = g->count = 0;
 		return RK_OK;
 	}
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	g->index = value.index;
 	if (parse_place(g, value.data, value.len))
@@ -162,7 +162,7 @@ put(struct rk_client *client, const char *key, const char *only_if,
 
 	rk_session_new(session);
 	rc = rk_client_append_keyed(client, &batch, &keyed, &done, &there, err);
-	if (rc == RK_OK)
+	if (!rc)
 		*index = done.runs[0].first;
 	return rc == RK_REJECTED && there != RK_KEY_NO_INDEX ? RK_ABSENT : rc;
 }
@@ -185,7 +185,7 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 		return rc;
 	rc = rk_client_key_get(client, g->selection_key, RK_LEADER, 0, 0,
 			       &value, err);
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
 	if (value.index != g->selection)
 		return cmd_error(err, RK_REJECTED, NULL,
@@ -231,7 +231,7 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 			rc = put(client, g->selection_key, "0", wanted,
 				 &g->selection, err);
 	} while (rc == RK_ABSENT); /* Another worker was faster. */
-	if (rc != RK_OK || *is_first)
+	if (rc || *is_first)
 		return rc;
 	g->selection = there.index;
 	return there.len == strlen(wanted) &&
@@ -283,12 +283,12 @@ cmd_place_find_abandoned(struct rk_client *client, const struct cmd_place *g,
 	snprintf(tree, sizeof tree, CMD_PLACE_WORKER "%s/*", name_of(g));
 	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, w,
 				 err);
-	for (*i = 0; rc == RK_OK && *i < g->count; ++*i) {
+	for (*i = 0; !rc && *i < g->count; ++*i) {
 		if (!has_worker(w, g->ranges[*i].worker))
 			break;
 	}
 	free(w);
-	return rc == RK_OK && *i == g->count ? RK_ABSENT : rc;
+	return !rc && *i == g->count ? RK_ABSENT : rc;
 }
 
 /* ---- all groups ---- */
@@ -356,9 +356,9 @@ cmd_groups_get(struct rk_client *client, struct cmd_groups *g,
 
 	*g = (struct cmd_groups){.count = 0};
 	rc = rk_client_read_keys(client, &with_erased, &keys, note, g, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = rk_client_status(client, &s, err);
-	if (rc != RK_OK) {
+	if (rc) {
 		cmd_groups_free(g);
 		return rc;
 	}
@@ -407,7 +407,7 @@ cmd_groups_remove(struct rk_client *client, const char *name,
 	size_t workers, i;
 	rk_index there;
 
-	if (cmd_groups_get(client, &groups, err) != RK_OK)
+	if (cmd_groups_get(client, &groups, err))
 		return err->code;
 	workers = find(&groups, name)->workers;
 	cmd_groups_free(&groups);
@@ -417,9 +417,9 @@ cmd_groups_remove(struct rk_client *client, const char *name,
 	for (i = 0; i < sizeof trees / sizeof trees[0]; i++) {
 		snprintf(key, sizeof key, "%s%s", trees[i], name);
 		rc = rk_client_key_delete(client, &keyed, &there, err);
-		if (rc != RK_OK && rc != RK_ABSENT)
+		if (rc && rc != RK_ABSENT)
 			return rc;
-		was_there |= rc == RK_OK;
+		was_there |= !rc;
 	}
 	return was_there ? RK_OK
 			 : cmd_error(err, RK_ABSENT, "see raft-status --groups",

@@ -90,10 +90,10 @@ lease_acquire(struct cmd_lease *l, struct rk_error *err)
 				    err);
 	/* A request that is repeated in its session has the outcome of the
 	 * first one. */
-	l->in_doubt = rc == RK_UNKNOWN ||
-		      (l->in_doubt && rc != RK_OK && rc != RK_REJECTED);
+	l->in_doubt =
+		rc == RK_UNKNOWN || (l->in_doubt && rc && rc != RK_REJECTED);
 	l->other = 0;
-	if (rc == RK_OK) {
+	if (!rc) {
 		l->index = done.runs[0].first;
 		l->since_ms = l->sent_ms;
 		snprintf(l->fence, sizeof l->fence, "%s=%" PRIu64, l->key,
@@ -127,7 +127,7 @@ cmd_lease_wait(struct cmd_lease *l, struct rk_error *err)
 	do {
 		rc = rk_client_key_get(l->client, l->key, RK_LINEARIZABLE,
 				       value.index, WAIT_MS, &value, err);
-	} while (rc == RK_OK || (rc == RK_ABSENT && value.index != 0));
+	} while (!rc || (rc == RK_ABSENT && value.index != 0));
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
@@ -145,7 +145,7 @@ cmd_lease_renew(struct cmd_lease *l, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = rk_client_key_renew(l->client, l->key, l->index, &there, err);
-	if (rc == RK_OK)
+	if (!rc)
 		l->since_ms = now_ms;
 	return rc;
 }
@@ -155,7 +155,7 @@ cmd_lease_renew_if_due(struct cmd_lease *l, struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
 
-	while (rc == RK_OK && cmd_boot_ms() >= cmd_lease_due_ms(l))
+	while (!rc && cmd_boot_ms() >= cmd_lease_due_ms(l))
 		rc = cmd_lease_renew(l, err);
 	return rc;
 }
@@ -265,7 +265,7 @@ reopen_client(struct cmd_hold *h)
 	rk_client_close(h->lease.client);
 	h->lease.client = NULL;
 	if (cmd_open_client(&h->cmd->client, &h->cmd->tls, &h->lease.client,
-			    &err) != RK_OK)
+			    &err))
 		fail(h->cmd, &err);
 	rk_client_watch(h->lease.client, h->events, on_event, h);
 	h->is_cancelled = false;
@@ -311,7 +311,7 @@ request_lock(struct cmd_hold *h, struct rk_error *err)
 		cmd_hold_set_deadline(h, end_ms < outer_ms ? end_ms : outer_ms);
 		rc = lease_acquire(&h->lease, &last);
 		/* After a cancellation the earlier error says more. */
-		if (rc == RK_OK || !h->is_late)
+		if (!rc || !h->is_late)
 			*err = last;
 	}
 	if (h->deadline_ms != outer_ms) {
@@ -335,12 +335,12 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	while (h->idle_signal == 0) {
 		cmd_progress(h->cmd, "waiting for the cluster");
 		rc = request_lock(h, err);
-		if (rc == RK_OK)
+		if (!rc)
 			/* The answer may have taken most of the lease. */
 			rc = cmd_lease_renew_if_due(l, err);
 		if (h->idle_signal != 0)
 			break;
-		if (rc == RK_OK || h->is_late)
+		if (!rc || h->is_late)
 			return rc;
 		if (l->index != 0 && (rc == RK_REJECTED || rc == RK_ABSENT)) {
 			l->index = 0; /* The answer came too late. */
@@ -350,7 +350,7 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 			return rc;
 		cmd_progress(h->cmd, "waiting for the lock");
 		rc = cmd_lease_wait(l, err);
-		if (rc != RK_OK && h->idle_signal == 0)
+		if (rc && h->idle_signal == 0)
 			return h->is_late ? RK_REJECTED : rc;
 	}
 	return cmd_error(err, RK_FAILED, NULL, "interrupted");
@@ -373,14 +373,14 @@ cmd_hold_release(struct cmd_hold *h)
 	else if (l->index == 0 && h->idle_signal == 0)
 		until_ms = now_ms + RELEASE_IN_DOUBT_MS;
 	cmd_hold_set_deadline(h, until_ms);
-	if (l->index == 0 && lease_acquire(l, &err) != RK_OK)
+	if (l->index == 0 && lease_acquire(l, &err))
 		return true;
 	rc = lease_release(l, l->fence, &err);
 	if (rc == RK_REJECTED || rc == RK_ABSENT)
 		/* While the lease lasts, only this program deletes the key: so
 		 * the refused request was a repetition. */
 		return now_ms < end_ms;
-	if (rc != RK_OK && !h->result.is_lost)
+	if (rc && !h->result.is_lost)
 		cmd_warn(h->cmd,
 			 "%s\n  the lock was not released; it expires with its "
 			 "lease",
@@ -416,7 +416,7 @@ renew(struct cmd_hold *h, struct rk_error *why)
 
 	cmd_hold_set_deadline(h, fallback_ms);
 	rc = cmd_lease_renew(l, &err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		cmd_guard_set_deadlines(&h->guard, lease_deadlines(l));
 		return cmd_lease_due_ms(l);
 	}
@@ -564,7 +564,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 			  "raftkit's own keys",
 			  name);
 	snprintf(key, sizeof key, "%s%s", tree, name);
-	if (rk_key_check(key, &err) != RK_OK)
+	if (rk_key_check(key, &err))
 		cmd_usage(h->cmd, "%s", err.text);
 	if (is_held_outside(key))
 		cmd_usage(h->cmd,

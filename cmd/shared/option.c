@@ -223,7 +223,7 @@ offer_members(struct cmd *c, const struct word *w)
 	c->client.timeout_ms = ANSWER_MS;
 	if (c->tls.dir == NULL)
 		c->tls.dir = getenv("RAFT_TLS");
-	if (cmd_open_client(&c->client, &c->tls, &client, &err) != RK_OK)
+	if (cmd_open_client(&c->client, &c->tls, &client, &err))
 		return;
 	if (rk_client_status(client, &s, &err) == RK_OK) {
 		for (m = s->members; m < s->members + s->count; m++) {
@@ -606,7 +606,8 @@ cmd_option(struct cmd *c, int argc, char **argv)
 				  (int)strcspn(argv[optind - 1], "="),
 				  argv[optind - 1], data_hint(c));
 		if (option == '?')
-			refuse_option(c, &o, optopt ? "" : argv[optind - 1]);
+			refuse_option(c, &o,
+				      optopt != 0 ? "" : argv[optind - 1]);
 		if (option == -1 || !handle_common(c, &o, option))
 			return option;
 	}

@@ -310,7 +310,7 @@ cmd_finish(const struct cmd *c, int status)
 		  "write to standard output: %s", strerror(output_error));
 	if (output_error != EPIPE)
 		print_error(c, &err, is_done ? "applied" : "none");
-	if (status != RK_OK)
+	if (status)
 		return status;
 	return c->spec->failure != 0 ? c->spec->failure : (int)err.code;
 }

@@ -111,7 +111,8 @@ table_end_row(struct table *t)
 static const char *
 print_row(const struct table *t, const char *cell)
 {
-	const size_t edge = t->terminal_width ? t->terminal_width : SIZE_MAX;
+	const size_t edge =
+		t->terminal_width != 0 ? t->terminal_width : SIZE_MAX;
 	const struct table_column *c;
 	size_t at = 0, start = 0, from;
 	const char *text;

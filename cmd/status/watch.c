@@ -507,11 +507,11 @@ feed_update(struct feed *n, struct rk_client *client,
 	/* Only the leader has all figures. */
 	if (s->leader != 0)
 		rc = rk_client_recent(client, false, &recent, &err);
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		rc = rk_client_recent(client, true, &recent, &err);
 	if (rc == RK_ABSENT)
 		return false;
-	if (rc == RK_OK) {
+	if (!rc) {
 		rk_recent_free(n->recent);
 		n->recent = recent;
 		n->recent_ms = cmd_now_ms();
@@ -637,12 +637,12 @@ draw(struct watch *w)
 	struct rk_cluster_status *s = NULL;
 	struct rk_error err;
 	enum rk_code rc = rk_client_status(w->client, &s, &err);
-	bool has_feed = rc == RK_OK && feed_update(&w->feed, w->client, s);
+	bool has_feed = !rc && feed_update(&w->feed, w->client, s);
 
 	/* Do not show a request that a signal cancelled. */
 	if (w->signals.count == 0) {
 		screen_begin();
-		if (rc == RK_OK)
+		if (!rc)
 			print_cluster(w, s, has_feed);
 		else
 			print_lost(w, &err);

@@ -33,7 +33,7 @@ reply_ok(struct node *n, struct inbound_request *r)
 static void
 handle_readyz(struct node *n, struct inbound_request *r)
 {
-	if (core_leader(n->core))
+	if (core_leader(n->core) != 0)
 		reply_ok(n, r);
 	else
 		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
@@ -88,8 +88,9 @@ only_reads(enum inbound_method method)
 static bool
 check_has_body(struct node *n, struct inbound_request *r)
 {
-	if (inbound_body(r).len || inbound_header(r, "Content-Length") ||
-	    inbound_header(r, "Transfer-Encoding"))
+	if (inbound_body(r).len != 0 ||
+	    inbound_header(r, "Content-Length") != NULL ||
+	    inbound_header(r, "Transfer-Encoding") != NULL)
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST,
 		      "an empty entry needs Content-Length: 0",
@@ -102,8 +103,8 @@ check_has_body(struct node *n, struct inbound_request *r)
 static bool
 check_is_plain(struct node *n, struct inbound_request *r)
 {
-	if (!inbound_query(r, "if") && !inbound_query(r, "key") &&
-	    !inbound_query(r, "ttl"))
+	if (inbound_query(r, "if") == NULL && inbound_query(r, "key") == NULL &&
+	    inbound_query(r, "ttl") == NULL)
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST,
 		      "POST /v1/keys takes the same body",
@@ -196,7 +197,7 @@ static const struct route no_route = {"other", 0, SCOPE_ADMIN, 0, NULL};
 static bool
 matches(const char *pattern, const char *path)
 {
-	while (*pattern && *pattern != '{' && *pattern == *path) {
+	while (*pattern != '\0' && *pattern != '{' && *pattern == *path) {
 		pattern++;
 		path++;
 	}
@@ -230,8 +231,9 @@ struct inbound_route
 api_route(void *node, enum inbound_method method, const char *path)
 {
 	const struct route *route = find_route(path);
-	bool has_body = method == INBOUND_PUT ||
-			(method == INBOUND_POST && !strchr(route->path, '{'));
+	bool has_body =
+		method == INBOUND_PUT ||
+		(method == INBOUND_POST && strchr(route->path, '{') == NULL);
 
 	(void)node;
 	return (struct inbound_route){scope_of(route, method, path),
@@ -257,9 +259,9 @@ api_allow(void *node, const char *path, char *names, size_t size)
 	(void)node;
 	names[0] = '\0';
 	for (i = 0; i < LEN(method_name); i++) {
-		if (methods & 1U << i)
+		if ((methods & 1U << i) != 0)
 			len += (size_t)snprintf(names + len, size - len, "%s%s",
-						len ? ", " : "",
+						len != 0 ? ", " : "",
 						method_name[i]);
 	}
 }
@@ -281,7 +283,7 @@ check_cluster(struct node *n, struct inbound_request *r)
 {
 	const char *wanted = inbound_header(r, "Raft-Cluster");
 
-	if (!wanted || strcmp(wanted, n->self.cluster) == 0)
+	if (wanted == NULL || strcmp(wanted, n->self.cluster) == 0)
 		return true;
 	reply_problem(n, r, PROBLEM_WRONG_CLUSTER,
 		      identity_is_founder(&n->identity)
@@ -302,8 +304,8 @@ has_stray_condition(const struct route *route, const struct inbound_request *r)
 	if (only_reads(inbound_method(r)) || route->handle == handle_keys ||
 	    route->handle == handle_key || route->handle == query_handle)
 		return false;
-	return inbound_header(r, "If-Match") ||
-	       inbound_header(r, "If-None-Match");
+	return inbound_header(r, "If-Match") != NULL ||
+	       inbound_header(r, "If-None-Match") != NULL;
 }
 
 void
@@ -319,7 +321,7 @@ api_handle(void *node, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "raft-http(5) lists them",
 			      "no such resource: %.200s", path);
-	else if (!(route->methods & 1U << inbound_method(r)))
+	else if ((route->methods & 1U << inbound_method(r)) == 0)
 		refuse_method(n, r);
 	else if (has_stray_condition(route, r))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST,

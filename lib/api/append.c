@@ -146,7 +146,7 @@ void
 wait_list_push(struct wait_list *list, struct append_wait *w)
 {
 	w->next = NULL;
-	*(list->head ? list->tail : &list->head) = w;
+	*(list->head != NULL ? list->tail : &list->head) = w;
 	list->tail = &w->next;
 	list->count++;
 }
@@ -156,7 +156,7 @@ static void
 wait_list_push_before(struct wait_list *list, struct wait_list *first)
 {
 	*first->tail = list->head;
-	if (!list->head)
+	if (list->head == NULL)
 		list->tail = first->tail;
 	list->head = first->head;
 	list->count += first->count;
@@ -167,7 +167,7 @@ wait_list_pop(struct wait_list *list)
 {
 	struct append_wait *w = list->head;
 
-	if (w) {
+	if (w != NULL) {
 		list->head = w->next;
 		list->count--;
 	}
@@ -179,7 +179,7 @@ append_wait_new(struct appends *a)
 {
 	struct append_wait *w = wait_list_pop(&a->spare);
 
-	if (!w)
+	if (w == NULL)
 		return mem_alloc(1, sizeof *w);
 	memset(w, 0, sizeof *w);
 	return w;
@@ -205,11 +205,12 @@ appends_close(struct node *n)
 	struct appends *a = n->appends;
 	struct append_wait *w;
 
-	while ((w = wait_list_pop(&a->large)) ||
-	       (w = wait_list_pop(&a->pending)) ||
-	       (w = wait_list_pop(&a->waiting)) || (w = wait_list_pop(&a->fed)))
+	while ((w = wait_list_pop(&a->large)) != NULL ||
+	       (w = wait_list_pop(&a->pending)) != NULL ||
+	       (w = wait_list_pop(&a->waiting)) != NULL ||
+	       (w = wait_list_pop(&a->fed)) != NULL)
 		append_end(a, w);
-	while ((w = wait_list_pop(&a->spare)))
+	while ((w = wait_list_pop(&a->spare)) != NULL)
 		mem_free(w);
 	line_cursor_close(&a->originals.cursor);
 	bytes_close(&a->originals.data);
@@ -256,7 +257,7 @@ accept_request(struct node *n, struct inbound_request *r)
 	w->request = r;
 	w->came_ms = n->now_ms;
 	count_request(n->appends, w);
-	if (w->body.session[0] && append_replay(n, w))
+	if (w->body.session[0] != '\0' && append_replay(n, w))
 		return;
 	if (w->bytes > TURN_BYTES)
 		wait_list_push(&n->appends->large, w);
@@ -267,7 +268,7 @@ accept_request(struct node *n, struct inbound_request *r)
 bool
 append_is_repeated(struct node *n, struct append_wait *w)
 {
-	if (!w->body.session[0])
+	if (w->body.session[0] == '\0')
 		return false;
 	count_request(n->appends, w); /* Its reply undoes this. */
 	if (append_replay(n, w))
@@ -319,12 +320,12 @@ inflight(const struct node *n)
 bool
 append_awaits_space(const struct node *n, const struct append_wait *w)
 {
-	size_t bytes = w->group_bytes ? w->group_bytes : w->bytes;
+	size_t bytes = w->group_bytes != 0 ? w->group_bytes : w->bytes;
 	size_t waiting = inflight(n);
 
 	return !n->ending.is_stopping &&
 	       (w->reservation == RESERVATION_PENDING ||
-		(waiting && waiting + bytes > SPACE_AHEAD_BYTES));
+		(waiting != 0 && waiting + bytes > SPACE_AHEAD_BYTES));
 }
 
 /* Reserve disk space for the group, whose size is `w->group_bytes`. True: the
@@ -337,7 +338,7 @@ reserve_space(struct node *n, struct append_wait *w)
 	if (n->ending.is_stopping || w->reservation == RESERVATION_GRANTED ||
 	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
 		return true;
-	if (!waiting) {
+	if (waiting == 0) {
 		writer_reserve(n->writer, w->group_bytes);
 		w->reservation = RESERVATION_PENDING;
 	}
@@ -357,7 +358,7 @@ encode_keyed(struct appends *a, const struct append_body *b,
 	uint64_t i;
 
 	entry->type = b->keys.type;
-	if (b->keys.time_ms)
+	if (b->keys.time_ms != 0)
 		entry->time_ms = b->keys.time_ms;
 	for (i = 0; i < b->count; i++) {
 		before = a->lines.len;
@@ -365,7 +366,7 @@ encode_keyed(struct appends *a, const struct append_body *b,
 		entry->len = b->entries[i].len;
 		keyed.key = append_body_key(b, i);
 		line_encode_keyed(&a->lines, entry,
-				  keyed.key.len ? &keyed : NULL);
+				  keyed.key.len != 0 ? &keyed : NULL);
 		sizes[i] = (uint32_t)(a->lines.len - before);
 		entry->index++;
 		entry->seq += entry->session != NULL;
@@ -383,8 +384,9 @@ encode(struct node *n, struct append_wait *w, rk_index first, uint64_t time_ms,
 				 .term = core_term(n->core),
 				 .type = RK_ENTRY_DATA,
 				 .time_ms = time_ms,
-				 .session = b->session[0] ? b->session : NULL,
-				 .seq = b->session[0] ? b->seq : 0};
+				 .session = b->session[0] != '\0' ? b->session
+								  : NULL,
+				 .seq = b->session[0] != '\0' ? b->seq : 0};
 
 	a->sizes = mem_grow(a->sizes, &a->sizes_cap, offset + w->count,
 			    sizeof *a->sizes);
@@ -408,7 +410,7 @@ refuse(struct node *n, struct append_wait *w, int rc)
 	} else if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
 		/* The leader is handing over leadership: wait for the next
 		 * one. */
-		if (w->request)
+		if (w->request != NULL)
 			proxy_handle(n, w->request,
 				     w->body.keys.is_used ? keyed_handle
 							  : append_handle);
@@ -427,10 +429,10 @@ refuse_group(struct node *n, uint64_t token, int rc)
 	struct append_wait *w;
 
 	n->appends->waiting = (struct wait_list){0};
-	while ((w = wait_list_pop(&all)))
+	while ((w = wait_list_pop(&all)) != NULL)
 		wait_list_push(
 			w->token == token ? &group : &n->appends->waiting, w);
-	while ((w = wait_list_pop(&group)))
+	while ((w = wait_list_pop(&group)) != NULL)
 		refuse(n, w, rc);
 }
 
@@ -440,7 +442,8 @@ refuse_group(struct node *n, uint64_t token, int rc)
 static bool
 joins_group(const struct append_wait *w, size_t bytes)
 {
-	return w && bytes < GROUP_BYTES && (!bytes || w->bytes < GROUP_BYTES);
+	return w != NULL && bytes < GROUP_BYTES &&
+	       (bytes == 0 || w->bytes < GROUP_BYTES);
 }
 
 /* Reserve memory for all lines of the next group at once, so that they are not
@@ -474,7 +477,7 @@ propose_group(struct node *n)
 	a->lines.len = 0;
 	reserve_lines(a);
 	while (joins_group(a->pending.head, a->lines.len) &&
-	       (!count ||
+	       (count == 0 ||
 		a->pending.head->is_squeezed == group.head->is_squeezed)) {
 		w = wait_list_pop(&a->pending);
 		w->first = first + count;
@@ -498,13 +501,13 @@ propose_group(struct node *n)
 				    .lines = a->lines.data,
 				    .sizes = a->sizes};
 	/* If this member is alone, the results may arrive during the step. */
-	while ((w = wait_list_pop(&group)))
+	while ((w = wait_list_pop(&group)) != NULL)
 		wait_list_push(&a->waiting, w);
 	if (a->lines.len >= KEEP_LINES_BYTES)
 		lines.payload = payload_new_take(&a->lines);
 	rc = node_step(n, &ev, &(struct step_extra){.lines = &lines});
 	payload_unref(lines.payload);
-	if (rc)
+	if (rc != 0)
 		refuse_group(n, a->last_token, rc);
 	return true;
 }
@@ -515,7 +518,7 @@ is_held(struct node *n)
 {
 	struct appends *a = n->appends;
 
-	return a->pending.head && a->pending_bytes < GROUP_BYTES &&
+	return a->pending.head != NULL && a->pending_bytes < GROUP_BYTES &&
 	       node_is_leader(n) && !n->ending.is_stopping &&
 	       !space_is_out(n) &&
 	       batching_holds(&a->gather, a->pending.count, a->waiting.count,
@@ -529,7 +532,7 @@ release_large(struct node *n)
 {
 	struct appends *a = n->appends;
 
-	while (a->large.head &&
+	while (a->large.head != NULL &&
 	       (n->ending.is_stopping || space_is_out(n) ||
 		!node_is_leader(n) || turn_takes(&a->turn, clock_now_us())))
 		push_pending(a, wait_list_pop(&a->large));
@@ -540,7 +543,7 @@ append_reserved(struct node *n, enum reservation result)
 {
 	struct append_wait *w = n->appends->pending.head;
 
-	if (w && w->reservation == RESERVATION_PENDING)
+	if (w != NULL && w->reservation == RESERVATION_PENDING)
 		w->reservation = result;
 }
 
@@ -548,7 +551,7 @@ append_reserved(struct node *n, enum reservation result)
 static bool
 waits_for_free_disk(const struct node *n, const struct append_wait *w)
 {
-	return w->request && space_may_come(n, w->came_ms) &&
+	return w->request != NULL && space_may_come(n, w->came_ms) &&
 	       n->now_ms < w->came_ms + proxy_wait_limit_ms(w->request);
 }
 
@@ -565,7 +568,7 @@ append_propose(struct node *n)
 		return;
 	a->gather.until_us = 0;
 	a->pending_bytes = 0;
-	while ((w = a->pending.head)) {
+	while ((w = a->pending.head) != NULL) {
 		is_short = !w->is_squeezed && space_refuses(n, why);
 		if (is_short && waits_for_free_disk(n, w))
 			return;
@@ -595,7 +598,7 @@ append_held_us(const struct node *n)
 {
 	const struct appends *a = n->appends;
 
-	if (a->large.head && a->turn.until_us != TURN_ANSWER)
+	if (a->large.head != NULL && a->turn.until_us != TURN_ANSWER)
 		return deadline_min(a->gather.until_us, a->turn.until_us);
 	return a->gather.until_us;
 }
@@ -622,8 +625,8 @@ count_copies(const struct wait_list *list, size_t *count, size_t *bytes)
 {
 	const struct append_wait *w;
 
-	for (w = list->head; w; w = w->next) {
-		if (!w->body.keys.was)
+	for (w = list->head; w != NULL; w = w->next) {
+		if (w->body.keys.was == 0)
 			continue;
 		++*count;
 		*bytes += w->bytes;
@@ -646,11 +649,11 @@ append_stop(struct node *n)
 {
 	struct append_wait *w;
 
-	while ((w = wait_list_pop(&n->appends->large)) ||
-	       (w = wait_list_pop(&n->appends->pending)))
+	while ((w = wait_list_pop(&n->appends->large)) != NULL ||
+	       (w = wait_list_pop(&n->appends->pending)) != NULL)
 		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
 			    "this member is shutting down");
-	while ((w = wait_list_pop(&n->appends->waiting)) ||
-	       (w = wait_list_pop(&n->appends->fed)))
+	while ((w = wait_list_pop(&n->appends->waiting)) != NULL ||
+	       (w = wait_list_pop(&n->appends->fed)) != NULL)
 		append_fail_unknown(n, w);
 }

@@ -27,9 +27,9 @@ void
 append_reply_add(struct append_reply *r, rk_index index, uint64_t count)
 {
 	struct reply_run *last =
-		r->run_count ? &r->runs[r->run_count - 1] : NULL;
+		r->run_count != 0 ? &r->runs[r->run_count - 1] : NULL;
 
-	if (last && last->index + last->count == index) {
+	if (last != NULL && last->index + last->count == index) {
 		last->count += count;
 		return;
 	}
@@ -65,8 +65,9 @@ write_json(const struct append_reply *r, struct bytes *out)
 		     ",\"term\":%" PRIu64 ",\"runs\":[",
 		     r->runs[0].index, count, r->term);
 	for (i = 0; i < r->run_count; i++)
-		bytes_printf(out, "%s[%" PRIu64 ",%" PRIu64 "]", i ? "," : "",
-			     r->runs[i].index, r->runs[i].count);
+		bytes_printf(out, "%s[%" PRIu64 ",%" PRIu64 "]",
+			     i != 0 ? "," : "", r->runs[i].index,
+			     r->runs[i].count);
 	bytes_printf(out, "],\"replayed\":%s}\n",
 		     r->repeats == count ? "true" : "false");
 }
@@ -118,7 +119,7 @@ put_machine_reply(const struct node *n, rk_index index, struct bytes *out)
 		return;
 	}
 	text = json_stringn((const char *)reply.data, reply.len);
-	if (text) {
+	if (text != NULL) {
 		json_write_steal(out, text);
 		return;
 	}
@@ -180,7 +181,7 @@ append_succeed(struct node *n, struct append_wait *w)
 	struct bytes body = {0};
 	const char *accept, *type;
 
-	if (!w->request) {
+	if (w->request == NULL) {
 		append_end(n->appends, w);
 		return;
 	}
@@ -198,7 +199,7 @@ append_succeed(struct node *n, struct append_wait *w)
 	if (w->count > 1 && turn_is_shared(&n->appends->turn, clock_now_us()))
 		inbound_add_number(w->request, "Raft-Batch-Bytes", TURN_BYTES);
 	/* Machines do not get entries with keys. */
-	type = n->feed && !w->body.keys.is_used
+	type = n->feed != NULL && !w->body.keys.is_used
 		       ? write_machine_replies(&w->reply, n, accept, &body)
 		       : append_reply_write(&w->reply, accept, &body);
 	reply_send(n, w->request, 200, type, &body);
@@ -214,18 +215,18 @@ append_tick(struct node *n)
 	char detail[400];
 	const char *why;
 
-	if (!fed.head)
+	if (fed.head == NULL)
 		return;
 	if (checks)
 		n->appends->look_ms = n->now_ms + WAITER_CHECK_MS;
 	n->appends->fed = (struct wait_list){0};
-	while ((w = wait_list_pop(&fed))) {
+	while ((w = wait_list_pop(&fed)) != NULL) {
 		why = feed_error(n);
-		if (!why && !node_is_leader(n) && feed_is_stuck(n))
+		if (why == NULL && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
-		if (!why && checks && inbound_has_left(w->request))
+		if (why == NULL && checks && inbound_has_left(w->request))
 			why = "the client did not wait";
-		if (!why) {
+		if (why == NULL) {
 			append_succeed(n, w); /* Or it keeps waiting. */
 			continue;
 		}
@@ -240,7 +241,7 @@ void
 append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
 	    const char *hint, const char *detail)
 {
-	if (w->request)
+	if (w->request != NULL)
 		reply_problem(n, w->request, kind, hint, "%s", detail);
 	append_end(n->appends, w);
 }
@@ -272,14 +273,14 @@ fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
 {
 	char detail[400];
 
-	if (!w->fresh) {
+	if (w->fresh == 0) {
 		append_fail(n, w, kind, hint, what);
 		return;
 	}
 	snprintf(detail, sizeof detail,
 		 "%s; %" PRIu64 " of %" PRIu64 " were applied", what, w->fresh,
 		 w->count);
-	if (w->request)
+	if (w->request != NULL)
 		reply_problem_partial(n, w->request, kind, hint, detail);
 	append_end(n->appends, w);
 }
@@ -321,7 +322,7 @@ has_key(const struct line *line, struct slice key)
 {
 	char text[LIMIT_KEY_BYTES + 1];
 
-	if (!line->key.len || !key.len)
+	if (line->key.len == 0 || key.len == 0)
 		return line->key.len == key.len;
 	return line_key(line, text) == key.len &&
 	       memcmp(text, key.data, key.len) == 0;
@@ -364,7 +365,7 @@ append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
 
 	append_reply_add(&w->reply, index, count);
 	w->reply.repeats += count;
-	for (; i < end && !w->reused; i++, index++) {
+	for (; i < end && w->reused == 0; i++, index++) {
 		if (!originals_match(&n->appends->originals, n, index, &w->body,
 				     i))
 			w->reused = i + 1;
@@ -409,11 +410,11 @@ append_replay(struct node *n, struct append_wait *w)
 			break;
 		}
 	}
-	if (w->reused) {
+	if (w->reused != 0) {
 		append_fail_reused(n, w);
 	} else if (w->too_old && append_is_up_to_date(n)) {
 		append_fail_too_old(n, w);
-	} else if (!fresh && !w->too_old) {
+	} else if (fresh == 0 && !w->too_old) {
 		w->term = core_term(n->core);
 		append_succeed(n, w);
 	} else {
@@ -462,7 +463,7 @@ finish(struct node *n, struct append_wait *w)
 	if (core_term_at(n->core, w->first + w->count - 1) != w->term ||
 	    w->answered < w->count)
 		append_fail_unknown(n, w);
-	else if (w->reused)
+	else if (w->reused != 0)
 		append_fail_reused(n, w);
 	else if (w->too_old)
 		append_fail_too_old(n, w);
@@ -479,7 +480,7 @@ append_applied(struct node *n, rk_index first, uint64_t count,
 	struct append_wait *w;
 	uint64_t took_us;
 
-	while ((w = a->waiting.head) && w->first < end) {
+	while ((w = a->waiting.head) != NULL && w->first < end) {
 		rk_index from = w->first;
 		rk_index to = w->first + w->count;
 

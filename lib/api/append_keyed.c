@@ -84,17 +84,17 @@ claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
 	struct slice key;
 	uint64_t i;
 
-	if (!c->counts)
+	if (c->counts == NULL)
 		c->counts = mem_alloc(CLAIMS, sizeof *c->counts);
 	claim->places = mem_alloc(b->count, sizeof *claim->places);
 	for (i = 0; i < b->count; i++) {
 		key = append_body_key(b, i);
-		if (!key.len)
+		if (key.len == 0)
 			continue;
 		claim->places[claim->count] = slot_of(key);
 		c->counts[claim->places[claim->count++]]++;
 	}
-	claim->leases = b->keys.ttl_ms ? claim->count : 0;
+	claim->leases = b->keys.ttl_ms != 0 ? claim->count : 0;
 	c->entries += claim->count;
 	c->leases += claim->leases;
 }
@@ -105,7 +105,7 @@ claims_release(struct claims *c, struct claim *claim)
 	uint64_t i;
 
 	for (i = 0; i < claim->count; i++) {
-		assert(c->counts[claim->places[i]]);
+		assert(c->counts[claim->places[i]] != 0);
 		c->counts[claim->places[i]]--;
 	}
 	c->entries -= claim->count;
@@ -117,7 +117,7 @@ claims_release(struct claims *c, struct claim *claim)
 bool
 claims_has(const struct claims *c, struct slice key)
 {
-	return c->entries && c->counts[slot_of(key)];
+	return c->entries != 0 && c->counts[slot_of(key)] != 0;
 }
 
 void
@@ -129,7 +129,7 @@ claims_begin_round(struct claims *c)
 void
 claims_want(struct claims *c, struct slice key)
 {
-	if (!c->wanted)
+	if (c->wanted == NULL)
 		c->wanted = mem_alloc(CLAIMS, sizeof *c->wanted);
 	c->wanted[slot_of(key)] = c->round;
 }
@@ -137,7 +137,7 @@ claims_want(struct claims *c, struct slice key)
 bool
 claims_is_wanted(const struct claims *c, struct slice key)
 {
-	return c->wanted && c->wanted[slot_of(key)] == c->round;
+	return c->wanted != NULL && c->wanted[slot_of(key)] == c->round;
 }
 
 /* ---- delete keys whose leases have expired ---- */
@@ -163,7 +163,7 @@ leases_renew(const struct node *n, struct keys *keys, const char *key)
 {
 	struct key_lease *l = keys_lease(keys, slice_of(key));
 
-	if (l)
+	if (l != NULL)
 		l->due_ms = n->now_ms + l->ttl_ms;
 	return l != NULL;
 }
@@ -195,7 +195,7 @@ leases_tick(struct node *n)
 	bool is_new;
 
 	s->next_ms = 0;
-	if (!keys || !append_is_up_to_date(n) || n->ending.is_stopping) {
+	if (keys == NULL || !append_is_up_to_date(n) || n->ending.is_stopping) {
 		/* Nobody can renew a lease meanwhile. */
 		leases_restart(n);
 		return;
@@ -204,7 +204,7 @@ leases_tick(struct node *n)
 	s->term = core_term(n->core);
 	l = keys_leases(keys, &count);
 	for (i = 0; i < count; i++, l++) {
-		if (is_new || !l->due_ms)
+		if (is_new || l->due_ms == 0)
 			l->due_ms = n->now_ms + l->ttl_ms;
 		if (n->now_ms >= l->due_ms) {
 			key = keys_lease_key(keys, l, &entry);
@@ -242,20 +242,21 @@ split_keys(struct append_body *b, const char *separator, struct rk_error *err)
 	struct slice *e;
 	uint64_t i;
 
-	if (!len)
+	if (len == 0)
 		return error_set(err, RK_USAGE, "separator: it is empty");
-	if (!b->keys.each)
+	if (b->keys.each == NULL)
 		b->keys.each = mem_alloc(b->count, sizeof *b->keys.each);
 	for (i = 0; i < b->count; i++) {
-		if (b->keys.each[i].len)
+		if (b->keys.each[i].len != 0)
 			return error_set(err, RK_USAGE,
 					 "entry %" PRIu64
 					 " of the request has a key already; "
 					 "separator would find another one",
 					 i + 1);
 		e = &b->entries[i];
-		at = e->len ? memmem(e->data, e->len, separator, len) : NULL;
-		if (!at)
+		at = e->len != 0 ? memmem(e->data, e->len, separator, len)
+				 : NULL;
+		if (at == NULL)
 			return error_set(err, RK_USAGE,
 					 "entry %" PRIu64
 					 " of the request has no separator",
@@ -275,11 +276,11 @@ set_default_key(struct append_body *b, const char *key)
 	struct body_keys *k = &b->keys;
 	uint64_t i;
 
-	if (!key[0])
+	if (key[0] == '\0')
 		return;
 	bytes_append_text(&k->all, key);
-	for (i = 0; k->each && i < b->count; i++) {
-		if (!k->each[i].len)
+	for (i = 0; k->each != NULL && i < b->count; i++) {
+		if (k->each[i].len == 0)
 			k->each[i] = (struct slice){k->all.data, k->all.len};
 	}
 }
@@ -288,16 +289,16 @@ static enum rk_code
 check_keys(const struct key_terms *t, const struct append_body *b,
 	   struct rk_error *err)
 {
-	uint64_t count = b->keys.each ? b->count : 0, i;
+	uint64_t count = b->keys.each != NULL ? b->count : 0, i;
 
 	for (i = 0; i < count; i++) {
 		struct slice key = b->keys.each[i];
 
-		if (key.len && (key_check(key.data, key.len, err) ||
-				key_terms_allow(t, key, err)))
+		if (key.len != 0 && (key_check(key.data, key.len, err) ||
+				     key_terms_allow(t, key, err)))
 			return error_wrap(err, "entry %" PRIu64, i + 1);
 	}
-	if (t->ttl_ms && !b->keys.each && !b->keys.all.len)
+	if (t->ttl_ms != 0 && b->keys.each == NULL && b->keys.all.len == 0)
 		return error_set(err, RK_USAGE, "ttl: of which key?");
 	return RK_OK;
 }
@@ -316,7 +317,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 			       is_one ? APPEND_ONE : APPEND_KEYED, b))
 		return false;
 	b->keys.ttl_ms = q->terms.ttl_ms;
-	if (separator && !is_one)
+	if (separator != NULL && !is_one)
 		rc = split_keys(b, separator, &err);
 	set_default_key(b, q->terms.key);
 	if (!rc)
@@ -340,7 +341,8 @@ read_request(struct node *n, struct key_request *q)
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 		return false;
 	}
-	if (is_one && q->terms.ttl_ms && inbound_method(r) != INBOUND_PUT) {
+	if (is_one && q->terms.ttl_ms != 0 &&
+	    inbound_method(r) != INBOUND_PUT) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "ttl: only an entry that is written has a lease");
 		return false;
@@ -356,7 +358,8 @@ read_request(struct node *n, struct key_request *q)
 		}
 		return true;
 	}
-	if (inbound_query(r, "renew") && inbound_header(r, "If-Match"))
+	if (inbound_query(r, "renew") != NULL &&
+	    inbound_header(r, "If-Match") != NULL)
 		return true;
 	reply_problem(
 		n, r, PROBLEM_BAD_REQUEST,
@@ -405,7 +408,7 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 static bool
 must_wait(const struct claims *c, const struct key_request *q)
 {
-	const struct append_body *b = q->w ? &q->w->body : NULL;
+	const struct append_body *b = q->w != NULL ? &q->w->body : NULL;
 	struct slice key;
 	uint64_t i;
 
@@ -414,9 +417,10 @@ must_wait(const struct claims *c, const struct key_request *q)
 		if (claims_has(c, key) || claims_is_wanted(c, key))
 			return true;
 	}
-	for (i = 0; b && i < (b->keys.each ? b->count : 1); i++) {
+	for (i = 0; b != NULL && i < (b->keys.each != NULL ? b->count : 1);
+	     i++) {
 		key = append_body_key(b, i);
-		if (key.len && claims_is_wanted(c, key))
+		if (key.len != 0 && claims_is_wanted(c, key))
 			return true;
 	}
 	return false;
@@ -463,7 +467,7 @@ is_confirmed(struct node *n, struct key_request *q)
 {
 	rk_index index;
 
-	if (!q->round)
+	if (q->round == 0)
 		q->round = read_index_want(n, q->held.until_ms);
 	return read_index_is_done(n, q->round, &index) &&
 	       index <= machine_applied(n->machine);
@@ -475,7 +479,7 @@ static bool
 is_implied_by_deletion(const struct key_request *q,
 		       const struct key_condition *c)
 {
-	return q->w && q->w->body.keys.type == RK_ENTRY_DELETE &&
+	return q->w != NULL && q->w->body.keys.type == RK_ENTRY_DELETE &&
 	       c == &q->terms.conditions[q->terms.count - 1];
 }
 
@@ -490,19 +494,19 @@ refuse_condition(struct node *n, struct key_request *q,
 			      "no such key: %s", c->key);
 		return;
 	}
-	if (!actual)
+	if (actual == 0)
 		bytes_printf(&why, "%s has no entry", c->key);
 	else
 		bytes_printf(&why, "the newest entry of %s is %" PRIu64, c->key,
 			     actual);
 	if (c->is_negated)
 		bytes_append_text(&why, ", and If-None-Match names that");
-	else if (c->wanted.list)
+	else if (c->wanted.list != NULL)
 		bytes_append_text(&why, ", and no tag of If-Match matches");
-	else if (c->wanted.index && c->wanted.index != KEY_EXISTS)
+	else if (c->wanted.index != 0 && c->wanted.index != KEY_EXISTS)
 		bytes_printf(&why, ", not %" PRIu64, c->wanted.index);
 	reply_add_tag(q->held.request, actual);
-	if (q->w && q->w->before) {
+	if (q->w != NULL && q->w->before != 0) {
 		/* The previous leader could not replicate the others. */
 		bytes_printf(&why,
 			     "; %" PRIu64 " of %" PRIu64
@@ -535,18 +539,19 @@ has_room(struct node *n, struct keys *keys, const struct append_body *b)
 	    (keys_count(keys) + inflight + b->count <= LIMIT_KEYS &&
 	     keys_bytes(keys) + (inflight + b->count) * LIMIT_KEY_BYTES <=
 		     LIMIT_KEYS_BYTES &&
-	     (!b->keys.ttl_ms || lease_count + b->count <= LIMIT_LEASES)))
+	     (b->keys.ttl_ms == 0 || lease_count + b->count <= LIMIT_LEASES)))
 		return true;
 	for (i = 0; i < b->count; i++) {
 		key = append_body_key(b, i);
-		if (!key.len)
+		if (key.len == 0)
 			continue;
 		if (!keys_find(keys, key, &entry))
 			added++;
 		else
-			leased += b->keys.ttl_ms && !entry.ttl_ms;
+			leased += b->keys.ttl_ms != 0 && entry.ttl_ms == 0;
 	}
-	return !added && (!leased || lease_count + leased <= LIMIT_LEASES);
+	return added == 0 &&
+	       (leased == 0 || lease_count + leased <= LIMIT_LEASES);
 }
 
 /* ---- deciding requests ---- */
@@ -576,24 +581,24 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 	rk_index actual;
 	size_t leases;
 
-	if (q->w && append_is_repeated(n, q->w)) {
+	if (q->w != NULL && append_is_repeated(n, q->w)) {
 		q->w = NULL;
 		return true;
 	}
 	c = find_failed_condition(keys, &q->terms, &actual);
 	/* Its lease must not expire while the request waits for a round. */
-	if (!c && !q->w)
+	if (c == NULL && q->w == NULL)
 		leases_renew(n, keys, q->terms.key);
-	if ((c || !q->w) && !is_confirmed(n, q))
+	if ((c != NULL || q->w == NULL) && !is_confirmed(n, q))
 		return false;
 	/* The request may be a retry that fails on its own entry: while the
 	 * disk is full, append_replay() cannot tell. */
-	if (c && q->w && q->w->body.session[0] &&
+	if (c != NULL && q->w != NULL && q->w->body.session[0] != '\0' &&
 	    machine_is_pending(n->machine))
 		return false;
-	if (c) {
+	if (c != NULL) {
 		refuse_condition(n, q, c, actual);
-	} else if (!q->w) {
+	} else if (q->w == NULL) {
 		renew(n, q, keys);
 	} else if (!has_room(n, keys, &q->w->body)) {
 		keys_leases(keys, &leases);
@@ -630,15 +635,17 @@ advance(struct node *n, struct key_request *q)
 		return true;
 	}
 	if (n->now_ms >= q->held.until_ms) {
-		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, NULL,
-			      "%s; nothing was written",
-			      keys ? "the leader could not decide this in time"
-				   : "the leader is still reading its keys");
+		reply_problem(
+			n, q->held.request, PROBLEM_NO_LEADER, NULL,
+			"%s; nothing was written",
+			keys != NULL
+				? "the leader could not decide this in time"
+				: "the leader is still reading its keys");
 		return true;
 	}
 	if (!may_use)
 		return false;
-	if (!keys || !append_is_up_to_date(n))
+	if (keys == NULL || !append_is_up_to_date(n))
 		return false;
 	if (!must_wait(claims, q))
 		return decide(n, q, keys);
@@ -655,7 +662,7 @@ advance_held(struct node *n, struct waiter *held)
 	if (advance(n, q))
 		return true;
 	q->was_confirmed =
-		q->round && read_index_is_done(n, q->round, &ignored);
+		q->round != 0 && read_index_is_done(n, q->round, &ignored);
 	return false;
 }
 
@@ -666,7 +673,7 @@ deadline_ms(const struct node *n, const struct waiter *held)
 	rk_index ignored;
 
 	if (n->keyed->applied != machine_applied(n->machine) ||
-	    (q->round && !q->was_confirmed &&
+	    (q->round != 0 && !q->was_confirmed &&
 	     read_index_is_done(n, q->round, &ignored)))
 		return n->now_ms; /* This happened after keyed_tick(). */
 	return n->keyed->is_allowed ? held->until_ms : n->now_ms + RAISE_MS;
@@ -677,7 +684,7 @@ key_request_free(struct node *n, struct waiter *held)
 {
 	struct key_request *q = (struct key_request *)held;
 
-	if (q->w)
+	if (q->w != NULL)
 		append_wait_free(n->appends, q->w);
 	key_terms_close(&q->terms);
 	mem_free(q);
@@ -700,12 +707,12 @@ keyed_handle(struct node *n, struct inbound_request *r)
 	q->held.request = r;
 	q->came_ms = n->now_ms;
 	q->held.until_ms =
-		n->now_ms + (inbound_header(r, "Raft-Wait-Ms")
+		n->now_ms + (inbound_header(r, "Raft-Wait-Ms") != NULL
 				     ? ROUND_MS + proxy_wait_limit_ms(r)
 				     : PATIENCE_MS);
 	is_done = !read_request(n, q);
 	/* Most requests need not wait for others. */
-	if (!is_done && !requests->head) {
+	if (!is_done && requests->head == NULL) {
 		claims_begin_round(&n->appends->claims);
 		is_done = advance(n, q);
 	}

@@ -44,8 +44,9 @@ append_body_close(struct append_body *b)
 struct slice
 append_body_key(const struct append_body *b, uint64_t i)
 {
-	return b->keys.each ? b->keys.each[i]
-			    : (struct slice){b->keys.all.data, b->keys.all.len};
+	return b->keys.each != NULL
+		       ? b->keys.each[i]
+		       : (struct slice){b->keys.all.data, b->keys.all.len};
 }
 
 /* Add an entry. If it is too large, or there are too many, answer the request
@@ -65,7 +66,7 @@ add_entry(struct splitter *c, const uint8_t *data, size_t len)
 			      b->count + 1, len, n->settings.max_entry_bytes);
 		return false;
 	}
-	if (n->feed && feed_refuses(n, (struct slice){data, len})) {
+	if (n->feed != NULL && feed_refuses(n, (struct slice){data, len})) {
 		reply_problem(n, c->request, PROBLEM_BAD_REQUEST,
 			      "the machine accepts only one line per entry",
 			      "entry %" PRIu64 " of the request has a newline",
@@ -95,7 +96,7 @@ split_at(struct splitter *c, struct slice text, char end)
 
 	while (p < stop) {
 		next = memchr(p, end, (size_t)(stop - p));
-		if (!next)
+		if (next == NULL)
 			next = stop;
 		if (!add_entry(c, p, (size_t)(next - p)))
 			return false;
@@ -111,7 +112,7 @@ add_key(struct splitter *c, const json_t *root, struct rk_error *err)
 	struct body_keys *k = &c->body->keys;
 	struct slice key = {0};
 
-	if (json_object_get(root, "key") &&
+	if (json_object_get(root, "key") != NULL &&
 	    (json_get_data(root, "key", &key, err) ||
 	     key_check(key.data, key.len, err)))
 		return false;
@@ -135,14 +136,14 @@ decode_line(struct splitter *c, struct slice text, struct rk_error *err)
 	if (json_read_few(text, LIMIT_LINE_BYTES, LIMIT_LINE_VALUES, &root,
 			  err))
 		return false;
-	if (json_object_get(root, "data_base64")) {
-		ok = !json_get_text(root, "data_base64", &base64, err);
+	if (json_object_get(root, "data_base64") != NULL) {
+		ok = json_get_text(root, "data_base64", &base64, err) == RK_OK;
 		if (ok && !bytes_decode_base64(out, base64, strlen(base64))) {
 			error_set(err, RK_USAGE, "data_base64: not base64");
 			ok = false;
 		}
 	} else {
-		ok = !json_get_data(root, "data", &data, err);
+		ok = json_get_data(root, "data", &data, err) == RK_OK;
 		if (ok)
 			bytes_append(out, data.data, data.len);
 	}
@@ -174,24 +175,24 @@ split_json(struct splitter *c, struct slice text)
 
 	for (; p < stop; p = next + 1, number++) {
 		next = memchr(p, '\n', (size_t)(stop - p));
-		if (!next)
+		if (next == NULL)
 			next = stop;
 		if (is_blank(p, next))
 			continue;
 		if (decode_line(c, (struct slice){p, (size_t)(next - p)}, &err))
 			continue;
-		c->is_other = c->may_be_other && err.text[0];
-		if (err.text[0] && !c->is_other)
+		c->is_other = c->may_be_other && err.text[0] != '\0';
+		if (err.text[0] != '\0' && !c->is_other)
 			reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST,
 				      "each line needs data or data_base64",
 				      "line %" PRIu64 ": %s", number, err.text);
 		return false;
 	}
-	c->is_other = c->may_be_other && !c->body->count;
+	c->is_other = c->may_be_other && c->body->count == 0;
 	for (i = 0; i < c->body->count; i++) {
 		c->body->entries[i].data = c->body->decoded.data + offset;
 		offset += c->body->entries[i].len;
-		if (!k->each)
+		if (k->each == NULL)
 			continue;
 		k->each[i].data = k->decoded.data + key_offset;
 		key_offset += k->each[i].len;
@@ -207,7 +208,7 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 	const char *slash, *end;
 	size_t len;
 
-	if (!key)
+	if (key == NULL)
 		return true;
 	end = key + strlen(key);
 	if (end - key > 1 && *key == '"' && end[-1] == '"') {
@@ -215,8 +216,8 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 		end--;
 	}
 	slash = memrchr(key, '/', (size_t)(end - key));
-	len = slash ? (size_t)(slash - key) : 0;
-	if (!slash || !line_session_is_valid(key, len) ||
+	len = slash != NULL ? (size_t)(slash - key) : 0;
+	if (slash == NULL || !line_session_is_valid(key, len) ||
 	    !bytes_parse_u64(slash + 1, (size_t)(end - slash - 1), LIMIT_NUMBER,
 			     &b->seq) ||
 	    b->seq == 0 || b->seq + LIMIT_REQUEST_ENTRIES > LIMIT_NUMBER) {
@@ -238,7 +239,7 @@ check_encoding(struct splitter *c)
 {
 	const char *encoding = inbound_header(c->request, "Content-Encoding");
 
-	if (!encoding || strcasecmp(encoding, "identity") == 0)
+	if (encoding == NULL || strcasecmp(encoding, "identity") == 0)
 		return true;
 	inbound_add_header(c->request, "Accept-Encoding", "identity");
 	reply_problem(c->node, c->request, PROBLEM_ENCODING,
@@ -256,7 +257,7 @@ split_body(struct splitter *c)
 	struct slice text = inbound_body(c->request);
 	bool is_json = field_is_json_lines(type);
 
-	if ((split || is_json) && !check_encoding(c))
+	if ((split != NULL || is_json) && !check_encoding(c))
 		return false;
 	if (is_json) {
 		c->may_be_other =
@@ -267,7 +268,7 @@ split_body(struct splitter *c)
 			return false;
 		c->body->count = c->body->decoded.len = 0;
 	}
-	if (!split)
+	if (split == NULL)
 		return add_entry(c, text.data, text.len);
 	if (strcmp(split, "lines") == 0)
 		return split_at(c, text, '\n');
@@ -291,7 +292,7 @@ append_body_parse(struct node *n, struct inbound_request *r,
 	    !(form == APPEND_ONE ? add_entry(&c, all.data, all.len)
 				 : split_body(&c)))
 		return false;
-	if (!b->count)
+	if (b->count == 0)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "no entries in the request");
 	return b->count > 0;
@@ -350,7 +351,7 @@ key_tags_read(const struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_header(r, name);
 
-	if (!text || read_index(text, &tags->index))
+	if (text == NULL || read_index(text, &tags->index))
 		return RK_OK;
 	if (!field_is_tag_list(text))
 		return error_set(
@@ -367,7 +368,7 @@ key_tags_have(const struct key_tags *tags, rk_index index,
 {
 	char tag[24];
 
-	if (!tags->list)
+	if (tags->list == NULL)
 		return tags->index == KEY_EXISTS ? index != 0
 						 : index == tags->index;
 	snprintf(tag, sizeof tag, "\"%" PRIu64 "\"", index);
@@ -380,7 +381,7 @@ read_condition(struct key_terms *t, const char *text, size_t len,
 	       struct rk_error *err)
 {
 	const char *equals = memrchr(text, '=', len);
-	const char *number = equals ? equals + 1 : text;
+	const char *number = equals != NULL ? equals + 1 : text;
 	char key[LIMIT_KEY_BYTES + 1];
 	rk_index index;
 
@@ -389,11 +390,11 @@ read_condition(struct key_terms *t, const char *text, size_t len,
 		return error_set(err, RK_USAGE,
 				 "if=%.*s: not KEY=INDEX, or an index",
 				 (int)(len < 60 ? len : 60), text);
-	if (!equals && !t->key[0])
+	if (equals == NULL && t->key[0] == '\0')
 		return error_set(err, RK_USAGE,
 				 "if=%.*s: of which key? Say KEY=INDEX",
 				 (int)len, text);
-	if (!equals) {
+	if (equals == NULL) {
 		key_terms_add(t, t->key, index);
 		return RK_OK;
 	}
@@ -434,16 +435,16 @@ read_headers(struct key_terms *t, const struct inbound_request *r,
 	const char *match = inbound_header(r, "If-Match");
 	const char *none = inbound_header(r, "If-None-Match");
 
-	if ((match || none) && !t->key[0])
+	if ((match != NULL || none != NULL) && t->key[0] == '\0')
 		return error_set(err, RK_USAGE,
 				 "If-Match and If-None-Match are for one key");
-	if (match) {
+	if (match != NULL) {
 		key_terms_add(t, t->key, 0);
 		if (key_tags_read(r, "If-Match",
 				  &t->conditions[t->count - 1].wanted, err))
 			return err->code;
 	}
-	if (!none)
+	if (none == NULL)
 		return RK_OK;
 	key_terms_add(t, t->key, 0);
 	if (strcmp(none, "*") == 0)
@@ -456,7 +457,7 @@ read_headers(struct key_terms *t, const struct inbound_request *r,
 static enum rk_code
 read_ttl(struct key_terms *t, const char *text, struct rk_error *err)
 {
-	if (!text)
+	if (text == NULL)
 		return RK_OK;
 	if (rk_quantity_read(RK_DURATION, text, &t->ttl_ms, err))
 		return error_wrap(err, "ttl");
@@ -469,9 +470,9 @@ read_ttl(struct key_terms *t, const char *text, struct rk_error *err)
 static enum rk_code
 read_key(struct key_terms *t, const char *key, struct rk_error *err)
 {
-	size_t len = key ? strlen(key) : 0;
+	size_t len = key != NULL ? strlen(key) : 0;
 
-	if (!len)
+	if (len == 0)
 		return RK_OK;
 	if (key_check(key, len, err))
 		return err->code;

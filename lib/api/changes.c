@@ -65,7 +65,7 @@ dequeue(struct node *n, struct change **link)
 	struct change *c = *link;
 
 	*link = c->next;
-	if (!c->next)
+	if (c->next == NULL)
 		n->changes->tail = link;
 	n->waiter_count--;
 	return c;
@@ -80,7 +80,7 @@ pop(struct node *n)
 void
 changes_close(struct node *n)
 {
-	while (n->changes->head)
+	while (n->changes->head != NULL)
 		change_free(pop(n));
 	mem_free(n->changes);
 }
@@ -99,7 +99,7 @@ changes_now(const struct node *n, struct membership *now)
 static bool
 is_reachable(const struct node *n, const struct core_stream_status *s)
 {
-	return s->contact_ms &&
+	return s->contact_ms != 0 &&
 	       n->now_ms - s->contact_ms <
 		       n->settings.core.election_timeout_max_ms;
 }
@@ -171,7 +171,7 @@ find_unknown_voter(const struct node *n, const struct change *c)
 		rk_id id = voters->ids[i];
 
 		if (membership_kind(&c->before, id) != MEMBER_VOTER &&
-		    !addresses_member(&then, id)->incarnation[0])
+		    addresses_member(&then, id)->incarnation[0] == '\0')
 			return id;
 	}
 	return 0;
@@ -190,7 +190,7 @@ introduce(const struct node *n, struct change *c, struct rk_error *err)
 	enum rk_code rc;
 
 	c->is_introducing = w.id != 0;
-	if (!w.id)
+	if (w.id == 0)
 		return RK_OK;
 	snprintf(w.url, sizeof w.url, "%s",
 		 addresses_find(&c->after.addresses, w.id));
@@ -228,7 +228,7 @@ keep_own_address(struct node *n, struct membership *m)
 		members_at(n, core_configuration(n->core)->index);
 	const char *url = addresses_find(recorded, n->self.id);
 
-	if (url && strcmp(url, BOOTSTRAP_URL) != 0)
+	if (url != NULL && strcmp(url, BOOTSTRAP_URL) != 0)
 		addresses_set(&m->addresses, n->self.id, url);
 }
 
@@ -312,7 +312,7 @@ propose(struct node *n, struct change *c)
 		const struct member_address *a =
 			&c->before.addresses.members[i];
 
-		if (addresses_find(&next, a->id))
+		if (addresses_find(&next, a->id) != NULL)
 			continue;
 		addresses_set(&next, a->id, a->url);
 		addresses_keep(&next, a);
@@ -322,7 +322,7 @@ propose(struct node *n, struct change *c)
 		       &(struct step_extra){.addresses = &next,
 					    .erase = {c->erase.list.data,
 						      c->erase.list.len}});
-	if (rc)
+	if (rc != 0)
 		c->token = 0;
 	return rc;
 }
@@ -368,7 +368,7 @@ refuse_expired(struct node *n)
 {
 	struct change *before = n->changes->head;
 
-	while (before && before->next) {
+	while (before != NULL && before->next != NULL) {
 		if (n->now_ms < before->next->until_ms)
 			before = before->next;
 		else
@@ -427,7 +427,7 @@ handover_to_stay(struct node *n, struct change *c)
 		return false;
 	c->has_handed_over = true;
 	ev.as.transfer_to = find_successor(n, c);
-	if (!ev.as.transfer_to || node_step(n, &ev, NULL))
+	if (ev.as.transfer_to == 0 || node_step(n, &ev, NULL))
 		return false;
 	trace_line(n->trace, TRACE_INFO,
 		   "handing leadership over to member %" PRIu64,
@@ -449,7 +449,7 @@ static bool
 has_space(const struct node *n, const struct change *c)
 {
 	return !space_is_out(n) ||
-	       (c->spec.type == CHANGE_FORGET && c->request);
+	       (c->spec.type == CHANGE_FORGET && c->request != NULL);
 }
 
 /* Do the next step of the first change. Returns true if it has been
@@ -460,7 +460,7 @@ advance(struct node *n, struct change *c)
 	struct rk_error err;
 	int rc = CORE_BUSY;
 
-	if (c->token)
+	if (c->token != 0)
 		return false; /* Wait for the core's result. */
 	if (!node_is_leader(n) || proxy_is_outside(n)) {
 		change_forward(n, pop(n));
@@ -503,7 +503,7 @@ changes_result(struct node *n, const struct effect_result *result)
 	struct change *c = n->changes->head;
 	char why[256];
 
-	if (!c || c->token != result->token)
+	if (c == NULL || c->token != result->token)
 		return;
 	if (result->status == RESULT_COMMITTED && c->is_introducing) {
 		/* The first of two entries is committed; the second one
@@ -552,7 +552,8 @@ some_unrecorded(const struct node *n)
 		const struct member_address *a = &n->addresses.members[i];
 
 		knows = versions_reported(n, a->id);
-		if (!a->incarnation[0] || (knows && knows != a->knows))
+		if (a->incarnation[0] == '\0' ||
+		    (knows != 0 && knows != a->knows))
 			return true;
 	}
 	return false;
@@ -587,7 +588,7 @@ record_heard(struct node *n, uint64_t led_ms)
 		const struct member_address *a = &n->addresses.members[i];
 		const struct member_address *h = &heard.members[i];
 
-		all = all && h->incarnation[0] && h->knows;
+		all = all && h->incarnation[0] != '\0' && h->knows != 0;
 		some = some || h->knows != a->knows ||
 		       strcmp(h->incarnation, a->incarnation) != 0;
 	}
@@ -637,7 +638,7 @@ remove_dead(struct node *n, uint64_t awake_ms)
 	uint64_t since_ms;
 	size_t i;
 
-	if (!patience_ms || n->now_ms - awake_ms < patience_ms)
+	if (patience_ms == 0 || n->now_ms - awake_ms < patience_ms)
 		return false;
 	core_status(n->core, &s);
 	for (i = 0; i < s.stream_count; i++) {
@@ -687,7 +688,7 @@ push_own_if_idle(struct node *n)
 	if (is_busy(n) || !node_has_committed(n))
 		return;
 	own_changes_push(n);
-	if (all->head)
+	if (all->head != NULL)
 		all->pause_ms = n->now_ms + PAUSE_MS;
 }
 
@@ -706,9 +707,9 @@ changes_tick(struct node *n)
 	    n->settings.core.election_timeout_max_ms)
 		all->awake_ms = n->now_ms;
 	all->pass_ms = n->now_ms;
-	if (!all->head)
+	if (all->head == NULL)
 		push_own_if_idle(n);
-	while (all->head && advance(n, all->head))
+	while (all->head != NULL && advance(n, all->head))
 		;
 	refuse_expired(n);
 }
@@ -718,9 +719,9 @@ changes_deadline_ms(const struct node *n)
 {
 	const struct change *c = n->changes->head;
 
-	if (!c)
+	if (c == NULL)
 		return forget_deadline_ms(n);
-	return !c->token || c->next ? n->now_ms + RETRY_MS : 0;
+	return c->token == 0 || c->next != NULL ? n->now_ms + RETRY_MS : 0;
 }
 
 void
@@ -729,16 +730,16 @@ changes_stop(struct node *n)
 	struct rk_error err;
 	struct change *c;
 
-	while (n->changes->head) {
+	while (n->changes->head != NULL) {
 		c = pop(n);
 		error_set(&err, RK_NO_LEADER, "this member is shutting down");
-		if (c->token)
+		if (c->token != 0)
 			error_set(&err, RK_UNKNOWN,
 				  "this member is shutting down; the change "
 				  "may still take effect");
 		change_refuse(n, c,
-			      c->token ? PROBLEM_OUTCOME_UNKNOWN
-				       : PROBLEM_SHUTTING_DOWN,
+			      c->token != 0 ? PROBLEM_OUTCOME_UNKNOWN
+					    : PROBLEM_SHUTTING_DOWN,
 			      &err);
 	}
 }

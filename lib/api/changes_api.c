@@ -49,7 +49,7 @@ wanted_url(const struct change_spec *w, rk_id id)
 {
 	if (w->type == CHANGE_SET)
 		return addresses_find(&w->members, id);
-	return w->id == id && w->url[0] ? w->url : NULL;
+	return w->id == id && w->url[0] != '\0' ? w->url : NULL;
 }
 
 /* The next member after v->member that is up, and is to get another address.
@@ -69,11 +69,12 @@ find_next(struct probe *v)
 		const struct member_address *a = &now->members[i];
 
 		url = wanted_url(w, a->id);
-		if (a->id <= v->member.id || !url || strcmp(url, a->url) == 0)
+		if (a->id <= v->member.id || url == NULL ||
+		    strcmp(url, a->url) == 0)
 			continue;
 		/* A member that asks for itself is up; or it is another one,
 		 * with the same id, and is refused later. */
-		if (w->incarnation[0]
+		if (w->incarnation[0] != '\0'
 			    ? strcmp(w->incarnation, a->incarnation) != 0
 			    : !id_set_contains(&up, a->id))
 			continue;
@@ -93,15 +94,18 @@ is_from(const struct probe *v, const struct outbound_reply *reply)
 	json_t *status = NULL;
 	struct rk_error err;
 	rk_id id;
-	bool ok = reply->status == 200 &&
-		  !json_read(reply->body, LIMIT_JSON_BYTES, &status, &err) &&
-		  !json_get_u64(status, "id", LIMIT_NUMBER, &id, &err) &&
-		  !json_get_text(status, "cluster", &cluster, &err) &&
-		  !json_get_text(status, "incarnation", &incarnation, &err) &&
-		  id == v->member.id &&
-		  strcmp(cluster, v->node->self.cluster) == 0 &&
-		  (!v->member.incarnation[0] ||
-		   strcmp(incarnation, v->member.incarnation) == 0);
+	bool ok =
+		reply->status == 200 &&
+		json_read(reply->body, LIMIT_JSON_BYTES, &status, &err) ==
+			RK_OK &&
+		json_get_u64(status, "id", LIMIT_NUMBER, &id, &err) == RK_OK &&
+		json_get_text(status, "cluster", &cluster, &err) == RK_OK &&
+		json_get_text(status, "incarnation", &incarnation, &err) ==
+			RK_OK &&
+		id == v->member.id &&
+		strcmp(cluster, v->node->self.cluster) == 0 &&
+		(v->member.incarnation[0] == '\0' ||
+		 strcmp(incarnation, v->member.incarnation) == 0);
 
 	json_decref(status);
 	return ok;
@@ -148,7 +152,7 @@ on_answer(void *user, struct outbound_call *call,
 	error_hint(&v->why, "start it there first, or stop it");
 	/* It may have been stopped a moment ago. A member that asks for itself
 	 * was not. */
-	if (v->change->spec.incarnation[0]) {
+	if (v->change->spec.incarnation[0] != '\0') {
 		refuse(v, PROBLEM_CONFLICT);
 		return;
 	}
@@ -197,7 +201,7 @@ put_ids(struct bytes *out, const char *name, const struct id_set *set)
 
 	bytes_printf(out, "\"%s\":[", name);
 	for (i = 0; i < set->count; i++)
-		bytes_printf(out, "%s%" PRIu64, i ? "," : "", set->ids[i]);
+		bytes_printf(out, "%s%" PRIu64, i != 0 ? "," : "", set->ids[i]);
 	bytes_append_text(out, "],");
 }
 
@@ -232,7 +236,7 @@ change_answer(struct node *n, struct change *c)
 
 	if (changes_retention(c)) {
 		forget_answer(n, c);
-	} else if (c->request) {
+	} else if (c->request != NULL) {
 		bytes_printf(
 			&body,
 			"{\"changed\":%s,\"dry_run\":%s,\"index\":%" PRIu64,
@@ -256,9 +260,9 @@ void
 change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 	      const struct rk_error *err)
 {
-	if (!c->request && c->spec.type == CHANGE_FORGET)
+	if (c->request == NULL && c->spec.type == CHANGE_FORGET)
 		forget_failed(n, err);
-	else if (c->request)
+	else if (c->request != NULL)
 		reply_error(n, c->request, kind, err);
 	else
 		trace_line(n->trace, TRACE_DEBUG, "members: %s", err->text);
@@ -268,7 +272,7 @@ change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 void
 change_forward(struct node *n, struct change *c)
 {
-	if (c->request)
+	if (c->request != NULL)
 		proxy_handle(n, c->request,
 			     changes_retention(c) ? forget_handle
 						  : members_handle);
@@ -320,7 +324,7 @@ parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 	const char *text;
 	size_t i;
 
-	if (!json_object_get(body, "role"))
+	if (json_object_get(body, "role") == NULL)
 		return RK_OK;
 	if (json_get_text(body, "role", &text, err))
 		return err->code;
@@ -339,7 +343,7 @@ parse_kind(const json_t *body, enum member_kind *kind, struct rk_error *err)
 static enum rk_code
 parse_incarnation(const char *text, struct change_spec *w, struct rk_error *err)
 {
-	if (!text)
+	if (text == NULL)
 		return RK_OK;
 	if (!incarnation_is_valid(text))
 		return error_set(err, RK_USAGE,
@@ -361,13 +365,13 @@ parse_add(const json_t *body, struct change_spec *w, struct rk_error *err)
 	    json_get_text(body, "url", &url, err) ||
 	    parse_url(url, w->url, err) || parse_kind(body, &w->kind, err))
 		return err->code;
-	if (!w->id)
+	if (w->id == 0)
 		return error_set(err, RK_USAGE, "id: must be at least 1");
-	if ((json_object_get(body, "incarnation") &&
+	if ((json_object_get(body, "incarnation") != NULL &&
 	     json_get_text(body, "incarnation", &incarnation, err)) ||
-	    (json_object_get(body, "known_index") &&
+	    (json_object_get(body, "known_index") != NULL &&
 	     json_get_u64(body, "known_index", LIMIT_NUMBER, &w->known, err)) ||
-	    (json_object_get(body, "knows") &&
+	    (json_object_get(body, "knows") != NULL &&
 	     json_get_u64(body, "knows", LIMIT_NUMBER, &w->version, err)))
 		return err->code;
 	return parse_incarnation(incarnation, w, err);
@@ -387,7 +391,7 @@ parse_set(const json_t *body, struct change_spec *w, struct rk_error *err)
 	json_object_foreach(members, key, value)
 	{
 		if (!bytes_parse_u64(key, strlen(key), LIMIT_NUMBER, &id) ||
-		    !id)
+		    id == 0)
 			return error_set(err, RK_USAGE,
 					 "members: \"%.20s\": not an id", key);
 		if (json_get_text(members, key, &text, err) ||
@@ -407,7 +411,7 @@ parse_assign(const json_t *body, struct change_spec *w, struct rk_error *err)
 	w->type = CHANGE_ASSIGN;
 	if (parse_kind(body, &w->kind, err))
 		return err->code;
-	if (!json_object_get(body, "url"))
+	if (json_object_get(body, "url") == NULL)
 		return RK_OK;
 	if (json_get_text(body, "url", &url, err))
 		return err->code;
@@ -423,7 +427,7 @@ parse_body(struct inbound_request *r, struct change_spec *w,
 
 	if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
-	if (w->id)
+	if (w->id != 0)
 		rc = parse_assign(body, w, err);
 	else if (inbound_method(r) == INBOUND_PUT)
 		rc = parse_set(body, w, err);
@@ -438,7 +442,7 @@ is_dry_run(const struct inbound_request *r)
 {
 	const char *text = inbound_query(r, "dry_run");
 
-	return text && strcmp(text, "0") != 0;
+	return text != NULL && strcmp(text, "0") != 0;
 }
 
 struct change *
@@ -485,13 +489,14 @@ members_handle(struct node *n, struct inbound_request *r)
 	const char *text = request_parameter(r);
 	rk_id id = 0;
 
-	if (text &&
-	    (!bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &id) || !id))
+	if (text != NULL &&
+	    (!bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &id) ||
+	     id == 0))
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "%.100s: not the id of a member",
 			      inbound_path(r));
 	else if (request_only_reads(r) &&
-		 (!level || strcmp(level, "leader") != 0))
+		 (level == NULL || strcmp(level, "leader") != 0))
 		reply_members(n, r); /* Any member may answer. */
 	else if (!proxy_check_leader(n, r, members_handle))
 		return;
@@ -527,11 +532,11 @@ parse_target(const struct inbound_request *r, rk_id *to, struct rk_error *err)
 	json_t *body;
 
 	*to = 0;
-	if (!inbound_body(r).len)
+	if (inbound_body(r).len == 0)
 		return RK_OK;
 	if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
-	if (json_object_get(body, "to"))
+	if (json_object_get(body, "to") != NULL)
 		rc = json_get_u64(body, "to", LIMIT_NUMBER, to, err);
 	json_decref(body);
 	return rc;
@@ -547,12 +552,12 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	size_t i;
 
 	changes_now(n, &now);
-	if (to && membership_kind(&now, to) == MEMBER_NONE) {
+	if (to != 0 && membership_kind(&now, to) == MEMBER_NONE) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "there is no member %" PRIu64, to);
 		return false;
 	}
-	if (to && membership_kind(&now, to) != MEMBER_VOTER) {
+	if (to != 0 && membership_kind(&now, to) != MEMBER_VOTER) {
 		reply_problem(n, r, PROBLEM_CONFLICT, "promote it first",
 			      "member %" PRIu64 " is a learner and cannot lead",
 			      to);
@@ -561,13 +566,13 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	changes_up(n, &up);
 	for (i = 0; i < up.count; i++)
 		can = can || up.ids[i] == to ||
-		      (!to && up.ids[i] != n->self.id &&
+		      (to == 0 && up.ids[i] != n->self.id &&
 		       membership_kind(&now, up.ids[i]) == MEMBER_VOTER);
 	if (!can)
 		reply_problem(n, r, PROBLEM_CONFLICT,
 			      "see raft-status for the members that are up",
-			      to ? "member %" PRIu64 " is not reachable"
-				 : "no other voter is reachable",
+			      to != 0 ? "member %" PRIu64 " is not reachable"
+				      : "no other voter is reachable",
 			      to);
 	return can;
 }
@@ -589,7 +594,7 @@ handover_decide(struct node *n, struct waiter *h)
 			n->self.id);
 		return true;
 	}
-	if (leader) {
+	if (leader != 0) {
 		handover_reply(n, h->request, leader, false);
 		return true;
 	}
@@ -608,12 +613,12 @@ static void
 handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 {
 	struct event ev = {.type = EVENT_TRANSFER,
-			   .as.transfer_to = to ? to : space_successor(n)};
+			   .as.transfer_to = to != 0 ? to : space_successor(n)};
 	struct waiter *h;
 	int rc;
 
 	rc = node_step(n, &ev, NULL);
-	if (rc) {
+	if (rc != 0) {
 		reply_problem(n, r, PROBLEM_CONFLICT, NULL, "%s",
 			      core_rc_text(rc));
 		return;

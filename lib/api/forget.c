@@ -146,8 +146,8 @@ forget_check_versions(const struct node *n, struct change *c,
 
 	/* A request waits a little for a member that has just been started. */
 	if (rc)
-		c->needs_time =
-			may_come && c->request && n->now_ms < c->until_ms;
+		c->needs_time = may_come && c->request != NULL &&
+				n->now_ms < c->until_ms;
 	return rc;
 }
 
@@ -168,7 +168,7 @@ step_back(struct history *h, rk_index before, rk_index *first,
 		text.len = 0;
 		rc = history_read(h, at - 1, at, 1, &text, &end, err);
 		if (!rc && line_scan(text.data, text.len, true, &line) &&
-		    line.type == RK_ENTRY_DATA && !line.repeat)
+		    line.type == RK_ENTRY_DATA && line.repeat == 0)
 			break;
 		at--;
 	}
@@ -203,15 +203,16 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 			  "members have a machine");
 		return error_hint(err, "try again soon");
 	}
-	if (!feed_may_forget(n, *first, &may_come, err)) {
-		if (n->feed && !c->request) /* The next steps need not wait. */
+	if (feed_may_forget(n, *first, &may_come, err) == RK_OK) {
+		if (n->feed != NULL &&
+		    c->request == NULL) /* The next steps need not wait. */
 			n->self.to_forget = *first + (last - *first) / 2;
 		return RK_OK;
 	}
 	if (may_come && c->dry_run)
 		return RK_OK;
 	c->needs_time = may_come;
-	if (c->request || feed_first_needed(n) <= before)
+	if (c->request != NULL || feed_first_needed(n) <= before)
 		return err->code;
 	*first = feed_first_needed(n);
 	return RK_OK;
@@ -227,7 +228,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 
 	c->needs_time = true;
 	c->spec.kept = c->before.addresses.kept;
-	before = c->spec.kept.index ? c->spec.kept.index : 1;
+	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	rc = find_first(h, &c->forget, &first, err);
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
@@ -237,15 +238,15 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		first = keep_keys_until(n);
 	if (!rc && first > before && limit_to_saved(n, c, before, &first, err))
 		return err->code;
-	if (!rc && first > before && !c->request && !keep_keys_until(n) &&
-	    !keep_keys_is_worth_it(n, first))
+	if (!rc && first > before && c->request == NULL &&
+	    keep_keys_until(n) == 0 && !keep_keys_is_worth_it(n, first))
 		first = before;
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
 		if (!rc && !c->dry_run)
 			rc = keep_keys(n, first, c->request != NULL,
 				       &c->needs_time, err);
-		if (rc && !c->request && keep_keys_until(n))
+		if (rc && c->request == NULL && keep_keys_until(n) != 0)
 			c->until_ms = n->now_ms + OWN_MS; /* It continues. */
 		if (!rc)
 			rc = history_find_beginning(h, first, &c->spec.kept,
@@ -282,7 +283,7 @@ note_all(struct copies *c, const struct bytes *piece, struct rk_error *err)
 					 "%" PRIu64,
 					 c->upto);
 		c->upto = line.index;
-		if (!line.was)
+		if (line.was == 0)
 			continue;
 		c->items = mem_grow(c->items, &c->cap, c->count + 1,
 				    sizeof *c->items);
@@ -350,7 +351,7 @@ parse_erase(const json_t *array, struct erase_spec *w, struct rk_error *err)
 {
 	size_t count = json_array_size(array), i;
 
-	if (!count || count > INDEXES_MOST)
+	if (count == 0 || count > INDEXES_MOST)
 		return error_set(err, RK_USAGE,
 				 "erase: from 1 to %d indexes, not %zu",
 				 INDEXES_MOST, count);
@@ -380,7 +381,7 @@ describe(struct history *h, rk_index index, struct erased_list *list,
 	enum rk_code rc;
 	struct line line;
 
-	if (index < history_first(h) || erased_find(list, index))
+	if (index < history_first(h) || erased_find(list, index) != NULL)
 		return RK_OK;
 	if (index > history_last(h))
 		return error_set(err, RK_ABSENT,
@@ -452,7 +453,7 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 	w->list.len = 0;
 	w->found = 0;
 	w->bytes = 0;
-	if (append_copies(n, &copied))
+	if (append_copies(n, &copied) != 0)
 		rc = error_set(err, RK_REJECTED, "entries are being copied");
 	else
 		rc = copies_find(n, err);
@@ -473,10 +474,10 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 			       erased, LIMIT_ERASED);
 	for (i = 0; i < list.count; i++)
 		w->bytes += list.items[i].len;
-	if (!rc && list.count)
+	if (!rc && list.count != 0)
 		erased_encode(&list, &w->list);
 	erased_close(&list);
-	return rc || !w->found ? rc : forget_check_versions(n, c, err);
+	return rc || w->found == 0 ? rc : forget_check_versions(n, c, err);
 }
 
 /* ---- requests ---- */
@@ -508,7 +509,7 @@ parse_field(const json_t *body, const char *name, struct forget_spec *w,
 	}
 	if (json_get_u64(body, name, LIMIT_NUMBER, &w->limit, err))
 		return err->code;
-	if (!w->limit)
+	if (w->limit == 0)
 		return error_set(err, RK_USAGE, "%s: must be at least 1", name);
 	if (strcmp(name, "keep_ms") == 0)
 		w->limit = time_before(w->limit);
@@ -532,12 +533,12 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 	if (json_read(text, LIMIT_ADMIN_BODY_BYTES, &body, err))
 		return error_wrap(err, "body");
 	for (i = 0; i < LEN(fields); i++) {
-		if (!json_object_get(body, fields[i]))
+		if (json_object_get(body, fields[i]) == NULL)
 			continue;
 		found = fields[i];
 		count++;
 	}
-	if (json_object_get(body, "erase") && !count) {
+	if (json_object_get(body, "erase") != NULL && count == 0) {
 		c->spec.type = CHANGE_ERASE;
 		rc = parse_erase(json_object_get(body, "erase"), &c->erase,
 				 err);
@@ -573,8 +574,8 @@ forget_answer(struct node *n, struct change *c)
 {
 	const struct beginning *was = &c->before.addresses.kept;
 	const struct beginning *is = &c->after.addresses.kept;
-	rk_index first = is->index ? is->index : 1;
-	uint64_t entries = first - (was->index ? was->index : 1);
+	rk_index first = is->index != 0 ? is->index : 1;
+	uint64_t entries = first - (was->index != 0 ? was->index : 1);
 	uint64_t bytes = is->offset - was->offset;
 	struct bytes body = {0};
 
@@ -582,7 +583,7 @@ forget_answer(struct node *n, struct change *c)
 		entries = c->erase.found;
 		bytes = c->erase.bytes;
 	}
-	if (!c->request) {
+	if (c->request == NULL) {
 		n->forgetting.is_told = false;
 		if (c->is_changed)
 			keep_keys_warn(n, first);
@@ -609,10 +610,10 @@ forget_by_setting(struct node *n)
 	uint64_t pause_ms = SIZE_PAUSE_MS;
 	struct change *c;
 
-	if ((!s->keep_bytes && !s->keep_ms) ||
+	if ((s->keep_bytes == 0 && s->keep_ms == 0) ||
 	    n->now_ms < n->forgetting.next_ms)
 		return;
-	if (s->keep_ms) {
+	if (s->keep_ms != 0) {
 		w.by = FORGET_BEFORE_MS;
 		w.limit = time_before(s->keep_ms);
 		pause_ms = s->keep_ms / AGE_PART;
@@ -634,8 +635,9 @@ forget_by_setting(struct node *n)
 uint64_t
 forget_deadline_ms(const struct node *n)
 {
-	return n->settings.keep_ms && node_is_leader(n) ? n->forgetting.next_ms
-							: 0;
+	return n->settings.keep_ms != 0 && node_is_leader(n)
+		       ? n->forgetting.next_ms
+		       : 0;
 }
 
 void
@@ -664,14 +666,14 @@ find_beginning(struct node *n, const struct beginning *announced,
 	if (n->now_ms < n->forgetting.mend_ms)
 		return false;
 	rc = history_confirm_beginning(h, announced, kept, &err);
-	if (rc == RK_CORRUPT && scrub_trouble(n)) {
+	if (rc == RK_CORRUPT && scrub_trouble(n) != NULL) {
 		/* The other members have forgotten the entries that could
 		 * repair the lines before it. The lines after it then show
 		 * whether `announced` is right. */
 		*kept = *announced;
 		history_note_damage(h, announced->offset);
 	} else if (rc) {
-		if (!n->forgetting.mend_ms)
+		if (n->forgetting.mend_ms == 0)
 			trace_line(n->trace, TRACE_WARNING,
 				   "the entries before %" PRIu64
 				   " are not forgotten yet: %s",

@@ -72,7 +72,7 @@ accept_request(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	json_t *body = NULL;
 
-	if (!n->settings.tls[0] ||
+	if (n->settings.tls[0] == '\0' ||
 	    read_file(n, TLS_AUTHORITY_KEY, PEM_BYTES, &key, &err))
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "ask the member that has it, or use raft-cert "
@@ -109,7 +109,7 @@ own_pin(const struct node *n, struct bytes *pin)
 {
 	struct bytes cert = {0};
 	struct rk_error ignored;
-	bool ok = !read_file(n, TLS_CERT, PEM_BYTES, &cert, &ignored) &&
+	bool ok = read_file(n, TLS_CERT, PEM_BYTES, &cert, &ignored) == RK_OK &&
 		  cert_pin((struct slice){cert.data, cert.len}, pin);
 
 	bytes_close(&cert);
@@ -127,7 +127,7 @@ invite_handle(struct node *n, struct inbound_request *r)
 	const char *address;
 	json_t *body;
 
-	if (!inbound_member(r)) {
+	if (inbound_member(r) == 0) {
 		/* Anybody who can create members gains their rights. */
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "use the certificate of a member, such as "
@@ -135,12 +135,12 @@ invite_handle(struct node *n, struct inbound_request *r)
 			      "only members invite others");
 		return;
 	}
-	if (!(body = accept_request(n, r)))
+	if ((body = accept_request(n, r)) == NULL)
 		return;
 	if (json_get_u64(body, "id", LIMIT_NUMBER, &i.id, &err) ||
 	    json_get_text(body, "address", &address, &err)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	} else if (!i.id || !url_complete(address, strlen(address), url) ||
+	} else if (i.id == 0 || !url_complete(address, strlen(address), url) ||
 		   !url_is_valid(url)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "not an id and HOST:PORT");
@@ -241,7 +241,7 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	json_t *body;
 
-	if (!(body = accept_request(n, r)))
+	if ((body = accept_request(n, r)) == NULL)
 		return;
 	if (json_get_text(body, "secret", &secret, &err) ||
 	    json_get_text(body, "request", &request, &err)) {
@@ -269,17 +269,17 @@ invite_renew_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	json_t *body;
 
-	if (!spec.who.member) {
+	if (spec.who.member == 0) {
 		/* The request was in clear text; the member then uses TLS. */
 		reply_problem(n, r,
-			      n->trust ? PROBLEM_TLS_REQUIRED
-				       : PROBLEM_FORBIDDEN,
+			      n->trust != NULL ? PROBLEM_TLS_REQUIRED
+					       : PROBLEM_FORBIDDEN,
 			      NULL,
 			      "only a member with a certificate gets a new "
 			      "one here");
 		return;
 	}
-	if (!(body = accept_request(n, r)))
+	if ((body = accept_request(n, r)) == NULL)
 		return;
 	if (json_get_text(body, "request", &request, &err) ||
 	    json_get_text(body, "cert", &old, &err)) {

@@ -45,9 +45,9 @@ keep_keys_is_worth_it(const struct node *n, rk_index first)
 
 	if (n->addresses.version < VERSION_KEYS)
 		return true;
-	for (i = 0; keys && i < keys_rows(keys); i++)
+	for (i = 0; keys != NULL && i < keys_rows(keys); i++)
 		live += keys_row(keys, i, &key, &entry) && entry.at < first;
-	return keys && live <= (first - from) / 2;
+	return keys != NULL && live <= (first - from) / 2;
 }
 
 /* Append a copy of an entry whose key has no write in flight. */
@@ -154,13 +154,13 @@ keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 		return RK_OK;
 	if (k->first != first)
 		*k = (struct keeping){.first = first};
-	if (keys && append_is_up_to_date(n) &&
+	if (keys != NULL && append_is_up_to_date(n) &&
 	    copy_some(n, keys, is_requested, may_come, err)) {
 		if (!*may_come)
 			*k = (struct keeping){.first = 0};
 		return err->code;
 	}
-	if (keys && k->row == keys_rows(keys)) {
+	if (keys != NULL && k->row == keys_rows(keys)) {
 		if (!k->is_found) {
 			*k = (struct keeping){.first = 0};
 			return RK_OK;
@@ -180,7 +180,7 @@ keep_keys_tick(struct node *n)
 {
 	struct snapshot_meta applied;
 
-	if (!n->table.lacks_before || n->apply.is_paused)
+	if (n->table.lacks_before == 0 || n->apply.is_paused)
 		return;
 	core_snapshot_meta(n->core, &applied);
 	if (members_at(n, applied.configuration.index)->kept.index >=
@@ -202,7 +202,7 @@ keep_keys_warn(struct node *n, rk_index first)
 	const uint8_t *text;
 	struct line line;
 
-	if (keys)
+	if (keys != NULL)
 		keys_select(keys, &groups, &list);
 	while (key_list_pop(&list, &entry)) {
 		if (line_cursor_read(&cursor, n, entry.at, false, &line, &text,

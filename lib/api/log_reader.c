@@ -89,7 +89,8 @@ query_u64(struct node *n, struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_query(r, name);
 
-	if (!text || bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, value))
+	if (text == NULL ||
+	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, value))
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 		      "%s=%.40s: not a number of at most 2^53 - 1", name, text);
@@ -103,7 +104,7 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 {
 	const char *text = inbound_query(r, name);
 
-	if (!text || line_parse_time(text, strlen(text), time_ms))
+	if (text == NULL || line_parse_time(text, strlen(text), time_ms))
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 		      "%s=%.40s: not a time like 2026-11-23T07:12:13.794Z",
@@ -118,7 +119,7 @@ parse_from(struct node *n, struct inbound_request *r, struct log_reader *reader)
 {
 	const char *text = inbound_query(r, "from");
 
-	if (!text || text[0] != '-') {
+	if (text == NULL || text[0] != '-') {
 		if (!query_u64(n, r, "from", &reader->next))
 			return false;
 		reader->has_begun = reader->next > 0;
@@ -140,7 +141,7 @@ find_begin(struct log_reader *reader)
 	rk_index last = machine_applied(reader->node->machine);
 
 	reader->next = first;
-	if (reader->back && reader->back <= last &&
+	if (reader->back != 0 && reader->back <= last &&
 	    last + 1 - reader->back > first)
 		reader->next = last + 1 - reader->back;
 	reader->has_begun = true;
@@ -173,7 +174,7 @@ parse_types(struct node *n, struct inbound_request *r, unsigned *types)
 	size_t len;
 
 	*types = 0;
-	while (p && *p) {
+	while (p != NULL && *p != '\0') {
 		len = strcspn(p, ",");
 		if (!type_bit(p, len, types)) {
 			reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
@@ -185,9 +186,9 @@ parse_types(struct node *n, struct inbound_request *r, unsigned *types)
 		p += len;
 		p += *p == ',';
 	}
-	if (!*types)
+	if (*types == 0)
 		*types = 1U << RK_ENTRY_DATA;
-	if (inbound_query(r, "gone"))
+	if (inbound_query(r, "gone") != NULL)
 		*types |= 1U << RK_ENTRY_GONE;
 	return true;
 }
@@ -199,14 +200,14 @@ parse_pattern(struct node *n, struct inbound_request *r,
 	      struct log_reader *reader)
 {
 	const char *prefix = inbound_query(r, "prefix");
-	const char *text = prefix ? prefix : inbound_query(r, "key");
+	const char *text = prefix != NULL ? prefix : inbound_query(r, "key");
 	struct bytes pattern = {0};
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (!text)
+	if (text == NULL)
 		return true;
-	bytes_printf(&pattern, "%s%s%c", text, prefix ? "*" : "", '\0');
+	bytes_printf(&pattern, "%s%s%c", text, prefix != NULL ? "*" : "", '\0');
 	rc = key_pattern_read(&reader->pattern, (char *)pattern.data, &err);
 	bytes_close(&pattern);
 	if (rc)
@@ -233,11 +234,12 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 	    !parse_pattern(n, r, reader))
 		return false;
 	/* A client that asks for deletions supports keys. */
-	reader->keys = reader->has_pattern || inbound_query(r, "keys") ||
-		       reader->types & 1U << RK_ENTRY_DELETE;
-	if (reader->keys && inbound_query(r, "all"))
+	reader->keys = reader->has_pattern ||
+		       inbound_query(r, "keys") != NULL ||
+		       (reader->types & 1U << RK_ENTRY_DELETE) != 0;
+	if (reader->keys && inbound_query(r, "all") != NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
-	if (inbound_query(r, "all")) {
+	if (inbound_query(r, "all") != NULL) {
 		reader->types |= ALL_TYPES;
 		reader->repeats = true;
 	}
@@ -260,11 +262,11 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 		.has_pattern = true,
 		.pattern = {.is_prefix = true},
 		.wants_table = true,
-		.is_only_table = !inbound_query(r, "follow"),
+		.is_only_table = inbound_query(r, "follow") == NULL,
 	};
 	if (!parse_types(n, r, &reader->types) || !parse_pattern(n, r, reader))
 		return false;
-	if (!inbound_query(r, "type"))
+	if (inbound_query(r, "type") == NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
 	return true;
 }
@@ -294,15 +296,15 @@ log_reader_close(struct log_reader *reader)
 bool
 log_reader_is_over(const struct log_reader *reader)
 {
-	if (reader->wants_table || reader->list.count)
+	if (reader->wants_table || reader->list.count != 0)
 		return false;
-	return !reader->remaining || reader->next > reader->to;
+	return reader->remaining == 0 || reader->next > reader->to;
 }
 
 bool
 log_reader_is_done(const struct log_reader *reader)
 {
-	if (reader->wants_table || reader->list.count)
+	if (reader->wants_table || reader->list.count != 0)
 		return false;
 	return log_reader_is_over(reader) ||
 	       reader->next > machine_applied(reader->node->machine);
@@ -313,7 +315,7 @@ log_reader_is_behind(const struct log_reader *reader)
 {
 	const struct history *h = machine_history(reader->node->machine);
 
-	return !reader->wants_table && !reader->list.count &&
+	return !reader->wants_table && reader->list.count == 0 &&
 	       reader->has_begun && reader->next < history_first(h) &&
 	       !log_reader_is_over(reader);
 }
@@ -369,9 +371,9 @@ put_line(const struct log_reader *reader, const uint8_t *text,
 	struct slice part;
 	const uint8_t *end;
 
-	if (is_row && line->was) {
+	if (is_row && line->was != 0) {
 		put_original(text, line, out);
-	} else if (line->key.len && !reader->keys) {
+	} else if (line->key.len != 0 && !reader->keys) {
 		/* Older programs do not know keys, and would stop there. */
 		part = find_key_part(line);
 		end = part.data + part.len;
@@ -387,7 +389,7 @@ has_wanted_key(const struct log_reader *reader, const struct line *line)
 {
 	char key[LIMIT_KEY_BYTES + 1];
 
-	return line->key.len &&
+	return line->key.len != 0 &&
 	       key_pattern_has(&reader->pattern, key, line_key(line, key));
 }
 
@@ -396,9 +398,9 @@ static void
 emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
      bool is_row, struct bytes *out)
 {
-	if (!(reader->types & 1U << line->type))
+	if ((reader->types & 1U << line->type) == 0)
 		return;
-	if (line->repeat && !reader->repeats && !is_row)
+	if (line->repeat != 0 && !reader->repeats && !is_row)
 		return;
 	if (line->time_ms < reader->times.first_ms ||
 	    line->time_ms > reader->times.last_ms)
@@ -431,7 +433,8 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 	if (history_read(history, reader->next, stop, PIECE_BYTES, piece, &end,
 			 err))
 		return err->code;
-	for (at = 0; at < piece->len && reader->remaining; at += line.len) {
+	for (at = 0; at < piece->len && reader->remaining != 0;
+	     at += line.len) {
 		if (!line_scan(piece->data + at, piece->len - at, true, &line))
 			return error_set(
 				err, RK_CORRUPT,
@@ -469,7 +472,8 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	struct line line;
 	size_t rows;
 
-	for (rows = 0; rows < PASS_ROWS && out->len < max_bytes && list->count;
+	for (rows = 0;
+	     rows < PASS_ROWS && out->len < max_bytes && list->count != 0;
 	     rows++) {
 		if (line_cursor_read(&reader->cursor, reader->node,
 				     list->entries[0].at, is_near(list), &line,
@@ -493,9 +497,9 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 
 	if (!reader->has_begun)
 		find_begin(reader);
-	if (reader->list.count)
+	if (reader->list.count != 0)
 		rc = read_rows(reader, max_bytes, out, &err);
-	while (!rc && !reader->list.count && !log_reader_is_done(reader) &&
+	while (!rc && reader->list.count == 0 && !log_reader_is_done(reader) &&
 	       out->len < max_bytes && scanned < PASS_BYTES) {
 		reader->next = history_find_times(machine_history(n->machine),
 						  reader->next, reader->times);
@@ -514,5 +518,5 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 	if (rc && rc != RK_CORRUPT)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);
 	bytes_close(&piece);
-	return rc == RK_OK;
+	return !rc;
 }

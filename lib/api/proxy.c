@@ -109,11 +109,11 @@ fits_bundle(const struct node *n, const struct inbound_request *r)
 	struct slice body = inbound_body(r);
 
 	/* The reply of a user's machine must be relayed unchanged. */
-	return !n->feed && inbound_method(r) == INBOUND_POST &&
+	return n->feed == NULL && inbound_method(r) == INBOUND_POST &&
 	       strcmp(inbound_url(r), "/v1/log") == 0 &&
 	       body.len <= ENTRY_BYTES &&
-	       (!body.len || !memchr(body.data, '\0', body.len)) &&
-	       !inbound_header(r, "Idempotency-Key") &&
+	       (body.len == 0 || memchr(body.data, '\0', body.len) == NULL) &&
+	       inbound_header(r, "Idempotency-Key") == NULL &&
 	       !field_is_json_lines(inbound_header(r, "Content-Type"));
 }
 
@@ -122,7 +122,8 @@ bundle_is_unwanted(const struct node *n, const struct inbound_request *r)
 {
 	const char *forwarded = inbound_header(r, "Raft-Forwarded");
 
-	return n->feed && forwarded && strcmp(forwarded, "2") == 0;
+	return n->feed != NULL && forwarded != NULL &&
+	       strcmp(forwarded, "2") == 0;
 }
 
 /* Read the leader's answer to `count` entries: where they are. */
@@ -135,9 +136,9 @@ bundle_read(struct slice answer, size_t count, rk_index *first, rk_term *term,
 
 	if (json_read(answer, ANSWER_BYTES, &root, err))
 		return err->code;
-	if (!json_get_u64(root, "index", LIMIT_NUMBER, first, err) &&
-	    !json_get_u64(root, "term", LIMIT_NUMBER, term, err) &&
-	    !json_get_u64(root, "count", LIMIT_NUMBER, &had, err) &&
+	if (json_get_u64(root, "index", LIMIT_NUMBER, first, err) == RK_OK &&
+	    json_get_u64(root, "term", LIMIT_NUMBER, term, err) == RK_OK &&
+	    json_get_u64(root, "count", LIMIT_NUMBER, &had, err) == RK_OK &&
 	    had != count)
 		error_set(err, RK_FAILED, "it is about other entries");
 	json_decref(root);
@@ -205,8 +206,10 @@ lacks_keys(const struct inbound_request *r, const struct outbound_reply *reply)
 	if ((reply->status != 404 && reply->status != 413) ||
 	    strncmp(inbound_path(r), "/v1/keys", strlen("/v1/keys")) != 0)
 		return false;
-	return memmem(body.data, body.len, messages[0], strlen(messages[0])) ||
-	       memmem(body.data, body.len, messages[1], strlen(messages[1]));
+	return memmem(body.data, body.len, messages[0], strlen(messages[0])) !=
+		       NULL ||
+	       memmem(body.data, body.len, messages[1], strlen(messages[1])) !=
+		       NULL;
 }
 
 static void
@@ -223,7 +226,7 @@ relay(struct node *n, struct inbound_request *r, struct outbound_call *call,
 	for (i = 0; i < LEN(kept); i++) {
 		const char *value = outbound_reply_header(call, kept[i]);
 
-		if (value)
+		if (value != NULL)
 			inbound_add_header(r, kept[i], value);
 	}
 	bytes_append(&body, reply->body.data, reply->body.len);
@@ -357,7 +360,8 @@ put_wait(const struct node *n, const struct forward *f, char text[40])
 
 	for (i = 0; i < f->count; i++) {
 		if (f->parked[i].until_ms < until_ms &&
-		    inbound_header(f->parked[i].request, "Raft-Wait-Ms"))
+		    inbound_header(f->parked[i].request, "Raft-Wait-Ms") !=
+			    NULL)
 			until_ms = f->parked[i].until_ms;
 	}
 	snprintf(text, 40, "Raft-Wait-Ms: %" PRIu64,
@@ -440,9 +444,10 @@ send_one(struct node *n, struct forward *f)
 		const char *value = inbound_header(r, kept[i]);
 
 		/* libcurl sends a header without a value only as `Name;`. */
-		if (value)
+		if (value != NULL)
 			bytes_printf(&text, "%s%s%s%c", kept[i],
-				     value[0] ? ": " : ";", value, '\0');
+				     value[0] != '\0' ? ": " : ";", value,
+				     '\0');
 	}
 	for (i = 0; i < text.len; i += strlen(headers[count++]) + 1)
 		headers[count] = (const char *)text.data + i;
@@ -476,9 +481,9 @@ forward_flush(struct node *n)
 	struct forward *f = n->proxies->ready;
 
 	n->proxies->ready = NULL;
-	if (f && f->count > 1)
+	if (f != NULL && f->count > 1)
 		send_bundle(n, f);
-	else if (f)
+	else if (f != NULL)
 		send_one(n, f);
 }
 
@@ -491,10 +496,10 @@ forward_add(struct node *n, const struct parked *parked)
 	struct forward *f = p->ready;
 
 	if (!parked->can_bundle ||
-	    (f && (f->count == BUNDLE_ENTRIES ||
-		   f->bytes + parked->bytes > BUNDLE_BYTES)))
+	    (f != NULL && (f->count == BUNDLE_ENTRIES ||
+			   f->bytes + parked->bytes > BUNDLE_BYTES)))
 		forward_flush(n);
-	if (!p->ready) {
+	if (p->ready == NULL) {
 		p->ready = mem_alloc(1, sizeof *p->ready);
 		p->ready->node = n;
 	}
@@ -517,7 +522,7 @@ grace_ms(const struct node *n, const struct forward *f)
 {
 	if (request_only_reads(f->parked[0].request))
 		return 0;
-	return inbound_header(f->parked[0].request, "Idempotency-Key")
+	return inbound_header(f->parked[0].request, "Idempotency-Key") != NULL
 		       ? 2 * n->settings.core.heartbeat_interval_ms
 		       : n->settings.core.election_timeout_max_ms / 3;
 }
@@ -528,13 +533,13 @@ expire_forwards(struct node *n)
 {
 	struct forward *f = n->proxies->forwards, *next;
 
-	for (; f; f = next) {
+	for (; f != NULL; f = next) {
 		next = f->next;
-		if (!f->until_ms && core_leader(n->core) &&
+		if (f->until_ms == 0 && core_leader(n->core) != 0 &&
 		    (f->leader != core_leader(n->core) ||
 		     f->term != core_term(n->core)))
 			f->until_ms = n->now_ms + grace_ms(n, f);
-		if (f->until_ms && n->now_ms >= f->until_ms)
+		if (f->until_ms != 0 && n->now_ms >= f->until_ms)
 			outbound_cancel(f->call);
 	}
 }
@@ -588,7 +593,7 @@ proxy_refuse_outside(struct node *n, struct inbound_request *r)
 
 		if (a->id != n->self.id)
 			bytes_printf(&hint, ", %s%s",
-				     n->trust ? "https" : "http",
+				     n->trust != NULL ? "https" : "http",
 				     a->url + strlen("http"));
 	}
 	bytes_append_char(&hint, '\0');
@@ -634,7 +639,7 @@ proxy_wait_limit_ms(const struct inbound_request *r)
 	const char *text = inbound_header(r, "Raft-Wait-Ms");
 	uint64_t ms;
 
-	if (text && bytes_parse_u64(text, strlen(text), PARKED_MS, &ms))
+	if (text != NULL && bytes_parse_u64(text, strlen(text), PARKED_MS, &ms))
 		return ms;
 	return PARKED_MS;
 }
@@ -658,7 +663,7 @@ proxy_handle(struct node *n, struct inbound_request *r,
 	 * pass. */
 	if (node_is_leader(n))
 		parked.retry_ms = n->now_ms + PROXY_RETRY_MS;
-	if (inbound_header(r, "Raft-Forwarded")) {
+	if (inbound_header(r, "Raft-Forwarded") != NULL) {
 		reply_problem(n, r, PROBLEM_HOPS, NULL,
 			      "forwarded here, but this is not the leader");
 		return;
@@ -710,7 +715,8 @@ static bool
 is_expired(const struct node *n, const struct parked *parked)
 {
 	return n->now_ms >= parked->until_ms &&
-	       (parked->retry_ms || !members_leader_url(n) || !can_forward(n));
+	       (parked->retry_ms != 0 || members_leader_url(n) == NULL ||
+		!can_forward(n));
 }
 
 /* Do the next step for a parked request. True if it is no longer parked. */
@@ -727,7 +733,7 @@ advance(struct node *n, const struct parked *parked)
 		return true;
 	}
 	if (is_expired(n, parked) || n->ending.is_stopping) {
-		if (url && !can_forward(n) && !n->ending.is_stopping)
+		if (url != NULL && !can_forward(n) && !n->ending.is_stopping)
 			refuse_busy(n, unpark(n, parked));
 		else
 			refuse(n, unpark(n, parked));
@@ -739,7 +745,7 @@ advance(struct node *n, const struct parked *parked)
 		proxy_refuse_outside(n, unpark(n, parked));
 	else if (node_is_leader(n))
 		parked->local(n, unpark(n, parked));
-	else if (url && can_forward(n))
+	else if (url != NULL && can_forward(n))
 		forward_add(n, parked);
 	else
 		return false;
@@ -757,7 +763,7 @@ proxy_tick(struct node *n)
 	expire_forwards(n);
 	count = p->count;
 	parked = p->parked;
-	if (!count)
+	if (count == 0)
 		return;
 	/* Requests that are parked again in this loop are added to a new
 	 * list. */
@@ -777,9 +783,10 @@ uint64_t
 proxy_deadline_ms(const struct node *n)
 {
 	const struct proxies *p = n->proxies;
-	bool can_send = p->count && (proxy_is_outside(n) ||
-				     (members_leader_url(n) &&
-				      (can_forward(n) || node_is_leader(n))));
+	bool can_send =
+		p->count != 0 && (proxy_is_outside(n) ||
+				  (members_leader_url(n) != NULL &&
+				   (can_forward(n) || node_is_leader(n))));
 	const struct forward *f;
 	uint64_t deadline = 0;
 	size_t i;
@@ -790,10 +797,10 @@ proxy_deadline_ms(const struct node *n)
 		uint64_t send_ms = ready_ms(n, parked);
 
 		if (can_send && send_ms < at)
-			at = send_ms ? send_ms : n->now_ms;
+			at = send_ms != 0 ? send_ms : n->now_ms;
 		deadline = deadline_min(deadline, at);
 	}
-	for (f = p->forwards; f; f = f->next)
+	for (f = p->forwards; f != NULL; f = f->next)
 		deadline = deadline_min(deadline, f->until_ms);
 	return deadline;
 }

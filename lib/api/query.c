@@ -79,7 +79,8 @@ queries_open(struct node *n, const struct rk_machine *machine, int event_fd)
 {
 	struct queries *qs = n->queries = mem_alloc(1, sizeof *qs);
 
-	qs->machine = machine && machine->query ? machine : NULL;
+	qs->machine =
+		machine != NULL && machine->query != NULL ? machine : NULL;
 	qs->event_fd = event_fd;
 	atomic_init(&qs->is_stopped, false);
 }
@@ -117,7 +118,8 @@ run_query(struct job *job)
 
 	if (atomic_load(&q->queries->is_stopped))
 		return;
-	q->rc = m->query(m->user, q->text.data ? q->text.data : (uint8_t *)"",
+	q->rc = m->query(m->user,
+			 q->text.data != NULL ? q->text.data : (uint8_t *)"",
 			 q->text.len, q->reply, &q->err);
 }
 
@@ -170,7 +172,7 @@ find_mark(struct node *n, struct query *q)
 	}
 	if (q->level == LEVEL_LEADER && node_is_leader(n))
 		q->mark = mark_applied(n);
-	else if (!q->round)
+	else if (q->round == 0)
 		q->round = read_index_want(n, q->held.until_ms);
 	else if (read_index_is_done(n, q->round, &q->mark.index))
 		q->level = LEVEL_LINEARIZABLE;
@@ -196,9 +198,9 @@ find_thread(const struct queries *qs)
 	size_t idle = THREADS, slots = 0, i;
 
 	for (i = 0; i < THREADS; i++) {
-		if (!qs->asked[i])
+		if (qs->asked[i] == NULL)
 			idle = idle < i ? idle : i;
-		else if (qs->asked[i]->held.request)
+		else if (qs->asked[i]->held.request != NULL)
 			slots++;
 	}
 	return slots < SLOTS ? idle : THREADS;
@@ -211,7 +213,7 @@ ask(struct node *n, struct query *q, size_t thread)
 	struct queries *qs = n->queries;
 	struct rk_error err;
 
-	if (!qs->threads[thread] &&
+	if (qs->threads[thread] == NULL &&
 	    janitor_open(qs->event_fd, &qs->threads[thread], &err)) {
 		reply_problem(n, q->held.request, PROBLEM_BUSY, NULL, "%s",
 			      err.text);
@@ -236,7 +238,7 @@ give_up(struct node *n, struct query *q)
 		reply_problem(n, q->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "the machine is still starting");
-	else if (!q->mark.index)
+	else if (q->mark.index == 0)
 		reply_problem(n, q->held.request, PROBLEM_NO_LEADER, hint,
 			      "no leader has confirmed the question");
 	else
@@ -252,14 +254,14 @@ try_to_ask(struct node *n, struct query *q)
 	const char *why = feed_error(n);
 	size_t thread;
 
-	if (why) {
+	if (why != NULL) {
 		reply_problem(n, q->held.request, PROBLEM_INTERNAL,
 			      "ask another member", "%s", why);
 		return true;
 	}
-	if (!q->mark.index && !find_mark(n, q))
+	if (q->mark.index == 0 && !find_mark(n, q))
 		return true;
-	if (q->mark.index && feed_has_applied(n, q->mark.index)) {
+	if (q->mark.index != 0 && feed_has_applied(n, q->mark.index)) {
 		thread = find_thread(n->queries);
 		return thread < THREADS && !ask(n, q, thread);
 	}
@@ -304,7 +306,7 @@ answer(struct node *n, struct query *q)
 static void
 check_client(struct node *n, struct query *q)
 {
-	if (!q->held.request || !waiter_has_left(n, &q->held))
+	if (q->held.request == NULL || !waiter_has_left(n, &q->held))
 		return;
 	reply_problem(n, q->held.request, PROBLEM_BAD_REQUEST, NULL,
 		      "the client did not wait");
@@ -320,13 +322,13 @@ advance(struct node *n, struct waiter *held)
 		return false; /* inbound_close() answers it. */
 	if (q->stage == STAGE_WAITING) {
 		check_client(n, q);
-		return !held->request || try_to_ask(n, q);
+		return held->request == NULL || try_to_ask(n, q);
 	}
 	/* A restarted machine may answer before it has applied all entries
 	 * again. */
 	if (!feed_has_applied(n, q->mark.index))
 		q->is_invalid = true;
-	if (held->request && q->stage == STAGE_ANSWERED)
+	if (held->request != NULL && q->stage == STAGE_ANSWERED)
 		answer(n, q);
 	return q->stage == STAGE_ANSWERED;
 }
@@ -336,7 +338,7 @@ deadline_ms(const struct node *n, const struct waiter *held)
 {
 	const struct query *q = (const struct query *)held;
 
-	if (!held->request)
+	if (held->request == NULL)
 		return 0;
 	return q->stage == STAGE_WAITING && held->until_ms > n->now_ms
 		       ? deadline_min(held->check_ms, held->until_ms)
@@ -362,13 +364,13 @@ query_tick(struct node *n)
 	struct queries *qs = n->queries;
 	size_t i;
 
-	if (!qs->machine)
+	if (qs->machine == NULL)
 		return;
 	for (i = 0; i < THREADS; i++) {
-		if (qs->asked[i])
+		if (qs->asked[i] != NULL)
 			janitor_poll(qs->threads[i]);
 		/* Still running. If its client has left, its slot is free. */
-		if (qs->asked[i])
+		if (qs->asked[i] != NULL)
 			check_client(n, qs->asked[i]);
 	}
 	note_done(n);
@@ -383,17 +385,17 @@ parse_text(struct node *n, struct inbound_request *r, struct bytes *text)
 {
 	const char *q = inbound_query(r, "q");
 
-	if (inbound_method(r) == INBOUND_POST && !q) {
+	if (inbound_method(r) == INBOUND_POST && q == NULL) {
 		inbound_take_body(r, text);
 		return true;
 	}
-	if (inbound_method(r) != INBOUND_POST && q) {
+	if (inbound_method(r) != INBOUND_POST && q != NULL) {
 		bytes_append_text(text, q);
 		return true;
 	}
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-		      q ? "the question is the body, not q="
-			: "no question: GET /v1/query?q=TEXT");
+		      q != NULL ? "the question is the body, not q="
+				: "no question: GET /v1/query?q=TEXT");
 	return false;
 }
 
@@ -405,11 +407,12 @@ query_handle(struct node *n, struct inbound_request *r)
 	struct query *q;
 	enum level level;
 
-	if (!qs->machine) {
+	if (qs->machine == NULL) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "start it with a program that answers: raft-node "
 			      "serve ... --query=COMMAND -- PROGRAM",
-			      n->feed ? "this member's machine takes no "
+			      n->feed != NULL
+				      ? "this member's machine takes no "
 					"questions"
 				      : "this member has no machine to ask");
 		return;

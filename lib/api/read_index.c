@@ -129,7 +129,8 @@ on_reply(void *user, struct outbound_call *call,
 	text = reply->outcome == OUTBOUND_OK && reply->status == 200
 		       ? outbound_reply_header(call, "Raft-Commit")
 		       : NULL;
-	if (text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &index))
+	if (text != NULL &&
+	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &index))
 		succeed(n->confirms, index);
 	else
 		fail(n);
@@ -160,7 +161,7 @@ begin(struct node *n)
 	struct event ev = {.type = EVENT_READ};
 	const char *url = members_leader_url(n);
 
-	if (!url)
+	if (url == NULL)
 		return;
 	c->is_running = true;
 	c->began_ms = clock_boot_ms();
@@ -179,7 +180,7 @@ drop(struct node *n)
 {
 	struct confirms *c = n->confirms;
 
-	if (c->call)
+	if (c->call != NULL)
 		outbound_cancel(c->call);
 	c->is_running = false;
 	c->retry_ms = 0;
@@ -197,7 +198,7 @@ note_applied(struct node *n)
 {
 	struct confirms *c = n->confirms;
 
-	while (c->bounds[0].began_ms &&
+	while (c->bounds[0].began_ms != 0 &&
 	       c->bounds[0].index <= machine_applied(n->machine)) {
 		c->fresh_ms = c->bounds[0].began_ms;
 		c->bounds[0] = c->bounds[1];
@@ -221,7 +222,7 @@ read_index_age_ms(struct node *n)
 	if (is_alone_and_current(n))
 		return 0;
 	note_applied(n);
-	return c->fresh_ms ? clock_boot_ms() - c->fresh_ms : LIMIT_NUMBER;
+	return c->fresh_ms != 0 ? clock_boot_ms() - c->fresh_ms : LIMIT_NUMBER;
 }
 
 static void
@@ -256,7 +257,7 @@ read_index_deadline_ms(const struct node *n)
 	const struct confirms *c = n->confirms;
 
 	if (c->is_running || c->wanted <= c->confirmed ||
-	    n->now_ms >= c->until_ms || !members_leader_url(n))
+	    n->now_ms >= c->until_ms || members_leader_url(n) == NULL)
 		return 0; /* It waits for an event. */
 	return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
 }
@@ -276,7 +277,7 @@ level_parse(struct node *n, struct inbound_request *r, enum level *level)
 
 	*level = LEVEL_LINEARIZABLE;
 	while (*level < LEN(level_name)) {
-		if (!text || strcmp(text, level_name[*level]) == 0)
+		if (text == NULL || strcmp(text, level_name[*level]) == 0)
 			return true;
 		++*level;
 	}

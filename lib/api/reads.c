@@ -174,7 +174,7 @@ follower_next(void *user, struct bytes *out)
 
 	if (f->ends)
 		return follower_end(f, out);
-	if (f->ready.len) {
+	if (f->ready.len != 0) {
 		bytes_append(out, f->ready.data, f->ready.len);
 		bytes_close(&f->ready);
 		return true;
@@ -187,15 +187,15 @@ follower_next(void *user, struct bytes *out)
 		return false;
 	}
 	done = log_reader_is_done(&f->reader);
-	f->has_more = !done && !out->len;
+	f->has_more = !done && out->len == 0;
 	if (f->has_more) {
 		n->reads->due_ms = 0;
 		node_wake(n);
 	}
-	if (!out->len && f->ping_due)
+	if (out->len == 0 && f->ping_due)
 		bytes_append_char(out, '\n');
 	f->ping_due = false;
-	if (out->len)
+	if (out->len != 0)
 		f->ping_ms = n->now_ms + f->ping_every_ms;
 	if (f->kind != FOLLOW_TO_END && !log_reader_is_over(&f->reader) &&
 	    !n->ending.is_stopping)
@@ -232,15 +232,16 @@ followers_add(struct node *n, struct read *read, enum follow_kind kind,
 	read->reader = (struct log_reader){.node = n};
 	f->kind = kind;
 	n->watchers += f->kind != FOLLOW_TO_END;
-	f->waits = !inbound_header(r, "Raft-Wait-Ms");
+	f->waits = inbound_header(r, "Raft-Wait-Ms") == NULL;
 	f->begun_ms = n->now_ms;
 	if (f->kind != FOLLOW_TO_END)
 		f->ping_every_ms = PING_MS;
-	else if (!f->reader.raw && inbound_header(r, "Raft-Wait-Ms"))
+	else if (!f->reader.raw && inbound_header(r, "Raft-Wait-Ms") != NULL)
 		f->ping_every_ms = SEARCH_PING_MS;
 	f->ping_ms = n->now_ms + f->ping_every_ms;
 	/* The search may take longer than the client waits for a first byte. */
-	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms && !ready.len;
+	f->ping_due = kind == FOLLOW_TO_END && f->ping_every_ms != 0 &&
+		      ready.len == 0;
 	f->ready = ready;
 	f->next = n->reads->followers;
 	n->reads->followers = f;
@@ -254,10 +255,10 @@ followers_add(struct node *n, struct read *read, enum follow_kind kind,
 static void
 follower_tick(const struct node *n, struct follower *f)
 {
-	bool ping = f->ping_every_ms && n->now_ms >= f->ping_ms;
+	bool ping = f->ping_every_ms != 0 && n->now_ms >= f->ping_ms;
 	bool lost = is_lost(n, f);
 
-	if (!f->stream || (!f->has_more && !ping && !lost))
+	if (f->stream == NULL || (!f->has_more && !ping && !lost))
 		return;
 	f->has_more = false;
 	f->ping_due |= ping;
@@ -273,8 +274,8 @@ followers_applied(struct node *n)
 {
 	struct follower *f;
 
-	for (f = n->reads->followers; f; f = f->next) {
-		if (f->stream)
+	for (f = n->reads->followers; f != NULL; f = f->next) {
+		if (f->stream != NULL)
 			inbound_wake(f->stream);
 	}
 }
@@ -284,7 +285,7 @@ due_ms(const struct node *n, const struct follower *f)
 {
 	uint64_t at = lost_ms(n, f);
 
-	if (f->ping_every_ms && f->ping_ms < at)
+	if (f->ping_every_ms != 0 && f->ping_ms < at)
 		at = f->ping_ms;
 	return f->has_more ? n->now_ms : at;
 }
@@ -300,11 +301,11 @@ followers_tick(struct node *n)
 	 * another leader for a long time. */
 	if (heard_ms > all->heard_ms)
 		all->heard_ms = heard_ms;
-	if (!all->followers ||
+	if (all->followers == NULL ||
 	    (n->now_ms < all->due_ms && !proxy_is_outside(n)))
 		return;
 	all->due_ms = UINT64_MAX;
-	for (f = all->followers; f; f = f->next) {
+	for (f = all->followers; f != NULL; f = f->next) {
 		follower_tick(n, f);
 		at = due_ms(n, f);
 		if (at < all->due_ms)
@@ -317,9 +318,9 @@ followers_deadline_ms(const struct node *n)
 {
 	const struct reads *all = n->reads;
 
-	if (!all->followers)
+	if (all->followers == NULL)
 		return 0;
-	return all->due_ms ? all->due_ms : n->now_ms;
+	return all->due_ms != 0 ? all->due_ms : n->now_ms;
 }
 
 /* ---- reads ---- */
@@ -357,7 +358,7 @@ static bool
 wait_for_repair(const struct node *n, struct read *read)
 {
 	/* The time of `wait=` may be short. */
-	if (!read->repair_ms)
+	if (read->repair_ms == 0)
 		read->held.until_ms =
 			n->now_ms + proxy_wait_limit_ms(read->held.request);
 	read->repair_ms = n->now_ms + REPAIR_MS;
@@ -374,9 +375,9 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	struct inbound_request *r = read->held.request;
 	struct bytes data = {0};
 
-	if (row)
+	if (row != NULL)
 		reply_add_tag(r, row->index);
-	if (row && row->ttl_ms)
+	if (row != NULL && row->ttl_ms != 0)
 		inbound_add_number(r, "Raft-Ttl-Ms", row->ttl_ms);
 	if (line->type == RK_ENTRY_GONE) {
 		reply_problem(n, r, PROBLEM_ERASED, NULL,
@@ -387,7 +388,7 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	line_decode_data(line, &data);
 	add_level(n, read);
 	inbound_add_number(r, "Raft-Index",
-			   line->was ? line->was : line->index);
+			   line->was != 0 ? line->was : line->index);
 	inbound_add_number(r, "Raft-Time-Ms", line->time_ms);
 	inbound_add_number(r, "Raft-Entry-Term", line->term);
 	inbound_add_header(r, "Raft-Type", rk_entry_type_name(line->type));
@@ -409,8 +410,8 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "no entry %" PRIu64 "; the last one is %" PRIu64,
 			      index, machine_applied(n->machine));
-	else if (!history_read(machine_history(n->machine), index, index + 1,
-			       ENTRY_BYTES, &text, &end, &ignored) &&
+	else if (history_read(machine_history(n->machine), index, index + 1,
+			      ENTRY_BYTES, &text, &end, &ignored) == RK_OK &&
 		 line_scan(text.data, text.len, true, &line))
 		reply_entry(n, read, &line, row);
 	else if (wait_for_repair(n, read))
@@ -429,7 +430,7 @@ begin_poll(struct node *n, struct read *read)
 	read->stage = STAGE_POLL;
 	read->index = machine_applied(n->machine) + 1;
 	read->held.check_ms =
-		read->key ? n->now_ms + WAITER_CHECK_MS : UINT64_MAX;
+		read->key != NULL ? n->now_ms + WAITER_CHECK_MS : UINT64_MAX;
 }
 
 /* Answer a read of a range; false if it still waits for entries. */
@@ -440,7 +441,7 @@ serve_range(struct node *n, struct read *read)
 	struct bytes body = {0};
 	bool done;
 
-	if (!log_reader_read(reader, WHOLE_BYTES, &body) && !body.len) {
+	if (!log_reader_read(reader, WHOLE_BYTES, &body) && body.len == 0) {
 		bytes_close(&body);
 		if (wait_for_repair(n, read))
 			return false;
@@ -449,10 +450,10 @@ serve_range(struct node *n, struct read *read)
 		return true;
 	}
 	done = log_reader_is_done(reader);
-	if (read->poll_ms) {
-		if (!body.len && !done)
+	if (read->poll_ms != 0) {
+		if (body.len == 0 && !done)
 			return false; /* There is more to read. */
-		if (!body.len && !log_reader_is_over(reader) &&
+		if (body.len == 0 && !log_reader_is_over(reader) &&
 		    !waiter_is_expired(n, &read->held)) {
 			begin_poll(n, read);
 			return false;
@@ -483,7 +484,7 @@ serve_key(struct node *n, struct read *read)
 
 	keys_find(key_table(n), key, &entry);
 	/* If-Match comes first, and 404 before both (RFC 9110, 13.2). */
-	if (entry.index &&
+	if (entry.index != 0 &&
 	    !key_tags_have(&read->wanted, entry.index, FIELD_STRONG)) {
 		add_level(n, read);
 		reply_add_tag(r, entry.index);
@@ -493,12 +494,12 @@ serve_key(struct node *n, struct read *read)
 		return true;
 	}
 	is_known = key_tags_have(&read->known, entry.index, FIELD_WEAK);
-	if (is_known && read->poll_ms && !waiter_is_expired(n, &read->held) &&
-	    !inbound_has_left(r)) {
+	if (is_known && read->poll_ms != 0 &&
+	    !waiter_is_expired(n, &read->held) && !inbound_has_left(r)) {
 		begin_poll(n, read);
 		return false;
 	}
-	if (!entry.index) {
+	if (entry.index == 0) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL, "no such key: %s",
 			      read->key);
 		return true;
@@ -519,7 +520,7 @@ serve(struct node *n, struct read *read)
 {
 	struct bytes none = {0};
 
-	if (read->key)
+	if (read->key != NULL)
 		return serve_key(n, read);
 	if (read->reader.wants_table)
 		log_reader_take_table(&read->reader);
@@ -539,7 +540,7 @@ serve(struct node *n, struct read *read)
 static bool
 needs_table(const struct read *read)
 {
-	return read->key || read->reader.wants_table;
+	return read->key != NULL || read->reader.wants_table;
 }
 
 static void
@@ -549,7 +550,7 @@ give_up(struct node *n, struct read *read)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "level=stale reads what this member has",
 			      "no leader has confirmed the read");
-	else if (needs_table(read) && !key_table(n))
+	else if (needs_table(read) && key_table(n) == NULL)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "this member is still reading its keys");
@@ -566,7 +567,7 @@ static bool
 confirm(struct node *n, struct read *read)
 {
 	if (!node_is_leader(n) &&
-	    inbound_header(read->held.request, "Raft-Forwarded")) {
+	    inbound_header(read->held.request, "Raft-Forwarded") != NULL) {
 		reply_problem(n, read->held.request, PROBLEM_HOPS, NULL,
 			      "forwarded here, but this is not the leader");
 		return false;
@@ -578,7 +579,7 @@ confirm(struct node *n, struct read *read)
 	if (read->level == LEVEL_LEADER && node_is_leader(n)) {
 		read->stage = STAGE_APPLY;
 		read->index = machine_applied(n->machine);
-	} else if (!read->round) {
+	} else if (read->round == 0) {
 		read->round = read_index_want(n, read->held.until_ms);
 	} else if (read_index_is_done(n, read->round, &read->index)) {
 		read->stage = STAGE_APPLY;
@@ -591,7 +592,7 @@ static bool
 is_due(const struct node *n, const struct read *read)
 {
 	if (read->stage == STAGE_CONFIRM || n->now_ms < read->repair_ms ||
-	    (needs_table(read) && !key_table(n)))
+	    (needs_table(read) && key_table(n) == NULL))
 		return false;
 	if (read->index <= machine_applied(n->machine))
 		return true;
@@ -611,8 +612,8 @@ advance(struct node *n, struct waiter *held)
 	if (is_due(n, read)) {
 		/* The time of `wait=` begins when there are no entries to
 		 * send. */
-		if (read->poll_ms && read->stage == STAGE_APPLY &&
-		    !read->repair_ms)
+		if (read->poll_ms != 0 && read->stage == STAGE_APPLY &&
+		    read->repair_ms == 0)
 			read->held.until_ms = n->now_ms + read->poll_ms;
 		return serve(n, read);
 	}
@@ -653,14 +654,14 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 	   uint64_t *wait_ms)
 {
 	const char *text = inbound_query(r, "wait");
-	size_t digits = text ? strspn(text, "0123456789") : 0;
-	const char *unit = text ? text + digits : "";
+	size_t digits = text != NULL ? strspn(text, "0123456789") : 0;
+	const char *unit = text != NULL ? text + digits : "";
 	uint64_t factor = strcmp(unit, "ms") == 0 ? 1 : 1000;
 
 	*wait_ms = 0;
-	if (!text)
+	if (text == NULL)
 		return true;
-	if ((*unit && factor == 1000 && strcmp(unit, "s") != 0) ||
+	if ((*unit != '\0' && factor == 1000 && strcmp(unit, "s") != 0) ||
 	    !bytes_parse_u64(text, digits, most_ms, wait_ms) ||
 	    (*wait_ms *= factor) > most_ms) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
@@ -702,7 +703,7 @@ read_handle(struct node *n, struct inbound_request *r)
 			parse_wait(n, r, POLL_MS, &read->poll_ms);
 	bool is_here = read->level == LEVEL_STALE;
 
-	if (!is_valid || !inbound_query(r, "follow")) {
+	if (!is_valid || inbound_query(r, "follow") == NULL) {
 		begin(n, read, is_valid);
 		return;
 	}

@@ -49,7 +49,7 @@ put_known(json_t *o, const char *name, bool is_known, uint64_t n)
 static void
 put_text(json_t *o, const char *name, const char *text)
 {
-	put(o, name, text ? json_string(text) : json_null());
+	put(o, name, text != NULL ? json_string(text) : json_null());
 }
 
 static json_t *
@@ -90,7 +90,7 @@ status_stream(const struct node *n, const struct core_status *s, size_t i)
 	struct stream_numbers t = {*c, s->last.index - c->match, STATUS_NONE,
 				   STATUS_NONE, STATUS_NONE};
 
-	if (c->contact_ms)
+	if (c->contact_ms != 0)
 		t.contact_ms_ago = n->now_ms - c->contact_ms;
 	transfers_progress(n, c->peer, &t.snapshot_offset, &t.snapshot_bytes);
 	return t;
@@ -128,9 +128,9 @@ status_disk(const struct node *n, const struct core_status *s)
 const char *
 status_trust_error(const struct node *n)
 {
-	if (n->trust_error[0])
+	if (n->trust_error[0] != '\0')
 		return n->trust_error;
-	return n->trust ? trust_own_fault(n->trust) : NULL;
+	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
 }
 
 static void
@@ -164,17 +164,17 @@ trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
 		return n->ending.fatal.text;
 	if (n->ending.retired.code)
 		return n->ending.retired.text;
-	if (!text && space_is_out(n))
+	if (text == NULL && space_is_out(n))
 		text = "disk full: free space for the data directory";
-	if (!text)
+	if (text == NULL)
 		text = status_trust_error(n);
-	if (!text)
+	if (text == NULL)
 		text = feed_error(n);
-	if (!text)
+	if (text == NULL)
 		text = scrub_trouble(n);
-	if (!text)
+	if (text == NULL)
 		text = campaign_trouble(n);
-	return text ? text : bootstrap_trouble(n);
+	return text != NULL ? text : bootstrap_trouble(n);
 }
 
 static json_t *
@@ -183,9 +183,9 @@ error_text(const struct node *n)
 	char own[MEMBERS_TROUBLE_BYTES];
 	const char *text = trouble(n, own);
 
-	if (text)
+	if (text != NULL)
 		return json_string(text);
-	if (!n->owed.index)
+	if (n->owed.index == 0)
 		return json_null();
 	return json_sprintf("%s: no vote until entry %" PRIu64
 			    " is here again; keep the others up",
@@ -231,7 +231,7 @@ add_certificate(json_t *o, const struct node *n)
 	json_t *warning = json_null();
 	char time[25];
 
-	if (!n->trust)
+	if (n->trust == NULL)
 		return;
 	until_ms = trust_until_ms(n->trust);
 	line_format_time(until_ms, time);
@@ -262,7 +262,7 @@ add_machine(json_t *o, const struct node *n)
 static json_t *
 snapshot_object(struct log_end last)
 {
-	if (!last.index)
+	if (last.index == 0)
 		return json_null();
 	return json_pack("{s:o, s:o}", "index", number(last.index), "term",
 			 number(last.term));
@@ -321,7 +321,7 @@ status_leader_handle(struct node *n, struct inbound_request *r)
 {
 	json_t *o;
 
-	if (!core_leader(n->core)) {
+	if (core_leader(n->core) == 0) {
 		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
 			      "no leader is known");
 		return;
@@ -358,8 +358,8 @@ verdict(const struct survey *s)
 {
 	if (s->voters_up <= s->voters / 2)
 		return "no-quorum";
-	return s->voters_up == s->voters && !s->unhealthy ? "healthy"
-							  : "degraded";
+	return s->voters_up == s->voters && s->unhealthy == 0 ? "healthy"
+							      : "degraded";
 }
 
 static void
@@ -386,9 +386,9 @@ note_member(struct survey *s, json_t *member, json_t *status, const char *why)
 
 	put(member, "reachable", json_boolean(status != NULL));
 	put_text(member, "error", why);
-	put(member, "status", status ? status : json_null());
+	put(member, "status", status != NULL ? status : json_null());
 	s->voters += voter;
-	s->voters_up += voter && status;
+	s->voters_up += voter && status != NULL;
 	s->unhealthy += json_is_string(json_object_get(status, "error"));
 	s->waiting--;
 }
@@ -407,9 +407,9 @@ on_answer(void *user, struct outbound_call *call,
 	if (reply->outcome == OUTBOUND_OK &&
 	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
 		why = "its reply is not a status";
-	note_member(s, q->member, status, status ? NULL : why);
+	note_member(s, q->member, status, status != NULL ? NULL : why);
 	mem_free(q);
-	if (!s->waiting)
+	if (s->waiting == 0)
 		finish(s);
 }
 
@@ -457,7 +457,7 @@ status_cluster_handle(struct node *n, struct inbound_request *r)
 		ask(s, c->voters.ids[i], true);
 	for (i = 0; i < c->learners.count; i++)
 		ask(s, c->learners.ids[i], false);
-	if (!s->waiting)
+	if (s->waiting == 0)
 		finish(s);
 }
 
@@ -522,9 +522,9 @@ void
 recent_handle(struct node *n, struct inbound_request *r)
 {
 	const char *level = inbound_query(r, "level");
-	bool is_of_leader = level && strcmp(level, "leader") == 0;
+	bool is_of_leader = level != NULL && strcmp(level, "leader") == 0;
 
-	if (level && !is_of_leader && strcmp(level, "stale") != 0)
+	if (level != NULL && !is_of_leader && strcmp(level, "stale") != 0)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "level=%.40s: leader or stale", level);
 	else if (is_of_leader && (!node_is_leader(n) || proxy_is_outside(n)))

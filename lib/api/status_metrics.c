@@ -33,7 +33,7 @@ static void
 put_name(struct bytes *out, const char *name, const char *labels)
 {
 	bytes_append_text(out, name);
-	if (*labels)
+	if (*labels != '\0')
 		bytes_printf(out, "{%s}", labels);
 	bytes_append_char(out, ' ');
 }
@@ -77,9 +77,9 @@ void
 exposition_histogram(struct bytes *out, const char *name, const char *labels,
 		     const struct histogram *h)
 {
-	const char *comma = *labels ? "," : "";
-	const char *left = *labels ? "{" : "";
-	const char *right = *labels ? "}" : "";
+	const char *comma = *labels != '\0' ? "," : "";
+	const char *left = *labels != '\0' ? "{" : "";
+	const char *right = *labels != '\0' ? "}" : "";
 	uint64_t total = 0;
 	unsigned i;
 
@@ -411,7 +411,7 @@ print_certificate(struct view *v)
 	const struct trust *t = v->node->trust;
 	uint64_t now_ms = clock_wall_ms(), until_ms;
 
-	if (!t)
+	if (t == NULL)
 		return;
 	until_ms = trust_until_ms(t);
 	gauge(v, "raftkit_certificate_lasts_seconds",

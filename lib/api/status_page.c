@@ -63,14 +63,14 @@ answer_all(struct node *n, const struct viewer *viewers, size_t count,
 
 		inbound_add_header(r, "Vary", "Accept");
 		if (!viewers[i].is_browser) {
-			if (!text.len)
+			if (text.len == 0)
 				view_write_text(&text, view);
 			bytes_append(&body, text.data, text.len);
 			reply_send(n, r, 200, "text/plain; charset=utf-8",
 				   &body);
 			continue;
 		}
-		if (!page.len) {
+		if (page.len == 0) {
 			view_write(&page, view);
 			view_policy(&policy);
 			bytes_append_char(&policy, '\0');
@@ -96,8 +96,8 @@ describe_self(struct node *n, struct rk_member_status *self)
 
 	*self = (struct rk_member_status){.id = n->self.id};
 	status_write(n, &text);
-	if (!status_read((struct slice){text.data, text.len}, &root,
-			 &ignored)) {
+	if (status_read((struct slice){text.data, text.len}, &root, &ignored) ==
+	    RK_OK) {
 		if (status_decode(root, self, &ignored))
 			self->id = n->self.id;
 		json_decref(root);
@@ -180,7 +180,7 @@ on_census(void *user)
 	census_free(p->census);
 	p->census = NULL;
 	request.url = p->status->leader_url;
-	if (!p->status->leader || p->status->leader == n->self.id ||
+	if (p->status->leader == 0 || p->status->leader == n->self.id ||
 	    n->ending.is_closing)
 		finish(n, recent_object(n));
 	else

@@ -7,7 +7,7 @@ void
 waiter_add(struct node *n, struct waiter_list *list, struct waiter *w)
 {
 	w->next = NULL;
-	*(list->head ? list->tail : &list->head) = w;
+	*(list->head != NULL ? list->tail : &list->head) = w;
 	list->tail = &w->next;
 	n->waiter_count++;
 	node_wake(n);
@@ -35,7 +35,7 @@ drop(struct node *n, struct waiter **link)
 
 	*link = w->next;
 	n->waiter_count--;
-	if (w->type->free)
+	if (w->type->free != NULL)
 		w->type->free(n, w);
 	else
 		mem_free(w);
@@ -46,7 +46,7 @@ waiter_list_advance(struct node *n, struct waiter_list *list)
 {
 	struct waiter **link = &list->head, *w;
 
-	while ((w = *link)) {
+	while ((w = *link) != NULL) {
 		if (w->type->advance(n, w))
 			drop(n, link);
 		else
@@ -61,9 +61,9 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 	const struct waiter *w;
 	uint64_t first_ms = 0;
 
-	for (w = list->head; w; w = w->next)
+	for (w = list->head; w != NULL; w = w->next)
 		first_ms = deadline_min(first_ms,
-					w->type->deadline_ms
+					w->type->deadline_ms != NULL
 						? w->type->deadline_ms(n, w)
 						: w->until_ms);
 	return first_ms;
@@ -72,6 +72,6 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 void
 waiter_list_close(struct node *n, struct waiter_list *list)
 {
-	while (list->head)
+	while (list->head != NULL)
 		drop(n, &list->head);
 }

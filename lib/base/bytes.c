@@ -171,14 +171,14 @@ bytes_list_part(const char *list, struct slice *part)
 {
 	static const char blanks[] = " \t\r\n";
 	const char *end = list + strcspn(list, ",");
-	const char *next = *end ? end + 1 : end;
+	const char *next = *end != '\0' ? end + 1 : end;
 
 	next += strspn(next, blanks);
 	list += strspn(list, blanks);
-	while (end > list && strchr(blanks, end[-1]))
+	while (end > list && strchr(blanks, end[-1]) != NULL)
 		end--;
 	*part = (struct slice){(const uint8_t *)list, (size_t)(end - list)};
-	return *next ? next : NULL;
+	return *next != '\0' ? next : NULL;
 }
 
 void

@@ -221,7 +221,7 @@ json_get_copy(const json_t *object, const char *name, char *to, size_t size,
 	const char *text;
 	enum rk_code rc = json_get_text(object, name, &text, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		snprintf(to, size, "%s", text);
 	return rc;
 }

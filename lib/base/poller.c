@@ -32,7 +32,7 @@ control(int poller, int how, int fd, unsigned what, uint64_t tag)
 	size_t i;
 
 	for (i = 0; i < LEN(flags); i++)
-		ev.events |= what & flags[i].ours ? flags[i].theirs : 0;
+		ev.events |= (what & flags[i].ours) != 0 ? flags[i].theirs : 0;
 	return epoll_ctl(poller, how, fd, &ev) == 0;
 }
 
@@ -86,7 +86,7 @@ poller_wait(int poller, struct poller_event *events, int most,
 	for (i = 0; i < count; i++) {
 		events[i] = (struct poller_event){.tag = ready[i].data.u64};
 		for (j = 0; j < LEN(flags); j++) {
-			if (ready[i].events & flags[j].theirs)
+			if ((ready[i].events & flags[j].theirs) != 0)
 				events[i].what |= flags[j].ours;
 		}
 	}

@@ -119,7 +119,8 @@ find_unit(const struct kind *kind, const char *text, size_t len)
 	size_t i;
 
 	for (i = 0; i < kind->count; i++) {
-		for (name = kind->units[i].names; *name; name = end + 1) {
+		for (name = kind->units[i].names; *name != '\0';
+		     name = end + 1) {
 			end = strchr(name, ' ');
 			if ((size_t)(end - name) == len &&
 			    strncasecmp(name, text, len) == 0)
@@ -134,7 +135,7 @@ refuse(const struct kind *kind, const char *text, struct rk_error *err)
 {
 	return error_set(err, RK_USAGE, "'%.64s' is not a %s%s", text,
 			 kind->name,
-			 kind->units && strchr(text, ',')
+			 kind->units != NULL && strchr(text, ',') != NULL
 				 ? "; use a point for a fraction"
 				 : "");
 }
@@ -165,15 +166,15 @@ read_part(const struct kind *kind, const char *text, const char *p,
 	size_t len;
 
 	p = read_number(p, &number);
-	if (!p) {
+	if (p == NULL) {
 		refuse(kind, text, err);
 		return NULL;
 	}
 	p += strspn(p, BLANKS);
 	len = strcspn(p, BLANKS DIGITS ".,");
-	if (len) {
+	if (len != 0) {
 		*unit = find_unit(kind, p, len);
-		factor = *unit ? (*unit)->factor : 0;
+		factor = *unit != NULL ? (*unit)->factor : 0;
 	}
 	if (len == 1 && *p == 'M' && kind->units == durations)
 		error_set(err, RK_USAGE,
@@ -185,7 +186,7 @@ read_part(const struct kind *kind, const char *text, const char *p,
 			  "'%.64s': the comma is ambiguous; omit it, or use a "
 			  "decimal point",
 			  text);
-	else if (!factor || (number.has_point && factor == 1) ||
+	else if (factor == 0 || (number.has_point && factor == 1) ||
 		 !add(n, &number, factor))
 		refuse(kind, text, err);
 	else
@@ -207,13 +208,13 @@ rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 		last = unit;
 		unit = NULL;
 		p = read_part(kind, text, p, &unit, &sum, err);
-		if (!p)
+		if (p == NULL)
 			return RK_USAGE;
 		/* 1h30m is accepted, but not 1h30, 30m1h or 1M512K. */
-		if ((last && (!unit || unit <= last)) ||
-		    (*p && (!unit || what != RK_DURATION)))
+		if ((last != NULL && (unit == NULL || unit <= last)) ||
+		    (*p != '\0' && (unit == NULL || what != RK_DURATION)))
 			return refuse(kind, text, err);
-	} while (*p);
+	} while (*p != '\0');
 	*n = sum;
 	return RK_OK;
 }
@@ -223,7 +224,7 @@ static bool
 is_only_m(const char *text)
 {
 	text += strcspn(text, "mM");
-	return *text && !text[1 + strspn(text + 1, BLANKS)];
+	return *text != '\0' && text[1 + strspn(text + 1, BLANKS)] == '\0';
 }
 
 enum rk_code
@@ -231,14 +232,16 @@ quantity_parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 		    struct rk_error *err)
 {
 	struct rk_error ignored;
-	bool is_size = !rk_quantity_read(RK_SIZE, text, bytes, &ignored);
-	bool is_time = !rk_quantity_read(RK_DURATION, text, ms, &ignored);
+	bool is_size =
+		rk_quantity_read(RK_SIZE, text, bytes, &ignored) == RK_OK;
+	bool is_time =
+		rk_quantity_read(RK_DURATION, text, ms, &ignored) == RK_OK;
 
 	if (!is_size)
 		*bytes = 0;
 	if (!is_time)
 		*ms = 0;
-	if (is_size && is_time && !*bytes && !*ms)
+	if (is_size && is_time && *bytes == 0 && *ms == 0)
 		return RK_OK;
 	if (is_size && is_only_m(text))
 		return error_set(err, RK_USAGE,
@@ -255,5 +258,6 @@ quantity_parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 	return error_set(err, RK_USAGE,
 			 "'%.64s' is not a size such as 10GiB or a duration "
 			 "such as 30d%s",
-			 text, strchr(text, ',') ? "; omit the comma" : "");
+			 text,
+			 strchr(text, ',') != NULL ? "; omit the comma" : "");
 }

@@ -165,13 +165,13 @@ rk_client_open_tls(const struct rk_client_options *options,
 	 * one. */
 	rc = tls_files_find(tls->dir, tls->cacert, tls->cert, tls->key,
 			    has_token, &files, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = tls_files_check(&files, err);
-	if (rc == RK_OK && has_token)
+	if (!rc && has_token)
 		rc = token_read(tls->token_file, &token, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = client_open(options, true, out, err);
-	if (rc == RK_OK)
+	if (!rc)
 		outbound_use_tls((*out)->out, &files,
 				 has_token ? (char *)token.data : NULL, false);
 	else
@@ -303,9 +303,9 @@ enum rk_code
 client_call_json(struct rk_client *c, const struct client_request *q,
 		 struct client_deadline *deadline, struct rk_error *err)
 {
-	if (client_call(c, q, deadline, err) != RK_OK)
+	if (client_call(c, q, deadline, err))
 		return err->code;
-	if (client_parse(c, client_body(c), LIMIT_JSON_BYTES, err) != RK_OK)
+	if (client_parse(c, client_body(c), LIMIT_JSON_BYTES, err))
 		return client_bad_reply(c, err);
 	return RK_OK;
 }
@@ -330,7 +330,8 @@ client_discover(struct rk_client *c)
 		if (json_is_string(url))
 			client_endpoint(c, json_string_value(url), 0);
 	}
-	if (!json_get_text(c->reply.json, "leader_url", &leader, &ignored))
+	if (json_get_text(c->reply.json, "leader_url", &leader, &ignored) ==
+	    RK_OK)
 		c->at = client_endpoint(c, leader, c->at);
 }
 
@@ -413,7 +414,7 @@ clone_new(struct rk_client *c, struct rk_error *err)
 {
 	struct rk_client *s = mem_alloc(1, sizeof *s);
 
-	if (outbound_open(&s->out, err) != RK_OK) {
+	if (outbound_open(&s->out, err)) {
 		mem_free(s);
 		return NULL;
 	}

@@ -85,8 +85,7 @@ admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
 	rc = client_call(c, &request, &d->deadline, err);
 	bytes_close(&text);
 	bytes_close(&url);
-	if (rc == RK_OK &&
-	    client_parse(c, client_body(c), LIMIT_JSON_BYTES, err))
+	if (!rc && client_parse(c, client_body(c), LIMIT_JSON_BYTES, err))
 		return admin_bad_reply(c, d, err);
 	return rc;
 }
@@ -128,7 +127,7 @@ change_members(struct rk_client *c, struct admin_request *d,
 	d->nothing_done = "the membership is unchanged";
 	d->maybe_done = "the membership may have changed; repeat the command "
 			"to find out";
-	if (admin_send(c, d, err) != RK_OK)
+	if (admin_send(c, d, err))
 		return err->code;
 	root = c->reply.json;
 	if (json_get_bool(root, "changed", &change->changed, err) ||
@@ -204,7 +203,7 @@ rk_client_member_remove(struct rk_client *client, rk_id id, bool dry_run,
 	if (c == NULL)
 		return err->code;
 	d.deadline = client_deadline_begin(c);
-	if (client_call_json(c, &lookup, &d.deadline, err) != RK_OK)
+	if (client_call_json(c, &lookup, &d.deadline, err))
 		return err->code;
 	snprintf(name, sizeof name, "%" PRIu64, id);
 	text = json_string_value(json_object_get(
@@ -226,7 +225,7 @@ rk_client_member_set(struct rk_client *c, const char *list, bool dry_run,
 	char name[24];
 	size_t i;
 
-	if (members_parse(list, &sets, &a, err) != RK_OK)
+	if (members_parse(list, &sets, &a, err))
 		return err->code;
 	members = json_object();
 	for (i = 0; i < a.count; i++) {
@@ -255,7 +254,7 @@ rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 		return err->code;
 	d.body = json_object();
 	put_number(d.body, "to", to);
-	if (admin_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err))
 		return err->code;
 	if (json_get_u64(c->reply.json, "from", LIMIT_NUMBER, from, err) ||
 	    json_get_u64(c->reply.json, "leader", LIMIT_NUMBER, leader, err))
@@ -290,7 +289,7 @@ rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 	if (d.body == NULL)
 		return error_set(err, RK_USAGE, "'%.64s' is not HOST:PORT",
 				 address);
-	if (admin_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err))
 		return err->code;
 	if (json_get_text(c->reply.json, "inviter", &inviter, err) ||
 	    json_get_text(c->reply.json, "pin", &pin, err) ||
@@ -339,17 +338,17 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 				  .maybe_done = "ask for another invitation"};
 	const json_t *reply;
 
-	if (client_open(&options, true, c, err) != RK_OK)
+	if (client_open(&options, true, c, err))
 		return err->code;
 	outbound_use_pin((*c)->out, i->pin);
 	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 			   request->data, (int)request->len);
-	if (admin_send(*c, &d, err) != RK_OK)
+	if (admin_send(*c, &d, err))
 		return err->code;
 	reply = (*c)->reply.json;
 	texts->revoked = json_string_value(json_object_get(reply, "revoked"));
 	texts->tokens = json_string_value(json_object_get(reply, "tokens"));
-	if (json_get_text(reply, "cert", &texts->cert, err) != RK_OK)
+	if (json_get_text(reply, "cert", &texts->cert, err))
 		return err->code;
 	return json_get_text(reply, "authority", &texts->authority, err);
 }
@@ -413,7 +412,7 @@ static enum rk_code
 explain_forget(const struct rk_client *c, struct rk_error *err)
 {
 	if ((err->code != RK_ABSENT ||
-	     !strstr(err->text, "no such resource")) &&
+	     strstr(err->text, "no such resource") == NULL) &&
 	    (err->code != RK_REJECTED ||
 	     !problem_is(client_body(c), PROBLEM_TOO_LARGE)))
 		return err->code;
@@ -445,7 +444,7 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		d.maybe_done = "the data may have been erased; it is safe to "
 			       "repeat the command";
 	}
-	if (admin_send(c, &d, err) != RK_OK)
+	if (admin_send(c, &d, err))
 		return explain_forget(c, err);
 	root = c->reply.json;
 	if (json_get_bool(root, "changed", &done->changed, err) ||

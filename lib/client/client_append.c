@@ -88,8 +88,8 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 		return KEY_NONE;
 	if (json_object_get(root, "key") == NULL)
 		kind = KEY_NONE;
-	else if (json_get_data(root, "key", &key, why) != RK_OK ||
-		 keys_check_own(key, false, why) != RK_OK)
+	else if (json_get_data(root, "key", &key, why) ||
+		 keys_check_own(key, false, why))
 		kind = KEY_INVALID;
 	json_decref(root);
 	return kind;
@@ -223,7 +223,8 @@ static struct piece
 next_piece(const struct rk_client *c, struct piece p, size_t max_count)
 {
 	p.count = fitting_count(p, max_count,
-				c->batch_bytes ? c->batch_bytes : UINT64_MAX);
+				c->batch_bytes != 0 ? c->batch_bytes
+						    : UINT64_MAX);
 	/* The members cannot find a separator in base64. */
 	if (p.keyed != NULL && p.keyed->separator != NULL &&
 	    !p.batch->is_json && form_of(p) == FORM_JSON)
@@ -321,7 +322,7 @@ reply_decode(struct rk_client *c, size_t count, struct rk_appended *done,
 	bool replayed;
 	size_t i;
 
-	if (client_parse(c, client_body(c), REPLY_BYTES, err) != RK_OK)
+	if (client_parse(c, client_body(c), REPLY_BYTES, err))
 		return err->code;
 	root = c->reply.json;
 	answers = json_object_get(root, "replies");
@@ -372,7 +373,7 @@ append_piece(struct rk_client *c, struct piece p,
 		     form_query[form]);
 	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
 	bytes_append_char(&path, '\0');
-	if (rc == RK_OK) {
+	if (!rc) {
 		request.path = (const char *)path.data;
 		body_encode(&body, p, form);
 		request.body = (struct slice){body.data, body.len};
@@ -380,7 +381,7 @@ append_piece(struct rk_client *c, struct piece p,
 	}
 	bytes_close(&path);
 	bytes_close(&body);
-	if (rc != RK_OK)
+	if (rc)
 		return has_keys ? keys_explain(c, &request, err) : rc;
 	/* A follower forwarded the request. Look up the leader, to send the
 	 * next request directly. */
@@ -420,7 +421,7 @@ append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
 		all.from = done->count;
 		p = is_whole ? all : next_piece(c, all, max_count);
 		rc = append_piece(c, p, &deadline, done, err);
-		if (rc == RK_OK)
+		if (!rc)
 			done->count += p.count;
 		else if (!is_whole && is_refused_for_content(c, rc) &&
 			 p.count > 1)

@@ -448,7 +448,7 @@ set_in_doubt(struct tries *t, const struct rk_client *c,
 	t->in_doubt = true;
 	t->last.code = RK_OK; /* Clear the error of an earlier reply. */
 	/* The deadline often cuts the last attempt short. */
-	if (a->outcome == OUTBOUND_TIMEOUT && t->reported.code != RK_OK)
+	if (a->outcome == OUTBOUND_TIMEOUT && t->reported.code)
 		error_set(&t->doubt, RK_UNKNOWN,
 			  "%.400s; then: no answer from %s in time",
 			  t->reported.text, url);

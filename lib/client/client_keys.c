@@ -73,7 +73,7 @@ put_name(struct bytes *path, const char *name)
 enum rk_code
 keys_check_own(struct slice key, bool reserved, struct rk_error *err)
 {
-	if (key_check(key.data, key.len, err) != RK_OK)
+	if (key_check(key.data, key.len, err))
 		return err->code;
 	if (!reserved && key.data[0] == KEY_RESERVED)
 		return error_set(err, RK_USAGE,
@@ -112,7 +112,7 @@ put_condition(struct bytes *path, const char *text, size_t len, const char *own,
 	if (equals == NULL) {
 		keys_put_text(path, own);
 		put_escaped(path, "=", 1);
-	} else if (key_check(text, (size_t)(equals - text), err) != RK_OK) {
+	} else if (key_check(text, (size_t)(equals - text), err)) {
 		return error_wrap(err, "condition");
 	}
 	put_escaped(path, text, len);
@@ -138,7 +138,7 @@ keys_put_conditions(struct bytes *path, const struct rk_keyed *keyed,
 		else
 			put_escaped(path, "\n", 1);
 		is_first = false;
-		if (put_condition(path, text, len, keyed->key, err) != RK_OK)
+		if (put_condition(path, text, len, keyed->key, err))
 			return err->code;
 	}
 	return RK_OK;
@@ -158,7 +158,7 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
 	       struct rk_error *err)
 {
 	if (keyed->key != NULL) {
-		if (check_own_key(keyed, err) != RK_OK)
+		if (check_own_key(keyed, err))
 			return err->code;
 		put_name(path, "key");
 		keys_put_text(path, keyed->key);
@@ -262,7 +262,7 @@ call_key(struct rk_client *c, struct client_request q, struct bytes *path,
 	bytes_append_char(path, '\0');
 	q.path = (const char *)path->data;
 	rc = client_call(c, &q, NULL, err);
-	if (rc != RK_OK)
+	if (rc)
 		rc = keys_explain(c, &q, err);
 	*there = keys_conflict_index(c, rc);
 	return rc;
@@ -290,7 +290,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		return err->code;
 	if (keyed->key == NULL)
 		return error_set(err, RK_USAGE, "no key to delete was given");
-	if (check_own_key(keyed, err) != RK_OK)
+	if (check_own_key(keyed, err))
 		return err->code;
 	/* A retry must not delete a value that was written in between. */
 	rk_session_new(session);
@@ -298,7 +298,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	keys_put_path(&path, keyed->key);
 	put_reserved(&path, keyed);
 	rc = keys_put_conditions(&path, keyed, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = call_key(c, request, &path, there, err);
 	bytes_close(&path);
 	return rc;
@@ -320,7 +320,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	enum rk_code rc;
 
 	*there = RK_KEY_NO_INDEX;
-	if (c == NULL || rk_key_check(key, err) != RK_OK)
+	if (c == NULL || rk_key_check(key, err))
 		return err->code;
 	snprintf(match, sizeof match, "If-Match: \"%llu\"",
 		 (unsigned long long)index);
@@ -331,7 +331,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 		bytes_append_text(&path, "&reserved=1");
 	rc = call_key(c, request, &path, there, err);
 	/* Afterwards, so that the renewal is not delayed. */
-	if (rc == RK_OK)
+	if (!rc)
 		client_rediscover(c);
 	bytes_close(&path);
 	return rc;
@@ -381,7 +381,7 @@ get_once(struct rk_client *c, const char *key, enum rk_level level,
 	c->reply.status = 0;
 	rc = client_call(c, &request, &deadline, err);
 	bytes_close(&path);
-	return rc == RK_OK ? rc : keys_explain(c, &request, err);
+	return !rc ? rc : keys_explain(c, &request, err);
 }
 
 /* Whether the reply says that the key still has the entry `known`, or none. */
@@ -420,7 +420,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	struct rk_error last;
 	enum rk_code rc;
 
-	if (c == NULL || rk_key_check(key, err) != RK_OK)
+	if (c == NULL || rk_key_check(key, err))
 		return err->code;
 	if (wait_ms > 0)
 		client_rediscover(c);
@@ -432,7 +432,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 			break;
 		client_pause(c, PAUSE_MS, &end);
 	}
-	if (rc != RK_OK && known > 0 && is_unchanged(c, rc, known)) {
+	if (rc && known > 0 && is_unchanged(c, rc, known)) {
 		*value = (struct rk_key_value){.index = known, .data = ""};
 		return RK_OK;
 	}
@@ -442,7 +442,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 		if (c->reply.status == 410)
 			value->index = tagged_index(c, 0);
 	}
-	if (rc != RK_OK) {
+	if (rc) {
 		*err = last;
 		return rc;
 	}

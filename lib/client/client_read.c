@@ -82,7 +82,7 @@ deliver(struct reader *r, const struct line *l, const uint8_t *text)
 	r->data.len = 0;
 	if (l->type != RK_ENTRY_GONE)
 		line_decode_data(l, &r->data);
-	e.data = r->data.data ? r->data.data : (const uint8_t *)"";
+	e.data = r->data.data != NULL ? r->data.data : (const uint8_t *)"";
 	e.len = r->data.len;
 	if (l->session != NULL) {
 		memcpy(r->session, l->session, l->session_len);
@@ -203,7 +203,7 @@ path_encode(const struct reader *r, struct bytes *path)
 	if (r->to > 0)
 		bytes_printf(path, "&to=%llu", (unsigned long long)r->to);
 	/* An older member rejects this type, but ignores the parameter. */
-	if (types >> RK_ENTRY_GONE & 1 && types != 1U << RK_ENTRY_GONE) {
+	if ((types >> RK_ENTRY_GONE & 1) != 0 && types != 1U << RK_ENTRY_GONE) {
 		bytes_append_text(path, "&gone=1");
 		types &= ~(1U << RK_ENTRY_GONE);
 	}
@@ -267,13 +267,11 @@ read_once(struct reader *r, struct client_deadline *deadline,
 		r->line.len = 0;
 		r->c->reply.status = 0;
 		rc = client_call(r->c, &request, deadline, &last);
-	} while (rc != RK_OK && note_old(r, &request, &last));
-	if (rc != RK_OK)
+	} while (rc && note_old(r, &request, &last));
+	if (rc)
 		*err = last;
 	bytes_close(&path);
-	return rc != RK_OK && r->keys != NULL
-		       ? keys_explain(r->c, &request, err)
-		       : rc;
+	return rc && r->keys != NULL ? keys_explain(r->c, &request, err) : rc;
 }
 
 /* Whether a followed stream that has ended covered all entries up to r->to. The
@@ -303,7 +301,7 @@ read_all(struct reader *r, struct rk_error *err)
 	for (;;) {
 		before = r->next;
 		rc = read_once(r, &deadline, err);
-		if (rc != RK_OK || r->is_stopped)
+		if (rc || r->is_stopped)
 			return rc;
 		if (r->is_bad)
 			return bad_line(r, err);
@@ -346,7 +344,7 @@ find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 	uint64_t count = 0;
 
 	what.follow = false;
-	for (; rc == RK_OK && count < what.last && from > least; step *= 4) {
+	for (; !rc && count < what.last && from > least; step *= 4) {
 		part.to = from - 1;
 		from = from - least > step ? from - step : least;
 		part.next = from > least ? from : r->next;
@@ -379,7 +377,7 @@ find_start(struct reader *r, struct rk_error *err)
 		return RK_OK;
 	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
 		 client_level_name(what->level));
-	if (client_call(r->c, &request, NULL, err) != RK_OK)
+	if (client_call(r->c, &request, NULL, err))
 		return err->code;
 	end = r->c->reply.commit;
 	first = r->c->reply.first > 0 ? r->c->reply.first : 1;
@@ -419,19 +417,20 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 		.idle_ms = READ_IDLE_MS};
 	enum rk_code rc;
 
-	bytes_printf(&path, "/v1/keys?level=%s%s&key=",
-		     client_level_name(r->what->level),
-		     types_of(r->what) >> RK_ENTRY_GONE & 1 ? "&gone=1" : "");
+	bytes_printf(
+		&path,
+		"/v1/keys?level=%s%s&key=", client_level_name(r->what->level),
+		(types_of(r->what) >> RK_ENTRY_GONE & 1) != 0 ? "&gone=1" : "");
 	keys_put_text(&path, r->keys->key);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	do {
 		table->len = 0;
 		rc = client_call(r->c, &request, &deadline, err);
-	} while (rc == RK_OK && r->c->reply.was_cut &&
+	} while (!rc && r->c->reply.was_cut &&
 		 clock_now_ms() < deadline.end_ms);
 	bytes_close(&path);
-	if (rc != RK_OK)
+	if (rc)
 		return keys_explain(r->c, &request, err);
 	if (r->c->reply.was_cut)
 		return error_set(err, RK_UNREACHABLE,
@@ -447,12 +446,12 @@ read_latest(struct reader *r, struct rk_error *err)
 	struct bytes table = {.data = NULL};
 	enum rk_code rc = get_table(r, &table, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		on_data(r, (struct slice){table.data, table.len});
 	bytes_close(&table);
 	if (r->is_bad)
 		return bad_line(r, err);
-	if (rc != RK_OK || r->is_stopped || !r->what->follow)
+	if (rc || r->is_stopped || !r->what->follow)
 		return rc;
 	r->next = r->c->reply.applied + 1;
 	return read_all(r, err);
@@ -485,7 +484,7 @@ rk_client_read_keys(struct rk_client *client, const struct rk_read *what,
 	if (what->follow && what->level != RK_STALE)
 		client_discover(c);
 	rc = latest ? read_latest(&r, err) : find_start(&r, err);
-	if (rc == RK_OK && !latest)
+	if (!rc && !latest)
 		rc = read_all(&r, err);
 	bytes_close(&r.line);
 	bytes_close(&r.data);
@@ -534,14 +533,13 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 	       c->reply.was_cut && r.last == 0 &&
 	       clock_now_ms() < deadline.end_ms)
 		client_pause(c, RETRY_MS, &deadline);
-	if (rc == RK_OK && r.is_bad)
+	if (!rc && r.is_bad)
 		rc = bad_line(&r, err);
-	else if (rc == RK_OK && c->reply.was_cut && r.last == 0)
+	else if (!rc && c->reply.was_cut && r.last == 0)
 		rc = error_set(err, RK_UNREACHABLE,
 			       "the connection keeps breaking");
 	*next = r.next;
-	if (rc == RK_OK && !c->reply.was_cut && !r.is_stopped &&
-	    c->reply.next > r.next)
+	if (!rc && !c->reply.was_cut && !r.is_stopped && c->reply.next > r.next)
 		*next = c->reply.next;
 	bytes_close(&r.line);
 	bytes_close(&r.data);

@@ -81,7 +81,7 @@ read_taken(struct rk_client *c, const struct bytes *text,
 				 "the connection broke while the snapshot was "
 				 "being taken");
 	if (client_parse(c, (struct slice){text->data, text->len},
-			 LIMIT_JSON_BYTES, err) != RK_OK)
+			 LIMIT_JSON_BYTES, err))
 		return client_bad_reply(c, err);
 	return snapshot_decode(c->reply.json, snapshot, err);
 }
@@ -110,12 +110,12 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
 		.user = &text,
 		.first_ms = take_timeout_ms(deadline)};
 	enum rk_code rc = client_call(c, &request, deadline, err);
-	bool is_taken = rc == RK_OK;
+	bool is_taken = !rc;
 
 	if (is_taken)
 		rc = read_taken(c, &text, snapshot, err);
 	bytes_close(&text);
-	if (rc == RK_OK || !is_taken || purpose == TAKE_TO_FETCH)
+	if (!rc || !is_taken || purpose == TAKE_TO_FETCH)
 		return rc;
 	err->code = RK_UNKNOWN;
 	error_wrap(err, "outcome unknown: %s",
@@ -164,16 +164,16 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 
 	for (;;) {
 		rc = find_current(c, deadline, false, &last);
-		if (rc != RK_OK)
+		if (rc)
 			break;
 		at = c->at;
 		applied = c->reply.applied;
 		rc = take_at_member(c, deadline, purpose, snapshot, &last);
-		if (rc == RK_OK && snapshot->index >= applied)
+		if (!rc && snapshot->index >= applied)
 			return RK_OK;
 		/* The second request may have reached another member at this
 		 * address. */
-		if (rc == RK_OK)
+		if (!rc)
 			rc = error_set(&last, RK_NO_LEADER,
 				       "%s took a snapshot that lacks entries",
 				       c->endpoints[at].url);
@@ -186,7 +186,7 @@ take_current(struct rk_client *c, struct client_deadline *deadline,
 	}
 	/* A later rejection does not prove that the earlier attempt did
 	 * nothing. */
-	*err = doubt.code != RK_OK ? doubt : last;
+	*err = doubt.code ? doubt : last;
 	return err->code;
 }
 
@@ -213,7 +213,7 @@ read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
 		.nothing_done = "the last index of its log is not known",
 		.no_failover = true};
 
-	if (client_call_json(c, &request, deadline, err) != RK_OK)
+	if (client_call_json(c, &request, deadline, err))
 		return err->code;
 	return json_get_u64(c->reply.json, "last", LIMIT_NUMBER, last, err);
 }
@@ -233,10 +233,10 @@ rk_client_snapshot_take_own(struct rk_client *client,
 	deadline = client_deadline_begin(c);
 	rc = take_at_member(c, &deadline, TAKE_ANY, &own->snapshot, err);
 	own->node = c->reply.node;
-	if (rc == RK_OK)
+	if (!rc)
 		return read_last(c, &deadline, &own->last, err);
 	if (rc != RK_REJECTED || c->reply.applied > 0 ||
-	    read_last(c, &deadline, &own->last, &ignored) != RK_OK)
+	    read_last(c, &deadline, &own->last, &ignored))
 		return rc;
 	error_set(err, RK_ABSENT, "member %llu knows of no committed entry",
 		  (unsigned long long)own->node);
@@ -348,11 +348,11 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 		c->at = d->at;
 		d->is_resumed = d->offset > 0;
 		rc = client_call(c, &request, &deadline, err);
-		if (rc == RK_OK && d->is_resumed && !c->reply.is_partial)
+		if (!rc && d->is_resumed && !c->reply.is_partial)
 			return cut_off(d, "the server cannot resume it", err);
 		if (d->offset > before)
 			deadline = client_deadline_begin(c);
-	} while (rc == RK_OK && c->reply.was_cut && !d->is_refused);
+	} while (!rc && c->reply.was_cut && !d->is_refused);
 	if (rc != RK_ABSENT)
 		return rc;
 	return cut_off(d,
@@ -380,7 +380,7 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 
 	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
 	rc = client_call(c, &request, &deadline, err);
-	if (rc != RK_OK || !c->reply.was_cut)
+	if (rc || !c->reply.was_cut)
 		return rc;
 	/* Only the ETag identifies the snapshot: `id` may be "latest". */
 	if (c->reply.etag[0] != '"')
@@ -403,7 +403,7 @@ fetch_current(struct rk_client *c, struct download *d, struct rk_error *err)
 
 	do {
 		rc = take_current(c, &deadline, TAKE_TO_FETCH, &taken, err);
-		if (rc != RK_OK)
+		if (rc)
 			return rc;
 		rc = fetch(c, taken.id, true, d, &last);
 		if (rc == RK_ABSENT)
@@ -411,7 +411,7 @@ fetch_current(struct rk_client *c, struct download *d, struct rk_error *err)
 			last.code = rc = RK_UNREACHABLE;
 	} while (rc == RK_UNREACHABLE && d->offset == 0 && !c->is_cancelled &&
 		 clock_now_ms() < deadline.end_ms);
-	if (rc != RK_OK)
+	if (rc)
 		*err = last;
 	return rc;
 }
@@ -429,7 +429,7 @@ rk_client_snapshot_save(struct rk_client *client, const char *id,
 		return err->code;
 	rc = id != NULL ? fetch(c, id, false, &d, err)
 			: fetch_current(c, &d, err);
-	if (rc == RK_OK && d.is_refused)
+	if (!rc && d.is_refused)
 		return error_set(err, RK_FAILED, "stopped");
 	return rc;
 }

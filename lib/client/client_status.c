@@ -92,7 +92,7 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 		return err->code;
 	c->at = 0;
 	rc = client_call(c, &request, NULL, err);
-	*leads = rc == RK_OK;
+	*leads = !rc;
 	return rc == RK_NO_LEADER ? RK_OK : rc;
 }
 
@@ -150,7 +150,7 @@ client_no_leader(struct rk_client *c, const char *otherwise,
 	size_t up = 0;
 	size_t i;
 
-	if (ask_status(c, &status, &failed) != RK_OK)
+	if (ask_status(c, &status, &failed))
 		return error_set(err, RK_NO_LEADER, "no leader: %s", otherwise);
 	for (i = 0; i < status->count; i++) {
 		count += status->members[i].id != 0;
@@ -262,7 +262,7 @@ rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 	if (c == NULL || client_call_json(c, &request, NULL, err))
 		return err->code;
 	a = mem_alloc(1, sizeof *a);
-	if (read_answer(c->reply.json, a, err) != RK_OK) {
+	if (read_answer(c->reply.json, a, err)) {
 		rk_recent_free(&a->recent);
 		return client_bad_reply(c, err);
 	}

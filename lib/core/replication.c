@@ -44,7 +44,8 @@ report_rate(struct core *c, const struct stream *s, unsigned int reports)
 {
 	struct effect_rate rate = {s->target, s->state == STREAM_LINE_RATE};
 
-	if ((reports & STREAM_RATE_UPDATE) && !(reports & STREAM_ENDED))
+	if ((reports & STREAM_RATE_UPDATE) != 0 &&
+	    (reports & STREAM_ENDED) == 0)
 		effects_rate(&c->out, &rate);
 }
 
@@ -195,9 +196,9 @@ replication_on_append_reply(struct core *c, const struct message *m)
 	if (s == NULL)
 		return;
 	reports = step(c, s, ev);
-	if (reports & STREAM_ROLLED_BACK)
+	if ((reports & STREAM_ROLLED_BACK) != 0)
 		reset_stream(c, s);
-	if (reports & STREAM_UPDATE_MATCH_INDEX)
+	if ((reports & STREAM_UPDATE_MATCH_INDEX) != 0)
 		leader_advance(c);
 }
 
@@ -268,7 +269,7 @@ replication_on_snapshot_sent(struct core *c,
 	 * diverged. */
 	if (ev->outcome == SNAPSHOT_INSTALLED && is_known)
 		event.type = STREAM_EV_INSTALLED;
-	if (step(c, s, event) & STREAM_UPDATE_MATCH_INDEX)
+	if ((step(c, s, event) & STREAM_UPDATE_MATCH_INDEX) != 0)
 		leader_advance(c);
 	return CORE_OK;
 }

@@ -62,7 +62,8 @@ run_from_empty(struct node *n)
 		feed_run_from(n, &(struct state_head){0});
 		return;
 	}
-	if (n->feed->machine->load && !state_file_restore(n->dir, &ignored)) {
+	if (n->feed->machine->load != NULL &&
+	    state_file_restore(n->dir, &ignored) == RK_OK) {
 		feed_stop(n, 0);
 		return;
 	}
@@ -72,7 +73,7 @@ run_from_empty(struct node *n)
 		 "the machine needs the entries before %" PRIu64
 		 ", which are forgotten%s",
 		 first,
-		 n->feed->machine->load
+		 n->feed->machine->load != NULL
 			 ? ", and no other member has sent a state"
 			 : ", as it cannot load a state");
 }
@@ -102,12 +103,12 @@ done_begin(struct feed_job *j)
 		return;
 	}
 	f->saved = j->head;
-	if (j->head.index) {
+	if (j->head.index != 0) {
 		trace_line(n->trace, TRACE_INFO,
 			   "the machine resumes after entry %" PRIu64,
 			   j->head.index);
 		feed_run_from(n, &j->head);
-	} else if (f->machine->load && !f->has_asked) {
+	} else if (f->machine->load != NULL && !f->has_asked) {
 		if (j->err.code && j->err.code != RK_ABSENT)
 			trace_line(n->trace, TRACE_WARNING,
 				   "the machine's saved state is not used: %s",
@@ -163,7 +164,7 @@ keep(struct feed *f, const struct feed_job *j, rk_index last)
 	const uint8_t *p = j->replies->data.data;
 	size_t i;
 
-	if (j->count && j->to + KEPT_MAX < last) {
+	if (j->count != 0 && j->to + KEPT_MAX < last) {
 		kept_begin(f->kept, j->to - 1, j->sums[j->count - 1]);
 		return;
 	}
@@ -208,7 +209,7 @@ is_ready(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	return f->stage == FEED_RUNNING && !f->diverged &&
+	return f->stage == FEED_RUNNING && f->diverged == 0 &&
 	       !f->looks_for_skips &&
 	       f->jobs < (is_far_behind(n) ? FEED_JOBS_MAX : 1) &&
 	       n->now_ms >= f->retry_ms && !n->apply.is_paused;
@@ -274,7 +275,7 @@ done_save(struct feed_job *j)
 	} else if (!j->is_cancelled) {
 		f->saved = j->head;
 		f->must_save = false;
-		if (f->diverged)
+		if (f->diverged != 0)
 			save_discard(j->node);
 	}
 	f->drops_save = false;
@@ -291,7 +292,7 @@ save_is_due(const struct node *n)
 	    (f->saved.index < to_forget && to_forget <= f->submitted) ||
 	    f->saved.index + 1 < history_first(machine_history(n->machine)))
 		return true;
-	return every && f->submitted - f->saved.index >= every &&
+	return every != 0 && f->submitted - f->saved.index >= every &&
 	       f->bytes >= SAVE_FACTOR * f->saved.bytes;
 }
 
@@ -301,7 +302,7 @@ save_tick(struct node *n)
 	struct feed *f = n->feed;
 	struct feed_job *j;
 
-	if (!f->machine->save || f->is_saving || f->diverged ||
+	if (f->machine->save == NULL || f->is_saving || f->diverged != 0 ||
 	    f->looks_for_skips || f->stage != FEED_RUNNING ||
 	    n->now_ms < f->save_ms || f->submitted <= f->saved.index ||
 	    !save_is_due(n))
@@ -319,7 +320,7 @@ save_mark_suspect(struct node *n)
 {
 	struct rk_error err;
 
-	if (n->feed->saved.index && state_file_quarantine(n->dir, &err))
+	if (n->feed->saved.index != 0 && state_file_quarantine(n->dir, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
 	n->feed->saved = (struct state_head){0};
 }
@@ -331,7 +332,7 @@ feed_first_needed(const struct node *n)
 
 	/* A machine that lacks entries must restart, and the leader's machine
 	 * replies to clients. */
-	if (n->feed && n->feed->done < saved)
+	if (n->feed != NULL && n->feed->done < saved)
 		return n->feed->done + 1;
 	return saved + 1;
 }
@@ -343,7 +344,7 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 	*may_come = false;
 	if (feed_first_needed(n) >= first)
 		return RK_OK;
-	if (n->feed && !n->feed->machine->save) {
+	if (n->feed != NULL && n->feed->machine->save == NULL) {
 		error_set(err, RK_REJECTED,
 			  "the machine needs all entries at its next start");
 		return error_hint(err, "let it save its state: --save and "
@@ -457,10 +458,11 @@ skips_tick(struct node *n)
 
 	/* The machine may have started from the state of a member that is
 	 * ahead. It does not see the keys in the entries up to there. */
-	if (!keys || (f->stage == FEED_RUNNING
-			      ? !f->looks_for_skips || applied < f->loaded ||
-					applied < f->knows_skips
-			      : !is_failure_skipped(f, keys)))
+	if (keys == NULL ||
+	    (f->stage == FEED_RUNNING
+		     ? !f->looks_for_skips || applied < f->loaded ||
+			       applied < f->knows_skips
+		     : !is_failure_skipped(f, keys)))
 		return;
 	f->looks_for_skips = false;
 	if (!scan_skips(n, keys))
@@ -479,8 +481,8 @@ feed_open(struct node *n, const struct rk_machine *machine, int event_fd,
 {
 	struct feed *f;
 
-	n->self.saved = machine ? 0 : LIMIT_NUMBER;
-	if (!machine)
+	n->self.saved = machine != NULL ? 0 : LIMIT_NUMBER;
+	if (machine == NULL)
 		return RK_OK;
 	f = n->feed = mem_alloc(1, sizeof *n->feed);
 	f->machine = machine;
@@ -495,11 +497,11 @@ feed_close(struct node *n)
 {
 	struct feed *f = n->feed;
 
-	if (!f)
+	if (f == NULL)
 		return;
 	restore_close(f);
 	atomic_store(&f->state.is_closing, true);
-	if (f->machine->stop)
+	if (f->machine->stop != NULL)
 		f->machine->stop(f->machine->user);
 	janitor_close(f->reader);
 	janitor_close(f->thread);
@@ -515,7 +517,7 @@ feed_tick(struct node *n)
 {
 	struct feed *f = n->feed;
 
-	if (!f || n->ending.is_closing)
+	if (f == NULL || n->ending.is_closing)
 		return;
 	janitor_poll(f->reader);
 	janitor_poll(f->thread);
@@ -523,8 +525,8 @@ feed_tick(struct node *n)
 	if (f->stage == FEED_RUNNING &&
 	    f->submitted + 1 < history_first(machine_history(n->machine)))
 		feed_stop(n, 0); /* The entries that it needs were forgotten. */
-	if (f->stage == FEED_STOPPED && !f->jobs && n->now_ms >= f->retry_ms &&
-	    !n->apply.is_paused)
+	if (f->stage == FEED_STOPPED && f->jobs == 0 &&
+	    n->now_ms >= f->retry_ms && !n->apply.is_paused)
 		begin(n);
 	restore_tick(n);
 	while (is_behind(n) && is_ready(n))
@@ -540,16 +542,16 @@ feed_deadline_ms(const struct node *n)
 	const struct feed *f = n->feed;
 	uint64_t next_ms;
 
-	if (!f)
+	if (f == NULL)
 		return 0;
 	next_ms = f->stage == FEED_ASKING ? restore_deadline_ms(n)
 					  : compare_deadline_ms(n);
-	if (f->jobs || n->apply.is_paused ||
+	if (f->jobs != 0 || n->apply.is_paused ||
 	    (f->stage != FEED_STOPPED &&
-	     (f->stage != FEED_RUNNING || f->diverged || f->looks_for_skips ||
-	      !is_behind(n))))
+	     (f->stage != FEED_RUNNING || f->diverged != 0 ||
+	      f->looks_for_skips || !is_behind(n))))
 		return next_ms;
-	if (!next_ms || f->retry_ms < next_ms)
+	if (next_ms == 0 || f->retry_ms < next_ms)
 		next_ms = f->retry_ms;
 	return next_ms > n->now_ms ? next_ms : n->now_ms;
 }
@@ -557,13 +559,13 @@ feed_deadline_ms(const struct node *n)
 bool
 feed_has_applied(const struct node *n, rk_index index)
 {
-	return !n->feed || n->feed->done >= index;
+	return n->feed == NULL || n->feed->done >= index;
 }
 
 bool
 feed_reply(const struct node *n, rk_index index, struct slice *reply)
 {
-	return n->feed && kept_find(n->feed->kept, index, reply);
+	return n->feed != NULL && kept_find(n->feed->kept, index, reply);
 }
 
 bool
@@ -571,7 +573,7 @@ feed_progress(const struct node *n, struct feed_progress *place)
 {
 	const struct feed *f = n->feed;
 
-	if (!f)
+	if (f == NULL)
 		return false;
 	place->done = f->done;
 	place->failed = f->stage == FEED_HALTED ? f->failed : 0;
@@ -583,16 +585,16 @@ feed_error(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	if (!f)
+	if (f == NULL)
 		return NULL;
-	if (f->diverged)
+	if (f->diverged != 0)
 		return f->diverged_text;
-	return f->error[0] ? f->error : NULL;
+	return f->error[0] != '\0' ? f->error : NULL;
 }
 
 bool
 feed_refuses(const struct node *n, struct slice data)
 {
-	return n->feed && n->feed->machine->takes_lines && data.len &&
-	       memchr(data.data, '\n', data.len);
+	return n->feed != NULL && n->feed->machine->takes_lines &&
+	       data.len != 0 && memchr(data.data, '\n', data.len) != NULL;
 }

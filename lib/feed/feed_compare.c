@@ -34,12 +34,13 @@ compare_handle(struct node *n, struct inbound_request *r)
 	struct bytes body = {0};
 	uint64_t at, sum;
 
-	if (!text || !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &at)) {
+	if (text == NULL ||
+	    !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &at)) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "at: not an index");
 		return;
 	}
-	if (!f || f->stage != FEED_RUNNING) {
+	if (f == NULL || f->stage != FEED_RUNNING) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "no machine is running here");
 		return;
@@ -69,12 +70,12 @@ compare_sum(const struct feed *f, struct feed_peer *r, rk_index at,
 	if (!kept_sum(f->kept, at, &own))
 		return;
 	snprintf(text, sizeof text, "%016" PRIx64, own);
-	if (!sum || strcmp(sum, text) == 0) {
+	if (sum == NULL || strcmp(sum, text) == 0) {
 		if (at > r->same)
 			r->same = at;
-		if (sum && at >= r->differs)
+		if (sum != NULL && at >= r->differs)
 			r->differs = 0;
-	} else if (!r->differs || at < r->differs) {
+	} else if (r->differs == 0 || at < r->differs) {
 		r->differs = at;
 		if (r->same >= at)
 			r->same = 0;
@@ -86,7 +87,7 @@ static void
 reset_peer(const struct feed *f, struct feed_peer *r)
 {
 	r->same = 0;
-	if (!f->diverged)
+	if (f->diverged == 0)
 		r->differs = 0;
 }
 
@@ -101,9 +102,10 @@ read_reply(struct feed_peer *r, struct slice body)
 
 	if (json_read(body, LIMIT_ADMIN_BODY_BYTES, &root, &ignored))
 		return;
-	if (!json_get_u64(root, "at", LIMIT_NUMBER, &at, &ignored) &&
-	    !json_get_u64(root, "done", LIMIT_NUMBER, &done, &ignored)) {
-		if (json_object_get(root, "sum") &&
+	if (json_get_u64(root, "at", LIMIT_NUMBER, &at, &ignored) == RK_OK &&
+	    json_get_u64(root, "done", LIMIT_NUMBER, &done, &ignored) ==
+		    RK_OK) {
+		if (json_object_get(root, "sum") != NULL &&
 		    json_get_text(root, "sum", &sum, &ignored))
 			sum = "";
 		if (done < r->done) /* Its machine has restarted. */
@@ -112,8 +114,8 @@ read_reply(struct feed_peer *r, struct slice body)
 		r->has_replied = true;
 		/* Sums are comparable only if both skip the same entries. */
 		if (f->stage == FEED_RUNNING &&
-		    !json_get_u64(root, "skips", LIMIT_NUMBER, &skips,
-				  &ignored) &&
+		    json_get_u64(root, "skips", LIMIT_NUMBER, &skips,
+				 &ignored) == RK_OK &&
 		    skips == f->knows_skips)
 			compare_sum(f, r, at, sum);
 	}
@@ -194,8 +196,8 @@ begin_round(struct node *n)
 		struct feed_peer *r = &f->peers[i];
 
 		/* An idle cluster has nothing to compare. */
-		if (!r->has_replied || r->differs || r->same < f->done ||
-		    f->mark)
+		if (!r->has_replied || r->differs != 0 || r->same < f->done ||
+		    f->mark != 0)
 			ask(n, r, addresses_find(&n->addresses, r->id));
 	}
 	f->is_evaluated = false;
@@ -208,11 +210,11 @@ static void
 set_diverged(struct node *n, rk_index first, bool is_exact)
 {
 	struct feed *f = n->feed;
-	bool is_new = !f->diverged;
+	bool is_new = f->diverged == 0;
 
 	f->diverged = first;
 	f->is_exact = is_exact;
-	if (!first) {
+	if (first == 0) {
 		if (!is_new)
 			trace_line(n->trace, TRACE_INFO,
 				   "the machine agrees with the others again");
@@ -239,23 +241,23 @@ evaluate_round(struct node *n)
 	for (i = 0; i < f->peer_count; i++) {
 		const struct feed_peer *r = &f->peers[i];
 
-		same += r->has_replied && !r->differs;
-		if (!r->has_replied || !r->differs)
+		same += r->has_replied && r->differs == 0;
+		if (!r->has_replied || r->differs == 0)
 			continue;
 		differ++;
 		is_exact = is_exact && r->differs <= r->same + 1;
-		if (!first || r->differs < first)
+		if (first == 0 || r->differs < first)
 			first = r->differs;
 	}
 	/* Stay diverged until a peer agrees: the peers may be down. */
-	if (f->diverged && same == 1 && !differ)
+	if (f->diverged != 0 && same == 1 && differ == 0)
 		return;
 	if ((differ < same || (differ == same && node_is_leader(n))) &&
-	    (!f->diverged || same > 1))
+	    (f->diverged == 0 || same > 1))
 		first = 0;
-	if (differ && !is_exact)
+	if (differ != 0 && !is_exact)
 		f->round_ms = n->now_ms; /* Continue the bisection at once. */
-	if (f->diverged != first || (first && f->is_exact != is_exact))
+	if (f->diverged != first || (first != 0 && f->is_exact != is_exact))
 		set_diverged(n, first, is_exact);
 }
 
@@ -269,7 +271,7 @@ follow_mark(struct node *n)
 	struct feed *f = n->feed;
 	size_t i;
 
-	if (f->mark && f->done < f->mark)
+	if (f->mark != 0 && f->done < f->mark)
 		return;
 	f->mark = f->done < machine_applied(n->machine)
 			  ? machine_applied(n->machine)
@@ -284,7 +286,7 @@ feed_is_stuck(const struct node *n)
 {
 	const struct feed *f = n->feed;
 
-	return f && f->mark && n->now_ms - f->mark_ms >= STUCK_MS;
+	return f != NULL && f->mark != 0 && n->now_ms - f->mark_ms >= STUCK_MS;
 }
 
 static void
@@ -297,15 +299,16 @@ transfer_if_stuck(struct node *n)
 	for (i = 0; i < f->peer_count; i++) {
 		struct feed_peer *r = &f->peers[i];
 
-		if (!r->passed_ms && r->has_replied && r->done >= f->mark)
+		if (r->passed_ms == 0 && r->has_replied && r->done >= f->mark)
 			r->passed_ms = n->now_ms;
 		/* A diverged leader needs a peer that differs from it; any
 		 * other leader needs one that agrees. */
-		if (r->passed_ms && !r->differs == !f->diverged &&
+		if (r->passed_ms != 0 &&
+		    (r->differs == 0) == (f->diverged == 0) &&
 		    n->now_ms - r->passed_ms >= STUCK_MS / 2)
 			ev.as.transfer_to = r->id;
 	}
-	if (!node_is_leader(n) || !feed_is_stuck(n) || !ev.as.transfer_to ||
+	if (!node_is_leader(n) || !feed_is_stuck(n) || ev.as.transfer_to == 0 ||
 	    n->now_ms < f->transfer_ms)
 		return;
 	f->transfer_ms = n->now_ms + PAUSE_MS;
@@ -324,7 +327,7 @@ compare_tick(struct node *n)
 	struct feed *f = n->feed;
 
 	follow_mark(n);
-	if (f->open)
+	if (f->open != 0)
 		return;
 	if (!f->is_evaluated) {
 		f->is_evaluated = true;
@@ -338,5 +341,5 @@ compare_tick(struct node *n)
 uint64_t
 compare_deadline_ms(const struct node *n)
 {
-	return n->feed->open ? 0 : n->feed->round_ms;
+	return n->feed->open != 0 ? 0 : n->feed->round_ms;
 }

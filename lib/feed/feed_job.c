@@ -16,7 +16,7 @@
 static enum rk_code
 callback_result(enum rk_code rc, struct rk_error *err)
 {
-	if (rc && !err->text[0])
+	if (rc && err->text[0] == '\0')
 		error_set(err, rc, "no reason given");
 	if (rc)
 		err->code = rc;
@@ -30,7 +30,7 @@ make_room(struct feed_job *j)
 {
 	if (j->count < j->cap)
 		return;
-	j->cap = j->cap ? 2 * j->cap : 64;
+	j->cap = j->cap != 0 ? 2 * j->cap : 64;
 	j->entries = mem_resize(j->entries, j->cap, sizeof *j->entries);
 	j->indexes = mem_resize(j->indexes, j->cap, sizeof *j->indexes);
 	j->sums = mem_resize(j->sums, j->cap, sizeof *j->sums);
@@ -52,8 +52,8 @@ read_entries(struct feed_job *j)
 			break;
 		if (skips_parse_key(line.key, &skipped))
 			j->has_skip = true;
-		if (line.type != RK_ENTRY_DATA || line.repeat || line.key.len ||
-		    skips_contain(&j->skips, line.index))
+		if (line.type != RK_ENTRY_DATA || line.repeat != 0 ||
+		    line.key.len != 0 || skips_contain(&j->skips, line.index))
 			continue;
 		make_room(j);
 		j->indexes[j->count] = line.index;
@@ -95,7 +95,7 @@ run_apply(struct feed_job *j)
 {
 	if (!j->is_read)
 		read_entries(j);
-	if (j->count)
+	if (j->count != 0)
 		j->rc = callback_result(j->machine->apply(j->machine->user,
 							  j->entries, j->count,
 							  j->replies, &j->err),
@@ -115,7 +115,8 @@ write_name(char out[STATE_NAME_BYTES], const char *name)
 {
 	size_t i;
 
-	for (i = 0; name && name[i] && i + 1 < STATE_NAME_BYTES; i++)
+	for (i = 0; name != NULL && name[i] != '\0' && i + 1 < STATE_NAME_BYTES;
+	     i++)
 		out[i] = name[i] > ' ' && name[i] <= '~' ? name[i] : '_';
 	out[i] = '\0';
 }
@@ -156,7 +157,7 @@ run_begin(struct feed_job *j)
 	j->state->is_broken = false;
 	j->state->sum = 0;
 	j->rc = begin(j);
-	if (j->rc || !j->machine->load)
+	if (j->rc || j->machine->load == NULL)
 		return;
 	rc = state_file_open(j->dir, &j->head, &fd, &j->err);
 	if (!rc) {
@@ -247,7 +248,7 @@ feed_job_submit(struct feed_job *j, bool reads_ahead)
 {
 	struct feed *f = j->node->feed;
 
-	if (!reads_ahead && !f->reading) {
+	if (!reads_ahead && f->reading == 0) {
 		janitor_submit(f->thread, &j->job);
 		return;
 	}
@@ -263,7 +264,7 @@ take_spare(struct feed *f)
 {
 	struct feed_job *j, old;
 
-	if (!f->spare_count) {
+	if (f->spare_count == 0) {
 		j = mem_alloc(1, sizeof *j);
 		j->replies = rk_replies_new();
 		return j;
@@ -297,7 +298,7 @@ feed_job_new(struct node *n, enum feed_work work,
 	j->state = &f->state;
 	j->dir = n->dir;
 	j->work = work;
-	if (work == FEED_APPLY && f->skips.count) {
+	if (work == FEED_APPLY && f->skips.count != 0) {
 		j->skips.items = mem_dup(f->skips.items,
 					 f->skips.count * sizeof(rk_index));
 		j->skips.count = f->skips.count;
@@ -344,6 +345,6 @@ feed_job_free(struct feed_job *j)
 void
 feed_jobs_close(struct feed *f)
 {
-	while (f->spare_count)
+	while (f->spare_count != 0)
 		free_memory(f->spare[--f->spare_count]);
 }

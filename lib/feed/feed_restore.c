@@ -39,7 +39,7 @@ next_piece(void *user, struct bytes *out)
 		return false;
 	if (file_read_at(s->fd, bytes_reserve(out, PIECE_BYTES), PIECE_BYTES,
 			 s->offset, &got, &err) ||
-	    !got) {
+	    got == 0) {
 		trace_line(s->trace, TRACE_ERROR, "send a state: %s", err.text);
 		return false;
 	}
@@ -66,7 +66,7 @@ restore_handle(struct node *n, struct inbound_request *r)
 	enum rk_code rc = RK_ABSENT;
 
 	s->trace = n->trace;
-	if (f && f->saved.index && !f->diverged)
+	if (f != NULL && f->saved.index != 0 && f->diverged == 0)
 		rc = state_file_send(n->dir, &s->fd, &s->bytes, &err);
 	if (!rc) {
 		reply_add_headers(n, r);
@@ -76,8 +76,8 @@ restore_handle(struct node *n, struct inbound_request *r)
 		return;
 	}
 	mem_free(s);
-	if (f && f->machine->save && f->stage == FEED_RUNNING && !f->diverged &&
-	    f->done) {
+	if (f != NULL && f->machine->save != NULL && f->stage == FEED_RUNNING &&
+	    f->diverged == 0 && f->done != 0) {
 		f->must_save = true;
 		reply_problem(n, r, PROBLEM_BUSY, NULL,
 			      "the machine is saving its state");
@@ -138,7 +138,7 @@ on_done(void *user, struct outbound_call *call,
 	r->call = NULL;
 	r->is_saving = r->is_saving ||
 		       (reply->outcome == OUTBOUND_OK && reply->status == 429);
-	if (has_state && !state_file_received(n->dir, r->fd, &r->err)) {
+	if (has_state && state_file_received(n->dir, r->fd, &r->err) == RK_OK) {
 		trace_line(n->trace, TRACE_INFO,
 			   "received a machine state of %" PRIu64 " bytes",
 			   r->offset);
@@ -199,9 +199,9 @@ restore_tick(struct node *n)
 {
 	struct restoring *r = n->feed->restoring;
 
-	if (!r)
+	if (r == NULL)
 		return;
-	if (r->call) {
+	if (r->call != NULL) {
 		if (n->now_ms - r->progress_ms >= STALL_MS)
 			outbound_cancel(r->call);
 		return;
@@ -219,13 +219,13 @@ restore_tick(struct node *n)
 uint64_t
 restore_deadline_ms(const struct node *n)
 {
-	return n->feed->restoring ? n->now_ms + PAUSE_MS : 0;
+	return n->feed->restoring != NULL ? n->now_ms + PAUSE_MS : 0;
 }
 
 void
 restore_close(struct feed *f)
 {
-	if (f->restoring && f->restoring->call)
+	if (f->restoring != NULL && f->restoring->call != NULL)
 		outbound_cancel(f->restoring->call);
 	mem_free(f->restoring);
 }

@@ -37,7 +37,7 @@ kept_new(void)
 void
 kept_free(struct kept *a)
 {
-	if (!a)
+	if (a == NULL)
 		return;
 	kept_begin(a, 0, 0);
 	mem_free(a);
@@ -100,7 +100,7 @@ kept_add(struct kept *a, rk_index index, struct slice answer, uint64_t sum)
 	while (a->whole < a->count && a->bytes + answer.len > BYTES_MAX)
 		drop_data(a);
 	if (a->count == KEPT_MAX) {
-		if (!a->whole)
+		if (a->whole == 0)
 			drop_data(a);
 		a->index = at(a, 0)->index;
 		a->sum = at(a, 0)->sum;
@@ -147,6 +147,6 @@ kept_sum(const struct kept *a, rk_index index, uint64_t *sum)
 {
 	size_t count = count_upto(a, index);
 
-	*sum = count ? at(a, count - 1)->sum : a->sum;
-	return count || index >= a->index;
+	*sum = count != 0 ? at(a, count - 1)->sum : a->sum;
+	return count != 0 || index >= a->index;
 }

@@ -67,7 +67,7 @@ conn_note_event(struct conn *c, unsigned what)
 	c->can_read |= (what & ~POLLER_OUT) != 0;
 	c->is_shut |= (what & (POLLER_SHUT | POLLER_HUNG)) != 0;
 	c->is_broken |= (what & POLLER_ERROR) != 0;
-	if (what & (POLLER_OUT | POLLER_HUNG))
+	if ((what & (POLLER_OUT | POLLER_HUNG)) != 0)
 		c->is_blocked = false;
 }
 

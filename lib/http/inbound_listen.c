@@ -172,7 +172,7 @@ inbound_open_door(struct inbound *in, const char *host, uint16_t port,
 				 INBOUND_LISTENERS);
 	rc = is_path ? listen_at_path(host + prefix, listener, err)
 		     : listen_at_port(host, port, &listener->fd, bound, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	/* From here on listeners_close() closes it. */
 	if (!poller_add(in->pool.poller, listener->fd, POLLER_IN | POLLER_EDGE,

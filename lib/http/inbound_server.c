@@ -116,7 +116,7 @@ inbound_open(const struct inbound_settings *settings, struct inbound **in,
 	else
 		rc = inbound_open_door(n, settings->host, settings->port,
 				       &n->port, err);
-	if (rc != RK_OK)
+	if (rc)
 		inbound_close(n);
 	else
 		*in = n;

@@ -109,7 +109,7 @@ read_all(struct history *h, struct rk_error *err)
 
 	sums_begin(&read, &h->parts.begin);
 	rc = linefile_sum(&h->parts, &read, h->sums.bytes, err);
-	if (rc == RK_OK && read.crc32c != h->sums.crc32c)
+	if (!rc && read.crc32c != h->sums.crc32c)
 		rc = error_set(err, RK_CORRUPT, "bad checksum");
 	sums_close(&h->sums);
 	h->sums = read;
@@ -131,7 +131,7 @@ adopt_payload(struct history *h, bool has_sums, rk_index last,
 	history_note_written(h);
 	h->parts.checked = &h->checked;
 	/* A block that fails its checksum is repaired later, like any other. */
-	if (bytes > begin && !h->sums.unread &&
+	if (bytes > begin && h->sums.unread == 0 &&
 	    (linefile_index(&h->parts, begin, bytes, &h->first, err) ||
 	     check_end(h, last, err)) &&
 	    !h->checked.is_damaged)
@@ -228,11 +228,11 @@ history_append(struct history *h, struct slice lines, uint64_t count,
 	assert(lines.data[lines.len - 1] == '\n');
 	if (h->held.len + lines.len > HOLD_BYTES)
 		rc = history_flush(h, err);
-	if (rc == RK_OK && !holds)
+	if (!rc && !holds)
 		rc = write_lines(h, lines, err);
 	if (rc == RK_REJECTED && h->held.len + lines.len <= h->held_max)
 		holds = true;
-	else if (rc != RK_OK)
+	else if (rc)
 		return rc;
 	if (holds) {
 		if (h->held.len == 0)

@@ -73,9 +73,10 @@ is_consistent(const struct history *h, const struct beginning *remote)
 		return false;
 	p = history_piece(h, at);
 	unchecked.checked = NULL;
-	return (!linefile_crc(&unchecked, p.from, at, &p.before, &ignored) &&
+	return (linefile_crc(&unchecked, p.from, at, &p.before, &ignored) ==
+			RK_OK &&
 		p.before == remote->crc32c) ||
-	       (!linefile_crc(&unchecked, at, p.to, &after, &ignored) &&
+	       (linefile_crc(&unchecked, at, p.to, &after, &ignored) == RK_OK &&
 		after == p.crc32c);
 }
 
@@ -209,14 +210,13 @@ read_line(const struct history *h, const struct erased *e, uint8_t *line,
 	enum rk_code rc = linefile_read(&h->parts, line, len, e->offset, err);
 	rk_index index;
 
-	*is_verified = rc == RK_OK;
+	*is_verified = !rc;
 	if (rc == RK_CORRUPT) {
 		memset(line, 0, len);
 		parts_salvage(&h->parts, line, len, e->offset);
 		return RK_OK;
 	}
-	if (rc == RK_OK &&
-	    (!linefile_parse(line, len, &index) || index != e->index))
+	if (!rc && (!linefile_parse(line, len, &index) || index != e->index))
 		return error_set(err, RK_CORRUPT, "no entry %llu at byte %llu",
 				 (unsigned long long)e->index,
 				 (unsigned long long)e->offset);
@@ -278,7 +278,7 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 	old = mem_resize(NULL, len, 1);
 	rc = read_line(h, e, old, len, &is_verified, err);
 	new = mem_dup(old, len);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = erase(h, e, old, new, is_verified, err);
 	mem_free(old);
 	mem_free(new);

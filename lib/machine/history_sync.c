@@ -197,7 +197,8 @@ history_read_back(const struct parts *p, const struct piece *piece,
 
 	if (drops)
 		history_drop(p, piece->from, piece->to);
-	is_valid = !linefile_crc(p, piece->from, piece->to, &crc, &ignored) &&
+	is_valid = linefile_crc(p, piece->from, piece->to, &crc, &ignored) ==
+			   RK_OK &&
 		   crc == piece->crc32c;
 	if (!is_valid || bytes == 0 ||
 	    linefile_times(p, piece->from, piece->to, bytes, times, &ignored))

@@ -100,7 +100,8 @@ logger_open(struct program_logger *l, struct rk_error *err)
 	l->trace = (struct trace){.fd = STDERR_FILENO,
 				  .level = TRACE_INFO,
 				  .name = program_invocation_short_name,
-				  .erases = term && strcmp(term, "dumb") != 0 &&
+				  .erases = term != NULL &&
+					    strcmp(term, "dumb") != 0 &&
 					    isatty(STDERR_FILENO) == 1};
 	l->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	/* Signals are for the other threads. */
@@ -224,16 +225,16 @@ program_save(void *user, int fd, struct rk_error *err)
 	unlinkat(dir, STATE_FILE, 0);
 	rc = send_command(p, p->config.save, err);
 	file = openat(dir, STATE_FILE, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-	if (rc == RK_OK && file < 0)
+	if (!rc && file < 0)
 		rc = error_set(err, RK_FAILED,
 			       "%s did not write its state to %%f: %s",
 			       p->command[0], strerror(errno));
 	/* A failing command may still reply, and leave an empty file. A program
 	 * that needs no state can start from scratch. */
-	if (rc == RK_OK && lseek(file, 0, SEEK_END) <= 0)
+	if (!rc && lseek(file, 0, SEEK_END) <= 0)
 		rc = error_set(err, RK_FAILED, "%s wrote nothing to %%f",
 			       p->command[0]);
-	if (rc == RK_OK && lseek(file, 0, SEEK_SET) == 0)
+	if (!rc && lseek(file, 0, SEEK_SET) == 0)
 		rc = copy(p, file, fd, err);
 	program_close(&file);
 	unlinkat(dir, STATE_FILE, 0);
@@ -262,7 +263,7 @@ program_load(void *user, int fd, struct rk_error *err)
 	else
 		rc = copy(p, fd, file, err);
 	program_close(&file);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = send_command(p, p->config.load, err);
 	unlinkat(dir, STATE_FILE, 0);
 	close(dir);
@@ -279,16 +280,16 @@ begin(void *user, struct rk_error *err)
 	enum rk_code rc;
 
 	program_end(p);
-	if (p->setup_error.code != RK_OK) {
+	if (p->setup_error.code) {
 		*err = p->setup_error;
 		return err->code;
 	}
 	/* Reset the stop event: a member can be restarted. */
 	(void)!read(p->stop, &count, sizeof count);
 	rc = program_claim_dir(p, true, err);
-	if (rc == RK_OK && p->config.reply != RK_REPLY_ONE_SHOT)
+	if (!rc && p->config.reply != RK_REPLY_ONE_SHOT)
 		rc = program_start(p, err);
-	if (rc != RK_OK)
+	if (rc)
 		program_end(p);
 	return rc;
 }

@@ -292,12 +292,12 @@ program_claim_dir(struct program *p, bool clears, struct rk_error *err)
 		return error_set(err, RK_FAILED, "open %s: %s", dir,
 				 strerror(errno));
 	rc = lock(p, fd, err);
-	if (rc == RK_OK && clears &&
+	if (!rc && clears &&
 	    (fstat(fd, &s) < 0 ||
 	     !clear(openat(fd, ".", AS_DIRECTORY), s.st_dev)))
 		rc = error_set(err, RK_FAILED, "empty %s: %s", dir,
 			       strerror(errno));
-	if (rc == RK_OK)
+	if (!rc)
 		rc = group_open(p, &p->group, fd, err);
 	close(fd);
 	return rc;
@@ -357,13 +357,13 @@ static enum rk_code
 communicate(const struct program *p, struct run *r, int pipes[3][2], pid_t pid,
 	    struct rk_error *err)
 {
-	uint64_t until_ms = r->limit_ms ? clock_now_ms() + r->limit_ms : 0;
+	uint64_t until_ms = r->limit_ms != 0 ? clock_now_ms() + r->limit_ms : 0;
 	int exit_fd = program_exit_fd(pid);
 	enum rk_code rc = RK_OK;
 	bool has_ended = false;
 	size_t sent = 0;
 
-	while (!has_ended && rc == RK_OK) {
+	while (!has_ended && !rc) {
 		write_input(r, &sent, &pipes[0][1]);
 		struct pollfd polls[5] = {{p->stop, POLLIN, 0},
 					  {exit_fd, POLLIN, 0},
@@ -384,7 +384,8 @@ communicate(const struct program *p, struct run *r, int pipes[3][2], pid_t pid,
 		else if (!has_ended && polls[0].revents != 0)
 			rc = error_set(err, RK_FAILED,
 				       "the member is stopping");
-		else if (!has_ended && until_ms && clock_now_ms() >= until_ms)
+		else if (!has_ended && until_ms != 0 &&
+			 clock_now_ms() >= until_ms)
 			rc = error_set(err, RK_FAILED, "no answer in %u s",
 				       (unsigned)(r->limit_ms / 1000));
 	}
@@ -409,18 +410,18 @@ run(const struct program *p, const struct program_group *g, struct run *r,
 	int i;
 
 	r->output.len = r->errors.len = 0;
-	for (i = 0; i < 3 && rc == RK_OK; i++) {
+	for (i = 0; i < 3 && !rc; i++) {
 		files[i] = r->files[i];
 		if (files[i] >= 0)
 			continue;
 		rc = program_pipe(pipes[i], i == 0, err);
 		files[i] = pipes[i][i != 0];
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = program_spawn(p, g, r->command, files, &pid, err);
 	program_close(&pipes[1][1]);
 	program_close(&pipes[2][1]);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = communicate(p, r, pipes, pid, err);
 	r->has_background = pipes[1][0] >= 0;
 	for (i = 0; i < 3; i++) {
@@ -519,9 +520,9 @@ program_once_apply(void *user, const struct rk_entry *entries, size_t count,
 	if (p->group.guard == 0)
 		return error_set(err, RK_FAILED, "%s is not started",
 				 p->command[0]);
-	for (i = 0; i < count && rc == RK_OK; i++)
+	for (i = 0; i < count && !rc; i++)
 		rc = apply_one(p, &entries[i], &r, replies, err);
-	if (rc != RK_OK)
+	if (rc)
 		program_group_end(&p->group);
 	run_close(&r);
 	return rc;
@@ -542,13 +543,13 @@ program_query(void *user, const void *question, size_t len,
 	struct program_group group = {.guard = 0};
 	enum rk_code rc = p->setup_error.code;
 
-	if (rc != RK_OK)
+	if (rc)
 		*err = p->setup_error;
 	else
 		rc = group_open(p, &group, -1, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = run_checked(p, &group, &r, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rk_reply(reply, r.output.data, r.output.len);
 	program_group_end(&group);
 	run_close(&r);

@@ -269,7 +269,8 @@ find_mark(struct program *p, const uint8_t *at, size_t left, size_t *len,
 {
 	const uint8_t *mark = memmem(at, left, p->mark, strlen(p->mark));
 	const uint8_t *end =
-		mark ? memchr(mark, '\n', left - (size_t)(mark - at)) : NULL;
+		mark != NULL ? memchr(mark, '\n', left - (size_t)(mark - at))
+			     : NULL;
 	char expected[24];
 	size_t digits;
 
@@ -391,10 +392,10 @@ round_trip(struct program *p, size_t count, struct rk_replies *replies,
 
 	p->silent_ms = 0;
 	p->lines_written = p->answered;
-	while (rc == RK_OK && (count > 0 || p->written < p->to_write.len)) {
+	while (!rc && (count > 0 || p->written < p->to_write.len)) {
 		before = from;
 		rc = take_reply(p, &from, &count, replies, err);
-		if (rc != RK_OK || from > before)
+		if (rc || from > before)
 			continue;
 		bytes_consume(&p->output, from);
 		from = 0;
@@ -492,12 +493,12 @@ program_apply(void *user, const struct rk_entry *entries, size_t count,
 		return error_set(err, RK_FAILED, "%s is not running",
 				 p->command[0]);
 	rc = send_lines(p, entries, lines, replies, err);
-	if (rc == RK_OK && lines < count)
+	if (!rc && lines < count)
 		rc = error_set(err, RK_FAILED,
 			       "%s reads lines, but entry %" PRIu64
 			       " has a newline",
 			       p->command[0], entries[lines].index);
-	if (rc != RK_OK)
+	if (rc)
 		program_end(p);
 	return rc;
 }
@@ -512,7 +513,7 @@ skip_reply(struct program *p, struct rk_error *err)
 	add_marker(p);
 	rc = round_trip(p, 1, reply, err);
 	rk_replies_free(reply);
-	if (rc != RK_OK)
+	if (rc)
 		program_end(p);
 	return rc;
 }
@@ -550,9 +551,9 @@ program_start(struct program *p, struct rk_error *err)
 	c->in = in[1];
 	c->in_end = in[0];
 	c->out = out[0];
-	c->exit = rc == RK_OK ? program_exit_fd(c->pid) : -1;
-	c->stat = rc == RK_OK ? open_stat(c->pid) : -1;
-	if (rc != RK_OK)
+	c->exit = !rc ? program_exit_fd(c->pid) : -1;
+	c->stat = !rc ? open_stat(c->pid) : -1;
+	if (rc)
 		close_child(c);
 	p->entry_count = 0;
 	p->to_write.len = p->written = p->output.len = 0;
@@ -561,7 +562,7 @@ program_start(struct program *p, struct rk_error *err)
 	p->is_new = p->config.reply == RK_REPLY_LINE;
 	p->is_late = false;
 	/* Any output before the first marker is a banner. */
-	if (rc == RK_OK && p->config.reply == RK_REPLY_MARKER)
+	if (!rc && p->config.reply == RK_REPLY_MARKER)
 		return skip_reply(p, err);
 	return rc;
 }

@@ -582,9 +582,9 @@ sessions_decode(struct slice text, struct sessions **sessions,
 {
 	struct sessions *s = sessions_new();
 	json_t *root = NULL;
-	bool is_valid =
-		!json_read(text, LIMIT_SNAPSHOT_HEAD_BYTES, &root, err) &&
-		!decode_all(s, root, err);
+	bool is_valid = json_read(text, LIMIT_SNAPSHOT_HEAD_BYTES, &root,
+				  err) == RK_OK &&
+			decode_all(s, root, err) == RK_OK;
 
 	json_decref(root);
 	if (is_valid) {

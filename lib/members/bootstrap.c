@@ -64,11 +64,11 @@ bootstrap_is_pending(const struct node *n)
 	/* In a restored directory, the last entry is a configuration without
 	 * incarnations. A configuration from a leader has at least the leader's
 	 * own incarnation. */
-	if (!n->identity.origin[0] ||
+	if (n->identity.origin[0] == '\0' ||
 	    core_configuration(n->core)->index != last.index)
 		return false;
 	for (i = 0; i < n->addresses.count; i++) {
-		if (n->addresses.members[i].incarnation[0])
+		if (n->addresses.members[i].incarnation[0] != '\0')
 			return false;
 	}
 	return true;
@@ -155,7 +155,8 @@ bootstrap_is_complete(const struct node *n)
 	const struct member_address *self =
 		addresses_member(&n->addresses, n->self.id);
 
-	return n->addresses.count < 2 || !self || self->incarnation[0];
+	return n->addresses.count < 2 || self == NULL ||
+	       self->incarnation[0] != '\0';
 }
 
 const char *
@@ -269,10 +270,10 @@ campaign_tick(struct node *n)
 {
 	struct event ev = {.type = EVENT_CAMPAIGN};
 
-	if (!n->campaign_ms || n->now_ms < n->campaign_ms)
+	if (n->campaign_ms == 0 || n->now_ms < n->campaign_ms)
 		return;
 	n->campaign_ms = 0;
-	if (!core_leader(n->core))
+	if (core_leader(n->core) == 0)
 		/* The core refuses if this member has no vote. */
 		node_step(n, &ev, NULL);
 }
@@ -312,8 +313,8 @@ has_run(const char *dir, const struct identity *id, bool *has,
 	*has = rc == RK_CORRUPT; /* The start repairs it. */
 	if (rc)
 		return *has ? RK_OK : rc;
-	*has = there.count || there.compacted.index || there.has_voted ||
-	       there.unknown_files;
+	*has = there.count != 0 || there.compacted.index != 0 ||
+	       there.has_voted || there.unknown_files != 0;
 	log_close(log);
 	log_map_free(map);
 	log_recovered_close(&there);
@@ -379,7 +380,8 @@ bootstrap_reset_unused(const char *dir, bool *is_forgotten,
 	rc = identity_open(dir, &any, &there, &is_new, &lock_fd, err);
 	if (rc)
 		return rc;
-	if (!there.joined && (!there.origin[0] || identity_is_founder(&there)))
+	if (!there.joined &&
+	    (there.origin[0] == '\0' || identity_is_founder(&there)))
 		rc = has_run(dir, &there, &has, err);
 	if (!rc && !has) {
 		rc = remove_identity(dir, err);
@@ -427,9 +429,9 @@ bootstrap_announce(struct node *n)
 	const char *other = find_other(&n->members->listed, n->self.id);
 
 	members_listen_at(n, n->url);
-	if (!other)
+	if (other == NULL)
 		other = find_other(&n->addresses, n->self.id);
-	if (other && members_moved(n))
+	if (other != NULL && members_moved(n))
 		join_moved(n, other);
 }
 
@@ -440,7 +442,7 @@ bootstrap_switch_address(struct node *n, rk_id id)
 	const char *listed = addresses_find(&n->members->listed, id);
 	struct id_set *elsewhere = &n->members->elsewhere;
 
-	if (!known || !listed || strcmp(known, listed) == 0)
+	if (known == NULL || listed == NULL || strcmp(known, listed) == 0)
 		return;
 	if (id_set_contains(elsewhere, id))
 		id_set_remove(elsewhere, id);

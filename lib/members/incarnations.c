@@ -33,7 +33,7 @@ recorded(const struct node *n, rk_id id)
 {
 	const struct member_address *a = addresses_member(&n->addresses, id);
 
-	return a && a->incarnation[0] ? a->incarnation : NULL;
+	return a != NULL && a->incarnation[0] != '\0' ? a->incarnation : NULL;
 }
 
 /* Whether the current configuration has the incarnation of this directory. */
@@ -42,7 +42,7 @@ is_recorded(const struct node *n)
 {
 	const char *known = recorded(n, n->self.id);
 
-	return known && strcmp(known, n->self.incarnation) == 0;
+	return known != NULL && strcmp(known, n->self.incarnation) == 0;
 }
 
 bool
@@ -58,8 +58,8 @@ members_lists_other_directory(const struct node *n)
 	/* Some configurations have no incarnations, for example that of a
 	 * cluster that began with one member. A directory that joined later may
 	 * have such a configuration, which is then not about itself. */
-	return known ? strcmp(known, n->self.incarnation) != 0
-		     : n->identity.joined;
+	return known != NULL ? strcmp(known, n->self.incarnation) != 0
+			     : n->identity.joined;
 }
 
 struct peer_identity
@@ -81,13 +81,13 @@ members_record_seen(const struct node *n, struct addresses *a)
 	for (i = 0; i < a->count; i++) {
 		rk_id id = a->members[i].id;
 
-		if (a->members[i].incarnation[0] ||
-		    !addresses_member(&n->addresses, id))
+		if (a->members[i].incarnation[0] != '\0' ||
+		    addresses_member(&n->addresses, id) == NULL)
 			continue;
 		seen = addresses_member(&n->members->seen, id);
 		if (id == n->self.id)
 			addresses_set_incarnation(a, id, n->self.incarnation);
-		else if (seen)
+		else if (seen != NULL)
 			addresses_set_incarnation(a, id, seen->incarnation);
 	}
 }
@@ -107,15 +107,15 @@ members_accept_reply(struct node *n, const struct peer_message *pm)
 		m->seen.count = 0;
 	}
 	seen = addresses_member(&m->seen, from);
-	if (!known && seen)
+	if (known == NULL && seen != NULL)
 		known = seen->incarnation;
-	if (known && strcmp(known, pm->incarnation) != 0) {
+	if (known != NULL && strcmp(known, pm->incarnation) != 0) {
 		id_set_add(&m->wiped, from);
 		return false;
 	}
 	id_set_remove(&m->wiped, from);
 	m->told_removed = false;
-	if (!known && url && addresses_set(&m->seen, from, url))
+	if (known == NULL && url != NULL && addresses_set(&m->seen, from, url))
 		addresses_set_incarnation(&m->seen, from, pm->incarnation);
 	return true;
 }
@@ -180,7 +180,7 @@ members_lead_alone(const struct node *n)
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
 
-	return node_is_leader(n) && c->voters.count == 1 && !c->old.count;
+	return node_is_leader(n) && c->voters.count == 1 && c->old.count == 0;
 }
 
 /* Whether `m` shows that there is a committed entry that this member lacks. */
@@ -194,7 +194,7 @@ has_more_committed(const struct node *n, const struct message *m)
 		return false;
 	own = core_term_at(n->core, a->prev.index);
 	return a->commit > core_last(n->core).index ||
-	       (a->commit >= a->prev.index && own && own != a->prev.term);
+	       (a->commit >= a->prev.index && own != 0 && own != a->prev.term);
 }
 
 const char *
@@ -280,7 +280,7 @@ request_rule_for(unsigned int facts)
 {
 	const struct request_rule *rule = request_rules;
 
-	while ((facts & rule->all) != rule->all || (facts & rule->none))
+	while ((facts & rule->all) != rule->all || (facts & rule->none) != 0)
 		rule++;
 	return rule;
 }
@@ -308,7 +308,7 @@ leader_facts(struct node *n, const struct peer_message *pm)
 	add_fact(&facts, FACT_OTHER_ENTRY,
 		 leads && members_have_another_entry(n, pm));
 	add_fact(&facts, FACT_HAS_FOREIGN_LOG,
-		 foreign_leader[0] &&
+		 foreign_leader[0] != '\0' &&
 			 strcmp(foreign_leader, pm->incarnation) == 0);
 	add_fact(&facts, FACT_RECORDED, is_recorded(n));
 	add_fact(&facts, FACT_LEADS_ALONE, members_lead_alone(n));
@@ -327,7 +327,7 @@ vote_facts(const struct node *n, const struct peer_message *pm)
 	add_fact(&facts, FACT_IS_LONGER, last.index > core_last(n->core).index);
 	add_fact(&facts, FACT_IS_AHEAD, is_ahead(n, last));
 	add_fact(&facts, FACT_WAS_REPLACED,
-		 known && strcmp(known, pm->incarnation) != 0);
+		 known != NULL && strcmp(known, pm->incarnation) != 0);
 	add_fact(&facts, FACT_WAS_REMOVED, was_removed(n, m->from));
 	add_fact(&facts, FACT_BLANK, is_blank(n));
 	add_fact(&facts, FACT_REPLACED, n->members->replaced);
@@ -344,7 +344,7 @@ facts_of(struct node *n, const struct peer_message *pm)
 		facts = leader_facts(n, pm);
 	else if (pm->message.type == MESSAGE_VOTE)
 		facts = vote_facts(n, pm);
-	if (pm->expects[0])
+	if (pm->expects[0] != '\0')
 		facts |= strcmp(pm->expects, n->self.incarnation) != 0
 				 ? FACT_FOR_ANOTHER
 				 : FACT_FOR_THIS;
@@ -359,7 +359,7 @@ apply_findings(struct node *n, const struct peer_message *pm,
 {
 	struct members *m = n->members;
 
-	if (rule->findings & FINDING_FOREIGN_LOG)
+	if ((rule->findings & FINDING_FOREIGN_LOG) != 0)
 		members_note_other_entry(n, pm);
 	if (rule->verdict == VERDICT_OTHER_LOG) {
 		m->foreign_ms = n->now_ms;
@@ -370,13 +370,13 @@ apply_findings(struct node *n, const struct peer_message *pm,
 		    strcmp(m->leader, pm->incarnation) == 0)
 			peers_gone(n, pm->message.from);
 	}
-	if ((rule->findings & FINDING_REPLACED) && !m->replaced) {
+	if ((rule->findings & FINDING_REPLACED) != 0 && !m->replaced) {
 		m->replaced = true;
 		if (rule->verdict == VERDICT_MISDIRECTED)
 			memcpy(m->known_as, pm->expects, sizeof m->known_as);
 		members_trace_standing(n);
 	}
-	if (rule->findings & FINDING_LEADER) {
+	if ((rule->findings & FINDING_LEADER) != 0) {
 		m->led_term = pm->message.term;
 		memcpy(m->leader, pm->incarnation, sizeof m->leader);
 		confirm(n);

@@ -150,7 +150,7 @@ check_id_is_free(const struct membership *m, const struct rk_member *member,
 	const struct member_address *a =
 		addresses_member(&m->addresses, member->id);
 
-	if (!a || !a->incarnation[0])
+	if (a == NULL || a->incarnation[0] == '\0')
 		return RK_OK;
 	error_set(err, RK_REJECTED,
 		  "member %" PRIu64 " is in the cluster, at %s, with another "
@@ -171,10 +171,10 @@ check_with_leader(struct node *n, const struct rk_member *member,
 {
 	struct rk_error why;
 
-	if (!check_id_is_free(m, member, err))
+	if (check_id_is_free(m, member, err) == RK_OK)
 		return RK_OK;
-	if (!fetch_members(n, "/v1/members?level=leader", FIND_MS, m, cluster,
-			   &why))
+	if (fetch_members(n, "/v1/members?level=leader", FIND_MS, m, cluster,
+			  &why) == RK_OK)
 		return check_id_is_free(m, member, err);
 	error_set(err, why.code,
 		  "--join: %s has member %" PRIu64 " in its cluster already, "
@@ -238,7 +238,7 @@ leave_out(struct membership *m, rk_id id, const char *url)
 	m->sets.old.count = 0;
 	id_set_remove(&m->sets.voters, id);
 	id_set_remove(&m->sets.learners, id);
-	if (!m->sets.voters.count)
+	if (m->sets.voters.count == 0)
 		use_placeholder(m, id, url);
 	membership_trim(m);
 }
@@ -256,7 +256,7 @@ join_begin(struct node *n, const struct rk_member *member,
 
 	n->join = mem_alloc(1, sizeof *n->join);
 	n->join->known = LIMIT_NUMBER;
-	if (n->trust && strncmp(address, "https://", 8) == 0)
+	if (n->trust != NULL && strncmp(address, "https://", 8) == 0)
 		address += 8;
 	if (!url_complete(address, strlen(address), n->join->url) ||
 	    !url_is_valid(n->join->url))
@@ -288,7 +288,7 @@ join_begin(struct node *n, const struct rk_member *member,
 void
 join_moved(struct node *n, const char *url)
 {
-	if (n->join)
+	if (n->join != NULL)
 		return;
 	n->join = mem_alloc(1, sizeof *n->join);
 	n->join->known = LIMIT_NUMBER;
@@ -336,7 +336,7 @@ role_wanted(const struct node *n)
 	const struct member_address *a =
 		addresses_member(&n->addresses, n->self.id);
 
-	return a && !a->joining ? "learner" : "joining";
+	return a != NULL && !a->joining ? "learner" : "joining";
 }
 
 static void
@@ -348,7 +348,7 @@ ask(struct node *n)
 	size_t turn = j->turn % (n->addresses.count + 1);
 	struct outbound_request request = {
 		.method = "POST",
-		.url = turn ? n->addresses.members[turn - 1].url : j->url,
+		.url = turn != 0 ? n->addresses.members[turn - 1].url : j->url,
 		.path = "/v1/members",
 		.lane = LANE_STATUS,
 		.headers = headers,
@@ -375,10 +375,10 @@ join_tick(struct node *n)
 {
 	struct join *j = n->join;
 
-	if (!j || j->asking)
+	if (j == NULL || j->asking)
 		return;
 	members_note_joined(n);
-	if (!n->url[0] || n->now_ms < j->next_ms)
+	if (n->url[0] == '\0' || n->now_ms < j->next_ms)
 		return;
 	/* Ask to be added; or, if the address has changed, report the new
 	 * one. */
@@ -392,7 +392,7 @@ join_deadline_ms(const struct node *n)
 {
 	const struct join *j = n->join;
 
-	if (!j || j->asking || !members_is_joining(n))
+	if (j == NULL || j->asking || !members_is_joining(n))
 		return 0;
-	return j->next_ms ? j->next_ms : n->now_ms;
+	return j->next_ms != 0 ? j->next_ms : n->now_ms;
 }

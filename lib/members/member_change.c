@@ -56,7 +56,7 @@ assign(struct membership *m, rk_id id, enum member_kind kind)
 static enum rk_code
 check_voters(const struct membership *m, struct rk_error *err)
 {
-	if (m->sets.voters.count)
+	if (m->sets.voters.count != 0)
 		return RK_OK;
 	error_set(err, RK_REJECTED, "there must be a voter");
 	return error_hint(err, "add another one first, or stop the member");
@@ -67,7 +67,7 @@ set_url(struct membership *m, rk_id id, const char *url, struct rk_error *err)
 {
 	rk_id owner = addresses_owner(&m->addresses, url);
 
-	if (owner && owner != id)
+	if (owner != 0 && owner != id)
 		return error_set(err, RK_REJECTED, "%s is member %" PRIu64, url,
 				 owner);
 	if (!addresses_set(&m->addresses, id, url))
@@ -99,10 +99,11 @@ add_again(struct membership *m, const struct change_spec *w,
 	  struct rk_error *err)
 {
 	const struct member_address *a = addresses_member(&m->addresses, w->id);
-	bool is_same = w->incarnation[0] &&
+	bool is_same = w->incarnation[0] != '\0' &&
 		       strcmp(a->incarnation, w->incarnation) == 0;
 
-	if (w->incarnation[0] && a->incarnation[0] && !is_same) {
+	if (w->incarnation[0] != '\0' && a->incarnation[0] != '\0' &&
+	    !is_same) {
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64 " has another data directory: "
 			  "the cluster knows it as incarnation %s, not %s",
@@ -122,7 +123,7 @@ add_again(struct membership *m, const struct change_spec *w,
 	}
 	if (set_url(m, w->id, w->url, err))
 		return err->code;
-	if (w->incarnation[0])
+	if (w->incarnation[0] != '\0')
 		addresses_set_incarnation(&m->addresses, w->id, w->incarnation);
 	if (w->kind > membership_kind(m, w->id))
 		assign(m, w->id, w->kind);
@@ -136,7 +137,7 @@ assign_one(struct membership *m, const struct change_spec *w,
 	if (membership_kind(m, w->id) == MEMBER_NONE)
 		return error_set(err, RK_ABSENT, "there is no member %" PRIu64,
 				 w->id);
-	if (w->url[0] && set_url(m, w->id, w->url, err))
+	if (w->url[0] != '\0' && set_url(m, w->id, w->url, err))
 		return err->code;
 	if (w->kind != MEMBER_NONE)
 		assign(m, w->id, w->kind);
@@ -151,7 +152,7 @@ remove_one(struct membership *m, const struct change_spec *w,
 {
 	const struct member_address *a = addresses_member(&m->addresses, w->id);
 
-	if (a && w->incarnation[0] &&
+	if (a != NULL && w->incarnation[0] != '\0' &&
 	    strcmp(a->incarnation, w->incarnation) != 0) {
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64
@@ -186,7 +187,7 @@ set_all(struct membership *m, const struct addresses *members,
 		if (set_url(m, id, members->members[i].url, err))
 			return err->code;
 		old = addresses_member(&now, id);
-		if (old)
+		if (old != NULL)
 			addresses_keep(&m->addresses, old);
 		id_set_add(&m->sets.voters, id);
 	}
@@ -205,10 +206,10 @@ record(struct membership *m, const struct addresses *seen)
 
 		/* A known incarnation never changes; the member must be removed
 		 * first. */
-		if (a && !a->incarnation[0])
+		if (a != NULL && a->incarnation[0] == '\0')
 			addresses_set_incarnation(&m->addresses, s->id,
 						  s->incarnation);
-		if (a)
+		if (a != NULL)
 			addresses_set_knows(&m->addresses, s->id, s->knows);
 	}
 }
@@ -284,7 +285,7 @@ member_change(const struct membership *now, const struct change_spec *w,
 		raise_version(then, VERSION_KEYS);
 		break;
 	}
-	*changed = rc == RK_OK && differs(now, then);
+	*changed = !rc && differs(now, then);
 	return rc;
 }
 

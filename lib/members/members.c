@@ -28,7 +28,7 @@ members_new(void)
 void
 members_free(struct members *m)
 {
-	if (!m)
+	if (m == NULL)
 		return;
 	mem_free(m->items);
 	mem_free(m);
@@ -39,7 +39,7 @@ members_free(struct members *m)
 static struct members_at_index *
 top(const struct members *m)
 {
-	assert(m->count);
+	assert(m->count != 0);
 	return &m->items[m->count - 1];
 }
 
@@ -50,7 +50,7 @@ prune(struct node *n)
 	struct members *m = n->members;
 	size_t gone = 0;
 
-	if (!n->machine)
+	if (n->machine == NULL)
 		return;
 	while (gone + 1 < m->count &&
 	       m->items[gone + 1].index <= machine_applied(n->machine))
@@ -95,21 +95,21 @@ note_left(struct node *n, const struct addresses *before, rk_index index)
 	for (i = 0; i < before->count; i++) {
 		const struct member_address *a = &before->members[i];
 
-		if (addresses_find(now, a->id))
+		if (addresses_find(now, a->id) != NULL)
 			continue;
 		addresses_remove(&m->seen, a->id);
 		versions_left(n, a->id);
 		l = find_left(m, a->id);
-		if (l || m->left_count == LIMIT_MEMBERS)
-			forget_left(m, l ? l : &m->left[0]);
+		if (l != NULL || m->left_count == LIMIT_MEMBERS)
+			forget_left(m, l != NULL ? l : &m->left[0]);
 		m->left[m->left_count] = (struct left){*a, index};
-		if (!index)
+		if (index == 0)
 			m->left[m->left_count].was.incarnation[0] = '\0';
 		m->left_count++;
 	}
 	for (i = 0; i < now->count; i++) {
 		l = find_left(m, now->members[i].id);
-		if (l)
+		if (l != NULL)
 			forget_left(m, l);
 	}
 }
@@ -122,7 +122,8 @@ publish(struct node *n, rk_index index)
 	struct addresses before = n->addresses;
 
 	n->addresses = top(m)->addresses;
-	if (m->own_url[0] && addresses_find(&n->addresses, n->self.id))
+	if (m->own_url[0] != '\0' &&
+	    addresses_find(&n->addresses, n->self.id) != NULL)
 		addresses_set(&n->addresses, n->self.id, m->own_url);
 	note_left(n, &before, index);
 }
@@ -142,7 +143,7 @@ members_push(struct node *n, rk_index index, const struct addresses *a)
 	struct members *m = n->members;
 
 	prune(n);
-	if (m->count)
+	if (m->count != 0)
 		assert(top(m)->index < index);
 	insert(m, m->count, index, a);
 	publish(n, index);
@@ -156,7 +157,8 @@ members_was_listed(const struct node *n)
 	for (i = 0; i < n->members->count; i++) {
 		/* A configuration that is not committed may be lost. */
 		if (n->members->items[i].index <= core_commit(n->core) &&
-		    addresses_find(&n->members->items[i].addresses, n->self.id))
+		    addresses_find(&n->members->items[i].addresses,
+				   n->self.id) != NULL)
 			return true;
 	}
 	return false;
@@ -168,7 +170,7 @@ members_own_url(const struct node *n)
 	const char *url = NULL;
 	size_t i;
 
-	for (i = n->members->count; i-- > 0 && !url;)
+	for (i = n->members->count; i-- > 0 && url == NULL;)
 		url = addresses_find(&n->members->items[i].addresses,
 				     n->self.id);
 	return url;
@@ -187,7 +189,7 @@ members_moved(const struct node *n)
 	const char *url =
 		addresses_find(&top(n->members)->addresses, n->self.id);
 
-	return url && n->members->own_url[0] &&
+	return url != NULL && n->members->own_url[0] != '\0' &&
 	       strcmp(url, n->members->own_url) != 0;
 }
 
@@ -295,8 +297,8 @@ void
 members_encode_own(const struct node *n, const struct configuration *c,
 		   const struct addresses *next, struct bytes *out)
 {
-	struct membership m = {.sets = *c,
-			       .addresses = next ? *next : n->addresses};
+	struct membership m = {
+		.sets = *c, .addresses = next != NULL ? *next : n->addresses};
 
 	membership_trim(&m);
 	members_record_seen(n, &m.addresses);
@@ -309,9 +311,9 @@ members_url(const struct node *n, rk_id id)
 	const char *url = addresses_find(&n->addresses, id);
 	const struct left *l = find_left(n->members, id);
 
-	if (url && id_set_contains(&n->members->elsewhere, id))
+	if (url != NULL && id_set_contains(&n->members->elsewhere, id))
 		return addresses_find(&n->members->listed, id);
-	return url || !l ? url : l->was.url;
+	return url != NULL || l == NULL ? url : l->was.url;
 }
 
 const char *
@@ -319,7 +321,7 @@ members_leader_url(const struct node *n)
 {
 	rk_id leader = core_leader(n->core);
 
-	return leader ? members_url(n, leader) : NULL;
+	return leader != 0 ? members_url(n, leader) : NULL;
 }
 
 bool
@@ -327,9 +329,9 @@ members_was_removed(const struct node *n, const struct change_spec *w)
 {
 	const struct left *l = find_left(n->members, w->id);
 
-	if (!l || !w->incarnation[0])
+	if (l == NULL || w->incarnation[0] == '\0')
 		return false;
-	if (l->was.incarnation[0])
+	if (l->was.incarnation[0] != '\0')
 		return strcmp(l->was.incarnation, w->incarnation) == 0;
 	return w->known < l->index;
 }

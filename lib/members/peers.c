@@ -63,7 +63,7 @@ peers_free(struct peers *p)
 {
 	size_t i;
 
-	if (!p)
+	if (p == NULL)
 		return;
 	for (i = 0; i < p->early_count; i++)
 		peer_message_close(&p->early[i].message);
@@ -153,7 +153,7 @@ held_take_crowded(struct held_list *list, rk_id from, struct held_request *h)
 
 		if (item->from != from)
 			continue;
-		if (!count || item->until_ms < list->items[oldest].until_ms)
+		if (count == 0 || item->until_ms < list->items[oldest].until_ms)
 			oldest = i;
 		count++;
 	}
@@ -175,7 +175,7 @@ contact_lost(struct node *n, rk_id id, const char *why)
 		return;
 	trace_line(n->trace, TRACE_WARNING,
 		   "member %" PRIu64 " (%s) cannot be reached: %s", id,
-		   url ? url : "-", why);
+		   url != NULL ? url : "-", why);
 }
 
 void
@@ -259,9 +259,9 @@ exchange_begin(struct node *n, struct exchange *x,
 	struct slice lines = {0};
 	struct bytes head = {0};
 
-	if (out.payload)
+	if (out.payload != NULL)
 		lines = payload_slice(out.payload);
-	if (m.held.index)
+	if (m.held.index != 0)
 		m.held.time_ms = node_entry_time_ms(n, m.held.index);
 	peer_encode(&head, &self, &m, lines);
 	out.head = (struct slice){head.data, head.len};
@@ -340,7 +340,7 @@ peer_calls_tick(struct node *n)
 	struct event ev = {.type = EVENT_PEER_UNREACHABLE};
 	struct peers *p = n->peers;
 
-	while (p->failed_count) {
+	while (p->failed_count != 0) {
 		ev.as.unreachable = p->failed[--p->failed_count];
 		node_step(n, &ev, NULL);
 	}
@@ -379,7 +379,7 @@ on_reply(void *user, struct outbound_call *call,
 		mem_free(c);
 		return;
 	}
-	if (!exchange_end(n, &c->sent, reply, &m, &err)) {
+	if (exchange_end(n, &c->sent, reply, &m, &err) == RK_OK) {
 		receive(n, c, &m);
 		peer_message_close(&m);
 	} else if (reply->outcome == OUTBOUND_OK &&
@@ -411,11 +411,11 @@ append_body(struct node *n, const struct message_append *a,
 	rk_index next = from;
 	enum rk_code rc;
 
-	if (p->body && p->body_from == from && p->body_to == to &&
+	if (p->body != NULL && p->body_from == from && p->body_to == to &&
 	    p->body_term == term)
 		return payload_ref(p->body);
 	body = tail_share(&n->tail, from, to);
-	while (!body && next < to) {
+	while (body == NULL && next < to) {
 		rc = node_read_lines(n, next, to, SIZE_MAX, &lines, &next, err);
 		if (rc) {
 			bytes_close(&lines);
@@ -423,7 +423,7 @@ append_body(struct node *n, const struct message_append *a,
 		}
 	}
 	payload_unref(p->body);
-	p->body = body ? body : payload_new_take(&lines);
+	p->body = body != NULL ? body : payload_new_take(&lines);
 	p->body_from = from;
 	p->body_to = to;
 	p->body_term = term;
@@ -444,14 +444,14 @@ peer_call(struct node *n, const struct effect_send *send)
 	struct peer_call *call;
 	struct rk_error err;
 
-	if (!members_url(n, m->to) ||
+	if (members_url(n, m->to) == NULL ||
 	    (m->type == MESSAGE_VOTE && !members_try_campaign(n))) {
 		peer_call_failed(n, m->to, m->stream, m->request);
 		return;
 	}
-	if (m->type == MESSAGE_APPEND && m->as.append.count) {
+	if (m->type == MESSAGE_APPEND && m->as.append.count != 0) {
 		request.payload = append_body(n, &m->as.append, &err);
-		if (!request.payload) {
+		if (request.payload == NULL) {
 			/* RK_ABSENT: the entries were compacted meanwhile, and
 			 * the stream will notice. After other errors the log
 			 * cannot be read, and only another leader can send
@@ -623,7 +623,7 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	hold(n, r, m);
 	rc = node_step(n, &ev, &(struct step_extra){.lines = &lines});
 	payload_unref(lines.payload);
-	if (rc)
+	if (rc != 0)
 		refuse(n, m, rc);
 	else if (m->type != MESSAGE_VOTE && m->term > core_term(n->core))
 		/* The core adopts a leader's term if it is plausible. */
@@ -659,7 +659,7 @@ static bool
 is_early(const struct node *n, const struct message *m)
 {
 	return m->type == MESSAGE_APPEND && m->term == core_term(n->core) &&
-	       m->from == core_leader(n->core) && m->as.append.count &&
+	       m->from == core_leader(n->core) && m->as.append.count != 0 &&
 	       m->as.append.prev.index > core_last(n->core).index &&
 	       n->peers->early_count < n->settings.core.max_inflight_requests;
 }
@@ -750,10 +750,10 @@ peers_deadline_ms(const struct node *n)
 	uint64_t deadline = 0;
 	size_t i;
 
-	if (p->failed_count)
+	if (p->failed_count != 0)
 		return n->now_ms;
 	for (i = 0; i < p->early_count; i++) {
-		if (!deadline || p->early[i].until_ms < deadline)
+		if (deadline == 0 || p->early[i].until_ms < deadline)
 			deadline = p->early[i].until_ms;
 	}
 	return deadline;
@@ -764,10 +764,10 @@ peers_stop(struct node *n)
 {
 	struct peers *p = n->peers;
 
-	while (p->held.count)
+	while (p->held.count != 0)
 		reply_problem(n, p->held.items[--p->held.count].request,
 			      PROBLEM_SHUTTING_DOWN, NULL, "shutting down");
-	while (p->early_count) {
+	while (p->early_count != 0) {
 		struct early_append *e = &p->early[--p->early_count];
 
 		reply_problem(n, e->request, PROBLEM_SHUTTING_DOWN, NULL,

@@ -76,17 +76,17 @@ struct survey {
 static void
 drop_histories(struct histories *h)
 {
-	while (h->count)
+	while (h->count != 0)
 		mem_free(h->copies[--h->count]);
 }
 
 void
 repair_free(struct repair *r)
 {
-	if (!r)
+	if (r == NULL)
 		return;
 	drop_histories(&r->histories);
-	if (r->census)
+	if (r->census != NULL)
 		census_free(r->census);
 	rk_cluster_status_free(r->found);
 	log_salvage_free(r->salvage);
@@ -117,7 +117,8 @@ cut_torn_end(struct node *n, struct rk_error *err)
 	trace_line(n->trace, TRACE_WARNING,
 		   "cut a torn batch of %" PRIu64 " bytes off the log; %s%s",
 		   found.torn_bytes,
-		   found.torn_copy[0] ? "a copy is in " : "no space for a copy",
+		   found.torn_copy[0] != '\0' ? "a copy is in "
+					      : "no space for a copy",
 		   found.torn_copy);
 	log_close(log);
 	log_map_free(map);
@@ -135,11 +136,12 @@ finish(struct node *n, struct log_end owed, struct rk_error *err)
 
 	if (!vote_may_grant(owed, s.whole))
 		rc = put_back_owe(n, owed,
-				  s.missing_to || s.ending == LOG_ENDING_LOST
+				  s.missing_to != 0 ||
+						  s.ending == LOG_ENDING_LOST
 					  ? DEBT_DAMAGED
 					  : DEBT_TORN,
 				  err);
-	if (!rc && r->is_torn && !r->taken)
+	if (!rc && r->is_torn && r->taken == 0)
 		return cut_torn_end(n, err);
 	if (!rc)
 		rc = log_salvage_write(r->salvage, err);
@@ -168,15 +170,15 @@ find_members(struct node *n)
 	struct rk_error ignored;
 	struct line line;
 
-	if (!r->snapshot.meta.configuration.index)
+	if (r->snapshot.meta.configuration.index == 0)
 		text.len = 0;
 	if (index > r->snapshot.meta.configuration.index &&
-	    !log_salvage_read(r->salvage, index, 1, &lines, &ignored) &&
+	    log_salvage_read(r->salvage, index, 1, &lines, &ignored) == RK_OK &&
 	    line_scan(lines.data, lines.len, false, &line)) {
 		line_decode_data(&line, &data);
 		text = (struct slice){data.data, data.len};
 	}
-	if (text.len)
+	if (text.len != 0)
 		(void)!members_decode(text, &r->configuration, &r->addresses,
 				      &ignored);
 	bytes_close(&lines);
@@ -189,13 +191,13 @@ is_alone(const struct node *n)
 	const struct configuration *c = &n->repair->configuration;
 
 	return c->voters.count == 1 && c->voters.ids[0] == n->self.id &&
-	       !c->old.count;
+	       c->old.count == 0;
 }
 
 static void
 name_missing(const struct log_salvaged *s, char *text, size_t size)
 {
-	if (!s->missing_to)
+	if (s->missing_to == 0)
 		snprintf(text, size, "entries from %" PRIu64 " on may be",
 			 s->whole.index + 1);
 	else if (s->missing_to == s->whole.index + 1)
@@ -217,9 +219,9 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	/* Learners may have entries, but cannot tell where the log ended. */
 	if (is_alone(n) &&
 	    (s->ending == LOG_ENDING_LOST
-		     ? s->missing_to || !s->was_idle
-		     : s->missing_to &&
-			       !n->repair->configuration.learners.count)) {
+		     ? s->missing_to != 0 || !s->was_idle
+		     : s->missing_to != 0 &&
+			       n->repair->configuration.learners.count == 0)) {
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);
@@ -270,8 +272,8 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	}
 	if (!rc && !is_torn)
 		trace_line(n->trace, TRACE_WARNING, "%s", damage.text);
-	if (!rc &&
-	    (s.missing_to || (!is_alone(n) && s.ending != LOG_ENDING_KNOWN))) {
+	if (!rc && (s.missing_to != 0 ||
+		    (!is_alone(n) && s.ending != LOG_ENDING_KNOWN))) {
 		snprintf(r->trouble, sizeof r->trouble,
 			 "asking the other members for what the log may lack");
 		trace_line(n->trace, TRACE_INFO, "%s", r->trouble);
@@ -343,7 +345,8 @@ wanted_entry(const struct inbound_request *r)
 	const char *text = inbound_query(r, "from");
 	rk_index from;
 
-	return text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &from)
+	return text != NULL && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER,
+					       &from)
 		       ? from
 		       : 0;
 }
@@ -370,7 +373,7 @@ repair_handle(void *node, struct inbound_request *r)
 	uint64_t from, to;
 
 	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
-	if (cluster && strcmp(cluster, n->self.cluster) != 0) {
+	if (cluster != NULL && strcmp(cluster, n->self.cluster) != 0) {
 		refuse(r, PROBLEM_WRONG_CLUSTER, "this is another cluster");
 	} else if (strcmp(path, "/livez") == 0) {
 		bytes_append_text(&body, "ok\n");
@@ -410,7 +413,7 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 	if (from >= s.first && from <= s.last.index)
 		rc = node_read_lines(n, from, s.last.index + 1, LINES_BYTES,
 				     &body, &end, &err);
-	else if (from && from < s.first && !n->apply.is_paused)
+	else if (from != 0 && from < s.first && !n->apply.is_paused)
 		rc = history_read(machine_history(n->machine), from, s.first,
 				  LINES_BYTES, &body, &end, &err);
 	if (rc && rc != RK_ABSENT)
@@ -457,10 +460,11 @@ on_lines(void *user, struct outbound_call *call,
 	uint64_t taken = 0;
 	rk_index commit;
 
-	if (text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
+	if (text != NULL &&
+	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
 		taken = log_salvage_offer(r->salvage, reply->body, commit);
 	r->taken += taken;
-	r->turn += !taken;
+	r->turn += taken == 0;
 	r->call = NULL;
 }
 
@@ -521,14 +525,15 @@ on_block(void *user, struct outbound_call *call,
 	size_t offset = h->at - h->from, len = block_bytes(h);
 	bool is_valid = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
 			reply->body.len == len &&
-			(offset || h->count < LEN(h->copies));
+			(offset != 0 || h->count < LEN(h->copies));
 
 	(void)call;
 	r->call = NULL;
-	if (is_valid && !offset)
+	if (is_valid && offset == 0)
 		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
 	/* Blocks that stay zero need no memory. */
-	if (is_valid && memcmp(h->copies[0] + offset, reply->body.data, len))
+	if (is_valid &&
+	    memcmp(h->copies[0] + offset, reply->body.data, len) != 0)
 		memcpy(h->copies[h->count - 1] + offset, reply->body.data, len);
 	h->at += len;
 	if (!is_valid || h->at == h->to) {
@@ -546,9 +551,10 @@ merge_histories(struct node *n)
 	struct histories *h = &r->histories;
 	char path[96];
 
-	if (!h->count) {
+	if (h->count == 0) {
 		log_salvage_history_range(r->salvage, &h->from, &h->to);
-		if (!h->next_ms || n->now_ms < h->next_ms || h->from == h->to)
+		if (h->next_ms == 0 || n->now_ms < h->next_ms ||
+		    h->from == h->to)
 			return false;
 		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
 		log_salvage_history_read(r->salvage, h->copies[0],
@@ -623,8 +629,8 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 	uint64_t timeouts = (n->now_ms - n->started_ms) /
 			    n->settings.core.election_timeout_max_ms;
 
-	if (!v->silent.count ||
-	    (!c->old.count &&
+	if (v->silent.count == 0 ||
+	    (c->old.count == 0 &&
 	     1 + v->silent.count + v->impaired <= c->voters.count / 2))
 		return true;
 	switch (s->ending) {
@@ -648,7 +654,7 @@ may_continue(const struct node *n, const struct log_salvaged *s,
 	     const struct survey *v, struct log_end *owed)
 {
 	*owed = s->had;
-	if (v->leader.index && v->leader.index >= s->commit) {
+	if (v->leader.index != 0 && v->leader.index >= s->commit) {
 		if (s->ending == LOG_ENDING_LOST ||
 		    s->ending == LOG_ENDING_DOUBTFUL)
 			*owed = v->leader;
@@ -657,7 +663,7 @@ may_continue(const struct node *n, const struct log_salvaged *s,
 	if (s->ending != LOG_ENDING_KNOWN)
 		*owed = newer(s->had, v->newest);
 	return has_heard_enough(n, s, v) &&
-	       (!s->missing_to || vote_may_grant(s->had, v->running));
+	       (s->missing_to == 0 || vote_may_grant(s->had, v->running));
 }
 
 static void
@@ -667,7 +673,8 @@ append_ids(struct bytes *text, const struct id_set *set)
 
 	bytes_append_text(text, set->count > 1 ? "members" : "member");
 	for (i = 0; i < set->count; i++)
-		bytes_printf(text, "%s %" PRIu64, i ? "," : "", set->ids[i]);
+		bytes_printf(text, "%s %" PRIu64, i != 0 ? "," : "",
+			     set->ids[i]);
 }
 
 /* Say what the member waits for, whenever that changes. */
@@ -678,7 +685,7 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 	struct bytes text = {0};
 	char trouble[sizeof r->trouble];
 
-	if (s->missing_to) {
+	if (s->missing_to != 0) {
 		name_missing(s, trouble, sizeof trouble);
 		bytes_printf(&text,
 			     "%s damaged, and whole at no member that "
@@ -689,7 +696,7 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 		bytes_printf(&text, "the log may lack entries after %" PRIu64,
 			     s->whole.index);
 	}
-	if (v->silent.count) {
+	if (v->silent.count != 0) {
 		bytes_append_text(&text, "; waiting for ");
 		append_ids(&text, &v->silent);
 	}
@@ -711,14 +718,14 @@ end_round(struct node *n, const struct log_salvaged *s)
 	struct log_end owed;
 	bool continues = may_continue(n, s, &v, &owed);
 
-	if (!continues && s->missing_to && merge_histories(n))
+	if (!continues && s->missing_to != 0 && merge_histories(n))
 		return false;
 	rk_cluster_status_free(r->found);
 	r->found = NULL;
 	r->next_ms = n->now_ms + ROUND_MS;
 	if (!continues) {
 		explain(n, s, &v);
-		if (!r->histories.next_ms)
+		if (r->histories.next_ms == 0)
 			r->histories.next_ms = n->now_ms;
 		return false;
 	}
@@ -735,22 +742,22 @@ repair_tick(struct node *n)
 	struct log_salvaged s;
 
 	n->now_ms = clock_now_ms();
-	if (r->census && census_is_complete(r->census)) {
+	if (r->census != NULL && census_is_complete(r->census)) {
 		if (census_result(r->census, &r->found, &ignored))
 			r->found = NULL;
 		census_free(r->census);
 		r->census = NULL;
 		r->turn = 0;
 	}
-	if (r->census || r->call)
+	if (r->census != NULL || r->call != NULL)
 		return false;
-	if (!r->found) {
+	if (r->found == NULL) {
 		if (n->now_ms >= r->next_ms)
 			begin_round(n);
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
-	if (s.missing_to && ask_for_lines(n, s.whole.index + 1))
+	if (s.missing_to != 0 && ask_for_lines(n, s.whole.index + 1))
 		return false;
 	return end_round(n, &s);
 }

@@ -40,13 +40,13 @@ diverged_read(struct node *n)
 	struct rk_error ignored;
 	json_t *root;
 
-	if (!file_read_whole(path, DIVERGED_BYTES, &text, &ignored) &&
-	    !json_read((struct slice){text.data, text.len}, DIVERGED_BYTES,
-		       &root, &ignored)) {
-		if (!json_get_u64(root, "first", LIMIT_NUMBER, &d.first,
-				  &ignored) &&
-		    !json_get_u64(root, "last", LIMIT_NUMBER, &d.last,
-				  &ignored))
+	if (file_read_whole(path, DIVERGED_BYTES, &text, &ignored) == RK_OK &&
+	    json_read((struct slice){text.data, text.len}, DIVERGED_BYTES,
+		      &root, &ignored) == RK_OK) {
+		if (json_get_u64(root, "first", LIMIT_NUMBER, &d.first,
+				 &ignored) == RK_OK &&
+		    json_get_u64(root, "last", LIMIT_NUMBER, &d.last,
+				 &ignored) == RK_OK)
 			n->diverged = d;
 		json_decref(root);
 	}
@@ -59,7 +59,7 @@ diverged_note(struct node *n, rk_index first)
 {
 	struct diverged *d = &n->diverged;
 
-	if (d->last && (d->first || !first))
+	if (d->last != 0 && (d->first != 0 || first == 0))
 		return; /* Nothing new. */
 	*d = (struct diverged){.first = first,
 			       .last = core_commit(n->core),
@@ -70,7 +70,7 @@ diverged_note(struct node *n, rk_index first)
 void
 diverged_agreed(struct node *n, rk_index index)
 {
-	if (n->diverged.last && index >= n->diverged.last)
+	if (n->diverged.last != 0 && index >= n->diverged.last)
 		n->diverged = (struct diverged){.is_unsaved = true};
 }
 
@@ -81,9 +81,9 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 	const struct diverged *d = &n->diverged;
 	char first[24] = "up";
 
-	if (!d->last)
+	if (d->last == 0)
 		return NULL;
-	if (d->first)
+	if (d->first != 0)
 		snprintf(first, sizeof first, "%" PRIu64, d->first);
 	snprintf(text, MEMBERS_TROUBLE_BYTES,
 		 "keep this directory: the leader lacks entries %s to %" PRIu64
@@ -103,7 +103,7 @@ save(const struct node *n, struct rk_error *err)
 
 	bytes_printf(&line, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
 		     n->diverged.first, n->diverged.last);
-	rc = n->diverged.last
+	rc = n->diverged.last != 0
 		     ? file_replace(n->dir, DIVERGED,
 				    (struct slice){line.data, line.len}, err)
 		     : file_unlink(path, err);
@@ -124,7 +124,7 @@ diverged_tick(struct node *n)
 		diverged_agreed(n, d->last);
 	if (!d->is_unsaved || n->now_ms < d->retry_ms)
 		return;
-	if (d->last)
+	if (d->last != 0)
 		trace_line(n->trace, TRACE_ERROR, "%s",
 			   diverged_trouble(n, text));
 	d->is_unsaved = save(n, &err) != RK_OK;
@@ -140,7 +140,7 @@ has_other_time(struct node *n, rk_index index, uint64_t time_ms)
 {
 	uint64_t own_ms = node_entry_time_ms(n, index);
 
-	return own_ms && time_ms && own_ms != time_ms;
+	return own_ms != 0 && time_ms != 0 && own_ms != time_ms;
 }
 
 /* The first entry of an append that differs in this log; 0: none. Terms are
@@ -155,11 +155,11 @@ first_other(struct node *n, const struct peer_message *pm)
 	uint64_t j;
 	size_t i;
 
-	if (pm->message.type != MESSAGE_APPEND || !a->count)
+	if (pm->message.type != MESSAGE_APPEND || a->count == 0)
 		return 0;
 	/* Without a time the leader has confirmed that the logs are the same.
 	 */
-	if (pm->message.held.time_ms && at <= core_last(n->core).index &&
+	if (pm->message.held.time_ms != 0 && at <= core_last(n->core).index &&
 	    core_term_at(n->core, at) == a->runs[0].term &&
 	    line_step(pm->body.data, pm->body.len, &line) &&
 	    has_other_time(n, at, line.time_ms))
@@ -167,7 +167,7 @@ first_other(struct node *n, const struct peer_message *pm)
 	for (i = 0; i < a->run_count; i++) {
 		for (j = 0; j < a->runs[i].count && at <= commit; j++, at++) {
 			own = core_term_at(n->core, at);
-			if (own && own != a->runs[i].term)
+			if (own != 0 && own != a->runs[i].term)
 				return at;
 		}
 	}
@@ -182,10 +182,10 @@ holds_another(struct node *n, const struct message *m)
 	rk_index at = m->held.index;
 
 	if (m->type == MESSAGE_APPEND && prev->index <= core_commit(n->core) &&
-	    core_term_at(n->core, prev->index) &&
+	    core_term_at(n->core, prev->index) != 0 &&
 	    core_term_at(n->core, prev->index) != prev->term)
 		return true;
-	if (!m->held.time_ms || at > core_last(n->core).index)
+	if (m->held.time_ms == 0 || at > core_last(n->core).index)
 		return false;
 	/* An entry that is not committed may be replaced, so it may differ. But
 	 * the leader must not mistake it for its own entry because the term is
@@ -200,7 +200,7 @@ holds_another(struct node *n, const struct message *m)
 bool
 members_have_another_entry(struct node *n, const struct peer_message *pm)
 {
-	return holds_another(n, &pm->message) || first_other(n, pm);
+	return holds_another(n, &pm->message) || first_other(n, pm) != 0;
 }
 
 void
@@ -212,8 +212,8 @@ members_note_other_entry(struct node *n, const struct peer_message *pm)
 
 	/* A member that has another leader is not the only one with its
 	 * entries. */
-	if ((first ? first : m->held.index) <= core_commit(n->core) &&
-	    (!leader || leader == m->from))
+	if ((first != 0 ? first : m->held.index) <= core_commit(n->core) &&
+	    (leader == 0 || leader == m->from))
 		diverged_note(n, first);
 	members_reject_leader(n, pm->incarnation);
 }
@@ -225,7 +225,7 @@ members_survivor_trouble(const struct node *n)
 		&core_configuration(n->core)->configuration.voters;
 	size_t lost = 0, i;
 
-	if (core_leader(n->core) || !core_last(n->core).index)
+	if (core_leader(n->core) != 0 || core_last(n->core).index == 0)
 		return NULL;
 	for (i = 0; i < voters->count; i++)
 		lost += id_set_contains(&n->members->wiped, voters->ids[i]);
@@ -255,7 +255,8 @@ members_is_sole_voter(const struct node *n)
 		&core_configuration(n->core)->configuration;
 
 	return c->voters.count == 1 && c->voters.ids[0] == n->self.id &&
-	       !c->old.count && n->members->led_term != core_term(n->core) &&
+	       c->old.count == 0 &&
+	       n->members->led_term != core_term(n->core) &&
 	       core_last(n->core).index > 0 && has_voted_for_itself(n);
 }
 
@@ -289,7 +290,7 @@ members_foreign_leader_trouble(const struct node *n)
 	const struct members *m = n->members;
 	uint64_t silent_ms = n->now_ms - core_contact_ms(n->core);
 
-	if (!m->foreign_leader[0] || node_is_leader(n) ||
+	if (m->foreign_leader[0] == '\0' || node_is_leader(n) ||
 	    n->now_ms - m->foreign_ms >= MEMBERS_ASK_AGAIN_MS ||
 	    silent_ms < n->settings.core.election_timeout_max_ms)
 		return NULL;

@@ -92,13 +92,13 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 			"keep this directory: the cluster has another log than "
 			"this member; if that is the one to "
 			"keep: " MEMBERS_REJOIN_ADVICE);
-	else if (last)
+	else if (last != 0)
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
 			 "keep this directory until the cluster is healthy "
 			 "without it: it has entries up to %" PRIu64
 			 ", but the cluster knows member %" PRIu64
 			 " by another one%s%s",
-			 last, id, known_as[0] ? ", incarnation " : "",
+			 last, id, known_as[0] != '\0' ? ", incarnation " : "",
 			 known_as);
 	else
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
@@ -106,8 +106,8 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 			 "data directory%s%s, and this one is new; to "
 			 "add it: raft-member remove %" PRIu64
 			 ", then raft-member add %" PRIu64 " %s",
-			 id, known_as[0] ? ", incarnation " : "", known_as, id,
-			 id, n->url);
+			 id, known_as[0] != '\0' ? ", incarnation " : "",
+			 known_as, id, id, n->url);
 }
 
 const char *
@@ -115,9 +115,9 @@ members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
 	const char *claimed = members_foreign_leader_trouble(n);
 
-	if (n->diverged.last && members_standing(n) == STANDING_MEMBER)
+	if (n->diverged.last != 0 && members_standing(n) == STANDING_MEMBER)
 		return diverged_trouble(n, text);
-	if (!n->members->replaced && claimed)
+	if (!n->members->replaced && claimed != NULL)
 		return claimed;
 	switch (members_standing(n)) {
 	case STANDING_MEMBER:
@@ -203,8 +203,8 @@ is_newer(const struct node *n, struct slice text)
 
 	if (json_read(text, LIMIT_JSON_BYTES, &answer, &err))
 		return false;
-	ok = !json_get_bool(answer, "committed", &is_committed, &err) &&
-	     !json_get_u64(answer, "index", LIMIT_NUMBER, &index, &err);
+	ok = json_get_bool(answer, "committed", &is_committed, &err) == RK_OK &&
+	     json_get_u64(answer, "index", LIMIT_NUMBER, &index, &err) == RK_OK;
 	json_decref(answer);
 	core_status(n->core, &s);
 	return ok && is_committed &&
@@ -234,9 +234,9 @@ on_answer(void *user, struct outbound_call *call,
 	    members_decode(reply->body, &sets, &members, &err))
 		return;
 	self = addresses_member(&members, n->self.id);
-	if (!self) {
+	if (self == NULL) {
 		m->told_removed = true;
-	} else if (self->incarnation[0] &&
+	} else if (self->incarnation[0] != '\0' &&
 		   strcmp(self->incarnation, n->self.incarnation) != 0) {
 		m->replaced = true;
 		memcpy(m->known_as, self->incarnation, sizeof m->known_as);
@@ -256,7 +256,7 @@ unsure_tick(struct node *n)
 		u->next_ms = 0;
 		return;
 	}
-	if (!u->next_ms)
+	if (u->next_ms == 0)
 		u->next_ms = n->now_ms + timeout_ms(n);
 	if (n->now_ms < u->next_ms)
 		return;

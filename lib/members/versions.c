@@ -41,7 +41,7 @@ versions_note(struct node *n, rk_id from, uint64_t known)
 
 	/* A late answer of a removed member says nothing about the next member
 	 * with its id. */
-	if (!addresses_member(&n->addresses, from))
+	if (addresses_member(&n->addresses, from) == NULL)
 		return;
 	if (v->term != core_term(n->core))
 		*v = (struct versions){.term = core_term(n->core)};
@@ -96,7 +96,7 @@ least_recorded(const struct addresses *a)
 	size_t i;
 
 	for (i = 0; i < a->count; i++) {
-		if (a->members[i].knows && a->members[i].knows < least)
+		if (a->members[i].knows != 0 && a->members[i].knows < least)
 			least = a->members[i].knows;
 	}
 	return least;
@@ -111,8 +111,8 @@ versions_record(const struct node *n, struct addresses *a)
 
 	for (i = 0; i < a->count; i++) {
 		said = versions_reported(n, a->members[i].id);
-		went_back |= said && said < a->members[i].knows;
-		if (said && a->members[i].knows)
+		went_back |= said != 0 && said < a->members[i].knows;
+		if (said != 0 && a->members[i].knows != 0)
 			a->members[i].knows = said;
 	}
 	least = least_recorded(a);
@@ -120,7 +120,7 @@ versions_record(const struct node *n, struct addresses *a)
 		said = versions_reported(n, a->members[i].id);
 		if (went_back && a->members[i].knows > least)
 			a->members[i].knows = 0;
-		else if (!a->members[i].knows && said <= least)
+		else if (a->members[i].knows == 0 && said <= least)
 			a->members[i].knows = said;
 	}
 }
@@ -132,13 +132,13 @@ known_of(const struct node *n, rk_id id)
 	const struct member_address *a = addresses_member(&n->addresses, id);
 	uint64_t known = versions_reported(n, id);
 
-	if (!known && a)
+	if (known == 0 && a != NULL)
 		known = a->knows;
-	if (known)
+	if (known != 0)
 		return known;
 	/* Either it has never answered, or only to a leader too old to record
 	 * versions. */
-	return a && !a->incarnation[0] ? CLUSTER_VERSION : 1;
+	return a != NULL && a->incarnation[0] == '\0' ? CLUSTER_VERSION : 1;
 }
 
 uint64_t
@@ -169,7 +169,7 @@ some_silent(const struct node *n)
 	size_t i;
 
 	for (i = 0; i < n->addresses.count; i++) {
-		if (!versions_reported(n, n->addresses.members[i].id))
+		if (versions_reported(n, n->addresses.members[i].id) == 0)
 			return true;
 	}
 	return false;
@@ -189,9 +189,9 @@ versions_need(const struct node *n, uint64_t version, const char *cannot,
 		*may_come = some_silent(n);
 		return RK_OK;
 	}
-	*may_come = !versions_reported(n, oldest);
+	*may_come = versions_reported(n, oldest) == 0;
 	a = addresses_member(&n->addresses, oldest);
-	if (*may_come && !(a && a->knows)) {
+	if (*may_come && !(a != NULL && a->knows != 0)) {
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64 " has not answered yet; it may be "
 			  "too old to %s",
@@ -223,11 +223,12 @@ versions_check(const struct node *n, const struct change_spec *w,
 	size_t i;
 
 	/* Only a member that asks for itself sends its incarnation. */
-	if (w->type == CHANGE_ADD && w->incarnation[0] && w->version < used)
+	if (w->type == CHANGE_ADD && w->incarnation[0] != '\0' &&
+	    w->version < used)
 		return refuse(w->id, w->version, used, err);
 	for (i = 0; i < voters->count; i++) {
 		known = versions_reported(n, voters->ids[i]);
-		if (known && known < used &&
+		if (known != 0 && known < used &&
 		    !id_set_contains(&before->sets.voters, voters->ids[i]))
 			return refuse(voters->ids[i], known, used, err);
 	}

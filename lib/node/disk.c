@@ -59,7 +59,7 @@ release(struct disk_queue *q)
 
 	while (done < q->chunk_count && q->chunks[done].seq <= q->durable)
 		chunk_unref(q->chunks[done++].chunk);
-	if (!done)
+	if (done == 0)
 		return;
 	q->chunk_count -= done;
 	memmove(q->chunks, q->chunks + done,
@@ -116,18 +116,18 @@ disk_persist(struct node *n, const struct effect_persist *p,
 	struct log_op *op;
 	struct chunk *chunk;
 
-	if (!p->seq)
+	if (p->seq == 0)
 		return;
 	op = queue_op(n, p->seq);
 	op->has_hard_state = p->has_hard_state;
 	op->hard_state = p->hard_state;
 	op->truncate_from = p->truncate_from;
-	if (p->truncate_from)
+	if (p->truncate_from != 0)
 		tail_truncate(&n->tail, p->truncate_from);
 	if (p->append_from == p->append_to)
 		return;
 	if (p->append_type == RK_ENTRY_DATA) {
-		assert(given);
+		assert(given != NULL);
 		chunk = append_given(n, p, *given);
 	} else {
 		chunk = append_own(n, p, own);
@@ -148,8 +148,8 @@ disk_reset(struct node *n, uint64_t seq, struct log_end to, bool keep_tail)
 	if (keep_tail)
 		return; /* The log keeps its entries. */
 	/* Use the operation of the same step, if there is one. */
-	op = q->count && q->seq == seq ? &q->ops[q->count - 1]
-				       : queue_op(n, seq);
+	op = q->count != 0 && q->seq == seq ? &q->ops[q->count - 1]
+					    : queue_op(n, seq);
 	op->reset = true;
 	op->reset_to = to;
 	tail_clear(&n->tail);
@@ -160,7 +160,7 @@ disk_submit(struct node *n)
 {
 	struct disk_queue *q = &n->disk;
 
-	if (!q->count)
+	if (q->count == 0)
 		return;
 	writer_submit(n->writer, q->ops, q->count);
 	q->commit = q->ops[q->count - 1].commit;
@@ -202,7 +202,7 @@ disk_tick(struct node *n)
 {
 	uint64_t due_ms = disk_deadline_ms(n);
 
-	if (due_ms && n->now_ms >= due_ms)
+	if (due_ms != 0 && n->now_ms >= due_ms)
 		disk_note_commit(n);
 	disk_submit(n);
 }
@@ -296,7 +296,7 @@ disk_collect(struct node *n)
 	struct writer_done done;
 
 	while (writer_poll(n->writer, &done)) {
-		if (done.elapsed_us) /* If it is 0, nothing was written. */
+		if (done.elapsed_us != 0) /* If it is 0, nothing was written. */
 			meters_written(n->meters, &done);
 		log_map_note(n->map, &done.placement);
 		log_placement_close(&done.placement);
@@ -310,7 +310,7 @@ disk_collect(struct node *n)
 		n->disk.room = done.rc ? 0 : done.room;
 		space_note(n, &n->disk.full, n->disk.room != UINT64_MAX,
 			   done.err.text);
-		if (done.asked)
+		if (done.asked != 0)
 			n->disk.reservation = done.is_reserved
 						      ? RESERVATION_GRANTED
 						      : RESERVATION_DENIED;

@@ -170,7 +170,7 @@ message(struct bytes *out, const struct message *m)
 	if (m->type == MESSAGE_APPEND) {
 		terms(out, "terms", a->runs, a->run_count);
 		sizes(out, a->sizes, a->count);
-		if (a->configuration_count)
+		if (a->configuration_count != 0)
 			configurations(out, a->configurations,
 				       a->configuration_count);
 	} else if (m->type == MESSAGE_SNAPSHOT) {
@@ -323,7 +323,7 @@ start_log(struct bytes *out, const struct core_start *start)
 		count += start->runs[i].count;
 	end_object(out, "compacted", start->compacted);
 	terms(out, "log", start->runs, start->run_count);
-	if (start->sizes)
+	if (start->sizes != NULL)
 		sizes(out, start->sizes, count);
 	configurations(out, start->configurations, start->configuration_count);
 }
@@ -338,12 +338,12 @@ event_text_start(struct bytes *out, const struct core_settings *s,
 	sets(out, &start->initial);
 	json_put_u64(out, "term", start->hard_state.term);
 	json_put_u64(out, "vote", start->hard_state.vote);
-	if (start->snapshot.last.index)
+	if (start->snapshot.last.index != 0)
 		meta(out, &start->snapshot);
 	start_log(out, start);
 	json_put_u64(out, "commit", start->commit);
 	json_put_u64(out, "applied", start->applied);
-	if (start->owed.index)
+	if (start->owed.index != 0)
 		end_object(out, "owed", start->owed);
 	json_put_u64(out, "seed", s->seed);
 	settings(out, s);

@@ -39,9 +39,9 @@ pop(struct job_queue *q)
 {
 	struct job *job = q->head;
 
-	if (job) {
+	if (job != NULL) {
 		q->head = job->next;
-		if (!q->head)
+		if (q->head == NULL)
 			q->tail = &q->head;
 	}
 	return job;
@@ -56,9 +56,9 @@ work(void *arg)
 	pthread_mutex_lock(&j->lock);
 	for (;;) {
 		job = pop(&j->todo);
-		if (!job && j->stop)
+		if (job == NULL && j->stop)
 			break;
-		if (!job) {
+		if (job == NULL) {
 			pthread_cond_wait(&j->wake, &j->lock);
 			continue;
 		}
@@ -86,7 +86,7 @@ janitor_open(int event_fd, struct janitor **janitor, struct rk_error *err)
 	pthread_mutex_init(&j->lock, NULL);
 	pthread_cond_init(&j->wake, NULL);
 	rc = pthread_create(&j->thread, NULL, work, j);
-	if (rc) {
+	if (rc != 0) {
 		mem_free(j);
 		return error_set(err, RK_FAILED, "start the janitor: %s",
 				 strerror(rc));
@@ -98,7 +98,7 @@ janitor_open(int event_fd, struct janitor **janitor, struct rk_error *err)
 void
 janitor_close(struct janitor *j)
 {
-	if (!j)
+	if (j == NULL)
 		return;
 	pthread_mutex_lock(&j->lock);
 	j->stop = true;
@@ -114,8 +114,8 @@ janitor_close(struct janitor *j)
 void
 janitor_submit(struct janitor *j, struct job *job)
 {
-	assert(job->run);
-	assert(job->done);
+	assert(job->run != NULL);
+	assert(job->done != NULL);
 	pthread_mutex_lock(&j->lock);
 	push(&j->todo, job);
 	pthread_cond_signal(&j->wake);
@@ -132,7 +132,7 @@ janitor_poll(struct janitor *j)
 		pthread_mutex_lock(&j->lock);
 		job = pop(&j->ran);
 		pthread_mutex_unlock(&j->lock);
-		if (!job)
+		if (job == NULL)
 			return any;
 		job->done(job);
 	}

@@ -50,11 +50,13 @@ run_save(void *job, const char *dir, struct rk_error *err)
 {
 	struct save_job *s = job;
 
-	if ((!s->writer && key_writer_open(dir, s->from, &s->writer, err)) ||
+	if ((s->writer == NULL &&
+	     key_writer_open(dir, s->from, &s->writer, err)) ||
 	    key_writer_add(s->writer, (struct slice){s->rows.data, s->rows.len},
 			   err))
 		return err->code;
-	return s->upto ? key_writer_finish(s->writer, s->upto, err) : RK_OK;
+	return s->upto != 0 ? key_writer_finish(s->writer, s->upto, err)
+			    : RK_OK;
 }
 
 static void
@@ -70,7 +72,7 @@ done_save(struct node *n, void *job, struct rk_error *err)
 			   "the table of keys is not saved: %s", err->text);
 		k->retry_ms = n->now_ms + SAVE_RETRY_MS;
 	}
-	if (err->code || s->upto || k->is_void) {
+	if (err->code || s->upto != 0 || k->is_void) {
 		if (!err->code && !k->is_void)
 			n->table.bytes -= k->bytes;
 		key_writer_close(k->writer);
@@ -100,7 +102,7 @@ key_save_tick(struct node *n)
 	const struct keys *keys = key_table(n);
 	struct save_job s;
 
-	if (!keys || k->is_busy || n->ending.is_stopping ||
+	if (keys == NULL || k->is_busy || n->ending.is_stopping ||
 	    (!k->is_begun && !is_due(n, keys)))
 		return;
 	if (!k->is_begun) {
@@ -111,7 +113,7 @@ key_save_tick(struct node *n)
 	}
 	s = (struct save_job){.writer = k->writer, .from = k->from};
 	k->row = keys_encode(keys, k->row, SAVE_BYTES, &s.rows);
-	if (!k->row)
+	if (k->row == 0)
 		s.upto = n->table.upto;
 	k->is_busy = true;
 	node_submit(n, run_save, done_save, &s, sizeof s);
@@ -139,11 +141,11 @@ end_load(struct node *n, const struct rk_error *err)
 {
 	struct key_table *t = &n->table;
 
-	if (err && err->code != RK_ABSENT)
+	if (err != NULL && err->code != RK_ABSENT)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s; reading all entries for the table of keys",
 			   err->text);
-	if (err) {
+	if (err != NULL) {
 		keys_free(t->keys);
 		t->keys = keys_new();
 		t->upto = t->least = 0;
@@ -166,7 +168,8 @@ key_load(struct node *n)
 
 	if (k->is_loaded)
 		return false;
-	if (!k->reader && key_reader_open(n->dir, &k->from, &k->reader, &err))
+	if (k->reader == NULL &&
+	    key_reader_open(n->dir, &k->from, &k->reader, &err))
 		return end_load(n, &err);
 	if (key_reader_next(k->reader, &rows, &t->least, &err))
 		return end_load(n, &err);
@@ -175,7 +178,7 @@ key_load(struct node *n)
 			  n->dir);
 		return end_load(n, &err);
 	}
-	if (!t->least)
+	if (t->least == 0)
 		return true;
 	/* The log has the rest, and will be applied again from here on. */
 	t->upto = k->from;
@@ -210,7 +213,7 @@ key_table(const struct node *n)
 {
 	const struct key_table *t = &n->table;
 
-	return is_behind(n) || t->upto < t->least || t->lacks_before ||
+	return is_behind(n) || t->upto < t->least || t->lacks_before != 0 ||
 			       machine_is_pending(n->machine)
 		       ? NULL
 		       : t->keys;
@@ -224,14 +227,15 @@ note_all(struct key_table *t, struct slice lines,
 	size_t at;
 
 	for (at = 0; at < lines.len; at += line.len) {
-		if (replies ? !line_step(lines.data + at, lines.len - at, &line)
+		if (replies != NULL
+			    ? !line_step(lines.data + at, lines.len - at, &line)
 			    : !line_scan_next(lines.data + at, lines.len - at,
 					      true, &line))
 			return error_set(err, RK_CORRUPT,
 					 "history: no entry after index "
 					 "%" PRIu64,
 					 t->upto);
-		if (!replies || replies++->verdict == SESSION_FRESH)
+		if (replies == NULL || replies++->verdict == SESSION_FRESH)
 			keys_note(t->keys, &line);
 		t->upto = line.index;
 	}
@@ -249,7 +253,7 @@ key_table_applied(struct node *n, struct slice lines, rk_index from,
 		return; /* key_table_tick() reads them. */
 	t->bytes += lines.len;
 	if (!machine_has_keys(n->machine) ||
-	    !note_all(t, lines, replies, &ignored))
+	    note_all(t, lines, replies, &ignored) == RK_OK)
 		t->upto = from + count - 1;
 }
 
@@ -319,7 +323,7 @@ key_table_tick(struct node *n)
 			return;
 	}
 	t->retry_ms = 0;
-	if (!catch_up(n, &err))
+	if (catch_up(n, &err) == RK_OK)
 		return;
 	t->retry_ms = n->now_ms + RETRY_MS;
 	trace_line(n->trace, t->is_told ? TRACE_DEBUG : TRACE_WARNING,
@@ -332,7 +336,7 @@ key_table_deadline_ms(const struct node *n)
 {
 	if (!is_behind(n) || n->apply.is_paused)
 		return 0;
-	return n->table.retry_ms ? n->table.retry_ms : n->now_ms;
+	return n->table.retry_ms != 0 ? n->table.retry_ms : n->now_ms;
 }
 
 void

@@ -48,12 +48,12 @@ histogram_quantile(const struct histogram *now, const struct histogram *before,
 	for (i = 0; i < HISTOGRAM_BOUNDS; i++) {
 		here = now->counts[i] - before->counts[i];
 		high = bounds[now->scale][i];
-		if (here && below + here >= wanted)
+		if (here != 0 && below + here >= wanted)
 			return low + (high - low) * (wanted - below) / here;
 		below += here;
 		low = high;
 	}
-	return total ? low : 0;
+	return total != 0 ? low : 0;
 }
 
 /* ---- the meters ---- */
@@ -72,7 +72,7 @@ meters_free(struct meters *m)
 {
 	size_t i;
 
-	if (!m)
+	if (m == NULL)
 		return;
 	for (i = 0; i < m->peer_count; i++)
 		mem_free(m->peers[i]);

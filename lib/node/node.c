@@ -85,11 +85,11 @@ node_read_lines(struct node *n, rk_index from, rk_index to, size_t max_bytes,
 	rk_index kept = tail_first(&n->tail);
 
 	assert(from < to);
-	if (kept && from >= kept) {
+	if (kept != 0 && from >= kept) {
 		*end = tail_read(&n->tail, from, to, max_bytes, out);
 		return RK_OK;
 	}
-	if (kept && to > kept)
+	if (kept != 0 && to > kept)
 		to = kept;
 	return log_map_read(n->map, from, to, max_bytes, out, end, err);
 }
@@ -107,10 +107,10 @@ node_entry_time_ms(struct node *n, rk_index index)
 	core_status(n->core, &s);
 	/* Entries that a snapshot has replaced are on disk until the log is
 	 * reset. */
-	if (((index >= s.first &&
-	      !node_read_lines(n, index, index + 1, 1, &text, &end, &err)) ||
-	     !history_read(machine_history(n->machine), index, index + 1, 1,
-			   &text, &end, &err)) &&
+	if (((index >= s.first && node_read_lines(n, index, index + 1, 1, &text,
+						  &end, &err) == RK_OK) ||
+	     history_read(machine_history(n->machine), index, index + 1, 1,
+			  &text, &end, &err) == RK_OK) &&
 	    line_step(text.data, text.len, &line))
 		time_ms = line.time_ms;
 	bytes_close(&text);
@@ -125,14 +125,14 @@ node_ask(const struct node *n, struct outbound_request request)
 
 	snprintf(cluster, sizeof cluster, "Raft-Cluster: %.32s",
 		 n->self.cluster);
-	if (request.headers) {
-		assert(!request.headers[1]);
+	if (request.headers != NULL) {
+		assert(request.headers[1] == NULL);
 		headers[0] = request.headers[0];
 	}
-	request.headers = headers[0] ? headers : headers + 1;
-	if (!request.method)
+	request.headers = headers[0] != NULL ? headers : headers + 1;
+	if (request.method == NULL)
 		request.method = "GET";
-	if (!request.max_reply_bytes)
+	if (request.max_reply_bytes == 0)
 		request.max_reply_bytes = LIMIT_JSON_BYTES;
 	return outbound_start(n->out, &request);
 }
@@ -147,13 +147,13 @@ node_step(struct node *n, struct event *ev, struct step_extra *extra)
 	assert(!n->stepping);
 	ev->now_ms = n->now_ms;
 	n->duties->prepare(n, ev);
-	if (n->record)
+	if (n->record != NULL)
 		record_event(n->record, n->self.id, ev);
 	rc = core_step(n->core, ev, &fx);
-	if (rc)
+	if (rc != 0)
 		return rc;
 	n->stepping = true;
-	n->duties->carry_out(n, ev, &fx, extra ? extra : &none);
+	n->duties->carry_out(n, ev, &fx, extra != NULL ? extra : &none);
 	n->stepping = false;
 	n->duties->finish(n);
 	return CORE_OK;

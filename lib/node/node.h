@@ -459,7 +459,7 @@ node_wake(struct node *n)
 static inline uint64_t
 deadline_min(uint64_t a, uint64_t b)
 {
-	return !a || (b && b < a) ? b : a;
+	return a == 0 || (b != 0 && b < a) ? b : a;
 }
 
 /* Like outbound_start(), for a member of this cluster. The request names the

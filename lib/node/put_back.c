@@ -21,7 +21,7 @@ put_back_read(struct node *n, struct rk_error *err)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	if (json_get_u64(root, "index", LIMIT_NUMBER, &n->owed.index, err) ||
 	    json_get_u64(root, "term", LIMIT_NUMBER, &n->owed.term, err) ||
-	    (json_object_get(root, "debt") &&
+	    (json_object_get(root, "debt") != NULL &&
 	     json_get_u64(root, "debt", DEBT_TORN, &debt, err)))
 		rc = error_wrap(err, "%s/" PUT_BACK, n->dir);
 	n->debt = (enum debt)debt;
@@ -35,7 +35,7 @@ save(const struct node *n, struct log_end owed, struct rk_error *err)
 	struct bytes line = {.data = NULL};
 	enum rk_code rc;
 
-	if (!owed.index)
+	if (owed.index == 0)
 		return twin_remove(n->dir, PUT_BACK, err);
 	bytes_printf(&line, "{\"index\":%" PRIu64 ",\"term\":%" PRIu64,
 		     owed.index, owed.term);
@@ -56,7 +56,7 @@ expire_torn_debt(struct node *n)
 			   n->settings.core.election_timeout_max_ms;
 	struct rk_error err;
 
-	if (n->debt != DEBT_TORN || core_leader(n->core) ||
+	if (n->debt != DEBT_TORN || core_leader(n->core) != 0 ||
 	    n->now_ms < n->started_ms + most_ms || n->ending.retired.code ||
 	    save(n, (struct log_end){0, 0}, &err))
 		return;
@@ -78,11 +78,11 @@ put_back_follow(struct node *n)
 	n->owed = owed;
 	if (n->debt == DEBT_TORN)
 		n->debt = DEBT_DAMAGED; /* The leader knows of more. */
-	if (!owed.index)
+	if (owed.index == 0)
 		n->debt = DEBT_PUT_BACK;
 	if (save(n, owed, &err))
 		trace_line(n->trace, TRACE_WARNING, "%s", err.text);
-	if (!owed.index)
+	if (owed.index == 0)
 		trace_line(n->trace, TRACE_INFO,
 			   "all that this member had confirmed is here again");
 	else if (n->debt == DEBT_PUT_BACK)
@@ -100,7 +100,8 @@ put_back_owe(struct node *n, struct log_end owed, enum debt debt,
 	if (vote_may_grant(owed, n->owed))
 		owed = n->owed;
 	/* An earlier debt that never expires must not become one that does. */
-	n->debt = n->owed.index && n->debt != DEBT_TORN ? DEBT_DAMAGED : debt;
+	n->debt = n->owed.index != 0 && n->debt != DEBT_TORN ? DEBT_DAMAGED
+							     : debt;
 	if (save(n, owed, err))
 		return err->code;
 	n->owed = owed;

@@ -109,9 +109,9 @@ number_at(struct slice text, size_t at, char end)
 	const uint8_t *stop = memchr(text.data + at, end, room);
 	rk_index number;
 
-	return stop && bytes_parse_u64((const char *)text.data + at,
-				       (size_t)(stop - text.data) - at,
-				       LIMIT_NUMBER, &number)
+	return stop != NULL && bytes_parse_u64((const char *)text.data + at,
+					       (size_t)(stop - text.data) - at,
+					       LIMIT_NUMBER, &number)
 		       ? number
 		       : 0;
 }
@@ -126,10 +126,10 @@ next_head(struct slice text, size_t *at)
 	rk_index index;
 
 	while ((head = memmem(text.data + *at, text.len - *at, HEAD,
-			      strlen(HEAD)))) {
+			      strlen(HEAD))) != NULL) {
 		*at = (size_t)(head - text.data);
 		index = number_at(text, *at + strlen(HEAD), ',');
-		if (index)
+		if (index != 0)
 			return index;
 		++*at;
 	}
@@ -163,7 +163,7 @@ find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 	struct session_found found;
 
 	*repeat = line->was;
-	if (!line->session)
+	if (line->session == NULL)
 		return true;
 	found = sessions_find(machine_sessions(r->node->machine), line->session,
 			      line->session_len, line->seq);
@@ -183,9 +183,9 @@ put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 	struct bytes marked = {0};
 	rk_index repeat;
 
-	if (!find_mark(r, line, &repeat) && (repeat = mark_at(r, end)))
+	if (!find_mark(r, line, &repeat) && (repeat = mark_at(r, end)) != 0)
 		r->sources[r->count - 1] = 0; /* It has bytes of the disk. */
-	if (repeat) {
+	if (repeat != 0) {
 		line_mark_repeat(&marked, whole, repeat);
 		whole = (struct slice){marked.data, marked.len};
 	}
@@ -205,8 +205,8 @@ put_lines(struct rebuild *r, rk_index index, uint64_t at)
 	size_t i;
 
 	while (at < r->piece.to && index < end &&
-	       !node_read_lines(r->node, index, end, (size_t)(r->piece.to - at),
-				&text, &index, &ignored)) {
+	       node_read_lines(r->node, index, end, (size_t)(r->piece.to - at),
+			       &text, &index, &ignored) == RK_OK) {
 		for (i = 0;
 		     i < text.len && at < r->piece.to &&
 		     line_scan(text.data + i, text.len - i, false, &line);
@@ -230,20 +230,20 @@ line_before(const struct rebuild *r, rk_index index, uint64_t end)
 	size_t back;
 	bool is_known;
 
-	if (!node_read_lines(r->node, index, index + 1, 1, &text, &next,
-			     &ignored) &&
+	if (node_read_lines(r->node, index, index + 1, 1, &text, &next,
+			    &ignored) == RK_OK &&
 	    line_scan(text.data, text.len, false, &line) && line.len <= end) {
 		is_known = find_mark(r, &line, &repeat);
-		for (back = 1; !is_known && !repeat && back < NUMBER_BYTES;
+		for (back = 1; !is_known && repeat == 0 && back < NUMBER_BYTES;
 		     back++)
 			repeat = mark_at(r, end - strlen("}\n") - back -
 						    MARK_BYTES);
-		if (repeat)
+		if (repeat != 0)
 			line_mark_repeat(&marked,
 					 (struct slice){text.data, line.len},
 					 repeat);
 		if (marked.len <= end)
-			at = end - (repeat ? marked.len : line.len);
+			at = end - (repeat != 0 ? marked.len : line.len);
 	}
 	bytes_close(&text);
 	bytes_close(&marked);
@@ -261,8 +261,8 @@ find_anchor(const struct rebuild *r, rk_index first, uint64_t *place)
 	rk_index found = 0, index;
 	size_t at;
 
-	for (at = 0; (index = next_head(own, &at)); at++) {
-		if (found && index == found + 1)
+	for (at = 0; (index = next_head(own, &at)) != 0; at++) {
+		if (found != 0 && index == found + 1)
 			break;
 		if (index >= first && index <= last) {
 			found = index;
@@ -283,7 +283,7 @@ read_log(struct rebuild *r)
 	core_status(r->node->core, &log);
 	if (index < log.first)
 		index = find_anchor(r, log.first, &at);
-	if (!index)
+	if (index == 0)
 		return;
 	while (index > log.first && at > r->piece.from &&
 	       (before = line_before(r, index - 1, at)) != UINT64_MAX) {
@@ -303,14 +303,14 @@ fill_holes(const struct rebuild *r)
 	uint8_t *text = NULL;
 	size_t at;
 
-	for (at = 0; r->log && at < r->len; at++) {
-		if (!r->log[at] || r->copies[0][at] == r->log[at])
+	for (at = 0; r->log != NULL && at < r->len; at++) {
+		if (r->log[at] == 0 || r->copies[0][at] == r->log[at])
 			continue;
-		if (r->copies[0][at]) {
+		if (r->copies[0][at] != 0) {
 			mem_free(text);
 			return NULL;
 		}
-		if (!text)
+		if (text == NULL)
 			text = mem_alloc(r->len, 1);
 		text[at] = r->log[at];
 	}
@@ -340,7 +340,7 @@ on_done(void *user, struct outbound_call *call,
 
 	(void)call;
 	r->call = NULL;
-	r->lacks_route = !r->lacks_route && r->index &&
+	r->lacks_route = !r->lacks_route && r->index != 0 &&
 			 reply->outcome == OUTBOUND_OK && reply->status == 404;
 }
 
@@ -385,7 +385,8 @@ query_place(struct inbound_request *r, const char *name, uint64_t *place)
 {
 	const char *text = inbound_query(r, name);
 
-	return text && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, place);
+	return text != NULL &&
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, place);
 }
 
 bool
@@ -423,7 +424,8 @@ has_more_erased(const struct rebuild *r, const uint8_t *text)
 	const uint8_t *at = text, *end = text + r->len;
 	const size_t len = sizeof gone - 1;
 
-	for (; (at = memmem(at, (size_t)(end - at), gone, len)); at += len) {
+	for (; (at = memmem(at, (size_t)(end - at), gone, len)) != NULL;
+	     at += len) {
 		if (memcmp(r->copies[0] + (at - text), at, len) != 0)
 			return true;
 	}
@@ -436,8 +438,8 @@ is_confirmed(const struct rebuild *r, size_t i)
 {
 	size_t k;
 
-	for (k = i + 1; r->sources[i] && k < r->count; k++) {
-		if (r->sources[k] && r->sources[k] != r->sources[i] &&
+	for (k = i + 1; r->sources[i] != 0 && k < r->count; k++) {
+		if (r->sources[k] != 0 && r->sources[k] != r->sources[i] &&
 		    memcmp(r->copies[i], r->copies[k], r->len) == 0)
 			return true;
 	}
@@ -459,11 +461,11 @@ find_agreed(const struct rebuild *r)
 
 	/* The others may agree on entries that are not this member's. */
 	if (begin->index <= 1 || r->piece.from != begin->offset ||
-	    r->node->diverged.last)
+	    r->node->diverged.last != 0)
 		return NULL;
 	for (i = 0; i < r->count; i++) {
 		text = r->copies[i];
-		if (is_confirmed(r, i) && !memchr(text, 0, r->len) &&
+		if (is_confirmed(r, i) && memchr(text, 0, r->len) == NULL &&
 		    !has_more_erased(r, text) &&
 		    !merge_is_one_bit_off(&r->piece, text))
 			return text;
@@ -487,7 +489,7 @@ rebuild_new(struct node *n, const struct piece *piece, uint8_t *own,
 				&r->start, &r->index, &ignored))
 		r->index = 0;
 	add_copy(r, n->self.id, own);
-	if (older)
+	if (older != NULL)
 		add_copy(r, 0, older);
 	read_log(r);
 	return r;
@@ -496,11 +498,11 @@ rebuild_new(struct node *n, const struct piece *piece, uint8_t *own,
 void
 rebuild_free(struct rebuild *r)
 {
-	if (!r)
+	if (r == NULL)
 		return;
-	if (r->call)
+	if (r->call != NULL)
 		outbound_cancel(r->call);
-	while (r->count)
+	while (r->count != 0)
 		mem_free(r->copies[--r->count]);
 	mem_free(r);
 }
@@ -527,8 +529,8 @@ rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text)
 	if (ask_next(r))
 		return false;
 	agreed = find_agreed(r);
-	*text = agreed ? mem_dup(agreed, r->len) : fill_holes(r);
-	if (agreed)
+	*text = agreed != NULL ? mem_dup(agreed, r->len) : fill_holes(r);
+	if (agreed != NULL)
 		piece->before = sums_without(piece->crc32c, agreed, r->len);
 	return true;
 }
@@ -542,11 +544,11 @@ rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last)
 	rk_index next;
 
 	*first = r->index;
-	if (!*first) {
+	if (*first == 0) {
 		next = next_head((struct slice){r->copies[0], r->len}, &at);
 		/* Lines before that one may be in a hole. */
 		*first = next > history_first(h) && next <= history_last(h) &&
-					 !memchr(r->copies[0], 0, at)
+					 memchr(r->copies[0], 0, at) == NULL
 				 ? next - 1
 				 : history_first(h);
 	}

@@ -86,11 +86,12 @@ check_leader(struct node *n, struct recent_seen *seen)
 	rk_id leader = core_leader(n->core);
 	rk_term term = core_term(n->core);
 
-	if (leader == seen->leader && (!leader || term == seen->leader_term))
+	if (leader == seen->leader &&
+	    (leader == 0 || term == seen->leader_term))
 		return;
 	seen->leader = leader;
 	seen->leader_term = term;
-	if (leader)
+	if (leader != 0)
 		add_event(n, RECENT_LEADER, leader,
 			  "member %" PRIu64 " leads in term %" PRIu64, leader,
 			  term);
@@ -103,14 +104,14 @@ list_ids(char *text, size_t size, const char *name, const struct id_set *set)
 {
 	size_t len = strlen(text), i;
 
-	if (!set->count)
+	if (set->count == 0)
 		return;
 	len += (size_t)snprintf(text + len, size - len, "%s%s%s",
-				len ? "; " : "", name,
+				len != 0 ? "; " : "", name,
 				set->count > 1 ? "s" : "");
 	for (i = 0; i < set->count && len < size; i++)
 		len += (size_t)snprintf(text + len, size - len, "%s%" PRIu64,
-					i ? ", " : " ", set->ids[i]);
+					i != 0 ? ", " : " ", set->ids[i]);
 }
 
 static void
@@ -124,7 +125,7 @@ check_members(struct node *n, struct recent_seen *seen)
 		return;
 	seen->configuration = at->index;
 	/* A joint configuration has the same voters as the one that follows. */
-	if (at->configuration.old.count ||
+	if (at->configuration.old.count != 0 ||
 	    configuration_equals(&at->configuration, &seen->members))
 		return;
 	seen->members = at->configuration;
@@ -168,7 +169,7 @@ check_disk(struct node *n, struct recent_seen *seen)
 		what = text;
 	else if (!is_full && !is_low && (seen->is_full || seen->is_low))
 		what = "the disk has enough free space again";
-	if (what)
+	if (what != NULL)
 		add_event(n, RECENT_DISK, n->self.id, "member %" PRIu64 ": %s",
 			  n->self.id, what);
 	seen->is_full = is_full;
@@ -221,7 +222,7 @@ take_sample(struct node *n, const struct core_status *s)
 		uint64_t lag = s->last.index - s->streams[i].match;
 
 		/* This leader does not know its match index yet. */
-		if (!s->streams[i].match)
+		if (s->streams[i].match == 0)
 			continue;
 		sample->has_lag = true;
 		if (lag > sample->lag)
@@ -258,7 +259,7 @@ recent_tick(struct node *n)
 
 	if (n->now_ms >= r->next_ms) {
 		core_status(n->core, &s);
-		if (!r->next_ms)
+		if (r->next_ms == 0)
 			begin(n, &s);
 		r->next_ms = n->now_ms + RECENT_EVERY_MS;
 		take_sample(n, &s);

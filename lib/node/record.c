@@ -39,7 +39,7 @@ record_open(const char *path, const struct trace *trace, struct record **record,
 void
 record_close(struct record *r)
 {
-	if (!r)
+	if (r == NULL)
 		return;
 	if (r->fd >= 0)
 		close(r->fd);
@@ -73,7 +73,7 @@ void
 record_start(struct record *r, const struct core_settings *settings,
 	     const struct core_start *start)
 {
-	if (!r)
+	if (r == NULL)
 		return;
 	event_text_start(&r->line, settings, start);
 	write_line(r);

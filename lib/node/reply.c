@@ -11,7 +11,7 @@ request_parameter(const struct inbound_request *r)
 {
 	const char *slash = strchr(inbound_path(r) + strlen("/v1/"), '/');
 
-	return slash ? slash + 1 : NULL;
+	return slash != NULL ? slash + 1 : NULL;
 }
 
 static const char *
@@ -98,7 +98,7 @@ void
 reply_error(struct node *n, struct inbound_request *r, enum problem_kind kind,
 	    const struct rk_error *err)
 {
-	reply_problem(n, r, kind, err->hint[0] ? err->hint : NULL, "%s",
+	reply_problem(n, r, kind, err->hint[0] != '\0' ? err->hint : NULL, "%s",
 		      err->text);
 }
 

@@ -77,7 +77,7 @@ scrub_new(void)
 void
 scrub_free(struct scrub *s)
 {
-	if (!s)
+	if (s == NULL)
 		return;
 	rebuild_free(s->rebuild);
 	mem_free(s->lost);
@@ -128,14 +128,15 @@ read_older(struct scrub_job *j, const char *dir)
 	struct rk_error ignored;
 	size_t count = 0;
 
-	if (!snapshot_list(dir, &headers, &count, &ignored) && count &&
-	    !snapshot_open(dir, &headers[count - 1], FILE_READ, &parts,
-			   &ignored)) {
+	if (snapshot_list(dir, &headers, &count, &ignored) == RK_OK &&
+	    count != 0 &&
+	    snapshot_open(dir, &headers[count - 1], FILE_READ, &parts,
+			  &ignored) == RK_OK) {
 		parts_salvage(&parts, copy, piece_bytes(j), j->piece.from);
 		if (memcmp(copy, j->own, piece_bytes(j)) != 0)
 			j->older = copy;
 	}
-	if (!j->older)
+	if (j->older == NULL)
 		mem_free(copy);
 	parts_close(&parts);
 	snapshot_list_free(headers, count);
@@ -167,13 +168,13 @@ run_scrub(void *job, const char *dir, struct rk_error *err)
 	struct scrub_job *j = job;
 	uint64_t start_us = clock_now_us();
 
-	if (j->text && write_text(j, err))
+	if (j->text != NULL && write_text(j, err))
 		return err->code;
 	/* All at once: a page that two pieces share would stay. */
 	history_drop(&j->parts, j->piece.from, j->unread);
 	j->is_intact = history_read_back(&j->parts, &j->piece, j->timed,
 					 j->drops, &j->times);
-	if (!j->is_intact && !j->text)
+	if (!j->is_intact && j->text == NULL)
 		salvage(j, dir);
 	if (j->is_intact && is_first(j) &&
 	    j->piece.before != j->parts.begin.crc32c)
@@ -218,7 +219,7 @@ drop_lost(struct scrub *s, size_t i)
 	s->lost_at = i;
 	s->lacks_space &= s->lost_count > 0;
 	s->retry_ms = s->pause_ms = 0;
-	if (s->lost_count)
+	if (s->lost_count != 0)
 		describe(s->trouble, sizeof s->trouble, s->lost,
 			 &s->lost[s->lost_count - 1]);
 }
@@ -244,7 +245,7 @@ give_up(struct node *n)
 	rebuild_entries(s->rebuild, &lost.first, &lost.last);
 	end_rebuild(s);
 	history_note_read(h, &s->piece, SUMS_ANY_TIME);
-	if (i && s->lost[i - 1].first > lost.first)
+	if (i != 0 && s->lost[i - 1].first > lost.first)
 		lost.first = s->lost[i - 1].first;
 	if (!is_there) {
 		s->lost = mem_grow(s->lost, &s->lost_cap, s->lost_count + 1,
@@ -259,7 +260,7 @@ give_up(struct node *n)
 	describe(s->trouble, sizeof s->trouble, s->lost,
 		 &s->lost[s->lost_count - 1]);
 	if (is_there || s->lost_count == 1) {
-		s->pause_ms = s->pause_ms ? 2 * s->pause_ms : RETRY_MIN_MS;
+		s->pause_ms = s->pause_ms != 0 ? 2 * s->pause_ms : RETRY_MIN_MS;
 		if (s->pause_ms > RETRY_MAX_MS)
 			s->pause_ms = RETRY_MAX_MS;
 		s->retry_ms = n->now_ms + s->pause_ms;
@@ -294,7 +295,7 @@ note_intact(struct node *n, const struct scrub_job *j)
 			   " was wrong: the entries behind them are whole",
 			   history_first(h));
 	}
-	if (j->text) {
+	if (j->text != NULL) {
 		s->mended++;
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s: was damaged between bytes %" PRIu64
@@ -307,7 +308,7 @@ note_intact(struct node *n, const struct scrub_job *j)
 	history_note_read(h, &j->piece, j->times);
 	s->rest_ms =
 		n->now_ms + (rest_ms < REST_MAX_MS ? rest_ms : REST_MAX_MS);
-	if (unread && !history_to_read(h))
+	if (unread != 0 && history_to_read(h) == 0)
 		trace_line(n->trace, TRACE_DEBUG,
 			   "read %" PRIu64 " bytes of the history back",
 			   unread);
@@ -331,7 +332,7 @@ done_scrub(struct node *n, void *job, struct rk_error *err)
 		end_rebuild(s);
 	} else if (j->is_intact) {
 		note_intact(n, j);
-	} else if (j->text) {
+	} else if (j->text != NULL) {
 		/* The disk is full, or has lost the write: retry later. */
 		s->lacks_space |= err->code == RK_REJECTED;
 		give_up(n);
@@ -369,7 +370,7 @@ submit(struct node *n, const struct piece *p, uint8_t *text)
 	}
 	j.timed = history_has_times(h) ? 0 : history_written(h);
 	/* Not if it is only read for its times. */
-	j.drops = !j.timed || history_is_unread(h) || text;
+	j.drops = j.timed == 0 || history_is_unread(h) || text != NULL;
 	find_lost(s, p->from, &j.is_retry);
 	s->is_busy = true;
 	s->writes = text != NULL;
@@ -464,7 +465,7 @@ repair(struct node *n)
 	if (is_forgotten(n, &s->piece))
 		end_rebuild(s);
 	else if (rebuild_step(s->rebuild, &piece, &text) &&
-		 (!text || !submit(n, &piece, text)))
+		 (text == NULL || !submit(n, &piece, text)))
 		give_up(n);
 }
 
@@ -477,7 +478,8 @@ is_idle(const struct node *n)
 {
 	const struct scrub *s = n->scrub;
 
-	return !s->is_busy && !(s->rebuild && rebuild_is_waiting(s->rebuild)) &&
+	return !s->is_busy &&
+	       !(s->rebuild != NULL && rebuild_is_waiting(s->rebuild)) &&
 	       !n->apply.is_paused && !n->ending.fatal.code &&
 	       !n->ending.retired.code;
 }
@@ -491,18 +493,18 @@ scrub_tick(struct node *n)
 
 	if (!is_idle(n))
 		return;
-	if (s->rebuild) {
+	if (s->rebuild != NULL) {
 		repair(n);
-	} else if (s->lost_count && n->now_ms >= s->retry_ms) {
+	} else if (s->lost_count != 0 && n->now_ms >= s->retry_ms) {
 		read_lost(n); /* Even if readers keep finding damage. */
 	} else if (history_is_damaged(h, &damaged)) {
 		read_damaged(n, damaged);
-	} else if (history_to_read(h)) {
+	} else if (history_to_read(h) != 0) {
 		if (n->now_ms >= s->rest_ms && !read_at(n, history_read_to(h)))
 			s->rest_ms = n->now_ms + REST_MAX_MS;
-	} else if (n->settings.scrub_ms && !s->next_ms) {
+	} else if (n->settings.scrub_ms != 0 && s->next_ms == 0) {
 		s->next_ms = n->now_ms + pace_ms(n);
-	} else if (n->settings.scrub_ms && n->now_ms >= s->next_ms) {
+	} else if (n->settings.scrub_ms != 0 && n->now_ms >= s->next_ms) {
 		read_next(n);
 	}
 }
@@ -512,17 +514,18 @@ scrub_deadline_ms(const struct node *n)
 {
 	const struct history *h = machine_history(n->machine);
 	const struct scrub *s = n->scrub;
-	uint64_t at = n->settings.scrub_ms ? s->next_ms : 0;
+	uint64_t at = n->settings.scrub_ms != 0 ? s->next_ms : 0;
 	uint64_t damaged;
 
 	if (!is_idle(n))
 		return 0;
-	if (s->rebuild || history_is_damaged(h, &damaged) ||
-	    (s->lost_count && s->retry_ms <= n->now_ms))
+	if (s->rebuild != NULL || history_is_damaged(h, &damaged) ||
+	    (s->lost_count != 0 && s->retry_ms <= n->now_ms))
 		return n->now_ms;
-	if (history_to_read(h))
+	if (history_to_read(h) != 0)
 		at = s->rest_ms > n->now_ms ? s->rest_ms : n->now_ms;
-	return s->lost_count && (!at || s->retry_ms < at) ? s->retry_ms : at;
+	return s->lost_count != 0 && (at == 0 || s->retry_ms < at) ? s->retry_ms
+								   : at;
 }
 
 void
@@ -531,7 +534,7 @@ scrub_restart(struct node *n)
 	struct scrub *s = n->scrub;
 
 	s->generation++;
-	if (s->rebuild)
+	if (s->rebuild != NULL)
 		history_note_damage(machine_history(n->machine), s->piece.from);
 	end_rebuild(s);
 	s->retry_ms = s->pause_ms = 0;
@@ -545,7 +548,7 @@ may_need_log(const struct node *n)
 	const struct scrub *s = n->scrub;
 	struct core_status log;
 
-	if (!s->lost_count || s->pause_ms == RETRY_MAX_MS)
+	if (s->lost_count == 0 || s->pause_ms == RETRY_MAX_MS)
 		return false;
 	core_status(n->core, &log);
 	return s->lost[s->lost_count - 1].last >= log.first;
@@ -559,7 +562,7 @@ scrub_release_log(struct node *n)
 	uint64_t ignored;
 
 	s->is_awaited = history_is_unread(h);
-	return !s->is_awaited && !s->is_busy && !s->rebuild &&
+	return !s->is_awaited && !s->is_busy && s->rebuild == NULL &&
 	       !s->lacks_space && !history_is_damaged(h, &ignored) &&
 	       !may_need_log(n);
 }
@@ -579,7 +582,7 @@ scrub_is_writing(const struct node *n)
 const char *
 scrub_trouble(const struct node *n)
 {
-	return n->scrub->lost_count ? n->scrub->trouble : NULL;
+	return n->scrub->lost_count != 0 ? n->scrub->trouble : NULL;
 }
 
 uint64_t

@@ -153,7 +153,7 @@ parse_duration(const char *text, uint64_t *n, struct rk_error *err)
 {
 	if (rk_quantity_read(RK_DURATION, text, n, err))
 		return err->code;
-	if (*n == 0 || strpbrk(text, "dhmsDHMS"))
+	if (*n == 0 || strpbrk(text, "dhmsDHMS") != NULL)
 		return RK_OK;
 	return error_set(err, RK_USAGE,
 			 "'%.64s' has no unit; type %.64sms or %.64ss", text,
@@ -167,8 +167,8 @@ parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 {
 	if (quantity_parse_keep(text, bytes, ms, err))
 		return err->code;
-	if ((*bytes && *bytes < KEEP_LEAST_BYTES) ||
-	    (*ms && *ms < KEEP_LEAST_MS))
+	if ((*bytes != 0 && *bytes < KEEP_LEAST_BYTES) ||
+	    (*ms != 0 && *ms < KEEP_LEAST_MS))
 		return error_set(err, RK_USAGE,
 				 "%s is too small: at least 1MiB or 1s", text);
 	return RK_OK;
@@ -196,7 +196,8 @@ parse_url(const char *text, uint64_t *n, struct rk_error *err)
 	char url[LIMIT_URL_BYTES];
 
 	*n = strlen(text);
-	if (!*n || (url_complete(text, strlen(text), url) && url_is_valid(url)))
+	if (*n == 0 ||
+	    (url_complete(text, strlen(text), url) && url_is_valid(url)))
 		return RK_OK;
 	return error_set(err, RK_USAGE, "'%.64s' is not HOST:PORT", text);
 }
@@ -209,8 +210,9 @@ parse_hosts(const char *text, uint64_t *n, struct rk_error *err)
 	size_t i;
 
 	*n = strlen(text);
-	for (i = 0; text[i]; i++) {
-		if (!isalnum((unsigned char)text[i]) && !strchr(other, text[i]))
+	for (i = 0; text[i] != '\0'; i++) {
+		if (!isalnum((unsigned char)text[i]) &&
+		    strchr(other, text[i]) == NULL)
 			return error_set(err, RK_USAGE,
 					 "'%.64s' is not NAME,...", text);
 	}
@@ -223,7 +225,7 @@ take_text(const struct row *row, const char *text, struct node_settings *n)
 {
 	char *to = (char *)n + row->offset;
 
-	if (row->kind != KIND_URL || !text[0] ||
+	if (row->kind != KIND_URL || text[0] == '\0' ||
 	    !url_complete(text, strlen(text), to))
 		snprintf(to, row->max + 1, "%s", text);
 }
@@ -245,7 +247,7 @@ parse(const struct row *row, const char *text, uint64_t *n,
 		return parse_keep(text, n, &ms, err);
 	case KIND_SYNC:
 		*n = strcmp(text, "full") == 0;
-		if (*n || strcmp(text, "off") == 0)
+		if (*n != 0 || strcmp(text, "off") == 0)
 			return RK_OK;
 		return error_set(err, RK_USAGE, "'%.64s' is not full or off",
 				 text);
@@ -349,7 +351,7 @@ node_settings_read(const struct rk_settings *s, struct node_settings *n,
 	uint64_t number;
 	size_t i;
 
-	if (!s)
+	if (s == NULL)
 		s = defaults = rk_settings_new();
 	memset(n, 0, sizeof *n);
 	core_settings_init(&n->core);
@@ -376,9 +378,9 @@ node_settings_read(const struct rk_settings *s, struct node_settings *n,
 	n->core.request_timeout_ms = 2 * n->core.election_timeout_max_ms;
 	n->core.id = 1; /* Any valid id, for the check. */
 	wrong = core_settings_error(&n->core);
-	if (wrong)
+	if (wrong != NULL)
 		return error_set(err, RK_USAGE, "%s", wrong);
-	if (n->remove_dead_ms &&
+	if (n->remove_dead_ms != 0 &&
 	    n->remove_dead_ms < SILENCE_TIMES * n->core.election_timeout_max_ms)
 		return error_set(err, RK_USAGE,
 				 "remove-dead-after must be at least %d times "

@@ -23,7 +23,7 @@ trim(char *text)
 
 	text += strspn(text, BLANKS);
 	len = strlen(text);
-	while (len && strchr(BLANKS, text[len - 1]))
+	while (len != 0 && strchr(BLANKS, text[len - 1]) != NULL)
 		text[--len] = '\0';
 	return text;
 }
@@ -40,7 +40,7 @@ unquote(char *text, struct rk_error *err)
 	char *to = text;
 	char *from;
 
-	for (from = text + 1; *from; from++) {
+	for (from = text + 1; *from != '\0'; from++) {
 		if (*from == quote && *++from != quote) {
 			is_closed = true;
 			break;
@@ -51,7 +51,7 @@ unquote(char *text, struct rk_error *err)
 	if (!is_closed)
 		return error_set(err, RK_USAGE, "the closing %c is missing",
 				 quote);
-	if (*from && *from != '#')
+	if (*from != '\0' && *from != '#')
 		return error_set(err, RK_USAGE,
 				 "'%.40s' follows the closing %c; a comment "
 				 "begins with #",
@@ -71,7 +71,7 @@ is_typographic(const char *text)
 	size_t i;
 
 	for (i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-		if (strstr(text, marks[i]))
+		if (strstr(text, marks[i]) != NULL)
 			return true;
 	}
 	return false;
@@ -86,8 +86,9 @@ read_value(char **text, struct rk_error *err)
 	if (*p == '"' || *p == '\'')
 		return unquote(p, err);
 	/* A # only begins a comment at the start of a word. */
-	for (; *p; p++) {
-		if (*p == '#' && (p == *text || strchr(BLANKS, p[-1]))) {
+	for (; *p != '\0'; p++) {
+		if (*p == '#' &&
+		    (p == *text || strchr(BLANKS, p[-1]) != NULL)) {
 			*p = '\0';
 			break;
 		}
@@ -126,10 +127,10 @@ read_line(struct rk_settings *settings, char *line, const char *origin,
 	char *value;
 
 	line = trim(line);
-	if (!*line || *line == '#')
+	if (*line == '\0' || *line == '#')
 		return RK_OK;
 	equals = strchr(line, '=');
-	if (!equals) {
+	if (equals == NULL) {
 		error_set(err, RK_USAGE, "'%.64s' is not `key = value'", line);
 		return error_hint(err, "an option without a value is "
 				       "`insecure = true'");
@@ -160,7 +161,7 @@ read_file(const char *path, struct bytes *text, struct rk_error *err)
 	FILE *in = fopen(path, "re");
 	enum rk_code rc = RK_OK;
 
-	if (!in)
+	if (in == NULL)
 		return error_set(err, RK_USAGE, "%s: %s", path,
 				 strerror(errno));
 	text->len = fread(bytes_reserve(text, FILE_BYTES), 1, FILE_BYTES, in);
@@ -189,10 +190,10 @@ decode(struct bytes *text)
 		return true;
 	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
 		mark = 2;
-	else if (!p[0] == !p[1])
+	else if ((p[0] == 0) == (p[1] == 0))
 		return true;
 	ok = bytes_append_utf16(&utf8, p + mark, text->len - mark,
-				mark ? p[0] == 0xfe : p[0] == 0);
+				mark != 0 ? p[0] == 0xfe : p[0] == 0);
 	bytes_close(text);
 	*text = utf8;
 	return ok;
@@ -233,7 +234,7 @@ rk_settings_load(struct rk_settings *settings, const char *path,
 			       path);
 	if (rc)
 		goto out;
-	for (line = (char *)text.data; line && !rc; line = next) {
+	for (line = (char *)text.data; line != NULL && !rc; line = next) {
 		next = cut_line(line, (char *)text.data + text.len - 1);
 		snprintf(origin, sizeof origin, "%.240s:%d", path, ++number);
 		rc = read_line(settings, line, origin, other, user, err);

@@ -70,7 +70,7 @@ has_new_entries(const struct node *n, const struct message_append *a)
 {
 	rk_term before = core_term_at(n->core, a->prev.index);
 
-	return a->count && a->prev.index <= core_last(n->core).index &&
+	return a->count != 0 && a->prev.index <= core_last(n->core).index &&
 	       (before == 0 || before == a->prev.term) &&
 	       core_term_at(n->core, a->prev.index + a->count) !=
 		       a->runs[a->run_count - 1].term;
@@ -151,7 +151,7 @@ space_name_members(const struct id_set *members, char text[SPACE_NAMES_BYTES])
 	size_t i;
 
 	for (i = 0; i < members->count; i++)
-		bytes_printf(&ids, "%s%" PRIu64, i ? ", " : "",
+		bytes_printf(&ids, "%s%" PRIu64, i != 0 ? ", " : "",
 			     members->ids[i]);
 	bytes_append_char(&ids, '\0');
 	snprintf(text, SPACE_NAMES_BYTES, "%s %s",
@@ -186,13 +186,13 @@ space_is_short(const struct node *n, char why[256])
 	struct id_set members;
 	size_t i;
 
-	if (!space_is_out(n) && !n->space.full.count)
+	if (!space_is_out(n) && n->space.full.count == 0)
 		return false;
 	configuration_members(c, &members);
 	for (i = 0; i < members.count; i++)
 		values[i] = (struct quorum_value){
 			members.ids[i], space_is_available(n, members.ids[i])};
-	if (!space_is_out(n) && quorum_reached(c, values, members.count))
+	if (!space_is_out(n) && quorum_reached(c, values, members.count) != 0)
 		return false;
 	return name_full(n, &members, why);
 }
@@ -249,7 +249,7 @@ space_may_come(const struct node *n, uint64_t since_ms)
 rk_id
 space_successor(const struct node *n)
 {
-	return n->space.full.count ? find_voter_with_space(n) : 0;
+	return n->space.full.count != 0 ? find_voter_with_space(n) : 0;
 }
 
 /* A leader whose disk is full refuses all entries, so hand over leadership to a
@@ -264,12 +264,12 @@ space_tick(struct node *n)
 		s->since_ms = 0;
 		return;
 	}
-	if (!s->since_ms) {
+	if (s->since_ms == 0) {
 		s->since_ms = n->now_ms;
 		s->retry_ms = n->now_ms + report_ms(n);
 	}
 	ev.as.transfer_to = space_handover_target(n);
-	if (!ev.as.transfer_to) {
+	if (ev.as.transfer_to == 0) {
 		s->since_ms = n->now_ms;
 		s->retry_ms = n->now_ms + SEEN_MS;
 	}
@@ -312,7 +312,7 @@ growth_note(struct growth *g, uint64_t now_ms, uint64_t log_bytes,
 {
 	if (log_bytes > g->log_most)
 		g->log_most = log_bytes;
-	if (!g->next_ms)
+	if (g->next_ms == 0)
 		g->next_ms = now_ms + GROWTH_SPAN_MS;
 	/* Usually one span ends; more if the process did not run. */
 	for (; now_ms >= g->next_ms; g->next_ms += GROWTH_SPAN_MS) {
@@ -355,7 +355,7 @@ growth_lasts_ms(const struct growth *g, uint64_t free_bytes)
 	uint64_t rate = bytes_per_day(g);
 	double ms;
 
-	if (!rate)
+	if (rate == 0)
 		return GROWTH_NO_TIME;
 	/* As a double, as the product may have more than 64 bits. */
 	ms = (double)free_bytes * (double)DAY_MS / (double)rate;

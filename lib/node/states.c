@@ -99,7 +99,7 @@ reached(const struct node *n, bool later)
 			id_set_remove(&c.old, s.id);
 		}
 	}
-	return exists && c.voters.count
+	return exists && c.voters.count != 0
 		       ? quorum_reached(&c, values, members.count)
 		       : LIMIT_NUMBER;
 }
@@ -136,7 +136,7 @@ states_need(struct node *n, rk_index upto, bool *may_come, struct rk_error *err)
 			  "%s: the machine's state is not saved up to entry "
 			  "%" PRIu64 " yet",
 			  names, upto);
-		if (!states_saved(n))
+		if (states_saved(n) == 0)
 			return error_hint(err, "try again soon");
 		return error_hint(err,
 				  "try again soon; entries before %" PRIu64

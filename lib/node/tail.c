@@ -10,7 +10,7 @@ void
 chunk_unref(struct chunk *c)
 {
 	assert(c->refs > 0);
-	if (--c->refs)
+	if (--c->refs != 0)
 		return;
 	payload_unref(c->payload);
 	mem_free(c->ends);
@@ -43,7 +43,7 @@ drop_newest(struct tail *t)
 void
 tail_clear(struct tail *t)
 {
-	while (t->count)
+	while (t->count != 0)
 		drop_newest(t);
 	t->head = 0;
 }
@@ -64,7 +64,7 @@ tail_append(struct tail *t, const struct step_lines *lines)
 	uint64_t i;
 
 	assert(lines->count > 0);
-	assert(!t->count || lines->first == tail_last(t) + 1);
+	assert(t->count == 0 || lines->first == tail_last(t) + 1);
 	c->refs = 1;
 	c->first = lines->first;
 	c->count = lines->count;
@@ -73,7 +73,7 @@ tail_append(struct tail *t, const struct step_lines *lines)
 		end += lines->sizes[i];
 		c->ends[i] = end;
 	}
-	if (lines->payload) {
+	if (lines->payload != NULL) {
 		c->payload = payload_ref(lines->payload);
 		c->lines = (struct slice){lines->lines, end};
 	} else {
@@ -101,9 +101,9 @@ tail_truncate(struct tail *t, rk_index from)
 {
 	struct chunk *c;
 
-	while (t->count && newest(t)->first >= from)
+	while (t->count != 0 && newest(t)->first >= from)
 		drop_newest(t);
-	if (!t->count)
+	if (t->count == 0)
 		return;
 	c = newest(t);
 	/* The bytes stay, as the writer may be reading them. */
@@ -114,7 +114,7 @@ tail_truncate(struct tail *t, rk_index from)
 void
 tail_trim(struct tail *t, rk_index safe, size_t max_bytes)
 {
-	while (t->count && t->bytes > max_bytes &&
+	while (t->count != 0 && t->bytes > max_bytes &&
 	       at(t, 0)->first + at(t, 0)->count - 1 <= safe) {
 		t->bytes -= at(t, 0)->lines.len;
 		chunk_unref(at(t, 0));
@@ -126,13 +126,13 @@ tail_trim(struct tail *t, rk_index safe, size_t max_bytes)
 rk_index
 tail_first(const struct tail *t)
 {
-	return t->count ? at(t, 0)->first : 0;
+	return t->count != 0 ? at(t, 0)->first : 0;
 }
 
 rk_index
 tail_last(const struct tail *t)
 {
-	return t->count ? newest(t)->first + newest(t)->count - 1 : 0;
+	return t->count != 0 ? newest(t)->first + newest(t)->count - 1 : 0;
 }
 
 /* Find the chunk that has `index`. Most wanted entries are new, so go back from
@@ -143,7 +143,7 @@ find(const struct tail *t, rk_index index)
 {
 	size_t high = t->count, low = high - 1, step = 1;
 
-	while (low && at(t, low)->first > index) {
+	while (low != 0 && at(t, low)->first > index) {
 		high = low;
 		low -= step < low ? step : low;
 		step *= 2;
@@ -193,7 +193,7 @@ tail_read(const struct tail *t, rk_index from, rk_index to, size_t max_bytes,
 	assert(to <= tail_last(t) + 1);
 	for (i = find(t, from); from < to; i++, from = end) {
 		lines = look(at(t, i), from, to, max_bytes - taken, &end);
-		if (taken && lines.len > max_bytes - taken)
+		if (taken != 0 && lines.len > max_bytes - taken)
 			break; /* Not one more line fits. */
 		bytes_append(out, lines.data, lines.len);
 		taken += lines.len;
@@ -221,7 +221,7 @@ tail_share(const struct tail *t, rk_index from, rk_index to)
 	struct slice lines;
 	rk_index end;
 
-	if (!t->count || from < tail_first(t))
+	if (t->count == 0 || from < tail_first(t))
 		return NULL;
 	c = at(t, find(t, from));
 	if (to > c->first + c->count)

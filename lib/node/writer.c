@@ -87,8 +87,8 @@ gather(struct writer *w, bool full, bool stuck)
 	pthread_mutex_lock(&w->lock);
 	if (stuck && !w->stop)
 		wait_for(w, FULL_RETRY_MS);
-	while (!w->queue.count && !w->todo.count && !w->wanted && !w->stop &&
-	       !idle) {
+	while (w->queue.count == 0 && w->todo.count == 0 && w->wanted == 0 &&
+	       !w->stop && !idle) {
 		if (full)
 			idle = !wait_for(w, FULL_RETRY_MS);
 		else if (log_wants_proof(w->log))
@@ -96,13 +96,14 @@ gather(struct writer *w, bool full, bool stuck)
 		else
 			pthread_cond_wait(&w->wake, &w->lock);
 	}
-	if (w->queue.count)
+	if (w->queue.count != 0)
 		op_list_add(&w->todo, w->queue.ops, w->queue.count);
 	w->queue.count = 0;
-	if (w->wanted)
+	if (w->wanted != 0)
 		w->asked = w->wanted;
 	w->wanted = 0;
-	has_work = (w->todo.count || w->asked || idle) && !(stuck && w->stop);
+	has_work = (w->todo.count != 0 || w->asked != 0 || idle) &&
+		   !(stuck && w->stop);
 	pthread_mutex_unlock(&w->lock);
 	return has_work;
 }
@@ -114,10 +115,10 @@ reserve(struct writer *w, struct writer_done *done)
 {
 	enum rk_code rc = log_reserve(w->log, &done->placement, &done->err);
 
-	if (!rc && w->asked) {
+	if (!rc && w->asked != 0) {
 		rc = log_reserve_for(w->log, w->asked, &done->placement,
 				     &done->err);
-		done->is_reserved = rc == RK_OK;
+		done->is_reserved = !rc;
 	}
 	done->asked = w->asked;
 	w->asked = 0;
@@ -135,7 +136,7 @@ write_batch(struct writer *w, struct writer_done *done)
 {
 	const struct log_op *ops = w->todo.ops;
 	size_t left = w->todo.count;
-	size_t count = left ? log_batch_count(w->log, ops, left) : 0;
+	size_t count = left != 0 ? log_batch_count(w->log, ops, left) : 0;
 	uint64_t start = clock_now_us();
 	size_t i;
 
@@ -147,7 +148,7 @@ write_batch(struct writer *w, struct writer_done *done)
 	}
 	if (done->rc)
 		return;
-	if (count) {
+	if (count != 0) {
 		w->durable = ops[count - 1].seq;
 		w->todo.count -= count;
 		memmove(w->todo.ops, ops + count, w->todo.count * sizeof *ops);
@@ -164,7 +165,8 @@ work(void *arg)
 
 	while (gather(w, full, stuck)) {
 		memset(&done, 0, sizeof done);
-		if (w->todo.count || (!w->asked && log_wants_proof(w->log)))
+		if (w->todo.count != 0 ||
+		    (w->asked == 0 && log_wants_proof(w->log)))
 			write_batch(w, &done);
 		else
 			reserve(w, &done);
@@ -193,7 +195,7 @@ writer_open(struct log *log, int event_fd, struct writer **writer,
 	pthread_cond_init(&w->wake, &attr);
 	pthread_condattr_destroy(&attr);
 	rc = pthread_create(&w->thread, NULL, work, w);
-	if (rc) {
+	if (rc != 0) {
 		mem_free(w);
 		return error_set(err, RK_FAILED, "start the writer: %s",
 				 strerror(rc));
@@ -207,7 +209,7 @@ writer_close(struct writer *w)
 {
 	struct writer_done done;
 
-	if (!w)
+	if (w == NULL)
 		return;
 	pthread_mutex_lock(&w->lock);
 	w->stop = true;

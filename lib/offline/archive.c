@@ -146,7 +146,7 @@ index_at(const struct archive *a, uint64_t offset, rk_index *index,
 	struct line line;
 	enum rk_code rc = archive_next(&c, &text, &line, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		*index = line.index;
 	archive_cursor_close(&c);
 	return rc;
@@ -186,17 +186,17 @@ begin(struct archive *a, uint64_t end, struct rk_error *err)
 	a->end = end == UINT64_MAX ? size : end;
 	/* A member that has received a snapshot but not yet installed it still
 	 * has its old files. */
-	if (rc == RK_OK && size < a->start)
+	if (!rc && size < a->start)
 		rc = error_set(err, RK_ABSENT,
 			       "%s: ends at byte %" PRIu64 ", before entry "
 			       "%" PRIu64,
 			       a->path, size, a->parts.begin.index);
-	if (rc == RK_OK && size < a->end)
+	if (!rc && size < a->end)
 		rc = error_set(err, RK_CORRUPT,
 			       "%s: ends at byte %" PRIu64
 			       ", but should have %" PRIu64,
 			       a->path, size, a->end);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = find_ends(a, end == UINT64_MAX, err);
 	if (rc)
 		archive_close(a);
@@ -248,7 +248,7 @@ archive_open_until(const char *path, struct parts *parts, rk_index last,
 			      .reads_ahead = true};
 	*parts = (struct parts){.count = 0};
 	rc = find_size(a, &a->end, err);
-	while (rc == RK_OK && c.next <= last) {
+	while (!rc && c.next <= last) {
 		a->last_at = c.offset + c.at;
 		rc = a->last_at < a->end ? archive_next(&c, &text, &line, err)
 					 : bad_line(a, a->end, c.next, err);
@@ -279,14 +279,14 @@ archive_verify(const struct archive *a, uint32_t crc, struct rk_error *err)
 	uint64_t at;
 	size_t len;
 
-	for (at = a->start; at < a->end && rc == RK_OK; at += len) {
+	for (at = a->start; at < a->end && !rc; at += len) {
 		len = a->end - at < PIECE ? (size_t)(a->end - at) : PIECE;
 		rc = read_exactly(a, piece, len, at, err);
-		if (rc == RK_OK)
+		if (!rc)
 			found = crc32c(found, piece, len);
 	}
 	mem_free(piece);
-	if (rc == RK_OK && found != crc)
+	if (!rc && found != crc)
 		rc = error_set(err, RK_CORRUPT,
 			       "%s: bad checksum over bytes %" PRIu64
 			       " to %" PRIu64,
@@ -329,7 +329,7 @@ archive_skip(struct archive_cursor *c, uint64_t offset, struct rk_error *err)
 		rc = history_next(&a->parts, offset, a->end, &start, &c->next,
 				  err);
 	/* As in archive_seek(). */
-	if (rc == RK_CORRUPT && !wait_for(a, a->end, err))
+	if (rc == RK_CORRUPT && wait_for(a, a->end, err) == RK_OK)
 		rc = history_next(&a->parts, offset, a->end, &start, &c->next,
 				  err);
 	c->buffer.len = c->at = 0;

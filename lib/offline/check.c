@@ -55,10 +55,10 @@ check_header(struct check *c, const char *path, struct rk_error *err)
 	enum rk_code rc = snapshot_header_load(path, &h, err);
 	struct rk_error ignored;
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = check_snapshot(c->source, &h, err);
 	snapshot_header_close(&h);
-	c->checked->snapshots += rc == RK_OK;
+	c->checked->snapshots += !rc;
 	if (rc != RK_ABSENT)
 		return rc;
 	if (file_find(path, &ignored))
@@ -81,7 +81,7 @@ check_snapshots(struct check *c, struct rk_error *err)
 	rc = file_list(dir.text, &names, &count, err);
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
-	for (i = 0; i < count && rc == RK_OK; i++) {
+	for (i = 0; i < count && !rc; i++) {
 		ending = strrchr(names[i] + 1, '.');
 		if (ending != NULL && strcmp(ending, ".json") == 0)
 			rc = check_header(c, path_join(dir.text, names[i]).text,
@@ -118,7 +118,7 @@ check_history(struct check *c, struct rk_error *err)
 	     archive_verify(&covered, s->snapshot.crc32c, err)))
 		return err->code;
 	rc = archive_seek(&s->archive, s->archive.first, &cursor, err);
-	while (rc == RK_OK) {
+	while (!rc) {
 		rc = archive_next(&cursor, &text, &line, err);
 		if (rc || text.len == 0)
 			break;
@@ -183,7 +183,7 @@ check_owner(const struct source *s, struct rk_error *err)
 	if (rc == RK_USAGE)
 		/* There are files of another member. */
 		return err->code = RK_CORRUPT;
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
 	count = files.count;
 	log_files_close(&files);
@@ -197,9 +197,9 @@ check_log(struct check *c, struct rk_error *err)
 	struct source *s = c->source;
 	enum rk_code rc = source_read_log(s, check_line, c, err);
 
-	if (rc == RK_OK && s->has_bad_line)
+	if (!rc && s->has_bad_line)
 		rc = unexpected_line(c, err);
-	c->has_gap = rc == RK_OK && source_has_gap(s, err);
+	c->has_gap = !rc && source_has_gap(s, err);
 	checked->first = s->archive.first;
 	checked->last = s->archive.last;
 	checked->term = c->archive_term;
@@ -274,7 +274,7 @@ rk_check_erased(const char *dir, struct rk_checked *checked, uint64_t *half,
 	source_init(&s, dir);
 	rc = check(&s, checked, half, &own);
 	source_close(&s);
-	if (rc != RK_OK)
+	if (rc)
 		*err = own;
 	return rc;
 }

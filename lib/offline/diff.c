@@ -80,7 +80,7 @@ compare(const struct rk_reader *a, const struct rk_reader *b,
 	enum rk_code rc = RK_OK;
 	rk_index i;
 
-	for (i = d->first; rc == RK_OK && d->index == 0 && i <= d->last; i++) {
+	for (i = d->first; !rc && d->index == 0 && i <= d->last; i++) {
 		if (reader_next(&at_a, err) || reader_next(&at_b, err))
 			rc = err->code;
 		else if (at_a.text.len == 0 || at_b.text.len == 0)
@@ -126,9 +126,8 @@ rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 	    find_common(a, b, d, err) ||
 	    compare(a, b, d, only_a, only_b, err)) {
 		rc = err->code;
-	} else if (d->index == 0 &&
-		   (a->damage.code != RK_OK || b->damage.code != RK_OK)) {
-		*err = a->damage.code != RK_OK ? a->damage : b->damage;
+	} else if (d->index == 0 && (a->damage.code || b->damage.code)) {
+		*err = a->damage.code ? a->damage : b->damage;
 		rc = err->code;
 	}
 	rk_reader_close(a);

@@ -178,7 +178,7 @@ visit(struct reading *g, rk_index from, struct rk_error *err)
 		       c.line.index < g->to && deliver(g, c.text, &c.line))
 			from = c.line.index + 1;
 		archive_cursor_close(&c.archive);
-	} while (rc != RK_OK && reader_recover(g->r, from));
+	} while (rc && reader_recover(g->r, from));
 	return rc;
 }
 
@@ -213,7 +213,7 @@ resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
 	g->types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA;
 	g->repeats = what->repeats;
 	g->times.first_ms = what->since_ms;
-	g->times.last_ms = what->until_ms ? what->until_ms : UINT64_MAX;
+	g->times.last_ms = what->until_ms != 0 ? what->until_ms : UINT64_MAX;
 	if (what->from > 0) {
 		g->from = (rk_index)what->from;
 		if (g->from < r->first) {
@@ -268,7 +268,7 @@ read_range(struct reading *g, const struct rk_read *what, struct rk_error *err)
 		if (visit(g, g->from, err))
 			return err->code;
 	}
-	if (r->damage.code != RK_OK && (what->to == 0 || what->to > r->last)) {
+	if (r->damage.code && (what->to == 0 || what->to > r->last)) {
 		*err = r->damage;
 		return err->code;
 	}
@@ -348,13 +348,13 @@ read_rows(struct reading *g, struct key_list *list, struct rk_error *err)
 	struct key_entry row;
 	enum rk_code rc = RK_OK;
 
-	while (rc == RK_OK && !g->is_stopped && key_list_pop(list, &row)) {
+	while (!rc && !g->is_stopped && key_list_pop(list, &row)) {
 		rc = find_line(&c, row.at, err);
-		if (rc != RK_OK && reader_recover(g->r, row.at)) {
+		if (rc && reader_recover(g->r, row.at)) {
 			c.text.len = 0; /* Seek again. */
 			rc = find_line(&c, row.at, err);
 		}
-		if (rc == RK_OK && c.text.len > 0 && c.line.index == row.at &&
+		if (!rc && c.text.len > 0 && c.line.index == row.at &&
 		    (g->types >> c.line.type & 1) != 0)
 			deliver_row(g, &row, c.text, &c.line);
 	}
@@ -379,7 +379,7 @@ read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
 	rc = rk_reader_read(g->r, &all, add_key, keys, err);
 	keys_select(keys, g->wanted, &list);
 	g->types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA;
-	if (read_rows(g, &list, &why) != RK_OK && rc == RK_OK) {
+	if (read_rows(g, &list, &why) && !rc) {
 		*err = why;
 		rc = why.code;
 	}
@@ -438,8 +438,9 @@ rk_reader_meta(struct rk_reader *r, struct rk_meta *meta, struct rk_error *err)
 {
 	struct rk_meta m = {
 		.kind = r->kind,
-		.cluster = r->source.identity.node ? r->source.identity.cluster
-						   : r->source.snapshot.cluster,
+		.cluster = r->source.identity.node != 0
+				   ? r->source.identity.cluster
+				   : r->source.snapshot.cluster,
 		.incarnation = r->source.identity.incarnation,
 		.node = r->source.identity.node,
 		.format = r->source.identity.format,
@@ -455,7 +456,7 @@ rk_reader_meta(struct rk_reader *r, struct rk_meta *meta, struct rk_error *err)
 		bytes_append_char(&r->members, '\0');
 		m.members = (const char *)r->members.data;
 	}
-	if (r->damage.code != RK_OK) {
+	if (r->damage.code) {
 		*err = r->damage;
 		return err->code;
 	}

@@ -113,7 +113,7 @@ check_identity(const struct follower *f, struct rk_error *err)
 	if (rc == RK_ABSENT)
 		return error_set(err, rc, "%s: the data directory was removed",
 				 f->r->source.path);
-	if (rc != RK_OK || strcmp(now.incarnation, f->incarnation) == 0)
+	if (rc || strcmp(now.incarnation, f->incarnation) == 0)
 		return rc;
 	return error_set(err, RK_DENIED,
 			 "%s: replaced by another data directory, of member "
@@ -162,14 +162,14 @@ poll_history(struct follower *f, struct rk_error *err)
 	/* Opening the file also makes a network file system revalidate it.
 	 * RK_ABSENT: the member creates the file at startup. */
 	rc = history_files_end(f->r->source.path, &size, err);
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
 	if (!has_failed && rc == RK_ABSENT)
 		return check_identity(f, err);
 	if (!has_failed && size == f->size)
 		return RK_OK;
 	/* Read the identity last, so that it is valid for the open files. */
-	if ((has_failed ? open_all(f, err) : open_history(f, err)) ||
+	if ((has_failed ? open_all(f, err) : open_history(f, err)) != 0 ||
 	    check_identity(f, err) || read_new(f, err))
 		return err->code;
 	f->size = size;
@@ -184,7 +184,7 @@ retry_once(struct follower *f, enum rk_code rc)
 {
 	bool is_second = f->failed_at == f->what.from;
 
-	f->failed_at = rc != RK_OK ? f->what.from : NOWHERE;
+	f->failed_at = rc ? f->what.from : NOWHERE;
 	return is_second ? rc : RK_OK;
 }
 
@@ -247,11 +247,11 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 	memcpy(f.incarnation, r->source.identity.incarnation,
 	       sizeof f.incarnation);
 	rc = retry_once(&f, read_new(&f, &why));
-	while (rc == RK_OK && !is_done(&f) && idle(user)) {
+	while (!rc && !is_done(&f) && idle(user)) {
 		nanosleep(&pause, NULL);
 		rc = retry_once(&f, poll_history(&f, &why));
 	}
-	if (rc != RK_OK)
+	if (rc)
 		*err = why;
 	return rc;
 }

@@ -118,9 +118,9 @@ salvage_tail(struct rk_reader *r)
 			     &r->source.snapshot, &salvage, &ignored))
 		return false;
 	state = log_salvage_state(salvage);
-	is_whole =
-		state.ending != LOG_ENDING_LOST &&
-		!log_salvage_read(salvage, last + 1, SIZE_MAX, &tail, &ignored);
+	is_whole = state.ending != LOG_ENDING_LOST &&
+		   log_salvage_read(salvage, last + 1, SIZE_MAX, &tail,
+				    &ignored) == RK_OK;
 	log_salvage_free(salvage);
 	for (i = 0; i < tail.len; i++)
 		last += tail.data[i] == '\n';
@@ -198,7 +198,7 @@ load_sessions(const struct rk_reader *r, struct sessions **sessions,
 	if (sessions_restore(text, sessions, err))
 		return err->code;
 	rc = archive_seek(&r->source.archive, from, &c, err);
-	while (rc == RK_OK) {
+	while (!rc) {
 		rc = archive_next(&c, &text, &line, err);
 		if (rc || text.len == 0)
 			break;
@@ -319,17 +319,16 @@ read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 
 	for (attempts = 0; attempts < SOURCE_ATTEMPTS; attempts++) {
 		rc = open_archive(r, extent, err);
-		if (rc == RK_OK) {
+		if (!rc) {
 			*p = (struct pass){.r = r};
 			r->first = s->archive.first;
 			r->committed = s->archive.last;
 			rc = read_log(p, err);
 		}
 		/* RK_ABSENT: the snapshot or a segment was just removed. */
-		if (rc != RK_OK && rc != RK_ABSENT)
+		if (rc && rc != RK_ABSENT)
 			return rc;
-		if (rc == RK_OK &&
-		    (s->archive.path == NULL || !source_has_gap(s, err)))
+		if (!rc && (s->archive.path == NULL || !source_has_gap(s, err)))
 			return find_repeats(r, err);
 	}
 	return err->code;
@@ -370,7 +369,7 @@ verify_all(struct rk_reader *r, struct rk_error *err)
 
 	r->checks_all = true;
 	rc = read_until_complete(&p, EXTENT_ALL, err);
-	if (rc == RK_OK && !p.differs)
+	if (!rc && !p.differs)
 		return RK_OK;
 	/* If the log cannot fill in, the entries before the damage are still
 	 * readable. */
@@ -399,9 +398,9 @@ open_directory(struct rk_reader *r, struct rk_error *err)
 		return err->code;
 	rc = read_until_complete(&p, EXTENT_ALL, err);
 	/* The history's last index is suspect if the log ends before it. */
-	if (rc == RK_OK && r->crc_count > 0 && p.same != r->source.archive.last)
+	if (!rc && r->crc_count > 0 && p.same != r->source.archive.last)
 		p.differs = true;
-	return rc != RK_OK || p.differs ? verify_all(r, err) : RK_OK;
+	return rc || p.differs ? verify_all(r, err) : RK_OK;
 }
 
 static enum rk_code
@@ -517,7 +516,7 @@ open_file(struct rk_reader *r, struct rk_error *err)
 	else
 		rc = open_snapshot(r, r->source.path, fd, err);
 	file_close(fd);
-	if (rc == RK_OK && r->source.archive.path != NULL) {
+	if (!rc && r->source.archive.path != NULL) {
 		r->first = r->source.archive.first;
 		r->last = r->source.archive.last;
 		r->committed = r->last;

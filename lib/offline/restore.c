@@ -67,11 +67,11 @@ copy_newest(const struct source *from, int fd, struct rk_error *err)
 	uint64_t at;
 	size_t len;
 
-	for (at = 0; at < h->bytes && rc == RK_OK; at += len) {
+	for (at = 0; at < h->bytes && !rc; at += len) {
 		len = h->bytes - at < PIECE ? (size_t)(h->bytes - at) : PIECE;
 		rc = snapshot_read(&parts, piece, len, h->begin.offset + at,
 				   err);
-		if (rc == RK_OK)
+		if (!rc)
 			rc = file_write(fd, piece, len, at, err);
 	}
 	parts_close(&parts);
@@ -89,11 +89,11 @@ copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
 		return err->code;
 	rc = s->is_directory ? copy_newest(&s->source, copy.fd, err)
 			     : rk_saved_read(s, copy_piece, &copy, err);
-	if (rc && copy.err.code != RK_OK) {
+	if (rc && copy.err.code) {
 		*err = copy.err;
 		rc = err->code;
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_sync(copy.fd, err);
 	file_close(copy.fd);
 	return rc;
@@ -146,9 +146,9 @@ finish_erasing(const char *from, const char *to, struct rk_error *err)
 	bool found;
 	enum rk_code rc = erasing_find(from, &list, &found, err);
 
-	if (rc == RK_OK && found)
+	if (!rc && found)
 		rc = erasing_write(to, &list, err);
-	if (rc == RK_OK && found)
+	if (!rc && found)
 		rc = erasing_resume(to, err);
 	erased_close(&list);
 	return rc;
@@ -170,7 +170,7 @@ copy_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
 	    finish_erasing(s->name, t->dir.text, err))
 		return err->code;
 	rc = snapshot_newest(t->dir.text, true, &h, &skipped, err);
-	if (rc == RK_OK)
+	if (!rc)
 		snapshot_header_close(&h);
 	if (rc == RK_CORRUPT)
 		error_set(err, rc, "%s: the snapshot at %" PRIu64 " is damaged",
@@ -293,7 +293,7 @@ write_log(struct rk_saved *s, const struct target *t, struct rk_error *err)
 		     &recovered, err))
 		return err->code;
 	rc = write_op(l.log, &op, err);
-	if (rc == RK_OK && s->is_directory)
+	if (!rc && s->is_directory)
 		rc = copy_log(s, t, &l, err);
 	bytes_close(&l.text);
 	log_recovered_close(&recovered);
@@ -357,7 +357,7 @@ fill(struct rk_saved *s, struct target *t, struct rk_error *err)
 		return err->code;
 	rc = s->is_directory ? copy_snapshot(s, t, err)
 			     : write_snapshot(s, t, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_log(s, t, err);
 	file_close(lock_fd);
 	return rc;

@@ -131,7 +131,7 @@ inspect_snapshot(struct rk_saved *s, struct rk_error *err)
 	size_t skipped;
 	enum rk_code rc = snapshot_newest(s->name, false, h, &skipped, err);
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	s->header.meta.last = h->meta.last;
 	s->header.time_ms = h->time_ms;
@@ -210,7 +210,8 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	s->fd = fd;
 	s->name = mem_strdup(name);
 	s->is_directory = fstat(fd, &status) == 0 && S_ISDIR(status.st_mode);
-	if (s->is_directory ? open_directory(s, err) : read_header(s, err)) {
+	if ((s->is_directory ? open_directory(s, err) : read_header(s, err)) !=
+	    0) {
 		rk_saved_close(s);
 		return err->code;
 	}
@@ -280,11 +281,10 @@ read_trailer(struct rk_saved *s, uint64_t *crc, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = read_line(s, "trailer", TRAILER_BYTES_MAX, &line, err);
-	if (rc == RK_OK &&
-	    (json_read((struct slice){line.data, line.len}, LIMIT_JSON_BYTES,
-		       &root, err) ||
-	     json_get_object(root, "trailer", &trailer, err) ||
-	     json_get_u64(trailer, "crc32c", UINT32_MAX, crc, err)))
+	if (!rc && (json_read((struct slice){line.data, line.len},
+			      LIMIT_JSON_BYTES, &root, err) ||
+		    json_get_object(root, "trailer", &trailer, err) ||
+		    json_get_u64(trailer, "crc32c", UINT32_MAX, crc, err)))
 		rc = error_wrap(err, "%s: trailer", s->name);
 	json_decref(root);
 	bytes_close(&line);

@@ -57,7 +57,7 @@ source_find_snapshot(struct source *s, struct rk_error *err)
 
 	snapshot_header_close(&s->snapshot);
 	rc = snapshot_newest(s->path, false, &s->snapshot, &skipped, &why);
-	if (rc == RK_OK || rc == RK_ABSENT || rc == RK_CORRUPT)
+	if (!rc || rc == RK_ABSENT || rc == RK_CORRUPT)
 		return RK_OK; /* Damage is reported by rk_check(), not here. */
 	*err = why;
 	return rc;
@@ -79,7 +79,7 @@ source_open_history(struct source *s, struct rk_error *err)
 	/* The member may just have moved its file. */
 	if (rc == RK_ABSENT)
 		rc = history_files_find(s->path, &begin, &parts, &where, &why);
-	if (rc != RK_OK) {
+	if (rc) {
 		*err = why;
 		return rc;
 	}
@@ -112,7 +112,7 @@ source_open_archive(struct source *s, bool strict, struct rk_error *err)
 	rk_index covered = s->snapshot.meta.last.index;
 	enum rk_code rc = source_open_history(s, err);
 
-	if (rc == RK_OK && s->archive.last >= covered)
+	if (!rc && s->archive.last >= covered)
 		return RK_OK;
 	if (rc == RK_CORRUPT && strict)
 		return error_hint(
@@ -155,9 +155,9 @@ source_read_log(struct source *s,
 	rc = is_directory ? log_inspect(s->path, step, &w, &s->log, err)
 			  : log_inspect_file(s->path, step, &w, &s->log, err);
 	s->is_new = rc == RK_ABSENT && is_directory && !w.has_lines;
-	if (rc != RK_OK && !s->is_new)
+	if (rc && !s->is_new)
 		return rc;
-	if (w.rc != RK_OK)
+	if (w.rc)
 		*err = w.err;
 	return w.rc;
 }
@@ -180,7 +180,7 @@ source_check_new(const struct source *s, struct rk_error *err)
 	enum rk_code rc =
 		file_find(path_join(s->path, LOG_BEGUN_NAME).text, err);
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	return error_set(err, RK_CORRUPT, "%s/log: all segments are missing",
 			 s->path);

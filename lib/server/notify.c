@@ -33,7 +33,7 @@ notify_send(const char *format, ...)
 	int fd;
 
 	/* A path, or, with an @, a name in the abstract namespace. */
-	if (!path || (path[0] != '/' && path[0] != '@') ||
+	if (path == NULL || (path[0] != '/' && path[0] != '@') ||
 	    strlen(path) >= sizeof to.sun_path)
 		return;
 	memcpy(to.sun_path, path, strlen(path));
@@ -59,7 +59,8 @@ number_of(const char *name)
 	const char *text = getenv(name);
 	uint64_t value = 0;
 
-	if (text && !bytes_parse_u64(text, strlen(text), UINT64_MAX, &value))
+	if (text != NULL &&
+	    !bytes_parse_u64(text, strlen(text), UINT64_MAX, &value))
 		return 0;
 	return value;
 }
@@ -69,8 +70,8 @@ notify_watchdog_ms(void)
 {
 	uint64_t period_us = number_of("WATCHDOG_USEC");
 
-	if (!period_us || (getenv("WATCHDOG_PID") &&
-			   number_of("WATCHDOG_PID") != (uint64_t)getpid()))
+	if (period_us == 0 || (getenv("WATCHDOG_PID") != NULL &&
+			       number_of("WATCHDOG_PID") != (uint64_t)getpid()))
 		return 0;
 	/* Half of the period, as sd_watchdog_enabled(3) recommends. */
 	return period_us < 2000 ? 1 : period_us / 2000;
@@ -110,10 +111,10 @@ static bool
 bytes_moved(uint64_t *in, uint64_t *out)
 {
 	FILE *f = fopen("/proc/self/io", "re");
-	bool ok = f &&
+	bool ok = f != NULL &&
 		  fscanf(f, "rchar: %" SCNu64 " wchar: %" SCNu64, in, out) == 2;
 
-	if (f)
+	if (f != NULL)
 		fclose(f);
 	return ok;
 }
@@ -130,14 +131,14 @@ directory_bytes(const char *dir, const char *name, bool sum)
 
 	snprintf(path, sizeof path, "%s/%s", dir, name);
 	d = opendir(path);
-	while (d && (item = readdir(d))) {
+	while (d != NULL && (item = readdir(d)) != NULL) {
 		if (fstatat(dirfd(d), item->d_name, &s, 0) < 0 ||
 		    !S_ISREG(s.st_mode))
 			continue;
 		size = (uint64_t)s.st_size;
 		bytes = sum ? bytes + size : size > bytes ? size : bytes;
 	}
-	if (d)
+	if (d != NULL)
 		closedir(d);
 	return bytes;
 }
@@ -209,13 +210,13 @@ more_time_begin(const char *dir, uint64_t every_ms)
 	pthread_condattr_t monotonic;
 	uint64_t out = 0;
 
-	if (!getenv("NOTIFY_SOCKET"))
+	if (getenv("NOTIFY_SOCKET") == NULL)
 		return NULL;
 	m = mem_alloc(1, sizeof *m);
 	m->is_start = dir != NULL;
 	m->every_ms = every_ms;
 	m->began_ms = clock_now_ms();
-	if (dir) {
+	if (dir != NULL) {
 		m->most_bytes = directory_bytes(dir, "log", true) +
 				directory_bytes(dir, "snapshot", false);
 		(void)bytes_moved(&m->read_bytes, &out);
@@ -235,7 +236,7 @@ more_time_begin(const char *dir, uint64_t every_ms)
 void
 more_time_end(struct more_time *m)
 {
-	if (!m)
+	if (m == NULL)
 		return;
 	pthread_mutex_lock(&m->lock);
 	m->is_over = true;

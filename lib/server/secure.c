@@ -124,8 +124,8 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 static bool
 is_ours(const struct node *n)
 {
-	return n->settings.tls[0] && !n->settings.tls_cert[0] &&
-	       !n->settings.tls_key[0];
+	return n->settings.tls[0] != '\0' && n->settings.tls_cert[0] == '\0' &&
+	       n->settings.tls_key[0] == '\0';
 }
 
 /* Sign a new one and write it, only if this member has the authority's key. */
@@ -179,14 +179,15 @@ renew_tick(struct node *n)
 	struct rk_error ignored;
 	char time[25];
 
-	if (!n->trust || !is_ours(n) || n->now_ms < n->renew_ms)
+	if (n->trust == NULL || !is_ours(n) || n->now_ms < n->renew_ms)
 		return;
 	now_ms = clock_wall_ms();
 	from_ms = trust_renew_ms(n->trust);
 	until_ms = trust_until_ms(n->trust);
 	left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
-	n->renew_ms = n->now_ms +
-		      (left_ms ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
+	n->renew_ms =
+		n->now_ms +
+		(left_ms != 0 ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
 	if (now_ms < from_ms)
 		return;
 	line_format_time(until_ms, time);
@@ -195,7 +196,7 @@ renew_tick(struct node *n)
 			   "the certificate expires at %s, and no member has "
 			   "renewed it",
 			   time);
-	if (!renew_alone(n, &ignored))
+	if (renew_alone(n, &ignored) == RK_OK)
 		secure_reload(n);
 	else
 		ask_all(n);
@@ -213,7 +214,7 @@ refuse_pipes(const struct tls_files *files, struct rk_error *err)
 	size_t i;
 
 	for (i = 0; i < LEN(paths); i++) {
-		if (paths[i] && stat(paths[i], &file) == 0 &&
+		if (paths[i] != NULL && stat(paths[i], &file) == 0 &&
 		    S_ISFIFO(file.st_mode))
 			return error_set(
 				err, RK_USAGE,
@@ -234,14 +235,16 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
 			   false, files, err))
 		return err->code;
-	if (!refuse_pipes(files, err) && !trust_open(files, trust, err)) {
+	if (refuse_pipes(files, err) == RK_OK &&
+	    trust_open(files, trust, err) == RK_OK) {
 		own = trust_own(*trust);
 		if (own->member != id)
 			error_set(err, RK_USAGE,
 				  "%s is the certificate of %s, and this is "
 				  "member %" PRIu64,
 				  files->cert,
-				  own->name[0] ? own->name : "nobody", id);
+				  own->name[0] != '\0' ? own->name : "nobody",
+				  id);
 		else if (n->has_revoked && access(files->revoked, F_OK) < 0)
 			/* Without it, revoked certificates would be accepted
 			 * again. */
@@ -281,16 +284,16 @@ secure_open(struct node *n, const struct rk_member *member,
 	struct rk_error ignored;
 	enum rk_code rc;
 
-	if (!s->tls[0] && !s->tls_authority[0] && !s->tls_cert[0] &&
-	    !s->tls_key[0])
-		return s->require_tls
+	if (s->tls[0] == '\0' && s->tls_authority[0] == '\0' &&
+	    s->tls_cert[0] == '\0' && s->tls_key[0] == '\0')
+		return s->require_tls != 0
 			       ? error_set(err, RK_USAGE,
 					   "--require-tls needs --tls=DIR")
 			       : RK_OK;
 	rc = read_files(n, member->id, &files, &n->trust, err);
 	/* The member was down when the renewal was due. */
 	if (!rc && trust_until_ms(n->trust) <= clock_wall_ms() &&
-	    !renew_alone(n, &ignored)) {
+	    renew_alone(n, &ignored) == RK_OK) {
 		tls_files_free(&files);
 		trust_unref(n->trust);
 		n->trust = NULL;
@@ -298,14 +301,14 @@ secure_open(struct node *n, const struct rk_member *member,
 	}
 	if (rc)
 		return rc;
-	if (trust_own_fault(n->trust)) {
+	if (trust_own_fault(n->trust) != NULL) {
 		rc = refuse_own(&files, trust_own_fault(n->trust), err);
 		tls_files_free(&files);
 		return rc;
 	}
 	hold(n, &files);
 	outbound_use_tls(n->out, &files, NULL,
-			 member->insecure && !s->require_tls);
+			 member->insecure && s->require_tls == 0);
 	return RK_OK;
 }
 
@@ -316,7 +319,7 @@ note_error(struct node *n, const struct rk_error *err)
 	size_t len = strlen(n->settings.tls);
 	const char *text = err->text;
 
-	if (len && strncmp(text, n->settings.tls, len) == 0)
+	if (len != 0 && strncmp(text, n->settings.tls, len) == 0)
 		text += len + strspn(text + len, "/");
 	snprintf(n->trust_error, sizeof n->trust_error,
 		 "certificates not read again: %.120s", text);
@@ -331,7 +334,7 @@ secure_reload(struct node *n)
 	struct trust *trust;
 	struct rk_error err;
 
-	if (!n->trust)
+	if (n->trust == NULL)
 		return;
 	if (read_files(n, n->self.id, &files, &trust, &err)) {
 		note_error(n, &err);
@@ -344,7 +347,7 @@ secure_reload(struct node *n)
 	n->trust = trust;
 	inbound_set_trust(n->in, trust);
 	trace_line(n->trace, TRACE_INFO, "read the certificates again");
-	if (trust_own_fault(trust))
+	if (trust_own_fault(trust) != NULL)
 		trace_line(n->trace, TRACE_WARNING,
 			   "others do not accept this member: %s",
 			   trust_own_fault(trust));

@@ -118,7 +118,7 @@ has_terminal(void)
 {
 	const char *term = getenv("TERM");
 
-	return isatty(STDERR_FILENO) && term && *term &&
+	return isatty(STDERR_FILENO) && term != NULL && *term != '\0' &&
 	       strcmp(term, "dumb") != 0;
 }
 
@@ -200,7 +200,8 @@ static void
 notify_serving(const struct node *n, const char *before)
 {
 	notify_send("%sSTATUS=Serving at %s%s", before,
-		    n->trust ? "https" : "http", n->url + strlen("http"));
+		    n->trust != NULL ? "https" : "http",
+		    n->url + strlen("http"));
 }
 
 /* Write one line to --ready-fd, for the program that started this member. */
@@ -229,7 +230,7 @@ begin_stop(struct reactor *r)
 	struct event ev = {.type = EVENT_TRANSFER};
 	struct node *n = r->node;
 
-	if (r->stop_ms) {
+	if (r->stop_ms != 0) {
 		r->stop_now = true; /* The second signal. */
 		return;
 	}
@@ -277,7 +278,7 @@ wait_for_work(struct reactor *r, struct poller_event *ready, int most)
 
 	us = shorter(server_timeout_us(n), inbound_timeout_ms(n->in));
 	us = shorter(us, outbound_timeout_ms(n->out));
-	if (r->watchdog_every_ms)
+	if (r->watchdog_every_ms != 0)
 		us = shorter(us, r->watchdog_ms <= n->now_ms
 					 ? 0
 					 : (int)(r->watchdog_ms - n->now_ms));
@@ -302,7 +303,7 @@ should_exit(const struct reactor *r)
 
 	if (n->ending.fatal.code || r->stop_now)
 		return true;
-	if (!r->stop_ms)
+	if (r->stop_ms == 0)
 		return false;
 	/* End when leadership is handed over, or no member can take it, and all
 	 * data are on disk; or when the time is up. */
@@ -317,7 +318,7 @@ ping_watchdog(struct reactor *r)
 {
 	uint64_t now = r->node->now_ms;
 
-	if (!r->watchdog_every_ms || now < r->watchdog_ms)
+	if (r->watchdog_every_ms == 0 || now < r->watchdog_ms)
 		return;
 	r->watchdog_ms = now + r->watchdog_every_ms;
 	notify_send("WATCHDOG=1");
@@ -330,7 +331,7 @@ show_progress(struct reactor *r)
 	char text[128];
 	bool was_busy = r->is_busy;
 
-	if (!r->show_ms || n->now_ms < r->show_ms)
+	if (r->show_ms == 0 || n->now_ms < r->show_ms)
 		return;
 	r->show_ms = n->now_ms + SHOW_MS;
 	r->is_busy = describe_progress(n, text, sizeof text);
@@ -437,13 +438,14 @@ static enum rk_code
 check_call(const struct rk_member *member, const struct rk_machine *machine,
 	   struct rk_error *err)
 {
-	if (!member->dir || !*member->dir)
+	if (member->dir == NULL || *member->dir == '\0')
 		return error_set(err, RK_USAGE, "a member needs a directory");
-	if (!member->id || member->id > LIMIT_NUMBER)
+	if (member->id == 0 || member->id > LIMIT_NUMBER)
 		return error_set(err, RK_USAGE,
 				 "a member's id is a number from 1 to %" PRIu64,
 				 LIMIT_NUMBER);
-	if (machine && (!machine->begin || !machine->apply))
+	if (machine != NULL &&
+	    (machine->begin == NULL || machine->apply == NULL))
 		return error_set(err, RK_USAGE,
 				 "a machine needs `begin' and `apply'");
 	return check_ready_fd(member->ready_fd, err);
@@ -463,8 +465,8 @@ serve_once(const struct rk_member *member, bool new_cluster,
 		.watchdog_every_ms = notify_watchdog_ms(),
 		.trace = {.fd = STDERR_FILENO,
 			  .level = member->verbose ? TRACE_DEBUG : TRACE_INFO,
-			  .name = member->program ? member->program
-						  : "raft-node",
+			  .name = member->program != NULL ? member->program
+							  : "raft-node",
 			  .erases = has_terminal()},
 	};
 	struct server_start start = {
@@ -496,7 +498,7 @@ serve_once(const struct rk_member *member, bool new_cluster,
 	more = NULL;
 	if (!rc)
 		notify_ready(&r, member->ready_fd);
-	if (!rc && r.node->repair) {
+	if (!rc && r.node->repair != NULL) {
 		repair_loop(&r);
 		*err = r.node->ending.fatal;
 		rc = err->code;
@@ -504,8 +506,8 @@ serve_once(const struct rk_member *member, bool new_cluster,
 	} else if (!rc) {
 		r.show_ms = r.trace.erases ? clock_now_ms() : 0;
 		loop(&r);
-		*again = r.node->ending.is_repairable && !r.stop_ms;
-		if (!r.stop_ms && !*again)
+		*again = r.node->ending.is_repairable && r.stop_ms == 0;
+		if (r.stop_ms == 0 && !*again)
 			notify_send("STOPPING=1\nSTATUS=Stopping");
 		more = more_time_begin(NULL, MORE_TIME_MS);
 		server_stop(r.node);

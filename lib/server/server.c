@@ -65,11 +65,11 @@ persist(struct node *n, const struct effect_persist *p,
 {
 	struct bytes own = {0};
 
-	if (p->truncate_from)
+	if (p->truncate_from != 0)
 		members_truncate(n, p->truncate_from);
-	if (p->configuration)
+	if (p->configuration != NULL)
 		members_encode_own(n, p->configuration, extra->addresses, &own);
-	if (p->configuration && extra->erase.len) {
+	if (p->configuration != NULL && extra->erase.len != 0) {
 		own.len--; /* The last brace. */
 		bytes_append_text(&own, ",\"" ERASE_KEY "\":");
 		bytes_append(&own, extra->erase.data, extra->erase.len);
@@ -84,7 +84,8 @@ persist(struct node *n, const struct effect_persist *p,
 static bool
 is_replication(const struct event *ev, const struct effects *fx)
 {
-	if (fx->role_changed || fx->snapshot_take || fx->snapshot_send_count)
+	if (fx->role_changed || fx->snapshot_take ||
+	    fx->snapshot_send_count != 0)
 		return false;
 	if (ev->type == EVENT_RECEIVE)
 		return ev->as.receive->type == MESSAGE_APPEND ||
@@ -104,12 +105,13 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 		n->schedule.is_replicating = true;
 	else
 		node_wake(n);
-	if (n->debt || n->owed.index || core_owed(n->core).index)
+	if (n->debt != DEBT_PUT_BACK || n->owed.index != 0 ||
+	    core_owed(n->core).index != 0)
 		put_back_follow(n);
-	if (fx->put_back)
+	if (fx->put_back != 0)
 		put_back_found(n, fx->put_back);
 	persist(n, &fx->persist, extra);
-	if (fx->persist.has_hard_state && fx->persist.hard_state.vote) {
+	if (fx->persist.has_hard_state && fx->persist.hard_state.vote != 0) {
 		n->has_voted = true;
 		/* Do not compete with the candidate that received this vote. */
 		n->campaign_ms = 0;
@@ -141,7 +143,7 @@ carry_out(struct node *n, const struct event *ev, const struct effects *fx,
 	}
 	if (fx->snapshot_take)
 		snapshot_due(n);
-	if (fx->compact.index)
+	if (fx->compact.index != 0)
 		snapshot_compact(n, fx->compact);
 	for (i = 0; i < fx->rate_count; i++)
 		trace_line(n->trace, TRACE_DEBUG, "member %" PRIu64 " %s",
@@ -162,18 +164,18 @@ trace_role(struct node *n)
 
 	if (role == n->known_role && leader == n->known_leader)
 		return;
-	n->meters->leader_changes += leader && leader != n->known_leader;
+	n->meters->leader_changes += leader != 0 && leader != n->known_leader;
 	n->known_role = role;
 	n->known_leader = leader;
 	/* A member without contact to the others becomes a candidate again and
 	 * again: report only once that there is no leader. */
-	n->is_lost = n->is_lost && !leader;
+	n->is_lost = n->is_lost && leader == 0;
 	if (role == ROLE_LEADER)
 		members_elected(n);
 	if (role == ROLE_PRE_CANDIDATE || role == ROLE_CANDIDATE)
 		trace_line(n->trace, TRACE_DEBUG, "%s in term %" PRIu64,
 			   role_name(role), core_term(n->core));
-	else if (leader)
+	else if (leader != 0)
 		trace_line(n->trace, TRACE_INFO,
 			   "%s in term %" PRIu64 "; leader is %" PRIu64,
 			   role_name(role), core_term(n->core), leader);
@@ -183,7 +185,7 @@ trace_role(struct node *n)
 			   role_name(role), core_term(n->core));
 		n->is_lost = true;
 	}
-	if (campaign_trouble(n))
+	if (campaign_trouble(n) != NULL)
 		trace_line(n->trace, TRACE_ERROR, "%s", campaign_trouble(n));
 }
 
@@ -222,7 +224,7 @@ slice_end(const struct node *n, rk_index from)
 	uint64_t every = n->settings.core.snapshot_logs_since_last;
 	rk_index end = n->apply.to;
 
-	if (every && (end - 1) / every > (from - 1) / every)
+	if (every != 0 && (end - 1) / every > (from - 1) / every)
 		end = ((from - 1) / every + 1) * every + 1;
 	return end;
 }
@@ -249,7 +251,7 @@ read_slice(struct node *n, rk_index from, struct slice *lines, rk_index *end,
 	rk_index kept = tail_first(&n->tail), to = slice_end(n, from);
 	enum rk_code rc;
 
-	if (kept && from >= kept && !machine_is_pending(n->machine)) {
+	if (kept != 0 && from >= kept && !machine_is_pending(n->machine)) {
 		*lines = tail_look(&n->tail, from, to, SLICE_BYTES, end);
 		if (*end == to || lines->len >= ENOUGH_BYTES)
 			return RK_OK;
@@ -304,7 +306,7 @@ apply_slice(struct node *n, size_t *budget)
 		node_fail(n, &err);
 	}
 	mem_free(replies);
-	return rc == RK_OK;
+	return !rc;
 }
 
 static void
@@ -354,16 +356,16 @@ apply_some(struct node *n)
 	n->apply.retry_ms = 0;
 	if (n->apply.to > machine_applied(n->machine) + 1)
 		install_yield(n);
-	while (budget && !n->apply.is_paused &&
+	while (budget != 0 && !n->apply.is_paused &&
 	       n->apply.to > machine_applied(n->machine) + 1) {
 		if (!apply_slice(n, &budget))
 			break;
 		applied = true;
 	}
-	if (has_held(n) && !n->apply.retry_ms &&
+	if (has_held(n) && n->apply.retry_ms == 0 &&
 	    n->now_ms >= n->apply.flushed_ms + FLUSH_MS)
 		flush(n);
-	if (!has_held(n) && !n->apply.retry_ms)
+	if (!has_held(n) && n->apply.retry_ms == 0)
 		space_note(n, &n->apply.is_unwritten, false, NULL);
 	note_checkpoint(n);
 	if (!applied)
@@ -397,8 +399,8 @@ apply_close(struct node *n)
 	struct rk_error ignored;
 
 	/* If this fails, the next start writes the file again. */
-	if (n->machine && !n->apply.is_paused &&
-	    !history_flush(machine_history(n->machine), &ignored))
+	if (n->machine != NULL && !n->apply.is_paused &&
+	    history_flush(machine_history(n->machine), &ignored) == RK_OK)
 		note_checkpoint(n);
 	bytes_close(&n->apply.slice);
 }
@@ -428,7 +430,7 @@ retire_tick(struct node *n)
 
 	if (!e->retired.code || e->fatal.code)
 		return;
-	if (!e->retire_ms && node_is_leader(n)) {
+	if (e->retire_ms == 0 && node_is_leader(n)) {
 		trace_line(n->trace, TRACE_INFO, "handing leadership over");
 		ev.as.transfer_to = space_successor(n);
 		e->retire_ms = n->now_ms +
@@ -469,7 +471,7 @@ void
 server_collect(struct node *n)
 {
 	disk_collect(n);
-	if (n->disk.reservation)
+	if (n->disk.reservation != RESERVATION_NONE)
 		append_reserved(n, n->disk.reservation);
 	n->disk.reservation = RESERVATION_NONE;
 	if (!n->ending.fatal.code)
@@ -600,8 +602,8 @@ static const struct member_part parts[] = {
 static bool
 may_defer(const struct node *n)
 {
-	return n->schedule.is_replicating && !n->waiter_count && !n->feed &&
-	       n->now_ms < n->schedule.background_ms;
+	return n->schedule.is_replicating && n->waiter_count == 0 &&
+	       n->feed == NULL && n->now_ms < n->schedule.background_ms;
 }
 
 void
@@ -612,7 +614,8 @@ server_end(struct node *n)
 
 #pragma GCC unroll 64
 	for (i = 0; i < LEN(parts); i++) {
-		if (parts[i].tick && (parts[i].class == FOREGROUND || !defers))
+		if (parts[i].tick != NULL &&
+		    (parts[i].class == FOREGROUND || !defers))
 			parts[i].tick(n);
 	}
 	n->schedule.has_deferred = defers;
@@ -628,7 +631,7 @@ first_deadline_ms(const struct node *n, enum part_class class,
 
 #pragma GCC unroll 64
 	for (i = 0; i < LEN(parts); i++) {
-		if (parts[i].deadline_ms && parts[i].class == class)
+		if (parts[i].deadline_ms != NULL && parts[i].class == class)
 			latest_ms = deadline_min(latest_ms,
 						 parts[i].deadline_ms(n));
 	}
@@ -655,7 +658,7 @@ find_timeout_us(struct node *n)
 	if (at_ms <= n->now_ms)
 		return 0;
 	timeout_us = (at_ms - n->now_ms) * 1000;
-	if (!held_us)
+	if (held_us == 0)
 		return timeout_us;
 	now_us = clock_now_us();
 	return held_us <= now_us ? 0
@@ -681,8 +684,8 @@ server_open(const struct server_start *start, struct node **node,
 
 	n->duties = &duties;
 	n->trace = start->trace;
-	n->segment_bytes = start->segment_bytes ? start->segment_bytes
-						: SEGMENT_BYTES_DEFAULT;
+	n->segment_bytes = start->segment_bytes != 0 ? start->segment_bytes
+						     : SEGMENT_BYTES_DEFAULT;
 	n->now_ms = n->started_ms = clock_now_ms();
 	n->members = members_new();
 	n->meters = meters_new();
@@ -690,13 +693,13 @@ server_open(const struct server_start *start, struct node **node,
 	n->scrub = scrub_new();
 	queries_open(n, start->machine, start->event_fd);
 	for (i = 0; i < LEN(parts); i++) {
-		if (parts[i].open)
+		if (parts[i].open != NULL)
 			parts[i].open(n);
 	}
 	rc = outbound_open(&n->out, err);
 	if (!rc)
 		rc = server_recover(n, start, err);
-	if (!rc && !n->repair)
+	if (!rc && n->repair == NULL)
 		rc = feed_open(n, start->machine, start->event_fd, err);
 	if (rc) {
 		server_close(n);
@@ -728,7 +731,7 @@ server_close(struct node *n)
 {
 	size_t i;
 
-	if (!n)
+	if (n == NULL)
 		return;
 	n->ending.is_closing = true;
 	outbound_close(n->out);
@@ -739,12 +742,12 @@ server_close(struct node *n)
 	feed_close(n);
 	queries_close(n);
 	janitor_close(n->janitor);
-	if (n->in)
+	if (n->in != NULL)
 		inbound_close(n->in);
 	trust_unref(n->trust);
 	writer_close(n->writer);
 	for (i = 0; i < LEN(parts); i++) {
-		if (parts[i].close)
+		if (parts[i].close != NULL)
 			parts[i].close(n);
 	}
 	scrub_free(n->scrub);

@@ -57,14 +57,14 @@ split_address(const char *text, char host[LIMIT_URL_BYTES], uint16_t *port,
 	bool ok = *text != ':' && url_complete(text, strlen(text), url);
 	const char *start = url + strlen("http://");
 	const char *colon = ok ? strrchr(start, ':') : NULL;
-	size_t len = colon ? (size_t)(colon - start) : 0;
+	size_t len = colon != NULL ? (size_t)(colon - start) : 0;
 	uint64_t number = 0;
 
 	if (len > 2 && start[0] == '[' && start[len - 1] == ']') {
 		start++;
 		len -= 2;
 	}
-	if (!len || len >= LIMIT_URL_BYTES ||
+	if (len == 0 || len >= LIMIT_URL_BYTES ||
 	    !bytes_parse_u64(colon + 1, strlen(colon + 1), 65535, &number)) {
 		error_set(err, RK_USAGE,
 			  "cannot listen on '%.100s': not HOST:PORT", text);
@@ -104,7 +104,7 @@ is_known_outside(const struct addrinfo *all)
 {
 	char number[LIMIT_URL_BYTES];
 
-	for (; all; all = all->ai_next) {
+	for (; all != NULL; all = all->ai_next) {
 		if (as_text(all->ai_addr, all->ai_addrlen, number) &&
 		    !is_loopback(number))
 			return true;
@@ -124,7 +124,7 @@ add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 	bool is_outside;
 	int failure = getaddrinfo(named.host, NULL, &hints, &found);
 
-	if (failure)
+	if (failure != 0)
 		/* A name server may answer later: only a name that is
 		 * permanently wrong is a wrong setting. */
 		return error_set(err,
@@ -132,20 +132,20 @@ add_addresses(struct endpoint *endpoints, size_t *count, struct rk_error *err)
 				 "cannot listen on %s: %s", named.host,
 				 gai_strerror(failure));
 	is_outside = is_known_outside(found);
-	for (a = found; a && *count < ENDPOINTS_MOST; a = a->ai_next) {
+	for (a = found; a != NULL && *count < ENDPOINTS_MOST; a = a->ai_next) {
 		struct endpoint *p = &endpoints[*count];
 
 		*p = named;
 		if (as_text(a->ai_addr, a->ai_addrlen, p->number) &&
-		    !strchr(p->number, '%') &&
+		    strchr(p->number, '%') == NULL &&
 		    (!is_outside || !is_loopback(p->number)))
 			++*count;
 	}
 	freeaddrinfo(found);
-	return *count ? RK_OK
-		      : error_set(err, RK_FAILED,
-				  "cannot listen on %s: no address",
-				  named.host);
+	return *count != 0 ? RK_OK
+			   : error_set(err, RK_FAILED,
+				       "cannot listen on %s: no address",
+				       named.host);
 }
 
 static enum rk_code
@@ -162,7 +162,8 @@ read_endpoint(struct slice part, struct endpoint *endpoints, size_t *count,
 				 (const char *)part.data);
 	memcpy(text, part.data, part.len);
 	text[part.len] = '\0';
-	p->is_path = strncmp(text, URL_OF_PATH, prefix) == 0 && text[prefix];
+	p->is_path =
+		strncmp(text, URL_OF_PATH, prefix) == 0 && text[prefix] != '\0';
 	if (p->is_path)
 		memcpy(p->host, text, sizeof text);
 	else if (split_address(text, p->host, &p->port, err))
@@ -207,7 +208,7 @@ read_endpoints(const char *list, struct endpoint endpoints[ENDPOINTS_MOST],
 	struct slice part;
 
 	*count = 0;
-	while (list) {
+	while (list != NULL) {
 		list = bytes_list_part(list, &part);
 		if (*count == ENDPOINTS_MOST)
 			return error_set(err, RK_USAGE,
@@ -256,7 +257,7 @@ is_public(const struct ifaddrs *i)
 	struct sockaddr_in v4;
 	struct sockaddr_in6 v6;
 
-	if (!i->ifa_addr || !(i->ifa_flags & IFF_UP))
+	if (i->ifa_addr == NULL || (i->ifa_flags & IFF_UP) == 0)
 		return false;
 	if (i->ifa_addr->sa_family == AF_INET) {
 		memcpy(&v4, i->ifa_addr, sizeof v4);
@@ -275,7 +276,7 @@ first_of(const struct ifaddrs *i, int family, char host[LIMIT_URL_BYTES])
 	socklen_t len = family == AF_INET ? sizeof(struct sockaddr_in)
 					  : sizeof(struct sockaddr_in6);
 
-	for (; i; i = i->ifa_next) {
+	for (; i != NULL; i = i->ifa_next) {
 		if (is_public(i) && i->ifa_addr->sa_family == family)
 			return as_text(i->ifa_addr, len, host);
 	}
@@ -288,7 +289,7 @@ static void
 own_host(const char *other, char host[LIMIT_URL_BYTES])
 {
 	struct ifaddrs *all;
-	bool ok = other && source_address(other, host);
+	bool ok = other != NULL && source_address(other, host);
 
 	if (!ok && !getifaddrs(&all)) {
 		ok = first_of(all, AF_INET, host) ||
@@ -306,7 +307,8 @@ check_exposure(const struct node *n, const struct rk_member *member,
 	       const struct endpoint *p, struct rk_error *err)
 {
 	if (is_private(p) ||
-	    (n->trust && (!member->insecure || n->settings.require_tls)))
+	    (n->trust != NULL &&
+	     (!member->insecure || n->settings.require_tls != 0)))
 		return RK_OK;
 	if (!member->insecure) {
 		error_set(err, RK_USAGE,
@@ -318,10 +320,10 @@ check_exposure(const struct node *n, const struct rk_member *member,
 				  "--insecure, in a network that you trust");
 	}
 	trace_line(n->trace, TRACE_WARNING,
-		   n->trust ? "answering clear text on %s, too, until "
-			      "--require-tls"
-			    : "listening on %s without encryption or "
-			      "authentication",
+		   n->trust != NULL ? "answering clear text on %s, too, until "
+				      "--require-tls"
+				    : "listening on %s without encryption or "
+				      "authentication",
 		   p->host);
 	return RK_OK;
 }
@@ -375,10 +377,10 @@ public_host(const struct rk_member *member, const char *own,
 
 	if (!is_any(host))
 		return;
-	if (own[0] && !is_any(own))
+	if (own[0] != '\0' && !is_any(own))
 		snprintf(host, LIMIT_URL_BYTES, "%s", own);
-	else if (member->join &&
-		 !split_address(member->join, other, &port, &ignored))
+	else if (member->join != NULL &&
+		 split_address(member->join, other, &port, &ignored) == RK_OK)
 		own_host(other, host);
 	else
 		own_host(NULL, host);
@@ -390,9 +392,10 @@ listed_url(const struct node *n, const struct rk_member *member)
 {
 	const char *url = bootstrap_own_url(n);
 
-	if (!url)
+	if (url == NULL)
 		url = members_own_url(n);
-	if (url && !member->cluster && strcmp(url, BOOTSTRAP_URL) == 0)
+	if (url != NULL && member->cluster == NULL &&
+	    strcmp(url, BOOTSTRAP_URL) == 0)
 		return NULL;
 	return url;
 }
@@ -404,7 +407,7 @@ add_host(struct bytes *names, const char *url)
 	struct rk_error ignored;
 	uint16_t port;
 
-	if (url && !split_address(url, host, &port, &ignored))
+	if (url != NULL && split_address(url, host, &port, &ignored) == RK_OK)
 		bytes_printf(names, "%s,", host);
 }
 
@@ -441,9 +444,9 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.header_deadline_ms = HEADER_DEADLINE_MS,
 		.body_deadline_ms = BODY_DEADLINE_MS,
 		.trust = n->trust,
-		.clear_text = n->settings.require_tls ? CLEAR_TEXT_NONE
-			      : is_insecure           ? CLEAR_TEXT_ALL
-						      : CLEAR_TEXT_LOOPBACK,
+		.clear_text = n->settings.require_tls != 0 ? CLEAR_TEXT_NONE
+			      : is_insecure                ? CLEAR_TEXT_ALL
+					    : CLEAR_TEXT_LOOPBACK,
 		.trace = n->trace,
 		.context = n,
 		.handle = api_handle,
@@ -453,7 +456,7 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 		.allow = api_allow,
 	};
 
-	if (n->repair) {
+	if (n->repair != NULL) {
 		settings.handle = repair_handle;
 		settings.gone = NULL;
 	}
@@ -503,16 +506,17 @@ listen_open(struct node *n, const struct rk_member *member,
 {
 	const char *advertised = n->settings.advertise;
 	const char *listed = listed_url(n, member);
-	const char *known = advertised[0] ? advertised : listed;
-	const char *address = member->listen    ? member->listen
-			      : member->cluster ? listed
-						: "127.0.0.1:7400";
+	const char *known = advertised[0] != '\0' ? advertised : listed;
+	const char *address = member->listen != NULL    ? member->listen
+			      : member->cluster != NULL ? listed
+							: "127.0.0.1:7400";
 	char host[LIMIT_URL_BYTES], own[LIMIT_URL_BYTES] = "";
 	struct endpoint endpoints[ENDPOINTS_MOST];
 	uint16_t own_port;
 	size_t count, i;
 
-	if (advertised[0] && !split_address(advertised, own, &own_port, err) &&
+	if (advertised[0] != '\0' &&
+	    split_address(advertised, own, &own_port, err) == RK_OK &&
 	    is_any(own))
 		return error_set(err, RK_USAGE,
 				 "--advertise=%s: others cannot connect to "
@@ -520,7 +524,7 @@ listen_open(struct node *n, const struct rk_member *member,
 				 own);
 
 	if (read_endpoints(address, endpoints, &count, err) ||
-	    (known && split_address(known, own, &own_port, err)))
+	    (known != NULL && split_address(known, own, &own_port, err)))
 		return err->code;
 	for (i = 0; i < count; i++) {
 		if (check_exposure(n, member, &endpoints[i], err))
@@ -532,14 +536,17 @@ listen_open(struct node *n, const struct rk_member *member,
 	memcpy(host, endpoints[0].host, sizeof host);
 	public_host(member, own, host);
 	snprintf(n->url, sizeof n->url,
-		 strchr(host, ':') ? "http://[%.200s]:%u" : "http://%.200s:%u",
+		 strchr(host, ':') != NULL ? "http://[%.200s]:%u"
+					   : "http://%.200s:%u",
 		 host, (unsigned)inbound_port(n->in));
-	if (member->cluster || advertised[0])
+	if (member->cluster != NULL || advertised[0] != '\0')
 		snprintf(n->url, sizeof n->url, "%s", known);
-	if (!member->cluster || advertised[0] || bootstrap_own_url(n))
+	if (member->cluster == NULL || advertised[0] != '\0' ||
+	    bootstrap_own_url(n) != NULL)
 		bootstrap_announce(n);
 	trace_line(n->trace, TRACE_INFO, "listening on %s%s",
-		   n->trust ? "https" : "http", n->url + strlen("http"));
+		   n->trust != NULL ? "https" : "http",
+		   n->url + strlen("http"));
 	trace_others(n, endpoints, count);
 	return RK_OK;
 }

@@ -73,16 +73,17 @@ check_new_cluster(const struct recovery *r, size_t count, struct rk_error *err)
 {
 	const struct rk_member *member = r->member;
 
-	if (!r->new_cluster || (!member->join && count == 1))
+	if (!r->new_cluster || (member->join == NULL && count == 1))
 		return RK_OK;
 	error_set(err, RK_USAGE,
 		  "--new-cluster is for a member that begins a cluster alone, "
 		  "without %s",
-		  member->join ? "--join" : "others in --cluster");
+		  member->join != NULL ? "--join" : "others in --cluster");
 	return error_hint(err, "%s",
-			  member->join ? "--join never begins one"
-				       : "those of --cluster begin one by "
-					 "themselves, once all are up");
+			  member->join != NULL
+				  ? "--join never begins one"
+				  : "those of --cluster begin one by "
+				    "themselves, once all are up");
 }
 
 /* A member with an empty directory has begun a new cluster. Report this, as it
@@ -114,12 +115,12 @@ open_identity(struct node *n, struct recovery *r,
 	bool is_forgotten;
 	enum rk_code rc = RK_OK;
 
-	if (!r->member->join)
+	if (r->member->join == NULL)
 		rc = derive_cluster(n, r, addresses, wanted, err);
 	if (!rc)
 		rc = identity_open(dir, wanted, &n->identity, &r->created,
 				   &n->lock_fd, err);
-	if (rc != RK_USAGE || r->member->join)
+	if (rc != RK_USAGE || r->member->join != NULL)
 		return rc;
 	if (bootstrap_reset_unused(dir, &is_forgotten, &why))
 		return rc;
@@ -145,17 +146,17 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	struct identity wanted = {.format = STORE_FORMAT, .node = m->id};
 	struct addresses addresses = {.count = 0};
 
-	if (m->cluster) {
+	if (m->cluster != NULL) {
 		if (members_parse(m->cluster, &r->initial, &addresses, err))
 			return error_wrap(err, "--cluster");
-		if (!addresses_find(&addresses, m->id))
+		if (addresses_find(&addresses, m->id) == NULL)
 			return error_set(err, RK_USAGE,
 					 "--cluster does not name member "
 					 "%" PRIu64 ", which this is",
 					 m->id);
 		if (check_new_cluster(r, r->initial.voters.count, err))
 			return err->code;
-	} else if (m->join) {
+	} else if (m->join != NULL) {
 		wanted.joined = true;
 		if (check_new_cluster(r, 0, err) ||
 		    join_begin(n, m, &r->initial, &addresses, wanted.cluster,
@@ -170,7 +171,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;
 	n->self.id = n->identity.node;
-	if (r->is_relisted && m->cluster)
+	if (r->is_relisted && m->cluster != NULL)
 		bootstrap_use_list(n, &addresses);
 	return RK_OK;
 }
@@ -181,8 +182,8 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 static enum rk_code
 check_list(const struct node *n, const struct recovery *r, struct rk_error *err)
 {
-	if (!r->is_relisted || r->snapshot.meta.last.index ||
-	    (r->log.configuration_count &&
+	if (!r->is_relisted || r->snapshot.meta.last.index != 0 ||
+	    (r->log.configuration_count != 0 &&
 	     r->log.configurations[0] <= r->log.commit_hint))
 		return RK_OK;
 	if (identity_is_founder(&n->identity) && r->initial.voters.count == 1)
@@ -243,7 +244,7 @@ open_snapshot(struct node *n, struct recovery *r, struct rk_error *err)
 	}
 	if (rc)
 		return rc;
-	if (skipped)
+	if (skipped != 0)
 		trace_line(n->trace, TRACE_WARNING,
 			   "%zu damaged snapshots passed over", skipped);
 	return check_snapshot_owner(n, &r->snapshot, err);
@@ -259,19 +260,19 @@ take_members(struct node *n, struct recovery *r, struct rk_error *err)
 
 	/* It joined, and no entry that it has names the members. Use the
 	 * members from --join, as the addresses came from there. */
-	if (r->snapshot.meta.last.index &&
-	    !r->snapshot.meta.configuration.index && n->identity.joined &&
-	    r->member->join) {
+	if (r->snapshot.meta.last.index != 0 &&
+	    r->snapshot.meta.configuration.index == 0 && n->identity.joined &&
+	    r->member->join != NULL) {
 		r->snapshot.meta.configuration.configuration = r->initial;
 		return RK_OK;
 	}
-	if (r->snapshot.addresses.len)
+	if (r->snapshot.addresses.len != 0)
 		rc = members_decode((struct slice){r->snapshot.addresses.data,
 						   r->snapshot.addresses.len},
 				    &c, &addresses, err);
 	if (rc)
 		return error_wrap(err, "snapshot's members");
-	if (r->snapshot.meta.configuration.index)
+	if (r->snapshot.meta.configuration.index != 0)
 		members_push(n, r->snapshot.meta.configuration.index,
 			     &addresses);
 	return RK_OK;
@@ -344,7 +345,7 @@ try_repaired_log(struct node *n, struct recovery *r, struct rk_error *err)
 		return rc;
 	rc = repair_begin(n, &r->snapshot, &r->initial, r->log.torn_bytes > 0,
 			  err);
-	return rc || n->repair ? rc : try_log(n, r, err);
+	return rc || n->repair != NULL ? rc : try_log(n, r, err);
 }
 
 /* The others may be named by no option and no entry of the log, but only by a
@@ -360,11 +361,11 @@ find_others(struct node *n)
 
 	if (snapshot_list(n->dir, &h, &count, &err))
 		return false;
-	found = count && strcmp(h->cluster, n->self.cluster) == 0 &&
-		h->addresses.len &&
-		!members_decode(
+	found = count != 0 && strcmp(h->cluster, n->self.cluster) == 0 &&
+		h->addresses.len != 0 &&
+		members_decode(
 			(struct slice){h->addresses.data, h->addresses.len},
-			&ignored, &n->addresses, &err);
+			&ignored, &n->addresses, &err) == RK_OK;
 	snapshot_list_free(h, count);
 	return found;
 }
@@ -487,7 +488,7 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);
-	if (rc || n->repair)
+	if (rc || n->repair != NULL)
 		return rc;
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
@@ -505,7 +506,8 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 	/* The steps before took some time. */
 	n->now_ms = clock_now_ms();
 	start_core(n, r);
-	members_set_joining(n, r->member->join && !members_was_listed(n));
+	members_set_joining(n,
+			    r->member->join != NULL && !members_was_listed(n));
 	return RK_OK;
 }
 
@@ -528,7 +530,7 @@ server_recover(struct node *n, const struct server_start *how,
 			   "%s/identity.json was damaged, and is repaired",
 			   n->dir);
 	if (read_members(n, &r, err) ||
-	    (member->record &&
+	    (member->record != NULL &&
 	     record_open(member->record, n->trace, &n->record, err)))
 		return err->code;
 	trace_line(n->trace, TRACE_INFO, "%s", rk_version());

@@ -26,8 +26,8 @@
 static void
 schedule(struct erasing *e, const struct erased *one)
 {
-	if (!erased_find(&e->done, one->index) &&
-	    !erased_find(&e->todo, one->index))
+	if (erased_find(&e->done, one->index) == NULL &&
+	    erased_find(&e->todo, one->index) == NULL)
 		erased_add(&e->todo, one);
 }
 
@@ -62,7 +62,7 @@ overwrite(struct node *n, struct rk_error *err)
 	size_t i;
 
 	for (i = 0; i < e->todo.count; i++) {
-		if (!erased_find(&e->noted, e->todo.items[i].index))
+		if (erased_find(&e->noted, e->todo.items[i].index) == NULL)
 			erased_add(&e->noted, &e->todo.items[i]);
 	}
 	if (erasing_write(n->dir, &e->noted, err) ||
@@ -134,7 +134,7 @@ awaits_repair(struct node *n)
 		if (sums_block_end(e->offset) < erased_end(e) &&
 		    history_check(machine_history(n->machine), e->offset,
 				  erased_end(e), &ignored))
-			return !scrub_trouble(n);
+			return scrub_trouble(n) == NULL;
 	}
 	return false;
 }
@@ -174,7 +174,7 @@ schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, err);
-	if (!rc && json_object_get(root, ERASE_KEY))
+	if (!rc && json_object_get(root, ERASE_KEY) != NULL)
 		rc = erased_decode(json_object_get(root, ERASE_KEY), &list,
 				   err);
 	for (i = 0; i < list.count && !rc; i++) {
@@ -209,7 +209,7 @@ erase_applied(struct node *n, struct slice lines, rk_index from, rk_index end)
 	}
 	if (rc)
 		node_fail(n, &err);
-	else if (n->erasing.todo.count)
+	else if (n->erasing.todo.count != 0)
 		erase_pending(n);
 }
 
@@ -225,7 +225,8 @@ may_be_in_log(const struct node *n, const struct snapshot_header *h,
 	size_t i;
 
 	for (i = 0; i < list->count && !found; i++)
-		found = !erased_find(&n->erasing.done, list->items[i].index);
+		found = erased_find(&n->erasing.done, list->items[i].index) ==
+			NULL;
 	return found && h->erased.len > 0;
 }
 
@@ -248,7 +249,7 @@ erase_from_snapshot(struct node *n, const struct snapshot_header *h)
 			schedule(e, &list.items[i]);
 	}
 	erased_close(&list);
-	if (e->todo.count) {
+	if (e->todo.count != 0) {
 		erase_pending(n);
 		return true;
 	}
@@ -406,7 +407,7 @@ erase_tick(struct node *n)
 	if (n->now_ms < e->retry_ms || e->is_busy || n->apply.is_paused ||
 	    n->ending.fatal.code)
 		return;
-	if (e->todo.count) {
+	if (e->todo.count != 0) {
 		erase_pending(n);
 		return;
 	}
@@ -445,7 +446,8 @@ erase_deadline_ms(const struct node *n)
 
 	/* The janitor wakes the reactor when any of these ends. */
 	if (e->is_busy || scrub_is_writing(n) || n->apply.is_paused ||
-	    (!e->todo.count && !e->is_in_log && e->stage == ERASING_NOTHING))
+	    (e->todo.count == 0 && !e->is_in_log &&
+	     e->stage == ERASING_NOTHING))
 		return 0;
 	return e->retry_ms > n->now_ms ? e->retry_ms : n->now_ms;
 }

@@ -17,7 +17,7 @@ fetch_parse_id(const char *id, struct log_end *last)
 {
 	const char *dash = strchr(id, '-');
 
-	return dash &&
+	return dash != NULL &&
 	       bytes_parse_u64(id, (size_t)(dash - id), LIMIT_NUMBER,
 			       &last->index) &&
 	       bytes_parse_u64(dash + 1, strlen(dash + 1), LIMIT_NUMBER,
@@ -31,7 +31,7 @@ fetch_parse_range(const char *range, uint64_t total, uint64_t *from)
 	size_t len;
 
 	*from = 0;
-	if (!range || strncmp(range, unit, strlen(unit)) != 0)
+	if (range == NULL || strncmp(range, unit, strlen(unit)) != 0)
 		return FETCH_ALL;
 	range += strlen(unit);
 	len = strlen(range);
@@ -97,7 +97,7 @@ done_list(struct node *n, void *job, struct rk_error *err)
 	else if (err->code)
 		reply_problem(n, l->request, PROBLEM_INTERNAL, NULL, "%s",
 			      err->text);
-	else if (!l->all && !l->count)
+	else if (!l->all && l->count == 0)
 		reply_problem(n, l->request, PROBLEM_NOT_FOUND, NULL,
 			      "there is no snapshot");
 	else
@@ -166,7 +166,7 @@ run_open(void *job, const char *dir, struct rk_error *err)
 	struct snapshot_header h;
 	size_t skipped;
 
-	if (!o->last.index) {
+	if (o->last.index == 0) {
 		if (snapshot_newest(dir, false, &h, &skipped, err))
 			return err->code;
 		o->last = h.meta.last;
@@ -194,7 +194,7 @@ serve(struct node *n, struct open_job *o)
 	snprintf(text, sizeof text, "\"%s\"", id);
 	inbound_add_header(r, "ETag", text);
 	inbound_add_header(r, "Accept-Ranges", "bytes");
-	if (match && !field_has_tag(match, text, FIELD_STRONG)) {
+	if (match != NULL && !field_has_tag(match, text, FIELD_STRONG)) {
 		reply_problem(n, r, PROBLEM_CONDITION, NULL,
 			      "If-Match does not name snapshot %s", id);
 		return;
@@ -202,7 +202,7 @@ serve(struct node *n, struct open_job *o)
 	status = field_has_tag(none, text, FIELD_WEAK) ? 304 : 200;
 	range = fetch_parse_range(inbound_header(r, "Range"), total, &from);
 	if (status == 304 || inbound_method(r) == INBOUND_HEAD ||
-	    (only && strcmp(only, text) != 0)) {
+	    (only != NULL && strcmp(only, text) != 0)) {
 		/* Otherwise the client could be resuming a different
 		 * snapshot. */
 		range = FETCH_ALL;
@@ -254,7 +254,7 @@ fetch_one(struct node *n, struct inbound_request *r, const char *id)
 	struct open_job o = {.request = r};
 
 	if (strcmp(id, "latest") != 0 &&
-	    (!fetch_parse_id(id, &o.last) || !o.last.index)) {
+	    (!fetch_parse_id(id, &o.last) || o.last.index == 0)) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "GET /v1/snapshots lists them",
 			      "there is no snapshot %.80s", id);

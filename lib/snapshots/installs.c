@@ -76,7 +76,7 @@ landmark_find(struct node *n)
 	rk_index commit = core_commit(n->core);
 	struct landmark l = {.at = {commit, core_term_at(n->core, commit)}};
 
-	if (commit)
+	if (commit != 0)
 		l.time_ms = node_entry_time_ms(n, commit);
 	l.is_disputed = n->diverged.last > 0;
 	memcpy(l.leader, members_leader(n), sizeof l.leader);
@@ -97,13 +97,13 @@ landmark_is_missing(const struct landmark *l, const struct snapshot_sink *sink)
 	struct line line;
 	bool differs = l->is_disputed;
 
-	if (!l->time_ms ||
+	if (l->time_ms == 0 ||
 	    archive_open_parts("the snapshot", snapshot_sink_parts(sink),
 			       snapshot_sink_end(sink), &a, &ignored))
 		return differs;
-	if (!archive_seek(&a, l->at.index, &c, &ignored) &&
-	    !archive_next(&c, &text, &line, &ignored) && text.len &&
-	    line.index == l->at.index)
+	if (archive_seek(&a, l->at.index, &c, &ignored) == RK_OK &&
+	    archive_next(&c, &text, &line, &ignored) == RK_OK &&
+	    text.len != 0 && line.index == l->at.index)
 		differs = line.term != l->at.term || line.time_ms != l->time_ms;
 	archive_cursor_close(&c);
 	archive_close(&a);
@@ -149,7 +149,7 @@ make_reply(const struct message *m)
 static void
 reply_offset(struct node *n, struct message reply, uint64_t offset)
 {
-	if (!reply.to)
+	if (reply.to == 0)
 		return;
 	reply.term = core_term(n->core);
 	reply.as.snapshot_reply.offset = offset;
@@ -315,8 +315,8 @@ should_reuse_history(const struct node *n, uint64_t total_bytes)
 {
 	const struct history *h = machine_history(n->machine);
 
-	return !n->installs->switches && !machine_is_pending(n->machine) &&
-	       !scrub_trouble(n) &&
+	return n->installs->switches == 0 && !machine_is_pending(n->machine) &&
+	       scrub_trouble(n) == NULL &&
 	       history_bytes(h) - history_beginning(h)->offset >
 		       total_bytes / 3;
 }
@@ -331,7 +331,7 @@ open_sink(struct node *n, const struct message *m, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 	bool reuses;
 
-	if (i->sink && is_same(i, s))
+	if (i->sink != NULL && is_same(i, s))
 		return RK_OK;
 	/* The core has checked that this snapshot is from the current
 	 * leader. */
@@ -399,19 +399,20 @@ install_chunk(struct node *n, const struct message *m,
 	enum rk_code rc;
 	struct rk_error err;
 
-	if (i->finishing || i->reply_seq) {
+	if (i->finishing || i->reply_seq != 0) {
 		chunk_while_finishing(n, m);
 		return;
 	}
 	rc = open_sink(n, m, &err);
 	/* Chunks with other offsets are late, repeated or too early: ignore
 	 * them, as the reply tells the leader the right offset. */
-	if (!rc && s->offset == snapshot_sink_offset(i->sink) && data.len) {
+	if (!rc && s->offset == snapshot_sink_offset(i->sink) &&
+	    data.len != 0) {
 		rc = snapshot_sink_write(i->sink, s->offset, data, &err);
 		if (!rc)
 			space_note(n, &n->apply.is_unreceived, false, NULL);
 	}
-	if (!rc && snapshot_sink_header(i->sink) &&
+	if (!rc && snapshot_sink_header(i->sink) != NULL &&
 	    erase_from_snapshot(n, snapshot_sink_header(i->sink)) &&
 	    snapshot_sink_is_history(i->sink)) {
 		/* The erasure has changed the history's checksum. */
@@ -469,8 +470,8 @@ run_switch(void *job, const char *dir, struct rk_error *err)
 	snapshot_copy_header(dir, &s->header);
 	/* Ignore errors: old snapshots are also removed when the next is
 	 * taken. */
-	if (!snapshot_prune(dir, SNAPSHOTS_KEPT, s->least, s->in_use,
-			    &ignored) &&
+	if (snapshot_prune(dir, SNAPSHOTS_KEPT, s->least, s->in_use,
+			   &ignored) == RK_OK &&
 	    s->header.begin.offset > s->in_use)
 		(void)!history_files_drop(dir, s->header.begin.offset,
 					  &ignored);
@@ -505,7 +506,7 @@ done_switch(struct node *n, void *job, struct rk_error *err)
 	struct switch_job *s = job;
 
 	/* The janitor works in order, so only the last switch counts. */
-	if (--n->installs->switches || n->ending.is_closing) {
+	if (--n->installs->switches != 0 || n->ending.is_closing) {
 		machine_free(s->machine);
 	} else if (err->code) {
 		/* The log is already emptied, so this member cannot continue.
@@ -542,7 +543,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	struct switch_job s = {.machine = NULL};
 
 	/* The core installs only a snapshot that was reported to it. */
-	assert(header);
+	assert(header != NULL);
 	assert(header->meta.last.index == install->meta.last.index);
 	n->apply.is_paused = true;
 	snapshot_replaced(n);
@@ -574,13 +575,13 @@ install_tick(struct node *n)
 	if (n->apply.is_unreceived &&
 	    machine_applied(n->machine) >= i->refused_index)
 		space_note(n, &n->apply.is_unreceived, false, NULL);
-	if (i->check_ms && i->check_ms <= n->now_ms)
+	if (i->check_ms != 0 && i->check_ms <= n->now_ms)
 		check_some(n);
 	if (i->finishing && i->reply_ms <= n->now_ms) {
 		reply_offset(n, take_reply(i), i->what.total_bytes);
 		return;
 	}
-	if (!i->reply_seq || n->disk.durable < i->reply_seq)
+	if (i->reply_seq == 0 || n->disk.durable < i->reply_seq)
 		return;
 	reply = take_reply(i);
 	i->reply_seq = 0;
@@ -599,7 +600,7 @@ install_yield(struct node *n)
 {
 	struct installs *i = n->installs;
 
-	if (!i->sink || !snapshot_sink_is_history(i->sink))
+	if (i->sink == NULL || !snapshot_sink_is_history(i->sink))
 		return;
 	assert(!i->finishing);
 	close_sink(i);
@@ -612,7 +613,7 @@ install_forget(struct node *n)
 	struct rk_error err;
 
 	if (i->finishing ||
-	    (i->sink && i->what.meta.last.index > core_commit(n->core)))
+	    (i->sink != NULL && i->what.meta.last.index > core_commit(n->core)))
 		return;
 	close_sink(i);
 	/* If this fails, the file merely wastes space. */
@@ -625,7 +626,7 @@ install_progress(const struct node *n, uint64_t *offset, uint64_t *bytes)
 {
 	const struct installs *i = n->installs;
 
-	if (!i->sink)
+	if (i->sink == NULL)
 		return false;
 	*offset = snapshot_sink_offset(i->sink);
 	*bytes = i->what.total_bytes;

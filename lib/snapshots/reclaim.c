@@ -75,9 +75,9 @@ run_reserve(void *job, const char *dir, struct rk_error *err)
 
 	if (file_open(path_join(dir, RESERVE).text, FILE_CREATE, &fd, err))
 		return err->code;
-	while (j->bytes < j->wanted && !file_size(fd, &size, err) &&
-	       !log_reserve_blocks(fd, size > j->bytes ? size : j->bytes,
-				   j->bytes + j->step, err))
+	while (j->bytes < j->wanted && file_size(fd, &size, err) == RK_OK &&
+	       log_reserve_blocks(fd, size > j->bytes ? size : j->bytes,
+				  j->bytes + j->step, err) == RK_OK)
 		j->bytes += j->step;
 	file_close(fd);
 	return j->bytes < j->wanted ? err->code : RK_OK;
@@ -146,8 +146,8 @@ reclaim_begin(struct node *n, uint64_t bytes)
 	/* The setting `keep` forgets a little every second. While entries keep
 	 * coming, a snapshot that is merely due may be deferred for a long
 	 * time. */
-	if ((s->keep_bytes || s->keep_ms) && !r->is_tight &&
-	    s->core.snapshot_logs_since_last &&
+	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !r->is_tight &&
+	    s->core.snapshot_logs_since_last != 0 &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
 				    FORGOTTEN_FRACTION) {
 		snapshot_due(n);
@@ -237,7 +237,7 @@ reclaim_tick(struct node *n)
 
 	if (n->ending.fatal.code)
 		return;
-	if (r->stage == RECLAIM_SNAPSHOT && r->retry_ms &&
+	if (r->stage == RECLAIM_SNAPSHOT && r->retry_ms != 0 &&
 	    n->now_ms >= r->retry_ms) {
 		r->retry_ms = 0;
 		snapshot_wanted(n);
@@ -279,7 +279,7 @@ reclaim_waits_for(const struct node *n)
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))
 		return "its history to be verified after startup";
-	return n->reclaim.is_tight && n->reclaim.retry_ms
+	return n->reclaim.is_tight && n->reclaim.retry_ms != 0
 		       ? "free space for a snapshot"
 		       : "its next snapshot";
 }

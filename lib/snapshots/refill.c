@@ -174,7 +174,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->id != n->self.id &&
-		    !refill_from(n, a->url, path, base, err))
+		    refill_from(n, a->url, path, base, err) == RK_OK)
 			return RK_OK;
 	}
 	return err->code;

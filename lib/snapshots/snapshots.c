@@ -118,7 +118,7 @@ snapshot_next_part(struct node *n)
 		return;
 	/* If the disk is full or too many files are open, keep using the last
 	 * file. */
-	if (!history_files_add(n->dir, index, offset, &fd, &err))
+	if (history_files_add(n->dir, index, offset, &fd, &err) == RK_OK)
 		history_add_part(history, fd);
 }
 
@@ -252,10 +252,10 @@ answer_at_once(struct node *n)
 
 	s->wanted = s->urgent = false;
 	snapshot_header_close(&s->due);
-	while (s->waiting_count) {
+	while (s->waiting_count != 0) {
 		struct inbound_request *r = s->waiting[--s->waiting_count];
 
-		if (machine_applied(n->machine))
+		if (machine_applied(n->machine) != 0)
 			fetch_list(n, r, false);
 		else
 			reply_problem(n, r, PROBLEM_CONFLICT, NULL,
@@ -297,7 +297,7 @@ may_wait(const struct node *n)
 		n->settings.core.snapshot_logs_since_last * WAIT_TIMES;
 	struct core_status status;
 
-	if (s->urgent || !interval || n->now_ms >= s->applied_ms + QUIET_MS)
+	if (s->urgent || interval == 0 || n->now_ms >= s->applied_ms + QUIET_MS)
 		return false;
 	core_status(n->core, &status);
 	return s->due.meta.last.index / interval ==
@@ -400,8 +400,9 @@ run_discard(void *job, const char *dir, struct rk_error *err)
 	struct discard_job *d = job;
 
 	for (; d->removed < d->count; d->removed++) {
-		if (d->removes ? log_remove(dir, d->files[d->removed], err)
-			       : log_discard(dir, d->files[d->removed], err))
+		if ((d->removes ? log_remove(dir, d->files[d->removed], err)
+				: log_discard(dir, d->files[d->removed],
+					      err)) != 0)
 			return err->code;
 	}
 	return RK_OK;
@@ -443,7 +444,7 @@ discard(struct node *n)
 	struct discard_job d = {.count = s->obsolete_count};
 	rk_index ignored;
 
-	if (s->discarding || !s->obsolete_count)
+	if (s->discarding || s->obsolete_count == 0)
 		return;
 	s->discarding = true;
 	d.removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
@@ -467,7 +468,8 @@ snapshot_has_compacted(const struct node *n)
 {
 	const struct snapshots *s = n->snapshots;
 
-	return !s->compact.index && !s->obsolete_count && !s->discarding;
+	return s->compact.index == 0 && s->obsolete_count == 0 &&
+	       !s->discarding;
 }
 
 static void
@@ -487,7 +489,7 @@ compact(struct node *n)
 		   ev.as.compacted.index, count);
 	s->obsolete = mem_grow(s->obsolete, &s->obsolete_cap,
 			       s->obsolete_count + count, sizeof *s->obsolete);
-	if (count)
+	if (count != 0)
 		memcpy(s->obsolete + s->obsolete_count, files,
 		       count * sizeof *files);
 	s->obsolete_count += count;
@@ -503,7 +505,7 @@ snapshot_handle(struct node *n, struct inbound_request *r)
 	const char *id = request_parameter(r);
 	struct snapshots *s = n->snapshots;
 
-	if (id) {
+	if (id != NULL) {
 		fetch_one(n, r, id);
 	} else if (inbound_method(r) == INBOUND_POST) {
 		s->waiting = mem_grow(s->waiting, &s->waiting_cap,
@@ -535,13 +537,13 @@ snapshot_tick(struct node *n)
 
 	if (n->ending.fatal.code)
 		return;
-	if (s->compact.index && n->disk.durable >= s->compact_seq &&
+	if (s->compact.index != 0 && n->disk.durable >= s->compact_seq &&
 	    scrub_release_log(n))
 		compact(n);
 	if (s->taking || n->apply.is_paused)
 		return;
 	if (s->wanted)
 		describe_wanted(n);
-	if (s->due.meta.last.index && !may_wait(n) && !awaits_reading(n))
+	if (s->due.meta.last.index != 0 && !may_wait(n) && !awaits_reading(n))
 		take(n);
 }

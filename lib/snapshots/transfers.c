@@ -109,7 +109,7 @@ drop_unused(struct transfers *all, struct share *s)
 {
 	struct share **at = &all->shares;
 
-	if (s->users || s->opening)
+	if (s->users != 0 || s->opening)
 		return;
 	while (*at != s)
 		at = &(*at)->next;
@@ -144,7 +144,7 @@ share_use(struct node *n, struct log_end last)
 	struct share **list = &n->transfers->shares;
 	struct share *s;
 
-	for (s = *list; s; s = s->next) {
+	for (s = *list; s != NULL; s = s->next) {
 		if (s->last.index == last.index && s->last.term == last.term &&
 		    !s->err.code && !s->is_stale) {
 			s->users++;
@@ -176,10 +176,10 @@ share_read(struct node *n, struct snapshot_source *source, uint64_t offset,
 	 * once. */
 	if (!rc)
 		max = out->len - before;
-	if (!history_check(machine_history(n->machine),
-			   snapshot_source_history_offset(source, offset),
-			   snapshot_source_history_offset(source, offset + max),
-			   &why))
+	if (history_check(machine_history(n->machine),
+			  snapshot_source_history_offset(source, offset),
+			  snapshot_source_history_offset(source, offset + max),
+			  &why) == RK_OK)
 		return rc;
 	*err = why;
 	return why.code;
@@ -208,7 +208,7 @@ end(struct transfers *all, size_t i)
 	struct transfer *t = all->items[i];
 
 	all->items[i] = all->items[--all->count];
-	if (t->call)
+	if (t->call != NULL)
 		outbound_cancel(t->call);
 	t->share->users--;
 	drop_unused(all, t->share);
@@ -221,7 +221,7 @@ transfers_close(struct node *n)
 	struct transfers *all = n->transfers;
 
 	/* The janitor has stopped, so each share goes with its last user. */
-	while (all->count)
+	while (all->count != 0)
 		end(all, 0);
 	mem_free(all->items);
 	mem_free(all);
@@ -236,11 +236,12 @@ back_off(struct node *n, struct transfer *t, const char *why)
 {
 	uint64_t pause_ms = RETRY_MIN_MS << t->failures;
 
-	if (!t->failures++)
+	if (t->failures++ == 0)
 		trace_line(n->trace, TRACE_WARNING,
 			   "snapshot to member %" PRIu64 ": %s", t->what.peer,
 			   why);
-	if (t->failures >= (t->offset ? FAILURES_MAX : FAILURES_MAX_AT_ZERO)) {
+	if (t->failures >=
+	    (t->offset != 0 ? FAILURES_MAX : FAILURES_MAX_AT_ZERO)) {
 		become(t, TRANSFER_FAILED);
 		return;
 	}
@@ -384,7 +385,7 @@ send_chunk(struct node *n, struct transfer *t)
 	struct rk_error err;
 	struct message m;
 
-	if (!members_url(n, t->what.peer)) {
+	if (members_url(n, t->what.peer) == NULL) {
 		back_off(n, t, "its address is not known");
 		return;
 	}
@@ -399,9 +400,9 @@ send_chunk(struct node *n, struct transfer *t)
 	/* The first chunk also names the last entry. A peer that has committed
 	 * it accepts no chunks, and must not report that it has this snapshot
 	 * if its entry differs. */
-	if (!t->offset)
+	if (t->offset == 0)
 		m.held.index = m.as.snapshot.meta.last.index;
-	if (rate)
+	if (rate != 0)
 		t->next_ms = n->now_ms + chunk.len * 1000 / rate;
 	t->last = core_last(n->core).index;
 	request.message = &m;
@@ -454,7 +455,7 @@ transfers_restart(struct node *n)
 			become(t, TRANSFER_FAILED);
 	}
 	/* The payloads have changed, so new transfers must reopen them. */
-	for (s = all->shares; s; s = s->next)
+	for (s = all->shares; s != NULL; s = s->next)
 		s->is_stale = true;
 }
 
@@ -485,7 +486,8 @@ advance(struct node *n, struct transfer *t)
 		become(t,
 		       t->share->err.code ? TRANSFER_FAILED : TRANSFER_SENDING);
 	}
-	if (t->state == TRANSFER_SENDING && !t->call && t->next_ms <= n->now_ms)
+	if (t->state == TRANSFER_SENDING && t->call == NULL &&
+	    t->next_ms <= n->now_ms)
 		send_chunk(n, t);
 }
 
@@ -526,7 +528,7 @@ transfers_deadline_ms(const struct node *n)
 	for (i = 0; i < all->count; i++) {
 		const struct transfer *t = all->items[i];
 
-		if (t->call || t->share->opening)
+		if (t->call != NULL || t->share->opening)
 			continue;
 		ms = n->now_ms;
 		if (t->state == TRANSFER_SENDING && t->next_ms > ms)

@@ -19,7 +19,7 @@ erasing_find(const char *dir, struct erased_list *list, bool *found,
 	enum rk_code rc = twin_read(dir, NAME, &root, err);
 
 	*found = rc != RK_ABSENT;
-	if (rc == RK_OK && erased_decode(root, list, err))
+	if (!rc && erased_decode(root, list, err))
 		rc = error_wrap(err, "%s/" NAME, dir);
 	json_decref(root);
 	return rc == RK_ABSENT ? RK_OK : rc;
@@ -85,12 +85,13 @@ erasing_adapt(const char *dir, struct snapshot_header *h, struct rk_error *err)
 	size_t i;
 
 	rc = erasing_read(dir, &list, err);
-	if (rc == RK_OK && list.count > 0)
+	if (!rc && list.count > 0)
 		rc = snapshot_header_erased(h, &listed, err);
 	before = listed.count;
-	for (i = 0; i < list.count && rc == RK_OK; i++) {
+	for (i = 0; i < list.count && !rc; i++) {
 		e = &list.items[i];
-		if (!is_in_payload(h, e) || erased_find(&listed, e->index))
+		if (!is_in_payload(h, e) ||
+		    erased_find(&listed, e->index) != NULL)
 			continue;
 		h->crc32c ^= crc32c_join(e->crc32c, 0, end - erased_end(e));
 		erased_add(&listed, e);
@@ -115,7 +116,7 @@ adjust_checksum(const struct parts *p, const struct erased *e, uint64_t end,
 	enum rk_code rc = snapshot_read(p, line, len, e->offset, err);
 	uint32_t before;
 
-	if (rc == RK_OK) {
+	if (!rc) {
 		before = crc32c(0, line, len);
 		erased_apply(e, line);
 		*crc ^= crc32c_join(before ^ crc32c(0, line, len), 0,
@@ -133,7 +134,7 @@ erasing_adapt_to_files(const char *dir, const struct parts *p,
 	enum rk_code rc = erasing_read(dir, &list, err);
 	size_t i;
 
-	for (i = 0; i < list.count && rc == RK_OK; i++)
+	for (i = 0; i < list.count && !rc; i++)
 		if (is_in_payload(h, &list.items[i]))
 			rc = adjust_checksum(p, &list.items[i], snapshot_end(h),
 					     &h->crc32c, err);
@@ -151,7 +152,7 @@ erase_one(const struct parts *p, const struct erased *e, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = snapshot_read(p, line, len, e->offset, err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		erased_apply(e, line);
 		part = parts_find(p, e->offset, &avail);
 		rc = file_write(part->fd, line, len, e->offset - part->from,
@@ -172,7 +173,7 @@ erase_in(const char *dir, const struct snapshot_header *h,
 
 	if (snapshot_open(dir, h, FILE_WRITE, &parts, err))
 		return RK_OK; /* A corrupt one has no payload to keep. */
-	for (i = 0; i < list->count && rc == RK_OK; i++) {
+	for (i = 0; i < list->count && !rc; i++) {
 		if (is_in_payload(h, &list->items[i]))
 			rc = erase_one(&parts, &list->items[i], err);
 	}
@@ -190,9 +191,9 @@ erasing_resume(const char *dir, struct rk_error *err)
 	size_t i;
 
 	rc = erasing_read(dir, &list, err);
-	if (rc == RK_OK && list.count > 0)
+	if (!rc && list.count > 0)
 		rc = snapshot_list(dir, &headers, &count, err);
-	for (i = 0; i < count && rc == RK_OK; i++)
+	for (i = 0; i < count && !rc; i++)
 		rc = erase_in(dir, &headers[i], &list, err);
 	snapshot_list_free(headers, count);
 	erased_close(&list);

@@ -190,7 +190,7 @@ file_disable_cow(const char *dir)
 	int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	int flags;
 
-	if (fd >= 0 && get_flags(fd, &flags) && !(flags & FS_NOCOW_FL)) {
+	if (fd >= 0 && get_flags(fd, &flags) && (flags & FS_NOCOW_FL) == 0) {
 		/* These flags are mutually exclusive. */
 		flags &= ~(FS_COMPR_FL | FS_NOCOMP_FL);
 		flags |= FS_NOCOW_FL;
@@ -204,7 +204,8 @@ is_in_place(const char *path)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 	int flags;
-	bool is = fd < 0 || !get_flags(fd, &flags) || flags & FS_NOCOW_FL;
+	bool is =
+		fd < 0 || !get_flags(fd, &flags) || (flags & FS_NOCOW_FL) != 0;
 
 	file_close(fd);
 	return is;
@@ -335,7 +336,7 @@ file_list(const char *path, char ***names, size_t *count, struct rk_error *err)
 	dir = opendir(path);
 	if (dir == NULL)
 		return fail(err, "list", path);
-	while (errno = 0, (entry = readdir(dir)) != NULL) {
+	while ((errno = 0, (entry = readdir(dir)) != NULL) != 0) {
 		if (strcmp(entry->d_name, ".") == 0 ||
 		    strcmp(entry->d_name, "..") == 0)
 			continue;
@@ -345,7 +346,7 @@ file_list(const char *path, char ***names, size_t *count, struct rk_error *err)
 	if (errno != 0)
 		rc = fail(err, "list", path);
 	closedir(dir);
-	if (rc != RK_OK) {
+	if (rc) {
 		file_list_free(*names, *count);
 		*names = NULL;
 		*count = 0;
@@ -416,7 +417,7 @@ file_disk_usage(const char *dir)
 	size_t count;
 	size_t i;
 
-	if (file_list(dir, &names, &count, &ignored) != RK_OK)
+	if (file_list(dir, &names, &count, &ignored))
 		return 0;
 	for (i = 0; i < count; i++) {
 		/* The file may have been removed meanwhile. */

@@ -109,10 +109,10 @@ file_replace(const char *dir, const char *name, struct slice data,
 	if (file_open_empty(path_join(dir, tmp.text).text, &fd, err))
 		return err->code;
 	rc = file_write(fd, data.data, data.len, 0, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_sync(fd, err);
 	file_close(fd);
-	return rc == RK_OK ? file_publish(dir, tmp.text, name, err) : rc;
+	return !rc ? file_publish(dir, tmp.text, name, err) : rc;
 }
 
 enum rk_code
@@ -128,7 +128,7 @@ file_read_lenient(int fd, void *data, size_t len, uint64_t offset, size_t *got,
 	*is_damaged = false;
 	errno = 0;
 	rc = file_read_at(fd, data, len, offset, got, err);
-	if (rc == RK_OK || errno != EIO)
+	if (!rc || errno != EIO)
 		return rc;
 	if (file_size(fd, &size, err))
 		return err->code;
@@ -169,10 +169,10 @@ file_read_whole(const char *path, size_t max, struct bytes *out,
 	else
 		rc = file_read_lenient(fd, bytes_reserve(out, (size_t)size),
 				       (size_t)size, 0, &got, &is_damaged, err);
-	if (rc == RK_OK && is_damaged)
+	if (!rc && is_damaged)
 		rc = error_set(err, RK_CORRUPT, "read %s: %s", path,
 			       strerror(EIO));
-	if (rc == RK_OK)
+	if (!rc)
 		out->len += got;
 	file_close(fd);
 	return rc;

@@ -124,7 +124,7 @@ remove_all(const char *dir, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = list(dir, &files, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = remove_from(&files, 0, err);
 	mem_free(files.items);
 	return rc;
@@ -180,9 +180,9 @@ open_range(const struct files *files, const struct beginning *begin,
 				 files->dir.text, begin->index);
 	parts->begin = *begin;
 	find(files, begin->offset, end, &first, &past);
-	for (; first < past && rc == RK_OK; first++)
+	for (; first < past && !rc; first++)
 		rc = open_one(files, first, mode, end, parts, err);
-	if (rc != RK_OK)
+	if (rc)
 		parts_close(parts);
 	return rc;
 }
@@ -196,7 +196,7 @@ history_files_open(const char *dir, const struct beginning *begin, uint64_t end,
 	enum rk_code rc;
 
 	rc = list(dir, &files, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = open_range(&files, begin, mode, end, parts, err);
 	mem_free(files.items);
 	return rc;
@@ -249,12 +249,12 @@ clear_machine_dir(const char *dir, bool syncs, struct rk_error *err)
 	if (file_make_dir(machine.text, &made, err) ||
 	    file_list(machine.text, &names, &count, err))
 		return err->code = RK_FAILED;
-	for (i = 0; i < count && rc == RK_OK; i++)
+	for (i = 0; i < count && !rc; i++)
 		rc = file_unlink(path_join(machine.text, names[i]).text, err);
 	file_list_free(names, count);
-	if (rc == RK_OK && syncs)
+	if (!rc && syncs)
 		rc = file_sync_dir(machine.text, err);
-	return rc == RK_OK ? RK_OK : (err->code = RK_FAILED);
+	return !rc ? RK_OK : (err->code = RK_FAILED);
 }
 
 enum rk_code
@@ -286,15 +286,15 @@ history_files_resume(const char *dir, const struct beginning *begin,
 	size_t past;
 
 	rc = list(dir, &files, err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		find(&files, begin->offset, end, &first, &past);
 		rc = remove_from(&files, past, err);
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = open_range(&files, begin, FILE_WRITE, end, parts, err);
 	mem_free(files.items);
 	/* Forgotten or erased data must not reappear under an old name. */
-	return rc == RK_OK ? clear_machine_dir(dir, true, err) : rc;
+	return !rc ? clear_machine_dir(dir, true, err) : rc;
 }
 
 enum rk_code
@@ -338,11 +338,10 @@ history_files_complete(const char *dir, const struct beginning *begin,
 	enum rk_code rc;
 
 	rc = list(dir, &files, err);
-	if (rc == RK_OK &&
-	    (files.count == 0 || files.items[0].offset > begin->offset))
+	if (!rc && (files.count == 0 || files.items[0].offset > begin->offset))
 		rc = add_first(dir, begin, &files, err);
 	find(&files, begin->offset, end, &i, &past);
-	for (; i < past && rc == RK_OK; i++) {
+	for (; i < past && !rc; i++) {
 		f = &files.items[i];
 		rc = history_files_grow(
 			path_of(&files, i).text, FILE_WRITE,
@@ -366,7 +365,7 @@ history_files_end(const char *dir, uint64_t *end, struct rk_error *err)
 		offset = files.items[files.count - 1].offset;
 	}
 	mem_free(files.items);
-	if (rc != RK_OK || file_open_sized(last.text, FILE_READ, &fd, end, err))
+	if (rc || file_open_sized(last.text, FILE_READ, &fd, end, err))
 		return err->code;
 	file_close(fd);
 	*end += offset;
@@ -454,9 +453,9 @@ prune(const char *dir, uint64_t offset, bool may_punch, struct rk_error *err)
 	size_t i;
 
 	find(&files, offset, UINT64_MAX, &first, &past);
-	for (i = 0; i < first && rc == RK_OK; i++)
+	for (i = 0; i < first && !rc; i++)
 		rc = file_remove(path_of(&files, i).text, err);
-	if (rc == RK_OK && may_punch && files.count > 0 &&
+	if (!rc && may_punch && files.count > 0 &&
 	    is_worth_a_hole(dir, files.items[first].offset, offset))
 		rc = punch_hole(&files, first, offset, err);
 	mem_free(files.items);

@@ -131,12 +131,12 @@ parse(struct slice text, struct identity *found, struct rk_error *err)
 	json_t *json = NULL;
 	enum rk_code rc = json_read(text, IDENTITY_BYTES, &json, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = decode(json, found, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = check_bytes(text, found, err);
 	json_decref(json);
-	return rc == RK_OK ? RK_OK : (err->code = RK_CORRUPT);
+	return !rc ? RK_OK : (err->code = RK_CORRUPT);
 }
 
 enum rk_code
@@ -147,8 +147,7 @@ identity_read(const char *dir, struct identity *found, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = file_read_whole(path.text, IDENTITY_BYTES, &text, err);
-	if (rc == RK_OK &&
-	    parse((struct slice){text.data, text.len}, found, err))
+	if (!rc && parse((struct slice){text.data, text.len}, found, err))
 		rc = error_wrap(err, "%s", path.text);
 	bytes_close(&text);
 	return rc;
@@ -186,7 +185,7 @@ check_is_new(const char *dir, struct rk_error *err)
 {
 	enum rk_code rc = file_find(path_join(dir, LOG_BEGUN_NAME).text, err);
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT, "%s holds a log, but no " IDENTITY_NAME,
 		  dir);
@@ -228,7 +227,7 @@ lock(const char *dir, int *fd, struct rk_error *err)
 	if (file_open(path_join(dir, LOCK_NAME).text, FILE_CREATE, fd, err))
 		return err->code;
 	rc = file_lock(*fd, &holder, err);
-	if (rc == RK_OK)
+	if (!rc)
 		return RK_OK;
 	file_close(*fd);
 	error_wrap(err, "%s", dir);
@@ -288,13 +287,13 @@ identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
 		return err->code;
 	copy = (struct slice){(const uint8_t *)begun.identity,
 			      strlen(begun.identity)};
-	if (copy.len == 0 || parse(copy, &found, &why) != RK_OK)
+	if (copy.len == 0 || parse(copy, &found, &why))
 		return RK_OK;
 	if (lock(dir, &fd, err))
 		return err->code;
 	rc = file_replace(dir, IDENTITY_NAME, copy, err);
 	file_close(fd);
-	*is_repaired = rc == RK_OK;
+	*is_repaired = !rc;
 	return rc;
 }
 
@@ -336,15 +335,15 @@ identity_open(const char *dir, const struct identity *wanted,
 	if (rc == RK_ABSENT) {
 		/* Make the directory entry of `dir` durable. */
 		rc = file_sync_dir(dirname(copy.text), err);
-		if (rc == RK_OK)
+		if (!rc)
 			rc = create(dir, wanted, found, err);
-		*created = rc == RK_OK;
-	} else if (rc == RK_OK) {
+		*created = !rc;
+	} else if (!rc) {
 		rc = check(dir, wanted, found, err);
-		if (rc == RK_OK)
+		if (!rc)
 			rc = file_sync_dir(dir, err);
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		*lock_fd = fd;
 	else
 		file_close(fd);

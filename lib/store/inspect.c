@@ -72,11 +72,11 @@ visit_all(struct traversal *t, const struct log_scan *scan,
 				 "entries %" PRIu64 " to %" PRIu64
 				 " were compacted while they were read",
 				 t->next, first - 1);
-	while (t->next < end && !t->stopped && rc == RK_OK) {
+	while (t->next < end && !t->stopped && !rc) {
 		lines.len = 0;
 		rc = log_map_read(scan->map, t->next, end, VISIT_BYTES, &lines,
 				  &got, err);
-		if (rc == RK_OK)
+		if (!rc)
 			visit_lines(t, &lines);
 	}
 	bytes_close(&lines);
@@ -119,17 +119,16 @@ scan_and_visit(struct traversal *t, struct log_files *files,
 	 * one, a segment is lost. */
 	files->open_ended = true;
 	rc = log_scan_run(&scan, t->source, files, err);
-	if (rc == RK_OK && scan.is_sealed && !t->is_file &&
-	    !has_newer_segment(files)) {
+	if (!rc && scan.is_sealed && !t->is_file && !has_newer_segment(files)) {
 		log_scan_close(&scan);
 		files->open_ended = false;
 		rc = log_scan_run(&scan, t->source, files, err);
 	}
-	if (rc == RK_OK && t->visit != NULL)
+	if (!rc && t->visit != NULL)
 		rc = visit_all(t, &scan, err);
 	else if (rc == RK_CORRUPT && t->visit != NULL && t->last_try)
 		(void)(visit_all(t, &scan, &ignored) == RK_OK);
-	if (rc == RK_OK)
+	if (!rc)
 		log_scan_take(&scan, files, recovered);
 	log_scan_close(&scan);
 	return rc;
@@ -200,7 +199,7 @@ log_inspect_file(const char *path,
 	struct log_files files;
 	enum rk_code rc = log_files_load_one(&files, path, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = scan_and_visit(&t, &files, recovered, err);
 	log_files_close(&files);
 	return rc;

@@ -170,14 +170,14 @@ key_reader_open(const char *dir, rk_index *from, struct key_reader **reader,
 	r->path = path_join(dir, NAME);
 	r->fd = -1;
 	rc = file_open(r->path.text, FILE_READ, &r->fd, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_more(r, err);
-	newline = rc == RK_OK ? memchr(r->text.data, '\n', r->text.len) : NULL;
+	newline = !rc ? memchr(r->text.data, '\n', r->text.len) : NULL;
 	r->used = newline != NULL ? (size_t)(newline + 1 - r->text.data) : 0;
-	if (rc == RK_OK && !read_frame((struct slice){r->text.data, r->used},
-				       HEAD, from, NULL))
+	if (!rc && !read_frame((struct slice){r->text.data, r->used}, HEAD,
+			       from, NULL))
 		rc = damaged(r, err);
-	if (rc != RK_OK) {
+	if (rc) {
 		key_reader_close(r);
 		return rc;
 	}

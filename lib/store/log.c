@@ -255,7 +255,7 @@ make_room(struct log *log, uint64_t bytes, bool entries, bool is_wanted,
 	is_needed = log->at + bytes > log->options.segment_bytes;
 	if ((is_needed || is_wanted) && log->at > SEGMENT_HEAD_BYTES) {
 		rc = log_roll(log, SEGMENT_HEAD_BYTES + bytes, err);
-		if (rc == RK_OK)
+		if (!rc)
 			log_placement_segment(placement, log->name, log->seed);
 		else if (is_needed || rc != RK_REJECTED)
 			return rc;
@@ -303,9 +303,9 @@ write_buffer(struct log *log, struct rk_error *err)
 
 	rc = file_write(log->fd, log->buffer.data, log->buffer.len, log->at,
 			err);
-	if (rc == RK_REJECTED && invalidate_batch(log, &second) != RK_OK)
+	if (rc == RK_REJECTED && invalidate_batch(log, &second))
 		return err->code = RK_FAILED;
-	return rc == RK_OK ? log_sync(log, log->fd, err) : rc;
+	return !rc ? log_sync(log, log->fd, err) : rc;
 }
 
 /* Without syncs, nothing is known to be durable. */
@@ -374,7 +374,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	add_batch_end(&e, commit);
 	assert(log->buffer.len <= bytes);
 	rc = write_buffer(log, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	log->at += log->buffer.len;
 	log->batch++;
@@ -397,7 +397,7 @@ prove_on_full_disk(struct log *log, struct log_placement *placement,
 	struct rk_error second;
 	enum rk_code rc = write_batch(log, NULL, 0, placement, &second);
 
-	if (rc == RK_OK || rc == RK_REJECTED)
+	if (!rc || rc == RK_REJECTED)
 		return RK_REJECTED;
 	*err = second;
 	return rc;
@@ -410,12 +410,12 @@ log_write(struct log *log, const struct log_op *ops, size_t count,
 	size_t before = placement->count;
 	enum rk_code rc;
 
-	if (log->failed.code != RK_OK) {
+	if (log->failed.code) {
 		*err = log->failed;
 		return err->code;
 	}
 	rc = write_batch(log, ops, count, placement, err);
-	if (rc == RK_OK)
+	if (!rc)
 		return RK_OK;
 	/* The batch is void, but a new segment may have been started: keep only
 	 * that in `placement`. */

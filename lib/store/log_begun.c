@@ -67,12 +67,12 @@ log_begun_read(const char *dir, struct log_begun *b, struct rk_error *err)
 		       "the identity has the rest of the sector");
 	*b = (struct log_begun){.is_unreadable = false};
 	rc = file_open(path.text, FILE_READ, &fd, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	rc = file_read_lenient(fd, data, sizeof data, 0, &got,
 			       &b->is_unreadable, err);
 	file_close(fd);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	b->note = decode_note(data);
 	for (i = 0; i < LOG_CHECKPOINTS; i++, at += CHECKPOINT_BYTES)
@@ -159,7 +159,7 @@ log_begun_sync(int fd, const struct log_note *note, struct rk_error *err)
 
 	if (rc == RK_REJECTED)
 		rc = file_truncate(fd, 0, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_sync_data(fd, err);
 	/* The batch is in the log, so the caller must not try again. */
 	return rc == RK_REJECTED ? err->code = RK_FAILED : rc;

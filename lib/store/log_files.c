@@ -78,7 +78,7 @@ read_head(const char *path, int fd, struct log_file *file, struct rk_error *err)
 		return error_set(err, RK_CORRUPT,
 				 "%s: %zu bytes; a header has %zu", path, got,
 				 sizeof data);
-	if (segment_head_decode(data, &file->head, err) != RK_OK)
+	if (segment_head_decode(data, &file->head, err))
 		return error_wrap(err, "%s", path);
 	return RK_OK;
 }
@@ -132,10 +132,10 @@ load_file(struct log_files *f, const char *path, const char *name,
 		return err->code;
 	if (mode != LOG_FILES_READ_ONLY)
 		rc = file_sync_and_drop(fd, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_head(path, fd, &file, err);
 	file_close(fd);
-	if (rc != RK_OK && !(file.is_headless && mode == LOG_FILES_SALVAGE))
+	if (rc && !(file.is_headless && mode == LOG_FILES_SALVAGE))
 		return rc;
 	memcpy(file.name, name, strlen(name) + 1);
 	file.seed = segment_seed(file.head.id);
@@ -213,20 +213,20 @@ log_files_load(struct log_files *f, const char *log_dir,
 
 	*f = (struct log_files){.dir = path_printf("%s", log_dir)};
 	rc = file_list(log_dir, &names, &count, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
-	for (i = 0; i < count && rc == RK_OK; i++)
+	for (i = 0; i < count && !rc; i++)
 		rc = load_name(f, names[i], id, mode, err);
 	file_list_free(names, count);
 	log_files_sort(f);
-	for (i = 1; i < f->count && rc == RK_OK; i++)
+	for (i = 1; i < f->count && !rc; i++)
 		if (mode != LOG_FILES_SALVAGE &&
 		    compare_files(&f->files[i - 1], &f->files[i]) == 0)
 			rc = error_set(err, RK_CORRUPT,
 				       "%s: one of %s and %s is a copy",
 				       log_dir, f->files[i - 1].name,
 				       f->files[i].name);
-	if (rc != RK_OK)
+	if (rc)
 		log_files_close(f);
 	return rc;
 }

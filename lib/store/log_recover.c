@@ -35,7 +35,7 @@ check_never_begun(const struct recovery *o, struct rk_error *err)
 	enum rk_code rc =
 		file_find(path_join(o->dir, LOG_BEGUN_NAME).text, err);
 
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT,
 		  "%s: the log is lost: all segments are missing", o->log_dir);
@@ -108,7 +108,7 @@ copy_torn_end(struct recovery *o, struct rk_error *err)
 	}
 	snprintf(now->torn_copy, sizeof now->torn_copy, "%.*s",
 		 (int)sizeof now->torn_copy - 1, copy.text);
-	return rc == RK_OK ? file_sync_dir(o->log_dir, err) : rc;
+	return !rc ? file_sync_dir(o->log_dir, err) : rc;
 }
 
 static enum rk_code
@@ -301,7 +301,7 @@ leave_cow_segment(struct recovery *o, struct rk_error *err)
 		      SEGMENT_HEAD_BYTES + RECORD_SEAL_BYTES +
 			      log_cap_reserve(log, LOG_RESERVE_BYTES),
 		      err);
-	if (rc == RK_OK)
+	if (!rc)
 		log_placement_segment(&o->placement, log->name, log->seed);
 	/* If the disk is full, stay in the old segment. */
 	return rc == RK_REJECTED ? RK_OK : rc;
@@ -348,7 +348,7 @@ log_open(const char *dir, const struct identity *id,
 	o.log = log_writer_new(dir, id, options);
 	o.log_dir = o.log->log_dir;
 	rc = open_log(&o, err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		log_map_note(o.scan.map, &o.placement);
 		o.scan.now.batch = o.log->batch;
 		*log = o.log;

@@ -32,7 +32,7 @@ log_write_zeros(int fd, uint64_t from, uint64_t to, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 	size_t len;
 
-	for (; from < to && rc == RK_OK; from += len) {
+	for (; from < to && !rc; from += len) {
 		len = to - from < ZEROS_BYTES ? (size_t)(to - from)
 					      : ZEROS_BYTES;
 		rc = file_write(fd, zeros, len, from, err);
@@ -104,7 +104,7 @@ log_grow(struct log *log, uint64_t end, struct rk_error *err)
 	if (size < end)
 		size = end;
 	rc = preallocate(log->fd, log->size, size, how, err);
-	if (rc == RK_OK)
+	if (!rc)
 		log->size = size;
 	/* The disk is full, but an earlier process may have reserved blocks
 	 * here: the zeros then filled those, which may be enough. */
@@ -129,11 +129,11 @@ claim_file(const struct log *log, const char *tmp, uint64_t space, int *fd,
 	struct rk_error ignored;
 	uint64_t size = 0;
 
-	if (rc == RK_OK || is_new)
+	if (!rc || is_new)
 		rc = file_open(tmp, is_new ? FILE_CREATE : FILE_WRITE, fd, err);
-	if (rc == RK_OK && !is_new)
+	if (!rc && !is_new)
 		rc = file_size(*fd, &size, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = log_reserve_blocks(*fd, size, space, err);
 	if (rc == RK_REJECTED && is_new)
 		(void)!file_unlink(tmp, &ignored);
@@ -169,7 +169,7 @@ publish_segment(const struct log *log, const struct segment_head *head,
 
 	log_file_name(name, head, false);
 	rc = file_find(path_join(log->log_dir, name).text, err);
-	if (rc == RK_OK)
+	if (!rc)
 		log_file_name(name, head, true);
 	else if (rc != RK_ABSENT)
 		return rc;
@@ -220,7 +220,7 @@ log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 
 	record_append(&data, &seal, seed, at);
 	rc = file_write(fd, data.data, data.len, at, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = log_sync(log, fd, err);
 	bytes_close(&data);
 	return rc;
@@ -313,15 +313,15 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 		return error_set(err, RK_REJECTED,
 				 "too little disk space to prepare a segment");
 	rc = file_open(tmp.text, FILE_CREATE, &fd, err);
-	if (rc == RK_OK) {
+	if (!rc) {
 		rc = fill_file(fd, segment_bytes, how, err);
 		file_close(fd);
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_publish(log_dir, LOG_NEXT_TMP_NAME, LOG_NEXT_NAME,
 				  err);
 	/* Free the space: the log itself needs it. */
-	if (rc != RK_OK)
+	if (rc)
 		(void)!file_unlink(tmp.text, &ignored);
 	return rc;
 }
@@ -355,7 +355,7 @@ recycle(const char *log_dir, const char *path, const char *to,
 
 	if (rc == RK_ABSENT) /* An earlier call failed half-way. */
 		return file_sync_dir(log_dir, err);
-	if (rc != RK_OK || file_sync_dir(log_dir, err))
+	if (rc || file_sync_dir(log_dir, err))
 		return err->code;
 	return file_rename(tmp.text, path_join(log_dir, to).text, err);
 }
@@ -380,7 +380,7 @@ log_remove_old(const char *dir, struct rk_error *err)
 
 	if (file_list(path_join(dir, LOG_DIR_NAME).text, &names, &count, err))
 		return err->code;
-	for (i = 0; i < count && rc == RK_OK; i++) {
+	for (i = 0; i < count && !rc; i++) {
 		if (strcmp(names[i], LOG_NEXT_NAME) == 0 ||
 		    strcmp(names[i], LOG_SPARE_NAME) == 0 ||
 		    strstr(names[i], ".torn-") != NULL)
@@ -403,13 +403,13 @@ log_discard(const char *dir, const char *file, struct rk_error *err)
 	enum rk_code rc =
 		file_find(path_join(log_dir.text, free_name).text, err);
 
-	if (rc == RK_OK) {
+	if (!rc) {
 		free_name = LOG_SPARE_NAME;
 		rc = file_find(path_join(log_dir.text, free_name).text, err);
 	}
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
-	if (rc == RK_OK || file_is_cow(log_dir.text, path.text))
+	if (!rc || file_is_cow(log_dir.text, path.text))
 		return log_remove(dir, file, err);
 	return recycle(log_dir.text, path.text, free_name, err);
 }
@@ -497,10 +497,10 @@ reserve_blocks(struct log *log, uint64_t end, struct rk_error *err)
 	if (end < to)
 		end = to;
 	rc = log_reserve_blocks(log->fd, log->size, end, err);
-	if (rc == RK_OK)
+	if (!rc)
 		log->reserved = end;
 	/* If zeros were written instead, even partly, the file has grown. */
-	if (rc == RK_OK || rc == RK_REJECTED)
+	if (!rc || rc == RK_REJECTED)
 		return file_size(log->fd, &log->size, err) ? err->code : rc;
 	return rc;
 }
@@ -528,7 +528,7 @@ reserve(struct log *log, uint64_t bytes, bool one_batch,
 	/* The rest of this segment is too small, or the disk has no blocks for
 	 * it. */
 	rc = log_roll(log, SEGMENT_HEAD_BYTES + bytes, err);
-	if (rc == RK_OK)
+	if (!rc)
 		log_placement_segment(placement, log->name, log->seed);
 	return rc;
 }
@@ -536,7 +536,7 @@ reserve(struct log *log, uint64_t bytes, bool one_batch,
 static enum rk_code
 note_failure(struct log *log, enum rk_code rc, struct rk_error *err)
 {
-	if (rc == RK_OK)
+	if (!rc)
 		return RK_OK;
 	if (rc != RK_REJECTED)
 		log->failed = *err;
@@ -550,7 +550,7 @@ log_reserve(struct log *log, struct log_placement *placement,
 	uint64_t bytes = own_bytes(log) + in_flight_bytes(log);
 	enum rk_code rc;
 
-	if (log->failed.code != RK_OK) {
+	if (log->failed.code) {
 		*err = log->failed;
 		return err->code;
 	}

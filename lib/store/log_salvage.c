@@ -652,10 +652,10 @@ scan_log(struct log_salvage *s, struct rk_error *err)
 
 	if (!log_begun_is_of(&s->begun, s->id))
 		s->begun.note = (struct log_note){.batch = s->begun.note.batch};
-	for (i = 0; i < s->files.count && rc == RK_OK; i++)
+	for (i = 0; i < s->files.count && !rc; i++)
 		if (s->files.files[i].head.first_batch != 0)
 			rc = scan_file(&c, i, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = find_end(&c, err);
 	mem_free(c.pending);
 	drop_unsure(s);
@@ -1056,17 +1056,17 @@ copy_entries(struct log_salvage *s, struct log *log, rk_index whole,
 	rk_index next = log->last.index + 1;
 	enum rk_code rc = RK_OK;
 
-	while (rc == RK_OK && next <= whole) {
+	while (!rc && next <= whole) {
 		op.first = next;
 		lines.len = placement.count = 0;
 		rc = read_lines(s, &next, CHUNK_BYTES, &lines, err);
 		op.count = next - op.first;
 		op.lines = (struct slice){lines.data, lines.len};
 		op.commit = s->commit < next ? s->commit : next - 1;
-		if (rc == RK_OK)
+		if (!rc)
 			rc = log_write(log, &op, 1, &placement, err);
 	}
-	if (rc == RK_OK)
+	if (!rc)
 		rc = log_write(log, NULL, 0, &placement, err);
 	log_placement_close(&placement);
 	bytes_close(&lines);
@@ -1110,13 +1110,13 @@ log_salvage_write(struct log_salvage *s, struct rk_error *err)
 	size_t i;
 
 	log_file_name(name, &head, true);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_publish(s->files.dir.text, LOG_ROLL_TMP_NAME, name,
 				  err);
-	if (rc != RK_OK)
+	if (rc)
 		(void)!file_unlink(tmp.text, &ignored);
-	for (i = 0; i < s->files.count && rc == RK_OK; i++)
+	for (i = 0; i < s->files.count && !rc; i++)
 		if (strcmp(s->files.files[i].name, name) != 0)
 			rc = log_remove(s->dir, s->files.files[i].name, err);
-	return rc == RK_OK ? RK_OK : error_wrap(err, "repair the log");
+	return !rc ? RK_OK : error_wrap(err, "repair the log");
 }

@@ -287,7 +287,7 @@ count_later_batches(const struct walk *w, uint64_t *count, struct rk_error *err)
 	size_t i;
 
 	*count = 0;
-	for (i = w->i; i < w->files->count && rc == RK_OK; i++) {
+	for (i = w->i; i < w->files->count && !rc; i++) {
 		if (open_reader(w, i, &reader, err))
 			return err->code;
 		rc = segment_search(&reader,
@@ -443,7 +443,7 @@ rescan(struct walk *w, struct rk_error *err)
 
 	segment_reader_forget(&w->reader);
 	rc = scan_records(w, err);
-	return rc == RK_OK && w->at == at ? report_damage(w, err) : rc;
+	return !rc && w->at == at ? report_damage(w, err) : rc;
 }
 
 /* Find the end of the log, in the newest segment. */
@@ -512,11 +512,11 @@ recheck_seal(struct walk *w, struct rk_error *err)
 	reader.chunk = RECORD_SEAL_BYTES;
 	rc = segment_reader_record(&reader, w->scan->seal_at, newest[-1].seed,
 				   &r, &sealed, err);
-	sealed = rc == RK_OK && sealed && r.kind == RECORD_SEAL &&
+	sealed = !rc && sealed && r.kind == RECORD_SEAL &&
 		 r.batch == newest->head.first_batch &&
 		 memcmp(r.payload.data, newest->head.id, SEGMENT_ID_BYTES) == 0;
 	close_reader(&reader);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (!sealed) {
 		w->i--;
@@ -559,7 +559,7 @@ walk_file(struct walk *w, struct rk_error *err)
 		return err->code;
 	rc = walk_segment(w, err);
 	/* What looks like the end of the log may be the unreadable part. */
-	if (rc == RK_OK && w->reader.is_unreadable)
+	if (!rc && w->reader.is_unreadable)
 		rc = error_set(err, RK_CORRUPT,
 			       "%s/%s: the disk cannot read a part after byte "
 			       "%" PRIu64,
@@ -588,7 +588,7 @@ log_scan_run(struct log_scan *scan, const char *source,
 		.now.batch = head->first_batch - 1,
 		.map = log_map_new(files->dir.text, head->last.index),
 	};
-	for (; w.i < files->count && rc == RK_OK; w.i++)
+	for (; w.i < files->count && !rc; w.i++)
 		rc = walk_file(&w, err);
 	/* A leader may know that an entry is committed before it has written
 	 * the entry itself: the others have it. */

@@ -322,7 +322,7 @@ segment_search(struct segment_reader *r, uint64_t from, uint32_t seed,
 	for (;;) {
 		rc = segment_reader_get(r, at, RECORD_HEAD_BYTES, &data, &got,
 					err);
-		if (rc != RK_OK || got == 0)
+		if (rc || got == 0)
 			return rc;
 		step = skip_zeros(data, got);
 		at += step;

@@ -89,7 +89,7 @@ snapshot_open(const char *dir, const struct snapshot_header *h,
 	if (rc == RK_ABSENT && h->begin.index > 1)
 		return history_files_open(dir, &h->begin, snapshot_end(h), mode,
 					  parts, err);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (size < h->bytes) {
 		file_close(fd);
@@ -167,10 +167,9 @@ verify_or_amend(const char *dir, const struct parts *p,
 	set_before(h, correct);
 	sums_close(sums);
 	rc = verify(p, h, sums, err);
-	if (rc == RK_OK && at_startup &&
-	    snapshot_write_header(dir, h, &ignored))
+	if (!rc && at_startup && snapshot_write_header(dir, h, &ignored))
 		return RK_OK; /* The next startup retries. */
-	if (rc != RK_OK) {
+	if (rc) {
 		h->begin.crc32c = before;
 		h->crc32c = crc;
 	}
@@ -188,7 +187,7 @@ check_payload(const char *dir, struct snapshot_header *h, struct sums *sums,
 	struct parts parts = {.count = 0};
 	enum rk_code rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 
-	if (rc == RK_OK && sums != NULL &&
+	if (!rc && sums != NULL &&
 	    verify_or_amend(dir, &parts, h, sums, at_startup, err))
 		rc = error_wrap(err, "%s",
 				snapshot_data_path(dir, h->meta.last).text);
@@ -236,10 +235,10 @@ use_unverified(const char *dir, const struct snapshot_header *h,
 	struct parts parts = {.count = 0};
 	enum rk_code rc = complete_files(dir, h, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = snapshot_open(dir, h, FILE_READ, &parts, err);
 	/* The directory may be a copy that is not on disk yet. */
-	if (rc == RK_OK)
+	if (!rc)
 		rc = snapshot_sync(&parts, false, err);
 	parts_close(&parts);
 	sums_copy(sums, known, snapshot_end(h), snapshot_end_crc32c(h));
@@ -309,7 +308,7 @@ load(const char *dir, struct log_end last, struct sums *sums, bool at_startup,
 		return err->code;
 	rc = at_startup ? resume_payload(dir, h, sums, err)
 			: check_payload(dir, h, sums, false, err);
-	if (rc != RK_OK)
+	if (rc)
 		snapshot_header_close(h);
 	return rc;
 }
@@ -343,7 +342,7 @@ find_newest(const char *dir, struct sums *sums, bool at_startup,
 	}
 	for (; *skipped < count; ++*skipped) {
 		rc = load(dir, ends[*skipped], sums, at_startup, h, err);
-		if (rc == RK_OK || rc == RK_FAILED)
+		if (!rc || rc == RK_FAILED)
 			break;
 		if (*skipped == 0)
 			first = *err;
@@ -352,7 +351,7 @@ find_newest(const char *dir, struct sums *sums, bool at_startup,
 	}
 	mem_free(ends);
 	/* Keep RK_FAILED: a file that cannot be opened now may be valid. */
-	if (rc != RK_OK && rc != RK_FAILED) {
+	if (rc && rc != RK_FAILED) {
 		*err = first; /* Report the error of the newest. */
 		return err->code = RK_CORRUPT;
 	}
@@ -379,9 +378,9 @@ snapshot_resume(const char *dir, struct snapshot_header *h, struct sums *sums,
 	enum rk_code rc = find_newest(dir, sums, true, h, skipped, err);
 
 	snapshot_sums_load(dir, &known);
-	*is_new = rc == RK_OK && !sums_match(&known, h);
+	*is_new = !rc && !sums_match(&known, h);
 	sums_close(&known);
-	if (rc != RK_OK)
+	if (rc)
 		sums_close(sums);
 	return rc;
 }
@@ -484,7 +483,7 @@ snapshot_take(const char *dir, const char *payload_path,
 		return err->code;
 	rc = load(dir, h->meta.last, &sums, false, &existing, &ignored);
 	sums_close(&sums);
-	if (rc == RK_OK) {
+	if (!rc) {
 		/* This snapshot already exists and is valid. Its payload was
 		 * verified too, because after compaction only the snapshot will
 		 * have these entries. */
@@ -522,7 +521,7 @@ remove_others(const char *dir, struct log_end last, struct rk_error *err)
 	enum rk_code rc;
 
 	rc = list_ends(dir, ".json", &ends, &count, err);
-	for (i = 0; i < count && rc == RK_OK; i++) {
+	for (i = 0; i < count && !rc; i++) {
 		if (ends[i].index == last.index && ends[i].term == last.term)
 			continue;
 		rc = file_find(snapshot_data_path(dir, ends[i]).text, err);
@@ -550,11 +549,11 @@ snapshot_to_history(const char *dir, const struct snapshot_header *h,
 	*where = history_dir_path(dir);
 	/* A received snapshot has a file of its own. */
 	rc = file_find(data.text, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = remove_others(dir, h->meta.last, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = history_files_adopt(dir, data.text, &h->begin, err);
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		return rc;
 	return history_files_resume(dir, &h->begin, snapshot_end(h), parts,
 				    err);
@@ -575,20 +574,18 @@ trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
 
 	rc = history_files_open(dir, begin, end, FILE_READ, &parts, err);
 	parts_close(&parts);
-	if (rc != RK_OK)
+	if (rc)
 		return rc == RK_ABSENT || rc == RK_CORRUPT ? RK_OK : rc;
 	h->crc32c = crc32c_join(begin->crc32c, snapshot_end_crc32c(h),
 				end - begin->offset);
 	h->bytes = end - begin->offset;
 	h->begin = *begin;
 	rc = file_find(snapshot_data_path(dir, h->meta.last).text, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = remove_files(dir, &h->meta.last, 1, ".json", err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = remove_files(dir, &h->meta.last, 1, ".data", err);
-	return rc == RK_OK || rc == RK_ABSENT
-		       ? snapshot_write_header(dir, h, err)
-		       : rc;
+	return !rc || rc == RK_ABSENT ? snapshot_write_header(dir, h, err) : rc;
 }
 
 /* Remove the files of all snapshots before `oldest`. Headers are removed first,
@@ -604,7 +601,7 @@ remove_older(const char *dir, struct log_end oldest, struct rk_error *err)
 	size_t kept;
 	size_t i;
 
-	for (i = 0; i < LEN(suffixes) && rc == RK_OK; i++) {
+	for (i = 0; i < LEN(suffixes) && !rc; i++) {
 		if (list_ends(dir, suffixes[i], &ends, &count, err))
 			return err->code;
 		for (kept = 0; kept < count; kept++)
@@ -634,7 +631,7 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 	newest = count > 0 ? headers[0].begin.offset : 0;
 	/* Damaged snapshots do not count as kept, nor do those with only
 	 * forgotten entries. */
-	for (i = 0; i < count && i < keep && rc == RK_OK; i++) {
+	for (i = 0; i < count && i < keep && !rc; i++) {
 		h = &headers[i];
 		if (i > 0 &&
 		    (h->meta.last.index < least || snapshot_end(h) <= newest))
@@ -642,10 +639,9 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 		if (h->begin.offset < newest)
 			rc = trim(dir, h, &headers[0].begin, err);
 	}
-	if (rc == RK_OK && (i == keep || i < count))
+	if (!rc && (i == keep || i < count))
 		rc = remove_older(dir, headers[i - 1].meta.last, err);
 	snapshot_list_free(headers, count);
-	return rc == RK_OK && newest > 0
-		       ? history_files_prune(dir, newest, begin, err)
-		       : rc;
+	return !rc && newest > 0 ? history_files_prune(dir, newest, begin, err)
+				 : rc;
 }

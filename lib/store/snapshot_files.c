@@ -53,7 +53,7 @@ snapshot_header_load(const char *path, struct snapshot_header *h,
 	enum rk_code rc;
 
 	rc = file_read_whole(path, LIMIT_SNAPSHOT_HEAD_BYTES, &line, err);
-	if (rc == RK_OK &&
+	if (!rc &&
 	    snapshot_header_decode((struct slice){line.data, line.len}, h, err))
 		rc = error_wrap(err, "%s", path);
 	bytes_close(&line);
@@ -88,7 +88,7 @@ snapshot_read_header(const char *dir, struct log_end last,
 			       "%s: the header of another snapshot", path.text);
 	else
 		rc = erasing_adapt(dir, h, err);
-	if (rc != RK_OK)
+	if (rc)
 		snapshot_header_close(h);
 	return rc;
 }
@@ -151,7 +151,7 @@ snapshot_sync(const struct parts *p, bool drops, struct rk_error *err)
 	enum rk_code rc = RK_OK;
 	size_t i;
 
-	for (i = 0; i < p->count && rc == RK_OK; i++)
+	for (i = 0; i < p->count && !rc; i++)
 		rc = drops ? file_sync_and_drop(p->items[i].fd, err)
 			   : file_sync(p->items[i].fd, err);
 	return rc;
@@ -166,11 +166,11 @@ snapshot_sum(const struct parts *p, uint64_t end, struct sums *sums,
 	uint64_t left;
 	size_t want;
 
-	while (sums->bytes < end && rc == RK_OK) {
+	while (sums->bytes < end && !rc) {
 		left = end - sums->bytes;
 		want = left < SNAPSHOT_CHUNK ? (size_t)left : SNAPSHOT_CHUNK;
 		rc = snapshot_read(p, data, want, sums->bytes, err);
-		if (rc == RK_OK)
+		if (!rc)
 			sums_add(sums, data, want);
 	}
 	mem_free(data);

@@ -307,9 +307,9 @@ get_erased(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 	if (json_object_get(root, "erased") == NULL)
 		return RK_OK;
 	rc = json_get_array(root, "erased", &array, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = erased_decode(array, &list, err);
-	if (rc == RK_OK)
+	if (!rc)
 		erased_encode(&list, &h->erased);
 	erased_close(&list);
 	return rc;
@@ -394,7 +394,7 @@ decode_body(struct slice body, struct snapshot_header *h, struct rk_error *err)
 	rc = json_read((struct slice){fixed.data, fixed.len}, FIXED_BYTES_MAX,
 		       &root, err);
 	bytes_close(&fixed);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = decode_fields(root, rest, h, err);
 	json_decref(root);
 	return rc;

@@ -119,7 +119,7 @@ find_part(const char *dir, struct path *part, uint64_t *offset,
 	enum rk_code rc;
 
 	rc = file_list(snapshots.text, &names, &count, err);
-	for (i = 0; i < count && rc == RK_OK; i++) {
+	for (i = 0; i < count && !rc; i++) {
 		suffix = strrchr(names[i], '.');
 		if (suffix == NULL || strcmp(suffix, PART_SUFFIX) != 0)
 			continue;
@@ -140,7 +140,7 @@ snapshot_sink_remove(const char *dir, struct rk_error *err)
 	uint64_t offset;
 	enum rk_code rc = find_part(dir, &part, &offset, err);
 
-	if (rc == RK_OK && part.text[0] != '\0')
+	if (!rc && part.text[0] != '\0')
 		rc = file_unlink(part.text, err);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
@@ -395,8 +395,8 @@ accept_header(struct snapshot_sink *s, struct rk_error *err)
 	    left - s->header.bytes > TRAILER_BYTES_MAX)
 		return unusable(s, err, "sizes do not add up");
 	rc = seek_payload(s, err);
-	s->has_header = rc == RK_OK;
-	if (rc != RK_OK) { /* Disk full: the header will be resent. */
+	s->has_header = !rc;
+	if (rc) { /* Disk full: the header will be resent. */
 		snapshot_header_close(&s->header);
 		s->head.len = 0;
 	}
@@ -455,7 +455,7 @@ snapshot_sink_write(struct snapshot_sink *sink, uint64_t offset,
 				 sink->total);
 	/* `held` may grow by more than the bytes written: after the header, the
 	 * existing bytes count as well. */
-	while (rc == RK_OK && held - offset < data.len) {
+	while (!rc && held - offset < data.len) {
 		rest.data = data.data + (held - offset);
 		rest.len = data.len - (size_t)(held - offset);
 		if (!sink->has_header)
@@ -519,9 +519,9 @@ snapshot_sink_check(struct snapshot_sink *sink, bool *done,
 
 	assert(snapshot_sink_offset(sink) == sink->total);
 	rc = read_back(sink, done, err);
-	if (rc == RK_OK && *done)
+	if (!rc && *done)
 		rc = compare(sink, err);
-	sink->is_verified = rc == RK_OK && *done;
+	sink->is_verified = !rc && *done;
 	return restart_if_corrupt(sink, rc, err);
 }
 
@@ -552,7 +552,7 @@ install_part(const struct snapshot_sink *s, const char *data,
 	if (file_rename(s->path.text, data, err))
 		return err->code;
 	rc = file_sync_dir(snapshot_dir_path(s->dir).text, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = snapshot_write_header(s->dir, &s->header, err);
 	/* The disk is too full for the header: rename the payload back, so that
 	 * it need not be resent. */

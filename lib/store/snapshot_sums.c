@@ -72,7 +72,7 @@ snapshot_sums_save(const char *dir, const struct sums *sums,
 	}
 	append_u32(&text, crc32c(0, text.data, text.len));
 	rc = snapshot_dir_make(dir, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_replace(snapshot_dir_path(dir).text, NAME,
 				  (struct slice){text.data, text.len}, err);
 	bytes_close(&text);
@@ -140,8 +140,7 @@ snapshot_sums_load(const char *dir, struct sums *sums)
 	struct bytes text = {0};
 	struct rk_error ignored;
 
-	if (file_read_whole(path.text, FILE_BYTES_MAX, &text, &ignored) !=
-		    RK_OK ||
+	if (file_read_whole(path.text, FILE_BYTES_MAX, &text, &ignored) ||
 	    !decode(&text, sums))
 		sums_close(sums);
 	bytes_close(&text);

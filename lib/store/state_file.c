@@ -32,7 +32,7 @@ measure(int fd, uint64_t *bytes, uint32_t *crc, struct rk_error *err)
 	do {
 		rc = file_read_at(fd, piece, PIECE_BYTES,
 				  STATE_HEAD_BYTES + *bytes, &got, err);
-		if (rc != RK_OK)
+		if (rc)
 			break;
 		*crc = crc32c(*crc, piece, got);
 		*bytes += got;
@@ -53,7 +53,7 @@ state_file_received(const char *dir, int fd, struct rk_error *err)
 	enum rk_code rc = file_sync(fd, err);
 
 	file_close(fd);
-	return rc == RK_OK ? file_publish(dir, TMP_NAME, NAME, err) : rc;
+	return !rc ? file_publish(dir, TMP_NAME, NAME, err) : rc;
 }
 
 enum rk_code
@@ -61,7 +61,7 @@ state_file_begin(const char *dir, int *fd, struct rk_error *err)
 {
 	enum rk_code rc = state_file_receive(dir, fd, err);
 
-	if (rc == RK_OK && lseek(*fd, STATE_HEAD_BYTES, SEEK_SET) < 0) {
+	if (!rc && lseek(*fd, STATE_HEAD_BYTES, SEEK_SET) < 0) {
 		rc = error_set(err, RK_FAILED, "%s/" TMP_NAME ": cannot seek",
 			       dir);
 		file_close(*fd);
@@ -101,9 +101,9 @@ state_file_finish(const char *dir, int fd, struct state_head *head,
 	enum rk_code rc = measure(fd, &head->bytes, &head->crc32c, err);
 
 	format(text, head, head_checksum(head));
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_write(fd, text, STATE_HEAD_BYTES, 0, err);
-	if (rc != RK_OK) {
+	if (rc) {
 		state_file_drop(dir, fd);
 		return rc;
 	}

@@ -38,7 +38,7 @@ twin_write(const char *dir, const char *name, struct slice text,
 	rc = file_replace(dir, copy.text,
 			  (struct slice){summed.data, summed.len}, err);
 	bytes_close(&summed);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_replace(dir, name, text, err);
 	if (rc == RK_REJECTED &&
 	    file_remove(path_join(dir, copy.text).text, err) == RK_OK)
@@ -75,14 +75,14 @@ twin_read(const char *dir, const char *name, json_t **root,
 		file_read_whole(path.text, LIMIT_JSON_BYTES, &text, err);
 
 	*root = NULL;
-	if (rc == RK_OK && json_read((struct slice){text.data, text.len},
-				     LIMIT_JSON_BYTES, root, err)) {
+	if (!rc && json_read((struct slice){text.data, text.len},
+			     LIMIT_JSON_BYTES, root, err)) {
 		error_wrap(err, "%s", path.text);
 		rc = err->code = RK_CORRUPT;
 	}
 	/* A valid file of a different length is not corrupt: a crash occurred
 	 * between the two writes, or an older version wrote it. */
-	if ((rc == RK_OK || rc == RK_CORRUPT) && read_copy(path.text, &copy) &&
+	if ((!rc || rc == RK_CORRUPT) && read_copy(path.text, &copy) &&
 	    (rc == RK_CORRUPT || copy.len == text.len)) {
 		json_decref(*root);
 		*root = NULL;

@@ -135,7 +135,7 @@ read_list(const char *dir, const char *name, struct bytes *out,
 	struct rk_error own;
 	enum rk_code rc = read_file(dir, name, LIST_BYTES, out, &own);
 
-	if (rc != RK_OK && rc != RK_ABSENT)
+	if (rc && rc != RK_ABSENT)
 		*err = own;
 	return rc;
 }
@@ -167,7 +167,7 @@ authority_read(const char *dir, struct authority *a, struct rk_error *err)
 
 	*a = (struct authority){.cert = {.data = NULL}};
 	rc = read_file(dir, TLS_AUTHORITY, PEM_BYTES, &a->cert, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_file(dir, TLS_AUTHORITY_KEY, PEM_BYTES, &a->key, err);
 	if (rc == RK_ABSENT)
 		error_hint(err, "use the directory that `raft-cert new' has "
@@ -193,9 +193,9 @@ save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 	bool made;
 
 	rc = file_make_dir(issued, &made, err);
-	if (rc == RK_OK && !cert_read(slice_of(cert), &facts))
+	if (!rc && !cert_read(slice_of(cert), &facts))
 		rc = error_set(err, RK_FAILED, "read the new certificate");
-	if (rc == RK_OK) {
+	if (!rc) {
 		snprintf(name, sizeof name, "%s.pem", facts.serial);
 		rc = write_file(issued, name, cert, err);
 	}
@@ -211,10 +211,10 @@ cert_dir_sign(const char *dir, struct slice request,
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = authority_sign(&a.cert, &a.key, request, spec, cert, err);
 	authority_close(&a);
-	return rc == RK_OK ? save_issued(dir, cert, err) : rc;
+	return !rc ? save_issued(dir, cert, err) : rc;
 }
 
 /* ---- directories for members and clients ---- */
@@ -227,7 +227,7 @@ copy_file(const char *dir, const char *to, const char *name,
 	struct bytes list = {.data = NULL};
 	enum rk_code rc = read_list(dir, name, &list, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_file(to, name, &list, err);
 	bytes_close(&list);
 	return rc == RK_ABSENT ? RK_OK : rc;
@@ -243,20 +243,20 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	struct bytes cert = {.data = NULL};
 	enum rk_code rc = key_make(&key, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = request_make(&key, &request, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = cert_dir_sign(dir, slice_of(&request), spec, &cert, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_file(to, TLS_KEY, &key, err);
-	if (rc == RK_OK && strcmp(dir, to) != 0)
+	if (!rc && strcmp(dir, to) != 0)
 		rc = copy_file(dir, to, TLS_AUTHORITY, err);
-	if (rc == RK_OK && strcmp(dir, to) != 0)
+	if (!rc && strcmp(dir, to) != 0)
 		rc = copy_file(dir, to, TLS_REVOKED, err);
-	if (rc == RK_OK && strcmp(dir, to) != 0 && spec->who.member != 0)
+	if (!rc && strcmp(dir, to) != 0 && spec->who.member != 0)
 		rc = copy_file(dir, to, TLS_TOKENS, err);
 	/* This comes last: a directory that has it is complete. */
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_file(to, TLS_CERT, &cert, err);
 	bytes_wipe(&key);
 	bytes_close(&request);
@@ -289,9 +289,9 @@ issue_dir(const char *dir, const char *name, const struct cert_spec *spec,
 	bool is_new;
 
 	rc = check_absent(to, TLS_CERT, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = file_make_dir(to, &is_new, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = issue_files(dir, to, spec, err);
 	mem_free(to);
 	return rc;
@@ -312,19 +312,19 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	bool made;
 
 	rc = file_make_dir(dir, &made, err);
-	for (i = 0; i < LEN(names) && rc == RK_OK; i++)
+	for (i = 0; i < LEN(names) && !rc; i++)
 		rc = check_absent(dir, names[i], err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = key_make(&key, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = authority_make(&key, &cert, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_file(dir, TLS_AUTHORITY_KEY, &key, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_file(dir, TLS_AUTHORITY, &cert, err);
 	bytes_wipe(&key);
 	bytes_close(&cert);
-	if (rc != RK_OK)
+	if (rc)
 		return rc;
 	if (hosts == NULL || hosts[0] == NULL) {
 		hosts_of_machine(&own);
@@ -369,7 +369,7 @@ rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 {
 	struct cert_spec spec = {.valid_ms = valid_ms};
 
-	if (make_client(name, scope, &spec.who, err) != RK_OK)
+	if (make_client(name, scope, &spec.who, err))
 		return err->code;
 	return issue_dir(dir, name, &spec, err);
 }
@@ -380,9 +380,9 @@ cert_dir_begin(const char *dir, bool *made, struct rk_error *err)
 	enum rk_code rc = check_absent(dir, TLS_KEY, err);
 
 	*made = false;
-	if (rc == RK_OK)
+	if (!rc)
 		rc = check_absent(dir, TLS_CERT, err);
-	return rc == RK_OK ? file_make_dir(dir, made, err) : rc;
+	return !rc ? file_make_dir(dir, made, err) : rc;
 }
 
 static enum rk_code
@@ -402,13 +402,13 @@ cert_dir_keep(const char *dir, const struct bytes *key,
 {
 	enum rk_code rc = write_file(dir, TLS_KEY, key, err);
 
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_text(dir, TLS_AUTHORITY, texts->authority, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_text(dir, TLS_REVOKED, texts->revoked, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = write_text(dir, TLS_TOKENS, texts->tokens, err);
-	return rc == RK_OK ? write_text(dir, TLS_CERT, texts->cert, err) : rc;
+	return !rc ? write_text(dir, TLS_CERT, texts->cert, err) : rc;
 }
 
 /* ---- tokens ---- */
@@ -423,7 +423,7 @@ rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	struct who who;
 	enum rk_code rc;
 
-	if (make_client(name, scope, &who, err) != RK_OK)
+	if (make_client(name, scope, &who, err))
 		return err->code;
 	if (!secret_make(secret))
 		return error_set(err, RK_FAILED, "no random numbers");
@@ -431,7 +431,7 @@ rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	secret_wipe(secret, sizeof secret);
 	secret_hash(token, hash);
 	rc = read_list(dir, TLS_TOKENS, &text, err);
-	if (rc == RK_OK || rc == RK_ABSENT) {
+	if (!rc || rc == RK_ABSENT) {
 		if (text.len > 0 && text.data[text.len - 1] != '\n')
 			bytes_append_char(&text, '\n');
 		bytes_append_hex(&text, hash, sizeof hash);
@@ -455,7 +455,7 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 
 	rc = read_list(dir, TLS_TOKENS, &text, err);
 	bytes_append_char(&text, '\0');
-	for (line = (char *)text.data; rc == RK_OK && *line; line = next) {
+	for (line = (char *)text.data; !rc && *line != '\0'; line = next) {
 		end = line + strcspn(line, "\r\n");
 		next = line + strcspn(line, "\n");
 		next += *next != '\0';
@@ -466,7 +466,7 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 		else
 			bytes_append(&kept, line, (size_t)(next - line));
 	}
-	if (rc == RK_OK && *count > before)
+	if (!rc && *count > before)
 		rc = write_file(dir, TLS_TOKENS, &kept, err);
 	bytes_close(&text);
 	bytes_close(&kept);
@@ -489,14 +489,14 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 	enum rk_code rc = file_list(issued, &names, &count, err);
 
 	*all = (struct issued){.facts = mem_alloc(count, sizeof *all->facts)};
-	for (i = 0; i < count && rc == RK_OK; i++) {
+	for (i = 0; i < count && !rc; i++) {
 		struct bytes cert = {.data = NULL};
 		struct rk_error own;
 
 		rc = read_file(issued, names[i], PEM_BYTES, &cert, &own);
 		if (rc == RK_ABSENT) /* A temporary file, renamed meanwhile. */
 			rc = RK_OK;
-		else if (rc != RK_OK)
+		else if (rc)
 			*err = own;
 		else if (cert_read(slice_of(&cert), &all->facts[all->count]))
 			all->count++;
@@ -527,8 +527,7 @@ read_revoked(const char *dir, struct issued *all, struct rk_error *err)
 	enum rk_code rc = read_list(dir, TLS_REVOKED, &list, err);
 
 	*all = (struct issued){.facts = NULL};
-	if (rc == RK_OK &&
-	    !revoked_read(slice_of(&list), &all->facts, &all->count))
+	if (!rc && !revoked_read(slice_of(&list), &all->facts, &all->count))
 		rc = error_set(err, RK_CORRUPT, "%s/%s: damaged", dir,
 			       TLS_REVOKED);
 	bytes_close(&list);
@@ -558,11 +557,11 @@ rk_cert_list(const char *dir,
 	enum rk_code rc;
 
 	rc = read_issued(dir, &all, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_revoked(dir, &revoked, err);
-	if (all.count)
+	if (all.count != 0)
 		qsort(all.facts, all.count, sizeof *all.facts, by_name);
-	for (f = all.facts; f < all.facts + all.count && rc == RK_OK; f++) {
+	for (f = all.facts; f < all.facts + all.count && !rc; f++) {
 		memcpy(c.name, f->who.name, sizeof c.name);
 		snprintf(c.scope, sizeof c.scope, "%s",
 			 scope_name(f->who.scope));
@@ -604,20 +603,20 @@ rk_cert_revoke(const char *dir, const char *name, size_t *count,
 
 	*count = 0;
 	rc = authority_read(dir, &a, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_issued(dir, &all, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = read_revoked(dir, &revoked, err);
-	if (rc == RK_OK)
+	if (!rc)
 		*count = add_revoked(&all, name, &revoked);
-	if (rc == RK_OK && *count > 0)
+	if (!rc && *count > 0)
 		rc = authority_revoke(&a.cert, &a.key, revoked.facts,
 				      revoked.count, &list, err);
-	if (rc == RK_OK && *count > 0)
+	if (!rc && *count > 0)
 		rc = write_file(dir, TLS_REVOKED, &list, err);
-	if (rc == RK_OK)
+	if (!rc)
 		rc = drop_tokens(dir, name, count, err);
-	if (rc == RK_OK && *count == 0)
+	if (!rc && *count == 0)
 		rc = error_set(err, RK_ABSENT,
 			       "no certificate or token has the name '%.64s'",
 			       name);

@@ -40,7 +40,7 @@ tls_file_read(const char *path, size_t max, struct bytes *out,
 	if (fd < 0)
 		return error_set(err, errno == ENOENT ? RK_ABSENT : RK_FAILED,
 				 "%s: %s", path, strerror(errno));
-	while (n != 0 && rc == RK_OK) {
+	while (n != 0 && !rc) {
 		if (out->len == out->cap)
 			bytes_reserve(out, PIECE_BYTES);
 		n = read(fd, out->data + out->len, out->cap - out->len);
@@ -162,16 +162,16 @@ tls_files_free(struct tls_files *files)
 static const char *
 reason(unsigned status)
 {
-	if (status & GNUTLS_CERT_REVOKED)
+	if ((status & GNUTLS_CERT_REVOKED) != 0)
 		return "was revoked";
-	if (status & GNUTLS_CERT_EXPIRED)
+	if ((status & GNUTLS_CERT_EXPIRED) != 0)
 		return "has expired";
-	if (status & GNUTLS_CERT_NOT_ACTIVATED)
+	if ((status & GNUTLS_CERT_NOT_ACTIVATED) != 0)
 		return "is not valid yet; compare the clocks";
-	if (status &
-	    (GNUTLS_CERT_SIGNER_NOT_FOUND | GNUTLS_CERT_SIGNATURE_FAILURE))
+	if ((status & (GNUTLS_CERT_SIGNER_NOT_FOUND |
+		       GNUTLS_CERT_SIGNATURE_FAILURE)) != 0)
 		return "is of another authority";
-	if (status & GNUTLS_CERT_PURPOSE_MISMATCH)
+	if ((status & GNUTLS_CERT_PURPOSE_MISMATCH) != 0)
 		return "is for another purpose";
 	return "is not valid";
 }
@@ -265,7 +265,7 @@ read_tokens(struct trust *t, const char *path, struct rk_error *err)
 	bytes_append_char(&text, '\0');
 	if (rc == RK_ABSENT)
 		rc = RK_OK;
-	for (line = (char *)text.data; rc == RK_OK && *line; line = next) {
+	for (line = (char *)text.data; !rc && *line != '\0'; line = next) {
 		number++;
 		next = line + strcspn(line, "\n");
 		if (*next != '\0')
@@ -278,7 +278,7 @@ read_tokens(struct trust *t, const char *path, struct rk_error *err)
 			rc = error_set(err, RK_USAGE,
 				       "%s: line %u is not HASH SCOPE NAME",
 				       path, number);
-		t->token_count += rc == RK_OK;
+		t->token_count += !rc;
 	}
 	bytes_close(&text);
 	return rc;
@@ -310,7 +310,7 @@ token_read(const char *path, struct bytes *token, struct rk_error *err)
 	size_t len;
 
 	bytes_append_char(token, '\0');
-	if (rc != RK_OK)
+	if (rc)
 		return err->code = rc == RK_ABSENT ? RK_USAGE : rc;
 	bytes_consume(token, strspn((char *)token->data, blanks));
 	len = strcspn((char *)token->data, blanks);
@@ -342,13 +342,13 @@ diagnose(const char *path, const char *what, const char *label,
 			   "`raft-cert new' creates the files of the first "
 			   "member, `raft-cert join' those of another, "
 			   "and `raft-cert client' those of a client");
-	} else if (rc == RK_OK && !has_text(&text, label)) {
+	} else if (!rc && !has_text(&text, label)) {
 		error_set(err, RK_USAGE, "%s: no %s in PEM format", path, what);
 		rc = error_hint(err,
 				"PEM is text with a line -----BEGIN %s; "
 				"openssl(1) converts DER and PKCS #12",
 				label);
-	} else if (rc == RK_OK && strcmp(label, PEM_KEY) == 0 &&
+	} else if (!rc && strcmp(label, PEM_KEY) == 0 &&
 		   has_text(&text, "ENCRYPTED")) {
 		error_set(err, RK_USAGE,
 			  "%s: the key is protected by a password", path);
@@ -356,7 +356,7 @@ diagnose(const char *path, const char *what, const char *label,
 				     "-in KEY -out COPY");
 	}
 	bytes_wipe(&text);
-	return rc == RK_OK ? RK_OK : (err->code = RK_USAGE);
+	return !rc ? RK_OK : (err->code = RK_USAGE);
 }
 
 static enum rk_code

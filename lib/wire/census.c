@@ -68,10 +68,10 @@ store_reply(struct query *q, struct slice body)
 	const char *id;
 	json_t *url;
 
-	if (status_read(body, &q->root, &q->err) != RK_OK)
+	if (status_read(body, &q->root, &q->err))
 		return;
 	q->member.reachable = true;
-	if (status_decode(q->root, &q->member, &q->err) != RK_OK) {
+	if (status_decode(q->root, &q->member, &q->err)) {
 		json_decref(q->root);
 		q->root = NULL;
 		return;
@@ -336,7 +336,7 @@ fill_members(struct census *s, const struct query *source,
 		m->joining = status_lists(source->root, "joining", m->id);
 		status_decode_stream(source->root, m);
 	}
-	if (status->count)
+	if (status->count != 0)
 		qsort(status->members, status->count, sizeof *status->members,
 		      compare_members);
 }

@@ -189,11 +189,11 @@ url_complete(const char *text, size_t len, char url[LIMIT_URL_BYTES])
 	digits = strspn(text, "0123456789");
 	if (digits >= len)
 		host = "127.0.0.1:";
-	else if (host[0] || (digits > 0 && text[digits] == ':'))
+	else if (host[0] != '\0' || (digits > 0 && text[digits] == ':'))
 		/* For example `7401:80`. The system would read 7401 as the
 		 * address 0.0.28.233. */
 		return false;
-	else if (!memchr(text, ':', len) || text[len - 1] == ']')
+	else if (memchr(text, ':', len) == NULL || text[len - 1] == ']')
 		/* Without a port, or an IPv6 address in brackets, which has
 		 * colons. */
 		port = ":7400";
@@ -267,7 +267,7 @@ members_parse(const char *text, struct configuration *c, struct addresses *a,
 	struct slice part;
 	size_t i;
 
-	while (text) {
+	while (text != NULL) {
 		text = bytes_list_part(text, &part);
 		if (part.len > 2 * LIMIT_URL_BYTES)
 			return error_set(err, RK_USAGE,

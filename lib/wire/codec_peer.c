@@ -715,11 +715,11 @@ decode(struct slice body, const char *path, enum message_type of,
 	struct header header;
 	enum rk_code rc = read_header(body, &found.body, &header, err);
 
-	if (rc == RK_OK) {
+	if (!rc) {
 		rc = decode_message(&header, path, of, self, &found, err);
 		header_close(&header);
 	}
-	if (rc != RK_OK) {
+	if (rc) {
 		peer_message_close(&found);
 		return error_wrap(err, "peer %s",
 				  path != NULL ? "request" : "reply");
@@ -758,11 +758,11 @@ peer_is_from_former_cluster(struct slice body, const struct peer_identity *self,
 
 	if (read_header(body, &rest, &h, &ignored))
 		return false;
-	is_valid = !header_u64(&h, "protocol", LIMIT_NUMBER, &protocol,
-			       &ignored) &&
-		   !header_u64(&h, "to", LIMIT_NUMBER, &to, &ignored) &&
-		   !get_id(&h, "cluster", cluster, &ignored) &&
-		   !get_id(&h, "expects", expects, &ignored);
+	is_valid = header_u64(&h, "protocol", LIMIT_NUMBER, &protocol,
+			      &ignored) == RK_OK &&
+		   header_u64(&h, "to", LIMIT_NUMBER, &to, &ignored) == RK_OK &&
+		   get_id(&h, "cluster", cluster, &ignored) == RK_OK &&
+		   get_id(&h, "expects", expects, &ignored) == RK_OK;
 	header_close(&h);
 	return is_valid && protocol == PEER_PROTOCOL && to == self->id &&
 	       strcmp(cluster, self->cluster) != 0 &&

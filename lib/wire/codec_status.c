@@ -43,7 +43,7 @@ status_read(struct slice text, json_t **root, struct rk_error *err)
 {
 	enum rk_code rc = json_read(text, LIMIT_JSON_BYTES, root, err);
 
-	return rc != RK_OK ? error_wrap(err, "status") : rc;
+	return rc ? error_wrap(err, "status") : rc;
 }
 
 struct number_field {
@@ -58,7 +58,7 @@ read_numbers(const json_t *root, const struct number_field *fields,
 	enum rk_code rc = RK_OK;
 	size_t i;
 
-	for (i = 0; i < count && rc == RK_OK; i++)
+	for (i = 0; i < count && !rc; i++)
 		rc = json_get_u64(root, fields[i].name, LIMIT_NUMBER,
 				  fields[i].to, err);
 	return rc;
@@ -125,7 +125,7 @@ rk_member_value(const struct rk_member_status *member, const char *name,
 	json_t *root;
 	bool is_there;
 
-	if (status_read(text, &root, &ignored) != RK_OK)
+	if (status_read(text, &root, &ignored))
 		return false;
 	found = json_object_get(root, name);
 	is_there = json_is_string(found) || json_is_integer(found);
@@ -162,14 +162,12 @@ status_decode_stream(const json_t *leader, struct rk_member_status *m)
 
 	json_array_foreach(json_object_get(leader, "streams"), i, stream)
 	{
-		if (json_get_u64(stream, "id", LIMIT_NUMBER, &id, &ignored) !=
-			    RK_OK ||
+		if (json_get_u64(stream, "id", LIMIT_NUMBER, &id, &ignored) ||
 		    id != m->id)
 			continue;
-		if (read_numbers(stream, fields, LEN(fields), &ignored) !=
-			    RK_OK ||
+		if (read_numbers(stream, fields, LEN(fields), &ignored) ||
 		    json_get_copy(stream, "state", s->state, sizeof s->state,
-				  &ignored) != RK_OK)
+				  &ignored))
 			return;
 		s->id = id;
 		/* The leader only knows that the member accepts no entries. */

@@ -487,11 +487,11 @@ on_event(struct outbound *out, const struct poller_event *ev)
 
 	if (outbound_link_event(lane, fd, ev->what))
 		return;
-	if (ev->what & (POLLER_IN | POLLER_HUNG))
+	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
 		what |= CURL_CSELECT_IN;
-	if (ev->what & POLLER_OUT)
+	if ((ev->what & POLLER_OUT) != 0)
 		what |= CURL_CSELECT_OUT;
-	if (ev->what & POLLER_ERROR)
+	if ((ev->what & POLLER_ERROR) != 0)
 		what |= CURL_CSELECT_ERR;
 	curl_multi_socket_action(lane->multi, fd, what, &running);
 }

@@ -480,7 +480,7 @@ outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 		l = l->next;
 	if (l == NULL)
 		return false;
-	if (l->is_blocked && !(events & POLLER_IN))
+	if (l->is_blocked && (events & POLLER_IN) == 0)
 		send_some(l);
 	else
 		receive_some(l);
