@@ -207,6 +207,15 @@ name_missing(const struct log_salvaged *s, char *text, size_t size)
 			 s->whole.index + 1, s->missing_to);
 }
 
+/* Learners may have entries, but cannot tell where the log ended. The missing
+ * entries may have added voters, so the vote must be known. */
+static bool
+may_ask_learners(const struct node *n, const struct log_salvaged *s)
+{
+	return n->repair->configuration.learners.count != 0 && s->has_vote &&
+	       s->ending != LOG_ENDING_LOST;
+}
+
 /* Add to the damage in `*err` why only a person can help; RK_OK if that is not
  * so. A member alone has no vote to give away. */
 static enum rk_code
@@ -216,18 +225,15 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	struct rk_error damage = *err;
 	char missing[80];
 
-	/* Learners may have entries, but cannot tell where the log ended. */
-	if (is_alone(n) &&
-	    (s->ending == LOG_ENDING_LOST
-		     ? s->missing_to != 0 || !s->was_idle
-		     : s->missing_to != 0 &&
-			       n->repair->configuration.learners.count == 0)) {
+	if (is_alone(n) && !may_ask_learners(n, s) &&
+	    (s->missing_to != 0 ||
+	     (s->ending == LOG_ENDING_LOST && !s->was_idle))) {
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);
 		/* Only entries tell a first member that others have joined. */
 		return error_hint(err,
-				  "it knows of no other member. If there are "
+				  "it knows of no other voter. If there are "
 				  "others: raft-member remove %" PRIu64
 				  ", empty the directory, and start it with "
 				  "--join. If not, see raft-snapshot(1) for a "
@@ -759,5 +765,7 @@ repair_tick(struct node *n)
 	s = log_salvage_state(r->salvage);
 	if (s.missing_to != 0 && ask_for_lines(n, s.whole.index + 1))
 		return false;
+	if (is_alone(n))
+		find_members(n); /* The fetched entries may name more voters. */
 	return end_round(n, &s);
 }
