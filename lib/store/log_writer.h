@@ -1,4 +1,4 @@
-/* log_writer.h - the writer's side of the log. Used only inside the store. */
+/* log_writer.h - the writer's side of the log, and its reserved space. */
 
 #ifndef STORE_LOG_WRITER_H
 #define STORE_LOG_WRITER_H
