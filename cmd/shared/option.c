@@ -47,12 +47,14 @@ find_row(const struct option_set *o, int code)
 static void
 print_row(int column, const char *names, const char *text)
 {
-	int at = printf("  %-*s ", column - 4, names);
+	int at = printf("  %-*s", column - 4, names);
 	int len;
 
 	/* The description of a long option begins on the next line. */
-	if (at >= column && strstr(names, "--") != NULL)
+	if (at + 1 >= column && strstr(names, "--") != NULL)
 		at = WIDTH;
+	else
+		at += printf(" ");
 	for (; *text != '\0'; text += len + (text[len] == ' ')) {
 		len = (int)strcspn(text, " ");
 		if (at + 1 + len > WIDTH)
