@@ -53,7 +53,7 @@ main(int argc, char **argv)
 
 	member.id = argc == 3 ? strtoull(argv[1], NULL, 10) : 0;
 	member.cluster = argc == 3 ? argv[2] : NULL;
-	if (rk_serve_machine(&member, &machine, &err))
+	if (rk_serve_machine(&member, &machine, &err) != RK_OK)
 		fprintf(stderr, "sum: %s\n%s\n", err.text, err.hint);
 	return err.code;
 }
