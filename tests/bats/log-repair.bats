@@ -10,11 +10,16 @@ setup() {
 	seq -f 'line %g.' 60 >lines
 }
 
-# A stopped cluster that has the lines, each in a batch of its own.
+# A stopped cluster that has the lines, most in a batch of their own. A follower
+# that lags gets several at once, but never line 30 with others.
 fill_and_stop() { # COUNT
+	local range
 	cluster_start "$1"
-	raft-append --print=none -w 1 <lines
-	wait_for members_hold lines
+	: >so_far
+	for range in 1,29 30 31,60; do
+		sed -n "${range}p" lines | tee -a so_far | raft-append --print=none -w 1
+		wait_for members_hold so_far
+	done
 	raft-cluster down
 }
 
