@@ -116,8 +116,13 @@ state: no vote until entry 7000 is here again; keep the others up" status
 	[ "$(raft-dump --raw "$RAFT_CLUSTER_DIR/1" | wc -l)" -eq 100 ]
 }
 
+# Whether a start would know it. The history does not count: it is ahead of the
+# commit index in the log.
 knows_committed() { # ID INDEX
-	[ "$(raft-dump --meta -J "$RAFT_CLUSTER_DIR/$1" | jq .committed)" -ge "$2" ]
+	rm -rf links
+	cp -al "$RAFT_CLUSTER_DIR/$1" links
+	rm -r links/machine
+	[ "$(raft-dump --meta -J links | jq .committed)" -ge "$2" ]
 }
 
 # Member 1 is down, and alone has the last 500 of `lines`: $first to $last. The
