@@ -30,8 +30,9 @@
  * damage. Members check this from version 2 on.
  *
  * Version 3: the first entries of the log may be forgotten. Version 4: entries
- * may have keys. */
-#define CLUSTER_VERSION 4
+ * may have keys. Version 5: a leader delivers delayed entries, and retention
+ * may differ by key. */
+#define CLUSTER_VERSION 5
 #define VERSION_FORGETS 3
 #define VERSION_KEYS    4
 
