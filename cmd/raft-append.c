@@ -133,13 +133,20 @@ enum {
 	OPTION_WHOLE,
 	OPTION_IF,
 	OPTION_TTL,
+	OPTION_AT,
+	OPTION_IN,
+	OPTION_DELETE,
+	OPTION_CANCEL,
 };
 
 struct keyed {
 	struct rk_keyed keyed;
-	char *only_if;  /* The conditions; keyed.only_if points to them. */
-	bool is_single; /* --if=INDEX: only a single entry makes sense. */
-	bool is_fenced; /* RAFT_IF has conditions. */
+	char *only_if;   /* The conditions; keyed.only_if points to them. */
+	bool is_single;  /* --if=INDEX: only a single entry makes sense. */
+	bool is_fenced;  /* RAFT_IF has conditions. */
+	bool is_delayed; /* `later` applies. */
+	struct rk_later later;
+	int removal; /* OPTION_DELETE or OPTION_CANCEL; 0: append. */
 };
 
 #define FENCE "RAFT_IF"
@@ -147,6 +154,10 @@ struct keyed {
 /* The limits that members enforce; see raftkit_keys.h. */
 #define LEASE_MIN_MS 3000
 #define LEASE_MAX_MS 3600000
+#define LAST_MS      UINT64_C(253402300799999)
+
+/* A time that is further in the past may be a mistake. */
+#define PAST_MS 60000
 
 /* Add a condition, and return whether it names its key. `what` names its source
  * for messages. */
@@ -194,7 +205,28 @@ parse_key(const struct cmd *c, struct keyed *k)
 	k->keyed.key = optarg;
 }
 
-/* Handle the option -k, -K, --if or --ttl. */
+static void
+parse_delay(const struct cmd *c, struct keyed *k, int option)
+{
+	char time[CMD_TIME_BYTES];
+
+	if (k->is_delayed)
+		cmd_usage(c, "only one of --at and --in");
+	k->is_delayed = true;
+	if (option == OPTION_IN) {
+		k->later.in_ms = cmd_duration_ms(c, "--in", optarg);
+		return;
+	}
+	k->later.at_ms = cmd_future_ms(c, "--at", optarg);
+	cmd_format_time(time, k->later.at_ms);
+	if (k->later.at_ms > LAST_MS)
+		cmd_usage(c, "--at: %s is after the year 9999", optarg);
+	if (k->later.at_ms + PAST_MS < cmd_unix_ms())
+		cmd_note(c, "--at: %s has passed; the entries are due at once",
+			 time);
+}
+
+/* Handle an option about keys, conditions or delays. */
 static void
 parse_keyed(const struct cmd *c, struct keyed *k, int option)
 {
@@ -220,6 +252,16 @@ parse_keyed(const struct cmd *c, struct keyed *k, int option)
 		    k->keyed.ttl_ms > LEASE_MAX_MS)
 			cmd_usage(c, "--ttl: %s is not between 3s and 1h",
 				  optarg);
+		break;
+	case OPTION_AT:
+	case OPTION_IN:
+		parse_delay(c, k, option);
+		break;
+	case OPTION_DELETE:
+	case OPTION_CANCEL:
+		if (k->removal != 0 && k->removal != option)
+			cmd_usage(c, "only one of --delete and --cancel");
+		k->removal = option;
 		break;
 	}
 }
@@ -256,6 +298,8 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 	if (keyed->ttl_ms != 0 && keyed->key == NULL &&
 	    keyed->separator == NULL && !c->json)
 		cmd_usage(c, "--ttl needs a key: give -k or -K");
+	if (keyed->ttl_ms != 0 && k->is_delayed)
+		cmd_usage(c, "--ttl cannot be used with --at or --in");
 	if (k->is_single && keyed->key == NULL)
 		cmd_usage(c,
 			  "--if needs a key: give -k, or use --if=KEY=INDEX");
@@ -263,6 +307,17 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 		cmd_usage(c, "--if=INDEX is for a single entry: the next one "
 			     "would find another index");
 	add_fence(c, k);
+}
+
+/* Add a hint if a condition failed, as RAFT_IF is easily overlooked. */
+static void
+explain_fence(const struct keyed *k, rk_index there, struct rk_error *err)
+{
+	if (k->is_fenced && there != RK_KEY_NO_INDEX && err->hint[0] == '\0')
+		snprintf(err->hint, sizeof err->hint,
+			 "a condition in " FENCE
+			 " no longer holds once its lock is lost, and never "
+			 "holds in another cluster");
 }
 
 /* ---- the command line ---- */
@@ -288,6 +343,12 @@ static const struct cmd_option options[] = {
 	 "exist"},
 	{OPTION_TTL, "ttl", "DUR",
 	 "delete the keys unless they are renewed in time"},
+	{OPTION_AT, "at", "TIME",
+	 "deliver the entries at this time, such as 18:30"},
+	{OPTION_IN, "in", "DUR", "deliver the entries after this time"},
+	{OPTION_CANCEL, "cancel", NULL,
+	 "cancel the delayed entries with these indexes"},
+	{OPTION_DELETE, "delete", NULL, "delete the key of -k"},
 	{OPTION_PRINT, "print", "reply|index|json|none",
 	 "what to print for each entry (reply)"},
 	{'t', "request-timeout", "DUR",
@@ -304,11 +365,13 @@ static const struct cmd_spec spec = {
 	.options = options,
 	.args = "[ENTRY...]",
 	.usage = "Usage: raft-append [-k KEY | -K SEP] [OPTION]... [ENTRY...]\n"
+		 "   or: raft-append --delete -k KEY | --cancel INDEX...\n"
 		 "Append the arguments, or the lines of standard input.\n"
 		 "Exits 0 when all are committed and applied.\n"
 		 "Put -- before an ENTRY that begins with -.\n",
 	.examples = "  raft-append 'set a 1'\n"
 		    "  seq 100000 | raft-append --print=none\n"
+		    "  raft-append --in=2h -k mail/7 'send a reminder'\n"
 		    "  raft-append --session=load --resume=load.ck <load.txt\n",
 };
 
@@ -438,7 +501,8 @@ append(struct append *a, size_t count, struct rk_error *err)
 	if (a->input.args == NULL && !a->input.at_end)
 		rk_client_watch(a->client, a->input.fd, input_fill, &a->input);
 	rc = resume_append(&a->resume, a->client, &batch, &a->keyed.keyed,
-			   &done, &there, err);
+			   a->keyed.is_delayed ? &a->keyed.later : NULL, &done,
+			   &there, err);
 	if (done.count > 0) {
 		resume_summary(&a->resume, in, sizeof in);
 		cmd_done(&a->cmd, "%s", in);
@@ -452,12 +516,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 	}
 	if (!rc)
 		return printed;
-	if (a->keyed.is_fenced && there != RK_KEY_NO_INDEX &&
-	    err->hint[0] == '\0')
-		snprintf(err->hint, sizeof err->hint,
-			 "a condition in " FENCE
-			 " no longer holds once its lock is lost, and never "
-			 "holds in another cluster");
+	explain_fence(&a->keyed, there, err);
 	explain(a, skip + done.count, count, err);
 	return rc;
 }
@@ -501,6 +560,90 @@ warn_ignored_key(void *user, const char *why)
 		cmd_warn(&a->cmd, "a key is ignored: %s", why);
 	a->has_ignored = true;
 }
+
+/* ---- --delete and --cancel ---- */
+
+static void
+check_removal(const struct append *a, bool has_session, char **args)
+{
+	const struct keyed *k = &a->keyed;
+	const struct cmd *c = &a->cmd;
+	bool is_cancel = k->removal == OPTION_CANCEL;
+
+	if (a->one != 0 || a->is_whole || has_session ||
+	    a->resume.path != NULL || k->keyed.separator != NULL ||
+	    k->keyed.ttl_ms != 0 || k->is_delayed)
+		cmd_usage(c,
+			  "%s cannot be used with -1, -K, --ttl, --at, --in, "
+			  "--session, --resume or --all-or-nothing",
+			  is_cancel ? "--cancel" : "--delete");
+	if (!is_cancel && (k->keyed.key == NULL || *args != NULL))
+		cmd_usage(c, "--delete takes one key and no entries: "
+			     "raft-append --delete -k KEY");
+	if (is_cancel && (k->keyed.key != NULL || *args == NULL))
+		cmd_usage(c, "--cancel takes the indexes that --at or --in "
+			     "printed, and no key");
+	for (; *args != NULL; args++)
+		(void)cmd_number(c, "--cancel", *args, 1, CMD_NUMBER_MAX);
+}
+
+static bool
+take_key(void *key, const struct rk_entry *entry)
+{
+	return rk_entry_key(entry, key);
+}
+
+/* Delete the key under which the entry `index` waits. */
+static enum rk_code
+cancel(struct append *a, rk_index index, rk_index *there, struct rk_error *err)
+{
+	char pattern[48], key[RK_KEY_BYTES + 1] = "";
+	const struct rk_key_read waiting = {.key = pattern, .latest = true};
+	const struct rk_read what = {.level = RK_LINEARIZABLE};
+	struct rk_keyed keyed = {
+		.key = key, .only_if = a->keyed.only_if, .reserved = true};
+	enum rk_code rc;
+
+	snprintf(pattern, sizeof pattern, "@later/%" PRIu64 "/*", index);
+	rc = rk_client_read_keys(a->client, &what, &waiting, take_key, key,
+				 err);
+	if (!rc && key[0] != '\0')
+		rc = rk_client_key_delete(a->client, &keyed, there, err);
+	if (rc != RK_ABSENT && (rc || key[0] != '\0'))
+		return rc;
+	return cmd_error(err, RK_ABSENT,
+			 "it was delivered or cancelled, or never delayed",
+			 "entry %" PRIu64 " is not waiting", index);
+}
+
+/* Do --delete or --cancel, and return the exit status. As with kill(1), one
+ * that is gone does not keep the others from being cancelled. */
+static int
+remove_all(struct append *a, char **args)
+{
+	rk_index there = RK_KEY_NO_INDEX;
+	enum rk_code rc = RK_OK, status = RK_OK;
+	struct rk_error err;
+
+	do {
+		if (a->keyed.removal == OPTION_DELETE)
+			rc = rk_client_key_delete(a->client, &a->keyed.keyed,
+						  &there, &err);
+		else
+			rc = cancel(a, strtoull(*args++, NULL, 10), &there,
+				    &err);
+		if (!rc)
+			continue;
+		explain_fence(&a->keyed, there, &err);
+		cmd_fail(&a->cmd, &err);
+		status = rc;
+	} while (*args != NULL && (!rc || rc == RK_ABSENT));
+	rk_client_close(a->client);
+	free(a->keyed.only_if);
+	return cmd_finish(&a->cmd, (int)status);
+}
+
+/* ---- the program ---- */
 
 static void
 parse(struct append *a, int argc, char **argv)
@@ -548,8 +691,11 @@ parse(struct append *a, int argc, char **argv)
 				   "--resume; use --session");
 	if (a->is_whole)
 		a->batch = BATCH_MAX;
+	if (a->keyed.removal != 0)
+		check_removal(a, session != NULL, argv + optind);
 	refuse_hyphen(&a->cmd, argv);
 	check_keyed(&a->cmd, &a->keyed, argv + optind);
+	a->keyed.later.is_whole = a->is_whole || a->keyed.is_single;
 	resume_open(&a->cmd, session, &a->resume);
 	if (a->cmd.client.cluster == NULL)
 		a->cmd.client.cluster = a->resume.cluster;
@@ -564,6 +710,8 @@ main(int argc, char **argv)
 
 	parse(&a, argc, argv);
 	a.client = cmd_client(&a.cmd);
+	if (a.keyed.removal != 0)
+		return remove_all(&a, argv + optind);
 	a.entries = calloc(a.batch, sizeof *a.entries);
 	if (a.entries == NULL)
 		abort();

@@ -67,6 +67,27 @@ RK_CALL rk_client_append_whole(struct rk_client *c,
 			       struct rk_appended *done, rk_index *there,
 			       struct rk_error *err);
 
+/* When delayed entries are due, by the leader's clock. */
+struct rk_later {
+	uint64_t at_ms; /* Unix time; 0: use `in_ms`. */
+	uint64_t in_ms; /* After the leader has accepted them. */
+	bool is_whole;  /* One request, as in rk_client_append_whole(). */
+};
+
+/* Like rk_client_append_keyed(), but the entries wait in the cluster until they
+ * are due, and are then appended once. Conditions are checked now. Keys have at
+ * most 200 bytes, and no lease; an invalid one is never ignored. `keyed` may be
+ * NULL.
+ *
+ * `done` has the indexes of the waiting entries. The key of each begins with
+ * `@later/INDEX/`; to cancel the entry, delete that key with `reserved`. */
+RK_CALL rk_client_append_later(struct rk_client *c,
+			       const struct rk_batch *batch,
+			       const struct rk_keyed *keyed,
+			       const struct rk_later *later,
+			       struct rk_appended *done, rk_index *there,
+			       struct rk_error *err);
+
 /* By default, a JSON entry with an invalid `key` fails with RK_USAGE. After
  * this call, the entry is appended without a key, and `ignored` is first called
  * with the reason. NULL restores the default. */

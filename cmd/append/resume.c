@@ -347,21 +347,32 @@ note(struct resume *r, const struct rk_data *entries, size_t count)
 		r->hash = hash_add(r->hash, &entries[i]);
 }
 
+static enum rk_code
+append(const struct resume *r, struct rk_client *client,
+       const struct rk_batch *batch, const struct rk_keyed *keyed,
+       const struct rk_later *later, struct rk_appended *done, rk_index *there,
+       struct rk_error *err)
+{
+	if (later != NULL)
+		return rk_client_append_later(client, batch, keyed, later, done,
+					      there, err);
+	if (r->input->is_whole)
+		return rk_client_append_whole(client, batch, keyed, done, there,
+					      err);
+	return rk_client_append_keyed(client, batch, keyed, done, there, err);
+}
+
 enum rk_code
 resume_append(struct resume *r, struct rk_client *client,
 	      struct rk_batch *batch, const struct rk_keyed *keyed,
-	      struct rk_appended *done, rk_index *there, struct rk_error *err)
+	      const struct rk_later *later, struct rk_appended *done,
+	      rk_index *there, struct rk_error *err)
 {
-	enum rk_code (*append)(struct rk_client *, const struct rk_batch *,
-			       const struct rk_keyed *, struct rk_appended *,
-			       rk_index *, struct rk_error *) =
-		r->input->is_whole ? rk_client_append_whole
-				   : rk_client_append_keyed;
 	enum rk_code rc;
 
 	batch->session = r->session;
 	batch->first_seq = r->acknowledged + 1 - r->before;
-	rc = append(client, batch, keyed, done, there, err);
+	rc = append(r, client, batch, keyed, later, done, there, err);
 	/* While the input was idle, other clients may have begun so many
 	 * sessions that this one expired. All entries of the old session are
 	 * known to be in the log, so the rest can use a new one. */
@@ -369,7 +380,7 @@ resume_append(struct resume *r, struct rk_client *client,
 		rk_session_new(r->session);
 		r->before = r->acknowledged;
 		batch->first_seq = 1;
-		rc = append(client, batch, keyed, done, there, err);
+		rc = append(r, client, batch, keyed, later, done, there, err);
 	}
 	note(r, batch->entries, done->count);
 	snprintf(r->cluster, sizeof r->cluster, "%s",

@@ -52,11 +52,12 @@ RK_CHECKED enum rk_code resume_end(const struct resume *r,
 
 /* Append the next entries: set the batch's session and sequence numbers, then
  * call rk_client_append_keyed(), or rk_client_append_whole() if the input is
- * read as a whole. */
+ * read as a whole, or rk_client_append_later() unless `later` is NULL. */
 RK_CHECKED enum rk_code
 resume_append(struct resume *r, struct rk_client *client,
 	      struct rk_batch *batch, const struct rk_keyed *keyed,
-	      struct rk_appended *done, rk_index *there, struct rk_error *err);
+	      const struct rk_later *later, struct rk_appended *done,
+	      rk_index *there, struct rk_error *err);
 
 /* Write `3 entries are in the log`. */
 void resume_summary(const struct resume *r, char *to, size_t size);

@@ -83,6 +83,9 @@ uint64_t cmd_duration_ms(const struct cmd *c, const char *what,
 /* Read a time, and return Unix time in ms: `2026-11-23T07:12:13Z`,
  * `@1795417933`, `yesterday`, `today`, or a duration before now. */
 uint64_t cmd_time_ms(const struct cmd *c, const char *what, const char *text);
+/* The same for a time to come: a date, Unix time, `now`, `tomorrow 03:00`, or
+ * `03:00` for the next time that the clock shows this. */
+uint64_t cmd_future_ms(const struct cmd *c, const char *what, const char *text);
 uint64_t cmd_size(const struct cmd *c, const char *what, const char *text,
 		  uint64_t min, uint64_t max);
 

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <time.h>
 
 #include "shared/cmd.h"
@@ -157,6 +158,68 @@ cmd_time_ms(const struct cmd *c, const char *what, const char *text)
 		*end = '\0';
 	ago_ms = cmd_duration_ms(c, what, ago);
 	return ago_ms < now_ms ? now_ms - ago_ms : 1;
+}
+
+/* Read a time of day, which may be empty, on the day `days` after today. With a
+ * zone, the day is that of the zone. */
+static bool
+parse_time_of_day(const char *text, int days, uint64_t *time_ms)
+{
+	time_t now = (time_t)(cmd_unix_ms() / 1000);
+	const char *zone = text + strcspn(text, "Zz+-");
+	int64_t ahead_ms;
+	char date[128];
+	struct tm tm;
+
+	if (parse_zone(zone, &ahead_ms)) {
+		now += ahead_ms / 1000;
+		gmtime_r(&now, &tm);
+	} else {
+		localtime_r(&now, &tm);
+	}
+	tm.tm_mday += days;
+	timegm(&tm); /* It carries the day into the next month. */
+	snprintf(date, sizeof date, "%04d-%02d-%02d%s%.64s", tm.tm_year + 1900,
+		 tm.tm_mon + 1, tm.tm_mday, *text != '\0' ? " " : "", text);
+	return parse_date(date, time_ms);
+}
+
+/* Read `today` or `tomorrow`, which a time of day may follow. */
+static bool
+parse_coming_day(const char *text, uint64_t *time_ms)
+{
+	static const char *const names[] = {"today", "tomorrow"};
+	size_t len = strcspn(text, " ");
+	int days;
+
+	for (days = 0; days < 2; days++) {
+		if (len == strlen(names[days]) &&
+		    strncasecmp(text, names[days], len) == 0)
+			return parse_time_of_day(
+				text + len + strspn(text + len, " "), days,
+				time_ms);
+	}
+	return false;
+}
+
+uint64_t
+cmd_future_ms(const struct cmd *c, const char *what, const char *text)
+{
+	uint64_t time_ms, now_ms = cmd_unix_ms();
+
+	if (strcasecmp(text, "now") == 0)
+		return now_ms;
+	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
+	    parse_coming_day(text, &time_ms))
+		return time_ms;
+	if (*text == '\0' || !parse_time_of_day(text, 0, &time_ms) ||
+	    (time_ms <= now_ms && !parse_time_of_day(text, 1, &time_ms)))
+		cmd_usage(c,
+			  "%s: '%s' is not a time like 18:30, 'tomorrow "
+			  "03:00', '2026-11-23 07:12', 2026-11-23T07:12:13Z or "
+			  "@1795417933; for a duration use --in",
+			  what, text);
+	return time_ms;
 }
 
 /* ---- numbers, durations and sizes ---- */

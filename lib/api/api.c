@@ -98,11 +98,16 @@ check_has_body(struct node *n, struct inbound_request *r)
 	return false;
 }
 
-/* Whether the request has no condition, key or lease, which /v1/log would
- * silently ignore. If it has, refuse it. */
+/* Whether the request has no condition, key, lease or delay, which /v1/log
+ * would silently ignore. If it has, refuse it. */
 static bool
 check_is_plain(struct node *n, struct inbound_request *r)
 {
+	if (inbound_query(r, "at") != NULL || inbound_query(r, "in") != NULL) {
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "at and in are only for POST /v1/later");
+		return false;
+	}
 	if (inbound_query(r, "if") == NULL && inbound_query(r, "key") == NULL &&
 	    inbound_query(r, "ttl") == NULL)
 		return true;
@@ -150,6 +155,7 @@ static const struct route routes[] = {
 	 peers_handle},
 	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
+	{"/v1/later", ACCESS_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
 	/* A query changes nothing. */
 	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,

@@ -14,6 +14,7 @@
 #include "api/append_parts.h"
 #include "api/proxy.h"
 #include "base/clock.h"
+#include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "members/bootstrap.h"
@@ -347,29 +348,52 @@ reserve_space(struct node *n, struct append_wait *w)
 
 /* ---- propose ---- */
 
+/* The key under which an entry waits, if it is to have `key` later. */
+static struct slice
+waiting_key(const struct body_keys *k, const struct rk_entry *entry,
+	    struct slice key, char text[LIMIT_KEY_BYTES + 1])
+{
+	struct later later = {entry->index, k->at_ms, key};
+
+	if (k->at_ms == 0)
+		later.due_ms = entry->time_ms + k->in_ms;
+	return later_key(&later, text);
+}
+
 /* Encode entries that may have keys; the first one is like `entry`. */
 static void
 encode_keyed(struct appends *a, const struct append_body *b,
-	     struct rk_entry *entry, uint32_t *sizes)
+	     struct rk_entry entry, uint32_t *sizes)
 {
 	struct line_keyed keyed = {.ttl_ms = b->keys.ttl_ms,
 				   .was = b->keys.was};
+	char text[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1];
+	struct later later;
 	size_t before;
 	uint64_t i;
 
-	entry->type = b->keys.type;
+	entry.type = b->keys.type;
 	if (b->keys.time_ms != 0)
-		entry->time_ms = b->keys.time_ms;
+		entry.time_ms = b->keys.time_ms;
 	for (i = 0; i < b->count; i++) {
 		before = a->lines.len;
-		entry->data = b->entries[i].data;
-		entry->len = b->entries[i].len;
+		entry.data = b->entries[i].data;
+		entry.len = b->entries[i].len;
 		keyed.key = append_body_key(b, i);
-		line_encode_keyed(&a->lines, entry,
+		if (b->keys.is_delayed)
+			keyed.key =
+				waiting_key(&b->keys, &entry, keyed.key, text);
+		if (b->keys.is_delivery && later_parse(keyed.key, &later)) {
+			later_session(&later, session);
+			entry.session = session;
+			entry.seq = later.index;
+			keyed.key = later.key;
+		}
+		line_encode_keyed(&a->lines, &entry,
 				  keyed.key.len != 0 ? &keyed : NULL);
 		sizes[i] = (uint32_t)(a->lines.len - before);
-		entry->index++;
-		entry->seq += entry->session != NULL;
+		entry.index++;
+		entry.seq += entry.session != NULL;
 	}
 }
 
@@ -391,7 +415,7 @@ encode(struct node *n, struct append_wait *w, rk_index first, uint64_t time_ms,
 	a->sizes = mem_grow(a->sizes, &a->sizes_cap, offset + w->count,
 			    sizeof *a->sizes);
 	if (b->keys.is_used) {
-		encode_keyed(a, b, &entry, a->sizes + offset);
+		encode_keyed(a, b, entry, a->sizes + offset);
 		return;
 	}
 	line_encode_all(&a->lines, &entry, b->entries, w->count,

@@ -29,7 +29,7 @@ void append_stop(struct node *n); /* Answer all requests. */
 
 /* ---- /v1/keys: entries that have keys or conditions, and leases ---- */
 
-/* POST /v1/keys; and PUT, POST and DELETE of /v1/keys/KEY. */
+/* POST /v1/keys and /v1/later; and PUT, POST and DELETE of /v1/keys/KEY. */
 void keyed_handle(struct node *n, struct inbound_request *r);
 
 void keyed_tick(struct node *n);
@@ -40,5 +40,11 @@ void keyed_close(struct node *n);
 
 /* Restart all leases, as this member did not run for some time. */
 void leases_restart(struct node *n);
+
+/* ---- delayed entries ---- */
+
+/* As the leader, deliver the next of those that are due. */
+void later_tick(struct node *n);
+uint64_t later_deadline_ms(const struct node *n);
 
 #endif /* API_APPEND_H */

@@ -8,6 +8,7 @@
 #include "api/waiter.h"
 #include "base/clock.h"
 #include "base/json.h"
+#include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -317,15 +318,24 @@ append_fail_reused(struct node *n, struct append_wait *w)
 /* If a client uses a sequence number again with other data, this is an error of
  * the client, not a repeat. */
 
+/* Whether `line` has the key of the entry `i` of `b`, or waits with it. The
+ * time does not count: a delay that is repeated ends later. */
 static bool
-has_key(const struct line *line, struct slice key)
+has_key(const struct line *line, const struct append_body *b, uint64_t i)
 {
 	char text[LIMIT_KEY_BYTES + 1];
+	struct slice own = {(uint8_t *)text, 0}, key = append_body_key(b, i);
+	struct later later;
 
-	if (line->key.len == 0 || key.len == 0)
-		return line->key.len == key.len;
-	return line_key(line, text) == key.len &&
-	       memcmp(text, key.data, key.len) == 0;
+	if (line->key.len != 0)
+		own.len = line_key(line, text);
+	if (b->keys.is_delayed) {
+		if (!later_parse(own, &later))
+			return false;
+		own = later.key;
+	}
+	return own.len == key.len &&
+	       (key.len == 0 || memcmp(own.data, key.data, key.len) == 0);
 }
 
 /* Whether the applied entry at `index` is the entry `i` of `b`: a deletion or
@@ -343,7 +353,7 @@ originals_match(struct originals *o, struct node *n, rk_index index,
 	if (line_cursor_read(&o->cursor, n, index, true, &line, &text,
 			     &ignored))
 		return true;
-	if (!has_key(&line, append_body_key(b, i)) ||
+	if (!has_key(&line, b, i) ||
 	    (line.type == RK_ENTRY_DELETE) != (b->keys.type == RK_ENTRY_DELETE))
 		return false;
 	if (line.type == RK_ENTRY_GONE)

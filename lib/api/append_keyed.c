@@ -23,6 +23,7 @@
 #include "api/waiter.h"
 #include "base/error.h"
 #include "base/hash.h"
+#include "base/later.h"
 #include "base/mem.h"
 #include "members/versions.h"
 #include "node/key_table.h"
@@ -52,7 +53,7 @@ struct keyed {
 	 */
 	struct waiter_list requests;
 	rk_index applied; /* In the last keyed_tick(). */
-	bool is_allowed;  /* The cluster's version is committed. */
+	uint64_t version; /* The cluster's version that is committed. */
 	uint64_t raise_ms;
 };
 
@@ -67,7 +68,8 @@ slice_of(const char *key)
 static uint32_t
 slot_of(struct slice key)
 {
-	return (uint32_t)hash_bytes(key.data, key.len) & (CLAIMS - 1);
+	return ((uint32_t)hash_bytes(key.data, key.len) & (CLAIMS - 1)) +
+	       (later_has_prefix(key) ? CLAIMS : 0);
 }
 
 void
@@ -78,21 +80,34 @@ claims_close(struct claims *c)
 	*c = (struct claims){.round = 0};
 }
 
+static void
+take(struct claims *c, struct slice key, struct claim *claim)
+{
+	if (key.len == 0)
+		return;
+	claim->places[claim->count] = slot_of(key);
+	c->counts[claim->places[claim->count++]]++;
+}
+
 void
 claims_take(struct claims *c, const struct append_body *b, struct claim *claim)
 {
+	struct later later;
 	struct slice key;
 	uint64_t i;
 
 	if (c->counts == NULL)
-		c->counts = mem_alloc(CLAIMS, sizeof *c->counts);
-	claim->places = mem_alloc(b->count, sizeof *claim->places);
+		c->counts = mem_alloc(2 * CLAIMS, sizeof *c->counts);
+	claim->places = mem_alloc(b->keys.is_delivery ? 2 * b->count : b->count,
+				  sizeof *claim->places);
 	for (i = 0; i < b->count; i++) {
-		key = append_body_key(b, i);
-		if (key.len == 0)
-			continue;
-		claim->places[claim->count] = slot_of(key);
-		c->counts[claim->places[claim->count++]]++;
+		/* A delayed entry gets its key with its index. It only has to
+		 * be counted. */
+		key = b->keys.is_delayed ? slice_of("@later")
+					 : append_body_key(b, i);
+		take(c, key, claim);
+		if (b->keys.is_delivery && later_parse(key, &later))
+			take(c, later.key, claim);
 	}
 	claim->leases = b->keys.ttl_ms != 0 ? claim->count : 0;
 	c->entries += claim->count;
@@ -130,7 +145,7 @@ void
 claims_want(struct claims *c, struct slice key)
 {
 	if (c->wanted == NULL)
-		c->wanted = mem_alloc(CLAIMS, sizeof *c->wanted);
+		c->wanted = mem_alloc(2 * CLAIMS, sizeof *c->wanted);
 	c->wanted[slot_of(key)] = c->round;
 }
 
@@ -168,9 +183,8 @@ leases_renew(const struct node *n, struct keys *keys, const char *key)
 	return l != NULL;
 }
 
-/* Append the deletion of a key that has no other write in flight. */
-static void
-delete_key(struct node *n, struct slice key)
+void
+append_deletion(struct node *n, struct slice key)
 {
 	struct append_wait *w = append_wait_new(n->appends);
 	struct append_body *b = &w->body;
@@ -209,7 +223,7 @@ leases_tick(struct node *n)
 		if (n->now_ms >= l->due_ms) {
 			key = keys_lease_key(keys, l, &entry);
 			if (!claims_has(&n->appends->claims, key))
-				delete_key(n, key);
+				append_deletion(n, key);
 			l->due_ms = n->now_ms + RETRY_MS;
 		}
 		s->next_ms = deadline_min(s->next_ms, l->due_ms);
@@ -322,6 +336,8 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 	set_default_key(b, q->terms.key);
 	if (!rc)
 		rc = check_keys(&q->terms, b, &err);
+	if (!rc)
+		rc = append_body_read_delay(q->held.request, b, &err);
 	if (rc)
 		reply_error(n, q->held.request, PROBLEM_BAD_REQUEST, &err);
 	return !rc;
@@ -371,7 +387,19 @@ read_request(struct node *n, struct key_request *q)
 
 /* ---- whether it is its turn ---- */
 
-/* Whether all members support keys. The first request makes the leader record
+static bool
+is_delayed(const struct key_request *q)
+{
+	return q->w != NULL && q->w->body.keys.is_delayed;
+}
+
+static uint64_t
+version_of(const struct key_request *q)
+{
+	return is_delayed(q) ? VERSION_LATER : VERSION_KEYS;
+}
+
+/* Whether all members support `q`. The first request makes the leader record
  * that in the configuration. If a member does not, answer `q`, and set
  * `*is_answered`. Wait less for a silent member if it was heard before. */
 static bool
@@ -382,15 +410,18 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 	struct rk_error err;
 	bool may_come;
 
-	if (k->is_allowed)
+	if (k->version >= version_of(q))
 		return true;
-	if (n->addresses.version >= VERSION_KEYS) {
-		k->is_allowed = core_configuration(n->core)->index <=
-				core_commit(n->core);
-		return k->is_allowed;
+	if (n->addresses.version >= version_of(q)) {
+		if (core_configuration(n->core)->index > core_commit(n->core))
+			return false;
+		k->version = n->addresses.version;
+		return true;
 	}
 	patience_ms = proxy_wait_limit_ms(q->held.request);
-	if (versions_need(n, VERSION_KEYS, "use keys", &may_come, &err)) {
+	if (versions_need(n, version_of(q),
+			  is_delayed(q) ? "delay entries" : "use keys",
+			  &may_come, &err)) {
 		if (may_come && waited_ms < patience_ms)
 			return false;
 		reply_problem(n, q->held.request, PROBLEM_CONFLICT, err.hint,
@@ -399,7 +430,8 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 	} else if (n->now_ms >= k->raise_ms &&
 		   (!may_come || waited_ms >= patience_ms / 2)) {
 		k->raise_ms = n->now_ms + RAISE_MS;
-		changes_push(n, own_change(n, CHANGE_KEYS));
+		changes_push(n, own_change(n, is_delayed(q) ? CHANGE_LATER
+							    : CHANGE_KEYS));
 	}
 	return false;
 }
@@ -541,6 +573,8 @@ has_room(struct node *n, struct keys *keys, const struct append_body *b)
 		     LIMIT_KEYS_BYTES &&
 	     (b->keys.ttl_ms == 0 || lease_count + b->count <= LIMIT_LEASES)))
 		return true;
+	if (b->keys.is_delayed)
+		return false;
 	for (i = 0; i < b->count; i++) {
 		key = append_body_key(b, i);
 		if (key.len == 0)
@@ -676,7 +710,8 @@ deadline_ms(const struct node *n, const struct waiter *held)
 	    (q->round != 0 && !q->was_confirmed &&
 	     read_index_is_done(n, q->round, &ignored)))
 		return n->now_ms; /* This happened after keyed_tick(). */
-	return n->keyed->is_allowed ? held->until_ms : n->now_ms + RAISE_MS;
+	return n->keyed->version >= version_of(q) ? held->until_ms
+						  : n->now_ms + RAISE_MS;
 }
 
 static void

@@ -76,7 +76,8 @@ bool turn_takes(struct turn *t, uint64_t now_us);
 /* A key is claimed from the moment its entry is queued for proposal until the
  * entry is applied. While it is not claimed, the table of keys shows its newest
  * entry, and a condition on it can be decided. Keys share claims by their hash;
- * that only makes a request wait longer. */
+ * that only makes a request wait longer. The keys of delayed entries that wait
+ * have as many claims of their own, so that no busy key holds them up. */
 
 #define CLAIMS (1U << 16)
 
@@ -208,6 +209,12 @@ struct appends {
 	struct claims claims;
 	struct wait_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;     /* When to check for their clients. */
+	/* The last batch of delayed entries: the index of its first one, and
+	 * when to try again if that still waits. */
+	struct {
+		rk_index first;
+		uint64_t retry_ms;
+	} later;
 };
 
 /* Get a zeroed request, from a->spare if possible; and return one that was not
@@ -221,6 +228,9 @@ void append_end(struct appends *a, struct append_wait *w);
 /* Propose `w`, whose keys are not claimed yet, in its turn. Entries with keys
  * get into the log in the order of these calls. */
 void append_admit(struct node *n, struct append_wait *w);
+
+/* Admit the deletion of a key that has no other write in flight. */
+void append_deletion(struct node *n, struct slice key);
 
 /* Whether all entries that were acknowledged are applied here. On a new leader
  * they may not be. */

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "base/key.h"
+#include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -47,6 +48,23 @@ append_body_key(const struct append_body *b, uint64_t i)
 	return b->keys.each != NULL
 		       ? b->keys.each[i]
 		       : (struct slice){b->keys.all.data, b->keys.all.len};
+}
+
+void
+append_body_point(struct append_body *b)
+{
+	size_t offset = 0, key_offset = 0;
+	struct body_keys *k = &b->keys;
+	uint64_t i;
+
+	for (i = 0; i < b->count; i++) {
+		b->entries[i].data = b->decoded.data + offset;
+		offset += b->entries[i].len;
+		if (k->each == NULL)
+			continue;
+		k->each[i].data = k->decoded.data + key_offset;
+		key_offset += k->each[i].len;
+	}
 }
 
 /* Add an entry. If it is too large, or there are too many, answer the request
@@ -167,10 +185,8 @@ static bool
 split_json(struct splitter *c, struct slice text)
 {
 	const uint8_t *p = text.data, *stop = text.data + text.len;
-	struct body_keys *k = &c->body->keys;
 	struct rk_error err = {.text = ""};
-	size_t offset = 0, key_offset = 0;
-	uint64_t number = 1, i;
+	uint64_t number = 1;
 	const uint8_t *next;
 
 	for (; p < stop; p = next + 1, number++) {
@@ -189,14 +205,7 @@ split_json(struct splitter *c, struct slice text)
 		return false;
 	}
 	c->is_other = c->may_be_other && c->body->count == 0;
-	for (i = 0; i < c->body->count; i++) {
-		c->body->entries[i].data = c->body->decoded.data + offset;
-		offset += c->body->entries[i].len;
-		if (k->each == NULL)
-			continue;
-		k->each[i].data = k->decoded.data + key_offset;
-		key_offset += k->each[i].len;
-	}
+	append_body_point(c->body);
 	return !c->is_other;
 }
 
@@ -226,6 +235,12 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 			"for example Idempotency-Key: load-1/17",
 			"Idempotency-Key is SESSION/NUMBER: a session of "
 			"up to 64 of A-Z a-z 0-9 . _ - and a number from 1");
+		return false;
+	}
+	if (later_is_session(key, len)) {
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      "sessions that begin with " LATER_SESSION
+			      " are reserved for delayed entries");
 		return false;
 	}
 	memcpy(b->session, key, len);
@@ -296,6 +311,68 @@ append_body_parse(struct node *n, struct inbound_request *r,
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "no entries in the request");
 	return b->count > 0;
+}
+
+/* ---- delays ---- */
+
+/* Read a time like that of an entry; the milliseconds may be missing. */
+static enum rk_code
+read_at(const char *text, uint64_t *at_ms, struct rk_error *err)
+{
+	char full[32];
+
+	if (strlen(text) == strlen("2026-11-23T07:12:13Z"))
+		snprintf(full, sizeof full, "%.19s.000%.1s", text, text + 19);
+	else
+		snprintf(full, sizeof full, "%.30s", text);
+	if (line_parse_time(full, strlen(full), at_ms))
+		return RK_OK;
+	return error_set(err, RK_USAGE,
+			 "at=%.40s: not a time like 2026-11-23T07:12:13Z",
+			 text);
+}
+
+static enum rk_code
+read_in(const char *text, uint64_t *in_ms, struct rk_error *err)
+{
+	if (rk_quantity_read(RK_DURATION, text, in_ms, err))
+		return error_wrap(err, "in");
+	if (*in_ms <= LIMIT_LATER_MS)
+		return RK_OK;
+	return error_set(err, RK_USAGE, "in=%.40s: at most %" PRIu64 "d", text,
+			 LIMIT_LATER_MS / 86400000);
+}
+
+enum rk_code
+append_body_read_delay(const struct inbound_request *r, struct append_body *b,
+		       struct rk_error *err)
+{
+	const char *at = inbound_query(r, "at"), *in = inbound_query(r, "in");
+	struct body_keys *k = &b->keys;
+	uint64_t i;
+
+	k->is_delayed = strcmp(inbound_path(r), "/v1/later") == 0;
+	if (!k->is_delayed && (at != NULL || in != NULL))
+		return error_set(err, RK_USAGE,
+				 "at and in are only for POST /v1/later");
+	if (!k->is_delayed)
+		return RK_OK;
+	if ((at == NULL) == (in == NULL))
+		return error_set(err, RK_USAGE,
+				 "give either at=TIME or in=DURATION");
+	if (k->ttl_ms != 0)
+		return error_set(err, RK_USAGE,
+				 "ttl: a delayed entry cannot have a lease");
+	for (i = 0; i < b->count; i++) {
+		if (append_body_key(b, i).len > LIMIT_LATER_KEY_BYTES)
+			return error_set(err, RK_USAGE,
+					 "entry %" PRIu64
+					 ": the key of a delayed entry has at "
+					 "most %d bytes",
+					 i + 1, LIMIT_LATER_KEY_BYTES);
+	}
+	return at != NULL ? read_at(at, &k->at_ms, err)
+			  : read_in(in, &k->in_ms, err);
 }
 
 /* ---- which key, under which conditions, for how long ---- */
@@ -485,7 +562,8 @@ enum rk_code
 key_terms_read(const struct inbound_request *r, const char *key,
 	       struct key_terms *t, struct rk_error *err)
 {
-	*t = (struct key_terms){.is_reserved = inbound_query(r, "reserved")};
+	*t = (struct key_terms){.is_reserved = inbound_query(r, "reserved"),
+				.deletes = inbound_method(r) == INBOUND_DELETE};
 	if (read_key(t, key, err) ||
 	    read_ttl(t, inbound_query(r, "ttl"), err) ||
 	    read_conditions(t, r, err))
@@ -497,6 +575,11 @@ enum rk_code
 key_terms_allow(const struct key_terms *t, struct slice key,
 		struct rk_error *err)
 {
+	if (later_has_prefix(key))
+		return t->deletes ? RK_OK
+				  : error_set(err, RK_USAGE,
+					      "keys below " LATER_PREFIX
+					      " can only be deleted");
 	if (t->is_reserved || key.data[0] != KEY_RESERVED)
 		return RK_OK;
 	error_set(err, RK_USAGE,

@@ -21,6 +21,12 @@ struct body_keys {
 	enum rk_entry_type type;
 	rk_index was;     /* The entry is a copy of this one... */
 	uint64_t time_ms; /* ...which had this time. 0: the current time. */
+	/* The entries wait (base/later.h): until `at_ms`, or if that is 0, for
+	 * `in_ms`. */
+	bool is_delayed;
+	uint64_t at_ms;
+	uint64_t in_ms;
+	bool is_delivery; /* `each` has the keys under which they waited. */
 };
 
 struct append_body {
@@ -44,6 +50,16 @@ enum append_form {
  * The slices are valid as long as `r`. Close `b` in either case. */
 bool append_body_parse(struct node *n, struct inbound_request *r,
 		       enum append_form form, struct append_body *b);
+
+/* Set the pointers of entries and keys that have their lengths, and whose bytes
+ * are in `decoded`. */
+void append_body_point(struct append_body *b);
+
+/* Read the parameters at and in, of which /v1/later needs one, and no other
+ * route takes any. RK_USAGE: they are not valid, or do not suit the keys. */
+RK_CHECKED enum rk_code append_body_read_delay(const struct inbound_request *r,
+					       struct append_body *b,
+					       struct rk_error *err);
 
 /* The key of an entry; empty: it has none. */
 struct slice append_body_key(const struct append_body *b, uint64_t i);
@@ -70,6 +86,7 @@ struct key_terms {
 		 1];      /* "": each entry has its own, or none. */
 	uint64_t ttl_ms;  /* 0: no lease. */
 	bool is_reserved; /* `@` may begin a key. */
+	bool deletes;
 	/* All must hold. */
 	struct key_condition *conditions;
 	size_t count;

@@ -192,19 +192,26 @@ is_not_leader(const struct outbound_reply *reply)
 	return err.code == RK_NO_LEADER;
 }
 
-/* Whether the leader has a released version that does not support keys: its
- * reply then has one of these messages. */
 static bool
-lacks_keys(const struct inbound_request *r, const struct outbound_reply *reply)
+is_delayed(const struct inbound_request *r)
+{
+	return strcmp(inbound_path(r), "/v1/later") == 0;
+}
+
+/* Whether the leader has a released version that does not support keys or
+ * delays: its reply then has one of these messages. */
+static bool
+lacks_route(const struct inbound_request *r, const struct outbound_reply *reply)
 {
 	static const char *const messages[] = {
-		"\"no such resource: /v1/keys",
+		"\"no such resource: /v1/",
 		"\"the body is larger than allowed here",
 	};
 	struct slice body = reply->body;
 
 	if ((reply->status != 404 && reply->status != 413) ||
-	    strncmp(inbound_path(r), "/v1/keys", strlen("/v1/keys")) != 0)
+	    (strncmp(inbound_path(r), "/v1/keys", strlen("/v1/keys")) != 0 &&
+	     !is_delayed(r)))
 		return false;
 	return memmem(body.data, body.len, messages[0], strlen(messages[0])) !=
 		       NULL ||
@@ -299,12 +306,14 @@ handle_reply(struct node *n, struct forward *f, struct outbound_call *call,
 		park_again(n, f); /* Nothing was proposed there. */
 	else if (f->count > 1)
 		split_reply(n, f, call, reply);
-	else if (lacks_keys(only->request, reply))
+	else if (lacks_route(only->request, reply))
 		reply_problem(n, unpark(n, only), PROBLEM_CONFLICT,
 			      "upgrade it first",
 			      "member %" PRIu64
-			      " has an older version, which cannot use keys",
-			      f->leader);
+			      " has an older version, which cannot %s",
+			      f->leader,
+			      is_delayed(only->request) ? "delay entries"
+							: "use keys");
 	else
 		relay(n, unpark(n, only), call, reply);
 }

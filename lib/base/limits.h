@@ -53,6 +53,11 @@
 #define LIMIT_KEYS_BYTES (100U << 20)
 #define LIMIT_LEASES     10240U
 
+/* The key of a delayed entry, which is part of a longer key while the entry
+ * waits (later.h); and the longest delay, almost 35 years. */
+#define LIMIT_LATER_KEY_BYTES 200
+#define LIMIT_LATER_MS        (UINT64_C(1) << 40)
+
 /* The key table is not saved until this many bytes of entries were added: fewer
  * are quickly replayed at startup. */
 #define LIMIT_UNSAVED_BYTES (UINT64_C(64) << 20)

@@ -41,6 +41,7 @@ _Static_assert(LEN(form_query) == FORM_JSON + 1, "a query for every form");
 struct piece {
 	const struct rk_batch *batch;
 	const struct rk_keyed *keyed; /* NULL: ignore keys in JSON. */
+	const struct rk_later *later; /* NULL: no delay. */
 	size_t from;
 	size_t count;
 	bool has_wrong_keys; /* Invalid keys, and no valid one. */
@@ -112,7 +113,7 @@ needs_keys(struct piece p)
 
 	if (p.keyed == NULL || p.has_wrong_keys)
 		return false;
-	if (has_options(p.keyed))
+	if (has_options(p.keyed) || p.later != NULL)
 		return true;
 	for (i = 0; p.batch->is_json && i < p.count; i++) {
 		if (own_key(&p.batch->entries[p.from + i], &ignored) !=
@@ -147,7 +148,7 @@ split_by_keys(const struct rk_client *c, struct piece p)
 	size_t i;
 
 	if (c->on_wrong_key == NULL || !p.batch->is_json || p.keyed == NULL ||
-	    has_options(p.keyed))
+	    has_options(p.keyed) || p.later != NULL)
 		return p;
 	for (i = 0; i < p.count; i++) {
 		kind = own_key(&p.batch->entries[p.from + i], &why);
@@ -339,6 +340,27 @@ reply_decode(struct rk_client *c, size_t count, struct rk_appended *done,
 	return RK_OK;
 }
 
+/* Delays have a path of their own: older members would ignore a parameter. */
+static void
+put_path(struct bytes *path, struct piece p, enum form form, bool has_keys)
+{
+	const char *query = form_query[form];
+	char time[25];
+
+	if (p.later == NULL) {
+		bytes_printf(path, "%s%s", has_keys ? "/v1/keys" : "/v1/log",
+			     query);
+		return;
+	}
+	bytes_printf(path, "/v1/later%s%c", query, *query != '\0' ? '&' : '?');
+	line_format_time(p.later->at_ms, time);
+	if (p.later->at_ms != 0)
+		bytes_printf(path, "at=%s", time);
+	else
+		bytes_printf(path, "in=%llums",
+			     (unsigned long long)p.later->in_ms);
+}
+
 static enum rk_code
 append_piece(struct rk_client *c, struct piece p,
 	     struct client_deadline *deadline, struct rk_appended *done,
@@ -369,8 +391,7 @@ append_piece(struct rk_client *c, struct piece p,
 		headers[count++] = key;
 	}
 	c->reply.status = 0;
-	bytes_printf(&path, "%s%s", has_keys ? "/v1/keys" : "/v1/log",
-		     form_query[form]);
+	put_path(&path, p, form, has_keys);
 	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
 	bytes_append_char(&path, '\0');
 	if (!rc) {
@@ -379,10 +400,12 @@ append_piece(struct rk_client *c, struct piece p,
 		request.body = (struct slice){body.data, body.len};
 		rc = client_call(c, &request, deadline, err);
 	}
+	if (rc && has_keys)
+		rc = keys_explain(c, &request, err);
 	bytes_close(&path);
 	bytes_close(&body);
 	if (rc)
-		return has_keys ? keys_explain(c, &request, err) : rc;
+		return rc;
 	/* A follower forwarded the request. Look up the leader, to send the
 	 * next request directly. */
 	if (c->reply.leader != 0 && c->reply.leader != c->reply.node)
@@ -500,6 +523,21 @@ rk_client_append_whole(struct rk_client *c, const struct rk_batch *batch,
 {
 	const struct piece all = {
 		.batch = batch, .keyed = keyed, .count = batch->count};
+
+	return append_all(c, all, done, there, err);
+}
+
+enum rk_code
+rk_client_append_later(struct rk_client *c, const struct rk_batch *batch,
+		       const struct rk_keyed *keyed,
+		       const struct rk_later *later, struct rk_appended *done,
+		       rk_index *there, struct rk_error *err)
+{
+	static const struct rk_keyed none = {.key = NULL};
+	const struct piece all = {.batch = batch,
+				  .keyed = keyed != NULL ? keyed : &none,
+				  .later = later,
+				  .count = later->is_whole ? batch->count : 0};
 
 	return append_all(c, all, done, there, err);
 }

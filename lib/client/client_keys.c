@@ -192,7 +192,7 @@ bool
 keys_are_unsupported(const struct rk_client *c, const struct client_request *q,
 		     const struct rk_error *err)
 {
-	static const char resource[] = "no such resource: /v1/keys";
+	static const char resource[] = "no such resource: /v1/";
 	static const char body[] = "the body is larger than allowed here";
 	static const char type[] = "type=";
 
@@ -212,6 +212,7 @@ enum rk_code
 keys_explain(struct rk_client *c, const struct client_request *q,
 	     struct rk_error *err)
 {
+	static const char later[] = "/v1/later";
 	char member[32] = "the member";
 
 	if (!keys_are_unsupported(c, q, err))
@@ -221,9 +222,12 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 	if (c->reply.node != 0)
 		snprintf(member, sizeof member, "member %llu",
 			 (unsigned long long)c->reply.node);
-	error_set(err, RK_REJECTED,
-		  "%s at %s has an older version, which has no keys", member,
-		  status_short_url(c->endpoints[c->at].url));
+	error_set(err, RK_REJECTED, "%s at %s has an older version, which %s",
+		  member, status_short_url(c->endpoints[c->at].url),
+		  q->path != NULL &&
+				  strncmp(q->path, later, sizeof later - 1) == 0
+			  ? "cannot delay entries"
+			  : "has no keys");
 	return error_hint(err, "%s. Upgrade all members first",
 			  q->nothing_done);
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "base/hash.h"
+#include "base/later.h"
 #include "base/mem.h"
 
 /* Enough to keep chains short up to a million keys. The kernel allocates only
@@ -21,6 +22,13 @@ struct row {
 	uint8_t *text;  /* NULL: the row is free. */
 	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
 	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
+	uint32_t timer; /* The same for `timers`. */
+};
+
+/* When the row of a delayed entry is due. */
+struct timer {
+	uint64_t due_ms;
+	uint32_t row;
 };
 
 struct keys {
@@ -34,6 +42,9 @@ struct keys {
 	struct key_lease *leases;
 	size_t lease_count;
 	size_t lease_cap;
+	struct timer *timers; /* A heap. */
+	size_t timer_count;
+	size_t timer_cap;
 };
 
 struct keys *
@@ -54,6 +65,7 @@ keys_free(struct keys *k)
 	mem_free(k->rows);
 	mem_free(k->buckets);
 	mem_free(k->leases);
+	mem_free(k->timers);
 	mem_free(k);
 }
 
@@ -139,6 +151,59 @@ set_lease(struct keys *k, struct row *row, uint64_t ttl_ms)
 	row->lease = (uint32_t)k->lease_count;
 }
 
+static bool
+is_earlier(const struct keys *k, struct timer a, struct timer b)
+{
+	return a.due_ms != b.due_ms
+		       ? a.due_ms < b.due_ms
+		       : k->rows[a.row].index < k->rows[b.row].index;
+}
+
+static void
+set_timer(struct keys *k, size_t i, struct timer t)
+{
+	k->timers[i] = t;
+	k->rows[t.row].timer = (uint32_t)i + 1;
+}
+
+/* Put `t` into the heap, in which the position `i` is free. */
+static void
+sift_timer(struct keys *k, size_t i, struct timer t)
+{
+	size_t child;
+
+	for (; i > 0 && is_earlier(k, t, k->timers[(i - 1) / 2]);
+	     i = (i - 1) / 2)
+		set_timer(k, i, k->timers[(i - 1) / 2]);
+	for (; (child = 2 * i + 1) < k->timer_count; i = child) {
+		if (child + 1 < k->timer_count &&
+		    is_earlier(k, k->timers[child + 1], k->timers[child]))
+			child++;
+		if (!is_earlier(k, k->timers[child], t))
+			break;
+		set_timer(k, i, k->timers[child]);
+	}
+	set_timer(k, i, t);
+}
+
+static void
+add_timer(struct keys *k, struct timer t)
+{
+	k->timers = mem_grow(k->timers, &k->timer_cap, k->timer_count + 1,
+			     sizeof k->timers[0]);
+	sift_timer(k, k->timer_count++, t);
+}
+
+static void
+remove_timer(struct keys *k, struct row *row)
+{
+	if (row->timer == 0)
+		return;
+	if (row->timer <= --k->timer_count)
+		sift_timer(k, row->timer - 1, k->timers[k->timer_count]);
+	row->timer = 0;
+}
+
 static void
 drop(struct keys *k, struct slice key)
 {
@@ -150,6 +215,7 @@ drop(struct keys *k, struct slice key)
 		return;
 	row = &k->rows[number - 1];
 	set_lease(k, row, 0);
+	remove_timer(k, row);
 	*at = row->chain;
 	k->count--;
 	k->bytes -= row->text[0];
@@ -162,6 +228,7 @@ static void
 put(struct keys *k, struct slice key, const struct key_entry *entry)
 {
 	struct row *row = find(k, key);
+	struct later later;
 
 	if (row == NULL)
 		row = add(k, key);
@@ -171,6 +238,10 @@ put(struct keys *k, struct slice key, const struct key_entry *entry)
 		return;
 	row->index = entry->index;
 	set_lease(k, row, entry->ttl_ms);
+	remove_timer(k, row);
+	if (later_parse(key, &later))
+		add_timer(k, (struct timer){later.due_ms,
+					    (uint32_t)(row - k->rows)});
 }
 
 void
@@ -178,13 +249,19 @@ keys_note(struct keys *k, const struct line *line)
 {
 	struct key_entry entry = {line->was != 0 ? line->was : line->index,
 				  line->index, line->ttl_ms};
-	char text[LIMIT_KEY_BYTES + 1];
+	char text[LIMIT_KEY_BYTES + 1], waiting[LIMIT_KEY_BYTES + 1];
 	struct slice key = {(uint8_t *)text, 0};
+	struct later later;
 
 	/* A copy is marked as a repeat of the first one. */
-	if (line->key.len == 0 || (line->repeat != 0 && line->was == 0))
+	if (line->repeat != 0 && line->was == 0)
 		return;
-	key.len = line_key(line, text);
+	if (line->key.len != 0)
+		key.len = line_key(line, text);
+	if (later_is_delivery(line, key, &later))
+		drop(k, later_key(&later, waiting));
+	if (key.len == 0)
+		return;
 	if (line->type == RK_ENTRY_DELETE)
 		drop(k, key);
 	else
@@ -265,6 +342,35 @@ keys_lease_key(const struct keys *k, const struct key_lease *l,
 
 	*entry = entry_of(k, row);
 	return text_of(row);
+}
+
+size_t
+keys_due(struct keys *k, uint64_t time_ms, struct key_due *due, size_t most)
+{
+	size_t all = k->timer_count, count = 0;
+	struct timer t;
+	struct row *row;
+
+	/* As in heapsort, each timer that is taken moves behind the heap. */
+	while (k->timer_count > 0 && k->timers[0].due_ms <= time_ms) {
+		t = k->timers[0];
+		row = &k->rows[t.row];
+		due[count++] = (struct key_due){text_of(row), entry_of(k, row),
+						t.due_ms};
+		if (count == most)
+			break;
+		remove_timer(k, row);
+		k->timers[k->timer_count] = t;
+	}
+	while (k->timer_count < all)
+		add_timer(k, k->timers[k->timer_count]);
+	return count;
+}
+
+size_t
+keys_delayed(const struct keys *k)
+{
+	return k->timer_count;
 }
 
 /* ---- lists ---- */

@@ -27,8 +27,8 @@ struct key_entry {
 struct keys *keys_new(void);
 void keys_free(struct keys *k); /* `k` may be NULL. */
 
-/* Update the table with an applied line, if it has a key and is not a repeat.
- * Lines must come in index order. */
+/* Update the table with an applied line, if it has a key or delivers a delayed
+ * entry, and is not a repeat. Lines must come in index order. */
 void keys_note(struct keys *k, const struct line *line);
 
 /* Find the newest entry of a key; false if it has none. */
@@ -55,6 +55,18 @@ struct key_lease *keys_leases(struct keys *k, size_t *count);
 struct key_lease *keys_lease(struct keys *k, struct slice key);
 struct slice keys_lease_key(const struct keys *k, const struct key_lease *l,
 			    struct key_entry *entry);
+
+/* A delayed entry that waits (base/later.h). */
+struct key_due {
+	struct slice key; /* Valid until the next keys_note(). */
+	struct key_entry entry;
+	uint64_t due_ms;
+};
+/* Get up to `most` of those that are due at `time_ms`, in the order of their
+ * times, then of their indexes. Returns how many there are. */
+size_t keys_due(struct keys *k, uint64_t time_ms, struct key_due *due,
+		size_t most);
+size_t keys_delayed(const struct keys *k); /* How many wait. */
 
 /* A set of entries, popped in index order. They are selected in one call, so
  * they form a consistent view. */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
 
@@ -21,7 +22,7 @@ struct machine {
 	size_t reply_cap;
 	struct bytes marked;
 	size_t marked_from; /* How many bytes of the lines are in `marked`. */
-	bool has_keys;      /* One of them has a key. */
+	bool has_keys;      /* One of them changes a key. */
 	uint64_t time_ms;   /* Time of the last one. */
 	struct sums_times times;
 };
@@ -85,7 +86,8 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 		mark(m, lines, at, line->len, reply->index);
 	else if (line->was != 0)
 		mark(m, lines, at, line->len, line->was);
-	m->has_keys |= line->key.len > 0;
+	m->has_keys |= line->key.len > 0 ||
+		       later_is_session(line->session, line->session_len);
 	m->time_ms = line->time_ms;
 	if (m->pending_len == 0 || m->times.first_ms > m->time_ms)
 		m->times.first_ms = m->time_ms;

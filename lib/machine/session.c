@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/json.h"
+#include "base/later.h"
 #include "base/limits.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -406,6 +407,8 @@ sessions_note(struct sessions *s, const char *id, size_t id_len, uint64_t seq,
 
 	assert(seq >= 1);
 	assert(seq <= LIMIT_NUMBER);
+	if (later_is_session(id, id_len))
+		return SESSION_FRESH;
 	while (s->oldest != NULL &&
 	       s->oldest->used + LIMIT_SESSION_IDLE_ENTRIES < at)
 		expire_oldest(s);

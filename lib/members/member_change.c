@@ -284,6 +284,9 @@ member_change(const struct membership *now, const struct change_spec *w,
 	case CHANGE_KEYS:
 		raise_version(then, VERSION_KEYS);
 		break;
+	case CHANGE_LATER:
+		raise_version(then, VERSION_LATER);
+		break;
 	}
 	*changed = !rc && differs(now, then);
 	return rc;

@@ -33,6 +33,7 @@ enum change_type {
 	CHANGE_FORGET, /* Keep only the entries from `kept` on. */
 	CHANGE_ERASE,  /* Erase data: no member changes. */
 	CHANGE_KEYS,   /* Allow entries with keys. */
+	CHANGE_LATER,  /* Allow delayed entries. */
 };
 
 struct change_spec {

@@ -551,6 +551,7 @@ static const struct member_part parts[] = {
 	{FOREGROUND, space_tick, NULL, NULL, NULL},
 	/* Keyed writes become appends, and use their memory. */
 	{BACKGROUND, keyed_tick, keyed_deadline_ms, keyed_open, keyed_close},
+	{BACKGROUND, later_tick, later_deadline_ms, NULL, NULL},
 	{FOREGROUND, append_propose, NULL, appends_open, appends_close},
 	{BACKGROUND, changes_tick, changes_deadline_ms, changes_open,
 	 changes_close},

@@ -35,6 +35,7 @@
 #define CLUSTER_VERSION 5
 #define VERSION_FORGETS 3
 #define VERSION_KEYS    4
+#define VERSION_LATER   5
 
 /* 16 hex digits, made with a data directory, and a NUL. */
 #define MEMBER_INCARNATION 17

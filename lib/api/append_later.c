@@ -1,0 +1,124 @@
+/* append_later.c - deliver delayed entries when they are due.
+ *
+ * Only the leader's clock counts. A delivery is decided like a condition
+ * (append_keyed.c): all earlier entries are applied, the waiting key exists,
+ * and no deletion, copy or delivery of it is in flight. Since the delivery
+ * itself removes that key (base/later.h), it gets into the log only once. */
+
+#include "api/append.h"
+#include "api/append_parts.h"
+#include "base/clock.h"
+#include "base/later.h"
+#include "base/mem.h"
+#include "node/key_table.h"
+
+/* The most entries and bytes in one batch, and the time to read them: the
+ * member has other work as well. */
+#define BATCH_ENTRIES 1000
+#define BATCH_BYTES   (256U << 10)
+#define BATCH_US      3000
+
+/* Entries within this distance are read together. */
+#define NEAR_ENTRIES 100
+
+/* Time between attempts: a batch may be refused, for example by a full disk. */
+#define RETRY_MS 200
+
+/* The table of keys, if this member may deliver entries; else NULL. */
+static struct keys *
+deciding_table(const struct node *n)
+{
+	if (!node_is_leader(n) || n->addresses.version < VERSION_LATER ||
+	    n->ending.is_stopping || !append_is_up_to_date(n))
+		return NULL;
+	return key_table(n);
+}
+
+uint64_t
+later_deadline_ms(const struct node *n)
+{
+	struct keys *keys = deciding_table(n);
+	struct key_due first;
+	uint64_t wall_ms;
+
+	if (keys == NULL || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
+	    claims_has(&n->appends->claims, first.key))
+		return 0;
+	wall_ms = clock_wall_ms();
+	if (first.due_ms > wall_ms)
+		return n->now_ms + (first.due_ms - wall_ms);
+	return first.entry.index == n->appends->later.first
+		       ? n->appends->later.retry_ms
+		       : n->now_ms;
+}
+
+/* Add a waiting entry to `b`. The slices get their pointers at the end, as the
+ * bytes may move in memory. */
+static void
+add_entry(struct append_body *b, struct slice key, const struct line *line)
+{
+	size_t before = b->decoded.len;
+
+	line_decode_data(line, &b->decoded);
+	bytes_append(&b->keys.decoded, key.data, key.len);
+	b->entries[b->count].len = b->decoded.len - before;
+	b->keys.each[b->count++].len = key.len;
+}
+
+/* Read as many of the `count` entries as fit into a batch. To keep their order,
+ * stop at the first that has to wait. */
+static void
+read_batch(struct node *n, const struct key_due *due, size_t count,
+	   struct append_body *b)
+{
+	uint64_t until_us = clock_now_us() + BATCH_US;
+	struct line_cursor cursor = {.at = 0};
+	struct rk_error ignored;
+	const uint8_t *text;
+	struct line line;
+	bool is_near;
+	size_t i;
+
+	for (i = 0; i < count && b->decoded.len < BATCH_BYTES; i++) {
+		is_near = i + 1 < count &&
+			  due[i + 1].entry.at - due[i].entry.at < NEAR_ENTRIES;
+		if (claims_has(&n->appends->claims, due[i].key) ||
+		    line_cursor_read(&cursor, n, due[i].entry.at, is_near,
+				     &line, &text, &ignored))
+			break;
+		if (line.type == RK_ENTRY_GONE)
+			append_deletion(n, due[i].key);
+		else
+			add_entry(b, due[i].key, &line);
+		if (clock_now_us() >= until_us)
+			break;
+	}
+	line_cursor_close(&cursor);
+}
+
+void
+later_tick(struct node *n)
+{
+	uint64_t deadline_ms = later_deadline_ms(n);
+	struct key_due due[BATCH_ENTRIES];
+	struct append_wait *w;
+	size_t count;
+
+	if (deadline_ms == 0 || deadline_ms > n->now_ms)
+		return;
+	count = keys_due(key_table(n), clock_wall_ms(), due, LEN(due));
+	if (count == 0)
+		return; /* The clock was set back. */
+	n->appends->later.first = due[0].entry.index;
+	n->appends->later.retry_ms = n->now_ms + RETRY_MS;
+	w = append_wait_new(n->appends);
+	w->body.entries = mem_alloc(count, sizeof *w->body.entries);
+	w->body.keys.each = mem_alloc(count, sizeof *w->body.keys.each);
+	w->body.keys.is_used = w->body.keys.is_delivery = true;
+	read_batch(n, due, count, &w->body);
+	append_body_point(&w->body);
+	if (w->body.count != 0)
+		append_admit(n, w);
+	else
+		append_wait_free(n->appends, w);
+}
