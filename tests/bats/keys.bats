@@ -54,6 +54,25 @@ has() { # TEXT FILE
 	raft-forget --yes --before=2
 }
 
+@test "keys: --delete removes a key if the conditions hold" {
+	local index
+	cluster_start 1
+	index=$(raft-append -k jobs/1 x)
+	run -7 --separate-stderr raft-append --delete -k jobs/1 --if=1
+	[[ $stderr == *"the newest entry of jobs/1 is $index, not 1" ]]
+	RAFT_IF=lock=7 run -7 --separate-stderr raft-append --delete -k jobs/1
+	[[ $stderr == *'a condition in RAFT_IF'* ]]
+	run -2 raft-append --delete
+	run -2 raft-append --delete -k jobs/1 jobs/2
+	run -2 raft-append --delete -k 'jobs/*'
+	run -2 raft-append --delete -k jobs/1 --in=1h
+	[ "$(table)" = "$index jobs/1 x" ]
+	run -0 raft-append --delete -k jobs/1 --if="$index"
+	[ -z "$output$(table)" ]
+	run -3 --separate-stderr raft-append --delete -k jobs/1
+	[[ $stderr == *'no such key: jobs/1' ]]
+}
+
 @test "keys: a key that is not there, or not any more, exits 3" {
 	cluster_start 1
 	raft-append -k jobs/1 x

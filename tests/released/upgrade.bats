@@ -178,6 +178,27 @@ lead() { # ID
 	done
 }
 
+@test "upgrade: entries can be delayed once all members are upgraded" {
+	local leader id
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)
+	PATH=$OLD:$PATH cluster_start 3 "$STEADY"
+	start_with "$NEW" 1
+	start_with "$NEW" 2
+	for leader in 1 3; do
+		lead "$leader"
+		for id in 2 3; do
+			run -7 "$NEW/raft-append" -e "$(url_of "$id")" --in=0 no
+			[[ $output == *'older version, which cannot delay entries'* ]]
+			run -22 curl -sSf -d no "$(url_of "$id")/v1/later?in=0"
+		done
+	done
+	start_with "$NEW" 3
+	wait_for "$NEW/raft-append" --session=once --in=0 -k jobs yes
+	wait_for "$OLD/raft-dump" --latest -k jobs
+	[ "$("$OLD/raft-dump" --raw)" = yes ]
+	[ "$("$OLD/raft-each" -k jobs -g workers --drain -- cat)" = yes ]
+}
+
 # Which version each member knows, as the configuration has it.
 recorded() { # ID
 	curl -sS "$(url_of "$1")/v1/members" | jq -c .knows
