@@ -12,12 +12,16 @@
 #include <string.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
 /* ---- signals: report what was done, then exit ---- */
+
+/* How long to wait for the reply to the last request after SIGTERM. */
+#define TERM_WAIT_S 2
 
 void
 cmd_signals_take(struct cmd_signals *s)
@@ -30,6 +34,21 @@ cmd_signals_take(struct cmd_signals *s)
 	s->count++;
 }
 
+/* A service manager sends only one SIGTERM, and the reply may never come. So
+ * the program sends itself the second one. */
+static void
+repeat_sigterm(void)
+{
+	const struct itimerspec soon = {.it_value.tv_sec = TERM_WAIT_S};
+	struct sigevent event = {.sigev_notify = SIGEV_SIGNAL,
+				 .sigev_signo = SIGTERM};
+	timer_t timer;
+
+	if (timer_create(CLOCK_MONOTONIC, &event, &timer) < 0 ||
+	    timer_settime(timer, 0, &soon, NULL) < 0)
+		raise(SIGTERM);
+}
+
 static enum rk_watch
 on_signal(void *user)
 {
@@ -38,6 +57,10 @@ on_signal(void *user)
 	cmd_signals_take(s);
 	if (s->count > 1 || s->is_final)
 		return RK_WATCH_CANCEL;
+	if (s->number == SIGTERM) {
+		repeat_sigterm();
+		return RK_WATCH_ON;
+	}
 	cmd_note(s->cmd, "interrupted: waiting for the reply to the last "
 			 "request; interrupt again to give up");
 	return RK_WATCH_ON;

@@ -186,7 +186,8 @@ uint64_t cmd_unix_ms(void);
 void cmd_nap(uint64_t ms);
 
 /* SIGINT and SIGTERM while a client waits. The first signal asks the program to
- * stop after the current request; the second one cancels that request. */
+ * stop after the current request; the second one cancels that request. After
+ * SIGTERM it is also cancelled if it takes two more seconds. */
 struct cmd_signals {
 	const struct cmd *cmd;
 	bool is_final; /* The first signal cancels the request. */

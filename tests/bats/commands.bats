@@ -81,3 +81,20 @@ undoes_signals() { # PROGRAM ARGUMENT...
 	[[ $output == *" failed with status 3; kept as a/failed/"* ]]
 	run -3 env --ignore-signal=CHLD raft-cluster run -n 1 -- sh -c 'exit 3'
 }
+
+# Whether the process has blocked SIGTERM, which is bit 14, to read it later.
+reads_sigterm() { # PID
+	grep -qx raft-append "/proc/$1/comm" &&
+		grep -E '^SigBlk:.*[4-7c-f]...$' "/proc/$1/status"
+}
+
+@test "commands: one SIGTERM ends a program that waits for a cluster that is down" {
+	local append status=0
+	raft-append -t 0 -e "127.0.0.1:$(free_port)" x 2>err 3>&- &
+	append=$!
+	wait_for reads_sigterm "$append"
+	kill "$append"
+	wait_for grep -q '0 entries are in the log' err || { kill -9 "$append" && false; }
+	wait "$append" || status=$?
+	[ "$status" -ne 0 ]
+}
