@@ -66,6 +66,8 @@ parse_options() { # ARG...
 save() {
 	# raft-snapshot creates this file only when it is complete and verified.
 	# Other backups may be saving to the same directory.
+	# A backup that was killed before it renamed the file has left it behind.
+	find "$dir/" -maxdepth 1 -name 'raft-new-*-[0-9]*.snap' -mmin +60 -delete || true
 	new=$dir/raft-new-$(uname -n)-$$.snap
 	raft-snapshot save $quiet -o "$new" >/dev/null
 	cluster=$(raft-snapshot inspect "$new" | sed -n 's/^cluster *//p')

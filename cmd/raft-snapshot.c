@@ -1,11 +1,15 @@
 /* raft-snapshot.c - take, save and restore snapshots of a replicated log. */
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
+#include <libgen.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -258,6 +262,46 @@ save_in_place(struct target *t, const char *file, struct rk_error *err)
 	return rc;
 }
 
+/* Whether the program that wrote this temporary file is gone. It locks the file
+ * before the first write, so a new and empty one may not be locked yet. */
+static bool
+is_orphan(int fd)
+{
+	struct stat there;
+
+	return fstat(fd, &there) == 0 && S_ISREG(there.st_mode) &&
+	       (there.st_size > 0 ||
+		(uint64_t)there.st_mtime + 60 < cmd_unix_ms() / 1000) &&
+	       flock(fd, LOCK_EX | LOCK_NB) == 0;
+}
+
+/* Remove the temporary files of killed saves from the directory of `file`. */
+static void
+remove_orphans(const char *file)
+{
+	const struct dirent *e;
+	char path[PATH_MAX];
+	DIR *dir;
+	int fd;
+
+	snprintf(path, sizeof path, "%s", file);
+	dir = opendir(dirname(path));
+	if (dir == NULL)
+		return;
+	while ((e = readdir(dir)) != NULL) {
+		if (fnmatch("*raft-snapshot.[0-9]*.part", e->d_name, 0) != 0)
+			continue;
+		fd = openat(dirfd(dir), e->d_name,
+			    O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
+		if (fd < 0)
+			continue;
+		if (is_orphan(fd))
+			unlinkat(dirfd(dir), e->d_name, 0);
+		close(fd);
+	}
+	closedir(dir);
+}
+
 /* Write to a file with a temporary name until the snapshot is complete. */
 static enum rk_code
 save_to_temporary(struct target *t, const char *file, struct rk_error *err)
@@ -266,14 +310,16 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 	char id[48] = "";
 	enum rk_code rc;
 
-	snprintf(temporary, sizeof temporary, "%s.%d.part",
-		 file[0] != '\0' ? file : "raft-snapshot", (int)getpid());
+	snprintf(temporary, sizeof temporary, "%s%sraft-snapshot.%d.part", file,
+		 file[0] != '\0' ? "." : "", (int)getpid());
+	remove_orphans(temporary);
 	cmd_signals_catch(&t->signals, t->cmd, t->client);
 	t->signals.is_final = true;
 	t->fd = open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
 	if (t->fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
+	(void)flock(t->fd, LOCK_EX); /* Not every file system can. */
 	rc = fetch(t, temporary, err);
 	if (!rc)
 		rc = verify(t->cmd, t->fd, temporary, id, err);

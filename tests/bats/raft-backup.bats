@@ -116,3 +116,14 @@ load helpers
 	[ -e "$(cat second)" ]
 	[ "$(cat second)" != "$output" ]
 }
+
+@test "raft-backup: what a killed backup has left is removed" {
+	local dir=$BATS_TEST_TMPDIR/left
+	cluster_start 1
+	mkdir "$dir"
+	touch -d -2hours "$dir/raft-new-host1-12.snap"
+	touch "$dir/raft-new-host2-12.snap"
+	raft-backup "$dir"
+	[ ! -e "$dir/raft-new-host1-12.snap" ]
+	[ -e "$dir/raft-new-host2-12.snap" ]
+}

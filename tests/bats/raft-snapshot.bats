@@ -258,3 +258,20 @@ answer() { # COUNT BODY
 	kill -CONT "$pid"
 	run ! ls x.snap*
 }
+
+@test "raft-snapshot: save removes what a killed one has left, and nothing else" {
+	local pid part
+	cluster_start 1
+	pid=$(cat "$RAFT_CLUSTER_DIR/1.pid")
+	kill -STOP "$pid"
+	raft-snapshot save -o x.snap 3>&- &
+	wait_for compgen -G 'x.snap.*.part'
+	kill -9 $!
+	wait $! || true
+	kill -CONT "$pid"
+	part=$(compgen -G 'x.snap.*.part')
+	echo half | tee "$part" raft-snapshot.1.part film.1.part
+	flock raft-snapshot.1.part raft-snapshot save -o y.snap
+	[ ! -e "$part" ]
+	ls raft-snapshot.1.part film.1.part
+}
