@@ -59,7 +59,7 @@ on_installed() { # NAME...
 
 @test "install: a backup is made in every night of the year" {
 	timer=$MADE/installed/usr/lib/systemd/system/raftkit-backup@.timer
-	for zone in Europe/Berlin America/New_York; do
+	for zone in Europe/Berlin Europe/Helsinki America/New_York; do
 		TZ=$zone chroot "$MADE/installed" systemd-analyze calendar --iterations=365 \
 			--base-time=2027-01-01 "$(sed -n 's/^OnCalendar=//p' "$timer")" >nights
 		[ "$(grep -v UTC nights | grep -oE '2027-[0-9-]+' | sort -u | wc -l)" -eq 365 ]
