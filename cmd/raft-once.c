@@ -1,196 +1,14 @@
 /* raft-once.c - run a command on one host of many, once in each period. */
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "once/jobs.h"
+#include "once/record.h"
 #include "shared/hold.h"
 #include "shared/progress.h"
-
-/* ---- the record of runs ---- */
-
-/* The record of the last run is the newest entry of a key, as readable text:
- *
- *   done web1 status=0 try=1 since=2026-11-23T03:00:01.042Z
- *
- * `since` is when the first try began, by the cluster's time. */
-
-enum record_state {
-	RECORD_NONE,
-	RECORD_BEGAN, /* Running, if its host still holds the lock. */
-	RECORD_DONE,
-	RECORD_FAILED,
-	RECORD_ABANDONED, /* A signal told its host to stop. */
-};
-
-struct record {
-	rk_index index; /* 0: there is none. */
-	bool is_erased; /* Then the state is RECORD_NONE. */
-	enum record_state state;
-	char host[64];
-	int status; /* Exit status; not for RECORD_BEGAN. */
-	unsigned try;
-	uint64_t since_ms; /* Unix time. */
-};
-
-/* When a command is run. */
-struct rule {
-	uint64_t every_ms; /* 0: only once, ever. */
-	unsigned tries;    /* The most runs of a command that fails. */
-	/* The first entry of the lock that this program has seen. A newer
-	 * record belongs to a run that this program took part in, or waited
-	 * for. */
-	rk_index first;
-};
-
-#define TEXT_BYTES 256
-
-static const char *const state_name[] = {
-	[RECORD_NONE] = "none",           [RECORD_BEGAN] = "began",
-	[RECORD_DONE] = "done",           [RECORD_FAILED] = "failed",
-	[RECORD_ABANDONED] = "abandoned",
-};
-#define STATES (sizeof state_name / sizeof state_name[0])
-
-static uint64_t
-read_time(const char *text)
-{
-	struct tm tm = {.tm_sec = 0};
-	unsigned ms = 0;
-	const char *rest = strptime(text, "%Y-%m-%dT%H:%M:%S", &tm);
-
-	if (rest == NULL || sscanf(rest, ".%3uZ", &ms) != 1)
-		return 0;
-	return (uint64_t)timegm(&tm) * 1000 + ms;
-}
-
-static void
-write_time(char *text, size_t size, uint64_t time_ms)
-{
-	time_t seconds = (time_t)(time_ms / 1000);
-	struct tm tm;
-	size_t len;
-
-	gmtime_r(&seconds, &tm);
-	len = strftime(text, size, "%Y-%m-%dT%H:%M:%S", &tm);
-	snprintf(text + len, size - len, ".%03uZ", (unsigned)(time_ms % 1000));
-}
-
-/* The text after `name`; "" if there is no such field. */
-static const char *
-field(const char *text, const char *name)
-{
-	const char *at = strstr(text, name);
-
-	return at != NULL ? at + strlen(name) : "";
-}
-
-static void
-parse_record(struct record *r, const char *text)
-{
-	char state[16] = "";
-
-	r->state = RECORD_NONE;
-	if (sscanf(text, "%15s %63s", state, r->host) != 2)
-		return;
-	r->status = atoi(field(text, " status="));
-	r->try = (unsigned)atoi(field(text, " try="));
-	r->since_ms = read_time(field(text, " since="));
-	for (size_t i = 0; i < STATES; i++) {
-		if (strcmp(state, state_name[i]) == 0 && r->since_ms != 0)
-			r->state = (enum record_state)i;
-	}
-}
-
-/* Whether the run is over, so that no other host may try it. */
-static bool
-is_final(const struct record *r, const struct rule *rule)
-{
-	return r->state == RECORD_DONE ||
-	       (r->state == RECORD_FAILED && r->try >= rule->tries);
-}
-
-/* Whether the record is of an earlier period. Clocks may differ, and a run may
- * begin late, both by less than half of a period. */
-static bool
-is_old(const struct record *r, const struct rule *rule, uint64_t now_ms)
-{
-	if (r->state == RECORD_NONE)
-		return true;
-	if (rule->every_ms != 0)
-		return now_ms >= r->since_ms + rule->every_ms / 2;
-	/* Without a period a success is permanent. A failure counts only for
-	 * the programs that took part in it. */
-	return r->state == RECORD_FAILED && r->index < rule->first;
-}
-
-/* Turn the last record into that of a run which begins now; false: none is due.
- * `host` is the name of this host, up to the first blank. */
-static bool
-begin_run(struct record *r, const struct rule *rule, uint64_t now_ms,
-	  const char *host)
-{
-	if (is_old(r, rule, now_ms))
-		*r = (struct record){.try = 1, .since_ms = now_ms};
-	else if (is_final(r, rule))
-		return false;
-	else if (r->state == RECORD_FAILED)
-		r->try++;
-	r->state = RECORD_BEGAN;
-	snprintf(r->host, sizeof r->host, "%.*s", (int)strcspn(host, " "),
-		 host);
-	return true;
-}
-
-/* A record that cannot be parsed counts as none. */
-static enum rk_code
-get_record(struct rk_client *client, const char *key, struct record *r,
-	   struct rk_error *err)
-{
-	struct rk_key_value value;
-	char text[TEXT_BYTES];
-	enum rk_code rc;
-
-	*r = (struct record){.index = 0};
-	rc = rk_client_key_get(client, key, RK_LINEARIZABLE, 0, 0, &value, err);
-	if (rc && rc != RK_ABSENT)
-		return rc;
-	snprintf(text, sizeof text, "%.*s",
-		 (int)(value.len < sizeof text ? value.len : sizeof text - 1),
-		 (const char *)value.data);
-	parse_record(r, text);
-	r->index = value.index;
-	r->is_erased = rc == RK_ABSENT && value.index != 0;
-	return RK_OK;
-}
-
-/* RK_REJECTED: the lease is lost. */
-static enum rk_code
-put_record(const struct cmd_lease *l, const char *key, const struct record *r,
-	   struct rk_error *err)
-{
-	char text[TEXT_BYTES], status[24] = "", since[40], session[17];
-	struct rk_data data = {text, 0};
-	rk_index there;
-	enum rk_code rc;
-
-	if (r->state != RECORD_BEGAN)
-		snprintf(status, sizeof status, " status=%d", r->status);
-	write_time(since, sizeof since, r->since_ms);
-	data.len = (size_t)snprintf(
-		text, sizeof text, "%s %s%s try=%u since=%s",
-		state_name[r->state], r->host, status, r->try, since);
-	rk_session_new(session);
-	do {
-		rc = cmd_lease_put(l, key, data, session, &there, err);
-	} while (rc == RK_UNKNOWN);
-	return rc;
-}
-
-/* ---- the command line ---- */
 
 /* Longer than most outages of a cluster; taking over from a failed host is not
  * urgent. */
@@ -201,7 +19,17 @@ put_record(const struct cmd_lease *l, const char *key, const struct record *r,
 /* After a failed try, how long another host has to make the next one. */
 #define OTHERS_MS 1000
 
-enum { OPTION_EVERY = 0x2000, OPTION_TRIES, OPTION_NO_WAIT, OPTION_TTL };
+enum {
+	OPTION_EVERY = 0x2000,
+	OPTION_TRIES,
+	OPTION_NO_WAIT,
+	OPTION_FORCE,
+	OPTION_GRACE,
+	OPTION_TTL,
+	OPTION_LIST,
+	OPTION_CHECK,
+	OPTION_REMOVE,
+};
 
 static const struct cmd_option options[] = {
 	{OPTION_EVERY, "every", "DUR",
@@ -210,8 +38,16 @@ static const struct cmd_option options[] = {
 	 "run COMMAND up to N times if it fails (1)"},
 	{OPTION_NO_WAIT, "no-wait", NULL,
 	 "exit 0 if another host is running it, or has run it"},
+	{OPTION_FORCE, "force", NULL,
+	 "run now, in addition to the scheduled runs"},
+	{OPTION_GRACE, "grace", "DUR",
+	 "when a late job is overdue (4h for a daily one)"},
 	{OPTION_TTL, "ttl", "DUR",
 	 "when another host takes over from a failed one (30s)"},
+	{OPTION_LIST, "list", NULL, "show all jobs"},
+	{OPTION_CHECK, "check", "[DUR]",
+	 "for monitoring; DUR: longest time since a success"},
+	{OPTION_REMOVE, "remove", NULL, "delete the record of a retired job"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -219,29 +55,69 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-once",
-	.groups = CMD_CLIENT,
+	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "NAME FILE...",
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
 	.usage =
 		"Usage: raft-once [OPTION]... NAME -- COMMAND [ARG]...\n"
+		"       raft-once --list | --check[=DUR] NAME | --remove NAME\n"
 		"If several hosts run this line at about the same time, one of "
 		"them runs\n"
 		"COMMAND. All exit with its status.\n",
 	.examples = "  raft-once --every=1d backup -- /usr/local/bin/backup\n"
 		    "  raft-once --tries=3 schema-42 -- ./migrate\n"
-		    "  raft-dump --latest -k '@once/*'\n",
+		    "  raft-once --check backup\n",
 };
 
 struct once {
 	struct cmd cmd;
+	struct cmd_spec spec;
 	struct cmd_hold hold;
+	int action; /* OPTION_LIST, _CHECK or _REMOVE; 0: run the command. */
 	const char *name;
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
-	struct rule rule;
+	struct record_call call;
 	bool no_wait;
+	uint64_t check_ms;
+	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
+	uint64_t blocked_ms;
 };
+
+/* ---- the record ---- */
+
+static enum rk_code
+get_record(struct once *o, struct record *r, struct rk_error *err)
+{
+	struct rk_key_value value;
+	enum rk_code rc;
+
+	rc = rk_client_key_get(o->hold.lease.client, o->key, RK_LINEARIZABLE, 0,
+			       0, &value, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	record_parse(r, &value);
+	r->is_erased = rc == RK_ABSENT && value.index != 0;
+	return RK_OK;
+}
+
+/* RK_REJECTED: the lease is lost. */
+static enum rk_code
+put_record(struct once *o, const struct record *r, struct rk_error *err)
+{
+	char text[RECORD_BYTES], session[17];
+	struct rk_data data = {text, record_format(r, text)};
+	rk_index there;
+	enum rk_code rc;
+
+	rk_session_new(session);
+	do {
+		rc = cmd_lease_put(&o->hold.lease, o->key, data, session,
+				   &there, err);
+	} while (rc == RK_UNKNOWN);
+	return rc;
+}
 
 /* The cluster's time, as of the entry that this host has just written. */
 static enum rk_code
@@ -258,6 +134,27 @@ get_time(struct once *o, uint64_t *now_ms, struct rk_error *err)
 	return rc;
 }
 
+/* The result of the last run is unknown if its record was erased. A periodic
+ * command runs anyway: otherwise it would never run again. Any other command
+ * may have succeeded, and then must not run again. */
+static enum rk_code
+check_erased(const struct once *o, const struct record *r, struct rk_error *err)
+{
+	if (!r->is_erased || o->call.is_forced)
+		return RK_OK;
+	cmd_error(err, RK_FAILED,
+		  "the command may have succeeded before; to run it anyway, "
+		  "add --force or use another name",
+		  "the record of %s was erased (entry %" PRIu64 ")", o->name,
+		  r->index);
+	if (o->call.every_ms == 0)
+		return RK_FAILED;
+	cmd_warn(&o->cmd, "%s; starting a new period", err->text);
+	return RK_OK;
+}
+
+/* ---- calls that run nothing ---- */
+
 static int
 fail(const struct once *o, const struct rk_error *err)
 {
@@ -267,27 +164,114 @@ fail(const struct once *o, const struct rk_error *err)
 	return CMD_STATUS_FAILED;
 }
 
-/* The result of the last run is unknown if its record was erased. A periodic
- * command runs anyway: otherwise it would never run again. Any other command
- * may have succeeded, and then must not run again. */
-static enum rk_code
-check_erased(const struct once *o, const struct record *r, struct rk_error *err)
+/* Whether to report what is routine. cron would mail it, from all hosts but
+ * one, after each run. */
+static bool
+is_watched(const struct once *o)
 {
-	if (!r->is_erased)
-		return RK_OK;
-	cmd_error(err, RK_FAILED,
-		  "the command may have succeeded before; to run it anyway, "
-		  "use another name",
-		  "the record of %s was erased (entry %" PRIu64 ")", o->name,
-		  r->index);
-	if (o->rule.every_ms == 0)
-		return RK_FAILED;
-	cmd_warn(&o->cmd, "%s; starting a new period", err->text);
-	return RK_OK;
+	return o->cmd.verbose || isatty(STDERR_FILENO);
+}
+
+/* Say why the command is not run; returns `status`. */
+static int
+not_due(const struct once *o, const struct record *r, int status)
+{
+	char text[JOBS_TEXT_BYTES];
+
+	if (status == 0 && !is_watched(o))
+		return 0;
+	jobs_describe(r, false, text);
+	cmd_note(&o->cmd, "not due: %s%s; --force runs it again", text,
+		 r->state != RECORD_DONE && r->every_ms == 0 && r->ok_ms != 0
+			 ? ", after an earlier success"
+			 : "");
+	return status;
+}
+
+/* With --no-wait, another host holds the lock. It is not routine if that costs
+ * a run. The local clock will do for a message. */
+static int
+not_waiting(struct once *o)
+{
+	char text[JOBS_TEXT_BYTES] = "another host holds the lock";
+	bool is_skipped = o->call.is_forced;
+	struct rk_error ignored;
+	struct record r;
+
+	o->call.made_ms = cmd_unix_ms();
+	if (get_record(o, &r, &ignored) == RK_OK && r.state == RECORD_BEGAN) {
+		jobs_describe(&r, true, text);
+		is_skipped |= record_is_old(&r, &o->call);
+	}
+	if (is_skipped || is_watched(o))
+		cmd_note(&o->cmd, "%s: %s", is_skipped ? "skipped" : "not due",
+			 text);
+	return 0;
+}
+
+/* Another host holds the lock. Wait until it is free, and get the status of the
+ * run. False: this host may have to run the command. */
+static bool
+wait_for_other(struct once *o, int *status)
+{
+	struct cmd_lease *l = &o->hold.lease;
+	struct record_call call = o->call;
+	struct record r;
+	struct rk_error err;
+	uint64_t now_ms;
+
+	cmd_progress(&o->cmd, "waiting for another host");
+	if (cmd_lease_wait(l, &err) || get_record(o, &r, &err)) {
+		*status = fail(o, &err);
+		return true;
+	}
+	/* Only the holder of the lock knows the cluster's time. Too late a
+	 * guess does no harm: run() then decides. */
+	now_ms = cmd_unix_ms() > r.changed_ms ? cmd_unix_ms() : r.changed_ms;
+	if (call.made_ms == 0)
+		call.made_ms = now_ms - (cmd_boot_ms() - o->blocked_ms);
+	if (r.index < l->other || record_is_due(&r, &call, status))
+		return false;
+	not_due(o, &r, *status);
+	return true;
+}
+
+/* ---- running the command ---- */
+
+/* Run the command, and record its end. `now_ms` is the cluster's time when the
+ * lock was acquired. `*again`: the command failed, and has tries left. */
+static int
+run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
+{
+	struct cmd_hold *h = &o->hold;
+	uint64_t began_ms = cmd_boot_ms();
+	struct rk_error err;
+
+	r->status = cmd_hold_run(h, NULL);
+	if (h->result.is_lost)
+		return r->status;
+	cmd_hold_await_signal(h);
+	r->state = r->status == 0       ? RECORD_DONE
+		   : h->run_signal != 0 ? RECORD_ABANDONED
+					: RECORD_FAILED;
+	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
+	cmd_hold_set_deadline(h, h->lease.since_ms + h->lease.ttl_ms);
+	if (put_record(o, r, &err))
+		cmd_warn(&o->cmd,
+			 "%s\n  the end of the command is not recorded, so "
+			 "another host may run it again",
+			 err.text);
+	*again = r->state == RECORD_FAILED && r->try < o->call.tries;
+	if (*again ? WIFSIGNALED(h->result.status)
+		   : r->state == RECORD_ABANDONED)
+		cmd_note(&o->cmd, "the command was interrupted; %s",
+			 *again ? "trying again"
+				: "a waiting host will run it again");
+	return r->status;
 }
 
 /* This host holds the lock. Run the command if it is due; otherwise return the
- * status of the last run. `*again`: it failed, and has tries left. */
+ * status of the last run. */
 static int
 run(struct once *o, bool *again)
 {
@@ -295,61 +279,31 @@ run(struct once *o, bool *again)
 	struct record r;
 	struct rk_error err;
 	uint64_t now_ms;
+	int status;
 
-	if (get_time(o, &now_ms, &err) ||
-	    get_record(h->lease.client, o->key, &r, &err) ||
+	if (get_time(o, &now_ms, &err) || get_record(o, &r, &err) ||
 	    check_erased(o, &r, &err))
 		return fail(o, &err);
-	if (!begin_run(&r, &o->rule, now_ms, h->holder))
-		return o->no_wait ? 0 : r.status;
-	if (put_record(&h->lease, o->key, &r, &err))
+	if (o->call.made_ms == 0 && o->blocked_ms != 0)
+		o->call.made_ms = now_ms - (h->lease.sent_ms - o->blocked_ms);
+	else if (o->call.made_ms == 0)
+		o->call.made_ms = now_ms;
+	if (!record_is_due(&r, &o->call, &status))
+		return not_due(o, &r, o->no_wait ? 0 : status);
+	if (is_watched(o) && record_is_early(&r, &o->call))
+		cmd_note(&o->cmd, "this run replaces the next scheduled one; "
+				  "with --force it would not");
+	record_begin(&r, &o->call, now_ms, h->holder);
+	if (put_record(o, &r, &err))
 		return fail(o, &err);
-	r.status = cmd_hold_run(h, NULL);
-	if (h->result.is_lost)
-		return r.status;
-	cmd_hold_await_signal(h);
-	r.state = r.status == 0        ? RECORD_DONE
-		  : h->run_signal != 0 ? RECORD_ABANDONED
-				       : RECORD_FAILED;
-	cmd_hold_set_deadline(h, h->lease.since_ms + h->lease.ttl_ms);
-	if (put_record(&h->lease, o->key, &r, &err))
-		cmd_warn(&o->cmd,
-			 "%s\n  the end of the command is not recorded, so "
-			 "another host may run it again",
-			 err.text);
-	*again = r.state == RECORD_FAILED && r.try < o->rule.tries;
-	if (*again ? WIFSIGNALED(h->result.status)
-		   : r.state == RECORD_ABANDONED)
-		cmd_note(&o->cmd, "the command was interrupted; %s",
-			 *again ? "trying again"
-				: "a waiting host will run it again");
-	return r.status;
-}
-
-/* Another host holds the lock. Wait until it is free, and get the status of the
- * run. False: the run is not over, and this host may take over. */
-static bool
-wait_for_other(struct once *o, int *status)
-{
-	struct cmd_lease *l = &o->hold.lease;
-	struct record r;
-	struct rk_error err;
-
-	cmd_progress(&o->cmd, "waiting for another host");
-	if (cmd_lease_wait(l, &err) ||
-	    get_record(l->client, o->key, &r, &err)) {
-		*status = fail(o, &err);
-		return true;
-	}
-	*status = r.status;
-	return r.index > l->other && is_final(&r, &o->rule);
+	return run_command(o, &r, now_ms, again);
 }
 
 static void
 note_first(struct once *o, rk_index lock)
 {
-	if (o->rule.first == 0)
-		o->rule.first = lock;
+	if (o->call.first == 0)
+		o->call.first = lock;
 }
 
 /* Returns the exit status. */
@@ -381,51 +335,149 @@ participate(struct once *o)
 			return fail(o, &err);
 		note_first(o, h->lease.other);
 		if (o->no_wait)
-			return 0;
+			return not_waiting(o);
+		if (o->blocked_ms == 0)
+			o->blocked_ms = cmd_boot_ms();
 		if (wait_for_other(o, &status))
 			return status;
 	}
 }
 
+/* ---- the command line ---- */
+
+static uint64_t
+positive_ms(const struct cmd *c, const char *what)
+{
+	uint64_t ms = cmd_duration_ms(c, what, optarg);
+
+	if (ms == 0)
+		cmd_usage(c, "%s must be more than 0", what);
+	return ms;
+}
+
+/* Returns false for an option that is only for running a command. */
+static bool
+parse_action(struct once *o, int option)
+{
+	if (option != OPTION_LIST && option != OPTION_CHECK &&
+	    option != OPTION_REMOVE)
+		return false;
+	if (o->action != 0 && o->action != option)
+		cmd_usage(&o->cmd,
+			  "give only one of --list, --check and --remove");
+	o->action = option;
+	if (option == OPTION_CHECK)
+		o->spec.failure = CMD_PLUGIN_UNKNOWN;
+	if (option == OPTION_CHECK && optarg != NULL)
+		o->check_ms = positive_ms(&o->cmd, "--check");
+	return true;
+}
+
 static void
-parse(struct once *o, int argc, char **argv)
+parse_run_option(struct once *o, int option)
+{
+	switch (option) {
+	case OPTION_EVERY:
+		o->call.every_ms = cmd_duration_ms(&o->cmd, "--every", optarg);
+		break;
+	case OPTION_TRIES:
+		o->call.tries = (unsigned)cmd_count(&o->cmd, "--tries", optarg,
+						    1, TRIES_MOST);
+		break;
+	case OPTION_NO_WAIT:
+		o->no_wait = true;
+		break;
+	case OPTION_FORCE:
+		o->call.is_forced = true;
+		break;
+	case OPTION_GRACE:
+		o->call.grace_ms = positive_ms(&o->cmd, "--grace");
+		break;
+	case OPTION_TTL:
+		o->hold.lease.ttl_ms =
+			cmd_duration_ms(&o->cmd, "--ttl", optarg);
+		break;
+	}
+}
+
+/* As cmd_option_or_name(), but an action has no command. */
+static int
+next_option(struct once *o, int argc, char **argv)
 {
 	int option;
 
-	cmd_begin(&o->cmd, &spec);
-	while ((option = cmd_option_or_name(&o->cmd, argc, argv, &o->name)) !=
-	       -1) {
-		switch (option) {
-		case OPTION_EVERY:
-			o->rule.every_ms =
-				cmd_duration_ms(&o->cmd, "--every", optarg);
-			break;
-		case OPTION_TRIES:
-			o->rule.tries = (unsigned)cmd_count(
-				&o->cmd, "--tries", optarg, 1, TRIES_MOST);
-			break;
-		case OPTION_NO_WAIT:
-			o->no_wait = true;
-			break;
-		case OPTION_TTL:
-			o->hold.lease.ttl_ms =
-				cmd_duration_ms(&o->cmd, "--ttl", optarg);
-			break;
-		}
+	if (o->action == 0)
+		return cmd_option_or_name(&o->cmd, argc, argv, &o->name);
+	option = cmd_option(&o->cmd, argc, argv);
+	if (option != -1 || o->name != NULL || argv[optind] == NULL)
+		return option;
+	o->name = argv[optind++];
+	return argv[optind] != NULL ? cmd_option(&o->cmd, argc, argv) : -1;
+}
+
+static void
+check_action(const struct once *o, const char *rest, bool has_run_option)
+{
+	const struct cmd *c = &o->cmd;
+
+	if (o->action == OPTION_LIST && o->name != NULL)
+		cmd_usage(c, "--list takes no name");
+	if (o->action != OPTION_LIST && o->name == NULL)
+		cmd_usage(c, "the name is missing");
+	if (rest != NULL)
+		cmd_usage(c, "one argument too many: %s%s", rest,
+			  o->action == OPTION_CHECK
+				  ? " (a duration is given as --check=DUR)"
+				  : "");
+	if (has_run_option)
+		cmd_usage(c, "--list, --check and --remove take no options "
+			     "for running a command");
+}
+
+static void
+parse(struct once *o, int argc, char **argv)
+{
+	bool has_run_option = false;
+	int option, i;
+
+	/* A monitor must get its own status for any wrong option. */
+	for (i = 1; i < argc && strcmp(argv[i], "--") != 0; i++) {
+		if (strncmp(argv[i], "--check", strlen("--check")) == 0)
+			o->spec.failure = CMD_PLUGIN_UNKNOWN;
 	}
+	cmd_begin(&o->cmd, &o->spec);
+	while ((option = next_option(o, argc, argv)) != -1) {
+		if (parse_action(o, option))
+			continue;
+		has_run_option = true;
+		parse_run_option(o, option);
+	}
+	if (o->action != OPTION_CHECK)
+		o->spec.failure = spec.failure;
+	if (o->cmd.json && o->action != OPTION_LIST)
+		cmd_usage(&o->cmd, "-J is only for --list");
+	if (o->action != 0)
+		check_action(o, argv[optind], has_run_option);
 }
 
 int
 main(int argc, char **argv)
 {
-	struct once o = {.rule.tries = 1, .hold.lease.ttl_ms = TTL_DEFAULT_MS};
+	struct once o = {.spec = spec,
+			 .call.tries = 1,
+			 .hold.lease.ttl_ms = TTL_DEFAULT_MS};
 	int status;
 
 	parse(&o, argc, argv);
-	/* No name begins with @, so this key cannot be that of a record. */
-	cmd_hold_open(&o.hold, &o.cmd, "@once/@running/", o.name,
-		      argv + optind);
-	snprintf(o.key, sizeof o.key, "@once/%s", o.name);
+	if (o.action == OPTION_LIST)
+		return cmd_finish(&o.cmd, jobs_list(&o.cmd));
+	if (o.action == OPTION_CHECK)
+		return cmd_finish(&o.cmd,
+				  jobs_check(&o.cmd, o.name, o.check_ms));
+	if (o.action == OPTION_REMOVE)
+		return jobs_remove(&o.cmd, o.name);
+	cmd_hold_open(&o.hold, &o.cmd, RECORD_LOCK, o.name, argv + optind);
+	snprintf(o.key, sizeof o.key, RECORD_TREE "%s", o.name);
 	status = participate(&o);
 	cmd_hold_release(&o.hold);
 	cmd_hold_exit(&o.hold, status);

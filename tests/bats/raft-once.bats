@@ -27,6 +27,22 @@ record() { # [KEY]
 	curl -fsS "$(url_of 1)/v1/keys/@once/${1-job}"
 }
 
+# A time in the record, in ms.
+time_of() { # WORD [KEY]
+	date -d "$(record "${2-job}" | grep -oP " $1=\K\S+")" +%s%3N
+}
+
+# A time as records have it.
+at() { # WHEN
+	date -u -d "$1" +%FT%T.000Z
+}
+
+# Write a record, as if a run had taken place earlier.
+put_record() { # KEY WORD...
+	curl -fsS -o /dev/null -X PUT --data-binary "${*:2}" \
+		"$(url_of 1)/v1/keys/@once/$1?reserved=1"
+}
+
 # Three hosts run the same line; print their exit statuses.
 three() { # ARG...
 	local i
@@ -48,6 +64,17 @@ three() { # ARG...
 	[[ $output == *'the command is missing'* ]]
 	run -125 raft-once --tries=0 job ./job
 	[[ $output == *'0 is not between 1 and'* ]]
+	run -125 raft-once --list --force
+	run -125 raft-once --list job
+	run -125 raft-once --remove job -- ./job
+	run -125 raft-once -J job ./job
+	run -125 raft-once --grace=0 job -- ./job --check
+	run -3 raft-once --bad --check job
+	run -3 raft-once --check 26h job
+	[[ $output == *'--check=DUR'* ]]
+	run -3 raft-once job --check
+	[[ $output == 'RAFT UNKNOWN - job: '*'connection refused'* && ${#lines[@]} -eq 1 ]]
+	run -4 raft-once --list
 	run -125 raft-once @job ./job
 	[[ $output == *'begins with @'* ]]
 	run -125 raft-once job ./job
@@ -60,7 +87,7 @@ three() { # ARG...
 	echo 'sleep 0.5; exit 7' >rest
 	[ "$(three --every=1h job ./job)" = '7 7 7' ]
 	[ "$(runs)" -eq 1 ]
-	[[ $(record) =~ ^failed\ [^\ ]+\ status=7\ try=1\ since=20.*Z$ ]]
+	[[ $(record) =~ ^failed\ [^\ ]+\ status=7\ try=1\ since=20[^\ ]*Z\ every=3600000\ due=[^\ ]*Z\ late= ]]
 	# A host whose clock is late.
 	run -7 raft-once --every=1h job ./job
 	run -0 raft-once --every=1h --no-wait job ./job
@@ -71,11 +98,11 @@ three() { # ARG...
 	local first second
 	cluster_start 1
 	raft-once --every=4s job ./job
-	first=$(record | sed 's/.*since=//')
+	first=$(time_of since)
 	runs_again() { raft-once --every=4s job ./job && [ "$(runs)" -eq 2 ]; }
 	wait_for runs_again
-	second=$(record | sed 's/.*since=//')
-	[ $(($(date -d "$second" +%s%3N) - $(date -d "$first" +%s%3N))) -ge 2000 ]
+	second=$(time_of since)
+	[ $((second - first)) -ge 2000 ]
 }
 
 @test "raft-once: a command that fails is tried again, but not more often than --tries" {
@@ -99,6 +126,9 @@ three() { # ARG...
 	[ "$(runs)" -eq 2 ]
 	raft-once job ./job
 	[ "$(runs)" -eq 2 ]
+	run -1 raft-once --force job false
+	raft-once job ./job
+	[ "$(runs)" -eq 2 ]
 }
 
 @test "raft-once: after its record is erased, only a periodic command runs again" {
@@ -108,6 +138,7 @@ three() { # ARG...
 	run -125 raft-once job ./job
 	[[ $output == *'the record of job was erased'*'use another name' ]]
 	[ "$(runs)" -eq 1 ]
+	run -3 raft-once --check job
 	run -0 raft-once --every=1h job ./job
 	[[ $output == *'was erased'*'starting a new period' ]]
 	raft-once --every=1h job ./job
@@ -165,4 +196,197 @@ two_begin() { # ARG...
 	wait "$second"
 	[ "$(runs)" -eq 1 ]
 	kill "$first"
+}
+
+@test "raft-once: a call that runs nothing says why, but gives cron no mail if all is well" {
+	cluster_start 1
+	raft-once --every=1d good true
+	run -0 raft-once --every=1d good ./job
+	[ -z "$output" ]
+	run -0 raft-once -v --every=1d good ./job
+	[[ $output == 'raft-once: not due: '*' ran it at '*', status 0; --force'* ]]
+	run -0 script -qec 'raft-once --every=1d good ./job' /dev/null
+	[[ $output == *'not due: '* ]]
+	run -1 raft-once --every=1d bad false
+	run -1 --separate-stderr raft-once --every=1d bad ./job
+	[[ -z $output && $stderr == *'not due: '*', status 1; --force'* ]]
+	run -1 raft-once -q --every=1d bad ./job
+	[ -z "$output" ]
+	[ ! -e runs ]
+	put_record good "done web1 status=0 try=1 since=$(at -13hours)" \
+		"every=86400000 due=$(at 11hours)"
+	run -0 raft-once -v --every=1d good ./job
+	[[ $output == *'this run replaces the next scheduled one'* ]]
+}
+
+@test "raft-once: --force runs now, and the next scheduled run still takes place" {
+	local since
+	cluster_start 1
+	since=$(at -13hours)
+	put_record job "failed web1 status=1 try=1 since=$since every=86400000 grace=5000"
+	raft-once --force job ./job
+	[[ $(record) == "done "*" since=$since every=86400000 ok="*" forced="* ]]
+	[ $(($(time_of due) - $(time_of since))) -eq 86400000 ]
+	[ $(($(time_of late) - $(time_of due))) -eq 5000 ]
+	raft-once --every=1d job ./job
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 2 ]
+	# Also the first one.
+	raft-once --force --every=1d new ./job
+	raft-once --force new ./job
+	raft-once --every=1d new ./job
+	raft-once --every=1d new ./job
+	[ "$(runs)" -eq 5 ]
+	echo 'exit 9' >rest
+	run -9 raft-once --force --tries=2 job ./job
+	[ "$(runs)" -eq 7 ]
+}
+
+# Start a run that lasts until the file `end` exists; set `first`.
+begin_long_run() { # ARG...
+	echo 'until [ -e end ]; do sleep 0.1; done' >rest
+	raft-once "$@" job ./job 3>&- &
+	first=$!
+	wait_for test -s runs
+}
+
+# Start a call on a terminal, and wait until it is waiting; add it to `waiting`.
+begin_to_wait() { # NAME ARG...
+	TERM=xterm script -qefc "raft-once ${*:2} job ./job" "$1.tty" >/dev/null 3>&- &
+	waiting+=($!)
+	wait_for grep -q 'waiting for another host' "$1.tty"
+}
+
+is_past() { # MS
+	[ "$(date +%s%3N)" -gt "$1" ]
+}
+
+@test "raft-once: after a run that outlasts its period, one more serves all who waited" {
+	local pid waiting=()
+	cluster_start 1
+	begin_long_run --every=1s --ttl=1h
+	wait_for is_past "$(time_of late)"
+	run -2 raft-once --check job
+	[[ $output == *'overdue: '*' has been running it since '* ]]
+	run -0 raft-once --every=1s --no-wait job ./job
+	[[ $output == *'skipped: '*' has been running it since '* ]]
+	begin_to_wait a --every=1s
+	wait_for is_past $(($(date +%s%3N) + 1000))
+	begin_to_wait b --every=1s
+	touch end
+	for pid in "$first" "${waiting[@]}"; do
+		wait "$pid"
+	done
+	[ "$(runs)" -eq 2 ]
+	[ "$(time_of delayed)" -ge "$(time_of since)" ]
+}
+
+@test "raft-once: --force waits for a running job, and --remove refuses it" {
+	local waiting=()
+	cluster_start 1
+	begin_long_run --every=1d --ttl=1h
+	run -0 raft-once --check job
+	[ $(($(time_of late) - $(time_of since))) -eq $((28 * 3600000)) ]
+	run -7 raft-once --remove job
+	[[ $output == *'job job is running'* ]]
+	begin_to_wait a --force
+	[ "$(runs)" -eq 1 ]
+	touch end
+	wait "$first"
+	wait "${waiting[0]}"
+	[ "$(runs)" -eq 2 ]
+	raft-once --remove job
+	run -3 raft-once --remove job
+	run -0 raft-once --list -J
+	[ -z "$output" ]
+}
+
+@test "raft-once: the grace time depends on the period" {
+	local every hours
+	cluster_start 1
+	while read -r every hours; do
+		raft-once --every="$every" "$every" true
+		[ $(($(time_of late "$every") - $(time_of due "$every"))) -eq $((hours * 3600000)) ]
+	done <<-'END'
+		2h 1
+		1d 4
+		30d 76
+	END
+}
+
+@test "raft-once: --list and --check tell how each job is doing" {
+	local old
+	cluster_start 1
+	old="try=1 since=$(at -30hours) every=86400000 ok=$(at -29hours)"
+	raft-once --every=1d good true
+	raft-once --every=1d bad true
+	run -4 raft-once --force bad sh -c 'exit 4'
+	put_record late "done web1 status=0 $old due=$(at -6hours) late=$(at -2hours)"
+	put_record lost "began "$'\e[2J|'" $old"
+	put_record odd 'no record'
+	run -0 raft-once --list
+	[[ ${lines[0]} =~ ^JOB\ +STATE\ +HOST\ +STATUS\ +BEGAN\ +EVERY\ +SUCCEEDED\ +DUE$ ]]
+	[[ ${lines[3]} =~ ^late\ +done\ +web1\ +0\ .*\ 1d\ .*\ overdue$ ]]
+	[[ $output != *$'\e'* ]]
+	raft-once --list -J | jq -c '[.name, .state, .status, .every_ms, .overdue]' >got
+	diff got - <<-'END'
+		["bad","failed",4,86400000,false]
+		["good","done",0,86400000,false]
+		["late","done",0,86400000,true]
+		["lost","lost",null,86400000,false]
+		["odd","unknown",null,null,false]
+	END
+	run -0 raft-once --check good
+	[[ $output == 'RAFT OK - good: '*' status 0; last success: '* ]]
+	run -2 raft-once --check=1ms good
+	run -2 raft-once --check bad
+	run -1 raft-once --check=1d bad
+	run -2 raft-once --check late
+	[[ $output == 'RAFT CRITICAL - late: overdue: web1 ran it at '* ]]
+	run -0 raft-once --check=30h late
+	run -2 raft-once --check lost
+	[[ $output == *': ?[2J? began it at '*', and was lost;'* ]]
+	run -2 raft-once --check never
+	[ "$output" = 'RAFT CRITICAL - never: no run is recorded' ]
+	raft-once --force late true
+	raft-once --check late
+}
+
+# The example of the manual that has this line, for the cluster of this test.
+example() { # PATTERN
+	awk -v pattern="$1" '/^\.Ed/ && text ~ pattern { printf "%s", text }
+		{ text = /^\.[BE]d/ ? "" : text $0 "\n" }' \
+		"$BATS_TEST_DIRNAME/../../man/raft-once.1" |
+		sed "s|host1:.*|$RAFT_ENDPOINTS|; s|/etc/raft-tls|${RAFT_TLS-}|
+			s|/mnt|$PWD|; s|/usr/local/bin|$(dirname "$(command -v raft-once)")|"
+}
+
+@test "raft-once: the crontab of the manual works in cron's environment" {
+	local variables line
+	SAFE=1 cluster_start 1
+	example ' root raft-once' >cron.txt
+	mapfile -t variables < <(grep -E '^[A-Z_]+=' cron.txt)
+	line=$(sed -En 's/^([^ ]+ +){5}root +//p' cron.txt)
+	env -i PATH=/usr/bin:/bin "${variables[@]}" sh -c "$line"
+	run -0 env -i PATH=/usr/bin:/bin "${variables[@]}" sh -c "$line"
+	[ -z "$output" ]
+	[ "$(find . -maxdepth 1 -name '*.snap' | wc -l)" -eq 1 ]
+}
+
+@test "raft-once: the units of the manual are valid, and run the job every night" {
+	local variables zone
+	command -v systemd-analyze || skip 'there is no systemd-analyze here'
+	SAFE=1 cluster_start 1
+	example ExecStart= | sed "s|=raft-once|=$(command -v raft-once)|" >backup.service
+	example OnCalendar= >backup.timer
+	run -0 systemd-analyze verify --man=no "$PWD"/backup.{service,timer}
+	[[ $output != *backup.* ]]
+	for zone in Europe/Berlin Europe/Helsinki America/New_York; do
+		TZ=$zone systemd-analyze calendar --iterations=365 --base-time=2027-01-01 \
+			"$(sed -n 's/^OnCalendar=//p' backup.timer)" >nights
+		[ "$(grep -v UTC nights | grep -oE '2027-[0-9-]+' | sort -u | wc -l)" -eq 365 ]
+	done
+	mapfile -t variables < <(sed -n 's/^Environment=//p' backup.service)
+	env -i PATH="$PATH" "${variables[@]}" sh -c "$(sed -n 's/^ExecStart=//p' backup.service)"
+	raft-once --check backup
 }

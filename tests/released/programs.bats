@@ -209,3 +209,25 @@ say_statuses() {
 	done
 	diff OLD.said NEW.said
 }
+
+@test "programs: raft-once shares its jobs with that of 458e4b4" {
+	local old since
+	old=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)/raft-once
+	cluster_start 1
+	run -7 "$old" --every=1d a -- sh -c 'exit 7'
+	run -7 raft-once --every=1d a -- true
+	run -2 raft-once --check a
+	raft-once --force a -- true
+	"$old" --every=1d a -- false
+	run -7 raft-once --every=1d --grace=1h b -- sh -c 'exit 7'
+	run -7 "$old" --every=1d b -- true
+	"$old" --every=1d --tries=2 b -- true
+	raft-once --every=1d b -- false
+	raft-once --check=1d b
+	# A forced run does not cancel the scheduled one of an older host.
+	since=$(date -u -d -13hours +%FT%T.000Z)
+	curl -fsS -X PUT "$(url_of 1)/v1/keys/@once/c?reserved=1" \
+		--data-binary "failed web1 status=1 try=1 since=$since"
+	raft-once --force c -- true
+	[ "$("$old" --every=1d c -- echo ran)" = ran ]
+}

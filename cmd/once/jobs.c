@@ -1,0 +1,365 @@
+/* jobs.c - list and check the records of jobs, and remove one. */
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "once/jobs.h"
+#include "shared/table.h"
+
+#define WHEN_BYTES 32
+
+enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_CRITICAL, VERDICT_UNKNOWN };
+
+struct job {
+	char name[RK_KEY_BYTES + 1];
+	bool is_locked;
+	struct record record; /* Its index is 0 if there is only a lock. */
+};
+
+struct jobs {
+	struct job *rows;
+	size_t count, cap;
+};
+
+/* ---- reading ---- */
+
+/* Add a row for a record, or for a lock. */
+static bool
+on_entry(void *user, const struct rk_entry *entry)
+{
+	const struct rk_key_value value = {.index = entry->index,
+					   .time_ms = entry->time_ms,
+					   .data = entry->data,
+					   .len = entry->len};
+	char key[RK_KEY_BYTES + 1];
+	struct jobs *j = user;
+	struct job *job;
+
+	if (!rk_entry_key(entry, key))
+		return true;
+	if (j->count == j->cap) {
+		j->cap = 2 * j->cap + 16;
+		j->rows = reallocarray(j->rows, j->cap, sizeof *job);
+		if (j->rows == NULL)
+			abort();
+	}
+	job = &j->rows[j->count++];
+	*job = (struct job){.is_locked = strncmp(key, RECORD_LOCK,
+						 strlen(RECORD_LOCK)) == 0};
+	snprintf(job->name, sizeof job->name, "%s",
+		 key + strlen(job->is_locked ? RECORD_LOCK : RECORD_TREE));
+	if (!job->is_locked)
+		record_parse(&job->record, &value);
+	return true;
+}
+
+/* By name; a lock follows its record. */
+static int
+compare(const void *a, const void *b)
+{
+	const struct job *x = a, *y = b;
+	int order = strcmp(x->name, y->name);
+
+	return order != 0 ? order : x->is_locked - y->is_locked;
+}
+
+/* Read records and locks with one request, so that a run which ends meanwhile
+ * does not look lost. Free `j->rows` in any case. */
+static enum rk_code
+load(const struct cmd *c, struct jobs *j, struct rk_error *err)
+{
+	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
+	const struct rk_key_read keys = {.key = RECORD_TREE "*",
+					 .latest = true};
+	struct rk_client *client;
+	size_t i, kept = 0;
+	enum rk_code rc;
+
+	*j = (struct jobs){.rows = NULL};
+	if (cmd_open_client(&c->client, &c->tls, &client, err))
+		return err->code;
+	rc = rk_client_read_keys(client, &what, &keys, on_entry, j, err);
+	rk_client_close(client);
+	if (rc || j->count == 0)
+		return rc;
+	qsort(j->rows, j->count, sizeof *j->rows, compare);
+	for (i = 0; i < j->count; i++) {
+		if (!j->rows[i].is_locked)
+			j->rows[kept++] = j->rows[i];
+		else if (kept > 0 &&
+			 strcmp(j->rows[kept - 1].name, j->rows[i].name) == 0)
+			j->rows[kept - 1].is_locked = true;
+	}
+	j->count = kept;
+	return RK_OK;
+}
+
+/* Exits if `name` cannot be that of a job. */
+static void
+check_name(const struct cmd *c, const char *name)
+{
+	char key[2 * RK_KEY_BYTES];
+	struct rk_error err;
+
+	if (name[0] == '@')
+		cmd_usage(c, "the name of a job cannot begin with @");
+	snprintf(key, sizeof key, RECORD_LOCK "%s", name);
+	if (rk_key_check(key, &err))
+		cmd_usage(c, "%s", err.text);
+}
+
+/* ---- in words ---- */
+
+static const char *
+state_of(const struct job *job)
+{
+	static const char *const names[] = {
+		[RECORD_NONE] = "unknown",        [RECORD_BEGAN] = "lost",
+		[RECORD_DONE] = "done",           [RECORD_FAILED] = "failed",
+		[RECORD_ABANDONED] = "abandoned",
+	};
+
+	return job->record.state == RECORD_BEGAN && job->is_locked
+		       ? "running"
+		       : names[job->record.state];
+}
+
+static bool
+is_overdue(const struct record *r)
+{
+	return r->late_ms != 0 && cmd_unix_ms() >= r->late_ms;
+}
+
+/* Write the local date and time, as 2026-11-23 03:00. */
+static void
+local_time(char text[WHEN_BYTES], uint64_t time_ms)
+{
+	time_t seconds = (time_t)(time_ms / 1000);
+	struct tm tm = {.tm_sec = 0};
+
+	localtime_r(&seconds, &tm);
+	strftime(text, WHEN_BYTES, "%F %R", &tm);
+}
+
+/* The same without today's date; returns a part of `text`. */
+static const char *
+when(char text[WHEN_BYTES], uint64_t time_ms)
+{
+	const size_t date_len = strlen("2026-11-23 ");
+	char now[WHEN_BYTES];
+
+	local_time(text, time_ms);
+	local_time(now, cmd_unix_ms());
+	return strncmp(text, now, date_len) == 0 ? text + date_len : text;
+}
+
+void
+jobs_describe(const struct record *r, bool is_locked,
+	      char text[JOBS_TEXT_BYTES])
+{
+	char buffer[WHEN_BYTES], host[sizeof r->host];
+	const char *began = when(buffer, record_began_ms(r));
+	size_t i;
+
+	/* Any client may have written the record. In the line of a monitoring
+	 * plugin, a bar would begin the performance data. */
+	memcpy(host, r->host, sizeof host);
+	for (i = 0; host[i] != '\0'; i++) {
+		if (host[i] <= ' ' || host[i] > '~' || host[i] == '|')
+			host[i] = '?';
+	}
+	if (r->state == RECORD_BEGAN && is_locked)
+		snprintf(text, JOBS_TEXT_BYTES,
+			 "%s has been running it since %s", host, began);
+	else if (r->state == RECORD_BEGAN || r->state == RECORD_ABANDONED)
+		snprintf(text, JOBS_TEXT_BYTES, "%s began it at %s, and was %s",
+			 host, began,
+			 r->state == RECORD_BEGAN ? "lost" : "stopped");
+	else
+		snprintf(text, JOBS_TEXT_BYTES, "%s ran it at %s, status %d",
+			 host, began, r->status);
+}
+
+/* ---- --list ---- */
+
+static void
+add_time(struct table *t, const char *name, const char *heading,
+	 uint64_t time_ms)
+{
+	char text[CMD_TIME_BYTES];
+
+	if (t->is_json)
+		cmd_format_time(text, time_ms);
+	else
+		local_time(text, time_ms);
+	table_text(t, name, heading, -1, time_ms != 0 ? text : NULL);
+}
+
+/* A number that may be null. */
+static void
+add_number(struct table *t, const char *name, const char *heading,
+	   bool is_known, uint64_t number)
+{
+	if (is_known)
+		table_number(t, name, heading, 1, number);
+	else
+		table_text(t, name, heading, 1, NULL);
+}
+
+/* The period in the largest unit that divides it, as for --every. */
+static void
+add_period(struct table *t, uint64_t every_ms)
+{
+	static const struct unit {
+		uint64_t ms;
+		const char *name;
+	} units[] = {{86400000, "d"},
+		     {3600000, "h"},
+		     {60000, "m"},
+		     {1000, "s"},
+		     {1, "ms"}};
+	const struct unit *u = units;
+	char text[32];
+
+	while (every_ms % u->ms != 0)
+		u++;
+	snprintf(text, sizeof text, "%" PRIu64 "%s", every_ms / u->ms, u->name);
+	table_text(t, NULL, "EVERY", 1, every_ms != 0 ? text : NULL);
+	add_number(t, "every_ms", NULL, every_ms != 0, every_ms);
+}
+
+static void
+add_row(struct table *t, const struct job *job)
+{
+	const struct record *r = &job->record;
+	bool is_known = r->state != RECORD_NONE;
+
+	table_text(t, "name", "JOB", -1, job->name);
+	table_text(t, "state", "STATE", -1, state_of(job));
+	table_text(t, "host", "HOST", -1, is_known ? r->host : NULL);
+	add_number(t, "status", "STATUS", is_known && r->state != RECORD_BEGAN,
+		   (uint8_t)r->status);
+	add_number(t, "try", NULL, is_known, r->try);
+	add_time(t, "since", NULL, r->since_ms);
+	add_time(t, "began", "BEGAN", record_began_ms(r));
+	add_time(t, "changed", NULL, r->changed_ms);
+	add_period(t, r->every_ms);
+	add_time(t, "succeeded", "SUCCEEDED", r->ok_ms);
+	add_time(t, "due", "DUE", r->due_ms);
+	table_bool(t, "overdue", is_overdue(r));
+	table_text(t, NULL, "", 0, is_overdue(r) ? "overdue" : "");
+	table_end_row(t);
+}
+
+int
+jobs_list(const struct cmd *c)
+{
+	struct table t = {.is_json = c->json};
+	struct rk_error err;
+	struct jobs j;
+	enum rk_code rc = load(c, &j, &err);
+
+	for (size_t i = 0; !rc && i < j.count; i++)
+		add_row(&t, &j.rows[i]);
+	table_flush(&t);
+	free(j.rows);
+	if (!rc && j.count == 0 && !c->json)
+		cmd_note(c, "no job has run");
+	return rc ? cmd_fail(c, &err) : RK_OK;
+}
+
+/* ---- --check ---- */
+
+static int
+print_verdict(enum verdict v, const char *name, const char *text)
+{
+	static const char *const word[] = {"OK", "WARNING", "CRITICAL",
+					   "UNKNOWN"};
+
+	printf("RAFT %s - ", word[v]);
+	for (; *name != '\0'; name++)
+		putchar(*name == '|' ? '?' : *name);
+	printf(": %.*s\n", (int)strcspn(text, "\n"), text);
+	return (int)v;
+}
+
+static int
+check_job(const struct job *job, uint64_t within_ms)
+{
+	const struct record *r = &job->record;
+	bool is_well = r->state == RECORD_DONE ||
+		       (r->state == RECORD_BEGAN && job->is_locked);
+	bool is_late = within_ms != 0 ? r->ok_ms + within_ms < cmd_unix_ms() ||
+						r->ok_ms == 0
+				      : is_overdue(r);
+	char run[JOBS_TEXT_BYTES], text[2 * JOBS_TEXT_BYTES], ok[WHEN_BYTES];
+	enum verdict v = VERDICT_CRITICAL;
+
+	if (r->state == RECORD_NONE)
+		return print_verdict(VERDICT_UNKNOWN, job->name,
+				     "its record was erased, or is not valid");
+	if (!is_late && is_well)
+		v = VERDICT_OK;
+	else if (!is_late && within_ms != 0)
+		v = VERDICT_WARNING;
+	jobs_describe(r, job->is_locked, run);
+	snprintf(text, sizeof text, "%s%s; last success: %s",
+		 is_late ? "overdue: " : "", run,
+		 r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded");
+	return print_verdict(v, job->name, text);
+}
+
+int
+jobs_check(const struct cmd *c, const char *name, uint64_t within_ms)
+{
+	struct rk_error err;
+	struct jobs j;
+	enum rk_code rc;
+	size_t i = 0;
+	int status;
+
+	check_name(c, name);
+	rc = load(c, &j, &err);
+	while (i < j.count && strcmp(j.rows[i].name, name) != 0)
+		i++;
+	if (rc)
+		status = print_verdict(VERDICT_UNKNOWN, name, err.text);
+	else if (i == j.count)
+		status = print_verdict(VERDICT_CRITICAL, name,
+				       "no run is recorded");
+	else
+		status = check_job(&j.rows[i], within_ms);
+	free(j.rows);
+	return status;
+}
+
+/* ---- --remove ---- */
+
+int
+jobs_remove(const struct cmd *c, const char *name)
+{
+	char key[2 * RK_KEY_BYTES], unlocked[2 * RK_KEY_BYTES];
+	const struct rk_keyed keyed = {
+		.key = key, .only_if = unlocked, .reserved = true};
+	struct rk_client *client;
+	struct rk_error err;
+	rk_index there = RK_KEY_NO_INDEX;
+	enum rk_code rc;
+
+	check_name(c, name);
+	snprintf(key, sizeof key, RECORD_TREE "%s", name);
+	snprintf(unlocked, sizeof unlocked, RECORD_LOCK "%s=0", name);
+	client = cmd_client(c);
+	rc = rk_client_key_delete(client, &keyed, &there, &err);
+	rk_client_close(client);
+	if (rc == RK_ABSENT)
+		cmd_error(&err, rc, "see raft-once --list",
+			  "there is no job %s", name);
+	else if (rc == RK_REJECTED && there != RK_KEY_NO_INDEX)
+		cmd_error(&err, rc, "wait until it ends, or stop it",
+			  "job %s is running", name);
+	return rc ? cmd_fail(c, &err) : RK_OK;
+}
