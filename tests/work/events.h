@@ -43,6 +43,10 @@ struct event {
 	uint64_t job; /* Number of an entry, or of what is to be done once. */
 	uint64_t status; /* Exit status, as of a shell. */
 	uint64_t ms;     /* Monotonic, for people. */
+	/* Of EVENT_TOLD: the times in the record; 0: it has none. */
+	struct told {
+		uint64_t every_ms, ok_ms, due_ms, late_ms, forced_ms;
+	} told;
 };
 /* EVENT_TOLD has in `fence` the index of the record, in `status` one of these,
  * in `run` the number of the try, and in `ms` since when. */

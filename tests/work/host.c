@@ -39,6 +39,7 @@ struct init {
 	bool is_frozen;
 	struct program {
 		const struct work *work;
+		uint64_t copy;   /* From 0. */
 		pid_t pid;       /* 0: it does not run. */
 		uint64_t at_ms;  /* When to start it. */
 		uint64_t period; /* The next one. */
@@ -61,7 +62,10 @@ plan_next(struct init *i, struct program *p)
 	do {
 		p->period++;
 		p->at_ms = i->site->start_ms + p->period * PERIOD_MS;
-	} while (p->at_ms < now_ms);
+		/* A long run must meet the next period during the faults. */
+		if (p->work->copies > 1)
+			p->at_ms -= PERIOD_MS - AGAIN_MS;
+	} while (p->at_ms < now_ms || p->period % p->work->copies != p->copy);
 	p->at_ms += prng_range(&i->prng, 0, PERIOD_MS / LATE_PART);
 }
 
@@ -113,9 +117,10 @@ become(const struct init *i, const struct program *p)
 	put("WORK_LAUNCH", p->launch);
 	dup2(p->said, STDERR_FILENO);
 	snprintf(text, sizeof text,
-		 "set -f; exec %s/%s%s%s -- %s/work-job %" PRIu64 "%s",
-		 i->site->programs, work_program(w), w->options, suffix,
-		 i->site->helpers, w->number, w->command);
+		 "set -f; exec %s/%s%s%s%s -- %s/work-job %" PRIu64 "%s",
+		 i->site->programs, work_program(w),
+		 work_is_forced(w, p->launch) ? " --force" : "", w->options,
+		 suffix, i->site->helpers, w->number, w->command);
 	execl("/bin/sh", "sh", "-c", text, (char *)NULL);
 	_exit(127);
 }
@@ -210,6 +215,7 @@ list_programs(struct init *i)
 		for (n = 0; i->id <= w->hosts && n < w->copies; n++) {
 			p = &i->programs[i->count++];
 			p->work = w;
+			p->copy = n;
 			p->said = memfd_create("said", MFD_CLOEXEC);
 			plan_next(i, p);
 		}

@@ -145,10 +145,14 @@ check_due(struct judge *j, const struct event *e)
 	const struct event *locked =
 		find_in_log(j, EVENT_LOCKED, e, e->fence + 1);
 
-	if (told == NULL || locked == NULL || locked->fence != e->fence)
+	if (told == NULL || locked == NULL || locked->fence != e->fence ||
+	    work_is_forced(w, e->launch))
 		return;
-	if (told->status == TOLD_DONE && w->is_for_ever)
+	if ((told->status == TOLD_DONE || told->told.ok_ms != 0) &&
+	    w->is_for_ever)
 		report(j, VIOLATION_REPEATED, e, "it was done already");
+	if (told->told.forced_ms == told->ms)
+		return; /* All runs so far were forced. */
 	if ((told->status == TOLD_DONE ||
 	     (told->status == TOLD_FAILED && told->run >= w->tries)) &&
 	    !w->is_for_ever && locked->ms < told->ms + PERIOD_MS / 2)
@@ -296,6 +300,31 @@ check_recorded(struct judge *j, const struct event *e)
 	report(j, VIOLATION_STATUS, e, "status 0, but that is not recorded");
 }
 
+/* A program that waits, and has run nothing, was not forced; and the last run
+ * began in its period or later, not in an earlier one. Commands report their
+ * beginning late on a busy machine, which can only hide a violation. */
+static void
+check_skipped(struct judge *j, const struct event *e)
+{
+	const struct work *w = work_of(j, e);
+	const struct run *r = j->runs + j->run_count;
+
+	if (w->is_hasty || last_of(j, e) != NULL)
+		return;
+	if (work_is_forced(w, e->launch)) {
+		report(j, VIOLATION_SKIPPED, e, "--force has run nothing");
+		return;
+	}
+	while (!w->is_for_ever && r-- > j->runs) {
+		if (r->begin.work != e->work)
+			continue;
+		if (r->begin.ms + PERIOD_MS * 2 / 3 < e->launch / 1000)
+			report(j, VIOLATION_SKIPPED, e,
+			       "status 0, but no run began in its period");
+		return;
+	}
+}
+
 static void
 check_drained(struct judge *j, const struct event *e)
 {
@@ -324,8 +353,10 @@ on_exit(struct judge *j, const struct event *e)
 	if (w->kind == WORK_ONCE && !w->is_hasty && e->status == 0 &&
 	    !is_done(j, e->work, e->job))
 		report(j, VIOLATION_STATUS, e, "status 0, but it is not done");
-	if (w->kind == WORK_ONCE && e->status == 0)
+	if (w->kind == WORK_ONCE && e->status == 0) {
 		check_recorded(j, e);
+		check_skipped(j, e);
+	}
 	if (w->kind == WORK_EACH && w->is_draining && e->status == 0)
 		check_drained(j, e);
 }
@@ -377,12 +408,37 @@ check_tries(struct judge *j, const struct event *aside)
 		       aside->job, tries);
 }
 
+/* What a record says about the schedule, and what it keeps of the last one. */
+static void
+check_record(struct judge *j, const struct event *e)
+{
+	const struct event *last = find_in_log(j, EVENT_TOLD, e, e->fence);
+	uint64_t every_ms = work_of(j, e)->is_for_ever ? 0 : PERIOD_MS;
+	uint64_t ok_ms = last != NULL ? last->told.ok_ms : 0;
+	const struct told *t = &e->told;
+
+	if (t->every_ms != every_ms)
+		report(j, VIOLATION_RECORD, e, "its period is wrong");
+	else if (every_ms != 0 &&
+		 (t->due_ms <= e->ms || t->due_ms <= t->forced_ms ||
+		  (t->due_ms - e->ms) % every_ms != 0 ||
+		  t->late_ms <= t->due_ms))
+		report(j, VIOLATION_RECORD, e, "its next run is off schedule");
+	if (e->status == TOLD_DONE ? t->ok_ms < e->ms : t->ok_ms != ok_ms)
+		report(j, VIOLATION_RECORD, e, "its last success is wrong");
+	if (t->forced_ms != 0 && last != NULL &&
+	    last->told.forced_ms != last->ms && e->ms != last->ms)
+		report(j, VIOLATION_RECORD, e, "--force has moved the period");
+}
+
 static void
 check_log(struct judge *j)
 {
 	const struct event *e;
 
 	for (e = j->log.rows; e < j->log.rows + j->log.count; e++) {
+		if (e->what == EVENT_TOLD)
+			check_record(j, e);
 		if (e->what == EVENT_WROTE)
 			check_write(j, e);
 		if (e->what == EVENT_ASIDE)
@@ -562,6 +618,8 @@ violation_name(enum violation v)
 		[VIOLATION_TOGETHER] = "two at a time",
 		[VIOLATION_WROTE] = "a write without the lock",
 		[VIOLATION_REPEATED] = "repeated",
+		[VIOLATION_RECORD] = "wrong record",
+		[VIOLATION_SKIPPED] = "skipped",
 		[VIOLATION_ORDER] = "out of order",
 		[VIOLATION_STATUS] = "wrong exit status",
 		[VIOLATION_DRAINED] = "not all is done",

@@ -19,6 +19,8 @@ enum violation {
 	VIOLATION_TOGETHER, /* Two at a time. */
 	VIOLATION_WROTE,    /* After another had its lock. */
 	VIOLATION_REPEATED, /* Though it was done, or not due yet. */
+	VIOLATION_RECORD,   /* That of raft-once is wrong. */
+	VIOLATION_SKIPPED,  /* Though it was due, or forced. */
 	VIOLATION_ORDER,    /* Of a single worker. */
 	VIOLATION_STATUS,   /* The program's does not tell what happened. */
 	VIOLATION_DRAINED,  /* --drain ended before all was done. */

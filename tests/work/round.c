@@ -281,32 +281,49 @@ parse_name(const char *key, const char *prefix, struct event *e)
 		       0;
 }
 
+static uint64_t
+record_number(const char *text, const char *name)
+{
+	const char *at = strstr(text, name);
+
+	return at != NULL ? strtoull(at + strlen(name), NULL, 10) : 0;
+}
+
+static uint64_t
+record_time(const char *text, const char *name)
+{
+	const char *at = strstr(text, name);
+	struct tm tm = {.tm_sec = 0};
+
+	at = at != NULL ? strptime(at + strlen(name), "%FT%T", &tm) : NULL;
+	return at != NULL
+		       ? (uint64_t)timegm(&tm) * 1000 + record_number(at, ".")
+		       : 0;
+}
+
 /* The record of raft-once, such as `done web1 status=0 try=1
- * since=2026-11-23T03:00:01.042Z`. */
+ * since=2026-11-23T03:00:01.042Z`, and more words. */
 static void
 parse_record(const char *text, struct event *e)
 {
-	const char *try = strstr(text, " try=");
-	const char *since = strstr(text, " since=");
-	struct tm tm = {.tm_sec = 0};
-	unsigned ms = 0;
-
 	e->what = EVENT_TOLD;
 	e->status = strncmp(text, "done ", 5) == 0     ? TOLD_DONE
 		    : strncmp(text, "failed ", 7) == 0 ? TOLD_FAILED
 						       : TOLD_OTHER;
-	e->run = try != NULL ? strtoull(try + 5, NULL, 10) : 0;
-	since = since != NULL ? strptime(since + 7, "%FT%T", &tm) : NULL;
-	if (since != NULL)
-		sscanf(since, ".%u", &ms);
-	e->ms = (uint64_t)timegm(&tm) * 1000 + ms;
+	e->run = record_number(text, " try=");
+	e->ms = record_time(text, " since=");
+	e->told = (struct told){.every_ms = record_number(text, " every="),
+				.ok_ms = record_time(text, " ok="),
+				.due_ms = record_time(text, " due="),
+				.late_ms = record_time(text, " late="),
+				.forced_ms = record_time(text, " forced=")};
 }
 
 static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
 	struct event e = {.fence = entry->index, .ms = entry->time_ms};
-	char key[RK_KEY_BYTES + 1], text[256];
+	char key[RK_KEY_BYTES + 1], text[384];
 	struct round *r = user;
 
 	if (entry->type != RK_ENTRY_DATA || !rk_entry_key(entry, key))

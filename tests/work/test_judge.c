@@ -100,7 +100,15 @@ static void
 record(struct fixture *f, uint64_t index, uint64_t ms, uint64_t status,
        uint64_t try)
 {
+	struct told told = {.ok_ms = status == TOLD_DONE ? ms : 0};
+
+	if (!f->works[1].is_for_ever) {
+		told.every_ms = PERIOD_MS;
+		told.due_ms = ms + PERIOD_MS;
+		told.late_ms = ms + PERIOD_MS * 3 / 2;
+	}
 	add(f, (struct event){.what = EVENT_TOLD,
+			      .told = told,
 			      .work = ONCE,
 			      .fence = index,
 			      .status = status,
@@ -225,6 +233,51 @@ second_run_in_a_period_is_found(void **state)
 	record(f, 11, 1000, TOLD_DONE, 1);
 	lock_at(f, 20, 1000 + PERIOD_MS / 2 - 1);
 	expect(f, VIOLATION_REPEATED);
+}
+
+static void
+forced_run_may_be_the_second_in_a_period(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[1].is_forcing = true;
+	run(f, ONCE, 10, 0, 0);
+	run(f, ONCE, 20, 0, 0);
+	lock_at(f, 10, 1000);
+	record(f, 11, 1000, TOLD_DONE, 1);
+	lock_at(f, 20, 1100);
+	expect(f, NOTHING);
+}
+
+static void
+forced_run_that_moves_the_period_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	record(f, 11, 1000, TOLD_DONE, 1);
+	record(f, 21, 1100, TOLD_DONE, 1);
+	f->events.rows[1].told.forced_ms = 1100;
+	expect(f, VIOLATION_RECORD);
+}
+
+static void
+success_that_the_record_forgets_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	record(f, 11, 1000, TOLD_DONE, 1);
+	record(f, 21, 1000 + PERIOD_MS, TOLD_FAILED, 1);
+	expect(f, VIOLATION_RECORD);
+}
+
+static void
+run_that_a_long_one_swallows_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	run(f, ONCE, 10, 0, 0);
+	tell(f, EVENT_EXIT, ONCE, PERIOD_MS * 1000, 0, 0);
+	expect(f, VIOLATION_SKIPPED);
 }
 
 static void
@@ -436,6 +489,10 @@ main(void)
 		TEST(write_after_the_next_holder_is_found),
 		TEST(two_runs_with_one_lock_are_found),
 		TEST(second_run_in_a_period_is_found),
+		TEST(forced_run_may_be_the_second_in_a_period),
+		TEST(forced_run_that_moves_the_period_is_found),
+		TEST(success_that_the_record_forgets_is_found),
+		TEST(run_that_a_long_one_swallows_is_found),
 		TEST(try_beyond_the_last_one_is_found),
 		TEST(run_after_one_that_succeeded_for_ever_is_found),
 		TEST(run_that_nobody_recorded_may_be_repeated),

@@ -53,8 +53,14 @@ draw_once(struct work *w, struct prng *p)
 	if (w->tries > 1)
 		add(w->options, " --tries=%" PRIu64, w->tries);
 	add(w->options, " w%" PRIu64, w->number);
-	/* It ends within its period. */
-	add(w->command, " %" PRIu64, prng_range(p, 0, PERIOD_MS / 3));
+	w->is_forcing = one_in(p, 3);
+	/* Some outlast their period. Two programs then take turns, so that the
+	 * next one starts while the last still runs or waits. */
+	if (!w->is_for_ever && one_in(p, 2))
+		w->copies = 2;
+	add(w->command, " %" PRIu64,
+	    w->copies > 1 ? PERIOD_MS + prng_range(p, 500, PERIOD_MS / 3)
+			  : prng_range(p, 0, PERIOD_MS / 3));
 }
 
 static void
@@ -129,6 +135,12 @@ bool
 work_has(const struct work *w, uint64_t job)
 {
 	return w->key == JOB_KEYS || w->key == job % JOB_KEYS;
+}
+
+bool
+work_is_forced(const struct work *w, uint64_t launch)
+{
+	return w->is_forcing && launch % 4 == 0;
 }
 
 const char *

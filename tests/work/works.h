@@ -34,6 +34,7 @@ struct work {
 	uint64_t copies;  /* So many programs on each. */
 	bool is_hasty;    /* --no-wait */
 	bool is_for_ever; /* raft-once without --every, each time a new name. */
+	bool is_forcing;  /* Some calls of raft-once have --force. */
 	bool is_draining; /* --drain */
 	uint64_t tries;   /* --tries */
 	uint64_t key;     /* Only jobs of this key; JOB_KEYS: of all. */
@@ -47,6 +48,9 @@ void works_draw(struct work works[WORKS], uint64_t seed, const char *kind);
 
 /* Whether the entry of this job is for it. */
 bool work_has(const struct work *w, uint64_t job);
+
+/* Whether the program of this launch is given --force. */
+bool work_is_forced(const struct work *w, uint64_t launch);
 
 /* The program that it is for. */
 const char *work_program(const struct work *w);
