@@ -594,11 +594,13 @@ append_propose(struct node *n)
 	a->pending_bytes = 0;
 	while ((w = a->pending.head) != NULL) {
 		is_short = !w->is_squeezed && space_refuses(n, why);
-		if (is_short && waits_for_free_disk(n, w))
-			return;
+		/* Nothing may wait for a later term: its conditions, or the
+		 * keys that it copies or delivers, were checked in this one. */
 		if (!node_is_leader(n)) {
 			wait_list_pop(&a->pending);
 			refuse(n, w, CORE_NOT_LEADER);
+		} else if (is_short && waits_for_free_disk(n, w)) {
+			return;
 		} else if (is_short || w->reservation == RESERVATION_DENIED) {
 			if (!is_short)
 				snprintf(why, sizeof why,
