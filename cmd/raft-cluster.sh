@@ -204,7 +204,7 @@ exec_member() { # ID
 
 start_member() { # ID
 	[ -p "$dir/$1.ready" ] || mkfifo "$dir/$1.ready"
-	exec_member "$1" 3>"$dir/$1.ready" </dev/null >"$dir/$1.trace" 2>&1 &
+	exec_member "$1" 3>"$dir/$1.ready" </dev/null >"$dir/$1.trace" 2>&1 8<&- &
 	printf '%s\n' "$!" >"$dir/$1.pid"
 	read -r _ <"$dir/$1.ready"
 }
@@ -338,8 +338,31 @@ on_terminate() {
 	exit 143
 }
 
+# Remove the temporary clusters of killed runs. A run and its command lock their
+# directory, before it has any members.
+end_killed_runs() {
+	set +f
+	set -- "${dir%.*}".*
+	set -f
+	for other; do
+		# shellcheck disable=SC3067 # Every sh on Linux has -O.
+		if [ -O "$other" ] && [ ! -L "$other" ] && [ -e "$other/members" ]; then
+			(
+				dir=$other
+				exec 8<"$dir"
+				flock -n 8 && has_only_own_files && end_run
+			) 2>/dev/null || true
+		fi
+	done
+}
+
 run() { # COMMAND [ARG...]
 	make_directory # Before the trap, which trusts the files there.
+	if [ "$is_temporary" ]; then
+		end_killed_runs
+		exec 8<"$dir"
+		flock 8
+	fi
 	command=''
 	trap end_run EXIT
 	trap on_interrupt INT
@@ -446,7 +469,7 @@ case $#:${1-} in
 	;;
 esac
 if [ "$verb" = run ]; then
-	dir=$(mktemp -du)
+	dir=$(mktemp -dut raft-run.XXXXXXXXXX)
 	is_temporary=1
 fi
 

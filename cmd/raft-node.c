@@ -13,8 +13,8 @@
 #include <unistd.h>
 
 #include "node/check.h"
-#include "node/harness.h"
 #include "node/program.h"
+#include "node/scratch.h"
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
@@ -623,7 +623,7 @@ print_config(struct config *c)
 static int
 serve(struct config *c, struct rk_program program)
 {
-	char temporary[] = "/tmp/raft-node.XXXXXX";
+	char temporary[SCRATCH_BYTES], dev_dir[SCRATCH_BYTES + sizeof "/data"];
 	char program_dir[PATH_MAX + sizeof "/program"];
 	struct rk_member member = {.dir = c->dir,
 				   .listen = c->listen,
@@ -642,8 +642,11 @@ serve(struct config *c, struct rk_program program)
 	if (c->join != NULL && (c->cluster != NULL || c->dev))
 		cmd_usage(&c->cmd,
 			  "--join cannot be used with --cluster or --dev");
-	if (c->dev && (member.dir = mkdtemp(temporary)) == NULL)
-		cmd_usage(&c->cmd, "%s: %s", temporary, strerror(errno));
+	if (c->dev) {
+		scratch_create(&c->cmd, temporary);
+		snprintf(dev_dir, sizeof dev_dir, "%s/data", temporary);
+		member.dir = dev_dir;
+	}
 	if (member.dir == NULL)
 		cmd_usage(&c->cmd, "-D DIR is missing (or use --dev)");
 	if (c->id == NULL && !c->dev)
@@ -665,7 +668,7 @@ serve(struct config *c, struct rk_program program)
 		     : rk_serve_machine(&member, machine, &err);
 	rk_program_free(machine);
 	if (c->dev)
-		remove_tree(temporary);
+		scratch_remove(temporary);
 	return rc ? cmd_fail(&c->cmd, &err) : RK_OK;
 }
 

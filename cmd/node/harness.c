@@ -5,7 +5,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <ftw.h>
 #include <limits.h>
 #include <stdlib.h>
 #include <string.h>
@@ -517,17 +516,12 @@ take_signals(struct harness *h)
 void
 harness_open(struct harness *h, const struct cmd *c)
 {
-	const char *parent = getenv("TMPDIR");
 	char messages[192];
 	size_t i;
 
 	*h = (struct harness){.cmd = c, .limit_ms = 1000};
-	if (parent == NULL || parent[0] != '/' || strlen(parent) > 100)
-		parent = "/tmp";
-	snprintf(h->dir, sizeof h->dir, "%s/raft-check.XXXXXX", parent);
 	take_signals(h);
-	if (mkdtemp(h->dir) == NULL)
-		cmd_usage(c, "%s: %s", h->dir, strerror(errno));
+	scratch_create(c, h->dir);
 	snprintf(messages, sizeof messages, "%s/messages", h->dir);
 	h->messages =
 		open(messages, O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, 0600);
@@ -540,21 +534,6 @@ harness_open(struct harness *h, const struct cmd *c)
 	pthread_mutex_init(&h->lock, NULL);
 	if (pthread_create(&h->watcher, NULL, watch, h) != 0)
 		abort();
-}
-
-static int
-remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
-{
-	(void)st;
-	(void)type;
-	(void)at;
-	return remove(path);
-}
-
-void
-remove_tree(const char *path)
-{
-	nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS);
 }
 
 void
@@ -570,7 +549,7 @@ harness_close(struct harness *h)
 	dup2(h->stderr_fd, STDERR_FILENO);
 	close(h->stderr_fd);
 	close(h->messages);
-	remove_tree(h->dir);
+	scratch_remove(h->dir);
 	signals.number = h->signal;
 	if (signals.number != 0)
 		cmd_signals_end(&signals);

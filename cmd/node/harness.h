@@ -10,6 +10,7 @@
 #include <pthread.h>
 #include <signal.h>
 
+#include "node/scratch.h"
 #include "raftkit_machine.h"
 #include "shared/cmd.h"
 
@@ -17,7 +18,7 @@
 
 struct harness {
 	const struct cmd *cmd;
-	char dir[160];
+	char dir[SCRATCH_BYTES];
 	unsigned copies;   /* How many instances were started. */
 	uint64_t limit_ms; /* For an answer. */
 	int messages;      /* Captures the programs' standard error. */
@@ -107,8 +108,5 @@ void probe_run(struct probe *probe, struct harness *h,
  * machine. */
 long probe_whole(struct harness *h, const struct rk_program *program,
 		 const struct rk_entry *entries, size_t count);
-
-/* Remove a directory and its contents. */
-void remove_tree(const char *path);
 
 #endif /* NODE_HARNESS_H */

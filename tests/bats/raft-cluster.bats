@@ -223,6 +223,27 @@ dead() { # ID
 	RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
 }
 
+@test "raft-cluster: run removes the cluster of a killed run, once it is unused" {
+	local left member
+	export TMPDIR=$BATS_TEST_TMPDIR/tmp
+	mkdir "$TMPDIR"
+	cd "$BATS_TEST_TMPDIR"
+	# shellcheck disable=SC2016 # For that shell.
+	raft-cluster run -n 1 -- sh -c 'echo $$ >pid; exec sleep 600' 3>&- &
+	wait_for test -s pid
+	kill -9 $!
+	wait $! || true
+	left=$(echo "$TMPDIR"/*)
+	exec {member}<"$left/1.lock"
+	raft-cluster run -n 1 -- true
+	run ! flock -n "$member"
+	kill "$(cat pid)"
+	flock -w 60 "$left" true
+	raft-cluster run -n 1 -- true
+	[ -z "$(ls -A "$TMPDIR")" ]
+	flock -n "$member"
+}
+
 @test "raft-cluster: clusters side by side do not meet" {
 	cluster_start 3
 	raft-append 'here'

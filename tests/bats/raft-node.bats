@@ -115,3 +115,27 @@ catches_both() { # PID
 		[ "$status" -eq 0 ]
 	done
 }
+
+@test "raft-node: --dev removes the directory of a killed run, and no other" {
+	local name
+	local -A pid dir
+	export TMPDIR=$BATS_TEST_TMPDIR/tmp
+	mkdir "$TMPDIR"
+	cd "$BATS_TEST_TMPDIR"
+	for name in killed running next; do
+		raft-node serve --dev -l 0 --ready-fd=3 3>"$name" 2>trace &
+		pid[$name]=$!
+		wait_for test -s "$name"
+		dir[$name]=$(readlink "/proc/$!"/fd/* | grep -m 1 'scratch\.[^/]*$')
+		if [ "$name" = running ]; then
+			[ -d "${dir[killed]}" ]
+			kill -9 "${pid[killed]}"
+			wait "${pid[killed]}" || true
+		fi
+	done
+	ls "$TMPDIR" >left
+	kill "${pid[running]}" "${pid[next]}"
+	wait "${pid[running]}" "${pid[next]}"
+	diff left <(basename -a "${dir[running]}" "${dir[next]}" | sort)
+	[ -z "$(ls -A "$TMPDIR")" ]
+}

@@ -1,0 +1,90 @@
+/* scratch.c - temporary directories that do not outlast a killed program. */
+
+#include "node/scratch.h"
+
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include "shared/cmd.h"
+
+#define PREFIX "raft-scratch."
+
+/* This file exists once the directory is locked. */
+#define MARKER "temporary"
+
+static int
+remove_one(const char *path, const struct stat *st, int type, struct FTW *at)
+{
+	(void)st;
+	(void)type;
+	(void)at;
+	return remove(path);
+}
+
+void
+scratch_remove(const char *path)
+{
+	nftw(path, remove_one, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+static int
+open_directory(const char *path)
+{
+	return open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+static void
+remove_if_abandoned(const char *path)
+{
+	int fd = open_directory(path);
+	struct stat st;
+
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0 && st.st_uid == geteuid() &&
+	    (st.st_mode & 077) == 0 && faccessat(fd, MARKER, F_OK, 0) == 0 &&
+	    flock(fd, LOCK_EX | LOCK_NB) == 0)
+		scratch_remove(path);
+	close(fd);
+}
+
+static void
+remove_abandoned(const char *parent)
+{
+	DIR *dir = opendir(parent);
+	const struct dirent *entry;
+	char path[SCRATCH_BYTES];
+
+	if (dir == NULL)
+		return;
+	while ((entry = readdir(dir)) != NULL) {
+		if (strncmp(entry->d_name, PREFIX, strlen(PREFIX)) == 0 &&
+		    snprintf(path, sizeof path, "%s/%s", parent,
+			     entry->d_name) < SCRATCH_BYTES)
+			remove_if_abandoned(path);
+	}
+	closedir(dir);
+}
+
+void
+scratch_create(const struct cmd *c, char path[SCRATCH_BYTES])
+{
+	const char *parent = getenv("TMPDIR");
+	int fd;
+
+	if (parent == NULL || parent[0] != '/' || strlen(parent) > 100)
+		parent = "/tmp";
+	remove_abandoned(parent);
+	snprintf(path, SCRATCH_BYTES, "%s/" PREFIX "XXXXXX", parent);
+	if (mkdtemp(path) == NULL || (fd = open_directory(path)) < 0)
+		cmd_usage(c, "%s: %s", path, strerror(errno));
+	/* Without the marker it stays after a kill, but is just as usable. */
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+		(void)!mknodat(fd, MARKER, S_IFREG | 0600, 0);
+}
