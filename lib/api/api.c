@@ -157,6 +157,7 @@ static const struct route routes[] = {
 	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
 	{"/v1/later", ACCESS_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
+	{"/v1/work", ACCESS_GET, SCOPE_ADMIN, 0, read_work_handle},
 	/* A query changes nothing. */
 	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
 	 query_handle},

@@ -262,9 +262,12 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 		.has_pattern = true,
 		.pattern = {.is_prefix = true},
 		.wants_table = true,
+		.most_keys = UINT64_MAX,
 		.is_only_table = inbound_query(r, "follow") == NULL,
 	};
-	if (!parse_types(n, r, &reader->types) || !parse_pattern(n, r, reader))
+	if (!parse_types(n, r, &reader->types) ||
+	    !parse_pattern(n, r, reader) ||
+	    !query_u64(n, r, "limit", &reader->most_keys))
 		return false;
 	if (inbound_query(r, "type") == NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
@@ -279,7 +282,11 @@ log_reader_take_table(struct log_reader *reader)
 	const struct node *n = reader->node;
 	rk_index applied = machine_applied(n->machine);
 
-	keys_select(key_table(n), &reader->pattern, &reader->list);
+	if (reader->most_keys < keys_count(key_table(n)))
+		keys_select_newest(key_table(n), &reader->pattern,
+				   (size_t)reader->most_keys, &reader->list);
+	else
+		keys_select(key_table(n), &reader->pattern, &reader->list);
 	reader->wants_table = false;
 	reader->next = applied + 1;
 	if (reader->is_only_table)

@@ -46,6 +46,7 @@ struct log_reader {
 	/* First the newest entry of each key, in the order of their indexes. */
 	bool wants_table;
 	bool is_only_table; /* Without later changes. */
+	uint64_t most_keys; /* Only so many: those that were written last. */
 	struct key_list list;
 	struct line_cursor cursor;
 };
@@ -56,7 +57,8 @@ struct log_reader {
 bool log_reader_parse(struct node *n, struct inbound_request *r,
 		      struct log_reader *reader);
 
-/* The same for the table of keys, with key, prefix, follow, type and raw. */
+/* The same for the table of keys, with key, prefix, limit, follow, type and
+ * raw. */
 bool log_reader_parse_table(struct node *n, struct inbound_request *r,
 			    struct log_reader *reader);
 

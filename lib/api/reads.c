@@ -17,6 +17,7 @@
 #include "api/read_index.h"
 #include "api/reads.h"
 #include "api/waiter.h"
+#include "api/work.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
@@ -50,6 +51,8 @@ struct read {
 	enum level level;
 	bool entry;         /* Only the data of the entry reader.next. */
 	bool follows;       /* After the table of keys, its changes. */
+	bool is_work;       /* Only the result of a survey (work.h)... */
+	uint64_t survey;    /* ...with this number; 0: not asked for yet. */
 	char *key;          /* Only its newest entry; NULL: see above. */
 	uint64_t poll_ms;   /* wait=; 0: none. */
 	uint64_t round;     /* Its round in read_index.c. */
@@ -514,12 +517,31 @@ serve_key(struct node *n, struct read *read)
 	return serve_entry(n, read, &entry);
 }
 
+/* Answer GET /v1/work; false if it waits for a survey. */
+static bool
+serve_work(struct node *n, struct read *read)
+{
+	struct slice report = work_report(n);
+	struct bytes body = {0};
+
+	if (read->survey == 0) {
+		read->survey = work_want(n);
+		return false;
+	}
+	bytes_append(&body, report.data, report.len);
+	add_level(n, read);
+	reply_send(n, read->held.request, 200, "application/json", &body);
+	return true;
+}
+
 /* Answer a read; true if it is done. */
 static bool
 serve(struct node *n, struct read *read)
 {
 	struct bytes none = {0};
 
+	if (read->is_work)
+		return serve_work(n, read);
 	if (read->key != NULL)
 		return serve_key(n, read);
 	if (read->reader.wants_table)
@@ -540,7 +562,7 @@ serve(struct node *n, struct read *read)
 static bool
 needs_table(const struct read *read)
 {
-	return read->key != NULL || read->reader.wants_table;
+	return read->key != NULL || read->reader.wants_table || read->is_work;
 }
 
 static void
@@ -554,6 +576,10 @@ give_up(struct node *n, struct read *read)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",
 			      "this member is still reading its keys");
+	else if (read->survey != 0)
+		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
+			      "try again, or ask another member",
+			      "this member is still counting its queues");
 	else
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "level=stale reads what this member has",
@@ -592,7 +618,8 @@ static bool
 is_due(const struct node *n, const struct read *read)
 {
 	if (read->stage == STAGE_CONFIRM || n->now_ms < read->repair_ms ||
-	    (needs_table(read) && key_table(n) == NULL))
+	    (needs_table(read) && key_table(n) == NULL) ||
+	    !work_is_done(n, read->survey))
 		return false;
 	if (read->index <= machine_applied(n->machine))
 		return true;
@@ -727,6 +754,15 @@ read_keys_handle(struct node *n, struct inbound_request *r)
 	begin(n, read,
 	      log_reader_parse_table(n, r, &read->reader) &&
 		      level_parse(n, r, &read->level));
+}
+
+void
+read_work_handle(struct node *n, struct inbound_request *r)
+{
+	struct read *read = read_new(r);
+
+	read->is_work = true;
+	begin(n, read, level_parse(n, r, &read->level));
 }
 
 void

@@ -9,6 +9,7 @@
 
 #include "base/error.h"
 #include "base/limits.h"
+#include "base/line_text.h"
 
 /* Find the first offset that is nested too deeply, before the parser recurses
  * into it; text.len if there is none. Also count the commas between values. The
@@ -312,6 +313,23 @@ json_put_word(struct bytes *out, const char *name, const char *word)
 	put_name(out, name);
 	bytes_append_char(out, '"');
 	bytes_append_text(out, word);
+	bytes_append_char(out, '"');
+}
+
+void
+json_put_null(struct bytes *out, const char *name)
+{
+	put_name(out, name);
+	bytes_append_text(out, "null");
+}
+
+void
+json_put_text(struct bytes *out, const char *name, const char *text, size_t len)
+{
+	put_name(out, name);
+	bytes_append_char(out, '"');
+	line_text_escape(out, text,
+			 line_text_prefix((const uint8_t *)text, len));
 	bytes_append_char(out, '"');
 }
 

@@ -60,6 +60,10 @@ void json_write_steal(struct bytes *out, json_t *root);
 void json_put_u64(struct bytes *out, const char *name, uint64_t n);
 void json_put_bool(struct bytes *out, const char *name, bool value);
 void json_put_word(struct bytes *out, const char *name, const char *word);
+void json_put_null(struct bytes *out, const char *name);
+/* Any text, escaped. It ends at the first byte that is NUL or not UTF-8. */
+void json_put_text(struct bytes *out, const char *name, const char *text,
+		   size_t len);
 /* `bracket` is `{` or `[`. The caller appends the closing one. */
 void json_put_open(struct bytes *out, const char *name, char bracket);
 

@@ -61,6 +61,18 @@ key_is_valid(const void *key, size_t len)
 	return find_fault(key, len) == NULL;
 }
 
+bool
+key_is_set_aside(const void *key, size_t len)
+{
+	const char *text = key;
+	size_t end = len, middle = strlen(KEY_FAILED);
+
+	while (end > 0 && text[end - 1] >= '0' && text[end - 1] <= '9')
+		end--;
+	return end < len && end > middle &&
+	       memcmp(text + end - middle, KEY_FAILED, middle) == 0;
+}
+
 static enum rk_code
 invalid_key(const char *key, size_t len, const char *fault,
 	    struct rk_error *err)

@@ -16,6 +16,19 @@
  * keys, or for all entries. */
 #define KEY_RESERVED '@'
 
+/* Prefixes of the keys that raft-once, raft-lock and raft-each write.
+ * A failed job is set aside as GROUP/failed/INDEX. */
+#define KEY_JOBS      "@once/"
+#define KEY_RUNNING   "@once/@running/"
+#define KEY_LOCKS     "@lock/"
+#define KEY_POSITIONS "@each/"
+#define KEY_WORKERS   "@each/@workers/"
+#define KEY_CHOICES   "@each-selection/"
+#define KEY_RETRIES   "@each-retry/"
+#define KEY_FAILED    "/failed/"
+
+bool key_is_set_aside(const void *key, size_t len);
+
 bool key_is_valid(const void *key, size_t len);
 
 /* The same; RK_USAGE says what is wrong. */

@@ -58,6 +58,15 @@
 #define LIMIT_LATER_KEY_BYTES 200
 #define LIMIT_LATER_MS        (UINT64_C(1) << 40)
 
+/* GET /v1/work: the rows of each list, and the newest records of each kind from
+ * which they are chosen. All workers fit, as each has a lease. */
+#define LIMIT_WORK_ROWS    1000
+#define LIMIT_WORK_RECORDS LIMIT_LEASES
+
+/* The summaries by which queues are counted. A megabyte of entries needs from
+ * 80 bytes to a few kilobytes, depending on how many keys it has. */
+#define LIMIT_TALLY_BYTES (32U << 20)
+
 /* The key table is not saved until this many bytes of entries were added: fewer
  * are quickly replayed at startup. */
 #define LIMIT_UNSAVED_BYTES (UINT64_C(64) << 20)

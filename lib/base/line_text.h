@@ -1,6 +1,6 @@
 /* line_text.h - escape and read the text in the `data` of a line.
  *
- * Private to line*.c. Text is valid UTF-8 without NUL, and has exactly one
+ * For `base` only. Text is valid UTF-8 without NUL, and has exactly one
  * escaped form, which line.h describes. */
 
 #ifndef BASE_LINE_TEXT_H

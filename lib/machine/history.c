@@ -166,6 +166,7 @@ history_open(const char *path, struct parts *parts, struct sums *sums,
 	h->checked.sums = &h->sums;
 	h->untimed = sums_has_times(sums) ? 0 : sums->bytes;
 	h->first = parts_first(parts);
+	tally_open(&h->tally);
 	h->verified = parts->begin.offset;
 	*parts = (struct parts){.count = 0};
 	*sums = (struct sums){.bytes = 0};
@@ -186,6 +187,7 @@ history_free(struct history *h)
 	checked_close(&h->checked);
 	bytes_close(&h->held);
 	sums_close(&h->sums);
+	tally_close(&h->tally);
 	mem_free(h->marks);
 	mem_free(h->path);
 	mem_free(h);
@@ -293,6 +295,12 @@ uint32_t
 history_crc32c(const struct history *h)
 {
 	return h->sums.crc32c;
+}
+
+struct tally *
+history_tally(struct history *h)
+{
+	return &h->tally;
 }
 
 const char *

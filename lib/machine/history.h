@@ -70,6 +70,8 @@ uint64_t history_written(const struct history *h);
 /* The lines that are buffered in memory. */
 struct slice history_held(const struct history *h);
 uint32_t history_crc32c(const struct history *h);
+/* The summaries of the entries (tally.h). */
+struct tally *history_tally(struct history *h);
 /* Call history_flush() first. */
 const char *history_path(const struct history *h);
 /* Duplicate the descriptors for the bytes [from, end): see parts_copy(). */

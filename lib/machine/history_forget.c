@@ -119,6 +119,7 @@ history_forget(struct history *h, const struct beginning *b)
 	checked_reset(&h->checked);
 	h->first = b->index;
 	forget_marks(h);
+	tally_forget(&h->tally, h->first);
 	if (h->verified < b->offset)
 		h->verified = b->offset;
 	/* Nothing is left of the history that was found at startup. */
@@ -275,6 +276,7 @@ history_erase(struct history *h, const struct erased *e, struct rk_error *err)
 	if (erased_end(e) > h->sums.bytes)
 		return error_set(err, RK_CORRUPT, "%s: ends before erased data",
 				 h->path);
+	tally_erase(&h->tally, e->index);
 	old = mem_resize(NULL, len, 1);
 	rc = read_line(h, e, old, len, &is_verified, err);
 	new = mem_dup(old, len);

@@ -5,6 +5,7 @@
 
 #include "machine/checked.h"
 #include "machine/history.h"
+#include "machine/tally.h"
 
 /* The line with this index starts at this offset. */
 struct mark {
@@ -36,6 +37,7 @@ struct history {
 	/* The first line after the snapshot; index 0 if there was no
 	 * snapshot. */
 	struct mark after_snapshot;
+	struct tally tally;
 };
 
 /* The first entry that is not in the files, possibly the next to be

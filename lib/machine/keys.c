@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/later.h"
 #include "base/mem.h"
@@ -16,6 +17,9 @@
  * the pages that are used. */
 #define BUCKETS (UINT32_C(1) << 20)
 
+/* Folders share this many lists of rows, by the hash of their name. */
+#define LISTS 4096
+
 struct row {
 	rk_index index;
 	rk_index at;
@@ -23,6 +27,7 @@ struct row {
 	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
 	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
 	uint32_t timer; /* The same for `timers`. */
+	uint32_t before, after; /* In the list of its folder: row + 1; or 0. */
 };
 
 /* When the row of a delayed entry is due. */
@@ -31,7 +36,14 @@ struct timer {
 	uint32_t row;
 };
 
+struct folder_list {
+	uint32_t first; /* Row + 1; 0: none. */
+	uint64_t version;
+};
+
 struct keys {
+	struct folder_list lists[LISTS];
+	uint64_t version;  /* The highest of those. */
 	uint32_t *buckets; /* First row + 1; 0: none. */
 	struct row *rows;
 	size_t row_count; /* Including free rows. */
@@ -50,7 +62,11 @@ struct keys {
 struct keys *
 keys_new(void)
 {
-	return mem_alloc(1, sizeof(struct keys));
+	struct keys *k = mem_alloc(1, sizeof *k);
+
+	/* Above those of earlier tables, as a change takes over 1 ns. */
+	k->version = clock_now_us() * 1000;
+	return k;
 }
 
 void
@@ -74,6 +90,110 @@ text_of(const struct row *row)
 {
 	return (struct slice){row->text + 1, row->text[0]};
 }
+
+/* ---- folders ---- */
+
+static bool
+begins_with(struct slice key, const char *prefix)
+{
+	size_t len = strlen(prefix);
+
+	return key.len >= len && memcmp(key.data, prefix, len) == 0;
+}
+
+/* The length of the key's folder; 0: it is in none. */
+static size_t
+folder_len(struct slice key)
+{
+	static const char *const fixed[] = {KEY_RUNNING,   KEY_JOBS,
+					    KEY_LOCKS,     KEY_WORKERS,
+					    KEY_POSITIONS, KEY_CHOICES};
+	const uint8_t *slash;
+	size_t i;
+
+	for (i = 0; key.data[0] == KEY_RESERVED && i < LEN(fixed); i++) {
+		if (begins_with(key, fixed[i]))
+			return strlen(fixed[i]);
+	}
+	if (!begins_with(key, KEY_RETRIES) &&
+	    !key_is_set_aside(key.data, key.len))
+		return 0;
+	slash = memrchr(key.data, '/', key.len);
+	return (size_t)(slash + 1 - key.data);
+}
+
+static size_t
+list_number(const void *folder, size_t len)
+{
+	return hash_bytes(folder, len) % LISTS;
+}
+
+/* Note that the key changes. Returns the list of its folder; or NULL. */
+static struct folder_list *
+touch_folder(struct keys *k, struct slice key)
+{
+	size_t len = folder_len(key);
+	struct folder_list *list;
+
+	if (len == 0)
+		return NULL;
+	list = &k->lists[list_number(key.data, len)];
+	list->version = ++k->version;
+	return list;
+}
+
+static void
+enter_folder(struct keys *k, struct row *row)
+{
+	struct folder_list *list = touch_folder(k, text_of(row));
+	uint32_t number = (uint32_t)(row - k->rows) + 1;
+
+	if (list == NULL)
+		return;
+	row->after = list->first;
+	if (row->after != 0)
+		k->rows[row->after - 1].before = number;
+	list->first = number;
+}
+
+static void
+leave_folder(struct keys *k, const struct row *row)
+{
+	struct folder_list *list = touch_folder(k, text_of(row));
+
+	if (list == NULL)
+		return;
+	if (row->before != 0)
+		k->rows[row->before - 1].after = row->after;
+	else
+		list->first = row->after;
+	if (row->after != 0)
+		k->rows[row->after - 1].before = row->before;
+}
+
+bool
+keys_folder_next(const struct keys *k, const char *folder, size_t *row,
+		 struct slice *key, struct key_entry *entry)
+{
+	size_t len = strlen(folder);
+
+	*row = *row != 0 ? k->rows[*row - 1].after
+			 : k->lists[list_number(folder, len)].first;
+	for (; *row != 0; *row = k->rows[*row - 1].after) {
+		*key = text_of(&k->rows[*row - 1]);
+		if (begins_with(*key, folder) && folder_len(*key) == len)
+			return keys_row(k, *row - 1, key, entry);
+	}
+	return false;
+}
+
+uint64_t
+keys_folder_version(const struct keys *k, const char *folder)
+{
+	return k->lists[list_number(folder, strlen(folder))].version;
+}
+
+/* ---- rows ---- */
 
 /* The link that holds, or would hold, the number of the key's row. */
 static uint32_t *
@@ -127,6 +247,7 @@ add(struct keys *k, struct slice key)
 	memcpy(row->text + 1, key.data, key.len);
 	k->count++;
 	k->bytes += key.len;
+	enter_folder(k, row);
 	return row;
 }
 
@@ -216,6 +337,7 @@ drop(struct keys *k, struct slice key)
 	row = &k->rows[number - 1];
 	set_lease(k, row, 0);
 	remove_timer(k, row);
+	leave_folder(k, row);
 	*at = row->chain;
 	k->count--;
 	k->bytes -= row->text[0];
@@ -232,6 +354,8 @@ put(struct keys *k, struct slice key, const struct key_entry *entry)
 
 	if (row == NULL)
 		row = add(k, key);
+	else
+		touch_folder(k, key);
 	row->at = entry->at;
 	/* A copy is the same entry, so its lease continues. */
 	if (row->index == entry->index)
@@ -411,6 +535,45 @@ key_list_pop(struct key_list *list, struct key_entry *entry)
 	if (list->count > 0)
 		sift_down(list, 0);
 	return true;
+}
+
+bool
+key_list_offer(struct key_list *list, struct key_entry entry, size_t most)
+{
+	size_t i = list->count;
+
+	if (list->count == most) {
+		if (most > 0 && entry.index > list->entries[0].index) {
+			list->entries[0] = entry;
+			sift_down(list, 0);
+		}
+		return false;
+	}
+	list->entries = mem_grow(list->entries, &list->cap, ++list->count,
+				 sizeof entry);
+	for (; i > 0 && list->entries[(i - 1) / 2].index > entry.index;
+	     i = (i - 1) / 2)
+		list->entries[i] = list->entries[(i - 1) / 2];
+	list->entries[i] = entry;
+	return true;
+}
+
+void
+keys_select_newest(const struct keys *k, const struct key_pattern *p,
+		   size_t most, struct key_list *list)
+{
+	const struct row *row;
+	size_t i;
+
+	/* Later rows tend to be newer, so most are skipped by their index. */
+	for (i = k->row_count; most > 0 && i > 0; i--) {
+		row = &k->rows[i - 1];
+		if (list->count == most && row->index < list->entries[0].index)
+			continue;
+		if (row->text != NULL &&
+		    key_pattern_has(p, row->text + 1, row->text[0]))
+			key_list_offer(list, entry_of(k, row), most);
+	}
 }
 
 void

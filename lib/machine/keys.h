@@ -42,6 +42,19 @@ size_t keys_rows(const struct keys *k);
 bool keys_row(const struct keys *k, size_t i, struct slice *key,
 	      struct key_entry *entry);
 
+/* Folders list the keys of raftkit's programs without a scan of the table.
+ * These are folders (base/key.h): KEY_JOBS, KEY_RUNNING, KEY_LOCKS,
+ * KEY_POSITIONS, KEY_WORKERS, KEY_CHOICES, and for each group `GROUP/failed/`
+ * and `@each-retry/GROUP/`. A key is in one folder at most.
+ *
+ * Get the next key of a folder, in no particular order. `*row` is 0 before the
+ * first key, and again when the result is false. */
+bool keys_folder_next(const struct keys *k, const char *folder, size_t *row,
+		      struct slice *key, struct key_entry *entry);
+/* A number that changes whenever the folder does, also in another table; 0: it
+ * has always been empty. */
+uint64_t keys_folder_version(const struct keys *k, const char *folder);
+
 /* A lease. The table creates it with `due_ms` 0; the leader decides when it
  * expires. */
 struct key_lease {
@@ -77,9 +90,14 @@ struct key_list {
 };
 void key_list_close(struct key_list *list);
 bool key_list_pop(struct key_list *list, struct key_entry *entry);
+/* Add an entry, but keep only the `most` newest. False: one was left out. */
+bool key_list_offer(struct key_list *list, struct key_entry entry, size_t most);
 /* Add the entries of all keys that match `p`. */
 void keys_select(const struct keys *k, const struct key_pattern *p,
 		 struct key_list *list);
+/* The same for only the `most` keys that were written last. */
+void keys_select_newest(const struct keys *k, const struct key_pattern *p,
+			size_t most, struct key_list *list);
 
 /* Encode about `bytes` of rows as text, starting at the row `from`. Returns the
  * next row, or 0 after the last one. Entries may be applied between two calls;

@@ -10,9 +10,11 @@
 #include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "machine/tally.h"
 
 struct machine {
 	struct history *history;
+	struct tally *tally; /* Of the history. */
 	struct sessions *sessions;
 	/* The lines that are being applied: their count and size, the result of
 	 * each, and, if any is marked as a repeat, the text for the history. */
@@ -33,6 +35,7 @@ machine_new(struct history *history, struct sessions *sessions)
 	struct machine *m = mem_alloc(1, sizeof *m);
 
 	m->history = history;
+	m->tally = history_tally(history);
 	m->sessions = sessions;
 	return m;
 }
@@ -86,6 +89,8 @@ apply_one(struct machine *m, struct slice lines, rk_index index,
 		mark(m, lines, at, line->len, reply->index);
 	else if (line->was != 0)
 		mark(m, lines, at, line->len, line->was);
+	tally_note(m->tally, line,
+		   reply->verdict != SESSION_FRESH || line->was != 0);
 	m->has_keys |= line->key.len > 0 ||
 		       later_is_session(line->session, line->session_len);
 	m->time_ms = line->time_ms;

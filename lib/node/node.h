@@ -376,6 +376,7 @@ struct node {
 	struct feed *feed;           /* feed.c; NULL: no machine. */
 	struct confirms *confirms;   /* read_index.c */
 	struct reads *reads;         /* reads.c */
+	struct work *work;           /* work.c */
 	struct queries *queries;     /* query.c */
 	size_t watchers;             /* Clients that follow the log here. */
 	struct proxies *proxies;     /* proxy.c */

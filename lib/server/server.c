@@ -13,6 +13,7 @@
 #include "api/reads.h"
 #include "api/status.h"
 #include "api/waiter.h"
+#include "api/work.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -564,11 +565,12 @@ static const struct member_part parts[] = {
 	{BACKGROUND, feed_tick, feed_deadline_ms, NULL, NULL},
 	{BACKGROUND, append_tick, NULL, NULL, NULL},
 	{FOREGROUND, wake_readers, NULL, NULL, NULL},
-	/* Waiters see the results of these two in the same pass: a single
+	/* Waiters see the results of these in the same pass: a single
 	 * member confirms a read at once. */
 	{BACKGROUND, read_index_tick, read_index_deadline_ms, read_index_open,
 	 read_index_close},
 	{BACKGROUND, query_tick, NULL, NULL, NULL},
+	{BACKGROUND, work_tick, work_deadline_ms, work_open, work_close},
 	{BACKGROUND, waiters_tick, waiters_deadline_ms, NULL, waiters_close},
 	/* These may be in any order. */
 	{BACKGROUND, followers_tick, followers_deadline_ms, reads_open,

@@ -1,0 +1,23 @@
+/* work.h - GET /v1/work: the jobs, queues and locks of raftkit's programs.
+ *
+ * The answer comes from a survey, which takes a few milliseconds of each pass
+ * until it is done. All requests that wait share the next survey. */
+
+#ifndef API_WORK_H
+#define API_WORK_H
+
+#include "node/node.h"
+
+void work_open(struct node *n);
+void work_close(struct node *n);
+void work_tick(struct node *n);
+uint64_t work_deadline_ms(const struct node *n);
+
+/* Ask for a survey of the entries that are applied now. Returns its number. */
+uint64_t work_want(struct node *n);
+/* Whether that survey or a later one is done. */
+bool work_is_done(const struct node *n, uint64_t survey);
+/* The result of the last survey, as JSON. */
+struct slice work_report(const struct node *n);
+
+#endif /* API_WORK_H */
