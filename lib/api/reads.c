@@ -34,6 +34,10 @@
 #define POLL_MS     300000
 #define KEY_POLL_MS 30000
 
+/* How long a client that does not retry waits for a survey. The first one after
+ * a start may have to read gigabytes. */
+#define SURVEY_MS 30000
+
 /* Time between attempts to read damaged entries while they are repaired. */
 #define REPAIR_MS 50
 
@@ -526,6 +530,8 @@ serve_work(struct node *n, struct read *read)
 
 	if (read->survey == 0) {
 		read->survey = work_want(n);
+		if (inbound_header(read->held.request, "Raft-Wait-Ms") == NULL)
+			read->held.until_ms = n->now_ms + SURVEY_MS;
 		return false;
 	}
 	bytes_append(&body, report.data, report.len);

@@ -345,6 +345,87 @@ decode_refuses_damage(void **state)
 	keys_free(k);
 }
 
+/* The sum of the indexes of a folder's keys. */
+static rk_index
+folder_sum(const struct keys *k, const char *folder)
+{
+	struct key_entry entry;
+	struct slice key;
+	rk_index sum = 0;
+	size_t row = 0;
+
+	while (keys_folder_next(k, folder, &row, &key, &entry))
+		sum += entry.index;
+	return sum;
+}
+
+static void
+folder_has_its_own_keys_and_changes_with_them(void **state)
+{
+	struct keys *k = keys_new();
+	uint64_t version;
+
+	(void)state;
+	put(k, 1, "g/failed/1", 0);
+	put(k, 2, "g/failed/2", 0);
+	put(k, 4, "g/failed/3", 0);
+	put(k, 8, "g/failed/x", 0);
+	put(k, 16, "g/failed/h/failed/1", 0);
+	put(k, 32, "@once/a/b", 0);
+	put(k, 64, "@once/@running/a/b", 0);
+	assert_int_equal(folder_sum(k, "g/failed/"), 7);
+	assert_int_equal(folder_sum(k, KEY_JOBS), 32);
+	assert_int_equal(folder_sum(k, KEY_RUNNING), 64);
+	version = keys_folder_version(k, "g/failed/");
+	put(k, 65, "other", 0);
+	assert_int_equal(keys_folder_version(k, "g/failed/"), version);
+	drop(k, 66, "g/failed/2");
+	assert_int_equal(folder_sum(k, "g/failed/"), 5);
+	assert_true(keys_folder_version(k, "g/failed/") > version);
+	version = keys_folder_version(k, "g/failed/");
+	put(k, 128, "g/failed/1", 0);
+	assert_true(keys_folder_version(k, "g/failed/") > version);
+	drop(k, 129, "g/failed/3");
+	put(k, 256, "g/failed/4", 0);
+	assert_int_equal(folder_sum(k, "g/failed/"), 128 + 256);
+	keys_free(k);
+}
+
+static void
+newest_keys_are_the_end_of_the_whole_list(void **state)
+{
+	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
+	struct key_list all = {.count = 0}, newest = {.count = 0};
+	struct key_entry wanted, found;
+	struct keys *k = keys_new();
+	char name[NAME_BYTES];
+	struct prng prng;
+	rk_index i;
+
+	(void)state;
+	prng_init(&prng, unit_seed());
+	for (i = 1; i <= 2000; i++) {
+		snprintf(name, sizeof name, "%c%u", i % 3 == 0 ? 'b' : 'a',
+			 (unsigned)prng_range(&prng, 0, 300));
+		if (i % 7 == 0)
+			drop(k, i, name);
+		else
+			put(k, i, name, 0);
+	}
+	keys_select(k, &p, &all);
+	keys_select_newest(k, &p, 20, &newest);
+	assert_int_equal(newest.count, 20);
+	while (key_list_pop(&all, &wanted)) {
+		if (all.count >= 20)
+			continue;
+		assert_true(key_list_pop(&newest, &found));
+		assert_int_equal(found.index, wanted.index);
+	}
+	key_list_close(&all);
+	key_list_close(&newest);
+	keys_free(k);
+}
+
 int
 main(void)
 {
@@ -362,6 +443,8 @@ main(void)
 			list_stays_as_it_was_and_is_in_the_order_of_indexes),
 		cmocka_unit_test(random_entries_leave_what_a_simple_table_has),
 		cmocka_unit_test(decode_refuses_damage),
+		cmocka_unit_test(folder_has_its_own_keys_and_changes_with_them),
+		cmocka_unit_test(newest_keys_are_the_end_of_the_whole_list),
 	};
 
 	return unit_run("keys", tests, LEN(tests));

@@ -1,0 +1,308 @@
+/* test_backlog.c - the count of a queue equals a count of single entries. */
+
+#include "unit.h"
+
+#include <inttypes.h>
+#include <regex.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/prng.h"
+#include "machine/backlog.h"
+#include "sample.h"
+
+#define ENTRIES     30000
+#define KEY_BYTES   48
+#define DATA_BYTES  300
+#define WALK_ROUNDS 40
+
+/* A history, and what the test knows of each entry. */
+struct fixture {
+	struct prng prng;
+	char *dir;
+	struct machine *machine;
+	struct history *history;
+	struct known {
+		char key[KEY_BYTES]; /* "": none. */
+		bool is_set_aside;
+		bool is_job; /* It has data, and is no repeat or copy. */
+	} known[ENTRIES + 1];
+	rk_index last;
+	uint64_t seq;
+	regex_t set_aside;
+};
+
+static const struct group {
+	const char *name, *key;
+} groups[] = {
+	{"m", NULL},         {"m", "*"},           {"m", "mail"},
+	{"m", "mail*"},      {"m", "mail/*"},      {"m", "mail/1*"},
+	{"m", "mail/17"},    {"m", "m*"},          {"m", "m/failed/*"},
+	{"x", "m/failed/*"}, {"m/failed", "m/*"},  {"m", "@each/*"},
+	{"m", "say \"\\*"},  {"m", "nothing"},     {"m/failed/a", "m/failed/*"},
+	{"mail", NULL},      {"m", "m/failed/1*"},
+};
+
+static int
+set_up(void **state)
+{
+	struct fixture *f = mem_alloc(1, sizeof *f);
+	struct sample_start start = {.dir = f->dir = sample_dir()};
+	struct rk_error err;
+
+	prng_init(&f->prng, unit_seed());
+	assert_int_equal(sample_machine_open(&start, &f->machine, &err), RK_OK);
+	f->history = machine_history(f->machine);
+	assert_int_equal(regcomp(&f->set_aside, "./failed/[0-9]+$",
+				 REG_EXTENDED | REG_NOSUB),
+			 0);
+	*state = f;
+	return 0;
+}
+
+static int
+tear_down(void **state)
+{
+	struct fixture *f = *state;
+
+	regfree(&f->set_aside);
+	machine_free(f->machine);
+	sample_dir_remove(f->dir);
+	mem_free(f);
+	return 0;
+}
+
+/* A number from 0 to `count` - 1. */
+static uint64_t
+pick(struct fixture *f, uint64_t count)
+{
+	return prng_range(&f->prng, 0, count);
+}
+
+/* Append a random line. Keys end with a number below `numbers`. */
+static void
+add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
+{
+	static const char *const starts[] = {
+		"",          "mail",         "mail/",
+		"mailer",    "m/failed/",    "m/failed/x",
+		"x/failed/", "mail/failed/", "mail/failed/x",
+		"@each/",    "say \"\\",     "m/failed/a/failed/"};
+	static const uint8_t data[DATA_BYTES] = {0};
+	struct known *k = &f->known[++f->last];
+	struct rk_entry entry = {.index = f->last,
+				 .term = 1,
+				 .type = RK_ENTRY_DATA,
+				 .time_ms = f->last,
+				 .session = "s",
+				 .data = data,
+				 .len = pick(f, DATA_BYTES)};
+	struct line_keyed keyed = {.key.data = (uint8_t *)k->key};
+	uint64_t start = pick(f, LEN(starts)), kind = pick(f, 20);
+
+	snprintf(k->key, sizeof k->key, start < 2 ? "%s" : "%s%" PRIu64,
+		 starts[start], pick(f, numbers));
+	keyed.key.len = strlen(k->key);
+	k->is_set_aside = regexec(&f->set_aside, k->key, 0, NULL, 0) == 0;
+	k->is_job = kind > 2 || f->last == 1;
+	entry.seq = !k->is_job && kind == 0 ? f->seq : ++f->seq;
+	if (!k->is_job && kind == 1 && start != 0) {
+		keyed.was = f->last - 1;
+	} else if (!k->is_job && kind != 0) {
+		entry.type = start != 0 ? RK_ENTRY_DELETE : RK_ENTRY_NOOP;
+		entry.len = 0;
+	}
+	line_encode_keyed(lines, &entry, start != 0 ? &keyed : NULL);
+}
+
+static void
+append(struct fixture *f, uint64_t count, uint64_t numbers)
+{
+	struct bytes lines = {0};
+	struct rk_error err;
+	uint64_t i;
+
+	for (i = 0; i < count; i++)
+		add_line(f, numbers, &lines);
+	assert_int_equal(machine_apply(f->machine,
+				       (struct slice){lines.data, lines.len},
+				       count, NULL, &err),
+			 RK_OK);
+	bytes_close(&lines);
+}
+
+static void
+erase(struct fixture *f, rk_index index)
+{
+	struct bytes line = {0};
+	struct rk_error err;
+	struct erased e;
+	uint64_t offset;
+	rk_index end;
+
+	assert_int_equal(history_offset(f->history, index, &offset, &err),
+			 RK_OK);
+	assert_int_equal(history_read(f->history, index, index + 1, 1, &line,
+				      &end, &err),
+			 RK_OK);
+	if (erased_describe((struct slice){line.data, line.len}, offset, &e)) {
+		assert_int_equal(history_erase(f->history, &e, &err), RK_OK);
+		f->known[index].is_job = false;
+	}
+	bytes_close(&line);
+}
+
+static void
+forget(struct fixture *f, rk_index first)
+{
+	struct beginning b;
+	struct rk_error err;
+
+	assert_int_equal(history_find_beginning(f->history, first, &b, &err),
+			 RK_OK);
+	history_forget(f->history, &b);
+}
+
+/* As after a start. */
+static void
+lose_summaries(struct fixture *f)
+{
+	tally_close(history_tally(f->history));
+	tally_open(history_tally(f->history));
+}
+
+static bool
+is_selected(const struct known *k, const struct group *g)
+{
+	const char *key = g->key != NULL ? g->key : "*";
+	size_t len = strcspn(key, "*"), name = strlen(g->name);
+
+	if (!k->is_job || k->key[0] == '\0')
+		return k->is_job && g->key == NULL;
+	if (strncmp(k->key, g->name, name) == 0 &&
+	    strncmp(k->key + name, "/failed/", 8) == 0)
+		return false;
+	if (k->is_set_aside && strstr(key, "/failed/") == NULL)
+		return false;
+	if (len == 0)
+		return k->key[0] != '@';
+	return strncmp(k->key, key, key[len] == '*' ? len : KEY_BYTES) == 0;
+}
+
+/* Count [from, to) both ways. Returns the number of steps. */
+static unsigned
+check(struct fixture *f, struct backlog *b, const struct group *g,
+      rk_index from, rk_index to)
+{
+	uint64_t count = 0, oldest = 0;
+	bool is_done = false;
+	struct selection s;
+	struct rk_error err;
+	unsigned steps;
+	rk_index i;
+
+	assert_true(selection_init(&s, g->name, g->key));
+	for (steps = 0; !is_done; steps++)
+		assert_int_equal(backlog_step(b, f->history, &s, from, to,
+					      &is_done, &err),
+				 RK_OK);
+	for (i = from; i < to && i <= f->last; i++) {
+		if (i >= history_first(f->history) &&
+		    is_selected(&f->known[i], g) && count++ == 0)
+			oldest = i;
+	}
+	if (b->count != count || (count > 0 && b->oldest_ms != oldest))
+		fail_msg("-g %s -k %s in [%" PRIu64 ", %" PRIu64 "): %" PRIu64
+			 " from %" PRIu64 ", not %" PRIu64 " from %" PRIu64,
+			 g->name, g->key != NULL ? g->key : "(none)", from, to,
+			 b->count, b->oldest_ms, count, oldest);
+	return steps;
+}
+
+static void
+summaries_of_few_and_of_many_keys_count_right(void **state)
+{
+	struct fixture *f = *state;
+	size_t i;
+	int start;
+
+	append(f, ENTRIES / 3, 20);
+	append(f, ENTRIES / 3, 300);
+	append(f, ENTRIES / 3, 1000000);
+	for (start = 0; start < 2; start++) {
+		for (i = 0; i < LEN(groups); i++)
+			check(f, &(struct backlog){0}, &groups[i], 1,
+			      ENTRIES + 1);
+		lose_summaries(f);
+	}
+}
+
+static void
+count_follows_appends_erasures_and_forgetting(void **state)
+{
+	struct backlog backlogs[LEN(groups)] = {{0}};
+	rk_index from[LEN(groups)] = {0}, first;
+	struct fixture *f = *state;
+	size_t round, i;
+
+	append(f, ENTRIES / 3, 20);
+	for (round = 0; round < WALK_ROUNDS; round++) {
+		append(f, 1 + pick(f, ENTRIES / 2 / WALK_ROUNDS),
+		       1 + pick(f, 2000));
+		first = history_first(f->history);
+		for (i = 0; round % 8 == 3 && i < 5; i++)
+			erase(f, first + pick(f, f->last + 1 - first));
+		if (round % 8 == 5)
+			forget(f, first + 1 + pick(f, 1500));
+		if (round == WALK_ROUNDS / 2)
+			lose_summaries(f);
+		for (i = 0; i < LEN(groups); i++) {
+			from[i] = pick(f, 20) == 0 ? pick(f, f->last + 10)
+						   : from[i] + pick(f, 300);
+			check(f, &backlogs[i], &groups[i], from[i],
+			      f->last + 1);
+		}
+		check(f, &(struct backlog){0}, &groups[round % LEN(groups)],
+		      pick(f, f->last), pick(f, f->last + 10));
+	}
+}
+
+static void
+count_takes_a_step_for_each_chunk_and_none_if_repeated(void **state)
+{
+	static const struct group mail = {"m", "mail/*"};
+	struct fixture *f = *state;
+	struct backlog b = {0};
+
+	append(f, ENTRIES, 1000000);
+	assert_in_range(check(f, &b, &mail, 1, ENTRIES + 1), 2,
+			history_tally(f->history)->count + 3);
+	assert_int_equal(check(f, &b, &mail, 1, ENTRIES + 1), 1);
+}
+
+static void
+count_is_right_without_memory_for_summaries(void **state)
+{
+	struct fixture *f = *state;
+
+	append(f, ENTRIES / 3, 1000);
+	lose_summaries(f);
+	history_tally(f->history)->bytes = LIMIT_TALLY_BYTES;
+	check(f, &(struct backlog){0}, &groups[0], 1, ENTRIES);
+	assert_int_equal(history_tally(f->history)->count, 0);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(summaries_of_few_and_of_many_keys_count_right),
+		TEST(count_follows_appends_erasures_and_forgetting),
+		TEST(count_takes_a_step_for_each_chunk_and_none_if_repeated),
+		TEST(count_is_right_without_memory_for_summaries),
+	};
+
+	return unit_run("backlog", tests, LEN(tests));
+}
