@@ -525,11 +525,11 @@ serve_key(struct node *n, struct read *read)
 static bool
 serve_work(struct node *n, struct read *read)
 {
-	struct slice report = work_report(n);
+	struct slice report = surveys_report(n);
 	struct bytes body = {0};
 
 	if (read->survey == 0) {
-		read->survey = work_want(n);
+		read->survey = surveys_want(n);
 		if (inbound_header(read->held.request, "Raft-Wait-Ms") == NULL)
 			read->held.until_ms = n->now_ms + SURVEY_MS;
 		return false;
@@ -625,7 +625,7 @@ is_due(const struct node *n, const struct read *read)
 {
 	if (read->stage == STAGE_CONFIRM || n->now_ms < read->repair_ms ||
 	    (needs_table(read) && key_table(n) == NULL) ||
-	    !work_is_done(n, read->survey))
+	    !surveys_is_done(n, read->survey))
 		return false;
 	if (read->index <= machine_applied(n->machine))
 		return true;

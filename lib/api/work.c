@@ -500,7 +500,7 @@ step(struct node *n, struct rk_error *err)
 		return rc;
 	}
 	w->report.len = 0;
-	work_write(s, clock_wall_ms(), &w->report);
+	survey_write(s, clock_wall_ms(), &w->report);
 	w->done = w->begun;
 	return RK_OK;
 }
@@ -520,7 +520,7 @@ should_prepare(const struct node *n, const struct keys *keys)
 }
 
 uint64_t
-work_deadline_ms(const struct node *n)
+surveys_deadline_ms(const struct node *n)
 {
 	const struct keys *keys = key_table(n);
 	const struct work *w = n->work;
@@ -533,9 +533,9 @@ work_deadline_ms(const struct node *n)
 }
 
 void
-work_tick(struct node *n)
+surveys_tick(struct node *n)
 {
-	uint64_t due_ms = work_deadline_ms(n), until_us;
+	uint64_t due_ms = surveys_deadline_ms(n), until_us;
 	struct work *w = n->work;
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
@@ -556,32 +556,32 @@ work_tick(struct node *n)
 }
 
 uint64_t
-work_want(struct node *n)
+surveys_want(struct node *n)
 {
 	node_wake(n);
 	return n->work->wanted = n->work->begun + 1;
 }
 
 bool
-work_is_done(const struct node *n, uint64_t survey)
+surveys_is_done(const struct node *n, uint64_t survey)
 {
 	return n->work->done >= survey;
 }
 
 struct slice
-work_report(const struct node *n)
+surveys_report(const struct node *n)
 {
 	return (struct slice){n->work->report.data, n->work->report.len};
 }
 
 void
-work_open(struct node *n)
+surveys_open(struct node *n)
 {
 	n->work = mem_alloc(1, sizeof *n->work);
 }
 
 void
-work_close(struct node *n)
+surveys_close(struct node *n)
 {
 	survey_close(&n->work->survey);
 	bytes_close(&n->work->report);

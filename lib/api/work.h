@@ -8,16 +8,16 @@
 
 #include "node/node.h"
 
-void work_open(struct node *n);
-void work_close(struct node *n);
-void work_tick(struct node *n);
-uint64_t work_deadline_ms(const struct node *n);
+void surveys_open(struct node *n);
+void surveys_close(struct node *n);
+void surveys_tick(struct node *n);
+uint64_t surveys_deadline_ms(const struct node *n);
 
 /* Ask for a survey of the entries that are applied now. Returns its number. */
-uint64_t work_want(struct node *n);
+uint64_t surveys_want(struct node *n);
 /* Whether that survey or a later one is done. */
-bool work_is_done(const struct node *n, uint64_t survey);
+bool surveys_is_done(const struct node *n, uint64_t survey);
 /* The result of the last survey, as JSON. */
-struct slice work_report(const struct node *n);
+struct slice surveys_report(const struct node *n);
 
 #endif /* API_WORK_H */

@@ -60,6 +60,6 @@ struct survey {
 size_t shelf_seek(const struct shelf *s, const char *name);
 
 /* Append the survey as JSON. `now_ms` is Unix time. */
-void work_write(const struct survey *s, uint64_t now_ms, struct bytes *out);
+void survey_write(const struct survey *s, uint64_t now_ms, struct bytes *out);
 
 #endif /* API_WORK_PARTS_H */

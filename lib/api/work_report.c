@@ -325,7 +325,7 @@ put_list(struct report *p, const char *name, size_t count,
 }
 
 void
-work_write(const struct survey *s, uint64_t now_ms, struct bytes *out)
+survey_write(const struct survey *s, uint64_t now_ms, struct bytes *out)
 {
 	struct report p = {.survey = s, .now_ms = now_ms, .out = out};
 

@@ -570,7 +570,8 @@ static const struct member_part parts[] = {
 	{BACKGROUND, read_index_tick, read_index_deadline_ms, read_index_open,
 	 read_index_close},
 	{BACKGROUND, query_tick, NULL, NULL, NULL},
-	{BACKGROUND, work_tick, work_deadline_ms, work_open, work_close},
+	{BACKGROUND, surveys_tick, surveys_deadline_ms, surveys_open,
+	 surveys_close},
 	{BACKGROUND, waiters_tick, waiters_deadline_ms, NULL, waiters_close},
 	/* These may be in any order. */
 	{BACKGROUND, followers_tick, followers_deadline_ms, reads_open,
