@@ -45,6 +45,9 @@ put() { # KEY DATA
 	work_is '[.queues[].left]' '[103,4]'
 	curl -fsS -X DELETE "$RAFT_ENDPOINTS/v1/keys/@each-retry/mailers/7?reserved=1"
 
+	raft-append --print=none --in=1d -k mail/d later
+	work_is '[.delayed, .queues[].left]' '[1,103,3]'
+
 	raft-once --every=1d backup -- true
 	run -7 raft-once sync -- sh -c 'exit 7'
 	put @once/gone 'began web3 try=1 since=2026-01-01T03:00:00.000Z late=2026-01-02T03:00:00.000Z'
