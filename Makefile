@@ -169,7 +169,8 @@ format:
 # man(1) looks into section 1 first, and would begin with the library's page.
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
-HEADERS = lib/raftkit.h lib/raftkit_recent.h lib/raftkit_tls.h lib/raftkit_keys.h lib/raftkit_machine.h
+HEADERS = lib/raftkit.h lib/raftkit_recent.h lib/raftkit_tls.h lib/raftkit_keys.h lib/raftkit_machine.h \
+	lib/raftkit_work.h
 
 # Installed as they are, with the same names below PREFIX.
 SHARED := $(shell cd cmd && find share lib ! -type d)

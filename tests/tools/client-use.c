@@ -22,6 +22,7 @@
 #include "raftkit_machine.h"
 #include "raftkit_recent.h"
 #include "raftkit_tls.h"
+#include "raftkit_work.h"
 
 #define LOCKS   300
 #define APPENDS 200
@@ -394,6 +395,7 @@ call_all(void)
 	REFUSED(rk_client_status(c, &status, e));
 	REFUSED(rk_client_first_leads(c, &leads, e));
 	REFUSED(rk_client_recent(c, true, &recent, e));
+	REFUSED(rk_client_work(c, RK_STALE, NULL, NULL, e));
 	REFUSED(rk_client_member_add(c, 9, "http://127.0.0.1:1",
 				     RK_MEMBER_LEARNER, true, &change, e));
 	REFUSED(rk_client_member_promote(c, 1, true, &change, e));

@@ -1,0 +1,182 @@
+/* client_work.c - get the jobs, queues and locks of a cluster. */
+
+#include "client/client.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/line.h"
+#include "base/mem.h"
+#include "raftkit_work.h"
+#include "wire/codec_status.h"
+
+/* Far more than the member's lists can need. */
+#define REPLY_BYTES (32U << 20)
+
+static const char *const lists[] = {[RK_WORK_JOB] = "jobs",
+				    [RK_WORK_QUEUE] = "queues",
+				    [RK_WORK_LOCK] = "locks"};
+
+static const char *
+text_of(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text != NULL ? text : "";
+}
+
+static uint64_t
+number_of(const json_t *object, const char *name)
+{
+	struct rk_error ignored;
+	uint64_t n;
+
+	return json_get_u64(object, name, LIMIT_NUMBER, &n, &ignored)
+		       ? RK_WORK_NONE
+		       : n;
+}
+
+static uint64_t
+time_of(const json_t *object, const char *name)
+{
+	const char *text = text_of(object, name);
+	uint64_t ms;
+
+	return line_parse_time(text, strlen(text), &ms) ? ms : RK_WORK_NONE;
+}
+
+/* Pass `object` to the callback, and return what that returns. */
+static bool
+deliver(const struct rk_client *c, enum rk_work_kind kind, json_t *object,
+	bool (*callback)(void *user, const struct rk_work_row *row), void *user)
+{
+	const json_t *workers = json_object_get(object, "workers");
+	size_t count = json_array_size(workers), i;
+	const char **hosts = mem_alloc(count + 1, sizeof *hosts);
+	struct bytes json = {.data = NULL};
+	struct rk_work_row row = {
+		.kind = kind,
+		.name = text_of(object, "name"),
+		.member = c->reply.node,
+		.time_ms = time_of(object, "time"),
+		.delayed = number_of(object, "delayed"),
+		.truncated = json_is_true(json_object_get(object, "truncated")),
+		.host = text_of(object, "host"),
+		.pid = number_of(object, "pid"),
+		.since_ms = time_of(object, "since"),
+		.state = text_of(object, "state"),
+		.status = number_of(object, "status"),
+		.tries = number_of(object, "try"),
+		.changed_ms = time_of(object, "changed"),
+		.succeeded_ms = time_of(object, "succeeded"),
+		.due_ms = time_of(object, "due"),
+		.overdue = json_is_true(json_object_get(object, "overdue")),
+		.left = number_of(object, "left"),
+		.failed = number_of(object, "failed"),
+		.oldest_ms = time_of(object, "oldest"),
+		.moved_ms = time_of(object, "moved"),
+		.workers = hosts,
+		.worker_count = count};
+	bool continues;
+
+	for (i = 0; i < count; i++)
+		hosts[i] = text_of(json_array_get(workers, i), "host");
+	if (kind != RK_WORK_SUMMARY)
+		json_write_steal(&json, json_incref(object));
+	bytes_append_char(&json, '\0');
+	row.json = (const char *)json.data;
+	continues = callback(user, &row);
+	bytes_close(&json);
+	mem_free(hosts);
+	return continues && !c->is_cancelled;
+}
+
+/* Check the reply before the first row is delivered. */
+static enum rk_code
+check_reply(const json_t *root, struct rk_error *err)
+{
+	enum rk_work_kind kind;
+	const char *name;
+	json_t *list;
+	size_t i;
+
+	if (time_of(root, "time") == RK_WORK_NONE)
+		return error_set(err, RK_USAGE, "it has no time");
+	for (kind = RK_WORK_JOB; kind <= RK_WORK_LOCK; kind++) {
+		if (json_get_array(root, lists[kind], &list, err))
+			return err->code;
+		for (i = 0; i < json_array_size(list); i++) {
+			if (json_get_text(json_array_get(list, i), "name",
+					  &name, err))
+				return err->code;
+		}
+	}
+	return RK_OK;
+}
+
+/* Ask one member after another, until one has the route. */
+static enum rk_code
+ask(struct rk_client *c, enum rk_level level, struct rk_error *err)
+{
+	struct client_deadline deadline = client_deadline_begin(c);
+	char path[48];
+	const struct client_request request = {
+		.path = path,
+		.max_reply_bytes = REPLY_BYTES,
+		.nothing_done = "nothing was read",
+		.needs_no_leader = level == RK_STALE};
+	struct rk_error last, too_old = {.code = RK_OK};
+	size_t tries, old;
+	enum rk_code rc;
+
+	snprintf(path, sizeof path, "/v1/work?level=%s",
+		 client_level_name(level));
+	for (tries = 0; tries < c->endpoint_count; tries++) {
+		rc = client_call(c, &request, &deadline, &last);
+		if (!rc)
+			return RK_OK;
+		if (rc != RK_ABSENT || c->reply.node == 0) {
+			*err = last;
+			return rc;
+		}
+		old = c->at;
+		if (tries == 0) {
+			error_set(&too_old, RK_REJECTED,
+				  "member %llu at %s has an older version, "
+				  "which does not list jobs, queues and locks",
+				  (unsigned long long)c->reply.node,
+				  status_short_url(c->endpoints[old].url));
+			client_discover(c);
+		}
+		c->at = (old + 1) % c->endpoint_count;
+	}
+	*err = too_old;
+	return error_hint(err, "no newer member replied. Upgrade at least one");
+}
+
+enum rk_code
+rk_client_work(struct rk_client *client, enum rk_level level,
+	       bool (*row)(void *user, const struct rk_work_row *row),
+	       void *user, struct rk_error *err)
+{
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	enum rk_work_kind kind;
+	const json_t *list;
+	bool continues;
+	size_t i;
+
+	if (c == NULL || ask(c, level, err))
+		return err->code;
+	if (client_parse(c, client_body(c), REPLY_BYTES, err) ||
+	    check_reply(c->reply.json, err))
+		return client_bad_reply(c, err);
+	continues = deliver(c, RK_WORK_SUMMARY, c->reply.json, row, user);
+	for (kind = RK_WORK_JOB; kind <= RK_WORK_LOCK; kind++) {
+		list = json_object_get(c->reply.json, lists[kind]);
+		for (i = 0; continues && i < json_array_size(list); i++)
+			continues = deliver(c, kind, json_array_get(list, i),
+					    row, user);
+	}
+	return RK_OK;
+}

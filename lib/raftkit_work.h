@@ -1,0 +1,66 @@
+/* raftkit_work.h - the jobs, queues and locks of a cluster. */
+
+#ifndef RAFTKIT_WORK_H
+#define RAFTKIT_WORK_H
+
+#include "raftkit.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* A number or a time that is unknown, or does not apply. */
+#define RK_WORK_NONE UINT64_MAX
+
+/* Later versions may add kinds, and fields at the end of a row. */
+enum rk_work_kind {
+	RK_WORK_SUMMARY, /* Of the whole reply; always the first row. */
+	RK_WORK_JOB,     /* Of raft-once. */
+	RK_WORK_QUEUE,   /* A group of raft-each. */
+	RK_WORK_LOCK,    /* Of raft-lock. */
+};
+
+/* See GET /v1/work in raft-http(5). Times are Unix times. Text that is unknown
+ * or does not apply is empty. */
+struct rk_work_row {
+	enum rk_work_kind kind;
+	const char *name;
+	const char *json; /* The member's object; empty for the summary. */
+
+	/* The summary. */
+	rk_id member;     /* Who replied. */
+	uint64_t time_ms; /* By its clock. */
+	uint64_t delayed; /* Entries that wait for their time. */
+	bool truncated;   /* The member has left out rows. */
+
+	/* A job or a lock. */
+	const char *host;
+	uint64_t pid;
+	uint64_t since_ms;
+
+	/* A job. */
+	const char *state; /* "running", "done", "failed", "lost", ... */
+	uint64_t status, tries;
+	uint64_t changed_ms, succeeded_ms, due_ms;
+	bool overdue;
+
+	/* A queue. */
+	uint64_t left, failed;
+	uint64_t oldest_ms, moved_ms;
+	const char *const *workers; /* The host of each. */
+	size_t worker_count;
+};
+
+/* Call `row` for the summary, and then for the jobs, queues and locks, each
+ * sorted by name. It returns false to stop, which counts as RK_OK. A row is
+ * valid until then. Members that are too old for this request are skipped.
+ * RK_REJECTED: no other member replied. */
+RK_CALL rk_client_work(struct rk_client *c, enum rk_level level,
+		       bool (*row)(void *user, const struct rk_work_row *row),
+		       void *user, struct rk_error *err);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* RAFTKIT_WORK_H */
