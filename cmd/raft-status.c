@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "shared/cmd.h"
-#include "shared/groups.h"
 #include "shared/progress.h"
 #include "status/table.h"
 #include "status/watch.h"
+#include "status/work.h"
 
 /* ---- --wait ---- */
 
@@ -127,12 +127,18 @@ enum {
 	OPTION_IS_LEADER,
 	OPTION_CHECK,
 	OPTION_GROUPS,
+	OPTION_WORK,
+	OPTION_METRICS,
 };
 
 #define STATES "leader|healthy|members=N|applied=N"
 
 static const struct cmd_option options[] = {
 	{'w', "watch", "[SEC]", "refresh every SEC seconds (1)"},
+	{OPTION_WORK, "work", NULL,
+	 "show jobs, queues and locks; exit 1 if one failed"},
+	{OPTION_METRICS, "metrics", "DIR",
+	 "write them there for Prometheus' node_exporter"},
 	{OPTION_WAIT, "wait-for", STATES,
 	 "wait until the cluster is in this state"},
 	{OPTION_WAIT, "wait", STATES, ""},
@@ -145,7 +151,7 @@ static const struct cmd_option options[] = {
 	 "show the progress of raft-each groups"},
 	{'t', "wait-timeout", "DUR",
 	 "limit for --wait and --leader; 0: none (10s)"},
-	{0, "json", NULL, "print a JSON object per member or group"},
+	{0, "json", NULL, "print a JSON object per row"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -158,9 +164,9 @@ static const struct cmd_spec spec = {
 		 "Print a row for every member and a verdict; with -v also\n"
 		 "requests and disk space.\n"
 		 "Exits 0 if healthy, 1 if degraded, 5 without a quorum.\n",
-	.examples = "  raft-status --wait-for=healthy -t 60s\n"
-		    "  curl \"$(raft-status --leader)/v1/status\"\n"
-		    "  raft-status -w2\n",
+	.examples = "  raft-status --work\n"
+		    "  raft-status --wait-for=healthy -t 60s\n"
+		    "  curl \"$(raft-status --leader)/v1/status\"\n",
 };
 
 struct status {
@@ -168,8 +174,9 @@ struct status {
 	struct cmd cmd;
 	struct rk_client *client;
 	struct wait wait;
-	uint64_t watch_ms; /* 0: once. */
-	int mode;          /* One of the options, or 0. */
+	uint64_t watch_ms;   /* 0: once. */
+	int mode;            /* One of the options, or 0. */
+	const char *metrics; /* The directory; NULL: none. */
 	struct rates rates;
 };
 
@@ -177,18 +184,32 @@ static const int exits[] = {[RK_HEALTHY] = RK_OK,
 			    [RK_DEGRADED] = RK_FAILED,
 			    [RK_NO_QUORUM] = RK_NO_LEADER};
 
-static int
-show(struct status *st)
+/* All columns of the members need a terminal that is this wide. */
+#define WIDE_COLUMNS 120
+
+static void
+clear_screen(const struct status *st)
 {
+	if (st->watch_ms > 0 && cmd_can_erase(STDOUT_FILENO))
+		printf("\033[H\033[J");
+}
+
+static int
+show_members(struct status *st)
+{
+	size_t width = cmd_terminal_width();
 	struct rk_cluster_status *s;
 	struct rk_error err;
 	int status;
 
 	if (rk_client_status(st->client, &s, &err))
 		return cmd_fail(&st->cmd, &err);
-	if (st->watch_ms > 0 && cmd_can_erase(STDOUT_FILENO))
-		printf("\033[H\033[J");
-	status_print_members(&st->cmd, s, isatty(STDOUT_FILENO));
+	clear_screen(st);
+	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.json &&
+	    !st->cmd.verbose)
+		status_print_brief(&st->cmd, s);
+	else
+		status_print_members(&st->cmd, s, width > 0);
 	if (!st->cmd.json)
 		status_print_verdict(s);
 	if (st->watch_ms > 0 && !st->cmd.json)
@@ -222,17 +243,18 @@ check(struct status *st)
 	return status;
 }
 
+/* Show one of the views that -w repeats. */
 static int
-show_groups(struct status *st)
+show(struct status *st)
 {
-	struct cmd_groups groups;
-	struct rk_error err;
-
-	if (cmd_groups_get(st->client, &groups, &err))
-		return cmd_fail(&st->cmd, &err);
-	cmd_groups_print(&groups, st->cmd.json);
-	cmd_groups_free(&groups);
-	return RK_OK;
+	if (st->mode == 0)
+		return show_members(st);
+	if (st->mode != OPTION_METRICS)
+		clear_screen(st);
+	if (st->mode == OPTION_GROUPS)
+		return work_show_groups(&st->cmd, st->client);
+	return work_show(&st->cmd, st->client, st->mode == OPTION_WORK,
+			 st->metrics);
 }
 
 static int
@@ -266,12 +288,25 @@ parse(struct status *st, int argc, char **argv)
 			if (optarg != NULL)
 				st->watch_ms = cmd_duration_ms(
 					&st->cmd, "--watch", optarg);
+		} else if (option == OPTION_METRICS) {
+			st->metrics = optarg;
 		} else {
 			st->mode = option;
 		}
 	}
 	if (argv[optind] != NULL)
 		cmd_usage(&st->cmd, "unexpected argument '%s'", argv[optind]);
+	if (st->metrics != NULL && st->metrics[0] == '\0')
+		cmd_usage(&st->cmd, "--metrics: the directory is missing");
+	if (st->metrics != NULL && st->mode != OPTION_WORK) {
+		if (st->mode != 0)
+			cmd_usage(&st->cmd, "--metrics goes only with --work");
+		st->mode = OPTION_METRICS;
+	}
+	if ((st->mode == OPTION_WORK || st->mode == OPTION_METRICS) &&
+	    st->wait.state != WAIT_NONE)
+		cmd_usage(&st->cmd,
+			  "--wait-for does not go with --work or --metrics");
 	if (st->mode == OPTION_LEADER && st->wait.state == WAIT_NONE)
 		parse_wait(&st->cmd, "leader", &st->wait);
 }
@@ -284,8 +319,10 @@ main(int argc, char **argv)
 	int status;
 
 	parse(&st, argc, argv);
-	watches = st.watch_ms > 0 && st.wait.state == WAIT_NONE && st.mode == 0;
-	if (watches && !st.cmd.json && cmd_can_erase(STDOUT_FILENO))
+	watches = st.watch_ms > 0 && st.wait.state == WAIT_NONE &&
+		  st.mode != OPTION_IS_LEADER && st.mode != OPTION_CHECK;
+	if (watches && st.mode == 0 && !st.cmd.json &&
+	    cmd_can_erase(STDOUT_FILENO))
 		return watch_run(&st.cmd, st.watch_ms);
 	st.client = cmd_client(&st.cmd);
 	if (st.wait.state != WAIT_NONE)
@@ -295,8 +332,6 @@ main(int argc, char **argv)
 		status = is_leader(&st);
 	else if (st.mode == OPTION_CHECK)
 		status = check(&st);
-	else if (st.mode == OPTION_GROUPS)
-		status = show_groups(&st);
 	else
 		status = show(&st);
 	while (watches && cmd_flush()) {

@@ -262,11 +262,14 @@ void
 cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 {
 	const char *timeout = getenv("RAFT_TIMEOUT");
+	const char *no_colour = getenv("NO_COLOR");
 	sigset_t none;
 
 	hold_standard_descriptors();
 	*c = (struct cmd){.spec = spec};
 	c->client.timeout_ms = TIMEOUT_DEFAULT_MS;
+	c->has_colour = cmd_can_erase(STDOUT_FILENO) &&
+			(no_colour == NULL || no_colour[0] == '\0');
 	/* The parent process may have set SIGPIPE to be ignored. But this
 	 * program must exit quietly when the reader of its output closes the
 	 * pipe. */

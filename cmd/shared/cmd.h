@@ -58,6 +58,7 @@ struct cmd {
 	bool null;
 	bool quiet;
 	bool verbose;
+	bool has_colour; /* Output is a terminal, and NO_COLOR is not set. */
 	/* What was done and stays done if a later step fails; "": nothing. See
 	 * cmd_done(). */
 	char done[80];

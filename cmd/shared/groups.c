@@ -345,31 +345,29 @@ compare(const void *a, const void *b)
 }
 
 enum rk_code
-cmd_groups_get(struct rk_client *client, struct cmd_groups *g,
-	       struct rk_error *err)
+cmd_groups_read(struct rk_client *client, enum rk_level level,
+		struct cmd_groups *g, struct rk_error *err)
 {
+	const struct rk_read what = {.types = with_erased.types,
+				     .level = level};
 	const struct rk_key_read keys = {.key = CMD_PLACE_TREE "*",
 					 .latest = true};
-	struct rk_cluster_status *s;
-	enum rk_code rc;
-	size_t i;
 
 	*g = (struct cmd_groups){.count = 0};
-	rc = rk_client_read_keys(client, &with_erased, &keys, note, g, err);
-	if (!rc)
-		rc = rk_client_status(client, &s, err);
-	if (rc) {
+	if (rk_client_read_keys(client, &what, &keys, note, g, err)) {
 		cmd_groups_free(g);
-		return rc;
+		return err->code;
 	}
-	for (i = 0; i < s->count; i++) {
-		if (s->members[i].commit > g->last)
-			g->last = s->members[i].commit;
-	}
-	rk_cluster_status_free(s);
 	if (g->count > 0)
 		qsort(g->rows, g->count, sizeof *g->rows, compare);
 	return RK_OK;
+}
+
+enum rk_code
+cmd_groups_get(struct rk_client *client, struct cmd_groups *g,
+	       struct rk_error *err)
+{
+	return cmd_groups_read(client, RK_LINEARIZABLE, g, err);
 }
 
 void
@@ -424,29 +422,4 @@ cmd_groups_remove(struct rk_client *client, const char *name,
 	return was_there ? RK_OK
 			 : cmd_error(err, RK_ABSENT, "see raft-status --groups",
 				     "there is no group %s", name);
-}
-
-void
-cmd_groups_print(const struct cmd_groups *g, bool is_json)
-{
-	const struct cmd_groups_row *row = g->rows;
-	uint64_t left;
-	size_t i;
-
-	if (!is_json)
-		printf("%-20s %10s %10s %7s\n", "GROUP", "PLACE", "LEFT",
-		       "WORKERS");
-	for (i = 0; i < g->count; i++, row++) {
-		left = g->last >= row->place ? g->last + 1 - row->place : 0;
-		if (is_json) {
-			fputs("{\"group\":", stdout);
-			cmd_print_json_text(stdout, row->name);
-			printf(",\"place\":%" PRIu64 ",\"left\":%" PRIu64
-			       ",\"workers\":%zu}\n",
-			       row->place, left, row->workers);
-		} else {
-			printf("%-20s %10" PRIu64 " %10" PRIu64 " %7zu\n",
-			       row->name, row->place, left, row->workers);
-		}
-	}
 }

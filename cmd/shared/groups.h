@@ -86,10 +86,13 @@ struct cmd_groups {
 		size_t workers;
 	} * rows; /* By name. */
 	size_t count;
-	rk_index last; /* Of the log. */
 };
 
-/* Get all groups. The caller frees them. */
+/* Get all groups, at `level` or linearizably. The caller frees them. */
+RK_CHECKED enum rk_code cmd_groups_read(struct rk_client *client,
+					enum rk_level level,
+					struct cmd_groups *g,
+					struct rk_error *err);
 RK_CHECKED enum rk_code cmd_groups_get(struct rk_client *client,
 				       struct cmd_groups *g,
 				       struct rk_error *err);
@@ -103,8 +106,5 @@ const struct cmd_groups_row *cmd_groups_last(const struct cmd_groups *g);
 RK_CHECKED enum rk_code cmd_groups_remove(struct rk_client *client,
 					  const char *name,
 					  struct rk_error *err);
-
-/* Print a row for each: GROUP PLACE LEFT WORKERS; or a JSON object. */
-void cmd_groups_print(const struct cmd_groups *g, bool is_json);
 
 #endif /* SHARED_GROUPS_H */

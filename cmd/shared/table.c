@@ -11,6 +11,9 @@
  * screen. A wider cell shifts only its own row. */
 #define CUT_COLUMN_WIDTH 32
 
+/* Precedes the cells of a highlighted row. No escaped text has this byte. */
+#define HIGHLIGHT_MARK '\033'
+
 /* Print the name of a JSON field; false if the table has no such field. */
 static bool
 begin_field(struct table *t, const char *name)
@@ -34,6 +37,23 @@ widen(struct table *t, struct table_column *column, size_t width)
 	column->width = width;
 }
 
+static FILE *
+cells(struct table *t)
+{
+	if (t->cells == NULL)
+		t->cells = open_memstream(&t->text, &t->len);
+	if (t->cells == NULL)
+		abort();
+	return t->cells;
+}
+
+void
+table_highlight(struct table *t)
+{
+	if (t->has_colour && !t->is_json)
+		putc(HIGHLIGHT_MARK, cells(t));
+}
+
 void
 table_data(struct table *t, const char *heading, int width, const void *data,
 	   size_t len)
@@ -43,15 +63,11 @@ table_data(struct table *t, const char *heading, int width, const void *data,
 	if (t->is_json || heading == NULL)
 		return;
 	assert(t->field_count < TABLE_COLUMNS);
-	if (t->cells == NULL)
-		t->cells = open_memstream(&t->text, &t->len);
-	if (t->cells == NULL)
-		abort();
 	column = &t->columns[t->field_count++];
 	column->heading = heading;
 	column->is_right = width > 0;
 	widen(t, column, (size_t)abs(width));
-	widen(t, column, cmd_print_escaped(t->cells, data, len, true));
+	widen(t, column, cmd_print_escaped(cells(t), data, len, true));
 	if (column->width > 0)
 		widen(t, column, strlen(heading));
 	putc('\0', t->cells);
@@ -115,8 +131,13 @@ print_row(const struct table *t, const char *cell)
 		t->terminal_width != 0 ? t->terminal_width : SIZE_MAX;
 	const struct table_column *c;
 	size_t at = 0, start = 0, from;
+	bool is_highlighted = cell != NULL && *cell == HIGHLIGHT_MARK;
 	const char *text;
 
+	if (is_highlighted) {
+		fputs(TABLE_HIGHLIGHT, stdout);
+		cell++;
+	}
 	for (c = t->columns; c < t->columns + t->column_count; c++) {
 		text = cell != NULL ? cell : c->heading;
 		if (cell != NULL)
@@ -132,7 +153,7 @@ print_row(const struct table *t, const char *cell)
 		printf("%*s", (int)(from - at), "");
 		at = from + cmd_print_cut(stdout, text, edge - from);
 	}
-	putchar('\n');
+	puts(is_highlighted ? TABLE_PLAIN : "");
 	return cell;
 }
 

@@ -19,9 +19,14 @@
 /* A number that is not known: `-` in a column, and no field in JSON. */
 #define TABLE_NONE UINT64_MAX
 
-/* The caller sets the first two fields, and zeroes the rest. */
+/* What a terminal gets before and after a highlighted row: bold and red. */
+#define TABLE_HIGHLIGHT "\033[1;31m"
+#define TABLE_PLAIN     "\033[m"
+
+/* The caller sets the first three fields, and zeroes the rest. */
 struct table {
 	bool is_json;
+	bool has_colour;
 	size_t terminal_width; /* Cut rows to this width; 0: do not. */
 	struct table_column {
 		const char *heading;
@@ -36,6 +41,9 @@ struct table {
 	char *text;
 	size_t len;
 };
+
+/* Highlight the next row, if the table has colour. */
+void table_highlight(struct table *t);
 
 /* Add text, which is escaped. NULL is `-` in a column, and null in JSON. */
 void table_text(struct table *t, const char *name, const char *heading,

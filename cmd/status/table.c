@@ -92,6 +92,8 @@ add_member(struct table *t, const struct cmd *c,
 	char text[CELL_BYTES] = "never", url[CMD_URL_BYTES];
 	bool up = m->reachable;
 
+	if (!up || error != NULL)
+		table_highlight(t);
 	table_number(t, "id", "ID", -1, known(m->id != 0 || c->json, m->id));
 	table_text(t, NULL, "ROLE", -1, up ? m->role : NULL);
 	table_text(t, NULL, "ADDR", -1, host_and_port(m));
@@ -121,7 +123,7 @@ void
 status_print_members(const struct cmd *c, const struct rk_cluster_status *s,
 		     bool is_terminal)
 {
-	struct table t = {.is_json = c->json};
+	struct table t = {.is_json = c->json, .has_colour = c->has_colour};
 	size_t i;
 
 	for (i = 0; i < s->count; i++)
@@ -130,17 +132,23 @@ status_print_members(const struct cmd *c, const struct rk_cluster_status *s,
 }
 
 void
-status_print_brief(const struct rk_cluster_status *s)
+status_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m;
-	struct table t = {.is_json = false};
+	struct table t = {.has_colour = c->has_colour};
+	char text[CELL_BYTES];
+	const char *warning;
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		table_number(&t, NULL, "ID", -1, m->id);
+		warning = m->error[0] == '\0' ? warning_of(m, text) : NULL;
+		if (!m->reachable || m->error[0] != '\0')
+			table_highlight(&t);
+		table_number(&t, NULL, "ID", -1, known(m->id != 0, m->id));
 		table_text(&t, NULL, "ROLE", -1, m->reachable ? m->role : NULL);
 		add_stream(&t, m);
 		table_text(&t, NULL, "ADDR", -1, host_and_port(m));
-		table_text(&t, NULL, "ERROR", 0, m->error);
+		table_text(&t, NULL, "ERROR", 0,
+			   warning != NULL ? warning : m->error);
 		table_end_row(&t);
 	}
 	table_flush(&t);
@@ -166,4 +174,16 @@ status_for_plugin(const struct rk_cluster_status *s)
 			return RK_DEGRADED;
 	}
 	return (int)s->verdict;
+}
+
+rk_index
+status_highest_commit(const struct rk_cluster_status *s, rk_index commit)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->members[i].reachable && s->members[i].commit > commit)
+			commit = s->members[i].commit;
+	}
+	return commit;
 }

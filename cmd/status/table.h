@@ -11,13 +11,17 @@
 void status_print_members(const struct cmd *c,
 			  const struct rk_cluster_status *s, bool is_terminal);
 
-/* Print the few columns that the dashboard shows without -v. */
-void status_print_brief(const struct rk_cluster_status *s);
+/* Print the few columns that fit on any terminal. */
+void status_print_brief(const struct cmd *c, const struct rk_cluster_status *s);
 
 /* Print the verdict on one line. */
 void status_print_verdict(const struct rk_cluster_status *s);
 
 /* The exit status of a monitoring plugin. */
 int status_for_plugin(const struct rk_cluster_status *s);
+
+/* The highest commit index of any member, but at least `commit`. */
+rk_index status_highest_commit(const struct rk_cluster_status *s,
+			       rk_index commit);
 
 #endif /* STATUS_TABLE_H */

@@ -1,5 +1,5 @@
-/* watch.c - watch a cluster on a terminal: its state, the last minutes, and
- * the newest entries. */
+/* watch.c - watch a cluster on a terminal: its state, the last minutes, its
+ * work, and the newest entries. */
 
 #include <fcntl.h>
 #include <inttypes.h>
@@ -19,8 +19,10 @@
 #include "raftkit_recent.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
+#include "shared/table.h"
 #include "status/table.h"
 #include "status/watch.h"
+#include "status/work.h"
 
 /* ---- the screen ---- */
 
@@ -164,6 +166,10 @@ static const char *
 print_row(FILE *to, const char *p, const char *end, size_t columns)
 {
 	const char *newline = memchr(p, '\n', (size_t)(end - p));
+	const size_t on = strlen(TABLE_HIGHLIGHT), off = strlen(TABLE_PLAIN);
+	bool is_highlighted = newline != NULL &&
+			      (size_t)(newline - p) >= on + off &&
+			      memcmp(p, TABLE_HIGHLIGHT, on) == 0;
 	mbstate_t state = {0};
 	wchar_t character;
 	size_t len;
@@ -171,6 +177,11 @@ print_row(FILE *to, const char *p, const char *end, size_t columns)
 
 	if (newline != NULL)
 		end = newline;
+	if (is_highlighted) {
+		fputs(TABLE_HIGHLIGHT, to);
+		p += on;
+		end -= off;
+	}
 	for (; p < end; p += len) {
 		len = mbrtowc(&character, p, (size_t)(end - p), &state);
 		width = len <= (size_t)(end - p) ? wcwidth(character) : -1;
@@ -186,6 +197,8 @@ print_row(FILE *to, const char *p, const char *end, size_t columns)
 		else
 			fwrite(p, 1, len, to);
 	}
+	if (is_highlighted)
+		fputs(TABLE_PLAIN, to);
 	return newline != NULL ? newline + 1 : end;
 }
 
@@ -367,22 +380,10 @@ print_bars(const double *height, size_t count, bool is_utf8)
 	return most;
 }
 
-static rk_index
-highest_commit(const struct rk_cluster_status *s, rk_index commit)
-{
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		if (s->members[i].reachable && s->members[i].commit > commit)
-			commit = s->members[i].commit;
-	}
-	return commit;
-}
-
 void
 watch_print_rates(struct rates *r, const struct rk_cluster_status *s)
 {
-	rk_index commit = highest_commit(s, r->commit);
+	rk_index commit = status_highest_commit(s, r->commit);
 	uint64_t now_ms = cmd_now_ms();
 
 	if (r->count == WATCH_RATES)
@@ -516,7 +517,7 @@ feed_update(struct feed *n, struct rk_client *client,
 		n->recent = recent;
 		n->recent_ms = cmd_now_ms();
 	}
-	read_entries(n, client, highest_commit(s, 0));
+	read_entries(n, client, status_highest_commit(s, 0));
 	return true;
 }
 
@@ -578,12 +579,17 @@ feed_print(const struct feed *n, size_t rows)
 /* A cluster that does not answer must not freeze the dashboard for longer. */
 #define TIMEOUT_MS 2000
 
+/* Counting a long queue is work for the member, so frames share the result. */
+#define WORK_MS 2000
+
 struct watch {
 	struct cmd cmd;
 	struct rk_client *client;
 	struct cmd_signals signals;
 	struct rates rates;
 	struct feed feed;
+	struct work work;
+	uint64_t work_ms; /* When to get the work again. */
 	uint64_t lost_ms; /* When the cluster was last lost; 0: not. */
 	bool is_written;  /* Writing to the terminal works. */
 };
@@ -599,6 +605,19 @@ print_lost(struct watch *w, const struct rk_error *err)
 	       (cmd_now_ms() - w->lost_ms) / 1000, err->text);
 	if (rows > 1)
 		feed_print(&w->feed, rows - 1);
+}
+
+/* The work gets up to half of the rows. */
+static void
+print_work_and_feed(const struct watch *w, size_t rows, const char *gap)
+{
+	size_t used = work_print(&w->cmd, &w->work, rows / 2);
+
+	if (used > 0) {
+		fputs(gap, stdout);
+		used += strlen(gap);
+	}
+	feed_print(&w->feed, rows - used);
 }
 
 static void
@@ -620,14 +639,29 @@ print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_feed)
 	if (w->cmd.verbose)
 		status_print_members(&w->cmd, s, true);
 	else
-		status_print_brief(s);
+		status_print_brief(&w->cmd, s);
 	fputs(gap, stdout);
 	if (w->feed.recent != NULL)
 		plot(w->feed.recent, screen_columns());
 	fputs(gap, stdout);
 	used += 3 * strlen(gap);
 	if (rows > used)
-		feed_print(&w->feed, rows - used);
+		print_work_and_feed(w, rows - used, gap);
+}
+
+/* If that fails, as with older members, the dashboard shows no work. */
+static void
+update_work(struct watch *w, const struct rk_cluster_status *s)
+{
+	enum rk_level level = s->leader != 0 ? work_level(s) : RK_STALE;
+	struct rk_error ignored;
+	enum rk_code rc;
+
+	if (cmd_now_ms() < w->work_ms)
+		return;
+	rc = work_get(&w->work, w->client, level, &ignored);
+	(void)rc;
+	w->work_ms = cmd_now_ms() + WORK_MS;
 }
 
 /* Draw one frame. False: it is the last one. */
@@ -639,6 +673,8 @@ draw(struct watch *w)
 	enum rk_code rc = rk_client_status(w->client, &s, &err);
 	bool has_feed = !rc && feed_update(&w->feed, w->client, s);
 
+	if (has_feed)
+		update_work(w, s);
 	/* Do not show a request that a signal cancelled. */
 	if (w->signals.count == 0) {
 		screen_begin();
@@ -675,6 +711,7 @@ watch_run(const struct cmd *c, uint64_t every_ms)
 	cmd_signals_take(&w.signals);
 	screen_close();
 	rk_recent_free(w.feed.recent);
+	work_clear(&w.work);
 	rk_client_close(w.client);
 	return w.is_written ? cmd_signals_end(&w.signals) : RK_FAILED;
 }

@@ -66,6 +66,36 @@ shows() { # PATTERN
 	run ! grep -P '[^\x00-\x7f]' last
 }
 
+@test "raft-status -w: the work is shown, and what failed comes first and in red" {
+	local name
+	cluster_start 1
+	for name in a b c; do
+		raft-once "$name" -- true
+	done
+	run -1 raft-once z -- false
+	# Space for the heading and two rows.
+	NO_COLOR='' watch 80 13
+	wait_for shows $'^\x1b\\[1;31mjob +z +FAILED, status 1 .*\x1b\\[m$'
+	shows '^job +a +done'
+	run ! shows '^job +b '
+}
+
+@test "raft-status: a narrow terminal gets fewer columns, and red unless NO_COLOR" {
+	on_terminal() { # COLUMNS
+		TERM=xterm script -qc "stty cols $1; raft-status" /dev/null \
+			</dev/null >text
+		grep -a '^degraded' text
+	}
+	cluster_start 3 "$STEADY"
+	raft-cluster kill follower
+	NO_COLOR='' wait_for on_terminal 80
+	grep -aE 'ID +ROLE +LAG +STREAM +ADDR +ERROR' text
+	grep -aE $'^\x1b\\[1;31m[123] .*connection refused\x1b\\[m' text
+	NO_COLOR=1 wait_for on_terminal 150
+	grep -a 'ID  *ROLE .* COMMIT ' text
+	run ! grep -aF $'\x1b[1;31m' text
+}
+
 @test "raft-status -w: a lost cluster is said, and found again" {
 	cluster_start 1
 	watch 100 30

@@ -231,3 +231,14 @@ say_statuses() {
 	raft-once --force c -- true
 	[ "$("$old" --every=1d c -- echo ran)" = ran ]
 }
+
+@test "programs: released members show their groups, and are named by --work" {
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)
+	PATH=$OLD:$PATH cluster_start 1
+	seq 5 | raft-append --print=none
+	"$OLD/raft-each" -g all --drain -- true
+	same_by_both <<<'raft-status --groups'
+	grep '^all ' new
+	run -7 raft-status --work
+	[[ $output == *'member 1 at 127.0.0.1:'*' has an older version'* ]]
+}

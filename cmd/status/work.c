@@ -1,0 +1,485 @@
+/* work.c - show the jobs, queues and locks of a cluster. */
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "shared/groups.h"
+#include "shared/table.h"
+#include "status/metrics.h"
+#include "status/table.h"
+#include "status/work.h"
+
+#define CELL_BYTES 64
+
+/* The most hosts that the row of a queue names. */
+#define HOSTS_SHOWN 3
+
+/* ---- a row in words ---- */
+
+static void
+print_duration(FILE *to, uint64_t ms)
+{
+	uint64_t s = (ms + 500) / 1000;
+
+	if (s >= 3600)
+		fprintf(to, "%" PRIu64 "h%02" PRIu64 "m", s / 3600,
+			s / 60 % 60);
+	else if (s >= 60)
+		fprintf(to, "%" PRIu64 "m%02" PRIu64 "s", s / 60, s % 60);
+	else
+		fprintf(to, "%" PRIu64 "s", s);
+}
+
+static bool
+has_failed(const struct rk_work_row *r)
+{
+	return strcmp(r->state, "failed") == 0 ||
+	       strcmp(r->state, "lost") == 0 ||
+	       strcmp(r->state, "abandoned") == 0;
+}
+
+static void
+print_job_state(FILE *to, const struct rk_work_row *r)
+{
+	const char *p;
+
+	if (r->overdue)
+		fputs("OVERDUE, ", to);
+	for (p = r->state; *p != '\0'; p++)
+		putc(has_failed(r) ? *p - 'a' + 'A' : *p, to);
+	if (r->status != 0 && r->status != RK_WORK_NONE)
+		fprintf(to, ", status %" PRIu64, r->status);
+	/* The record has only the start of the first try. */
+	if (r->tries > 1 && r->tries != RK_WORK_NONE) {
+		fprintf(to, ", try %" PRIu64, r->tries);
+	} else if (strcmp(r->state, "done") == 0 && !r->overdue &&
+		   r->since_ms <= r->changed_ms &&
+		   r->changed_ms != RK_WORK_NONE) {
+		fputs(" in ", to);
+		print_duration(to, r->changed_ms - r->since_ms);
+	}
+}
+
+static bool
+has_failed_entries(const struct rk_work_row *r)
+{
+	return r->failed != 0 && r->failed != RK_WORK_NONE;
+}
+
+static void
+print_state(FILE *to, const struct rk_work_row *r)
+{
+	if (r->kind == RK_WORK_JOB)
+		print_job_state(to, r);
+	else if (r->kind == RK_WORK_LOCK)
+		fputs("held", to);
+	else if (r->left == RK_WORK_NONE)
+		fputs("? left", to);
+	else
+		fprintf(to, "%" PRIu64 " left", r->left);
+	if (has_failed_entries(r))
+		fprintf(to, ", %" PRIu64 " FAILED", r->failed);
+}
+
+/* The number of workers before `end` that run on `host`. */
+static size_t
+workers_on(const struct rk_work_row *r, const char *host, size_t end)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < end; i++)
+		count += strcmp(r->workers[i], host) == 0;
+	return count;
+}
+
+/* As in `web1 x2, web2, web3, 4 more`. */
+static void
+print_workers(FILE *to, const struct rk_work_row *r)
+{
+	size_t rest = r->worker_count, hosts = 0, count, i;
+	const char *host;
+
+	if (rest == 0)
+		fputs("no workers", to);
+	for (i = 0; rest > 0 && hosts < HOSTS_SHOWN; i++) {
+		host = r->workers[i];
+		if (workers_on(r, host, i) > 0)
+			continue;
+		fprintf(to, "%s%s", hosts++ > 0 ? ", " : "",
+			host[0] != '\0' ? host : "?");
+		count = workers_on(r, host, r->worker_count);
+		if (count > 1)
+			fprintf(to, " x%zu", count);
+		rest -= count;
+	}
+	if (rest > 0)
+		fprintf(to, ", %zu more", rest);
+}
+
+static void
+print_where(FILE *to, const struct rk_work_row *r)
+{
+	if (r->kind == RK_WORK_QUEUE)
+		print_workers(to, r);
+	else
+		fputs(r->host[0] != '\0' ? r->host : "-", to);
+	if (r->pid != RK_WORK_NONE)
+		fprintf(to, " pid %" PRIu64, r->pid);
+}
+
+/* The caller frees the result. */
+static char *
+printed(void (*print)(FILE *to, const struct rk_work_row *r),
+	const struct rk_work_row *r)
+{
+	char *text = NULL;
+	size_t len;
+	FILE *to = open_memstream(&text, &len);
+
+	if (to == NULL)
+		abort();
+	print(to, r);
+	if (fclose(to) != 0)
+		abort();
+	return text;
+}
+
+/* ---- asking the cluster ---- */
+
+static bool
+keep(void *user, const struct rk_work_row *r)
+{
+	struct work *w = user;
+	struct work_row row;
+
+	if (r->kind == RK_WORK_SUMMARY)
+		w->summary = *r;
+	if (r->kind == RK_WORK_SUMMARY || r->kind > RK_WORK_LOCK)
+		return true;
+	row = (struct work_row){.is = *r,
+				.name = strdup(r->name),
+				.json = strdup(r->json),
+				.state = printed(print_state, r),
+				.where = printed(print_where, r),
+				.is_running = strcmp(r->state, "running") == 0,
+				.has_failed = has_failed(r)};
+	w->rows = reallocarray(w->rows, w->count + 1, sizeof row);
+	if (w->rows == NULL || row.name == NULL || row.json == NULL)
+		abort();
+	w->rows[w->count++] = row;
+	return true;
+}
+
+void
+work_clear(struct work *w)
+{
+	size_t i;
+
+	for (i = 0; i < w->count; i++) {
+		free(w->rows[i].name);
+		free(w->rows[i].json);
+		free(w->rows[i].state);
+		free(w->rows[i].where);
+	}
+	free(w->rows);
+	*w = (struct work){.count = 0};
+}
+
+enum rk_code
+work_get(struct work *w, struct rk_client *client, enum rk_level level,
+	 struct rk_error *err)
+{
+	work_clear(w);
+	w->is_stale = level == RK_STALE;
+	return rk_client_work(client, level, keep, w, err);
+}
+
+enum rk_level
+work_level(const struct rk_cluster_status *s)
+{
+	size_t voters = 0, up = 0, i;
+
+	for (i = 0; i < s->count; i++) {
+		voters += s->members[i].voter;
+		up += s->members[i].voter && s->members[i].reachable;
+	}
+	/* If a majority is up, an election is worth waiting for. */
+	return s->verdict == RK_NO_QUORUM && 2 * up <= voters ? RK_STALE
+							      : RK_LINEARIZABLE;
+}
+
+/* If no member replies in time, the read that follows waits longer, or says why
+ * it cannot. */
+static enum rk_level
+choose_level(struct rk_client *client)
+{
+	struct rk_cluster_status *s;
+	struct rk_error ignored;
+	enum rk_level level;
+
+	if (rk_client_status(client, &s, &ignored))
+		return RK_LINEARIZABLE;
+	level = work_level(s);
+	rk_cluster_status_free(s);
+	return level;
+}
+
+static int
+fail_stale(const struct cmd *c, bool was_printed)
+{
+	struct rk_error err;
+
+	cmd_error(&err, RK_NO_LEADER,
+		  "raft-status shows which members are down", "no majority: %s",
+		  was_printed ? "these are the last known values, and may be "
+				"out of date"
+			      : "the metrics were not updated");
+	return cmd_fail(c, &err);
+}
+
+/* ---- the table ---- */
+
+static bool
+needs_attention(const struct work_row *row)
+{
+	return row->has_failed || row->is.overdue ||
+	       has_failed_entries(&row->is);
+}
+
+static size_t
+count_troubles(const struct work *w)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < w->count; i++)
+		count += needs_attention(&w->rows[i]);
+	return count;
+}
+
+/* Since when the row's state holds; for a queue, since when an entry waits. */
+static uint64_t
+since_ms(const struct rk_work_row *r)
+{
+	return r->kind == RK_WORK_JOB     ? r->changed_ms
+	       : r->kind == RK_WORK_QUEUE ? r->oldest_ms
+					  : r->since_ms;
+}
+
+/* In local time. Returns NULL if the time is not known. */
+static const char *
+format_since(char text[CELL_BYTES], uint64_t time_ms, uint64_t now_ms)
+{
+	time_t then = (time_t)(time_ms / 1000), now = (time_t)(now_ms / 1000);
+	struct tm tm, today;
+
+	if (time_ms == RK_WORK_NONE || localtime_r(&then, &tm) == NULL ||
+	    localtime_r(&now, &today) == NULL)
+		return NULL;
+	if (tm.tm_year == today.tm_year && tm.tm_yday == today.tm_yday)
+		strftime(text, CELL_BYTES, "today %H:%M", &tm);
+	else
+		strftime(text, CELL_BYTES, "%Y-%m-%d %H:%M", &tm);
+	return text;
+}
+
+static void
+add_row(struct table *t, const struct work *w, const char *kind,
+	const struct work_row *row)
+{
+	char since[CELL_BYTES];
+
+	if (needs_attention(row))
+		table_highlight(t);
+	table_text(t, "kind", "KIND", -1, kind);
+	table_bool(t, "ok", !needs_attention(row));
+	table_bool(t, "stale", w->is_stale);
+	table_text(t, NULL, "NAME", -1, row->name);
+	table_text(t, NULL, w->is_stale ? "LAST KNOWN STATE" : "STATE", -1,
+		   row->state);
+	table_text(t, NULL, "WHERE", -1, row->where);
+	table_text(t, NULL, "SINCE", -1,
+		   format_since(since, since_ms(&row->is), w->summary.time_ms));
+	if (t->is_json)
+		/* The member's fields, without the braces. */
+		printf(",%.*s", (int)strlen(row->json) - 2, row->json + 1);
+	table_end_row(t);
+}
+
+static void
+add_delayed(struct table *t, const struct work *w)
+{
+	char state[CELL_BYTES], json[CELL_BYTES];
+	const struct work_row row = {
+		.is.since_ms = RK_WORK_NONE, .state = state, .json = json};
+
+	snprintf(state, sizeof state, "%" PRIu64 " delayed",
+		 w->summary.delayed);
+	snprintf(json, sizeof json, "{\"delayed\":%" PRIu64 "}",
+		 w->summary.delayed);
+	add_row(t, w, "later", &row);
+}
+
+size_t
+work_print(const struct cmd *c, const struct work *w, size_t most)
+{
+	static const char *const kinds[] = {[RK_WORK_JOB] = "job",
+					    [RK_WORK_QUEUE] = "queue",
+					    [RK_WORK_LOCK] = "lock"};
+	struct table t = {.is_json = c->json, .has_colour = c->has_colour};
+	size_t room = most > 0 ? most - 1 : 0, troubles = count_troubles(w);
+	size_t others = room > troubles ? room - troubles : 0, lines, i;
+	const struct work_row *row;
+
+	for (i = 0; i < w->count && t.row_count < room; i++) {
+		row = &w->rows[i];
+		if (!needs_attention(row) && others == 0)
+			continue;
+		others -= !needs_attention(row);
+		add_row(&t, w, kinds[row->is.kind], row);
+	}
+	if (others > 0 && w->summary.delayed != 0 &&
+	    w->summary.delayed != RK_WORK_NONE)
+		add_delayed(&t, w);
+	lines = t.row_count > 0 ? t.row_count + 1 : 0;
+	table_flush(&t);
+	return lines;
+}
+
+/* Returns the exit status. */
+static int
+print_all(const struct cmd *c, const struct work *w)
+{
+	if (work_print(c, w, SIZE_MAX) == 0 && !c->json && !w->is_stale)
+		cmd_note(c, "there are no jobs, queues or locks");
+	if (w->summary.truncated && !c->json)
+		cmd_warn(c, "there are too many rows to show all; those that "
+			    "need attention were preferred");
+	return count_troubles(w) > 0 ? RK_FAILED : RK_OK;
+}
+
+int
+work_show(const struct cmd *c, struct rk_client *client, bool prints,
+	  const char *metrics_dir)
+{
+	struct work w = {.count = 0};
+	struct rk_error err;
+	int status = RK_OK;
+	enum rk_code rc = work_get(&w, client, choose_level(client), &err);
+
+	if (rc == RK_NO_LEADER && !w.is_stale)
+		rc = work_get(&w, client, RK_STALE, &err);
+	if (rc)
+		status = cmd_fail(c, &err);
+	else if (prints)
+		status = print_all(c, &w);
+	if (!rc && w.is_stale)
+		status = fail_stale(c, prints);
+	if (metrics_dir != NULL &&
+	    metrics_write(metrics_dir, rk_client_cluster(client),
+			  rc || w.is_stale ? NULL : &w, &err))
+		status = cmd_fail(c, &err);
+	work_clear(&w);
+	return status;
+}
+
+/* ---- groups ---- */
+
+/* RK_WORK_NONE: the member has not counted it. */
+static uint64_t
+left_of(const struct work *w, const char *group)
+{
+	size_t i;
+
+	for (i = 0; i < w->count; i++) {
+		if (w->rows[i].is.kind == RK_WORK_QUEUE &&
+		    strcmp(w->rows[i].name, group) == 0)
+			return w->rows[i].is.left;
+	}
+	return RK_WORK_NONE;
+}
+
+/* `last` is the end of the log, for a group that was not counted. */
+static void
+print_group(const struct cmd *c, const struct cmd_groups_row *g,
+	    const struct work *w, rk_index last)
+{
+	uint64_t left = left_of(w, g->name);
+	bool is_exact = left != RK_WORK_NONE;
+	struct table t = {.is_json = true};
+
+	if (!is_exact)
+		left = last >= g->place ? last + 1 - g->place : 0;
+	if (!c->json) {
+		printf("%-20s %10" PRIu64 " %10" PRIu64 " %7zu\n", g->name,
+		       g->place, left, g->workers);
+		return;
+	}
+	table_text(&t, "group", NULL, 0, g->name);
+	table_number(&t, "place", NULL, 0, g->place);
+	table_number(&t, "left", NULL, 0, left);
+	table_number(&t, "workers", NULL, 0, g->workers);
+	table_bool(&t, "exact", is_exact);
+	table_bool(&t, "stale", w->is_stale);
+	table_end_row(&t);
+}
+
+static enum rk_code
+print_groups(const struct cmd *c, struct rk_client *client,
+	     const struct cmd_groups *groups, const struct work *w,
+	     struct rk_error *err)
+{
+	struct rk_cluster_status *s;
+	size_t inexact = 0, i;
+	rk_index last = 0;
+
+	for (i = 0; i < groups->count; i++)
+		inexact += left_of(w, groups->rows[i].name) == RK_WORK_NONE;
+	if (inexact > 0) {
+		if (rk_client_status(client, &s, err))
+			return err->code;
+		last = status_highest_commit(s, 0);
+		rk_cluster_status_free(s);
+	}
+	if (!c->json)
+		printf("%-20s %10s %10s %7s\n", "GROUP", "PLACE", "LEFT",
+		       "WORKERS");
+	for (i = 0; i < groups->count; i++)
+		print_group(c, &groups->rows[i], w, last);
+	if (inexact > 0 && !c->json)
+		cmd_note(c,
+			 "LEFT is only an upper bound for %zu of %zu groups: "
+			 "%s",
+			 inexact, groups->count,
+			 w->summary.member == 0
+				 ? "the members are too old to count"
+				 : "their -k or position is not known");
+	return RK_OK;
+}
+
+int
+work_show_groups(const struct cmd *c, struct rk_client *client)
+{
+	enum rk_level level = choose_level(client);
+	struct work w = {.count = 0};
+	struct cmd_groups groups;
+	struct rk_error err;
+	enum rk_code rc = cmd_groups_read(client, level, &groups, &err);
+
+	if (rc == RK_NO_LEADER && level != RK_STALE) {
+		level = RK_STALE;
+		rc = cmd_groups_read(client, level, &groups, &err);
+	}
+	if (rc)
+		return cmd_fail(c, &err);
+	rc = work_get(&w, client, level, &err);
+	/* Older members have groups, but do not count their entries. */
+	if (!rc || rc == RK_REJECTED)
+		rc = print_groups(c, client, &groups, &w, &err);
+	cmd_groups_free(&groups);
+	work_clear(&w);
+	if (rc)
+		return cmd_fail(c, &err);
+	return level == RK_STALE ? fail_stale(c, true) : RK_OK;
+}

@@ -1,0 +1,156 @@
+#!/usr/bin/env bats
+# raft-status --work, --metrics and --groups.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	export TZ=UTC
+	started=()
+}
+
+teardown() {
+	kill "${started[@]}" 2>/dev/null || true
+	cluster_stop
+}
+
+start() { # COMMAND [ARG...]
+	"$@" 3>&- &
+	started+=("$!")
+}
+
+# Write a record of raftkit's own programs.
+put() { # KEY TEXT
+	curl -fsS -X PUT --data-binary "$2" -o /dev/null \
+		"$(raft-status --leader)/v1/keys/$1?reserved=1"
+}
+
+# Whether the output has this line; a blank stands for any number of them.
+has_row() { # PATTERN
+	tr -s ' ' <<<"$output" | grep -xE -- "$1"
+}
+
+WHEN='(today|[-0-9]{10}) [0-9:]{5}'
+LONG_AGO=2020-01-02T03:04:05.000Z
+
+@test "raft-status --work: jobs, queues and locks are in one table" {
+	cluster_start 1
+	run -0 --separate-stderr raft-status --work
+	[ -z "$output" ]
+	[ "$stderr" = 'raft-status: there are no jobs, queues or locks' ]
+	raft-once --every=1d backup -- true
+	seq 5 | raft-append -k mail --print=none
+	raft-each -k mail -g mailers --drain -- true
+	seq 3 | raft-append -k mail --print=none
+	seq 100 | raft-append -k other --print=none
+	start raft-lock deploy -- sleep 1000
+	start raft-each -k thumbs -g thumbs -- true
+	start raft-each -k thumbs -g thumbs -- true
+	all_run() {
+		run -0 raft-status --work && has_row 'lock deploy .*' &&
+			has_row 'queue thumbs 0 left [^ ]+ x2 -'
+	}
+	wait_for all_run
+	has_row 'KIND NAME STATE WHERE SINCE'
+	has_row "job backup done in [0-9ms]+ [^ ]+ $WHEN"
+	has_row "queue mailers 3 left no workers $WHEN"
+	has_row "lock deploy held [^ ]+ pid ${started[0]} $WHEN"
+	raft-status --work -J >rows
+	[ "$(jq -r '"\(.kind):\(.name)"' rows | paste -sd ' ')" = \
+		'job:backup queue:mailers queue:thumbs lock:deploy' ]
+	jq -es 'all(.ok and .stale == false) and .[1].left == 3' rows
+	# Entries of other keys are not left to do.
+	run -0 raft-status --groups
+	has_row 'mailers [0-9]+ 3 0'
+	raft-status --groups -J |
+		jq -es '.[0] | .left == 3 and .exact and .stale == false'
+	start raft-status --groups -w100ms >groups
+	start raft-status --work -w100ms >work
+	is_repeated() { # FILE
+		[ "$(grep -c mailers "$1")" -gt 1 ]
+	}
+	wait_for is_repeated groups
+	wait_for is_repeated work
+}
+
+@test "raft-status --work: each kind of trouble exits 1" {
+	local record row
+	cluster_start 1
+	while IFS='|' read -r record row; do
+		put @once/sync "$record"
+		run -1 raft-status --work
+		has_row "job sync $row web2 $WHEN"
+		raft-status --work -J | jq -e '.ok == false'
+	done <<-end
+		failed web2 status=7 try=2 since=$LONG_AGO|FAILED, status 7, try 2
+		began web2 try=1 since=$LONG_AGO|LOST
+		abandoned web2 status=143 try=1 since=$LONG_AGO|ABANDONED, status 143
+		done web2 status=0 try=1 since=$LONG_AGO late=$LONG_AGO|OVERDUE, done
+	end
+	put @once/sync "done web2 status=0 try=1 since=$LONG_AGO"
+	raft-each -k mail -g mailers --drain -- true
+	run -0 raft-status --work
+	raft-append -k mailers/failed/7 --print=none data
+	run -1 raft-status --work
+	has_row 'queue mailers 0 left, 1 FAILED no workers -'
+	# A group of an older raft-each has no recorded -k.
+	put @each/old '1 next=1'
+	run -1 raft-status --work
+	has_row 'queue old \? left no workers .*'
+	run -0 --separate-stderr raft-status --groups
+	has_row 'old 1 [1-9][0-9]* 0'
+	[[ $stderr == *'LEFT is only an upper bound'* ]]
+}
+
+@test "raft-status --metrics: a report is replaced whole, and only by current values" {
+	local file cluster
+	cluster_start 3
+	mkdir metrics
+	run -3 raft-once 'a"b\c' -- sh -c 'exit 3'
+	raft-each -k mail -g mailers --drain -- true
+	seq 3 | raft-append -k mail --print=none
+	cluster=$(field_of 1 cluster)
+	file=raftkit-work-$cluster.prom
+	umask 077
+	reports() {
+		run -0 raft-status --metrics=metrics
+	}
+	wait_for reports
+	[ -z "$output" ]
+	[ "$(ls metrics)" = "$file" ]
+	[ "$(stat -c %a "metrics/$file")" = 644 ]
+	grep -xF "raftkit_job_failed{cluster=\"$cluster\",name=\"a\\\"b\\\\c\"} 1" \
+		"metrics/$file"
+	grep -x 'raftkit_queue_left_entries{.*name="mailers"} 3' "metrics/$file"
+	grep -x 'raftkit_queue_stalled_seconds{.*} [0-9]\{1,3\}' "metrics/$file"
+	cp "metrics/$file" before
+
+	raft-cluster kill 1
+	raft-cluster kill 2
+	wait_for sh -c 'raft-status | grep ^no-quorum'
+	# They wait for no majority: `timeout` would exit 124.
+	run -5 --separate-stderr timeout 100 raft-status --work -t 0
+	has_row 'KIND NAME LAST KNOWN STATE WHERE SINCE'
+	[[ $stderr == *'no majority: these are the last known values'* ]]
+	run -5 --separate-stderr timeout 100 raft-status --groups -J -t 0
+	jq -e '.group == "mailers" and .stale' <<<"$output"
+	run -5 raft-status --metrics=metrics
+	cmp before "metrics/$file"
+	grep -x 'raftkit_work_error 1' metrics/raftkit-work-error.prom
+
+	raft-cluster up >/dev/null
+	wait_for reports
+	[ "$(ls metrics)" = "$file" ]
+}
+
+@test "raft-status --metrics: errors are named" {
+	run -2 raft-status --metrics=
+	run -2 raft-status --metrics=. --groups
+	run -2 raft-status --work --wait=leader
+	run -4 raft-status --metrics=. -e "127.0.0.1:$(free_port)" -t 300ms
+	grep -x 'raftkit_work_error 1' raftkit-work-error.prom
+	cluster_start 1
+	run -1 raft-status --metrics=missing
+	[ "$output" = \
+		'raft-status: write metrics to missing: No such file or directory' ]
+}
