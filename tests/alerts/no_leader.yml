@@ -9,6 +9,11 @@ tests:
       - {series: 'raftkit_info{instance="h1",cluster="a",node="1"}', values: 1x10}
       - {series: 'raftkit_info{instance="h2",cluster="a",node="2"}', values: 1x10}
       - {series: 'raftkit_info{instance="h3",cluster="b",node="1"}', values: 1x10}
+      - {series: 'raftkit_member_info{instance="h1",cluster="a",address="h2:7400"}', values: 1x10}
+      - {series: 'raftkit_member_info{instance="h1",cluster="a",address="h1:7400"}', values: 1x10}
+      - {series: 'raftkit_member_info{instance="h2",cluster="a",address="h1:7400"}', values: 1x10}
+      - {series: 'raftkit_member_info{instance="h2",cluster="a",address="removed:7400"}', values: 1 stale}
+      - {series: 'raftkit_member_info{instance="h3",cluster="b",address="h3:7400"}', values: 1x10}
       - {series: 'raftkit_leader_id{instance="h1"}', values: 3x3 0x6}
       - {series: 'raftkit_leader_id{instance="h2"}', values: 3x10}
       - {series: 'raftkit_role{instance="h2",role="learner"}', values: 1x10}
@@ -20,11 +25,11 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, cluster: a}
             exp_annotations: &texts
-              summary: Cluster a has no leader.
+              summary: Cluster a (h1:7400, h2:7400) has no leader.
               description: >-
                 Clients can append nothing, and cannot read the newest entries. What
-                was acknowledged is safe. Run raft-status: it names the members that
-                are down. Start them; the cluster works again once a majority is up.
+                was acknowledged is safe. Run raft-status -e with these addresses: it
+                names the members that are down. Start them; the cluster works again once a majority is up.
                 If a majority is lost for good, see raftkit-operations(7). If
                 there is a leader, Prometheus cannot reach the members: its certificate
                 may have expired.
@@ -34,6 +39,8 @@ tests:
     input_series:
       - {series: 'raftkit_info{instance="h1",cluster="a",node="1"}', values: 1x10 stale}
       - {series: 'raftkit_leader_id{instance="h1"}', values: 1x10 stale}
+      - {series: 'raftkit_member_info{instance="h1",cluster="a",address="h1:7400"}', values: 1x10 stale}
+      - {series: 'raftkit_member_info{instance="h1",cluster="a",address="h2:7400"}', values: 1x10 stale}
       - {series: 'up{instance="h1"}', values: 1x10 0x2900}
     alert_rule_test:
       - {eval_time: 12m, alertname: RaftkitNoLeader}

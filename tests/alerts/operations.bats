@@ -5,7 +5,7 @@
 load ../bats/helpers
 load ../operations/on_hosts
 
-@test "operations: Prometheus watches a cluster, and hears of backups" {
+@test "operations: Prometheus watches a cluster, and hears of backups and jobs" {
 	PROMETHEUS=$(command -v prometheus)
 	export PROMETHEUS
 	on_hosts host1 host2 host3 host4 <<-'end'
@@ -38,5 +38,13 @@ load ../operations/on_hosts
 			cd /var/lib/prometheus/node-exporter &&
 			$promtool check metrics <raftkit-*.prom &&
 			grep -F "{cluster=$(cat /mnt/cluster)} " raftkit-*.prom'
+		on host1 'mkdir -p /etc/cron.d'
+		follow 'Watch jobs and queues'
+		# As cron runs it.
+		on host1 'raft-once nightly -- true &&
+			env -i $(grep "^[A-Z_]*=" /etc/cron.d/raftkit-work) \
+				sh -c "$(sed -n "s/.* root //p" /etc/cron.d/raftkit-work)" &&
+			grep "^raftkit_job_failed.*nightly.* 0$" \
+				/var/lib/prometheus/node-exporter/raftkit-work-*.prom'
 	end
 }

@@ -5,6 +5,7 @@
 load ../bats/helpers
 
 SHARE=$BATS_TEST_DIRNAME/../../cmd/share/raftkit
+OF_WORK='^raftkit_(work|job|queue)_'
 
 # Three members with certificates, and a Prometheus that has the rules.
 setup() {
@@ -86,16 +87,35 @@ rule_queries() {
 	local series
 	{ board_queries && rule_queries; } | jq -r .query >queries
 	[ "$(wc -l <queries)" -gt 20 ]
-	# How long the disk lasts is not known yet, and the backup's job is no member.
+	# How long the disk lasts is not known yet. Backups, jobs and queues are
+	# reported through node_exporter; only they have the label `name`.
 	grep -oE 'raftkit_[a-z_]+(\{[^}]*\})?' queries | sort -u |
-		grep -vE '^raftkit_(disk_lasts|backup_timestamp)_seconds' >wanted
+		grep -vE '^raftkit_(disk_lasts|backup_timestamp)_seconds' |
+		grep -vE "$OF_WORK" >wanted
 	while read -r series; do
 		wait_for has_data "$series"
 	done <wanted
 	grep -oE '(on|by|group_left|group_right) \([^)]*\)' queries |
-		grep -oE '[a-z_]+' | grep -vE '^(on|by|group_.*)$' | sort -u >used
+		grep -oE '[a-z_]+' | grep -vE '^(on|by|group_.*|name)$' |
+		sort -u >used
 	curl -sS "$prometheus/api/v1/labels" | jq -r '.data[]' | sort >labels
 	[ -z "$(comm -23 used labels)" ]
+}
+
+@test "alerts: raft-status --metrics writes all series that the rules use" {
+	local file
+	raft-once 'a"b\c' -- true
+	raft-each -g mailers --drain -- true
+	wait_for raft-lock deploy -- raft-status --metrics=.
+	run -4 raft-status --metrics=. -e "127.0.0.1:$(free_port)"
+	for file in raftkit-work-*.prom; do
+		run -0 promtool check metrics <"$file"
+		[ -z "$output" ]
+	done
+	rule_queries | grep -oE 'raftkit_[a-z_]+' | grep -E "$OF_WORK" | sort -u >wanted
+	[ -s wanted ]
+	grep -ohE '^raftkit_[a-z_]+' raftkit-work-*.prom | sort -u >written
+	[ -z "$(comm -23 wanted written)" ]
 }
 
 # Whether this panel has data, and each series of it what its legend names.

@@ -50,11 +50,18 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Cluster {{ $labels.cluster }} has no leader.
+          summary: >-
+            Cluster {{ $labels.cluster }}
+            {{- $now := printf "raftkit_member_info{cluster=%q}" $labels.cluster }}
+            {{- $any := printf "%s or on () last_over_time(%s[7d])" $now $now }}
+            {{- with query (printf "group by (address) (%s)" $any) }}
+            ({{ range $i, $member := sortByLabel "address" . }}
+            {{- if $i }}, {{ end }}{{ $member.Labels.address }}{{ end }})
+            {{- end }} has no leader.
           description: >-
             Clients can append nothing, and cannot read the newest entries. What
-            was acknowledged is safe. Run raft-status: it names the members that
-            are down. Start them; the cluster works again once a majority is up.
+            was acknowledged is safe. Run raft-status -e with these addresses: it
+            names the members that are down. Start them; the cluster works again once a majority is up.
             If a majority is lost for good, see raftkit-operations(7). If
             there is a leader, Prometheus cannot reach the members: its certificate
             may have expired.
@@ -272,3 +279,75 @@ groups:
             at once: raft-snapshot save -o /mnt/raft-$(date +%F).snap. Then find out why
             the nightly job did not, or did not report it to Prometheus, as "Watch a cluster"
             in raftkit-operations(7) describes.
+
+      # The next three rules read what raft-status --metrics writes for
+      # node_exporter: see "Watch jobs and queues" in raftkit-operations(7).
+      # Several hosts may report the same cluster; only the newest report counts.
+      #
+      # Five minutes give raft-once time to try again, or to take over from a
+      # lost host.
+      - alert: RaftkitJobFailed
+        expr: |
+          group by (cluster, name) (
+            (raftkit_job_failed == 1 or raftkit_job_overdue == 1)
+            and on (job, instance, cluster)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Job {{ $labels.name }} of cluster {{ $labels.cluster }} has failed or is
+            overdue.
+          description: >-
+            Run raft-status --work: it shows the host, the time and the exit status.
+            The job's output is in cron's mail or the journal of that host. Correct
+            the cause, then run the job with raft-once --force.
+
+      # A queue has stalled if entries wait and its position does not change. Raise
+      # the limit if one of your jobs takes longer than half an hour.
+      - alert: RaftkitQueueStalled
+        expr: |
+          group by (cluster, name) (
+            raftkit_queue_stalled_seconds > 30 * 60
+            and on (job, instance, cluster)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+          )
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Queue {{ $labels.name }} of cluster {{ $labels.cluster }} has made no
+            progress for half an hour.
+          description: >-
+            Entries are waiting. Run raft-status --work: it shows how many, and the
+            hosts of the workers. If there are no workers, start one. Otherwise look
+            for a command that hangs. Delete a group that is no longer needed with
+            raft-each --remove.
+
+      # Without reports the two rules above are blind. The newest report is old; or
+      # all reports of a running cluster have vanished; or there never was one, and
+      # raft-status could only write that it failed.
+      - alert: RaftkitWorkNotReported
+        expr: |
+          time() - (
+            max by (cluster) (raftkit_work_timestamp_seconds)
+            or (
+              max by (cluster) (max_over_time(raftkit_work_timestamp_seconds[7d]))
+              and on (cluster) raftkit_info
+            )
+          ) > 5 * 60
+          or (group(raftkit_work_error) unless on () raftkit_work_timestamp_seconds)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Jobs and queues{{ with $labels.cluster }} of cluster {{ . }}{{ end }} are
+            not being reported.
+          description: >-
+            A job that fails now raises no alert. Run raft-status --metrics as its
+            crontab does: it says what is wrong. If it succeeds, check cron and
+            node_exporter on that host. If the cluster no longer exists, delete its
+            file in the directory of the metrics.
