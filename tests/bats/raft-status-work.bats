@@ -59,7 +59,11 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	[ "$(jq -r '"\(.kind):\(.name)"' rows | paste -sd ' ')" = \
 		'job:backup queue:mailers queue:thumbs lock:deploy' ]
 	jq -es 'all(.ok and .stale == false) and .[1].left == 3' rows
-	# Entries of other keys are not left to do.
+	raft-append --in=1h -k mail --print=none one two
+	run -0 raft-status --work
+	has_row 'later - 2 delayed - -'
+	raft-status --work -J | jq -es '.[-1] | .kind == "later" and .delayed == 2'
+	# Neither those nor entries of other keys are left to do.
 	run -0 raft-status --groups
 	has_row 'mailers [0-9]+ 3 0'
 	raft-status --groups -J |
