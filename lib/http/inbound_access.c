@@ -13,6 +13,7 @@
 #include "http/inbound_parts.h"
 
 #define BEARER "Bearer "
+#define BASIC  "Basic "
 
 /* ---- certificates, tokens and scopes ---- */
 
@@ -39,16 +40,56 @@ access_verify_again(struct link *l)
 		link_close(l);
 }
 
-/* The token of a request; NULL: it has none. */
+/* The credentials of a request in this scheme; NULL: it has none. */
 static const char *
-token_of(const struct inbound_request *r)
+credentials_of(const struct inbound_request *r, const char *scheme)
 {
 	const char *value = inbound_header(r, "Authorization");
 
-	if (value == NULL || strncasecmp(value, BEARER, strlen(BEARER)) != 0)
+	if (value == NULL || strncasecmp(value, scheme, strlen(scheme)) != 0)
 		return NULL;
-	value += strlen(BEARER);
+	value += strlen(scheme);
 	return value + strspn(value, " ");
+}
+
+/* A browser sends a password by itself, also for the pages of others. So a
+ * password allows nothing but reading. */
+static const char *
+login_of(const struct inbound_request *r)
+{
+	bool only_reads = r->method == INBOUND_GET || r->method == INBOUND_HEAD;
+
+	if (!only_reads || r->link->conn.tls == NULL)
+		return NULL;
+	return credentials_of(r, BASIC);
+}
+
+static bool
+has_token(const struct inbound_request *r)
+{
+	return credentials_of(r, BEARER) != NULL || login_of(r) != NULL;
+}
+
+/* Find the owner of the request's token, which may be the password of a login
+ * with any name. */
+static bool
+find_bearer(const struct inbound_request *r, struct who *bearer)
+{
+	const char *token = credentials_of(r, BEARER), *login = login_of(r);
+	struct bytes plain = {.data = NULL};
+	bool is_found;
+
+	if (login != NULL &&
+	    bytes_decode_base64(&plain, login, strlen(login))) {
+		bytes_append_char(&plain, '\0');
+		token = strchr((const char *)plain.data, ':');
+		if (token != NULL)
+			token++;
+	}
+	is_found = token != NULL &&
+		   trust_find_token(r->link->in->trust, token, bearer);
+	bytes_close(&plain);
+	return is_found;
 }
 
 /* The scope of the connection. A member may do everything, but a request that
@@ -79,16 +120,13 @@ inbound_scope(const struct inbound_request *r)
 	const struct trust *trust = r->link->in->trust;
 	enum who_scope scope;
 	struct who bearer;
-	const char *token;
 
 	if (inbound_is_gone(r))
 		return SCOPE_NONE;
 	if (trust == NULL)
 		return SCOPE_MEMBER;
 	scope = link_scope(r);
-	token = token_of(r);
-	if (token != NULL && trust_find_token(trust, token, &bearer) &&
-	    bearer.scope > scope)
+	if (find_bearer(r, &bearer) && bearer.scope > scope)
 		return bearer.scope;
 	return scope;
 }
@@ -111,7 +149,6 @@ access_check(struct inbound_request *r)
 	struct head_fault fault = {PROBLEM_FORBIDDEN, in->refusal};
 	const enum who_scope wanted = r->route.scope;
 	const struct who *who = &l->who;
-	const char *token;
 	struct who bearer;
 
 	if (in->trust == NULL)
@@ -126,18 +163,17 @@ access_check(struct inbound_request *r)
 			 scope_name(wanted));
 		return fault;
 	}
-	token = token_of(r);
-	if (token != NULL && !trust_find_token(in->trust, token, &bearer)) {
+	if (has_token(r) && !find_bearer(r, &bearer)) {
 		fault.why = "the token is not known here, or was revoked";
 		return fault;
 	}
-	if (token != NULL)
+	if (has_token(r))
 		who = &bearer;
 	if (who->scope >= wanted) {
 		l->has_token = true;
 		return allow(l, who);
 	}
-	if (token == NULL && l->refusal != NULL) {
+	if (!has_token(r) && l->refusal != NULL) {
 		fault.why = l->refusal;
 	} else if (who->name[0] != '\0') {
 		snprintf(in->refusal, sizeof in->refusal,

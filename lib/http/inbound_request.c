@@ -133,15 +133,29 @@ is_for_page(const struct inbound_request *r)
 	       accept != NULL && strstr(accept, "text/html") != NULL;
 }
 
+/* Whether that browser is to ask its user for a token. It does not unasked, as
+ * its dialog would hide the explanation. */
+static bool
+is_for_login(const struct inbound_request *r)
+{
+	return is_for_page(r) && r->link->conn.tls != NULL &&
+	       inbound_query(r, "login") != NULL;
+}
+
 /* Tell the user of that browser how to get access. `why` never quotes a
  * request, and names have no characters that HTML must escape. */
 static void
-write_help_page(struct bytes *out, const struct inbound *in, const char *why)
+write_help_page(struct bytes *out, const struct link *l, const char *why)
 {
+	const struct inbound *in = l->in;
+
 	bytes_printf(out,
 		     "<!DOCTYPE html>\n<title>raftkit: access denied</title>\n"
+		     "<meta name=viewport content=\"width=device-width\">\n"
+		     "<meta name=color-scheme content=\"light dark\">\n"
 		     "<h1>Access denied</h1>\n<p>The member says: %s.\n"
-		     "<p>To see its status page, forward a port to its host:\n",
+		     "There are three ways to see its status page.\n"
+		     "<h2>With ssh</h2>\n<p>Forward a port to its host:\n",
 		     why);
 	if (in->settings.clear_text == CLEAR_TEXT_NONE)
 		bytes_printf(out,
@@ -155,11 +169,20 @@ write_help_page(struct bytes *out, const struct inbound *in, const char *why)
 			     "<p>The member must listen on 0.0.0.0 or "
 			     "127.0.0.1 for this.\n",
 			     in->port, in->port);
-	bytes_printf(out,
-		     "Then open http://localhost:%u/.\n"
-		     "<p>Or import ca.pem and a client certificate into this "
-		     "browser, and use https: see raft-cert(1).\n",
-		     in->port);
+	bytes_printf(
+		out,
+		"Then open http://localhost:%u/.\n"
+		"<h2>With a token</h2>\n<p>On the member's host, type:\n"
+		"<pre>raft-cert token --scope=read DIR NAME</pre>\n"
+		"<p>DIR is the member's --tls. Reload the member (SIGHUP), "
+		"then %s with any name, and the token as the password.\n"
+		"<h2>With a certificate</h2>\n"
+		"<p>Import ca.pem and a client certificate into this "
+		"browser, and use https: see raft-cert(1).\n",
+		in->port,
+		l->conn.tls != NULL
+			? "<a href=\"?login\">log in</a>"
+			: "open this address with https:// and log in");
 }
 
 void
@@ -183,6 +206,11 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 		s->allow(s->context, r->path, allow, sizeof allow);
 	if (kind == PROBLEM_METHOD)
 		inbound_add_header(r, "Allow", allow);
+	if (problem_code(kind) == RK_DENIED && is_for_login(r)) {
+		kind = PROBLEM_UNAUTHORIZED;
+		inbound_add_header(r, "WWW-Authenticate",
+				   "Basic realm=\"raftkit\"");
+	}
 	if (kind == PROBLEM_UNAUTHORIZED)
 		inbound_add_header(r, "WWW-Authenticate",
 				   "Bearer realm=\"raftkit\"");
@@ -192,7 +220,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 	l->is_last = l->lingers = true;
 	if (problem_code(kind) == RK_DENIED && is_for_page(r)) {
 		type = "text/html; charset=utf-8";
-		write_help_page(&body, l->in, why);
+		write_help_page(&body, l, why);
 	} else {
 		problem_encode(&body, kind, why, NULL, NULL);
 	}

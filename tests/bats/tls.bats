@@ -240,6 +240,16 @@ serve() { # OPTION...
 	[[ $output == *"carl has the scope append, and this needs admin"* ]]
 	printf 'Authorization: Bearer %s\n' "$(cat secret)" >header
 	curl -sSf --cacert certs/ca.pem -H @header "https://$RAFT_ENDPOINTS/v1/status"
+	# As a password it only reads.
+	ask() { # PASSWORD PATH [OPTION...]
+		curl -sS --cacert certs/ca.pem -u "any:$1" -o /dev/null "${@:3}" \
+			-w '%{http_code} %header{www-authenticate}' "https://$RAFT_ENDPOINTS$2"
+	}
+	[ "$(ask "$(cat secret)" /v1/log)" = '200 ' ]
+	[ "$(ask "$(cat secret)" /v1/log -d x)" = '401 Bearer realm="raftkit"' ]
+	[ "$(ask rk_wrong /v1/log)" = '403 ' ]
+	[ "$(ask '' /v1/log -H 'Authorization: Basic eA==')" = '403 ' ]
+	[[ $(ask rk_wrong '/?login' -H 'Accept: text/html') == '401 Basic '* ]]
 	echo rk_wrong >secret
 	run -8 raft-append --cacert=certs/ca.pem x
 	[[ $output == *"the token is not known here"* ]]
