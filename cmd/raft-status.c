@@ -212,6 +212,9 @@ show_members(struct status *st)
 		status_print_members(&st->cmd, s, width > 0);
 	if (!st->cmd.json)
 		status_print_verdict(s);
+	/* Scripts take the last line for the verdict. */
+	if (!st->cmd.json && isatty(STDOUT_FILENO))
+		status_print_tolerance(s);
 	if (st->watch_ms > 0 && !st->cmd.json)
 		watch_print_rates(&st->rates, s);
 	status = exits[s->verdict];
@@ -238,7 +241,7 @@ check(struct status *st)
 	}
 	status = status_for_plugin(s);
 	printf("RAFT %s - ", word[status]);
-	status_print_verdict(s);
+	status_print_for_plugin(s);
 	rk_cluster_status_free(s);
 	return status;
 }

@@ -262,6 +262,9 @@ RK_API const char *rk_verdict_name(enum rk_verdict verdict);
 /* `healthy: leader 1 in term 3, 3 of 3 members up`, truncated to fit. */
 RK_API void rk_cluster_status_text(const struct rk_cluster_status *status,
 				   char *text, size_t size);
+/* `one more member may fail`, or `start member 2 or 3`; likewise. */
+RK_API void rk_cluster_tolerance_text(const struct rk_cluster_status *status,
+				      char *text, size_t size);
 
 /* Query each member once; this needs no leader. The caller releases `*status`
  * with rk_cluster_status_free(). RK_UNREACHABLE: no member replied. */

@@ -623,7 +623,7 @@ print_work_and_feed(const struct watch *w, size_t rows, const char *gap)
 static void
 print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_feed)
 {
-	size_t rows = screen_rows(), used = s->count + 5;
+	size_t rows = screen_rows(), used = s->count + 6;
 	/* Empty rows between the parts, if there is space. */
 	const char *gap = rows > used + 12 ? "\n" : "";
 
@@ -631,10 +631,12 @@ print_cluster(struct watch *w, const struct rk_cluster_status *s, bool has_feed)
 	if (!has_feed) {
 		status_print_members(&w->cmd, s, true);
 		status_print_verdict(s);
+		status_print_tolerance(s);
 		watch_print_rates(&w->rates, s);
 		return;
 	}
 	status_print_verdict(s);
+	status_print_tolerance(s);
 	fputs(gap, stdout);
 	if (w->cmd.verbose)
 		status_print_members(&w->cmd, s, true);

@@ -286,6 +286,22 @@ add_full_disks(struct rk_cluster_status *s)
 	bytes_close(&ids);
 }
 
+/* Append the members from the `first` on that are down to the reason. */
+static void
+add_down(struct rk_cluster_status *s, size_t first)
+{
+	const struct rk_member_status *m;
+
+	for (m = s->members + first; m < s->members + s->count; m++) {
+		size_t len = strlen(s->reason);
+
+		if (m->id != 0 && !m->reachable)
+			snprintf(s->reason + len, sizeof s->reason - len,
+				 "; member %" PRIu64 ": %s", m->id,
+				 find_problem(m, NULL));
+	}
+}
+
 void
 status_judge(struct rk_cluster_status *s)
 {
@@ -334,6 +350,7 @@ status_judge(struct rk_cluster_status *s)
 			snprintf(s->reason, sizeof s->reason, "member %llu: %s",
 				 (unsigned long long)s->members[i].id, what);
 	}
+	add_down(s, i);
 }
 
 /* ---- the state of a cluster in one sentence ---- */
@@ -420,4 +437,71 @@ rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 	add(&to, "term %" PRIu64 ", %zu of %zu members up", status->term, up,
 	    count);
 	add_older(&to, status);
+}
+
+/* ---- how many more failures a cluster survives ---- */
+
+/* Whether the cluster can rely on this voter. One that only lags catches up. */
+static bool
+is_reliable(const struct rk_member_status *m, const struct rk_cluster_status *s)
+{
+	return m->reachable && m->error[0] == '\0' &&
+	       strcmp(m->disk, "ok") == 0 && m->leader == s->leader;
+}
+
+/* `start member 2 or 3`: `needed` of the `down` voters. */
+static void
+add_start(struct sentence *to, const struct rk_cluster_status *s, size_t needed,
+	  size_t down)
+{
+	const char *last = needed == 1 ? " or " : " and ";
+	const struct rk_member_status *m;
+
+	if (needed == 1)
+		add(to, "start member ");
+	else if (needed == down)
+		add(to, "start members ");
+	else
+		add(to, "start %zu of the members ", needed);
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (!m->voter || m->reachable)
+			continue;
+		down--;
+		add(to, "%" PRIu64 "%s", m->id,
+		    down > 1 ? ", " : (down == 1 ? last : ""));
+	}
+}
+
+void
+rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
+			  size_t size)
+{
+	bool is_whole = status->verdict == RK_HEALTHY;
+	struct sentence to = {text, size, 0};
+	size_t voters = 0, up = 0, reliable = 0, majority, i;
+
+	if (size == 0)
+		return;
+	for (i = 0; i < status->count; i++) {
+		const struct rk_member_status *m = &status->members[i];
+
+		voters += m->voter;
+		up += m->voter && m->reachable;
+		reliable += m->voter && is_reliable(m, status);
+	}
+	majority = voters / 2 + 1;
+	if (voters > 0 && up < majority)
+		add_start(&to, status, majority - up, voters - up);
+	else if (status->verdict == RK_NO_QUORUM)
+		add(&to, "no leader has a majority");
+	else if (reliable < majority)
+		add(&to, "too few members are free of problems");
+	else if (reliable == majority)
+		add(&to, "the next failure can stop the cluster");
+	else if (reliable == majority + 1)
+		add(&to, "%s member may fail",
+		    is_whole ? "any one" : "one more");
+	else
+		add(&to, "any %zu%s members may fail", reliable - majority,
+		    is_whole ? "" : " more");
 }

@@ -41,6 +41,7 @@ shows() { # PATTERN
 	printf 'red \x1b[31m \xe2\x80\xae turned' | raft-append --one --print=none
 	LC_ALL=C.UTF-8 watch 100 30
 	wait_for shows '^healthy: leader [123] in term [0-9]+, 3 of 3 members up'
+	wait_for shows '^any one member may fail'
 	wait_for shows '^[123]  leader +- - +127\.0\.0\.1:'
 	two_follow() {
 		[ "$(picture | grep -cE '^[123]  follower +[0-9]+ line-rate ')" -eq 2 ]
