@@ -115,7 +115,7 @@ $B/%.o: %.c | libraries
 	$(call begin,CC)
 	$Q$(CC) $(OUR_CPPFLAGS) $(OUR_CFLAGS) $(CPPFLAGS) $(CFLAGS) -c -o $@ $<
 
-$B/lib/page/view.o: lib/page/page.html
+$B/lib/page/view.o: lib/page/page.css lib/page/page.js
 
 # A build in an old tree tells the new version and commit, too.
 $B/lib/base/version.o: OUR_CPPFLAGS += -DRK_VERSION_TEXT='"$(VERSION)"' \

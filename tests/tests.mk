@@ -101,9 +101,7 @@ WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
 	-Wl,--wrap=members_leader_url \
 	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied
 WRAP_test_campaign = -Wl,--wrap=node_step
-WRAP_test_page = -Wl,--wrap=status_write,--wrap=recent_object \
-	-Wl,--wrap=machine_history,--wrap=history_first \
-	-Wl,--wrap=history_newest,--wrap=outbound_start \
+WRAP_test_page = -Wl,--wrap=status_write,--wrap=outbound_start \
 	-Wl,--wrap=inbound_header,--wrap=inbound_add_header \
 	-Wl,--wrap=reply_send,--wrap=view_write
 WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \

@@ -491,7 +491,7 @@ event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
 			 "member", (json_int_t)e->member, "text", e->text);
 }
 
-json_t *
+static json_t *
 recent_object(const struct node *n)
 {
 	json_t *samples = json_array(), *events = json_array();

@@ -33,8 +33,6 @@ const char *status_trust_error(const struct node *n);
 
 /* ---- GET /v1/recent ---- */
 
-/* This member's recent samples and events. The caller releases them. */
-json_t *recent_object(const struct node *n);
 void recent_handle(struct node *n, struct inbound_request *r);
 
 /* ---- GET /: the status page ---- */

@@ -1,9 +1,8 @@
 /* status_page.c - GET /: the status page of the cluster.
  *
- * The member asks all others for their status, as raft-status does, and then
- * the leader for its recent samples: only the leader knows how long appends
- * take and how far followers lag. Clients that request the page meanwhile get
- * the same one, so more viewers cause no more requests. */
+ * The member asks all others for their status, as raft-status does. Clients
+ * that request the page meanwhile get the same one, so more viewers cause no
+ * more requests. */
 
 #include "api/status.h"
 #include "base/clock.h"
@@ -13,13 +12,6 @@
 #include "wire/census.h"
 #include "wire/codec_status.h"
 #include "wire/fields.h"
-
-/* Time limit for the leader's samples; without them, this member's are
- * shown. */
-#define RECENT_MS 1000
-
-/* The newest entries are shown only as far as they fit into this many bytes. */
-#define NEWEST_BYTES (256U << 10)
 
 struct viewer {
 	struct inbound_request *request;
@@ -31,7 +23,6 @@ struct pages {
 	size_t count;
 	size_t cap;
 	struct census *census; /* NULL: no census is running. */
-	struct rk_cluster_status *status;
 };
 
 void
@@ -106,85 +97,30 @@ describe_self(struct node *n, struct rk_member_status *self)
 	self->json = (char *)text.data;
 }
 
-/* Answer all viewers. `recent` is the leader's GET /v1/recent, or this
- * member's; it is released. */
-static void
-finish(struct node *n, json_t *recent)
-{
-	struct pages *p = n->pages;
-	struct viewer *viewers = p->viewers;
-	size_t count = p->count;
-	struct rk_member_status self;
-	struct bytes lines = {0};
-	struct view view = {.status = p->status,
-			    .self = &self,
-			    .recent = recent,
-			    .first = history_first(machine_history(n->machine)),
-			    .now_ms = clock_wall_ms(),
-			    .is_encrypted = n->trust != NULL};
-	struct rk_error err;
-
-	describe_self(n, &self);
-	if (history_newest(machine_history(n->machine), NEWEST_BYTES, &lines,
-			   &err))
-		view.unread = err.text;
-	view.lines = (struct slice){lines.data, lines.len};
-	p->viewers = NULL;
-	p->count = p->cap = 0;
-	answer_all(n, viewers, count, &view);
-	mem_free(viewers);
-	mem_free(self.json);
-	bytes_close(&lines);
-	json_decref(recent);
-	rk_cluster_status_free(p->status);
-	p->status = NULL;
-}
-
-static void
-on_recent(void *user, struct outbound_call *call,
-	  const struct outbound_reply *reply)
-{
-	struct node *n = user;
-	struct rk_error ignored;
-	json_t *recent;
-
-	(void)call;
-	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
-	    json_read(reply->body, LIMIT_JSON_BYTES, &recent, &ignored))
-		recent = recent_object(n);
-	finish(n, recent);
-}
-
 /* All members have answered, or will not. */
 static void
 on_census(void *user)
 {
+	static const struct rk_cluster_status nobody = {.verdict =
+								RK_NO_QUORUM};
 	struct node *n = user;
-	struct pages *p = n->pages;
+	struct pages waiting = *n->pages;
+	struct rk_cluster_status *status = NULL;
+	struct rk_member_status self;
+	struct view view = {.self = &self,
+			    .now_ms = clock_wall_ms(),
+			    .is_encrypted = n->trust != NULL};
 	struct rk_error ignored;
-	struct outbound_request request = {
-		.method = "GET",
-		.path = "/v1/recent",
-		.lane = LANE_STATUS,
-		.deadline_ms = RECENT_MS,
-		.max_reply_bytes = LIMIT_JSON_BYTES,
-		.user = n,
-		.done = on_recent,
-	};
 
-	/* This member has answered, at least. */
-	if (census_result(p->census, &p->status, &ignored)) {
-		p->status = mem_alloc(1, sizeof *p->status);
-		p->status->verdict = RK_NO_QUORUM;
-	}
-	census_free(p->census);
-	p->census = NULL;
-	request.url = p->status->leader_url;
-	if (p->status->leader == 0 || p->status->leader == n->self.id ||
-	    n->ending.is_closing)
-		finish(n, recent_object(n));
-	else
-		outbound_start(n->out, &request);
+	*n->pages = (struct pages){.viewers = NULL};
+	view.status = census_result(waiting.census, &status, &ignored) ? &nobody
+								       : status;
+	census_free(waiting.census);
+	describe_self(n, &self);
+	answer_all(n, waiting.viewers, waiting.count, &view);
+	mem_free(waiting.viewers);
+	mem_free(self.json);
+	rk_cluster_status_free(status);
 }
 
 static void

@@ -93,11 +93,6 @@ RK_CHECKED enum rk_code history_read(struct history *h, rk_index from,
 void history_salvage(const struct history *h, uint64_t from, uint64_t to,
 		     struct bytes *out);
 
-/* Copy the newest lines to the empty `out`: as many complete lines as fit into
- * `max_bytes`, possibly none. */
-RK_CHECKED enum rk_code history_newest(struct history *h, size_t max_bytes,
-				       struct bytes *out, struct rk_error *err);
-
 /* The first entry from `from` on that may be in this time range, or the index
  * after the last entry. */
 rk_index history_find_times(struct history *h, rk_index from,

@@ -487,35 +487,3 @@ history_read(struct history *h, rk_index from, rk_index to, size_t max_bytes,
 		read_held(h, to, before, max_bytes, out, end);
 	return RK_OK;
 }
-
-enum rk_code
-history_newest(struct history *h, size_t max_bytes, struct bytes *out,
-	       struct rk_error *err)
-{
-	uint64_t begin = h->parts.begin.offset, end = history_written(h);
-	bool is_all = h->sums.bytes - begin <= max_bytes;
-	uint64_t from = begin;
-	const uint8_t *newline;
-
-	/* One extra byte: the newline of the previous line. */
-	if (!is_all)
-		from = h->sums.bytes - max_bytes - 1;
-	if (from < end) {
-		size_t len = (size_t)(end - from);
-
-		if (linefile_read(&h->parts, bytes_reserve(out, len), len, from,
-				  err))
-			return error_wrap(err, "%s", h->path);
-		out->len = len;
-		from = end;
-	}
-	if (h->held.len > 0)
-		bytes_append(out, h->held.data + (from - end),
-			     h->sums.bytes - from);
-	if (is_all)
-		return RK_OK;
-	newline = memchr(out->data, '\n', out->len);
-	bytes_consume(out, newline != NULL ? (size_t)(newline + 1 - out->data)
-					   : out->len);
-	return RK_OK;
-}

@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
 
 /* Characters that are not seen, or change how others are seen. Those that join
@@ -74,13 +73,12 @@ put(struct bytes *out, const uint8_t *p, size_t len)
 }
 
 void
-markup_text(struct bytes *out, struct slice text, size_t most)
+markup_string(struct bytes *out, const char *text)
 {
-	const uint8_t *p = text.data;
-	size_t left = text.len;
-	size_t len;
+	const uint8_t *p = (const uint8_t *)text;
+	size_t left, len;
 
-	for (; left > 0 && most > 0; p += len, left -= len, most--) {
+	for (left = strlen(text); left > 0; p += len, left -= len) {
 		len = bytes_utf8_length(p, left);
 		if (len > 0) {
 			put(out, p, len);
@@ -89,16 +87,6 @@ markup_text(struct bytes *out, struct slice text, size_t most)
 			len = 1;
 		}
 	}
-	if (left > 0)
-		bytes_append_text(out, "\xe2\x80\xa6");
-}
-
-void
-markup_string(struct bytes *out, const char *text)
-{
-	struct slice all = {(const uint8_t *)text, strlen(text)};
-
-	markup_text(out, all, SIZE_MAX);
 }
 
 void
@@ -140,19 +128,4 @@ markup_number(struct bytes *out, uint64_t n)
 			bytes_append_char(out, ',');
 		bytes_append_char(out, digits[i]);
 	}
-}
-
-void
-markup_time(struct bytes *out, uint64_t time_ms, uint64_t now_ms)
-{
-	char text[25], now[25];
-
-	line_format_time(time_ms, text);
-	line_format_time(now_ms, now);
-	bytes_printf(out, "<time datetime=\"%s\">", text);
-	if (memcmp(text, now, 10) == 0)
-		bytes_append(out, text + 11, 8);
-	else
-		bytes_append(out, text, 10);
-	bytes_append_text(out, "</time>");
 }

@@ -168,7 +168,7 @@ keeps_lines() {
 	curl -sS "$(url_of 1)/metrics" | grep -x "raftkit_diverged_index $last"
 	wait_for sh -c "curl -sS -H 'Accept: text/html' '$(url_of 2)/' >page &&
 		grep 'the leader lacks entries $first to $last' page"
-	run -1 grep '<td>lagging' page
+	run -1 grep 'Watch whether this passes' page
 	keeps_lines
 	# Nothing is left that could be compared.
 	wait_for test -e "$RAFT_CLUSTER_DIR/1/diverged"

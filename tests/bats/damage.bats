@@ -85,9 +85,6 @@ pays_right() { # COMMAND...
 	change 1 'pay 5 euro' 4 8
 	run ! raft-dump -t 1s --raw
 	[[ $output != *'pay 8 euro'* ]]
-	run -0 curl -fsS -H 'Accept: text/html' "$(url_of 1)/"
-	[[ $output == *'They cannot be read'* ]]
-	[[ $output != *'pay 8 euro'* ]]
 	# Nor does it compute a checksum of that.
 	raft-append --print=none more
 	run ! raft-forget -t 5s --yes --before=3

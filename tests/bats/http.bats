@@ -162,15 +162,15 @@ status_of() { # CURL-OPTION...
 
 @test "http: the page is for browsers, and a terminal gets the verdict" {
 	local verdict browser='Accept: text/html,application/xhtml+xml,*/*;q=0.8'
-	raft-append '<b>'
 	run_census 0 raft-status
 	verdict=${lines[-1]}
 	run curl -sS "$url"
 	[ "${lines[0]}" = "$verdict" ]
+	[ "${lines[1]}" = 'the next failure can stop the cluster' ]
 	[[ "$output" == *raft-status* && "$output" != *'<'* ]]
 	run curl -sSi -H "$browser" "$url/?from=a&from=%ff"
 	[[ "$output" == "HTTP/1.1 200 "*"Content-Security-Policy: default-src 'none';"* ]]
-	[[ "$output" == *"<code>&lt;b&gt;</code>"*"</html>" ]]
+	[[ "$output" == *"<strong>healthy</strong>: the next failure"*"</html>" ]]
 	run curl -sSI -H "$browser" "$url/"
 	[[ "$output" == "HTTP/1.1 200 "*"text/html"* ]]
 	run curl -sSi -d x "$url/"
@@ -207,7 +207,7 @@ status_of() { # CURL-OPTION...
 	cluster_start 3 $STEADY
 	follower=$(url_of $((1 + $(leader_id) % 3)))
 	wait_for eval "curl -sSf -H 'Accept: text/html' $follower |
-		grep -q 'Lag of the slowest follower <b>0</b>'"
+		grep -q '<td>follower<td>0<'"
 	# Alone it says no more than it knows.
 	for id in 1 2 3; do
 		[ "$(url_of "$id")" = "$follower" ] || raft-cluster kill "$id"

@@ -9,6 +9,7 @@ BROWSER=$BATS_TEST_TMPDIR/browser
 browser_start() {
 	mkdir -p "$BROWSER"
 	mkfifo "$BROWSER/in" "$BROWSER/out"
+	: >"$BROWSER/events"
 	HOME=$BROWSER chromium --headless --no-sandbox --disable-gpu \
 		--disable-dev-shm-usage --disable-background-networking \
 		--no-first-run --user-data-dir="$BROWSER/profile" \
@@ -23,7 +24,7 @@ browser_start() {
 	browser_session=$(browser Target.attachToTarget \
 		"{\"targetId\":\"$target\",\"flatten\":true}" | jq -r .sessionId)
 	local domain
-	for domain in Page Network Runtime Log; do
+	for domain in Page Runtime Log; do
 		browser "$domain.enable" >/dev/null
 	done
 }
@@ -45,7 +46,7 @@ browser() { # METHOD [PARAMS]
 			if $session == "" then {} else {sessionId: $session} end' |
 		tr '\n' '\0' >&7
 	while IFS= read -r -t 60 -d '' -u 8 message; do
-		if [ "$(jq .id <<<"$message")" = "$id" ]; then
+		if [[ $message == "{\"id\":$id,"* ]]; then
 			jq -ec .result <<<"$message"
 			return
 		fi
@@ -73,8 +74,9 @@ browse() { # URL
 	wait_for holds "document.readyState === 'complete' && location.href === '$1'"
 }
 
-# Save what it shows, all of it, as a picture.
-picture() { # FILE
+# Save all that it shows in $PICTURES, if that is set.
+picture() { # NAME
+	[ -n "${PICTURES:-}" ] || return 0
 	browser Page.captureScreenshot '{"captureBeyondViewport":true}' |
-		jq -r .data | base64 -d >"$1"
+		jq -r .data | base64 -d >"$PICTURES/$1.png"
 }

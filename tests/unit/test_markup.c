@@ -42,35 +42,21 @@ what_is_not_seen_is_spelt_out(void **state)
 }
 
 static void
-long_text_is_cut_between_characters(void **state)
-{
-	struct slice text = {(const uint8_t *)"\xc3\xbc&\xc3\xbc", 5};
-	struct bytes out = {.data = NULL};
-
-	(void)state;
-	markup_text(&out, text, 2);
-	is_text(&out, "\xc3\xbc&amp;\xe2\x80\xa6");
-	markup_text(&out, text, 3);
-	is_text(&out, "\xc3\xbc&amp;\xc3\xbc");
-	bytes_close(&out);
-}
-
-static void
 random_bytes_end_nothing(void **state)
 {
 	struct prng prng;
 	struct bytes out = {.data = NULL};
-	uint8_t text[64];
+	char text[65] = "";
 	int i;
 	size_t j;
 
 	(void)state;
 	prng_init(&prng, unit_seed());
 	for (i = 0; i < 20000; i++) {
-		for (j = 0; j < sizeof text; j++)
-			text[j] = (uint8_t)prng_next(&prng);
+		for (j = 0; j < sizeof text - 1; j++)
+			text[j] = (char)(1 + prng_next(&prng) % 255);
 		out.len = 0;
-		markup_text(&out, (struct slice){text, sizeof text}, SIZE_MAX);
+		markup_string(&out, text);
 		assert_true(bytes_is_utf8(out.data, out.len));
 		for (j = 0; j < out.len; j++) {
 			assert_null(strchr("<>\"'", out.data[j]));
@@ -143,9 +129,8 @@ word_is_one_word_for_a_shell(void **state)
 }
 
 static void
-numbers_and_times_are_short(void **state)
+digits_are_grouped(void **state)
 {
-	const uint64_t noon_ms = UINT64_C(1795608000000);
 	struct bytes out = {.data = NULL};
 
 	(void)state;
@@ -153,12 +138,6 @@ numbers_and_times_are_short(void **state)
 	is_text(&out, "999");
 	markup_number(&out, 1234567);
 	is_text(&out, "1,234,567");
-	markup_time(&out, noon_ms, noon_ms + 1);
-	is_text(&out, "<time datetime=\"2026-11-25T12:00:00.000Z\">12:00:00"
-		      "</time>");
-	markup_time(&out, noon_ms, noon_ms + 86400000);
-	is_text(&out, "<time datetime=\"2026-11-25T12:00:00.000Z\">2026-11-25"
-		      "</time>");
 	bytes_close(&out);
 }
 
@@ -168,10 +147,9 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(what_html_means_is_escaped),
 		cmocka_unit_test(what_is_not_seen_is_spelt_out),
-		cmocka_unit_test(long_text_is_cut_between_characters),
 		cmocka_unit_test(random_bytes_end_nothing),
 		cmocka_unit_test(word_is_one_word_for_a_shell),
-		cmocka_unit_test(numbers_and_times_are_short),
+		cmocka_unit_test(digits_are_grouped),
 	};
 
 	return unit_run("markup", tests, LEN(tests));

@@ -22,11 +22,6 @@ static struct {
 } did;
 
 void __wrap_status_write(struct node *n, struct bytes *out);
-json_t *__wrap_recent_object(const struct node *n);
-struct history *__wrap_machine_history(struct machine *m);
-rk_index __wrap_history_first(const struct history *h);
-enum rk_code __wrap_history_newest(struct history *h, size_t max_bytes,
-				   struct bytes *out, struct rk_error *err);
 struct outbound_call *
 __wrap_outbound_start(struct outbound *out,
 		      const struct outbound_request *request);
@@ -49,38 +44,6 @@ __wrap_status_write(struct node *n, struct bytes *out)
 		     "\"address\":\"http://127.0.0.1:7401\",\"addresses\":{"
 		     "\"1\":\"http://127.0.0.1:7401\","
 		     "\"2\":\"http://127.0.0.1:7402\"},\"voters\":[1,2]}\n");
-}
-
-json_t *
-__wrap_recent_object(const struct node *n)
-{
-	(void)n;
-	return json_object();
-}
-
-struct history *
-__wrap_machine_history(struct machine *m)
-{
-	(void)m;
-	return NULL;
-}
-
-rk_index
-__wrap_history_first(const struct history *h)
-{
-	(void)h;
-	return 1;
-}
-
-enum rk_code
-__wrap_history_newest(struct history *h, size_t max_bytes, struct bytes *out,
-		      struct rk_error *err)
-{
-	(void)h;
-	(void)max_bytes;
-	(void)out;
-	(void)err;
-	return RK_OK;
 }
 
 struct outbound_call *

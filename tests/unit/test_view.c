@@ -5,8 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
+#include "base/json.h"
 #include "page/view.h"
+#include "wire/codec_status.h"
 
 #define NOW_MS UINT64_C(1795608000000)
 
@@ -16,8 +17,6 @@ static const char hostile[] = "</title></script>'\"><img src=x onerror=y>&\\";
 struct fixture {
 	struct rk_member_status members[2];
 	struct rk_cluster_status status;
-	struct bytes lines;
-	json_t *recent;
 	char *json;
 	struct view view;
 	struct bytes out;
@@ -27,17 +26,12 @@ static void
 fill(struct fixture *f, const char *text)
 {
 	struct rk_member_status *m = f->members;
-	struct rk_entry entry = {.index = 5,
-				 .term = 2,
-				 .type = RK_ENTRY_DATA,
-				 .time_ms = NOW_MS,
-				 .data = text,
-				 .len = strlen(text)};
 	struct bytes json = {.data = NULL};
 
 	*f = (struct fixture){.status = {.members = f->members, .count = 2}};
-	json_write_steal(&json, json_pack("{s:s, s:s}", "error", text,
-					  "disk_warning", text));
+	json_write_steal(&json,
+			 json_pack("{s:s, s:s, s:s}", "certificate_until", text,
+				   "error", text, "disk_warning", text));
 	bytes_append_char(&json, '\0');
 	f->json = (char *)json.data;
 	m[0] = (struct rk_member_status){.id = 1,
@@ -46,24 +40,16 @@ fill(struct fixture *f, const char *text)
 					 .json = f->json};
 	m[1] = (struct rk_member_status){.id = 2};
 	snprintf(m[0].role, sizeof m[0].role, "%.15s", text);
-	snprintf(m[0].stream.state, sizeof m[0].stream.state, "%.15s", text);
 	snprintf(m[0].address, sizeof m[0].address, "http://%s", text);
 	snprintf(m[1].address, sizeof m[1].address, "http://%s", text);
 	snprintf(m[1].error, sizeof m[1].error, "%s", text);
 	snprintf(f->status.reason, sizeof f->status.reason, "%s", text);
 	snprintf(f->status.cluster, sizeof f->status.cluster, "%.32s", text);
 	f->status.verdict = RK_DEGRADED;
-	line_encode(&f->lines, &entry);
-	f->recent = json_pack("{s:[{s:i, s:i, s:i, s:i}], s:[{s:i, s:s, s:s}]}",
-			      "samples", "ms_ago", 1000, "commit", 5, "lag", 3,
-			      "append_p99_us", 2500, "events", "ms_ago", 1000,
-			      "type", "leader", "text", text);
 	f->view = (struct view){.status = &f->status,
 				.self = m,
-				.recent = f->recent,
-				.lines = {f->lines.data, f->lines.len},
-				.first = 5,
-				.now_ms = NOW_MS};
+				.now_ms = NOW_MS,
+				.is_encrypted = true};
 	view_write(&f->out, &f->view);
 	bytes_append_char(&f->out, '\0');
 }
@@ -71,9 +57,7 @@ fill(struct fixture *f, const char *text)
 static void
 clear(struct fixture *f)
 {
-	json_decref(f->recent);
 	mem_free(f->json);
-	bytes_close(&f->lines);
 	bytes_close(&f->out);
 }
 
@@ -81,7 +65,7 @@ clear(struct fixture *f)
 static void
 strip(char *page)
 {
-	const char *p = page + strlen(view_head);
+	const char *p = strstr(page, "</script>");
 	char *to = page;
 	char quote = '\0';
 	bool is_tag = false;
@@ -121,90 +105,88 @@ text_of_others_adds_no_element(void **state)
 	clear(&bad);
 }
 
+/* The page of a cluster with a letter for each member: V is a voter, L a
+ * learner, F a voter with a full disk; in lower case the member is down. The
+ * first one leads. Checks that the page has `text`, or that it has not. */
 static void
-page_says_what_raft_status_says(void **state)
+check_page(const char *members, const char *address, bool has, const char *text)
 {
-	static const char word[] = "degraded";
-	char text[VIEW_SENTENCE_BYTES];
-	struct fixture f;
+	struct rk_member_status all[8];
+	struct rk_cluster_status status = {.members = all,
+					   .count = strlen(members)};
+	struct bytes out = {.data = NULL};
+	size_t i;
 
-	(void)state;
-	fill(&f, "text");
-	rk_cluster_status_text(&f.status, text, sizeof text);
-	assert_string_equal(text, "degraded: text; member 1: text; term 0, 1 "
-				  "of 2 members up");
-	assert_non_null(strstr((const char *)f.out.data,
-			       "<h1><strong>degraded</strong>: "));
-	assert_non_null(strstr((const char *)f.out.data, text + strlen(word)));
-	clear(&f);
+	for (i = 0; i < status.count; i++) {
+		all[i] = (struct rk_member_status){
+			.id = i + 1,
+			.voter = strchr("Ll", members[i]) == NULL,
+			.reachable = strchr("vl", members[i]) == NULL,
+			.leader = 1,
+			.has_stream = true};
+		strcpy(all[i].role, i == 0 ? "leader" : "follower");
+		strcpy(all[i].disk, members[i] == 'F' ? "full" : "ok");
+		strcpy(all[i].address, address);
+	}
+	status_judge(&status);
+	view_write(&out, &(struct view){.status = &status, .self = all});
+	view_write_text(&out, &(struct view){.status = &status, .self = all});
+	bytes_append_char(&out, '\0');
+	if ((strstr((const char *)out.data, text) != NULL) != has)
+		fail_msg("%s: %s %s", members, has ? "no" : "unexpected", text);
+	bytes_close(&out);
 }
 
 static void
-page_tells_why_there_are_no_entries(void **state)
+verdict_says_how_many_may_fail(void **state)
 {
-	struct fixture f;
-
-	(void)state;
-	fill(&f, "text");
-	f.out.len = 0;
-	f.view.lines.len = 0;
-	f.view.unread = "<damaged>";
-	view_write(&f.out, &f.view);
-	bytes_append_char(&f.out, '\0');
-	assert_non_null(strstr((const char *)f.out.data,
-			       "They cannot be read: &lt;damaged&gt;"));
-	clear(&f);
-}
-
-/* A reply of another version, or none. */
-static void
-missing_memory_is_no_harm(void **state)
-{
-	const char *const texts[] = {
-		"{}",
-		"{\"samples\":7,\"events\":{}}",
-		("{\"samples\":[{},{\"ms_ago\":-1,\"commit\":\"a\"},[]],"
-		 "\"events\":[{},7,{\"type\":3,\"text\":null}]}"),
+	static const char *const cases[][2] = {
+		{"V", "healthy</strong>: the next failure can stop"},
+		{"VVV", "healthy</strong>: any one member may fail."},
+		{"VVVV", "healthy</strong>: any one member may fail."},
+		{"VVVVV", "healthy</strong>: any 2 members may fail."},
+		{"VVVl", "degraded</strong>: one more member may fail."},
+		{"VVvL", "degraded</strong>: the next failure can stop"},
+		{"VVF", "degraded</strong>: the next failure can stop"},
+		{"VFF", "degraded</strong>: too few members are free of"},
+		{"Vv", "stopped</strong>: start member 2."},
+		{"Vvvl", "stopped</strong>: start member 2 or 3."},
+		{"vvV", "stopped</strong>: start member 1 or 2."},
+		{"vvL", "stopped</strong>: start members 1 and 2."},
+		{"Vvvvv", ": start 2 of the members 2, 3, 4 and 5."},
+		{"vVV", "stopped</strong>: no leader has a majority."},
+		{"VVvl", "degraded: member 3: not reachable; member 4: not "
+			 "reachable; leader 1 in term 0, 2 of 4 members up\n"
+			 "the next failure can stop the cluster\n"},
 	};
-	struct fixture f;
-	json_t *recent;
 	size_t i;
 
 	(void)state;
-	fill(&f, "text");
-	f.view.recent = NULL;
-	view_write(&f.out, &f.view);
-	for (i = 0; i < LEN(texts); i++) {
-		recent = json_loads(texts[i], 0, NULL);
-		assert_non_null(recent);
-		f.view.recent = recent;
-		view_write(&f.out, &f.view);
-		json_decref(recent);
-	}
-	clear(&f);
+	for (i = 0; i < LEN(cases); i++)
+		check_page(cases[i][0], "http://host:7400", true, cases[i][1]);
 }
 
-/* Nothing is computed with what no member can mean. */
 static void
-number_out_of_range_is_left_out(void **state)
+promotion_is_offered_only_if_it_helps(void **state)
 {
-	struct fixture f;
-	json_t *recent;
-
 	(void)state;
-	fill(&f, "text");
-	recent = json_loads("{\"samples\":[{\"ms_ago\":3,\"commit\":0},"
-			    "{\"ms_ago\":2,\"commit\":9223372036854775807,"
-			    "\"lag\":9223372036854775807}]}",
-			    0, NULL);
-	assert_non_null(recent);
-	f.view.recent = recent;
-	f.out.len = 0;
-	view_write(&f.out, &f.view);
-	bytes_append_char(&f.out, '\0');
-	assert_null(strstr((const char *)f.out.data, "9,223,"));
-	json_decref(recent);
-	clear(&f);
+	check_page("VVL", "http://host:7400", true, "raft-member promote 3<");
+	check_page("VVVL", "http://host:7400", false, "raft-member promote");
+	check_page("VVl", "http://host:7400", false, "raft-member promote");
+}
+
+static void
+member_that_is_down_is_started_on_its_host(void **state)
+{
+	(void)state;
+	check_page("VVv", "http://host3:7400", true,
+		   ">ssh host3 systemctl start raftkit@3<");
+	check_page("VVv", "https://[fd00::3]:7400", true, ">ssh fd00::3 sys");
+	check_page("VVv", "http://-v;x:1", true, ">ssh -- &#39;-v;x&#39; sys");
+	check_page("Vvv", "http://127.0.0.1:1", true,
+		   ">raft-cluster restart 2<");
+	/* Through a tunnel, a link to a member would lead nowhere. */
+	check_page("VVV", "http://host3:7400", false, "//host3");
 }
 
 /* A browser takes only what has these hashes. */
@@ -231,10 +213,9 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(text_of_others_adds_no_element),
-		cmocka_unit_test(page_says_what_raft_status_says),
-		cmocka_unit_test(page_tells_why_there_are_no_entries),
-		cmocka_unit_test(missing_memory_is_no_harm),
-		cmocka_unit_test(number_out_of_range_is_left_out),
+		cmocka_unit_test(verdict_says_how_many_may_fail),
+		cmocka_unit_test(promotion_is_offered_only_if_it_helps),
+		cmocka_unit_test(member_that_is_down_is_started_on_its_host),
 		cmocka_unit_test(policy_allows_nothing_foreign),
 	};
 
