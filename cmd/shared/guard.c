@@ -263,13 +263,15 @@ receive_request(int fd, struct request *r)
 /* ---- the guard process ---- */
 
 /*   IDLE -> RUNNING    start()      the program requests it
- *   RUNNING -> IDLE    reap()       the command has ended
- *   RUNNING -> ENDING  terminate()  the lease runs out, or the program has died
+ *   RUNNING -> IDLE    reap()       the command has ended by itself
+ *   RUNNING -> ENDING  terminate()  the lease runs out, the program has died,
+ *                                   or a signal has ended the command
  *   ENDING -> IDLE     finish()     the guard has no descendants left */
 enum state { IDLE, RUNNING, ENDING };
 
-/* The longest time between SIGTERM and SIGKILL if the program has died. */
-#define ORPHAN_GRACE_MS 5000
+/* The longest time between SIGTERM and SIGKILL if the program or the command
+ * has died. */
+#define GRACE_MS 5000
 
 struct guard {
 	int program, signals, timer;
@@ -279,6 +281,7 @@ struct guard {
 	struct cmd_result result;
 	char fence[CMD_FENCE_BYTES]; /* "": there is no lock to release. */
 	bool is_orphan;              /* The program has exited. */
+	bool is_told;                /* The command was told to exit. */
 };
 
 static void
@@ -294,6 +297,7 @@ start(struct guard *g, const struct request *r)
 {
 	assert(g->state == IDLE);
 	g->state = RUNNING;
+	g->is_told = false;
 	memcpy(g->fence, r->fence, sizeof g->fence);
 	g->deadlines = r->deadlines;
 	/* The program may have been stopped since it renewed the lease. */
@@ -312,10 +316,18 @@ terminate(struct guard *g)
 {
 	assert(g->state == RUNNING);
 	g->state = ENDING;
-	g->result.is_lost = true;
 	signal_descendants(getpid(), g->job.group, SIGTERM);
 	/* A stopped process does not handle signals. */
 	signal_descendants(getpid(), g->job.group, SIGCONT);
+}
+
+static void
+limit_grace(struct guard *g)
+{
+	uint64_t grace_ms = cmd_boot_ms() + GRACE_MS;
+
+	if (g->deadlines.kill_ms > grace_ms)
+		g->deadlines.kill_ms = grace_ms;
 }
 
 static void
@@ -348,22 +360,27 @@ reap(struct guard *g)
 		}
 		g->result.status = status;
 		g->result.had_terminal = cmd_job_ended(&g->job);
-		if (g->state == RUNNING)
+		if (g->state != RUNNING)
+			continue;
+		/* Only a command that ends by itself may leave processes. */
+		if (g->is_told || WIFSIGNALED(status)) {
+			limit_grace(g);
+			terminate(g);
+		} else {
 			report(g);
+		}
 	}
 }
 
 static void
 handle_request(struct guard *g)
 {
-	uint64_t grace_ms = cmd_boot_ms() + ORPHAN_GRACE_MS;
 	struct request r;
 
 	if (!receive_request(g->program, &r)) {
 		g->is_orphan = true;
 		g->deadlines.term_ms = 0;
-		if (g->deadlines.kill_ms > grace_ms)
-			g->deadlines.kill_ms = grace_ms;
+		limit_grace(g);
 		return;
 	}
 	switch (r.type) {
@@ -376,6 +393,8 @@ handle_request(struct guard *g)
 			g->deadlines = r.deadlines;
 		break;
 	case REQUEST_SIGNAL:
+		g->is_told |= r.number == SIGTERM || r.number == SIGINT ||
+			      r.number == SIGQUIT;
 		if (g->job.pid != 0)
 			cmd_job_signal(&g->job, r.number);
 		break;
@@ -403,8 +422,10 @@ step(struct guard *g)
 		reap(g);
 	if (polls[0].revents != 0)
 		handle_request(g);
-	if (g->state == RUNNING && cmd_boot_ms() >= g->deadlines.term_ms)
+	if (g->state == RUNNING && cmd_boot_ms() >= g->deadlines.term_ms) {
+		g->result.is_lost = true;
 		terminate(g);
+	}
 	if (g->state == ENDING)
 		finish(g);
 }

@@ -33,6 +33,18 @@ ends_with() { # STATUS PID
 	run -0 raft-lock --no-wait a -- true
 }
 
+@test "commands: one that a signal ends leaves no process behind" {
+	local ending
+	cluster_start 1
+	for ending in 'kill -9 $$' 'trap "exit 1" TERM; kill "$HOLDER"; wait'; do
+		rm -f pid
+		run ! sh -c 'HOLDER=$$ exec raft-lock a -- sh -c "$1"' sh '
+			setsid sh -c "echo \$\$ >pid; exec sleep 1000" >/dev/null 2>&1 3>&- &
+			until [ -s pid ]; do sleep 0.1; done; '"$ending"
+		run ! grep '^State:.[^Z]' "/proc/$(cat pid)/status"
+	done
+}
+
 @test "commands: if somebody ends the one of raft-once, no other host begins it again" {
 	cluster_start 1
 	two_begin --ttl=1h
