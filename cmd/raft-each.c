@@ -1,9 +1,13 @@
 /* raft-each.c - run a command for each entry of the log, as it arrives. */
 
+#include <errno.h>
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "each/each.h"
+#include "each/failed.h"
 
 #define TTL_DEFAULT_MS 10000
 #define TRIES_MOST     1000
@@ -15,7 +19,11 @@ enum {
 	OPTION_DRAIN,
 	OPTION_SKIP,
 	OPTION_TTL,
+	/* These run no command. */
 	OPTION_REMOVE,
+	OPTION_FAILED,
+	OPTION_RETRY,
+	OPTION_DROP,
 };
 
 static const struct cmd_option options[] = {
@@ -25,6 +33,7 @@ static const struct cmd_option options[] = {
 	 "no group: the newest entry of each key, then changes"},
 	{'k', "entry-key", "KEY",
 	 "only entries of this key; 'jobs/*': of this prefix"},
+	{'j', "jobs", "N", "run up to N commands at a time (1)"},
 	{OPTION_BATCH, "batch", "N", "up to N entries at once, as lines (1)"},
 	{OPTION_TRIES, "tries", "N",
 	 "run COMMAND up to N times if it fails (1)"},
@@ -33,8 +42,12 @@ static const struct cmd_option options[] = {
 	 "continue if unprocessed entries were forgotten"},
 	{OPTION_TTL, "ttl", "DUR",
 	 "when others take over from a failed worker (10s)"},
+	{OPTION_FAILED, "failed", NULL,
+	 "list the jobs that were set aside, and why"},
+	{OPTION_RETRY, "retry", NULL, "put them back: all, or each INDEX"},
+	{OPTION_DROP, "drop", NULL, "delete them: all, or each INDEX"},
 	{OPTION_REMOVE, "remove", NULL,
-	 "run no COMMAND; delete the group and its position"},
+	 "delete the group, its position and its failed jobs"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -42,18 +55,21 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-each",
-	.groups = CMD_CLIENT,
+	.groups = CMD_CLIENT | CMD_JSON,
 	.options = options,
 	.args = "FILE...",
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
-	.usage = "Usage: raft-each -g GROUP [OPTION]... -- COMMAND [ARG]...\n"
-		 "       raft-each --latest [-k KEY] -- COMMAND [ARG]...\n"
-		 "Run COMMAND for each entry, with the data on standard "
-		 "input.\n"
-		 "A group resumes where it stopped, on any host.\n",
+	.usage =
+		"Usage: raft-each -g GROUP [OPTION]... -- COMMAND [ARG]...\n"
+		"       raft-each --latest [-k KEY] -- COMMAND [ARG]...\n"
+		"       raft-each -g GROUP --failed|--retry|--drop [INDEX]...\n"
+		"Run COMMAND for each entry, with the data on standard "
+		"input.\n"
+		"A group resumes where it stopped, on any host.\n",
 	.examples = "  raft-append -k jobs <jobs.txt\n"
-		    "  raft-each -k jobs -g workers -- ./job\n"
+		    "  raft-each -k jobs -g workers -j4 --tries=3 -- ./job\n"
+		    "  raft-each -g workers --failed\n"
 		    "  raft-each --latest -k haproxy.cfg -- ./install-cfg\n",
 };
 
@@ -62,8 +78,59 @@ struct program {
 	struct each each;
 	const char *group;
 	bool latest;
-	bool removes;
+	size_t slots;
+	int action; /* The option that replaces COMMAND; or 0. */
+	bool has_worker_option;
+	/* The arguments of --failed, --retry and --drop. */
+	rk_index *jobs;
+	size_t job_count;
 };
+
+static bool
+takes_jobs(const struct program *p)
+{
+	return p->action != 0 && p->action != OPTION_REMOVE;
+}
+
+/* The next option. Those after an INDEX count too. */
+static int
+next_option(struct program *p, int argc, char **argv)
+{
+	int option;
+
+	while ((option = cmd_option(&p->cmd, argc, argv)) == -1 &&
+	       takes_jobs(p) && optind < argc) {
+		p->jobs = reallocarray(p->jobs, p->job_count + 1,
+				       sizeof *p->jobs);
+		if (p->jobs == NULL)
+			abort();
+		p->jobs[p->job_count++] = cmd_number(
+			&p->cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
+		if (++optind == argc)
+			break;
+	}
+	return option;
+}
+
+static void
+check_options(const struct program *p, bool has_command)
+{
+	const struct cmd *c = &p->cmd;
+
+	if (takes_jobs(p) && (p->group == NULL || p->has_worker_option))
+		cmd_usage(c, "--failed, --retry and --drop take only -g GROUP "
+			     "and indexes");
+	if ((p->group != NULL) == p->latest)
+		cmd_usage(c, "give either -g GROUP or --latest");
+	if (p->action == OPTION_REMOVE && (p->latest || has_command))
+		cmd_usage(c, "--remove takes only -g GROUP");
+	if (p->action == 0 && !has_command)
+		cmd_usage(c, "the command is missing");
+	if (p->latest && p->slots > 1)
+		cmd_usage(c, "-j needs -g GROUP");
+	if (c->json && p->action != OPTION_FAILED)
+		cmd_usage(c, "-J needs --failed");
+}
 
 static void
 parse(struct program *p, int argc, char **argv)
@@ -72,8 +139,13 @@ parse(struct program *p, int argc, char **argv)
 	int option;
 
 	cmd_begin(&p->cmd, &spec);
-	while ((option = cmd_option(&p->cmd, argc, argv)) != -1) {
+	while ((option = next_option(p, argc, argv)) != -1) {
+		p->has_worker_option |= option != 'g' && option < OPTION_REMOVE;
 		switch (option) {
+		case 'j':
+			p->slots =
+				cmd_count(&p->cmd, "-j", optarg, 1, SLOTS_MOST);
+			break;
 		case 'g':
 			p->group = optarg;
 			break;
@@ -98,7 +170,14 @@ parse(struct program *p, int argc, char **argv)
 			e->skips = true;
 			break;
 		case OPTION_REMOVE:
-			p->removes = true;
+		case OPTION_FAILED:
+		case OPTION_RETRY:
+		case OPTION_DROP:
+			if (p->action != 0 && p->action != option)
+				cmd_usage(&p->cmd,
+					  "give only one of --failed, --retry, "
+					  "--drop and --remove");
+			p->action = option;
 			break;
 		case OPTION_TTL:
 			e->hold.lease.ttl_ms =
@@ -106,12 +185,22 @@ parse(struct program *p, int argc, char **argv)
 			break;
 		}
 	}
-	if ((p->group != NULL) == p->latest)
-		cmd_usage(&p->cmd, "give either -g GROUP or --latest");
-	if (p->removes && (p->latest || argv[optind] != NULL))
-		cmd_usage(&p->cmd, "--remove takes only -g GROUP");
-	if (!p->removes && argv[optind] == NULL)
-		cmd_usage(&p->cmd, "the command is missing");
+	check_options(p, argv[optind] != NULL);
+}
+
+/* Join the group, with a new lease. */
+static enum rk_code
+join(struct each *e, struct rk_error *err)
+{
+	if (each_select(e, err))
+		return err->code;
+	slots_ready(&e->slots);
+	/* What the last lease has left, if it could not be returned then. */
+	each_unclaim(e);
+	e->range.from = 0;
+	e->is_current = e->is_counted = false;
+	e->hold.result.is_lost = e->hold.guard.fd < 0;
+	return RK_OK;
 }
 
 /* Work until the worker's key is lost, all entries are done, or a signal asks
@@ -162,8 +251,7 @@ run_worker(struct program *p)
 		rc = cmd_hold_acquire(&e->hold, true, &err);
 		if (!rc) {
 			has_begun = true;
-			e->is_current = false;
-			rc = each_select(e, &err);
+			rc = join(e, &err);
 			if (!rc)
 				rc = work(e, &err);
 		}
@@ -172,7 +260,6 @@ run_worker(struct program *p)
 			each_unclaim(e);
 			return status;
 		}
-		e->range.from = 0;
 		if (rc == RK_ABSENT)
 			return cmd_fail(&p->cmd, &err);
 		if (!has_begun || !is_transient(rc)) {
@@ -182,6 +269,7 @@ run_worker(struct program *p)
 		/* The cluster may be back soon. The range is claimed again. */
 		if (rc)
 			cmd_warn(&p->cmd, "%s; trying again", err.text);
+		each_unclaim(e);
 		cmd_hold_release(&e->hold);
 		cmd_hold_wait(&e->hold, cmd_boot_ms() + EACH_RECONNECT_MS);
 		cmd_hold_set_deadline(&e->hold, CMD_NEVER);
@@ -189,14 +277,22 @@ run_worker(struct program *p)
 }
 
 static int
-remove_group(const struct program *p)
+run_action(struct program *p)
 {
-	struct rk_client *client = cmd_client(&p->cmd);
+	enum failed_action action = p->action == OPTION_RETRY  ? FAILED_RETRY
+				    : p->action == OPTION_DROP ? FAILED_DROP
+							       : FAILED_LIST;
 	struct rk_error err;
-	enum rk_code rc = cmd_groups_remove(client, p->group, &err);
+	int status;
 
-	rk_client_close(client);
-	return !rc ? 0 : cmd_fail(&p->cmd, &err);
+	/* A name with * would select the jobs of other groups. */
+	if (rk_key_check(p->group, &err))
+		cmd_usage(&p->cmd, "%s", err.text);
+	if (p->action == OPTION_REMOVE)
+		return failed_remove_group(&p->cmd, p->group);
+	status = failed_run(&p->cmd, p->group, action, p->jobs, p->job_count);
+	free(p->jobs);
+	return status;
 }
 
 int
@@ -206,31 +302,39 @@ main(int argc, char **argv)
 			    .each.batch = 1,
 			    .each.hold.lease.ttl_ms = TTL_DEFAULT_MS};
 	struct each *e = &p.each;
-	char worker[2 * RK_KEY_BYTES], host[64] = "", session[17];
+	char worker[2 * RK_KEY_BYTES], session[17];
 	int status;
 
 	parse(&p, argc, argv);
-	if (p.removes)
-		return remove_group(&p);
+	if (p.action != 0)
+		return run_action(&p);
 	e->cmd = &p.cmd;
 	e->command = argv + optind;
 	if (p.latest)
 		return each_latest(e);
 	e->span = e->batch;
-	gethostname(host, sizeof host - 1);
+	e->name = p.group;
+	if (p.slots > 1)
+		slots_start(&e->slots, &p.cmd, p.slots);
+	if (!relay_open(&e->relay)) {
+		cmd_warn(&p.cmd, "cannot start a process: %s", strerror(errno));
+		return CMD_STATUS_FAILED;
+	}
+	gethostname(e->host, sizeof e->host - 1);
 	/* In containers, others may have the same host name and process id. */
 	rk_session_new(session);
-	snprintf(worker, sizeof worker, "%s/%s-%d-%.6s", p.group, host,
+	snprintf(worker, sizeof worker, "%s/%s-%d-%.6s", p.group, e->host,
 		 (int)getpid(), session);
 	snprintf(e->group.key, sizeof e->group.key, CMD_PLACE_TREE "%s",
 		 p.group);
 	snprintf(e->group.selection_key, sizeof e->group.selection_key,
 		 CMD_PLACE_SELECTION "%s", p.group);
-	snprintf(e->failed, sizeof e->failed, "%s/failed/", p.group);
+	snprintf(e->failed, sizeof e->failed, RECORD_FAILED_TREE, p.group);
 	cmd_hold_open(&e->hold, &p.cmd, CMD_PLACE_WORKER, worker, e->command);
 	status = run_worker(&p);
 	cmd_hold_release(&e->hold);
 	each_queue_close(&e->queue);
+	free(e->retries.rows);
 	/* Do not die from the signal that ended the last command. */
 	e->hold.result.status = 0;
 	cmd_hold_exit(&e->hold, status);

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <string.h>
+#include <sys/random.h>
 
 #include "each/each.h"
 
@@ -36,14 +37,20 @@ is_new(const struct each *e, const char *key)
 static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
+	const struct rk_key_value value = {.index = entry->index,
+					   .time_ms = entry->time_ms,
+					   .data = entry->data,
+					   .len = entry->len};
 	struct each *e = user;
 	char key[RK_KEY_BYTES + 1];
 
 	e->has_fetched = true;
 	if (entry->type != RK_ENTRY_DATA)
 		return true;
-	if (!rk_entry_key(entry, key) || is_new(e, key))
-		each_queue_add(&e->queue, entry);
+	if (!rk_entry_key(entry, key))
+		key[0] = '\0';
+	if (is_new(e, key))
+		each_queue_add(&e->queue, key, &value);
 	return true;
 }
 
@@ -72,17 +79,18 @@ fetch(struct each *e, rk_index from, rk_index to, uint64_t most,
 			       wait_ms, on_entry, e, next, err);
 }
 
-/* Get the entries of an abandoned range. */
+/* Get the first `most` entries of an abandoned range. */
 static enum rk_code
-fetch_range(struct each *e, struct cmd_range r, struct rk_error *err)
+fetch_range(struct each *e, struct cmd_range r, uint64_t most,
+	    struct rk_error *err)
 {
 	rk_index next = r.from, from;
 	enum rk_code rc;
 
 	do {
 		from = next;
-		rc = fetch(e, from, r.to, EACH_RANGE_ENTRIES, 0, &next, err);
-	} while (!rc && next > from && next <= r.to);
+		rc = fetch(e, from, r.to, most - e->queue.count, 0, &next, err);
+	} while (!rc && next > from && next <= r.to && e->queue.count < most);
 	return rc;
 }
 
@@ -119,9 +127,22 @@ fetch_next(struct each *e, uint64_t wait_ms, struct rk_error *err)
  * that they can be forgotten. */
 #define IDLE_ENTRIES 1000
 
-/* After this many refused writes in a row, check that the worker still holds
- * its key. */
-#define REFUSALS 4
+/* The longest pause after a claim that another worker has won. */
+#define YIELD_MOST_MS 200
+
+/* All workers that have lost a claim learn it at the same time, and only one of
+ * them can win the next. So they spread their attempts. */
+static void
+yield(struct each *e, uint64_t attempt_ms)
+{
+	uint64_t most_ms = (attempt_ms + 1) * e->refusals++;
+	uint16_t chance = 0;
+
+	if (most_ms > YIELD_MOST_MS)
+		most_ms = YIELD_MOST_MS;
+	if (most_ms > 0 && getrandom(&chance, sizeof chance, GRND_NONBLOCK) > 0)
+		cmd_nap(chance % most_ms);
+}
 
 /* Write the group's entry. False without an error: another worker was faster.
  */
@@ -129,14 +150,19 @@ static bool
 put(struct each *e, enum rk_code *rc, struct rk_error *err)
 {
 	struct cmd_lease *l = &e->hold.lease;
+	uint64_t began_ms = cmd_boot_ms();
+	rk_index known = e->group.index;
 
 	*rc = cmd_place_put(l->client, &e->group, l->fence, err);
-	e->is_current = *rc == RK_OK;
+	/* After a pause it must be read again. */
+	e->is_current = !*rc || (*rc == RK_ABSENT && e->refusals == 0);
 	if (*rc != RK_ABSENT) {
 		e->refusals = 0;
 		return *rc == RK_OK;
 	}
-	*rc = ++e->refusals % REFUSALS == 0 ? cmd_lease_renew(l, err) : RK_OK;
+	yield(e, cmd_boot_ms() - began_ms);
+	/* If nobody else has written, this worker may have lost its key. */
+	*rc = e->group.index == known ? cmd_lease_renew(l, err) : RK_OK;
 	return false;
 }
 
@@ -149,8 +175,7 @@ drop_own(struct each *e)
 	size_t i;
 
 	for (i = 0; i < e->group.count; i++, r++) {
-		if (r->from == e->range.from &&
-		    r->worker == e->hold.lease.index) {
+		if (r->from == e->range.from && r->worker == e->range.worker) {
 			cmd_place_remove(&e->group, i);
 			return true;
 		}
@@ -177,6 +202,37 @@ find_abandoned(struct each *e, size_t *i, struct rk_error *err)
 					err) == RK_OK;
 }
 
+/* Choose the first job of an abandoned range. Its jobs are claimed one by one,
+ * so that one that kills its worker does not have the others repeated. */
+static enum rk_code
+take_over(struct each *e, size_t i, struct cmd_range *range,
+	  struct rk_error *err)
+{
+	const struct each_queue *q = &e->queue;
+	struct cmd_range *old = &e->group.ranges[i];
+	uint64_t most = e->group.count < CMD_PLACE_RANGES ? e->batch
+							  : EACH_RANGE_ENTRIES;
+
+	e->origin = old->worker != 0 ? EACH_LOST : EACH_RETURNED;
+	e->scanned_ms = 0; /* The rest comes next. */
+	*range = (struct cmd_range){old->from, old->to, e->hold.lease.index};
+	if (fetch_range(e, *old, most, err))
+		return err->code;
+	if (q->count >= most && q->entries[q->count - 1].index < old->to) {
+		range->to = q->entries[q->count - 1].index;
+		old->from = range->to + 1;
+	} else {
+		cmd_place_remove(&e->group, i);
+	}
+	return RK_OK;
+}
+
+static bool
+has_retries(const struct each *e)
+{
+	return e->retries_seen < e->retries.count;
+}
+
 /* Choose a range and fetch its entries: an abandoned range, or the next
  * entries. If there are none, `range->from` is 0. */
 static enum rk_code
@@ -189,12 +245,11 @@ choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
 	*range = (struct cmd_range){.from = 0};
 	each_queue_clear(&e->queue);
 	e->done = 0;
-	if (find_abandoned(e, &i, err)) {
-		*range = e->group.ranges[i];
-		cmd_place_remove(&e->group, i);
-		range->worker = e->hold.lease.index;
-		return fetch_range(e, *range, err);
-	}
+	if (has_retries(e))
+		return RK_OK;
+	if (find_abandoned(e, &i, err))
+		return take_over(e, i, range, err);
+	e->origin = EACH_NEW;
 	rc = fetch_next(e, wait_ms, err);
 	if (rc || e->queue.count == 0)
 		return rc;
@@ -214,7 +269,8 @@ fetch_wait_ms(const struct each *e)
 	uint64_t due_ms = cmd_lease_due_ms(&e->hold.lease);
 
 	if (e->is_draining)
-		return e->group.count > 0 ? DRAIN_WAIT_MS : 0;
+		return e->group.count + e->retries.count > 0 ? DRAIN_WAIT_MS
+							     : 0;
 	if (due_ms <= now_ms)
 		return 0;
 	return due_ms - now_ms < WAIT_MS ? due_ms - now_ms : WAIT_MS;
@@ -235,7 +291,7 @@ fail_forgotten(const struct each *e, rk_index place, struct rk_error *err)
 			 "--skip continues with the first entry that is kept",
 			 "the group %s is at entry %" PRIu64
 			 ", but entries from there on were forgotten",
-			 e->group.key + strlen(CMD_PLACE_TREE), place);
+			 e->name, place);
 }
 
 /* Make one attempt to claim a range; `*has_range` says whether it succeeded. */
@@ -247,6 +303,7 @@ try_claim(struct each *e, bool *has_range, struct rk_error *err)
 	rk_index place = cmd_place_first(&e->group);
 	enum rk_code rc;
 
+	e->has_waited |= !was_done;
 	rc = choose(e, was_done ? 0 : fetch_wait_ms(e), &range, err);
 	if (rc == RK_ABSENT)
 		return fail_forgotten(e, place, err);
@@ -257,9 +314,13 @@ try_claim(struct each *e, bool *has_range, struct rk_error *err)
 				 "more than %d workers are busy",
 				 CMD_PLACE_RANGES);
 	if (range.from == 0 && !was_done && !must_advance(e)) {
-		e->is_drained = e->is_draining && e->group.count == 0;
+		e->range.from = 0;
 		e->is_current = false; /* Others may write meanwhile. */
-		return RK_OK;
+		if (!e->is_draining || e->group.count > 0 || has_retries(e))
+			return RK_OK;
+		rc = each_list_retries(e, err);
+		e->is_drained = !rc && e->retries.count == 0;
+		return rc;
 	}
 	if (range.from == 0 && e->seen > e->group.next)
 		e->group.next = e->seen;
@@ -270,6 +331,30 @@ try_claim(struct each *e, bool *has_range, struct rk_error *err)
 		*has_range = range.from > 0;
 	}
 	return rc;
+}
+
+static bool
+ignore_entry(void *user, const struct rk_entry *entry)
+{
+	(void)user;
+	(void)entry;
+	return false;
+}
+
+/* The newest entry of a key outlives its place in the log, but it is no job. */
+static void
+note_forgotten(struct each *e)
+{
+	const struct rk_read first = {.from = 1, .to = 1};
+	struct rk_error ignored;
+
+	if (rk_client_read(e->hold.lease.client, &first, ignore_entry, NULL,
+			   &ignored) == RK_ABSENT)
+		cmd_note(e->cmd,
+			 "the new group %s begins with the first entry that is "
+			 "kept\n  forgotten entries are left out, even those "
+			 "that raft-dump --latest shows",
+			 e->name);
 }
 
 enum rk_code
@@ -283,53 +368,87 @@ each_select(struct each *e, struct rk_error *err)
 	rc = cmd_place_select(client, g, e->key, &is_first, err);
 	if (!rc && is_first)
 		rc = cmd_place_get(client, g, err);
+	if (!rc && is_first && g->index == 0)
+		note_forgotten(e);
 	if (!rc && is_first && g->index != 0)
 		cmd_warn(e->cmd,
 			 "the group %s is from an older version, which did not "
 			 "record its -k\n"
 			 "  if its -k was different, entries before %" PRIu64
 			 " are skipped: use a new group for them",
-			 g->key + strlen(CMD_PLACE_TREE), cmd_place_first(g));
+			 e->name, cmd_place_first(g));
 	return rc;
 }
 
 enum rk_code
 each_claim(struct each *e, struct rk_error *err)
 {
-	bool has_range = false;
+	uint64_t began_ms = cmd_boot_ms();
+	bool has_job = false;
 	enum rk_code rc = RK_OK;
 
-	while (!rc && !has_range && !e->is_drained) {
+	while (!rc && !has_job && !e->is_drained) {
 		rc = cmd_lease_renew_if_due(&e->hold.lease, err);
+		if (!rc && !has_retries(e) && cmd_boot_ms() >= e->list_due_ms)
+			rc = each_list_retries(e, err);
+		/* The last range must be recorded as done first. */
+		if (!rc && has_retries(e) && e->range.from == 0) {
+			e->is_current = false;
+			rc = each_claim_retry(e, &has_job, err);
+			continue;
+		}
 		if (!rc && !e->is_current)
 			rc = cmd_place_get(e->hold.lease.client, &e->group,
 					   err);
 		e->is_current = !rc;
 		if (!rc)
-			rc = try_claim(e, &has_range, err);
+			rc = try_claim(e, &has_job, err);
+	}
+	/* Waiting for entries is no cost of a claim. */
+	e->claim_ms = e->has_waited ? 0 : cmd_boot_ms() - began_ms;
+	e->has_waited = false;
+	return rc;
+}
+
+/* Replace the claimed range by its unprocessed part, which `worker` gets. This
+ * needs no lease: the range is this worker's while the group's entry has it. */
+static enum rk_code
+put_rest(struct each *e, rk_index worker, struct rk_error *err)
+{
+	const struct cmd_range rest = {e->rest, e->range.to, worker};
+	struct rk_client *client = e->hold.lease.client;
+	enum rk_code rc;
+
+	e->is_current = false;
+	rc = cmd_place_get(client, &e->group, err);
+	while (!rc && drop_own(e)) {
+		if (e->rest > 0)
+			(void)cmd_place_add(&e->group, rest);
+		rc = cmd_place_put(client, &e->group, "", err);
+		if (rc != RK_ABSENT)
+			break;
+		rc = RK_OK;
 	}
 	return rc;
+}
+
+enum rk_code
+each_shrink(struct each *e, struct rk_error *err)
+{
+	if (put_rest(e, e->range.worker, err))
+		return err->code;
+	e->range.from = e->rest;
+	return RK_OK;
 }
 
 void
 each_unclaim(struct each *e)
 {
-	struct cmd_range rest = e->range;
+	/* The job may have killed the guard: then the range counts as lost. */
+	rk_index worker = e->hold.guard.fd < 0 ? e->range.worker : 0;
 	struct rk_error ignored;
-	enum rk_code rc = RK_OK;
 
-	if (e->range.from == 0)
-		return;
-	rest.from = e->rest;
-	rest.worker = 0;
-	do {
-		if (!e->is_current)
-			rc = cmd_place_get(e->hold.lease.client, &e->group,
-					   &ignored);
-		if (rc || !drop_own(e))
-			break;
-		if (e->rest > 0)
-			(void)cmd_place_add(&e->group, rest);
-	} while (!put(e, &rc, &ignored) && !rc);
-	e->range.from = 0;
+	if (each_settle(e, &ignored) == RK_OK && e->range.from > 0 &&
+	    put_rest(e, worker, &ignored) == RK_OK)
+		e->range.from = 0;
 }

@@ -1,4 +1,4 @@
-/* each.c - run the command for entries: those of a range, or the latest ones.
+/* each.c - run the command for the entries that a worker has claimed.
  *
  * The command gets their data on standard input, and the other fields in its
  * environment. */
@@ -14,16 +14,19 @@
 #include <unistd.h>
 
 #include "each/each.h"
-#include "shared/progress.h"
 
-/* How long a range should take: this work is repeated if a worker fails. */
-#define RANGE_MS 100
+/* How long a range should take: this work is repeated if a worker fails. Where
+ * claims are slow, as among many workers, it is a multiple of their time. */
+#define RANGE_MS      100
+#define RANGE_MOST_MS 1000
+#define RANGE_CLAIMS  200
 
 /* The pause before the next try of a failed command; doubled each time. */
 #define PAUSE_MS      100
 #define PAUSE_MOST_MS 10000
 
-#define FAILURE_BYTES 64
+/* How often to check whether a command that must run alone allows a start. */
+#define SLOT_POLL_MS 50
 
 /* ---- the queue ---- */
 
@@ -40,23 +43,23 @@ grow(void *p, size_t *cap, size_t need, size_t size)
 }
 
 void
-each_queue_add(struct each_queue *q, const struct rk_entry *entry)
+each_queue_add(struct each_queue *q, const char *key,
+	       const struct rk_key_value *value)
 {
 	struct each_entry *e;
 
 	q->entries = grow(q->entries, &q->cap, q->count + 1, sizeof *e);
-	q->data = grow(q->data, &q->data_cap, q->len + entry->len + 1, 1);
+	q->data = grow(q->data, &q->data_cap, q->len + value->len + 1, 1);
 	e = &q->entries[q->count++];
-	*e = (struct each_entry){.index = entry->index,
-				 .time_ms = entry->time_ms,
+	*e = (struct each_entry){.index = value->index,
+				 .time_ms = value->time_ms,
 				 .at = q->len,
-				 .len = entry->len};
-	if (!rk_entry_key(entry, e->key))
-		e->key[0] = '\0';
-	memcpy(q->data + q->len, entry->data, entry->len);
+				 .len = value->len};
+	memcpy(e->key, key, strlen(key) + 1);
+	memcpy(q->data + q->len, value->data, value->len);
 	/* So that a batch of lines is contiguous. */
-	q->data[q->len + entry->len] = '\n';
-	q->len += entry->len + 1;
+	q->data[q->len + value->len] = '\n';
+	q->len += value->len + 1;
 }
 
 void
@@ -91,11 +94,9 @@ set_variables(const struct each_entry *e, struct cmd_task *t)
 		 (unsigned)(e->time_ms % 1000));
 }
 
-/* Make the command's input from the entries [from, from + count): as lines, or
- * a single entry unchanged. The caller closes `t->input`. False: see errno. */
-static bool
-make_task(const struct each_queue *q, size_t from, size_t count, bool as_lines,
-	  struct cmd_task *t)
+bool
+each_make_task(const struct each_queue *q, size_t from, size_t count,
+	       bool as_lines, struct cmd_task *t)
 {
 	const struct each_entry *e = &q->entries[from];
 	const struct each_entry *last = e + count - 1;
@@ -115,20 +116,32 @@ make_task(const struct each_queue *q, size_t from, size_t count, bool as_lines,
 	return t->input >= 0 && lseek(t->input, 0, SEEK_SET) == 0;
 }
 
-static void
-describe_failure(const struct cmd_result *r, char text[FAILURE_BYTES])
+void
+each_note_failure(struct record *r, int status)
 {
-	if (WIFSIGNALED(r->status))
-		snprintf(text, FAILURE_BYTES, "was ended by signal %d",
-			 WTERMSIG(r->status));
-	else
-		snprintf(text, FAILURE_BYTES, "failed with status %d",
-			 WEXITSTATUS(r->status));
+	r->end = WIFSIGNALED(status) ? RECORD_SIGNAL : RECORD_STATUS;
+	r->number =
+		WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status);
+	r->failed++;
 }
 
-/* The pause after `tries` failures. */
-static uint64_t
-backoff_ms(unsigned tries)
+void
+each_describe(const struct record *r, char text[EACH_FAILURE_BYTES])
+{
+	const size_t size = EACH_FAILURE_BYTES;
+
+	if (r->end == RECORD_SIGNAL)
+		snprintf(text, size, "was ended by signal %d", r->number);
+	else if (r->end == RECORD_STATUS)
+		snprintf(text, size, "failed with status %d", r->number);
+	else if (r->end == RECORD_LOST)
+		snprintf(text, size, "lost its worker %u times", r->lost);
+	else
+		snprintf(text, size, "was interrupted %u times", r->stopped);
+}
+
+uint64_t
+each_backoff_ms(unsigned tries)
 {
 	uint64_t pause_ms = PAUSE_MS;
 
@@ -137,9 +150,8 @@ backoff_ms(unsigned tries)
 	return pause_ms < PAUSE_MOST_MS ? pause_ms : PAUSE_MOST_MS;
 }
 
-/* An entry whose command a signal has ended is never repeated silently. */
-static void
-note_interrupted(const struct each *e, const char *consequence)
+void
+each_note_interrupted(const struct each *e, const char *consequence)
 {
 	cmd_note(e->cmd, "entry %" PRIu64 " was interrupted; %s",
 		 e->queue.entries[e->done].index, consequence);
@@ -152,13 +164,14 @@ note_interrupted(const struct each *e, const char *consequence)
 static int
 run_once(struct each *e, size_t count)
 {
-	struct cmd_task task;
+	struct cmd_task task = {.errors = e->relay.errors};
 	int status = CMD_STATUS_NOT_EXECUTABLE;
 	int error;
 
-	if (make_task(&e->queue, e->done, count, e->batch > 1, &task)) {
+	if (each_make_task(&e->queue, e->done, count, e->batch > 1, &task)) {
 		status = cmd_hold_run(&e->hold, &task);
 		cmd_hold_await_signal(&e->hold);
+		relay_flush(&e->relay, &e->hold, e->record.message);
 		error = e->hold.result.error;
 		close(task.input);
 	} else {
@@ -180,30 +193,13 @@ may_continue(const struct each *e)
 	       e->hold.run_signal == 0 && e->hold.idle_signal == 0;
 }
 
-/* Keep an entry that has failed every try under a key of its own. False: the
- * cluster is unreachable or the worker has lost its key, so the entry must be
- * processed again. */
+/* Whether a request has succeeded. If not, the worker joins its group again. */
 static bool
-keep_failed(struct each *e, const struct each_entry *entry)
+check(const struct each *e, enum rk_code rc, const struct rk_error *err)
 {
-	char key[RK_KEY_BYTES + 32], session[17], failure[FAILURE_BYTES];
-	const struct rk_data data = {e->queue.data + entry->at, entry->len};
-	struct rk_error err;
-	enum rk_code rc;
-	rk_index there;
-
-	rk_session_new(session);
-	snprintf(key, sizeof key, "%s%" PRIu64, e->failed, entry->index);
-	rc = cmd_lease_put(&e->hold.lease, key, data, session, &there, &err);
-	describe_failure(&e->hold.result, failure);
-	if (!rc)
-		cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s",
-			 entry->index, failure, key);
-	else
-		cmd_warn(e->cmd, "entry %" PRIu64 " %s, and is not kept: %s",
-			 entry->index, failure, err.text);
-	/* A refusal for another reason, such as the size, is permanent. */
-	return !rc || (rc == RK_REJECTED && there == RK_KEY_NO_INDEX);
+	if (rc && may_continue(e))
+		cmd_warn(e->cmd, "%s; trying again", err->text);
+	return !rc;
 }
 
 /* Pause before the next try, and keep renewing the worker's lease. False: there
@@ -224,51 +220,127 @@ wait_to_retry(struct each *e, uint64_t pause_ms)
 		cmd_hold_set_deadline(h, CMD_NEVER);
 		rc = cmd_lease_renew_if_due(&h->lease, &err);
 	}
-	if (rc && may_continue(e))
-		cmd_warn(e->cmd, "%s; trying again", err.text);
-	return !rc && may_continue(e);
+	return check(e, rc, &err) && may_continue(e);
+}
+
+/* Wait until the job may start, and record that it does. */
+static bool
+prepare_run(struct each *e)
+{
+	struct record *r = &e->record;
+	struct rk_error err;
+
+	while (!slots_enter(&e->slots, each_is_suspect(e))) {
+		if (!wait_to_retry(e, SLOT_POLL_MS))
+			return false;
+	}
+	memcpy(r->host, e->host, sizeof r->host);
+	r->message[0] = '\0';
+	r->end = RECORD_RUNNING;
+	if (!e->is_counted || check(e, each_save(e, &err), &err))
+		return true;
+	r->end = RECORD_NONE;
+	return false;
+}
+
+/* The worker cannot finish the current run. */
+static void
+note_abort(struct each *e)
+{
+	struct record *r = &e->record;
+
+	if (e->hold.run_signal != 0)
+		each_note_interrupted(e, "a worker will run it again");
+	/* A run that has lost its guard stays "running", and counts as lost. */
+	if (e->status != 0) {
+		r->end = RECORD_NONE;
+	} else if (e->hold.guard.fd >= 0) {
+		r->end = RECORD_STOPPED;
+		r->stopped++;
+	}
+}
+
+/* Run the command once, and note how it ended. False: the worker must stop. */
+static bool
+try_job(struct each *e, size_t count)
+{
+	bool is_ready = prepare_run(e);
+	int status = is_ready ? run_once(e, count) : 0;
+
+	slots_leave(&e->slots);
+	if (!is_ready)
+		return false;
+	/* The next requests have no deadline, but a signal cancels them. */
+	cmd_hold_set_deadline(&e->hold, CMD_NEVER);
+	e->hold.is_ending = false;
+	e->has_succeeded = status == 0;
+	if (e->has_succeeded)
+		return true;
+	if (!may_continue(e)) {
+		note_abort(e);
+		return false;
+	}
+	each_note_failure(&e->record, e->hold.result.status);
+	return true;
+}
+
+static void
+advance(struct each *e, size_t count)
+{
+	const struct each_queue *q = &e->queue;
+
+	e->done += count;
+	e->rest = e->done < q->count ? q->entries[e->done].index : 0;
 }
 
 /* Run the command for the next `count` entries until it succeeds or has used up
  * its tries. False: the worker must stop before that. */
 static bool
-run_batch(struct each *e, size_t count)
+run_job(struct each *e, size_t count)
 {
-	const struct each_queue *q = &e->queue;
-	unsigned try = 0;
-	size_t i;
-	int status;
+	struct rk_error err;
+	bool is_over;
 
-	while ((status = run_once(e, count)) != 0 && may_continue(e) &&
-	       ++try < e->tries) {
-		if (WIFSIGNALED(e->hold.result.status))
-			note_interrupted(e, "trying again");
-		if (!wait_to_retry(e, backoff_ms(try)))
-			return false;
-	}
-	/* The next requests have no deadline, but a signal cancels them. */
-	cmd_hold_set_deadline(&e->hold, CMD_NEVER);
-	e->hold.is_ending = false;
-	if (status != 0 && !may_continue(e)) {
-		if (e->hold.run_signal != 0)
-			note_interrupted(e, "a worker will run it again");
+	if (!check(e, each_begin_job(e, &is_over, &err), &err))
 		return false;
+	if (is_over) {
+		advance(e, 1);
+		return true;
 	}
-	for (i = e->done; status != 0 && i < e->done + count; i++) {
-		if (!keep_failed(e, &q->entries[i]))
+	while (!each_is_used_up(e)) {
+		if (!try_job(e, count))
+			return false;
+		if (e->has_succeeded) {
+			advance(e, count);
+			return check(e, each_settle(e, &err), &err);
+		}
+		if (each_is_used_up(e))
+			break;
+		if (e->record.end == RECORD_SIGNAL)
+			each_note_interrupted(e, "trying again");
+		if (!check(e, each_save(e, &err), &err) ||
+		    !wait_to_retry(e, each_backoff_ms(e->record.failed)))
 			return false;
 	}
-	e->done += count;
-	e->rest = e->done < q->count ? q->entries[e->done].index : 0;
-	return may_continue(e);
+	if (!check(e, each_set_aside(e, count, &err), &err))
+		return false;
+	advance(e, count);
+	/* Otherwise a repetition of the range would undo --retry or --drop. */
+	return e->rest == 0 || check(e, each_shrink(e, &err), &err);
 }
 
-/* Size the next range so that it takes about RANGE_MS. */
+/* Size the next range so that it takes about `e->range_ms`. */
 static void
 adapt_span(struct each *e, uint64_t took_ms)
 {
-	uint64_t span = e->queue.count * RANGE_MS / (took_ms > 0 ? took_ms : 1);
+	uint64_t span;
 
+	e->range_ms = (3 * e->range_ms + e->claim_ms * RANGE_CLAIMS) / 4;
+	if (e->range_ms < RANGE_MS)
+		e->range_ms = RANGE_MS;
+	if (e->range_ms > RANGE_MOST_MS)
+		e->range_ms = RANGE_MOST_MS;
+	span = e->queue.count * e->range_ms / (took_ms > 0 ? took_ms : 1);
 	if (span > 2 * e->span)
 		span = 2 * e->span;
 	if (span > EACH_RANGE_ENTRIES)
@@ -286,93 +358,10 @@ each_run(struct each *e)
 		count = e->queue.count - e->done;
 		if (count > e->batch)
 			count = e->batch;
-		if (!run_batch(e, count))
+		if (!run_job(e, count) || !may_continue(e))
 			return false;
 	}
-	adapt_span(e, cmd_boot_ms() - began_ms);
+	if (e->origin == EACH_NEW)
+		adapt_span(e, cmd_boot_ms() - began_ms);
 	return true;
-}
-
-/* ---- --latest ---- */
-
-struct latest {
-	struct each *each;
-	struct cmd_task task;      /* The environment points to it. */
-	struct cmd_result failure; /* The last one that was not retried. */
-	rk_index last;             /* The last entry that was processed. */
-};
-
-static struct cmd_result
-run_latest_once(struct latest *l)
-{
-	struct cmd_result r;
-
-	if (!make_task(&l->each->queue, 0, 1, false, &l->task))
-		return (struct cmd_result){.error = errno};
-	r = cmd_task_run(&l->task, l->each->command);
-	close(l->task.input);
-	return r;
-}
-
-static bool
-on_latest(void *user, const struct rk_entry *entry)
-{
-	struct latest *l = user;
-	struct each *e = l->each;
-	char failure[FAILURE_BYTES];
-	struct cmd_result r;
-	unsigned try = 0;
-
-	if (entry->type != RK_ENTRY_DATA || entry->index <= l->last)
-		return true;
-	l->last = entry->index;
-	cmd_progress_end();
-	each_queue_clear(&e->queue);
-	each_queue_add(&e->queue, entry);
-	while ((r = run_latest_once(l)).error == 0 && r.status != 0 &&
-	       ++try < e->tries) {
-		if (WIFSIGNALED(r.status))
-			note_interrupted(e, "trying again");
-		cmd_nap(backoff_ms(try));
-	}
-	if (cmd_result_status(&r) == 0)
-		return true;
-	l->failure = r;
-	if (r.error != 0) {
-		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " of %s is not done",
-			 e->command[0], strerror(r.error), entry->index,
-			 e->queue.entries[0].key);
-		return false;
-	}
-	describe_failure(&r, failure);
-	cmd_warn(e->cmd, "entry %" PRIu64 " of %s %s; continuing", entry->index,
-		 e->queue.entries[0].key, failure);
-	return true;
-}
-
-int
-each_latest(struct each *e)
-{
-	struct latest l = {.each = e};
-	struct rk_read all = {.follow = false};
-	const struct rk_key_read keys = {.key = e->key, .latest = true};
-	struct rk_client *client = cmd_client(e->cmd);
-	struct rk_error err;
-	enum rk_code rc;
-
-	rc = rk_client_read_keys(client, &all, &keys, on_latest, &l, &err);
-	all.follow = true;
-	while (!rc && !e->is_draining && l.failure.error == 0) {
-		rc = rk_client_read_keys(client, &all, &keys, on_latest, &l,
-					 &err);
-		if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
-			continue;
-		/* The cluster may be back soon. */
-		cmd_warn(e->cmd, "%s; trying again", err.text);
-		cmd_nap(EACH_RECONNECT_MS);
-		rc = RK_OK;
-	}
-	rk_client_close(client);
-	each_queue_close(&e->queue);
-	return !rc ? cmd_result_status(&l.failure) : cmd_fail(e->cmd, &err);
 }

@@ -9,6 +9,9 @@
 #ifndef EACH_EACH_H
 #define EACH_EACH_H
 
+#include "each/record.h"
+#include "each/relay.h"
+#include "each/slots.h"
 #include "shared/groups.h"
 #include "shared/hold.h"
 
@@ -28,6 +31,14 @@ struct each_queue {
 	size_t len, data_cap;
 };
 
+/* Where the entries of the queue come from. */
+enum each_origin {
+	EACH_NEW,
+	EACH_RETURNED, /* A range that a worker has given back. */
+	EACH_LOST,     /* The range of a worker that has lost its key. */
+	EACH_RETRY,    /* A job that --retry has put back; it has no range. */
+};
+
 /* A worker. With --latest it has only the first six fields. */
 struct each {
 	const struct cmd *cmd;
@@ -37,6 +48,10 @@ struct each {
 	bool is_draining;        /* Exit when all entries are done. */
 	struct each_queue queue; /* Those of `range`, or the next to claim. */
 
+	const char *name; /* Of the group. */
+	char host[64];
+	struct slots slots;
+	struct relay relay;
 	uint64_t batch; /* Entries for one run of the command. */
 	bool skips;     /* Continue after entries that were forgotten. */
 	char failed[RK_KEY_BYTES + 1]; /* The key prefix of failed entries. */
@@ -51,9 +66,23 @@ struct each {
 	uint64_t span;       /* How many entries to claim next. */
 	rk_index seen;       /* No unclaimed entry before this one is wanted. */
 	unsigned refusals;   /* Consecutive writes that were refused. */
+	uint64_t range_ms;   /* How long a range should take. */
+	uint64_t claim_ms;   /* How long the last claim took. */
+	bool has_waited;     /* The current one may have waited for entries. */
 	uint64_t scanned_ms; /* The last search for abandoned ranges. */
 	bool is_drained;     /* All entries are done. */
 	int status;          /* 126 or 127 if the command cannot be started. */
+
+	/* The current job: the entries of one run of the command. */
+	enum each_origin origin;
+	struct record_keys keys;
+	struct record record;
+	bool is_counted; /* Its runs are recorded in the cluster. */
+	bool has_succeeded;
+
+	struct record_list retries; /* Jobs that --retry has put back. */
+	size_t retries_seen;        /* How many it has tried to claim. */
+	uint64_t list_due_ms;       /* When to list them again. */
 };
 
 /* ---- claim.c ---- */
@@ -66,14 +95,67 @@ RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
  * one, or `e->is_drained`. RK_ABSENT: unprocessed entries were forgotten. */
 RK_CHECKED enum rk_code each_claim(struct each *e, struct rk_error *err);
 
-/* Return the unprocessed part of the claimed range to the group. */
+/* Record that the claimed range is done up to `e->rest`. */
+RK_CHECKED enum rk_code each_shrink(struct each *e, struct rk_error *err);
+
+/* Return the unprocessed part of the claimed range to the group, also after the
+ * lease has expired. If that fails, it can be called again. */
 void each_unclaim(struct each *e);
+
+/* ---- tries.c ---- */
+
+/* Begin the job at `e->done`, and get its record if it may have run before.
+ * `*is_over`: its first entry was set aside already. */
+RK_CHECKED enum rk_code each_begin_job(struct each *e, bool *is_over,
+				       struct rk_error *err);
+
+/* Whether the job must be set aside. */
+bool each_is_used_up(const struct each *e);
+
+/* Whether it will be if its worker does not survive the next run. */
+bool each_is_suspect(const struct each *e);
+
+/* Write its record. */
+RK_CHECKED enum rk_code each_save(struct each *e, struct rk_error *err);
+
+/* Leave the job: delete its keys if it has succeeded, or else update its
+ * record. This needs no lease. If it fails, it can be called again. */
+RK_CHECKED enum rk_code each_settle(struct each *e, struct rk_error *err);
+
+/* Set the `count` entries of the job aside. */
+RK_CHECKED enum rk_code each_set_aside(struct each *e, size_t count,
+				       struct rk_error *err);
+
+/* Fill `e->retries`; and try to claim the next one of them. */
+RK_CHECKED enum rk_code each_list_retries(struct each *e, struct rk_error *err);
+RK_CHECKED enum rk_code each_claim_retry(struct each *e, bool *has_job,
+					 struct rk_error *err);
 
 /* ---- each.c ---- */
 
-void each_queue_add(struct each_queue *q, const struct rk_entry *entry);
+/* Add a copy of an entry; `key` is "" if it has none. */
+void each_queue_add(struct each_queue *q, const char *key,
+		    const struct rk_key_value *value);
 void each_queue_clear(struct each_queue *q);
 void each_queue_close(struct each_queue *q);
+
+/* Make the command's input from the entries [from, from + count): as lines, or
+ * a single entry unchanged. The caller closes `t->input`. False: see errno. */
+bool each_make_task(const struct each_queue *q, size_t from, size_t count,
+		    bool as_lines, struct cmd_task *t);
+
+/* Count a run that has failed with this status of waitpid(2). */
+void each_note_failure(struct record *r, int status);
+
+/* Say how the last run ended, such as "failed with status 1". */
+#define EACH_FAILURE_BYTES 64
+void each_describe(const struct record *r, char text[EACH_FAILURE_BYTES]);
+
+/* An entry whose command a signal has ended is never repeated silently. */
+void each_note_interrupted(const struct each *e, const char *consequence);
+
+/* The pause after `tries` failures. */
+uint64_t each_backoff_ms(unsigned tries);
 
 /* Run the command for the entries of the range. False: not for all, because the
  * worker has lost its key or must exit. */
@@ -82,7 +164,9 @@ bool each_run(struct each *e);
 /* The pause before the next attempt to reach the cluster. */
 #define EACH_RECONNECT_MS 1000
 
-/* --latest: run the command for the newest entry of each key, then for each
+/* ---- latest.c ---- */
+
+/* Run the command for the newest entry of each key, then for each
  * change. Returns the exit status. */
 int each_latest(struct each *e);
 

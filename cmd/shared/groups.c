@@ -143,19 +143,18 @@ cmd_place_get(struct rk_client *client, struct cmd_place *g,
 		"%s: not the position of a group", g->key);
 }
 
-/* Write an entry of a key on these conditions. RK_ABSENT: one does not hold. */
-static enum rk_code
-put(struct rk_client *client, const char *key, const char *only_if,
-    const char *text, rk_index *index, struct rk_error *err)
+enum rk_code
+cmd_place_put_key(struct rk_client *client, const char *key,
+		  const char *only_if, struct rk_data data, rk_index *index,
+		  struct rk_error *err)
 {
-	const struct rk_data data = {text, strlen(text)};
 	char session[17];
 	const struct rk_batch batch = {.entries = &data,
 				       .count = 1,
 				       .session = session,
 				       .first_seq = 1};
 	const struct rk_keyed keyed = {
-		.key = key, .only_if = only_if, .reserved = true};
+		.key = key, .only_if = only_if, .reserved = key[0] == '@'};
 	struct rk_appended done;
 	rk_index there;
 	enum rk_code rc;
@@ -173,16 +172,23 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 {
 	char conditions[3 * RK_KEY_BYTES];
 	char *text = format_place(g);
+	rk_index known = g->index;
 	struct rk_key_value value;
 	enum rk_code rc;
 
 	snprintf(conditions, sizeof conditions,
 		 "%" PRIu64 "\n%s=%" PRIu64 "\n%s", g->index, g->selection_key,
 		 g->selection, fence);
-	rc = put(client, g->key, conditions, text, &g->index, err);
+	rc = cmd_place_put_key(client, g->key, conditions,
+			       (struct rk_data){text, strlen(text)}, &g->index,
+			       err);
 	free(text);
 	if (rc != RK_ABSENT)
 		return rc;
+	if (cmd_place_get(client, g, err))
+		return err->code;
+	if (g->index != known)
+		return RK_ABSENT;
 	rc = rk_client_key_get(client, g->selection_key, RK_LEADER, 0, 0,
 			       &value, err);
 	if (rc && rc != RK_ABSENT)
@@ -228,8 +234,10 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 					   err);
 		*is_first = rc == RK_ABSENT;
 		if (*is_first)
-			rc = put(client, g->selection_key, "0", wanted,
-				 &g->selection, err);
+			rc = cmd_place_put_key(
+				client, g->selection_key, "0",
+				(struct rk_data){wanted, strlen(wanted)},
+				&g->selection, err);
 	} while (rc == RK_ABSENT); /* Another worker was faster. */
 	if (rc || *is_first)
 		return rc;
@@ -242,31 +250,21 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 
 /* ---- workers ---- */
 
-/* The entries of all live workers. */
+/* Which ranges of a group have a live worker. */
 struct workers {
-	rk_index indexes[2 * CMD_PLACE_RANGES];
-	size_t count;
+	const struct cmd_place *group;
+	bool is_live[CMD_PLACE_RANGES];
 };
 
 static bool
 note_worker(void *user, const struct rk_entry *entry)
 {
 	struct workers *w = user;
-
-	w->indexes[w->count++] = entry->index;
-	return w->count < sizeof w->indexes / sizeof w->indexes[0];
-}
-
-static bool
-has_worker(const struct workers *w, rk_index worker)
-{
 	size_t i;
 
-	for (i = 0; i < w->count; i++) {
-		if (w->indexes[i] == worker)
-			return true;
-	}
-	return false;
+	for (i = 0; i < w->group->count; i++)
+		w->is_live[i] |= w->group->ranges[i].worker == entry->index;
+	return true;
 }
 
 enum rk_code
@@ -275,19 +273,14 @@ cmd_place_find_abandoned(struct rk_client *client, const struct cmd_place *g,
 {
 	char tree[RK_KEY_BYTES + 32];
 	const struct rk_key_read keys = {.key = tree, .latest = true};
-	struct workers *w = calloc(1, sizeof *w);
+	struct workers w = {.group = g};
 	enum rk_code rc;
 
-	if (w == NULL)
-		abort();
 	snprintf(tree, sizeof tree, CMD_PLACE_WORKER "%s/*", name_of(g));
-	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, w,
+	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, &w,
 				 err);
-	for (*i = 0; !rc && *i < g->count; ++*i) {
-		if (!has_worker(w, g->ranges[*i].worker))
-			break;
-	}
-	free(w);
+	for (*i = 0; *i < g->count && w.is_live[*i]; ++*i)
+		continue;
 	return !rc && *i == g->count ? RK_ABSENT : rc;
 }
 

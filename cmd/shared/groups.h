@@ -60,11 +60,19 @@ RK_CHECKED enum rk_code cmd_place_get(struct rk_client *client,
 				      struct rk_error *err);
 
 /* Replace it, if it is still the one of `g->index`, and the condition `fence`
- * holds. RK_ABSENT: one of them does not. RK_REJECTED: it cannot be written,
- * such as when a disk is full, or the group was removed. */
+ * holds. RK_ABSENT: one of them does not, and `g` was read again. RK_REJECTED:
+ * it cannot be written, such as when a disk is full, or the group was removed.
+ */
 RK_CHECKED enum rk_code cmd_place_put(struct rk_client *client,
 				      struct cmd_place *g, const char *fence,
 				      struct rk_error *err);
+
+/* Write an entry of any key on these conditions. RK_ABSENT: one of them does
+ * not hold. */
+RK_CHECKED enum rk_code cmd_place_put_key(struct rk_client *client,
+					  const char *key, const char *only_if,
+					  struct rk_data data, rk_index *index,
+					  struct rk_error *err);
 
 /* Add a range; false: there are too many. Remove one, by its number. */
 bool cmd_place_add(struct cmd_place *g, struct cmd_range range);

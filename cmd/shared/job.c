@@ -24,11 +24,13 @@ give_terminal(const struct cmd_job *j, pid_t group)
 /* Become the command. This runs in the parent's memory, so it only makes system
  * calls. */
 _Noreturn static void
-exec_child(char **command, int input, const struct cmd_job *j, pid_t parent,
-	   volatile int *error)
+exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
+	   pid_t parent, volatile int *error)
 {
-	if (input >= 0)
-		dup2(input, STDIN_FILENO);
+	if (task->input >= 0)
+		dup2(task->input, STDIN_FILENO);
+	if (task->errors != 0)
+		dup2(task->errors, STDERR_FILENO);
 	signal(SIGPIPE, SIG_DFL); /* A library may be ignoring it. */
 	if (j != NULL) {
 		setpgid(0, 0);
@@ -67,7 +69,7 @@ spawn(char **command, struct cmd_task *task, const struct cmd_job *j,
 	}
 	child = vfork();
 	if (child == 0)
-		exec_child(command, task->input, j, self, &error);
+		exec_child(command, task, j, self, &error);
 	*pid = child > 0 ? child : 0;
 	return child > 0 ? error : errno;
 }

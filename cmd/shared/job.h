@@ -21,6 +21,9 @@
 /* The input of a single run of a command. */
 struct cmd_task {
 	int input; /* Its standard input; -1: that of the program. */
+	/* Its standard error, which was open before the guard started; 0: that
+	 * of the program. */
+	int errors;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a
 	 * name must have the same position in all tasks. */
 	char variables[CMD_TASK_VARIABLES][RK_KEY_BYTES + 16];

@@ -23,6 +23,14 @@ all_done() { # N
 	sort -nu "$OUT" | cmp - <(seq "$1")
 }
 
+# Do the rest, and the jobs that have lost too many workers.
+finish_after_kills() {
+	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	raft-each -g a --failed -J | jq -es 'all(.reason == "worker lost")'
+	raft-each -g a --retry
+	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+}
+
 @test "raft-each: --help names what it does, and wrong usage exits 125" {
 	run -0 --separate-stderr raft-each --help
 	[[ $output == Usage:* ]]
@@ -215,7 +223,7 @@ all_done() { # N
 		kill -9 "$worker"
 		wait "$worker" || true
 	done
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
+	finish_after_kills
 	all_done 1000
 	# Of each worker that was killed, at most the last range comes again.
 	most=$(sort "$OUT" | uniq -c | sort -rn | awk 'NR == 1 { print $1 }')
@@ -241,8 +249,8 @@ all_done() { # N
 		[ "$n" -gt 3 ]
 	done
 	[ "$most" -gt 8 ]
-	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
-	cmp <(sort -u "$OUT") <(raft-dump --raw | sort)
+	finish_after_kills
+	cmp <(sort -u "$OUT") <(raft-dump --raw | sort -u)
 }
 
 @test "raft-each: a worker that is told to end gives its range back at once" {
@@ -400,6 +408,7 @@ all_done() { # N
 	touch "$OUT.back"
 	raft-cluster resume all
 	wait_for grep -x 112 "$OUT"
+	[ -z "$(raft-each -g a --failed -J)" ]
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
 }

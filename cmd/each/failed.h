@@ -1,0 +1,19 @@
+/* failed.h - list, retry and drop the jobs that were set aside.
+ *
+ * The functions return an exit status. */
+
+#ifndef EACH_FAILED_H
+#define EACH_FAILED_H
+
+#include "shared/cmd.h"
+
+enum failed_action { FAILED_LIST, FAILED_RETRY, FAILED_DROP };
+
+/* Do this for the jobs with these indexes; if `count` is 0, for all. */
+int failed_run(const struct cmd *c, const char *group,
+	       enum failed_action action, const rk_index *jobs, size_t count);
+
+/* Delete a group, and the keys of its jobs. */
+int failed_remove_group(const struct cmd *c, const char *group);
+
+#endif /* EACH_FAILED_H */

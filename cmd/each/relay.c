@@ -1,0 +1,180 @@
+/* relay.c - copy what commands write to standard error. */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "each/relay.h"
+
+/* The capacity of a pipe, so that one read empties it. */
+#define PIPE_BYTES 65536
+
+/* How often a worker that waits for the relay checks its lease. */
+#define RENEW_MS 200
+
+/* How long a worker that must exit waits for the relay. */
+#define EXIT_MS 1000
+
+struct reply {
+	unsigned request;
+	char line[RECORD_MESSAGE_BYTES + 1];
+};
+
+/* ---- the relay process ---- */
+
+struct last_line {
+	struct reply reply;
+	size_t len; /* Of the current line; 0: it is blank so far. */
+};
+
+static void
+note_byte(struct last_line *l, char c)
+{
+	if (c == '\n' || c == '\r') {
+		l->len = 0;
+		return;
+	}
+	if (c == '\0' || l->len == RECORD_MESSAGE_BYTES ||
+	    (l->len == 0 && (c == ' ' || c == '\t')))
+		return;
+	l->reply.line[l->len++] = c;
+	l->reply.line[l->len] = '\0';
+}
+
+/* Copy what is in the pipe. False: it has no writers left. */
+static bool
+copy(struct last_line *l)
+{
+	static char bytes[PIPE_BYTES];
+	ssize_t len = read(STDIN_FILENO, bytes, sizeof bytes);
+	ssize_t i;
+
+	for (i = 0; i < len; i++)
+		note_byte(l, bytes[i]);
+	if (len > 0)
+		cmd_write_all(STDERR_FILENO, bytes, (size_t)len);
+	return len != 0;
+}
+
+/* The pipe becomes standard input, and the socket standard output. */
+_Noreturn static void
+serve(int pipe, int socket, atomic_bool *has_read)
+{
+	struct pollfd polls[] = {{STDIN_FILENO, POLLIN, 0},
+				 {STDOUT_FILENO, POLLIN, 0}};
+	struct last_line l = {.len = 0};
+	bool is_asked;
+	sigset_t all;
+
+	prctl(PR_SET_NAME, "raft-relay");
+	snprintf(program_invocation_name, strlen(program_invocation_name) + 1,
+		 "(relay)");
+	setpgid(0, 0);
+	sigfillset(&all);
+	sigprocmask(SIG_SETMASK, &all, NULL);
+	dup2(pipe, STDIN_FILENO);
+	dup2(socket, STDOUT_FILENO);
+	syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
+	fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK);
+	for (;;) {
+		poll(polls, 2, -1);
+		/* The request comes first: the reply must cover all output that
+		 * was written before it. */
+		is_asked = polls[1].revents != 0;
+		if (is_asked && read(STDOUT_FILENO, &l.reply.request,
+				     sizeof l.reply.request) <= 0)
+			polls[1].fd = -1;
+		*has_read = true;
+		if (!copy(&l))
+			_exit(0);
+		if (!is_asked)
+			continue;
+		*has_read = false;
+		send(STDOUT_FILENO, &l.reply, sizeof l.reply, MSG_DONTWAIT);
+		l = (struct last_line){.len = 0};
+	}
+}
+
+/* ---- the worker's side ---- */
+
+bool
+relay_open(struct relay *r)
+{
+	int pipe[2], ends[2], status;
+	pid_t pid;
+
+	r->has_read = mmap(NULL, sizeof *r->has_read, PROT_READ | PROT_WRITE,
+			   MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+	if (r->has_read == MAP_FAILED || pipe2(pipe, O_CLOEXEC) < 0 ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) < 0)
+		return false;
+	/* As the worker's child it would count as a process of a command. */
+	pid = fork();
+	if (pid == 0) {
+		close(pipe[1]);
+		close(ends[0]);
+		pid = fork();
+		if (pid == 0)
+			serve(pipe[0], ends[1], r->has_read);
+		_exit(pid < 0 ? errno : 0);
+	}
+	close(ends[1]);
+	r->unread = pipe[0];
+	r->errors = pipe[1];
+	r->socket = ends[0];
+	if (pid < 0 || waitpid(pid, &status, 0) < 0)
+		return false;
+	errno = WEXITSTATUS(status);
+	return status == 0;
+}
+
+/* Wait for the next reply. False: there will be none in time. */
+static bool
+receive(struct relay *r, struct cmd_hold *h, struct reply *reply)
+{
+	struct pollfd polls[] = {{r->socket, POLLIN, 0},
+				 {h->signals, POLLIN, 0}};
+	struct rk_error ignored;
+
+	while (h->run_signal == 0 && h->idle_signal == 0 &&
+	       poll(polls, 2, RENEW_MS) == 0) {
+		cmd_hold_set_deadline(h, CMD_NEVER);
+		if (cmd_lease_renew_if_due(&h->lease, &ignored))
+			break;
+	}
+	if (poll(polls, 1, EXIT_MS) <= 0)
+		return false;
+	if (recv(r->socket, reply, sizeof *reply, 0) == sizeof *reply)
+		return true;
+	r->errors = 0;
+	return false;
+}
+
+void
+relay_flush(struct relay *r, struct cmd_hold *h,
+	    char line[RECORD_MESSAGE_BYTES + 1])
+{
+	struct pollfd polls[] = {{r->unread, POLLIN, 0},
+				 {r->socket, POLLIN, 0}};
+	struct reply reply;
+
+	line[0] = '\0';
+	/* The relay sets the flag before it empties the pipe. */
+	if (r->errors == 0 || (poll(polls, 2, 0) == 0 && !*r->has_read))
+		return;
+	r->request++;
+	send(r->socket, &r->request, sizeof r->request,
+	     MSG_DONTWAIT | MSG_NOSIGNAL);
+	do {
+		if (!receive(r, h, &reply))
+			return;
+	} while (reply.request != r->request);
+	memcpy(line, reply.line, sizeof reply.line);
+}

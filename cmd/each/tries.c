@@ -1,0 +1,312 @@
+/* tries.c - count the runs of a job in the cluster, and set the job aside.
+ *
+ * Nothing is written for a job's first run. Every later run is recorded before
+ * it starts, so the next worker can tell which job was running when a worker
+ * died. */
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "each/each.h"
+
+/* A job is set aside after this many runs whose worker died, or was stopped.
+ * These are not tries, as the job is rarely the cause. */
+#define LOST_MOST    3
+#define STOPPED_MOST 10
+
+/* How many jobs of --retry to list at once: more than can be running. */
+#define RETRIES_MOST (CMD_PLACE_RANGES + 24)
+
+/* The time between two such listings. On a member with very many keys a listing
+ * is slow, so it may take only a part of the time. */
+#define LIST_MS      1000
+#define LIST_MOST_MS 10000
+#define LIST_PART    100
+
+/* ---- counting ---- */
+
+/* Make the job at `e->done` the current one, with the counts in `e->record`. */
+static void
+adopt(struct each *e)
+{
+	const struct each_entry *entry = &e->queue.entries[e->done];
+	struct record *r = &e->record;
+
+	if (r->end == RECORD_RUNNING) {
+		r->end = RECORD_LOST;
+		r->lost++;
+	}
+	memcpy(r->worker, e->hold.lease.fence, sizeof r->worker);
+	memcpy(r->key, entry->key, sizeof r->key);
+	r->time_ms = entry->time_ms;
+	e->has_succeeded = false;
+}
+
+/* Whether the job was set aside, and perhaps put back since. */
+static enum rk_code
+was_set_aside(struct each *e, bool *was, struct rk_error *err)
+{
+	struct rk_client *client = e->hold.lease.client;
+	struct rk_key_value failed, retry;
+
+	if (record_get_key(client, e->keys.failed, &failed, err) ||
+	    record_get_key(client, e->keys.retry, &retry, err))
+		return err->code;
+	*was = failed.index != 0 || retry.index != 0;
+	return RK_OK;
+}
+
+enum rk_code
+each_begin_job(struct each *e, bool *is_over, struct rk_error *err)
+{
+	struct record *r = &e->record;
+
+	*is_over = false;
+	if (e->origin == EACH_RETRY)
+		return RK_OK;
+	record_keys(&e->keys, e->name, e->queue.entries[e->done].index);
+	*r = (struct record){.index = 0};
+	if (e->origin != EACH_NEW) {
+		if (cmd_lease_renew_if_due(&e->hold.lease, err) ||
+		    was_set_aside(e, is_over, err) ||
+		    record_get(e->hold.lease.client, e->keys.record, r, err))
+			return err->code;
+		/* The job may have had its first run. */
+		if (r->index == 0 || r->retry != 0)
+			*r = (struct record){.lost = e->origin == EACH_LOST,
+					     .stopped = e->origin != EACH_LOST};
+		e->is_counted = !*is_over;
+	}
+	adopt(e);
+	return RK_OK;
+}
+
+bool
+each_is_used_up(const struct each *e)
+{
+	const struct record *r = &e->record;
+
+	return r->failed >= e->tries || r->lost >= LOST_MOST ||
+	       r->stopped >= STOPPED_MOST;
+}
+
+bool
+each_is_suspect(const struct each *e)
+{
+	return e->record.lost == LOST_MOST - 1 ||
+	       e->record.stopped == STOPPED_MOST - 1;
+}
+
+enum rk_code
+each_save(struct each *e, struct rk_error *err)
+{
+	struct cmd_lease *l = &e->hold.lease;
+
+	e->is_counted = true;
+	if (cmd_lease_renew_if_due(l, err))
+		return err->code;
+	return record_put(l->client, e->keys.record, l->fence, &e->record, err);
+}
+
+enum rk_code
+each_settle(struct each *e, struct rk_error *err)
+{
+	struct rk_client *client = e->hold.lease.client;
+	const char *key = e->keys.record;
+	enum rk_code rc = RK_OK;
+	struct record there;
+	char only_if[24];
+
+	if (!e->is_counted)
+		return RK_OK;
+	if (e->has_succeeded)
+		rc = record_delete_key(client, e->keys.retry, e->record.retry,
+				       err);
+	if (rc || record_get(client, key, &there, err))
+		return err->code;
+	snprintf(only_if, sizeof only_if, "%" PRIu64, there.index);
+	/* Otherwise another worker has taken the job over. */
+	if (strcmp(there.worker, e->record.worker) == 0)
+		rc = e->has_succeeded
+			     ? record_delete_key(client, key, there.index, err)
+			     : record_put(client, key, only_if, &e->record,
+					  err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	e->is_counted = false;
+	return RK_OK;
+}
+
+/* ---- setting aside ---- */
+
+/* Keep one entry of the job, after its reason. */
+static enum rk_code
+keep(struct each *e, const struct each_entry *entry, struct rk_error *err)
+{
+	const struct rk_data data = {e->queue.data + entry->at, entry->len};
+	struct cmd_lease *l = &e->hold.lease;
+	char failure[EACH_FAILURE_BYTES];
+	struct record r = e->record;
+	struct record_keys k;
+	enum rk_code rc;
+	rk_index index;
+
+	record_keys(&k, e->name, entry->index);
+	memcpy(r.key, entry->key, sizeof r.key);
+	r.time_ms = entry->time_ms;
+	each_describe(&r, failure);
+	if (cmd_lease_renew_if_due(l, err) ||
+	    record_put(l->client, k.record, l->fence, &r, err))
+		return err->code;
+	rc = cmd_place_put_key(l->client, k.failed, l->fence, data, &index,
+			       err);
+	if (!rc)
+		cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s",
+			 entry->index, failure, k.failed);
+	if (rc != RK_REJECTED || r.retry != 0)
+		return rc;
+	/* A refusal for another reason, such as the size, is permanent. */
+	cmd_warn(e->cmd, "entry %" PRIu64 " %s, and is not kept: %s",
+		 entry->index, failure, err->text);
+	return RK_OK;
+}
+
+enum rk_code
+each_set_aside(struct each *e, size_t count, struct rk_error *err)
+{
+	size_t i;
+
+	for (i = e->done; i < e->done + count; i++) {
+		if (keep(e, &e->queue.entries[i], err))
+			return err->code;
+	}
+	e->is_counted = false;
+	return record_delete_key(e->hold.lease.client, e->keys.retry,
+				 e->record.retry, err);
+}
+
+/* ---- jobs that --retry has put back ---- */
+
+enum rk_code
+each_list_retries(struct each *e, struct rk_error *err)
+{
+	uint64_t began_ms = cmd_boot_ms();
+	char tree[RECORD_KEY_BYTES];
+	uint64_t pause_ms;
+
+	snprintf(tree, sizeof tree, RECORD_RETRY_TREE, e->name);
+	e->retries_seen = 0;
+	if (record_list(e->hold.lease.client, tree, RETRIES_MOST, &e->retries,
+			err))
+		return err->code;
+	pause_ms = LIST_MS + (cmd_boot_ms() - began_ms) * LIST_PART;
+	e->list_due_ms = cmd_boot_ms() +
+			 (pause_ms < LIST_MOST_MS ? pause_ms : LIST_MOST_MS);
+	return RK_OK;
+}
+
+/* Whether the worker of a record still holds its key. */
+static enum rk_code
+is_taken(struct each *e, const struct record *r, bool *is, struct rk_error *err)
+{
+	const char *equals = strrchr(r->worker, '=');
+	char key[CMD_FENCE_BYTES], fence[2 * CMD_FENCE_BYTES];
+	struct rk_key_value value;
+
+	*is = false;
+	if (equals == NULL)
+		return RK_OK;
+	snprintf(key, sizeof key, "%.*s", (int)(equals - r->worker), r->worker);
+	if (record_get_key(e->hold.lease.client, key, &value, err))
+		return err->code;
+	snprintf(fence, sizeof fence, "%s=%" PRIu64, key, value.index);
+	*is = strcmp(fence, r->worker) == 0;
+	return RK_OK;
+}
+
+static bool
+on_original(void *user, const struct rk_entry *entry)
+{
+	struct record *r = user;
+
+	r->time_ms = entry->time_ms;
+	if (!rk_entry_key(entry, r->key))
+		r->key[0] = '\0';
+	return false;
+}
+
+/* Put the job into the queue, with the key and time of its original entry.
+ * RK_ABSENT: it does not wait any more. */
+static enum rk_code
+fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
+{
+	const struct rk_read original = {.from = (int64_t)row.job,
+					 .to = row.job};
+	const struct rk_key_read any = {.key = NULL};
+	struct rk_client *client = e->hold.lease.client;
+	struct rk_key_value failed, retry;
+	struct record *r = &e->record;
+	enum rk_code rc = RK_OK;
+
+	/* Older workers set a job aside without a record. */
+	if (r->time_ms == 0)
+		rc = rk_client_read_keys(client, &original, &any, on_original,
+					 r, err);
+	if ((rc && rc != RK_ABSENT) ||
+	    record_get_key(client, e->keys.failed, &failed, err))
+		return err->code;
+	if (failed.index < row.index &&
+	    record_delete_key(client, e->keys.failed, failed.index, err))
+		return err->code;
+	if (record_get_key(client, e->keys.retry, &retry, err))
+		return err->code;
+	if (retry.index != row.index)
+		return RK_ABSENT;
+	if (failed.index > row.index || retry.data == NULL) {
+		rc = record_delete_key(client, e->keys.retry, row.index, err);
+		return rc ? rc : RK_ABSENT;
+	}
+	retry.index = row.job;
+	retry.time_ms = r->time_ms != 0 ? r->time_ms : retry.time_ms;
+	each_queue_clear(&e->queue);
+	each_queue_add(&e->queue, r->key, &retry);
+	return RK_OK;
+}
+
+enum rk_code
+each_claim_retry(struct each *e, bool *has_job, struct rk_error *err)
+{
+	const struct record_row row = e->retries.rows[e->retries_seen++];
+	char only_if[RECORD_CONDITIONS_BYTES];
+	struct cmd_lease *l = &e->hold.lease;
+	struct record *r = &e->record;
+	bool has_worker = false;
+	enum rk_code rc;
+
+	record_keys(&e->keys, e->name, row.job);
+	rc = record_get(l->client, e->keys.record, r, err);
+	if (!rc && r->retry == row.index)
+		rc = is_taken(e, r, &has_worker, err);
+	if (rc || has_worker)
+		return rc;
+	if (r->retry != row.index) {
+		r->end = RECORD_NONE;
+		r->failed = r->lost = r->stopped = 0;
+		r->retry = row.index;
+	}
+	rc = fetch_retry(e, row, err);
+	if (!rc) {
+		e->done = 0;
+		adopt(e);
+		snprintf(only_if, sizeof only_if,
+			 "%" PRIu64 "\n%s=%" PRIu64 "\n%s=0\n%s", r->index,
+			 e->keys.retry, row.index, e->keys.failed, l->fence);
+		rc = record_put(l->client, e->keys.record, only_if, r, err);
+	}
+	if (rc)
+		return rc == RK_ABSENT ? RK_OK : rc;
+	e->origin = EACH_RETRY;
+	e->is_counted = *has_job = true;
+	e->list_due_ms = 0; /* There may be more than were listed. */
+	return RK_OK;
+}

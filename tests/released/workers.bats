@@ -1,0 +1,48 @@
+#!/usr/bin/env bats
+
+# Released workers of raft-each and ours share a group.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load ../bats/helpers
+
+setup() {
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)
+	export OUT=$BATS_TEST_TMPDIR/out
+	cluster_start 1
+}
+
+@test "workers: old and new ones do each entry once" {
+	local old job='echo "$(cat)" >>"$OUT"'
+	seq 300 | raft-append -k jobs --print=none
+	"$OLD/raft-each" -g g -k jobs --ttl=1h --drain -- sh -c "$job" 3>&- &
+	old=$!
+	raft-each -g g -k jobs --ttl=1h --drain -j2 -- sh -c "$job"
+	wait "$old"
+	sort -n "$OUT" | cmp - <(seq 300)
+}
+
+@test "workers: each takes over the job of the other" {
+	local job='cat >>"$OUT"; kill -9 "$WORKER"; sleep 1000' program
+	raft-append -k jobs 1
+	for program in "$OLD/raft-each" raft-each; do
+		run -137 sh -c 'WORKER=$$ exec "$@"' sh "$program" -g g -k jobs -- sh -c "$job"
+	done
+	"$OLD/raft-each" -g g -k jobs --drain -- sh -c 'cat >>"$OUT"'
+	[ "$(cat "$OUT")" = 111 ]
+}
+
+@test "workers: what an old one has set aside is listed, and retried once" {
+	local index
+	index=$(raft-append -k jobs/a 1)
+	"$OLD/raft-each" -g g -k 'jobs/*' --drain -- false
+	raft-each -g g --failed -J |
+		jq -e ".index == $index and .data == \"1\" and .reason == null"
+	raft-each -g g --retry
+	[ -z "$("$OLD/raft-each" -g g -k 'jobs/*' --drain -- cat)" ]
+	for _ in 1 2; do
+		raft-each -g g -k 'jobs/*' --drain -- sh -c 'echo "$RAFT_INDEX $RAFT_KEY $(cat)" >>"$OUT"'
+		raft-each -g g --retry
+	done
+	[ "$(cat "$OUT")" = "$index jobs/a 1" ]
+}
