@@ -15,8 +15,8 @@
 #define LINE_BYTES 256
 
 static const char *const names[EVENT_KINDS] = {
-	"adding", "added", "healed", "start", "exit",  "begin",
-	"step",   "end",   "locked", "told",  "aside", "wrote",
+	"adding", "added",  "healed", "start", "exit",  "begin", "step",
+	"end",    "locked", "told",   "aside", "wrote", "back",  "came",
 };
 
 int

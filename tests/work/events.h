@@ -29,6 +29,8 @@ enum what {
 	EVENT_TOLD,   /* What raft-once tells: see struct event. */
 	EVENT_ASIDE,  /* The job has failed for good. */
 	EVENT_WROTE,  /* The command of `run` wrote, while it had its lock. */
+	EVENT_BACK,   /* --retry has put the job back. */
+	EVENT_CAME,   /* The delayed job, which was due at `run`, at `ms`. */
 	EVENT_KINDS
 };
 

@@ -159,7 +159,8 @@ reap(struct init *i)
 	}
 }
 
-/* The guard is the program's only child. */
+/* The guard is the program's only child. With -j this is one of the slots, so
+ * these are struck as well. */
 static pid_t
 guard_of(pid_t program)
 {

@@ -8,6 +8,7 @@
  *   entries    do all jobs of standard input
  *   writes     write to the log at the end
  *   stubborn   ignore SIGTERM
+ *   poison     kill the worker for some entries
  *   apart      do all this in a process of another session
  *   MS         take so long; with entries, up to that
  *
@@ -29,6 +30,7 @@
 
 #include "base/clock.h"
 #include "events.h"
+#include "works.h"
 
 #define JOBS_MOST 64
 #define STEP_MS   50
@@ -38,7 +40,7 @@ struct job {
 	size_t count;
 	int events;
 	uint64_t most_ms;
-	bool has_entries, writes, is_stubborn, is_apart;
+	bool has_entries, writes, is_stubborn, is_apart, has_poison;
 };
 
 static uint64_t
@@ -84,7 +86,8 @@ read_jobs(struct job *j)
 	char line[256], rest;
 
 	j->count = 0;
-	if (like.fence == 0 && (key == NULL || strncmp(key, "jobs/", 5) != 0))
+	if (like.fence == 0 && (key == NULL || strncmp(key, "jobs/", 5) != 0 ||
+				strcmp(key, DELAYED_KEY) == 0))
 		return;
 	while (fgets(line, sizeof line, stdin) != NULL) {
 		if (sscanf(line, "job %" SCNu64 "%c", &like.job, &rest) < 1)
@@ -108,6 +111,22 @@ write_run(const struct job *j)
 	return system(command) == 0;
 }
 
+/* $RAFT_IF has the worker's key, which ends in HOST-PID-RANDOM. */
+static void
+take_poison(const struct job *j)
+{
+	size_t i;
+	int pid;
+
+	for (i = 0; j->has_poison && i < j->count; i++) {
+		if (job_is_poison(j->jobs[i].job) &&
+		    sscanf(getenv("RAFT_IF"), "%*[^-]-%d", &pid) == 1) {
+			kill(pid, SIGKILL);
+			_exit(1);
+		}
+	}
+}
+
 static int
 work(struct job *j)
 {
@@ -119,6 +138,7 @@ work(struct job *j)
 	int status = 0;
 
 	tell(j, EVENT_BEGIN, 0);
+	take_poison(j);
 	do {
 		tell(j, EVENT_STEP, 0);
 		nanosleep(&nap, NULL);
@@ -160,6 +180,7 @@ main(int argc, char **argv)
 		j.has_entries |= strcmp(argv[i], "entries") == 0;
 		j.writes |= strcmp(argv[i], "writes") == 0;
 		j.is_stubborn |= strcmp(argv[i], "stubborn") == 0;
+		j.has_poison |= strcmp(argv[i], "poison") == 0;
 		j.is_apart |= strcmp(argv[i], "apart") == 0;
 		if (argv[i][0] >= '0' && argv[i][0] <= '9')
 			j.most_ms = strtoull(argv[i], NULL, 10);

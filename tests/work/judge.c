@@ -119,6 +119,20 @@ is_finished(const struct judge *j, uint64_t work, uint64_t job)
 	       is_set_aside(j, &(struct event){.work = work, .job = job});
 }
 
+/* Whether --retry has put the job back, and it has not ended since. */
+static bool
+is_back(const struct judge *j, uint64_t work, uint64_t job)
+{
+	const struct event about = {.work = work, .job = job};
+	const struct event *back =
+		find_in_log(j, EVENT_BACK, &about, UINT64_MAX);
+	const struct event *aside =
+		find_in_log(j, EVENT_ASIDE, &about, UINT64_MAX);
+
+	return back != NULL && aside != NULL && back->fence > aside->fence &&
+	       !is_done(j, work, job);
+}
+
 static struct hold *
 hold_of(struct judge *j, const struct event *e)
 {
@@ -173,7 +187,8 @@ check_order(struct judge *j, const struct event *e)
 	while (r > j->runs && r[-1].begin.run == e->run)
 		job = (--r)->begin.job;
 	while (--job > 0) {
-		if (work_has(w, job) && job < j->job_count &&
+		if (work_has(w, job) && !job_is_delayed(job) &&
+		    job < j->job_count &&
 		    j->adding[job] > j->alone[e->work - 1].since &&
 		    !is_finished(j, e->work, job))
 			report(j, VIOLATION_ORDER, e,
@@ -190,6 +205,9 @@ check_others(struct judge *j, const struct event *e)
 
 	for (r = j->runs; r < j->runs + j->run_count; r++) {
 		if (r->begin.work != e->work || r->begin.job != e->job)
+			continue;
+		/* The worker at which it failed may still be working. */
+		if (w->is_retried && r->has_ended && r->status != 0)
 			continue;
 		if (r->begin.fence != e->fence)
 			hold_of(j, &r->begin)->is_over = true;
@@ -210,7 +228,7 @@ on_begin(struct judge *j, const struct event *e)
 		check_others(j, e);
 	if (w->kind == WORK_ONCE)
 		check_due(j, e);
-	if (w->kind == WORK_EACH && w->hosts * w->copies == 1)
+	if (w->kind == WORK_EACH && w->hosts * w->copies == 1 && !w->has_slots)
 		check_order(j, e);
 	j->runs = mem_grow(j->runs, &j->run_cap, j->run_count + 1,
 			   sizeof *j->runs);
@@ -336,8 +354,9 @@ check_drained(struct judge *j, const struct event *e)
 	       j->events->rows[start].launch != e->launch)
 		start++;
 	for (job = 1; job < j->job_count; job++) {
-		if (work_has(work_of(j, e), job) && j->added[job] > 0 &&
-		    j->added[job] <= start && !is_finished(j, e->work, job))
+		if (work_has(work_of(j, e), job) && !job_is_delayed(job) &&
+		    j->added[job] > 0 && j->added[job] <= start &&
+		    !is_finished(j, e->work, job))
 			report(j, VIOLATION_DRAINED, e,
 			       "--drain has ended without job %" PRIu64, job);
 	}
@@ -362,6 +381,29 @@ on_exit(struct judge *j, const struct event *e)
 }
 
 /* ---- what the log says ---- */
+
+/* --retry puts a job back once for each time that it was set aside. */
+static void
+check_back(struct judge *j, const struct event *e)
+{
+	const struct event *aside = find_in_log(j, EVENT_ASIDE, e, e->fence);
+	const struct event *back = find_in_log(j, EVENT_BACK, e, e->fence);
+
+	if (aside == NULL || (back != NULL && back->fence > aside->fence))
+		report(j, VIOLATION_REPEATED, e,
+		       "job %" PRIu64 " was put back twice", e->job);
+}
+
+static void
+check_delay(struct judge *j, const struct event *e)
+{
+	if (find_in_log(j, EVENT_CAME, e, e->fence) != NULL)
+		report(j, VIOLATION_REPEATED, e, "job %" PRIu64 " came twice",
+		       e->job);
+	if (e->ms < e->run)
+		report(j, VIOLATION_ORDER, e, "job %" PRIu64 " came early",
+		       e->job);
+}
 
 /* The first of its jobs; NULL: it has not said that it began. */
 static const struct run *
@@ -393,16 +435,22 @@ check_write(struct judge *j, const struct event *wrote)
 	}
 }
 
+/* A job is set aside if it has failed every try, or has lost several workers.
+ */
 static void
 check_tries(struct judge *j, const struct event *aside)
 {
+	uint64_t tries = 0, workers = 0, fence = 0;
 	const struct run *r;
-	uint64_t tries = 0;
 
-	for (r = j->runs; r < j->runs + j->run_count; r++)
-		tries += r->begin.work == aside->work &&
-			 r->begin.job == aside->job;
-	if (tries < work_of(j, aside)->tries)
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work != aside->work || r->begin.job != aside->job)
+			continue;
+		tries += r->has_ended && r->status != 0;
+		workers += r->begin.fence != fence;
+		fence = r->begin.fence;
+	}
+	if (tries < work_of(j, aside)->tries && workers < 2)
 		report(j, VIOLATION_TRIES, aside,
 		       "job %" PRIu64 " was set aside after %" PRIu64 " tries",
 		       aside->job, tries);
@@ -443,6 +491,10 @@ check_log(struct judge *j)
 			check_write(j, e);
 		if (e->what == EVENT_ASIDE)
 			check_tries(j, e);
+		if (e->what == EVENT_BACK)
+			check_back(j, e);
+		if (e->what == EVENT_CAME)
+			check_delay(j, e);
 	}
 }
 
@@ -470,7 +522,8 @@ newest_of(const struct judge *j, uint64_t key)
 	uint64_t job = j->job_count;
 
 	while (job-- > 1) {
-		if (job % JOB_KEYS == key && j->added[job] > 0)
+		if (job % JOB_KEYS == key && !job_is_delayed(job) &&
+		    j->added[job] > 0)
 			return job;
 	}
 	return 0;
@@ -536,7 +589,8 @@ check_rest(struct judge *j, const struct work *w)
 		miss(j, w, 0, "it is no longer done");
 	for (job = 1; w->kind == WORK_EACH && job < j->job_count; job++) {
 		if (work_has(w, job) && j->added[job] > 0 &&
-		    !is_finished(j, w->number, job))
+		    (!is_finished(j, w->number, job) ||
+		     is_back(j, w->number, job)))
 			miss(j, w, 0, "job %" PRIu64 " was never done", job);
 	}
 }

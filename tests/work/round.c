@@ -61,6 +61,7 @@ struct round {
 	uint64_t job;
 	bool is_fed; /* The last one is in the log. */
 	uint64_t fed_ms;
+	struct rk_later later; /* When it is due, if it is delayed. */
 	uint64_t faults, counts[EVENT_KINDS];
 };
 
@@ -76,7 +77,7 @@ tell(struct round *r, enum what what, uint64_t job)
 static bool
 feed(struct round *r, struct rk_client *client)
 {
-	char text[32], key[32];
+	char text[64], key[32];
 	struct rk_data data = {text, 0};
 	struct rk_batch batch = {
 		.entries = &data, .count = 1, .session = r->session};
@@ -85,16 +86,47 @@ feed(struct round *r, struct rk_client *client)
 	struct rk_error err;
 	rk_index there;
 
-	if (r->is_fed)
+	if (r->is_fed) {
 		tell(r, EVENT_ADDING, ++r->job);
+		r->later.at_ms = clock_wall_ms() + DELAY_MS;
+	}
 	batch.first_seq = r->job;
-	data.len = (size_t)snprintf(text, sizeof text, "job %" PRIu64, r->job);
+	data.len =
+		(size_t)snprintf(text, sizeof text, "job %" PRIu64 " %" PRIu64,
+				 r->job, r->later.at_ms);
 	snprintf(key, sizeof key, "jobs/%" PRIu64, r->job % JOB_KEYS);
-	r->is_fed = rk_client_append_keyed(client, &batch, &keyed, &done,
-					   &there, &err) == RK_OK;
+	if (job_is_delayed(r->job)) {
+		keyed.key = DELAYED_KEY;
+		r->is_fed = rk_client_append_later(client, &batch, &keyed,
+						   &r->later, &done, &there,
+						   &err) == RK_OK;
+	} else {
+		r->is_fed =
+			rk_client_append_keyed(client, &batch, &keyed, &done,
+					       &there, &err) == RK_OK;
+	}
 	if (r->is_fed)
 		tell(r, EVENT_ADDED, r->job);
 	return r->is_fed;
+}
+
+/* Put failed jobs back, by two programs at the same time. Either may be killed
+ * before it is done. */
+static void
+retry(struct round *r)
+{
+	const struct work *w;
+	char command[512];
+
+	for (w = r->site.works; w < r->site.works + WORKS; w++) {
+		snprintf(command, sizeof command,
+			 "for limit in 0.03 0.5; do timeout -s KILL $limit "
+			 "%s/raft-each -e %s -g w%" PRIu64
+			 " --retry & done 2>/dev/null; wait",
+			 r->site.programs, r->endpoints, w->number);
+		if (w->is_retried && system(command) < 0)
+			abort();
+	}
 }
 
 /* Let time pass, in which jobs come and the nemesis goes on. */
@@ -259,6 +291,7 @@ strike(struct round *r, uint64_t n)
 	if (f->number != 0)
 		host_order(h, order);
 	pass(r, &s, is_long ? 6000 : prng_range(&r->prng, 200, 3000));
+	retry(r);
 	cluster_note(&r->cluster, "-- end");
 	if (s.kind != NULL)
 		s.kind->end(&s);
@@ -337,6 +370,13 @@ on_entry(void *user, const struct rk_entry *entry)
 	} else if (sscanf(key, "w%" SCNu64 "/failed/", &e.work) == 1 &&
 		   sscanf(text, "job %" SCNu64, &e.job) == 1) {
 		e.what = EVENT_ASIDE;
+	} else if (sscanf(key, "@each-retry/w%" SCNu64, &e.work) == 1 &&
+		   sscanf(text, "job %" SCNu64, &e.job) == 1) {
+		e.what = EVENT_BACK;
+	} else if (strcmp(key, DELAYED_KEY) == 0 &&
+		   sscanf(text, "job %" SCNu64 " %" SCNu64, &e.job, &e.run) ==
+			   2) {
+		e.what = EVENT_CAME;
 	} else if (sscanf(key, "wrote/%" SCNu64, &e.work) == 1 &&
 		   sscanf(text, "run %" SCNu64, &e.run) == 1) {
 		e.what = EVENT_WROTE;
@@ -352,7 +392,8 @@ static bool
 load(struct round *r)
 {
 	/* Entries of keys that begin with @ must be asked for. */
-	const struct rk_key_read keys[] = {{.key = NULL}, {.key = "@once/*"}};
+	const struct rk_key_read keys[] = {
+		{.key = NULL}, {.key = "@once/*"}, {.key = "@each-retry/*"}};
 	const struct rk_read all = {.from = 1};
 	bool ok = events_load(&r->all, r->site.events);
 	struct rk_error err;
@@ -521,11 +562,11 @@ report(const struct round *r, uint64_t ms)
 			       w->number, w->copies, w->hosts, work_program(w),
 			       w->options, w->command);
 	printf("%sok - seed %" PRIu64 ": %s, %s, %s: %" PRIu64
-	       " commands, %" PRIu64 " jobs\n",
+	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back\n",
 	       r->cluster.failures > 0 ? "not " : "", r->site.seed,
 	       work_program(&r->site.works[0]), work_program(&r->site.works[1]),
 	       work_program(&r->site.works[2]), r->counts[EVENT_BEGIN],
-	       r->counts[EVENT_ADDED]);
+	       r->counts[EVENT_ADDED], r->counts[EVENT_BACK]);
 	printf("# tally {\"kind\":\"work\",\"seconds\":%" PRIu64
 	       ",\"failures\":%d,\"counts\":{\"rounds\":1,\"programs\":%" PRIu64
 	       ",\"commands\":%" PRIu64 ",\"jobs\":%" PRIu64

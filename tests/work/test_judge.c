@@ -375,6 +375,59 @@ job_that_is_set_aside_too_soon_is_found(void **state)
 }
 
 static void
+job_that_is_blamed_for_one_lost_worker_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[EACH - 1].tries = 1;
+	add_jobs(f, 1, 1);
+	tell(f, EVENT_BEGIN, EACH, 10, 1, 0);
+	add(f, (struct event){.what = EVENT_ASIDE, .work = EACH, .job = 1});
+	expect(f, VIOLATION_TRIES);
+}
+
+/* Job 1 has failed, was set aside, and is put back. */
+static void
+put_back(struct fixture *f)
+{
+	f->works[EACH - 1].tries = 1;
+	add_jobs(f, 1, 1);
+	run(f, EACH, 10, 1, 1);
+	add(f,
+	    (struct event){
+		    .what = EVENT_ASIDE, .work = EACH, .job = 1, .fence = 11});
+	add(f,
+	    (struct event){
+		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 12});
+}
+
+static void
+job_that_is_lost_after_retry_is_found(void **state)
+{
+	put_back(*state);
+	expect(*state, VIOLATION_UNDONE);
+}
+
+static void
+job_that_is_put_back_twice_is_found(void **state)
+{
+	put_back(*state);
+	run(*state, EACH, 20, 1, 0);
+	add(*state,
+	    (struct event){
+		    .what = EVENT_BACK, .work = EACH, .job = 1, .fence = 21});
+	expect(*state, VIOLATION_REPEATED);
+}
+
+static void
+delayed_job_that_comes_early_is_found(void **state)
+{
+	add(*state,
+	    (struct event){.what = EVENT_CAME, .job = 9, .run = 2, .ms = 1});
+	expect(*state, VIOLATION_ORDER);
+}
+
+static void
 job_that_a_worker_does_twice_is_found(void **state)
 {
 	add_jobs(*state, 1, 1);
@@ -500,6 +553,10 @@ main(void)
 		TEST(job_that_was_never_done_is_found),
 		TEST(job_that_is_set_aside_is_not_lost),
 		TEST(job_that_is_set_aside_too_soon_is_found),
+		TEST(job_that_is_blamed_for_one_lost_worker_is_found),
+		TEST(job_that_is_lost_after_retry_is_found),
+		TEST(job_that_is_put_back_twice_is_found),
+		TEST(delayed_job_that_comes_early_is_found),
 		TEST(job_that_a_worker_does_twice_is_found),
 		TEST(job_that_a_worker_leaves_for_later_is_found),
 		TEST(jobs_of_a_lost_worker_may_come_later),

@@ -96,6 +96,17 @@ draw_each(struct work *w, struct prng *p)
 	add(w->command, " entries %d", w->copies > 1 ? 2000 : 200);
 }
 
+static void
+draw_queue(struct work *w, struct prng *p)
+{
+	w->has_slots = one_in(p, 2);
+	w->is_retried = one_in(p, 2);
+	if (w->has_slots)
+		add(w->options, " -j%" PRIu64, prng_range(p, 2, 4));
+	if (one_in(p, 2))
+		add(w->command, " poison");
+}
+
 void
 works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 {
@@ -129,11 +140,17 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 		if (w->kind != WORK_LATEST && one_in(&p, 2))
 			add(w->command, one_in(&p, 2) ? " stubborn" : " apart");
 	}
+	for (w = works; w < works + WORKS; w++) {
+		if (w->kind == WORK_EACH)
+			draw_queue(w, &p);
+	}
 }
 
 bool
 work_has(const struct work *w, uint64_t job)
 {
+	if (job_is_delayed(job))
+		return w->key == JOB_KEYS && w->kind == WORK_EACH;
 	return w->key == JOB_KEYS || w->key == job % JOB_KEYS;
 }
 

@@ -16,6 +16,23 @@
 /* Jobs have one of these keys, by turns: `jobs/0` and so on. */
 #define JOB_KEYS 3
 
+/* One job in ten has this key instead, and is delayed. */
+#define DELAYED_KEY "jobs/later"
+#define DELAY_MS    1500
+
+static inline bool
+job_is_delayed(uint64_t job)
+{
+	return job % 10 == 9;
+}
+
+/* It kills its worker, if work-job has the option `poison`. */
+static inline bool
+job_is_poison(uint64_t job)
+{
+	return job % 50 == 7;
+}
+
 /* A period of raft-once. */
 #define PERIOD_MS 6000
 
@@ -39,6 +56,8 @@ struct work {
 	uint64_t tries;   /* --tries */
 	uint64_t key;     /* Only jobs of this key; JOB_KEYS: of all. */
 	bool is_for_all;  /* Also of those without a key. */
+	bool has_slots;   /* -j */
+	bool is_retried;  /* The round calls raft-each --retry. */
 	char options[WORK_TEXT]; /* All of them, and a name, as words. */
 	char command[WORK_TEXT]; /* The options of work-job. */
 };
