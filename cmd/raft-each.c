@@ -47,7 +47,7 @@ static const struct cmd_option options[] = {
 	{OPTION_RETRY, "retry", NULL, "put them back: all, or each INDEX"},
 	{OPTION_DROP, "drop", NULL, "delete them: all, or each INDEX"},
 	{OPTION_REMOVE, "remove", NULL,
-	 "delete the group, its position and its failed jobs"},
+	 "delete the group and its position"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},

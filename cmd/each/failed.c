@@ -292,15 +292,14 @@ int
 failed_remove_group(const struct cmd *c, const char *group)
 {
 	struct failed f = {.client = cmd_client(c)};
-	char trees[3][RECORD_KEY_BYTES];
+	char trees[2][RECORD_KEY_BYTES];
 	struct rk_error err, absent;
 	bool was_absent;
 	enum rk_code rc;
 	size_t i;
 
 	snprintf(trees[0], sizeof trees[0], RECORD_RETRY_TREE, group);
-	snprintf(trees[1], sizeof trees[1], RECORD_FAILED_TREE, group);
-	snprintf(trees[2], sizeof trees[2], RECORD_TREE, group);
+	snprintf(trees[1], sizeof trees[1], RECORD_TREE, group);
 	rc = cmd_groups_remove(f.client, group, &err);
 	/* A removal that was interrupted can be repeated. */
 	was_absent = rc == RK_ABSENT;

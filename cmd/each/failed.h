@@ -13,7 +13,8 @@ enum failed_action { FAILED_LIST, FAILED_RETRY, FAILED_DROP };
 int failed_run(const struct cmd *c, const char *group,
 	       enum failed_action action, const rk_index *jobs, size_t count);
 
-/* Delete a group, and the keys of its jobs. */
+/* Delete a group, and the records of its jobs. The data of the jobs that were
+ * set aside stay. */
 int failed_remove_group(const struct cmd *c, const char *group);
 
 #endif /* EACH_FAILED_H */

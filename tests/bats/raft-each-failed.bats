@@ -119,7 +119,7 @@ keys_of_jobs() {
 	cmp "$OUT" <(seq $((n - 1)))
 }
 
-@test "raft-each --remove: deletes the jobs of this group, and of no other" {
+@test "raft-each --remove: keeps failed jobs, and the records of other groups" {
 	local first
 	cluster_start 1
 	first=$(raft-append -k jobs false)
@@ -131,6 +131,8 @@ keys_of_jobs() {
 	raft-each -g g --remove
 	[ "$(keys_of_jobs | grep -c g/sub/)" -eq 4 ]
 	raft-each -g g/sub --remove
+	[ "$(raft-dump --latest --raw -k 'g/failed/*')" = false ]
+	raft-each -g g --drop
 	[ -z "$(keys_of_jobs)" ]
 }
 
