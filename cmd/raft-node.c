@@ -370,7 +370,7 @@ struct config {
 	char *from_file[OWN_MAX]; /* For each of own[]; NULL: not used. */
 	struct cmd_option options[OWN_MAX + SETTINGS_MAX + 2];
 	size_t option_count;
-	char texts[SETTINGS_MAX][96];
+	char texts[SETTINGS_MAX][192];
 };
 
 #define AT(field) offsetof(struct config, field)

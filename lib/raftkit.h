@@ -399,6 +399,9 @@ RK_CALL rk_client_snapshot_save(struct rk_client *c, const char *id,
 
 /* ---- A member of a cluster ---- */
 
+/* The key of the copies that the setting `keep` makes of older entries. */
+#define RK_KEPT_KEY "@kept"
+
 /* The settings of a member, named like the options of raft-node. */
 struct rk_settings;
 struct rk_setting {
@@ -412,7 +415,8 @@ struct rk_setting {
 RK_API struct rk_settings *rk_settings_new(void);
 RK_API void rk_settings_free(struct rk_settings *settings);
 
-/* RK_ABSENT: no such name. RK_USAGE: the value is invalid or out of range. */
+/* RK_ABSENT: no such name. RK_USAGE: the value is invalid or out of range. For
+ * `keep`, each `KEY=AGE` adds a rule, which is listed after all settings. */
 RK_CALL rk_settings_set(struct rk_settings *settings, const char *name,
 			const char *text, const char *origin,
 			struct rk_error *err);

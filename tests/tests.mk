@@ -87,6 +87,7 @@ WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_append_later = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
 WRAP_test_leases = $(WRAP_ALONE)
 WRAP_test_keep_keys = $(WRAP_ALONE)
+WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
 WRAP_test_feed = $(WRAP_ALONE)
 
 # These play the rest of the node.

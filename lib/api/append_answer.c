@@ -170,6 +170,7 @@ write_machine_replies(const struct append_reply *r, const struct node *n,
 void
 append_end(struct appends *a, struct append_wait *w)
 {
+	a->lost_source = deadline_min(a->lost_source, w->source);
 	turn_leave(&a->turn, w->bytes, clock_now_us());
 	claims_release(&a->claims, &w->claim);
 	append_wait_free(a, w);
@@ -183,6 +184,7 @@ append_succeed(struct node *n, struct append_wait *w)
 	const char *accept, *type;
 
 	if (w->request == NULL) {
+		w->source = 0; /* It is not lost. */
 		append_end(n->appends, w);
 		return;
 	}

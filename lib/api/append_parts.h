@@ -157,6 +157,7 @@ struct append_wait {
 	size_t group_bytes;
 	enum reservation reservation;
 	bool is_squeezed; /* Even on full disks: see keep_keys.c. */
+	rk_index source;  /* What keep_older.c copies; 0: it is no such copy. */
 	uint64_t came_ms;
 	uint64_t count;
 	uint64_t token;
@@ -207,6 +208,8 @@ struct appends {
 	uint32_t *sizes;
 	size_t sizes_cap;
 	struct claims claims;
+	/* The lowest `source` of a copy that was not applied; 0: none. */
+	rk_index lost_source;
 	struct wait_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;     /* When to check for their clients. */
 	/* The last batch of delayed entries: the index of its first one, and

@@ -21,6 +21,10 @@ struct forget_spec {
 	} by;
 	uint64_t limit;
 	rk_index next; /* All entries before this one are older; 0: none is. */
+	/* What keep_older.c has done for this change. */
+	uint64_t read_bytes;
+	uint64_t copies;
+	bool is_held; /* It has met an entry that must stay in place. */
 };
 
 /* Which entries' data to erase. */

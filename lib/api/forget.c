@@ -7,6 +7,7 @@
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/keep_keys.h"
+#include "api/keep_older.h"
 #include "api/proxy.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -40,9 +41,6 @@
 
 /* Time between attempts to forget while the history is damaged. */
 #define REPAIR_MS 1000
-
-/* How long a step may search for the first entry. Requests wait meanwhile. */
-#define OWN_MS 500
 
 /* ---- which entries ---- */
 
@@ -218,10 +216,33 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 	return RK_OK;
 }
 
+/* Copy the entries before `*first` that stay. `*first` may be lowered. */
+static enum rk_code
+copy_survivors(struct node *n, struct change *c, rk_index *first,
+	       struct rk_error *err)
+{
+	enum rk_code rc;
+
+	if (keep_older_is_used(n)) {
+		/* The copies must not advance a limit such as a size. */
+		if (c->request != NULL) {
+			c->forget.by = FORGET_BEFORE_INDEX;
+			c->forget.limit = *first;
+		}
+		if (keep_older(n, c, first, err))
+			return err->code;
+	}
+	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
+	if (rc && c->request == NULL && keep_keys_until(n) != 0)
+		c->until_ms = n->now_ms + FORGET_OWN_MS; /* It continues. */
+	return rc;
+}
+
 enum rk_code
 forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
+	bool by_rules = c->request == NULL && keep_older_is_used(n);
 	rk_index before, first;
 	enum rk_code rc;
 	bool may_stop;
@@ -233,22 +254,21 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
+	if (!rc && by_rules)
+		rc = keep_older_choose(n, c, &first, err);
 	if (may_stop && keep_keys_until(n) > before &&
 	    keep_keys_until(n) < first)
 		first = keep_keys_until(n);
 	if (!rc && first > before && limit_to_saved(n, c, before, &first, err))
 		return err->code;
-	if (!rc && first > before && c->request == NULL &&
+	if (!rc && first > before && c->request == NULL && !by_rules &&
 	    keep_keys_until(n) == 0 && !keep_keys_is_worth_it(n, first))
 		first = before;
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
 		if (!rc && !c->dry_run)
-			rc = keep_keys(n, first, c->request != NULL,
-				       &c->needs_time, err);
-		if (rc && c->request == NULL && keep_keys_until(n) != 0)
-			c->until_ms = n->now_ms + OWN_MS; /* It continues. */
-		if (!rc)
+			rc = copy_survivors(n, c, &first, err);
+		if (!rc && first > before)
 			rc = history_find_beginning(h, first, &c->spec.kept,
 						    err);
 	}
@@ -601,33 +621,54 @@ forget_answer(struct node *n, struct change *c)
 
 /* ---- the setting ---- */
 
+uint64_t
+forget_size_bytes(const struct node *n)
+{
+	const struct history *h = machine_history(n->machine);
+	uint64_t most = n->settings.keep_bytes;
+
+	return history_bytes(h) - history_beginning(h)->offset > most
+		       ? most - most / SIZE_PART
+		       : 0;
+}
+
+/* The age from which entries may have expired; 0: none does. */
+static uint64_t
+shortest_ms(const struct node *n)
+{
+	const struct node_settings *s = &n->settings;
+
+	return keep_older_is_used(n)
+		       ? keep_rules_shortest_ms(&s->keep_rules, s->keep_ms)
+		       : s->keep_ms;
+}
+
 void
 forget_by_setting(struct node *n)
 {
-	const struct node_settings *s = &n->settings;
-	const struct history *h = machine_history(n->machine);
-	struct forget_spec w = {.by = FORGET_ALL_BUT_BYTES};
-	uint64_t pause_ms = SIZE_PAUSE_MS;
+	struct forget_spec w = {.by = FORGET_BEFORE_MS};
+	uint64_t age_ms, pause_ms;
 	struct change *c;
 
-	if ((s->keep_bytes == 0 && s->keep_ms == 0) ||
-	    n->now_ms < n->forgetting.next_ms)
+	if (n->now_ms < n->forgetting.next_ms)
 		return;
-	if (s->keep_ms != 0) {
-		w.by = FORGET_BEFORE_MS;
-		w.limit = time_before(s->keep_ms);
-		pause_ms = s->keep_ms / AGE_PART;
-		if (pause_ms < AGE_PAUSE_MS)
-			pause_ms = AGE_PAUSE_MS;
-	} else if (history_bytes(h) - history_beginning(h)->offset >
-		   s->keep_bytes) {
-		w.limit = s->keep_bytes - s->keep_bytes / SIZE_PART;
-	} else {
+	age_ms = shortest_ms(n);
+	if (age_ms == 0 && forget_size_bytes(n) == 0)
 		return;
-	}
+	/* With rules, keep_older_choose() applies the size. */
+	if (age_ms != 0)
+		w.limit = time_before(age_ms);
+	else if (!keep_older_is_used(n))
+		w = (struct forget_spec){.by = FORGET_ALL_BUT_BYTES,
+					 .limit = forget_size_bytes(n)};
+	pause_ms = age_ms / AGE_PART;
+	if (pause_ms < AGE_PAUSE_MS)
+		pause_ms = AGE_PAUSE_MS;
+	if (n->settings.keep_bytes != 0)
+		pause_ms = SIZE_PAUSE_MS;
 	n->forgetting.next_ms = n->now_ms + pause_ms;
 	c = own_change(n, CHANGE_FORGET);
-	c->until_ms = n->now_ms + OWN_MS;
+	c->until_ms = n->now_ms + FORGET_OWN_MS;
 	c->forget = w;
 	changes_push(n, c);
 }
@@ -635,9 +676,8 @@ forget_by_setting(struct node *n)
 uint64_t
 forget_deadline_ms(const struct node *n)
 {
-	return n->settings.keep_ms != 0 && node_is_leader(n)
-		       ? n->forgetting.next_ms
-		       : 0;
+	return node_is_leader(n) && shortest_ms(n) != 0 ? n->forgetting.next_ms
+							: 0;
 }
 
 void

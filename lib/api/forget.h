@@ -10,10 +10,16 @@
 
 #include "api/changes.h"
 
+/* How long the leader's own change may go without progress. Requests wait
+ * meanwhile. */
+#define FORGET_OWN_MS 500
+
 void forget_handle(struct node *n, struct inbound_request *r);
 
 /* For a leader: push a change if the setting `keep` asks for one. */
 void forget_by_setting(struct node *n);
+/* The size to which the setting cuts the log back; 0: it is not too large. */
+uint64_t forget_size_bytes(const struct node *n);
 /* When to check the setting again; 0: when entries were applied. */
 uint64_t forget_deadline_ms(const struct node *n);
 

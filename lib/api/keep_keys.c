@@ -72,22 +72,30 @@ copy(struct node *n, const struct line *line, struct slice key,
 	append_admit(n, w);
 }
 
+bool
+keep_keys_squeeze(struct node *n, size_t line_bytes)
+{
+	uint64_t bytes = n->forgetting.squeezed + line_bytes + COPY_MORE_BYTES;
+
+	if (bytes > n->segment_bytes / SQUEEZE_PART || bytes > n->disk.room)
+		return false;
+	n->forgetting.squeezed = bytes;
+	return true;
+}
+
 /* Count a copy of `line` against what full disks have left. If there is no room
  * for it, say how much can be forgotten without copies. */
 static enum rk_code
 charge_copy(struct node *n, const struct keys *keys, const struct line *line,
 	    const char *why, struct rk_error *err)
 {
-	uint64_t bytes = n->forgetting.squeezed + line->len + COPY_MORE_BYTES;
 	rk_index oldest = line->index;
 	struct key_entry entry;
 	struct slice key;
 	size_t i;
 
-	if (bytes <= n->segment_bytes / SQUEEZE_PART && bytes <= n->disk.room) {
-		n->forgetting.squeezed = bytes;
+	if (keep_keys_squeeze(n, line->len))
 		return RK_OK;
-	}
 	for (i = 0; i < keys_rows(keys); i++)
 		if (keys_row(keys, i, &key, &entry) && entry.at < oldest)
 			oldest = entry.at;

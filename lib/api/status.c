@@ -212,6 +212,7 @@ static void
 add_fullness(json_t *o, const struct node *n)
 {
 	const struct fullness *f = &n->fullness;
+	const char *held = n->forgetting.older.held;
 	char text[FULLNESS_TEXT_BYTES];
 
 	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
@@ -220,6 +221,8 @@ add_fullness(json_t *o, const struct node *n)
 		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
 	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
 	put_text(o, "freeing", reclaim_waits_for(n));
+	put_text(o, "keep_warning",
+		 node_is_leader(n) && held[0] != '\0' ? held : NULL);
 }
 
 /* When the certificate expires, and a warning if that is soon and its renewal

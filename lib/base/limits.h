@@ -75,6 +75,12 @@
  * bytes each, must fit into LIMIT_JSON_BYTES. */
 #define LIMIT_ERASED 10000
 
+/* Rules for keys in the setting `keep`: each entry is compared with all. */
+#define LIMIT_KEEP_RULES 64
+
+/* A shorter age would forget entries before anybody has read them. */
+#define LIMIT_KEEP_LEAST_MS 1000
+
 /* Sessions that are remembered. The one whose last entry has the lowest index
  * is dropped first. */
 #define LIMIT_SESSIONS 10000

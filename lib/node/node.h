@@ -163,12 +163,32 @@ struct copies {
 	rk_index upto;
 };
 
+/* The rules for keys in the setting `keep`: api/keep_older.c. */
+struct older {
+	/* The search for an expired entry. Its times are Unix time; 0: none. */
+	struct older_survey {
+		rk_index first; /* It has seen the entries [first, next). */
+		rk_index next;
+		uint64_t due_ms;   /* One of them expires then. */
+		uint64_t again_ms; /* Search them again then. */
+	} survey;
+	rk_index until;        /* This round forgets the entries before it. */
+	rk_index within_size;  /* The first entry that a size leaves; or 0. */
+	uint64_t began_bytes;  /* The end of the history at its start. */
+	uint64_t copied_bytes; /* In this round. */
+	rk_index next;         /* What is to stay before it was copied... */
+	bool is_copying;       /* ...but the last copies may be in flight. */
+	bool is_requested;     /* That was for an operator. */
+	char held[640];        /* Why expired entries stay; or "". */
+};
+
 /* The setting `keep`: api/forget.c. */
 struct forgetting {
 	uint64_t next_ms; /* Not before this time. */
 	bool is_told;     /* The trace says why it is not enforced. */
 	uint64_t mend_ms; /* The history is damaged: retry then. */
 	struct keeping keeping;
+	struct older older;
 	uint64_t squeezed; /* Bytes of copies since the disks are full. */
 };
 

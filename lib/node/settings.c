@@ -62,7 +62,6 @@ struct row {
 #define SILENCE_TIMES 10
 
 #define KEEP_LEAST_BYTES (1U << 20)
-#define KEEP_LEAST_MS    1000
 
 static const struct row rows[] = {
 	{"cluster-name", KIND_NAME, "", 0, 64, "part of the cluster's identity",
@@ -127,7 +126,8 @@ static const struct row rows[] = {
 	 "verify all entries once in this period; 0: never", AT(scrub_ms)},
 	{"keep", KIND_KEEP, "0", 0, LIMIT_NUMBER,
 	 "forget entries beyond this size or age, such as 10GiB or 30d; 0: "
-	 "keep all",
+	 "keep all; KEY=AGE, repeatable, is a rule for some keys: "
+	 "'audit/*=30d', app.conf=forever",
 	 0},
 	{"remove-dead-after", KIND_DURATION, "0", 0, 366 * DAY_MS,
 	 "remove a member that is silent for this long; 0: never",
@@ -143,7 +143,9 @@ struct value {
 };
 
 struct rk_settings {
-	struct value values[LEN(rows)];
+	/* Those of the rows, and then those of the rules. */
+	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
+	struct keep_rules rules;
 };
 
 /* A number without a unit is refused. In other options it means seconds, but
@@ -168,7 +170,7 @@ parse_keep(const char *text, uint64_t *bytes, uint64_t *ms,
 	if (quantity_parse_keep(text, bytes, ms, err))
 		return err->code;
 	if ((*bytes != 0 && *bytes < KEEP_LEAST_BYTES) ||
-	    (*ms != 0 && *ms < KEEP_LEAST_MS))
+	    (*ms != 0 && *ms < LIMIT_KEEP_LEAST_MS))
 		return error_set(err, RK_USAGE,
 				 "%s is too small: at least 1MiB or 1s", text);
 	return RK_OK;
@@ -272,18 +274,21 @@ parse(const struct row *row, const char *text, uint64_t *n,
 	return error_set(err, RK_USAGE, "no such kind");
 }
 
+static void
+store(struct value *v, const char *text, const char *origin)
+{
+	snprintf(v->text, sizeof v->text, "%s", text);
+	snprintf(v->origin, sizeof v->origin, "%s", origin);
+}
+
 struct rk_settings *
 rk_settings_new(void)
 {
 	struct rk_settings *s = mem_alloc(1, sizeof *s);
 	size_t i;
 
-	for (i = 0; i < LEN(rows); i++) {
-		snprintf(s->values[i].text, sizeof s->values[i].text, "%s",
-			 rows[i].initial);
-		snprintf(s->values[i].origin, sizeof s->values[i].origin,
-			 "default");
-	}
+	for (i = 0; i < LEN(rows); i++)
+		store(&s->values[i], rows[i].initial, "default");
 	return s;
 }
 
@@ -293,22 +298,74 @@ rk_settings_free(struct rk_settings *s)
 	mem_free(s);
 }
 
+/* The number of the row; LEN(rows): there is none. */
+static size_t
+find_row(const char *name)
+{
+	size_t i = 0;
+
+	while (i < LEN(rows) && strcmp(rows[i].name, name) != 0)
+		i++;
+	return i;
+}
+
+static bool
+is_rule(size_t row, const char *text)
+{
+	return rows[row].kind == KIND_KEEP && strchr(text, '=') != NULL;
+}
+
+/* Add a rule, or replace the one for the same keys. */
+static enum rk_code
+set_rule(struct rk_settings *s, const char *text, const char *origin,
+	 struct rk_error *err)
+{
+	struct keep_rule rule;
+	size_t i;
+
+	if (keep_rule_read(text, &rule, err))
+		return error_wrap(err, "keep");
+	i = keep_rules_place(&s->rules, &rule);
+	if (i == LIMIT_KEEP_RULES)
+		return error_set(err, RK_USAGE,
+				 "keep: at most %d rules for keys",
+				 LIMIT_KEEP_RULES);
+	s->rules.count += i == s->rules.count;
+	s->rules.items[i] = rule;
+	store(&s->values[LEN(rows) + i], text, origin);
+	return RK_OK;
+}
+
+bool
+settings_is_given(const struct rk_settings *s, const char *name,
+		  const char *text)
+{
+	size_t i = find_row(name);
+	struct rk_error ignored;
+	struct keep_rule rule;
+
+	if (i == LEN(rows))
+		return false;
+	if (!is_rule(i, text))
+		return strcmp(s->values[i].origin, "default") != 0;
+	return keep_rule_read(text, &rule, &ignored) == RK_OK &&
+	       keep_rules_place(&s->rules, &rule) < s->rules.count;
+}
+
 enum rk_code
 rk_settings_set(struct rk_settings *s, const char *name, const char *text,
 		const char *origin, struct rk_error *err)
 {
+	size_t i = find_row(name);
 	uint64_t n;
-	size_t i;
 
-	for (i = 0; i < LEN(rows); i++) {
-		if (strcmp(rows[i].name, name) == 0)
-			break;
-	}
 	if (i == LEN(rows))
 		return error_set(err, RK_ABSENT, "no setting named %s", name);
 	if (strlen(text) >= sizeof s->values[i].text)
 		return error_set(err, RK_USAGE, "%s: '%.64s...' is too long",
 				 name, text);
+	if (is_rule(i, text))
+		return set_rule(s, text, origin, err);
 	if (parse(&rows[i], text, &n, err))
 		return error_wrap(err, "%s", name);
 	if (n < rows[i].min || n > rows[i].max)
@@ -317,8 +374,7 @@ rk_settings_set(struct rk_settings *s, const char *name, const char *text,
 				 "]%s",
 				 name, text, rows[i].min, rows[i].max,
 				 rows[i].kind == KIND_DURATION ? " ms" : "");
-	snprintf(s->values[i].text, sizeof s->values[i].text, "%s", text);
-	snprintf(s->values[i].origin, sizeof s->values[i].origin, "%s", origin);
+	store(&s->values[i], text, origin);
 	return RK_OK;
 }
 
@@ -326,13 +382,15 @@ bool
 rk_settings_get(const struct rk_settings *s, size_t i,
 		struct rk_setting *setting)
 {
-	if (i >= LEN(rows))
+	const struct row *row = &rows[i < LEN(rows) ? i : find_row("keep")];
+
+	if (i >= LEN(rows) + s->rules.count)
 		return false;
-	setting->name = rows[i].name;
+	setting->name = row->name;
 	setting->value = s->values[i].text;
-	setting->initial = rows[i].initial;
+	setting->initial = row->initial;
 	setting->origin = s->values[i].origin;
-	setting->help = rows[i].help;
+	setting->help = row->help;
 	return true;
 }
 
@@ -355,6 +413,7 @@ node_settings_read(const struct rk_settings *s, struct node_settings *n,
 		s = defaults = rk_settings_new();
 	memset(n, 0, sizeof *n);
 	core_settings_init(&n->core);
+	n->keep_rules = s->rules;
 	for (i = 0; i < LEN(rows); i++) {
 		enum rk_code rc;
 

@@ -4,6 +4,7 @@
 #define NODE_SETTINGS_H
 
 #include "core/core.h"
+#include "node/keep_rules.h"
 #include "raftkit.h"
 
 struct node_settings {
@@ -19,6 +20,7 @@ struct node_settings {
 	/* How much of the log to keep; both 0: all. One is always 0. */
 	uint64_t keep_bytes;
 	uint64_t keep_ms;
+	struct keep_rules keep_rules; /* The exceptions for some keys. */
 	bool sync;
 	char cluster_name[65];
 	/* The URL by which others reach this member; "": where it listens. */
@@ -33,6 +35,10 @@ struct node_settings {
 	char tls_key[512];
 	uint64_t require_tls; /* 0 or 1. */
 };
+
+/* Whether `name = text` would replace a value that was set. */
+bool settings_is_given(const struct rk_settings *s, const char *name,
+		       const char *text);
 
 /* Read every setting of `s`. RK_USAGE if one contradicts another. */
 RK_CHECKED enum rk_code node_settings_read(const struct rk_settings *s,

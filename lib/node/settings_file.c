@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
-#include "raftkit.h"
+#include "node/settings.h"
 
 #define FILE_BYTES (1U << 20)
 
@@ -104,19 +104,6 @@ read_value(char **text, struct rk_error *err)
 
 /* ---- a line ---- */
 
-static bool
-is_given(const struct rk_settings *settings, const char *name)
-{
-	struct rk_setting s;
-	size_t i;
-
-	for (i = 0; rk_settings_get(settings, i, &s); i++) {
-		if (strcmp(s.name, name) == 0)
-			return strcmp(s.origin, "default") != 0;
-	}
-	return false;
-}
-
 static enum rk_code
 read_line(struct rk_settings *settings, char *line, const char *origin,
 	  bool (*other)(void *user, const char *name, const char *value),
@@ -143,7 +130,8 @@ read_line(struct rk_settings *settings, char *line, const char *origin,
 	if (strncmp(line, "--", 2) == 0)
 		/* Allow `--` before the name, as on a command line. */
 		line += 2;
-	if (other(user, line, value) || is_given(settings, line))
+	if (other(user, line, value) ||
+	    settings_is_given(settings, line, value))
 		return RK_OK;
 	rc = rk_settings_set(settings, line, value, origin, err);
 	if (rc != RK_ABSENT)

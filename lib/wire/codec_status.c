@@ -387,6 +387,7 @@ add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 
 	for (m = s->members; m < s->members + s->count; m++) {
 		if (rk_member_value(m, "disk_warning", text, sizeof text) ||
+		    rk_member_value(m, "keep_warning", text, sizeof text) ||
 		    rk_member_value(m, "certificate_warning", text,
 				    sizeof text))
 			add(to, "member %" PRIu64 ": %s; ", m->id, text);

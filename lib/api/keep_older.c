@@ -1,0 +1,510 @@
+/* keep_older.c - forget entries by the rules for their keys. */
+
+#include "api/keep_older.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "api/append.h"
+#include "api/append_parts.h"
+#include "api/forget.h"
+#include "api/keep_keys.h"
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/kept.h"
+#include "base/mem.h"
+#include "node/key_table.h"
+
+/* The most to read and to copy in one pass: the member has other work as well,
+ * and the copies must leave room for clients' writes. */
+#define PASS_BYTES  (1U << 20)
+#define PASS_COPIES 1000
+
+/* The same for one change, for which other changes wait. Until it is made, the
+ * copied entries are on disk twice. */
+#define STEP_BYTES  (32U << 20)
+#define STEP_COPIES 20000
+
+/* The setting does not interrupt an operator who repeats a request. */
+#define REQUEST_MS 10000
+
+#define NEVER UINT64_MAX
+
+#define GROUP_TREE     "@each/"
+#define SELECTION_TREE "@each-selection/"
+
+/* ---- what the rules say about an entry ---- */
+
+/* Reads the history entry by entry. Initialize with zeros. */
+struct walk {
+	struct line_cursor cursor;
+	struct line line;
+	/* The client's entry: `line`, or the one of which that is a copy. */
+	struct line entry;
+	bool is_copy;
+	struct bytes data; /* Of such a copy. */
+	char key_text[LIMIT_KEY_BYTES + 1];
+	struct slice key;
+	const struct keep_rule *rule; /* NULL: the plain setting applies. */
+	uint64_t expires_ms;
+	size_t bytes; /* Of all lines so far. */
+};
+
+static void
+walk_close(struct walk *w)
+{
+	line_cursor_close(&w->cursor);
+	bytes_close(&w->data);
+}
+
+static bool
+is_of_client(const struct line *line)
+{
+	return (line->type == RK_ENTRY_DATA || line->type == RK_ENTRY_DELETE) &&
+	       !kept_has_key(line);
+}
+
+static enum rk_code
+walk_to(struct node *n, struct walk *w, rk_index index, struct rk_error *err)
+{
+	const uint8_t *text;
+	uint64_t age_ms;
+
+	if (line_cursor_read(&w->cursor, n, index, true, &w->line, &text, err))
+		return err->code;
+	w->bytes += w->line.len;
+	w->data.len = 0;
+	if (kept_has_key(&w->line))
+		line_decode_data(&w->line, &w->data);
+	w->is_copy = kept_decode(
+		&w->line, (struct slice){w->data.data, w->data.len}, &w->entry);
+	if (!w->is_copy)
+		w->entry = w->line;
+	w->key = (struct slice){(uint8_t *)w->key_text, 0};
+	if (w->entry.key.len != 0)
+		w->key.len = line_key(&w->entry, w->key_text);
+	w->rule = keep_rules_find(&n->settings.keep_rules, w->key);
+	age_ms = w->rule != NULL ? w->rule->age_ms : n->settings.keep_ms;
+	w->expires_ms = age_ms != 0 ? w->entry.time_ms + age_ms : NEVER;
+	return RK_OK;
+}
+
+static bool
+must_stay(const struct node *n, const struct walk *w, bool is_requested)
+{
+	if (!is_of_client(&w->entry) || w->entry.repeat != 0 ||
+	    w->expires_ms < clock_wall_ms())
+		return false;
+	if (w->rule != NULL)
+		return true;
+	return !is_requested && !line_is_reserved(&w->entry) &&
+	       w->line.index >= n->forgetting.older.within_size;
+}
+
+bool
+keep_older_is_used(const struct node *n)
+{
+	return n->settings.keep_rules.count != 0 &&
+	       n->addresses.version >= VERSION_KEYS;
+}
+
+static enum rk_code
+go_on(struct node *n, struct change *c, struct rk_error *err)
+{
+	if (c->request == NULL)
+		c->until_ms = n->now_ms + FORGET_OWN_MS;
+	error_set(err, RK_REJECTED, "still copying entries that --keep keeps");
+	return error_hint(err, "try again soon");
+}
+
+/* ---- whether it is time to forget ---- */
+
+/* Note when the entry expires. The newest one of a key does not, but may be
+ * replaced at any time. */
+static void
+note_expiry(struct node *n, const struct keys *keys, const struct walk *w)
+{
+	struct older_survey *s = &n->forgetting.older.survey;
+	struct key_entry newest;
+	uint64_t soon_ms;
+
+	if (!is_of_client(&w->entry) || w->expires_ms == NEVER)
+		return;
+	if (w->key.len == 0 || !keys_find(keys, w->key, &newest) ||
+	    newest.at != w->line.index) {
+		s->due_ms = deadline_min(s->due_ms, w->expires_ms);
+		return;
+	}
+	soon_ms = clock_wall_ms() +
+		  keep_rules_shortest_ms(&n->settings.keep_rules,
+					 n->settings.keep_ms);
+	s->again_ms = deadline_min(
+		s->again_ms, w->expires_ms > soon_ms ? w->expires_ms : soon_ms);
+}
+
+static bool
+has_passed(uint64_t time_ms)
+{
+	return time_ms != 0 && time_ms < clock_wall_ms();
+}
+
+/* Continue the search for an expired entry before `end`. */
+static enum rk_code
+survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
+{
+	rk_index first = history_first(machine_history(n->machine));
+	struct older_survey *s = &n->forgetting.older.survey;
+	const struct keys *keys = key_table(n);
+	struct walk w = {.bytes = 0};
+	enum rk_code rc = RK_OK;
+
+	if (keys == NULL)
+		return error_set(err, RK_REJECTED,
+				 "the leader is still reading its keys");
+	if (s->first != first || has_passed(s->again_ms))
+		*s = (struct older_survey){.first = first, .next = first};
+	while (s->next < end && !has_passed(s->due_ms) &&
+	       w.bytes < PASS_BYTES &&
+	       (rc = walk_to(n, &w, s->next, err)) == RK_OK) {
+		note_expiry(n, keys, &w);
+		s->next++;
+	}
+	c->forget.read_bytes += w.bytes;
+	walk_close(&w);
+	if (rc || s->next >= end || has_passed(s->due_ms))
+		return rc;
+	if (c->forget.read_bytes < STEP_BYTES)
+		return go_on(n, c, err);
+	n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
+	return RK_OK;
+}
+
+/* Decide up to where the next round forgets, if it is time for one. */
+static enum rk_code
+begin_round(struct node *n, struct change *c, rk_index old,
+	    struct rk_error *err)
+{
+	struct history *h = machine_history(n->machine);
+	struct older *o = &n->forgetting.older;
+	uint64_t size = forget_size_bytes(n);
+
+	o->until = o->within_size = 0;
+	if (survey(n, c, old, err))
+		return err->code;
+	if (size != 0 &&
+	    history_index_at(h, history_bytes(h) - size, &o->within_size, err))
+		return err->code;
+	if (o->within_size > history_last(h))
+		o->within_size = history_last(h);
+	/* If little of the log can be dropped, it must not go round and round:
+	 * clients first write as much as the last round has copied. */
+	if (history_bytes(h) >= o->began_bytes + 2 * o->copied_bytes)
+		o->until = o->within_size;
+	if (has_passed(o->survey.due_ms) && old > o->until)
+		o->until = old;
+	if (o->until > history_first(h)) {
+		o->began_bytes = history_bytes(h);
+		o->copied_bytes = 0;
+	} else {
+		o->held[0] = '\0';
+	}
+	return RK_OK;
+}
+
+enum rk_code
+keep_older_choose(struct node *n, struct change *c, rk_index *first,
+		  struct rk_error *err)
+{
+	struct older *o = &n->forgetting.older;
+
+	if (o->until <= history_first(machine_history(n->machine)) &&
+	    begin_round(n, c, *first, err))
+		return err->code;
+	*first = o->until;
+	return RK_OK;
+}
+
+/* ---- the groups of raft-each(1), which do not get copies ---- */
+
+struct groups {
+	struct group {
+		char name[LIMIT_KEY_BYTES + 1];
+		rk_index next; /* The first entry that is not done. */
+		bool has_keys; /* If not, it works on all entries. */
+		struct key_pattern keys;
+	} * items;
+	size_t count;
+	size_t cap;
+};
+
+/* Read the entry `at` into `w`, with its data as a string. */
+static enum rk_code
+read_value(struct node *n, struct walk *w, rk_index at, struct rk_error *err)
+{
+	if (walk_to(n, w, at, err))
+		return err->code;
+	line_decode_data(&w->line, &w->data);
+	bytes_append_char(&w->data, '\0');
+	return RK_OK;
+}
+
+static enum rk_code
+read_selection(struct node *n, struct walk *w, struct group *g,
+	       struct rk_error *err)
+{
+	char key[sizeof SELECTION_TREE + LIMIT_KEY_BYTES];
+	int len = snprintf(key, sizeof key, SELECTION_TREE "%s", g->name);
+	struct key_entry entry;
+	struct rk_error ignored;
+	const char *text;
+
+	if (!keys_find(key_table(n),
+		       (struct slice){(uint8_t *)key, (size_t)len}, &entry))
+		return RK_OK;
+	if (read_value(n, w, entry.at, err))
+		return err->code;
+	text = (const char *)w->data.data;
+	g->has_keys = strncmp(text, "-k ", 3) == 0 &&
+		      key_pattern_read(&g->keys, text + 3, &ignored) == RK_OK;
+	return RK_OK;
+}
+
+/* Find the groups that have not done all entries before `end`. */
+static enum rk_code
+groups_read(struct node *n, rk_index end, struct groups *all,
+	    struct rk_error *err)
+{
+	static const struct key_pattern tree = {.text = GROUP_TREE,
+						.len = sizeof GROUP_TREE - 1,
+						.is_prefix = true};
+	struct key_list list = {.count = 0};
+	struct walk w = {.bytes = 0};
+	struct key_entry entry;
+	enum rk_code rc = RK_OK;
+	struct group g;
+
+	keys_select(key_table(n), &tree, &list);
+	while (!rc && key_list_pop(&list, &entry) &&
+	       (rc = read_value(n, &w, entry.at, err)) == RK_OK) {
+		g = (struct group){
+			.next = strtoull((const char *)w.data.data, NULL, 10)};
+		if (w.key_text[tree.len] == KEY_RESERVED || g.next >= end)
+			continue;
+		memcpy(g.name, w.key_text + tree.len, w.key.len - tree.len);
+		rc = read_selection(n, &w, &g, err);
+		all->items = mem_grow(all->items, &all->cap, all->count + 1,
+				      sizeof g);
+		all->items[all->count++] = g;
+	}
+	key_list_close(&list);
+	walk_close(&w);
+	return rc;
+}
+
+/* A group that has yet to do the entry; NULL: none. */
+static const struct group *
+groups_find(const struct groups *all, const struct walk *w)
+{
+	const struct group *g;
+	size_t i;
+
+	if (w->is_copy || w->line.type != RK_ENTRY_DATA)
+		return NULL;
+	for (i = 0; i < all->count; i++) {
+		g = &all->items[i];
+		if (w->line.index < g->next)
+			continue;
+		if (!g->has_keys
+			    ? !line_is_reserved(&w->line)
+			    : w->key.len != 0 &&
+				      key_pattern_has(&g->keys, w->key.data,
+						      w->key.len))
+			return g;
+	}
+	return NULL;
+}
+
+/* ---- copying ---- */
+
+/* Append an entry with the key of the copies. */
+static void
+append_kept(struct node *n, const struct bytes *data, rk_index was,
+	    rk_index source)
+{
+	struct append_wait *w = append_wait_new(n->appends);
+	struct append_body *b = &w->body;
+	char why[256];
+
+	bytes_append(&b->decoded, data->data, data->len);
+	b->entries = mem_alloc(1, sizeof *b->entries);
+	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
+	b->count = 1;
+	bytes_append_text(&b->keys.all, RK_KEPT_KEY);
+	b->keys.is_used = true;
+	b->keys.type = RK_ENTRY_DATA;
+	b->keys.was = was;
+	w->source = source;
+	w->is_squeezed = space_refuses(n, why);
+	append_admit(n, w);
+}
+
+/* The newest entry of a key stays for ever, so that must not be a copy. Readers
+ * see from the key that there may be copies. */
+static void
+end_copies(struct node *n)
+{
+	struct bytes text = {0};
+
+	bytes_append_text(&text, "copies of entries that --keep keeps");
+	append_kept(n, &text, 0, 0);
+	bytes_close(&text);
+}
+
+/* Copy the entry. RK_REJECTED says why it must stay in place instead. */
+static enum rk_code
+copy(struct node *n, struct change *c, const struct groups *groups,
+     struct walk *w, struct rk_error *err)
+{
+	const struct group *g = groups_find(groups, w);
+	char why[256];
+
+	if (g != NULL)
+		return error_set(err, RK_REJECTED,
+				 "the group %s has not done entry %" PRIu64,
+				 g->name, w->line.index);
+	if (!w->is_copy)
+		kept_encode(&w->line, &w->data);
+	if (w->data.len > LIMIT_ENTRY_BYTES)
+		return error_set(err, RK_REJECTED,
+				 "entry %" PRIu64 " is too large to be copied",
+				 w->line.index);
+	/* Quotes double, and other entries are appended with the copies. */
+	if (space_refuses(n, why) &&
+	    (c->request == NULL || !keep_keys_squeeze(n, 2 * w->line.len)))
+		return error_set(err, RK_REJECTED,
+				 "%s: no room to copy entry %" PRIu64, why,
+				 w->line.index);
+	append_kept(n, &w->data, w->entry.index, w->line.index);
+	n->forgetting.older.copied_bytes += w->line.len;
+	c->forget.copies++;
+	return RK_OK;
+}
+
+/* Copy what is to stay of the next entries before `end`. RK_REJECTED: see
+ * copy(). */
+static enum rk_code
+copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
+{
+	struct older *o = &n->forgetting.older;
+	uint64_t before = c->forget.copies;
+	struct groups groups = {.count = 0};
+	struct walk w = {.bytes = 0};
+	enum rk_code rc = RK_OK;
+
+	/* raft-forget(1) looks after the groups itself. */
+	if (c->request == NULL)
+		rc = groups_read(n, end, &groups, err);
+	while (!rc && o->next < end && w.bytes < PASS_BYTES &&
+	       c->forget.copies - before < PASS_COPIES) {
+		rc = walk_to(n, &w, o->next, err);
+		if (!rc && must_stay(n, &w, c->request != NULL))
+			rc = copy(n, c, &groups, &w, err);
+		o->next += !rc;
+	}
+	o->is_copying = c->forget.copies != before;
+	if (o->is_copying)
+		end_copies(n);
+	c->forget.read_bytes += w.bytes;
+	walk_close(&w);
+	mem_free(groups.items);
+	return rc;
+}
+
+/* Whether the last copies are committed. If one is not, go back to it. */
+static enum rk_code
+await_copies(struct node *n, struct change *c, struct rk_error *err)
+{
+	struct older *o = &n->forgetting.older;
+	rk_index lost = n->appends->lost_source;
+	size_t bytes;
+
+	if (o->is_copying && append_copies(n, &bytes) != 0)
+		return go_on(n, c, err);
+	o->is_copying = false;
+	if (lost == 0)
+		return RK_OK;
+	n->appends->lost_source = 0;
+	if (lost < o->next)
+		o->next = lost;
+	c->needs_time = c->request != NULL; /* The setting pauses. */
+	return error_set(err, RK_REJECTED,
+			 "the copy of entry %" PRIu64 " was not appended",
+			 lost);
+}
+
+/* The entry o->next must stay in place, for the reason in `err`. */
+static enum rk_code
+stop_short(struct node *n, struct change *c, struct rk_error *err)
+{
+	struct older *o = &n->forgetting.older;
+	bool is_new = o->held[0] == '\0';
+
+	if (c->request != NULL) {
+		c->needs_time = false;
+		return error_hint(err,
+				  "--keep keeps it; forget only the entries "
+				  "before %" PRIu64,
+				  o->next);
+	}
+	snprintf(o->held, sizeof o->held, "--keep waits: %s", err->text);
+	if (is_new)
+		trace_line(n->trace, TRACE_WARNING, "%s", o->held);
+	o->until = o->next;
+	c->forget.is_held = true;
+	return RK_OK;
+}
+
+static bool
+is_step_over(const struct change *c)
+{
+	return c->request == NULL &&
+	       (c->forget.is_held || c->forget.copies >= STEP_COPIES ||
+		c->forget.read_bytes >= STEP_BYTES);
+}
+
+enum rk_code
+keep_older(struct node *n, struct change *c, rk_index *first,
+	   struct rk_error *err)
+{
+	rk_index begin = history_first(machine_history(n->machine));
+	struct older *o = &n->forgetting.older;
+	enum rk_code rc;
+
+	if (c->request != NULL)
+		n->forgetting.next_ms = n->now_ms + REQUEST_MS;
+	if (await_copies(n, c, err))
+		return err->code;
+	/* A request that was given up has passed over entries that the setting
+	 * keeps. */
+	if (o->next < begin || (o->is_requested && c->request == NULL))
+		o->next = begin;
+	o->is_requested = c->request != NULL;
+	if (o->next < *first && !is_step_over(c)) {
+		if (key_table(n) == NULL)
+			return error_set(
+				err, RK_REJECTED,
+				"the leader is still reading its keys");
+		rc = copy_some(n, c, *first, err);
+		if (rc == RK_REJECTED)
+			rc = stop_short(n, c, err);
+		else if (!rc && o->next >= o->until)
+			o->held[0] = '\0';
+		return rc ? rc : go_on(n, c, err);
+	}
+	if (o->next < *first) {
+		*first = o->next;
+		n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
+	}
+	return RK_OK;
+}

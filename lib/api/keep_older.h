@@ -1,0 +1,31 @@
+/* keep_older.h - forget entries by the rules for their keys.
+ *
+ * The log can only lose its beginning. So it is forgotten up to the shortest
+ * age of all rules, and the entries there that are to stay longer are first
+ * copied to the end (base/kept.h). When a copy has reached the beginning, it is
+ * copied again, or has expired. Nothing is copied until some entry has expired,
+ * or the log is too large. */
+
+#ifndef API_KEEP_OLDER_H
+#define API_KEEP_OLDER_H
+
+#include "api/changes.h"
+
+/* Whether there are rules, and entries may have keys. */
+bool keep_older_is_used(const struct node *n);
+
+/* For the leader's own change `c`: the entries before `*first` are older than
+ * the shortest age. Replace it with the first entry that is to stay in place.
+ * RK_REJECTED: ask again in the next pass. */
+RK_CHECKED enum rk_code keep_older_choose(struct node *n, struct change *c,
+					  rk_index *first,
+					  struct rk_error *err);
+
+/* Whether all entries before `*first` that are to stay have committed copies.
+ * If not, some are copied; ask again in the next pass, unless c->needs_time is
+ * set to false. For the leader's own change, `*first` may be lowered. An
+ * operator's request spares only entries that have a rule for their key. */
+RK_CHECKED enum rk_code keep_older(struct node *n, struct change *c,
+				   rk_index *first, struct rk_error *err);
+
+#endif /* API_KEEP_OLDER_H */

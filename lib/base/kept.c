@@ -1,0 +1,51 @@
+/* kept.c - copies of entries that outlive the forgotten part of the log. */
+
+#include "base/kept.h"
+
+#include <string.h>
+
+bool
+kept_has_key(const struct line *line)
+{
+	return line->key.len == strlen(RK_KEPT_KEY) &&
+	       memcmp(line->key.data, RK_KEPT_KEY, line->key.len) == 0;
+}
+
+void
+kept_put_line(const struct line *original, struct slice data, struct bytes *out)
+{
+	char key[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1] = "";
+	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
+				   .ttl_ms = original->ttl_ms};
+	struct rk_entry entry = {.index = original->index,
+				 .term = original->term,
+				 .type = original->type,
+				 .time_ms = original->time_ms,
+				 .data = data.data,
+				 .len = data.len};
+
+	if (original->session != NULL) {
+		memcpy(session, original->session, original->session_len);
+		entry.session = session;
+		entry.seq = original->seq;
+	}
+	if (original->key.len != 0)
+		keyed.key.len = line_key(original, key);
+	line_encode_keyed(out, &entry, keyed.key.len != 0 ? &keyed : NULL);
+}
+
+void
+kept_encode(const struct line *line, struct bytes *out)
+{
+	kept_put_line(line, (struct slice){(const uint8_t *)"", 0}, out);
+	line_decode_data(line, out);
+}
+
+bool
+kept_decode(const struct line *copy, struct slice data, struct line *original)
+{
+	return copy->type == RK_ENTRY_DATA && kept_has_key(copy) &&
+	       data.len != 0 &&
+	       line_scan(data.data, data.len, false, original) &&
+	       original->index == copy->was;
+}

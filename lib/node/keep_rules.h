@@ -1,0 +1,35 @@
+/* keep_rules.h - how long the entries of some keys are kept. */
+
+#ifndef NODE_KEEP_RULES_H
+#define NODE_KEEP_RULES_H
+
+#include "base/key.h"
+
+struct keep_rule {
+	struct key_pattern keys;
+	uint64_t age_ms; /* 0: for ever. */
+};
+
+struct keep_rules {
+	struct keep_rule items[LIMIT_KEEP_RULES];
+	size_t count;
+};
+
+/* Read `KEY=AGE` or `PREFIX*=AGE`. */
+RK_CHECKED enum rk_code keep_rule_read(const char *text, struct keep_rule *rule,
+				       struct rk_error *err);
+
+/* The number of the rule for the same keys as `rule`; else rules->count. */
+size_t keep_rules_place(const struct keep_rules *rules,
+			const struct keep_rule *rule);
+
+/* The most specific rule for a key: its own, or that with the longest prefix.
+ * NULL: none matches. */
+const struct keep_rule *keep_rules_find(const struct keep_rules *rules,
+					struct slice key);
+
+/* The shortest of their ages and `age_ms`; 0: all are for ever. */
+uint64_t keep_rules_shortest_ms(const struct keep_rules *rules,
+				uint64_t age_ms);
+
+#endif /* NODE_KEEP_RULES_H */

@@ -1,0 +1,297 @@
+/* test_keep_older.c - the rules for keys in the setting `keep`. */
+
+#include "unit.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "alone.h"
+
+#define DAY_MS UINT64_C(86400000)
+
+static uint64_t wall_ms = UINT64_C(1795417933000);
+
+uint64_t __wrap_clock_wall_ms(void);
+
+uint64_t
+__wrap_clock_wall_ms(void)
+{
+	return wall_ms;
+}
+
+/* The disk is full at the moment at which copies are to be proposed. */
+static bool fills_under_copies;
+
+bool __real_space_refuses(const struct node *n, char why[256]);
+bool __wrap_space_refuses(const struct node *n, char why[256]);
+
+bool
+__wrap_space_refuses(const struct node *n, char why[256])
+{
+	if (!fills_under_copies || !n->forgetting.older.is_copying)
+		return __real_space_refuses(n, why);
+	snprintf(why, 256, "disk full");
+	return true;
+}
+
+/* Set `keep` to each of the words. */
+static void
+keep(struct alone *f, const char *words)
+{
+	struct rk_settings *settings = rk_settings_new();
+	struct node_settings *s = &f->node->settings, read;
+	char text[200], *rest = text, *word;
+	struct rk_error err;
+
+	snprintf(text, sizeof text, "%s", words);
+	while ((word = strsep(&rest, " ")) != NULL)
+		assert_int_equal(
+			rk_settings_set(settings, "keep", word, "test", &err),
+			RK_OK);
+	assert_int_equal(node_settings_read(settings, &read, &err), RK_OK);
+	s->keep_ms = read.keep_ms;
+	s->keep_bytes = read.keep_bytes;
+	s->keep_rules = read.keep_rules;
+	rk_settings_free(settings);
+	alone_wait_ms(f, 2 * s->core.election_timeout_max_ms);
+}
+
+static void
+put(struct alone *f, const char *key, const char *data)
+{
+	char what[100];
+
+	snprintf(what, sizeof what, "PUT /v1/keys/%s?reserved", key);
+	assert_int_equal(
+		alone_ask(f, key[0] != '\0' ? what : "POST /v1/log", data),
+		200);
+}
+
+static rk_index
+first(const struct alone *f)
+{
+	return history_first(machine_history(f->node->machine));
+}
+
+static rk_index
+last(const struct alone *f)
+{
+	return core_last(f->node->core).index;
+}
+
+/* Let the time pass, and the setting do all that it then has to. */
+static void
+after(struct alone *f, uint64_t ms)
+{
+	rk_index was;
+
+	wall_ms += ms;
+	do {
+		was = last(f);
+		f->node->forgetting.next_ms = 0;
+		alone_wait_ms(f, 1000);
+		while (f->node->waiter_count != 0 ||
+		       machine_applied(f->node->machine) < last(f))
+			alone_pass(f);
+	} while (last(f) != was);
+}
+
+/* How often the history has the text. */
+static size_t
+count(struct alone *f, const char *text)
+{
+	struct bytes all = {0};
+	struct rk_error err;
+	const char *p;
+	size_t found = 0;
+	rk_index at = first(f);
+
+	while (at <= last(f))
+		assert_int_equal(history_read(machine_history(f->node->machine),
+					      at, last(f) + 1, 1U << 20, &all,
+					      &at, &err),
+				 RK_OK);
+	bytes_append_char(&all, '\0');
+	for (p = (char *)all.data; (p = strstr(p, text)) != NULL; p++)
+		found++;
+	bytes_close(&all);
+	return found;
+}
+
+static void
+most_specific_rule_wins(void **state)
+{
+	static const char *const keys[] = {"a/b/c", "a/b/d", "a/e", "f", ""};
+	struct alone *f = *state;
+	char data[20];
+	size_t i;
+
+	keep(f, "a/b/c=4d 1d a/*=2d a/b/*=3d *=5d");
+	for (i = 0; i < LEN(keys); i++) {
+		snprintf(data, sizeof data, "old:%s;", keys[i]);
+		put(f, keys[i], data);
+		put(f, keys[i], "new");
+	}
+	after(f, DAY_MS);
+	assert_int_equal(first(f), 1);
+	/* Each day has a write, as the last entry is never forgotten. */
+	put(f, "", "today");
+	after(f, 1);
+	assert_int_equal(count(f, "old:;"), 0);
+	assert_int_equal(count(f, "old:"), 4);
+	after(f, DAY_MS + 1);
+	assert_int_equal(count(f, "old:a/e;"), 0);
+	assert_int_equal(count(f, "old:"), 3);
+	after(f, DAY_MS + 1);
+	assert_int_equal(count(f, "old:a/b/d;"), 0);
+	assert_int_equal(count(f, "old:"), 2);
+	after(f, DAY_MS + 1);
+	assert_int_equal(count(f, "old:f;"), 1);
+	assert_int_equal(count(f, "old:"), 1);
+	after(f, DAY_MS + 1);
+	assert_int_equal(count(f, "old:"), 0);
+	assert_int_equal(count(f, "\"new\""), 4);
+}
+
+static void
+nothing_is_copied_until_an_entry_has_expired(void **state)
+{
+	struct alone *f = *state;
+	rk_index value;
+
+	keep(f, "audit=30d");
+	put(f, "", "plain");
+	put(f, "a", "older");
+	put(f, "audit", "secret");
+	put(f, "a", "newer");
+	value = alone_find(f);
+	after(f, 31 * DAY_MS);
+	assert_int_equal(last(f), value);
+	put(f, "audit", "recent");
+	after(f, 30 * DAY_MS + 1);
+	assert_int_equal(count(f, "secret"), 0);
+	assert_int_equal(count(f, "plain"), 1);
+	assert_int_equal(count(f, "older"), 1);
+	assert_int_equal(alone_find(f), value);
+	value = last(f);
+	after(f, 400 * DAY_MS);
+	assert_int_equal(last(f), value);
+}
+
+static void
+entry_stays_in_place_until_its_group_has_done_it(void **state)
+{
+	struct alone *f = *state;
+	rk_index job;
+
+	keep(f, "1d a=forever");
+	put(f, "@each-selection/idle", "-k b");
+	put(f, "@each/idle", "1 next=1");
+	put(f, "@each-selection/busy", "-k a");
+	put(f, "@each/busy", "1 next=1");
+	put(f, "", "before");
+	put(f, "a", "job");
+	job = alone_find(f);
+	put(f, "", "behind");
+	put(f, "a", "job");
+	after(f, 2 * DAY_MS);
+	assert_int_equal(first(f), job);
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "the group busy has not done entry"));
+	put(f, "@each/busy", "99 next=99");
+	after(f, 1);
+	assert_int_equal(count(f, "behind"), 0);
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "\"keep_warning\":null"));
+}
+
+static void
+entry_is_not_forgotten_if_its_copy_was_refused(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "1d a=forever");
+	put(f, "", "expired");
+	put(f, "a", "older");
+	put(f, "a", "newer");
+	put(f, "", "expired");
+	wall_ms += 2 * DAY_MS;
+	f->node->forgetting.next_ms = 0;
+	fills_under_copies = true;
+	while (!f->node->forgetting.is_told)
+		alone_pass(f);
+	assert_int_equal(first(f), 1);
+	fills_under_copies = false;
+	after(f, 0);
+	assert_int_equal(count(f, "expired"), 0);
+	assert_int_equal(count(f, "older"), 1);
+}
+
+static void
+restart_while_copying_loses_nothing(void **state)
+{
+	static const char many[] = "POST /v1/keys?split=lines&key=a";
+	struct alone *f = *state;
+	struct bytes lines = {0};
+	unsigned i;
+
+	for (i = 0; i < 2500; i++)
+		bytes_printf(&lines, "<%u>\n", i);
+	bytes_append_char(&lines, '\0');
+	assert_int_equal(alone_ask(f, many, (char *)lines.data), 200);
+	put(f, "", "expired");
+	put(f, "a", "newest");
+	keep(f, "1d a=forever");
+	wall_ms += 2 * DAY_MS;
+	f->node->forgetting.next_ms = 0;
+	while (f->node->forgetting.older.next < 1500)
+		alone_pass(f);
+	alone_stop(f);
+	alone_start(f);
+	keep(f, "1d a=forever");
+	after(f, 0);
+	assert_int_equal(count(f, "expired"), 0);
+	for (i = 0; i < 2500; i += 49) {
+		lines.len = 0;
+		bytes_printf(&lines, "<%u>%c", i, '\0');
+		assert_in_range(count(f, (char *)lines.data), 1, 2);
+	}
+	bytes_close(&lines);
+}
+
+static void
+log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
+{
+	struct alone *f = *state;
+	struct bytes large = {0};
+	unsigned i;
+
+	bytes_printf(&large, "%0200000d%c", 0, '\0');
+	put(f, "", "dropped");
+	memcpy(large.data, "kept;", 5);
+	for (i = 0; i < 8; i++)
+		put(f, "a", (char *)large.data);
+	keep(f, "1MiB a=forever");
+	after(f, 0);
+	assert_int_equal(count(f, "dropped"), 0);
+	assert_int_equal(count(f, "kept;"), 8);
+	bytes_close(&large);
+}
+
+#define TEST(name)                                                             \
+	cmocka_unit_test_setup_teardown(name, alone_setup, alone_teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(most_specific_rule_wins),
+		TEST(nothing_is_copied_until_an_entry_has_expired),
+		TEST(entry_stays_in_place_until_its_group_has_done_it),
+		TEST(entry_is_not_forgotten_if_its_copy_was_refused),
+		TEST(restart_while_copying_loses_nothing),
+		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
+	};
+
+	return unit_run("keep_older", tests, LEN(tests));
+}
