@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dump/older.h"
 #include "dump/rows.h"
 #include "dump/stats.h"
 #include "shared/progress.h"
@@ -143,8 +144,10 @@ on_entry(void *user, const struct rk_entry *entry)
 		return false;
 	if (!entry->committed && d->uncommitted == 0)
 		d->uncommitted = entry->index;
-	cmd_progress_at(d->total > 0 ? entry->index - d->before : d->count,
-			d->total, "entries");
+	if (entry->index > d->before)
+		cmd_progress_at(d->total > 0 ? entry->index - d->before
+					     : d->count,
+				d->total, "entries");
 	if (d->mode == OPTION_STATS) {
 		stats_add(&d->stats, entry);
 	} else if (d->cmd.json) {
@@ -184,6 +187,33 @@ is_cluster(const char *source)
 		port[1 + strspn(port + 1, "0123456789")] == '\0');
 }
 
+/* Read the entries before the first one of the log, and then the log. */
+static enum rk_code
+read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
+	     struct rk_error *err)
+{
+	struct older o = {.cmd = &d->cmd,
+			  .client = client,
+			  .reader = reader,
+			  .what = d->what,
+			  .keys = &d->keys,
+			  .entry = on_entry,
+			  .user = d};
+
+	if (d->mode != OPTION_STATS && !d->is_probe && older_read(&o, err))
+		return err->code;
+	if (o.is_done)
+		return RK_OK;
+	if (client != NULL)
+		return rk_client_read_keys(client, &o.what, &d->keys, on_entry,
+					   d, err);
+	if (o.what.follow)
+		return rk_reader_follow_keys(reader, &o.what, &d->keys,
+					     on_entry, cmd_check_reader, d,
+					     err);
+	return rk_reader_read_keys(reader, &o.what, &d->keys, on_entry, d, err);
+}
+
 /* Also reports which part is half written or not known to be committed. */
 static enum rk_code
 read_files(struct dump *d, const char *path, struct rk_error *err)
@@ -199,8 +229,7 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 		return rc;
 	if (d->what.follow) {
 		cmd_progress_end(); /* Waiting for entries is not work. */
-		rc = rk_reader_follow_keys(r, &d->what, &d->keys, on_entry,
-					   cmd_check_reader, d, err);
+		rc = read_entries(d, NULL, r, err);
 		rk_reader_close(r);
 		return rc;
 	}
@@ -208,7 +237,7 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	d->before = info.first - 1;
 	d->total = info.last - d->before;
 	cmd_progress_look(NULL, NULL);
-	rc = rk_reader_read_keys(r, &d->what, &d->keys, on_entry, d, err);
+	rc = read_entries(d, NULL, r, err);
 	table_flush(&d->rows.table);
 	if (info.torn_bytes != 0)
 		cmd_note(&d->cmd,
@@ -240,7 +269,7 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		cmd_progress_end(); /* Waiting for entries is not work. */
 		cmd_watch_reader(client);
 	}
-	rc = rk_client_read_keys(client, &d->what, &d->keys, on_entry, d, err);
+	rc = read_entries(d, client, NULL, err);
 	table_flush(&d->rows.table);
 	rk_client_close(client);
 	return rc;

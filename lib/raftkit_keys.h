@@ -30,6 +30,18 @@ RK_CALL rk_key_check(const char *key, struct rk_error *err);
 RK_API bool rk_entry_key(const struct rk_entry *entry,
 			 char key[RK_KEY_BYTES + 1]);
 
+/* Pass the entry of which `copy` is a copy to `entry`, and return its result.
+ * Such copies are the repeats with the key RK_KEPT_KEY. False: it is none. */
+RK_API bool rk_entry_original(const struct rk_entry *copy,
+			      bool (*entry)(void *user,
+					    const struct rk_entry *entry),
+			      void *user);
+
+/* Get the first index that is not forgotten. Only the fields level and follow
+ * of `what` are used. */
+RK_CALL rk_client_first(struct rk_client *c, const struct rk_read *what,
+			rk_index *first, struct rk_error *err);
+
 /* Options for writing entries. A zeroed structure means none. */
 struct rk_keyed {
 	/* The key for all entries; or the separator that follows the key at the

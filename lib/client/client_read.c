@@ -10,6 +10,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "base/kept.h"
 #include "base/line.h"
 #include "base/mem.h"
 
@@ -35,6 +36,7 @@ struct reader {
 	rk_index next; /* Next index to read; 0: the first one kept. */
 	rk_index last; /* Last index received; 0: none. */
 	rk_index to;   /* Last index to read; 0: the end. */
+	rk_id node;    /* The member that sent it. */
 	uint64_t skip; /* Number of selected entries to leave out. */
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
@@ -77,7 +79,7 @@ deliver(struct reader *r, const struct line *l, const uint8_t *text)
 			     .committed = true,
 			     .line = (const char *)text,
 			     .line_len = l->len,
-			     .node = r->c->reply.node};
+			     .node = r->node};
 
 	r->data.len = 0;
 	if (l->type != RK_ENTRY_GONE)
@@ -90,6 +92,34 @@ deliver(struct reader *r, const struct line *l, const uint8_t *text)
 		e.session = r->session;
 	}
 	return r->entry(r->user, &e);
+}
+
+bool
+rk_entry_original(const struct rk_entry *copy,
+		  bool (*entry)(void *user, const struct rk_entry *entry),
+		  void *user)
+{
+	struct reader r = {.node = copy->node, .entry = entry, .user = user};
+	struct bytes data = {.data = NULL};
+	struct line line, original;
+	bool result = false;
+
+	if (!line_scan(copy->line, copy->line_len, true, &line))
+		return false;
+	line_decode_data(&line, &data);
+	if (kept_decode(&line, (struct slice){data.data, data.len},
+			&original)) {
+		kept_put_line(&original,
+			      (struct slice){data.data + original.len,
+					     data.len - original.len},
+			      &r.line);
+		result = line_scan(r.line.data, r.line.len, false, &line) &&
+			 deliver(&r, &line, r.line.data);
+	}
+	bytes_close(&data);
+	bytes_close(&r.line);
+	bytes_close(&r.data);
+	return result;
 }
 
 /* Handle a complete line; false ends the read. */
@@ -112,6 +142,7 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 		r->skip--;
 		return true;
 	}
+	r->node = r->c->reply.node;
 	r->is_stopped = !deliver(r, &l, text) || r->c->use == CLIENT_CLOSING;
 	return !r->is_stopped;
 }
@@ -359,25 +390,47 @@ find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 	return rc;
 }
 
+/* Read no entries: the reply's headers say where the log begins and ends. */
 static enum rk_code
-find_start(struct reader *r, struct rk_error *err)
+ask_bounds(struct rk_client *c, const struct rk_read *what, enum rk_level level,
+	   struct rk_error *err)
 {
-	const struct rk_read *what = r->what;
 	char path[64];
 	const struct client_request request = {
 		.path = path,
 		.nothing_done = "nothing was read",
 		.given_only = what->level == RK_STALE,
-		.needs_no_leader = what->level == RK_STALE};
+		.needs_no_leader = level == RK_STALE};
+
+	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
+		 client_level_name(level));
+	return client_call(c, &request, NULL, err);
+}
+
+enum rk_code
+rk_client_first(struct rk_client *client, const struct rk_read *what,
+		rk_index *first, struct rk_error *err)
+{
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+
+	if (c == NULL ||
+	    ask_bounds(c, what, what->follow ? RK_STALE : what->level, err))
+		return err->code;
+	*first = c->reply.first > 0 ? c->reply.first : 1;
+	return RK_OK;
+}
+
+static enum rk_code
+find_start(struct reader *r, struct rk_error *err)
+{
+	const struct rk_read *what = r->what;
 	rk_index first, end;
 
 	if (what->from > 0)
 		r->next = (rk_index)what->from;
 	if (what->from >= 0 && what->last == 0)
 		return RK_OK;
-	snprintf(path, sizeof path, "/v1/log?limit=0&level=%s",
-		 client_level_name(what->level));
-	if (client_call(r->c, &request, NULL, err))
+	if (ask_bounds(r->c, what, what->level, err))
 		return err->code;
 	end = r->c->reply.commit;
 	first = r->c->reply.first > 0 ? r->c->reply.first : 1;

@@ -1,0 +1,96 @@
+#!/usr/bin/env bats
+# raft-node --keep=KEY=AGE, and what raft-dump says about forgotten entries.
+
+load helpers
+
+put() { # KEY DATA
+	raft-append --print=none -k "$1" "$2"
+}
+
+forget_all() {
+	raft-forget --yes -q --before="$(raft-append last)"
+}
+
+is_gone() { # TEXT
+	raft-dump -J --all >"$BATS_TEST_TMPDIR/all" &&
+		! grep -q "$1" "$BATS_TEST_TMPDIR/all"
+}
+
+@test "raft-dump: a search says that older entries were forgotten" {
+	cluster_start 1
+	put app.conf 1
+	run -0 --separate-stderr raft-dump -k app.conf --raw
+	[ "$output|$stderr" = '1|' ]
+	seq 1000 | raft-append --print=none
+	raft-forget --yes --before=900
+	run -0 --separate-stderr raft-dump -k app.conf
+	[ -z "$output" ]
+	[[ $stderr == 'raft-dump: entries before 900 were forgotten; --latest '* ]]
+	run -0 --separate-stderr raft-dump --since=1d
+	[ "$stderr" = 'raft-dump: entries before 900 were forgotten' ]
+	put app.conf 2
+	run -0 --separate-stderr raft-dump -k app.conf -n 2 --raw
+	[[ $output == 2 && $stderr == *forgotten* ]]
+	# Here nothing is missing, or the user does not want to know.
+	[ "$(raft-dump -k app.conf -n 1 --raw 2>&1)" = 2 ]
+	[ "$(raft-dump -k app.conf --latest --raw 2>&1)" = 2 ]
+	[ "$(raft-dump -k app.conf -q --raw 2>&1)" = 2 ]
+	[ -z "$(raft-dump --since=2100-01-01 --raw 2>&1)" ]
+}
+
+@test "keep: the history of a key reads as before, under each leader" {
+	local id before secret
+	cluster_start 3 --keep=app.conf=forever
+	secret=$(raft-append -k app.conf secret)
+	printf 'a"\0\377' | raft-append --print=none --one -k app.conf
+	for id in 1 2 3; do
+		put audit "entry$id"
+		put app.conf "version$id"
+		before=$(raft-dump -J -k app.conf)
+		lead_by "$id"
+		wait_for forget_all
+		[ "$(raft-dump -J -k app.conf)" = "$before" ]
+		[ "$(raft-dump --raw --latest -k app.conf)" = "version$id" ]
+	done
+	is_gone 'entry[12]'
+	put app.conf version4
+	[ "$(raft-dump --raw -k 'app*' -n 3 | xargs)" = 'version2 version3 version4' ]
+	[ "$(raft-dump --raw -i "$secret")" = secret ]
+	run -3 raft-dump -i "$secret:"
+	# No worker takes a copy for a job.
+	[ "$(raft-each -g new -k app.conf --drain -- cat)" = version4 ]
+	before=$(raft-dump -J -k app.conf)
+	raft-snapshot save -o "$BATS_TEST_TMPDIR/snap"
+	[ "$(raft-dump -J -k app.conf "$BATS_TEST_TMPDIR/snap")" = "$before" ]
+	raft-forget --yes --erase "$secret"
+	wait_for is_gone secret
+	[ "$(raft-dump -J -k app.conf)" = "$(tail -n +2 <<<"$before")" ]
+}
+
+@test "keep: entries of some keys expire, and all others stay" {
+	# With a size, the rules are applied every second.
+	cluster_start 1 --keep=1GiB '--keep=audit/*=1s'
+	put app.conf 1
+	raft-append --print=none plain
+	printf '%s\n' secret newest | raft-append --print=none -k audit/login
+	put app.conf 2
+	wait_for is_gone secret
+	raft-cluster restart 1
+	[ "$(raft-dump --raw | grep -v newest | xargs)" = '1 plain 2' ]
+	[ "$(raft-dump --raw --latest -k audit/login)" = newest ]
+}
+
+@test "keep: rules come from options and from the file" {
+	local file=$BATS_TEST_TMPDIR/conf wrong
+	printf '%s\r\n' 'keep = audit/* = 90d' 'keep = 7d' 'keep = a=b=forever' \
+		'keep = app.conf=1d' >"$file"
+	run -0 raft-node serve --print-config --config="$file" --keep=30d \
+		--keep=app.conf=0
+	[ "$(sed -n 's/^keep = \(.*\)  #.*/\1/p' <<<"$output" | paste -sd,)" = \
+		'30d,app.conf=0,audit/* = 90d,a=b=forever' ]
+	for wrong in a=1GiB a=30 a=30m a=10ms a= =1d 'a*b=1d' "'a/*'=1d"; do
+		run -2 raft-node serve --print-config --keep="$wrong"
+	done
+	run -2 raft-node serve --print-config --keep=k{1..65}=1d
+	[[ $output == *'at most 64 rules'* ]]
+}
