@@ -12,8 +12,8 @@
 #include "api/keep_keys.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/kept.h"
 #include "base/mem.h"
+#include "base/older_copy.h"
 #include "node/key_table.h"
 
 /* The most to read and to copy in one pass: the member has other work as well,
@@ -62,7 +62,7 @@ static bool
 is_of_client(const struct line *line)
 {
 	return (line->type == RK_ENTRY_DATA || line->type == RK_ENTRY_DELETE) &&
-	       !kept_has_key(line);
+	       !older_copy_has_key(line);
 }
 
 static enum rk_code
@@ -75,9 +75,9 @@ walk_to(struct node *n, struct walk *w, rk_index index, struct rk_error *err)
 		return err->code;
 	w->bytes += w->line.len;
 	w->data.len = 0;
-	if (kept_has_key(&w->line))
+	if (older_copy_has_key(&w->line))
 		line_decode_data(&w->line, &w->data);
-	w->is_copy = kept_decode(
+	w->is_copy = older_copy_decode(
 		&w->line, (struct slice){w->data.data, w->data.len}, &w->entry);
 	if (!w->is_copy)
 		w->entry = w->line;
@@ -374,7 +374,7 @@ copy(struct node *n, struct change *c, const struct groups *groups,
 				 "the group %s has not done entry %" PRIu64,
 				 g->name, w->line.index);
 	if (!w->is_copy)
-		kept_encode(&w->line, &w->data);
+		older_copy_encode(&w->line, &w->data);
 	if (w->data.len > LIMIT_ENTRY_BYTES)
 		return error_set(err, RK_REJECTED,
 				 "entry %" PRIu64 " is too large to be copied",

@@ -10,9 +10,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/kept.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "base/older_copy.h"
 
 /* A member sends at least an empty line every 15 s on a followed log. */
 #define FOLLOW_IDLE_MS 45000
@@ -107,12 +107,12 @@ rk_entry_original(const struct rk_entry *copy,
 	if (!line_scan(copy->line, copy->line_len, true, &line))
 		return false;
 	line_decode_data(&line, &data);
-	if (kept_decode(&line, (struct slice){data.data, data.len},
-			&original)) {
-		kept_put_line(&original,
-			      (struct slice){data.data + original.len,
-					     data.len - original.len},
-			      &r.line);
+	if (older_copy_decode(&line, (struct slice){data.data, data.len},
+			      &original)) {
+		older_copy_put_line(&original,
+				    (struct slice){data.data + original.len,
+						   data.len - original.len},
+				    &r.line);
 		result = line_scan(r.line.data, r.line.len, false, &line) &&
 			 deliver(&r, &line, r.line.data);
 	}

@@ -1,18 +1,19 @@
-/* kept.c - copies of entries that outlive the forgotten part of the log. */
+/* older_copy.c - copies of entries that outlive the forgotten ones. */
 
-#include "base/kept.h"
+#include "base/older_copy.h"
 
 #include <string.h>
 
 bool
-kept_has_key(const struct line *line)
+older_copy_has_key(const struct line *line)
 {
 	return line->key.len == strlen(RK_KEPT_KEY) &&
 	       memcmp(line->key.data, RK_KEPT_KEY, line->key.len) == 0;
 }
 
 void
-kept_put_line(const struct line *original, struct slice data, struct bytes *out)
+older_copy_put_line(const struct line *original, struct slice data,
+		    struct bytes *out)
 {
 	char key[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1] = "";
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
@@ -35,16 +36,17 @@ kept_put_line(const struct line *original, struct slice data, struct bytes *out)
 }
 
 void
-kept_encode(const struct line *line, struct bytes *out)
+older_copy_encode(const struct line *line, struct bytes *out)
 {
-	kept_put_line(line, (struct slice){(const uint8_t *)"", 0}, out);
+	older_copy_put_line(line, (struct slice){(const uint8_t *)"", 0}, out);
 	line_decode_data(line, out);
 }
 
 bool
-kept_decode(const struct line *copy, struct slice data, struct line *original)
+older_copy_decode(const struct line *copy, struct slice data,
+		  struct line *original)
 {
-	return copy->type == RK_ENTRY_DATA && kept_has_key(copy) &&
+	return copy->type == RK_ENTRY_DATA && older_copy_has_key(copy) &&
 	       data.len != 0 &&
 	       line_scan(data.data, data.len, false, original) &&
 	       original->index == copy->was;
