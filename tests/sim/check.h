@@ -6,6 +6,7 @@
 #include "base/bytes.h"
 #include "base/erased.h"
 #include "base/line.h"
+#include "base/older_copy.h"
 #include "checks.h"
 #include "core/core.h"
 #include "wire/codec_members.h"
@@ -26,6 +27,7 @@ struct fact {
 	rk_index erased_by; /* The entry that had its data erased; 0: none. */
 	bool is_early;      /* Some member has them erased, and was killed in
 			     * the moment in which it applied that entry. */
+	rk_index stays_at;  /* If a rule keeps it: it, or its newest copy. */
 	bool has_snapshot;  /* Known: the header of the snapshot there. */
 	uint32_t snapshot;
 };
@@ -106,6 +108,9 @@ void check_keys_free(struct check_keys *k);
 void check_key_applied(struct checks *c, const struct line *line);
 /* The table of keys of a member. */
 void check_table(struct checks *c, struct host *h);
+
+/* The same: a rule of the setting `keep` may keep it, or it is a copy. */
+void check_rule_applied(struct checks *c, const struct line *line);
 
 void check_election(struct checks *c, struct host *h);
 void check_log(struct checks *c, struct host *h, const struct core_status *s,

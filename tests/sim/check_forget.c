@@ -47,6 +47,36 @@ crc32c_of_gone(const struct checks *c, size_t to)
 }
 
 void
+check_rule_applied(struct checks *c, const struct line *line)
+{
+	size_t len = strlen(SIM_KEPT_TREE);
+
+	if (older_copy_has_key(line) && line->was &&
+	    c->facts[line->was].stays_at)
+		c->facts[line->was].stays_at = line->index;
+	else if (world_now()->plan.has_rule && !line->repeat &&
+		 line->key.len > len &&
+		 memcmp(line->key.data, SIM_KEPT_TREE, len) == 0)
+		c->facts[line->index].stays_at = line->index;
+}
+
+/* All that a rule keeps has a copy from the entry `first` on. */
+static void
+check_copies(const struct checks *c, rk_index first)
+{
+	rk_index i;
+
+	for (i = 1; i < first; i++) {
+		if (c->facts[i].stays_at)
+			check_that(CHECK_KEPT_IS_TRUE,
+				   c->facts[i].stays_at >= first,
+				   "entry %" PRIu64
+				   " is forgotten against a rule",
+				   i);
+	}
+}
+
+void
 check_kept(struct checks *c, rk_index index)
 {
 	const struct beginning *kept = &c->addresses.kept;
@@ -60,8 +90,10 @@ check_kept(struct checks *c, rk_index index)
 		   "entry %" PRIu64 " keeps entries from %" PRIu64
 		   " on, at byte %" PRIu64 "; before that it was %" PRIu64,
 		   index, kept->index, kept->offset, c->kept);
-	if (kept->index > c->kept)
+	if (kept->index > c->kept) {
+		check_copies(c, kept->index);
 		machines_forget(kept->index, &c->configuration.configuration);
+	}
 	c->kept = kept->index;
 }
 

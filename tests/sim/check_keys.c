@@ -251,7 +251,8 @@ check_key_applied(struct checks *c, const struct line *line)
 	uint64_t number;
 	size_t client;
 
-	if (!line->key.len || (line->repeat && !line->was))
+	if (!line->key.len || (line->repeat && !line->was) ||
+	    older_copy_has_key(line))
 		return;
 	f = &k->keys[number_of(
 		(struct slice){(uint8_t *)text, line_key(line, text)})];
@@ -312,6 +313,10 @@ check_table(struct checks *c, struct host *h)
 			   h->id, entry.index, sim_keys[i], applied,
 			   is_there ? v->index : 0);
 	}
+	count += keys_find(keys,
+			   (struct slice){(const uint8_t *)RK_KEPT_KEY,
+					  strlen(RK_KEPT_KEY)},
+			   &entry);
 	check_that(CHECK_SAME_KEYS, keys_count(keys) == count,
 		   "member %" PRIu64 " has %zu keys at %" PRIu64
 		   ", and the history %zu",

@@ -50,6 +50,8 @@ set_all(struct rk_settings *s, const struct plan *p)
 	set(s, "snapshot-max-chunk-size", "4096");
 	if (p->keep[0])
 		set(s, "keep", p->keep);
+	if (p->has_rule)
+		set(s, "keep", SIM_KEPT_TREE "*=forever");
 	if (p->rots) {
 		snprintf(scrub, sizeof scrub, "%" PRIu64 "ms", p->scrub_ms);
 		set(s, "scrub", scrub);

@@ -21,6 +21,8 @@
 #define HOSTS_MOST  7
 #define FAULTS_MOST 96
 
+#define SIM_KEPT_TREE "b/"
+
 struct block;
 struct checks;
 struct clients;
@@ -145,6 +147,7 @@ struct plan {
 	char payload[24];
 	char inflight[24];
 	char keep[24]; /* "": all. */
+	bool has_rule; /* The keys below SIM_KEPT_TREE are kept for ever. */
 };
 
 struct world {
