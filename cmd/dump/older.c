@@ -277,7 +277,8 @@ older_read(struct older *o, struct rk_error *err)
 		return err->code;
 	if (tells && kept < most)
 		notice(o, first, kept);
-	if (kept > 0) {
+	/* If more is forgotten from here on, that must be an error. */
+	if (kept > 0 || (has_copies && o->client != NULL && what->from == 0)) {
 		o->is_done |= what->to != 0 && what->to < first;
 		what->from = (int64_t)first;
 	}

@@ -732,6 +732,19 @@ find_beginning(struct node *n, const struct beginning *announced,
 	return true;
 }
 
+/* The log's segments still have the forgotten entries, on a quiet cluster for
+ * years. The new segments
+ * have only recent entries, so this is needed once in the shortest age. */
+static void
+purge_expired(struct node *n, rk_index first)
+{
+	if (!keep_rules_have_age(&n->settings.keep_rules) ||
+	    first <= n->forgetting.purged || space_is_out(n))
+		return;
+	n->forgetting.purged = machine_applied(n->machine);
+	erase_segments(n);
+}
+
 void
 forget_applied(struct node *n)
 {
@@ -754,4 +767,5 @@ forget_applied(struct node *n)
 	trace_line(n->trace, TRACE_INFO, "forgot the entries before %" PRIu64,
 		   kept.index);
 	reclaim_begin(n, bytes);
+	purge_expired(n, kept.index);
 }

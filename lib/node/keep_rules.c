@@ -91,3 +91,9 @@ keep_rules_shortest_ms(const struct keep_rules *rules, uint64_t age_ms)
 	}
 	return age_ms;
 }
+
+bool
+keep_rules_have_age(const struct keep_rules *rules)
+{
+	return keep_rules_shortest_ms(rules, 0) != 0;
+}

@@ -32,4 +32,8 @@ const struct keep_rule *keep_rules_find(const struct keep_rules *rules,
 uint64_t keep_rules_shortest_ms(const struct keep_rules *rules,
 				uint64_t age_ms);
 
+/* Whether some rule has an age. Then the data of forgotten entries must leave
+ * the member's files, even if that frees little space. */
+bool keep_rules_have_age(const struct keep_rules *rules);
+
 #endif /* NODE_KEEP_RULES_H */

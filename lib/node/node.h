@@ -189,6 +189,7 @@ struct forgetting {
 	uint64_t mend_ms; /* The history is damaged: retry then. */
 	struct keeping keeping;
 	struct older older;
+	rk_index purged;   /* The segments up to this entry were removed. */
 	uint64_t squeezed; /* Bytes of copies since the disks are full. */
 };
 

@@ -298,6 +298,13 @@ erase_close(struct node *n)
 	erased_close(&n->erasing.noted);
 }
 
+void
+erase_segments(struct node *n)
+{
+	n->erasing.is_in_log = true;
+	node_wake(n);
+}
+
 bool
 erase_is_due(const struct node *n)
 {

@@ -36,6 +36,9 @@ bool erase_from_snapshot(struct node *n, const struct snapshot_header *h);
 /* The snapshot `h` replaces the state of this member. */
 void erase_install(struct node *n, const struct snapshot_header *h);
 
+/* Remove all segments of the log that exist now, as after an erasure. */
+void erase_segments(struct node *n);
+
 /* Whether data are waiting to be erased. No snapshot may be taken meanwhile. */
 bool erase_is_due(const struct node *n);
 

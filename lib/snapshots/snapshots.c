@@ -131,6 +131,7 @@ struct take_job {
 	uint64_t synced_before;
 	struct sums sums;
 	bool keeps_all; /* A repair may need the older snapshots. */
+	bool clears;    /* No forgotten line may stay in the files. */
 	rk_index least; /* Older snapshots contain erased data. */
 	struct inbound_request **requests;
 	size_t request_count;
@@ -160,6 +161,10 @@ run_take(void *job, const char *dir, struct rk_error *err)
 		t->prune_err.code =
 			snapshot_prune(dir, SNAPSHOTS_KEPT, t->least,
 				       t->header.begin.offset, &t->prune_err);
+	if (!t->keeps_all && !t->prune_err.code && t->clears &&
+	    t->header.begin.offset > 0)
+		t->prune_err.code = history_files_clear(
+			dir, t->header.begin.offset, &t->prune_err);
 	snapshot_copy_header(dir, &t->header);
 	return RK_OK;
 }
@@ -324,6 +329,7 @@ take(struct node *n)
 		     snapshot_end_crc32c(&s->due), &t.sums);
 	t.keeps_all = history_is_unread(history) || scrub_lacks_space(n);
 	erase_is_unfinished(n, &t.least);
+	t.clears = keep_rules_have_age(&n->settings.keep_rules);
 	/* If another snapshot is wanted, the requests wait for that one. */
 	if (!s->wanted) {
 		t.requests = s->waiting;

@@ -419,8 +419,6 @@ is_worth_a_hole(const char *dir, uint64_t from, uint64_t offset)
 	uint64_t bytes = offset - from, free_bytes, disk_bytes, end;
 	struct rk_error ignored;
 
-	if (offset <= from)
-		return false;
 	if (bytes >= HOLE_BYTES || (file_space(dir, &free_bytes, &disk_bytes) &&
 				    free_bytes < HOLE_BYTES))
 		return true;
@@ -443,8 +441,10 @@ punch_hole(const struct files *files, size_t i, uint64_t offset,
 	return RK_OK;
 }
 
+enum hole { HOLE_NEVER, HOLE_IF_WORTH_IT, HOLE_ALWAYS };
+
 static enum rk_code
-prune(const char *dir, uint64_t offset, bool may_punch, struct rk_error *err)
+prune(const char *dir, uint64_t offset, enum hole hole, struct rk_error *err)
 {
 	struct files files;
 	enum rk_code rc = list(dir, &files, err);
@@ -455,8 +455,10 @@ prune(const char *dir, uint64_t offset, bool may_punch, struct rk_error *err)
 	find(&files, offset, UINT64_MAX, &first, &past);
 	for (i = 0; i < first && !rc; i++)
 		rc = file_remove(path_of(&files, i).text, err);
-	if (!rc && may_punch && files.count > 0 &&
-	    is_worth_a_hole(dir, files.items[first].offset, offset))
+	if (!rc && hole != HOLE_NEVER && files.count > 0 &&
+	    offset > files.items[first].offset &&
+	    (hole == HOLE_ALWAYS ||
+	     is_worth_a_hole(dir, files.items[first].offset, offset)))
 		rc = punch_hole(&files, first, offset, err);
 	mem_free(files.items);
 	return rc;
@@ -466,11 +468,18 @@ enum rk_code
 history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
 		    struct rk_error *err)
 {
-	return prune(dir, offset < begin ? offset : begin, true, err);
+	return prune(dir, offset < begin ? offset : begin, HOLE_IF_WORTH_IT,
+		     err);
+}
+
+enum rk_code
+history_files_clear(const char *dir, uint64_t offset, struct rk_error *err)
+{
+	return prune(dir, offset, HOLE_ALWAYS, err);
 }
 
 enum rk_code
 history_files_drop(const char *dir, uint64_t offset, struct rk_error *err)
 {
-	return prune(dir, offset, false, err);
+	return prune(dir, offset, HOLE_NEVER, err);
 }

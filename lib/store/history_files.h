@@ -106,6 +106,11 @@ RK_CHECKED enum rk_code history_files_prune(const char *dir, uint64_t offset,
 					    uint64_t begin,
 					    struct rk_error *err);
 
+/* After that, also remove the few lines before `offset` whose space is not
+ * worth freeing. */
+RK_CHECKED enum rk_code history_files_clear(const char *dir, uint64_t offset,
+					    struct rk_error *err);
+
 /* Remove the files that end at or before `offset`, and leave the others
  * unchanged. A process that has the files open can still read every line. */
 RK_CHECKED enum rk_code history_files_drop(const char *dir, uint64_t offset,

@@ -16,6 +16,10 @@ is_gone() { # TEXT
 		! grep -q "$1" "$BATS_TEST_TMPDIR/all"
 }
 
+no_file_has() { # TEXT
+	is_gone "$1" && run -1 grep -rq "$1" "$RAFT_CLUSTER_DIR/1"
+}
+
 @test "raft-dump: a search says that older entries were forgotten" {
 	cluster_start 1
 	put app.conf 1
@@ -74,7 +78,7 @@ is_gone() { # TEXT
 	raft-append --print=none plain
 	printf '%s\n' secret newest | raft-append --print=none -k audit/login
 	put app.conf 2
-	wait_for is_gone secret
+	wait_for no_file_has secret
 	raft-cluster restart 1
 	[ "$(raft-dump --raw | grep -v newest | xargs)" = '1 plain 2' ]
 	[ "$(raft-dump --raw --latest -k audit/login)" = newest ]

@@ -52,6 +52,9 @@ set_all(struct rk_settings *s, const struct plan *p)
 		set(s, "keep", p->keep);
 	if (p->has_rule)
 		set(s, "keep", SIM_KEPT_TREE "*=forever");
+	/* With an age, forgotten data leave the files at once. */
+	if (p->has_rule && p->keep[0])
+		set(s, "keep", "a=5s");
 	if (p->rots) {
 		snprintf(scrub, sizeof scrub, "%" PRIu64 "ms", p->scrub_ms);
 		set(s, "scrub", scrub);
