@@ -31,9 +31,6 @@
 
 #define NEVER UINT64_MAX
 
-#define GROUP_TREE     "@each/"
-#define SELECTION_TREE "@each-selection/"
-
 /* ---- what the rules say about an entry ---- */
 
 /* Reads the history entry by entry. Initialize with zeros. */
@@ -159,9 +156,6 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
 
-	if (keys == NULL)
-		return error_set(err, RK_REJECTED,
-				 "the leader is still reading its keys");
 	if (s->first != first || has_passed(s->again_ms))
 		*s = (struct older_survey){.first = first, .next = first};
 	while (s->next < end && !has_passed(s->due_ms) &&
@@ -212,117 +206,63 @@ begin_round(struct node *n, struct change *c, rk_index old,
 	return RK_OK;
 }
 
-enum rk_code
-keep_older_choose(struct node *n, struct change *c, rk_index *first,
-		  struct rk_error *err)
+/* Report why less is forgotten than the rules ask for. */
+static void
+note_held(struct node *n, const char *why)
 {
 	struct older *o = &n->forgetting.older;
+	bool is_new = o->held[0] == '\0';
 
-	if (o->until <= history_first(machine_history(n->machine)) &&
-	    begin_round(n, c, *first, err))
-		return err->code;
-	*first = o->until;
-	return RK_OK;
+	snprintf(o->held, sizeof o->held, "--keep waits: %s", why);
+	if (is_new)
+		trace_line(n->trace, TRACE_WARNING, "%s", o->held);
 }
 
-/* ---- the groups of raft-each(1), which do not get copies ---- */
-
-struct groups {
-	struct group {
-		char name[LIMIT_KEY_BYTES + 1];
-		rk_index next; /* The first entry that is not done. */
-		bool has_keys; /* If not, it works on all entries. */
-		struct key_pattern keys;
-	} * items;
-	size_t count;
-	size_t cap;
-};
-
-/* Read the entry `at` into `w`, with its data as a string. */
+/* Lower `*first` to the position of each group of raft-each(1). Its workers get
+ * no copies, and stop if any entry from there on is forgotten. */
 static enum rk_code
-read_value(struct node *n, struct walk *w, rk_index at, struct rk_error *err)
+stop_at_groups(struct node *n, rk_index *first, struct rk_error *err)
 {
-	if (walk_to(n, w, at, err))
-		return err->code;
-	line_decode_data(&w->line, &w->data);
-	bytes_append_char(&w->data, '\0');
-	return RK_OK;
-}
-
-static enum rk_code
-read_selection(struct node *n, struct walk *w, struct group *g,
-	       struct rk_error *err)
-{
-	char key[sizeof SELECTION_TREE + LIMIT_KEY_BYTES];
-	int len = snprintf(key, sizeof key, SELECTION_TREE "%s", g->name);
-	struct key_entry entry;
-	struct rk_error ignored;
-	const char *text;
-
-	if (!keys_find(key_table(n),
-		       (struct slice){(uint8_t *)key, (size_t)len}, &entry))
-		return RK_OK;
-	if (read_value(n, w, entry.at, err))
-		return err->code;
-	text = (const char *)w->data.data;
-	g->has_keys = strncmp(text, "-k ", 3) == 0 &&
-		      key_pattern_read(&g->keys, text + 3, &ignored) == RK_OK;
-	return RK_OK;
-}
-
-/* Find the groups that have not done all entries before `end`. */
-static enum rk_code
-groups_read(struct node *n, rk_index end, struct groups *all,
-	    struct rk_error *err)
-{
-	static const struct key_pattern tree = {.text = GROUP_TREE,
-						.len = sizeof GROUP_TREE - 1,
-						.is_prefix = true};
+	static const struct key_pattern groups = {
+		.text = "@each/", .len = 6, .is_prefix = true};
+	char why[LIMIT_KEY_BYTES + 64] = "";
 	struct key_list list = {.count = 0};
 	struct walk w = {.bytes = 0};
 	struct key_entry entry;
 	enum rk_code rc = RK_OK;
-	struct group g;
+	rk_index place;
 
-	keys_select(key_table(n), &tree, &list);
-	while (!rc && key_list_pop(&list, &entry) &&
-	       (rc = read_value(n, &w, entry.at, err)) == RK_OK) {
-		g = (struct group){
-			.next = strtoull((const char *)w.data.data, NULL, 10)};
-		if (w.key_text[tree.len] == KEY_RESERVED || g.next >= end)
+	keys_select(key_table(n), &groups, &list);
+	while (key_list_pop(&list, &entry) &&
+	       (rc = walk_to(n, &w, entry.at, err)) == RK_OK) {
+		place = strtoull((const char *)w.line.data.data, NULL, 10);
+		if (w.key_text[groups.len] == KEY_RESERVED || place >= *first)
 			continue;
-		memcpy(g.name, w.key_text + tree.len, w.key.len - tree.len);
-		rc = read_selection(n, &w, &g, err);
-		all->items = mem_grow(all->items, &all->cap, all->count + 1,
-				      sizeof g);
-		all->items[all->count++] = g;
+		*first = place;
+		snprintf(why, sizeof why, "the group %.*s is at entry %" PRIu64,
+			 LIMIT_KEY_BYTES, w.key_text + groups.len, place);
 	}
+	if (why[0] != '\0')
+		note_held(n, why);
 	key_list_close(&list);
 	walk_close(&w);
 	return rc;
 }
 
-/* A group that has yet to do the entry; NULL: none. */
-static const struct group *
-groups_find(const struct groups *all, const struct walk *w)
+enum rk_code
+keep_older_choose(struct node *n, struct change *c, rk_index *first,
+		  struct rk_error *err)
 {
-	const struct group *g;
-	size_t i;
+	rk_index begin = history_first(machine_history(n->machine));
+	struct older *o = &n->forgetting.older;
 
-	if (w->is_copy || w->line.type != RK_ENTRY_DATA)
-		return NULL;
-	for (i = 0; i < all->count; i++) {
-		g = &all->items[i];
-		if (w->line.index < g->next)
-			continue;
-		if (!g->has_keys
-			    ? !line_is_reserved(&w->line)
-			    : w->key.len != 0 &&
-				      key_pattern_has(&g->keys, w->key.data,
-						      w->key.len))
-			return g;
-	}
-	return NULL;
+	if (key_table(n) == NULL)
+		return error_set(err, RK_REJECTED,
+				 "the leader is still reading its keys");
+	if (o->until <= begin && begin_round(n, c, *first, err))
+		return err->code;
+	*first = o->until;
+	return *first > begin ? stop_at_groups(n, first, err) : RK_OK;
 }
 
 /* ---- copying ---- */
@@ -363,16 +303,10 @@ end_copies(struct node *n)
 
 /* Copy the entry. RK_REJECTED says why it must stay in place instead. */
 static enum rk_code
-copy(struct node *n, struct change *c, const struct groups *groups,
-     struct walk *w, struct rk_error *err)
+copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 {
-	const struct group *g = groups_find(groups, w);
 	char why[256];
 
-	if (g != NULL)
-		return error_set(err, RK_REJECTED,
-				 "the group %s has not done entry %" PRIu64,
-				 g->name, w->line.index);
 	if (!w->is_copy)
 		older_copy_encode(&w->line, &w->data);
 	if (w->data.len > LIMIT_ENTRY_BYTES)
@@ -398,18 +332,14 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
 	uint64_t before = c->forget.copies;
-	struct groups groups = {.count = 0};
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
 
-	/* raft-forget(1) looks after the groups itself. */
-	if (c->request == NULL)
-		rc = groups_read(n, end, &groups, err);
 	while (!rc && o->next < end && w.bytes < PASS_BYTES &&
 	       c->forget.copies - before < PASS_COPIES) {
 		rc = walk_to(n, &w, o->next, err);
 		if (!rc && must_stay(n, &w, c->request != NULL))
-			rc = copy(n, c, &groups, &w, err);
+			rc = copy(n, c, &w, err);
 		o->next += !rc;
 	}
 	o->is_copying = c->forget.copies != before;
@@ -417,7 +347,6 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 		end_copies(n);
 	c->forget.read_bytes += w.bytes;
 	walk_close(&w);
-	mem_free(groups.items);
 	return rc;
 }
 
@@ -448,7 +377,6 @@ static enum rk_code
 stop_short(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
-	bool is_new = o->held[0] == '\0';
 
 	if (c->request != NULL) {
 		c->needs_time = false;
@@ -457,9 +385,7 @@ stop_short(struct node *n, struct change *c, struct rk_error *err)
 				  "before %" PRIu64,
 				  o->next);
 	}
-	snprintf(o->held, sizeof o->held, "--keep waits: %s", err->text);
-	if (is_new)
-		trace_line(n->trace, TRACE_WARNING, "%s", o->held);
+	note_held(n, err->text);
 	o->until = o->next;
 	c->forget.is_held = true;
 	return RK_OK;
@@ -491,10 +417,6 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 		o->next = begin;
 	o->is_requested = c->request != NULL;
 	if (o->next < *first && !is_step_over(c)) {
-		if (key_table(n) == NULL)
-			return error_set(
-				err, RK_REJECTED,
-				"the leader is still reading its keys");
 		rc = copy_some(n, c, *first, err);
 		if (rc == RK_REJECTED)
 			rc = stop_short(n, c, err);

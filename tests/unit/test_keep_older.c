@@ -2,6 +2,7 @@
 
 #include "unit.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -182,22 +183,23 @@ static void
 entry_stays_in_place_until_its_group_has_done_it(void **state)
 {
 	struct alone *f = *state;
-	rk_index job;
+	rk_index place;
+	char text[40];
 
 	keep(f, "1d a=forever");
-	put(f, "@each-selection/idle", "-k b");
-	put(f, "@each/idle", "1 next=1");
-	put(f, "@each-selection/busy", "-k a");
-	put(f, "@each/busy", "1 next=1");
+	put(f, "@each/@workers/busy/w", "1");
 	put(f, "", "before");
+	place = last(f) + 1;
+	snprintf(text, sizeof text, "%" PRIu64 " next=99", place);
+	put(f, "@each/busy", text);
+	put(f, "@each/ahead", "99 next=99");
 	put(f, "a", "job");
-	job = alone_find(f);
 	put(f, "", "behind");
 	put(f, "a", "job");
 	after(f, 2 * DAY_MS);
-	assert_int_equal(first(f), job);
+	assert_int_equal(first(f), place);
 	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
-	assert_true(alone_has_said(f, "the group busy has not done entry"));
+	assert_true(alone_has_said(f, "the group busy is at entry"));
 	put(f, "@each/busy", "99 next=99");
 	after(f, 1);
 	assert_int_equal(count(f, "behind"), 0);
