@@ -17,8 +17,10 @@
 #include "node/key_table.h"
 
 /* The most to read and to copy in one pass: the member has other work as well,
- * and the copies must leave room for clients' writes. */
+ * and the copies must leave room for clients' writes. They must also fit into
+ * what the log has reserved, should a disk fill: a part of a segment, 1 MiB. */
 #define PASS_BYTES  (1U << 20)
+#define PASS_PART   64
 #define PASS_COPIES 1000
 
 /* The same for one change, for which other changes wait. Until it is made, the
@@ -335,7 +337,7 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
 
-	while (!rc && o->next < end && w.bytes < PASS_BYTES &&
+	while (!rc && o->next < end && w.bytes < n->segment_bytes / PASS_PART &&
 	       c->forget.copies - before < PASS_COPIES) {
 		rc = walk_to(n, &w, o->next, err);
 		if (!rc && must_stay(n, &w, c->request != NULL))
