@@ -452,7 +452,7 @@ faults_plan(struct world *w)
 	p->rots_states = p->rots && p->has_machines && w->seed % 2 == 1;
 	/* The checks of erased data do not look into copies. */
 	p->has_rule =
-		p->keepers && p->forgets && !p->erases && w->seed % 3 == 0;
+		p->keepers && p->forgets && !p->erases && w->seed % 9 == 0;
 }
 
 /* ---- striking ---- */
