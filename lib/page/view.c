@@ -83,6 +83,8 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 
 	if (strcmp(name, "certificate_warning") == 0) {
 		bytes_append_text(out, "man raft-cert");
+	} else if (strcmp(name, "keep_warning") == 0) {
+		bytes_append_text(out, "raft-status --work");
 	} else if (strcmp(name, "disk_warning") == 0 ||
 		   strcmp(m->disk, "full") == 0) {
 		bytes_append_text(out, "raft-forget --dry-run --keep=30d");
@@ -102,8 +104,8 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 static void
 advise_up(struct bytes *out, const struct rk_member_status *m)
 {
-	static const char *const names[] = {"error", "disk_warning",
-					    "certificate_warning"};
+	static const char *const names[] = {
+		"error", "disk_warning", "keep_warning", "certificate_warning"};
 	char text[TEXT_BYTES];
 	size_t i;
 

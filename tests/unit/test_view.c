@@ -30,8 +30,9 @@ fill(struct fixture *f, const char *text)
 
 	*f = (struct fixture){.status = {.members = f->members, .count = 2}};
 	json_write_steal(&json,
-			 json_pack("{s:s, s:s, s:s}", "certificate_until", text,
-				   "error", text, "disk_warning", text));
+			 json_pack("{s:s, s:s, s:s, s:s}", "certificate_until",
+				   text, "error", text, "disk_warning", text,
+				   "keep_warning", text));
 	bytes_append_char(&json, '\0');
 	f->json = (char *)json.data;
 	m[0] = (struct rk_member_status){.id = 1,
@@ -103,6 +104,18 @@ text_of_others_adds_no_element(void **state)
 			    (const char *)harmless.out.data);
 	clear(&harmless);
 	clear(&bad);
+}
+
+static void
+warning_of_the_rules_is_to_do(void **state)
+{
+	struct fixture f;
+
+	(void)state;
+	fill(&f, "waits");
+	assert_non_null(strstr((const char *)f.out.data,
+			       "</b>: waits.<dd><code>raft-status --work<"));
+	clear(&f);
 }
 
 /* The page of a cluster with a letter for each member: V is a voter, L a
@@ -213,6 +226,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(text_of_others_adds_no_element),
+		cmocka_unit_test(warning_of_the_rules_is_to_do),
 		cmocka_unit_test(verdict_says_how_many_may_fail),
 		cmocka_unit_test(promotion_is_offered_only_if_it_helps),
 		cmocka_unit_test(member_that_is_down_is_started_on_its_host),
