@@ -283,10 +283,16 @@ must_advance(const struct each *e)
 	return e->has_skipped || e->seen >= e->group.next + IDLE_ENTRIES;
 }
 
-/* Some entries were forgotten before the group reached them. */
+/* Some entries were forgotten before the group reached them, unless another
+ * worker or the leader has moved it since its position was read. */
 static enum rk_code
-fail_forgotten(const struct each *e, rk_index place, struct rk_error *err)
+fail_forgotten(struct each *e, rk_index place, struct rk_error *err)
 {
+	rk_index known = e->group.index;
+	enum rk_code rc = cmd_place_get(e->hold.lease.client, &e->group, err);
+
+	if (rc || e->group.index != known)
+		return rc;
 	return cmd_error(err, RK_ABSENT,
 			 "--skip continues with the first entry that is kept",
 			 "the group %s is at entry %" PRIu64

@@ -3,12 +3,12 @@
 #include "api/keep_older.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "api/forget.h"
+#include "api/keep_groups.h"
 #include "api/keep_keys.h"
 #include "base/clock.h"
 #include "base/error.h"
@@ -119,8 +119,17 @@ go_on(struct node *n, struct change *c, struct rk_error *err)
 
 /* ---- whether it is time to forget ---- */
 
+static bool
+is_position(struct slice key)
+{
+	return key.len > strlen(KEY_POSITIONS) &&
+	       memcmp(key.data, KEY_POSITIONS, strlen(KEY_POSITIONS)) == 0 &&
+	       key.data[strlen(KEY_POSITIONS)] != KEY_RESERVED;
+}
+
 /* Note when the entry expires. The newest one of a key does not, but may be
- * replaced at any time. */
+ * replaced at any time. A group's position is no reason for a round, as that
+ * may write the next one. */
 static void
 note_expiry(struct node *n, const struct keys *keys, const struct walk *w)
 {
@@ -128,7 +137,8 @@ note_expiry(struct node *n, const struct keys *keys, const struct walk *w)
 	struct key_entry newest;
 	uint64_t soon_ms;
 
-	if (!is_of_client(&w->entry) || w->expires_ms == NEVER)
+	if (!is_of_client(&w->entry) || w->expires_ms == NEVER ||
+	    is_position(w->key))
 		return;
 	if (w->key.len == 0 || !keys_find(keys, w->key, &newest) ||
 	    newest.at != w->line.index) {
@@ -220,43 +230,13 @@ note_held(struct node *n, const char *why)
 		trace_line(n->trace, TRACE_WARNING, "%s", o->held);
 }
 
-/* Lower `*first` to the position of each group of raft-each(1). Its workers get
- * no copies, and stop if any entry from there on is forgotten. */
-static enum rk_code
-stop_at_groups(struct node *n, rk_index *first, struct rk_error *err)
-{
-	static const struct key_pattern groups = {
-		.text = "@each/", .len = 6, .is_prefix = true};
-	char why[LIMIT_KEY_BYTES + 64] = "";
-	struct key_list list = {.count = 0};
-	struct walk w = {.bytes = 0};
-	struct key_entry entry;
-	enum rk_code rc = RK_OK;
-	rk_index place;
-
-	keys_select(key_table(n), &groups, &list);
-	while (key_list_pop(&list, &entry) &&
-	       (rc = walk_to(n, &w, entry.at, err)) == RK_OK) {
-		place = strtoull((const char *)w.line.data.data, NULL, 10);
-		if (w.key_text[groups.len] == KEY_RESERVED || place >= *first)
-			continue;
-		*first = place;
-		snprintf(why, sizeof why, "the group %.*s is at entry %" PRIu64,
-			 LIMIT_KEY_BYTES, w.key_text + groups.len, place);
-	}
-	if (why[0] != '\0')
-		note_held(n, why);
-	key_list_close(&list);
-	walk_close(&w);
-	return rc;
-}
-
 enum rk_code
 keep_older_choose(struct node *n, struct change *c, rk_index *first,
 		  struct rk_error *err)
 {
 	rk_index begin = history_first(machine_history(n->machine));
 	struct older *o = &n->forgetting.older;
+	char why[KEEP_GROUPS_WHY_BYTES] = "";
 
 	if (key_table(n) == NULL)
 		return error_set(err, RK_REJECTED,
@@ -264,7 +244,11 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 	if (o->until <= begin && begin_round(n, c, *first, err))
 		return err->code;
 	*first = o->until;
-	return *first > begin ? stop_at_groups(n, first, err) : RK_OK;
+	if (*first > begin && keep_groups(n, first, why, err))
+		return err->code;
+	if (why[0] != '\0')
+		note_held(n, why);
+	return RK_OK;
 }
 
 /* ---- copying ---- */

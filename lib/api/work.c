@@ -369,12 +369,7 @@ read_choice(struct queue *q)
 {
 	const char *text = q->choice != NULL ? q->choice->text : NULL;
 
-	q->has_selection = false;
-	if (text != NULL && strcmp(text, "all entries") == 0)
-		q->has_selection = selection_init(&q->selection, q->name, NULL);
-	else if (text != NULL && strncmp(text, "-k ", 3) == 0)
-		q->has_selection =
-			selection_init(&q->selection, q->name, text + 3);
+	q->has_selection = selection_read(&q->selection, q->name, text);
 	q->counted_choice = index_of(q->choice);
 	q->counted_position = UINT64_MAX;
 	q->rest = (struct backlog){.count = 0};

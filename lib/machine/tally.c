@@ -50,6 +50,17 @@ selection_init(struct selection *s, const char *group, const char *key)
 }
 
 bool
+selection_read(struct selection *s, const char *group, const char *text)
+{
+	if (text == NULL)
+		return false;
+	if (strcmp(text, "all entries") == 0)
+		return selection_init(s, group, NULL);
+	return strncmp(text, "-k ", 3) == 0 &&
+	       selection_init(s, group, text + 3);
+}
+
+bool
 selection_has(const struct selection *s, const struct line *line,
 	      bool is_repeat)
 {

@@ -75,13 +75,19 @@ no_file_has() { # TEXT
 	# With a size, the rules are applied every second.
 	cluster_start 1 --keep=1GiB '--keep=audit/*=1s'
 	put app.conf 1
+	put jobs first
+	[ "$(raft-each -g idle -k jobs --drain -- cat)" = first ]
 	raft-append --print=none plain
 	printf '%s\n' secret newest | raft-append --print=none -k audit/login
 	put app.conf 2
 	wait_for no_file_has secret
 	raft-cluster restart 1
-	[ "$(raft-dump --raw | grep -v newest | xargs)" = '1 plain 2' ]
+	[ "$(raft-dump --raw | grep -v newest | xargs)" = '1 first plain 2' ]
 	[ "$(raft-dump --raw --latest -k audit/login)" = newest ]
+	# The group has neither held that back, nor missed anything.
+	put jobs second
+	run -0 raft-each -g idle -k jobs --drain -- cat
+	[ "$output" = second ]
 }
 
 @test "keep: rules come from options and from the file" {

@@ -207,6 +207,67 @@ entry_stays_in_place_until_its_group_has_done_it(void **state)
 	assert_true(alone_has_said(f, "\"keep_warning\":null"));
 }
 
+static bool
+is_at(struct alone *f, const char *group, rk_index place)
+{
+	char text[60];
+
+	snprintf(text, sizeof text, "GET /v1/keys/@each/%s", group);
+	assert_int_equal(alone_ask(f, text, ""), 200);
+	snprintf(text, sizeof text, "%" PRIu64 " next=%" PRIu64, place, place);
+	return alone_has_said(f, text);
+}
+
+static void
+group_holds_back_only_from_its_first_job(void **state)
+{
+	struct alone *f = *state;
+	rk_index job;
+
+	keep(f, "1d a=forever");
+	put(f, "@each-selection/idle", "-k other");
+	put(f, "@each/idle", "1 next=1");
+	put(f, "@each-selection/new", "-k jobs"); /* It has no position. */
+	put(f, "", "before");
+	put(f, "jobs", "first");
+	job = last(f);
+	put(f, "", "behind");
+	put(f, "jobs", "second");
+	after(f, 2 * DAY_MS);
+	assert_int_equal(first(f), job);
+	assert_true(is_at(f, "new", job));
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "the group new is at entry"));
+}
+
+static void
+idle_group_is_moved_only_if_an_entry_has_expired(void **state)
+{
+	struct alone *f = *state;
+	rk_index end;
+	int day;
+
+	keep(f, "1d a=forever");
+	put(f, "@each-selection/idle", "-k jobs");
+	put(f, "@each/idle", "1 next=1");
+	put(f, "", "expired");
+	wall_ms += DAY_MS / 2;
+	put(f, "a", "stays");
+	after(f, DAY_MS / 2 + 1);
+	assert_int_equal(count(f, "expired"), 0);
+	assert_true(is_at(f, "idle", first(f)));
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "\"keep_warning\":null"));
+	put(f, "", "expired");
+	put(f, "b", "stays");
+	after(f, DAY_MS + 1);
+	assert_int_equal(count(f, "expired"), 0);
+	end = last(f);
+	for (day = 0; day < 3; day++)
+		after(f, DAY_MS + 1);
+	assert_int_equal(last(f), end);
+}
+
 static void
 entry_is_not_forgotten_if_its_copy_was_refused(void **state)
 {
@@ -290,6 +351,8 @@ main(void)
 		TEST(most_specific_rule_wins),
 		TEST(nothing_is_copied_until_an_entry_has_expired),
 		TEST(entry_stays_in_place_until_its_group_has_done_it),
+		TEST(group_holds_back_only_from_its_first_job),
+		TEST(idle_group_is_moved_only_if_an_entry_has_expired),
 		TEST(entry_is_not_forgotten_if_its_copy_was_refused),
 		TEST(restart_while_copying_loses_nothing),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
