@@ -98,16 +98,11 @@ check_has_body(struct node *n, struct inbound_request *r)
 	return false;
 }
 
-/* Whether the request has no condition, key, lease or delay, which /v1/log
- * would silently ignore. If it has, refuse it. */
+/* Whether the request has no condition, key or lease, which /v1/log would
+ * silently ignore. If it has, refuse it. */
 static bool
 check_is_plain(struct node *n, struct inbound_request *r)
 {
-	if (inbound_query(r, "at") != NULL || inbound_query(r, "in") != NULL) {
-		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-			      "at and in are only for POST /v1/later");
-		return false;
-	}
 	if (inbound_query(r, "if") == NULL && inbound_query(r, "key") == NULL &&
 	    inbound_query(r, "ttl") == NULL)
 		return true;

@@ -352,9 +352,6 @@ append_body_read_delay(const struct inbound_request *r, struct append_body *b,
 	uint64_t i;
 
 	k->is_delayed = strcmp(inbound_path(r), "/v1/later") == 0;
-	if (!k->is_delayed && (at != NULL || in != NULL))
-		return error_set(err, RK_USAGE,
-				 "at and in are only for POST /v1/later");
 	if (!k->is_delayed)
 		return RK_OK;
 	if ((at == NULL) == (in == NULL))

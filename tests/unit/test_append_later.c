@@ -208,13 +208,28 @@ full_table_refuses_new_entries_but_delivers(void **state)
 	assert_int_not_equal(alone_find(f), 0);
 }
 
+/* Clients of released versions may use these names for purposes of their own. */
 static void
-delay_that_would_be_lost_is_refused(void **state)
+other_appends_ignore_a_delay(void **state)
+{
+	static const char *const plain[] = {
+		"POST /v1/log?in=1s",
+		"POST /v1/keys?key=b&at=2026-11-23T07:12:14Z",
+		"PUT /v1/keys/a?in=berlin",
+	};
+	struct alone *f = *state;
+	size_t i;
+
+	for (i = 0; i < LEN(plain); i++)
+		assert_int_equal(alone_ask(f, plain[i], "x"), 200);
+	assert_int_equal(keys_delayed(key_table(f->node)), 0);
+	assert_int_equal(keys_count(key_table(f->node)), 2);
+}
+
+static void
+wrong_delay_is_refused(void **state)
 {
 	static const char *const wrong[] = {
-		"POST /v1/log?in=1s",
-		"POST /v1/keys?at=2026-11-23T07:12:14Z",
-		"PUT /v1/keys/a?in=1s",
 		"POST /v1/later",
 		"POST /v1/later?in=1s&at=2026-11-23T07:12:14Z",
 		"POST /v1/later?at=2026-11-23T07:12:14",
@@ -282,7 +297,8 @@ main(void)
 		TEST(forgetting_keeps_what_waits_and_erasing_cancels_it),
 		TEST(full_disk_delays_an_entry_and_the_leader_rests),
 		TEST(full_table_refuses_new_entries_but_delivers),
-		TEST(delay_that_would_be_lost_is_refused),
+		TEST(other_appends_ignore_a_delay),
+		TEST(wrong_delay_is_refused),
 		cmocka_unit_test(table_has_waiting_entries_in_order),
 	};
 
