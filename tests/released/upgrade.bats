@@ -199,6 +199,25 @@ lead() { # ID
 	[ "$("$OLD/raft-each" -k jobs -g workers --drain -- cat)" = yes ]
 }
 
+@test "upgrade: a member of the release with keys stores what a rule keeps" {
+	local before
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)
+	PATH=$OLD:$PATH cluster_start 3 "$STEADY"
+	seq 3 | "$OLD/raft-append" --print=none -k app.conf
+	before=$(raft-dump -J -k app.conf)
+	echo --keep=app.conf=forever >>"$RAFT_CLUSTER_DIR/options"
+	start_with "$NEW" 1
+	lead 1
+	wait_for raft-forget --yes -q --before="$(raft-append last)"
+	lead 3
+	[ "$(raft-dump -e "$(url_of 3)" -J -k app.conf)" = "$before" ]
+	[ "$("$OLD/raft-dump" --raw --latest -k app.conf)" = 3 ]
+	[ "$("$OLD/raft-each" -g all --drain -- cat)" = last ]
+	raft-cluster down
+	"$OLD/raft-dump" --check "$RAFT_CLUSTER_DIR/1"
+	"$OLD/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{1,3}
+}
+
 # Which version each member knows, as the configuration has it.
 recorded() { # ID
 	curl -sS "$(url_of "$1")/v1/members" | jq -c .knows
