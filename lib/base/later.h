@@ -4,7 +4,7 @@
  * own index, the time at which it is due, and the key that it will have, if
  * any.
  *
- * Its delivery is an ordinary entry with the session `raftkit-later-MS`, for
+ * Its delivery is an ordinary entry with the session LATER_SESSION + MS, for
  * that time, and with INDEX as its number. This one entry also removes the
  * waiting key from the table, so no failure can separate the two. Such sessions
  * are only marks: clients cannot use them, and members do not track them. */
@@ -14,8 +14,12 @@
 
 #include "base/line.h"
 
-#define LATER_PREFIX  "@later/"
-#define LATER_SESSION "raftkit-later-"
+#define LATER_PREFIX "@later/"
+
+/* Released members accept and track any session, and would drop repeats that
+ * the others apply. So this must be unlike any name that a client has chosen.
+ */
+#define LATER_SESSION "._raftkit-later_."
 
 struct later {
 	rk_index index;

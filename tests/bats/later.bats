@@ -64,7 +64,7 @@ is_due_at() { # TIME SAME
 	run -7 raft-append --in=1d --if=a=1 no
 	run -2 raft-append --in=1d --at=18:00 no
 	run -2 raft-append --in=1d --ttl=1h -k a no
-	run -2 raft-append --session=raftkit-later-1 no
+	run -2 raft-append --session=._raftkit-later_.1 no
 	run -2 raft-append --in=1d -J <<<'{"key":"*","data":"no"}'
 	run -2 raft-append --in=1d --all-or-nothing -K= a=no no
 	run -2 raft-append --in=1d -k "$(printf %0201d 0)" no
@@ -72,6 +72,10 @@ is_due_at() { # TIME SAME
 	raft-append --in=1d -k "$(printf %0200d 0)" 7
 	[ "$(waiting | cut -d ' ' -f 2 | xargs)" = '1 2 3 4 5 6 7' ]
 	[ -z "$(raft-dump --raw)" ]
+	# A name that a user might choose is an ordinary session.
+	raft-append --session=raftkit-later-1 once
+	raft-append --session=raftkit-later-1 once
+	[ "$(raft-dump --raw)" = once ]
 }
 
 @test "later: times are read as people type them" {
