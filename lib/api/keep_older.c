@@ -368,7 +368,7 @@ stop_short(struct node *n, struct change *c, struct rk_error *err)
 		c->needs_time = false;
 		return error_hint(err,
 				  "--keep keeps it; forget only the entries "
-				  "before %" PRIu64,
+				  "before %" PRIu64 ", or remove its rule",
 				  o->next);
 	}
 	note_held(n, err->text);

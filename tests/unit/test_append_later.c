@@ -208,7 +208,8 @@ full_table_refuses_new_entries_but_delivers(void **state)
 	assert_int_not_equal(alone_find(f), 0);
 }
 
-/* Clients of released versions may use these names for purposes of their own. */
+/* Clients of released versions may use these names for purposes of their own.
+ */
 static void
 other_appends_ignore_a_delay(void **state)
 {
