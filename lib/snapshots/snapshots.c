@@ -163,8 +163,8 @@ run_take(void *job, const char *dir, struct rk_error *err)
 				       t->header.begin.offset, &t->prune_err);
 	if (!t->keeps_all && !t->prune_err.code && t->clears &&
 	    t->header.begin.offset > 0)
-		t->prune_err.code = history_files_clear(
-			dir, t->header.begin.offset, &t->prune_err);
+		t->prune_err.code = snapshot_clear(dir, t->header.begin.offset,
+						   &t->prune_err);
 	snapshot_copy_header(dir, &t->header);
 	return RK_OK;
 }

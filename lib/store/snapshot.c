@@ -645,3 +645,18 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 	return !rc && newest > 0 ? history_files_prune(dir, newest, begin, err)
 				 : rc;
 }
+
+enum rk_code
+snapshot_clear(const char *dir, uint64_t begin, struct rk_error *err)
+{
+	struct snapshot_header *headers;
+	size_t count;
+
+	if (snapshot_list(dir, &headers, &count, err))
+		return err->code;
+	/* A snapshot that was received meanwhile may start earlier. */
+	if (count > 0 && headers[0].begin.offset < begin)
+		begin = headers[0].begin.offset;
+	snapshot_list_free(headers, count);
+	return begin > 0 ? history_files_clear(dir, begin, err) : RK_OK;
+}

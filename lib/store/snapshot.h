@@ -170,6 +170,11 @@ RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
 				       rk_index least, uint64_t begin,
 				       struct rk_error *err);
 
+/* After that, also remove the trimmed entries whose space is not worth freeing.
+ */
+RK_CHECKED enum rk_code snapshot_clear(const char *dir, uint64_t begin,
+				       struct rk_error *err);
+
 /* Make the payload of `h` the history, and open its files; if `h` has index 0,
  * the history is empty. `h` must be the newest snapshot that is not damaged.
  * `*where` is their path, for messages. The caller closes `parts`, even after a
