@@ -344,16 +344,13 @@ end_killed_runs() {
 	set +f
 	set -- "${dir%.*}".*
 	set -f
-	for other; do
-		# shellcheck disable=SC3067 # Every sh on Linux has -O.
-		if [ -O "$other" ] && [ ! -L "$other" ] && [ -e "$other/members" ]; then
-			(
-				dir=$other
-				exec 8<"$dir"
-				flock -n 8 && has_only_own_files && end_run
-			) 2>/dev/null || true
+	own_dir=$dir
+	for dir; do
+		if [ -e "$dir/members" ] && has_only_own_files; then
+			(flock -n 8 && end_run) 2>/dev/null 8<"$dir" || true
 		fi
 	done
+	dir=$own_dir
 }
 
 run() { # COMMAND [ARG...]
