@@ -41,7 +41,7 @@ struct rk_work_row {
 	/* A job. */
 	const char *state; /* "running", "done", "failed", "lost", ... */
 	uint64_t status, tries;
-	uint64_t changed_ms, succeeded_ms, due_ms;
+	uint64_t began_ms, changed_ms, succeeded_ms, due_ms;
 	bool overdue;
 
 	/* A queue. */

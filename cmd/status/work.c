@@ -55,10 +55,10 @@ print_job_state(FILE *to, const struct rk_work_row *r)
 	if (r->tries > 1 && r->tries != RK_WORK_NONE) {
 		fprintf(to, ", try %" PRIu64, r->tries);
 	} else if (strcmp(r->state, "done") == 0 && !r->overdue &&
-		   r->since_ms <= r->changed_ms &&
+		   r->began_ms <= r->changed_ms &&
 		   r->changed_ms != RK_WORK_NONE) {
 		fputs(" in ", to);
-		print_duration(to, r->changed_ms - r->since_ms);
+		print_duration(to, r->changed_ms - r->began_ms);
 	}
 }
 

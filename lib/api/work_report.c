@@ -146,6 +146,19 @@ job_state(const struct work_record *r)
 	return "unknown";
 }
 
+/* A forced or delayed run begins after `since`, the start of its period. */
+static uint64_t
+began_ms(const char *text)
+{
+	static const char *const names[] = {" forced=", " delayed=", " since="};
+	uint64_t time_ms = UNKNOWN;
+	size_t i;
+
+	for (i = 0; i < LEN(names) && time_ms == UNKNOWN; i++)
+		time_ms = time_of(field(text, names[i]));
+	return time_ms;
+}
+
 static bool
 is_overdue(const struct report *p, const struct work_record *r)
 {
@@ -185,6 +198,7 @@ put_job(const struct report *p, size_t i)
 	put_number(out, "status", number_of(field(text, " status=")));
 	put_number(out, "try", number_of(field(text, " try=")));
 	put_time(out, "since", time_of(field(text, " since=")));
+	put_time(out, "began", began_ms(text));
 	put_time(out, "changed", r->time_ms);
 	put_number(out, "every_ms", number_of(field(text, " every=")));
 	put_time(out, "succeeded", succeeded_ms);

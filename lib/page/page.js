@@ -97,12 +97,14 @@ function tasksOf({jobs, queues}) {
 	for (const job of jobs) {
 		const runs = `raft-dump -k ${quote('@once/' + job.name)}`;
 		if (job.state === 'lost')
-			add('Job', job, ` began at ${clock(job.since)}, and its host ${job.host} was lost.`, runs);
+			add('Job', job, ` began at ${clock(job.began)}, and its host ${job.host} was lost.`, runs);
 		else if (hasFailed(job))
 			add('Job', job, ` ${job.state === 'failed' ? 'failed' : 'was abandoned'} at ${clock(job.changed)}` +
 				` on ${job.host}${job.status ? `, with status ${job.status}` : ''}.`, runs);
 		else if (job.overdue)
-			add('Job', job, ` is overdue: it was due at ${clock(job.due)}.`, 'raft-once --list');
+			add('Job', job, job.state === 'running' ?
+				` is overdue: ${job.host} has been running it since ${clock(job.began)}.` :
+				` is overdue: it was due at ${clock(job.due)}.`, 'raft-once --list');
 	}
 	for (const queue of queues) {
 		if (queue.failed > 0)
@@ -120,7 +122,7 @@ function drawJobs({jobs}) {
 		job.name,
 		troubleIf(hasFailed(job) || job.overdue, outcome(job) + (job.overdue ? ', overdue' : '')),
 		job.host,
-		clock(job.since),
+		clock(job.began),
 		clock(job.succeeded),
 		clock(job.due),
 	]));

@@ -92,6 +92,15 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 		done web2 status=0 try=1 since=$LONG_AGO late=$LONG_AGO|OVERDUE, done
 	end
 	put @once/sync "done web2 status=0 try=1 since=$LONG_AGO"
+	# A forced run leaves `since` as it is.
+	raft-once --force sync -- true
+	run -0 raft-status --work
+	has_row "job sync done in [0-9ms]+ [^ ]+ $WHEN"
+	for record in "delayed=2021${LONG_AGO#2020}" "delayed=$LONG_AGO forced=2022${LONG_AGO#2020}"; do
+		put @once/sync "done web2 status=0 try=1 since=$LONG_AGO $record"
+		[ "$(raft-status --work -J | jq -r .began)" = "${record##*=}" ]
+		[ "$(raft-once --list -J | jq -r .began)" = "${record##*=}" ]
+	done
 	raft-each -k mail -g mailers --drain -- true
 	run -0 raft-status --work
 	raft-append -k mailers/failed/7 --print=none data
@@ -112,7 +121,8 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	mkdir metrics
 	run -3 raft-once 'a"b\c' -- sh -c 'exit 3'
 	raft-each -k mail -g mailers --drain -- true
-	seq 3 | raft-append -k mail --print=none
+	seq 2 | raft-append -k mail --print=none
+	wait_for applied_by 3 "$(raft-append -k mail 3)"
 	cluster=$(field_of 1 cluster)
 	file=raftkit-work-$cluster.prom
 	umask 077
