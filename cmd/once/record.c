@@ -237,7 +237,7 @@ static void
 begin_period(struct record *r, const struct record_call *call, uint64_t now_ms)
 {
 	r->since_ms = period_start(call->made_ms, call->every_ms, now_ms);
-	r->delayed_ms = now_ms > r->since_ms ? now_ms : 0;
+	r->delayed_ms = now_ms > call->made_ms ? now_ms : 0;
 	r->forced_ms = 0;
 	r->try = 1;
 }
