@@ -264,12 +264,11 @@ note_abort(struct each *e)
 static bool
 try_job(struct each *e, size_t count)
 {
-	bool is_ready = prepare_run(e);
-	int status = is_ready ? run_once(e, count) : 0;
+	int status;
 
-	slots_leave(&e->slots);
-	if (!is_ready)
+	if (!prepare_run(e))
 		return false;
+	status = run_once(e, count);
 	/* The next requests have no deadline, but a signal cancels them. */
 	cmd_hold_set_deadline(&e->hold, CMD_NEVER);
 	e->hold.is_ending = false;
@@ -293,13 +292,30 @@ advance(struct each *e, size_t count)
 	e->rest = e->done < q->count ? q->entries[e->done].index : 0;
 }
 
+/* Record how the run has ended, unless the job is set aside next. */
+static bool
+end_try(struct each *e, size_t count)
+{
+	struct rk_error err;
+
+	if (e->has_succeeded) {
+		advance(e, count);
+		return check(e, each_settle(e, &err), &err);
+	}
+	if (each_is_used_up(e))
+		return true;
+	if (e->record.end == RECORD_SIGNAL)
+		each_note_interrupted(e, "trying again");
+	return check(e, each_save(e, &err), &err);
+}
+
 /* Run the command for the next `count` entries until it succeeds or has used up
  * its tries. False: the worker must stop before that. */
 static bool
 run_job(struct each *e, size_t count)
 {
 	struct rk_error err;
-	bool is_over;
+	bool is_over, is_recorded;
 
 	if (!check(e, each_begin_job(e, &is_over, &err), &err))
 		return false;
@@ -308,17 +324,13 @@ run_job(struct each *e, size_t count)
 		return true;
 	}
 	while (!each_is_used_up(e)) {
-		if (!try_job(e, count))
-			return false;
-		if (e->has_succeeded) {
-			advance(e, count);
-			return check(e, each_settle(e, &err), &err);
-		}
-		if (each_is_used_up(e))
-			break;
-		if (e->record.end == RECORD_SIGNAL)
-			each_note_interrupted(e, "trying again");
-		if (!check(e, each_save(e, &err), &err) ||
+		is_recorded = try_job(e, count) && end_try(e, count);
+		/* Not earlier: the next job may kill this worker, and a run
+		 * whose end is not recorded counts as lost. */
+		slots_leave(&e->slots);
+		if (!is_recorded || e->has_succeeded)
+			return is_recorded;
+		if (!each_is_used_up(e) &&
 		    !wait_to_retry(e, each_backoff_ms(e->record.failed)))
 			return false;
 	}
