@@ -192,7 +192,7 @@ parse(struct program *p, int argc, char **argv)
 static enum rk_code
 join(struct each *e, struct rk_error *err)
 {
-	if (each_select(e, err))
+	if (each_select(e, err) || each_find_inherited(e, err))
 		return err->code;
 	slots_ready(&e->slots);
 	/* What the last lease has left, if it could not be returned then. */

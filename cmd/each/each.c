@@ -317,7 +317,8 @@ run_job(struct each *e, size_t count)
 	struct rk_error err;
 	bool is_over, is_recorded;
 
-	if (!check(e, each_begin_job(e, &is_over, &err), &err))
+	if (!check(e, each_drop_inherited(e, count, &err), &err) ||
+	    !check(e, each_begin_job(e, &is_over, &err), &err))
 		return false;
 	if (is_over) {
 		advance(e, 1);

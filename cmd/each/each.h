@@ -80,6 +80,7 @@ struct each {
 	bool is_counted; /* Its runs are recorded in the cluster. */
 	bool has_succeeded;
 
+	bool has_inherited;         /* A failed job is older than the group. */
 	struct record_list retries; /* Jobs that --retry has put back. */
 	size_t retries_seen;        /* How many it has tried to claim. */
 	uint64_t list_due_ms;       /* When to list them again. */
@@ -125,6 +126,14 @@ RK_CHECKED enum rk_code each_settle(struct each *e, struct rk_error *err);
 /* Set the `count` entries of the job aside. */
 RK_CHECKED enum rk_code each_set_aside(struct each *e, size_t count,
 				       struct rk_error *err);
+
+/* --remove keeps failed jobs, and the next group of that name runs their
+ * entries again. Find out whether there are such jobs; and take the next
+ * `count` entries off the list, so that --retry does not repeat a success. */
+RK_CHECKED enum rk_code each_find_inherited(struct each *e,
+					    struct rk_error *err);
+RK_CHECKED enum rk_code each_drop_inherited(struct each *e, size_t count,
+					    struct rk_error *err);
 
 /* Fill `e->retries`; and try to claim the next one of them. */
 RK_CHECKED enum rk_code each_list_retries(struct each *e, struct rk_error *err);

@@ -5,6 +5,7 @@
  * died. */
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "each/each.h"
@@ -183,6 +184,44 @@ each_set_aside(struct each *e, size_t count, struct rk_error *err)
 	e->is_counted = false;
 	return record_delete_key(e->hold.lease.client, e->keys.retry,
 				 e->record.retry, err);
+}
+
+/* ---- failed jobs of a group that was removed ---- */
+
+enum rk_code
+each_find_inherited(struct each *e, struct rk_error *err)
+{
+	struct record_list oldest = {.count = 0};
+	enum rk_code rc =
+		record_list(e->hold.lease.client, e->failed, 1, &oldest, err);
+
+	e->has_inherited =
+		oldest.count > 0 && oldest.rows[0].index < e->group.selection;
+	free(oldest.rows);
+	return rc;
+}
+
+enum rk_code
+each_drop_inherited(struct each *e, size_t count, struct rk_error *err)
+{
+	const struct each_entry *entry = &e->queue.entries[e->done];
+	struct cmd_lease *l = &e->hold.lease;
+	struct rk_key_value failed;
+	struct record_keys k;
+
+	if (!e->has_inherited)
+		return RK_OK;
+	for (; count > 0 && entry->index < e->group.selection;
+	     count--, entry++) {
+		record_keys(&k, e->name, entry->index);
+		if (cmd_lease_renew_if_due(l, err) ||
+		    record_get_key(l->client, k.failed, &failed, err))
+			return err->code;
+		if (failed.index < e->group.selection &&
+		    record_delete_key(l->client, k.failed, failed.index, err))
+			return err->code;
+	}
+	return RK_OK;
 }
 
 /* ---- jobs that --retry has put back ---- */

@@ -136,6 +136,19 @@ keys_of_jobs() {
 	[ -z "$(keys_of_jobs)" ]
 }
 
+@test "raft-each --retry: does not repeat what a new group of that name has done" {
+	cluster_start 1
+	raft-append -k jobs '[ -e "$OUT.up" ] && echo sent >>"$OUT"' false
+	drain
+	raft-each -g g --remove
+	touch "$OUT.up"
+	drain
+	[ "$(failed '"\(.reason): \(.data)"')" = 'status 1: false' ]
+	raft-each -g g --retry
+	drain
+	[ "$(cat "$OUT")" = sent ]
+}
+
 @test "raft-each: a job that kills its worker is set aside, and no other job is" {
 	local options poison
 	cluster_start 1
