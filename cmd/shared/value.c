@@ -202,14 +202,31 @@ parse_coming_day(const char *text, uint64_t *time_ms)
 	return false;
 }
 
+/* Without @, Unix time has 10 digits, or 13 in ms. Another number may be a date
+ * as in touch -t: 202701050700 must not be taken for the year 8393. */
+static bool
+parse_coming_unix(const char *text, uint64_t *time_ms)
+{
+	size_t digits = strspn(text, "0123456789");
+
+	return (*text == '@' || digits == 10 || digits == 13) &&
+	       parse_unix(text, time_ms);
+}
+
 uint64_t
-cmd_future_ms(const struct cmd *c, const char *what, const char *text)
+cmd_future_ms(const struct cmd *c, const char *what, const char *given)
 {
 	uint64_t time_ms, now_ms = cmd_unix_ms();
+	size_t len = strlen(given);
+	char text[64] = "";
 
+	while (len > 0 && isspace((unsigned char)given[len - 1]))
+		len--;
+	if (len < sizeof text)
+		memcpy(text, given, len);
 	if (strcasecmp(text, "now") == 0)
 		return now_ms;
-	if (parse_date(text, &time_ms) || parse_unix(text, &time_ms) ||
+	if (parse_date(text, &time_ms) || parse_coming_unix(text, &time_ms) ||
 	    parse_coming_day(text, &time_ms))
 		return time_ms;
 	if (*text == '\0' || !parse_time_of_day(text, 0, &time_ms) ||
@@ -218,7 +235,7 @@ cmd_future_ms(const struct cmd *c, const char *what, const char *text)
 			  "%s: '%s' is not a time like 18:30, 'tomorrow "
 			  "03:00', '2026-11-23 07:12', 2026-11-23T07:12:13Z or "
 			  "@1795417933; for a duration use --in",
-			  what, text);
+			  what, given);
 	return time_ms;
 }
 
