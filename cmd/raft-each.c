@@ -120,10 +120,11 @@ check_options(const struct program *p, bool has_command)
 	if (takes_jobs(p) && (p->group == NULL || p->has_worker_option))
 		cmd_usage(c, "--failed, --retry and --drop take only -g GROUP "
 			     "and indexes");
+	if (p->action == OPTION_REMOVE &&
+	    (p->group == NULL || p->latest || has_command))
+		cmd_usage(c, "--remove takes only -g GROUP");
 	if ((p->group != NULL) == p->latest)
 		cmd_usage(c, "give either -g GROUP or --latest");
-	if (p->action == OPTION_REMOVE && (p->latest || has_command))
-		cmd_usage(c, "--remove takes only -g GROUP");
 	if (p->action == 0 && !has_command)
 		cmd_usage(c, "the command is missing");
 	if (p->latest && p->slots > 1)

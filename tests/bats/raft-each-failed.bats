@@ -53,6 +53,8 @@ keys_of_jobs() {
 	run -125 raft-each -g '*' --drop
 	run -125 raft-each -g g --drop --retry
 	run -125 raft-each -g g --drop -k jobs
+	run -125 raft-each --remove
+	[[ $output == *'--remove takes only -g GROUP'* ]]
 	run -3 raft-each -g g --drop "$first" 999
 	[[ $output == *"no failed job 999"* ]]
 	raft-each --drop "$first" -g g -- $((first + 3))
