@@ -312,6 +312,18 @@ fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Write the position unchanged. Otherwise a group that works through such jobs
+ * would seem to stand still. If this fails, only that is lost. */
+static void
+show_progress(struct each *e)
+{
+	struct cmd_lease *l = &e->hold.lease;
+	struct rk_error ignored;
+
+	if (!cmd_place_get(l->client, &e->group, &ignored) && e->group.next > 0)
+		(void)!cmd_place_put(l->client, &e->group, l->fence, &ignored);
+}
+
 enum rk_code
 each_claim_retry(struct each *e, bool *has_job, struct rk_error *err)
 {
@@ -344,6 +356,7 @@ each_claim_retry(struct each *e, bool *has_job, struct rk_error *err)
 	}
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
+	show_progress(e);
 	e->origin = EACH_RETRY;
 	e->is_counted = *has_job = true;
 	e->list_due_ms = 0; /* There may be more than were listed. */

@@ -151,6 +151,17 @@ keys_of_jobs() {
 	[ "$(cat "$OUT")" = sent ]
 }
 
+@test "raft-each --retry: a group that works on such jobs does not stand still" {
+	local before
+	cluster_start 1
+	raft-append -k jobs false
+	drain
+	before=$(raft-dump --latest -k @each/g --format=%i)
+	raft-each -g g --retry
+	drain
+	[ "$(raft-dump --latest -k @each/g --format=%i)" -gt "$before" ]
+}
+
 @test "raft-each: a job that kills its worker is set aside, and no other job is" {
 	local options poison
 	cluster_start 1
