@@ -106,6 +106,10 @@ late=2020-01-02T04:00:00.000Z"
 	shows '#to-do' 'Queue mailers has 1 entry left, and no worker.'
 	holds 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
 	in_page 'getSelection().empty()'
+	put @once/@running/report 'web2 7'
+	put @once/report "began web2 try=1 since=2020-01-01T03:00:00.000Z \
+late=2020-01-01T10:00:00.000Z forced=2020-01-01T09:00:00.000Z"
+	wait_for shows '#to-do' 'web2 has been running it since 2020-01-01 09:00.'
 
 	raft-cluster kill "${others[0]}"
 	wait_for shows h1 'degraded: the next failure can stop the cluster.'
