@@ -170,7 +170,7 @@ format:
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
 HEADERS = lib/raftkit.h lib/raftkit_recent.h lib/raftkit_tls.h lib/raftkit_keys.h lib/raftkit_machine.h \
-	lib/raftkit_work.h
+	lib/raftkit_work.h lib/raftkit_config.h
 
 # Installed as they are, with the same names below PREFIX.
 SHARED := $(shell cd cmd && find share lib ! -type d)

@@ -645,6 +645,21 @@ remove_all(struct append *a, char **args)
 
 /* ---- the program ---- */
 
+/* The cluster that a resume file remembers overrides that of client.conf, but
+ * not the option or the variable. */
+static void
+configure(struct append *a, const char *session)
+{
+	const char *variable = getenv("RAFT_CLUSTER");
+	bool is_given = a->cmd.client.cluster != NULL ||
+			(variable != NULL && variable[0] != '\0');
+
+	cmd_configure(&a->cmd);
+	resume_open(&a->cmd, session, &a->resume);
+	if (!is_given && a->resume.cluster[0] != '\0')
+		a->cmd.client.cluster = a->resume.cluster;
+}
+
 static void
 parse(struct append *a, int argc, char **argv)
 {
@@ -696,9 +711,7 @@ parse(struct append *a, int argc, char **argv)
 	refuse_hyphen(&a->cmd, argv);
 	check_keyed(&a->cmd, &a->keyed, argv + optind);
 	a->keyed.later.is_whole = a->is_whole || a->keyed.is_single;
-	resume_open(&a->cmd, session, &a->resume);
-	if (a->cmd.client.cluster == NULL)
-		a->cmd.client.cluster = a->resume.cluster;
+	configure(a, session);
 }
 
 int

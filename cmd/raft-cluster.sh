@@ -122,6 +122,7 @@ load_cluster() {
 	check_owner
 	read_members
 	export RAFT_CLUSTER_DIR="$dir" RAFT_ENDPOINTS="$urls" RAFT_TLS=
+	export RAFT_CONFIG='' RAFT_CLUSTER='' RAFT_TOKEN_FILE=''
 	if [ -e "$dir/tls" ]; then
 		RAFT_TLS=$dir/tls
 	fi
@@ -135,6 +136,9 @@ print_exports() {
 	elif [ "$inherited_tls" ]; then
 		exports="$exports${newline}export RAFT_TLS="
 	fi
+	for name in $inherited; do
+		exports="$exports${newline}export $name="
+	done
 	printf '%s\n' "$exports" ||
 		die 6 'the cluster is running, but its addresses could not be printed'
 }
@@ -446,6 +450,11 @@ esac
 
 verb='' count=3 options='' program='' encrypt='' is_temporary=''
 inherited_tls=${RAFT_TLS-}
+# The variables to clear, so that clients do not use the settings of another cluster.
+inherited="${RAFT_CLUSTER:+RAFT_CLUSTER} ${RAFT_TOKEN_FILE:+RAFT_TOKEN_FILE}"
+if [ -s "${RAFT_CONFIG:-/etc/raftkit/client.conf}" ]; then
+	inherited="$inherited RAFT_CONFIG"
+fi
 dir=${RAFT_CLUSTER_DIR:-$PWD/raft-cluster}
 
 case $#:${1-} in

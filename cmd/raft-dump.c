@@ -263,6 +263,7 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		return read_files(d, source, err);
 	if (source != NULL)
 		d->cmd.client.endpoints = source;
+	cmd_configure(&d->cmd);
 	client = cmd_client(&d->cmd);
 	cmd_progress(&d->cmd, "reading the log");
 	if (d->what.follow) {

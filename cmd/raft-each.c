@@ -186,6 +186,7 @@ parse(struct program *p, int argc, char **argv)
 		}
 	}
 	check_options(p, argv[optind] != NULL);
+	cmd_configure(&p->cmd);
 }
 
 /* Join the group, with a new lease. */

@@ -457,6 +457,7 @@ main(int argc, char **argv)
 	if (erases)
 		parse_erase(&cmd, argv + optind, &what, indexes);
 	what.dry_run = dry_run;
+	cmd_configure(&cmd);
 	client = cmd_client(&cmd);
 	status = erases || forces
 			 ? RK_OK

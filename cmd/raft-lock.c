@@ -130,6 +130,7 @@ main(int argc, char **argv)
 	int status;
 
 	parse(&l, argc, argv);
+	cmd_configure(&l.cmd);
 	cmd_hold_open(&l.hold, &l.cmd, "@lock/", l.name, argv + optind);
 	status = acquire(&l);
 	if (status == 0)

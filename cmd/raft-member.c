@@ -279,6 +279,7 @@ main(int argc, char **argv)
 							: RK_MEMBER_LEARNER;
 	}
 	command = cmd_command(&m.cmd, argc, argv);
+	cmd_configure(&m.cmd);
 	if (cmd_is_encrypted(&m.cmd.tls))
 		drop_https(argv + optind);
 	m.client = cmd_client(&m.cmd);

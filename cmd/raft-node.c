@@ -175,6 +175,7 @@ skip_main(int argc, char **argv)
 	if (optind != argc - 1)
 		cmd_usage(&cmd, "the INDEX of one entry is needed");
 	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
+	cmd_configure(&cmd);
 	client = cmd_client(&cmd);
 	rc = check_has_failed(client, index, &err);
 	if (!rc)

@@ -469,6 +469,7 @@ main(int argc, char **argv)
 	int status;
 
 	parse(&o, argc, argv);
+	cmd_configure(&o.cmd);
 	if (o.action == OPTION_LIST)
 		return cmd_finish(&o.cmd, jobs_list(&o.cmd));
 	if (o.action == OPTION_CHECK)

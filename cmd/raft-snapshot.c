@@ -63,11 +63,19 @@ take_stale(const struct cmd *c, struct rk_client *client, struct rk_snapshot *s,
 	return RK_OK;
 }
 
+/* The commands that work on files need no settings. */
+static struct rk_client *
+open_client(struct snapshot_cmd *o)
+{
+	cmd_configure(&o->cmd);
+	return cmd_client(&o->cmd);
+}
+
 static enum rk_code
 take(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
-	struct rk_client *client = cmd_client(&o->cmd);
+	struct rk_client *client = open_client(o);
 	struct table t = {.is_json = true};
 	struct rk_snapshot s;
 	enum rk_code rc;
@@ -92,9 +100,9 @@ take(void *program, char **args, struct rk_error *err)
 static enum rk_code
 list(void *program, char **args, struct rk_error *err)
 {
-	const struct snapshot_cmd *o = program;
+	struct snapshot_cmd *o = program;
 	const struct cmd *c = &o->cmd;
-	struct rk_client *client = cmd_client(c);
+	struct rk_client *client = open_client(o);
 	struct table t = {.is_json = c->json};
 	enum rk_code rc = rk_client_snapshot_list(client, add_row, &t, err);
 	rk_id node;
@@ -336,7 +344,7 @@ save(void *program, char **args, struct rk_error *err)
 {
 	struct snapshot_cmd *o = program;
 	struct target t = {.cmd = &o->cmd,
-			   .client = cmd_client(&o->cmd),
+			   .client = open_client(o),
 			   .stale = o->stale,
 			   .fd = STDOUT_FILENO};
 	const char *file = o->output;
@@ -568,6 +576,8 @@ restore(void *program, char **args, struct rk_error *err)
 	rc = rk_restore(s, what, err);
 	if (!rc) {
 		cmd_done(&o->cmd, "the directory is made");
+		/* The settings only suggest a value for --tls. */
+		(void)!cmd_try_configure(&o->cmd, err);
 		print_starts(&o->cmd, what);
 	}
 	close_saved(fd, s);

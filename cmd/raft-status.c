@@ -322,6 +322,7 @@ main(int argc, char **argv)
 	int status;
 
 	parse(&st, argc, argv);
+	cmd_configure(&st.cmd);
 	watches = st.watch_ms > 0 && st.wait.state == WAIT_NONE &&
 		  st.mode != OPTION_IS_LEADER && st.mode != OPTION_CHECK;
 	if (watches && st.mode == 0 && !st.cmd.json &&

@@ -113,6 +113,10 @@ struct rk_client_options {
 /* RK_USAGE says what is wrong with the options. */
 RK_CALL rk_client_open(const struct rk_client_options *options,
 		       struct rk_client **c, struct rk_error *err);
+/* Open a client as the raftkit programs do: with the settings of
+ * /etc/raftkit/client.conf and the environment; see raftkit_config.h. RK_USAGE:
+ * the file cannot be read, or a setting is wrong. */
+RK_CALL rk_client_open_env(struct rk_client **c, struct rk_error *err);
 RK_API void rk_client_close(struct rk_client *c); /* Accepts NULL. */
 
 /* The cluster id, or "" until an endpoint has replied. Do not free it. */

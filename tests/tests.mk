@@ -143,6 +143,8 @@ tools: $(TOOL_BIN) $(UNIT_BIN)
 # Everything that tests prints TAP; prove adds it up.
 export RAFTKIT_BIN ?= $(abspath $B)/bin
 export RAFTKIT_TESTS ?= $(abspath $B)/tests
+# Tests must not use the client settings of this machine.
+export RAFT_CONFIG := /dev/null
 # What makes programs that link the library.
 export RAFTKIT_CC ?= $(CC) $(SANITIZE:%=-fsanitize=%)
 check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)

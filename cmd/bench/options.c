@@ -388,5 +388,6 @@ bench_options(struct bench *b, int argc, char **argv)
 	}
 	if (argv[optind] != NULL)
 		cmd_usage(&b->cmd, "unexpected argument '%s'", argv[optind]);
+	cmd_configure(&b->cmd);
 	check_options(b, count);
 }

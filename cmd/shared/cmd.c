@@ -1,6 +1,7 @@
 /* cmd.c - startup, commands and signal handling of all programs.
  */
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -227,8 +228,6 @@ cmd_choice(const struct cmd *c, const char *option, const char *text)
 
 /* ---- startup ---- */
 
-#define TIMEOUT_DEFAULT_MS 10000
-
 void
 cmd_usage(const struct cmd *c, const char *format, ...)
 {
@@ -261,13 +260,11 @@ hold_standard_descriptors(void)
 void
 cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 {
-	const char *timeout = getenv("RAFT_TIMEOUT");
 	const char *no_colour = getenv("NO_COLOR");
 	sigset_t none;
 
 	hold_standard_descriptors();
 	*c = (struct cmd){.spec = spec};
-	c->client.timeout_ms = TIMEOUT_DEFAULT_MS;
 	c->has_colour = cmd_can_erase(STDOUT_FILENO) &&
 			(no_colour == NULL || no_colour[0] == '\0');
 	/* The parent process may have set SIGPIPE to be ignored. But this
@@ -279,15 +276,45 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	signal(SIGCHLD, SIG_DFL);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
-	if ((spec->groups & CMD_CLIENT) == 0)
-		return;
-	c->client.endpoints = getenv("RAFT_ENDPOINTS");
-	c->client.cluster = getenv("RAFT_CLUSTER");
-	c->tls.dir = getenv("RAFT_TLS");
-	c->tls.token_file = getenv("RAFT_TOKEN_FILE");
-	if (timeout != NULL && timeout[0] != '\0')
-		c->client.timeout_ms =
-			cmd_duration_ms(c, "RAFT_TIMEOUT", timeout);
+}
+
+/* The settings last as long as the process. This reference tells leak checkers
+ * so. */
+static struct rk_client_config *volatile process_config;
+
+enum rk_code
+cmd_try_configure(struct cmd *c, struct rk_error *err)
+{
+	const uint64_t timeout_ms = c->client.timeout_ms;
+
+	if (c->config != NULL)
+		return RK_OK;
+	if (rk_client_config_read(c->client.endpoints, c->client.cluster,
+				  &c->tls, &c->config, err))
+		return err->code;
+	process_config = c->config;
+	c->client = c->config->options;
+	c->tls = c->config->tls;
+	if (c->has_timeout)
+		c->client.timeout_ms = timeout_ms;
+	return RK_OK;
+}
+
+_Noreturn static void
+exit_with(const struct cmd *c, const struct rk_error *err)
+{
+	int status = cmd_fail(c, err);
+
+	exit(c->spec->failure != 0 ? c->spec->failure : status);
+}
+
+void
+cmd_configure(struct cmd *c)
+{
+	struct rk_error err;
+
+	if (cmd_try_configure(c, &err))
+		exit_with(c, &err);
 }
 
 static bool
@@ -331,12 +358,10 @@ cmd_client(const struct cmd *c)
 {
 	struct rk_client *client = NULL;
 	struct rk_error err;
-	int status;
 
-	if (cmd_open_client(&c->client, &c->tls, &client, &err)) {
-		status = cmd_fail(c, &err);
-		exit(c->spec->failure != 0 ? c->spec->failure : status);
-	}
+	assert(c->config != NULL);
+	if (cmd_open_client(&c->client, &c->tls, &client, &err))
+		exit_with(c, &err);
 	cmd_progress(c, "waiting for the cluster");
 	return client;
 }

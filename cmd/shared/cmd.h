@@ -10,6 +10,7 @@
 #include <stdio.h>
 
 #include "raftkit.h"
+#include "raftkit_config.h"
 #include "raftkit_tls.h"
 #include "shared/option.h"
 
@@ -51,8 +52,10 @@ struct cmd_spec {
  * sets. */
 struct cmd {
 	const struct cmd_spec *spec;
-	struct rk_client_options client; /* From options or environment. */
+	struct rk_client_options client; /* Complete after cmd_configure(). */
 	struct rk_tls tls;               /* The same. */
+	struct rk_client_config *config; /* NULL until then. */
+	bool has_timeout;                /* -t was given. */
 	const char *format;              /* NULL: not given. */
 	bool json;
 	bool null;
@@ -65,9 +68,15 @@ struct cmd {
 	bool may_have_more; /* Whether more was done is not known. */
 };
 
-/* Set the defaults, read the environment, and reset the inherited signal mask
- * and the actions of SIGPIPE and SIGCHLD. */
+/* Set the defaults, and reset the inherited signal mask and the actions of
+ * SIGPIPE and SIGCHLD. */
 void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
+
+/* Add the settings of the environment and of client.conf to the options; exits
+ * if that fails. A program calls it after its last option, and only if it needs
+ * a cluster. Further calls do nothing. */
+void cmd_configure(struct cmd *c);
+RK_CHECKED enum rk_code cmd_try_configure(struct cmd *c, struct rk_error *err);
 
 /* Report an error in the command line, and exit with status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)

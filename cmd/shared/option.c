@@ -222,9 +222,9 @@ offer_members(struct cmd *c, const struct word *w)
 
 	signal(SIGALRM, on_timeout);
 	setitimer(ITIMER_REAL, &limit, NULL);
+	if (cmd_try_configure(c, &err))
+		return;
 	c->client.timeout_ms = ANSWER_MS;
-	if (c->tls.dir == NULL)
-		c->tls.dir = getenv("RAFT_TLS");
 	if (cmd_open_client(&c->client, &c->tls, &client, &err))
 		return;
 	if (rk_client_status(client, &s, &err) == RK_OK) {
@@ -575,6 +575,7 @@ handle_common(struct cmd *c, const struct option_set *o, int option)
 			check_key_file(c, o);
 	} else if (option == 't') {
 		c->client.timeout_ms = cmd_duration_ms(c, "--timeout", optarg);
+		c->has_timeout = true;
 	} else {
 		if (option == 'h')
 			print_help(c->spec, o);

@@ -128,6 +128,20 @@ set_cluster(struct rk_client *c, const char *id, struct rk_error *err)
 }
 
 enum rk_code
+client_check(const char *endpoints, const char *cluster, struct rk_error *err)
+{
+	struct rk_client *c = mem_alloc(1, sizeof *c);
+	enum rk_code rc;
+
+	c->is_tls = true;
+	rc = endpoints_parse(c, endpoints, err);
+	if (!rc)
+		rc = set_cluster(c, cluster, err);
+	mem_free(c);
+	return rc;
+}
+
+enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
 {

@@ -212,6 +212,10 @@ size_t client_endpoint(struct rk_client *c, const char *url, size_t otherwise);
 enum rk_code client_no_leader(struct rk_client *c, const char *otherwise,
 			      struct rk_error *err);
 
+/* RK_USAGE: no client would accept these options. Each may be NULL. */
+RK_CHECKED enum rk_code client_check(const char *endpoints, const char *cluster,
+				     struct rk_error *err);
+
 /* rk_client_open(); with `is_tls` endpoints may also be https:// URLs. */
 RK_CHECKED enum rk_code client_open(const struct rk_client_options *options,
 				    bool is_tls, struct rk_client **out,

@@ -1,204 +1,36 @@
-/* settings_file.c - read settings from a file of `key = value` lines.
- *
- * All usual editors can write the file: it may be UTF-8 or UTF-16, with or
- * without a byte-order mark, and lines may end with LF, CR LF or CR. */
+/* settings_file.c - read a member's settings from a file. */
 
-#include <errno.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "base/bytes.h"
+#include "base/conf_file.h"
 #include "base/error.h"
 #include "node/settings.h"
 
-#define FILE_BYTES (1U << 20)
-
-#define BLANKS " \t\v\f"
-
-/* Remove blanks at both ends, in place. */
-static char *
-trim(char *text)
-{
-	size_t len;
-
-	text += strspn(text, BLANKS);
-	len = strlen(text);
-	while (len != 0 && strchr(BLANKS, text[len - 1]) != NULL)
-		text[--len] = '\0';
-	return text;
-}
-
-/* ---- a value ---- */
-
-/* Remove the quotes around a value, in place. Two quotes inside stand for
- * one. */
-static enum rk_code
-unquote(char *text, struct rk_error *err)
-{
-	const char quote = *text;
-	bool is_closed = false;
-	char *to = text;
-	char *from;
-
-	for (from = text + 1; *from != '\0'; from++) {
-		if (*from == quote && *++from != quote) {
-			is_closed = true;
-			break;
-		}
-		*to++ = *from;
-	}
-	from += strspn(from, BLANKS);
-	if (!is_closed)
-		return error_set(err, RK_USAGE, "the closing %c is missing",
-				 quote);
-	if (*from != '\0' && *from != '#')
-		return error_set(err, RK_USAGE,
-				 "'%.40s' follows the closing %c; a comment "
-				 "begins with #",
-				 from, quote);
-	*to = '\0';
-	return RK_OK;
-}
-
-/* Whether the text begins with a special quote or blank, as word processors and
- * web pages use. */
-static bool
-is_typographic(const char *text)
-{
-	static const char *const marks[] = {
-		"\u201c", "\u201d", "\u201e", "\u2018", "\u00a0",
-	};
-	size_t i;
-
-	for (i = 0; i < sizeof marks / sizeof marks[0]; i++) {
-		if (strstr(text, marks[i]) != NULL)
-			return true;
-	}
-	return false;
-}
-
-/* Read the value at `text`, without quotes and without a comment after it. */
-static enum rk_code
-read_value(char **text, struct rk_error *err)
-{
-	char *p = *text += strspn(*text, BLANKS);
-
-	if (*p == '"' || *p == '\'')
-		return unquote(p, err);
-	/* A # only begins a comment at the start of a word. */
-	for (; *p != '\0'; p++) {
-		if (*p == '#' &&
-		    (p == *text || strchr(BLANKS, p[-1]) != NULL)) {
-			*p = '\0';
-			break;
-		}
-	}
-	*text = trim(*text);
-	if (!is_typographic(*text))
-		return RK_OK;
-	error_set(err, RK_USAGE, "'%.64s' has typographic quotes or blanks",
-		  *text);
-	return error_hint(err, "retype them; if they are intended, put \" "
-			       "around the value");
-}
-
-/* ---- a line ---- */
+/* The arguments of rk_settings_load(). */
+struct loading {
+	struct rk_settings *settings;
+	bool (*other)(void *user, const char *name, const char *value);
+	void *user;
+};
 
 static enum rk_code
-read_line(struct rk_settings *settings, char *line, const char *origin,
-	  bool (*other)(void *user, const char *name, const char *value),
-	  void *user, struct rk_error *err)
+load_line(void *user, const struct conf_line *line, struct rk_error *err)
 {
+	const struct loading *l = user;
+	char origin[256];
 	enum rk_code rc;
-	char *equals;
-	char *value;
 
-	line = trim(line);
-	if (*line == '\0' || *line == '#')
+	if (l->other(l->user, line->name, line->value) ||
+	    settings_is_given(l->settings, line->name, line->value))
 		return RK_OK;
-	equals = strchr(line, '=');
-	if (equals == NULL) {
-		error_set(err, RK_USAGE, "'%.64s' is not `key = value'", line);
-		return error_hint(err, "an option without a value is "
-				       "`insecure = true'");
-	}
-	*equals = '\0';
-	value = equals + 1;
-	if (read_value(&value, err))
-		return err->code;
-	line = trim(line);
-	if (strncmp(line, "--", 2) == 0)
-		/* Allow `--` before the name, as on a command line. */
-		line += 2;
-	if (other(user, line, value) ||
-	    settings_is_given(settings, line, value))
-		return RK_OK;
-	rc = rk_settings_set(settings, line, value, origin, err);
+	snprintf(origin, sizeof origin, "%.240s:%d", line->path, line->number);
+	rc = rk_settings_set(l->settings, line->name, line->value, origin, err);
 	if (rc != RK_ABSENT)
 		return rc;
-	error_set(err, RK_USAGE, "no setting `%.64s = %.64s'", line, value);
+	error_set(err, RK_USAGE, "no setting `%.64s = %.64s'", line->name,
+		  line->value);
 	return error_hint(err, "names are raft-node's long options; one "
 			       "without a value is true or false");
-}
-
-/* ---- the file ---- */
-
-static enum rk_code
-read_file(const char *path, struct bytes *text, struct rk_error *err)
-{
-	FILE *in = fopen(path, "re");
-	enum rk_code rc = RK_OK;
-
-	if (in == NULL)
-		return error_set(err, RK_USAGE, "%s: %s", path,
-				 strerror(errno));
-	text->len = fread(bytes_reserve(text, FILE_BYTES), 1, FILE_BYTES, in);
-	if (ferror(in))
-		rc = error_set(err, RK_FAILED, "%s: %s", path, strerror(errno));
-	else if (text->len == FILE_BYTES)
-		rc = error_set(err, RK_USAGE, "%s: too long for settings",
-			       path);
-	fclose(in);
-	return rc;
-}
-
-/* Convert the text to UTF-8 without a byte-order mark. UTF-16 without a mark is
- * recognized by its first character, which is always ASCII. */
-static bool
-decode(struct bytes *text)
-{
-	struct bytes utf8 = {.data = NULL};
-	const uint8_t *p = text->data;
-	size_t mark = 0;
-	bool ok;
-
-	if (text->len >= 3 && memcmp(p, "\xef\xbb\xbf", 3) == 0)
-		bytes_consume(text, 3);
-	if (text->len < 2)
-		return true;
-	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
-		mark = 2;
-	else if ((p[0] == 0) == (p[1] == 0))
-		return true;
-	ok = bytes_append_utf16(&utf8, p + mark, text->len - mark,
-				mark != 0 ? p[0] == 0xfe : p[0] == 0);
-	bytes_close(text);
-	*text = utf8;
-	return ok;
-}
-
-/* End the string `line` at the end of its line. Returns the next line, or NULL
- * after the last one. */
-static char *
-cut_line(char *line, const char *end)
-{
-	char *p = line + strcspn(line, "\r\n");
-	bool is_pair = p[0] == '\r' && p[1] == '\n';
-
-	if (p == end)
-		return NULL;
-	*p = '\0';
-	return p + 1 + is_pair;
 }
 
 enum rk_code
@@ -206,30 +38,9 @@ rk_settings_load(struct rk_settings *settings, const char *path,
 		 bool (*other)(void *user, const char *name, const char *value),
 		 void *user, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL};
-	enum rk_code rc = read_file(path, &text, err);
-	char *line, *next;
-	char origin[256];
-	int number = 0;
-	bool is_text;
+	struct loading l = {settings, other, user};
 
-	if (rc)
-		goto out;
-	is_text = decode(&text);
-	bytes_append_char(&text, '\0');
-	if (!is_text || strlen((char *)text.data) + 1 < text.len)
-		rc = error_set(err, RK_USAGE, "%s: not a text file in UTF-8",
-			       path);
-	if (rc)
-		goto out;
-	for (line = (char *)text.data; line != NULL && !rc; line = next) {
-		next = cut_line(line, (char *)text.data + text.len - 1);
-		snprintf(origin, sizeof origin, "%.240s:%d", path, ++number);
-		rc = read_line(settings, line, origin, other, user, err);
-	}
-	if (rc)
-		error_wrap(err, "%s: line %d", path, number);
-out:
-	bytes_close(&text);
-	return rc;
+	return conf_file_read(path,
+			      "an option without a value is `insecure = true'",
+			      load_line, &l, err);
 }

@@ -7,6 +7,8 @@ bats_require_minimum_version 1.5.0
 
 PATH=${RAFTKIT_BIN:-$BATS_TEST_DIRNAME/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
+# Not the settings of this machine.
+export RAFT_CONFIG=/dev/null
 # What must succeed may take long on a busy machine; what must fail has a -t.
 export RAFT_TIMEOUT=${PATIENCE:-120}s
 

@@ -13,6 +13,7 @@ mount -t tmpfs none "$name" || exit
 cp -a /etc "$name/" 2>/dev/null # Not what only root can read.
 mkdir -p "$name/etc/cron.d"
 cp hosts "$name/etc/hosts"
+rm -f "$name/etc/raftkit/client.conf"
 # Whatever `make install' is told by the environment, it changes no real program.
 mount --bind -o ro /usr /usr &&
 	mount --bind "$name/etc" /etc &&
@@ -24,7 +25,7 @@ mount --bind -o ro /usr /usr &&
 cd "$SOURCES" || exit
 export HOSTNAME=$name PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
 export RAFT_TIMEOUT=${PATIENCE:-120}s
-unset MAKEFLAGS MAKELEVEL MFLAGS RAFTKIT_BIN RAFTKIT_TESTS PREFIX DESTDIR
+unset MAKEFLAGS MAKELEVEL MFLAGS RAFTKIT_BIN RAFTKIT_TESTS PREFIX DESTDIR RAFT_CONFIG
 
 exec 8<&0 9>&1 </dev/null >"$shared/$name.out"
 printf 'up\n' >&9

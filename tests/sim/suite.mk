@@ -9,7 +9,7 @@ SIM_LIMITED = lib/machine/session lib/machine/checked \
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
 	lib/server/serve lib/server/notify \
-	lib/node/settings_file \
+	lib/base/conf_file lib/node/settings_file \
 	lib/offline/reader% lib/offline/check lib/offline/diff \
 	lib/client/% lib/http/% lib/wire/outbound%
 SIM_LIB_OBJ := $(filter-out $(addprefix $B/,$(addsuffix .o,$(SIM_OWN))),$(LIB_OBJ))

@@ -1,0 +1,338 @@
+/* client_config.c - a client's settings, from the file, the environment and the
+ * caller. */
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "base/conf_file.h"
+#include "base/error.h"
+#include "base/mem.h"
+#include "client/client.h"
+#include "raftkit_config.h"
+#include "wire/codec_members.h"
+
+#define FILE_DEFAULT       "/etc/raftkit/client.conf"
+#define TIMEOUT_DEFAULT_MS 10000
+#define TIMEOUT_MAX_MS     (UINT64_C(1) << 40)
+
+enum setting {
+	SETTING_ENDPOINTS,
+	SETTING_TIMEOUT,
+	SETTING_CLUSTER,
+	/* From here on, paths. */
+	SETTING_TLS,
+	SETTING_CACERT,
+	SETTING_CERT,
+	SETTING_KEY,
+	SETTING_TOKEN_FILE,
+	SETTING_COUNT,
+};
+
+static const struct {
+	const char *name;
+	const char *variable; /* NULL: none. */
+	const char *alias;    /* The option's other name; NULL: none. */
+} rows[] = {
+	[SETTING_ENDPOINTS] = {"endpoints", "RAFT_ENDPOINTS", NULL},
+	[SETTING_TIMEOUT] = {"timeout", "RAFT_TIMEOUT", NULL},
+	[SETTING_CLUSTER] = {"cluster", "RAFT_CLUSTER", "cluster-id"},
+	[SETTING_TLS] = {"tls", "RAFT_TLS", NULL},
+	[SETTING_CACERT] = {"cacert", NULL, NULL},
+	[SETTING_CERT] = {"cert", NULL, NULL},
+	[SETTING_KEY] = {"key", NULL, "tls-key"},
+	[SETTING_TOKEN_FILE] = {"token-file", "RAFT_TOKEN_FILE", NULL},
+};
+_Static_assert(LEN(rows) == SETTING_COUNT, "name every setting");
+
+struct config {
+	struct rk_client_config public; /* First: the caller frees it. */
+	char *values[SETTING_COUNT];    /* NULL: not set. */
+	int lines[SETTING_COUNT];       /* 0: not from the file. */
+	bool is_from_variable[SETTING_COUNT];
+	struct bytes sources;
+};
+
+static bool
+is_set(const char *text)
+{
+	return text != NULL && text[0] != '\0';
+}
+
+static enum rk_code
+read_timeout(const char *text, uint64_t *ms, struct rk_error *err)
+{
+	if (rk_quantity_read(RK_DURATION, text, ms, err))
+		return err->code;
+	if (*ms > TIMEOUT_MAX_MS)
+		return error_set(err, RK_USAGE, "%s is too long; at most %dd",
+				 text, (int)(TIMEOUT_MAX_MS / 86400000));
+	return RK_OK;
+}
+
+/* ---- the file ---- */
+
+static enum rk_code
+check_value(enum setting s, const char *value, struct rk_error *err)
+{
+	uint64_t ms;
+
+	if (s == SETTING_ENDPOINTS && !is_set(value))
+		return error_set(err, RK_USAGE, "endpoints: the list is empty");
+	if (s == SETTING_ENDPOINTS)
+		return client_check(value, NULL, err);
+	if (s == SETTING_CLUSTER)
+		return client_check(NULL, value, err);
+	if (s == SETTING_TIMEOUT && read_timeout(value, &ms, err))
+		return error_wrap(err, "timeout");
+	return RK_OK;
+}
+
+/* A relative path must name the same file in every working directory. */
+static char *
+path_beside(const char *file, const char *path)
+{
+	const char *slash = strrchr(file, '/');
+	struct bytes text = {.data = NULL};
+
+	if (slash != NULL && is_set(path) && path[0] != '/')
+		bytes_append(&text, file, (size_t)(slash + 1 - file));
+	bytes_append(&text, path, strlen(path) + 1);
+	return (char *)text.data;
+}
+
+static bool
+has_name(enum setting s, const char *name)
+{
+	return strcmp(rows[s].name, name) == 0 ||
+	       (rows[s].alias != NULL && strcmp(rows[s].alias, name) == 0);
+}
+
+static enum rk_code
+take_line(void *user, const struct conf_line *line, struct rk_error *err)
+{
+	struct config *c = user;
+	enum setting s = 0;
+
+	while (s < SETTING_COUNT && !has_name(s, line->name))
+		s++;
+	/* The value is not shown: it may be a token. */
+	if (s == SETTING_COUNT) {
+		error_set(err, RK_USAGE, "no setting '%.64s'", line->name);
+		return error_hint(err, "the names are endpoints, timeout, "
+				       "cluster, tls, cacert, cert, key and "
+				       "token-file");
+	}
+	if (c->lines[s] != 0)
+		return error_set(err, RK_USAGE, "%s is already set in line %d",
+				 rows[s].name, c->lines[s]);
+	if (check_value(s, line->value, err))
+		return err->code;
+	c->lines[s] = line->number;
+	c->values[s] = s >= SETTING_TLS ? path_beside(line->path, line->value)
+					: mem_strdup(line->value);
+	return RK_OK;
+}
+
+/* The file to read; "": none. Only the default file may be absent, and a
+ * dangling link there is an error. */
+static const char *
+choose_file(void)
+{
+	const char *path = secure_getenv("RAFT_CONFIG");
+	struct stat status;
+
+	if (path != NULL)
+		return path;
+	if (lstat(FILE_DEFAULT, &status) < 0 &&
+	    (errno == ENOENT || errno == ENOTDIR))
+		return "";
+	return FILE_DEFAULT;
+}
+
+static enum rk_code
+read_file(struct config *c, const char *path, struct rk_error *err)
+{
+	if (!is_set(path) ||
+	    conf_file_read(path, "for example: endpoints = host1:7400",
+			   take_line, c, err) == RK_OK)
+		return RK_OK;
+	if (err->hint[0] == '\0')
+		error_hint(err, "RAFT_CONFIG names another file, or none if it "
+				"is empty");
+	return err->code = RK_USAGE;
+}
+
+/* ---- what overrides the file ---- */
+
+/* Fill in from the environment what the caller has not given. An empty value
+ * turns a setting off. But endpoints and timeout cannot be off: there it is
+ * usually a script's unset variable, and must not select the default. */
+static void
+add_environment(struct config *c, const char *given[SETTING_COUNT])
+{
+	enum setting s;
+
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (given[s] == NULL && rows[s].variable != NULL) {
+			given[s] = secure_getenv(rows[s].variable);
+			c->is_from_variable[s] = is_set(given[s]);
+		}
+		if (s <= SETTING_TIMEOUT && !is_set(given[s]))
+			given[s] = NULL;
+	}
+}
+
+static void
+drop(struct config *c, enum setting s)
+{
+	mem_free(c->values[s]);
+	c->values[s] = NULL;
+	c->lines[s] = 0;
+}
+
+/* Drop the settings of the file that belong to others which are overridden. */
+static void
+drop_dependents(struct config *c, const char *const given[SETTING_COUNT])
+{
+	const char *endpoints = given[SETTING_ENDPOINTS];
+	enum setting s;
+
+	if (endpoints != NULL && c->values[SETTING_ENDPOINTS] != NULL)
+		drop(c, SETTING_CLUSTER);
+	/* A token is a secret, so it goes only to servers that the file's
+	 * authority vouches for. Nobody vouches for a unix socket. */
+	if (endpoints != NULL && strstr(endpoints, URL_OF_PATH) != NULL)
+		drop(c, SETTING_TOKEN_FILE);
+	for (s = SETTING_TLS; s <= SETTING_KEY; s++) {
+		if (given[s] != NULL)
+			drop(c, SETTING_TOKEN_FILE);
+		if (given[SETTING_TLS] != NULL)
+			drop(c, s);
+	}
+}
+
+/* Write for example `Settings: RAFT_ENDPOINTS; timeout, tls from FILE`. */
+static void
+describe(struct config *c, const char *path)
+{
+	const char *gap = "";
+	enum setting s;
+
+	bytes_append_text(&c->sources, "Settings: ");
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (c->is_from_variable[s])
+			bytes_printf(&c->sources, "%s; ", rows[s].variable);
+	}
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (c->lines[s] != 0) {
+			bytes_printf(&c->sources, "%s%s", gap, rows[s].name);
+			gap = ", ";
+		}
+	}
+	bytes_printf(&c->sources, "%s from %s%c", is_set(gap) ? "" : "none",
+		     path, '\0');
+	c->public.sources = (const char *)c->sources.data;
+}
+
+static enum rk_code
+load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
+{
+	struct rk_client_options *options = &c->public.options;
+	const char *path = choose_file();
+	bool has_lines = false;
+	char **v = c->values;
+	enum setting s;
+
+	if (read_file(c, path, err))
+		return err->code;
+	for (s = 0; s < SETTING_COUNT; s++)
+		has_lines |= c->lines[s] != 0;
+	add_environment(c, given);
+	drop_dependents(c, given);
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (given[s] != NULL) {
+			drop(c, s);
+			v[s] = mem_strdup(given[s]);
+		}
+	}
+	c->public = (struct rk_client_config){
+		.options = {.endpoints = v[SETTING_ENDPOINTS],
+			    .timeout_ms = TIMEOUT_DEFAULT_MS,
+			    .cluster = v[SETTING_CLUSTER]},
+		.tls = {.dir = v[SETTING_TLS],
+			.cacert = v[SETTING_CACERT],
+			.cert = v[SETTING_CERT],
+			.key = v[SETTING_KEY],
+			.token_file = v[SETTING_TOKEN_FILE]},
+		.sources = ""};
+	if (has_lines)
+		describe(c, path);
+	/* That of the file was checked with its line. */
+	if (v[SETTING_TIMEOUT] != NULL &&
+	    read_timeout(v[SETTING_TIMEOUT], &options->timeout_ms, err))
+		return error_wrap(err, "RAFT_TIMEOUT");
+	return RK_OK;
+}
+
+enum rk_code
+rk_client_config_read(const char *endpoints, const char *cluster,
+		      const struct rk_tls *tls,
+		      struct rk_client_config **config, struct rk_error *err)
+{
+	const char *given[SETTING_COUNT] = {
+		[SETTING_ENDPOINTS] = endpoints,
+		[SETTING_CLUSTER] = cluster,
+	};
+	struct config *c = mem_alloc(1, sizeof *c);
+
+	if (tls != NULL) {
+		given[SETTING_TLS] = tls->dir;
+		given[SETTING_CACERT] = tls->cacert;
+		given[SETTING_CERT] = tls->cert;
+		given[SETTING_KEY] = tls->key;
+		given[SETTING_TOKEN_FILE] = tls->token_file;
+	}
+	if (load(c, given, err)) {
+		rk_client_config_free(&c->public);
+		return err->code;
+	}
+	*config = &c->public;
+	return RK_OK;
+}
+
+void
+rk_client_config_free(struct rk_client_config *config)
+{
+	struct config *c = (struct config *)config;
+	enum setting s;
+
+	if (c == NULL)
+		return;
+	for (s = 0; s < SETTING_COUNT; s++)
+		mem_free(c->values[s]);
+	bytes_close(&c->sources);
+	mem_free(c);
+}
+
+enum rk_code
+rk_client_open_env(struct rk_client **client, struct rk_error *err)
+{
+	struct rk_client_config *config;
+	const struct rk_tls *tls;
+	enum rk_code rc;
+
+	if (rk_client_config_read(NULL, NULL, NULL, &config, err))
+		return err->code;
+	tls = &config->tls;
+	if (is_set(tls->dir) || is_set(tls->cacert) || is_set(tls->cert) ||
+	    is_set(tls->key) || is_set(tls->token_file))
+		rc = rk_client_open_tls(&config->options, tls, client, err);
+	else
+		rc = rk_client_open(&config->options, client, err);
+	if (rc && is_set(config->sources))
+		error_hint(err, "%s", config->sources);
+	rk_client_config_free(config);
+	return rc;
+}

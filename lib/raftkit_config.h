@@ -1,0 +1,44 @@
+/* raftkit_config.h - the client settings that all raftkit programs read.
+ *
+ * They come from /etc/raftkit/client.conf, or the file that RAFT_CONFIG names.
+ * RAFT_ENDPOINTS, RAFT_TIMEOUT, RAFT_CLUSTER, RAFT_TLS and RAFT_TOKEN_FILE
+ * override the file; raftkit(7) has the rules. A set-user-ID or set-group-ID
+ * program ignores the environment. */
+
+#ifndef RAFTKIT_CONFIG_H
+#define RAFTKIT_CONFIG_H
+
+#include "raftkit.h"
+#include "raftkit_tls.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+/* The settings in effect, for rk_client_open() or rk_client_open_tls(). Only
+ * the library allocates this structure; later versions may extend it. */
+struct rk_client_config {
+	struct rk_client_options options;
+	struct rk_tls tls; /* If any field is not empty, use TLS. */
+	/* For error messages, a sentence that says where the settings came
+	 * from; "" if the file has none. */
+	const char *sources;
+};
+
+/* Like rk_client_open_env(), but only read the settings, for a program with
+ * options of its own. `endpoints`, `cluster` and the fields of `tls` override
+ * the environment unless they are NULL; `tls` may be NULL too. All are copied.
+ * The caller releases `*config` with rk_client_config_free(). RK_USAGE: the
+ * file cannot be read, or a setting is wrong. */
+RK_CALL rk_client_config_read(const char *endpoints, const char *cluster,
+			      const struct rk_tls *tls,
+			      struct rk_client_config **config,
+			      struct rk_error *err);
+/* Accepts NULL. */
+RK_API void rk_client_config_free(struct rk_client_config *config);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* RAFTKIT_CONFIG_H */
