@@ -278,23 +278,22 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 	sigprocmask(SIG_SETMASK, &none, NULL);
 }
 
-/* The settings last as long as the process. This reference tells leak checkers
- * so. */
-static struct rk_client_config *volatile process_config;
+/* What cmd_configure() has read. It lasts as long as the process. */
+static struct rk_client_config *config;
 
 enum rk_code
 cmd_try_configure(struct cmd *c, struct rk_error *err)
 {
 	const uint64_t timeout_ms = c->client.timeout_ms;
 
-	if (c->config != NULL)
+	if (c->is_configured)
 		return RK_OK;
 	if (rk_client_config_read(c->client.endpoints, c->client.cluster,
-				  &c->tls, &c->config, err))
+				  &c->tls, &config, err))
 		return err->code;
-	process_config = c->config;
-	c->client = c->config->options;
-	c->tls = c->config->tls;
+	c->is_configured = true;
+	c->client = config->options;
+	c->tls = config->tls;
 	if (c->has_timeout)
 		c->client.timeout_ms = timeout_ms;
 	return RK_OK;
@@ -315,6 +314,16 @@ cmd_configure(struct cmd *c)
 
 	if (cmd_try_configure(c, &err))
 		exit_with(c, &err);
+}
+
+void
+cmd_add_sources(struct rk_error *err)
+{
+	size_t len = strlen(err->hint);
+
+	if (config != NULL && config->sources[0] != '\0')
+		snprintf(err->hint + len, sizeof err->hint - len, "%s%s",
+			 len > 0 ? ". " : "", config->sources);
 }
 
 static bool
@@ -348,9 +357,14 @@ cmd_open_client(const struct rk_client_options *options,
 		const struct rk_tls *tls, struct rk_client **client,
 		struct rk_error *err)
 {
-	return cmd_is_encrypted(tls)
-		       ? rk_client_open_tls(options, tls, client, err)
-		       : rk_client_open(options, client, err);
+	enum rk_code rc =
+		cmd_is_encrypted(tls)
+			? rk_client_open_tls(options, tls, client, err)
+			: rk_client_open(options, client, err);
+
+	if (rc == RK_USAGE)
+		cmd_add_sources(err);
+	return rc;
 }
 
 struct rk_client *
@@ -359,7 +373,7 @@ cmd_client(const struct cmd *c)
 	struct rk_client *client = NULL;
 	struct rk_error err;
 
-	assert(c->config != NULL);
+	assert(c->is_configured);
 	if (cmd_open_client(&c->client, &c->tls, &client, &err))
 		exit_with(c, &err);
 	cmd_progress(c, "waiting for the cluster");

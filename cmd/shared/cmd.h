@@ -54,9 +54,9 @@ struct cmd {
 	const struct cmd_spec *spec;
 	struct rk_client_options client; /* Complete after cmd_configure(). */
 	struct rk_tls tls;               /* The same. */
-	struct rk_client_config *config; /* NULL until then. */
-	bool has_timeout;                /* -t was given. */
-	const char *format;              /* NULL: not given. */
+	bool is_configured;
+	bool has_timeout;   /* -t was given. */
+	const char *format; /* NULL: not given. */
 	bool json;
 	bool null;
 	bool quiet;
@@ -77,6 +77,10 @@ void cmd_begin(struct cmd *c, const struct cmd_spec *spec);
  * a cluster. Further calls do nothing. */
 void cmd_configure(struct cmd *c);
 RK_CHECKED enum rk_code cmd_try_configure(struct cmd *c, struct rk_error *err);
+
+/* Add to the hint where the settings came from, if client.conf has any: the
+ * user may not know of that file. */
+void cmd_add_sources(struct rk_error *err);
 
 /* Report an error in the command line, and exit with status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)

@@ -273,21 +273,6 @@ print_error(const struct cmd *c, const struct rk_error *err,
 		fprintf(stderr, "  %s\n", err->hint);
 }
 
-/* The user may not know that a file has settings. Say so if they can be the
- * cause. */
-static void
-add_sources(const struct cmd *c, struct rk_error *err)
-{
-	size_t len = strlen(err->hint);
-
-	if (c->config == NULL || c->config->sources[0] == '\0')
-		return;
-	if (err->code == RK_UNREACHABLE || err->code == RK_DENIED ||
-	    err->code == RK_USAGE)
-		snprintf(err->hint + len, sizeof err->hint - len, "%s%s",
-			 len > 0 ? ". " : "", c->config->sources);
-}
-
 int
 cmd_fail(const struct cmd *c, const struct rk_error *err)
 {
@@ -297,7 +282,8 @@ cmd_fail(const struct cmd *c, const struct rk_error *err)
 	(void)cmd_flush();
 	if (err->code == RK_UNKNOWN || c->may_have_more)
 		outcome = "unknown";
-	add_sources(c, &shown);
+	if (err->code == RK_UNREACHABLE || err->code == RK_DENIED)
+		cmd_add_sources(&shown);
 	print_error(c, &shown, outcome);
 	return (int)err->code;
 }

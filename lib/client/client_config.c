@@ -177,10 +177,12 @@ add_environment(struct config *c, const char *given[SETTING_COUNT])
 	for (s = 0; s < SETTING_COUNT; s++) {
 		if (given[s] == NULL && rows[s].variable != NULL) {
 			given[s] = secure_getenv(rows[s].variable);
-			c->is_from_variable[s] = is_set(given[s]);
+			c->is_from_variable[s] = given[s] != NULL;
 		}
-		if (s <= SETTING_TIMEOUT && !is_set(given[s]))
+		if (s <= SETTING_TIMEOUT && !is_set(given[s])) {
 			given[s] = NULL;
+			c->is_from_variable[s] = false;
+		}
 	}
 }
 
@@ -231,7 +233,7 @@ describe(struct config *c, const char *path)
 			gap = ", ";
 		}
 	}
-	bytes_printf(&c->sources, "%s from %s%c", is_set(gap) ? "" : "none",
+	bytes_printf(&c->sources, "%s from %s%c", is_set(gap) ? "" : "nothing",
 		     path, '\0');
 	c->public.sources = (const char *)c->sources.data;
 }

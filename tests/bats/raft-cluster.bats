@@ -273,7 +273,7 @@ dead() { # ID
 	[ "$RAFT_CLUSTER_DIR" = "$BATS_TEST_TMPDIR/it's & a|b \\ \$HOME" ]
 	[ "$RAFT_ENDPOINTS" = "$(url_of 1)" ]
 	[ "$(env -i PATH="$PATH" sh -c \
-		"$(raft-cluster env)"'; raft-append x >&2; raft-dump --raw')" = x ]
+		"$(RAFT_CONFIG='' raft-cluster env)"'; raft-append x >&2; raft-dump --raw')" = x ]
 }
 
 @test "raft-cluster: called by its path it finds the other programs" {
