@@ -37,9 +37,9 @@ readme() { # N
 	grep -q systemctl commands
 	sed -n '/^.Ss Run members as services/,/^.Ed/p' "$page" |
 		sed '1,/^.Bd/d; /^.Ed/d; s/\\e$/\\/' | cmp - commands
-	readme 5 | grep -F RAFT_TLS=/var/lib/raftkit/tls
+	readme 5 | grep -F raft-backup
 	sed -n '/raft-backup <<end/,/^end/p' "$page" |
-		sed '1d; $d; s|/etc/raft-tls|/var/lib/raftkit/tls|' | cmp - <(readme 5)
+		sed '1d; $d' | cmp - <(readme 5)
 }
 
 @test "pipelines: a hundred thousand lines through a throwaway cluster" {

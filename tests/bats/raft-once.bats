@@ -357,8 +357,13 @@ example() { # PATTERN
 	awk -v pattern="$1" '/^\.Ed/ && text ~ pattern { printf "%s", text }
 		{ text = /^\.[BE]d/ ? "" : text $0 "\n" }' \
 		"$BATS_TEST_DIRNAME/../../man/raft-once.1" |
-		sed "s|host1:.*|$RAFT_ENDPOINTS|; s|/etc/raft-tls|${RAFT_TLS-}|
-			s|/mnt|$PWD|; s|/usr/local/bin|$(dirname "$(command -v raft-once)")|"
+		sed "s|/mnt|$PWD|; s|/usr/local/bin|$(dirname "$(command -v raft-once)")|"
+}
+
+# Run LINE with only these variables, and a client.conf for the cluster of this test.
+as_service() { # LINE VARIABLE...
+	printf '%s = %s\n' endpoints "$RAFT_ENDPOINTS" tls "$RAFT_TLS" >client.conf
+	env -i PATH=/usr/bin:/bin RAFT_CONFIG="$PWD/client.conf" "${@:2}" sh -c "$1"
 }
 
 @test "raft-once: the crontab of the manual works in cron's environment" {
@@ -367,14 +372,14 @@ example() { # PATTERN
 	example ' root raft-once' >cron.txt
 	mapfile -t variables < <(grep -E '^[A-Z_]+=' cron.txt)
 	line=$(sed -En 's/^([^ ]+ +){5}root +//p' cron.txt)
-	env -i PATH=/usr/bin:/bin "${variables[@]}" sh -c "$line"
-	run -0 env -i PATH=/usr/bin:/bin "${variables[@]}" sh -c "$line"
+	as_service "$line" "${variables[@]}"
+	run -0 as_service "$line" "${variables[@]}"
 	[ -z "$output" ]
 	[ "$(find . -maxdepth 1 -name '*.snap' | wc -l)" -eq 1 ]
 }
 
 @test "raft-once: the units of the manual are valid, and run the job every night" {
-	local variables zone
+	local zone
 	command -v systemd-analyze || skip 'there is no systemd-analyze here'
 	SAFE=1 cluster_start 1
 	example ExecStart= | sed "s|=raft-once|=$(command -v raft-once)|" >backup.service
@@ -386,7 +391,6 @@ example() { # PATTERN
 			"$(sed -n 's/^OnCalendar=//p' backup.timer)" >nights
 		[ "$(grep -v UTC nights | grep -oE '2027-[0-9-]+' | sort -u | wc -l)" -eq 365 ]
 	done
-	mapfile -t variables < <(sed -n 's/^Environment=//p' backup.service)
-	env -i PATH="$PATH" "${variables[@]}" sh -c "$(sed -n 's/^ExecStart=//p' backup.service)"
+	as_service "$(sed -n 's/^ExecStart=//p' backup.service)" PATH="$PATH"
 	raft-once --check backup
 }
