@@ -41,7 +41,7 @@ completes_member() {
 	raft-forget -n --before=2
 	raft-backup .
 	raft-bench --count=1
-	run -7 raft-node skip 2
+	run -3 raft-node skip 2
 	wait_for completes_member
 	run -0 raft-snapshot restore raft-*.snap -D new --id=1 --members=1=host1:7400
 	[[ $output == *--tls=*/cluster/tls* ]]

@@ -33,13 +33,13 @@ readme() { # N
 
 @test "pipelines: README begins a cluster of three hosts as the manual does" {
 	page=$BATS_TEST_DIRNAME/../../man/raftkit-operations.7
-	readme 4 >commands
+	readme 6 >commands
 	grep -q systemctl commands
 	sed -n '/^.Ss Run members as services/,/^.Ed/p' "$page" |
 		sed '1,/^.Bd/d; /^.Ed/d; s/\\e$/\\/' | cmp - commands
-	readme 5 | grep -F raft-backup
+	readme 7 | grep -F raft-backup
 	sed -n '/raft-backup <<end/,/^end/p' "$page" |
-		sed '1d; $d' | cmp - <(readme 5)
+		sed '1d; $d' | cmp - <(readme 7)
 }
 
 @test "pipelines: a hundred thousand lines through a throwaway cluster" {
