@@ -11,11 +11,11 @@
 #
 # Where root may make one, each test has a network of its own, with nothing but
 # the loopback device: so no other process takes a port that the test has chosen,
-# or that a member will need again.
+# or that a member will need again. KEEP_NETWORK=1 turns that off.
 set -eu
 
 in_own_network() {
-	if unshare --net ip link set lo up 2>/dev/null; then
+	if [ -z "${KEEP_NETWORK:-}" ] && unshare --net ip link set lo up 2>/dev/null; then
 		# shellcheck disable=SC2016 # For that shell.
 		set -- unshare --net sh -c 'ip link set lo up && exec "$@"' - "$@"
 	fi
