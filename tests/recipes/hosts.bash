@@ -14,6 +14,8 @@
 #   put_file PATH HOST...         install the block that comes after `.Pa PATH'
 #   cron_runs HOST FILE [TEXT]    run the (first) job of a file in /etc/cron.d that
 #                                 contains TEXT, as cron does
+#   hold HOST PROGRAM [after]     make PROGRAM wait there, before or after its work, and
+#                                 create $MNT/HOST.held; until `release HOST PROGRAM'
 #   host_kill HOST                cut its power: no packet tells the others
 #   host_boot HOST                boot it with its disk, and start its enabled units
 #   host_is_down HOST             as after `systemctl reboot' there; then boot it
@@ -194,6 +196,22 @@ on() { # HOST COMMAND
 		$(<"$HOSTS/$1/etc/environment") \
 		PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 		bash --norc -ec "$2" 3>&-
+}
+
+hold() { # HOST PROGRAM [after]
+	local work="PATH=/usr/bin:/bin $2 \"\$@\" || exit" before='' after=''
+	printf -v "${3:-before}" %s "$work"
+	on "$1" "install /dev/stdin /usr/local/bin/$2" <<-end
+		#!/bin/sh
+		$after
+		touch /mnt/$1.held
+		while [ -e \$0 ]; do sleep 0.3; done
+		$before
+	end
+}
+
+release() { # HOST PROGRAM
+	rm "$HOSTS/$1/usr/local/bin/$2"
 }
 
 # Switch everything off; if the test has failed, show what the units said.

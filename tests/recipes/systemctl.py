@@ -138,8 +138,6 @@ class Unit:
             kill(self.main.pid, signal.SIGTERM)
 
     def supervise(self, started):
-        signal.signal(signal.SIGTERM, self.on_term)
-        write(self.state, str(os.getpid()))
         for key, base in ("StateDirectory", "/var/lib/"), ("RuntimeDirectory", "/run/"):
             for name in self.one(key).split():
                 os.makedirs(base + name, exist_ok=True)
@@ -164,11 +162,15 @@ class Unit:
         answer, tell = os.pipe()
         if os.fork():
             os.close(tell)
+            os.read(answer, 1)  # It is active.
             return not wait or os.read(answer, 1) == b"y"
         os.setsid()
         log = os.open(f"/var/log/{self.name}.log", os.O_WRONLY | os.O_CREAT | os.O_APPEND)
         for source, target in (os.open(os.devnull, os.O_RDONLY), 0), (log, 1), (log, 2):
             os.dup2(source, target)
+        signal.signal(signal.SIGTERM, self.on_term)
+        write(self.state, str(os.getpid()))
+        os.write(tell, b".")
         try:
             ok = self.supervise(lambda ok: os.write(tell, b"y" if ok else b"n"))
         finally:
