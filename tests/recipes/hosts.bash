@@ -103,7 +103,7 @@ host_install() { # N
 	mkdir -p "$disk"/{srv,usr,var/{backups,cache,lib/raftkit,lib/root,log,spool}}
 	cp -a "$HOSTS/local" "$disk/usr"
 	cp -dR /etc "$disk" 2>/dev/null || true # Not what only root can read.
-	rm -rf "$disk"/etc/{cron.d,environment,hostname,hosts,raftkit,resolv.conf,systemd/system}
+	rm -rf "$disk"/etc/{cron.d,hostname,hosts,raftkit,resolv.conf,systemd/system}
 	mkdir -p "$disk"/etc/{cron.d,raftkit,systemd/system}
 	name_of "host$1" >"$disk/etc/hostname"
 	{
@@ -115,7 +115,6 @@ host_install() { # N
 		timeout = $RAFT_TIMEOUT
 		${SAFE:+tls = /var/lib/raftkit/tls}
 	end
-	sed -n 's/^\([a-z]*\) = /RAFT_\U\1=/p' "$disk/etc/raftkit/client.conf" >"$disk/etc/environment"
 }
 
 members_start() {
@@ -190,23 +189,21 @@ host_is_down() { # HOST
 }
 
 on() { # HOST COMMAND
-	# shellcheck disable=SC2046 # Words.
 	nsenter --preserve-credentials -U -n -u -i -m -p -t "$(<"$HOSTS/$1/pid")" \
 		env -i -C /var/lib/root HOME=/var/lib/root USER=root LOGNAME=root \
-		$(<"$HOSTS/$1/etc/environment") \
 		PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 		bash --norc -ec "$2" 3>&-
 }
 
 hold() { # HOST PROGRAM [after]
-	local work="PATH=/usr/bin:/bin $2 \"\$@\" || exit" before='' after=''
-	printf -v "${3:-before}" %s "$work"
+	local work="PATH=/usr/bin:/bin $2 \"\$@\" || exit" first='' last=''
+	if [ "${3:-}" = after ]; then first=$work; else last=$work; fi
 	on "$1" "install /dev/stdin /usr/local/bin/$2" <<-end
 		#!/bin/sh
-		$after
+		$first
 		touch /mnt/$1.held
 		while [ -e \$0 ]; do sleep 0.3; done
-		$before
+		$last
 	end
 }
 
@@ -295,7 +292,7 @@ at_prompt() { # PROMPT COMMANDS
 
 cron_runs() { # HOST FILE [TEXT]
 	local variables job
-	variables=$(grep -hE '^[A-Z_]+=' "$HOSTS/$1/etc/environment" "$HOSTS/$1$2" | sed "s/.*/'&'/" | tr '\n' ' ')
+	variables=$(sed -En "s/^[A-Z_]+=.*/'&'/p" "$HOSTS/$1$2" | tr '\n' ' ')
 	job=$(sed -En 's/^(@[a-z]+ +|([0-9*][^ ]* +)([^ ]+ +){4})root +//p' "$HOSTS/$1$2" |
 		grep -F -m 1 -- "${3:-}") || return
 	[[ $job != *[^\\]%* ]] || {

@@ -87,7 +87,7 @@ class Unit:
 
     def environment(self):
         words = [w for v in self.all("Environment") for w in shlex.split(self.specified(v))]
-        for path in ["-/etc/environment"] + self.all("EnvironmentFile"):
+        for path in self.all("EnvironmentFile"):
             if path[0] != "-" or os.path.exists(path[1:]):
                 words += shlex.split(read(self.specified(path.lstrip("-"))), comments=True)
         env = {"PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin"}
