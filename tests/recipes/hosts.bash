@@ -189,7 +189,9 @@ host_is_down() { # HOST
 }
 
 on() { # HOST COMMAND
-	nsenter --preserve-credentials -U -n -u -i -m -p -t "$(<"$HOSTS/$1/pid")" \
+	local pid
+	read -r pid <"$HOSTS/$1/pid" || return
+	nsenter --preserve-credentials -U -n -u -i -m -p -t "$pid" \
 		env -i -C /var/lib/root HOME=/var/lib/root USER=root LOGNAME=root \
 		PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin \
 		bash --norc -ec "$2" 3>&-
@@ -219,7 +221,9 @@ teardown() {
 	done
 	for host in "${ALL[@]}"; do wait_for host_is_down "$host"; done
 	[ ! -e "$HOSTS/switch" ] || kill "$(<"$HOSTS/switch")"
-	[ -n "$BATS_TEST_COMPLETED" ] || tail -n 15 "$HOSTS"/host*/var/log/*.log || true
+	[ -n "$BATS_TEST_COMPLETED" ] ||
+		find "$HOSTS"/host*/var/log -name '*.service.log' -size +0 \
+			-exec tail -v -n 8 {} + || true
 }
 
 # The page

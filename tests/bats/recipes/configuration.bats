@@ -8,7 +8,7 @@ export RECIPE='A configuration file with history'
 workers_are() { # NUMBER HOST...
 	local host
 	for host in "${@:2}"; do
-		[ "$(<"$HOSTS/$host/srv/loaded")" = "{\"workers\": $1}" ] || return
+		[ "$(cat "$HOSTS/$host/srv/loaded")" = "{\"workers\": $1}" ] || return
 	done
 }
 
