@@ -232,7 +232,7 @@ teardown() {
 page_block() { # TEXT PATH
 	TEXT=$1 awk -v section=".Ss $RECIPE" -v path="$2" -v names="${NAMES[*]:1}" '
 		BEGIN { split(names, name) }
-		/^\.S[sh]/ { in_section = $0 == section }
+		/^\.S[sh]/ { sub(/\\&/, ""); in_section = $0 == section }
 		!in_section { next }
 		/^\.Pa \// { last_path = $2 }
 		/^\.Bd/ { in_block = 1; text = ""; next }
