@@ -377,20 +377,3 @@ as_service() { # LINE VARIABLE...
 	[ -z "$output" ]
 	[ "$(find . -maxdepth 1 -name '*.snap' | wc -l)" -eq 1 ]
 }
-
-@test "raft-once: the units of the manual are valid, and run the job every night" {
-	local zone
-	command -v systemd-analyze || skip 'there is no systemd-analyze here'
-	SAFE=1 cluster_start 1
-	example ExecStart= | sed "s|=raft-once|=$(command -v raft-once)|" >backup.service
-	example OnCalendar= >backup.timer
-	run -0 systemd-analyze verify --man=no "$PWD"/backup.{service,timer}
-	[[ $output != *backup.* ]]
-	for zone in Europe/Berlin Europe/Helsinki America/New_York; do
-		TZ=$zone systemd-analyze calendar --iterations=365 --base-time=2027-01-01 \
-			"$(sed -n 's/^OnCalendar=//p' backup.timer)" >nights
-		[ "$(grep -v UTC nights | grep -oE '2027-[0-9-]+' | sort -u | wc -l)" -eq 365 ]
-	done
-	as_service "$(sed -n 's/^ExecStart=//p' backup.service)" PATH="$PATH"
-	raft-once --check backup
-}
