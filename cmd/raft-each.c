@@ -14,6 +14,7 @@
 
 enum {
 	OPTION_LATEST = 0x2000,
+	OPTION_TABLE,
 	OPTION_BATCH,
 	OPTION_TRIES,
 	OPTION_DRAIN,
@@ -31,6 +32,8 @@ static const struct cmd_option options[] = {
 	 "share the entries with other workers of GROUP"},
 	{OPTION_LATEST, "latest", NULL,
 	 "no group: the newest entry of each key, then changes"},
+	{OPTION_TABLE, "table", NULL,
+	 "no group: all keys as KEY<tab>VALUE, on each change"},
 	{'k', "entry-key", "KEY",
 	 "only entries of this key; 'jobs/*': of this prefix"},
 	{'j', "jobs", "N", "run up to N commands at a time (1)"},
@@ -54,14 +57,15 @@ static const struct cmd_option options[] = {
 
 static const struct cmd_spec spec = {
 	.name = "raft-each",
-	.groups = CMD_CLIENT | CMD_JSON,
+	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL,
 	.options = options,
 	.args = "FILE...",
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
 	.usage =
 		"Usage: raft-each -g GROUP [OPTION]... -- COMMAND [ARG]...\n"
-		"       raft-each --latest [-k KEY] -- COMMAND [ARG]...\n"
+		"       raft-each --latest|--table [-k KEY] -- COMMAND "
+		"[ARG]...\n"
 		"       raft-each -g GROUP --failed|--retry|--drop [INDEX]...\n"
 		"Run COMMAND for each entry, with the data on standard "
 		"input.\n"
@@ -69,14 +73,16 @@ static const struct cmd_spec spec = {
 	.examples = "  raft-append -k jobs <jobs.txt\n"
 		    "  raft-each -k jobs -g workers -j4 --tries=3 -- ./job\n"
 		    "  raft-each -g workers --failed\n"
-		    "  raft-each --latest -k haproxy.cfg -- ./install-cfg\n",
+		    "  raft-each --latest -k haproxy.cfg -- ./install-cfg\n"
+		    "  raft-each --table -k '@lock/web/*' -- ./set-backends\n",
 };
 
 struct program {
 	struct cmd cmd;
 	struct each each;
 	const char *group;
-	bool latest;
+	bool latest, table;
+	bool has_tries;
 	size_t slots;
 	int action; /* The option that replaces COMMAND; or 0. */
 	bool has_worker_option;
@@ -122,14 +128,21 @@ check_options(const struct program *p, bool has_command)
 	if (p->action == OPTION_REMOVE &&
 	    (p->group == NULL || p->latest || has_command))
 		cmd_usage(c, "--remove takes only -g GROUP");
-	if ((p->group != NULL) == p->latest)
-		cmd_usage(c, "give either -g GROUP or --latest");
+	if ((p->group != NULL) + p->latest + p->table != 1)
+		cmd_usage(c, "give either -g GROUP or --latest or --table");
 	if (p->action == 0 && !has_command)
 		cmd_usage(c, "the command is missing");
-	if (p->latest && p->slots > 1)
+	if (p->group == NULL && p->slots > 1)
 		cmd_usage(c, "-j needs -g GROUP");
-	if (c->json && p->action != OPTION_FAILED)
-		cmd_usage(c, "-J needs --failed");
+	if (c->json && p->action != OPTION_FAILED && !p->table)
+		cmd_usage(c, "-J needs --failed or --table");
+	if (c->null && (!p->table || c->json))
+		cmd_usage(c, "-0 needs --table, without -J");
+	if (p->table && p->each.batch > 1)
+		cmd_usage(c, "--batch needs -g GROUP");
+	if (p->table && p->has_tries && !p->each.is_draining)
+		cmd_usage(c, "--table tries until the command succeeds; "
+			     "--tries needs --drain");
 }
 
 static void
@@ -152,6 +165,9 @@ parse(struct program *p, int argc, char **argv)
 		case OPTION_LATEST:
 			p->latest = true;
 			break;
+		case OPTION_TABLE:
+			p->table = true;
+			break;
 		case 'k':
 			e->key = optarg;
 			break;
@@ -162,6 +178,7 @@ parse(struct program *p, int argc, char **argv)
 		case OPTION_TRIES:
 			e->tries = (unsigned)cmd_count(&p->cmd, "--tries",
 						       optarg, 1, TRIES_MOST);
+			p->has_tries = true;
 			break;
 		case OPTION_DRAIN:
 			e->is_draining = true;
@@ -313,6 +330,8 @@ main(int argc, char **argv)
 	e->command = argv + optind;
 	if (p.latest)
 		return each_latest(e);
+	if (p.table)
+		return each_table(e);
 	e->span = e->batch;
 	e->name = p.group;
 	if (p.slots > 1)

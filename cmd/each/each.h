@@ -39,7 +39,7 @@ enum each_origin {
 	EACH_RETRY,    /* A job that --retry has put back; it has no range. */
 };
 
-/* A worker. With --latest it has only the first six fields. */
+/* A worker. With --latest or --table it has only the first six fields. */
 struct each {
 	const struct cmd *cmd;
 	char **command;  /* As for execvp(3). */
@@ -178,5 +178,20 @@ bool each_run(struct each *e);
 /* Run the command for the newest entry of each key, then for each
  * change. Returns the exit status. */
 int each_latest(struct each *e);
+
+/* Run the command for the first entry of the queue, without a lease. The
+ * environment points to `task` afterwards. */
+struct cmd_result each_run_alone(const struct each *e, struct cmd_task *task);
+
+/* Whether `rc` means that the cluster may be back soon. If so, this warns and
+ * pauses. */
+bool each_pause_to_reconnect(const struct each *e, enum rk_code rc,
+			     const struct rk_error *err);
+
+/* ---- table.c ---- */
+
+/* Run the command for the whole table of keys, and again whenever it changes.
+ * Returns the exit status. */
+int each_table(struct each *e);
 
 #endif /* EACH_EACH_H */

@@ -48,16 +48,28 @@ check_in(struct latest *l, rk_index index)
 	return has_run;
 }
 
-static struct cmd_result
-run_once(struct latest *l)
+struct cmd_result
+each_run_alone(const struct each *e, struct cmd_task *task)
 {
 	struct cmd_result r;
 
-	if (!each_make_task(&l->each->queue, 0, 1, false, &l->task))
+	cmd_progress_end();
+	if (!each_make_task(&e->queue, 0, 1, false, task))
 		return (struct cmd_result){.error = errno};
-	r = cmd_task_run(&l->task, l->each->command);
-	close(l->task.input);
+	r = cmd_task_run(task, e->command);
+	close(task->input);
 	return r;
+}
+
+bool
+each_pause_to_reconnect(const struct each *e, enum rk_code rc,
+			const struct rk_error *err)
+{
+	if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
+		return false;
+	cmd_warn(e->cmd, "%s; trying again", err->text);
+	cmd_nap(EACH_RECONNECT_MS);
+	return true;
 }
 
 /* Whether the key has another entry by now, or none. */
@@ -84,7 +96,7 @@ run_tries(struct latest *l)
 	struct cmd_result r;
 	unsigned try = 0;
 
-	while ((r = run_once(l)).error == 0 && r.status != 0 &&
+	while ((r = each_run_alone(e, &l->task)).error == 0 && r.status != 0 &&
 	       ++try < e->tries) {
 		if (WIFSIGNALED(r.status))
 			each_note_interrupted(e, "trying again");
@@ -125,7 +137,6 @@ on_change(void *user, const struct rk_entry *entry)
 			return false;
 		if (value.data == NULL || check_in(l, value.index))
 			break;
-		cmd_progress_end();
 		each_queue_clear(&e->queue);
 		each_queue_add(&e->queue, key, &value);
 	} while (!run_tries(l) && e->is_draining);
@@ -160,12 +171,8 @@ each_latest(struct each *e)
 	rc = read_changes(&l, client, false, &err);
 	while (!rc && !e->is_draining && l.failure.error == 0) {
 		rc = read_changes(&l, client, true, &err);
-		if (rc != RK_UNREACHABLE && rc != RK_NO_LEADER)
-			continue;
-		/* The cluster may be back soon. */
-		cmd_warn(e->cmd, "%s; trying again", err.text);
-		cmd_nap(EACH_RECONNECT_MS);
-		rc = RK_OK;
+		if (each_pause_to_reconnect(e, rc, &err))
+			rc = RK_OK;
 	}
 	rk_client_close(client);
 	rk_client_close(l.client);

@@ -32,6 +32,11 @@ exec_child(char **command, const struct cmd_task *task, const struct cmd_job *j,
 	if (task->errors != 0)
 		dup2(task->errors, STDERR_FILENO);
 	signal(SIGPIPE, SIG_DFL); /* A library may be ignoring it. */
+	if (task->ends_with_program) {
+		prctl(PR_SET_PDEATHSIG, SIGTERM);
+		if (getppid() != parent)
+			_exit(CMD_STATUS_NOT_EXECUTABLE);
+	}
 	if (j != NULL) {
 		setpgid(0, 0);
 		/* In a pipeline the terminal may be another program's input.

@@ -24,6 +24,8 @@ struct cmd_task {
 	/* Its standard error, which was open before the guard started; 0: that
 	 * of the program. */
 	int errors;
+	/* For cmd_task_run(): it gets SIGTERM if the program dies. */
+	bool ends_with_program;
 	/* `NAME=VALUE`, or "". The environment points to these strings, so a
 	 * name must have the same position in all tasks. */
 	char variables[CMD_TASK_VARIABLES][RK_KEY_BYTES + 16];

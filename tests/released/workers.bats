@@ -46,3 +46,22 @@ setup() {
 	done
 	[ "$(cat "$OUT")" = "$index jobs/a 1" ]
 }
+
+@test "workers: --table follows a released member" {
+	local table index
+	cluster_stop
+	export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/old
+	PATH=$OLD:$PATH cluster_start 1
+	raft-append -k t/a 1
+	raft-each --table -k 't/*' -- sh -c 'echo "$(cut -f2 | paste -sd,)." >"$OUT"' 3>&- &
+	table=$!
+	wait_for grep -Fx 1. "$OUT"
+	index=$(raft-append -k t/b 2)
+	raft-forget --yes --before="$index"
+	wait_for grep -Fx 1,2. "$OUT"
+	curl -fsS -X DELETE "$(url_of 1)/v1/keys/t/a"
+	wait_for grep -Fx 2. "$OUT"
+	erase_key t/b
+	wait_for grep -Fx . "$OUT"
+	kill "$table"
+}
