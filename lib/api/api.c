@@ -55,7 +55,8 @@ handle_leaderz(struct node *n, struct inbound_request *r)
 static const char *const method_name[] = {
 	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "HEAD",
 	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
-	[INBOUND_DELETE] = "DELETE",
+	[INBOUND_DELETE] = "DELETE", [INBOUND_LOCK] = "LOCK",
+	[INBOUND_UNLOCK] = "UNLOCK",
 };
 
 enum access {
@@ -64,7 +65,8 @@ enum access {
 	ACCESS_PUT = 1 << INBOUND_PUT,
 	ACCESS_GET_POST = ACCESS_GET | ACCESS_POST,
 	ACCESS_MEMBER = 1 << INBOUND_PUT | 1 << INBOUND_DELETE,
-	ACCESS_KEY = ACCESS_GET_POST | ACCESS_MEMBER,
+	ACCESS_LOCK = 1 << INBOUND_LOCK | 1 << INBOUND_UNLOCK,
+	ACCESS_KEY = ACCESS_GET_POST | ACCESS_MEMBER | ACCESS_LOCK,
 };
 
 struct route {
@@ -235,7 +237,9 @@ api_route(void *node, enum inbound_method method, const char *path)
 	const struct route *route = find_route(path);
 	bool has_body =
 		method == INBOUND_PUT ||
-		(method == INBOUND_POST && strchr(route->path, '{') == NULL);
+		(method == INBOUND_POST && strchr(route->path, '{') == NULL) ||
+		(route->handle == handle_key && !only_reads(method) &&
+		 method != INBOUND_DELETE);
 
 	(void)node;
 	return (struct inbound_route){scope_of(route, method, path),

@@ -29,7 +29,7 @@ void append_stop(struct node *n); /* Answer all requests. */
 
 /* ---- /v1/keys: entries that have keys or conditions, and leases ---- */
 
-/* POST /v1/keys and /v1/later; and PUT, POST and DELETE of /v1/keys/KEY. */
+/* POST /v1/keys and /v1/later; and all writes of /v1/keys/KEY. */
 void keyed_handle(struct node *n, struct inbound_request *r);
 
 void keyed_tick(struct node *n);

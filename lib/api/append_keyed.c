@@ -18,6 +18,7 @@
 #include "api/append_parts.h"
 #include "api/append_request.h"
 #include "api/changes.h"
+#include "api/key_lock.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "api/waiter.h"
@@ -42,6 +43,7 @@
 struct key_request {
 	struct waiter held;
 	struct key_terms terms;
+	struct key_lock lock;
 	struct append_wait *w; /* NULL: renew the lease of terms.key. */
 	uint64_t came_ms;
 	uint64_t round; /* In read_index.c, for a refusal or a renewal; or 0. */
@@ -338,6 +340,9 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 		rc = check_keys(&q->terms, b, &err);
 	if (!rc)
 		rc = append_body_read_delay(q->held.request, b, &err);
+	if (!rc && is_one)
+		rc = key_lock_read(q->held.request, q->terms.key, b, &q->lock,
+				   &err);
 	if (rc)
 		reply_error(n, q->held.request, PROBLEM_BAD_REQUEST, &err);
 	return !rc;
@@ -351,19 +356,24 @@ read_request(struct node *n, struct key_request *q)
 	bool is_one = request_parameter(r) != NULL;
 	const char *key =
 		is_one ? request_parameter(r) : inbound_query(r, "key");
+	/* Not without a body: older members drop it when they forward a POST.
+	 */
+	bool writes =
+		inbound_method(r) == INBOUND_PUT ||
+		(inbound_method(r) == INBOUND_POST &&
+		 inbound_body(r).len != 0 && inbound_query(r, "renew") == NULL);
 	struct rk_error err;
 
 	if (key_terms_read(r, key, &q->terms, &err)) {
 		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
 		return false;
 	}
-	if (is_one && q->terms.ttl_ms != 0 &&
-	    inbound_method(r) != INBOUND_PUT) {
+	if (is_one && q->terms.ttl_ms != 0 && !writes) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "ttl: only an entry that is written has a lease");
 		return false;
 	}
-	if (!is_one || inbound_method(r) != INBOUND_POST) {
+	if (!is_one || writes || inbound_method(r) != INBOUND_POST) {
 		q->w = append_wait_new(n->appends);
 		q->w->request = r;
 		if (!read_entries(n, q, is_one))
@@ -444,6 +454,9 @@ must_wait(const struct claims *c, const struct key_request *q)
 	struct slice key;
 	uint64_t i;
 
+	key = slice_of(q->lock.key);
+	if (key.len != 0 && (claims_has(c, key) || claims_is_wanted(c, key)))
+		return true;
 	for (i = 0; i < q->terms.count; i++) {
 		key = slice_of(q->terms.conditions[i].key);
 		if (claims_has(c, key) || claims_is_wanted(c, key))
@@ -463,6 +476,8 @@ want_keys(struct claims *c, const struct key_request *q)
 {
 	size_t i;
 
+	if (q->lock.key[0] != '\0')
+		claims_want(c, slice_of(q->lock.key));
 	for (i = 0; i < q->terms.count; i++)
 		claims_want(c, slice_of(q->terms.conditions[i].key));
 }
@@ -511,7 +526,7 @@ static bool
 is_implied_by_deletion(const struct key_request *q,
 		       const struct key_condition *c)
 {
-	return q->w != NULL && q->w->body.keys.type == RK_ENTRY_DELETE &&
+	return q->terms.deletes &&
 	       c == &q->terms.conditions[q->terms.count - 1];
 }
 
@@ -619,6 +634,12 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 		q->w = NULL;
 		return true;
 	}
+	if (!key_lock_allows(n, keys, &q->lock)) {
+		if (!is_confirmed(n, q))
+			return false;
+		key_lock_reply(n, keys, &q->lock, q->held.request);
+		return true;
+	}
 	c = find_failed_condition(keys, &q->terms, &actual);
 	/* Its lease must not expire while the request waits for a round. */
 	if (c == NULL && q->w == NULL)
@@ -681,6 +702,7 @@ advance(struct node *n, struct key_request *q)
 		return false;
 	if (keys == NULL || !append_is_up_to_date(n))
 		return false;
+	key_lock_search(n, keys, &q->lock);
 	if (!must_wait(claims, q))
 		return decide(n, q, keys);
 	want_keys(claims, q);

@@ -171,9 +171,10 @@ bundle_answer(struct node *n, struct inbound_request *r, rk_index index,
 static const char *const method_name[] = {
 	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "GET",
 	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
-	[INBOUND_DELETE] = "DELETE",
+	[INBOUND_DELETE] = "DELETE", [INBOUND_LOCK] = "LOCK",
+	[INBOUND_UNLOCK] = "UNLOCK",
 };
-_Static_assert(LEN(method_name) == INBOUND_DELETE + 1, "name every method");
+_Static_assert(LEN(method_name) == INBOUND_UNLOCK + 1, "name every method");
 
 /* The headers that start() adds, and the NULL after them. */
 #define OWN_HEADERS 5
@@ -217,6 +218,17 @@ lacks_route(const struct inbound_request *r, const struct outbound_reply *reply)
 		       NULL ||
 	       memmem(body.data, body.len, messages[1], strlen(messages[1])) !=
 		       NULL;
+}
+
+/* Not 409 as for other routes: OpenTofu would report the lock as held. */
+static void
+refuse_lock(struct node *n, struct inbound_request *r, rk_id leader)
+{
+	inbound_add_header(r, "Allow", "GET, HEAD, POST, PUT, DELETE");
+	reply_problem(n, r, PROBLEM_METHOD, "upgrade it first",
+		      "member %" PRIu64
+		      " has an older version, which cannot lock keys",
+		      leader);
 }
 
 static void
@@ -306,6 +318,8 @@ handle_reply(struct node *n, struct forward *f, struct outbound_call *call,
 		park_again(n, f); /* Nothing was proposed there. */
 	else if (f->count > 1)
 		split_reply(n, f, call, reply);
+	else if (reply->status == 405 && request_is_for_lock(only->request))
+		refuse_lock(n, unpark(n, only), f->leader);
 	else if (lacks_route(only->request, reply))
 		reply_problem(n, unpark(n, only), PROBLEM_CONFLICT,
 			      "upgrade it first",

@@ -18,6 +18,7 @@
 #include "api/reads.h"
 #include "api/waiter.h"
 #include "api/work.h"
+#include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "members/incarnations.h"
@@ -72,6 +73,11 @@ struct reads {
 	 * thousand. */
 	uint64_t due_ms;
 	uint64_t heard_ms; /* When this member last heard from the others. */
+	/* Values are polled, and checking a large one takes milliseconds. */
+	struct checked_value {
+		rk_index index;
+		bool is_json;
+	} values[251];
 };
 
 /* ---- headers ---- */
@@ -374,12 +380,25 @@ wait_for_repair(const struct node *n, struct read *read)
 	return !waiter_is_expired(n, &read->held);
 }
 
+static bool
+is_json(struct reads *all, rk_index index, const struct bytes *data)
+{
+	struct checked_value *v = &all->values[index % LEN(all->values)];
+
+	if (v->index != index)
+		v->is_json =
+			json_is_valid((struct slice){data->data, data->len});
+	v->index = index;
+	return v->is_json;
+}
+
 /* Answer with the data of an entry; `row` if it is the newest of a key. */
 static void
 reply_entry(struct node *n, const struct read *read, const struct line *line,
 	    const struct key_entry *row)
 {
 	struct inbound_request *r = read->held.request;
+	const char *type = "application/octet-stream";
 	struct bytes data = {0};
 
 	if (row != NULL)
@@ -399,7 +418,12 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	inbound_add_number(r, "Raft-Time-Ms", line->time_ms);
 	inbound_add_number(r, "Raft-Entry-Term", line->term);
 	inbound_add_header(r, "Raft-Type", rk_entry_type_name(line->type));
-	reply_send(n, r, 200, "application/octet-stream", &data);
+	if (row != NULL &&
+	    field_prefers(inbound_header(r, "Accept"), "application/json",
+			  type) &&
+	    is_json(n->reads, row->index, &data))
+		type = "application/json";
+	reply_send(n, r, 200, type, &data);
 }
 
 /* Answer a read of the entry reader.next; false if it waits for a repair. */
@@ -779,6 +803,7 @@ read_key_handle(struct node *n, struct inbound_request *r)
 	struct rk_error err;
 	bool is_valid = false;
 
+	inbound_add_header(r, "Vary", "Accept");
 	read->reader.node = n;
 	read->key = mem_strdup(key);
 	read->wanted.index = KEY_EXISTS;

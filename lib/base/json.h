@@ -27,6 +27,10 @@ RK_CHECKED enum rk_code json_read_few(struct slice text, size_t max,
 				      size_t values, json_t **root,
 				      struct rk_error *err);
 
+/* Whether the text is JSON by RFC 8259 alone, with a depth of at most
+ * LIMIT_VALUE_DEPTH. It takes linear time, and allocates nothing. */
+bool json_is_valid(struct slice text);
+
 /* Get a field of an object. RK_USAGE names the field if it is missing, has
  * another type, or is out of range. Strings belong to `object` and hold no
  * NUL. */

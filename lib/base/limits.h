@@ -53,6 +53,17 @@
 #define LIMIT_KEYS_BYTES (100U << 20)
 #define LIMIT_LEASES     10240U
 
+/* The depth of a key's value that is still served as JSON. */
+#define LIMIT_VALUE_DEPTH 1000
+
+/* The body of LOCK and the ID in it, which is usually a UUID. The leader reads
+ * a lock's entry for each request that involves it, and up to
+ * LIMIT_LOCKS_SEARCHED of them for a write that names the lock of another
+ * key. */
+#define LIMIT_LOCK_INFO_BYTES (16U << 10)
+#define LIMIT_LOCK_ID_BYTES   128
+#define LIMIT_LOCKS_SEARCHED  64
+
 /* The key of a delayed entry, which is part of a longer key while the entry
  * waits (later.h); and the longest delay, almost 35 years. */
 #define LIMIT_LATER_KEY_BYTES 200

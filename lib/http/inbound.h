@@ -31,10 +31,13 @@ enum inbound_method {
 	INBOUND_POST,
 	INBOUND_PUT,
 	INBOUND_DELETE,
+	INBOUND_LOCK,
+	INBOUND_UNLOCK,
 };
 
-/* Enough for the names of all methods. */
-#define INBOUND_ALLOW_BYTES sizeof "GET, HEAD, POST, PUT, DELETE"
+/* The names of all methods. */
+#define INBOUND_METHODS     "GET, HEAD, POST, PUT, DELETE, LOCK, UNLOCK"
+#define INBOUND_ALLOW_BYTES sizeof INBOUND_METHODS
 
 /* Which unencrypted requests a member with TLS serves. A unix socket needs no
  * encryption. */

@@ -15,6 +15,8 @@
 #define BEARER "Bearer "
 #define BASIC  "Basic "
 
+#define KEY_PREFIX "/v1/keys/"
+
 /* ---- certificates, tokens and scopes ---- */
 
 void
@@ -52,14 +54,27 @@ credentials_of(const struct inbound_request *r, const char *scheme)
 	return value + strspn(value, " ");
 }
 
+/* Whether this is a write by the HTTP backend of Terraform, which can send a
+ * token only as a password. A browser sends these methods and this header for a
+ * foreign page only after a CORS preflight, which no member grants. */
+static bool
+is_of_backend(const struct inbound_request *r)
+{
+	if (strncmp(r->path, KEY_PREFIX, strlen(KEY_PREFIX)) != 0)
+		return false;
+	return r->method == INBOUND_LOCK || r->method == INBOUND_UNLOCK ||
+	       r->method == INBOUND_DELETE ||
+	       inbound_header(r, "Content-MD5") != NULL;
+}
+
 /* A browser sends a password by itself, also for the pages of others. So a
- * password allows nothing but reading. */
+ * password allows no write that such a page could cause. */
 static const char *
 login_of(const struct inbound_request *r)
 {
 	bool only_reads = r->method == INBOUND_GET || r->method == INBOUND_HEAD;
 
-	if (!only_reads || r->link->conn.tls == NULL)
+	if (!(only_reads || is_of_backend(r)) || r->link->conn.tls == NULL)
 		return NULL;
 	return credentials_of(r, BASIC);
 }

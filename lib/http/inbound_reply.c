@@ -45,6 +45,7 @@ reason_of(int status)
 		"415 Unsupported Media Type",
 		"416 Range Not Satisfiable",
 		"422 Unprocessable Content",
+		"423 Locked",
 		"429 Too Many Requests",
 		"431 Request Header Fields Too Large",
 		"500 Internal Server Error",

@@ -25,9 +25,10 @@
 static const char *const method_name[] = {
 	[INBOUND_GET] = "GET",       [INBOUND_HEAD] = "HEAD",
 	[INBOUND_POST] = "POST",     [INBOUND_PUT] = "PUT",
-	[INBOUND_DELETE] = "DELETE",
+	[INBOUND_DELETE] = "DELETE", [INBOUND_LOCK] = "LOCK",
+	[INBOUND_UNLOCK] = "UNLOCK",
 };
-_Static_assert(LEN(method_name) == INBOUND_DELETE + 1, "name every method");
+_Static_assert(LEN(method_name) == INBOUND_UNLOCK + 1, "name every method");
 
 /* ---- its memory ---- */
 
@@ -190,7 +191,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 {
 	static const struct head none = {.len = 0};
 	const struct inbound_settings *s = &l->in->settings;
-	char allow[INBOUND_ALLOW_BYTES] = "GET, HEAD, POST, PUT, DELETE";
+	char allow[INBOUND_ALLOW_BYTES] = INBOUND_METHODS;
 	struct inbound_request *r = l->request;
 	const char *type = "application/problem+json";
 	struct bytes body = {.data = NULL};

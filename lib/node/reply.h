@@ -35,4 +35,12 @@ request_only_reads(const struct inbound_request *r)
 	       inbound_method(r) == INBOUND_HEAD;
 }
 
+/* Whether it is LOCK or UNLOCK. */
+static inline bool
+request_is_for_lock(const struct inbound_request *r)
+{
+	return inbound_method(r) == INBOUND_LOCK ||
+	       inbound_method(r) == INBOUND_UNLOCK;
+}
+
 #endif /* NODE_REPLY_H */

@@ -161,6 +161,18 @@ is_better(const struct range *a, const struct range *b)
 	return a->position < b->position;
 }
 
+bool
+field_prefers(const char *accept, const char *type, const char *other)
+{
+	struct range range, rival;
+
+	if (accept == NULL)
+		return true;
+	range = find_range(accept, type);
+	rival = find_range(accept, other);
+	return range.quality != 0 && !is_better(&rival, &range);
+}
+
 size_t
 field_choose_type(const char *accept, const char *const *types, size_t count)
 {

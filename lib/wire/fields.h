@@ -18,6 +18,10 @@ bool field_is_ndjson(const char *value);
 size_t field_choose_type(const char *accept, const char *const *types,
 			 size_t count);
 
+/* Whether the header Accept (may be NULL) allows `type`, and does not prefer
+ * `other`. */
+bool field_prefers(const char *accept, const char *type, const char *other);
+
 /* How entity tags are compared (8.8.3.2). */
 enum field_comparison {
 	FIELD_STRONG, /* A weak tag never matches: If-Match. */

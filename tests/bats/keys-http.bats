@@ -53,6 +53,40 @@ header() { # NAME
 	[ -z "$(header Raft-Ttl-Ms)" ]
 }
 
+@test "keys: a value that is JSON has that type if the client accepts it" {
+	local url wanted accept value
+	printf ' {"a": [1.50, "\\u00e4"]}\r\n' >value
+	put @value "$one/a"
+	for url in "$one" "$two" "$three"; do
+		ask -H 'Accept: application/json' "$url/a"
+		[ "$(header Content-Type) $(header Vary)" = 'application/json Accept' ]
+		cmp body value
+	done
+	while read -r wanted accept; do
+		ask -H "Accept:${accept:+ $accept}" "$two/a"
+		[ "$(header Content-Type)" = "application/$wanted" ]
+		cmp body value
+	done <<-EOF
+		json
+		json */*
+		json text/html, Application/*;q=0.1
+		json application/octet-stream;q=0.5, application/json
+		octet-stream text/html
+		octet-stream application/octet-stream, */*
+		octet-stream application/json;q=0
+		octet-stream application/json;q=0.5, */*
+	EOF
+	ask -H "If-None-Match: \"$tag\"" "$two/a"
+	[ "$code $(header Vary)" = '304 Accept' ]
+	head -c 1000000 /dev/zero | tr '\0' '[' >deep
+	for value in '' '{"a":' '<html><script>' @deep; do
+		put "$value" "$one/a"
+		ask -H 'Accept: application/json, text/html' "$two/a"
+		[ "$code $(header Content-Type)" = '200 application/octet-stream' ]
+	done
+	cmp body deep
+}
+
 @test "keys: a key that is deleted is gone, at every member, and after a restart" {
 	local url id
 	put x "$one/a"

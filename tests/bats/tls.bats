@@ -240,7 +240,7 @@ serve() { # OPTION...
 	[[ $output == *"carl has the scope append, and this needs admin"* ]]
 	printf 'Authorization: Bearer %s\n' "$(cat secret)" >header
 	curl -sSf --cacert certs/ca.pem -H @header "https://$RAFT_ENDPOINTS/v1/status"
-	# As a password it only reads.
+	# As a password it does not append.
 	ask() { # PASSWORD PATH [OPTION...]
 		curl -sS --cacert certs/ca.pem -u "any:$1" -o /dev/null "${@:3}" \
 			-w '%{http_code} %header{www-authenticate}' "https://$RAFT_ENDPOINTS$2"

@@ -176,8 +176,8 @@ parse_headers(char *line, struct pairs *p)
 static bool
 parse_method(const char *text, enum inbound_method *method)
 {
-	static const char *const names[] = {"GET", "HEAD", "POST", "PUT",
-					    "DELETE"};
+	static const char *const names[] = {"GET",    "HEAD", "POST",  "PUT",
+					    "DELETE", "LOCK", "UNLOCK"};
 	size_t i;
 
 	for (i = 0; i < LEN(names); i++) {

@@ -78,8 +78,12 @@ check_json(struct slice in)
 	enum rk_code rc;
 	json_t *root;
 
-	if (json_read(in, in.len, &root, &err) != RK_OK)
+	if (json_read(in, in.len, &root, &err) != RK_OK) {
+		(void)json_is_valid(in);
 		return;
+	}
+	/* jansson overlooks a NUL after a number or a word. */
+	assert(json_is_valid(in) || memchr(in.data, 0, in.len) != NULL);
 	json_write_steal(&text, root);
 	rc = json_read(fuzz_slice(&text), text.len, &root, &err);
 	assert(rc == RK_OK);

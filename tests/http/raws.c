@@ -119,6 +119,8 @@ const struct http_raw http_raws[] = {
 	 "BREW /v1/log HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
 	{"TRACE is refused", 405, false,
 	 "TRACE /livez HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
+	{"LOCK of the log is refused", 405, false,
+	 "LOCK /v1/log HTTP/1.1\r\n" HOST "Connection: close\r\n\r\n" NEXT, 0},
 	{"CONNECT is refused", 405, false,
 	 "CONNECT localhost:22 HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
 	{"a method in lower case is refused", 405, false,

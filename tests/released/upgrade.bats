@@ -79,6 +79,26 @@ there_and_back() { # FROM TO
 	there_and_back "$OLD" "$NEW"
 }
 
+@test "upgrade: members of the release with keys refuse LOCK and a POST of a key" {
+	local id
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" 458e4b4)
+	# shellcheck disable=SC2086 # Words.
+	PATH=$OLD:$PATH cluster_start 3 $STEADY
+	send() { # ID METHOD
+		curl -sS -X "$2" -d '{"ID":"a"}' "$(url_of "$1")/v1/keys/s" |
+			jq -r '"\(.status) \(.detail)"'
+	}
+	start_with "$NEW" 1
+	lead 2
+	[ "$(send 1 LOCK)" = '405 member 2 has an older version, which cannot lock keys' ]
+	[ "$(send 1 POST)" = '400 nothing to do for s' ]
+	lead 1
+	for id in 2 3; do
+		[[ $(send "$id" LOCK) == '405 '*method* ]]
+		[ "$(send "$id" POST)" = '400 nothing to do for s' ]
+	done
+}
+
 # What the leader, member ID, says that all know, and who keeps it there.
 all_know() { # ID
 	status_at "$1" | jq -r '"\(.knows) \(.all_know) \(.oldest)"'

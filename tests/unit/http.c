@@ -17,8 +17,8 @@
 #define PATIENCE_MS 20000
 #define READ_BYTES  65536
 
-static const char *const method_name[] = {"GET", "HEAD", "POST", "PUT",
-					  "DELETE"};
+static const char *const method_name[] = {"GET",    "HEAD", "POST",  "PUT",
+					  "DELETE", "LOCK", "UNLOCK"};
 
 void
 http_echo(struct inbound_request *r)

@@ -59,6 +59,9 @@ static const struct abuse abuses[] = {
 	 POST("Content-Length: 99999999999999999999\r\n") "abc" NEXT, 0},
 	{"length_beyond_the_limit", 413,
 	 POST("Content-Length: 4194305\r\n") "abc" NEXT, 0},
+	{"lock_in_lower_case", 405, "lock /a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
+	{"longer_than_unlock", 405, "UNLOCKS /a HTTP/1.1\r\n" HOST "\r\n" NEXT,
+	 0},
 	{"huge_body_that_nobody_wants", 413,
 	 "DELETE /unknown HTTP/1.1\r\n" HOST
 	 "Content-Length: 16777217\r\n\r\na" NEXT,
@@ -199,6 +202,9 @@ static const struct abuse plain[] = {
 	{"http_1_0_without_a_host", 200,
 	 "GET /a HTTP/1.0\r\nConnection: keep-alive\r\n\r\n", 0},
 	{"http_1_2", 200, "GET /a HTTP/1.2\r\n" HOST "\r\n", 0},
+	{"lock_with_a_body", 200,
+	 "LOCK /a HTTP/1.1\r\n" HOST "Content-Length: 2\r\n\r\n{}", 0},
+	{"unlock_without_a_body", 200, "UNLOCK /a HTTP/1.1\r\n" HOST "\r\n", 0},
 	{"delete_without_a_body", 200, "DELETE /a HTTP/1.1\r\n" HOST "\r\n", 0},
 };
 

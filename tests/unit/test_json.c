@@ -6,6 +6,7 @@
 
 #include "base/json.h"
 #include "base/limits.h"
+#include "base/mem.h"
 
 static enum rk_code
 read_text(const char *text, size_t len, json_t **root, struct rk_error *err)
@@ -310,6 +311,91 @@ more_values_than_allowed_are_refused(void **state)
 	json_decref(root);
 }
 
+static bool
+is_valid(const char *text)
+{
+	return json_is_valid(
+		(struct slice){(const uint8_t *)text, strlen(text)});
+}
+
+static void
+valid_is_what_the_grammar_allows(void **state)
+{
+	static const char *const good[] = {
+		"0",
+		"-0.5E+10",
+		"1e999",
+		"true",
+		"false",
+		" null\r\n",
+		"[]",
+		"{ }",
+		"[[],{},[{}]]",
+		"{\"a\" : [1, 2] ,\"a\":{\"\":null}}",
+		"\"\\u0000\\uD83d\\\\\\/\\\"\xc3\xa4\"",
+	};
+	static const char *const bad[] = {
+		"",
+		" ",
+		"01",
+		"-",
+		"1.",
+		".5",
+		"1e",
+		"+1",
+		"NaN",
+		"tru",
+		"nulll",
+		"1 2",
+		"[",
+		"]",
+		"[}",
+		"[]]",
+		"[1,]",
+		"[,1]",
+		"[1 2]",
+		"[],[]",
+		"{1}",
+		"{\"a\"}",
+		"{\"a\":}",
+		"{\"a\":1,}",
+		"{\"a\":1,2}",
+		"\"",
+		"\"\\",
+		"\"\\x\"",
+		"\"\\u12\"",
+		"\"\n\"",
+		"\"\xe4\"",
+		"\xef\xbb\xbf{}",
+		"{}\n{}",
+		"<html>",
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(good); i++) {
+		if (!is_valid(good[i]))
+			fail_msg("refused: %s", good[i]);
+	}
+	for (i = 0; i < LEN(bad); i++) {
+		if (is_valid(bad[i]))
+			fail_msg("accepted: %s", bad[i]);
+	}
+	assert_false(json_is_valid((struct slice){(const uint8_t *)"1", 2}));
+}
+
+static void
+valid_bounds_the_depth(void **state)
+{
+	uint8_t text[2 * (LIMIT_VALUE_DEPTH + 1)];
+
+	(void)state;
+	memset(text, '[', sizeof text / 2);
+	memset(text + sizeof text / 2, ']', sizeof text / 2);
+	assert_true(json_is_valid((struct slice){text + 1, sizeof text - 2}));
+	assert_false(json_is_valid((struct slice){text, sizeof text}));
+}
+
 int
 main(void)
 {
@@ -322,6 +408,8 @@ main(void)
 		cmocka_unit_test(read_takes_white_space_around),
 		cmocka_unit_test(read_refuses_more_than_the_most_bytes),
 		cmocka_unit_test(read_bounds_the_depth),
+		cmocka_unit_test(valid_is_what_the_grammar_allows),
+		cmocka_unit_test(valid_bounds_the_depth),
 		cmocka_unit_test(brackets_within_strings_are_no_depth),
 		cmocka_unit_test(more_values_than_allowed_are_refused),
 		cmocka_unit_test(u64_takes_integers_in_range_alone),
