@@ -1,7 +1,10 @@
 /* raft-lock.c - run a command while this host holds a lock. */
 
+#include <string.h>
 #include <unistd.h>
 
+#include "lock/reboot.h"
+#include "lock/slots.h"
 #include "shared/hold.h"
 #include "shared/progress.h"
 
@@ -10,7 +13,15 @@
 /* How long to try to read the holder's name, for a message. */
 #define HOLDER_MS 1000
 
-enum { OPTION_NO_WAIT = 0x2000, OPTION_TTL, OPTION_DATA };
+enum {
+	OPTION_NO_WAIT = 0x2000,
+	OPTION_TTL,
+	OPTION_DATA,
+	OPTION_AFTER,
+	OPTION_SLOTS,
+	OPTION_UNTIL_BACK,
+	OPTION_RELEASE
+};
 
 static const struct cmd_option options[] = {
 	{OPTION_NO_WAIT, "no-wait", NULL, "exit 124 if the lock is held"},
@@ -20,6 +31,15 @@ static const struct cmd_option options[] = {
 	 "when the lock of a failed host expires (10s)"},
 	{OPTION_DATA, "data", "TEXT",
 	 "the lock's value, for others to read (HOST PID)"},
+	{OPTION_AFTER, "after", "CMD",
+	 "run this shell command when COMMAND has ended, before another host "
+	 "gets the lock"},
+	{OPTION_SLOTS, "slots", "N", "allow N holders at a time (1)"},
+	{OPTION_UNTIL_BACK, "until-back", "[DUR]",
+	 "keep the lock through a reboot, until --release or for DUR (1h)"},
+	{OPTION_RELEASE, "release", NULL,
+	 "run nothing; release the lock if this host took it with --until-back "
+	 "before it rebooted"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -33,14 +53,18 @@ static const struct cmd_spec spec = {
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
 	.usage = "Usage: raft-lock [OPTION]... NAME -- COMMAND [ARG]...\n"
+		 "       raft-lock --release NAME\n"
 		 "Run COMMAND while this host alone holds the lock NAME.\n"
 		 "Exits with its status; 123: the lock was lost, and COMMAND "
 		 "terminated;\n"
 		 "124: the lock was not free in time; 125: an error before "
-		 "COMMAND ran.\n",
+		 "COMMAND ran;\n"
+		 "122: the command of --after failed.\n",
 	.examples = "  raft-lock deploy -- ./deploy.sh\n"
 		    "  raft-lock --no-wait report -- make report\n"
-		    "  raft-lock --data=10.0.0.5:80 web -- ./serve\n",
+		    "  raft-lock --data=10.0.0.5:80 web -- ./serve\n"
+		    "  raft-lock --slots=2 --until-back reboot -- systemctl "
+		    "reboot\n",
 };
 
 struct lock {
@@ -49,7 +73,52 @@ struct lock {
 	const char *name;
 	bool no_wait;
 	uint64_t wait_ms; /* CMD_NEVER: for ever. */
+	unsigned slots;
+	bool has_ttl;
+	bool has_duration; /* --until-back has a value. */
+	bool releases;
+	struct reboot reboot;
 };
+
+static uint64_t
+parse_until_back(const struct cmd *c, const char *text)
+{
+	uint64_t ms = text != NULL ? cmd_duration_ms(c, "--until-back", text)
+				   : CMD_TTL_MOST_MS;
+
+	if (ms < CMD_TTL_LEAST_MS || ms > CMD_TTL_MOST_MS)
+		cmd_usage(c, "--until-back is not between 3s and 1h");
+	return ms;
+}
+
+static void
+check_options(const struct lock *l)
+{
+	const struct cmd_lease *lease = &l->hold.lease;
+	struct rk_error ignored;
+	uint64_t ms;
+
+	if (lease->after != NULL &&
+	    lease->after[strspn(lease->after, " \t\r\n")] == '\0')
+		cmd_usage(&l->cmd, "--after is empty");
+	if (!lease->is_kept)
+		return;
+	/* `--until-back 30m reboot` would run reboot(8) under the wrong lock.
+	 */
+	if (!l->has_duration &&
+	    rk_quantity_read(RK_DURATION, l->name, &ms, &ignored) == RK_OK)
+		cmd_usage(&l->cmd, "did you mean --until-back=%s?", l->name);
+	if (l->has_ttl)
+		cmd_usage(&l->cmd, "--until-back=DUR sets the lease time; "
+				   "leave out --ttl");
+	if (lease->data != NULL)
+		cmd_usage(
+			&l->cmd,
+			"--until-back sets the lock's value; leave out --data");
+	if (lease->after != NULL)
+		cmd_usage(&l->cmd, "--after cannot run when a lock with "
+				   "--until-back ends");
+}
 
 static void
 parse(struct lock *l, int argc, char **argv)
@@ -70,12 +139,29 @@ parse(struct lock *l, int argc, char **argv)
 		case OPTION_TTL:
 			lease->ttl_ms =
 				cmd_duration_ms(&l->cmd, "--ttl", optarg);
+			l->has_ttl = true;
 			break;
 		case OPTION_DATA:
 			lease->data = optarg;
 			break;
+		case OPTION_AFTER:
+			lease->after = optarg;
+			break;
+		case OPTION_SLOTS:
+			l->slots = (unsigned)cmd_number(&l->cmd, "--slots",
+							optarg, 1, SLOTS_MOST);
+			break;
+		case OPTION_UNTIL_BACK:
+			lease->is_kept = true;
+			l->has_duration = optarg != NULL;
+			lease->ttl_ms = parse_until_back(&l->cmd, optarg);
+			break;
+		case OPTION_RELEASE:
+			l->releases = l->cmd.needs_no_command = true;
+			break;
 		}
 	}
+	check_options(l);
 }
 
 static void
@@ -105,7 +191,11 @@ acquire(struct lock *l)
 
 	if (l->wait_ms != CMD_NEVER)
 		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
-	rc = cmd_hold_acquire(&l->hold, l->no_wait, &err);
+	if (l->slots > 1)
+		rc = slots_acquire(&l->hold, l->name, l->slots, l->no_wait,
+				   &err);
+	else
+		rc = cmd_hold_acquire(&l->hold, l->no_wait, &err);
 	if (l->hold.idle_signal != 0)
 		return 128 + l->hold.idle_signal;
 	if (!rc)
@@ -117,24 +207,68 @@ acquire(struct lock *l)
 	}
 	if (l->hold.lease.other == 0)
 		cmd_warn(&l->cmd, "no answer from the cluster in time");
+	else if (l->slots > 1)
+		cmd_note(&l->cmd, "all %u slots of the lock are taken",
+			 l->slots);
 	else if (!l->cmd.quiet)
 		print_holder(&l->hold);
 	return CMD_STATUS_LATE;
+}
+
+/* Run the command, and exit unless the lock is to be released. */
+static int
+run(struct lock *l)
+{
+	struct cmd_hold *h = &l->hold;
+	bool has_guard = h->guard.fd >= 0;
+	int status = cmd_hold_run(h, NULL);
+
+	if (cmd_cleanup_is_owed(h->guard.cleanup))
+		cmd_hold_exit(h, CMD_STATUS_UNCLEAN);
+	if (!h->lease.is_kept || !has_guard || h->result.error != 0)
+		return status;
+	/* A failure does not prove that no reboot is under way. */
+	if (status != 0 && !h->result.is_lost && h->run_signal == 0)
+		cmd_note(&l->cmd, "the command failed; the lock is kept until "
+				  "this host has rebooted, or its time is up");
+	cmd_hold_exit(h, status);
+}
+
+static int
+release(struct lock *l)
+{
+	struct rk_error err;
+
+	if (reboot_release(&l->reboot, &l->cmd, l->name, &err) == RK_OK)
+		return 0;
+	cmd_fail(&l->cmd, &err);
+	return CMD_STATUS_FAILED;
 }
 
 int
 main(int argc, char **argv)
 {
 	struct lock l = {.wait_ms = CMD_NEVER,
+			 .slots = 1,
 			 .hold.lease.ttl_ms = TTL_DEFAULT_MS};
+	struct rk_error err;
 	int status;
 
 	parse(&l, argc, argv);
 	cmd_configure(&l.cmd);
-	cmd_hold_open(&l.hold, &l.cmd, "@lock/", l.name, argv + optind);
+	if (l.hold.lease.is_kept || l.releases) {
+		if (reboot_identify(&l.reboot, &err)) {
+			cmd_fail(&l.cmd, &err);
+			return CMD_STATUS_FAILED;
+		}
+		l.hold.lease.data = l.reboot.value;
+	}
+	if (l.releases)
+		return cmd_finish(&l.cmd, release(&l));
+	cmd_hold_open(&l.hold, &l.cmd, SLOTS_TREE, l.name, argv + optind);
 	status = acquire(&l);
 	if (status == 0)
-		status = cmd_hold_run(&l.hold, NULL);
+		status = run(&l);
 	if (!cmd_hold_release(&l.hold) && status != CMD_STATUS_LOST) {
 		cmd_warn(&l.cmd, "the lock was lost before the command ended");
 		status = CMD_STATUS_LOST;

@@ -38,7 +38,7 @@ struct rk_work_row {
 	uint64_t pid;
 	uint64_t since_ms;
 
-	/* A job. */
+	/* A job. A lock has a state too: "held" or "until-back". */
 	const char *state; /* "running", "done", "failed", "lost", ... */
 	uint64_t status, tries;
 	uint64_t began_ms, changed_ms, succeeded_ms, due_ms;

@@ -156,7 +156,7 @@ cmd_option_or_name(struct cmd *c, int argc, char **argv, const char **name)
 		else if (argv[optind] != NULL && argv[optind][0] == '-')
 			return cmd_option_or_name(c, argc, argv, name);
 	}
-	if (argv[optind] == NULL)
+	if (argv[optind] == NULL && (*name == NULL || !c->needs_no_command))
 		cmd_usage(c, *name == NULL ? "the name is missing"
 					   : "the command is missing");
 	return -1;

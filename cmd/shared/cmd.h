@@ -61,6 +61,7 @@ struct cmd {
 	bool null;
 	bool quiet;
 	bool verbose;
+	bool needs_no_command; /* For cmd_option_or_name(). */
 	bool has_colour; /* Output is a terminal, and NO_COLOR is not set. */
 	/* What was done and stays done if a later step fails; "": nothing. See
 	 * cmd_done(). */

@@ -196,6 +196,14 @@ kill_descendants(pid_t root, pid_t group)
 	}
 }
 
+/* Call this when the command's processes are gone. `cleanup` may be NULL. */
+static void
+clean_up(struct cmd_cleanup *cleanup)
+{
+	if (cleanup != NULL && !cmd_cleanup_run(cleanup))
+		kill_descendants(getpid(), 0);
+}
+
 /* ---- requests from the program to the guard ---- */
 
 /* The guard replies to REQUEST_START with a struct cmd_result. */
@@ -265,7 +273,8 @@ receive_request(int fd, struct request *r)
 /*   IDLE -> RUNNING    start()      the program requests it
  *   RUNNING -> IDLE    reap()       the command has ended by itself
  *   RUNNING -> ENDING  terminate()  the lease runs out, the program has died,
- *                                   or a signal has ended the command
+ *                                   a signal has ended the command, or it has
+ *                                   ended and has a cleanup
  *   ENDING -> IDLE     finish()     the guard has no descendants left */
 enum state { IDLE, RUNNING, ENDING };
 
@@ -277,6 +286,7 @@ struct guard {
 	int program, signals, timer;
 	enum state state;
 	struct cmd_job job;
+	struct cmd_cleanup *cleanup;
 	struct cmd_deadlines deadlines;
 	struct cmd_result result;
 	char fence[CMD_FENCE_BYTES]; /* "": there is no lock to release. */
@@ -287,6 +297,7 @@ struct guard {
 static void
 report(struct guard *g)
 {
+	clean_up(g->cleanup);
 	g->state = IDLE;
 	/* If this fails, the program has exited, which the next poll shows. */
 	(void)send(g->program, &g->result, sizeof g->result, MSG_NOSIGNAL);
@@ -362,8 +373,9 @@ reap(struct guard *g)
 		g->result.had_terminal = cmd_job_ended(&g->job);
 		if (g->state != RUNNING)
 			continue;
-		/* Only a command that ends by itself may leave processes. */
-		if (g->is_told || WIFSIGNALED(status)) {
+		/* Only a command that ends by itself may leave processes, and
+		 * only if they cannot undo a cleanup. */
+		if (g->is_told || WIFSIGNALED(status) || g->cleanup != NULL) {
 			limit_grace(g);
 			terminate(g);
 		} else {
@@ -434,7 +446,9 @@ step(struct guard *g)
 _Noreturn static void
 serve(const struct cmd_guard *options, int fd)
 {
-	struct guard g = {.program = fd, .timer = cmd_timer_open()};
+	struct guard g = {.program = fd,
+			  .timer = cmd_timer_open(),
+			  .cleanup = options->cleanup};
 	sigset_t set;
 
 	/* If the program is killed by name (pkill -9, with or without -f), the
@@ -494,6 +508,8 @@ cmd_guard_start(const struct cmd_guard *g, const char *fence,
 	snprintf(r.fence, sizeof r.fence, "%s", fence);
 	if (task != NULL)
 		r.task = *task;
+	if (g->cleanup != NULL)
+		cmd_cleanup_arm(g->cleanup, fence);
 	send_request(g, &r);
 }
 
@@ -519,21 +535,32 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 {
 	ssize_t len = recv(g->fd, result, sizeof *result, MSG_DONTWAIT);
 
-	if (len == sizeof *result)
+	if (len == sizeof *result) {
+		/* The guard may have found the cleanup reserved. */
+		clean_up(g->cleanup);
 		return true;
+	}
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
-	kill_descendants(getpid(), 0);
+	if (g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup))
+		kill_descendants(getpid(), 0);
+	/* Once the guard is reaped, its children are those of this process. */
 	cmd_guard_close(g);
+	clean_up(g->cleanup);
 	*result = (struct cmd_result){.status = SIGKILL, .is_lost = true};
 	return true;
 }
 
-void
+bool
 cmd_guard_kill_command(const struct cmd_guard *g)
 {
-	kill_descendants(g->pid, 0);
-	kill(g->pid, SIGCONT);
+	bool may_run = g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup);
+
+	if (may_run)
+		kill_descendants(g->pid, 0);
+	/* cmd_guard_poll() then runs the cleanup in the guard's place. */
+	kill(g->pid, may_run && g->cleanup != NULL ? SIGKILL : SIGCONT);
+	return may_run;
 }
 
 void

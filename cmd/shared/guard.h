@@ -3,11 +3,12 @@
  * A separate process, the guard, starts the command as a job and waits for it.
  * If the lease runs out, or the program that renews it is killed, the guard
  * terminates the command and all its descendants: first with SIGTERM, later
- * with SIGKILL. */
+ * with SIGKILL. If there is a cleanup, it runs when all of them are gone. */
 
 #ifndef SHARED_GUARD_H
 #define SHARED_GUARD_H
 
+#include "shared/cleanup.h"
 #include "shared/job.h"
 
 #define CMD_NEVER UINT64_MAX
@@ -35,6 +36,7 @@ struct cmd_guard {
 	 * ended: no other process would release the lock. */
 	void (*orphaned)(void *user, const char *fence);
 	void *user;
+	struct cmd_cleanup *cleanup; /* NULL: none. Only for a single run. */
 
 	int fd; /* Readable when cmd_guard_poll() has a result; -1: closed. */
 	pid_t pid;
@@ -58,12 +60,13 @@ void cmd_guard_set_deadlines(const struct cmd_guard *g,
 void cmd_guard_signal(const struct cmd_guard *g, int number);
 
 /* Whether the command has ended. If the guard has died, this kills the
- * processes that it left behind, and closes `g`. */
+ * processes that it left behind, runs the cleanup, and closes `g`. */
 bool cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result);
 
 /* Kill the command and its descendants without the guard's help. Then continue
- * the guard, in case it is stopped, so that cmd_guard_poll() gets a result. */
-void cmd_guard_kill_command(const struct cmd_guard *g);
+ * the guard, in case it is stopped, so that cmd_guard_poll() gets a result.
+ * False: the command had ended, and its cleanup has started. */
+bool cmd_guard_kill_command(const struct cmd_guard *g);
 
 /* End the guard. Background processes of the command keep running. */
 void cmd_guard_close(struct cmd_guard *g);

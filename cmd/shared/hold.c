@@ -16,10 +16,6 @@
 #include "shared/hold.h"
 #include "shared/progress.h"
 
-/* The leases that the cluster accepts. */
-#define TTL_LEAST_MS 3000
-#define TTL_MOST_MS  3600000
-
 /* The schedule of a lease, in percent of its length since the last renewal. */
 enum {
 	/* Renew early, so that there is time to retry through an election. */
@@ -31,7 +27,13 @@ enum {
 	KILL_PERCENT = 90,
 	/* The guard may be stopped: the program kills the command itself. */
 	FALLBACK_PERCENT = 95,
+	/* With a cleanup, both kills come earlier by this much. */
+	CLEANUP_PERCENT = 15,
 };
+
+/* A lease that is kept is renewed at least this often, so that nearly all of it
+ * is left when the host goes down. */
+#define RENEW_KEPT_MS 5000
 
 /* The longest time that the cluster lets a request wait for a change. */
 #define WAIT_MS 30000
@@ -56,11 +58,19 @@ lease_at_ms(const struct cmd_lease *l, unsigned percent)
 	return l->since_ms + l->ttl_ms * percent / 100;
 }
 
+/* The same for a kill, which must leave time for the cleanup. */
+static uint64_t
+lease_kill_ms(const struct cmd_lease *l, unsigned percent)
+{
+	return lease_at_ms(l, l->after != NULL ? percent - CLEANUP_PERCENT
+					       : percent);
+}
+
 static struct cmd_deadlines
 lease_deadlines(const struct cmd_lease *l)
 {
 	return (struct cmd_deadlines){lease_at_ms(l, TERM_PERCENT),
-				      lease_at_ms(l, KILL_PERCENT)};
+				      lease_kill_ms(l, KILL_PERCENT)};
 }
 
 /* Try once to acquire the key. RK_REJECTED, with `l->other`: it is held.
@@ -134,7 +144,11 @@ cmd_lease_wait(struct cmd_lease *l, struct rk_error *err)
 uint64_t
 cmd_lease_due_ms(const struct cmd_lease *l)
 {
-	return lease_at_ms(l, RENEW_PERCENT);
+	uint64_t due_ms = lease_at_ms(l, RENEW_PERCENT);
+
+	if (l->is_kept && due_ms > l->since_ms + RENEW_KEPT_MS)
+		return l->since_ms + RENEW_KEPT_MS;
+	return due_ms;
 }
 
 enum rk_code
@@ -405,18 +419,27 @@ give_up(struct cmd_hold *h)
 	cmd_guard_set_deadlines(&h->guard, now);
 }
 
+static void
+allow_cleanup(struct cmd_hold *h)
+{
+	if (h->guard.cleanup != NULL)
+		cmd_cleanup_allow(h->guard.cleanup,
+				  lease_at_ms(&h->lease, KILL_PERCENT));
+}
+
 /* Renew the lease; returns when to do so again. */
 static uint64_t
 renew(struct cmd_hold *h, struct rk_error *why)
 {
 	struct cmd_lease *l = &h->lease;
-	uint64_t fallback_ms = lease_at_ms(l, FALLBACK_PERCENT);
+	uint64_t fallback_ms = lease_kill_ms(l, FALLBACK_PERCENT);
 	struct rk_error err;
 	enum rk_code rc;
 
 	cmd_hold_set_deadline(h, fallback_ms);
 	rc = cmd_lease_renew(l, &err);
 	if (!rc) {
+		allow_cleanup(h);
 		cmd_guard_set_deadlines(&h->guard, lease_deadlines(l));
 		return cmd_lease_due_ms(l);
 	}
@@ -448,17 +471,17 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	h->is_running = true;
 	h->run_signal = 0;
 	h->result = (struct cmd_result){.status = 0};
+	allow_cleanup(h);
 	cmd_guard_start(&h->guard, l->fence, lease_deadlines(l), task);
 	while (h->is_running) {
 		cmd_hold_wait(h, due_ms);
 		if (!h->is_running)
 			break;
-		if (cmd_boot_ms() < lease_at_ms(l, FALLBACK_PERCENT)) {
+		if (cmd_boot_ms() < lease_kill_ms(l, FALLBACK_PERCENT)) {
 			due_ms = renew(h, &why);
 			continue;
 		}
-		cmd_guard_kill_command(&h->guard);
-		is_killed = true;
+		is_killed |= cmd_guard_kill_command(&h->guard);
 		due_ms = cmd_boot_ms() + RETRY_MS;
 	}
 	h->is_ending = true;
@@ -529,6 +552,11 @@ release_orphaned(void *user, const char *fence)
 	struct rk_client_options options = h->cmd->client;
 	struct rk_error err;
 
+	if (h->lease.is_kept || cmd_cleanup_is_owed(h->guard.cleanup))
+		return;
+	/* The program may have chosen another key since the guard started. */
+	snprintf(h->lease.key, sizeof h->lease.key, "%.*s",
+		 (int)(strrchr(fence, '=') - fence), fence);
 	options.timeout_ms = h->lease.ttl_ms;
 	if (cmd_open_client(&options, &h->cmd->tls, &h->lease.client, &err) ==
 	    RK_OK)
@@ -550,20 +578,12 @@ is_held_outside(const char *key)
 	return line != NULL;
 }
 
-static void
-init_lease(struct cmd_hold *h, const char *tree, const char *name)
+void
+cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name)
 {
-	struct cmd_lease *l = &h->lease;
-	char key[2 * sizeof l->key];
-	char host[64] = "";
 	struct rk_error err;
 
-	if (name[0] == '@')
-		cmd_usage(h->cmd,
-			  "'%s' begins with @, which is reserved for "
-			  "raftkit's own keys",
-			  name);
-	snprintf(key, sizeof key, "%s%s", tree, name);
+	assert(h->lease.index == 0 && !h->lease.in_doubt);
 	if (rk_key_check(key, &err))
 		cmd_usage(h->cmd, "%s", err.text);
 	if (is_held_outside(key))
@@ -571,8 +591,24 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 			  "'%s' would wait for itself: an outer command "
 			  "holds this lock",
 			  name);
-	memcpy(l->key, key, sizeof l->key);
-	if (l->ttl_ms < TTL_LEAST_MS || l->ttl_ms > TTL_MOST_MS)
+	memcpy(h->lease.key, key, strlen(key) + 1);
+}
+
+static void
+init_lease(struct cmd_hold *h, const char *tree, const char *name)
+{
+	struct cmd_lease *l = &h->lease;
+	char key[2 * sizeof l->key];
+	char host[64] = "";
+
+	if (name[0] == '@')
+		cmd_usage(h->cmd,
+			  "'%s' begins with @, which is reserved for "
+			  "raftkit's own keys",
+			  name);
+	snprintf(key, sizeof key, "%s%s", tree, name);
+	cmd_hold_choose(h, key, name);
+	if (l->ttl_ms < CMD_TTL_LEAST_MS || l->ttl_ms > CMD_TTL_MOST_MS)
 		cmd_usage(h->cmd, "--ttl is not between 3s and 1h");
 	gethostname(host, sizeof host - 1);
 	snprintf(h->holder, sizeof h->holder, "%s %d", host, (int)getpid());
@@ -593,7 +629,12 @@ cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 	h->guard = (struct cmd_guard){
 		.command = command, .orphaned = release_orphaned, .user = h};
 	h->signals = open_signals(&h->guard.mask);
-	if (!cmd_guard_open(&h->guard)) {
+	if (h->lease.after != NULL)
+		h->guard.cleanup = cmd_cleanup_new(
+			c, h->lease.after, &h->guard.mask,
+			h->lease.ttl_ms * CLEANUP_PERCENT / 100);
+	if ((h->lease.after != NULL && h->guard.cleanup == NULL) ||
+	    !cmd_guard_open(&h->guard)) {
 		cmd_error(&err, RK_FAILED, NULL, "%s", strerror(errno));
 		fail(c, &err);
 	}

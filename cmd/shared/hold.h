@@ -12,6 +12,10 @@
 
 /* ---- leases ---- */
 
+/* The leases that the cluster accepts. */
+#define CMD_TTL_LEAST_MS 3000
+#define CMD_TTL_MOST_MS  3600000
+
 /* A key that belongs to this program while it renews the lease.
  *
  * Its entry is written on the condition that the key has none. The lease counts
@@ -22,7 +26,9 @@ struct cmd_lease {
 	char key[RK_KEY_BYTES + 1];
 	const char *data; /* Of its entry. */
 	uint64_t ttl_ms;
-	rk_index index;              /* Of its entry; 0: the key is not ours. */
+	const char *after; /* The cleanup, a shell command; or NULL. */
+	bool is_kept;   /* It is not released once the command has started. */
+	rk_index index; /* Of its entry; 0: the key is not ours. */
 	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */
 	uint64_t since_ms;           /* When the lease was last renewed. */
 	rk_index other;              /* The entry of another holder; or 0. */
@@ -59,9 +65,10 @@ RK_CHECKED enum rk_code cmd_lease_put(const struct cmd_lease *l,
 
 /* The exit statuses of programs that run a command, besides those in job.h. Any
  * other status is the command's. */
-#define CMD_STATUS_LOST   123 /* The lock was lost, and the command ended. */
-#define CMD_STATUS_LATE   124 /* The lock was not free in time. */
-#define CMD_STATUS_FAILED 125 /* Something failed before the command ran. */
+#define CMD_STATUS_UNCLEAN 122 /* The cleanup failed. */
+#define CMD_STATUS_LOST    123 /* The lock was lost, and the command ended. */
+#define CMD_STATUS_LATE    124 /* The lock was not free in time. */
+#define CMD_STATUS_FAILED  125 /* Something failed before the command ran. */
 
 struct cmd_hold {
 	const struct cmd *cmd;
@@ -83,9 +90,13 @@ struct cmd_hold {
 
 /* Prepare to run `command` while this program holds the key `name` below
  * `tree`. Set `h->lease.ttl_ms` first, and `h->lease.data` unless it is to be
- * HOST PID. Exits on failure. */
+ * HOST PID; also `after` and `is_kept`, if needed. Exits on failure. */
 void cmd_hold_open(struct cmd_hold *h, const struct cmd *c, const char *tree,
 		   const char *name, char **command);
+
+/* Use this key from now on; no lock may be held. Exits if it is invalid, or if
+ * an outer command holds it. `name` is for the message. */
+void cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name);
 
 /* Wait until this time, or until a signal arrives or the command ends. */
 void cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms);

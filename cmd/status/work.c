@@ -74,7 +74,9 @@ print_state(FILE *to, const struct rk_work_row *r)
 	if (r->kind == RK_WORK_JOB)
 		print_job_state(to, r);
 	else if (r->kind == RK_WORK_LOCK)
-		fputs("held", to);
+		fputs(strcmp(r->state, "until-back") == 0 ? "held until back"
+							  : "held",
+		      to);
 	else if (r->left == RK_WORK_NONE)
 		fputs("? left", to);
 	else

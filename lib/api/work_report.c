@@ -298,8 +298,11 @@ static void
 put_lock(const struct report *p, size_t i)
 {
 	const struct work_record *r = &p->survey->locks.records[i];
+	/* The value of raft-lock --until-back has no pid. */
+	bool is_kept = field(r->text, " until-back host=").len > 0;
 
 	put_name(p->out, "name", r->name);
+	json_put_word(p->out, "state", is_kept ? "until-back" : "held");
 	put_holder(p->out, r);
 	put_time(p->out, "since", r->time_ms);
 }

@@ -148,7 +148,7 @@ function drawQueues({queues}) {
 
 function drawLocks({locks}) {
 	return table('table', ['Name', 'Host', 'Process', 'Held since'], locks.map(lock =>
-		[lock.name, lock.host, lock.pid?.toString(), clock(lock.since)]));
+		[lock.name, lock.host, lock.state === 'until-back' ? 'held until back' : lock.pid?.toString(), clock(lock.since)]));
 }
 
 function addWork(page, work) {

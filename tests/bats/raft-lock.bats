@@ -2,40 +2,7 @@
 # raft-lock: one host at a time, whatever happens to it.
 
 load helpers
-
-setup() {
-	cd "$BATS_TEST_TMPDIR" || return
-	RAFT_ENDPOINTS=127.0.0.1:$(free_port)
-	export RAFT_ENDPOINTS
-}
-
-# Start `raft-lock ARG...` in the background, and wait until its command has made
-# the file `runs`; `$lock` and `$guard` are the processes.
-lock_begin() { # ARG...
-	rm -f runs
-	raft-lock "$@" 2>err 3>&- &
-	lock=$!
-	wait_for test -e runs
-	guard=$(pgrep -P "$lock")
-}
-
-# Its exit status must be this one.
-lock_ends_with() { # STATUS
-	local status=0
-	wait "$lock" 2>/dev/null || status=$?
-	[ "$status" -eq "$1" ] || {
-		printf 'exit status %d, not %d: %s\n' "$status" "$1" "$(cat err)"
-		return 1
-	}
-}
-
-# Nobody may have waited yet for a process that has ended.
-has_ended() { # PID...
-	local pid
-	for pid; do
-		! grep -qs '^State:.[^ZX]' "/proc/$pid/status" || return
-	done
-}
+load lock
 
 @test "raft-lock: --help goes to standard output" {
 	run -0 --separate-stderr raft-lock --help
@@ -57,6 +24,15 @@ has_ended() { # PID...
 		--ttl=2h deploy true|not between 3s and 1h
 		-w x deploy true|not a duration
 		--no-wiat deploy true|did you mean --no-wait?
+		--slots=0 deploy true|--slots
+		--slots=101 deploy true|100
+		--after= deploy true|--after is empty
+		--until-back=2h deploy true|--until-back is not between 3s and 1h
+		--until-back 30m true|did you mean --until-back=30m?
+		--until-back --ttl=5s deploy true|leave out --ttl
+		--until-back --data=x deploy true|leave out --data
+		--until-back --after=true deploy true|--after cannot run
+		--release|the name is missing
 		a*b true|*
 	END
 }

@@ -155,6 +155,7 @@ argument_of() { # N
 	raft-each -g "${name//\//}" -k "$name" --drain -- true
 	raft-append -k "${name//\//}/failed/1" x
 	put "@lock/$name" "$tag 12"
+	put @lock/reboot 'web3 until-back host=1 boot=2'
 	printf '\xff\xfe' | raft-append --one
 	screen 360 light
 	browse "$(url_of 1)/"
@@ -164,6 +165,7 @@ argument_of() { # N
 	shows '#jobs' "failed, status 1 $tag"
 	shows '#queues' "${shown//\//}"
 	shows '#locks' " $tag 12"
+	shows '#locks' 'reboot web3 held until back'
 	wait_for shows '#newest-keys' "</script>$tag\\u001b[31m"
 	wait_for shows '#newest-entries' '2 bytes, not text'
 	[ "$(argument_of 0)" = "@once/$name" ]

@@ -22,6 +22,13 @@ setup() {
 	sort -n "$OUT" | cmp - <(seq 300)
 }
 
+@test "workers: an old raft-lock holds the first slot, and waits for it" {
+	run -0 "$OLD/raft-lock" a -- env -u RAFT_IF raft-lock --slots=2 a -- printenv RAFT_IF
+	[[ $output == @lock/a/@2=* ]]
+	raft-lock --slots=2 --until-back a true
+	run -124 "$OLD/raft-lock" --no-wait a true
+}
+
 @test "workers: each takes over the job of the other" {
 	local job='cat >>"$OUT"; kill -9 "$WORKER"; sleep 1000' program
 	raft-append -k jobs 1

@@ -1,0 +1,125 @@
+#!/usr/bin/env bats
+# raft-lock --slots, and --until-back with --release.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load helpers
+load lock
+
+HOLD=(sh -c 'touch runs; exec sleep 1000')
+
+locks() {
+	raft-status --work -J | jq -rs '[.[] | "\(.name) \(.state)"] | join(", ")'
+}
+
+@test "raft-lock --slots: each program takes one of its first N slots" {
+	local first second
+	cluster_start 1
+	lock_begin --ttl=1h a -- "${HOLD[@]}"
+	first=$lock
+	lock_begin --ttl=1h --slots=2 a -- "${HOLD[@]}"
+	second=$lock
+	[ "$(locks)" = 'a held, a/@2 held' ]
+	run -124 raft-lock --no-wait --slots=2 a true
+	[[ $output == *'all 2 slots of the lock are taken' ]]
+	run -124 raft-lock -w 0.3 --slots=2 a true
+	run -124 raft-lock --no-wait a true
+	run -0 raft-lock --slots=3 a -- sh -c 'raft-append -q --print=none mine && echo "$RAFT_IF"'
+	[[ $output =~ ^@lock/a/@3=[0-9]+$ ]]
+	run -7 env RAFT_IF="$output" raft-append late
+	run -125 raft-lock --slots=3 a -- raft-lock --slots=3 a true
+	[[ $output == *'would wait for itself'* ]]
+
+	# The guard releases the right slot.
+	kill -9 "$second"
+	run -0 raft-lock --slots=2 a -- printenv RAFT_IF
+	[[ $output == @lock/a/@2=* ]]
+	kill "$first"
+}
+
+@test "raft-lock --slots: of many commands N run at a time" {
+	local pid pids=()
+	cluster_start 3
+	for _ in {1..12}; do
+		raft-lock --ttl=1h --slots=3 a -- sh -c 'echo 1 >>steps
+			until [ "$(wc -l <steps)" -ge 3 ]; do sleep 0.05; done
+			sleep 0.05; echo -1 >>steps' 3>&- &
+		pids+=($!)
+	done
+	for pid in "${pids[@]}"; do wait "$pid"; done
+	[ "$(awk '(n += $1) > most { most = n } END { print most, NR }' steps)" = '3 24' ]
+}
+
+@test "raft-lock --slots: a waiter does not poll, and gets a slot that expires" {
+	local waiter
+	cluster_start 1
+	raft-lock --until-back a true
+	lock_begin --ttl=1h --slots=2 a -- "${HOLD[@]}"
+	strace -f -s 40 -o calls -e trace=sendto raft-lock --slots=2 a true 3>&- &
+	waiter=$!
+	wait_for grep -qs 'POST .*lock/a/%402' calls
+	raft-lock ab true
+	# Replace the holder's entry by one that soon expires.
+	curl -fsS -X PUT -d x "$(url_of 1)/v1/keys/@lock/a?reserved=1&ttl=3s"
+	wait "$waiter"
+	[ "$(grep -c '"\(PUT\|POST\) ' calls)" -le 5 ]
+	[ "$(grep -c '"GET ' calls)" -le 12 ]
+	kill "$lock"
+}
+
+# Run raft-lock on a host with this name and machine id, in this boot.
+on_host() { # NAME MACHINE BOOT ARG...
+	mkdir -p etc
+	echo "$2" >etc/machine-id
+	echo "$3" >boot_id
+	unshare --map-root-user --mount --uts sh -ec 'hostname "$0"
+		mount --bind boot_id /proc/sys/kernel/random/boot_id
+		mount --bind etc /etc
+		exec raft-lock "$@"' "$1" "${@:4}"
+}
+
+@test "raft-lock --release: only the holder releases its slot, and only after a reboot" {
+	local same=(--slots=2 --until-back reboot -- touch ran)
+	needs_namespaces
+	cluster_start 1
+	on_host web1 m1 b1 --release reboot
+	on_host web1 m1 b1 "${same[@]}"
+	on_host web2 m2 b2 "${same[@]}"
+	on_host web2 m2 b2 --until-back reboot2 true
+	rm ran
+	run -124 on_host web3 m3 b3 --no-wait "${same[@]}"
+	run -0 raft-status --work
+	[[ $output =~ reboot/@2\ +'held until back'\ +web2\  ]]
+
+	run -0 on_host web2 m2 b2 --release reboot
+	[[ $output == *'has not rebooted'* ]]
+	on_host web2 m3 b4 --release reboot
+	on_host web m2 b4 --release reboot
+	[ "$(locks)" = 'reboot until-back, reboot/@2 until-back, reboot2 until-back' ]
+
+	on_host web2 m2 b4 --release "${same[@]}"
+	[ "$(locks)" = 'reboot until-back, reboot2 until-back' ]
+	[ ! -e ran ]
+	on_host web3 m3 b3 "${same[@]}"
+	run -0 on_host web2 m2 b5 reboot --release
+	[ -z "$output" ]
+	[ "$(locks)" = 'reboot until-back, reboot/@2 until-back, reboot2 until-back' ]
+}
+
+@test "raft-lock --until-back: the lock stays however the command ends, until its time is up" {
+	run -125 raft-lock --release a
+	cluster_start 1
+	run -3 raft-lock --until-back failed -- sh -c 'exit 3'
+	[[ $output == *'the lock is kept'* ]]
+	run -127 raft-lock --until-back missing ./nosuch
+	lock_begin --until-back ended -- "${HOLD[@]}"
+	kill "$lock"
+	lock_ends_with 143
+	lock_begin --until-back killed -- "${HOLD[@]}"
+	kill -9 "$lock"
+	wait_for has_ended "$guard"
+	[ "$(locks)" = 'ended until-back, failed until-back, killed until-back' ]
+
+	raft-lock --until-back=6s short true
+	raft-lock short true
+}
