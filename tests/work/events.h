@@ -17,13 +17,15 @@ enum what {
 	EVENT_ADDING, /* The job may be in the log from now on, ... */
 	EVENT_ADDED,  /* ... and is. */
 	EVENT_HEALED, /* No more faults. */
+	EVENT_HALTED, /* The host is lost or frozen. */
 	/* Of a host. */
 	EVENT_START, /* The program. */
 	EVENT_EXIT,  /* It has ended, with `status`; `run` 1: and a message. */
 	/* Of a command. */
 	EVENT_BEGIN,
-	EVENT_STEP, /* It still runs. */
-	EVENT_END,  /* It is about to end, with `status`. */
+	EVENT_STEP,    /* It still runs. */
+	EVENT_END,     /* It is about to end, with `status`. */
+	EVENT_CLEANED, /* The command of --after has run. */
 	/* From the log, in its order. */
 	EVENT_LOCKED, /* `fence` was written, at `ms`. */
 	EVENT_TOLD,   /* What raft-once tells: see struct event. */

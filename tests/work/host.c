@@ -241,6 +241,8 @@ live(struct init *i)
 	i->events = events_open(i->site->events);
 	setenv("WORK_EVENTS", i->site->events, 1);
 	setenv("WORK_HEALED", i->site->healed, 1);
+	snprintf(path, sizeof path, "%s/work-job", i->site->helpers);
+	setenv("WORK_JOB_PATH", path, 1);
 	setenv("WORK_BIN", i->site->programs, 1);
 	setenv("RAFT_ENDPOINTS", i->site->endpoints, 1);
 	put("WORK_HOST", i->id);

@@ -10,6 +10,7 @@
  *   stubborn   ignore SIGTERM
  *   poison     kill the worker for some entries
  *   apart      do all this in a process of another session
+ *   after      be the command of --after: only tell that
  *   MS         take so long; with entries, up to that
  *
  * It is for faults that it takes long: after them it ends soon, so that its
@@ -40,7 +41,7 @@ struct job {
 	size_t count;
 	int events;
 	uint64_t most_ms;
-	bool has_entries, writes, is_stubborn, is_apart, has_poison;
+	bool has_entries, writes, is_stubborn, is_apart, has_poison, is_cleanup;
 };
 
 static uint64_t
@@ -59,6 +60,18 @@ fence(void)
 	const char *at = text != NULL ? strrchr(text, '=') : NULL;
 
 	return at != NULL ? strtoull(at + 1, NULL, 10) : 0;
+}
+
+/* The slot of a lock, from 0, is its job: one holder has it at a time. */
+static uint64_t
+slot(void)
+{
+	const char *text = getenv("RAFT_IF");
+	uint64_t number = 1;
+
+	if (text != NULL)
+		sscanf(text, "@lock/w%*u/@%" SCNu64, &number);
+	return number - 1;
 }
 
 static void
@@ -182,6 +195,7 @@ main(int argc, char **argv)
 		j.is_stubborn |= strcmp(argv[i], "stubborn") == 0;
 		j.has_poison |= strcmp(argv[i], "poison") == 0;
 		j.is_apart |= strcmp(argv[i], "apart") == 0;
+		j.is_cleanup |= strcmp(argv[i], "after") == 0;
 		if (argv[i][0] >= '0' && argv[i][0] <= '9')
 			j.most_ms = strtoull(argv[i], NULL, 10);
 	}
@@ -191,13 +205,17 @@ main(int argc, char **argv)
 		.launch = number_of("WORK_LAUNCH"),
 		.fence = fence(),
 		.run = clock_now_us(),
-		.job = number_of("WORK_JOB"),
+		.job = number_of("WORK_JOB") + slot(),
 	};
 	if (j.has_entries)
 		read_jobs(&j);
 	if (j.count == 0)
 		return 0;
 	j.events = events_open(getenv("WORK_EVENTS"));
+	if (j.is_cleanup) {
+		tell(&j, EVENT_CLEANED, 0);
+		return 0;
+	}
 	if (j.is_stubborn)
 		signal(SIGTERM, SIG_IGN);
 	status = j.is_apart ? work_apart(&j) : work(&j);

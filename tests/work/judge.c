@@ -11,7 +11,13 @@
 /* From this exit status on, the program speaks, not the command. */
 #define STATUS_OWN 123
 
-/* What a command did for one job; of a lock there is only job 0. */
+/* The command of --after has failed, or was too slow. */
+#define STATUS_UNCLEAN 122
+
+/* A host may still start a program for so long after the order to halt. */
+#define HALT_MS 1000
+
+/* What a command did for one job; the jobs of a lock are its slots. */
 struct run {
 	struct event begin;
 	bool has_ended;
@@ -23,6 +29,8 @@ struct hold {
 	uint64_t work, fence;
 	bool is_over; /* Another has begun what this one did. */
 	unsigned steps;
+	bool is_cleaned;  /* Its --after has run. */
+	unsigned overdue; /* Steps of later holders before that. */
 };
 
 struct judge {
@@ -226,6 +234,9 @@ on_begin(struct judge *j, const struct event *e)
 
 	if (w->kind != WORK_LATEST)
 		check_others(j, e);
+	if (w->kind == WORK_LOCK && e->job > 0 && e->job >= w->holders)
+		report(j, VIOLATION_TOGETHER, e, "there is no slot %" PRIu64,
+		       e->job + 1);
 	if (w->kind == WORK_ONCE)
 		check_due(j, e);
 	if (w->kind == WORK_EACH && w->hosts * w->copies == 1 && !w->has_slots)
@@ -235,6 +246,59 @@ on_begin(struct judge *j, const struct event *e)
 	j->runs[j->run_count++] = (struct run){.begin = *e};
 }
 
+/* Whether the host of a run was lost or frozen between the start of its program
+ * and `step`, or that program says that its cleanup failed. */
+static bool
+is_excused(const struct judge *j, const struct event *begin,
+	   const struct event *step)
+{
+	const struct event *e = j->events->rows;
+
+	for (; e < j->events->rows + j->events->count; e++) {
+		if (e->host != begin->host)
+			continue;
+		if (e->what == EVENT_HALTED && e < step &&
+		    e->ms + HALT_MS >= begin->launch / 1000)
+			return true;
+		if (e->what == EVENT_EXIT && e->launch == begin->launch &&
+		    e->status == STATUS_UNCLEAN)
+			return true;
+	}
+	return false;
+}
+
+/* Earlier holders of the slot have cleaned up when this one takes its steps. */
+static void
+check_cleaned(struct judge *j, const struct event *step)
+{
+	const struct run *r;
+	struct hold *h;
+
+	if (hold_of(j, step)->is_cleaned)
+		report(j, VIOLATION_CLEANUP, step,
+		       "it goes on after its cleanup");
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work != step->work || r->begin.job != step->job ||
+		    r->begin.fence >= step->fence)
+			continue;
+		h = hold_of(j, &r->begin);
+		if (!h->is_cleaned && ++h->overdue == STEPS_MOST + 1 &&
+		    !is_excused(j, &r->begin, step))
+			report(j, VIOLATION_CLEANUP, &r->begin,
+			       "another holder runs before its cleanup");
+	}
+}
+
+static void
+on_cleaned(struct judge *j, const struct event *e)
+{
+	struct hold *h = hold_of(j, e);
+
+	if (h->is_cleaned)
+		report(j, VIOLATION_CLEANUP, e, "its cleanup ran twice");
+	h->is_cleaned = true;
+}
+
 static void
 on_step(struct judge *j, const struct event *e)
 {
@@ -242,6 +306,8 @@ on_step(struct judge *j, const struct event *e)
 
 	if (work_of(j, e)->kind == WORK_LATEST)
 		return;
+	if (work_of(j, e)->has_after)
+		check_cleaned(j, e);
 	h = hold_of(j, e);
 	h->steps += h->is_over;
 	if (h->is_over && h->steps == STEPS_MOST + 1)
@@ -367,7 +433,8 @@ on_exit(struct judge *j, const struct event *e)
 {
 	const struct work *w = work_of(j, e);
 
-	if (w->kind == WORK_LOCK)
+	if (w->kind == WORK_LOCK &&
+	    (!w->has_after || e->status != STATUS_UNCLEAN))
 		check_status(j, e);
 	if (w->kind == WORK_ONCE && !w->is_hasty && e->status == 0 &&
 	    !is_done(j, e->work, e->job))
@@ -639,6 +706,8 @@ look_at(struct judge *j, size_t i)
 		on_step(j, e);
 	if (e->what == EVENT_END)
 		on_end(j, e);
+	if (e->what == EVENT_CLEANED)
+		on_cleaned(j, e);
 	if (e->what == EVENT_EXIT)
 		on_exit(j, e);
 }
@@ -679,6 +748,7 @@ violation_name(enum violation v)
 		[VIOLATION_DRAINED] = "not all is done",
 		[VIOLATION_TRIES] = "too few tries",
 		[VIOLATION_UNDONE] = "never done",
+		[VIOLATION_CLEANUP] = "wrong cleanup",
 	};
 
 	return names[v];

@@ -26,6 +26,7 @@ enum violation {
 	VIOLATION_DRAINED,  /* --drain ended before all was done. */
 	VIOLATION_TRIES,    /* Set aside before it was tried so often. */
 	VIOLATION_UNDONE,   /* Never done, and not set aside. */
+	VIOLATION_CLEANUP,  /* --after ran early, late, twice or never. */
 	VIOLATION_COUNT
 };
 

@@ -154,8 +154,16 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 /* ---- faults ---- */
 
 static void
+tell_halted(struct round *r, const struct host *h)
+{
+	events_write(r->events,
+		     &(struct event){.what = EVENT_HALTED, .host = h->id}, 1);
+}
+
+static void
 lose(struct round *r, struct host *h)
 {
+	tell_halted(r, h);
 	member_kill(&r->cluster, cluster_member(&r->cluster, h->id), SIGKILL);
 	host_lose(h);
 }
@@ -170,6 +178,7 @@ replace(struct round *r, struct host *h)
 static void
 freeze(struct round *r, struct host *h)
 {
+	tell_halted(r, h);
 	host_order(h, (struct order){.number = SIGSTOP, .to_all = true});
 	member_pause(&r->cluster, cluster_member(&r->cluster, h->id));
 }

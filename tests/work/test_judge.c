@@ -142,6 +142,14 @@ expect(struct fixture *f, enum violation expected)
 	}
 }
 
+static unsigned
+count_found(struct fixture *f, enum violation v)
+{
+	f->found[v] = 0;
+	judge(&f->events, f->works, on_violation, f);
+	return f->found[v];
+}
+
 #define NOTHING VIOLATION_COUNT
 
 static void
@@ -168,6 +176,14 @@ work_as_promised_is_accepted(void **state)
 }
 
 /* ---- two at a time ---- */
+
+/* The holder of a slot takes more steps than a busy machine explains. */
+static void
+take_steps(struct fixture *f, uint64_t fence, uint64_t slot)
+{
+	for (unsigned i = 0; i <= STEPS_MOST; i++)
+		tell(f, EVENT_STEP, LOCK, fence, slot, 0);
+}
 
 /* A command with the lock 10 goes on after another has it. */
 static void
@@ -210,6 +226,50 @@ write_after_the_next_holder_is_found(void **state)
 	add(f, (struct event){.what = EVENT_WROTE, .work = LOCK, .run = 1100});
 	add(f, (struct event){.what = EVENT_WROTE, .work = LOCK, .run = 1000});
 	expect(f, VIOLATION_WROTE);
+}
+
+static void
+two_holders_of_a_slot_and_a_slot_too_many_are_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[0].holders = 2;
+	tell(f, EVENT_BEGIN, LOCK, 10, 0, 0);
+	tell(f, EVENT_BEGIN, LOCK, 11, 1, 0);
+	take_steps(f, 10, 0);
+	assert_int_equal(count_found(f, VIOLATION_TOGETHER), 0);
+	tell(f, EVENT_BEGIN, LOCK, 12, 1, 0);
+	take_steps(f, 11, 1);
+	assert_int_equal(count_found(f, VIOLATION_TOGETHER), 1);
+	tell(f, EVENT_BEGIN, LOCK, 13, 2, 0);
+	assert_int_equal(count_found(f, VIOLATION_TOGETHER), 2);
+}
+
+static void
+cleanup_that_is_early_repeated_or_missing_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[0].has_after = true;
+	run(f, LOCK, 10, 0, 0);
+	tell(f, EVENT_CLEANED, LOCK, 10, 0, 0);
+	tell(f, EVENT_BEGIN, LOCK, 11, 0, 0);
+	take_steps(f, 11, 0);
+	assert_int_equal(count_found(f, VIOLATION_CLEANUP), 0);
+	tell(f, EVENT_STEP, LOCK, 10, 0, 0);
+	tell(f, EVENT_CLEANED, LOCK, 10, 0, 0);
+	assert_int_equal(count_found(f, VIOLATION_CLEANUP), 2);
+	tell(f, EVENT_BEGIN, LOCK, 12, 0, 0);
+	take_steps(f, 12, 0);
+	assert_int_equal(count_found(f, VIOLATION_CLEANUP), 3);
+	add(f, (struct event){.what = EVENT_HALTED, .host = 11 % HOSTS + 1});
+	assert_int_equal(count_found(f, VIOLATION_CLEANUP), 3);
+
+	/* A holder whose host is halted in time owes nothing. */
+	add(f, (struct event){.what = EVENT_HALTED, .host = 12 % HOSTS + 1});
+	tell(f, EVENT_BEGIN, LOCK, 13, 0, 0);
+	take_steps(f, 13, 0);
+	assert_int_equal(count_found(f, VIOLATION_CLEANUP), 3);
 }
 
 static void
@@ -540,6 +600,8 @@ main(void)
 		TEST(job_done_by_two_workers_at_a_time_is_found),
 		TEST(command_of_a_frozen_host_may_take_its_last_steps),
 		TEST(write_after_the_next_holder_is_found),
+		TEST(two_holders_of_a_slot_and_a_slot_too_many_are_found),
+		TEST(cleanup_that_is_early_repeated_or_missing_is_found),
 		TEST(two_runs_with_one_lock_are_found),
 		TEST(second_run_in_a_period_is_found),
 		TEST(forced_run_may_be_the_second_in_a_period),

@@ -107,6 +107,19 @@ draw_queue(struct work *w, struct prng *p)
 		add(w->command, " poison");
 }
 
+static void
+draw_holders(struct work *w, struct prng *p)
+{
+	w->has_after = one_in(p, 2);
+	if (w->has_after)
+		add(w->options, " --after=\"$WORK_JOB_PATH %" PRIu64 " after\"",
+		    w->number);
+	if (one_in(p, 2)) {
+		w->holders = HOSTS - 1;
+		add(w->options, " --slots=%" PRIu64, w->holders);
+	}
+}
+
 void
 works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 {
@@ -143,6 +156,10 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 	for (w = works; w < works + WORKS; w++) {
 		if (w->kind == WORK_EACH)
 			draw_queue(w, &p);
+	}
+	for (w = works; w < works + WORKS; w++) {
+		if (w->kind == WORK_LOCK)
+			draw_holders(w, &p);
 	}
 }
 

@@ -57,6 +57,8 @@ struct work {
 	uint64_t key;     /* Only jobs of this key; JOB_KEYS: of all. */
 	bool is_for_all;  /* Also of those without a key. */
 	bool has_slots;   /* -j */
+	uint64_t holders; /* --slots; 0: not given. */
+	bool has_after;   /* --after */
 	bool is_retried;  /* The round calls raft-each --retry. */
 	char options[WORK_TEXT]; /* All of them, and a name, as words. */
 	char command[WORK_TEXT]; /* The options of work-job. */
