@@ -12,6 +12,8 @@ boot() {
 	for dir in /etc /srv /usr/local /var/{backups,cache,lib,log,spool}; do
 		mount --bind "$disk$dir" "$dir" || return
 	done
+	cat /proc/sys/kernel/random/uuid >/run/boot_id &&
+		mount --bind /run/boot_id /proc/sys/kernel/random/boot_id || return
 	mount --bind "$mnt" /mnt
 }
 

@@ -1,0 +1,53 @@
+#!/usr/bin/env bats
+# raftkit-recipes(7): an address that moves.
+
+# shellcheck disable=SC2034 # For hosts.bash.
+RECIPE='An address that moves'
+load ../../recipes/hosts
+
+has_address() { # HOST
+	! host_is_down "$1" && on "$1" 'ip -o address show to 192.0.2.100' | grep -q .
+}
+
+# Set $owner to a host that has the address, other than this one.
+moves_from() { # HOST
+	for owner in host1 host2 host3; do
+		[ "$owner" = "$1" ] || ! has_address "$owner" || return 0
+	done
+	return 1
+}
+
+# The client reaches the member of a host at the address.
+answers_as() { # HOST
+	on host4 'curl -fsS -m 2 192.0.2.100:7400/v1/status' | jq -e ".id == ${1#host}"
+}
+
+@test "recipes: the address moves when its host is cut off or killed, and has one owner" {
+	local host owner old
+	needs_program arping
+	hosts_start 4
+	put_file /usr/local/sbin/hold-address host{1,2,3}
+	put_file /etc/systemd/system/address.service host{1,2,3}
+	for host in host{1,2,3}; do follow 'enable --now' "$host"; done
+	wait_for moves_from none
+	wait_for answers_as "$owner"
+
+	old=$owner
+	host_cut "$old"
+	wait_for moves_from "$old"
+	run ! has_address "$old"
+	wait_for answers_as "$owner"
+	host_join "$old"
+	on host4 'raft-status --wait=healthy'
+
+	wait_for moves_from none
+	old=$owner
+	host_kill "$old"
+	wait_for moves_from "$old"
+	wait_for answers_as "$owner"
+
+	old=$owner
+	on "$old" 'systemctl stop address'
+	run ! has_address "$old"
+	wait_for moves_from "$old"
+}
