@@ -2,7 +2,7 @@
 # raftkit-recipes(7): an address that moves.
 
 # shellcheck disable=SC2034 # For hosts.bash.
-RECIPE='An address that moves'
+export RECIPE='An address that moves'
 load ../../recipes/hosts
 
 has_address() { # HOST

@@ -2,7 +2,7 @@
 
 load ../../recipes/hosts
 
-RECIPE='Feature flags'
+export RECIPE='Feature flags'
 
 app_sees() { # True|False
 	[ "$(tail -n 1 "$MNT/seen")" = "$1" ]

@@ -5,7 +5,7 @@
 
 load ../../recipes/hosts
 # shellcheck disable=SC2034 # For hosts.bash.
-RECIPE='A registry of services for HAProxy'
+export RECIPE='A registry of services for HAProxy'
 
 # What the package installs, with a page that lists the servers. The hosts have no
 # other user than root, and the package may be only unpacked.

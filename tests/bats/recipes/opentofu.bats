@@ -2,7 +2,7 @@
 
 load ../../recipes/hosts
 
-RECIPE='The state of OpenTofu'
+export RECIPE='The state of OpenTofu'
 
 @test "recipe: the state of OpenTofu and its lock outlive the host that applies" {
 	local host token

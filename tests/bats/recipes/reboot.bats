@@ -2,7 +2,7 @@
 # raftkit-recipes(7): one reboot at a time.
 
 # shellcheck disable=SC2034 # For hosts.bash.
-RECIPE='One reboot at a time'
+export RECIPE='One reboot at a time'
 load ../../recipes/hosts
 
 # The host that holds the lock, as host1 sees it; `none' if it is free.

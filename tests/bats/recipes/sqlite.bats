@@ -2,7 +2,7 @@
 # raftkit-recipes(7): one writer for SQLite, with the real Litestream.
 
 # shellcheck disable=SC2034 # For hosts.bash.
-RECIPE='One writer for SQLite'
+export RECIPE='One writer for SQLite'
 load ../../recipes/hosts
 
 # Each start of the application adds a row with its host's name, and reports

@@ -2,7 +2,7 @@
 
 load ../../recipes/hosts
 
-RECIPE='Targets for Prometheus and Traefik'
+export RECIPE='Targets for Prometheus and Traefik'
 
 targets_are() { # HOST...
 	local host
