@@ -619,6 +619,7 @@ renew(struct node *n, struct key_request *q, struct keys *keys)
 		return;
 	}
 	reply_add_tag(q->held.request, entry.index);
+	inbound_add_number(q->held.request, "Raft-Ttl-Ms", entry.ttl_ms);
 	reply_send(n, q->held.request, 200, NULL, &body);
 }
 

@@ -271,6 +271,7 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 		return false;
 	if (inbound_query(r, "type") == NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
+	reader->pattern.has_reserved = inbound_query(r, "all") != NULL;
 	return true;
 }
 

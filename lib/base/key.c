@@ -112,7 +112,8 @@ key_pattern_read(struct key_pattern *p, const char *text, struct rk_error *err)
 bool
 key_pattern_has(const struct key_pattern *p, const void *key, size_t len)
 {
-	if (p->len == 0 && len > 0 && *(const char *)key == KEY_RESERVED)
+	if (p->len == 0 && !p->has_reserved && len > 0 &&
+	    *(const char *)key == KEY_RESERVED)
 		return false;
 	return (p->is_prefix ? len >= p->len : len == p->len) &&
 	       memcmp(key, p->text, p->len) == 0;

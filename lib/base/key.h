@@ -41,6 +41,7 @@ struct key_pattern {
 	char text[LIMIT_KEY_BYTES + 1];
 	size_t len;
 	bool is_prefix;
+	bool has_reserved; /* An empty prefix matches reserved keys, too. */
 };
 
 RK_CHECKED enum rk_code

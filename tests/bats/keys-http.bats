@@ -299,6 +299,9 @@ header() { # NAME
 	put x "$one/$(printf 'k%.0s' {1..255})"
 	put x "$one/@lock?reserved=1"
 	[ "$(curl -sSf "$two/@lock")" = x ]
+	[ "$(curl -sSf "$two" | jq -r '.key[:5]' | xargs)" = kkkkk ]
+	[ "$(curl -sSf "$two?all" | jq -r '.key[:5]' | xargs)" = 'kkkkk @lock' ]
+	[ "$(curl -sSf "$two?all&limit=1" | jq -r .key)" = @lock ]
 }
 
 @test "keys: a value may be empty, binary or as large as an entry" {
@@ -381,7 +384,7 @@ has_connections() { # URL COUNT
 	put x "$one/left?ttl=10s"
 	while ask "$two/left" && [ "$code" -eq 200 ]; do
 		ask -X POST -H "If-Match: \"$held\"" "$three/held?renew"
-		[ "$code $tag" = "200 $held" ]
+		[ "$code $tag $(header Raft-Ttl-Ms)" = "200 $held 8000" ]
 		sleep 0.5
 	done
 	[ "$code" -eq 404 ]
