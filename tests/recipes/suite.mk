@@ -1,5 +1,6 @@
 # suite.mk - the recipes of raftkit-recipes(7), as printed, on hosts in namespaces
-RECIPES = $(wildcard tests/bats/recipes/*.bats)
+# That of PostgreSQL belongs to check-postgresql.
+RECIPES = $(filter-out %/postgresql.bats,$(wildcard tests/bats/recipes/*.bats))
 
 check-recipes:
 	@sh tests/tools/deps.sh build test alerts recipes

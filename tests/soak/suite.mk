@@ -4,7 +4,7 @@
 #   make scoreboard          make the page from the ledger
 
 # What the suites need, so that several can run at a time.
-suites:
+suites: postgresql-deps
 	@sh tests/tools/deps.sh build test released lint proof page alerts recipes deb install
 	@$(MAKE) --no-print-directory suites-now
 

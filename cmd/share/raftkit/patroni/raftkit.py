@@ -1,0 +1,602 @@
+"""raftkit.py - keep the state of a Patroni cluster in raftkit.
+
+Link this file into Patroni's directory `dcs`; see "PostgreSQL" in
+raftkit-recipes(7). It implements AbstractDCS over raft-http(5), for Patroni
+3.0.2 and for 3.3 and later.
+
+Four rules keep a second primary from starting:
+
+- Each write of the leader key has a condition, so one that arrives late cannot
+  replace another host's key.
+- An entry that this process has tried to delete is never renewed.
+- A request ends at its deadline, whatever hangs.
+- The primary's requests end early enough for it to step down before its lease
+  expires.
+"""
+
+from __future__ import annotations
+
+import base64
+import http.client
+import json
+import logging
+import os
+import queue
+import re
+import socket
+import ssl
+import threading
+import time
+import uuid
+from typing import Any, Callable, NamedTuple
+from urllib.parse import quote, urlencode
+
+from patroni import dcs
+from patroni.exceptions import DCSError, PatroniFatalException
+
+logger = logging.getLogger(__name__)
+
+CLIENT_CONF = "/etc/raftkit/client.conf"
+TLS_SETTINGS = ("tls", "cacert", "cert", "key", "token-file")
+SETTINGS = ("endpoints", "timeout", "cluster") + TLS_SETTINGS
+ALIASES = {"hosts": "endpoints", "cluster-id": "cluster", "tls-key": "key",
+           "token_file": "token-file"}
+VARIABLES = {"endpoints": "RAFT_ENDPOINTS", "cluster": "RAFT_CLUSTER",
+             "tls": "RAFT_TLS", "token-file": "RAFT_TOKEN_FILE"}
+CONF_LINE = re.compile(r"""
+    (?:--)? (?P<name> [\w-]+ ) \s* = \s*
+    (?P<value>
+        (?P<quote> ["'] ) (?: (?P=quote){2} | (?!(?P=quote)) . )* (?P=quote)
+        | (?! [\s"'] ) .*? )
+    (?: \s* (?(quote) | (?<= [\s=] ) ) \# .* )?""", re.VERBOSE)
+LONGEST_WAIT_S = 30  # Of ?wait=.
+
+
+class RaftkitError(DCSError):
+    """No member gave a usable reply in time. A write may still take effect."""
+
+
+class Entry(NamedTuple):
+    version: int  # Its index in the log.
+    value: str
+
+
+class Request(NamedTuple):
+    method: str
+    target: str
+    headers: dict[str, str]
+    body: bytes | None = None
+
+
+class Reply(NamedTuple):
+    status: int
+    headers: http.client.HTTPMessage
+    body: bytes
+
+    @property
+    def version(self) -> int:
+        return int(self.headers["ETag"].strip('"'))
+
+
+# ---- settings ----
+
+
+def read_client_conf(path: str) -> dict[str, str]:
+    with open(path, "rb") as file:
+        data = file.read()
+    # It tells UTF-8 from UTF-16, with or without a byte order mark.
+    text = data.decode(json.detect_encoding(data), "surrogateescape")
+    settings = {}
+    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+        if not line or line.startswith("#"):
+            continue
+        match = CONF_LINE.fullmatch(line)
+        name = match and ALIASES.get(match["name"], match["name"])
+        if not match or name not in SETTINGS or name in settings:
+            raise ValueError(
+                f"{path}: line {number}: expected NAME = VALUE, and each of "
+                f"these names at most once: {', '.join(SETTINGS)}")
+        value, mark = match["value"], match["quote"]
+        if mark:
+            value = value[1:-1].replace(mark * 2, mark)
+        if value and name in TLS_SETTINGS:
+            value = os.path.join(os.path.dirname(os.path.abspath(path)), value)
+        settings[str(name)] = value
+    return settings
+
+
+def read_settings(section: dict[str, Any]) -> dict[str, str]:
+    """Follow the rules of raftkit(7); the section has the role of options."""
+    given = {name: os.environ[variable] for name, variable in VARIABLES.items()
+             if variable in os.environ}
+    for name, value in section.items():
+        name = ALIASES.get(name, name)
+        if name in SETTINGS and value is not None:
+            parts = value if isinstance(value, list) else [value]
+            given[name] = ",".join(map(str, parts))
+    if not given.get("endpoints"):
+        given.pop("endpoints", None)
+
+    path = os.environ.get(
+        "RAFT_CONFIG", CLIENT_CONF if os.path.lexists(CLIENT_CONF) else "")
+    settings = read_client_conf(path) if path else {}
+    dropped = list(TLS_SETTINGS) if "tls" in given else []
+    if "endpoints" in given and "endpoints" in settings:
+        dropped.append("cluster")
+    if (given.keys() & set(TLS_SETTINGS)
+            or "unix:" in given.get("endpoints", "")):
+        dropped.append("token-file")
+    for name in dropped:
+        settings.pop(name, None)
+    return {name: value for name, value in (settings | given).items() if value}
+
+
+def parse_endpoint(text: str, has_tls: bool) -> str:
+    """Return HOST:PORT or unix:PATH."""
+    if text.startswith("unix:"):
+        return text
+    if text.startswith("https://") and not has_tls:
+        raise ValueError(f"endpoint {text!r}: https needs the setting tls")
+    match = re.fullmatch(
+        r"(?:https?://)?(?:([\w.-]+|\[[\w:.%]+\]):)?([0-9]{1,5})/?", text)
+    if not match or not 0 < int(match[2]) < 65536:
+        raise ValueError(f"endpoint {text!r} is not HOST:PORT or unix:PATH")
+    return f"{match[1] or '127.0.0.1'}:{match[2]}"
+
+
+# ---- HTTP ----
+
+
+class Client:
+    """Sends requests to the members of one cluster. Thread-safe."""
+
+    def __init__(self, settings: dict[str, str]) -> None:
+        self._settings = settings
+        self._has_tls = any(name in settings for name in TLS_SETTINGS)
+        self._cluster = settings.get("cluster")
+        self._endpoints = [
+            parse_endpoint(text.strip(), self._has_tls)
+            for text in settings.get("endpoints", "7400").split(",")]
+        self._preferred = 0
+        # Report unusable files at the start. Each request reads them again,
+        # so renewed certificates need no restart.
+        if self._has_tls:
+            self._tls_context()
+        self._authorization()
+
+    def _tls_file(self, setting: str, name: str) -> str:
+        directory = self._settings.get("tls", "")
+        return self._settings.get(
+            setting, directory and os.path.join(directory, name))
+
+    def _tls_context(self) -> ssl.SSLContext:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        # Or a client whose name is that of a host could pose as its member.
+        context.hostname_checks_common_name = False
+        cacert, cert, key, revoked = (
+            self._tls_file(setting, name) for setting, name in (
+                ("cacert", "ca.pem"), ("cert", "cert.pem"),
+                ("key", "key.pem"), ("revoked", "revoked.pem")))
+        has_token = "token-file" in self._settings
+        if not cacert or not (has_token or cert and key):
+            raise ValueError("TLS needs the setting tls, or cacert and either "
+                             "token-file or cert and key")
+        try:
+            reading = cacert
+            context.load_verify_locations(cacert)
+            if os.path.exists(reading := revoked):
+                context.load_verify_locations(revoked)
+                context.verify_flags |= ssl.VERIFY_CRL_CHECK_LEAF
+            reading = f"{cert} and {key}"
+            if not has_token or key and os.access(cert, os.R_OK):
+                context.load_cert_chain(cert, key)
+        except OSError as error:
+            raise ValueError(f"{reading}: {error}") from error
+        return context
+
+    def _authorization(self) -> dict[str, str]:
+        path = self._settings.get("token-file")
+        if not path:
+            return {}
+        with open(path, encoding="utf-8-sig", errors="replace") as file:
+            token = file.readline().strip()
+        if not re.fullmatch(r"[!-~]+", token):
+            raise ValueError(f"{path}: the first line is not a token")
+        return {"Authorization": "Bearer " + token}
+
+    def _exchange(self, endpoint: str, request: Request,
+                  timeout_s: float) -> Reply:
+        headers = {"Raft-Wait-Ms": "1000", **self._authorization(),
+                   **request.headers}
+        if self._cluster:
+            headers["Raft-Cluster"] = self._cluster
+        is_unix = endpoint.startswith("unix:")
+        connection: http.client.HTTPConnection
+        if self._has_tls and not is_unix:
+            connection = http.client.HTTPSConnection(
+                endpoint, timeout=timeout_s, context=self._tls_context())
+        else:
+            connection = http.client.HTTPConnection(
+                "localhost" if is_unix else endpoint, timeout=timeout_s)
+        try:
+            if is_unix:
+                connection.sock = socket.socket(socket.AF_UNIX)
+                connection.sock.settimeout(timeout_s)
+                connection.sock.connect(endpoint[len("unix:"):])
+            connection.request(request.method, request.target, request.body,
+                               headers)
+            response = connection.getresponse()
+            reply = Reply(response.status, response.headers, response.read())
+        finally:
+            connection.close()
+        # An empty reply from another server would mean "no leader".
+        cluster = reply.headers["Raft-Cluster"]
+        if not cluster and reply.status not in (401, 403):
+            raise ValueError(f"status {reply.status}, but not from raftkit")
+        if reply.status == 200 and not self._cluster:
+            self._cluster = cluster
+        return reply
+
+    def call(self, request: Request, expected: tuple[int, ...],
+             deadline: float) -> Reply:
+        """Return the first reply with an expected status from any member.
+
+        The next member is asked as soon as one fails or is slow. Each attempt
+        has a thread, because the timeout of a socket covers neither the
+        resolver nor a reply that trickles in.
+        """
+        count = len(self._endpoints)
+        replies: queue.Queue[tuple[int, Reply | None]] = queue.Queue()
+        failures: dict[str, str] = {}
+        refusers: set[int] = set()  # They would say the same again.
+
+        def attempt(at: int, timeout_s: float) -> None:
+            endpoint = self._endpoints[at]
+            try:
+                reply = self._exchange(endpoint, request, timeout_s)
+                if reply.status in expected:
+                    replies.put((at, reply))
+                    return
+                detail = json.loads(reply.body)["detail"]
+                failures[endpoint] = f"{reply.status} {detail}"
+                if reply.status in (400, 401, 403):
+                    refusers.add(at)
+            except Exception as error:
+                failures[endpoint] = str(error)
+                if isinstance(error, ssl.SSLCertVerificationError):
+                    refusers.add(at)
+            time.sleep(0.1)
+            replies.put((at, None))
+
+        at = self._preferred
+        patience_s = min(1, (deadline - time.monotonic()) / count)
+        while (len(refusers) < count
+               and (left_s := deadline - time.monotonic()) > 0):
+            failures.setdefault(self._endpoints[at], "no reply")
+            threading.Thread(target=attempt, args=(at, left_s),
+                             daemon=True).start()
+            at = (at + 1) % count
+            try:
+                replier, reply = replies.get(timeout=min(patience_s, left_s))
+            except queue.Empty:
+                continue
+            if reply is not None:
+                self._preferred = replier
+                return reply
+        reasons = "; ".join(f"{k}: {v}" for k, v in failures.items())
+        message = f"raftkit: {request.method} {request.target}: {reasons}"
+        logger.error("%s", message)
+        raise RaftkitError(message)
+
+    def has_changed(self, path: str, version: int, wait_s: float) -> bool:
+        """Wait for another entry of a key. False after a failure, too."""
+        wait_s = min(wait_s, LONGEST_WAIT_S)
+        request = Request("GET", key_url(path, wait=f"{wait_s * 1000:.0f}ms"),
+                          {"If-None-Match": f'"{version}"'})
+        try:
+            endpoint = self._endpoints[self._preferred]
+            reply = self._exchange(endpoint, request, wait_s + 1)
+        except (OSError, ValueError, http.client.HTTPException) as error:
+            logger.debug("raftkit: watch %s: %s", path, error)
+            return False
+        return reply.status in (200, 404)
+
+
+def key_url(path: str, **query: object) -> str:
+    """`path` begins with a slash, which is not part of the key."""
+    given = {name: value for name, value in query.items() if value is not None}
+    url = "/v1/keys" + quote(path)
+    return f"{url}?{urlencode(given, quote_via=quote)}" if given else url
+
+
+def if_version(version: int | None) -> dict[str, str]:
+    """0: the key must not exist. None: no condition."""
+    if version is None:
+        return {}
+    return {"If-Match": f'"{version}"'} if version else {"If-None-Match": "*"}
+
+
+def only_once() -> dict[str, str]:
+    """All copies of a request with this header get the reply of the first."""
+    return {"Idempotency-Key": f"patroni-{uuid.uuid4().hex}/1"}
+
+
+# ---- Patroni's view ----
+
+
+def parse_object(entry: Entry | None) -> dict[str, Any] | None:
+    try:
+        value = json.loads(entry.value) if entry else None
+    except ValueError:
+        return None
+    return value if isinstance(value, dict) else None
+
+
+def build_cluster(entries: dict[str, Entry]) -> Any:
+    """The names in `entries` are relative to the cluster's path."""
+    def parse(kind: Any, name: str) -> Any:
+        return kind.from_node(*entries[name]) if name in entries else None
+
+    members = {
+        name[len("members/"):]: entry for name, entry in sorted(entries.items())
+        if name.startswith("members/")}
+    members_by_name = {
+        name: dcs.Member.from_node(entry.version, name, None, entry.value)
+        for name, entry in members.items()}
+    leader = None
+    if "leader" in entries:
+        version, name = entries["leader"]
+        member = members_by_name.get(name, dcs.Member(-1, name, None, {}))
+        leader = dcs.Leader(version, None, member)
+    status = parse_object(entries.get("status")) or {}
+    initialize = entries.get("initialize")
+    fields = {
+        "initialize": initialize.value if initialize else None,
+        "config": parse(dcs.ClusterConfig, "config"),
+        "leader": leader,
+        "members": list(members_by_name.values()),
+        "failover": parse(dcs.Failover, "failover"),
+        "sync": parse(dcs.SyncState, "sync") or dcs.SyncState.empty(),
+        "history": parse(dcs.TimelineHistory, "history"),
+        "failsafe": parse_object(entries.get("failsafe")),
+        "workers": {},
+    }
+    if hasattr(dcs, "Status"):
+        fields["status"] = dcs.Status.from_node(status)
+    else:
+        fields["last_lsn"] = status.get("optime", 0)
+        fields["slots"] = status.get("slots")
+    return dcs.Cluster(*(fields[name] for name in dcs.Cluster._fields))
+
+
+class Raftkit(dcs.AbstractDCS):
+    """The methods that take `*_` get more arguments from newer versions."""
+
+    def __init__(self, config: dict[str, Any], *mpp: Any) -> None:
+        super().__init__(config, *mpp)
+        try:
+            self._client = Client(read_settings(config))
+        except (OSError, ValueError) as error:
+            raise PatroniFatalException(f"raftkit: {error}") from error
+        self._ttl = int(config.get("ttl") or 30)
+        self._retry_timeout = float(config.get("retry_timeout") or 10)
+        # The entries that this process may renew, with their ttl.
+        self._leases: dict[str, tuple[Entry, int]] = {}
+        # The leader key is ours at least until then, by time.monotonic().
+        self._leads_until = 0.0
+
+    @property
+    def ttl(self) -> int:
+        return self._ttl
+
+    def set_ttl(self, ttl: int) -> None:
+        self._ttl = int(ttl)
+
+    def set_retry_timeout(self, retry_timeout: int) -> None:
+        self._retry_timeout = float(retry_timeout)
+
+    def _deadline(self) -> float:
+        """When an operation that begins now must end.
+
+        Patroni makes up to five calls between a renewal and the failed read
+        that demotes it. If each took retry_timeout, the lease would expire
+        first. So the last retry_timeout of the lease is kept for the demotion,
+        and a call that begins that late gets only a short try.
+        """
+        now, timeout_s = time.monotonic(), self._retry_timeout
+        if now < self._leads_until:
+            spare_s = self._leads_until - timeout_s - now
+            timeout_s = min(timeout_s, max(spare_s, timeout_s / 5))
+        return now + timeout_s
+
+    # ---- reading ----
+
+    def _list(self, path: str) -> dict[str, Entry]:
+        prefix = path[1:]
+        request = Request("GET", key_url("", prefix=prefix), {})
+        reply = self._client.call(request, (200,), self._deadline())
+        entries = {}
+        for line in map(json.loads, filter(None, reply.body.splitlines())):
+            value = line.get("data")
+            if value is None:
+                data = base64.b64decode(line["data_base64"])
+                value = data.decode(errors="replace")
+            entries[line["key"][len(prefix):]] = Entry(line["index"], value)
+        return entries
+
+    def _postgresql_cluster_loader(self, path: str) -> Any:
+        return build_cluster(self._list(path))
+
+    def _mpp_cluster_loader(self, path: str) -> dict[int, Any]:
+        groups: dict[int, dict[str, Entry]] = {}
+        for key, entry in self._list(path).items():
+            group, _, name = key.partition("/")
+            if group.isdecimal():
+                groups.setdefault(int(group), {})[name] = entry
+        return {group: build_cluster(keys) for group, keys in groups.items()}
+
+    # Their names in 3.0.2.
+    _cluster_loader = _postgresql_cluster_loader
+    _citus_cluster_loader = _mpp_cluster_loader
+
+    def _load_cluster(self, path: str, loader: Callable[[str], Any]) -> Any:
+        return loader(path)
+
+    def watch(self, leader_version: int | None, timeout: float) -> bool:
+        def wake_on_change(version: int) -> None:
+            if self._client.has_changed(self.leader_path, version, timeout):
+                self.event.set()
+
+        if leader_version:
+            threading.Thread(target=wake_on_change, args=(leader_version,),
+                             daemon=True).start()
+        if not self.event.wait(timeout):
+            return False
+        self.event.clear()
+        return True
+
+    # ---- leases ----
+
+    def _grant(self, path: str, value: str, headers: dict[str, str],
+               deadline: float) -> bool:
+        """Write an entry with a lease. False: its condition does not hold."""
+        self._leases.pop(path, None)
+        ttl = self._ttl
+        request = Request("PUT", key_url(path, ttl=f"{ttl}s"), headers,
+                          value.encode())
+        reply = self._client.call(request, (200, 412), deadline)
+        if reply.status == 200:
+            self._leases[path] = Entry(reply.version, value), ttl
+        return reply.status == 200
+
+    def _renew(self, path: str, value: str, deadline: float) -> bool:
+        """False: the entry must be written again."""
+        entry, ttl = self._leases.get(path, (None, 0))
+        if entry is None or entry.value != value or ttl != self._ttl:
+            return False
+        request = Request("POST", key_url(path, renew=1),
+                          if_version(entry.version), b"")
+        return self._client.call(request, (200, 412), deadline).status == 200
+
+    def touch_member(self, data: dict[str, Any]) -> bool:
+        path, deadline = self.member_path, self._deadline()
+        value = json.dumps(data, separators=(",", ":"), sort_keys=True)
+        try:
+            return (self._renew(path, value, deadline)
+                    or self._grant(path, value, {}, deadline))
+        except RaftkitError:
+            return False
+
+    # ---- the leader key ----
+
+    def _own_leader_version(self, deadline: float) -> int | None:
+        request = Request("GET", key_url(self.leader_path), {})
+        reply = self._client.call(request, (200, 404), deadline)
+        is_ours = reply.status == 200 and reply.body == self._name.encode()
+        return reply.version if is_ours else None
+
+    def _write_leader(self, version: int | None, deadline: float) -> bool:
+        return version is not None and self._grant(
+            self.leader_path, self._name,
+            {**if_version(version), **only_once()}, deadline)
+
+    def attempt_to_acquire_leader(self) -> bool:
+        began = time.monotonic()
+        leads = self._write_leader(0, self._deadline())
+        self._leads_until = began + self._ttl if leads else 0
+        return leads
+
+    def _update_leader(self, *_: Any) -> bool:
+        began, deadline = time.monotonic(), self._deadline()
+        leads = (self._renew(self.leader_path, self._name, deadline)
+                 or self._write_leader(self._own_leader_version(deadline),
+                                       deadline))
+        self._leads_until = began + self._ttl if leads else 0
+        return leads
+
+    def take_leader(self) -> bool:
+        try:
+            return self.attempt_to_acquire_leader() or self._update_leader()
+        except RaftkitError:
+            return False
+
+    def _delete_leader(self, *_: Any) -> bool:
+        # The deletion may arrive after this host has become primary again. By
+        # then the key must have another entry.
+        self._leases.pop(self.leader_path, None)
+        self._leads_until = 0
+        try:
+            version = self._own_leader_version(self._deadline())
+        except RaftkitError:
+            return False
+        return version is not None and self._delete(self.leader_path, version)
+
+    # ---- other keys ----
+
+    def _change(self, request: Request) -> Reply | None:
+        """None: refused, or the outcome is unknown."""
+        expected = (200, 412) if request.method == "PUT" else (200, 404, 412)
+        try:
+            reply = self._client.call(request, expected, self._deadline())
+        except RaftkitError:
+            return None
+        return None if reply.status == 412 else reply
+
+    def _put(self, path: str, value: str,
+             version: int | None = None) -> Reply | None:
+        headers = {**if_version(version), **only_once()}
+        return self._change(
+            Request("PUT", key_url(path), headers, value.encode()))
+
+    def _delete(self, path: str, version: int | None = None) -> bool:
+        headers = {**if_version(version), **only_once()}
+        return bool(self._change(Request("DELETE", key_url(path), headers)))
+
+    def _write_status(self, value: str) -> bool:
+        # Written in every cycle: a session each time would displace those of
+        # other clients, and the next cycle corrects a late copy.
+        return bool(self._change(
+            Request("PUT", key_url(self.status_path), {}, value.encode())))
+
+    def _write_leader_optime(self, last_lsn: str) -> bool:
+        return bool(self._put(self.leader_optime_path, last_lsn))
+
+    def _write_failsafe(self, value: str) -> bool:
+        return bool(self._put(self.failsafe_path, value))
+
+    def set_history_value(self, value: str) -> bool:
+        return bool(self._put(self.history_path, value))
+
+    def set_failover_value(self, value: str,
+                           version: int | None = None) -> bool:
+        return bool(self._put(self.failover_path, value, version))
+
+    def set_config_value(self, value: str, version: int | None = None) -> bool:
+        return bool(self._put(self.config_path, value, version))
+
+    def set_sync_state_value(self, value: str,
+                             version: int | None = None) -> int | bool:
+        # Patroni has no version only if it saw no such key.
+        reply = self._put(self.sync_path, value, version or 0)
+        return reply.version if reply else False
+
+    def delete_sync_state(self, version: int | None = None,
+                          index: int | None = None) -> bool:
+        """3.0.2 calls the version `index`."""
+        return self._delete(self.sync_path, version or index or None)
+
+    def initialize(self, create_new: bool = True, sysid: str = "") -> bool:
+        condition = "If-None-Match" if create_new else "If-Match"
+        return bool(self._change(
+            Request("PUT", key_url(self.initialize_path),
+                    {condition: "*", **only_once()}, sysid.encode())))
+
+    def cancel_initialization(self) -> bool:
+        return self._delete(self.initialize_path)
+
+    def delete_cluster(self) -> bool:
+        path = self.client_path("")
+        try:
+            return all(self._delete(path + name) for name in self._list(path))
+        except RaftkitError:
+            return False

@@ -1,0 +1,221 @@
+"""test_module.py - the cases of module.bats, which starts a cluster for each class"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import pathlib
+import shutil
+import socket
+import subprocess
+import threading
+import time
+import unittest
+import uuid
+from typing import Any, Iterator
+
+import patroni.dcs
+from patroni.exceptions import DCSError, PatroniFatalException
+
+SOURCES = pathlib.Path(__file__).resolve().parents[2]
+patroni.dcs.__path__.insert(0, str(SOURCES / "cmd/share/raftkit/patroni"))
+from patroni.dcs import raftkit  # Only now can it be found.
+
+MEMBERS = os.environ.pop("RAFT_ENDPOINTS")
+TLS = os.environ.pop("RAFT_TLS", "")
+os.environ.pop("RAFT_CLUSTER", None)
+PATIENCE_S = 120
+
+
+def open_dcs(scope: str, name: str, **section: Any) -> Any:
+    config = {"scope": scope, "name": name, "ttl": 600,
+              "retry_timeout": PATIENCE_S, **section}
+    # Newer versions need an object that says whether Citus is in use.
+    with contextlib.suppress(ImportError):
+        from patroni.postgresql.mpp import get_mpp
+        return raftkit.Raftkit(config, get_mpp({}))
+    return raftkit.Raftkit(config)
+
+
+def send(request: bytes) -> bytes:
+    """To the first member, which closes the connection after its reply."""
+    host, port = MEMBERS.split(",")[0].split("/")[-1].split(":")
+    with socket.create_connection((host, int(port))) as member:
+        member.sendall(request.replace(b"\r\n", b"\r\nConnection: close\r\n", 1))
+        return member.makefile("rb").read()
+
+
+class Gateway:
+    """Forwards requests, but withholds those that begin with `holds`, and the
+    replies to those that begin with `loses`. Both wait forever."""
+
+    def __init__(self) -> None:
+        self.holds = self.loses = b"none"
+        self.held: list[bytes] = []
+        self.listener = socket.create_server(("127.0.0.1", 0))
+        self.endpoint = str(self.listener.getsockname()[1])
+        threading.Thread(target=self.accept, daemon=True).start()
+
+    def accept(self) -> None:
+        while True:
+            threading.Thread(target=self.serve, args=self.listener.accept()[:1],
+                             daemon=True).start()
+
+    def serve(self, client: socket.socket) -> None:
+        with client, client.makefile("rb") as file, contextlib.suppress(OSError):
+            request, size = b"", 0
+            while (line := file.readline()).strip():
+                request += line
+                if line.startswith(b"Content-Length:"):
+                    size = int(line.split()[1])
+            request += line + file.read(size)
+            if request.startswith(self.holds):
+                self.held.append(request)
+            elif request.startswith(self.loses):
+                self.loses = b"none"
+                send(request)
+            else:
+                client.sendall(send(request))
+            file.read()
+
+
+class Faults(unittest.TestCase):
+    """Host a reaches the cluster through the gateway, host b directly."""
+
+    def setUp(self) -> None:
+        self.scope, self.gateway = uuid.uuid4().hex, Gateway()
+        self.a = open_dcs(self.scope, "a", hosts=self.gateway.endpoint)
+        self.b = open_dcs(self.scope, "b ü+%", hosts=MEMBERS)
+
+    @contextlib.contextmanager
+    def holding(self, method: bytes) -> Iterator[None]:
+        """Meanwhile such requests of a hang, and it gives up after a second."""
+        self.gateway.holds = method
+        self.a.set_retry_timeout(1)
+        yield
+        self.a.set_retry_timeout(PATIENCE_S)
+        self.gateway.holds = b"none"
+
+    def deliver_late(self) -> None:
+        for request in self.gateway.held:
+            send(request)
+
+    def leader(self) -> str | None:
+        leader = self.b.get_cluster().leader
+        return leader.name if leader else None
+
+    def test_only_the_holder_renews_or_deletes_the_lock(self) -> None:
+        self.assertTrue(self.b.attempt_to_acquire_leader())
+        self.assertFalse(self.a.attempt_to_acquire_leader())
+        self.assertFalse(self.a.take_leader())
+        self.assertFalse(self.a._update_leader())
+        self.assertFalse(self.a._delete_leader())
+        self.assertTrue(self.b._update_leader())
+        self.assertTrue(self.b.touch_member({"role": "primary"}))
+        self.assertEqual(self.a.get_cluster().leader.data["role"], "primary")
+        self.assertTrue(self.b.delete_cluster())
+        self.assertEqual(self.a.get_cluster().members, [])
+        self.assertIsNone(self.leader())
+
+    def test_a_shorter_ttl_applies_and_its_end_wakes_a_standby(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.a.set_ttl(3)
+        self.assertTrue(self.a._update_leader())
+        while leader := self.b.get_cluster().leader:
+            self.assertTrue(self.b.watch(leader[0], PATIENCE_S))
+        self.assertTrue(self.b.attempt_to_acquire_leader())
+        self.a.set_ttl(600)
+        self.assertFalse(self.a._update_leader())
+
+    def test_a_write_whose_reply_is_lost_succeeds_once(self) -> None:
+        self.gateway.loses = b"PUT"
+        self.assertTrue(self.a.initialize())
+        self.assertFalse(self.b.initialize())
+        self.gateway.loses = b"PUT"
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.assertTrue(self.a._update_leader())
+        self.assertEqual(self.leader(), "a")
+
+    def test_a_late_write_does_not_take_the_lock_of_another(self) -> None:
+        with self.holding(b"PUT"):
+            while not self.gateway.held:
+                self.assertFalse(self.a.take_leader())
+        self.assertTrue(self.b.attempt_to_acquire_leader())
+        self.deliver_late()
+        self.assertEqual(self.leader(), "b ü+%")
+
+    def test_a_late_deletion_does_not_free_a_lock_in_use(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        with self.holding(b"DELETE"):
+            while not self.gateway.held:
+                self.assertFalse(self.a._delete_leader())
+        self.assertTrue(self.a._update_leader())
+        self.deliver_late()
+        self.assertEqual(self.leader(), "a")
+
+    def test_a_hanging_member_is_passed_over(self) -> None:
+        self.gateway.holds = b""
+        c = open_dcs(self.scope, "c", hosts=[self.gateway.endpoint, MEMBERS])
+        self.assertTrue(c.attempt_to_acquire_leader())
+
+    def test_an_unconfirmed_renewal_is_an_error(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        with self.holding(b""):
+            self.assertRaises(DCSError, self.a._update_leader)
+            self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_a_primary_keeps_time_to_step_down(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        ends = time.monotonic() + self.a.ttl
+        self.a.set_retry_timeout(400)
+        self.assertLessEqual(self.a._deadline(), ends - 400)
+
+    def test_another_cluster_is_not_taken_for_an_empty_one(self) -> None:
+        c = open_dcs(self.scope, "c", hosts=MEMBERS, cluster="0123456789abcdef")
+        self.assertRaisesRegex(DCSError, ": 403 ", c.get_cluster)
+
+
+class Settings(unittest.TestCase):
+    def use_file(self, text: str, encoding: str = "utf-8") -> None:
+        os.makedirs("etc", exist_ok=True)
+        pathlib.Path("etc/client.conf").write_bytes(text.encode(encoding))
+        os.environ["RAFT_CONFIG"] = "etc/client.conf"
+
+    def setUp(self) -> None:
+        self.use_file(f"endpoints = {MEMBERS}\ntls = /nowhere\n")
+
+    def assert_writes(self, **section: Any) -> None:
+        self.assertTrue(open_dcs(uuid.uuid4().hex, "a", **section).initialize())
+
+    def test_the_section_overrides_the_file(self) -> None:
+        self.assert_writes(tls=f"{TLS}/patroni")
+
+    def test_a_file_from_any_editor_works(self) -> None:
+        shutil.copy(f"{TLS}/ca.pem", "etc/it's # ca.pem")
+        for encoding in "utf-8-sig", "utf-16":
+            self.use_file(f"# ü\r\n\r\n --endpoints={MEMBERS} # all\r\n"
+                          "cacert = 'it''s # ca.pem' # ours\r\ntimeout = 1s\r"
+                          'token-file = "../token"', encoding)
+            self.assert_writes()
+
+    def test_a_wrong_setting_is_named_at_the_start(self) -> None:
+        for text, message in (("tsl = x", "line 1"), ("\ntls = 'x", "line 2"),
+                              ("tls = /nowhere", "/nowhere/ca.pem"),
+                              ("endpoints = oak", "'oak' is not HOST:PORT"),
+                              ("endpoints = https://oak:1", "https needs"),
+                              ("token-file = ../token", "TLS needs")):
+            self.use_file(text)
+            self.assertRaisesRegex(PatroniFatalException, message,
+                                   open_dcs, "main", "a")
+
+    def test_a_revoked_member_is_not_trusted(self) -> None:
+        shutil.copytree(TLS, "copy")
+        subprocess.run(["raft-cert", "revoke", "-q", "copy", "patroni"], check=True)
+        self.assert_writes(tls="copy")
+        subprocess.run(["raft-cert", "revoke", "-q", "copy", "member 1"], check=True)
+        dcs = open_dcs("main", "a", tls="copy")
+        self.assertRaisesRegex(DCSError, "revoked", dcs.get_cluster)
+
+
+if __name__ == "__main__":
+    unittest.main(warnings="ignore")
