@@ -67,6 +67,12 @@ cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms)
 	c->allowed_ms = until_ms;
 }
 
+bool
+cmd_cleanup_is_due(const struct cmd_cleanup *c)
+{
+	return c != NULL && cmd_boot_ms() + c->least_ms >= c->allowed_ms;
+}
+
 static bool
 replace_pid(struct cmd_cleanup *c, pid_t from, pid_t to)
 {

@@ -25,6 +25,9 @@ void cmd_cleanup_arm(struct cmd_cleanup *c, const char *fence);
 /* The lease was renewed: a cleanup may run until this time of cmd_boot_ms(). */
 void cmd_cleanup_allow(struct cmd_cleanup *c, uint64_t until_ms);
 
+/* Whether no more than its least time is left of the lease. Accepts NULL. */
+bool cmd_cleanup_is_due(const struct cmd_cleanup *c);
+
 /* For the program: forbid the guard to start the cleanup. False: it has started
  * already, so the command's processes are gone. */
 bool cmd_cleanup_reserve(struct cmd_cleanup *c);

@@ -67,6 +67,11 @@ struct processes {
 	size_t count, capacity;
 };
 
+struct survivors {
+	size_t all;
+	size_t foreign; /* No signal reaches those of other users. */
+};
+
 /* False: the process has ended, though it may still be a zombie. */
 static bool
 read_process(const char *pid, struct process *p)
@@ -158,11 +163,11 @@ descends(const struct processes *all, const struct process *p, pid_t root)
 /* Send a signal to the process group `group` (0: none), and to the descendants
  * of `root` outside that group. Signal 0 sends nothing. Returns the number of
  * descendants. */
-static size_t
+static struct survivors
 signal_descendants(pid_t root, pid_t group, int number)
 {
+	struct survivors count = {0, 0};
 	struct processes all;
-	size_t count = 0;
 	size_t i;
 	/* Without /proc only the group is known. Otherwise it is signalled only
 	 * if it has a descendant: an empty group's id may have been reused. */
@@ -173,7 +178,8 @@ signal_descendants(pid_t root, pid_t group, int number)
 	for (i = 0; i < all.count; i++) {
 		if (!descends(&all, &all.rows[i], root))
 			continue;
-		count++;
+		count.all++;
+		count.foreign += kill(all.rows[i].pid, 0) < 0 && errno == EPERM;
 		if (all.rows[i].group == group)
 			has_group = true;
 		else if (number != 0)
@@ -185,11 +191,18 @@ signal_descendants(pid_t root, pid_t group, int number)
 	return count;
 }
 
-/* Kill all descendants, and return when none is left. */
+/* Kill all descendants, and return when none is left. But those of other users
+ * must not delay `cleanup` beyond the lease. It may be NULL. */
 static void
-kill_descendants(pid_t root, pid_t group)
+kill_descendants(pid_t root, pid_t group, const struct cmd_cleanup *cleanup)
 {
-	while (signal_descendants(root, group, SIGKILL) > 0) {
+	struct survivors left;
+
+	for (;;) {
+		left = signal_descendants(root, group, SIGKILL);
+		if (left.all ==
+		    (cmd_cleanup_is_due(cleanup) ? left.foreign : 0))
+			return;
 		cmd_nap(KILL_AGAIN_MS);
 		while (waitpid(-1, NULL, WNOHANG) > 0)
 			continue;
@@ -201,7 +214,7 @@ static void
 clean_up(struct cmd_cleanup *cleanup)
 {
 	if (cleanup != NULL && !cmd_cleanup_run(cleanup))
-		kill_descendants(getpid(), 0);
+		kill_descendants(getpid(), 0, cleanup);
 }
 
 /* ---- requests from the program to the guard ---- */
@@ -346,9 +359,9 @@ finish(struct guard *g)
 {
 	assert(g->state == ENDING);
 	if (cmd_boot_ms() >= g->deadlines.kill_ms)
-		kill_descendants(getpid(), g->job.group);
+		kill_descendants(getpid(), g->job.group, g->cleanup);
 	else if (g->job.pid != 0 ||
-		 signal_descendants(getpid(), g->job.group, 0) > 0)
+		 signal_descendants(getpid(), g->job.group, 0).all > 0)
 		return;
 	if (g->job.pid != 0)
 		cmd_job_ended(&g->job);
@@ -543,7 +556,7 @@ cmd_guard_poll(struct cmd_guard *g, struct cmd_result *result)
 	if (len < 0 && (errno == EAGAIN || errno == EINTR))
 		return false;
 	if (g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup))
-		kill_descendants(getpid(), 0);
+		kill_descendants(getpid(), 0, g->cleanup);
 	/* Once the guard is reaped, its children are those of this process. */
 	cmd_guard_close(g);
 	clean_up(g->cleanup);
@@ -557,7 +570,7 @@ cmd_guard_kill_command(const struct cmd_guard *g)
 	bool may_run = g->cleanup == NULL || cmd_cleanup_reserve(g->cleanup);
 
 	if (may_run)
-		kill_descendants(g->pid, 0);
+		kill_descendants(g->pid, 0, g->cleanup);
 	/* cmd_guard_poll() then runs the cleanup in the guard's place. */
 	kill(g->pid, may_run && g->cleanup != NULL ? SIGKILL : SIGCONT);
 	return may_run;

@@ -72,6 +72,22 @@ passes_on_clean() { # NAME
 	for name in nobody lock guard; do (cd "$name" && passes_on_clean "$name"); done
 }
 
+@test "raft-lock --after: a process of another user, as under sudo, does not prevent it" {
+	local other='setpriv --reuid=65534' user='setpriv --bounding-set=-kill' was_late=''
+	$user setpriv --reuid=65534 true || skip 'only root can start a process of another user'
+	cluster_start 1
+	$user raft-lock --after='touch cleaned' a -- \
+		sh -c "$other sh -c 'echo \$\$; exec sleep 1000' >pid & wait" 2>err 3>&- &
+	lock=$!
+	wait_for test -s pid
+	raft-cluster pause all
+	wait_for test -e cleaned || was_late=1
+	kill "$(<pid)"
+	[ -z "$was_late" ]
+	raft-cluster resume all
+	lock_ends_with 123
+}
+
 @test "raft-lock --after: a cleanup that fails or hangs does not release the lock" {
 	cluster_start 1
 	run -122 raft-lock --ttl=1h --after='exit 3' a true
