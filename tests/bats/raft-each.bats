@@ -40,6 +40,7 @@ finish_after_kills() {
 	run -125 raft-each -g a
 	[[ $output == *"the command is missing"* ]]
 	run -125 raft-each -g @a -- true
+	run -4 raft-each --latest -e "127.0.0.1:$(free_port)" -t 1s -- true
 }
 
 @test "raft-each: a worker does each entry once, in order, and goes on behind it" {
