@@ -17,9 +17,12 @@ moves_from() { # HOST
 	return 1
 }
 
-# The client reaches the member of a host at the address.
-answers_as() { # HOST
-	on host4 'curl -fsS -m 2 192.0.2.100:7400/v1/status' | jq -e ".id == ${1#host}"
+# The same, and the client reaches the member of that host at the address. On a
+# busy machine the address may move again meanwhile.
+answers_instead_of() { # HOST
+	moves_from "$1" &&
+		on host4 'curl -fsS -m 2 192.0.2.100:7400/v1/status' |
+		jq -en "input.id == ${owner#host}"
 }
 
 @test "recipes: the address moves when its host is cut off or killed, and has one owner" {
@@ -29,22 +32,20 @@ answers_as() { # HOST
 	put_file /usr/local/sbin/hold-address host{1,2,3}
 	put_file /etc/systemd/system/address.service host{1,2,3}
 	for host in host{1,2,3}; do follow 'enable --now' "$host"; done
-	wait_for moves_from none
-	wait_for answers_as "$owner"
+	wait_for answers_instead_of none
 
 	old=$owner
 	host_cut "$old"
 	wait_for moves_from "$old"
 	run ! has_address "$old"
-	wait_for answers_as "$owner"
+	wait_for answers_instead_of "$old"
 	host_join "$old"
 	on host4 'raft-status --wait=healthy'
 
 	wait_for moves_from none
 	old=$owner
 	host_kill "$old"
-	wait_for moves_from "$old"
-	wait_for answers_as "$owner"
+	wait_for answers_instead_of "$old"
 
 	old=$owner
 	on "$old" 'systemctl stop address'

@@ -41,4 +41,7 @@ is_off() { # FLAG
 	wait_for app_sees False
 	wait_for cron_runs host3 /etc/cron.d/cleanup
 	[ -e "$MNT/cleaned" ]
+
+	on host2 "raft-append -k flags ' '"
+	wait_for is_off cleanup
 }
