@@ -65,6 +65,11 @@
 #define LATE_MS    10000
 #define LATE_LINKS 16
 
+/* How long a link with old certificates stays open, unused, while a new one
+ * takes over. A follower that has no connection from its leader takes it for
+ * dead. */
+#define RETIRE_MS 2000
+
 /* The time to try all addresses of a host; the first one gets half of it. Most
  * calls are shorter. */
 #define ROUND_MS 2000L
@@ -77,7 +82,7 @@ struct outbound_link {
 	uint64_t generation; /* See struct outbound_tls. */
 	/* NULL: idle, late, or connecting without a call. */
 	struct outbound_call *call;
-	uint64_t late_until_ms; /* 0: not late. */
+	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
 	bool tries_all;  /* The link without a call; see above. */
 	bool is_reused;  /* A reply has come on this connection before. */
@@ -264,7 +269,7 @@ finish(struct outbound_link *l, const struct reply_form *form)
 	l->is_reused = true;
 	/* There are bytes after the reply, or the reply came before the whole
 	 * request was sent. */
-	if (form->closes || l->is_blocked || !is_current(l) ||
+	if (form->closes || l->is_blocked ||
 	    l->in.len > form->head_bytes + form->body_bytes)
 		link_close(l);
 }
@@ -326,9 +331,10 @@ assign(struct outbound_call *c)
 		next = l->next;
 		if (!is_for(l, c))
 			continue;
-		if (l->call == NULL && l->fd >= 0 &&
-		    (!is_current(l) ||
-		     (l->late_until_ms != 0 && l->late_until_ms <= now_ms)))
+		if (l->call == NULL && l->fd >= 0 && l->late_until_ms == 0 &&
+		    !is_current(l))
+			l->late_until_ms = now_ms + RETIRE_MS;
+		else if (l->late_until_ms != 0 && l->late_until_ms <= now_ms)
 			link_close(l);
 		else if (idle == NULL && l->call == NULL && l->fd >= 0 &&
 			 l->late_until_ms == 0 &&

@@ -253,6 +253,25 @@ new_files_count_for_the_next_call(void **state)
 	talk_end(&t);
 }
 
+/* Or each reload of the leader could start an election. */
+static void
+new_files_leave_a_member_no_moment_without_a_connection(void **state)
+{
+	const struct slice none = {NULL, 0};
+	struct tls_files files;
+	struct talk t;
+
+	(void)state;
+	talk_begin(&t, CLEAR_TEXT_NONE);
+	talk_be(&t, "member-2");
+	assert_int_equal(talk_ask_with(&t, "/member", none, true), 200);
+	files = certs_files(&t.certs, "member-2");
+	outbound_renew_tls(t.out, &files);
+	assert_int_equal(talk_ask_with(&t, "/member", none, true), 200);
+	assert_int_equal(inbound_counts(t.http.in).open, 2);
+	talk_end(&t);
+}
+
 static void
 request_that_nobody_can_read_gets_a_reason(void **state)
 {
@@ -404,6 +423,8 @@ main(void)
 		cmocka_unit_test(who_may_speaks_clear_text_until_tls_is_wanted),
 		cmocka_unit_test(revoked_server_is_refused),
 		cmocka_unit_test(new_files_count_for_the_next_call),
+		cmocka_unit_test(
+			new_files_leave_a_member_no_moment_without_a_connection),
 		cmocka_unit_test(request_that_nobody_can_read_gets_a_reason),
 		cmocka_unit_test(
 			client_without_a_certificate_is_asked_for_a_token),
