@@ -553,7 +553,8 @@ some_unrecorded(const struct node *n)
 
 		knows = versions_reported(n, a->id);
 		if (a->incarnation[0] == '\0' ||
-		    (knows != 0 && knows != a->knows))
+		    (knows != 0 && knows != a->knows) ||
+		    (!a->witness && node_is_witness(n, a->id)))
 			return true;
 	}
 	return false;
@@ -590,6 +591,7 @@ record_heard(struct node *n, uint64_t led_ms)
 
 		all = all && h->incarnation[0] != '\0' && h->knows != 0;
 		some = some || h->knows != a->knows ||
+		       h->witness != a->witness ||
 		       strcmp(h->incarnation, a->incarnation) != 0;
 	}
 	if (!some || (!all && n->now_ms - led_ms < patience_ms))

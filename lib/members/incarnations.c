@@ -90,6 +90,7 @@ members_record_seen(const struct node *n, struct addresses *a)
 		else if (seen != NULL)
 			addresses_set_incarnation(a, id, seen->incarnation);
 	}
+	roles_record(n, a);
 }
 
 bool
@@ -117,6 +118,7 @@ members_accept_reply(struct node *n, const struct peer_message *pm)
 	m->told_removed = false;
 	if (known == NULL && url != NULL && addresses_set(&m->seen, from, url))
 		addresses_set_incarnation(&m->seen, from, pm->incarnation);
+	roles_heard(n, pm);
 	return true;
 }
 
@@ -447,8 +449,10 @@ members_accept_request(struct node *n, const struct peer_message *pm,
 	struct members *m = n->members;
 
 	apply_findings(n, pm, rule);
-	if (rule->verdict == VERDICT_ACCEPT)
+	if (rule->verdict == VERDICT_ACCEPT) {
+		roles_heard(n, pm);
 		return true;
+	}
 	*kind = explain(n, pm, rule->verdict, why);
 	if (rule->verdict != VERDICT_MISDIRECTED &&
 	    rule->verdict != VERDICT_OTHER_LOG &&

@@ -211,6 +211,9 @@ record(struct membership *m, const struct addresses *seen)
 						  s->incarnation);
 		if (a != NULL)
 			addresses_set_knows(&m->addresses, s->id, s->knows);
+		if (a != NULL && s->witness &&
+		    strcmp(a->incarnation, s->incarnation) == 0)
+			addresses_set_witness(&m->addresses, s->id, true);
 	}
 }
 
@@ -238,7 +241,8 @@ differs(const struct membership *a, const struct membership *b)
 		const struct member_address *y = &b->addresses.members[i];
 
 		if (x->id != y->id || x->joining != y->joining ||
-		    x->knows != y->knows || strcmp(x->url, y->url) != 0 ||
+		    x->witness != y->witness || x->knows != y->knows ||
+		    strcmp(x->url, y->url) != 0 ||
 		    strcmp(x->incarnation, y->incarnation) != 0)
 			return true;
 	}

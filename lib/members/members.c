@@ -99,6 +99,7 @@ note_left(struct node *n, const struct addresses *before, rk_index index)
 			continue;
 		addresses_remove(&m->seen, a->id);
 		versions_left(n, a->id);
+		roles_left(n, a->id);
 		l = find_left(m, a->id);
 		if (l != NULL || m->left_count == LIMIT_MEMBERS)
 			forget_left(m, l != NULL ? l : &m->left[0]);

@@ -22,6 +22,7 @@
 #include "node/meters.h"
 #include "node/recent.h"
 #include "node/record.h"
+#include "node/roles.h"
 #include "node/settings.h"
 #include "node/space.h"
 #include "node/states.h"
@@ -384,6 +385,7 @@ struct node {
 	struct id_set down;       /* peers.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
+	struct roles roles;       /* roles.c */
 	struct founding founding; /* bootstrap.c */
 	/* bootstrap.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;

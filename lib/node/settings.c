@@ -132,6 +132,10 @@ static const struct row rows[] = {
 	{"remove-dead-after", KIND_DURATION, "0", 0, 366 * DAY_MS,
 	 "remove a member that is silent for this long; 0: never",
 	 AT(remove_dead_ms)},
+	{"witness", KIND_FLAG, "no", 0, 1, "vote, but keep no history",
+	 AT(witness)},
+	{"witness-space", KIND_BYTES, "64MiB", 4096, 1024 * GIB,
+	 "what a witness keeps for a member that is away", AT(witness_space)},
 	{"sync", KIND_SYNC, "full", 0, 1,
 	 "full, or off: a power cut loses entries", 0},
 };

@@ -21,6 +21,9 @@ struct node_settings {
 	uint64_t keep_bytes;
 	uint64_t keep_ms;
 	struct keep_rules keep_rules; /* The exceptions for some keys. */
+	uint64_t witness;             /* 0 or 1. */
+	/* How much a witness keeps of the entries that a data member lacks. */
+	uint64_t witness_space;
 	bool sync;
 	char cluster_name[65];
 	/* The URL by which others reach this member; "": where it listens. */

@@ -170,6 +170,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 		return err->code;
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;
+	n->self.is_witness = n->settings.witness != 0;
 	n->self.id = n->identity.node;
 	if (r->is_relisted && m->cluster != NULL)
 		bootstrap_use_list(n, &addresses);

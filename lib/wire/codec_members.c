@@ -109,10 +109,17 @@ addresses_set_knows(struct addresses *a, rk_id id, uint64_t version)
 }
 
 void
+addresses_set_witness(struct addresses *a, rk_id id, bool witness)
+{
+	existing(a, id)->witness = witness;
+}
+
+void
 addresses_keep(struct addresses *a, const struct member_address *was)
 {
 	addresses_set_incarnation(a, was->id, was->incarnation);
 	addresses_set_knows(a, was->id, was->knows);
+	addresses_set_witness(a, was->id, was->witness);
 }
 
 void
@@ -445,6 +452,13 @@ encode_optional(struct bytes *out, const struct addresses *a)
 			json_put_u64(out, id_name(m, name), m->knows);
 	}
 	close_or_omit(out, start, '}');
+	start = out->len;
+	json_put_open(out, "witness", '{');
+	for (m = a->members; m < end; m++) {
+		if (m->witness)
+			json_put_bool(out, id_name(m, name), true);
+	}
+	close_or_omit(out, start, '}');
 }
 
 void
@@ -516,6 +530,18 @@ decode_knows(json_t *object, const char *key, struct addresses *a, rk_id id,
 	if (json_get_u64(object, key, LIMIT_NUMBER, &version, err))
 		return err->code;
 	addresses_set_knows(a, id, version);
+	return RK_OK;
+}
+
+static enum rk_code
+decode_witness(json_t *object, const char *key, struct addresses *a, rk_id id,
+	       struct rk_error *err)
+{
+	bool witness;
+
+	if (json_get_bool(object, key, &witness, err))
+		return err->code;
+	addresses_set_witness(a, id, witness);
 	return RK_OK;
 }
 
@@ -628,6 +654,7 @@ members_decode(struct slice text, struct configuration *c, struct addresses *a,
 		 decode_each(root, "incarnations", decode_incarnation, &urls,
 			     err) ||
 		 decode_each(root, "knows", decode_knows, &urls, err) ||
+		 decode_each(root, "witness", decode_witness, &urls, err) ||
 		 decode_joining(root, &sets, &urls, err) ||
 		 decode_version(root, &urls.version, err) ||
 		 decode_kept(root, &urls, err);

@@ -4,7 +4,8 @@
  *   {"voters":[1,2,3],"learners":[4],
  *    "addresses":{"1":"http://127.0.0.1:7401",...},
  *    "incarnations":{"1":"8a1f...",...},"joining":[4],"knows":{"1":4,...},
- *    "version":4,"kept":{"index":900,"offset":65536,"crc32c":123}}
+ *    "witness":{"3":true},"version":4,
+ *    "kept":{"index":900,"offset":65536,"crc32c":123}}
  *
  * and "voters_old":[1,2] after voters while the configuration is joint. The
  * fields after the addresses are left out if they are empty. Configuration
@@ -48,6 +49,7 @@ struct member_address {
 	char incarnation[MEMBER_INCARNATION];
 	/* A learner that becomes a voter once it has caught up. */
 	bool joining;
+	bool witness; /* It keeps no history: node/roles.h. */
 	/* The newest cluster version that it has reported; 0: no leader has
 	 * recorded one. */
 	uint64_t knows;
@@ -79,7 +81,8 @@ void addresses_set_incarnation(struct addresses *a, rk_id id,
 			       const char *incarnation);
 void addresses_set_joining(struct addresses *a, rk_id id, bool joining);
 void addresses_set_knows(struct addresses *a, rk_id id, uint64_t version);
-/* Copy the incarnation and the version of a member from `was`. */
+void addresses_set_witness(struct addresses *a, rk_id id, bool witness);
+/* Copy the incarnation, version and role of a member from `was`. */
 void addresses_keep(struct addresses *a, const struct member_address *was);
 
 void addresses_remove(struct addresses *a, rk_id id);

@@ -217,6 +217,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		json_put_word(out, "expects", self->expects);
 	if (self->is_full)
 		json_put_bool(out, "disk_full", true);
+	if (self->is_witness)
+		json_put_bool(out, "witness", true);
 	put_u64(out, "protocol", PEER_PROTOCOL);
 	put_u64(out, "knows", CLUSTER_VERSION);
 	json_put_word(out, "type", types[m->type].name);
@@ -517,6 +519,9 @@ check_identity(struct header *header, const struct peer_identity *self,
 		return err->code;
 	if (header_has(header, "disk_full") &&
 	    header_bool(header, "disk_full", &m->is_full, err))
+		return err->code;
+	if (header_has(header, "witness") &&
+	    header_bool(header, "witness", &m->is_witness, err))
 		return err->code;
 	if (header_has(header, "expects") &&
 	    get_id(header, "expects", m->expects, err))

@@ -11,7 +11,8 @@
  * to, incarnation and protocol, which are checked first. `knows` is the newest
  * version of the cluster that the sender knows. `expects`, if the sender knows
  * it, is the incarnation that the receiver should have: so a member learns that
- * its directory was replaced. `disk_full` is true if the sender's disk is full.
+ * its directory was replaced. `disk_full` is true if the sender's disk is full,
+ * and `witness` if the sender is a witness.
  * In a heartbeat, `to_forget` is the entry up to which a machine's state must
  * be saved; in its reply, `saved` is the entry up to which it is: see
  * node/states.h. */
@@ -33,6 +34,7 @@ struct peer_identity {
 	/* The receiver's incarnation, if known; else NULL. */
 	const char *expects;
 	bool is_full; /* This member's disk is full. */
+	bool is_witness;
 	/* Up to this entry its machine's state is saved; LIMIT_NUMBER: it has
 	 * no machine. */
 	rk_index saved;
@@ -63,6 +65,7 @@ struct peer_message {
 	char expects[17];
 	uint64_t knows;   /* Newest cluster version that the sender knows. */
 	bool is_full;     /* The sender's disk is full. */
+	bool is_witness;  /* The sender is one. */
 	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget; /* As in struct peer_identity; or 0. */
 	struct slice body; /* Canonical lines or a chunk, within the input. */
