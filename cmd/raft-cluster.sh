@@ -6,14 +6,15 @@
 # shellcheck disable=SC2086 # Lists of ids and options are split into words.
 set -euf
 
-usage="usage: raft-cluster up [-s] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
+usage="usage: raft-cluster up [-sw] [-n N] [-d DIR] [-o OPTIONS] [-- PROGRAM [ARG...]]
        raft-cluster down|env|status [-d DIR]
        raft-cluster kill|pause|resume|restart [-d DIR] WHO
-       raft-cluster run [-s] [-n N] [-d DIR] [-o OPTIONS] -- COMMAND [ARG...]
+       raft-cluster run [-sw] [-n N] [-d DIR] [-o OPTIONS] -- COMMAND [ARG...]
 Run all members of a cluster on this machine, for experiments and tests.
-WHO is the id of a member, leader, follower (the first running one) or all.
+WHO is the id of a member, leader, follower (the first running one), witness or all.
 
   -s, --encrypt               encrypt all connections
+  -w, --witness               make the last member a witness
   -n, --count=N               number of members (3)
   -d, --dir=DIR               its directory (\$RAFT_CLUSTER_DIR, or raft-cluster)
   -o, --node-options=OPTIONS  more options for each raft-node
@@ -107,6 +108,9 @@ create_cluster() {
 	[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
 	printf '%s\n' "$options$program" >"$dir/options"
 	pwd >"$dir/from"
+	if [ "$witness" ]; then
+		: >"$dir/$count.witness"
+	fi
 	choose_ports
 	if [ "$encrypt" ]; then
 		raft-cert new -q "$dir/tls"
@@ -199,6 +203,11 @@ exec_member() { # ID
 	address=,$cluster
 	address=${address#*,"$1"=http://}
 	address=${address%%,*}
+	if [ -e "$dir/$1.witness" ]; then
+		# A witness serves no program.
+		arguments=--witness$newline$arguments
+		arguments=${arguments%%"$newline--$newline"*}
+	fi
 	IFS=$newline
 	cd "$work_dir" || exit
 	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
@@ -286,10 +295,13 @@ select_members() { # WHO
 		if [ "${url#*://}" = "${leader#*://}" ]; then
 			role=leader
 		fi
+		if [ -e "$dir/$id.witness" ] && [ "$1" != leader ]; then
+			role=witness
+		fi
 		case $1 in
 		all | "$id") selected="$selected $id" ;;
 		"$role")
-			if [ "$role" = leader ] || is_running "$id"; then
+			if [ "$role" != follower ] || is_running "$id"; then
 				selected=$id
 				break
 			fi
@@ -393,20 +405,21 @@ complete_words() { # WORD...
 	done
 	case $1:$2:$verb in # The previous word, the last one, and the command.
 	-d:*) echo DIR ;;
-	*:-*:up | *:-*:run) printf '%s\n' --encrypt --count= --dir= --node-options= ;;
+	*:-*:up | *:-*:run) printf '%s\n' --encrypt --witness --count= --dir= --node-options= ;;
 	*:-*:*) printf '%s\n' --dir= ;;
 	*:kill | *:pause | *:resume | *:restart)
 		printf '%s\n' leader follower all
 		if [ -e "$dir/members" ]; then
 			check_owner
 			cut -d ' ' -f 1 "$dir/members"
+			[ -z "$(find "$dir" -maxdepth 1 -name '*.witness')" ] || echo witness
 		fi
 		;;
 	esac
 }
 
 parse_options() { # ARG...
-	while getopts :sn:d:o:hV-: option; do
+	while getopts :swn:d:o:hV-: option; do
 		case $option:${OPTARG-} in
 		-:count=*) option=n OPTARG=${OPTARG#*=} ;;
 		-:dir=*) option=d OPTARG=${OPTARG#*=} ;;
@@ -414,6 +427,7 @@ parse_options() { # ARG...
 		esac
 		case $option:${OPTARG-} in
 		s:* | -:encrypt) encrypt=1 ;;
+		w:* | -:witness) witness=1 ;;
 		n:[1-9] | n:1[0-6]) count=$OPTARG ;;
 		n:*) usage_error "-n: '$OPTARG' is not a number from 1 to 16" ;;
 		d:*)
@@ -448,7 +462,7 @@ case :$PATH: in
 *) PATH=$bin:$PATH ;;
 esac
 
-verb='' count=3 options='' program='' encrypt='' is_temporary=''
+verb='' count=3 options='' program='' encrypt='' witness='' is_temporary=''
 inherited_tls=${RAFT_TLS-}
 # The variables to clear, so that clients do not use the settings of another cluster.
 inherited="${RAFT_CLUSTER:+RAFT_CLUSTER} ${RAFT_TOKEN_FILE:+RAFT_TOKEN_FILE}"
@@ -480,6 +494,9 @@ if [ "$verb" = run ]; then
 fi
 
 parse_options "$@"
+if [ "$witness" ] && [ "$count" -lt 3 ]; then
+	usage_error '--witness needs at least 3 members'
+fi
 last_option=''
 if [ "$OPTIND" -gt 1 ]; then
 	shift $((OPTIND - 2))
