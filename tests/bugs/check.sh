@@ -54,14 +54,17 @@ spec() { # SCENARIO
 
 # How many seeds it takes until one fails: the median of TIMES (5), or of as often
 # as one does within SEEDS; if none does, within ten times as many.
-sim() { # SEEDS STEPS [FIRST]
+simulate() { # OPTION SEEDS STEPS [FIRST]
+	option=$1
+	shift
 	link "$dir/sim-run" sim '' $BUG_SIM_OBJ $BUG_SIM_LIB_OBJ
 	all=0 since=0 failed=0
 	: >"$dir/needed"
 	while [ "$all" -lt $(($1 * (failed ? failed < ${TIMES:-5} : 10))) ]; do
 		since=$((since + 1))
 		# Who starts in vain reads its whole log each time.
-		! fails 200 "$dir/sim-run" --seed=$((${3:-1000} + all)) --steps="$2" || {
+		! fails 200 "$dir/sim-run" "$option" --steps="$2" \
+			--seed=$((${3:-1000} + all)) || {
 			printf '%d\n' "$since" >>"$dir/needed"
 			since=0 failed=$((failed + 1))
 		}
@@ -70,6 +73,14 @@ sim() { # SEEDS STEPS [FIRST]
 	[ "$failed" -gt 0 ] || no "none of $all seeds fails"
 	printf '%d of %d seeds fail, median %d' "$failed" "$all" \
 		"$(sort -n "$dir/needed" | sed -n "$(((failed + 1) / 2))p")"
+}
+
+sim() { # SEEDS STEPS [FIRST]
+	simulate --no-witness "$@"
+}
+
+witness() { # SEEDS STEPS [FIRST]
+	simulate --witness "$@"
 }
 
 crash() { # SEED

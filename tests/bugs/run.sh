@@ -24,6 +24,8 @@
 #   sim SEEDS STEPS [FIRST]  the simulator, nearly always within so many seeds:
 #                            any change gives the same seeds other histories;
 #                            it says how many it takes
+#   witness SEEDS STEPS [FIRST]
+#                            the same, with a witness in each seed
 #   crash SEED               a power cut at any moment of that life
 #   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
 #                            list alternatives, as in a|b

@@ -103,10 +103,11 @@ has_whole_entries(const struct host *h)
 
 	while (i < LEN(entries) && !is_bad(h, entries[i], NULL))
 		i++;
-	return i == LEN(entries) && !h->care && !h->is_damaged && !h->has_holes;
+	return i == LEN(entries) && !h->is_witness && !h->care &&
+	       !h->is_damaged && !h->has_holes;
 }
 
-/* The last entry that some member has only in its history. */
+/* The last entry that some member has only in its history, or has dropped. */
 static rk_index
 newest_compacted(void)
 {
@@ -117,6 +118,8 @@ newest_compacted(void)
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		if (base < h->kept.base)
 			base = h->kept.base;
+		if (base < h->dropped)
+			base = h->dropped;
 	}
 	return base;
 }

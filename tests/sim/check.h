@@ -85,6 +85,7 @@ struct checks {
 	struct check_keys *keys; /* check_keys.c */
 	rk_index last_acknowledged;
 	uint64_t acknowledgements;
+	bool is_counted[HOSTS_MOST]; /* A witness must keep what it lacks. */
 };
 
 struct fact *check_fact(struct checks *c, rk_index index);
@@ -119,6 +120,12 @@ void check_commit(struct checks *c, struct host *h,
 		  const struct core_status *s);
 void check_members(struct checks *c, struct host *h,
 		   const struct core_status *s);
+/* In seeds with a witness: after each event; after each of its own; when it
+ * sends a request; and when an entry is acknowledged. */
+void check_data_members(struct checks *c);
+void check_witness(struct checks *c, struct host *h);
+void check_witness_sends(const struct parcel *p);
+void check_data_member_has(rk_index index);
 void check_history(struct checks *c, struct host *h);
 /* Whether the history has these bytes at `from`, or had them until the data of
  * some entries were erased. */

@@ -26,6 +26,8 @@ checks_acknowledged(size_t client, uint64_t number, rk_index index,
 	check_that(CHECK_REAL_TIME, index > before,
 		   "client %zu appended behind %" PRIu64 " and got %" PRIu64,
 		   client, before, index);
+	if (world_now()->plan.witness)
+		check_data_member_has(index);
 	serial->acknowledged = index;
 	c->acknowledgements++;
 	if (index > c->last_acknowledged)

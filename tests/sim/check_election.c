@@ -33,6 +33,8 @@ is_real_vote(const struct parcel *p)
 void
 checks_request(const struct host *h, const struct parcel *p)
 {
+	if (h->is_witness)
+		check_witness_sends(p);
 	if (is_real_vote(p) && !h->is_astray)
 		check_vote(world_now()->checks, h, h->id,
 			   check_number_in((const char *)p->body, "\"term\":"));
@@ -162,8 +164,9 @@ checks_answer(struct host *h, const struct parcel *asked, int status,
 
 	if (h->is_astray)
 		return;
-	if (h->node && (strncmp(asked->url, "/v1/log", 7) == 0 ||
-			strncmp(asked->url, "/v1/keys", 8) == 0)) {
+	if (h->node && !h->is_witness &&
+	    (strncmp(asked->url, "/v1/log", 7) == 0 ||
+	     strncmp(asked->url, "/v1/keys", 8) == 0)) {
 		w->running = NULL; /* What follows is not its doing. */
 		look_at(w->checks, h);
 		w->running = h;

@@ -314,6 +314,7 @@ check_snapshots(const struct checks *c, const struct host *h)
 		check_header(c, h, path, (struct slice){one, len});
 		for (k = 0; k < w->plan.hosts; k++) {
 			if (host_is_hurt(&w->hosts[k]) ||
+			    w->hosts[k].is_witness ||
 			    newest_beginning(&w->hosts[k]) !=
 				    newest_beginning(h))
 				continue;

@@ -64,6 +64,12 @@ static const char *const texts[CHECK_COUNT] = {
 	[CHECK_ERASED_IS_SAID] = "who reads what is erased is told",
 	[CHECK_ERASED_GOES] = "no file has what is erased",
 	[CHECK_SNAPSHOTS_EQUAL] = "in the end snapshots at one index are equal",
+	[CHECK_DATA_MEMBER_HAS] = "a data member has what was acknowledged",
+	[CHECK_EVERYWHERE_IS_TRUE] =
+		"all data members have what a witness believes",
+	[CHECK_WITNESS_KEEPS] =
+		"up to its limit a witness keeps what a data member lacks",
+	[CHECK_WITNESS_HAS_NO_LINES] = "a witness sends no snapshot",
 	[CHECK_ACKNOWLEDGED_STAYS] = "what was acknowledged is where it was",
 	[CHECK_REAL_TIME] = "later appends have later indexes",
 	[CHECK_REFUSED_STAYS_OUT] = "what was refused is not applied",
@@ -204,21 +210,27 @@ checks_host(struct host *h)
 		return; /* The rest is about one cluster. */
 	core_status(h->node->core, &s);
 	applied = machine_applied(h->node->machine);
-	check_log(c, h, &s, applied);
+	if (world_now()->plan.witness)
+		check_data_members(c);
 	check_election(c, h);
 	check_commit(c, h, &s);
+	if (h->is_witness)
+		check_witness(c, h); /* While its old log is known. */
+	check_log(c, h, &s, applied);
 	check_members(c, h, &s);
-	check_history(c, h);
-	check_first(c, h);
-	check_snapshot(c, h, &s);
-	check_erased(c, h);
-	check_table(c, h);
+	if (!h->is_witness) {
+		check_history(c, h);
+		check_first(c, h);
+		check_snapshot(c, h, &s);
+		check_erased(c, h);
+		check_table(c, h);
+	}
 	h->seen_term = s.hard_state.term;
 	h->seen_commit = s.commit;
 	h->seen_applied = applied;
 	h->seen_leading = s.role == ROLE_LEADER;
 	h->seen_configuration = s.configuration.index;
-	if (world_now()->events % 32 == 0)
+	if (world_now()->events % 32 == 0 && !h->is_witness)
 		check_sessions(c, h);
 	if (world_now()->events % 16 == 0)
 		check_lines(c, h, &s);
@@ -240,7 +252,7 @@ checks_are_equal(void)
 			continue;
 		if (!h->node || machine_applied(h->node->machine) != applied ||
 		    core_commit(h->node->core) != applied ||
-		    !key_table(h->node))
+		    (!h->is_witness && !key_table(h->node)))
 			return false;
 		/* That must end, and changes the older snapshot until then. */
 		if (h->node->reclaim.stage != RECLAIM_NOTHING)
@@ -265,6 +277,8 @@ checks_whole(void)
 		h->seen_snapshot = 0;
 		h->seen_erased = 0;
 		checks_host(h);
+		if (h->is_witness)
+			continue;
 		check_whole(w->checks, h);
 		check_snapshots(w->checks, h);
 	}

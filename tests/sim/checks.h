@@ -67,6 +67,11 @@ enum check {
 	CHECK_ERASED_IS_SAID,
 	CHECK_ERASED_GOES,
 	CHECK_SNAPSHOTS_EQUAL,
+	/* A witness (check_witness.c). */
+	CHECK_DATA_MEMBER_HAS,
+	CHECK_EVERYWHERE_IS_TRUE,
+	CHECK_WITNESS_KEEPS,
+	CHECK_WITNESS_HAS_NO_LINES,
 	/* What clients see (check_clients.c). */
 	CHECK_ACKNOWLEDGED_STAYS,
 	CHECK_REAL_TIME,
@@ -196,6 +201,9 @@ const struct configuration *checks_may_decide(size_t i);
 /* The incarnation that the cluster has recorded; "" if it lists the member
  * without one, NULL if it does not list it. */
 const char *checks_recorded(rk_id id);
+
+/* Whether `h` has synced the entry that is committed at `index`. */
+bool checks_is_on_disk(const struct host *h, rk_index index);
 
 /* At the end: every host that runs has the same, and all of it. */
 bool checks_are_equal(void);

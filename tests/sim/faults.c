@@ -11,6 +11,7 @@
 #include "keepers.h"
 #include "network.h"
 #include "operator.h"
+#include "witness.h"
 
 /* Chances are of so many. */
 #define RATE_OF 100000
@@ -42,7 +43,7 @@ enum group {
 	GROUP_ANY,
 	GROUP_MEMBERS,
 	GROUP_DAMAGE,
-	GROUP_FORGET, /* Not drawn, but planned for certain seeds. */
+	GROUP_PLANNED, /* Not drawn, but planned for certain seeds. */
 };
 
 /* A kind that strikes has a function; one that happens to messages and calls
@@ -136,6 +137,11 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_WIPE] = {"wipe", strike_wipe, 0, GROUP_DAMAGE},
 	[FAULT_PUT_BACK] = {"put-back", NULL, 0, GROUP_ANY},
 	[FAULT_ROT] = {"rot", NULL, 0, GROUP_ANY},
+	[FAULT_LOST_CARD] = {"lost-card", strike_lost_card, 0, GROUP_PLANNED},
+	[FAULT_CARD_PUT_BACK] = {"card-put-back", strike_card_put_back, 0,
+				 GROUP_PLANNED},
+	[FAULT_OUT_PAST_LIMIT] = {"out-past-limit", strike_out_past_limit, 0,
+				  GROUP_PLANNED},
 	[FAULT_TIMEOUT] = {"client-timeout", NULL, 0, GROUP_ANY},
 	[FAULT_TWICE_AT_ONCE] = {"twice-at-once", NULL, 5000, GROUP_ANY},
 	[FAULT_GIVEN_UP] = {"given-up", NULL, 0, GROUP_ANY},
@@ -147,9 +153,9 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_REMOVE] = {"member-remove", operator_remove, 0, GROUP_MEMBERS},
 	[FAULT_SET_MEMBERS] = {"members-set", operator_set, 0, GROUP_MEMBERS},
 	[FAULT_SNAPSHOT] = {"snapshot", operator_snapshot, 0, GROUP_ANY},
-	[FAULT_FORGET] = {"forget", operator_forget, 0, GROUP_FORGET},
-	[FAULT_ERASE] = {"erase", operator_erase, 0, GROUP_FORGET},
-	[FAULT_FORGED] = {"forged", NULL, FORGED, GROUP_FORGET},
+	[FAULT_FORGET] = {"forget", operator_forget, 0, GROUP_PLANNED},
+	[FAULT_ERASE] = {"erase", operator_erase, 0, GROUP_PLANNED},
+	[FAULT_FORGED] = {"forged", NULL, FORGED, GROUP_PLANNED},
 };
 
 const char *
@@ -267,7 +273,7 @@ plan_faults(struct plan *p)
 		unsigned most = kinds[i].strike ? 10 : kinds[i].rate_most;
 
 		if ((without && kinds[i].group == without) ||
-		    kinds[i].group == GROUP_FORGET)
+		    kinds[i].group == GROUP_PLANNED)
 			continue;
 		if (kinds[i].group == GROUP_DAMAGE)
 			most *= 5;
@@ -417,7 +423,7 @@ plan_rot(struct plan *p)
 }
 
 void
-faults_plan(struct world *w)
+faults_plan(struct world *w, bool has_witness)
 {
 	struct plan *p = &w->plan;
 
@@ -446,13 +452,16 @@ faults_plan(struct world *w)
 		p->weights[FAULT_FORGED] = FORGED;
 	if (rots(w))
 		plan_rot(p);
-	p->gives_lines = p->rots && w->seed % 3 == 0;
+	p->gives_lines =
+		p->rots && (has_witness ? w->seed / 3 : w->seed) % 3 == 0;
 	if (has_machines(w))
 		plan_machines(p);
 	p->rots_states = p->rots && p->has_machines && w->seed % 2 == 1;
 	/* The checks of erased data do not look into copies. */
-	p->has_rule =
-		p->keepers && p->forgets && !p->erases && w->seed % 9 == 0;
+	p->has_rule = p->keepers && p->forgets && !p->erases &&
+		      w->seed % 9 == (has_witness ? 2 : 0);
+	if (has_witness)
+		witness_plan(w);
 }
 
 /* ---- striking ---- */
@@ -492,6 +501,7 @@ faults_heal(struct world *w)
 	size_t i;
 
 	network_mend();
+	witness_heal(w);
 	for (i = 0; i < w->plan.hosts; i++) {
 		strike_heal_disk(&w->hosts[i]);
 		w->hosts[i].kill_calls = 0;

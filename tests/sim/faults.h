@@ -85,6 +85,10 @@ enum fault {
 	FAULT_WIPE,
 	FAULT_PUT_BACK,
 	FAULT_ROT,
+	/* With a witness. */
+	FAULT_LOST_CARD,
+	FAULT_CARD_PUT_BACK,
+	FAULT_OUT_PAST_LIMIT,
 	/* Clients. */
 	FAULT_TIMEOUT,
 	FAULT_TWICE_AT_ONCE,
@@ -116,7 +120,7 @@ void fault_count(enum fault kind);
 bool fault_happens(enum fault kind);
 
 /* Draw the seed's plan. */
-void faults_plan(struct world *w);
+void faults_plan(struct world *w, bool has_witness);
 void faults_begin(struct world *w);
 /* The end of all faults. */
 void faults_heal(struct world *w);

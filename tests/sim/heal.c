@@ -5,6 +5,9 @@
  * them: they must be voters again, and serve. While all disks are full one
  * leader stays, and answers reads. With space again they must serve.
  *
+ * A witness must bring the entries from one half of the data members to the
+ * other, if these never run at the same time.
+ *
  * Then all stop at once, and start from their disks alone. They must serve, and
  * give a new member the whole history. Once nobody appends any more all become
  * equal, and then stay as they are under one leader. At last they start once
@@ -22,6 +25,7 @@
 #include "network.h"
 #include "operator.h"
 #include "platter.h"
+#include "witness.h"
 
 /* Bounds, in election timeouts, each with a sync of slow disks. Restarts,
  * probes and replacements are in it; what is stale on the network may be as old
@@ -51,6 +55,9 @@
 
 /* Entries that are forgotten before the disks have to do alone. */
 #define FORGET_MOST 20
+
+/* Entries that half of the data members miss, at most. */
+#define MISSED_MOST 300
 
 /* Linearizable reads that are answered meanwhile. */
 #define FULL_READS 3
@@ -154,22 +161,45 @@ is_one_repairing(const struct world *w)
 	return i < w->plan.hosts;
 }
 
-static void
+/* This grows while a witness leads and hands its entries on. */
+static uint64_t
+count_handed_on(const struct world *w)
+{
+	const struct host *leader = faults_leader();
+	uint64_t sum = 0;
+	size_t i;
+
+	for (i = 0; leader && leader->is_witness && i < w->plan.hosts; i++)
+		sum += w->hosts[i].is_witness ? 0 : w->hosts[i].kept.last;
+	return sum;
+}
+
+/* Past the limit of a witness, the cluster may stop while the only members with
+ * all entries are out: then false. */
+static bool
 see_it_serve(struct world *w, uint64_t timeouts, const char *who)
 {
 	uint64_t wanted = clients_served() + 2 * w->plan.clients;
 	uint64_t until = w->now_us + timeouts_us(timeouts);
 	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
+	uint64_t handed_on = 0;
 
 	while (clients_served() < wanted) {
 		world_step();
+		if (count_handed_on(w) > handed_on) {
+			handed_on = count_handed_on(w);
+			until = w->now_us + timeouts_us(timeouts);
+		}
 		if (w->now_us < repaired_us && is_one_repairing(w))
 			until = w->now_us + timeouts_us(timeouts);
+		if (w->now_us > until && witness_cannot_help())
+			return false;
 		if (w->now_us > until)
 			world_fail("%s does not serve: %" PRIu64
 				   " requests, %" PRIu64 " wanted",
 				   who, clients_served(), wanted);
 	}
+	return true;
 }
 
 /* Who reads along sees soon what there is now, from whomever. */
@@ -403,6 +433,54 @@ erase_without_one(struct world *w)
 	}
 }
 
+/* Every other data member, from the first or the second one on. */
+static void
+take_half_out(struct world *w, bool is_out)
+{
+	struct host *h;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (h->is_witness)
+			continue;
+		h->is_out = is_out;
+		if (is_out && (h->node || h->repairing))
+			host_kill(h, world_chance(1, 2));
+		else if (!is_out)
+			host_start_later(h);
+		is_out = !is_out;
+	}
+}
+
+/* Stale reads are served without a leader, so wait for an entry, too. */
+static void
+see_it_append(struct world *w, rk_index count)
+{
+	uint64_t wanted = checks_acknowledgements() + count;
+	uint64_t until = w->now_us + timeouts_us(LEVEL_TIMEOUTS);
+	uint64_t before = checks_acknowledgements();
+
+	while (checks_acknowledgements() < wanted && w->now_us <= until &&
+	       see_it_serve(w, ALL_TIMEOUTS, "a majority with the witness"))
+		continue;
+	if (checks_acknowledgements() == before && !witness_cannot_help())
+		world_fail("a majority with the witness takes no entries");
+}
+
+static void
+see_witness_help(struct world *w)
+{
+	bool first = world_chance(1, 2);
+
+	world_say(NULL, "half of the data members are out");
+	take_half_out(w, first);
+	see_it_append(w, world_draw(1, MISSED_MOST));
+	world_say(NULL, "they are back, and the others are out");
+	take_half_out(w, !first);
+	see_it_append(w, 1);
+	bring_back(w);
+	see_it_serve(w, ALL_TIMEOUTS, "a cluster whose members are back");
+}
+
 /* Without any more entries. */
 static void
 see_it_erase(struct world *w)
@@ -536,15 +614,16 @@ heal_run(struct world *w)
 		take_out(w);
 	}
 	see_pauses_end(w);
-	if (some) {
-		see_it_serve(w, SERVE_TIMEOUTS, "a healthy majority");
+	if (some && see_it_serve(w, SERVE_TIMEOUTS, "a healthy majority") &&
+	    !witness_cannot_help())
 		see_readers_level(w);
-	}
 	bring_back(w);
 	see_members_restored(w);
 	see_it_serve(w, ALL_TIMEOUTS, "a healthy cluster");
 	see_it_lead_on_full_disks(w);
 	see_it_serve(w, SERVE_TIMEOUTS, "a cluster that has space again");
+	if (w->plan.witness && all_are_well(w))
+		see_witness_help(w);
 	if (w->plan.erases)
 		erase_without_one(w);
 	if (w->plan.forgets) {

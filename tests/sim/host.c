@@ -90,6 +90,16 @@ host_clock_us(struct host *h)
 	return h->clock_seen_us;
 }
 
+static void
+set_witness(struct rk_settings *s, const struct plan *p)
+{
+	char space[32];
+
+	snprintf(space, sizeof space, "%" PRIu64, p->witness_space);
+	set(s, "witness", "yes");
+	set(s, "witness-space", space);
+}
+
 void
 host_init(struct world *w, struct host *h, rk_id id)
 {
@@ -97,7 +107,11 @@ host_init(struct world *w, struct host *h, rk_id id)
 	h->disk = platter_new();
 	h->settings = rk_settings_new();
 	set_all(h->settings, &w->plan);
-	h->machine = w->plan.has_machines ? machine_new_simulated() : NULL;
+	h->is_witness = id == w->plan.witness;
+	if (h->is_witness)
+		set_witness(h->settings, &w->plan);
+	else if (w->plan.has_machines)
+		h->machine = machine_new_simulated();
 	h->trace = (struct trace){.fd = 2, .level = TRACE_DEBUG, .name = "n"};
 	h->pass_us = UINT64_MAX;
 	h->sync_us = strike_usual_sync_us(h);
@@ -562,8 +576,22 @@ host_renew(struct host *h)
 	h->is_damaged = h->is_short = h->has_holes = false;
 	h->is_writing = false;
 	h->kept = h->proven = (struct kept){0};
-	h->confirmed = 0;
+	h->confirmed = h->dropped = 0;
 	host_start(h);
+}
+
+void
+host_put_back(struct host *h, struct platter *disk, const struct kept *kept)
+{
+	world_say(h, "is put back to entry %" PRIu64, kept->last);
+	if (h->node)
+		host_kill(h, false);
+	platter_free(h->disk);
+	h->disk = disk;
+	if (h->confirmed < h->kept.last)
+		h->confirmed = h->kept.last;
+	h->kept = h->proven = *kept;
+	h->is_writing = false;
 }
 
 rk_term *

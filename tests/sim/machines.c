@@ -141,17 +141,20 @@ void
 machines_forget(rk_index first, const struct configuration *c)
 {
 	const struct world *w = world_now();
-	size_t count = 0;
+	const struct sim_machine *m;
+	size_t count = 0, all = 0;
 	size_t i;
 
 	if (!w->plan.has_machines)
 		return;
-	for (i = 0; i < c->voters.count; i++)
-		count += w->hosts[c->voters.ids[i] - 1].machine->saved + 1 >=
-			 first;
-	check_that(CHECK_FORGOTTEN_IS_SAVED, count > c->voters.count / 2,
+	for (i = 0; i < c->voters.count; i++) {
+		m = w->hosts[c->voters.ids[i] - 1].machine;
+		all += m != NULL; /* A witness has none. */
+		count += m && m->saved + 1 >= first;
+	}
+	check_that(CHECK_FORGOTTEN_IS_SAVED, count > all / 2,
 		   "those before %" PRIu64 ": only %zu of %zu have", first,
-		   count, c->voters.count);
+		   count, all);
 }
 
 /* What a machine comes to that is given the whole history. */
@@ -185,6 +188,8 @@ have_ended(const struct world *w)
 	size_t i;
 
 	for (i = 0; i < w->plan.hosts; i++) {
+		if (w->hosts[i].is_witness)
+			continue;
 		n = w->hosts[i].node;
 		if (!n || !feed_progress(n, &place) ||
 		    place.done < checks_entries())
@@ -210,8 +215,11 @@ machines_end(void)
 	}
 	right = find_state(w->checks);
 	for (i = 0; i < w->plan.hosts; i++) {
-		const struct state *s = &w->hosts[i].machine->now;
+		const struct state *s;
 
+		if (w->hosts[i].is_witness)
+			continue;
+		s = &w->hosts[i].machine->now;
 		check_that(CHECK_SAME_MACHINES,
 			   s->last == right.last && s->sum == right.sum,
 			   "that of member %zu ends with %" PRIu64

@@ -25,8 +25,9 @@ ended() { # STATUS
 	"$sim" --seed=$((from + half)) --steps="$steps" \
 		--count=$((count - half)) >"$out" 2>&1 &
 	other=$!
-	sed '/^#/d' "$here/seeds" | while read -r seed long _; do
-		"$sim" --seed="$seed" --steps="$long" || ended $?
+	sed '/^#/d' "$here/seeds" | while read -r seed long kind _; do
+		[ "$kind" = witness: ] && option=--witness || option=--no-witness
+		"$sim" --seed="$seed" --steps="$long" "$option" || ended $?
 	done
 	"$sim" --seed="$from" --steps="$steps" --count="$half" ||
 		ended $?

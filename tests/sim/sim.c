@@ -1,8 +1,9 @@
 /* sim.c - run a simulated cluster from a seed, or many, and check it.
  *
  *   sim-run [--seed=N] [--steps=N] [--count=N] [--verbose]
- *           [--record=FILE]
+ *           [--record=FILE] [--witness | --no-witness]
  *
+ * Every third seed has a witness, unless an option says that all or none do.
  * Prints the seed before it begins, and at the end a hash of all that has
  * happened, which is the same for the same seed. TAP. */
 
@@ -19,11 +20,15 @@
 #include "record.h"
 #include "world.h"
 
+#define WITNESS    " --witness"
+#define NO_WITNESS " --no-witness"
+
 struct options {
 	uint64_t seed;
 	uint64_t steps;
 	uint64_t count;
 	const char *record;
+	const char *witness; /* One of the two options, or "". */
 	bool verbose;
 };
 
@@ -38,6 +43,8 @@ struct totals {
 	uint64_t repaired;
 	uint64_t cut;
 	uint64_t astray;
+	uint64_t witnesses;
+	uint64_t stopped;
 	uint64_t entries;
 	uint64_t acknowledged;
 };
@@ -50,6 +57,8 @@ read_options(int argc, char **argv, struct options *o)
 		{"steps", required_argument, NULL, 'n'},
 		{"count", required_argument, NULL, 'c'},
 		{"record", required_argument, NULL, 'r'},
+		{"witness", no_argument, NULL, 'w'},
+		{"no-witness", no_argument, NULL, 'W'},
 		{"verbose", no_argument, NULL, 'v'},
 		{NULL, 0, NULL, 0},
 	};
@@ -69,6 +78,12 @@ read_options(int argc, char **argv, struct options *o)
 		case 'r':
 			o->record = optarg;
 			break;
+		case 'w':
+			o->witness = WITNESS;
+			break;
+		case 'W':
+			o->witness = NO_WITNESS;
+			break;
 		case 'v':
 			o->verbose = true;
 			break;
@@ -82,14 +97,16 @@ read_options(int argc, char **argv, struct options *o)
 static void
 run_one(const struct options *o, uint64_t seed, struct totals *sums)
 {
+	bool has_witness = o->witness[0] ? strcmp(o->witness, WITNESS) == 0
+					 : seed % 3 == 2;
 	struct world *w;
 	size_t i;
 
 	printf("# seed %" PRIu64 ": sim-run --seed=%" PRIu64 " --steps=%" PRIu64
-	       "\n",
-	       seed, seed, o->steps);
+	       "%s\n",
+	       seed, seed, o->steps, o->witness);
 	fflush(stdout);
-	w = world_new(seed, o->verbose);
+	w = world_new(seed, has_witness, o->verbose);
 	if (o->record)
 		recording_begin(w, o->record);
 	world_run(w, o->steps);
@@ -99,6 +116,8 @@ run_one(const struct options *o, uint64_t seed, struct totals *sums)
 	sums->deaths += w->deaths;
 	sums->replaced += w->replaced;
 	sums->astray += w->astray;
+	sums->witnesses += has_witness;
+	sums->stopped += w->has_stopped;
 	sums->refused += w->refused;
 	sums->repaired += w->repaired;
 	sums->cut += w->cut;
@@ -138,6 +157,8 @@ print_sums(const struct totals *sums, uint64_t seeds, double seconds)
 	printf("#count %" PRIu64 " cut_as_torn\n", sums->cut);
 	printf("#count %" PRIu64 " replaced\n", sums->replaced);
 	printf("#count %" PRIu64 " of_another_cluster\n", sums->astray);
+	printf("#count %" PRIu64 " with_a_witness\n", sums->witnesses);
+	printf("#count %" PRIu64 " only_copy_lost\n", sums->stopped);
 	for (i = 0; i < FAULT_COUNT; i++)
 		printf("#fault %" PRIu64 " %s\n", sums->faults[i],
 		       fault_name((enum fault)i));
@@ -155,15 +176,18 @@ seconds_now(void)
 int
 main(int argc, char **argv)
 {
-	struct options o = {
-		.seed = (uint64_t)time(NULL), .steps = 20000, .count = 1};
+	struct options o = {.seed = (uint64_t)time(NULL),
+			    .steps = 20000,
+			    .count = 1,
+			    .witness = ""};
 	struct totals sums = {0};
 	double start = seconds_now();
 	uint64_t i;
 
 	if (!read_options(argc, argv, &o)) {
 		fprintf(stderr, "usage: sim-run [--seed=N] [--steps=N] "
-				"[--count=N] [--verbose] [--record=FILE]\n");
+				"[--count=N] [--verbose] [--record=FILE] "
+				"[--witness | --no-witness]\n");
 		return 2;
 	}
 	for (i = 0; i < o.count; i++)

@@ -14,8 +14,6 @@
  *
  * Whatever does not come to pass in time is left out. */
 
-#include <inttypes.h>
-
 #include "care.h"
 #include "checks.h"
 #include "faults.h"
@@ -235,15 +233,9 @@ put_back(struct story *s)
 
 	/* A late heartbeat would tell it of less than it had confirmed. */
 	network_drop(s->leader->id, h->id);
-	world_say(h, "is put back to entry %" PRIu64, s->kept.last);
 	fault_count(FAULT_PUT_BACK);
-	host_kill(h, false);
-	platter_free(h->disk);
-	h->disk = s->earlier;
+	host_put_back(h, s->earlier, &s->kept);
 	s->earlier = NULL;
-	h->confirmed = h->kept.last;
-	h->kept = h->proven = s->kept;
-	h->is_writing = false;
 	host_start(h); /* Before the leader gives up. */
 }
 

@@ -174,7 +174,7 @@ harm_file(bool (*harm)(struct platter *d, const char *dir), enum fault kind)
 		host_kill(h, true);
 	if (!harm(h->disk, is_log ? LOG : snapshots()))
 		return;
-	h->has_holes |= !is_log;
+	h->has_holes |= !is_log && !h->is_witness;
 	fault_count(kind);
 	h->is_damaged = true;
 	h->is_short = kind == FAULT_SHORT_FILE;

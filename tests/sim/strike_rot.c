@@ -65,7 +65,8 @@ find_stretch(const struct history *h, size_t i, uint64_t from, uint64_t to,
 static const struct history *
 history_of(const struct host *h)
 {
-	return h->node && !h->is_astray && !h->node->apply.is_paused
+	return h->node && !h->is_witness && !h->is_astray &&
+			       !h->node->apply.is_paused
 		       ? machine_history(h->node->machine)
 		       : NULL;
 }
@@ -294,6 +295,8 @@ all_are_whole(const struct world *w)
 	size_t i;
 
 	for (i = 0; i < w->plan.hosts; i++) {
+		if (w->hosts[i].is_witness)
+			continue;
 		history = history_of(&w->hosts[i]);
 		if (!history ||
 		    has_rot(&w->hosts[i], history_beginning(history)->offset,

@@ -16,6 +16,7 @@
 #include "keepers.h"
 #include "listeners.h"
 #include "network.h"
+#include "witness.h"
 
 struct task {
 	uint64_t at_us;
@@ -230,6 +231,13 @@ world_step(void)
 	struct task t;
 
 	assert(w->task_count);
+	/* A disk is damaged only while another has a copy. But its member may
+	 * go on with the witness alone until that has passed its limit. */
+	if (witness_sees_loss()) {
+		world_say(NULL, "the only copy of some entries is lost");
+		w->has_stopped = true;
+		longjmp(w->stopped, 1);
+	}
 	/* All that comes at one time comes before its pass. */
 	if (pass_us(h) < w->tasks[0].at_us) {
 		if (pass_us(h) > w->now_us)
@@ -247,7 +255,7 @@ world_step(void)
 /* ---- a run ---- */
 
 struct world *
-world_new(uint64_t seed, bool verbose)
+world_new(uint64_t seed, bool has_witness, bool verbose)
 {
 	struct world *w = calloc(1, sizeof *w);
 	size_t i, len = 0;
@@ -259,7 +267,7 @@ world_new(uint64_t seed, bool verbose)
 	w->verbose = verbose;
 	w->hash = UINT64_C(0xcbf29ce484222325);
 	prng_init(&w->random, seed);
-	faults_plan(w);
+	faults_plan(w, has_witness);
 	w->network = network_new();
 	w->checks = checks_new();
 	w->clients = clients_new(w->plan.clients);
@@ -329,8 +337,8 @@ world_add_host(void)
 	begin_blank(h);
 }
 
-void
-world_run(struct world *w, uint64_t steps)
+static void
+run(struct world *w, uint64_t steps)
 {
 	size_t i;
 
@@ -346,4 +354,11 @@ world_run(struct world *w, uint64_t steps)
 	while (w->events < steps)
 		world_step();
 	heal_run(w);
+}
+
+void
+world_run(struct world *w, uint64_t steps)
+{
+	if (!setjmp(w->stopped))
+		run(w, steps);
 }

@@ -51,6 +51,8 @@ enum care {
 /* One member and its machine. */
 struct host {
 	rk_id id;
+	bool is_witness;
+	rk_index dropped; /* The log of a witness begins after this. */
 	struct platter *disk;
 	struct node *node;      /* NULL: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
@@ -136,6 +138,8 @@ struct plan {
 	uint64_t scrub_ms; /* which they read back in this time. */
 	bool gives_lines;  /* Members give only lines, as released ones do. */
 	bool rots_states;  /* The saved states of machines rot, too. */
+	rk_id witness;     /* 0: none is. */
+	uint64_t witness_space;
 	/* Settings, as text. */
 	char election_min[24];
 	char election_max[24];
@@ -166,9 +170,13 @@ struct world {
 	size_t task_count;
 	size_t task_cap;
 	uint64_t task_order;
-	bool calm;        /* No more faults. */
-	bool is_full;     /* All disks are, for long. */
-	bool is_restored; /* All hosts are voters (again). */
+	bool calm;         /* No more faults. */
+	bool is_full;      /* All disks are, for long. */
+	bool is_restored;  /* All hosts are voters (again). */
+	struct host *away; /* A data member that is out for long, */
+	uint64_t away_us;  /* until then at most. */
+	bool has_stopped;  /* For good, as a cluster with a witness may. */
+	jmp_buf stopped;   /* Where to go then. */
 	bool verbose;
 	FILE *record; /* NULL: nothing is recorded. */
 	struct network *network;
@@ -187,7 +195,7 @@ struct world {
 
 struct world *world_now(void);
 
-struct world *world_new(uint64_t seed, bool verbose);
+struct world *world_new(uint64_t seed, bool has_witness, bool verbose);
 void world_free(struct world *w);
 
 /* Run `steps` events with faults, then heal and see the cluster serve. Aborts
@@ -246,6 +254,9 @@ bool host_is_hurt(const struct host *h);
 void host_start_later(struct host *h);
 /* Give it an empty disk, and start it. */
 void host_renew(struct host *h);
+/* End it, and give it an earlier `disk`, which had `kept`. */
+void host_put_back(struct host *h, struct platter *disk,
+		   const struct kept *kept);
 /* Its kept terms, with room for that of `index`. */
 rk_term *host_terms(struct host *h, rk_index index);
 void host_free(struct host *h);
