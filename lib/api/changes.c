@@ -252,6 +252,8 @@ plan(struct node *n, struct change *c, struct rk_error *err)
 		c->is_changed = c->erase.found > 0;
 	if (!rc)
 		rc = versions_check(n, &c->spec, &c->before, &c->after, err);
+	if (!rc)
+		rc = changes_check_witness(n, c, err);
 	c->needs_contact = !rc && c->is_changed && votes_change(c);
 	if (!c->needs_contact)
 		return rc;
@@ -390,9 +392,9 @@ may_succeed_later(const struct node *n, const struct change *c,
 	       (c->needs_contact && (c->is_introducing || changes_is_young(n)));
 }
 
-/* Find the member that should lead before the change `c`. It must be a voter
- * before and after the change, be up, have disk space, and get entries as they
- * are appended. Of these, choose the one with most entries; 0: there is
+/* Find the member that should lead before the change `c`. It must be a data
+ * voter before and after the change, be up, have disk space, and get entries as
+ * they are appended. Of these, choose the one with most entries; 0: there is
  * none. */
 static rk_id
 find_successor(const struct node *n, const struct change *c)
@@ -408,6 +410,7 @@ find_successor(const struct node *n, const struct change *c)
 
 		if (!is_reachable(n, t) || t->state != STREAM_LINE_RATE ||
 		    t->match <= match || !space_is_available(n, t->peer) ||
+		    node_is_witness(n, t->peer) ||
 		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
 		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)
 			continue;
@@ -617,7 +620,8 @@ promote(struct node *n)
 		if (membership_kind(&now, s.streams[i].peer) !=
 			    MEMBER_JOINING ||
 		    s.streams[i].state != STREAM_LINE_RATE ||
-		    !is_reachable(n, &s.streams[i]))
+		    !is_reachable(n, &s.streams[i]) ||
+		    !changes_may_promote(n, s.streams[i].peer))
 			continue;
 		c = own_change(n, CHANGE_ASSIGN);
 		c->spec.id = s.streams[i].peer;
@@ -648,7 +652,8 @@ remove_dead(struct node *n, uint64_t awake_ms)
 		since_ms = s.streams[i].contact_ms;
 		if (since_ms < s.streams[i].since_ms)
 			since_ms = s.streams[i].since_ms;
-		if (n->now_ms - since_ms < patience_ms)
+		if (n->now_ms - since_ms < patience_ms ||
+		    changes_needs_member(n, s.streams[i].peer))
 			continue;
 		c = own_change(n, CHANGE_REMOVE);
 		c->spec.id = s.streams[i].peer;

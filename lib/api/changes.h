@@ -56,6 +56,7 @@ struct change {
 	/* The leader has handed over leadership, or tried to: see
 	 * handover_to_stay(). */
 	bool has_handed_over;
+	uint64_t since_ms; /* When its request came. */
 	uint64_t until_ms;
 	uint64_t token; /* Not 0: it was proposed to the core. */
 	struct membership before;
@@ -105,6 +106,19 @@ bool handover_to_stay(struct node *n, struct change *c);
 
 /* A change without a request. */
 struct change *own_change(const struct node *n, enum change_type type);
+
+/* ---- the rules for a witness: changes_witness.c ---- */
+
+/* RK_REJECTED if the planned change `c` breaks one. */
+RK_CHECKED enum rk_code changes_check_witness(const struct node *n,
+					      struct change *c,
+					      struct rk_error *err);
+
+/* Whether these rules allow giving the learner `id` its vote. */
+bool changes_may_promote(const struct node *n, rk_id id);
+
+/* Whether removing `id` would leave a witness with a single data member. */
+bool changes_needs_member(const struct node *n, rk_id id);
 
 /* ---- the routes: changes_api.c ---- */
 

@@ -374,6 +374,10 @@ parse_add(const json_t *body, struct change_spec *w, struct rk_error *err)
 	    (json_object_get(body, "knows") != NULL &&
 	     json_get_u64(body, "knows", LIMIT_NUMBER, &w->version, err)))
 		return err->code;
+	/* Only a member that asks for itself knows its role. */
+	if (incarnation != NULL && json_object_get(body, "witness") != NULL &&
+	    json_get_bool(body, "witness", &w->is_witness, err))
+		return err->code;
 	return parse_incarnation(incarnation, w, err);
 }
 
@@ -451,6 +455,7 @@ change_new(const struct node *n, struct inbound_request *r)
 	struct change *c = mem_alloc(1, sizeof *c);
 
 	c->request = r;
+	c->since_ms = n->now_ms;
 	c->until_ms = n->now_ms + proxy_wait_limit_ms(r);
 	c->dry_run = is_dry_run(r);
 	return c;
@@ -547,14 +552,20 @@ static bool
 check_target(struct node *n, struct inbound_request *r, rk_id to)
 {
 	struct membership now;
+	struct id_set up, witnesses;
 	bool can = false;
-	struct id_set up;
 	size_t i;
 
 	changes_now(n, &now);
 	if (to != 0 && membership_kind(&now, to) == MEMBER_NONE) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "there is no member %" PRIu64, to);
+		return false;
+	}
+	if (node_is_witness(n, to)) {
+		reply_problem(n, r, PROBLEM_CONFLICT, "name a data member",
+			      "member %" PRIu64 " is a witness and cannot lead",
+			      to);
 		return false;
 	}
 	if (to != 0 && membership_kind(&now, to) != MEMBER_VOTER) {
@@ -567,8 +578,14 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	for (i = 0; i < up.count; i++)
 		can = can || up.ids[i] == to ||
 		      (to == 0 && up.ids[i] != n->self.id &&
+		       !node_is_witness(n, up.ids[i]) &&
 		       membership_kind(&now, up.ids[i]) == MEMBER_VOTER);
-	if (!can)
+	roles_witnesses(n, &witnesses);
+	if (!can && to == 0 && witnesses.count != 0)
+		reply_problem(n, r, PROBLEM_CONFLICT,
+			      "see raft-status for the members that are up",
+			      "no other data member is reachable");
+	else if (!can)
 		reply_problem(n, r, PROBLEM_CONFLICT,
 			      "see raft-status for the members that are up",
 			      to != 0 ? "member %" PRIu64 " is not reachable"
@@ -594,7 +611,7 @@ handover_decide(struct node *n, struct waiter *h)
 			n->self.id);
 		return true;
 	}
-	if (leader != 0) {
+	if (leader != 0 && !roles_witness_leads(n)) {
 		handover_reply(n, h->request, leader, false);
 		return true;
 	}
@@ -641,7 +658,7 @@ handover_handle(struct node *n, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	else if (!proxy_check_leader(n, r, handover_handle))
 		return;
-	else if (to == n->self.id)
+	else if (to == n->self.id && n->settings.witness == 0)
 		handover_reply(n, r, to, is_dry_run(r));
 	else if (!check_target(n, r, to))
 		return;

@@ -176,7 +176,8 @@ update_peers(struct node *n)
 		rk_id id = n->addresses.members[i].id;
 		struct feed_peer *r = &f->peers[f->peer_count];
 
-		if (id == n->self.id || f->peer_count == LIMIT_MEMBERS)
+		if (id == n->self.id || node_is_witness(n, id) ||
+		    f->peer_count == LIMIT_MEMBERS)
 			continue;
 		for (k = 0; k < count && old[k].id != id; k++)
 			continue;

@@ -47,6 +47,9 @@
  * stores the reason in a file. Without the file, it would run again after a
  * restart, until the next request.
  *
+ * The candidate also hears which members are witnesses. If there are too many,
+ * it does not use the votes.
+ *
  * The core does not know these rules, and only needs a majority of votes. So
  * its votes are held back here until all have come. */
 
@@ -142,6 +145,13 @@ bootstrap_hold_vote(struct node *n, const struct message *m)
 		f->count = 0;
 	f->term = core_term(n->core);
 	f->pre = m->as.vote_reply.pre;
+	if (roles_trouble(n) != NULL) {
+		if (!f->is_refused)
+			trace_line(n->trace, TRACE_ERROR, "%s",
+				   roles_trouble(n));
+		f->is_refused = true;
+		return true;
+	}
 	if (!add_vote(f, m))
 		trace_missing(n, voters);
 	if (f->count == voters - 1)
@@ -162,7 +172,11 @@ bootstrap_is_complete(const struct node *n)
 const char *
 bootstrap_trouble(const struct node *n)
 {
-	if (!n->founding.is_told || !bootstrap_is_pending(n))
+	if (!bootstrap_is_pending(n))
+		return NULL;
+	if (members_standing(n) == STANDING_MEMBER && roles_trouble(n) != NULL)
+		return roles_trouble(n);
+	if (!n->founding.is_told)
 		return NULL;
 	return "a new cluster: it begins when all first members are up";
 }

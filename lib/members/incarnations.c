@@ -110,7 +110,9 @@ members_accept_reply(struct node *n, const struct peer_message *pm)
 	seen = addresses_member(&m->seen, from);
 	if (known == NULL && seen != NULL)
 		known = seen->incarnation;
-	if (known != NULL && strcmp(known, pm->incarnation) != 0) {
+	/* A directory that a witness has used lacks the history. */
+	if ((known != NULL && strcmp(known, pm->incarnation) != 0) ||
+	    (!pm->is_witness && known != NULL && node_is_witness(n, from))) {
 		id_set_add(&m->wiped, from);
 		return false;
 	}

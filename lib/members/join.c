@@ -163,7 +163,21 @@ check_id_is_free(const struct membership *m, const struct rk_member *member,
 			  member->id);
 }
 
-/* The same, but ask the leader to be sure: the asked member may not know yet
+/* A witness cannot join a cluster that has one. */
+static enum rk_code
+check_role_is_free(const struct node *n, const struct addresses *a, rk_id id,
+		   struct rk_error *err)
+{
+	const struct member_address *m;
+
+	for (m = a->members; m < a->members + a->count; m++) {
+		if (n->settings.witness != 0 && m->witness && m->id != id)
+			return member_change_second_witness(m->id, err);
+	}
+	return RK_OK;
+}
+
+/* Check both, and ask the leader to be sure: the asked member may not know yet
  * that the old member was removed. */
 static enum rk_code
 check_with_leader(struct node *n, const struct rk_member *member,
@@ -171,11 +185,17 @@ check_with_leader(struct node *n, const struct rk_member *member,
 {
 	struct rk_error why;
 
-	if (check_id_is_free(m, member, err) == RK_OK)
+	if (check_id_is_free(m, member, err) == RK_OK &&
+	    check_role_is_free(n, &m->addresses, member->id, err) == RK_OK)
 		return RK_OK;
 	if (fetch_members(n, "/v1/members?level=leader", FIND_MS, m, cluster,
 			  &why) == RK_OK)
-		return check_id_is_free(m, member, err);
+		return check_id_is_free(m, member, err)
+			       ? err->code
+			       : check_role_is_free(n, &m->addresses,
+						    member->id, err);
+	if (check_id_is_free(m, member, err) == RK_OK)
+		return check_role_is_free(n, &m->addresses, member->id, err);
 	error_set(err, why.code,
 		  "--join: %s has member %" PRIu64 " in its cluster already, "
 		  "and no leader confirms that it was removed",
@@ -361,9 +381,10 @@ ask(struct node *n)
 	bytes_printf(&body,
 		     "{\"id\":%" PRIu64
 		     ",\"url\":\"%s\",\"incarnation\":\"%s\",\"role\":\"%s\","
-		     "\"known_index\":%" PRIu64 ",\"knows\":%d}",
+		     "\"known_index\":%" PRIu64 ",\"knows\":%d%s}",
 		     n->self.id, n->url, n->self.incarnation, role_wanted(n),
-		     j->known, CLUSTER_VERSION);
+		     j->known, CLUSTER_VERSION,
+		     n->self.is_witness ? ",\"witness\":true" : "");
 	request.head = (struct slice){body.data, body.len};
 	j->asking = true;
 	node_ask(n, request);

@@ -88,6 +88,7 @@ add_new(struct membership *m, const struct change_spec *w, struct rk_error *err)
 	if (set_url(m, w->id, w->url, err))
 		return err->code;
 	addresses_set_incarnation(&m->addresses, w->id, w->incarnation);
+	addresses_set_witness(&m->addresses, w->id, w->is_witness);
 	assign(m, w->id, w->kind);
 	return RK_OK;
 }
@@ -125,6 +126,8 @@ add_again(struct membership *m, const struct change_spec *w,
 		return err->code;
 	if (w->incarnation[0] != '\0')
 		addresses_set_incarnation(&m->addresses, w->id, w->incarnation);
+	if (w->is_witness)
+		addresses_set_witness(&m->addresses, w->id, true);
 	if (w->kind > membership_kind(m, w->id))
 		assign(m, w->id, w->kind);
 	return RK_OK;
@@ -313,4 +316,73 @@ member_change_check(const struct membership *then, const struct id_set *up,
 		  then->sets.voters.count, count, needed);
 	return error_hint(err, "start or remove those that are down first; "
 			       "add new ones as learners");
+}
+
+size_t
+membership_data_voters(const struct membership *m,
+		       const struct id_set *witnesses)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < m->sets.voters.count; i++)
+		count += !id_set_contains(witnesses, m->sets.voters.ids[i]);
+	return count;
+}
+
+enum rk_code
+member_change_second_witness(rk_id first, struct rk_error *err)
+{
+	error_set(err, RK_REJECTED,
+		  "member %" PRIu64 " is a witness already, and a cluster can "
+		  "have only one",
+		  first);
+	return error_hint(
+		err, "to replace it, begin with raft-member remove %" PRIu64,
+		first);
+}
+
+/* Check the witness `id`, which is new or gets its vote. */
+static enum rk_code
+check_new_witness(const struct membership *then, rk_id id,
+		  const struct id_set *witnesses, struct rk_error *err)
+{
+	rk_id other;
+	size_t i;
+
+	for (i = 0; i < witnesses->count; i++) {
+		other = witnesses->ids[i];
+		if (other != id && membership_kind(then, other) != MEMBER_NONE)
+			return member_change_second_witness(other, err);
+	}
+	if (membership_kind(then, id) != MEMBER_VOTER ||
+	    membership_data_voters(then, witnesses) >= 2)
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "member %" PRIu64 " is a witness, and needs two data members "
+		  "with a vote",
+		  id);
+	return error_hint(err, "add another data member first");
+}
+
+enum rk_code
+member_change_check_witness(const struct membership *now,
+			    const struct membership *then,
+			    const struct id_set *witnesses,
+			    struct rk_error *err)
+{
+	enum member_kind was, is;
+	size_t i;
+
+	for (i = 0; i < witnesses->count; i++) {
+		was = membership_kind(now, witnesses->ids[i]);
+		is = membership_kind(then, witnesses->ids[i]);
+		if (is > was && (was == MEMBER_NONE || is == MEMBER_VOTER) &&
+		    check_new_witness(then, witnesses->ids[i], witnesses, err))
+			return err->code;
+	}
+	if (membership_data_voters(then, witnesses) != 0)
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "only a witness would have a vote, and it keeps no history");
+	return error_hint(err, "add another data member first");
 }

@@ -47,6 +47,7 @@ struct change_spec {
 	rk_index known;
 	/* ...and the newest version of the cluster that it knows. */
 	uint64_t version;
+	bool is_witness; /* ...and whether it is a witness. */
 	struct addresses members;
 	struct beginning kept;
 };
@@ -72,5 +73,19 @@ size_t quorum_of(const struct id_set *voters);
 RK_CHECKED enum rk_code member_change_check(const struct membership *then,
 					    const struct id_set *up,
 					    struct rk_error *err);
+
+/* How many voters of `m` are not in `witnesses`. */
+size_t membership_data_voters(const struct membership *m,
+			      const struct id_set *witnesses);
+
+/* Refuse another witness than `first`. */
+enum rk_code member_change_second_witness(rk_id first, struct rk_error *err);
+
+/* RK_REJECTED if the change adds a second witness, gives a witness a vote
+ * beside fewer than two data members, or leaves no data member with a vote. So
+ * each majority has a data member. `witnesses` has those of both. */
+RK_CHECKED enum rk_code member_change_check_witness(
+	const struct membership *now, const struct membership *then,
+	const struct id_set *witnesses, struct rk_error *err);
 
 #endif /* MEMBERS_MEMBER_CHANGE_H */

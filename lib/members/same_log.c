@@ -223,12 +223,21 @@ members_survivor_trouble(const struct node *n)
 {
 	const struct id_set *voters =
 		&core_configuration(n->core)->configuration.voters;
-	size_t lost = 0, i;
+	size_t lost = 0, copies = 0, i;
 
-	if (core_leader(n->core) != 0 || core_last(n->core).index == 0)
+	if (core_leader(n->core) != 0 || core_last(n->core).index == 0 ||
+	    n->settings.witness != 0)
 		return NULL;
-	for (i = 0; i < voters->count; i++)
-		lost += id_set_contains(&n->members->wiped, voters->ids[i]);
+	for (i = 0; i < voters->count; i++) {
+		if (id_set_contains(&n->members->wiped, voters->ids[i]))
+			lost++;
+		else if (voters->ids[i] != n->self.id)
+			copies += !node_is_witness(n, voters->ids[i]);
+	}
+	if (lost != 0 && copies == 0 &&
+	    voters->count - lost > voters->count / 2)
+		return "keep this directory: no other member has the entries; "
+		       "see raftkit-operations(7)";
 	if (voters->count - lost > voters->count / 2)
 		return NULL;
 	return "keep this directory: most voters lost theirs, and nobody else "

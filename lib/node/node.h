@@ -101,6 +101,7 @@ struct founding {
 	struct message grants[LIMIT_MEMBERS];
 	size_t count;
 	bool is_told;
+	bool is_refused; /* The trace says that there are too many witnesses. */
 };
 
 /* The state of this member, as in the headers of its replies. */

@@ -221,8 +221,10 @@ take_sample(struct node *n, const struct core_status *s)
 	for (i = 0; i < s->stream_count; i++) {
 		uint64_t lag = s->last.index - s->streams[i].match;
 
-		/* This leader does not know its match index yet. */
-		if (s->streams[i].match == 0)
+		/* This leader does not know its match index yet; and a witness
+		 * gets entries late on purpose. */
+		if (s->streams[i].match == 0 ||
+		    node_is_witness(n, s->streams[i].peer))
 			continue;
 		sample->has_lag = true;
 		if (lag > sample->lag)

@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "core/configuration.h"
 #include "node/node.h"
 
 void
@@ -75,4 +76,83 @@ node_is_witness(const struct node *n, rk_id id)
 	if (a == NULL)
 		return has_said(n, id, "");
 	return a->witness || has_said(n, id, a->incarnation);
+}
+
+void
+roles_witnesses(const struct node *n, struct id_set *witnesses)
+{
+	size_t i;
+
+	witnesses->count = 0;
+	for (i = 0; i < n->addresses.count; i++) {
+		if (node_is_witness(n, n->addresses.members[i].id) &&
+		    witnesses->count < LIMIT_MEMBERS)
+			id_set_add(witnesses, n->addresses.members[i].id);
+	}
+}
+
+bool
+roles_witness_leads(const struct node *n)
+{
+	return node_is_witness(n, core_leader(n->core));
+}
+
+static size_t
+voting_witnesses(const struct node *n)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+	size_t count = 0, i;
+
+	for (i = 0; i < voters->count; i++)
+		count += node_is_witness(n, voters->ids[i]);
+	return count;
+}
+
+const char *
+roles_trouble(const struct node *n)
+{
+	size_t witnesses = voting_witnesses(n);
+
+	if (witnesses > 1)
+		return "a cluster can have only one witness: empty the other's "
+		       "directory and start it without --witness";
+	if (witnesses == 1 &&
+	    core_configuration(n->core)->configuration.voters.count < 3)
+		return "a witness needs two data members: empty all "
+		       "directories and list three members in --cluster";
+	return NULL;
+}
+
+rk_id
+roles_successor(const struct node *n)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+	const struct core_stream_status *t;
+	bool is_responsive, best_is_responsive = false;
+	rk_id best = n->self.id;
+	struct core_status s;
+	rk_index match = 0;
+
+	if (voting_witnesses(n) == 0 || core_is_transferring(n->core))
+		return 0;
+	core_status(n->core, &s);
+	for (t = s.streams; t < s.streams + s.stream_count; t++) {
+		if (!id_set_contains(voters, t->peer) ||
+		    node_is_witness(n, t->peer) ||
+		    id_set_contains(&n->down, t->peer))
+			continue;
+		is_responsive =
+			t->contact_ms != 0 &&
+			n->now_ms - t->contact_ms <
+				n->settings.core.election_timeout_min_ms;
+		if (is_responsive != best_is_responsive ? best_is_responsive
+							: t->match < match)
+			continue;
+		best = t->peer;
+		match = t->match;
+		best_is_responsive = is_responsive;
+	}
+	return best;
 }

@@ -34,4 +34,17 @@ void roles_record(const struct node *n, struct addresses *a);
  * what it has said. */
 bool node_is_witness(const struct node *n, rk_id id);
 
+/* The members of the current configuration that are witnesses. */
+void roles_witnesses(const struct node *n, struct id_set *witnesses);
+
+/* Whether the leader is a witness. It accepts no entries. */
+bool roles_witness_leads(const struct node *n);
+
+/* Why these first members cannot begin a cluster; NULL: they can. */
+const char *roles_trouble(const struct node *n);
+
+/* The target for a leader's EVENT_TRANSFER if any data member will do: 0 lets
+ * the core choose; the leader's own id, which has no effect, if none is up. */
+rk_id roles_successor(const struct node *n);
+
 #endif /* NODE_ROLES_H */

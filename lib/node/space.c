@@ -203,8 +203,8 @@ space_refuses(const struct node *n, char why[256])
 	return node_is_leader(n) && space_is_short(n, why);
 }
 
-/* Of the voters with space and all committed entries, find the one that has
- * most entries; 0: there is none. */
+/* Of the data voters with space and all committed entries, find the one that
+ * has most entries; 0: there is none. */
 static rk_id
 find_voter_with_space(const struct node *n)
 {
@@ -220,6 +220,7 @@ find_voter_with_space(const struct node *n)
 	match = s.commit;
 	for (i = 0; i < s.stream_count; i++) {
 		if (id_set_contains(voters, s.streams[i].peer) &&
+		    !node_is_witness(n, s.streams[i].peer) &&
 		    s.streams[i].match >= match &&
 		    space_is_available(n, s.streams[i].peer)) {
 			match = s.streams[i].match;
@@ -249,7 +250,9 @@ space_may_come(const struct node *n, uint64_t since_ms)
 rk_id
 space_successor(const struct node *n)
 {
-	return n->space.full.count != 0 ? find_voter_with_space(n) : 0;
+	rk_id roomy = n->space.full.count != 0 ? find_voter_with_space(n) : 0;
+
+	return roomy != 0 ? roomy : roles_successor(n);
 }
 
 /* A leader whose disk is full refuses all entries, so hand over leadership to a

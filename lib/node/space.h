@@ -58,7 +58,7 @@ bool space_may_come(const struct node *n, uint64_t since_ms);
 void space_name_members(const struct id_set *members,
 			char text[SPACE_NAMES_BYTES]);
 /* The member to which a leader should hand over leadership: if some disks are
- * full, a voter with space; 0: the core may choose. */
+ * full, a voter with space; otherwise as roles_successor(). */
 rk_id space_successor(const struct node *n);
 void space_tick(struct node *n);
 

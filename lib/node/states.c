@@ -40,6 +40,8 @@ find(const struct node *n, rk_id id)
 
 	if (id == n->self.id)
 		return (struct saved_state){id, true, true, n->self.saved};
+	if (node_is_witness(n, id))
+		return (struct saved_state){id, true, true, LIMIT_NUMBER};
 	for (i = 0; i < s->count && s->term == core_term(n->core); i++) {
 		if (s->items[i].id == id)
 			return s->items[i];
