@@ -8,11 +8,13 @@
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/invite.h"
+#include "api/proxy.h"
 #include "api/query.h"
 #include "api/reads.h"
 #include "api/status.h"
 #include "base/mem.h"
 #include "feed/feed.h"
+#include "members/members.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "node/rebuild.h"
@@ -43,7 +45,7 @@ handle_readyz(struct node *n, struct inbound_request *r)
 static void
 handle_leaderz(struct node *n, struct inbound_request *r)
 {
-	if (node_is_leader(n))
+	if (node_serves(n))
 		reply_ok(n, r);
 	else
 		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,
@@ -314,6 +316,73 @@ has_stray_condition(const struct route *route, const struct inbound_request *r)
 	       inbound_header(r, "If-None-Match") != NULL;
 }
 
+/* ---- at a witness ---- */
+
+/* The leader; or else a data member, another one each second. */
+static const char *
+data_member_url(const struct node *n)
+{
+	const struct addresses *a = &n->addresses;
+	size_t i;
+
+	if (core_leader(n->core) != 0 && !node_is_leader(n))
+		return members_leader_url(n);
+	for (i = 0; i < a->count; i++) {
+		rk_id id = a->members[(i + n->now_ms / 1000) % a->count].id;
+
+		if (!node_is_witness(n, id))
+			return members_url(n, id);
+	}
+	return NULL;
+}
+
+/* Replies with entries may be endless, so they are not relayed. The library and
+ * members follow the address in a problem, and other clients a redirect. */
+static void
+refer(struct node *n, struct inbound_request *r)
+{
+	const char *url = data_member_url(n);
+	int status = problem_status(PROBLEM_NO_LEADER);
+	struct bytes text = {0};
+
+	if (url != NULL && inbound_header(r, "Raft-Wait-Ms") == NULL &&
+	    inbound_header(r, "Raft-Cluster") == NULL) {
+		bytes_printf(&text, "%s%s%s%c",
+			     n->trust != NULL ? "https" : "http",
+			     url + strlen("http"), inbound_url(r), '\0');
+		inbound_add_header(r, "Location", (const char *)text.data);
+		text.len = 0;
+		status = 307;
+	}
+	problem_encode(&text, PROBLEM_NO_LEADER,
+		       "this is a witness, which has no entries", url,
+		       "ask a data member");
+	reply_send(n, r, status, "application/problem+json", &text);
+}
+
+/* Handle a request that needs the history. False: it does not. */
+static bool
+pass_on(struct node *n, const struct route *route, struct inbound_request *r)
+{
+	bool is_of_log = route->handle == handle_log ||
+			 route->handle == handle_keys ||
+			 route->handle == handle_key;
+
+	if (route->handle == rebuild_handle)
+		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
+			      "a witness has no history");
+	else if (is_of_log && !only_reads(inbound_method(r)))
+		proxy_handle(n, r, route->handle);
+	else if (is_of_log || route->handle == read_entry_handle ||
+		 route->handle == read_work_handle ||
+		 route->handle == query_handle ||
+		 route->handle == snapshot_handle)
+		refer(n, r);
+	else
+		return false;
+	return true;
+}
+
 void
 api_handle(void *node, struct inbound_request *r)
 {
@@ -334,6 +403,6 @@ api_handle(void *node, struct inbound_request *r)
 			      "conditions are for /v1/keys",
 			      "If-Match and If-None-Match are not for %.200s",
 			      path);
-	else
+	else if (n->settings.witness == 0 || !pass_on(n, route, r))
 		route->handle(n, r);
 }

@@ -75,6 +75,14 @@ struct proxies {
 	struct forward *ready; /* Others may still join it; or NULL. */
 };
 
+/* NULL if no member leads, or only this witness. */
+static const char *
+leader_url(const struct node *n)
+{
+	return node_is_leader(n) && !node_serves(n) ? NULL
+						    : members_leader_url(n);
+}
+
 /* Take the request out of `parked`; the caller now has to answer it. */
 static struct inbound_request *
 unpark(struct node *n, const struct parked *parked)
@@ -709,7 +717,7 @@ proxy_check_leader(struct node *n, struct inbound_request *r,
 	if (n->ending.is_stopping)
 		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
 			      "this member is shutting down");
-	else if (!node_is_leader(n) || proxy_is_outside(n))
+	else if (!node_serves(n) || proxy_is_outside(n))
 		proxy_handle(n, r, local);
 	else
 		return true;
@@ -740,7 +748,7 @@ static bool
 is_expired(const struct node *n, const struct parked *parked)
 {
 	return n->now_ms >= parked->until_ms &&
-	       (parked->retry_ms != 0 || members_leader_url(n) == NULL ||
+	       (parked->retry_ms != 0 || leader_url(n) == NULL ||
 		!can_forward(n));
 }
 
@@ -748,7 +756,7 @@ is_expired(const struct node *n, const struct parked *parked)
 static bool
 advance(struct node *n, const struct parked *parked)
 {
-	const char *url = members_leader_url(n);
+	const char *url = leader_url(n);
 
 	/* A client that has gone has no rights, and would lower the scope of
 	 * its whole bundle. */
@@ -768,7 +776,7 @@ advance(struct node *n, const struct parked *parked)
 		return false;
 	if (proxy_is_outside(n))
 		proxy_refuse_outside(n, unpark(n, parked));
-	else if (node_is_leader(n))
+	else if (node_serves(n))
 		parked->local(n, unpark(n, parked));
 	else if (url != NULL && can_forward(n))
 		forward_add(n, parked);
@@ -809,9 +817,9 @@ proxy_deadline_ms(const struct node *n)
 {
 	const struct proxies *p = n->proxies;
 	bool can_send =
-		p->count != 0 && (proxy_is_outside(n) ||
-				  (members_leader_url(n) != NULL &&
-				   (can_forward(n) || node_is_leader(n))));
+		p->count != 0 &&
+		(proxy_is_outside(n) ||
+		 (leader_url(n) != NULL && (can_forward(n) || node_serves(n))));
 	const struct forward *f;
 	uint64_t deadline = 0;
 	size_t i;

@@ -349,7 +349,8 @@ struct core_status {
 	rk_index commit;
 	rk_index applied;
 	struct log_end last;
-	rk_index first; /* The first entry in the log; last + 1 if empty. */
+	rk_index stable; /* The log is on disk up to here. */
+	rk_index first;  /* The first entry in the log; last + 1 if empty. */
 	struct snapshot_meta snapshot;
 	struct configuration_at configuration; /* The latest one. */
 	struct configuration_at committed_configuration;

@@ -43,6 +43,7 @@ core_status(const struct core *c, struct core_status *status)
 		.commit = c->commit,
 		.applied = c->applied,
 		.last = ledger_last(&c->ledger),
+		.stable = c->durable.stable,
 		.first = c->ledger.compacted.index + 1,
 		.snapshot = c->ledger.snapshot,
 		.configuration =

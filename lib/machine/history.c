@@ -178,6 +178,27 @@ history_open(const char *path, struct parts *parts, struct sums *sums,
 	return RK_OK;
 }
 
+struct history *
+history_new_empty(const char *path, rk_index last)
+{
+	struct history *h = mem_alloc(1, sizeof *h);
+
+	h->path = mem_strdup(path);
+	h->checked.sums = &h->sums;
+	tally_open(&h->tally);
+	history_skip(h, last);
+	return h;
+}
+
+void
+history_skip(struct history *h, rk_index last)
+{
+	assert(h->parts.count == 0);
+	assert(last >= h->last);
+	h->last = last;
+	h->first = last + 1;
+}
+
 void
 history_free(struct history *h)
 {

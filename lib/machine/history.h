@@ -42,6 +42,10 @@ RK_CHECKED enum rk_code history_open(const char *path, struct parts *parts,
 				     struct sums *sums, bool has_sums,
 				     rk_index last, struct history **h,
 				     struct rk_error *err);
+/* The history of a witness has no files: entries are forgotten as they come.
+ * history_skip() does that for those up to `last`. */
+struct history *history_new_empty(const char *path, rk_index last);
+void history_skip(struct history *h, rk_index last);
 void history_free(struct history *h); /* Does not sync. `h` may be NULL. */
 
 /* Append the lines of the next entries. After a failure nothing was appended,

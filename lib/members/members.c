@@ -49,11 +49,14 @@ prune(struct node *n)
 {
 	struct members *m = n->members;
 	size_t gone = 0;
+	rk_index past;
 
 	if (n->machine == NULL)
 		return;
-	while (gone + 1 < m->count &&
-	       m->items[gone + 1].index <= machine_applied(n->machine))
+	/* The next snapshot of a witness may end at any entry of its log. */
+	past = n->settings.witness != 0 ? n->witness.base
+					: machine_applied(n->machine);
+	while (gone + 1 < m->count && m->items[gone + 1].index <= past)
 		gone++;
 	m->count -= gone;
 	memmove(m->items, m->items + gone, m->count * sizeof *m->items);

@@ -264,6 +264,9 @@ exchange_begin(struct node *n, struct exchange *x,
 		lines = payload_slice(out.payload);
 	if (m.held.index != 0)
 		m.held.time_ms = node_entry_time_ms(n, m.held.index);
+	if (m.type == MESSAGE_HEARTBEAT ||
+	    (m.type == MESSAGE_APPEND && node_is_witness(n, m.to)))
+		self.everywhere = witness_everywhere(n);
 	peer_encode(&head, &self, &m, lines);
 	out.head = (struct slice){head.data, head.len};
 	*x = (struct exchange){m.to, m.type, head.len + lines.len};
@@ -631,6 +634,17 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 		report_far_term(n, m);
 	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core))
 		n->self.to_forget = pm->to_forget;
+	if (rc == 0)
+		witness_hear(n, pm);
+}
+
+/* Whether this is a witness that must drop old entries before it takes these.
+ */
+static bool
+lacks_room(struct node *n, const struct peer_message *m)
+{
+	return n->settings.witness != 0 && m->message.type == MESSAGE_APPEND &&
+	       m->body.len != 0 && witness_lacks_room(n, m->body.len);
 }
 
 /* Handle early appends, if those before them have come meanwhile. */
@@ -643,6 +657,10 @@ retry_early(struct node *n)
 
 	while (i < p->early_count) {
 		e = p->early[i];
+		if (lacks_room(n, &e.message)) {
+			p->early[i++].until_ms = n->now_ms + EARLY_MS;
+			continue;
+		}
 		if (e.message.message.as.append.prev.index >
 			    core_last(n->core).index &&
 		    e.until_ms > n->now_ms) {
@@ -710,7 +728,14 @@ peers_handle(struct node *n, struct inbound_request *r)
 	/* If this connection closes, that member has probably exited. */
 	if (m.message.type == MESSAGE_HEARTBEAT)
 		inbound_mark(r, m.message.from);
-	if (is_early(n, &m.message)) {
+	if (lacks_room(n, &m) &&
+	    p->early_count >= n->settings.core.max_inflight_requests) {
+		reply_problem(n, r, PROBLEM_BUSY, NULL,
+			      "the witness is still dropping old entries");
+		peer_message_close(&m);
+		return;
+	}
+	if (is_early(n, &m.message) || lacks_room(n, &m)) {
 		p->early = mem_grow(p->early, &p->early_cap, p->early_count + 1,
 				    sizeof *p->early);
 		p->early[p->early_count++] =

@@ -270,11 +270,14 @@ void
 disk_trim(struct node *n)
 {
 	rk_index applied = machine_applied(n->machine);
+	/* A witness seldom sends entries. */
+	size_t keep = n->settings.witness != 0 ? 0 : TAIL_BYTES;
 
-	if (n->tail.bytes <= TAIL_BYTES)
+	if (n->tail.bytes <= keep)
 		return;
-	tail_trim(&n->tail, trimmable(n, applied), TAIL_BYTES);
-	tail_trim(&n->tail, trimmable(n, LIMIT_NUMBER), TAIL_BYTES_MOST);
+	tail_trim(&n->tail, trimmable(n, applied), keep);
+	tail_trim(&n->tail, trimmable(n, LIMIT_NUMBER),
+		  keep != 0 ? TAIL_BYTES_MOST : 0);
 }
 
 size_t

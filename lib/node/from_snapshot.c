@@ -18,6 +18,11 @@ machine_from_snapshot(const char *dir, const struct snapshot_header *h,
 
 	if (sessions_restore(text, &sessions, err))
 		return err->code;
+	if (snapshot_is_bare(h)) {
+		*m = machine_new(history_new_empty(dir, h->meta.last.index),
+				 sessions);
+		return RK_OK;
+	}
 	if (!has_sums) {
 		sums = &whole;
 		sums_begin(sums, &h->begin);

@@ -104,6 +104,8 @@ node_entry_time_ms(struct node *n, rk_index index)
 	uint64_t time_ms = 0;
 	rk_index end;
 
+	if (index == n->witness.base)
+		return n->witness.base_time_ms;
 	core_status(n->core, &s);
 	/* Entries that a snapshot has replaced are on disk until the log is
 	 * reset. */

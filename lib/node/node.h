@@ -27,6 +27,7 @@
 #include "node/space.h"
 #include "node/states.h"
 #include "node/tail.h"
+#include "node/witness.h"
 #include "node/writer.h"
 #include "store/file.h"
 #include "store/identity.h"
@@ -90,6 +91,8 @@ struct disk_queue {
 	size_t chunk_cap;
 	bool full;     /* The disk has no space left... */
 	uint64_t room; /* ...but this many bytes for clients' entries. */
+	/* About the size of the segments that wait to be removed. */
+	uint64_t obsolete_bytes;
 	/* The writer's answer, until server_collect() passes it on. */
 	enum reservation reservation;
 };
@@ -387,6 +390,7 @@ struct node {
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
 	struct roles roles;       /* roles.c */
+	struct witness witness;   /* witness.c */
 	struct founding founding; /* bootstrap.c */
 	/* bootstrap.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;

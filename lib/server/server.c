@@ -33,6 +33,7 @@
 #include "node/writeback.h"
 #include "server/secure.h"
 #include "server/server.h"
+#include "snapshots/bare.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
 #include "snapshots/reclaim.h"
@@ -55,7 +56,7 @@
 static void
 prepare(struct node *n, struct event *ev)
 {
-	ev->is_another = members_lists_other_directory(n);
+	ev->is_another = members_lists_other_directory(n) || witness_waits(n);
 	ev->leader_diverged = members_take_misled(n);
 	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
 }
@@ -601,6 +602,47 @@ static const struct member_part parts[] = {
 	{BACKGROUND, recent_tick, NULL, recent_open, recent_close},
 };
 
+/* All that a witness does in a pass, in this order. It applies, reads and
+ * changes nothing, so the other parts stay as they were opened. */
+static const struct member_part witness_parts[] = {
+	{.tick = step_time},
+	{.tick = campaign_tick},
+	{.tick = retire_tick, .deadline_ms = retire_deadline_ms},
+	{.tick = disk_submit},
+	{.tick = bare_tick, .deadline_ms = bare_deadline_ms},
+	{.tick = erase_tick, .deadline_ms = erase_deadline_ms},
+	{.tick = install_tick},
+	{.tick = snapshot_compact_tick},
+	{.tick = peers_tick, .deadline_ms = peers_deadline_ms},
+	{.tick = witness_tick},
+	{.tick = surveys_tick, .deadline_ms = surveys_deadline_ms},
+	{.tick = waiters_tick, .deadline_ms = waiters_deadline_ms},
+	{.tick = join_tick, .deadline_ms = join_deadline_ms},
+	{.tick = unsure_tick},
+	{.tick = diverged_tick},
+	{.tick = proxy_tick, .deadline_ms = proxy_deadline_ms},
+	{.tick = fullness_tick},
+	{.tick = renew_tick},
+	{.tick = disk_tick, .deadline_ms = disk_deadline_ms},
+	{.tick = recent_tick},
+};
+
+static uint64_t
+witness_timeout_us(const struct node *n)
+{
+	uint64_t at_ms = deadline_min(n->now_ms + IDLE_MS, n->campaign_ms);
+	size_t i;
+
+	if (n->deadline_ms < at_ms)
+		at_ms = n->deadline_ms;
+	for (i = 0; i < LEN(witness_parts); i++) {
+		if (witness_parts[i].deadline_ms != NULL)
+			at_ms = deadline_min(at_ms,
+					     witness_parts[i].deadline_ms(n));
+	}
+	return at_ms > n->now_ms ? (at_ms - n->now_ms) * 1000 : 0;
+}
+
 /* Waiters and a user's machine depend on the applied entries, so they need
  * each pass. */
 static bool
@@ -616,6 +658,11 @@ server_end(struct node *n)
 	bool defers = may_defer(n);
 	size_t i;
 
+	if (n->settings.witness != 0) {
+		for (i = 0; i < LEN(witness_parts); i++)
+			witness_parts[i].tick(n);
+		return;
+	}
 #pragma GCC unroll 64
 	for (i = 0; i < LEN(parts); i++) {
 		if (parts[i].tick != NULL &&
@@ -672,7 +719,8 @@ find_timeout_us(struct node *n)
 uint64_t
 server_timeout_us(struct node *n)
 {
-	uint64_t timeout_us = find_timeout_us(n);
+	uint64_t timeout_us = n->settings.witness != 0 ? witness_timeout_us(n)
+						       : find_timeout_us(n);
 
 	n->wake_ms = n->now_ms + timeout_us / 1000;
 	return timeout_us;
@@ -704,7 +752,9 @@ server_open(const struct server_start *start, struct node **node,
 	if (!rc)
 		rc = server_recover(n, start, err);
 	if (!rc && n->repair == NULL)
-		rc = feed_open(n, start->machine, start->event_fd, err);
+		rc = feed_open(n,
+			       n->settings.witness != 0 ? NULL : start->machine,
+			       start->event_fd, err);
 	if (rc) {
 		server_close(n);
 		return rc;

@@ -138,12 +138,43 @@ open_identity(struct node *n, struct recovery *r,
 			     &n->lock_fd, err);
 }
 
+/* A directory never changes its role. A data member would lose its history, and
+ * the leader believes that a witness has all that it has confirmed. */
+static enum rk_code
+check_role(const struct node *n, struct rk_error *err)
+{
+	struct identity there;
+	struct rk_error ignored; /* identity_open() reports it. */
+
+	if (identity_read(n->dir, &there, &ignored) ||
+	    there.witness == (n->settings.witness != 0))
+		return RK_OK;
+	if (there.witness) {
+		error_set(err, RK_USAGE,
+			  "%s belongs to a witness, and has no history",
+			  n->dir);
+		return error_hint(err,
+				  "start it with --witness. For a data member, "
+				  "remove the witness and add a member with an "
+				  "empty directory: see raft-member(1)");
+	}
+	error_set(err, RK_USAGE,
+		  "%s belongs to a data member; a witness keeps no history",
+		  n->dir);
+	return error_hint(
+		err,
+		"start it without --witness. For a witness, remove the member "
+		"and add it again with an empty directory: see raft-member(1)");
+}
+
 /* Find the first members: those of --cluster, or only this one. */
 static enum rk_code
 read_members(struct node *n, struct recovery *r, struct rk_error *err)
 {
 	const struct rk_member *m = r->member;
-	struct identity wanted = {.format = STORE_FORMAT, .node = m->id};
+	struct identity wanted = {.format = STORE_FORMAT,
+				  .node = m->id,
+				  .witness = n->settings.witness != 0};
 	struct addresses addresses = {.count = 0};
 
 	if (m->cluster != NULL) {
@@ -203,6 +234,13 @@ static enum rk_code
 check_snapshot_owner(const struct node *n, const struct snapshot_header *h,
 		     struct rk_error *err)
 {
+	if (snapshot_is_bare(h) != n->identity.witness)
+		return error_set(err, RK_USAGE,
+				 "%s/snapshot: the snapshot at %" PRIu64
+				 " was taken by a %s",
+				 n->dir, h->meta.last.index,
+				 snapshot_is_bare(h) ? "witness"
+						     : "data member");
 	if (strcmp(h->cluster, n->identity.cluster) == 0)
 		return RK_OK;
 	error_set(err, RK_USAGE,
@@ -331,6 +369,10 @@ try_log(struct node *n, struct recovery *r, struct rk_error *err)
 		.keeps_torn_end = true,
 	};
 
+	/* A witness reserves no space for the longest line: it would be larger
+	 * than a segment. */
+	if (n->identity.witness)
+		options.line_bytes = 0;
 	return log_open(n->dir, &n->identity, &options, r->snapshot.meta.last,
 			&r->writer_log, &n->map, &r->log, err);
 }
@@ -471,8 +513,9 @@ start_core(struct node *n, struct recovery *r)
 		   r->log.compacted.index + 1, last, start.commit,
 		   start.hard_state.term);
 	trace_line(n->trace, TRACE_INFO,
-		   "snapshot at %" PRIu64 ", %" PRIu64 " bytes; machine: log",
-		   start.snapshot.last.index, r->snapshot.bytes);
+		   "snapshot at %" PRIu64 ", %" PRIu64 " bytes; machine: %s",
+		   start.snapshot.last.index, r->snapshot.bytes,
+		   n->identity.witness ? "none, as this is a witness" : "log");
 }
 
 /* Open the snapshot and the log, and start the member from them, unless the log
@@ -491,6 +534,12 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 		rc = fill_gap(n, r, err);
 	if (rc || n->repair != NULL)
 		return rc;
+	if (n->identity.witness) {
+		/* Also if there is none: the machine must have no files. */
+		memcpy(r->snapshot.machine, SNAPSHOT_BARE,
+		       sizeof SNAPSHOT_BARE);
+		witness_note_snapshot(n, &r->snapshot);
+	}
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||
 	    look_for_space(n, r->writer_log, err) ||
@@ -530,7 +579,9 @@ server_recover(struct node *n, const struct server_start *how,
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s/identity.json was damaged, and is repaired",
 			   n->dir);
-	if (read_members(n, &r, err) ||
+	if (n->settings.witness != 0)
+		witness_configure(n);
+	if (check_role(n, err) || read_members(n, &r, err) ||
 	    (member->record != NULL &&
 	     record_open(member->record, n->trace, &n->record, err)))
 		return err->code;

@@ -146,6 +146,11 @@ erase_pending(struct node *n)
 	struct rk_error err;
 	size_t i;
 
+	if (n->settings.witness != 0) { /* It has only the log. */
+		e->todo.count = 0;
+		erase_segments(n);
+		return;
+	}
 	if (must_wait(n) ||
 	    !handle_result(n,
 			   awaits_repair(n) ? RK_REJECTED : overwrite(n, &err),

@@ -24,6 +24,7 @@
 #include "node/node.h"
 #include "node/scrub.h"
 #include "offline/archive.h"
+#include "snapshots/bare.h"
 #include "snapshots/erase.h"
 #include "snapshots/installs.h"
 #include "snapshots/snapshots.h"
@@ -66,6 +67,10 @@ struct installs {
 	uint64_t reply_ms; /* While finishing: the reply's deadline. */
 	uint64_t reply_seq;
 	size_t switches; /* The number of switches in progress. */
+	/* A witness has no sink: the header line so far, and what it makes of
+	 * it. */
+	struct bytes head;
+	struct snapshot_header bare;
 };
 
 /* ---- detecting a snapshot of another log ---- */
@@ -122,6 +127,8 @@ void
 installs_close(struct node *n)
 {
 	snapshot_sink_free(n->installs->sink);
+	bytes_close(&n->installs->head);
+	snapshot_header_close(&n->installs->bare);
 	mem_free(n->installs);
 }
 
@@ -277,6 +284,28 @@ done_finish(struct node *n, void *job, struct rk_error *err)
 	snapshot_header_close(&f->header);
 }
 
+static enum rk_code
+run_store_bare(void *job, const char *dir, struct rk_error *err)
+{
+	struct finish_job *f = job;
+
+	return snapshot_take(dir, NULL, &f->header, err);
+}
+
+/* The header replaces the entry that erases data, if there is one. So it waits
+ * until the erasure is noted on disk. */
+static void
+store_bare(struct node *n)
+{
+	struct installs *i = n->installs;
+	struct finish_job f = {.done = true, .header = i->bare};
+
+	if (n->erasing.is_in_log)
+		return;
+	i->bare = (struct snapshot_header){0};
+	node_submit(n, run_store_bare, done_finish, &f, sizeof f);
+}
+
 /* Have the janitor verify the next piece, and finish the snapshot after the
  * last one. */
 static void
@@ -388,6 +417,52 @@ chunk_while_finishing(struct node *n, const struct message *m)
 	defer_reply(n, &reply);
 }
 
+/* Without its lines, only the terms can show that a snapshot is of another log.
+ * The times are compared at the leader's next append. */
+static enum rk_code
+check_bare(struct node *n, struct log_end announced, struct rk_error *err)
+{
+	struct installs *i = n->installs;
+	struct log_end last = i->bare.meta.last;
+
+	i->landmark = landmark_find(n);
+	if (last.index != announced.index || last.term != announced.term)
+		return error_set(err, RK_CORRUPT,
+				 "not the snapshot that was announced");
+	if (i->landmark.is_disputed || last.term < i->landmark.at.term)
+		return error_set(err, RK_DENIED,
+				 "the snapshot belongs to another log");
+	return RK_OK;
+}
+
+/* A witness takes only the header, and then reports the snapshot as
+ * installed. */
+static void
+chunk_for_witness(struct node *n, const struct message *m, struct slice data)
+{
+	const struct message_snapshot *s = &m->as.snapshot;
+	struct message reply = make_reply(m);
+	struct installs *i = n->installs;
+	struct rk_error err;
+
+	if (!is_same(i, s))
+		i->head.len = 0;
+	i->what = *s;
+	if (s->offset != i->head.len || !bare_collect(&i->head, data)) {
+		reply_offset(n, reply, i->head.len);
+		return;
+	}
+	if (bare_decode(n, &i->head, &i->bare, &err) ||
+	    check_bare(n, s->meta.last, &err)) {
+		snapshot_header_close(&i->bare);
+		fail(n, reply, &err);
+	} else {
+		i->finishing = true;
+		defer_reply(n, &reply);
+	}
+	bytes_close(&i->head);
+}
+
 void
 install_chunk(struct node *n, const struct message *m,
 	      const struct step_lines *chunk)
@@ -401,6 +476,10 @@ install_chunk(struct node *n, const struct message *m,
 
 	if (i->finishing || i->reply_seq != 0) {
 		chunk_while_finishing(n, m);
+		return;
+	}
+	if (n->settings.witness != 0) {
+		chunk_for_witness(n, m, data);
 		return;
 	}
 	rc = open_sink(n, m, &err);
@@ -551,6 +630,8 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	if (!install->keep_tail)
 		/* Remove the files of the old log. */
 		snapshot_compact(n, install->meta.last);
+	if (snapshot_is_bare(header))
+		witness_note_snapshot(n, header);
 	take_addresses(n, header);
 	erase_install(n, header);
 	erase_is_unfinished(n, &s.least);
@@ -575,6 +656,8 @@ install_tick(struct node *n)
 	if (n->apply.is_unreceived &&
 	    machine_applied(n->machine) >= i->refused_index)
 		space_note(n, &n->apply.is_unreceived, false, NULL);
+	if (i->bare.meta.last.index != 0)
+		store_bare(n);
 	if (i->check_ms != 0 && i->check_ms <= n->now_ms)
 		check_some(n);
 	if (i->finishing && i->reply_ms <= n->now_ms) {

@@ -7,6 +7,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "offline/saved.h"
+#include "snapshots/bare.h"
 #include "snapshots/refill.h"
 #include "store/file.h"
 
@@ -25,6 +26,9 @@
 struct download {
 	int fd;
 	uint64_t offset;
+	/* For a witness: the header, after which the download ends. */
+	struct bytes *head;
+	bool has_head;
 	bool is_done;
 	struct rk_error err; /* The first error; code RK_OK: none. */
 };
@@ -35,6 +39,10 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	struct download *d = user;
 
 	(void)call;
+	if (d->head != NULL) {
+		d->has_head = bare_collect(d->head, piece);
+		return !d->has_head;
+	}
 	if (file_write(d->fd, piece.data, piece.len, d->offset, &d->err))
 		return false;
 	d->offset += piece.len;
@@ -52,6 +60,8 @@ on_done(void *user, struct outbound_call *call,
 	d->is_done = true;
 	if (d->err.code)
 		return; /* The error is from this member's own disk. */
+	if (d->has_head)
+		return;
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&d->err, RK_UNREACHABLE, "%s", reply->why);
 	else if (reply->status != 200)
@@ -103,7 +113,7 @@ ask(struct node *n, struct download *d, const char *method, const char *url,
 		.deadline_ms = deadline_ms,
 		.user = d,
 		.done = on_done,
-		.data = d->fd >= 0 ? on_data : NULL,
+		.data = d->fd >= 0 || d->head != NULL ? on_data : NULL,
 	};
 
 	d->is_done = false;
@@ -140,6 +150,30 @@ store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 	return rc;
 }
 
+/* For a witness: get only the header. */
+static enum rk_code
+refill_bare(struct node *n, const char *url, rk_index base,
+	    struct rk_error *err)
+{
+	struct bytes head = {0};
+	struct download d = {.fd = -1, .head = &head};
+	struct snapshot_header h = {0};
+	enum rk_code rc =
+		ask(n, &d, "GET", url, "/v1/snapshots/latest", TAKE_MS);
+
+	*err = d.err;
+	if (!rc)
+		rc = bare_decode(n, &head, &h, err);
+	if (!rc && h.meta.last.index < base)
+		rc = error_set(err, RK_ABSENT, "its snapshot ends at %" PRIu64,
+			       h.meta.last.index);
+	if (!rc)
+		rc = snapshot_take(n->dir, NULL, &h, err);
+	snapshot_header_close(&h);
+	bytes_close(&head);
+	return rc ? error_wrap(err, "%s", url) : RK_OK;
+}
+
 /* Get a snapshot from the member at `url`. `path` is a temporary file. */
 static enum rk_code
 refill_from(struct node *n, const char *url, const char *path, rk_index base,
@@ -154,6 +188,8 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	rc = ask(n, &d, "POST", url, "/v1/snapshots", TAKE_MS);
 	if (rc == RK_UNREACHABLE)
 		return error_set(err, rc, "%s: %s", url, d.err.text);
+	if (n->settings.witness != 0)
+		return refill_bare(n, url, base, err);
 	if (file_open_empty(path, &d.fd, err))
 		return err->code;
 	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
@@ -173,7 +209,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 	for (i = 0; i < n->addresses.count && !is_stop_pending(); i++) {
 		const struct member_address *a = &n->addresses.members[i];
 
-		if (a->id != n->self.id &&
+		if (a->id != n->self.id && !a->witness &&
 		    refill_from(n, a->url, path, base, err) == RK_OK)
 			return RK_OK;
 	}

@@ -426,7 +426,11 @@ done_discard(struct node *n, void *job, struct rk_error *err)
 	s->discarding = false;
 	for (i = 0; i < d->removed; i++)
 		mem_free(s->obsolete[i]);
+	n->disk.obsolete_bytes -=
+		n->disk.obsolete_bytes / s->obsolete_count * d->removed;
 	s->obsolete_count -= d->removed;
+	if (s->obsolete_count == 0 || err->code)
+		n->disk.obsolete_bytes = 0; /* Nothing to wait for. */
 	memmove(s->obsolete, s->obsolete + d->removed,
 		s->obsolete_count * sizeof *s->obsolete);
 	/* After a failed sync it is not known whether the name is gone, and a
@@ -453,7 +457,8 @@ discard(struct node *n)
 	if (s->discarding || s->obsolete_count == 0)
 		return;
 	s->discarding = true;
-	d.removes = erase_is_unfinished(n, &ignored) || space_is_out(n);
+	d.removes = erase_is_unfinished(n, &ignored) || space_is_out(n) ||
+		    n->witness.has_long_file;
 	d.files = mem_dup(s->obsolete, d.count * sizeof *d.files);
 	node_submit(n, run_discard, done_discard, &d, sizeof d);
 }
@@ -499,6 +504,7 @@ compact(struct node *n)
 		memcpy(s->obsolete + s->obsolete_count, files,
 		       count * sizeof *files);
 	s->obsolete_count += count;
+	n->disk.obsolete_bytes += count * n->segment_bytes;
 	mem_free(files); /* Now `obsolete` owns the names. */
 	discard(n);
 }
@@ -537,16 +543,22 @@ awaits_reading(struct node *n)
 }
 
 void
+snapshot_compact_tick(struct node *n)
+{
+	struct snapshots *s = n->snapshots;
+
+	if (!n->ending.fatal.code && s->compact.index != 0 &&
+	    n->disk.durable >= s->compact_seq && scrub_release_log(n))
+		compact(n);
+}
+
+void
 snapshot_tick(struct node *n)
 {
 	struct snapshots *s = n->snapshots;
 
-	if (n->ending.fatal.code)
-		return;
-	if (s->compact.index != 0 && n->disk.durable >= s->compact_seq &&
-	    scrub_release_log(n))
-		compact(n);
-	if (s->taking || n->apply.is_paused)
+	snapshot_compact_tick(n);
+	if (n->ending.fatal.code || s->taking || n->apply.is_paused)
 		return;
 	if (s->wanted)
 		describe_wanted(n);

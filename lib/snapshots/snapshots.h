@@ -30,5 +30,7 @@ void snapshot_compact(struct node *n, struct log_end to);
 /* Whether all obsolete files of the log have been removed. */
 bool snapshot_has_compacted(const struct node *n);
 void snapshot_tick(struct node *n);
+/* The part of it that compacts the log; a witness needs no other. */
+void snapshot_compact_tick(struct node *n);
 
 #endif /* SNAPSHOTS_SNAPSHOTS_H */

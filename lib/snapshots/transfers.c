@@ -421,6 +421,15 @@ transfers_start(struct node *n, const struct effect_snapshot_send *send)
 	struct transfer *t;
 	size_t i;
 
+	/* The stream waits until a data member takes over. */
+	if (n->settings.witness != 0) {
+		trace_line(n->trace, TRACE_ERROR,
+			   "member %" PRIu64 " lacks entries up to %" PRIu64
+			   ", which this witness has dropped: start the member "
+			   "that has them",
+			   send->peer, send->meta.last.index);
+		return;
+	}
 	for (i = 0; i < all->count; i++) {
 		t = all->items[i];
 		if (t->what.peer == send->peer && t->state != TRANSFER_OVER)

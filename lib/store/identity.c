@@ -1,7 +1,7 @@
 /* identity.c - which member a directory belongs to. DIR/identity.json has
  *
  *   {"format":1,"cluster":ID,"node":N,"incarnation":ID[,"origin":ID]
- *    [,"joined":true],"crc32c":N}
+ *    [,"joined":true][,"witness":true],"crc32c":N}
  *
  * on one line, without white space. The checksum covers all bytes before the
  * comma in front of its name. Files written by old versions have no
@@ -42,7 +42,9 @@ decode(const json_t *json, struct identity *found, struct rk_error *err)
 	found->joined = false;
 	if (json_get_u64(json, "format", LIMIT_NUMBER, &found->format, err))
 		return err->code;
-	if (found->format != STORE_FORMAT)
+	found->witness = found->format == IDENTITY_FORMAT_WITNESS &&
+			 json_object_get(json, "witness") != NULL;
+	if (found->format != STORE_FORMAT && !found->witness)
 		return error_set(err, RK_CORRUPT,
 				 "format %" PRIu64
 				 "; this program reads format %d",
@@ -79,6 +81,8 @@ encode(const struct identity *identity, bool checksum, struct bytes *text)
 		bytes_printf(text, ",\"origin\":\"%s\"", identity->origin);
 	if (identity->joined)
 		bytes_append_text(text, ",\"joined\":true");
+	if (identity->witness)
+		bytes_append_text(text, ",\"witness\":true");
 	if (checksum)
 		bytes_printf(text, ",\"crc32c\":%" PRIu32,
 			     crc32c(0, text->data, text->len));
@@ -208,7 +212,8 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 	if (check_is_new(dir, err))
 		return err->code;
 	*found = *wanted;
-	found->format = STORE_FORMAT;
+	found->format =
+		wanted->witness ? IDENTITY_FORMAT_WITNESS : STORE_FORMAT;
 	if (found->incarnation[0] == '\0')
 		identity_new_incarnation(found->incarnation);
 	encode(found, true, &text);

@@ -12,6 +12,10 @@
 
 #define STORE_FORMAT 1
 
+/* The format of a witness's identity. Programs that do not know witnesses
+ * refuse it, and so never mistake the directory for that of a data member. */
+#define IDENTITY_FORMAT_WITNESS 2
+
 /* Size of a cluster's or incarnation's id as text: 16 hex digits and a NUL. */
 #define STORE_ID_TEXT 17
 
@@ -25,6 +29,7 @@ struct identity {
 	 * with several empty members. */
 	char origin[STORE_ID_TEXT];
 	bool joined; /* Created for a new member of an existing cluster. */
+	bool witness;
 };
 
 /* Create `dir` if it is missing, lock it, and read its identity. If it has

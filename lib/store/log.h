@@ -212,6 +212,14 @@ RK_CHECKED enum rk_code log_remove(const char *dir, const char *file,
 				   struct rk_error *err);
 RK_CHECKED enum rk_code log_remove_old(const char *dir, struct rk_error *err);
 
+/* The segments, oldest first. */
+struct log_file_use {
+	rk_index last;  /* No later entry of the log is in it. */
+	uint64_t bytes; /* Up to the end of its last entry. */
+};
+size_t log_map_file_count(const struct log_map *map);
+struct log_file_use log_map_file(const struct log_map *map, size_t i);
+
 /* The sequence number of the newest segment. */
 uint64_t log_map_newest(const struct log_map *map);
 

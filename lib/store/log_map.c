@@ -70,11 +70,24 @@ log_map_add_segment(struct log_map *map, const char *name, uint32_t seed)
 	map->closed = true;
 }
 
+/* No file has an entry of the log after `last`. */
+static void
+cap_files(struct log_map *map, rk_index last)
+{
+	size_t i;
+
+	for (i = 0; i < map->file_count; i++) {
+		if (map->files[i].use.last > last)
+			map->files[i].use.last = last;
+	}
+}
+
 static void
 note_truncate(struct log_map *map, rk_index from)
 {
 	struct log_extent *last;
 
+	cap_files(map, from - 1);
 	while (map->count > 0 && map->extents[map->count - 1].first >= from)
 		map->count--;
 	if (map->count > 0) {
@@ -96,6 +109,8 @@ note_entries(struct log_map *map, const struct log_placement_part *part)
 
 	assert(map->file_count > 0);
 	assert(part->index == log_map_end(map));
+	map->files[map->file_count - 1].use =
+		(struct log_file_use){part->index + part->count - 1, part->end};
 	last = map->count > 0 ? &map->extents[map->count - 1] : NULL;
 	if (last != NULL && !map->closed &&
 	    part->end - last->offset <= LOG_EXTENT_BYTES) {
@@ -128,6 +143,7 @@ log_map_note(struct log_map *map, const struct log_placement *placement)
 			log_map_add_segment(map, part->name, part->seed);
 			break;
 		case LOG_PART_RESET:
+			cap_files(map, 0);
 			map->count = 0;
 			map->base = part->index;
 			forget_marks(map);
@@ -159,6 +175,19 @@ log_map_drop_to(struct log_map *map, rk_index index)
 		memmove(map->extents, map->extents + dropped,
 			map->count * sizeof *map->extents);
 	forget_marks(map);
+}
+
+size_t
+log_map_file_count(const struct log_map *map)
+{
+	return map->file_count;
+}
+
+struct log_file_use
+log_map_file(const struct log_map *map, size_t i)
+{
+	assert(i < map->file_count);
+	return map->files[i].use;
 }
 
 uint64_t

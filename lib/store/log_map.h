@@ -54,6 +54,7 @@ struct log_map_file {
 	uint32_t seed;
 	int fd; /* -1: closed. */
 	uint64_t used;
+	struct log_file_use use;
 };
 
 struct log_extent {

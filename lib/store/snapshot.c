@@ -306,6 +306,8 @@ load(const char *dir, struct log_end last, struct sums *sums, bool at_startup,
 
 	if (snapshot_read_header(dir, last, h, err))
 		return err->code;
+	if (snapshot_is_bare(h))
+		return RK_OK;
 	rc = at_startup ? resume_payload(dir, h, sums, err)
 			: check_payload(dir, h, sums, false, err);
 	if (rc)
@@ -490,7 +492,8 @@ snapshot_take(const char *dir, const char *payload_path,
 		snapshot_header_close(&existing);
 		return sync_names(dir, err);
 	}
-	if (link_payload(dir, payload_path, h, err) || sync_names(dir, err) ||
+	if ((!snapshot_is_bare(h) && (link_payload(dir, payload_path, h, err) ||
+				      sync_names(dir, err))) ||
 	    snapshot_write_header(dir, h, err))
 		return error_wrap(err, "take a snapshot");
 	return RK_OK;

@@ -30,10 +30,14 @@
 #include "store/file.h"
 #include "store/identity.h"
 
+/* The machine in a witness's snapshot, which is a header without a payload. It
+ * cannot be opened, sent or received. */
+#define SNAPSHOT_BARE "witness"
+
 struct snapshot_header {
 	char cluster[STORE_ID_TEXT];
 	struct snapshot_meta meta;
-	char machine[16]; /* "log". */
+	char machine[16]; /* "log", or SNAPSHOT_BARE. */
 	/* Where the payload begins in the history. */
 	struct beginning begin;
 	uint64_t bytes;   /* Of the payload. */
@@ -46,8 +50,10 @@ struct snapshot_header {
 	/* The erased entries in the payload: a JSON array (erased.h), or
 	 * empty. */
 	struct bytes erased;
+	rk_index everywhere; /* Only on a witness: see node/witness.h. */
 };
 void snapshot_header_close(struct snapshot_header *h);
+bool snapshot_is_bare(const struct snapshot_header *h);
 
 /* Add the erased entries in the payload to `list`, which the caller closes. */
 RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,

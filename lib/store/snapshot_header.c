@@ -5,7 +5,7 @@
  *    "voters":[N,...],"voters_old":[N,...],"learners":[N,...]},
  *    "machine":TEXT,"time":TIME,"size":N,"checksum":"crc32c:HEX",
  *    "begin":{"index":N,"offset":N,"crc32c":N},"erased":[...],
- *    "addresses_bytes":N,"sessions_bytes":N,
+ *    "everywhere":N,"addresses_bytes":N,"sessions_bytes":N,
  *    "addresses":JSON,"sessions":JSON,"header_crc32c":N}
  *
  * in this order and without white space. `begin` is present only if entries
@@ -13,7 +13,7 @@
  * last number is the checksum of all bytes before the comma in front of its
  * name. Addresses and sessions are located by their sizes, not parsed, so that
  * their bytes are preserved, and the JSON parser need not read thousands of
- * sessions. */
+ * sessions. Only a witness writes `everywhere`. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -48,6 +48,12 @@ snapshot_header_close(struct snapshot_header *h)
 	bytes_close(&h->sessions);
 	bytes_close(&h->erased);
 	*h = (struct snapshot_header){0};
+}
+
+bool
+snapshot_is_bare(const struct snapshot_header *h)
+{
+	return strcmp(h->machine, SNAPSHOT_BARE) == 0;
 }
 
 void
@@ -131,6 +137,8 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 		bytes_append_text(out, ",\"erased\":");
 		bytes_append(out, h->erased.data, h->erased.len);
 	}
+	if (snapshot_is_bare(h))
+		bytes_printf(out, ",\"everywhere\":%" PRIu64, h->everywhere);
 	bytes_printf(out, ",\"addresses_bytes\":%zu,\"sessions_bytes\":%zu",
 		     addresses.len, sessions.len);
 	bytes_append_text(out, ADDRESSES_KEY);
@@ -364,6 +372,9 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 		return err->code;
 	if (format == FORMAT_EXTENDED && !is_extended_format(h))
 		return malformed(err, "no \"begin\"");
+	if (snapshot_is_bare(h) &&
+	    json_get_u64(root, "everywhere", LIMIT_NUMBER, &h->everywhere, err))
+		return err->code;
 	if (json_get_u64(root, "addresses_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,
 			 &addresses_bytes, err) ||
 	    json_get_u64(root, "sessions_bytes", LIMIT_SNAPSHOT_HEAD_BYTES,

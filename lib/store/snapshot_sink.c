@@ -391,6 +391,9 @@ accept_header(struct snapshot_sink *s, struct rk_error *err)
 	if (s->header.meta.last.index != s->last.index ||
 	    s->header.meta.last.term != s->last.term)
 		return unusable(s, err, "not the one that was announced");
+	if (snapshot_is_bare(&s->header))
+		return unusable(s, err,
+				"it is a witness's, and has no entries");
 	if (s->header.bytes > left ||
 	    left - s->header.bytes > TRAILER_BYTES_MAX)
 		return unusable(s, err, "sizes do not add up");

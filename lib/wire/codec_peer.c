@@ -227,6 +227,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_fields(out, held_fields, m, false);
 	if (m->type == MESSAGE_HEARTBEAT && self->to_forget > 0)
 		put_u64(out, "to_forget", self->to_forget);
+	if (self->everywhere > 0)
+		put_u64(out, "everywhere", self->everywhere);
 	if (m->type == MESSAGE_HEARTBEAT_REPLY)
 		put_u64(out, "saved", self->saved);
 	put_fields(out, types[m->type].fields, m, false);
@@ -591,8 +593,12 @@ decode_special(struct header *header, struct peer_message *m,
 					 "later term than the candidate");
 		break;
 	case MESSAGE_APPEND:
+		if (get_optional(header, "everywhere", &m->everywhere, err))
+			return err->code;
 		return decode_append(header, m, err);
 	case MESSAGE_HEARTBEAT:
+		if (get_optional(header, "everywhere", &m->everywhere, err))
+			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
 		m->tells_saved = header_has(header, "saved");

@@ -15,7 +15,8 @@
  * and `witness` if the sender is a witness.
  * In a heartbeat, `to_forget` is the entry up to which a machine's state must
  * be saved; in its reply, `saved` is the entry up to which it is: see
- * node/states.h. */
+ * node/states.h. In a heartbeat or an append, `everywhere` is the entry up to
+ * which all data members have the log on disk: see node/witness.h. */
 
 #ifndef WIRE_CODEC_PEER_H
 #define WIRE_CODEC_PEER_H
@@ -38,7 +39,8 @@ struct peer_identity {
 	/* Up to this entry its machine's state is saved; LIMIT_NUMBER: it has
 	 * no machine. */
 	rk_index saved;
-	rk_index to_forget; /* Entries up to this one are to be forgotten. */
+	rk_index to_forget;  /* Entries up to this one are to be forgotten. */
+	rk_index everywhere; /* All data members have these; 0: not said. */
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -67,8 +69,9 @@ struct peer_message {
 	bool is_full;     /* The sender's disk is full. */
 	bool is_witness;  /* The sender is one. */
 	bool tells_saved; /* The message has `saved`. */
-	rk_index saved, to_forget; /* As in struct peer_identity; or 0. */
-	struct slice body; /* Canonical lines or a chunk, within the input. */
+	rk_index saved, to_forget,
+		everywhere; /* As in struct peer_identity; or 0. */
+	struct slice body;  /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;
 	uint32_t *sizes;
 	struct configuration_at *configurations;

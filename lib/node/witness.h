@@ -1,0 +1,77 @@
+/* witness.h - a member that votes, but keeps no history.
+ *
+ * For Raft a witness is an ordinary voter. Its log has the entries that a data
+ * member may lack, as far as they fit into its space; snapshots/bare.h drops
+ * the others. It must lead if only it has the newest entries, but then does
+ * nothing except pass them on and hand over. */
+
+#ifndef NODE_WITNESS_H
+#define NODE_WITNESS_H
+
+#include "core/message.h"
+
+struct node;
+struct peer_message;
+struct snapshot_header;
+
+struct witness {
+	/* On all members: as the leader said last; 0: not known. */
+	rk_index everywhere;
+	/* The last entry of the newest snapshot, and its time. */
+	rk_index base;
+	uint64_t base_time_ms;
+	uint64_t voted_ms;  /* When a candidate that may win asked last. */
+	uint64_t needed_ms; /* Until then it stands, as a candidate cannot win.
+			     */
+	bool is_asked;      /* That candidate has just asked. */
+	rk_id heir;         /* As in the trace. */
+	bool has_long_file; /* A batch was longer than a segment. */
+	bool is_dropping;   /* The janitor writes a snapshot. */
+	uint64_t retry_ms;  /* That failed: not before this time. */
+};
+
+/* ---- on every member ---- */
+
+/* For a leader: the entry up to which all data members have the log on disk; 0
+ * if that is not known, or if the cluster has no witness. */
+rk_index witness_everywhere(struct node *n);
+
+/* Call this after the core has accepted a request. */
+void witness_hear(struct node *n, const struct peer_message *pm);
+
+/* Whether this member leads and serves clients, which a witness never does. */
+bool node_serves(const struct node *n);
+
+/* Whether this is a witness that must leave the election to the others. */
+bool witness_waits(const struct node *n);
+
+/* ---- on a witness ---- */
+
+/* It has passed its limit if first > everywhere + 1. */
+struct witness_state {
+	rk_index everywhere; /* All data members have the entries up to here. */
+	rk_index first;      /* Of the log. */
+	uint64_t bytes;      /* How much of `limit` the later entries take. */
+	uint64_t limit;
+};
+
+void witness_state(const struct node *n, struct witness_state *s);
+
+/* Adapt the settings, before the log is opened. */
+void witness_configure(struct node *n);
+
+/* The snapshot `h` is the newest one. */
+void witness_note_snapshot(struct node *n, const struct snapshot_header *h);
+
+/* The entry up to which the log should be dropped, at most `committed`; 0 if
+ * that would free no file. */
+rk_index witness_surplus(struct node *n, rk_index committed);
+
+/* Whether an append of `bytes` must wait, as the directory would pass the
+ * limit. It only waits for what ends without it. */
+bool witness_lacks_room(struct node *n, size_t bytes);
+
+/* Stand for election if that is needed, and hand over after it. */
+void witness_tick(struct node *n);
+
+#endif /* NODE_WITNESS_H */
