@@ -90,6 +90,8 @@ status_stream(const struct node *n, const struct core_status *s, size_t i)
 	struct stream_numbers t = {*c, s->last.index - c->match, STATUS_NONE,
 				   STATUS_NONE, STATUS_NONE};
 
+	if (c->is_spared)
+		t.lag = 0; /* It lacks nothing that it should have. */
 	if (c->contact_ms != 0)
 		t.contact_ms_ago = n->now_ms - c->contact_ms;
 	transfers_progress(n, c->peer, &t.snapshot_offset, &t.snapshot_bytes);
@@ -107,6 +109,8 @@ stream_object(struct stream_numbers s)
 	put(o, "match", number(s.core.match));
 	put(o, "next", number(s.core.next));
 	put(o, "lag", number(s.lag));
+	if (s.core.is_spared)
+		put(o, "spared", json_true());
 	put(o, "inflight_requests", number(s.core.inflight_requests));
 	put(o, "inflight_bytes", number(s.core.inflight_bytes));
 	put_known(o, "contact_ms_ago", s.core.contact_ms, s.contact_ms_ago);

@@ -167,6 +167,9 @@ struct event {
 	 * configuration instead of a no-op, and the node adds the members'
 	 * incarnations to that entry. */
 	bool is_founding;
+	/* The member that keeps no history; or 0. A leader sends it entries
+	 * only when they are needed there: see spare.h. */
+	rk_id witness;
 	union {
 		const struct message *receive;
 		struct event_propose propose;
@@ -244,6 +247,9 @@ struct effect_snapshot_send {
 	uint64_t request;
 	/* The newest snapshot that the core knows. */
 	struct snapshot_meta meta;
+	/* For a witness: no snapshot exists at `meta`, whose last entry is in
+	 * the log. Send a header without a payload. */
+	bool is_bare;
 };
 
 struct effect_snapshot_install {
@@ -333,6 +339,7 @@ struct core_stream_status {
 	uint64_t since_ms;   /* When this leader started the stream. */
 	uint64_t contact_ms; /* When the peer last replied; 0: never. */
 	bool voter;
+	bool is_spared;  /* A witness that is sent no entries at present. */
 	uint64_t errors; /* Requests that failed. */
 	uint64_t retries;
 	/* AppendEntries that failed the consistency check. */

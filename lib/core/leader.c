@@ -10,6 +10,7 @@
 #include "core/configuration.h"
 #include "core/election.h"
 #include "core/replication.h"
+#include "core/spare.h"
 
 /* Step down without changing the term. */
 static void
@@ -601,6 +602,7 @@ leader_pump(struct core *c)
 	assert(c->role == ROLE_LEADER);
 	membership_pump(c);
 	transfer_pump(c);
+	spare_pump(c);
 	replication_pump(c);
 	read_pump(c);
 }
@@ -630,6 +632,8 @@ leader_deadline_ms(const struct core *c)
 
 	if (disk_ms < deadline_ms)
 		deadline_ms = disk_ms;
+	if (spare_deadline_ms(c) < deadline_ms)
+		deadline_ms = spare_deadline_ms(c);
 	if (c->lead.transfer_to != 0 && c->lead.transfer_until_ms < deadline_ms)
 		deadline_ms = c->lead.transfer_until_ms;
 	if (membership_is_due(c))

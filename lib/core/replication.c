@@ -385,12 +385,31 @@ send_append(struct core *c, const struct stream *s, struct stream_action action)
 	assert(a->prev.index == 0 || a->prev.term != 0);
 }
 
+static void
+send_snapshot(struct core *c, const struct stream *s)
+{
+	struct effect_snapshot_send send = {
+		.peer = s->target,
+		.stream = s->id,
+		.request = ++c->last_request,
+		.meta = c->ledger.snapshot,
+		.is_bare = s->skip_to != 0,
+	};
+
+	if (send.is_bare) {
+		send.meta.last.index = s->skip_to;
+		send.meta.last.term = ledger_term(&c->ledger, s->skip_to);
+		send.meta.configuration =
+			*ledger_configuration(&c->ledger, s->skip_to);
+	}
+	effects_snapshot_send(&c->out, &send);
+}
+
 /* Send everything that the stream wants to send now. */
 static void
 pump(struct core *c, struct stream *s)
 {
 	struct stream_view view = replication_view(c);
-	struct effect_snapshot_send snapshot;
 	struct stream_action action;
 	unsigned int reports;
 
@@ -405,11 +424,7 @@ pump(struct core *c, struct stream *s)
 			send_append(c, s, action);
 			break;
 		case STREAM_SENDS_SNAPSHOT:
-			snapshot.peer = s->target;
-			snapshot.stream = s->id;
-			snapshot.request = ++c->last_request;
-			snapshot.meta = c->ledger.snapshot;
-			effects_snapshot_send(&c->out, &snapshot);
+			send_snapshot(c, s);
 			break;
 		}
 	}

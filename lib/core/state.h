@@ -98,6 +98,15 @@ struct leaving {
 	uint64_t until_ms; /* The deadline. */
 };
 
+/* See spare.c. */
+struct sparing {
+	bool is_on;          /* The data members commit without the witness. */
+	rk_index least;      /* What the slowest of them has on disk. */
+	uint64_t late_ms;    /* When it is late; 0: it lacks nothing. */
+	uint64_t trouble_ms; /* When the latest trouble began. */
+	uint64_t until_ms;   /* The witness is fed at least until then. */
+};
+
 /* Valid while the role is ROLE_LEADER. */
 struct leadership {
 	rk_index term_start; /* The first entry of the leader's term. */
@@ -114,6 +123,7 @@ struct leadership {
 	bool transfer_sent; /* TimeoutNow was sent. */
 	bool configuring;   /* A membership change is in progress. */
 	uint64_t configure_token;
+	struct sparing sparing;
 };
 
 struct core {
@@ -126,6 +136,7 @@ struct core {
 	bool failed;      /* Latched. */
 	bool is_another;  /* As in the last event. */
 	bool is_founding; /* As in the last event. */
+	rk_id witness;    /* As in the last event. */
 	rk_id leader;
 	struct hard_state hard_state;
 	struct ledger ledger;
@@ -134,6 +145,9 @@ struct core {
 	/* The highest commit index received from a leader. It may be past the
 	 * end of the log. */
 	rk_index leader_commit;
+	/* With a witness: all data members have had the entries up to here on
+	 * disk, and they are committed. */
+	rk_index everywhere;
 	/* See core_owed(). Stays set after the entries are recovered. */
 	struct log_end owed;
 	/* The last entry that the machine was told to apply. */

@@ -13,8 +13,8 @@
  *   LAGGING      -> LINE_RATE     update_state proven, within the threshold
  *   LINE_RATE    -> LAGGING       update_state beyond the threshold
  *   LINE_RATE    -> LAGGING       restart      rejected or lost
- *   LAGGING      -> SNAPSHOTTING  stream_next  next <= compacted
- *   LINE_RATE    -> SNAPSHOTTING  stream_next  next <= compacted
+ *   LAGGING      -> SNAPSHOTTING  stream_next  next <= compacted, or skip_to
+ *   LINE_RATE    -> SNAPSHOTTING  stream_next  the same
  *   SNAPSHOTTING -> LAGGING       installed    the target says so
  *   SNAPSHOTTING -> LAGGING       fail         the transfer failed
  *   any          -> SHUTDOWN      stream_step  Terminate or a newer term
@@ -144,8 +144,8 @@ payload_end(const struct stream *s, const struct stream_view *v,
 	rk_index to = v->ledger->last + 1;
 
 	*bytes = 0;
-	if (s->next == to)
-		return to;
+	if (s->next == to || s->is_spared)
+		return s->next;
 	if (to - s->next > max_entries)
 		to = s->next + max_entries;
 	/* A throttled stream also sends smaller payloads. */
@@ -182,7 +182,6 @@ stream_append(struct stream *s, const struct stream_view *v, uint64_t request)
 	uint64_t bytes;
 	rk_index to;
 
-	s->retry_ms = 0;
 	if (!has_room(s, v->settings, 0))
 		return action;
 	to = payload_end(s, v, &bytes);
@@ -585,7 +584,8 @@ static unsigned int
 update_state(struct stream *s, const struct stream_view *v)
 {
 	uint64_t behind = v->ledger->last - s->match;
-	bool near = behind <= v->settings->replication_lag_threshold;
+	bool near = s->is_spared ||
+		    behind <= v->settings->replication_lag_threshold;
 
 	/* Compare the number of entries first, because counting bytes takes
 	 * time. */
@@ -665,6 +665,14 @@ stream_step(struct stream *s, const struct stream_view *v,
 	return reports;
 }
 
+/* A witness that is down is left to the heartbeats until it replies. */
+static bool
+may_send_snapshot(const struct stream *s, const struct stream_view *v)
+{
+	return s->skip_to == 0 ||
+	       v->now_ms - s->contact_ms < v->settings->election_timeout_min_ms;
+}
+
 struct stream_action
 stream_next(struct stream *s, const struct stream_view *v, uint64_t request,
 	    unsigned int *reports)
@@ -674,13 +682,15 @@ stream_next(struct stream *s, const struct stream_view *v, uint64_t request,
 	if (s->state == STREAM_SHUTDOWN || s->state == STREAM_SNAPSHOTTING ||
 	    s->retry_ms > v->now_ms)
 		return action;
-	if (s->next > v->ledger->compacted.index) {
+	s->retry_ms = 0;
+	if (s->next > v->ledger->compacted.index && s->skip_to == 0) {
 		action = stream_append(s, v, request);
-	} else if (s->window.count == 0) {
+	} else if (s->window.count == 0 && may_send_snapshot(s, v)) {
 		*reports |= become(s, STREAM_SNAPSHOTTING);
-		s->retry_ms = 0;
 		s->as.snapshotting.request = request;
-		s->as.snapshotting.index = v->ledger->snapshot.last.index;
+		s->as.snapshotting.index =
+			s->skip_to != 0 ? s->skip_to
+					: v->ledger->snapshot.last.index;
 		action.type = STREAM_SENDS_SNAPSHOT;
 	}
 	stream_check(s, v);

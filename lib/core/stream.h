@@ -93,6 +93,10 @@ struct stream {
 	rk_index next;
 	bool proven; /* The target has acknowledged `match`; else it is 0. */
 	bool behind_snapshot; /* It is catching up after a snapshot. */
+	/* For a witness, set by spare_pump(): send it no entries; and if not 0,
+	 * send it a snapshot without a payload up to this entry. */
+	bool is_spared;
+	rk_index skip_to;
 	uint64_t progress_ms; /* When `match` last advanced; 0: never. */
 	struct window window; /* Empty while snapshotting. */
 	/* After a failure nothing is sent before `retry_ms`. */
@@ -157,7 +161,7 @@ unsigned int stream_step(struct stream *s, const struct stream_view *v,
 enum stream_action_type {
 	STREAM_SENDS_NOTHING,
 	STREAM_SENDS_APPEND,   /* The entries [from, to); may be none. */
-	STREAM_SENDS_SNAPSHOT, /* The newest snapshot. */
+	STREAM_SENDS_SNAPSHOT, /* The newest snapshot, or one at `skip_to`. */
 };
 
 struct stream_action {

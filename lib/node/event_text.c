@@ -261,6 +261,8 @@ event_text_step(struct bytes *out, rk_id id, const struct event *ev)
 		json_put_bool(out, "misled", true);
 	if (ev->is_founding)
 		json_put_bool(out, "founding", true);
+	if (ev->witness != 0)
+		json_put_u64(out, "witness", ev->witness);
 	fields(out, ev);
 	bytes_append_text(out, "}\n");
 }

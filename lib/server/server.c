@@ -53,12 +53,25 @@
 
 /* ---- before and after each step of the core ---- */
 
+/* The witness among the members; or 0. */
+static rk_id
+find_witness(const struct node *n)
+{
+	size_t i;
+
+	for (i = 0; i < n->addresses.count; i++)
+		if (n->addresses.members[i].witness)
+			return n->addresses.members[i].id;
+	return 0;
+}
+
 static void
 prepare(struct node *n, struct event *ev)
 {
 	ev->is_another = members_lists_other_directory(n) || witness_waits(n);
 	ev->leader_diverged = members_take_misled(n);
 	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
+	ev->witness = find_witness(n);
 }
 
 static void

@@ -17,6 +17,7 @@
  * got from any leader, so a transfer resumes where an earlier one stopped. */
 
 #include <assert.h>
+#include <string.h>
 
 #include "base/mem.h"
 #include "base/prng.h"
@@ -159,6 +160,25 @@ share_use(struct node *n, struct log_end last)
 	return s;
 }
 
+/* Make up a snapshot that is only a header, for one transfer to a witness. */
+static struct share *
+share_bare(struct node *n, const struct snapshot_meta *meta)
+{
+	struct snapshot_header h = {.meta = *meta, .machine = "log"};
+	struct share *s = mem_alloc(1, sizeof *s);
+
+	memcpy(h.cluster, n->identity.cluster, sizeof h.cluster);
+	h.time_ms = node_entry_time_ms(n, meta->last.index);
+	members_encode(&h.addresses, &meta->configuration.configuration,
+		       members_at(n, meta->configuration.index));
+	*s = (struct share){.next = n->transfers->shares,
+			    .users = 1,
+			    .is_stale = true,
+			    .source = snapshot_source_take(&h)};
+	n->transfers->shares = s;
+	return s;
+}
+
 /* Like snapshot_source_read(), but also RK_CORRUPT if the history is corrupt in
  * that range, which triggers a repair. */
 static enum rk_code
@@ -281,7 +301,7 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 		return;
 	if (reply->installed) {
 		become(t, TRANSFER_OVER);
-		trace_line(n->trace, TRACE_INFO,
+		trace_line(n->trace, t->what.is_bare ? TRACE_DEBUG : TRACE_INFO,
 			   "member %" PRIu64 " has installed the snapshot; "
 			   "it has all entries up to %" PRIu64,
 			   t->what.peer, reply->match.index);
@@ -439,12 +459,13 @@ transfers_start(struct node *n, const struct effect_snapshot_send *send)
 	*t = (struct transfer){.node = n,
 			       .what = *send,
 			       .term = core_term(n->core),
-			       .number = ++all->last_number,
-			       .share = share_use(n, send->meta.last)};
+			       .number = ++all->last_number};
+	t->share = send->is_bare ? share_bare(n, &send->meta)
+				 : share_use(n, send->meta.last);
 	all->items =
 		mem_grow(all->items, &all->cap, all->count + 1, sizeof(void *));
 	all->items[all->count++] = t;
-	trace_line(n->trace, TRACE_INFO,
+	trace_line(n->trace, send->is_bare ? TRACE_DEBUG : TRACE_INFO,
 		   "member %" PRIu64 " needs the snapshot at %" PRIu64,
 		   send->peer, send->meta.last.index);
 }

@@ -197,6 +197,8 @@ RK_CHECKED enum rk_code snapshot_source_open(const char *dir,
 					     struct log_end last,
 					     struct snapshot_source **source,
 					     struct rk_error *err);
+/* The same for `h`, which has no payload and is in no file. Takes `h`. */
+struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
 void snapshot_source_free(struct snapshot_source *source);
 uint64_t snapshot_source_bytes(const struct snapshot_source *source);
 uint32_t snapshot_source_crc32c(const struct snapshot_source *source);

@@ -214,6 +214,18 @@ snapshot_source_open(const char *dir, struct log_end last,
 	return RK_OK;
 }
 
+struct snapshot_source *
+snapshot_source_take(struct snapshot_header *h)
+{
+	struct snapshot_source *s = mem_alloc(1, sizeof *s);
+
+	s->header = *h;
+	*h = (struct snapshot_header){0};
+	snapshot_header_encode(&s->header, &s->head);
+	s->crc32c = snapshot_trailer(&s->head, &s->header, &s->trailer);
+	return s;
+}
+
 void
 snapshot_source_free(struct snapshot_source *source)
 {

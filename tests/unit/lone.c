@@ -68,6 +68,7 @@ lone_step(struct lone *l, struct event ev)
 	size_t i;
 
 	ev.now_ms = l->now_ms;
+	ev.witness = l->witness;
 	l->rc = core_step(l->core, &ev, &l->effects);
 	core_check(l->core);
 	if (l->effects.persist.seq != 0)

@@ -12,6 +12,7 @@ struct lone {
 	struct effects effects; /* Of the last step. */
 	int rc;                 /* Its answer. */
 	uint64_t now_ms;
+	rk_id witness;              /* For every event. */
 	uint64_t seq;               /* The newest write asked for. */
 	uint64_t request;           /* The newest number of a peer's request. */
 	struct message appends[10]; /* The newest, by its target. */

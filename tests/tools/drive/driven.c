@@ -357,16 +357,20 @@ enum rk_code
 driven_start(struct driven *n, uint64_t now_ms, const json_t *object,
 	     struct rk_error *err)
 {
+	rk_id witness = n->witness;
 	struct json_start s;
 	struct driven fresh;
 	enum rk_code rc;
 
-	rc = json_start_read(n->id, now_ms, object, &s, err);
+	rc = json_field_u64(object, "witness", &witness, err);
+	if (!rc)
+		rc = json_start_read(n->id, now_ms, object, &s, err);
 	if (rc)
 		return rc;
 	fresh = (struct driven){.id = n->id,
 				.now_ms = now_ms,
 				.deadline_ms = first_deadline(&s),
+				.witness = witness,
 				.apply_to = s.start.applied + 1,
 				.core = core_new(&s.settings, &s.start),
 				.disk = disk_new(object, &s),

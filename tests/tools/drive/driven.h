@@ -25,6 +25,7 @@ struct driven {
 	struct core *core; /* NULL while it is crashed. */
 	uint64_t now_ms;   /* Of its last event. */
 	uint64_t deadline_ms;
+	rk_id witness;              /* For events that name none. */
 	uint64_t seq;               /* The last to be persisted ... */
 	uint64_t persisted;         /* ... and the last that is. */
 	rk_index apply_to;          /* Handed to the machine: all below. */

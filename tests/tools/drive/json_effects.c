@@ -178,6 +178,8 @@ write_snapshot_send(const struct effect_snapshot_send *s)
 	json_field_set(object, "stream", json_field_from_u64(s->stream));
 	json_field_set(object, "request", json_field_from_u64(s->request));
 	json_field_set(object, "snapshot", json_field_from_meta(&s->meta));
+	if (s->is_bare)
+		json_field_set(object, "bare", json_true());
 	return object;
 }
 

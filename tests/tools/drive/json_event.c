@@ -260,7 +260,8 @@ json_event_read(const struct driven *n, const json_t *line,
 {
 	enum rk_code rc;
 
-	*e = (struct json_event){.event.now_ms = n->now_ms};
+	*e = (struct json_event){.event.now_ms = n->now_ms,
+				 .event.witness = n->witness};
 	rc = read_type(line, &e->event.type, err);
 	if (!rc)
 		rc = json_field_u64(line, "now", &e->event.now_ms, err);
@@ -276,6 +277,8 @@ json_event_read(const struct driven *n, const json_t *line,
 	if (!rc)
 		rc = json_field_read(line, "founding", JFIELD_FLAG,
 				     &e->event.is_founding, err);
+	if (!rc)
+		rc = json_field_u64(line, "witness", &e->event.witness, err);
 	if (!rc)
 		rc = read_fields(n, line, e, err);
 	if (rc)

@@ -34,6 +34,8 @@ write_stream(const struct core_stream_status *s)
 	json_field_set(object, "contact", json_field_from_u64(s->contact_ms));
 	json_field_set(object, "errors", json_field_from_u64(s->errors));
 	json_field_set(object, "retries", json_field_from_u64(s->retries));
+	if (s->is_spared)
+		json_field_set(object, "spared", json_true());
 	if (s->owed)
 		json_field_set(object, "owed", json_field_from_u64(s->owed));
 	return object;

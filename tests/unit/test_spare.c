@@ -1,0 +1,374 @@
+/* test_spare.c - the leader, member 1, spares the witness, member 3. */
+
+#include "unit.h"
+
+#include "lone.h"
+
+#define HOUR_MS (3600 * 1000)
+
+static struct core_stream_status
+stream_to(const struct lone *l, rk_id peer)
+{
+	struct core_status s;
+
+	core_status(l->core, &s);
+	return s.streams[peer - 2];
+}
+
+static bool
+is_spared(const struct lone *l)
+{
+	return stream_to(l, 3).is_spared;
+}
+
+static void
+hear(struct lone *l, rk_id from)
+{
+	lone_receive(
+		l, (struct message){
+			   .type = MESSAGE_HEARTBEAT_REPLY,
+			   .from = from,
+			   .term = core_term(l->core),
+			   .stream = l->appends[from].stream,
+			   .as.heartbeat_reply.last = core_last(l->core).index,
+		   });
+}
+
+/* Time passes, and both answer their heartbeats. No deadline is in the past. */
+static void
+idle(struct lone *l, uint64_t ms)
+{
+	for (; ms > 0; ms -= ms < 100 ? ms : 100) {
+		lone_pass(l, ms < 100 ? ms : 100);
+		assert_true(l->effects.deadline_ms > l->now_ms);
+		hear(l, 2);
+		hear(l, 3);
+	}
+}
+
+/* The data members commit `count` entries of 10,000 bytes, one by one. */
+static void
+commit(struct lone *l, int count)
+{
+	while (count-- > 0) {
+		lone_propose(l, 1);
+		lone_persist(l);
+		lone_ack(l, 2);
+	}
+	assert_int_equal(core_commit(l->core), core_last(l->core).index);
+}
+
+/* An entry is on the leader's disk alone. */
+static void
+begin_entry(struct lone *l)
+{
+	lone_propose(l, 1);
+	lone_persist(l);
+}
+
+/* Answer the newest append to `from`, whose log ends at `last`. */
+static void
+reject(struct lone *l, rk_id from, rk_index last)
+{
+	struct message m = l->appends[from];
+
+	m.type = MESSAGE_APPEND_REPLY;
+	m.from = from;
+	m.as.append_reply =
+		(struct message_append_reply){.conflict.index = last + 1};
+	lone_receive(l, m);
+}
+
+static void
+lose(struct lone *l, rk_id peer)
+{
+	lone_step(l, (struct event){.type = EVENT_PEER_UNREACHABLE,
+				    .as.unreachable.peer = peer});
+}
+
+/* The last step made the witness skip up to `index`; it does so. */
+static void
+skip_to(struct lone *l, rk_index index)
+{
+	const struct effect_snapshot_send *s = l->effects.snapshot_send;
+
+	assert_int_equal(l->effects.snapshot_send_count, 1);
+	assert_int_equal(s->peer, 3);
+	assert_true(s->is_bare);
+	assert_int_equal(s->meta.last.index, index);
+	assert_int_equal(s->meta.last.term, core_term_at(l->core, index));
+	lone_step(l, (struct event){.type = EVENT_SNAPSHOT_SENT,
+				    .as.snapshot_sent = {
+					    3, s->stream, s->request,
+					    SNAPSHOT_INSTALLED, s->meta.last}});
+}
+
+static void
+lead(struct lone *l)
+{
+	l->witness = 3;
+	l->sizes[0] = 10000;
+	lone_lead_on(l);
+	lone_ack(l, 3);
+	idle(l, 100);
+}
+
+static int
+setup(void **state)
+{
+	lone_setup(state);
+	lead(*state);
+	assert_true(is_spared(*state));
+	return 0;
+}
+
+static void
+witness_gets_nothing_while_the_data_members_are_well(void **state)
+{
+	struct lone *l = *state;
+	int i;
+
+	for (i = 0; i < 4000; i++) {
+		commit(l, 3);
+		idle(l, i % 10 == 0 ? 5000 : 1);
+	}
+	assert_int_equal(stream_to(l, 3).next, 2);
+	assert_int_equal(stream_to(l, 3).state, STREAM_LINE_RATE);
+}
+
+static void
+witness_is_fed_when_a_data_member_is_late(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 2);
+	begin_entry(l);
+	assert_int_equal(l->effects.deadline_ms, l->now_ms + 50);
+	idle(l, 49);
+	assert_true(is_spared(l));
+	idle(l, 1);
+	lone_ack(l, 3);
+	assert_int_equal(core_commit(l->core), 4);
+	/* The next entry does not wait. */
+	lone_propose(l, 1);
+	assert_non_null(lone_sent(l, MESSAGE_APPEND, 3));
+}
+
+static void
+witness_is_fed_when_the_leaders_disk_is_late(void **state)
+{
+	struct lone *l = *state;
+
+	lone_propose(l, 1);
+	lone_ack(l, 2);
+	idle(l, 50);
+	lone_ack(l, 3);
+	assert_int_equal(core_commit(l->core), 2);
+}
+
+static void
+nobody_is_late_if_all_are_slow_or_make_progress(void **state)
+{
+	struct lone *l = *state;
+	struct message first;
+
+	lone_propose(l, 1);
+	first = l->appends[2];
+	idle(l, 400);
+	begin_entry(l);
+	idle(l, 40);
+	l->appends[2] = first;
+	lone_ack(l, 2);
+	idle(l, 40);
+	assert_int_equal(stream_to(l, 3).next, 2);
+}
+
+static void
+witness_skips_only_what_all_data_members_have(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 100);
+	begin_entry(l);
+	begin_entry(l);
+	lose(l, 2);
+	skip_to(l, 101);
+	assert_int_equal(core_commit(l->core), 101);
+	assert_int_equal(l->appends[3].as.append.prev.index, 101);
+	lone_ack(l, 3);
+	assert_int_equal(core_commit(l->core), 103);
+}
+
+/* The witness was put back while member 2 was down. */
+static void
+witness_skips_nothing_that_a_data_member_lacks(void **state)
+{
+	struct lone *l = *state;
+	int i;
+
+	lone_propose(l, 1);
+	lose(l, 2);
+	for (i = 0; i < 100; i++) {
+		begin_entry(l);
+		lone_ack(l, 3);
+	}
+	lone_propose(l, 1);
+	reject(l, 3, 1);
+	idle(l, 100);
+	reject(l, 3, 1);
+	assert_int_equal(l->effects.snapshot_send_count, 0);
+	assert_int_equal(l->appends[3].as.append.prev.index, 1);
+}
+
+static void
+witness_is_moved_forward_when_a_data_member_is_silent(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 100);
+	lone_pass(l, 400);
+	hear(l, 3);
+	lone_pass(l, 100);
+	skip_to(l, 101);
+}
+
+static void
+sparing_resumes_soon_after_one_slow_moment(void **state)
+{
+	struct lone *l = *state;
+
+	idle(l, 1000);
+	begin_entry(l);
+	idle(l, 50);
+	idle(l, 10);
+	lone_ack(l, 2);
+	assert_false(is_spared(l));
+	idle(l, 11);
+	assert_true(is_spared(l));
+}
+
+static void
+member_that_is_often_late_does_not_make_it_flap(void **state)
+{
+	struct lone *l = *state;
+	int i;
+
+	for (i = 0; i < 20; i++) {
+		assert_true(i < 3 || !is_spared(l));
+		begin_entry(l);
+		idle(l, 50);
+		lone_ack(l, 3);
+		lone_ack(l, 2);
+		idle(l, 300);
+	}
+	idle(l, 200);
+	assert_true(is_spared(l));
+}
+
+static void
+sparing_resumes_only_when_the_member_has_caught_up(void **state)
+{
+	struct lone *l = *state;
+	int i;
+
+	lone_propose(l, 1);
+	lose(l, 2);
+	for (i = 0; i < 4000; i++) {
+		begin_entry(l);
+		lone_ack(l, 3);
+	}
+	idle(l, 500);
+	while (stream_to(l, 2).match + 200 < core_commit(l->core)) {
+		assert_false(is_spared(l));
+		lone_ack(l, 2);
+		idle(l, 40);
+		idle(l, 60);
+	}
+	while (stream_to(l, 2).match < core_commit(l->core))
+		lone_ack(l, 2);
+	idle(l, 500);
+	assert_true(is_spared(l));
+}
+
+static void
+witness_gets_each_configuration(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 100);
+	lone_configure(l, 123, 4);
+	skip_to(l, 101);
+	assert_int_equal(l->appends[3].as.append.configuration_count, 1);
+	lone_ack(l, 3);
+	/* A learner that is down is no reason to feed it. */
+	assert_true(is_spared(l));
+}
+
+static void
+witness_follows_the_leaders_snapshots(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 100);
+	lone_apply(l, 90);
+	lone_take_snapshot(l);
+	skip_to(l, 101);
+	commit(l, 5);
+	assert_int_equal(l->appends[3].as.append.count, 0);
+	lone_ack(l, 3);
+	assert_int_equal(stream_to(l, 3).state, STREAM_LINE_RATE);
+	assert_int_equal(stream_to(l, 3).next, 102);
+}
+
+static void
+witness_is_moved_forward_hourly_but_never_while_idle(void **state)
+{
+	struct lone *l = *state;
+
+	commit(l, 1);
+	idle(l, 2 * HOUR_MS);
+	assert_int_equal(stream_to(l, 3).state, STREAM_LINE_RATE);
+	commit(l, 1);
+	skip_to(l, 3);
+}
+
+static void
+witness_is_not_spared_if_no_majority_is_without_it(void **state)
+{
+	struct lone *l = *state;
+
+	lone_configure(l, 13, 2);
+	while (core_configuration(l->core)->index < 3 ||
+	       core_commit(l->core) < 3) {
+		lone_persist(l);
+		lone_ack(l, 2);
+		lone_ack(l, 3);
+	}
+	idle(l, 1000);
+	assert_false(is_spared(l));
+}
+
+#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, lone_teardown)
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+		TEST(witness_gets_nothing_while_the_data_members_are_well),
+		TEST(witness_is_fed_when_a_data_member_is_late),
+		TEST(witness_is_fed_when_the_leaders_disk_is_late),
+		TEST(nobody_is_late_if_all_are_slow_or_make_progress),
+		TEST(witness_skips_only_what_all_data_members_have),
+		TEST(witness_skips_nothing_that_a_data_member_lacks),
+		TEST(witness_is_moved_forward_when_a_data_member_is_silent),
+		TEST(sparing_resumes_soon_after_one_slow_moment),
+		TEST(member_that_is_often_late_does_not_make_it_flap),
+		TEST(sparing_resumes_only_when_the_member_has_caught_up),
+		TEST(witness_gets_each_configuration),
+		TEST(witness_follows_the_leaders_snapshots),
+		TEST(witness_is_moved_forward_hourly_but_never_while_idle),
+		TEST(witness_is_not_spared_if_no_majority_is_without_it),
+	};
+
+	return unit_run("spare", tests, LEN(tests));
+}
