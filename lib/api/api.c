@@ -360,6 +360,14 @@ refer(struct node *n, struct inbound_request *r)
 	reply_send(n, r, status, "application/problem+json", &text);
 }
 
+/* With this request a client looks for an endpoint that can serve it. */
+static bool
+is_probe(const struct inbound_request *r)
+{
+	return strcmp(inbound_url(r), "/v1/log?limit=0") == 0 &&
+	       inbound_header(r, "Raft-Wait-Ms") == NULL;
+}
+
 /* Handle a request that needs the history. False: it does not. */
 static bool
 pass_on(struct node *n, const struct route *route, struct inbound_request *r)
@@ -371,7 +379,7 @@ pass_on(struct node *n, const struct route *route, struct inbound_request *r)
 	if (route->handle == rebuild_handle)
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "a witness has no history");
-	else if (is_of_log && !only_reads(inbound_method(r)))
+	else if (is_of_log && (!only_reads(inbound_method(r)) || is_probe(r)))
 		proxy_handle(n, r, route->handle);
 	else if (is_of_log || route->handle == read_entry_handle ||
 		 route->handle == read_work_handle ||

@@ -59,7 +59,9 @@ witness_everywhere(struct node *n)
 		if (has < least)
 			least = has;
 	}
-	return n->witness.everywhere = least;
+	if (least > n->witness.everywhere)
+		n->witness.everywhere = least;
+	return least;
 }
 
 /* ---- elections ---- */
@@ -97,9 +99,9 @@ witness_hear(struct node *n, const struct peer_message *pm)
 
 	if (m->type == MESSAGE_VOTE && n->settings.witness != 0)
 		hear_candidate(n, &m->as.vote);
-	/* It may fall: a directory was put back, or a member was added. */
-	if (pm->everywhere != 0 && m->term == core_term(n->core) &&
-	    m->from == core_leader(n->core))
+	/* Requests overtake one another, and a new leader may know less. */
+	if (pm->everywhere > n->witness.everywhere &&
+	    m->term == core_term(n->core) && m->from == core_leader(n->core))
 		n->witness.everywhere = pm->everywhere;
 }
 

@@ -15,7 +15,7 @@ struct peer_message;
 struct snapshot_header;
 
 struct witness {
-	/* On all members: as the leader said last; 0: not known. */
+	/* On all members: the most that a leader has said; 0: not known. */
 	rk_index everywhere;
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
