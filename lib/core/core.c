@@ -661,8 +661,9 @@ core_step(struct core *c, const struct event *ev, struct effects *effects)
 	c->is_another = ev->is_another;
 	c->is_founding = ev->is_founding;
 	c->witness = ev->witness;
+	c->everywhere = ev->everywhere;
 	if (ev->leader_diverged) {
-		c->leader_commit = c->everywhere = 0;
+		c->leader_commit = 0;
 		c->owed = (struct log_end){0, 0};
 	}
 	if (ev->now_ms > c->now_ms)

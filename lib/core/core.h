@@ -170,6 +170,9 @@ struct event {
 	/* The member that keeps no history; or 0. A leader sends it entries
 	 * only when they are needed there: see spare.h. */
 	rk_id witness;
+	/* With a witness: a leader has said that the entries up to here are
+	 * committed, and on the disks of all data members; or 0. */
+	rk_index everywhere;
 	union {
 		const struct message *receive;
 		struct event_propose propose;

@@ -260,6 +260,15 @@ campaign(struct core *c, enum campaign kind)
 	request_votes(c, kind);
 }
 
+/* Whether this is a witness that knows of committed entries after `last`. The
+ * log of a spared witness is old, and so cannot show that a data member was
+ * restored from a copy. */
+static bool
+is_known_to_lack(const struct core *c, rk_index last)
+{
+	return c->witness == c->settings.id && last < c->everywhere;
+}
+
 /* Whether this server may start an election. It must not if it knows that it
  * lacks committed entries. Normally the other voters would reject it. But a
  * member that receives the log from the start passes through old
@@ -270,6 +279,7 @@ may_campaign(const struct core *c)
 {
 	return state_is_voter(c) && c->ledger.last >= c->leader_commit &&
 	       !state_is_rolled_back(c) && !c->is_another &&
+	       !is_known_to_lack(c, c->ledger.last) &&
 	       c->hard_state.term < LIMIT_NUMBER &&
 	       c->ledger.last <= STATE_INDEX_MAX &&
 	       !durable_hangs(&c->durable, c->awake_ms,
@@ -361,6 +371,7 @@ election_on_vote(struct core *c, const struct message *m)
 	 * win with it. So reject pre-votes for a newer term. */
 	grants =
 		vote_may_grant(own, vote->last) && !(vote->pre && c->is_voting);
+	grants = grants && !is_known_to_lack(c, vote->last.index);
 	if (m->term == c->hard_state.term)
 		grants = grants && c->role != ROLE_LEADER &&
 			 (c->hard_state.vote == 0 ||

@@ -31,6 +31,9 @@
 struct data_members {
 	rk_index least; /* All have the entries up to here on disk... */
 	rk_index most;  /* ...and one up to here. */
+	/* The same as `least`, but for a member that has acknowledged nothing
+	 * in this term, by what an earlier leader said. */
+	rk_index known;
 	uint64_t inflight_bytes; /* The most that one has not acknowledged. */
 	bool are_up;             /* They work, and they are a majority. */
 };
@@ -47,13 +50,15 @@ static struct data_members
 survey(const struct core *c)
 {
 	const struct configuration *members = state_configuration(c);
-	struct data_members d = {c->durable.stable, c->durable.stable, 0, true};
+	struct data_members d = {.are_up = true};
 	struct quorum_value votes[LIMIT_MEMBERS + 1] = {{c->settings.id, 1}};
 	size_t count = 1;
 	size_t i;
 
+	d.least = d.most = d.known = c->durable.stable;
 	for (i = 0; i < c->lead.stream_count; i++) {
 		const struct stream *s = &c->lead.streams[i];
+		rk_index has = s->proven ? s->match : c->everywhere;
 
 		if (s->target == c->witness ||
 		    !configuration_is_voter(members, s->target))
@@ -62,11 +67,16 @@ survey(const struct core *c)
 		d.are_up = d.are_up && is_up(c, s);
 		if (s->match < d.least)
 			d.least = s->match;
+		if (has < d.known)
+			d.known = has;
 		if (s->match > d.most)
 			d.most = s->match;
 		if (s->window.bytes > d.inflight_bytes)
 			d.inflight_bytes = s->window.bytes;
 	}
+	/* A learner may be about to become the second copy. */
+	if (count == 1)
+		d.known = c->everywhere;
 	d.are_up = d.are_up && quorum_reached(members, votes, count) != 0;
 	return d;
 }
@@ -145,7 +155,8 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 	 * what it would have to send small, and in its log. */
 	if (w->match < c->ledger.snapshot.last.index)
 		return to >= c->ledger.snapshot.last.index;
-	return to > c->everywhere && c->now_ms - w->progress_ms >= FORWARD_MS;
+	return to > c->lead.sparing.skippable &&
+	       c->now_ms - w->progress_ms >= FORWARD_MS;
 }
 
 void
@@ -173,13 +184,10 @@ spare_pump(struct core *c)
 		p->is_on = have_caught_up(c, &d);
 	w->is_spared = p->is_on && !needs_entries(c, w);
 	/* The witness acknowledges what it skips. That must commit nothing. */
-	to = d.least > c->everywhere ? d.least : c->everywhere;
-	if (to > c->commit)
-		to = c->commit;
+	to = d.known < c->commit ? d.known : c->commit;
 	if (w->next <= to && should_skip(c, w, to))
 		w->skip_to = to;
-	if (to > c->everywhere)
-		c->everywhere = to;
+	p->skippable = to;
 }
 
 uint64_t

@@ -102,6 +102,7 @@ struct leaving {
 struct sparing {
 	bool is_on;          /* The data members commit without the witness. */
 	rk_index least;      /* What the slowest of them has on disk. */
+	rk_index skippable;  /* What the witness could skip in the last step. */
 	uint64_t late_ms;    /* When it is late; 0: it lacks nothing. */
 	uint64_t trouble_ms; /* When the latest trouble began. */
 	uint64_t until_ms;   /* The witness is fed at least until then. */
@@ -133,10 +134,11 @@ struct core {
 	/* Like now_ms, but long pauses of this process are mostly left out. */
 	uint64_t awake_ms;
 	enum role role;
-	bool failed;      /* Latched. */
-	bool is_another;  /* As in the last event. */
-	bool is_founding; /* As in the last event. */
-	rk_id witness;    /* As in the last event. */
+	bool failed;         /* Latched. */
+	bool is_another;     /* As in the last event. */
+	bool is_founding;    /* As in the last event. */
+	rk_id witness;       /* As in the last event. */
+	rk_index everywhere; /* As in the last event. */
 	rk_id leader;
 	struct hard_state hard_state;
 	struct ledger ledger;
@@ -145,9 +147,6 @@ struct core {
 	/* The highest commit index received from a leader. It may be past the
 	 * end of the log. */
 	rk_index leader_commit;
-	/* With a witness: all data members have had the entries up to here on
-	 * disk, and they are committed. */
-	rk_index everywhere;
 	/* See core_owed(). Stays set after the entries are recovered. */
 	struct log_end owed;
 	/* The last entry that the machine was told to apply. */

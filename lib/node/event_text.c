@@ -263,6 +263,8 @@ event_text_step(struct bytes *out, rk_id id, const struct event *ev)
 		json_put_bool(out, "founding", true);
 	if (ev->witness != 0)
 		json_put_u64(out, "witness", ev->witness);
+	if (ev->everywhere != 0)
+		json_put_u64(out, "everywhere", ev->everywhere);
 	fields(out, ev);
 	bytes_append_text(out, "}\n");
 }

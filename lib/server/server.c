@@ -72,6 +72,7 @@ prepare(struct node *n, struct event *ev)
 	ev->leader_diverged = members_take_misled(n);
 	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
 	ev->witness = find_witness(n);
+	ev->everywhere = n->witness.everywhere;
 }
 
 static void

@@ -53,6 +53,9 @@ bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
 		snapshot_header_close(&whole);
 		return err->code;
 	}
+	/* It skips these entries, and has not passed its limit. */
+	if (whole.everywhere > n->witness.everywhere)
+		n->witness.everywhere = whole.everywhere;
 	*h = new_header(n);
 	h->meta = whole.meta;
 	h->time_ms = whole.time_ms;

@@ -164,13 +164,18 @@ share_use(struct node *n, struct log_end last)
 static struct share *
 share_bare(struct node *n, const struct snapshot_meta *meta)
 {
-	struct snapshot_header h = {.meta = *meta, .machine = "log"};
+	struct snapshot_header h = {.meta = *meta,
+				    .machine = SNAPSHOT_BARE,
+				    .everywhere = meta->last.index};
 	struct share *s = mem_alloc(1, sizeof *s);
 
 	memcpy(h.cluster, n->identity.cluster, sizeof h.cluster);
 	h.time_ms = node_entry_time_ms(n, meta->last.index);
 	members_encode(&h.addresses, &meta->configuration.configuration,
 		       members_at(n, meta->configuration.index));
+	/* The witness may skip an entry that erases data in its old log. */
+	if (n->erasing.is_used)
+		bytes_append_text(&h.erased, "[]");
 	*s = (struct share){.next = n->transfers->shares,
 			    .users = 1,
 			    .is_stale = true,

@@ -31,7 +31,7 @@
 #include "store/identity.h"
 
 /* The machine in a witness's snapshot, which is a header without a payload. It
- * cannot be opened, sent or received. */
+ * cannot be opened, and only a witness accepts it. */
 #define SNAPSHOT_BARE "witness"
 
 struct snapshot_header {

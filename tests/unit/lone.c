@@ -69,6 +69,7 @@ lone_step(struct lone *l, struct event ev)
 
 	ev.now_ms = l->now_ms;
 	ev.witness = l->witness;
+	ev.everywhere = l->everywhere;
 	l->rc = core_step(l->core, &ev, &l->effects);
 	core_check(l->core);
 	if (l->effects.persist.seq != 0)

@@ -13,6 +13,7 @@ struct lone {
 	int rc;                 /* Its answer. */
 	uint64_t now_ms;
 	rk_id witness;              /* For every event. */
+	rk_index everywhere;        /* Likewise. */
 	uint64_t seq;               /* The newest write asked for. */
 	uint64_t request;           /* The newest number of a peer's request. */
 	struct message appends[10]; /* The newest, by its target. */

@@ -348,7 +348,41 @@ witness_is_not_spared_if_no_majority_is_without_it(void **state)
 	assert_false(is_spared(l));
 }
 
-#define TEST(f) cmocka_unit_test_setup_teardown(f, setup, lone_teardown)
+static void
+new_leader_lets_the_witness_skip_what_the_old_one_had(void **state)
+{
+	struct lone *l = *state;
+
+	l->witness = 3;
+	l->everywhere = 8;
+	l->sizes[0] = l->sizes[1] = 50000;
+	lone_append(l, 2, 1, (struct log_end){0, 0}, "1111111111", 10);
+	lone_lead(l);
+	reject(l, 3, 0);
+	skip_to(l, 8);
+}
+
+/* Here member 1 is the witness. */
+static void
+spared_witness_helps_no_member_that_was_put_back_to_lead(void **state)
+{
+	struct lone *l = *state;
+
+	l->witness = 1;
+	lone_append(l, 2, 1, (struct log_end){0, 0}, "11", 2);
+	l->everywhere = 900;
+	lone_time_out(l);
+	assert_int_equal(core_role(l->core), ROLE_FOLLOWER);
+	lone_pre_vote(l, 3, 2, (struct log_end){899, 1});
+	assert_false(lone_granted(l));
+	lone_vote(l, 3, 2, (struct log_end){899, 1});
+	assert_false(lone_granted(l));
+	lone_vote(l, 2, 2, (struct log_end){900, 1});
+	assert_true(lone_granted(l));
+}
+
+#define FRESH(f) cmocka_unit_test_setup_teardown(f, lone_setup, lone_teardown)
+#define TEST(f)  cmocka_unit_test_setup_teardown(f, setup, lone_teardown)
 
 int
 main(void)
@@ -368,6 +402,8 @@ main(void)
 		TEST(witness_follows_the_leaders_snapshots),
 		TEST(witness_is_moved_forward_hourly_but_never_while_idle),
 		TEST(witness_is_not_spared_if_no_majority_is_without_it),
+		FRESH(new_leader_lets_the_witness_skip_what_the_old_one_had),
+		FRESH(spared_witness_helps_no_member_that_was_put_back_to_lead),
 	};
 
 	return unit_run("spare", tests, LEN(tests));

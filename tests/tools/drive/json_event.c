@@ -280,6 +280,9 @@ json_event_read(const struct driven *n, const json_t *line,
 	if (!rc)
 		rc = json_field_u64(line, "witness", &e->event.witness, err);
 	if (!rc)
+		rc = json_field_u64(line, "everywhere", &e->event.everywhere,
+				    err);
+	if (!rc)
 		rc = read_fields(n, line, e, err);
 	if (rc)
 		json_event_close(e);
