@@ -35,6 +35,7 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 	const char *kind = m->voter     ? "voter"
 			   : m->joining ? "joining"
 					: "learner";
+	const char *role_if_down = m->witness ? "witness" : NULL;
 	bool has_scheme = strncmp(m->address, "http://", 7) == 0;
 	char url[CMD_URL_BYTES];
 
@@ -42,7 +43,10 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 	table_text(t, "kind", "KIND", -8, kind);
 	table_text(t, "address", NULL, 0, cmd_url(c, m->address, url));
 	table_bool(t, "reachable", m->reachable);
-	table_text(t, "role", "ROLE", -9, m->reachable ? m->role : NULL);
+	if (m->witness)
+		table_bool(t, "witness", true);
+	table_text(t, "role", "ROLE", -9,
+		   m->reachable ? m->role : role_if_down);
 	table_text(t, NULL, "ADDR", -24, m->address + (has_scheme ? 7 : 0));
 	table_text(t, m->has_stream ? "stream" : NULL, "STREAM", -12,
 		   m->has_stream ? m->stream.state : NULL);

@@ -243,6 +243,7 @@ struct rk_member_status {
 	struct rk_stream_status stream;
 	bool joining;  /* A learner that will become a voter. */
 	uint8_t knows; /* Newest cluster version it supports, up to 255. */
+	bool witness;  /* It votes, but keeps no history. */
 };
 
 enum rk_verdict {

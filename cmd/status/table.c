@@ -31,6 +31,14 @@ host_and_port(const struct rk_member_status *m)
 	return m->address + 7 * (m->address[0] == 'h');
 }
 
+static const char *
+role_of(const struct rk_member_status *m)
+{
+	if (m->reachable)
+		return m->role;
+	return m->witness ? "witness" : NULL;
+}
+
 /* The member's lag, and the state of the leader's stream to it; for a snapshot
  * also how much was sent. */
 static void
@@ -73,8 +81,9 @@ add_verbose(struct table *t, const struct rk_member_status *m, bool is_terminal)
 	table_text(t, NULL, "INFLIGHT", 1, m->has_stream ? text : NULL);
 	table_number(t, NULL, "FAILED", 1,
 		     known(m->has_stream, m->stream.errors));
-	table_number(t, NULL, "FIRST", 1,
-		     cmd_member_number(m, "kept", TABLE_NONE));
+	table_number(
+		t, NULL, "FIRST", 1,
+		known(!m->witness, cmd_member_number(m, "kept", TABLE_NONE)));
 	add_size(t, "USED", m, "disk_used_bytes", is_terminal);
 	add_size(t, "FREE", m, "disk_free_bytes", is_terminal);
 	if (minutes >= 2 * 24 * 60)
@@ -92,23 +101,26 @@ add_member(struct table *t, const struct cmd *c,
 {
 	const char *error = m->error[0] != '\0' ? m->error : NULL;
 	char text[CELL_BYTES] = "never", url[CMD_URL_BYTES];
-	bool up = m->reachable;
+	bool up = m->reachable, has_data = up && !m->witness;
 
 	if (!up || error != NULL)
 		table_highlight(t);
 	table_number(t, "id", "ID", -1, known(m->id != 0 || c->json, m->id));
-	table_text(t, NULL, "ROLE", -1, up ? m->role : NULL);
+	table_text(t, NULL, "ROLE", -1, role_of(m));
 	table_text(t, NULL, "ADDR", -1, host_and_port(m));
 	table_text(t, "address", NULL, 0, cmd_url(c, m->address, url));
 	table_bool(t, "voter", m->voter);
+	if (m->witness)
+		table_bool(t, "witness", true);
 	table_bool(t, "reachable", up);
 	table_number(t, NULL, "TERM", 1, known(up, m->term));
 	table_number(t, NULL, "LAST", 1, known(up, m->last));
 	table_number(t, NULL, "COMMIT", 1, known(up, m->commit));
-	table_number(t, NULL, "APPLIED", 1, known(up, m->applied));
+	table_number(t, NULL, "APPLIED", 1, known(has_data, m->applied));
 	add_stream(t, m);
-	table_number(t, NULL, "SNAPSHOT", 1,
-		     known(up && m->snapshot_index > 0, m->snapshot_index));
+	table_number(
+		t, NULL, "SNAPSHOT", 1,
+		known(has_data && m->snapshot_index > 0, m->snapshot_index));
 	if (m->stream.contact_ms_ago != UINT64_MAX)
 		snprintf(text, sizeof text, "%" PRIu64 "ms",
 			 m->stream.contact_ms_ago);
@@ -146,7 +158,7 @@ status_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 		if (!m->reachable || m->error[0] != '\0')
 			table_highlight(&t);
 		table_number(&t, NULL, "ID", -1, known(m->id != 0, m->id));
-		table_text(&t, NULL, "ROLE", -1, m->reachable ? m->role : NULL);
+		table_text(&t, NULL, "ROLE", -1, role_of(m));
 		add_stream(&t, m);
 		table_text(&t, NULL, "ADDR", -1, host_and_port(m));
 		table_text(&t, NULL, "ERROR", 0,

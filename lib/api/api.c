@@ -35,7 +35,7 @@ reply_ok(struct node *n, struct inbound_request *r)
 static void
 handle_readyz(struct node *n, struct inbound_request *r)
 {
-	if (core_leader(n->core) != 0)
+	if (core_leader(n->core) != 0 && !roles_witness_leads(n))
 		reply_ok(n, r);
 	else
 		reply_problem(n, r, PROBLEM_NO_LEADER, NULL,

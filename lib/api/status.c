@@ -8,6 +8,7 @@
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "core/configuration.h"
 #include "feed/feed.h"
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
@@ -19,6 +20,8 @@
 #include "node/scrub.h"
 #include "snapshots/reclaim.h"
 #include "snapshots/transfers.h"
+#include "wire/codec_status.h"
+#include "wire/copies.h"
 
 /* Time limit for the status of another member. */
 #define ASK_MS 1000
@@ -137,14 +140,35 @@ status_trust_error(const struct node *n)
 	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
 }
 
-static void
-add_raft(json_t *o, const struct node *n, const struct core_status *s)
+/* A witness never calls itself the leader: programs of all versions would
+ * conclude that entries can be appended. */
+static const char *
+role_of(const struct node *n, const struct core_status *s)
 {
 	enum standing standing = members_standing(n);
 
-	put_text(o, "role",
-		 standing == STANDING_MEMBER ? role_name(s->role)
-					     : standing_name(standing));
+	if (standing != STANDING_MEMBER)
+		return standing_name(standing);
+	return n->settings.witness != 0 ? "witness" : role_name(s->role);
+}
+
+/* Add the witnesses, if there are any; and what a witness keeps. */
+static void
+add_witness(json_t *o, struct node *n)
+{
+	struct id_set witnesses;
+
+	roles_witnesses(n, &witnesses);
+	if (n->settings.witness != 0 && witnesses.count < LIMIT_MEMBERS)
+		id_set_add(&witnesses, n->self.id);
+	if (witnesses.count != 0)
+		put(o, "witnesses", ids(&witnesses));
+}
+
+static void
+add_raft(json_t *o, const struct node *n, const struct core_status *s)
+{
+	put_text(o, "role", role_of(n, s));
 	put(o, "term", number(s->hard_state.term));
 	put(o, "vote", number(s->hard_state.vote));
 	put(o, "leader", number(s->leader));
@@ -300,6 +324,7 @@ status_object(struct node *n)
 	put(o, "voters", ids(&c->voters));
 	put(o, "learners", ids(&c->learners));
 	add_addresses(o, n);
+	add_witness(o, n);
 	for (i = 0; i < s.stream_count; i++)
 		json_array_append_new(streams,
 				      stream_object(status_stream(n, &s, i)));
@@ -352,6 +377,7 @@ struct survey {
 	size_t voters;
 	size_t voters_up;
 	size_t unhealthy; /* Members that are up but report a problem. */
+	bool has_witness;
 };
 
 /* The request to one member. */
@@ -369,6 +395,55 @@ verdict(const struct survey *s)
 							      : "degraded";
 }
 
+/* Fill `m` from one of the survey's objects. The caller frees m->json. */
+static void
+decode_member(const json_t *member, struct rk_member_status *m)
+{
+	json_t *status = json_object_get(member, "status");
+	struct bytes text = {0};
+	struct rk_error ignored;
+
+	m->reachable = json_is_object(status) &&
+		       status_decode(status, m, &ignored) == RK_OK;
+	m->id = (rk_id)json_integer_value(json_object_get(member, "id"));
+	m->voter = json_is_true(json_object_get(member, "voter"));
+	m->witness |= json_is_true(json_object_get(member, "witness"));
+	json_write_steal(&text, json_incref(status));
+	bytes_append_char(&text, '\0');
+	m->json = (char *)text.data;
+}
+
+/* With a witness it is not enough to count the members that are up: judge the
+ * cluster as raft-status does. */
+static void
+put_witness_verdict(json_t *o, const json_t *members)
+{
+	struct rk_cluster_status *s = mem_alloc(1, sizeof *s);
+	const json_t *member, *leader = NULL;
+	char note[COPIES_TEXT_BYTES];
+	rk_term term = 0;
+	size_t i;
+
+	s->count = json_array_size(members);
+	s->members = mem_alloc(s->count, sizeof *s->members);
+	json_array_foreach(members, i, member)
+	{
+		decode_member(member, &s->members[i]);
+		if (strcmp(s->members[i].role, "leader") == 0 &&
+		    s->members[i].term > term) {
+			term = s->members[i].term;
+			leader = json_object_get(member, "status");
+		}
+	}
+	for (i = 0; i < s->count; i++)
+		status_decode_stream(leader, &s->members[i]);
+	status_judge(s);
+	put_text(o, "verdict", rk_verdict_name(s->verdict));
+	put_text(o, "reason", s->reason[0] != '\0' ? s->reason : NULL);
+	put_text(o, "copies", copies_note(s, note) ? note : NULL);
+	rk_cluster_status_free(s);
+}
+
 static void
 finish(struct survey *s)
 {
@@ -378,7 +453,10 @@ finish(struct survey *s)
 	put_text(o, "cluster", n->self.cluster);
 	put_known(o, "leader", core_leader(n->core), core_leader(n->core));
 	put(o, "term", number(core_term(n->core)));
-	put_text(o, "verdict", verdict(s));
+	if (s->has_witness)
+		put_witness_verdict(o, s->members);
+	else
+		put_text(o, "verdict", verdict(s));
 	put(o, "members", s->members);
 	reply_json(n, s->request, o);
 	mem_free(s);
@@ -439,6 +517,10 @@ ask(struct survey *s, rk_id id, bool voter)
 	put(member, "id", number(id));
 	put_text(member, "address", request.url);
 	put(member, "voter", json_boolean(voter));
+	if (node_is_witness(n, id)) {
+		put(member, "witness", json_true());
+		s->has_witness = true;
+	}
 	json_array_append_new(s->members, member);
 	if (id == n->self.id) {
 		note_member(s, member, status_object(n), NULL);

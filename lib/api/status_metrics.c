@@ -207,6 +207,13 @@ print_members(struct view *v)
 }
 
 static void
+print_witness(struct view *v)
+{
+	gauge(v, "raftkit_witness", v->node->settings.witness,
+	      "1 if this member is a witness.");
+}
+
+static void
 print_raft(struct view *v)
 {
 	const struct core_status *s = &v->core;
@@ -521,6 +528,7 @@ metrics_handle(struct node *n, struct inbound_request *r)
 	core_status(n->core, &v.core);
 	print_self(&v);
 	print_members(&v);
+	print_witness(&v);
 	print_raft(&v);
 	print_streams(&v);
 	print_peers(&v);

@@ -11,6 +11,7 @@
 #include "page/markup.h"
 #include "tls/secret.h"
 #include "wire/codec_status.h"
+#include "wire/copies.h"
 
 /* Enough for the verdict, or for what is wrong with a member. */
 #define TEXT_BYTES 2048
@@ -87,7 +88,9 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 		bytes_append_text(out, "raft-status --work");
 	} else if (strcmp(name, "disk_warning") == 0 ||
 		   strcmp(m->disk, "full") == 0) {
-		bytes_append_text(out, "raft-forget --dry-run --keep=30d");
+		bytes_append_text(
+			out, m->witness ? "df -h"
+					: "raft-forget --dry-run --keep=30d");
 	} else if (is_new || strcmp(m->role, "removed") == 0) {
 		if (is_new)
 			bytes_printf(out,
@@ -132,6 +135,26 @@ is_listed(const struct view *v)
 	return false;
 }
 
+/* With a witness: say first which disk has the only copy. */
+static void
+advise_copies(struct bytes *out, const struct rk_cluster_status *s)
+{
+	char text[COPIES_TEXT_BYTES];
+	rk_id start;
+
+	if (copies_note(s, text)) {
+		bytes_append_text(out, "<dt><b>Copies</b>: ");
+		markup_string(out, text);
+		bytes_append_text(out, "." COMMAND
+				       "raft-snapshot save -o raft.snap" END);
+	} else if (s->leader == 0 &&
+		   copies_are_missing(s, &start, text, sizeof text)) {
+		bytes_append_text(out, "<dt><b>Copies</b>: ");
+		markup_string(out, text);
+		bytes_append_text(out, "." COMMAND "raft-status -w" END);
+	}
+}
+
 /* The list is there even if it is empty: the script adds to it. */
 static void
 write_to_do(struct bytes *out, const struct view *v)
@@ -142,6 +165,7 @@ write_to_do(struct bytes *out, const struct view *v)
 
 	bytes_append_text(out, "<section id=to-do><h2>To do</h2><dl>");
 	empty = out->len;
+	advise_copies(out, s);
 	if (!is_listed(v))
 		advise_up(out, v->self);
 	for (m = s->members; m < s->members + s->count; m++) {
@@ -270,7 +294,8 @@ write_members(struct bytes *out, const struct view *v)
 		if (m->reachable)
 			markup_string(out, role_of(m));
 		else
-			bytes_append_text(out, "<b class=trouble>down</b>");
+			bytes_printf(out, "%s<b class=trouble>down</b>",
+				     m->witness ? "witness, " : "");
 		bytes_append_text(out, "<td>");
 		write_lag(out, m);
 		bytes_append_text(out, "<td>");

@@ -305,6 +305,19 @@ compare_members(const void *a, const void *b)
 	return x->id < y->id ? -1 : x->id > y->id;
 }
 
+/* Whether any member knows `id` as a witness: an older version does not. */
+static bool
+is_known_as_witness(const struct census *s, rk_id id)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (status_lists(s->queries[i]->root, "witnesses", id))
+			return true;
+	}
+	return false;
+}
+
 static void
 fill_members(struct census *s, const struct query *source,
 	     struct rk_cluster_status *status)
@@ -330,8 +343,10 @@ fill_members(struct census *s, const struct query *source,
 		if (json_is_string(url))
 			snprintf(m->address, sizeof m->address, "%s",
 				 json_string_value(url));
-		if (q == NULL)
+		if (q == NULL) {
 			set_error(m, find(s, m->address));
+			m->witness = is_known_as_witness(s, m->id);
+		}
 		m->voter = status_lists(source->root, "voters", m->id);
 		m->joining = status_lists(source->root, "joining", m->id);
 		status_decode_stream(source->root, m);

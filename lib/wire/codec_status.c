@@ -11,6 +11,7 @@
 #include "base/error.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "wire/copies.h"
 
 /* ---- reading ---- */
 
@@ -102,6 +103,7 @@ status_decode(const json_t *root, struct rk_member_status *m,
 	    (json_is_object(snapshot) &&
 	     read_numbers(snapshot, of_snapshot, LEN(of_snapshot), err)))
 		return error_wrap(err, "status");
+	m->witness = status_lists(root, "witnesses", m->id);
 	if (json_is_string(error) &&
 	    snprintf(m->error, sizeof m->error, "%s",
 		     json_string_value(error)) >= (int)sizeof m->error) {
@@ -253,7 +255,7 @@ find_problem(const struct rk_member_status *m,
 	if (m != leader && strcmp(m->stream.state, "line-rate") != 0 &&
 	    m->stream.lag > 0)
 		return m->stream.state;
-	if (m->applied + APPLY_LAG_MOST < leader->commit)
+	if (!m->witness && m->applied + APPLY_LAG_MOST < leader->commit)
 		return "behind in applying";
 	return NULL;
 }
@@ -308,6 +310,7 @@ status_judge(struct rk_cluster_status *s)
 	const struct rk_member_status *leader = find_leader(s);
 	size_t followers = 0;
 	size_t voters = 0;
+	rk_id start;
 	size_t i;
 
 	s->verdict = RK_NO_QUORUM;
@@ -321,7 +324,8 @@ status_judge(struct rk_cluster_status *s)
 			     m->leader == leader->id && m->term == leader->term;
 	}
 	if (leader == NULL) {
-		snprintf(s->reason, sizeof s->reason, "no leader");
+		if (!copies_are_missing(s, &start, s->reason, sizeof s->reason))
+			snprintf(s->reason, sizeof s->reason, "no leader");
 		add_full_disks(s);
 		return;
 	}
@@ -351,6 +355,9 @@ status_judge(struct rk_cluster_status *s)
 				 (unsigned long long)s->members[i].id, what);
 	}
 	add_down(s, i);
+	if (s->verdict == RK_HEALTHY &&
+	    copies_reason(s, s->reason, sizeof s->reason))
+		s->verdict = RK_DEGRADED;
 }
 
 /* ---- the state of a cluster in one sentence ---- */
@@ -419,6 +426,7 @@ rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 		       size_t size)
 {
 	struct sentence to = {text, size, 0};
+	char note[COPIES_TEXT_BYTES];
 	size_t count = 0;
 	size_t up = 0;
 	size_t i;
@@ -432,11 +440,18 @@ rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 	add(&to, "%s: ", rk_verdict_name(status->verdict));
 	if (status->reason[0] != '\0')
 		add(&to, "%s; ", status->reason);
+	if (copies_note(status, note))
+		add(&to, "%s; ", note);
 	add_warnings(&to, status);
 	if (status->leader != 0)
 		add(&to, "leader %" PRIu64 " in ", status->leader);
 	add(&to, "term %" PRIu64 ", %zu of %zu members up", status->term, up,
 	    count);
+	for (i = 0; i < status->count; i++) {
+		if (status->members[i].witness)
+			add(&to, "; member %" PRIu64 " is a witness",
+			    status->members[i].id);
+	}
 	add_older(&to, status);
 }
 
@@ -480,6 +495,9 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 	bool is_whole = status->verdict == RK_HEALTHY;
 	struct sentence to = {text, size, 0};
 	size_t voters = 0, up = 0, reliable = 0, majority, i;
+	size_t spare = copies_spare(status);
+	char why[COPIES_TEXT_BYTES];
+	rk_id start;
 
 	if (size == 0)
 		return;
@@ -491,8 +509,15 @@ rk_cluster_tolerance_text(const struct rk_cluster_status *status, char *text,
 		reliable += m->voter && is_reliable(m, status);
 	}
 	majority = voters / 2 + 1;
+	/* A vote does not help if only the failed members have some entries. */
+	if (reliable > majority && reliable - majority > spare)
+		reliable = majority + spare;
 	if (voters > 0 && up < majority)
 		add_start(&to, status, majority - up, voters - up);
+	else if (status->leader == 0 &&
+		 copies_are_missing(status, &start, why, sizeof why) &&
+		 start != 0)
+		add(&to, "start member %" PRIu64, start);
 	else if (status->verdict == RK_NO_QUORUM)
 		add(&to, "no leader has a majority");
 	else if (reliable < majority)

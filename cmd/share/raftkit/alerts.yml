@@ -112,6 +112,7 @@ groups:
               raftkit_applied_index
               unless on (job, instance) raftkit_role{role="learner"} == 1
               unless on (job, instance) raftkit_diverged_index > 0
+              unless on (job, instance) raftkit_witness == 1
             )
             * on (job, instance) group_left (cluster, node) raftkit_info
           )
@@ -148,6 +149,67 @@ groups:
             It keeps them, and takes no part. Keep its directory: it may have the
             only copy. Run raft-status: it names the entries. Then follow "Entries
             that others lost" in raftkit-operations(7).
+
+      # The next three rules are for a cluster with a witness, which keeps what a
+      # data member lacks, up to a limit.
+      - alert: RaftkitWitnessFilling
+        expr: |
+          group by (job, instance, cluster, node) (
+            raftkit_info
+            and on (job, instance)
+            raftkit_witness_kept_bytes > raftkit_witness_limit_bytes / 2
+            unless on (job, instance) raftkit_witness_dropped_entries > 0
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Witness {{ $labels.node }} of cluster {{ $labels.cluster }} has used half
+            of its space.
+          description: >-
+            It keeps the entries that a data member lacks. When its space is used up,
+            only one disk has all entries. Run raft-status: it names the member that
+            is away, and the time that is left. Start that member, or restart the
+            witness with a larger --witness-space.
+
+      - alert: RaftkitOnlyOneCopy
+        expr: |
+          group by (job, instance, cluster, node) (
+            raftkit_info
+            and on (job, instance) raftkit_witness_dropped_entries > 0
+          )
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            Only one member of cluster {{ $labels.cluster }} has all entries.
+          description: >-
+            The witness has dropped entries that the other data member lacks. If the
+            member that has them fails, the cluster stops; if its disk fails, they are
+            lost. Run raft-status: it names the member and the entries. Start the other
+            data member, or take a copy with raft-snapshot save.
+
+      # A witness leads for a moment, to pass on entries. The members then know a
+      # leader, so RaftkitNoLeader does not fire.
+      - alert: RaftkitWitnessLeads
+        expr: |
+          group by (job, instance, cluster, node) (
+            raftkit_info
+            and on (job, instance) raftkit_witness == 1
+            and on (job, instance) raftkit_role{role="leader"} == 1
+          )
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            No data member of cluster {{ $labels.cluster }} can lead.
+          description: >-
+            Clients can append nothing. The data member that is up lacks entries that
+            the witness no longer has. Run raft-status: it names the member that has
+            them. Start it, and keep its directory: it has the only copy.
 
       # A good disk takes 1 to 20 ms for a write with fdatasync. A vote has to be
       # on disk before it is given, and elections begin again after 500 ms: at half
