@@ -60,7 +60,10 @@ bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
 	h->meta = whole.meta;
 	h->time_ms = whole.time_ms;
 	bytes_append(&h->addresses, whole.addresses.data, whole.addresses.len);
-	if (whole.erased.len != 0)
+	/* Only a configuration erases data: there is none to skip if the newest
+	 * one has been passed. */
+	if (whole.erased.len != 0 &&
+	    whole.meta.configuration.index > machine_applied(n->machine))
 		erase_segments(n);
 	snapshot_header_close(&whole);
 	return RK_OK;

@@ -293,14 +293,16 @@ run_store_bare(void *job, const char *dir, struct rk_error *err)
 }
 
 /* The header replaces the entry that erases data, if there is one. So it waits
- * until the erasure is noted on disk. */
+ * until the erasure is noted on disk, and the log has a new segment: the older
+ * ones are removed, and must not get entries that a data member lacks. */
 static void
 store_bare(struct node *n)
 {
 	struct installs *i = n->installs;
 	struct finish_job f = {.done = true, .header = i->bare};
 
-	if (n->erasing.is_in_log)
+	if (n->erasing.is_in_log || n->erasing.stage == ERASING_FILES ||
+	    n->erasing.stage == ERASING_SEGMENT)
 		return;
 	i->bare = (struct snapshot_header){0};
 	node_submit(n, run_store_bare, done_finish, &f, sizeof f);

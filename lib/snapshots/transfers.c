@@ -24,6 +24,7 @@
 #include "members/members.h"
 #include "members/peers.h"
 #include "node/node.h"
+#include "snapshots/erase.h"
 #include "snapshots/transfers.h"
 #include "store/snapshot.h"
 
@@ -176,6 +177,11 @@ share_bare(struct node *n, const struct snapshot_meta *meta)
 	/* The witness may skip an entry that erases data in its old log. */
 	if (n->erasing.is_used)
 		bytes_append_text(&h.erased, "[]");
+	/* The witness may skip an entry that erases data in its log. Only a
+	 * configuration does that, which is known once it is applied. */
+	if (n->erasing.is_used || erase_is_due(n) ||
+	    machine_applied(n->machine) <= meta->configuration.index)
+		erased_encode(&(struct erased_list){.count = 0}, &h.erased);
 	*s = (struct share){.next = n->transfers->shares,
 			    .users = 1,
 			    .is_stale = true,
