@@ -11,6 +11,9 @@
 
 #define LOG "/data/raft/log"
 
+/* What it sets aside for the next segments and for small files. */
+#define RESERVED_BYTES (128U << 10)
+
 bool
 checks_is_on_disk(const struct host *h, rk_index index)
 {
@@ -76,11 +79,11 @@ has_installed(struct checks *c, const struct host *h, rk_index dropped)
 	       seen->terms[dropped] != check_fact(c, dropped)->term;
 }
 
-/* Of its space, the files of its log may take more than half. */
+/* Whether its files take more than half of its space. */
 static bool
 is_crowded(const struct host *h)
 {
-	size_t bytes = 0, size, i;
+	size_t bytes = RESERVED_BYTES, size, i;
 	const char *name;
 	char path[256];
 

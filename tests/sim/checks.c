@@ -248,11 +248,12 @@ checks_are_equal(void)
 	for (i = 0; i < w->plan.hosts; i++) {
 		struct host *h = &w->hosts[i];
 
-		if (h->is_out)
+		/* It gets entries only while a data member lacks some. */
+		if (h->is_out || (h->is_witness && h->node))
 			continue;
 		if (!h->node || machine_applied(h->node->machine) != applied ||
 		    core_commit(h->node->core) != applied ||
-		    (!h->is_witness && !key_table(h->node)))
+		    !key_table(h->node))
 			return false;
 		/* That must end, and changes the older snapshot until then. */
 		if (h->node->reclaim.stage != RECLAIM_NOTHING)

@@ -247,7 +247,7 @@ see_members_restored(struct world *w)
 	}
 }
 
-/* How far the last one is. */
+/* How far the last data member is. */
 static rk_index
 least_applied(const struct world *w)
 {
@@ -258,7 +258,7 @@ least_applied(const struct world *w)
 		const struct node *n = w->hosts[i].node;
 		rk_index applied = n ? machine_applied(n->machine) : 0;
 
-		if (applied < least)
+		if (applied < least && !w->hosts[i].is_witness)
 			least = applied;
 	}
 	return least;

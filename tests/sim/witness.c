@@ -17,7 +17,7 @@
 #define WEIGHT_MOST 15
 
 /* Its limit is this, doubled up to so many times. */
-#define SPACE_LEAST     32768
+#define SPACE_LEAST     65536
 #define SPACE_DOUBLINGS 6
 
 /* A data member is out for so many election timeouts at most. */
