@@ -56,8 +56,11 @@
 /* Entries that are forgotten before the disks have to do alone. */
 #define FORGET_MOST 20
 
-/* Entries that half of the data members miss, at most. */
-#define MISSED_MOST 300
+/* Events that half of the data members miss, at most. Clients that are served
+ * so many times over append something, if that is possible. */
+#define MISSED_EVENTS      4000
+#define APPEND_ROUNDS      2
+#define APPEND_ROUNDS_MOST 50
 
 /* Linearizable reads that are answered meanwhile. */
 #define FULL_READS 3
@@ -451,32 +454,39 @@ take_half_out(struct world *w, bool is_out)
 	}
 }
 
-/* Stale reads are served without a leader, so wait for an entry, too. */
+/* Stale reads are served without a leader, so wait for an entry. */
 static void
-see_it_append(struct world *w, rk_index count)
+see_it_append(struct world *w)
 {
-	uint64_t wanted = checks_acknowledgements() + count;
-	uint64_t until = w->now_us + timeouts_us(LEVEL_TIMEOUTS);
 	uint64_t before = checks_acknowledgements();
+	size_t i;
 
-	while (checks_acknowledgements() < wanted && w->now_us <= until &&
-	       see_it_serve(w, ALL_TIMEOUTS, "a majority with the witness"))
-		continue;
-	if (checks_acknowledgements() == before && !witness_cannot_help())
-		world_fail("a majority with the witness takes no entries");
+	for (i = 0; checks_acknowledgements() == before; i++) {
+		if (!see_it_serve(w, ALL_TIMEOUTS,
+				  "a majority with the witness"))
+			return;
+		if (i >= APPEND_ROUNDS && witness_cannot_help())
+			return;
+		if (i >= APPEND_ROUNDS_MOST)
+			world_fail(
+				"a majority with the witness takes no entries");
+	}
 }
 
 static void
 see_witness_help(struct world *w)
 {
 	bool first = world_chance(1, 2);
+	uint64_t events;
 
 	world_say(NULL, "half of the data members are out");
 	take_half_out(w, first);
-	see_it_append(w, world_draw(1, MISSED_MOST));
+	see_it_append(w);
+	for (events = world_draw(0, MISSED_EVENTS); events > 0; events--)
+		world_step();
 	world_say(NULL, "they are back, and the others are out");
 	take_half_out(w, !first);
-	see_it_append(w, 1);
+	see_it_append(w);
 	bring_back(w);
 	see_it_serve(w, ALL_TIMEOUTS, "a cluster whose members are back");
 }

@@ -218,6 +218,9 @@ restore(void *arg)
 		h = &w->hosts[i];
 		if (id_set_contains(&c->voters, h->id) || h->care)
 			continue;
+		/* It gets a vote only beside two data members. */
+		if (h->is_witness && c->voters.count < 2)
+			continue;
 		snprintf(url, sizeof url, "/v1/members/%" PRIu64, h->id);
 		snprintf(body, sizeof body,
 			 "{\"id\":%" PRIu64 ",\"url\":\"%s\"}", h->id, h->url);
@@ -227,7 +230,7 @@ restore(void *arg)
 			operator_ask("POST", "/v1/members", body);
 		return;
 	}
-	w->is_restored = care_is_done();
+	w->is_restored = care_is_done() && c->voters.count == w->plan.hosts;
 }
 
 void
