@@ -234,6 +234,11 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 		return rc;
 	}
 	rk_reader_info(r, &info);
+	if (strcmp(rk_reader_kind(r), "witness") == 0)
+		cmd_note(&d->cmd,
+			 "%s belongs to a witness: it has no history, only the "
+			 "log from index %" PRIu64 " on",
+			 path, info.first);
 	d->before = info.first - 1;
 	d->total = info.last - d->before;
 	cmd_progress_look(NULL, NULL);

@@ -513,9 +513,13 @@ rk_reader_follow(struct rk_reader *r, const struct rk_read *what,
 		 bool (*entry)(void *user, const struct rk_entry *entry),
 		 bool (*idle)(void *user), void *user, struct rk_error *err);
 
+/* What is read: directory, segment, snapshot, history, or witness for the
+ * directory of a witness. Static. */
+RK_API const char *rk_reader_kind(const struct rk_reader *r);
+
 /* The metadata of a source. The strings belong to the reader. */
 struct rk_meta {
-	const char *kind;        /* directory, segment, snapshot, history. */
+	const char *kind;        /* As from rk_reader_kind(). */
 	const char *cluster;     /* Empty: not known. */
 	const char *incarnation; /* Of a directory; else empty. */
 	rk_id node;              /* 0: not known. */

@@ -30,6 +30,8 @@ check_snapshot(struct source *s, struct snapshot_header *h,
 {
 	const struct archive *a = &s->archive;
 
+	if (s->identity.witness && snapshot_is_bare(h))
+		return RK_OK;
 	if (erasing_adapt(s->path, h, err) ||
 	    source_open_payload(s, s->path, h, err) ||
 	    erasing_adapt_to_files(s->path, &a->parts, h, err) ||
@@ -210,6 +212,11 @@ check_log(struct check *c, struct rk_error *err)
 	checked->committed = s->log.commit_hint > s->archive.last
 				     ? s->log.commit_hint
 				     : s->archive.last;
+	if (s->identity.witness) {
+		checked->first = s->log.compacted.index + 1;
+		if (c->next == 0)
+			checked->last = s->log.compacted.index;
+	}
 	checked->torn_bytes = s->log.torn_bytes;
 	return rc;
 }

@@ -402,12 +402,20 @@ rk_reader_read_keys(struct rk_reader *r, const struct rk_read *what,
 	if (key_pattern_read(&pattern, keys->key != NULL ? keys->key : "*",
 			     err))
 		return err->code;
+	if (keys->latest && source_check_history(&r->source, err))
+		return err->code;
 	g.wanted = &pattern;
 	return keys->latest ? read_latest(&g, what, err)
 			    : read_range(&g, what, err);
 }
 
 /* ---- metadata ---- */
+
+const char *
+rk_reader_kind(const struct rk_reader *r)
+{
+	return r->kind;
+}
 
 /* Find the members: those of the newest configuration entry, or else those in
  * the snapshot's header. A configuration counts even if it is not committed

@@ -235,7 +235,8 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 	enum rk_code rc;
 
 	/* Check the pattern here, because a read that fails is retried. */
-	if ((keys->key != NULL && key_pattern_read(&ignored, keys->key, err)) ||
+	if (source_check_history(&r->source, err) ||
+	    (keys->key != NULL && key_pattern_read(&ignored, keys->key, err)) ||
 	    (keys->latest && read_latest(&f, err)))
 		return err->code;
 	if (f.is_stopped)

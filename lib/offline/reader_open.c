@@ -298,7 +298,7 @@ open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
 	archive_close(&s->archive);
 	if (source_find_snapshot(s, err))
 		return err->code;
-	if (extent == EXTENT_ALL)
+	if (extent == EXTENT_ALL || s->identity.witness)
 		return source_open_archive(s, false, err);
 	if (extent == EXTENT_BEFORE_LOG)
 		return open_before_log(r, err);
@@ -383,6 +383,7 @@ reader_recover(struct rk_reader *r, rk_index from)
 	struct rk_error ignored;
 
 	return !r->checks_all && r->source.identity.node != 0 &&
+	       !r->source.identity.witness &&
 	       verify_all(r, &ignored) == RK_OK && r->first <= from &&
 	       r->last >= from;
 }
@@ -397,6 +398,14 @@ open_directory(struct rk_reader *r, struct rk_error *err)
 	if (source_identify(&r->source, err))
 		return err->code;
 	rc = read_until_complete(&p, EXTENT_ALL, err);
+	if (r->source.identity.witness) {
+		r->kind = "witness";
+		if (r->tail.len == 0) {
+			r->last = r->source.log.compacted.index;
+			r->first = r->last + 1;
+		}
+		return rc;
+	}
 	/* The history's last index is suspect if the log ends before it. */
 	if (!rc && r->crc_count > 0 && p.same != r->source.archive.last)
 		p.differs = true;

@@ -148,6 +148,7 @@ open_directory(struct rk_saved *s, struct rk_error *err)
 
 	source_init(&s->source, s->name);
 	if (identity_read(s->name, identity, &own) ||
+	    source_check_history(&s->source, &own) ||
 	    identity_check_unused(s->name, &own) || inspect_snapshot(s, &own) ||
 	    inspect_log(s, &own)) {
 		*err = own;
@@ -195,6 +196,10 @@ read_header(struct rk_saved *s, struct rk_error *err)
 	if (snapshot_header_decode((struct slice){s->line.data, s->line.len},
 				   &s->header, err))
 		return error_wrap(err, "%s", s->name);
+	if (snapshot_is_bare(&s->header))
+		return error_set(err, RK_REJECTED,
+				 "%s: the snapshot of a witness has no entries",
+				 s->name);
 	s->payload_left = s->header.bytes;
 	return RK_OK;
 }

@@ -110,8 +110,11 @@ enum rk_code
 source_open_archive(struct source *s, bool strict, struct rk_error *err)
 {
 	rk_index covered = s->snapshot.meta.last.index;
-	enum rk_code rc = source_open_history(s, err);
+	enum rk_code rc;
 
+	if (s->identity.witness)
+		return RK_OK;
+	rc = source_open_history(s, err);
 	if (!rc && s->archive.last >= covered)
 		return RK_OK;
 	if (rc == RK_CORRUPT && strict)
@@ -165,13 +168,24 @@ source_read_log(struct source *s,
 bool
 source_has_gap(const struct source *s, struct rk_error *err)
 {
-	if (s->log.compacted.index <= s->archive.last)
+	if (s->identity.witness || s->log.compacted.index <= s->archive.last)
 		return false;
 	error_set(err, RK_CORRUPT,
 		  "%s: the history ends at index %" PRIu64
 		  ", but the log begins at %" PRIu64,
 		  s->path, s->archive.last, s->log.compacted.index + 1);
 	return true;
+}
+
+enum rk_code
+source_check_history(const struct source *s, struct rk_error *err)
+{
+	if (!s->identity.witness)
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "%s belongs to a witness, and has no history", s->path);
+	return error_hint(err, "use the directory of a data member; raft-dump "
+			       "prints the entries that are left here");
 }
 
 enum rk_code

@@ -70,6 +70,10 @@ RK_CHECKED enum rk_code source_read_log(
  * member compacted its log in between; if so, `*err` is set. */
 bool source_has_gap(const struct source *s, struct rk_error *err);
 
+/* RK_REJECTED if this is a witness's directory, which has only a log. */
+RK_CHECKED enum rk_code source_check_history(const struct source *s,
+					     struct rk_error *err);
+
 /* Call this if there are no segments: RK_CORRUPT unless there never were
  * any. */
 RK_CHECKED enum rk_code source_check_new(const struct source *s,
