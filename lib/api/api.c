@@ -342,22 +342,26 @@ static void
 refer(struct node *n, struct inbound_request *r)
 {
 	const char *url = data_member_url(n);
-	int status = problem_status(PROBLEM_NO_LEADER);
 	struct bytes text = {0};
 
-	if (url != NULL && inbound_header(r, "Raft-Wait-Ms") == NULL &&
-	    inbound_header(r, "Raft-Cluster") == NULL) {
-		bytes_printf(&text, "%s%s%s%c",
-			     n->trust != NULL ? "https" : "http",
-			     url + strlen("http"), inbound_url(r), '\0');
-		inbound_add_header(r, "Location", (const char *)text.data);
-		text.len = 0;
-		status = 307;
+	inbound_add_header(r, "Raft-Witness", "1");
+	if (url == NULL || inbound_header(r, "Raft-Wait-Ms") != NULL ||
+	    inbound_header(r, "Raft-Cluster") != NULL) {
+		problem_encode(&text, PROBLEM_NO_LEADER,
+			       "this is a witness, which has no entries", url,
+			       "ask a data member");
+		reply_send(n, r, problem_status(PROBLEM_NO_LEADER),
+			   "application/problem+json", &text);
+		return;
 	}
-	problem_encode(&text, PROBLEM_NO_LEADER,
-		       "this is a witness, which has no entries", url,
-		       "ask a data member");
-	reply_send(n, r, status, "application/problem+json", &text);
+	bytes_printf(&text, "%s%s%s%c", n->trust != NULL ? "https" : "http",
+		     url + strlen("http"), inbound_url(r), '\0');
+	inbound_add_header(r, "Location", (const char *)text.data);
+	text.len = 0;
+	bytes_append_text(
+		&text,
+		"this is a witness; follow the redirect, as with curl -L\n");
+	reply_send(n, r, 307, "text/plain", &text);
 }
 
 /* With this request a client looks for an endpoint that can serve it. */

@@ -57,6 +57,7 @@ struct client_reply {
 	rk_id leader;
 	char etag[64];
 	bool is_partial; /* It has a Content-Range. */
+	bool is_witness; /* A witness has refused a read. */
 	/* Describe the newest entry of a key; 0: absent. */
 	rk_index index;
 	uint64_t time_ms;

@@ -216,6 +216,7 @@ note_headers(struct rk_client *c, const struct outbound_call *call)
 	r->time_ms = header_number(call, "Raft-Time-Ms");
 	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
 	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
+	r->is_witness = outbound_reply_header(call, "Raft-Witness") != NULL;
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
@@ -486,14 +487,16 @@ after_no_reply(struct tries *t, const struct attempt *a)
 	return q->is_idempotent ? STEP_NEXT : STEP_FAIL;
 }
 
-/* Switch to the leader that the reply names, unless the reply came from it. */
+/* Switch to the leader that the reply names, unless the reply came from it. A
+ * witness names a data member, which also serves in its place. */
 static enum step
 follow_hint(struct rk_client *c, const struct client_request *q,
 	    const char *leader)
 {
 	size_t at = c->at;
 
-	if (leader[0] == '\0' || q->given_only || q->no_failover)
+	if (leader[0] == '\0' || q->no_failover ||
+	    (q->given_only && !c->reply.is_witness))
 		return STEP_NEXT;
 	c->at = client_endpoint(c, leader, c->at);
 	return c->at != at ? STEP_SAME : STEP_NEXT;
