@@ -1,0 +1,213 @@
+/* test_witness.c - what all data members have, and when a witness stands. */
+
+#include "unit.h"
+
+#include "lone.h"
+#include "node/node.h"
+
+/* Member 1, whose core a test plays with. */
+struct fixture {
+	struct lone lone;
+	struct node node;
+};
+
+static int
+setup(void **state)
+{
+	*state = mem_alloc(1, sizeof(struct fixture));
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	struct fixture *f = *state;
+
+	lone_close(&f->lone);
+	mem_free(f);
+	return 0;
+}
+
+/* The log has three entries of term 1. `witness` 0: there is none. */
+static struct node *
+start(struct fixture *f, unsigned voters, rk_id learner, rk_id witness)
+{
+	struct node *n = &f->node;
+
+	lone_init(&f->lone, voters);
+	if (learner != 0)
+		f->lone.start.initial.learners =
+			(struct id_set){.count = 1, .ids = {learner}};
+	lone_log(&f->lone, "111");
+	lone_start(&f->lone);
+	n->core = f->lone.core;
+	n->settings.core = f->lone.settings;
+	n->settings.witness = witness == 1;
+	n->self.id = 1;
+	n->now_ms = n->started_ms = f->lone.now_ms;
+	if (witness > 1) {
+		assert_true(
+			addresses_set(&n->addresses, witness, "http://w:1"));
+		addresses_set_witness(&n->addresses, witness, true);
+	}
+	return n;
+}
+
+static void
+pass(struct fixture *f, uint64_t ms)
+{
+	f->node.now_ms = f->lone.now_ms += ms;
+}
+
+static void
+hear_everywhere(struct fixture *f, rk_id from, rk_term term, rk_index index)
+{
+	witness_hear(&f->node, &(struct peer_message){
+				       .message = {.type = MESSAGE_HEARTBEAT,
+						   .from = from,
+						   .term = term},
+				       .everywhere = index});
+}
+
+static void
+hear_candidate(struct fixture *f, rk_index last)
+{
+	witness_hear(&f->node,
+		     &(struct peer_message){
+			     .message = {.type = MESSAGE_VOTE,
+					 .from = 2,
+					 .term = 2,
+					 .as.vote = {.pre = true,
+						     .last = {last, 1}}}});
+}
+
+static void
+everywhere_waits_for_the_other_data_member(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 3);
+
+	lone_lead(&f->lone);
+	lone_ack(&f->lone, 3);
+	assert_int_equal(core_commit(n->core), 4);
+	assert_int_equal(witness_everywhere(n), 0);
+	lone_ack(&f->lone, 2);
+	assert_int_equal(witness_everywhere(n), 4);
+}
+
+static void
+everywhere_waits_for_the_disk_of_the_leader(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 3);
+
+	lone_lead_on(&f->lone);
+	lone_ack(&f->lone, 3);
+	lone_propose(&f->lone, 2);
+	lone_ack(&f->lone, 2);
+	lone_ack(&f->lone, 3);
+	assert_int_equal(core_commit(n->core), 6);
+	assert_int_equal(witness_everywhere(n), 4);
+	lone_persist(&f->lone);
+	assert_int_equal(witness_everywhere(n), 6);
+}
+
+static void
+new_leader_remembers_what_a_silent_member_had(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 3);
+
+	lone_heartbeat(&f->lone, 2, 1, 3);
+	hear_everywhere(f, 2, 1, 2);
+	hear_everywhere(f, 2, 1, 1); /* Late. */
+	hear_everywhere(f, 3, 1, 3); /* Not from the leader. */
+	lone_lead(&f->lone);
+	lone_ack(&f->lone, 3);
+	assert_int_equal(witness_everywhere(n), 2);
+}
+
+static void
+learner_does_not_count_beside_two_data_members(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 4, 3);
+
+	lone_lead_on(&f->lone);
+	assert_int_equal(witness_everywhere(n), 4);
+}
+
+static void
+learner_counts_if_it_is_the_second_copy(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 12, 4, 2);
+
+	lone_lead_on(&f->lone);
+	assert_int_equal(core_commit(n->core), 4);
+	assert_int_equal(witness_everywhere(n), 0);
+	lone_ack(&f->lone, 4);
+	assert_int_equal(witness_everywhere(n), 4);
+}
+
+static void
+nothing_is_said_without_a_witness(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 0);
+
+	lone_lead_on(&f->lone);
+	lone_ack(&f->lone, 3);
+	assert_int_equal(witness_everywhere(n), 0);
+	assert_false(witness_waits(n));
+	assert_true(node_serves(n));
+}
+
+static void
+witness_stands_late_and_serves_nobody(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 1);
+
+	pass(f, 2 * n->settings.core.election_timeout_max_ms - 1);
+	assert_true(witness_waits(n));
+	pass(f, 1);
+	assert_false(witness_waits(n));
+	lone_lead(&f->lone);
+	assert_false(node_serves(n));
+}
+
+static void
+witness_stands_at_once_if_a_candidate_lacks_entries(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 1);
+
+	lone_heartbeat(&f->lone, 3, 1, 3);
+	hear_candidate(f, 2);
+	assert_true(witness_waits(n)); /* There is a leader. */
+	pass(f, n->settings.core.election_timeout_min_ms);
+	hear_candidate(f, 3);
+	assert_true(witness_waits(n)); /* This one can win. */
+	hear_candidate(f, 2);
+	assert_false(witness_waits(n));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(everywhere_waits_for_the_other_data_member),
+		TEST(everywhere_waits_for_the_disk_of_the_leader),
+		TEST(new_leader_remembers_what_a_silent_member_had),
+		TEST(learner_does_not_count_beside_two_data_members),
+		TEST(learner_counts_if_it_is_the_second_copy),
+		TEST(nothing_is_said_without_a_witness),
+		TEST(witness_stands_late_and_serves_nobody),
+		TEST(witness_stands_at_once_if_a_candidate_lacks_entries),
+	};
+
+	return unit_run("witness", tests, LEN(tests));
+}
