@@ -59,6 +59,14 @@ pass(struct fixture *f, uint64_t ms)
 	f->node.now_ms = f->lone.now_ms += ms;
 }
 
+/* The first answer may be to a probe. */
+static void
+confirm(struct fixture *f, rk_id from)
+{
+	lone_ack(&f->lone, from);
+	lone_ack(&f->lone, from);
+}
+
 static void
 hear_everywhere(struct fixture *f, rk_id from, rk_term term, rk_index index)
 {
@@ -88,10 +96,11 @@ everywhere_waits_for_the_other_data_member(void **state)
 	struct node *n = start(f, 123, 0, 3);
 
 	lone_lead(&f->lone);
-	lone_ack(&f->lone, 3);
+	lone_persist(&f->lone);
+	confirm(f, 3);
 	assert_int_equal(core_commit(n->core), 4);
 	assert_int_equal(witness_everywhere(n), 0);
-	lone_ack(&f->lone, 2);
+	confirm(f, 2);
 	assert_int_equal(witness_everywhere(n), 4);
 }
 
@@ -101,11 +110,13 @@ everywhere_waits_for_the_disk_of_the_leader(void **state)
 	struct fixture *f = *state;
 	struct node *n = start(f, 123, 0, 3);
 
-	lone_lead_on(&f->lone);
-	lone_ack(&f->lone, 3);
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 2);
+	confirm(f, 3);
 	lone_propose(&f->lone, 2);
-	lone_ack(&f->lone, 2);
-	lone_ack(&f->lone, 3);
+	confirm(f, 2);
+	confirm(f, 3);
 	assert_int_equal(core_commit(n->core), 6);
 	assert_int_equal(witness_everywhere(n), 4);
 	lone_persist(&f->lone);
@@ -123,7 +134,8 @@ new_leader_remembers_what_a_silent_member_had(void **state)
 	hear_everywhere(f, 2, 1, 1); /* Late. */
 	hear_everywhere(f, 3, 1, 3); /* Not from the leader. */
 	lone_lead(&f->lone);
-	lone_ack(&f->lone, 3);
+	lone_persist(&f->lone);
+	confirm(f, 3);
 	assert_int_equal(witness_everywhere(n), 2);
 }
 
@@ -133,7 +145,9 @@ learner_does_not_count_beside_two_data_members(void **state)
 	struct fixture *f = *state;
 	struct node *n = start(f, 123, 4, 3);
 
-	lone_lead_on(&f->lone);
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 2);
 	assert_int_equal(witness_everywhere(n), 4);
 }
 
@@ -143,10 +157,12 @@ learner_counts_if_it_is_the_second_copy(void **state)
 	struct fixture *f = *state;
 	struct node *n = start(f, 12, 4, 2);
 
-	lone_lead_on(&f->lone);
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 2);
 	assert_int_equal(core_commit(n->core), 4);
 	assert_int_equal(witness_everywhere(n), 0);
-	lone_ack(&f->lone, 4);
+	confirm(f, 4);
 	assert_int_equal(witness_everywhere(n), 4);
 }
 
@@ -156,8 +172,10 @@ nothing_is_said_without_a_witness(void **state)
 	struct fixture *f = *state;
 	struct node *n = start(f, 123, 0, 0);
 
-	lone_lead_on(&f->lone);
-	lone_ack(&f->lone, 3);
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 2);
+	confirm(f, 3);
 	assert_int_equal(witness_everywhere(n), 0);
 	assert_false(witness_waits(n));
 	assert_true(node_serves(n));
@@ -174,6 +192,7 @@ witness_stands_late_and_serves_nobody(void **state)
 	pass(f, 1);
 	assert_false(witness_waits(n));
 	lone_lead(&f->lone);
+	lone_persist(&f->lone);
 	assert_false(node_serves(n));
 }
 
