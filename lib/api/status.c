@@ -154,8 +154,9 @@ role_of(const struct node *n, const struct core_status *s)
 
 /* Add the witnesses, if there are any; and what a witness keeps. */
 static void
-add_witness(json_t *o, struct node *n)
+add_witness(json_t *o, const struct node *n)
 {
+	struct witness_state w;
 	struct id_set witnesses;
 
 	roles_witnesses(n, &witnesses);
@@ -163,6 +164,12 @@ add_witness(json_t *o, struct node *n)
 		id_set_add(&witnesses, n->self.id);
 	if (witnesses.count != 0)
 		put(o, "witnesses", ids(&witnesses));
+	if (n->settings.witness == 0)
+		return;
+	witness_state(n, &w);
+	put(o, "witness_everywhere", number(w.everywhere));
+	put(o, "witness_bytes", number(w.bytes));
+	put(o, "witness_limit_bytes", number(w.limit));
 }
 
 static void

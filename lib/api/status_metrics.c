@@ -209,8 +209,18 @@ print_members(struct view *v)
 static void
 print_witness(struct view *v)
 {
+	struct witness_state w = {.bytes = 0};
+
+	if (v->node->settings.witness != 0)
+		witness_state(v->node, &w);
 	gauge(v, "raftkit_witness", v->node->settings.witness,
 	      "1 if this member is a witness.");
+	gauge(v, "raftkit_witness_kept_bytes", w.bytes,
+	      "Space of the entries that this witness keeps for a member.");
+	gauge(v, "raftkit_witness_limit_bytes", w.limit,
+	      "The most space that this witness uses.");
+	gauge(v, "raftkit_witness_dropped_entries", witness_dropped(v->node),
+	      "Entries that it has dropped, and only one member may have.");
 }
 
 static void

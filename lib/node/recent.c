@@ -267,6 +267,7 @@ recent_tick(struct node *n)
 		take_sample(n, &s);
 		check_log(n, &r->seen, s.snapshot.last.index);
 		check_disk(n, &r->seen);
+		witness_report(n);
 	}
 	check_members(n, &r->seen);
 	check_contacts(n, &r->seen);

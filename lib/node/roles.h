@@ -12,8 +12,18 @@
 struct node;
 struct peer_message;
 
-/* The members that have said that they are witnesses. */
+/* What the trace has said last about the copies: witness_report.c. */
+enum witness_risk {
+	RISK_NONE,
+	RISK_COLLECTING, /* On the leader; the others are on the witness. */
+	RISK_FILLING,
+	RISK_ONE_COPY,
+	RISK_STOPPED,
+};
+
 struct roles {
+	enum witness_risk risk;
+	/* The members that have said that they are witnesses. */
 	size_t count;
 	struct said_witness {
 		rk_id id;

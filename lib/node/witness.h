@@ -57,6 +57,13 @@ struct witness_state {
 
 void witness_state(const struct node *n, struct witness_state *s);
 
+/* How many entries it has dropped that a second data member is not known to
+ * have; 0 on other members. */
+uint64_t witness_dropped(const struct node *n);
+
+/* On any member: trace it if entries have fewer copies than before. */
+void witness_report(struct node *n);
+
 /* Adapt the settings, before the log is opened. */
 void witness_configure(struct node *n);
 

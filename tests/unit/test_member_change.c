@@ -4,6 +4,7 @@
 
 #include <string.h>
 
+#include "core/configuration.h"
 #include "members/member_change.h"
 
 #define ONE "0123456789abcdef"
@@ -227,6 +228,68 @@ no_other_change_brings_back_what_is_forgotten(void **state)
 	}
 }
 
+/* A letter for each member: D is a data member and W a witness with a vote, in
+ * lower case without; - is no member. Adds the witnesses to `witnesses`. */
+static struct membership
+members_of(const char *letters, struct id_set *witnesses)
+{
+	struct membership m = {.sets.voters.count = 0};
+	char url[] = "http://h:0";
+	rk_id id;
+
+	for (id = 1; letters[id - 1] != '\0'; id++) {
+		char letter = letters[id - 1];
+
+		if (letter == '-')
+			continue;
+		url[sizeof url - 2] = (char)('0' + id);
+		assert_true(addresses_set(&m.addresses, id, url));
+		id_set_add(letter < 'a' ? &m.sets.voters : &m.sets.learners,
+			   id);
+		if (letter == 'W' || letter == 'w')
+			id_set_add(witnesses, id);
+	}
+	return m;
+}
+
+static void
+each_majority_has_a_data_member(void **state)
+{
+	static const char *const cases[][3] = {
+		{"DD-", "DDw", NULL},
+		{"DDw", "DDW", NULL},
+		{"D--", "D-w", NULL},
+		{"Ddw", "DdW", "needs two data members"},
+		{"DDW", "D-W", NULL},
+		{"D-W", "DdW", NULL},
+		{"D-W", "--W", "only a witness"},
+		{"DdW", "ddW", "only a witness"},
+		{"DDW-", "DDWw", "member 3 is a witness already"},
+		{"DDWw", "DDWW", "member 3 is a witness already"},
+		{"DDWw", "DD-W", NULL},
+		{"DDWW", "DDW-", NULL},
+	};
+	struct membership now, then;
+	struct rk_error err;
+	enum rk_code rc;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(cases); i++) {
+		struct id_set witnesses = {0};
+
+		now = members_of(cases[i][0], &witnesses);
+		then = members_of(cases[i][1], &witnesses);
+		rc = member_change_check_witness(&now, &then, &witnesses, &err);
+		if (cases[i][2] == NULL
+			    ? rc != RK_OK
+			    : rc != RK_REJECTED ||
+				      strstr(err.text, cases[i][2]) == NULL)
+			fail_msg("%s to %s: %s", cases[i][0], cases[i][1],
+				 rc ? err.text : "allowed");
+	}
+}
+
 int
 main(void)
 {
@@ -239,6 +302,7 @@ main(void)
 		cmocka_unit_test(record_leaves_what_is_known),
 		cmocka_unit_test(record_follows_a_version_up_and_down),
 		cmocka_unit_test(the_quorum_must_be_up),
+		cmocka_unit_test(each_majority_has_a_data_member),
 		cmocka_unit_test(
 			forget_keeps_fewer_entries_and_raises_the_version),
 		cmocka_unit_test(no_other_change_brings_back_what_is_forgotten),
