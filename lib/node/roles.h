@@ -18,7 +18,6 @@ enum witness_risk {
 	RISK_COLLECTING, /* On the leader; the others are on the witness. */
 	RISK_FILLING,
 	RISK_ONE_COPY,
-	RISK_STOPPED,
 };
 
 struct roles {

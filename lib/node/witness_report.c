@@ -40,22 +40,6 @@ find_lone_witness(const struct node *n)
 	return witness;
 }
 
-/* A data member that needs a snapshot, which this witness cannot send. */
-static rk_id
-find_stranded(const struct node *n)
-{
-	struct core_status s;
-	size_t i;
-
-	core_status(n->core, &s);
-	for (i = 0; i < s.stream_count; i++) {
-		if (s.streams[i].state == STREAM_SNAPSHOTTING &&
-		    !id_set_contains(&n->down, s.streams[i].peer))
-			return s.streams[i].peer;
-	}
-	return 0;
-}
-
 static enum witness_risk
 find_risk(const struct node *n)
 {
@@ -65,8 +49,6 @@ find_risk(const struct node *n)
 		return node_is_leader(n) && find_lone_witness(n) != 0
 			       ? RISK_COLLECTING
 			       : RISK_NONE;
-	if (node_is_leader(n) && find_stranded(n) != 0)
-		return RISK_STOPPED;
 	if (witness_dropped(n) != 0)
 		return RISK_ONE_COPY;
 	witness_state(n, &w);
@@ -106,13 +88,6 @@ witness_report(struct node *n)
 			   " may be on one data member only: start the other "
 			   "one, or take a copy with raft-snapshot save",
 			   w.first - witness_dropped(n), w.first - 1);
-		break;
-	case RISK_STOPPED:
-		trace_line(n->trace, TRACE_ERROR,
-			   "no data member can lead: member %" PRIu64
-			   " lacks entries before %" PRIu64
-			   "; start the member that has them",
-			   find_stranded(n), w.first);
 		break;
 	}
 }

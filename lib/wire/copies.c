@@ -13,8 +13,10 @@
 
 /* What the members' replies say about the copies. */
 struct holders {
-	const struct rk_member_status *witness; /* NULL: none is up. */
+	const struct rk_member_status
+		*witness; /* NULL: none is up and votes. */
 	size_t witness_count;
+	rk_index first; /* Of the entries that it can pass on; 0: none votes. */
 	size_t data_voters;
 	size_t complete; /* Data voters that are up and lack no dropped entry.
 			  */
@@ -63,17 +65,23 @@ survey(const struct rk_cluster_status *s)
 {
 	const struct rk_member_status *m, *end = s->members + s->count;
 	struct holders c = {.witness = NULL};
-	rk_index everywhere, last;
+	rk_index everywhere = 0, commit = 0, last;
+	bool votes = false;
 
 	for (m = s->members; m < end; m++) {
 		c.witness_count += m->witness;
 		c.data_voters += m->voter && !m->witness;
-		if (m->witness && m->reachable && m->error[0] == '\0')
+		votes |= m->voter && m->witness;
+		if (m->voter && m->reachable && strcmp(m->role, "witness") == 0)
 			c.witness = m;
+		if (m->id == s->leader)
+			commit = m->commit;
 	}
-	if (c.witness == NULL)
+	if (!votes)
 		return c;
-	everywhere = number_of(c.witness, "witness_everywhere");
+	c.first = c.witness != NULL ? c.witness->first : commit + 1;
+	if (c.witness != NULL)
+		everywhere = number_of(c.witness, "witness_everywhere");
 	for (m = s->members; m < end; m++) {
 		if (!is_data_member(m))
 			continue;
@@ -82,8 +90,7 @@ survey(const struct rk_cluster_status *s)
 			continue;
 		}
 		last = last_of(m, everywhere);
-		c.complete += m->voter && m->reachable &&
-			      last + 1 >= c.witness->first;
+		c.complete += m->voter && m->reachable && last + 1 >= c.first;
 		c.is_second_up |= m->reachable;
 		if (c.second == NULL || last > c.second_last) {
 			c.second = m;
@@ -93,12 +100,11 @@ survey(const struct rk_cluster_status *s)
 	return c;
 }
 
-/* Whether the witness has dropped entries that only the leader has. */
+/* Whether only the leader has some entries, or can pass them on. */
 static bool
 has_gap(const struct holders *c)
 {
-	return c->witness != NULL && c->witness->voter &&
-	       c->second_last + 1 < c->witness->first;
+	return c->second_last + 1 < c->first;
 }
 
 bool
@@ -192,7 +198,7 @@ describe_gap(const struct rk_cluster_status *s, const struct holders *c,
 		 " to %" PRIu64 ". If it fails, the cluster stops until it is "
 		 "back; if its disk fails, they are lost. %s a copy with "
 		 "raft-snapshot save",
-		 s->leader, c->second_last + 1, c->witness->first - 1, advice);
+		 s->leader, c->second_last + 1, c->first - 1, advice);
 }
 
 bool
@@ -200,8 +206,7 @@ copies_note(const struct rk_cluster_status *s, char text[COPIES_TEXT_BYTES])
 {
 	struct holders c = survey(s);
 
-	if (s->verdict == RK_NO_QUORUM || c.witness == NULL ||
-	    !c.witness->voter)
+	if (s->verdict == RK_NO_QUORUM || c.first == 0)
 		return false;
 	if (has_gap(&c))
 		describe_gap(s, &c, text);
@@ -210,7 +215,7 @@ copies_note(const struct rk_cluster_status *s, char text[COPIES_TEXT_BYTES])
 			 "only member %" PRIu64 " has the history. Add a data "
 			 "member, or take a copy with raft-snapshot save",
 			 s->leader);
-	else if (!c.is_second_up)
+	else if (!c.is_second_up && c.witness != NULL)
 		describe_collecting(s, &c, text);
 	else
 		return false;
@@ -222,7 +227,7 @@ copies_spare(const struct rk_cluster_status *s)
 {
 	struct holders c = survey(s);
 
-	return c.witness != NULL && c.complete != 0 ? c.complete - 1 : SIZE_MAX;
+	return c.complete != 0 ? c.complete - 1 : SIZE_MAX;
 }
 
 bool

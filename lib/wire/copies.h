@@ -21,7 +21,7 @@ bool copies_note(const struct rk_cluster_status *s,
 		 char text[COPIES_TEXT_BYTES]);
 
 /* How many data members may fail before the rest lacks entries that the witness
- * has dropped; SIZE_MAX: no witness is up. */
+ * has dropped; SIZE_MAX: there is no witness. */
 size_t copies_spare(const struct rk_cluster_status *s);
 
 /* For a cluster without a leader: write why the witness cannot help the data

@@ -131,7 +131,12 @@ only_copy_is_named_until_there_is_another(void **state)
 	       "degraded: member 2: lacks entries; only member 1 has the "
 	       "entries 812 to 4999",
 	       NEXT, "lost. Take a copy");
-	/* It has lost its disk, which the others do not take into account. */
+	/* The witness is down, and member 2 is still catching up. */
+	fill(&f, 811, 812, 12);
+	stop(&f.members[2]);
+	expect(&f, "only member 1 has the entries 812 to 9000", NEXT,
+	       "to 9000");
+	/* Member 2 has lost its disk, but had confirmed all entries. */
 	fill(&f, 9000, 5000, 0);
 	f.members[1].last = 0;
 	strcpy(f.members[1].error, "replaced");
