@@ -167,6 +167,22 @@ check_role(const struct node *n, struct rk_error *err)
 		"and add it again with an empty directory: see raft-member(1)");
 }
 
+/* Refuse a witness that would begin a cluster without two data members. */
+static enum rk_code
+check_first_members(const struct node *n, const struct recovery *r,
+		    struct rk_error *err)
+{
+	struct identity there;
+	struct rk_error ignored;
+
+	if (n->settings.witness == 0 || r->member->join != NULL ||
+	    r->initial.voters.count >= 3 ||
+	    identity_read(n->dir, &there, &ignored) != RK_ABSENT)
+		return RK_OK;
+	error_set(err, RK_USAGE, "a witness needs two data members");
+	return error_hint(err, "list all three in --cluster, or use --join");
+}
+
 /* Find the first members: those of --cluster, or only this one. */
 static enum rk_code
 read_members(struct node *n, struct recovery *r, struct rk_error *err)
@@ -197,7 +213,8 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 		bootstrap_alone(m->id, &r->initial, &addresses);
 	}
 	members_push(n, 0, &addresses);
-	if (open_identity(n, r, &addresses, &wanted, err))
+	if (check_first_members(n, r, err) ||
+	    open_identity(n, r, &addresses, &wanted, err))
 		return err->code;
 	n->self.cluster = n->identity.cluster;
 	n->self.incarnation = n->identity.incarnation;

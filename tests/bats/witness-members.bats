@@ -89,8 +89,12 @@ says() { # TEXT
 	is_kind 3 voter
 }
 
-@test "witness: a cluster does not begin with two" {
+@test "witness: a cluster begins neither with two, nor with one data member" {
 	local id cluster=''
+	run -2 raft-node serve --witness -D "$BATS_TEST_TMPDIR/d3" --id=3 \
+		--cluster="1=127.0.0.1:$(free_port),3=127.0.0.1:$(free_port)" \
+		-l "127.0.0.1:$(free_port)"
+	[[ $output == *'a witness needs two data members'* ]]
 	for id in 1 2 3; do
 		free_port >"$BATS_TEST_TMPDIR/port-$id"
 		cluster=$cluster,$id=127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-$id")
@@ -107,4 +111,7 @@ says() { # TEXT
 	wait_for grep -q 'only one witness' "$BATS_TEST_TMPDIR/trace-1"
 	wait_for says 'only one witness'
 	run_in_vain 5 raft-append -t 1s x
+	for id in 1 2 3; do
+		end TERM "$id"
+	done
 }

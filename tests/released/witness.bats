@@ -43,7 +43,7 @@ append() { # FROM TO
 	raft-cluster restart 3
 	"$OLD/raft-status" --wait=healthy
 	"$NEW/raft-status" --wait=healthy
-	says 'member 3 is a witness; not upgraded yet: 2'
+	wait_for says 'member 3 is a witness; not upgraded yet: 2'
 
 	# It may hand over to the witness, which passes leadership on.
 	raft-member transfer 3 || true
