@@ -174,9 +174,6 @@ share_bare(struct node *n, const struct snapshot_meta *meta)
 	h.time_ms = node_entry_time_ms(n, meta->last.index);
 	members_encode(&h.addresses, &meta->configuration.configuration,
 		       members_at(n, meta->configuration.index));
-	/* The witness may skip an entry that erases data in its old log. */
-	if (n->erasing.is_used)
-		bytes_append_text(&h.erased, "[]");
 	/* The witness may skip an entry that erases data in its log. Only a
 	 * configuration does that, which is known once it is applied. */
 	if (n->erasing.is_used || erase_is_due(n) ||
