@@ -459,6 +459,8 @@ chunk_for_witness(struct node *n, const struct message *m, struct slice data)
 		snapshot_header_close(&i->bare);
 		fail(n, reply, &err);
 	} else {
+		i->refused_index =
+			s->meta.last.index; /* If the disk is full. */
 		i->finishing = true;
 		defer_reply(n, &reply);
 	}
