@@ -185,6 +185,7 @@ see_it_serve(struct world *w, uint64_t timeouts, const char *who)
 	uint64_t wanted = clients_served() + 2 * w->plan.clients;
 	uint64_t until = w->now_us + timeouts_us(timeouts);
 	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
+	uint64_t tried_us = w->now_us + timeouts_us(STABLE_TIMEOUTS);
 	uint64_t handed_on = 0;
 
 	while (clients_served() < wanted) {
@@ -195,7 +196,7 @@ see_it_serve(struct world *w, uint64_t timeouts, const char *who)
 		}
 		if (w->now_us < repaired_us && is_one_repairing(w))
 			until = w->now_us + timeouts_us(timeouts);
-		if (w->now_us > until && witness_cannot_help())
+		if (w->now_us > tried_us && witness_cannot_help())
 			return false;
 		if (w->now_us > until)
 			world_fail("%s does not serve: %" PRIu64
