@@ -242,6 +242,7 @@ budget_bytes(const struct node *n)
 	uint64_t limit = n->settings.witness_space;
 	uint64_t next = 2 * n->settings.core.max_payload_bytes;
 	uint64_t other = OTHER_SEGMENTS * n->segment_bytes +
+			 n->witness.long_bytes +
 			 (next < limit / 4 ? next : limit / 4);
 
 	return limit > other + n->segment_bytes ? limit - other
@@ -274,15 +275,21 @@ bool
 witness_lacks_room(struct node *n, size_t bytes)
 {
 	uint64_t waiting = disk_waiting_bytes(n);
+	struct witness *w = &n->witness;
+	bool lacks;
 
+	if (bytes > n->settings.core.max_payload_bytes && bytes > w->long_bytes)
+		w->long_bytes = bytes;
 	/* Appends may leave half of each segment empty. */
-	if (log_bytes(n) + OTHER_SEGMENTS * n->segment_bytes +
-		    2 * (waiting + bytes) + n->disk.obsolete_bytes <=
-	    n->settings.witness_space)
-		return false;
-	return waiting != 0 || n->disk.obsolete_bytes != 0 ||
-	       n->witness.is_dropping ||
-	       witness_surplus(n, core_commit(n->core)) != 0;
+	lacks = log_bytes(n) + OTHER_SEGMENTS * n->segment_bytes +
+				2 * (waiting + bytes) + n->disk.obsolete_bytes >
+			n->settings.witness_space &&
+		(waiting != 0 || n->disk.obsolete_bytes != 0 ||
+		 w->is_dropping ||
+		 witness_surplus(n, core_commit(n->core)) != 0);
+	if (!lacks && bytes >= w->long_bytes)
+		w->long_bytes = 0;
+	return lacks;
 }
 
 void

@@ -20,14 +20,15 @@ struct witness {
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
 	uint64_t base_time_ms;
-	uint64_t voted_ms;  /* When a candidate that may win asked last. */
-	uint64_t needed_ms; /* Until then it stands, as a candidate cannot win.
-			     */
-	bool is_asked;      /* That candidate has just asked. */
-	rk_id heir;         /* As in the trace. */
-	bool has_long_file; /* A batch was longer than a segment. */
-	bool is_dropping;   /* The janitor writes a snapshot. */
-	uint64_t retry_ms;  /* That failed: not before this time. */
+	uint64_t voted_ms;   /* When a candidate that may win asked last. */
+	uint64_t needed_ms;  /* Until then it stands, as a candidate cannot win.
+			      */
+	bool is_asked;       /* That candidate has just asked. */
+	rk_id heir;          /* As in the trace. */
+	uint64_t long_bytes; /* An entry of this size waits for room. */
+	bool has_long_file;  /* A batch was longer than a segment. */
+	bool is_dropping;    /* The janitor writes a snapshot. */
+	uint64_t retry_ms;   /* That failed: not before this time. */
 };
 
 /* ---- on every member ---- */
