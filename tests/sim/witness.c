@@ -14,11 +14,12 @@
 #include "platter.h"
 
 /* Of its own faults; other kinds have weights up to 10. */
-#define WEIGHT_MOST 15
+#define WEIGHT_LEAST 5
+#define WEIGHT_MOST  40
 
 /* Its limit is this, doubled up to so many times. */
 #define SPACE_LEAST     65536
-#define SPACE_DOUBLINGS 6
+#define SPACE_DOUBLINGS 5
 
 /* A data member is out for so many election timeouts at most. */
 #define OUT_MOST 100
@@ -36,7 +37,8 @@ witness_plan(struct world *w)
 	p->witness_space = (uint64_t)SPACE_LEAST
 			   << world_draw(0, SPACE_DOUBLINGS + 1);
 	for (i = FAULT_LOST_CARD; i <= FAULT_OUT_PAST_LIMIT; i++)
-		p->weights[i] = (unsigned)world_draw(0, WEIGHT_MOST + 1);
+		p->weights[i] =
+			(unsigned)world_draw(WEIGHT_LEAST, WEIGHT_MOST + 1);
 }
 
 struct host *
@@ -171,7 +173,7 @@ strike_card_put_back(void)
 	assert(card);
 	*card = (struct card){platter_copy(h->disk), h->makings, h->kept,
 			      h->terms_kept[h->kept.last]};
-	world_after(faults_while_us(1, 100), NULL, put_back, card_free, card);
+	world_after(faults_while_us(1, 40), NULL, put_back, card_free, card);
 }
 
 /* ---- a data member that is out for long ---- */
