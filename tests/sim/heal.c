@@ -58,7 +58,7 @@
 
 /* Events that half of the data members miss, at most. Clients that are served
  * so many times over append something, if that is possible. */
-#define MISSED_EVENTS      4000
+#define MISSED_EVENTS      12000
 #define APPEND_ROUNDS      2
 #define APPEND_ROUNDS_MOST 50
 
@@ -478,12 +478,12 @@ static void
 see_witness_help(struct world *w)
 {
 	bool first = world_chance(1, 2);
-	uint64_t events;
+	uint64_t most = w->events + world_draw(0, MISSED_EVENTS);
 
 	world_say(NULL, "half of the data members are out");
 	take_half_out(w, first);
 	see_it_append(w);
-	for (events = world_draw(0, MISSED_EVENTS); events > 0; events--)
+	while (w->events < most && !witness_is_past_limit())
 		world_step();
 	world_say(NULL, "they are back, and the others are out");
 	take_half_out(w, !first);
