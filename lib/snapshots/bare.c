@@ -63,7 +63,8 @@ bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
 	/* Only a configuration erases data: there is none to skip if the newest
 	 * one has been passed. */
 	if (whole.erased.len != 0 &&
-	    whole.meta.configuration.index > machine_applied(n->machine))
+	    (n->machine == NULL ||
+	     whole.meta.configuration.index > machine_applied(n->machine)))
 		erase_segments(n);
 	snapshot_header_close(&whole);
 	return RK_OK;
