@@ -143,8 +143,10 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 	uint64_t max_bytes = c->settings.max_payload_bytes / SKIP_FRACTION;
 	uint64_t bytes;
 
-	/* The node needs the timestamp of that entry. */
-	if (to <= c->ledger.compacted.index)
+	/* The node needs the timestamp of that entry, and the members at that
+	 * time: it knows none before those of its snapshot. */
+	if (to <= c->ledger.compacted.index ||
+	    to < c->ledger.snapshot.configuration.index)
 		return false;
 	if (w->next <= c->ledger.compacted.index)
 		return true;
