@@ -9,6 +9,7 @@
  *   OPENING -> SENDING   advance       the file is open
  *   OPENING -> FAILED    advance       it cannot be opened
  *   SENDING -> FAILED    back_off      too many failures in a row
+ *   SENDING -> FAILED    handle_reply  the peer restarts an outdated snapshot
  *   SENDING -> OVER      handle_reply  the peer has installed the snapshot
  *   OPENING, SENDING -> FAILED  transfers_restart
  *   any     -> OVER      transfers_start, transfers_tick
@@ -293,6 +294,15 @@ step_sent(struct node *n, const struct transfer *t,
 	node_step(n, &ev, NULL);
 }
 
+static bool
+has_newer_snapshot(const struct node *n, const struct transfer *t)
+{
+	struct core_status s;
+
+	core_status(n->core, &s);
+	return s.snapshot.last.index > t->what.meta.last.index;
+}
+
 /* Handle the peer's reply to the chunk at t->offset. */
 static void
 handle_reply(struct node *n, struct transfer *t, struct message *m)
@@ -319,6 +329,13 @@ handle_reply(struct node *n, struct transfer *t, struct message *m)
 	if (reply->transfer != t->number ||
 	    reply->offset > snapshot_source_bytes(t->share->source)) {
 		back_off(n, t, "invalid reply");
+		return;
+	}
+	/* The peer has discarded all. Lines that were forgotten meanwhile are
+	 * neither verified nor repaired, so it might do so for ever. */
+	if (reply->offset == 0 && before != 0 && !t->what.is_bare &&
+	    has_newer_snapshot(n, t)) {
+		become(t, TRANSFER_FAILED);
 		return;
 	}
 	t->offset = reply->offset;
