@@ -48,6 +48,10 @@ witness_everywhere(struct node *n)
 	if (witnesses == 0 && count_witnesses(n, &c->old) == 0 &&
 	    count_witnesses(n, &c->learners) == 0)
 		return n->witness.everywhere = 0;
+	/* A leader's last messages may leave after it has stepped down, and
+	 * then it knows nothing about the others. */
+	if (!node_is_leader(n))
+		return 0;
 	core_status(n->core, &s);
 	/* A leader may commit entries that are not on its own disk. */
 	least = s.commit < s.stable ? s.commit : s.stable;
