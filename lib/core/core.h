@@ -26,6 +26,10 @@
 #include "core/message.h"
 #include "core/types.h"
 
+/* A witness has little memory: at most this many full payloads are in flight to
+ * it, or from it. */
+#define CORE_WITNESS_PAYLOADS 2
+
 struct core;
 
 struct core_settings {

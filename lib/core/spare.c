@@ -171,6 +171,7 @@ spare_pump(struct core *c)
 	size_t i;
 
 	for (i = 0; i < c->lead.stream_count; i++) {
+		c->lead.streams[i].is_witness = &c->lead.streams[i] == w;
 		c->lead.streams[i].is_spared = false;
 		c->lead.streams[i].skip_to = 0;
 	}

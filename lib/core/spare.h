@@ -10,7 +10,7 @@
 
 #include "core/state.h"
 
-/* Before the streams send: set `is_spared` and `skip_to` of each. */
+/* Before the streams send: set `is_witness`, `is_spared` and `skip_to`. */
 void spare_pump(struct core *c);
 
 /* When a data member will be late, unless it replies; UINT64_MAX: never. */

@@ -129,6 +129,10 @@ has_room(const struct stream *s, const struct core_settings *settings,
 	if (s->state == STREAM_LAGGING &&
 	    (s->as.lagging.probing || s->as.lagging.throttled))
 		return false;
+	if (s->is_witness &&
+	    s->window.bytes + bytes >
+		    CORE_WITNESS_PAYLOADS * settings->max_payload_bytes)
+		return false;
 	return s->window.count < settings->max_inflight_requests &&
 	       s->window.bytes + bytes <= settings->max_inflight_bytes;
 }

@@ -93,6 +93,7 @@ struct stream {
 	rk_index next;
 	bool proven; /* The target has acknowledged `match`; else it is 0. */
 	bool behind_snapshot; /* It is catching up after a snapshot. */
+	bool is_witness;      /* Set by spare_pump(). */
 	/* For a witness, set by spare_pump(): send it no entries; and if not 0,
 	 * send it a snapshot without a payload up to this entry. */
 	bool is_spared;

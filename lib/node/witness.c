@@ -194,7 +194,11 @@ void
 witness_configure(struct node *n)
 {
 	uint64_t bytes = n->settings.witness_space / SEGMENT_PART;
+	uint64_t inflight =
+		CORE_WITNESS_PAYLOADS * n->settings.core.max_payload_bytes;
 
+	if (n->settings.core.max_inflight_bytes > inflight)
+		n->settings.core.max_inflight_bytes = inflight;
 	if (bytes < SEGMENT_LEAST_BYTES)
 		bytes = SEGMENT_LEAST_BYTES;
 	if (bytes > SEGMENT_MOST_BYTES)

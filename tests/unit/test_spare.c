@@ -155,6 +155,23 @@ witness_is_fed_when_a_data_member_is_late(void **state)
 }
 
 static void
+witness_has_at_most_two_payloads_in_flight(void **state)
+{
+	struct lone *l = *state;
+	uint64_t most = 2 * l->settings.max_payload_bytes;
+	int i;
+
+	begin_entry(l);
+	idle(l, 50);
+	lone_ack(l, 3);
+	l->sizes[0] = (uint32_t)l->settings.max_payload_bytes;
+	for (i = 0; i < 5; i++)
+		lone_propose(l, 1);
+	assert_true(stream_to(l, 2).inflight_bytes > most);
+	assert_in_range(stream_to(l, 3).inflight_bytes, most / 2, most);
+}
+
+static void
 witness_is_fed_when_the_leaders_disk_is_late(void **state)
 {
 	struct lone *l = *state;
@@ -390,6 +407,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		TEST(witness_gets_nothing_while_the_data_members_are_well),
 		TEST(witness_is_fed_when_a_data_member_is_late),
+		TEST(witness_has_at_most_two_payloads_in_flight),
 		TEST(witness_is_fed_when_the_leaders_disk_is_late),
 		TEST(nobody_is_late_if_all_are_slow_or_make_progress),
 		TEST(witness_skips_only_what_all_data_members_have),
