@@ -4,6 +4,7 @@
 # that hangs or is full, more than a quorum can take.
 
 load helpers
+load disks
 
 teardown() {
 	cluster_stop
@@ -153,42 +154,6 @@ uncommitted_above() { # ID BYTES
 	grep -q 429 "$BATS_TEST_TMPDIR/codes"
 	grep -q 503 "$BATS_TEST_TMPDIR/codes"
 	[ "$(resident_kib "$id")" -lt 300000 ]
-}
-
-# Whether strace has each thread of the members with these PIDS, or has given up.
-has_begun() { # PID...
-	local pid
-	kill -0 "$TRACER" || return 0
-	for pid; do
-		! grep -L '^TracerPid:.*[1-9]' "/proc/$pid/task"/*/status |
-			grep -q . || return
-	done
-}
-
-# Have the disks of members IDS do as FAULT says, by strace's words.
-break_disk() { # IDS FAULT
-	local id pids=
-	for id in $1; do
-		pids="${pids:+$pids,}$(cat "$RAFT_CLUSTER_DIR/$id.pid")"
-	done
-	strace -f -qq -o "$BATS_TEST_TMPDIR/strace" -e trace=fdatasync \
-		-e inject=fdatasync:"$2" \
-		-p "$pids" \
-		2>"$BATS_TEST_TMPDIR/refused" 3>&- &
-	TRACER=$!
-	# shellcheck disable=SC2086 # Pids are words.
-	wait_for has_begun ${pids//,/ }
-	if grep -q 'ptrace.*not permitted' "$BATS_TEST_TMPDIR/refused"; then
-		skip 'ptrace is not permitted here'
-	fi
-	# It has ended if the member, whose log wants a last sync when there is no
-	# work, has ended by the fault.
-	kill -0 "$TRACER" 2>/dev/null || [ -s "$BATS_TEST_TMPDIR/strace" ]
-}
-
-mend_disk() {
-	kill "$TRACER" || true
-	TRACER=
 }
 
 @test "stress: a leader whose disk hangs gives way to another" {

@@ -5,7 +5,7 @@
 
 bats_require_minimum_version 1.5.0
 
-PATH=${RAFTKIT_BIN:-$BATS_TEST_DIRNAME/../../build/plain/bin}:$PATH
+PATH=${RAFTKIT_BIN:-${BASH_SOURCE[0]%/*}/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
 # Not the settings of this machine.
 export RAFT_CONFIG=/dev/null

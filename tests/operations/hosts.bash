@@ -35,7 +35,8 @@ host_open() { # NAME
 on() { # NAME COMMAND
 	local status
 	printf '%s\0' "$2" >&"${to[$1]}"
-	read -r -t 300 status <&"${from[$1]}" || status='none in time'
+	read -r -t $((${PATIENCE:-120} * 5 / 2)) status <&"${from[$1]}" ||
+		status='none in time'
 	[ "$status" != 0 ] || return 0
 	printf '%s# %s\nexit status: %s\n' "$1" "$2" "$status"
 	tail -n 30 "$1.err"

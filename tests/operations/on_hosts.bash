@@ -3,9 +3,8 @@
 # Run the commands of standard input with these hosts and a client.
 on_hosts() { # NAME...
 	needs_namespaces
-	export HERE=$BATS_TEST_DIRNAME/../operations
-	SOURCES=$(cd "$BATS_TEST_DIRNAME/../.." && pwd)
-	export SOURCES
+	SOURCES=$(cd "${BASH_SOURCE[0]%/*}/../.." && pwd)
+	export SOURCES HERE=$SOURCES/tests/operations
 	cd "$BATS_TEST_TMPDIR" || return
 	unshare --map-root-user --net --mount --pid --fork --kill-child \
 		--mount-proc bash -euc "
