@@ -485,6 +485,7 @@ see_witness_help(struct world *w)
 	see_it_append(w);
 	while (w->events < most && !witness_is_past_limit())
 		world_step();
+	w->faults[FAULT_OUT_PAST_LIMIT] += witness_is_past_limit();
 	world_say(NULL, "they are back, and the others are out");
 	take_half_out(w, !first);
 	see_it_append(w);
