@@ -9,8 +9,8 @@
 #   make check-released  data, members and programs of earlier versions
 #   make check-sim, check-bugs, check-crash, check-net, check-work, check-damage,
 #        check-spec, check-fuzz, check-page, check-alerts, check-install,
-#        check-distro, check-sanitize, check-memory, check-threads, coverage, soak:
-#        see tests/README.md
+#        check-distro, check-arm, check-sanitize, check-memory, check-threads,
+#        coverage, soak: see tests/README.md
 #   make rows            situations, and the tests that hold them
 #   make bench           measure it; see tests/bench/suite.mk
 #   make SANITIZE=address,undefined check    a tree of its own
@@ -58,7 +58,12 @@ COMMIT := $(shell cut -d ' ' -f 1 .commit 2>/dev/null || \
 MACHINE := $(shell $(CC) -dumpmachine 2>/dev/null)
 IS_GCC := $(shell $(CC) --version 2>/dev/null | grep -qi '^gcc\|Free Software' && echo 1)
 
-OUR_CPPFLAGS = -D_GNU_SOURCE -Ilib -Icmd $(DEPS_CFLAGS)
+# Files over 2 GiB on 32-bit systems. time_t stays as the system has it, as it is part
+# of the interface of GnuTLS.
+LARGE_FILES := $(shell $(CC) $(CFLAGS) -dM -E - </dev/null 2>/dev/null | \
+	grep -q '__SIZEOF_LONG__ 4' && echo -D_FILE_OFFSET_BITS=64)
+
+OUR_CPPFLAGS = -D_GNU_SOURCE $(LARGE_FILES) -Ilib -Icmd $(DEPS_CFLAGS)
 OUR_CFLAGS = -std=c11 -O2 -g -MMD -MP -pthread -fvisibility=hidden -fPIC \
 	-Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion \
 	-Wswitch-enum -Wmissing-prototypes -Wstrict-prototypes -Wformat=2 \

@@ -517,7 +517,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 	if (!rc)
 		return printed;
 	explain_fence(&a->keyed, there, err);
-	explain(a, skip + done.count, count, err);
+	explain(a, skip + (size_t)done.count, count, err);
 	return rc;
 }
 
@@ -675,8 +675,8 @@ parse(struct append *a, int argc, char **argv)
 			a->one = option;
 			break;
 		case 'w':
-			a->batch = cmd_count(&a->cmd, "--batch", optarg, 1,
-					     BATCH_MAX);
+			a->batch = (size_t)cmd_count(&a->cmd, "--batch", optarg,
+						     1, BATCH_MAX);
 			break;
 		case OPTION_WHOLE:
 			a->is_whole = true;

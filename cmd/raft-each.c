@@ -156,8 +156,8 @@ parse(struct program *p, int argc, char **argv)
 		p->has_worker_option |= option != 'g' && option < OPTION_REMOVE;
 		switch (option) {
 		case 'j':
-			p->slots =
-				cmd_count(&p->cmd, "-j", optarg, 1, SLOTS_MOST);
+			p->slots = (size_t)cmd_count(&p->cmd, "-j", optarg, 1,
+						     SLOTS_MOST);
 			break;
 		case 'g':
 			p->group = optarg;

@@ -32,13 +32,23 @@ $(LIB_A) $(UNIT_A):
 
 # Each unit test is built often and runs once: so it is quick to build, not to run.
 $B/tests/unit/%.o: OUR_CFLAGS += -O0 -U_FORTIFY_SOURCE
+# Their lengths are small, so they need no casts for a size_t of 32 bits.
+$B/tests/unit/%.o: OUR_CFLAGS += $(if $(LARGE_FILES),-Wno-conversion -Wno-sign-conversion)
 # With sanitizers gold warns of each of their symbols.
 QUICK_LD := $(if $(SANITIZE),,$(if $(shell command -v ld.gold),-fuse-ld=gold))
 
 $B/tests/%: $B/tests/unit/%.o $(UNIT_A) $(LIB_A)
 	$(call begin,LINK)
-	$Q$(CC) $(OUR_LDFLAGS) $(QUICK_LD) $(WRAP_$(@F)) $(LDFLAGS) -o $@ $(IN_ANY_ORDER) \
-		-lcmocka $(DEPS_LIBS)
+	$Q$(CC) $(OUR_LDFLAGS) $(QUICK_LD) $(WRAP_$(@F)) $(WRAP_64) $(LDFLAGS) -o $@ \
+		$(IN_ANY_ORDER) -lcmocka $(DEPS_LIBS)
+
+# With LARGE_FILES glibc gives these calls other names, such as pread64.
+CALLS_64 = $(if $(LARGE_FILES),open pread pwrite pwritev fallocate readdir fcntl \
+	fstatfs posix_fadvise)
+$B/tests/unit/%.o: OUR_CPPFLAGS += $(foreach f,$(CALLS_64),\
+	-D__wrap_$f=__wrap_$f64 -D__real_$f=__real_$f64)
+WRAP_64 = $(foreach f,$(CALLS_64),\
+	$(if $(filter --wrap=$f,$(subst $(comma), ,$(WRAP_$(@F)))),-Wl$(comma)--wrap=$f64))
 
 # These put calls that fail in place of those of store/file.c.
 FILE_CALLS = open read_at write_at allocate set_aside sync_data sync sync_dir \

@@ -382,7 +382,7 @@ resume_append(struct resume *r, struct rk_client *client,
 		batch->first_seq = 1;
 		rc = append(r, client, batch, keyed, later, done, there, err);
 	}
-	note(r, batch->entries, done->count);
+	note(r, batch->entries, (size_t)done->count);
 	snprintf(r->cluster, sizeof r->cluster, "%s",
 		 rk_client_cluster(client));
 	return rc;

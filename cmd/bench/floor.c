@@ -337,12 +337,12 @@ take_record(struct leader *l, struct peer *c)
 		       strlen(length));
 	assert(field != NULL); /* All requests come from load.c. */
 	frame.len = strtoull(field + strlen(length), NULL, 10);
-	all = (size_t)(head_end - start) + frame.len;
+	all = (size_t)(head_end - start) + (size_t)frame.len;
 	if (c->in.len < all)
 		return false;
 	frame.last = c->number = ++l->last;
 	floor_add(&l->batch, &frame, sizeof frame);
-	floor_add(&l->batch, head_end, frame.len);
+	floor_add(&l->batch, head_end, (size_t)frame.len);
 	floor_drop(&c->in, all);
 	assert(l->waiting_count < WAITING_MAX);
 	l->waiting[(l->first_waiting + l->waiting_count++) % WAITING_MAX] = c;
@@ -584,7 +584,7 @@ floor_answer(const uint64_t *reply_bytes, int clients)
 			else if (c->left > 0)
 				send_rest(&r, c);
 			else
-				read_request(&r, c, *reply_bytes);
+				read_request(&r, c, (size_t)*reply_bytes);
 		}
 	}
 }
@@ -617,7 +617,7 @@ whole_frames(const struct floor_bytes *b, uint64_t *last)
 		memcpy(&frame, b->data + b->start + at, sizeof frame);
 		if (b->len - at - sizeof frame < frame.len)
 			break;
-		at += sizeof frame + frame.len;
+		at += sizeof frame + (size_t)frame.len;
 		*last = frame.last;
 	}
 	return at;

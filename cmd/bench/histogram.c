@@ -33,9 +33,9 @@ place(uint64_t ns)
 	size_t at;
 
 	if (ns < STEPS)
-		return ns;
+		return (size_t)ns;
 	shift = 63 - (unsigned)__builtin_clzll(ns) - STEP_BITS;
-	at = shift * STEPS + (ns >> shift);
+	at = shift * STEPS + (size_t)(ns >> shift);
 	return at < HISTOGRAM_BUCKETS ? at : HISTOGRAM_BUCKETS - 1;
 }
 

@@ -348,7 +348,8 @@ follow_read(struct load *l, struct link *k, const char *data, size_t len)
 		}
 		if (*data == '\n') {
 			count(l, k, now_ns);
-			k->line_len = k->index = 0;
+			k->line_len = 0;
+			k->index = 0;
 		} else {
 			if (k->line_len >= start_len)
 				k->index =

@@ -2,6 +2,7 @@
  * so on. */
 
 #include <errno.h>
+#include <limits.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <stdlib.h>
@@ -100,7 +101,10 @@ link_receive(struct load *l, struct link *k, char **data)
 	/* Only TCP can drop data without copying them. */
 	if (room == 0 && k->session == NULL &&
 	    l->targets[k->target].address.ss_family != AF_UNIX)
-		return recv(k->fd, NULL, k->body_bytes, MSG_TRUNC);
+		return recv(k->fd, NULL,
+			    (size_t)(k->body_bytes < INT_MAX ? k->body_bytes
+							     : INT_MAX),
+			    MSG_TRUNC);
 	to = room > 0 ? *data : l->skipped;
 	room = room > 0 ? room : sizeof l->skipped;
 	return k->session != NULL ? session_receive(k->session, to, room)

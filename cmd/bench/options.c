@@ -329,8 +329,8 @@ bench_options(struct bench *b, int argc, char **argv)
 	while ((option = cmd_option(&b->cmd, argc, argv)) != -1) {
 		switch (option) {
 		case 'c':
-			b->settings.clients = cmd_count(&b->cmd, "--clients",
-							optarg, 1, CLIENTS_MAX);
+			b->settings.clients = (size_t)cmd_count(
+				&b->cmd, "--clients", optarg, 1, CLIENTS_MAX);
 			break;
 		case 'd':
 			b->duration_ms =
@@ -341,7 +341,7 @@ bench_options(struct bench *b, int argc, char **argv)
 					  UINT64_C(1) << 40);
 			break;
 		case 's':
-			b->settings.size_bytes = cmd_size(
+			b->settings.size_bytes = (size_t)cmd_size(
 				&b->cmd, "--size", optarg, 1, ENTRY_MAX_BYTES);
 			break;
 		case 'r':
@@ -349,8 +349,8 @@ bench_options(struct bench *b, int argc, char **argv)
 				&b->cmd, "--rate", optarg, 1, RATE_MAX);
 			break;
 		case OPTION_BATCH:
-			b->settings.batch = cmd_count(&b->cmd, "--batch",
-						      optarg, 1, BATCH_MAX);
+			b->settings.batch = (size_t)cmd_count(
+				&b->cmd, "--batch", optarg, 1, BATCH_MAX);
 			break;
 		case OPTION_KEYS:
 			b->settings.has_keys = true;
@@ -370,12 +370,12 @@ bench_options(struct bench *b, int argc, char **argv)
 			b->any = true;
 			break;
 		case OPTION_BESIDE:
-			b->writers = cmd_count(&b->cmd, "--beside", optarg, 1,
-					       CLIENTS_MAX);
+			b->writers = (size_t)cmd_count(&b->cmd, "--beside",
+						       optarg, 1, CLIENTS_MAX);
 			break;
 		case OPTION_FOLLOW:
-			b->followers = cmd_count(&b->cmd, "--follow", optarg, 1,
-						 CLIENTS_MAX);
+			b->followers = (size_t)cmd_count(
+				&b->cmd, "--follow", optarg, 1, CLIENTS_MAX);
 			break;
 		case OPTION_FLOOR:
 			b->floor_dir =

@@ -370,7 +370,7 @@ each_run(struct each *e)
 	while (e->done < e->queue.count) {
 		count = e->queue.count - e->done;
 		if (count > e->batch)
-			count = e->batch;
+			count = (size_t)e->batch;
 		if (!run_job(e, count) || !may_continue(e))
 			return false;
 	}

@@ -72,6 +72,7 @@ serve(int pipe, int socket, atomic_bool *has_read)
 	struct last_line l = {.len = 0};
 	bool is_asked;
 	sigset_t all;
+	int fd;
 
 	prctl(PR_SET_NAME, "raft-relay");
 	snprintf(program_invocation_name, strlen(program_invocation_name) + 1,
@@ -81,7 +82,10 @@ serve(int pipe, int socket, atomic_bool *has_read)
 	sigprocmask(SIG_SETMASK, &all, NULL);
 	dup2(pipe, STDIN_FILENO);
 	dup2(socket, STDOUT_FILENO);
-	syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);
+	/* close_range() needs Linux 5.9. */
+	if (syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0) < 0)
+		for (fd = getdtablesize() - 1; fd > STDERR_FILENO; fd--)
+			close(fd);
 	fcntl(STDIN_FILENO, F_SETFL, O_NONBLOCK);
 	for (;;) {
 		poll(polls, 2, -1);

@@ -172,7 +172,7 @@ parse_time_of_day(const char *text, int days, uint64_t *time_ms)
 	struct tm tm;
 
 	if (parse_zone(zone, &ahead_ms)) {
-		now += ahead_ms / 1000;
+		now += (time_t)(ahead_ms / 1000);
 		gmtime_r(&now, &tm);
 	} else {
 		localtime_r(&now, &tm);

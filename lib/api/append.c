@@ -312,7 +312,7 @@ append_handle(struct node *n, struct inbound_request *r)
 static size_t
 inflight(const struct node *n)
 {
-	size_t uncommitted = core_uncommitted_bytes(n->core);
+	size_t uncommitted = (size_t)core_uncommitted_bytes(n->core);
 	size_t waiting = disk_waiting_bytes(n);
 
 	return waiting > uncommitted ? waiting : uncommitted;
@@ -412,8 +412,8 @@ encode(struct node *n, struct append_wait *w, rk_index first, uint64_t time_ms,
 								  : NULL,
 				 .seq = b->session[0] != '\0' ? b->seq : 0};
 
-	a->sizes = mem_grow(a->sizes, &a->sizes_cap, offset + w->count,
-			    sizeof *a->sizes);
+	a->sizes = mem_grow(a->sizes, &a->sizes_cap,
+			    (size_t)(offset + w->count), sizeof *a->sizes);
 	if (b->keys.is_used) {
 		encode_keyed(a, b, entry, a->sizes + offset);
 		return;

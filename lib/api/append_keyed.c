@@ -581,7 +581,7 @@ has_room(struct node *n, struct keys *keys, const struct append_body *b)
 	struct slice key;
 
 	keys_leases(keys, &lease_count);
-	lease_count += n->appends->claims.leases;
+	lease_count += (size_t)n->appends->claims.leases;
 	if (b->keys.type == RK_ENTRY_DELETE ||
 	    (keys_count(keys) + inflight + b->count <= LIMIT_KEYS &&
 	     keys_bytes(keys) + (inflight + b->count) * LIMIT_KEY_BYTES <=

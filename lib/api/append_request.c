@@ -79,7 +79,7 @@ add_entry(struct splitter *c, const uint8_t *data, size_t len)
 		reply_problem(n, c->request, PROBLEM_TOO_LARGE,
 			      "split it, or start the members with a larger "
 			      "--max-entry-bytes",
-			      "entry %" PRIu64 " of the request has %zu bytes; "
+			      "entry %zu of the request has %zu bytes; "
 			      "at most %" PRIu64,
 			      b->count + 1, len, n->settings.max_entry_bytes);
 		return false;
@@ -87,7 +87,7 @@ add_entry(struct splitter *c, const uint8_t *data, size_t len)
 	if (n->feed != NULL && feed_refuses(n, (struct slice){data, len})) {
 		reply_problem(n, c->request, PROBLEM_BAD_REQUEST,
 			      "the machine accepts only one line per entry",
-			      "entry %" PRIu64 " of the request has a newline",
+			      "entry %zu of the request has a newline",
 			      b->count + 1);
 		return false;
 	}

@@ -32,7 +32,7 @@ struct body_keys {
 struct append_body {
 	/* They point into the request's body or into `decoded`. */
 	struct slice *entries;
-	uint64_t count;
+	size_t count;
 	char session[LIMIT_SESSION_ID + 1]; /* "": none. */
 	uint64_t seq;                       /* Of the first entry. */
 	struct bytes decoded;               /* Data from JSON lines. */

@@ -441,7 +441,7 @@ append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
 	struct piece p;
 
 	while (done->count < all.batch->count) {
-		all.from = done->count;
+		all.from = (size_t)done->count;
 		p = is_whole ? all : next_piece(c, all, max_count);
 		rc = append_piece(c, p, &deadline, done, err);
 		if (!rc)

@@ -385,7 +385,7 @@ static enum head_result
 read_chunk_line(struct body *b, struct slice *in, struct head_fault *fault)
 {
 	const size_t most = b->stage == BODY_CHUNK_END ? 2
-			    : b->stage == BODY_TRAILER ? b->left
+			    : b->stage == BODY_TRAILER ? (size_t)b->left
 						       : LIMIT_HTTP_HEAD_BYTES;
 	struct line_of_head line;
 	struct head_field ignored;
@@ -424,7 +424,7 @@ body_read(struct body *b, struct slice *in, struct slice *data,
 		return read_chunk_line(b, in, fault);
 	if (in->len == 0)
 		return HEAD_SHORT;
-	*data = before(*in, b->left);
+	*data = before(*in, b->left < in->len ? (size_t)b->left : in->len);
 	*in = after(*in, data->len);
 	b->left -= data->len;
 	if (b->left == 0)

@@ -110,7 +110,7 @@ struct link *
 evict_victim(struct inbound *in, size_t waiting)
 {
 	const struct link_list *ranks = in->ranks, *most = &ranks[RANK_BUSY];
-	const uint64_t grace_ms = grace_for(in->counts.open, waiting);
+	const uint64_t grace_ms = grace_for((size_t)in->counts.open, waiting);
 	struct link *l;
 	size_t i;
 

@@ -254,7 +254,7 @@ body_piece_bytes(const struct link *l)
 
 	if (left < HEAD_PIECE_BYTES)
 		return HEAD_PIECE_BYTES;
-	return left < BODY_PIECE_BYTES ? left : BODY_PIECE_BYTES;
+	return left < BODY_PIECE_BYTES ? (size_t)left : BODY_PIECE_BYTES;
 }
 
 static bool

@@ -297,7 +297,7 @@ send_piece(struct inbound_stream *s, struct slice piece)
 	struct bytes *out = conn_output(&s->link->conn);
 
 	if (s->end == ENDS_AT_LENGTH) {
-		piece.len = piece.len < s->left ? piece.len : s->left;
+		piece.len = piece.len < s->left ? piece.len : (size_t)s->left;
 		s->left -= piece.len;
 		s->has_ended |= s->left == 0;
 	}

@@ -352,7 +352,7 @@ static void
 append_body(struct inbound_request *r, struct slice data)
 {
 	const size_t need = r->body.len + data.len;
-	const size_t all = need + r->framing.left;
+	const size_t all = need + (size_t)r->framing.left;
 	size_t size = BODY_GROWTH * need;
 
 	if (need > r->body.cap && r->framing.stage <= BODY_DATA) {

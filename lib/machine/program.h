@@ -59,7 +59,7 @@ struct program {
 	size_t entry_count;
 	struct bytes to_write;
 	size_t written;
-	size_t lines_written;
+	uint64_t lines_written;
 	struct bytes output; /* Output that is not consumed yet. */
 	char mark[48];       /* Ends a reply; a number follows. */
 	uint64_t asked;      /* That number in the last request, */

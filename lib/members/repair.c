@@ -389,8 +389,9 @@ repair_handle(void *node, struct inbound_request *r)
 		inbound_reply(r, 200, "application/json", &body);
 	} else if (strcmp(path, "/v1/peer/history") == 0 &&
 		   rebuild_read_range(r, &from, &to)) {
-		memset(bytes_reserve(&body, to - from), 0, to - from);
-		body.len = to - from;
+		bytes_reserve(&body, (size_t)(to - from));
+		body.len = (size_t)(to - from);
+		memset(body.data, 0, body.len);
 		log_salvage_history_read(salvage, body.data, body.len, from);
 		inbound_reply(r, 200, "application/octet-stream", &body);
 	} else if (strcmp(path, "/v1/peer/log") != 0) {
@@ -518,8 +519,14 @@ ask_for_lines(struct node *n, rk_index from)
 static size_t
 block_bytes(const struct histories *h)
 {
-	return h->to - h->at < LIMIT_SUMS_BLOCK_BYTES ? h->to - h->at
+	return h->to - h->at < LIMIT_SUMS_BLOCK_BYTES ? (size_t)(h->to - h->at)
 						      : LIMIT_SUMS_BLOCK_BYTES;
+}
+
+static size_t
+range_bytes(const struct histories *h)
+{
+	return (size_t)(h->to - h->from);
 }
 
 static void
@@ -528,7 +535,7 @@ on_block(void *user, struct outbound_call *call,
 {
 	struct repair *r = user;
 	struct histories *h = &r->histories;
-	size_t offset = h->at - h->from, len = block_bytes(h);
+	size_t offset = (size_t)(h->at - h->from), len = block_bytes(h);
 	bool is_valid = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
 			reply->body.len == len &&
 			(offset != 0 || h->count < LEN(h->copies));
@@ -536,7 +543,7 @@ on_block(void *user, struct outbound_call *call,
 	(void)call;
 	r->call = NULL;
 	if (is_valid && offset == 0)
-		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
+		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
 	/* Blocks that stay zero need no memory. */
 	if (is_valid &&
 	    memcmp(h->copies[0] + offset, reply->body.data, len) != 0)
@@ -562,9 +569,9 @@ merge_histories(struct node *n)
 		if (h->next_ms == 0 || n->now_ms < h->next_ms ||
 		    h->from == h->to)
 			return false;
-		h->copies[h->count++] = mem_alloc(h->to - h->from, 1);
+		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
 		log_salvage_history_read(r->salvage, h->copies[0],
-					 h->to - h->from, h->from);
+					 range_bytes(h), h->from);
 		h->at = h->from;
 		h->turn = 0;
 	}

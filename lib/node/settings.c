@@ -233,7 +233,7 @@ take_text(const struct row *row, const char *text, struct node_settings *n)
 
 	if (row->kind != KIND_URL || text[0] == '\0' ||
 	    !url_complete(text, strlen(text), to))
-		snprintf(to, row->max + 1, "%s", text);
+		snprintf(to, (size_t)row->max + 1, "%s", text);
 }
 
 static enum rk_code

@@ -68,7 +68,7 @@ tail_append(struct tail *t, const struct step_lines *lines)
 	c->refs = 1;
 	c->first = lines->first;
 	c->count = lines->count;
-	c->ends = mem_resize(NULL, lines->count, sizeof *c->ends);
+	c->ends = mem_resize(NULL, (size_t)lines->count, sizeof *c->ends);
 	for (i = 0; i < lines->count; i++) {
 		end += lines->sizes[i];
 		c->ends[i] = end;

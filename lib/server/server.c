@@ -292,7 +292,7 @@ apply_slice(struct node *n, size_t *budget)
 	struct rk_error err;
 	struct slice lines;
 	enum rk_code rc;
-	uint64_t count;
+	size_t count;
 	rk_index end;
 
 	rc = read_slice(n, from, &lines, &end, &err);
@@ -301,7 +301,7 @@ apply_slice(struct node *n, size_t *budget)
 		n->apply.retry_ms = n->now_ms + RETRY_MS;
 		return false;
 	}
-	count = end - from;
+	count = (size_t)(end - from);
 	replies = mem_alloc(count, sizeof *replies);
 	rc = machine_apply(n->machine, lines, count, replies, &err);
 	if (!rc) {

@@ -436,7 +436,8 @@ send_chunk(struct node *n, struct transfer *t)
 	}
 	if (t->offset < snapshot_source_bytes(t->share->source) &&
 	    share_read(n, t->share->source, t->offset,
-		       n->settings.snapshot_chunk_bytes, &chunk, &err)) {
+		       (size_t)n->settings.snapshot_chunk_bytes, &chunk,
+		       &err)) {
 		bytes_close(&chunk);
 		back_off(n, t, err.text);
 		return;

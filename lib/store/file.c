@@ -20,6 +20,8 @@
 #include "base/error.h"
 #include "base/mem.h"
 
+_Static_assert(sizeof(off_t) == 8, "compile with -D_FILE_OFFSET_BITS=64");
+
 static const int mode_flags[] = {
 	[FILE_READ] = O_RDONLY,
 	[FILE_WRITE] = O_RDWR,

@@ -74,7 +74,7 @@ struct log_recovered {
 	struct term_run *runs;
 	size_t run_count;
 	uint32_t *sizes; /* The size of each entry's line. */
-	uint64_t count;
+	size_t count;
 	rk_index *configurations; /* Indexes of these entries, ascending. */
 	size_t configuration_count;
 	rk_index commit_hint; /* Entries up to here are committed. */

@@ -19,8 +19,9 @@
 #define CHUNK_BYTES (1U << 20)
 
 /* The most bytes to take from the history: what a log has behind its snapshot
- * by default. */
-#define HISTORY_MOST_BYTES (1U << 30)
+ * by default. Less with 32-bit addresses, as a repair holds a copy for each
+ * member. */
+#define HISTORY_MOST_BYTES (SIZE_MAX > UINT32_MAX ? 1U << 30 : 1U << 28)
 
 /* No record with an entry is shorter. */
 #define ENTRY_RECORD_BYTES 104
@@ -236,9 +237,10 @@ find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
 		if (got < size)
 			continue;
 		bytes_put_u64(place, at);
-		file->seed = sums_without(
-			sums_without(bytes_get_u32(data), data + 4, size - 4),
-			place, sizeof place);
+		file->seed =
+			sums_without(sums_without(bytes_get_u32(data), data + 4,
+						  (size_t)size - 4),
+				     place, sizeof place);
 		if (segment_reader_record(&s->reader, at + size, file->seed, &r,
 					  &valid, err))
 			return err->code;

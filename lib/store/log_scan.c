@@ -118,7 +118,7 @@ truncate_from(struct log_recovered *now, rk_index from)
 	if (from <= now->compacted.index)
 		log_recovered_reset(now, (struct log_end){from - 1, 0});
 	drop = now->compacted.index + now->count + 1 - from;
-	now->count -= drop;
+	now->count -= (size_t)drop;
 	while (drop > 0) {
 		last = &now->runs[now->run_count - 1];
 		if (last->count > drop) {

@@ -27,6 +27,18 @@ now_s(void)
 	return (time_t)(clock_wall_ms() / 1000);
 }
 
+/* When the authority and its lists expire. A time_t of 32 bits ends in January
+ * 2038, and GnuTLS then accepts no later year than 2037. */
+static time_t
+authority_end_s(void)
+{
+	const int64_t end_of_2037 = 2145916799;
+	const int64_t end = now_s() + AUTHORITY_DAYS * DAY_S;
+
+	return (time_t)(sizeof(time_t) < 8 && end > end_of_2037 ? end_of_2037
+								: end);
+}
+
 static gnutls_datum_t
 datum(struct slice s)
 {
@@ -177,7 +189,7 @@ authority_make(const struct bytes *key, struct bytes *cert,
 			crt, GNUTLS_KEY_KEY_CERT_SIGN | GNUTLS_KEY_CRL_SIGN);
 	if (rc >= 0)
 		rc = describe(crt, "raftkit authority", "raftkit",
-			      now_s() + AUTHORITY_DAYS * DAY_S);
+			      authority_end_s());
 	if (rc >= 0)
 		rc = gnutls_x509_crt_sign2(crt, crt, k, GNUTLS_DIG_SHA256, 0);
 	if (rc >= 0)
@@ -353,7 +365,8 @@ expiry(const struct cert_spec *spec, gnutls_x509_crt_t authority)
 		seconds = old.until_s - old.from_s - EARLY_S;
 	else if (spec->valid_ms > 0)
 		seconds = (int64_t)((spec->valid_ms - 1) / 1000 + 1);
-	return now_s() + seconds < latest ? now_s() + seconds : latest;
+	return now_s() + seconds < latest ? (time_t)(now_s() + seconds)
+					  : latest;
 }
 
 enum rk_code
@@ -477,8 +490,7 @@ authority_revoke(const struct bytes *authority,
 	if (rc >= 0)
 		rc = gnutls_x509_crl_set_this_update(crl, now - EARLY_S);
 	if (rc >= 0)
-		rc = gnutls_x509_crl_set_next_update(
-			crl, now + AUTHORITY_DAYS * DAY_S);
+		rc = gnutls_x509_crl_set_next_update(crl, authority_end_s());
 	if (rc >= 0)
 		rc = gnutls_x509_crl_set_number(crl, number, sizeof number);
 	if (rc >= 0)

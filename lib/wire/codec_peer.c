@@ -417,7 +417,7 @@ decode_lines(struct peer_message *m, struct rk_error *err)
 	size_t cap = 0;
 	uint64_t i;
 
-	m->sizes = mem_alloc(append->count, sizeof *m->sizes);
+	m->sizes = mem_alloc((size_t)append->count, sizeof *m->sizes);
 	append->sizes = m->sizes;
 	for (i = 0; i < append->count; i++) {
 		if (used == run->count) {

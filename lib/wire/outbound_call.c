@@ -5,6 +5,7 @@
  * peer uses a link instead; see outbound_link.c. */
 
 #include <assert.h>
+#include <limits.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -376,7 +377,9 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 	MUST(curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH,
 			      is_path ? request->url + prefix : NULL));
 	MUST(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS,
-			      (long)request->deadline_ms));
+			      request->deadline_ms < LONG_MAX
+				      ? (long)request->deadline_ms
+				      : LONG_MAX));
 	prepare_headers(c, request->headers);
 	prepare_method(c, request);
 	host_use_address(t);

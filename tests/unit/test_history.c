@@ -97,6 +97,43 @@ file_is_the_lines_that_were_appended(void **state)
 	sample_dir_remove(dir);
 }
 
+/* A hole in the file stands for the forgotten entries. */
+static void
+file_grows_beyond_4_gib(void **state)
+{
+	const struct beginning begin = {.index = 1000,
+					.offset = (UINT64_C(1) << 32) - 5000};
+	char *dir = sample_dir();
+	char *path = sample_path(dir, "history");
+	int fd = open(path, O_RDWR | O_CREAT, 0600);
+	struct parts parts = {.begin = begin};
+	struct bytes lines = {.data = NULL};
+	struct sums sums = {.bytes = 0};
+	struct rk_error err;
+	struct history *h;
+	uint64_t offset;
+
+	(void)state;
+	assert_int_equal(pwrite(fd, "\n", 1, (off_t)begin.offset - 1), 1);
+	parts_add(&parts, fd, 0);
+	sums_begin(&sums, &begin);
+	assert_int_equal(history_open(path, &parts, &sums, true, 999, &h, &err),
+			 RK_OK);
+	sample_lines(&lines, 1000, LOTS);
+	append(h, &lines, LOTS - 1000);
+	assert_int_equal(history_flush(h, &err), RK_OK);
+	assert_true((uint64_t)lseek(fd, 0, SEEK_END) ==
+		    begin.offset + lines.len);
+	reads_as(h, 1000, LOTS, 100000);
+	reads_as(h, LOTS - 10, LOTS, 1);
+	assert_int_equal(history_offset(h, LOTS - 10, &offset, &err), RK_OK);
+	assert_true(offset > UINT32_MAX);
+	history_free(h);
+	bytes_close(&lines);
+	mem_free(path);
+	sample_dir_remove(dir);
+}
+
 static void
 any_range_reads_as_its_lines(void **state)
 {
@@ -572,6 +609,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(file_is_the_lines_that_were_appended),
+		cmocka_unit_test(file_grows_beyond_4_gib),
 		cmocka_unit_test(any_range_reads_as_its_lines),
 		cmocka_unit_test(lines_that_are_held_back_are_read_like_others),
 		cmocka_unit_test(reading_past_the_end_is_absent),
