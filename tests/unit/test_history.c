@@ -114,16 +114,21 @@ file_grows_beyond_4_gib(void **state)
 	uint64_t offset;
 
 	(void)state;
+	sample_lines(&lines, 1000, 1001);
 	assert_int_equal(pwrite(fd, "\n", 1, (off_t)begin.offset - 1), 1);
+	assert_int_equal(pwrite(fd, lines.data, lines.len, (off_t)begin.offset),
+			 lines.len);
 	parts_add(&parts, fd, 0);
 	sums_begin(&sums, &begin);
-	assert_int_equal(history_open(path, &parts, &sums, true, 999, &h, &err),
-			 RK_OK);
-	sample_lines(&lines, 1000, LOTS);
-	append(h, &lines, LOTS - 1000);
+	sums_add(&sums, lines.data, lines.len);
+	assert_int_equal(
+		history_open(path, &parts, &sums, true, 1000, &h, &err), RK_OK);
+	offset = begin.offset + lines.len;
+	lines.len = 0;
+	sample_lines(&lines, 1001, LOTS);
+	append(h, &lines, LOTS - 1001);
 	assert_int_equal(history_flush(h, &err), RK_OK);
-	assert_true((uint64_t)lseek(fd, 0, SEEK_END) ==
-		    begin.offset + lines.len);
+	assert_true((uint64_t)lseek(fd, 0, SEEK_END) == offset + lines.len);
 	reads_as(h, 1000, LOTS, 100000);
 	reads_as(h, LOTS - 10, LOTS, 1);
 	assert_int_equal(history_offset(h, LOTS - 10, &offset, &err), RK_OK);
