@@ -5,8 +5,8 @@
 # tallies: comments with what it ran, as JSON. They take turns, as many at a
 # time as there are cores. Each turn appends its tallies to the ledger, with
 # the commit, the date and the seed; what fails is printed whole, and the
-# failures are in the ledger too. The test of the packages, which CI leaves out,
-# runs once.
+# failures are in the ledger too. The tests of the packages and of ARM, which CI
+# leaves out, run once.
 set -eu
 
 usage='usage: soak.sh MINUTES [SUITE...]'
@@ -16,7 +16,7 @@ shift
 once=
 if [ $# -eq 0 ]; then
 	set -- sim crash net work fuzz damage spec bugs sanitize
-	once=install
+	once='install arm'
 fi
 slice=${SLICE:-60}
 ledger=${LEDGER:-$here/ledger.jsonl}
@@ -76,7 +76,9 @@ lanes=$(nproc)
 while [ "$lanes" -gt 0 ]; do
 	lanes=$((lanes - 1))
 	{
-		[ "$lanes" -gt 0 ] || [ -z "$once" ] || turn "$once" 0 0
+		[ "$lanes" -gt 0 ] || for suite in $once; do
+			turn "$suite" 0 0
+		done
 		lane "$lanes" "$@"
 	} &
 done
