@@ -89,6 +89,42 @@ lines() { # NAME COUNT
 	raft-dump --verify "$RAFT_CLUSTER_DIR/1"
 }
 
+@test "arm: offsets in the history pass 4 GiB, in a transfer and when forgetting" {
+	local id members first
+	cluster_start 3 --trailing-entries=0
+	seq 10 | raft-append --print=none
+	raft-forget --yes --before=5
+	raft-snapshot save -q -o small.snap
+	raft-dump --raw >sent
+	raft-cluster kill all
+	python3 "$BATS_TEST_DIRNAME/shift.py" $((2 ** 32 - 5000)) <small.snap >large.snap
+	members=$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" | paste -sd ,)
+	for id in 1 2 3; do
+		rm -r "${RAFT_CLUSTER_DIR:?}/$id"
+		on "${ARCHS[0]}" raft-snapshot restore large.snap \
+			-D "$RAFT_CLUSTER_DIR/$id" --id="$id" --members="$members"
+	done
+	echo "${ARCHS[0]}" | tee arch.2 >arch.3
+	raft-cluster restart all
+	is_emulated 2
+	lines kept 100 | tee -a sent | raft-append --print=none
+	wait_for members_hold sent
+	raft-cluster kill 3
+	lines forgotten 100 | raft-append --print=none
+	first=$(raft-append first)
+	{ echo first && lines last 100; } >sent
+	tail -n +2 sent | raft-append --print=none
+	raft-forget --yes --before="$first"
+	wait_for compacted_by 1 "$first"
+	wait_for compacted_by 2 "$first"
+	raft-cluster restart 3
+	down_with sent
+	grep -qE '"offset":4295[0-9]{6},' "$RAFT_CLUSTER_DIR"/3/snapshot/*.json
+	for id in 1 2 3; do
+		on "${ARCHS[0]}" raft-dump --verify "$RAFT_CLUSTER_DIR/$id"
+	done
+}
+
 @test "arm: certificates that were made there are valid here" {
 	local arch
 	for arch in "${ARCHS[@]}"; do
