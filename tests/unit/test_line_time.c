@@ -1,5 +1,10 @@
 /* test_line_time.c - the time in a line. */
 
+/* The C library is the reference, also for years after 2038. */
+#if defined _FILE_OFFSET_BITS && !defined _TIME_BITS
+#define _TIME_BITS 64
+#endif
+
 #include "unit.h"
 
 #include <stdio.h>
