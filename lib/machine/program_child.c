@@ -100,6 +100,9 @@ spawn(const struct program *p, pid_t leader, char *const *command,
 						      POSIX_SPAWN_SETPGROUP);
 	rc = posix_spawnp(pid, command[0], &actions, &attributes, command,
 			  environment);
+	/* Under qemu-user that call may return before the group exists. */
+	if (rc == 0 && leader == 0)
+		(void)setpgid(*pid, *pid);
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
 	return rc;

@@ -13,6 +13,10 @@ check-arm:
 
 EMULATED_TESTS = $(notdir $(UNIT_BIN))
 
+# The tests that cannot run under qemu-user.
+# There posix_spawn() does not report that a program is missing.
+EXCEPT_test_program = missing_program_is_named
+
 build/%/root:
 	@sh tests/arm/sysroot.sh $* $@
 
@@ -25,7 +29,7 @@ cross-%: build/%/root
 # The rest is for that make. Each program gets a script that runs it under qemu.
 emulated: all $(addprefix $B/qemu/,$(notdir $(CMD_BIN)) $(EMULATED_TESTS))
 
-emulate = printf '\#!/bin/sh\nexec qemu-%s -L %s %s "$$@"\n' \
+emulate = printf '\#!/bin/sh\n%sexec qemu-%s -L %s %s "$$@"\n' '$(EXCEPT_$(@F):%=EXCEPT=% )' \
 	$(firstword $(subst -, ,$(MACHINE))) $(abspath $B/root $<) >$@ && chmod +x $@
 
 $B/qemu/raft-%: $B/bin/raft-%

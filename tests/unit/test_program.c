@@ -451,7 +451,6 @@ failures_name_their_cause(void **state)
 		{"read -r x; head -c 9000000 /dev/zero", "more than 8 MiB"},
 		{"read -r x; exec sleep 0", "exited with 0"},
 	};
-	static char missing[] = "./no-such-program";
 	char *words[4];
 	struct fixture f;
 	size_t i;
@@ -464,8 +463,16 @@ failures_name_their_cause(void **state)
 		assert_failure(&f, "x", cases[i].why);
 		close_fixture(&f);
 	}
-	words[0] = missing;
-	words[1] = NULL;
+}
+
+static void
+missing_program_is_named(void **state)
+{
+	static char missing[] = "./no-such-program";
+	char *words[] = {missing, NULL};
+	struct fixture f;
+
+	(void)state;
 	open_fixture(&f, (struct rk_program){.command = words});
 	assert_failure(&f, "x", "no-such-program: No such file");
 	close_fixture(&f);
@@ -496,6 +503,7 @@ main(void)
 		cmocka_unit_test(marker_finds_an_entry_that_swallows_it),
 		cmocka_unit_test(none_answers_nothing_whatever_is_printed),
 		cmocka_unit_test(failures_name_their_cause),
+		cmocka_unit_test(missing_program_is_named),
 	};
 
 	return unit_run("program", tests, LEN(tests));

@@ -13,6 +13,7 @@ unit_run(const char *group, const struct CMUnitTest *tests, size_t count)
 {
 	cmocka_set_message_output(CM_OUTPUT_TAP);
 	cmocka_set_test_filter(getenv("ONLY"));
+	cmocka_set_skip_filter(getenv("EXCEPT"));
 	/* The macro counts an array, and here is a pointer. */
 	return _cmocka_run_group_tests(group, tests, count, NULL, NULL);
 }
