@@ -13,8 +13,8 @@ check-arm:
 
 EMULATED_TESTS = $(notdir $(UNIT_BIN))
 
-# The tests that cannot run under qemu-user.
-# There posix_spawn() does not report that a program is missing.
+# The tests that cannot run under qemu-user; README.md says why.
+EXCEPT_test_inbound_room = member_does_not_wait_long_behind_a_crowd
 EXCEPT_test_program = missing_program_is_named
 
 build/%/root:
