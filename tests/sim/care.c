@@ -134,6 +134,10 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 	const struct host *h;
 
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		/* Nobody asks a member that was removed, and a witness may
+		 * have nothing. */
+		if (w->plan.witness && !may_be_listed(h))
+			continue;
 		if (h != spoiled && has_whole_entries(h) &&
 		    h->kept.last >= newest_compacted() &&
 		    (!owner ||
