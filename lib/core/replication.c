@@ -24,6 +24,7 @@ replication_view(const struct core *c)
 		.ledger = &c->ledger,
 		.commit = c->commit,
 		.now_ms = c->now_ms,
+		.witness_leads = c->witness == c->settings.id,
 	};
 }
 

@@ -466,6 +466,10 @@ rejected(struct stream *s, const struct stream_view *v,
 		return fail(s, v) | reports;
 	}
 	next = agreement_below(v->ledger, r->prev, ev->conflict) + 1;
+	/* The hint may be too low, and a witness has only its log to offer. */
+	if (v->witness_leads && next <= v->ledger->compacted.index &&
+	    r->prev > v->ledger->compacted.index)
+		next = v->ledger->compacted.index + 1;
 	assert(next <= r->prev);
 	reports = restart(s);
 	s->next = next > s->match ? next : s->match + 1;

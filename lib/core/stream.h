@@ -83,6 +83,7 @@ struct stream_view {
 	const struct ledger *ledger;
 	rk_index commit;
 	uint64_t now_ms;
+	bool witness_leads; /* It has no snapshot to send. */
 };
 
 struct stream {

@@ -21,7 +21,8 @@ flow_setup(void **state)
 	ledger_init(&f->ledger, (struct log_end){0, 0}, &base);
 	for (i = 0; i < 100; i++)
 		ledger_append(&f->ledger, 1, 1, &size);
-	f->view = (struct stream_view){&f->settings, &f->ledger, 0, 1000};
+	f->view = (struct stream_view){
+		.settings = &f->settings, .ledger = &f->ledger, .now_ms = 1000};
 	stream_init(&f->stream, 2, 7, &f->view);
 	*state = f;
 	return 0;

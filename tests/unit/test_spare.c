@@ -398,6 +398,31 @@ spared_witness_helps_no_member_that_was_put_back_to_lead(void **state)
 	assert_true(lone_granted(l));
 }
 
+static void
+leading_witness_tries_the_start_of_its_log(void **state)
+{
+	struct lone *l = *state;
+
+	lone_close(l);
+	lone_init(l, 123);
+	l->settings.trailing_entries = 0;
+	l->witness = 1;
+	lone_start(l);
+	lone_append(l, 2, 1, (struct log_end){0, 0}, "1111111111", 10);
+	lone_persist(l);
+	lone_apply(l, 5);
+	lone_take_snapshot(l);
+	lone_step(l, (struct event){.type = EVENT_COMPACTED,
+				    .as.compacted = {5, 1}});
+	assert_int_equal(l->rc, CORE_OK);
+	lone_lead(l);
+	reject(l, 2, 2);
+	assert_int_equal(l->effects.snapshot_send_count, 0);
+	assert_int_equal(l->appends[2].as.append.prev.index, 5);
+	reject(l, 2, 2);
+	assert_int_equal(stream_to(l, 2).state, STREAM_SNAPSHOTTING);
+}
+
 #define FRESH(f) cmocka_unit_test_setup_teardown(f, lone_setup, lone_teardown)
 #define TEST(f)  cmocka_unit_test_setup_teardown(f, setup, lone_teardown)
 
@@ -422,6 +447,7 @@ main(void)
 		TEST(witness_is_not_spared_if_no_majority_is_without_it),
 		FRESH(new_leader_lets_the_witness_skip_what_the_old_one_had),
 		FRESH(spared_witness_helps_no_member_that_was_put_back_to_lead),
+		FRESH(leading_witness_tries_the_start_of_its_log),
 	};
 
 	return unit_run("spare", tests, LEN(tests));
