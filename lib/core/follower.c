@@ -241,6 +241,8 @@ follower_on_heartbeat(struct core *c, const struct message *m)
 	send = state_reply(c, m, MESSAGE_HEARTBEAT_REPLY);
 	send->message.as.heartbeat_reply.round = m->as.heartbeat.round;
 	send->message.as.heartbeat_reply.last = c->ledger.last;
+	send->message.as.heartbeat_reply.owes =
+		c->witness == c->settings.id && state_is_rolled_back(c);
 	return CORE_OK;
 }
 

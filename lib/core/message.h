@@ -80,6 +80,7 @@ struct message_heartbeat_reply {
 	/* The follower's last index. Below `match` means that it lost
 	 * entries. */
 	rk_index last;
+	bool owes; /* A witness has lost entries: see core_owed(). */
 };
 
 /* One chunk of a snapshot. The node sends the bytes separately. */

@@ -227,6 +227,7 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 	if (reply->round > s->round)
 		s->round = reply->round;
 	s->received = reply->last;
+	s->owes = reply->owes;
 	if (has_lost_entries(s, m)) {
 		s->backwards++;
 		reset_stream(c, s);

@@ -130,7 +130,7 @@ have_caught_up(const struct core *c, const struct data_members *d)
 static bool
 needs_entries(const struct core *c, const struct stream *w)
 {
-	return w->match < c->lead.term_start || w->owed != 0 ||
+	return w->match < c->lead.term_start || w->owed != 0 || w->owes ||
 	       w->match < ledger_configuration(&c->ledger, c->ledger.last)
 				  ->index ||
 	       c->lead.transfer_to == w->target;

@@ -126,6 +126,7 @@ struct stream {
 	/* The last committed entry that the target acknowledged to the previous
 	 * stream and then lost. 0: none, or it has recovered them all. */
 	rk_index owed;
+	bool owes; /* As in its last reply to a heartbeat. */
 	/* A heartbeat in flight, and `match` when it was sent, to detect a
 	 * rollback. 0: none. */
 	uint64_t check_request;

@@ -54,10 +54,14 @@ expire_torn_debt(struct node *n)
 {
 	uint64_t most_ms = PUT_BACK_TORN_TIMEOUTS *
 			   n->settings.core.election_timeout_max_ms;
+	uint64_t since_ms = n->started_ms;
 	struct rk_error err;
 
+	/* A leader may have spared a witness for a long time. */
+	if (n->settings.witness != 0 && core_contact_ms(n->core) > since_ms)
+		since_ms = core_contact_ms(n->core);
 	if (n->debt != DEBT_TORN || core_leader(n->core) != 0 ||
-	    n->now_ms < n->started_ms + most_ms || n->ending.retired.code ||
+	    n->now_ms < since_ms + most_ms || n->ending.retired.code ||
 	    save(n, (struct log_end){0, 0}, &err))
 		return;
 	error_set(&err, RK_CORRUPT,

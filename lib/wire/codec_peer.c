@@ -87,7 +87,8 @@ static const struct {
 	[MESSAGE_HEARTBEAT_REPLY] = {"heartbeat-reply", NULL, {
 		{"round", FIELD_NUMBER, AT(as.heartbeat_reply.round)},
 		{"last", FIELD_NUMBER, AT(as.heartbeat_reply.last),
-		 "last_index"}}},
+		 "last_index"},
+		{"owes", FIELD_IF_TRUE, AT(as.heartbeat_reply.owes)}}},
 	[MESSAGE_SNAPSHOT] = {"snapshot", "/v1/peer/snapshot", {
 		{"last_index", FIELD_NUMBER, AT(as.snapshot.meta.last.index)},
 		{"last_term", FIELD_TERM, AT(as.snapshot.meta.last.term)},

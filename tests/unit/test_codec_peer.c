@@ -175,7 +175,7 @@ replies_travel(void **state)
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_HEARTBEAT_REPLY);
-	m.as.heartbeat_reply = (struct message_heartbeat_reply){3, 9};
+	m.as.heartbeat_reply = (struct message_heartbeat_reply){3, 9, true};
 	pass_reply(&m, &got);
 
 	m = peers_message(MESSAGE_SNAPSHOT_REPLY);

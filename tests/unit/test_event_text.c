@@ -135,7 +135,7 @@ votes_and_heartbeats_have_all_their_fields(void **state)
 				  .as.heartbeat = {5, 6}},
 		 "heartbeat", ",\"commit\":5,\"round\":6");
 	receives((struct message){.type = MESSAGE_HEARTBEAT_REPLY,
-				  .as.heartbeat_reply = {6, 5}},
+				  .as.heartbeat_reply = {6, 5, false}},
 		 "heartbeat_reply", ",\"round\":6,\"last_index\":5");
 	receives((struct message){.type = MESSAGE_TIMEOUT_NOW}, "timeout_now",
 		 "");

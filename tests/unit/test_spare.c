@@ -308,6 +308,24 @@ sparing_resumes_only_when_the_member_has_caught_up(void **state)
 }
 
 static void
+witness_is_fed_while_it_owes_entries(void **state)
+{
+	struct lone *l = *state;
+	struct message m = {.type = MESSAGE_HEARTBEAT_REPLY,
+			    .from = 3,
+			    .term = core_term(l->core),
+			    .stream = l->appends[3].stream,
+			    .as.heartbeat_reply = {.last = 1, .owes = true}};
+
+	commit(l, 2);
+	lone_receive(l, m);
+	lone_ack(l, 3);
+	assert_int_equal(stream_to(l, 3).match, 3);
+	hear(l, 3);
+	assert_true(is_spared(l));
+}
+
+static void
 witness_gets_each_configuration(void **state)
 {
 	struct lone *l = *state;
@@ -423,6 +441,28 @@ leading_witness_tries_the_start_of_its_log(void **state)
 	assert_int_equal(stream_to(l, 2).state, STREAM_SNAPSHOTTING);
 }
 
+static bool
+says_that_it_owes(struct lone *l, rk_index commit)
+{
+	lone_heartbeat(l, 2, 1, commit);
+	return lone_sent(l, MESSAGE_HEARTBEAT_REPLY, 2)
+		->message.as.heartbeat_reply.owes;
+}
+
+static void
+only_a_witness_says_that_it_owes_entries(void **state)
+{
+	struct lone *l = *state;
+
+	lone_append(l, 2, 1, (struct log_end){0, 0}, "1", 1);
+	lone_persist(l);
+	assert_false(says_that_it_owes(l, 2));
+	l->witness = 1;
+	assert_true(says_that_it_owes(l, 1));
+	lone_append(l, 2, 1, (struct log_end){1, 1}, "1", 1);
+	assert_false(says_that_it_owes(l, 1));
+}
+
 #define FRESH(f) cmocka_unit_test_setup_teardown(f, lone_setup, lone_teardown)
 #define TEST(f)  cmocka_unit_test_setup_teardown(f, setup, lone_teardown)
 
@@ -441,6 +481,7 @@ main(void)
 		TEST(sparing_resumes_soon_after_one_slow_moment),
 		TEST(member_that_is_often_late_does_not_make_it_flap),
 		TEST(sparing_resumes_only_when_the_member_has_caught_up),
+		TEST(witness_is_fed_while_it_owes_entries),
 		TEST(witness_gets_each_configuration),
 		TEST(witness_follows_the_leaders_snapshots),
 		TEST(witness_is_moved_forward_hourly_but_never_while_idle),
@@ -448,6 +489,7 @@ main(void)
 		FRESH(new_leader_lets_the_witness_skip_what_the_old_one_had),
 		FRESH(spared_witness_helps_no_member_that_was_put_back_to_lead),
 		FRESH(leading_witness_tries_the_start_of_its_log),
+		FRESH(only_a_witness_says_that_it_owes_entries),
 	};
 
 	return unit_run("spare", tests, LEN(tests));

@@ -4,6 +4,7 @@
 
 #include "lone.h"
 #include "node/node.h"
+#include "node/put_back.h"
 
 /* Member 1, whose core a test plays with. */
 struct fixture {
@@ -212,6 +213,22 @@ witness_stands_at_once_if_a_candidate_lacks_entries(void **state)
 	assert_false(witness_waits(n));
 }
 
+static void
+torn_debt_outlasts_the_loss_of_a_leader(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 1);
+
+	n->debt = DEBT_TORN;
+	pass(f,
+	     PUT_BACK_TORN_TIMEOUTS * n->settings.core.election_timeout_max_ms);
+	lone_heartbeat(&f->lone, 2, 1, 3);
+	lone_vote(&f->lone, 2, 2, (struct log_end){3, 1});
+	assert_int_equal(core_leader(n->core), 0);
+	put_back_follow(n);
+	assert_int_equal(n->ending.retired.code, RK_OK);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -226,6 +243,7 @@ main(void)
 		TEST(nothing_is_said_without_a_witness),
 		TEST(witness_stands_late_and_serves_nobody),
 		TEST(witness_stands_at_once_if_a_candidate_lacks_entries),
+		TEST(torn_debt_outlasts_the_loss_of_a_leader),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
