@@ -116,11 +116,14 @@ node_serves(const struct node *n)
 }
 
 bool
-witness_waits(const struct node *n)
+witness_waits(const struct node *n, const struct event *ev)
 {
 	uint64_t since_ms;
 
 	if (n->settings.witness == 0 || n->now_ms < n->witness.needed_ms)
+		return false;
+	if (ev->type == EVENT_RECEIVE &&
+	    ev->as.receive->type == MESSAGE_TIMEOUT_NOW)
 		return false;
 	since_ms = core_contact_ms(n->core);
 	if (since_ms < n->started_ms)
@@ -131,8 +134,19 @@ witness_waits(const struct node *n)
 		       WAIT_TIMEOUTS * n->settings.core.election_timeout_max_ms;
 }
 
-/* Of the voters that answer and can be given what they lack, the one with most
- * entries; 0: there is none. */
+/* Space on the disk counts first, then the number of entries. */
+static bool
+is_better_heir(const struct node *n, const struct core_stream_status *a,
+	       const struct core_stream_status *b)
+{
+	bool a_is_full = id_set_contains(&n->space.full, a->peer);
+	bool b_is_full = id_set_contains(&n->space.full, b->peer);
+
+	return a_is_full != b_is_full ? b_is_full : a->match > b->match;
+}
+
+/* The best of the voters that answer and can be given what they lack; 0: there
+ * is none. */
 static rk_id
 find_heir(const struct node *n)
 {
@@ -146,7 +160,7 @@ find_heir(const struct node *n)
 		    p->state != STREAM_SNAPSHOTTING && p->contact_ms != 0 &&
 		    n->now_ms - p->contact_ms <
 			    n->settings.core.election_timeout_min_ms &&
-		    (best == NULL || p->match > best->match))
+		    (best == NULL || is_better_heir(n, p, best)))
 			best = p;
 	}
 	return best != NULL ? best->peer : 0;

@@ -10,6 +10,7 @@
 
 #include "core/message.h"
 
+struct event;
 struct node;
 struct peer_message;
 struct snapshot_header;
@@ -43,8 +44,9 @@ void witness_hear(struct node *n, const struct peer_message *pm);
 /* Whether this member leads and serves clients, which a witness never does. */
 bool node_serves(const struct node *n);
 
-/* Whether this is a witness that must leave the election to the others. */
-bool witness_waits(const struct node *n);
+/* Whether this is a witness that must leave the election to the others. It
+ * does not if `ev` tells it to take over: an older leader insists on that. */
+bool witness_waits(const struct node *n, const struct event *ev);
 
 /* ---- on a witness ---- */
 

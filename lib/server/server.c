@@ -68,7 +68,8 @@ find_witness(const struct node *n)
 static void
 prepare(struct node *n, struct event *ev)
 {
-	ev->is_another = members_lists_other_directory(n) || witness_waits(n);
+	ev->is_another =
+		members_lists_other_directory(n) || witness_waits(n, ev);
 	ev->leader_diverged = members_take_misled(n);
 	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
 	ev->witness = find_witness(n);

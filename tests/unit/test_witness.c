@@ -60,6 +60,12 @@ pass(struct fixture *f, uint64_t ms)
 	f->node.now_ms = f->lone.now_ms += ms;
 }
 
+static bool
+waits(const struct node *n)
+{
+	return witness_waits(n, &(struct event){.type = EVENT_TIME});
+}
+
 /* The first answer may be to a probe. */
 static void
 confirm(struct fixture *f, rk_id from)
@@ -178,7 +184,7 @@ nothing_is_said_without_a_witness(void **state)
 	confirm(f, 2);
 	confirm(f, 3);
 	assert_int_equal(witness_everywhere(n), 0);
-	assert_false(witness_waits(n));
+	assert_false(waits(n));
 	assert_true(node_serves(n));
 }
 
@@ -189,9 +195,9 @@ witness_stands_late_and_serves_nobody(void **state)
 	struct node *n = start(f, 123, 0, 1);
 
 	pass(f, 2 * n->settings.core.election_timeout_max_ms - 1);
-	assert_true(witness_waits(n));
+	assert_true(waits(n));
 	pass(f, 1);
-	assert_false(witness_waits(n));
+	assert_false(waits(n));
 	lone_lead(&f->lone);
 	lone_persist(&f->lone);
 	assert_false(node_serves(n));
@@ -205,12 +211,12 @@ witness_stands_at_once_if_a_candidate_lacks_entries(void **state)
 
 	lone_heartbeat(&f->lone, 3, 1, 3);
 	hear_candidate(f, 2);
-	assert_true(witness_waits(n)); /* There is a leader. */
+	assert_true(waits(n)); /* There is a leader. */
 	pass(f, n->settings.core.election_timeout_min_ms);
 	hear_candidate(f, 3);
-	assert_true(witness_waits(n)); /* This one can win. */
+	assert_true(waits(n)); /* This one can win. */
 	hear_candidate(f, 2);
-	assert_false(witness_waits(n));
+	assert_false(waits(n));
 }
 
 static void
@@ -229,6 +235,18 @@ torn_debt_outlasts_the_loss_of_a_leader(void **state)
 	assert_int_equal(n->ending.retired.code, RK_OK);
 }
 
+static void
+witness_stands_if_the_leader_hands_over_to_it(void **state)
+{
+	struct node *n = start(*state, 123, 0, 1);
+	struct message m = {.type = MESSAGE_HEARTBEAT};
+	struct event ev = {.type = EVENT_RECEIVE, .as.receive = &m};
+
+	assert_true(witness_waits(n, &ev));
+	m.type = MESSAGE_TIMEOUT_NOW;
+	assert_false(witness_waits(n, &ev));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -244,6 +262,7 @@ main(void)
 		TEST(witness_stands_late_and_serves_nobody),
 		TEST(witness_stands_at_once_if_a_candidate_lacks_entries),
 		TEST(torn_debt_outlasts_the_loss_of_a_leader),
+		TEST(witness_stands_if_the_leader_hands_over_to_it),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
