@@ -136,6 +136,18 @@ needs_entries(const struct core *c, const struct stream *w)
 	       c->lead.transfer_to == w->target;
 }
 
+/* Whether the node knows the members at entry `to`. It has none before those of
+ * its snapshot. Once newer ones are committed, it may have to read the log. */
+static bool
+knows_members_at(const struct core *c, rk_index to)
+{
+	rk_index index = ledger_configuration(&c->ledger, to)->index;
+
+	return to >= c->ledger.snapshot.configuration.index &&
+	       (index > c->ledger.compacted.index ||
+		index == ledger_configuration(&c->ledger, c->commit)->index);
+}
+
 /* Whether the witness should skip the entries up to `to`, which it lacks. */
 static bool
 should_skip(const struct core *c, const struct stream *w, rk_index to)
@@ -143,10 +155,8 @@ should_skip(const struct core *c, const struct stream *w, rk_index to)
 	uint64_t max_bytes = c->settings.max_payload_bytes / SKIP_FRACTION;
 	uint64_t bytes;
 
-	/* The node needs the timestamp of that entry, and the members at that
-	 * time: it knows none before those of its snapshot. */
-	if (to <= c->ledger.compacted.index ||
-	    to < c->ledger.snapshot.configuration.index)
+	/* The node needs the timestamp of that entry, and its members. */
+	if (to <= c->ledger.compacted.index || !knows_members_at(c, to))
 		return false;
 	if (w->next <= c->ledger.compacted.index)
 		return true;

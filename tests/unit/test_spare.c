@@ -339,6 +339,33 @@ witness_gets_each_configuration(void **state)
 	assert_true(is_spared(l));
 }
 
+/* The first configuration is no entry of the log. */
+static void
+witness_does_not_skip_to_members_that_may_be_forgotten(void **state)
+{
+	struct lone *l = *state;
+
+	l->witness = 3;
+	l->everywhere = 8;
+	l->sizes[0] = l->sizes[1] = 50000;
+	lone_append(l, 2, 1, (struct log_end){0, 0}, "1111111111", 10);
+	lone_lead(l);
+	lone_persist(l);
+	lone_ack(l, 3);
+	lone_ack(l, 3);
+	assert_int_equal(lone_configure(l, 123, 4), CORE_OK);
+	lone_persist(l);
+	lone_ack(l, 3);
+	assert_int_equal(core_commit(l->core), 12);
+	/* The witness has lost its log. */
+	lone_propose(l, 1);
+	reject(l, 3, 0);
+	idle(l, 100);
+	reject(l, 3, 0);
+	assert_int_equal(l->effects.snapshot_send_count, 0);
+	assert_int_equal(l->appends[3].as.append.prev.index, 0);
+}
+
 static void
 witness_follows_the_leaders_snapshots(void **state)
 {
@@ -487,6 +514,7 @@ main(void)
 		TEST(witness_is_moved_forward_hourly_but_never_while_idle),
 		TEST(witness_is_not_spared_if_no_majority_is_without_it),
 		FRESH(new_leader_lets_the_witness_skip_what_the_old_one_had),
+		FRESH(witness_does_not_skip_to_members_that_may_be_forgotten),
 		FRESH(spared_witness_helps_no_member_that_was_put_back_to_lead),
 		FRESH(leading_witness_tries_the_start_of_its_log),
 		FRESH(only_a_witness_says_that_it_owes_entries),
