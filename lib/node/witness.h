@@ -78,7 +78,8 @@ void witness_note_snapshot(struct node *n, const struct snapshot_header *h);
 rk_index witness_surplus(struct node *n, rk_index committed);
 
 /* Whether an append of `bytes` must wait, as the directory would pass the
- * limit. It only waits for what ends without it. */
+ * limit, or an erasure would drop it. It only waits for what ends without it.
+ */
 bool witness_lacks_room(struct node *n, size_t bytes);
 
 /* Stand for election if that is needed, and hand over after it. */

@@ -21,6 +21,10 @@ serve() { # ID [OPTION...]
 	raft-node serve -D "$RAFT_CLUSTER_DIR/$1" --id="$1" -l 127.0.0.1:0 "${@:2}"
 }
 
+says() { # TEXT
+	[[ $(raft-status) == *"$1"* ]]
+}
+
 is_nowhere() { # TEXT
 	[ ! -e "$W/erasing" ] || return
 	run grep -rq "$1" "$W"
@@ -89,4 +93,12 @@ is_nowhere() { # TEXT
 	raft-forget --yes --erase "$index"
 	wait_for is_nowhere open-sesame
 	raft-append last
+
+	# It erases with a data member away, too, and the only copy is named.
+	raft-cluster kill 2
+	index=$(raft-append abracadabra)
+	raft-forget --yes --erase "$index"
+	wait_for is_nowhere abracadabra
+	raft-append later
+	wait_for says 'only member 1 has the entries'
 }

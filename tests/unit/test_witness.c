@@ -247,6 +247,20 @@ witness_stands_if_the_leader_hands_over_to_it(void **state)
 	assert_false(witness_waits(n, &ev));
 }
 
+static void
+witness_takes_no_entry_that_an_erasure_would_drop(void **state)
+{
+	struct node *n = start(*state, 123, 0, 1);
+
+	n->erasing.is_in_log = true;
+	assert_true(witness_lacks_room(n, 1));
+	n->erasing.is_in_log = false;
+	n->erasing.stage = ERASING_FILES;
+	assert_true(witness_lacks_room(n, 1));
+	n->erasing.stage = ERASING_SEGMENT;
+	assert_true(witness_lacks_room(n, 1));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -263,6 +277,7 @@ main(void)
 		TEST(witness_stands_at_once_if_a_candidate_lacks_entries),
 		TEST(torn_debt_outlasts_the_loss_of_a_leader),
 		TEST(witness_stands_if_the_leader_hands_over_to_it),
+		TEST(witness_takes_no_entry_that_an_erasure_would_drop),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
