@@ -32,6 +32,38 @@ count_witnesses(const struct node *n, const struct id_set *set)
 	return count;
 }
 
+rk_index
+witness_copied(const struct node *n, const struct id_set *voters)
+{
+	size_t i;
+
+	for (i = 0; i < voters->count; i++) {
+		if (!id_set_contains(&n->witness.voters, voters->ids[i]) &&
+		    !node_is_witness(n, voters->ids[i]))
+			return 0;
+	}
+	return n->witness.copied;
+}
+
+static void
+follow_voters(struct node *n)
+{
+	const struct id_set *voters =
+		&core_configuration(n->core)->configuration.voters;
+
+	n->witness.copied = witness_copied(n, voters);
+	n->witness.voters = *voters;
+}
+
+static void
+raise_to(struct witness *w, rk_index index)
+{
+	if (index > w->everywhere)
+		w->everywhere = index;
+	if (index > w->copied)
+		w->copied = index;
+}
+
 /* A learner cannot take over, so entries are kept for it only if it is to be
  * the second copy. */
 rk_index
@@ -47,11 +79,12 @@ witness_everywhere(struct node *n)
 
 	if (witnesses == 0 && count_witnesses(n, &c->old) == 0 &&
 	    count_witnesses(n, &c->learners) == 0)
-		return n->witness.everywhere = 0;
+		return n->witness.everywhere = n->witness.copied = 0;
 	/* A leader's last messages may leave after it has stepped down, and
 	 * then it knows nothing about the others. */
 	if (!node_is_leader(n))
 		return 0;
+	follow_voters(n);
 	core_status(n->core, &s);
 	/* A leader may commit entries that are not on its own disk. */
 	least = s.commit < s.stable ? s.commit : s.stable;
@@ -59,12 +92,11 @@ witness_everywhere(struct node *n)
 		if (node_is_witness(n, p->peer) || (has_copy && !p->voter))
 			continue;
 		/* It may have confirmed nothing in this term. */
-		has = p->match != 0 ? p->match : n->witness.everywhere;
+		has = p->match != 0 ? p->match : n->witness.copied;
 		if (has < least)
 			least = has;
 	}
-	if (least > n->witness.everywhere)
-		n->witness.everywhere = least;
+	raise_to(&n->witness, least);
 	return least;
 }
 
@@ -103,10 +135,10 @@ witness_hear(struct node *n, const struct peer_message *pm)
 
 	if (m->type == MESSAGE_VOTE && n->settings.witness != 0)
 		hear_candidate(n, &m->as.vote);
+	follow_voters(n);
 	/* Requests overtake one another, and a new leader may know less. */
-	if (pm->everywhere > n->witness.everywhere &&
-	    m->term == core_term(n->core) && m->from == core_leader(n->core))
-		n->witness.everywhere = pm->everywhere;
+	if (m->term == core_term(n->core) && m->from == core_leader(n->core))
+		raise_to(&n->witness, pm->everywhere);
 }
 
 bool
@@ -192,6 +224,7 @@ witness_tick(struct node *n)
 	struct event ev = {.type = EVENT_CAMPAIGN};
 	struct witness *w = &n->witness;
 
+	follow_voters(n);
 	if (w->is_asked && !has_live_leader(n) &&
 	    core_role(n->core) != ROLE_CANDIDATE)
 		node_step(n, &ev, NULL);
@@ -227,12 +260,23 @@ witness_configure(struct node *n)
 }
 
 void
+witness_adopt_snapshot(struct node *n, const struct snapshot_header *h)
+{
+	struct witness *w = &n->witness;
+	const struct id_set *voters =
+		&h->meta.configuration.configuration.voters;
+
+	w->copied = witness_copied(n, voters);
+	w->voters = *voters;
+	raise_to(w, h->everywhere);
+	witness_note_snapshot(n, h);
+}
+
+void
 witness_note_snapshot(struct node *n, const struct snapshot_header *h)
 {
 	struct witness *w = &n->witness;
 
-	if (w->everywhere == 0)
-		w->everywhere = h->everywhere;
 	if (h->meta.last.index <= w->base)
 		return;
 	w->base = h->meta.last.index;
@@ -281,7 +325,7 @@ witness_surplus(struct node *n, rk_index committed)
 
 	for (i = 0; i + 1 < log_map_file_count(n->map); i++) {
 		struct log_file_use f = log_map_file(n->map, i);
-		bool is_needed = f.last > w->everywhere && f.last > w->base;
+		bool is_needed = f.last > w->copied && f.last > w->base;
 
 		w->has_long_file |= f.bytes > n->segment_bytes;
 		if (f.last > committed || (is_needed && bytes <= budget))
@@ -325,7 +369,7 @@ witness_state(const struct node *n, struct witness_state *s)
 	size_t count = log_map_file_count(n->map), i;
 	uint64_t bytes = 0, budget = budget_bytes(n);
 
-	*s = (struct witness_state){.everywhere = n->witness.everywhere,
+	*s = (struct witness_state){.everywhere = n->witness.copied,
 				    .first = n->witness.base + 1,
 				    .limit = n->settings.witness_space};
 	for (i = 0; i < count; i++) {

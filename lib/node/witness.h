@@ -18,6 +18,10 @@ struct snapshot_header;
 struct witness {
 	/* On all members: the most that a leader has said; 0: not known. */
 	rk_index everywhere;
+	/* The same, but since the data members among `voters` last gained one.
+	 * Votes go by the first number, space and reports by this one. */
+	rk_index copied;
+	struct id_set voters;
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
 	uint64_t base_time_ms;
@@ -69,6 +73,12 @@ void witness_report(struct node *n);
 
 /* Adapt the settings, before the log is opened. */
 void witness_configure(struct node *n);
+
+/* It starts with the snapshot `h`, or installs it. */
+void witness_adopt_snapshot(struct node *n, const struct snapshot_header *h);
+
+/* The entry up to which the data members among `voters` have the log. */
+rk_index witness_copied(const struct node *n, const struct id_set *voters);
 
 /* The snapshot `h` is the newest one. */
 void witness_note_snapshot(struct node *n, const struct snapshot_header *h);

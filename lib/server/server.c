@@ -73,7 +73,8 @@ prepare(struct node *n, struct event *ev)
 	ev->leader_diverged = members_take_misled(n);
 	ev->is_founding = n->addresses.count > 1 && bootstrap_is_pending(n);
 	ev->witness = find_witness(n);
-	ev->everywhere = n->witness.everywhere;
+	ev->everywhere = n->settings.witness != 0 ? n->witness.everywhere
+						  : n->witness.copied;
 }
 
 static void

@@ -32,7 +32,7 @@ static struct snapshot_header
 new_header(const struct node *n)
 {
 	struct snapshot_header h = {.machine = SNAPSHOT_BARE,
-				    .everywhere = n->witness.everywhere};
+				    .everywhere = n->witness.copied};
 
 	memcpy(h.cluster, n->identity.cluster, sizeof h.cluster);
 	return h;
@@ -53,10 +53,12 @@ bare_decode(struct node *n, const struct bytes *head, struct snapshot_header *h,
 		snapshot_header_close(&whole);
 		return err->code;
 	}
-	/* It skips these entries, and has not passed its limit. */
-	if (whole.everywhere > n->witness.everywhere)
-		n->witness.everywhere = whole.everywhere;
 	*h = new_header(n);
+	h->everywhere = witness_copied(
+		n, &whole.meta.configuration.configuration.voters);
+	/* It skips these entries, and has not passed its limit. */
+	if (whole.everywhere > h->everywhere)
+		h->everywhere = whole.everywhere;
 	h->meta = whole.meta;
 	h->time_ms = whole.time_ms;
 	bytes_append(&h->addresses, whole.addresses.data, whole.addresses.len);

@@ -635,7 +635,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 		/* Remove the files of the old log. */
 		snapshot_compact(n, install->meta.last);
 	if (snapshot_is_bare(header))
-		witness_note_snapshot(n, header);
+		witness_adopt_snapshot(n, header);
 	take_addresses(n, header);
 	erase_install(n, header);
 	erase_is_unfinished(n, &s.least);

@@ -5,6 +5,7 @@
 #include "lone.h"
 #include "node/node.h"
 #include "node/put_back.h"
+#include "store/snapshot.h"
 
 /* Member 1, whose core a test plays with. */
 struct fixture {
@@ -261,6 +262,42 @@ witness_takes_no_entry_that_an_erasure_would_drop(void **state)
 	assert_true(witness_lacks_room(n, 1));
 }
 
+static void
+new_data_member_is_not_known_to_have_anything(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 3);
+	struct snapshot_header h = {.everywhere = 3};
+
+	/* That was said before member 2 was added. */
+	h.meta.configuration.configuration.voters =
+		(struct id_set){.count = 2, .ids = {1, 3}};
+	witness_adopt_snapshot(n, &h);
+	lone_lead(&f->lone);
+	lone_persist(&f->lone);
+	confirm(f, 3);
+	assert_int_equal(witness_everywhere(n), 0);
+	assert_int_equal(n->witness.everywhere, 3);
+	confirm(f, 2);
+	assert_int_equal(witness_everywhere(n), 4);
+}
+
+static void
+witness_counts_copies_anew_for_a_new_data_member(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 1);
+	struct snapshot_header h = {.everywhere = 3};
+
+	h.meta.configuration.configuration.voters =
+		(struct id_set){.count = 2, .ids = {1, 2}};
+	witness_adopt_snapshot(n, &h);
+	lone_heartbeat(&f->lone, 2, 1, 3);
+	hear_everywhere(f, 2, 1, 1);
+	assert_int_equal(n->witness.copied, 1);
+	assert_int_equal(n->witness.everywhere, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -278,6 +315,8 @@ main(void)
 		TEST(torn_debt_outlasts_the_loss_of_a_leader),
 		TEST(witness_stands_if_the_leader_hands_over_to_it),
 		TEST(witness_takes_no_entry_that_an_erasure_would_drop),
+		TEST(new_data_member_is_not_known_to_have_anything),
+		TEST(witness_counts_copies_anew_for_a_new_data_member),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
