@@ -279,6 +279,15 @@ members_reject_leader(struct node *n, const char *leader)
 	memcpy(m->foreign_leader, leader, MEMBER_INCARNATION);
 	m->foreign_ms = n->now_ms;
 	m->misled = true;
+	witness_forget_leader(n, leader);
+}
+
+bool
+members_refused_another(const struct node *n, const char *leader)
+{
+	const char *refused = n->members->foreign_leader;
+
+	return refused[0] != '\0' && strcmp(refused, leader) != 0;
 }
 
 bool

@@ -25,6 +25,10 @@ void members_note_other_entry(struct node *n, const struct peer_message *pm);
 /* Whether that has happened since the last call. */
 bool members_take_misled(struct node *n);
 
+/* Whether a leader was refused for its log since the start, and the last such
+ * one is not `leader`. */
+bool members_refused_another(const struct node *n, const char *leader);
+
 /* A warning while a leader with another log sends messages to this member; else
  * NULL. */
 const char *members_foreign_leader_trouble(const struct node *n);

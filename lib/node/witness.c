@@ -2,6 +2,8 @@
 
 #include "node/witness.h"
 
+#include <string.h>
+
 #include "core/configuration.h"
 #include "core/quorum.h"
 #include "node/disk.h"
@@ -132,13 +134,32 @@ void
 witness_hear(struct node *n, const struct peer_message *pm)
 {
 	const struct message *m = &pm->message;
+	struct witness *w = &n->witness;
 
 	if (m->type == MESSAGE_VOTE && n->settings.witness != 0)
 		hear_candidate(n, &m->as.vote);
 	follow_voters(n);
+	if (m->term != core_term(n->core) || m->from != core_leader(n->core))
+		return;
+	if (strcmp(w->leader, pm->incarnation) != 0) {
+		memcpy(w->leader, pm->incarnation, sizeof w->leader);
+		w->before = w->everywhere;
+	}
 	/* Requests overtake one another, and a new leader may know less. */
-	if (m->term == core_term(n->core) && m->from == core_leader(n->core))
-		raise_to(&n->witness, pm->everywhere);
+	raise_to(w, pm->everywhere);
+}
+
+void
+witness_forget_leader(struct node *n, const char *leader)
+{
+	struct witness *w = &n->witness;
+
+	if (strcmp(w->leader, leader) != 0)
+		return;
+	if (w->everywhere > w->before)
+		w->everywhere = w->before;
+	if (w->copied > w->before)
+		w->copied = w->before;
 }
 
 bool

@@ -9,6 +9,7 @@
 #define NODE_WITNESS_H
 
 #include "core/message.h"
+#include "wire/codec_members.h"
 
 struct event;
 struct node;
@@ -22,6 +23,9 @@ struct witness {
 	 * Votes go by the first number, space and reports by this one. */
 	rk_index copied;
 	struct id_set voters;
+	/* The incarnation of the last leader, and `everywhere` before it. */
+	char leader[MEMBER_INCARNATION];
+	rk_index before;
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
 	uint64_t base_time_ms;
@@ -44,6 +48,9 @@ rk_index witness_everywhere(struct node *n);
 
 /* Call this after the core has accepted a request. */
 void witness_hear(struct node *n, const struct peer_message *pm);
+
+/* The leader with this incarnation has another log: discard what it said. */
+void witness_forget_leader(struct node *n, const char *leader);
 
 /* Whether this member leads and serves clients, which a witness never does. */
 bool node_serves(const struct node *n);

@@ -431,6 +431,9 @@ check_bare(struct node *n, struct log_end announced, struct rk_error *err)
 	if (last.index != announced.index || last.term != announced.term)
 		return error_set(err, RK_CORRUPT,
 				 "not the snapshot that was announced");
+	/* No header can settle a dispute, so that binds only one leader. */
+	if (members_refused_another(n, i->landmark.leader))
+		i->landmark.is_disputed = false;
 	if (i->landmark.is_disputed || last.term < i->landmark.at.term)
 		return error_set(err, RK_DENIED,
 				 "the snapshot belongs to another log");

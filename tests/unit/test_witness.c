@@ -3,6 +3,8 @@
 #include "unit.h"
 
 #include "lone.h"
+#include "members/members.h"
+#include "members/same_log.h"
 #include "node/node.h"
 #include "node/put_back.h"
 #include "store/snapshot.h"
@@ -298,6 +300,31 @@ witness_counts_copies_anew_for_a_new_data_member(void **state)
 	assert_int_equal(n->witness.everywhere, 3);
 }
 
+static void
+leader_with_another_log_leaves_no_mark(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 1);
+	struct peer_message pm = {
+		.message = {.type = MESSAGE_HEARTBEAT, .from = 3, .term = 2},
+		.incarnation = "other",
+		.everywhere = 900};
+
+	n->members = members_new();
+	lone_heartbeat(&f->lone, 2, 1, 3);
+	hear_everywhere(f, 2, 1, 2);
+	lone_heartbeat(&f->lone, 3, 2, 3);
+	witness_hear(n, &pm);
+	assert_int_equal(n->witness.everywhere, 900);
+	assert_false(members_refused_another(n, "right"));
+	members_reject_leader(n, pm.incarnation);
+	assert_int_equal(n->witness.everywhere, 2);
+	assert_int_equal(n->witness.copied, 2);
+	assert_true(members_refused_another(n, "right"));
+	assert_false(members_refused_another(n, "other"));
+	members_free(n->members);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -317,6 +344,7 @@ main(void)
 		TEST(witness_takes_no_entry_that_an_erasure_would_drop),
 		TEST(new_data_member_is_not_known_to_have_anything),
 		TEST(witness_counts_copies_anew_for_a_new_data_member),
+		TEST(leader_with_another_log_leaves_no_mark),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
