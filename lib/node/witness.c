@@ -246,6 +246,8 @@ witness_tick(struct node *n)
 	struct witness *w = &n->witness;
 
 	follow_voters(n);
+	if (!has_live_leader(n))
+		witness_save(n);
 	if (w->is_asked && !has_live_leader(n) &&
 	    core_role(n->core) != ROLE_CANDIDATE)
 		node_step(n, &ev, NULL);

@@ -26,6 +26,7 @@ struct witness {
 	/* The incarnation of the last leader, and `everywhere` before it. */
 	char leader[MEMBER_INCARNATION];
 	rk_index before;
+	rk_index saved; /* As in DIR/everywhere. */
 	/* The last entry of the newest snapshot, and its time. */
 	rk_index base;
 	uint64_t base_time_ms;
@@ -77,6 +78,12 @@ uint64_t witness_dropped(const struct node *n);
 
 /* On any member: trace it if entries have fewer copies than before. */
 void witness_report(struct node *n);
+
+/* DIR/everywhere: read it at the start, have the janitor write it if the number
+ * has changed, and write it at a stop, after the janitor has ended. */
+void witness_load(struct node *n);
+void witness_save(struct node *n);
+void witness_close(struct node *n);
 
 /* Adapt the settings, before the log is opened. */
 void witness_configure(struct node *n);

@@ -812,6 +812,7 @@ server_close(struct node *n)
 	feed_close(n);
 	queries_close(n);
 	janitor_close(n->janitor);
+	witness_close(n);
 	if (n->in != NULL)
 		inbound_close(n->in);
 	trust_unref(n->trust);

@@ -556,6 +556,7 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 		memcpy(r->snapshot.machine, SNAPSHOT_BARE,
 		       sizeof SNAPSHOT_BARE);
 		witness_adopt_snapshot(n, &r->snapshot);
+		witness_load(n);
 	}
 	if (take_members(n, r, err) || read_configurations(n, r, err) ||
 	    erase_resume(n, &r->snapshot, err) || check_list(n, r, err) ||

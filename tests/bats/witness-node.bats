@@ -65,6 +65,29 @@ is_nowhere() { # TEXT
 	cmp "$RAFT_CLUSTER_DIR/1/machine/history.ndjson" "$BATS_TEST_TMPDIR/history"
 }
 
+knows() { # INDEX
+	(($(field_of 3 witness_everywhere) >= $1))
+}
+
+has_saved() { # INDEX
+	jq -e ".index >= $1" "$W/everywhere"
+}
+
+@test "witness: it saves what all data members have at a stop, and without a leader" {
+	local index
+	start
+	index=$(raft-append one)
+	wait_for knows "$index"
+	raft-cluster restart 3
+	has_saved "$index"
+
+	index=$(raft-append two)
+	wait_for knows "$index"
+	raft-cluster kill 1
+	raft-cluster kill 2
+	wait_for has_saved "$index"
+}
+
 @test "witness: it repairs its log and its header, and keeps no erased data" {
 	local index segment
 	start --witness-space=1MiB --max-payload-bytes=16KiB

@@ -2,6 +2,9 @@
 
 #include "unit.h"
 
+#include <stdlib.h>
+#include <unistd.h>
+
 #include "lone.h"
 #include "members/members.h"
 #include "members/same_log.h"
@@ -325,6 +328,26 @@ leader_with_another_log_leaves_no_mark(void **state)
 	members_free(n->members);
 }
 
+static void
+restarted_witness_knows_what_all_had(void **state)
+{
+	struct node *n = start(*state, 123, 0, 1);
+	char dir[] = "/tmp/witness-XXXXXX", *path;
+
+	n->dir = mkdtemp(dir);
+	assert_non_null(n->dir);
+	n->witness.everywhere = 1000;
+	n->ending.is_stopping = true;
+	witness_close(n);
+	n->witness = (struct witness){.everywhere = 400};
+	witness_load(n);
+	path = file_path(dir, "everywhere");
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(rmdir(dir), 0);
+	mem_free(path);
+	assert_int_equal(n->witness.everywhere, 1000);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -345,6 +368,7 @@ main(void)
 		TEST(new_data_member_is_not_known_to_have_anything),
 		TEST(witness_counts_copies_anew_for_a_new_data_member),
 		TEST(leader_with_another_log_leaves_no_mark),
+		TEST(restarted_witness_knows_what_all_had),
 	};
 
 	return unit_run("witness", tests, LEN(tests));
