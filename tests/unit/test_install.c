@@ -3,6 +3,8 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "members/members.h"
+#include "members/same_log.h"
 #include "taker.h"
 
 static void
@@ -205,6 +207,34 @@ one_overtaken_by_entries_is_not_installed(void **state)
 	assert_int_equal(taker_said.count, 1);
 }
 
+static void
+witness_refuses_only_the_leader_with_another_log(void **state)
+{
+	struct taker *f = *state;
+	struct node *n = f->node;
+	struct sent skip = {.last = 100, .meta = f->first.meta};
+	struct snapshot_header h = {
+		.meta = skip.meta, .machine = SNAPSHOT_BARE, .everywhere = 100};
+
+	memcpy(h.cluster, n->identity.cluster, sizeof h.cluster);
+	members_encode(&h.addresses, &h.meta.configuration.configuration,
+		       &n->addresses);
+	snapshot_header_encode(&h, &skip.bytes);
+	snapshot_header_close(&h);
+
+	n->settings.witness = 1;
+	n->diverged.last = 5;
+	strcpy(n->witness.leader, "earlier");
+	taker_chunk(f, &skip, 2, 1, 0, skip.bytes.len);
+	assert_true(taker_said.refused);
+	assert_int_equal(n->witness.everywhere, 0);
+
+	members_reject_leader(n, "another");
+	taker_chunk(f, &skip, 3, 2, 0, skip.bytes.len);
+	assert_int_equal(taker_said.count, 1); /* The reply awaits the disk. */
+	bytes_close(&skip.bytes);
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, taker_setup, taker_teardown)
 
@@ -300,6 +330,7 @@ main(void)
 		TEST(replaced_entries_tell_no_time_while_the_log_is_reset),
 		TEST(snapshot_of_another_log_is_refused),
 		TEST(snapshot_that_the_history_does_not_begin_is_refused),
+		TEST(witness_refuses_only_the_leader_with_another_log),
 	};
 
 	return unit_run("install", tests, LEN(tests));
