@@ -187,19 +187,36 @@ is_header(const char *name)
 	return strstr(name, ".json") && !strstr(name, ".tmp");
 }
 
+/* Whether `newest` was received, and has replaced both DIR/history and the log.
+ * No start could use the snapshot before it, for lack of the entries between
+ * them. Once entries are forgotten, only a received one has its own file. */
+static bool
+has_replaced_all(const struct host *h, const struct core_status *s,
+		 const struct snapshot_header *newest)
+{
+	char path[128];
+	size_t len;
+
+	snprintf(path, sizeof path, SNAPSHOTS "/%" PRIu64 "-%" PRIu64 ".data",
+		 newest->meta.last.index, newest->meta.last.term);
+	return newest->begin.index > 1 && platter_peek(h->disk, path, &len) &&
+	       s->first > newest->meta.last.index;
+}
+
 /* The snapshot before `newest` serves if that one gets damaged. It may only go
- * if all its entries are forgotten, some of its data are erased, or the disk
- * fails. */
+ * if all its entries are forgotten, some of its data are erased, the disk
+ * fails, or its history and log are replaced. */
 static void
 check_spare(const struct checks *c, const struct host *h,
-	    const struct snapshot_header *newest)
+	    const struct core_status *s, const struct snapshot_header *newest)
 {
 	size_t count = 0, i;
 	const char *name;
 
 	if (!h->seen_snapshot || h->node->erasing.is_used ||
 	    h->node->erasing.noted.count > 0 || platter_is_ill(h->disk) ||
-	    c->facts[h->seen_snapshot].to <= newest->begin.offset)
+	    c->facts[h->seen_snapshot].to <= newest->begin.offset ||
+	    has_replaced_all(h, s, newest))
 		return;
 	for (i = 0; (name = platter_entry(h->disk, SNAPSHOTS, i)); i++)
 		count += is_header(name);
@@ -230,7 +247,7 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 		return; /* A newer one has just taken its place. */
 	if (snapshot_header_decode((struct slice){text, len}, &header, &err))
 		world_fail("member %" PRIu64 ": %s: %s", h->id, path, err.text);
-	check_spare(c, h, &header);
+	check_spare(c, h, s, &header);
 	h->seen_snapshot = last->index;
 	crc = crc32c(0, text, len);
 	check_that(CHECK_SAME_SNAPSHOT,
