@@ -108,6 +108,8 @@ WRAP_test_install_random = $(WRAP_test_install) \
 	-Wl,--wrap=linefile_write,--wrap=file_open,--wrap=file_link \
 	-Wl,--wrap=file_rename
 WRAP_test_snapshots = $(WRAP_test_install) -Wl,--wrap=clock_now_ms
+WRAP_test_transfers = -Wl,--wrap=node_step,--wrap=node_submit \
+	-Wl,--wrap=members_url,--wrap=exchange_begin,--wrap=exchange_end
 WRAP_test_read_index = -Wl,--wrap=node_step,--wrap=node_is_leader \
 	-Wl,--wrap=members_leader_url \
 	-Wl,--wrap=clock_boot_ms,--wrap=machine_applied

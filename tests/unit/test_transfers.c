@@ -1,0 +1,254 @@
+/* test_transfers.c - which snapshot a leader sends after a peer's reply.
+ *
+ * A real core and real snapshots. The linker puts the functions below in place
+ * of the janitor and the network (-Wl,--wrap; see tests.mk). */
+
+#include "lone.h"
+#include "member.h"
+#include "members/peers.h"
+#include "snapshots/transfers.h"
+
+#define OLDER       4
+#define NEWER       5
+#define CHUNK_BYTES 100
+
+/* The wrappers have no other place for it. */
+static struct leader {
+	struct lone lone;
+	struct member files;
+	struct node node;
+	struct message chunk;            /* The last one that was sent. */
+	struct exchange_request request; /* `done` is NULL once answered. */
+	uint64_t wanted;                 /* The offset in the peer's reply. */
+} * leader;
+
+int __wrap_node_step(struct node *n, struct event *ev,
+		     struct step_extra *given);
+void __wrap_node_submit(struct node *n,
+			enum rk_code (*run)(void *, const char *,
+					    struct rk_error *),
+			void (*done)(struct node *, void *, struct rk_error *),
+			void *job, size_t size);
+const char *__wrap_members_url(const struct node *n, rk_id id);
+struct outbound_call *
+__wrap_exchange_begin(struct node *n, struct exchange *x,
+		      const struct exchange_request *request);
+enum rk_code __wrap_exchange_end(struct node *n, const struct exchange *x,
+				 const struct outbound_reply *reply,
+				 struct peer_message *m, struct rk_error *err);
+
+int
+__wrap_node_step(struct node *n, struct event *ev, struct step_extra *given)
+{
+	struct lone *l = &leader->lone;
+
+	(void)given;
+	assert_int_equal(lone_step(l, *ev), CORE_OK);
+	if (l->effects.snapshot_send_count != 0)
+		transfers_start(n, l->effects.snapshot_send);
+	return CORE_OK;
+}
+
+void
+__wrap_node_submit(struct node *n,
+		   enum rk_code (*run)(void *, const char *, struct rk_error *),
+		   void (*done)(struct node *, void *, struct rk_error *),
+		   void *job, size_t size)
+{
+	struct rk_error err = {.code = RK_OK};
+
+	(void)size;
+	assert_int_equal(run(job, leader->files.dir, &err), RK_OK);
+	done(n, job, &(struct rk_error){.code = RK_OK});
+}
+
+const char *
+__wrap_members_url(const struct node *n, rk_id id)
+{
+	(void)n;
+	(void)id;
+	return "";
+}
+
+struct outbound_call *
+__wrap_exchange_begin(struct node *n, struct exchange *x,
+		      const struct exchange_request *request)
+{
+	(void)n;
+	(void)x;
+	leader->chunk = *request->message;
+	leader->request = *request;
+	return NULL;
+}
+
+enum rk_code
+__wrap_exchange_end(struct node *n, const struct exchange *x,
+		    const struct outbound_reply *reply, struct peer_message *m,
+		    struct rk_error *err)
+{
+	const struct message *chunk = &leader->chunk;
+
+	(void)n;
+	(void)x;
+	(void)reply;
+	(void)err;
+	*m = (struct peer_message){
+		.message = {.type = MESSAGE_SNAPSHOT_REPLY,
+			    .from = chunk->to,
+			    .to = chunk->from,
+			    .term = chunk->term,
+			    .stream = chunk->stream,
+			    .as.snapshot_reply = {
+				    .transfer = chunk->as.snapshot.transfer,
+				    .offset = leader->wanted}}};
+	return RK_OK;
+}
+
+/* Let time pass until a chunk is sent, and fail unless it is this one. */
+static void
+expect_chunk(rk_index snapshot, uint64_t offset)
+{
+	struct node *n = &leader->node;
+	int patience = 1000;
+
+	while (leader->request.done == NULL) {
+		assert_true(patience-- > 0);
+		leader->lone.now_ms += 10;
+		n->now_ms = leader->lone.now_ms;
+		node_step(n, &(struct event){.type = EVENT_TIME}, NULL);
+		transfers_tick(n);
+	}
+	assert_int_equal(leader->chunk.as.snapshot.meta.last.index, snapshot);
+	assert_int_equal(leader->chunk.as.snapshot.offset, offset);
+}
+
+/* The peer answers that it has so many bytes. */
+static void
+answer(uint64_t offset)
+{
+	struct exchange_request request = leader->request;
+
+	leader->request.done = NULL;
+	leader->wanted = offset;
+	request.done(request.user, NULL,
+		     &(struct outbound_reply){.outcome = OUTBOUND_OK});
+}
+
+static void
+write_snapshot(rk_index last)
+{
+	member_apply(&leader->files, last);
+	member_snapshot(&leader->files, 1);
+}
+
+static void
+take_newer_snapshot(void)
+{
+	write_snapshot(NEWER);
+	lone_apply(&leader->lone, NEWER);
+	lone_take_snapshot(&leader->lone);
+}
+
+/* Lead with a log that begins after the older snapshot. Member 2 has none. */
+static void
+lead(struct lone *l)
+{
+	lone_init(l, 123);
+	l->settings.check_quorum = false;
+	lone_log(l, "1");
+	l->start.compacted = (struct log_end){OLDER, 1};
+	l->start.snapshot = (struct snapshot_meta){l->start.compacted,
+						   {0, l->start.initial}};
+	l->start.applied = OLDER;
+	l->start.commit = NEWER;
+	lone_start(l);
+	lone_lead(l);
+	lone_receive(l, (struct message){.type = MESSAGE_APPEND_REPLY,
+					 .from = 2,
+					 .term = l->appends[2].term,
+					 .stream = l->appends[2].stream,
+					 .request = l->appends[2].request,
+					 .as.append_reply.conflict = {1, 0}});
+	assert_int_equal(l->effects.snapshot_send_count, 1);
+}
+
+/* The peer has two chunks of the older snapshot, and the third is in flight. */
+static int
+setup(void **state)
+{
+	struct node *n;
+
+	(void)state;
+	leader = mem_alloc(1, sizeof *leader);
+	member_init(&leader->files);
+	member_append_some(&leader->files, NEWER, NEWER);
+	write_snapshot(OLDER);
+	lead(&leader->lone);
+	n = &leader->node;
+	n->self.id = 1;
+	n->core = leader->lone.core;
+	n->machine = leader->files.machine;
+	n->settings.snapshot_chunk_bytes = CHUNK_BYTES;
+	transfers_open(n);
+	transfers_start(n, leader->lone.effects.snapshot_send);
+	expect_chunk(OLDER, 0);
+	answer(CHUNK_BYTES);
+	expect_chunk(OLDER, CHUNK_BYTES);
+	answer(2 * CHUNK_BYTES);
+	expect_chunk(OLDER, 2 * CHUNK_BYTES);
+	return 0;
+}
+
+static int
+teardown(void **state)
+{
+	(void)state;
+	transfers_close(&leader->node);
+	lone_close(&leader->lone);
+	member_close(&leader->files);
+	mem_free(leader);
+	return 0;
+}
+
+static void
+peer_that_discards_an_outdated_snapshot_gets_the_newest(void **state)
+{
+	(void)state;
+	take_newer_snapshot();
+	answer(0);
+	expect_chunk(NEWER, 0);
+}
+
+static void
+peer_that_discards_the_newest_snapshot_gets_it_again(void **state)
+{
+	uint64_t transfer = leader->chunk.as.snapshot.transfer;
+
+	(void)state;
+	answer(0);
+	expect_chunk(OLDER, 0);
+	assert_int_equal(leader->chunk.as.snapshot.transfer, transfer);
+}
+
+static void
+peer_that_keeps_a_part_resumes_an_outdated_snapshot(void **state)
+{
+	(void)state;
+	take_newer_snapshot();
+	answer(CHUNK_BYTES);
+	expect_chunk(OLDER, CHUNK_BYTES);
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int
+main(void)
+{
+	static const struct CMUnitTest tests[] = {
+		TEST(peer_that_discards_an_outdated_snapshot_gets_the_newest),
+		TEST(peer_that_discards_the_newest_snapshot_gets_it_again),
+		TEST(peer_that_keeps_a_part_resumes_an_outdated_snapshot),
+	};
+
+	return unit_run("transfers", tests, LEN(tests));
+}
