@@ -358,7 +358,9 @@ static bool
 may_leave_joint(const struct core *c)
 {
 	assert(c->role == ROLE_LEADER);
-	return latest(c)->index <= c->commit &&
+	/* Like any change, this waits for a commit in the leader's term. */
+	return c->commit >= c->lead.term_start &&
+	       latest(c)->index <= c->commit &&
 	       configuration_is_joint(&latest(c)->configuration) &&
 	       !timeout_now_is_sent(c);
 }
