@@ -241,7 +241,7 @@ check(struct status *st)
 	}
 	status = status_for_plugin(s);
 	printf("RAFT %s - ", word[status]);
-	status_print_for_plugin(s);
+	status_print_verdict(s);
 	rk_cluster_status_free(s);
 	return status;
 }

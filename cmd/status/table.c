@@ -186,16 +186,6 @@ status_print_tolerance(const struct rk_cluster_status *s)
 	puts(text);
 }
 
-void
-status_print_for_plugin(const struct rk_cluster_status *s)
-{
-	char verdict[2048], tolerance[256];
-
-	rk_cluster_status_text(s, verdict, sizeof verdict);
-	rk_cluster_tolerance_text(s, tolerance, sizeof tolerance);
-	printf("%s; %s\n", verdict, tolerance);
-}
-
 int
 status_for_plugin(const struct rk_cluster_status *s)
 {

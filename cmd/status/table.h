@@ -18,8 +18,6 @@ void status_print_brief(const struct cmd *c, const struct rk_cluster_status *s);
 void status_print_verdict(const struct rk_cluster_status *s);
 /* How many more members may fail. */
 void status_print_tolerance(const struct rk_cluster_status *s);
-/* Both in one line. */
-void status_print_for_plugin(const struct rk_cluster_status *s);
 
 /* The exit status of a monitoring plugin. */
 int status_for_plugin(const struct rk_cluster_status *s);

@@ -99,7 +99,7 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	[ "$(grep -c 'connection refused$' <<<"$output")" -eq 1 ]
 	[[ ${lines[4]} == "degraded: member "*": connection refused; "* ]]
 	run_census 1 raft-status --check
-	[[ $output == "RAFT WARNING - "*"; the next failure can stop the cluster" ]]
+	[[ $output == "RAFT WARNING - "* ]]
 	run -5 --separate-stderr raft-status --wait=healthy -t 2s
 	[[ $stderr == "raft-status: timed out waiting for healthy; the cluster is degraded: "* ]]
 	raft-status --wait-for=leader --wait-timeout=1m
