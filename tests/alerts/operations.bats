@@ -15,7 +15,7 @@ load ../operations/on_hosts
 		on host1 'mount -t tmpfs none /var/lib &&
 			mkdir -p /var/lib/prometheus/node-exporter'
 		on host4 'install -D -m 644 -t /usr/local/share/raftkit \
-			cmd/share/raftkit/*'
+			cmd/share/raftkit/*.*'
 		follow 'Watch a cluster'
 		on host4 'sed -i "1i global: {scrape_interval: 1s}" \
 			/etc/prometheus/prometheus.yml'
