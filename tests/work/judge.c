@@ -227,12 +227,32 @@ check_others(struct judge *j, const struct event *e)
 	}
 }
 
+/* --latest never goes back to an older version of a key. The command of a
+ * program that was killed may report late, so later programs do not count. */
+static void
+check_newer(struct judge *j, const struct event *e)
+{
+	const struct run *r;
+
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.work == e->work && r->begin.host == e->host &&
+		    r->begin.launch <= e->launch && r->begin.job > e->job &&
+		    r->begin.job % JOB_KEYS == e->job % JOB_KEYS)
+			report(j, VIOLATION_ORDER, e,
+			       "it went back from job %" PRIu64
+			       " to job %" PRIu64,
+			       r->begin.job, e->job);
+	}
+}
+
 static void
 on_begin(struct judge *j, const struct event *e)
 {
 	const struct work *w = work_of(j, e);
 
-	if (w->kind != WORK_LATEST)
+	if (w->kind == WORK_LATEST)
+		check_newer(j, e);
+	else
 		check_others(j, e);
 	if (w->kind == WORK_LOCK && e->job > 0 && e->job >= w->holders)
 		report(j, VIOLATION_TOGETHER, e, "there is no slot %" PRIu64,

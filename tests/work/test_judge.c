@@ -531,9 +531,22 @@ host_without_the_newest_entry_is_found(void **state)
 	f->works[2] = (struct work){
 		.kind = WORK_LATEST, .number = EACH, .hosts = 1, .key = 1};
 	add_jobs(f, 1, 4);
-	run(f, EACH, 3, 4, 0);
 	run(f, EACH, 3, 1, 0);
 	expect(f, VIOLATION_UNDONE);
+}
+
+static void
+return_to_an_older_entry_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[2] = (struct work){
+		.kind = WORK_LATEST, .number = EACH, .hosts = 1, .key = 1};
+	add_jobs(f, 1, 4);
+	run(f, EACH, 3, 4, 0);
+	run(f, EACH, 3, 1, 0);
+	run(f, EACH, 3, 4, 0);
+	expect(f, VIOLATION_ORDER);
 }
 
 /* ---- what programs say ---- */
@@ -623,6 +636,7 @@ main(void)
 		TEST(job_that_a_worker_leaves_for_later_is_found),
 		TEST(jobs_of_a_lost_worker_may_come_later),
 		TEST(host_without_the_newest_entry_is_found),
+		TEST(return_to_an_older_entry_is_found),
 		TEST(status_of_another_command_is_found),
 		TEST(command_that_ran_without_the_lock_is_found),
 		TEST(success_of_what_was_not_done_is_found),
