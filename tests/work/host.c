@@ -244,7 +244,6 @@ live(struct init *i)
 	snprintf(path, sizeof path, "%s/work-job", i->site->helpers);
 	setenv("WORK_JOB_PATH", path, 1);
 	setenv("WORK_BIN", i->site->programs, 1);
-	setenv("RAFT_ENDPOINTS", i->site->endpoints, 1);
 	put("WORK_HOST", i->id);
 	prng_init(&i->prng, i->site->seed * MEMBERS_MOST + i->id);
 	list_programs(i);

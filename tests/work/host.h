@@ -14,13 +14,12 @@
 #include "works.h"
 
 struct site {
-	const char *programs;  /* Directory of raft-lock and others. */
-	const char *helpers;   /* Of work-job. */
-	const char *dir;       /* Of what they say. */
-	char events[192];      /* A file, as of events.h. */
-	char healed[192];      /* A file that is there after all faults. */
-	const char *endpoints; /* Of the cluster. */
-	uint64_t start_ms;     /* Of the first period, by clock_now_ms(). */
+	const char *programs; /* Directory of raft-lock and others. */
+	const char *helpers;  /* Of work-job. */
+	const char *dir;      /* Of what they say. */
+	char events[192];     /* A file, as of events.h. */
+	char healed[192];     /* A file that is there after all faults. */
+	uint64_t start_ms;    /* Of the first period, by clock_now_ms(). */
 	uint64_t seed;
 	struct work works[WORKS];
 };

@@ -29,6 +29,7 @@
 #include "host.h"
 #include "judge.h"
 #include "raftkit_keys.h"
+#include "shown.h"
 
 #define STRIKES 3
 
@@ -438,6 +439,42 @@ on_violation(void *user, enum violation v, const char *text)
 		r->cluster.failures++;
 }
 
+static bool
+is_idle(struct round *r, char why[SHOWN_WHY_BYTES])
+{
+	return shown_is_idle(&r->site, why);
+}
+
+static bool
+is_shown(struct round *r, char why[SHOWN_WHY_BYTES])
+{
+	snprintf(why, SHOWN_WHY_BYTES, "the log cannot be read");
+	return load(r) && shown_agrees(&r->site, &r->all, why);
+}
+
+static bool
+is_dropped(struct round *r, char why[SHOWN_WHY_BYTES])
+{
+	return shown_drops(&r->site, why);
+}
+
+/* Workers record a job after it is done, and the requests of a lost host may
+ * still arrive. So this waits, counted in looks as below. */
+static void
+await(struct round *r,
+      bool (*holds)(struct round *r, char why[SHOWN_WHY_BYTES]))
+{
+	char why[SHOWN_WHY_BYTES];
+	uint64_t waited_ms = 0;
+
+	while (r->cluster.failures == 0 && !holds(r, why)) {
+		nap_ms(FEED_MS);
+		waited_ms += FEED_MS;
+		if (waited_ms >= r->patience_ms)
+			cluster_fail(&r->cluster, "wrong report: %s", why);
+	}
+}
+
 /* When all faults are over, all that is left must be done. How long that takes
  * is the machine's business, as long as it gets less. So the wait is counted in
  * looks at the log, which come less often on a busy machine. */
@@ -466,6 +503,8 @@ finish(struct round *r)
 			waited_ms = 0;
 		undone = now < undone ? now : undone;
 	} while (now > 0 && !r->is_broken && waited_ms < r->patience_ms);
+	if (now == 0 && !r->is_broken)
+		await(r, is_idle);
 	for (i = 0; i < HOSTS; i++)
 		host_lose(&r->hosts[i]);
 	if (load(r))
@@ -474,6 +513,8 @@ finish(struct round *r)
 		cluster_fail(&r->cluster, "the log cannot be read");
 	for (i = 0; i < r->all.count; i++)
 		r->counts[r->all.rows[i].what]++;
+	await(r, is_shown);
+	await(r, is_dropped);
 }
 
 /* ---- all of it ---- */
@@ -515,7 +556,7 @@ prepare(struct round *r)
 					sizeof r->endpoints - len, "%s%s",
 					id > 1 ? "," : "", address);
 	}
-	r->site.endpoints = r->endpoints;
+	setenv("RAFT_ENDPOINTS", r->endpoints, 1);
 	if (rk_client_open(
 		    &(struct rk_client_options){.endpoints = r->endpoints,
 						.timeout_ms = r->patience_ms},

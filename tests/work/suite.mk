@@ -1,7 +1,7 @@
 # suite.mk - hosts that share work with raft-lock, raft-once and raft-each
 #
 # They are those of the histories in tests/net, whose objects this links.
-WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge) \
+WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown) \
 	$(patsubst %,$B/tests/net/%.o,safe wires cluster heal nemesis storm strike \
 		loss archive history replica call)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
