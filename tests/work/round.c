@@ -54,6 +54,7 @@ struct round {
 	const char *fault; /* The only one; NULL: any. */
 	uint64_t patience_ms;
 	int events;
+	FILE *deleter;            /* The output of delete.sh. */
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
 	bool is_broken; /* Whatever comes. */
@@ -150,6 +151,32 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 			count--;
 		r->fed_ms = clock_now_ms();
 	}
+}
+
+/* ---- deletions ---- */
+
+static void
+start_deleter(struct round *r)
+{
+	char command[512];
+
+	snprintf(command, sizeof command,
+		 "sh tests/work/delete.sh '%s' '%s' || echo delete.sh failed",
+		 r->site.programs, r->site.healed);
+	r->deleter = popen(command, "re");
+	if (r->deleter == NULL)
+		abort();
+}
+
+static void
+await_deleter(struct round *r)
+{
+	char line[128];
+
+	if (fgets(line, sizeof line, r->deleter) != NULL)
+		cluster_fail(&r->cluster, "wrong deletion: %.*s",
+			     (int)strcspn(line, "\n"), line);
+	pclose(r->deleter);
 }
 
 /* ---- faults ---- */
@@ -489,6 +516,7 @@ finish(struct round *r)
 		return;
 	tell(r, EVENT_HEALED, 0);
 	close(events_open(r->site.healed));
+	await_deleter(r);
 	do {
 		began_ms = clock_now_ms();
 		nap_ms(FEED_MS);
@@ -580,6 +608,7 @@ run(struct round *r)
 		r->hosts[id - 1].id = id;
 		host_start(&r->hosts[id - 1], &r->site);
 	}
+	start_deleter(r);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
 	for (n = 0; n < STRIKES; n++)
 		strike(r, n);

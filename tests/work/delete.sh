@@ -1,0 +1,58 @@
+#!/bin/sh
+# delete.sh - raft-append --delete --if deletes only the version that it names.
+#
+#   delete.sh PROGRAMS HEALED
+#
+# Until the file HEALED is there: write a key, delete that version, write the
+# key again, and repeat the deletion. A deletion whose outcome is unknown may
+# arrive at any time. Prints the first violation, and nothing else.
+set -eu
+
+PATH=$1:$PATH
+n=0 kept=
+
+put() {
+	raft-append -t1m -k "version/$n" "$@" 2>/dev/null
+}
+
+delete() {
+	status=0
+	raft-append -t1s --delete -k "version/$n" --if="$old" 2>/dev/null ||
+		status=$?
+}
+
+fail() {
+	printf 'version/%s: %s\n' "$n" "$1"
+	exit 1
+}
+
+until [ -e "$2" ]; do
+	sleep 0.5
+	n=$((n + 1))
+	old=$(put old) || continue
+	delete
+	case $status in
+	# After 3 and 7 an earlier attempt of the same call has deleted it.
+	0 | 3 | 7) put --if=0 new >/dev/null || {
+		[ $? -ne 7 ] || fail "it is still there after status $status"
+		continue
+	} ;;
+	4 | 5 | 6) put new >/dev/null || continue ;;
+	*) fail "status $status" ;;
+	esac
+	kept="$kept $n"
+	delete
+	case $status in
+	4 | 5 | 6 | 7) ;;
+	*) fail "status $status for an outdated version" ;;
+	esac
+done
+until all=$(raft-dump -t1m -q --latest -k 'version/*' --format='%k=%d;'); do
+	sleep 0.5
+done
+for n in $kept; do
+	case $all in
+	*"version/$n=new;"*) ;;
+	*) fail 'its newer version is gone' ;;
+	esac
+done
