@@ -44,6 +44,13 @@
 
 #define VIOLATIONS_SHOWN 10
 
+/* In every fourth round the entries of this key expire, so the log is forgotten
+ * while the work goes on. What the judge needs is kept as copies. */
+#define TRAIL_KEY "trail"
+#define KEEP_RULES                                                             \
+	"--keep=" TRAIL_KEY "=2s\n--keep=@once/*=forever\n"                    \
+	"--keep=@each-retry/*=forever"
+
 struct round {
 	struct cluster cluster;
 	struct site site;
@@ -58,6 +65,8 @@ struct round {
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
 	bool is_broken; /* Whatever comes. */
+	bool has_trail;
+	rk_index first; /* Of the log, when it was last read. */
 	/* The last job that was sent. */
 	char session[17];
 	uint64_t job;
@@ -131,6 +140,41 @@ retry(struct round *r)
 	}
 }
 
+/* A new group does not get forgotten entries, so all must have begun. */
+static bool
+have_groups_begun(struct round *r)
+{
+	struct rk_key_value value;
+	const struct work *w;
+	struct rk_error err;
+	char key[32];
+
+	for (w = r->site.works; w < r->site.works + WORKS; w++) {
+		snprintf(key, sizeof key, "@each/w%" PRIu64, w->number);
+		if (w->kind == WORK_EACH &&
+		    rk_client_key_get(r->cluster.quick, key, RK_LINEARIZABLE, 0,
+				      0, &value, &err) != RK_OK)
+			return false;
+	}
+	return true;
+}
+
+/* It does not matter whether the entry arrives. */
+static void
+extend_trail(struct round *r)
+{
+	const struct rk_data data = {"step", 4};
+	const struct rk_batch batch = {.entries = &data, .count = 1};
+	const struct rk_keyed keyed = {.key = TRAIL_KEY};
+	struct rk_appended done;
+	struct rk_error err;
+	rk_index there;
+
+	if (r->has_trail && r->is_fed && have_groups_begun(r))
+		(void)!rk_client_append_keyed(r->cluster.quick, &batch, &keyed,
+					      &done, &there, &err);
+}
+
 /* Let time pass, in which jobs come and the nemesis goes on. */
 static void
 pass(struct round *r, struct strike *s, uint64_t ms)
@@ -149,6 +193,7 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 		count = r->job % FEED_MOST + 1;
 		while (count > 0 && feed(r, r->cluster.quick))
 			count--;
+		extend_trail(r);
 		r->fed_ms = clock_now_ms();
 	}
 }
@@ -424,6 +469,38 @@ on_entry(void *user, const struct rk_entry *entry)
 	return true;
 }
 
+static bool
+on_copy(void *user, const struct rk_entry *copy)
+{
+	rk_entry_original(copy, on_entry, user);
+	return true;
+}
+
+static int
+compare_indexes(const void *a, const void *b)
+{
+	const struct event *x = a, *y = b;
+
+	return (x->fence > y->fence) - (x->fence < y->fence);
+}
+
+/* Sort the events from `start` on, and leave one for each entry. */
+static void
+arrange(struct events *all, size_t start)
+{
+	size_t count = all->count, i;
+
+	if (count == start)
+		return;
+	qsort(all->rows + start, count - start, sizeof *all->rows,
+	      compare_indexes);
+	all->count = start + 1;
+	for (i = start + 1; i < count; i++) {
+		if (all->rows[i].fence != all->rows[all->count - 1].fence)
+			all->rows[all->count++] = all->rows[i];
+	}
+}
+
 /* All that is known by now. */
 static bool
 load(struct round *r)
@@ -431,15 +508,28 @@ load(struct round *r)
 	/* Entries of keys that begin with @ must be asked for. */
 	const struct rk_key_read keys[] = {
 		{.key = NULL}, {.key = "@once/*"}, {.key = "@each-retry/*"}};
-	const struct rk_read all = {.from = 1};
+	const struct rk_key_read kept = {.key = RK_KEPT_KEY};
+	struct rk_read all = {.from = 1};
 	bool ok = events_load(&r->all, r->site.events);
+	size_t start = r->all.count, i;
 	struct rk_error err;
-	size_t i;
+	enum rk_code rc;
 
-	for (i = 0; ok && i < LEN(keys); i++)
-		ok = rk_client_read_keys(r->client, &all, &keys[i], on_entry, r,
-					 &err) == RK_OK;
-	return ok;
+	/* A read fails if more is forgotten meanwhile; then repeat them all. */
+	do {
+		r->all.count = start;
+		rc = rk_client_first(r->client, &all, &r->first, &err);
+		all = (struct rk_read){.from = (int64_t)r->first};
+		for (i = 0; !rc && i < LEN(keys); i++)
+			rc = rk_client_read_keys(r->client, &all, &keys[i],
+						 on_entry, r, &err);
+		all.repeats = true;
+		if (!rc && r->has_trail)
+			rc = rk_client_read_keys(r->client, &all, &kept,
+						 on_copy, r, &err);
+	} while (rc == RK_ABSENT && r->has_trail);
+	arrange(&r->all, start);
+	return ok && !rc;
 }
 
 /* What is not done yet is none; and a job may have been tried again after the
@@ -576,6 +666,8 @@ prepare(struct round *r)
 	snprintf(c->dir, sizeof c->dir, "%s", r->site.dir);
 	c->first_count = HOSTS;
 	c->programs = r->site.programs;
+	r->has_trail = r->site.seed % 4 == 2;
+	c->machine = r->has_trail ? KEEP_RULES : NULL;
 	if (!cluster_open(c))
 		return false;
 	for (id = 1; id <= HOSTS; id++) {
@@ -641,11 +733,13 @@ report(const struct round *r, uint64_t ms)
 			       w->number, w->copies, w->hosts, work_program(w),
 			       w->options, w->command);
 	printf("%sok - seed %" PRIu64 ": %s, %s, %s: %" PRIu64
-	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back\n",
+	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back, %" PRIu64
+	       " entries forgotten\n",
 	       r->cluster.failures > 0 ? "not " : "", r->site.seed,
 	       work_program(&r->site.works[0]), work_program(&r->site.works[1]),
 	       work_program(&r->site.works[2]), r->counts[EVENT_BEGIN],
-	       r->counts[EVENT_ADDED], r->counts[EVENT_BACK]);
+	       r->counts[EVENT_ADDED], r->counts[EVENT_BACK],
+	       r->first > 0 ? r->first - 1 : 0);
 	printf("# tally {\"kind\":\"work\",\"seconds\":%" PRIu64
 	       ",\"failures\":%d,\"counts\":{\"rounds\":1,\"programs\":%" PRIu64
 	       ",\"commands\":%" PRIu64 ",\"jobs\":%" PRIu64
