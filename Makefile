@@ -18,7 +18,8 @@
 #   make dist, make deb  a tarball of the last commit; Debian packages
 #   make V=1             ... and show each command whole
 
-VERSION = 0.2.0
+VERSION := $(shell awk '$$2 == "RK_VERSION_NUMBER" { printf "%d.%d.%d", \
+	$$3 / 1000000, $$3 / 1000 % 1000, $$3 % 1000; exit }' lib/raftkit.h)
 
 # Nothing here needs the rules that make brings along, and to try them on each file
 # takes seconds.
@@ -174,8 +175,7 @@ format:
 # man(1) looks into section 1 first, and would begin with the library's page.
 OVERVIEW = $(MANDIR)/man1/raftkit.1
 
-HEADERS = lib/raftkit.h lib/raftkit_recent.h lib/raftkit_tls.h lib/raftkit_keys.h lib/raftkit_machine.h \
-	lib/raftkit_work.h lib/raftkit_config.h
+HEADERS = $(wildcard lib/raftkit*.h)
 
 # Installed as they are, with the same names below PREFIX.
 SHARED := $(shell cd cmd && find share lib ! -type d)

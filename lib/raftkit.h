@@ -46,6 +46,11 @@ struct rk_error {
 	char hint[512]; /* What to do about it; empty if there is no advice. */
 };
 
+/* The version of these headers, for #if: X.Y.Z is X * 1000000 + Y * 1000 + Z.
+ * The function returns that of the library in use. */
+#define RK_VERSION_NUMBER 2000
+RK_API int rk_version_number(void);
+
 /* "0.1.0 (commit), data format 1, wire protocol 1". Static. */
 RK_API const char *rk_version(void);
 

@@ -10,7 +10,7 @@ UNIT_SRC := $(wildcard tests/unit/test_*.c)
 UNIT_BIN := $(UNIT_SRC:tests/unit/%.c=$B/tests/%)
 UNIT_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(UNIT_SRC),$(wildcard tests/unit/*.c)))
 SCENARIOS := $(wildcard tests/scenario/*.txt)
-BATS := $(wildcard tests/bats/*.bats)
+BATS := $(wildcard tests/bats/*.bats tests/library/*.bats)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
 LONGEST = $(foreach name,cluster-full raft-each operations operations-members \
@@ -164,7 +164,8 @@ check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
 check-cmd: TESTS = $(BATS)
 check-cluster: TESTS = $(filter tests/bats/cluster-%,$(BATS))
-check-now check-unit check-scenario check-cmd check-cluster: tools
+check-now check-unit check-scenario check-cluster: tools
+check-cmd: $(if $(filter-out tests/library/%,$(BATS)),tools)
 check-now check-unit check-scenario check-cmd check-cluster: all
 	$(if $(strip $(TESTS)),@prove --jobs $(JOBS) \
 		--exec 'sh tests/tools/run-test.sh' $(LONGEST) \

@@ -13,6 +13,12 @@ static const char *const entry_type_name[] = {
 };
 _Static_assert(LEN(entry_type_name) == RK_ENTRY_DELETE + 1, "name every type");
 
+int
+rk_version_number(void)
+{
+	return RK_VERSION_NUMBER;
+}
+
 const char *
 rk_version(void)
 {

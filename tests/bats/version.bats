@@ -77,7 +77,7 @@ fail_with() { # VERSION...
 }
 
 @test "version: all programs, the members and pkg-config have the same" {
-	version=$(sed -n 's/^VERSION = //p' "$root/Makefile")
+	version=$(pkg-config --modversion "$RAFTKIT_BIN/../raftkit.pc")
 	cluster_start 1
 	[[ "$(field_of 1 version)" == "$version ("* ]]
 	for program in "$(dirname "$(command -v raft-node)")"/raft-*; do
