@@ -8,7 +8,7 @@ check-distro:
 		prove tests/distro/packages.bats && make check-libraries B=$D/build/plain'
 
 # HTTP, certificates, names, and clusters whose members are killed.
-LIBRARY_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
+DEPENDENT_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
 	$(foreach part,inbound outbound,\
 		$(filter $B/tests/test_$(part)%,$(UNIT_BIN))) \
 	$(addprefix tests/bats/,cluster-addresses.bats cluster-failover.bats \
@@ -18,7 +18,7 @@ LIBRARY_TESTS = $(HTTP_BIN) $(filter %_certs %_client %_query,$(UNIT_BIN)) \
 check-libraries:
 	@sh tests/tools/deps.sh build test
 	@$(MAKE) --no-print-directory -j$$(nproc) all $(TOOL_BIN) \
-		$(filter $B/%,$(LIBRARY_TESTS))
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(LIBRARY_TESTS)
+		$(filter $B/%,$(DEPENDENT_TESTS))
+	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(DEPENDENT_TESTS)
 
 .PHONY: check-distro check-libraries
