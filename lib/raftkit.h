@@ -246,9 +246,12 @@ struct rk_member_status {
 	char *json;      /* Its full reply; NULL if unreachable. */
 	bool has_stream; /* Whether `stream` is filled. */
 	struct rk_stream_status stream;
-	bool joining;  /* A learner that will become a voter. */
-	uint8_t knows; /* Newest cluster version it supports, up to 255. */
-	bool witness;  /* It votes, but keeps no history. */
+	/* Fields were added here in what was padding. None has moved. */
+	__extension__ struct {
+		bool joining;  /* A learner that will become a voter. */
+		uint8_t knows; /* Newest cluster version it supports, to 255. */
+		bool witness;  /* It votes, but keeps no history. */
+	};
 };
 
 enum rk_verdict {

@@ -23,6 +23,7 @@ struct rk_client_config {
 	/* For error messages, a sentence that says where the settings came
 	 * from; "" if the file has none. */
 	const char *sources;
+	uint64_t spare[8]; /* Zero. */
 };
 
 /* Like rk_client_open_env(), but only read the settings, for a program with

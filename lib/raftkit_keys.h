@@ -81,9 +81,10 @@ RK_CALL rk_client_append_whole(struct rk_client *c,
 
 /* When delayed entries are due, by the leader's clock. */
 struct rk_later {
-	uint64_t at_ms; /* Unix time; 0: use `in_ms`. */
-	uint64_t in_ms; /* After the leader has accepted them. */
-	bool is_whole;  /* One request, as in rk_client_append_whole(). */
+	uint64_t at_ms;    /* Unix time; 0: use `in_ms`. */
+	uint64_t in_ms;    /* After the leader has accepted them. */
+	bool is_whole;     /* One request, as in rk_client_append_whole(). */
+	uint64_t spare[8]; /* Must be zero. */
 };
 
 /* Like rk_client_append_keyed(), but the entries wait in the cluster until they

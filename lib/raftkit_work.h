@@ -12,7 +12,7 @@ extern "C" {
 /* A number or a time that is unknown, or does not apply. */
 #define RK_WORK_NONE UINT64_MAX
 
-/* Later versions may add kinds, and fields at the end of a row. */
+/* Later versions may add kinds, and fields in place of `spare`. */
 enum rk_work_kind {
 	RK_WORK_SUMMARY, /* Of the whole reply; always the first row. */
 	RK_WORK_JOB,     /* Of raft-once. */
@@ -49,6 +49,8 @@ struct rk_work_row {
 	uint64_t oldest_ms, moved_ms;
 	const char *const *workers; /* The host of each. */
 	size_t worker_count;
+
+	uint64_t spare[8]; /* Zero. */
 };
 
 /* Call `row` for the summary, and then for the jobs, queues and locks, each

@@ -125,3 +125,16 @@ rk_code_name(enum rk_code code)
 {
 	return (size_t)code < LEN(code_name) ? code_name[code] : "invalid";
 }
+
+enum rk_code
+error_check_spare(const uint64_t spare[8], const char *name,
+		  struct rk_error *err)
+{
+	static const uint64_t zero[8];
+
+	if (memcmp(spare, zero, sizeof zero) == 0)
+		return RK_OK;
+	error_set(err, RK_USAGE, "struct %s: spare is not zero", name);
+	return error_hint(err, "zero the structure first; or, if the program "
+			       "uses a newer field, upgrade libraftkit");
+}

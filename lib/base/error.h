@@ -19,4 +19,9 @@ enum rk_code error_wrap(struct rk_error *err, const char *format, ...)
 enum rk_code error_hint(struct rk_error *err, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
 
+/* RK_USAGE: the `spare` of a caller's struct `name` is not zero. */
+RK_CHECKED enum rk_code error_check_spare(const uint64_t spare[8],
+					  const char *name,
+					  struct rk_error *err);
+
 #endif /* BASE_ERROR_H */

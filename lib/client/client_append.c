@@ -481,6 +481,9 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	    !line_session_is_valid(batch->session, strlen(batch->session)))
 		return error_set(err, RK_USAGE, "'%s' is not a session id",
 				 batch->session);
+	if (all.later != NULL &&
+	    error_check_spare(all.later->spare, "rk_later", err))
+		return err->code;
 	/* A single append can use any member, but later ones should go directly
 	 * to the leader. Refresh periodically, because the membership may
 	 * change. */
