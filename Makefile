@@ -33,6 +33,11 @@ MANDIR ?= $(PREFIX)/share/man
 # Where programs look for the library first; empty if the system finds it.
 RPATH ?= $$ORIGIN/../lib
 PKG_CONFIG ?= pkg-config
+# Those of the compiler's target. STRIP=true installs with debugging symbols.
+NM ?= $(shell $(CC) -print-prog-name=nm)
+OBJCOPY ?= $(shell $(CC) -print-prog-name=objcopy)
+STRIP ?= $(shell $(CC) -print-prog-name=strip)
+LDCONFIG ?= ldconfig
 CLANG_FORMAT ?= clang-format-14
 # How many files of tests run at a time. Most of their time they wait.
 JOBS ?= 16
@@ -105,12 +110,13 @@ CMD_OBJ := $(patsubst %.c,$B/%.o,$(filter-out $(CMD_SRC),\
 CMD_SH := $(patsubst cmd/%.sh,$B/bin/%,$(wildcard cmd/raft-*.sh))
 MAN := $(wildcard man/*.[1-9])
 SO = $B/lib/libraftkit.so.0
+STATIC = $B/lib/libraftkit.a
 
 Q = $(if $(V),,@)
 QUIET = $V$(findstring s,$(firstword -$(MAKEFLAGS)))
 begin = @{ [ -d $(@D) ] || mkdir -p $(@D); }$(if $(QUIET),, && printf '%-4s %s\n' $1 $@)
 
-all: $(SO) $(CMD_BIN) $(CMD_SH) $B/raftkit.pc
+all: $(SO) $(STATIC) $(CMD_BIN) $(CMD_SH) $B/raftkit.pc
 
 libraries:
 	@$(PKG_CONFIG) --exists $(DEPS) || { \
@@ -139,6 +145,18 @@ $(SO): $(LIB_OBJ)
 		$(LIB_OBJ) $(DEPS_LIBS)
 	$Qln -sf libraftkit.so.0 $B/lib/libraftkit.so
 
+# An archive cannot hide names, so the internal ones get the prefix rk__. Its objects
+# stay separate: a program takes only those that it needs. objcopy cannot rename
+# anything in objects for link-time optimisation.
+ifneq ($(filter -flto%,$(CFLAGS)),)
+$(LIB_OBJ): override CFLAGS += -fno-lto
+endif
+$(STATIC): $(LIB_OBJ)
+	$(call begin,AR)
+	$Qrm -f $@.all && $(AR) rcs $@.all $^ && $(NM) -gP --defined-only $@.all >$@.names
+	$Qsed -i -n '/^rk_/d; s/^\([a-z][a-z0-9_]*\) .*/\1 rk__\1/p' $@.names
+	$Q$(OBJCOPY) --strip-debug --redefine-syms=$@.names $@.all $@ && rm $@.all
+
 # What commands share; each takes of it what it needs.
 CMD_A = $B/cmd/cmd.a
 $(CMD_A): $(CMD_OBJ)
@@ -153,12 +171,19 @@ $B/bin/%: cmd/%.sh
 	$(call begin,COPY)
 	$Qinstall -m 755 $< $@
 
-# Always made: PREFIX may have changed.
+# Always made: PREFIX may have changed. Its paths are relative, so that an installed
+# tree can be moved. Requires.private would make every user install the headers of DEPS.
+path = $$(realpath -m --relative-to='$(DESTDIR)$1/' '$(DESTDIR)$2/')
 $B/raftkit.pc:
-	@mkdir -p $(@D) && printf '%s\n' 'Name: raftkit' \
+	@mkdir -p $(@D) && printf '%s\n' \
+		'prefix=$${pcfiledir}/'"$(call path,$(LIBDIR)/pkgconfig,$(PREFIX))" \
+		'libdir=$${prefix}/'"$(call path,$(PREFIX),$(LIBDIR))" \
+		'includedir=$${prefix}/'"$(call path,$(PREFIX),$(INCLUDEDIR))" '' \
+		'Name: raftkit' \
 		'Description: one shared log for shell scripts on several machines' \
-		'Version: $(VERSION)' 'Cflags: -I$(INCLUDEDIR)' \
-		'Libs: -L$(LIBDIR) -lraftkit' >$@
+		'Version: $(VERSION)' 'Cflags: -I$${includedir}' \
+		'Libs: -L$${libdir} -lraftkit' \
+		'Libs.private: $(strip $(DEPS_LIBS)) -pthread' >$@
 
 # Installing packages changes what pkg-config says, hence the second make.
 check demo:
@@ -180,15 +205,29 @@ HEADERS = $(wildcard lib/raftkit*.h)
 # Installed as they are, with the same names below PREFIX.
 SHARED := $(shell cd cmd && find share lib ! -type d)
 
+# NAME.3:PAGE.3, for each other function that a page of section 3 lists under NAME.
+MAN_LINKS = $(shell awk 'FNR == 1 { page = substr(FILENAME, 5) } /^\.Nd/ { nextfile } \
+	/^\.Nm/ && $$2 ".3" != page { print $$2 ".3:" page }' man/*.3)
+
+# The dynamic linker finds libraries in /usr/local/lib only through its cache.
+UPDATE_CACHE = $(if $(DESTDIR),,[ "$$(id -u)" -ne 0 ] || \
+	PATH="$$PATH:/usr/sbin:/sbin" $(LDCONFIG) || \
+	echo 'warning: the cache of the dynamic linker was not updated' >&2)
+
 PLACE = install -D -m 644 -t
 install: all
-	$(PLACE) $(DESTDIR)$(BINDIR) -m 755 $(CMD_BIN) $(CMD_SH)
-	$(PLACE) $(DESTDIR)$(LIBDIR) -m 755 $(SO)
+	$(PLACE) $(DESTDIR)$(BINDIR) -m 755 -s --strip-program=$(STRIP) $(CMD_BIN)
+	$(PLACE) $(DESTDIR)$(BINDIR) -m 755 $(CMD_SH)
+	$(PLACE) $(DESTDIR)$(LIBDIR) -m 755 -s --strip-program=$(STRIP) $(SO)
+	$(PLACE) $(DESTDIR)$(LIBDIR) $(STATIC)
 	ln -sf libraftkit.so.0 $(DESTDIR)$(LIBDIR)/libraftkit.so
 	$(PLACE) $(DESTDIR)$(LIBDIR)/pkgconfig $B/raftkit.pc
 	$(PLACE) $(DESTDIR)$(INCLUDEDIR) $(HEADERS)
 	for n in $(subst .,,$(sort $(suffix $(MAN)))); do \
 		$(PLACE) $(DESTDIR)$(MANDIR)/man$$n man/*.$$n || exit; \
+	done
+	for link in $(MAN_LINKS); do \
+		ln -sf $${link#*:} $(DESTDIR)$(MANDIR)/man3/$${link%:*} || exit; \
 	done
 	sed -i 's|/usr/share|$(PREFIX)/share|' $(DESTDIR)$(MANDIR)/man7/raftkit*.7
 	ln -sf ../man7/raftkit.7 $(DESTDIR)$(OVERVIEW)
@@ -196,15 +235,18 @@ install: all
 		tar -c -C cmd --owner=root:0 --group=root:0 \
 			--mode=u=rwX,go=rX $(SHARED) | \
 		tar -x -C $(DESTDIR)$(PREFIX)
+	$(UPDATE_CACHE)
 
 uninstall:
 	rm -f $(patsubst $B/bin/%,$(DESTDIR)$(BINDIR)/%,$(CMD_BIN) $(CMD_SH))
 	rm -f $(addprefix $(DESTDIR)$(LIBDIR)/,libraftkit.so.0 libraftkit.so \
-		pkgconfig/raftkit.pc) \
+		libraftkit.a pkgconfig/raftkit.pc) \
 		$(patsubst lib/%,$(DESTDIR)$(INCLUDEDIR)/%,$(HEADERS))
 	rm -f $(patsubst man/%,$(DESTDIR)$(MANDIR)/man?/%,$(MAN)) \
 		$(DESTDIR)$(OVERVIEW)
+	rm -f $(addprefix $(DESTDIR)$(MANDIR)/man3/,$(subst :, ,$(MAN_LINKS)))
 	rm -f $(addprefix $(DESTDIR)$(PREFIX)/,$(SHARED))
+	$(UPDATE_CACHE)
 
 DIST = raftkit-$(VERSION)
 dist:

@@ -132,7 +132,7 @@ on_installed() { # NAME...
 	# shellcheck disable=SC2016 # For that shell.
 	unshare --mount bash -euc '
 		mount -t tmpfs none /usr/local
-		export PATH=/usr/local/bin:$PATH
+		export PATH=/usr/local/bin:$PATH LDCONFIG=true
 		# Quick to compile, not to run.
 		unset MAKEFLAGS MAKELEVEL MFLAGS WERROR
 		export CFLAGS="-O0 -g0 -w" CPPFLAGS=-U_FORTIFY_SOURCE

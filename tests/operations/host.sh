@@ -24,7 +24,7 @@ mount --bind -o ro /usr /usr &&
 	ip link set lo up || exit
 cd "$SOURCES" || exit
 export HOSTNAME=$name PATH=/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
-export RAFT_TIMEOUT=${PATIENCE:-120}s
+export RAFT_TIMEOUT=${PATIENCE:-120}s LDCONFIG=true
 unset MAKEFLAGS MAKELEVEL MFLAGS RAFTKIT_BIN RAFTKIT_TESTS PREFIX DESTDIR RAFT_CONFIG
 
 exec 8<&0 9>&1 </dev/null >"$shared/$name.out"
