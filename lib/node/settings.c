@@ -146,7 +146,7 @@ struct value {
 	char origin[256];
 };
 
-struct rk_settings {
+struct settings {
 	/* Those of the rows, and then those of the rules. */
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
@@ -285,21 +285,29 @@ store(struct value *v, const char *text, const char *origin)
 	snprintf(v->origin, sizeof v->origin, "%s", origin);
 }
 
+/* The public struct rk_settings is a handle for struct settings, and has no
+ * definition. */
+static struct settings *
+settings_of(const struct rk_settings *handle)
+{
+	return (struct settings *)handle;
+}
+
 struct rk_settings *
 rk_settings_new(void)
 {
-	struct rk_settings *s = mem_alloc(1, sizeof *s);
+	struct settings *s = mem_alloc(1, sizeof *s);
 	size_t i;
 
 	for (i = 0; i < LEN(rows); i++)
 		store(&s->values[i], rows[i].initial, "default");
-	return s;
+	return (struct rk_settings *)s;
 }
 
 void
-rk_settings_free(struct rk_settings *s)
+rk_settings_free(struct rk_settings *handle)
 {
-	mem_free(s);
+	mem_free(handle);
 }
 
 /* The number of the row; LEN(rows): there is none. */
@@ -321,7 +329,7 @@ is_rule(size_t row, const char *text)
 
 /* Add a rule, or replace the one for the same keys. */
 static enum rk_code
-set_rule(struct rk_settings *s, const char *text, const char *origin,
+set_rule(struct settings *s, const char *text, const char *origin,
 	 struct rk_error *err)
 {
 	struct keep_rule rule;
@@ -341,9 +349,10 @@ set_rule(struct rk_settings *s, const char *text, const char *origin,
 }
 
 bool
-settings_is_given(const struct rk_settings *s, const char *name,
+settings_is_given(const struct rk_settings *handle, const char *name,
 		  const char *text)
 {
+	const struct settings *s = settings_of(handle);
 	size_t i = find_row(name);
 	struct rk_error ignored;
 	struct keep_rule rule;
@@ -357,9 +366,10 @@ settings_is_given(const struct rk_settings *s, const char *name,
 }
 
 enum rk_code
-rk_settings_set(struct rk_settings *s, const char *name, const char *text,
+rk_settings_set(struct rk_settings *handle, const char *name, const char *text,
 		const char *origin, struct rk_error *err)
 {
+	struct settings *s = settings_of(handle);
 	size_t i = find_row(name);
 	uint64_t n;
 
@@ -383,9 +393,10 @@ rk_settings_set(struct rk_settings *s, const char *name, const char *text,
 }
 
 bool
-rk_settings_get(const struct rk_settings *s, size_t i,
+rk_settings_get(const struct rk_settings *handle, size_t i,
 		struct rk_setting *setting)
 {
+	const struct settings *s = settings_of(handle);
 	const struct row *row = &rows[i < LEN(rows) ? i : find_row("keep")];
 
 	if (i >= LEN(rows) + s->rules.count)
@@ -405,16 +416,18 @@ rk_settings_word(size_t i)
 }
 
 enum rk_code
-node_settings_read(const struct rk_settings *s, struct node_settings *n,
+node_settings_read(const struct rk_settings *handle, struct node_settings *n,
 		   struct rk_error *err)
 {
 	struct rk_settings *defaults = NULL;
+	const struct settings *s;
 	const char *wrong;
 	uint64_t number;
 	size_t i;
 
-	if (s == NULL)
-		s = defaults = rk_settings_new();
+	if (handle == NULL)
+		handle = defaults = rk_settings_new();
+	s = settings_of(handle);
 	memset(n, 0, sizeof *n);
 	core_settings_init(&n->core);
 	n->keep_rules = s->rules;

@@ -44,7 +44,7 @@ same_entry(const struct line *a, const struct line *b)
 
 /* Find the range of committed entries that both have. */
 static enum rk_code
-find_common(const struct rk_reader *a, const struct rk_reader *b,
+find_common(const struct reader *a, const struct reader *b,
 	    struct rk_difference *d, struct rk_error *err)
 {
 	rk_index end_a = a->committed < a->last ? a->committed : a->last;
@@ -71,9 +71,8 @@ find_common(const struct rk_reader *a, const struct rk_reader *b,
 /* Count the entries that are erased in only one replica, up to the first
  * difference. */
 static enum rk_code
-compare(const struct rk_reader *a, const struct rk_reader *b,
-	struct rk_difference *d, uint64_t *only_a, uint64_t *only_b,
-	struct rk_error *err)
+compare(const struct reader *a, const struct reader *b, struct rk_difference *d,
+	uint64_t *only_a, uint64_t *only_b, struct rk_error *err)
 {
 	struct reader_cursor at_a = {.reader = a, .from = d->first};
 	struct reader_cursor at_b = {.reader = b, .from = d->first};
@@ -99,7 +98,7 @@ compare(const struct rk_reader *a, const struct rk_reader *b,
 }
 
 static enum rk_code
-check_clusters(const struct rk_reader *a, const struct rk_reader *b,
+check_clusters(const struct reader *a, const struct reader *b,
 	       struct rk_error *err)
 {
 	const struct identity *own = &a->source.identity;
@@ -117,12 +116,12 @@ enum rk_code
 rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 	       uint64_t *only_a, uint64_t *only_b, struct rk_error *err)
 {
-	struct rk_reader *a = NULL, *b = NULL;
+	struct reader *a = NULL, *b = NULL;
 	enum rk_code rc = RK_OK;
 
 	*only_a = *only_b = 0;
-	if (rk_reader_open(path_a, &a, err) ||
-	    rk_reader_open(path_b, &b, err) || check_clusters(a, b, err) ||
+	if (reader_open(path_a, false, &a, err) ||
+	    reader_open(path_b, false, &b, err) || check_clusters(a, b, err) ||
 	    find_common(a, b, d, err) ||
 	    compare(a, b, d, only_a, only_b, err)) {
 		rc = err->code;
@@ -130,8 +129,8 @@ rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 		*err = a->damage.code ? a->damage : b->damage;
 		rc = err->code;
 	}
-	rk_reader_close(a);
-	rk_reader_close(b);
+	rk_reader_close(reader_handle(a));
+	rk_reader_close(reader_handle(b));
 	return rc;
 }
 

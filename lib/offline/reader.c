@@ -16,7 +16,7 @@
 
 /* One call that reads entries. */
 struct reading {
-	struct rk_reader *r;
+	struct reader *r;
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
 	bool is_stopped; /* `entry` returned false. */
@@ -32,8 +32,10 @@ struct reading {
 };
 
 void
-rk_reader_info(const struct rk_reader *r, struct rk_reader_info *info)
+rk_reader_info(const struct rk_reader *handle, struct rk_reader_info *info)
 {
+	const struct reader *r = reader_of(handle);
+
 	*info = (struct rk_reader_info){
 		.first = r->first,
 		.last = r->last,
@@ -45,8 +47,7 @@ rk_reader_info(const struct rk_reader *r, struct rk_reader_info *info)
 /* Whether a line of the archive matches the log, apart from the mark of a
  * repeat. The log may still have data that are erased. */
 static bool
-matches_log(const struct rk_reader *r, struct slice text,
-	    const struct line *line)
+matches_log(const struct reader *r, struct slice text, const struct line *line)
 {
 	const uint8_t *end;
 
@@ -62,7 +63,7 @@ matches_log(const struct rk_reader *r, struct slice text,
 enum rk_code
 reader_next(struct reader_cursor *c, struct rk_error *err)
 {
-	const struct rk_reader *r = c->reader;
+	const struct reader *r = c->reader;
 	struct archive_cursor *a = &c->archive;
 	bool canonical;
 
@@ -116,7 +117,7 @@ is_selected(const struct reading *g, const struct line *line)
 
 /* Fill `entry` from a line. Its pointers are valid until the next call. */
 static void
-fill_entry(struct rk_reader *r, struct slice text, const struct line *line,
+fill_entry(struct reader *r, struct slice text, const struct line *line,
 	   struct rk_entry *entry)
 {
 	*entry = (struct rk_entry){
@@ -205,7 +206,7 @@ select_last(struct reading *g, uint64_t count, struct rk_error *err)
 static enum rk_code
 resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
 {
-	const struct rk_reader *r = g->r;
+	const struct reader *r = g->r;
 	uint64_t back = 0 - (uint64_t)what->from;
 
 	g->from = r->first;
@@ -238,7 +239,7 @@ resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
 /* Load the time range of each block of the archive. If the member has not
  * recorded these, all blocks are read. */
 static void
-load_times(struct rk_reader *r)
+load_times(struct reader *r)
 {
 	const struct snapshot_header *h = &r->source.snapshot;
 
@@ -256,7 +257,7 @@ load_times(struct rk_reader *r)
 static enum rk_code
 read_range(struct reading *g, const struct rk_read *what, struct rk_error *err)
 {
-	struct rk_reader *r = g->r;
+	struct reader *r = g->r;
 
 	if (resolve(g, what, err))
 		return err->code;
@@ -276,10 +277,11 @@ read_range(struct reading *g, const struct rk_read *what, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_read(struct rk_reader *r, const struct rk_read *what,
+rk_reader_read(struct rk_reader *handle, const struct rk_read *what,
 	       bool (*entry)(void *user, const struct rk_entry *entry),
 	       void *user, struct rk_error *err)
 {
+	struct reader *r = reader_of(handle);
 	struct reading g = {.r = r, .entry = entry, .user = user};
 
 	return read_range(&g, what, err);
@@ -376,7 +378,7 @@ read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
 	struct rk_error why;
 	enum rk_code rc;
 
-	rc = rk_reader_read(g->r, &all, add_key, keys, err);
+	rc = rk_reader_read(reader_handle(g->r), &all, add_key, keys, err);
 	keys_select(keys, g->wanted, &list);
 	g->types = what->types != 0 ? what->types : 1U << RK_ENTRY_DATA;
 	if (read_rows(g, &list, &why) && !rc) {
@@ -389,11 +391,12 @@ read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_read_keys(struct rk_reader *r, const struct rk_read *what,
+rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
 		    const struct rk_key_read *keys,
 		    bool (*entry)(void *user, const struct rk_entry *entry),
 		    void *user, struct rk_error *err)
 {
+	struct reader *r = reader_of(handle);
 	struct reading g = {.r = r, .entry = entry, .user = user};
 	struct key_pattern pattern;
 
@@ -412,8 +415,10 @@ rk_reader_read_keys(struct rk_reader *r, const struct rk_read *what,
 /* ---- metadata ---- */
 
 const char *
-rk_reader_kind(const struct rk_reader *r)
+rk_reader_kind(const struct rk_reader *handle)
 {
+	const struct reader *r = reader_of(handle);
+
 	return r->kind;
 }
 
@@ -421,7 +426,7 @@ rk_reader_kind(const struct rk_reader *r)
  * the snapshot's header. A configuration counts even if it is not committed
  * (Raft thesis, section 4.1). */
 static enum rk_code
-find_members(struct rk_reader *r, rk_term *last_term, struct rk_error *err)
+find_members(struct reader *r, rk_term *last_term, struct rk_error *err)
 {
 	const struct snapshot_header *h = &r->source.snapshot;
 	struct reader_cursor c = {.reader = r, .from = h->meta.last.index + 1};
@@ -442,8 +447,10 @@ find_members(struct rk_reader *r, rk_term *last_term, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_meta(struct rk_reader *r, struct rk_meta *meta, struct rk_error *err)
+rk_reader_meta(struct rk_reader *handle, struct rk_meta *meta,
+	       struct rk_error *err)
 {
+	struct reader *r = reader_of(handle);
 	struct rk_meta m = {
 		.kind = r->kind,
 		.cluster = r->source.identity.node != 0

@@ -11,7 +11,7 @@
 
 #include "offline/source.h"
 
-struct rk_reader {
+struct reader {
 	struct source source;
 	const char *kind;     /* As in struct rk_meta. */
 	struct bytes members; /* Set by rk_reader_meta(). */
@@ -37,17 +37,30 @@ struct rk_reader {
 	char session[LIMIT_SESSION_ID + 1];
 };
 
+/* The public struct rk_reader is a handle for this, and has no definition. */
+static inline struct reader *
+reader_of(const struct rk_reader *handle)
+{
+	return (struct reader *)handle;
+}
+
+static inline struct rk_reader *
+reader_handle(struct reader *r)
+{
+	return (struct rk_reader *)r;
+}
+
 RK_CHECKED enum rk_code reader_open(const char *path, bool checks_all,
-				    struct rk_reader **r, struct rk_error *err);
+				    struct reader **r, struct rk_error *err);
 
 /* A read has hit corruption: reopen the directory and compare everything. False
  * if that was already done, or if it does not yield the entry `from`. */
-bool reader_recover(struct rk_reader *r, rk_index from);
+bool reader_recover(struct reader *r, rk_index from);
 
 /* A position among the entries, for sequential reading. The caller sets the
  * first fields, zeroes the others, and closes `archive` at the end. */
 struct reader_cursor {
-	const struct rk_reader *reader;
+	const struct reader *reader;
 	rk_index
 		from; /* Start here, or at the first existing entry after it. */
 	/* If not NULL, skip blocks that have no entries in this time range. */

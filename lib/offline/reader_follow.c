@@ -23,7 +23,7 @@
 #define NOWHERE INT64_MIN
 
 struct follower {
-	struct rk_reader *r;
+	struct reader *r;
 	char incarnation[STORE_ID_TEXT];
 	struct rk_read what; /* The entries still to be read. */
 	struct rk_key_read keys;
@@ -48,7 +48,7 @@ deliver(void *user, const struct rk_entry *entry)
 
 /* Find the term of an existing entry. */
 static enum rk_code
-find_term(const struct rk_reader *r, rk_index index, rk_term *term,
+find_term(const struct reader *r, rk_index index, rk_term *term,
 	  struct rk_error *err)
 {
 	struct reader_cursor c = {.reader = r, .from = index};
@@ -84,7 +84,7 @@ static enum rk_code
 read_new(struct follower *f, struct rk_error *err)
 {
 	const struct rk_read what = f->what;
-	struct rk_reader *r = f->r;
+	struct reader *r = f->r;
 
 	if (r->last > r->committed)
 		r->last = r->committed;
@@ -92,7 +92,8 @@ read_new(struct follower *f, struct rk_error *err)
 		return RK_OK; /* The member is rewriting these lines. */
 	r->checks_all = true; /* open_all() handles failures. */
 	if (check_seen(f, err) ||
-	    rk_reader_read_keys(r, &what, &f->keys, deliver, f, err))
+	    rk_reader_read_keys(reader_handle(r), &what, &f->keys, deliver, f,
+				err))
 		return err->code;
 	f->what.last = 0;
 	if (f->what.from <= (int64_t)r->last)
@@ -124,7 +125,7 @@ check_identity(const struct follower *f, struct rk_error *err)
 static enum rk_code
 open_history(struct follower *f, struct rk_error *err)
 {
-	struct rk_reader *r = f->r;
+	struct reader *r = f->r;
 	enum rk_code rc;
 
 	r->tail.len = 0;
@@ -139,15 +140,15 @@ open_history(struct follower *f, struct rk_error *err)
 static enum rk_code
 open_all(struct follower *f, struct rk_error *err)
 {
-	struct rk_reader old = *f->r;
-	struct rk_reader *r;
+	struct reader old = *f->r;
+	struct reader *r;
 
 	if (check_identity(f, err) ||
 	    reader_open(old.source.path, true, &r, err))
 		return err->code;
 	*f->r = *r;
 	*r = old;
-	rk_reader_close(r);
+	rk_reader_close(reader_handle(r));
 	return RK_OK;
 }
 
@@ -199,12 +200,13 @@ is_done(const struct follower *f)
 static enum rk_code
 read_latest(struct follower *f, struct rk_error *err)
 {
-	struct rk_reader *r = f->r;
+	struct reader *r = f->r;
 	struct rk_read rest = {.types = f->what.types};
 
 	/* Entries that are not applied yet are delivered later. */
 	r->last = r->last < r->committed ? r->last : r->committed;
-	if (rk_reader_read_keys(r, &rest, &f->keys, deliver, f, err))
+	if (rk_reader_read_keys(reader_handle(r), &rest, &f->keys, deliver, f,
+				err))
 		return err->code;
 	rest.from = (int64_t)r->last + 1;
 	if (rest.types == 0)
@@ -216,12 +218,13 @@ read_latest(struct follower *f, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
+rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
 		      const struct rk_key_read *keys,
 		      bool (*entry)(void *user, const struct rk_entry *entry),
 		      bool (*idle)(void *user), void *user,
 		      struct rk_error *err)
 {
+	struct reader *r = reader_of(handle);
 	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
 	struct follower f = {.r = r,
 			     .what = *what,
@@ -258,11 +261,12 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 }
 
 enum rk_code
-rk_reader_follow(struct rk_reader *r, const struct rk_read *what,
+rk_reader_follow(struct rk_reader *handle, const struct rk_read *what,
 		 bool (*entry)(void *user, const struct rk_entry *entry),
 		 bool (*idle)(void *user), void *user, struct rk_error *err)
 {
 	const struct rk_key_read all = {.key = NULL};
 
-	return rk_reader_follow_keys(r, what, &all, entry, idle, user, err);
+	return rk_reader_follow_keys(handle, what, &all, entry, idle, user,
+				     err);
 }

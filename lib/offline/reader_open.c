@@ -25,7 +25,7 @@
 
 /* One pass over the log. */
 struct pass {
-	struct rk_reader *r;
+	struct reader *r;
 	struct archive_cursor cursor;
 	bool differs;   /* From the archive. */
 	rk_index same;  /* The last entry that both have, so it is committed. */
@@ -61,7 +61,7 @@ compare(struct pass *p, struct slice text, rk_index index)
 static void
 note_line(struct pass *p, struct slice text, rk_index index)
 {
-	struct rk_reader *r = p->r;
+	struct reader *r = p->r;
 	const struct archive *a = &r->source.archive;
 
 	if (r->crc_count == 0)
@@ -84,7 +84,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 	    struct rk_error *err)
 {
 	struct pass *p = context;
-	struct rk_reader *r = p->r;
+	struct reader *r = p->r;
 
 	(void)err;
 	if (line->index <= r->source.archive.last) {
@@ -104,7 +104,7 @@ on_log_line(void *context, struct slice text, const struct line *line,
 /* The log is damaged. Salvage the entries after the archive from it, provided
  * that all of them survive. */
 static bool
-salvage_tail(struct rk_reader *r)
+salvage_tail(struct reader *r)
 {
 	struct bytes tail = {.data = NULL};
 	rk_index last = r->source.archive.last;
@@ -142,7 +142,7 @@ salvage_tail(struct rk_reader *r)
 static enum rk_code
 read_log(struct pass *p, struct rk_error *err)
 {
-	struct rk_reader *r = p->r;
+	struct reader *r = p->r;
 	struct source *s = &r->source;
 	enum rk_code rc;
 
@@ -179,7 +179,7 @@ may_repeat(const struct bytes *tail)
 /* Find the sequence numbers that each session has used up to the end of the
  * archive. */
 static enum rk_code
-load_sessions(const struct rk_reader *r, struct sessions **sessions,
+load_sessions(const struct reader *r, struct sessions **sessions,
 	      struct rk_error *err)
 {
 	const struct snapshot_header *snapshot = &r->source.snapshot;
@@ -214,7 +214,7 @@ load_sessions(const struct rk_reader *r, struct sessions **sessions,
 
 /* Mark the repeats in the tail as the machine does when it applies them. */
 static void
-mark_repeats(struct rk_reader *r, struct sessions *sessions)
+mark_repeats(struct reader *r, struct sessions *sessions)
 {
 	struct bytes marked = {.data = NULL};
 	enum session_verdict verdict;
@@ -247,7 +247,7 @@ mark_repeats(struct rk_reader *r, struct sessions *sessions)
 }
 
 static enum rk_code
-find_repeats(struct rk_reader *r, struct rk_error *err)
+find_repeats(struct reader *r, struct rk_error *err)
 {
 	struct sessions *sessions;
 
@@ -269,7 +269,7 @@ enum extent {
 };
 
 static enum rk_code
-open_before_log(struct rk_reader *r, struct rk_error *err)
+open_before_log(struct reader *r, struct rk_error *err)
 {
 	struct source *s = &r->source;
 	struct beginning begin = s->snapshot.begin;
@@ -291,7 +291,7 @@ open_before_log(struct rk_reader *r, struct rk_error *err)
 }
 
 static enum rk_code
-open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
+open_archive(struct reader *r, enum extent extent, struct rk_error *err)
 {
 	struct source *s = &r->source;
 
@@ -312,7 +312,7 @@ open_archive(struct rk_reader *r, enum extent extent, struct rk_error *err)
 static enum rk_code
 read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 {
-	struct rk_reader *r = p->r;
+	struct reader *r = p->r;
 	struct source *s = &r->source;
 	enum rk_code rc;
 	int attempts;
@@ -339,7 +339,7 @@ read_until_complete(struct pass *p, enum extent extent, struct rk_error *err)
 static bool
 fall_back_to_log(const struct pass *first)
 {
-	struct rk_reader *r = first->r;
+	struct reader *r = first->r;
 	struct pass p = {.r = r};
 	struct rk_error ignored;
 	enum extent extent;
@@ -362,7 +362,7 @@ fall_back_to_log(const struct pass *first)
 }
 
 static enum rk_code
-verify_all(struct rk_reader *r, struct rk_error *err)
+verify_all(struct reader *r, struct rk_error *err)
 {
 	struct pass p = {.r = r};
 	enum rk_code rc;
@@ -378,7 +378,7 @@ verify_all(struct rk_reader *r, struct rk_error *err)
 }
 
 bool
-reader_recover(struct rk_reader *r, rk_index from)
+reader_recover(struct reader *r, rk_index from)
 {
 	struct rk_error ignored;
 
@@ -389,7 +389,7 @@ reader_recover(struct rk_reader *r, rk_index from)
 }
 
 static enum rk_code
-open_directory(struct rk_reader *r, struct rk_error *err)
+open_directory(struct reader *r, struct rk_error *err)
 {
 	struct pass p = {.r = r};
 	enum rk_code rc;
@@ -413,7 +413,7 @@ open_directory(struct rk_reader *r, struct rk_error *err)
 }
 
 static enum rk_code
-open_segment(struct rk_reader *r, struct rk_error *err)
+open_segment(struct reader *r, struct rk_error *err)
 {
 	struct pass p = {.r = r};
 
@@ -458,22 +458,23 @@ open_payload(struct source *s, const char *path, const char *data,
 
 /* Open a saved snapshot, or the header of a snapshot in a data directory. */
 static enum rk_code
-open_snapshot(struct rk_reader *r, const char *path, int fd,
-	      struct rk_error *err)
+open_snapshot(struct reader *r, const char *path, int fd, struct rk_error *err)
 {
 	struct path data = sibling(path, ".json", ".data");
 	struct source *s = &r->source;
-	struct rk_saved *saved;
+	struct rk_saved *handle;
+	struct saved *saved;
 	uint64_t size;
 	size_t len;
 
 	r->kind = "snapshot";
-	if (rk_saved_open(fd, path, &saved, err))
+	if (rk_saved_open(fd, path, &handle, err))
 		return err->code;
+	saved = saved_of(handle);
 	len = saved->line.len;
 	s->snapshot = saved->header;
 	saved->header = (struct snapshot_header){.bytes = 0};
-	rk_saved_close(saved);
+	rk_saved_close(handle);
 	if (file_size(fd, &size, err))
 		return err->code;
 	if (data.text[0] != '\0' && size == len)
@@ -485,7 +486,7 @@ open_snapshot(struct rk_reader *r, const char *path, int fd,
 /* Open a file that has only lines: a history, or a snapshot's payload. For a
  * payload, the header beside it tells how many bytes belong to the snapshot. */
 static enum rk_code
-open_lines(struct rk_reader *r, struct rk_error *err)
+open_lines(struct reader *r, struct rk_error *err)
 {
 	struct source *s = &r->source;
 	struct path header = sibling(s->path, ".data", ".json");
@@ -503,7 +504,7 @@ open_lines(struct rk_reader *r, struct rk_error *err)
 }
 
 static enum rk_code
-open_file(struct rk_reader *r, struct rk_error *err)
+open_file(struct reader *r, struct rk_error *err)
 {
 	static const char line_start[] = "{\"index\":";
 	char start[sizeof line_start - 1] = "";
@@ -537,14 +538,19 @@ enum rk_code
 rk_reader_open(const char *path, struct rk_reader **reader,
 	       struct rk_error *err)
 {
-	return reader_open(path, false, reader, err);
+	struct reader *r = NULL;
+
+	if (reader_open(path, false, &r, err))
+		return err->code;
+	*reader = reader_handle(r);
+	return RK_OK;
 }
 
 enum rk_code
-reader_open(const char *path, bool checks_all, struct rk_reader **reader,
+reader_open(const char *path, bool checks_all, struct reader **reader,
 	    struct rk_error *err)
 {
-	struct rk_reader *r;
+	struct reader *r;
 	struct stat status;
 	enum rk_code rc;
 
@@ -558,7 +564,7 @@ reader_open(const char *path, bool checks_all, struct rk_reader **reader,
 	rc = S_ISDIR(status.st_mode) ? open_directory(r, err)
 				     : open_file(r, err);
 	if (rc) {
-		rk_reader_close(r);
+		rk_reader_close(reader_handle(r));
 		return rc;
 	}
 	assert(r->last + 1 >= r->first);
@@ -567,8 +573,10 @@ reader_open(const char *path, bool checks_all, struct rk_reader **reader,
 }
 
 void
-rk_reader_close(struct rk_reader *r)
+rk_reader_close(struct rk_reader *handle)
 {
+	struct reader *r = reader_of(handle);
+
 	if (r == NULL)
 		return;
 	source_close(&r->source);

@@ -80,7 +80,7 @@ copy_newest(const struct source *from, int fd, struct rk_error *err)
 }
 
 static enum rk_code
-copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
+copy_payload(struct saved *s, const char *path, struct rk_error *err)
 {
 	struct copy copy = {.fd = -1};
 	enum rk_code rc;
@@ -88,7 +88,8 @@ copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
 	if (file_open(path, FILE_CREATE_NEW, &copy.fd, err))
 		return err->code;
 	rc = s->is_directory ? copy_newest(&s->source, copy.fd, err)
-			     : rk_saved_read(s, copy_piece, &copy, err);
+			     : rk_saved_read((struct rk_saved *)s, copy_piece,
+					     &copy, err);
 	if (rc && copy.err.code) {
 		*err = copy.err;
 		rc = err->code;
@@ -100,7 +101,7 @@ copy_payload(struct rk_saved *s, const char *path, struct rk_error *err)
 }
 
 enum rk_code
-saved_take(struct rk_saved *s, const char *dir, const struct snapshot_header *h,
+saved_take(struct saved *s, const char *dir, const struct snapshot_header *h,
 	   struct rk_error *err)
 {
 	struct path part = path_join(dir, "payload.part");
@@ -114,7 +115,7 @@ saved_take(struct rk_saved *s, const char *dir, const struct snapshot_header *h,
 
 /* Write a saved snapshot, with id and members of the new cluster. */
 static enum rk_code
-write_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
+write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 {
 	struct snapshot_header h = s->header;
 	struct addresses after = t->addresses, before = {.version = 0};
@@ -156,7 +157,7 @@ finish_erasing(const char *from, const char *to, struct rk_error *err)
 
 /* Copy the newest snapshot of a directory, if any, and verify the copy. */
 static enum rk_code
-copy_snapshot(struct rk_saved *s, const struct target *t, struct rk_error *err)
+copy_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 {
 	struct snapshot_header h = s->source.snapshot;
 	rk_index last = h.meta.last.index;
@@ -231,7 +232,7 @@ copy_line(void *context, struct slice text, const struct line *line,
 /* Append the new configuration. This entry must be identical in every directory
  * that is restored from these entries. */
 static void
-add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
+add_members(const struct saved *s, const struct target *t, struct lines *l)
 {
 	struct addresses after = t->addresses;
 	struct bytes data = {.data = NULL};
@@ -254,7 +255,7 @@ add_members(const struct rk_saved *s, const struct target *t, struct lines *l)
 
 /* Copy the log entries that follow the directory's snapshot. */
 static enum rk_code
-copy_log(struct rk_saved *s, const struct target *t, struct lines *l,
+copy_log(struct saved *s, const struct target *t, struct lines *l,
 	 struct rk_error *err)
 {
 	if (l->last >= l->next &&
@@ -270,7 +271,7 @@ copy_log(struct rk_saved *s, const struct target *t, struct lines *l,
 
 /* Write a log that begins after the snapshot, in the term of the last entry. */
 static enum rk_code
-write_log(struct rk_saved *s, const struct target *t, struct rk_error *err)
+write_log(struct saved *s, const struct target *t, struct rk_error *err)
 {
 	const struct log_options options = {
 		.segment_bytes = SEGMENT_BYTES_DEFAULT, .sync = true};
@@ -345,7 +346,7 @@ check_is_free(const char *dir, struct rk_error *err)
 }
 
 static enum rk_code
-fill(struct rk_saved *s, struct target *t, struct rk_error *err)
+fill(struct saved *s, struct target *t, struct rk_error *err)
 {
 	const struct identity wanted = t->identity;
 	bool created;
@@ -364,7 +365,7 @@ fill(struct rk_saved *s, struct target *t, struct rk_error *err)
 }
 
 static enum rk_code
-make_and_rename(struct rk_saved *s, const char *dir, struct target *t,
+make_and_rename(struct saved *s, const char *dir, struct target *t,
 		struct rk_error *err)
 {
 	struct path copy = path_printf("%s", dir);
@@ -383,9 +384,10 @@ make_and_rename(struct rk_saved *s, const char *dir, struct target *t,
 }
 
 enum rk_code
-rk_restore(struct rk_saved *s, const struct rk_restore *restore,
+rk_restore(struct rk_saved *handle, const struct rk_restore *restore,
 	   struct rk_error *err)
 {
+	struct saved *s = saved_of(handle);
 	const char *name =
 		restore->cluster_name != NULL ? restore->cluster_name : "";
 	struct target t = {.identity.format = STORE_FORMAT,

@@ -21,7 +21,7 @@
 
 /* Read more into the buffer; sets s->ended at the end of the file. */
 static enum rk_code
-fill(struct rk_saved *s, struct rk_error *err)
+fill(struct saved *s, struct rk_error *err)
 {
 	ssize_t got;
 
@@ -38,7 +38,7 @@ fill(struct rk_saved *s, struct rk_error *err)
 
 /* Move the next line, of at most `max` bytes, from the buffer to `line`. */
 static enum rk_code
-read_line(struct rk_saved *s, const char *what, size_t max, struct bytes *line,
+read_line(struct saved *s, const char *what, size_t max, struct bytes *line,
 	  struct rk_error *err)
 {
 	const uint8_t *newline = NULL;
@@ -67,7 +67,7 @@ read_line(struct rk_saved *s, const char *what, size_t max, struct bytes *line,
 /* ---- a directory ---- */
 
 static enum rk_code
-note_members(struct rk_saved *s, const struct bytes *text, struct rk_error *err)
+note_members(struct saved *s, const struct bytes *text, struct rk_error *err)
 {
 	return members_decode((struct slice){text->data, text->len},
 			      &s->header.meta.configuration.configuration,
@@ -78,7 +78,7 @@ static enum rk_code
 inspect_line(void *context, struct slice text, const struct line *line,
 	     struct rk_error *err)
 {
-	struct rk_saved *s = context;
+	struct saved *s = context;
 	struct bytes data = {.data = NULL};
 	enum rk_code rc;
 
@@ -97,7 +97,7 @@ inspect_line(void *context, struct slice text, const struct line *line,
 }
 
 static enum rk_code
-inspect_log(struct rk_saved *s, struct rk_error *err)
+inspect_log(struct saved *s, struct rk_error *err)
 {
 	struct source *from = &s->source;
 	rk_index covered = from->snapshot.meta.last.index;
@@ -125,7 +125,7 @@ inspect_log(struct rk_saved *s, struct rk_error *err)
 }
 
 static enum rk_code
-inspect_snapshot(struct rk_saved *s, struct rk_error *err)
+inspect_snapshot(struct saved *s, struct rk_error *err)
 {
 	struct snapshot_header *h = &s->source.snapshot;
 	size_t skipped;
@@ -141,7 +141,7 @@ inspect_snapshot(struct rk_saved *s, struct rk_error *err)
 /* RK_ABSENT: there are no entries. RK_REJECTED: a process uses the directory.
  * RK_CORRUPT: it is damaged. */
 static enum rk_code
-open_directory(struct rk_saved *s, struct rk_error *err)
+open_directory(struct saved *s, struct rk_error *err)
 {
 	struct identity *identity = &s->source.identity;
 	struct rk_error own; /* Some files may be absent. */
@@ -185,7 +185,7 @@ saved_refuse_compressed(const char *name, struct slice start,
 }
 
 static enum rk_code
-read_header(struct rk_saved *s, struct rk_error *err)
+read_header(struct saved *s, struct rk_error *err)
 {
 	if (fill(s, err) ||
 	    saved_refuse_compressed(
@@ -208,7 +208,7 @@ enum rk_code
 rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	      struct rk_error *err)
 {
-	struct rk_saved *s = mem_alloc(1, sizeof *s);
+	struct saved *s = mem_alloc(1, sizeof *s);
 	const struct snapshot_header *h = &s->header;
 	struct stat status;
 
@@ -217,7 +217,7 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	s->is_directory = fstat(fd, &status) == 0 && S_ISDIR(status.st_mode);
 	if ((s->is_directory ? open_directory(s, err) : read_header(s, err)) !=
 	    0) {
-		rk_saved_close(s);
+		rk_saved_close((struct rk_saved *)s);
 		return err->code;
 	}
 	snapshot_header_describe(h, &s->info.snapshot);
@@ -227,13 +227,15 @@ rk_saved_open(int fd, const char *name, struct rk_saved **saved,
 	s->info.learners = h->meta.configuration.configuration.learners.count;
 	s->info.header = (const char *)s->line.data;
 	s->info.header_len = s->line.len;
-	*saved = s;
+	*saved = (struct rk_saved *)s;
 	return RK_OK;
 }
 
 void
-rk_saved_close(struct rk_saved *s)
+rk_saved_close(struct rk_saved *handle)
 {
+	struct saved *s = saved_of(handle);
+
 	if (s == NULL)
 		return;
 	source_close(&s->source);
@@ -245,13 +247,15 @@ rk_saved_close(struct rk_saved *s)
 }
 
 const struct rk_saved_info *
-rk_saved_info(const struct rk_saved *s)
+rk_saved_info(const struct rk_saved *handle)
 {
+	const struct saved *s = saved_of(handle);
+
 	return &s->info;
 }
 
 static enum rk_code
-read_payload(struct rk_saved *s,
+read_payload(struct saved *s,
 	     bool (*piece)(void *user, const void *data, size_t len),
 	     void *user, struct rk_error *err)
 {
@@ -278,7 +282,7 @@ read_payload(struct rk_saved *s,
 
 /* Read the line `{"trailer":{"crc32c":N}}`. */
 static enum rk_code
-read_trailer(struct rk_saved *s, uint64_t *crc, struct rk_error *err)
+read_trailer(struct saved *s, uint64_t *crc, struct rk_error *err)
 {
 	struct bytes line = {.data = NULL};
 	json_t *root = NULL;
@@ -299,10 +303,11 @@ read_trailer(struct rk_saved *s, uint64_t *crc, struct rk_error *err)
 }
 
 enum rk_code
-rk_saved_read(struct rk_saved *s,
+rk_saved_read(struct rk_saved *handle,
 	      bool (*piece)(void *user, const void *data, size_t len),
 	      void *user, struct rk_error *err)
 {
+	struct saved *s = saved_of(handle);
 	uint64_t crc;
 
 	if (s->is_directory)

@@ -11,7 +11,7 @@
 #include "offline/source.h"
 #include "wire/codec_members.h"
 
-struct rk_saved {
+struct saved {
 	/* A directory has no payload: the log entries after its snapshot would
 	 * have to be applied first. `header` describes its last entry and its
 	 * newest configuration, which has no voters if the initial members
@@ -30,9 +30,16 @@ struct rk_saved {
 	bool ended;            /* The end of the file was read. */
 };
 
+/* The public struct rk_saved is a handle for this, and has no definition. */
+static inline struct saved *
+saved_of(const struct rk_saved *handle)
+{
+	return (struct saved *)handle;
+}
+
 /* Store the payload as a snapshot in the data directory `dir`, with the header
  * `h`. The checksums are verified before the snapshot exists. */
-RK_CHECKED enum rk_code saved_take(struct rk_saved *s, const char *dir,
+RK_CHECKED enum rk_code saved_take(struct saved *s, const char *dir,
 				   const struct snapshot_header *h,
 				   struct rk_error *err);
 

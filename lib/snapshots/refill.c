@@ -126,12 +126,14 @@ ask(struct node *n, struct download *d, const char *method, const char *url,
 static enum rk_code
 store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 {
-	struct rk_saved *s;
+	struct rk_saved *handle;
+	struct saved *s;
 	enum rk_code rc;
 
-	rc = rk_saved_open(fd, "the snapshot", &s, err);
+	rc = rk_saved_open(fd, "the snapshot", &handle, err);
 	if (rc)
 		return rc;
+	s = saved_of(handle);
 	if (strcmp(s->header.cluster, n->self.cluster) != 0)
 		rc = error_set(err, RK_DENIED,
 			       "the snapshot belongs to cluster %s",
@@ -146,7 +148,7 @@ store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 			   "took over its snapshot at %" PRIu64 ", %" PRIu64
 			   " bytes",
 			   s->header.meta.last.index, s->header.bytes);
-	rk_saved_close(s);
+	rk_saved_close(handle);
 	return rc;
 }
 
