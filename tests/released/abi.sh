@@ -1,10 +1,9 @@
 #!/bin/sh
 # abi.sh - a program that was linked with a released library works with ours
 #
-# COMMIT.abi.xz is what abidw says of that commit's library, without what the
-# public headers do not show. abidiff names what such a program would miss: a
-# function that went or takes something else, or a structure that has grown. What
-# growth is harmless stands in abi.ini.
+# COMMIT.abi.xz is what abidw says of that commit's library. abidiff names what such
+# a program would miss: a function that went or takes something else, or a structure
+# that has changed. Nothing is suppressed.
 set -eu
 
 here=$(dirname "$0")
@@ -13,11 +12,12 @@ released=$(mktemp)
 trap 'rm "$released"' EXIT
 number=0 failed=0
 echo 1..2
+readelf -S "$library" | grep -qF .debug_info ||
+	echo '# abi: the library was built without -g, so only names are compared'
 for commit in 9a102be 458e4b4; do
 	number=$((number + 1))
 	xz -dc "$here/$commit.abi.xz" >"$released"
-	if said=$(abidiff --no-added-syms --suppressions "$here/abi.ini" \
-		"$released" "$library" 2>&1); then
+	if said=$(abidiff --no-added-syms "$released" "$library" 2>&1); then
 		echo "ok $number - abi: programs linked at $commit find all they know"
 	else
 		failed=1
