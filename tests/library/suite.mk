@@ -13,3 +13,21 @@ $(LIBRARY_BIN): %: %.o $(SO)
 
 tools sanitize-now check-sanitize-now: $(LIBRARY_BIN)
 check-cmd: $(if $(filter tests/library/%,$(BATS)),$(LIBRARY_BIN) $(PRELOADED))
+
+# Under the address and the thread sanitizer. The first tree is that of check-sanitize;
+# the second is quick to build.
+check-library:
+	@sh tests/tools/deps.sh build test proof
+	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-library-now
+	@$(MAKE) --no-print-directory SANITIZE=thread B=build/thread-O0 CFLAGS='-O0 -g1' \
+		check-library-now
+
+# The thread sanitizer cannot start where the kernel spreads addresses widely.
+FIXED_ADDRESSES = $(shell setarch -R true 2>/dev/null && echo setarch -R)
+check-library-now: export TSAN_OPTIONS = \
+	halt_on_error=1 suppressions=$(abspath tests/sanitize/thread.supp)
+check-library-now: all $(LIBRARY_BIN) $(PRELOADED)
+	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
+		tests/library/*.bats
+
+.PHONY: check-library check-library-now
