@@ -91,7 +91,6 @@ logger_open(struct program_logger *l, struct rk_error *err)
 {
 	const char *term = getenv("TERM");
 	int ends[2], rc;
-	sigset_t all, old;
 
 	if (program_pipe(ends, 0, err))
 		return err->code;
@@ -104,17 +103,12 @@ logger_open(struct program_logger *l, struct rk_error *err)
 					    strcmp(term, "dumb") != 0 &&
 					    isatty(STDERR_FILENO) == 1};
 	l->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
-	/* Signals are for the other threads. */
-	sigfillset(&all);
-	pthread_sigmask(SIG_SETMASK, &all, &old);
-	rc = pthread_create(&l->thread, NULL, run_logger, l);
-	pthread_sigmask(SIG_SETMASK, &old, NULL);
-	if (rc == 0)
+	if (thread_start(&l->thread, run_logger, l, err) == RK_OK)
 		return RK_OK;
 	close(l->out);
 	close(l->in);
 	close(l->quit);
-	return error_set(err, RK_FAILED, "start a thread: %s", strerror(rc));
+	return err->code;
 }
 
 /* Make an eventfd readable. This fails only if it already is. */

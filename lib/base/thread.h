@@ -1,0 +1,15 @@
+/* thread.h - start a thread of the library. */
+
+#ifndef BASE_THREAD_H
+#define BASE_THREAD_H
+
+#include <pthread.h>
+
+#include "raftkit.h"
+
+/* Start `run` with all signals blocked, so that they reach only the threads of
+ * the application. The caller joins the thread. */
+RK_CHECKED enum rk_code thread_start(pthread_t *thread, void *(*run)(void *),
+				     void *arg, struct rk_error *err);
+
+#endif /* BASE_THREAD_H */
