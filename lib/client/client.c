@@ -141,12 +141,22 @@ client_check(const char *endpoints, const char *cluster, struct rk_error *err)
 	return rc;
 }
 
+static struct watch *
+watches_new(void)
+{
+	struct watch *watches = mem_alloc(CLIENT_WATCHES, sizeof *watches);
+	size_t i;
+
+	for (i = 0; i < CLIENT_WATCHES; i++)
+		watches[i].fd = -1;
+	return watches;
+}
+
 enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
 {
 	struct rk_client *c = mem_alloc(1, sizeof *c);
-	size_t i;
 
 	c->is_tls = is_tls;
 	if (endpoints_parse(c, options->endpoints, err) ||
@@ -158,9 +168,7 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	c->timeout_ms = options->timeout_ms;
 	prng_init(&c->prng, prng_entropy());
 	c->process = getpid();
-	c->watches = mem_alloc(CLIENT_WATCHES, sizeof *c->watches);
-	for (i = 0; i < CLIENT_WATCHES; i++)
-		c->watches[i].fd = -1;
+	c->watches = watches_new();
 	*out = c;
 	return RK_OK;
 }
@@ -498,6 +506,22 @@ client_end(struct rk_client **held)
 	c->user = 0;
 	if (!atomic_compare_exchange_strong(&c->use, &busy, CLIENT_IDLE))
 		free_all(c); /* It was closed in the meantime. */
+}
+
+enum rk_code
+client_copy(struct rk_client *client, struct rk_client **copy,
+	    struct rk_error *err)
+{
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	struct rk_client *s = c != NULL ? clone_new(c, err) : NULL;
+
+	if (s == NULL)
+		return err->code;
+	s->outer = NULL;
+	s->watches = watches_new();
+	s->on_wrong_key = NULL;
+	*copy = s;
+	return RK_OK;
 }
 
 bool

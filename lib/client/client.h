@@ -121,6 +121,13 @@ void client_end(struct rk_client **held);
  * False: another thread is using it. The caller must release `*taken`. */
 bool client_borrow(struct rk_client *c, struct rk_client **taken);
 
+/* Open a second client for a thread of the library, with the endpoints, leader,
+ * cluster, timeout and credentials of `c`, but without its watched descriptors
+ * and callbacks. It may outlive `c`; close it with rk_client_close(). */
+RK_CHECKED enum rk_code client_copy(struct rk_client *c,
+				    struct rk_client **copy,
+				    struct rk_error *err);
+
 /* A request to the cluster. */
 struct client_request {
 	const char *method; /* NULL: GET. */

@@ -9,7 +9,6 @@
 #include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +18,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/prng.h"
+#include "base/thread.h"
 
 /* The default time limit for a reply. */
 #define LIMIT_MS 60000
@@ -90,7 +90,7 @@ static enum rk_code
 logger_open(struct program_logger *l, struct rk_error *err)
 {
 	const char *term = getenv("TERM");
-	int ends[2], rc;
+	int ends[2];
 
 	if (program_pipe(ends, 0, err))
 		return err->code;
