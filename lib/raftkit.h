@@ -190,6 +190,13 @@ RK_CALL rk_client_append(struct rk_client *c, const struct rk_batch *batch,
 /* Generate a random session id. */
 RK_API void rk_session_new(char id[17]);
 
+/* Get the highest sequence number that was applied in a session; 0: it was
+ * never used. This sees every append that was acknowledged before the call.
+ * RK_REJECTED: the session has expired, or the members are too old to tell.
+ * RK_ABSENT: the session is either new or expired long ago. */
+RK_CALL rk_client_last_seq(struct rk_client *c, const char *session,
+			   uint64_t *seq, struct rk_error *err);
+
 enum rk_level {
 	RK_LINEARIZABLE, /* Sees everything committed before the call. */
 	RK_LEADER,       /* The leader's state, without a quorum check. */
