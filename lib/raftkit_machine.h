@@ -125,7 +125,7 @@ RK_API bool rk_client_reply(const struct rk_client *c, size_t i,
 
 /* Ask the machine a read-only question, which does not enter the log. The
  * answer is followed by a NUL that its `len` does not count, and is valid until
- * the client's next call. RK_ABSENT: the member has no machine that answers
+ * the client's next call. RK_ABSENT: no member has a machine that answers
  * queries. RK_USAGE, RK_FAILED: the machine refused the question, or failed.
  * RK_REJECTED: the question or the answer is too large. */
 RK_CALL rk_client_query(struct rk_client *c, const void *question, size_t len,

@@ -157,6 +157,7 @@ static const struct route routes[] = {
 	{"/v1/later", ACCESS_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
 	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
 	{"/v1/work", ACCESS_GET, SCOPE_ADMIN, 0, read_work_handle},
+	{"/v1/sessions/{id}", ACCESS_GET, SCOPE_ADMIN, 0, read_session_handle},
 	/* A query changes nothing. */
 	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
 	 query_handle},
@@ -387,6 +388,7 @@ pass_on(struct node *n, const struct route *route, struct inbound_request *r)
 		proxy_handle(n, r, route->handle);
 	else if (is_of_log || route->handle == read_entry_handle ||
 		 route->handle == read_work_handle ||
+		 route->handle == read_session_handle ||
 		 route->handle == query_handle ||
 		 route->handle == snapshot_handle)
 		refer(n, r);

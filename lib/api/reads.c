@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "api/append_request.h"
+#include "api/last_seq.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "api/reads.h"
@@ -56,6 +57,7 @@ struct read {
 	enum level level;
 	bool entry;         /* Only the data of the entry reader.next. */
 	bool follows;       /* After the table of keys, its changes. */
+	bool is_session;    /* Only the last number of a session. */
 	bool is_work;       /* Only the result of a survey (work.h)... */
 	uint64_t survey;    /* ...with this number; 0: not asked for yet. */
 	char *key;          /* Only its newest entry; NULL: see above. */
@@ -570,6 +572,11 @@ serve(struct node *n, struct read *read)
 {
 	struct bytes none = {0};
 
+	if (read->is_session) {
+		add_level(n, read);
+		last_seq_reply(n, read->held.request);
+		return true;
+	}
 	if (read->is_work)
 		return serve_work(n, read);
 	if (read->key != NULL)
@@ -793,6 +800,15 @@ read_work_handle(struct node *n, struct inbound_request *r)
 
 	read->is_work = true;
 	begin(n, read, level_parse(n, r, &read->level));
+}
+
+void
+read_session_handle(struct node *n, struct inbound_request *r)
+{
+	struct read *read = read_new(r);
+
+	read->is_session = true;
+	begin(n, read, last_seq_check(n, r) && level_parse(n, r, &read->level));
 }
 
 void

@@ -15,6 +15,8 @@ void read_keys_handle(struct node *n, struct inbound_request *r);
 void read_key_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/work. */
 void read_work_handle(struct node *n, struct inbound_request *r);
+/* GET /v1/sessions/ID. */
+void read_session_handle(struct node *n, struct inbound_request *r);
 
 /* Send pings to the clients that follow the log, and end lost streams. */
 void followers_tick(struct node *n);

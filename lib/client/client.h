@@ -124,9 +124,8 @@ bool client_borrow(struct rk_client *c, struct rk_client **taken);
 /* Open a second client for a thread of the library, with the endpoints, leader,
  * cluster, timeout and credentials of `c`, but without its watched descriptors
  * and callbacks. It may outlive `c`; close it with rk_client_close(). */
-RK_CHECKED enum rk_code client_copy(struct rk_client *c,
-				    struct rk_client **copy,
-				    struct rk_error *err);
+RK_CHECKED enum rk_code
+client_copy(struct rk_client *c, struct rk_client **copy, struct rk_error *err);
 
 /* A request to the cluster. */
 struct client_request {
@@ -146,6 +145,7 @@ struct client_request {
 	bool needs_no_leader; /* A member without a leader can serve it too. */
 	bool no_failover;     /* Try only the endpoint at c->at. */
 	bool once;            /* Make only one attempt. */
+	bool is_slow;         /* An attempt may last until the deadline. */
 	uint64_t wait_ms;     /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
@@ -180,6 +180,18 @@ RK_CHECKED enum rk_code client_call_json(struct rk_client *c,
 					 const struct client_request *request,
 					 struct client_deadline *deadline,
 					 struct rk_error *err);
+
+/* Set RK_REJECTED: the member that replied last is too old, and `lacks`. */
+void client_explain_old(const struct rk_client *c, const char *lacks,
+			struct rk_error *err);
+
+/* Like client_call(), but skip the members that cannot serve the request: they
+ * are too old for its route, or have no working machine. If none can, the error
+ * is that of the first; for an old one RK_REJECTED, and its text ends with
+ * `lacks`, such as "has no queries". */
+RK_CHECKED enum rk_code
+client_call_capable(struct rk_client *c, const struct client_request *request,
+		    const char *lacks, struct rk_error *err);
 
 /* Replace c->reply.json with this document of at most `max` bytes. */
 RK_CHECKED enum rk_code client_parse(struct rk_client *c, struct slice text,

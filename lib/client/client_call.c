@@ -805,6 +805,8 @@ client_call(struct rk_client *c, const struct client_request *q,
 			.silence_ms = (uint64_t)SILENCE_MS << t.failovers,
 			.probe_ms = (uint64_t)PROBE_MS << t.failovers,
 			.found = PROBE_NONE};
+		if (q->is_slow)
+			a.limit_ms = INT32_MAX;
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
 		run_attempt(&a);

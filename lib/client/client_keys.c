@@ -9,7 +9,6 @@
 #include "base/error.h"
 #include "base/key.h"
 #include "base/line.h"
-#include "wire/codec_status.h"
 
 /* ---- query parameters and errors ---- */
 
@@ -213,21 +212,14 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 	     struct rk_error *err)
 {
 	static const char later[] = "/v1/later";
-	char member[32] = "the member";
+	bool is_later = q->path != NULL &&
+			strncmp(q->path, later, sizeof later - 1) == 0;
 
 	if (!keys_are_unsupported(c, q, err))
 		return err->code;
 	c->reply.status = 0; /* The rejection says nothing about the entries. */
-	/* A rejected body gets a reply without the member's id. */
-	if (c->reply.node != 0)
-		snprintf(member, sizeof member, "member %llu",
-			 (unsigned long long)c->reply.node);
-	error_set(err, RK_REJECTED, "%s at %s has an older version, which %s",
-		  member, status_short_url(c->endpoints[c->at].url),
-		  q->path != NULL &&
-				  strncmp(q->path, later, sizeof later - 1) == 0
-			  ? "cannot delay entries"
-			  : "has no keys");
+	client_explain_old(c, is_later ? "cannot delay entries" : "has no keys",
+			   err);
 	return error_hint(err, "%s. Upgrade all members first",
 			  q->nothing_done);
 }

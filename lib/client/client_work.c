@@ -9,7 +9,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "raftkit_work.h"
-#include "wire/codec_status.h"
 
 /* Far more than the member's lists can need. */
 #define REPLY_BYTES (32U << 20)
@@ -116,44 +115,20 @@ check_reply(const json_t *root, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Ask one member after another, until one has the route. */
 static enum rk_code
 ask(struct rk_client *c, enum rk_level level, struct rk_error *err)
 {
-	struct client_deadline deadline = client_deadline_begin(c);
 	char path[48];
 	const struct client_request request = {
 		.path = path,
 		.max_reply_bytes = REPLY_BYTES,
 		.nothing_done = "nothing was read",
 		.needs_no_leader = level == RK_STALE};
-	struct rk_error last, too_old = {.code = RK_OK};
-	size_t tries, old;
-	enum rk_code rc;
 
 	snprintf(path, sizeof path, "/v1/work?level=%s",
 		 client_level_name(level));
-	for (tries = 0; tries < c->endpoint_count; tries++) {
-		rc = client_call(c, &request, &deadline, &last);
-		if (!rc)
-			return RK_OK;
-		if (rc != RK_ABSENT || c->reply.node == 0) {
-			*err = last;
-			return rc;
-		}
-		old = c->at;
-		if (tries == 0) {
-			error_set(&too_old, RK_REJECTED,
-				  "member %llu at %s has an older version, "
-				  "which does not list jobs, queues and locks",
-				  (unsigned long long)c->reply.node,
-				  status_short_url(c->endpoints[old].url));
-			client_discover(c);
-		}
-		c->at = (old + 1) % c->endpoint_count;
-	}
-	*err = too_old;
-	return error_hint(err, "no newer member replied. Upgrade at least one");
+	return client_call_capable(c, &request,
+				   "does not list jobs, queues and locks", err);
 }
 
 enum rk_code

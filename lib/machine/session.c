@@ -375,6 +375,27 @@ sessions_find(const struct sessions *s, const char *id, size_t id_len,
 				      .count = UINT64_MAX};
 }
 
+struct session_last
+sessions_last(const struct sessions *s, const char *id, size_t id_len)
+{
+	uint64_t hash = hash_bytes(id, id_len);
+	const struct session *one = lookup(s, id, id_len, hash);
+	const struct run *run;
+
+	if (one != NULL) {
+		assert(one->run_count > 0);
+		run = &one->runs[one->run_count - 1];
+		return (struct session_last){SESSION_KNOWN,
+					     run->seq + run->count - 1,
+					     run->index + run->count - 1};
+	}
+	if (expired_has(&s->expired, hash))
+		return (struct session_last){.state = SESSION_EXPIRED};
+	if (s->expired.forgotten)
+		return (struct session_last){.state = SESSION_UNKNOWN};
+	return (struct session_last){.state = SESSION_KNOWN};
+}
+
 /* Find or create a session, and make it the most recently used one. NULL if all
  * its numbers are SESSION_OLD. */
 static struct session *

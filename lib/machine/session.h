@@ -51,6 +51,23 @@ struct session_found {
 struct session_found sessions_find(const struct sessions *s, const char *id,
 				   size_t id_len, uint64_t seq);
 
+enum session_state {
+	SESSION_KNOWN, /* In the table, or certainly never used. */
+	SESSION_EXPIRED,
+	SESSION_UNKNOWN, /* Never used, or expired and forgotten. */
+};
+
+/* The highest number that a session has applied, and its index; 0: none, or the
+ * session is not SESSION_KNOWN. */
+struct session_last {
+	enum session_state state;
+	uint64_t seq;
+	rk_index index;
+};
+
+struct session_last sessions_last(const struct sessions *s, const char *id,
+				  size_t id_len);
+
 /* Look up the sequence number of the entry with index `at`, and remember it if
  * it is new. Entries must come in order of their index. A known session counts
  * as used in any case. `*index` is only set for SESSION_REPEAT. The delivery

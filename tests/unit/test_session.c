@@ -283,6 +283,43 @@ c2_expired_session_is_forgotten_last_of_all(void **state)
 }
 
 static void
+assert_last(const struct sessions *s, const char *id, enum session_state state,
+	    uint64_t seq, rk_index index)
+{
+	struct session_last last = sessions_last(s, id, strlen(id));
+
+	assert_int_equal(last.state, state);
+	assert_int_equal(last.seq, seq);
+	assert_int_equal(last.index, index);
+}
+
+static void
+last_number_is_zero_only_if_the_session_was_never_used(void **state)
+{
+	struct sessions *s = sessions_new();
+	rk_index index, at = 20;
+	int i;
+
+	(void)state;
+	assert_last(s, "a", SESSION_KNOWN, 0, 0);
+	note(s, "a", 7, 10, &index);
+	note(s, "a", 8, 11, &index);
+	note(s, "a", 2, 12, &index);
+	note(s, "a", 8, 13, &index);
+	s = through_json(s);
+	assert_last(s, "a", SESSION_KNOWN, 8, 11);
+	for (i = 0; i < LIMIT_SESSIONS; i++)
+		note_nth(s, i, 1, ++at);
+	assert_last(s, "a", SESSION_EXPIRED, 0, 0);
+	assert_last(s, "b", SESSION_KNOWN, 0, 0);
+	for (; i < LIMIT_SESSIONS + LIMIT_EXPIRED_SESSIONS; i++)
+		note_nth(s, i, 1, ++at);
+	assert_last(s, "a", SESSION_UNKNOWN, 0, 0);
+	assert_last(s, "b", SESSION_UNKNOWN, 0, 0);
+	sessions_free(s);
+}
+
+static void
 what_is_found_says_how_far_it_goes(void **state)
 {
 	struct sessions *s = sessions_new();
@@ -423,6 +460,8 @@ main(void)
 		cmocka_unit_test(c2_least_recently_used_session_expires),
 		cmocka_unit_test(c2_session_long_idle_expires),
 		cmocka_unit_test(c2_expired_session_is_forgotten_last_of_all),
+		cmocka_unit_test(
+			last_number_is_zero_only_if_the_session_was_never_used),
 		cmocka_unit_test(what_is_found_says_how_far_it_goes),
 		cmocka_unit_test(random_numbers_are_applied_at_most_once),
 		cmocka_unit_test(what_is_no_table_is_corrupt),

@@ -1,0 +1,78 @@
+/* client_query.c - ask a machine, or ask for a session's last number. */
+
+#include "client/client.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/line.h"
+#include "raftkit_machine.h"
+
+enum rk_code
+rk_client_query(struct rk_client *client, const void *question, size_t len,
+		enum rk_level level, struct rk_data *answer,
+		struct rk_error *err)
+{
+	static const char *const headers[] = {
+		"Content-Type: application/octet-stream", NULL};
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	struct bytes text = {.data = NULL};
+	char path[48];
+	struct client_request request = {.method = "POST",
+					 .path = path,
+					 .headers = headers,
+					 .max_reply_bytes = LIMIT_ANSWER_BYTES,
+					 .nothing_done = "nothing was read",
+					 .needs_no_leader = level == RK_STALE,
+					 .is_slow = true};
+	enum rk_code rc;
+
+	if (c == NULL)
+		return err->code;
+	if (len > LIMIT_QUESTION_BYTES)
+		return error_set(err, RK_REJECTED,
+				 "the question has %zu bytes; at most %u", len,
+				 LIMIT_QUESTION_BYTES);
+	snprintf(path, sizeof path, "/v1/query?level=%s",
+		 client_level_name(level));
+	/* The question may be the last answer, which each reply overwrites. */
+	bytes_append(&text, question, len);
+	request.body = (struct slice){text.data, text.len};
+	rc = client_call_capable(c, &request, "has no queries", err);
+	bytes_close(&text);
+	if (rc)
+		return rc;
+	bytes_append_char(&c->reply.body, '\0');
+	*answer = (struct rk_data){c->reply.body.data, c->reply.body.len - 1};
+	return RK_OK;
+}
+
+enum rk_code
+rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
+		   struct rk_error *err)
+{
+	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	char path[LIMIT_SESSION_ID + 16];
+	const struct client_request request = {
+		.path = path, .nothing_done = "nothing was read"};
+
+	if (c == NULL)
+		return err->code;
+	if (!line_session_is_valid(session, strlen(session)))
+		return error_set(err, RK_USAGE, "'%.80s' is not a session id",
+				 session);
+	snprintf(path, sizeof path, "/v1/sessions/%s", session);
+	if (client_call_capable(c, &request,
+				"cannot tell the last number of a session",
+				err)) {
+		/* The 404 of a gateway does not mean that the id is unknown. */
+		if (err->code == RK_ABSENT && c->reply.node == 0)
+			return client_bad_reply(c, err);
+		return err->code;
+	}
+	if (client_parse(c, client_body(c), LIMIT_JSON_BYTES, err) ||
+	    json_get_u64(c->reply.json, "last_seq", LIMIT_NUMBER, seq, err))
+		return client_bad_reply(c, err);
+	return RK_OK;
+}
