@@ -1,0 +1,102 @@
+/* raftkit_lock.h - a lock that one process of many holds at a time.
+ *
+ * It is the lock of raft-lock(1): a key with a lease. A thread of the library
+ * renews the lease, whatever the caller does meanwhile. Any holder can lose its
+ * lock, for example while it is stopped or cut off. So check the lock before
+ * each step, and give its condition to each append that depends on it.
+ *
+ * Any number of threads may use a lock at once, until one of them releases or
+ * closes it. A forked child does not hold its parent's locks; it can only use
+ * their conditions, and close them. */
+
+#ifndef RAFTKIT_LOCK_H
+#define RAFTKIT_LOCK_H
+
+#include "raftkit.h"
+
+#ifdef __cplusplus
+extern "C" {
+#endif
+
+#define RK_LOCK_FOREVER UINT64_MAX
+
+struct rk_lock;
+
+/* A zeroed structure means the defaults. */
+struct rk_lock_options {
+	/* How long to wait for another holder, or RK_LOCK_FOREVER; 0: not at
+	 * all. The client's timeout applies to each request. */
+	uint64_t wait_ms;
+	/* When the lock of a failed holder expires, from 3 s to 1 h; 0: 10 s.
+	 */
+	uint64_t ttl_ms;
+	/* The time between renewals, if less than a quarter of `ttl_ms`. */
+	uint64_t renew_ms;
+	/* The lock's value, for others to read; NULL: `HOST PID`. */
+	const char *data;
+	/* The name is a whole key, instead of one below `@lock/`. */
+	bool is_key;
+	uint64_t spare[8];
+};
+
+/* Take the lock `name`. This is a call of `c`, so rk_client_watch() can cancel
+ * it. The lock keeps a copy of `c`, which is free again afterwards. `options`
+ * and `holder` may be NULL. On failure `*lock` is NULL.
+ *
+ * RK_REJECTED with `*holder` other than 0: the entry at that index holds the
+ * lock. RK_UNKNOWN: the lock may stay taken until its lease expires. */
+RK_CALL rk_lock_take(struct rk_client *c, const char *name,
+		     const struct rk_lock_options *options,
+		     struct rk_lock **lock, rk_index *holder,
+		     struct rk_error *err);
+
+/* The time on the clock of locks, CLOCK_BOOTTIME, which keeps running while the
+ * machine is suspended. */
+RK_API uint64_t rk_lock_now_ms(void);
+
+/* Until when the lock is surely held, on that clock; 0: it is lost. Each
+ * renewal moves this time. Once it has passed, the lock is lost for good. */
+RK_API uint64_t rk_lock_until_ms(struct rk_lock *lock);
+
+struct rk_lock_state {
+	rk_index index;      /* Of its entry; each holder has a higher one. */
+	uint64_t renewed_ms; /* When the last successful renewal was sent. */
+	uint64_t until_ms;   /* As from rk_lock_until_ms(). */
+	bool is_deleted;     /* The cluster has said that its entry is gone. */
+	char problem[512];   /* Why the last renewal failed; or empty. */
+	uint64_t spare[8];
+};
+
+/* RK_OK: the lock is surely held. RK_REJECTED: it is lost, and `err` says why.
+ * This sends no request. `state` may be NULL, and is filled in both cases. */
+RK_CALL rk_lock_check(struct rk_lock *lock, struct rk_lock_state *state,
+		      struct rk_error *err);
+
+/* A descriptor that becomes readable when the lock is lost, and stays so. It
+ * belongs to the lock: do not read or close it. */
+RK_API int rk_lock_fd(const struct rk_lock *lock);
+
+/* `KEY=INDEX`, for `only_if` in struct rk_keyed. The cluster refuses such a
+ * write once the lock has expired or passed on. It belongs to the lock. */
+RK_API const char *rk_lock_condition(const struct rk_lock *lock);
+
+/* Renew the lease now with a call of `c`, to have all of it for the next step.
+ * RK_REJECTED: the lock is lost. */
+RK_CALL rk_lock_renew(struct rk_client *c, struct rk_lock *lock,
+		      struct rk_error *err);
+
+/* Release the lock with a call of `c`, and close it in any case. Accepts NULL
+ * for `lock`. RK_REJECTED: another may have held it meanwhile. After any other
+ * failure it expires with its lease. */
+RK_CALL rk_lock_release(struct rk_client *c, struct rk_lock *lock,
+			struct rk_error *err);
+
+/* Stop renewing and free the lock, which stays taken until its lease expires.
+ * Accepts NULL. */
+RK_API void rk_lock_close(struct rk_lock *lock);
+
+#ifdef __cplusplus
+}
+#endif
+
+#endif /* RAFTKIT_LOCK_H */
