@@ -36,6 +36,10 @@ struct rk_lock_options {
 	const char *data;
 	/* The name is a whole key, instead of one below `@lock/`. */
 	bool is_key;
+	/* If not NULL, called on the caller's thread before each wait for
+	 * another holder. It may use the client, but not close it. */
+	void (*waiting)(void *user);
+	void *user;
 	uint64_t spare[8];
 };
 

@@ -1,0 +1,622 @@
+/* client_lock.c - take a lock, renew it in a thread, and release it.
+ *
+ * A lock is a key whose entry is written on the condition that it has none. A
+ * lease counts from the moment when its request was first sent, so it expires
+ * here before it expires in the cluster. Times are those of clock_boot_ms(). */
+
+#include "raftkit_lock.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <poll.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/timerfd.h>
+#include <unistd.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/key.h"
+#include "base/mem.h"
+#include "base/thread.h"
+#include "client/client.h"
+
+#define TTL_DEFAULT_MS 10000
+
+/* In percent of a lease. Renew early, so that there is time to retry through an
+ * election; and leave a margin for clocks that run at different rates. */
+#define RENEW_PERCENT 25
+#define SURE_PERCENT  90
+
+/* The longest time that the cluster lets a request wait for a change. */
+#define WAIT_MS 30000
+
+/* The pause before repeating a renewal that failed. */
+#define RETRY_MS 100
+
+/* How long to try to undo a request that got no answer: after it was cancelled,
+ * and after the caller's time has run out. */
+#define UNDO_CANCELLED_MS 1000
+#define UNDO_LATE_MS      200
+
+struct rk_lock {
+	/* These are constant while the thread runs. */
+	pid_t process;
+	char key[RK_KEY_BYTES + 1];
+	char condition[RK_KEY_BYTES + 32];
+	rk_index index; /* Of its entry; 0: the key is not ours. */
+	uint64_t ttl_ms, renew_ms;
+	int loss; /* A timer, which expires when the lock is lost. */
+	int due;  /* The timer of the next renewal. */
+	struct rk_client *client; /* The thread's. */
+	pthread_t thread;
+	bool has_thread;
+
+	pthread_mutex_t mutex; /* For the rest. */
+	uint64_t renewed_ms;
+	uint64_t until_ms; /* 0: lost. */
+	bool is_deleted;
+	char problem[512];
+};
+
+/* The request for a lock. */
+struct request {
+	struct rk_data data;
+	char session[17];
+	uint64_t sent_ms;
+	bool in_doubt;   /* It got no answer, and the key may be ours. */
+	rk_index holder; /* The entry of another holder; or 0. */
+};
+
+/* ---- the lease ---- */
+
+static void
+set_timer(int fd, uint64_t at_ms)
+{
+	/* Zero would disarm the timer. */
+	const struct itimerspec when = {
+		.it_value = {.tv_sec = (time_t)(at_ms / 1000),
+			     .tv_nsec = (long)(at_ms % 1000) * 1000000 + 1}};
+
+	timerfd_settime(fd, TFD_TIMER_ABSTIME, &when, NULL);
+}
+
+static void
+set_until(struct rk_lock *l, uint64_t until_ms)
+{
+	l->until_ms = until_ms;
+	set_timer(l->loss, until_ms);
+}
+
+static void
+set_renewed(struct rk_lock *l, uint64_t sent_ms)
+{
+	l->renewed_ms = sent_ms;
+	l->problem[0] = '\0';
+	set_until(l, sent_ms + l->ttl_ms * SURE_PERCENT / 100);
+	set_timer(l->due, sent_ms + l->renew_ms);
+}
+
+/* Lock the mutex. Each caller looks at the clock itself: after a stop or a
+ * suspend, it may run before the thread does. */
+static void
+enter(struct rk_lock *l)
+{
+	pthread_mutex_lock(&l->mutex);
+	if (l->until_ms != 0 && clock_boot_ms() >= l->until_ms)
+		set_until(l, 0);
+}
+
+/* Whether a request has failed because the key has another entry, or none. */
+static bool
+is_refused(enum rk_code rc, rk_index there)
+{
+	return rc == RK_ABSENT ||
+	       (rc == RK_REJECTED && there != RK_KEY_NO_INDEX);
+}
+
+/* Record the outcome of a renewal that was sent at `sent_ms`. */
+static void
+note_renewal(struct rk_lock *l, uint64_t sent_ms, enum rk_code rc,
+	     const struct rk_error *err)
+{
+	enter(l);
+	if (rc == RK_REJECTED || rc == RK_ABSENT) {
+		l->is_deleted = true;
+		snprintf(l->problem, sizeof l->problem,
+			 "its entry was deleted");
+		set_until(l, 0);
+	} else if (l->until_ms != 0 && sent_ms >= l->renewed_ms) {
+		if (rc)
+			memcpy(l->problem, err->text, sizeof l->problem);
+		else
+			set_renewed(l, sent_ms);
+	}
+	pthread_mutex_unlock(&l->mutex);
+}
+
+static enum rk_code
+renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
+{
+	uint64_t sent_ms = clock_boot_ms();
+	rk_index there;
+	enum rk_code rc = rk_client_key_renew(c, l->key, l->index, &there, err);
+
+	note_renewal(l, sent_ms, rc, err);
+	return rc;
+}
+
+/* The caller's client may have been idle while the members were replaced. */
+static void
+share_endpoints(struct rk_client *client, const struct rk_client *from)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
+	size_t i;
+
+	if (c == NULL || strcmp(c->cluster, from->cluster) != 0)
+		return;
+	for (i = 0; i < from->endpoint_count; i++)
+		client_endpoint(c, from->endpoints[i].url, 0);
+}
+
+static enum rk_code
+delete_key(struct rk_client *c, const struct rk_lock *l, rk_index *there,
+	   struct rk_error *err)
+{
+	const struct rk_keyed keyed = {.key = l->key,
+				       .only_if =
+					       strrchr(l->condition, '=') + 1,
+				       .reserved = true};
+
+	return rk_client_key_delete(c, &keyed, there, err);
+}
+
+/* ---- the thread ---- */
+
+static enum rk_watch
+cancel_if_lost(void *user)
+{
+	return rk_lock_until_ms(user) == 0 ? RK_WATCH_CANCEL : RK_WATCH_ON;
+}
+
+static void *
+keep_renewing(void *user)
+{
+	struct rk_lock *l = user;
+	struct pollfd timers[] = {{l->loss, POLLIN, 0}, {l->due, POLLIN, 0}};
+	struct rk_error err;
+
+	rk_client_watch(l->client, l->loss, cancel_if_lost, l);
+	/* Learn of the other members before this one fails. */
+	client_rediscover(l->client);
+	for (;;) {
+		poll(timers, 2, -1);
+		if (rk_lock_until_ms(l) == 0)
+			return NULL;
+		if (renew(l->client, l, &err))
+			set_timer(l->due, clock_boot_ms() + RETRY_MS);
+	}
+}
+
+static void
+stop_thread(struct rk_lock *l)
+{
+	if (!l->has_thread)
+		return;
+	enter(l);
+	set_until(l, 0);
+	pthread_mutex_unlock(&l->mutex);
+	pthread_join(l->thread, NULL);
+	l->has_thread = false;
+}
+
+/* ---- taking a lock ---- */
+
+/* Try once. After RK_UNKNOWN, call this again to find out. */
+static enum rk_code
+send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
+	     struct rk_error *err)
+{
+	const struct rk_batch batch = {.entries = &q->data,
+				       .count = 1,
+				       .session = q->session,
+				       .first_seq = 1};
+	const struct rk_keyed keyed = {.key = l->key,
+				       .only_if = "0",
+				       .ttl_ms = l->ttl_ms,
+				       .reserved = true};
+	struct rk_appended done;
+	rk_index there = 0;
+	enum rk_code rc;
+
+	if (!q->in_doubt) {
+		rk_session_new(q->session);
+		q->sent_ms = clock_boot_ms();
+	}
+	rc = rk_client_append_keyed(c, &batch, &keyed, &done, &there, err);
+	/* A request that is repeated in its session has the outcome of the
+	 * first one. */
+	q->in_doubt =
+		rc == RK_UNKNOWN || (q->in_doubt && rc && rc != RK_REJECTED);
+	q->holder = rc == RK_REJECTED && is_refused(rc, there) ? there : 0;
+	if (rc)
+		return rc;
+	l->index = done.runs[0].first;
+	snprintf(l->condition, sizeof l->condition, "%s=%" PRIu64, l->key,
+		 l->index);
+	return RK_OK;
+}
+
+/* Set the timeout of the calls that this thread makes; returns the old one. */
+static uint64_t
+swap_timeout(struct rk_client *client, uint64_t timeout_ms)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
+	uint64_t old_ms = c != NULL ? c->timeout_ms : 0;
+
+	if (c != NULL)
+		c->timeout_ms = timeout_ms;
+	return old_ms;
+}
+
+/* Request the lock. While the outcome is unknown, repeat the request until the
+ * client's timeout has passed. */
+static enum rk_code
+request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
+	     struct rk_error *err)
+{
+	enum rk_code rc = send_request(c, l, q, err);
+	uint64_t limit_ms, took_ms;
+	struct rk_error last;
+
+	if (rc != RK_UNKNOWN || c->is_cancelled)
+		return rc;
+	limit_ms = swap_timeout(c, 0);
+	do {
+		took_ms = clock_boot_ms() - q->sent_ms;
+		if (limit_ms != 0 && took_ms >= limit_ms)
+			break;
+		swap_timeout(c, limit_ms != 0 ? limit_ms - took_ms : 0);
+		rc = send_request(c, l, q, &last);
+		/* While the doubt remains, the first error says more. */
+		if (rc && !q->in_doubt)
+			*err = last;
+	} while (rc == RK_UNKNOWN && !c->is_cancelled);
+	swap_timeout(c, limit_ms);
+	return q->in_doubt ? RK_UNKNOWN : rc;
+}
+
+/* The answer may have taken most of the lease. If it took all of it, `l->index`
+ * becomes 0. */
+static enum rk_code
+begin_lease(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
+	    struct rk_error *err)
+{
+	enum rk_code rc = RK_OK;
+	rk_index there;
+
+	while (!rc &&
+	       clock_boot_ms() >= sent_ms + l->ttl_ms * RENEW_PERCENT / 100) {
+		sent_ms = clock_boot_ms();
+		rc = rk_client_key_renew(c, l->key, l->index, &there, err);
+	}
+	if (rc == RK_REJECTED || rc == RK_ABSENT)
+		l->index = 0;
+	if (!rc)
+		set_renewed(l, sent_ms);
+	return rc;
+}
+
+/* Wait until the key is free. RK_REJECTED, with `err` unchanged: it is still
+ * held at `end_ms`. */
+static enum rk_code
+await_release(struct rk_client *c, const struct rk_lock *l, struct request *q,
+	      uint64_t end_ms, struct rk_error *err)
+{
+	struct rk_key_value value;
+	struct rk_error last;
+	uint64_t now_ms;
+	enum rk_code rc;
+
+	while ((now_ms = clock_boot_ms()) < end_ms) {
+		rc = rk_client_key_get(
+			c, l->key, RK_LINEARIZABLE, q->holder,
+			end_ms - now_ms < WAIT_MS ? end_ms - now_ms : WAIT_MS,
+			&value, &last);
+		if (rc && rc != RK_ABSENT) {
+			*err = last;
+			return rc;
+		}
+		/* An entry whose data were erased still holds the key. */
+		if (value.index == 0)
+			return RK_OK;
+		q->holder = value.index;
+	}
+	return RK_REJECTED;
+}
+
+static enum rk_code
+acquire(struct rk_client *c, struct rk_lock *l, struct request *q,
+	const struct rk_lock_options *o, struct rk_error *err)
+{
+	uint64_t end_ms =
+		clock_boot_ms() +
+		(o->wait_ms < LIMIT_NUMBER ? o->wait_ms : LIMIT_NUMBER);
+	enum rk_code rc;
+
+	for (;;) {
+		rc = request_lock(c, l, q, err);
+		if (!rc) {
+			rc = begin_lease(c, l, q->sent_ms, err);
+			if (l->index != 0)
+				return rc;
+			continue;
+		}
+		if (q->holder == 0)
+			return rc;
+		error_set(err, RK_REJECTED,
+			  "the lock %s is taken by another process", l->key);
+		if (o->wait_ms != 0 && o->waiting != NULL)
+			o->waiting(o->user);
+		rc = await_release(c, l, q, end_ms, err);
+		if (rc)
+			return rc;
+	}
+}
+
+static enum rk_watch
+cancel(void *user)
+{
+	(void)user;
+	return RK_WATCH_CANCEL;
+}
+
+/* The key is ours, or may be, but the caller does not get it: try to spare the
+ * others the wait. The caller's client may be cancelled. */
+static void
+undo(struct rk_lock *l, struct request *q, uint64_t limit_ms)
+{
+	struct rk_error ignored;
+	rk_index there;
+
+	set_timer(l->due, clock_boot_ms() + limit_ms);
+	rk_client_watch(l->client, l->due, cancel, NULL);
+	if (l->index != 0 || send_request(l->client, l, q, &ignored) == RK_OK)
+		delete_key(l->client, l, &there, &ignored);
+}
+
+static enum rk_code
+take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
+     rk_index *holder, struct rk_error *err)
+{
+	uint64_t began_ms = clock_boot_ms();
+	char host[64] = "", own[80];
+	const char *data = o->data != NULL ? o->data : own;
+	struct request q = {.holder = 0};
+	struct rk_error ignored;
+	enum rk_code rc;
+	bool is_late;
+
+	gethostname(host, sizeof host - 1);
+	snprintf(own, sizeof own, "%s %d", host, (int)l->process);
+	q.data = (struct rk_data){data, strlen(data)};
+	rc = acquire(c, l, &q, o, err);
+	*holder = q.holder;
+	if (l->index == 0 && !q.in_doubt)
+		return rc;
+	is_late = !c->is_cancelled ||
+		  (o->wait_ms != 0 && clock_boot_ms() - began_ms >= o->wait_ms);
+	if (client_copy(c, &l->client, rc ? &ignored : err))
+		return err->code;
+	if (!rc)
+		rc = thread_start(&l->thread, keep_renewing, l, err);
+	l->has_thread = !rc;
+	if (rc)
+		undo(l, &q,
+		     is_late && q.in_doubt ? UNDO_LATE_MS : UNDO_CANCELLED_MS);
+	if (rc == RK_UNKNOWN)
+		error_hint(err, "if the lock was taken anyway, it expires with "
+				"its lease");
+	return rc;
+}
+
+static enum rk_code
+configure(struct rk_lock *l, const char *name, const struct rk_lock_options *o,
+	  struct rk_error *err)
+{
+	static const uint64_t zero[LEN(o->spare)];
+	char key[2 * sizeof l->key];
+
+	if (memcmp(o->spare, zero, sizeof zero) != 0)
+		return error_set(err, RK_USAGE,
+				 "the lock's options are not zeroed, or need a "
+				 "newer libraftkit");
+	if (name == NULL || name[0] == '\0')
+		return error_set(err, RK_USAGE, "the lock's name is missing");
+	if (!o->is_key && name[0] == KEY_RESERVED)
+		return error_set(err, RK_USAGE,
+				 "'%.60s' begins with @, which is reserved for "
+				 "raftkit's own keys",
+				 name);
+	snprintf(key, sizeof key, "%s%s", o->is_key ? "" : KEY_LOCKS, name);
+	if (rk_key_check(key, err))
+		return err->code;
+	memcpy(l->key, key, strlen(key) + 1);
+	/* Its limits are checked with the request. */
+	l->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
+	l->renew_ms = l->ttl_ms * RENEW_PERCENT / 100;
+	if (o->renew_ms != 0 && o->renew_ms < l->renew_ms)
+		l->renew_ms = o->renew_ms;
+	return RK_OK;
+}
+
+static enum rk_code
+open_timer(int *fd, struct rk_error *err)
+{
+	*fd = timerfd_create(CLOCK_BOOTTIME, TFD_CLOEXEC | TFD_NONBLOCK);
+	if (*fd < 0)
+		return error_set(err, RK_FAILED, "create a timer: %s",
+				 strerror(errno));
+	return RK_OK;
+}
+
+enum rk_code
+rk_lock_take(struct rk_client *c, const char *name,
+	     const struct rk_lock_options *options, struct rk_lock **lock,
+	     rk_index *holder, struct rk_error *err)
+{
+	static const struct rk_lock_options defaults;
+	const struct rk_lock_options *o = options != NULL ? options : &defaults;
+	struct rk_lock *l = mem_alloc(1, sizeof *l);
+	struct rk_error why; /* A step may fail although the call succeeds. */
+	rk_index other = 0;
+
+	*l = (struct rk_lock){.process = getpid(), .loss = -1, .due = -1};
+	pthread_mutex_init(&l->mutex, NULL);
+	if (configure(l, name, o, &why) || open_timer(&l->loss, &why) ||
+	    open_timer(&l->due, &why) || take(c, l, o, &other, &why)) {
+		rk_lock_close(l);
+		l = NULL;
+		*err = why;
+	}
+	*lock = l;
+	if (holder != NULL)
+		*holder = other;
+	return l != NULL ? RK_OK : err->code;
+}
+
+/* ---- holding and releasing it ---- */
+
+/* RK_USAGE in a forked child, which has no thread, and may have inherited a
+ * locked mutex. */
+static enum rk_code
+check_process(const struct rk_lock *l, struct rk_error *err)
+{
+	if (l->process == getpid())
+		return RK_OK;
+	return error_set(err, RK_USAGE,
+			 "the lock belongs to process %d, which took it",
+			 (int)l->process);
+}
+
+uint64_t
+rk_lock_now_ms(void)
+{
+	return clock_boot_ms();
+}
+
+enum rk_code
+rk_lock_check(struct rk_lock *l, struct rk_lock_state *state,
+	      struct rk_error *err)
+{
+	struct rk_lock_state own;
+	struct rk_lock_state *s = state != NULL ? state : &own;
+
+	memset(s, 0, sizeof *s);
+	s->index = l->index;
+	if (check_process(l, err))
+		return err->code;
+	enter(l);
+	s->renewed_ms = l->renewed_ms;
+	s->until_ms = l->until_ms;
+	s->is_deleted = l->is_deleted;
+	memcpy(s->problem, l->problem, sizeof s->problem);
+	pthread_mutex_unlock(&l->mutex);
+	if (s->until_ms != 0)
+		return RK_OK;
+	return error_set(err, RK_REJECTED, "the lock was lost: %s",
+			 s->problem[0] != '\0'
+				 ? s->problem
+				 : "its lease was not renewed in time");
+}
+
+uint64_t
+rk_lock_until_ms(struct rk_lock *l)
+{
+	struct rk_lock_state state;
+	struct rk_error ignored;
+
+	return rk_lock_check(l, &state, &ignored) ? 0 : state.until_ms;
+}
+
+int
+rk_lock_fd(const struct rk_lock *l)
+{
+	return l->loss;
+}
+
+const char *
+rk_lock_condition(const struct rk_lock *l)
+{
+	return l->condition;
+}
+
+enum rk_code
+rk_lock_renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
+{
+	enum rk_code rc = rk_lock_check(l, NULL, err);
+
+	if (rc)
+		return rc;
+	rc = renew(c, l, err);
+	return rk_lock_check(l, NULL, err) ? err->code : rc;
+}
+
+static enum rk_code
+release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
+{
+	struct rk_error why;
+	rk_index there;
+	enum rk_code rc;
+	bool has_lease;
+
+	stop_thread(l);
+	if (l->is_deleted)
+		return rk_lock_check(l, NULL, err);
+	share_endpoints(c, l->client);
+	has_lease = clock_boot_ms() < l->renewed_ms + l->ttl_ms;
+	rc = delete_key(c, l, &there, &why);
+	/* While the lease lasts, only its holder deletes the key: so a refused
+	 * request was a repetition. */
+	if (!rc || (is_refused(rc, there) && has_lease))
+		return RK_OK;
+	if (is_refused(rc, there))
+		return rk_lock_check(l, NULL, err);
+	*err = why;
+	if (rc == RK_REJECTED)
+		err->code = RK_FAILED; /* A limit; the lock is not lost. */
+	return error_hint(err, "the lock expires with its lease");
+}
+
+enum rk_code
+rk_lock_release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
+{
+	enum rk_code rc;
+
+	if (l == NULL)
+		return RK_OK;
+	rc = check_process(l, err) ? err->code : release(c, l, err);
+	rk_lock_close(l);
+	return rc;
+}
+
+void
+rk_lock_close(struct rk_lock *l)
+{
+	if (l == NULL)
+		return;
+	/* A forked child shares the timers with its parent, and the thread may
+	 * have been changing the client. */
+	if (l->process == getpid()) {
+		stop_thread(l);
+		rk_client_close(l->client);
+		pthread_mutex_destroy(&l->mutex);
+	}
+	if (l->loss >= 0)
+		close(l->loss);
+	if (l->due >= 0)
+		close(l->due);
+	mem_free(l);
+}
