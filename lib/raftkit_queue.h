@@ -73,12 +73,13 @@ RK_CALL rk_queue_append(struct rk_queue *q, const struct rk_queue_entry *entry,
 
 /* Copy an entry into the queue, without waiting. After RK_OK, it gets exactly
  * one result. RK_REJECTED: the queue is full; try again after the next result.
- * RK_USAGE: the entry is invalid. RK_FAILED: the queue was cancelled. */
+ * RK_USAGE: the entry is invalid. RK_FAILED: the queue was cancelled, or is
+ * closing. */
 RK_CALL rk_queue_submit(struct rk_queue *q, const struct rk_queue_entry *entry,
 			struct rk_error *err);
 
-/* A descriptor that is readable while rk_queue_take() has a result. Only poll
- * it, and stop that before rk_queue_close(). */
+/* A descriptor that is readable while rk_queue_take() has a result; -1 with a
+ * callback. Only poll it, and stop that before rk_queue_close(). */
 RK_API int rk_queue_fd(const struct rk_queue *q);
 
 /* Take the oldest result, without waiting; false: there is none. */
