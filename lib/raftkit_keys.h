@@ -170,6 +170,26 @@ rk_reader_follow_keys(struct rk_reader *r, const struct rk_read *what,
 		      bool (*idle)(void *user), void *user,
 		      struct rk_error *err);
 
+/* What rk_client_follow_table() says about the table as a whole. */
+enum rk_table_state {
+	/* All keys were delivered, if there are any. Changes follow. */
+	RK_TABLE_COMPLETE,
+	/* Changes were forgotten before they were read. Empty the table: all
+	 * keys are delivered again, and then it is complete again. */
+	RK_TABLE_RESET,
+};
+
+/* Like rk_client_read_keys() with `latest` and `follow`, but call `state` when
+ * the table is complete, and load it again instead of failing with RK_ABSENT.
+ * The table that is loaded has all changes up to `index`. Both callbacks return
+ * false to stop, which counts as RK_OK. `key` is a key, or a prefix followed by
+ * `*`; NULL: all keys. */
+RK_CALL rk_client_follow_table(
+	struct rk_client *c, const struct rk_read *what, const char *key,
+	bool (*entry)(void *user, const struct rk_entry *entry),
+	bool (*state)(void *user, enum rk_table_state state, rk_index index),
+	void *user, struct rk_error *err);
+
 /* Read up to `most` entries with one request. If there are none yet, wait up to
  * `wait_ms` for the first. `*next` is the index to continue from. Only the
  * fields from, to, types and level of `what` are used; `from` must not be
