@@ -153,6 +153,9 @@ struct client_request {
 	 * reply.was_cut, so that the caller can resume. */
 	bool (*data)(void *user, struct slice piece);
 	void *user;
+	/* The reply may be silent for longer than the deadline. So it counts as
+	 * cut if the connection breaks after its headers, even without data. */
+	bool is_endless;
 	/* With `data`: the timeout for the first piece. */
 	uint64_t first_ms;
 	/* The timeout between pieces. For both, 0 means the default. */

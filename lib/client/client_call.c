@@ -254,6 +254,8 @@ on_done(void *user, struct outbound_call *call,
 		 reply->why != NULL ? reply->why : "");
 	r->status = reply->status;
 	r->body.len = 0;
+	if (a->request->is_endless && header_number(call, "Raft-Node") != 0)
+		a->had_data = true;
 	if (reply->outcome != OUTBOUND_OK)
 		return;
 	note_headers(a->c, call);

@@ -283,6 +283,7 @@ read_once(struct reader *r, struct client_deadline *deadline,
 		.data = on_data,
 		.user = r,
 		.wait_ms = r->wait_ms,
+		.is_endless = r->what->follow,
 		.first_ms = r->what->follow ? FOLLOW_IDLE_MS : 0,
 		.idle_ms = r->what->follow ? FOLLOW_IDLE_MS : READ_IDLE_MS};
 	struct rk_error last;
