@@ -13,6 +13,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
+#include "wire/problem.h"
 
 /* A member sends at least an empty line every 15 s on a followed log. */
 #define FOLLOW_IDLE_MS 45000
@@ -39,6 +40,8 @@ struct reader {
 	rk_id node;    /* The member that sent it. */
 	uint64_t skip; /* Number of selected entries to leave out. */
 	bool (*entry)(void *user, const struct rk_entry *entry);
+	/* Only for rk_client_follow_table(). */
+	bool (*state)(void *user, enum rk_table_state state, rk_index index);
 	void *user;
 	/* The incomplete last line. */
 	struct bytes line;
@@ -46,7 +49,7 @@ struct reader {
 	char session[LIMIT_SESSION_ID + 1];
 	uint64_t most;    /* Maximum number of entries; 0: all. */
 	uint64_t wait_ms; /* How long to wait for the first one. */
-	bool is_stopped;  /* `entry` returned false. */
+	bool is_stopped;  /* A callback returned false. */
 	bool is_bad;      /* The member sent a line that is not canonical. */
 };
 
@@ -492,57 +495,117 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 	return RK_OK;
 }
 
+static void
+tell_state(struct reader *r, enum rk_table_state state)
+{
+	if (r->state != NULL && !r->is_stopped)
+		r->is_stopped =
+			!r->state(r->user, state, r->c->reply.applied) ||
+			r->c->use == CLIENT_CLOSING;
+}
+
 /* Read the newest entry of each key. Later changes are read from the log, so
  * any member can serve them. */
 static enum rk_code
-read_latest(struct reader *r, struct rk_error *err)
+read_latest(struct reader *r, bool is_again, struct rk_error *err)
 {
 	struct bytes table = {.data = NULL};
 	enum rk_code rc = get_table(r, &table, err);
 
-	if (!rc)
+	r->next = 0;
+	r->line.len = 0;
+	if (!rc && is_again)
+		tell_state(r, RK_TABLE_RESET);
+	if (!rc && !r->is_stopped)
 		on_data(r, (struct slice){table.data, table.len});
 	bytes_close(&table);
 	if (r->is_bad)
 		return bad_line(r, err);
-	if (rc || r->is_stopped || !r->what->follow)
+	if (rc || !r->what->follow)
 		return rc;
+	tell_state(r, RK_TABLE_COMPLETE);
 	r->next = r->c->reply.applied + 1;
-	return read_all(r, err);
+	return r->is_stopped ? RK_OK : read_all(r, err);
 }
 
-enum rk_code
-rk_client_read_keys(struct rk_client *client, const struct rk_read *what,
-		    const struct rk_key_read *keys,
-		    bool (*entry)(void *user, const struct rk_entry *entry),
-		    void *user, struct rk_error *err)
+/* A forgotten change may have been a deletion, so only a new table is right.
+ * Without `state` the caller could not be told to drop the old one. */
+static enum rk_code
+read_table(struct reader *r, struct rk_error *err)
+{
+	struct rk_error last;
+	enum rk_code rc = read_latest(r, false, &last);
+
+	while (rc == RK_ABSENT && r->state != NULL &&
+	       problem_is(client_body(r->c), PROBLEM_FORGOTTEN))
+		rc = read_latest(r, true, &last);
+	if (rc)
+		*err = last;
+	return rc;
+}
+
+/* `r` has the caller's arguments. */
+static enum rk_code
+read_selected(struct rk_client *client, struct reader r, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	bool latest = keys != NULL && keys->latest;
+	bool latest = r.keys != NULL && r.keys->latest;
 	struct rk_key_read all = {.key = "*", .latest = true};
-	struct rk_read rest = {.types = what->types,
-			       .follow = what->follow,
-			       .level = what->level};
-	struct reader r = {.c = c,
-			   .what = latest ? &rest : what,
-			   .keys = latest && keys->key == NULL ? &all : keys,
-			   .entry = entry,
-			   .user = user};
+	struct rk_read rest = {.types = r.what->types,
+			       .follow = r.what->follow,
+			       .level = r.what->level};
 	enum rk_code rc;
 
 	if (c == NULL)
 		return err->code;
 	if (rest.types == 0 && rest.follow)
 		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
+	if (latest)
+		r.what = &rest;
+	if (latest && r.keys->key == NULL)
+		r.keys = &all;
+	r.c = c;
 	r.to = r.what->to;
-	if (what->follow && what->level != RK_STALE)
+	if (r.what->follow && r.what->level != RK_STALE)
 		client_discover(c);
-	rc = latest ? read_latest(&r, err) : find_start(&r, err);
+	rc = latest ? read_table(&r, err) : find_start(&r, err);
 	if (!rc && !latest)
 		rc = read_all(&r, err);
 	bytes_close(&r.line);
 	bytes_close(&r.data);
 	return rc;
+}
+
+enum rk_code
+rk_client_read_keys(struct rk_client *c, const struct rk_read *what,
+		    const struct rk_key_read *keys,
+		    bool (*entry)(void *user, const struct rk_entry *entry),
+		    void *user, struct rk_error *err)
+{
+	const struct reader r = {
+		.what = what, .keys = keys, .entry = entry, .user = user};
+
+	return read_selected(c, r, err);
+}
+
+enum rk_code
+rk_client_follow_table(struct rk_client *c, const struct rk_read *what,
+		       const char *key,
+		       bool (*entry)(void *user, const struct rk_entry *entry),
+		       bool (*state)(void *user, enum rk_table_state state,
+				     rk_index index),
+		       void *user, struct rk_error *err)
+{
+	const struct rk_read followed = {
+		.types = what->types, .follow = true, .level = what->level};
+	const struct rk_key_read keys = {.key = key, .latest = true};
+	const struct reader r = {.what = &followed,
+				 .keys = &keys,
+				 .entry = entry,
+				 .state = state,
+				 .user = user};
+
+	return read_selected(c, r, err);
 }
 
 enum rk_code
