@@ -23,11 +23,12 @@
 #define ASK_LANE 1
 
 static void
-wait_for_all(struct rk_client *c, const struct census *s)
+wait_for_all(struct rk_client *c, struct census *s)
 {
-	while (!census_is_complete(s))
+	while (!census_is_complete(s) && !c->is_cancelled)
 		/* Each request has its own deadline. */
 		client_wait(c, CLIENT_NEVER);
+	census_cancel(s);
 }
 
 /* Query all endpoints and members. If a silent member made that slow, the
@@ -44,7 +45,7 @@ ask_all(struct rk_client *c, struct census *s)
 	wait_for_all(c, s);
 	now_ms = clock_now_ms();
 	while (now_ms >= until.start_ms + CENSUS_MS && now_ms < until.end_ms &&
-	       census_lacks_leader(s)) {
+	       census_lacks_leader(s) && !c->is_cancelled) {
 		census_again(s);
 		wait_for_all(c, s);
 		client_pause(c, RETRY_MS, &until);
@@ -64,7 +65,8 @@ ask_status(struct rk_client *c, struct rk_cluster_status **out,
 	enum rk_code rc;
 
 	ask_all(c, s);
-	rc = census_result(s, out, err);
+	rc = c->is_cancelled ? error_set(err, RK_FAILED, "interrupted")
+			     : census_result(s, out, err);
 	census_free(s);
 	return rc;
 }

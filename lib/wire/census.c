@@ -15,6 +15,7 @@
 
 struct query {
 	struct census *census;
+	struct outbound_call *call; /* NULL: not in flight. */
 	char url[LIMIT_URL_BYTES];
 	bool is_given;   /* By the user; not learned from a member. */
 	bool is_foreign; /* The endpoint belongs to another cluster. */
@@ -95,6 +96,7 @@ on_done(void *user, struct outbound_call *call,
 	struct query *q = user;
 
 	(void)call;
+	q->call = NULL;
 	q->census->open--;
 	if (reply->outcome != OUTBOUND_OK)
 		error_set(&q->err, RK_UNREACHABLE, "%s", reply->why);
@@ -124,7 +126,7 @@ send_query(struct query *q)
 	}
 	if (timeout_ms == 0 || timeout_ms > CENSUS_MS)
 		timeout_ms = CENSUS_MS;
-	outbound_start(
+	q->call = outbound_start(
 		s->options.out,
 		&(struct outbound_request){.method = "GET",
 					   .url = q->url,
@@ -180,6 +182,17 @@ bool
 census_is_complete(const struct census *s)
 {
 	return s->open == 0;
+}
+
+void
+census_cancel(struct census *s)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->queries[i]->call != NULL)
+			outbound_cancel(s->queries[i]->call);
+	}
 }
 
 void

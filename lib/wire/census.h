@@ -40,6 +40,9 @@ void census_supply(struct census *s, const char *url, struct slice status);
 /* Whether no answer is missing. */
 bool census_is_complete(const struct census *s);
 
+/* Stop waiting: members that have not answered count as unreachable. */
+void census_cancel(struct census *s);
+
 /* Whether members have answered, but no leader. */
 bool census_lacks_leader(const struct census *s);
 
