@@ -19,6 +19,9 @@
 /* After a failed try, how long another host has to make the next one. */
 #define OTHERS_MS 1000
 
+/* The longest time that the cluster lets a request wait for a change. */
+#define WAIT_MS 30000
+
 enum {
 	OPTION_EVERY = 0x2000,
 	OPTION_TRIES,
@@ -83,6 +86,7 @@ struct once {
 	uint64_t check_ms;
 	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
 	uint64_t blocked_ms;
+	uint64_t asked_ms; /* When it was last requested. */
 };
 
 /* ---- the record ---- */
@@ -106,15 +110,23 @@ get_record(struct once *o, struct record *r, struct rk_error *err)
 static enum rk_code
 put_record(struct once *o, const struct record *r, struct rk_error *err)
 {
+	const struct cmd_lease *l = &o->hold.lease;
 	char text[RECORD_BYTES], session[17];
-	struct rk_data data = {text, record_format(r, text)};
+	const struct rk_data data = {text, record_format(r, text)};
+	const struct rk_batch batch = {.entries = &data,
+				       .count = 1,
+				       .session = session,
+				       .first_seq = 1};
+	const struct rk_keyed keyed = {
+		.key = o->key, .only_if = l->fence, .reserved = true};
+	struct rk_appended done;
 	rk_index there;
 	enum rk_code rc;
 
 	rk_session_new(session);
 	do {
-		rc = cmd_lease_put(&o->hold.lease, o->key, data, session,
-				   &there, err);
+		rc = rk_client_append_keyed(l->client, &batch, &keyed, &done,
+					    &there, err);
 	} while (rc == RK_UNKNOWN);
 	return rc;
 }
@@ -209,6 +221,20 @@ not_waiting(struct once *o)
 	return 0;
 }
 
+static enum rk_code
+wait_until_free(const struct cmd_lease *l, struct rk_error *err)
+{
+	struct rk_key_value value = {.index = l->other};
+	enum rk_code rc;
+
+	/* An entry whose data were erased still holds the key. */
+	do {
+		rc = rk_client_key_get(l->client, l->key, RK_LINEARIZABLE,
+				       value.index, WAIT_MS, &value, err);
+	} while (!rc || (rc == RK_ABSENT && value.index != 0));
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
 /* Another host holds the lock. Wait until it is free, and get the status of the
  * run. False: this host may have to run the command. */
 static bool
@@ -221,7 +247,7 @@ wait_for_other(struct once *o, int *status)
 	uint64_t now_ms;
 
 	cmd_progress(&o->cmd, "waiting for another host");
-	if (cmd_lease_wait(l, &err) || get_record(o, &r, &err)) {
+	if (wait_until_free(l, &err) || get_record(o, &r, &err)) {
 		*status = fail(o, &err);
 		return true;
 	}
@@ -255,7 +281,7 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 		   : h->run_signal != 0 ? RECORD_ABANDONED
 					: RECORD_FAILED;
 	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
-	cmd_hold_set_deadline(h, h->lease.since_ms + h->lease.ttl_ms);
+	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
 	if (put_record(o, r, &err))
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
@@ -285,7 +311,7 @@ run(struct once *o, bool *again)
 	    check_erased(o, &r, &err))
 		return fail(o, &err);
 	if (o->call.made_ms == 0 && o->blocked_ms != 0)
-		o->call.made_ms = now_ms - (h->lease.sent_ms - o->blocked_ms);
+		o->call.made_ms = now_ms - (o->asked_ms - o->blocked_ms);
 	else if (o->call.made_ms == 0)
 		o->call.made_ms = now_ms;
 	if (!record_is_due(&r, &o->call, &status))
@@ -318,8 +344,9 @@ participate(struct once *o)
 
 	for (;;) {
 		cmd_hold_set_deadline(h, CMD_NEVER);
+		o->asked_ms = cmd_boot_ms();
 		if (cmd_hold_acquire(h, true, &err) == RK_OK) {
-			note_first(o, h->lease.index);
+			note_first(o, h->lease.state.index);
 			again = false;
 			status = run(o, &again);
 			if (!again)

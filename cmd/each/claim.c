@@ -162,7 +162,8 @@ put(struct each *e, enum rk_code *rc, struct rk_error *err)
 	}
 	yield(e, cmd_boot_ms() - began_ms);
 	/* If nobody else has written, this worker may have lost its key. */
-	*rc = e->group.index == known ? cmd_lease_renew(l, err) : RK_OK;
+	*rc = e->group.index == known ? rk_lock_renew(l->client, l->lock, err)
+				      : RK_OK;
 	return false;
 }
 
@@ -215,7 +216,8 @@ take_over(struct each *e, size_t i, struct cmd_range *range,
 
 	e->origin = old->worker != 0 ? EACH_LOST : EACH_RETURNED;
 	e->scanned_ms = 0; /* The rest comes next. */
-	*range = (struct cmd_range){old->from, old->to, e->hold.lease.index};
+	*range = (struct cmd_range){old->from, old->to,
+				    e->hold.lease.state.index};
 	if (fetch_range(e, *old, most, err))
 		return err->code;
 	if (q->count >= most && q->entries[q->count - 1].index < old->to) {
@@ -255,7 +257,7 @@ choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
 		return rc;
 	range->from = e->queue.entries[0].index;
 	range->to = e->queue.entries[e->queue.count - 1].index;
-	range->worker = e->hold.lease.index;
+	range->worker = e->hold.lease.state.index;
 	e->group.next = range->to + 1;
 	return RK_OK;
 }

@@ -2,7 +2,6 @@
 
 #include <assert.h>
 #include <errno.h>
-#include <inttypes.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,8 +17,8 @@
 
 /* The schedule of a lease, in percent of its length since the last renewal. */
 enum {
-	/* Renew early, so that there is time to retry through an election. */
-	RENEW_PERCENT = 25,
+	/* The library's thread should have renewed it by now. */
+	DUE_PERCENT = 30,
 	/* The guard sends SIGTERM. The rest is the command's time to exit. */
 	TERM_PERCENT = 60,
 	/* The guard sends SIGKILL. The rest is a margin for the processes to
@@ -35,16 +34,11 @@ enum {
  * is left when the host goes down. */
 #define RENEW_KEPT_MS 5000
 
-/* The longest time that the cluster lets a request wait for a change. */
-#define WAIT_MS 30000
+/* The pause before looking again at a lease or a command that is overdue. */
+#define RETRY_MS 25
 
-/* The pause before repeating a step that failed at once. */
-#define RETRY_MS 100
-
-/* How long to try to release a lock, which otherwise expires: at least this
- * long; and only briefly if it is unknown whether the lock was acquired. */
-#define RELEASE_LEAST_MS    1000
-#define RELEASE_IN_DOUBT_MS 200
+/* The least time to try to release a lock, which otherwise expires. */
+#define RELEASE_LEAST_MS 1000
 
 /* The longest delay between a signal to the command and the same signal to this
  * program, if both are being stopped. */
@@ -52,10 +46,19 @@ enum {
 
 /* ---- leases ---- */
 
+/* Update `l->state`. False: the lock is lost. */
+static bool
+lease_update(struct cmd_lease *l)
+{
+	struct rk_error ignored;
+
+	return rk_lock_check(l->lock, &l->state, &ignored) == RK_OK;
+}
+
 static uint64_t
 lease_at_ms(const struct cmd_lease *l, unsigned percent)
 {
-	return l->since_ms + l->ttl_ms * percent / 100;
+	return l->state.renewed_ms + l->ttl_ms * percent / 100;
 }
 
 /* The same for a kill, which must leave time for the cleanup. */
@@ -73,121 +76,24 @@ lease_deadlines(const struct cmd_lease *l)
 				      lease_kill_ms(l, KILL_PERCENT)};
 }
 
-/* Try once to acquire the key. RK_REJECTED, with `l->other`: it is held.
- * RK_UNKNOWN: call this again to find out. */
-static enum rk_code
-lease_acquire(struct cmd_lease *l, struct rk_error *err)
-{
-	struct rk_data data = {l->data, strlen(l->data)};
-	struct rk_batch batch = {.entries = &data,
-				 .count = 1,
-				 .session = l->session,
-				 .first_seq = 1};
-	struct rk_keyed keyed = {.key = l->key,
-				 .only_if = "0",
-				 .ttl_ms = l->ttl_ms,
-				 .reserved = true};
-	struct rk_appended done;
-	rk_index there = 0;
-	enum rk_code rc;
-
-	assert(l->index == 0);
-	if (!l->in_doubt) {
-		rk_session_new(l->session);
-		l->sent_ms = cmd_boot_ms();
-	}
-	rc = rk_client_append_keyed(l->client, &batch, &keyed, &done, &there,
-				    err);
-	/* A request that is repeated in its session has the outcome of the
-	 * first one. */
-	l->in_doubt =
-		rc == RK_UNKNOWN || (l->in_doubt && rc && rc != RK_REJECTED);
-	l->other = 0;
-	if (!rc) {
-		l->index = done.runs[0].first;
-		l->since_ms = l->sent_ms;
-		snprintf(l->fence, sizeof l->fence, "%s=%" PRIu64, l->key,
-			 l->index);
-	} else if (rc == RK_REJECTED && there != RK_KEY_NO_INDEX) {
-		l->other = there;
-	}
-	return rc;
-}
-
-/* Delete the key if `fence` holds. RK_REJECTED or RK_ABSENT: it was lost. */
-static enum rk_code
-lease_release(struct cmd_lease *l, const char *fence, struct rk_error *err)
-{
-	struct rk_keyed keyed = {.key = l->key,
-				 .only_if = strrchr(fence, '=') + 1,
-				 .reserved = true};
-	rk_index there;
-
-	l->index = 0;
-	return rk_client_key_delete(l->client, &keyed, &there, err);
-}
-
-enum rk_code
-cmd_lease_wait(struct cmd_lease *l, struct rk_error *err)
-{
-	struct rk_key_value value = {.index = l->other};
-	enum rk_code rc;
-
-	/* An entry whose data were erased still holds the key. */
-	do {
-		rc = rk_client_key_get(l->client, l->key, RK_LINEARIZABLE,
-				       value.index, WAIT_MS, &value, err);
-	} while (!rc || (rc == RK_ABSENT && value.index != 0));
-	return rc == RK_ABSENT ? RK_OK : rc;
-}
-
 uint64_t
 cmd_lease_due_ms(const struct cmd_lease *l)
 {
-	uint64_t due_ms = lease_at_ms(l, RENEW_PERCENT);
-
-	if (l->is_kept && due_ms > l->since_ms + RENEW_KEPT_MS)
-		return l->since_ms + RENEW_KEPT_MS;
-	return due_ms;
-}
-
-enum rk_code
-cmd_lease_renew(struct cmd_lease *l, struct rk_error *err)
-{
-	uint64_t now_ms = cmd_boot_ms();
-	rk_index there;
-	enum rk_code rc;
-
-	rc = rk_client_key_renew(l->client, l->key, l->index, &there, err);
-	if (!rc)
-		l->since_ms = now_ms;
-	return rc;
+	return lease_at_ms(l, DUE_PERCENT);
 }
 
 enum rk_code
 cmd_lease_renew_if_due(struct cmd_lease *l, struct rk_error *err)
 {
-	enum rk_code rc = RK_OK;
+	enum rk_code rc;
 
-	while (!rc && cmd_boot_ms() >= cmd_lease_due_ms(l))
-		rc = cmd_lease_renew(l, err);
+	do {
+		rc = rk_lock_check(l->lock, &l->state, err);
+		if (rc || cmd_boot_ms() < cmd_lease_due_ms(l))
+			return rc;
+		rc = rk_lock_renew(l->client, l->lock, err);
+	} while (!rc);
 	return rc;
-}
-
-enum rk_code
-cmd_lease_put(const struct cmd_lease *l, const char *key, struct rk_data data,
-	      const char *session, rk_index *there, struct rk_error *err)
-{
-	struct rk_batch batch = {.entries = &data,
-				 .count = 1,
-				 .session = session,
-				 .first_seq = 1};
-	struct rk_keyed keyed = {
-		.key = key, .only_if = l->fence, .reserved = key[0] == '@'};
-	struct rk_appended done;
-
-	return rk_client_append_keyed(l->client, &batch, &keyed, &done, there,
-				      err);
 }
 
 /* ---- events ---- */
@@ -207,7 +113,7 @@ handle_signal(struct cmd_hold *h, int number)
 	switch (number) {
 	case SIGTSTP:
 		/* A suspended holder would lose its lock. */
-		if (!h->is_running && h->lease.index == 0)
+		if (!h->is_running && h->lease.lock == NULL)
 			raise(SIGSTOP);
 		break;
 	case SIGTTIN:
@@ -295,43 +201,73 @@ cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms)
 	cmd_timer_set(h->timer, at_ms);
 }
 
-void
-cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms)
+/* As cmd_hold_wait(), or until `fd` is readable; -1: none. */
+static void
+wait_with(struct cmd_hold *h, uint64_t until_ms, int fd)
 {
-	struct pollfd events = {h->events, POLLIN, 0};
+	struct pollfd polls[] = {{h->events, POLLIN, 0}, {fd, POLLIN, 0}};
 
 	cmd_hold_set_deadline(h, until_ms);
 	do {
-		poll(&events, 1, -1);
-	} while (!handle_events(h));
+		poll(polls, 2, -1);
+	} while (!handle_events(h) && polls[1].revents == 0);
+}
+
+void
+cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms)
+{
+	wait_with(h, until_ms, -1);
 }
 
 /* ---- acquiring and releasing a lock ---- */
 
-/* Request the lock. While the outcome is unknown, repeat the request until
- * --timeout has passed. */
-static enum rk_code
-request_lock(struct cmd_hold *h, struct rk_error *err)
+static void
+on_waiting(void *user)
 {
-	uint64_t timeout_ms = h->cmd->client.timeout_ms;
-	uint64_t end_ms =
-		timeout_ms > 0 ? cmd_boot_ms() + timeout_ms : CMD_NEVER;
-	uint64_t outer_ms = h->deadline_ms;
-	struct rk_error last;
-	enum rk_code rc = lease_acquire(&h->lease, err);
+	const struct cmd_hold *h = user;
 
-	while (rc == RK_UNKNOWN && h->idle_signal == 0 && !h->is_late &&
-	       cmd_boot_ms() < end_ms) {
-		cmd_hold_set_deadline(h, end_ms < outer_ms ? end_ms : outer_ms);
-		rc = lease_acquire(&h->lease, &last);
-		/* After a cancellation the earlier error says more. */
-		if (!rc || !h->is_late)
-			*err = last;
+	cmd_progress(h->cmd, "waiting for the lock");
+}
+
+/* How long to wait for another holder. */
+static uint64_t
+time_left_ms(const struct cmd_hold *h)
+{
+	uint64_t now_ms = cmd_boot_ms();
+
+	if (h->deadline_ms == CMD_NEVER)
+		return RK_LOCK_FOREVER;
+	return h->deadline_ms > now_ms ? h->deadline_ms - now_ms : 1;
+}
+
+enum rk_code
+cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
+{
+	struct cmd_lease *l = &h->lease;
+	const struct rk_lock_options options = {
+		.wait_ms = no_wait ? 0 : time_left_ms(h),
+		.ttl_ms = l->ttl_ms,
+		.renew_ms = l->is_kept ? RENEW_KEPT_MS : 0,
+		.data = l->data,
+		.is_key = true,
+		.waiting = on_waiting,
+		.user = h};
+	enum rk_code rc = RK_FAILED;
+
+	assert(l->lock == NULL);
+	h->is_ending = false;
+	if (h->idle_signal == 0) {
+		cmd_progress(h->cmd, "waiting for the cluster");
+		rc = rk_lock_take(l->client, l->key, &options, &l->lock,
+				  &l->other, err);
 	}
-	if (h->deadline_ms != outer_ms) {
-		cmd_hold_set_deadline(h, outer_ms);
-		h->is_late = cmd_boot_ms() >= outer_ms;
+	if (!rc) {
+		lease_update(l);
+		snprintf(l->fence, sizeof l->fence, "%s",
+			 rk_lock_condition(l->lock));
 	}
+	if (h->idle_signal != 0)
+		return cmd_error(err, RK_FAILED, NULL, "interrupted");
 	if (rc == RK_UNKNOWN)
 		snprintf(err->hint, sizeof err->hint,
 			 "the command was not run. If the lock was acquired "
@@ -339,67 +275,27 @@ request_lock(struct cmd_hold *h, struct rk_error *err)
 	return rc;
 }
 
-enum rk_code
-cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
-{
-	struct cmd_lease *l = &h->lease;
-	enum rk_code rc;
-
-	h->is_ending = false;
-	while (h->idle_signal == 0) {
-		cmd_progress(h->cmd, "waiting for the cluster");
-		rc = request_lock(h, err);
-		if (!rc)
-			/* The answer may have taken most of the lease. */
-			rc = cmd_lease_renew_if_due(l, err);
-		if (h->idle_signal != 0)
-			break;
-		if (!rc || h->is_late)
-			return rc;
-		if (l->index != 0 && (rc == RK_REJECTED || rc == RK_ABSENT)) {
-			l->index = 0; /* The answer came too late. */
-			continue;
-		}
-		if (rc != RK_REJECTED || l->other == 0 || no_wait)
-			return rc;
-		cmd_progress(h->cmd, "waiting for the lock");
-		rc = cmd_lease_wait(l, err);
-		if (rc && h->idle_signal == 0)
-			return h->is_late ? RK_REJECTED : rc;
-	}
-	return cmd_error(err, RK_FAILED, NULL, "interrupted");
-}
-
 bool
 cmd_hold_release(struct cmd_hold *h)
 {
 	struct cmd_lease *l = &h->lease;
-	uint64_t now_ms = cmd_boot_ms();
-	uint64_t end_ms = l->since_ms + l->ttl_ms;
-	uint64_t until_ms = now_ms + RELEASE_LEAST_MS;
+	uint64_t least_ms = cmd_boot_ms() + RELEASE_LEAST_MS, end_ms;
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (l->index == 0 && !l->in_doubt)
+	if (l->lock == NULL)
 		return true;
-	if (l->index != 0 && end_ms > until_ms)
-		until_ms = end_ms;
-	else if (l->index == 0 && h->idle_signal == 0)
-		until_ms = now_ms + RELEASE_IN_DOUBT_MS;
-	cmd_hold_set_deadline(h, until_ms);
-	if (l->index == 0 && lease_acquire(l, &err))
-		return true;
-	rc = lease_release(l, l->fence, &err);
-	if (rc == RK_REJECTED || rc == RK_ABSENT)
-		/* While the lease lasts, only this program deletes the key: so
-		 * the refused request was a repetition. */
-		return now_ms < end_ms;
-	if (rc && !h->result.is_lost)
+	lease_update(l);
+	end_ms = lease_at_ms(l, 100);
+	cmd_hold_set_deadline(h, end_ms > least_ms ? end_ms : least_ms);
+	rc = rk_lock_release(l->client, l->lock, &err);
+	l->lock = NULL;
+	if (rc && rc != RK_REJECTED && !h->result.is_lost)
 		cmd_warn(h->cmd,
 			 "%s\n  the lock was not released; it expires with its "
 			 "lease",
 			 err.text);
-	return true;
+	return rc != RK_REJECTED;
 }
 
 /* ---- running the command ---- */
@@ -415,7 +311,6 @@ give_up(struct cmd_hold *h)
 
 	if (now.kill_ms > usual.kill_ms)
 		now.kill_ms = usual.kill_ms;
-	h->lease.index = 0;
 	cmd_guard_set_deadlines(&h->guard, now);
 }
 
@@ -427,41 +322,33 @@ allow_cleanup(struct cmd_hold *h)
 				  lease_at_ms(&h->lease, KILL_PERCENT));
 }
 
-/* Renew the lease; returns when to do so again. */
+/* Pass a renewal or the loss of the lock on to the guard. Returns when to look
+ * again. */
 static uint64_t
-renew(struct cmd_hold *h, struct rk_error *why)
+follow_lease(struct cmd_hold *h)
 {
 	struct cmd_lease *l = &h->lease;
-	uint64_t fallback_ms = lease_kill_ms(l, FALLBACK_PERCENT);
-	struct rk_error err;
-	enum rk_code rc;
+	uint64_t renewed_ms = l->state.renewed_ms;
+	bool was_held = l->state.until_ms != 0;
 
-	cmd_hold_set_deadline(h, fallback_ms);
-	rc = cmd_lease_renew(l, &err);
-	if (!rc) {
+	if (!lease_update(l)) {
+		if (was_held)
+			give_up(h);
+	} else if (l->state.renewed_ms != renewed_ms) {
 		allow_cleanup(h);
 		cmd_guard_set_deadlines(&h->guard, lease_deadlines(l));
 		return cmd_lease_due_ms(l);
 	}
-	if (!h->is_running || h->is_late)
-		return fallback_ms;
-	*why = err;
-	if (rc != RK_REJECTED && rc != RK_ABSENT)
-		return cmd_boot_ms() + RETRY_MS;
-	cmd_error(why, rc, NULL, "its entry was deleted");
-	give_up(h);
-	return fallback_ms;
+	return cmd_boot_ms() + RETRY_MS;
 }
 
 int
 cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 {
 	struct cmd_lease *l = &h->lease;
-	struct rk_error why = {.text = "its lease was not renewed in time"};
-	/* Renew at once, so that the client learns of the other members before
-	 * its own one fails. But not for each of many short tasks. */
-	uint64_t due_ms = task != NULL ? cmd_lease_due_ms(l) : 0;
+	struct cmd_deadlines deadlines = {0, 0}; /* These start nothing. */
 	bool is_killed = false;
+	uint64_t due_ms;
 
 	cmd_progress_end();
 	if (h->guard.fd < 0) {
@@ -471,19 +358,21 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	h->is_running = true;
 	h->run_signal = 0;
 	h->result = (struct cmd_result){.status = 0};
+	if (lease_update(l))
+		deadlines = lease_deadlines(l);
 	allow_cleanup(h);
-	cmd_guard_start(&h->guard, l->fence, lease_deadlines(l), task);
+	cmd_guard_start(&h->guard, l->fence, deadlines, task);
+	due_ms = cmd_lease_due_ms(l);
 	while (h->is_running) {
-		cmd_hold_wait(h, due_ms);
+		wait_with(h, due_ms,
+			  l->state.until_ms != 0 ? rk_lock_fd(l->lock) : -1);
 		if (!h->is_running)
 			break;
-		if (cmd_boot_ms() < lease_kill_ms(l, FALLBACK_PERCENT)) {
-			due_ms = renew(h, &why);
-			continue;
-		}
-		is_killed |= cmd_guard_kill_command(&h->guard);
-		due_ms = cmd_boot_ms() + RETRY_MS;
+		due_ms = follow_lease(h);
+		if (cmd_boot_ms() >= lease_kill_ms(l, FALLBACK_PERCENT))
+			is_killed |= cmd_guard_kill_command(&h->guard);
 	}
+	lease_update(l);
 	h->is_ending = true;
 	h->result.is_lost |= is_killed;
 	if (h->result.error != 0 && task == NULL)
@@ -492,7 +381,9 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	if (!h->result.is_lost)
 		return cmd_result_status(&h->result);
 	cmd_warn(h->cmd, "the lock was lost, and the command ended: %s",
-		 why.text);
+		 l->state.problem[0] != '\0'
+			 ? l->state.problem
+			 : "its lease was not renewed in time");
 	return CMD_STATUS_LOST;
 }
 
@@ -550,17 +441,22 @@ release_orphaned(void *user, const char *fence)
 {
 	struct cmd_hold *h = user;
 	struct rk_client_options options = h->cmd->client;
+	const char *equals = strrchr(fence, '=');
+	const struct rk_keyed keyed = {
+		.key = h->lease.key, .only_if = equals + 1, .reserved = true};
 	struct rk_error err;
+	rk_index there;
 
 	if (h->lease.is_kept || cmd_cleanup_is_owed(h->guard.cleanup))
 		return;
 	/* The program may have chosen another key since the guard started. */
 	snprintf(h->lease.key, sizeof h->lease.key, "%.*s",
-		 (int)(strrchr(fence, '=') - fence), fence);
+		 (int)(equals - fence), fence);
 	options.timeout_ms = h->lease.ttl_ms;
 	if (cmd_open_client(&options, &h->cmd->tls, &h->lease.client, &err) ==
 	    RK_OK)
-		lease_release(&h->lease, fence, &err);
+		(void)!rk_client_key_delete(h->lease.client, &keyed, &there,
+					    &err);
 }
 
 /* Whether this program runs within a command that already holds the key. */
@@ -583,7 +479,7 @@ cmd_hold_choose(struct cmd_hold *h, const char *key, const char *name)
 {
 	struct rk_error err;
 
-	assert(h->lease.index == 0 && !h->lease.in_doubt);
+	assert(h->lease.lock == NULL);
 	if (rk_key_check(key, &err))
 		cmd_usage(h->cmd, "%s", err.text);
 	if (is_held_outside(key))
@@ -612,8 +508,6 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 		cmd_usage(h->cmd, "--ttl is not between 3s and 1h");
 	gethostname(host, sizeof host - 1);
 	snprintf(h->holder, sizeof h->holder, "%s %d", host, (int)getpid());
-	if (l->data == NULL)
-		l->data = h->holder;
 }
 
 void
@@ -654,6 +548,7 @@ cmd_hold_exit(struct cmd_hold *h, int status)
 
 	if (WIFSIGNALED(h->result.status) && !h->result.is_lost)
 		number = WTERMSIG(h->result.status);
+	rk_lock_close(h->lease.lock);
 	cmd_guard_close(&h->guard);
 	rk_client_close(h->lease.client);
 	status = cmd_finish(h->cmd, status);

@@ -7,6 +7,7 @@
 #ifndef SHARED_HOLD_H
 #define SHARED_HOLD_H
 
+#include "raftkit_lock.h"
 #include "shared/cmd.h"
 #include "shared/guard.h"
 
@@ -16,50 +17,27 @@
 #define CMD_TTL_LEAST_MS 3000
 #define CMD_TTL_MOST_MS  3600000
 
-/* A key that belongs to this program while it renews the lease.
- *
- * Its entry is written on the condition that the key has none. The lease counts
- * from the moment when the request was first sent, so it expires here before it
- * expires in the cluster. */
+/* A key that belongs to this program while the library renews its lease. */
 struct cmd_lease {
 	struct rk_client *client;
 	char key[RK_KEY_BYTES + 1];
 	const char *data; /* Of its entry. */
 	uint64_t ttl_ms;
 	const char *after; /* The cleanup, a shell command; or NULL. */
-	bool is_kept;   /* It is not released once the command has started. */
-	rk_index index; /* Of its entry; 0: the key is not ours. */
+	bool is_kept; /* It is not released once the command has started. */
+	struct rk_lock *lock;        /* NULL: the key is not ours. */
+	struct rk_lock_state state;  /* When it was last checked. */
 	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */
-	uint64_t since_ms;           /* When the lease was last renewed. */
 	rk_index other;              /* The entry of another holder; or 0. */
-	/* The last request for the key. If it is in doubt, it got no answer,
-	 * and the key may be ours. */
-	char session[17];
-	uint64_t sent_ms;
-	bool in_doubt;
 };
 
-/* Wait until the key is free. */
-RK_CHECKED enum rk_code cmd_lease_wait(struct cmd_lease *l,
-				       struct rk_error *err);
-
-/* When the next renewal is due. */
+/* When the lease is to be checked again. */
 uint64_t cmd_lease_due_ms(const struct cmd_lease *l);
 
-/* Renew the lease: now, or only if that is due. RK_REJECTED or RK_ABSENT: the
- * key is lost. */
-RK_CHECKED enum rk_code cmd_lease_renew(struct cmd_lease *l,
-					struct rk_error *err);
+/* Check the lease, and renew it if the library is late: the next step should
+ * have most of it. RK_REJECTED: the key is lost. */
 RK_CHECKED enum rk_code cmd_lease_renew_if_due(struct cmd_lease *l,
 					       struct rk_error *err);
-
-/* Write an entry of another key, on the condition that the lease is still held.
- * It is the first entry of `session`, so it can be sent again after RK_UNKNOWN.
- * `there` is as for rk_client_append_keyed(). */
-RK_CHECKED enum rk_code cmd_lease_put(const struct cmd_lease *l,
-				      const char *key, struct rk_data data,
-				      const char *session, rk_index *there,
-				      struct rk_error *err);
 
 /* ---- holding a lock ---- */
 
@@ -106,15 +84,15 @@ void cmd_hold_wait(struct cmd_hold *h, uint64_t until_ms);
 void cmd_hold_set_deadline(struct cmd_hold *h, uint64_t at_ms);
 
 /* Acquire the lock. If it is held, wait until the deadline, unless `no_wait`.
- * Each answer of the cluster must arrive within --timeout. RK_REJECTED: the
- * lock is still held. RK_FAILED with `h->idle_signal`: interrupted. Call
- * cmd_hold_release() in any case. */
+ * Each answer of the cluster must arrive within --timeout. After a failure
+ * `h->lease.other` is the holder, if any. RK_FAILED with `h->idle_signal`:
+ * interrupted. Call cmd_hold_release() in any case. */
 RK_CHECKED enum rk_code cmd_hold_acquire(struct cmd_hold *h, bool no_wait,
 					 struct rk_error *err);
 
-/* Run the command, and keep renewing the lease. Returns its exit status, as a
- * shell does; or CMD_STATUS_LOST, after a message. `task` may be NULL; if it is
- * not, the caller reports `h->result.error`. */
+/* Run the command, and end it if the lock is lost. Returns its exit status, as
+ * a shell does; or CMD_STATUS_LOST, after a message. `task` may be NULL; if it
+ * is not, the caller reports `h->result.error`. */
 int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
 
 /* Call this after a run. A signal that ended the command may be meant for this
