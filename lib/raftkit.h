@@ -6,7 +6,8 @@
  * memory runs out.
  *
  * Functions that can fail return an enum rk_code and fill `err`, which must not
- * be NULL. Only one thread at a time may use an object. */
+ * be NULL, and is untouched on success. No other pointer may be NULL either,
+ * unless that is stated. Only one thread at a time may use an object. */
 
 #ifndef RAFTKIT_H
 #define RAFTKIT_H
@@ -107,7 +108,8 @@ struct rk_client_options {
 	/* Comma-separated `host:port`, `http://host:port`, or local port
 	 * numbers. NULL or empty: http://127.0.0.1:7400. Copied. */
 	const char *endpoints;
-	/* Time limit for a call, or for the next data of a stream; 0: none. If
+	/* Time limit for a call, or for resuming a stream that has broken; 0:
+	 * none. It does not end the wait for new entries in a followed log. If
 	 * no endpoint has ever replied and all refuse the connection, a call
 	 * fails after 1 s. */
 	uint64_t timeout_ms;
@@ -130,7 +132,7 @@ RK_API const char *rk_client_cluster(const struct rk_client *c);
 enum rk_watch {
 	RK_WATCH_ON,     /* Call the function again. */
 	RK_WATCH_OFF,    /* Stop, until rk_client_watch() is called again. */
-	RK_WATCH_CANCEL, /* Cancel the client call that is waiting. */
+	RK_WATCH_CANCEL, /* Cancel the waiting call, and all later ones. */
 };
 
 /* While a call waits for the cluster, call `ready` whenever `fd` is readable,
@@ -140,6 +142,9 @@ enum rk_watch {
  * committed. */
 RK_API void rk_client_watch(struct rk_client *c, int fd,
 			    enum rk_watch (*ready)(void *user), void *user);
+
+/* Whether the client was cancelled, which tells that from other failures. */
+RK_API bool rk_client_cancelled(const struct rk_client *c);
 
 struct rk_data {
 	const void *data;
@@ -183,7 +188,8 @@ struct rk_appended {
 
 /* Append a batch, and wait until all entries are committed and applied. On
  * failure, `*done` says how many were appended, and the error applies to the
- * rest. The rest may still be committed only after RK_UNKNOWN. */
+ * rest. The rest may still be committed only after RK_UNKNOWN. `done` may be
+ * NULL. */
 RK_CALL rk_client_append(struct rk_client *c, const struct rk_batch *batch,
 			 struct rk_appended *done, struct rk_error *err);
 
@@ -319,7 +325,8 @@ struct rk_member_change {
  * `dry_run`, only report what would happen. These calls are idempotent.
  * RK_REJECTED: the quorum would be lost, the member has not caught up, another
  * change is in progress, or the change conflicts with the current membership.
- * RK_ABSENT: no such member. RK_UNKNOWN: leadership kept changing. */
+ * RK_ABSENT: no such member. RK_UNKNOWN: leadership kept changing. `change` may
+ * be NULL. */
 RK_CALL rk_client_member_add(struct rk_client *c, rk_id id, const char *url,
 			     enum rk_member_kind kind, bool dry_run,
 			     struct rk_member_change *change,
@@ -360,7 +367,7 @@ struct rk_forgotten {
 
 /* Permanently forget entries on all members. RK_ABSENT: an index is past the
  * end of the log. RK_REJECTED: a member's version is too old, or an entry to
- * erase was not written by a client. */
+ * erase was not written by a client. `done` may be NULL. */
 RK_CALL rk_client_forget(struct rk_client *c, const struct rk_forget *what,
 			 struct rk_forgotten *done, struct rk_error *err);
 

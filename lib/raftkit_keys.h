@@ -62,7 +62,7 @@ struct rk_keyed {
 /* Like rk_client_append(). RK_REJECTED: a condition failed, or a limit was
  * reached. After a failed condition, `*there` is the index of the newest entry
  * of that condition's key, or 0 if it has none; otherwise it is
- * RK_KEY_NO_INDEX. */
+ * RK_KEY_NO_INDEX. `done` and `there` may be NULL. */
 #define RK_KEY_NO_INDEX UINT64_MAX
 RK_CALL rk_client_append_keyed(struct rk_client *c,
 			       const struct rk_batch *batch,
@@ -193,7 +193,11 @@ RK_CALL rk_client_follow_table(
 /* Read up to `most` entries with one request. If there are none yet, wait up to
  * `wait_ms` for the first. `*next` is the index to continue from. Only the
  * fields from, to, types and level of `what` are used; `from` must not be
- * negative. RK_ABSENT: the next entry was forgotten. */
+ * negative. RK_ABSENT: the next entry was forgotten.
+ *
+ * With `keys->latest`, a call with `from` 0 returns at once with the newest
+ * entry of each key, and ignores `to`. Calls from `*next` on return the keys
+ * that did not fit, and all changes; types 0 includes deletions. */
 RK_CALL rk_client_fetch(struct rk_client *c, const struct rk_read *what,
 			const struct rk_key_read *keys, uint64_t most,
 			uint64_t wait_ms,

@@ -73,6 +73,14 @@ RK_CALL rk_serve_machine_new_cluster(const struct rk_member *member,
 				     const struct rk_machine *machine,
 				     struct rk_error *err);
 
+/* How a program replies; see `reply` below. */
+enum rk_program_reply {
+	RK_REPLY_LINE,
+	RK_REPLY_MARKER,
+	RK_REPLY_NONE,
+	RK_REPLY_ONE_SHOT,
+};
+
 /* An external program as the machine. It starts with the member, in the same
  * environment on every host: LC_ALL=C, TZ=UTC, and a working directory that is
  * emptied at each start. */
@@ -84,12 +92,7 @@ struct rk_program {
 	 * it print; or nothing. With RK_REPLY_ONE_SHOT, a process is started
 	 * for each entry, with the entry as its standard input, and the reply
 	 * is its exit status, a space, and its output. */
-	enum rk_program_reply {
-		RK_REPLY_LINE,
-		RK_REPLY_MARKER,
-		RK_REPLY_NONE,
-		RK_REPLY_ONE_SHOT,
-	} reply;
+	enum rk_program_reply reply;
 	/* For RK_REPLY_MARKER: `%m` is replaced by the line to print, as in
 	 * `.print %m` for sqlite3. */
 	const char *marker;
@@ -110,6 +113,14 @@ struct rk_program {
 	/* An sh(1) command that answers the query on its standard input. It
 	 * runs in the same directory. May be NULL. */
 	const char *query;
+#ifdef __cplusplus
+	/* C++ programs may also write rk_program::RK_REPLY_LINE. */
+	typedef ::rk_program_reply rk_program_reply;
+	static const rk_program_reply RK_REPLY_LINE = ::RK_REPLY_LINE;
+	static const rk_program_reply RK_REPLY_MARKER = ::RK_REPLY_MARKER;
+	static const rk_program_reply RK_REPLY_NONE = ::RK_REPLY_NONE;
+	static const rk_program_reply RK_REPLY_ONE_SHOT = ::RK_REPLY_ONE_SHOT;
+#endif
 };
 
 /* The strings, except `dir`, must stay valid. */

@@ -233,6 +233,15 @@ rk_client_watch(struct rk_client *c, int fd, enum rk_watch (*ready)(void *user),
 	*found = (struct watch){fd, true, ready, user};
 }
 
+bool
+rk_client_cancelled(const struct rk_client *c)
+{
+	/* A forked child uses a clone, and starts uncancelled. */
+	while (c != NULL && c->process != getpid())
+		c = c->clone;
+	return c != NULL && c->is_cancelled;
+}
+
 static void
 serve_watch(struct rk_client *c, struct watch *w)
 {

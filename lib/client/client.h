@@ -271,4 +271,7 @@ enum rk_code keys_explain(struct rk_client *c, const struct client_request *q,
  * RK_KEY_NO_INDEX. */
 rk_index keys_conflict_index(const struct rk_client *c, enum rk_code rc);
 
+/* Set a result that the caller may not want: `to` may be NULL. */
+void keys_set_index(rk_index *to, rk_index index);
+
 #endif /* CLIENT_CLIENT_H */

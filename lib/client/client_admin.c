@@ -122,8 +122,11 @@ static enum rk_code
 change_members(struct rk_client *c, struct admin_request *d,
 	       struct rk_member_change *change, struct rk_error *err)
 {
+	struct rk_member_change unwanted;
 	const json_t *root;
 
+	if (change == NULL)
+		change = &unwanted;
 	d->nothing_done = "the membership is unchanged";
 	d->maybe_done = "the membership may have changed; repeat the command "
 			"to find out";
@@ -434,10 +437,13 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		.nothing_done = "nothing was forgotten",
 		.maybe_done = "the entries may have been forgotten; it is safe "
 			      "to repeat the command"};
+	struct rk_forgotten unwanted;
 	const json_t *root;
 
 	if (c == NULL)
 		return err->code;
+	if (done == NULL)
+		done = &unwanted;
 	d.body = forget_body(what);
 	if (what->erase_count > 0) {
 		d.nothing_done = "nothing was erased";

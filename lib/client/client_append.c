@@ -437,21 +437,24 @@ append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
 	struct client_deadline deadline = client_deadline_begin(c);
 	size_t max_count = LIMIT_REQUEST_ENTRIES;
 	bool is_whole = all.count > 0;
+	struct rk_error last; /* Smaller pieces may all succeed. */
 	enum rk_code rc;
 	struct piece p;
 
 	while (done->count < all.batch->count) {
 		all.from = (size_t)done->count;
 		p = is_whole ? all : next_piece(c, all, max_count);
-		rc = append_piece(c, p, &deadline, done, err);
-		if (!rc)
+		rc = append_piece(c, p, &deadline, done, &last);
+		if (!rc) {
 			done->count += p.count;
-		else if (!is_whole && is_refused_for_content(c, rc) &&
-			 p.count > 1)
+		} else if (!is_whole && is_refused_for_content(c, rc) &&
+			   p.count > 1) {
 			/* Bisect to find the invalid entry. */
 			max_count = p.count / 2;
-		else
+		} else {
+			*err = last;
 			return rc;
+		}
 	}
 	return RK_OK;
 }
@@ -465,11 +468,14 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	const struct rk_batch *batch = all.batch;
 	/* Released last: the entries may point into the earlier replies. */
 	json_auto_t *earlier = NULL;
+	struct rk_appended unwanted;
 	struct rk_client *outer;
 	enum rk_code rc;
 
+	if (done == NULL)
+		done = &unwanted;
 	*done = (struct rk_appended){.replayed = c != NULL};
-	*there = RK_KEY_NO_INDEX;
+	keys_set_index(there, RK_KEY_NO_INDEX);
 	if (c == NULL)
 		return err->code;
 	for (outer = c; outer != NULL; outer = outer->outer)
@@ -496,7 +502,7 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	done->runs = c->runs;
 	done->run_count = c->run_count;
 	done->node = c->reply.node;
-	*there = keys_conflict_index(c, rc);
+	keys_set_index(there, keys_conflict_index(c, rc));
 	return rc;
 }
 
@@ -504,9 +510,7 @@ enum rk_code
 rk_client_append(struct rk_client *c, const struct rk_batch *batch,
 		 struct rk_appended *done, struct rk_error *err)
 {
-	rk_index there;
-
-	return rk_client_append_keyed(c, batch, NULL, done, &there, err);
+	return rk_client_append_keyed(c, batch, NULL, done, NULL, err);
 }
 
 enum rk_code

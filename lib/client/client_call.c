@@ -792,8 +792,8 @@ client_call(struct rk_client *c, const struct client_request *q,
 					q->body.len / BODY_BYTES_PER_MS};
 	struct client_deadline own = client_deadline_begin(c);
 	uint64_t now_ms = clock_now_ms();
+	enum step step = STEP_NEXT;
 	struct attempt a;
-	enum step step;
 
 	if (deadline == NULL)
 		deadline = &own;
@@ -831,7 +831,8 @@ client_call(struct rk_client *c, const struct client_request *q,
 		    deadline->end_ms)
 			break;
 	}
-	if (c->is_cancelled && t.last.code == RK_OK)
+	/* What an earlier attempt met is not why the call has ended. */
+	if (c->is_cancelled && step != STEP_FAIL)
 		error_set(&t.last, RK_FAILED, "interrupted");
 	return give_up(c, q, &t, deadline, err);
 }

@@ -334,7 +334,8 @@ rk_client_open_env(struct rk_client **client, struct rk_error *err)
 	else
 		rc = rk_client_open(&config->options, client, err);
 	if (rc && is_set(config->sources))
-		error_hint(err, "%s", config->sources);
+		error_hint(err, "%s%s%s", err->hint,
+			   is_set(err->hint) ? ". " : "", config->sources);
 	rk_client_config_free(config);
 	return rc;
 }

@@ -246,6 +246,13 @@ keys_conflict_index(const struct rk_client *c, enum rk_code rc)
 	return tagged_index(c, RK_KEY_NO_INDEX);
 }
 
+void
+keys_set_index(rk_index *to, rk_index index)
+{
+	if (to != NULL)
+		*to = index;
+}
+
 /* ---- deleting and renewing ---- */
 
 /* Send `q` to `path`; `*there` as for rk_client_append_keyed(). */
@@ -260,7 +267,7 @@ call_key(struct rk_client *c, struct client_request q, struct bytes *path,
 	rc = client_call(c, &q, NULL, err);
 	if (rc)
 		rc = keys_explain(c, &q, err);
-	*there = keys_conflict_index(c, rc);
+	keys_set_index(there, keys_conflict_index(c, rc));
 	return rc;
 }
 
@@ -281,7 +288,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 
-	*there = RK_KEY_NO_INDEX;
+	keys_set_index(there, RK_KEY_NO_INDEX);
 	if (c == NULL)
 		return err->code;
 	if (keyed->key == NULL)
@@ -315,7 +322,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 
-	*there = RK_KEY_NO_INDEX;
+	keys_set_index(there, RK_KEY_NO_INDEX);
 	if (c == NULL || rk_key_check(key, err))
 		return err->code;
 	snprintf(match, sizeof match, "If-Match: \"%llu\"",

@@ -616,6 +616,52 @@ rk_client_read(struct rk_client *c, const struct rk_read *what,
 	return rk_client_read_keys(c, what, NULL, entry, user, err);
 }
 
+/* Deliver the table for rk_client_fetch(). It is in the order of the log, so
+ * the keys that do not fit are found by reading on from r->next. */
+static enum rk_code
+fetch_table(struct reader *r, struct rk_error *err)
+{
+	struct bytes table = {.data = NULL};
+	enum rk_code rc = get_table(r, &table, err);
+	uint64_t count = 0;
+	size_t len = 0;
+
+	while (len < table.len && (r->most == 0 || count < r->most))
+		count += table.data[len++] == '\n';
+	if (!rc && on_data(r, (struct slice){table.data, len}) &&
+	    len == table.len)
+		r->next = r->c->reply.applied + 1;
+	bytes_close(&table);
+	return r->is_bad ? bad_line(r, err) : rc;
+}
+
+static enum rk_code
+fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
+{
+	struct rk_client *c = r->c;
+	struct client_deadline deadline = client_deadline_begin(c);
+	enum rk_code rc;
+
+	if (deadline.end_ms != CLIENT_NEVER)
+		deadline.end_ms += wait_ms;
+	/* Retry a reply that was cut before its first line: r->next would
+	 * suggest that there are no entries. */
+	while ((rc = read_once(r, &deadline, err)) == RK_OK &&
+	       c->reply.was_cut && r->last == 0 &&
+	       clock_now_ms() < deadline.end_ms)
+		client_pause(c, RETRY_MS, &deadline);
+	if (rc)
+		return rc;
+	if (r->is_bad)
+		return bad_line(r, err);
+	if (c->reply.was_cut && r->last == 0)
+		return error_set(err, RK_UNREACHABLE,
+				 "the connection keeps breaking");
+	if (!c->reply.was_cut && !r->is_stopped && c->reply.next > r->next)
+		r->next = c->reply.next;
+	return RK_OK;
+}
+
 enum rk_code
 rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		const struct rk_key_read *keys, uint64_t most, uint64_t wait_ms,
@@ -623,10 +669,12 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		void *user, rk_index *next, struct rk_error *err)
 {
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct client_deadline deadline;
+	bool latest = keys != NULL && keys->latest;
+	const struct rk_key_read all = {.key = "*", .latest = true};
+	struct rk_read own = *what;
 	struct reader r = {.c = c,
-			   .what = what,
-			   .keys = keys,
+			   .what = &own,
+			   .keys = latest && keys->key == NULL ? &all : keys,
 			   .next = (rk_index)what->from,
 			   .to = what->to,
 			   .most = most,
@@ -641,23 +689,11 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		return err->code;
 	if (what->from < 0)
 		return error_set(err, RK_USAGE, "`from` must not be negative");
-	deadline = client_deadline_begin(c);
-	if (deadline.end_ms != CLIENT_NEVER)
-		deadline.end_ms += wait_ms;
-	/* Retry a reply that was cut before its first line: `*next` would
-	 * suggest that there are no entries. */
-	while ((rc = read_once(&r, &deadline, err)) == RK_OK &&
-	       c->reply.was_cut && r.last == 0 &&
-	       clock_now_ms() < deadline.end_ms)
-		client_pause(c, RETRY_MS, &deadline);
-	if (!rc && r.is_bad)
-		rc = bad_line(&r, err);
-	else if (!rc && c->reply.was_cut && r.last == 0)
-		rc = error_set(err, RK_UNREACHABLE,
-			       "the connection keeps breaking");
+	if (latest && own.types == 0)
+		own.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
+	rc = latest && what->from == 0 ? fetch_table(&r, err)
+				       : fetch_log(&r, wait_ms, err);
 	*next = r.next;
-	if (!rc && !c->reply.was_cut && !r.is_stopped && c->reply.next > r.next)
-		*next = c->reply.next;
 	bytes_close(&r.line);
 	bytes_close(&r.data);
 	return rc;

@@ -87,15 +87,19 @@ rk_client_first_leads(struct rk_client *client, bool *leads,
 	CLIENT_HELD struct rk_client *c = client_begin(client, err);
 	const struct client_request request = {
 		.path = "/leaderz", .no_failover = true, .once = true};
+	struct rk_error last;
 	enum rk_code rc;
 
 	*leads = false;
 	if (c == NULL)
 		return err->code;
 	c->at = 0;
-	rc = client_call(c, &request, NULL, err);
+	rc = client_call(c, &request, NULL, &last);
 	*leads = !rc;
-	return rc == RK_NO_LEADER ? RK_OK : rc;
+	if (!rc || rc == RK_NO_LEADER)
+		return RK_OK;
+	*err = last;
+	return rc;
 }
 
 /* Why a member cannot help to elect a leader; "" if it is healthy. */

@@ -257,6 +257,8 @@ new" ]
 	raft-cluster up -n 3
 	post 2 old/1 one
 	problem 410 session-expired
+	run -0 curl -sS --retry 20 "$(url_of 2)/v1/sessions/old"
+	[[ $output == *session-expired*'"status":410'* ]]
 	post 2 many-9999/1 x
 	[ "$status" = 200 ]
 	replayed
