@@ -15,10 +15,11 @@ LENGTH=${LENGTH:-5s}
 tests=${RAFTKIT_TESTS:-$PWD/build/plain/tests}
 delay=$tests/bench-delay
 idle_client=$tests/bench-idle
+threads_client=$tests/bench-threads
 etcd_client=$tests/bench-etcd
 libraft_client=$tests/bench-libraft
 TMPDIR=${TMPDIR:-/var/tmp}
-export PATH LENGTH TMPDIR delay idle_client etcd_client libraft_client
+export PATH LENGTH TMPDIR delay idle_client threads_client etcd_client libraft_client
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

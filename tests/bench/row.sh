@@ -34,6 +34,19 @@ append() { # ENTRIES
 	print_rate "$row" "$1" "$start" "$end" "$(floor_rate -c 1 --batch=500)"
 }
 
+# Threads that each wait for their entry in one queue. The floor is raft-bench with
+# as many clients. They take turns, a second at a time.
+# shellcheck disable=SC2154 # bench.sh exports the client.
+threads() { # THREADS
+	for _ in 1 2 3 4 5; do
+		rate=$("$threads_client" "$1" 1s)
+		raft-bench -J -d 1s -c "$1" >"$work/json"
+		jq -c --arg row "$row" --argjson rate "$rate" '{row: $row,
+			unit: "entries/s", value: $rate, floor: .rate}
+			| .ratio = .value / .floor' "$work/json"
+	done
+}
+
 # Jobs of 10 ms, done by WORKERS processes with SLOTS commands each. The floor is
 # xargs with as many commands at a time. $QUEUE_JOBS replaces JOBS.
 queue() { # JOBS WORKERS SLOTS

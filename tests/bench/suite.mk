@@ -15,6 +15,10 @@ $B/tests/bench-idle: $B/tests/bench/idle.o $(CMD_A) $(SO)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(CMD_A) $(PROGRAM_LDFLAGS)
 
+$B/tests/bench-threads: $B/tests/bench/threads.o $(SO)
+	$(call begin,LINK)
+	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< $(PROGRAM_LDFLAGS)
+
 # Their libraries are Debian's; etcd's client is no module there, and before
 # version 3.5 it is in another directory.
 GOCODE = /usr/share/gocode
@@ -31,7 +35,7 @@ $B/tests/bench-libraft: $B/tests/bench/libraft.o
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lraft -luv
 
 export ROWS ROUNDS LENGTH OLD
-bench: all $B/tests/bench-delay $B/tests/bench-idle
+bench: all $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads
 	@sh tests/bench/bench.sh
 
 # What is compared with a peer stands next to it, so that both have the same
