@@ -5,6 +5,7 @@
 
 LIBRARY_BIN := $(patsubst %.c,$B/%,$(wildcard tests/library/*.c))
 export LIBRARY_TESTS ?= $(abspath $B)/tests/library
+LIBS_queue-uv = -luv
 
 $(LIBRARY_BIN): %: %.o $(SO)
 	$(call begin,LINK)
