@@ -1,4 +1,4 @@
-/* follower.c - follow the log or a table on a thread, and hand over events.
+/* client_follow.c - follow the log or a table on a thread, and pass on events.
  *
  * The thread makes the blocking call, and waits inside its callback while the
  * consumer is behind. The member then cannot send more. If it closes the
