@@ -117,13 +117,15 @@ rk_diff_erased(const char *path_a, const char *path_b, struct rk_difference *d,
 	       uint64_t *only_a, uint64_t *only_b, struct rk_error *err)
 {
 	struct reader *a = NULL, *b = NULL;
+	struct rk_error own; /* Also set by a step that is retried. */
 	enum rk_code rc = RK_OK;
 
 	*only_a = *only_b = 0;
-	if (reader_open(path_a, false, &a, err) ||
-	    reader_open(path_b, false, &b, err) || check_clusters(a, b, err) ||
-	    find_common(a, b, d, err) ||
-	    compare(a, b, d, only_a, only_b, err)) {
+	if (reader_open(path_a, false, &a, &own) ||
+	    reader_open(path_b, false, &b, &own) ||
+	    check_clusters(a, b, &own) || find_common(a, b, d, &own) ||
+	    compare(a, b, d, only_a, only_b, &own)) {
+		*err = own;
 		rc = err->code;
 	} else if (d->index == 0 && (a->damage.code || b->damage.code)) {
 		*err = a->damage.code ? a->damage : b->damage;

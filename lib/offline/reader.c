@@ -281,10 +281,9 @@ rk_reader_read(struct rk_reader *handle, const struct rk_read *what,
 	       bool (*entry)(void *user, const struct rk_entry *entry),
 	       void *user, struct rk_error *err)
 {
-	struct reader *r = reader_of(handle);
-	struct reading g = {.r = r, .entry = entry, .user = user};
+	const struct rk_key_read all = {.key = NULL};
 
-	return read_range(&g, what, err);
+	return rk_reader_read_keys(handle, what, &all, entry, user, err);
 }
 
 /* ---- the newest entry of each key ---- */
@@ -399,17 +398,22 @@ rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
 	struct reader *r = reader_of(handle);
 	struct reading g = {.r = r, .entry = entry, .user = user};
 	struct key_pattern pattern;
+	struct rk_error own; /* Also set by a step that is retried. */
+	enum rk_code rc;
 
-	if (keys->key == NULL && !keys->latest)
-		return read_range(&g, what, err);
-	if (key_pattern_read(&pattern, keys->key != NULL ? keys->key : "*",
-			     err))
-		return err->code;
+	if (keys->key != NULL || keys->latest) {
+		if (key_pattern_read(&pattern,
+				     keys->key != NULL ? keys->key : "*", err))
+			return err->code;
+		g.wanted = &pattern;
+	}
 	if (keys->latest && source_check_history(&r->source, err))
 		return err->code;
-	g.wanted = &pattern;
-	return keys->latest ? read_latest(&g, what, err)
-			    : read_range(&g, what, err);
+	rc = keys->latest ? read_latest(&g, what, &own)
+			  : read_range(&g, what, &own);
+	if (rc)
+		*err = own;
+	return rc;
 }
 
 /* ---- metadata ---- */
@@ -462,9 +466,12 @@ rk_reader_meta(struct rk_reader *handle, struct rk_meta *meta,
 		.term = r->source.log.hard_state.term,
 		.vote = r->source.log.hard_state.vote,
 	};
+	struct rk_error own;
 
-	if (find_members(r, &m.last_term, err))
+	if (find_members(r, &m.last_term, &own)) {
+		*err = own;
 		return err->code;
+	}
 	if (r->source.snapshot.meta.last.index > 0)
 		snapshot_header_describe(&r->source.snapshot, &m.snapshot);
 	if (r->members.len > 0) {

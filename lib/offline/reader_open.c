@@ -538,12 +538,15 @@ enum rk_code
 rk_reader_open(const char *path, struct rk_reader **reader,
 	       struct rk_error *err)
 {
+	struct rk_error own; /* Also set by a part that is absent or damaged. */
 	struct reader *r = NULL;
+	enum rk_code rc = reader_open(path, false, &r, &own);
 
-	if (reader_open(path, false, &r, err))
-		return err->code;
-	*reader = reader_handle(r);
-	return RK_OK;
+	if (rc)
+		*err = own;
+	else
+		*reader = reader_handle(r);
+	return rc;
 }
 
 enum rk_code
