@@ -41,6 +41,7 @@ is_nowhere() { # TEXT
 	wait_for applied_by 2 "$index"
 	[ "$(raft-dump -e "$url" --raw --stale)" = blue ]
 	[ "$(curl -sfL --retry 20 "$url/v1/keys/color")" = blue ]
+	curl -sfL --retry 20 "$url/v1/sessions/a" -w "%{num_redirects}" | grep -x "[1-9]"
 	raft-snapshot save -e "$url" -o "$BATS_TEST_TMPDIR/saved"
 	[ "$(raft-dump --raw "$BATS_TEST_TMPDIR/saved")" = blue ]
 	raft-cluster kill 2
