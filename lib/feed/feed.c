@@ -133,20 +133,26 @@ begin(struct node *n)
 
 /* ---- entries and replies ---- */
 
-/* An entry that fails twice would fail forever, so halt there. */
+/* An entry that fails twice would fail forever, so halt there. In a batch the
+ * replies give only a guess: a machine may reply to an entry and then fail, or
+ * miscount. So the second failure must be at that entry alone. */
 static void
 note_failure(struct feed_job *j)
 {
 	struct node *n = j->node;
 	struct feed *f = n->feed;
 	size_t answered = j->replies->count;
-	rk_index at = answered < j->count ? j->indexes[answered] : j->from;
+	rk_index at = j->indexes[answered < j->count ? answered : j->count - 1];
 
 	trace_line(n->trace, TRACE_ERROR,
 		   "the machine failed at entry %" PRIu64 ": %s", at,
 		   j->err.text);
 	feed_stop(n, RESTART_MS);
-	if (at == f->failed) {
+	if (f->suspect_to == 0 || j->from < f->suspect_from)
+		f->suspect_from = j->from;
+	if (j->to > f->suspect_to)
+		f->suspect_to = j->to;
+	if (at == f->failed && j->count == 1) {
 		f->stage = FEED_HALTED;
 		snprintf(f->error, sizeof f->error,
 			 "the machine fails at entry %" PRIu64
@@ -189,6 +195,8 @@ done_apply(struct feed_job *j)
 	f->done = j->to - 1;
 	if (f->done >= f->failed)
 		f->failed = 0;
+	if (j->to >= f->suspect_to)
+		f->suspect_from = f->suspect_to = 0;
 }
 
 static bool
@@ -215,6 +223,20 @@ is_ready(const struct node *n)
 	       n->now_ms >= f->retry_ms && !n->apply.is_paused;
 }
 
+/* The index before which a batch that begins at `from` must end. */
+static rk_index
+batch_end(const struct node *n, rk_index from)
+{
+	const struct feed *f = n->feed;
+	rk_index end = machine_applied(n->machine) + 1;
+
+	if (from >= f->suspect_to)
+		return end;
+	if (from >= f->suspect_from)
+		return from + 1;
+	return f->suspect_from < end ? f->suspect_from : end;
+}
+
 static void
 submit_entries(struct node *n)
 {
@@ -225,8 +247,8 @@ submit_entries(struct node *n)
 	struct rk_error err;
 
 	j->from = f->submitted + 1;
-	if (history_read(h, j->from, machine_applied(n->machine) + 1, bytes,
-			 &j->lines, &j->to, &err)) {
+	if (history_read(h, j->from, batch_end(n, j->from), bytes, &j->lines,
+			 &j->to, &err)) {
 		/* The member repairs damaged blocks from its peers. */
 		f->retry_ms = n->now_ms + RESTART_MS;
 		feed_job_free(j);

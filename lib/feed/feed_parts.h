@@ -71,7 +71,10 @@ struct feed {
 	rk_index done;
 	struct kept *kept; /* Its replies. */
 	rk_index failed;   /* The entry at which it failed last; or 0. */
-	char error[320];   /* Why it has stopped; or "". */
+	/* A batch of these entries [from, to) has failed, so they are applied
+	 * one by one. Both 0: none. */
+	rk_index suspect_from, suspect_to;
+	char error[320]; /* Why it has stopped; or "". */
 	struct skips skips;
 	bool looks_for_skips; /* No entries are submitted until that is done. */
 	rk_index loaded;      /* The index of the state that it started from. */

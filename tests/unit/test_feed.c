@@ -1,6 +1,7 @@
 /* test_feed.c - a machine of the user's own, and what it skips.
  *
- * Its state is the number of its entries. It fails at "bad". */
+ * Its state is the number of its entries. It fails at "bad", replies and then
+ * fails at "late", replies twice to "twice", and not at all to "mute". */
 
 #include "unit.h"
 
@@ -57,7 +58,12 @@ apply(void *user, const struct rk_entry *entries, size_t count,
 		if (strcmp(entries[i].data, "bad") == 0)
 			return RK_FAILED;
 		snprintf(text, sizeof text, "%" PRIu64, ++c->count);
-		rk_reply(replies, text, strlen(text));
+		if (strcmp(entries[i].data, "mute") != 0)
+			rk_reply(replies, text, strlen(text));
+		if (strcmp(entries[i].data, "twice") == 0)
+			rk_reply(replies, text, strlen(text));
+		if (strcmp(entries[i].data, "late") == 0)
+			return RK_FAILED;
 	}
 	return RK_OK;
 }
@@ -143,6 +149,15 @@ wait_until_done(struct alone *f)
 			 machine_applied(f->node->machine));
 }
 
+static void
+wait_for_halt(struct alone *f)
+{
+	while (f->node->feed->stage != FEED_HALTED) {
+		alone_now_ms += ALONE_STEP_MS;
+		alone_pass(f);
+	}
+}
+
 /* Append an entry at which the machine fails, and skip that. */
 static void
 skip_bad(struct alone *f)
@@ -150,10 +165,7 @@ skip_bad(struct alone *f)
 	char what[80];
 
 	alone_say(&f->clients[0], "POST /v1/log", "bad");
-	while (f->node->feed->stage != FEED_HALTED) {
-		alone_now_ms += ALONE_STEP_MS;
-		alone_pass(f);
-	}
+	wait_for_halt(f);
 	assert_int_not_equal(alone_hear(f, &f->clients[0]), 200);
 	assert_non_null(strstr(feed_error(f->node), "no reason given"));
 	snprintf(what, sizeof what,
@@ -188,6 +200,49 @@ saved_state_without_a_skipped_entry_is_used_at_the_next_start(void **state)
 	assert_int_equal(counter.begins, 1);
 	assert_int_equal(counter.count, PIECES);
 	assert_int_not_equal(f->node->feed->saved.index, 0);
+}
+
+/* The replies do not show which entry of a batch is at fault. */
+static void
+machine_halts_at_the_entry_that_it_cannot_apply(void **state)
+{
+	static const char *const lines[] = {"a", "late",  "b", "bad",
+					    "c", "twice", "d", "mute",
+					    "e", "late"};
+	struct alone *f = *state;
+	rk_index indexes[LEN(lines)];
+	char what[80];
+	size_t i;
+
+	/* Without a machine at first, so that it gets them in one batch. */
+	alone_stop(f);
+	f->machine = NULL;
+	alone_start(f);
+	for (i = 0; i < LEN(lines); i++) {
+		assert_int_equal(alone_ask(f, "POST /v1/log", lines[i]), 200);
+		indexes[i] = machine_applied(f->node->machine);
+	}
+	alone_stop(f);
+	f->machine = &machine;
+	alone_start(f);
+	for (i = 1; i < LEN(lines); i += 2) {
+		wait_for_halt(f);
+		assert_int_equal(f->node->feed->failed, indexes[i]);
+		snprintf(what, sizeof what,
+			 "PUT /v1/keys/%%40machine%%2Fskip%%2F%" PRIu64
+			 "?reserved=1",
+			 indexes[i]);
+		/* The answer waits for the machine, which may halt again. */
+		alone_say(&f->clients[0], what, "");
+		while (f->clients[0].got.len == 0) {
+			alone_now_ms += ALONE_STEP_MS;
+			alone_pass(f);
+		}
+		assert_int_equal(alone_hear(f, &f->clients[0]),
+				 i + 1 < LEN(lines) ? 504 : 200);
+	}
+	wait_until_done(f);
+	assert_int_equal(counter.count, LEN(lines) / 2);
 }
 
 /* A leader says so with its heartbeats. */
@@ -256,6 +311,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(saved_state_without_a_skipped_entry_is_used_at_the_next_start),
+		TEST(machine_halts_at_the_entry_that_it_cannot_apply),
 		TEST(state_is_saved_when_entries_are_to_be_forgotten),
 		TEST(machine_that_was_told_to_stop_gets_no_more_work),
 		TEST(request_ends_when_its_client_has_not_waited_for_the_machine),
