@@ -25,8 +25,8 @@
 /* The most clients to accept from one socket in a run. */
 #define ACCEPTS_MAX 64
 
-/* Bits of a new file's mode that others do not get, whatever the umask is. */
-#define OTHERS 0007
+/* The mode of a socket file, before the umask: others never get access. */
+#define SOCKET_MODE 0770
 
 union address {
 	struct sockaddr any;
@@ -128,7 +128,6 @@ listen_at_path(const char *path, struct inbound_listener *listener,
 {
 	struct sockaddr_un address = {.sun_family = AF_UNIX};
 	struct stat st;
-	mode_t old;
 	bool ok;
 	int s;
 
@@ -138,15 +137,14 @@ listen_at_path(const char *path, struct inbound_listener *listener,
 				 path, sizeof address.sun_path - 1);
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	s = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	old = umask(OTHERS);
-	umask(old | OTHERS);
-	ok = s >= 0 && remove_stale(&address) &&
+	/* Linux gives the file the mode of the socket. Changing the umask
+	 * instead would affect all threads. */
+	ok = s >= 0 && fchmod(s, SOCKET_MODE) == 0 && remove_stale(&address) &&
 	     bind(s, (const struct sockaddr *)&address, sizeof address) == 0 &&
 	     listen(s, SOMAXCONN) == 0 && lstat(path, &st) == 0;
 	if (!ok)
 		error_set(err, RK_FAILED, "listen on unix:%s: %s", path,
 			  strerror(errno));
-	umask(old);
 	if (!ok && s >= 0)
 		close(s);
 	if (!ok)
