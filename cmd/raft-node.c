@@ -14,6 +14,7 @@
 
 #include "node/check.h"
 #include "node/program.h"
+#include "node/ready.h"
 #include "node/scratch.h"
 #include "raftkit_keys.h"
 #include "shared/cmd.h"
@@ -637,6 +638,7 @@ serve(struct config *c, struct rk_program program)
 				   .settings = c->settings,
 				   .record = c->record};
 	struct rk_machine *machine = NULL;
+	struct ready ready;
 	struct rk_error err;
 	enum rk_code rc;
 
@@ -659,6 +661,7 @@ serve(struct config *c, struct rk_program program)
 						  c->ready_fd, 3, 65535);
 	if (replace(&c->cmd, &member, c->replace, &err))
 		return cmd_fail(&c->cmd, &err);
+	member.ready_fd = ready_begin(&ready, member.ready_fd);
 	show_startup(&c->cmd);
 	snprintf(program_dir, sizeof program_dir, "%s/program", member.dir);
 	program.dir = program_dir;
@@ -667,6 +670,7 @@ serve(struct config *c, struct rk_program program)
 	rc = c->new_cluster || (c->dev && c->cluster == NULL)
 		     ? rk_serve_machine_new_cluster(&member, machine, &err)
 		     : rk_serve_machine(&member, machine, &err);
+	ready_end(&ready);
 	rk_program_free(machine);
 	if (c->dev)
 		scratch_remove(temporary);

@@ -475,16 +475,18 @@ struct rk_member {
 	const char *join;    /* Or join through the member at this URL. */
 	bool insecure;       /* Allow an address that is not loopback. */
 	bool verbose;        /* Trace more. */
-	int ready_fd;        /* Receives `ready URL\n`; -1: none. */
+	int ready_fd;        /* Receives `ready URL\n`; 0, -1: none. */
 	const char *program; /* Its name in the trace; NULL: "raft-node". */
 	const struct rk_settings *settings; /* NULL: the defaults. */
 	const char *record; /* File to record events for replay; or NULL. */
 };
 
 /* Run a member until SIGTERM or SIGINT; a second signal stops it immediately.
- * The function handles both signals, and ignores SIGPIPE. The trace is written
- * to standard error. RK_OK: a clean shutdown. RK_REJECTED: another process uses
- * the directory. RK_USAGE, RK_DENIED, RK_CORRUPT, RK_FAILED: a fatal error. */
+ * The function handles these, SIGHUP and SIGUSR1, and ignores SIGPIPE. Other
+ * threads must block the four signals; if they cannot, see raftkit_member.h.
+ * The trace is written to standard error. `ready_fd` is closed, also if the
+ * start fails. RK_OK: a clean shutdown. RK_REJECTED: another member uses the
+ * directory. RK_USAGE, RK_DENIED, RK_CORRUPT, RK_FAILED: a fatal error. */
 RK_CALL rk_serve(const struct rk_member *member, struct rk_error *err);
 
 /* Like rk_serve(), but bootstrap a new single-member cluster that others can

@@ -39,31 +39,53 @@ append_escaped(struct bytes *out, const struct bytes *text)
 	}
 }
 
-void
-trace_line(const struct trace *t, enum trace_level level, const char *format,
-	   ...)
+static void
+write_line(const struct trace *t, const struct bytes *text)
 {
-	struct bytes text = {.data = NULL};
 	struct bytes line = {.data = NULL};
-	int saved_errno = errno;
 	ssize_t ignored;
-	va_list args;
 
-	if (t == NULL || t->fd < 0 || level > t->level)
-		return;
-	va_start(args, format);
-	bytes_vprintf(&text, format, args);
-	va_end(args);
 	if (t->erases)
 		bytes_append_text(&line, "\033[J");
 	bytes_append_text(&line, t->name);
 	bytes_append_text(&line, ": ");
-	append_escaped(&line, &text);
+	append_escaped(&line, text);
 	bytes_append_char(&line, '\n');
 	/* There is no other place to report a failure. */
 	ignored = write(t->fd, line.data, line.len);
 	(void)ignored;
 	bytes_close(&line);
+}
+
+static void
+pass_line(const struct trace *t, enum trace_level level,
+	  const struct bytes *text)
+{
+	struct bytes line = {.data = NULL};
+
+	append_escaped(&line, text);
+	bytes_append_char(&line, '\0');
+	t->receive(t->user, level, (const char *)line.data);
+	bytes_close(&line);
+}
+
+void
+trace_line(const struct trace *t, enum trace_level level, const char *format,
+	   ...)
+{
+	struct bytes text = {.data = NULL};
+	int saved_errno = errno;
+	va_list args;
+
+	if (t == NULL || (t->fd < 0 && t->receive == NULL) || level > t->level)
+		return;
+	va_start(args, format);
+	bytes_vprintf(&text, format, args);
+	va_end(args);
+	if (t->receive != NULL)
+		pass_line(t, level, &text);
+	else
+		write_line(t, &text);
 	bytes_close(&text);
 	errno = saved_errno;
 }

@@ -1,4 +1,4 @@
-/* trace.h - diagnostic messages, one per line, written to a descriptor.
+/* trace.h - diagnostic messages, for a descriptor or a callback.
  *
  * (The word log always means Raft's log.) Control bytes in a message are
  * escaped, so that text from outside cannot forge lines. */
@@ -23,6 +23,10 @@ struct trace {
 	/* `fd` is a terminal that may show a progress line: erase it before
 	 * each message. */
 	bool erases;
+	/* If not NULL, it receives each message instead of `fd`, without name
+	 * and newline, on the thread that made it. */
+	void (*receive)(void *user, enum trace_level level, const char *text);
+	void *user;
 };
 
 /* Write `name: message\n` with one write(2). Nothing is written if `t` is

@@ -34,19 +34,34 @@
 /* An unterminated line is written after this time. */
 #define UNFINISHED_MS 1000
 
-/* The reader of the trace may be slow: drop the line rather than block. */
-static void
-log_line(const struct program_logger *l, const uint8_t *line, size_t len)
+void
+program_trace(struct program_logger *l, enum trace_level level,
+	      const char *text)
 {
 	struct pollfd ready = {l->trace.fd, POLLOUT, 0};
 
-	if (len > 0 && poll(&ready, 1, 0) == 1)
-		trace_line(&l->trace, TRACE_INFO, "program: %.*s", (int)len,
-			   (const char *)line);
+	pthread_mutex_lock(&l->lock);
+	/* The reader of standard error may be slow: drop the line rather than
+	 * block. */
+	if (l->to != &l->trace || poll(&ready, 1, 0) == 1)
+		trace_line(l->to, level, "%s", text);
+	pthread_mutex_unlock(&l->lock);
 }
 
 static void
-log_lines(const struct program_logger *l, struct bytes *text, bool is_all)
+log_line(struct program_logger *l, const uint8_t *line, size_t len)
+{
+	char text[sizeof "program: " + LINE_BYTES];
+
+	if (len == 0)
+		return;
+	snprintf(text, sizeof text, "program: %.*s", (int)len,
+		 (const char *)line);
+	program_trace(l, TRACE_INFO, text);
+}
+
+static void
+log_lines(struct program_logger *l, struct bytes *text, bool is_all)
 {
 	size_t at = 0, len;
 	const uint8_t *end;
@@ -102,6 +117,7 @@ logger_open(struct program_logger *l, struct rk_error *err)
 				  .erases = term != NULL &&
 					    strcmp(term, "dumb") != 0 &&
 					    isatty(STDERR_FILENO) == 1};
+	l->to = &l->trace;
 	l->quit = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (thread_start(&l->thread, run_logger, l, err) == RK_OK)
 		return RK_OK;
@@ -358,6 +374,7 @@ rk_program_new(const struct rk_program *program)
 
 	assert(program->reply != RK_REPLY_MARKER ||
 	       strstr(program->marker, "%m") != NULL);
+	pthread_mutex_init(&p->logger.lock, NULL);
 	p->config = *program;
 	if (p->config.limit_ms == 0)
 		p->config.limit_ms = LIMIT_MS;
@@ -378,6 +395,19 @@ rk_program_new(const struct rk_program *program)
 }
 
 void
+program_trace_to(const struct rk_machine *machine, const struct trace *trace)
+{
+	struct program *p;
+
+	if (machine == NULL || machine->begin != begin)
+		return;
+	p = machine->user;
+	pthread_mutex_lock(&p->logger.lock);
+	p->logger.to = trace;
+	pthread_mutex_unlock(&p->logger.lock);
+}
+
+void
 rk_program_free(struct rk_machine *machine)
 {
 	struct program *p = (struct program *)machine;
@@ -387,6 +417,7 @@ rk_program_free(struct rk_machine *machine)
 	program_end(p);
 	if (p->setup_error.code == RK_OK)
 		logger_close(&p->logger);
+	pthread_mutex_destroy(&p->logger.lock);
 	program_close(&p->stop);
 	bytes_close(&p->to_write);
 	bytes_close(&p->output);

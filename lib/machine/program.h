@@ -37,8 +37,11 @@ struct program_child {
 /* A thread that copies the programs' standard error to the trace. */
 struct program_logger {
 	pthread_t thread;
-	struct trace trace;
-	int in; /* The write end, for the programs. */
+	struct trace trace; /* To standard error. */
+	pthread_mutex_t lock;
+	const struct trace
+		*to; /* `trace`, or that of a member; needs `lock`. */
+	int in;      /* The write end, for the programs. */
 	int out;
 	int quit;
 };
@@ -75,6 +78,20 @@ struct program {
 	rk_index suspect_from, suspect_to;
 };
 
+/* The status of a process that another part of this program has reaped. */
+#define PROGRAM_STATUS_LOST (-1)
+
+/* ---- program.c ---- */
+
+/* If `machine` is from rk_program_new(), send its messages to `trace` from now
+ * on. NULL: discard them. */
+void program_trace_to(const struct rk_machine *machine,
+		      const struct trace *trace);
+
+/* Trace a message. Any thread may call this. */
+void program_trace(struct program_logger *l, enum trace_level level,
+		   const char *text);
+
 /* ---- program_child.c: processes and their directory ---- */
 
 /* Close `*fd` unless it is -1, and set it to -1. */
@@ -98,6 +115,10 @@ int program_exit_fd(pid_t pid);
 
 /* Whether the process exits within this time; if so, it is reaped. */
 bool program_has_ended(pid_t pid, unsigned limit_ms, int *status);
+
+/* Describe how a process with this status has ended. Returns RK_FAILED. */
+enum rk_code program_report_end(const char *name, int status,
+				struct rk_error *err);
 
 /* Append the available input. Closes `*fd` at end of file, and ignores -1. */
 void program_read(int *fd, struct bytes *to);

@@ -178,7 +178,24 @@ program_has_ended(pid_t pid, unsigned limit_ms, int *status)
 			return false;
 		poll(NULL, 0, POLL_MS);
 	}
+	if (ended < 0)
+		*status = PROGRAM_STATUS_LOST;
 	return true;
+}
+
+enum rk_code
+program_report_end(const char *name, int status, struct rk_error *err)
+{
+	if (status == PROGRAM_STATUS_LOST)
+		return error_set(err, RK_FAILED,
+				 "%s: its exit status is lost: this process "
+				 "ignores SIGCHLD, or waits for any child",
+				 name);
+	if (WIFSIGNALED(status))
+		return error_set(err, RK_FAILED, "%s: ended by signal %d", name,
+				 WTERMSIG(status));
+	return error_set(err, RK_FAILED, "%s: exited with %d", name,
+			 WEXITSTATUS(status));
 }
 
 void
@@ -384,6 +401,8 @@ communicate(const struct program *p, struct run *r, int pipes[3][2], pid_t pid,
 			rc = error_set(err, RK_FAILED,
 				       "%s: an answer of more than 8 MiB",
 				       r->command[0]);
+		else if (has_ended && r->status == PROGRAM_STATUS_LOST)
+			rc = program_report_end(r->command[0], r->status, err);
 		else if (!has_ended && polls[0].revents != 0)
 			rc = error_set(err, RK_FAILED,
 				       "the member is stopping");
@@ -492,8 +511,7 @@ apply_one(struct program *p, const struct rk_entry *entry, struct run *r,
 	if (run(p, &p->group, r, err))
 		return err->code;
 	if (WIFSIGNALED(r->status))
-		return error_set(err, RK_FAILED, "%s: ended by signal %d",
-				 r->command[0], WTERMSIG(r->status));
+		return program_report_end(r->command[0], r->status, err);
 	len = r->output.len;
 	if (len > 0 && r->output.data[len - 1] == '\n')
 		len--;

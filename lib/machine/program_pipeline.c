@@ -123,11 +123,7 @@ report_exit(struct program *p, struct rk_error *err)
 	}
 	close_child(&p->child);
 	program_group_end(&p->group);
-	return WIFSIGNALED(status)
-		       ? error_set(err, RK_FAILED, "%s: ended by signal %d",
-				   p->command[0], WTERMSIG(status))
-		       : error_set(err, RK_FAILED, "%s: exited with %d",
-				   p->command[0], WEXITSTATUS(status));
+	return program_report_end(p->command[0], status, err);
 }
 
 static void
@@ -189,6 +185,8 @@ write_more(struct program *p)
 static enum rk_code
 note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 {
+	char text[512];
+
 	p->silent_ms += ms;
 	if (p->silent_ms >= p->config.limit_ms)
 		return error_set(err, RK_FAILED,
@@ -196,15 +194,17 @@ note_silence(struct program *p, uint64_t ms, struct rk_error *err)
 				 p->command[0], p->silent_ms / 1000);
 	if (p->silent_ms < SILENT_MS)
 		return RK_OK;
-	if (!p->is_late)
-		trace_line(&p->logger.trace, TRACE_WARNING,
-			   "%s has not answered for %" PRIu64 " s; %s",
-			   p->command[0], p->silent_ms / 1000,
-			   p->config.reply == RK_REPLY_MARKER
-				   ? "does it know the marker, and is the last "
-				     "entry complete?"
-				   : "does it write each answer at once, "
-				     "without a buffer?");
+	if (p->is_late)
+		return RK_OK;
+	snprintf(text, sizeof text,
+		 "%.300s has not answered for %" PRIu64 " s; %s", p->command[0],
+		 p->silent_ms / 1000,
+		 p->config.reply == RK_REPLY_MARKER
+			 ? "does it know the marker, and is the last "
+			   "entry complete?"
+			 : "does it write each answer at once, "
+			   "without a buffer?");
+	program_trace(&p->logger, TRACE_WARNING, text);
 	p->is_late = true;
 	return RK_OK;
 }

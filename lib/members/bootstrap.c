@@ -401,7 +401,7 @@ bootstrap_reset_unused(const char *dir, bool *is_forgotten,
 		rc = remove_identity(dir, err);
 		*is_forgotten = !rc;
 	}
-	file_close(lock_fd);
+	file_unlock(lock_fd);
 	return rc;
 }
 

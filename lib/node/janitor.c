@@ -26,6 +26,8 @@ struct janitor {
 	int event_fd;
 };
 
+static _Thread_local bool is_janitor;
+
 static void
 push(struct job_queue *q, struct job *job)
 {
@@ -53,6 +55,7 @@ work(void *arg)
 	struct janitor *j = arg;
 	struct job *job;
 
+	is_janitor = true;
 	pthread_mutex_lock(&j->lock);
 	for (;;) {
 		job = pop(&j->todo);
@@ -136,4 +139,10 @@ janitor_poll(struct janitor *j)
 			return any;
 		job->done(job);
 	}
+}
+
+bool
+janitor_is_caller(void)
+{
+	return is_janitor;
 }

@@ -32,4 +32,8 @@ void janitor_submit(struct janitor *janitor, struct job *job);
 /* Call `done` for each job that has run. False if there was none. */
 bool janitor_poll(struct janitor *janitor);
 
+/* Whether the caller runs on the thread of any janitor, as the callbacks of a
+ * user's machine do. */
+bool janitor_is_caller(void);
+
 #endif /* NODE_JANITOR_H */

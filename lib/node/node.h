@@ -12,6 +12,8 @@
 
 #include <inttypes.h>
 
+#include <stdatomic.h>
+
 #include "base/prng.h"
 #include "base/trace.h"
 #include "core/core.h"
@@ -274,7 +276,9 @@ struct node_hooks {
  * If its log cannot be read, it hands over leadership first. If it cannot
  * continue, it ends after this pass. */
 struct ending {
-	bool is_stopping;        /* It was asked to stop; see server/serve.c. */
+	bool is_stopping; /* It was asked to stop; see server/reactor.c. */
+	/* As in struct server_start, while there is no reactor yet. */
+	const atomic_bool *must_stop;
 	struct rk_error retired; /* The error in node_retire(); or RK_OK. */
 	/* When that ends at the latest; 0: not begun. */
 	uint64_t retire_ms;

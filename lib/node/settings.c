@@ -304,6 +304,15 @@ rk_settings_new(void)
 	return (struct rk_settings *)s;
 }
 
+struct rk_settings *
+settings_copy(const struct rk_settings *s)
+{
+	struct rk_settings *copy = mem_alloc(1, sizeof *copy);
+
+	*copy = *s;
+	return copy;
+}
+
 void
 rk_settings_free(struct rk_settings *handle)
 {

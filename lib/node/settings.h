@@ -43,6 +43,9 @@ struct node_settings {
 bool settings_is_given(const struct rk_settings *s, const char *name,
 		       const char *text);
 
+/* A copy, for rk_settings_free(). */
+struct rk_settings *settings_copy(const struct rk_settings *s);
+
 /* Read every setting of `s`. RK_USAGE if one contradicts another. */
 RK_CHECKED enum rk_code node_settings_read(const struct rk_settings *s,
 					   struct node_settings *n,

@@ -360,7 +360,7 @@ fill(struct saved *s, struct target *t, struct rk_error *err)
 			     : write_snapshot(s, t, err);
 	if (!rc)
 		rc = write_log(s, t, err);
-	file_close(lock_fd);
+	file_unlock(lock_fd);
 	return rc;
 }
 

@@ -90,7 +90,7 @@ on_answer(void *user, struct outbound_call *call,
 		    &err))
 		warn(n, &err);
 	else
-		secure_reload(n);
+		secure_reload(n, &err);
 	json_decref(body);
 }
 
@@ -197,7 +197,7 @@ renew_tick(struct node *n)
 			   "renewed it",
 			   time);
 	if (renew_alone(n, &ignored) == RK_OK)
-		secure_reload(n);
+		secure_reload(n, &ignored);
 	else
 		ask_all(n);
 }
@@ -327,18 +327,17 @@ note_error(struct node *n, const struct rk_error *err)
 		   "%s; the old certificates stay in use", err->text);
 }
 
-void
-secure_reload(struct node *n)
+enum rk_code
+secure_reload(struct node *n, struct rk_error *err)
 {
 	struct tls_files files;
 	struct trust *trust;
-	struct rk_error err;
 
 	if (n->trust == NULL)
-		return;
-	if (read_files(n, n->self.id, &files, &trust, &err)) {
-		note_error(n, &err);
-		return;
+		return RK_OK;
+	if (read_files(n, n->self.id, &files, &trust, err)) {
+		note_error(n, err);
+		return err->code;
 	}
 	n->trust_error[0] = '\0';
 	hold(n, &files);
@@ -351,4 +350,5 @@ secure_reload(struct node *n)
 		trace_line(n->trace, TRACE_WARNING,
 			   "others do not accept this member: %s",
 			   trust_own_fault(trust));
+	return RK_OK;
 }

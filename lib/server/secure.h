@@ -14,7 +14,7 @@ RK_CHECKED enum rk_code secure_open(struct node *n,
 /* Read the files again. If one of them is wrong or cannot be read, the previous
  * files stay in effect, including their revocations, and the member reports the
  * error. */
-void secure_reload(struct node *n);
+enum rk_code secure_reload(struct node *n, struct rk_error *err);
 
 /* When it is time for a new certificate: sign one, if this member has the
  * authority's key, or ask the others in turn. */

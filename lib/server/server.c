@@ -752,6 +752,8 @@ server_open(const struct server_start *start, struct node **node,
 
 	n->duties = &duties;
 	n->trace = start->trace;
+	n->ending.must_stop = start->must_stop;
+	n->lock_fd = -1;
 	n->segment_bytes = start->segment_bytes != 0 ? start->segment_bytes
 						     : SEGMENT_BYTES_DEFAULT;
 	n->now_ms = n->started_ms = clock_now_ms();
@@ -833,8 +835,7 @@ server_close(struct node *n)
 	meters_free(n->meters);
 	tail_close(&n->tail);
 	bytes_close(&n->place_lines);
-	if (n->lock_fd > 0)
-		file_close(n->lock_fd);
+	file_unlock(n->lock_fd);
 	mem_free(n->dir);
 	mem_free(n);
 }

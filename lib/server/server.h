@@ -1,7 +1,7 @@
 /* server.h - one member: its startup, its passes, and its shutdown.
  *
  * This is the only place that connects all parts of the library. The reactor
- * (serve.c) runs in passes:
+ * (reactor.c) runs in passes:
  *
  *   server_begin     read the clock
  *   (then requests, answers and results of writer and janitor are handled)
@@ -23,6 +23,10 @@ struct server_start {
 	int event_fd;
 	uint64_t segment_bytes; /* Of the log; 0: SEGMENT_BYTES_DEFAULT. */
 	const struct rk_machine *machine; /* NULL: only the log. */
+	/* Another thread sets it to stop the member. NULL: signals do that. */
+	const atomic_bool *must_stop;
+	bool raises_limits; /* It may raise the limit of open files. */
+	uint16_t port;      /* To use in place of port 0; or 0. */
 };
 RK_CHECKED enum rk_code server_open(const struct server_start *start,
 				    struct node **node, struct rk_error *err);
@@ -37,7 +41,7 @@ RK_CHECKED enum rk_code server_recover(struct node *n,
 
 /* Open the member's port: set n->in and n->url. */
 RK_CHECKED enum rk_code listen_open(struct node *n,
-				    const struct rk_member *member,
+				    const struct server_start *how,
 				    struct rk_error *err);
 
 void server_begin(struct node *n);

@@ -331,7 +331,7 @@ check_exposure(const struct node *n, const struct rk_member *member,
 /* How many connections of clients are possible, so that enough descriptors are
  * left for the log and the other members. */
 static unsigned
-connections_most(const struct node *n)
+connections_most(const struct node *n, bool raises_limit)
 {
 	const rlim_t wanted = CONNECTIONS_MOST + DESCRIPTORS_KEPT;
 	struct rlimit limit;
@@ -339,7 +339,7 @@ connections_most(const struct node *n)
 
 	if (getrlimit(RLIMIT_NOFILE, &limit) < 0)
 		return CONNECTIONS_MOST;
-	if (limit.rlim_cur < wanted) {
+	if (raises_limit && limit.rlim_cur < wanted) {
 		limit.rlim_cur = limit.rlim_max;
 		/* If the limit cannot be raised, use the current one. */
 		if (setrlimit(RLIMIT_NOFILE, &limit) < 0 ||
@@ -431,7 +431,7 @@ list_names(const struct node *n, const struct endpoint *endpoints, size_t count,
 
 static enum rk_code
 open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
-	       bool is_insecure, struct rk_error *err)
+	       const struct server_start *how, struct rk_error *err)
 {
 	struct bytes names = {0};
 	enum rk_code rc;
@@ -439,14 +439,14 @@ open_endpoints(struct node *n, struct endpoint *endpoints, size_t count,
 	struct inbound_settings settings = {
 		.host = endpoints[0].number,
 		.port = endpoints[0].port,
-		.max_connections = connections_most(n),
+		.max_connections = connections_most(n, how->raises_limits),
 		.max_unfinished_bytes = LIMIT_UNFINISHED_BYTES,
 		.header_deadline_ms = HEADER_DEADLINE_MS,
 		.body_deadline_ms = BODY_DEADLINE_MS,
 		.trust = n->trust,
 		.clear_text = n->settings.require_tls != 0 ? CLEAR_TEXT_NONE
-			      : is_insecure                ? CLEAR_TEXT_ALL
-					    : CLEAR_TEXT_LOOPBACK,
+			      : how->member->insecure      ? CLEAR_TEXT_ALL
+						      : CLEAR_TEXT_LOOPBACK,
 		.trace = n->trace,
 		.context = n,
 		.handle = api_handle,
@@ -501,9 +501,10 @@ warn_if_hidden(const struct node *n, const struct endpoint *p)
 }
 
 enum rk_code
-listen_open(struct node *n, const struct rk_member *member,
+listen_open(struct node *n, const struct server_start *how,
 	    struct rk_error *err)
 {
+	const struct rk_member *member = how->member;
 	const char *advertised = n->settings.advertise;
 	const char *listed = listed_url(n, member);
 	const char *known = advertised[0] != '\0' ? advertised : listed;
@@ -530,7 +531,9 @@ listen_open(struct node *n, const struct rk_member *member,
 		if (check_exposure(n, member, &endpoints[i], err))
 			return err->code;
 	}
-	if (open_endpoints(n, endpoints, count, member->insecure, err))
+	if (endpoints[0].port == 0)
+		endpoints[0].port = how->port;
+	if (open_endpoints(n, endpoints, count, how, err))
 		return err->code;
 	warn_if_hidden(n, &endpoints[0]);
 	memcpy(host, endpoints[0].host, sizeof host);

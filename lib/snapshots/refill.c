@@ -68,20 +68,22 @@ on_done(void *user, struct outbound_call *call,
 		problem_decode(reply->status, reply->body, &d->err, leader);
 }
 
-/* Whether SIGTERM or SIGINT has arrived. The reactor, which reads signals, is
- * not running yet, so they stay pending. */
+/* Whether the member is asked to stop. The reactor is not running yet, so
+ * SIGTERM and SIGINT stay pending. */
 static bool
-is_stop_pending(void)
+is_stop_pending(const struct node *n)
 {
 	sigset_t waiting;
 
+	if (n->ending.must_stop != NULL)
+		return atomic_load(n->ending.must_stop);
 	return sigpending(&waiting) == 0 &&
 	       (sigismember(&waiting, SIGTERM) == 1 ||
 		sigismember(&waiting, SIGINT) == 1);
 }
 
-/* Wait for the download to finish. Cancel it if it stalls, or if a signal stops
- * this member. */
+/* Wait for the download to finish. Cancel it if it stalls, or if this member
+ * must stop. */
 static void
 wait_for_download(struct node *n, struct download *d,
 		  struct outbound_call *call)
@@ -95,7 +97,7 @@ wait_for_download(struct node *n, struct download *d,
 			seen = d->offset;
 			progress_ms = clock_now_ms();
 		}
-		if (!d->is_done && (is_stop_pending() ||
+		if (!d->is_done && (is_stop_pending(n) ||
 				    clock_now_ms() - progress_ms >= STALL_MS))
 			outbound_cancel(call);
 	}
@@ -208,7 +210,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 {
 	size_t i;
 
-	for (i = 0; i < n->addresses.count && !is_stop_pending(); i++) {
+	for (i = 0; i < n->addresses.count && !is_stop_pending(n); i++) {
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->id != n->self.id && !a->witness &&
@@ -229,7 +231,7 @@ refill(struct node *n, rk_index base, struct rk_error *err)
 	error_set(err, RK_ABSENT, "there is no other member");
 	while ((rc = ask_all(n, path.text, base, err)) &&
 	       n->addresses.count > 1 && clock_now_ms() < until_ms &&
-	       !is_stop_pending())
+	       !is_stop_pending(n))
 		outbound_wait(n->out, PAUSE_MS);
 	/* If this fails, the file merely wastes space. */
 	if (file_unlink(path.text, &ignored) && !rc)

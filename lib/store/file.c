@@ -376,23 +376,41 @@ file_is_locked(int fd, int64_t *holder)
 
 	if (fcntl(fd, F_GETLK, &lock) < 0 || lock.l_type == F_UNLCK)
 		return false;
-	*holder = lock.l_pid;
+	*holder = lock.l_pid > 0 ? lock.l_pid : 0;
 	return true;
 }
 
+/* There are two locks. That on the first byte belongs to the process, and tells
+ * others its pid. But it does not exclude the same process, which also loses it
+ * by closing any descriptor of the file. That on the rest belongs to `fd`. */
 enum rk_code
 file_lock(int fd, int64_t *holder, struct rk_error *err)
 {
-	struct flock lock = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
+	struct flock first = {.l_type = F_WRLCK, .l_len = 1};
+	struct flock rest = {.l_type = F_WRLCK, .l_start = 1};
 
 	*holder = 0;
-	if (fcntl(fd, F_SETLK, &lock) == 0)
+	if (fcntl(fd, F_SETLK, &first) == 0 &&
+	    fcntl(fd, F_OFD_SETLK, &rest) == 0)
 		return RK_OK;
 	if (errno != EAGAIN && errno != EACCES)
 		return fail_fd(err, RK_FAILED, "lock", fd);
 	file_is_locked(fd, holder);
+	if (*holder == 0)
+		return error_set(err, RK_REJECTED, "locked by another member");
 	return error_set(err, RK_REJECTED, "locked by process %lld",
 			 (long long)*holder);
+}
+
+void
+file_unlock(int fd)
+{
+	struct flock all = {.l_type = F_UNLCK};
+
+	/* Closing is not enough while a child process has a copy of `fd`. */
+	if (fd >= 0)
+		(void)fcntl(fd, F_OFD_SETLK, &all);
+	file_close(fd);
 }
 
 bool

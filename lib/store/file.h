@@ -111,12 +111,15 @@ RK_CHECKED enum rk_code file_list(const char *path, char ***names,
 				  size_t *count, struct rk_error *err);
 void file_list_free(char **names, size_t count);
 
-/* Take an fcntl lock on the whole file. RK_REJECTED if another process holds
- * the lock; `*holder` is its pid. */
+/* Lock the file. RK_REJECTED if it is locked through another descriptor, even
+ * in this process; `*holder` is the pid of its owner, or 0 if not known. */
 RK_CHECKED enum rk_code file_lock(int fd, int64_t *holder,
 				  struct rk_error *err);
 
-/* Whether another process holds such a lock; `*holder` is its pid. */
+/* Release the lock and close `fd`, which may be -1. */
+void file_unlock(int fd);
+
+/* Whether another descriptor holds such a lock; `*holder` is set as above. */
 bool file_is_locked(int fd, int64_t *holder);
 
 /* The bytes available to this user on the file system of `path`, and its total

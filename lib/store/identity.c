@@ -224,6 +224,18 @@ create(const char *dir, const struct identity *wanted, struct identity *found,
 }
 
 static enum rk_code
+advise_stop(int64_t holder, struct rk_error *err)
+{
+	if (holder == 0)
+		return error_hint(err, "stop the member that uses it first; it "
+				       "may run in the same program");
+	return error_hint(err,
+			  "only one process can run a member; "
+			  "end process %" PRId64 " first",
+			  holder);
+}
+
+static enum rk_code
 lock(const char *dir, int *fd, struct rk_error *err)
 {
 	int64_t holder;
@@ -236,12 +248,7 @@ lock(const char *dir, int *fd, struct rk_error *err)
 		return RK_OK;
 	file_close(*fd);
 	error_wrap(err, "%s", dir);
-	return rc == RK_REJECTED
-		       ? error_hint(err,
-				    "only one process can run a member; "
-				    "end process %" PRId64 " first",
-				    holder)
-		       : rc;
+	return rc == RK_REJECTED ? advise_stop(holder, err) : rc;
 }
 
 /* Whether a newer version wrote the file: it has a different format, and its
@@ -297,7 +304,7 @@ identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
 	if (lock(dir, &fd, err))
 		return err->code;
 	rc = file_replace(dir, IDENTITY_NAME, copy, err);
-	file_close(fd);
+	file_unlock(fd);
 	*is_repaired = !rc;
 	return rc;
 }
@@ -318,7 +325,7 @@ identity_check_unused(const char *dir, struct rk_error *err)
 	if (!is_used)
 		return RK_OK;
 	error_set(err, RK_REJECTED, "%s: in use", dir);
-	return error_hint(err, "end process %" PRId64 " first", holder);
+	return advise_stop(holder, err);
 }
 
 enum rk_code
@@ -351,6 +358,6 @@ identity_open(const char *dir, const struct identity *wanted,
 	if (!rc)
 		*lock_fd = fd;
 	else
-		file_close(fd);
+		file_unlock(fd);
 	return rc;
 }

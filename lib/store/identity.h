@@ -35,9 +35,9 @@ struct identity {
 /* Create `dir` if it is missing, lock it, and read its identity. If it has
  * none, write `wanted` as its identity and set `*created`; an empty
  * wanted->incarnation is replaced by a new one. The lock lasts until the caller
- * closes `*lock_fd` with file_close(), or the process ends.
+ * closes `*lock_fd` with file_unlock(), or the process ends.
  *
- * RK_REJECTED if another process holds the lock; the message names its pid.
+ * RK_REJECTED if the lock is held; the message names the process, if known.
  * RK_USAGE if the directory belongs to another member or cluster; an empty
  * wanted->cluster matches any cluster, and wanted->node 0 any member.
  * RK_CORRUPT if the format is unsupported or the file is damaged. */
@@ -64,7 +64,7 @@ bool identity_is_founder(const struct identity *identity);
 RK_CHECKED enum rk_code identity_read(const char *dir, struct identity *found,
 				      struct rk_error *err);
 
-/* RK_REJECTED if another process uses the directory. Works on a read-only file
+/* RK_REJECTED if a member uses the directory. Works on a read-only file
  * system. */
 RK_CHECKED enum rk_code identity_check_unused(const char *dir,
 					      struct rk_error *err);

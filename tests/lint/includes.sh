@@ -19,7 +19,7 @@ feed raftkit(_machine)?\.h|(feed|node|core|store|http|wire|machine|base)/.*
 members raftkit\.h|(tls|members|offline|node|core|store|http|wire|machine|base)/.*
 snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 api raftkit(_machine)?\.h|(page|feed|tls|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-server raftkit(_machine)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+server raftkit(_machine|_member)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 '
 bad() {
 	# shellcheck disable=SC2086 # A list of files.

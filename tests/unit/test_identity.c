@@ -268,6 +268,26 @@ lost_identity_is_not_made_anew_beside_a_log(void **state)
 	assert_false(created);
 }
 
+static void
+directory_is_locked_within_a_process(void **state)
+{
+	struct store_fixture *f = *state;
+	bool created;
+	int lock, copy;
+
+	assert_int_equal(identity_open(f->dir, &wanted, &f->id, &created, &lock,
+				       &f->err),
+			 RK_OK);
+	assert_int_equal(try_open(f, &wanted, &created), RK_REJECTED);
+	assert_int_equal(identity_check_unused(f->dir, &f->err), RK_REJECTED);
+	assert_non_null(strstr(f->err.hint, "the same program"));
+	assert_int_equal(try_open(f, &wanted, &created), RK_REJECTED);
+	copy = dup(lock); /* As in a child process. */
+	file_unlock(lock);
+	assert_int_equal(try_open(f, &wanted, &created), RK_OK);
+	close(copy);
+}
+
 /* F16: the second process is refused, and told by whom. */
 static void
 f16_locked_directory_is_refused_with_the_pid(void **state)
@@ -343,6 +363,7 @@ main(void)
 		TEST(identity_without_a_checksum_is_read),
 		TEST(f11_cut_or_damaged_identity_is_corrupt),
 		TEST(lost_identity_is_not_made_anew_beside_a_log),
+		TEST(directory_is_locked_within_a_process),
 		TEST(f16_locked_directory_is_refused_with_the_pid),
 		TEST(directory_may_be_named_in_any_way),
 	};
