@@ -13,7 +13,7 @@ teardown() {
 	for file in *.pid; do
 		[ ! -e "$file" ] || kill -KILL "$(<"$file")" || true
 	done
-	tail -n 5 ./*.err
+	tail -n 40 ./*.err || true
 	cluster_stop
 }
 

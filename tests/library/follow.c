@@ -68,6 +68,7 @@ on_event(void *user, const struct rk_follow_event *ev)
 {
 	struct test *t = user;
 
+	assert(rk_follower_fd(t->f) == -1);
 	if (print(t, ev))
 		return;
 	rk_follower_close(t->f);
@@ -165,7 +166,6 @@ follow(struct test *t, struct rk_client *c, struct rk_error *err)
 		return rc;
 	fputs("open\n", stderr);
 	if (t->options.event != NULL) {
-		assert(rk_follower_fd(t->f) == -1);
 		if (next_signal(t) == SIGUSR2)
 			return RK_OK;
 	} else if (!t->is_paused || next_signal(t) == SIGUSR1) {
