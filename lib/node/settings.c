@@ -307,9 +307,9 @@ rk_settings_new(void)
 struct rk_settings *
 settings_copy(const struct rk_settings *s)
 {
-	struct rk_settings *copy = mem_alloc(1, sizeof *copy);
+	struct rk_settings *copy = rk_settings_new();
 
-	*copy = *s;
+	*settings_of(copy) = *settings_of(s);
 	return copy;
 }
 
