@@ -134,7 +134,10 @@ error_check_spare(const uint64_t spare[8], const char *name,
 
 	if (memcmp(spare, zero, sizeof zero) == 0)
 		return RK_OK;
-	error_set(err, RK_USAGE, "struct %s: spare is not zero", name);
+	error_set(err, RK_USAGE,
+		  "struct %s: spare is not zero: a field that this library "
+		  "does not know",
+		  name);
 	return error_hint(err, "zero the structure first; or, if the program "
 			       "uses a newer field, upgrade libraftkit");
 }

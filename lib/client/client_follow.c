@@ -200,14 +200,9 @@ static enum rk_code
 check_options(const struct rk_follower_options *o, struct rk_error *err)
 {
 	struct key_pattern pattern;
-	size_t i;
 
-	for (i = 0; i < LEN(o->spare); i++) {
-		if (o->spare[i] != 0)
-			return error_set(err, RK_USAGE,
-					 "the follower has an option that "
-					 "this library does not know");
-	}
+	if (error_check_spare(o->spare, "rk_follower_options", err))
+		return err->code;
 	if (o->keys.key == NULL)
 		return RK_OK;
 	return key_pattern_read(&pattern, o->keys.key, err);

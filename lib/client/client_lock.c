@@ -426,13 +426,10 @@ static enum rk_code
 configure(struct rk_lock *l, const char *name, const struct rk_lock_options *o,
 	  struct rk_error *err)
 {
-	static const uint64_t zero[LEN(o->spare)];
 	char key[2 * sizeof l->key];
 
-	if (memcmp(o->spare, zero, sizeof zero) != 0)
-		return error_set(err, RK_USAGE,
-				 "the lock's options are not zeroed, or need a "
-				 "newer libraftkit");
+	if (error_check_spare(o->spare, "rk_lock_options", err))
+		return err->code;
 	if (name == NULL || name[0] == '\0')
 		return error_set(err, RK_USAGE, "the lock's name is missing");
 	if (!o->is_key && name[0] == KEY_RESERVED)

@@ -307,17 +307,6 @@ check_caller(const struct rk_queue *q, bool waits, struct rk_error *err)
 }
 
 static enum rk_code
-check_spare(const uint64_t spare[8], const char *name, struct rk_error *err)
-{
-	static const uint64_t zeros[8];
-
-	if (memcmp(spare, zeros, sizeof zeros) == 0)
-		return RK_OK;
-	error_set(err, RK_USAGE, "struct %s: spare is not zero", name);
-	return error_hint(err, "zero the structure, or use a newer library");
-}
-
-static enum rk_code
 check_keyed(const struct rk_keyed *keyed, struct rk_error *err)
 {
 	struct bytes query = {.data = NULL};
@@ -349,7 +338,7 @@ read_entry(const struct rk_queue_entry *entry, struct queued *e,
 			     .tag = entry->tag,
 			     .came_ms = clock_now_ms(),
 			     .there = RK_KEY_NO_INDEX};
-	if (check_spare(entry->spare, "rk_queue_entry", err))
+	if (error_check_spare(entry->spare, "rk_queue_entry", err))
 		return err->code;
 	if (entry->len > LIMIT_ENTRY_BYTES)
 		return error_set(err, RK_USAGE,
@@ -378,7 +367,7 @@ init_sync(struct rk_queue *q)
 static enum rk_code
 start(struct rk_queue *q, struct rk_client *c, struct rk_error *err)
 {
-	if (check_spare(q->options.spare, "rk_queue_options", err) ||
+	if (error_check_spare(q->options.spare, "rk_queue_options", err) ||
 	    wakeup_open(&q->has_results, err) ||
 	    wakeup_open(&q->cancelled, err) ||
 	    client_copy(c, &q->sender.client, err))

@@ -238,16 +238,10 @@ static enum rk_code
 launch(struct rk_server *s, struct rk_error *err)
 {
 	bool is_ready;
-	size_t i;
 
-	if (reactor_init(&s->reactor, err))
+	if (reactor_init(&s->reactor, err) ||
+	    error_check_spare(s->options.spare, "rk_member_options", err))
 		return err->code;
-	for (i = 0; i < LEN(s->options.spare); i++) {
-		if (s->options.spare[i] != 0)
-			return error_set(err, RK_USAGE,
-					 "the member's options have a field "
-					 "that this library does not know");
-	}
 	s->reactor.order_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	s->end_fd = eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);
 	if (s->reactor.order_fd < 0 || s->end_fd < 0)
