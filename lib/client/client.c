@@ -26,7 +26,7 @@
 
 /* Find or add an endpoint; returns `otherwise` if the table is full. */
 static size_t
-place_endpoint(struct rk_client *c, const char *url, size_t otherwise)
+place_endpoint(struct client *c, const char *url, size_t otherwise)
 {
 	size_t i;
 
@@ -42,7 +42,7 @@ place_endpoint(struct rk_client *c, const char *url, size_t otherwise)
 }
 
 size_t
-client_endpoint(struct rk_client *c, const char *url, size_t otherwise)
+client_endpoint(struct client *c, const char *url, size_t otherwise)
 {
 	return url_is_valid(url) ? place_endpoint(c, url, otherwise)
 				 : otherwise;
@@ -67,7 +67,7 @@ is_set(const char *text)
 }
 
 static enum rk_code
-endpoints_parse(struct rk_client *c, const char *list, struct rk_error *err)
+endpoints_parse(struct client *c, const char *list, struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
 	struct slice part;
@@ -117,7 +117,7 @@ rk_client_open(const struct rk_client_options *options, struct rk_client **out,
 }
 
 static enum rk_code
-set_cluster(struct rk_client *c, const char *id, struct rk_error *err)
+set_cluster(struct client *c, const char *id, struct rk_error *err)
 {
 	if (!is_set(id))
 		return RK_OK;
@@ -131,7 +131,7 @@ set_cluster(struct rk_client *c, const char *id, struct rk_error *err)
 enum rk_code
 client_check(const char *endpoints, const char *cluster, struct rk_error *err)
 {
-	struct rk_client *c = mem_alloc(1, sizeof *c);
+	struct client *c = mem_alloc(1, sizeof *c);
 	enum rk_code rc;
 
 	c->is_tls = true;
@@ -157,7 +157,7 @@ enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
 {
-	struct rk_client *c = mem_alloc(1, sizeof *c);
+	struct client *c = mem_alloc(1, sizeof *c);
 
 	c->is_tls = is_tls;
 	if (endpoints_parse(c, options->endpoints, err) ||
@@ -170,7 +170,7 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	prng_init(&c->prng, prng_entropy());
 	c->process = getpid();
 	c->watches = watches_new();
-	*out = c;
+	*out = client_handle(c);
 	return RK_OK;
 }
 
@@ -195,7 +195,7 @@ rk_client_open_tls(const struct rk_client_options *options,
 	if (!rc)
 		rc = client_open(options, true, out, err);
 	if (!rc)
-		outbound_use_tls((*out)->out, &files,
+		outbound_use_tls(client_of(*out)->out, &files,
 				 has_token ? (char *)token.data : NULL, false);
 	else
 		tls_files_free(&files);
@@ -204,18 +204,21 @@ rk_client_open_tls(const struct rk_client_options *options,
 }
 
 const char *
-rk_client_cluster(const struct rk_client *c)
+rk_client_cluster(const struct rk_client *client)
 {
+	const struct client *c = client_of(client);
+
 	while (c != NULL && !c->has_cluster)
 		c = c->clone;
 	return c != NULL ? c->cluster : "";
 }
 
 void
-rk_client_watch(struct rk_client *c, int fd, enum rk_watch (*ready)(void *user),
-		void *user)
+rk_client_watch(struct rk_client *client, int fd,
+		enum rk_watch (*ready)(void *user), void *user)
 {
-	CLIENT_HELD struct rk_client *taken = NULL;
+	struct client *c = client_of(client);
+	CLIENT_HELD struct client *taken = NULL;
 	struct watch *found = NULL;
 	size_t i;
 
@@ -234,8 +237,10 @@ rk_client_watch(struct rk_client *c, int fd, enum rk_watch (*ready)(void *user),
 }
 
 bool
-rk_client_cancelled(const struct rk_client *c)
+rk_client_cancelled(const struct rk_client *client)
 {
+	const struct client *c = client_of(client);
+
 	/* A forked child uses a clone, and starts uncancelled. */
 	while (c != NULL && c->process != getpid())
 		c = c->clone;
@@ -243,7 +248,7 @@ rk_client_cancelled(const struct rk_client *c)
 }
 
 static void
-serve_watch(struct rk_client *c, struct watch *w)
+serve_watch(struct client *c, struct watch *w)
 {
 	enum rk_watch next;
 
@@ -255,7 +260,7 @@ serve_watch(struct rk_client *c, struct watch *w)
 }
 
 struct client_deadline
-client_deadline_begin(const struct rk_client *c)
+client_deadline_begin(const struct client *c)
 {
 	uint64_t now_ms = clock_now_ms();
 
@@ -265,7 +270,7 @@ client_deadline_begin(const struct rk_client *c)
 }
 
 void
-client_wait(struct rk_client *c, uint64_t until_ms)
+client_wait(struct client *c, uint64_t until_ms)
 {
 	struct pollfd polls[CLIENT_WATCHES + 1];
 	uint64_t now_ms = clock_now_ms();
@@ -298,7 +303,7 @@ client_wait(struct rk_client *c, uint64_t until_ms)
 }
 
 void
-client_pause(struct rk_client *c, uint64_t pause_ms,
+client_pause(struct client *c, uint64_t pause_ms,
 	     const struct client_deadline *deadline)
 {
 	uint64_t until_ms = clock_now_ms() + pause_ms;
@@ -310,20 +315,20 @@ client_pause(struct rk_client *c, uint64_t pause_ms,
 }
 
 enum rk_code
-client_bad_reply(const struct rk_client *c, struct rk_error *err)
+client_bad_reply(const struct client *c, struct rk_error *err)
 {
 	err->code = RK_FAILED;
 	return error_wrap(err, "reply of %s", c->endpoints[c->at].url);
 }
 
 struct slice
-client_body(const struct rk_client *c)
+client_body(const struct client *c)
 {
 	return (struct slice){c->reply.body.data, c->reply.body.len};
 }
 
 enum rk_code
-client_parse(struct rk_client *c, struct slice text, size_t max,
+client_parse(struct client *c, struct slice text, size_t max,
 	     struct rk_error *err)
 {
 	json_decref(c->reply.json);
@@ -332,7 +337,7 @@ client_parse(struct rk_client *c, struct slice text, size_t max,
 }
 
 enum rk_code
-client_call_json(struct rk_client *c, const struct client_request *q,
+client_call_json(struct client *c, const struct client_request *q,
 		 struct client_deadline *deadline, struct rk_error *err)
 {
 	if (client_call(c, q, deadline, err))
@@ -354,7 +359,7 @@ lacks_machine(const struct client_request *q, const struct rk_error *err)
 }
 
 void
-client_explain_old(const struct rk_client *c, const char *lacks,
+client_explain_old(const struct client *c, const char *lacks,
 		   struct rk_error *err)
 {
 	char member[32] = "the member";
@@ -368,7 +373,7 @@ client_explain_old(const struct rk_client *c, const char *lacks,
 }
 
 enum rk_code
-client_call_capable(struct rk_client *c, const struct client_request *q,
+client_call_capable(struct client *c, const struct client_request *q,
 		    const char *lacks, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -403,7 +408,7 @@ client_call_capable(struct rk_client *c, const struct client_request *q,
 }
 
 void
-client_discover(struct rk_client *c)
+client_discover(struct client *c)
 {
 	const struct client_request request = {.path = "/v1/status",
 					       .once = true};
@@ -428,7 +433,7 @@ client_discover(struct rk_client *c)
 }
 
 void
-client_rediscover(struct rk_client *c)
+client_rediscover(struct client *c)
 {
 	if (c->was_reached && clock_now_ms() >= c->discover_ms)
 		client_discover(c);
@@ -458,7 +463,7 @@ rk_session_new(char id[17])
  * callback also uses a clone, because libcurl is not reentrant. */
 
 static bool
-acquire(struct rk_client *c)
+acquire(struct client *c)
 {
 	int idle = CLIENT_IDLE;
 
@@ -469,9 +474,9 @@ acquire(struct rk_client *c)
 }
 
 static void
-free_all(struct rk_client *c)
+free_all(struct client *c)
 {
-	struct rk_client *next;
+	struct client *next;
 
 	for (; c != NULL; c = next) {
 		next = c->clone;
@@ -487,8 +492,10 @@ free_all(struct rk_client *c)
 }
 
 void
-rk_client_close(struct rk_client *c)
+rk_client_close(struct rk_client *client)
 {
+	struct client *c = client_of(client);
+
 	/* Do not free clients inherited from another process. */
 	while (c != NULL && c->process != getpid())
 		c = c->clone;
@@ -501,10 +508,10 @@ rk_client_close(struct rk_client *c)
 }
 
 /* Clone the endpoints, leader, certificates and watched descriptors. */
-static struct rk_client *
-clone_new(struct rk_client *c, struct rk_error *err)
+static struct client *
+clone_new(struct client *c, struct rk_error *err)
 {
-	struct rk_client *s = mem_alloc(1, sizeof *s);
+	struct client *s = mem_alloc(1, sizeof *s);
 
 	if (outbound_open(&s->out, err)) {
 		mem_free(s);
@@ -531,10 +538,10 @@ clone_new(struct rk_client *c, struct rk_error *err)
 }
 
 /* In a forked child, another thread may race to create the clone. */
-static struct rk_client *
-clone_of(struct rk_client *c, struct rk_error *err)
+static struct client *
+clone_of(struct client *c, struct rk_error *err)
 {
-	struct rk_client *none = NULL, *s = c->clone;
+	struct client *none = NULL, *s = c->clone;
 
 	if (s != NULL)
 		return s;
@@ -545,9 +552,11 @@ clone_of(struct rk_client *c, struct rk_error *err)
 	return none;
 }
 
-struct rk_client *
-client_begin(struct rk_client *c, struct rk_error *err)
+struct client *
+client_begin(struct rk_client *client, struct rk_error *err)
 {
+	struct client *c = client_of(client);
+
 	while (c != NULL) {
 		if (c->process == getpid()) {
 			if (acquire(c))
@@ -566,9 +575,9 @@ client_begin(struct rk_client *c, struct rk_error *err)
 }
 
 void
-client_end(struct rk_client **held)
+client_end(struct client **held)
 {
-	struct rk_client *c = *held;
+	struct client *c = *held;
 	int busy = CLIENT_BUSY;
 
 	if (c == NULL)
@@ -582,20 +591,20 @@ enum rk_code
 client_copy(struct rk_client *client, struct rk_client **copy,
 	    struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
-	struct rk_client *s = c != NULL ? clone_new(c, err) : NULL;
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	struct client *s = c != NULL ? clone_new(c, err) : NULL;
 
 	if (s == NULL)
 		return err->code;
 	s->outer = NULL;
 	s->watches = watches_new();
 	s->on_wrong_key = NULL;
-	*copy = s;
+	*copy = client_handle(s);
 	return RK_OK;
 }
 
 bool
-client_borrow(struct rk_client *c, struct rk_client **taken)
+client_borrow(struct client *c, struct client **taken)
 {
 	*taken = acquire(c) ? c : NULL;
 	return *taken != NULL || c->user == pthread_self() ||

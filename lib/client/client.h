@@ -72,14 +72,14 @@ enum client_use {
 	CLIENT_CLOSING, /* The running call frees the client when it returns. */
 };
 
-struct rk_client {
+struct client {
 	/* Ownership: see client_begin(). */
 	pid_t process;
 	atomic_int use;
 	_Atomic(pthread_t) user; /* The thread, while CLIENT_BUSY; or 0. */
-	_Atomic(struct rk_client *) clone;
+	_Atomic(struct client *) clone;
 	/* The client that this is a clone of; or NULL. */
-	struct rk_client *outer;
+	struct client *outer;
 	struct outbound *out;
 	bool is_tls;
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
@@ -101,31 +101,46 @@ struct rk_client {
 	/* The machine's replies to the last append: strings of any bytes, or
 	 * null where a reply is unavailable. */
 	json_t *answers;
-	struct rk_client *appended; /* Holds them: this client or a clone. */
+	struct client *appended; /* Holds them: this client or a clone. */
 	/* See rk_client_ignore_wrong_keys(). */
 	void (*on_wrong_key)(void *user, const char *why);
 	void *wrong_key_user;
 };
 
+/* The public struct rk_client is a handle for this, and has no definition. */
+static inline struct client *
+client_of(const struct rk_client *handle)
+{
+	return (struct client *)handle;
+}
+
+static inline struct rk_client *
+client_handle(struct client *c)
+{
+	return (struct rk_client *)c;
+}
+
 /* Every public function starts with this call, and uses the client that it
- * returns. That is `c`, or a clone with its own connections if called from a
- * callback of `c` or from a forked child. NULL, with RK_USAGE: another thread
- * is using `c`. */
-struct rk_client *client_begin(struct rk_client *c, struct rk_error *err);
+ * returns. That is `client`, or a clone with its own connections if called from
+ * a callback of it or from a forked child. NULL, with RK_USAGE: another thread
+ * is using it. */
+struct client *client_begin(struct rk_client *client, struct rk_error *err);
 
 /* Release the client at the end of the block. Accepts NULL. */
 #define CLIENT_HELD __attribute__((cleanup(client_end)))
-void client_end(struct rk_client **held);
+void client_end(struct client **held);
 
 /* Like client_begin(), for operations that a callback may do on `c` itself.
  * False: another thread is using it. The caller must release `*taken`. */
-bool client_borrow(struct rk_client *c, struct rk_client **taken);
+bool client_borrow(struct client *c, struct client **taken);
 
 /* Open a second client for a thread of the library, with the endpoints, leader,
- * cluster, timeout and credentials of `c`, but without its watched descriptors
- * and callbacks. It may outlive `c`; close it with rk_client_close(). */
-RK_CHECKED enum rk_code
-client_copy(struct rk_client *c, struct rk_client **copy, struct rk_error *err);
+ * cluster, timeout and credentials of `client`, but without its watched
+ * descriptors and callbacks. It may outlive that; close it with
+ * rk_client_close(). */
+RK_CHECKED enum rk_code client_copy(struct rk_client *client,
+				    struct rk_client **copy,
+				    struct rk_error *err);
 
 /* A request to the cluster. */
 struct client_request {
@@ -168,24 +183,24 @@ struct client_deadline {
 	uint64_t end_ms; /* CLIENT_NEVER: none. */
 };
 
-struct client_deadline client_deadline_begin(const struct rk_client *c);
+struct client_deadline client_deadline_begin(const struct client *c);
 
 /* Try the endpoints in turn until the request succeeds, fails permanently, or
  * the deadline passes. The reply is in c->reply. If `deadline` is NULL, the
  * client's timeout starts now. */
-RK_CHECKED enum rk_code client_call(struct rk_client *c,
+RK_CHECKED enum rk_code client_call(struct client *c,
 				    const struct client_request *request,
 				    struct client_deadline *deadline,
 				    struct rk_error *err);
 
 /* The same for a reply in JSON, which is parsed into c->reply.json. */
-RK_CHECKED enum rk_code client_call_json(struct rk_client *c,
+RK_CHECKED enum rk_code client_call_json(struct client *c,
 					 const struct client_request *request,
 					 struct client_deadline *deadline,
 					 struct rk_error *err);
 
 /* Set RK_REJECTED: the member that replied last is too old, and `lacks`. */
-void client_explain_old(const struct rk_client *c, const char *lacks,
+void client_explain_old(const struct client *c, const char *lacks,
 			struct rk_error *err);
 
 /* Like client_call(), but skip the members that cannot serve the request: they
@@ -193,46 +208,46 @@ void client_explain_old(const struct rk_client *c, const char *lacks,
  * is that of the first; for an old one RK_REJECTED, and its text ends with
  * `lacks`, such as "has no queries". */
 RK_CHECKED enum rk_code
-client_call_capable(struct rk_client *c, const struct client_request *request,
+client_call_capable(struct client *c, const struct client_request *request,
 		    const char *lacks, struct rk_error *err);
 
 /* Replace c->reply.json with this document of at most `max` bytes. */
-RK_CHECKED enum rk_code client_parse(struct rk_client *c, struct slice text,
+RK_CHECKED enum rk_code client_parse(struct client *c, struct slice text,
 				     size_t max, struct rk_error *err);
 
 /* The body of the last reply. */
-struct slice client_body(const struct rk_client *c);
+struct slice client_body(const struct client *c);
 
 /* Prefix `err`, which says why the last reply is malformed, with its source.
  * Returns RK_FAILED. */
-enum rk_code client_bad_reply(const struct rk_client *c, struct rk_error *err);
+enum rk_code client_bad_reply(const struct client *c, struct rk_error *err);
 
 /* The name of a level in a query. */
 const char *client_level_name(enum rk_level level);
 
 /* Ask once for the leader and the members' addresses; errors are ignored. */
-void client_discover(struct rk_client *c);
+void client_discover(struct client *c);
 
 /* The same, if the last refresh was a while ago. A long-lived client should
  * know the other members in case its endpoint fails. */
-void client_rediscover(struct rk_client *c);
+void client_rediscover(struct client *c);
 
 /* Wait for `pause_ms`, but at most until the deadline. */
-void client_pause(struct rk_client *c, uint64_t pause_ms,
+void client_pause(struct client *c, uint64_t pause_ms,
 		  const struct client_deadline *deadline);
 
 /* Wait for the next event of a call or of a watched descriptor and handle it,
  * but at most until `until_ms`. */
-void client_wait(struct rk_client *c, uint64_t until_ms);
+void client_wait(struct client *c, uint64_t until_ms);
 
 /* The index of `url` among the endpoints, where it is added if new. Returns
  * `otherwise` if the table is full or the URL is invalid. */
-size_t client_endpoint(struct rk_client *c, const char *url, size_t otherwise);
+size_t client_endpoint(struct client *c, const char *url, size_t otherwise);
 
 /* Ask all members for their state and fill `err`, as in `no leader: 1 of 3
  * members reachable (1 up; 2, 3: connection refused)`. If none replies, the
  * text is `otherwise`. */
-enum rk_code client_no_leader(struct rk_client *c, const char *otherwise,
+enum rk_code client_no_leader(struct client *c, const char *otherwise,
 			      struct rk_error *err);
 
 /* RK_USAGE: no client would accept these options. Each may be NULL. */
@@ -259,17 +274,17 @@ RK_CHECKED enum rk_code keys_put_query(struct bytes *path,
 				       struct rk_error *err);
 
 /* Whether the request was rejected by a member that does not support keys. */
-bool keys_are_unsupported(const struct rk_client *c,
+bool keys_are_unsupported(const struct client *c,
 			  const struct client_request *q,
 			  const struct rk_error *err);
 
 /* If so, replace `err` with an RK_REJECTED that says so. Returns err->code. */
-enum rk_code keys_explain(struct rk_client *c, const struct client_request *q,
+enum rk_code keys_explain(struct client *c, const struct client_request *q,
 			  struct rk_error *err);
 
 /* After a failed condition, the index of the key's newest entry; otherwise
  * RK_KEY_NO_INDEX. */
-rk_index keys_conflict_index(const struct rk_client *c, enum rk_code rc);
+rk_index keys_conflict_index(const struct client *c, enum rk_code rc);
 
 /* Set a result that the caller may not want: `to` may be NULL. */
 void keys_set_index(rk_index *to, rk_index index);

@@ -43,7 +43,7 @@ put_number(json_t *body, const char *name, uint64_t n)
 /* Fill `err` for a malformed reply. The cluster did not reject the change, so
  * the outcome is unknown. */
 static enum rk_code
-admin_bad_reply(const struct rk_client *c, const struct admin_request *d,
+admin_bad_reply(const struct client *c, const struct admin_request *d,
 		struct rk_error *err)
 {
 	client_bad_reply(c, err);
@@ -56,7 +56,7 @@ admin_bad_reply(const struct rk_client *c, const struct admin_request *d,
 
 /* On success the reply is in c->reply.json. */
 static enum rk_code
-admin_send(struct rk_client *c, struct admin_request *d, struct rk_error *err)
+admin_send(struct client *c, struct admin_request *d, struct rk_error *err)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
 					      NULL};
@@ -119,7 +119,7 @@ read_side(const json_t *root, const char *name, size_t *voters,
 }
 
 static enum rk_code
-change_members(struct rk_client *c, struct admin_request *d,
+change_members(struct client *c, struct admin_request *d,
 	       struct rk_member_change *change, struct rk_error *err)
 {
 	struct rk_member_change unwanted;
@@ -148,7 +148,7 @@ static enum rk_code
 call_change(struct rk_client *client, struct admin_request *d,
 	    struct rk_member_change *change, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 
 	if (c != NULL)
 		return change_members(c, d, change, err);
@@ -193,7 +193,7 @@ enum rk_code
 rk_client_member_remove(struct rk_client *client, rk_id id, bool dry_run,
 			struct rk_member_change *change, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_request lookup = {
 		.path = "/v1/members?level=leader",
 		.nothing_done = "the membership is unchanged"};
@@ -244,7 +244,7 @@ enum rk_code
 rk_client_transfer(struct rk_client *client, rk_id to, bool dry_run,
 		   rk_id *from, rk_id *leader, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {.method = "POST",
 				  .path = "/v1/leader/transfer",
 				  .dry_run = dry_run,
@@ -277,7 +277,7 @@ enum rk_code
 rk_client_invite(struct rk_client *client, rk_id id, const char *address,
 		 char invitation[RK_INVITATION], struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {.method = "POST",
 				  .path = "/v1/invitations",
 				  .nothing_done = "nothing was changed",
@@ -326,10 +326,10 @@ read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 }
 
 /* Get a certificate from the inviter, which is authenticated only by its pinned
- * key. `texts` points into `*c`, which the caller closes. */
+ * key. `texts` points into `*client`, which the caller closes. */
 static enum rk_code
 ask_inviter(const struct invitation *i, const struct bytes *request,
-	    struct rk_client **c, struct cert_texts *texts,
+	    struct rk_client **client, struct cert_texts *texts,
 	    struct rk_error *err)
 {
 	const struct rk_client_options options = {.endpoints = i->inviter,
@@ -340,15 +340,17 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 				  .nothing_done = "no certificate was received",
 				  .maybe_done = "ask for another invitation"};
 	const json_t *reply;
+	struct client *c;
 
-	if (client_open(&options, true, c, err))
+	if (client_open(&options, true, client, err))
 		return err->code;
-	outbound_use_pin((*c)->out, i->pin);
+	c = client_of(*client);
+	outbound_use_pin(c->out, i->pin);
 	d.body = json_pack("{s:s, s:s#}", "secret", i->secret, "request",
 			   request->data, (int)request->len);
-	if (admin_send(*c, &d, err))
+	if (admin_send(c, &d, err))
 		return err->code;
-	reply = (*c)->reply.json;
+	reply = c->reply.json;
 	texts->revoked = json_string_value(json_object_get(reply, "revoked"));
 	texts->tokens = json_string_value(json_object_get(reply, "tokens"));
 	if (json_get_text(reply, "cert", &texts->cert, err))
@@ -412,7 +414,7 @@ forget_body(const struct rk_forget *what)
  * resource, or that the body is too large. That must not look like a missing
  * entry or a limit. */
 static enum rk_code
-explain_forget(const struct rk_client *c, struct rk_error *err)
+explain_forget(const struct client *c, struct rk_error *err)
 {
 	if ((err->code != RK_ABSENT ||
 	     strstr(err->text, "no such resource") == NULL) &&
@@ -429,7 +431,7 @@ enum rk_code
 rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		 struct rk_forgotten *done, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {
 		.method = "POST",
 		.path = "/v1/forget",

@@ -124,11 +124,12 @@ needs_keys(struct piece p)
 }
 
 void
-rk_client_ignore_wrong_keys(struct rk_client *c,
+rk_client_ignore_wrong_keys(struct rk_client *client,
 			    void (*ignored)(void *user, const char *why),
 			    void *user)
 {
-	CLIENT_HELD struct rk_client *taken = NULL;
+	struct client *c = client_of(client);
+	CLIENT_HELD struct client *taken = NULL;
 
 	if (!client_borrow(c, &taken))
 		return;
@@ -141,7 +142,7 @@ rk_client_ignore_wrong_keys(struct rk_client *c,
 /* POST /v1/log ignores all keys, and POST /v1/keys rejects invalid ones. So
  * split the piece wherever valid and invalid keys alternate. */
 static struct piece
-split_by_keys(const struct rk_client *c, struct piece p)
+split_by_keys(const struct client *c, struct piece p)
 {
 	enum own_key kind, before = KEY_NONE;
 	struct rk_error why;
@@ -221,7 +222,7 @@ fitting_count(struct piece p, size_t max_count, uint64_t lines_bytes)
 
 /* The next piece of the batch, of at most `max_count` entries. */
 static struct piece
-next_piece(const struct rk_client *c, struct piece p, size_t max_count)
+next_piece(const struct client *c, struct piece p, size_t max_count)
 {
 	p.count = fitting_count(p, max_count,
 				c->batch_bytes != 0 ? c->batch_bytes
@@ -234,7 +235,7 @@ next_piece(const struct rk_client *c, struct piece p, size_t max_count)
 }
 
 static void
-add_run(struct rk_client *c, rk_index first, uint64_t count)
+add_run(struct client *c, rk_index first, uint64_t count)
 {
 	struct rk_run *last =
 		c->run_count > 0 ? &c->runs[c->run_count - 1] : NULL;
@@ -257,7 +258,7 @@ run_number(const json_t *runs, size_t at, size_t field)
 
 /* Add the runs if they total `expected` entries. */
 static bool
-runs_decode(struct rk_client *c, const json_t *runs, size_t expected)
+runs_decode(struct client *c, const json_t *runs, size_t expected)
 {
 	uint64_t left = expected;
 	size_t i;
@@ -280,7 +281,7 @@ runs_decode(struct rk_client *c, const json_t *runs, size_t expected)
 
 /* A machine's reply is a string, {"base64":...}, or null if unavailable. */
 static void
-add_answer(struct rk_client *c, json_t *value)
+add_answer(struct client *c, json_t *value)
 {
 	const json_t *base64 = json_object_get(value, "base64");
 	struct bytes data = {.data = NULL};
@@ -298,13 +299,13 @@ add_answer(struct rk_client *c, json_t *value)
 }
 
 bool
-rk_client_reply(const struct rk_client *c, size_t i, struct rk_data *reply)
+rk_client_reply(const struct rk_client *client, size_t i, struct rk_data *reply)
 {
-	CLIENT_HELD struct rk_client *taken = NULL;
+	const struct client *c = client_of(client);
+	CLIENT_HELD struct client *taken = NULL;
 	const json_t *a;
 
-	if (!client_borrow((struct rk_client *)c, &taken) ||
-	    c->appended == NULL)
+	if (!client_borrow((struct client *)c, &taken) || c->appended == NULL)
 		return false;
 	a = json_array_get(c->appended->answers, i);
 	if (a != NULL)
@@ -316,7 +317,7 @@ rk_client_reply(const struct rk_client *c, size_t i, struct rk_data *reply)
 /* {"index":FIRST,"count":N,"term":T,"runs":[[index,count],...],
  *  "replayed":bool,"replies":["..."]}; the last only if there is a machine. */
 static enum rk_code
-reply_decode(struct rk_client *c, size_t count, struct rk_appended *done,
+reply_decode(struct client *c, size_t count, struct rk_appended *done,
 	     struct rk_error *err)
 {
 	json_t *root, *runs, *answers;
@@ -362,9 +363,8 @@ put_path(struct bytes *path, struct piece p, enum form form, bool has_keys)
 }
 
 static enum rk_code
-append_piece(struct rk_client *c, struct piece p,
-	     struct client_deadline *deadline, struct rk_appended *done,
-	     struct rk_error *err)
+append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
+	     struct rk_appended *done, struct rk_error *err)
 {
 	const char *headers[] = {"Accept: application/json", NULL, NULL, NULL};
 	char key[LIMIT_SESSION_ID + 48];
@@ -421,7 +421,7 @@ append_piece(struct rk_client *c, struct piece p,
 /* Whether the cluster rejected the request because of one entry, so that it may
  * accept the others. */
 static bool
-is_refused_for_content(const struct rk_client *c, enum rk_code rc)
+is_refused_for_content(const struct client *c, enum rk_code rc)
 {
 	int status = c->reply.status;
 
@@ -431,7 +431,7 @@ is_refused_for_content(const struct rk_client *c, enum rk_code rc)
 }
 
 static enum rk_code
-append_pieces(struct rk_client *c, struct piece all, struct rk_appended *done,
+append_pieces(struct client *c, struct piece all, struct rk_appended *done,
 	      struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -464,12 +464,12 @@ static enum rk_code
 append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	   rk_index *there, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct rk_batch *batch = all.batch;
 	/* Released last: the entries may point into the earlier replies. */
 	json_auto_t *earlier = NULL;
 	struct rk_appended unwanted;
-	struct rk_client *outer;
+	struct client *outer;
 	enum rk_code rc;
 
 	if (done == NULL)

@@ -56,7 +56,7 @@ struct probe {
 };
 
 struct attempt {
-	struct rk_client *c;
+	struct client *c;
 	const struct client_request *request;
 	uint64_t limit_ms;  /* Timeout for the reply, or for the first data. */
 	uint64_t active_ms; /* When it started, or data last arrived. */
@@ -85,7 +85,7 @@ is_eligible(const struct endpoint *e, const struct client_request *q)
 
 /* Write the header Raft-Cluster to `text`. NULL if the id is not known. */
 static const char *
-cluster_header(const struct rk_client *c, char text[LIMIT_SESSION_ID + 16])
+cluster_header(const struct client *c, char text[LIMIT_SESSION_ID + 16])
 {
 	snprintf(text, LIMIT_SESSION_ID + 16, "Raft-Cluster: %s", c->cluster);
 	return c->cluster[0] != '\0' ? text : NULL;
@@ -151,7 +151,7 @@ cancel_probes(struct attempt *a)
 static void
 step_probes(struct attempt *a)
 {
-	const struct rk_client *c = a->c;
+	const struct client *c = a->c;
 	uint64_t now_ms = clock_now_ms();
 	size_t i;
 
@@ -194,7 +194,7 @@ header_number(const struct outbound_call *call, const char *name)
 }
 
 static void
-note_headers(struct rk_client *c, const struct outbound_call *call)
+note_headers(struct client *c, const struct outbound_call *call)
 {
 	const char *text = outbound_reply_header(call, "Raft-Cluster");
 	struct client_reply *r = &c->reply;
@@ -389,7 +389,7 @@ nothing_done(const struct client_request *q)
 }
 
 static void
-next_endpoint(struct rk_client *c, const struct client_request *q)
+next_endpoint(struct client *c, const struct client_request *q)
 {
 	if (q->no_failover)
 		return;
@@ -409,7 +409,7 @@ enum step {
 
 /* Switch to the member that replied to a probe while this one was silent. */
 static enum step
-follow_probe(struct rk_client *c, const struct attempt *a)
+follow_probe(struct client *c, const struct attempt *a)
 {
 	if (a->found == PROBE_NONE)
 		return STEP_NEXT;
@@ -443,8 +443,7 @@ hint_doubt(struct tries *t, const struct client_request *q)
 }
 
 static void
-set_in_doubt(struct tries *t, const struct rk_client *c,
-	     const struct attempt *a)
+set_in_doubt(struct tries *t, const struct client *c, const struct attempt *a)
 {
 	const char *url = status_short_url(c->endpoints[c->at].url);
 
@@ -492,7 +491,7 @@ after_no_reply(struct tries *t, const struct attempt *a)
 /* Switch to the leader that the reply names, unless the reply came from it. A
  * witness names a data member, which also serves in its place. */
 static enum step
-follow_hint(struct rk_client *c, const struct client_request *q,
+follow_hint(struct client *c, const struct client_request *q,
 	    const char *leader)
 {
 	size_t at = c->at;
@@ -511,7 +510,7 @@ static enum step
 after_denial(struct tries *t, const struct attempt *a, const char *leader,
 	     const struct rk_error *before)
 {
-	struct rk_client *c = a->c;
+	struct client *c = a->c;
 
 	c->endpoints[c->at].has_denied = true;
 	if (before->code == RK_NO_LEADER)
@@ -532,7 +531,7 @@ static void
 set_gateway_error(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
-	struct rk_client *c = a->c;
+	struct client *c = a->c;
 
 	t->last.code = RK_UNREACHABLE;
 	error_wrap(&t->last, "cannot reach %s",
@@ -544,7 +543,7 @@ static enum step
 after_problem(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
-	struct rk_client *c = a->c;
+	struct client *c = a->c;
 	const struct rk_error before = t->last;
 	char leader[LIMIT_URL_BYTES] = "";
 
@@ -582,7 +581,7 @@ after_problem(struct tries *t, const struct attempt *a)
 static enum step
 after_attempt(struct tries *t, const struct attempt *a)
 {
-	struct rk_client *c = a->c;
+	struct client *c = a->c;
 	enum step step;
 
 	if (a->was_stopped)
@@ -622,7 +621,7 @@ after_attempt(struct tries *t, const struct attempt *a)
 /* Write why endpoints could not be reached, grouped by the cause: `a, b:
  * connection refused; c: no answer`. */
 static void
-describe_endpoints(const struct rk_client *c, struct bytes *out)
+describe_endpoints(const struct client *c, struct bytes *out)
 {
 	const struct endpoint *e = c->endpoints;
 	size_t i;
@@ -647,7 +646,7 @@ describe_endpoints(const struct rk_client *c, struct bytes *out)
 }
 
 static enum rk_code
-unreachable(const struct rk_client *c, const struct client_request *q,
+unreachable(const struct client *c, const struct client_request *q,
 	    struct rk_error *err)
 {
 	struct bytes text = {.data = NULL};
@@ -665,7 +664,7 @@ unreachable(const struct rk_client *c, const struct client_request *q,
 }
 
 static enum rk_code
-no_leader(struct rk_client *c, const struct client_request *q,
+no_leader(struct client *c, const struct client_request *q,
 	  const struct tries *t, const struct client_deadline *deadline,
 	  struct rk_error *err)
 {
@@ -681,7 +680,7 @@ no_leader(struct rk_client *c, const struct client_request *q,
 
 /* Whether all usable endpoints replied RK_DENIED. */
 static bool
-all_deny(const struct rk_client *c, const struct client_request *q)
+all_deny(const struct client *c, const struct client_request *q)
 {
 	size_t i;
 
@@ -698,7 +697,7 @@ all_deny(const struct rk_client *c, const struct client_request *q)
  * the request later, so the error is RK_NO_LEADER. But if an endpoint belongs
  * to another cluster, keep the error: the user must correct that. */
 static enum rk_code
-denied(const struct rk_client *c, const struct client_request *q,
+denied(const struct client *c, const struct client_request *q,
        const struct tries *t, struct rk_error *err)
 {
 	struct bytes text = {.data = NULL};
@@ -717,9 +716,8 @@ denied(const struct rk_client *c, const struct client_request *q,
 
 /* Fill `err` with the reason why the call has failed. */
 static enum rk_code
-give_up(struct rk_client *c, const struct client_request *q,
-	const struct tries *t, const struct client_deadline *deadline,
-	struct rk_error *err)
+give_up(struct client *c, const struct client_request *q, const struct tries *t,
+	const struct client_deadline *deadline, struct rk_error *err)
 {
 	if (t->in_doubt)
 		*err = t->doubt;
@@ -744,7 +742,7 @@ give_up(struct rk_client *c, const struct client_request *q,
 
 /* Whether to give up before the deadline, because no attempt can succeed. */
 static bool
-cannot_succeed(const struct rk_client *c, const struct client_request *q,
+cannot_succeed(const struct client *c, const struct client_request *q,
 	       const struct tries *t, const struct client_deadline *deadline)
 {
 	if (q->once || all_deny(c, q))
@@ -757,9 +755,8 @@ cannot_succeed(const struct rk_client *c, const struct client_request *q,
 
 /* Move to the next endpoint, and back off after each full round. */
 static void
-prepare_retry(struct rk_client *c, const struct client_request *q,
-	      struct tries *t, enum step step,
-	      const struct client_deadline *deadline)
+prepare_retry(struct client *c, const struct client_request *q, struct tries *t,
+	      enum step step, const struct client_deadline *deadline)
 {
 	uint64_t pause_ms;
 
@@ -784,7 +781,7 @@ prepare_retry(struct rk_client *c, const struct client_request *q,
 }
 
 enum rk_code
-client_call(struct rk_client *c, const struct client_request *q,
+client_call(struct client *c, const struct client_request *q,
 	    struct client_deadline *deadline, struct rk_error *err)
 {
 	struct tries t = {.pause_ms = PAUSE_FIRST_MS,

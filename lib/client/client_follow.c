@@ -246,7 +246,7 @@ rk_follower_open(struct rk_client *c, const struct rk_follower_options *options,
 		return err->code;
 	}
 	if (options->keep_trying)
-		f->c->timeout_ms = 0;
+		client_of(f->c)->timeout_ms = 0;
 	pthread_mutex_lock(&f->mutex);
 	rc = thread_start(&f->thread, run, f, err);
 	if (!rc)

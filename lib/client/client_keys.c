@@ -188,7 +188,7 @@ keys_put_query(struct bytes *path, const struct rk_keyed *keyed,
  * rejects the type `delete`, which every read of keyed entries includes for
  * this purpose. */
 bool
-keys_are_unsupported(const struct rk_client *c, const struct client_request *q,
+keys_are_unsupported(const struct client *c, const struct client_request *q,
 		     const struct rk_error *err)
 {
 	static const char resource[] = "no such resource: /v1/";
@@ -208,7 +208,7 @@ keys_are_unsupported(const struct rk_client *c, const struct client_request *q,
 }
 
 enum rk_code
-keys_explain(struct rk_client *c, const struct client_request *q,
+keys_explain(struct client *c, const struct client_request *q,
 	     struct rk_error *err)
 {
 	static const char later[] = "/v1/later";
@@ -226,7 +226,7 @@ keys_explain(struct rk_client *c, const struct client_request *q,
 
 /* The index in the reply's ETag, or `none`. */
 static rk_index
-tagged_index(const struct rk_client *c, rk_index none)
+tagged_index(const struct client *c, rk_index none)
 {
 	const char *etag = c->reply.etag;
 	size_t len = strlen(etag);
@@ -239,7 +239,7 @@ tagged_index(const struct rk_client *c, rk_index none)
 }
 
 rk_index
-keys_conflict_index(const struct rk_client *c, enum rk_code rc)
+keys_conflict_index(const struct client *c, enum rk_code rc)
 {
 	if (rc != RK_REJECTED || c->reply.status != 412)
 		return RK_KEY_NO_INDEX;
@@ -257,7 +257,7 @@ keys_set_index(rk_index *to, rk_index index)
 
 /* Send `q` to `path`; `*there` as for rk_client_append_keyed(). */
 static enum rk_code
-call_key(struct rk_client *c, struct client_request q, struct bytes *path,
+call_key(struct client *c, struct client_request q, struct bytes *path,
 	 rk_index *there, struct rk_error *err)
 {
 	enum rk_code rc;
@@ -275,7 +275,7 @@ enum rk_code
 rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		     rk_index *there, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	char session[17], number[48];
 	const char *headers[] = {number, NULL};
 	struct client_request request = {
@@ -311,7 +311,7 @@ enum rk_code
 rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 		    rk_index *there, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	char match[40];
 	const char *headers[] = {match, NULL};
 	/* Renewing twice is harmless, so the outcome is never unknown. */
@@ -352,8 +352,8 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 #define PAUSE_MS 20
 
 static enum rk_code
-get_once(struct rk_client *c, const char *key, enum rk_level level,
-	 rk_index known, uint64_t wait_ms, struct rk_error *err)
+get_once(struct client *c, const char *key, enum rk_level level, rk_index known,
+	 uint64_t wait_ms, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	const char *headers[] = {NULL, NULL};
@@ -389,7 +389,7 @@ get_once(struct rk_client *c, const char *key, enum rk_level level,
 
 /* Whether the reply says that the key still has the entry `known`, or none. */
 static bool
-is_unchanged(const struct rk_client *c, enum rk_code rc, rk_index known)
+is_unchanged(const struct client *c, enum rk_code rc, rk_index known)
 {
 	if (known > 0)
 		return c->reply.status == 304 && c->reply.node != 0;
@@ -398,7 +398,7 @@ is_unchanged(const struct rk_client *c, enum rk_code rc, rk_index known)
 
 /* How long the next request may wait: until `end_ms`, up to a limit. */
 static uint64_t
-next_wait_ms(const struct rk_client *c, uint64_t end_ms)
+next_wait_ms(const struct client *c, uint64_t end_ms)
 {
 	uint64_t now_ms = clock_now_ms(), max_ms = WAIT_MS;
 
@@ -415,7 +415,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 		  enum rk_level level, rk_index known, uint64_t wait_ms,
 		  struct rk_key_value *value, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_deadline end = {
 		.end_ms = clock_now_ms() +
 			  (wait_ms < LIMIT_NUMBER ? wait_ms : LIMIT_NUMBER)};

@@ -148,10 +148,10 @@ renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 
 /* The caller's client may have been idle while the members were replaced. */
 static void
-share_endpoints(struct rk_client *client, const struct rk_client *from)
+share_endpoints(struct rk_client *client, const struct client *from)
 {
 	struct rk_error ignored;
-	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 	size_t i;
 
 	if (c == NULL || strcmp(c->cluster, from->cluster) != 0)
@@ -189,7 +189,7 @@ keep_renewing(void *user)
 
 	rk_client_watch(l->client, l->loss, cancel_if_lost, l);
 	/* Learn of the other members before this one fails. */
-	client_rediscover(l->client);
+	client_rediscover(client_of(l->client));
 	for (;;) {
 		poll(timers, 2, -1);
 		if (rk_lock_until_ms(l) == 0)
@@ -253,7 +253,7 @@ static uint64_t
 swap_timeout(struct rk_client *client, uint64_t timeout_ms)
 {
 	struct rk_error ignored;
-	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 	uint64_t old_ms = c != NULL ? c->timeout_ms : 0;
 
 	if (c != NULL)
@@ -271,7 +271,7 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 	uint64_t limit_ms, took_ms;
 	struct rk_error last;
 
-	if (rc != RK_UNKNOWN || c->is_cancelled)
+	if (rc != RK_UNKNOWN || client_of(c)->is_cancelled)
 		return rc;
 	limit_ms = swap_timeout(c, 0);
 	do {
@@ -283,7 +283,7 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 		/* While the doubt remains, the first error says more. */
 		if (rc && !q->in_doubt)
 			*err = last;
-	} while (rc == RK_UNKNOWN && !c->is_cancelled);
+	} while (rc == RK_UNKNOWN && !client_of(c)->is_cancelled);
 	swap_timeout(c, limit_ms);
 	return q->in_doubt ? RK_UNKNOWN : rc;
 }
@@ -406,7 +406,7 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	*holder = q.holder;
 	if (l->index == 0 && !q.in_doubt)
 		return rc;
-	is_late = !c->is_cancelled ||
+	is_late = !client_of(c)->is_cancelled ||
 		  (o->wait_ms != 0 && clock_boot_ms() - began_ms >= o->wait_ms);
 	if (client_copy(c, &l->client, rc ? &ignored : err))
 		return err->code;
@@ -572,7 +572,7 @@ release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 	stop_thread(l);
 	if (l->is_deleted)
 		return rk_lock_check(l, NULL, err);
-	share_endpoints(c, l->client);
+	share_endpoints(c, client_of(l->client));
 	has_lease = clock_boot_ms() < l->renewed_ms + l->ttl_ms;
 	rc = delete_key(c, l, &there, &why);
 	/* While the lease lasts, only its holder deletes the key: so a refused

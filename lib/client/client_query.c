@@ -16,7 +16,7 @@ rk_client_query(struct rk_client *client, const void *question, size_t len,
 {
 	static const char *const headers[] = {
 		"Content-Type: application/octet-stream", NULL};
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct bytes text = {.data = NULL};
 	char path[48];
 	struct client_request request = {.method = "POST",
@@ -52,7 +52,7 @@ enum rk_code
 rk_client_last_seq(struct rk_client *client, const char *session, uint64_t *seq,
 		   struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	char path[LIMIT_SESSION_ID + 16];
 	const struct client_request request = {
 		.path = path, .nothing_done = "nothing was read"};

@@ -166,7 +166,7 @@ give_up(struct rk_queue *q, uint64_t until_ms, const struct rk_error *why,
 static void
 give_up_late(struct rk_queue *q, enum rk_code rc, struct list *batch)
 {
-	uint64_t timeout_ms = q->sender.client->timeout_ms;
+	uint64_t timeout_ms = client_of(q->sender.client)->timeout_ms;
 	uint64_t now_ms = clock_now_ms();
 	struct rk_error why;
 

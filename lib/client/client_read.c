@@ -28,7 +28,7 @@
 #define RETRY_MS 50
 
 struct reader {
-	struct rk_client *c;
+	struct client *c;
 	const struct rk_read *what;
 	const struct rk_key_read *keys; /* NULL: lines without keys. */
 	/* The member has an older version. That does not matter if all entries
@@ -396,7 +396,7 @@ find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 
 /* Read no entries: the reply's headers say where the log begins and ends. */
 static enum rk_code
-ask_bounds(struct rk_client *c, const struct rk_read *what, enum rk_level level,
+ask_bounds(struct client *c, const struct rk_read *what, enum rk_level level,
 	   struct rk_error *err)
 {
 	char path[64];
@@ -415,7 +415,7 @@ enum rk_code
 rk_client_first(struct rk_client *client, const struct rk_read *what,
 		rk_index *first, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 
 	if (c == NULL ||
 	    ask_bounds(c, what, what->follow ? RK_STALE : what->level, err))
@@ -548,7 +548,7 @@ read_table(struct reader *r, struct rk_error *err)
 static enum rk_code
 read_selected(struct rk_client *client, struct reader r, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	bool latest = r.keys != NULL && r.keys->latest;
 	struct rk_key_read all = {.key = "*", .latest = true};
 	struct rk_read rest = {.types = r.what->types,
@@ -638,7 +638,7 @@ fetch_table(struct reader *r, struct rk_error *err)
 static enum rk_code
 fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
 {
-	struct rk_client *c = r->c;
+	struct client *c = r->c;
 	struct client_deadline deadline = client_deadline_begin(c);
 	enum rk_code rc;
 
@@ -668,7 +668,7 @@ rk_client_fetch(struct rk_client *client, const struct rk_read *what,
 		bool (*entry)(void *user, const struct rk_entry *entry),
 		void *user, rk_index *next, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	bool latest = keys != NULL && keys->latest;
 	const struct rk_key_read all = {.key = "*", .latest = true};
 	struct rk_read own = *what;

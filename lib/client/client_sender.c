@@ -72,7 +72,7 @@ line_bytes(const struct queued *e)
 size_t
 sender_fit(const struct sender *s, const struct queued *e)
 {
-	uint64_t asked = s->client->batch_bytes;
+	uint64_t asked = client_of(s->client)->batch_bytes;
 	uint64_t most = asked != 0 && asked < BATCH_BYTES ? asked : BATCH_BYTES;
 	size_t bytes = line_bytes(e), count = 1;
 
@@ -172,7 +172,7 @@ set_indexes(struct queued *e, const struct rk_appended *done)
 static bool
 blames_entries(const struct rk_client *c, enum rk_code rc)
 {
-	int status = c->reply.status;
+	int status = client_of(c)->reply.status;
 
 	if (status == 0)
 		return rc == RK_REJECTED; /* See keys_explain(). */

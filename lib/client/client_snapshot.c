@@ -73,7 +73,7 @@ enum purpose {
 
 /* Read the reply `text` of a member that took a snapshot, or started to. */
 static enum rk_code
-read_taken(struct rk_client *c, const struct bytes *text,
+read_taken(struct client *c, const struct bytes *text,
 	   struct rk_snapshot *snapshot, struct rk_error *err)
 {
 	if (c->reply.was_cut)
@@ -89,7 +89,7 @@ read_taken(struct rk_client *c, const struct bytes *text,
 /* Have a member take a snapshot of what it has applied: with TAKE_ANY the first
  * member that replies, otherwise only the one at c->at, with one attempt. */
 static enum rk_code
-take_at_member(struct rk_client *c, struct client_deadline *deadline,
+take_at_member(struct client *c, struct client_deadline *deadline,
 	       enum purpose purpose, struct rk_snapshot *snapshot,
 	       struct rk_error *err)
 {
@@ -127,7 +127,7 @@ take_at_member(struct rk_client *c, struct client_deadline *deadline,
  * c->at to that member. With `no_failover`, try only the member at c->at,
  * once. */
 static enum rk_code
-find_current(struct rk_client *c, struct client_deadline *deadline,
+find_current(struct client *c, struct client_deadline *deadline,
 	     bool no_failover, struct rk_error *err)
 {
 	const struct client_request request = {.path = "/v1/log?limit=0",
@@ -141,7 +141,7 @@ find_current(struct rk_client *c, struct client_deadline *deadline,
 
 /* Whether to ask another member after one has failed. */
 static bool
-may_retry(const struct rk_client *c, const struct client_deadline *deadline,
+may_retry(const struct client *c, const struct client_deadline *deadline,
 	  enum rk_code rc, size_t refusals)
 {
 	bool is_final =
@@ -152,7 +152,7 @@ may_retry(const struct rk_client *c, const struct client_deadline *deadline,
 }
 
 static enum rk_code
-take_current(struct rk_client *c, struct client_deadline *deadline,
+take_current(struct client *c, struct client_deadline *deadline,
 	     enum purpose purpose, struct rk_snapshot *snapshot,
 	     struct rk_error *err)
 {
@@ -194,7 +194,7 @@ enum rk_code
 rk_client_snapshot_take(struct rk_client *client, struct rk_snapshot *snapshot,
 			struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct client_deadline deadline;
 
 	if (c == NULL)
@@ -205,7 +205,7 @@ rk_client_snapshot_take(struct rk_client *client, struct rk_snapshot *snapshot,
 
 /* Ask the member that replied last for the last index of its log. */
 static enum rk_code
-read_last(struct rk_client *c, struct client_deadline *deadline, rk_index *last,
+read_last(struct client *c, struct client_deadline *deadline, rk_index *last,
 	  struct rk_error *err)
 {
 	const struct client_request request = {
@@ -222,7 +222,7 @@ enum rk_code
 rk_client_snapshot_take_own(struct rk_client *client,
 			    struct rk_own_snapshot *own, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct client_deadline deadline;
 	struct rk_error ignored;
 	enum rk_code rc;
@@ -254,7 +254,7 @@ rk_client_snapshot_list(struct rk_client *client,
 				     const struct rk_snapshot *snapshot),
 			void *user, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_request request = {
 		.path = "/v1/snapshots", .nothing_done = "nothing was listed"};
 	struct rk_snapshot s;
@@ -277,7 +277,7 @@ bool
 rk_client_in_touch(struct rk_client *client, rk_id *node)
 {
 	struct rk_error ignored;
-	CLIENT_HELD struct rk_client *c = client_begin(client, &ignored);
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 
 	*node = 0;
 	if (c == NULL)
@@ -290,7 +290,7 @@ rk_client_in_touch(struct rk_client *client, rk_id *node)
 
 /* A download, which may need several calls. */
 struct download {
-	const struct rk_client *c;
+	const struct client *c;
 	bool (*piece)(void *user, const void *data, size_t len);
 	void *user;
 	uint64_t offset;
@@ -324,7 +324,7 @@ cut_off(const struct download *d, const char *why, struct rk_error *err)
 /* Resume a download after the connection broke. This works only with the same
  * member: on another, the same snapshot may have a different header. */
 static enum rk_code
-resume_download(struct rk_client *c, struct download *d, const char *path,
+resume_download(struct client *c, struct download *d, const char *path,
 		struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -362,7 +362,7 @@ resume_download(struct rk_client *c, struct download *d, const char *path,
 
 /* Fetch a snapshot; with `no_failover` only from the member at c->at. */
 static enum rk_code
-fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
+fetch(struct client *c, const char *id, bool no_failover, struct download *d,
       struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -394,7 +394,7 @@ fetch(struct rk_client *c, const char *id, bool no_failover, struct download *d,
 /* Take a snapshot and fetch it. Retry if the snapshot is gone: a busy member
  * may have replaced it with newer ones, or may have exited. */
 static enum rk_code
-fetch_current(struct rk_client *c, struct download *d, struct rk_error *err)
+fetch_current(struct client *c, struct download *d, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	struct rk_snapshot taken;
@@ -421,7 +421,7 @@ rk_client_snapshot_save(struct rk_client *client, const char *id,
 			bool (*piece)(void *user, const void *data, size_t len),
 			void *user, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct download d = {.c = c, .piece = piece, .user = user};
 	enum rk_code rc;
 

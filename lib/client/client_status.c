@@ -23,7 +23,7 @@
 #define ASK_LANE 1
 
 static void
-wait_for_all(struct rk_client *c, struct census *s)
+wait_for_all(struct client *c, struct census *s)
 {
 	while (!census_is_complete(s) && !c->is_cancelled)
 		/* Each request has its own deadline. */
@@ -34,7 +34,7 @@ wait_for_all(struct rk_client *c, struct census *s)
 /* Query all endpoints and members. If a silent member made that slow, the
  * others may have elected a new leader meanwhile, so keep asking briefly. */
 static void
-ask_all(struct rk_client *c, struct census *s)
+ask_all(struct client *c, struct census *s)
 {
 	uint64_t now_ms = clock_now_ms();
 	struct client_deadline until = {now_ms, now_ms + ELECTION_MS};
@@ -54,7 +54,7 @@ ask_all(struct rk_client *c, struct census *s)
 }
 
 static enum rk_code
-ask_status(struct rk_client *c, struct rk_cluster_status **out,
+ask_status(struct client *c, struct rk_cluster_status **out,
 	   struct rk_error *err)
 {
 	struct census *s = census_new(
@@ -75,7 +75,7 @@ enum rk_code
 rk_client_status(struct rk_client *c, struct rk_cluster_status **out,
 		 struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *held = client_begin(c, err);
+	CLIENT_HELD struct client *held = client_begin(c, err);
 
 	return held != NULL ? ask_status(held, out, err) : err->code;
 }
@@ -84,7 +84,7 @@ enum rk_code
 rk_client_first_leads(struct rk_client *client, bool *leads,
 		      struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_request request = {
 		.path = "/leaderz", .no_failover = true, .once = true};
 	struct rk_error last;
@@ -146,8 +146,7 @@ describe_members(struct bytes *out, const struct rk_cluster_status *s)
 }
 
 enum rk_code
-client_no_leader(struct rk_client *c, const char *otherwise,
-		 struct rk_error *err)
+client_no_leader(struct client *c, const char *otherwise, struct rk_error *err)
 {
 	struct rk_cluster_status *status;
 	struct bytes text = {.data = NULL};
@@ -259,7 +258,7 @@ enum rk_code
 rk_client_recent(struct rk_client *client, bool any, struct rk_recent **recent,
 		 struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	const struct client_request request = {
 		.path = any ? "/v1/recent" : "/v1/recent?level=leader",
 		.needs_no_leader = any};

@@ -47,7 +47,7 @@ time_of(const json_t *object, const char *name)
 
 /* Pass `object` to the callback, and return what that returns. */
 static bool
-deliver(const struct rk_client *c, enum rk_work_kind kind, json_t *object,
+deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 	bool (*callback)(void *user, const struct rk_work_row *row), void *user)
 {
 	const json_t *workers = json_object_get(object, "workers");
@@ -116,7 +116,7 @@ check_reply(const json_t *root, struct rk_error *err)
 }
 
 static enum rk_code
-ask(struct rk_client *c, enum rk_level level, struct rk_error *err)
+ask(struct client *c, enum rk_level level, struct rk_error *err)
 {
 	char path[48];
 	const struct client_request request = {
@@ -136,7 +136,7 @@ rk_client_work(struct rk_client *client, enum rk_level level,
 	       bool (*row)(void *user, const struct rk_work_row *row),
 	       void *user, struct rk_error *err)
 {
-	CLIENT_HELD struct rk_client *c = client_begin(client, err);
+	CLIENT_HELD struct client *c = client_begin(client, err);
 	enum rk_work_kind kind;
 	const json_t *list;
 	bool continues;
