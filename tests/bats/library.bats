@@ -44,8 +44,3 @@ cluster_led() {
 	use busy
 	use threads
 }
-
-@test "library: what succeeds leaves the error alone" {
-	cd "$BATS_TEST_TMPDIR"
-	use errors
-}

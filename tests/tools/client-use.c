@@ -1,15 +1,13 @@
 /* client-use.c - use one client from two processes, threads and calls at once
  *
- * usage: client-use fork|callback|watch|close|threads|busy|errors
+ * usage: client-use fork|callback|watch|close|threads|busy
  *
- * For a cluster at $RAFT_ENDPOINTS; the last one for an empty directory. Prints
- * what went wrong, and exits 1 then.
+ * For a cluster at $RAFT_ENDPOINTS. Prints what went wrong, and exits 1 then.
  */
 
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
-#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -392,6 +390,13 @@ call_all(void)
 	REFUSED(rk_client_read_keys(c, &all, NULL, count_entry, &n, e));
 	REFUSED(rk_client_fetch(c, &all, NULL, 1, 0, count_entry, &n, &there,
 				e));
+	REFUSED(rk_client_first(c, &all, &there, e));
+	REFUSED(rk_client_last_seq(c, "a", &there, e));
+	REFUSED(rk_client_query(c, "", 0, RK_STALE, &reply, e));
+	REFUSED(rk_client_append_whole(c, &batch, &keyed, &done, &there, e));
+	REFUSED(rk_client_append_later(c, &batch, &keyed,
+				       &(struct rk_later){.in_ms = 1}, &done,
+				       &there, e));
 	REFUSED(rk_client_status(c, &status, e));
 	REFUSED(rk_client_first_leads(c, &leads, e));
 	REFUSED(rk_client_recent(c, true, &recent, e));
@@ -434,67 +439,6 @@ try_busy(void)
 	expect(append("y", NULL, &there, &error) == RK_OK, "the next call");
 }
 
-/* ---- errors ---- */
-
-static int ready[2];
-
-static void *
-stop_member(void *arg)
-{
-	char line[256];
-
-	if (read(ready[0], line, sizeof line) > 0)
-		kill(getpid(), SIGTERM);
-	return arg;
-}
-
-static void
-ignore_cert(void *user, const struct rk_cert *cert)
-{
-	(void)user;
-	(void)cert;
-}
-
-/* What succeeds leaves the error alone. */
-#define KEPT(call)                                                             \
-	do {                                                                   \
-		error = (struct rk_error){.text = "as before"};                \
-		expect((call) == RK_OK && error.code == RK_OK &&               \
-			       strcmp(error.text, "as before") == 0,           \
-		       #call);                                                 \
-	} while (0)
-
-static void
-try_errors(void)
-{
-	const struct rk_member member = {
-		.dir = "m", .id = 1, .listen = "127.0.0.1:0", .ready_fd = 100};
-	const char *const hosts[] = {"localhost", NULL};
-	sigset_t terminate;
-	pthread_t thread;
-	char token[68];
-	size_t count;
-
-	KEPT(rk_cert_new("tls", hosts, 0, &error));
-	KEPT(rk_cert_member("tls", 2, hosts, 0, &error));
-	KEPT(rk_cert_client("tls", "alice", RK_SCOPE_READ, 0, &error));
-	KEPT(rk_cert_list("tls", ignore_cert, NULL, &error));
-	KEPT(rk_cert_revoke("tls", "alice", &count, &error));
-	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, &error));
-	/* The member gets the signal, and no other thread. */
-	sigemptyset(&terminate);
-	sigaddset(&terminate, SIGTERM);
-	pthread_sigmask(SIG_BLOCK, &terminate, NULL);
-	expect(pipe(ready) == 0 && dup2(ready[1], 100) == 100, "a pipe");
-	pthread_create(&thread, NULL, stop_member, NULL);
-	KEPT(rk_serve_new_cluster(&member, &error));
-	pthread_join(thread, NULL);
-	expect(dup2(ready[1], 100) == 100, "the pipe");
-	pthread_create(&thread, NULL, stop_member, NULL);
-	KEPT(rk_serve(&member, &error));
-	pthread_join(thread, NULL);
-}
-
 int
 main(int argc, char **argv)
 {
@@ -503,8 +447,7 @@ main(int argc, char **argv)
 		void (*run)(void);
 	} parts[] = {{"fork", try_fork},       {"callback", try_callback},
 		     {"watch", try_watch},     {"close", try_close},
-		     {"threads", try_threads}, {"busy", try_busy},
-		     {"errors", try_errors}};
+		     {"threads", try_threads}, {"busy", try_busy}};
 	struct rk_client_options options = {
 		.endpoints = getenv("RAFT_ENDPOINTS"), .timeout_ms = 20000};
 	const struct rk_tls tls = {.dir = getenv("RAFT_TLS")};

@@ -1,0 +1,381 @@
+/* errors.c - a function that succeeds leaves its error untouched
+ *
+ * usage: errors client	for a cluster with TLS, and a machine that has queries
+ *        errors member	runs a member in the directory `m`
+ *        errors files PATH...	reads each of them
+ *
+ * All write to the working directory. Prints what went wrong, and exits 1 then.
+ * errors.bats checks that no function is missing here.
+ */
+
+#include <fcntl.h>
+#include <pthread.h>
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "raftkit_config.h"
+#include "raftkit_follow.h"
+#include "raftkit_lock.h"
+#include "raftkit_member.h"
+#include "raftkit_queue.h"
+#include "raftkit_recent.h"
+#include "raftkit_work.h"
+
+#define READY_FD 100
+
+static struct rk_error error, before;
+static struct rk_error *const e = &error;
+static const struct rk_read all;
+static const struct rk_key_read table = {.latest = true};
+static int faults;
+
+static void
+expect_kept(enum rk_code rc, const char *call)
+{
+	if (rc != RK_OK) {
+		printf("failed: %s: %s\n", call, error.text);
+		exit(1);
+	}
+	if (memcmp(&error, &before, sizeof error) != 0) {
+		printf("touched: %s: %.200s\n", call, error.text);
+		faults++;
+	}
+	error = before;
+}
+
+#define KEPT(call) expect_kept(call, #call)
+
+/* For calls that give a member little time, whatever the timeout is. */
+#define RETRIED(call)                                                          \
+	do {                                                                   \
+		enum rk_code rc;                                               \
+		while ((rc = (call)) == RK_UNREACHABLE)                        \
+			error = before;                                        \
+		expect_kept(rc, #call);                                        \
+	} while (0)
+
+/* ---- callbacks ---- */
+
+static bool
+read_on(void *user, const struct rk_entry *entry)
+{
+	(void)user;
+	return entry != NULL;
+}
+
+static bool
+stop(void *user)
+{
+	return user != NULL;
+}
+
+static bool
+stop_table(void *user, enum rk_table_state state, rk_index index)
+{
+	(void)state;
+	(void)index;
+	return stop(user);
+}
+
+static bool
+stop_rows(void *user, const struct rk_work_row *row)
+{
+	(void)row;
+	return stop(user);
+}
+
+static void
+ignore_snapshot(void *user, const struct rk_snapshot *snapshot)
+{
+	(void)user;
+	(void)snapshot;
+}
+
+static void
+ignore_cert(void *user, const struct rk_cert *cert)
+{
+	(void)user;
+	(void)cert;
+}
+
+static bool
+write_piece(void *file, const void *data, size_t len)
+{
+	return fwrite(data, 1, len, file) == len;
+}
+
+/* ---- a client ---- */
+
+static void
+use_log(struct rk_client *c)
+{
+	const struct rk_data entry = {"x", 1};
+	struct rk_batch batch = {
+		.entries = &entry, .count = 1, .session = "s", .first_seq = 1};
+	const struct rk_keyed keyed = {.key = "a", .ttl_ms = 3600000};
+	const struct rk_later later = {.in_ms = 3600000};
+	struct rk_key_value value;
+	struct rk_data answer;
+	uint64_t n;
+
+	KEPT(rk_client_append(c, &batch, NULL, e));
+	batch.first_seq++;
+	KEPT(rk_client_append_keyed(c, &batch, &keyed, NULL, NULL, e));
+	batch.first_seq++;
+	KEPT(rk_client_append_whole(c, &batch, &keyed, NULL, NULL, e));
+	batch.first_seq++;
+	KEPT(rk_client_append_later(c, &batch, NULL, &later, NULL, NULL, e));
+	KEPT(rk_client_key_get(c, "a", RK_LEADER, 0, 0, &value, e));
+	KEPT(rk_client_key_get(c, "a", RK_LEADER, value.index, 1, &value, e));
+	KEPT(rk_client_key_renew(c, "a", value.index, NULL, e));
+	KEPT(rk_client_read(c, &all, read_on, NULL, e));
+	KEPT(rk_client_read_keys(c, &all, &table, read_on, NULL, e));
+	KEPT(rk_client_follow_table(c, &all, NULL, read_on, stop_table, NULL,
+				    e));
+	KEPT(rk_client_fetch(c, &all, NULL, 9, 0, read_on, NULL, &n, e));
+	KEPT(rk_client_key_delete(c, &keyed, NULL, e));
+	KEPT(rk_client_first(c, &all, &n, e));
+	KEPT(rk_client_last_seq(c, "new", &n, e));
+	KEPT(rk_client_query(c, "?", 1, RK_LINEARIZABLE, &answer, e));
+}
+
+static void
+use_threads(struct rk_client *c)
+{
+	const struct rk_lock_options options = {.ttl_ms = 3600000};
+	const struct rk_queue_entry entry = {.data = "x", .len = 1};
+	struct rk_follower *follower;
+	struct rk_queue *queue;
+	struct rk_lock *lock;
+
+	KEPT(rk_lock_take(c, "lock", &options, &lock, NULL, e));
+	KEPT(rk_lock_check(lock, NULL, e));
+	KEPT(rk_lock_renew(c, lock, e));
+	KEPT(rk_lock_release(c, lock, e));
+	KEPT(rk_queue_open(c, NULL, &queue, e));
+	KEPT(rk_queue_append(queue, &entry, NULL, NULL, e));
+	KEPT(rk_queue_submit(queue, &entry, e));
+	KEPT(rk_queue_flush(queue, e));
+	rk_queue_close(queue);
+	KEPT(rk_follower_open(c, NULL, &follower, e));
+	rk_follower_close(follower);
+}
+
+static void
+administer(struct rk_client *c)
+{
+	const struct rk_forget nothing = {.before = 1, .dry_run = true};
+	char invitation[RK_INVITATION], list[300];
+	struct rk_cluster_status *status;
+	FILE *saved = fopen("saved", "w");
+	struct rk_own_snapshot own;
+	struct rk_recent *recent;
+	rk_id id;
+	bool leads;
+
+	RETRIED(rk_client_status(c, &status, e));
+	snprintf(list, sizeof list, "1=%s", status->members[0].address);
+	rk_cluster_status_free(status);
+	RETRIED(rk_client_first_leads(c, &leads, e));
+	KEPT(rk_client_recent(c, true, &recent, e));
+	rk_recent_free(recent);
+	KEPT(rk_client_work(c, RK_LINEARIZABLE, stop_rows, NULL, e));
+	KEPT(rk_client_member_add(c, 1, list + 2, RK_MEMBER_VOTER, true, NULL,
+				  e));
+	KEPT(rk_client_member_promote(c, 1, true, NULL, e));
+	KEPT(rk_client_member_set(c, list, true, NULL, e));
+	KEPT(rk_client_member_remove(c, 9, true, NULL, e));
+	KEPT(rk_client_transfer(c, 1, true, &id, &id, e));
+	KEPT(rk_client_forget(c, &nothing, NULL, e));
+	KEPT(rk_client_snapshot_take(c, &own.snapshot, e));
+	KEPT(rk_client_snapshot_take_own(c, &own, e));
+	KEPT(rk_client_snapshot_list(c, ignore_snapshot, NULL, e));
+	KEPT(rk_client_snapshot_save(c, NULL, write_piece, saved, e));
+	fclose(saved);
+	KEPT(rk_client_invite(c, 3, "127.0.0.1:1", invitation, e));
+	KEPT(rk_cert_join("invited", invitation, e));
+}
+
+static void
+try_client(void)
+{
+	struct rk_client_config *config;
+	struct rk_client *c;
+
+	KEPT(rk_client_config_read(NULL, NULL, NULL, &config, e));
+	KEPT(rk_client_open(&(struct rk_client_options){0}, &c, e));
+	rk_client_close(c);
+	KEPT(rk_client_open_tls(&config->options, &config->tls, &c, e));
+	rk_client_close(c);
+	rk_client_config_free(config);
+	KEPT(rk_client_open_env(&c, e));
+	use_log(c);
+	use_threads(c);
+	administer(c);
+	rk_client_close(c);
+}
+
+/* ---- a member ---- */
+
+static void
+make_certificates(void)
+{
+	const char *const hosts[] = {"localhost", NULL};
+	char token[68];
+	size_t count;
+
+	KEPT(rk_cert_new("tls", hosts, 0, e));
+	KEPT(rk_cert_member("tls", 2, hosts, 0, e));
+	KEPT(rk_cert_client("tls", "alice", RK_SCOPE_READ, 0, e));
+	KEPT(rk_cert_list("tls", ignore_cert, NULL, e));
+	KEPT(rk_cert_revoke("tls", "alice", &count, e));
+	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, e));
+}
+
+static void *
+stop_when_ready(void *fd)
+{
+	char line[256];
+
+	if (read(*(int *)fd, line, sizeof line) > 0)
+		kill(getpid(), SIGTERM);
+	return NULL;
+}
+
+#define SERVED(call)                                                           \
+	do {                                                                   \
+		dup2(ready[1], READY_FD);                                      \
+		pthread_create(&thread, NULL, stop_when_ready, ready);         \
+		expect_kept(call, #call);                                      \
+		pthread_join(thread, NULL);                                    \
+	} while (0)
+
+static void
+serve(struct rk_member m)
+{
+	char cat[] = "cat", *command[] = {cat, NULL};
+	struct rk_machine *machine = rk_program_new(
+		&(struct rk_program){.command = command, .dir = "program"});
+	sigset_t terminate;
+	pthread_t thread;
+	int ready[2];
+
+	/* The member gets the signal, and no other thread. */
+	sigemptyset(&terminate);
+	sigaddset(&terminate, SIGTERM);
+	pthread_sigmask(SIG_BLOCK, &terminate, NULL);
+	if (pipe(ready) < 0)
+		exit(1);
+	m.ready_fd = READY_FD;
+	SERVED(rk_serve_new_cluster(&m, e));
+	SERVED(rk_serve(&m, e));
+	m.dir = "with-machine";
+	SERVED(rk_serve_machine_new_cluster(&m, machine, e));
+	SERVED(rk_serve_machine(&m, machine, e));
+	rk_program_free(machine);
+}
+
+static void
+try_member(void)
+{
+	struct rk_settings *settings = rk_settings_new();
+	const struct rk_member m = {.dir = "m",
+				    .id = 1,
+				    .listen = "127.0.0.1:0",
+				    .settings = settings};
+	struct rk_server *server;
+	uint64_t n;
+
+	KEPT(rk_quantity_read(RK_SIZE, "1 KiB", &n, e));
+	KEPT(rk_keep_read("30d", &n, &n, e));
+	KEPT(rk_keep_read("1GiB", &n, &n, e));
+	KEPT(rk_key_check("a/b", e));
+	make_certificates();
+	KEPT(rk_settings_load(settings, "/dev/null", NULL, NULL, e));
+	KEPT(rk_settings_set(settings, "keep", "30d", "test", e));
+	KEPT(rk_settings_set(settings, "keep", "a=60d", "test", e));
+	KEPT(rk_settings_set(settings, "tls", "tls", "test", e));
+	serve(m);
+	KEPT(rk_member_start(&m, NULL, &server, e));
+	KEPT(rk_member_reload(server, e));
+	KEPT(rk_member_stop(server, e));
+	rk_settings_free(settings);
+}
+
+/* ---- files ---- */
+
+static void
+read_source(const char *path)
+{
+	struct rk_difference difference;
+	struct rk_reader *r;
+	struct rk_meta meta;
+	uint64_t n;
+
+	KEPT(rk_reader_open(path, &r, e));
+	KEPT(rk_reader_read(r, &all, read_on, NULL, e));
+	KEPT(rk_reader_read_keys(r, &all, &table, read_on, NULL, e));
+	KEPT(rk_reader_meta(r, &meta, e));
+	if (strcmp(meta.kind, "directory") == 0) {
+		KEPT(rk_reader_follow(r, &all, read_on, stop, NULL, e));
+		KEPT(rk_reader_follow_keys(r, &all, &table, read_on, stop, NULL,
+					   e));
+	}
+	rk_reader_close(r);
+	KEPT(rk_diff(path, path, &difference, e));
+	KEPT(rk_diff_erased(path, path, &difference, &n, &n, e));
+}
+
+static void
+restore(const char *path, const char *dir)
+{
+	const struct rk_restore to = {.dir = dir, .id = 1, .cluster = "1=a:1"};
+	int fd = open(path, O_RDONLY);
+	struct rk_checked checked;
+	struct rk_saved *s;
+	uint64_t half;
+
+	KEPT(rk_saved_open(fd, path, &s, e));
+	KEPT(rk_restore(s, &to, e));
+	rk_saved_close(s);
+	close(fd);
+	KEPT(rk_check(dir, &checked, e));
+	KEPT(rk_check_erased(dir, &checked, &half, e));
+}
+
+static void
+try_files(char **paths)
+{
+	int fd = open("saved", O_RDONLY);
+	struct rk_saved *s;
+
+	KEPT(rk_saved_open(fd, "saved", &s, e));
+	KEPT(rk_saved_read(s, NULL, NULL, e));
+	rk_saved_close(s);
+	close(fd);
+	restore("saved", "from-file");
+	restore(paths[0], "from-directory");
+	for (; *paths != NULL; paths++) {
+		printf("%s\n", *paths);
+		read_source(*paths);
+	}
+}
+
+int
+main(int argc, char **argv)
+{
+	before = (struct rk_error){RK_CORRUPT, "as before", "a hint"};
+	error = before;
+	if (argc == 2 && strcmp(argv[1], "client") == 0)
+		try_client();
+	else if (argc == 2 && strcmp(argv[1], "member") == 0)
+		try_member();
+	else if (argc > 2 && strcmp(argv[1], "files") == 0)
+		try_files(argv + 2);
+	else
+		return 2;
+	return faults > 0;
+}
