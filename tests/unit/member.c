@@ -21,12 +21,14 @@ member_init(struct member *m)
 	struct log_end none = {.index = 0};
 	struct rk_error err;
 	bool created;
+	int lock_fd;
 
 	*m = (struct member){.dir = sample_dir(),
 			     .cluster = "1=http://127.0.0.1:7401"};
 	assert_int_equal(identity_open(m->dir, &wanted, &m->identity, &created,
-				       &m->lock_fd, &err),
+				       &lock_fd, &err),
 			 RK_OK);
+	file_unlock(lock_fd); /* Tests may treat it as stopped. */
 	assert_int_equal(log_open(m->dir, &m->identity, &options, none, &m->log,
 				  &m->map, &recovered, &err),
 			 RK_OK);
@@ -39,12 +41,9 @@ member_close_files(struct member *m)
 	log_close(m->log);
 	log_map_free(m->map);
 	machine_free(m->machine);
-	if (m->lock_fd >= 0)
-		file_close(m->lock_fd);
 	m->log = NULL;
 	m->map = NULL;
 	m->machine = NULL;
-	m->lock_fd = -1;
 }
 
 void

@@ -12,7 +12,6 @@ struct member {
 	char *dir;
 	const char *cluster; /* The members, as its snapshots have them. */
 	struct identity identity;
-	int lock_fd;
 	struct log *log;
 	struct log_map *map;
 	struct machine *machine;
