@@ -150,14 +150,14 @@ skip(struct rk_client *client, rk_index index, struct rk_error *err)
 	 * them. */
 	struct rk_keyed keyed = {.key = key, .only_if = "0", .reserved = true};
 	struct rk_appended done;
+	enum rk_code rc;
 	rk_index there;
 
 	snprintf(key, sizeof key, "@machine/skip/%" PRIu64, index);
-	if (rk_client_append_keyed(client, &batch, &keyed, &done, &there,
-				   err) == RK_REJECTED &&
-	    there != 0 && there != RK_KEY_NO_INDEX)
+	rc = rk_client_append_keyed(client, &batch, &keyed, &done, &there, err);
+	if (rc == RK_REJECTED && there != 0 && there != RK_KEY_NO_INDEX)
 		return RK_OK; /* Another client was first. */
-	return err->code;
+	return rc;
 }
 
 /* The command's main(). */
