@@ -4,7 +4,7 @@
 # finds it as $LIBRARY_TESTS/NAME. LIBS_NAME names other libraries that it needs.
 
 LIBRARY_BIN := $(patsubst %.c,$B/%,$(wildcard tests/library/*.c))
-export LIBRARY_TESTS ?= $(abspath $B)/tests/library
+export LIBRARY_TESTS = $(abspath $B)/tests/library
 LIBS_queue-uv = -luv
 
 $(LIBRARY_BIN): %: %.o $(SO)
@@ -12,7 +12,7 @@ $(LIBRARY_BIN): %: %.o $(SO)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $< -L$B/lib -lraftkit $(LIBS_$(@F)) \
 		-Wl,-rpath,'$$ORIGIN/../../lib'
 
-tools sanitize-now check-sanitize-now: $(LIBRARY_BIN)
+tools: $(LIBRARY_BIN)
 check-cmd: $(if $(filter tests/library/%,$(BATS)),$(LIBRARY_BIN) $(PRELOADED))
 
 # Under the address and the thread sanitizer. The first tree is that of check-sanitize;
@@ -27,6 +27,10 @@ check-library:
 FIXED_ADDRESSES = $(shell setarch -R true 2>/dev/null && echo setarch -R)
 check-library-now: export TSAN_OPTIONS = \
 	halt_on_error=1 suppressions=$(abspath tests/sanitize/thread.supp)
+# The make above has exported those of its own tree.
+check-library-now: export RAFTKIT_BIN = $(abspath $B)/bin
+check-library-now: export RAFTKIT_TESTS = $(abspath $B)/tests
+check-library-now: export RAFTKIT_CC = $(CC) -fsanitize=$(SANITIZE)
 check-library-now: all $(LIBRARY_BIN) $(PRELOADED)
 	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
 		tests/library/*.bats

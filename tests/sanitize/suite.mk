@@ -8,9 +8,11 @@ MEMORY_KIND = CC=clang-14 SANITIZE=memory
 SEED ?= 1
 some = $(if $(SOME),$(shell sh tests/tools/sample.sh $(SEED) $(SOME) $1),$1)
 
-# All but whole clusters, which the simulator has in this tree, and installed programs.
+# All but whole clusters, which the simulator has in this tree, installed programs,
+# and what check-library runs.
 SANITIZED = $(UNIT_BIN) $(SCENARIOS) \
-	$(filter-out tests/bats/cluster-% tests/bats/operations% %/rows.bats,$(BATS))
+	$(filter-out tests/bats/cluster-% tests/bats/operations% %/rows.bats \
+		tests/library/%,$(BATS))
 
 check-sanitize: sanitize
 	@$(MAKE) --no-print-directory $(SANITIZED_KIND) check-sanitize-now
