@@ -1,0 +1,106 @@
+#!/usr/bin/env bats
+
+# The tutorial and the pages of section 3, as they are printed.
+
+load examples
+
+# Text of a page without its escapes.
+unescape() {
+	sed 's/\\(aq/'\''/g; s/\\-/-/g; s/\\&//g; s/\\e/\\/g'
+}
+
+# Build the first program in the EXAMPLES of a page.
+build() { # PAGE
+	sed -n '/^\.Sh EXAMPLES/,$p' "$ROOT/man/$1.3" |
+		awk '/^#(include|define)/ { on = 1 } on && /^\.Ed/ { exit } on' |
+		unescape >"$1.c"
+	# shellcheck disable=SC2046 # Several options.
+	cc "$1.c" -o "$1" -pthread $(pkg-config --cflags --libs raftkit)
+}
+
+@test "manual: the commands of the tutorial print what it shows" {
+	awk '/^\.Ed/ { on = 0 } /^\$ / { on = 1 } on' "$ROOT/man/raftkit-tutorial.7" |
+		unescape >session
+	sed -n "s|/usr/share|$ROOT/cmd/share|; s/^\$ //p" session >commands
+	grep -v '^\$ ' session >expected
+	# Only the program that is killed may fail.
+	sed -i 's/^timeout .*/& || [ $? -eq 137 ]/' commands
+	bash -e commands >printed 3>&-
+	diff expected printed
+	[ -s printed ]
+}
+
+@test "manual: the code of the tutorial is that of the examples" {
+	local file
+	unescape <"$ROOT/man/raftkit-tutorial.7" |
+		awk '/^\.\\" This is in / { file = substr($NF, 1, length($NF) - 1); next }
+			/^\.Ed/ { file = "" }
+			file && !/^\.Bd/ { print >"shown." file }'
+	sed -n '/^#include/,$p' "$EXAMPLES/never-twice.c" | diff - shown.never-twice.c
+	[ "$(wc -l <shown.never-twice.c)" -le 30 ]
+	for file in table.c only-one.c store.c; do
+		[ -s "shown.$file" ]
+		run -1 grep -Fxvf <(tr -d '\t' <"$EXAMPLES/$file") <(tr -d '\t' <"shown.$file")
+	done
+}
+
+@test "manual: the example of each page works" {
+	local page
+	for page in "$ROOT"/man/*.3; do
+		build "$(basename "$page" .3)"
+	done
+	cluster_start 3
+	./raftkit
+	[ "$(raft-dump -i "$(./rk_client_append)" --raw)" = one ]
+	[[ $(./rk_client_read | tr -d '0-9\n') == ' hello one two' ]]
+	wait_for sh -c './rk_client_open | grep -E "^[0-9a-f]{32}$"'
+	wait_for sh -c './raftkit-admin | grep "^healthy: .* 3 of 3 members up"'
+
+	[ "$(./rk_client_key_get)" = gray ]
+	raft-append -k config/color red
+	[ "$(./rk_client_key_get)" = red ]
+	seq 8 | xargs -P 8 -n 1 ./rk_client_append_keyed
+	[ "$(raft-dump --raw -k visits)" = "$(seq 8)" ]
+	raft-dump --raw >entries
+	wait_for sh -c './rk_reader_open cluster/1 | cmp - entries'
+
+	# These only have to succeed, as does that of any new page.
+	rm raftkit raftkit-admin rk_client_{open,append,append_keyed,read,key_get} \
+		rk_reader_open
+	for page in "$ROOT"/man/*.3; do
+		page=$(basename "$page" .3)
+		[[ ! -e $page || $page =~ rk_serve_machine|rk_client_query ]] ||
+			"./$page" </dev/null
+	done
+}
+
+@test "manual: the example of rk_serve_machine(3) replies, and stops on SIGTERM" {
+	local pid
+	build rk_serve_machine
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port)
+	export RAFT_ENDPOINTS
+	./rk_serve_machine "$RAFT_ENDPOINTS" 3>&- &
+	pid=$!
+	wait_for raft-status
+	[ "$(raft-append a b)" = $'ticket 1\nticket 2' ]
+	kill "$pid"
+	wait "$pid"
+}
+
+@test "manual: the example of rk_client_query(3) asks SQLite" {
+	build rk_client_query
+	printf '#!/bin/sh\nexec sqlite3 -cmd ".timeout 60000" parts.db\n' >bin/parts
+	chmod +x bin/parts
+	eval "$(raft-cluster up -n 1 -o "--one-shot --query=$PWD/bin/parts" -- "$PWD/bin/parts")"
+	raft-append 'create table part (n); insert into part values (1), (2);'
+	[ "$(./rk_client_query)" = 2 ]
+}
+
+@test "manual: each function of the headers is in the NAME of one page" {
+	cat "$ROOT"/lib/raftkit*.h | tr '\n' ' ' |
+		grep -oE '(RK_API|RK_CALL) [^;(#]*rk_[a-z_]+\(' |
+		sed -E 's/.*(rk_[a-z_]+)\($/\1/' | sort >declared
+	sed -n '/^\.Sh NAME/,/^\.Nd/s/^\.Nm \(rk_[a-z_]*\).*/\1/p' "$ROOT"/man/*.3 | sort >named
+	diff declared named
+	grep -qx rk_client_append named
+}
