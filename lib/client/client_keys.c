@@ -383,8 +383,10 @@ get_once(struct client *c, const char *key, enum rk_level level, rk_index known,
 		deadline.end_ms += wait_ms;
 	c->reply.status = 0;
 	rc = client_call(c, &request, &deadline, err);
+	if (rc)
+		rc = keys_explain(c, &request, err);
 	bytes_close(&path);
-	return !rc ? rc : keys_explain(c, &request, err);
+	return rc;
 }
 
 /* Whether the reply says that the key still has the entry `known`, or none. */

@@ -305,8 +305,10 @@ read_once(struct reader *r, struct client_deadline *deadline,
 	} while (rc && note_old(r, &request, &last));
 	if (rc)
 		*err = last;
+	if (rc && r->keys != NULL)
+		rc = keys_explain(r->c, &request, err);
 	bytes_close(&path);
-	return rc && r->keys != NULL ? keys_explain(r->c, &request, err) : rc;
+	return rc;
 }
 
 /* Whether a followed stream that has ended covered all entries up to r->to. The
@@ -486,9 +488,11 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 		rc = client_call(r->c, &request, &deadline, err);
 	} while (!rc && r->c->reply.was_cut &&
 		 clock_now_ms() < deadline.end_ms);
+	if (rc)
+		rc = keys_explain(r->c, &request, err);
 	bytes_close(&path);
 	if (rc)
-		return keys_explain(r->c, &request, err);
+		return rc;
 	if (r->c->reply.was_cut)
 		return error_set(err, RK_UNREACHABLE,
 				 "the connection keeps breaking");
