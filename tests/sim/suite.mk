@@ -8,7 +8,7 @@ SIM_LIMITED = lib/machine/session lib/machine/checked \
 	lib/base/sums lib/node/key_table lib/api/append_keyed
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
-	lib/server/serve lib/server/notify \
+	lib/server/serve lib/server/notify lib/server/reactor lib/server/embedded \
 	lib/base/conf_file lib/node/settings_file \
 	lib/offline/reader% lib/offline/check lib/offline/diff \
 	lib/client/% lib/http/% lib/wire/outbound%
