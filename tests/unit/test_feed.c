@@ -152,10 +152,14 @@ wait_until_done(struct alone *f)
 static void
 wait_for_halt(struct alone *f)
 {
-	while (f->node->feed->stage != FEED_HALTED) {
+	unsigned i;
+
+	for (i = 0; i < 5000 && f->node->feed->stage != FEED_HALTED; i++) {
+		usleep(1000);
 		alone_now_ms += ALONE_STEP_MS;
 		alone_pass(f);
 	}
+	assert_int_equal(f->node->feed->stage, FEED_HALTED);
 }
 
 /* Append an entry at which the machine fails, and skip that. */
