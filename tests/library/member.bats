@@ -70,6 +70,20 @@ passes() { # PART
 	run -1 read -r -u "$ready"
 }
 
+# Run member 3 of the cluster inside of a program.
+start_third() {
+	rm -f stop
+	"$LIBRARY_TESTS/member" beside "$RAFT_CLUSTER_DIR/3" \
+		"1=$(url_of 1),2=$(url_of 2),3=$(url_of 3)" 3>&- &
+	embedded=$!
+}
+
+stop_third() {
+	touch stop
+	wait "$embedded"
+	embedded=
+}
+
 is_seen_leading() {
 	lead_by 3 && [ -e leads ]
 }
@@ -77,9 +91,7 @@ is_seen_leading() {
 @test "member: it works with raft-node, while leaders are killed" {
 	cluster_start 3
 	raft-cluster kill 3
-	list=1=$(url_of 1),2=$(url_of 2),3=$(url_of 3)
-	"$LIBRARY_TESTS/member" beside "$RAFT_CLUSTER_DIR/3" "$list" 3>&- &
-	embedded=$!
+	start_third
 	seq 1 100 | raft-append >/dev/null
 	lead_by 1
 	raft-cluster kill 1
@@ -89,11 +101,35 @@ is_seen_leading() {
 	kill -9 "$embedded"
 	wait "$embedded" || true
 	seq 201 300 | raft-append >/dev/null
-	"$LIBRARY_TESTS/member" beside "$RAFT_CLUSTER_DIR/3" "$list" 3>&- &
-	embedded=$!
+	start_third
 	seq 300 >all
 	wait_for members_hold all
-	touch stop
-	wait "$embedded"
-	embedded=
+	stop_third
+}
+
+is_repairing() {
+	[ "$(field_of 3 role)" = repairing ]
+}
+
+@test "member: it repairs its log from the others, and can be stopped meanwhile" {
+	cluster_start 3
+	# In separate writes, or the damage looks like a torn end.
+	for word in first middle last; do
+		echo "$word" | tee -a all | raft-append >/dev/null
+		wait_for members_hold all
+	done
+	raft-cluster kill all
+	for file in "$RAFT_CLUSTER_DIR"/3/{log/*.seg,machine/history.ndjson}; do
+		at=$(grep -abom 1 middle "$file") || continue
+		printf X | dd of="$file" bs=1 seek="${at%%:*}" conv=notrunc status=none
+	done
+	start_third
+	wait_for is_repairing
+	stop_third
+	start_third
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for is_seen_leading
+	wait_for members_hold all
+	stop_third
 }
