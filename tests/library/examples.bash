@@ -14,7 +14,7 @@ provide() { # NAME COMMAND
 # What a program without sanitizers must preload to use this library.
 sanitizer_runtime() {
 	case ${RAFTKIT_CC-} in
-	*clang*=address*) $RAFTKIT_CC "-print-file-name=libclang_rt.asan-$(uname -m).so" ;;
+	*clang*address*) $RAFTKIT_CC "-print-file-name=libclang_rt.asan-$(uname -m).so" ;;
 	*) ldd "$LD_LIBRARY_PATH/libraftkit.so.0" | awk '/lib[at]san/ { print $3 }' ;;
 	esac
 }
