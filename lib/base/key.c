@@ -106,6 +106,7 @@ key_pattern_read(struct key_pattern *p, const char *text, struct rk_error *err)
 	memcpy(p->text, text, len);
 	p->text[len] = '\0';
 	p->len = len;
+	p->has_reserved = false;
 	return RK_OK;
 }
 
