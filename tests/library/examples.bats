@@ -96,7 +96,7 @@ table() {
 
 	# A deletion is forgotten before the program has seen it.
 	kill -STOP "${pids[5]}"
-	raft-cluster restart all
+	raft-cluster restart all 5>&-
 	raft-append -k config/2 --delete
 	raft-forget --yes --before="$(raft-append x)"
 	kill -CONT "${pids[5]}"

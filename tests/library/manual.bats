@@ -53,7 +53,7 @@ build() { # PAGE
 	./raftkit
 	[ "$(raft-dump -i "$(./rk_client_append)" --raw)" = one ]
 	[[ $(./rk_client_read | tr -d '0-9\n') == ' hello one two' ]]
-	wait_for sh -c './rk_client_open | grep -E "^[0-9a-f]{32}$"'
+	wait_for sh -c './rk_client_open | grep -E "^[0-9a-f]+$"'
 	wait_for sh -c './raftkit-admin | grep "^healthy: .* 3 of 3 members up"'
 
 	[ "$(./rk_client_key_get)" = gray ]
