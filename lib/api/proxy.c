@@ -454,13 +454,29 @@ start(struct node *n, struct forward *f, struct outbound_request *request,
 	f->call = outbound_start(n->out, request);
 }
 
+/* Append the headers that tell the leader who asks, each with a NUL. */
+#define CLIENT_HEADERS 2
+static void
+put_client(struct bytes *text, const struct inbound_request *r)
+{
+	struct who client;
+
+	if (inbound_client(r, &client))
+		bytes_printf(text, INBOUND_CLIENT ": %s%c", client.name, '\0');
+	if (client.keys[0] == '\0')
+		return;
+	bytes_append_text(text, INBOUND_KEYS ": ");
+	who_write_keys(text, &client);
+	bytes_append_char(text, '\0');
+}
+
 static void
 send_one(struct node *n, struct forward *f)
 {
 	static const char *const kept[] = {"Content-Type", "Content-Encoding",
 					   "Accept",       "Idempotency-Key",
 					   "If-Match",     "If-None-Match"};
-	const char *headers[LEN(kept) + OWN_HEADERS];
+	const char *headers[LEN(kept) + CLIENT_HEADERS + OWN_HEADERS];
 	struct inbound_request *r = f->parked[0].request;
 	struct outbound_request request = {
 		.method = method_name[inbound_method(r)],
@@ -482,6 +498,7 @@ send_one(struct node *n, struct forward *f)
 				     value[0] != '\0' ? ": " : ";", value,
 				     '\0');
 	}
+	put_client(&text, r);
 	for (i = 0; i < text.len; i += strlen(headers[count++]) + 1)
 		headers[count] = (const char *)text.data + i;
 	start(n, f, &request, headers, count);

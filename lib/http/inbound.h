@@ -160,6 +160,15 @@ void inbound_take_body(struct inbound_request *r, struct bytes *to);
 #define INBOUND_SCOPE "Raft-Scope"
 enum who_scope inbound_scope(const struct inbound_request *r);
 
+/* The one identity that the request acts as: that of its connection, or of its
+ * token if that has more rights. Rights never combine. A member that forwards a
+ * request names its client in these headers; the name counts only with a
+ * member's certificate, and is never that member's own by default. Returns
+ * whether the client has a name. One that is gone has no name and no rights. */
+#define INBOUND_CLIENT "Raft-Client"
+#define INBOUND_KEYS   "Raft-Keys"
+bool inbound_client(const struct inbound_request *r, struct who *who);
+
 /* Mark the connection of `r` with a number that is not 0; only `handle` may
  * call this. When no connection has the number any more, settings.gone is
  * called with it. */

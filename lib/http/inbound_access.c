@@ -129,21 +129,74 @@ link_scope(const struct inbound_request *r)
 	return least;
 }
 
+/* Whether a name can be used as it is in JSON, in a header and on a
+ * terminal. */
+static bool
+is_plain_name(const char *name)
+{
+	const char *p = name;
+
+	while (*p >= ' ' && *p <= '~' && *p != '"' && *p != '\\')
+		p++;
+	return *p == '\0' && p - name < WHO_NAME_BYTES;
+}
+
+/* If a member has forwarded the request, replace `who` by its client. */
+static void
+find_forwarded(const struct inbound_request *r, struct who *who)
+{
+	const char *name = inbound_header(r, INBOUND_CLIENT);
+	const char *keys = inbound_header(r, INBOUND_KEYS);
+
+	if (name == NULL && keys == NULL &&
+	    inbound_header(r, INBOUND_SCOPE) == NULL &&
+	    inbound_header(r, "Raft-Forwarded") == NULL)
+		return;
+	*who = (struct who){.scope = link_scope(r)};
+	if (name != NULL && r->link->who.member != 0 && is_plain_name(name))
+		snprintf(who->name, sizeof who->name, "%s", name);
+	if (keys != NULL && (!who_read_keys(keys, who) ||
+			     request_header(r, INBOUND_KEYS, keys) != NULL))
+		who->scope = SCOPE_NONE;
+}
+
+static bool
+has_more_rights(const struct who *a, const struct who *b)
+{
+	if (a->scope != b->scope)
+		return a->scope > b->scope;
+	return a->keys[0] == '\0' && b->keys[0] != '\0';
+}
+
+bool
+inbound_client(const struct inbound_request *r, struct who *who)
+{
+	struct who bearer;
+
+	if (inbound_is_gone(r) || r->link->in->trust == NULL) {
+		who->scope = inbound_is_gone(r) ? SCOPE_NONE : SCOPE_MEMBER;
+		who->member = 0;
+		who->name[0] = who->keys[0] = '\0';
+		return false;
+	}
+	*who = r->link->who;
+	if (who->scope == SCOPE_MEMBER)
+		find_forwarded(r, who);
+	if (find_bearer(r, &bearer) && has_more_rights(&bearer, who))
+		*who = bearer;
+	/* A certificate that was refused has a name, too. */
+	if (who->scope == SCOPE_NONE)
+		who->name[0] = '\0';
+	return who->name[0] != '\0';
+}
+
 enum who_scope
 inbound_scope(const struct inbound_request *r)
 {
-	const struct trust *trust = r->link->in->trust;
-	enum who_scope scope;
-	struct who bearer;
+	struct who who;
 
-	if (inbound_is_gone(r))
-		return SCOPE_NONE;
-	if (trust == NULL)
-		return SCOPE_MEMBER;
-	scope = link_scope(r);
-	if (find_bearer(r, &bearer) && bearer.scope > scope)
-		return bearer.scope;
-	return scope;
+	inbound_client(r, &who);
+	return who.scope;
 }
 
 static struct head_fault
@@ -168,6 +221,9 @@ access_check(struct inbound_request *r)
 
 	if (in->trust == NULL)
 		return allow(l, who);
+	/* The token may open other keys than the certificate. */
+	if (who->keys[0] != '\0' && has_token(r))
+		l->has_token = true;
 	if (link_scope(r) >= wanted)
 		return allow(l, who);
 	if (who->scope >= wanted) {

@@ -2,16 +2,26 @@
 
 #include "tls/who.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "base/error.h"
+#include "base/key.h"
 #include "base/limits.h"
 #include "base/mem.h"
 
 #define MEMBER "raftkit:member:"
 #define CLIENT "raftkit:client:"
 #define SCOPE  "?scope="
+
+#define PLAIN                                                                  \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
+
+/* The longest name in a certificate, and of a token. */
+#define NAME_BYTES 64
 
 static const char *const names[] = {
 	[SCOPE_NONE] = "none",     [SCOPE_READ] = "read",
@@ -42,12 +52,9 @@ scope_read(const char *text, enum who_scope *scope)
 bool
 who_name_is_valid(const char *name)
 {
-	static const char allowed[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				      "abcdefghijklmnopqrstuvwxyz"
-				      "0123456789._-";
-	size_t len = strspn(name, allowed);
+	size_t len = strspn(name, PLAIN);
 
-	return len > 0 && len < WHO_NAME_BYTES && name[len] == '\0' &&
+	return len > 0 && len <= NAME_BYTES && name[len] == '\0' &&
 	       name[0] != '-' && name[0] != '.';
 }
 
@@ -59,6 +66,78 @@ who_member(rk_id id)
 	snprintf(who.name, sizeof who.name, "member %" PRIu64, id);
 	return who;
 }
+
+/* ---- patterns of keys ---- */
+
+enum rk_code
+who_add_keys(struct who *who, const char *pattern, struct rk_error *err)
+{
+	size_t len = strlen(who->keys);
+	struct key_pattern valid;
+
+	if (key_pattern_read(&valid, pattern, err))
+		return err->code;
+	if (len + strlen(pattern) + 1 >= sizeof who->keys)
+		return error_set(err, RK_USAGE,
+				 "the patterns have more than %d bytes in all",
+				 WHO_KEYS_BYTES - 1);
+	snprintf(who->keys + len, sizeof who->keys - len, "%s\n", pattern);
+	return RK_OK;
+}
+
+void
+who_write_keys(struct bytes *out, const struct who *who)
+{
+	const char *p;
+
+	for (p = who->keys; p[0] != '\0' && p[1] != '\0'; p++) {
+		if (*p == '\n')
+			bytes_append_char(out, ',');
+		else if (strchr(PLAIN "/*@:", *p) != NULL)
+			bytes_append_char(out, *p);
+		else
+			bytes_printf(out, "%%%02X", (unsigned char)*p);
+	}
+}
+
+/* Decode the pattern at `*text`, and advance to the comma or the end. */
+static bool
+decode_pattern(const char **text, char pattern[LIMIT_KEY_BYTES + 2])
+{
+	const char *p = *text;
+	size_t len = 0;
+
+	for (; *p != ',' && *p != '\0' && len <= LIMIT_KEY_BYTES; p++) {
+		pattern[len++] = *p;
+		if (*p != '%')
+			continue;
+		if (!isxdigit((unsigned char)p[1]) ||
+		    !isxdigit((unsigned char)p[2]))
+			return false;
+		pattern[len - 1] =
+			(char)strtol((char[]){p[1], p[2], '\0'}, NULL, 16);
+		p += 2;
+	}
+	pattern[len] = '\0';
+	*text = p;
+	return (*p == ',' || *p == '\0') && strlen(pattern) == len;
+}
+
+bool
+who_read_keys(const char *text, struct who *who)
+{
+	char pattern[LIMIT_KEY_BYTES + 2];
+	struct rk_error ignored;
+
+	do {
+		if (!decode_pattern(&text, pattern) ||
+		    who_add_keys(who, pattern, &ignored))
+			return false;
+	} while (*text++ == ',');
+	return true;
+}
+
+/* ---- in a certificate ---- */
 
 void
 who_write(struct bytes *uri, const struct who *who)

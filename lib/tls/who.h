@@ -17,12 +17,16 @@ enum who_scope {
 	SCOPE_MEMBER, /* Send the messages of a member. */
 };
 
-#define WHO_NAME_BYTES 65
+#define WHO_NAME_BYTES 129
+#define WHO_KEYS_BYTES 513
 
 struct who {
 	enum who_scope scope;
 	rk_id member;              /* 0: none; any, if SCOPE_MEMBER. */
 	char name[WHO_NAME_BYTES]; /* "": not authenticated. */
+	/* The patterns of the keys to which it is limited, each followed by a
+	 * newline. "": it is not limited. */
+	char keys[WHO_KEYS_BYTES];
 };
 
 /* "read", "append", "admin", "member" or "none". */
@@ -35,6 +39,17 @@ bool scope_read(const char *text, enum who_scope *scope);
 bool who_name_is_valid(const char *name);
 
 struct who who_member(rk_id id);
+
+/* Limit `who` to the keys of one more pattern. RK_USAGE: it is not valid, or
+ * does not fit. */
+RK_CHECKED enum rk_code who_add_keys(struct who *who, const char *pattern,
+				     struct rk_error *err);
+
+/* The patterns as one word, for a URI, a header or a file: percent-encoded, and
+ * separated by commas. who_read_keys() returns false unless there is at least
+ * one, and all are valid. */
+void who_write_keys(struct bytes *out, const struct who *who);
+bool who_read_keys(const char *text, struct who *who);
 
 /* A certificate names its owner in a URI: `raftkit:member:2` or
  * `raftkit:client:alice?scope=append`. who_read() returns false for any other

@@ -373,6 +373,13 @@ inbound_scope(const struct inbound_request *r)
 	return SCOPE_MEMBER;
 }
 
+bool
+inbound_client(const struct inbound_request *r, struct who *who)
+{
+	*who = (struct who){.scope = inbound_scope(r)};
+	return false;
+}
+
 rk_id
 inbound_member(const struct inbound_request *r)
 {

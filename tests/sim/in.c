@@ -452,6 +452,13 @@ inbound_scope(const struct inbound_request *r)
 	return r->parcel->who.scope;
 }
 
+bool
+inbound_client(const struct inbound_request *r, struct who *who)
+{
+	*who = r->parcel->who;
+	return who->name[0] != '\0';
+}
+
 rk_id
 inbound_member(const struct inbound_request *r)
 {

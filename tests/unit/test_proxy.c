@@ -44,6 +44,7 @@ const char *__wrap_inbound_url(const struct inbound_request *r);
 const char *__wrap_inbound_header(const struct inbound_request *r,
 				  const char *name);
 enum who_scope __wrap_inbound_scope(const struct inbound_request *r);
+bool __wrap_inbound_client(const struct inbound_request *r, struct who *who);
 struct slice __wrap_inbound_body(const struct inbound_request *r);
 bool __wrap_inbound_is_gone(const struct inbound_request *r);
 void __wrap_reply_problem(struct node *n, struct inbound_request *r,
@@ -125,6 +126,13 @@ enum who_scope
 __wrap_inbound_scope(const struct inbound_request *r)
 {
 	return find(r)->only_reads ? SCOPE_READ : SCOPE_ADMIN;
+}
+
+bool
+__wrap_inbound_client(const struct inbound_request *r, struct who *who)
+{
+	*who = (struct who){.scope = __wrap_inbound_scope(r)};
+	return false;
 }
 
 struct slice
