@@ -572,6 +572,10 @@ enum rk_code
 key_terms_allow(const struct key_terms *t, struct slice key,
 		struct rk_error *err)
 {
+	if (key_is_of_members(key.data, key.len))
+		return error_set(err, RK_USAGE,
+				 "%.*s: only members write this key",
+				 (int)key.len, key.data);
 	if (later_has_prefix(key))
 		return t->deletes ? RK_OK
 				  : error_set(err, RK_USAGE,

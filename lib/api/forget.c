@@ -12,6 +12,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/key.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -389,6 +390,22 @@ parse_erase(const json_t *array, struct erase_spec *w, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Refuse to erase an entry with a key that only members write. */
+static enum rk_code
+check_erasable(const struct bytes *text, struct rk_error *err)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	struct line line;
+
+	if (!line_scan(text->data, text->len, true, &line) ||
+	    line.key.len == 0 || !key_is_of_members(key, line_key(&line, key)))
+		return RK_OK;
+	return error_set(err, RK_REJECTED,
+			 "entry %" PRIu64
+			 " is not a client's: only members write %s",
+			 line.index, key);
+}
+
 /* Describe the entry `index`, unless it is forgotten, or erased already. */
 static enum rk_code
 describe(struct history *h, rk_index index, struct erased_list *list,
@@ -409,6 +426,8 @@ describe(struct history *h, rk_index index, struct erased_list *list,
 				 "; the last one is %" PRIu64,
 				 index, history_last(h));
 	rc = history_read(h, index, index + 1, 1, &text, &end, err);
+	if (!rc)
+		rc = check_erasable(&text, err);
 	if (!rc)
 		rc = history_offset(h, index, &offset, err);
 	if (!rc &&
