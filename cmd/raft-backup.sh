@@ -72,7 +72,7 @@ save() {
 	raft-snapshot save $quiet -o "$new" >/dev/null
 	cluster=$(raft-snapshot inspect "$new" | sed -n 's/^cluster *//p')
 	file=$dir/raft-$cluster-$(date -u +%Y%m%dT%H%M%SZ).snap
-	mv "$new" "$file"
+	mv -T "$new" "$file"
 }
 
 remove_oldest() {
@@ -95,14 +95,13 @@ write_metric() (
 	name=$metrics/raftkit-$cluster
 	umask 022
 	# Another user may own the directory: follow no link there.
-	set -C
 	rm -f "$name.new" || exit
-	cat >"$name.new" <<-end || exit
+	dd of="$name.new" conv=excl status=none <<-end || exit
 		# HELP raftkit_backup_timestamp_seconds When the newest backup was saved.
 		# TYPE raftkit_backup_timestamp_seconds gauge
 		raftkit_backup_timestamp_seconds{cluster="$cluster"} $(date +%s)
 	end
-	mv "$name.new" "$name.prom"
+	mv -T "$name.new" "$name.prom"
 )
 
 # The other programs are in the same directory as this script.

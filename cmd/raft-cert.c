@@ -233,6 +233,9 @@ main(int argc, char **argv)
 	if (o.valid_ms > 0 && c->run != new_authority && c->run != new_member &&
 	    c->run != new_client)
 		cmd_usage(&o.cmd, "--for is for new, member and client");
+	/* First, as the file may belong to root. */
+	if (c->run == new_token)
+		cmd_protect_output(&o.cmd);
 	become_owner(argv[optind]);
 	if (c->run(&o, argv + optind, &err))
 		return cmd_finish(&o.cmd, cmd_fail(&o.cmd, &err));

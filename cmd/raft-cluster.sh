@@ -106,6 +106,7 @@ choose_ports() {
 
 create_cluster() {
 	[ -z "$(ls -A "$dir")" ] || die 2 "$dir: must be new or empty, or contain a cluster"
+	chmod go= "$dir"
 	printf '%s\n' "$options$program" >"$dir/options"
 	pwd >"$dir/from"
 	if [ "$witness" ]; then

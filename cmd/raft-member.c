@@ -183,6 +183,7 @@ invite(void *program, char **args, struct rk_error *err)
 
 	if (rk_client_invite(m->client, id_of(m, args[0]), args[1], text, err))
 		return err->code;
+	cmd_protect_output(&m->cmd);
 	puts(text);
 	return RK_OK;
 }

@@ -241,9 +241,8 @@ is_standard_output(const char *file)
 {
 	struct stat there, out;
 
-	return strcmp(file, "-") == 0 ||
-	       (stat(file, &there) == 0 && fstat(STDOUT_FILENO, &out) == 0 &&
-		out.st_dev == there.st_dev && out.st_ino == there.st_ino);
+	return stat(file, &there) == 0 && fstat(STDOUT_FILENO, &out) == 0 &&
+	       out.st_dev == there.st_dev && out.st_ino == there.st_ino;
 }
 
 /* Whether `file` is a device or a pipe, which a new file must not replace. */
@@ -256,16 +255,48 @@ is_special_file(const char *file)
 	       !S_ISREG(there.st_mode);
 }
 
+/* Whether another user may have put this link or pipe there, to receive the
+ * snapshot or to have it overwrite something. */
+static bool
+is_planted(const struct stat *st)
+{
+	struct stat root;
+
+	/* In a user namespace root's files have another owner than 0. */
+	return (S_ISLNK(st->st_mode) || S_ISFIFO(st->st_mode)) &&
+	       st->st_uid != geteuid() &&
+	       (stat("/", &root) < 0 || st->st_uid != root.st_uid);
+}
+
+static enum rk_code
+save_to_output(struct target *t, struct rk_error *err)
+{
+	cmd_protect_output(t->cmd);
+	return fetch(t, "standard output", err);
+}
+
 static enum rk_code
 save_in_place(struct target *t, const char *file, struct rk_error *err)
 {
+	struct stat named, opened;
 	enum rk_code rc;
 
+	if (lstat(file, &named) < 0 || is_planted(&named))
+		return cmd_error(err, RK_FAILED, "remove it, or save elsewhere",
+				 "%s is a link or a pipe of another user",
+				 file);
+	if (is_standard_output(file))
+		return save_to_output(t, err);
 	t->fd = open(file, O_WRONLY | O_CLOEXEC);
 	if (t->fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", file,
 				 strerror(errno));
-	rc = fetch(t, file, err);
+	if (S_ISLNK(named.st_mode) ||
+	    (fstat(t->fd, &opened) == 0 && opened.st_dev == named.st_dev &&
+	     opened.st_ino == named.st_ino))
+		rc = fetch(t, file, err);
+	else
+		rc = cmd_error(err, RK_FAILED, NULL, "%s was replaced", file);
 	close(t->fd);
 	return rc;
 }
@@ -323,7 +354,7 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 	remove_orphans(temporary);
 	cmd_signals_catch(&t->signals, t->cmd, t->client);
 	t->signals.is_final = true;
-	t->fd = open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0666);
+	t->fd = open(temporary, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (t->fd < 0)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
@@ -351,9 +382,10 @@ save(void *program, char **args, struct rk_error *err)
 	enum rk_code rc;
 
 	(void)args;
-	if (file != NULL && is_standard_output(file))
-		rc = fetch(&t, "standard output", err);
-	else if (file != NULL && is_special_file(file))
+	if (file != NULL && strcmp(file, "-") == 0)
+		rc = save_to_output(&t, err);
+	else if (file != NULL &&
+		 (is_standard_output(file) || is_special_file(file)))
 		rc = save_in_place(&t, file, err);
 	else
 		rc = save_to_temporary(&t, file != NULL ? file : "", err);
@@ -447,6 +479,7 @@ extract(void *program, char **args, struct rk_error *err)
 
 	if (open_saved(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
+	cmd_protect_output(&o->cmd);
 	rc = rk_saved_read(s, print_piece, NULL, err);
 	if (!cmd_is_written())
 		rc = RK_OK; /* cmd_finish() reports the error. */

@@ -127,24 +127,50 @@ fail_to_write(const struct resume *r, struct rk_error *err)
 }
 
 static enum rk_code
+fail_in_the_way(const struct temporary *a, struct rk_error *err)
+{
+	return cmd_error(err, RK_FAILED, "remove it", "write %s: %s", a->path,
+			 errno == ELOOP ? "it is a symbolic link"
+					: strerror(errno));
+}
+
+static enum rk_code
 open_temporary(const struct resume *r, struct temporary *a,
 	       struct rk_error *err)
 {
 	int len = snprintf(a->path, sizeof a->path, "%s.new", r->path);
+	int flags = O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 	struct stat own, there;
+	bool is_new, is_there;
 
 	if (len < 0 || (size_t)len >= sizeof a->path)
 		return cmd_error(err, RK_FAILED, NULL, "%s: name too long",
 				 r->path);
 	for (;;) {
-		a->fd = open(a->path, O_WRONLY | O_CREAT | O_CLOEXEC, 0666);
-		if (a->fd < 0)
+		a->fd = open(a->path, flags | O_CREAT | O_EXCL, 0600);
+		is_new = a->fd >= 0;
+		if (!is_new && errno != EEXIST)
 			return fail_to_write(r, err);
+		/* Only to wait for the process that may be writing it. */
+		if (!is_new && (a->fd = open(a->path, flags)) < 0) {
+			if (errno == ENOENT)
+				continue;
+			return fail_in_the_way(a, err);
+		}
 		(void)flock(a->fd, LOCK_EX); /* Not every file system can. */
-		if (fstat(a->fd, &own) == 0 && stat(a->path, &there) == 0 &&
-		    own.st_ino == there.st_ino)
+		/* Another process may have renamed or removed the file. */
+		is_there = fstat(a->fd, &own) == 0 &&
+			   lstat(a->path, &there) == 0 &&
+			   own.st_ino == there.st_ino;
+		if (is_there && is_new)
 			return RK_OK;
-		close(a->fd); /* Another process has renamed the file. */
+		/* It was left behind, or planted: it may be a hard link. */
+		if (is_there && unlink(a->path) < 0 && errno != ENOENT) {
+			fail_in_the_way(a, err);
+			close(a->fd);
+			return err->code;
+		}
+		close(a->fd);
 	}
 }
 
@@ -162,8 +188,7 @@ replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
 		       "\n",
 		       r->session, r->cluster[0] != '\0' ? r->cluster : "-",
 		       r->acknowledged, r->acknowledged, r->hash);
-	ok = ftruncate(a->fd, 0) == 0 &&
-	     write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
+	ok = write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
 	     rename(a->path, r->path) == 0;
 	if (close(a->fd) == 0 && ok && cmd_sync_directory_of(r->path))
 		return RK_OK;

@@ -148,6 +148,10 @@ void cmd_done(struct cmd *c, const char *format, ...)
 bool cmd_is_written(void);
 bool cmd_flush(void);
 
+/* Call this before printing a secret or a snapshot. If stdout is a file, only
+ * its owner keeps access; warns if that cannot be done. */
+void cmd_protect_output(const struct cmd *c);
+
 /* Close stdout and return the exit status, which is `status`. If writing
  * failed, reports that, and returns RK_FAILED instead of RK_OK, or RK_UNKNOWN
  * if `c->done` names something that was done. */

@@ -5,6 +5,8 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 #include <wchar.h>
 
 #include "shared/progress.h"
@@ -56,6 +58,27 @@ cmd_note(const struct cmd *c, const char *format, ...)
 	if (!c->quiet)
 		print_line(c, format, args);
 	va_end(args);
+}
+
+static bool
+is_open_to_others(int fd)
+{
+	struct stat st;
+
+	return fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	       (st.st_mode & (S_IRWXG | S_IRWXO)) != 0;
+}
+
+void
+cmd_protect_output(const struct cmd *c)
+{
+	if (!is_open_to_others(STDOUT_FILENO))
+		return;
+	/* Some file systems ignore this without an error. */
+	(void)fchmod(STDOUT_FILENO, 0600);
+	if (is_open_to_others(STDOUT_FILENO))
+		cmd_warn(c, "other users may have access to the output file, "
+			    "and its mode cannot be changed");
 }
 
 /* The length of the UTF-8 character at `p`, whose number is put in `*code`; 0

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
@@ -24,8 +25,18 @@ record_open(const char *path, const struct trace *trace, struct record **record,
 	struct record *r;
 	/* With O_APPEND, lines stay complete even if other members write to the
 	 * same file. */
-	int fd = open(path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0600);
+	int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC;
+	int fd = open(path, flags | O_NOFOLLOW, 0600);
+	struct stat link;
 
+	if (fd < 0 && errno == ELOOP && lstat(path, &link) == 0) {
+		if (link.st_uid != 0 && link.st_uid != geteuid())
+			return error_set(err, RK_USAGE,
+					 "--record: %s is a symbolic link of "
+					 "another user",
+					 path);
+		fd = open(path, flags, 0600);
+	}
 	if (fd < 0)
 		return error_set(err, RK_USAGE, "--record: %s: %s", path,
 				 strerror(errno));
