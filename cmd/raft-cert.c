@@ -9,16 +9,22 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "raftkit_keys.h"
 #include "raftkit_tls.h"
 #include "shared/progress.h"
 
-enum { OPTION_SCOPE = 0x2000, OPTION_FOR };
+enum { OPTION_SCOPE = 0x2000, OPTION_FOR, OPTION_KEYS };
+
+#define KEYS_MOST 64
 
 struct cert_cmd {
 	struct cmd cmd;
 	enum rk_scope scope;
 	bool has_scope;
 	uint64_t valid_ms; /* 0: not given. */
+	const char **keys; /* NULL-terminated; NULL: not given. */
+	const char *patterns[KEYS_MOST + 1];
+	size_t key_count;
 };
 
 /* Find the owner of `dir`, or of the directory that will contain it. The owner
@@ -110,7 +116,8 @@ new_client(void *program, char **args, struct rk_error *err)
 {
 	const struct cert_cmd *o = program;
 
-	if (rk_cert_client(args[0], args[1], o->scope, o->valid_ms, err))
+	if (rk_cert_client_keys(args[0], args[1], o->scope, o->keys,
+				o->valid_ms, err))
 		return err->code;
 	printf("%s/%s\n", args[0], args[1]);
 	return RK_OK;
@@ -122,7 +129,7 @@ new_token(void *program, char **args, struct rk_error *err)
 	const struct cert_cmd *o = program;
 	char token[68];
 
-	if (rk_cert_token(args[0], args[1], o->scope, token, err))
+	if (rk_cert_token_keys(args[0], args[1], o->scope, o->keys, token, err))
 		return err->code;
 	printf("%s\n", token);
 	cmd_note(&o->cmd,
@@ -132,6 +139,27 @@ new_token(void *program, char **args, struct rk_error *err)
 	return RK_OK;
 }
 
+/* End the line of `c` with its patterns, if it has any. */
+static void
+print_keys(const struct rk_cert *c, bool json)
+{
+	const char *keys = rk_cert_keys(c), *p;
+	char one[RK_KEY_BYTES + 2];
+
+	for (p = keys; *p != '\0'; p = strchr(p, '\n') + 1) {
+		snprintf(one, sizeof one, "%.*s", (int)strcspn(p, "\n"), p);
+		fputs(p != keys ? ","
+		      : json    ? ",\"keys\":["
+				: " keys=",
+		      stdout);
+		if (json)
+			cmd_print_json_text(stdout, one);
+		else
+			cmd_print_escaped(stdout, one, strlen(one), true);
+	}
+	puts(!json ? "" : p != keys ? "]}" : "}");
+}
+
 static void
 print_cert(void *user, const struct rk_cert *c)
 {
@@ -139,12 +167,13 @@ print_cert(void *user, const struct rk_cert *c)
 
 	if (o->cmd.json)
 		printf("{\"name\":\"%s\",\"scope\":\"%s\",\"until\":\"%s\","
-		       "\"revoked\":%s}\n",
+		       "\"revoked\":%s",
 		       c->name, c->scope, c->until,
 		       c->revoked ? "true" : "false");
 	else
-		printf("%-24s %-6s %.10s%s\n", c->name, c->scope, c->until,
+		printf("%-24s %-6s %.10s%s", c->name, c->scope, c->until,
 		       c->revoked ? " revoked" : "");
+	print_keys(c, o->cmd.json);
 }
 
 static enum rk_code
@@ -191,6 +220,8 @@ static const struct cmd_command commands[] = {
 static const struct cmd_option options[] = {
 	{OPTION_SCOPE, "scope", "read|append|admin",
 	 "client, token: the access to grant (append)"},
+	{OPTION_KEYS, "keys", "PATTERN,...",
+	 "client, token: allow only these keys, such as 'web/*'"},
 	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
 	{0, NULL, NULL, NULL},
 };
@@ -206,8 +237,28 @@ static const struct cmd_spec spec = {
 		 "clients of a cluster.\n",
 	.examples = "  raft-cert new /etc/raft-tls\n"
 		    "  raft-cert client --scope=read /etc/raft-tls "
-		    "prometheus\n",
+		    "prometheus\n"
+		    "  raft-cert client --keys='web/*' /etc/raft-tls web\n",
 };
+
+/* Add the patterns in `list`, without the blanks around them. */
+static void
+add_keys(struct cert_cmd *o, char *list)
+{
+	char *pattern, *end;
+
+	while ((pattern = strsep(&list, ",")) != NULL) {
+		pattern += strspn(pattern, " \t");
+		end = pattern + strlen(pattern);
+		while (end > pattern && strchr(" \t\r\n", end[-1]) != NULL)
+			*--end = '\0';
+		if (o->key_count == KEYS_MOST)
+			cmd_usage(&o->cmd, "--keys: at most %d patterns",
+				  KEYS_MOST);
+		o->patterns[o->key_count++] = pattern;
+	}
+	o->keys = o->patterns;
+}
 
 int
 main(int argc, char **argv)
@@ -223,6 +274,10 @@ main(int argc, char **argv)
 			o.valid_ms = cmd_duration_ms(&o.cmd, "--for", optarg);
 			continue;
 		}
+		if (option == OPTION_KEYS) {
+			add_keys(&o, optarg);
+			continue;
+		}
 		o.scope = (enum rk_scope)(
 			1 + cmd_choice(&o.cmd, "--scope", optarg));
 		o.has_scope = true;
@@ -230,6 +285,8 @@ main(int argc, char **argv)
 	c = cmd_command(&o.cmd, argc, argv);
 	if (o.has_scope && c->run != new_client && c->run != new_token)
 		cmd_usage(&o.cmd, "--scope is for client and token");
+	if (o.keys != NULL && c->run != new_client && c->run != new_token)
+		cmd_usage(&o.cmd, "--keys is for client and token");
 	if (o.valid_ms > 0 && c->run != new_authority && c->run != new_member &&
 	    c->run != new_client)
 		cmd_usage(&o.cmd, "--for is for new, member and client");

@@ -56,6 +56,16 @@ RK_CALL rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 RK_CALL rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 		      char token[68], struct rk_error *err);
 
+/* The same for a client that may use only some keys; see raft-cert(1). `keys`
+ * is a NULL-terminated list of one or more patterns: a key, or a prefix and
+ * `*`. NULL: it is not limited. RK_USAGE for RK_SCOPE_ADMIN. */
+RK_CALL rk_cert_client_keys(const char *dir, const char *name,
+			    enum rk_scope scope, const char *const *keys,
+			    uint64_t valid_ms, struct rk_error *err);
+RK_CALL rk_cert_token_keys(const char *dir, const char *name,
+			   enum rk_scope scope, const char *const *keys,
+			   char token[68], struct rk_error *err);
+
 /* Invite a member that will be reachable at `address` (HOST:PORT). Only the
  * member that holds the authority's key can invite; `c` finds it, and needs a
  * member's certificate. The invitation can be used once, within an hour.
@@ -81,6 +91,10 @@ struct rk_cert {
 RK_CALL rk_cert_list(const char *dir,
 		     void (*each)(void *user, const struct rk_cert *cert),
 		     void *user, struct rk_error *err);
+
+/* Inside `each`, and only with the pointer that it got: the patterns to which
+ * the owner is limited, each followed by a newline; "": it is not limited. */
+RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
 /* Revoke all certificates and tokens with this name, such as `alice` or `member
  * 3`, and set `*count` to their number. RK_ABSENT: there is none. */

@@ -208,23 +208,39 @@ on_end(void *user, const struct rk_entry *entry)
 	return true;
 }
 
-/* From now on, look for changes after the log's current last entry. */
 static enum rk_code
-skip_to_end(struct table *t, struct rk_error *err)
+read_end(struct table *t, const struct rk_read *what, struct rk_error *err)
 {
-	const struct rk_read what = {.from = -1,
-				     .types = TYPE(DATA) | TYPE(NOOP) |
-					      TYPE(CONFIGURATION) | TYPE(GONE) |
-					      TYPE(DELETE),
-				     .repeats = true};
 	const struct rk_key_read all = {.key = NULL};
 	enum rk_code rc;
 
 	do
-		rc = rk_client_read_keys(t->client, &what, &all, on_end, t,
-					 err);
+		rc = rk_client_read_keys(t->client, what, &all, on_end, t, err);
 	while (rc == RK_ABSENT); /* It was forgotten meanwhile. */
-	t->next = t->end.index + 1;
+	return rc;
+}
+
+/* From now on, look for changes after the log's current last entry. */
+static enum rk_code
+skip_to_end(struct table *t, struct rk_error *err)
+{
+	struct rk_read what = {.from = -1,
+			       .types = TYPE(DATA) | TYPE(NOOP) |
+					TYPE(CONFIGURATION) | TYPE(GONE) |
+					TYPE(DELETE),
+			       .repeats = true};
+	enum rk_code rc;
+
+	t->end.index = 0;
+	rc = read_end(t, &what, err);
+	/* A client that is limited to some keys sees only its own entries, and
+	 * may have none. */
+	if (!rc && t->end.index == 0) {
+		what.from = 0;
+		what.last = 1;
+		rc = read_end(t, &what, err);
+	}
+	t->next = t->end.index != 0 ? t->end.index + 1 : 0;
 	return rc;
 }
 

@@ -11,6 +11,7 @@
 #include "api/proxy.h"
 #include "api/query.h"
 #include "api/reads.h"
+#include "api/rights.h"
 #include "api/status.h"
 #include "base/mem.h"
 #include "feed/feed.h"
@@ -71,6 +72,14 @@ enum access {
 	ACCESS_KEY = ACCESS_GET_POST | ACCESS_MEMBER | ACCESS_LOCK,
 };
 
+/* Whether a route is open to clients that are limited to some keys. */
+enum limited {
+	LIMITED_NO,
+	LIMITED_ALL,   /* It shows and changes no entries. */
+	LIMITED_READS, /* Its reads show only the client's own. */
+	LIMITED_KEYS,  /* The same; and keyed_check() checks its writes. */
+};
+
 struct route {
 	/* Also its name in the metrics. A name in braces is a parameter, and
 	 * stands for the rest of the path. */
@@ -78,6 +87,7 @@ struct route {
 	unsigned methods;
 	/* For methods that do more than read: see scope_of(). */
 	enum who_scope scope;
+	enum limited limited;
 	size_t body_limit;
 	void (*handle)(struct node *n, struct inbound_request *r);
 };
@@ -149,57 +159,74 @@ handle_key(struct node *n, struct inbound_request *r)
 
 /* The busiest first. */
 static const struct route routes[] = {
-	{"/v1/log", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_log},
-	{"/v1/peer/append", ACCESS_POST, SCOPE_MEMBER, PEER_BYTES,
+	{"/v1/log", ACCESS_GET_POST, SCOPE_APPEND, LIMITED_READS, CLIENT_BYTES,
+	 handle_log},
+	{"/v1/peer/append", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO, PEER_BYTES,
 	 peers_handle},
-	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
-	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, CLIENT_BYTES, handle_key},
-	{"/v1/later", ACCESS_POST, SCOPE_APPEND, CLIENT_BYTES, handle_keys},
-	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, 0, read_entry_handle},
-	{"/v1/work", ACCESS_GET, SCOPE_ADMIN, 0, read_work_handle},
-	{"/v1/sessions/{id}", ACCESS_GET, SCOPE_ADMIN, 0, read_session_handle},
+	{"/v1/keys", ACCESS_GET_POST, SCOPE_APPEND, LIMITED_KEYS, CLIENT_BYTES,
+	 handle_keys},
+	{"/v1/keys/{key}", ACCESS_KEY, SCOPE_APPEND, LIMITED_KEYS, CLIENT_BYTES,
+	 handle_key},
+	{"/v1/later", ACCESS_POST, SCOPE_APPEND, LIMITED_KEYS, CLIENT_BYTES,
+	 handle_keys},
+	{"/v1/log/{index}", ACCESS_GET, SCOPE_ADMIN, LIMITED_READS, 0,
+	 read_entry_handle},
+	{"/v1/work", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0, read_work_handle},
+	{"/v1/sessions/{id}", ACCESS_GET, SCOPE_ADMIN, LIMITED_READS, 0,
+	 read_session_handle},
 	/* A query changes nothing. */
-	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMIT_QUESTION_BYTES,
-	 query_handle},
-	{"/v1/status", ACCESS_GET, SCOPE_ADMIN, 0, status_handle},
-	{"/v1/cluster", ACCESS_GET, SCOPE_ADMIN, 0, status_cluster_handle},
-	{"/", ACCESS_GET, SCOPE_ADMIN, 0, page_handle},
-	{"/v1/leader", ACCESS_GET, SCOPE_ADMIN, 0, status_leader_handle},
-	{"/v1/recent", ACCESS_GET, SCOPE_ADMIN, 0, recent_handle},
-	{"/metrics", ACCESS_GET, SCOPE_ADMIN, 0, metrics_handle},
-	{"/v1/leader/transfer", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES,
-	 handover_handle},
-	{"/v1/members", ACCESS_GET_POST | ACCESS_PUT, SCOPE_ADMIN, ADMIN_BYTES,
-	 members_handle},
-	{"/v1/members/{id}", ACCESS_MEMBER, SCOPE_ADMIN, ADMIN_BYTES,
-	 members_handle},
-	{"/v1/forget", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES, forget_handle},
-	{"/v1/invitations", ACCESS_POST, SCOPE_ADMIN, ADMIN_BYTES,
+	{"/v1/query", ACCESS_GET_POST, SCOPE_READ, LIMITED_NO,
+	 LIMIT_QUESTION_BYTES, query_handle},
+	{"/v1/status", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0, status_handle},
+	{"/v1/cluster", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0,
+	 status_cluster_handle},
+	{"/", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0, page_handle},
+	{"/v1/leader", ACCESS_GET, SCOPE_ADMIN, LIMITED_ALL, 0,
+	 status_leader_handle},
+	{"/v1/recent", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0, recent_handle},
+	{"/metrics", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0, metrics_handle},
+	{"/v1/leader/transfer", ACCESS_POST, SCOPE_ADMIN, LIMITED_NO,
+	 ADMIN_BYTES, handover_handle},
+	{"/v1/members", ACCESS_GET_POST | ACCESS_PUT, SCOPE_ADMIN, LIMITED_NO,
+	 ADMIN_BYTES, members_handle},
+	{"/v1/members/{id}", ACCESS_MEMBER, SCOPE_ADMIN, LIMITED_NO,
+	 ADMIN_BYTES, members_handle},
+	{"/v1/forget", ACCESS_POST, SCOPE_ADMIN, LIMITED_NO, ADMIN_BYTES,
+	 forget_handle},
+	{"/v1/invitations", ACCESS_POST, SCOPE_ADMIN, LIMITED_NO, ADMIN_BYTES,
 	 invite_handle},
 	/* A member that joins presents an invitation. */
-	{"/v1/join", ACCESS_POST, SCOPE_NONE, ADMIN_BYTES, invite_join_handle},
-	{"/v1/certificate", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES,
+	{"/v1/join", ACCESS_POST, SCOPE_NONE, LIMITED_ALL, ADMIN_BYTES,
+	 invite_join_handle},
+	{"/v1/certificate", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO, ADMIN_BYTES,
 	 invite_renew_handle},
 	/* A snapshot takes no space, so anybody who may read may ask for one.
 	 */
-	{"/v1/snapshots", ACCESS_GET_POST, SCOPE_READ, ADMIN_BYTES,
+	{"/v1/snapshots", ACCESS_GET_POST, SCOPE_READ, LIMITED_NO, ADMIN_BYTES,
 	 snapshot_handle},
-	{"/v1/snapshots/{id}", ACCESS_GET, SCOPE_ADMIN, 0, snapshot_handle},
-	{"/livez", ACCESS_GET, SCOPE_NONE, 0, reply_ok},
-	{"/readyz", ACCESS_GET, SCOPE_NONE, 0, handle_readyz},
-	{"/leaderz", ACCESS_GET, SCOPE_NONE, 0, handle_leaderz},
-	{"/v1/peer/vote", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES, peers_handle},
-	{"/v1/peer/snapshot", ACCESS_POST, SCOPE_MEMBER, PEER_BYTES,
+	{"/v1/snapshots/{id}", ACCESS_GET, SCOPE_ADMIN, LIMITED_NO, 0,
+	 snapshot_handle},
+	{"/livez", ACCESS_GET, SCOPE_NONE, LIMITED_ALL, 0, reply_ok},
+	{"/readyz", ACCESS_GET, SCOPE_NONE, LIMITED_ALL, 0, handle_readyz},
+	{"/leaderz", ACCESS_GET, SCOPE_NONE, LIMITED_ALL, 0, handle_leaderz},
+	{"/v1/peer/vote", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO, ADMIN_BYTES,
 	 peers_handle},
-	{"/v1/peer/history", ACCESS_GET, SCOPE_MEMBER, 0, rebuild_handle},
-	{"/v1/peer/answers", ACCESS_GET, SCOPE_MEMBER, 0, compare_handle},
-	{"/v1/peer/log", ACCESS_GET, SCOPE_MEMBER, 0, repair_handle_log},
-	{"/v1/peer/state", ACCESS_GET, SCOPE_MEMBER, 0, restore_handle},
-	{"/v1/peer/timeout-now", ACCESS_POST, SCOPE_MEMBER, ADMIN_BYTES,
+	{"/v1/peer/snapshot", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO, PEER_BYTES,
 	 peers_handle},
+	{"/v1/peer/history", ACCESS_GET, SCOPE_MEMBER, LIMITED_NO, 0,
+	 rebuild_handle},
+	{"/v1/peer/answers", ACCESS_GET, SCOPE_MEMBER, LIMITED_NO, 0,
+	 compare_handle},
+	{"/v1/peer/log", ACCESS_GET, SCOPE_MEMBER, LIMITED_NO, 0,
+	 repair_handle_log},
+	{"/v1/peer/state", ACCESS_GET, SCOPE_MEMBER, LIMITED_NO, 0,
+	 restore_handle},
+	{"/v1/peer/timeout-now", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO,
+	 ADMIN_BYTES, peers_handle},
 };
 
-static const struct route no_route = {"other", 0, SCOPE_ADMIN, 0, NULL};
+static const struct route no_route = {"other",    0, SCOPE_ADMIN,
+				      LIMITED_NO, 0, NULL};
 
 static bool
 matches(const char *pattern, const char *path)
@@ -302,6 +329,36 @@ check_cluster(struct node *n, struct inbound_request *r)
 			      : "check the endpoints; a resumed run belongs to "
 				"the cluster in which it began",
 		      "this is cluster %s, not %.40s", n->self.cluster, wanted);
+	return false;
+}
+
+/* If the client is limited to some keys, and asks for more, answer it and
+ * return false. Each member on the way of a request checks all of it, as a
+ * leader of an older version checks nothing. */
+static bool
+check_client(struct node *n, const struct route *route,
+	     struct inbound_request *r)
+{
+	bool reads = only_reads(inbound_method(r));
+	struct who client;
+
+	inbound_client(r, &client);
+	if (client.scope == SCOPE_NONE && route->scope != SCOPE_NONE) {
+		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+			      "the client's rights are not known");
+		return false;
+	}
+	if (client.keys[0] == '\0' || route->limited == LIMITED_ALL ||
+	    (reads && route->limited != LIMITED_NO))
+		return true;
+	if (route->limited == LIMITED_KEYS)
+		return keyed_check(n, r, &client);
+	if (route->handle == handle_log)
+		return rights_check_key(n, r, &client, (struct slice){0});
+	reply_problem(n, r, PROBLEM_FORBIDDEN,
+		      "this needs a certificate or a token without --keys",
+		      "%s is limited to some keys, and cannot use %s",
+		      client.name, route->path);
 	return false;
 }
 
@@ -417,6 +474,7 @@ api_handle(void *node, struct inbound_request *r)
 			      "conditions are for /v1/keys",
 			      "If-Match and If-None-Match are not for %.200s",
 			      path);
-	else if (n->settings.witness == 0 || !pass_on(n, route, r))
+	else if (check_client(n, route, r) &&
+		 (n->settings.witness == 0 || !pass_on(n, route, r)))
 		route->handle(n, r);
 }

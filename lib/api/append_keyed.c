@@ -21,6 +21,7 @@
 #include "api/key_lock.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
+#include "api/rights.h"
 #include "api/waiter.h"
 #include "base/error.h"
 #include "base/hash.h"
@@ -332,6 +333,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 	if (!append_body_parse(n, q->held.request,
 			       is_one ? APPEND_ONE : APPEND_KEYED, b))
 		return false;
+	rights_map_session(q->held.request, b->session);
 	b->keys.ttl_ms = q->terms.ttl_ms;
 	if (separator != NULL && !is_one)
 		rc = split_keys(b, separator, &err);
@@ -703,7 +705,7 @@ advance(struct node *n, struct key_request *q)
 		return false;
 	if (keys == NULL || !append_is_up_to_date(n))
 		return false;
-	key_lock_search(n, keys, &q->lock);
+	key_lock_search(n, keys, q->held.request, &q->lock);
 	if (!must_wait(claims, q))
 		return decide(n, q, keys);
 	want_keys(claims, q);
@@ -750,6 +752,27 @@ key_request_free(struct node *n, struct waiter *held)
 
 static const struct waiter_type request_type = {advance_held, deadline_ms,
 						key_request_free};
+
+bool
+keyed_check(struct node *n, struct inbound_request *r, const struct who *client)
+{
+	struct key_request *q = mem_alloc(1, sizeof *q);
+	bool ok;
+	size_t i;
+
+	q->held.request = r;
+	ok = read_request(n, q);
+	if (ok && q->terms.key[0] != '\0')
+		ok = rights_check_key(n, r, client, slice_of(q->terms.key));
+	for (i = 0; ok && q->w != NULL && i < q->w->body.count; i++)
+		ok = rights_check_key(n, r, client,
+				      append_body_key(&q->w->body, i));
+	for (i = 0; ok && i < q->terms.count; i++)
+		ok = rights_check_key(n, r, client,
+				      slice_of(q->terms.conditions[i].key));
+	key_request_free(n, &q->held);
+	return ok;
+}
 
 void
 keyed_handle(struct node *n, struct inbound_request *r)

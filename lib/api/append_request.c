@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "api/append_request.h"
+#include "api/rights.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/key.h"
@@ -209,17 +210,13 @@ split_json(struct splitter *c, struct slice text)
 	return !c->is_other;
 }
 
-/* Read `Idempotency-Key: SESSION/SEQ`; the value may be in quotes. */
+/* Read `SESSION/SEQ`, which may be in quotes. */
 static bool
-parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
+split_key(const char *key, char session[LIMIT_SESSION_ID + 1], uint64_t *seq)
 {
-	const char *key = inbound_header(r, "Idempotency-Key");
-	const char *slash, *end;
+	const char *slash, *end = key + strlen(key);
 	size_t len;
 
-	if (key == NULL)
-		return true;
-	end = key + strlen(key);
 	if (end - key > 1 && *key == '"' && end[-1] == '"') {
 		key++;
 		end--;
@@ -228,8 +225,36 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 	len = slash != NULL ? (size_t)(slash - key) : 0;
 	if (slash == NULL || !line_session_is_valid(key, len) ||
 	    !bytes_parse_u64(slash + 1, (size_t)(end - slash - 1), LIMIT_NUMBER,
-			     &b->seq) ||
-	    b->seq == 0 || b->seq + LIMIT_REQUEST_ENTRIES > LIMIT_NUMBER) {
+			     seq) ||
+	    *seq == 0 || *seq + LIMIT_REQUEST_ENTRIES > LIMIT_NUMBER)
+		return false;
+	memcpy(session, key, len);
+	session[len] = '\0';
+	return true;
+}
+
+const char *
+append_key_for_leader(const struct inbound_request *r, const char *value,
+		      char text[APPEND_KEY_BYTES])
+{
+	char session[LIMIT_SESSION_ID + 1];
+	uint64_t seq;
+
+	if (!split_key(value, session, &seq))
+		return value;
+	rights_map_session(r, session);
+	snprintf(text, APPEND_KEY_BYTES, "%s/%" PRIu64, session, seq);
+	return text;
+}
+
+static bool
+parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
+{
+	const char *key = inbound_header(r, "Idempotency-Key");
+
+	if (key == NULL)
+		return true;
+	if (!split_key(key, b->session, &b->seq)) {
 		reply_problem(
 			n, r, PROBLEM_BAD_REQUEST,
 			"for example Idempotency-Key: load-1/17",
@@ -237,13 +262,12 @@ parse_key(struct node *n, struct inbound_request *r, struct append_body *b)
 			"up to 64 of A-Z a-z 0-9 . _ - and a number from 1");
 		return false;
 	}
-	if (later_is_session(key, len)) {
+	if (later_is_session(b->session, strlen(b->session))) {
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "sessions that begin with " LATER_SESSION
 			      " are reserved for delayed entries");
 		return false;
 	}
-	memcpy(b->session, key, len);
 	return true;
 }
 

@@ -51,6 +51,13 @@ enum append_form {
 bool append_body_parse(struct node *n, struct inbound_request *r,
 		       enum append_form form, struct append_body *b);
 
+/* The Idempotency-Key `value` of `r` as it is forwarded: with the session that
+ * rights_map_session() gives. The result is `value`, or in `text`. */
+#define APPEND_KEY_BYTES (LIMIT_SESSION_ID + 22)
+const char *append_key_for_leader(const struct inbound_request *r,
+				  const char *value,
+				  char text[APPEND_KEY_BYTES]);
+
 /* Set the pointers of entries and keys that have their lengths, and whose bytes
  * are in `decoded`. */
 void append_body_point(struct append_body *b);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "api/append_parts.h"
+#include "api/rights.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "node/reply.h"
@@ -174,20 +175,26 @@ find_holder(struct node *n, const struct keys *keys, const struct key_lock *l,
 }
 
 void
-key_lock_search(struct node *n, const struct keys *keys, struct key_lock *l)
+key_lock_search(struct node *n, const struct keys *keys,
+		const struct inbound_request *r, struct key_lock *l)
 {
 	struct key_list list = {.count = 0};
 	struct holder h = {.kind = HOLDER_NONE};
 	struct key_entry entry;
 	struct slice key;
+	struct who client;
 	size_t row = 0;
 
 	if (l->key[0] == '\0' || l->has_searched || l->method == INBOUND_LOCK ||
 	    l->method == INBOUND_UNLOCK || find_entry(keys, l, &entry))
 		return;
 	l->has_searched = true;
+	inbound_client(r, &client);
+	if (client.scope == SCOPE_NONE)
+		return;
 	while (keys_folder_next(keys, KEY_LOCKS, &row, &key, &entry)) {
-		if (entry.ttl_ms == 0)
+		if (entry.ttl_ms == 0 && (client.keys[0] == '\0' ||
+					  rights_have_key(client.keys, key)))
 			key_list_offer(&list, entry, LIMIT_LOCKS_SEARCHED);
 	}
 	while (h.kind != HOLDER_SELF && key_list_pop(&list, &entry)) {

@@ -27,10 +27,10 @@ RK_CHECKED enum rk_code key_lock_read(const struct inbound_request *r,
 				      struct key_lock *l, struct rk_error *err);
 
 /* A write may name the lock of another key, as the backend may have another
- * address for locks. If its own key is not locked, look for that lock once, and
- * change `l->key`. */
+ * address for locks. If its own key is not locked, look for that lock once,
+ * among those that the client of `r` may use, and change `l->key`. */
 void key_lock_search(struct node *n, const struct keys *keys,
-		     struct key_lock *l);
+		     const struct inbound_request *r, struct key_lock *l);
 
 /* Whether the entry may be written. No write of `l->key` may be in flight. */
 bool key_lock_allows(struct node *n, const struct keys *keys,

@@ -5,8 +5,10 @@
 
 #include "api/last_seq.h"
 
+#include <stdio.h>
 #include <string.h>
 
+#include "api/rights.h"
 #include "base/json.h"
 #include "base/later.h"
 #include "base/line.h"
@@ -31,9 +33,12 @@ void
 last_seq_reply(struct node *n, struct inbound_request *r)
 {
 	const char *id = request_parameter(r);
-	struct session_last last =
-		sessions_last(machine_sessions(n->machine), id, strlen(id));
+	char own[LIMIT_SESSION_ID + 1];
+	struct session_last last;
 
+	snprintf(own, sizeof own, "%s", id);
+	rights_map_session(r, own);
+	last = sessions_last(machine_sessions(n->machine), own, strlen(own));
 	switch (last.state) {
 	case SESSION_KNOWN:
 		reply_json(n, r,

@@ -3,8 +3,10 @@
 #include <string.h>
 
 #include "api/log_reader.h"
+#include "api/rights.h"
 #include "base/error.h"
 #include "base/line.h"
+#include "base/mem.h"
 #include "node/key_table.h"
 #include "node/reply.h"
 
@@ -216,6 +218,43 @@ parse_pattern(struct node *n, struct inbound_request *r,
 	return !rc;
 }
 
+void
+log_reader_limit(struct log_reader *reader, const struct inbound_request *r,
+		 struct who *client)
+{
+	inbound_client(r, client);
+	if (client->keys[0] != '\0')
+		reader->rights = mem_strdup(client->keys);
+}
+
+/* Limit the reader. If the client has none of the keys that it asks for, or not
+ * all although it `needs_all`, answer the request and return false. */
+static bool
+check_rights(struct log_reader *reader, struct inbound_request *r,
+	     bool needs_all)
+{
+	struct who client;
+
+	log_reader_limit(reader, r, &client);
+	if (reader->rights == NULL)
+		return true;
+	if (reader->has_pattern)
+		return rights_check_pattern(reader->node, r, &client,
+					    &reader->pattern, needs_all);
+	return !needs_all ||
+	       rights_check_key(reader->node, r, &client, (struct slice){0});
+}
+
+/* Whether a worker may be asking for its jobs. If some were left out, its group
+ * would take them for done. */
+static bool
+polls_for_jobs(const struct log_reader *reader, const struct inbound_request *r)
+{
+	return inbound_query(r, "wait") != NULL &&
+	       (reader->types & 1U << RK_ENTRY_DATA) != 0 &&
+	       reader->pattern.text[0] != KEY_RESERVED;
+}
+
 bool
 log_reader_parse(struct node *n, struct inbound_request *r,
 		 struct log_reader *reader)
@@ -244,7 +283,7 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 		reader->repeats = true;
 	}
 	reader->raw = inbound_query(r, "raw") != NULL;
-	return true;
+	return check_rights(reader, r, polls_for_jobs(reader, r));
 }
 
 bool
@@ -272,7 +311,8 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 	if (inbound_query(r, "type") == NULL)
 		reader->types |= 1U << RK_ENTRY_DELETE;
 	reader->pattern.has_reserved = inbound_query(r, "all") != NULL;
-	return true;
+	/* The keys of others would count towards a limit. */
+	return check_rights(reader, r, reader->most_keys != UINT64_MAX);
 }
 
 /* ---- reading ---- */
@@ -298,6 +338,7 @@ void
 log_reader_close(struct log_reader *reader)
 {
 	key_list_close(&reader->list);
+	mem_free(reader->rights);
 	line_cursor_close(&reader->cursor);
 }
 
@@ -416,6 +457,8 @@ emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
 	if (reader->has_pattern ? !has_wanted_key(reader, line)
 				: line_is_reserved(line) && !reader->repeats)
 		return;
+	if (reader->rights != NULL && !rights_have_line(reader->rights, line))
+		return;
 	if (reader->raw) {
 		if (line->type != RK_ENTRY_GONE)
 			line_decode_data(line, out);
@@ -516,7 +559,7 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		stop = machine_applied(n->machine) + 1;
 		if (reader->to < stop)
 			stop = reader->to + 1;
-		if (!reader->has_pattern &&
+		if (!reader->has_pattern && reader->rights == NULL &&
 		    reader->remaining < stop - reader->next)
 			stop = reader->next + reader->remaining;
 		rc = read_piece(reader, stop, &piece, out, &err);

@@ -43,6 +43,7 @@ struct log_reader {
 	bool keys; /* Lines may have keys, and entries may delete them. */
 	bool has_pattern;
 	struct key_pattern pattern; /* Only entries of these keys. */
+	char *rights; /* The patterns of a limited client; else NULL. Owned. */
 	/* First the newest entry of each key, in the order of their indexes. */
 	bool wants_table;
 	bool is_only_table; /* Without later changes. */
@@ -61,6 +62,11 @@ bool log_reader_parse(struct node *n, struct inbound_request *r,
  * raw. */
 bool log_reader_parse_table(struct node *n, struct inbound_request *r,
 			    struct log_reader *reader);
+
+/* Show only the entries that the client of `r` may read. The two functions
+ * above do that themselves. */
+void log_reader_limit(struct log_reader *reader,
+		      const struct inbound_request *r, struct who *client);
 
 /* With `wants_table`, call this before it is read: select the current rows of
  * the table of keys. The table must be complete, which it may not be when a

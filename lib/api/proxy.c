@@ -486,12 +486,15 @@ send_one(struct node *n, struct forward *f)
 		 * the client would get the answer to the second one. */
 		.once = !request_only_reads(r),
 	};
+	char key[APPEND_KEY_BYTES];
 	struct bytes text = {0};
 	size_t count = 0, i;
 
 	for (i = 0; i < LEN(kept); i++) {
 		const char *value = inbound_header(r, kept[i]);
 
+		if (value != NULL && strcmp(kept[i], "Idempotency-Key") == 0)
+			value = append_key_for_leader(r, value, key);
 		/* libcurl sends a header without a value only as `Name;`. */
 		if (value != NULL)
 			bytes_printf(&text, "%s%s%s%c", kept[i],

@@ -17,6 +17,7 @@
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "api/reads.h"
+#include "api/rights.h"
 #include "api/waiter.h"
 #include "api/work.h"
 #include "base/json.h"
@@ -403,6 +404,13 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	const char *type = "application/octet-stream";
 	struct bytes data = {0};
 
+	if (read->reader.rights != NULL &&
+	    !rights_have_line(read->reader.rights, line)) {
+		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+			      "entry %" PRIu64 " has none of the client's keys",
+			      read->reader.next);
+		return;
+	}
 	if (row != NULL)
 		reply_add_tag(r, row->index);
 	if (row != NULL && row->ttl_ms != 0)
@@ -818,16 +826,21 @@ read_key_handle(struct node *n, struct inbound_request *r)
 	struct read *read = read_new(r);
 	struct rk_error err;
 	bool is_valid = false;
+	struct who client;
 
 	inbound_add_header(r, "Vary", "Accept");
 	read->reader.node = n;
 	read->key = mem_strdup(key);
 	read->wanted.index = KEY_EXISTS;
+	log_reader_limit(&read->reader, r, &client);
 	if (key_check(key, strlen(key), &err) ||
 	    key_tags_read(r, "If-Match", &read->wanted, &err) ||
 	    key_tags_read(r, "If-None-Match", &read->known, &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
-	else
+	else if (read->reader.rights == NULL ||
+		 rights_check_key(
+			 n, r, &client,
+			 (struct slice){(const uint8_t *)key, strlen(key)}))
 		is_valid = level_parse(n, r, &read->level) &&
 			   parse_wait(n, r, KEY_POLL_MS, &read->poll_ms);
 	begin(n, read, is_valid);
@@ -839,12 +852,14 @@ read_entry_handle(struct node *n, struct inbound_request *r)
 	const char *index = request_parameter(r);
 	struct read *read = read_new(r);
 	bool is_valid = level_parse(n, r, &read->level);
+	struct who client;
 
 	read->reader = (struct log_reader){.node = n,
 					   .has_begun = true,
 					   .to = LIMIT_NUMBER,
 					   .remaining = 1};
 	read->entry = true;
+	log_reader_limit(&read->reader, r, &client);
 	if (is_valid && (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
 					  &read->reader.next) ||
 			 read->reader.next == 0)) {

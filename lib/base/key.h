@@ -24,6 +24,7 @@
 #define KEY_POSITIONS "@each/"
 #define KEY_WORKERS   "@each/@workers/"
 #define KEY_CHOICES   "@each-selection/"
+#define KEY_ATTEMPTS  "@each-job/"
 #define KEY_RETRIES   "@each-retry/"
 #define KEY_FAILED    "/failed/"
 

@@ -25,7 +25,7 @@
 #include "raftkit_tls.h"
 #include "store/file.h"
 #include "tls/secret.h"
-#include "tls/trust.h"
+#include "tls/trust_parts.h"
 
 #define ISSUED "issued"
 
@@ -350,8 +350,8 @@ rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 }
 
 static enum rk_code
-make_client(const char *name, enum rk_scope scope, struct who *who,
-	    struct rk_error *err)
+make_client(const char *name, enum rk_scope scope, const char *const *keys,
+	    struct who *who, struct rk_error *err)
 {
 	if (!who_name_is_valid(name))
 		return error_set(err, RK_USAGE,
@@ -360,18 +360,33 @@ make_client(const char *name, enum rk_scope scope, struct who *who,
 				 name);
 	*who = (struct who){.scope = (enum who_scope)scope};
 	snprintf(who->name, sizeof who->name, "%s", name);
+	if (keys != NULL && keys[0] == NULL)
+		return error_set(err, RK_USAGE,
+				 "the list of patterns is empty");
+	for (; keys != NULL && *keys != NULL; keys++) {
+		if (who_add_keys(who, *keys, err))
+			return err->code;
+	}
 	return RK_OK;
+}
+
+enum rk_code
+rk_cert_client_keys(const char *dir, const char *name, enum rk_scope scope,
+		    const char *const *keys, uint64_t valid_ms,
+		    struct rk_error *err)
+{
+	struct cert_spec spec = {.valid_ms = valid_ms};
+
+	if (make_client(name, scope, keys, &spec.who, err))
+		return err->code;
+	return issue_dir(dir, name, &spec, err);
 }
 
 enum rk_code
 rk_cert_client(const char *dir, const char *name, enum rk_scope scope,
 	       uint64_t valid_ms, struct rk_error *err)
 {
-	struct cert_spec spec = {.valid_ms = valid_ms};
-
-	if (make_client(name, scope, &spec.who, err))
-		return err->code;
-	return issue_dir(dir, name, &spec, err);
+	return rk_cert_client_keys(dir, name, scope, NULL, valid_ms, err);
 }
 
 enum rk_code
@@ -414,8 +429,9 @@ cert_dir_keep(const char *dir, const struct bytes *key,
 /* ---- tokens ---- */
 
 enum rk_code
-rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
-	      char token[68], struct rk_error *err)
+rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
+		   const char *const *keys, char token[68],
+		   struct rk_error *err)
 {
 	char secret[SECRET_BYTES];
 	uint8_t hash[SECRET_HASH];
@@ -423,24 +439,33 @@ rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	struct who who;
 	enum rk_code rc;
 
-	if (make_client(name, scope, &who, err))
+	if (make_client(name, scope, keys, &who, err))
 		return err->code;
 	if (!secret_make(secret))
 		return error_set(err, RK_FAILED, "no random numbers");
 	snprintf(token, 68, "rk_%s", secret);
 	secret_wipe(secret, sizeof secret);
-	secret_hash(token, hash);
+	token_hash(token, keys != NULL, hash);
 	rc = read_list(dir, TLS_TOKENS, &text, err);
 	if (!rc || rc == RK_ABSENT) {
 		if (text.len > 0 && text.data[text.len - 1] != '\n')
 			bytes_append_char(&text, '\n');
 		bytes_append_hex(&text, hash, sizeof hash);
-		bytes_printf(&text, " %s %s\n", scope_name(who.scope),
-			     who.name);
+		bytes_printf(&text, " %s %s%s", scope_name(who.scope), who.name,
+			     keys != NULL ? TOKEN_KEYS : "");
+		who_write_keys(&text, &who);
+		bytes_append_char(&text, '\n');
 		rc = write_file(dir, TLS_TOKENS, &text, err);
 	}
 	bytes_close(&text);
 	return rc;
+}
+
+enum rk_code
+rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
+	      char token[68], struct rk_error *err)
+{
+	return rk_cert_token_keys(dir, name, scope, NULL, token, err);
 }
 
 /* Remove the lines of the tokens with this name. */
@@ -449,7 +474,7 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 	    struct rk_error *err)
 {
 	struct bytes text = {.data = NULL}, kept = {.data = NULL};
-	const char *line, *next, *end;
+	const char *line, *next, *end, *keys;
 	size_t before = *count, len = strlen(name);
 	enum rk_code rc;
 
@@ -457,6 +482,10 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 	bytes_append_char(&text, '\0');
 	for (line = (char *)text.data; !rc && *line != '\0'; line = next) {
 		end = line + strcspn(line, "\r\n");
+		keys = memmem(line, (size_t)(end - line), TOKEN_KEYS,
+			      strlen(TOKEN_KEYS));
+		if (keys != NULL)
+			end = keys;
 		next = line + strcspn(line, "\n");
 		next += *next != '\0';
 		if (line[0] != '#' && (size_t)(end - line) > len &&
@@ -546,6 +575,20 @@ has_serial(const struct issued *all, const struct cert_info *f)
 	return false;
 }
 
+/* What the callback of rk_cert_list() gets. */
+struct listed {
+	struct rk_cert cert;
+	const char *keys;
+};
+
+const char *
+rk_cert_keys(const struct rk_cert *cert)
+{
+	const struct listed *listed = (const void *)cert;
+
+	return listed->keys;
+}
+
 enum rk_code
 rk_cert_list(const char *dir,
 	     void (*each)(void *user, const struct rk_cert *cert), void *user,
@@ -567,7 +610,7 @@ rk_cert_list(const char *dir,
 			 scope_name(f->who.scope));
 		line_format_time((uint64_t)f->until_s * 1000, c.until);
 		c.revoked = has_serial(&revoked, f);
-		each(user, &c);
+		each(user, &(struct listed){c, f->who.keys}.cert);
 	}
 	mem_free(revoked.facts);
 	mem_free(all.facts);

@@ -179,7 +179,7 @@ reason(unsigned status)
 bool
 trust_read_owner(gnutls_x509_crt_t crt, struct who *who)
 {
-	char uri[256];
+	char uri[WHO_URI_BYTES];
 	size_t size;
 	unsigned i;
 	int kind;
@@ -230,14 +230,20 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 
 /* ---- tokens ---- */
 
-/* A line is `HASH SCOPE NAME`. */
+void
+token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH])
+{
+	secret_hash_bytes(token, strlen(token) + is_limited, hash);
+}
+
+/* A line is `HASH SCOPE NAME`, which TOKEN_KEYS and patterns may follow. */
 static bool
 read_token(char *line, struct token *token)
 {
 	const size_t digits = strspn(line, "0123456789abcdef");
 	size_t size = sizeof token->hash;
 	char *scope = line + digits + 1;
-	char *name;
+	char *name, *keys;
 
 	if (digits != 2 * size || line[digits] != ' ' ||
 	    gnutls_hex2bin(line, digits, token->hash, &size) < 0)
@@ -246,9 +252,19 @@ read_token(char *line, struct token *token)
 	if (name == NULL)
 		return false;
 	*name++ = '\0';
+	token->who = (struct who){.scope = SCOPE_NONE};
+	keys = name + strcspn(name, " \t\r");
+	if (strncmp(keys, TOKEN_KEYS, strlen(TOKEN_KEYS)) == 0) {
+		keys += strlen(TOKEN_KEYS);
+		keys[strcspn(keys, " \t\r")] = '\0';
+	} else {
+		keys = NULL;
+	}
 	name[strcspn(name, " \t\r")] = '\0';
 	snprintf(token->who.name, sizeof token->who.name, "%s", name);
-	return scope_read(scope, &token->who.scope) && who_name_is_valid(name);
+	return scope_read(scope, &token->who.scope) &&
+	       who_name_is_valid(name) &&
+	       (keys == NULL || who_read_keys(keys, &token->who));
 }
 
 static enum rk_code
@@ -288,13 +304,15 @@ bool
 trust_find_token(const struct trust *t, const char *token, struct who *who)
 {
 	const struct token *found = NULL;
-	uint8_t hash[SECRET_HASH];
+	uint8_t hashes[2][SECRET_HASH];
 	size_t i;
 
-	secret_hash(token, hash);
+	token_hash(token, false, hashes[0]);
+	token_hash(token, true, hashes[1]);
 	/* Compare all of them, so that the timing reveals nothing. */
 	for (i = 0; i < t->token_count; i++) {
-		if (secret_equal(t->tokens[i].hash, hash))
+		if (secret_equal(t->tokens[i].hash,
+				 hashes[t->tokens[i].who.keys[0] != '\0']))
 			found = &t->tokens[i];
 	}
 	if (found != NULL)

@@ -14,6 +14,12 @@ struct token {
 	struct who who;
 };
 
+/* In the line of a token that is limited to some keys, before the patterns.
+ * Older versions ignore the rest of a line. So the hash of such a token also
+ * covers its NUL, which no request can have: they never accept it. */
+#define TOKEN_KEYS " keys="
+void token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH]);
+
 struct trust {
 	unsigned refs;
 	gnutls_certificate_credentials_t credentials;

@@ -16,6 +16,8 @@
 #define MEMBER "raftkit:member:"
 #define CLIENT "raftkit:client:"
 #define SCOPE  "?scope="
+/* Versions that do not know it find no valid scope, and accept nothing. */
+#define KEYS "&keys="
 
 #define PLAIN                                                                  \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
@@ -75,6 +77,10 @@ who_add_keys(struct who *who, const char *pattern, struct rk_error *err)
 	size_t len = strlen(who->keys);
 	struct key_pattern valid;
 
+	if (who->scope > SCOPE_APPEND)
+		return error_set(err, RK_USAGE,
+				 "the scope %s cannot be limited to some keys",
+				 scope_name(who->scope));
 	if (key_pattern_read(&valid, pattern, err))
 		return err->code;
 	if (len + strlen(pattern) + 1 >= sizeof who->keys)
@@ -147,6 +153,10 @@ who_write(struct bytes *uri, const struct who *who)
 	else
 		bytes_printf(uri, CLIENT "%s" SCOPE "%s", who->name,
 			     scope_name(who->scope));
+	if (who->keys[0] == '\0')
+		return;
+	bytes_append_text(uri, KEYS);
+	who_write_keys(uri, who);
 }
 
 static bool
@@ -154,13 +164,19 @@ read_client(const char *text, struct who *who)
 {
 	const char *scope = strstr(text, SCOPE);
 	size_t len = scope != NULL ? (size_t)(scope - text) : 0;
+	const char *keys;
+	char word[8];
 
 	if (len == 0 || len >= sizeof who->name)
 		return false;
 	memcpy(who->name, text, len);
 	who->name[len] = '\0';
-	return who_name_is_valid(who->name) &&
-	       scope_read(scope + strlen(SCOPE), &who->scope);
+	scope += strlen(SCOPE);
+	keys = strstr(scope, KEYS);
+	snprintf(word, sizeof word, "%.*s",
+		 keys != NULL ? (int)(keys - scope) : -1, scope);
+	return who_name_is_valid(who->name) && scope_read(word, &who->scope) &&
+	       (keys == NULL || who_read_keys(keys + strlen(KEYS), who));
 }
 
 bool
@@ -169,8 +185,12 @@ who_read(const char *uri, struct who *who)
 	const char *id = uri + strlen(MEMBER);
 
 	*who = (struct who){.scope = SCOPE_NONE};
-	if (strncmp(uri, CLIENT, strlen(CLIENT)) == 0)
-		return read_client(uri + strlen(CLIENT), who);
+	if (strncmp(uri, CLIENT, strlen(CLIENT)) == 0) {
+		if (read_client(uri + strlen(CLIENT), who))
+			return true;
+		*who = (struct who){.scope = SCOPE_NONE};
+		return false;
+	}
 	if (strncmp(uri, MEMBER, strlen(MEMBER)) != 0 ||
 	    !bytes_parse_u64(id, strlen(id), LIMIT_NUMBER, &who->member) ||
 	    who->member == 0)

@@ -40,8 +40,8 @@ bool who_name_is_valid(const char *name);
 
 struct who who_member(rk_id id);
 
-/* Limit `who` to the keys of one more pattern. RK_USAGE: it is not valid, or
- * does not fit. */
+/* Limit `who` to the keys of one more pattern. RK_USAGE: it is not valid or
+ * does not fit, or the scope is above SCOPE_APPEND. */
 RK_CHECKED enum rk_code who_add_keys(struct who *who, const char *pattern,
 				     struct rk_error *err);
 
@@ -52,8 +52,9 @@ void who_write_keys(struct bytes *out, const struct who *who);
 bool who_read_keys(const char *text, struct who *who);
 
 /* A certificate names its owner in a URI: `raftkit:member:2` or
- * `raftkit:client:alice?scope=append`. who_read() returns false for any other
- * URI. */
+ * `raftkit:client:alice?scope=append`, which `&keys=PATTERNS` may follow.
+ * who_read() returns false for any other URI. */
+#define WHO_URI_BYTES (128 + 3 * WHO_KEYS_BYTES)
 void who_write(struct bytes *uri, const struct who *who);
 bool who_read(const char *uri, struct who *who);
 

@@ -232,6 +232,10 @@ make_certificates(void)
 	KEPT(rk_cert_client("tls", "alice", RK_SCOPE_READ, 0, e));
 	KEPT(rk_cert_list("tls", ignore_cert, NULL, e));
 	KEPT(rk_cert_revoke("tls", "alice", &count, e));
+	KEPT(rk_cert_client_keys("tls", "carl", RK_SCOPE_READ,
+				 (const char *[]){"web/*", NULL}, 0, e));
+	KEPT(rk_cert_token_keys("tls", "dora", RK_SCOPE_READ,
+				(const char *[]){"web/*", NULL}, token, e));
 	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, e));
 }
 

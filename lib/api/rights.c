@@ -1,0 +1,251 @@
+/* rights.c - what a client that is limited to some keys may do. */
+
+#include "api/rights.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/later.h"
+#include "base/mem.h"
+#include "base/older_copy.h"
+#include "node/reply.h"
+#include "tls/secret.h"
+
+/* How many bytes of a hash stand for a client, and for a long session id. */
+#define TAG_BYTES 8
+#define ID_BYTES  20
+
+/* The prefixes that a name follows; of two that overlap, the longer first. */
+static const struct tree {
+	const char *prefix;
+	bool has_folders; /* The name is followed by one more part. */
+} trees[] = {
+	{KEY_LOCKS, false},   {KEY_RUNNING, false},   {KEY_JOBS, false},
+	{KEY_WORKERS, true},  {KEY_POSITIONS, false}, {KEY_CHOICES, false},
+	{KEY_ATTEMPTS, true}, {KEY_RETRIES, true},
+};
+
+/* ---- keys ---- */
+
+static struct slice
+slice_of(const char *text)
+{
+	return (struct slice){(const uint8_t *)text, strlen(text)};
+}
+
+static bool
+begins_with(struct slice text, struct slice prefix)
+{
+	return text.len >= prefix.len &&
+	       memcmp(text.data, prefix.data, prefix.len) == 0;
+}
+
+static bool
+is_kept(struct slice key)
+{
+	return key.len == strlen(RK_KEPT_KEY) &&
+	       begins_with(key, slice_of(RK_KEPT_KEY));
+}
+
+/* Cut the prefix of a program off `key`. NULL: it has none. */
+static const struct tree *
+cut_tree(struct slice *key)
+{
+	const struct tree *t;
+
+	for (t = trees; t < trees + LEN(trees); t++) {
+		if (!begins_with(*key, slice_of(t->prefix)))
+			continue;
+		key->data += strlen(t->prefix);
+		key->len -= strlen(t->prefix);
+		return t;
+	}
+	return NULL;
+}
+
+/* The key that an entry is to have, if it waits under `key`; else `key`. */
+static struct slice
+final_key(struct slice key)
+{
+	struct later later;
+
+	if (!later_has_prefix(key))
+		return key;
+	return later_parse(key, &later) ? later.key
+					: (struct slice){key.data, 0};
+}
+
+/* Which of the keys that begin with a text are meant. */
+enum extent {
+	EXTENT_KEY,  /* The text itself. */
+	EXTENT_SOME, /* At least one. */
+	EXTENT_ALL,
+};
+
+static bool
+pattern_has(struct slice pattern, struct slice text, enum extent extent)
+{
+	bool is_prefix = pattern.data[pattern.len - 1] == '*';
+
+	pattern.len -= is_prefix;
+	if (pattern.len == 0)
+		return text.len == 0 || text.data[0] != KEY_RESERVED;
+	if (extent == EXTENT_SOME && begins_with(pattern, text))
+		return true;
+	return begins_with(text, pattern) &&
+	       (is_prefix || (extent == EXTENT_KEY && text.len == pattern.len));
+}
+
+static bool
+have(const char *patterns, struct slice text, enum extent extent)
+{
+	struct slice one;
+	const char *p;
+
+	do {
+		for (p = patterns; *p != '\0'; p += one.len + 1) {
+			one = (struct slice){(const uint8_t *)p,
+					     strcspn(p, "\n")};
+			if (pattern_has(one, text, extent))
+				return true;
+		}
+	} while (cut_tree(&text) != NULL);
+	return false;
+}
+
+bool
+rights_have_key(const char *patterns, struct slice key)
+{
+	key = final_key(key);
+	/* That key has the entries of all clients. */
+	return key.len != 0 && !is_kept(key) && have(patterns, key, EXTENT_KEY);
+}
+
+static bool
+have_key_of(const char *patterns, const struct line *line)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+
+	return line->key.len != 0 &&
+	       rights_have_key(patterns, (struct slice){(const uint8_t *)key,
+							line_key(line, key)});
+}
+
+bool
+rights_have_line(const char *patterns, const struct line *line)
+{
+	struct bytes data = {0};
+	struct line original;
+	bool has;
+
+	if (line->type != RK_ENTRY_DATA || !older_copy_has_key(line))
+		return have_key_of(patterns, line);
+	line_decode_data(line, &data);
+	has = older_copy_decode(line, (struct slice){data.data, data.len},
+				&original) &&
+	      have_key_of(patterns, &original);
+	bytes_close(&data);
+	return has;
+}
+
+/* ---- refusals ---- */
+
+/* Name the pattern that would allow `key`, or all keys that begin with it. */
+static void
+refuse(struct node *n, struct inbound_request *r, const struct who *client,
+       struct slice key, bool is_prefix)
+{
+	struct slice name = key;
+	const struct tree *tree = cut_tree(&name);
+	const uint8_t *slash = memrchr(name.data, '/', name.len);
+	bool is_folder = slash != NULL &&
+			 (tree != NULL ? tree->has_folders
+				       : key_is_set_aside(key.data, key.len));
+	struct bytes hint = {0};
+
+	if (is_folder)
+		name.len = (size_t)(slash + 1 - name.data);
+	bytes_append_text(&hint, "its patterns are ");
+	who_write_keys(&hint, client);
+	bytes_append_char(&hint, '\0');
+	reply_problem(
+		n, r, PROBLEM_FORBIDDEN, (const char *)hint.data,
+		"%s lacks the pattern %.*s%s%s%.*s%s",
+		client->name[0] != '\0' ? client->name : "the client",
+		(int)name.len, name.data, is_prefix || is_folder ? "*" : "",
+		tree != NULL ? ", for " : "", tree != NULL ? (int)key.len : 0,
+		key.data, tree != NULL && is_prefix ? "*" : "");
+	bytes_close(&hint);
+}
+
+bool
+rights_check_key(struct node *n, struct inbound_request *r,
+		 const struct who *client, struct slice key)
+{
+	if (rights_have_key(client->keys, key))
+		return true;
+	key = final_key(key);
+	if (key.len == 0 || is_kept(key))
+		reply_problem(n, r, PROBLEM_FORBIDDEN, "name one of its keys",
+			      "%s is limited to some keys, and cannot use "
+			      "entries without a key",
+			      client->name);
+	else
+		refuse(n, r, client, key, false);
+	return false;
+}
+
+bool
+rights_check_pattern(struct node *n, struct inbound_request *r,
+		     const struct who *client, const struct key_pattern *wanted,
+		     bool needs_all)
+{
+	struct slice text = slice_of(wanted->text);
+
+	/* These keys do not say, or only at their end, whose an entry is. */
+	if (!needs_all &&
+	    (wanted->is_prefix ? later_has_prefix(text) : is_kept(text)))
+		return true;
+	if (!wanted->is_prefix)
+		return rights_check_key(n, r, client, text);
+	if (have(client->keys, text, needs_all ? EXTENT_ALL : EXTENT_SOME))
+		return true;
+	refuse(n, r, client, text, true);
+	return false;
+}
+
+/* ---- sessions ---- */
+
+static void
+append_hash(struct bytes *out, const char *text, size_t bytes)
+{
+	uint8_t hash[SECRET_HASH];
+
+	secret_hash(text, hash);
+	bytes_append_hex(out, hash, bytes);
+}
+
+void
+rights_map_session(const struct inbound_request *r,
+		   char id[LIMIT_SESSION_ID + 1])
+{
+	struct bytes own = {0};
+	struct who client;
+
+	/* Without a name, it was forwarded by a member that has mapped it. */
+	if (id[0] == '\0' || !inbound_client(r, &client) ||
+	    client.keys[0] == '\0')
+		return;
+	append_hash(&own, client.name, TAG_BYTES);
+	if (!begins_with(slice_of(id), (struct slice){own.data, own.len})) {
+		if (own.len + 1 + strlen(id) <= LIMIT_SESSION_ID) {
+			bytes_printf(&own, ".%s", id);
+		} else {
+			bytes_append_char(&own, '-');
+			append_hash(&own, id, ID_BYTES);
+		}
+		snprintf(id, LIMIT_SESSION_ID + 1, "%.*s", (int)own.len,
+			 own.data);
+	}
+	bytes_close(&own);
+}

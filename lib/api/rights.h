@@ -1,0 +1,34 @@
+/* rights.h - what a client that is limited to some keys may do.
+ *
+ * Its patterns match keys, and the names in the keys of raftkit's programs: who
+ * has a key also has the lock, the job and the group of that name, and its
+ * delayed entries and kept copies. `patterns` are those of struct who. */
+
+#ifndef API_RIGHTS_H
+#define API_RIGHTS_H
+
+#include "base/key.h"
+#include "base/line.h"
+#include "node/node.h"
+
+bool rights_have_key(const char *patterns, struct slice key);
+bool rights_have_line(const char *patterns, const struct line *line);
+
+/* Whether `client`, which is limited, has this key; an empty one stands for an
+ * entry without a key. If not, answer `r` with the pattern that is missing. */
+bool rights_check_key(struct node *n, struct inbound_request *r,
+		      const struct who *client, struct slice key);
+
+/* The same for a read of the keys `wanted`: it must have some of them, or with
+ * `needs_all` all. */
+bool rights_check_pattern(struct node *n, struct inbound_request *r,
+			  const struct who *client,
+			  const struct key_pattern *wanted, bool needs_all);
+
+/* A limited client has sessions of its own, so that it cannot use or see those
+ * of others. If `r` is from one, replace `id` by the id that the session has in
+ * the log. Doing that twice changes nothing. */
+void rights_map_session(const struct inbound_request *r,
+			char id[LIMIT_SESSION_ID + 1]);
+
+#endif /* API_RIGHTS_H */
