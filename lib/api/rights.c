@@ -162,11 +162,14 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 			 (tree != NULL ? tree->has_folders
 				       : key_is_set_aside(key.data, key.len));
 	struct bytes hint = {0};
+	const char *p;
 
 	if (is_folder)
 		name.len = (size_t)(slash + 1 - name.data);
-	bytes_append_text(&hint, "its patterns are ");
-	who_write_keys(&hint, client);
+	for (p = client->keys; *p != '\0'; p = strchr(p, '\n') + 1)
+		bytes_printf(&hint, "%s%.*s",
+			     p == client->keys ? "its patterns are " : ",",
+			     (int)strcspn(p, "\n"), p);
 	bytes_append_char(&hint, '\0');
 	reply_problem(
 		n, r, PROBLEM_FORBIDDEN, (const char *)hint.data,

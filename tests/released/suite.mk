@@ -5,7 +5,8 @@ RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,abi.sh) interface.bat
 	format.bats format-2.bats kept.bats wrong_sums.bats)
 
 # These run the released programs, which they build from this repository's history.
-MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs workers witness)
+MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs workers witness \
+	rights)
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test released

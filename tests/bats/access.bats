@@ -1,0 +1,324 @@
+#!/usr/bin/env bats
+#
+# Who may do what: each kind of client with each route and method, at the leader and
+# at a follower; and what clients that are limited to some keys can see and do.
+
+load helpers
+
+# METHOD, ROUTE, the TARGET that is asked, the SCOPE that it needs, whether it is open
+# to a client that is LIMITED to web/*, and the STATUS of those who may ask. The body
+# is `{}`, or that of a lock. Each GET is also sent as a HEAD.
+requests() {
+	cat <<-'EOF'
+		GET /v1/log = read yes 200
+		POST /v1/log = append no 200
+		GET /v1/log/{index} /v1/log/OWN read yes 200
+		GET /v1/log/{index} /v1/log/1 read no 200
+		GET /v1/keys = read yes 200
+		GET /v1/keys /v1/keys?prefix=db/ read no 200
+		POST /v1/keys /v1/keys?key=web/a append yes 200
+		POST /v1/keys /v1/keys?key=db/a append no 200
+		POST /v1/keys = append no 200
+		GET /v1/keys/{key} /v1/keys/web/first read yes 200
+		GET /v1/keys/{key} /v1/keys/db/first read no 200
+		PUT /v1/keys/{key} /v1/keys/web/a append yes 200
+		PUT /v1/keys/{key} /v1/keys/db/a append no 200
+		POST /v1/keys/{key} /v1/keys/web/a append yes 200
+		POST /v1/keys/{key} /v1/keys/db/a append no 200
+		LOCK /v1/keys/{key} /v1/keys/web/a append yes 200
+		LOCK /v1/keys/{key} /v1/keys/db/a append no 200
+		UNLOCK /v1/keys/{key} /v1/keys/web/a append yes 200
+		UNLOCK /v1/keys/{key} /v1/keys/db/a append no 200
+		DELETE /v1/keys/{key} /v1/keys/web/a append yes 200
+		DELETE /v1/keys/{key} /v1/keys/db/a append no 200
+		PUT /v1/keys/{key} /v1/keys/@head?reserved=1 append yes 400
+		DELETE /v1/keys/{key} /v1/keys/@access/a?reserved=1 append yes 400
+		POST /v1/later /v1/later?in=1d&key=web/a append yes 200
+		POST /v1/later /v1/later?in=1d&key=db/a append no 200
+		POST /v1/later /v1/later?in=1d append no 200
+		GET /v1/sessions/{id} /v1/sessions/new read yes 200|404
+		GET /v1/work = read no 200
+		GET /v1/query = read no 404
+		POST /v1/query = read no 404
+		GET /v1/status = read no 200
+		GET /v1/cluster = read no 200
+		GET / = read no 200
+		GET /v1/leader = read yes 200
+		GET /v1/recent = read no 200
+		GET /metrics = read no 200
+		GET /v1/snapshots = read no 200
+		POST /v1/snapshots = read no 200
+		GET /v1/snapshots/{id} /v1/snapshots/none read no 404
+		POST /v1/leader/transfer /v1/leader/transfer?dry_run=1 admin no 200|409
+		GET /v1/members = read no 200
+		POST /v1/members = admin no 400
+		PUT /v1/members = admin no 400
+		PUT /v1/members/{id} /v1/members/x admin no 404
+		DELETE /v1/members/{id} /v1/members/x admin no 404
+		POST /v1/forget = admin no 400
+		POST /v1/invitations = member no 400
+		POST /v1/join = none yes 400
+		POST /v1/certificate = member no 400
+		GET /livez = none yes 200
+		GET /readyz = none yes 200
+		GET /leaderz = none yes 200|503
+		POST /v1/peer/append = member no 400
+		POST /v1/peer/vote = member no 400
+		POST /v1/peer/snapshot = member no 400
+		POST /v1/peer/timeout-now = member no 400
+		GET /v1/peer/history = member no 400
+		GET /v1/peer/answers = member no 400
+		GET /v1/peer/log = member no 200
+		GET /v1/peer/state = member no 404
+	EOF
+}
+
+# NAME, how it PROVES that, its SCOPE, whether it is LIMITED, and the status with
+# which it is REFUSED what a token could allow.
+clients() {
+	cat <<-'EOF'
+		nobody nothing none no 401
+		read cert read no 403
+		append cert append no 403
+		admin cert admin no 403
+		web-read cert read yes 403
+		web cert append yes 403
+		revoked cert none no 403
+		read token read no 403
+		append token append no 403
+		admin token admin no 403
+		web-read token read yes 403
+		web token append yes 403
+		revoked token none no 403
+		member-1 cert member no 403
+		anybody clear admin no 403
+	EOF
+}
+
+grant() { # NAME OPTION...
+	raft-cert client -q "${@:2}" "$RAFT_TLS" "$1" >/dev/null
+	raft-cert token -q "${@:2}" "$RAFT_TLS" "$1" >"$RAFT_TLS/$1.token"
+}
+
+# Two members, of which the leader stays, and the clients above.
+begin() {
+	local id scope
+	cd "$BATS_TEST_TMPDIR" || return
+	# shellcheck disable=SC2086 # Several options.
+	SAFE=1 cluster_start 2 $STEADY
+	for scope in read append admin; do
+		grant "$scope" --scope="$scope"
+	done
+	grant web --keys='web/*' --keys='deploy, café 100%/*'
+	grant web-read --keys='web/*' --scope=read
+	grant revoked --scope=admin
+	raft-cert revoke -q "$RAFT_TLS" revoked
+	for id in 1 2; do
+		cp "$RAFT_TLS"/{tokens,revoked.pem,ca-key.pem} "$RAFT_TLS/member-$id"
+		kill -HUP "$(cat "$RAFT_CLUSTER_DIR/$id.pid")"
+		wait_for grep 'read the certificates again' \
+			"$RAFT_CLUSTER_DIR/$id.trace"
+	done
+	leader=$(url_of "$(leader_id)") follower=$(url_of "$(follower_id)")
+	leader=https://${leader#*://} follower=https://${follower#*://}
+	raft-append -k db/first secret
+	own=$(raft-append --print=index -k web/first mine)
+}
+
+# Write the requests of one client as a configuration of curl, and to the file
+# `wanted` the replies that it must get.
+plan() { # URL NAME PROVES SCOPE LIMITED REFUSED
+	requests | awk -v url="$1" -v name="$2" -v proves="$3" -v scope="$4" \
+		-v limited="$5" -v refused="$6" -v tls="$RAFT_TLS" -v own="$own" '
+	function ask(method, status) {
+		if (count++)
+			print "next"
+		print "url = " url $3 "\noutput = /dev/null\n" login
+		print "write-out = \"%{http_code}\\n\"\ncacert = " tls "/ca.pem"
+		print method == "HEAD" ? "head" : "request = " method
+		if (method ~ /^P|LOCK/)
+			print "data = " (method ~ /LOCK/ ? "{\"ID\":\"a\"}" : "{}")
+		print status, name, proves, method, url $3 >"wanted"
+	}
+	BEGIN {
+		split("none read append admin member", order)
+		for (i in order)
+			rank[order[i]] = i
+		if (proves == "cert")
+			login = "cert = " tls "/" name "/cert.pem\n" \
+				"key = " tls "/" name "/key.pem"
+		if (proves == "token" && (getline token <(tls "/" name ".token")))
+			login = "oauth2-bearer = " token
+		if (proves == "clear")
+			sub(/^https/, "http", url)
+	}
+	{
+		if ($3 == "=")
+			$3 = $2
+		sub(/OWN/, own, $3)
+		if (rank[scope] < rank[$4])
+			$6 = $4 == "member" ? "403|" refused : refused
+		else if (limited == "yes" && $5 == "no")
+			$6 = 403
+		ask($1, $6)
+		if ($1 == "GET")
+			ask("HEAD", $6)
+	}'
+}
+
+# Each method of each route in the source, as the member names them.
+routes() {
+	local route
+	sed -n '/^static const struct route routes/,/^};/s/^	{"\([^"]*\)".*/\1/p' \
+		"$BATS_TEST_DIRNAME/../../lib/api/api.c" >paths
+	while read -r route; do
+		printf 'url = %s\noutput = /dev/null\n' "$leader${route/\{*/x}"
+	done <paths | as member-1 -K - -X OPTIONS -w '%header{allow}\n' |
+		tr -d , | paste paths - |
+		awk '{ for (i = 2; i <= NF; i++) if ($i != "HEAD") print $i, $1 }
+			NF < 2'
+}
+
+# Ask with the certificate of NAME.
+as() { # NAME CURL-OPTION...
+	curl -sS --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/$1/cert.pem" \
+		--key "$RAFT_TLS/$1/key.pem" "${@:2}"
+}
+
+gets() { # STATUS NAME CURL-OPTION...
+	[ "$(as "$2" -o answer -w '%{http_code}' "${@:3}")" = "$1" ] ||
+		! cat answer
+}
+
+# Run a program as the client `web`.
+web() { # COMMAND [ARG...]
+	RAFT_TLS=$RAFT_TLS/web "$@"
+}
+
+lacks() { # STATUS PATTERN COMMAND [ARG...]
+	run "-$1" web "${@:3}"
+	[[ $output == *"web lacks the pattern $2"* ]]
+}
+
+@test "access: each kind of client gets what it may, by each route and method" {
+	local leader follower own at client
+	begin
+	diff <(routes | sort) <(requests | cut -d ' ' -f 1,2 | sort -u)
+	for at in "$leader" "$follower"; do
+		while read -r -a client; do
+			plan "$at" "${client[@]}" >config
+			curl -sS -K config >got
+			paste got wanted >>all
+		done < <(clients)
+	done
+	[ "$(wc -l <all)" -gt 2000 ]
+	awk '$1 !~ "^(" $2 ")$" { print; wrong = 1 } END { exit wrong }' all
+}
+
+@test "access: a limited client cannot reach the keys or sessions of others" {
+	local leader follower own at index long
+	begin
+	index=$(raft-append --print=index -k db/late --in=1d secret)
+	raft-append --in=1d secret
+	raft-append --session=shared secret
+	raft-lock db/lock -- true
+	long=$(printf %064d 0)
+	for at in "$leader" "$follower"; do
+		# One foreign entry or condition spoils the request.
+		gets 403 web "$at/v1/keys?split=lines&separator=:" \
+			--data-binary $'web/a:refused\ndb/a:refused'
+		grep 'web lacks the pattern db/a' answer
+		gets 403 web "$at/v1/keys" -H 'Content-Type: application/x-ndjson' \
+			--data-binary $'{"key":"web/a","data":"refused"}\n{"data":"refused"}'
+		gets 403 web "$at/v1/keys?KEY=db/a&key=web/a" -d refused
+		gets 403 web "$at/v1/keys?key=web/a&if=db/first=0" -d refused
+		gets 403 web "$at/v1/keys?key=webs&reserved=1" -d refused
+		gets 403 web "$at/v1/keys?key=deploy/a" -d refused
+		gets 403 web "$at/v1/keys?key=@kept&reserved=1" -d refused
+		gets 403 web "$at/v1/keys?key=@lock/db/a&reserved=1" -d refused
+		gets 403 web "$at/v1/keys/db/first?renew" -X POST -H 'If-Match: *'
+		gets 403 web "$at/v1/keys/db/a" -X PUT -d refused -H 'Raft-Keys: *' \
+			-H 'Raft-Forwarded: 1' -H 'Raft-Scope: admin'
+		gets 200 web "$at/v1/keys/caf%C3%A9%20100%25/a" -X PUT -d mine
+		# Its sessions are its own, and the same at each member.
+		gets 200 web "$at/v1/keys/web/s" -X PUT -d once \
+			-H 'Idempotency-Key: shared/1'
+		gets 200 web "$at/v1/keys/web/s" -X PUT -d once \
+			-H "Idempotency-Key: $long/7"
+		gets 200 web "$at/v1/sessions/$long"
+		[ "$(jq .last_seq answer)" -eq 7 ]
+		gets 200 admin "$at/v1/sessions/shared"
+		[ "$(jq .index answer)" -eq $((index + 2)) ]
+		as web "$at/v1/log?"{all,raw,keys,key=@later/*,key=*} \
+			"$at/v1/keys?"{all,raw,prefix=@later/,prefix=@lock/} >seen
+		grep mine seen
+		run -1 grep -E 'secret|db/|"configuration"' seen
+		gets 403 web "$at/v1/log/$index"
+		gets 403 web "$at/v1/keys?limit=1"
+	done
+	[ "$(raft-dump --raw | grep -c once)" -eq 2 ]
+	raft-dump --all --raw >seen
+	run -1 grep refused seen
+	# The leader checks what a follower has let pass.
+	gets 403 member-1 "$leader/v1/keys/db/a" -X PUT -d x -H 'Raft-Forwarded: 1' \
+		-H 'Raft-Scope: append' -H 'Raft-Keys: web/*'
+	gets 403 member-1 "$leader/v1/keys/db/a" -X PUT -d x -H 'Raft-Forwarded: 1' \
+		-H 'Raft-Scope: append' -H 'Raft-Keys: db/*,%'
+	# The rights of a certificate and a token do not add up.
+	gets 403 read "$leader/v1/keys/db/a" -X PUT -d x \
+		--oauth2-bearer "$(cat "$RAFT_TLS/web.token")"
+	run -3 web raft-append --cancel "$index"
+	raft-append --cancel "$index"
+}
+
+@test "access: the programs work within a client's patterns, and name others" {
+	local leader follower own
+	begin
+	raft-append plain
+	web raft-append -k web/jobs one two
+	web raft-append --cancel "$(web raft-append --print=index -k web/a --in=1d x)"
+	[ "$(web raft-dump --raw)" = $'mine\none\ntwo' ]
+	[ "$(web raft-dump --latest --raw)" = $'mine\ntwo' ]
+	web raft-lock deploy -- true
+	web raft-lock --slots=2 web/deploy -- true
+	raft-once db/backup -- true
+	web raft-once web/backup -- true
+	[ "$(web raft-once --list -J | jq -r .name)" = web/backup ]
+	web raft-each -g web/g -k web/jobs --drain --tries=1 -- grep one >ran || true
+	[ "$(cat ran)" = one ]
+	web raft-each -g web/g --retry
+	[ "$(web raft-each -g web/g -k web/jobs --drain -- cat)" = two ]
+	web raft-each -g web/g --remove
+	raft-append -k db/last secret
+	[[ $(web raft-each --table -k 'web/j*' --drain -- cat) == web/jobs?two ]]
+
+	lacks 8 db/a raft-append -k db/a x
+	lacks 8 'db/*' raft-dump -k 'db/*'
+	lacks 125 'db, for @lock/db' raft-lock db -- true
+	lacks 125 db raft-once db -- true
+	lacks 125 mailers raft-each -g mailers -k web/jobs --drain -- true
+	lacks 125 'deploy/*' raft-each -g deploy -k web/jobs --drain -- true
+	# It would skip the jobs that it cannot see.
+	lacks 125 'w*' raft-each -g web/h -k 'w*' --drain -- true
+	run -125 web raft-each -g web/i --drain -- true
+	run -8 web raft-append x
+	[[ $output == *"cannot use entries without a key"* ]]
+}
+
+@test "access: raft-cert lists patterns, and refuses those that cannot work" {
+	cd "$BATS_TEST_TMPDIR"
+	raft-cert new -q tls localhost
+	raft-cert client --keys='web/*, a"b' --keys=é tls web
+	[[ $(raft-cert list tls) == *' keys=web/*,a"b,é' ]]
+	[ "$(raft-cert list -J tls | jq -c 'select(.keys).keys')" = '["web/*","a\"b","é"]' ]
+	run -2 raft-cert client --keys='web/*' --scope=admin tls a
+	[[ $output == *"the scope admin cannot be limited"* ]]
+	run -2 raft-cert client --keys= tls a
+	run -2 raft-cert token --keys='*/web' tls a
+	run -2 raft-cert token --keys="$(printf '%0200d,' 1 2 3)a" tls a
+	[[ $output == *"more than 512 bytes"* ]]
+	run -2 raft-cert list --keys=a tls
+	raft-cert token -q --keys='web/*' tls bot
+	raft-cert revoke -q tls bot
+	run -1 grep bot tls/tokens
+}
