@@ -13,7 +13,7 @@
 #include "raftkit_tls.h"
 #include "shared/progress.h"
 
-enum { OPTION_SCOPE = 0x2000, OPTION_FOR, OPTION_KEYS };
+enum { OPTION_SCOPE = 0x2000, OPTION_FOR, OPTION_KEYS, OPTION_OFFLINE };
 
 #define KEYS_MOST 64
 
@@ -25,6 +25,9 @@ struct cert_cmd {
 	const char **keys; /* NULL-terminated; NULL: not given. */
 	const char *patterns[KEYS_MOST + 1];
 	size_t key_count;
+	bool is_offline;
+	struct rk_client_config *config; /* NULL: contact no cluster. */
+	char reached[256];               /* The members that have the lists. */
 };
 
 /* Find the owner of `dir`, or of the directory that will contain it. The owner
@@ -123,20 +126,77 @@ new_client(void *program, char **args, struct rk_error *err)
 	return RK_OK;
 }
 
+static void
+note_member(void *user, rk_id member, const char *fault)
+{
+	struct cert_cmd *o = user;
+	size_t len = strlen(o->reached);
+
+	if (fault != NULL)
+		cmd_warn(&o->cmd, "member %" PRIu64 " lacks the change: %s",
+			 member, fault);
+	else
+		snprintf(o->reached + len, sizeof o->reached - len,
+			 "%s%" PRIu64, len > 0 ? ", " : "", member);
+}
+
+/* Give the lists in `dir` to the members. With `by_hand`, which says what to do
+ * instead, it is no error if there is no cluster, unless -e has named one. */
+static enum rk_code
+send_lists(struct cert_cmd *o, const char *dir, const char *by_hand,
+	   struct rk_error *err)
+{
+	enum rk_code rc = RK_UNREACHABLE;
+	bool is_absent = true;
+
+	o->reached[0] = '\0';
+	if (o->config != NULL) {
+		rc = rk_cert_send(dir, &o->config->options, note_member, o,
+				  err);
+		is_absent = (rc == RK_UNREACHABLE || rc == RK_DENIED ||
+			     rc == RK_ABSENT) &&
+			    strstr(err->text, "was revoked") == NULL;
+	}
+	if (o->reached[0] != '\0')
+		cmd_note(&o->cmd, "in effect on member%s %s",
+			 strchr(o->reached, ',') != NULL ? "s" : "",
+			 o->reached);
+	if (by_hand == NULL || !rc || rc == RK_UNKNOWN)
+		return rc;
+	if (!is_absent || o->cmd.client.endpoints != NULL) {
+		snprintf(
+			err->hint, sizeof err->hint,
+			"only the directory has the change; `raft-cert send -e "
+			"HOST' gives it to the members");
+		return rc;
+	}
+	if (o->config != NULL && o->cmd.verbose)
+		cmd_note(&o->cmd, "%s", err->text);
+	cmd_note(
+		&o->cmd,
+		"%s to the same directory of each member, and send the members "
+		"SIGHUP",
+		by_hand);
+	return RK_OK;
+}
+
+static enum rk_code
+send_only(void *program, char **args, struct rk_error *err)
+{
+	return send_lists(program, args[0], NULL, err);
+}
+
 static enum rk_code
 new_token(void *program, char **args, struct rk_error *err)
 {
-	const struct cert_cmd *o = program;
-	char token[68];
+	struct cert_cmd *o = program;
+	char token[68], by_hand[4200];
 
 	if (rk_cert_token_keys(args[0], args[1], o->scope, o->keys, token, err))
 		return err->code;
 	printf("%s\n", token);
-	cmd_note(&o->cmd,
-		 "copy %s/tokens to the same directory of each member, and "
-		 "send the members SIGHUP",
-		 args[0]);
-	return RK_OK;
+	snprintf(by_hand, sizeof by_hand, "copy %s/tokens", args[0]);
+	return send_lists(o, args[0], by_hand, err);
 }
 
 /* End the line of `c` with its patterns, if it has any. */
@@ -176,25 +236,62 @@ print_cert(void *user, const struct rk_cert *c)
 	print_keys(c, o->cmd.json);
 }
 
+static void
+print_token(void *user, const struct rk_cert *t)
+{
+	const struct cert_cmd *o = user;
+
+	if (o->cmd.json)
+		printf("{\"name\":\"%s\",\"scope\":\"%s\",\"until\":null,"
+		       "\"revoked\":false,\"token\":true",
+		       t->name, t->scope);
+	else
+		printf("%-24s %-6s token", t->name, t->scope);
+	print_keys(t, o->cmd.json);
+}
+
 static enum rk_code
 list(void *program, char **args, struct rk_error *err)
 {
-	return rk_cert_list(args[0], print_cert, program, err);
+	if (rk_cert_list(args[0], print_cert, program, err))
+		return err->code;
+	return rk_cert_list_tokens(args[0], print_token, program, err);
+}
+
+/* Set `*user` to NULL if the token has that name. */
+static void
+find_token(void *user, const struct rk_cert *token)
+{
+	const char **name = user;
+
+	if (*name != NULL && strcmp(token->name, *name) == 0)
+		*name = NULL;
 }
 
 static enum rk_code
 revoke_name(void *program, char **args, struct rk_error *err)
 {
-	const struct cert_cmd *o = program;
+	struct cert_cmd *o = program;
+	char by_hand[4200];
+	const char *missing = args[1];
+	struct rk_error ignored;
+	enum rk_code rc;
 	size_t count;
 
 	if (rk_cert_revoke(args[0], args[1], &count, err))
 		return err->code;
-	cmd_note(&o->cmd,
-		 "revoked %zu; copy revoked.pem and tokens of %s to the same "
-		 "directory of each member, and send the members SIGHUP",
-		 count, args[0]);
-	return RK_OK;
+	snprintf(by_hand, sizeof by_hand,
+		 "revoked %zu; copy revoked.pem and tokens of %s", count,
+		 args[0]);
+	rc = send_lists(o, args[0], by_hand, err);
+	/* The members may have had a token of that name from another copy of
+	 * the directory. */
+	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ||
+	    missing != NULL)
+		return rc;
+	if (rk_cert_revoke(args[0], args[1], &count, err))
+		return err->code;
+	return send_lists(o, args[0], NULL, err);
 }
 
 static const struct cmd_command commands[] = {
@@ -211,9 +308,11 @@ static const struct cmd_command commands[] = {
 	 new_client},
 	{"token", "DIR NAME",
 	 "print a token, for a client without a certificate", new_token},
-	{"list", "DIR", "list the certificates and their expiry dates", list},
+	{"list", "DIR", "list the certificates and tokens", list},
 	{"revoke", "DIR NAME", "revoke all certificates and tokens of NAME",
 	 revoke_name},
+	{"send", "DIR", "give the revocations and tokens to the members again",
+	 send_only},
 	{NULL, NULL, NULL, NULL},
 };
 
@@ -223,6 +322,11 @@ static const struct cmd_option options[] = {
 	{OPTION_KEYS, "keys", "PATTERN,...",
 	 "client, token: allow only these keys, such as 'web/*'"},
 	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
+	{'e', "endpoints", "LIST",
+	 "token, revoke, send: members of the cluster (RAFT_ENDPOINTS, "
+	 "client.conf, 127.0.0.1:7400)"},
+	{OPTION_OFFLINE, "offline", NULL,
+	 "token, revoke: change only DIR, and contact no member"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -260,16 +364,44 @@ add_keys(struct cert_cmd *o, char *list)
 	o->keys = o->patterns;
 }
 
+/* Find the cluster as other programs do. The credentials come from DIR. */
+static enum rk_code
+configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
+{
+	const char *endpoints = o->cmd.client.endpoints;
+	const bool changes = c->run == new_token || c->run == revoke_name;
+	const bool sends = c->run == send_only || (changes && !o->is_offline);
+
+	if (o->is_offline && !changes)
+		cmd_usage(&o->cmd, "--offline is for token and revoke");
+	if (endpoints != NULL && !sends)
+		cmd_usage(&o->cmd, "-e is for token, revoke and send, without "
+				   "--offline");
+	if (!sends || rk_client_config_read(endpoints, NULL, NULL, &o->config,
+					    err) == RK_OK)
+		return RK_OK;
+	if (endpoints != NULL || !changes)
+		return err->code;
+	/* That must not prevent a revocation. */
+	cmd_warn(&o->cmd, "%s", err->text);
+	return RK_OK;
+}
+
 int
 main(int argc, char **argv)
 {
 	struct cert_cmd o = {.scope = RK_SCOPE_APPEND};
 	const struct cmd_command *c;
 	struct rk_error err;
+	enum rk_code rc;
 	int option;
 
 	cmd_begin(&o.cmd, &spec);
 	while ((option = cmd_option(&o.cmd, argc, argv)) >= 0) {
+		if (option == OPTION_OFFLINE) {
+			o.is_offline = true;
+			continue;
+		}
 		if (option == OPTION_FOR) {
 			o.valid_ms = cmd_duration_ms(&o.cmd, "--for", optarg);
 			continue;
@@ -293,8 +425,12 @@ main(int argc, char **argv)
 	/* First, as the file may belong to root. */
 	if (c->run == new_token)
 		cmd_protect_output(&o.cmd);
+	rc = configure(&o, c, &err);
 	become_owner(argv[optind]);
-	if (c->run(&o, argv + optind, &err))
+	if (!rc)
+		rc = c->run(&o, argv + optind, &err);
+	rk_client_config_free(o.config);
+	if (rc)
 		return cmd_finish(&o.cmd, cmd_fail(&o.cmd, &err));
 	return cmd_finish(&o.cmd, RK_OK);
 }

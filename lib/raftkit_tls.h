@@ -92,6 +92,13 @@ RK_CALL rk_cert_list(const char *dir,
 		     void (*each)(void *user, const struct rk_cert *cert),
 		     void *user, struct rk_error *err);
 
+/* Call `each` for every token that is valid, the oldest first. `until` is "": a
+ * token does not expire. */
+RK_CALL rk_cert_list_tokens(const char *dir,
+			    void (*each)(void *user,
+					 const struct rk_cert *token),
+			    void *user, struct rk_error *err);
+
 /* Inside `each`, and only with the pointer that it got: the patterns to which
  * the owner is limited, each followed by a newline; "": it is not limited. */
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);
@@ -100,6 +107,16 @@ RK_API const char *rk_cert_keys(const struct rk_cert *cert);
  * 3`, and set `*count` to their number. RK_ABSENT: there is none. */
 RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		       struct rk_error *err);
+
+/* Give the revocations and tokens of `dir`, which must hold the authority's
+ * key, to the members of a cluster; this needs no leader. Those that only the
+ * members have are added to `dir`. `each`, which may be NULL, is called for
+ * every member that is not revoked: `fault` is NULL if it has stored the lists
+ * and uses them. RK_UNKNOWN: not all do. RK_UNREACHABLE or RK_DENIED: no member
+ * of this authority was found that can receive them. */
+RK_CALL rk_cert_send(const char *dir, const struct rk_client_options *options,
+		     void (*each)(void *user, rk_id member, const char *fault),
+		     void *user, struct rk_error *err);
 
 #ifdef __cplusplus
 }

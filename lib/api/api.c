@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/access_lists.h"
 #include "api/api.h"
 #include "api/append.h"
 #include "api/changes.h"
@@ -200,6 +201,10 @@ static const struct route routes[] = {
 	 invite_join_handle},
 	{"/v1/certificate", ACCESS_POST, SCOPE_MEMBER, LIMITED_NO, ADMIN_BYTES,
 	 invite_renew_handle},
+	{"/v1/access", ACCESS_POST, SCOPE_ADMIN, LIMITED_NO, LISTS_BYTES,
+	 access_lists_handle},
+	{"/v1/revoked", ACCESS_GET, SCOPE_ADMIN, LIMITED_ALL, 0,
+	 access_revoked_handle},
 	/* A snapshot takes no space, so anybody who may read may ask for one.
 	 */
 	{"/v1/snapshots", ACCESS_GET_POST, SCOPE_READ, LIMITED_NO, ADMIN_BYTES,

@@ -16,6 +16,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "raftkit_tls.h"
+#include "tls/lists.h"
 #include "wire/codec_members.h"
 #include "wire/codec_status.h"
 
@@ -174,6 +175,18 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	return RK_OK;
 }
 
+/* The files are moved. */
+static void
+use_tls(struct client *c, struct tls_files *files, const char *token)
+{
+	struct rk_error ignored;
+
+	tls_files_copy(&c->files, files);
+	if (list_read(files->revoked, &c->revoked, &ignored) == RK_OK)
+		c->revoked_count = list_size(LIST_REVOKED, &c->revoked);
+	outbound_use_tls(c->out, files, token, false);
+}
+
 enum rk_code
 rk_client_open_tls(const struct rk_client_options *options,
 		   const struct rk_tls *tls, struct rk_client **out,
@@ -195,8 +208,8 @@ rk_client_open_tls(const struct rk_client_options *options,
 	if (!rc)
 		rc = client_open(options, true, out, err);
 	if (!rc)
-		outbound_use_tls(client_of(*out)->out, &files,
-				 has_token ? (char *)token.data : NULL, false);
+		use_tls(client_of(*out), &files,
+			has_token ? (char *)token.data : NULL);
 	else
 		tls_files_free(&files);
 	bytes_close(&token);
@@ -481,6 +494,8 @@ free_all(struct client *c)
 	for (; c != NULL; c = next) {
 		next = c->clone;
 		outbound_close(c->out);
+		tls_files_free(&c->files);
+		bytes_close(&c->revoked);
 		bytes_close(&c->reply.body);
 		json_decref(c->reply.json);
 		mem_free(c->runs);
@@ -518,6 +533,9 @@ clone_new(struct client *c, struct rk_error *err)
 		return NULL;
 	}
 	outbound_use_tls_of(s->out, c->out);
+	tls_files_copy(&s->files, &c->files);
+	if (c->revoked_count > 0)
+		client_use_revoked(s, &c->revoked);
 	s->process = getpid();
 	s->outer = c;
 	s->is_tls = c->is_tls;

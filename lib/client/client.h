@@ -63,6 +63,7 @@ struct client_reply {
 	uint64_t time_ms;
 	uint64_t ttl_ms;
 	uint64_t retry_after_ms; /* 0: absent. */
+	uint64_t revoked;        /* From Raft-Revoked; 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */
 };
 
@@ -82,6 +83,10 @@ struct client {
 	struct client *outer;
 	struct outbound *out;
 	bool is_tls;
+	struct tls_files files; /* As they were given. */
+	struct bytes revoked;   /* The revocation list in use, */
+	uint64_t revoked_count; /* and the number of its certificates. */
+	uint64_t revoked_tried; /* The number in the last one asked for. */
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
@@ -258,6 +263,15 @@ RK_CHECKED enum rk_code client_check(const char *endpoints, const char *cluster,
 RK_CHECKED enum rk_code client_open(const struct rk_client_options *options,
 				    bool is_tls, struct rk_client **out,
 				    struct rk_error *err);
+
+/* ---- client_lists.c ---- */
+
+/* If the last reply announced a longer revocation list, get it from the
+ * endpoint at c->at, verify it, use it, and store it if that is possible. */
+void client_learn_revoked(struct client *c);
+
+/* Verify members with this list from now on. */
+void client_use_revoked(struct client *c, const struct bytes *list);
 
 /* ---- client_keys.c: shared by all requests about keys ---- */
 

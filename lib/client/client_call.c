@@ -212,6 +212,7 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->node = header_number(call, "Raft-Node");
 	r->leader = header_number(call, "Raft-Leader");
 	r->batch_bytes = header_number(call, "Raft-Batch-Bytes");
+	r->revoked = header_number(call, "Raft-Revoked");
 	r->index = header_number(call, "Raft-Index");
 	r->time_ms = header_number(call, "Raft-Time-Ms");
 	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
@@ -361,8 +362,10 @@ run_attempt(struct attempt *a)
 	a->active_ms = clock_now_ms();
 	if (!q->no_failover && a->c->endpoint_count > 1)
 		a->due_ms = a->active_ms + a->silence_ms;
+	a->c->reply.revoked = 0;
 	wait_for_end(a, outbound_start(a->c->out, &request));
 	cancel_probes(a);
+	client_learn_revoked(a->c);
 }
 
 /* ---- the attempts of a call ---- */

@@ -140,22 +140,22 @@ schedule_verify(struct link *l)
 
 /* A token may have been revoked. If not, its client reconnects. */
 static void
-recheck_credentials(struct link *l)
+close_if_token(struct link *l)
 {
 	if (l->has_token)
 		link_close(l);
-	else
-		schedule_verify(l);
 }
 
 void
 inbound_set_trust(struct inbound *in, struct trust *trust)
 {
+	if (in->trust != NULL && !trust_keeps_tokens(trust, in->trust))
+		for_each_link(in, close_if_token);
 	trust_ref(trust);
 	trust_unref(in->trust);
 	in->trust = trust;
 	in->verified_ms = clock_now_ms();
-	for_each_link(in, recheck_credentials);
+	for_each_link(in, schedule_verify);
 }
 
 /* ---- runs ---- */

@@ -270,6 +270,8 @@ struct node_hooks {
 			  const struct effects *fx, struct step_extra *extra);
 	/* After that, when steps are allowed again. */
 	void (*finish)(struct node *n);
+	/* Not for steps: read the certificates again. */
+	enum rk_code (*reload)(struct node *n, struct rk_error *err);
 };
 
 /* How this member ends. If it is asked to stop, it answers its requests first.
@@ -372,7 +374,9 @@ struct node {
 	uint64_t renew_ms;   /* When to check its own certificate. */
 	/* Why `trust` is older than its files; or "". */
 	char trust_error[160];
-	bool has_revoked; /* There was a list of revoked certificates. */
+	bool has_revoked;     /* There was a list of revoked certificates. */
+	uint64_t trust_count; /* How often the files were read. */
+	struct exchanges *exchanges;
 	struct invites *invites;
 	struct inbound *in;
 	struct outbound *out;

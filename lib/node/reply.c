@@ -45,6 +45,9 @@ reply_add_headers(struct node *n, struct inbound_request *r)
 			     "Raft-Cluster: %s\r\n",
 			     n->self.id, now.leader, now.term, now.commit,
 			     now.applied, n->self.cluster);
+		if (n->trust != NULL && trust_revoked_count(n->trust) > 0)
+			bytes_printf(&n->place_lines, "Raft-Revoked: %zu\r\n",
+				     trust_revoked_count(n->trust));
 	}
 	inbound_add_lines(r, &n->place_lines);
 }

@@ -235,8 +235,12 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 	if (tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
 			   false, files, err))
 		return err->code;
-	if (refuse_pipes(files, err) == RK_OK &&
-	    trust_open(files, trust, err) == RK_OK) {
+	if (refuse_pipes(files, err)) {
+		tls_files_free(files);
+		return err->code;
+	}
+	tls_files_keep_in(files, n->dir);
+	if (trust_open(files, trust, err) == RK_OK) {
 		own = trust_own(*trust);
 		if (own->member != id)
 			error_set(err, RK_USAGE,
@@ -259,11 +263,27 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 	return err->code;
 }
 
+/* Prepare the files for calls to other members, with the revocation list that
+ * is in use. */
 static void
 hold(struct node *n, struct tls_files *files)
 {
+	const struct bytes *list = &trust_lists(n->trust)->of[LIST_REVOKED];
+	char *kept = file_path(files->kept, TLS_REVOKED);
+	struct bytes given = {0};
+	struct rk_error ignored;
+
+	n->has_revoked = tls_files_revoked(files) != NULL;
+	if (list_read(files->revoked, &given, &ignored) == RK_OK &&
+	    !list_covers(LIST_REVOKED, &given, list)) {
+		mem_free(files->revoked);
+		files->revoked = mem_strdup(kept);
+	}
 	tls_files_hold(files);
-	n->has_revoked = files->revoked != NULL;
+	n->trust_count++;
+	n->place_lines.len = 0; /* They have the size of the list. */
+	bytes_close(&given);
+	mem_free(kept);
 }
 
 static enum rk_code
@@ -340,10 +360,10 @@ secure_reload(struct node *n, struct rk_error *err)
 		return err->code;
 	}
 	n->trust_error[0] = '\0';
-	hold(n, &files);
-	outbound_renew_tls(n->out, &files);
 	trust_unref(n->trust);
 	n->trust = trust;
+	hold(n, &files);
+	outbound_renew_tls(n->out, &files);
 	inbound_set_trust(n->in, trust);
 	trace_line(n->trace, TRACE_INFO, "read the certificates again");
 	if (trust_own_fault(trust) != NULL)

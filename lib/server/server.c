@@ -2,6 +2,7 @@
 
 #include <assert.h>
 
+#include "api/access_lists.h"
 #include "api/append.h"
 #include "api/changes.h"
 #include "api/forget.h"
@@ -211,6 +212,7 @@ static const struct node_hooks duties = {
 	.prepare = prepare,
 	.carry_out = carry_out,
 	.finish = trace_role,
+	.reload = secure_reload,
 };
 
 /* ---- apply committed entries, some at a time ---- */
@@ -605,6 +607,8 @@ static const struct member_part parts[] = {
 	 installs_close},
 	{BACKGROUND, fullness_tick, NULL, NULL, NULL},
 	{BACKGROUND, renew_tick, NULL, NULL, NULL},
+	{BACKGROUND, access_lists_tick, NULL, access_lists_open,
+	 access_lists_close},
 	{BACKGROUND, NULL, NULL, invites_open, invites_close},
 	{BACKGROUND, NULL, NULL, pages_open, pages_close},
 	{BACKGROUND, scrub_tick, scrub_deadline_ms, NULL, NULL},
@@ -639,6 +643,7 @@ static const struct member_part witness_parts[] = {
 	{.tick = proxy_tick, .deadline_ms = proxy_deadline_ms},
 	{.tick = fullness_tick},
 	{.tick = renew_tick},
+	{.tick = access_lists_tick},
 	{.tick = disk_tick, .deadline_ms = disk_deadline_ms},
 	{.tick = recent_tick},
 };

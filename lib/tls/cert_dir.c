@@ -13,24 +13,16 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "raftkit_tls.h"
 #include "store/file.h"
-#include "tls/secret.h"
-#include "tls/trust_parts.h"
-
-#define ISSUED "issued"
-
-#define PEM_BYTES  (64U << 10)
-#define LIST_BYTES (16U << 20)
+#include "tls/cert_dir_parts.h"
 
 /* ---- the names and addresses of this machine ---- */
 
@@ -115,9 +107,9 @@ hosts_of_machine(struct hosts *h)
 
 /* ---- files ---- */
 
-static enum rk_code
-read_file(const char *dir, const char *name, size_t most, struct bytes *out,
-	  struct rk_error *err)
+enum rk_code
+cert_dir_read(const char *dir, const char *name, size_t most, struct bytes *out,
+	      struct rk_error *err)
 {
 	char *path = file_path(dir, name);
 	enum rk_code rc = tls_file_read(path, most, out, err);
@@ -126,56 +118,44 @@ read_file(const char *dir, const char *name, size_t most, struct bytes *out,
 	return rc;
 }
 
-/* Read a list of revocations or tokens. RK_ABSENT leaves `err` alone: there may
- * be no list yet. */
-static enum rk_code
-read_list(const char *dir, const char *name, struct bytes *out,
-	  struct rk_error *err)
+enum rk_code
+cert_dir_read_list(const char *dir, const char *name, struct bytes *out,
+		   struct rk_error *err)
 {
 	struct rk_error own;
-	enum rk_code rc = read_file(dir, name, LIST_BYTES, out, &own);
+	enum rk_code rc = cert_dir_read(dir, name, LISTS_BYTES, out, &own);
 
 	if (rc && rc != RK_ABSENT)
 		*err = own;
 	return rc;
 }
 
-static struct slice
-slice_of(const struct bytes *b)
-{
-	return (struct slice){b->data, b->len};
-}
-
-static enum rk_code
-write_file(const char *dir, const char *name, const struct bytes *data,
-	   struct rk_error *err)
+enum rk_code
+cert_dir_write(const char *dir, const char *name, const struct bytes *data,
+	       struct rk_error *err)
 {
 	return file_replace(dir, name, slice_of(data), err);
 }
 
 /* ---- the authority ---- */
 
-struct authority {
-	struct bytes cert;
-	struct bytes key;
-};
-
-static enum rk_code
+enum rk_code
 authority_read(const char *dir, struct authority *a, struct rk_error *err)
 {
 	enum rk_code rc;
 
 	*a = (struct authority){.cert = {.data = NULL}};
-	rc = read_file(dir, TLS_AUTHORITY, PEM_BYTES, &a->cert, err);
+	rc = cert_dir_read(dir, TLS_AUTHORITY, PEM_BYTES, &a->cert, err);
 	if (!rc)
-		rc = read_file(dir, TLS_AUTHORITY_KEY, PEM_BYTES, &a->key, err);
+		rc = cert_dir_read(dir, TLS_AUTHORITY_KEY, PEM_BYTES, &a->key,
+				   err);
 	if (rc == RK_ABSENT)
 		error_hint(err, "use the directory that `raft-cert new' has "
 				"created: it has the authority's key");
 	return rc;
 }
 
-static void
+void
 authority_close(struct authority *a)
 {
 	bytes_close(&a->cert);
@@ -197,7 +177,7 @@ save_issued(const char *dir, const struct bytes *cert, struct rk_error *err)
 		rc = error_set(err, RK_FAILED, "read the new certificate");
 	if (!rc) {
 		snprintf(name, sizeof name, "%s.pem", facts.serial);
-		rc = write_file(issued, name, cert, err);
+		rc = cert_dir_write(issued, name, cert, err);
 	}
 	mem_free(issued);
 	return rc;
@@ -225,10 +205,10 @@ copy_file(const char *dir, const char *to, const char *name,
 	  struct rk_error *err)
 {
 	struct bytes list = {.data = NULL};
-	enum rk_code rc = read_list(dir, name, &list, err);
+	enum rk_code rc = cert_dir_read_list(dir, name, &list, err);
 
 	if (!rc)
-		rc = write_file(to, name, &list, err);
+		rc = cert_dir_write(to, name, &list, err);
 	bytes_close(&list);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
@@ -248,7 +228,7 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 	if (!rc)
 		rc = cert_dir_sign(dir, slice_of(&request), spec, &cert, err);
 	if (!rc)
-		rc = write_file(to, TLS_KEY, &key, err);
+		rc = cert_dir_write(to, TLS_KEY, &key, err);
 	if (!rc && strcmp(dir, to) != 0)
 		rc = copy_file(dir, to, TLS_AUTHORITY, err);
 	if (!rc && strcmp(dir, to) != 0)
@@ -257,7 +237,7 @@ issue_files(const char *dir, const char *to, const struct cert_spec *spec,
 		rc = copy_file(dir, to, TLS_TOKENS, err);
 	/* This comes last: a directory that has it is complete. */
 	if (!rc)
-		rc = write_file(to, TLS_CERT, &cert, err);
+		rc = cert_dir_write(to, TLS_CERT, &cert, err);
 	bytes_wipe(&key);
 	bytes_close(&request);
 	bytes_close(&cert);
@@ -319,9 +299,9 @@ rk_cert_new(const char *dir, const char *const *hosts, uint64_t valid_ms,
 	if (!rc)
 		rc = authority_make(&key, &cert, err);
 	if (!rc)
-		rc = write_file(dir, TLS_AUTHORITY_KEY, &key, err);
+		rc = cert_dir_write(dir, TLS_AUTHORITY_KEY, &key, err);
 	if (!rc)
-		rc = write_file(dir, TLS_AUTHORITY, &cert, err);
+		rc = cert_dir_write(dir, TLS_AUTHORITY, &cert, err);
 	bytes_wipe(&key);
 	bytes_close(&cert);
 	if (rc)
@@ -349,9 +329,9 @@ rk_cert_member(const char *dir, rk_id id, const char *const *hosts,
 	return issue_dir(dir, name, &spec, err);
 }
 
-static enum rk_code
-make_client(const char *name, enum rk_scope scope, const char *const *keys,
-	    struct who *who, struct rk_error *err)
+enum rk_code
+cert_dir_owner(const char *name, enum rk_scope scope, const char *const *keys,
+	       struct who *who, struct rk_error *err)
 {
 	if (!who_name_is_valid(name))
 		return error_set(err, RK_USAGE,
@@ -377,7 +357,7 @@ rk_cert_client_keys(const char *dir, const char *name, enum rk_scope scope,
 {
 	struct cert_spec spec = {.valid_ms = valid_ms};
 
-	if (make_client(name, scope, keys, &spec.who, err))
+	if (cert_dir_owner(name, scope, keys, &spec.who, err))
 		return err->code;
 	return issue_dir(dir, name, &spec, err);
 }
@@ -415,7 +395,7 @@ enum rk_code
 cert_dir_keep(const char *dir, const struct bytes *key,
 	      const struct cert_texts *texts, struct rk_error *err)
 {
-	enum rk_code rc = write_file(dir, TLS_KEY, key, err);
+	enum rk_code rc = cert_dir_write(dir, TLS_KEY, key, err);
 
 	if (!rc)
 		rc = write_text(dir, TLS_AUTHORITY, texts->authority, err);
@@ -424,248 +404,4 @@ cert_dir_keep(const char *dir, const struct bytes *key,
 	if (!rc)
 		rc = write_text(dir, TLS_TOKENS, texts->tokens, err);
 	return !rc ? write_text(dir, TLS_CERT, texts->cert, err) : rc;
-}
-
-/* ---- tokens ---- */
-
-enum rk_code
-rk_cert_token_keys(const char *dir, const char *name, enum rk_scope scope,
-		   const char *const *keys, char token[68],
-		   struct rk_error *err)
-{
-	char secret[SECRET_BYTES];
-	uint8_t hash[SECRET_HASH];
-	struct bytes text = {.data = NULL};
-	struct who who;
-	enum rk_code rc;
-
-	if (make_client(name, scope, keys, &who, err))
-		return err->code;
-	if (!secret_make(secret))
-		return error_set(err, RK_FAILED, "no random numbers");
-	snprintf(token, 68, "rk_%s", secret);
-	secret_wipe(secret, sizeof secret);
-	token_hash(token, keys != NULL, hash);
-	rc = read_list(dir, TLS_TOKENS, &text, err);
-	if (!rc || rc == RK_ABSENT) {
-		if (text.len > 0 && text.data[text.len - 1] != '\n')
-			bytes_append_char(&text, '\n');
-		bytes_append_hex(&text, hash, sizeof hash);
-		bytes_printf(&text, " %s %s%s", scope_name(who.scope), who.name,
-			     keys != NULL ? TOKEN_KEYS : "");
-		who_write_keys(&text, &who);
-		bytes_append_char(&text, '\n');
-		rc = write_file(dir, TLS_TOKENS, &text, err);
-	}
-	bytes_close(&text);
-	return rc;
-}
-
-enum rk_code
-rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
-	      char token[68], struct rk_error *err)
-{
-	return rk_cert_token_keys(dir, name, scope, NULL, token, err);
-}
-
-/* Remove the lines of the tokens with this name. */
-static enum rk_code
-drop_tokens(const char *dir, const char *name, size_t *count,
-	    struct rk_error *err)
-{
-	struct bytes text = {.data = NULL}, kept = {.data = NULL};
-	const char *line, *next, *end, *keys;
-	size_t before = *count, len = strlen(name);
-	enum rk_code rc;
-
-	rc = read_list(dir, TLS_TOKENS, &text, err);
-	bytes_append_char(&text, '\0');
-	for (line = (char *)text.data; !rc && *line != '\0'; line = next) {
-		end = line + strcspn(line, "\r\n");
-		keys = memmem(line, (size_t)(end - line), TOKEN_KEYS,
-			      strlen(TOKEN_KEYS));
-		if (keys != NULL)
-			end = keys;
-		next = line + strcspn(line, "\n");
-		next += *next != '\0';
-		if (line[0] != '#' && (size_t)(end - line) > len &&
-		    end[-(ptrdiff_t)len - 1] == ' ' &&
-		    memcmp(end - len, name, len) == 0)
-			++*count;
-		else
-			bytes_append(&kept, line, (size_t)(next - line));
-	}
-	if (!rc && *count > before)
-		rc = write_file(dir, TLS_TOKENS, &kept, err);
-	bytes_close(&text);
-	bytes_close(&kept);
-	return rc == RK_ABSENT ? RK_OK : rc;
-}
-
-/* ---- the list ---- */
-
-struct issued {
-	struct cert_info *facts;
-	size_t count;
-};
-
-static enum rk_code
-read_issued(const char *dir, struct issued *all, struct rk_error *err)
-{
-	char *issued = file_path(dir, ISSUED);
-	char **names = NULL;
-	size_t count = 0, i;
-	enum rk_code rc = file_list(issued, &names, &count, err);
-
-	*all = (struct issued){.facts = mem_alloc(count, sizeof *all->facts)};
-	for (i = 0; i < count && !rc; i++) {
-		struct bytes cert = {.data = NULL};
-		struct rk_error own;
-
-		rc = read_file(issued, names[i], PEM_BYTES, &cert, &own);
-		if (rc == RK_ABSENT) /* A temporary file, renamed meanwhile. */
-			rc = RK_OK;
-		else if (rc)
-			*err = own;
-		else if (cert_read(slice_of(&cert), &all->facts[all->count]))
-			all->count++;
-		bytes_close(&cert);
-	}
-	file_list_free(names, count);
-	mem_free(issued);
-	if (rc == RK_ABSENT)
-		error_hint(err, "%s has no authority", dir);
-	return rc;
-}
-
-static int
-by_name(const void *a, const void *b)
-{
-	const struct cert_info *one = a, *two = b;
-	int order = strcmp(one->who.name, two->who.name);
-
-	return order != 0 ? order
-			  : (one->until_s > two->until_s) -
-				    (one->until_s < two->until_s);
-}
-
-static enum rk_code
-read_revoked(const char *dir, struct issued *all, struct rk_error *err)
-{
-	struct bytes list = {.data = NULL};
-	enum rk_code rc = read_list(dir, TLS_REVOKED, &list, err);
-
-	*all = (struct issued){.facts = NULL};
-	if (!rc && !revoked_read(slice_of(&list), &all->facts, &all->count))
-		rc = error_set(err, RK_CORRUPT, "%s/%s: damaged", dir,
-			       TLS_REVOKED);
-	bytes_close(&list);
-	return rc == RK_ABSENT ? RK_OK : rc;
-}
-
-static bool
-has_serial(const struct issued *all, const struct cert_info *f)
-{
-	size_t i;
-
-	for (i = 0; i < all->count; i++) {
-		if (strcmp(all->facts[i].serial, f->serial) == 0)
-			return true;
-	}
-	return false;
-}
-
-/* What the callback of rk_cert_list() gets. */
-struct listed {
-	struct rk_cert cert;
-	const char *keys;
-};
-
-const char *
-rk_cert_keys(const struct rk_cert *cert)
-{
-	const struct listed *listed = (const void *)cert;
-
-	return listed->keys;
-}
-
-enum rk_code
-rk_cert_list(const char *dir,
-	     void (*each)(void *user, const struct rk_cert *cert), void *user,
-	     struct rk_error *err)
-{
-	struct issued all, revoked = {.facts = NULL};
-	const struct cert_info *f;
-	struct rk_cert c;
-	enum rk_code rc;
-
-	rc = read_issued(dir, &all, err);
-	if (!rc)
-		rc = read_revoked(dir, &revoked, err);
-	if (all.count != 0)
-		qsort(all.facts, all.count, sizeof *all.facts, by_name);
-	for (f = all.facts; f < all.facts + all.count && !rc; f++) {
-		memcpy(c.name, f->who.name, sizeof c.name);
-		snprintf(c.scope, sizeof c.scope, "%s",
-			 scope_name(f->who.scope));
-		line_format_time((uint64_t)f->until_s * 1000, c.until);
-		c.revoked = has_serial(&revoked, f);
-		each(user, &(struct listed){c, f->who.keys}.cert);
-	}
-	mem_free(revoked.facts);
-	mem_free(all.facts);
-	return rc;
-}
-
-/* Add the certificates of `name` to those that were revoked before. */
-static size_t
-add_revoked(const struct issued *all, const char *name, struct issued *revoked)
-{
-	size_t count = 0, i;
-
-	revoked->facts = mem_resize(revoked->facts, revoked->count + all->count,
-				    sizeof *revoked->facts);
-	for (i = 0; i < all->count; i++) {
-		if (strcmp(all->facts[i].who.name, name) != 0)
-			continue;
-		count++;
-		if (!has_serial(revoked, &all->facts[i]))
-			revoked->facts[revoked->count++] = all->facts[i];
-	}
-	return count;
-}
-
-enum rk_code
-rk_cert_revoke(const char *dir, const char *name, size_t *count,
-	       struct rk_error *err)
-{
-	struct issued all = {.facts = NULL}, revoked = {.facts = NULL};
-	struct bytes list = {.data = NULL};
-	struct authority a;
-	enum rk_code rc;
-
-	*count = 0;
-	rc = authority_read(dir, &a, err);
-	if (!rc)
-		rc = read_issued(dir, &all, err);
-	if (!rc)
-		rc = read_revoked(dir, &revoked, err);
-	if (!rc)
-		*count = add_revoked(&all, name, &revoked);
-	if (!rc && *count > 0)
-		rc = authority_revoke(&a.cert, &a.key, revoked.facts,
-				      revoked.count, &list, err);
-	if (!rc && *count > 0)
-		rc = write_file(dir, TLS_REVOKED, &list, err);
-	if (!rc)
-		rc = drop_tokens(dir, name, count, err);
-	if (!rc && *count == 0)
-		rc = error_set(err, RK_ABSENT,
-			       "no certificate or token has the name '%.64s'",
-			       name);
-	authority_close(&a);
-	bytes_close(&list);
-	mem_free(all.facts);
-	mem_free(revoked.facts);
-	return rc;
 }

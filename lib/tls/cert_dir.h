@@ -4,6 +4,7 @@
 #define TLS_CERT_DIR_H
 
 #include "tls/authority.h"
+#include "tls/trust.h"
 
 /* Only the directory in which the authority was created has this file. */
 #define TLS_AUTHORITY_KEY "ca-key.pem"
@@ -30,5 +31,21 @@ struct cert_texts {
 RK_CHECKED enum rk_code cert_dir_keep(const char *dir, const struct bytes *key,
 				      const struct cert_texts *texts,
 				      struct rk_error *err);
+
+/* Add to the lists in the authority's `dir` what `other` has in addition, and
+ * sign them. RK_ABSENT if `dir` has no key of an authority. */
+RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
+				       const struct lists *other,
+				       struct rk_error *err);
+
+/* The files of an admin for an hour. Key and certificate are only in memory. */
+RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct tls_files *files,
+				      struct rk_error *err);
+
+/* Whether the authority of `dir` has signed this revocation list. */
+bool cert_dir_has_signed(const char *dir, const struct bytes *list);
+
+/* Whether `name` has certificates, and all are revoked. */
+bool cert_dir_is_revoked(const char *dir, const char *name);
 
 #endif /* TLS_CERT_DIR_H */

@@ -64,6 +64,12 @@ choose_path(const char *dir, const char *name, const char *path)
 	return dir != NULL && dir[0] != '\0' ? file_path(dir, name) : NULL;
 }
 
+static char *
+copy_path(const char *path)
+{
+	return choose_path(NULL, NULL, path);
+}
+
 static void
 drop_path(char **path)
 {
@@ -77,6 +83,7 @@ tls_files_find(const char *dir, const char *authority, const char *cert,
 	       struct rk_error *err)
 {
 	*files = (struct tls_files){
+		.dir = copy_path(dir),
 		.authority = choose_path(dir, TLS_AUTHORITY, authority),
 		.cert = choose_path(dir, TLS_CERT, cert),
 		.key = choose_path(dir, TLS_KEY, key),
@@ -106,30 +113,68 @@ tls_files_revoked(const struct tls_files *files)
 		       : NULL;
 }
 
+bool
+tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
+{
+	const int fd = memfd_create("raftkit", MFD_CLOEXEC);
+	struct bytes held = {.data = NULL};
+
+	if (fd < 0)
+		return false;
+	bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
+	if (write(fd, data->data, data->len) != (ssize_t)data->len ||
+	    access((char *)held.data, R_OK) < 0) {
+		bytes_close(&held);
+		close(fd);
+		return false;
+	}
+	mem_free(*path);
+	*path = (char *)held.data;
+	files->held[files->held_count++] = fd;
+	return true;
+}
+
 static void
 copy_to_memory(struct tls_files *files, char **path)
 {
-	struct bytes data = {.data = NULL}, held = {.data = NULL};
+	struct bytes data = {.data = NULL};
 	struct rk_error ignored;
-	int fd = -1;
 
 	if (*path != NULL &&
 	    tls_file_read(*path, FILE_BYTES, &data, &ignored) == RK_OK)
-		fd = memfd_create("raftkit", MFD_CLOEXEC);
-	if (fd >= 0) {
-		bytes_printf(&held, "/proc/self/fd/%d%c", fd, '\0');
-		if (write(fd, data.data, data.len) == (ssize_t)data.len &&
-		    access((char *)held.data, R_OK) == 0) {
-			mem_free(*path);
-			*path = (char *)held.data;
-			files->held[files->held_count++] = fd;
-		} else {
-			/* Without /proc, use the file itself. */
-			bytes_close(&held);
-			close(fd);
-		}
-	}
+		tls_files_put(files, path, &data);
 	bytes_wipe(&data);
+}
+
+void
+tls_files_copy(struct tls_files *to, const struct tls_files *from)
+{
+	*to = (struct tls_files){.dir = copy_path(from->dir),
+				 .authority = copy_path(from->authority),
+				 .cert = copy_path(from->cert),
+				 .key = copy_path(from->key),
+				 .revoked = copy_path(from->revoked)};
+}
+
+void
+tls_files_keep_in(struct tls_files *files, const char *data_dir)
+{
+	struct bytes cert = {.data = NULL}, pin = {.data = NULL};
+	struct bytes path = {.data = NULL};
+	uint8_t hash[SECRET_HASH];
+	struct rk_error ignored;
+
+	/* trust_open() reports a file that cannot be used. */
+	if (list_read(files->authority, &cert, &ignored) == RK_OK)
+		cert_pin((struct slice){cert.data, cert.len}, &pin);
+	bytes_append_char(&pin, '\0');
+	secret_hash((char *)pin.data, hash);
+	bytes_printf(&path, "%s/access-", data_dir);
+	bytes_append_hex(&path, hash, 8);
+	bytes_append_char(&path, '\0');
+	files->kept = (char *)path.data;
+	bytes_close(&cert);
+	bytes_close(&pin);
 }
 
 void
@@ -149,6 +194,8 @@ tls_files_free(struct tls_files *files)
 {
 	while (files->held_count > 0)
 		close(files->held[--files->held_count]);
+	mem_free(files->dir);
+	mem_free(files->kept);
 	mem_free(files->authority);
 	mem_free(files->cert);
 	mem_free(files->key);
@@ -267,20 +314,18 @@ read_token(char *line, struct token *token)
 	       (keys == NULL || who_read_keys(keys, &token->who));
 }
 
+/* Add the tokens of `list`, which is from the file `path`. */
 static enum rk_code
-read_tokens(struct trust *t, const char *path, struct rk_error *err)
+read_tokens(struct trust *t, const struct bytes *list, const char *path,
+	    struct rk_error *err)
 {
 	struct bytes text = {.data = NULL};
 	unsigned number = 0;
 	char *line, *next;
-	enum rk_code rc;
+	enum rk_code rc = RK_OK;
 
-	if (path == NULL)
-		return RK_OK;
-	rc = tls_file_read(path, FILE_BYTES, &text, err);
+	bytes_append(&text, list->data, list->len);
 	bytes_append_char(&text, '\0');
-	if (rc == RK_ABSENT)
-		rc = RK_OK;
 	for (line = (char *)text.data; !rc && *line != '\0'; line = next) {
 		number++;
 		next = line + strcspn(line, "\n");
@@ -298,6 +343,41 @@ read_tokens(struct trust *t, const char *path, struct rk_error *err)
 	}
 	bytes_close(&text);
 	return rc;
+}
+
+enum rk_code
+tokens_list(const struct bytes *list, const char *path,
+	    void (*each)(void *user, const struct who *who), void *user,
+	    struct rk_error *err)
+{
+	struct trust t = {.tokens = NULL};
+	enum rk_code rc = read_tokens(&t, list, path, err);
+	size_t i;
+
+	for (i = 0; i < t.token_count && !rc && each != NULL; i++)
+		each(user, &t.tokens[i].who);
+	mem_free(t.tokens);
+	return rc;
+}
+
+static bool
+is_same_token(const struct token *a, const struct token *b)
+{
+	return memcmp(a->hash, b->hash, sizeof a->hash) == 0 &&
+	       a->who.scope == b->who.scope &&
+	       strcmp(a->who.keys, b->who.keys) == 0;
+}
+
+/* New tokens come last. Any other change counts as a loss. */
+bool
+trust_keeps_tokens(const struct trust *t, const struct trust *old)
+{
+	size_t i = 0;
+
+	while (i < old->token_count && i < t->token_count &&
+	       is_same_token(&t->tokens[i], &old->tokens[i]))
+		i++;
+	return i == old->token_count;
 }
 
 bool
@@ -480,14 +560,79 @@ verify_own(struct trust *t, struct rk_error *err)
 	return RK_OK;
 }
 
+/* Add a list from the directory `kept`. The longer one stays in t->lists, and
+ * the other one in `*list`. */
+static enum rk_code
+add_kept(struct trust *t, enum list_kind kind, struct bytes *list,
+	 struct rk_error *err)
+{
+	const gnutls_datum_t pem = {list->data, (unsigned)list->len};
+	const struct bytes own = t->lists.of[kind];
+
+	if (list->len == 0)
+		return RK_OK;
+	if (!list_is_signed(kind, list, t->authority) ||
+	    (kind == LIST_REVOKED &&
+	     gnutls_x509_trust_list_add_trust_mem(
+		     t->list, NULL, &pem, GNUTLS_X509_FMT_PEM,
+		     GNUTLS_TL_VERIFY_CRL, 0) <= 0)) {
+		error_set(err, RK_USAGE, "%s/%s: damaged", t->kept,
+			  list_file(kind));
+		return error_hint(err, "remove it; the other members or "
+				       "`raft-cert send' provide the list");
+	}
+	if (list_size(kind, list) > list_size(kind, &own)) {
+		t->lists.of[kind] = *list;
+		*list = own;
+	}
+	return RK_OK;
+}
+
+static enum rk_code
+load_lists(struct trust *t, const struct tls_files *f, struct rk_error *err)
+{
+	struct bytes *tokens = &t->lists.of[LIST_TOKENS];
+	struct bytes merged = {.data = NULL};
+	struct lists other = {0};
+	enum list_kind kind;
+	enum rk_code rc;
+
+	t->authority = copy_path(f->authority);
+	t->kept = copy_path(f->kept);
+	rc = list_read(f->tokens, tokens, err);
+	/* This finds a wrong line under its own number. */
+	if (!rc)
+		rc = tokens_list(tokens, f->tokens, NULL, NULL, err);
+	if (!rc && f->kept != NULL)
+		rc = lists_read(f->kept, &other, err);
+	for (kind = 0; kind < LIST_KINDS && !rc; kind++)
+		rc = add_kept(t, kind, &other.of[kind], err);
+	tokens_merge(&merged, tokens, &other.of[LIST_TOKENS], false);
+	if (!rc)
+		rc = read_tokens(t, &merged, f->kept, err);
+	t->revoked_count = list_size(LIST_REVOKED, &t->lists.of[LIST_REVOKED]);
+	lists_close(&other);
+	bytes_close(&merged);
+	return rc;
+}
+
 enum rk_code
 trust_open(const struct tls_files *files, struct trust **trust,
 	   struct rk_error *err)
 {
+	struct bytes revoked = {.data = NULL};
+	struct rk_error unread;
 	struct trust *t;
+	/* It is read first, so that the member never reports a newer list than
+	 * it enforces. load() has the better message. */
+	const enum rk_code read_rc =
+		list_read(files->revoked, &revoked, &unread);
+	enum rk_code rc = load(files, &t, err);
 
-	if (load(files, &t, err) || verify_own(t, err) ||
-	    read_tokens(t, files->tokens, err)) {
+	t->lists.of[LIST_REVOKED] = revoked;
+	if (!rc && read_rc)
+		*err = unread;
+	if (rc || read_rc || load_lists(t, files, err) || verify_own(t, err)) {
 		trust_unref(t);
 		return err->code;
 	}
@@ -513,8 +658,35 @@ trust_unref(struct trust *t)
 		gnutls_x509_trust_list_deinit(t->list, 1);
 	if (t->priority != NULL)
 		gnutls_priority_deinit(t->priority);
+	lists_close(&t->lists);
+	mem_free(t->authority);
+	mem_free(t->kept);
 	mem_free(t->tokens);
 	mem_free(t);
+}
+
+const struct lists *
+trust_lists(const struct trust *t)
+{
+	return &t->lists;
+}
+
+size_t
+trust_revoked_count(const struct trust *t)
+{
+	return t->revoked_count;
+}
+
+const char *
+trust_authority_path(const struct trust *t)
+{
+	return t->authority;
+}
+
+const char *
+trust_kept_dir(const struct trust *t)
+{
+	return t->kept;
 }
 
 const struct who *

@@ -8,6 +8,7 @@
 
 #include <stdint.h>
 
+#include "tls/lists.h"
 #include "tls/who.h"
 
 /* Enough for the reason why a certificate is not accepted. */
@@ -22,12 +23,15 @@
 
 /* Paths. */
 struct tls_files {
+	char *dir; /* May be NULL. */
 	char *authority;
 	char *cert;
 	char *key;
 	char *revoked; /* May be NULL, or not exist. */
 	char *tokens;  /* Hashes of tokens; likewise. */
-	int held[4];   /* See tls_files_hold(). */
+	/* Where a member keeps lists that `dir` cannot take; or NULL. */
+	char *kept;
+	int held[4]; /* See tls_files_hold(). */
 	size_t held_count;
 };
 
@@ -58,6 +62,15 @@ RK_CHECKED enum rk_code tls_files_check(const struct tls_files *files,
 /* Replace the paths of all but the tokens by those of copies in memory: libcurl
  * reads the files at each connection, and they may be half written by then. */
 void tls_files_hold(struct tls_files *files);
+/* Make one of the paths that of a copy of `data` in memory. If the system has
+ * no /proc, it stays, and the result is false. */
+bool tls_files_put(struct tls_files *files, char **path,
+		   const struct bytes *data);
+/* Copy the paths that a client needs. None may be held. */
+void tls_files_copy(struct tls_files *to, const struct tls_files *from);
+/* Set `kept` to a directory below `data_dir`. Its name depends on the
+ * authority, as lists of an earlier one must not count. */
+void tls_files_keep_in(struct tls_files *files, const char *data_dir);
 void tls_files_free(struct tls_files *files);
 
 struct trust;
@@ -76,6 +89,13 @@ const char *trust_own_fault(const struct trust *t);
 bool trust_accepts(const struct trust *t, struct slice cert,
 		   char why[TLS_WHY_BYTES]);
 
+/* The lists in use: of each kind the longer one, from `dir` or `kept`.
+ * Revocations in the other one count, too. */
+const struct lists *trust_lists(const struct trust *t);
+size_t trust_revoked_count(const struct trust *t);
+const char *trust_authority_path(const struct trust *t);
+const char *trust_kept_dir(const struct trust *t);
+
 /* The owner and the validity of this member's certificate. */
 const struct who *trust_own(const struct trust *t);
 uint64_t trust_from_ms(const struct trust *t); /* Unix time. */
@@ -87,6 +107,16 @@ uint64_t trust_renew_ms(const struct trust *t);
  */
 RK_CHECKED enum rk_code token_read(const char *path, struct bytes *token,
 				   struct rk_error *err);
+
+/* Call `each`, which may be NULL, for the owner of each token in a list.
+ * RK_USAGE: a line is wrong; the message calls the list `path`. */
+RK_CHECKED enum rk_code tokens_list(const struct bytes *list, const char *path,
+				    void (*each)(void *user,
+						 const struct who *who),
+				    void *user, struct rk_error *err);
+
+/* Whether each token of `old` is still valid, and has the same rights. */
+bool trust_keeps_tokens(const struct trust *t, const struct trust *old);
 
 /* Find the owner of a token; false if the token is unknown. */
 bool trust_find_token(const struct trust *t, const char *token,

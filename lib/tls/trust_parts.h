@@ -31,6 +31,10 @@ struct trust {
 	uint64_t until_ms;
 	struct token *tokens;
 	size_t token_count;
+	struct lists lists;
+	size_t revoked_count;
+	char *authority; /* Paths, as in struct tls_files. */
+	char *kept;
 };
 
 /* Whether an authority has signed this chain for a client, or for a server. If

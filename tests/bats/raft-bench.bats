@@ -339,7 +339,7 @@ is_refused() { # ENDPOINT WHY
 	raft-cluster restart 4
 	is_refused "$(url_of 4)" 'is of another authority'
 
-	raft-cert revoke "$RAFT_TLS" 'member 3'
+	raft-cert revoke --offline "$RAFT_TLS" 'member 3'
 	is_refused "$(url_of 3)" 'was revoked'
 }
 

@@ -249,7 +249,7 @@ has_read() { # ID RESULT
 	id=$((1 + $(leader_id) % 3))
 	list=$RAFT_TLS/member-$id/revoked.pem
 	raft-cert client -q "$RAFT_TLS" alice
-	raft-cert revoke -q "$RAFT_TLS" alice
+	raft-cert revoke -q --offline "$RAFT_TLS" alice
 	install -m 0 "$RAFT_TLS/revoked.pem" "$list"
 	has_read "$id" 'revoked.pem: Permission denied; the old certificates stay in use'
 	run_census 1 raft-status

@@ -395,7 +395,7 @@ serve() { # OPTION...
 	done
 	# Nor by a certificate that is refused, beside a token that counts.
 	raft-cert new -q others
-	raft-cert token -q --scope=admin certs carl >secret
+	raft-cert token -q --offline --scope=admin certs carl >secret
 	kill -HUP "$node"
 	wait_for grep 'read the certificates again' trace
 	RAFT_TOKEN_FILE=secret run -8 raft-member invite --tls=others \
@@ -411,7 +411,7 @@ serve() { # OPTION...
 	RAFT_TOKEN_FILE=secret raft-dump -f --cacert=certs/ca.pem >seen 2>why &
 	echo $! >>pids
 	wait_for grep 'carl sees this' seen
-	raft-cert revoke certs carl
+	raft-cert revoke --offline certs carl
 	kill -HUP "$node"
 	wait_for grep 'the token is not known here' why
 	raft-append --tls=certs 'carl must not see this'

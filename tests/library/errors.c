@@ -197,6 +197,10 @@ administer(struct rk_client *c)
 	fclose(saved);
 	KEPT(rk_client_invite(c, 3, "127.0.0.1:1", invitation, e));
 	KEPT(rk_cert_join("invited", invitation, e));
+	RETRIED(rk_cert_send(getenv("RAFT_TLS"),
+			     &(struct rk_client_options){
+				     .endpoints = getenv("RAFT_ENDPOINTS")},
+			     NULL, NULL, e));
 }
 
 static void
@@ -237,6 +241,7 @@ make_certificates(void)
 	KEPT(rk_cert_token_keys("tls", "dora", RK_SCOPE_READ,
 				(const char *[]){"web/*", NULL}, token, e));
 	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, e));
+	KEPT(rk_cert_list_tokens("tls", ignore_cert, NULL, e));
 }
 
 static void *

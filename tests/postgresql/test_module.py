@@ -210,9 +210,9 @@ class Settings(unittest.TestCase):
 
     def test_a_revoked_member_is_not_trusted(self) -> None:
         shutil.copytree(TLS, "copy")
-        subprocess.run(["raft-cert", "revoke", "-q", "copy", "patroni"], check=True)
+        subprocess.run(["raft-cert", "revoke", "-q", "--offline", "copy", "patroni"], check=True)
         self.assert_writes(tls="copy")
-        subprocess.run(["raft-cert", "revoke", "-q", "copy", "member 1"], check=True)
+        subprocess.run(["raft-cert", "revoke", "-q", "--offline", "copy", "member 1"], check=True)
         dcs = open_dcs("main", "a", tls="copy")
         self.assertRaisesRegex(DCSError, "revoked", dcs.get_cluster)
 

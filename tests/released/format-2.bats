@@ -177,7 +177,7 @@ values() {
 	[ "$(curl -sS --cacert tls/ca.pem -d x -o /dev/null -w '%{http_code}' \
 		-H "Authorization: Bearer $(cat token)" "https://$url/v1/log")" = 200 ]
 	raft-append --cacert=tls/ca.pem --token-file=token --print=none y
-	[ "$(raft-cert list tls | awk '{ print $1, $NF }' | sed -n '1p; $p' | xargs)" = \
+	[ "$(raft-cert list tls | awk '$3 != "token" { print $1, $NF }' | sed -n '1p; $p' | xargs)" = \
 		'boss 2046-02-21 revoked revoked' ]
 	# It is too old, but understood: its member says so.
 	run -8 raft-cert join "$BATS_TEST_TMPDIR/joined" <invitation

@@ -1,0 +1,47 @@
+/* cert_dir_parts.h - declarations that the files cert_dir*.c share. */
+
+#ifndef TLS_CERT_DIR_PARTS_H
+#define TLS_CERT_DIR_PARTS_H
+
+#include "raftkit_tls.h"
+#include "tls/cert_dir.h"
+
+#define ISSUED "issued"
+
+#define PEM_BYTES (64U << 10)
+
+struct authority {
+	struct bytes cert;
+	struct bytes key;
+};
+
+static inline struct slice
+slice_of(const struct bytes *b)
+{
+	return (struct slice){b->data, b->len};
+}
+
+RK_CHECKED enum rk_code cert_dir_read(const char *dir, const char *name,
+				      size_t most, struct bytes *out,
+				      struct rk_error *err);
+
+/* Read a list of revocations or tokens. RK_ABSENT leaves `err` alone: there may
+ * be no list yet. */
+RK_CHECKED enum rk_code cert_dir_read_list(const char *dir, const char *name,
+					   struct bytes *out,
+					   struct rk_error *err);
+
+RK_CHECKED enum rk_code cert_dir_write(const char *dir, const char *name,
+				       const struct bytes *data,
+				       struct rk_error *err);
+
+RK_CHECKED enum rk_code authority_read(const char *dir, struct authority *a,
+				       struct rk_error *err);
+
+void authority_close(struct authority *a);
+
+RK_CHECKED enum rk_code cert_dir_owner(const char *name, enum rk_scope scope,
+				       const char *const *keys, struct who *who,
+				       struct rk_error *err);
+
+#endif /* TLS_CERT_DIR_PARTS_H */

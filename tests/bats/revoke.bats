@@ -1,0 +1,160 @@
+#!/usr/bin/env bats
+#
+# Revocations and tokens reach all members, and clients, without copying files.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# Whether member ID answers STATUS to a client: a directory, or a token's file.
+answers() { # STATUS CLIENT ID [PATH [CURL-OPTION...]]
+	local as=(--cert "$2/cert.pem" --key "$2/key.pem")
+	[ -d "$2" ] || as=(-H "Authorization: Bearer $(cat "$2")")
+	[ "$(curl -sS -o answer -w '%{http_code}' --cacert "$RAFT_TLS/ca.pem" "${as[@]}" \
+		"${@:5}" "$(url_of "$3" | sed s/http/https/)${4:-/v1/status}")" = "$1" ]
+}
+
+# Offer member ID the lists in DIR.
+offer() { # DIR ID [CLIENT]
+	printf '{"revoked":"%s","tokens":"%s"}' "$(base64 -w 0 "$1/revoked.pem")" \
+		"$(base64 -w 0 "$1/tokens")" >offered
+	answers 200 "${3:-$RAFT_TLS}" "$2" /v1/access -d @offered
+}
+
+# raft-cert, until it has found the cluster and every member was fast enough.
+change() { # COMMAND ARG...
+	raft-cert "$@" || [ $? -eq 6 ]
+	wait_for raft-cert send "${@: -2:1}"
+}
+
+@test "revoke: it needs no quorum, and members that were down catch up" {
+	local id
+	eval "$(raft-cluster up -s -w -n 3)"
+	raft-cert client -q "$RAFT_TLS" alice
+	change token "$RAFT_TLS" bob >bob
+	for id in 1 2 3; do answers 200 bob "$id"; done
+	raft-cert list "$RAFT_TLS" | grep -Ex 'bob +append token'
+	[ "$(raft-cert list -J "$RAFT_TLS" | jq -r 'select(.token).name')" = bob ]
+	# The hashes are not for those who read or append.
+	answers 403 bob 1 /v1/access -d '{"revoked":"","tokens":""}'
+	raft-cluster kill 2
+	raft-cluster kill 3
+	wait_for answers 200 bob 1
+	run -6 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"member 2 lacks"*"member 3 lacks"*"in effect on member 1"* ]]
+	run -6 raft-cert revoke "$RAFT_TLS" bob
+	run -6 --separate-stderr raft-cert token "$RAFT_TLS" carl
+	echo "$output" >carl
+	raft-cluster start 3
+	wait_for answers 200 carl 3
+	# The witness has stored them, and passes them on.
+	raft-cluster kill all
+	raft-cluster start 3
+	raft-cluster start 2
+	for id in 2 3; do
+		wait_for answers 200 carl "$id"
+		answers 403 bob "$id"
+		answers 403 "$RAFT_TLS/alice" "$id"
+		cmp "$RAFT_TLS/revoked.pem" "$RAFT_TLS/member-$id/revoked.pem"
+	done
+}
+
+@test "revoke: no old, forged or foreign list undoes it" {
+	SAFE=1 cluster_start 1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert client -q "$RAFT_TLS" dora
+	raft-cert client -q "$RAFT_TLS" eve
+	change token "$RAFT_TLS" bob >bob
+	change token --scope=admin "$RAFT_TLS" boss >boss
+	cp -r "$RAFT_TLS" copy
+	change revoke "$RAFT_TLS" alice
+	change revoke "$RAFT_TLS" bob
+	change token "$RAFT_TLS" dora >dora
+	# These lists are longer than the member's, but lack its revocations.
+	for name in dora eve; do raft-cert revoke --offline copy "$name"; done
+	for name in a b c; do raft-cert token --offline copy "$name" >"$name"; done
+	offer copy 1
+	answers 403 "$RAFT_TLS/alice" 1
+	answers 403 bob 1
+	# These have all its entries, but another signature.
+	raft-cert new -q other
+	cp "$RAFT_TLS"/{revoked.pem,tokens} other
+	raft-cert token --offline other mallory >mallory
+	offer other 1
+	answers 403 mallory 1
+	rm other/revoked.pem
+	run -4 raft-cert send other
+	[[ $output == *"of another authority"* ]]
+	run -0 raft-cert revoke other mallory
+	[[ $output == *"revoked 1; copy revoked.pem and tokens of other "* ]]
+	# The command merges both, and finds the token that the copy lacked.
+	change revoke copy dora
+	for name in "$RAFT_TLS"/{alice,dora,eve} bob dora; do answers 403 "$name" 1; done
+	answers 200 a 1
+	# A token may deliver its own revocation.
+	raft-cert revoke --offline copy boss
+	offer copy 1 boss || true
+	answers 403 boss 1
+	answers 400 "$RAFT_TLS" 1 /v1/access -d '{"revoked":"?","tokens":""}'
+}
+
+@test "revoke: a member whose certificates are links keeps it with its data" {
+	local own
+	SAFE=1 cluster_start 1
+	own=$RAFT_TLS/member-1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert client -q "$RAFT_TLS" eve
+	change revoke "$RAFT_TLS" eve
+	change token "$RAFT_TLS" bob >bob
+	mkdir fixed
+	mv "$own"/{revoked.pem,tokens} fixed
+	ln -s "$PWD"/fixed/* "$own"
+	cp -r fixed before
+	change revoke "$RAFT_TLS" alice
+	change revoke "$RAFT_TLS" bob
+	change token "$RAFT_TLS" carl >carl
+	raft-cluster restart 1
+	wait_for answers 200 carl 1
+	answers 403 bob 1
+	answers 403 "$RAFT_TLS/alice" 1
+	diff -r before fixed
+	[ -L "$own/tokens" ]
+	# Files that are copied by hand count, too.
+	raft-cert revoke --offline "$RAFT_TLS" carl
+	cp "$RAFT_TLS/tokens" fixed
+	kill -HUP "$(cat "$RAFT_CLUSTER_DIR/1.pid")"
+	wait_for answers 403 carl 1
+}
+
+@test "revoke: a client learns of a revoked member from another one" {
+	local alice
+	SAFE=1 cluster_start 3
+	alice=$(raft-cert client -q "$RAFT_TLS" alice)
+	wait_for raft-dump --tls="$alice" --stale -e "$(url_of 3)"
+	change revoke "$RAFT_TLS" 'member 3'
+	answers 403 "$RAFT_TLS/member-3" 1
+	learns() {
+		raft-dump --tls="$alice" --stale -e "$(url_of 1)" &&
+			cmp "$RAFT_TLS/revoked.pem" "$alice/revoked.pem"
+	}
+	wait_for learns
+	run -8 raft-dump --tls="$alice" --stale -e "$(url_of 3)"
+	[[ $output == *"its certificate was revoked"* ]]
+	wait_for raft-append --tls="$alice" x
+	# With that member alone, nobody would get the next revocation.
+	RAFT_ENDPOINTS=$(url_of 3) run -4 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"only the directory has the change"* ]]
+}
+
+@test "revoke: without a cluster it says what to copy" {
+	export RAFT_ENDPOINTS=unix:$PWD/none
+	raft-cert new -q certs
+	run -0 --separate-stderr raft-cert token certs bob
+	[[ $output == rk_* && $stderr == *"copy certs/tokens to the same directory"* ]]
+	run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
+	run -3 raft-cert revoke certs bob
+	run -4 raft-cert send certs
+	run -2 raft-cert list --offline certs
+}
