@@ -56,6 +56,8 @@ requests() {
 		PUT /v1/members/{id} /v1/members/x admin no 404
 		DELETE /v1/members/{id} /v1/members/x admin no 404
 		POST /v1/forget = admin no 400
+		POST /v1/access = admin no 200|400
+		GET /v1/revoked = read yes 200
 		POST /v1/invitations = member no 400
 		POST /v1/join = none yes 400
 		POST /v1/certificate = member no 400
@@ -97,7 +99,8 @@ clients() {
 
 grant() { # NAME OPTION...
 	raft-cert client -q "${@:2}" "$RAFT_TLS" "$1" >/dev/null
-	raft-cert token -q "${@:2}" "$RAFT_TLS" "$1" >"$RAFT_TLS/$1.token"
+	raft-cert token -q --offline "${@:2}" "$RAFT_TLS" "$1" \
+		>"$RAFT_TLS/$1.token"
 }
 
 # Two members, of which the leader stays, and the clients above.
@@ -112,12 +115,10 @@ begin() {
 	grant web --keys='web/*' --keys='deploy, café 100%/*'
 	grant web-read --keys='web/*' --scope=read
 	grant revoked --scope=admin
-	raft-cert revoke -q "$RAFT_TLS" revoked
+	raft-cert revoke -q --offline "$RAFT_TLS" revoked
+	wait_for raft-cert send -q "$RAFT_TLS"
 	for id in 1 2; do
-		cp "$RAFT_TLS"/{tokens,revoked.pem,ca-key.pem} "$RAFT_TLS/member-$id"
-		kill -HUP "$(cat "$RAFT_CLUSTER_DIR/$id.pid")"
-		wait_for grep 'read the certificates again' \
-			"$RAFT_CLUSTER_DIR/$id.trace"
+		cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-$id"
 	done
 	leader=$(url_of "$(leader_id)") follower=$(url_of "$(follower_id)")
 	leader=https://${leader#*://} follower=https://${follower#*://}
@@ -173,8 +174,9 @@ routes() {
 		"$BATS_TEST_DIRNAME/../../lib/api/api.c" >paths
 	while read -r route; do
 		printf 'url = %s\noutput = /dev/null\n' "$leader${route/\{*/x}"
-	done <paths | as member-1 -K - -X OPTIONS -w '%header{allow}\n' |
-		tr -d , | paste paths - |
+	done <paths >config
+	as member-1 -K config -X OPTIONS -w '%header{allow}\n' | tr -d , |
+		paste paths - |
 		awk '{ for (i = 2; i <= NF; i++) if ($i != "HEAD") print $i, $1 }
 			NF < 2'
 }
@@ -314,11 +316,12 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	run -2 raft-cert client --keys='web/*' --scope=admin tls a
 	[[ $output == *"the scope admin cannot be limited"* ]]
 	run -2 raft-cert client --keys= tls a
-	run -2 raft-cert token --keys='*/web' tls a
-	run -2 raft-cert token --keys="$(printf '%0200d,' 1 2 3)a" tls a
+	run -2 raft-cert token --offline --keys='*/web' tls a
+	run -2 raft-cert token --offline --keys="$(printf '%0200d,' 1 2 3)a" tls a
 	[[ $output == *"more than 512 bytes"* ]]
 	run -2 raft-cert list --keys=a tls
-	raft-cert token -q --keys='web/*' tls bot
-	raft-cert revoke -q tls bot
+	raft-cert token -q --offline --keys='web/*' tls bot
+	raft-cert list tls | grep -E '^bot .* keys=web/\*$'
+	raft-cert revoke -q --offline tls bot
 	run -1 grep bot tls/tokens
 }

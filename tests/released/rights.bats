@@ -21,8 +21,8 @@ with_token() { # TOKEN CURL-OPTION...
 	# shellcheck disable=SC2086 # Several options.
 	SAFE=1 PATH=$released:$PATH cluster_start 2 $STEADY
 	raft-cert client -q --keys='web/*' "$RAFT_TLS" web
-	limited=$(raft-cert token -q --keys='web/*' "$RAFT_TLS" bot)
-	plain=$(raft-cert token -q "$RAFT_TLS" ann)
+	limited=$(raft-cert token -q --offline --keys='web/*' "$RAFT_TLS" bot)
+	plain=$(raft-cert token -q --offline "$RAFT_TLS" ann)
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-1"
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-2"
 	PATH=$released:$PATH raft-cluster restart 1
