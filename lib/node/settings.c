@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/quantity.h"
 #include "node/settings.h"
+#include "tls/who.h"
 #include "wire/codec_members.h"
 
 enum kind {
@@ -23,7 +24,8 @@ enum kind {
 	KIND_BYTES,
 	KIND_COUNT,
 	KIND_SYNC,
-	KIND_FLAG, /* yes or no. */
+	KIND_FLAG,  /* yes or no. */
+	KIND_SCOPE, /* An enum who_scope, up to SCOPE_APPEND. */
 	KIND_KEEP,
 	/* From here on, text. */
 	KIND_NAME,
@@ -39,7 +41,7 @@ static const char *const value_words[] = {
 	[KIND_FLAG] = "[yes|no]",  [KIND_KEEP] = "SIZE|AGE",
 	[KIND_NAME] = "NAME",      [KIND_URL] = "HOST:PORT",
 	[KIND_HOSTS] = "NAME,...", [KIND_DIR] = "DIR",
-	[KIND_FILE] = "FILE",
+	[KIND_FILE] = "FILE",      [KIND_SCOPE] = "none|read|append",
 };
 
 struct row {
@@ -80,6 +82,13 @@ static const struct row rows[] = {
 	 AT(tls_key)},
 	{"require-tls", KIND_FLAG, "no", 0, 1,
 	 "refuse clear text even from this machine", AT(require_tls)},
+	{"socket-dir", KIND_DIR, "auto", 0, SOCKET_DIR_BYTES - 1,
+	 "with certificates, serve local users on DIR/ID.sock; no: do not; "
+	 "auto: " SOCKET_DIR_DEFAULT ", if this user owns it",
+	 AT(socket_dir)},
+	{"local-users", KIND_SCOPE, "none", SCOPE_NONE, SCOPE_APPEND,
+	 "scope on that socket, except for root and the group raftkit",
+	 AT(local_users)},
 	{"election-timeout-min", KIND_DURATION, "500ms", 10, DAY_MS,
 	 "minimum wait before an election", AT(core.election_timeout_min_ms)},
 	{"election-timeout-max", KIND_DURATION, "1s", 11, DAY_MS,
@@ -197,6 +206,17 @@ parse_flag(const char *text, uint64_t *n, struct rk_error *err)
 }
 
 static enum rk_code
+parse_scope(const char *text, uint64_t *n, struct rk_error *err)
+{
+	for (*n = SCOPE_NONE; *n <= SCOPE_APPEND; ++*n) {
+		if (strcasecmp(text, scope_name((enum who_scope)(*n))) == 0)
+			return RK_OK;
+	}
+	return error_set(err, RK_USAGE, "'%.64s' is not none, read or append",
+			 text);
+}
+
+static enum rk_code
 parse_url(const char *text, uint64_t *n, struct rk_error *err)
 {
 	char url[LIMIT_URL_BYTES];
@@ -259,6 +279,8 @@ parse(const struct row *row, const char *text, uint64_t *n,
 				 text);
 	case KIND_FLAG:
 		return parse_flag(text, n, err);
+	case KIND_SCOPE:
+		return parse_scope(text, n, err);
 	case KIND_DIR:
 	case KIND_FILE:
 		*n = strlen(text);

@@ -3,6 +3,7 @@
 #ifndef NODE_SETTINGS_H
 #define NODE_SETTINGS_H
 
+#include "base/socket_dir.h"
 #include "core/core.h"
 #include "node/keep_rules.h"
 #include "raftkit.h"
@@ -36,7 +37,9 @@ struct node_settings {
 	char tls_authority[512];
 	char tls_cert[512];
 	char tls_key[512];
-	uint64_t require_tls; /* 0 or 1. */
+	uint64_t require_tls;              /* 0 or 1. */
+	char socket_dir[SOCKET_DIR_BYTES]; /* A path, "auto", or "no". */
+	uint64_t local_users;              /* An enum who_scope. */
 };
 
 /* Whether `name = text` would replace a value that was set. */
