@@ -107,12 +107,12 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 		rc = make_load(b, &b->settings, s, &b->alone, err);
 		other.what = LOAD_FOLLOW;
 		other.clients = b->followers;
-		other.spread = b->any;
+		other.spread = b->any || b->is_local;
 		other.places = 1;
 	} else {
 		other.what = LOAD_APPEND;
 		other.clients = b->writers;
-		other.spread = false;
+		other.spread = b->is_local;
 		other.batch = 1;
 	}
 	if (!rc)

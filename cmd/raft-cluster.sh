@@ -211,6 +211,8 @@ exec_member() { # ID
 	fi
 	IFS=$newline
 	cd "$work_dir" || exit
+	# The sockets of this host are for its real cluster.
+	export RAFT_SOCKET_DIR=
 	exec flock -F "$dir/$1.lock" raft-node serve -D "$dir/$1" --id="$1" \
 		-l "$address" --cluster="$cluster" \
 		--tls="${RAFT_TLS:+$RAFT_TLS/member-$1}" --ready-fd=3 $arguments

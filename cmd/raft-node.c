@@ -649,6 +649,8 @@ serve(struct config *c, struct rk_program program)
 		scratch_create(&c->cmd, temporary);
 		snprintf(dev_dir, sizeof dev_dir, "%s/data", temporary);
 		member.dir = dev_dir;
+		/* The sockets of this host are for its real cluster. */
+		setenv("RAFT_SOCKET_DIR", "", 1);
 	}
 	if (member.dir == NULL)
 		cmd_usage(&c->cmd, "-D DIR is missing (or use --dev)");

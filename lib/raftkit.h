@@ -121,7 +121,8 @@ struct rk_client_options {
 RK_CALL rk_client_open(const struct rk_client_options *options,
 		       struct rk_client **c, struct rk_error *err);
 /* Open a client as the raftkit programs do: with the settings of
- * /etc/raftkit/client.conf and the environment; see raftkit_config.h. RK_USAGE:
+ * /etc/raftkit/client.conf and the environment; see raftkit_config.h. Without
+ * any, it uses the sockets of this host's members; see raftkit(7). RK_USAGE:
  * the file cannot be read, or a setting is wrong. */
 RK_CALL rk_client_open_env(struct rk_client **c, struct rk_error *err);
 RK_API void rk_client_close(struct rk_client *c); /* Accepts NULL. */

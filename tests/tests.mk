@@ -157,6 +157,7 @@ export RAFTKIT_BIN ?= $(abspath $B)/bin
 export RAFTKIT_TESTS ?= $(abspath $B)/tests
 # Tests must not use the client settings of this machine.
 export RAFT_CONFIG := /dev/null
+export RAFT_SOCKET_DIR :=
 # What makes programs that link the library.
 export RAFTKIT_CC ?= $(CC) $(SANITIZE:%=-fsanitize=%)
 check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)

@@ -312,7 +312,7 @@ check_options(struct bench *b, uint64_t count)
 	b->requests = (count + s->batch - 1) / s->batch;
 	if (b->followers > 0)
 		s->acks = bench_alloc(1, sizeof *s->acks);
-	s->spread = b->any && b->followers == 0;
+	s->spread = (b->any && b->followers == 0) || b->is_local;
 	s->cluster = b->cluster;
 	s->each_tick = bench_progress;
 	s->user = b;
@@ -324,6 +324,7 @@ bench_options(struct bench *b, int argc, char **argv)
 {
 	uint64_t count = 0;
 	int option;
+	bool is_named;
 
 	cmd_begin(&b->cmd, &spec);
 	while ((option = cmd_option(&b->cmd, argc, argv)) != -1) {
@@ -388,6 +389,11 @@ bench_options(struct bench *b, int argc, char **argv)
 	}
 	if (argv[optind] != NULL)
 		cmd_usage(&b->cmd, "unexpected argument '%s'", argv[optind]);
+	is_named = b->cmd.client.endpoints != NULL ||
+		   getenv("RAFT_ENDPOINTS") != NULL;
 	cmd_configure(&b->cmd);
+	b->is_local = !is_named && b->cmd.client.endpoints != NULL &&
+		      !cmd_is_encrypted(&b->cmd.tls) &&
+		      strncmp(b->cmd.client.endpoints, "unix:", 5) == 0;
 	check_options(b, count);
 }

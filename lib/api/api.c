@@ -12,6 +12,7 @@
 #include "api/proxy.h"
 #include "api/query.h"
 #include "api/reads.h"
+#include "api/relay.h"
 #include "api/rights.h"
 #include "api/status.h"
 #include "base/mem.h"
@@ -405,11 +406,16 @@ static void
 refer(struct node *n, struct inbound_request *r)
 {
 	const char *url = data_member_url(n);
+	const bool redirects = url != NULL &&
+			       inbound_header(r, "Raft-Wait-Ms") == NULL &&
+			       inbound_header(r, "Raft-Cluster") == NULL;
 	struct bytes text = {0};
 
+	/* A local user could not follow a redirect. */
+	if (redirects && relay_handle(n, r, url))
+		return;
 	inbound_add_header(r, "Raft-Witness", "1");
-	if (url == NULL || inbound_header(r, "Raft-Wait-Ms") != NULL ||
-	    inbound_header(r, "Raft-Cluster") != NULL) {
+	if (!redirects) {
 		problem_encode(&text, PROBLEM_NO_LEADER,
 			       "this is a witness, which has no entries", url,
 			       "ask a data member");
@@ -459,6 +465,21 @@ pass_on(struct node *n, const struct route *route, struct inbound_request *r)
 	return true;
 }
 
+/* Relay a read that names another member. A change needs no relay: any member
+ * forwards it to the leader. */
+static bool
+relay_if_asked(struct node *n, const struct route *route,
+	       struct inbound_request *r)
+{
+	const char *url;
+
+	if (inbound_user_scope(r) == SCOPE_NONE ||
+	    scope_of(route, inbound_method(r), inbound_path(r)) != SCOPE_READ)
+		return false;
+	url = inbound_header(r, HEADER_RELAY_TO);
+	return url != NULL && relay_handle(n, r, url);
+}
+
 void
 api_handle(void *node, struct inbound_request *r)
 {
@@ -479,7 +500,7 @@ api_handle(void *node, struct inbound_request *r)
 			      "conditions are for /v1/keys",
 			      "If-Match and If-None-Match are not for %.200s",
 			      path);
-	else if (check_client(n, route, r) &&
+	else if (check_client(n, route, r) && !relay_if_asked(n, route, r) &&
 		 (n->settings.witness == 0 || !pass_on(n, route, r)))
 		route->handle(n, r);
 }

@@ -1,12 +1,49 @@
 /* socket_dir.h - the directory in which members have sockets for local users.
- */
+ *
+ * Member N listens on N.sock. Beside it, the symbolic link N.member has the
+ * text CLUSTER:DATA-DIRECTORY. Programs find the socket by that link. It stays
+ * while the member is down, so that they do not turn to another cluster. */
 
 #ifndef BASE_SOCKET_DIR_H
 #define BASE_SOCKET_DIR_H
 
+#include "base/bytes.h"
+#include "raftkit.h"
+
 #define SOCKET_DIR_DEFAULT "/run/raftkit"
 
-/* With "/ID.sock", a path must fit into the 108 bytes of a socket address. */
-#define SOCKET_DIR_BYTES 101
+/* The size of the path in a socket address. */
+#define SOCKET_DIR_BYTES 108
+
+/* RAFT_SOCKET_DIR, or the default; "": none. */
+const char *socket_dir_default(void);
+
+struct socket_owner {
+	rk_id id;
+	const char *cluster;
+	const char *data_dir;
+};
+
+/* Write the path of this member's socket. Fails if others could replace files
+ * in `dir`, or if another cluster uses it. */
+RK_CHECKED enum rk_code socket_dir_claim(const char *dir,
+					 const struct socket_owner *owner,
+					 char path[SOCKET_DIR_BYTES],
+					 struct rk_error *err);
+
+/* Let programs find the socket, which the member has opened. */
+RK_CHECKED enum rk_code socket_dir_publish(const char *dir,
+					   const struct socket_owner *owner,
+					   struct rk_error *err);
+
+/* Remove the link, if it is this member's. */
+void socket_dir_withdraw(const char *dir, const struct socket_owner *owner);
+
+/* Append the sockets of `cluster`, or of the only cluster if that is NULL, as a
+ * list of endpoints without a NUL. RK_USAGE: there are some, but others could
+ * have planted them, or they belong to several clusters. */
+RK_CHECKED enum rk_code socket_dir_find(const char *dir, const char *cluster,
+					struct bytes *endpoints,
+					struct rk_error *err);
 
 #endif /* BASE_SOCKET_DIR_H */

@@ -154,6 +154,19 @@ watches_new(void)
 	return watches;
 }
 
+static bool
+has_only_sockets(const struct client *c)
+{
+	size_t i;
+
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (strncmp(c->endpoints[i].url, URL_OF_PATH,
+			    strlen(URL_OF_PATH)) != 0)
+			return false;
+	}
+	return true;
+}
+
 enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
@@ -167,6 +180,8 @@ client_open(const struct rk_client_options *options, bool is_tls,
 		mem_free(c);
 		return err->code;
 	}
+	if (!is_tls && has_only_sockets(c))
+		outbound_allow_relay(c->out);
 	c->timeout_ms = options->timeout_ms;
 	prng_init(&c->prng, prng_entropy());
 	c->process = getpid();
@@ -440,8 +455,10 @@ client_discover(struct client *c)
 		if (json_is_string(url))
 			client_endpoint(c, json_string_value(url), 0);
 	}
-	if (json_get_text(c->reply.json, "leader_url", &leader, &ignored) ==
-	    RK_OK)
+	/* Through a relay, the way to the leader is no shorter. */
+	if (!outbound_has_relay(c->out) &&
+	    json_get_text(c->reply.json, "leader_url", &leader, &ignored) ==
+		    RK_OK)
 		c->at = client_endpoint(c, leader, c->at);
 }
 

@@ -2,13 +2,18 @@
  * caller. */
 
 #include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "base/conf_file.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "base/socket_dir.h"
 #include "client/client.h"
 #include "raftkit_config.h"
 #include "wire/codec_members.h"
@@ -238,6 +243,69 @@ describe(struct config *c, const char *path)
 	c->public.sources = (const char *)c->sources.data;
 }
 
+/* ---- the sockets of this host ---- */
+
+static bool
+is_forbidden(const char *path)
+{
+	return is_set(path) &&
+	       faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) < 0 &&
+	       errno == EACCES;
+}
+
+/* Whether the credentials are another user's. On a member's host, the file
+ * usually names the member's own. */
+static bool
+has_foreign_credentials(const struct config *c)
+{
+	char *const *v = c->values;
+	char key[PATH_MAX] = "";
+
+	if (is_set(v[SETTING_TOKEN_FILE]))
+		return is_forbidden(v[SETTING_TOKEN_FILE]);
+	if (is_set(v[SETTING_KEY]))
+		return is_forbidden(v[SETTING_KEY]);
+	if (is_set(v[SETTING_TLS]))
+		snprintf(key, sizeof key, "%s/key.pem", v[SETTING_TLS]);
+	return is_forbidden(key);
+}
+
+static bool
+is_for_connection(enum setting s)
+{
+	return s == SETTING_ENDPOINTS || s >= SETTING_TLS;
+}
+
+/* Use the sockets if there are no endpoints and credentials; or only those of
+ * the file, which this user cannot use. */
+static enum rk_code
+find_sockets(struct config *c, struct rk_error *err)
+{
+	const char *cluster = c->values[SETTING_CLUSTER];
+	struct bytes list = {.data = NULL};
+	enum setting s;
+
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (is_for_connection(s) && is_set(c->values[s]) &&
+		    (c->lines[s] == 0 || !has_foreign_credentials(c)))
+			return RK_OK;
+	}
+	if (socket_dir_find(socket_dir_default(),
+			    is_set(cluster) ? cluster : NULL, &list, err))
+		return err->code;
+	if (list.len == 0)
+		return RK_OK;
+	for (s = 0; s < SETTING_COUNT; s++) {
+		if (is_for_connection(s))
+			drop(c, s);
+	}
+	bytes_append_char(&list, '\0');
+	c->values[SETTING_ENDPOINTS] = (char *)list.data;
+	return RK_OK;
+}
+
+/* ---- all sources together ---- */
+
 static enum rk_code
 load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 {
@@ -259,6 +327,8 @@ load(struct config *c, const char *given[SETTING_COUNT], struct rk_error *err)
 			v[s] = mem_strdup(given[s]);
 		}
 	}
+	if (find_sockets(c, err))
+		return err->code;
 	c->public = (struct rk_client_config){
 		.options = {.endpoints = v[SETTING_ENDPOINTS],
 			    .timeout_ms = TIMEOUT_DEFAULT_MS,

@@ -102,6 +102,14 @@ RK_CHECKED enum rk_code inbound_open_door(struct inbound *in, const char *host,
 					  uint16_t port, uint16_t *bound,
 					  struct rk_error *err);
 
+/* Also listen on a socket at `path` that every local user may open. Root, this
+ * user and the group raftkit are admins there, and the rest have the scope
+ * `others`. Only once, and only with `trust`. It looks up the group, which may
+ * block. */
+RK_CHECKED enum rk_code inbound_open_users(struct inbound *in, const char *path,
+					   enum who_scope others,
+					   struct rk_error *err);
+
 /* Answer open requests with 503, end the streams, stop listening and free all
  * memory. Requests that were not answered are not valid afterwards. NULL is
  * fine. */
@@ -168,6 +176,10 @@ enum who_scope inbound_scope(const struct inbound_request *r);
 #define INBOUND_CLIENT "Raft-Client"
 #define INBOUND_KEYS   "Raft-Keys"
 bool inbound_client(const struct inbound_request *r, struct who *who);
+
+/* The scope of the local user, on the socket of inbound_open_users(); on any
+ * other connection SCOPE_NONE. */
+enum who_scope inbound_user_scope(const struct inbound_request *r);
 
 /* Mark the connection of `r` with a number that is not 0; only `handle` may
  * call this. When no connection has the number any more, settings.gone is

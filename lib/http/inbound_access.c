@@ -246,6 +246,8 @@ access_check(struct inbound_request *r)
 	}
 	if (!has_token(r) && l->refusal != NULL) {
 		fault.why = l->refusal;
+	} else if (l->is_user && !has_token(r) && wanted != SCOPE_MEMBER) {
+		users_explain(l, wanted, in->refusal, sizeof in->refusal);
 	} else if (who->name[0] != '\0') {
 		snprintf(in->refusal, sizeof in->refusal,
 			 "%s has the scope %s, and this needs %s", who->name,
@@ -260,6 +262,12 @@ access_check(struct inbound_request *r)
 			fault.kind = PROBLEM_UNAUTHORIZED;
 	}
 	return fault;
+}
+
+enum who_scope
+inbound_user_scope(const struct inbound_request *r)
+{
+	return r->link->is_user ? r->link->who.scope : SCOPE_NONE;
 }
 
 rk_id

@@ -7,6 +7,7 @@
  *
  *   OPENING   -> HANDSHAKE  sniff              the first byte is that of TLS
  *   OPENING   -> HEAD       sniff, link_open   it is not, or TLS is off
+ *   OPENING   -> HEAD       await_name         a local user's name is known
  *   HANDSHAKE -> HEAD       handshake          the certificate is verified
  *   HEAD      -> BODY       request_read_head  the head is accepted
  *   BODY      -> WAITING    request_read_body  the request is complete
@@ -112,8 +113,7 @@ await_head(struct link *l)
 }
 
 void
-link_open(struct inbound *in, int fd, uint64_t address, bool is_loopback,
-	  bool is_local)
+link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 {
 	struct link *l = mem_alloc(1, sizeof *l);
 
@@ -123,13 +123,15 @@ link_open(struct inbound *in, int fd, uint64_t address, bool is_loopback,
 			   .rank = {.link = l},
 			   .queue = {.link = l},
 			   .client = address,
-			   .is_loopback = is_loopback};
+			   .is_loopback = origin == ORIGIN_LOOPBACK};
 	in->counts.connections++;
 	in->counts.open++;
 	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
 	evict_rank(l);
 	link_set_deadline(l, in->settings.header_deadline_ms);
-	if (in->trust == NULL || is_local) {
+	if (origin == ORIGIN_USER) {
+		users_identify(l);
+	} else if (in->trust == NULL || origin == ORIGIN_PATH) {
 		/* The mode of a unix socket controls who may connect. */
 		l->who.scope = in->trust == NULL ? SCOPE_MEMBER : SCOPE_ADMIN;
 		await_head(l);
@@ -223,6 +225,17 @@ sniff(struct link *l)
 	return true;
 }
 
+static bool
+await_name(struct link *l)
+{
+	if (!users_name(l)) {
+		list_move(&l->queue, &l->in->unnamed);
+		return false;
+	}
+	await_head(l);
+	return true;
+}
+
 void
 link_linger(struct link *l)
 {
@@ -302,7 +315,7 @@ step(struct link *l)
 		link_close(l);
 	switch (l->state) {
 	case LINK_OPENING:
-		return sniff(l);
+		return l->is_user ? await_name(l) : sniff(l);
 	case LINK_HANDSHAKE:
 		return handshake(l);
 	case LINK_HEAD:

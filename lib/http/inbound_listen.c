@@ -1,5 +1,6 @@
 /* inbound_listen.c - the listening sockets, TCP and unix. */
 
+#include <assert.h>
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
@@ -27,6 +28,9 @@
 
 /* The mode of a socket file, before the umask: others never get access. */
 #define SOCKET_MODE 0770
+
+/* The socket for local users checks who has connected. */
+#define USERS_MODE 0666
 
 union address {
 	struct sockaddr any;
@@ -180,24 +184,55 @@ inbound_open_door(struct inbound *in, const char *host, uint16_t port,
 	return RK_OK;
 }
 
+enum rk_code
+inbound_open_users(struct inbound *in, const char *path, enum who_scope others,
+		   struct rk_error *err)
+{
+	char url[LIMIT_URL_BYTES];
+	enum rk_code rc;
+	size_t at = in->listener_count;
+
+	assert(in->trust != NULL);
+	assert(others < SCOPE_ADMIN);
+	snprintf(url, sizeof url, URL_OF_PATH "%s", path);
+	rc = inbound_open_door(in, url, 0, NULL, err);
+	if (in->listener_count == at)
+		return rc;
+	in->for_users = &in->listeners[at];
+	in->users = users_new(others, in->settings.trace);
+	if (!rc && chmod(path, USERS_MODE) < 0)
+		return error_set(err, RK_FAILED, "listen on %s: %s", url,
+				 strerror(errno));
+	return rc;
+}
+
 /* Links are grouped by a hash of the client's address without its port. */
 static void
-open_link(struct inbound *in, int fd, const union address *from)
+open_link(struct inbound *in, const struct inbound_listener *listener, int fd,
+	  const union address *from)
 {
 	const struct in6_addr *v6 = &from->v6.sin6_addr;
 	const struct in_addr *v4 = &from->v4.sin_addr;
+	uint64_t address = 0;
+	bool is_loopback = false;
 
-	if (from->any.sa_family == AF_INET)
-		link_open(in, fd, hash_bytes(v4, sizeof *v4),
-			  ntohl(v4->s_addr) >> 24 == 127, false);
-	else if (from->any.sa_family == AF_INET6)
-		link_open(in, fd, hash_bytes(v6, sizeof *v6),
-			  IN6_IS_ADDR_LOOPBACK(v6) ||
-				  (IN6_IS_ADDR_V4MAPPED(v6) &&
-				   v6->s6_addr[12] == 127),
-			  false);
-	else
-		link_open(in, fd, 0, false, from->any.sa_family == AF_UNIX);
+	if (from->any.sa_family == AF_UNIX) {
+		link_open(in, fd, 0,
+			  listener == in->for_users ? ORIGIN_USER
+						    : ORIGIN_PATH);
+		return;
+	}
+	if (from->any.sa_family == AF_INET) {
+		address = hash_bytes(v4, sizeof *v4);
+		is_loopback = ntohl(v4->s_addr) >> 24 == 127;
+	} else if (from->any.sa_family == AF_INET6) {
+		address = hash_bytes(v6, sizeof *v6);
+		is_loopback =
+			IN6_IS_ADDR_LOOPBACK(v6) ||
+			(IN6_IS_ADDR_V4MAPPED(v6) && v6->s6_addr[12] == 127);
+	}
+	link_open(in, fd, address,
+		  is_loopback ? ORIGIN_LOOPBACK : ORIGIN_NETWORK);
 }
 
 /* For a listening socket, Linux reports the length of its backlog in
@@ -254,7 +289,7 @@ accept_next(struct inbound *in, struct inbound_listener *listener)
 	fd = accept4(listener->fd, &from.any, &len,
 		     SOCK_CLOEXEC | SOCK_NONBLOCK);
 	if (fd >= 0)
-		open_link(in, fd, &from);
+		open_link(in, listener, fd, &from);
 	else if (errno == EMFILE || errno == ENFILE)
 		return evict_for_client(in, listener, "no descriptors left");
 	else if (errno == EAGAIN)

@@ -33,7 +33,7 @@ struct link_list {
 
 /* See inbound_link.c. */
 enum link_state {
-	LINK_OPENING,   /* It is not known yet whether the client speaks TLS. */
+	LINK_OPENING, /* Unknown yet: whether it is TLS, or the user's name. */
 	LINK_HANDSHAKE, /* It does. */
 	LINK_HEAD,      /* A request may come. */
 	LINK_BODY,      /* Its head was accepted. */
@@ -57,6 +57,8 @@ struct link {
 	uint64_t mark;     /* See inbound_mark(); 0: none. */
 	size_t body_bytes; /* Received of an incomplete body. */
 	bool is_loopback;  /* The client is on this machine. */
+	bool is_user;      /* It came to the socket for local users... */
+	uid_t uid;         /* ...as this one. */
 	bool has_sent;
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
@@ -111,7 +113,7 @@ struct inbound_hosts {
 	bool any_number;
 };
 
-#define INBOUND_LISTENERS 16
+#define INBOUND_LISTENERS 17 /* 16 addresses, and that for local users. */
 struct inbound_listener {
 	int fd;
 	bool is_pending; /* A client may be waiting. */
@@ -128,6 +130,8 @@ struct inbound {
 	 * address. */
 	struct inbound_listener listeners[INBOUND_LISTENERS];
 	size_t listener_count;
+	const struct inbound_listener *for_users; /* One of them, or NULL. */
+	struct users *users;
 	uint64_t accept_ms; /* When to accept more clients. */
 	uint16_t port;
 	bool is_full; /* A client waits for a slot. */
@@ -143,6 +147,8 @@ struct inbound {
 	struct link_list ready;
 	struct link_list handshakes;
 	struct link_list unverified;
+	struct link_list unnamed; /* They wait for the name of their user. */
+	uint64_t unnamed_ms;      /* When they look again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
 	struct bytes piece; /* The output of a stream's source. */
 	uint64_t date_s;    /* The Unix time of `date`. */
@@ -171,9 +177,27 @@ void evict_count_body(struct link *l, size_t bytes);
 /* The link whose body must be dropped; NULL: there is enough memory. */
 struct link *evict_body_victim(struct inbound *in);
 
-/* inbound_link.c: add a connection. A `local` one is to a unix socket. */
-void link_open(struct inbound *in, int fd, uint64_t address, bool is_loopback,
-	       bool is_local);
+/* inbound_users.c */
+struct users *users_new(enum who_scope others, const struct trace *trace);
+void users_free(struct users *u); /* NULL is fine. */
+/* Give the link the scope of its user, and the uid as its name. */
+void users_identify(struct link *l);
+/* Give it the user's name. False: that is not known yet; call again. */
+bool users_name(struct link *l);
+/* Write how the user can get the scope `wanted`. */
+void users_explain(const struct link *l, enum who_scope wanted, char *text,
+		   size_t size);
+
+enum link_origin {
+	ORIGIN_NETWORK,
+	ORIGIN_LOOPBACK,
+	ORIGIN_PATH, /* A unix socket whose mode says who may connect. */
+	ORIGIN_USER, /* The socket for local users. */
+};
+
+/* inbound_link.c: add a connection. */
+void link_open(struct inbound *in, int fd, uint64_t address,
+	       enum link_origin origin);
 void link_become(struct link *l, enum link_state state);
 void link_set_deadline(struct link *l, uint64_t after_ms);
 void link_schedule(struct link *l); /* Have link_drive() called. */

@@ -8,6 +8,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "http/inbound_parts.h"
+#include "wire/codec_members.h"
 
 /* The client must read a reply within this time, plus a second for each
  * piece. */
@@ -143,6 +144,8 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 	/* See inbound_evict.c. */
 	if (!l->is_last && in->is_full && !l->is_member)
 		l->is_last = l->lingers = true;
+	if (l->is_user)
+		inbound_add_header(r, HEADER_RELAY, "1");
 	if (type != NULL)
 		inbound_add_header(r, "Content-Type", type);
 	out = conn_output(&l->conn);

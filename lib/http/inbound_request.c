@@ -2,6 +2,7 @@
  * parts. */
 
 #include <assert.h>
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -161,8 +162,8 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 	if (in->settings.clear_text == CLEAR_TEXT_NONE)
 		bytes_printf(out,
 			     "<pre>ssh -L %u:SOCKET HOST</pre>\n"
-			     "<p>SOCKET is the path that the member has in "
-			     "--listen=unix:SOCKET.\n",
+			     "<p>SOCKET is /run/raftkit/ID.sock, or the path "
+			     "that the member has in --listen=unix:SOCKET.\n",
 			     in->port);
 	else
 		bytes_printf(out,
@@ -251,6 +252,21 @@ is_of_peer(const struct inbound_request *r)
 	return strncmp(r->path, PEER_PREFIX, strlen(PEER_PREFIX)) == 0;
 }
 
+static const char *
+explain_clear_text(const struct link *l)
+{
+	struct inbound *in = l->in;
+	const bool has_socket = l->is_loopback && in->for_users != NULL &&
+				!is_for_page(l->request);
+
+	snprintf(in->refusal, sizeof in->refusal,
+		 "only encrypted requests are answered here: use https, or "
+		 "--tls=DIR%s%s",
+		 has_socket ? "; or -e unix:" : "",
+		 has_socket ? in->for_users->path : "");
+	return in->refusal;
+}
+
 /* Make the request, and check all that can be known before its body comes. */
 static struct head_fault
 accept_head(struct link *l, const struct head *h)
@@ -264,11 +280,9 @@ accept_head(struct link *l, const struct head *h)
 	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
 	size_t max;
 
-	if (l->conn.tls == NULL && l->who.scope == SCOPE_NONE)
-		return (struct head_fault){
-			PROBLEM_TLS_REQUIRED,
-			"only encrypted requests are answered here: use "
-			"https, or --tls=DIR"};
+	if (l->conn.tls == NULL && l->who.scope == SCOPE_NONE && !l->is_user)
+		return (struct head_fault){PROBLEM_TLS_REQUIRED,
+					   explain_clear_text(l)};
 	if (fault.why != NULL)
 		return fault;
 	if (!has_method)

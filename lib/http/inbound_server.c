@@ -28,6 +28,9 @@
 /* The shortest time between two checks of all deadlines. */
 #define REAP_STEP_MS 20
 
+/* How often links look whether the name of their user has come. */
+#define UNNAMED_STEP_MS 2
+
 #define WARNING_STEP_MS 1000
 
 /* Certificates expire while connections are kept. */
@@ -236,6 +239,10 @@ run_timers(struct inbound *in)
 
 	if (now_ms >= in->accept_ms)
 		listeners_run(in);
+	if (in->unnamed.count > 0 && now_ms >= in->unnamed_ms) {
+		in->unnamed_ms = now_ms + UNNAMED_STEP_MS;
+		drive_queue(&in->unnamed, NEVER);
+	}
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
 		for_each_link(in, reap);
@@ -271,7 +278,7 @@ inbound_run(struct inbound *in)
 int
 inbound_timeout_ms(struct inbound *in)
 {
-	const uint64_t next_ms =
+	uint64_t next_ms =
 		in->accept_ms < in->reap_ms ? in->accept_ms : in->reap_ms;
 	uint64_t now_ms;
 
@@ -279,6 +286,8 @@ inbound_timeout_ms(struct inbound *in)
 		    in->unverified.count >
 	    0)
 		return 0;
+	if (in->unnamed.count > 0 && in->unnamed_ms < next_ms)
+		next_ms = in->unnamed_ms;
 	if (next_ms == NEVER)
 		return -1;
 	now_ms = clock_now_ms();
@@ -306,6 +315,7 @@ inbound_close(struct inbound *in)
 	for_each_link(in, link_drive);
 	assert(in->counts.open == 0);
 	assert(in->ranks[RANK_CLOSED].count == 0);
+	users_free(in->users);
 	conn_pool_close(&in->pool);
 	trust_unref(in->trust);
 	bytes_close(&in->hosts.names);

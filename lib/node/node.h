@@ -47,6 +47,7 @@ enum lane {
 	LANE_SNAPSHOT,
 	LANE_CLIENT, /* Requests forwarded to the leader. */
 	LANE_STATUS,
+	LANE_RELAY, /* Reads of local users. */
 };
 
 /* Parts of an event that the core does not see, and its result. */
@@ -416,6 +417,7 @@ struct node {
 	struct queries *queries;     /* query.c */
 	size_t watchers;             /* Clients that follow the log here. */
 	struct proxies *proxies;     /* proxy.c */
+	struct relay *relays;        /* relay.c */
 	struct pages *pages;         /* status_page.c */
 	struct snapshots *snapshots; /* snapshots.c */
 	struct transfers *transfers; /* transfers.c */

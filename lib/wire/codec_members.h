@@ -93,6 +93,13 @@ bool incarnation_is_valid(const char *text);
  * never the address of a member. */
 #define URL_OF_PATH "unix:"
 
+/* Replies on the socket for local users have the first header. There a request
+ * may name another member in the second; the third says why that was not
+ * reached. See api/relay.h. */
+#define HEADER_RELAY        "Raft-Relay"
+#define HEADER_RELAY_TO     "Raft-Relay-To"
+#define HEADER_RELAY_FAILED "Raft-Relay-Failed"
+
 /* Whether `url` is `http://HOST:PORT` with nothing after the port, and shorter
  * than LIMIT_URL_BYTES. */
 bool url_is_valid(const char *url);

@@ -421,6 +421,20 @@ outbound_use_tls_of(struct outbound *out, const struct outbound *other)
 		.token = copy(t->token),
 		.pin = copy(t->pin),
 		.is_on = t->is_on};
+	out->may_relay = other->may_relay;
+	memcpy(out->relay, other->relay, sizeof out->relay);
+}
+
+void
+outbound_allow_relay(struct outbound *out)
+{
+	out->may_relay = true;
+}
+
+bool
+outbound_has_relay(const struct outbound *out)
+{
+	return out->relay[0] != '\0';
 }
 
 void

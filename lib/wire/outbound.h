@@ -68,9 +68,12 @@ struct outbound_request {
 		     const struct outbound_reply *reply);
 	/* If not NULL, gets the pieces of a 2xx body as they come. Returns
 	 * false to cancel the call. It may call no function of this header but
-	 * outbound_reply_header(). */
+	 * outbound_reply_header() and outbound_pause(). */
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
+	/* If not NULL, gets each line of the reply's head, with its CR LF. It
+	 * may call no function of this header. */
+	void (*header)(void *user, struct slice line);
 };
 
 RK_CHECKED enum rk_code outbound_open(struct outbound **out,
@@ -84,8 +87,13 @@ void outbound_close(struct outbound *out);
 void outbound_use_tls(struct outbound *out, struct tls_files *files,
 		      const char *token, bool is_clear_allowed);
 
-/* Use the same certificates and token as `other`, which must not allow clear
- * text. */
+/* Once a unix socket has offered to relay, send calls for all other URLs
+ * through it. */
+void outbound_allow_relay(struct outbound *out);
+bool outbound_has_relay(const struct outbound *out);
+
+/* Use the same certificates, token and relay as `other`, which must not allow
+ * clear text. */
 void outbound_use_tls_of(struct outbound *out, const struct outbound *other);
 
 /* Use other files, which are moved, for all calls from now on. */
@@ -110,6 +118,9 @@ struct outbound_call *outbound_start(struct outbound *out,
 /* End the call with OUTBOUND_CANCELLED; `done` is called before this
  * returns. */
 void outbound_cancel(struct outbound_call *call);
+
+/* Stop or resume receiving. `data` may be called before this returns. */
+void outbound_pause(struct outbound_call *call, bool is_paused);
 
 /* Whether a part of the request was sent, or may have been. */
 bool outbound_was_sent(const struct outbound_call *call);

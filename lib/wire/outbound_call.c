@@ -125,6 +125,17 @@ on_write(char *from, size_t size, size_t count, void *user)
 	return piece.len;
 }
 
+static size_t
+on_header(char *from, size_t size, size_t count, void *user)
+{
+	struct outbound_call *c = user;
+
+	if (c->header != NULL)
+		c->header(c->user,
+			  (struct slice){(uint8_t *)from, size * count});
+	return size * count;
+}
+
 /* ---- the end of a call ---- */
 
 /* Remove the data of the request, but keep the buffers. */
@@ -221,6 +232,24 @@ resend_encrypted(struct outbound_call *c)
 	transfer_start(&c->transfer);
 }
 
+/* Note a socket that offers to relay. If it could not reach the member, report
+ * that as if the call had gone there directly. */
+static void
+check_relay(struct outbound_call *c, struct outbound_reply *reply)
+{
+	struct outbound *out = c->transfer.lane->out;
+	const char *why;
+
+	if (c->socket[0] == '\0' ||
+	    outbound_reply_header(c, HEADER_RELAY) == NULL)
+		return;
+	memcpy(out->relay, c->socket, sizeof out->relay);
+	why = outbound_reply_header(c, HEADER_RELAY_FAILED);
+	if (why != NULL)
+		*reply = (struct outbound_reply){
+			.outcome = OUTBOUND_UNREACHABLE, .why = why};
+}
+
 static void
 on_end(struct transfer *t, CURLcode result)
 {
@@ -241,6 +270,7 @@ on_end(struct transfer *t, CURLcode result)
 		c->may_have_moved = transfer_has_resolved(t);
 		host_forget_tls(t);
 	}
+	check_relay(c, &reply);
 	if (host_asks_for_tls(t, reply.status, reply.body))
 		resend_encrypted(c);
 	else
@@ -280,6 +310,8 @@ call_new(struct outbound_lane *lane, bool is_peer)
 	MUST(curl_easy_setopt(e, CURLOPT_PREREQDATA, c));
 	MUST(curl_easy_setopt(e, CURLOPT_WRITEFUNCTION, on_write));
 	MUST(curl_easy_setopt(e, CURLOPT_WRITEDATA, c));
+	MUST(curl_easy_setopt(e, CURLOPT_HEADERFUNCTION, on_header));
+	MUST(curl_easy_setopt(e, CURLOPT_HEADERDATA, c));
 	return c;
 }
 
@@ -360,14 +392,36 @@ prepare_method(struct outbound_call *c, const struct outbound_request *request)
 	MUST(curl_easy_setopt(e, CURLOPT_CUSTOMREQUEST, custom));
 }
 
+/* The URL to connect to: that of the request, or of the socket that relays. */
+static const char *
+choose_url(struct outbound_call *c, const char *url)
+{
+	const struct outbound *out = c->transfer.lane->out;
+	char header[sizeof HEADER_RELAY_TO ": " + LIMIT_URL_BYTES];
+
+	c->socket[0] = '\0';
+	if (!out->may_relay)
+		return url;
+	if (strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) != 0) {
+		if (!outbound_has_relay(out))
+			return url;
+		snprintf(header, sizeof header, HEADER_RELAY_TO ": %s", url);
+		add_header(c, header);
+		url = out->relay;
+	}
+	snprintf(c->socket, sizeof c->socket, "%s", url);
+	return url;
+}
+
 static void
 start_transfer(struct outbound_call *c, const struct outbound_request *request)
 {
+	const char *url = choose_url(c, request->url);
 	const size_t prefix = strlen(URL_OF_PATH);
-	const bool is_path = strncmp(request->url, URL_OF_PATH, prefix) == 0;
+	const bool is_path = strncmp(url, URL_OF_PATH, prefix) == 0;
 	struct transfer *t = &c->transfer;
 
-	bytes_append_text(&t->url, is_path ? "http://127.0.0.1" : request->url);
+	bytes_append_text(&t->url, is_path ? "http://127.0.0.1" : url);
 	bytes_append(&t->url, request->path, strlen(request->path) + 1);
 	transfer_set_url(t);
 	/* A unix socket needs no encryption. */
@@ -375,7 +429,7 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 		MUST(curl_easy_setopt(t->easy, CURLOPT_URL,
 				      (char *)t->url.data));
 	MUST(curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH,
-			      is_path ? request->url + prefix : NULL));
+			      is_path ? url + prefix : NULL));
 	MUST(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS,
 			      request->deadline_ms < LONG_MAX
 				      ? (long)request->deadline_ms
@@ -397,6 +451,7 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	c->user = request->user;
 	c->done = request->done;
 	c->data = request->data;
+	c->header = request->header;
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
 	if (request->is_peer)
@@ -404,6 +459,13 @@ outbound_start(struct outbound *out, const struct outbound_request *request)
 	else
 		start_transfer(c, request);
 	return c;
+}
+
+void
+outbound_pause(struct outbound_call *call, bool is_paused)
+{
+	curl_easy_pause(call->transfer.easy,
+			is_paused ? CURLPAUSE_RECV : CURLPAUSE_CONT);
 }
 
 bool

@@ -7,6 +7,7 @@
 #include <curl/curl.h>
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "tls/trust.h"
 #include "wire/outbound.h"
 
@@ -55,8 +56,10 @@ struct outbound {
 	struct transfer *peer_calls; /* Calls that use links. */
 	struct outbound_host *hosts;
 	struct outbound_tls tls;
-	bool has_left_address; /* See resume_connecting(). */
-	bool has_unwatched;    /* See end_unwatched(). */
+	bool may_relay;
+	char relay[LIMIT_URL_BYTES]; /* The URL of a socket; "": none. */
+	bool has_left_address;       /* See resume_connecting(). */
+	bool has_unwatched;          /* See end_unwatched(). */
 };
 
 struct outbound_lane {
@@ -133,6 +136,9 @@ struct outbound_call {
 		     const struct outbound_reply *reply);
 	bool (*data)(void *user, struct outbound_call *call,
 		     struct slice piece);
+	void (*header)(void *user, struct slice line);
+	/* The socket that it goes to, if that may offer to relay; or "". */
+	char socket[LIMIT_URL_BYTES];
 	/* The rest is only for calls to peers. */
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
 	uint64_t started_us;

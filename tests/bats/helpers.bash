@@ -7,8 +7,8 @@ bats_require_minimum_version 1.5.0
 
 PATH=${RAFTKIT_BIN:-${BASH_SOURCE[0]%/*}/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
-# Not the settings of this machine.
-export RAFT_CONFIG=/dev/null
+# Not the settings of this machine, nor its sockets.
+export RAFT_CONFIG=/dev/null RAFT_SOCKET_DIR=
 # What must succeed may take long on a busy machine; what must fail has a -t.
 export RAFT_TIMEOUT=${PATIENCE:-120}s
 

@@ -181,7 +181,7 @@ talk(struct server *s, struct slice text, size_t piece, bool is_tls)
 
 	n = socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends);
 	assert(n == 0);
-	link_open(s->in, ends[0], 0, true, false);
+	link_open(s->in, ends[0], 0, ORIGIN_LOOPBACK);
 	c.fd = ends[1];
 	if (is_tls)
 		c.tls = tls_client_new(c.fd);

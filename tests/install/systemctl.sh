@@ -13,6 +13,7 @@ start() {
 	for dir in $(setting StateDirectory); do
 		install -d -o "$user" -g "$user" "/var/lib/$dir"
 	done
+	install -d -o "$user" -g "$user" "/run/$(setting RuntimeDirectory)"
 	# shellcheck disable=SC2046 # Words of a command.
 	setpriv --reuid="$user" --regid="$user" --clear-groups \
 		$(setting ExecStart) 2>>"/run/raftkit-$id.trace" >&2 &

@@ -510,6 +510,23 @@ in_say_gone(struct host *h, rk_id from)
 	world_after(world_draw(50, 2000), h, close_connection, free, f);
 }
 
+/* A simulated host has no users. */
+enum rk_code
+inbound_open_users(struct inbound *in, const char *path, enum who_scope others,
+		   struct rk_error *err)
+{
+	(void)in;
+	(void)others;
+	return error_set(err, RK_USAGE, "no socket at %s", path);
+}
+
+enum who_scope
+inbound_user_scope(const struct inbound_request *r)
+{
+	(void)r;
+	return SCOPE_NONE;
+}
+
 /* A simulated member listens at one place. */
 enum rk_code
 inbound_open_door(struct inbound *in, const char *host, uint16_t port,

@@ -269,6 +269,14 @@ outbound_cancel(struct outbound_call *call)
 	finish(call, OUTBOUND_CANCELLED, "cancelled");
 }
 
+/* Only local users cause this, and a simulated host has none. */
+void
+outbound_pause(struct outbound_call *call, bool is_paused)
+{
+	(void)call;
+	assert(!is_paused);
+}
+
 const char *
 outbound_reply_header(const struct outbound_call *call, const char *name)
 {

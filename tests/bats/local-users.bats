@@ -1,0 +1,208 @@
+#!/usr/bin/env bats
+#
+# The socket for the users of a member's host. Root runs these tests, and takes
+# the ids of other users with setpriv.
+
+load helpers
+
+GROUP=61000 ALICE=61001 BOB=61002
+
+# Other users cannot enter the directories of bats, and maybe not the build.
+setup_file() {
+	local bin
+	if [ "$(id -u)" -ne 0 ] || ! unshare --mount true 2>/dev/null; then
+		skip 'only root can act as other users'
+	fi
+	OPEN=$(mktemp -d -p /tmp)
+	export OPEN
+	bin=$(dirname "$(command -v raft-node)")
+	mkdir "$OPEN/bin"
+	cp "$bin"/raft-* "$OPEN/bin"
+	cp "$(ldd "$bin/raft-node" | awk '/libraftkit/ { print $3 }')" "$OPEN"
+	{ grep -v '^raftkit:' /etc/group && echo "raftkit:x:$GROUP:"; } >"$OPEN/group"
+	chmod -R a+rX "$OPEN"
+}
+
+teardown_file() {
+	[ -z "${OPEN-}" ] || rm -rf "$OPEN"
+}
+
+setup() {
+	HERE=$OPEN/$BATS_TEST_NUMBER
+	install -d -m 755 "$HERE" "$HERE/run"
+	cd "$HERE" || return
+	unset RAFT_ENDPOINTS RAFT_TLS
+}
+
+teardown() {
+	[ ! -s pids ] || xargs kill -9 <pids 2>/dev/null || true
+	cluster_stop
+}
+
+# Run COMMAND with no settings but the directory of sockets.
+as() { # UID[:GROUP] COMMAND [ARG...]
+	local groups=--clear-groups
+	[[ $1 != *:* ]] || groups=--groups=${1#*:}
+	setpriv --reuid="${1%:*}" --regid="${1%:*}" "$groups" \
+		env -u RAFT_ENDPOINTS -u RAFT_TLS PATH="$OPEN/bin:$PATH" \
+		LD_LIBRARY_PATH="$OPEN" RAFT_SOCKET_DIR="${SOCKETS:-$HERE/run}" "${@:2}"
+}
+
+# A cluster of one member, which knows the group raftkit; $node is its pid.
+serve() { # NAME OPTION...
+	[ -d "$1.tls" ] || raft-cert new "$1.tls" >/dev/null 2>&1
+	rm -f ready
+	mkfifo ready
+	# shellcheck disable=SC2016,SC2086 # For that shell; several words.
+	RAFT_SOCKET_DIR=$HERE/run unshare --mount ${WITHIN-} \
+		sh -c 'mount --bind "$OPEN/group" /etc/group && exec "$@"' sh \
+		raft-node serve -D "$1" --id=1 --new-cluster --tls="$1.tls" \
+		--ready-fd=3 -l 127.0.0.1:0 "${@:2}" 3>ready 2>"$1.trace" 4>&- &
+	node=$!
+	echo "$node" >>pids
+	read -r _ url <ready
+}
+
+end() { # SIGNAL PID
+	kill "-$1" "$2"
+	wait "$2" || true
+}
+
+@test "local users: root and the group are admins, others have their setting" {
+	serve a --require-tls
+	as 0 raft-append root
+	as "$ALICE:$GROUP" raft-append group
+	as "$ALICE:$GROUP" raft-forget --yes --before=2
+	run -8 as "$BOB" raft-dump
+	[[ $output == *"$BOB@"*"group raftkit"*"local-users = read"* ]]
+	run -8 as "$BOB" raft-status -e "$url"
+	[[ $output == *"only encrypted"*"-e unix:$HERE/run/1.sock"* ]]
+	[ "$(curl -s -o /dev/null -w '%{http_code}' --unix-socket run/1.sock \
+		-d '{}' localhost/v1/peer/vote)" -eq 403 ]
+	run -1 grep 'every user' a.trace
+
+	end KILL "$node"
+	serve a --require-tls --local-users=read
+	[ "$(as "$BOB" raft-dump --raw)" = $'root\ngroup' ]
+	run -8 as "$BOB" raft-append no
+	[[ $output == *"local-users = append"* ]]
+
+	end TERM "$node"
+	run -4 as 0 raft-status
+	[[ $output == *"unix:$HERE/run/1.sock"* ]]
+	serve a --require-tls --local-users=append
+	as "$BOB" raft-append bob
+	run -8 as "$BOB" raft-forget --yes --before=2
+	[[ $output == *"this needs admin"* ]]
+	# The file names the member's key, which this user cannot read.
+	printf 'endpoints = %s\ntls = a.tls\n' "$url" >client.conf
+	chmod 644 client.conf
+	RAFT_CONFIG=$HERE/client.conf as "$BOB" raft-append file
+	run -2 as "$BOB" raft-append --tls=a.tls no
+	[ "$(as 0 raft-dump --raw)" = $'root\ngroup\nbob\nfile' ]
+}
+
+@test "local users: an id that is not mapped has no rights" {
+	needs_namespaces
+	WITHIN=--map-root-user serve a --require-tls --local-users=append
+	as 0 raft-append root
+	run -8 as "$BOB" raft-append no
+	[[ $output == *"PrivateUsers=no"* ]]
+	run -8 as "$ALICE:$GROUP" raft-dump
+}
+
+@test "local users: clusters do not take each other's sockets" {
+	local first
+	serve a --require-tls
+	first=$node
+	as 0 raft-append a
+	raft-cert member a.tls 2 127.0.0.1
+	serve b --require-tls --id=2 --tls=a.tls/member-2
+	grep "no socket for local users: cluster .* uses $HERE/run" b.trace
+	end TERM "$node"
+	end KILL "$first"
+	serve c --require-tls
+	grep "no socket for local users: cluster .* uses $HERE/run" c.trace
+	end TERM "$node"
+	[ -S run/1.sock ]
+	serve a --require-tls
+	[ "$(as 0 raft-dump --raw)" = a ]
+
+	chmod o+w run
+	run -2 as 0 raft-status
+	[[ $output == *"not trusted: other users can change $HERE/run"* ]]
+	chmod o-w run
+	install -d -m 1777 shared
+	cp -a run shared
+	chown "$BOB" shared/run
+	SOCKETS=$HERE/shared/run run -2 as 0 raft-status
+	[[ $output == *"not trusted"* ]]
+
+	end TERM "$node"
+	serve a --require-tls --socket-dir=no
+	[ -z "$(ls run)" ]
+}
+
+@test "local users: a member without the directory runs, and says what is open" {
+	chown "$BOB" run
+	serve a
+	[ -z "$(ls run)" ]
+	as "$BOB" raft-append -e "$url" x
+	[ "$(grep -c 'every user of this host is an admin.*require-tls' a.trace)" -eq 1 ]
+	serve b --socket-dir=absent
+	grep 'no socket for local users: absent: No such file' b.trace
+	[ ! -e absent ]
+	run -2 raft-node serve --dev --local-users=admin
+	[[ $output == *"'admin' is not none, read or append"* ]]
+}
+
+is_seen_down() {
+	[[ $(as "$BOB" raft-status 2>&1) == *"connection refused"* ]]
+}
+
+is_healthy() {
+	as 0 raft-status --wait=healthy -t 10s
+}
+
+@test "local users: programs work through a follower, and through a witness" {
+	local exports id
+	exports=$(raft-cluster up -s -w -n 3 \
+		-o "$STEADY --require-tls --local-users=append --socket-dir=$HERE/run")
+	eval "$exports"
+	lead_by 1
+	# More than a member holds for a reader that is slow.
+	head -c 1500000 /dev/urandom | base64 -w 50000 >big
+	raft-append --print=none <big
+	for id in 2 3; do
+		SOCKETS=$HERE/host$id
+		install -d -m 755 "$SOCKETS"
+		ln -P "run/$id".* "$SOCKETS"
+		as "$BOB" raft-append "by $id"
+		as "$BOB" raft-lock job true
+		as "$BOB" raft-dump --raw | { sleep 0.3 && sed -n 1,40p; } | cmp - big
+		# shellcheck disable=SC2016 # For that shell.
+		as "$BOB" sh -c 'echo $$ >&3; exec raft-dump --raw -f -i "$1:"' sh \
+			"$(raft-append "mark $id")" >followed 3>>pids 4>&- &
+		wait_for grep "mark $id" followed
+		raft-append "news $id"
+		wait_for grep "news $id" followed
+		wait_for is_healthy
+		as "$BOB" raft-member list
+		run -8 as "$BOB" raft-member transfer
+		mkdir "backup$id"
+		as 0 raft-backup -q "backup$id"
+		as "$BOB" raft-bench -c 2 -N 10
+		as "$BOB" curl -sf --unix-socket "$SOCKETS/$id.sock" \
+			localhost/v1/log | grep -c "by $id"
+	done
+	# A member uses its certificate for reads at other members, and no more.
+	run -0 as "$BOB" curl -s --unix-socket run/2.sock \
+		-H "Raft-Relay-To: http://127.0.0.1:$(free_port)" localhost/v1/status
+	[[ $output == *"not a member"* ]]
+	run -0 curl -s --unix-socket run/2.sock \
+		-H "Raft-Relay-To: $(url_of 1 | sed s/https/http/)" localhost/v1/peer/log
+	[[ $output == *"this needs member"* ]]
+	wait_for as 0 raft-member transfer 2
+	raft-cluster kill 1
+	wait_for is_seen_down
+}
