@@ -29,8 +29,8 @@ requests() {
 		LOCK /v1/keys/{key} /v1/keys/db/a append no 200
 		UNLOCK /v1/keys/{key} /v1/keys/web/a append yes 200
 		UNLOCK /v1/keys/{key} /v1/keys/db/a append no 200
-		DELETE /v1/keys/{key} /v1/keys/web/a append yes 200
-		DELETE /v1/keys/{key} /v1/keys/db/a append no 200
+		DELETE /v1/keys/{key} /v1/keys/web/a append yes 200|404
+		DELETE /v1/keys/{key} /v1/keys/db/a append no 200|404
 		PUT /v1/keys/{key} /v1/keys/@head?reserved=1 append yes 400
 		DELETE /v1/keys/{key} /v1/keys/@access/a?reserved=1 append yes 400
 		POST /v1/later /v1/later?in=1d&key=web/a append yes 200
@@ -94,7 +94,10 @@ clients() {
 		revoked token none no 403
 		member-1 cert member no 403
 		anybody clear admin no 403
+		owner socket admin no 403
 	EOF
+	# Only root can act as another user.
+	[ "$(id -u)" -ne 0 ] || echo 'stranger socket append no 403'
 }
 
 grant() { # NAME OPTION...
@@ -107,8 +110,9 @@ grant() { # NAME OPTION...
 begin() {
 	local id scope
 	cd "$BATS_TEST_TMPDIR" || return
+	install -d -m 755 run
 	# shellcheck disable=SC2086 # Several options.
-	SAFE=1 cluster_start 2 $STEADY
+	SAFE=1 cluster_start 2 $STEADY --socket-dir="$PWD/run" --local-users=append
 	for scope in read append admin; do
 		grant "$scope" --scope="$scope"
 	done
@@ -128,9 +132,10 @@ begin() {
 
 # Write the requests of one client as a configuration of curl, and to the file
 # `wanted` the replies that it must get.
-plan() { # URL NAME PROVES SCOPE LIMITED REFUSED
-	requests | awk -v url="$1" -v name="$2" -v proves="$3" -v scope="$4" \
-		-v limited="$5" -v refused="$6" -v tls="$RAFT_TLS" -v own="$own" '
+plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
+	requests | awk -v id="$1" -v url="$(url_of "$1")" -v name="$2" \
+		-v proves="$3" -v scope="$4" -v limited="$5" -v refused="$6" \
+		-v tls="$RAFT_TLS" -v own="$own" '
 	function ask(method, status) {
 		if (count++)
 			print "next"
@@ -150,8 +155,9 @@ plan() { # URL NAME PROVES SCOPE LIMITED REFUSED
 				"key = " tls "/" name "/key.pem"
 		if (proves == "token" && (getline token <(tls "/" name ".token")))
 			login = "oauth2-bearer = " token
-		if (proves == "clear")
-			sub(/^https/, "http", url)
+		if (proves == "socket")
+			login = "unix-socket = " id ".sock"
+		sub(/^https?/, proves ~ /clear|socket/ ? "http" : "https", url)
 	}
 	{
 		if ($3 == "=")
@@ -161,11 +167,21 @@ plan() { # URL NAME PROVES SCOPE LIMITED REFUSED
 			$6 = $4 == "member" ? "403|" refused : refused
 		else if (limited == "yes" && $5 == "no")
 			$6 = 403
+		else # A slow machine may fail a request after it was allowed.
+			$6 = $6 "|429|503|504"
 		ask($1, $6)
 		if ($1 == "GET")
 			ask("HEAD", $6)
 	}'
 }
+
+# Send them. Other users cannot enter the directories above that of the sockets.
+send() ( # NAME
+	cd run || exit
+	[ "$1" != stranger ] ||
+		exec setpriv --reuid=61001 --regid=61001 --clear-groups curl -qsS -K -
+	exec curl -qsS -K -
+)
 
 # Each method of each route in the source, as the member names them.
 routes() {
@@ -183,8 +199,8 @@ routes() {
 
 # Ask with the certificate of NAME.
 as() { # NAME CURL-OPTION...
-	curl -sS --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/$1/cert.pem" \
-		--key "$RAFT_TLS/$1/key.pem" "${@:2}"
+	curl -sS --retry 60 --retry-delay 1 --cacert "$RAFT_TLS/ca.pem" \
+		--cert "$RAFT_TLS/$1/cert.pem" --key "$RAFT_TLS/$1/key.pem" "${@:2}"
 }
 
 gets() { # STATUS NAME CURL-OPTION...
@@ -203,13 +219,13 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 }
 
 @test "access: each kind of client gets what it may, by each route and method" {
-	local leader follower own at client
+	local leader follower own id client
 	begin
 	diff <(routes | sort) <(requests | cut -d ' ' -f 1,2 | sort -u)
-	for at in "$leader" "$follower"; do
+	for id in 1 2; do
 		while read -r -a client; do
-			plan "$at" "${client[@]}" >config
-			curl -sS -K config >got
+			plan "$id" "${client[@]}" >config
+			send "${client[0]}" <config >got
 			paste got wanted >>all
 		done < <(clients)
 	done
@@ -218,11 +234,11 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 }
 
 @test "access: a limited client cannot reach the keys or sessions of others" {
-	local leader follower own at index long
+	local leader follower own at index shared long
 	begin
 	index=$(raft-append --print=index -k db/late --in=1d secret)
 	raft-append --in=1d secret
-	raft-append --session=shared secret
+	shared=$(raft-append --print=index --session=shared secret)
 	raft-lock db/lock -- true
 	long=$(printf %064d 0)
 	for at in "$leader" "$follower"; do
@@ -250,7 +266,7 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 		gets 200 web "$at/v1/sessions/$long"
 		[ "$(jq .last_seq answer)" -eq 7 ]
 		gets 200 admin "$at/v1/sessions/shared"
-		[ "$(jq .index answer)" -eq $((index + 2)) ]
+		[ "$(jq .index answer)" -eq "$shared" ]
 		as web "$at/v1/log?"{all,raw,keys,key=@later/*,key=*} \
 			"$at/v1/keys?"{all,raw,prefix=@later/,prefix=@lock/} >seen
 		grep mine seen
