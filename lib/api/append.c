@@ -418,8 +418,8 @@ encode(struct node *n, struct append_wait *w, rk_index first, uint64_t time_ms,
 		encode_keyed(a, b, entry, a->sizes + offset);
 		return;
 	}
-	line_encode_all(&a->lines, &entry, b->entries, w->count,
-			a->sizes + offset);
+	line_encode_all(&a->lines, &entry, (struct slice){0}, b->entries,
+			w->count, a->sizes + offset);
 }
 
 static void

@@ -36,6 +36,9 @@
 /* Values in one JSON line from a client, of which only the data are used. */
 #define LIMIT_LINE_VALUES 1000
 
+/* The author in a line: a user's name and that of a host. */
+#define LIMIT_AUTHOR_BYTES 128
+
 /* Session ids: `[A-Za-z0-9._-]{1,64}`. */
 #define LIMIT_SESSION_ID 64
 

@@ -165,7 +165,7 @@ line_parse_time(const char *text, size_t len, uint64_t *time_ms)
 /* ---- writing ---- */
 
 /* The maximum size of a line without its data. */
-#define FRAME_BYTES 320
+#define FRAME_BYTES (320 + LIMIT_AUTHOR_BYTES)
 
 /* Where the number of the index begins. */
 #define INDEX_AT (sizeof "{\"index\":" - 1)
@@ -210,9 +210,18 @@ put_session(uint8_t *to, const struct rk_entry *entry)
 	return put_number(to, entry->seq);
 }
 
-/* Append everything before the data. */
+static uint8_t *
+put_author(uint8_t *to, struct slice by)
+{
+	assert(line_author_is_valid(by));
+	to = put(to, ",\"by\":\"");
+	memcpy(to, by.data, by.len);
+	return put(to + by.len, "\"");
+}
+
+/* Append everything before the key. */
 static void
-append_head(struct bytes *out, const struct rk_entry *entry)
+append_head(struct bytes *out, const struct rk_entry *entry, struct slice by)
 {
 	uint8_t *to = bytes_reserve(out, FRAME_BYTES + entry->len);
 	char time[25];
@@ -227,6 +236,8 @@ append_head(struct bytes *out, const struct rk_entry *entry)
 	line_format_time(entry->time_ms, time);
 	memcpy(to, time, 24);
 	to = put(to + 24, "\"");
+	if (by.len != 0)
+		to = put_author(to, by);
 	if (entry->session != NULL)
 		to = put_session(to, entry);
 	out->len = (size_t)(to - out->data);
@@ -287,11 +298,12 @@ line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		assert(entry->len == 0);
 	if (entry->type == RK_ENTRY_DELETE) {
 		assert(keyed != NULL);
+		assert(keyed->key.len != 0);
 		assert(keyed->ttl_ms == 0);
 		assert(keyed->was == 0);
 	}
-	append_head(out, entry);
-	if (keyed != NULL)
+	append_head(out, entry, keyed != NULL ? keyed->by : (struct slice){0});
+	if (keyed != NULL && keyed->key.len != 0)
 		append_key(out, keyed);
 	append_data(out, entry);
 	if (entry->repeat != 0) {
@@ -340,7 +352,8 @@ put_counter(uint8_t *to, const struct counter *c)
 
 void
 line_encode_all(struct bytes *out, const struct rk_entry *first,
-		const struct slice *data, uint64_t count, uint32_t *sizes)
+		struct slice by, const struct slice *data, uint64_t count,
+		uint32_t *sizes)
 {
 	struct rk_entry entry = *first;
 	struct counter index;
@@ -356,7 +369,7 @@ line_encode_all(struct bytes *out, const struct rk_entry *first,
 	assert(first->seq + count <= LIMIT_NUMBER + 1);
 	assert(first->index + count <= LIMIT_NUMBER + 1);
 	entry.len = 0;
-	append_head(&head, &entry);
+	append_head(&head, &entry, by);
 	counter_set(&index, entry.index);
 	counter_set(&seq, entry.seq);
 	middle = (char *)head.data + INDEX_AT + (COUNTER_BYTES - index.at);
@@ -422,6 +435,19 @@ line_session_is_valid(const char *id, size_t len)
 			return false;
 	}
 	return true;
+}
+
+bool
+line_author_is_valid(struct slice by)
+{
+	size_t i;
+
+	for (i = 0; i < by.len; i++) {
+		if (by.data[i] < ' ' || by.data[i] > '~' || by.data[i] == '"' ||
+		    by.data[i] == '\\')
+			return false;
+	}
+	return by.len != 0 && by.len <= LIMIT_AUTHOR_BYTES;
 }
 
 /* ---- reading ---- */
@@ -501,6 +527,18 @@ scan_time(struct cursor *c, uint64_t *time_ms)
 }
 
 static bool
+scan_author(struct cursor *c, struct line *line)
+{
+	const uint8_t *quote = memchr(c->p, '"', (size_t)(c->end - c->p));
+
+	if (quote == NULL)
+		return false;
+	line->by = (struct slice){c->p, (size_t)(quote - c->p)};
+	c->p = quote + 1;
+	return line_author_is_valid(line->by);
+}
+
+static bool
 scan_session(struct cursor *c, struct line *line)
 {
 	size_t left = (size_t)(c->end - c->p);
@@ -530,7 +568,8 @@ skip_middle(struct cursor *c, struct line *line)
 	    memcmp(c->p, middle.data, middle.len) != 0)
 		return false;
 	after = (struct cursor){c->p + middle.len, c->end};
-	if (line->session == NULL && skip(&after, ",\"session\""))
+	if (line->session == NULL &&
+	    (skip(&after, ",\"se") || skip(&after, ",\"by")))
 		return false;
 	*c = after;
 	return true;
@@ -545,6 +584,8 @@ scan_middle(struct cursor *c, struct line *line)
 	if (!skip(c, ",\"term\":") || !scan_number(c, 0, &line->term) ||
 	    !skip(c, ",\"type\":\"") || !scan_type(c, &line->type) ||
 	    !skip(c, ",\"time\":\"") || !scan_time(c, &line->time_ms))
+		return false;
+	if (skip(c, ",\"by\":\"") && !scan_author(c, line))
 		return false;
 	if (skip(c, ",\"session\":\"") && !scan_session(c, line))
 		return false;

@@ -5,9 +5,13 @@
  * only copied.
  *
  *   {"index":7,"term":2,"type":"data","time":"2026-11-23T07:12:13.794Z",
- *    "session":"8f3a91","seq":17,"key":"a","ttl_ms":10000,"data":"1"}\n
+ *    "by":"alice","session":"8f3a91","seq":17,"key":"a","ttl_ms":10000,
+ *    "data":"1"}\n
  *
- * on one line, with the fields in this order and without white space. `session`
+ * on one line, with the fields in this order and without white space. `by`, the
+ * author, may be missing; it never needs escapes.
+ *
+ * `session`
  * and `seq` are both there or both missing. `key` and `ttl_ms` may be missing;
  * only clients' entries have them, and a `delete` always has a key. `"was":N`
  * may come next: the entry is a copy of the newest one of its key, originally
@@ -32,6 +36,7 @@ struct line {
 	rk_term term;
 	enum rk_entry_type type;
 	uint64_t time_ms;
+	struct slice by;     /* The author; empty: none. */
 	const char *session; /* Not NUL-terminated; NULL if none. */
 	size_t session_len;
 	uint64_t seq;
@@ -43,8 +48,8 @@ struct line {
 	rk_index repeat;
 	size_t len; /* Length of the whole line with its newline. */
 	/* The part from after the number of `index` to the number of `seq`, or
-	 * to what follows the time if there is no `seq`. line_scan_next() and
-	 * line_step() compare it. */
+	 * to what follows the time and the author if there is no `seq`.
+	 * line_scan_next() and line_step() compare it. */
 	struct slice middle;
 };
 
@@ -53,21 +58,24 @@ struct line {
  * session id, and that all numbers are at most LIMIT_NUMBER. */
 void line_encode(struct bytes *out, const struct rk_entry *entry);
 
-/* The additional fields of an entry with a key. */
+/* The additional fields of an entry with a key or an author. */
 struct line_keyed {
-	struct slice key;
-	uint64_t ttl_ms; /* 0: no lease. */
-	rk_index was;    /* 0: not a copy. */
+	struct slice key; /* Empty: none, and then no lease and no `was`. */
+	uint64_t ttl_ms;  /* 0: no lease. */
+	rk_index was;     /* 0: not a copy. */
+	struct slice by;  /* Empty: none. */
 };
-/* The same with a key; `keyed` may be NULL. */
+/* The same with these fields; `keyed` may be NULL. */
 void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
 		       const struct line_keyed *keyed);
 
 /* The same for `count` entries. Index and seq start at those of `first` and
  * increase by one, `data` holds each entry's data, and the other fields are
- * those of `first`. `sizes` receives the length of each line. */
+ * those of `first`. All have the author `by`, which may be empty. `sizes`
+ * receives the length of each line. */
 void line_encode_all(struct bytes *out, const struct rk_entry *first,
-		     const struct slice *data, uint64_t count, uint32_t *sizes);
+		     struct slice by, const struct slice *data, uint64_t count,
+		     uint32_t *sizes);
 
 /* Read the line that starts at `text`; its newline must be within `len` bytes.
  * False if the line is not canonical. `may_repeat` allows `repeat`. */
@@ -105,6 +113,10 @@ void line_mark_repeat(struct bytes *out, struct slice line, rk_index index);
 
 /* Whether `id` is a session id: `[A-Za-z0-9._-]{1,64}`. */
 bool line_session_is_valid(const char *id, size_t len);
+
+/* Whether a line can have this author: 1 to LIMIT_AUTHOR_BYTES of printable
+ * ASCII, without `"` and `\`. */
+bool line_author_is_valid(struct slice by);
 
 /* Write and read a time in the form `2026-11-23T07:12:13.794Z`, in 25 bytes
  * with the NUL. Only this form is accepted, with years from 1970 to 9999. A

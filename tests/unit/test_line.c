@@ -75,7 +75,7 @@ static void
 encode_writes_key_and_lease_before_the_data(void **state)
 {
 	struct line_keyed keyed = {
-		{(const uint8_t *)"a \"b\"/c\\", 8}, 10000, 5};
+		{(const uint8_t *)"a \"b\"/c\\", 8}, 10000, 5, {0}};
 	struct bytes out = {.data = NULL};
 	struct rk_entry entry = plain;
 
@@ -135,7 +135,7 @@ assert_encodes_all(const struct rk_entry *first, const struct slice *data,
 	uint64_t i;
 
 	assert_true(count <= LEN(sizes));
-	line_encode_all(&all, first, data, count, sizes);
+	line_encode_all(&all, first, (struct slice){0}, data, count, sizes);
 	for (i = 0; i < count; i++) {
 		entry.data = data[i].data;
 		entry.len = data[i].len;

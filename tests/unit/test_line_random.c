@@ -209,7 +209,8 @@ any_data_is_encoded_alike_among_many(void **state)
 		data = (struct slice){s.entry.data, s.entry.len};
 		one.len = all.len = 0;
 		line_encode(&one, &s.entry);
-		line_encode_all(&all, &s.entry, &data, 1, &size);
+		line_encode_all(&all, &s.entry, (struct slice){0}, &data, 1,
+				&size);
 		assert_int_equal(size, one.len);
 		assert_int_equal(all.len, one.len);
 		assert_memory_equal(all.data, one.data, one.len);
