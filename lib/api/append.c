@@ -360,13 +360,16 @@ waiting_key(const struct body_keys *k, const struct rk_entry *entry,
 	return later_key(&later, text);
 }
 
-/* Encode entries that may have keys; the first one is like `entry`. */
+/* Encode entries that may have keys, or different authors; the first one is
+ * like `entry`. */
 static void
-encode_keyed(struct appends *a, const struct append_body *b,
-	     struct rk_entry entry, uint32_t *sizes)
+encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
+	     uint32_t *sizes)
 {
 	struct line_keyed keyed = {.ttl_ms = b->keys.ttl_ms,
 				   .was = b->keys.was};
+	const char *by = b->each_by.len != 0 ? (char *)b->each_by.data : b->by;
+	struct appends *a = n->appends;
 	char text[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1];
 	struct later later;
 	size_t before;
@@ -389,8 +392,10 @@ encode_keyed(struct appends *a, const struct append_body *b,
 			entry.seq = later.index;
 			keyed.key = later.key;
 		}
-		line_encode_keyed(&a->lines, &entry,
-				  keyed.key.len != 0 ? &keyed : NULL);
+		keyed.by = authors_for_line(n, by);
+		if (b->each_by.len != 0)
+			by += strlen(by) + 1;
+		line_encode_keyed(&a->lines, &entry, &keyed);
 		sizes[i] = (uint32_t)(a->lines.len - before);
 		entry.index++;
 		entry.seq += entry.session != NULL;
@@ -414,12 +419,12 @@ encode(struct node *n, struct append_wait *w, rk_index first, uint64_t time_ms,
 
 	a->sizes = mem_grow(a->sizes, &a->sizes_cap,
 			    (size_t)(offset + w->count), sizeof *a->sizes);
-	if (b->keys.is_used) {
-		encode_keyed(a, b, entry, a->sizes + offset);
+	if (b->keys.is_used || b->each_by.len != 0) {
+		encode_keyed(n, b, entry, a->sizes + offset);
 		return;
 	}
-	line_encode_all(&a->lines, &entry, (struct slice){0}, b->entries,
-			w->count, a->sizes + offset);
+	line_encode_all(&a->lines, &entry, authors_for_line(n, b->by),
+			b->entries, w->count, a->sizes + offset);
 }
 
 static void
@@ -579,6 +584,25 @@ waits_for_free_disk(const struct node *n, const struct append_wait *w)
 	       n->now_ms < w->came_ms + proxy_wait_limit_ms(w->request);
 }
 
+/* Whether the pending requests wait until their lines may have authors. */
+static bool
+awaits_version(struct node *n)
+{
+	struct appends *a = n->appends;
+	const struct append_wait *w = a->pending.head;
+
+	if (n->trust == NULL || n->addresses.version >= VERSION_AUTHORS)
+		return false;
+	/* Without any author, `each_by` has only a NUL for each entry. */
+	while (w != NULL && w->body.by[0] == '\0' &&
+	       w->body.each_by.len <= w->body.count)
+		w = w->next;
+	if (w == NULL || !authors_must_wait(n, &a->raise))
+		return false;
+	a->raise_us = clock_now_us() + 1000 * AUTHORS_RETRY_MS;
+	return true;
+}
+
 void
 append_propose(struct node *n)
 {
@@ -587,6 +611,7 @@ append_propose(struct node *n)
 	char why[256];
 	bool is_short;
 
+	a->raise_us = 0;
 	release_large(n);
 	if (is_held(n))
 		return;
@@ -612,7 +637,7 @@ append_propose(struct node *n)
 			append_fail(n, w, PROBLEM_DISK_FULL,
 				    "nothing was appended; free space there",
 				    why);
-		} else if (!bootstrap_is_complete(n) ||
+		} else if (!bootstrap_is_complete(n) || awaits_version(n) ||
 			   append_awaits_space(n, w) || !propose_group(n)) {
 			return; /* Try again soon. */
 		}
@@ -624,6 +649,8 @@ append_held_us(const struct node *n)
 {
 	const struct appends *a = n->appends;
 
+	if (a->raise_us != 0)
+		return a->raise_us;
 	if (a->large.head != NULL && a->turn.until_us != TURN_ANSWER)
 		return deadline_min(a->gather.until_us, a->turn.until_us);
 	return a->gather.until_us;

@@ -60,6 +60,7 @@ add_entry(struct append_body *b, struct slice key, const struct line *line)
 	size_t before = b->decoded.len;
 
 	line_decode_data(line, &b->decoded);
+	append_body_add_author(b, line->by);
 	bytes_append(&b->keys.decoded, key.data, key.len);
 	b->entries[b->count].len = b->decoded.len - before;
 	b->keys.each[b->count++].len = key.len;

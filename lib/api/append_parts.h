@@ -4,6 +4,7 @@
 #define API_APPEND_PARTS_H
 
 #include "api/append_request.h"
+#include "api/authors.h"
 #include "api/log_reader.h"
 #include "node/node.h"
 
@@ -197,6 +198,8 @@ struct appends {
 	size_t pending_bytes;     /* Bytes that their lines will have. */
 	struct gather gather;
 	struct turn turn;
+	struct authors_raise raise;
+	uint64_t raise_us; /* Requests wait for it until then; 0: none do. */
 	uint64_t last_token;
 	struct wait_list spare; /* For reuse. */
 	/* To compare repeated entries with those that were applied. */

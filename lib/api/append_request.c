@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "api/append_request.h"
+#include "api/authors.h"
 #include "api/rights.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -40,7 +41,15 @@ append_body_close(struct append_body *b)
 	mem_free(b->keys.each);
 	bytes_close(&b->keys.all);
 	bytes_close(&b->keys.decoded);
+	bytes_close(&b->each_by);
 	memset(b, 0, sizeof *b);
+}
+
+void
+append_body_add_author(struct append_body *b, struct slice by)
+{
+	bytes_append(&b->each_by, by.data, by.len);
+	bytes_append_char(&b->each_by, '\0');
 }
 
 struct slice
@@ -331,10 +340,16 @@ append_body_parse(struct node *n, struct inbound_request *r,
 	    !(form == APPEND_ONE ? add_entry(&c, all.data, all.len)
 				 : split_body(&c)))
 		return false;
+	authors_find(n, r, b->by);
 	if (b->count == 0)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 			      "no entries in the request");
-	return b->count > 0;
+	else if (!authors_find_each(n, r, b->count, &b->each_by))
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
+			      AUTHORS_HEADER ": not one name for each entry");
+	else
+		return true;
+	return false;
 }
 
 /* ---- delays ---- */

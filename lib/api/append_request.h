@@ -37,6 +37,9 @@ struct append_body {
 	uint64_t seq;                       /* Of the first entry. */
 	struct bytes decoded;               /* Data from JSON lines. */
 	struct body_keys keys;
+	char by[LIMIT_AUTHOR_BYTES + 1]; /* The author of all; "": none. */
+	/* If not empty: the author of each entry instead, each with a NUL. */
+	struct bytes each_by;
 };
 
 /* The form of a request's body. */
@@ -67,6 +70,9 @@ void append_body_point(struct append_body *b);
 RK_CHECKED enum rk_code append_body_read_delay(const struct inbound_request *r,
 					       struct append_body *b,
 					       struct rk_error *err);
+
+/* Give the next entry of a copy or delivery the author of its original. */
+void append_body_add_author(struct append_body *b, struct slice by);
 
 /* The key of an entry; empty: it has none. */
 struct slice append_body_key(const struct append_body *b, uint64_t i);

@@ -48,14 +48,38 @@ changes_open(struct node *n)
 	n->changes->last_token = CHANGE_TOKEN_FIRST;
 }
 
-void
-changes_push(struct node *n, struct change *c)
+static void
+enqueue(struct node *n, struct change *c)
 {
 	c->next = NULL;
 	*n->changes->tail = c;
 	n->changes->tail = &c->next;
 	n->waiter_count++;
 	node_wake(n);
+}
+
+void
+changes_push(struct node *n, struct change *c)
+{
+	struct change *raise;
+
+	/* A member that is to be added may have an older version. */
+	if (c->by[0] != '\0' && !c->dry_run && c->spec.type != CHANGE_ADD &&
+	    c->spec.type != CHANGE_SET && authors_may_raise(n)) {
+		raise = own_change(n, CHANGE_AUTHORS);
+		raise->until_ms = c->until_ms;
+		enqueue(n, raise);
+	}
+	enqueue(n, c);
+}
+
+bool
+changes_may_take_long(const struct node *n)
+{
+	const struct change *c = n->changes->head;
+
+	return c != NULL && c->token == 0 &&
+	       (c->request != NULL || c->spec.type == CHANGE_FORGET);
 }
 
 /* Remove the change at `*link` from the queue. */
@@ -322,6 +346,7 @@ propose(struct node *n, struct change *c)
 	c->token = ev.as.configure.token;
 	rc = node_step(n, &ev,
 		       &(struct step_extra){.addresses = &next,
+					    .by = authors_for_line(n, c->by),
 					    .erase = {c->erase.list.data,
 						      c->erase.list.len}});
 	if (rc != 0)

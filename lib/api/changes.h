@@ -42,6 +42,7 @@ struct change {
 	struct change *next;
 	/* NULL: the leader makes this change itself. */
 	struct inbound_request *request;
+	char by[LIMIT_AUTHOR_BYTES + 1]; /* Its author; "": none. */
 	struct change_spec spec;
 	struct forget_spec forget; /* For CHANGE_FORGET. */
 	struct erase_spec erase;   /* For CHANGE_ERASE. */
@@ -84,6 +85,9 @@ void changes_now(const struct node *n, struct membership *now);
 /* Whether this leader is new: then it does not know yet which members are up,
  * and which entries they have. */
 bool changes_is_young(const struct node *n);
+
+/* Whether a new change would wait for one that may need more than a commit. */
+bool changes_may_take_long(const struct node *n);
 
 /* The members from which the leader has heard recently, and itself. */
 void changes_up(const struct node *n, struct id_set *up);

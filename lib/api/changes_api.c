@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "api/authors.h"
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/proxy.h"
@@ -458,6 +459,7 @@ change_new(const struct node *n, struct inbound_request *r)
 	c->since_ms = n->now_ms;
 	c->until_ms = n->now_ms + proxy_wait_limit_ms(r);
 	c->dry_run = is_dry_run(r);
+	authors_find(n, r, c->by);
 	return c;
 }
 

@@ -62,6 +62,7 @@ copy(struct node *n, const struct line *line, struct slice key,
 	b->entries = mem_alloc(1, sizeof *b->entries);
 	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
 	b->count = 1;
+	append_body_add_author(b, line->by);
 	bytes_append(&b->keys.all, key.data, key.len);
 	b->keys.is_used = true;
 	b->keys.type = line->type;

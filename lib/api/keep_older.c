@@ -253,10 +253,10 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 
 /* ---- copying ---- */
 
-/* Append an entry with the key of the copies. */
+/* Append an entry with the key of the copies; `original` may be NULL. */
 static void
-append_kept(struct node *n, const struct bytes *data, rk_index was,
-	    rk_index source)
+append_kept(struct node *n, const struct bytes *data,
+	    const struct line *original, rk_index source)
 {
 	struct append_wait *w = append_wait_new(n->appends);
 	struct append_body *b = &w->body;
@@ -269,7 +269,10 @@ append_kept(struct node *n, const struct bytes *data, rk_index was,
 	bytes_append_text(&b->keys.all, RK_KEPT_KEY);
 	b->keys.is_used = true;
 	b->keys.type = RK_ENTRY_DATA;
-	b->keys.was = was;
+	if (original != NULL) {
+		b->keys.was = original->index;
+		append_body_add_author(b, original->by);
+	}
 	w->source = source;
 	w->is_squeezed = space_refuses(n, why);
 	append_admit(n, w);
@@ -283,7 +286,7 @@ end_copies(struct node *n)
 	struct bytes text = {0};
 
 	bytes_append_text(&text, "copies of entries that --keep keeps");
-	append_kept(n, &text, 0, 0);
+	append_kept(n, &text, NULL, 0);
 	bytes_close(&text);
 }
 
@@ -305,7 +308,7 @@ copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 		return error_set(err, RK_REJECTED,
 				 "%s: no room to copy entry %" PRIu64, why,
 				 w->line.index);
-	append_kept(n, &w->data, w->entry.index, w->line.index);
+	append_kept(n, &w->data, &w->entry, w->line.index);
 	n->forgetting.older.copied_bytes += w->line.len;
 	c->forget.copies++;
 	return RK_OK;

@@ -114,6 +114,14 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 	return false;
 }
 
+/* Older programs do not know authors, and would stop at the first one. */
+static bool
+wants_authors(const struct inbound_request *r)
+{
+	return inbound_query(r, "authors") != NULL ||
+	       inbound_query(r, "by") != NULL;
+}
+
 /* `from` may be negative: it then counts from the end of the log at the time of
  * the first read. */
 static bool
@@ -261,6 +269,7 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 {
 	*reader = (struct log_reader){
 		.node = n,
+		.authors = wants_authors(r),
 		.to = LIMIT_NUMBER,
 		.remaining = UINT64_MAX,
 		.times = {0, UINT64_MAX},
@@ -292,6 +301,7 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 {
 	*reader = (struct log_reader){
 		.node = n,
+		.authors = wants_authors(r),
 		.has_begun = true,
 		.to = LIMIT_NUMBER,
 		.remaining = UINT64_MAX,
@@ -413,10 +423,25 @@ put_original(const uint8_t *text, const struct line *line, struct bytes *out)
 	bytes_append_text(out, "}\n");
 }
 
+/* Remove the author `by` from the last line of `out`, which begins at
+ * `start`. It precedes anything that a client sent. */
+static void
+drop_author(struct bytes *out, size_t start, struct slice by)
+{
+	static const char name[] = ",\"by\":\"";
+	size_t len = strlen(name) + by.len + 1;
+	uint8_t *at =
+		memmem(out->data + start, out->len - start, name, strlen(name));
+
+	out->len -= len;
+	memmove(at, at + len, (size_t)(out->data + out->len - at));
+}
+
 static void
 put_line(const struct log_reader *reader, const uint8_t *text,
 	 const struct line *line, bool is_row, struct bytes *out)
 {
+	size_t start = out->len;
 	struct slice part;
 	const uint8_t *end;
 
@@ -431,6 +456,8 @@ put_line(const struct log_reader *reader, const uint8_t *text,
 	} else {
 		bytes_append(out, text, line->len);
 	}
+	if (line->by.len != 0 && !reader->authors)
+		drop_author(out, start, line->by);
 }
 
 static bool

@@ -38,6 +38,7 @@ struct log_reader {
 	uint64_t remaining; /* How many entries to show at most. */
 	unsigned types;     /* Bits 1 << enum rk_entry_type. */
 	bool repeats;       /* Also show repeats. */
+	bool authors;       /* Lines may have authors. */
 	struct sums_times times;
 	bool raw;  /* Only the data, with a newline after each entry. */
 	bool keys; /* Lines may have keys, and entries may delete them. */

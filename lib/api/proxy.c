@@ -55,7 +55,8 @@ struct forward {
 	struct parked *parked;
 	size_t count;
 	size_t cap;
-	size_t bytes; /* Of their bodies. */
+	size_t bytes;         /* Of their bodies. */
+	struct bytes authors; /* The header for a bundle; empty: no TLS. */
 	struct outbound_call *call;
 	rk_id leader; /* The leader that got them, and its term. */
 	rk_term term;
@@ -108,6 +109,9 @@ static void park(struct node *n, const struct parked *parked);
 #define ENTRY_BYTES 4096U
 
 #define ANSWER_BYTES 4096U
+
+/* A bundle is full when the header with its authors has this size. */
+#define AUTHORS_BYTES 4096U
 
 /* Whether this request may be bundled with others: it has one small entry, and
  * asks for nothing special. */
@@ -378,6 +382,7 @@ on_relayed(void *user, struct outbound_call *call,
 						  : "the leader has changed");
 		break;
 	}
+	bytes_close(&f->authors);
 	mem_free(f->parked);
 	mem_free(f);
 }
@@ -511,12 +516,16 @@ send_one(struct node *n, struct forward *f)
 static void
 send_bundle(struct node *n, struct forward *f)
 {
-	const char *headers[1 + OWN_HEADERS] = {BUNDLE_ACCEPT};
+	const char *headers[2 + OWN_HEADERS] = {BUNDLE_ACCEPT};
 	struct outbound_request request = {
 		.method = "POST", .path = BUNDLE_PATH, .once = true};
 	struct bytes body = {0};
-	size_t i;
+	size_t count = 1, i;
 
+	if (f->authors.len != 0) {
+		bytes_append_char(&f->authors, '\0');
+		headers[count++] = (const char *)f->authors.data;
+	}
 	for (i = 0; i < f->count; i++) {
 		struct slice entry = inbound_body(f->parked[i].request);
 
@@ -524,7 +533,7 @@ send_bundle(struct node *n, struct forward *f)
 		bytes_append_char(&body, '\0');
 	}
 	request.head = (struct slice){body.data, body.len};
-	start(n, f, &request, headers, 1);
+	start(n, f, &request, headers, count);
 	bytes_close(&body);
 }
 
@@ -540,6 +549,18 @@ forward_flush(struct node *n)
 		send_one(n, f);
 }
 
+static void
+add_author(struct forward *f, const struct inbound_request *r)
+{
+	struct who client;
+
+	bytes_append_text(&f->authors,
+			  f->authors.len == 0 ? AUTHORS_HEADER ": \"" : ",\"");
+	if (inbound_client(r, &client))
+		bytes_append_text(&f->authors, client.name);
+	bytes_append_char(&f->authors, '"');
+}
+
 /* Forward a request; or, if it may be bundled, when forward_flush() is
  * called. */
 static void
@@ -549,8 +570,9 @@ forward_add(struct node *n, const struct parked *parked)
 	struct forward *f = p->ready;
 
 	if (!parked->can_bundle ||
-	    (f != NULL && (f->count == BUNDLE_ENTRIES ||
-			   f->bytes + parked->bytes > BUNDLE_BYTES)))
+	    (f != NULL &&
+	     (f->count == BUNDLE_ENTRIES || f->authors.len >= AUTHORS_BYTES ||
+	      f->bytes + parked->bytes > BUNDLE_BYTES)))
 		forward_flush(n);
 	if (p->ready == NULL) {
 		p->ready = mem_alloc(1, sizeof *p->ready);
@@ -563,6 +585,8 @@ forward_add(struct node *n, const struct parked *parked)
 	f->bytes += parked->bytes;
 	if (!parked->can_bundle)
 		forward_flush(n);
+	else if (n->trust != NULL)
+		add_author(f, parked->request);
 }
 
 /* How long to wait for the old leader when another one leads: it may still

@@ -17,7 +17,8 @@ older_copy_put_line(const struct line *original, struct slice data,
 {
 	char key[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1] = "";
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
-				   .ttl_ms = original->ttl_ms};
+				   .ttl_ms = original->ttl_ms,
+				   .by = original->by};
 	struct rk_entry entry = {.index = original->index,
 				 .term = original->term,
 				 .type = original->type,
@@ -32,13 +33,16 @@ older_copy_put_line(const struct line *original, struct slice data,
 	}
 	if (original->key.len != 0)
 		keyed.key.len = line_key(original, key);
-	line_encode_keyed(out, &entry, keyed.key.len != 0 ? &keyed : NULL);
+	line_encode_keyed(out, &entry, &keyed);
 }
 
 void
 older_copy_encode(const struct line *line, struct bytes *out)
 {
-	older_copy_put_line(line, (struct slice){(const uint8_t *)"", 0}, out);
+	struct line head = *line;
+
+	head.by.len = 0;
+	older_copy_put_line(&head, (struct slice){(const uint8_t *)"", 0}, out);
 	line_decode_data(line, out);
 }
 
@@ -46,8 +50,9 @@ bool
 older_copy_decode(const struct line *copy, struct slice data,
 		  struct line *original)
 {
-	return copy->type == RK_ENTRY_DATA && older_copy_has_key(copy) &&
-	       data.len != 0 &&
-	       line_scan(data.data, data.len, false, original) &&
-	       original->index == copy->was;
+	if (copy->type != RK_ENTRY_DATA || !older_copy_has_key(copy) ||
+	    data.len == 0 || !line_scan(data.data, data.len, false, original))
+		return false;
+	original->by = copy->by;
+	return original->index == copy->was;
 }

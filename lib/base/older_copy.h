@@ -3,7 +3,10 @@
  * Such a copy has the key RK_KEPT_KEY, and `was` names the original. Its data
  * are the line of the original without data, followed by these data as they
  * are. So it is never taken for a value of the original's key, or for a job,
- * and members of all versions store and erase it like any other copy. */
+ * and members of all versions store and erase it like any other copy.
+ *
+ * The original's author is that of the copy's own line. A client may write the
+ * key as well, so an author in the data would prove nothing. */
 
 #ifndef BASE_OLDER_COPY_H
 #define BASE_OLDER_COPY_H

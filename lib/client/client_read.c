@@ -229,7 +229,7 @@ path_encode(const struct reader *r, struct bytes *path)
 	unsigned type;
 
 	path->len = 0;
-	bytes_printf(path, "/v1/log?level=%s",
+	bytes_printf(path, "/v1/log?authors=1&level=%s",
 		     client_level_name(r->what->level));
 	keys_encode(r->keys, path);
 	if (r->next > 0)
@@ -476,10 +476,10 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 		.idle_ms = READ_IDLE_MS};
 	enum rk_code rc;
 
-	bytes_printf(
-		&path,
-		"/v1/keys?level=%s%s&key=", client_level_name(r->what->level),
-		(types_of(r->what) >> RK_ENTRY_GONE & 1) != 0 ? "&gone=1" : "");
+	bytes_printf(&path, "/v1/keys?authors=1&level=%s%s&key=",
+		     client_level_name(r->what->level),
+		     (types_of(r->what) >> RK_ENTRY_GONE & 1) != 0 ? "&gone=1"
+								   : "");
 	keys_put_text(&path, r->keys->key);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;

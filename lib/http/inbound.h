@@ -181,6 +181,9 @@ bool inbound_client(const struct inbound_request *r, struct who *who);
  * other connection SCOPE_NONE. */
 enum who_scope inbound_user_scope(const struct inbound_request *r);
 
+/* Whether the connection of `r` has a member's certificate. */
+bool inbound_is_from_member(const struct inbound_request *r);
+
 /* Mark the connection of `r` with a number that is not 0; only `handle` may
  * call this. When no connection has the number any more, settings.gone is
  * called with it. */

@@ -190,6 +190,13 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	return who->name[0] != '\0';
 }
 
+bool
+inbound_is_from_member(const struct inbound_request *r)
+{
+	return !inbound_is_gone(r) && r->link->who.member != 0 &&
+	       r->link->who.scope == SCOPE_MEMBER;
+}
+
 enum who_scope
 inbound_scope(const struct inbound_request *r)
 {

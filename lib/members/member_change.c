@@ -294,6 +294,9 @@ member_change(const struct membership *now, const struct change_spec *w,
 	case CHANGE_LATER:
 		raise_version(then, VERSION_LATER);
 		break;
+	case CHANGE_AUTHORS:
+		raise_version(then, VERSION_AUTHORS);
+		break;
 	}
 	*changed = !rc && differs(now, then);
 	return rc;

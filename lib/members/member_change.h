@@ -24,16 +24,17 @@ enum member_kind {
 };
 
 enum change_type {
-	CHANGE_ADD,    /* Add `id` at `url` as `kind`; it is never demoted. */
-	CHANGE_ASSIGN, /* Change the existing member `id` to `kind` and `url`.
-			*/
-	CHANGE_REMOVE, /* Remove `id`, if it has that incarnation. */
-	CHANGE_SET,    /* Make `members` the only voters. */
-	CHANGE_RECORD, /* Add the incarnations and versions in `members`. */
-	CHANGE_FORGET, /* Keep only the entries from `kept` on. */
-	CHANGE_ERASE,  /* Erase data: no member changes. */
-	CHANGE_KEYS,   /* Allow entries with keys. */
-	CHANGE_LATER,  /* Allow delayed entries. */
+	CHANGE_ADD,     /* Add `id` at `url` as `kind`; it is never demoted. */
+	CHANGE_ASSIGN,  /* Change the existing member `id` to `kind` and `url`.
+			 */
+	CHANGE_REMOVE,  /* Remove `id`, if it has that incarnation. */
+	CHANGE_SET,     /* Make `members` the only voters. */
+	CHANGE_RECORD,  /* Add the incarnations and versions in `members`. */
+	CHANGE_FORGET,  /* Keep only the entries from `kept` on. */
+	CHANGE_ERASE,   /* Erase data: no member changes. */
+	CHANGE_KEYS,    /* Allow entries with keys. */
+	CHANGE_LATER,   /* Allow delayed entries. */
+	CHANGE_AUTHORS, /* Allow entries with authors. */
 };
 
 struct change_spec {

@@ -68,7 +68,8 @@ release(struct disk_queue *q)
 
 /* Append the line of an entry that the core made itself. */
 static struct chunk *
-append_own(struct node *n, const struct effect_persist *p, struct slice data)
+append_own(struct node *n, const struct effect_persist *p, struct slice data,
+	   struct slice by)
 {
 	struct bytes line = {0};
 	struct rk_entry entry = {
@@ -83,7 +84,7 @@ append_own(struct node *n, const struct effect_persist *p, struct slice data)
 	assert(p->append_to == p->append_from + 1);
 	entry.data = data.data;
 	entry.len = data.len;
-	line_encode(&line, &entry);
+	line_encode_keyed(&line, &entry, &(struct line_keyed){.by = by});
 	size = (uint32_t)line.len;
 	chunk = tail_append(&n->tail,
 			    &(struct step_lines){.first = p->append_from,
@@ -111,7 +112,7 @@ append_given(struct node *n, const struct effect_persist *p,
 
 void
 disk_persist(struct node *n, const struct effect_persist *p,
-	     const struct step_lines *given, struct slice own)
+	     const struct step_lines *given, struct slice own, struct slice by)
 {
 	struct log_op *op;
 	struct chunk *chunk;
@@ -130,7 +131,7 @@ disk_persist(struct node *n, const struct effect_persist *p,
 		assert(given != NULL);
 		chunk = append_given(n, p, *given);
 	} else {
-		chunk = append_own(n, p, own);
+		chunk = append_own(n, p, own, by);
 		op->changes_members = p->append_type == RK_ENTRY_CONFIGURATION;
 	}
 	op->first = chunk->first;

@@ -6,9 +6,10 @@
 #include "node/node.h"
 
 /* Queue a persist effect. `own` is the data of an entry that the core made
- * itself. */
+ * itself, and `by` its author, if any. */
 void disk_persist(struct node *n, const struct effect_persist *p,
-		  const struct step_lines *lines, struct slice own);
+		  const struct step_lines *lines, struct slice own,
+		  struct slice by);
 void disk_reset(struct node *n, uint64_t seq, struct log_end to,
 		bool keep_tail);
 void disk_submit(struct node *n); /* Call this in each pass. */

@@ -63,6 +63,7 @@ struct step_extra {
 	bool is_installed;
 	/* For EVENT_CONFIGURE: what is to be erased; see snapshots/erase.h. */
 	struct slice erase;
+	struct slice by; /* For EVENT_CONFIGURE: the author; empty: none. */
 };
 
 /* From this size on, lines are kept in the buffer in which they arrived. A copy

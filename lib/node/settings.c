@@ -89,6 +89,8 @@ static const struct row rows[] = {
 	{"local-users", KIND_SCOPE, "none", SCOPE_NONE, SCOPE_APPEND,
 	 "scope on that socket, except for root and the group raftkit",
 	 AT(local_users)},
+	{"authors", KIND_FLAG, "yes", 0, 1,
+	 "record which client wrote each entry", AT(authors)},
 	{"election-timeout-min", KIND_DURATION, "500ms", 10, DAY_MS,
 	 "minimum wait before an election", AT(core.election_timeout_min_ms)},
 	{"election-timeout-max", KIND_DURATION, "1s", 11, DAY_MS,

@@ -37,6 +37,7 @@ struct node_settings {
 	char tls_authority[512];
 	char tls_cert[512];
 	char tls_key[512];
+	uint64_t authors;                  /* 0 or 1. */
 	uint64_t require_tls;              /* 0 or 1. */
 	char socket_dir[SOCKET_DIR_BYTES]; /* A path, "auto", or "no". */
 	uint64_t local_users;              /* An enum who_scope. */

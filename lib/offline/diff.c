@@ -36,6 +36,7 @@ same_entry(const struct line *a, const struct line *b)
 	return a->index == b->index && a->term == b->term &&
 	       a->time_ms == b->time_ms && a->seq == b->seq &&
 	       a->base64 == b->base64 && a->ttl_ms == b->ttl_ms &&
+	       same_bytes(a->by.data, a->by.len, b->by.data, b->by.len) &&
 	       same_bytes(a->key.data, a->key.len, b->key.data, b->key.len) &&
 	       same_bytes(a->session, a->session_len, b->session,
 			  b->session_len) &&

@@ -325,7 +325,8 @@ deliver_row(struct reading *g, const struct key_entry *row, struct slice text,
 {
 	char key[LIMIT_KEY_BYTES + 1];
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
-				   .ttl_ms = line->ttl_ms};
+				   .ttl_ms = line->ttl_ms,
+				   .by = line->by};
 	struct bytes original = {.data = NULL};
 	struct rk_entry entry;
 

@@ -272,8 +272,8 @@ async function build() {
 	const [work, recent, keys, entries] = await Promise.all([
 		read('v1/work?', level, JSON.parse),
 		read('v1/recent?', level, JSON.parse),
-		read(`v1/keys?limit=${ROWS}&`, level, lines),
-		read(`v1/log?from=-${WINDOW}&keys=1&gone&`, level, lines),
+		read(`v1/keys?authors=1&limit=${ROWS}&`, level, lines),
+		read(`v1/log?from=-${WINDOW}&keys=1&authors=1&gone&`, level, lines),
 	]);
 	const own = {...recent, isOld: false}; // These go on without a majority.
 	if (!recent.error)

@@ -94,7 +94,8 @@ persist(struct node *n, const struct effect_persist *p,
 		bytes_append(&own, extra->erase.data, extra->erase.len);
 		bytes_append_char(&own, '}');
 	}
-	disk_persist(n, p, extra->lines, (struct slice){own.data, own.len});
+	disk_persist(n, p, extra->lines, (struct slice){own.data, own.len},
+		     extra->by);
 	bytes_close(&own);
 }
 

@@ -31,12 +31,13 @@
  * damage. Members check this from version 2 on.
  *
  * Version 3: the first entries of the log may be forgotten. Version 4: entries
- * may have keys. Version 5: a leader delivers delayed entries, and retention
- * may differ by key. */
+ * may have keys. Version 5: a leader delivers delayed entries, retention may
+ * differ by key, and entries may have authors. */
 #define CLUSTER_VERSION 5
 #define VERSION_FORGETS 3
 #define VERSION_KEYS    4
 #define VERSION_LATER   5
+#define VERSION_AUTHORS 5
 
 /* 16 hex digits, made with a data directory, and a NUL. */
 #define MEMBER_INCARNATION 17

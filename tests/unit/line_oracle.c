@@ -17,7 +17,8 @@ encodes_to(const struct line *line, const struct bytes *data, const void *text)
 	struct bytes again = {.data = NULL};
 	struct line_keyed keyed = {.key.data = (const uint8_t *)key,
 				   .ttl_ms = line->ttl_ms,
-				   .was = line->was};
+				   .was = line->was,
+				   .by = line->by};
 	struct rk_entry entry = {
 		.index = line->index,
 		.term = line->term,
@@ -35,7 +36,7 @@ encodes_to(const struct line *line, const struct bytes *data, const void *text)
 		memcpy(session, line->session, line->session_len);
 	if (line->key.len > 0)
 		keyed.key.len = line_key(line, key);
-	line_encode_keyed(&again, &entry, line->key.len > 0 ? &keyed : NULL);
+	line_encode_keyed(&again, &entry, &keyed);
 	same = again.len == line->len &&
 	       memcmp(again.data, text, again.len) == 0;
 	bytes_close(&again);
@@ -71,7 +72,8 @@ compare(const json_t *root, const struct line *line, const struct bytes *data)
 {
 	const char *type = rk_entry_type_name(line->type);
 	size_t fields =
-		5 + (line->session != NULL ? 2U : 0U) +
+		5 + (line->by.len > 0 ? 1U : 0U) +
+		(line->session != NULL ? 2U : 0U) +
 		(line->key.len > 0 ? 1U : 0U) + (line->ttl_ms > 0 ? 1U : 0U) +
 		(line->was > 0 ? 1U : 0U) + (line->repeat != 0 ? 1U : 0U);
 	char key[LIMIT_KEY_BYTES + 1];
@@ -91,6 +93,7 @@ compare(const json_t *root, const struct line *line, const struct bytes *data)
 		     line->key.len > 0 ? line_key(line, key) : 0))
 		return "jansson reads another key";
 	if (!text_is(root, "type", type, strlen(type)) ||
+	    !text_is(root, "by", line->by.data, line->by.len) ||
 	    !text_is(root, "time", time, strlen(time)) ||
 	    !text_is(root, "session", line->session, line->session_len))
 		return "jansson reads another text";

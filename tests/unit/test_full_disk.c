@@ -183,7 +183,8 @@ receive(struct node *n, rk_index first, rk_index from, rk_index to)
 	given.lines = message.data;
 	given.sizes = sizes;
 	given.payload = payload_new_take(&message);
-	disk_persist(n, &p, &given, (struct slice){NULL, 0});
+	disk_persist(n, &p, &given, (struct slice){NULL, 0},
+		     (struct slice){NULL, 0});
 	payload_unref(given.payload);
 	return new_bytes;
 }
