@@ -72,6 +72,39 @@ encode_writes_the_fields_in_order(void **state)
 }
 
 static void
+author_follows_the_time(void **state)
+{
+	static const char *const bad[] = {
+		HEAD ",\"by\":\"\",\"data\":\"\"}\n",
+		HEAD ",\"by\":\"a\\\\\",\"data\":\"\"}\n",
+		HEAD ",\"by\":\"a\tb\",\"data\":\"\"}\n",
+		HEAD ",\"key\":\"k\",\"by\":\"a\",\"data\":\"\"}\n",
+	};
+	const struct line_keyed keyed = {.by = {(const uint8_t *)"a@b", 3}};
+	struct bytes none = {.data = NULL}, out = {.data = NULL};
+	struct line line = {.len = 0};
+	size_t i;
+
+	(void)state;
+	line_encode(&none, &plain);
+	line_encode_keyed(&out, &plain, &keyed);
+	/* No line inherits the author of the one before it, or its lack. */
+	for (i = 0; i < 2; i++) {
+		assert_true(line_scan_next(none.data, none.len, false, &line));
+		assert_int_equal(line.by.len, 0);
+		assert_true(line_scan_next(out.data, out.len, false, &line));
+		assert_int_equal(line.by.len, 3);
+	}
+	bytes_append_char(&out, '\0');
+	assert_string_equal((char *)out.data,
+			    HEAD ",\"by\":\"a@b\",\"data\":\"set a 1\"}\n");
+	for (i = 0; i < LEN(bad); i++)
+		assert_false(line_scan(bad[i], strlen(bad[i]), false, &line));
+	bytes_close(&none);
+	bytes_close(&out);
+}
+
+static void
 encode_writes_key_and_lease_before_the_data(void **state)
 {
 	struct line_keyed keyed = {
@@ -567,6 +600,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(encode_writes_the_fields_in_order),
+		cmocka_unit_test(author_follows_the_time),
 		cmocka_unit_test(encode_writes_key_and_lease_before_the_data),
 		cmocka_unit_test(encode_writes_every_type),
 		cmocka_unit_test(scan_refuses_other_keys),

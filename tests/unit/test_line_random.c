@@ -16,7 +16,7 @@ struct sample {
 	char session[LIMIT_SESSION_ID + 1];
 	struct bytes data;
 	char key[LIMIT_KEY_BYTES];
-	struct line_keyed keyed; /* Without a key: none. */
+	struct line_keyed keyed;
 };
 
 static void
@@ -25,7 +25,7 @@ encode(struct bytes *out, const struct sample *s)
 	struct line_keyed keyed = s->keyed;
 
 	keyed.key.data = (const uint8_t *)s->key;
-	line_encode_keyed(out, &s->entry, keyed.key.len > 0 ? &keyed : NULL);
+	line_encode_keyed(out, &s->entry, &keyed);
 }
 
 /* Small numbers and large ones alike. */
@@ -109,6 +109,18 @@ fill_key(struct sample *s, struct prng *random)
 		s->keyed.was = prng_range(random, 1, s->entry.index);
 }
 
+/* Some entries have an author, of any length. */
+static void
+fill_author(struct sample *s, struct prng *random)
+{
+	static uint8_t name[LIMIT_AUTHOR_BYTES];
+
+	memset(name, '@', sizeof name);
+	if (prng_range(random, 0, 2) == 0)
+		s->keyed.by = (struct slice){
+			name, prng_range(random, 1, sizeof name + 1)};
+}
+
 static void
 sample_new(struct sample *s, size_t len, struct prng *random)
 {
@@ -130,6 +142,7 @@ sample_new(struct sample *s, size_t len, struct prng *random)
 		s->entry.repeat = any_number(random, 1) | 1;
 	s->entry.type = (enum rk_entry_type)prng_range(random, 0, 3);
 	fill_key(s, random);
+	fill_author(s, random);
 	if (s->entry.type != RK_ENTRY_NOOP && s->entry.type != RK_ENTRY_DELETE)
 		fill_data(&s->data, len, random);
 	s->entry.data = s->data.data;
@@ -208,9 +221,9 @@ any_data_is_encoded_alike_among_many(void **state)
 			s.entry.type = RK_ENTRY_DATA;
 		data = (struct slice){s.entry.data, s.entry.len};
 		one.len = all.len = 0;
-		line_encode(&one, &s.entry);
-		line_encode_all(&all, &s.entry, (struct slice){0}, &data, 1,
-				&size);
+		line_encode_keyed(&one, &s.entry,
+				  &(struct line_keyed){.by = s.keyed.by});
+		line_encode_all(&all, &s.entry, s.keyed.by, &data, 1, &size);
 		assert_int_equal(size, one.len);
 		assert_int_equal(all.len, one.len);
 		assert_memory_equal(all.data, one.data, one.len);
