@@ -34,6 +34,7 @@ is_recorded() {
 		"$bin/raft-dump" --all
 		"$bin/raft-status"
 		"$bin/raft-member" list
+		"$bin/raft-snapshot" take
 		"$bin/raft-snapshot" save -o saved
 		[ "$(raft-dump -J -n 1 saved | jq -r .by)" = 'member 1' ]
 		rm saved
