@@ -2,7 +2,8 @@
  *
  * They come from /etc/raftkit/client.conf, or the file that RAFT_CONFIG names.
  * RAFT_ENDPOINTS, RAFT_TIMEOUT, RAFT_CLUSTER, RAFT_TLS and RAFT_TOKEN_FILE
- * override the file; raftkit(7) has the rules. A set-user-ID or set-group-ID
+ * override the file. Without usable settings, the endpoints are the sockets in
+ * /run/raftkit; raftkit(7) has the rules. A set-user-ID or set-group-ID
  * program ignores the environment. */
 
 #ifndef RAFTKIT_CONFIG_H

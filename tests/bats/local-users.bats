@@ -65,7 +65,7 @@ serve() { # NAME OPTION...
 
 end() { # SIGNAL PID
 	kill "-$1" "$2"
-	wait "$2" || true
+	wait "$2" 2>/dev/null || true
 }
 
 @test "local users: root and the group are admins, others have their setting" {
@@ -109,6 +109,48 @@ end() { # SIGNAL PID
 	run -8 as "$BOB" raft-append no
 	[[ $output == *"PrivateUsers=no"* ]]
 	run -8 as "$ALICE:$GROUP" raft-dump
+}
+
+@test "local users: a name service that hangs delays nobody for long" {
+	serve a --require-tls --local-users=read
+	printf 'alice:x:%s:1::/:/bin/sh\n' "$ALICE" >passwd
+	nsenter -t "$node" -m mount --bind "$HERE/passwd" /etc/passwd
+	run -8 as "$ALICE" raft-append no
+	[[ $output == *"the local user alice@"* ]]
+	# Opening a pipe waits for a writer.
+	mkfifo silent
+	nsenter -t "$node" -m mount --bind "$HERE/silent" /etc/passwd
+	run -8 as "$BOB" raft-append no
+	[[ $output == *"the local user $BOB@"* ]]
+	end TERM "$node"
+}
+
+@test "local users: the default is /run/raftkit, for members that are meant" {
+	cat >script <<-'end'
+		mount -t tmpfs -o mode=755 run /run
+		ip link set lo up
+		mkdir -m 755 /run/raftkit
+		unset RAFT_SOCKET_DIR
+		raft-cert new tls
+		raft-cluster run -s -n 1 -- sh -c '[ -z "$(ls /run/raftkit)" ]'
+		serve() {
+			rm -f ready && mkfifo ready
+			raft-node serve -D d --id=1 --new-cluster --tls=tls \
+				--ready-fd=3 "$@" 3>ready &
+			echo $! >>pids
+			read -r _ <ready
+		}
+		# Without require-tls, every user is served at port 7400.
+		serve
+		[ "$(ls /run/raftkit)" = 1.sock ]
+		setpriv --reuid="$1" --regid="$1" --clear-groups raft-append old
+		kill $! && wait
+		serve --require-tls
+		raft-append new
+		kill $! && wait
+	end
+	PATH=$OPEN/bin:$PATH LD_LIBRARY_PATH=$OPEN \
+		unshare --mount --net sh -ex script "$BOB" 3>&- 4>&-
 }
 
 @test "local users: clusters do not take each other's sockets" {

@@ -15,6 +15,7 @@
 #include "members/peers.h"
 #include "members/repair.h"
 #include "network.h"
+#include "server/server.h"
 
 /* An answer that is pulled; the client gets it whole. */
 struct inbound_stream {
@@ -511,13 +512,12 @@ in_say_gone(struct host *h, rk_id from)
 }
 
 /* A simulated host has no users. */
-enum rk_code
-inbound_open_users(struct inbound *in, const char *path, enum who_scope others,
-		   struct rk_error *err)
+void
+local_open(struct node *n, const struct server_start *how, bool is_at_default)
 {
-	(void)in;
-	(void)others;
-	return error_set(err, RK_USAGE, "no socket at %s", path);
+	(void)n;
+	(void)how;
+	(void)is_at_default;
 }
 
 enum who_scope

@@ -9,6 +9,7 @@ SIM_LIMITED = lib/machine/session lib/machine/checked \
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
 	lib/server/serve lib/server/notify lib/server/reactor lib/server/embedded \
+	lib/server/server_local lib/base/socket_dir \
 	lib/base/conf_file lib/node/settings_file \
 	lib/offline/reader% lib/offline/check lib/offline/diff \
 	lib/client/% lib/http/% lib/wire/outbound%
