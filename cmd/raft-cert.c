@@ -215,7 +215,7 @@ print_keys(const struct rk_cert *c, bool json)
 		if (json)
 			cmd_print_json_text(stdout, one);
 		else
-			cmd_print_escaped(stdout, one, strlen(one), true);
+			cmd_print_escaped(stdout, one, strlen(one));
 	}
 	puts(!json ? "" : p != keys ? "]}" : "}");
 }

@@ -178,7 +178,7 @@ print_holder(struct cmd_hold *h)
 	}
 	cmd_progress_end();
 	fprintf(stderr, "%s: the lock is taken by ", spec.name);
-	cmd_print_escaped(stderr, value.data, value.len, isatty(STDERR_FILENO));
+	cmd_print_escaped(stderr, value.data, value.len);
 	fputc('\n', stderr);
 }
 

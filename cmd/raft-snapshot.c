@@ -91,7 +91,7 @@ take(void *program, char **args, struct rk_error *err)
 		add_row(&t, &s);
 	} else {
 		/* Control bytes from a member could harm a terminal. */
-		cmd_print_escaped(stdout, s.id, strlen(s.id), true);
+		cmd_print_escaped(stdout, s.id, strlen(s.id));
 		putchar('\n');
 	}
 	return RK_OK;

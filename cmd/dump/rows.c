@@ -49,7 +49,7 @@ print_key(const char *key)
 
 	for (;; key += len + 1) {
 		len = strcspn(key, " ");
-		width += cmd_print_escaped(stdout, key, len, false);
+		width += cmd_print_escaped(stdout, key, len);
 		if (key[len] == '\0')
 			return width;
 		width += (size_t)printf("\\x20");
@@ -84,7 +84,7 @@ print_fixed(const struct rk_entry *entry, const char *key, bool has_key_column)
 		printf("%*s ", len < KEY_WIDTH ? (int)(KEY_WIDTH - len) : 0,
 		       "");
 	}
-	cmd_print_escaped(stdout, entry->data, entry->len, false);
+	cmd_print_escaped(stdout, entry->data, entry->len);
 	putchar('\n');
 }
 

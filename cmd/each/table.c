@@ -109,7 +109,7 @@ on_row(void *user, const struct rk_entry *entry)
 	if (entry->type != RK_ENTRY_DATA || !rk_entry_key(entry, key))
 		return true;
 	fprintf(to, "%s\t", key);
-	cmd_print_escaped(to, entry->data, entry->len, false);
+	cmd_print_escaped(to, entry->data, entry->len);
 	fputc('\n', to);
 	fputc('\0', to);
 	if (t->each->cmd->json) {

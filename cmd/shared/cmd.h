@@ -183,11 +183,10 @@ size_t cmd_terminal_width(void);
 /* Whether `fd` is a terminal that can erase and redraw text. */
 bool cmd_can_erase(int fd);
 
-/* Print data so that control bytes and bytes that are not UTF-8 become \xNN.
- * For a terminal, also escape the other control characters, and those that
- * change the direction of text. Returns the width in terminal columns. */
-size_t cmd_print_escaped(FILE *to, const void *data, size_t len,
-			 bool is_terminal);
+/* Print data so that control characters, those that change the direction of
+ * text, and bytes that are not UTF-8 become \xNN. A pipe may end at a terminal,
+ * too. Returns the width in terminal columns. */
+size_t cmd_print_escaped(FILE *to, const void *data, size_t len);
 
 /* Print as much of an escaped text as fits into `width` columns; returns the
  * columns used. */

@@ -29,37 +29,6 @@ cmd_flush(void)
 	return cmd_is_written();
 }
 
-static void __attribute__((format(printf, 2, 0)))
-print_line(const struct cmd *c, const char *format, va_list args)
-{
-	/* Keeps output and messages in order on a terminal. */
-	(void)cmd_flush();
-	fprintf(stderr, "%s: ", c->spec->name);
-	vfprintf(stderr, format, args);
-	fputc('\n', stderr);
-}
-
-void
-cmd_warn(const struct cmd *c, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	print_line(c, format, args);
-	va_end(args);
-}
-
-void
-cmd_note(const struct cmd *c, const char *format, ...)
-{
-	va_list args;
-
-	va_start(args, format);
-	if (!c->quiet)
-		print_line(c, format, args);
-	va_end(args);
-}
-
 static bool
 is_open_to_others(int fd)
 {
@@ -181,7 +150,7 @@ plain_length(const unsigned char *p, size_t len)
 }
 
 size_t
-cmd_print_escaped(FILE *to, const void *data, size_t len, bool is_terminal)
+cmd_print_escaped(FILE *to, const void *data, size_t len)
 {
 	const unsigned char *p = data;
 	size_t width = 0, size, i;
@@ -201,8 +170,7 @@ cmd_print_escaped(FILE *to, const void *data, size_t len, bool is_terminal)
 					     : "\\\\",
 			      to);
 			width += 2;
-		} else if (size > 1 &&
-			   !(is_terminal && is_terminal_control(code))) {
+		} else if (size > 1 && !is_terminal_control(code)) {
 			fwrite(p, 1, size, to);
 			width += character_width(code);
 		} else {
@@ -213,6 +181,66 @@ cmd_print_escaped(FILE *to, const void *data, size_t len, bool is_terminal)
 		}
 	}
 	return width;
+}
+
+/* A message may quote a key or a value, which must not control the terminal. */
+static void
+print_message(const char *name, const char *separator, const char *text)
+{
+	const unsigned char *p = (const unsigned char *)text;
+	size_t len = strlen(text), at = 0, size;
+	uint32_t code;
+
+	fprintf(stderr, "%s%s", name, separator);
+	while (at < len) {
+		size = utf8_decode(p + at, len - at, &code);
+		size += size == 0;
+		if (!is_terminal_control(code) &&
+		    (!is_control(p[at]) || p[at] == '\n' || p[at] == '\t')) {
+			at += size;
+			continue;
+		}
+		fwrite(p, 1, at, stderr);
+		cmd_print_escaped(stderr, p + at, size);
+		p += at + size;
+		len -= at + size;
+		at = 0;
+	}
+	fprintf(stderr, "%s\n", (const char *)p);
+}
+
+static void __attribute__((format(printf, 2, 0)))
+print_line(const struct cmd *c, const char *format, va_list args)
+{
+	char *text;
+
+	if (vasprintf(&text, format, args) < 0)
+		abort();
+	/* Keeps output and messages in order on a terminal. */
+	(void)cmd_flush();
+	print_message(c->spec->name, ": ", text);
+	free(text);
+}
+
+void
+cmd_warn(const struct cmd *c, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	print_line(c, format, args);
+	va_end(args);
+}
+
+void
+cmd_note(const struct cmd *c, const char *format, ...)
+{
+	va_list args;
+
+	va_start(args, format);
+	if (!c->quiet)
+		print_line(c, format, args);
+	va_end(args);
 }
 
 size_t
@@ -291,9 +319,9 @@ print_error(const struct cmd *c, const struct rk_error *err,
 		print_problem(err, outcome);
 		return;
 	}
-	fprintf(stderr, "%s: %s\n", c->spec->name, err->text);
+	print_message(c->spec->name, ": ", err->text);
 	if (err->hint[0] != '\0')
-		fprintf(stderr, "  %s\n", err->hint);
+		print_message("", "  ", err->hint);
 }
 
 int

@@ -67,7 +67,7 @@ table_data(struct table *t, const char *heading, int width, const void *data,
 	column->heading = heading;
 	column->is_right = width > 0;
 	widen(t, column, (size_t)abs(width));
-	widen(t, column, cmd_print_escaped(cells(t), data, len, true));
+	widen(t, column, cmd_print_escaped(cells(t), data, len));
 	if (column->width > 0)
 		widen(t, column, strlen(heading));
 	putc('\0', t->cells);

@@ -544,7 +544,7 @@ print_events(const struct feed *n, size_t count)
 	for (i = r->event_count - count; i < r->event_count; i++) {
 		e = r->events[i];
 		print_clock(received_ms - e->ms_ago);
-		cmd_print_escaped(stdout, e->text, strlen(e->text), true);
+		cmd_print_escaped(stdout, e->text, strlen(e->text));
 		putchar('\n');
 	}
 }
@@ -569,7 +569,7 @@ feed_print(const struct feed *n, size_t rows)
 	     e++) {
 		print_clock(e->time_ms);
 		printf("%" PRIu64 " ", e->index);
-		cmd_print_escaped(stdout, e->data, e->len, true);
+		cmd_print_escaped(stdout, e->data, e->len);
 		putchar('\n');
 	}
 }

@@ -188,3 +188,16 @@ says_the_same() { # DIR
 	[ "$(raft-dump --stale --format=%n "$(url_of 2)")" = 2 ]
 	[ "$(raft-dump --format=%n "$RAFT_CLUSTER_DIR/2")" = 2 ]
 }
+
+@test "raft-dump: control characters reach neither a pipe nor a message" {
+	cluster_start 1
+	key=$'k\302\2332J\342\200\256'
+	raft-append -k "$key" $'a\302\233\342\200\256\033b\303\251'
+	run -0 raft-dump
+	[[ $output == *'k\xc2\x9b2J\xe2\x80\xae'*'a\xc2\x9b\xe2\x80\xae\x1bb'$'\303\251' ]]
+	run -0 raft-each --table --drain -k 'k*' -- cut -f 2
+	[ "$output" = 'a\xc2\x9b\xe2\x80\xae\x1bb'$'\303\251' ]
+	run ! raft-append -k "$key" --if=0 x
+	[[ $output == *'k\xc2\x9b2J\xe2\x80\xae'* ]]
+	[[ $output != *$'\302\233'* ]]
+}
