@@ -19,6 +19,7 @@
 #include "api/append_request.h"
 #include "api/changes.h"
 #include "api/key_lock.h"
+#include "api/key_room.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "api/rights.h"
@@ -39,6 +40,9 @@
 
 /* Time between attempts to raise the version of the cluster. */
 #define RAISE_MS 50
+
+/* No key has this name. A request wants it to hold back later leases. */
+#define ALL_LEASES "*"
 
 /* A request that is not decided yet. */
 struct key_request {
@@ -456,6 +460,9 @@ must_wait(const struct claims *c, const struct key_request *q)
 	struct slice key;
 	uint64_t i;
 
+	if (b != NULL && b->keys.ttl_ms != 0 &&
+	    claims_is_wanted(c, slice_of(ALL_LEASES)))
+		return true;
 	key = slice_of(q->lock.key);
 	if (key.len != 0 && (claims_has(c, key) || claims_is_wanted(c, key)))
 		return true;
@@ -571,38 +578,50 @@ refuse_condition(struct node *n, struct key_request *q,
 	bytes_close(&why);
 }
 
-/* Whether the table has room for the new keys and leases. A full table still
- * accepts writes to existing keys, and deletions. */
+/* Admit the entries of `q`, or refuse them if they do not fit. False: that
+ * depends on the leases in flight, so it waits for them. */
 static bool
-has_room(struct node *n, struct keys *keys, const struct append_body *b)
+admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 {
-	uint64_t inflight = n->appends->claims.entries, added = 0, i;
-	uint64_t leased = 0; /* Keys that have no lease yet. */
-	struct key_entry entry;
-	size_t lease_count;
-	struct slice key;
+	const struct append_body *b = &q->w->body;
+	struct claims *claims = &n->appends->claims;
+	enum key_room room = key_room_for_keys(keys, b, claims->entries)
+				     ? KEY_ROOM_ENOUGH
+				     : KEY_ROOM_NONE;
+	struct who who = {.scope = SCOPE_NONE};
+	uint32_t owner;
+	size_t leases;
 
-	keys_leases(keys, &lease_count);
-	lease_count += (size_t)n->appends->claims.leases;
-	if (b->keys.type == RK_ENTRY_DELETE ||
-	    (keys_count(keys) + inflight + b->count <= LIMIT_KEYS &&
-	     keys_bytes(keys) + (inflight + b->count) * LIMIT_KEY_BYTES <=
-		     LIMIT_KEYS_BYTES &&
-	     (b->keys.ttl_ms == 0 || lease_count + b->count <= LIMIT_LEASES)))
-		return true;
-	if (b->keys.is_delayed)
-		return false;
-	for (i = 0; i < b->count; i++) {
-		key = append_body_key(b, i);
-		if (key.len == 0)
-			continue;
-		if (!keys_find(keys, key, &entry))
-			added++;
-		else
-			leased += b->keys.ttl_ms != 0 && entry.ttl_ms == 0;
+	if (room == KEY_ROOM_ENOUGH && b->keys.ttl_ms != 0) {
+		(void)inbound_client(q->held.request, &who);
+		owner = keys_owner(slice_of(who.name));
+		if (key_room_for_leases(keys, b, owner, claims->leases) !=
+		    KEY_ROOM_ENOUGH) {
+			room = key_room_for_leases(keys, b, owner, 0);
+			if (room == KEY_ROOM_ENOUGH) {
+				claims_want(claims, slice_of(ALL_LEASES));
+				return false;
+			}
+		}
 	}
-	return added == 0 &&
-	       (leased == 0 || lease_count + leased <= LIMIT_LEASES);
+	keys_leases(keys, &leases);
+	if (room == KEY_ROOM_NONE_IN_SHARE) {
+		reply_problem(n, q->held.request, PROBLEM_CONFLICT,
+			      "delete some first; see raft-http(5)",
+			      "%s would have more than its share of the leases",
+			      who.name);
+	} else if (room == KEY_ROOM_NONE) {
+		reply_problem(
+			n, q->held.request, PROBLEM_CONFLICT,
+			"delete some first; see raft-http(5)",
+			"the table of keys is full: %zu keys, %zu of them "
+			"with a lease",
+			keys_count(keys), leases);
+	} else {
+		append_admit(n, q->w);
+		q->w = NULL;
+	}
+	return true;
 }
 
 /* ---- deciding requests ---- */
@@ -631,7 +650,6 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 {
 	const struct key_condition *c;
 	rk_index actual;
-	size_t leases;
 
 	if (q->w != NULL && append_is_repeated(n, q->w)) {
 		q->w = NULL;
@@ -654,22 +672,12 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 	if (c != NULL && q->w != NULL && q->w->body.session[0] != '\0' &&
 	    machine_is_pending(n->machine))
 		return false;
-	if (c != NULL) {
+	if (c != NULL)
 		refuse_condition(n, q, c, actual);
-	} else if (q->w == NULL) {
+	else if (q->w == NULL)
 		renew(n, q, keys);
-	} else if (!has_room(n, keys, &q->w->body)) {
-		keys_leases(keys, &leases);
-		reply_problem(
-			n, q->held.request, PROBLEM_CONFLICT,
-			"delete some first; see raft-http(5)",
-			"the table of keys is full: %zu keys, %zu of them "
-			"with a lease",
-			keys_count(keys), leases);
-	} else {
-		append_admit(n, q->w);
-		q->w = NULL;
-	}
+	else
+		return admit_if_room(n, q, keys);
 	return true;
 }
 

@@ -502,6 +502,9 @@ print_keys(struct view *v)
 	gauge(v, "raftkit_keys_bytes", keys_bytes(t->keys),
 	      "Bytes of their text.");
 	gauge(v, "raftkit_key_leases", leases, "Those that have a lease.");
+	gauge(v, "raftkit_key_leases_limit",
+	      LIMIT_CLIENT_LEASES - LIMIT_LOCK_LEASES,
+	      "With more leases than this, new ones may be refused.");
 }
 
 static void

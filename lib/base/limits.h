@@ -48,13 +48,18 @@
 #define LIMIT_LEASE_MIN_MS 3000
 #define LIMIT_LEASE_MAX_MS 3600000
 
-/* The number of keys, their total length, and the number of leases. The key
- * table then needs less than 200 MB on each member. The limits are slightly
- * above a million, 100 MB and 10,000, because pending entries count as new
- * keys. */
+/* The number of keys, and their total length. The key table then needs less
+ * than 200 MB on each member. The limits are slightly above a million and
+ * 100 MB, because pending entries count as new keys. */
 #define LIMIT_KEYS       (1U << 20)
 #define LIMIT_KEYS_BYTES (100U << 20)
-#define LIMIT_LEASES     10240U
+
+/* The number of leases, and the share of one client. The last LIMIT_LOCK_LEASES
+ * of both are only for reserved keys, such as locks, which also have that much
+ * room in a full table of keys. */
+#define LIMIT_LEASES        16384U
+#define LIMIT_CLIENT_LEASES 12288U
+#define LIMIT_LOCK_LEASES   2048U
 
 /* The depth of a key's value that is still served as JSON. */
 #define LIMIT_VALUE_DEPTH 1000

@@ -251,8 +251,15 @@ add(struct keys *k, struct slice key)
 	return row;
 }
 
+uint32_t
+keys_owner(struct slice name)
+{
+	return name.len != 0 ? (uint32_t)hash_bytes(name.data, name.len) | 1
+			     : 0;
+}
+
 static void
-set_lease(struct keys *k, struct row *row, uint64_t ttl_ms)
+set_lease(struct keys *k, struct row *row, uint64_t ttl_ms, uint32_t owner)
 {
 	struct key_lease *l;
 
@@ -267,8 +274,10 @@ set_lease(struct keys *k, struct row *row, uint64_t ttl_ms)
 		return;
 	k->leases = mem_grow(k->leases, &k->lease_cap, k->lease_count + 1,
 			     sizeof k->leases[0]);
-	k->leases[k->lease_count++] = (struct key_lease){
-		.row = (uint32_t)(row - k->rows), .ttl_ms = (uint32_t)ttl_ms};
+	k->leases[k->lease_count++] =
+		(struct key_lease){.row = (uint32_t)(row - k->rows),
+				   .ttl_ms = (uint32_t)ttl_ms,
+				   .owner = owner};
 	row->lease = (uint32_t)k->lease_count;
 }
 
@@ -335,7 +344,7 @@ drop(struct keys *k, struct slice key)
 	if (number == 0)
 		return;
 	row = &k->rows[number - 1];
-	set_lease(k, row, 0);
+	set_lease(k, row, 0, 0);
 	remove_timer(k, row);
 	leave_folder(k, row);
 	*at = row->chain;
@@ -347,7 +356,8 @@ drop(struct keys *k, struct slice key)
 }
 
 static void
-put(struct keys *k, struct slice key, const struct key_entry *entry)
+put(struct keys *k, struct slice key, const struct key_entry *entry,
+    uint32_t owner)
 {
 	struct row *row = find(k, key);
 	struct later later;
@@ -361,7 +371,7 @@ put(struct keys *k, struct slice key, const struct key_entry *entry)
 	if (row->index == entry->index)
 		return;
 	row->index = entry->index;
-	set_lease(k, row, entry->ttl_ms);
+	set_lease(k, row, entry->ttl_ms, owner);
 	remove_timer(k, row);
 	if (later_parse(key, &later))
 		add_timer(k, (struct timer){later.due_ms,
@@ -389,7 +399,8 @@ keys_note(struct keys *k, const struct line *line)
 	if (line->type == RK_ENTRY_DELETE)
 		drop(k, key);
 	else
-		put(k, key, &entry);
+		put(k, key, &entry,
+		    line->ttl_ms != 0 ? keys_owner(line->by) : 0);
 }
 
 static struct key_entry
@@ -599,13 +610,16 @@ keys_select(const struct keys *k, const struct key_pattern *p,
 
 /* ---- text format ----
  *
- * A row is `INDEX AT TTL KEY` and a newline, which cannot occur in a key. */
+ * A row is `INDEX AT TTL KEY` and a newline, which cannot occur in a key. A
+ * lease with an owner has `OWNER/TTL`; no release that lacks authors sees it.
+ */
 
 size_t
 keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 {
 	struct key_entry entry;
 	struct slice key;
+	uint32_t lease;
 
 	for (; from < k->row_count && out->len < bytes; from++) {
 		if (!keys_row(k, from, &key, &entry))
@@ -614,6 +628,11 @@ keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 		bytes_append_char(out, ' ');
 		bytes_append_u64(out, entry.at);
 		bytes_append_char(out, ' ');
+		lease = k->rows[from].lease;
+		if (lease != 0 && k->leases[lease - 1].owner != 0) {
+			bytes_append_u64(out, k->leases[lease - 1].owner);
+			bytes_append_char(out, '/');
+		}
 		bytes_append_u64(out, entry.ttl_ms);
 		bytes_append_char(out, ' ');
 		bytes_append(out, key.data, key.len);
@@ -622,14 +641,17 @@ keys_encode(const struct keys *k, size_t from, size_t bytes, struct bytes *out)
 	return from < k->row_count ? from : 0;
 }
 
-/* Read a number and the space after it. */
+/* Read a number and the byte `end` after it. False: `text` is unchanged. */
 static bool
-read_number(struct slice *text, uint64_t max, uint64_t *n)
+read_number(struct slice *text, char end, uint64_t max, uint64_t *n)
 {
-	const uint8_t *space = memchr(text->data, ' ', text->len);
-	size_t len = space != NULL ? (size_t)(space - text->data) : 0;
+	size_t len = 0;
 
-	if (len == 0 || !bytes_parse_u64((char *)text->data, len, max, n))
+	while (len < text->len && text->data[len] >= '0' &&
+	       text->data[len] <= '9')
+		len++;
+	if (len == 0 || len == text->len || text->data[len] != end ||
+	    !bytes_parse_u64((char *)text->data, len, max, n))
 		return false;
 	text->data += len + 1;
 	text->len -= len + 1;
@@ -640,14 +662,18 @@ static bool
 decode_row(struct keys *k, struct slice text)
 {
 	struct key_entry entry;
+	uint64_t owner;
 
-	if (!read_number(&text, LIMIT_NUMBER, &entry.index) ||
-	    !read_number(&text, LIMIT_NUMBER, &entry.at) ||
-	    !read_number(&text, LIMIT_LEASE_MAX_MS, &entry.ttl_ms) ||
+	if (!read_number(&text, ' ', LIMIT_NUMBER, &entry.index) ||
+	    !read_number(&text, ' ', LIMIT_NUMBER, &entry.at))
+		return false;
+	if (!read_number(&text, '/', UINT32_MAX, &owner))
+		owner = 0;
+	if (!read_number(&text, ' ', LIMIT_LEASE_MAX_MS, &entry.ttl_ms) ||
 	    entry.index == 0 || entry.at < entry.index ||
 	    !key_is_valid(text.data, text.len))
 		return false;
-	put(k, text, &entry);
+	put(k, text, &entry, (uint32_t)owner);
 	return true;
 }
 

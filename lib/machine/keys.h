@@ -61,7 +61,10 @@ struct key_lease {
 	uint32_t row;
 	uint32_t ttl_ms;
 	uint64_t due_ms;
+	uint32_t owner; /* keys_owner() of the entry's author. */
 };
+/* A hash of a client's name; 0 only for an empty one. */
+uint32_t keys_owner(struct slice name);
 /* All leases, in no particular order; valid until the next keys_note(). */
 struct key_lease *keys_leases(struct keys *k, size_t *count);
 /* The lease of a key; NULL: it has none. */

@@ -19,6 +19,8 @@
 #undef LIMIT_UNSAVED_BYTES
 #undef LIMIT_KEYS
 #undef LIMIT_LEASES
+#undef LIMIT_CLIENT_LEASES
+#undef LIMIT_LOCK_LEASES
 #define LIMIT_SESSIONS             4
 #define LIMIT_SESSION_IDLE_ENTRIES 100
 #define LIMIT_EXPIRED_SESSIONS     5000
@@ -29,5 +31,7 @@
 #define LIMIT_UNSAVED_BYTES        4096
 #define LIMIT_KEYS                 10
 #define LIMIT_LEASES               3
+#define LIMIT_CLIENT_LEASES        3
+#define LIMIT_LOCK_LEASES          0
 
 #endif /* SIM_LIMITS_H */

@@ -207,6 +207,8 @@ all_conditions_must_hold_however_they_are_given(void **state)
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/b?if=0&if=c=0", ""), 200);
 }
 
+#define PLAIN_LEASES (LIMIT_CLIENT_LEASES - LIMIT_LOCK_LEASES)
+
 /* One more for each of some keys, in one request. */
 static int
 write_leases(struct alone *f, unsigned count)
@@ -233,10 +235,40 @@ keys_that_are_there_get_no_more_leases_than_there_may_be(void **state)
 {
 	struct alone *f = *state;
 
-	assert_int_equal(write_leases(f, LIMIT_LEASES), 200);
+	assert_int_equal(write_leases(f, PLAIN_LEASES), 200);
 	assert_int_equal(write_leases(f, 1), 200);
-	assert_int_equal(write_leases(f, LIMIT_LEASES + 1), 409);
+	assert_int_equal(write_leases(f, PLAIN_LEASES + 1), 409);
 	assert_true(alone_has_said(f, "the table of keys is full"));
+	assert_int_equal(
+		alone_ask(f, "PUT /v1/keys/@lock/a?reserved=1&ttl=1h", ""),
+		200);
+}
+
+static void
+lock_waits_for_leases_that_are_written_again(void **state)
+{
+	struct alone *f = *state;
+	struct bytes lines = {.data = NULL};
+	unsigned i;
+
+	for (i = 0; i < LIMIT_LEASES; i++)
+		bytes_append_text(&lines, "a=\n");
+	bytes_append_char(&lines, '\0');
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/a?ttl=1h", ""), 200);
+	f->disk_hangs = true;
+	alone_say(&f->clients[0],
+		  "POST /v1/keys?split=lines&separator==&ttl=1h",
+		  (char *)lines.data);
+	while (f->node->appends->claims.leases < LIMIT_LEASES)
+		alone_pass(f);
+	alone_say(&f->clients[1], "PUT /v1/keys/@lock/a?reserved=1&ttl=1h", "");
+	for (i = 0; i < 10; i++)
+		alone_pass(f);
+	assert_int_equal(f->node->appends->claims.leases, LIMIT_LEASES);
+	f->disk_hangs = false;
+	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
+	assert_int_equal(alone_hear(f, &f->clients[0]), 200);
+	bytes_close(&lines);
 }
 
 /* Who loads many entries must not keep others from their locks. */
@@ -247,19 +279,21 @@ entries_without_leases_leave_room_for_them(void **state)
 	struct bytes lines = {.data = NULL};
 	unsigned i;
 
-	for (i = 0; i < LIMIT_LEASES; i++)
+	for (i = 0; i < PLAIN_LEASES; i++)
 		bytes_append_text(&lines, "a=\n");
 	bytes_append_char(&lines, '\0');
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/b", ""), 200);
 	f->disk_hangs = true;
 	alone_say(&f->clients[0],
 		  "POST /v1/keys?split=lines&separator==", (char *)lines.data);
-	while (f->node->appends->claims.entries < LIMIT_LEASES)
+	while (f->node->appends->claims.entries < PLAIN_LEASES)
 		alone_pass(f);
+	assert_int_equal(f->node->appends->claims.leases, 0);
 	alone_say(&f->clients[1], "PUT /v1/keys/lock?ttl=1h", "");
-	while (f->node->appends->claims.entries == LIMIT_LEASES &&
+	while (f->node->appends->claims.entries == PLAIN_LEASES &&
 	       http_status(&f->clients[1]) == 0)
 		alone_pass(f);
+	assert_int_equal(f->node->appends->claims.leases, 1);
 	f->disk_hangs = false;
 	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
 	assert_int_equal(alone_hear(f, &f->clients[0]), 200);
@@ -454,6 +488,7 @@ main(void)
 		TEST(all_conditions_must_hold_however_they_are_given),
 		TEST(keys_that_are_there_get_no_more_leases_than_there_may_be),
 		TEST(entries_without_leases_leave_room_for_them),
+		TEST(lock_waits_for_leases_that_are_written_again),
 		TEST(condition_that_says_nothing_is_refused),
 		TEST(entry_has_one_key_in_front_of_its_data_or_beside_them),
 		TEST(renewal_names_the_entry_of_its_own_key),

@@ -323,6 +323,23 @@ groups:
       # anything, or its host is gone; but only for clusters that were there 36 hours
       # ago.
       #
+      # The rest leaves time to find a client that takes more and more leases.
+      - alert: RaftkitLeasesRunningOut
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) raftkit_key_leases > 0.8 * raftkit_key_leases_limit
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} is running out of leases.
+          description: >-
+            Beyond the limit, keys with a lease are refused, and at last locks, too. Run
+            raft-dump --latest -J -k '*' and look for ttl_ms, to see who writes them. Delete
+            the keys that are not needed, or give them shorter leases.
+
       # 36 hours are a day, for a nightly backup, and half a day for one that takes
       # long or is repeated in the morning.
       - alert: RaftkitBackupTooOld

@@ -1,0 +1,25 @@
+/* key_room.h - whether the table of keys has room for a request.
+ *
+ * Only the leader asks. base/limits.h has the limits. `inflight` is the number
+ * of entries, or of leases, that are admitted but not in the table yet. */
+
+#ifndef API_KEY_ROOM_H
+#define API_KEY_ROOM_H
+
+#include "api/append_request.h"
+#include "machine/keys.h"
+
+/* Whether the new keys of `b` fit. A full table still accepts writes to
+ * existing keys, and deletions. */
+bool key_room_for_keys(const struct keys *keys, const struct append_body *b,
+		       uint64_t inflight);
+
+enum key_room { KEY_ROOM_ENOUGH, KEY_ROOM_NONE, KEY_ROOM_NONE_IN_SHARE };
+
+/* Whether `owner`, a result of keys_owner(), may have the leases of `b`. It may
+ * always write again those that it has. */
+enum key_room key_room_for_leases(struct keys *keys,
+				  const struct append_body *b, uint32_t owner,
+				  uint64_t inflight);
+
+#endif /* API_KEY_ROOM_H */
