@@ -68,6 +68,15 @@ become_owner(const char *dir)
 		       setuid(st.st_uid) == 0);
 }
 
+static void
+note_settings(const struct cert_cmd *o, const char *dir)
+{
+	cmd_note(&o->cmd,
+		 "the member needs the settings `tls = %s' and "
+		 "`require-tls = yes'",
+		 dir);
+}
+
 static enum rk_code
 new_authority(void *program, char **args, struct rk_error *err)
 {
@@ -80,6 +89,7 @@ new_authority(void *program, char **args, struct rk_error *err)
 		 "%s/ca-key.pem can sign certificates: keep a copy in a safe "
 		 "place, and do not share it",
 		 args[0]);
+	note_settings(o, args[0]);
 	return RK_OK;
 }
 
@@ -111,7 +121,11 @@ join(void *program, char **args, struct rk_error *err)
 		return cmd_error(err, RK_USAGE, NULL,
 				 "no invitation on standard input");
 	cmd_progress(&o->cmd, "waiting for the member that has the authority");
-	return rk_cert_join(args[0], invitation, err);
+	if (rk_cert_join(args[0], invitation, err))
+		return err->code;
+	cmd_progress_end();
+	note_settings(o, args[0]);
+	return RK_OK;
 }
 
 static enum rk_code

@@ -10,6 +10,7 @@ load ../operations/on_hosts
 	on_hosts host1 host2 host3 <<-'end'
 		"$RAFTKIT_TESTS/sniff" >captured 2>captured.err & sniffer=$!
 		follow 'Run members without systemd'
+		on host2 'RAFT_CONFIG= raft-append -e localhost:7400 open; [ $? = 8 ]'
 		load_begin
 		on client 'raft-append "a word on its way"'
 		sleep 1

@@ -74,6 +74,7 @@ on_installed() { # NAME...
 		[ "$(ls mnt/raft-*.snap | wc -l)" -eq 1 ]
 		on host2 'raft-append "a word"'
 		[ "$(on host3 'raft-dump --raw')" = 'a word' ]
+		on host1 'raft-append -e http://localhost:7400 open; [ $? = 8 ]'
 		[ "$SYSTEM" = systemd ] || exit 0
 		on host1 'raft-snapshot inspect --verify /var/lib/raftkit/backup/*.snap'
 		# What a backup cannot do is seen.
@@ -95,7 +96,7 @@ on_installed() { # NAME...
 	next_version
 	on_installed host1 host2 host3 <<-'end'
 		for id in 1 2 3; do
-			on host$id "sed 's/^tls .*/insecure = yes/' \
+			on host$id "sed 's/^tls .*/insecure = yes/; /^require-tls/d' \
 				/usr/share/doc/raftkit/examples/member.conf \
 				>/etc/raftkit/$id.conf"
 			on host$id "systemctl enable --now raftkit@$id"
@@ -108,7 +109,9 @@ on_installed() { # NAME...
 		load=$!
 		cp *.deb mnt/
 		for id in 1 2 3; do
-			on host$id 'apt-get install -y /mnt/*.deb >/mnt/apt 2>&1'
+			on host$id 'cp -r /etc/raftkit /mnt/before.$HOSTNAME &&
+				apt-get install -y /mnt/*.deb >/mnt/apt 2>&1 &&
+				diff -r /etc/raftkit /mnt/before.$HOSTNAME'
 			# Without systemd nobody has restarted it.
 			[ "$SYSTEM" = systemd ] ||
 				on host$id "systemctl restart raftkit@$id"

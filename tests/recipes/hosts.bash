@@ -119,7 +119,7 @@ host_install() { # N
 
 members_start() {
 	local n access='insecure = yes' tls=/var/lib/raftkit/tls
-	[ -z "${SAFE:-}" ] || access="tls = $tls"
+	[ -z "${SAFE:-}" ] || access="tls = $tls"$'\nrequire-tls = yes'
 	for n in 1 2 3; do
 		cat >"$HOSTS/host$n/etc/raftkit/$n.conf" <<-end
 			id = $n

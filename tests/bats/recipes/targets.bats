@@ -23,6 +23,7 @@ served_by() { # HOST...
 	needs_program prometheus
 	needs_program traefik traefik
 	SAFE=1 hosts_start
+	follow 'raft-cert client'
 	follow 'raft-append -k prometheus/node'
 	for host in "${ALL[@]}"; do
 		on "$host" "echo $host >/srv/index.html
