@@ -18,6 +18,8 @@ give_away() { # FILE...
 	raft-cluster run -s -n 1 -d cluster -o "--record=$PWD/out/record" -- sh -ec '
 		cd out
 		seq 3 | raft-append --resume=resume >/dev/null
+		cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
+		raft-cluster restart 1
 		raft-member invite 2 127.0.0.1:7402 >invitation
 		raft-cert token -q "$RAFT_TLS" bot >token
 		raft-cert client "$RAFT_TLS" alice
