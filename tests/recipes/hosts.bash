@@ -20,6 +20,7 @@
 #   host_boot HOST                boot it with its disk, and start its enabled units
 #   host_is_down HOST             as after `systemctl reboot' there; then boot it
 #   host_cut HOST, host_join HOST pull its network cable, and plug it in
+#   is_private PATH               whether only the owner has access to it, and below it
 #   name_of HOST                  print its real name
 #   host_named NAME               print the HOST that has this real name
 #
@@ -47,6 +48,10 @@ host_named() { # NAME
 	for n in 1 2 3 4 5; do
 		[ "${NAMES[n]}" != "$1" ] || printf 'host%d\n' "$n"
 	done | grep .
+}
+
+is_private() { # PATH
+	[ -e "$1" ] && ! find "$1" -perm /077 | grep .
 }
 
 needs_program() { # NAME [PACKAGE]

@@ -52,6 +52,7 @@ is_forgotten() { # TEXT
 	# Nothing is new, so there is no third file.
 	on host3 save-audit
 	[ "$(find "$MNT/audit" -name '*.jsonl' | wc -l)" -eq 2 ]
+	is_private "$MNT/audit"
 
 	# The export continues after old records have expired.
 	for n in 2 3; do

@@ -60,6 +60,7 @@ lines'"
 	for host in host{1,2,3}; do
 		wait_for grep Expecting "$HOSTS/$host/var/log/appconf.service.log"
 		[ "$(<"$HOSTS/$host/etc/app.json")" = '{"workers": 8}' ]
+		is_private "$HOSTS/$host/etc/app.json"
 	done
 	on host3 "appconf back $first"
 	wait_for workers_are 4 host{1,2,3}

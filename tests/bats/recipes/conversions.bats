@@ -43,6 +43,7 @@ has_failed() { # PATTERN
 	wait_for are_converted "${FILES[@]}"
 	wait_for has_failed 'broken.gz.*not in gzip format'
 	[ ! -e "$MNT/out/broken.xz" ]
+	is_private "$MNT/out"
 	[ "$(on host2 'raft-each -g convert --failed -J' | jq -r .data)" = broken.gz ]
 
 	# Only the host that was dead is left to do it.

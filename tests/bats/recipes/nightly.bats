@@ -32,6 +32,7 @@ alert_of() { # HOST
 	wait "$second"
 	wait "$third"
 	[ "$(tar -xzOf "$MNT"/archive/site-*.tar.gz site/index.html)" = welcome ]
+	is_private "$MNT/archive"
 	run -0 on host2 'raft-dump -k @once/site --raw'
 	[ "$(grep -c '^done ' <<<"$output")" -eq 1 ]
 	[ -z "$(alert_of host2)$(alert_of host3)" ]

@@ -58,4 +58,5 @@ replica_has() { # ROWS
 	[ "$writer" = "$first" ]
 	wait_for replica_has "$rows"
 	[ -e "$HOSTS/$first/var/lib/app/previous/app.db" ]
+	is_private "$MNT/replica"
 }
