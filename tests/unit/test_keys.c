@@ -287,6 +287,27 @@ through_text(struct keys *k)
 }
 
 static void
+lease_keeps_its_owner_in_the_file(void **state)
+{
+	struct line line = {.index = 1,
+			    .type = RK_ENTRY_DATA,
+			    .by = text("alice"),
+			    .key = text("1/2"),
+			    .ttl_ms = 5000};
+	struct keys *k = keys_new();
+
+	(void)state;
+	keys_note(k, &line);
+	put(k, 2, "3/4", 5000);
+	k = through_text(k);
+	assert_int_equal(keys_lease(k, text("1/2"))->ttl_ms, 5000);
+	assert_int_equal(keys_lease(k, text("1/2"))->owner,
+			 keys_owner(text("alice")));
+	assert_int_equal(keys_lease(k, text("3/4"))->owner, 0);
+	keys_free(k);
+}
+
+static void
 random_entries_leave_what_a_simple_table_has(void **state)
 {
 	struct keys *k = keys_new();
@@ -442,6 +463,7 @@ main(void)
 		cmocka_unit_test(
 			list_stays_as_it_was_and_is_in_the_order_of_indexes),
 		cmocka_unit_test(random_entries_leave_what_a_simple_table_has),
+		cmocka_unit_test(lease_keeps_its_owner_in_the_file),
 		cmocka_unit_test(decode_refuses_damage),
 		cmocka_unit_test(folder_has_its_own_keys_and_changes_with_them),
 		cmocka_unit_test(newest_keys_are_the_end_of_the_whole_list),
