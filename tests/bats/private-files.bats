@@ -15,6 +15,7 @@ give_away() { # FILE...
 
 @test "private files: nothing that the programs write is open, whatever the umask" {
 	mkdir -p out/backups cluster
+	# shellcheck disable=SC2016 # For that shell.
 	raft-cluster run -s -n 1 -d cluster -o "--record=$PWD/out/record" -- sh -ec '
 		cd out
 		seq 3 | raft-append --resume=resume >/dev/null
@@ -41,9 +42,9 @@ give_away() { # FILE...
 @test "private files: root's token file is closed, also if another user has the authority" {
 	raft-cert new -q tls 127.0.0.1
 	give_away -R tls
-	(cd tls && raft-cert token -q . bot) >token
-	[ -s token ]
-	[ "$(stat -c %a token)" = 600 ]
+	raft-cert token -q tls bot >secret
+	[ -s secret ]
+	[ "$(stat -c %a secret)" = 600 ]
 }
 
 @test "private files: --resume and raft-backup write through no link" {
