@@ -588,13 +588,11 @@ admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 	enum key_room room = key_room_for_keys(keys, b, claims->entries)
 				     ? KEY_ROOM_ENOUGH
 				     : KEY_ROOM_NONE;
-	struct who who = {.scope = SCOPE_NONE};
 	uint32_t owner;
 	size_t leases;
 
 	if (room == KEY_ROOM_ENOUGH && b->keys.ttl_ms != 0) {
-		(void)inbound_client(q->held.request, &who);
-		owner = keys_owner(slice_of(who.name));
+		owner = keys_owner(slice_of(b->by));
 		if (key_room_for_leases(keys, b, owner, claims->leases) !=
 		    KEY_ROOM_ENOUGH) {
 			room = key_room_for_leases(keys, b, owner, 0);
@@ -609,7 +607,7 @@ admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 		reply_problem(n, q->held.request, PROBLEM_CONFLICT,
 			      "delete some first; see raft-http(5)",
 			      "%s would have more than its share of the leases",
-			      who.name);
+			      b->by);
 	} else if (room == KEY_ROOM_NONE) {
 		reply_problem(
 			n, q->held.request, PROBLEM_CONFLICT,
