@@ -74,7 +74,7 @@ on_installed() { # NAME...
 		[ "$(ls mnt/raft-*.snap | wc -l)" -eq 1 ]
 		on host2 'raft-append "a word"'
 		[ "$(on host3 'raft-dump --raw')" = 'a word' ]
-		on host1 'raft-append -e http://localhost:7400 open; [ $? = 8 ]'
+		on host1 'RAFT_CONFIG= raft-append -e localhost:7400 open; [ $? = 8 ]'
 		[ "$SYSTEM" = systemd ] || exit 0
 		on host1 'raft-snapshot inspect --verify /var/lib/raftkit/backup/*.snap'
 		# What a backup cannot do is seen.
