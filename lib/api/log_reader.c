@@ -4,6 +4,7 @@
 
 #include "api/log_reader.h"
 #include "api/rights.h"
+#include "base/author_pattern.h"
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -263,6 +264,22 @@ polls_for_jobs(const struct log_reader *reader, const struct inbound_request *r)
 	       reader->pattern.text[0] != KEY_RESERVED;
 }
 
+static bool
+parse_by(struct node *n, struct inbound_request *r, struct log_reader *reader)
+{
+	const char *text = inbound_query(r, "by");
+	struct rk_error err;
+
+	if (text == NULL)
+		return true;
+	if (author_pattern_check(text, &err)) {
+		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
+		return false;
+	}
+	memcpy(reader->by, text, strlen(text) + 1);
+	return true;
+}
+
 bool
 log_reader_parse(struct node *n, struct inbound_request *r,
 		 struct log_reader *reader)
@@ -279,7 +296,7 @@ log_reader_parse(struct node *n, struct inbound_request *r,
 	    !query_u64(n, r, "limit", &reader->remaining) ||
 	    !query_time(n, r, "since", &reader->times.first_ms) ||
 	    !query_time(n, r, "until", &reader->times.last_ms) ||
-	    !parse_pattern(n, r, reader))
+	    !parse_pattern(n, r, reader) || !parse_by(n, r, reader))
 		return false;
 	/* A client that asks for deletions supports keys. */
 	reader->keys = reader->has_pattern ||
@@ -315,7 +332,7 @@ log_reader_parse_table(struct node *n, struct inbound_request *r,
 		.is_only_table = inbound_query(r, "follow") == NULL,
 	};
 	if (!parse_types(n, r, &reader->types) ||
-	    !parse_pattern(n, r, reader) ||
+	    !parse_pattern(n, r, reader) || !parse_by(n, r, reader) ||
 	    !query_u64(n, r, "limit", &reader->most_keys))
 		return false;
 	if (inbound_query(r, "type") == NULL)
@@ -481,6 +498,8 @@ emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
 	if (line->time_ms < reader->times.first_ms ||
 	    line->time_ms > reader->times.last_ms)
 		return;
+	if (reader->by[0] != '\0' && !author_pattern_has(reader->by, line->by))
+		return;
 	if (reader->has_pattern ? !has_wanted_key(reader, line)
 				: line_is_reserved(line) && !reader->repeats)
 		return;
@@ -587,6 +606,7 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		if (reader->to < stop)
 			stop = reader->to + 1;
 		if (!reader->has_pattern && reader->rights == NULL &&
+		    reader->by[0] == '\0' &&
 		    reader->remaining < stop - reader->next)
 			stop = reader->next + reader->remaining;
 		rc = read_piece(reader, stop, &piece, out, &err);

@@ -43,7 +43,8 @@ struct log_reader {
 	bool raw;  /* Only the data, with a newline after each entry. */
 	bool keys; /* Lines may have keys, and entries may delete them. */
 	bool has_pattern;
-	struct key_pattern pattern; /* Only entries of these keys. */
+	struct key_pattern pattern;      /* Only entries of these keys. */
+	char by[LIMIT_AUTHOR_BYTES + 1]; /* Only these authors; "": any. */
 	char *rights; /* The patterns of a limited client; else NULL. Owned. */
 	/* First the newest entry of each key, in the order of their indexes. */
 	bool wants_table;
@@ -53,14 +54,14 @@ struct log_reader {
 	struct line_cursor cursor;
 };
 
-/* Read the parameters from, to, since, until, limit, type, all, gone, raw, keys
- * and key. If one is not valid, the request is answered, and the
+/* Read the parameters from, to, since, until, limit, type, all, gone, raw,
+ * keys, key and by. If one is not valid, the request is answered, and the
  * result is false. */
 bool log_reader_parse(struct node *n, struct inbound_request *r,
 		      struct log_reader *reader);
 
-/* The same for the table of keys, with key, prefix, limit, follow, type and
- * raw. */
+/* The same for the table of keys, with key, prefix, limit, follow, type,
+ * by and raw. */
 bool log_reader_parse_table(struct node *n, struct inbound_request *r,
 			    struct log_reader *reader);
 

@@ -95,6 +95,17 @@ add_level(struct node *n, const struct read *read)
 		read->level == LEVEL_LINEARIZABLE ? 0 : read_index_age_ms(n));
 }
 
+static void
+add_author(struct inbound_request *r, struct slice by)
+{
+	char author[LIMIT_AUTHOR_BYTES + 1];
+
+	if (by.len == 0)
+		return;
+	snprintf(author, sizeof author, "%.*s", (int)by.len, by.data);
+	inbound_add_header(r, "Raft-Author", author);
+}
+
 static const char *
 content_type(const struct log_reader *reader)
 {
@@ -426,6 +437,7 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	inbound_add_number(r, "Raft-Index",
 			   line->was != 0 ? line->was : line->index);
 	inbound_add_number(r, "Raft-Time-Ms", line->time_ms);
+	add_author(r, line->by);
 	inbound_add_number(r, "Raft-Entry-Term", line->term);
 	inbound_add_header(r, "Raft-Type", rk_entry_type_name(line->type));
 	if (row != NULL &&

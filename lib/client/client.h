@@ -14,7 +14,7 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "raftkit.h"
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 #include "wire/outbound.h"
 
 /* The maximum number of endpoints, given or learned from the cluster. */
@@ -62,6 +62,7 @@ struct client_reply {
 	rk_index index;
 	uint64_t time_ms;
 	uint64_t ttl_ms;
+	char author[RK_AUTHOR_BYTES + 1];
 	uint64_t retry_after_ms; /* 0: absent. */
 	uint64_t revoked;        /* From Raft-Revoked; 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */

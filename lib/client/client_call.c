@@ -219,6 +219,8 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
 	r->is_witness = outbound_reply_header(call, "Raft-Witness") != NULL;
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
+	text = outbound_reply_header(call, "Raft-Author");
+	snprintf(r->author, sizeof r->author, "%s", text != NULL ? text : "");
 	text = outbound_reply_header(call, "ETag");
 	snprintf(r->etag, sizeof r->etag, "%s", text != NULL ? text : "");
 }

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/author_pattern.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/line.h"
@@ -31,6 +32,7 @@ struct reader {
 	struct client *c;
 	const struct rk_read *what;
 	const struct rk_key_read *keys; /* NULL: lines without keys. */
+	const char *by; /* Only these authors; NULL: any, or none. */
 	/* The member has an older version. That does not matter if all entries
 	 * are wanted, because it has none with keys. */
 	bool is_old;
@@ -67,7 +69,8 @@ is_selected(const struct reader *r, const struct line *l)
 	if (l->time_ms < r->what->since_ms ||
 	    (r->what->until_ms > 0 && l->time_ms > r->what->until_ms))
 		return false;
-	return (types_of(r->what) >> l->type & 1) != 0;
+	return (types_of(r->what) >> l->type & 1) != 0 &&
+	       author_pattern_has(r->by, l->by);
 }
 
 static bool
@@ -221,6 +224,17 @@ keys_encode(const struct rk_key_read *keys, struct bytes *path)
 	keys_put_text(path, keys->key);
 }
 
+/* Older members ignore this, too. None of their entries has an author, so
+ * is_selected() drops them all. */
+static void
+by_encode(const char *by, struct bytes *path)
+{
+	if (by == NULL)
+		return;
+	bytes_append_text(path, "&by=");
+	keys_put_text(path, by);
+}
+
 static void
 path_encode(const struct reader *r, struct bytes *path)
 {
@@ -249,6 +263,7 @@ path_encode(const struct reader *r, struct bytes *path)
 		separator = ",";
 	}
 	times_encode(r->what, path);
+	by_encode(r->by, path);
 	if (r->what->repeats)
 		bytes_append_text(path, "&all=1");
 	if (r->what->follow)
@@ -372,8 +387,11 @@ find_last(struct reader *r, rk_index first, rk_index end, struct rk_error *err)
 {
 	struct rk_read what = *r->what;
 	/* This reader only counts: each selected entry decrements `skip`. */
-	struct reader part = {
-		.c = r->c, .what = &what, .keys = r->keys, .skip = UINT64_MAX};
+	struct reader part = {.c = r->c,
+			      .what = &what,
+			      .keys = r->keys,
+			      .by = r->by,
+			      .skip = UINT64_MAX};
 	uint64_t step = what.last + LOOK_BACK_MORE;
 	rk_index least = r->next > 0 ? r->next : first;
 	rk_index from = end + 1;
@@ -481,6 +499,7 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 		     (types_of(r->what) >> RK_ENTRY_GONE & 1) != 0 ? "&gone=1"
 								   : "");
 	keys_put_text(&path, r->keys->key);
+	by_encode(r->by, &path);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	do {
@@ -560,7 +579,7 @@ read_selected(struct rk_client *client, struct reader r, struct rk_error *err)
 			       .level = r.what->level};
 	enum rk_code rc;
 
-	if (c == NULL)
+	if (c == NULL || author_pattern_check(r.by, err))
 		return err->code;
 	if (rest.types == 0 && rest.follow)
 		rest.types = 1U << RK_ENTRY_DATA | 1U << RK_ENTRY_DELETE;
@@ -581,15 +600,27 @@ read_selected(struct rk_client *client, struct reader r, struct rk_error *err)
 }
 
 enum rk_code
+rk_client_read_by(struct rk_client *c, const struct rk_read *what,
+		  const struct rk_key_read *keys, const char *by,
+		  bool (*entry)(void *user, const struct rk_entry *entry),
+		  void *user, struct rk_error *err)
+{
+	const struct reader r = {.what = what,
+				 .keys = keys,
+				 .by = by,
+				 .entry = entry,
+				 .user = user};
+
+	return read_selected(c, r, err);
+}
+
+enum rk_code
 rk_client_read_keys(struct rk_client *c, const struct rk_read *what,
 		    const struct rk_key_read *keys,
 		    bool (*entry)(void *user, const struct rk_entry *entry),
 		    void *user, struct rk_error *err)
 {
-	const struct reader r = {
-		.what = what, .keys = keys, .entry = entry, .user = user};
-
-	return read_selected(c, r, err);
+	return rk_client_read_by(c, what, keys, NULL, entry, user, err);
 }
 
 enum rk_code

@@ -5,11 +5,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/author_pattern.h"
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "machine/keys.h"
 #include "offline/reader.h"
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 
 /* Skip up to this many entries by reading rather than seeking. */
 #define STEP_ENTRIES 1000
@@ -27,6 +28,7 @@ struct reading {
 	bool repeats;
 	struct sums_times times;
 	const struct key_pattern *wanted; /* NULL: with any key, or none. */
+	const char *by;                   /* NULL: with any author, or none. */
 	uint64_t skip;  /* The number of selected entries to skip. */
 	uint64_t count; /* Selected entries that visit() has seen. */
 };
@@ -111,6 +113,7 @@ is_selected(const struct reading *g, const struct line *line)
 	       (g->repeats || line->repeat == 0) &&
 	       line->time_ms >= g->times.first_ms &&
 	       line->time_ms <= g->times.last_ms &&
+	       author_pattern_has(g->by, line->by) &&
 	       (g->wanted != NULL ? has_wanted_key(g->wanted, line)
 				  : g->repeats || !line_is_reserved(line));
 }
@@ -357,7 +360,8 @@ read_rows(struct reading *g, struct key_list *list, struct rk_error *err)
 			rc = find_line(&c, row.at, err);
 		}
 		if (!rc && c.text.len > 0 && c.line.index == row.at &&
-		    (g->types >> c.line.type & 1) != 0)
+		    (g->types >> c.line.type & 1) != 0 &&
+		    author_pattern_has(g->by, c.line.by))
 			deliver_row(g, &row, c.text, &c.line);
 	}
 	archive_cursor_close(&c.archive);
@@ -391,17 +395,19 @@ read_latest(struct reading *g, const struct rk_read *what, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
-		    const struct rk_key_read *keys,
-		    bool (*entry)(void *user, const struct rk_entry *entry),
-		    void *user, struct rk_error *err)
+rk_reader_read_by(struct rk_reader *handle, const struct rk_read *what,
+		  const struct rk_key_read *keys, const char *by,
+		  bool (*entry)(void *user, const struct rk_entry *entry),
+		  void *user, struct rk_error *err)
 {
 	struct reader *r = reader_of(handle);
-	struct reading g = {.r = r, .entry = entry, .user = user};
+	struct reading g = {.r = r, .by = by, .entry = entry, .user = user};
 	struct key_pattern pattern;
 	struct rk_error own; /* Also set by a step that is retried. */
 	enum rk_code rc;
 
+	if (author_pattern_check(by, err))
+		return err->code;
 	if (keys->key != NULL || keys->latest) {
 		if (key_pattern_read(&pattern,
 				     keys->key != NULL ? keys->key : "*", err))
@@ -415,6 +421,15 @@ rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
 	if (rc)
 		*err = own;
 	return rc;
+}
+
+enum rk_code
+rk_reader_read_keys(struct rk_reader *handle, const struct rk_read *what,
+		    const struct rk_key_read *keys,
+		    bool (*entry)(void *user, const struct rk_entry *entry),
+		    void *user, struct rk_error *err)
+{
+	return rk_reader_read_by(handle, what, keys, NULL, entry, user, err);
 }
 
 /* ---- metadata ---- */

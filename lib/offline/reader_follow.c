@@ -10,10 +10,11 @@
 #include <string.h>
 #include <time.h>
 
+#include "base/author_pattern.h"
 #include "base/error.h"
 #include "base/key.h"
 #include "offline/reader.h"
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 #include "store/history_files.h"
 
 /* The interval for polling the size of the history. inotify would miss another
@@ -27,6 +28,7 @@ struct follower {
 	char incarnation[STORE_ID_TEXT];
 	struct rk_read what; /* The entries still to be read. */
 	struct rk_key_read keys;
+	const char *by;
 	uint64_t size;       /* Of the history, when it was last read. */
 	struct log_end seen; /* The last entry seen. */
 	int64_t failed_at;   /* what.from when reading failed, or NOWHERE. */
@@ -92,8 +94,8 @@ read_new(struct follower *f, struct rk_error *err)
 		return RK_OK; /* The member is rewriting these lines. */
 	r->checks_all = true; /* open_all() handles failures. */
 	if (check_seen(f, err) ||
-	    rk_reader_read_keys(reader_handle(r), &what, &f->keys, deliver, f,
-				err))
+	    rk_reader_read_by(reader_handle(r), &what, &f->keys, f->by, deliver,
+			      f, err))
 		return err->code;
 	f->what.last = 0;
 	if (f->what.from <= (int64_t)r->last)
@@ -205,8 +207,8 @@ read_latest(struct follower *f, struct rk_error *err)
 
 	/* Entries that are not applied yet are delivered later. */
 	r->last = r->last < r->committed ? r->last : r->committed;
-	if (rk_reader_read_keys(reader_handle(r), &rest, &f->keys, deliver, f,
-				err))
+	if (rk_reader_read_by(reader_handle(r), &rest, &f->keys, f->by, deliver,
+			      f, err))
 		return err->code;
 	rest.from = (int64_t)r->last + 1;
 	if (rest.types == 0)
@@ -218,17 +220,17 @@ read_latest(struct follower *f, struct rk_error *err)
 }
 
 enum rk_code
-rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
-		      const struct rk_key_read *keys,
-		      bool (*entry)(void *user, const struct rk_entry *entry),
-		      bool (*idle)(void *user), void *user,
-		      struct rk_error *err)
+rk_reader_follow_by(struct rk_reader *handle, const struct rk_read *what,
+		    const struct rk_key_read *keys, const char *by,
+		    bool (*entry)(void *user, const struct rk_entry *entry),
+		    bool (*idle)(void *user), void *user, struct rk_error *err)
 {
 	struct reader *r = reader_of(handle);
 	const struct timespec pause = {.tv_nsec = 1000000L * POLL_MS};
 	struct follower f = {.r = r,
 			     .what = *what,
 			     .keys = *keys,
+			     .by = by,
 			     .size = UINT64_MAX,
 			     .failed_at = NOWHERE,
 			     .entry = entry,
@@ -237,8 +239,9 @@ rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
 	struct rk_error why;
 	enum rk_code rc;
 
-	/* Check the pattern here, because a read that fails is retried. */
+	/* Check the patterns here, because a read that fails is retried. */
 	if (source_check_history(&r->source, err) ||
+	    author_pattern_check(by, err) ||
 	    (keys->key != NULL && key_pattern_read(&ignored, keys->key, err)) ||
 	    (keys->latest && read_latest(&f, err)))
 		return err->code;
@@ -258,6 +261,17 @@ rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
 	if (rc)
 		*err = why;
 	return rc;
+}
+
+enum rk_code
+rk_reader_follow_keys(struct rk_reader *handle, const struct rk_read *what,
+		      const struct rk_key_read *keys,
+		      bool (*entry)(void *user, const struct rk_entry *entry),
+		      bool (*idle)(void *user), void *user,
+		      struct rk_error *err)
+{
+	return rk_reader_follow_by(handle, what, keys, NULL, entry, idle, user,
+				   err);
 }
 
 enum rk_code

@@ -16,6 +16,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "raftkit_authors.h"
 #include "raftkit_config.h"
 #include "raftkit_follow.h"
 #include "raftkit_lock.h"
@@ -133,6 +134,7 @@ use_log(struct rk_client *c)
 	KEPT(rk_client_key_renew(c, "a", value.index, NULL, e));
 	KEPT(rk_client_read(c, &all, read_on, NULL, e));
 	KEPT(rk_client_read_keys(c, &all, &table, read_on, NULL, e));
+	KEPT(rk_client_read_by(c, &all, &table, "*", read_on, NULL, e));
 	KEPT(rk_client_follow_table(c, &all, NULL, read_on, stop_table, NULL,
 				    e));
 	KEPT(rk_client_fetch(c, &all, NULL, 9, 0, read_on, NULL, &n, e));
@@ -327,9 +329,12 @@ read_source(const char *path)
 	KEPT(rk_reader_open(path, &r, e));
 	KEPT(rk_reader_read(r, &all, read_on, NULL, e));
 	KEPT(rk_reader_read_keys(r, &all, &table, read_on, NULL, e));
+	KEPT(rk_reader_read_by(r, &all, &table, "*", read_on, NULL, e));
 	KEPT(rk_reader_meta(r, &meta, e));
 	if (strcmp(meta.kind, "directory") == 0) {
 		KEPT(rk_reader_follow(r, &all, read_on, stop, NULL, e));
+		KEPT(rk_reader_follow_by(r, &all, &table, NULL, read_on, stop,
+					 NULL, e));
 		KEPT(rk_reader_follow_keys(r, &all, &table, read_on, stop, NULL,
 					   e));
 	}

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "fake_server.h"
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 
 #define TIME "\"time\":\"2026-11-23T07:12:13.794Z\""
 
@@ -167,6 +167,22 @@ older_member_gives_all_entries_but_none_of_a_key(void **state)
 
 /* Between the two answers, a has got a newer entry. */
 static void
+older_member_has_no_entries_of_an_author(void **state)
+{
+	static const struct answer answers[] = {{200, PLAIN A B, 0}, {0}};
+	struct member m;
+
+	(void)state;
+	meet(&m, answers);
+	assert_int_equal(rk_client_read_by(m.client, &data, &any, "member 2",
+					   note, &m, &m.err),
+			 RK_OK);
+	part(&m);
+	assert_string_equal(m.came, "");
+	assert_non_null(strstr(m.seen[0], "&by=member%202"));
+}
+
+static void
 table_that_was_cut_is_read_from_its_beginning(void **state)
 {
 	static const struct answer answers[] = {
@@ -210,6 +226,7 @@ main(void)
 		cmocka_unit_test(entries_come_with_their_keys),
 		cmocka_unit_test(
 			older_member_gives_all_entries_but_none_of_a_key),
+		cmocka_unit_test(older_member_has_no_entries_of_an_author),
 		cmocka_unit_test(table_that_was_cut_is_read_from_its_beginning),
 		cmocka_unit_test(changes_of_the_table_come_from_the_log),
 	};
