@@ -17,6 +17,7 @@ enum {
 	OPTION_SINCE,
 	OPTION_UNTIL,
 	OPTION_LATEST,
+	OPTION_BY,
 	OPTION_CHECK, /* From here on, the options choose a mode. */
 	OPTION_DIFF,
 	OPTION_META,
@@ -27,6 +28,7 @@ struct dump {
 	struct cmd cmd;
 	struct rk_read what;
 	struct rk_key_read keys;
+	const char *by;
 	struct stats stats;
 	struct rows rows;
 	int mode; /* OPTION_CHECK to OPTION_STATS; 0: print entries. */
@@ -197,6 +199,7 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 			  .reader = reader,
 			  .what = d->what,
 			  .keys = &d->keys,
+			  .by = d->by,
 			  .entry = on_entry,
 			  .user = d};
 
@@ -205,13 +208,13 @@ read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	if (o.is_done)
 		return RK_OK;
 	if (client != NULL)
-		return rk_client_read_keys(client, &o.what, &d->keys, on_entry,
-					   d, err);
+		return rk_client_read_by(client, &o.what, &d->keys, d->by,
+					 on_entry, d, err);
 	if (o.what.follow)
-		return rk_reader_follow_keys(reader, &o.what, &d->keys,
-					     on_entry, cmd_check_reader, d,
-					     err);
-	return rk_reader_read_keys(reader, &o.what, &d->keys, on_entry, d, err);
+		return rk_reader_follow_by(reader, &o.what, &d->keys, d->by,
+					   on_entry, cmd_check_reader, d, err);
+	return rk_reader_read_by(reader, &o.what, &d->keys, d->by, on_entry, d,
+				 err);
 }
 
 /* Also reports which part is half written or not known to be committed. */
@@ -288,6 +291,7 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 {
 	struct dump probe = {.cmd = d->cmd,
 			     .keys = d->keys,
+			     .by = d->by,
 			     .is_probe = true,
 			     .what = {.from = d->what.from,
 				      .to = d->what.to,
@@ -301,6 +305,9 @@ report_missing(const struct dump *d, const char *source, struct rk_error *err)
 	is_erased = d->what.from == (int64_t)d->what.to &&
 		    read_source(&probe, source, err) == RK_OK &&
 		    probe.count > 0;
+	if (d->by != NULL && !is_erased)
+		return cmd_error(err, RK_ABSENT, NULL, "no such entry by %s",
+				 d->by);
 	if (d->keys.latest)
 		return cmd_error(err, RK_ABSENT, NULL,
 				 is_erased ? "the data of %s were erased"
@@ -457,9 +464,24 @@ verify(const struct cmd *c, const char *dir, struct rk_error *err)
 
 /* ---- --diff: comparing two replicas ---- */
 
+/* One of the two entries that differ. Fixed columns do not show its author. */
+struct side {
+	struct dump *dump;
+	char author[RK_AUTHOR_BYTES + 1];
+};
+
+static bool
+on_side(void *user, const struct rk_entry *entry)
+{
+	struct side *s = user;
+
+	rk_entry_author(entry, s->author);
+	return on_entry(s->dump, entry);
+}
+
 static enum rk_code
-print_entry(struct dump *d, const char *source, rk_index index,
-	    struct rk_error *err)
+print_side(struct side *s, const char *source, rk_index index,
+	   struct rk_error *err)
 {
 	const struct rk_read what = {.from = (int64_t)index,
 				     .to = index,
@@ -471,7 +493,7 @@ print_entry(struct dump *d, const char *source, rk_index index,
 	rc = rk_reader_open(source, &r, err);
 	if (rc)
 		return rc;
-	rc = rk_reader_read(r, &what, on_entry, d, err);
+	rc = rk_reader_read(r, &what, on_side, s, err);
 	rk_reader_close(r);
 	return rc;
 }
@@ -491,6 +513,7 @@ static enum rk_code
 diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 {
 	const struct cmd *c = &dump->cmd;
+	struct side side_a = {.dump = dump}, side_b = {.dump = dump};
 	struct rk_difference d;
 	uint64_t only_a, only_b;
 	enum rk_code rc;
@@ -513,10 +536,13 @@ diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 	dump->cmd.format = NULL;
 	dump->cmd.null = dump->raw = dump->rows.has_key_column = false;
 	dump->rows.has_headings = true;
-	rc = print_entry(dump, a, d.index, err);
+	rc = print_side(&side_a, a, d.index, err);
 	if (!rc)
-		rc = print_entry(dump, b, d.index, err);
+		rc = print_side(&side_b, b, d.index, err);
 	table_flush(&dump->rows.table);
+	if (!rc && strcmp(side_a.author, side_b.author) != 0)
+		cmd_note(c, "the authors differ: '%s' and '%s'", side_a.author,
+			 side_b.author);
 	return rc ? rc
 		  : cmd_error(err, RK_CORRUPT,
 			      "two members have applied different entries; "
@@ -538,6 +564,8 @@ static const struct cmd_option options[] = {
 	 "only this key; 'jobs/*': all that begin with jobs/"},
 	{OPTION_LATEST, "latest", NULL,
 	 "the newest entry of each key; with -f also changes"},
+	{OPTION_BY, "by", "NAME",
+	 "only this author; alice includes alice@HOST"},
 	{OPTION_SINCE, "since", "T",
 	 "accepted at or after T: 2026-11-23T07:12:13Z, @1795417933, "
 	 "yesterday, today, or 10m for ten minutes ago"},
@@ -563,8 +591,8 @@ static const struct cmd_option options[] = {
 	 "time limit for each request; 0: none (10s)"},
 	{0, "null", NULL, "only the data, each followed by NUL"},
 	{0, "format", NULL,
-	 "%i index %t term %y type %T time %s size %k key %d data %x hex "
-	 "%b base64; \\n \\t \\0 \\\\ \\xNN"},
+	 "%i index %t term %y type %T time %s size %k key %u author "
+	 "%d data %x hex %b base64; \\n \\t \\0 \\\\ \\xNN"},
 	{0, NULL, NULL, NULL},
 };
 
@@ -575,8 +603,9 @@ static const struct cmd_spec spec = {
 	.args = "[DIR|FILE|URL...]",
 	.usage = "Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
 		 "[-y TYPES] [--all]\n"
-		 "                 [-J|-0|--raw|--format=STR] [--stale] "
-		 "[DIR|FILE|URL|HOST:PORT]\n"
+		 "                 [--by=NAME] [-J|-0|--raw|--format=STR] "
+		 "[--stale]\n"
+		 "                 [DIR|FILE|URL|HOST:PORT]\n"
 		 "       raft-dump --verify DIR | --diff DIR DIR | --meta "
 		 "DIR|FILE\n"
 		 "       raft-dump --stats [DIR|FILE|URL|HOST:PORT]\n"
@@ -611,6 +640,9 @@ parse_options(struct dump *d, int argc, char **argv)
 			break;
 		case OPTION_LATEST:
 			d->keys.latest = true;
+			break;
+		case OPTION_BY:
+			d->by = optarg;
 			break;
 		case 'y':
 			d->what.types |= parse_types(&d->cmd, optarg);
@@ -667,6 +699,9 @@ check_options(struct dump *d, int sources, char **argv)
 	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
 		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
 				   "--diff, --meta or --stats");
+	if (d->by != NULL && d->mode != 0 && d->mode != OPTION_STATS)
+		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff "
+				   "or --meta");
 	if (d->cmd.json + d->cmd.null + d->raw + (d->cmd.format != NULL) > 1)
 		cmd_usage(&d->cmd, "only one of -J, -0, --raw and --format");
 }

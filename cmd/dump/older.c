@@ -21,7 +21,7 @@ struct copies {
 
 static enum rk_code
 read_log(const struct older *o, struct rk_read what,
-	 const struct rk_key_read *keys,
+	 const struct rk_key_read *keys, const char *by,
 	 bool (*entry)(void *user, const struct rk_entry *entry), void *user,
 	 struct rk_error *err)
 {
@@ -29,9 +29,9 @@ read_log(const struct older *o, struct rk_read what,
 	what.level = o->what.follow ? RK_STALE : o->what.level;
 	what.follow = false;
 	if (o->client == NULL)
-		return rk_reader_read_keys(o->reader, &what, keys, entry, user,
-					   err);
-	return rk_client_read_keys(o->client, &what, keys, entry, user, err);
+		return rk_reader_read_by(o->reader, &what, keys, by, entry,
+					 user, err);
+	return rk_client_read_by(o->client, &what, keys, by, entry, user, err);
 }
 
 static enum rk_code
@@ -68,7 +68,7 @@ may_have_copies(const struct older *o)
 
 	if (o->client == NULL)
 		return true;
-	rc = read_log(o, what, &keys, count_entry, &count, &ignored);
+	rc = read_log(o, what, &keys, NULL, count_entry, &count, &ignored);
 	return rc ? rc != RK_REJECTED : count > 0;
 }
 
@@ -96,7 +96,7 @@ is_selected(void *user, const struct rk_entry *e)
 	return (types >> e->type & 1) != 0 && e->index >= (rk_index)w->from &&
 	       (w->to == 0 || e->index <= w->to) && e->time_ms >= w->since_ms &&
 	       (w->until_ms == 0 || e->time_ms <= w->until_ms) &&
-	       has_key(o->keys->key, e);
+	       has_key(o->keys->key, e) && rk_entry_is_by(e, o->by);
 }
 
 static bool
@@ -140,7 +140,7 @@ collect(struct copies *c, rk_index *first, struct rk_error *err)
 	do {
 		before = *first;
 		what.from = c->next >= *first ? (int64_t)c->next : 0;
-		if (read_log(c->older, what, &keys, add_copy, c, err))
+		if (read_log(c->older, what, &keys, NULL, add_copy, c, err))
 			return err->code;
 		if (c->is_short)
 			return cmd_error(err, RK_FAILED, "select fewer with -k",
@@ -223,9 +223,11 @@ needs_notice(const struct older *o)
 		return false;
 	if (o->what.since_ms != 0)
 		return read_log(o, oldest, &(struct rk_key_read){.key = NULL},
-				note_time, &oldest_ms, &ignored) != RK_OK ||
+				NULL, note_time, &oldest_ms,
+				&ignored) != RK_OK ||
 		       oldest_ms >= o->what.since_ms;
-	return o->keys->key != NULL || o->what.until_ms != 0 || o->what.to != 0;
+	return o->keys->key != NULL || o->by != NULL || o->what.until_ms != 0 ||
+	       o->what.to != 0;
 }
 
 static void
@@ -267,7 +269,8 @@ older_read(struct older *o, struct rk_error *err)
 	has_copies = !what->repeats && may_have_copies(o);
 	tells = needs_notice(o);
 	if (what->last != 0 && what->from == 0 && (has_copies || tells)) {
-		if (read_log(o, *what, o->keys, count_entry, &newer, err))
+		if (read_log(o, *what, o->keys, o->by, count_entry, &newer,
+			     err))
 			return err->code;
 		if (newer >= what->last)
 			return RK_OK;

@@ -4,7 +4,7 @@
 #ifndef DUMP_OLDER_H
 #define DUMP_OLDER_H
 
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 #include "shared/cmd.h"
 
 /* A read from a cluster or from files. */
@@ -14,6 +14,7 @@ struct older {
 	struct rk_reader *reader;
 	struct rk_read what;
 	const struct rk_key_read *keys;
+	const char *by;
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
 	bool is_done; /* The log itself need not be read. */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "dump/rows.h"
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 
 #define KEY_WIDTH 16
 
@@ -23,15 +23,17 @@ add_to_table(struct table *t, const struct rk_entry *entry, const char *key)
 {
 	/* Escape only what can fit; a character has up to four bytes. */
 	size_t most = 4 * t->terminal_width;
-	char type[48], time[CMD_TIME_BYTES];
+	char type[48], time[CMD_TIME_BYTES], author[RK_AUTHOR_BYTES + 1];
 
 	snprintf(type, sizeof type, "%s%s", rk_entry_type_name(entry->type),
 		 marks(entry));
 	cmd_format_time(time, entry->time_ms);
+	rk_entry_author(entry, author);
 	table_number(t, NULL, "INDEX", 1, entry->index);
 	table_number(t, NULL, "TERM", 1, entry->term);
 	table_text(t, NULL, "TYPE", -1, type);
 	table_text(t, NULL, "TIME", -1, time);
+	table_text(t, NULL, "AUTHOR", 0, author);
 	table_number(t, NULL, "SIZE", 1, entry->len);
 	table_text(t, NULL, "KEY", 0, key);
 	table_data(t, "DATA", -1, entry->data,

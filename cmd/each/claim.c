@@ -42,15 +42,16 @@ on_entry(void *user, const struct rk_entry *entry)
 					   .data = entry->data,
 					   .len = entry->len};
 	struct each *e = user;
-	char key[RK_KEY_BYTES + 1];
+	char key[RK_KEY_BYTES + 1], author[RK_AUTHOR_BYTES + 1];
 
 	e->has_fetched = true;
 	if (entry->type != RK_ENTRY_DATA)
 		return true;
 	if (!rk_entry_key(entry, key))
 		key[0] = '\0';
+	rk_entry_author(entry, author);
 	if (is_new(e, key))
-		each_queue_add(&e->queue, key, &value);
+		each_queue_add(&e->queue, key, author, &value);
 	return true;
 }
 

@@ -43,7 +43,7 @@ grow(void *p, size_t *cap, size_t need, size_t size)
 }
 
 void
-each_queue_add(struct each_queue *q, const char *key,
+each_queue_add(struct each_queue *q, const char *key, const char *author,
 	       const struct rk_key_value *value)
 {
 	struct each_entry *e;
@@ -56,6 +56,7 @@ each_queue_add(struct each_queue *q, const char *key,
 				 .at = q->len,
 				 .len = value->len};
 	memcpy(e->key, key, strlen(key) + 1);
+	memcpy(e->author, author, strlen(author) + 1);
 	memcpy(q->data + q->len, value->data, value->len);
 	/* So that a batch of lines is contiguous. */
 	q->data[q->len + value->len] = '\n';
@@ -92,6 +93,7 @@ set_variables(const struct each_entry *e, struct cmd_task *t)
 	snprintf(t->variables[1], size, "RAFT_KEY=%s", e->key);
 	snprintf(t->variables[2], size, "RAFT_TIME=%s.%03uZ", time,
 		 (unsigned)(e->time_ms % 1000));
+	snprintf(t->variables[3], size, "RAFT_AUTHOR=%s", e->author);
 }
 
 bool

@@ -12,6 +12,7 @@
 #include "each/record.h"
 #include "each/relay.h"
 #include "each/slots.h"
+#include "raftkit_authors.h"
 #include "shared/groups.h"
 #include "shared/hold.h"
 
@@ -23,8 +24,9 @@ struct each_queue {
 	struct each_entry {
 		rk_index index;
 		uint64_t time_ms;
-		char key[RK_KEY_BYTES + 1]; /* "": none. */
-		size_t at, len;             /* Of its data in `data`. */
+		char key[RK_KEY_BYTES + 1];       /* "": none. */
+		char author[RK_AUTHOR_BYTES + 1]; /* Likewise. */
+		size_t at, len;                   /* Of its data in `data`. */
 	} * entries;
 	size_t count, cap;
 	char *data;
@@ -142,8 +144,8 @@ RK_CHECKED enum rk_code each_claim_retry(struct each *e, bool *has_job,
 
 /* ---- each.c ---- */
 
-/* Add a copy of an entry; `key` is "" if it has none. */
-void each_queue_add(struct each_queue *q, const char *key,
+/* Add a copy of an entry; `key` and `author` are "" if it has none. */
+void each_queue_add(struct each_queue *q, const char *key, const char *author,
 		    const struct rk_key_value *value);
 void each_queue_clear(struct each_queue *q);
 void each_queue_close(struct each_queue *q);

@@ -124,7 +124,7 @@ on_change(void *user, const struct rk_entry *entry)
 {
 	struct latest *l = user;
 	struct each *e = l->each;
-	char key[RK_KEY_BYTES + 1];
+	char key[RK_KEY_BYTES + 1], author[RK_AUTHOR_BYTES + 1];
 	struct rk_key_value value;
 
 	if (entry->type != RK_ENTRY_DATA || entry->index <= l->last ||
@@ -137,8 +137,9 @@ on_change(void *user, const struct rk_entry *entry)
 			return false;
 		if (value.data == NULL || check_in(l, value.index))
 			break;
+		rk_client_key_author(l->client, author);
 		each_queue_clear(&e->queue);
-		each_queue_add(&e->queue, key, &value);
+		each_queue_add(&e->queue, key, author, &value);
 	} while (!run_tries(l) && e->is_draining);
 	l->last = entry->index;
 	return l->failure.error == 0;

@@ -191,7 +191,7 @@ sort_rows(struct table *t)
 	value.data = input.data;
 	value.len = input.len;
 	each_queue_clear(&t->each->queue);
-	each_queue_add(&t->each->queue, "", &value);
+	each_queue_add(&t->each->queue, "", "", &value);
 	free(input.data);
 	free(rows);
 }

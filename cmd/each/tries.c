@@ -263,34 +263,41 @@ is_taken(struct each *e, const struct record *r, bool *is, struct rk_error *err)
 	return RK_OK;
 }
 
+struct original {
+	struct record *record;
+	char author[RK_AUTHOR_BYTES + 1];
+};
+
 static bool
 on_original(void *user, const struct rk_entry *entry)
 {
-	struct record *r = user;
+	struct original *o = user;
+	struct record *r = o->record;
 
+	rk_entry_author(entry, o->author);
 	r->time_ms = entry->time_ms;
 	if (!rk_entry_key(entry, r->key))
 		r->key[0] = '\0';
 	return false;
 }
 
-/* Put the job into the queue, with the key and time of its original entry.
- * RK_ABSENT: it does not wait any more. */
+/* Put the job into the queue, with the key, time and author of its original
+ * entry. RK_ABSENT: it does not wait any more. */
 static enum rk_code
 fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 {
-	const struct rk_read original = {.from = (int64_t)row.job,
-					 .to = row.job};
-	const struct rk_key_read any = {.key = NULL};
+	const struct rk_read what = {.from = (int64_t)row.job, .to = row.job};
+	const struct rk_key_read keys = {
+		.key = e->record.key[0] != '\0' ? e->record.key : NULL};
+	struct original original = {.record = &e->record};
 	struct rk_client *client = e->hold.lease.client;
 	struct rk_key_value failed, retry;
 	struct record *r = &e->record;
-	enum rk_code rc = RK_OK;
+	enum rk_code rc;
 
-	/* Older workers set a job aside without a record. */
-	if (r->time_ms == 0)
-		rc = rk_client_read_keys(client, &original, &any, on_original,
-					 r, err);
+	/* A record has no author, and older workers write none at all. */
+	rc = rk_client_read_keys(client, &what, &keys, on_original, &original,
+				 err);
 	if ((rc && rc != RK_ABSENT) ||
 	    record_get_key(client, e->keys.failed, &failed, err))
 		return err->code;
@@ -308,7 +315,7 @@ fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 	retry.index = row.job;
 	retry.time_ms = r->time_ms != 0 ? r->time_ms : retry.time_ms;
 	each_queue_clear(&e->queue);
-	each_queue_add(&e->queue, r->key, &retry);
+	each_queue_add(&e->queue, r->key, original.author, &retry);
 	return RK_OK;
 }
 

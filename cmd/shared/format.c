@@ -7,7 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "raftkit_keys.h"
+#include "raftkit_authors.h"
 #include "shared/cmd.h"
 
 /* ---- the terminal ---- */
@@ -123,6 +123,7 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 	    const struct rk_data *reply)
 {
 	char key[RK_KEY_BYTES + 1];
+	char author[RK_AUTHOR_BYTES + 1];
 	char time[CMD_TIME_BYTES];
 
 	switch (field) {
@@ -135,6 +136,10 @@ print_field(FILE *to, char field, const struct rk_entry *e,
 	case 'k':
 		if (rk_entry_key(e, key))
 			fputs(key, to);
+		break;
+	case 'u':
+		if (rk_entry_author(e, author))
+			fputs(author, to);
 		break;
 	case 'y':
 		fputs(rk_entry_type_name(e->type), to);
