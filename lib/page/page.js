@@ -231,8 +231,15 @@ const dataOf = entry => entry.data !== undefined ? el('code', entry.data.slice(0
 	entry.data_base64 !== undefined ? `${count(atob(entry.data_base64).length, 'byte', 'bytes')}, not text` :
 	'erased';
 
-const drawEntries = entries => table('table.brief', ['Time', 'Key', 'Data'],
-	entries.slice(-ROWS).reverse().map(entry => [clock(entry.time), entry.key && el('code', entry.key), dataOf(entry)]));
+function drawEntries(entries) {
+	const shown = entries.slice(-ROWS).reverse();
+	const code = text => text && el('code', text);
+	if (shown.some(entry => entry.by))
+		return table('table.brief.authors', ['Time', 'Author', 'Key', 'Data'],
+			shown.map(entry => [clock(entry.time), code(entry.by), code(entry.key), dataOf(entry)]));
+	return table('table.brief', ['Time', 'Key', 'Data'],
+		shown.map(entry => [clock(entry.time), code(entry.key), dataOf(entry)]));
+}
 
 // ---- asking the member ----
 

@@ -211,4 +211,8 @@ argument_of() { # N
 	browser Page.navigate "{\"url\":\"https://ann:$token@$address/?login\"}"
 	wait_for holds 'location.protocol === "https:" && !!document.querySelector("#jobs")'
 	shows '#members' 'Certificate until'
+	raft-append -e "$address" --tls=certs -k conf new
+	wait_for shows '#newest-entries' 'member 1 conf new'
+	wait_for shows '#newest-keys' 'member 1 conf new'
+	picture authors
 }
