@@ -2,15 +2,16 @@
 # The audit trail of raftkit-recipes(7).
 
 load ../../recipes/hosts
-export RECIPE='An audit trail with daily export'
+export RECIPE='An audit trail with daily export' SAFE=1
 
 record() { # LINE...
-	printf '%s\n' "$@" | tee -a "$MNT/expected" |
-		on host2 'raft-append --print=none -k audit/login'
+	printf 'alice: %s\n' "$@" >>"$MNT/expected"
+	printf '%s\n' "$@" |
+		on host2 'raft-append --tls=/mnt/alice --print=none -k audit/login'
 }
 
 is_exported() {
-	cat "$MNT"/audit/*.jsonl | jq -r .data | diff "$MNT/expected" -
+	cat "$MNT"/audit/*.jsonl | jq -r '"\(.by): \(.data)"' | diff "$MNT/expected" -
 }
 
 is_forgotten() { # TEXT
@@ -24,8 +25,10 @@ is_forgotten() { # TEXT
 	put_file /usr/local/bin/save-audit host{1,2,3}
 	put_file /etc/cron.d/audit host{1,2,3}
 	follow 'keep = '
-	follow 'release 1.4'
-	echo "root@$(name_of host1): release 1.4" >"$MNT/expected"
+	on host1 'raft-cert client /var/lib/raftkit/tls alice
+		cp -r /var/lib/raftkit/tls/alice /mnt'
+	[[ $(follow 'release 1.4') == *'Z [member 1] release 1.4' ]]
+	echo 'member 1: release 1.4' >"$MNT/expected"
 	record first{1..20} 'Köln "quoted" \ %s'
 	on host2 'raft-append -k other "no record"'
 	[[ $(cron_runs host2 /etc/cron.d/audit --check) == *CRITICAL* ]]

@@ -2,7 +2,7 @@
 # The configuration file of raftkit-recipes(7).
 
 load ../../recipes/hosts
-export RECIPE='A configuration file with history'
+export RECIPE='A configuration file with history' SAFE=1
 
 # Whether the service of each HOST was reloaded with this number.
 workers_are() { # NUMBER HOST...
@@ -38,17 +38,19 @@ is_forgotten_on() { # HOST
 	host_boot host1
 	wait_for workers_are 4 host1
 
-	on host2 "echo '{\"workers\": 8}' >new; SUDO_USER=ann appconf put new 'two
+	on host1 'raft-cert client /var/lib/raftkit/tls ann
+		cp -r /var/lib/raftkit/tls/ann /mnt'
+	on host2 "echo '{\"workers\": 8}' >new; RAFT_TLS=/mnt/ann appconf put new 'two
 lines'"
 	wait_for workers_are 8 host{1,2,3}
 	run -1 on host2 'echo "{" >bad; appconf put bad typo'
 	run ! on host2 'appconf back 1'
 	history=$(on host1 'appconf log') first=${history%% *}
 	diff <(cut -d ' ' -f 3- <<<"$history") - <<-end
-		root@$(name_of host1): first version
-		root@$(name_of host2): more workers
-		root@$(name_of host3): back to $first
-		ann@$(name_of host2): two lines
+		[member 1] first version
+		[member 2] more workers
+		[member 3] back to $first
+		[ann] two lines
 	end
 
 	# The history outlasts other entries.
