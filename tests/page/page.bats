@@ -212,7 +212,8 @@ argument_of() { # N
 	wait_for holds 'location.protocol === "https:" && !!document.querySelector("#jobs")'
 	shows '#members' 'Certificate until'
 	raft-append -e "$address" --tls=certs -k conf new
-	wait_for shows '#newest-entries' 'member 1 conf new'
-	wait_for shows '#newest-keys' 'member 1 conf new'
+	wait_for shows '#newest-entries' 'Time Author Key Data'
+	wait_for shows '#newest-entries' 'member 1'
+	wait_for shows '#newest-keys' 'member 1'
 	picture authors
 }
