@@ -591,8 +591,8 @@ static const struct cmd_option options[] = {
 	 "time limit for each request; 0: none (10s)"},
 	{0, "null", NULL, "only the data, each followed by NUL"},
 	{0, "format", NULL,
-	 "%i index %t term %y type %T time %s size %k key %u author "
-	 "%d data %x hex %b base64; \\n \\t \\0 \\\\ \\xNN"},
+	 "%i index, %t term, %y type, %T time, %s size, %k key, %u author, "
+	 "%d data, %x hex, %b base64; \\n \\t \\0 \\\\ \\xNN"},
 	{0, NULL, NULL, NULL},
 };
 
