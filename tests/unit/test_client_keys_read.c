@@ -128,13 +128,15 @@ entries_come_with_their_keys(void **state)
 	assert_string_equal(m.came, "2- 5a\" 7b 9b! ");
 	assert_int_equal(read_keys(&m, &data, &jobs), RK_OK);
 	part(&m);
-	assert_string_equal(m.seen[0], "/v1/log?level=linearizable&keys=1"
-				       "&type=data");
+	assert_string_equal(m.seen[0],
+			    "/v1/log?authors=1&level=linearizable&keys=1"
+			    "&type=data");
 	assert_string_equal(m.seen[1],
-			    "/v1/log?level=linearizable&keys=1&gone=1"
+			    "/v1/log?authors=1&level=linearizable&keys=1&gone=1"
 			    "&type=data,noop,configuration,delete&all=1");
-	assert_string_equal(m.seen[2], "/v1/log?level=linearizable&keys=1"
-				       "&key=jobs/%2A&type=data,delete");
+	assert_string_equal(m.seen[2],
+			    "/v1/log?authors=1&level=linearizable&keys=1"
+			    "&key=jobs/%2A&type=data,delete");
 }
 
 static void
@@ -152,7 +154,7 @@ older_member_gives_all_entries_but_none_of_a_key(void **state)
 	assert_int_equal(read_keys(&m, &every, &any), RK_OK);
 	assert_string_equal(m.came, "2- ");
 	assert_string_equal(m.seen[1],
-			    "/v1/log?level=linearizable&keys=1&gone=1"
+			    "/v1/log?authors=1&level=linearizable&keys=1&gone=1"
 			    "&type=data,noop,configuration&all=1");
 	assert_int_equal(read_keys(&m, &data, &one), RK_REJECTED);
 	assert_non_null(strstr(m.err.text, "has an older version"));
@@ -195,7 +197,8 @@ table_that_was_cut_is_read_from_its_beginning(void **state)
 	assert_int_equal(read_keys(&m, &data, &latest), RK_OK);
 	assert_string_equal(m.came, "7b ");
 	part(&m);
-	assert_string_equal(m.seen[0], "/v1/keys?level=linearizable&key=%2A");
+	assert_string_equal(m.seen[0],
+			    "/v1/keys?authors=1&level=linearizable&key=%2A");
 	assert_string_equal(m.seen[0], m.seen[1]);
 }
 
@@ -214,9 +217,10 @@ changes_of_the_table_come_from_the_log(void **state)
 	assert_int_equal(read_keys(&m, &follow, &latest), RK_OK);
 	assert_string_equal(m.came, "5a\" 7b 9b! ");
 	part(&m);
-	assert_string_equal(m.seen[1],
-			    "/v1/log?level=linearizable&keys=1&key=%2A&from=9"
-			    "&type=data,delete&follow=1");
+	assert_string_equal(
+		m.seen[1],
+		"/v1/log?authors=1&level=linearizable&keys=1&key=%2A&from=9"
+		"&type=data,delete&follow=1");
 }
 
 int
