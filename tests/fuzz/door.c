@@ -380,6 +380,12 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	return false;
 }
 
+bool
+inbound_is_from_member(const struct inbound_request *r)
+{
+	return inbound_member(r) != 0;
+}
+
 rk_id
 inbound_member(const struct inbound_request *r)
 {

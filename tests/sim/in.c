@@ -460,6 +460,13 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	return who->name[0] != '\0';
 }
 
+bool
+inbound_is_from_member(const struct inbound_request *r)
+{
+	return r->parcel->who.member != 0 &&
+	       r->parcel->who.scope == SCOPE_MEMBER;
+}
+
 rk_id
 inbound_member(const struct inbound_request *r)
 {
