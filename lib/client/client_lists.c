@@ -5,12 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "client/client.h"
 #include "raftkit_tls.h"
 #include "tls/cert_dir.h"
 #include "tls/lists.h"
+#include "wire/census.h"
 #include "wire/problem.h"
 
 #define LEARN_MS 2000
@@ -154,6 +156,26 @@ open_client(struct sending *s, const struct rk_client_options *options,
 	return RK_OK;
 }
 
+/* A slow cluster must not pass for an absent one, so ask again while an
+ * endpoint is silent. */
+static enum rk_code
+find_members(struct sending *s, struct rk_error *err)
+{
+	const struct client_deadline deadline = client_deadline_begin(s->c);
+	struct rk_error last;
+	uint64_t began_ms;
+
+	do {
+		began_ms = clock_now_ms();
+		if (rk_client_status(client_handle(s->c), &s->status, &last) ==
+		    RK_OK)
+			return RK_OK;
+	} while (clock_now_ms() - began_ms >= CENSUS_MS / 2 &&
+		 clock_now_ms() < deadline.end_ms);
+	*err = last;
+	return err->code;
+}
+
 /* The lists travel only over TLS, so only to members of this authority. */
 static void
 send_to_all(struct sending *s)
@@ -276,7 +298,7 @@ rk_cert_send(const char *dir, const struct rk_client_options *options,
 
 	if (rc || open_client(&s, options, err))
 		return err->code;
-	rc = rk_client_status(client_handle(s.c), &s.status, err);
+	rc = find_members(&s, err);
 	if (!rc)
 		rc = send_rounds(&s, err);
 	if (!rc)

@@ -483,7 +483,7 @@ write_revoked(int dir_fd, const char *dir, const struct bytes *text,
 	if (rc)
 		return rc;
 	if (fstatat(dir_fd, TLS_AUTHORITY, &like, 0) == 0 &&
-	    (like.st_mode & 0044) != 0)
+	    ((like.st_mode & 0044) != 0 || like.st_uid != geteuid()))
 		(void)fchmod(fd, 0644);
 	rc = file_write(fd, text->data, text->len, 0, err);
 	if (!rc)

@@ -142,12 +142,6 @@ ask_as() { # DIR CURL-OPTION...
 	raft-cert client -q --scope=append "$RAFT_TLS" alice
 	raft-cert token -q --scope=append "$RAFT_TLS" carl >secret
 	printf 'Authorization: Bearer %s\n' "$(cat secret)" >header
-	for id in 1 2 3; do
-		cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-$id"
-		kill -HUP "$(cat "$RAFT_CLUSTER_DIR/$id.pid")"
-		wait_for grep 'read the certificates again' \
-			"$RAFT_CLUSTER_DIR/$id.trace"
-	done
 	# On a busy machine they may have to wait for another leader.
 	for id in {1..30}; do
 		curl -sSf --retry 99 --retry-delay 1 --retry-max-time 120 \

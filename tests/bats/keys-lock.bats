@@ -123,11 +123,6 @@ BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 	raft-cert client -q --scope=append "$RAFT_TLS" carl
 	token=$(raft-cert token -q --scope=append "$RAFT_TLS" dora)
 	ca=(--cacert "$RAFT_TLS/ca.pem")
-	for id in 1 2 3; do
-		cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-$id"
-		kill -HUP "$(<"$RAFT_CLUSTER_DIR/$id.pid")"
-		wait_for grep 'read the certificates again' "$RAFT_CLUSTER_DIR/$id.trace"
-	done
 	# A reload may cause an election.
 	ca+=(--retry 100 --retry-delay 1)
 	raft-append --print=none -k s 0

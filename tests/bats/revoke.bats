@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 #
 # Revocations and tokens reach all members, and clients, without copying files.
+# shellcheck disable=SC2094,SC2154 # Files are named after tokens; run sets stderr.
 
 load helpers
 
@@ -23,20 +24,17 @@ offer() { # DIR ID [CLIENT]
 	answers 200 "${3:-$RAFT_TLS}" "$2" /v1/access -d @offered
 }
 
-# raft-cert, until it has found the cluster and every member was fast enough.
-change() { # COMMAND ARG...
-	raft-cert "$@" || [ $? -eq 6 ]
-	wait_for raft-cert send "${@: -2:1}"
-}
-
 @test "revoke: it needs no quorum, and members that were down catch up" {
 	local id
 	eval "$(raft-cluster up -s -w -n 3)"
 	raft-cert client -q "$RAFT_TLS" alice
-	change token "$RAFT_TLS" bob >bob
+	raft-cert token "$RAFT_TLS" bob >bob
 	for id in 1 2 3; do answers 200 bob "$id"; done
+	raft-cert token --keys='web/*' "$RAFT_TLS" web >web
+	answers 200 web 2 /v1/revoked
+	raft-cert list "$RAFT_TLS" | grep -Ex 'web +append token keys=web/\*'
 	raft-cert list "$RAFT_TLS" | grep -Ex 'bob +append token'
-	[ "$(raft-cert list -J "$RAFT_TLS" | jq -r 'select(.token).name')" = bob ]
+	[ "$(raft-cert list -J "$RAFT_TLS" | jq -r 'select(.token).name' | xargs)" = 'bob web' ]
 	# The hashes are not for those who read or append.
 	answers 403 bob 1 /v1/access -d '{"revoked":"","tokens":""}'
 	raft-cluster kill 2
@@ -47,12 +45,12 @@ change() { # COMMAND ARG...
 	run -6 raft-cert revoke "$RAFT_TLS" bob
 	run -6 --separate-stderr raft-cert token "$RAFT_TLS" carl
 	echo "$output" >carl
-	raft-cluster start 3
+	raft-cluster restart 3
 	wait_for answers 200 carl 3
 	# The witness has stored them, and passes them on.
 	raft-cluster kill all
-	raft-cluster start 3
-	raft-cluster start 2
+	raft-cluster restart 3
+	raft-cluster restart 2
 	for id in 2 3; do
 		wait_for answers 200 carl "$id"
 		answers 403 bob "$id"
@@ -66,12 +64,12 @@ change() { # COMMAND ARG...
 	raft-cert client -q "$RAFT_TLS" alice
 	raft-cert client -q "$RAFT_TLS" dora
 	raft-cert client -q "$RAFT_TLS" eve
-	change token "$RAFT_TLS" bob >bob
-	change token --scope=admin "$RAFT_TLS" boss >boss
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-cert token --scope=admin "$RAFT_TLS" boss >boss
 	cp -r "$RAFT_TLS" copy
-	change revoke "$RAFT_TLS" alice
-	change revoke "$RAFT_TLS" bob
-	change token "$RAFT_TLS" dora >dora
+	raft-cert revoke "$RAFT_TLS" alice
+	raft-cert revoke "$RAFT_TLS" bob
+	raft-cert token "$RAFT_TLS" dora >dora
 	# These lists are longer than the member's, but lack its revocations.
 	for name in dora eve; do raft-cert revoke --offline copy "$name"; done
 	for name in a b c; do raft-cert token --offline copy "$name" >"$name"; done
@@ -90,7 +88,7 @@ change() { # COMMAND ARG...
 	run -0 raft-cert revoke other mallory
 	[[ $output == *"revoked 1; copy revoked.pem and tokens of other "* ]]
 	# The command merges both, and finds the token that the copy lacked.
-	change revoke copy dora
+	raft-cert revoke copy dora
 	for name in "$RAFT_TLS"/{alice,dora,eve} bob dora; do answers 403 "$name" 1; done
 	answers 200 a 1
 	# A token may deliver its own revocation.
@@ -106,15 +104,15 @@ change() { # COMMAND ARG...
 	own=$RAFT_TLS/member-1
 	raft-cert client -q "$RAFT_TLS" alice
 	raft-cert client -q "$RAFT_TLS" eve
-	change revoke "$RAFT_TLS" eve
-	change token "$RAFT_TLS" bob >bob
+	raft-cert revoke "$RAFT_TLS" eve
+	raft-cert token "$RAFT_TLS" bob >bob
 	mkdir fixed
 	mv "$own"/{revoked.pem,tokens} fixed
 	ln -s "$PWD"/fixed/* "$own"
 	cp -r fixed before
-	change revoke "$RAFT_TLS" alice
-	change revoke "$RAFT_TLS" bob
-	change token "$RAFT_TLS" carl >carl
+	raft-cert revoke "$RAFT_TLS" alice
+	raft-cert revoke "$RAFT_TLS" bob
+	raft-cert token "$RAFT_TLS" carl >carl
 	raft-cluster restart 1
 	wait_for answers 200 carl 1
 	answers 403 bob 1
@@ -133,19 +131,40 @@ change() { # COMMAND ARG...
 	SAFE=1 cluster_start 3
 	alice=$(raft-cert client -q "$RAFT_TLS" alice)
 	wait_for raft-dump --tls="$alice" --stale -e "$(url_of 3)"
-	change revoke "$RAFT_TLS" 'member 3'
+	raft-cert revoke "$RAFT_TLS" 'member 3'
 	answers 403 "$RAFT_TLS/member-3" 1
 	learns() {
 		raft-dump --tls="$alice" --stale -e "$(url_of 1)" &&
 			cmp "$RAFT_TLS/revoked.pem" "$alice/revoked.pem"
 	}
+	# Whoever can read the authority must be able to read its list.
+	chmod 640 "$alice/ca.pem"
 	wait_for learns
+	[ "$(stat -c %a "$alice/revoked.pem")" = 644 ]
 	run -8 raft-dump --tls="$alice" --stale -e "$(url_of 3)"
 	[[ $output == *"its certificate was revoked"* ]]
 	wait_for raft-append --tls="$alice" x
 	# With that member alone, nobody would get the next revocation.
 	RAFT_ENDPOINTS=$(url_of 3) run -4 raft-cert revoke "$RAFT_TLS" alice
 	[[ $output == *"only the directory has the change"* ]]
+}
+
+@test "revoke: a new token leaves connections open, and a revocation ends them" {
+	local reader
+	SAFE=1 cluster_start 1
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-append first
+	curl -sN --cacert "$RAFT_TLS/ca.pem" -H "Authorization: Bearer $(cat bob)" \
+		"$(url_of 1 | sed s/http/https/)/v1/log?follow=1" >seen 3>&- &
+	reader=$!
+	wait_for grep first seen
+	raft-cert token "$RAFT_TLS" carl >carl
+	raft-append second
+	wait_for grep second seen
+	raft-cert revoke "$RAFT_TLS" bob
+	raft-append third
+	wait "$reader" || true
+	run ! grep third seen
 }
 
 @test "revoke: without a cluster it says what to copy" {

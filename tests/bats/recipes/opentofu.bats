@@ -42,7 +42,7 @@ export RECIPE='The state of OpenTofu'
 
 	# The same with a token, which only the host of the authority can make.
 	host_boot host1
-	token=$(on host1 'raft-cert token -q --scope=append /var/lib/raftkit/tls ci')
+	token=$(on host1 'raft-cert token -q --offline --scope=append /var/lib/raftkit/tls ci')
 	on host1 'systemctl restart raftkit@1; raft-status --wait=healthy'
 	on host2 "sed -i -e '/CLIENT_CERT\|PRIVATE_KEY/d' \
 		-e 's,\$(raft-status --leader),https://$(name_of host1):7400,' /usr/local/bin/infra"
