@@ -152,14 +152,15 @@ $B/tests/%.so: tests/tools/%.c
 
 tools: $(TOOL_BIN) $(UNIT_BIN)
 
-# Everything that tests prints TAP; prove adds it up.
-export RAFTKIT_BIN ?= $(abspath $B)/bin
-export RAFTKIT_TESTS ?= $(abspath $B)/tests
+# Not ?=, or a make for another tree would keep what the one above it has exported.
+export RAFTKIT_BIN = $(abspath $B)/bin
+export RAFTKIT_TESTS = $(abspath $B)/tests
 # Tests must not use the client settings of this machine.
 export RAFT_CONFIG := /dev/null
 export RAFT_SOCKET_DIR :=
 # What makes programs that link the library.
-export RAFTKIT_CC ?= $(CC) $(SANITIZE:%=-fsanitize=%)
+export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
+# Everything that tests prints TAP; prove adds it up.
 check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)

@@ -13,8 +13,7 @@ coverage:
 	@sh tests/tools/deps.sh build test proof
 	@find $(COVERAGE_B) -name '*.gcda' -delete 2>/dev/null; true
 	@$(MAKE) --no-print-directory B=$(COVERAGE_B) LDFLAGS=--coverage \
-		CFLAGS='-O0 -w -U_FORTIFY_SOURCE --coverage' \
-		RAFTKIT_TESTS=$(abspath $(COVERAGE_B))/tests coverage-now
+		CFLAGS='-O0 -w -U_FORTIFY_SOURCE --coverage' coverage-now
 
 COVERAGE_CRASH = $B/tests/crash-faults $B/tests/crash-flips
 

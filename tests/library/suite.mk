@@ -27,10 +27,6 @@ check-library:
 FIXED_ADDRESSES = $(shell setarch -R true 2>/dev/null && echo setarch -R)
 check-library-now: export TSAN_OPTIONS = \
 	halt_on_error=1 suppressions=$(abspath tests/sanitize/thread.supp)
-# The make above has exported those of its own tree.
-check-library-now: export RAFTKIT_BIN = $(abspath $B)/bin
-check-library-now: export RAFTKIT_TESTS = $(abspath $B)/tests
-check-library-now: export RAFTKIT_CC = $(CC) -fsanitize=$(SANITIZE)
 check-library-now: all $(LIBRARY_BIN) $(PRELOADED)
 	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
 		tests/library/*.bats
