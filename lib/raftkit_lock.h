@@ -50,9 +50,8 @@ struct rk_lock_options {
  * RK_REJECTED with `*holder` other than 0: the entry at that index holds the
  * lock. RK_UNKNOWN: the lock may stay taken until its lease expires. */
 RK_CALL rk_lock_take(struct rk_client *c, const char *name,
-		     const struct rk_lock_options *options,
-		     struct rk_lock **lock, rk_index *holder,
-		     struct rk_error *err);
+		     const struct rk_lock_options *options, rk_index *holder,
+		     struct rk_lock **lock, struct rk_error *err);
 
 /* The time on the clock of locks, CLOCK_BOOTTIME, which keeps running while the
  * machine is suspended. */

@@ -258,8 +258,8 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	h->is_ending = false;
 	if (h->idle_signal == 0) {
 		cmd_progress(h->cmd, "waiting for the cluster");
-		rc = rk_lock_take(l->client, l->key, &options, &l->lock,
-				  &l->other, err);
+		rc = rk_lock_take(l->client, l->key, &options, &l->other,
+				  &l->lock, err);
 	}
 	if (!rc) {
 		lease_update(l);

@@ -271,7 +271,7 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 	uint64_t limit_ms, took_ms;
 	struct rk_error last;
 
-	if (rc != RK_UNKNOWN || client_of(c)->is_cancelled)
+	if (rc != RK_UNKNOWN || rk_client_cancelled(c))
 		return rc;
 	limit_ms = swap_timeout(c, 0);
 	do {
@@ -283,7 +283,7 @@ request_lock(struct rk_client *c, struct rk_lock *l, struct request *q,
 		/* While the doubt remains, the first error says more. */
 		if (rc && !q->in_doubt)
 			*err = last;
-	} while (rc == RK_UNKNOWN && !client_of(c)->is_cancelled);
+	} while (rc == RK_UNKNOWN && !rk_client_cancelled(c));
 	swap_timeout(c, limit_ms);
 	return q->in_doubt ? RK_UNKNOWN : rc;
 }
@@ -406,7 +406,7 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	*holder = q.holder;
 	if (l->index == 0 && !q.in_doubt)
 		return rc;
-	is_late = !client_of(c)->is_cancelled ||
+	is_late = !rk_client_cancelled(c) ||
 		  (o->wait_ms != 0 && clock_boot_ms() - began_ms >= o->wait_ms);
 	if (client_copy(c, &l->client, rc ? &ignored : err))
 		return err->code;
@@ -461,8 +461,8 @@ open_timer(int *fd, struct rk_error *err)
 
 enum rk_code
 rk_lock_take(struct rk_client *c, const char *name,
-	     const struct rk_lock_options *options, struct rk_lock **lock,
-	     rk_index *holder, struct rk_error *err)
+	     const struct rk_lock_options *options, rk_index *holder,
+	     struct rk_lock **lock, struct rk_error *err)
 {
 	static const struct rk_lock_options defaults;
 	const struct rk_lock_options *o = options != NULL ? options : &defaults;

@@ -153,7 +153,7 @@ use_threads(struct rk_client *c)
 	struct rk_queue *queue;
 	struct rk_lock *lock;
 
-	KEPT(rk_lock_take(c, "lock", &options, &lock, NULL, e));
+	KEPT(rk_lock_take(c, "lock", &options, NULL, &lock, e));
 	KEPT(rk_lock_check(lock, NULL, e));
 	KEPT(rk_lock_renew(c, lock, e));
 	KEPT(rk_lock_release(c, lock, e));

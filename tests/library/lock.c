@@ -56,7 +56,7 @@ take(struct rk_client *c, const char *name, uint64_t ttl_ms)
 		.wait_ms = RK_LOCK_FOREVER, .ttl_ms = ttl_ms, .renew_ms = 100};
 	struct rk_lock *lock;
 
-	CHECK(rk_lock_take(c, name, &options, &lock, NULL, &err) == RK_OK);
+	CHECK(rk_lock_take(c, name, &options, NULL, &lock, &err) == RK_OK);
 	return lock;
 }
 
@@ -108,8 +108,8 @@ wrong_input_is_refused(struct rk_client *c)
 	size_t i;
 
 	for (i = 0; i < sizeof rows / sizeof rows[0]; i++) {
-		CHECK(rk_lock_take(c, rows[i].name, &rows[i].options, &lock,
-				   NULL, &err) == RK_USAGE);
+		CHECK(rk_lock_take(c, rows[i].name, &rows[i].options, NULL,
+				   &lock, &err) == RK_USAGE);
 		CHECK(lock == NULL);
 	}
 	CHECK(rk_lock_release(c, NULL, &err) == RK_OK);
@@ -159,17 +159,17 @@ others_give_up(struct rk_lock *held)
 	rk_index holder;
 
 	CHECK(rk_lock_check(held, &state, &err) == RK_OK);
-	CHECK(rk_lock_take(c, "a", &options, &lock, &holder, &err) ==
+	CHECK(rk_lock_take(c, "a", &options, &holder, &lock, &err) ==
 	      RK_REJECTED);
 	CHECK(rk_lock_now_ms() >= began_ms + options.wait_ms);
 	CHECK(holder == state.index);
-	CHECK(rk_lock_take(c, "a", NULL, &lock, NULL, &err) == RK_REJECTED);
+	CHECK(rk_lock_take(c, "a", NULL, NULL, &lock, &err) == RK_REJECTED);
 	CHECK(strstr(err.text, "is taken") != NULL);
 
 	options = (struct rk_lock_options){
 		.wait_ms = RK_LOCK_FOREVER, .waiting = notify, .user = &fd};
 	rk_client_watch(c, fd, cancel, NULL);
-	CHECK(rk_lock_take(c, "a", &options, &lock, NULL, &err) == RK_FAILED);
+	CHECK(rk_lock_take(c, "a", &options, NULL, &lock, &err) == RK_FAILED);
 	rk_client_close(c);
 	close(fd);
 }
@@ -209,7 +209,7 @@ a_deletion_is_noticed(struct rk_client *c, struct rk_lock *lock)
 	CHECK(rk_lock_release(c, lock, &err) == RK_REJECTED);
 	CHECK(append(c, next, "next") == RK_OK);
 	rk_lock_close(next);
-	CHECK(rk_lock_take(c, "a", NULL, &next, NULL, &err) == RK_REJECTED);
+	CHECK(rk_lock_take(c, "a", NULL, NULL, &next, &err) == RK_REJECTED);
 }
 
 static void *
@@ -243,7 +243,7 @@ success_leaves_the_error_untouched(struct rk_client *c)
 						.user = &other};
 	struct rk_error own = {.text = "untouched"};
 
-	CHECK(rk_lock_take(c, "b", &options, &lock, NULL, &own) == RK_OK);
+	CHECK(rk_lock_take(c, "b", &options, NULL, &lock, &own) == RK_OK);
 	CHECK(other == NULL);
 	CHECK(rk_lock_renew(c, lock, &own) == RK_OK);
 	CHECK(rk_lock_release(c, lock, &own) == RK_OK);

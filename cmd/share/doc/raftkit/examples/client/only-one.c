@@ -41,7 +41,7 @@ main(void)
 	enum rk_code rc = rk_client_open_env(&client, &err);
 
 	if (rc == RK_OK)
-		rc = rk_lock_take(client, "report", &options, &lock, NULL,
+		rc = rk_lock_take(client, "report", &options, NULL, &lock,
 				  &err);
 	if (rc == RK_OK)
 		rc = report(client, lock, &err);

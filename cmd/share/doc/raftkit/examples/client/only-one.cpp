@@ -18,13 +18,11 @@ try {
 		rk::open(rk_queue_open, rk_queue_close, client.get(), nullptr);
 	rk_lock_options options{};
 	rk_queue_entry entry{};
-	rk_lock *taken;
 
 	options.wait_ms = RK_LOCK_FOREVER;
-	rk::call(rk_lock_take, client.get(), "report", &options, &taken,
-		 nullptr);
 	// After an exception the lock is closed, and expires with its lease.
-	rk::handle<rk_lock> lock(taken, rk_lock_close);
+	auto lock = rk::open(rk_lock_take, rk_lock_close, client.get(),
+			     "report", &options, nullptr);
 
 	entry.key = "report";
 	// The cluster refuses these entries once the lock is lost.

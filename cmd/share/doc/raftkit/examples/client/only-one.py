@@ -26,8 +26,7 @@ def report(client: c_void_p, lock: c_void_p) -> None:
 def main() -> None:
     options = rk.LockOptions(wait_ms=rk.LOCK_FOREVER)
     client = rk.new(lib.rk_client_open_env)
-    lock = c_void_p()
-    rk.call(lib.rk_lock_take, client, b"report", byref(options), byref(lock), None)
+    lock = rk.new(lib.rk_lock_take, client, b"report", byref(options), None)
     try:
         report(client, lock)
     except BaseException:
