@@ -351,7 +351,7 @@ main(int argc, char **argv)
 	else if (argc == 3 && strcmp(argv[1], "turns") == 0)
 		turns(argv[2]);
 	else
-		CHECK(!"a known command");
+		check(false, "a known command", __LINE__);
 	rk_client_close(c);
 	return 0;
 }
