@@ -29,7 +29,7 @@ setup() {
 	mkdir bin
 	provide cc "$c $strict"
 	provide c++ "$(sed 's/^cc/c++/; s/gcc/g++/; s/clang/&++/' <<<"$c") $strict"
-	provide python3 "env LD_PRELOAD=$(sanitizer_runtime) \
+	provide python3 "env ASAN_OPTIONS=detect_leaks=0 LD_PRELOAD=$(sanitizer_runtime) \
 		$(python3 -c 'import sys; print(sys.executable)')"
 	PATH=$PWD/bin:$PATH
 }

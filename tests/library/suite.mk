@@ -27,8 +27,13 @@ check-library:
 FIXED_ADDRESSES = $(shell setarch -R true 2>/dev/null && echo setarch -R)
 check-library-now: export TSAN_OPTIONS = \
 	halt_on_error=1 suppressions=$(abspath tests/sanitize/thread.supp)
-check-library-now: all $(LIBRARY_BIN) $(PRELOADED)
+# Look for leaks in all programs but the commands, which would take twice as long.
+check-library-now: export BATS_ASAN_OPTIONS = include_if_exists="$(abspath $B)/asan/%b"
+NO_LEAK_CHECK = $(CMD_BIN:$B/bin/%=$B/asan/%)
+$(NO_LEAK_CHECK):
+	@mkdir -p $(@D) && echo detect_leaks=0 >$@
+check-library-now: $(CMD_BIN) $(CMD_SH) $(LIBRARY_BIN) $(PRELOADED) $(NO_LEAK_CHECK)
 	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
-		tests/library/*.bats
+		$(filter-out %/install.bats,$(wildcard tests/library/*.bats))
 
 .PHONY: check-library check-library-now

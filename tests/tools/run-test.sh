@@ -25,7 +25,10 @@ in_own_network() {
 run() {
 	case $1 in
 	# To look for leaks takes a program as long as all the rest.
-	*.bats) set -- env ASAN_OPTIONS=detect_leaks=0 bats --tap --print-output-on-failure "$1" ;;
+	*.bats)
+		set -- env "ASAN_OPTIONS=${BATS_ASAN_OPTIONS:-detect_leaks=0}" \
+			bats --tap --print-output-on-failure "$1"
+		;;
 	*.sh) set -- sh "$1" ;;
 	*.txt) set -- sh tests/scenario/run.sh "$1" ;;
 	esac

@@ -1,6 +1,6 @@
-#!/usr/bin/env bats
-
-# The programs in share/doc/raftkit/examples/client. All languages pass the same tests.
+# examples-all.bash - the tests of the programs in share/doc/raftkit/examples/client
+#
+# All languages pass the same ones. Each has a file, so that they wait side by side.
 
 load examples
 
@@ -22,11 +22,11 @@ build() { # EXTENSION
 }
 
 # Run COMMAND in the background, with its output in FD.out. What is written to the
-# descriptor FD, from 5 to 7, is its input. Sets pids[FD].
+# descriptor FD, from 5 to 8, is its input. Sets pids[FD].
 start() { # FD COMMAND [ARG...]
 	rm -f "$1.in"
 	mkfifo "$1.in"
-	"${@:2}" >"$1.out" <"$1.in" 3>&- 5>&- 6>&- 7>&- &
+	"${@:2}" >"$1.out" <"$1.in" 3>&- 5>&- 6>&- 7>&- 8>&- &
 	pids[$1]=$!
 	eval "exec $1>$1.in"
 }
@@ -116,21 +116,26 @@ only_one() {
 	seq 20 | ./only-one
 	wait "$pid"
 	report_is {1..20} {1..20}
+}
 
-	# A holder that hangs loses the lock, and cannot write afterwards.
-	start 5 ./only-one
-	echo first >&5
+# A holder that hangs loses the lock, and cannot write afterwards. COMMAND runs while
+# the lease expires.
+only_one_hangs() { # COMMAND [ARG...]
+	start 8 ./only-one
+	echo first >&8
 	wait_for report_is {1..20} {1..20} first
-	kill -STOP "${pids[5]}"
+	kill -STOP "${pids[8]}"
+	"$@"
 	echo second | ./only-one
-	echo late >&5
-	kill -CONT "${pids[5]}"
-	finish 5 7
+	echo late >&8
+	kill -CONT "${pids[8]}"
+	finish 8 7
 	report_is {1..20} {1..20} first second
 }
 
 store() {
 	local id members=''
+	local -x RAFT_ENDPOINTS=unix:$PWD/nobody
 	run -2 ./store
 	start 5 ./store alone
 	answers 5 motd '(none)'
@@ -168,35 +173,5 @@ all_work() { # EXTENSION
 	never_twice
 	table
 	only_one
-	raft-cluster down
-	store
-}
-
-@test "examples: those in C work when they are killed, or run twice at once" {
-	all_work c
-}
-
-@test "examples: so do those in C++" {
-	all_work cpp
-}
-
-@test "examples: so do those in Python" {
-	all_work py
-}
-
-@test "examples: the structures of rk.py are those of the headers" {
-	cp "$EXAMPLES/rk.py" .
-	printf '#include "%s"\n' "$ROOT"/lib/raftkit*.h >layout.c
-	python3 - >>layout.c <<-'END'
-		import ctypes, re, rk
-		for name, c in vars(rk).items():
-		    if hasattr(c, "_fields_"):
-		        s = "struct rk" + re.sub("([A-Z])", r"_\1", name).lower()
-		        print(f'_Static_assert(sizeof({s}) == {ctypes.sizeof(c)}, "");')
-		        for f, _ in c._fields_:
-		            at = getattr(c, f).offset
-		            print(f'_Static_assert(offsetof({s}, {f}) == {at}, "");')
-	END
-	grep -q 'struct rk_member, ready_fd' layout.c
-	cc -c layout.c
+	only_one_hangs store
 }
