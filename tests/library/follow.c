@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
+#include <pthread.h>
 #include <raftkit_follow.h>
 #include <signal.h>
 #include <stdio.h>
@@ -64,15 +65,26 @@ print(struct test *t, const struct rk_follow_event *ev)
 }
 
 static void
+on_thread_exit(void *unused)
+{
+	(void)unused;
+	kill(getpid(), SIGUSR2);
+}
+
+static void
 on_event(void *user, const struct rk_follow_event *ev)
 {
 	struct test *t = user;
+	pthread_key_t key;
 
 	assert(rk_follower_fd(t->f) == -1);
 	if (print(t, ev))
 		return;
 	rk_follower_close(t->f);
-	kill(getpid(), SIGUSR2);
+	t->f = NULL;
+	/* Do not exit while this thread still frees the follower. */
+	pthread_key_create(&key, on_thread_exit);
+	pthread_setspecific(key, t);
 }
 
 static bool
