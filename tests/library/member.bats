@@ -15,7 +15,7 @@ teardown() {
 # Run a part of member.c, which must not print anything.
 passes() { # PART
 	run "$LIBRARY_TESTS/member" "$1"
-	printf '%s\n' "$output"
+	printf 'exit status %d\n%s\n' "$status" "$output"
 	[ "$status" -eq 0 ] && [ -z "$output" ]
 }
 
