@@ -1,6 +1,6 @@
 /* raftkit_member.h - run members in the background of a program.
  *
- * Each member has threads of its own, with all signals blocked. Unlike
+ * Each member has threads of its own, which block signals. Unlike
  * rk_serve(), it handles no signal, writes nothing to standard error, does not
  * notify a service manager, and does not raise the limit of open files. One
  * process can run several members, each with its own directory.

@@ -15,6 +15,12 @@ thread_start(pthread_t *thread, void *(*run)(void *), void *arg,
 	int rc;
 
 	sigfillset(&all);
+	/* If these are blocked, a fault kills the process without running its
+	 * crash handler, or that of a sanitizer. */
+	sigdelset(&all, SIGSEGV);
+	sigdelset(&all, SIGBUS);
+	sigdelset(&all, SIGFPE);
+	sigdelset(&all, SIGILL);
 	pthread_sigmask(SIG_SETMASK, &all, &old);
 	rc = pthread_create(thread, NULL, run, arg);
 	pthread_sigmask(SIG_SETMASK, &old, NULL);

@@ -7,8 +7,8 @@
 
 #include "raftkit.h"
 
-/* Start `run` with all signals blocked, so that they reach only the threads of
- * the application. The caller joins the thread. */
+/* Start `run` with all signals blocked but those of a crash, so that they reach
+ * only the threads of the application. The caller joins the thread. */
 RK_CHECKED enum rk_code thread_start(pthread_t *thread, void *(*run)(void *),
 				     void *arg, struct rk_error *err);
 
