@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "dump/head.h"
 #include "dump/older.h"
 #include "dump/rows.h"
 #include "dump/stats.h"
@@ -18,9 +19,11 @@ enum {
 	OPTION_UNTIL,
 	OPTION_LATEST,
 	OPTION_BY,
+	OPTION_HEAD,
 	OPTION_CHECK, /* From here on, the options choose a mode. */
 	OPTION_DIFF,
 	OPTION_META,
+	OPTION_PRINT_HEAD,
 	OPTION_STATS,
 };
 
@@ -31,7 +34,9 @@ struct dump {
 	const char *by;
 	struct stats stats;
 	struct rows rows;
-	int mode; /* OPTION_CHECK to OPTION_STATS; 0: print entries. */
+	int mode;         /* OPTION_CHECK to OPTION_STATS; 0: print entries. */
+	const char *head; /* The file of --head. */
+	struct rk_error head_error; /* Of --print-head. */
 	bool raw;
 	bool single;          /* Only one entry is asked for. */
 	bool exact;           /* Print nothing after its data. */
@@ -152,6 +157,9 @@ on_entry(void *user, const struct rk_entry *entry)
 				d->total, "entries");
 	if (d->mode == OPTION_STATS) {
 		stats_add(&d->stats, entry);
+	} else if (d->mode == OPTION_PRINT_HEAD) {
+		if (head_print(&d->cmd, entry, &d->head_error))
+			return false;
 	} else if (d->cmd.json) {
 		print_json(entry);
 	} else if (d->cmd.format != NULL) {
@@ -462,6 +470,34 @@ verify(const struct cmd *c, const char *dir, struct rk_error *err)
 	return RK_OK;
 }
 
+/* ---- signed heads ---- */
+
+static enum rk_code
+print_head(struct dump *d, const char *source, struct rk_error *err)
+{
+	d->what = (struct rk_read){.level = d->what.level};
+	d->keys = (struct rk_key_read){.key = RK_HEAD_KEY, .latest = true};
+	d->what.types = 1U << RK_ENTRY_DATA;
+	if (read_source(d, source, err))
+		return err->code;
+	if (d->count == 0)
+		return cmd_error(err, RK_ABSENT,
+				 "members sign heads with the setting "
+				 "sign-head; see raftkit-audit(7)",
+				 "there is no head");
+	*err = d->head_error;
+	return err->code;
+}
+
+static enum rk_code
+check_head(const struct dump *d, const char *source, struct rk_error *err)
+{
+	if (is_cluster(source))
+		cmd_usage(&d->cmd, "--head needs a data directory, a snapshot, "
+				   "or an export of raft-dump --all -J");
+	return head_check(&d->cmd, source, d->head, err);
+}
+
 /* ---- --diff: comparing two replicas ---- */
 
 /* One of the two entries that differ. Fixed columns do not show its author. */
@@ -581,6 +617,11 @@ static const struct cmd_option options[] = {
 	 "read from one member, even without a leader"},
 	{OPTION_CHECK, "verify", NULL, "verify every byte of a data directory"},
 	{OPTION_CHECK, "check", NULL, ""},
+	{OPTION_HEAD, "head", "FILE",
+	 "with --check: compare a directory, a snapshot or an export (--all "
+	 "-J) with the signed head in FILE"},
+	{OPTION_PRINT_HEAD, "print-head", NULL,
+	 "print the newest signed head, to keep on paper"},
 	{OPTION_DIFF, "diff", NULL,
 	 "compare the committed entries of two members"},
 	{OPTION_META, "meta", NULL,
@@ -601,17 +642,19 @@ static const struct cmd_spec spec = {
 	.groups = CMD_CLIENT | CMD_JSON | CMD_NULL | CMD_FORMAT,
 	.options = options,
 	.args = "[DIR|FILE|URL...]",
-	.usage = "Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
-		 "[-y TYPES] [--all]\n"
-		 "                 [--by=NAME] [-J|-0|--raw|--format=STR] "
-		 "[--stale]\n"
-		 "                 [DIR|FILE|URL|HOST:PORT]\n"
-		 "       raft-dump --verify DIR | --diff DIR DIR | --meta "
-		 "DIR|FILE\n"
-		 "       raft-dump --stats [DIR|FILE|URL|HOST:PORT]\n"
-		 "Print the entries of a cluster, a data directory, a segment "
-		 "or a saved\n"
-		 "snapshot. Files are never changed.\n",
+	.usage =
+		"Usage: raft-dump [-f] [-k KEY] [--latest] [-i RANGE] [-n N] "
+		"[-y TYPES] [--all]\n"
+		"                 [--by=NAME] [-J|-0|--raw|--format=STR] "
+		"[--stale]\n"
+		"                 [DIR|FILE|URL|HOST:PORT]\n"
+		"       raft-dump --verify DIR | --diff DIR DIR | --meta "
+		"DIR|FILE\n"
+		"       raft-dump --print-head | --check --head=FILE DIR|FILE\n"
+		"       raft-dump --stats [DIR|FILE|URL|HOST:PORT]\n"
+		"Print the entries of a cluster, a data directory, a segment "
+		"or a saved\n"
+		"snapshot. Files are never changed.\n",
 	.examples = "  raft-dump -J -n 10 | jq -r '[.index,.data]|@tsv'\n"
 		    "  raft-dump -f -J | jq --unbuffered .data\n"
 		    "  raft-dump --verify /var/lib/raft\n",
@@ -651,6 +694,9 @@ parse_options(struct dump *d, int argc, char **argv)
 			d->what.types = ALL_TYPES;
 			d->what.repeats = true;
 			break;
+		case OPTION_HEAD:
+			d->head = optarg;
+			break;
 		case OPTION_RAW:
 			d->raw = true;
 			break;
@@ -669,7 +715,7 @@ parse_options(struct dump *d, int argc, char **argv)
 			if (d->mode != 0 && d->mode != option)
 				cmd_usage(&d->cmd,
 					  "only one of --check, --diff, "
-					  "--meta and --stats");
+					  "--meta, --print-head and --stats");
 			d->mode = option;
 		}
 	}
@@ -696,12 +742,15 @@ check_options(struct dump *d, int sources, char **argv)
 		cmd_usage(&d->cmd, "--diff needs two sources");
 	if (d->mode == OPTION_META && sources < 1)
 		cmd_usage(&d->cmd, "--meta needs a directory or a file");
+	if (d->head != NULL && d->mode != OPTION_CHECK)
+		cmd_usage(&d->cmd, "--head needs --check; the newest head is "
+				   "printed by --print-head");
 	if (d->what.follow && (d->mode != 0 || d->what.until_ms != 0))
 		cmd_usage(&d->cmd, "-f cannot be used with --until, --check, "
-				   "--diff, --meta or --stats");
+				   "--diff, --meta, --print-head or --stats");
 	if (d->by != NULL && d->mode != 0 && d->mode != OPTION_STATS)
-		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff "
-				   "or --meta");
+		cmd_usage(&d->cmd, "--by cannot be used with --check, --diff, "
+				   "--meta or --print-head");
 	if (d->cmd.json + d->cmd.null + d->raw + (d->cmd.format != NULL) > 1)
 		cmd_usage(&d->cmd, "only one of -J, -0, --raw and --format");
 }
@@ -711,6 +760,10 @@ run(struct dump *d, char **sources, struct rk_error *err)
 {
 	enum rk_code rc;
 
+	if (d->head != NULL)
+		return check_head(d, sources[0], err);
+	if (d->mode == OPTION_PRINT_HEAD)
+		return print_head(d, sources[0], err);
 	if (d->mode == OPTION_CHECK)
 		return verify(&d->cmd, sources[0], err);
 	if (d->mode == OPTION_DIFF)

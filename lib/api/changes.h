@@ -34,7 +34,7 @@ struct erase_spec {
 	/* How many of these have data, and their bytes. */
 	size_t found;
 	uint64_t bytes;
-	struct bytes list; /* Their descriptions, as JSON. */
+	struct bytes list; /* The value of ERASED_KEY, and any later fields. */
 };
 
 /* A change that is not done yet. */

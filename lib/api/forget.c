@@ -9,6 +9,7 @@
 #include "api/keep_keys.h"
 #include "api/keep_older.h"
 #include "api/proxy.h"
+#include "api/signing.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -366,6 +367,9 @@ copies_find(struct node *n, struct rk_error *err)
 /* More need several requests: each is one entry of the log. */
 #define INDEXES_MOST 1000
 
+/* That entry also has the members. */
+#define RECORD_BYTES (LIMIT_JSON_BYTES - (64U << 10))
+
 /* Read the indexes that a client wants. */
 static enum rk_code
 parse_erase(const json_t *array, struct erase_spec *w, struct rk_error *err)
@@ -513,8 +517,16 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 			       erased, LIMIT_ERASED);
 	for (i = 0; i < list.count; i++)
 		w->bytes += list.items[i].len;
-	if (!rc && list.count != 0)
+	if (!rc && list.count != 0) {
 		erased_encode(&list, &w->list);
+		rc = signing_record_erasure(n, &list, &w->list, err);
+		c->needs_time = rc != RK_OK;
+	}
+	if (!rc && w->list.len > RECORD_BYTES)
+		rc = error_set(err, RK_REJECTED,
+			       "with their copies these are %zu entries; erase "
+			       "fewer at a time",
+			       list.count);
 	erased_close(&list);
 	return rc || w->found == 0 ? rc : forget_check_versions(n, c, err);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/proxy.h"
+#include "api/signing.h"
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/json.h"
@@ -208,6 +209,8 @@ trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
 	if (text == NULL)
 		text = scrub_trouble(n);
 	if (text == NULL)
+		text = signing_state(n).difference;
+	if (text == NULL)
 		text = campaign_trouble(n);
 	return text != NULL ? text : bootstrap_trouble(n);
 }
@@ -284,6 +287,18 @@ add_certificate(json_t *o, const struct node *n)
 	put(o, "certificate_warning", warning);
 }
 
+/* The newest head that this member has signed or verified. */
+static void
+add_head(json_t *o, const struct node *n)
+{
+	struct signing_state s = signing_state(n);
+
+	if (n->settings.sign_head_ms == 0 || n->settings.witness != 0)
+		return;
+	put_known(o, "head_verified", s.last, s.last);
+	put_text(o, "head_warning", s.warning);
+}
+
 /* The last entry that a user's machine has applied, and the one on which it
  * failed. */
 static void
@@ -328,6 +343,7 @@ status_object(struct node *n)
 	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
 	add_certificate(o, n);
+	add_head(o, n);
 	put(o, "voters", ids(&c->voters));
 	put(o, "learners", ids(&c->learners));
 	add_addresses(o, n);

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/signing.h"
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"
@@ -444,6 +445,21 @@ print_certificate(struct view *v)
 }
 
 static void
+print_head(struct view *v)
+{
+	const struct node *n = v->node;
+	struct signing_state s = signing_state(n);
+
+	if (n->settings.sign_head_ms == 0 || n->settings.witness != 0)
+		return;
+	gauge(v, "raftkit_head_timestamp_seconds", s.time_ms / 1000,
+	      "Unix time of the newest head that this member has signed or "
+	      "verified.");
+	gauge(v, "raftkit_head_differs", s.difference != NULL,
+	      "1 if this member's history differs from a signed head.");
+}
+
+static void
 print_disk(struct view *v)
 {
 	static const char *const states[] = {"ok", "full", "failed"};
@@ -460,6 +476,7 @@ print_disk(struct view *v)
 	      "The last committed entry that this member has and its leader "
 	      "lacks; 0: none.");
 	print_certificate(v);
+	print_head(v);
 	print_fullness(v);
 	histogram(v, "raftkit_log_write_seconds", &v->meters->write,
 		  "One write of the log, with its fdatasync.");

@@ -8,7 +8,6 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/mem.h"
 
 /* The same length as "data", so that the line keeps its length. */
@@ -70,31 +69,40 @@ erased_end(const struct erased *e)
 }
 
 bool
-erased_describe(struct slice line, uint64_t offset, struct erased *e)
+erased_locate(struct slice text, const struct line *line, struct erased *e)
 {
 	static const char type[] = ",\"type\":\"";
 	const uint8_t *at;
+
+	if (line->type != RK_ENTRY_DATA || line->data.len == 0)
+		return false;
+	/* The type precedes anything that a client sent. */
+	at = memmem(text.data, text.len, type, sizeof type - 1);
+	assert(at != NULL);
+	at += sizeof type - 1;
+	*e = (struct erased){
+		.index = line->index,
+		.type = (uint32_t)(at - text.data),
+		.data = (uint32_t)(line->data.data - text.data),
+		.len = (uint32_t)line->data.len,
+		.base64 = line->base64,
+	};
+	/* The padding stays. */
+	while (e->base64 && text.data[e->data + e->len - 1] == '=')
+		e->len--;
+	return true;
+}
+
+bool
+erased_describe(struct slice line, uint64_t offset, struct erased *e)
+{
 	struct line l;
 	uint8_t *copy;
 
 	if (!line_scan(line.data, line.len, true, &l) ||
-	    l.type != RK_ENTRY_DATA || l.data.len == 0)
+	    !erased_locate(line, &l, e))
 		return false;
-	/* The type precedes anything that a client sent. */
-	at = memmem(line.data, line.len, type, sizeof type - 1);
-	assert(at != NULL);
-	at += sizeof type - 1;
-	*e = (struct erased){
-		.index = l.index,
-		.offset = offset,
-		.type = (uint32_t)(at - line.data),
-		.data = (uint32_t)(l.data.data - line.data),
-		.len = (uint32_t)l.data.len,
-		.base64 = l.base64,
-	};
-	/* The padding stays. */
-	while (e->base64 && line.data[e->data + e->len - 1] == '=')
-		e->len--;
+	e->offset = offset;
 	copy = mem_dup(line.data, e->data + e->len);
 	erased_apply(e, copy);
 	e->crc32c = crc32c(0, line.data, e->data + e->len) ^

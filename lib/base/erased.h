@@ -9,6 +9,10 @@
 #define BASE_ERASED_H
 
 #include "base/json.h"
+#include "base/line.h"
+
+/* The list in a configuration entry, a JSON array. */
+#define ERASED_KEY "erase"
 
 struct erased {
 	uint64_t index;
@@ -38,6 +42,10 @@ const struct erased *erased_find(const struct erased_list *list,
 /* Describe the data of a canonical line that starts at `offset`. False if the
  * line has no client data, or is already erased. */
 bool erased_describe(struct slice line, uint64_t offset, struct erased *e);
+
+/* The same for a line that is scanned, but without `offset` and `crc32c`. */
+bool erased_locate(struct slice text, const struct line *line,
+		   struct erased *e);
 
 /* Erase the data in `line`. */
 void erased_apply(const struct erased *e, uint8_t *line);

@@ -420,6 +420,7 @@ struct node {
 	struct proxies *proxies;     /* proxy.c */
 	struct relay *relays;        /* relay.c */
 	struct pages *pages;         /* status_page.c */
+	struct signing *signing;     /* signing.c */
 	struct snapshots *snapshots; /* snapshots.c */
 	struct transfers *transfers; /* transfers.c */
 	struct installs *installs;   /* installs.c */

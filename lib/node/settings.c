@@ -135,6 +135,9 @@ static const struct row rows[] = {
 	 "appends beyond it must be retried", AT(core.max_uncommitted_bytes)},
 	{"scrub", KIND_DURATION, "7d", 0, 366 * DAY_MS,
 	 "verify all entries once in this period; 0: never", AT(scrub_ms)},
+	{"sign-head", KIND_DURATION, "0", 0, 366 * DAY_MS,
+	 "sign a hash of the history this often, such as 1d; 0: never",
+	 AT(sign_head_ms)},
 	{"keep", KIND_KEEP, "0", 0, LIMIT_NUMBER,
 	 "forget entries beyond this size or age, such as 10GiB or 30d; 0: "
 	 "keep all; KEY=AGE, repeatable, is a rule for some keys: "
@@ -495,5 +498,10 @@ node_settings_read(const struct rk_settings *handle, struct node_settings *n,
 				 "remove-dead-after must be at least %d times "
 				 "election-timeout-max",
 				 SILENCE_TIMES);
+	if (n->sign_head_ms != 0 && n->tls[0] == '\0' &&
+	    n->tls_key[0] == '\0') {
+		error_set(err, RK_USAGE, "sign-head needs a certificate");
+		return error_hint(err, "set tls, or remove sign-head");
+	}
 	return RK_OK;
 }

@@ -12,6 +12,7 @@
 #include "api/query.h"
 #include "api/read_index.h"
 #include "api/reads.h"
+#include "api/signing.h"
 #include "api/status.h"
 #include "api/waiter.h"
 #include "api/work.h"
@@ -90,7 +91,7 @@ persist(struct node *n, const struct effect_persist *p,
 		members_encode_own(n, p->configuration, extra->addresses, &own);
 	if (p->configuration != NULL && extra->erase.len != 0) {
 		own.len--; /* The last brace. */
-		bytes_append_text(&own, ",\"" ERASE_KEY "\":");
+		bytes_append_text(&own, ",\"" ERASED_KEY "\":");
 		bytes_append(&own, extra->erase.data, extra->erase.len);
 		bytes_append_char(&own, '}');
 	}
@@ -573,6 +574,8 @@ static const struct member_part parts[] = {
 	/* Keyed writes become appends, and use their memory. */
 	{BACKGROUND, keyed_tick, keyed_deadline_ms, keyed_open, keyed_close},
 	{BACKGROUND, later_tick, later_deadline_ms, NULL, NULL},
+	{BACKGROUND, signing_tick, signing_deadline_ms, signing_open,
+	 signing_close},
 	{FOREGROUND, append_propose, NULL, appends_open, appends_close},
 	{BACKGROUND, changes_tick, changes_deadline_ms, changes_open,
 	 changes_close},

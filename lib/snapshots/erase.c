@@ -179,8 +179,8 @@ schedule_listed(struct node *n, const struct line *line, struct rk_error *err)
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, err);
-	if (!rc && json_object_get(root, ERASE_KEY) != NULL)
-		rc = erased_decode(json_object_get(root, ERASE_KEY), &list,
+	if (!rc && json_object_get(root, ERASED_KEY) != NULL)
+		rc = erased_decode(json_object_get(root, ERASED_KEY), &list,
 				   err);
 	for (i = 0; i < list.count && !rc; i++) {
 		list.items[i].since = line->index;

@@ -15,9 +15,6 @@
 
 #include "node/node.h"
 
-/* The list in a configuration entry, a JSON array. */
-#define ERASE_KEY "erase"
-
 /* At startup: load the erased entries of the snapshot `h`, and resume an
  * erasure that a crash interrupted. */
 RK_CHECKED enum rk_code erase_resume(struct node *n,

@@ -38,6 +38,7 @@
 #define VERSION_KEYS    4
 #define VERSION_LATER   5
 #define VERSION_AUTHORS 5
+#define VERSION_HEADS   5 /* Erasures record hashes: wire/chain.h. */
 
 /* 16 hex digits, made with a data directory, and a NUL. */
 #define MEMBER_INCARNATION 17

@@ -52,8 +52,8 @@ look_at(struct work *w, const struct line *line)
 	line_decode_data(line, &data);
 	rc = json_read((struct slice){data.data, data.len}, LIMIT_JSON_BYTES,
 		       &root, &w->err);
-	if (rc == RK_OK && json_object_get(root, ERASE_KEY) != NULL)
-		rc = erased_decode(json_object_get(root, ERASE_KEY), &todo,
+	if (rc == RK_OK && json_object_get(root, ERASED_KEY) != NULL)
+		rc = erased_decode(json_object_get(root, ERASED_KEY), &todo,
 				   &w->err);
 	if (rc == RK_OK && todo.count > 0)
 		rc = erase(w, &todo, line->index);
@@ -95,7 +95,7 @@ care_expect(struct model *next, rk_index index)
 {
 	static const char members[] =
 		"{\"voters\":[1],\"learners\":[],\"addresses\":"
-		"{\"1\":\"http://localhost:1\"},\"" ERASE_KEY "\":";
+		"{\"1\":\"http://localhost:1\"},\"" ERASED_KEY "\":";
 	size_t at = next->ends[index - 1];
 	struct slice was = {next->lines.data + at, next->ends[index] - at};
 	struct erased_list list = {.count = 0};

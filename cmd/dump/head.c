@@ -1,0 +1,131 @@
+/* head.c - raft-dump --print-head, and --check --head. */
+
+#include "dump/head.h"
+
+#include <inttypes.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "shared/progress.h"
+
+enum rk_code
+head_print(const struct cmd *c, const struct rk_entry *entry,
+	   struct rk_error *err)
+{
+	char line[RK_HEAD_LINE_BYTES], time[CMD_TIME_BYTES];
+
+	if (rk_head_line(entry->data, entry->len, line, err))
+		return err->code;
+	cmd_format_time(time, entry->time_ms);
+	if (c->json)
+		printf("{\"head\":\"%s\",\"index\":%" PRIu64
+		       ",\"time\":\"%s\"}\n",
+		       line, entry->index, time);
+	else
+		printf("%s # %.10s\n", line, time);
+	return RK_OK;
+}
+
+static void
+print_erased(void *user, rk_index index, rk_index record, uint64_t time_ms)
+{
+	const bool *is_json = user;
+	char time[CMD_TIME_BYTES];
+
+	cmd_format_time(time, time_ms);
+	if (*is_json)
+		printf("{\"erased\":%" PRIu64 ",\"record\":%" PRIu64
+		       ",\"time\":\"%s\"}\n",
+		       index, record, time);
+	else
+		printf("erased since: entry %" PRIu64 ", by entry %" PRIu64
+		       " at %s\n",
+		       index, record, time);
+}
+
+static void
+print_result(const struct cmd *c, const struct rk_head_check *what,
+	     const struct rk_head_result *r)
+{
+	char time[CMD_TIME_BYTES];
+
+	cmd_format_time(time, r->time_ms);
+	if (c->json) {
+		printf("{\"whole\":%s,\"first\":%" PRIu64 ",\"last\":%" PRIu64
+		       ",\"source_last\":%" PRIu64 ",\"signer\":%" PRIu64
+		       ",\"time\":\"%s\",\"authority\":%s"
+		       ",\"erased_before\":%" PRIu64
+		       ",\"erased_since\":%" PRIu64 "}\n",
+		       r->first == 1 ? "true" : "false", r->first, r->last,
+		       r->source_last, r->signer, time,
+		       what->cacert != NULL ? "true" : "false",
+		       r->erased_before, r->erased_since);
+		return;
+	}
+	cmd_print_escaped(stdout, what->source, strlen(what->source));
+	printf(": %s up to the head: entries %" PRIu64 " to %" PRIu64
+	       " are as signed\n",
+	       r->first == 1 ? "the whole history" : "a part of the history",
+	       r->first, r->last);
+	printf("signed by member %" PRIu64 " at %s; %s\n", r->signer, time,
+	       what->cacert != NULL
+		       ? "the authority has issued all certificates"
+		       : "certificates not checked without --cacert");
+	printf("erased: %" PRIu64 " before the head, %" PRIu64 " since\n",
+	       r->erased_before, r->erased_since);
+	printf("not covered by the head: entries %" PRIu64 " to %" PRIu64 "\n",
+	       r->last + 1, r->source_last);
+}
+
+/* The authority that the options name; NULL: none. Those of the environment and
+ * of client.conf do not count, as the source may be another cluster's. */
+static const char *
+find_authority(const struct rk_tls *tls, char path[PATH_MAX])
+{
+	if (tls->cacert != NULL && tls->cacert[0] != '\0')
+		return tls->cacert;
+	if (tls->dir == NULL || tls->dir[0] == '\0')
+		return NULL;
+	snprintf(path, PATH_MAX, "%s/ca.pem", tls->dir);
+	return path;
+}
+
+/* A directory has more than the lines that were hashed. */
+static enum rk_code
+check_directory(const char *source, struct rk_error *err)
+{
+	struct rk_checked found;
+	struct stat status;
+
+	if (stat(source, &status) < 0 || !S_ISDIR(status.st_mode) ||
+	    rk_check(source, &found, err) == RK_OK)
+		return RK_OK;
+	return err->code == RK_ABSENT ? err->code = RK_FAILED : err->code;
+}
+
+enum rk_code
+head_check(const struct cmd *c, const char *source, const char *file,
+	   struct rk_error *err)
+{
+	bool is_json = c->json;
+	char path[PATH_MAX];
+	const struct rk_head_check what = {
+		.source = source,
+		.head_file = strcmp(file, "-") == 0 ? "/dev/stdin" : file,
+		.cacert = find_authority(&c->tls, path),
+		.erased = print_erased,
+		.user = &is_json,
+	};
+	struct rk_head_result result;
+	enum rk_code rc;
+
+	cmd_progress(c, "checking %s", source);
+	rc = rk_head_check(&what, &result, err);
+	if (result.first == 0)
+		return rc;
+	if (check_directory(source, err))
+		return err->code;
+	print_result(c, &what, &result);
+	return rc;
+}

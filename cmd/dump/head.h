@@ -1,0 +1,18 @@
+/* head.h - raft-dump --print-head, and --check --head. */
+
+#ifndef DUMP_HEAD_H
+#define DUMP_HEAD_H
+
+#include "raftkit_head.h"
+#include "shared/cmd.h"
+
+/* Print the head in this entry as its line for paper. */
+RK_CHECKED enum rk_code head_print(const struct cmd *c,
+				   const struct rk_entry *entry,
+				   struct rk_error *err);
+
+/* Compare `source` with the head in `file`, and print the result. */
+RK_CHECKED enum rk_code head_check(const struct cmd *c, const char *source,
+				   const char *file, struct rk_error *err);
+
+#endif /* DUMP_HEAD_H */
