@@ -26,6 +26,14 @@ errors() {
 		cluster/1/machine/history.ndjson
 }
 
+@test "errors: checking a head leaves the error alone" {
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 1 --sign-head=1d
+	wait_for raft-dump --print-head
+	raft-cluster down
+	errors head "$RAFT_CLUSTER_DIR/1"
+}
+
 @test "errors: errors.c calls every public function that takes an error" {
 	cd "$BATS_TEST_DIRNAME"
 	cat ../../lib/raftkit*.h | tr '\n' ' ' |

@@ -2,6 +2,7 @@
  *
  * usage: errors client	for a cluster with TLS, and a machine that has queries
  *        errors member	runs a member in the directory `m`
+ *        errors head DIR	checks the newest head of a directory
  *        errors files PATH...	reads each of them
  *
  * All write to the working directory. Prints what went wrong, and exits 1 then.
@@ -19,6 +20,7 @@
 #include "raftkit_authors.h"
 #include "raftkit_config.h"
 #include "raftkit_follow.h"
+#include "raftkit_head.h"
 #include "raftkit_lock.h"
 #include "raftkit_member.h"
 #include "raftkit_queue.h"
@@ -360,6 +362,31 @@ restore(const char *path, const char *dir)
 	KEPT(rk_check_erased(dir, &checked, &half, e));
 }
 
+static bool
+save_head(void *file, const struct rk_entry *entry)
+{
+	char line[RK_HEAD_LINE_BYTES];
+
+	KEPT(rk_head_line(entry->data, entry->len, line, e));
+	return fputs(line, file) >= 0;
+}
+
+static void
+check_head(const char *dir)
+{
+	const struct rk_head_check what = {.source = dir, .head_file = "head"};
+	const struct rk_key_read newest = {.key = RK_HEAD_KEY, .latest = true};
+	FILE *file = fopen(what.head_file, "w");
+	struct rk_head_result result;
+	struct rk_reader *r;
+
+	KEPT(rk_reader_open(dir, &r, e));
+	KEPT(rk_reader_read_keys(r, &all, &newest, save_head, file, e));
+	rk_reader_close(r);
+	fclose(file);
+	KEPT(rk_head_check(&what, &result, e));
+}
+
 static void
 try_files(char **paths)
 {
@@ -387,6 +414,8 @@ main(int argc, char **argv)
 		try_client();
 	else if (argc == 2 && strcmp(argv[1], "member") == 0)
 		try_member();
+	else if (argc == 3 && strcmp(argv[1], "head") == 0)
+		check_head(argv[2]);
 	else if (argc > 2 && strcmp(argv[1], "files") == 0)
 		try_files(argv + 2);
 	else
