@@ -13,9 +13,9 @@ restart_with() { # OPTION...
 	raft-cluster restart all
 }
 
-# Whether the newest head, which is saved in `head`, covers the entry INDEX.
+# Whether the newest head, which is saved in `paper`, covers the entry INDEX.
 head_covers() { # INDEX
-	raft-dump --print-head >head && (($(cut -d ' ' -f 1 head) >= $1))
+	raft-dump --print-head >paper && (($(cut -d ' ' -f 1 paper) >= $1))
 }
 
 # Whether the field of the status of member ID matches the PATTERN.
@@ -61,8 +61,8 @@ setup() {
 	cd "$BATS_TEST_TMPDIR" || return
 	F=$BATS_FILE_TMPDIR
 	export RAFT_CLUSTER_DIR=$PWD/cluster
-	cp "$F/head" "$F/export.ndjson" .
-	read -r LAST _ <head
+	cp "$F/paper" "$F/export.ndjson" .
+	read -r LAST _ <paper
 }
 
 # Check a backup that has the lines of the export as the sed SCRIPT leaves them.
@@ -71,21 +71,21 @@ check_forged() { # STATUS SCRIPT
 	run -1 cmp -s export.ndjson forged.ndjson
 	python3 "$BATS_TEST_DIRNAME/reseal.py" "$F/backup.snap" <forged.ndjson >forged.snap
 	raft-snapshot inspect --verify forged.snap
-	run "-$1" raft-dump --check --head=head forged.ndjson
-	run "-$1" raft-dump --check --head=head forged.snap
+	run "-$1" raft-dump --check --head=paper forged.ndjson
+	run "-$1" raft-dump --check --head=paper forged.snap
 }
 
 @test "head: a directory, an export and a backup are whole, and erasures are listed" {
 	local source
 	for source in "$F/cluster/1" export.ndjson "$F/backup.snap"; do
-		run -0 raft-dump --check --head=head --tls="$F/cluster/tls" "$source"
+		run -0 raft-dump --check --head=paper --tls="$F/cluster/tls" "$source"
 		[[ ${lines[0]} == "erased since: entry $BINARY, by entry $((LATE + 1)) at 2"* ]]
 		[[ ${lines[1]} == "erased since: entry $SECRET, by entry $((LATE + 1)) at 2"* ]]
 		[ "${lines[2]}" = "$source: the whole history up to the head: entries 1 to $LAST are as signed" ]
 		[[ ${lines[3]} == "signed by member 1 at "*"the authority has issued all"* ]]
 		[ "${lines[4]}" = "erased: 1 before the head, 2 since" ]
 	done
-	run -0 raft-dump -J --check --head=- "$F/before.ndjson" <head
+	run -0 raft-dump -J --check --head=- "$F/before.ndjson" <paper
 	jq -e ".whole and .last == $LAST and .erased_since == 0 and (.authority | not)" <<<"$output"
 	[ "$(raft-dump --print-head "$F/backup.snap")" = "$(raft-dump --print-head export.ndjson)" ]
 }
@@ -122,7 +122,7 @@ check_forged() { # STATUS SCRIPT
 @test "head: an erasure without its record fails" {
 	check_forged 9 '/"second"/{s/"type":"data"/"type":"gone"/;s/"second"/"------"/}'
 	[[ $output == *"entry $((FIRST + 1)) was erased without a record"* ]]
-	check_forged 9 '$d'
+	check_forged 9 "\$d"
 	[[ $output == *"entry $BINARY was erased without a record"* ]]
 }
 
@@ -130,7 +130,7 @@ check_forged() { # STATUS SCRIPT
 	check_forged 9 "${LAST}q"
 	[[ $output == *"ends with entry $LAST, before the head"* ]]
 	sed 1,2d export.ndjson >cut.ndjson
-	run -9 raft-dump --check --head=head cut.ndjson
+	run -9 raft-dump --check --head=paper cut.ndjson
 	[[ $output == *"before 3 are missing, and no entry says that they were forgotten"* ]]
 }
 
@@ -138,7 +138,7 @@ check_forged() { # STATUS SCRIPT
 	cp -a "$F/cluster/1" d
 	grep -rlF "$GENUINE" d | LC_ALL=C xargs sed -i "s/$GENUINE/$FORGED/"
 	raft-dump --check d
-	run -9 raft-dump --check --head=head d
+	run -9 raft-dump --check --head=paper d
 	[[ $output == *"d: the block of entries 1 to "* ]]
 }
 
@@ -154,8 +154,8 @@ check_forged() { # STATUS SCRIPT
 	seq "$LAST" | raft-append --print=none
 	wait_for head_covers "$LAST"
 	raft-dump --all -J >forged.ndjson
-	raft-dump --check --head=head --tls="$F/cluster/tls" forged.ndjson
-	run -9 raft-dump --check --head="$F/head" --tls="$F/cluster/tls" forged.ndjson
+	raft-dump --check --head=paper --tls="$F/cluster/tls" forged.ndjson
+	run -9 raft-dump --check --head="$F/paper" --tls="$F/cluster/tls" forged.ndjson
 	[[ $output == *"does not contain this head"*"rewritten"* ]]
 }
 
@@ -167,12 +167,12 @@ check_forged() { # STATUS SCRIPT
 	restart_with --sign-head=100ms
 	wait_for head_covers "$(raft-append restored)"
 	raft-dump --all -J >new.ndjson
-	run -8 raft-dump --check --head=head --tls=cluster/tls new.ndjson
+	run -8 raft-dump --check --head=paper --tls=cluster/tls new.ndjson
 	[[ $output == *"its certificate is of another authority"* ]]
 	cat {"$F",.}/cluster/tls/ca.pem >both.pem
-	run -0 raft-dump --check --head=head --cacert=both.pem new.ndjson
+	run -0 raft-dump --check --head=paper --cacert=both.pem new.ndjson
 	[[ $output == *"erased: 4 before the head, 0 since"* ]]
-	run -0 raft-dump --check --head="$F/head" new.ndjson
+	run -0 raft-dump --check --head="$F/paper" new.ndjson
 }
 
 @test "head: a wrong signature is refused" {
@@ -183,12 +183,12 @@ check_forged() { # STATUS SCRIPT
 
 @test "head: the line may be retyped, and a typing error is no tampering" {
 	local line typed
-	line=$(cut -d ' ' -f 1,2 head)
+	line=$(cut -d ' ' -f 1,2 paper)
 	for typed in "${line,,}" "${line//[ -]/}" "${line//-/ – }" "${line//-/$'\r\n'}" \
 		$'\xef\xbb\xbf'"# the head"$'\n'"  $line "$'\r' "$(tr 01 Ol <<<"$line")"; do
 		raft-dump --check --head=<(printf %s "$typed") export.ndjson
 	done
-	raft-dump --check --head=<(iconv -t UTF-16 head) export.ndjson
+	raft-dump --check --head=<(iconv -t UTF-16 paper) export.ndjson
 	for typed in "1$line" "${line%?}" "$line"$'\n'"$line" "${line}U" '' \
 		"$(tr 0-9A-HJKMNP-TV-Z 1-9A-HJKMNP-TV-Z0 <<<"$line")"; do
 		run -2 raft-dump --check --head=<(printf %s "$typed") export.ndjson
@@ -199,15 +199,15 @@ check_forged() { # STATUS SCRIPT
 }
 
 @test "head: wrong usage is named" {
-	run -2 raft-dump --head=head export.ndjson
+	run -2 raft-dump --head=paper export.ndjson
 	[[ $output == *"--head needs --check"* ]]
-	run -2 raft-dump --check --head=head
+	run -2 raft-dump --check --head=paper
 	[[ $output == *"raft-dump --all -J"* ]]
-	run -2 raft-dump --check --head=head missing
+	run -2 raft-dump --check --head=paper missing
 	run -2 raft-dump --check --head=missing export.ndjson
-	run -2 raft-dump --check --head=head --cacert=head export.ndjson
+	run -2 raft-dump --check --head=paper --cacert=paper export.ndjson
 	gzip <"$F/backup.snap" >backup.gz
-	run -9 raft-dump --check --head=head backup.gz
+	run -9 raft-dump --check --head=paper backup.gz
 	[[ $output == *"decompress it first, with gzip -d"* ]]
 	run -3 raft-dump --print-head "$F/unsigned.snap"
 	[[ $output == *"there is no head"*sign-head* ]]
@@ -230,7 +230,7 @@ check_forged() { # STATUS SCRIPT
 	raft-cluster restart 1
 	raft-cluster restart 2
 	wait_for head_covers "$index"
-	read -r LAST _ <head
+	read -r LAST _ <paper
 	raft-cluster restart 3
 	wait_for reports 3 error "history differs from the head of member [12]: the block"
 	metrics_of 3 | grep -x 'raftkit_head_differs 1'
@@ -247,7 +247,7 @@ check_forged() { # STATUS SCRIPT
 	for id in 1 2; do
 		wait_for reports "$id" head_verified "^$LAST\$"
 	done
-	[ "$(raft-dump --print-head)" = "$(cat head)" ]
+	[ "$(raft-dump --print-head)" = "$(cat paper)" ]
 }
 
 @test "head: the chain outlasts leaders and forgetting, and names the first bad block" {
@@ -260,22 +260,22 @@ check_forged() { # STATUS SCRIPT
 	done
 	restart_with --sign-head=200ms
 	wait_for head_covers "$big"
-	cp head old
+	cp paper old
 	raft-dump --all -J >all.ndjson
 	sed "$((big - 2)),${big}s/xx\"/xy\"/" all.ndjson >forged.ndjson
-	run -9 raft-dump --check --head=head forged.ndjson
+	run -9 raft-dump --check --head=paper forged.ndjson
 	[[ $output == *"the block of entries $((big - 2)) to $((big - 1)) is"* ]]
 	wait_for raft-cluster kill leader
 	wait_for head_covers "$(raft-append 'another leader')"
 	raft-dump --all -J >all.ndjson
-	raft-dump --check --head=head --tls=cluster/tls all.ndjson
+	raft-dump --check --head=paper --tls=cluster/tls all.ndjson
 	raft-cluster restart all
 	wait_for raft-forget --yes --before=$((big - 3))
 	last=$(raft-append forgotten)
 	wait_for head_covers "$last"
 	raft-dump --all -J >part.ndjson
 	grep '"type":"gone".*"was":' part.ndjson
-	run -3 raft-dump --check --head=head part.ndjson
+	run -3 raft-dump --check --head=paper part.ndjson
 	[[ $output == *"a part of the history up to the head: entries $((big - 2)) to "* ]]
 	# The newest head is forgotten, too, and its copy continues the chain.
 	restart_with --sign-head=0
@@ -284,7 +284,7 @@ check_forged() { # STATUS SCRIPT
 	wait_for head_covers "$(raft-append more)"
 	raft-dump --all -J >part.ndjson
 	grep -q '"key":"@head","was":' part.ndjson
-	run -3 raft-dump --check --head=head part.ndjson
+	run -3 raft-dump --check --head=paper part.ndjson
 	run -7 raft-dump --check --head=old part.ndjson
 	[[ $output == *"nothing is verified"* ]]
 }

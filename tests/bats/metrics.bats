@@ -221,7 +221,7 @@ all_are_counted() {
 }
 
 @test "metrics: each one is in the manual, and no other" {
-	SAFE=1 cluster_start 1
+	SAFE=1 cluster_start 1 --sign-head=1d
 	metrics 1 | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort \
 		>"$BATS_TEST_TMPDIR/there"
 	sed -n 's/^\.It Va \(raftkit_[a-z_]*\).*/\1/p' \

@@ -96,7 +96,7 @@ on_installed() { # NAME...
 	next_version
 	on_installed host1 host2 host3 <<-'end'
 		for id in 1 2 3; do
-			on host$id "sed 's/^tls .*/insecure = yes/; /^require-tls/d' \
+			on host$id "sed 's/^tls .*/insecure = yes/; /^require-tls/d; /^sign-head/d' \
 				/usr/share/doc/raftkit/examples/member.conf \
 				>/etc/raftkit/$id.conf"
 			on host$id "systemctl enable --now raftkit@$id"
