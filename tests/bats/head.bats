@@ -211,8 +211,8 @@ check_forged() { # STATUS SCRIPT
 	[[ $output == *"decompress it first, with gzip -d"* ]]
 	run -3 raft-dump --print-head "$F/unsigned.snap"
 	[[ $output == *"there is no head"*sign-head* ]]
-	run -2 timeout 120 raft-node serve -D d --id=1 --new-cluster -l 127.0.0.1:0 \
-		--tls= --sign-head=1d
+	RAFT_TLS="" run -2 timeout 120 raft-node serve -D d --id=1 --new-cluster \
+		-l 127.0.0.1:0 --sign-head=1d
 	[[ $output == *"sign-head needs a certificate"* ]]
 }
 
