@@ -3,7 +3,8 @@
  * The author is the client's authenticated name; nothing that it sends counts.
  * Older members refuse lines with an author. So the first entry that has one
  * follows a configuration, itself without an author, that raises the version in
- * use. Until that is possible, entries are appended without their authors. */
+ * use. Usually the leader has written one anyway (versions_allow_authors()).
+ * Until that is possible, entries are appended without their authors. */
 
 #ifndef API_AUTHORS_H
 #define API_AUTHORS_H

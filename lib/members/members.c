@@ -306,6 +306,7 @@ members_encode_own(const struct node *n, const struct configuration *c,
 
 	membership_trim(&m);
 	members_record_seen(n, &m.addresses);
+	versions_allow_authors(n, &m.addresses);
 	members_encode(out, c, &m.addresses);
 }
 

@@ -125,6 +125,28 @@ versions_record(const struct node *n, struct addresses *a)
 	}
 }
 
+static bool
+all_reported(const struct node *n, const struct addresses *a, uint64_t version)
+{
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		if (versions_reported(n, a->members[i].id) < version)
+			return false;
+	}
+	return true;
+}
+
+void
+versions_allow_authors(const struct node *n, struct addresses *a)
+{
+	if (n->trust != NULL && n->settings.authors != 0 &&
+	    a->version < VERSION_AUTHORS &&
+	    all_reported(n, &n->addresses, VERSION_AUTHORS) &&
+	    all_reported(n, a, VERSION_AUTHORS))
+		a->version = VERSION_AUTHORS;
+}
+
 /* The newest version that the member knows, as far as this leader can tell. */
 static uint64_t
 known_of(const struct node *n, rk_id id)

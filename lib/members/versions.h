@@ -22,6 +22,9 @@ RK_CHECKED enum rk_code versions_need(const struct node *n, uint64_t version,
 /* For a leader: note in `a`, for a new configuration, the version that each
  * member has reported. */
 void versions_record(const struct node *n, struct addresses *a);
+/* For a leader that records authors: raise the version in `a`, for a new
+ * configuration, if all present and future members have reported it. */
+void versions_allow_authors(const struct node *n, struct addresses *a);
 /* The version that member `id` has reported in this term; 0: none yet. */
 uint64_t versions_reported(const struct node *n, rk_id id);
 
