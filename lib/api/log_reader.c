@@ -115,11 +115,13 @@ query_time(struct node *n, struct inbound_request *r, const char *name,
 	return false;
 }
 
-/* Older programs do not know authors, and would stop at the first one. */
+/* Older programs do not know authors, and would stop at the first one. All of
+ * them send Raft-Wait-Ms with each read. */
 static bool
 wants_authors(const struct inbound_request *r)
 {
-	return inbound_query(r, "authors") != NULL ||
+	return inbound_header(r, "Raft-Wait-Ms") == NULL ||
+	       inbound_query(r, "authors") != NULL ||
 	       inbound_query(r, "by") != NULL;
 }
 

@@ -34,6 +34,11 @@ authors() { # [OPTION...]
 	raft-dump -J "$@" | jq -r '.by // "-"' | paste -sd ' '
 }
 
+append_with_token() { # ID
+	curl -fsS --cacert "$RAFT_TLS/ca.pem" -H "Authorization: Bearer $(cat secret)" \
+		"$(url_of "$1" | sed s/http:/https:/)/v1/log" -d token
+}
+
 is_delivered() {
 	[ -n "$(authors -k due)" ]
 }
@@ -47,8 +52,17 @@ is_delivered() {
 	ask alice "$id" /v1/keys/k -X DELETE
 	curl -fsS "$(url_of "$id")/v1/log" -d 'clear text'
 	[ "$(authors -y data,delete)" = 'alice bob alice -' ]
-	[ "$(ask bob "$id" '/v1/log?authors=1&limit=1' | jq -r .by)" = alice ]
-	[ "$(ask bob "$id" '/v1/log?limit=1' | jq -r .by)" = null ]
+	# The first configuration has raised the version.
+	[ "$(raft-dump -y configuration --format='%i\n')" = 1 ]
+	[ "$(ask bob "$id" '/v1/log?limit=1' | jq -r .by)" = alice ]
+	# As older programs ask, and as newer ones do.
+	[ "$(ask bob "$id" '/v1/log?limit=1' -H 'Raft-Wait-Ms: 60000' | jq -r .by)" = null ]
+	[ "$(ask bob "$id" '/v1/log?limit=1&authors=1' -H 'Raft-Wait-Ms: 60000' |
+		jq -r .by)" = alice ]
+
+	raft-cert token -q --scope=append "$RAFT_TLS" carl >secret
+	wait_for append_with_token "$id"
+	[ "$(authors -n 1)" = carl ]
 
 	as bob raft-lock job true
 	[ "$(authors -k '@lock/*' -y data,delete)" = 'bob bob' ]
@@ -67,6 +81,17 @@ is_delivered() {
 
 	as alice raft-member remove "$id"
 	[[ $(authors -y configuration) == *alice* ]]
+}
+
+@test "authors: a witness forwards them" {
+	local exports
+	exports=$(raft-cluster up -s -w -n 3 -o "$STEADY")
+	eval "$exports"
+	raft-cert client -q "$RAFT_TLS" bob
+	raft-status --wait=healthy
+	ask bob 3 /v1/log -d plain
+	ask bob 3 /v1/keys/k -X PUT -d keyed
+	[ "$(authors)" = 'bob bob' ]
 }
 
 @test "authors: a client cannot choose one" {
