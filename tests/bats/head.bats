@@ -36,6 +36,9 @@ setup_file() {
 	EARLY=$(raft-append early)
 	FIRST=$(raft-append "$GENUINE")
 	raft-append second third
+	raft-append --session=s repeated
+	raft-append --session=s repeated
+	raft-append --in=1h delayed
 	raft-forget --yes --erase "$EARLY"
 	raft-snapshot save -q -o unsigned.snap
 	restart_with --sign-head=100ms
@@ -103,7 +106,8 @@ check_forged() { # STATUS SCRIPT
 	local script
 	for script in 's/"second"/"Second"/' '/"second"/{h;d};/"third"/G' \
 		'/"second"/s/"time":"2/"time":"3/' "${EARLY}s/\"-----\"/\"other\"/" \
-		"${EARLY}s/gone/data/"; do
+		"${EARLY}s/gone/data/" '/"second"/s/"by":"member 1"/"by":"member 2"/' \
+		'/"second"/s/,"by":"member 1"//'; do
 		check_forged 9 "$script"
 		[[ $output == *"the block of entries 1 to "*" is not as it was signed"* ]]
 	done
@@ -113,6 +117,7 @@ check_forged() { # STATUS SCRIPT
 	done
 	# What is left of an erased entry, and the hash in its record.
 	for script in 's/"key":"person"/"key":"animal"/' \
+		'/"key":"person"/s/"by":"member 1"/"by":"member 2"/' \
 		's/\(originals\\":\[\\"\)[0-9a-f]\{16\}/\10000000000000000/'; do
 		check_forged 9 "$script"
 		[[ $output == *"is not as it was signed"* ]]

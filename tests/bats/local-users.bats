@@ -220,6 +220,7 @@ is_healthy() {
 		install -d -m 755 "$SOCKETS"
 		ln -P "run/$id".* "$SOCKETS"
 		as "$BOB" raft-append "by $id"
+		[[ $(as "$BOB" raft-dump -n 1 --format=%u) == "$BOB"@?* ]]
 		as "$BOB" raft-lock job true
 		as "$BOB" raft-dump --raw | { sleep 0.3 && sed -n 1,40p; } | cmp - big
 		# shellcheck disable=SC2016 # For that shell.
