@@ -10,13 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/limits.h"
 
 #define LINK_SUFFIX ".member"
 
@@ -27,6 +27,7 @@
 struct entry {
 	rk_id id;
 	char cluster[LIMIT_SESSION_ID + 1];
+	char url[LIMIT_URL_BYTES];
 };
 
 const char *
@@ -115,21 +116,23 @@ link_path(const char *dir, rk_id id, char path[PATH_MAX])
 static const char *
 read_link(const char *dir, struct entry *e, char text[PATH_MAX])
 {
-	char path[PATH_MAX];
+	char path[PATH_MAX], *rest = text;
+	const char *cluster, *url;
 	ssize_t len;
-	size_t at;
 
 	link_path(dir, e->id, path);
 	len = readlink(path, text, PATH_MAX - 1);
 	if (len < 0)
 		return NULL;
 	text[len] = '\0';
-	at = strcspn(text, ":");
-	if (text[at] != ':' || at >= sizeof e->cluster)
+	cluster = strsep(&rest, ",");
+	url = strsep(&rest, ",");
+	if (rest == NULL || strlen(cluster) >= sizeof e->cluster ||
+	    strlen(url) >= sizeof e->url)
 		return NULL;
-	memcpy(e->cluster, text, at);
-	e->cluster[at] = '\0';
-	return text + at + 1;
+	memcpy(e->cluster, cluster, strlen(cluster) + 1);
+	memcpy(e->url, url, strlen(url) + 1);
+	return rest;
 }
 
 static int
@@ -244,7 +247,8 @@ socket_dir_publish(const char *dir, const struct socket_owner *owner,
 		return error_set(err, RK_FAILED, "%s: %s", owner->data_dir,
 				 strerror(errno));
 	link_path(dir, owner->id, path);
-	bytes_printf(&text, "%s:%s%c", owner->cluster, real, '\0');
+	bytes_printf(&text, "%s,%s,%s%c", owner->cluster, owner->url, real,
+		     '\0');
 	bytes_printf(&fresh, "%s.new%c", path, '\0');
 	unlink((char *)fresh.data);
 	if (symlink((char *)text.data, (char *)fresh.data) < 0 ||
@@ -270,6 +274,22 @@ socket_dir_withdraw(const char *dir, const struct socket_owner *owner)
 }
 
 /* ---- programs ---- */
+
+bool
+socket_dir_cluster_at(const char *dir, const char *url,
+		      char cluster[LIMIT_SESSION_ID + 1])
+{
+	struct entry entries[ENTRIES_MAX], *e;
+	const size_t count = read_links(dir, entries);
+
+	for (e = entries; e < entries + count; e++) {
+		if (strcasecmp(e->url, url) == 0) {
+			memcpy(cluster, e->cluster, sizeof e->cluster);
+			return true;
+		}
+	}
+	return false;
+}
 
 /* The cluster of all entries, or of all that listen; NULL if there are none, or
  * several. */

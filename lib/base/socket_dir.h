@@ -1,13 +1,14 @@
 /* socket_dir.h - the directory in which members have sockets for local users.
  *
  * Member N listens on N.sock. Beside it, the symbolic link N.member has the
- * text CLUSTER:DATA-DIRECTORY. Programs find the socket by that link. It stays
- * while the member is down, so that they do not turn to another cluster. */
+ * text CLUSTER,URL,DATA-DIRECTORY. Programs find the socket by that link. It
+ * stays while the member is down, so they do not turn to another cluster. */
 
 #ifndef BASE_SOCKET_DIR_H
 #define BASE_SOCKET_DIR_H
 
 #include "base/bytes.h"
+#include "base/limits.h"
 #include "raftkit.h"
 
 #define SOCKET_DIR_DEFAULT "/run/raftkit"
@@ -21,6 +22,7 @@ const char *socket_dir_default(void);
 struct socket_owner {
 	rk_id id;
 	const char *cluster;
+	const char *url; /* Where others reach the member. */
 	const char *data_dir;
 };
 
@@ -38,6 +40,11 @@ RK_CHECKED enum rk_code socket_dir_publish(const char *dir,
 
 /* Remove the link, if it is this member's. */
 void socket_dir_withdraw(const char *dir, const struct socket_owner *owner);
+
+/* Find the cluster of the member that others reach at `url`. False: no such
+ * member has a socket in `dir`. */
+bool socket_dir_cluster_at(const char *dir, const char *url,
+			   char cluster[LIMIT_SESSION_ID + 1]);
 
 /* Append the sockets of `cluster`, or of the only cluster if that is NULL, as a
  * list of endpoints without a NUL. RK_USAGE: there are some, but others could

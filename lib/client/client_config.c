@@ -276,19 +276,49 @@ is_for_connection(enum setting s)
 	return s == SETTING_ENDPOINTS || s >= SETTING_TLS;
 }
 
+/* If one of the endpoints is a member of this host, find its cluster. */
+static bool
+find_local_cluster(const char *list, char cluster[LIMIT_SESSION_ID + 1])
+{
+	static const char scheme[] = "https://";
+	char url[LIMIT_URL_BYTES];
+	struct slice part;
+	size_t skip;
+
+	while (list != NULL) {
+		list = bytes_list_part(list, &part);
+		skip = strlen(scheme);
+		if (part.len < skip || memcmp(part.data, scheme, skip) != 0)
+			skip = 0;
+		if (url_complete((const char *)part.data + skip,
+				 part.len - skip, url) &&
+		    socket_dir_cluster_at(socket_dir_default(), url, cluster))
+			return true;
+	}
+	return false;
+}
+
 /* Use the sockets if there are no endpoints and credentials; or only those of
- * the file, which this user cannot use. */
+ * the file, which this user cannot use. The file may be meant for a cluster
+ * that has no member here. */
 static enum rk_code
 find_sockets(struct config *c, struct rk_error *err)
 {
+	const char *endpoints = c->values[SETTING_ENDPOINTS];
 	const char *cluster = c->values[SETTING_CLUSTER];
 	struct bytes list = {.data = NULL};
+	char local[LIMIT_SESSION_ID + 1];
 	enum setting s;
 
 	for (s = 0; s < SETTING_COUNT; s++) {
 		if (is_for_connection(s) && is_set(c->values[s]) &&
 		    (c->lines[s] == 0 || !has_foreign_credentials(c)))
 			return RK_OK;
+	}
+	if (is_set(endpoints) && !is_set(cluster)) {
+		if (!find_local_cluster(endpoints, local))
+			return RK_OK;
+		cluster = local;
 	}
 	if (socket_dir_find(socket_dir_default(),
 			    is_set(cluster) ? cluster : NULL, &list, err))

@@ -44,10 +44,8 @@ RK_CHECKED enum rk_code listen_open(struct node *n,
 				    const struct server_start *how,
 				    struct rk_error *err);
 
-/* Also serve the users of this host, and say what is open to them.
- * `is_at_default`: the member listens on 127.0.0.1:7400. */
-void local_open(struct node *n, const struct server_start *how,
-		bool is_at_default);
+/* Also serve the users of this host, and say what is open to them. */
+void local_open(struct node *n, const struct server_start *how);
 
 void server_begin(struct node *n);
 void server_end(struct node *n);

@@ -489,21 +489,6 @@ trace_others(const struct node *n, const struct endpoint *endpoints,
 	}
 }
 
-/* Whether programs without settings connect to one of these. */
-static bool
-has_default(const struct endpoint *endpoints, size_t count)
-{
-	const struct endpoint *p;
-
-	for (p = endpoints; p < endpoints + count; p++) {
-		if (!p->is_path && p->port == 7400 &&
-		    (is_any(p->number) || strcmp(p->number, "localhost") == 0 ||
-		     strcmp(p->number, "127.0.0.1") == 0))
-			return true;
-	}
-	return false;
-}
-
 /* On many machines /etc/hosts has 127.0.1.1 for the machine's own name. */
 static void
 warn_if_hidden(const struct node *n, const struct endpoint *p)
@@ -566,6 +551,6 @@ listen_open(struct node *n, const struct server_start *how,
 		   n->trust != NULL ? "https" : "http",
 		   n->url + strlen("http"));
 	trace_others(n, endpoints, count);
-	local_open(n, how, has_default(endpoints, count));
+	local_open(n, how);
 	return RK_OK;
 }

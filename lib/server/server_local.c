@@ -57,9 +57,10 @@ open_socket(struct node *n, const char *dir, const struct socket_owner *owner,
 }
 
 void
-local_open(struct node *n, const struct server_start *how, bool is_at_default)
+local_open(struct node *n, const struct server_start *how)
 {
-	const struct socket_owner owner = {n->self.id, n->self.cluster, n->dir};
+	const struct socket_owner owner = {n->self.id, n->self.cluster, n->url,
+					   n->dir};
 	const bool is_open = n->trust != NULL && n->settings.require_tls == 0;
 	const char *dir = choose_dir(n, how);
 	struct rk_error err;
@@ -74,10 +75,9 @@ local_open(struct node *n, const struct server_start *how, bool is_at_default)
 	else if (open_socket(n, dir, &owner, &err))
 		trace_line(n->trace, TRACE_WARNING,
 			   "no socket for local users: %s", err.text);
-	/* Programs that reach this member at their default address must not be
-	 * drawn to a socket that refuses them. */
-	else if (is_open && is_at_default &&
-		 n->settings.local_users == SCOPE_NONE)
+	/* With such settings, programs still expect 127.0.0.1:7400. The socket
+	 * would refuse their users, and might be another cluster's. */
+	else if (is_open && n->settings.local_users == SCOPE_NONE)
 		socket_dir_withdraw(dir, &owner);
 	else if (socket_dir_publish(dir, &owner, &err))
 		trace_line(n->trace, TRACE_WARNING,

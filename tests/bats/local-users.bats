@@ -99,7 +99,13 @@ end() { # SIGNAL PID
 	chmod 644 client.conf
 	RAFT_CONFIG=$HERE/client.conf as "$BOB" raft-append file
 	run -2 as "$BOB" raft-append --tls=a.tls no
-	[ "$(as 0 raft-dump --raw)" = $'root\ngroup\nbob\nfile' ]
+	# This file is meant for another cluster, unless it has the id of this one.
+	printf 'endpoints = 127.0.0.1:%s\ntls = a.tls\n' "$(free_port)" >client.conf
+	RAFT_CONFIG=$HERE/client.conf run -2 as "$BOB" raft-append no
+	[[ $output == *"Permission denied"* ]]
+	readlink run/1.member | sed 's/,.*//; s/^/cluster = /' >>client.conf
+	RAFT_CONFIG=$HERE/client.conf as "$BOB" raft-append id
+	[ "$(as 0 raft-dump --raw)" = $'root\ngroup\nbob\nfile\nid' ]
 }
 
 @test "local users: an id that is not mapped has no rights" {
@@ -191,6 +197,10 @@ end() { # SIGNAL PID
 	[ -z "$(ls run)" ]
 	as "$BOB" raft-append -e "$url" x
 	[ "$(grep -c 'every user of this host is an admin.*require-tls' a.trace)" -eq 1 ]
+	# Programs are not drawn to it from the cluster that they use.
+	install -d -m 755 own
+	serve c --socket-dir=own
+	[ "$(ls own)" = 1.sock ]
 	serve b --socket-dir=absent
 	grep 'no socket for local users: absent: No such file' b.trace
 	[ ! -e absent ]

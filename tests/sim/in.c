@@ -520,11 +520,10 @@ in_say_gone(struct host *h, rk_id from)
 
 /* A simulated host has no users. */
 void
-local_open(struct node *n, const struct server_start *how, bool is_at_default)
+local_open(struct node *n, const struct server_start *how)
 {
 	(void)n;
 	(void)how;
-	(void)is_at_default;
 }
 
 enum who_scope
