@@ -26,6 +26,7 @@ struct cert_cmd {
 	const char *patterns[KEYS_MOST + 1];
 	size_t key_count;
 	bool is_offline;
+	bool is_revoking;
 	struct rk_client_config *config; /* NULL: contact no cluster. */
 	char reached[256];               /* The members that have the lists. */
 };
@@ -154,50 +155,56 @@ note_member(void *user, rk_id member, const char *fault)
 			 "%s%" PRIu64, len > 0 ? ", " : "", member);
 }
 
-/* Give the lists in `dir` to the members. With `by_hand`, which says what to do
- * instead, it is no error if there is no cluster, unless -e has named one. */
 static enum rk_code
-send_lists(struct cert_cmd *o, const char *dir, const char *by_hand,
-	   struct rk_error *err)
+send_lists(struct cert_cmd *o, const char *dir, struct rk_error *err)
 {
-	enum rk_code rc = RK_UNREACHABLE;
-	bool is_absent = true;
+	enum rk_code rc;
 
 	o->reached[0] = '\0';
-	if (o->config != NULL) {
-		rc = rk_cert_send(dir, &o->config->options, note_member, o,
-				  err);
-		is_absent = (rc == RK_UNREACHABLE || rc == RK_DENIED ||
-			     rc == RK_ABSENT) &&
-			    strstr(err->text, "was revoked") == NULL;
-	}
+	rc = rk_cert_send(dir, &o->config->options, note_member, o, err);
 	if (o->reached[0] != '\0')
 		cmd_note(&o->cmd, "in effect on member%s %s",
 			 strchr(o->reached, ',') != NULL ? "s" : "",
 			 o->reached);
-	if (by_hand == NULL || !rc || rc == RK_UNKNOWN)
-		return rc;
-	if (!is_absent || o->cmd.client.endpoints != NULL) {
-		snprintf(
-			err->hint, sizeof err->hint,
-			"only the directory has the change; `raft-cert send -e "
-			"HOST' gives it to the members");
-		return rc;
+	return rc;
+}
+
+static enum rk_code
+send_only(void *program, char **args, struct rk_error *err)
+{
+	return send_lists(program, args[0], err);
+}
+
+/* Give a change of `dir` to the members; `by_hand` says how else to do that.
+ * Scripts may copy the files themselves afterwards, so a failure is only a
+ * warning, unless -e has asked for delivery. */
+static enum rk_code
+send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
+	    struct rk_error *err)
+{
+	if (o->config != NULL) {
+		if (send_lists(o, dir, err) == RK_OK)
+			return RK_OK;
+		if (err->code != RK_UNKNOWN)
+			snprintf(err->hint, sizeof err->hint,
+				 "only the directory has the change; "
+				 "`raft-cert send -e HOST' gives it to the "
+				 "members");
+		if (o->cmd.client.endpoints != NULL)
+			return err->code;
+		/* A token that is missing does no harm, and may be made before
+		 * there is a cluster. */
+		if (o->is_revoking || o->cmd.verbose || err->code == RK_UNKNOWN)
+			cmd_warn(&o->cmd, "%s; %s", err->text, err->hint);
+		if (err->code == RK_UNKNOWN)
+			return RK_OK;
 	}
-	if (o->config != NULL && o->cmd.verbose)
-		cmd_note(&o->cmd, "%s", err->text);
 	cmd_note(
 		&o->cmd,
 		"%s to the same directory of each member, and send the members "
 		"SIGHUP",
 		by_hand);
 	return RK_OK;
-}
-
-static enum rk_code
-send_only(void *program, char **args, struct rk_error *err)
-{
-	return send_lists(program, args[0], NULL, err);
 }
 
 static enum rk_code
@@ -210,7 +217,7 @@ new_token(void *program, char **args, struct rk_error *err)
 		return err->code;
 	printf("%s\n", token);
 	snprintf(by_hand, sizeof by_hand, "copy %s/tokens", args[0]);
-	return send_lists(o, args[0], by_hand, err);
+	return send_change(o, args[0], by_hand, err);
 }
 
 /* End the line of `c` with its patterns, if it has any. */
@@ -297,7 +304,8 @@ revoke_name(void *program, char **args, struct rk_error *err)
 	snprintf(by_hand, sizeof by_hand,
 		 "revoked %zu; copy revoked.pem and tokens of %s", count,
 		 args[0]);
-	rc = send_lists(o, args[0], by_hand, err);
+	o->is_revoking = true;
+	rc = send_change(o, args[0], by_hand, err);
 	/* The members may have had a token of that name from another copy of
 	 * the directory. */
 	if (rk_cert_list_tokens(args[0], find_token, &missing, &ignored) ||
@@ -305,7 +313,7 @@ revoke_name(void *program, char **args, struct rk_error *err)
 		return rc;
 	if (rk_cert_revoke(args[0], args[1], &count, err))
 		return err->code;
-	return send_lists(o, args[0], NULL, err);
+	return send_change(o, args[0], by_hand, err);
 }
 
 static const struct cmd_command commands[] = {
@@ -338,7 +346,7 @@ static const struct cmd_option options[] = {
 	{OPTION_FOR, "for", "DUR", "new, member, client: the lifetime (365d)"},
 	{'e', "endpoints", "LIST",
 	 "token, revoke, send: members of the cluster (RAFT_ENDPOINTS, "
-	 "client.conf, 127.0.0.1:7400)"},
+	 "client.conf, 127.0.0.1:7400); fail unless all get the change"},
 	{OPTION_OFFLINE, "offline", NULL,
 	 "token, revoke: change only DIR, and contact no member"},
 	{0, NULL, NULL, NULL},

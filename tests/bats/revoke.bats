@@ -40,11 +40,12 @@ offer() { # DIR ID [CLIENT]
 	raft-cluster kill 2
 	raft-cluster kill 3
 	wait_for answers 200 bob 1
-	run -6 raft-cert revoke "$RAFT_TLS" alice
+	run -0 raft-cert revoke -q "$RAFT_TLS" alice
+	[[ $output == *"member 2 lacks"*"member 3 lacks"*"only 1 of 3 members"* ]]
+	run -6 raft-cert revoke -e "$RAFT_ENDPOINTS" "$RAFT_TLS" bob
 	[[ $output == *"member 2 lacks"*"member 3 lacks"*"in effect on member 1"* ]]
-	run -6 raft-cert revoke "$RAFT_TLS" bob
-	run -6 --separate-stderr raft-cert token "$RAFT_TLS" carl
-	echo "$output" >carl
+	raft-cert token "$RAFT_TLS" carl >carl
+	run -6 raft-cert send "$RAFT_TLS"
 	raft-cluster restart 3
 	wait_for answers 200 carl 3
 	# The witness has stored them, and passes them on.
@@ -145,8 +146,8 @@ offer() { # DIR ID [CLIENT]
 	[[ $output == *"its certificate was revoked"* ]]
 	wait_for raft-append --tls="$alice" x
 	# With that member alone, nobody would get the next revocation.
-	RAFT_ENDPOINTS=$(url_of 3) run -4 raft-cert revoke "$RAFT_TLS" alice
-	[[ $output == *"only the directory has the change"* ]]
+	RAFT_ENDPOINTS=$(url_of 3) run -0 raft-cert revoke -q "$RAFT_TLS" alice
+	[[ $output == *"was revoked"*"only the directory has the change"* ]]
 }
 
 @test "revoke: a new token leaves connections open, and a revocation ends them" {
