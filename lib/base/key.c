@@ -64,9 +64,7 @@ key_is_valid(const void *key, size_t len)
 bool
 key_is_of_members(const void *key, size_t len)
 {
-	return (len == strlen(KEY_HEAD) && memcmp(key, KEY_HEAD, len) == 0) ||
-	       (len >= strlen(KEY_ACCESS) &&
-		memcmp(key, KEY_ACCESS, strlen(KEY_ACCESS)) == 0);
+	return len == strlen(KEY_HEAD) && memcmp(key, KEY_HEAD, len) == 0;
 }
 
 bool

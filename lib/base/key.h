@@ -28,9 +28,8 @@
 #define KEY_RETRIES   "@each-retry/"
 #define KEY_FAILED    "/failed/"
 
-/* Keys that only members write. No client can change or erase them. */
-#define KEY_HEAD   "@head"
-#define KEY_ACCESS "@access/"
+/* Only members write this key. No client can change or erase it. */
+#define KEY_HEAD "@head"
 
 bool key_is_of_members(const void *key, size_t len);
 bool key_is_set_aside(const void *key, size_t len);

@@ -32,7 +32,9 @@ requests() {
 		DELETE /v1/keys/{key} /v1/keys/web/a append yes 200|404
 		DELETE /v1/keys/{key} /v1/keys/db/a append no 200|404
 		PUT /v1/keys/{key} /v1/keys/@head?reserved=1 append yes 400
-		DELETE /v1/keys/{key} /v1/keys/@access/a?reserved=1 append yes 400
+		DELETE /v1/keys/{key} /v1/keys/@head?reserved=1 append yes 400
+		POST /v1/keys /v1/keys?key=@head&reserved=1 append yes 400
+		POST /v1/later /v1/later?in=1d&key=@head&reserved=1 append yes 400
 		POST /v1/later /v1/later?in=1d&key=web/a append yes 200
 		POST /v1/later /v1/later?in=1d&key=db/a append no 200
 		POST /v1/later /v1/later?in=1d append no 200
@@ -92,12 +94,12 @@ clients() {
 		web-read token read yes 403
 		web token append yes 403
 		revoked token none no 403
+		admin password admin no 403
+		web password append yes 403
 		member-1 cert member no 403
 		anybody clear admin no 403
 		owner socket admin no 403
 	EOF
-	# Only root can act as another user.
-	[ "$(id -u)" -ne 0 ] || echo 'stranger socket append no 403'
 }
 
 grant() { # NAME OPTION...
@@ -131,11 +133,13 @@ begin() {
 }
 
 # Write the requests of one client as a configuration of curl, and to the file
-# `wanted` the replies that it must get.
+# `wanted` the replies that it must get. At the leader, clients also send the headers
+# of members, which must change nothing.
 plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
 	requests | awk -v id="$1" -v url="$(url_of "$1")" -v name="$2" \
 		-v proves="$3" -v scope="$4" -v limited="$5" -v refused="$6" \
-		-v tls="$RAFT_TLS" -v own="$own" '
+		-v tls="$RAFT_TLS" -v own="$own" -v leader="$leader" \
+		-v follower="$follower" '
 	function ask(method, status) {
 		if (count++)
 			print "next"
@@ -153,17 +157,26 @@ plan() { # ID NAME PROVES SCOPE LIMITED REFUSED
 		if (proves == "cert")
 			login = "cert = " tls "/" name "/cert.pem\n" \
 				"key = " tls "/" name "/key.pem"
-		if (proves == "token" && (getline token <(tls "/" name ".token")))
-			login = "oauth2-bearer = " token
+		if (proves ~ /token|password/ && (getline token <(tls "/" name ".token")))
+			login = (proves == "token" ? "oauth2-bearer = " : "user = x:") token
 		if (proves == "socket")
 			login = "unix-socket = " id ".sock"
-		sub(/^https?/, proves ~ /clear|socket/ ? "http" : "https", url)
+		sub(/^https?/, "https", url)
+		sub(/^https/, "http", follower)
+		if (url == leader && scope != "member")
+			login = login "\nheader = Raft-Scope:member\nheader = Raft-Keys:*" \
+				"\nheader = Raft-Client:boss\nheader = Raft-Authors:boss" \
+				"\nheader = Raft-Relay-To:" follower
+		sub(/^https/, proves ~ /clear|socket/ ? "http" : "https", url)
 	}
 	{
 		if ($3 == "=")
 			$3 = $2
 		sub(/OWN/, own, $3)
-		if (rank[scope] < rank[$4])
+		if (proves == "password" && $4 != "none" && $1 ~ /^P/ ||
+		    proves == "password" && $1 == "DELETE" && $2 !~ /keys/)
+			$6 = $4 == "member" ? "403|401" : 401
+		else if (rank[scope] < rank[$4])
 			$6 = $4 == "member" ? "403|" refused : refused
 		else if (limited == "yes" && $5 == "no")
 			$6 = 403
@@ -182,6 +195,12 @@ send() ( # NAME
 		exec setpriv --reuid=61001 --regid=61001 --clear-groups curl -qsS -K -
 	exec curl -qsS -K -
 )
+
+try() { # ID NAME PROVES SCOPE LIMITED REFUSED
+	plan "$@" >config
+	send "$2" <config >got
+	paste got wanted >>all
+}
 
 # Each method of each route in the source, as the member names them.
 routes() {
@@ -219,16 +238,26 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 }
 
 @test "access: each kind of client gets what it may, by each route and method" {
-	local leader follower own id client
+	local leader follower own id client scope
 	begin
 	diff <(routes | sort) <(requests | cut -d ' ' -f 1,2 | sort -u)
 	for id in 1 2; do
 		while read -r -a client; do
-			plan "$id" "${client[@]}" >config
-			send "${client[0]}" <config >got
-			paste got wanted >>all
+			try "$id" "${client[@]}"
 		done < <(clients)
 	done
+	# Only root can act as another user.
+	if [ "$(id -u)" -eq 0 ]; then
+		id=$(follower_id)
+		try "$(leader_id)" stranger socket append no 403
+		for scope in append read none; do
+			sed -i "s/local-users=[a-z]*/local-users=$scope/" \
+				"$RAFT_CLUSTER_DIR/options"
+			[ "$scope" = append ] || raft-cluster restart "$id"
+			wait_for raft-dump -e "$follower" -n 1
+			try "$id" stranger socket "$scope" no 403
+		done
+	fi
 	[ "$(wc -l <all)" -gt 2000 ]
 	awk '$1 !~ "^(" $2 ")$" { print; wrong = 1 } END { exit wrong }' all
 }

@@ -49,6 +49,9 @@ setup_file() {
 	restart_with --sign-head=0
 	raft-dump --all -J >before.ndjson
 	LATE=$(raft-append late)
+	run -7 raft-forget --yes --erase "$LATE" \
+		"$(jq 'select(.key == "@head").index' before.ndjson | tail -n 1)"
+	[[ $output == *"only members write @head"* ]]
 	raft-forget --yes --erase "$BINARY" "$SECRET" "$LATE"
 	raft-dump --all -J >export.ndjson
 	mkdir backups
