@@ -188,24 +188,39 @@ note(struct keys *k, rk_index index, struct slice key, enum rk_entry_type type)
 }
 
 static void
-full_table_refuses_new_entries_but_delivers(void **state)
+fill(struct keys *k, size_t count)
 {
-	struct alone *f = *state;
-	struct keys *k;
-	char text[16];
+	char text[24];
 	struct slice key = {(uint8_t *)text, 0};
 
-	delay(f, "in=1s&key=a", "waited");
-	k = key_table(f->node);
-	while (keys_count(k) < LIMIT_KEYS) {
+	while (keys_count(k) < count) {
 		key.len = (size_t)sprintf(text, "k%zu", keys_count(k));
 		note(k, 1, key, RK_ENTRY_DATA);
 	}
+}
+
+#define LOCK "?reserved=1&ttl=1h"
+
+static void
+full_table_refuses_new_entries_but_delivers(void **state)
+{
+	struct alone *f = *state;
+
+	delay(f, "in=1s&key=a", "waited");
+	fill(key_table(f->node), LIMIT_KEYS);
 	assert_int_equal(alone_ask(f, "POST /v1/later?in=1s", "x"), 409);
 	assert_int_equal(alone_ask(f, "POST /v1/later?in=1s&key=k7", "x"), 409);
 	wall_ms += 1000;
 	settle(f, 0);
 	assert_int_not_equal(alone_find(f), 0);
+	/* The places beyond the limit are for reserved keys with a lease. */
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/b?ttl=1h", ""), 409);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@b?reserved=1", ""), 409);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/a" LOCK, ""), 200);
+	fill(key_table(f->node), LIMIT_KEYS + LIMIT_LOCK_LEASES - 1);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/b" LOCK, ""), 200);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/c" LOCK, ""), 409);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/a" LOCK, ""), 200);
 }
 
 /* Clients of released versions may use these names for purposes of their own.
