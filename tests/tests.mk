@@ -64,6 +64,11 @@ WRAP_test_resume = -Wl,--wrap=file_sync
 SYSTEM_CALLS = open pread pwritev fallocate readdir fcntl
 WRAP_test_file = $(SYSTEM_CALLS:%=-Wl,--wrap=%)
 
+# This one counts what the log writes, without the writer's thread.
+DISK_CALLS = file_write_at fdatasync writer_submit writer_poll core_commit \
+	machine_applied node_step
+WRAP_test_disk = $(DISK_CALLS:%=-Wl,--wrap=%)
+
 # This stops a machine between its program's reply and the next step.
 WRAP_test_program_once = -Wl,--wrap=rk_replies_free
 

@@ -19,7 +19,8 @@
 
 /* When nothing was written for this long, a newer commit index is written. That
  * is just before the writer would prove the last batch, which this one does as
- * well. */
+ * well. The time counts from the end of the last sync, as the writer's does: on
+ * a slow disk the note would otherwise delay a client's next entry. */
 #define NOTE_MS (WRITER_IDLE_MS - 20)
 
 /* A chunk that an operation uses, until that is on disk. */
@@ -165,7 +166,7 @@ disk_submit(struct node *n)
 		return;
 	writer_submit(n->writer, q->ops, q->count);
 	q->commit = q->ops[q->count - 1].commit;
-	q->submitted_ms = n->now_ms;
+	q->busy_ms = n->now_ms;
 	q->count = 0;
 }
 
@@ -179,7 +180,7 @@ submit_last(struct node *n, bool new_segment)
 	disk_submit(n);
 	writer_submit(n->writer, &op, 1);
 	n->disk.commit = op.commit;
-	n->disk.submitted_ms = n->now_ms;
+	n->disk.busy_ms = n->now_ms;
 }
 
 void
@@ -194,7 +195,7 @@ disk_deadline_ms(const struct node *n)
 	const struct disk_queue *q = &n->disk;
 
 	return q->durable == q->seq && q->commit < core_commit(n->core)
-		       ? q->submitted_ms + NOTE_MS
+		       ? q->busy_ms + NOTE_MS
 		       : 0;
 }
 
@@ -320,6 +321,7 @@ disk_collect(struct node *n)
 						      : RESERVATION_DENIED;
 		if (done.rc || done.seq == n->disk.durable)
 			continue;
+		n->disk.busy_ms = n->now_ms;
 		n->disk.durable = done.seq;
 		ev.as.persisted_seq = done.seq;
 		node_step(n, &ev, NULL);

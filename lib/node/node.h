@@ -88,8 +88,8 @@ struct disk_queue {
 	uint64_t seq; /* Seq of the last op queued. */
 	/* All operations up to this seq are on disk. */
 	uint64_t durable;
-	rk_index commit;       /* As in the last op that the writer got... */
-	uint64_t submitted_ms; /* ...at this time. */
+	rk_index commit;  /* As in the last op that the writer got. */
+	uint64_t busy_ms; /* When it last got an op, or finished one. */
 	struct held_chunk *chunks; /* Ascending by seq. */
 	size_t chunk_count;
 	size_t chunk_cap;
