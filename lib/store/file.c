@@ -62,14 +62,27 @@ fail_fd(struct rk_error *err, enum rk_code code, const char *what, int fd)
 	return code;
 }
 
+static int
+open_with(const char *path, int flags)
+{
+	int fd;
+
+	do {
+		fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
+	} while (fd < 0 && errno == EINTR);
+	return fd;
+}
+
+/* Even with relatime, the first read after each write sets the access time, at
+ * the cost of a commit of the file system's journal. Only the owner of a file
+ * may prevent that. */
 enum rk_code
 file_open(const char *path, enum file_mode mode, int *fd, struct rk_error *err)
 {
 	assert((size_t)mode < LEN(mode_flags));
-	do {
-		*fd = open(path, mode_flags[mode] | O_CLOEXEC | O_NOFOLLOW,
-			   0600);
-	} while (*fd < 0 && errno == EINTR);
+	*fd = open_with(path, mode_flags[mode] | O_NOATIME);
+	if (*fd < 0 && errno == EPERM)
+		*fd = open_with(path, mode_flags[mode]);
 	return *fd < 0 ? fail(err, "open", path) : RK_OK;
 }
 

@@ -162,6 +162,19 @@ interrupted_calls_are_made_again(void **state)
 }
 
 static void
+access_time_is_spared_where_that_is_permitted(void **state)
+{
+	struct place *p = *state;
+	int fd;
+
+	assert_int_not_equal(fcntl(p->fd, F_GETFL, NULL) & O_NOATIME, 0);
+	break_next("open", EPERM); /* The file is another user's. */
+	assert_int_equal(file_open(p->path, FILE_READ, &fd, &p->f.err), RK_OK);
+	assert_int_equal(fcntl(fd, F_GETFL, NULL) & O_NOATIME, 0);
+	file_close(fd);
+}
+
+static void
 write_that_took_a_part_goes_on(void **state)
 {
 	struct place *p = *state;
@@ -331,6 +344,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(interrupted_calls_are_made_again),
+		TEST(access_time_is_spared_where_that_is_permitted),
 		TEST(write_that_took_a_part_goes_on),
 		TEST(file_system_that_sets_no_blocks_aside_is_no_failure),
 		TEST(file_is_not_replaced_before_its_directory_is_synced),
