@@ -5,6 +5,7 @@
 #   make bench LENGTH=10s             how long a load takes
 #   make bench OLD=DIR                also with DIR/raft-node, in turns
 #   make bench-peers                  with what etcd and libraft do, in turns
+#   make bench-frugal                 what rare entries cost a disk; as root
 #
 # By hand: move.sh, a long history moved to a new member under load.
 $B/tests/bench-delay: $B/tests/bench/delay.o
@@ -55,4 +56,9 @@ bench-peers:
 		$B/tests/bench-libraft $B/tests/bench-delay $B/tests/bench-idle
 	@sh tests/bench/bench.sh
 
-.PHONY: bench bench-peers
+bench-frugal:
+	@sh tests/tools/deps.sh build test
+	@$(MAKE) --no-print-directory all
+	@sh tests/bench/frugal.sh
+
+.PHONY: bench bench-peers bench-frugal
