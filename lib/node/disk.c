@@ -321,7 +321,8 @@ disk_collect(struct node *n)
 						      : RESERVATION_DENIED;
 		if (done.rc || done.seq == n->disk.durable)
 			continue;
-		n->disk.busy_ms = n->now_ms;
+		if (n->disk.busy_ms < done.ended_ms)
+			n->disk.busy_ms = done.ended_ms;
 		n->disk.durable = done.seq;
 		ev.as.persisted_seq = done.seq;
 		node_step(n, &ev, NULL);

@@ -142,6 +142,7 @@ write_batch(struct writer *w, struct writer_done *done)
 
 	done->rc = log_write(w->log, ops, count, &done->placement, &done->err);
 	done->elapsed_us = clock_now_us() - start;
+	done->ended_ms = (start + done->elapsed_us) / 1000;
 	for (i = 0; i < count; i++) {
 		done->entries += ops[i].count;
 		done->bytes += ops[i].lines.len;

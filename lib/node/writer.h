@@ -38,6 +38,7 @@ struct writer_done {
 	bool wants_segment;     /* See log_wants_segment()... */
 	enum log_blocks blocks; /* ...and log_blocks(). */
 	uint64_t elapsed_us;
+	uint64_t ended_ms; /* When the batch was on disk. */
 	/* Entries in the batch, and the bytes of their lines. */
 	uint64_t entries;
 	uint64_t bytes;

@@ -244,6 +244,7 @@ begin(void *writer)
 	w->is_written = true;
 	w->now.elapsed_us = us;
 	w->host->synced_us = world_now()->now_us + us;
+	w->now.ended_ms = (host_clock_us(w->host) + us) / 1000;
 	world_after(us, w->host, report, NULL, w);
 }
 

@@ -110,9 +110,10 @@ pass_time(uint64_t ms)
 	disk_tick(w.n);
 }
 
-/* Append an entry, on a disk that needs `sync_ms`. Returns its line's size. */
+/* Append an entry, on a disk that needs `sync_ms`. The member learns of that
+ * `late_ms` afterwards. Returns the size of the line. */
 static size_t
-append(uint64_t sync_ms)
+append(uint64_t sync_ms, uint64_t late_ms)
 {
 	rk_index index = w.commit + 1;
 	struct effect_persist p = {
@@ -130,7 +131,8 @@ append(uint64_t sync_ms)
 		     (struct slice){0}, (struct slice){0});
 	bytes_close(&line);
 	pass_time(0);
-	pass_time(sync_ms);
+	w.done.ended_ms = w.n->now_ms + sync_ms;
+	pass_time(sync_ms + late_ms);
 	assert_int_equal(w.commit, index);
 	return size;
 }
@@ -142,7 +144,7 @@ setup(void **state)
 	w = (struct world){.f = *state, .n = mem_alloc(1, sizeof *w.n)};
 	w.n->map = w.f->map;
 	w.n->now_ms = 1000;
-	append(1); /* The first batch fills the segment with zeros. */
+	append(1, 0); /* The first batch fills the segment with zeros. */
 	w.bytes = w.writes = w.syncs = 0;
 	return 0;
 }
@@ -159,14 +161,14 @@ teardown(void **state)
 static void
 rare_entry_costs_two_syncs_and_then_nothing(void **state)
 {
-	size_t line = append(1);
+	size_t line = append(1, 50);
 
 	(void)state;
 	assert_int_equal(w.writes, 1);
 	assert_int_equal(w.syncs, 1);
 	/* One batch notes the commit index and is the proof, before the writer
 	 * would write a proof of its own. DIR/log.begun is not synced. */
-	pass_time(WRITER_IDLE_MS - 1);
+	pass_time(WRITER_IDLE_MS - 50 - 1);
 	assert_false(log_wants_proof(w.f->log));
 	pass_time(1);
 	pass_time(3600000);
@@ -183,7 +185,7 @@ entries_in_a_row_cost_one_sync_each_on_a_slow_disk(void **state)
 
 	(void)state;
 	for (i = 0; i < 10; i++) {
-		append(2 * WRITER_IDLE_MS);
+		append(2 * WRITER_IDLE_MS, 0);
 		pass_time(100); /* The client prepares the next one. */
 	}
 	assert_int_equal(w.writes, 10);
