@@ -380,6 +380,13 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	return false;
 }
 
+enum who_scope
+inbound_user_scope(const struct inbound_request *r)
+{
+	(void)r;
+	return SCOPE_NONE;
+}
+
 bool
 inbound_is_from_member(const struct inbound_request *r)
 {

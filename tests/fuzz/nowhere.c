@@ -111,6 +111,13 @@ outbound_cancel(struct outbound_call *call)
 	mem_free(call);
 }
 
+void
+outbound_pause(struct outbound_call *call, bool is_paused)
+{
+	(void)call;
+	(void)is_paused;
+}
+
 const char *
 outbound_reply_header(const struct outbound_call *call, const char *name)
 {
