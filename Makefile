@@ -36,6 +36,7 @@ PKG_CONFIG ?= pkg-config
 # Those of the compiler's target. STRIP=true installs with debugging symbols.
 NM ?= $(shell $(CC) -print-prog-name=nm)
 OBJCOPY ?= $(shell $(CC) -print-prog-name=objcopy)
+READELF ?= readelf
 STRIP ?= $(shell $(CC) -print-prog-name=strip)
 LDCONFIG ?= ldconfig
 CLANG_FORMAT ?= clang-format-14
@@ -55,6 +56,8 @@ B ?= build/$(KIND)
 DEPS = libcurl jansson gnutls
 DEPS_CFLAGS := $(shell $(PKG_CONFIG) --cflags $(DEPS) 2>/dev/null)
 DEPS_LIBS := $(shell $(PKG_CONFIG) --libs $(DEPS) 2>/dev/null)
+# The others are loaded when they are used; see lib/base/lazy.h.
+LINKED_LIBS := $(shell $(PKG_CONFIG) --libs jansson 2>/dev/null) -ldl
 # As root, git refuses the clone of another user, whose Makefile already runs.
 GIT = git -c safe.directory='*'
 # A tarball has the file, and may lie inside of another repository.
@@ -138,11 +141,22 @@ $B/version: always
 	@cmp -s $@.new $@ || cp $@.new $@
 always:
 
+# An empty library that is linked with what lazy.c loads. It tells that file the
+# sonames, which differ between libcurl's flavours, and dpkg-shlibdeps the packages.
+$B/needed.so: | libraries
+	$(call begin,LINK)
+	$Q$(CC) $(LDFLAGS) -shared -o $@ -Wl,--no-as-needed $(DEPS_LIBS) \
+		-Wl,-u,curl_easy_header,-u,gnutls_priority_init2
+soname = $$($(READELF) -d $B/needed.so | grep -o -m 1 'lib$1[-a-z]*\.so[.0-9]*')
+$B/lib/base/lazy.o: OUR_CPPFLAGS += -DRK_CURL_FILE=\"$(call soname,curl)\" \
+	-DRK_GNUTLS_FILE=\"$(call soname,gnutls)\"
+$B/lib/base/lazy.o: $B/needed.so
+
 $(SO): $(LIB_OBJ)
 	$(call begin,LINK)
 	$Q$(CC) $(OUR_LDFLAGS) -shared -Wl,-soname,libraftkit.so.0 \
 		$(if $(SANITIZE),,-Wl$(comma)--no-undefined) $(LDFLAGS) -o $@ \
-		$(LIB_OBJ) $(DEPS_LIBS)
+		$(LIB_OBJ) $(LINKED_LIBS)
 	$Qln -sf libraftkit.so.0 $B/lib/libraftkit.so
 
 # An archive cannot hide names, so the internal ones get the prefix rk__. Its objects
@@ -183,7 +197,7 @@ $B/raftkit.pc:
 		'Description: one shared log for shell scripts on several machines' \
 		'Version: $(VERSION)' 'Cflags: -I$${includedir}' \
 		'Libs: -L$${libdir} -lraftkit' \
-		'Libs.private: $(strip $(DEPS_LIBS)) -pthread' >$@
+		'Libs.private: $(strip $(LINKED_LIBS)) -pthread' >$@
 
 # Installing packages changes what pkg-config says, hence the second make.
 check demo:

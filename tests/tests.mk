@@ -82,6 +82,9 @@ WRAP_test_log_room = -Wl,--wrap=file_space,--wrap=file_write_at \
 # And this one counts what is dropped from the page cache.
 WRAP_test_log_drop = -Wl,--wrap=file_drop
 
+# This one changes an option on its way to libcurl.
+WRAP_test_outbound_tls = -Wl,--wrap=lazy_find
+
 # A disk that cannot write back.
 WRAP_test_history_sync = -Wl,--wrap=sync_file_range,--wrap=posix_fadvise
 WRAP_test_writeback = -Wl,--wrap=sync_file_range,--wrap=node_fail \

@@ -167,6 +167,21 @@ has_only_sockets(const struct client *c)
 	return true;
 }
 
+/* Load libcurl if it will be needed, before the caller starts threads or
+ * changes its root directory. */
+static enum rk_code
+prepare_calls(struct client *c, struct rk_error *err)
+{
+	size_t i;
+
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (c->is_tls ||
+		    !outbound_is_direct(c->out, c->endpoints[i].url))
+			return outbound_load(c->out, err);
+	}
+	return RK_OK;
+}
+
 enum rk_code
 client_open(const struct rk_client_options *options, bool is_tls,
 	    struct rk_client **out, struct rk_error *err)
@@ -176,7 +191,8 @@ client_open(const struct rk_client_options *options, bool is_tls,
 	c->is_tls = is_tls;
 	if (endpoints_parse(c, options->endpoints, err) ||
 	    set_cluster(c, options->cluster, err) ||
-	    outbound_open(&c->out, err)) {
+	    outbound_open_client(&c->out, err) || prepare_calls(c, err)) {
+		outbound_close(c->out);
 		mem_free(c);
 		return err->code;
 	}
@@ -545,7 +561,7 @@ clone_new(struct client *c, struct rk_error *err)
 {
 	struct client *s = mem_alloc(1, sizeof *s);
 
-	if (outbound_open(&s->out, err)) {
+	if (outbound_open_client(&s->out, err)) {
 		mem_free(s);
 		return NULL;
 	}

@@ -17,6 +17,7 @@
 #include "api/waiter.h"
 #include "api/work.h"
 #include "base/clock.h"
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "members/bootstrap.h"
@@ -775,7 +776,10 @@ server_open(const struct server_start *start, struct node **node,
 		if (parts[i].open != NULL)
 			parts[i].open(n);
 	}
-	rc = outbound_open(&n->out, err);
+	/* Not at their first use, which would block the reactor. */
+	rc = lazy_load(LAZY_GNUTLS, err);
+	if (!rc)
+		rc = outbound_open(&n->out, err);
 	if (!rc)
 		rc = server_recover(n, start, err);
 	if (!rc && n->repair == NULL)

@@ -6,8 +6,6 @@
 #include "tls/authority.h"
 
 #include <arpa/inet.h>
-#include <gnutls/crypto.h>
-#include <gnutls/x509.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -54,7 +52,7 @@ finish(int rc, const char *what, gnutls_datum_t *text, struct bytes *out,
 		return error_set(err, RK_FAILED, "%s: %s", what,
 				 gnutls_strerror(rc));
 	bytes_append(out, text->data, text->size);
-	gnutls_memset(text->data, 0, text->size);
+	explicit_bzero(text->data, text->size);
 	gnutls_free(text->data);
 	return RK_OK;
 }
@@ -63,7 +61,7 @@ void
 bytes_wipe(struct bytes *secret)
 {
 	if (secret->data != NULL)
-		gnutls_memset(secret->data, 0, secret->cap);
+		explicit_bzero(secret->data, secret->cap);
 	bytes_close(secret);
 }
 

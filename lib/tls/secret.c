@@ -2,9 +2,10 @@
 
 #include "tls/secret.h"
 
-#include <gnutls/crypto.h>
 #include <stdio.h>
 #include <string.h>
+
+#include "tls/lazy_gnutls.h"
 
 bool
 secret_make(char text[SECRET_BYTES])
@@ -45,5 +46,5 @@ secret_equal(const uint8_t a[SECRET_HASH], const uint8_t b[SECRET_HASH])
 void
 secret_wipe(void *data, size_t len)
 {
-	gnutls_memset(data, 0, len);
+	explicit_bzero(data, len);
 }

@@ -2,8 +2,6 @@
 
 #include "tls/signature.h"
 
-#include <gnutls/abstract.h>
-
 #include "base/error.h"
 #include "tls/trust_parts.h"
 

@@ -530,6 +530,8 @@ tls_files_check(const struct tls_files *files, struct rk_error *err)
 	struct trust *t;
 	enum rk_code rc;
 
+	if (lazy_load(LAZY_GNUTLS, err))
+		return err->code;
 	if (is_pipe(files->authority))
 		regular.authority = regular.revoked = NULL;
 	if (is_pipe(files->cert) || is_pipe(files->key))

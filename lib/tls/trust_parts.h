@@ -3,9 +3,7 @@
 #ifndef TLS_TRUST_PARTS_H
 #define TLS_TRUST_PARTS_H
 
-#include <gnutls/gnutls.h>
-#include <gnutls/x509.h>
-
+#include "tls/lazy_gnutls.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
 

@@ -29,15 +29,12 @@
 /* CURLMOPT_QUICK_EXIT, which headers before version 8.20 do not have. */
 #define QUICK_EXIT ((CURLMoption)21)
 
-/* A host that drops all packets must not use up a long deadline. If the host
- * has several addresses, the first one gets half of this time, which is less
- * than a client waits for an answer. */
-#define CONNECT_TIMEOUT_MS 3000L
-
 /* Trust only the cluster's authority, not those of the system. Since version
  * 8.17 libcurl uses those if the path is NULL. This path can have no files
  * below it, and both OpenSSL and GnuTLS accept it as an empty directory. */
 #define NO_AUTHORITIES "/dev/null"
+
+static void lane_use_curl(struct outbound_lane *lane);
 
 /* ---- transfers ---- */
 
@@ -65,6 +62,8 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 	CURL *e = curl_easy_init();
 
 	assert(e != NULL); /* Out of memory aborts. */
+	if (lane->multi == NULL)
+		lane_use_curl(lane);
 	*t = (struct transfer){.lane = lane, .easy = e, .end = end};
 	MUST(curl_easy_setopt(e, CURLOPT_PRIVATE, t));
 	MUST(curl_easy_setopt(e, CURLOPT_ERRORBUFFER, t->why));
@@ -87,7 +86,7 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 	MUST(curl_easy_setopt(e, CURLOPT_TCP_NODELAY, 1L));
 	MUST(curl_easy_setopt(e, CURLOPT_TCP_KEEPALIVE, 1L));
 	MUST(curl_easy_setopt(e, CURLOPT_CONNECTTIMEOUT_MS,
-			      CONNECT_TIMEOUT_MS));
+			      OUTBOUND_CONNECT_MS));
 }
 
 static void
@@ -144,9 +143,13 @@ transfer_start(struct transfer *t)
 void
 transfer_stop(struct transfer *t)
 {
-	if (t->easy != NULL && t->as_next != NULL)
-		curl_multi_remove_handle(t->lane->multi, t->easy);
+	const bool was_started = t->as_next != NULL;
+
 	transfer_move(t, NULL);
+	if (t->easy == NULL)
+		return;
+	if (was_started)
+		curl_multi_remove_handle(t->lane->multi, t->easy);
 	curl_slist_free_all(t->to);
 	curl_slist_free_all(t->unknown);
 	t->to = t->unknown = NULL;
@@ -156,7 +159,8 @@ void
 transfer_close(struct transfer *t)
 {
 	transfer_stop(t);
-	curl_easy_cleanup(t->easy); /* NULL is fine. */
+	if (t->easy != NULL)
+		curl_easy_cleanup(t->easy);
 	t->easy = NULL;
 	bytes_close(&t->url);
 }
@@ -277,18 +281,13 @@ on_timer(CURLM *multi, long timeout_ms, void *user)
 	return 0;
 }
 
-static struct outbound_lane *
-lane_new(struct outbound *out, unsigned number)
+static void
+lane_use_curl(struct outbound_lane *lane)
 {
-	struct outbound_lane *lane = mem_alloc(1, sizeof *lane);
 	CURLM *m = curl_multi_init();
 
 	assert(m != NULL); /* Out of memory aborts. */
-	*lane = (struct outbound_lane){.out = out,
-				       .number = number,
-				       .tag = (uint64_t)out->lane_count << 32,
-				       .multi = m,
-				       .due_ms = NEVER};
+	lane->multi = m;
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETFUNCTION, on_socket));
 	MUST(curl_multi_setopt(m, CURLMOPT_SOCKETDATA, lane));
 	MUST(curl_multi_setopt(m, CURLMOPT_TIMERFUNCTION, on_timer));
@@ -298,6 +297,17 @@ lane_new(struct outbound *out, unsigned number)
 	/* Do not wait for a silent name server at the end; older versions do
 	 * not need this, and reject it. */
 	(void)curl_multi_setopt(m, QUICK_EXIT, 1L);
+}
+
+static struct outbound_lane *
+lane_new(struct outbound *out, unsigned number)
+{
+	struct outbound_lane *lane = mem_alloc(1, sizeof *lane);
+
+	*lane = (struct outbound_lane){.out = out,
+				       .number = number,
+				       .tag = (uint64_t)out->lane_count << 32,
+				       .due_ms = NEVER};
 	out->lanes = mem_grow(out->lanes, &out->lane_cap, out->lane_count + 1,
 			      sizeof(struct outbound_lane *));
 	out->lanes[out->lane_count++] = lane;
@@ -313,8 +323,10 @@ lane_free(struct outbound_lane *lane)
 		transfer_move(t, NULL);
 		outbound_call_free((struct outbound_call *)t);
 	}
-	curl_slist_free_all(lane->unknown);
-	curl_multi_cleanup(lane->multi);
+	if (lane->multi != NULL) {
+		curl_slist_free_all(lane->unknown);
+		curl_multi_cleanup(lane->multi);
+	}
 	mem_free(lane);
 }
 
@@ -333,20 +345,44 @@ outbound_lane(struct outbound *out, unsigned number)
 /* ---- opening and closing ---- */
 
 enum rk_code
-outbound_open(struct outbound **out, struct rk_error *err)
+outbound_load(struct outbound *out, struct rk_error *err)
 {
-	struct outbound *o;
-
+	if (out->has_curl)
+		return RK_OK;
+	if (lazy_load(LAZY_CURL, err))
+		return err->code;
 	if (curl_global_init(CURL_GLOBAL_DEFAULT) != CURLE_OK)
 		return error_set(err, RK_FAILED, "initialise libcurl");
-	o = mem_alloc(1, sizeof *o);
+	out->has_curl = true;
+	return RK_OK;
+}
+
+enum rk_code
+outbound_open_client(struct outbound **out, struct rk_error *err)
+{
+	struct outbound *o = mem_alloc(1, sizeof *o);
+
+	o->is_client = true;
 	o->poller = poller_open();
 	if (o->poller < 0) {
 		error_set(err, RK_FAILED, "open a poller: %s", strerror(errno));
 		mem_free(o);
-		curl_global_cleanup();
 		return err->code;
 	}
+	*out = o;
+	return RK_OK;
+}
+
+enum rk_code
+outbound_open(struct outbound **out, struct rk_error *err)
+{
+	struct outbound *o = NULL;
+
+	if (outbound_open_client(&o, err) || outbound_load(o, err)) {
+		outbound_close(o);
+		return err->code;
+	}
+	o->is_client = false;
 	*out = o;
 	return RK_OK;
 }
@@ -381,8 +417,9 @@ outbound_close(struct outbound *out)
 		lane_free(out->lanes[i]);
 	close(out->poller);
 	mem_free(out->lanes);
+	if (out->has_curl)
+		curl_global_cleanup();
 	mem_free(out);
-	curl_global_cleanup();
 }
 
 void
@@ -477,7 +514,7 @@ outbound_timeout_ms(struct outbound *out)
 	}
 	for (t = out->peer_calls; t != NULL; t = t->next) {
 		c = (const struct outbound_call *)t;
-		if (c->has_ended)
+		if (c->has_ended || (c->is_direct && c->link == NULL))
 			return 0;
 		if (c->until_ms != 0 && c->until_ms < due_ms)
 			due_ms = c->until_ms;
@@ -499,7 +536,7 @@ on_event(struct outbound *out, const struct poller_event *ev)
 	int what = 0;
 	int running;
 
-	if (outbound_link_event(lane, fd, ev->what))
+	if (outbound_link_event(lane, fd, ev->what) || lane->multi == NULL)
 		return;
 	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
 		what |= CURL_CSELECT_IN;
@@ -521,7 +558,7 @@ resume_connecting(struct outbound *out)
 
 	out->has_left_address = false;
 	for (t = out->transfers; t != NULL; t = t->next) {
-		if (t->is_connected)
+		if (t->is_connected || t->easy == NULL)
 			continue;
 		curl_easy_pause(t->easy, CURLPAUSE_RECV);
 		curl_easy_pause(t->easy, CURLPAUSE_CONT);
@@ -552,6 +589,8 @@ end_completed(struct outbound_lane *lane)
 	CURLMsg *m;
 	int left;
 
+	if (lane->multi == NULL)
+		return;
 	while ((m = curl_multi_info_read(lane->multi, &left)) != NULL) {
 		assert(m->msg == CURLMSG_DONE);
 		t = transfer_of(m->easy_handle);

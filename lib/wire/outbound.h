@@ -78,6 +78,16 @@ struct outbound_request {
 
 RK_CHECKED enum rk_code outbound_open(struct outbound **out,
 				      struct rk_error *err);
+/* For a client, which loads libcurl only when a call needs it. If that fails,
+ * the call ends with OUTBOUND_UNREACHABLE. outbound_pause() cannot be used. */
+RK_CHECKED enum rk_code outbound_open_client(struct outbound **out,
+					     struct rk_error *err);
+/* Whether calls to `url` can do without libcurl: those of a client to a unix
+ * socket, or in clear text to a numeric address. */
+bool outbound_is_direct(const struct outbound *out, const char *url);
+/* Load and initialise libcurl now, unless that was done. */
+RK_CHECKED enum rk_code outbound_load(struct outbound *out,
+				      struct rk_error *err);
 /* Cancels all calls; NULL is fine. */
 void outbound_close(struct outbound *out);
 

@@ -2,7 +2,8 @@
  *
  * A call has a libcurl easy handle, which serves many requests in turn:
  * preparing a handle takes longer than sending a small request. A call to a
- * peer uses a link instead; see outbound_link.c. */
+ * peer uses a link instead, and so does a direct call; see outbound_link.c and
+ * outbound_direct.c. */
 
 #include <assert.h>
 #include <limits.h>
@@ -107,22 +108,28 @@ status_of(const struct outbound_call *c)
 	return status;
 }
 
-static size_t
-on_write(char *from, size_t size, size_t count, void *user)
+bool
+outbound_call_take(struct outbound_call *c, int status, struct slice piece)
 {
-	struct outbound_call *c = user;
-	struct slice piece = {.data = (uint8_t *)from, .len = size * count};
-
-	if (c->data != NULL && status_of(c) / 100 == 2) {
+	if (c->data != NULL && status / 100 == 2) {
 		c->stopped = !c->data(c->user, c, piece);
-		return c->stopped ? 0 : piece.len;
+		return !c->stopped;
 	}
 	if (piece.len > c->max_reply_bytes - c->reply.len) {
 		c->too_long = true;
-		return 0;
+		return false;
 	}
 	bytes_append(&c->reply, piece.data, piece.len);
-	return piece.len;
+	return true;
+}
+
+static size_t
+on_write(char *from, size_t size, size_t count, void *user)
+{
+	struct slice piece = {.data = (uint8_t *)from, .len = size * count};
+	const int status = (int)status_of(user);
+
+	return outbound_call_take(user, status, piece) ? piece.len : 0;
 }
 
 static size_t
@@ -142,7 +149,8 @@ on_header(char *from, size_t size, size_t count, void *user)
 static void
 reset(struct outbound_call *c)
 {
-	curl_slist_free_all(c->headers);
+	if (c->headers != NULL)
+		curl_slist_free_all(c->headers);
 	c->headers = NULL;
 	payload_unref(c->payload);
 	c->payload = NULL;
@@ -157,6 +165,7 @@ outbound_call_free(struct outbound_call *c)
 	transfer_close(&c->transfer);
 	bytes_close(&c->head);
 	bytes_close(&c->reply);
+	bytes_close(&c->direct.fields);
 	mem_free(c);
 }
 
@@ -232,10 +241,8 @@ resend_encrypted(struct outbound_call *c)
 	transfer_start(&c->transfer);
 }
 
-/* Note a socket that offers to relay. If it could not reach the member, report
- * that as if the call had gone there directly. */
-static void
-check_relay(struct outbound_call *c, struct outbound_reply *reply)
+void
+outbound_call_check_relay(struct outbound_call *c, struct outbound_reply *reply)
 {
 	struct outbound *out = c->transfer.lane->out;
 	const char *why;
@@ -270,7 +277,7 @@ on_end(struct transfer *t, CURLcode result)
 		c->may_have_moved = transfer_has_resolved(t);
 		host_forget_tls(t);
 	}
-	check_relay(c, &reply);
+	outbound_call_check_relay(c, &reply);
 	if (host_asks_for_tls(t, reply.status, reply.body))
 		resend_encrypted(c);
 	else
@@ -291,13 +298,13 @@ outbound_cancel(struct outbound_call *call)
 /* ---- the start of a call ---- */
 
 static struct outbound_call *
-call_new(struct outbound_lane *lane, bool is_peer)
+call_new(struct outbound_lane *lane, bool is_on_link)
 {
 	struct outbound_call *c = mem_alloc(1, sizeof *c);
 	CURL *e;
 
 	c->transfer.lane = lane;
-	if (is_peer)
+	if (is_on_link)
 		return c;
 	transfer_init(&c->transfer, lane, on_end);
 	e = c->transfer.easy;
@@ -318,10 +325,12 @@ call_new(struct outbound_lane *lane, bool is_peer)
 static void
 add_header(struct outbound_call *c, const char *header)
 {
-	struct curl_slist *list = curl_slist_append(c->headers, header);
-
-	assert(list != NULL); /* Out of memory aborts. */
-	c->headers = list;
+	if (c->is_direct) {
+		bytes_printf(&c->head, "%s\r\n", header);
+		return;
+	}
+	c->headers = curl_slist_append(c->headers, header);
+	assert(c->headers != NULL); /* Out of memory aborts. */
 }
 
 static void
@@ -440,21 +449,61 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 	transfer_start(t);
 }
 
+static void
+start_direct(struct outbound_call *c, const struct outbound_request *request)
+{
+	const char *token = c->transfer.lane->out->tls.token;
+	const char *const *header = request->headers;
+	struct outbound_request direct = *request;
+
+	c->is_direct = true;
+	direct.url = choose_url(c, request->url);
+	if (token != NULL)
+		add_header(c, token);
+	while (header != NULL && *header != NULL &&
+	       strncasecmp(*header, "Accept:", 7) != 0)
+		header++;
+	if (header == NULL || *header == NULL)
+		add_header(c, "Accept: */*");
+	outbound_link_start(c, &direct);
+}
+
+static bool
+goes_directly(const struct outbound *out,
+	      const struct outbound_request *request)
+{
+	const bool is_relayed =
+		out->may_relay && outbound_has_relay(out) &&
+		strncmp(request->url, URL_OF_PATH, strlen(URL_OF_PATH)) != 0;
+
+	return outbound_is_direct(out,
+				  is_relayed ? out->relay : request->url) &&
+	       direct_can_send(request);
+}
+
 struct outbound_call *
 outbound_start(struct outbound *out, const struct outbound_request *request)
 {
 	struct outbound_lane *lane = outbound_lane(out, request->lane);
 	struct outbound_call *c = (struct outbound_call *)lane->idle;
+	const bool is_direct = goes_directly(out, request);
+	struct rk_error err;
+	const bool lacks_curl = !is_direct && outbound_load(out, &err);
+	const bool is_on_link = request->is_peer || is_direct || lacks_curl;
 
-	if (c == NULL || request->is_peer)
-		c = call_new(lane, request->is_peer);
+	if (c == NULL || is_on_link)
+		c = call_new(lane, is_on_link);
 	c->user = request->user;
 	c->done = request->done;
 	c->data = request->data;
 	c->header = request->header;
 	c->max_reply_bytes = request->max_reply_bytes;
 	c->once = request->once;
-	if (request->is_peer)
+	if (lacks_curl)
+		outbound_link_refuse(c, err.text);
+	else if (is_direct)
+		start_direct(c, request);
+	else if (request->is_peer)
 		outbound_link_start(c, request);
 	else
 		start_transfer(c, request);
@@ -480,6 +529,8 @@ outbound_reply_header(const struct outbound_call *call, const char *name)
 	CURL *e = call->transfer.easy;
 	struct curl_header *header;
 
+	if (call->is_direct)
+		return direct_header(&call->direct, name);
 	if (e == NULL || curl_easy_header(e, name, 0, CURLH_HEADER, -1,
 					  &header) != CURLHE_OK)
 		return NULL;

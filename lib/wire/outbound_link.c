@@ -36,21 +36,33 @@
  * reply shows that the link still works.
  *
  * For a silent host there is also one link without a call, which has enough
- * time to try all addresses of the host. */
+ * time to try all addresses of the host.
+ *
+ * The link of a direct call (outbound_direct.c) has a socket instead of a
+ * handle. It begins as BUSY, with a socket that accepts nothing until it is
+ * connected. It is never LATE: a member must see that its client has gone. */
 
 #include <assert.h>
+#include <ctype.h>
+#include <errno.h>
 #include <stddef.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
 #include "base/poller.h"
+#include "wire/codec_members.h"
 #include "wire/outbound_parts.h"
 
 /* The most to read at once. Replies of members are shorter. */
-#define PIECE_BYTES 4096
+#define PIECE_BYTES        4096
+#define DIRECT_PIECE_BYTES (64U << 10)
+
+/* A firewall may have forgotten a direct link that was idle for longer. */
+#define IDLE_MS 118000
 
 /* A payload up to this size is copied after the head, so that both are sent
  * with one call. */
@@ -79,7 +91,8 @@ struct outbound_link {
 	struct outbound_link *next;
 	int fd; /* -1: connecting. */
 	uint64_t begun_ms;
-	uint64_t generation; /* See struct outbound_tls. */
+	uint64_t idle_since_ms; /* Only for a direct link. */
+	uint64_t generation;    /* See struct outbound_tls. */
 	/* NULL: idle, late, or connecting without a call. */
 	struct outbound_call *call;
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
@@ -109,25 +122,35 @@ link_close(struct outbound_link *l)
 	*at = l->next;
 	if (l->fd >= 0)
 		poller_remove(lane->out->poller, l->fd);
+	if (l->transfer.easy == NULL)
+		close(l->fd);
 	transfer_close(&l->transfer);
 	bytes_close(&l->in);
 	mem_free(l);
+}
+
+static struct outbound_link *
+link_add(struct outbound_lane *lane, int fd)
+{
+	struct outbound_link *l = mem_alloc(1, sizeof *l);
+
+	l->transfer.lane = lane;
+	l->fd = fd;
+	l->begun_ms = clock_now_ms();
+	l->generation = lane->out->tls.generation;
+	l->next = lane->links;
+	lane->links = l;
+	return l;
 }
 
 /* Open a link to the host of the call. */
 static struct outbound_link *
 link_new(const struct outbound_call *c, long connect_ms)
 {
-	struct outbound_lane *lane = c->transfer.lane;
-	struct outbound_link *l = mem_alloc(1, sizeof *l);
+	struct outbound_link *l = link_add(c->transfer.lane, -1);
 	struct transfer *t = &l->transfer;
 
-	l->fd = -1;
-	l->begun_ms = clock_now_ms();
-	l->generation = lane->out->tls.generation;
-	l->next = lane->links;
-	lane->links = l;
-	transfer_init(t, lane, on_connected);
+	transfer_init(t, c->transfer.lane, on_connected);
 	bytes_append(&t->url, c->transfer.url.data, c->transfer.url.len);
 	transfer_set_url(t);
 	host_use_address(t);
@@ -140,7 +163,8 @@ link_new(const struct outbound_call *c, long connect_ms)
 static bool
 is_for(const struct outbound_link *l, const struct outbound_call *c)
 {
-	return strcmp((const char *)l->transfer.url.data,
+	return c->is_direct == (l->transfer.easy == NULL) &&
+	       strcmp((const char *)l->transfer.url.data,
 		      (const char *)c->transfer.url.data) == 0;
 }
 
@@ -187,6 +211,40 @@ watch(struct outbound_link *l, bool is_new)
 		lane->tag | (uint32_t)l->fd);
 }
 
+/* End a call that has got no connection. */
+static void
+end_unconnected(struct outbound_call *c, const char *why)
+{
+	snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
+	end(c, c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
+	    c->transfer.why);
+}
+
+static void
+end_with_errno(struct outbound_call *c)
+{
+	end_unconnected(c, strerror(errno));
+	c->transfer.why[0] = (char)tolower((unsigned char)c->transfer.why[0]);
+}
+
+/* Like curl_easy_send(). */
+static CURLcode
+send_piece(struct outbound_link *l, struct slice piece, size_t *len)
+{
+	ssize_t n;
+
+	if (l->transfer.easy != NULL)
+		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
+				      len);
+	n = send(l->fd, piece.data, piece.len, MSG_NOSIGNAL);
+	if (n < 0)
+		return errno == EAGAIN ? CURLE_AGAIN : CURLE_SEND_ERROR;
+	*len = (size_t)n;
+	l->transfer.is_connected = true;
+	l->call->until_ms = l->call->deadline_ms;
+	return CURLE_OK;
+}
+
 /* Send as much of the request as the socket accepts. */
 static void
 send_some(struct outbound_link *l)
@@ -196,14 +254,18 @@ send_some(struct outbound_link *l)
 	CURLcode rc = CURLE_OK;
 	size_t n;
 
-	l->call->was_sent = true;
 	while (piece.len > 0) {
-		rc = curl_easy_send(l->transfer.easy, piece.data, piece.len,
-				    &n);
+		rc = send_piece(l, piece, &n);
 		if (rc != CURLE_OK)
 			break;
 		l->sent += n;
 		piece = outbound_call_body(l->call, l->sent);
+	}
+	l->call->was_sent |= l->transfer.is_connected;
+	if (rc == CURLE_SEND_ERROR && !l->transfer.is_connected) {
+		end_with_errno(l->call);
+		link_close(l);
+		return;
 	}
 	/* If the server accepts no more, it may have answered already:
 	 * receive_some() reads that first. */
@@ -223,15 +285,18 @@ try_again(struct outbound_link *l)
 	link_close(l);
 	if (c != NULL)
 		assign(c);
-} /* The connection has failed. If an earlier call has used it, the server may
-     have closed it before the request came. Then send the request on another
-     one, unless it must not be sent twice. */
+}
+
+/* The connection has failed. If an earlier call has used it, the server may
+ * have closed it before the request came. Then send the request on another
+ * one, unless it must not be sent twice. */
 static void
 fail(struct outbound_link *l, const char *why)
 {
 	struct outbound_call *c = l->call;
 
-	if (c != NULL && (!l->is_reused || l->in.len > 0 || c->once))
+	if (c != NULL &&
+	    (!l->is_reused || l->in.len > 0 || c->direct.has_begun || c->once))
 		end(c, OUTBOUND_CUT, why);
 	try_again(l);
 }
@@ -319,6 +384,103 @@ receive_some(struct outbound_link *l)
 		parse_reply(l);
 }
 
+/* ---- direct links ---- */
+
+static void
+on_closing(struct transfer *t, CURLcode result)
+{
+	(void)result;
+	link_close((struct outbound_link *)t);
+}
+
+/* NULL: the call has ended. */
+static struct outbound_link *
+link_new_direct(struct outbound_call *c)
+{
+	const int fd = direct_connect((const char *)c->transfer.url.data);
+	struct outbound_link *l;
+
+	if (fd < 0) {
+		end_with_errno(c);
+		return NULL;
+	}
+	l = link_add(c->transfer.lane, fd);
+	l->transfer.end = on_closing;
+	bytes_append(&l->transfer.url, c->transfer.url.data,
+		     c->transfer.url.len);
+	transfer_move(&l->transfer, &c->transfer.lane->out->transfers);
+	if (!watch(l, true)) {
+		end_unconnected(c, OUTBOUND_UNWATCHED);
+		link_close(l);
+		return NULL;
+	}
+	if (c->until_ms == 0 || c->until_ms > l->begun_ms + OUTBOUND_CONNECT_MS)
+		c->until_ms = l->begun_ms + OUTBOUND_CONNECT_MS;
+	return l;
+}
+
+/* A client handles no events between its calls, so ask the socket. */
+static bool
+is_stale(const struct outbound_link *l, uint64_t now_ms)
+{
+	char byte;
+
+	return l->transfer.easy == NULL && l->call == NULL &&
+	       (now_ms - l->idle_since_ms > IDLE_MS ||
+		recv(l->fd, &byte, 1, MSG_PEEK) >= 0 || errno != EAGAIN);
+}
+
+static void
+finish_direct(struct outbound_link *l)
+{
+	struct outbound_call *c = l->call;
+
+	c->result.status = c->direct.status;
+	c->result.body = (struct slice){c->reply.data, c->reply.len};
+	end(c, OUTBOUND_OK, NULL);
+	l->is_reused = true;
+	l->idle_since_ms = clock_now_ms();
+	if (c->direct.closes || l->is_blocked || l->in.len > 0)
+		link_close(l);
+}
+
+static void
+receive_direct(struct outbound_link *l)
+{
+	struct outbound_call *c = l->call;
+	const ssize_t n = recv(l->fd, bytes_reserve(&l->in, DIRECT_PIECE_BYTES),
+			       DIRECT_PIECE_BYTES, 0);
+
+	if (n < 0 && errno == EAGAIN)
+		return;
+	if (c == NULL) {
+		link_close(l); /* Closed, or data without a request. */
+		return;
+	}
+	if (n < 0 && !l->transfer.is_connected) {
+		end_with_errno(c);
+		link_close(l);
+		return;
+	}
+	if (n > 0) {
+		l->in.len += (size_t)n;
+		direct_read(c, &l->in);
+	}
+	if (c->direct.stage == DIRECT_WHOLE ||
+	    (n == 0 && c->direct.stage == DIRECT_UNTIL_CLOSED)) {
+		finish_direct(l);
+	} else if (c->stopped) {
+		end(c, OUTBOUND_CANCELLED, "cancelled");
+		link_close(l);
+	} else if (c->direct.stage == DIRECT_BAD) {
+		fail(l, c->too_long ? OUTBOUND_TOO_LONG : "no HTTP connection");
+	} else if (n <= 0) {
+		fail(l, OUTBOUND_LOST);
+	}
+}
+
+/* ---- a link for a call ---- */
+
 /* Find a link for a call that has none, and send the request. */
 static void
 assign(struct outbound_call *c)
@@ -331,8 +493,10 @@ assign(struct outbound_call *c)
 		next = l->next;
 		if (!is_for(l, c))
 			continue;
-		if (l->call == NULL && l->fd >= 0 && l->late_until_ms == 0 &&
-		    !is_current(l))
+		if (is_stale(l, now_ms))
+			link_close(l);
+		else if (l->call == NULL && l->fd >= 0 &&
+			 l->late_until_ms == 0 && !is_current(l))
 			l->late_until_ms = now_ms + RETIRE_MS;
 		else if (l->late_until_ms != 0 && l->late_until_ms <= now_ms)
 			link_close(l);
@@ -346,8 +510,9 @@ assign(struct outbound_call *c)
 	}
 	l = idle != NULL ? idle : pending;
 	if (l == NULL)
-		l = link_new(c, OUTBOUND_RESOLVE_MS);
-	if (l->call != NULL)
+		l = c->is_direct ? link_new_direct(c)
+				 : link_new(c, OUTBOUND_RESOLVE_MS);
+	if (l == NULL || l->call != NULL)
 		return;
 	l->call = c;
 	l->max_reply_bytes = c->max_reply_bytes;
@@ -382,9 +547,7 @@ on_connected(struct transfer *t, CURLcode result)
 	if (c != NULL) {
 		c->may_have_moved = result != CURLE_OK &&
 				    result != CURLE_COULDNT_RESOLVE_HOST;
-		snprintf(c->transfer.why, sizeof c->transfer.why, "%s", why);
-		end(c, c->was_sent ? OUTBOUND_CUT : OUTBOUND_UNREACHABLE,
-		    c->transfer.why);
+		end_unconnected(c, why);
 	}
 	link_close(l);
 }
@@ -428,6 +591,10 @@ abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 	end(c, outcome, why);
 	if (l == NULL)
 		return;
+	if (c->is_direct) {
+		link_close(l);
+		return;
+	}
 	c->may_have_moved = outcome == OUTBOUND_UNREACHABLE &&
 			    transfer_has_resolved(&l->transfer);
 	if (is_worth_waiting(l) ||
@@ -446,17 +613,25 @@ outbound_link_start(struct outbound_call *c,
 {
 	struct transfer *t = &c->transfer;
 	struct slice rest = {.len = 0};
+	const bool is_path =
+		strncmp(request->url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0;
+	struct bytes more = c->head;
 	const char *const *header;
 
-	assert(request->data == NULL);
+	assert(request->data == NULL || c->is_direct);
+	c->head = (struct bytes){.data = NULL};
 	c->started_us = clock_now_us();
 	if (request->deadline_ms != 0)
 		c->until_ms = clock_now_ms() + request->deadline_ms;
+	c->deadline_ms = c->until_ms;
 	if (request->payload != NULL)
 		rest = payload_slice(request->payload);
 	bytes_append(&t->url, request->url, strlen(request->url) + 1);
 	bytes_printf(&c->head, "%s %s HTTP/1.1\r\nHost: %s\r\n",
-		     request->method, request->path, outbound_host(&t->url));
+		     request->method, request->path,
+		     is_path ? "127.0.0.1" : outbound_host(&t->url));
+	bytes_append(&c->head, more.data, more.len);
+	bytes_close(&more);
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++)
 		bytes_printf(&c->head, "%s\r\n", *header);
@@ -468,7 +643,16 @@ outbound_link_start(struct outbound_call *c,
 	else
 		c->payload = payload_ref(request->payload);
 	transfer_move(t, &t->lane->out->peer_calls);
-	assign(c);
+	if (!c->is_direct)
+		assign(c);
+}
+
+void
+outbound_link_refuse(struct outbound_call *c, const char *why)
+{
+	c->started_us = clock_now_us();
+	transfer_move(&c->transfer, &c->transfer.lane->out->peer_calls);
+	end_unconnected(c, why);
 }
 
 void
@@ -488,6 +672,8 @@ outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 		return false;
 	if (l->is_blocked && (events & POLLER_IN) == 0)
 		send_some(l);
+	else if (l->transfer.easy == NULL)
+		receive_direct(l);
 	else
 		receive_some(l);
 	return true;
@@ -515,6 +701,7 @@ outbound_links_run(struct outbound *out)
 			t = t->next;
 			continue;
 		}
+		outbound_call_check_relay(c, &c->result);
 		outbound_call_finish(c, &c->result);
 		t = out->peer_calls; /* `done` may have ended others. */
 	}

@@ -4,11 +4,11 @@
 #define WIRE_OUTBOUND_PARTS_H
 
 #include <assert.h>
-#include <curl/curl.h>
 
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "tls/trust.h"
+#include "wire/lazy_curl.h"
 #include "wire/outbound.h"
 
 /* For setting an option, or adding a handle: these fail only if there is no
@@ -23,6 +23,11 @@
  * server before it asks the next one. Calls are often shorter, but later ones
  * use the result. */
 #define OUTBOUND_RESOLVE_MS 12000L
+
+/* A host that drops all packets must not use up a long deadline. If the host
+ * has several addresses, the first one gets half of this time, which is less
+ * than a client waits for an answer. */
+#define OUTBOUND_CONNECT_MS 3000L
 
 /* How long libcurl caches an address. Its own value for this, -1, disables the
  * cache in version 8.14. */
@@ -56,6 +61,8 @@ struct outbound {
 	struct transfer *peer_calls; /* Calls that use links. */
 	struct outbound_host *hosts;
 	struct outbound_tls tls;
+	bool is_client;
+	bool has_curl; /* See outbound_load(). */
 	bool may_relay;
 	char relay[LIMIT_URL_BYTES]; /* The URL of a socket; "": none. */
 	bool has_left_address;       /* See resume_connecting(). */
@@ -66,7 +73,7 @@ struct outbound_lane {
 	struct outbound *out;
 	unsigned number;
 	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
-	CURLM *multi;
+	CURLM *multi; /* NULL before the first transfer. */
 	uint64_t due_ms;       /* When libcurl wants to be called. */
 	struct transfer *idle; /* Ended calls, for reuse. */
 	struct outbound_link *links;
@@ -115,10 +122,45 @@ bool transfer_has_resolved(const struct transfer *t);
  * server's certificate was rejected. */
 bool transfer_explain(struct transfer *t, CURLcode result);
 
+/* ---- outbound_direct.c: a client's calls without libcurl ---- */
+
+/* What comes next in a reply. */
+enum direct_stage {
+	DIRECT_STATUS,
+	DIRECT_FIELDS,
+	DIRECT_BODY,
+	DIRECT_UNTIL_CLOSED, /* A body that ends with the connection. */
+	DIRECT_CHUNK_SIZE,
+	DIRECT_CHUNK,
+	DIRECT_CHUNK_END,
+	DIRECT_TRAILER,
+	DIRECT_WHOLE,
+	DIRECT_BAD, /* Malformed, or outbound_call_take() has refused it. */
+};
+
+struct direct_reply {
+	enum direct_stage stage;
+	int status;
+	struct bytes fields; /* The lines of the head, each with a NUL. */
+	uint64_t left;       /* Bytes of the body, or of the chunk. */
+	bool has_begun;
+	bool closes; /* The server closes the connection after the reply. */
+};
+
+bool direct_can_send(const struct outbound_request *request);
+
+/* A socket that may still be connecting, or -1 with errno. */
+int direct_connect(const char *url);
+
+/* Continue c->direct with the bytes of `in`, and remove those that it used. */
+void direct_read(struct outbound_call *c, struct bytes *in);
+
+const char *direct_header(const struct direct_reply *r, const char *name);
+
 /* ---- outbound_call.c: one request and its reply ---- */
 
 struct outbound_call {
-	struct transfer transfer; /* A call to a peer has no handle. */
+	struct transfer transfer; /* A call on a link has no handle. */
 	struct curl_slist *headers;
 	struct bytes head; /* The start of the body, or all of a small one. */
 	struct payload *payload; /* The rest of the body. */
@@ -139,7 +181,10 @@ struct outbound_call {
 	void (*header)(void *user, struct slice line);
 	/* The socket that it goes to, if that may offer to relay; or "". */
 	char socket[LIMIT_URL_BYTES];
-	/* The rest is only for calls to peers. */
+	/* The rest is only for calls on links: to peers, and direct ones. */
+	bool is_direct;
+	struct direct_reply direct;
+	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
 	uint64_t started_us;
 	uint64_t until_ms; /* 0: no deadline. */
@@ -152,6 +197,16 @@ void outbound_call_free(struct outbound_call *c);
 /* The next piece of the request's body after its first `at` bytes; empty at the
  * end. */
 struct slice outbound_call_body(const struct outbound_call *c, size_t at);
+
+/* Pass a piece of the reply's body to `data`, or keep it. False: the call must
+ * end, because it is `stopped` or `too_long`. */
+bool outbound_call_take(struct outbound_call *c, int status,
+			struct slice piece);
+
+/* Note a socket that offers to relay. If it could not reach the member, report
+ * that as if the call had gone there directly. */
+void outbound_call_check_relay(struct outbound_call *c,
+			       struct outbound_reply *reply);
 
 /* Call `done`, and release the call. */
 void outbound_call_finish(struct outbound_call *c,
@@ -195,9 +250,12 @@ struct reply_form {
 };
 enum reply_head outbound_read_head(struct slice text, struct reply_form *form);
 
-/* Send the request, or as much of it as the socket accepts. */
+/* Send the request, or as much of it as the socket accepts. c->head has the
+ * headers that the request lacks. A direct call waits for the next run. */
 void outbound_link_start(struct outbound_call *c,
 			 const struct outbound_request *request);
+/* End a call that cannot be started; `why` is copied. */
+void outbound_link_refuse(struct outbound_call *c, const char *why);
 void outbound_link_cancel(struct outbound_call *c);
 
 /* Handle an event of `fd`; false if no link has this descriptor. */

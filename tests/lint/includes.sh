@@ -44,8 +44,10 @@ bad() {
 	[ -z "$files" ] || {
 		bad '#include <jansson' "$files" '^lib/(base/json|wire/codec)'
 		bad '#include <sys/epoll' "$(git ls-files 'lib/*.[ch]')" '^lib/base/poller'
-		bad '#include <curl' "$files" '^lib/wire/outbound'
+		bad '#include <curl' "$files" '^lib/wire/lazy_curl\.h:'
+		bad '#include "wire/lazy_curl' "$files" '^lib/wire/outbound'
+		bad '#include "tls/lazy_gnutls' "$files" '^lib/tls/'
 		# The load of raft-bench has connections of its own.
-		bad '#include <gnutls' "$files" '^(lib/tls|cmd/bench/load_tls\.c:)'
+		bad '#include <gnutls' "$files" '^(lib/tls/lazy_gnutls\.h|cmd/bench/load_tls\.c):'
 	}
 } | sed 's/$/   <- may not be included here/' | awk '1; END { exit NR > 0 }'

@@ -12,7 +12,7 @@
 #include <unistd.h>
 
 #include "fake_server.h"
-#include "wire/outbound.h"
+#include "wire/outbound_parts.h"
 
 /* What became of a call. */
 struct result {
@@ -79,18 +79,24 @@ renew(struct talk *t)
 					 .done = on_done};
 }
 
-/* Most tests are run for calls to members, too: `*state` is not NULL then.
- * Nobody listens if `handle` is NULL. */
+static char of_a_client[] = "direct";
+
+/* Most tests are run for calls to members and for the direct calls of a client,
+ * too: `*state` is not NULL then. Nobody listens if `handle` is NULL. */
 static void
 begin(struct talk *t, void **state,
       enum fake_action (*handle)(void *user, const struct fake_request *r,
 				 struct bytes *out))
 {
+	const bool is_direct = *state == of_a_client;
 	struct rk_error err;
 
-	*t = (struct talk){.is_peer = *state != NULL};
-	assert_int_equal(outbound_open(&t->out, &err), RK_OK);
+	*t = (struct talk){.is_peer = *state != NULL && !is_direct};
+	assert_int_equal(is_direct ? outbound_open_client(&t->out, &err)
+				   : outbound_open(&t->out, &err),
+			 RK_OK);
 	fake_dead_url(t->url);
+	assert_int_equal(outbound_is_direct(t->out, t->url), is_direct);
 	if (handle != NULL) {
 		t->server = fake_server_start(handle, NULL);
 		snprintf(t->url, sizeof t->url, "%s",
@@ -594,6 +600,129 @@ environment_does_not_choose_a_proxy(void **state)
 	end(&t);
 }
 
+/* Replies as gateways send them. A server closes after each. */
+static const struct {
+	const char *text;
+	int status; /* 0: OUTBOUND_CUT. */
+	const char *body;
+} forms[] = {
+#define HEAD    "HTTP/1.1 200 OK\r\nRaft-Index: 7\r\n"
+#define CHUNKED HEAD "Transfer-Encoding: chunked\r\n\r\n"
+	{CHUNKED "2\r\nab\r\nA;x=y\r\n0123456789\r\n0\r\nA: b\r\n\r\n", 200,
+	 "ab0123456789"},
+	{HEAD "\r\nuntil the end", 200, "until the end"},
+	{"HTTP/1.0 502\nraft-index:\t7 \ncontent-length:2\n\nno", 502, "no"},
+	{"HTTP/1.1 103 Early Hints\r\nRaft-Index: 1\r\n\r\n" HEAD
+	 "Content-Length: 0\r\n\r\n",
+	 200, ""},
+	{"HTTP/1.1 204 No Content\r\nRaft-Index: 7\r\n\r\n", 204, ""},
+	{HEAD "Content-Length: 2\r\n\r\nabcd", 200, "ab"},
+	{HEAD "Content-Length: 5\r\n\r\nabcd", 0, NULL},
+	{HEAD "Content-Length: -1\r\n\r\n", 0, NULL},
+	{CHUNKED "2\r\nab\r\n", 0, NULL},
+	{CHUNKED "x\r\nab\r\n0\r\n\r\n", 0, NULL},
+	{CHUNKED "10000000000000002\r\nab\r\n0\r\n\r\n", 0, NULL},
+	{"SSH-2.0-OpenSSH\r\n", 0, NULL},
+	{"\x15\x03\x03", 0, NULL},
+};
+
+static enum fake_action
+answer_in_form(void *user, const struct fake_request *r, struct bytes *out)
+{
+	(void)user;
+	bytes_append_text(out, forms[r->number - 1].text);
+	return FAKE_REPLY_CLOSE;
+}
+
+static void
+reply_may_have_any_form_of_http(void **state)
+{
+	struct talk t;
+	size_t i;
+
+	begin(&t, state, answer_in_form);
+	for (i = 0; i < LEN(forms); i++) {
+		renew(&t);
+		t.q.lane = (unsigned)i; /* For a new connection. */
+		ask(&t);
+		assert_int_equal(t.r.status, forms[i].status);
+		assert_int_equal(t.r.outcome, forms[i].status != 0
+						      ? OUTBOUND_OK
+						      : OUTBOUND_CUT);
+		if (forms[i].status == 0)
+			continue;
+		assert_string_equal(t.r.header, "7");
+		bytes_append_char(&t.r.body, '\0');
+		assert_string_equal((char *)t.r.body.data, forms[i].body);
+	}
+	end(&t);
+}
+
+static void
+direct_reply_may_come_byte_by_byte(void **state)
+{
+	struct outbound_call c = {.max_reply_bytes = 100};
+	struct bytes in = {.data = NULL};
+	const char *p;
+
+	(void)state;
+	for (p = forms[0].text; *p != '\0'; p++) {
+		assert_int_not_equal(c.direct.stage, DIRECT_WHOLE);
+		bytes_append_char(&in, *p);
+		direct_read(&c, &in);
+	}
+	assert_int_equal(c.direct.stage, DIRECT_WHOLE);
+	bytes_append_char(&c.reply, '\0');
+	assert_string_equal((char *)c.reply.data, forms[0].body);
+	bytes_close(&c.direct.fields);
+	bytes_close(&c.reply);
+	bytes_close(&in);
+}
+
+/* The server has closed the kept connection while the client was idle. */
+static void
+closed_connection_leaves_no_doubt(void **state)
+{
+	struct talk t;
+
+	begin(&t, state, echo);
+	ask(&t);
+	fake_server_stop(t.server);
+	t.server = NULL;
+	poll(&(struct pollfd){.fd = outbound_fd(t.out), .events = POLLIN}, 1,
+	     -1);
+	renew(&t);
+	t.q.once = true;
+	outbound_start(t.out, &t.q);
+	outbound_links_run(t.out); /* Before the event is handled. */
+	wait_for_it(&t);
+	assert_int_equal(t.r.outcome, OUTBOUND_UNREACHABLE);
+	end(&t);
+}
+
+/* Clear text must never take the place of TLS. */
+static void
+only_addresses_in_clear_text_are_direct(void **state)
+{
+	struct talk t;
+
+	begin(&t, state, NULL);
+	assert_true(outbound_is_direct(t.out, "http://[::1]:7401"));
+	assert_false(outbound_is_direct(t.out, "http://localhost:7401"));
+	assert_false(outbound_is_direct(t.out, "http://127.0.0.1.test:7401"));
+	assert_false(outbound_is_direct(t.out, "http://[fe80::1%25lo]:7401"));
+	outbound_use_pin(t.out, "sha256//");
+	assert_false(outbound_is_direct(t.out, t.url));
+	assert_true(outbound_is_direct(t.out, "unix:/socket"));
+	end(&t);
+}
+
+#define DIRECT(test)                                                           \
+	{                                                                      \
+		.name = #test "_directly", .test_func = test,                  \
+		.initial_state = of_a_client                                   \
+	}
+
 #define TO_MEMBER(test)                                                        \
 	{                                                                      \
 		.name = #test "_to_a_member", .test_func = test,               \
@@ -605,32 +734,51 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reply_comes_with_status_headers_and_body),
+		DIRECT(reply_comes_with_status_headers_and_body),
 		cmocka_unit_test(body_of_any_size_is_head_then_payload),
+		DIRECT(body_of_any_size_is_head_then_payload),
 		TO_MEMBER(body_of_any_size_is_head_then_payload),
 		cmocka_unit_test(fault_l11_lanes_keep_connections_of_their_own),
+		DIRECT(fault_l11_lanes_keep_connections_of_their_own),
 		TO_MEMBER(fault_l11_lanes_keep_connections_of_their_own),
 		cmocka_unit_test(unreachable_when_nobody_listens),
+		DIRECT(unreachable_when_nobody_listens),
 		TO_MEMBER(unreachable_when_nobody_listens),
 		cmocka_unit_test(cut_when_the_server_closes_without_a_reply),
+		DIRECT(cut_when_the_server_closes_without_a_reply),
 		TO_MEMBER(cut_when_the_server_closes_without_a_reply),
 		cmocka_unit_test(deadline_ends_a_call_that_hangs),
+		DIRECT(deadline_ends_a_call_that_hangs),
 		TO_MEMBER(deadline_ends_a_call_that_hangs),
 		cmocka_unit_test(cancel_ends_a_call_at_once),
+		DIRECT(cancel_ends_a_call_at_once),
 		TO_MEMBER(cancel_ends_a_call_at_once),
 		cmocka_unit_test(reply_over_the_limit_is_cut_off),
+		DIRECT(reply_over_the_limit_is_cut_off),
 		TO_MEMBER(reply_over_the_limit_is_cut_off),
 		cmocka_unit_test(data_takes_the_body_in_pieces_and_may_stop_it),
+		DIRECT(data_takes_the_body_in_pieces_and_may_stop_it),
 		cmocka_unit_test(stale_connection_is_replaced),
+		DIRECT(stale_connection_is_replaced),
 		TO_MEMBER(stale_connection_is_replaced),
 		TO_MEMBER(cut_when_a_second_attempt_finds_nobody),
 		TO_MEMBER(reply_cut_off_anywhere_is_none),
 		cmocka_unit_test(refusal_is_heard_before_all_is_sent),
+		DIRECT(refusal_is_heard_before_all_is_sent),
 		TO_MEMBER(refusal_is_heard_before_all_is_sent),
 		cmocka_unit_test(request_that_may_be_repeated_is_sent_again),
+		DIRECT(request_that_may_be_repeated_is_sent_again),
 		TO_MEMBER(request_that_may_be_repeated_is_sent_again),
 		cmocka_unit_test(request_is_sent_once_where_that_is_asked),
+		DIRECT(request_is_sent_once_where_that_is_asked),
 		TO_MEMBER(request_is_sent_once_where_that_is_asked),
 		TO_MEMBER(late_replies_cost_no_connections),
+		cmocka_unit_test(reply_may_have_any_form_of_http),
+		DIRECT(reply_may_have_any_form_of_http),
+		cmocka_unit_test(direct_reply_may_come_byte_by_byte),
+		DIRECT(reply_cut_off_anywhere_is_none),
+		DIRECT(closed_connection_leaves_no_doubt),
+		DIRECT(only_addresses_in_clear_text_are_direct),
 		cmocka_unit_test(environment_does_not_choose_a_proxy),
 		TO_MEMBER(environment_does_not_choose_a_proxy),
 	};

@@ -5,13 +5,13 @@
 
 #include <arpa/inet.h>
 #include <curl/curl.h>
-#include <dlfcn.h>
 #include <poll.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "base/lazy.h"
 #include "base/mem.h"
 #include "fake_server.h"
 #include "store/file.h"
@@ -27,12 +27,10 @@ static char built_in[96];
 typedef CURLcode set_option(CURL *easy, CURLoption option, ...);
 
 /* Stands before the real one. All values are as large as a pointer. */
-#undef curl_easy_setopt
-__attribute__((visibility("default"))) CURLcode
-curl_easy_setopt(CURL *easy, CURLoption option, ...)
+static CURLcode
+with_built_in(CURL *easy, CURLoption option, ...)
 {
-	set_option *real =
-		(set_option *)(uintptr_t)dlsym(RTLD_NEXT, "curl_easy_setopt");
+	set_option *real = curl_easy_setopt;
 	va_list args;
 	void *value;
 
@@ -42,6 +40,17 @@ curl_easy_setopt(CURL *easy, CURLoption option, ...)
 	if (option == CURLOPT_CAPATH && value == NULL && built_in[0] != '\0')
 		return real(easy, CURLOPT_CAINFO, built_in);
 	return real(easy, option, value);
+}
+
+void *__real_lazy_find(enum lazy_library library, const char *name);
+void *__wrap_lazy_find(enum lazy_library library, const char *name);
+
+void *
+__wrap_lazy_find(enum lazy_library library, const char *name)
+{
+	if (strcmp(name, "curl_easy_setopt") == 0)
+		return (void *)(uintptr_t)with_built_in;
+	return __real_lazy_find(library, name);
 }
 
 static void

@@ -1,0 +1,59 @@
+/* lazy.c - shared libraries that are loaded when they are first used. */
+
+#include "base/lazy.h"
+
+#include <dlfcn.h>
+#include <errno.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "base/error.h"
+
+/* The Makefile takes the file names from the linker. */
+static const struct {
+	const char *file;
+	const char *newest; /* Of the functions that are used. */
+} libraries[] = {
+	[LAZY_CURL] = {RK_CURL_FILE, "curl_easy_header"},
+	[LAZY_GNUTLS] = {RK_GNUTLS_FILE, "gnutls_priority_init2"},
+};
+
+/* No lock, which fork(2) could leave locked: threads that race get the same
+ * handle. */
+static void *_Atomic handles[LAZY_GNUTLS + 1];
+
+enum rk_code
+lazy_load(enum lazy_library library, struct rk_error *err)
+{
+	const char *file = libraries[library].file;
+	void *handle;
+
+	if (handles[library] != NULL)
+		return RK_OK;
+	handle = dlopen(file, RTLD_LAZY);
+	if (handle == NULL ||
+	    dlsym(handle, libraries[library].newest) == NULL) {
+		error_set(err, RK_FAILED, "cannot load %s", dlerror());
+		return error_hint(err, "install the package that has %s", file);
+	}
+	handles[library] = handle;
+	return RK_OK;
+}
+
+void *
+lazy_find(enum lazy_library library, const char *name)
+{
+	const int saved = errno;
+	struct rk_error err;
+	void *address;
+
+	if (lazy_load(library, &err) == RK_OK) {
+		address = dlsym(handles[library], name);
+		errno = saved;
+		if (address != NULL)
+			return address;
+		error_set(&err, RK_FAILED, "cannot load %s", dlerror());
+	}
+	fprintf(stderr, "%s: %s\n", program_invocation_short_name, err.text);
+	_exit(127);
+}

@@ -1,0 +1,40 @@
+/* lazy_curl.h - the header of libcurl, which is loaded when it is first used.
+ *
+ * A function that is not listed here is an undefined reference. */
+
+#ifndef WIRE_LAZY_CURL_H
+#define WIRE_LAZY_CURL_H
+
+#include <curl/curl.h>
+
+#include "base/lazy.h"
+
+#undef curl_easy_getinfo
+#undef curl_easy_setopt
+#undef curl_multi_setopt
+
+/* clang-format off */
+#define curl_easy_cleanup LAZY(LAZY_CURL, curl_easy_cleanup)
+#define curl_easy_getinfo LAZY(LAZY_CURL, curl_easy_getinfo)
+#define curl_easy_header LAZY(LAZY_CURL, curl_easy_header)
+#define curl_easy_init LAZY(LAZY_CURL, curl_easy_init)
+#define curl_easy_pause LAZY(LAZY_CURL, curl_easy_pause)
+#define curl_easy_recv LAZY(LAZY_CURL, curl_easy_recv)
+#define curl_easy_send LAZY(LAZY_CURL, curl_easy_send)
+#define curl_easy_setopt LAZY(LAZY_CURL, curl_easy_setopt)
+#define curl_easy_strerror LAZY(LAZY_CURL, curl_easy_strerror)
+#define curl_global_cleanup LAZY(LAZY_CURL, curl_global_cleanup)
+#define curl_global_init LAZY(LAZY_CURL, curl_global_init)
+#define curl_multi_add_handle LAZY(LAZY_CURL, curl_multi_add_handle)
+#define curl_multi_assign LAZY(LAZY_CURL, curl_multi_assign)
+#define curl_multi_cleanup LAZY(LAZY_CURL, curl_multi_cleanup)
+#define curl_multi_info_read LAZY(LAZY_CURL, curl_multi_info_read)
+#define curl_multi_init LAZY(LAZY_CURL, curl_multi_init)
+#define curl_multi_remove_handle LAZY(LAZY_CURL, curl_multi_remove_handle)
+#define curl_multi_setopt LAZY(LAZY_CURL, curl_multi_setopt)
+#define curl_multi_socket_action LAZY(LAZY_CURL, curl_multi_socket_action)
+#define curl_slist_append LAZY(LAZY_CURL, curl_slist_append)
+#define curl_slist_free_all LAZY(LAZY_CURL, curl_slist_free_all)
+/* clang-format on */
+
+#endif /* WIRE_LAZY_CURL_H */

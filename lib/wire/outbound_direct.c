@@ -1,0 +1,274 @@
+/* outbound_direct.c - a client's calls in clear text, without libcurl.
+ *
+ * Loading libcurl takes most of the time of a short program. A call to a unix
+ * socket or to a numeric address needs neither its resolver nor its TLS, so it
+ * uses a link with a socket of its own; see outbound_link.c. A gateway may
+ * stand before the member, so the reply may have any form of HTTP/1. */
+
+#include <arpa/inet.h>
+#include <errno.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "wire/codec_members.h"
+#include "wire/outbound_parts.h"
+
+/* The limits of libcurl: for a head, and before and between keepalives. */
+#define HEAD_BYTES  (300U << 10)
+#define KEEPALIVE_S 60
+
+/* ---- the connection ---- */
+
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+	struct sockaddr_un path;
+};
+
+/* Returns the size of the address; 0 if the URL has none, but a name. */
+static socklen_t
+address_of(const char *url, union address *a)
+{
+	const char *colon = strrchr(url, ':');
+	char host[INET6_ADDRSTRLEN];
+	uint64_t port;
+
+	memset(a, 0, sizeof *a);
+	if (strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0) {
+		url += strlen(URL_OF_PATH);
+		if (url[0] == '\0' || strlen(url) >= sizeof a->path.sun_path)
+			return 0;
+		a->path.sun_family = AF_UNIX;
+		memcpy(a->path.sun_path, url, strlen(url));
+		return sizeof a->path;
+	}
+	if (colon == NULL ||
+	    !bytes_parse_u64(colon + 1, strlen(colon + 1), UINT16_MAX, &port))
+		return 0;
+	if (sscanf(url, "http://%45[0-9.]", host) == 1 &&
+	    url + strlen("http://") + strlen(host) == colon &&
+	    inet_pton(AF_INET, host, &a->v4.sin_addr) == 1) {
+		a->v4.sin_family = AF_INET;
+		a->v4.sin_port = htons((uint16_t)port);
+		return sizeof a->v4;
+	}
+	if (sscanf(url, "http://[%45[0-9a-fA-F:.]", host) == 1 &&
+	    url + strlen("http://[]") + strlen(host) == colon &&
+	    colon[-1] == ']' &&
+	    inet_pton(AF_INET6, host, &a->v6.sin6_addr) == 1) {
+		a->v6.sin6_family = AF_INET6;
+		a->v6.sin6_port = htons((uint16_t)port);
+		return sizeof a->v6;
+	}
+	return 0;
+}
+
+bool
+outbound_is_direct(const struct outbound *out, const char *url)
+{
+	union address a;
+
+	return out->is_client && address_of(url, &a) != 0 &&
+	       (!out->tls.is_on || a.any.sa_family == AF_UNIX);
+}
+
+/* libcurl encodes or refuses other bytes of a path, and gives a meaning to
+ * headers without a value. */
+bool
+direct_can_send(const struct outbound_request *request)
+{
+	const char *const *header = request->headers;
+	const char *p;
+
+	for (p = request->path; *p != '\0'; p++) {
+		if (*p <= ' ' || *p > '~' || *p == '#')
+			return false;
+	}
+	for (; header != NULL && *header != NULL; header++) {
+		p = strchr(*header, ':');
+		if (p == NULL || p[1 + strspn(p + 1, " \t")] == '\0')
+			return false;
+	}
+	return request->header == NULL && strcmp(request->method, "HEAD") != 0;
+}
+
+static void
+set_option(int fd, int level, int name, int value)
+{
+	(void)setsockopt(fd, level, name, &value, sizeof value);
+}
+
+int
+direct_connect(const char *url)
+{
+	union address a;
+	const socklen_t size = address_of(url, &a);
+	const int fd = socket(a.any.sa_family,
+			      SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	int number;
+
+	if (fd < 0)
+		return -1;
+	if (a.any.sa_family != AF_UNIX) {
+		set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
+		set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
+		set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S);
+		set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S);
+	}
+	if (connect(fd, &a.any, size) == 0 || errno == EINPROGRESS)
+		return fd;
+	number = errno;
+	close(fd);
+	errno = number;
+	return -1;
+}
+
+/* ---- the reply ---- */
+
+const char *
+direct_header(const struct direct_reply *r, const char *name)
+{
+	const size_t len = strlen(name);
+	const char *line;
+	size_t at;
+
+	for (at = 0; at < r->fields.len; at += strlen(line) + 1) {
+		line = (const char *)r->fields.data + at;
+		if (strncasecmp(line, name, len) == 0 && line[len] == ':')
+			return line + len + 1 + strspn(line + len + 1, " \t");
+	}
+	return NULL;
+}
+
+static bool
+has_word(const struct direct_reply *r, const char *name, const char *word)
+{
+	const char *value = direct_header(r, name);
+
+	return value != NULL && strcasestr(value, word) != NULL;
+}
+
+static enum direct_stage
+read_status(struct direct_reply *r, const char *line)
+{
+	uint64_t status;
+
+	if (strlen(line) < strlen("HTTP/1.1 200") ||
+	    strncmp(line, "HTTP/1.", 7) != 0 || line[8] != ' ' ||
+	    !bytes_parse_u64(line + 9, 3, 999, &status) || status < 100 ||
+	    (line[12] != ' ' && line[12] != '\0'))
+		return DIRECT_BAD;
+	r->status = (int)status;
+	r->closes = line[7] == '0';
+	r->fields.len = 0;
+	return DIRECT_FIELDS;
+}
+
+/* The head is complete: find out where the body ends (RFC 9112, 6.3). */
+static enum direct_stage
+begin_body(struct direct_reply *r)
+{
+	const char *length = direct_header(r, "Content-Length");
+
+	if (r->status < 200)
+		return DIRECT_STATUS;
+	r->closes |= has_word(r, "Connection", "close");
+	if (r->status == 204 || r->status == 304)
+		return DIRECT_WHOLE;
+	if (has_word(r, "Transfer-Encoding", "chunked"))
+		return DIRECT_CHUNK_SIZE;
+	if (length == NULL) {
+		r->closes = true;
+		r->left = UINT64_MAX;
+		return DIRECT_UNTIL_CLOSED;
+	}
+	if (!bytes_parse_u64(length, strlen(length), INT64_MAX, &r->left))
+		return DIRECT_BAD;
+	return r->left > 0 ? DIRECT_BODY : DIRECT_WHOLE;
+}
+
+static enum direct_stage
+read_chunk_size(struct direct_reply *r, const char *line)
+{
+	const size_t digits = strspn(line, "0123456789abcdefABCDEF");
+
+	if (digits == 0 || digits > 16 || strchr("; \t", line[digits]) == NULL)
+		return DIRECT_BAD;
+	r->left = strtoull(line, NULL, 16);
+	return r->left > 0 ? DIRECT_CHUNK : DIRECT_TRAILER;
+}
+
+/* `line` has `len` bytes before its line feed, and is overwritten. */
+static enum direct_stage
+read_line(struct direct_reply *r, char *line, size_t len)
+{
+	while (len > 0 && memchr("\r \t", line[len - 1], 3) != NULL)
+		len--;
+	line[len] = '\0';
+	if (strlen(line) != len || r->fields.len + len > HEAD_BYTES)
+		return DIRECT_BAD;
+	if (r->stage == DIRECT_STATUS)
+		return read_status(r, line);
+	if (r->stage == DIRECT_CHUNK_SIZE)
+		return read_chunk_size(r, line);
+	if (r->stage == DIRECT_CHUNK_END)
+		return len == 0 ? DIRECT_CHUNK_SIZE : DIRECT_BAD;
+	if (r->stage == DIRECT_TRAILER)
+		return len == 0 ? DIRECT_WHOLE : DIRECT_TRAILER;
+	if (len == 0)
+		return begin_body(r);
+	bytes_append(&r->fields, line, len + 1);
+	return DIRECT_FIELDS;
+}
+
+/* Returns how many of the bytes were used; 0: a line is not complete. */
+static size_t
+read_some(struct outbound_call *c, uint8_t *data, size_t len)
+{
+	struct direct_reply *r = &c->direct;
+	const uint8_t *end;
+
+	if (r->left > 0) {
+		len = len < r->left ? len : (size_t)r->left;
+		r->left -= len;
+		if (!outbound_call_take(c, r->status,
+					(struct slice){data, len}))
+			r->stage = DIRECT_BAD;
+		else if (r->left == 0)
+			r->stage = r->stage == DIRECT_CHUNK ? DIRECT_CHUNK_END
+							    : DIRECT_WHOLE;
+		return len;
+	}
+	end = memchr(data, '\n', len);
+	if (end != NULL) {
+		r->stage = read_line(r, (char *)data, (size_t)(end - data));
+		return (size_t)(end - data) + 1;
+	}
+	/* Another protocol may never send a line feed. */
+	if (len > HEAD_BYTES || (r->stage == DIRECT_STATUS &&
+				 memcmp(data, "HTTP/", len < 5 ? len : 5) != 0))
+		r->stage = DIRECT_BAD;
+	return 0;
+}
+
+void
+direct_read(struct outbound_call *c, struct bytes *in)
+{
+	struct direct_reply *r = &c->direct;
+	size_t at = 0, used = 1;
+
+	r->has_begun = true;
+	while (at < in->len && used > 0 && r->stage != DIRECT_WHOLE &&
+	       r->stage != DIRECT_BAD) {
+		used = read_some(c, in->data + at, in->len - at);
+		at += used;
+	}
+	in->len -= at;
+	memmove(in->data, in->data + at, in->len);
+}

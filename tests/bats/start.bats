@@ -1,0 +1,50 @@
+#!/usr/bin/env bats
+#
+# What a program loads and sends when it starts: in a shell loop, that is its time.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# Which of the large libraries the dynamic linker has loaded for COMMAND.
+loaded() { # COMMAND [ARG...]
+	rm -f linker.*
+	LD_DEBUG=files LD_DEBUG_OUTPUT=linker "$@" >/dev/null || return
+	grep -q 'file=libraftkit' linker.* || return
+	sed -nE 's/.*file=lib(curl|gnutls)[-.].*/\1/p' linker.* | sort -u
+}
+
+@test "start: clear text to an address needs neither libcurl nor GnuTLS" {
+	cluster_start 1
+	raft-status --wait=healthy -t 60s
+	for command in 'raft-append x' 'raft-append -k key x' raft-dump raft-status \
+		'raft-lock name true' 'raft-once name true'; do
+		# shellcheck disable=SC2086 # Words.
+		run -0 loaded $command
+		[ -z "$output" ]
+	done
+	run -0 loaded raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
+	[ "${lines[0]}" = curl ]
+
+	# LeakSanitizer cannot run under strace. Only a slow answer is a reason
+	# to send the request again, with the same key.
+	ASAN_OPTIONS=detect_leaks=0 strace -f -s 500 -o calls -e trace=sendto \
+		raft-append -t 60s x
+	grep -m 1 sendto calls | grep -E '"POST /v1/log HTTP.*\\r\\n\\r\\nx"'
+	run -1 grep -vE 'POST /v1/log |\+\+\+' calls
+}
+
+@test "start: a library that cannot be loaded is named" {
+	for name in $(readelf -d "$RAFTKIT_BIN/../needed.so" |
+		grep -oE 'lib(curl|gnutls)[-a-z]*\.so[.0-9]*'); do
+		: >"$name"
+	done
+	cluster_start 1
+	run -0 env LD_LIBRARY_PATH="$PWD" raft-append x
+	run -1 env LD_LIBRARY_PATH="$PWD" raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
+	[[ $output == *"cannot load "*libcurl*"install the package"* ]]
+	run -127 env LD_LIBRARY_PATH="$PWD" raft-cert new tls 127.0.0.1
+	[[ $output == "raft-cert: cannot load "*libgnutls* ]]
+}
