@@ -30,7 +30,8 @@ if [ "${OLD:-}" ]; then
 		printf 'bench: OLD=%s: no raft-node there\n' "$OLD" >&2
 		exit 2
 	}
-	# Only the members are old; all clients are those of this tree.
+	# Only the members are old; all clients are those of this tree, but
+	# for the raft-append of a loop.
 	mkdir "$work/old"
 	ln -s "$(realpath "$OLD/raft-node")" "$work/old/raft-node"
 fi
@@ -57,7 +58,7 @@ measure_old() ( # As measure.
 	name=$1
 	shift
 	case $name in
-	etcd* | libraft*) return ;;
+	etcd* | libraft* | redis*) return ;;
 	esac
 	[ "${OLD:-}" ] || return 0
 	PATH=$work/old:$PATH
