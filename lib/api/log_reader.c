@@ -51,8 +51,9 @@ fill(struct line_cursor *c, struct node *n, rk_index index, bool ahead,
 	c->from = c->to = index;
 	if (index >= end)
 		return error_set(err, RK_ABSENT, "no entry %" PRIu64, index);
-	return history_read(machine_history(n->machine), index, end,
-			    ahead ? AHEAD_BYTES : 1, &c->lines, &c->to, err);
+	return history_read(machine_history(n->machine), index,
+			    ahead ? end : index + 1, AHEAD_BYTES, &c->lines,
+			    &c->to, err);
 }
 
 enum rk_code

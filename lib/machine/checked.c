@@ -12,11 +12,14 @@
 #include "machine/linefile.h"
 
 /* Single entries are read often, so a piece is small. */
-#define PIECES      256
+#define PIECES      1024
 #define PIECE_BYTES (LIMIT_SUMS_BLOCK_BYTES / PIECES)
 
-/* The maximum number of cached blocks, at 1 KiB each. */
+/* The maximum number of cached blocks, at 4 KiB each. */
 #define CACHED_BLOCKS_MAX 8192
+
+/* Reads of more bytes than this do not go through c->bytes. */
+#define BUFFERED_BYTES 4096
 
 /* The first `count` pieces are known: `ends` has the checksums of all bytes of
  * the history up to the end of each. */
@@ -115,7 +118,7 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
      const struct piece *r, struct rk_error *err)
 {
 	uint64_t start = sums_block(r->from);
-	uint32_t ends[PIECES] = {0}, crc = r->before;
+	uint32_t crc = r->before;
 	uint64_t at, next;
 	size_t i;
 
@@ -132,15 +135,17 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 			next = r->to;
 		crc = crc32c(crc, c->bytes.data + (at - r->from),
 			     (size_t)(next - at));
-		ends[i] = crc;
+		/* It counts only if the whole range is correct. */
+		if (i >= b->count)
+			b->ends[i] = crc;
 	}
 	if (crc != r->crc32c)
 		return damaged(r, err);
 	c->bytes.len = (size_t)(r->to - r->from);
 	/* The last piece may be incomplete. */
 	i = (size_t)(r->to - start) / PIECE_BYTES;
-	for (; b->count < i; b->count++)
-		b->ends[b->count] = ends[b->count];
+	if (b->count < i)
+		b->count = i;
 	return RK_OK;
 }
 
@@ -194,7 +199,7 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 			*len = (size_t)(boundary - offset);
 		b = find_block(c, offset);
 		r = find_range(c, b, offset, offset + *len);
-		if (*len > PIECE_BYTES && is_known(b, offset, *len))
+		if (*len > BUFFERED_BYTES && is_known(b, offset, *len))
 			return read_known(c, p, &r, data, *len, offset, err);
 		if (load(c, p, b, &r, err))
 			return err->code;
@@ -203,6 +208,15 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 		*len = (size_t)(c->from + c->bytes.len - offset);
 	memcpy(data, c->bytes.data + (offset - c->from), *len);
 	return RK_OK;
+}
+
+struct slice
+checked_buffered(const struct checked *c, uint64_t offset)
+{
+	if (!is_buffered(c, offset, 1))
+		return (struct slice){(const uint8_t *)"", 0};
+	return (struct slice){c->bytes.data + (offset - c->from),
+			      (size_t)(c->from + c->bytes.len - offset)};
 }
 
 const uint8_t *

@@ -45,6 +45,10 @@ RK_CHECKED enum rk_code checked_read(struct checked *c, const struct parts *p,
 				     void *data, size_t len, uint64_t offset,
 				     struct rk_error *err);
 
+/* The verified bytes from `offset` on that are in memory; maybe none. They are
+ * valid until the next call. */
+struct slice checked_buffered(const struct checked *c, uint64_t offset);
+
 /* Return a pointer to these bytes, valid until the next call. NULL if more than
  * their own pieces would have to be read, or if they are corrupt. */
 const uint8_t *checked_view(struct checked *c, const struct parts *p,

@@ -11,8 +11,8 @@
 /* Within a range of this size, lines are counted. */
 #define NEAR_BYTES 65536
 
-/* The number of interpolation steps, and the bytes that each one reads. */
-#define GUESSES     4
+/* The number of interpolation steps, and the most bytes that one reads. */
+#define GUESSES     5
 #define GUESS_BYTES 4096
 
 /* ---- binary search ---- */
@@ -137,28 +137,31 @@ next_line(const uint8_t *p, const uint8_t *end)
 /* Look for `index` where it would be if all lines between `low` and `high` had
  * the same size. If it is not there, narrow the range. False if there are no
  * lines, or if their indexes are corrupt or not consecutive. The bytes may be
- * unverified, because the result is only a hint. */
+ * unverified, because the result is only a hint. The first guess reads only as
+ * much as two lines, and so may find none. */
 static bool
-guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
+guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
+      bool is_first)
 {
 	uint64_t end = history_written(h);
-	double share = (double)(index - low->index) /
-		       (double)(high->index - low->index);
-	uint64_t at = (uint64_t)(share * (double)(high->offset - low->offset));
+	double each = (double)(high->offset - low->offset) /
+		      (double)(high->index - low->index);
+	uint64_t at = (uint64_t)(each * (double)(index - low->index));
 	struct bytes *scratch = &h->checked.scratch;
 	const uint8_t *piece, *line;
 	struct rk_error ignored;
 	rk_index found, number;
-	size_t len;
+	size_t len = GUESS_BYTES, before = GUESS_BYTES / 2;
 
-	/* One piece of checked.c, if it is known. */
-	at += low->offset;
-	at -= at % GUESS_BYTES;
-	if (at < low->offset)
-		at = low->offset;
+	if (is_first && each < GUESS_BYTES / 2) {
+		before = (size_t)each / 2;
+		len = 4 * before;
+	}
+	at = low->offset + (at > before ? at - before : 0);
 	if (at >= end)
 		return false;
-	len = end - at < GUESS_BYTES ? (size_t)(end - at) : GUESS_BYTES;
+	if (len > end - at)
+		len = (size_t)(end - at);
 	piece = checked_view(&h->checked, &h->parts, at, len);
 	if (piece == NULL) {
 		if (linefile_peek(&h->parts, bytes_reserve(scratch, len), len,
@@ -169,7 +172,9 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 	line = piece;
 	if (at > low->offset)
 		line = next_line(piece, piece + len);
-	if (line == NULL || !linefile_parse(line, len, &found))
+	if (line == NULL)
+		return len < GUESS_BYTES && is_first;
+	if (!linefile_parse(line, (size_t)(piece + len - line), &found))
 		return false;
 	if (found >= index) {
 		*high = (struct mark){found, at + (uint64_t)(line - piece)};
@@ -178,7 +183,9 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index)
 		return true;
 	}
 	for (; line != NULL && found <= index; found++) {
-		if (!linefile_parse(line, len, &number) || number != found)
+		if (!linefile_parse(line, (size_t)(piece + len - line),
+				    &number) ||
+		    number != found)
 			return false;
 		*low = (struct mark){found, at + (uint64_t)(line - piece)};
 		line = next_line(line, piece + len);
@@ -201,7 +208,7 @@ interpolate(struct history *h, struct mark *low, struct mark high,
 		return true;
 	}
 	for (i = 0; i < GUESSES && at.index < index; i++) {
-		if (!guess(h, &at, &high, index))
+		if (!guess(h, &at, &high, index, i == 0))
 			return false;
 	}
 	*low = at;
@@ -440,21 +447,38 @@ estimate_bytes(const struct history *h, uint64_t count)
 	return count < all / each ? (count + count / 8 + 1) * each : all;
 }
 
+/* How many bytes to read for the lines from `mark` up to `to` - 1. */
+static uint64_t
+bytes_to_read(const struct history *h, struct mark mark, rk_index to)
+{
+	struct slice known = checked_buffered(&h->checked, mark.offset);
+	const uint8_t *newline = NULL;
+	struct mark low, high;
+	uint64_t bytes;
+
+	/* The search for a line has usually read all of it. */
+	if (to == mark.index + 1)
+		newline = memchr(known.data, '\n', known.len);
+	if (newline != NULL)
+		return (uint64_t)(newline + 1 - known.data);
+	bytes = estimate_bytes(h, to - mark.index);
+	find_around(h, to - 1, &low, &high);
+	return bytes < high.offset - mark.offset ? bytes
+						 : high.offset - mark.offset;
+}
+
 /* Read the lines that are in the file. */
 static enum rk_code
 read_written(struct history *h, rk_index from, rk_index to, size_t max_bytes,
 	     struct bytes *out, rk_index *end, struct rk_error *err)
 {
 	size_t before = out->len;
-	struct mark mark, low, high;
+	struct mark mark;
 	uint64_t max;
 
 	if (locate(h, from, &mark, err))
 		return error_wrap(err, "%s", h->path);
-	max = estimate_bytes(h, to - from);
-	find_around(h, to - 1, &low, &high);
-	if (max > high.offset - mark.offset)
-		max = high.offset - mark.offset;
+	max = bytes_to_read(h, (struct mark){from, mark.offset}, to);
 	if (max > max_bytes)
 		max = max_bytes;
 	if (read_lines(h, mark.offset, (size_t)max, out, err) ||

@@ -129,6 +129,31 @@ damage_is_read_for_nobody(void **state)
 	assert_true(refused > 0);
 }
 
+static void
+single_entry_costs_few_bytes_and_is_verified_each_time(void **state)
+{
+	struct fixture *f = *state;
+	rk_index index;
+	int i;
+
+	for (index = 1; index < LINES; index += 400)
+		assert_true(reads(f, index, index + 1, 4096));
+	for (i = 0; i < 200; i++) {
+		/* These lines have the same size, and are not in the last
+		 * block. */
+		index = prng_range(&f->prng, 2000, 9000);
+		assert_true(reads(f, 1, 2, 4096));
+		assert_true(reads(f, index, index + 1, 4096));
+		assert_in_range(f->h->checked.bytes.len, 1, 2048);
+		assert_true(reads(f, 1, 2, 4096));
+		put(f, f->starts[index + 1] - 4, false);
+		assert_false(reads(f, index, index + 1, 4096));
+		assert_false(reads(f, index, index + 1, 4096));
+		put(f, f->starts[index + 1] - 4, true);
+		assert_true(reads(f, index, index + 1, 4096));
+	}
+}
+
 /* As after a snapshot was received on top of the member's own lines. */
 static void
 damaged_block_does_not_prevent_opening(void **state)
@@ -370,6 +395,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		TEST(damage_is_read_for_nobody),
+		TEST(single_entry_costs_few_bytes_and_is_verified_each_time),
 		TEST(damaged_block_does_not_prevent_opening),
 		TEST(damaged_block_gives_no_checksum),
 		TEST(checksum_of_another_member_is_compared),
