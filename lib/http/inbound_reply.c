@@ -17,7 +17,7 @@
 #define REPLY_PIECE_TIME_MS 1000
 
 /* Enough for the headers of most replies. */
-#define HEADERS_BYTES 320
+#define HEADERS_BYTES 384
 
 #define DAY_S 86400U
 
@@ -91,12 +91,19 @@ date_line(struct inbound *in)
 }
 
 static void
-begin_header(struct inbound_request *r, const char *name)
+add_header(struct inbound_request *r, const char *name, const char *value,
+	   size_t len)
 {
+	const size_t name_len = strlen(name), all = name_len + len + 4;
+	uint8_t *to;
+
 	if (r->headers.data == NULL)
 		bytes_reserve(&r->headers, HEADERS_BYTES);
-	bytes_append_text(&r->headers, name);
-	bytes_append(&r->headers, ": ", 2);
+	to = mempcpy(bytes_reserve(&r->headers, all), name, name_len);
+	to = mempcpy(to, ": ", 2);
+	to = mempcpy(to, value, len);
+	memcpy(to, "\r\n", 2);
+	r->headers.len += all;
 }
 
 /* Leave out a header without a value, or with a CR or LF in it. */
@@ -106,19 +113,20 @@ inbound_add_header(struct inbound_request *r, const char *name,
 {
 	const size_t len = strcspn(value, "\r\n");
 
-	if (len == 0 || value[len] != '\0')
-		return;
-	begin_header(r, name);
-	bytes_append(&r->headers, value, len);
-	bytes_append(&r->headers, "\r\n", 2);
+	if (len != 0 && value[len] == '\0')
+		add_header(r, name, value, len);
 }
 
 void
 inbound_add_number(struct inbound_request *r, const char *name, uint64_t value)
 {
-	begin_header(r, name);
-	bytes_append_u64(&r->headers, value);
-	bytes_append(&r->headers, "\r\n", 2);
+	char digits[20];
+	size_t at = sizeof digits;
+
+	do
+		digits[--at] = (char)('0' + value % 10);
+	while ((value /= 10) != 0);
+	add_header(r, name, digits + at, sizeof digits - at);
 }
 
 void
