@@ -719,7 +719,19 @@ deadline_ms(const struct node *n, const struct waiter *held)
 					   : at;
 }
 
-static const struct waiter_type read_type = {advance, deadline_ms, read_free};
+/* A round confirms many reads at once. The first clients get their replies
+ * while the others are served. */
+static bool
+advance_held(struct node *n, struct waiter *held)
+{
+	if (!advance(n, held))
+		return false;
+	inbound_pace(n->in);
+	return true;
+}
+
+static const struct waiter_type read_type = {advance_held, deadline_ms,
+					     read_free};
 
 /* ---- requests ---- */
 

@@ -132,6 +132,10 @@ void inbound_run(struct inbound *in); /* Must not be called by `handle`. */
  * them, too. */
 void inbound_flush(struct inbound *in);
 
+/* The same, but only if the replies have waited long enough since an earlier
+ * call. For a caller that answers many requests in a row; not for `handle`. */
+void inbound_pace(struct inbound *in);
+
 struct inbound_counts {
 	uint64_t connections; /* Accepted. */
 	uint64_t requests;    /* Complete ones, given to `handle`. */

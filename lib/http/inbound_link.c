@@ -335,6 +335,15 @@ step(struct link *l)
 	return false;
 }
 
+/* Whether the link's reply is sent with those of others (inbound_pace()). */
+static bool
+joins_burst(const struct link *l)
+{
+	return l->state == LINK_SENDING && l->queue.list == &l->in->answered &&
+	       !l->is_member && !l->is_last && !l->in->is_closing &&
+	       !has_input(l);
+}
+
 void
 link_drive(struct link *l)
 {
@@ -345,7 +354,7 @@ link_drive(struct link *l)
 		link_set_deadline(l, l->left_ms);
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
-	while (step(l)) {
+	while (step(l) && !joins_burst(l)) {
 		if (++steps < STEPS_MAX)
 			continue;
 		link_schedule(l);
@@ -354,7 +363,7 @@ link_drive(struct link *l)
 	conn_release_input(&l->conn);
 	if (l->conn.is_broken)
 		link_close(l);
-	if (l->queue.list == &l->in->answered)
+	if (l->queue.list == &l->in->answered && !joins_burst(l))
 		list_move(&l->queue, NULL); /* A step has sent it. */
 	if (l->state == LINK_CLOSED)
 		link_end(l);

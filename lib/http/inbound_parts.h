@@ -151,6 +151,7 @@ struct inbound {
 	uint64_t unnamed_ms;      /* When they look again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
 	struct bytes piece; /* The output of a stream's source. */
+	uint64_t burst_us;  /* When to send `answered`; 0: not set. */
 	uint64_t date_s;    /* The Unix time of `date`. */
 	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
 	char refusal[256]; /* Why the last request was refused. */

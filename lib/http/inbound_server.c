@@ -22,6 +22,12 @@
  * has work, too. */
 #define TURN_MAX_US 10000
 
+/* How long replies are gathered while there are more requests. If each were
+ * sent at once, a proxy or a client with many connections would sleep after it,
+ * and waking it takes longer than a read. If all were sent at the end, it would
+ * have nothing to do meanwhile. */
+#define BURST_US 100
+
 /* How many rounds the server makes at its end, to send the last replies. */
 #define CLOSING_ROUNDS 8
 
@@ -185,20 +191,41 @@ take_events(struct inbound *in)
 	}
 }
 
+static void
+pace(struct inbound *in, uint64_t now_us)
+{
+	if (in->answered.count == 0)
+		return;
+	if (in->burst_us == 0)
+		in->burst_us = now_us + BURST_US;
+	else if (now_us >= in->burst_us)
+		inbound_flush(in);
+}
+
+void
+inbound_pace(struct inbound *in)
+{
+	pace(in, clock_now_us());
+}
+
 /* Drive the links that are in the queue now, at least one, until `end_us`. */
 static void
-drive_queue(struct link_list *queue, uint64_t end_us)
+drive_queue(struct inbound *in, struct link_list *queue, uint64_t end_us)
 {
 	size_t count = queue->count;
+	uint64_t now_us;
 	struct link *l;
 
 	while (count-- > 0 && queue->first != NULL) {
 		l = queue->first->link;
 		list_move(&l->queue, NULL);
 		link_drive(l);
-		if (clock_now_us() >= end_us)
+		now_us = clock_now_us();
+		pace(in, now_us);
+		if (now_us >= end_us)
 			break;
 	}
+	inbound_flush(in);
 }
 
 void
@@ -211,6 +238,7 @@ inbound_flush(struct inbound *in)
 		list_move(&l->queue, NULL);
 		link_flush(l);
 	}
+	in->burst_us = 0;
 }
 
 /* Each stage of a request has a deadline of its own. One that restarted with
@@ -241,7 +269,7 @@ run_timers(struct inbound *in)
 		listeners_run(in);
 	if (in->unnamed.count > 0 && now_ms >= in->unnamed_ms) {
 		in->unnamed_ms = now_ms + UNNAMED_STEP_MS;
-		drive_queue(&in->unnamed, NEVER);
+		drive_queue(in, &in->unnamed, NEVER);
 	}
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
@@ -267,11 +295,11 @@ inbound_run(struct inbound *in)
 	do {
 		requests = in->counts.requests;
 		take_events(in);
-		drive_queue(&in->ready, begun_us + TURN_MAX_US);
+		drive_queue(in, &in->ready, begun_us + TURN_MAX_US);
 	} while ((in->counts.requests > requests || in->ready.count > 0) &&
 		 clock_now_us() < begun_us + TURN_US);
-	drive_queue(&in->handshakes, begun_us + TURN_US);
-	drive_queue(&in->unverified, begun_us + TURN_US);
+	drive_queue(in, &in->handshakes, begun_us + TURN_US);
+	drive_queue(in, &in->unverified, begun_us + TURN_US);
 	run_timers(in);
 }
 
@@ -306,8 +334,8 @@ inbound_close(struct inbound *in)
 	for (i = 0; i < CLOSING_ROUNDS && in->listener_count > 0; i++) {
 		inbound_flush(in);
 		take_events(in);
-		drive_queue(&in->ready, NEVER);
-		drive_queue(&in->handshakes, 0);
+		drive_queue(in, &in->ready, NEVER);
+		drive_queue(in, &in->handshakes, 0);
 		listeners_run(in);
 	}
 	listeners_close(in);

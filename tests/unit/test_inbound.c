@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <string.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -79,6 +80,45 @@ reply_carries_its_headers(void **state)
 	assert_non_null(strptime(date, "Date: %a, %d %b %Y %H:%M:%S GMT", &tm));
 	assert_in_range(timegm(&tm), before - 1, time(NULL));
 	http_hang_up(&c);
+}
+
+#define CROWD 4
+
+/* Each request takes a millisecond. The last one must find that another client
+ * has its reply. */
+static void
+answer_slowly(struct http *h, struct inbound_request *r)
+{
+	const struct http_client *clients = h->user;
+	struct pollfd fds[CROWD];
+	size_t i;
+
+	for (i = 0; i < CROWD; i++)
+		fds[i] = (struct pollfd){.fd = clients[i].fd, .events = POLLIN};
+	if (h->handled == CROWD)
+		assert_true(poll(fds, CROWD, 10000) > 0);
+	poll(NULL, 0, 1);
+	http_echo(r);
+}
+
+static void
+replies_do_not_wait_for_all_other_requests(void **state)
+{
+	struct http *h = *state;
+	struct http_client clients[CROWD];
+	size_t i;
+
+	h->handle = answer_slowly;
+	h->user = clients;
+	for (i = 0; i < CROWD; i++) {
+		http_connect(h, &clients[i]);
+		http_say(&clients[i], HTTP_GET("/"));
+	}
+	http_wait_handled(h, NULL, CROWD);
+	for (i = 0; i < CROWD; i++) {
+		http_wait(h, &clients[i], "GET / ");
+		http_hang_up(&clients[i]);
+	}
 }
 
 static void
@@ -406,6 +446,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		IN(http_setup, request_tells_its_query_and_headers),
 		IN(http_setup, reply_carries_its_headers),
+		IN(http_setup, replies_do_not_wait_for_all_other_requests),
 		IN(http_setup, reply_may_be_empty),
 		IN(http_setup, head_gets_the_length_without_the_body),
 		IN(http_setup, large_bodies_come_whole),
