@@ -12,6 +12,7 @@
  * leader. So there are also rounds without a read from time to time. */
 
 #include <string.h>
+#include <strings.h>
 
 #include "api/read_index.h"
 #include "base/clock.h"
@@ -44,6 +45,8 @@ struct confirms {
 	rk_id leader;               /* The leader that was asked... */
 	rk_term term;               /* ...and its term. */
 	struct outbound_call *call; /* NULL: this member's core was asked. */
+	bool has_commit;            /* The reply to that call has... */
+	rk_index commit;            /* ...this Raft-Commit. */
 	/* When the current round began, by clock_boot_ms(). */
 	uint64_t began_ms;
 	uint64_t refresh_ms; /* When to begin a round without a read. */
@@ -118,20 +121,30 @@ read_index_released(struct node *n, const struct effect_read *released)
 }
 
 static void
+on_header(void *user, struct slice line)
+{
+	static const char name[] = "Raft-Commit: ";
+	struct confirms *c = ((struct node *)user)->confirms;
+	const char *text = (const char *)line.data;
+	const size_t len = strlen(name);
+
+	if (line.len > len + 2 && strncasecmp(text, name, len) == 0)
+		c->has_commit = bytes_parse_u64(text + len, line.len - len - 2,
+						LIMIT_NUMBER, &c->commit);
+}
+
+static void
 on_reply(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
 	struct node *n = user;
-	const char *text;
-	rk_index index;
+	struct confirms *c = n->confirms;
 
-	n->confirms->call = NULL;
-	text = reply->outcome == OUTBOUND_OK && reply->status == 200
-		       ? outbound_reply_header(call, "Raft-Commit")
-		       : NULL;
-	if (text != NULL &&
-	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &index))
-		succeed(n->confirms, index);
+	(void)call;
+	c->call = NULL;
+	if (reply->outcome == OUTBOUND_OK && reply->status == 200 &&
+	    c->has_commit)
+		succeed(c, c->commit);
 	else
 		fail(n);
 }
@@ -144,13 +157,16 @@ ask_leader(struct node *n, const char *url)
 		.url = url,
 		.path = "/v1/log?limit=0",
 		.lane = LANE_CLIENT,
+		.is_peer = true,
 		.headers = headers,
 		.deadline_ms = n->settings.core.request_timeout_ms,
 		.max_reply_bytes = 4096,
 		.user = n,
 		.done = on_reply,
+		.header = on_header,
 	};
 
+	n->confirms->has_commit = false;
 	n->confirms->call = node_ask(n, request);
 }
 

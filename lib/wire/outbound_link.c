@@ -301,6 +301,17 @@ fail(struct outbound_link *l, const char *why)
 	try_again(l);
 }
 
+static void
+tell_head(struct outbound_call *c, struct slice head)
+{
+	const uint8_t *p = head.data, *end = p + head.len, *next;
+
+	for (; c->header != NULL && p < end; p = next) {
+		next = (const uint8_t *)memchr(p, '\n', (size_t)(end - p)) + 1;
+		c->header(c->user, (struct slice){p, (size_t)(next - p)});
+	}
+}
+
 /* End the call with its reply. False: the host asks for TLS, and the call has
  * another link. */
 static bool
@@ -315,6 +326,7 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 		try_again(l);
 		return false;
 	}
+	tell_head(c, (struct slice){l->in.data, form->head_bytes});
 	bytes_append(&c->reply, body.data, body.len);
 	c->result.status = form->status;
 	/* If the answer is an error, another member may have this address

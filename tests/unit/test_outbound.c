@@ -162,6 +162,30 @@ hang(void *user, const struct fake_request *r, struct bytes *out)
 }
 
 static void
+note_line(void *user, struct slice line)
+{
+	struct result *r = user;
+
+	bytes_append(&r->body, line.data, line.len);
+	bytes_append_char(&r->body, '|');
+}
+
+static void
+head_of_the_reply_comes_line_by_line(void **state)
+{
+	static const char lines[] = "HTTP/1.1 200 OK\r\n|Raft-Index: 7\r\n|";
+	struct talk t;
+
+	begin(&t, state, echo);
+	t.q.header = note_line;
+	ask(&t);
+	assert_int_equal(t.r.outcome, OUTBOUND_OK);
+	assert_true(t.r.body.len > strlen(lines));
+	assert_memory_equal(t.r.body.data, lines, strlen(lines));
+	end(&t);
+}
+
+static void
 reply_comes_with_status_headers_and_body(void **state)
 {
 	struct talk t;
@@ -735,6 +759,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(reply_comes_with_status_headers_and_body),
 		DIRECT(reply_comes_with_status_headers_and_body),
+		cmocka_unit_test(head_of_the_reply_comes_line_by_line),
+		TO_MEMBER(head_of_the_reply_comes_line_by_line),
 		cmocka_unit_test(body_of_any_size_is_head_then_payload),
 		DIRECT(body_of_any_size_is_head_then_payload),
 		TO_MEMBER(body_of_any_size_is_head_then_payload),
