@@ -78,8 +78,8 @@ link_header(const struct link *k, const char *name)
 
 	while ((line = memchr(line, '\n', (size_t)(end - line))) != NULL) {
 		line++;
-		if ((size_t)(end - line) > len &&
-		    strncasecmp(line, name, len) == 0 && line[len] == ':')
+		if ((size_t)(end - line) > len && line[len] == ':' &&
+		    strncasecmp(line, name, len) == 0)
 			return line + len + 1;
 	}
 	return NULL;
@@ -137,7 +137,8 @@ link_read_head(struct link *k)
 		return false;
 	k->head_len = (size_t)(end - k->in) + 4;
 	length = link_header(k, "Content-Length");
-	k->is_chunked = link_header(k, "Transfer-Encoding") != NULL;
+	k->is_chunked =
+		length == NULL && link_header(k, "Transfer-Encoding") != NULL;
 	k->chunks = (struct chunks){.left = 0};
 	k->reply_bytes = length != NULL ? strtoull(length, NULL, 10) : 0;
 	k->body_bytes = k->is_chunked ? 1 : k->reply_bytes;
