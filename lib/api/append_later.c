@@ -97,19 +97,11 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 	line_cursor_close(&cursor);
 }
 
-void
-later_tick(struct node *n)
+static void
+deliver(struct node *n, const struct key_due *due, size_t count)
 {
-	uint64_t deadline_ms = later_deadline_ms(n);
-	struct key_due due[BATCH_ENTRIES];
 	struct append_wait *w;
-	size_t count;
 
-	if (deadline_ms == 0 || deadline_ms > n->now_ms)
-		return;
-	count = keys_due(key_table(n), clock_wall_ms(), due, LEN(due));
-	if (count == 0)
-		return; /* The clock was set back. */
 	n->appends->later.first = due[0].entry.index;
 	n->appends->later.retry_ms = n->now_ms + RETRY_MS;
 	w = append_wait_new(n->appends);
@@ -122,4 +114,20 @@ later_tick(struct node *n)
 		append_admit(n, w);
 	else
 		append_wait_free(n->appends, w);
+}
+
+void
+later_tick(struct node *n)
+{
+	uint64_t deadline_ms = later_deadline_ms(n);
+	struct key_due *due; /* On the stack it would be zeroed in each pass. */
+	size_t count;
+
+	if (deadline_ms == 0 || deadline_ms > n->now_ms)
+		return;
+	due = mem_resize(NULL, BATCH_ENTRIES, sizeof *due);
+	count = keys_due(key_table(n), clock_wall_ms(), due, BATCH_ENTRIES);
+	if (count != 0) /* Otherwise the clock was set back. */
+		deliver(n, due, count);
+	mem_free(due);
 }
