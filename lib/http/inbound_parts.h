@@ -156,6 +156,7 @@ struct inbound {
 	char date[sizeof "Date: Thu, 17 Dec 2026 12:31:44 GMT\r\n"];
 	char refusal[256]; /* Why the last request was refused. */
 	struct inbound_counts counts;
+	uint64_t writes;     /* Requests other than GET and HEAD. */
 	uint64_t warned_ms;  /* When the last warning was traced. */
 	uint64_t suppressed; /* Warnings since then that were not traced. */
 };

@@ -418,6 +418,8 @@ request_read_body(struct link *l)
 		link_become(l, LINK_WAITING);
 		r->is_handled = true;
 		in->counts.requests++;
+		in->writes +=
+			r->method != INBOUND_GET && r->method != INBOUND_HEAD;
 		in->settings.handle(in->settings.context, r);
 	}
 	return true;

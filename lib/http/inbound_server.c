@@ -14,8 +14,9 @@
 #include "base/poller.h"
 #include "http/inbound_parts.h"
 
-/* How long a run looks for more requests while they keep coming. This makes
- * larger batches for the disk and for the other members. */
+/* How long a run looks for more requests while writes keep coming. This makes
+ * larger batches for the disk and for the other members. Reads would only wait
+ * longer for their confirmation. */
 #define TURN_US 1000
 
 /* After this time a run ends although links are ready: the rest of the member
@@ -289,14 +290,14 @@ void
 inbound_run(struct inbound *in)
 {
 	const uint64_t begun_us = clock_now_us();
-	uint64_t requests;
+	uint64_t writes;
 
 	inbound_flush(in);
 	do {
-		requests = in->counts.requests;
+		writes = in->writes;
 		take_events(in);
 		drive_queue(in, &in->ready, begun_us + TURN_MAX_US);
-	} while ((in->counts.requests > requests || in->ready.count > 0) &&
+	} while ((in->writes > writes || in->ready.count > 0) &&
 		 clock_now_us() < begun_us + TURN_US);
 	drive_queue(in, &in->handshakes, begun_us + TURN_US);
 	drive_queue(in, &in->unverified, begun_us + TURN_US);
