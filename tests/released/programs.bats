@@ -36,9 +36,18 @@ same_by_both() {
 	[ -z "$differs" ]
 }
 
+# The released programs pass control characters beyond ASCII to a pipe, which is wrong.
+# Run a command, and escape these in its output.
+escaped() {
+	"$@" | perl -pe 's{\xc2[\x80-\x9f]|\xe2\x80[\xaa-\xae]|\xe2\x81[\xa6-\xa9]}
+		{sprintf "\\x%*v02x", "\\x", $&}ge'
+	return "${PIPESTATUS[0]}"
+}
+
 @test "programs: files are read as by the released ones" {
+	export -f escaped
 	same_by_both <<-'EOF'
-		raft-dump c/1
+		escaped raft-dump c/1
 		raft-dump -J --all -i 2000:5000 c/1
 		raft-dump -J -y noop,configuration c/2
 		raft-dump -0 -n 100 c/3
@@ -47,7 +56,7 @@ same_by_both() {
 		raft-dump --format='%i %t %y %T %s %n %x %b\n' -i -3000: c/1
 		raft-dump --since=2026-12-20T22:16:41Z c/1
 		raft-dump --until=2026-12-20T22:16:40Z --stats c/1
-		raft-dump c/1/log/*.seg
+		escaped raft-dump c/1/log/*.seg
 		raft-dump -i 99999 c/1
 		raft-dump -i 9:3 c/1
 		raft-dump --check c/1
