@@ -70,6 +70,7 @@ can_raise(const struct node *n, bool *some_silent)
 	struct rk_error ignored;
 
 	return n->addresses.version < VERSION_AUTHORS &&
+	       versions_want_authors(n) &&
 	       versions_need(n, VERSION_AUTHORS, "record authors", some_silent,
 			     &ignored) == RK_OK;
 }

@@ -137,11 +137,18 @@ all_reported(const struct node *n, const struct addresses *a, uint64_t version)
 	return true;
 }
 
+bool
+versions_want_authors(const struct node *n)
+{
+	if (n->trust == NULL || n->settings.authors == 0)
+		return false;
+	return n->settings.authors != SETTING_AUTO || n->began_empty;
+}
+
 void
 versions_allow_authors(const struct node *n, struct addresses *a)
 {
-	if (n->trust != NULL && n->settings.authors != 0 &&
-	    a->version < VERSION_AUTHORS &&
+	if (versions_want_authors(n) && a->version < VERSION_AUTHORS &&
 	    all_reported(n, &n->addresses, VERSION_AUTHORS) &&
 	    all_reported(n, a, VERSION_AUTHORS))
 		a->version = VERSION_AUTHORS;

@@ -351,6 +351,7 @@ struct schedule {
 struct node {
 	const struct node_hooks *duties;
 	struct node_settings settings;
+	bool began_empty; /* The cluster was new when this member started. */
 	struct identity identity;
 	struct peer_identity self;
 	const struct trace *trace;

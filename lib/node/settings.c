@@ -25,6 +25,7 @@ enum kind {
 	KIND_COUNT,
 	KIND_SYNC,
 	KIND_FLAG,  /* yes or no. */
+	KIND_AUTO,  /* The same, or SETTING_AUTO. */
 	KIND_SCOPE, /* An enum who_scope, up to SCOPE_APPEND. */
 	KIND_KEEP,
 	/* From here on, text. */
@@ -36,12 +37,13 @@ enum kind {
 };
 
 static const char *const value_words[] = {
-	[KIND_DURATION] = "DUR",   [KIND_BYTES] = "SIZE",
-	[KIND_COUNT] = "N",        [KIND_SYNC] = "full|off",
-	[KIND_FLAG] = "[yes|no]",  [KIND_KEEP] = "SIZE|AGE",
-	[KIND_NAME] = "NAME",      [KIND_URL] = "HOST:PORT",
-	[KIND_HOSTS] = "NAME,...", [KIND_DIR] = "DIR",
-	[KIND_FILE] = "FILE",      [KIND_SCOPE] = "none|read|append",
+	[KIND_DURATION] = "DUR",     [KIND_BYTES] = "SIZE",
+	[KIND_COUNT] = "N",          [KIND_SYNC] = "full|off",
+	[KIND_FLAG] = "[yes|no]",    [KIND_KEEP] = "SIZE|AGE",
+	[KIND_NAME] = "NAME",        [KIND_URL] = "HOST:PORT",
+	[KIND_HOSTS] = "NAME,...",   [KIND_DIR] = "DIR",
+	[KIND_FILE] = "FILE",        [KIND_SCOPE] = "none|read|append",
+	[KIND_AUTO] = "auto|yes|no",
 };
 
 struct row {
@@ -89,8 +91,10 @@ static const struct row rows[] = {
 	{"local-users", KIND_SCOPE, "none", SCOPE_NONE, SCOPE_APPEND,
 	 "scope on that socket, except for root and the group raftkit",
 	 AT(local_users)},
-	{"authors", KIND_FLAG, "yes", 0, 1,
-	 "record which client wrote each entry", AT(authors)},
+	{"authors", KIND_AUTO, "auto", 0, SETTING_AUTO,
+	 "record which client wrote each entry; auto: not in a cluster that "
+	 "was upgraded",
+	 AT(authors)},
 	{"election-timeout-min", KIND_DURATION, "500ms", 10, DAY_MS,
 	 "minimum wait before an election", AT(core.election_timeout_min_ms)},
 	{"election-timeout-max", KIND_DURATION, "1s", 11, DAY_MS,
@@ -284,6 +288,13 @@ parse(const struct row *row, const char *text, uint64_t *n,
 				 text);
 	case KIND_FLAG:
 		return parse_flag(text, n, err);
+	case KIND_AUTO:
+		*n = SETTING_AUTO;
+		if (strcasecmp(text, "auto") == 0 ||
+		    parse_flag(text, n, err) == RK_OK)
+			return RK_OK;
+		return error_set(err, RK_USAGE,
+				 "'%.64s' is not auto, yes or no", text);
 	case KIND_SCOPE:
 		return parse_scope(text, n, err);
 	case KIND_DIR:

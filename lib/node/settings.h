@@ -8,6 +8,8 @@
 #include "node/keep_rules.h"
 #include "raftkit.h"
 
+#define SETTING_AUTO 2
+
 struct node_settings {
 	/* Its `id` and `seed` are set at the start. */
 	struct core_settings core;
@@ -38,7 +40,7 @@ struct node_settings {
 	char tls_authority[512];
 	char tls_cert[512];
 	char tls_key[512];
-	uint64_t authors;                  /* 0 or 1. */
+	uint64_t authors;                  /* 0, 1 or SETTING_AUTO. */
 	uint64_t require_tls;              /* 0 or 1. */
 	char socket_dir[SOCKET_DIR_BYTES]; /* A path, "auto", or "no". */
 	uint64_t local_users;              /* An enum who_scope. */

@@ -490,6 +490,17 @@ limit_inflight(struct core_settings *s)
 		s->max_payload_bytes = SPACE_AHEAD_BYTES;
 }
 
+/* Whether this member begins a cluster that has no entries yet, except for the
+ * no-op of each term in which it was alone. */
+static bool
+is_new_cluster(const struct node *n)
+{
+	const struct log_end last = core_last(n->core);
+
+	return !n->identity.joined && core_configuration(n->core)->index == 0 &&
+	       last.index <= last.term;
+}
+
 static void
 start_core(struct node *n, struct recovery *r)
 {
@@ -521,6 +532,7 @@ start_core(struct node *n, struct recovery *r)
 	limit_inflight(&n->settings.core);
 	record_start(n->record, &n->settings.core, &start);
 	n->core = core_new(&n->settings.core, &start);
+	n->began_empty = is_new_cluster(n);
 	n->deadline_ms = n->now_ms;
 	prng_init(&n->prng, n->settings.core.seed);
 	campaign_soon(n);

@@ -55,9 +55,32 @@ is_recorded() {
 	done
 }
 
+restart_all() {
+	local id
+	for id in 1 2 3; do
+		raft-cluster restart "$id"
+		raft-status -t 60s --wait=healthy
+	done
+}
+
+@test "authors: an upgraded cluster records none by default, and can go back" {
+	PATH=$KEYED:$PATH SAFE=1 cluster_start 3 "$STEADY"
+	raft-append old
+	restart_all
+	lead_by 1
+	raft-append new
+	raft-forget --yes --before="$(raft-append newer)"
+	[ "$(last_author)" = - ]
+	PATH=$KEYED:$PATH restart_all
+	"$KEYED/raft-append" back
+	[ "$("$KEYED/raft-dump" --raw)" = $'newer\nback' ]
+}
+
 @test "authors: none while a member is old; then it cannot come back" {
 	local id
 	PATH=$KEYED:$PATH SAFE=1 cluster_start 3 "$STEADY"
+	cp "$RAFT_CLUSTER_DIR/options" options
+	printf '%s\n' "--authors=yes $(cat options)" >"$RAFT_CLUSTER_DIR/options"
 	for id in 1 2; do
 		raft-cluster restart "$id"
 		raft-status -t 60s --wait=healthy
@@ -72,6 +95,7 @@ is_recorded() {
 	raft-status -t 60s --wait=healthy
 	wait_for is_recorded
 	wait_for applied_by 3 "$(field_of 1 last)"
+	cp options "$RAFT_CLUSTER_DIR/options"
 	run ! env PATH="$KEYED:$PATH" raft-cluster restart 3
 	grep 'the cluster uses version 5' "$RAFT_CLUSTER_DIR/3.trace"
 	raft-cluster restart 3
