@@ -85,6 +85,9 @@ WRAP_test_log_drop = -Wl,--wrap=file_drop
 # This one changes an option on its way to libcurl.
 WRAP_test_outbound_tls = -Wl,--wrap=lazy_find
 
+# And this one checks what bypasses it.
+WRAP_test_log_direct = -Wl,--wrap=file_set_direct,--wrap=file_write_at
+
 # A disk that cannot write back.
 WRAP_test_history_sync = -Wl,--wrap=sync_file_range,--wrap=posix_fadvise
 WRAP_test_writeback = -Wl,--wrap=sync_file_range,--wrap=node_fail \

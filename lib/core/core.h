@@ -392,6 +392,10 @@ rk_index core_commit(const struct core *c);
 uint64_t core_uncommitted_bytes(const struct core *c);
 bool core_is_transferring(const struct core *c);
 
+/* Whether this is the leader, and a member that it sends entries to has not
+ * acknowledged all those before `index`. */
+bool core_has_member_before(const struct core *c, rk_index index);
+
 /* If the index is not 0, this server's disk was rolled back: the server had
  * acknowledged committed entries up to here, and has lost some of them. Only
  * one other member may still have them. Until it has them all again, the server

@@ -124,6 +124,19 @@ core_is_transferring(const struct core *c)
 	return c->role == ROLE_LEADER && c->lead.transfer_to != 0;
 }
 
+bool
+core_has_member_before(const struct core *c, rk_index index)
+{
+	size_t i;
+
+	for (i = 0; c->role == ROLE_LEADER && i < c->lead.stream_count; i++) {
+		if (!c->lead.streams[i].is_spared &&
+		    c->lead.streams[i].match + 1 < index)
+			return true;
+	}
+	return false;
+}
+
 uint64_t
 core_contact_ms(const struct core *c)
 {

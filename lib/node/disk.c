@@ -138,6 +138,10 @@ disk_persist(struct node *n, const struct effect_persist *p,
 	op->first = chunk->first;
 	op->count = chunk->count;
 	op->lines = chunk->lines;
+	/* A member that is behind the tail gets its entries from the log. */
+	op->keeps_cached =
+		node_is_leader(n) &&
+		core_has_member_before(n->core, tail_first(&n->tail));
 	hold(&n->disk, chunk, p->seq);
 }
 

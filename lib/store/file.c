@@ -157,6 +157,12 @@ file_write_at(int fd, const struct iovec *parts, int count, uint64_t offset,
 	return RK_OK;
 }
 
+bool
+file_set_direct(int fd, bool is_direct)
+{
+	return fcntl(fd, F_SETFL, is_direct ? O_DIRECT : 0) == 0;
+}
+
 static enum rk_code
 allocate(int fd, int mode, uint64_t from, uint64_t to, bool *done,
 	 struct rk_error *err)

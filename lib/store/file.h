@@ -51,6 +51,13 @@ RK_CHECKED enum rk_code file_write_at(int fd, const struct iovec *parts,
 				      int count, uint64_t offset,
 				      struct rk_error *err);
 
+/* With direct I/O, addresses, offsets and lengths are multiples of this. */
+#define FILE_BLOCK_BYTES 4096U
+
+/* Turn direct I/O on or off: it bypasses the page cache, but still needs a
+ * sync. False if the file system does not support it. */
+bool file_set_direct(int fd, bool is_direct);
+
 /* Reserve disk blocks for the bytes [from, to), which then read as zeros. The
  * file grows to `to` bytes if it is shorter. `*done` is false if the file
  * system does not support this. RK_REJECTED if there is no space, RK_FAILED

@@ -2,6 +2,7 @@
  * sync. */
 
 #include <assert.h>
+#include <errno.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -282,30 +283,119 @@ log_batch_count(const struct log *log, const struct log_op *ops, size_t count)
  * that header was not written: some file systems have no space for the zeros
  * either. */
 static enum rk_code
-invalidate_batch(struct log *log, struct rk_error *err)
+invalidate_batch(struct log *log, struct slice batch, struct rk_error *err)
 {
 	uint8_t zeros[RECORD_HEAD_BYTES] = {0}, head[RECORD_HEAD_BYTES];
 	size_t got;
 
 	if (file_read_at(log->fd, head, sizeof head, log->at, &got, err))
 		return err->code;
-	if (got < sizeof head ||
-	    memcmp(head, log->buffer.data, sizeof head) != 0)
+	if (got < sizeof head || memcmp(head, batch.data, sizeof head) != 0)
 		return RK_OK;
 	return file_write(log->fd, zeros, sizeof zeros, log->at, err);
 }
 
-static enum rk_code
-write_buffer(struct log *log, struct rk_error *err)
+/* Empty the buffer for a batch of at most `bytes`, and return where the batch
+ * begins in it. Blocks are aligned in the buffer as they are in the file. */
+static size_t
+reset_buffer(struct log *log, size_t bytes)
 {
-	struct rk_error second;
+	uintptr_t address;
+
+	log->buffer.len = 0;
+	address = (uintptr_t)bytes_reserve(
+		&log->buffer, bytes + 3 * (size_t)FILE_BLOCK_BYTES);
+	log->buffer.len = (size_t)(-address % FILE_BLOCK_BYTES +
+				   log->at % FILE_BLOCK_BYTES);
+	return log->buffer.len;
+}
+
+/* Add zeros to the batch in the buffer, up to the end of its last block. False
+ * if the file ends before that. */
+static bool
+pad(struct log *log, struct slice *batch)
+{
+	size_t zeros = -(log->at + batch->len) % FILE_BLOCK_BYTES;
+
+	if (log->at + batch->len + zeros > log->size)
+		return false;
+	memset(log->buffer.data + log->buffer.len, 0, zeros);
+	batch->len += zeros;
+	return true;
+}
+
+/* Direct I/O saves a copy and the allocation of pages. It needs whole blocks,
+ * so the end of the previous batch is written again, as the kernel would do.
+ * RK_ABSENT if the batch must go through the page cache. */
+static enum rk_code
+write_direct(struct log *log, struct slice batch, struct rk_error *err)
+{
+	size_t before = log->at % FILE_BLOCK_BYTES;
+	uint8_t *data = log->buffer.data + log->buffer.len - batch.len - before;
 	enum rk_code rc;
 
-	rc = file_write(log->fd, log->buffer.data, log->buffer.len, log->at,
+	if (!log->has_block || !pad(log, &batch) ||
+	    !file_set_direct(log->fd, true))
+		return RK_ABSENT;
+	memcpy(data, log->block, before);
+	errno = 0;
+	rc = file_write(log->fd, data, before + batch.len, log->at - before,
 			err);
-	if (rc == RK_REJECTED && invalidate_batch(log, &second))
+	if (rc && errno == EINVAL) /* The file system needs larger blocks. */
+		rc = RK_ABSENT;
+	if (!file_set_direct(log->fd, false))
+		return error_set(err, RK_FAILED, "turn off direct I/O: %s",
+				 strerror(errno));
+	log->was_direct |= !rc;
+	return rc;
+}
+
+/* After direct I/O, recycled segments are not in the page cache. The kernel
+ * would read each block that is written only in part, so fill new blocks. */
+static enum rk_code
+write_cached(struct log *log, struct slice batch, struct rk_error *err)
+{
+	if (log->was_direct && batch.len > -log->at % FILE_BLOCK_BYTES)
+		pad(log, &batch);
+	return file_write(log->fd, batch.data, batch.len, log->at, err);
+}
+
+/* Keep a copy of the last block, for the next direct write. */
+static void
+keep_block(struct log *log, struct slice batch)
+{
+	size_t end = (log->at + batch.len) % FILE_BLOCK_BYTES;
+	size_t len = end < batch.len ? end : batch.len;
+
+	memcpy(log->block + end - len, batch.data + batch.len - len, len);
+	log->has_block |= len == end;
+}
+
+/* Write and sync the batch that begins at `from` in the buffer. */
+static enum rk_code
+write_buffer(struct log *log, size_t from, bool is_direct, struct rk_error *err)
+{
+	struct slice batch = {log->buffer.data + from, log->buffer.len - from};
+	enum rk_code rc = is_direct ? write_direct(log, batch, err) : RK_ABSENT;
+	struct rk_error second;
+
+	if (rc == RK_ABSENT)
+		rc = write_cached(log, batch, err);
+	if (!rc)
+		keep_block(log, batch);
+	if (rc == RK_REJECTED && invalidate_batch(log, batch, &second))
 		return err->code = RK_FAILED;
 	return !rc ? log_sync(log, log->fd, err) : rc;
+}
+
+/* Whether a batch that ends with `op` should bypass the page cache. A client
+ * that waits for each large entry is served faster through the cache. */
+static bool
+wants_direct(const struct log *log, const struct log_op *op)
+{
+	return log->options.sync && !op->keeps_cached &&
+	       op->lines.len / LOG_LARGE_ENTRY_BYTES < op->count &&
+	       log->batch_bytes >= LOG_LARGE_BATCH_BYTES;
 }
 
 /* Without syncs, nothing is known to be durable. */
@@ -353,7 +443,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	uint64_t bytes;
 	bool entries;
 	enum rk_code rc;
-	size_t i;
+	size_t from, i;
 
 	for (i = 0; i < count; i++) {
 		new_segment |= ops[i].new_segment;
@@ -366,17 +456,17 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 		log->batch_bytes = (7 * log->batch_bytes + bytes) / 8;
 	if (make_room(log, bytes, entries, new_segment, placement, err))
 		return err->code;
-	e.start = log->at;
-	log->buffer.len = 0;
-	bytes_reserve(&log->buffer, (size_t)bytes);
+	from = reset_buffer(log, (size_t)bytes);
+	e.start = log->at - from;
 	for (i = 0; i < count; i++)
 		add_op(&e, &ops[i]);
 	add_batch_end(&e, commit);
-	assert(log->buffer.len <= bytes);
-	rc = write_buffer(log, err);
+	assert(log->buffer.len - from <= bytes);
+	rc = write_buffer(log, from,
+			  count > 0 && wants_direct(log, &ops[count - 1]), err);
 	if (rc)
 		return rc;
-	log->at += log->buffer.len;
+	log->at += log->buffer.len - from;
 	log->batch++;
 	log->last = e.last;
 	log->hard_state = e.hard_state;

@@ -227,8 +227,8 @@ log_seal(struct log *log, int fd, uint32_t seed, uint64_t at,
 }
 
 /* Segments with large entries are dropped from the page cache: they fill memory
- * quickly and are seldom read again. Segments with small entries stay in the
- * cache, for members that lag, and because small batches overwrite partial
+ * quickly and are seldom read again. What is cached of other segments stays,
+ * for members that lag, and because small batches overwrite partial
  * pages of a recycled file. */
 static bool
 has_large_entries(const struct log *log)
@@ -263,6 +263,7 @@ log_roll(struct log *log, uint64_t space, struct rk_error *err)
 	log->fd = fd;
 	log->seed = segment_seed(head.id);
 	log->at = SEGMENT_HEAD_BYTES;
+	log->has_block = false;
 	log->reserved = space;
 	log->begun = log->last.index;
 	/* The batch number in the new header is the proof. */

@@ -3,6 +3,7 @@
 #ifndef STORE_LOG_WRITER_H
 #define STORE_LOG_WRITER_H
 
+#include "store/file.h"
 #include "store/log_files.h"
 
 /* Zeros are written ahead of the data, this many bytes at a time. So most
@@ -13,8 +14,8 @@
 #define LOG_ALLOCATE_BYTES (16U << 20)
 
 /* For batches of this size or more, writing zeros first costs more time than it
- * saves. */
-#define LOG_LARGE_BATCH_BYTES (256U << 10)
+ * saves, and so does the page cache. */
+#define LOG_LARGE_BATCH_BYTES (64U << 10)
 
 /* If the entries of a segment are larger than this on average, it is dropped
  * from the page cache when it is sealed. */
@@ -56,6 +57,10 @@ struct log {
 
 	uint64_t batch_bytes; /* The average size of recent batches. */
 	struct bytes buffer;
+	/* If `has_block`: the bytes of the last block, up to `at`. */
+	uint8_t block[FILE_BLOCK_BYTES];
+	bool has_block;
+	bool was_direct; /* Some batch has bypassed the page cache. */
 	/* If its code is not RK_OK, nothing more is written. */
 	struct rk_error failed;
 };

@@ -35,6 +35,25 @@ duplicates_and_reordering_change_no_outcome(void **state)
 	cluster_end(k);
 }
 
+static void
+leader_tells_whether_a_member_lacks_old_entries(void **state)
+{
+	struct cluster *k = cluster_new_begun(3, 3);
+	const struct core *leader = cluster_core(k, 1);
+	rk_index next;
+
+	(void)state;
+	cluster_run(k, 100);
+	next = core_last(leader).index + 1;
+	cluster_crash(k, 3, 0);
+	cluster_propose(k, 1, 5);
+	cluster_run(k, 100);
+	assert_false(core_has_member_before(leader, next));
+	assert_true(core_has_member_before(leader, next + 1));
+	assert_false(core_has_member_before(cluster_core(k, 2), next + 1));
+	cluster_end(k);
+}
+
 /* R3 */
 static void
 fault_s17_append_over_a_compacted_log_appends_nothing(void **state)
@@ -400,6 +419,8 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(duplicates_and_reordering_change_no_outcome),
+		cmocka_unit_test(
+			leader_tells_whether_a_member_lacks_old_entries),
 		TEST(fault_s17_append_over_a_compacted_log_appends_nothing),
 		TEST(fault_s7_append_from_the_beginning_is_compared_too),
 		TEST(fault_s1_what_is_merely_sent_commits_nothing),

@@ -33,6 +33,9 @@ begin(struct store_fixture *f)
 static void
 tear(struct store_fixture *f)
 {
+	/* No padding, or half of the write could be the whole batch. */
+	f->log->batch_bytes = 0;
+	f->log->was_direct = false;
 	fault_arm(1, RK_FAILED);
 	fault.half = true;
 	assert_int_equal(store_append(f, 2, 1, 1000), RK_FAILED);
