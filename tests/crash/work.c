@@ -14,6 +14,7 @@
 #include "store/erasing.h"
 #include "store/file.h"
 #include "store/history_files.h"
+#include "store/log_writer.h"
 
 /* Snapshots kept, as a member keeps them. */
 #define KEEP 2
@@ -263,6 +264,9 @@ write_op(struct work *w, const struct log_op *op)
 	enum rk_code rc;
 
 	known.commit = w->now.commit;
+	/* Some batches are written like large ones: in whole blocks. */
+	w->log->batch_bytes =
+		w->log->batch % 4 == 3 ? 2 * LOG_LARGE_BATCH_BYTES : 0;
 	rc = log_write(w->log, &known, 1, &placement, &w->err);
 	log_map_note(w->map, &placement);
 	log_placement_close(&placement);
