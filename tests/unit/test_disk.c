@@ -81,6 +81,14 @@ __wrap_core_commit(const struct core *c)
 	return w.commit;
 }
 
+enum role __wrap_core_role(const struct core *c);
+enum role
+__wrap_core_role(const struct core *c)
+{
+	(void)c;
+	return ROLE_FOLLOWER;
+}
+
 rk_index __wrap_machine_applied(const struct machine *m);
 rk_index
 __wrap_machine_applied(const struct machine *m)

@@ -85,17 +85,19 @@ late_answers_leave_when_they_are_flushed(void **state)
 	http_hang_up(&c);
 }
 
+#define WRITE(path) "DELETE " path " HTTP/1.1\r\n" HTTP_HOST "\r\n"
+
 /* Says the same again, on another connection, while it is being handled. */
 static void
 handle_and_say_again(struct http *h, struct inbound_request *r)
 {
-	http_say(h->user, HTTP_GET("/again"));
+	http_say(h->user, WRITE("/again"));
 	http_echo(r);
 }
 
 /* A turn may also end early: when the machine was busy with something else. */
 static void
-requests_that_come_meanwhile_are_taken_in_the_same_turn(void **state)
+writes_that_come_meanwhile_are_taken_in_the_same_turn(void **state)
 {
 	struct http *h = *state;
 	struct http_client c, other;
@@ -109,7 +111,7 @@ requests_that_come_meanwhile_are_taken_in_the_same_turn(void **state)
 	for (tries = 0; tries < 100 && most < 2; tries++) {
 		h->handle = handle_and_say_again;
 		before = h->handled;
-		http_say(&c, HTTP_GET("/"));
+		http_say(&c, WRITE("/"));
 		inbound_run(h->in);
 		if (most < h->handled - before)
 			most = h->handled - before;
@@ -117,7 +119,7 @@ requests_that_come_meanwhile_are_taken_in_the_same_turn(void **state)
 		http_run_for(h, &c, 5);
 	}
 	assert_true(most > 1);
-	assert_non_null(strstr(http_text(&c), "GET / "));
+	assert_non_null(strstr(http_text(&c), "DELETE / "));
 	http_hang_up(&c);
 	http_hang_up(&other);
 }
@@ -267,7 +269,7 @@ main(void)
 		TEST(client_that_closes_its_side_gets_its_answer),
 		TEST(pipelined_requests_are_answered_in_order),
 		TEST(late_answers_leave_when_they_are_flushed),
-		TEST(requests_that_come_meanwhile_are_taken_in_the_same_turn),
+		TEST(writes_that_come_meanwhile_are_taken_in_the_same_turn),
 		TEST(client_that_never_rests_has_its_turn_like_others),
 		TEST(client_may_vanish_while_its_request_waits),
 		TEST(client_may_reset_while_its_request_waits),
