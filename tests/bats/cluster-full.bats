@@ -69,8 +69,20 @@ start_on_small_disks() { # MEGABYTES [OPTION...]
 }
 
 # A cluster on small disks, and lines until they are full: those of `in`, of
-# which `acked` has the indexes.
+# which `acked` has the indexes. A member that allocates its files later than the
+# others may have room for all that they accept. Then begin again.
 start_full() { # MEGABYTES [KEY]
+	for _ in 1 2 3 4; do
+		fill_cluster "$@"
+		PATIENCE=20 wait_for all_say_full && return
+		teardown
+		rm -rf "$RAFT_CLUSTER_DIR" "$BATS_TEST_TMPDIR"/{1,2,3,image-?}
+	done
+	fill_cluster "$@"
+	wait_for all_say_full
+}
+
+fill_cluster() { # MEGABYTES [KEY]
 	local id
 	# If another one leads meanwhile, it is unknown what became of some lines.
 	start_on_small_disks "$1" "$STEADY"
@@ -84,7 +96,6 @@ start_full() { # MEGABYTES [KEY]
 	for id in 1 2 3; do
 		fill_up "$id"
 	done
-	wait_for all_say_full
 }
 
 # A member finds that its disk is full when it has something to write.

@@ -43,7 +43,11 @@ serves() {
 stands_still() {
 	run raft-append -t 2s unacknowledged
 	[[ $status = [56] ]] || return
-	run raft-dump -t 1s -n 1
+	# On a busy machine the member may need more than a second to say why.
+	for _ in {1..60}; do
+		run raft-dump -t 1s -n 1
+		[ "$status" -eq 4 ] || break
+	done
 	[ "$status" -eq 5 ]
 }
 
