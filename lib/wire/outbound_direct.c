@@ -131,27 +131,30 @@ direct_connect(const char *url)
 
 /* ---- the reply ---- */
 
+/* NULL if the line is another header. */
+static const char *
+value_of(const char *line, const char *name)
+{
+	const size_t len = strlen(name);
+
+	if (strncasecmp(line, name, len) != 0 || line[len] != ':')
+		return NULL;
+	return line + len + 1 + strspn(line + len + 1, " \t");
+}
+
 const char *
 direct_header(const struct direct_reply *r, const char *name)
 {
-	const size_t len = strlen(name);
-	const char *line;
+	const char *line, *value;
 	size_t at;
 
 	for (at = 0; at < r->fields.len; at += strlen(line) + 1) {
 		line = (const char *)r->fields.data + at;
-		if (strncasecmp(line, name, len) == 0 && line[len] == ':')
-			return line + len + 1 + strspn(line + len + 1, " \t");
+		value = value_of(line, name);
+		if (value != NULL)
+			return value;
 	}
 	return NULL;
-}
-
-static bool
-has_word(const struct direct_reply *r, const char *name, const char *word)
-{
-	const char *value = direct_header(r, name);
-
-	return value != NULL && strcasestr(value, word) != NULL;
 }
 
 static enum direct_stage
@@ -170,6 +173,26 @@ read_status(struct direct_reply *r, const char *line)
 	return DIRECT_FIELDS;
 }
 
+/* Refuse a header that leaves in doubt where the body ends: a part of the body
+ * could pass as the whole. */
+static enum direct_stage
+read_field(struct direct_reply *r, const char *line)
+{
+	const char *length = value_of(line, "Content-Length");
+	const char *coding = value_of(line, "Transfer-Encoding");
+	const char *connection = value_of(line, "Connection");
+	const char *first =
+		length != NULL ? direct_header(r, "Content-Length") : NULL;
+
+	if ((first != NULL && strcmp(first, length) != 0) ||
+	    (coding != NULL && strcasecmp(coding, "chunked") != 0))
+		return DIRECT_BAD;
+	if (connection != NULL && strcasestr(connection, "close") != NULL)
+		r->closes = true;
+	bytes_append(&r->fields, line, strlen(line) + 1);
+	return DIRECT_FIELDS;
+}
+
 /* The head is complete: find out where the body ends (RFC 9112, 6.3). */
 static enum direct_stage
 begin_body(struct direct_reply *r)
@@ -178,10 +201,9 @@ begin_body(struct direct_reply *r)
 
 	if (r->status < 200)
 		return DIRECT_STATUS;
-	r->closes |= has_word(r, "Connection", "close");
 	if (r->status == 204 || r->status == 304)
 		return DIRECT_WHOLE;
-	if (has_word(r, "Transfer-Encoding", "chunked"))
+	if (direct_header(r, "Transfer-Encoding") != NULL)
 		return DIRECT_CHUNK_SIZE;
 	if (length == NULL) {
 		r->closes = true;
@@ -208,6 +230,8 @@ read_chunk_size(struct direct_reply *r, const char *line)
 static enum direct_stage
 read_line(struct direct_reply *r, char *line, size_t len)
 {
+	const bool is_empty = len == 0 || (len == 1 && line[0] == '\r');
+
 	while (len > 0 && memchr("\r \t", line[len - 1], 3) != NULL)
 		len--;
 	line[len] = '\0';
@@ -218,13 +242,10 @@ read_line(struct direct_reply *r, char *line, size_t len)
 	if (r->stage == DIRECT_CHUNK_SIZE)
 		return read_chunk_size(r, line);
 	if (r->stage == DIRECT_CHUNK_END)
-		return len == 0 ? DIRECT_CHUNK_SIZE : DIRECT_BAD;
+		return is_empty ? DIRECT_CHUNK_SIZE : DIRECT_BAD;
 	if (r->stage == DIRECT_TRAILER)
-		return len == 0 ? DIRECT_WHOLE : DIRECT_TRAILER;
-	if (len == 0)
-		return begin_body(r);
-	bytes_append(&r->fields, line, len + 1);
-	return DIRECT_FIELDS;
+		return is_empty ? DIRECT_WHOLE : DIRECT_TRAILER;
+	return is_empty ? begin_body(r) : read_field(r, line);
 }
 
 /* Returns how many of the bytes were used; 0: a line is not complete. */

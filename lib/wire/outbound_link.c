@@ -99,8 +99,8 @@ struct outbound_link {
 	size_t max_reply_bytes;
 	bool tries_all;  /* The link without a call; see above. */
 	bool is_reused;  /* A reply has come on this connection before. */
-	bool is_blocked; /* The socket does not accept the rest of the request.
-			  */
+	bool is_blocked; /* The socket does not accept the rest for now. */
+	bool was_reset;  /* send() got the error, so recv() sees a clean end. */
 	size_t sent;     /* Bytes of the request that were sent. */
 	struct bytes in; /* The reply so far. */
 };
@@ -237,6 +237,7 @@ send_piece(struct outbound_link *l, struct slice piece, size_t *len)
 		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
 				      len);
 	n = send(l->fd, piece.data, piece.len, MSG_NOSIGNAL);
+	l->was_reset |= n < 0 && errno == ECONNRESET;
 	if (n < 0)
 		return errno == EAGAIN ? CURLE_AGAIN : CURLE_SEND_ERROR;
 	*len = (size_t)n;
@@ -479,13 +480,14 @@ receive_direct(struct outbound_link *l)
 		direct_read(c, &l->in);
 	}
 	if (c->direct.stage == DIRECT_WHOLE ||
-	    (n == 0 && c->direct.stage == DIRECT_UNTIL_CLOSED)) {
+	    (n == 0 && !l->was_reset &&
+	     c->direct.stage == DIRECT_UNTIL_CLOSED)) {
 		finish_direct(l);
 	} else if (c->stopped) {
 		end(c, OUTBOUND_CANCELLED, "cancelled");
 		link_close(l);
 	} else if (c->direct.stage == DIRECT_BAD) {
-		fail(l, c->too_long ? OUTBOUND_TOO_LONG : "no HTTP connection");
+		fail(l, c->too_long ? OUTBOUND_TOO_LONG : OUTBOUND_MALFORMED);
 	} else if (n <= 0) {
 		fail(l, OUTBOUND_LOST);
 	}
@@ -647,8 +649,12 @@ outbound_link_start(struct outbound_call *c,
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++)
 		bytes_printf(&c->head, "%s\r\n", *header);
-	bytes_printf(&c->head, "Content-Length: %zu\r\n\r\n",
-		     request->head.len + rest.len);
+	/* Strict gateways refuse a GET with a length. */
+	if (request->head.len + rest.len > 0 ||
+	    strcmp(request->method, "GET") != 0)
+		bytes_printf(&c->head, "Content-Length: %zu\r\n",
+			     request->head.len + rest.len);
+	bytes_append_text(&c->head, "\r\n");
 	bytes_append(&c->head, request->head.data, request->head.len);
 	if (rest.len <= SMALL_BYTES)
 		bytes_append(&c->head, rest.data, rest.len);

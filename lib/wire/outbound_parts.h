@@ -36,6 +36,7 @@
 /* Reasons why a call failed. */
 #define OUTBOUND_LATE      "no answer in time"
 #define OUTBOUND_LOST      "lost connection"
+#define OUTBOUND_MALFORMED "the reply is not valid HTTP"
 #define OUTBOUND_TOO_LONG  "the reply is too long"
 #define OUTBOUND_UNWATCHED "the system cannot watch the connection"
 
