@@ -9,6 +9,10 @@
 
 #include "base/lazy.h"
 
+/* The macros of libcurl that check the types of options cannot make indirect
+ * calls. tests/lint/curl.sh compiles with them. */
+#ifndef LINT_CURL_TYPES
+
 #undef curl_easy_getinfo
 #undef curl_easy_setopt
 #undef curl_multi_setopt
@@ -36,5 +40,7 @@
 #define curl_slist_append LAZY(LAZY_CURL, curl_slist_append)
 #define curl_slist_free_all LAZY(LAZY_CURL, curl_slist_free_all)
 /* clang-format on */
+
+#endif /* LINT_CURL_TYPES */
 
 #endif /* WIRE_LAZY_CURL_H */
