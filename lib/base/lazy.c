@@ -10,6 +10,8 @@
 #include "base/error.h"
 
 /* The Makefile takes the file names from the linker. */
+_Static_assert(sizeof RK_CURL_FILE > 1 && sizeof RK_GNUTLS_FILE > 1,
+	       "the build needs readelf, and a shared libcurl and GnuTLS");
 static const struct {
 	const char *file;
 	const char *newest; /* Of the functions that are used. */

@@ -16,7 +16,7 @@ other_drive() {
 	}
 	# shellcheck disable=SC2046 # Words.
 	"$clang" -std=c11 -O0 -D_GNU_SOURCE -DRK_VERSION_TEXT='""' \
-		-DRK_CURL_FILE='""' -DRK_GNUTLS_FILE='""' \
+		-DRK_CURL_FILE='"none"' -DRK_GNUTLS_FILE='"none"' \
 		-DRK_COMMIT_TEXT='""' -I"$root/lib" -o "$BATS_TEST_TMPDIR/drive" \
 		"$root"/lib/core/*.c "$root"/lib/base/*.c \
 		"$root"/lib/node/event_text.c "$root"/lib/wire/codec_{peer*,members}.c \
