@@ -7,11 +7,12 @@ bats_require_minimum_version 1.5.0
 @test "other systems: make names the libraries, not Debian's packages" {
 	local program
 	cd "$BATS_TEST_DIRNAME/../.."
-	for program in sh dirname grep env git cut find make; do
+	for program in sh awk dirname grep env git cut find make; do
 		ln -s "$(command -v "$program")" "$BATS_TEST_TMPDIR"
 	done
 	PATH=$BATS_TEST_TMPDIR run -2 make -s B="$BATS_TEST_TMPDIR/build" demo
 	[[ $output == *": cc pkg-config libcurl jansson gnutls"* ]]
+	[[ $output != *"No such file"* ]]
 	[[ $output != *-dev* ]]
 	[[ $output != *apt-get* ]]
 }
