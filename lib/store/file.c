@@ -62,28 +62,22 @@ fail_fd(struct rk_error *err, enum rk_code code, const char *what, int fd)
 	return code;
 }
 
-static int
-open_with(const char *path, int flags)
-{
-	int fd;
-
-	do {
-		fd = open(path, flags | O_CLOEXEC | O_NOFOLLOW, 0600);
-	} while (fd < 0 && errno == EINTR);
-	return fd;
-}
-
 /* Even with relatime, the first read after each write sets the access time, at
  * the cost of a commit of the file system's journal. Only the owner of a file
- * may prevent that. */
+ * may prevent that. On NFS or FAT even a new file may have another owner:
+ * open() with O_NOATIME would create it, and then fail. */
 enum rk_code
 file_open(const char *path, enum file_mode mode, int *fd, struct rk_error *err)
 {
 	assert((size_t)mode < LEN(mode_flags));
-	*fd = open_with(path, mode_flags[mode] | O_NOATIME);
-	if (*fd < 0 && errno == EPERM)
-		*fd = open_with(path, mode_flags[mode]);
-	return *fd < 0 ? fail(err, "open", path) : RK_OK;
+	do {
+		*fd = open(path, mode_flags[mode] | O_CLOEXEC | O_NOFOLLOW,
+			   0600);
+	} while (*fd < 0 && errno == EINTR);
+	if (*fd < 0)
+		return fail(err, "open", path);
+	(void)fcntl(*fd, F_SETFL, O_NOATIME);
+	return RK_OK;
 }
 
 void
@@ -160,7 +154,11 @@ file_write_at(int fd, const struct iovec *parts, int count, uint64_t offset,
 bool
 file_set_direct(int fd, bool is_direct)
 {
-	return fcntl(fd, F_SETFL, is_direct ? O_DIRECT : 0) == 0;
+	const int flags = fcntl(fd, F_GETFL);
+
+	return flags >= 0 &&
+	       fcntl(fd, F_SETFL,
+		     is_direct ? flags | O_DIRECT : flags & ~O_DIRECT) == 0;
 }
 
 static enum rk_code

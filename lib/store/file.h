@@ -3,8 +3,8 @@
  * The functions are thin, so that tests can link another file.c that loses
  * unsynced writes, tears writes, fails the nth call or flips bits. Each
  * function fills `err` itself, with errno and the file name. Files are opened
- * with O_CLOEXEC and O_NOFOLLOW, and by their owner with O_NOATIME. New files
- * have mode 0600, new directories 0700. */
+ * with O_CLOEXEC and O_NOFOLLOW, and get O_NOATIME if that is permitted. New
+ * files have mode 0600, new directories 0700. */
 
 #ifndef STORE_FILE_H
 #define STORE_FILE_H

@@ -49,7 +49,14 @@ int __wrap_open(const char *path, int flags, ...);
 int
 __wrap_open(const char *path, int flags, ...)
 {
-	return breaks("open") ? -1 : __real_open(path, flags, 0600);
+	int fd = breaks("open") ? -1 : __real_open(path, flags, 0600);
+
+	/* The kernel checks the owner only after it has created the file. */
+	if (fd >= 0 && (flags & O_NOATIME) != 0 && breaks("O_NOATIME")) {
+		close(fd);
+		return -1;
+	}
+	return fd;
 }
 
 ssize_t __real_pread(int fd, void *data, size_t len, off_t offset);
@@ -99,7 +106,9 @@ __wrap_fcntl(int fd, int what, ...)
 	va_start(args, what);
 	arg = va_arg(args, void *);
 	va_end(args);
-	return breaks("fcntl") ? -1 : __real_fcntl(fd, what, arg);
+	if (breaks(what == F_SETFL ? "O_NOATIME" : "fcntl"))
+		return -1;
+	return __real_fcntl(fd, what, arg);
 }
 
 /* ---- tests ---- */
@@ -167,10 +176,17 @@ access_time_is_spared_where_that_is_permitted(void **state)
 	struct place *p = *state;
 	int fd;
 
-	assert_int_not_equal(fcntl(p->fd, F_GETFL, NULL) & O_NOATIME, 0);
-	break_next("open", EPERM); /* The file is another user's. */
-	assert_int_equal(file_open(p->path, FILE_READ, &fd, &p->f.err), RK_OK);
-	assert_int_equal(fcntl(fd, F_GETFL, NULL) & O_NOATIME, 0);
+	assert_true(fcntl(p->fd, F_GETFL, NULL) & O_NOATIME);
+	(void)file_set_direct(p->fd, true);
+	assert_true(file_set_direct(p->fd, false));
+	assert_int_equal(fcntl(p->fd, F_GETFL, NULL) & (O_NOATIME | O_DIRECT),
+			 O_NOATIME);
+
+	assert_int_equal(unlink(p->path), 0);
+	break_next("O_NOATIME", EPERM);
+	assert_int_equal(file_open(p->path, FILE_CREATE_NEW, &fd, &p->f.err),
+			 RK_OK);
+	assert_false(fcntl(fd, F_GETFL, NULL) & O_NOATIME);
 	file_close(fd);
 }
 
