@@ -39,6 +39,7 @@ check-bugs: export BUG_LDFLAGS_test_full_disk = $(WRAP_test_full_disk)
 check-bugs: export BUG_LDFLAGS_test_proxy = $(WRAP_test_proxy)
 check-bugs: export BUG_LDFLAGS_test_scrub = $(WRAP_test_scrub)
 check-bugs: export BUG_LDFLAGS_test_feed = $(WRAP_test_feed)
+check-bugs: export BUG_LDFLAGS_test_log_direct = $(WRAP_test_log_direct)
 check-bugs: export BUG_LDFLAGS_test_log_room = $(WRAP_test_log_room)
 
 # BUGS= names some of them; SOME= takes that many, which SEED= chooses.
