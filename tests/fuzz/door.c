@@ -270,6 +270,13 @@ inbound_run(struct inbound *in)
 	bytes_close(&out);
 }
 
+/* Replies leave at once. */
+void
+inbound_pace(struct inbound *in)
+{
+	(void)in;
+}
+
 struct inbound_counts
 inbound_counts(const struct inbound *in)
 {

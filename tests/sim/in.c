@@ -167,6 +167,13 @@ inbound_timeout_ms(struct inbound *in)
 	return first <= now ? 1 : (int)((first - now) / 1000 + 1);
 }
 
+/* Replies leave at once. */
+void
+inbound_pace(struct inbound *in)
+{
+	(void)in;
+}
+
 struct inbound_counts
 inbound_counts(const struct inbound *in)
 {

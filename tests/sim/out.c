@@ -60,6 +60,23 @@ finish(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 	mem_free(c);
 }
 
+/* Hand the headers over, each with the line end of HTTP. */
+static void
+tell_headers(const struct outbound_call *c)
+{
+	const char *p = c->reply->headers;
+	struct bytes line = {0};
+
+	for (; c->request.header && p && *p; p = strchr(p, '\n') + 1) {
+		line.len = 0;
+		bytes_append(&line, p, strcspn(p, "\r\n"));
+		bytes_append_text(&line, "\r\n");
+		c->request.header(c->request.user,
+				  (struct slice){line.data, line.len});
+	}
+	bytes_close(&line);
+}
+
 /* Hand the body over in pieces; false: it is wanted no more. */
 static bool
 hand_over(struct outbound_call *c)
@@ -86,6 +103,8 @@ take_reply(struct outbound_call *c)
 {
 	enum outbound_outcome outcome = c->reply->outcome;
 
+	if (outcome == OUTBOUND_OK)
+		tell_headers(c);
 	if (outcome == OUTBOUND_UNREACHABLE) {
 		finish(c, outcome, "connection refused");
 	} else if (outcome != OUTBOUND_OK) {
