@@ -14,19 +14,28 @@
 void
 bytes_close(struct bytes *b)
 {
-	mem_free(b->data);
+	if (b->data != NULL)
+		mem_free(b->data);
 	*b = (struct bytes){.data = NULL};
 }
 
-uint8_t *
-bytes_reserve(struct bytes *b, size_t more)
+/* Not inline: the callers' common case then needs no stack frame. */
+static __attribute__((noinline)) uint8_t *
+grow(struct bytes *b, size_t more)
 {
 	size_t need;
 	bool overflows = __builtin_add_overflow(b->len, more, &need);
 
 	assert(!overflows);
-	if (need > b->cap || b->data == NULL)
-		b->data = mem_grow(b->data, &b->cap, need > 0 ? need : 1, 1);
+	b->data = mem_grow(b->data, &b->cap, need > 0 ? need : 1, 1);
+	return b->data + b->len;
+}
+
+uint8_t *
+bytes_reserve(struct bytes *b, size_t more)
+{
+	if (b->len >= b->cap || more > b->cap - b->len)
+		return grow(b, more);
 	return b->data + b->len;
 }
 
@@ -153,11 +162,10 @@ bytes_parse_u64(const char *text, size_t len, uint64_t max, uint64_t *n)
 	if (len == 0 || (len > 1 && text[0] == '0'))
 		return false;
 	for (i = 0; i < len; i++) {
-		if (text[i] < '0' || text[i] > '9')
-			return false;
-		if (__builtin_mul_overflow(value, 10, &value) ||
-		    __builtin_add_overflow(value, (uint64_t)(text[i] - '0'),
-					   &value))
+		const uint64_t next = (uint8_t)(text[i] - '0');
+
+		if (next > 9 || value > UINT64_MAX / 10 ||
+		    __builtin_add_overflow(value * 10, next, &value))
 			return false;
 	}
 	if (value > max)
