@@ -224,7 +224,6 @@ checked_view(struct checked *c, const struct parts *p, uint64_t offset,
 	     size_t len)
 {
 	struct checked_block *b;
-	struct rk_error ignored;
 	struct piece r;
 
 	if (!is_buffered(c, offset, len)) {
@@ -233,7 +232,7 @@ checked_view(struct checked *c, const struct parts *p, uint64_t offset,
 		    !is_known(b, offset, len))
 			return NULL;
 		r = find_range(c, b, offset, offset + len);
-		if (load(c, p, b, &r, &ignored))
+		if (load(c, p, b, &r, &c->ignored))
 			return NULL;
 	}
 	return c->bytes.data + (offset - c->from);

@@ -31,6 +31,9 @@ struct checked {
 	size_t known;    /* The number of blocks that are not NULL. */
 	bool is_damaged; /* Set if the block at `damaged` is corrupt. */
 	uint64_t damaged;
+	/* For errors that nobody reads. One on the stack is zeroed in each
+	 * call. */
+	struct rk_error ignored;
 };
 
 void checked_close(struct checked *c); /* Does not change `sums`. */

@@ -111,14 +111,13 @@ history_seek(const struct parts *p, uint64_t end, rk_index index,
 
 /* Whether the line of `mark` starts at its offset. */
 static bool
-is_at(const struct history *h, const struct mark *mark)
+is_at(struct history *h, const struct mark *mark)
 {
-	struct rk_error ignored;
 	rk_index found;
 
 	return mark->offset < history_written(h) &&
 	       linefile_index(&h->parts, mark->offset, history_written(h),
-			      &found, &ignored) == RK_OK &&
+			      &found, &h->checked.ignored) == RK_OK &&
 	       found == mark->index;
 }
 
@@ -149,7 +148,6 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
 	uint64_t at = (uint64_t)(each * (double)(index - low->index));
 	struct bytes *scratch = &h->checked.scratch;
 	const uint8_t *piece, *line;
-	struct rk_error ignored;
 	rk_index found, number;
 	size_t len = GUESS_BYTES, before = GUESS_BYTES / 2;
 
@@ -165,7 +163,7 @@ guess(struct history *h, struct mark *low, struct mark *high, rk_index index,
 	piece = checked_view(&h->checked, &h->parts, at, len);
 	if (piece == NULL) {
 		if (linefile_peek(&h->parts, bytes_reserve(scratch, len), len,
-				  at, &ignored))
+				  at, &h->checked.ignored))
 			return false;
 		piece = scratch->data;
 	}
@@ -263,8 +261,7 @@ static enum rk_code
 locate(struct history *h, rk_index index, struct mark *mark,
        struct rk_error *err)
 {
-	struct parts unchecked = h->parts;
-	struct rk_error ignored;
+	struct parts unchecked;
 	struct mark low, high;
 
 	find_around(h, index, &low, &high);
@@ -274,8 +271,9 @@ locate(struct history *h, rk_index index, struct mark *mark,
 	/* Corruption elsewhere does not matter, unless it leads to a wrong
 	 * offset. */
 	*mark = low;
+	unchecked = h->parts;
 	unchecked.checked = NULL;
-	if (search(h, &unchecked, index, mark, &ignored) == RK_OK &&
+	if (search(h, &unchecked, index, mark, &h->checked.ignored) == RK_OK &&
 	    is_at(h, mark))
 		return RK_OK;
 	*mark = low;

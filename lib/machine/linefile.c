@@ -278,15 +278,19 @@ linefile_parse(const void *text, size_t len, rk_index *index)
 {
 	const char *head = text;
 	size_t at = HEAD_BYTES;
+	uint64_t value = 0; /* So few digits cannot overflow it. */
 
 	if (len > HEAD_DIGITS_BYTES)
 		len = HEAD_DIGITS_BYTES;
 	if (len <= HEAD_BYTES || memcmp(head, HEAD, HEAD_BYTES) != 0)
 		return false;
 	while (at < len && head[at] >= '0' && head[at] <= '9')
-		at++;
-	return bytes_parse_u64(head + HEAD_BYTES, at - HEAD_BYTES, LIMIT_NUMBER,
-			       index);
+		value = value * 10 + (uint64_t)(head[at++] - '0');
+	if (at == HEAD_BYTES || value > LIMIT_NUMBER ||
+	    (head[HEAD_BYTES] == '0' && at > HEAD_BYTES + 1))
+		return false;
+	*index = value;
+	return true;
 }
 
 enum rk_code
