@@ -81,6 +81,10 @@ struct reads {
 		rk_index index;
 		bool is_json;
 	} values[251];
+	/* For serve_entry(). On its stack the line would be allocated, and the
+	 * error zeroed, for each read. */
+	struct bytes line;
+	struct rk_error ignored;
 };
 
 /* ---- headers ---- */
@@ -100,9 +104,10 @@ add_author(struct inbound_request *r, struct slice by)
 {
 	char author[LIMIT_AUTHOR_BYTES + 1];
 
-	if (by.len == 0)
+	if (by.len == 0 || by.len >= sizeof author)
 		return;
-	snprintf(author, sizeof author, "%.*s", (int)by.len, by.data);
+	memcpy(author, by.data, by.len);
+	author[by.len] = '\0';
 	inbound_add_header(r, "Raft-Author", author);
 }
 
@@ -374,6 +379,7 @@ reads_open(struct node *n)
 void
 reads_close(struct node *n)
 {
+	bytes_close(&n->reads->line);
 	mem_free(n->reads);
 }
 
@@ -454,8 +460,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 {
 	struct inbound_request *r = read->held.request;
 	rk_index index = read->reader.next, end;
-	struct bytes text = {0};
-	struct rk_error ignored;
+	struct bytes *text = &n->reads->line;
 	bool is_done = true;
 	struct line line;
 
@@ -464,15 +469,18 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 			      "no entry %" PRIu64 "; the last one is %" PRIu64,
 			      index, machine_applied(n->machine));
 	else if (history_read(machine_history(n->machine), index, index + 1,
-			      ENTRY_BYTES, &text, &end, &ignored) == RK_OK &&
-		 line_scan(text.data, text.len, true, &line))
+			      ENTRY_BYTES, text, &end,
+			      &n->reads->ignored) == RK_OK &&
+		 line_scan(text->data, text->len, true, &line))
 		reply_entry(n, read, &line, row);
 	else if (wait_for_repair(n, read))
 		is_done = false;
 	else
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL,
 			      "entry %" PRIu64 " cannot be read", index);
-	bytes_close(&text);
+	text->len = 0;
+	if (text->cap > 2 * ENTRY_BYTES)
+		bytes_close(text);
 	return is_done;
 }
 
@@ -878,10 +886,10 @@ read_entry_handle(struct node *n, struct inbound_request *r)
 	bool is_valid = level_parse(n, r, &read->level);
 	struct who client;
 
-	read->reader = (struct log_reader){.node = n,
-					   .has_begun = true,
-					   .to = LIMIT_NUMBER,
-					   .remaining = 1};
+	read->reader.node = n;
+	read->reader.has_begun = true;
+	read->reader.to = LIMIT_NUMBER;
+	read->reader.remaining = 1;
 	read->entry = true;
 	log_reader_limit(&read->reader, r, &client);
 	if (is_valid && (!bytes_parse_u64(index, strlen(index), LIMIT_NUMBER,
