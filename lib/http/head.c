@@ -63,19 +63,24 @@ trimmed(struct slice s)
 	return s;
 }
 
+#define BITS(first, last)                                                      \
+	((UINT64_C(2) << (last) % 64) - (UINT64_C(1) << (first) % 64))
+#define BIT(c) BITS(c, c)
+
 /* The length of the token at the start (RFC 9110, 5.6.2). */
 static size_t
 token_length(struct slice s)
 {
-	size_t i;
-	uint8_t c;
+	static const uint64_t allowed[256 / 64] = {
+		BIT('!') | BITS('#', '\'') | BITS('*', '+') | BITS('-', '.') |
+			BITS('0', '9'),
+		BITS('A', 'Z') | BITS('^', 'z') | BIT('|') | BIT('~'),
+	};
+	size_t i = 0;
 
-	for (i = 0; i < s.len; i++) {
-		c = s.data[i];
-		if (((c | 0x20) < 'a' || (c | 0x20) > 'z') && !is_digit(c) &&
-		    (c == '\0' || strchr("-!#$%&'*+.^_`|~", c) == NULL))
-			break;
-	}
+	while (i < s.len &&
+	       (allowed[s.data[i] / 64] >> s.data[i] % 64 & 1) != 0)
+		i++;
 	return i;
 }
 
@@ -83,9 +88,17 @@ token_length(struct slice s)
 static bool
 has_control(struct slice s)
 {
+	const uint64_t ones = UINT64_C(0x0101010101010101);
+	uint64_t w;
 	size_t i;
 
-	for (i = 0; i < s.len; i++) {
+	/* Skip eight bytes at a time while all are from 0x20 to 0x7e. */
+	for (i = 0; s.len - i >= sizeof w; i += sizeof w) {
+		memcpy(&w, s.data + i, sizeof w);
+		if (((w | (w - 0x20 * ones) | (w + ones)) & 0x80 * ones) != 0)
+			break;
+	}
+	for (; i < s.len; i++) {
 		if ((s.data[i] < 0x20 && s.data[i] != '\t') ||
 		    s.data[i] == 0x7f)
 			return true;
@@ -109,7 +122,7 @@ struct line_of_head {
 
 /* Take the first line off `in`; false if it has not ended within `most`
  * bytes. */
-static bool
+static inline bool
 take_line(struct slice *in, size_t most, struct line_of_head *line)
 {
 	const struct slice window = before(*in, most);
@@ -295,7 +308,8 @@ head_check_path(struct slice path)
 	 * such would ask for another path. */
 	if (index_of(path, '#') < path.len)
 		return "a # in the target must be encoded as %23";
-	if (memmem(path.data, path.len, "%00", 3) != NULL)
+	if (index_of(path, '%') < path.len &&
+	    memmem(path.data, path.len, "%00", 3) != NULL)
 		return "a control byte in the target";
 	return NULL;
 }

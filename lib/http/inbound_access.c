@@ -168,11 +168,20 @@ has_more_rights(const struct who *a, const struct who *b)
 	return a->keys[0] == '\0' && b->keys[0] != '\0';
 }
 
-bool
-inbound_client(const struct inbound_request *r, struct who *who)
+/* Replace `who` by the owner of the request's token, if that has more rights.
+ * Not inline: `bearer` would be zeroed for requests without a token, too. */
+static __attribute__((noinline)) void
+prefer_bearer(const struct inbound_request *r, struct who *who)
 {
 	struct who bearer;
 
+	if (find_bearer(r, &bearer) && has_more_rights(&bearer, who))
+		*who = bearer;
+}
+
+bool
+inbound_client(const struct inbound_request *r, struct who *who)
+{
 	if (inbound_is_gone(r) || r->link->in->trust == NULL) {
 		who->scope = inbound_is_gone(r) ? SCOPE_NONE : SCOPE_MEMBER;
 		who->member = 0;
@@ -182,8 +191,8 @@ inbound_client(const struct inbound_request *r, struct who *who)
 	*who = r->link->who;
 	if (who->scope == SCOPE_MEMBER)
 		find_forwarded(r, who);
-	if (find_bearer(r, &bearer) && has_more_rights(&bearer, who))
-		*who = bearer;
+	if (has_token(r))
+		prefer_bearer(r, who);
 	/* A certificate that was refused has a name, too. */
 	if (who->scope == SCOPE_NONE)
 		who->name[0] = '\0';

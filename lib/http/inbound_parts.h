@@ -150,6 +150,7 @@ struct inbound {
 	struct link_list unnamed; /* They wait for the name of their user. */
 	uint64_t unnamed_ms;      /* When they look again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
+	struct head head;   /* Of the request that is being parsed. */
 	struct bytes piece; /* The output of a stream's source. */
 	uint64_t burst_us;  /* When to send `answered`; 0: not set. */
 	uint64_t date_s;    /* The Unix time of `date`. */

@@ -135,6 +135,13 @@ inbound_add_lines(struct inbound_request *r, const struct bytes *lines)
 	bytes_append(&r->headers, lines->data, lines->len);
 }
 
+/* Inline, as the length of most texts is a constant. */
+static inline uint8_t *
+put(uint8_t *to, const char *text)
+{
+	return mempcpy(to, text, strlen(text));
+}
+
 /* Write the head of the reply, except its last lines: those about the length,
  * and the empty one. Returns where it was written, for conn_commit(); NULL if
  * the client has disconnected. */
@@ -144,6 +151,7 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 	struct link *l = r->link;
 	struct inbound *in = l->in;
 	struct bytes *out;
+	uint8_t *to;
 
 	if (r->is_handled && in->settings.answered != NULL)
 		in->settings.answered(in->settings.context, r, status);
@@ -157,17 +165,23 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 	if (type != NULL)
 		inbound_add_header(r, "Content-Type", type);
 	out = conn_output(&l->conn);
-	bytes_reserve(out, r->headers.len + HEADERS_BYTES);
-	bytes_append_text(out, "HTTP/1.1 ");
-	bytes_append_u64(out, (uint64_t)status);
-	bytes_append_text(out, reason_of(status));
-	bytes_append_text(out, l->is_last  ? "\r\nConnection: close\r\n"
-			       : r->is_old ? "\r\nConnection: Keep-Alive\r\n"
-					   : "\r\n");
-	bytes_append_text(out, date_line(in));
-	bytes_append(out, r->headers.data, r->headers.len);
-	bytes_append_text(out, "Cache-Control: no-store\r\n"
-			       "X-Content-Type-Options: nosniff\r\n");
+	/* The lines that are written here have less than 200 bytes. */
+	to = bytes_reserve(out, r->headers.len + HEADERS_BYTES);
+	to = put(to, "HTTP/1.1 ");
+	*to++ = (uint8_t)('0' + status / 100);
+	*to++ = (uint8_t)('0' + status / 10 % 10);
+	*to++ = (uint8_t)('0' + status % 10);
+	to = put(put(to, reason_of(status)), "\r\n");
+	if (l->is_last)
+		to = put(to, "Connection: close\r\n");
+	else if (r->is_old)
+		to = put(to, "Connection: Keep-Alive\r\n");
+	to = put(to, date_line(in));
+	if (r->headers.len != 0)
+		to = mempcpy(to, r->headers.data, r->headers.len);
+	to = put(to, "Cache-Control: no-store\r\n"
+		     "X-Content-Type-Options: nosniff\r\n");
+	out->len = (size_t)(to - out->data);
 	return out;
 }
 

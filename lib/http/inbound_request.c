@@ -71,7 +71,8 @@ static char *
 put_field(char *to, const struct head *h, size_t i)
 {
 	const struct head_field *f = &h->fields[i];
-	const char *name = head_word_is(f->name, "If-Match") ? "If-Match"
+	const char *name = (f->name.data[0] | 0x20) != 'i'     ? NULL
+			   : head_word_is(f->name, "If-Match") ? "If-Match"
 			   : head_word_is(f->name, "If-None-Match")
 				   ? "If-None-Match"
 				   : NULL;
@@ -324,12 +325,12 @@ bool
 request_read_head(struct link *l)
 {
 	struct head_fault fault = {.why = NULL};
-	struct head h;
+	struct head *h = &l->in->head; /* Too large to zero for each call. */
 
 	conn_consume(&l->conn, head_empty_lines(conn_input(&l->conn)));
 	if (conn_input(&l->conn).len == 0)
 		return false;
-	switch (head_read(conn_input(&l->conn), &h, &fault)) {
+	switch (head_read(conn_input(&l->conn), h, &fault)) {
 	case HEAD_SHORT:
 		if (l->is_idle)
 			link_set_deadline(l,
@@ -342,7 +343,7 @@ request_read_head(struct link *l)
 	case HEAD_BAD:
 		break;
 	case HEAD_WHOLE:
-		fault = accept_head(l, &h);
+		fault = accept_head(l, h);
 		break;
 	}
 	if (fault.why != NULL) {
@@ -351,12 +352,12 @@ request_read_head(struct link *l)
 	}
 	l->is_member |= is_of_peer(l->request) &&
 			inbound_scope(l->request) == SCOPE_MEMBER;
-	l->is_last = h.is_old ? !head_lists(&h, "Connection", "keep-alive")
-			      : head_lists(&h, "Connection", "close");
+	l->is_last = h->is_old ? !head_lists(h, "Connection", "keep-alive")
+			       : head_lists(h, "Connection", "close");
 	link_become(l, LINK_BODY);
 	if (l->request->framing.stage != BODY_DONE)
-		await_body(l, &h);
-	conn_consume(&l->conn, h.len);
+		await_body(l, h);
+	conn_consume(&l->conn, h->len);
 	return true;
 }
 

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "http.h"
+#include "http/head.h"
 
 #define HOST          HTTP_HOST
 #define POST(headers) "POST /a HTTP/1.1\r\n" HOST headers "\r\n"
@@ -132,6 +133,45 @@ connection_that_cannot_be_watched_is_closed(void **state)
 	http_hang_up(&late);
 }
 
+static bool
+is_whole(const char *text, size_t len)
+{
+	struct head_fault fault;
+	struct head h;
+
+	return head_read((struct slice){(const uint8_t *)text, len}, &h,
+			 &fault) == HEAD_WHOLE;
+}
+
+/* RFC 9110, 5.5 and 5.6.2. Values are checked eight bytes at a time. */
+static void
+each_byte_of_a_header_is_checked(void **state)
+{
+	static const char good[] = "GET / HTTP/1.1\r\n"
+				   "abc:0123456789012345678\r\n\r\n";
+	const size_t name = strcspn(good, "b"), value = strcspn(good, "0");
+	char text[sizeof good];
+	size_t at;
+	int c;
+
+	(void)state;
+	for (c = 0; c < 256; c++) {
+		memcpy(text, good, sizeof good);
+		text[name] = (char)c;
+		/* A colon ends the name earlier. */
+		assert_int_equal(is_whole(text, sizeof good - 1),
+				 c > ' ' && c < 0x7f &&
+					 strchr("\"(),/;<=>?@[\\]{}", c) ==
+						 NULL);
+		for (at = value; good[at] != '\r'; at++) {
+			memcpy(text, good, sizeof good);
+			text[at] = (char)c;
+			assert_int_equal(is_whole(text, sizeof good - 1),
+					 c == '\t' || (c >= ' ' && c != 0x7f));
+		}
+	}
+}
+
 int
 main(void)
 {
@@ -141,6 +181,7 @@ main(void)
 		IN(malformed_request_is_told_from_half_sent_ones),
 		IN(malformed_requests_at_once_are_each_told),
 		IN(connection_that_cannot_be_watched_is_closed),
+		cmocka_unit_test(each_byte_of_a_header_is_checked),
 	};
 
 	return unit_run("inbound_malformed", tests, LEN(tests));
