@@ -209,6 +209,7 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 	assert(m->to != 0);
 	if (lines.len > 0)
 		assert(has_body(m->type));
+	bytes_reserve(out, 384); /* Enough for most headers. */
 	bytes_append_char(out, '{');
 	json_put_word(out, "cluster", self->cluster);
 	put_u64(out, "from", m->from);

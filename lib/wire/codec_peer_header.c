@@ -104,7 +104,9 @@ skip_value(const char *p, const char *end)
 static bool
 is_name(struct slice name, const char *text, size_t len)
 {
-	return name.len == len && memcmp(name.data, text, len) == 0;
+	return name.len == len &&
+	       (len == 0 || name.data[0] == (uint8_t)*text) &&
+	       memcmp(name.data, text, len) == 0;
 }
 
 static bool
@@ -204,13 +206,15 @@ static const struct header_field *
 find(struct header *h, const char *name)
 {
 	size_t len = strlen(name);
-	size_t i;
+	size_t at = h->next, left;
 
-	for (i = 0; i < h->count; i++, h->next++) {
-		if (h->next >= h->count)
-			h->next = 0;
-		if (is_name(h->fields[h->next].name, name, len))
-			return &h->fields[h->next++];
+	for (left = h->count; left > 0; left--, at++) {
+		if (at >= h->count)
+			at = 0;
+		if (is_name(h->fields[at].name, name, len)) {
+			h->next = at + 1;
+			return &h->fields[at];
+		}
 	}
 	return NULL;
 }

@@ -621,6 +621,16 @@ abandon(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 
 /* ---- for the other files ---- */
 
+/* Enough for the head of most requests. */
+#define REQUEST_HEAD_BYTES 256
+
+static void
+put(struct bytes *out, const char *text, const char *after)
+{
+	bytes_append_text(out, text);
+	bytes_append_text(out, after);
+}
+
 void
 outbound_link_start(struct outbound_call *c,
 		    const struct outbound_request *request)
@@ -641,14 +651,15 @@ outbound_link_start(struct outbound_call *c,
 	if (request->payload != NULL)
 		rest = payload_slice(request->payload);
 	bytes_append(&t->url, request->url, strlen(request->url) + 1);
-	bytes_printf(&c->head, "%s %s HTTP/1.1\r\nHost: %s\r\n",
-		     request->method, request->path,
-		     is_path ? "127.0.0.1" : outbound_host(&t->url));
+	bytes_reserve(&c->head, REQUEST_HEAD_BYTES + request->head.len);
+	put(&c->head, request->method, " ");
+	put(&c->head, request->path, " HTTP/1.1\r\nHost: ");
+	put(&c->head, is_path ? "127.0.0.1" : outbound_host(&t->url), "\r\n");
 	bytes_append(&c->head, more.data, more.len);
 	bytes_close(&more);
 	for (header = request->headers; header != NULL && *header != NULL;
 	     header++)
-		bytes_printf(&c->head, "%s\r\n", *header);
+		put(&c->head, *header, "\r\n");
 	/* Strict gateways refuse a GET with a length. */
 	if (request->head.len + rest.len > 0 ||
 	    strcmp(request->method, "GET") != 0)
@@ -737,7 +748,7 @@ outbound_links_run(struct outbound *out)
 static const char end_of_head[] = "\r\n\r\n";
 
 /* Whether the line is the header `name`; if so, `*value` gets its value. */
-static bool
+static inline bool
 is_header(struct slice line, const char *name, struct slice *value)
 {
 	size_t len = strlen(name);
@@ -773,6 +784,17 @@ read_line(struct slice line, bool *has_length, struct reply_form *form)
 	return !is_header(line, "Transfer-Encoding", &value);
 }
 
+/* The first CR LF from `p` on; there is one at `last`. memmem() is much slower
+ * for two bytes. */
+static const uint8_t *
+line_end(const uint8_t *p, const uint8_t *last)
+{
+	while ((p = memchr(p, '\r', (size_t)(last - p))) != NULL &&
+	       p[1] != '\n')
+		p++;
+	return p != NULL ? p : last;
+}
+
 enum reply_head
 outbound_read_head(struct slice text, struct reply_form *form)
 {
@@ -796,7 +818,7 @@ outbound_read_head(struct slice text, struct reply_form *form)
 		return REPLY_HEAD_BAD;
 	form->status = (int)status;
 	for (; p < end; p = next + 2) {
-		next = memmem(p, (size_t)(end + 2 - p), "\r\n", 2);
+		next = line_end(p, end);
 		if (!read_line((struct slice){p, (size_t)(next - p)},
 			       &has_length, form))
 			return REPLY_HEAD_BAD;
