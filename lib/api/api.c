@@ -361,7 +361,7 @@ check_client(struct node *n, const struct route *route,
 		return keyed_check(n, r, &client);
 	if (route->handle == handle_log)
 		return rights_check_key(n, r, &client, (struct slice){0});
-	reply_problem(n, r, PROBLEM_FORBIDDEN,
+	reply_problem(n, r, PROBLEM_OTHER_KEYS,
 		      "this needs a certificate or a token without --keys",
 		      "%s is limited to some keys, and cannot use %s",
 		      client.name, route->path);

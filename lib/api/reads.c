@@ -423,7 +423,7 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 
 	if (read->reader.rights != NULL &&
 	    !rights_have_line(read->reader.rights, line)) {
-		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
 			      "entry %" PRIu64 " has none of the client's keys",
 			      read->reader.next);
 		return;

@@ -172,7 +172,7 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 			     (int)strcspn(p, "\n"), p);
 	bytes_append_char(&hint, '\0');
 	reply_problem(
-		n, r, PROBLEM_FORBIDDEN, (const char *)hint.data,
+		n, r, PROBLEM_OTHER_KEYS, (const char *)hint.data,
 		"%s lacks the pattern %.*s%s%s%.*s%s",
 		client->name[0] != '\0' ? client->name : "the client",
 		(int)name.len, name.data, is_prefix || is_folder ? "*" : "",
@@ -189,7 +189,7 @@ rights_check_key(struct node *n, struct inbound_request *r,
 		return true;
 	key = final_key(key);
 	if (key.len == 0 || is_kept(key))
-		reply_problem(n, r, PROBLEM_FORBIDDEN, "name one of its keys",
+		reply_problem(n, r, PROBLEM_OTHER_KEYS, "name one of its keys",
 			      "%s is limited to some keys, and cannot use "
 			      "entries without a key",
 			      client->name);

@@ -430,6 +430,7 @@ struct tries {
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
 	bool was_reached;      /* An endpoint replied. */
+	bool is_final;         /* All members would deny the request. */
 	bool wrong_cluster;    /* An endpoint belongs to another cluster. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
@@ -516,7 +517,12 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 	     const struct rk_error *before)
 {
 	struct client *c = a->c;
+	size_t i;
 
+	if (problem_is(client_body(c), PROBLEM_OTHER_KEYS)) {
+		t->is_final = true;
+		return STEP_FAIL;
+	}
 	c->endpoints[c->at].has_denied = true;
 	if (before->code == RK_NO_LEADER)
 		/* "No leader" from a member says more about the cluster. */
@@ -527,7 +533,13 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 		 * too. */
 		return STEP_NEXT;
 	}
-	return follow_hint(c, a->request, leader);
+	if (follow_hint(c, a->request, leader) == STEP_NEXT)
+		next_endpoint(c, a->request);
+	/* Or a follower and the leader would refer to each other for ever. */
+	for (i = 0; i < c->endpoint_count && c->endpoints[c->at].has_denied;
+	     i++)
+		next_endpoint(c, a->request);
+	return STEP_SAME;
 }
 
 /* The reply came from a gateway, so it says nothing about the cluster: the
@@ -708,7 +720,7 @@ denied(const struct client *c, const struct client_request *q,
 	struct bytes text = {.data = NULL};
 
 	*err = t->last;
-	if (q->once || t->wrong_cluster || all_deny(c, q))
+	if (q->once || t->is_final || t->wrong_cluster || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);
 	error_set(err, RK_NO_LEADER, "%.200s; the others are unavailable%s%.*s",

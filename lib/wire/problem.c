@@ -29,6 +29,8 @@ static const struct problem problems[] = {
 	[PROBLEM_WRONG_CLUSTER] = {403, RK_DENIED, false, "wrong-cluster",
 				   "Wrong cluster"},
 	[PROBLEM_FORBIDDEN] = {403, RK_DENIED, false, "forbidden", "Forbidden"},
+	[PROBLEM_OTHER_KEYS] = {403, RK_DENIED, false, "other-keys",
+				"Limited to other keys"},
 	[PROBLEM_TLS_REQUIRED] = {403, RK_DENIED, false, "tls-required",
 				  "Only encrypted requests"},
 	[PROBLEM_REMOVED] = {403, RK_DENIED, false, "removed",

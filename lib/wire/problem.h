@@ -18,6 +18,7 @@ enum problem_kind {
 	PROBLEM_UNAUTHORIZED,    /* 401, denied; no certificate or token */
 	PROBLEM_WRONG_CLUSTER,   /* 403, denied */
 	PROBLEM_FORBIDDEN,       /* 403, denied */
+	PROBLEM_OTHER_KEYS,      /* 403, denied; not among the client's keys */
 	PROBLEM_TLS_REQUIRED,    /* 403, denied; clear text */
 	PROBLEM_REMOVED,         /* 403, denied; that member was removed */
 	PROBLEM_WAS_REMOVED,     /* 403, denied; a removed member rejoins */

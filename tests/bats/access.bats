@@ -262,6 +262,22 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	awk '$1 !~ "^(" $2 ")$" { print; wrong = 1 } END { exit wrong }' all
 }
 
+@test "access: programs report a refusal as such, whichever member leads" {
+	local id
+	SAFE=1 cluster_start 3 "$STEADY"
+	raft-cert client -q --keys='web/*' "$RAFT_TLS" web
+	raft-cert client -q --scope=admin "$RAFT_TLS" boss
+	for id in 1 2 3; do
+		lead_by "$id"
+		lacks 8 db/a raft-append -k db/a x
+		RAFT_TLS=$RAFT_TLS/boss run -8 raft-member invite 4 127.0.0.1:1
+	done
+	# No other member could allow it.
+	raft-cluster kill 1
+	lacks 8 db/a raft-append -k db/a x
+	web raft-append -k web/a x
+}
+
 @test "access: a limited client cannot reach the keys or sessions of others" {
 	local leader follower own at index shared long
 	begin
