@@ -5,6 +5,11 @@ load helpers
 
 SECRET='Jane Roe, born 1970-01-01'
 
+teardown() {
+	[ -z "${SECOND-}" ] || end_second
+	cluster_stop
+}
+
 # Append entries, one of them with the secret, and set INDEX to its index.
 append_secret() {
 	seq "${1:-1000}" | raft-append --print=none
@@ -210,8 +215,11 @@ was_mended() { # ID
 	all_have_erased
 }
 
+# Always at the same address: one of two members that moves while it lacks an entry can
+# neither be reached by the other one nor be elected.
 serve_second() { # OPTION...
-	raft-node serve -D "$BATS_TEST_TMPDIR/2" --id=2 -l 127.0.0.1:0 \
+	: "${SECOND_PORT:=$(free_port)}"
+	raft-node serve -D "$BATS_TEST_TMPDIR/2" --id=2 -l "127.0.0.1:$SECOND_PORT" \
 		"$@" >>"$BATS_TEST_TMPDIR/2.trace" 2>&1 3>&- 4>&- &
 	SECOND=$!
 	wait_for quorum_is "2 of 2, 2 up"
@@ -220,6 +228,7 @@ serve_second() { # OPTION...
 end_second() {
 	kill "$SECOND"
 	wait "$SECOND" || true
+	SECOND=
 }
 
 # A stopped member alone that has the secret in a snapshot; and in the file NOTE,
