@@ -307,7 +307,7 @@ finish_after_kills() {
 # Nothing is there when it starts, and each change comes once.
 @test "raft-each: with --latest, it goes on when the cluster is back" {
 	cluster_start 1
-	start_worker --latest -t1s -k a -- sh -c 'echo "$(cat)" >>"$OUT"' \
+	start_worker --latest -t5s -k a -- sh -c 'echo "$(cat)" >>"$OUT"' \
 		2>"$OUT.err"
 	raft-append -k a old
 	wait_for grep -x old "$OUT"
@@ -546,6 +546,8 @@ finish_after_kills() {
 	raft-append --print=none 4 5
 	start_worker -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
 	wait_for grep -x 5 "$OUT"
+	# The job is done when the group has only the range of the first worker.
+	wait_for eval 'raft-dump --latest --raw -k @each/a | grep -Ex "[0-9]+ next=[0-9]+ [^ ]+"'
 	kill "$worker" "$first"
 	wait "$worker" "$first" || [ "$?" -eq 143 ]
 	raft-forget --yes --force --before="$index"

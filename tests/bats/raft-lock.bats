@@ -107,9 +107,9 @@ load lock
 }
 
 # Print how many milliseconds are between the end of one command and the begin of
-# the next.
+# the next. A pipe that nobody has opened yet would lose the line.
 passing_on_takes() {
-	lock_begin pass -- sh -c 'touch runs; read _ <go; date +%s%3N >ended'
+	lock_begin pass -- sh -c '{ touch runs; read _; } <>go; date +%s%3N >ended'
 	raft-lock pass -- date +%s%3N >began 3>&- &
 	sleep 0.1
 	echo 1<>go
