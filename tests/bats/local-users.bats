@@ -75,8 +75,9 @@ end() { # SIGNAL PID
 	as "$ALICE:$GROUP" raft-forget --yes --before=2
 	run -8 as "$BOB" raft-dump
 	[[ $output == *"$BOB@"*"group raftkit"*"local-users = read"* ]]
-	run -8 as "$BOB" raft-status -e "$url"
-	[[ $output == *"only encrypted"*"-e unix:$HERE/run/1.sock"* ]]
+	run_census 8 as "$BOB" raft-status -e "$url"
+	# shellcheck disable=SC2154 # Set by run.
+	[[ $stderr == *"only encrypted"*"-e unix:$HERE/run/1.sock"* ]]
 	[ "$(curl -s -o /dev/null -w '%{http_code}' --unix-socket run/1.sock \
 		-d '{}' localhost/v1/peer/vote)" -eq 403 ]
 	run -1 grep 'every user' a.trace
@@ -240,7 +241,7 @@ is_healthy() {
 		raft-append "news $id"
 		wait_for grep "news $id" followed
 		wait_for is_healthy
-		as "$BOB" raft-member list
+		run_census 0 as "$BOB" raft-member list
 		run -8 as "$BOB" raft-member transfer
 		mkdir "backup$id"
 		as 0 raft-backup -q "backup$id"

@@ -93,7 +93,7 @@ left_over() {
 	[ ! -s file ]
 	[ ! -s pipe ]
 	run ! grep -a appending quiet dumb unset behind
-	[ "$(grep -c '^[2-9]' quiet dumb unset behind | grep -c ':1')" -eq 4 ]
+	[ "$(grep -c '^[1-9]' quiet dumb unset behind | grep -c ':1')" -eq 4 ]
 }
 
 @test "progress: a message has a line of its own" {

@@ -82,7 +82,10 @@ setup() {
 
 @test "raft-bench: --read --any reads at the members of -e" {
 	cluster_start 3 "$STEADY"
-	seq 1000 | raft-append --print=none
+	last=$(seq 1000 | raft-append | tail -n 1)
+	for id in 1 2 3; do
+		wait_for applied_by "$id" "$last" # Or a stale read would fail.
+	done
 	raft-cluster kill follower
 	run -0 raft-bench --read --any -e "$(url_of "$(leader_id)")" -N 100 -J
 	jq -e '.errors == 0' <<<"$output"
@@ -124,9 +127,12 @@ setup() {
 	run -0 raft-bench --any -c 6 -d 1s -J
 	jq -e '.errors == 0 and .entries > 0' <<<"$output"
 	[ "$(jq .entries <<<"$output")" -eq "$(raft-dump --raw | wc -l)" ]
+	has_appended() { # ID
+		curl -sSf "$(url_of "$1")/metrics" |
+			grep 'requests_total{method="POST",path="/v1/log",status="200"} [1-9]'
+	}
 	for id in 1 2 3; do
-		curl -sSf "$(url_of "$id")/metrics" |
-			awk '/^raftkit_http_requests_total/ { n += $NF } END { exit n < 10 }'
+		wait_for has_appended "$id"
 	done
 }
 

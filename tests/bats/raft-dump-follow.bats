@@ -70,10 +70,17 @@ end_at() { # LAST OUT PID
 	cmp out <(seq 21010)
 }
 
+# Whether the directory of member 1 begins with the entries in FILE.
+begins_with() { # FILE
+	raft-dump --all -J "$dir/1" | head -n "$(wc -l <"$1")" | cmp - "$1"
+}
+
 @test "raft-dump: -f DIR has the options of following a cluster" {
 	local last pids
 	cluster_start 1
 	last=$(seq 10 | raft-append | tail -n 1)
+	# The directory shows a moment later what is committed.
+	wait_for grep -q '"data":"10"' "$dir/1/machine/history.ndjson"
 	for source in "$dir/1" "$RAFT_ENDPOINTS"; do
 		pids=()
 		follow range --raw -i "$((last - 1)):$((last + 1))" "$source"
@@ -98,8 +105,7 @@ end_at() { # LAST OUT PID
 		cmp later <(printf '%s\n' b c)
 		wait_for grep -q '"data":"c"' all
 		kill "${pids[@]:3}"
-		raft-dump --all -J "$dir/1" | head -n "$(wc -l <all)" |
-			cmp - all
+		wait_for begins_with all
 		grep -qx 'noop 1' types
 		last=$(seq 10 | raft-append | tail -n 1)
 	done

@@ -59,7 +59,7 @@ is_gone() { # PID
 	[ -z "$output" ]
 	wait_for grep -q '^raft-node: program: .*no such column: other' \
 		"$RAFT_CLUSTER_DIR/$(leader_id).trace"
-	[ -e "$RAFT_CLUSTER_DIR/1/program/state.db" ]
+	wait_for test -e "$RAFT_CLUSTER_DIR/1/program/state.db"
 }
 
 @test "raft-node: --one-shot runs a program for each entry, with its status" {

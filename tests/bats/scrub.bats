@@ -31,6 +31,7 @@ are_alike() {
 		printf "%d %0" i % 900 + 1 "d\n", i, i }' \
 		>"$BATS_TEST_TMPDIR/lines"
 	raft-append --print=none -t 60s <"$BATS_TEST_TMPDIR/lines"
+	wait_for grep -q '"data":"8000 ' "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
 	wait_for are_alike
 	cp "$RAFT_CLUSTER_DIR/1/machine/history.ndjson" "$BATS_TEST_TMPDIR/was"
 	pids=$(cat "$RAFT_CLUSTER_DIR"/?.pid)

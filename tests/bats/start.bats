@@ -22,8 +22,8 @@ loaded() { # COMMAND [ARG...]
 	for command in 'raft-append x' 'raft-append -k key x' raft-dump raft-status \
 		'raft-lock name true' 'raft-once name true'; do
 		# shellcheck disable=SC2086 # Words.
-		run -0 loaded $command
-		[ -z "$output" ]
+		run_census 0 loaded $command
+		[ -z "$output$stderr" ]
 	done
 	run -0 loaded raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
 	[ "${lines[0]}" = curl ]
