@@ -33,7 +33,9 @@ is_recorded() { # ID ADDRESS
 	[ "$(recorded "$1")" = "http://$2" ]
 }
 
-# A cluster of two; RAFT_ENDPOINTS is the first.
+# A cluster of two; RAFT_ENDPOINTS is the first. A member that the others need, and that
+# moves while it lacks an entry, can neither be reached nor be elected. So a change of
+# the voters must be over before one moves.
 two() { # [OPTION...]
 	one=127.0.0.1:$(free_port)
 	two=127.0.0.1:$(free_port)
@@ -42,6 +44,7 @@ two() { # [OPTION...]
 	raft-status --wait=leader
 	start 2 -l "$two" --join="$one" "$@"
 	wait_for quorum_is "2 of 2, 2 up"
+	wait_for voters_are_committed 2
 }
 
 @test "addresses: one that stands for all is never recorded" {
@@ -62,7 +65,9 @@ two() { # [OPTION...]
 }
 
 @test "addresses: --advertise is what others are told" {
-	two
+	# A new leader would append an entry.
+	# shellcheck disable=SC2086 # Options are words.
+	two $STEADY
 	stop 2
 	port=$(free_port)
 	start 2 -l "127.0.0.2:$port" --advertise="127.0.0.2:$port" --join="$one"
@@ -87,6 +92,7 @@ two() { # [OPTION...]
 	two
 	start 3 -l "127.0.0.1:$(free_port)" --join="$one"
 	wait_for quorum_is "2 of 3, 3 up"
+	wait_for voters_are_committed 3
 	stop 1
 	one=127.0.0.1:$(free_port)
 	start 1 -l "$one"
@@ -133,6 +139,7 @@ two() { # [OPTION...]
 	two
 	start 3 -l "127.0.0.1:$(free_port)" --join="$one"
 	wait_for quorum_is "2 of 3, 3 up"
+	wait_for voters_are_committed 3
 	three=$(recorded 3)
 	stop 2
 	two=127.0.0.1:$(free_port)
@@ -153,6 +160,7 @@ two() { # [OPTION...]
 	start 2 -l "$two" --join="$one"
 	start 3 -l "127.0.0.1:$(free_port)" --join="$one"
 	wait_for quorum_is "2 of 3, 3 up"
+	wait_for voters_are_committed 3
 	stop 1
 	one=127.0.0.1:$(free_port)
 	start 1 -l "$one"

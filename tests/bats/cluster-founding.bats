@@ -68,6 +68,7 @@ grow() { # [OPTION OF THE FIRST...]
 	serve 2 --join="$(at 1)"
 	serve 3 --join="$(at 1)"
 	wait_for has_voters 3
+	wait_for voters_are_committed 3
 }
 
 @test "founding: f14: a first member that lost its disk does not go on as the cluster" {

@@ -81,8 +81,7 @@ wipe_first_of_three() { # [OPTION...]
 	cluster_start 1 "$@"
 	join 2
 	join 3
-	wait_for is_kind 3 voter
-	wait_for is_kind 2 voter
+	wait_for voters_are_committed 3
 	seq 30 | raft-append --print=none
 	raft-cluster kill 1
 	identity=$(sed 's/"incarnation":"[^"]*"/"incarnation":"0123456789abcdef"/

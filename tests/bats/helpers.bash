@@ -158,6 +158,13 @@ quorum_is() { # TEXT
 	[[ $(raft-member list) == *$'\n'"quorum $1" ]]
 }
 
+# Whether the first endpoint knows that COUNT voters are committed. The list of members
+# shows them earlier, while the change still needs a majority of the old voters, too.
+voters_are_committed() { # COUNT
+	[ "$(curl -sS "${RAFT_ENDPOINTS%%,*}/v1/members" |
+		jq '.committed and (.voters_old | not) and (.voters | length) == '"$1")" = true ]
+}
+
 # A field of member ID in the list of members; nothing if it is not there.
 listed() { # ID FIELD
 	[[ $(raft-member list -J) =~ \{\"id\":$1(,[^}]*)?,\"$2\":\"([^\"]*) ]] || return 0
