@@ -43,6 +43,7 @@ are_equal() { # ID...
 all_have_erased() {
 	wait_for is_erased_by 1 2 3
 	wait_for are_equal 1 2 3
+	wait_for is_erased_by 1 2 3 # One that lagged had not begun before.
 	[ "$(lines_of 1 | grep -c '"type":"gone"')" = "${1:-1}" ]
 	raft-cluster down
 	is_erased_by 1 2 3
