@@ -231,6 +231,8 @@ check_forged() { # STATUS SCRIPT
 	for id in 1 2 3; do
 		wait_for applied_by "$id" "$index"
 	done
+	# It may apply an entry that is not on its own disk yet.
+	wait_for grep -rqF "$GENUINE" cluster/3/log
 	raft-cluster kill 3
 	grep -rlF "$GENUINE" cluster/3 | LC_ALL=C xargs sed -i "s/$GENUINE/$FORGED/"
 	raft-cluster kill all
@@ -260,7 +262,8 @@ check_forged() { # STATUS SCRIPT
 
 @test "head: the chain outlasts leaders and forgetting, and names the first bad block" {
 	local first big last
-	SAFE=1 cluster_start 3
+	# A new leader's entry would come between the large ones.
+	SAFE=1 cluster_start 3 "$STEADY"
 	first=$(raft-append -k kept value)
 	raft-forget --yes --erase "$first"
 	for _ in 1 2 3 4 5; do
