@@ -311,7 +311,7 @@ bytes_decode_base64(struct bytes *b, const char *text, size_t len)
 	return true;
 }
 
-/* ---- checking UTF-8 (Unicode 15, table 3-7) ---- */
+/* ---- UTF-8 (Unicode 15, table 3-7) ---- */
 
 size_t
 bytes_utf8_length(const uint8_t *p, size_t len)
@@ -338,6 +338,17 @@ bytes_utf8_length(const uint8_t *p, size_t len)
 			return 0;
 	}
 	return need;
+}
+
+uint32_t
+bytes_utf8_code(const uint8_t *p, size_t len)
+{
+	uint32_t code = len == 1 ? p[0] : p[0] & (0x7fU >> len);
+	size_t i;
+
+	for (i = 1; i < len; i++)
+		code = code << 6 | (p[i] & 0x3fU);
+	return code;
 }
 
 bool

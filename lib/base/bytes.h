@@ -65,6 +65,9 @@ bool bytes_is_utf8(const void *data, size_t len);
 /* The length of the UTF-8 character at `p`; 0 if the bytes are not one. */
 size_t bytes_utf8_length(const uint8_t *p, size_t len);
 
+/* The code of the character at `p`; `len` is its bytes_utf8_length(). */
+uint32_t bytes_utf8_code(const uint8_t *p, size_t len);
+
 /* Append UTF-16 of `len` bytes as UTF-8. False if `len` is odd, or half of a
  * surrogate pair is missing. */
 bool bytes_append_utf16(struct bytes *b, const uint8_t *p, size_t len,

@@ -51,18 +51,6 @@ paper_write(const struct paper *p, char line[RK_HEAD_LINE_BYTES])
 	line[at] = '\0';
 }
 
-/* The code of the UTF-8 character at `p`, which has `len` bytes. */
-static uint32_t
-code_of(const uint8_t *p, size_t len)
-{
-	uint32_t code = len == 1 ? p[0] : p[0] & 0x7fU >> len;
-	size_t i;
-
-	for (i = 1; i < len; i++)
-		code = code << 6 | (p[i] & 0x3fU);
-	return code;
-}
-
 /* The digit that a character stands for; ' ': it is a blank, a dash or other
  * punctuation; 0: neither. */
 static char
@@ -103,13 +91,13 @@ collect_digits(struct slice text, struct bytes *digits, struct rk_error *err)
 		if (len == 0)
 			return error_set(err, RK_USAGE, "byte %zu is not UTF-8",
 					 at + 1);
-		digit = digit_of(code_of(p, len));
+		digit = digit_of(bytes_utf8_code(p, len));
 		if (digit == 0)
 			return error_set(
 				err, RK_USAGE,
 				"no head has the character U+%04" PRIX32
 				", which is at byte %zu",
-				code_of(p, len), at + 1);
+				bytes_utf8_code(p, len), at + 1);
 		if (digit != ' ')
 			bytes_append_char(digits, digit);
 	}

@@ -20,17 +20,6 @@ static const struct {
 	{0xfff9, 0xfffb}, {0xe0000, 0xe0fff},
 };
 
-static uint32_t
-code_of(const uint8_t *p, size_t len)
-{
-	uint32_t code = len == 1 ? p[0] : p[0] & (0x7fU >> len);
-	size_t i;
-
-	for (i = 1; i < len; i++)
-		code = code << 6 | (p[i] & 0x3fU);
-	return code;
-}
-
 static bool
 is_hidden(uint32_t code)
 {
@@ -46,7 +35,7 @@ is_hidden(uint32_t code)
 static void
 put(struct bytes *out, const uint8_t *p, size_t len)
 {
-	uint32_t code = code_of(p, len);
+	uint32_t code = bytes_utf8_code(p, len);
 
 	if (code == '&')
 		bytes_append_text(out, "&amp;");

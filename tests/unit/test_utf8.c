@@ -44,6 +44,8 @@ every_code_is_text_in_its_shortest_form_alone(void **state)
 				  (code < 0xd800 || code > 0xdfff);
 			if (bytes_is_utf8(p, len) != is_text)
 				fail_msg("U+%04X in %zu bytes", code, len);
+			if (is_text)
+				assert_int_equal(bytes_utf8_code(p, len), code);
 		}
 	}
 }
