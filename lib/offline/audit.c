@@ -168,8 +168,7 @@ decode(const struct audit *a, struct found_head *f, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Decode the head `f`, and those before it as far as they leave no gap. A head
- * covers the entry of the previous one, so it cannot vanish unnoticed. */
+/* Decode the head `f`, and those before it as far as they leave no gap. */
 static enum rk_code
 follow_chain(const struct audit *a, struct found_head *f, struct rk_error *err)
 {
@@ -261,6 +260,30 @@ compare_all(struct audit *a, rk_index *first, struct rk_error *err)
 	return RK_OK;
 }
 
+/* A head covers the entry of the previous one, unless it ended early. That
+ * entry is never before the head's first, so a source that begins earlier must
+ * have it. */
+static enum rk_code
+check_links(const struct audit *a, struct rk_error *err)
+{
+	static const uint8_t none[SECRET_HASH];
+	size_t i;
+
+	for (i = 0; i < a->count; i++) {
+		const struct chain_head *h = &a->heads[i].head;
+
+		if (h->first > a->reader->first &&
+		    memcmp(h->previous, none, SECRET_HASH) != 0 &&
+		    find_head(a, i, h->previous, SECRET_HASH) == NULL)
+			return error_set(
+				err, RK_CORRUPT,
+				"%s: the head for the entries before %" PRIu64
+				" was changed or removed",
+				a->what->source, h->first);
+	}
+	return RK_OK;
+}
+
 static void
 report_erased(const struct audit *a, struct rk_head_result *result)
 {
@@ -322,7 +345,8 @@ audit(struct audit *a, struct rk_head_result *result, struct rk_error *err)
 	f = find_head(a, a->count, a->paper.hash, PAPER_HASH);
 	if (f == NULL && a->reader->first <= a->paper.last)
 		return report_no_head(a, err);
-	if (follow_chain(a, f, err) || compare_all(a, &first, err))
+	if (follow_chain(a, f, err) || compare_all(a, &first, err) ||
+	    check_links(a, err))
 		return err->code;
 	if (f == NULL || first > a->paper.last) {
 		error_set(err, RK_REJECTED,

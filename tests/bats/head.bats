@@ -142,6 +142,35 @@ check_forged() { # STATUS SCRIPT
 	[[ $output == *"before 3 are missing, and no entry says that they were forgotten"* ]]
 }
 
+# The data of a head as the jq FILTER leaves them, signed by member 1.
+sign_again() { # DATA FILTER
+	local text
+	text=$(jq -c "del(.signature) | $2" <<<"$1")
+	printf '%s,"signature":"%s"}' "${text%?}" "$(printf %s "${text%?}" |
+		openssl dgst -sha256 -sign "$F/cluster/tls/member-1/key.pem" | base64 -w 0)"
+}
+
+# Append a head to the export.
+append_head() { # DATA
+	jq -cs --arg data "$1" 'map(select(.key == "@head"))[0] +
+		(last | {index: (.index + 1), term, time, $data})' export.ndjson >line
+	cat line >>export.ndjson
+}
+
+# A leader needs 8 GiB of unsigned entries to make two such heads.
+@test "head: a previous head must be there even if no block covers its entry" {
+	local heads older
+	mapfile -t heads < <(jq -r 'select(.key == "@head").data' export.ndjson)
+	older=$(sign_again "${heads[0]}" '.time_ms += 1')
+	append_head "$older"
+	append_head "$(sign_again "${heads[1]}" \
+		".previous = \"$(printf %s "$older" | sha256sum | cut -c 1-64)\"")"
+	raft-dump --print-head export.ndjson >paper
+	raft-dump --check --head=paper export.ndjson
+	check_forged 9 "s/\"second\"/\"Second\"/; $(($(wc -l <export.ndjson) - 1))s/@head/other/"
+	[[ $output == *"the head for the entries before "*" was changed or removed"* ]]
+}
+
 @test "head: a directory with right checksums and a forged entry fails" {
 	cp -a "$F/cluster/1" d
 	grep -rlF "$GENUINE" d | LC_ALL=C xargs sed -i "s/$GENUINE/$FORGED/"
