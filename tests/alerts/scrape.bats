@@ -11,7 +11,7 @@ OF_WORK='^raftkit_(work|job|queue)_'
 setup() {
 	local port
 	cd "$BATS_TEST_TMPDIR" || return
-	SAFE=1 cluster_start 3
+	SAFE=1 cluster_start 3 --sign-head=1d
 	port=$(free_port)
 	prometheus=http://127.0.0.1:$port
 	cat >prometheus.yml <<-end

@@ -150,6 +150,25 @@ groups:
             only copy. Run raft-status: it names the entries. Then follow "Entries
             that others lost" in raftkit-operations(7).
 
+      # Only members with --sign-head report this, and until they are restarted.
+      - alert: RaftkitHeadDiffers
+        expr: |
+          group by (job, instance, cluster, node) (
+            raftkit_info
+            and on (job, instance) raftkit_head_differs == 1
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: >-
+            The history of member {{ $labels.node }} of cluster {{ $labels.cluster }}
+            differs from a signed head.
+          description: >-
+            Somebody may have changed entries, on this member or on the one that
+            signed. Run raft-status before you restart the member: it names the
+            signer and the entries. Keep the directories of both, and check them
+            against a head that was kept elsewhere, as raftkit-audit(7) describes.
+
       # The next three rules are for a cluster with a witness, which keeps what a
       # data member lacks, up to a limit.
       - alert: RaftkitWitnessFilling
@@ -316,13 +335,6 @@ groups:
             reason. Then correct the files, and reload them: pkill -HUP
             -x raft-node.
 
-      # Only the backup job knows that a backup is complete and on disk. So
-      # that job reports the time, through node_exporter: "Watch a cluster" in
-      # raftkit-operations(7) has the commands. Any host will do, and the newest
-      # backup of any host counts. The rule also fires if the job has never reported
-      # anything, or its host is gone; but only for clusters that were there 36 hours
-      # ago.
-      #
       # The rest leaves time to find a client that takes more and more leases.
       - alert: RaftkitLeasesRunningOut
         expr: |
@@ -340,6 +352,13 @@ groups:
             raft-dump --latest -J -k '*' and look for ttl_ms, to see who writes them. Delete
             the keys that are not needed, or give them shorter leases.
 
+      # Only the backup job knows that a backup is complete and on disk. So
+      # that job reports the time, through node_exporter: "Watch a cluster" in
+      # raftkit-operations(7) has the commands. Any host will do, and the newest
+      # backup of any host counts. The rule also fires if the job has never reported
+      # anything, or its host is gone; but only for clusters that were there 36 hours
+      # ago.
+      #
       # 36 hours are a day, for a nightly backup, and half a day for one that takes
       # long or is repeated in the morning.
       - alert: RaftkitBackupTooOld
