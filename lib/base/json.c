@@ -215,6 +215,14 @@ json_get_text(const json_t *object, const char *name, const char **text,
 	return RK_OK;
 }
 
+const char *
+json_optional_text(const json_t *object, const char *name)
+{
+	const char *text = json_string_value(json_object_get(object, name));
+
+	return text != NULL ? text : "";
+}
+
 enum rk_code
 json_get_copy(const json_t *object, const char *name, char *to, size_t size,
 	      struct rk_error *err)

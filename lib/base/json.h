@@ -53,6 +53,9 @@ RK_CHECKED enum rk_code json_get_array(const json_t *object, const char *name,
 RK_CHECKED enum rk_code json_get_object(const json_t *object, const char *name,
 					json_t **value, struct rk_error *err);
 
+/* A string field; "" if it is missing or has another type. */
+const char *json_optional_text(const json_t *object, const char *name);
+
 /* Append `root` as compact JSON, with the fields in the order in which they
  * were added; then release it. */
 void json_write_steal(struct bytes *out, json_t *root);

@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
+#include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "raftkit_work.h"
@@ -16,14 +17,6 @@
 static const char *const lists[] = {[RK_WORK_JOB] = "jobs",
 				    [RK_WORK_QUEUE] = "queues",
 				    [RK_WORK_LOCK] = "locks"};
-
-static const char *
-text_of(const json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text != NULL ? text : "";
-}
 
 static uint64_t
 number_of(const json_t *object, const char *name)
@@ -39,7 +32,7 @@ number_of(const json_t *object, const char *name)
 static uint64_t
 time_of(const json_t *object, const char *name)
 {
-	const char *text = text_of(object, name);
+	const char *text = json_optional_text(object, name);
 	uint64_t ms;
 
 	return line_parse_time(text, strlen(text), &ms) ? ms : RK_WORK_NONE;
@@ -56,15 +49,15 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 	struct bytes json = {.data = NULL};
 	struct rk_work_row row = {
 		.kind = kind,
-		.name = text_of(object, "name"),
+		.name = json_optional_text(object, "name"),
 		.member = c->reply.node,
 		.time_ms = time_of(object, "time"),
 		.delayed = number_of(object, "delayed"),
 		.truncated = json_is_true(json_object_get(object, "truncated")),
-		.host = text_of(object, "host"),
+		.host = json_optional_text(object, "host"),
 		.pid = number_of(object, "pid"),
 		.since_ms = time_of(object, "since"),
-		.state = text_of(object, "state"),
+		.state = json_optional_text(object, "state"),
 		.status = number_of(object, "status"),
 		.tries = number_of(object, "try"),
 		.began_ms = time_of(object, "began"),
@@ -81,7 +74,8 @@ deliver(const struct client *c, enum rk_work_kind kind, json_t *object,
 	bool continues;
 
 	for (i = 0; i < count; i++)
-		hosts[i] = text_of(json_array_get(workers, i), "host");
+		hosts[i] =
+			json_optional_text(json_array_get(workers, i), "host");
 	if (kind != RK_WORK_SUMMARY)
 		json_write_steal(&json, json_incref(object));
 	bytes_append_char(&json, '\0');

@@ -361,7 +361,8 @@ sets_encode(struct bytes *out, const struct configuration *c)
 	encode_ids(out, "learners", &c->learners);
 }
 
-/* Read the version in use, if the object has one. */ static enum rk_code
+/* Read the version in use, if the object has one. */
+static enum rk_code
 decode_version(const json_t *object, uint64_t *version, struct rk_error *err)
 {
 	if (json_object_get(object, "version") != NULL &&

@@ -184,20 +184,11 @@ code_of_status(int status)
 	return status >= 400 ? RK_USAGE : RK_FAILED;
 }
 
-/* An optional text field, or "". */
-static const char *
-text_of(const json_t *object, const char *name)
-{
-	const char *text = json_string_value(json_object_get(object, name));
-
-	return text != NULL ? text : "";
-}
-
 /* The slug in the object's type; NULL if the type is not one of ours. */
 static const char *
 slug_of(const json_t *object)
 {
-	const char *type = text_of(object, "type");
+	const char *type = json_optional_text(object, "type");
 	const size_t len = strlen(TYPE_PREFIX);
 
 	return strncmp(type, TYPE_PREFIX, len) == 0 ? type + len : NULL;
@@ -209,7 +200,7 @@ code_of_problem(const json_t *object, int status)
 	const char *slug = slug_of(object);
 	size_t i;
 
-	if (strcmp(text_of(object, "outcome"), "unknown") == 0)
+	if (strcmp(json_optional_text(object, "outcome"), "unknown") == 0)
 		return RK_UNKNOWN;
 	if (slug == NULL)
 		return code_of_status(status);
@@ -241,11 +232,11 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 {
 	json_t *root = parse(body);
 	const enum rk_code code = code_of_problem(root, status);
-	const char *text = text_of(root, "detail");
-	const char *url = text_of(root, "leader");
+	const char *text = json_optional_text(root, "detail");
+	const char *url = json_optional_text(root, "leader");
 
 	if (text[0] == '\0')
-		text = text_of(root, "title");
+		text = json_optional_text(root, "title");
 	if (text[0] != '\0')
 		error_set(err, code, "%s", text);
 	else
@@ -253,7 +244,7 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 			  root != NULL
 				  ? ""
 				  : ", and the reply is not from a member");
-	error_hint(err, "%s", text_of(root, "hint"));
+	error_hint(err, "%s", json_optional_text(root, "hint"));
 	if (leader != NULL)
 		snprintf(leader, LIMIT_URL_BYTES, "%s",
 			 strlen(url) < LIMIT_URL_BYTES ? url : "");
