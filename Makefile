@@ -152,9 +152,10 @@ $B/lib/base/lazy.o: OUR_CPPFLAGS += -DRK_CURL_FILE=\"$(call soname,curl)\" \
 	-DRK_GNUTLS_FILE=\"$(call soname,gnutls)\"
 $B/lib/base/lazy.o: $B/needed.so
 
+# nodelete: a thread that looks up a name may outlive its client, and dlclose().
 $(SO): $(LIB_OBJ)
 	$(call begin,LINK)
-	$Q$(CC) $(OUR_LDFLAGS) -shared -Wl,-soname,libraftkit.so.0 \
+	$Q$(CC) $(OUR_LDFLAGS) -shared -Wl,-soname,libraftkit.so.0 -Wl,-z,nodelete \
 		$(if $(SANITIZE),,-Wl$(comma)--no-undefined) $(LDFLAGS) -o $@ \
 		$(LIB_OBJ) $(LINKED_LIBS)
 	$Qln -sf libraftkit.so.0 $B/lib/libraftkit.so

@@ -83,6 +83,7 @@ WRAP_test_log_room = -Wl,--wrap=file_space,--wrap=file_write_at \
 WRAP_test_log_drop = -Wl,--wrap=file_drop
 
 # This one changes an option on its way to libcurl.
+WRAP_test_outbound_name = -Wl,--wrap=thread_start
 WRAP_test_outbound_tls = -Wl,--wrap=lazy_find
 
 # And this one checks what bypasses it.

@@ -211,7 +211,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 	else if (result == CURLE_COULDNT_CONNECT)
 		text = number != 0 ? strerror((int)number) : "cannot connect";
 	else if (result == CURLE_COULDNT_RESOLVE_HOST)
-		text = "cannot resolve the host's name";
+		text = OUTBOUND_NO_NAME;
 	else if (result == CURLE_OPERATION_TIMEDOUT)
 		text = "timed out while connecting";
 	else if (result == CURLE_SSL_CONNECT_ERROR)

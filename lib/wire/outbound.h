@@ -83,7 +83,7 @@ RK_CHECKED enum rk_code outbound_open(struct outbound **out,
 RK_CHECKED enum rk_code outbound_open_client(struct outbound **out,
 					     struct rk_error *err);
 /* Whether calls to `url` can do without libcurl: those of a client to a unix
- * socket, or in clear text to a numeric address. */
+ * socket, or in clear text. */
 bool outbound_is_direct(const struct outbound *out, const char *url);
 /* Load and initialise libcurl now, unless that was done. */
 RK_CHECKED enum rk_code outbound_load(struct outbound *out,

@@ -1,20 +1,20 @@
 /* outbound_direct.c - a client's calls in clear text, without libcurl.
  *
- * Loading libcurl takes most of the time of a short program. A call to a unix
- * socket or to a numeric address needs neither its resolver nor its TLS, so it
- * uses a link with a socket of its own; see outbound_link.c. A gateway may
+ * Loading libcurl takes most of the time of a short program. So a call without
+ * TLS uses a link with a socket of its own; see outbound_link.c. A gateway may
  * stand before the member, so the reply may have any form of HTTP/1. */
 
 #include <arpa/inet.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-#include <sys/un.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "wire/codec_members.h"
 #include "wire/outbound_parts.h"
 
@@ -22,17 +22,14 @@
 #define HEAD_BYTES  (300U << 10)
 #define KEEPALIVE_S 60
 
+/* A direct call tries the addresses of a name in turn. Each gets this time in
+ * the first round, and twice as much in the next. */
+#define ATTEMPT_MS UINT64_C(200)
+
 /* ---- the connection ---- */
 
-union address {
-	struct sockaddr any;
-	struct sockaddr_in v4;
-	struct sockaddr_in6 v6;
-	struct sockaddr_un path;
-};
-
-/* Returns the size of the address; 0 if the URL has none, but a name. */
-static socklen_t
+/* False if the URL has no address, but a name. */
+static bool
 address_of(const char *url, union address *a)
 {
 	const char *colon = strrchr(url, ':');
@@ -43,20 +40,20 @@ address_of(const char *url, union address *a)
 	if (strncmp(url, URL_OF_PATH, strlen(URL_OF_PATH)) == 0) {
 		url += strlen(URL_OF_PATH);
 		if (url[0] == '\0' || strlen(url) >= sizeof a->path.sun_path)
-			return 0;
+			return false;
 		a->path.sun_family = AF_UNIX;
 		memcpy(a->path.sun_path, url, strlen(url));
-		return sizeof a->path;
+		return true;
 	}
 	if (colon == NULL ||
 	    !bytes_parse_u64(colon + 1, strlen(colon + 1), UINT16_MAX, &port))
-		return 0;
+		return false;
 	if (sscanf(url, "http://%45[0-9.]", host) == 1 &&
 	    url + strlen("http://") + strlen(host) == colon &&
 	    inet_pton(AF_INET, host, &a->v4.sin_addr) == 1) {
 		a->v4.sin_family = AF_INET;
 		a->v4.sin_port = htons((uint16_t)port);
-		return sizeof a->v4;
+		return true;
 	}
 	if (sscanf(url, "http://[%45[0-9a-fA-F:.]", host) == 1 &&
 	    url + strlen("http://[]") + strlen(host) == colon &&
@@ -64,9 +61,9 @@ address_of(const char *url, union address *a)
 	    inet_pton(AF_INET6, host, &a->v6.sin6_addr) == 1) {
 		a->v6.sin6_family = AF_INET6;
 		a->v6.sin6_port = htons((uint16_t)port);
-		return sizeof a->v6;
+		return true;
 	}
-	return 0;
+	return false;
 }
 
 bool
@@ -74,7 +71,9 @@ outbound_is_direct(const struct outbound *out, const char *url)
 {
 	union address a;
 
-	return out->is_client && address_of(url, &a) != 0 &&
+	return out->is_client &&
+	       (address_of(url, &a) ||
+		(url_is_valid(url) && strchr(url, '[') == NULL)) &&
 	       (!out->tls.is_on || a.any.sa_family == AF_UNIX);
 }
 
@@ -104,29 +103,62 @@ set_option(int fd, int level, int name, int value)
 	(void)setsockopt(fd, level, name, &value, sizeof value);
 }
 
-int
-direct_connect(const char *url)
+static int
+connect_to(const union address *a)
 {
-	union address a;
-	const socklen_t size = address_of(url, &a);
-	const int fd = socket(a.any.sa_family,
+	const bool is_path = a->any.sa_family == AF_UNIX;
+	const socklen_t size = is_path                       ? sizeof a->path
+			       : a->any.sa_family == AF_INET ? sizeof a->v4
+							     : sizeof a->v6;
+	const int fd = socket(a->any.sa_family,
 			      SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	int number;
 
 	if (fd < 0)
 		return -1;
-	if (a.any.sa_family != AF_UNIX) {
+	if (!is_path) {
 		set_option(fd, IPPROTO_TCP, TCP_NODELAY, 1);
 		set_option(fd, SOL_SOCKET, SO_KEEPALIVE, 1);
 		set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, KEEPALIVE_S);
 		set_option(fd, IPPROTO_TCP, TCP_KEEPINTVL, KEEPALIVE_S);
 	}
-	if (connect(fd, &a.any, size) == 0 || errno == EINPROGRESS)
+	if (connect(fd, &a->any, size) == 0 || errno == EINPROGRESS)
 		return fd;
 	number = errno;
 	close(fd);
 	errno = number;
 	return -1;
+}
+
+int
+direct_connect(struct outbound_call *c, bool *is_lookup)
+{
+	const bool is_first = c->connecting.until_ms == 0;
+	const uint64_t now_ms = clock_now_ms();
+	const union address *all;
+	union address only;
+	size_t count, turn;
+	uint64_t ms;
+	int fd;
+
+	if (is_first)
+		c->connecting.until_ms = now_ms + OUTBOUND_CONNECT_MS;
+	if (c->deadline_ms != 0 && c->deadline_ms < c->connecting.until_ms)
+		c->connecting.until_ms = c->deadline_ms;
+	c->until_ms = c->connecting.until_ms;
+	if (address_of((const char *)c->transfer.url.data, &only))
+		return connect_to(&only);
+	count = host_addresses(&c->transfer, is_first, &all, &fd);
+	c->connecting.addresses = count;
+	*is_lookup = count == 0;
+	if (*is_lookup)
+		return fd >= 0 ? fcntl(fd, F_DUPFD_CLOEXEC, 0) : -1;
+	c->may_have_moved = true;
+	turn = c->connecting.attempts++;
+	ms = ATTEMPT_MS << (turn / count < 4 ? turn / count : 4);
+	if (count > 1 && now_ms + ms < c->until_ms)
+		c->until_ms = now_ms + ms;
+	return connect_to(&all[turn % count]);
 }
 
 /* ---- the reply ---- */

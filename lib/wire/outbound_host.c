@@ -10,16 +10,22 @@
  * address. libcurl has only one time limit for both. So the second step is a
  * separate transfer, which finds the result of the first one in the cache.
  *
+ * Direct calls have no libcurl, and no probes. A thread resolves the name. It
+ * leaves the result in a socket, so nobody has to wait for its end.
+ *
  * While a cluster migrates to TLS, its members use clear text until a host asks
  * for TLS. Then the same request is sent again. */
 
 #include <assert.h>
 #include <limits.h>
+#include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "base/thread.h"
 #include "wire/outbound_parts.h"
 #include "wire/problem.h"
 
@@ -37,6 +43,11 @@
  * addresses, the first one gets half of it. */
 #define CONNECT_MS 1000L
 
+struct found {
+	size_t count;
+	union address of[32];
+};
+
 struct outbound_host {
 	struct transfer probe; /* Without a handle if none is in progress. */
 	struct outbound_host *next;
@@ -45,6 +56,8 @@ struct outbound_host {
 	uint64_t next_ms;  /* The earliest next probe; 0: nothing has failed. */
 	bool is_resolving; /* The probe is in its first step. */
 	bool requires_tls;
+	struct found known; /* Only for direct calls. */
+	int lookup;         /* Their thread's socket; -1: none. */
 };
 
 const char *
@@ -89,6 +102,7 @@ find_or_add(const struct transfer *t)
 		return h;
 	h = mem_alloc(1, sizeof *h);
 	bytes_printf(&h->url, "http://%.*s%c", length_of(host), host, '\0');
+	h->lookup = -1;
 	h->next = t->lane->out->hosts;
 	return t->lane->out->hosts = h;
 }
@@ -100,9 +114,87 @@ hosts_free_all(struct outbound *out)
 
 	while ((h = out->hosts) != NULL) {
 		out->hosts = h->next;
+		if (h->lookup >= 0)
+			close(h->lookup);
 		bytes_close(&h->url);
 		mem_free(h);
 	}
+}
+
+/* ---- addresses without libcurl ---- */
+
+struct lookup {
+	int fds[2]; /* The second one is the thread's. */
+	char host[LIMIT_URL_BYTES];
+};
+
+static void *
+resolve(void *arg)
+{
+	const struct addrinfo hints = {.ai_flags = AI_NUMERICSERV,
+				       .ai_socktype = SOCK_STREAM};
+	struct lookup *q = arg;
+	/* localhost is always loopback (RFC 6761), which NULL stands for. */
+	const char *local = strcasestr(q->host, "localhost:");
+	const bool is_local =
+		local != NULL && (local == q->host || local[-1] == '.');
+	char *port = strchr(q->host, ':');
+	struct found f = {.count = 0};
+	struct addrinfo *all, *a;
+
+	*port++ = '\0';
+	if (getaddrinfo(is_local ? NULL : q->host, port, &hints, &all) == 0) {
+		for (a = all; a != NULL && f.count < LEN(f.of); a = a->ai_next)
+			memcpy(&f.of[f.count++], a->ai_addr, a->ai_addrlen);
+		freeaddrinfo(all);
+	}
+	(void)send(q->fds[1], &f, sizeof f, MSG_NOSIGNAL);
+	close(q->fds[1]);
+	mem_free(q);
+	return NULL;
+}
+
+static void
+begin_lookup(struct outbound_host *h)
+{
+	struct lookup *q = mem_alloc(1, sizeof *q);
+	struct rk_error ignored;
+	pthread_t thread;
+
+	snprintf(q->host, sizeof q->host, "%s", outbound_host(&h->url));
+	if (socketpair(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0, q->fds) == 0) {
+		h->lookup = q->fds[0];
+		if (thread_start(&thread, resolve, q, &ignored) == RK_OK) {
+			pthread_detach(thread);
+			return;
+		}
+		close(q->fds[0]);
+		close(q->fds[1]);
+		h->lookup = -1;
+	}
+	mem_free(q);
+}
+
+size_t
+host_addresses(const struct transfer *t, bool may_ask,
+	       const union address **addresses, int *lookup)
+{
+	struct outbound_host *h = find_or_add(t);
+	struct found f;
+
+	/* Only peek: other calls may wait at copies of the descriptor. */
+	if (h->lookup >= 0 &&
+	    recv(h->lookup, &f, sizeof f, MSG_PEEK | MSG_DONTWAIT) > 0) {
+		if (f.count > 0)
+			h->known = f;
+		close(h->lookup);
+		h->lookup = -1;
+	}
+	if (h->known.count == 0 && h->lookup < 0 && may_ask)
+		begin_lookup(h);
+	*addresses = h->known.of;
+	*lookup = h->lookup;
+	return h->known.count;
 }
 
 /* ---- addresses ---- */
@@ -196,9 +288,12 @@ host_refresh(const struct transfer *t)
 	h = find_or_add(t);
 	if (h->next_ms == 0)
 		h->next_ms = now_ms + FIRST_PROBE_MS;
-	if (h->probe.easy == NULL && now_ms >= h->next_ms) {
+	if (h->probe.easy == NULL && h->lookup < 0 && now_ms >= h->next_ms) {
 		h->next_ms = now_ms + PROBE_AGAIN_MS;
-		begin_probe(t->lane->out, h, true);
+		if (t->easy == NULL && t->lane->out->is_client)
+			begin_lookup(h);
+		else
+			begin_probe(t->lane->out, h, true);
 	} else if (h->probe.easy != NULL && h->is_resolving &&
 		   transfer_has_resolved(&h->probe)) {
 		end_probe(&h->probe, CURLE_ABORTED_BY_CALLBACK);

@@ -40,7 +40,8 @@
  *
  * The link of a direct call (outbound_direct.c) has a socket instead of a
  * handle. It begins as BUSY, with a socket that accepts nothing until it is
- * connected. It is never LATE: a member must see that its client has gone. */
+ * connected. It is never LATE: a member must see that its client has gone. For
+ * a name, the call gets a link for the lookup, then one for each attempt. */
 
 #include <assert.h>
 #include <ctype.h>
@@ -98,6 +99,7 @@ struct outbound_link {
 	uint64_t late_until_ms; /* 0: neither late nor retired. */
 	size_t max_reply_bytes;
 	bool tries_all;  /* The link without a call; see above. */
+	bool is_lookup;  /* `fd` only reports the end of a lookup. */
 	bool is_reused;  /* A reply has come on this connection before. */
 	bool is_blocked; /* The socket does not accept the rest for now. */
 	bool was_reset;  /* send() got the error, so recv() sees a clean end. */
@@ -220,10 +222,18 @@ end_unconnected(struct outbound_call *c, const char *why)
 	    c->transfer.why);
 }
 
+/* errno says why an attempt has failed. The call ends, unless its host has
+ * another address. Its link, if any, must then be closed. */
 static void
-end_with_errno(struct outbound_call *c)
+attempt_failed(struct outbound_call *c)
 {
-	end_unconnected(c, strerror(errno));
+	c->link = NULL;
+	c->until_ms = c->connecting.until_ms;
+	if (c->connecting.failures++ == 0)
+		c->connecting.error = errno;
+	if (c->connecting.failures < c->connecting.addresses)
+		return;
+	end_unconnected(c, strerror(c->connecting.error));
 	c->transfer.why[0] = (char)tolower((unsigned char)c->transfer.why[0]);
 }
 
@@ -243,6 +253,8 @@ send_piece(struct outbound_link *l, struct slice piece, size_t *len)
 	*len = (size_t)n;
 	l->transfer.is_connected = true;
 	l->call->until_ms = l->call->deadline_ms;
+	l->call->may_have_moved = false;
+	memset(&l->call->connecting, 0, sizeof l->call->connecting);
 	return CURLE_OK;
 }
 
@@ -264,7 +276,7 @@ send_some(struct outbound_link *l)
 	}
 	l->call->was_sent |= l->transfer.is_connected;
 	if (rc == CURLE_SEND_ERROR && !l->transfer.is_connected) {
-		end_with_errno(l->call);
+		attempt_failed(l->call);
 		link_close(l);
 		return;
 	}
@@ -286,6 +298,14 @@ try_again(struct outbound_link *l)
 	link_close(l);
 	if (c != NULL)
 		assign(c);
+}
+
+/* The address may only be slow, so it gets another turn. */
+static void
+attempt_expired(struct outbound_call *c)
+{
+	c->connecting.failures = 0;
+	try_again(c->link);
 }
 
 /* The connection has failed. If an earlier call has used it, the server may
@@ -406,18 +426,23 @@ on_closing(struct transfer *t, CURLcode result)
 	link_close((struct outbound_link *)t);
 }
 
-/* NULL: the call has ended. */
+/* NULL: the call has ended, or goes on in the next run. */
 static struct outbound_link *
 link_new_direct(struct outbound_call *c)
 {
-	const int fd = direct_connect((const char *)c->transfer.url.data);
+	bool is_lookup = false;
+	const int fd = direct_connect(c, &is_lookup);
 	struct outbound_link *l;
 
 	if (fd < 0) {
-		end_with_errno(c);
+		if (is_lookup)
+			end_unconnected(c, OUTBOUND_NO_NAME);
+		else
+			attempt_failed(c);
 		return NULL;
 	}
 	l = link_add(c->transfer.lane, fd);
+	l->is_lookup = is_lookup;
 	l->transfer.end = on_closing;
 	bytes_append(&l->transfer.url, c->transfer.url.data,
 		     c->transfer.url.len);
@@ -427,8 +452,6 @@ link_new_direct(struct outbound_call *c)
 		link_close(l);
 		return NULL;
 	}
-	if (c->until_ms == 0 || c->until_ms > l->begun_ms + OUTBOUND_CONNECT_MS)
-		c->until_ms = l->begun_ms + OUTBOUND_CONNECT_MS;
 	return l;
 }
 
@@ -471,7 +494,7 @@ receive_direct(struct outbound_link *l)
 		return;
 	}
 	if (n < 0 && !l->transfer.is_connected) {
-		end_with_errno(c);
+		attempt_failed(c);
 		link_close(l);
 		return;
 	}
@@ -532,7 +555,7 @@ assign(struct outbound_call *c)
 	l->max_reply_bytes = c->max_reply_bytes;
 	c->link = l;
 	l->sent = l->in.len = 0;
-	if (l->fd >= 0)
+	if (l->fd >= 0 && !l->is_lookup)
 		send_some(l);
 }
 
@@ -699,7 +722,9 @@ outbound_link_event(struct outbound_lane *lane, int fd, uint32_t events)
 		l = l->next;
 	if (l == NULL)
 		return false;
-	if (l->is_blocked && (events & POLLER_IN) == 0)
+	if (l->is_lookup)
+		try_again(l);
+	else if (l->is_blocked && (events & POLLER_IN) == 0)
 		send_some(l);
 	else if (l->transfer.easy == NULL)
 		receive_direct(l);
@@ -719,7 +744,9 @@ outbound_links_run(struct outbound *out)
 		const bool has_expired = !c->has_ended && c->until_ms != 0 &&
 					 c->until_ms <= now_ms;
 
-		if (has_expired && c->was_sent)
+		if (has_expired && now_ms < c->connecting.until_ms)
+			attempt_expired(c);
+		else if (has_expired && c->was_sent)
 			abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
 		else if (has_expired)
 			abandon(c, OUTBOUND_UNREACHABLE,

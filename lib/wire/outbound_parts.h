@@ -4,6 +4,8 @@
 #define WIRE_OUTBOUND_PARTS_H
 
 #include <assert.h>
+#include <netinet/in.h>
+#include <sys/un.h>
 
 #include "base/bytes.h"
 #include "base/limits.h"
@@ -38,6 +40,7 @@
 #define OUTBOUND_LOST      "lost connection"
 #define OUTBOUND_MALFORMED "the reply is not valid HTTP"
 #define OUTBOUND_TOO_LONG  "the reply is too long"
+#define OUTBOUND_NO_NAME   "cannot resolve the host's name"
 #define OUTBOUND_UNWATCHED "the system cannot watch the connection"
 
 /* ---- outbound.c ---- */
@@ -125,6 +128,13 @@ bool transfer_explain(struct transfer *t, CURLcode result);
 
 /* ---- outbound_direct.c: a client's calls without libcurl ---- */
 
+union address {
+	struct sockaddr any;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
+	struct sockaddr_un path;
+};
+
 /* What comes next in a reply. */
 enum direct_stage {
 	DIRECT_STATUS,
@@ -150,8 +160,10 @@ struct direct_reply {
 
 bool direct_can_send(const struct outbound_request *request);
 
-/* A socket that may still be connecting, or -1 with errno. */
-int direct_connect(const char *url);
+/* Begin the call's next attempt: a socket that may still be connecting, or -1
+ * with errno. With `*is_lookup` it is the end of a lookup to wait for, or -1 if
+ * the name has no address. */
+int direct_connect(struct outbound_call *c, bool *is_lookup);
 
 /* Continue c->direct with the bytes of `in`, and remove those that it used. */
 void direct_read(struct outbound_call *c, struct bytes *in);
@@ -185,6 +197,13 @@ struct outbound_call {
 	/* The rest is only for calls on links: to peers, and direct ones. */
 	bool is_direct;
 	struct direct_reply direct;
+	struct {
+		uint64_t until_ms; /* For all attempts together. */
+		size_t addresses;  /* How many the host's name has. */
+		size_t attempts;
+		size_t failures; /* In a row; silence is none. */
+		int error;       /* The errno of the first of them. */
+	} connecting;
 	uint64_t deadline_ms;       /* until_ms is earlier while it connects. */
 	struct outbound_link *link; /* NULL: it waits for one, or has ended. */
 	uint64_t started_us;
@@ -222,6 +241,12 @@ const char *outbound_host(const struct bytes *url);
 void host_use_address(struct transfer *t);
 bool host_address_is_current(const struct transfer *t);
 void host_not_found(const struct transfer *t);
+
+/* For a direct call: the number of known addresses of the host's name. If there
+ * is none, `*lookup` is a descriptor of the host that becomes readable when the
+ * lookup ends, or -1. Only with `may_ask` does a lookup begin. */
+size_t host_addresses(const struct transfer *t, bool may_ask,
+		      const union address **addresses, int *lookup);
 
 /* The host may have a new address: resolve its name in the background, unless
  * that is in progress or was done a moment ago. */

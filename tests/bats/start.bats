@@ -16,7 +16,7 @@ loaded() { # COMMAND [ARG...]
 	sed -nE 's/.*file=lib(curl|gnutls)[-.].*/\1/p' linker.* | sort -u
 }
 
-@test "start: clear text to an address needs neither libcurl nor GnuTLS" {
+@test "start: clear text needs neither libcurl nor GnuTLS" {
 	cluster_start 1
 	raft-status --wait=healthy -t 60s
 	for command in 'raft-append x' 'raft-append -k key x' raft-dump raft-status \
@@ -26,7 +26,7 @@ loaded() { # COMMAND [ARG...]
 		[ -z "$output$stderr" ]
 	done
 	run -0 loaded raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
-	[ "${lines[0]}" = curl ]
+	[ -z "$output" ]
 
 	# LeakSanitizer cannot run under strace. Only a slow answer is a reason
 	# to send the request again, with the same key.
@@ -43,7 +43,10 @@ loaded() { # COMMAND [ARG...]
 	done
 	cluster_start 1
 	run -0 env LD_LIBRARY_PATH="$PWD" raft-append x
-	run -1 env LD_LIBRARY_PATH="$PWD" raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
+	raft-cert new own 127.0.0.1
+	mkdir curl
+	cp libcurl* curl
+	run -1 env LD_LIBRARY_PATH="$PWD/curl" raft-append --tls=own x
 	[[ $output == *"cannot load "*libcurl*"install the package"* ]]
 	run -127 env LD_LIBRARY_PATH="$PWD" raft-cert new tls 127.0.0.1
 	[[ $output == "raft-cert: cannot load "*libgnutls* ]]

@@ -769,17 +769,17 @@ closed_connection_leaves_no_doubt(void **state)
 
 /* Clear text must never take the place of TLS. */
 static void
-only_addresses_in_clear_text_are_direct(void **state)
+only_clear_text_is_direct(void **state)
 {
 	struct talk t;
 
 	begin(&t, state, NULL);
 	assert_true(outbound_is_direct(t.out, "http://[::1]:7401"));
-	assert_false(outbound_is_direct(t.out, "http://localhost:7401"));
-	assert_false(outbound_is_direct(t.out, "http://127.0.0.1.test:7401"));
+	assert_true(outbound_is_direct(t.out, "http://localhost:7401"));
 	assert_false(outbound_is_direct(t.out, "http://[fe80::1%25lo]:7401"));
 	outbound_use_pin(t.out, "sha256//");
 	assert_false(outbound_is_direct(t.out, t.url));
+	assert_false(outbound_is_direct(t.out, "http://localhost:7401"));
 	assert_true(outbound_is_direct(t.out, "unix:/socket"));
 	end(&t);
 }
@@ -848,7 +848,7 @@ main(void)
 		cmocka_unit_test(direct_reply_may_come_byte_by_byte),
 		DIRECT(reply_cut_off_anywhere_is_none),
 		DIRECT(closed_connection_leaves_no_doubt),
-		DIRECT(only_addresses_in_clear_text_are_direct),
+		DIRECT(only_clear_text_is_direct),
 		cmocka_unit_test(environment_does_not_choose_a_proxy),
 		TO_MEMBER(environment_does_not_choose_a_proxy),
 	};

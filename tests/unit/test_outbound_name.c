@@ -1,8 +1,9 @@
 /* test_outbound_name.c - HTTP out to hosts that have names.
  *
- * libcurl looks names up on threads of its own, by getaddrinfo(): the one below
- * stands before that of the system, and knows a name server that never answers,
- * one that is slow, and hosts that have several addresses, or another one. */
+ * libcurl and direct calls look names up on threads, by getaddrinfo(): the one
+ * below stands before that of the system, and knows a name server that never
+ * answers, one that is slow, and hosts that have several addresses, or another
+ * one. */
 
 #include "unit.h"
 
@@ -17,6 +18,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/thread.h"
 #include "fake_server.h"
 #include "wire/outbound.h"
 
@@ -38,6 +40,7 @@ static struct {
 	atomic_bool is_dead;   /* The server is silent for any name. */
 	atomic_bool is_moved;  /* moving.test has its second address. */
 	atomic_bool is_known;  /* new.test is. */
+	atomic_bool is_direct; /* The calls are those of a client. */
 } names;
 
 typedef int resolver(const char *node, const char *service,
@@ -50,6 +53,8 @@ look_up(const char *name, const char *service, const struct addrinfo *hints,
 	resolver *real = (resolver *)(uintptr_t)dlsym(RTLD_NEXT, "getaddrinfo");
 	int rc, ms;
 
+	if (name == NULL)
+		return real(NULL, service, hints, result);
 	if (strcmp(name, "silent.test") == 0 || names.is_dead) {
 		for (ms = 0; ms < SILENT_MS && !names.is_over; ms += 10)
 			poll(NULL, 0, 10);
@@ -74,11 +79,25 @@ getaddrinfo(const char *name, const char *service, const struct addrinfo *hints,
 	int rc;
 
 	/* Since version 8.20 libcurl asks for IPv6 addresses by themselves. */
-	names.asked += hints->ai_family != AF_INET6;
-	names.under_way++;
+	if (hints->ai_flags != AI_NUMERICSERV) { /* Not a direct call. */
+		names.asked += hints->ai_family != AF_INET6 && !names.is_direct;
+		names.under_way++;
+	}
 	rc = look_up(name, service, hints, result);
 	names.under_way--;
 	return rc;
+}
+
+__typeof__(thread_start) __real_thread_start, __wrap_thread_start;
+
+/* Count a direct call's lookup before its thread runs, which may be late. */
+enum rk_code
+__wrap_thread_start(pthread_t *thread, void *(*run)(void *), void *arg,
+		    struct rk_error *err)
+{
+	names.asked++;
+	names.under_way++;
+	return __real_thread_start(thread, run, arg, err);
 }
 
 /* Of all calls of a test. */
@@ -131,7 +150,9 @@ open_outbound(void)
 	names.is_dead = false;
 	names.is_moved = false;
 	names.is_known = false;
-	assert_int_equal(outbound_open(&out, &err), RK_OK);
+	assert_int_equal(names.is_direct ? outbound_open_client(&out, &err)
+					 : outbound_open(&out, &err),
+			 RK_OK);
 	return out;
 }
 
@@ -447,6 +468,78 @@ known_address_is_used_while_the_name_server_is_dead(void **state)
 	fake_server_stop(s);
 }
 
+static void
+call_once(struct outbound *out, const char *url, struct results *r)
+{
+	begin(out, url, false, r);
+	while (r->ended < r->begun)
+		outbound_wait(out, 1000);
+}
+
+/* The silent address may only be far away. */
+static void
+refusal_at_one_address_does_not_end_the_wait_for_another(void **state)
+{
+	struct outbound *out = open_outbound();
+	struct results r = {.deadline_ms = 1000};
+	struct silence silence;
+	char dead[64], url[64];
+
+	(void)state;
+	fake_dead_url(dead);
+	silence_begin(&silence, dead);
+	snprintf(url, sizeof url, "http://several.test%s", strrchr(dead, ':'));
+	call_once(out, url, &r);
+	assert_string_equal(r.why, "timed out while connecting");
+	silence_end(&silence);
+	r.deadline_ms = 60000;
+	call_once(out, url, &r);
+	assert_string_equal(r.why, "connection refused");
+	close_outbound(out);
+}
+
+static void
+dead_name_server_is_not_waited_for(void **state)
+{
+	struct fake_server *s = fake_server_start(refuse, NULL);
+	struct outbound *out = open_outbound();
+	struct results r = {.deadline_ms = 60000};
+	char url[64], local[64];
+
+	(void)state;
+	name_url(s, "known.test", url);
+	name_url(s, "LocalHost", local);
+	call_once(out, url, &r);
+	names.is_dead = true;
+	call_once(out, url, &r);
+	call_once(out, local, &r);
+	assert_int_equal(r.answered, 3);
+	assert_int_equal(names.asked, 2);
+	fake_server_stop(s);
+	while (names.asked == 2) {
+		call_once(out, url, &r);
+		poll(NULL, 0, STEP_MS);
+	}
+	call_once(out, url, &r);
+	assert_string_equal(r.why, "connection refused");
+	close_outbound(out);
+}
+
+static int
+begin_direct(void **state)
+{
+	(void)state;
+	names.is_direct = true;
+	return 0;
+}
+
+/* These must come last, as the flag stays set. */
+#define DIRECT(test)                                                           \
+	{                                                                      \
+		.name = #test "_directly", .test_func = test,                  \
+		.setup_func = begin_direct                                     \
+	}
+
 #define TO_MEMBER(test)                                                        \
 	{                                                                      \
 		.name = #test "_to_a_member", .test_func = test,               \
@@ -477,6 +570,16 @@ main(void)
 		TO_MEMBER(
 			name_of_a_host_that_is_down_is_looked_up_now_and_then),
 		TO_MEMBER(known_address_is_used_while_the_name_server_is_dead),
+		DIRECT(silent_name_server_holds_nobody_up),
+		DIRECT(name_is_looked_up_once_for_all_who_ask_meanwhile),
+		DIRECT(name_found_after_the_deadline_serves_the_next),
+		DIRECT(calls_that_waited_for_a_name_do_not_wait_for_one_another),
+		DIRECT(next_address_is_tried_when_nobody_listens_at_the_first),
+		DIRECT(next_address_is_tried_when_the_first_is_silent),
+		DIRECT(host_that_has_moved_is_found),
+		DIRECT(name_that_was_not_found_is_looked_up_again),
+		DIRECT(refusal_at_one_address_does_not_end_the_wait_for_another),
+		DIRECT(dead_name_server_is_not_waited_for),
 	};
 
 	return unit_run("outbound_name", tests, LEN(tests));
