@@ -27,6 +27,12 @@ loop_append() { # COUNT
 	esac
 }
 
+loop_name() { # COUNT
+	RAFT_ENDPOINTS=$(printf '%s\n' "$RAFT_ENDPOINTS" |
+		sed 's/127\.0\.0\.1/localhost/g')
+	loop_append "$1"
+}
+
 loop_curl() { # COUNT
 	loop "$1" curl -fsS --data-binary x "$(url_of 1)/v1/log"
 }
