@@ -96,8 +96,10 @@ read_pump(struct core *c)
 	grant_reads(c);
 	/* Only one round at a time. All reads that arrive during it share the
 	 * next one. */
-	if (q->count == 0 || q->items[q->count - 1].round <= c->lead.round ||
-	    confirmed_round(c) < c->lead.round)
+	if (confirmed_round(c) < c->lead.round)
+		return;
+	c->lead.widen_ms = 0;
+	if (q->count == 0 || q->items[q->count - 1].round <= c->lead.round)
 		return;
 	replication_begin_round(c);
 	grant_reads(c); /* For a leader that is the only voter. */

@@ -16,6 +16,11 @@
  * until its deadline, and thousands of rounds may start in that time. */
 #define ROUNDS_UNANSWERED 16
 
+/* A round that begins within this time after the previous one goes only to a
+ * majority that answered that one. The other members are asked if it is not
+ * confirmed within the same time. */
+#define ROUND_QUICK_MS 2
+
 struct stream_view
 replication_view(const struct core *c)
 {
@@ -329,15 +334,80 @@ replication_heartbeats(struct core *c)
 		heartbeat(c, &c->lead.streams[i], true);
 }
 
+/* The fewest streams, from the first on, that confirm the current round. */
+static size_t
+count_sufficient(const struct core *c)
+{
+	const struct leadership *lead = &c->lead;
+	struct quorum_value values[LIMIT_MEMBERS + 1];
+	size_t count;
+
+	values[0] = (struct quorum_value){c->settings.id, lead->round};
+	for (count = 0; count < lead->stream_count; count++) {
+		const struct stream *s = &lead->streams[count];
+
+		if (quorum_reached(state_configuration(c), values, count + 1) ==
+		    lead->round)
+			break;
+		values[count + 1] = (struct quorum_value){s->target, s->round};
+	}
+	return count;
+}
+
+/* Whether the member answers its regular heartbeats. */
+static bool
+is_responsive(const struct core *c, const struct stream *s)
+{
+	return s->contact_ms != 0 &&
+	       c->now_ms - s->contact_ms <
+		       2 * c->settings.heartbeat_interval_ms;
+}
+
+static uint64_t
+rounds_unanswered(const struct core *c, const struct stream *s)
+{
+	return c->lead.round -
+	       (s->round > s->left_out ? s->round : s->left_out);
+}
+
 void
 replication_begin_round(struct core *c)
 {
-	struct stream *s = c->lead.streams;
+	struct leadership *lead = &c->lead;
+	const bool is_quick =
+		lead->round != 0 && c->now_ms < lead->round_ms + ROUND_QUICK_MS;
+	const size_t sufficient = count_sufficient(c);
+	const uint64_t previous = lead->round++;
 	size_t i;
 
-	c->lead.round++;
-	for (i = 0; i < c->lead.stream_count; i++, s++)
-		heartbeat(c, s, c->lead.round - s->round <= ROUNDS_UNANSWERED);
+	lead->round_ms = c->now_ms;
+	for (i = 0; i < lead->stream_count; i++) {
+		struct stream *s = &lead->streams[i];
+		const bool is_needed = i < sufficient && s->round == previous;
+
+		if (is_quick && !is_needed && is_responsive(c, s)) {
+			s->left_out = lead->round;
+			lead->widen_ms = c->now_ms + ROUND_QUICK_MS;
+			continue;
+		}
+		heartbeat(c, s, rounds_unanswered(c, s) <= ROUNDS_UNANSWERED);
+	}
+}
+
+/* If the round takes too long, ask the members that it left out. */
+static void
+widen_round(struct core *c)
+{
+	struct leadership *lead = &c->lead;
+	size_t i;
+
+	if (lead->widen_ms == 0 || c->now_ms < lead->widen_ms)
+		return;
+	lead->widen_ms = 0;
+	for (i = 0; i < lead->stream_count; i++) {
+		if (lead->streams[i].left_out == lead->round)
+			heartbeat(c, &lead->streams[i], true);
+	}
 }
 
 void
@@ -349,6 +419,7 @@ replication_tick(struct core *c)
 	for (i = 0; i < lead->stream_count; i++)
 		step(c, &lead->streams[i],
 		     (struct stream_event){.type = STREAM_EV_TIME});
+	widen_round(c);
 }
 
 /* End the streams of removed members that know of their removal, or have not
@@ -447,7 +518,8 @@ replication_pump(struct core *c)
 uint64_t
 replication_deadline_ms(const struct core *c)
 {
-	uint64_t deadline_ms = UINT64_MAX;
+	uint64_t deadline_ms =
+		c->lead.widen_ms != 0 ? c->lead.widen_ms : UINT64_MAX;
 	size_t i;
 
 	for (i = 0; i < c->lead.stream_count; i++) {

@@ -41,7 +41,7 @@ void replication_on_unreachable(struct core *c,
 /* Send heartbeats to all members now. */
 void replication_heartbeats(struct core *c);
 /* Start the next round for reads: send heartbeats now, except to members with
- * many unanswered rounds. */
+ * many unanswered rounds. A majority must have answered the current round. */
 void replication_begin_round(struct core *c);
 
 void replication_tick(struct core *c);

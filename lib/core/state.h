@@ -116,7 +116,9 @@ struct leadership {
 	struct stream streams[LIMIT_MEMBERS];
 	struct leaving leaving[LIMIT_MEMBERS];
 	size_t stream_count;
-	uint64_t round; /* The newest round of heartbeats. */
+	uint64_t round;    /* The newest round of heartbeats... */
+	uint64_t round_ms; /* ...and when it began. */
+	uint64_t widen_ms; /* When to ask the members it left out; or 0. */
 	rk_id transfer_to;
 	uint64_t transfer_until_ms;
 	/* When TimeoutNow was acknowledged; or 0. */

@@ -145,6 +145,75 @@ silent_member_is_asked_for_few_rounds(void **state)
 	assert_int_equal(l->effects.read_count, 1);
 }
 
+/* Begin a round right after one that both members have answered. */
+static void
+ask_in_quick_succession(struct lone *l, uint64_t token)
+{
+	struct message second, third;
+
+	ask(l, 1);
+	second = answer_to(l, 2);
+	third = answer_to(l, 3);
+	lone_receive(l, second);
+	lone_receive(l, third);
+	ask(l, token);
+}
+
+static void
+quick_rounds_go_only_to_a_majority(void **state)
+{
+	struct lone *l = *state;
+	struct message answer;
+	uint64_t i;
+
+	lead(l);
+	ask_in_quick_succession(l, 2);
+	for (i = 2; i < 100; i++) {
+		assert_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+		answer = answer_to(l, 2);
+		lone_receive(l, answer);
+		assert_int_equal(l->effects.read_count, 1);
+		assert_int_equal(l->effects.reads[0].token, i);
+		ask(l, i + 1);
+	}
+	answer = answer_to(l, 2);
+	lone_receive(l, answer);
+	lone_pass(l, 2);
+	assert_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+	/* After a pause, all are asked again. */
+	ask(l, 101);
+	assert_non_null(lone_sent(l, MESSAGE_HEARTBEAT, 2));
+	assert_non_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+}
+
+static void
+stalled_round_goes_to_the_others(void **state)
+{
+	struct lone *l = *state;
+	struct message answer;
+
+	lead(l);
+	ask_in_quick_succession(l, 2);
+	assert_int_equal(l->effects.deadline_ms, l->now_ms + 2);
+	lone_pass(l, 1);
+	assert_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+	lone_pass(l, 1);
+	assert_int_equal(l->effects.read_count, 0);
+	answer = answer_to(l, 3);
+	lone_receive(l, answer);
+	assert_int_equal(l->effects.read_count, 1);
+	assert_int_equal(l->effects.reads[0].token, 2);
+	ask(l, 3);
+	answer = answer_to(l, 3);
+	lone_receive(l, answer);
+	/* Further rounds do not wait for the member that stalls. */
+	ask(l, 4);
+	assert_null(lone_sent(l, MESSAGE_HEARTBEAT, 2));
+	answer = answer_to(l, 3);
+	lone_receive(l, answer);
+	assert_int_equal(l->effects.read_count, 1);
+}
+
 /* Q2, Q3 */
 static void
 deposed_leader_grants_nothing(void **state)
@@ -216,6 +285,8 @@ main(void)
 		TEST(reads_that_wait_share_the_next_round),
 		TEST(lost_round_is_asked_again_by_the_next_heartbeat),
 		TEST(silent_member_is_asked_for_few_rounds),
+		TEST(quick_rounds_go_only_to_a_majority),
+		TEST(stalled_round_goes_to_the_others),
 		TEST(deposed_leader_grants_nothing),
 		TEST(read_names_what_was_committed_when_it_came),
 		cmocka_unit_test(sole_voter_grants_at_once),
