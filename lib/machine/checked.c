@@ -21,26 +21,42 @@
 /* Reads of more bytes than this do not go through c->bytes. */
 #define BUFFERED_BYTES 4096
 
+/* A block is hot if it has this many misses within one period. That pays for
+ * reading it in full. Lookups that are spread over more blocks than there is
+ * room for make none hot. */
+#define HOT_MISSES    256
+#define PERIOD_MISSES (HOT_MISSES * CHECKED_HOT_BLOCKS)
+
 /* The first `count` pieces are known: `ends` has the checksums of all bytes of
  * the history up to the end of each. */
 struct checked_block {
 	size_t count;
+	struct bytes bytes; /* All of a hot block; else empty. */
+	uint64_t period;    /* In this period... */
+	size_t misses;      /* ...it had so many. */
 	uint32_t ends[PIECES];
 };
 
-static void
-forget_blocks(struct checked *c)
+void
+checked_bypass(struct checked *c)
 {
-	while (c->count > 0)
-		mem_free(c->blocks[--c->count]);
-	c->known = 0;
+	c->window.len = 0;
 }
 
 void
 checked_reset(struct checked *c)
 {
-	forget_blocks(c);
-	c->bytes.len = 0;
+	size_t i;
+
+	for (i = 0; i < LEN(c->hot); i++) {
+		if (c->hot[i] != NULL)
+			bytes_close(&c->hot[i]->bytes);
+		c->hot[i] = NULL;
+	}
+	while (c->count > 0)
+		mem_free(c->blocks[--c->count]);
+	c->known = 0;
+	checked_bypass(c);
 }
 
 void
@@ -59,7 +75,7 @@ find_block(struct checked *c, uint64_t offset)
 	size_t i;
 
 	if (c->known == CACHED_BLOCKS_MAX)
-		forget_blocks(c);
+		checked_reset(c);
 	i = (size_t)((sums_block(offset) - sums_block(c->sums->begin.offset)) /
 		     LIMIT_SUMS_BLOCK_BYTES);
 
@@ -122,7 +138,7 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 	uint64_t at, next;
 	size_t i;
 
-	c->bytes.len = 0;
+	c->bytes.len = c->window.len = 0;
 	c->from = r->from;
 	if (linefile_peek(p,
 			  bytes_reserve(&c->bytes, (size_t)(r->to - r->from)),
@@ -142,6 +158,7 @@ load(struct checked *c, const struct parts *p, struct checked_block *b,
 	if (crc != r->crc32c)
 		return damaged(r, err);
 	c->bytes.len = (size_t)(r->to - r->from);
+	c->window = (struct slice){c->bytes.data, c->bytes.len};
 	/* The last piece may be incomplete. */
 	i = (size_t)(r->to - start) / PIECE_BYTES;
 	if (b->count < i)
@@ -181,10 +198,10 @@ is_known(const struct checked_block *b, uint64_t offset, size_t len)
 static bool
 is_buffered(const struct checked *c, uint64_t offset, size_t len)
 {
-	return offset >= c->from && offset + len <= c->from + c->bytes.len;
+	return offset >= c->from && offset + len <= c->from + c->window.len;
 }
 
-/* Read as many of these bytes as lie in one block, or in c->bytes, and set
+/* Read as many of these bytes as lie in one block, or in the window, and set
  * `*len` to their number. */
 static enum rk_code
 read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
@@ -204,9 +221,9 @@ read_some(struct checked *c, const struct parts *p, uint8_t *data, size_t *len,
 		if (load(c, p, b, &r, err))
 			return err->code;
 	}
-	if (*len > c->from + c->bytes.len - offset)
-		*len = (size_t)(c->from + c->bytes.len - offset);
-	memcpy(data, c->bytes.data + (offset - c->from), *len);
+	if (*len > c->from + c->window.len - offset)
+		*len = (size_t)(c->from + c->window.len - offset);
+	memcpy(data, c->window.data + (offset - c->from), *len);
 	return RK_OK;
 }
 
@@ -215,27 +232,72 @@ checked_buffered(const struct checked *c, uint64_t offset)
 {
 	if (!is_buffered(c, offset, 1))
 		return (struct slice){(const uint8_t *)"", 0};
-	return (struct slice){c->bytes.data + (offset - c->from),
-			      (size_t)(c->from + c->bytes.len - offset)};
+	return (struct slice){c->window.data + (offset - c->from),
+			      (size_t)(c->from + c->window.len - offset)};
+}
+
+/* Keep the block that begins at `start` in memory, in place of the oldest one.
+ * Only if it is complete and intact. */
+static void
+make_hot(struct checked *c, const struct parts *p, struct checked_block *b,
+	 uint64_t start)
+{
+	struct checked_block **slot = &c->hot[c->next_hot];
+	const uint64_t end = sums_block_end(start);
+	struct piece r;
+
+	if (start < c->sums->begin.offset || end > c->end)
+		return;
+	r = find_range(c, b, start, end);
+	if (load(c, p, b, &r, &c->ignored))
+		return;
+	bytes_take(&b->bytes, &c->bytes);
+	if (*slot != NULL)
+		bytes_take(&c->bytes, &(*slot)->bytes);
+	*slot = b;
+	c->next_hot = (c->next_hot + 1) % LEN(c->hot);
+}
+
+/* Count a miss in this block. True if that makes it hot. */
+static bool
+count_miss(struct checked *c, struct checked_block *b)
+{
+	const uint64_t period = c->misses++ / PERIOD_MISSES;
+
+	if (b->period != period)
+		b->misses = 0;
+	b->period = period;
+	return ++b->misses == HOT_MISSES;
+}
+
+/* Set the window to these bytes, or more; false as for checked_view(). */
+static bool
+move_window(struct checked *c, const struct parts *p, uint64_t offset,
+	    size_t len)
+{
+	struct checked_block *b = find_block(c, offset);
+	struct piece r;
+
+	if (sums_block_end(offset) < offset + len || !is_known(b, offset, len))
+		return false;
+	if (b->bytes.len == 0 && count_miss(c, b))
+		make_hot(c, p, b, sums_block(offset));
+	if (b->bytes.len == 0) {
+		r = find_range(c, b, offset, offset + len);
+		return load(c, p, b, &r, &c->ignored) == RK_OK;
+	}
+	c->from = sums_block(offset);
+	c->window = (struct slice){b->bytes.data, b->bytes.len};
+	return true;
 }
 
 const uint8_t *
 checked_view(struct checked *c, const struct parts *p, uint64_t offset,
 	     size_t len)
 {
-	struct checked_block *b;
-	struct piece r;
-
-	if (!is_buffered(c, offset, len)) {
-		b = find_block(c, offset);
-		if (sums_block_end(offset) < offset + len ||
-		    !is_known(b, offset, len))
-			return NULL;
-		r = find_range(c, b, offset, offset + len);
-		if (load(c, p, b, &r, &c->ignored))
-			return NULL;
-	}
-	return c->bytes.data + (offset - c->from);
+	if (!is_buffered(c, offset, len) && !move_window(c, p, offset, len))
+		return NULL;
+	return c->window.data + (offset - c->from);
 }
 
 enum rk_code

@@ -5,7 +5,8 @@
  * for the next reader.
  *
  * Each block is read in full once. That yields a checksum for the end of each
- * of its pieces, so later reads need only the pieces that they touch. */
+ * of its pieces, so later reads need only the pieces that they touch. A block
+ * in which many lines are looked up stays in memory as a whole. */
 
 #ifndef MACHINE_CHECKED_H
 #define MACHINE_CHECKED_H
@@ -14,6 +15,9 @@
 #include "base/parts.h"
 #include "core/types.h"
 
+/* The most blocks whose bytes stay in memory. */
+#define CHECKED_HOT_BLOCKS 32
+
 /* The cached checksums of one block. */
 struct checked_block;
 
@@ -21,14 +25,19 @@ struct checked {
 	const struct sums *sums; /* Of all lines, including unwritten ones. */
 	uint64_t end;            /* The number of bytes in the files, */
 	uint32_t crc32c;         /* and their checksum. */
-	uint64_t from;           /* The offset of `bytes`. */
-	struct bytes bytes;
-	struct bytes scratch; /* For short reads that are not kept. */
+	struct slice window;     /* Verified: `bytes`, or a hot block. */
+	uint64_t from;           /* The offset of `window`. */
+	struct bytes bytes;      /* Of the last read. */
+	struct bytes scratch;    /* For short reads that are not kept. */
 	/* From the first block on; may be NULL. */
 	struct checked_block **blocks;
 	size_t count;
 	size_t cap;
-	size_t known;    /* The number of blocks that are not NULL. */
+	size_t known; /* The number of blocks that are not NULL. */
+	/* A ring, oldest first from `next_hot` on; unused slots are NULL. */
+	struct checked_block *hot[CHECKED_HOT_BLOCKS];
+	size_t next_hot;
+	uint64_t misses; /* Lookups that had to read a file. */
 	bool is_damaged; /* Set if the block at `damaged` is corrupt. */
 	uint64_t damaged;
 	/* For errors that nobody reads. One on the stack is zeroed in each
@@ -41,6 +50,9 @@ void checked_close(struct checked *c); /* Does not change `sums`. */
 /* Discard all cached bytes and checksums, because data were changed or the
  * history starts later. */
 void checked_reset(struct checked *c);
+
+/* Make checked_read() use the files, until the next checked_view(). */
+void checked_bypass(struct checked *c);
 
 /* Read exactly [offset, offset + len). RK_CORRUPT if the files are too short,
  * or if one of the pieces fails its checksum; c->damaged is the offset. */

@@ -482,7 +482,7 @@ history_check(struct history *h, uint64_t from, uint64_t to,
 	if (to > h->checked.end)
 		to = h->checked.end;
 	/* The caller asks about the disk, so bypass the buffer. */
-	h->checked.bytes.len = 0;
+	checked_bypass(&h->checked);
 	if (linefile_crc(&h->parts, from, to, &ignored, err))
 		return error_wrap(err, "%s", h->path);
 	return RK_OK;

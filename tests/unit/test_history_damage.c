@@ -136,9 +136,12 @@ single_entry_costs_few_bytes_and_is_verified_each_time(void **state)
 	rk_index index;
 	int i;
 
-	for (index = 1; index < LINES; index += 400)
-		assert_true(reads(f, index, index + 1, 4096));
 	for (i = 0; i < 200; i++) {
+		/* Start anew before a block becomes hot. */
+		if (i % 20 == 0)
+			checked_reset(&f->h->checked);
+		for (index = 1; i % 20 == 0 && index < LINES; index += 2000)
+			assert_true(reads(f, index, index + 1, 4096));
 		/* These lines have the same size, and are not in the last
 		 * block. */
 		index = prng_range(&f->prng, 2000, 9000);
@@ -152,6 +155,48 @@ single_entry_costs_few_bytes_and_is_verified_each_time(void **state)
 		put(f, f->starts[index + 1] - 4, true);
 		assert_true(reads(f, index, index + 1, 4096));
 	}
+}
+
+/* Look up lines of the first block, enough to keep it in memory. */
+static void
+look_up_often(struct fixture *f)
+{
+	int i;
+
+	for (i = 0; i < 1000; i++) {
+		const rk_index index = prng_range(&f->prng, 2000, 4000);
+
+		assert_true(reads(f, LINES, LINES + 1, 4096));
+		assert_true(reads(f, index, index + 1, 4096));
+	}
+}
+
+static void
+hot_block_is_served_from_memory_but_checked_on_disk(void **state)
+{
+	struct fixture *f = *state;
+	const uint64_t at = f->starts[3001] - 4;
+
+	assert_true(f->starts[4001] < BLOCK);
+	look_up_often(f);
+	put(f, at, false);
+	assert_true(reads(f, LINES, LINES + 1, 4096));
+	assert_true(reads(f, 3000, 3001, 4096));
+	assert_int_equal(history_check(f->h, at, at + 1, &f->err), RK_CORRUPT);
+	/* As when data were erased. */
+	checked_reset(&f->h->checked);
+	assert_false(reads(f, 3000, 3001, 4096));
+}
+
+static void
+damaged_block_does_not_become_hot(void **state)
+{
+	struct fixture *f = *state;
+
+	assert_true(reads(f, 2, 3, 4096));
+	put(f, f->starts[1001] - 4, false);
+	look_up_often(f);
+	assert_false(reads(f, 1000, 1001, 4096));
 }
 
 /* As after a snapshot was received on top of the member's own lines. */
@@ -396,6 +441,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(damage_is_read_for_nobody),
 		TEST(single_entry_costs_few_bytes_and_is_verified_each_time),
+		TEST(hot_block_is_served_from_memory_but_checked_on_disk),
+		TEST(damaged_block_does_not_become_hot),
 		TEST(damaged_block_does_not_prevent_opening),
 		TEST(damaged_block_gives_no_checksum),
 		TEST(checksum_of_another_member_is_compared),
