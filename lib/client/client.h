@@ -33,6 +33,7 @@ struct endpoint {
 	char url[LIMIT_URL_BYTES];
 	bool is_given;   /* Given by the user, not learned from the cluster. */
 	bool has_denied; /* Its last reply was RK_DENIED. */
+	bool is_silent;  /* Its last attempt without a reply has timed out. */
 	char why[128];   /* Why the last attempt to reach it failed, or "". */
 };
 

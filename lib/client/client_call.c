@@ -301,7 +301,7 @@ abandon(struct attempt *a, struct outbound_call *call)
 	outbound_cancel(call);
 	a->outcome = was_sent ? OUTBOUND_TIMEOUT : OUTBOUND_UNREACHABLE;
 	snprintf(a->why, sizeof a->why, "%s",
-		 was_sent ? "no answer in time" : "timed out while connecting");
+		 was_sent ? "no answer in time" : OUTBOUND_CONNECT_LATE);
 }
 
 static void
@@ -482,6 +482,8 @@ after_no_reply(struct tries *t, const struct attempt *a)
 	const struct client_request *q = a->request;
 
 	snprintf(e->why, sizeof e->why, "%s", a->why);
+	e->is_silent = a->outcome == OUTBOUND_TIMEOUT ||
+		       strcmp(a->why, OUTBOUND_CONNECT_LATE) == 0;
 	if (a->outcome == OUTBOUND_DISTRUSTED) {
 		e->has_denied = true;
 		error_set(&t->last, RK_DENIED, "%s is not trusted: %s",
@@ -762,8 +764,15 @@ static bool
 cannot_succeed(const struct client *c, const struct client_request *q,
 	       const struct tries *t, const struct client_deadline *deadline)
 {
+	size_t i;
+
 	if (q->once || all_deny(c, q))
 		return true;
+	/* A silent member may only be busy. */
+	for (i = 0; i < c->endpoint_count; i++) {
+		if (c->endpoints[i].is_silent)
+			return false;
+	}
 	return !c->was_reached && !t->in_doubt &&
 	       t->count >= c->endpoint_count &&
 	       deadline->end_ms != CLIENT_NEVER &&

@@ -213,7 +213,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 	else if (result == CURLE_COULDNT_RESOLVE_HOST)
 		text = OUTBOUND_NO_NAME;
 	else if (result == CURLE_OPERATION_TIMEDOUT)
-		text = "timed out while connecting";
+		text = OUTBOUND_CONNECT_LATE;
 	else if (result == CURLE_SSL_CONNECT_ERROR)
 		text = "no TLS connection";
 	else if (t->why[0] == '\0')

@@ -35,6 +35,9 @@ enum outbound_outcome {
 	OUTBOUND_CANCELLED,
 };
 
+/* The `why` of an OUTBOUND_UNREACHABLE that was not a refusal. */
+#define OUTBOUND_CONNECT_LATE "timed out while connecting"
+
 struct outbound_reply {
 	enum outbound_outcome outcome;
 	int status;        /* HTTP status; only with OUTBOUND_OK. */

@@ -749,8 +749,7 @@ outbound_links_run(struct outbound *out)
 		else if (has_expired && c->was_sent)
 			abandon(c, OUTBOUND_TIMEOUT, OUTBOUND_LATE);
 		else if (has_expired)
-			abandon(c, OUTBOUND_UNREACHABLE,
-				"timed out while connecting");
+			abandon(c, OUTBOUND_UNREACHABLE, OUTBOUND_CONNECT_LATE);
 		else if (!c->has_ended && c->link == NULL)
 			assign(c);
 		if (!c->has_ended) {

@@ -148,6 +148,24 @@ append_is_sent_again_after_a_cut_or_silence(void **state)
 }
 
 static void
+first_call_waits_for_a_member_that_is_silent(void **state)
+{
+	static const struct script script[] = {
+		{.action = FAKE_HANG},
+		{FAKE_REPLY, 200, "", "{\"last_seq\":7}"},
+		{0}};
+	struct member m;
+	uint64_t seq;
+
+	(void)state;
+	meet(&m, script, 120000);
+	assert_int_equal(rk_client_last_seq(m.client, "s", &seq, &m.err),
+			 RK_OK);
+	assert_int_equal(seq, 7);
+	part(&m);
+}
+
+static void
 append_is_unknown_when_cut_to_the_end(void **state)
 {
 	static const struct script script[] = {{.action = FAKE_CUT}, {0}};
@@ -564,6 +582,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(append_gives_the_index),
 		cmocka_unit_test(append_is_sent_again_after_a_cut_or_silence),
+		cmocka_unit_test(first_call_waits_for_a_member_that_is_silent),
 		cmocka_unit_test(append_is_unknown_when_cut_to_the_end),
 		cmocka_unit_test(
 			reason_for_an_unknown_outcome_outlasts_a_silent_attempt),
