@@ -53,8 +53,10 @@ expect(bool is_true, const char *what, int line)
 {
 	if (is_true)
 		return;
-	printf("line %d: not %s; last error: %s\n", line, what, err.text);
-	exit(1);
+	fprintf(stderr, "line %d: not %s; last error: %s\n", line, what,
+		err.text);
+	/* In exit(), OpenSSL would free what the members still use. */
+	_exit(1);
 }
 
 static bool
@@ -293,6 +295,7 @@ static void
 try_reload(void)
 {
 	struct rk_client *c;
+	enum rk_code rc;
 	struct node n;
 	size_t count;
 
@@ -310,7 +313,10 @@ try_reload(void)
 	OK(rk_cert_revoke("c", "ann", &count, &err));
 	OK(rk_member_reload(n.server, &err));
 	c = connect_to(rk_member_url(n.server), "c/ann");
-	EXPECT(append(c, 2) == RK_DENIED);
+	/* A slow denial leaves the outcome unknown. */
+	while ((rc = append(c, 2)) == RK_UNKNOWN)
+		continue;
+	EXPECT(rc == RK_DENIED);
 	rk_client_close(c);
 	OK(stop(&n));
 }
