@@ -22,6 +22,10 @@ in_own_network() {
 	exec timeout -k 10 "${TEST_SECONDS:-3600}" "$@"
 }
 
+# The leak check of clang 14 misreads the thread-local data of a library
+# from dlopen(3), such as GnuTLS, at one address in 128, and crashes.
+export LSAN_OPTIONS="intercept_tls_get_addr=0${LSAN_OPTIONS:+:$LSAN_OPTIONS}"
+
 run() {
 	case $1 in
 	# To look for leaks takes a program as long as all the rest.
