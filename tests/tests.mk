@@ -104,7 +104,7 @@ WRAP_test_inbound_walk = -Wl,--wrap=send,--wrap=recv \
 # Its clock is the test's.
 WRAP_test_inbound_still = -Wl,--wrap=clock_now_ms
 WRAP_test_inbound_room = $(WRAP_test_inbound_still)
-WRAP_ALONE = $(WRAP_test_inbound_still),--wrap=read_index_is_done
+WRAP_ALONE = $(WRAP_test_inbound_still),--wrap=read_index_is_done,--wrap=fdatasync
 WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_append_later = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
 WRAP_test_leases = $(WRAP_ALONE)

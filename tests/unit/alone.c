@@ -25,6 +25,16 @@ __wrap_clock_now_ms(void)
 	return alone_now_ms;
 }
 
+int __wrap_fdatasync(int fd);
+
+/* That clock would run on while a busy disk syncs. */
+int
+__wrap_fdatasync(int fd)
+{
+	(void)fd;
+	return 0;
+}
+
 bool alone_is_doubted;
 
 bool __real_read_index_is_done(const struct node *n, uint64_t round,
@@ -54,6 +64,14 @@ alone_pass(struct alone *f)
 }
 
 void
+alone_hurry(struct alone *f)
+{
+	if (f->node->disk.durable == f->node->disk.seq)
+		alone_now_ms += ALONE_STEP_MS;
+	alone_pass(f);
+}
+
+void
 alone_start(struct alone *f)
 {
 	struct rk_member member = {
@@ -74,10 +92,8 @@ alone_start(struct alone *f)
 	f->node->in = f->http.in;
 	for (i = 0; i < LEN(f->clients); i++)
 		http_connect(&f->http, &f->clients[i]);
-	while (!node_is_leader(f->node)) {
-		alone_now_ms += ALONE_STEP_MS;
-		alone_pass(f);
-	}
+	while (!node_is_leader(f->node))
+		alone_hurry(f);
 }
 
 void

@@ -42,6 +42,10 @@ void alone_start(struct alone *f);
 void alone_stop(struct alone *f);
 
 void alone_pass(struct alone *f);
+
+/* A pass that takes ALONE_STEP_MS, unless the writer is at work: its thread
+ * runs in real time, and must not seem to hang. */
+void alone_hurry(struct alone *f);
 void alone_wait_ms(struct alone *f, uint64_t ms);
 /* How many of the next 100 passes would be followed by another at once. */
 unsigned alone_count_busy(struct alone *f);

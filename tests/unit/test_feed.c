@@ -156,8 +156,7 @@ wait_for_halt(struct alone *f)
 
 	for (i = 0; i < 5000 && f->node->feed->stage != FEED_HALTED; i++) {
 		usleep(1000);
-		alone_now_ms += ALONE_STEP_MS;
-		alone_pass(f);
+		alone_hurry(f);
 	}
 	assert_int_equal(f->node->feed->stage, FEED_HALTED);
 }
@@ -238,10 +237,8 @@ machine_halts_at_the_entry_that_it_cannot_apply(void **state)
 			 indexes[i]);
 		/* The answer waits for the machine, which may halt again. */
 		alone_say(&f->clients[0], what, "");
-		while (f->clients[0].got.len == 0) {
-			alone_now_ms += ALONE_STEP_MS;
-			alone_pass(f);
-		}
+		while (f->clients[0].got.len == 0)
+			alone_hurry(f);
 		assert_int_equal(alone_hear(f, &f->clients[0]),
 				 i + 1 < LEN(lines) ? 504 : 200);
 	}
