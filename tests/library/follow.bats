@@ -64,13 +64,14 @@ has_forgotten() { # INDEX
 	begin called -c
 	begin table -l -k 'a/*'
 	wait_for grep -qx complete table
-	RAFT_TIMEOUT=3s begin quiet -k b
+	# Its timeout has to cover an election.
+	RAFT_TIMEOUT=10s begin quiet -k b
 	for round in 1 2; do
 		seq -f "a/$round=%g" 2000 | raft-append -K = -w 20 --print=none &
 		appender=$!
 		wait_for grep -q "a/$round" called
 		# The stream of `quiet` is then older than its timeout.
-		[ "$round" = 2 ] || sleep 3
+		[ "$round" = 2 ] || sleep 10
 		leader=$(leader_id)
 		raft-cluster kill "$leader"
 		wait "$appender"

@@ -49,7 +49,8 @@ build() { # PAGE
 	for page in "$ROOT"/man/*.3; do
 		build "$(basename "$page" .3)"
 	done
-	cluster_start 3
+	# Some examples append without a session, which an election would leave in doubt.
+	cluster_start 3 "$STEADY"
 	./raftkit
 	[ "$(raft-dump -i "$(./rk_client_append)" --raw)" = one ]
 	[[ $(./rk_client_read | tr -d '0-9\n') == ' hello one two' ]]
