@@ -32,8 +32,8 @@ is_recorded() {
 	for bin in "$OLD" "$KEYED"; do
 		[ "$("$bin/raft-dump" --raw)" = $'1\n2' ]
 		"$bin/raft-dump" --all
-		"$bin/raft-status"
-		"$bin/raft-member" list
+		run_census 0 "$bin/raft-status"
+		run_census 0 "$bin/raft-member" list
 		"$bin/raft-snapshot" take
 		"$bin/raft-snapshot" save -o saved
 		[ "$(raft-dump -J -n 1 saved | jq -r .by)" = 'member 1' ]

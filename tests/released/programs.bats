@@ -25,9 +25,13 @@ by() { # BIN
 same_by_both() {
 	local command differs=
 	while read -r command; do
-		by "$OLD" >old
-		by "$NEW" >new
-		cmp -s old new && continue
+		for _ in 1 2 3; do
+			by "$OLD" >old
+			by "$NEW" >new
+			cmp -s old new && continue 2
+			# These give each member only a second, and show one that lags.
+			[[ $command == raft-status* || $command == raft-member*list ]] || break
+		done
 		printf 'not as before: %s\n' "$command"
 		diff old new | head -n 6 | cut -c 1-200
 		tail -n 2 errors

@@ -37,8 +37,10 @@ start_with() { # BIN ID
 move_to() { # BIN ID ID ID
 	local last
 	raft-cluster kill "$2"
-	last=$(field_of "$3" last)
-	wait_for compacted_by "$3" "$last"
+	# Either of the others may lag, and either may lead.
+	last=$({ field_of "$3" last && field_of "$4" last; } | sort -n | tail -n 1)
+	wait_for compacted_by "$3" $((last + 1))
+	wait_for compacted_by "$4" $((last + 1))
 	start_with "$1" "$2"
 	grep -q 'installed the snapshot' "$RAFT_CLUSTER_DIR/$2.trace"
 	start_with "$1" "$3"
@@ -360,7 +362,10 @@ has_recorded() { # ID JSON
 	put 1 x
 	curl -sSf -X PUT -d y "$(url_of 1)/v1/keys/b"
 	curl -sSf -X DELETE "$(url_of 2)/v1/keys/a"
-	# The deletion is the last that is in the log.
+	# The deletion is the last that is in the log; a follower may get it later.
+	for id in 1 2 3; do
+		wait_for grep -q '"type":"delete"' "$RAFT_CLUSTER_DIR/$id"/log/*.seg
+	done
 	raft-cluster kill all
 	for id in 1 2 3; do
 		PATH=$OLD:$PATH run ! raft-cluster restart "$id"
@@ -387,7 +392,11 @@ has_recorded() { # ID JSON
 	[ "$("$OLD/raft-dump" -J | jq -r .data | xargs)" = 'first value lease last' ]
 	[ "$("$OLD/raft-dump" -J --all | jq -r 'select(.type == "data").data' | xargs)" = 'first value lease last' ]
 	[ "$("$OLD/raft-dump" --raw -i -1:)" = last ]
-	timeout 5 "$OLD/raft-dump" -f --raw -n 4 | cmp - <(printf '%s\n' first value lease last)
+	cd "$BATS_TEST_TMPDIR"
+	printf '%s\n' first value lease last >wanted
+	"$OLD/raft-dump" -f --raw -n 4 >out 3>&- &
+	appender=$! # For teardown.
+	wait_for cmp out wanted
 }
 
 crc32c() {
