@@ -11,7 +11,7 @@
 /* For how many election timeouts a removed member keeps its stream. */
 #define LEAVING_TIMEOUTS 4
 
-/* A member with more unanswered rounds than this gets only the regular
+/* A member with this many unanswered rounds gets only the regular
  * heartbeats, not an extra one per round. Each heartbeat occupies a connection
  * until its deadline, and thousands of rounds may start in that time. */
 #define ROUNDS_UNANSWERED 16
@@ -229,6 +229,11 @@ replication_on_heartbeat_reply(struct core *c, const struct message *m)
 	if (s == NULL || reply->round > c->lead.round)
 		return;
 	step(c, s, (struct stream_event){.type = STREAM_EV_HEARD});
+	/* An answer to the newest round also settles those that were lost. */
+	if (reply->round >= s->asked)
+		s->unanswered = 0;
+	else if (reply->round > s->round && s->unanswered > 0)
+		s->unanswered--;
 	if (reply->round > s->round)
 		s->round = reply->round;
 	s->received = reply->last;
@@ -363,11 +368,15 @@ is_responsive(const struct core *c, const struct stream *s)
 		       2 * c->settings.heartbeat_interval_ms;
 }
 
-static uint64_t
-rounds_unanswered(const struct core *c, const struct stream *s)
+/* Send a heartbeat for the current round, unless too many are unanswered. */
+static void
+ask(struct core *c, struct stream *s)
 {
-	return c->lead.round -
-	       (s->round > s->left_out ? s->round : s->left_out);
+	if (s->unanswered == ROUNDS_UNANSWERED)
+		return;
+	s->unanswered++;
+	s->asked = c->lead.round;
+	heartbeat(c, s, true);
 }
 
 void
@@ -390,7 +399,7 @@ replication_begin_round(struct core *c)
 			lead->widen_ms = c->now_ms + ROUND_QUICK_MS;
 			continue;
 		}
-		heartbeat(c, s, rounds_unanswered(c, s) <= ROUNDS_UNANSWERED);
+		ask(c, s);
 	}
 }
 
@@ -406,7 +415,7 @@ widen_round(struct core *c)
 	lead->widen_ms = 0;
 	for (i = 0; i < lead->stream_count; i++) {
 		if (lead->streams[i].left_out == lead->round)
-			heartbeat(c, &lead->streams[i], true);
+			ask(c, &lead->streams[i]);
 	}
 }
 

@@ -643,6 +643,8 @@ stream_reset(struct stream *s, uint64_t id, const struct stream_view *v)
 	s->retry_ms = old.retry_ms;
 	s->round = old.round;
 	s->left_out = old.left_out;
+	s->asked = old.asked;
+	s->unanswered = old.unanswered;
 	s->contact_ms = old.contact_ms;
 	s->errors = old.errors;
 	s->retries = old.retries;

@@ -117,6 +117,8 @@ struct stream {
 	bool is_watched;         /* See message_append_reply. */
 	uint64_t round;          /* The newest read round it acknowledged. */
 	uint64_t left_out;       /* The newest round that did not need it. */
+	uint64_t asked;          /* The newest round that it was asked for... */
+	unsigned int unanswered; /* ...and how many of those are open. */
 	rk_index received;       /* Its last entry, perhaps not on disk yet. */
 	uint64_t since_ms;       /* When the stream began. */
 	uint64_t contact_ms;     /* When it last replied; 0: never. */

@@ -214,6 +214,35 @@ stalled_round_goes_to_the_others(void **state)
 	assert_int_equal(l->effects.read_count, 1);
 }
 
+/* Rounds that leave it out must not make room for more. */
+static void
+silent_member_is_asked_for_few_rounds_between_quick_ones(void **state)
+{
+	struct lone *l = *state;
+	struct message answer, late = {.from = 0};
+	size_t asked = 0;
+	uint64_t i;
+
+	lead(l);
+	ask_in_quick_succession(l, 2);
+	for (i = 2; i < 90; i++) {
+		answer = answer_to(l, 2);
+		lone_receive(l, answer);
+		lone_pass(l, i % 2 * 2);
+		ask(l, i + 1);
+		if (lone_sent(l, MESSAGE_HEARTBEAT, 3) != NULL && asked++ == 0)
+			late = answer_to(l, 3);
+	}
+	assert_in_range(asked, 1, 20);
+	/* An answer does. */
+	answer = answer_to(l, 2);
+	lone_receive(l, answer);
+	lone_receive(l, late);
+	lone_pass(l, 2);
+	ask(l, i + 1);
+	assert_non_null(lone_sent(l, MESSAGE_HEARTBEAT, 3));
+}
+
 /* Q2, Q3 */
 static void
 deposed_leader_grants_nothing(void **state)
@@ -287,6 +316,7 @@ main(void)
 		TEST(silent_member_is_asked_for_few_rounds),
 		TEST(quick_rounds_go_only_to_a_majority),
 		TEST(stalled_round_goes_to_the_others),
+		TEST(silent_member_is_asked_for_few_rounds_between_quick_ones),
 		TEST(deposed_leader_grants_nothing),
 		TEST(read_names_what_was_committed_when_it_came),
 		cmocka_unit_test(sole_voter_grants_at_once),
