@@ -97,6 +97,24 @@ direct_can_send(const struct outbound_request *request)
 	return request->header == NULL && strcmp(request->method, "HEAD") != 0;
 }
 
+/* Like libcurl, spell out an address such as 127.1: a member would take it for
+ * an unknown name. */
+void
+direct_put_host(struct bytes *head, const char *host)
+{
+	const int len = (int)strcspn(host, ":");
+	char text[LIMIT_URL_BYTES];
+	struct in_addr a;
+
+	snprintf(text, sizeof text, "%.*s", len, host);
+	if (inet_aton(text, &a) != 0) {
+		bytes_append_text(head,
+				  inet_ntop(AF_INET, &a, text, sizeof text));
+		host += len;
+	}
+	bytes_append_text(head, host);
+}
+
 static void
 set_option(int fd, int level, int name, int value)
 {

@@ -677,7 +677,13 @@ outbound_link_start(struct outbound_call *c,
 	bytes_reserve(&c->head, REQUEST_HEAD_BYTES + request->head.len);
 	put(&c->head, request->method, " ");
 	put(&c->head, request->path, " HTTP/1.1\r\nHost: ");
-	put(&c->head, is_path ? "127.0.0.1" : outbound_host(&t->url), "\r\n");
+	if (is_path)
+		bytes_append_text(&c->head, "127.0.0.1");
+	else if (c->is_direct)
+		direct_put_host(&c->head, outbound_host(&t->url));
+	else
+		bytes_append_text(&c->head, outbound_host(&t->url));
+	bytes_append_text(&c->head, "\r\n");
 	bytes_append(&c->head, more.data, more.len);
 	bytes_close(&more);
 	for (header = request->headers; header != NULL && *header != NULL;

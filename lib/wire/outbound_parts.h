@@ -160,6 +160,9 @@ struct direct_reply {
 
 bool direct_can_send(const struct outbound_request *request);
 
+/* Append the value of Host for this `host:port`. */
+void direct_put_host(struct bytes *head, const char *host);
+
 /* Begin the call's next attempt: a socket that may still be connecting, or -1
  * with errno. With `*is_lookup` it is the end of a lookup to wait for, or -1 if
  * the name has no address. */

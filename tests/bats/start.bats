@@ -25,8 +25,10 @@ loaded() { # COMMAND [ARG...]
 		run_census 0 loaded $command
 		[ -z "$output$stderr" ]
 	done
-	run -0 loaded raft-append -e "localhost:${RAFT_ENDPOINTS##*:}" x
-	[ -z "$output" ]
+	for host in localhost 127.1; do
+		run -0 loaded raft-append -e "$host:${RAFT_ENDPOINTS##*:}" x
+		[ -z "$output" ]
+	done
 
 	# LeakSanitizer cannot run under strace. Only a slow answer is a reason
 	# to send the request again, with the same key.
