@@ -199,6 +199,62 @@ damaged_block_does_not_become_hot(void **state)
 	assert_false(reads(f, 1000, 1001, 4096));
 }
 
+/* View the block's first and last byte, until it is in memory as a whole. */
+static void
+heat(struct fixture *f, uint64_t block)
+{
+	struct checked *c = &f->h->checked;
+	uint64_t start = block * BLOCK;
+	uint8_t byte;
+	int i;
+
+	assert_int_equal(checked_read(c, &f->h->parts, &byte, 1,
+				      start + BLOCK - 1, &f->err),
+			 RK_OK);
+	checked_bypass(c);
+	for (i = 0; i < 1000; i++) {
+		uint64_t at = start + (uint64_t)(i % 2) * (BLOCK - 1);
+
+		assert_int_equal(*checked_view(c, &f->h->parts, at, 1),
+				 f->lines.data[at]);
+	}
+	assert_int_equal(checked_buffered(c, start).len, BLOCK);
+}
+
+static void
+only_the_newest_hot_blocks_stay_in_memory(void **state)
+{
+	const uint64_t count = CHECKED_HOT_BLOCKS + 3;
+	struct fixture *f = *state;
+	struct checked *c = &f->h->checked;
+	size_t before = f->lines.len;
+	const uint8_t *view;
+	rk_index last;
+	uint64_t i;
+
+	for (last = LINES; f->lines.len < count * BLOCK; last++)
+		sample_lines(&f->lines, last + 1, last + 2);
+	assert_int_equal(history_append(f->h,
+					(struct slice){f->lines.data + before,
+						       f->lines.len - before},
+					last - LINES, &f->err),
+			 RK_OK);
+	for (i = 0; i < count; i++)
+		heat(f, i);
+	/* The first one comes back, in place of the oldest. */
+	heat(f, 0);
+	for (i = 0; i < count; i++) {
+		put(f, i * BLOCK, false);
+		checked_bypass(c);
+		view = checked_view(c, &f->h->parts, i * BLOCK, 1);
+		assert_int_equal(view != NULL,
+				 i == 0 || i > count - CHECKED_HOT_BLOCKS);
+		if (view != NULL)
+			assert_true(memcmp(view, f->lines.data + i * BLOCK,
+					   BLOCK) == 0);
+	}
+}
+
 /* As after a snapshot was received on top of the member's own lines. */
 static void
 damaged_block_does_not_prevent_opening(void **state)
@@ -443,6 +499,7 @@ main(void)
 		TEST(single_entry_costs_few_bytes_and_is_verified_each_time),
 		TEST(hot_block_is_served_from_memory_but_checked_on_disk),
 		TEST(damaged_block_does_not_become_hot),
+		TEST(only_the_newest_hot_blocks_stay_in_memory),
 		TEST(damaged_block_does_not_prevent_opening),
 		TEST(damaged_block_gives_no_checksum),
 		TEST(checksum_of_another_member_is_compared),
