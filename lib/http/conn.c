@@ -5,6 +5,7 @@
 
 #include "http/conn.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -161,6 +162,14 @@ conn_receive(struct conn *c, size_t most)
 	else if (len > 0)
 		decrypt(c, (struct slice){to, len});
 	return len > 0;
+}
+
+size_t
+conn_receive_into(struct conn *c, void *to, size_t most)
+{
+	assert(c->tls == NULL);
+	assert(c->used == c->in.len);
+	return read_socket(c, to, most, 0);
 }
 
 struct slice

@@ -59,6 +59,10 @@ void conn_start_tls(struct conn *c, struct trust *trust);
  * conn_release_input() before another connection reads. */
 bool conn_receive(struct conn *c, size_t max);
 
+/* Read at most `max` bytes to `to` instead, and return how many. Only for clear
+ * text, and when all input is consumed. */
+size_t conn_receive_into(struct conn *c, void *to, size_t max);
+
 /* The decrypted input that is not consumed yet. */
 struct slice conn_input(const struct conn *c);
 void conn_consume(struct conn *c, size_t len);

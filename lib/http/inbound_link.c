@@ -321,7 +321,9 @@ step(struct link *l)
 	case LINK_HEAD:
 		return request_read_head(l) || receive(l, HEAD_PIECE_BYTES);
 	case LINK_BODY:
-		return request_read_body(l) || receive(l, body_piece_bytes(l));
+		return request_read_body(l) ||
+		       request_receive_body(l, body_piece_bytes(l)) ||
+		       receive(l, body_piece_bytes(l));
 	case LINK_STREAMING:
 		return is_flushed && streams_step(l);
 	case LINK_SENDING:

@@ -215,6 +215,9 @@ void link_close(struct link *l);
 /* inbound_request.c: parse the input; false if more is needed. */
 bool request_read_head(struct link *l);
 bool request_read_body(struct link *l);
+/* After that: read `most` bytes or fewer from the socket straight into the
+ * body. False if none came, or if they must go through the input. */
+bool request_receive_body(struct link *l, size_t most);
 /* Answer with an error, also if there is no request, and end the connection. */
 void request_refuse(struct link *l, enum problem_kind kind, const char *why);
 void request_free(struct link *l);

@@ -380,6 +380,25 @@ append_body(struct inbound_request *r, struct slice data)
 	bytes_append(&r->body, data.data, data.len);
 }
 
+bool
+request_receive_body(struct link *l, size_t most)
+{
+	struct inbound_request *r = l->request;
+	struct slice got, data;
+	struct head_fault fault;
+	uint8_t *to;
+
+	if (l->conn.tls != NULL || r->framing.stage != BODY_DATA ||
+	    most > r->framing.left || most > r->body.cap - r->body.len)
+		return false;
+	to = r->body.data + r->body.len;
+	got = (struct slice){to, conn_receive_into(&l->conn, to, most)};
+	if (body_read(&r->framing, &got, &data, &fault) != HEAD_WHOLE)
+		return false;
+	r->body.len += data.len;
+	return true;
+}
+
 /* The body is incomplete. True if the request was refused. */
 static bool
 wait_for_more(struct link *l)

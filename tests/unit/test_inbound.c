@@ -190,6 +190,32 @@ large_bodies_come_whole(void **state)
 	http_hang_up(&c);
 }
 
+/* The middle of such a body bypasses the connection's buffer. */
+static void
+large_body_ends_where_the_next_request_begins(void **state)
+{
+	struct http *h = *state;
+	struct bytes all = {0};
+	struct http_client c;
+	size_t len, i;
+
+	h->handle = keep_length;
+	for (len = 20000; len <= 36000; len += 16000) {
+		bytes_printf(&all,
+			     "PUT /a HTTP/1.1\r\n" HTTP_HOST
+			     "Content-Length: %zu\r\n\r\n",
+			     len);
+		for (i = 0; i < len; i++)
+			bytes_append_char(&all, (char)(i % 251));
+	}
+	bytes_append_text(&all, HTTP_GET("/b"));
+	http_connect(h, &c);
+	http_send(&c, all.data, all.len);
+	http_wait_handled(h, &c, 3);
+	http_hang_up(&c);
+	bytes_close(&all);
+}
+
 /* It says better than we do what is wrong with the request. */
 static void
 body_that_nobody_wants_is_dropped_and_the_request_handled(void **state)
@@ -450,6 +476,7 @@ main(void)
 		IN(http_setup, reply_may_be_empty),
 		IN(http_setup, head_gets_the_length_without_the_body),
 		IN(http_setup, large_bodies_come_whole),
+		IN(http_setup, large_body_ends_where_the_next_request_begins),
 		IN(http_setup,
 		   body_that_nobody_wants_is_dropped_and_the_request_handled),
 		IN(http_setup,
