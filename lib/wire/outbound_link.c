@@ -241,12 +241,17 @@ attempt_failed(struct outbound_call *c)
 static CURLcode
 send_piece(struct outbound_link *l, struct slice piece, size_t *len)
 {
+	/* A head waits for its payload, so that the server is woken once. */
+	const bool has_more = l->transfer.is_clear &&
+			      l->call->payload != NULL &&
+			      l->sent < l->call->head.len;
 	ssize_t n;
 
-	if (l->transfer.easy != NULL)
+	if (l->transfer.easy != NULL && !has_more)
 		return curl_easy_send(l->transfer.easy, piece.data, piece.len,
 				      len);
-	n = send(l->fd, piece.data, piece.len, MSG_NOSIGNAL);
+	n = send(l->fd, piece.data, piece.len,
+		 MSG_NOSIGNAL | (has_more ? MSG_MORE : 0));
 	l->was_reset |= n < 0 && errno == ECONNRESET;
 	if (n < 0)
 		return errno == EAGAIN ? CURLE_AGAIN : CURLE_SEND_ERROR;
