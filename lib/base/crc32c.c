@@ -155,6 +155,48 @@ by_hardware(uint32_t crc, const uint8_t *p, size_t len)
 		crc = _mm_crc32_u8(crc, *p);
 	return crc;
 }
+
+/* Long data are folded: a block is multiplied so that it moves onto the next
+ * one, which leaves the checksum unchanged. In the end one block is left. */
+#define FOLD_VECTORS   4
+#define FOLD_BYTES     (FOLD_VECTORS * sizeof(__m512i))
+#define FOLD_MIN_BYTES 2048
+
+/* `len` is a multiple of FOLD_BYTES, and not 0. */
+__attribute__((target("avx512f,vpclmulqdq"))) static uint32_t
+by_folding(uint32_t crc, const uint8_t *p, size_t len)
+{
+	const size_t words = FOLD_BYTES / sizeof(uint64_t);
+	/* The first word of a pair moves one word further than the second. */
+	const __m512i by = _mm512_broadcast_i32x4(
+		_mm_set_epi64x(over_words[words - 1], over_words[words]));
+	__m512i block[FOLD_VECTORS];
+	size_t at, i;
+
+	memcpy(block, p, FOLD_BYTES);
+	block[0] ^= _mm512_maskz_set1_epi32(1, (int)crc);
+	for (at = FOLD_BYTES; at < len; at += FOLD_BYTES) {
+#pragma GCC unroll 4
+		for (i = 0; i < FOLD_VECTORS; i++)
+			block[i] =
+				_mm512_clmulepi64_epi128(block[i], by, 0x00) ^
+				_mm512_clmulepi64_epi128(block[i], by, 0x11) ^
+				_mm512_loadu_si512(p + at + i * sizeof by);
+	}
+	return by_hardware(0, (const uint8_t *)block, FOLD_BYTES);
+}
+
+static uint32_t
+by_fastest(uint32_t crc, const uint8_t *p, size_t len)
+{
+	size_t folded = len - len % FOLD_BYTES;
+
+	if (len < FOLD_MIN_BYTES || !__builtin_cpu_supports("avx512f") ||
+	    !__builtin_cpu_supports("vpclmulqdq"))
+		return by_hardware(crc, p, len);
+	return by_hardware(by_folding(crc, p, folded), p + folded,
+			   len - folded);
+}
 #endif
 
 uint32_t
@@ -163,7 +205,7 @@ crc32c(uint32_t crc, const void *data, size_t len)
 #ifdef __x86_64__
 	if (__builtin_cpu_supports("sse4.2") &&
 	    __builtin_cpu_supports("pclmul"))
-		return ~by_hardware(~crc, data, len);
+		return ~by_fastest(~crc, data, len);
 #endif
 	return crc32c_portable(crc, data, len);
 }

@@ -78,9 +78,9 @@ long_data_has_the_same_checksum_either_way(void **state)
 	prng_init(&random, unit_seed());
 	for (i = 0; i < sizeof data; i++)
 		data[i] = (uint8_t)prng_next(&random);
-	for (i = 300; i <= sizeof data; i += 1 + i % 7)
-		assert_int_equal(crc32c((uint32_t)i, data, i),
-				 crc32c_portable((uint32_t)i, data, i));
+	for (i = 300; i + 8 <= sizeof data; i++)
+		assert_int_equal(crc32c((uint32_t)i, data + i % 9, i),
+				 crc32c_portable((uint32_t)i, data + i % 9, i));
 }
 
 static void
