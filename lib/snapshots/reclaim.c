@@ -65,16 +65,21 @@ wanted_bytes(const struct node *n)
 	return (24 + more / step) * step;
 }
 
-/* Reserve in steps, to get at least a part if space is short. */
+/* If space is short, reserve in steps, to get at least a part. */
 static enum rk_code
 run_reserve(void *job, const char *dir, struct rk_error *err)
 {
 	struct reserve_job *j = job;
+	struct rk_error ignored;
 	uint64_t size = 0;
+	bool is_done;
 	int fd;
 
 	if (file_open(path_join(dir, RESERVE).text, FILE_CREATE, &fd, err))
 		return err->code;
+	if (file_set_aside(fd, 0, j->wanted, &is_done, &ignored) == RK_OK &&
+	    is_done)
+		j->bytes = j->wanted;
 	while (j->bytes < j->wanted && file_size(fd, &size, err) == RK_OK &&
 	       log_reserve_blocks(fd, size > j->bytes ? size : j->bytes,
 				  j->bytes + j->step, err) == RK_OK)
