@@ -52,7 +52,7 @@ WRAP_64 = $(foreach f,$(CALLS_64),\
 
 # These put calls that fail in place of those of store/file.c.
 FILE_CALLS = open read_at write_at allocate set_aside sync_data sync sync_dir \
-	sync_and_drop size truncate rename link unlink make_dir list
+	sync_and_drop size truncate rename link unlink make_dir list space
 WRAP_test_store_fault = $(FILE_CALLS:%=-Wl,--wrap=file_%)
 WRAP_test_state_file = $(WRAP_test_store_fault)
 WRAP_test_start_fault = $(WRAP_test_store_fault)

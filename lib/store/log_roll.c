@@ -294,6 +294,18 @@ fill_file(int fd, uint64_t size, enum log_blocks how, struct rk_error *err)
 	return RK_OK;
 }
 
+/* A whole segment occupies its blocks before the log can use them. Meanwhile
+ * the writer may need as many for the rest of its segment, and would consider
+ * the disk full without them. */
+static bool
+lacks_space_for(const char *log_dir, uint64_t segment_bytes)
+{
+	uint64_t free_bytes, disk_bytes;
+
+	return file_space(log_dir, &free_bytes, &disk_bytes) &&
+	       free_bytes / 2 < segment_bytes;
+}
+
 /* Create the file `next`. It is renamed into place when it is complete and
  * synced. */
 static enum rk_code
@@ -301,16 +313,11 @@ make_next(const char *log_dir, uint64_t segment_bytes, enum log_blocks how,
 	  struct rk_error *err)
 {
 	struct path tmp = path_join(log_dir, LOG_NEXT_TMP_NAME);
-	uint64_t free_bytes, disk_bytes;
 	struct rk_error ignored;
 	enum rk_code rc;
 	int fd;
 
-	/* A new file occupies its blocks before the log can use them. Meanwhile
-	 * the writer may need as many for the rest of its segment, and would
-	 * consider the disk full without them. */
-	if (file_space(log_dir, &free_bytes, &disk_bytes) &&
-	    free_bytes / 2 < segment_bytes)
+	if (lacks_space_for(log_dir, segment_bytes))
 		return error_set(err, RK_REJECTED,
 				 "too little disk space to prepare a segment");
 	rc = file_open(tmp.text, FILE_CREATE, &fd, err);
@@ -482,6 +489,23 @@ has_next(const struct log *log)
 			 &ignored) != RK_ABSENT;
 }
 
+/* Try to reserve the rest of this segment at once. Small steps scatter its
+ * blocks, and then each sync of a large batch has more metadata to write. If
+ * this fails, those steps follow and report the reason. */
+static bool
+reserve_segment(struct log *log)
+{
+	uint64_t end = log->options.segment_bytes;
+	struct rk_error ignored;
+	bool done;
+
+	if (lacks_space_for(log->log_dir, end) ||
+	    file_set_aside(log->fd, log->size, end, &done, &ignored) || !done)
+		return false;
+	log->reserved = end;
+	return true;
+}
+
 /* Reserve blocks in this segment up to the offset `end`. */
 static enum rk_code
 reserve_blocks(struct log *log, uint64_t end, struct rk_error *err)
@@ -490,6 +514,9 @@ reserve_blocks(struct log *log, uint64_t end, struct rk_error *err)
 	uint64_t to;
 
 	if (end <= log->reserved || end <= log->size)
+		return RK_OK;
+	if (log_blocks(log) == LOG_BLOCKS_ALLOCATED &&
+	    end < log->options.segment_bytes && reserve_segment(log))
 		return RK_OK;
 	/* Reserve a little extra, so that most batches need not do this. */
 	to = (end + LOG_GROW_BYTES - 1) / LOG_GROW_BYTES * LOG_GROW_BYTES;

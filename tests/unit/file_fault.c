@@ -9,6 +9,7 @@
 #include "store/file.h"
 
 struct file_fault fault;
+uint64_t fault_free_bytes;
 
 void
 fault_arm(uint64_t fail_at, enum rk_code code)
@@ -34,6 +35,7 @@ int
 fault_teardown(void **state)
 {
 	fault_disarm();
+	fault_free_bytes = 0;
 	return store_teardown(state);
 }
 
@@ -98,6 +100,20 @@ WRAP(file_unlink, (const char *path, struct rk_error *err), (path, err),
      hard(fault.code))
 WRAP(file_make_dir, (const char *path, bool *made, struct rk_error *err),
      (path, made, err), fault.code)
+
+WEAK bool __real_file_space(const char *path, uint64_t *free_bytes,
+			    uint64_t *disk_bytes);
+WEAK bool __wrap_file_space(const char *path, uint64_t *free_bytes,
+			    uint64_t *disk_bytes);
+bool
+__wrap_file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
+{
+	bool is_known = __real_file_space(path, free_bytes, disk_bytes);
+
+	if (fault_free_bytes != 0)
+		*free_bytes = fault_free_bytes;
+	return is_known || fault_free_bytes != 0;
+}
 
 WEAK enum rk_code __real_file_sync_dir(const char *path, struct rk_error *err);
 WEAK enum rk_code __wrap_file_sync_dir(const char *path, struct rk_error *err);

@@ -30,6 +30,9 @@ struct file_fault {
 };
 extern struct file_fault fault;
 
+/* What file_space() tells, until the teardown; 0: the truth. */
+extern uint64_t fault_free_bytes;
+
 void fault_arm(uint64_t fail_at, enum rk_code code);
 void fault_disarm(void);
 

@@ -8,30 +8,13 @@
 #include <sys/vfs.h>
 
 #include "base/error.h"
+#include "file_fault.h"
 #include "store.h"
 #include "store/file.h"
 #include "store/log_writer.h"
 
 #define SEGMENT (16U << 20)
 #define LINE    (9U << 20)
-
-/* What file_space() tells; 0: the truth. */
-static uint64_t free_now;
-
-bool __real_file_space(const char *path, uint64_t *free_bytes,
-		       uint64_t *disk_bytes);
-bool __wrap_file_space(const char *path, uint64_t *free_bytes,
-		       uint64_t *disk_bytes);
-
-bool
-__wrap_file_space(const char *path, uint64_t *free_bytes, uint64_t *disk_bytes)
-{
-	bool is_known = __real_file_space(path, free_bytes, disk_bytes);
-
-	if (free_now != 0)
-		*free_bytes = free_now;
-	return is_known || free_now != 0;
-}
 
 static bool is_full;
 
@@ -144,17 +127,37 @@ writer_has_the_last_space_to_itself(void **state)
 {
 	struct store_fixture *f = *state;
 
-	free_now = 2 * SEGMENT - 1;
+	fault_free_bytes = 2 * SEGMENT - 1;
 	assert_int_equal(
 		log_prepare(f->dir, SEGMENT, LOG_BLOCKS_ALLOCATED, &f->err),
 		RK_REJECTED);
 	assert_int_equal(store_count_files(f, "next"), 0);
-	free_now = 2 * SEGMENT;
+	fault_free_bytes = 2 * SEGMENT;
 	assert_int_equal(
 		log_prepare(f->dir, SEGMENT, LOG_BLOCKS_ALLOCATED, &f->err),
 		RK_OK);
 	assert_int_equal(store_count_files(f, "next"), 1);
-	free_now = 0;
+	fault_free_bytes = 0;
+}
+
+static void
+large_batches_reserve_the_segment_if_space_is_ample(void **state)
+{
+	struct store_fixture *f = *state;
+	bool can_reserve;
+
+	assert_int_equal(
+		file_set_aside(f->log->fd, 0, 1, &can_reserve, &f->err), RK_OK);
+	assert_true(has_room(f));
+	fault_free_bytes = 2 * SEGMENT - 1;
+	assert_int_equal(store_append(f, 1, 1, 1U << 20), RK_OK);
+	assert_true(has_room(f));
+	assert_true(f->log->reserved < SEGMENT);
+	fault_free_bytes = 2 * SEGMENT;
+	assert_int_equal(store_append(f, 1, 2, 1U << 20), RK_OK);
+	assert_true(has_room(f));
+	assert_int_equal(f->log->reserved == SEGMENT, can_reserve);
+	fault_free_bytes = 0;
 }
 
 /* btrfs may write blocks that are reserved, or in use, to a new place. */
@@ -200,6 +203,7 @@ main(void)
 		TEST(longest_line_has_room_wherever_the_log_ends),
 		TEST(room_is_made_where_no_segment_is_ready),
 		TEST(writer_has_the_last_space_to_itself),
+		TEST(large_batches_reserve_the_segment_if_space_is_ample),
 		TEST(log_goes_on_after_a_disk_took_no_write_at_all),
 		TEST(segment_is_left_only_for_a_better_place),
 	};

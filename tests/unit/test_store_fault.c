@@ -314,7 +314,9 @@ append_until_full(struct store_fixture *f)
 	f->options.segment_bytes = 16U << 20;
 	f->options.sync = false;
 	begin(f);
+	fault_free_bytes = f->options.segment_bytes;
 	while (rc == RK_OK) {
+		assert_true(f->last < 200);
 		assert_int_equal(log_room(f->log), UINT64_MAX);
 		assert_int_equal(store_append(f, 1, 1, 100000), RK_OK);
 		fault_arm(f->last < 20 ? 0 : 1, RK_REJECTED);
@@ -361,9 +363,11 @@ segment_that_is_ready_is_begun_on_a_full_disk(void **state)
 
 	append_until_full(f);
 	last = f->last;
+	fault_free_bytes = 0;
 	assert_int_equal(log_prepare(f->dir, f->options.segment_bytes,
 				     LOG_BLOCKS_ALLOCATED, &f->err),
 			 RK_OK);
+	fault_free_bytes = f->options.segment_bytes;
 	fault_arm(1, RK_REJECTED);
 	assert_int_equal(reserve(f), RK_OK);
 	fault_disarm();
@@ -387,6 +391,8 @@ f7_room_for_a_large_batch_is_had_before_it_is_written(void **state)
 
 	f->options.segment_bytes = 16U << 20;
 	begin(f);
+	/* Too little to reserve a whole segment at once. */
+	fault_free_bytes = f->options.segment_bytes;
 	for (i = 0; i < 4; i++) {
 		assert_int_equal(reserve(f), RK_OK);
 		fault_arm(1, RK_REJECTED);
