@@ -71,6 +71,30 @@ take_locks(atomic_int *taken)
 	}
 }
 
+static int
+lowest_free_descriptor(void)
+{
+	const int fd = dup(STDOUT_FILENO);
+
+	close(fd);
+	return fd;
+}
+
+/* While its parent waits, a child could use the parent's connection. */
+static bool
+child_connects_anew(void)
+{
+	const int lowest = lowest_free_descriptor();
+	const pid_t child = fork();
+	rk_index there;
+	int status;
+
+	if (child == 0)
+		_exit(append("child", NULL, &there, &error) != RK_OK ||
+		      lowest_free_descriptor() == lowest);
+	return waitpid(child, &status, 0) == child && status == 0;
+}
+
 /* Each of two processes has its own answers, so each lock has one holder. */
 static void
 try_fork(void)
@@ -83,6 +107,7 @@ try_fork(void)
 	pid_t child;
 
 	expect(append("before", NULL, &there, &error) == RK_OK, "a connection");
+	expect(child_connects_anew(), "a child has its own connection");
 	child = fork();
 	take_locks(taken);
 	if (child == 0) {
