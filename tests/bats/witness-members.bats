@@ -18,11 +18,6 @@ is_recorded() { # ID
 	curl -sS "$(url_of 1)/v1/members" | jq -e ".committed and .witness[\"$1\"]"
 }
 
-# A member is listed as a voter while the old voters are still needed for a majority.
-all_vote() {
-	curl -sS "$(url_of 1)/v1/members" | jq -e '.committed and .voters == [1, 2, 3]'
-}
-
 says() { # TEXT
 	[[ $(raft-status) == *"$1"* ]]
 }
@@ -87,7 +82,7 @@ says() { # TEXT
 	[[ $output == *'member 2 is a witness, and needs two data members'* ]]
 	join 3
 	wait_for quorum_is '2 of 3, 3 up'
-	wait_for all_vote
+	wait_for voters_are_committed 3
 	# If member 3 were removed, it would go before this learner.
 	end KILL 3
 	raft-member add --learner 4 "127.0.0.1:$(free_port)"
