@@ -19,9 +19,8 @@ bytes_close(struct bytes *b)
 	*b = (struct bytes){.data = NULL};
 }
 
-/* Not inline: the callers' common case then needs no stack frame. */
-static __attribute__((noinline)) uint8_t *
-grow(struct bytes *b, size_t more)
+uint8_t *
+bytes_grow(struct bytes *b, size_t more)
 {
 	size_t need;
 	bool overflows = __builtin_add_overflow(b->len, more, &need);
@@ -32,46 +31,31 @@ grow(struct bytes *b, size_t more)
 }
 
 uint8_t *
-bytes_reserve(struct bytes *b, size_t more)
+bytes_put_decimal(uint8_t *to, uint64_t n)
 {
-	if (b->len >= b->cap || more > b->cap - b->len)
-		return grow(b, more);
-	return b->data + b->len;
-}
+	uint8_t *end = to + 1, *p;
+	uint64_t power;
 
-void
-bytes_append(struct bytes *b, const void *data, size_t len)
-{
-	if (len == 0)
-		return; /* `data` may be NULL. */
-	memcpy(bytes_reserve(b, len), data, len);
-	b->len += len;
-}
+	for (power = 10; n >= power && end - to < BYTES_DIGITS; power *= 10)
+		end++;
+	/* Two digits for each step halve the chain of divisions. */
+	for (p = end; p - to >= 2; n /= 100) {
+		const unsigned pair = (unsigned)(n % 100);
 
-void
-bytes_append_text(struct bytes *b, const char *text)
-{
-	bytes_append(b, text, strlen(text));
-}
-
-void
-bytes_append_char(struct bytes *b, char c)
-{
-	*bytes_reserve(b, 1) = (uint8_t)c;
-	b->len++;
+		*--p = (uint8_t)('0' + pair % 10);
+		*--p = (uint8_t)('0' + pair / 10);
+	}
+	if (p > to)
+		*to = (uint8_t)('0' + n);
+	return end;
 }
 
 void
 bytes_append_u64(struct bytes *b, uint64_t n)
 {
-	char text[20];
-	size_t at = sizeof text;
+	uint8_t text[BYTES_DIGITS];
 
-	do {
-		text[--at] = (char)('0' + n % 10);
-		n /= 10;
-	} while (n != 0);
-	bytes_append(b, text + at, sizeof text - at);
+	bytes_append(b, text, (size_t)(bytes_put_decimal(text, n) - text));
 }
 
 void

@@ -7,6 +7,10 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
+
+/* The most decimal digits of a uint64_t. */
+#define BYTES_DIGITS 20
 
 /* A zeroed structure is valid and empty. `data` is not NUL-terminated. */
 struct bytes {
@@ -24,13 +28,42 @@ struct slice {
 /* Frees what `b` holds and zeroes it. */
 void bytes_close(struct bytes *b);
 
+/* The slow case of bytes_reserve(). */
+uint8_t *bytes_grow(struct bytes *b, size_t more);
+
 /* Reserve `more` bytes at the end and return where to write them. The caller
  * then adds the number of written bytes to b->len. */
-uint8_t *bytes_reserve(struct bytes *b, size_t more);
+static inline uint8_t *
+bytes_reserve(struct bytes *b, size_t more)
+{
+	if (b->len >= b->cap || more > b->cap - b->len)
+		return bytes_grow(b, more);
+	return b->data + b->len;
+}
 
-void bytes_append(struct bytes *b, const void *data, size_t len);
-void bytes_append_text(struct bytes *b, const char *text);
-void bytes_append_char(struct bytes *b, char c);
+/* These are inline, as most lengths are small constants. */
+static inline void
+bytes_append(struct bytes *b, const void *data, size_t len)
+{
+	if (len == 0)
+		return; /* `data` may be NULL. */
+	memcpy(bytes_reserve(b, len), data, len);
+	b->len += len;
+}
+
+static inline void
+bytes_append_text(struct bytes *b, const char *text)
+{
+	bytes_append(b, text, strlen(text));
+}
+
+static inline void
+bytes_append_char(struct bytes *b, char c)
+{
+	*bytes_reserve(b, 1) = (uint8_t)c;
+	b->len++;
+}
+
 void bytes_append_u64(struct bytes *b, uint64_t n); /* In decimal. */
 void bytes_printf(struct bytes *b, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
@@ -42,6 +75,9 @@ void bytes_take(struct bytes *to, struct bytes *from);
 
 /* Remove the first `len` bytes. */
 void bytes_consume(struct bytes *b, size_t len);
+
+/* Write the digits of `n`, without a NUL, and return their end. */
+uint8_t *bytes_put_decimal(uint8_t *to, uint64_t n);
 
 /* Little-endian numbers in a buffer. */
 void bytes_put_u32(uint8_t *p, uint32_t n);

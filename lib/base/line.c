@@ -183,20 +183,6 @@ put(uint8_t *to, const char *text)
 }
 
 static uint8_t *
-put_number(uint8_t *to, uint64_t n)
-{
-	uint8_t text[20];
-	size_t at = sizeof text;
-
-	do {
-		text[--at] = (uint8_t)('0' + n % 10);
-		n /= 10;
-	} while (n != 0);
-	memcpy(to, text + at, sizeof text - at);
-	return to + (sizeof text - at);
-}
-
-static uint8_t *
 put_session(uint8_t *to, const struct rk_entry *entry)
 {
 	size_t len = strlen(entry->session);
@@ -207,7 +193,7 @@ put_session(uint8_t *to, const struct rk_entry *entry)
 	to = put(to, ",\"session\":\"");
 	memcpy(to, entry->session, len);
 	to = put(to + len, "\",\"seq\":");
-	return put_number(to, entry->seq);
+	return bytes_put_decimal(to, entry->seq);
 }
 
 static uint8_t *
@@ -227,9 +213,9 @@ append_head(struct bytes *out, const struct rk_entry *entry, struct slice by)
 	char time[25];
 
 	to = put(to, "{\"index\":");
-	to = put_number(to, entry->index);
+	to = bytes_put_decimal(to, entry->index);
 	to = put(to, ",\"term\":");
-	to = put_number(to, entry->term);
+	to = bytes_put_decimal(to, entry->term);
 	to = put(to, ",\"type\":\"");
 	to = put(to, rk_entry_type_name(entry->type));
 	to = put(to, "\",\"time\":\"");

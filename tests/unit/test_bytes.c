@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -76,6 +77,26 @@ numbers_are_written_in_decimal(void **state)
 	bytes_append_u64(&b, UINT64_MAX);
 	assert_bytes(&b, "0 90211 18446744073709551615");
 	bytes_close(&b);
+}
+
+static void
+decimal_digits_are_right_around_each_power_of_ten(void **state)
+{
+	uint8_t text[BYTES_DIGITS + 1];
+	char wanted[BYTES_DIGITS + 1];
+	uint64_t power = 1, n;
+	int i, len;
+
+	(void)state;
+	for (i = 0; i < BYTES_DIGITS; i++, power *= 10) {
+		for (n = power - 1; n <= power + 1; n++) {
+			len = snprintf(wanted, sizeof wanted, "%" PRIu64, n);
+			memset(text, 0, sizeof text);
+			assert_int_equal(bytes_put_decimal(text, n) - text,
+					 len);
+			assert_string_equal((const char *)text, wanted);
+		}
+	}
 }
 
 static void
@@ -193,6 +214,8 @@ main(void)
 		cmocka_unit_test(reserve_of_nothing_gives_a_pointer),
 		cmocka_unit_test(printf_appends_text_of_any_length),
 		cmocka_unit_test(numbers_are_written_in_decimal),
+		cmocka_unit_test(
+			decimal_digits_are_right_around_each_power_of_ten),
 		cmocka_unit_test(take_leaves_the_giver_empty),
 		cmocka_unit_test(consume_drops_the_front),
 		cmocka_unit_test(binary_numbers_are_little_endian),
