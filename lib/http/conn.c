@@ -19,6 +19,8 @@
 /* The pool does not keep more memory after a large reply. */
 #define KEPT_BYTES (1U << 20)
 
+#define SPARE_BYTES 1024
+
 static void
 set_option(const struct conn *c, int option)
 {
@@ -36,6 +38,31 @@ conn_pool_close(struct conn_pool *pool)
 	bytes_close(&pool->input);
 	bytes_close(&pool->cipher);
 	bytes_close(&pool->clear);
+	while (pool->spare_count > 0)
+		bytes_close(&pool->spares[--pool->spare_count]);
+}
+
+void
+conn_pool_lend(struct conn_pool *pool, struct bytes *b)
+{
+	if (b->data != NULL)
+		return;
+	if (pool->spare_count > 0)
+		*b = pool->spares[--pool->spare_count];
+	else
+		bytes_reserve(b, SPARE_BYTES);
+}
+
+void
+conn_pool_reclaim(struct conn_pool *pool, struct bytes *b)
+{
+	if (b->cap != SPARE_BYTES || pool->spare_count == CONN_SPARES) {
+		bytes_close(b);
+		return;
+	}
+	b->len = 0;
+	pool->spares[pool->spare_count++] = *b;
+	*b = (struct bytes){.data = NULL};
 }
 
 void
@@ -209,6 +236,7 @@ conn_release_input(struct conn *c)
 struct bytes *
 conn_output(struct conn *c)
 {
+	conn_pool_lend(c->pool, &c->out);
 	return c->tls != NULL ? &c->pool->clear : &c->out;
 }
 
@@ -259,7 +287,7 @@ conn_flush(struct conn *c)
 		else
 			c->is_broken = true;
 	}
-	bytes_close(&c->out);
+	conn_pool_reclaim(c->pool, &c->out);
 	c->sent = 0;
 	if (c->is_finished)
 		shutdown(c->fd, SHUT_WR);

@@ -10,12 +10,19 @@
 #include "base/bytes.h"
 #include "tls/tls_session.h"
 
+/* The most small buffers that a pool keeps. */
+#define CONN_SPARES 128
+
 /* Resources that the connections of one thread share. */
 struct conn_pool {
 	int poller;
 	struct bytes input;  /* Lent to one connection at a time. */
 	struct bytes cipher; /* Input, before it is decrypted. */
 	struct bytes clear;  /* Output, before it is encrypted. */
+	/* Empty buffers for replies. Dozens are in use at once, which is more
+	 * than malloc() keeps for its fast path. */
+	struct bytes spares[CONN_SPARES];
+	size_t spare_count;
 };
 
 struct conn {
@@ -40,6 +47,11 @@ struct conn {
 };
 
 void conn_pool_close(struct conn_pool *pool); /* Also its poller. */
+
+/* If `b` has no memory, give it enough for most replies. */
+void conn_pool_lend(struct conn_pool *pool, struct bytes *b);
+/* Like bytes_close(), but the pool may keep the memory. */
+void conn_pool_reclaim(struct conn_pool *pool, struct bytes *b);
 
 /* Take ownership of the socket `fd`. The connection is broken if the poller
  * cannot watch it. */

@@ -16,8 +16,8 @@
 #define REPLY_PIECE_BYTES   65536
 #define REPLY_PIECE_TIME_MS 1000
 
-/* Enough for the headers of most replies. */
-#define HEADERS_BYTES 384
+/* More than the lines have that reply_begin() writes itself. */
+#define OWN_LINES_BYTES 200
 
 #define DAY_S 86400U
 
@@ -90,20 +90,29 @@ date_line(struct inbound *in)
 	return in->date;
 }
 
-static void
-add_header(struct inbound_request *r, const char *name, const char *value,
-	   size_t len)
+/* Inline, as the length of most texts is a constant. */
+static inline uint8_t *
+put(uint8_t *to, const char *text)
 {
-	const size_t name_len = strlen(name), all = name_len + len + 4;
+	return mempcpy(to, text, strlen(text));
+}
+
+/* Write the name of a header, and return where its value goes. */
+static uint8_t *
+begin_header(struct inbound_request *r, const char *name, size_t value_bytes)
+{
+	const size_t len = strlen(name);
 	uint8_t *to;
 
-	if (r->headers.data == NULL)
-		bytes_reserve(&r->headers, HEADERS_BYTES);
-	to = mempcpy(bytes_reserve(&r->headers, all), name, name_len);
-	to = mempcpy(to, ": ", 2);
-	to = mempcpy(to, value, len);
-	memcpy(to, "\r\n", 2);
-	r->headers.len += all;
+	conn_pool_lend(&r->link->in->pool, &r->headers);
+	to = bytes_reserve(&r->headers, len + value_bytes + strlen(": \r\n"));
+	return put(mempcpy(to, name, len), ": ");
+}
+
+static void
+end_header(struct inbound_request *r, uint8_t *to)
+{
+	r->headers.len = (size_t)(put(to, "\r\n") - r->headers.data);
 }
 
 /* Leave out a header without a value, or with a CR or LF in it. */
@@ -114,32 +123,22 @@ inbound_add_header(struct inbound_request *r, const char *name,
 	const size_t len = strcspn(value, "\r\n");
 
 	if (len != 0 && value[len] == '\0')
-		add_header(r, name, value, len);
+		end_header(r, mempcpy(begin_header(r, name, len), value, len));
 }
 
 void
 inbound_add_number(struct inbound_request *r, const char *name, uint64_t value)
 {
-	char digits[20];
-	size_t at = sizeof digits;
+	uint8_t *to = begin_header(r, name, BYTES_DIGITS);
 
-	do
-		digits[--at] = (char)('0' + value % 10);
-	while ((value /= 10) != 0);
-	add_header(r, name, digits + at, sizeof digits - at);
+	end_header(r, bytes_put_decimal(to, value));
 }
 
 void
 inbound_add_lines(struct inbound_request *r, const struct bytes *lines)
 {
+	conn_pool_lend(&r->link->in->pool, &r->headers);
 	bytes_append(&r->headers, lines->data, lines->len);
-}
-
-/* Inline, as the length of most texts is a constant. */
-static inline uint8_t *
-put(uint8_t *to, const char *text)
-{
-	return mempcpy(to, text, strlen(text));
 }
 
 /* Write the head of the reply, except its last lines: those about the length,
@@ -165,8 +164,7 @@ reply_begin(struct inbound_request *r, int status, const char *type)
 	if (type != NULL)
 		inbound_add_header(r, "Content-Type", type);
 	out = conn_output(&l->conn);
-	/* The lines that are written here have less than 200 bytes. */
-	to = bytes_reserve(out, r->headers.len + HEADERS_BYTES);
+	to = bytes_reserve(out, r->headers.len + OWN_LINES_BYTES);
 	to = put(to, "HTTP/1.1 ");
 	*to++ = (uint8_t)('0' + status / 100);
 	*to++ = (uint8_t)('0' + status / 10 % 10);

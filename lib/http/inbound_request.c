@@ -121,7 +121,7 @@ void
 request_free(struct link *l)
 {
 	bytes_close(&l->request->body);
-	bytes_close(&l->request->headers);
+	conn_pool_reclaim(&l->in->pool, &l->request->headers);
 	mem_free(l->request);
 	l->request = NULL;
 }
