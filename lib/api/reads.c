@@ -33,6 +33,10 @@
 /* Most entries fit into this many bytes, and are read with one system call. */
 #define ENTRY_BYTES 4096
 
+/* How much of a line is prefetched. The CPU does that itself for the rest. */
+#define PREFETCH_BYTES   256
+#define CACHE_LINE_BYTES 64
+
 /* The longest that wait= may ask for. */
 #define POLL_MS     300000
 #define KEY_POLL_MS 30000
@@ -56,7 +60,8 @@ struct read {
 	struct log_reader reader;
 	enum stage stage;
 	enum level level;
-	bool entry;         /* Only the data of the entry reader.next. */
+	bool entry;         /* Only the data of the entry reader.next... */
+	bool is_prefetched; /* ...whose line is in the CPU's cache. */
 	bool follows;       /* After the table of keys, its changes. */
 	bool is_session;    /* Only the last number of a session. */
 	bool is_work;       /* Only the result of a survey (work.h)... */
@@ -454,12 +459,28 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	reply_send(n, r, 200, type, &data);
 }
 
+/* Read and parse the line of an applied entry. It may be in n->reads->line. */
+static bool
+find_line(struct node *n, rk_index index, struct line *line)
+{
+	struct history *h = machine_history(n->machine);
+	struct slice text = history_hot_line(h, index);
+	struct bytes *copy = &n->reads->line;
+	rk_index end;
+
+	if (text.len != 0)
+		return line_scan(text.data, text.len, true, line);
+	return history_read(h, index, index + 1, ENTRY_BYTES, copy, &end,
+			    &n->reads->ignored) == RK_OK &&
+	       line_scan(copy->data, copy->len, true, line);
+}
+
 /* Answer a read of the entry reader.next; false if it waits for a repair. */
 static bool
 serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 {
 	struct inbound_request *r = read->held.request;
-	rk_index index = read->reader.next, end;
+	const rk_index index = read->reader.next;
 	struct bytes *text = &n->reads->line;
 	bool is_done = true;
 	struct line line;
@@ -468,10 +489,7 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 		reply_problem(n, r, PROBLEM_NOT_FOUND, NULL,
 			      "no entry %" PRIu64 "; the last one is %" PRIu64,
 			      index, machine_applied(n->machine));
-	else if (history_read(machine_history(n->machine), index, index + 1,
-			      ENTRY_BYTES, text, &end,
-			      &n->reads->ignored) == RK_OK &&
-		 line_scan(text->data, text->len, true, &line))
+	else if (find_line(n, index, &line))
 		reply_entry(n, read, &line, row);
 	else if (wait_for_repair(n, read))
 		is_done = false;
@@ -693,6 +711,33 @@ is_due(const struct node *n, const struct read *read)
 		n->now_ms >= read->held.check_ms);
 }
 
+/* The reads of a round, or the stale ones of a pass, follow one another among
+ * the waiters. Their lines are rarely in the CPU's cache. Prefetch them all, so
+ * that the misses overlap. */
+static void
+prefetch(const struct node *n, struct read *first)
+{
+	const struct history *h = machine_history(n->machine);
+	struct waiter *w = &first->held;
+	struct slice line;
+	size_t at;
+
+	for (; w != NULL && w->type == first->held.type; w = w->next) {
+		struct read *read = (struct read *)w;
+
+		if (!read->entry || read->round != first->round)
+			break;
+		read->is_prefetched = true;
+		line = history_hot_line(h, read->reader.next);
+		if (line.len == 0)
+			continue;
+		for (at = 0; at < line.len && at < PREFETCH_BYTES;
+		     at += CACHE_LINE_BYTES)
+			__builtin_prefetch(line.data + at);
+		__builtin_prefetch(line.data + line.len - 1);
+	}
+}
+
 /* Do the next step of a read; true if it is done. */
 static bool
 advance(struct node *n, struct waiter *held)
@@ -702,6 +747,8 @@ advance(struct node *n, struct waiter *held)
 	if (read->stage == STAGE_CONFIRM && !confirm(n, read))
 		return true;
 	if (is_due(n, read)) {
+		if (read->entry && !read->is_prefetched)
+			prefetch(n, read);
 		/* The time of `wait=` begins when there are no entries to
 		 * send. */
 		if (read->poll_ms != 0 && read->stage == STAGE_APPLY &&
@@ -791,7 +838,8 @@ begin(struct node *n, struct read *read, bool is_valid)
 		if (read->level == LEVEL_LINEARIZABLE)
 			read->round = read_index_want(n, held->until_ms);
 	}
-	if (!is_valid || advance(n, held))
+	/* A single entry waits for the end of the pass: see prefetch(). */
+	if (!is_valid || (!read->entry && advance(n, held)))
 		read_free(n, held);
 	else
 		waiter_add(n, &n->waiters, held);

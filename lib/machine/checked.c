@@ -49,13 +49,14 @@ checked_reset(struct checked *c)
 	size_t i;
 
 	for (i = 0; i < LEN(c->hot); i++) {
-		if (c->hot[i] != NULL)
-			bytes_close(&c->hot[i]->bytes);
-		c->hot[i] = NULL;
+		if (c->hot[i].block != NULL)
+			bytes_close(&c->hot[i].block->bytes);
+		mem_free(c->hot[i].starts);
+		c->hot[i] = (struct checked_hot){.block = NULL};
 	}
 	while (c->count > 0)
 		mem_free(c->blocks[--c->count]);
-	c->known = 0;
+	c->known = c->next_hot = 0;
 	checked_bypass(c);
 }
 
@@ -236,13 +237,36 @@ checked_buffered(const struct checked *c, uint64_t offset)
 			      (size_t)(c->from + c->window.len - offset)};
 }
 
+/* Make the table of lines. It ends at a line that has not the next index. */
+static void
+list_lines(struct checked_hot *hot)
+{
+	const struct bytes *text = &hot->block->bytes;
+	const uint8_t *p = text->data, *end = p + text->len;
+	size_t cap = 0, count = 0;
+	rk_index index;
+
+	while ((p = memchr(p, '\n', (size_t)(end - p))) != NULL) {
+		hot->starts = mem_grow(hot->starts, &cap, count + 1,
+				       sizeof *hot->starts);
+		hot->starts[count] = (uint32_t)(++p - text->data);
+		hot->count = count;
+		if (!linefile_parse(p, (size_t)(end - p), &index))
+			break;
+		if (count == 0)
+			hot->first = index;
+		if (index != hot->first + count++)
+			break;
+	}
+}
+
 /* Keep the block that begins at `start` in memory, in place of the oldest one.
  * Only if it is complete and intact. */
 static void
 make_hot(struct checked *c, const struct parts *p, struct checked_block *b,
 	 uint64_t start)
 {
-	struct checked_block **slot = &c->hot[c->next_hot];
+	struct checked_hot *slot = &c->hot[c->next_hot];
 	const uint64_t end = sums_block_end(start);
 	struct piece r;
 
@@ -252,9 +276,11 @@ make_hot(struct checked *c, const struct parts *p, struct checked_block *b,
 	if (load(c, p, b, &r, &c->ignored))
 		return;
 	bytes_take(&b->bytes, &c->bytes);
-	if (*slot != NULL)
-		bytes_take(&c->bytes, &(*slot)->bytes);
-	*slot = b;
+	if (slot->block != NULL)
+		bytes_take(&c->bytes, &slot->block->bytes);
+	mem_free(slot->starts);
+	*slot = (struct checked_hot){.block = b};
+	list_lines(slot);
 	c->next_hot = (c->next_hot + 1) % LEN(c->hot);
 }
 
@@ -298,6 +324,22 @@ checked_view(struct checked *c, const struct parts *p, uint64_t offset,
 	if (!is_buffered(c, offset, len) && !move_window(c, p, offset, len))
 		return NULL;
 	return c->window.data + (offset - c->from);
+}
+
+struct slice
+checked_hot_line(const struct checked *c, rk_index index)
+{
+	const struct checked_hot *hot = c->hot, *end = hot + LEN(c->hot);
+	const uint32_t *start;
+
+	for (; hot < end && hot->block != NULL; hot++) {
+		if (index - hot->first >= hot->count)
+			continue;
+		start = &hot->starts[index - hot->first];
+		return (struct slice){hot->block->bytes.data + start[0],
+				      start[1] - start[0]};
+	}
+	return (struct slice){NULL, 0};
 }
 
 enum rk_code

@@ -6,7 +6,8 @@
  *
  * Each block is read in full once. That yields a checksum for the end of each
  * of its pieces, so later reads need only the pieces that they touch. A block
- * in which many lines are looked up stays in memory as a whole. */
+ * in which many lines are looked up stays in memory as a whole, with a table of
+ * its lines. */
 
 #ifndef MACHINE_CHECKED_H
 #define MACHINE_CHECKED_H
@@ -21,6 +22,14 @@
 /* The cached checksums of one block. */
 struct checked_block;
 
+/* A hot block, and the lines that begin after a newline in it and end in it. */
+struct checked_hot {
+	rk_index first;
+	size_t count;
+	uint32_t *starts; /* Of each line in the block, and then their end. */
+	struct checked_block *block; /* NULL: this slot is unused. */
+};
+
 struct checked {
 	const struct sums *sums; /* Of all lines, including unwritten ones. */
 	uint64_t end;            /* The number of bytes in the files, */
@@ -34,8 +43,8 @@ struct checked {
 	size_t count;
 	size_t cap;
 	size_t known; /* The number of blocks that are not NULL. */
-	/* A ring, oldest first from `next_hot` on; unused slots are NULL. */
-	struct checked_block *hot[CHECKED_HOT_BLOCKS];
+	/* A ring, oldest first from `next_hot` on. Unused slots are last. */
+	struct checked_hot hot[CHECKED_HOT_BLOCKS];
 	size_t next_hot;
 	uint64_t misses; /* Lookups that had to read a file. */
 	bool is_damaged; /* Set if the block at `damaged` is corrupt. */
@@ -68,5 +77,9 @@ struct slice checked_buffered(const struct checked *c, uint64_t offset);
  * their own pieces would have to be read, or if they are corrupt. */
 const uint8_t *checked_view(struct checked *c, const struct parts *p,
 			    uint64_t offset, size_t len);
+
+/* The line of an entry, if it is in a hot block; else empty. It is valid until
+ * the next call of another function here. */
+struct slice checked_hot_line(const struct checked *c, rk_index index);
 
 #endif /* MACHINE_CHECKED_H */

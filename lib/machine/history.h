@@ -92,6 +92,10 @@ RK_CHECKED enum rk_code history_read(struct history *h, rk_index from,
 				     struct bytes *out, rk_index *end,
 				     struct rk_error *err);
 
+/* The verified line of an entry, if it is read so often that it is in memory;
+ * else empty. It is valid until the next call of another function here. */
+struct slice history_hot_line(const struct history *h, rk_index index);
+
 /* For a repair: copy the bytes [from, to) to the empty `out` without verifying
  * them. Bytes that are forgotten, not yet appended or unreadable become NUL. */
 void history_salvage(const struct history *h, uint64_t from, uint64_t to,

@@ -509,3 +509,9 @@ history_read(struct history *h, rk_index from, rk_index to, size_t max_bytes,
 		read_held(h, to, before, max_bytes, out, end);
 	return RK_OK;
 }
+
+struct slice
+history_hot_line(const struct history *h, rk_index index)
+{
+	return checked_hot_line(&h->checked, index);
+}

@@ -94,6 +94,28 @@ sent_to() { # ID
 	done
 }
 
+# Read the entries FROM to TO, many at once, and compare them with the log.
+entries_match_the_log() { # FROM TO LEVEL
+	mkdir -p "$BATS_TEST_TMPDIR/$3"
+	cd "$BATS_TEST_TMPDIR/$3" || return
+	curl -fsS --no-progress-meter --parallel -o '#1' "$(url_of 1)/v1/log/[$1-$2]?level=$3"
+	seq "$1" "$2" | xargs awk 1 | cmp - <(raft-dump --raw -i "$1:$2")
+}
+
+@test "erase: entries that are read often do not stay in memory" {
+	cluster_start 1
+	append_secret
+	seq -f '%0100g' 10000 | raft-append --print=none
+	raft-bench -N 5000 --read --any -c 8 >/dev/null
+	entries_match_the_log $((INDEX - 200)) $((INDEX + 200)) linearizable
+	entries_match_the_log $((INDEX - 200)) $((INDEX + 200)) stale
+	raft-forget --erase "$INDEX"
+	[ "$(curl -sS "$(url_of 1)/v1/log/$INDEX" | jq -r .type)" = /v1/problems/erased ]
+	raft-bench -N 5000 --read --any -c 8 >/dev/null || :
+	raft-forget --before="$INDEX"
+	[ "$(curl -sS "$(url_of 1)/v1/log/$((INDEX - 1))" | jq -r .type)" = /v1/problems/forgotten ]
+}
+
 @test "erase: what cannot be erased is named, and what need not be counted" {
 	cluster_start 1
 	append_secret 10

@@ -9,6 +9,7 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
+#include "base/line.h"
 #include "base/mem.h"
 #include "base/prng.h"
 #include "machine/history.h"
@@ -189,6 +190,30 @@ hot_block_is_served_from_memory_but_checked_on_disk(void **state)
 }
 
 static void
+hot_block_has_a_table_of_its_whole_lines(void **state)
+{
+	struct fixture *f = *state;
+	struct slice line;
+	rk_index i;
+
+	assert_int_equal(history_hot_line(f->h, 3000).len, 0);
+	look_up_often(f);
+	for (i = 1; i <= LINES; i++) {
+		line = history_hot_line(f->h, i);
+		if (i == 1 || f->starts[i + 1] > BLOCK) {
+			assert_int_equal(line.len, 0);
+			continue;
+		}
+		assert_int_equal(line.len, f->starts[i + 1] - f->starts[i]);
+		assert_memory_equal(line.data, f->lines.data + f->starts[i],
+				    line.len);
+	}
+	assert_int_equal(history_hot_line(f->h, 0).len, 0);
+	checked_reset(&f->h->checked);
+	assert_int_equal(history_hot_line(f->h, 3000).len, 0);
+}
+
+static void
 damaged_block_does_not_become_hot(void **state)
 {
 	struct fixture *f = *state;
@@ -197,6 +222,7 @@ damaged_block_does_not_become_hot(void **state)
 	put(f, f->starts[1001] - 4, false);
 	look_up_often(f);
 	assert_false(reads(f, 1000, 1001, 4096));
+	assert_int_equal(history_hot_line(f->h, 1000).len, 0);
 }
 
 /* View the block's first and last byte, until it is in memory as a whole. */
@@ -219,6 +245,22 @@ heat(struct fixture *f, uint64_t block)
 				 f->lines.data[at]);
 	}
 	assert_int_equal(checked_buffered(c, start).len, BLOCK);
+}
+
+/* Whether the first line after the byte `at` is in a table. */
+static void
+assert_hot_line(struct fixture *f, uint64_t at, bool is_hot)
+{
+	const uint8_t *text = f->lines.data + at;
+	struct slice line;
+	struct line whole;
+
+	text = (const uint8_t *)memchr(text, '\n', BLOCK / 4) + 1;
+	assert_true(line_scan(text, BLOCK / 4, true, &whole));
+	line = history_hot_line(f->h, whole.index);
+	assert_int_equal(line.len, is_hot ? whole.len : 0);
+	if (is_hot)
+		assert_memory_equal(line.data, text, line.len);
 }
 
 static void
@@ -252,6 +294,7 @@ only_the_newest_hot_blocks_stay_in_memory(void **state)
 		if (view != NULL)
 			assert_true(memcmp(view, f->lines.data + i * BLOCK,
 					   BLOCK) == 0);
+		assert_hot_line(f, i * BLOCK + BLOCK / 2, view != NULL);
 	}
 }
 
@@ -498,6 +541,7 @@ main(void)
 		TEST(damage_is_read_for_nobody),
 		TEST(single_entry_costs_few_bytes_and_is_verified_each_time),
 		TEST(hot_block_is_served_from_memory_but_checked_on_disk),
+		TEST(hot_block_has_a_table_of_its_whole_lines),
 		TEST(damaged_block_does_not_become_hot),
 		TEST(only_the_newest_hot_blocks_stay_in_memory),
 		TEST(damaged_block_does_not_prevent_opening),
