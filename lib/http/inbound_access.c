@@ -20,13 +20,40 @@
 /* ---- certificates, tokens and scopes ---- */
 
 void
+access_set_scope(struct link *l, enum who_scope scope)
+{
+	static const struct who anonymous[] = {
+		[SCOPE_NONE] = {.scope = SCOPE_NONE},
+		[SCOPE_READ] = {.scope = SCOPE_READ},
+		[SCOPE_APPEND] = {.scope = SCOPE_APPEND},
+		[SCOPE_ADMIN] = {.scope = SCOPE_ADMIN},
+		[SCOPE_MEMBER] = {.scope = SCOPE_MEMBER},
+	};
+
+	mem_free(l->own_who);
+	l->own_who = NULL;
+	l->who = &anonymous[scope];
+}
+
+struct who *
+access_identify(struct link *l)
+{
+	if (l->own_who == NULL)
+		l->own_who = mem_alloc(1, sizeof *l->own_who);
+	*l->own_who = (struct who){.scope = SCOPE_NONE};
+	l->who = l->own_who;
+	return l->own_who;
+}
+
+void
 access_verify(struct link *l)
 {
+	struct who *who = access_identify(l);
 	char why[TLS_WHY_BYTES];
 
-	if (tls_session_verify(l->conn.tls, l->in->trust, &l->who, why))
+	if (tls_session_verify(l->conn.tls, l->in->trust, who, why))
 		return;
-	l->who = (struct who){.scope = SCOPE_NONE};
+	access_set_scope(l, SCOPE_NONE);
 	l->refusal = mem_strdup(why);
 	inbound_warn(l->in, "client refused", why);
 }
@@ -113,7 +140,7 @@ find_bearer(const struct inbound_request *r, struct who *bearer)
 static enum who_scope
 link_scope(const struct inbound_request *r)
 {
-	enum who_scope least = r->link->who.scope, scope;
+	enum who_scope least = r->link->who->scope, scope;
 	const char *value = NULL;
 
 	if (least != SCOPE_MEMBER)
@@ -153,7 +180,7 @@ find_forwarded(const struct inbound_request *r, struct who *who)
 	    inbound_header(r, "Raft-Forwarded") == NULL)
 		return;
 	*who = (struct who){.scope = link_scope(r)};
-	if (name != NULL && r->link->who.member != 0 && is_plain_name(name))
+	if (name != NULL && r->link->who->member != 0 && is_plain_name(name))
 		snprintf(who->name, sizeof who->name, "%s", name);
 	if (keys != NULL && (!who_read_keys(keys, who) ||
 			     request_header(r, INBOUND_KEYS, keys) != NULL))
@@ -188,7 +215,7 @@ inbound_client(const struct inbound_request *r, struct who *who)
 		who->name[0] = who->keys[0] = '\0';
 		return false;
 	}
-	*who = r->link->who;
+	*who = *r->link->who;
 	if (who->scope == SCOPE_MEMBER)
 		find_forwarded(r, who);
 	if (has_token(r))
@@ -202,8 +229,8 @@ inbound_client(const struct inbound_request *r, struct who *who)
 bool
 inbound_is_from_member(const struct inbound_request *r)
 {
-	return !inbound_is_gone(r) && r->link->who.member != 0 &&
-	       r->link->who.scope == SCOPE_MEMBER;
+	return !inbound_is_gone(r) && r->link->who->member != 0 &&
+	       r->link->who->scope == SCOPE_MEMBER;
 }
 
 enum who_scope
@@ -232,7 +259,7 @@ access_check(struct inbound_request *r)
 	struct inbound *in = l->in;
 	struct head_fault fault = {PROBLEM_FORBIDDEN, in->refusal};
 	const enum who_scope wanted = r->route.scope;
-	const struct who *who = &l->who;
+	const struct who *who = l->who;
 	struct who bearer;
 
 	if (in->trust == NULL)
@@ -283,19 +310,19 @@ access_check(struct inbound_request *r)
 enum who_scope
 inbound_user_scope(const struct inbound_request *r)
 {
-	return r->link->is_user ? r->link->who.scope : SCOPE_NONE;
+	return r->link->is_user ? r->link->who->scope : SCOPE_NONE;
 }
 
 rk_id
 inbound_member(const struct inbound_request *r)
 {
-	return link_scope(r) == SCOPE_MEMBER ? r->link->who.member : 0;
+	return link_scope(r) == SCOPE_MEMBER ? r->link->who->member : 0;
 }
 
 bool
 inbound_speaks_for(const struct inbound_request *r, rk_id member)
 {
-	const struct who *who = &r->link->who;
+	const struct who *who = r->link->who;
 
 	return who->scope == SCOPE_MEMBER &&
 	       (who->member == member || who->member == 0);

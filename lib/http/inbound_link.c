@@ -119,11 +119,11 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 
 	*l = (struct link){.in = in,
 			   .state = LINK_OPENING,
-			   .who = {.scope = SCOPE_NONE},
 			   .rank = {.link = l},
 			   .queue = {.link = l},
 			   .client = address,
 			   .is_loopback = origin == ORIGIN_LOOPBACK};
+	access_set_scope(l, SCOPE_NONE);
 	in->counts.connections++;
 	in->counts.open++;
 	conn_init(&l->conn, &in->pool, fd, (uint64_t)(uintptr_t)l);
@@ -133,7 +133,8 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 		users_identify(l);
 	} else if (in->trust == NULL || origin == ORIGIN_PATH) {
 		/* The mode of a unix socket controls who may connect. */
-		l->who.scope = in->trust == NULL ? SCOPE_MEMBER : SCOPE_ADMIN;
+		access_set_scope(l, in->trust == NULL ? SCOPE_MEMBER
+						      : SCOPE_ADMIN);
 		await_head(l);
 	}
 	if (l->conn.is_broken)
@@ -148,7 +149,7 @@ link_close(struct link *l)
 	if (l->state == LINK_BODY)
 		request_free(l);
 	conn_close(&l->conn);
-	l->who = (struct who){.scope = SCOPE_NONE};
+	access_set_scope(l, SCOPE_NONE);
 	l->must_verify = false;
 	l->in->counts.open--;
 	link_become(l, LINK_CLOSED);
@@ -219,9 +220,9 @@ sniff(struct link *l)
 	}
 	await_head(l);
 	if (clear == CLEAR_TEXT_ALL)
-		l->who.scope = SCOPE_MEMBER;
+		access_set_scope(l, SCOPE_MEMBER);
 	else if (clear == CLEAR_TEXT_LOOPBACK && l->is_loopback)
-		l->who.scope = SCOPE_ADMIN;
+		access_set_scope(l, SCOPE_ADMIN);
 	return true;
 }
 

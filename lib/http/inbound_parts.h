@@ -67,8 +67,11 @@ struct link {
 	bool lingers;     /* ...and the client may not expect that. */
 	bool has_token;   /* A token has allowed a request. */
 	bool must_verify; /* The certificate must be verified again. */
-	struct who who;   /* Anonymous until it is verified. */
-	char *refusal;    /* Why its certificate was rejected, or NULL. */
+	/* Anonymous until it is verified. A `who` is large, so only a link with
+	 * TLS or a local user has its own; others share a constant. */
+	const struct who *who;
+	struct who *own_who;
+	char *refusal; /* Why its certificate was rejected, or NULL. */
 	struct inbound_request *request; /* NULL: none, or answered. */
 	struct inbound_stream *stream;
 };
@@ -229,7 +232,11 @@ const char *request_header(const struct inbound_request *r, const char *name,
 bool streams_step(struct link *l);
 void streams_free(struct link *l);
 
-/* inbound_access.c: verify the client's certificate. */
+/* inbound_access.c: make the client anonymous, with this scope. */
+void access_set_scope(struct link *l, enum who_scope scope);
+/* Reset the client to one without a name or rights, for the caller to fill. */
+struct who *access_identify(struct link *l);
+/* Verify the client's certificate. */
 void access_verify(struct link *l);
 /* Verify it again if that is due, and close the link if it is rejected. */
 void access_verify_again(struct link *l);

@@ -281,7 +281,7 @@ accept_head(struct link *l, const struct head *h)
 	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
 	size_t max;
 
-	if (l->conn.tls == NULL && l->who.scope == SCOPE_NONE && !l->is_user)
+	if (l->conn.tls == NULL && l->who->scope == SCOPE_NONE && !l->is_user)
 		return (struct head_fault){PROBLEM_TLS_REQUIRED,
 					   explain_clear_text(l)};
 	if (fault.why != NULL)

@@ -177,6 +177,7 @@ users_identify(struct link *l)
 	const struct users *u = l->in->users;
 	struct ucred peer;
 	socklen_t len = sizeof peer;
+	struct who *who;
 
 	l->is_user = true;
 	if (getsockopt(l->conn.fd, SOL_SOCKET, SO_PEERCRED, &peer, &len) < 0 ||
@@ -188,8 +189,9 @@ users_identify(struct link *l)
 		return;
 	}
 	l->client = l->uid = peer.uid;
-	l->who.scope = scope_of(u, l->conn.fd, &peer);
-	snprintf(l->who.name, sizeof l->who.name, "%u@%s", peer.uid, u->host);
+	who = access_identify(l);
+	who->scope = scope_of(u, l->conn.fd, &peer);
+	snprintf(who->name, sizeof who->name, "%u@%s", peer.uid, u->host);
 }
 
 void
@@ -199,7 +201,7 @@ users_explain(const struct link *l, enum who_scope wanted, char *text,
 	snprintf(text, size,
 		 "the local user %.90s has the scope %s, and this needs %s: be "
 		 "root or in the group " ADMIN_GROUP ", or %s%s",
-		 l->who.name, scope_name(l->who.scope), scope_name(wanted),
+		 l->who->name, scope_name(l->who->scope), scope_name(wanted),
 		 wanted < SCOPE_ADMIN ? "give the member local-users = "
 				      : "use a certificate with the scope ",
 		 scope_name(wanted));
@@ -276,7 +278,7 @@ users_name(struct link *l)
 	struct users *u = l->in->users;
 	const struct lookup *k;
 
-	if (l->who.scope == SCOPE_NONE)
+	if (l->who->scope == SCOPE_NONE)
 		return true;
 	k = lookup_of(u, l->uid, now_ms);
 	if (k == NULL)
@@ -284,7 +286,7 @@ users_name(struct link *l)
 	if (!k->is_done)
 		return now_ms >= k->begun_ms + LOOKUP_MS;
 	if (k->name[0] != '\0')
-		snprintf(l->who.name, sizeof l->who.name, "%s@%s", k->name,
-			 u->host);
+		snprintf(l->own_who->name, sizeof l->own_who->name, "%s@%s",
+			 k->name, u->host);
 	return true;
 }
