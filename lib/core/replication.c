@@ -361,7 +361,7 @@ count_sufficient(const struct core *c)
 
 /* Whether the member answers its regular heartbeats. */
 static bool
-is_responsive(const struct core *c, const struct stream *s)
+answers_heartbeats(const struct core *c, const struct stream *s)
 {
 	return s->contact_ms != 0 &&
 	       c->now_ms - s->contact_ms <
@@ -394,7 +394,7 @@ replication_begin_round(struct core *c)
 		struct stream *s = &lead->streams[i];
 		const bool is_needed = i < sufficient && s->round == previous;
 
-		if (is_quick && !is_needed && is_responsive(c, s)) {
+		if (is_quick && !is_needed && answers_heartbeats(c, s)) {
 			s->left_out = lead->round;
 			lead->widen_ms = c->now_ms + ROUND_QUICK_MS;
 			continue;
