@@ -37,12 +37,6 @@ authority_end_s(void)
 								: end);
 }
 
-static gnutls_datum_t
-datum(struct slice s)
-{
-	return (gnutls_datum_t){(uint8_t *)(uintptr_t)s.data, (unsigned)s.len};
-}
-
 /* After a success append what GnuTLS has exported, and free it. */
 static enum rk_code
 finish(int rc, const char *what, gnutls_datum_t *text, struct bytes *out,

@@ -326,7 +326,7 @@ tokens_merge(struct bytes *out, const struct bytes *own,
 /* ---- signatures ---- */
 
 static gnutls_datum_t
-datum(const struct bytes *b)
+datum_of(const struct bytes *b)
 {
 	return (gnutls_datum_t){b->data, (unsigned)b->len};
 }
@@ -334,14 +334,14 @@ datum(const struct bytes *b)
 enum rk_code
 tokens_sign(struct bytes *text, const struct bytes *key, struct rk_error *err)
 {
-	gnutls_datum_t pem = datum(key), data, signature = {.data = NULL};
+	gnutls_datum_t pem = datum_of(key), data, signature = {.data = NULL};
 	struct bytes whole = {.data = NULL};
 	gnutls_privkey_t k = NULL;
 	int rc = gnutls_privkey_init(&k);
 
 	bytes_append_text(&whole, SIGNED_AS);
 	bytes_append(&whole, text->data, text->len);
-	data = datum(&whole);
+	data = datum_of(&whole);
 	if (rc >= 0)
 		rc = gnutls_privkey_import_x509_raw(
 			k, &pem, GNUTLS_X509_FMT_PEM, NULL, 0);
@@ -380,8 +380,8 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 	ok = bytes_decode_base64(&signature,
 				 (const char *)last.data + strlen(SIGNED),
 				 last.len - strlen(SIGNED) - 1);
-	data = datum(&whole);
-	proof = datum(&signature);
+	data = datum_of(&whole);
+	proof = datum_of(&signature);
 	ok = ok && gnutls_pubkey_init(&key) >= 0 &&
 	     gnutls_pubkey_import_x509(key, authority, 0) >= 0 &&
 	     gnutls_pubkey_verify_data2(
@@ -401,7 +401,7 @@ signs_tokens(gnutls_x509_crt_t authority, const struct bytes *text)
 static bool
 signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 {
-	gnutls_datum_t data = datum(text), pem = {.data = NULL};
+	gnutls_datum_t data = datum_of(text), pem = {.data = NULL};
 	unsigned status = GNUTLS_CERT_INVALID;
 	gnutls_x509_crl_t crl = NULL;
 	bool ok =

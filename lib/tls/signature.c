@@ -5,12 +5,6 @@
 #include "base/error.h"
 #include "tls/trust_parts.h"
 
-static gnutls_datum_t
-datum(struct slice s)
-{
-	return (gnutls_datum_t){(uint8_t *)(uintptr_t)s.data, (unsigned)s.len};
-}
-
 /* SHA-256, unless the kind of key prescribes another hash. */
 static gnutls_sign_algorithm_t
 algorithm_for(int kind)

@@ -35,6 +35,13 @@ struct trust {
 	char *kept;
 };
 
+/* GnuTLS wants a pointer without const, also for what it only reads. */
+static inline gnutls_datum_t
+datum(struct slice s)
+{
+	return (gnutls_datum_t){(uint8_t *)(uintptr_t)s.data, (unsigned)s.len};
+}
+
 /* Whether an authority has signed this chain for a client, or for a server. If
  * so, `*who` is its owner; otherwise `why` has the reason. */
 bool trust_verify(const struct trust *t, gnutls_x509_crt_t *chain,
