@@ -7,7 +7,7 @@
  * By default a read is linearizable: it waits for a round of read_index.c that
  * began after it, and then until this member has applied the entries. The
  * answer comes from this member's own history. With `level=leader` the leader
- * answers without a round, and with `level=stale` this member answers at once.
+ * answers without a round, and with `level=stale` any member does.
  * The reply has the level and how old the state may be. */
 
 #include <string.h>
@@ -20,6 +20,7 @@
 #include "api/rights.h"
 #include "api/waiter.h"
 #include "api/work.h"
+#include "base/clock.h"
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -36,6 +37,10 @@
 /* How much of a line is prefetched. The CPU does that itself for the rest. */
 #define PREFETCH_BYTES   256
 #define CACHE_LINE_BYTES 64
+
+/* How long a pass serves reads that have waited. Thousands of large ones would
+ * otherwise delay heartbeats for seconds. */
+#define TURN_MS 10
 
 /* The longest that wait= may ask for. */
 #define POLL_MS     300000
@@ -81,6 +86,10 @@ struct reads {
 	 * thousand. */
 	uint64_t due_ms;
 	uint64_t heard_ms; /* When this member last heard from the others. */
+	/* The last pass that served a read, by n->now_ms. It serves more until
+	 * `turn_ms`; 0: that time is over. */
+	uint64_t pass_ms;
+	uint64_t turn_ms;
 	/* Values are polled, and checking a large one takes milliseconds. */
 	struct checked_value {
 		rk_index index;
@@ -762,12 +771,22 @@ advance(struct node *n, struct waiter *held)
 	return true;
 }
 
+/* Whether the remaining reads must wait for the next pass. */
+static bool
+is_turn_over(const struct node *n)
+{
+	return n->reads->pass_ms == n->now_ms && n->reads->turn_ms == 0 &&
+	       !n->ending.is_stopping;
+}
+
 static uint64_t
 deadline_ms(const struct node *n, const struct waiter *held)
 {
 	const struct read *read = (const struct read *)held;
 	uint64_t at = is_due(n, read) ? n->now_ms : held->until_ms;
 
+	if (is_turn_over(n))
+		return n->now_ms;
 	if (read->stage == STAGE_POLL)
 		at = deadline_min(at, held->check_ms);
 	return n->now_ms < read->repair_ms ? deadline_min(at, read->repair_ms)
@@ -775,13 +794,22 @@ deadline_ms(const struct node *n, const struct waiter *held)
 }
 
 /* A round confirms many reads at once. The first clients get their replies
- * while the others are served. */
+ * while the others are served, if need be in later passes. */
 static bool
 advance_held(struct node *n, struct waiter *held)
 {
-	if (!advance(n, held))
+	struct reads *all = n->reads;
+	uint64_t now_ms;
+
+	if (is_turn_over(n) || !advance(n, held))
 		return false;
 	inbound_pace(n->in);
+	now_ms = clock_now_ms();
+	if (all->pass_ms != n->now_ms)
+		all->turn_ms = now_ms + TURN_MS;
+	else if (now_ms >= all->turn_ms)
+		all->turn_ms = 0;
+	all->pass_ms = n->now_ms;
 	return true;
 }
 
@@ -829,6 +857,9 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 static void
 begin(struct node *n, struct read *read, bool is_valid)
 {
+	/* At the end of the pass it is served with others: see prefetch(). */
+	const bool is_batched = read->entry && read->level == LEVEL_STALE &&
+				!n->ending.is_stopping;
 	struct waiter *held = &read->held;
 
 	if (is_valid) {
@@ -838,8 +869,7 @@ begin(struct node *n, struct read *read, bool is_valid)
 		if (read->level == LEVEL_LINEARIZABLE)
 			read->round = read_index_want(n, held->until_ms);
 	}
-	/* A single entry waits for the end of the pass: see prefetch(). */
-	if (!is_valid || (!read->entry && advance(n, held)))
+	if (!is_valid || (!is_batched && advance(n, held)))
 		read_free(n, held);
 	else
 		waiter_add(n, &n->waiters, held);

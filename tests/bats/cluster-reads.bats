@@ -14,11 +14,15 @@ a_follower() {
 	url_of "$(follower_id)"
 }
 
-# How often the member at URL has answered GET /v1/log.
+# How often GET /v1/log was answered, by the metrics on standard input.
+count_reads() {
+	awk '/^raftkit_http_requests_total/ && /"GET"/ && /"\/v1\/log"/ { n += $NF }
+		/^raftkit_/ { seen = 1 } END { print n + 0; exit !seen }'
+}
+
+# The same for the member at URL.
 reads_answered() { # URL
-	curl -sS "$1/metrics" |
-		awk '/^raftkit_http_requests_total/ && /"GET"/ &&
-			/"\/v1\/log"/ { n += $NF } END { print n + 0 }'
+	curl -sS "$1/metrics" | count_reads
 }
 
 # Whether curl says in the file sent that it has sent COUNT requests.
@@ -55,6 +59,27 @@ header_of() { # NAME URL
 	cost=$(($(reads_answered "$leader") - before))
 	echo "100 reads asked the leader $cost times"
 	[ "$cost" -le 20 ]
+}
+
+@test "reads: many large ones that are due at once leave time for other work" {
+	cluster_start 1
+	url=$(url_of 1)
+	next=$(($(raft-append one) + 1))
+	before=$(reads_answered "$url")
+	yes "url = $url/v1/log?from=$next&wait=120&raw" | head -n 300 >urls
+	curl -sS -v -Z --parallel-max 300 --parallel-immediate -K urls \
+		2>sent 3>&- | wc -c >bytes 3>&- &
+	wait_for are_sent 300
+	[ "$(reads_answered "$url")" -eq "$before" ]
+	# The member has the second request when it answers the first.
+	exec 5<>"/dev/tcp/127.0.0.1/${url##*:}"
+	printf '%s\r\n%s\r\n%s\r\n\r\n%01000000d%s\r\n\r\n' 'POST /v1/log HTTP/1.1' \
+		'Host: localhost' 'Content-Length: 1000000' 0 'GET /metrics HTTP/1.0' >&5
+	answered=$(count_reads <&5)
+	wait "$!"
+	echo "$((answered - before)) were answered before the metrics"
+	[ "$((answered - before))" -lt 300 ]
+	[ "$(cat bytes)" -eq $((300 * 1000001)) ]
 }
 
 @test "reads: each level says what it is, and how old it may be" {
