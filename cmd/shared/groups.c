@@ -305,11 +305,12 @@ find(struct cmd_groups *g, const char *name)
 	return row;
 }
 
-/* An entry of a group, or of one of its workers: GROUP/WORKER. */
+/* A group's position or choice of keys, or one of its workers: GROUP/WORKER. */
 static bool
 note(void *user, const struct rk_entry *entry)
 {
 	static const char workers[] = CMD_PLACE_WORKER;
+	static const char choices[] = CMD_PLACE_SELECTION;
 	struct cmd_groups *g = user;
 	char key[RK_KEY_BYTES + 1];
 	struct cmd_groups_row *row;
@@ -320,6 +321,8 @@ note(void *user, const struct rk_entry *entry)
 	if (strncmp(key, workers, strlen(workers)) == 0) {
 		*strrchr(key, '/') = '\0';
 		find(g, key + strlen(workers))->workers++;
+	} else if (strncmp(key, choices, strlen(choices)) == 0) {
+		find(g, key + strlen(choices));
 	} else {
 		/* The position stays 1 if the entry was erased, or a newer
 		 * version wrote it. */
@@ -345,9 +348,13 @@ cmd_groups_read(struct rk_client *client, enum rk_level level,
 				     .level = level};
 	const struct rk_key_read keys = {.key = CMD_PLACE_TREE "*",
 					 .latest = true};
+	/* A group that has never had a job may have no position. */
+	const struct rk_key_read choices = {.key = CMD_PLACE_SELECTION "*",
+					    .latest = true};
 
 	*g = (struct cmd_groups){.count = 0};
-	if (rk_client_read_keys(client, &what, &keys, note, g, err)) {
+	if (rk_client_read_keys(client, &what, &keys, note, g, err) ||
+	    rk_client_read_keys(client, &what, &choices, note, g, err)) {
 		cmd_groups_free(g);
 		return err->code;
 	}

@@ -339,6 +339,19 @@ finish_after_kills() {
 	tail -n 1 "$OUT" | grep -x 200
 }
 
+@test "raft-each: a group that has never had a job keeps its entries, too" {
+	local last
+	cluster_start 1
+	raft-each --drain -k mail -g new -- true
+	last=$(seq 3 | raft-append -k mail | tail -n 1)
+	[ "$(raft-status --groups -J | jq -c '[.group, .left]')" = '["new",3]' ]
+	run -7 raft-forget --yes --before="$last"
+	[[ $output == *"the group new has not done the entries"* ]]
+	raft-each --remove -g new
+	[ -z "$(raft-status --groups -J)" ]
+	raft-forget --yes --before="$last"
+}
+
 @test "raft-each: raft-status --groups shows how far they are" {
 	cluster_start 1
 	seq 10 | raft-append --print=none

@@ -147,7 +147,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	has_row 'KIND NAME LAST KNOWN STATE WHERE SINCE'
 	[[ $stderr == *'no majority: these are the last known values'* ]]
 	run -5 --separate-stderr timeout 100 raft-status --groups -J -t 0
-	jq -e '.group == "mailers" and .stale' <<<"$output"
+	[ "$(jq -c '[.group, .stale]' <<<"$output")" = '["mailers",true]' ]
 	run -5 raft-status --metrics=metrics
 	cmp before "metrics/$file"
 	grep -x 'raftkit_work_error 1' metrics/raftkit-work-error.prom
