@@ -279,11 +279,12 @@ reader_that_does_not_read_is_not_sent_more(void **state)
 	begin(w);
 	w->source.is_endless = true;
 	inbound_wake(w->source.stream);
-	http_run_for(&w->http, NULL, 100);
-	asked = w->source.asked;
-	http_run_for(&w->http, NULL, 50);
-	assert_int_equal(w->source.asked, asked);
-	assert_true(w->source.given_bytes < HELD_ON_THE_WAY);
+	/* It stops, however long the sockets take to fill. */
+	do {
+		asked = w->source.asked;
+		http_run_for(&w->http, NULL, 50);
+		assert_true(w->source.given_bytes < HELD_ON_THE_WAY);
+	} while (w->source.given_bytes == 0 || w->source.asked != asked);
 	/* It reads on, and so the stream goes on. */
 	for (i = 0; i < 10000 && w->source.asked == asked; i++)
 		http_step(&w->http, &w->client);
