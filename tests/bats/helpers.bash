@@ -5,6 +5,8 @@
 
 bats_require_minimum_version 1.5.0
 
+. "${BASH_SOURCE[0]%/*}/assert.bash"
+
 PATH=${RAFTKIT_BIN:-${BASH_SOURCE[0]%/*}/../../build/plain/bin}:$PATH
 export RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
 # Not the settings of this machine, nor its sockets.
