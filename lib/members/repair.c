@@ -7,61 +7,19 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
-#include "core/quorum.h"
 #include "members/members.h"
+#include "members/repair_parts.h"
 #include "node/put_back.h"
-#include "node/rebuild.h"
-#include "node/reply.h"
-#include "store/log_salvage.h"
-#include "wire/census.h"
 
-/* The pause between two rounds of requests, and the time limit for lines. */
+/* The pause between two rounds of requests. */
 #define ROUND_MS 200
-#define FETCH_MS 30000
-
-/* The approximate size of a reply with lines. */
-#define LINES_BYTES (1U << 20)
 
 /* How many election timeouts a torn write waits for members that are silent;
  * PUT_BACK_TORN_TIMEOUTS if it has its end. */
 #define TORN_TIMEOUTS 5
-
-/* The pause between two attempts to merge the members' histories, which may be
- * large. */
-#define MERGE_MS 5000
-
-/* Copies of the history behind the snapshot. The first is this member's. */
-struct histories {
-	uint8_t *copies[1 + LIMIT_MEMBERS];
-	size_t count; /* 0: they are not being fetched. */
-	uint64_t from;
-	uint64_t to;
-	uint64_t at;      /* The last copy is complete up to here. */
-	size_t turn;      /* Whose it is: an index in `found`. */
-	uint64_t next_ms; /* Of the next attempt; 0: none is needed yet. */
-};
-
-struct repair {
-	struct snapshot_header snapshot;
-	struct log_salvage *salvage;
-	bool is_torn;   /* Nothing else is wrong. */
-	uint64_t taken; /* Entries that came from elsewhere. */
-	struct configuration configuration;
-	struct addresses addresses;
-	struct addresses given; /* By the options. */
-
-	struct census *census;           /* In progress; or NULL. */
-	struct rk_cluster_status *found; /* Its result, until the round ends. */
-	size_t turn;                     /* The one that is asked for lines. */
-	struct histories histories;
-	struct outbound_call *call;
-	uint64_t next_ms; /* When the next round begins. */
-	char trouble[256];
-};
 
 /* What the other members have said in one round. */
 struct survey {
@@ -73,31 +31,18 @@ struct survey {
 	struct id_set had;      /* Members that had the first missing entry. */
 };
 
-static void
-drop_histories(struct histories *h)
-{
-	while (h->count != 0)
-		mem_free(h->copies[--h->count]);
-}
-
 void
 repair_free(struct repair *r)
 {
 	if (r == NULL)
 		return;
-	drop_histories(&r->histories);
+	repair_drop_fetched(r);
 	if (r->census != NULL)
 		census_free(r->census);
 	rk_cluster_status_free(r->found);
 	log_salvage_free(r->salvage);
 	snapshot_header_close(&r->snapshot);
 	mem_free(r);
-}
-
-static struct log_end
-newer(struct log_end one, struct log_end other)
-{
-	return vote_may_grant(one, other) ? other : one;
 }
 
 /* ---- the end ---- */
@@ -295,141 +240,6 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 	return rc;
 }
 
-/* ---- answering ---- */
-
-/* The fields that every reader of a status needs. `last` is what the log had,
- * so that the others do not continue without those entries. */
-static void
-write_status(const struct node *n, struct bytes *out)
-{
-	const struct repair *r = n->repair;
-	struct log_salvaged s = log_salvage_state(r->salvage);
-	struct log_end had = newer(s.had, n->owed);
-	const struct {
-		const char *name;
-		uint64_t value;
-	} numbers[] = {
-		{"id", n->self.id},
-		{"knows", CLUSTER_VERSION},
-		{"term", s.hard_state.term},
-		{"leader", 0},
-		{"first", r->snapshot.meta.last.index + 1},
-		{"last", had.index},
-		{"last_term", had.term},
-		{"commit", s.commit},
-		{"applied", 0},
-		{"uptime_ms", n->now_ms - n->started_ms},
-	};
-	struct bytes text = {0};
-	struct rk_error ignored;
-	json_t *o;
-	size_t i;
-
-	members_encode(&text, &r->configuration, &r->addresses);
-	if (json_read((struct slice){text.data, text.len}, LIMIT_JSON_BYTES, &o,
-		      &ignored))
-		o = json_object();
-	bytes_close(&text);
-	json_object_del(o, "kept");
-	for (i = 0; i < LEN(numbers); i++)
-		json_object_set_new(o, numbers[i].name,
-				    json_integer((json_int_t)numbers[i].value));
-	json_object_set_new(o, "cluster", json_string(n->self.cluster));
-	json_object_set_new(o, "version", json_string(rk_version()));
-	json_object_set_new(o, "role", json_string("repairing"));
-	json_object_set_new(o, "address", json_string(n->url));
-	json_object_set_new(o, "disk", json_string("ok"));
-	json_object_set_new(o, "error", json_string(r->trouble));
-	json_write_steal(out, o);
-	bytes_append_char(out, '\n');
-}
-
-/* The first entry that is asked for; 0: none. */
-static rk_index
-wanted_entry(const struct inbound_request *r)
-{
-	const char *text = inbound_query(r, "from");
-	rk_index from;
-
-	return text != NULL && bytes_parse_u64(text, strlen(text), LIMIT_NUMBER,
-					       &from)
-		       ? from
-		       : 0;
-}
-
-static void
-refuse(struct inbound_request *r, enum problem_kind kind, const char *detail)
-{
-	struct bytes body = {0};
-
-	problem_encode(&body, kind, detail, NULL, NULL);
-	inbound_reply(r, problem_status(kind), "application/problem+json",
-		      &body);
-}
-
-void
-repair_handle(void *node, struct inbound_request *r)
-{
-	struct node *n = node;
-	struct log_salvage *salvage = n->repair->salvage;
-	const char *cluster = inbound_header(r, "Raft-Cluster");
-	const char *path = inbound_path(r);
-	struct bytes body = {0};
-	struct rk_error err;
-	uint64_t from, to;
-
-	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
-	if (cluster != NULL && strcmp(cluster, n->self.cluster) != 0) {
-		refuse(r, PROBLEM_WRONG_CLUSTER, "this is another cluster");
-	} else if (strcmp(path, "/livez") == 0) {
-		bytes_append_text(&body, "ok\n");
-		inbound_reply(r, 200, "text/plain", &body);
-	} else if (strcmp(path, "/v1/status") == 0) {
-		write_status(n, &body);
-		inbound_reply(r, 200, "application/json", &body);
-	} else if (strcmp(path, "/v1/peer/history") == 0 &&
-		   rebuild_read_range(r, &from, &to)) {
-		bytes_reserve(&body, (size_t)(to - from));
-		body.len = (size_t)(to - from);
-		memset(body.data, 0, body.len);
-		log_salvage_history_read(salvage, body.data, body.len, from);
-		inbound_reply(r, 200, "application/octet-stream", &body);
-	} else if (strcmp(path, "/v1/peer/log") != 0) {
-		refuse(r, PROBLEM_NO_LEADER, n->repair->trouble);
-	} else if (log_salvage_read(salvage, wanted_entry(r), LINES_BYTES,
-				    &body, &err)) {
-		bytes_close(&body);
-		refuse(r, PROBLEM_INTERNAL, err.text);
-	} else {
-		inbound_add_number(r, "Raft-Commit",
-				   log_salvage_state(salvage).commit);
-		inbound_reply(r, 200, "application/x-ndjson", &body);
-	}
-}
-
-void
-repair_handle_log(struct node *n, struct inbound_request *r)
-{
-	rk_index from = wanted_entry(r), end;
-	enum rk_code rc = RK_OK;
-	struct bytes body = {0};
-	struct core_status s;
-	struct rk_error err;
-
-	core_status(n->core, &s);
-	if (from >= s.first && from <= s.last.index)
-		rc = node_read_lines(n, from, s.last.index + 1, LINES_BYTES,
-				     &body, &end, &err);
-	else if (from != 0 && from < s.first && !n->apply.is_paused)
-		rc = history_read(machine_history(n->machine), from, s.first,
-				  LINES_BYTES, &body, &end, &err);
-	if (rc && rc != RK_ABSENT)
-		reply_problem(n, r, PROBLEM_INTERNAL, NULL, "%s", err.text);
-	else
-		reply_send(n, r, 200, "application/x-ndjson", &body);
-	bytes_close(&body);
-}
-
 /* ---- asking ---- */
 
 static void
@@ -444,7 +254,7 @@ begin_round(struct node *n)
 	size_t i, k;
 
 	r->census = census_new(&options);
-	write_status(n, &own);
+	repair_write_status(n, &own);
 	census_supply(r->census, n->url, (struct slice){own.data, own.len});
 	bytes_close(&own);
 	for (k = 0; k < LEN(lists); k++) {
@@ -454,137 +264,6 @@ begin_round(struct node *n)
 					   false);
 		}
 	}
-}
-
-static void
-on_lines(void *user, struct outbound_call *call,
-	 const struct outbound_reply *reply)
-{
-	struct repair *r = user;
-	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
-				   ? outbound_reply_header(call, "Raft-Commit")
-				   : NULL;
-	uint64_t taken = 0;
-	rk_index commit;
-
-	if (text != NULL &&
-	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
-		taken = log_salvage_offer(r->salvage, reply->body, commit);
-	r->taken += taken;
-	r->turn += taken == 0;
-	r->call = NULL;
-}
-
-/* Send `request` to the next member from `*turn` on that has had the entry
- * `index`; false: there is none. */
-static bool
-ask_next(struct node *n, size_t *turn, rk_index index,
-	 struct outbound_request request)
-{
-	struct repair *r = n->repair;
-
-	request.lane = LANE_STATUS;
-	request.deadline_ms = FETCH_MS;
-	request.max_reply_bytes = 2 * LINES_BYTES + LIMIT_LINE_BYTES;
-	request.user = r;
-	for (; *turn < r->found->count; ++*turn) {
-		const struct rk_member_status *m = &r->found->members[*turn];
-
-		if (!m->reachable || m->id == n->self.id || m->last < index)
-			continue;
-		request.url = m->address;
-		r->call = node_ask(n, request);
-		return true;
-	}
-	return false;
-}
-
-static bool
-ask_for_lines(struct node *n, rk_index from)
-{
-	char path[64];
-
-	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
-	return ask_next(
-		n, &n->repair->turn, from,
-		(struct outbound_request){.path = path, .done = on_lines});
-}
-
-/* ---- merging histories ---- */
-
-/* A checkpoint confirms all of the history behind the snapshot, or nothing. So
- * if all logs have lost an entry and each history is damaged elsewhere, only a
- * mix of the histories shows that the entry is whole. */
-
-static size_t
-block_bytes(const struct histories *h)
-{
-	return h->to - h->at < LIMIT_SUMS_BLOCK_BYTES ? (size_t)(h->to - h->at)
-						      : LIMIT_SUMS_BLOCK_BYTES;
-}
-
-static size_t
-range_bytes(const struct histories *h)
-{
-	return (size_t)(h->to - h->from);
-}
-
-static void
-on_block(void *user, struct outbound_call *call,
-	 const struct outbound_reply *reply)
-{
-	struct repair *r = user;
-	struct histories *h = &r->histories;
-	size_t offset = (size_t)(h->at - h->from), len = block_bytes(h);
-	bool is_valid = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
-			reply->body.len == len &&
-			(offset != 0 || h->count < LEN(h->copies));
-
-	(void)call;
-	r->call = NULL;
-	if (is_valid && offset == 0)
-		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
-	/* Blocks that stay zero need no memory. */
-	if (is_valid &&
-	    memcmp(h->copies[0] + offset, reply->body.data, len) != 0)
-		memcpy(h->copies[h->count - 1] + offset, reply->body.data, len);
-	h->at += len;
-	if (!is_valid || h->at == h->to) {
-		h->at = h->from;
-		h->turn++;
-	}
-}
-
-/* Fetch the next block of a history, or merge them all. False: there is nothing
- * more to do in this round. */
-static bool
-merge_histories(struct node *n)
-{
-	struct repair *r = n->repair;
-	struct histories *h = &r->histories;
-	char path[96];
-
-	if (h->count == 0) {
-		log_salvage_history_range(r->salvage, &h->from, &h->to);
-		if (h->next_ms == 0 || n->now_ms < h->next_ms ||
-		    h->from == h->to)
-			return false;
-		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
-		log_salvage_history_read(r->salvage, h->copies[0],
-					 range_bytes(h), h->from);
-		h->at = h->from;
-		h->turn = 0;
-	}
-	snprintf(path, sizeof path,
-		 "/v1/peer/history?from=%" PRIu64 "&to=%" PRIu64, h->at,
-		 h->at + block_bytes(h));
-	if (ask_next(n, &h->turn, 0,
-		     (struct outbound_request){.path = path, .done = on_block}))
-		return true;
-	r->taken += log_salvage_use_histories(r->salvage, h->copies, h->count);
-	drop_histories(h);
-	h->next_ms = clock_now_ms() + MERGE_MS;
-	return true;
 }
 
 /* ---- deciding ---- */
@@ -731,7 +410,7 @@ end_round(struct node *n, const struct log_salvaged *s)
 	struct log_end owed;
 	bool continues = may_continue(n, s, &v, &owed);
 
-	if (!continues && s->missing_to != 0 && merge_histories(n))
+	if (!continues && s->missing_to != 0 && repair_merge_histories(n))
 		return false;
 	rk_cluster_status_free(r->found);
 	r->found = NULL;
@@ -770,7 +449,7 @@ repair_tick(struct node *n)
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
-	if (s.missing_to != 0 && ask_for_lines(n, s.whole.index + 1))
+	if (s.missing_to != 0 && repair_fetch_lines(n, s.whole.index + 1))
 		return false;
 	if (is_alone(n))
 		find_members(n); /* The fetched entries may name more voters. */

@@ -1,0 +1,159 @@
+/* repair_fetch.c - get what a damaged log lacks from the other members. */
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "members/repair_parts.h"
+
+/* The time limit for one reply. */
+#define FETCH_MS 30000
+
+/* The pause between two attempts to merge the members' histories, which may be
+ * large. */
+#define MERGE_MS 5000
+
+/* ---- lines for the holes ---- */
+
+static void
+on_lines(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
+				   ? outbound_reply_header(call, "Raft-Commit")
+				   : NULL;
+	uint64_t taken = 0;
+	rk_index commit;
+
+	if (text != NULL &&
+	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
+		taken = log_salvage_offer(r->salvage, reply->body, commit);
+	r->taken += taken;
+	r->turn += taken == 0;
+	r->call = NULL;
+}
+
+/* Send `request` to the next member from `*turn` on that has had the entry
+ * `index`; false: there is none. */
+static bool
+ask_next(struct node *n, size_t *turn, rk_index index,
+	 struct outbound_request request)
+{
+	struct repair *r = n->repair;
+
+	request.lane = LANE_STATUS;
+	request.deadline_ms = FETCH_MS;
+	request.max_reply_bytes = 2 * REPAIR_LINES_BYTES + LIMIT_LINE_BYTES;
+	request.user = r;
+	for (; *turn < r->found->count; ++*turn) {
+		const struct rk_member_status *m = &r->found->members[*turn];
+
+		if (!m->reachable || m->id == n->self.id || m->last < index)
+			continue;
+		request.url = m->address;
+		r->call = node_ask(n, request);
+		return true;
+	}
+	return false;
+}
+
+bool
+repair_fetch_lines(struct node *n, rk_index from)
+{
+	char path[64];
+
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
+	return ask_next(
+		n, &n->repair->turn, from,
+		(struct outbound_request){.path = path, .done = on_lines});
+}
+
+/* ---- merging histories ---- */
+
+/* A checkpoint confirms all of the history behind the snapshot, or nothing. So
+ * if all logs have lost an entry and each history is damaged elsewhere, only a
+ * mix of the histories shows that the entry is whole. */
+
+static void
+drop_histories(struct histories *h)
+{
+	while (h->count != 0)
+		mem_free(h->copies[--h->count]);
+}
+
+static size_t
+block_bytes(const struct histories *h)
+{
+	return h->to - h->at < LIMIT_SUMS_BLOCK_BYTES ? (size_t)(h->to - h->at)
+						      : LIMIT_SUMS_BLOCK_BYTES;
+}
+
+static size_t
+range_bytes(const struct histories *h)
+{
+	return (size_t)(h->to - h->from);
+}
+
+static void
+on_block(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	struct histories *h = &r->histories;
+	size_t offset = (size_t)(h->at - h->from), len = block_bytes(h);
+	bool is_valid = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
+			reply->body.len == len &&
+			(offset != 0 || h->count < LEN(h->copies));
+
+	(void)call;
+	r->call = NULL;
+	if (is_valid && offset == 0)
+		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
+	/* Blocks that stay zero need no memory. */
+	if (is_valid &&
+	    memcmp(h->copies[0] + offset, reply->body.data, len) != 0)
+		memcpy(h->copies[h->count - 1] + offset, reply->body.data, len);
+	h->at += len;
+	if (!is_valid || h->at == h->to) {
+		h->at = h->from;
+		h->turn++;
+	}
+}
+
+bool
+repair_merge_histories(struct node *n)
+{
+	struct repair *r = n->repair;
+	struct histories *h = &r->histories;
+	char path[96];
+
+	if (h->count == 0) {
+		log_salvage_history_range(r->salvage, &h->from, &h->to);
+		if (h->next_ms == 0 || n->now_ms < h->next_ms ||
+		    h->from == h->to)
+			return false;
+		h->copies[h->count++] = mem_alloc(range_bytes(h), 1);
+		log_salvage_history_read(r->salvage, h->copies[0],
+					 range_bytes(h), h->from);
+		h->at = h->from;
+		h->turn = 0;
+	}
+	snprintf(path, sizeof path,
+		 "/v1/peer/history?from=%" PRIu64 "&to=%" PRIu64, h->at,
+		 h->at + block_bytes(h));
+	if (ask_next(n, &h->turn, 0,
+		     (struct outbound_request){.path = path, .done = on_block}))
+		return true;
+	r->taken += log_salvage_use_histories(r->salvage, h->copies, h->count);
+	drop_histories(h);
+	h->next_ms = clock_now_ms() + MERGE_MS;
+	return true;
+}
+
+void
+repair_drop_fetched(struct repair *r)
+{
+	drop_histories(&r->histories);
+}

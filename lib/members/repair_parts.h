@@ -1,0 +1,63 @@
+/* repair_parts.h - what the files of a repair share. */
+
+#ifndef MEMBERS_REPAIR_PARTS_H
+#define MEMBERS_REPAIR_PARTS_H
+
+#include "core/quorum.h"
+#include "members/repair.h"
+#include "store/log_salvage.h"
+#include "wire/census.h"
+
+/* The approximate size of a reply with lines. */
+#define REPAIR_LINES_BYTES (1U << 20)
+
+/* Copies of the history behind the snapshot. The first is this member's. */
+struct histories {
+	uint8_t *copies[1 + LIMIT_MEMBERS];
+	size_t count; /* 0: they are not being fetched. */
+	uint64_t from;
+	uint64_t to;
+	uint64_t at;      /* The last copy is complete up to here. */
+	size_t turn;      /* Whose it is: an index in `found`. */
+	uint64_t next_ms; /* Of the next attempt; 0: none is needed yet. */
+};
+
+struct repair {
+	struct snapshot_header snapshot;
+	struct log_salvage *salvage;
+	bool is_torn;   /* Nothing else is wrong. */
+	uint64_t taken; /* Entries that came from elsewhere. */
+	struct configuration configuration;
+	struct addresses addresses;
+	struct addresses given; /* By the options. */
+
+	struct census *census;           /* In progress; or NULL. */
+	struct rk_cluster_status *found; /* Its result, until the round ends. */
+	size_t turn;                     /* The one that is asked for lines. */
+	struct histories histories;
+	struct outbound_call *call;
+	uint64_t next_ms; /* When the next round begins. */
+	char trouble[256];
+};
+
+static inline struct log_end
+newer(struct log_end one, struct log_end other)
+{
+	return vote_may_grant(one, other) ? other : one;
+}
+
+/* The reply to GET /v1/status. */
+void repair_write_status(const struct node *n, struct bytes *out);
+
+/* Ask the next member of this round for the lines from the entry `from` on.
+ * False: all were asked. */
+bool repair_fetch_lines(struct node *n, rk_index from);
+
+/* Fetch the next block of a history, or merge them all. False: there is nothing
+ * more to do in this round. */
+bool repair_merge_histories(struct node *n);
+
+/* Free all that was fetched and not used. */
+void repair_drop_fetched(struct repair *r);
+
+#endif /* MEMBERS_REPAIR_PARTS_H */
