@@ -4,7 +4,8 @@
 # empty input for a success with --exit-status. Tests use these functions instead.
 
 # Whether jq prints at least one value, and neither false nor null. So this fails if
-# the command before it in a pipeline has printed nothing.
+# the command before it in a pipeline has printed nothing. But -s turns that into [], of
+# which all(...) is true: so check the length, too.
 holds() { # [JQ_OPTION...] FILTER [FILE...]
 	local values
 	values=$(jq -c "$@") || return
@@ -16,14 +17,25 @@ holds() { # [JQ_OPTION...] FILTER [FILE...]
 	esac
 }
 
-# Whether COMMAND runs and fails.
+# Whether COMMAND runs and fails. grep must have read its files, and found nothing.
 fails() { # COMMAND [ARG...]
 	local rc=0
 	"$@" || rc=$?
-	case $rc in
-	0 | 126 | 127)
+	case $rc:$1 in
+	0:* | 12[67]:* | 2:grep)
 		printf 'exit status %d, but expected a failure: %s\n' "$rc" "$*" >&2
 		return 1
 		;;
 	esac
+}
+
+# Whether COMMAND succeeds and prints nothing. [ -z "$(COMMAND)" ] is also true if it
+# fails.
+prints_nothing() { # COMMAND [ARG...]
+	local printed
+	printed=$("$@") || return
+	[ -z "$printed" ] || {
+		printf 'expected no output: %s\nit printed: %s\n' "$*" "$printed" >&2
+		return 1
+	}
 }
