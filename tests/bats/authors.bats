@@ -77,7 +77,8 @@ is_delivered() {
 	done
 	wait "${pids[0]}"
 	wait "${pids[1]}"
-	raft-dump -J -n 400 | jq -se 'all((.by | length) == (.data | length))'
+	raft-dump -J -n 400 |
+		holds -s 'length == 400 and all((.by | length) == (.data | length))'
 
 	as alice raft-member remove "$id"
 	[[ $(authors -y configuration) == *alice* ]]
@@ -148,7 +149,7 @@ is_delivered() {
 	raft-snapshot restore -q -D restored --id=1 --members=1=127.0.0.1:7401 saved
 	[ "$(authors --latest -k conf saved)" = bob ]
 	[ "$(authors --latest -k conf restored)" = bob ]
-	raft-dump -J -y configuration -n 1 restored | jq -e '.data | fromjson.version == 5'
+	raft-dump -J -y configuration -n 1 restored | holds '.data | fromjson.version == 5'
 }
 
 @test "authors: --authors=no records none, and keeps the version" {
@@ -156,5 +157,6 @@ is_delivered() {
 	as alice raft-append a
 	ask . 1 /v1/log -d b -H 'Raft-Authors: "x"'
 	[ "$(authors)" = '- -' ]
-	raft-dump -J -y configuration | jq -se 'all(.data | fromjson.version == null)'
+	raft-dump -J -y configuration |
+		holds -s 'length > 0 and all(.data | fromjson.version == null)'
 }

@@ -155,7 +155,7 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 	cluster_start 3
 	raft-append --print=none x
 	takes_less_while_leader_hangs 1500 unknown
-	jq -e '.outcome == "unknown"' "$BATS_TEST_TMPDIR/reply"
+	holds '.outcome == "unknown"' "$BATS_TEST_TMPDIR/reply"
 	[ "$(raft-dump --raw | grep -c once)" -le 30 ]
 }
 
@@ -204,6 +204,6 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 		[ "$code" = 200 ] || [ "$code" = 503 ] || break
 	done
 	[ "$code" = 504 ]
-	jq -e '.outcome == "unknown"' "$BATS_TEST_TMPDIR/reply"
+	holds '.outcome == "unknown"' "$BATS_TEST_TMPDIR/reply"
 	[ "$(raft-dump --raw | grep -cx once)" -eq "$in" ]
 }

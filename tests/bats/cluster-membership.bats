@@ -280,7 +280,8 @@ second" ]
 	wait_for all_recorded 3
 	knows_first() { # The leader may not be sure for a moment that it leads.
 		first=$(curl -sSf "$(url_of 3)/v1/members?level=leader" |
-			jq -re '.incarnations["3"]')
+			jq -r '.incarnations["3"] // empty')
+		[ -n "$first" ]
 	}
 	wait_for knows_first
 	# Whether the answer to a request to remove INCARNATION is STATUS; but
@@ -350,8 +351,8 @@ second" ]
 	raft-status --wait=leader
 	raft-append two
 	raft-cluster restart 1
-	wait_for sh -c "curl -sS '$(url_of 1)/v1/members' |
-		jq -e '.learners == [] and (.addresses | length) == 3'"
+	wait_for reply_holds "$(url_of 1)/v1/members" \
+		'.learners == [] and (.addresses | length) == 3'
 	printf '%s\n' one two >"$BATS_TEST_TMPDIR/lines"
 	wait_for members_hold "$BATS_TEST_TMPDIR/lines"
 }

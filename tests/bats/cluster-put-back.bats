@@ -10,7 +10,7 @@ setup() {
 
 all_is_confirmed() {
 	curl -sS "$(raft-status --leader)/v1/status" |
-		jq -e '.last as $last | [.streams[].match] == [$last, $last]'
+		holds '.last as $last | [.streams[].match] == [$last, $last]'
 }
 
 @test "put back: a member gets again what it had confirmed, and all are told" {
@@ -55,8 +55,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 	raft-cluster restart "$member"
 	wait_for says_what_is_owed "$member"
 	run -5 raft-status --wait=healthy -t 3s
-	wait_for sh -c "curl -sS '$(url_of 1)/v1/cluster' |
-		jq -e '.verdict == \"degraded\"'"
+	wait_for reply_holds "$(url_of 1)/v1/cluster" '.verdict == "degraded"'
 }
 
 @test "put back: what is owed is read from the copy if the file is damaged" {

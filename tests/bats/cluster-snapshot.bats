@@ -62,8 +62,8 @@ received_part() { # ID
 	[ "$(curl -sS "$url" | jq -r '.snapshots[0].id')" = "$id" ]
 	cd "$BATS_TEST_TMPDIR"
 	curl -sS -o whole "$url/latest"
-	head -n 1 whole | jq -e ".size > 0"
-	tail -n 1 whole | jq -e .trailer.crc32c
+	head -n 1 whole | holds ".size > 0"
+	tail -n 1 whole | holds .trailer.crc32c
 	[ "$(curl -sS -o rest -w '%{http_code}' -H 'Range: bytes=1000-' \
 		"$url/$id")" = 206 ]
 	tail -c +1001 whole | cmp - rest
@@ -160,7 +160,7 @@ is_gone() { # FILE
 	raft-status --wait=healthy
 	# Its own snapshots go on with the list of what is erased.
 	id=$(raft-snapshot take -e "$(url_of 1)")
-	jq -e '.erased | length == 1' "$RAFT_CLUSTER_DIR/1/snapshot/$id.json"
+	holds '.erased | length == 1' "$RAFT_CLUSTER_DIR/1/snapshot/$id.json"
 	printf '%s\n' meanwhile 'with its vote' >>"$BATS_TEST_TMPDIR/lines"
 	down_with "$BATS_TEST_TMPDIR/lines"
 	for id in "$RAFT_CLUSTER_DIR"/1/snapshot/*.data; do

@@ -185,7 +185,7 @@ uncommitted_above() { # ID BYTES
 }
 
 more_waits_than() { # COUNT
-	status_at 1 | jq -e ".last - .commit > $1"
+	status_at 1 | holds ".last - .commit > $1"
 }
 
 # When it is found to be full, what is more would stand in the way of votes.
@@ -209,7 +209,7 @@ more_waits_than() { # COUNT
 	mend_disk
 	wait $!
 	jq -c '[.last, .commit]' <<<"$status"
-	jq -e '.last - .commit | . > 1000 and . < 8000' <<<"$status"
+	holds '.last - .commit | . > 1000 and . < 8000' <<<"$status"
 	[ "$(raft-dump --raw | wc -l)" -eq 24001 ]
 }
 

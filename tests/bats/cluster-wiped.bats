@@ -191,7 +191,7 @@ wipe_first_of_three() { # [OPTION...]
 	curl -s -d x "$(url_of 1)/v1/log" 3>&- &
 	has_it() {
 		raft-dump --all -J "$BATS_TEST_TMPDIR/d4" |
-			jq -es "last.index > $last"
+			holds -s "last.index > $last"
 	}
 	wait_for has_it
 	end KILL 4
@@ -239,7 +239,7 @@ wipe_first_of_three() { # [OPTION...]
 			"$BATS_TEST_TMPDIR/trace-$id"
 	done
 	# They have a leader of their own again, and all that they had.
-	wait_for sh -c "curl -sS '$two/v1/status' | jq -e '.leader > 1'"
+	wait_for reply_holds "$two/v1/status" '.leader > 1'
 	raft-append -e "$two,$three" last
 	{ seq 30 && printf '%s\n' acknowledged last; } >"$BATS_TEST_TMPDIR/lines"
 	for id in 2 3; do

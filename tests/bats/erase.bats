@@ -78,7 +78,7 @@ sent_to() { # ID
 	run -3 --separate-stderr raft-dump -i "$INDEX" "$RAFT_CLUSTER_DIR/1"
 	[[ $stderr == "raft-dump: the data of entry $INDEX were erased"* ]]
 	curl -sS "$(url_of 1)/v1/log/$INDEX" |
-		jq -e '.status == 410 and .type == "/v1/problems/erased"'
+		holds '.status == 410 and .type == "/v1/problems/erased"'
 	raft-dump --raw | cmp - <(seq 10 && seq 10)
 	for query in '' all type=all type=data,noop; do
 		! curl -sS "$(url_of 1)/v1/log?$query" | grep gone
@@ -267,8 +267,9 @@ stop_before_erasing() { # NOTE
 	raft-forget --erase "$INDEX"
 	wait_for is_erased_by 1
 	raft-cluster kill 1
-	cat "$one"/snapshot/*.json | jq -ce '.erased | select(. != null)' |
+	cat "$one"/snapshot/*.json | jq -c '.erased | select(. != null)' |
 		tail -n 1 >"$1"
+	holds 'length > 0' "$1"
 	rm -r "$one"
 	mv "$BATS_TEST_TMPDIR/before" "$one"
 }

@@ -105,7 +105,7 @@ status_of() { # ID PATH
 		'/v1/log?from=1&follow=1' '/v1/log?from=7&level=stale'; do
 		[ "$(status_of 2 "$path")" = 410 ]
 	done
-	curl -sS "$(url_of 3)/v1/log/49" | jq -e \
+	curl -sS "$(url_of 3)/v1/log/49" | holds \
 		'.type == "/v1/problems/forgotten" and
 		.detail == "entries before 50 were forgotten"'
 	[ "$(status_of 2 /v1/log/50)" = 200 ]
@@ -155,7 +155,7 @@ status_of() { # ID PATH
 	# Changes of the members keep it, too.
 	wait_for raft-member remove "$leader"
 	run_census 0 raft-member list -J
-	curl -sS "${RAFT_ENDPOINTS##*,}/v1/members" | jq -e '.kept.index == 50'
+	curl -sS "${RAFT_ENDPOINTS##*,}/v1/members" | holds '.kept.index == 50'
 }
 
 @test "forget: a new leader knows which versions the members have" {
@@ -176,7 +176,7 @@ status_of() { # ID PATH
 	run curl -sS "$(url_of 1)/v1/members" -d "$ask}"
 	[[ $output == *"uses version 3, and member 4 only knows version 1"* ]]
 	curl -sS "$(url_of 1)/v1/members" -d "$ask,\"knows\":3}" |
-		jq -e .changed
+		holds .changed
 }
 
 @test "forget: with --keep=SIZE the leader sees to it" {

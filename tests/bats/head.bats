@@ -92,7 +92,7 @@ check_forged() { # STATUS SCRIPT
 		[ "${lines[4]}" = "erased: 1 before the head, 2 since" ]
 	done
 	run -0 raft-dump -J --check --head=- "$F/before.ndjson" <paper
-	jq -e ".whole and .last == $LAST and .erased_since == 0 and (.authority | not)" <<<"$output"
+	holds ".whole and .last == $LAST and .erased_since == 0 and (.authority | not)" <<<"$output"
 	[ "$(raft-dump --print-head "$F/backup.snap")" = "$(raft-dump --print-head export.ndjson)" ]
 }
 

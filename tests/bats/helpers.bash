@@ -140,6 +140,11 @@ field_of() { # MEMBER FIELD
 	printf '%s\n' "${BASH_REMATCH[2]:-${BASH_REMATCH[1]}}"
 }
 
+# Whether FILTER holds for the reply to a GET of URL.
+reply_holds() { # URL FILTER
+	curl -sS "$1" | holds "$2"
+}
+
 # Whether member ID's log no longer has the entry INDEX. That may take a moment:
 # snapshots wait while entries keep coming.
 compacted_by() { # ID INDEX

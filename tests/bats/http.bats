@@ -65,7 +65,7 @@ status_of() { # CURL-OPTION...
 	local accept='application/json, text/plain, */*'
 	[ "$(curl -sS -d x -H "Accept: $accept" "$url/v1/log" | jq .count)" -eq 1 ]
 	accept='text/html;q=0.9, application/x-ndjson;q=0.5'
-	curl -sS -d x -H "Accept: $accept" "$url/v1/log" | jq -e .index
+	curl -sS -d x -H "Accept: $accept" "$url/v1/log" | holds .index
 	run curl -sS -d x "$url/v1/log"
 	[[ "$output" =~ ^[0-9]+$ ]]
 }
@@ -80,7 +80,7 @@ status_of() { # CURL-OPTION...
 
 @test "http: a POST needs no body, but an entry does" {
 	raft-append one
-	curl -sSf -X POST "$url/v1/snapshots" | jq -e .id
+	curl -sSf -X POST "$url/v1/snapshots" | holds .id
 	run curl -sS -X POST "$url/v1/log"
 	[ "$(jq -r .status <<<"$output")" -eq 400 ]
 	[[ "$output" == *"Content-Length: 0"* ]]

@@ -40,7 +40,7 @@ header() { # NAME
 	for url in "$one" "$two" "$three"; do
 		put "by $url" "$url/a"
 		curl -sSf -H 'Accept: application/json' -X PUT -d 2 "$url/b" |
-			jq -e '.count == 1'
+			holds '.count == 1'
 	done
 	for url in "$one" "$two" "$three"; do
 		[ "$(curl -sSf "$url/a")" = "by $three" ]
@@ -253,7 +253,7 @@ header() { # NAME
 		put "$url" "$one/$url"
 		[ "$(curl -sSf "$two/$url")" = "$url" ]
 		curl -sSfG --data-urlencode "key=${key//_/ }" "$three" |
-			jq -e --arg key "${key//_/ }" '.key == $key'
+			holds --arg key "${key//_/ }" '.key == $key'
 	done <<-'END'
 		my_key my%20key
 		say_"hi" say%20%22hi%22

@@ -108,7 +108,7 @@ BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 	# shellcheck disable=SC2016 # For that shell.
 	raft-lock --ttl=1h s -- bash -ec 'gets 423 UNLOCK "$0" ""; gets 423 LOCK "$0" "$1"' \
 		"$two/s" "$ANN"
-	jq -e '.Operation == "raft-lock" and .ID != ""' body
+	holds '.Operation == "raft-lock" and .ID != ""' body
 	gets 200 LOCK "$two/s" "$ANN"
 	run raft-lock --no-wait s -- touch ran
 	[ "$status" -ne 0 ]

@@ -242,7 +242,7 @@ kept() {
 	raft-status --wait=healthy
 	lead_by 1
 	follower=$(url_of 2)
-	wait_for sh -c "curl -sS '$follower/v1/status' | jq -e '.leader == 1'"
+	wait_for reply_holds "$follower/v1/status" '.leader == 1'
 	# So that they wait, and go on together. 40 processes would take too long to
 	# start: a follower does not wait for ever.
 	for i in {1..40}; do

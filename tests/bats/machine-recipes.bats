@@ -87,7 +87,7 @@ answers() {
 	run raft-append -1 <<<'{"port": '
 	[[ $output == [1-9]*' '* ]]
 	for id in 1 2 3; do
-		wait_for jq -e '.port == 80' "$RAFT_CLUSTER_DIR/$id/program/app.json"
+		wait_for holds '.port == 80' "$RAFT_CLUSTER_DIR/$id/program/app.json"
 	done
 }
 

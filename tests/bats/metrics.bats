@@ -231,7 +231,7 @@ all_are_counted() {
 
 # What the member on whose memory it depends says to FILTER.
 recent() { # ID QUERY FILTER
-	curl -sSf "$(url_of "$1")/v1/recent$2" | jq -e "$3"
+	curl -sSf "$(url_of "$1")/v1/recent$2" | holds "$3"
 }
 
 @test "recent: a member remembers elections, and who is lost" {

@@ -74,7 +74,7 @@ printed() { # COUNT: lines of the file indexes
 @test "raft-append: nobody listening is a problem object with -J" {
 	run -4 --separate-stderr raft-append -J -e "127.0.0.1:$(free_port)" x
 	[ -z "$output" ]
-	jq -e '.exit == 4 and .outcome == "none" and .retryable' <<<"$stderr"
+	holds '.exit == 4 and .outcome == "none" and .retryable' <<<"$stderr"
 }
 
 @test "raft-append: one of three members alive exits 5, nothing appended" {
@@ -90,7 +90,7 @@ reachable (1 up; 2, 3: connection refused)" ]
 	[[ ${stderr_lines[1]} == "  nothing was appended. Waited "* ]]
 	[[ ${stderr_lines[1]} == *"see: raft-status -e $(url_of 1)" ]]
 	run_in_vain 5 raft-append -J -t 3s lost
-	jq -e '.outcome == "none"' <<<"$stderr"
+	holds '.outcome == "none"' <<<"$stderr"
 	raft-cluster restart 2
 	raft-append second
 	[ "$(raft-dump --raw)" = "first
@@ -248,7 +248,7 @@ most 1048576" ]]
 	index=$(raft-append a)
 	[ "$(raft-append --print=index b)" -eq $((index + 1)) ]
 	[ -z "$(raft-append --print=none c)" ]
-	raft-append -J d | jq -e ".index == $((index + 3)) and .term > 0"
+	raft-append -J d | holds ".index == $((index + 3)) and .term > 0"
 	[ "$(raft-append --format='%i=%d;' e f)" = \
 		"$((index + 4))=e;$((index + 5))=f;" ]
 	run -0 raft-append </dev/null
@@ -451,7 +451,7 @@ c" ]
 	run -7 --separate-stderr raft-append 1234567890 a
 	[[ ${stderr_lines[1]} == '  nothing was appended; split it'* ]]
 	run -2 --separate-stderr raft-append -J <<<$'{"data":"c"}\n{"data":'
-	jq -e '.outcome == "partial" and (.hint |
+	holds '.outcome == "partial" and (.hint |
 		startswith("only line 1 was appended; "))' <<<"$stderr"
 	[ "$(raft-dump --raw | paste -sd ' ')" = 'a b c' ]
 }
@@ -513,7 +513,7 @@ c" ]
 	run -6 --separate-stderr sh -c 'raft-append y >&-'
 	[[ $stderr == "raft-append: write to standard output: Bad file"* ]]
 	run -6 --separate-stderr sh -c 'raft-append -w 2 -J 1 2 3 4 5 6 7 8 9 >/dev/full'
-	jq -e '.outcome == "applied" and .hint == "9 entries are in the log" and
+	holds '.outcome == "applied" and .hint == "9 entries are in the log" and
 		(.detail | endswith("No space left on device"))' <<<"$stderr"
 	[ "$(raft-dump --raw | wc -l)" -eq 11 ]
 	run -1 --separate-stderr sh -c 'raft-append --help >/dev/full'

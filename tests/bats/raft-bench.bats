@@ -34,13 +34,13 @@ setup() {
 	cluster_start 3 "$STEADY"
 	run -0 --separate-stderr raft-bench -N 100 -c 7 -s '30 B' -J
 	[ -z "$stderr" ]
-	jq -e '.entries == 100 and .requests == 100 and .errors == 0 and
+	holds '.entries == 100 and .requests == 100 and .errors == 0 and
 		.p50_ms <= .p99_ms and .p99_ms <= .max_ms and .rate > 0 and
 		([.histogram[][1]] | add) == 100' <<<"$output"
 	[ "$(raft-dump --raw | wc -l)" -eq 100 ]
 	[ "$(raft-dump --raw | awk '{ print length($0) }' | uniq)" -eq 30 ]
 	run -0 raft-bench -N 100 -c 2 --batch=30 -J
-	jq -e '.entries == 120 and .requests == 4' <<<"$output"
+	holds '.entries == 120 and .requests == 4' <<<"$output"
 	[ "$(raft-dump --raw | wc -l)" -eq 220 ]
 }
 
@@ -58,19 +58,19 @@ setup() {
 	for what in entry range newest; do
 		run -0 --separate-stderr raft-bench --read=$what -N 200 -c 7 -J
 		[ -z "$stderr" ]
-		jq -e --arg what "$what" '.errors == 0 and .entries == 200 and
+		holds --arg what "$what" '.errors == 0 and .entries == 200 and
 			.read == $what and .level == "linearizable" and
 			.requests == (if $what == "range" then 2 else 200 end)
 			' <<<"$output"
 	done
 	run -0 raft-bench --read=range --batch=50 -N 1000 -J
 	# Each has at least its index, term, type, time and data.
-	jq -e '.requests == 20 and .reply_bytes > 50000' <<<"$output"
+	holds '.requests == 20 and .reply_bytes > 50000' <<<"$output"
 	[ "$(raft-dump --raw | wc -l)" -eq 1000 ]
 	# So long a reply has no Content-Length.
 	raft-bench -N 1000 -s 1K -q
 	run -0 raft-bench --read=range --batch=1000 -N 5000 -J
-	jq -e '.requests == 5 and .errors == 0 and .reply_bytes > 500000' \
+	holds '.requests == 5 and .errors == 0 and .reply_bytes > 500000' \
 		<<<"$output"
 	run -3 --separate-stderr raft-bench --read=range --batch=5000
 	[[ ${stderr_lines[0]} == *"the log has fewer than 5000 entries" ]]
@@ -88,17 +88,17 @@ setup() {
 	done
 	raft-cluster kill follower
 	run -0 raft-bench --read --any -e "$(url_of "$(leader_id)")" -N 100 -J
-	jq -e '.errors == 0' <<<"$output"
+	holds '.errors == 0' <<<"$output"
 	run -0 raft-bench --read --level=stale --any -d 1s -c 3 -J
 	# A third of the clients begin at the member that is down.
-	jq -e '.errors == 1 and .level == "stale"' <<<"$output"
+	holds '.errors == 1 and .level == "stale"' <<<"$output"
 }
 
 @test "raft-bench: --beside appends while others read" {
 	cluster_start 1
 	seq 1000 | raft-append --print=none
 	run -0 raft-bench --read --beside=2 -d 1s -c 4 -J
-	jq -e '.errors == 0 and .requests > 0 and .beside.errors == 0' \
+	holds '.errors == 0 and .requests > 0 and .beside.errors == 0' \
 		<<<"$output"
 	[ "$(jq .beside.entries <<<"$output")" -eq \
 		"$(($(raft-dump --raw | wc -l) - 1000))" ]
@@ -109,7 +109,7 @@ setup() {
 	cluster_start 3 "$STEADY"
 	run -0 --separate-stderr raft-bench --follow=5 --any -c 4 -r 500 -d 2s -J
 	[ -z "$stderr" ]
-	jq -e '.entries * 5 == .followers.expected and
+	holds '.entries * 5 == .followers.expected and
 		.followers.entries == .followers.expected and
 		.followers.errors == 0 and .followers.p50_ms < 1000 + .max_ms and
 		.alone.entries > 0 and .ratio > 0' <<<"$output"
@@ -125,7 +125,7 @@ setup() {
 	local id
 	cluster_start 3 "$STEADY"
 	run -0 raft-bench --any -c 6 -d 1s -J
-	jq -e '.errors == 0 and .entries > 0' <<<"$output"
+	holds '.errors == 0 and .entries > 0' <<<"$output"
 	[ "$(jq .entries <<<"$output")" -eq "$(raft-dump --raw | wc -l)" ]
 	has_appended() { # ID
 		curl -sSf "$(url_of "$1")/metrics" |
@@ -152,8 +152,8 @@ setup() {
 	run -0 raft-bench -d 1s -r 200 -c 4 -J
 	# All that was due is told, and no more; and done, but for one each 5 ms
 	# that the machine stood still, which the latencies show.
-	jq -e '.requests + .errors | . >= 199 and . <= 202' <<<"$output"
-	jq -e '.rate < 210 and .errors * 5 <= .max_ms and
+	holds '.requests + .errors | . >= 199 and . <= 202' <<<"$output"
+	holds '.rate < 210 and .errors * 5 <= .max_ms and
 		(.rate > 150 or .errors > 0 or .max_ms > 300)' <<<"$output"
 	# A pause is felt by all that was due in it, not by four requests.
 	before=$(field_of 1 applied)
@@ -164,13 +164,13 @@ setup() {
 	raft-cluster resume 1
 	wait $!
 	cat "$BATS_TEST_TMPDIR/json"
-	jq -e ".p90_ms > 500" "$BATS_TEST_TMPDIR/json"
+	holds ".p90_ms > 500" "$BATS_TEST_TMPDIR/json"
 }
 
 @test "raft-bench: refusals are counted by their kind, none done exits 1" {
 	cluster_start 1 --max-entry-bytes=1K
 	run -1 --separate-stderr raft-bench -N 200 -s 4K -J
-	jq -e '.entries == 0 and .error_classes["too-large"] == .errors' \
+	holds '.entries == 0 and .error_classes["too-large"] == .errors' \
 		<<<"$output"
 	[[ ${stderr_lines[0]} == *"no request succeeded: too-large"* ]]
 }
@@ -183,7 +183,7 @@ setup() {
 	kill -INT "$!"
 	wait "$!" || rc=$?
 	[ "$rc" -eq 130 ]
-	jq -e '.entries > 0' json
+	holds '.entries > 0' json
 	grep -q interrupted err
 }
 
@@ -195,10 +195,10 @@ setup() {
 	raft-cluster kill leader
 	wait $!
 	cat json
-	jq -e '.errors >= 1 and .errors < 2000 and .max_ms < 8000' json
-	jq -e '.seconds < 18' json
+	holds '.errors >= 1 and .errors < 2000 and .max_ms < 8000' json
+	holds '.seconds < 18' json
 	# Its last entry came from a later leader.
-	raft-dump -J -n 1 | jq -e ".term > $term"
+	raft-dump -J -n 1 | holds ".term > $term"
 }
 
 @test "raft-bench: --check exits 1 with what does not hold" {
@@ -220,12 +220,12 @@ setup() {
 @test "raft-bench: a failure says what is in the log" {
 	cluster_start 1
 	run -1 --separate-stderr raft-bench -J -N 5 --check='max<1us'
-	jq -e '.outcome == "partial"' <<<"$stderr"
+	holds '.outcome == "partial"' <<<"$stderr"
 	run -6 --separate-stderr sh -c 'raft-bench -N 5 >/dev/full'
 	[ "${stderr_lines[1]}" = '  5 entries are in the log' ]
 	[ "$(raft-dump --raw | wc -l)" -eq 10 ]
 	run -1 --separate-stderr raft-bench -J -N 20 -s 2000000
-	jq -e '.outcome == "unknown"' <<<"$stderr"
+	holds '.outcome == "unknown"' <<<"$stderr"
 }
 
 @test "raft-bench: --floor measures the machine beside it, leaves nothing" {
@@ -233,7 +233,7 @@ setup() {
 	mkdir floor
 	run -0 --separate-stderr raft-bench -d 2s -c 4 --floor=floor -J \
 		--check='ratio>0.001'
-	jq -e '.ratio > 0 and .floor.rate > 0 and .floor.errors == 0 and
+	holds '.ratio > 0 and .floor.rate > 0 and .floor.errors == 0 and
 		.floor.directory == "floor" and .floor.round_trip_p50_us > 0 and
 		.floor.append_sync_p50_us > 0 and
 		.floor.overwrite_sync_p50_us > 0 and
@@ -243,7 +243,7 @@ setup() {
 	[[ $output == *"floor three bare processes, files in $RAFT_CLUSTER_DIR"* ]]
 	[[ $output == *"ratio rate "* ]]
 	run -0 raft-bench -d 1s --read=range -c 4 --floor -J
-	jq -e '.ratio > 0 and .floor.errors == 0 and .floor.requests > 0 and
+	holds '.ratio > 0 and .floor.errors == 0 and .floor.requests > 0 and
 		(.floor | has("directory") | not)' <<<"$output"
 	run -1 --separate-stderr raft-bench --floor=missing
 	[[ ${stderr_lines[0]} == "raft-bench: --floor: missing: No such file"* ]]
@@ -269,28 +269,28 @@ setup() {
 	SAFE=1 cluster_start 3 --require-tls $STEADY
 	run -0 --separate-stderr raft-bench -N 1000 -c 7 -s 1K -J
 	[ -z "$stderr" ]
-	jq -e '.entries == 1000 and .errors == 0' <<<"$output"
+	holds '.entries == 1000 and .errors == 0' <<<"$output"
 	# Replies of many records, in chunks.
 	run -0 raft-bench --read=range --batch=900 -N 4500 -J
-	jq -e '.requests == 5 and .errors == 0 and .reply_bytes > 500000' \
+	holds '.requests == 5 and .errors == 0 and .reply_bytes > 500000' \
 		<<<"$output"
 	run -0 raft-bench --any -e "${RAFT_ENDPOINTS//http:/https:}" -c 6 -N 60 -J
-	jq -e '.entries == 60 and .errors == 0' <<<"$output"
+	holds '.entries == 60 and .errors == 0' <<<"$output"
 	[ "$(raft-dump --raw | wc -l)" -eq 1060 ]
 	run -0 raft-bench --follow=2 -N 10
 	[[ $output == *"followers 2, 20 entries arrived of 20"* ]]
 	run -0 raft-bench -d 1s -c 2 --floor -J
-	jq -e '.errors == 0 and .floor.errors == 0 and .ratio > 0' <<<"$output"
+	holds '.errors == 0 and .floor.errors == 0 and .ratio > 0' <<<"$output"
 	run -8 raft-bench --tls= -N 1
 }
 
 @test "raft-bench: large entries arrive whole over TLS" {
 	SAFE=1 cluster_start 1 --require-tls --max-entry-bytes=8M
 	run -0 raft-bench -N 4 -c 2 -s 8M -J
-	jq -e '.entries == 4 and .errors == 0' <<<"$output"
+	holds '.entries == 4 and .errors == 0' <<<"$output"
 	[ "$(raft-dump --raw | uniq | wc -c)" -eq $((8 * 1024 * 1024 + 1)) ]
 	run -0 raft-bench --read -N 20 -J
-	jq -e '.requests == 20 and .errors == 0 and .reply_bytes > 8000000' \
+	holds '.requests == 20 and .errors == 0 and .reply_bytes > 8000000' \
 		<<<"$output"
 }
 
@@ -312,9 +312,9 @@ setup() {
 	raft-cluster restart 1
 	local only=(--tls= --cacert="$RAFT_TLS/ca.pem")
 	run -0 raft-bench "${only[@]}" --token-file=writer -N 10 -J
-	jq -e '.entries == 10 and .errors == 0' <<<"$output"
+	holds '.entries == 10 and .errors == 0' <<<"$output"
 	RAFT_TOKEN_FILE=reader run -0 raft-bench "${only[@]}" --read -N 10 -J
-	jq -e '.entries == 10 and .errors == 0' <<<"$output"
+	holds '.entries == 10 and .errors == 0' <<<"$output"
 	RAFT_TOKEN_FILE=reader run -1 raft-bench "${only[@]}" -N 3
 	[[ $output == *"no request succeeded: forbidden"* ]]
 	[ "$(raft-dump --raw | wc -l)" -eq 10 ]
@@ -379,7 +379,7 @@ listen_also() { # ADDRESS
 	SAFE=1 cluster_start 1 --require-tls
 	listen_also "unix:$PWD/s"
 	run -0 raft-bench --any -e "unix:$PWD/s" -N 10 -s 100K -J
-	jq -e '.entries == 10 and .errors == 0' <<<"$output"
+	holds '.entries == 10 and .errors == 0' <<<"$output"
 	run -0 raft-bench --any -e "unix:$PWD/s" -N 20 --read -J
-	jq -e '.entries == 20 and .errors == 0' <<<"$output"
+	holds '.entries == 20 and .errors == 0' <<<"$output"
 }

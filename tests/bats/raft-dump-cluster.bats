@@ -102,7 +102,7 @@ says_the_same() { # DIR
 			"$url&follow=1")" = 403 ]
 	}
 	wait_for sends_away # When it has heard that it is out.
-	jq -e '.type == "/v1/problems/removed"' problem
+	holds '.type == "/v1/problems/removed"' problem
 }
 
 @test "raft-dump: -f waits for a leader, and leaves a member that has none" {

@@ -224,7 +224,7 @@ knows_as_committed() { # ID INDEX
 	[[ $(meta snapshot "$dir/2") == 10[0-9]-*' bytes 20'*' machine log' ]]
 	[ "$(meta members "$dir/2" | jq -c .voters)" = '[1,2,3]' ]
 	[ -z "$(meta snapshot "$dir/1")" ]
-	raft-dump --meta -J "$dir/2" | jq -e '.snapshot.bytes > 0 and
+	raft-dump --meta -J "$dir/2" | holds '.snapshot.bytes > 0 and
 		.id == 2 and .kind == "directory" and
 		.members.addresses["3"] == "'"$(url_of 3)"'"'
 }
@@ -242,7 +242,7 @@ knows_as_committed() { # ID INDEX
 	segment=$(echo "$dir"/1/log/*0001.seg)
 	[ "$(meta kind "$segment")" = segment ]
 	[ "$(meta term "$segment")" = "$(meta term "$dir/1")" ]
-	raft-dump --meta -J "$segment" | jq -e '.cluster == null and
+	raft-dump --meta -J "$segment" | holds '.cluster == null and
 		.snapshot == null and .members == null'
 	run -3 raft-dump --meta nowhere
 	run -2 raft-dump --meta
@@ -263,7 +263,7 @@ knows_as_committed() { # ID INDEX
 0 configuration
 bytes 796" ]
 		stats -J >counted
-		jq -e '.data == 302 and .bytes == 796 and .first == 1 and
+		holds '.data == 302 and .bytes == 796 and .first == 1 and
 			.last == 303 and (.spans | length) <= 24 and
 			.span_ms * (.spans | length) >= 300 and
 			([.spans[].entries] | add) == 303 and

@@ -283,7 +283,7 @@ flip() { # BYTE FILE
 	[[ $output == "$dir: sound: member 1 of "* ]]
 	[ -z "$stderr" ]
 	run -0 raft-dump --check -J "$dir"
-	jq -e '.first == 1 and .id == 1 and .committed >= 1' <<<"$output"
+	holds '.first == 1 and .id == 1 and .committed >= 1' <<<"$output"
 	run -2 raft-dump --check
 	run -3 raft-dump --check "$BATS_TEST_TMPDIR"
 }
@@ -374,7 +374,7 @@ is_proven() { # INDEX
 	[[ ${lines[-2]} == *' data '*' 10' ]]
 	[[ ${lines[-1]} == *' data(uncommitted) '*' uncommitted' ]]
 	run -0 raft-dump -q -J "$own"
-	jq -e '.committed == false' <<<"${lines[-1]}"
+	holds '.committed == false' <<<"${lines[-1]}"
 }
 
 @test "raft-dump: a start that is not held exits 3 and names the first" {

@@ -26,7 +26,8 @@ all_done() { # N
 # Do the rest, and the jobs that have lost too many workers.
 finish_after_kills() {
 	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
-	raft-each -g a --failed -J | jq -es 'all(.reason == "worker lost")'
+	raft-each -g a --failed -J >"$OUT.failed"
+	holds -s 'all(.reason == "worker lost")' "$OUT.failed"
 	raft-each -g a --retry
 	raft-each --drain -g a -- sh -c 'echo "$(cat)" >>"$OUT"'
 }
@@ -367,7 +368,7 @@ finish_after_kills() {
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
 	[ -z "$(raft-dump --latest -k '@each/@workers/*')" ]
-	raft-status --groups -J | jq -e 'select(.group == "b").workers == 0'
+	raft-status --groups -J | holds 'select(.group == "b").workers == 0'
 }
 
 # What it sends then is lost. Such as that it takes the next entries, which it has

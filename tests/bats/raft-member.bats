@@ -104,9 +104,9 @@ changes() {
 
 # Whether each configuration says by which directories it knows the voters.
 voters_are_known() {
-	raft-dump -J -y configuration | jq -se 'map(.data | fromjson |
+	raft-dump -J -y configuration | holds -s 'map(.data | fromjson |
 		.incarnations as $i | .voters | map($i["\(.)"] != null)) |
-		flatten | all'
+		flatten | length > 0 and all'
 }
 
 @test "raft-member: who is new gets its vote when it has been heard" {
@@ -142,7 +142,7 @@ voters_are_known() {
 	done
 	[ "$(raft-member transfer 1)" = "leader 1 -> 1" ]
 	curl -sSf -d '{"to":1}' "$(url_of 1)/v1/leader/transfer?dry_run=0" |
-		jq -e '.dry_run == false'
+		holds '.dry_run == false'
 	raft-member transfer
 	[ "$(raft-status --leader)" != "$(url_of 1)" ]
 }

@@ -117,7 +117,7 @@ has_uncommitted() { # URL
 		raft-snapshot -q save -o x.snap
 		raft-snapshot inspect --verify x.snap
 		raft-snapshot extract x.snap | grep "^{.index.:$acknowledged," |
-			jq -e ".data == \"mine $i\""
+			holds ".data == \"mine $i\""
 	done
 	kill "$load"
 }
@@ -130,7 +130,7 @@ has_uncommitted() { # URL
 	run -0 raft-snapshot list
 	[ "${#lines[@]}" -eq 2 ]
 	[[ ${lines[1]} == "$id "* ]]
-	raft-snapshot -J list | jq -e ".id == \"$id\" and .index == $index"
+	raft-snapshot -J list | holds ".id == \"$id\" and .index == $index"
 	run -0 --separate-stderr raft-snapshot save
 	[ "$output" = "$id.snap" ]
 	raft-snapshot inspect --verify "$id.snap"
@@ -145,7 +145,7 @@ has_uncommitted() { # URL
 	run -0 raft-snapshot -q save -o a.snap
 	[ "$output" = a.snap ]
 	raft-snapshot save -o - | cmp - a.snap
-	head -n 1 a.snap | jq -e .index
+	head -n 1 a.snap | holds .index
 	run ! ls ./*.part
 }
 

@@ -58,16 +58,16 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	raft-status --work -J >rows
 	[ "$(jq -r '"\(.kind):\(.name)"' rows | paste -sd ' ')" = \
 		'job:backup queue:mailers queue:thumbs lock:deploy' ]
-	jq -es 'all(.ok and .stale == false) and .[1].left == 3' rows
+	holds -s 'all(.ok and .stale == false) and .[1].left == 3' rows
 	raft-append --in=1h -k mail --print=none one two
 	run -0 raft-status --work
 	has_row 'later - 2 delayed - -'
-	raft-status --work -J | jq -es '.[-1] | .kind == "later" and .delayed == 2'
+	raft-status --work -J | holds -s '.[-1] | .kind == "later" and .delayed == 2'
 	# Neither those nor entries of other keys are left to do.
 	run -0 raft-status --groups
 	has_row 'mailers [0-9]+ 3 0'
 	raft-status --groups -J |
-		jq -es '.[0] | .left == 3 and .exact and .stale == false'
+		holds -s '.[0] | .left == 3 and .exact and .stale == false'
 	start raft-status --groups -w100ms >groups
 	start raft-status --work -w100ms >work
 	is_repeated() { # FILE
@@ -84,7 +84,7 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 		put @once/sync "$record"
 		run -1 raft-status --work
 		has_row "job sync $row web2 $WHEN"
-		raft-status --work -J | jq -e '.ok == false'
+		raft-status --work -J | holds '.ok == false'
 	done <<-end
 		failed web2 status=7 try=2 since=$LONG_AGO|FAILED, status 7, try 2
 		began web2 try=1 since=$LONG_AGO|LOST

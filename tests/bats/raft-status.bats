@@ -87,7 +87,7 @@ TERM LAST COMMIT APPLIED LAG STREAM SNAPSHOT CONTACT ERROR" ]
 	raft-status --wait=healthy
 	run_census 0 raft-status -J -e "$(url_of 2)"
 	[ "$(jq -r .id <<<"$output" | paste -sd ' ')" = '1 2 3' ]
-	jq -es 'all(.reachable and .voter and .status.id == .id)' <<<"$output"
+	holds -s 'all(.reachable and .voter and .status.id == .id)' <<<"$output"
 }
 
 @test "raft-status: a member that is down makes it degraded, exits 1" {

@@ -37,7 +37,7 @@ replayed() {
 # A problem of this kind, without an effect.
 problem() { # STATUS KIND [OUTCOME]
 	[ "$status" = "$1" ] || return
-	jq -e ".type == \"/v1/problems/$2\" and .status == $1 and
+	holds ".type == \"/v1/problems/$2\" and .status == $1 and
 		.outcome == \"${3:-none}\" and .hint != null" body
 }
 
@@ -115,7 +115,7 @@ send_all() { # URL FILE
 	# From a snapshot, with the entry compacted.
 	raft-append more
 	for id in 1 2 3; do
-		curl -sS -d '' "$(url_of $id)/v1/snapshots" | jq -e .index
+		curl -sS -d '' "$(url_of $id)/v1/snapshots" | holds .index
 	done
 	raft-cluster kill all
 	raft-cluster up -n 3
@@ -155,7 +155,7 @@ more" ]
 	[ "$status" = 200 ]
 	post 2 s/2 other
 	problem 422 key-reused
-	jq -e '.detail | contains("number 2 of session s")' body
+	holds '.detail | contains("number 2 of session s")' body
 	post 3 s/1 $'a\nb\nother\nnew' '?split=lines'
 	problem 422 key-reused
 	post 1 s/0 $'new\na' '?split=lines'
@@ -227,7 +227,7 @@ ends_at() { # ID INDEX
 	cd ../part
 	status=$(cat code)
 	problem 422 key-reused partial
-	jq -e '.detail | contains("1 of 2 were applied")' body
+	holds '.detail | contains("1 of 2 were applied")' body
 	[ "$(raft-dump --raw)" = "one
 new" ]
 }
@@ -251,7 +251,7 @@ new" ]
 	problem 410 session-expired
 	raft-cluster up -n 3
 	for id in 1 2 3; do
-		curl -sS -d '' "$(url_of $id)/v1/snapshots" | jq -e .index
+		curl -sS -d '' "$(url_of $id)/v1/snapshots" | holds .index
 	done
 	raft-cluster kill all
 	raft-cluster up -n 3

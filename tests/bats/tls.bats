@@ -61,7 +61,7 @@ serve() { # OPTION...
 	[ "$(raft-status -J | jq -r .address | paste -sd ,)" = "$RAFT_ENDPOINTS" ]
 	for url in ${RAFT_ENDPOINTS//,/ }; do
 		curl -sSf "${as[@]}" "$url/v1/members" |
-			jq -e '.addresses | all(startswith("http://"))'
+			holds '.addresses | all(startswith("http://"))'
 	done
 	raft-member set "$(raft-member list -J | jq -r '"\(.id)=\(.address)"' | paste -sd ,)"
 
@@ -104,7 +104,7 @@ serve() { # OPTION...
 			-w '%{content_type} %{http_code}' "${url#* }://$RAFT_ENDPOINTS/"
 		[[ $output == *"ssh -L ${RAFT_ENDPOINTS#*:}:SOCKET"*"text/html"*"${url% *}" ]]
 	done
-	curl -sS "$RAFT_ENDPOINTS/" | jq -e '.status == 403'
+	curl -sS "$RAFT_ENDPOINTS/" | holds '.status == 403'
 	run -2 raft-append --tls=nowhere x
 	[[ $output == *"nowhere/ca.pem: No such file"* ]]
 	[ "$(raft-dump --tls=certs/bob --raw)" = "" ]

@@ -15,7 +15,7 @@ start() { # [OPTION...]
 }
 
 is_recorded() { # ID
-	curl -sS "$(url_of 1)/v1/members" | jq -e ".committed and .witness[\"$1\"]"
+	curl -sS "$(url_of 1)/v1/members" | holds ".committed and .witness[\"$1\"]"
 }
 
 says() { # TEXT
@@ -39,7 +39,7 @@ says() { # TEXT
 	raft-append x
 	wait_for says 'new entries are on member 1 and witness 3'
 	wait_for grep -q 'only on this member and witness 3' "$RAFT_CLUSTER_DIR/1.trace"
-	curl -sS "$(url_of 1)/v1/cluster" | jq -e '.verdict == "degraded" and
+	curl -sS "$(url_of 1)/v1/cluster" | holds '.verdict == "degraded" and
 		.members[2].witness and (.copies | test("witness 3"))'
 	has_no_successor() {
 		[[ $(raft-member transfer -n 2>&1) == *'no other data member'* ]]

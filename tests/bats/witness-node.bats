@@ -71,7 +71,7 @@ knows() { # INDEX
 }
 
 has_saved() { # INDEX
-	jq -e ".index >= $1" "$W/everywhere"
+	holds ".index >= $1" "$W/everywhere"
 }
 
 @test "witness: it saves what all data members have at a stop, and without a leader" {

@@ -85,8 +85,7 @@ done
 until grep -q 'installed the snapshot' "$work/4.trace"; do
 	sleep 1
 done
-until raft-member list -J | jq -e 'select(.id == 4).kind == "voter"' >/dev/null
-do
+until [ "$(raft-member list -J | jq -r 'select(.id == 4).kind')" = voter ]; do
 	sleep 1
 done
 say 'member 4 is a voter'

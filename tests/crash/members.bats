@@ -78,7 +78,7 @@ hold_all() { # ID...
 }
 
 is_voter() { # ID
-	raft-member list -J | jq -e "select(.id == $1 and .kind == \"voter\")"
+	raft-member list -J | holds "select(.id == $1 and .kind == \"voter\")"
 }
 
 # Member 3 was away while what it lacks was compacted.

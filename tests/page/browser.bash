@@ -47,7 +47,7 @@ browser() { # METHOD [PARAMS]
 		tr '\n' '\0' >&7
 	while IFS= read -r -t 60 -d '' -u 8 message; do
 		if [[ $message == "{\"id\":$id,"* ]]; then
-			jq -ec .result <<<"$message"
+			jq -c '.result // error(tojson)' <<<"$message"
 			return
 		fi
 		printf '%s\n' "$message" >>"$BROWSER/events"
@@ -64,14 +64,14 @@ in_page() { # EXPRESSION
 }
 
 # Whether the expression is true.
-holds() { # EXPRESSION
+is_true() { # EXPRESSION
 	[ "$(in_page "$1")" = true ]
 }
 
 # Open a URL, and wait until it is there.
 browse() { # URL
 	browser Page.navigate "{\"url\":\"$1\"}" >/dev/null
-	wait_for holds "document.readyState === 'complete' && location.href === '$1'"
+	wait_for is_true "document.readyState === 'complete' && location.href === '$1'"
 }
 
 # Save all that it shows in $PICTURES, if that is set.

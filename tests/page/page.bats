@@ -58,7 +58,7 @@ screen() { # WIDTH light|dark
 }
 
 fits() {
-	holds 'document.documentElement.scrollWidth <= innerWidth'
+	is_true 'document.documentElement.scrollWidth <= innerWidth'
 }
 
 @test "page: it shows the work, and follows the cluster until that stops" {
@@ -80,7 +80,7 @@ fits() {
 	wait_for shows '#locks' "deploy $HOSTNAME $holder"
 	wait_for shows '#newest-entries' 'mail'
 	wait_for shows '#load' 'Entries per second'
-	wait_for holds '!document.querySelector("#to-do").checkVisibility()'
+	wait_for is_true '!document.querySelector("#to-do").checkVisibility()'
 	run ! matches body 'term |line-rate|quorum'
 	picture healthy
 
@@ -98,13 +98,13 @@ late=2020-01-02T04:00:00.000Z"
 	wait "$holder" || true
 	holder=
 	wait_for shows '#problems' '5 problems with jobs and queues.'
-	wait_for holds '!document.querySelector("#locks")'
+	wait_for is_true '!document.querySelector("#locks")'
 	matches '#to-do' 'Job sync-ldap failed at [-0-9 :]+ on .*, with status 7'
 	shows '#to-do' 'its host web3 was lost'
 	shows '#to-do' 'Job report is overdue: it was due at 2020-01-02 03:00.'
 	shows '#to-do' 'raft-each --failed -g mailers'
 	shows '#to-do' 'Queue mailers has 1 entry left, and no worker.'
-	holds 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
+	is_true 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
 	in_page 'getSelection().empty()'
 	put @once/@running/report 'web2 7'
 	put @once/report "began web2 try=1 since=2020-01-01T03:00:00.000Z \
@@ -117,7 +117,7 @@ late=2020-01-01T10:00:00.000Z forced=2020-01-01T09:00:00.000Z"
 	picture degraded
 	screen 360 dark
 	fits
-	holds 'getComputedStyle(document.body).backgroundColor === "rgb(19, 23, 27)"'
+	is_true 'getComputedStyle(document.body).backgroundColor === "rgb(19, 23, 27)"'
 	picture phone
 	screen 1280 light
 
@@ -130,7 +130,7 @@ late=2020-01-01T10:00:00.000Z forced=2020-01-01T09:00:00.000Z"
 
 	raft-cluster kill "$leader"
 	wait_for shows h1 'no answer from this member since '
-	holds 'here && document.title.startsWith("no answer")'
+	is_true 'here && document.title.startsWith("no answer")'
 	picture silent
 	raft-cluster restart "$leader"
 	wait_for shows h1 'stopped: start member '
@@ -171,7 +171,7 @@ argument_of() { # N
 	[ "$(argument_of 0)" = "@once/$name" ]
 	[ "$(argument_of 1)" = "${name//\//}" ]
 	[ ! -e ran ]
-	holds '!document.querySelector("img, button, form, input")'
+	is_true '!document.querySelector("img, button, form, input")'
 	fits
 	picture hostile
 	seq -f '%099999.0f' 25 | raft-append --print=none
@@ -202,14 +202,14 @@ argument_of() { # N
 	browser Security.setIgnoreCertificateErrors '{"ignore":true}'
 	browse "https://$address/"
 	shows body "ssh -L ${address#*:}:localhost:${address#*:} HOST"
-	holds "document.querySelector('a').href === 'https://$address/?login'"
+	is_true "document.querySelector('a').href === 'https://$address/?login'"
 	picture denied
 	# What arrives through that tunnel.
 	browse "http://localhost:${address#*:}/"
 	wait_for shows '#jobs' 'backup done'
 	# The browser answers the challenge with this, in place of its user.
 	browser Page.navigate "{\"url\":\"https://ann:$token@$address/?login\"}"
-	wait_for holds 'location.protocol === "https:" && !!document.querySelector("#jobs")'
+	wait_for is_true 'location.protocol === "https:" && !!document.querySelector("#jobs")'
 	shows '#members' 'Certificate until'
 	raft-append -e "$address" --tls=certs -k conf new
 	wait_for shows '#newest-entries' 'Time Author Key Data'

@@ -53,7 +53,7 @@ prints_as_it_did() { # SOURCE FORM OPTION...
 		prints_as_it_did "$source" raw --raw
 		prints_as_it_did "$source" latest -J --latest
 		# There may be more fields.
-		raft-dump --meta -J "$source" | jq -e --slurpfile was \
+		raft-dump --meta -J "$source" | holds --slurpfile was \
 			"expected/${source//\//-}.meta" '. * $was[0] == .'
 		[ -f "$source" ] || raft-dump --check "$source"
 	done

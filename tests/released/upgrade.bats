@@ -344,7 +344,7 @@ has_recorded() { # ID JSON
 	# Reading keys changes nothing, and neither does a key that cannot be.
 	[ "$(curl -sS "$(url_of 1)/v1/keys/a" | jq -r .detail)" = 'no such key: a' ]
 	[ -z "$(curl -sSf "$(url_of 2)/v1/keys")" ]
-	curl -sS -X PUT -d x "$(url_of 3)/v1/keys/a*" | jq -e '.status == 400'
+	curl -sS -X PUT -d x "$(url_of 3)/v1/keys/a*" | holds '.status == 400'
 	for id in 1 2 3; do
 		start_with "$OLD" "$id"
 	done
@@ -440,7 +440,7 @@ start_first() { # BIN
 
 @test "upgrade: a released member keeps a configuration that has a version" {
 	start_first "$OLD"
-	append_version 2 | jq -e .success
+	append_version 2 | holds .success
 	PATH=$OLD:$PATH raft-cluster restart 1
 	"$OLD/raft-dump" -J --all "$RAFT_CLUSTER_DIR/1" | cmp - entry
 	"$OLD/raft-dump" --check "$RAFT_CLUSTER_DIR/1"
@@ -455,7 +455,7 @@ start_first() { # BIN
 	rm -r "$RAFT_CLUSTER_DIR"
 	# Nor does it start with what such a cluster has left.
 	start_first "$OLD"
-	append_version 6 | jq -e .success
+	append_version 6 | holds .success
 	raft-cluster kill 1
 	run -9 raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
 		--cluster="$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" |

@@ -14,7 +14,7 @@ says() { # TEXT
 }
 
 is_recorded() {
-	curl -sS "$(url_of 1)/v1/members" | jq -e '.committed and .witness["3"]'
+	curl -sS "$(url_of 1)/v1/members" | holds '.committed and .witness["3"]'
 }
 
 # Append the numbers FROM to TO.

@@ -44,7 +44,7 @@ setup() {
 	index=$(raft-append -k jobs/a 1)
 	"$OLD/raft-each" -g g -k 'jobs/*' --drain -- false
 	raft-each -g g --failed -J |
-		jq -e ".index == $index and .data == \"1\" and .reason == null"
+		holds ".index == $index and .data == \"1\" and .reason == null"
 	raft-each -g g --retry
 	[ -z "$("$OLD/raft-each" -g g -k 'jobs/*' --drain -- cat)" ]
 	for _ in 1 2; do

@@ -22,7 +22,7 @@ moves_from() { # HOST
 answers_instead_of() { # HOST
 	moves_from "$1" &&
 		on host4 'curl -fsS -m 2 192.0.2.100:7400/v1/status' |
-		jq -en "input.id == ${owner#host}"
+		holds ".id == ${owner#host}"
 }
 
 @test "recipes: the address moves when its host is cut off or killed, and has one owner" {

@@ -59,7 +59,7 @@ is_complete() {
 	[ "$(sql 'SELECT sync_state, state FROM pg_stat_replication ORDER BY 1' | xargs)" = \
 		'async|streaming sync|streaming' ] || return
 	sync=$(on host4 'raft-dump --latest --raw -k service/main/sync')
-	jq -e .sync_standby <<<"$sync" &&
+	holds .sync_standby <<<"$sync" &&
 		primary=$(host_named "$(jq -r .leader <<<"$sync")") &&
 		! another_writes_than "$primary"
 }
