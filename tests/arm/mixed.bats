@@ -112,7 +112,7 @@ lines() { # NAME COUNT
 	raft-cluster kill 3
 	lines forgotten 100 | raft-append --print=none
 	first=$(raft-append first)
-	{ echo first && lines last 100; } >sent
+	{ echo first; lines last 100; } >sent
 	tail -n +2 sent | raft-append --print=none
 	raft-forget --yes --before="$first"
 	wait_for compacted_by 1 "$first"

@@ -71,7 +71,7 @@ reaper() {
 		id=$(shuf -n 1 "$BATS_TEST_TMPDIR/alive")
 		crash "$id" 2>/dev/null || continue
 		sleep 0.2
-		grep -qx "$id" "$BATS_TEST_TMPDIR/alive" && serve "$id"
+		if grep -qx "$id" "$BATS_TEST_TMPDIR/alive"; then serve "$id"; fi
 		echo "$id" >>"$BATS_TEST_TMPDIR/killed"
 	done
 }

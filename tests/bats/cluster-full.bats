@@ -241,7 +241,7 @@ has_less_free() { # ID MEGABYTES
 	wait_for warns_of 1
 	wait_for has_less_free 1 200
 	[ "$(field_of 1 disk)" = ok ]
-	! grep 'the disk is full' "$trace" || false
+	fails grep 'the disk is full' "$trace"
 	[ "$(grep -c 'disk almost full' "$trace")" -eq 1 ]
 	rm "$RAFT_CLUSTER_DIR/1/filler"
 	wait_for grep -q 'the disk has enough free space again' "$trace"

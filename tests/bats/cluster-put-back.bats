@@ -120,7 +120,7 @@ state: no vote until entry 7000 is here again; keep the others up" status
 knows_committed() { # ID INDEX
 	rm -rf links
 	cp -al "$RAFT_CLUSTER_DIR/$1" links
-	rm -r links/machine
+	rm -r links/machine || return
 	[ "$(raft-dump --meta -J links | jq .committed)" -ge "$2" ]
 }
 

@@ -344,8 +344,10 @@ full_leader_gives_way() { # [PART]
 	lines 20000 | raft-append --print=none \
 		2>"$BATS_TEST_TMPDIR/err" || rc=$?
 	echo "raft-append: $rc $(head -n 1 "$BATS_TEST_TMPDIR/err")"
-	[ "$rc" -eq 0 ] ||
-		{ [ "$rc" -eq 7 ] && grep -q full "$BATS_TEST_TMPDIR/err"; }
+	if [ "$rc" -ne 0 ]; then
+		[ "$rc" -eq 7 ]
+		grep -q full "$BATS_TEST_TMPDIR/err"
+	fi
 	wait_for leads_no_more "$leader"
 	wait_for disk_is "$leader" full
 	lines 10000 | raft-append --print=none

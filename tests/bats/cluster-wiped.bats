@@ -241,7 +241,7 @@ wipe_first_of_three() { # [OPTION...]
 	# They have a leader of their own again, and all that they had.
 	wait_for reply_holds "$two/v1/status" '.leader > 1'
 	raft-append -e "$two,$three" last
-	{ seq 30 && printf '%s\n' acknowledged last; } >"$BATS_TEST_TMPDIR/lines"
+	{ seq 30; printf '%s\n' acknowledged last; } >"$BATS_TEST_TMPDIR/lines"
 	for id in 2 3; do
 		wait_for sh -c "raft-dump --raw '$BATS_TEST_TMPDIR/d$id' |
 			cmp - '$BATS_TEST_TMPDIR/lines'"
@@ -281,7 +281,7 @@ wipe_first_of_three() { # [OPTION...]
 	cluster_start 1 $slow
 	seq 1900 | raft-append --print=none
 	# shellcheck disable=SC2086
-	{ join 2 $slow && join 3 $slow; }
+	{ join 2 $slow; join 3 $slow; }
 	wait_for is_kind 2 voter
 	wait_for is_kind 3 voter
 	two=http://127.0.0.1:$(cat "$BATS_TEST_TMPDIR/port-2")

@@ -106,7 +106,7 @@ reads_sigterm() { # PID
 	append=$!
 	wait_for reads_sigterm "$append"
 	kill "$append"
-	wait_for grep -q '0 entries are in the log' err || { kill -9 "$append" && false; }
+	wait_for grep -q '0 entries are in the log' err || { kill -9 "$append"; false; }
 	wait "$append" || status=$?
 	[ "$status" -ne 0 ]
 }

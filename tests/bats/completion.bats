@@ -12,7 +12,8 @@ share=${RAFTKIT_BIN-}/../share
 # a new one.
 setup() {
 	mkdir "$BATS_TEST_TMPDIR/here" && cd "$BATS_TEST_TMPDIR/here" || return
-	mkdir data 'my dir' && touch file.txt 'a b.snap'
+	mkdir data 'my dir'
+	touch file.txt 'a b.snap'
 	ln -s "$(command -v raft-append)" "$BATS_TEST_TMPDIR"
 	export HOME=$BATS_TEST_TMPDIR ZDOTDIR=$BATS_TEST_TMPDIR TERM=dumb
 	export XDG_DATA_DIRS=$share:/usr/share LINES_FILE=$HOME/lines
@@ -182,7 +183,8 @@ becomes() { # SHELL LINES LINES
 		done <known
 		sed -n 's/\\//g; /^\.It Fl/p' "$page" |
 			grep -oE -e ' -[a-z][a-z-]+' | cut -c 3- >described
-		[ -s known ] && [ -s described ]
+		[ -s known ]
+		[ -s described ]
 		grep -vxFf known described && return 1
 	done
 	true

@@ -81,7 +81,8 @@ sent_to() { # ID
 		holds '.status == 410 and .type == "/v1/problems/erased"'
 	raft-dump --raw | cmp - <(seq 10 && seq 10)
 	for query in '' all type=all type=data,noop; do
-		! curl -sS "$(url_of 1)/v1/log?$query" | grep gone
+		run -0 curl -fsS "$(url_of 1)/v1/log?$query"
+		[[ $output == *'"index":'* && $output != *gone* ]]
 	done
 	for query in 'all&gone=1' type=gone 'type=noop&gone'; do
 		curl -sS "$(url_of 1)/v1/log?$query" | grep '"type":"gone"'

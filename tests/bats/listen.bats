@@ -81,7 +81,7 @@ with_hosts() { # LINES
 		# Others may know only one of its addresses.
 		raft-append -e 10.9.8.1:7401 two
 		raft-append -e 10.9.8.2:7401 three
-		! grep 'no other machine' trace
+		[ "$(grep -c 'no other machine' trace)" -eq 0 ]
 	end
 	# Many installers write the second line.
 	with_hosts '127.0.1.1 here.test' <<-'end'

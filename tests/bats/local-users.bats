@@ -19,7 +19,7 @@ setup_file() {
 	mkdir "$OPEN/bin"
 	cp "$bin"/raft-* "$OPEN/bin"
 	cp "$(ldd "$bin/raft-node" | awk '/libraftkit/ { print $3 }')" "$OPEN"
-	{ grep -v '^raftkit:' /etc/group && echo "raftkit:x:$GROUP:"; } >"$OPEN/group"
+	{ grep -v '^raftkit:' /etc/group; echo "raftkit:x:$GROUP:"; } >"$OPEN/group"
 	chmod -R a+rX "$OPEN"
 }
 
@@ -141,7 +141,8 @@ end() { # SIGNAL PID
 		raft-cert new tls
 		raft-cluster run -s -n 1 -- sh -c '[ -z "$(ls /run/raftkit)" ]'
 		serve() {
-			rm -f ready && mkfifo ready
+			rm -f ready
+			mkfifo ready
 			raft-node serve -D d --id=1 --new-cluster --tls=tls \
 				--ready-fd=3 "$@" 3>ready &
 			echo $! >>pids
@@ -151,10 +152,12 @@ end() { # SIGNAL PID
 		serve
 		[ "$(ls /run/raftkit)" = 1.sock ]
 		setpriv --reuid="$1" --regid="$1" --clear-groups raft-append old
-		kill $! && wait
+		kill $!
+		wait
 		serve --require-tls
 		raft-append new
-		kill $! && wait
+		kill $!
+		wait
 	end
 	PATH=$OPEN/bin:$PATH LD_LIBRARY_PATH=$OPEN \
 		unshare --mount --net sh -ex script "$BOB" 3>&- 4>&-

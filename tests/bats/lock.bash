@@ -12,7 +12,7 @@ lock_begin() { # ARG...
 	rm -f runs
 	raft-lock "$@" 2>err 3>&- &
 	lock=$!
-	wait_for test -e runs
+	wait_for test -e runs || return
 	# shellcheck disable=SC2034 # For the tests.
 	guard=$(pgrep -P "$lock")
 }

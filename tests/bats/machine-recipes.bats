@@ -102,7 +102,8 @@ answers() {
 		grep -Fxvf whole "$file" && return 1
 		[ "$(wc -l <"$file")" -gt 2 ]
 	done
-	[ -e shown.kv.pl ] && [ -e shown.sum.c ]
+	[ -e shown.kv.pl ]
+	[ -e shown.sum.c ]
 	# And all that are there are in the list.
 	for file in "$recipes"/*; do
 		grep -q "^\.It Pa.* ${file##*/}\( \|$\)" "$page"
@@ -232,7 +233,7 @@ members_start() { # COMMAND [ARG...]
 # Three members with this machine; with -o and OPTIONS before it.
 cluster_start_with() { # [-o OPTIONS] PROGRAM [ARG...]
 	local exports options=
-	[ "$1" != -o ] || { options=$2 && shift 2; }
+	[ "$1" != -o ] || { options=$2; shift 2; }
 	exports=$(raft-cluster up -o "$options" -- "$@") || return
 	eval "$exports"
 }

@@ -17,7 +17,7 @@ load ../operations/on_hosts
 		load_end word
 		kill "$sniffer"
 		[ -s captured ]
-		! grep -a 'a word on its way' captured
+		[ "$(grep -ac 'a word on its way' captured)" -eq 0 ]
 	end
 }
 

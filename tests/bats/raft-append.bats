@@ -306,7 +306,7 @@ a" ]
 @test "raft-append: --resume reads its file as editors save it" {
 	cluster_start 1
 	seq 4 | raft-append --resume=ck --print=none
-	{ printf '\xef\xbb\xbf' && sed 's/$/\r/' ck && printf '\r\n'; } >saved
+	{ printf '\xef\xbb\xbf'; sed 's/$/\r/' ck; printf '\r\n'; } >saved
 	seq 5 | raft-append --resume=saved --print=none
 	raft-dump --raw | cmp - <(seq 5)
 	iconv -f UTF-8 -t UTF-16 ck >utf16

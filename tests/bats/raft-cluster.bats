@@ -126,7 +126,7 @@ dead() { # ID
 
 @test "raft-cluster: up starts members that elect a leader" {
 	cluster_start 3
-	alive 1 && alive 2 && alive 3
+	for id in 1 2 3; do alive "$id"; done
 	[ -d "$RAFT_CLUSTER_DIR/2" ]
 	raft-status --wait=leader
 	[ "$(raft-cluster env)" = "export RAFT_CLUSTER_DIR='$RAFT_CLUSTER_DIR'\
@@ -149,7 +149,7 @@ dead() { # ID
 	cluster_start 3
 	raft-append 'kept'
 	raft-cluster down
-	dead 1 && dead 2 && dead 3
+	for id in 1 2 3; do dead "$id"; done
 	raft-cluster up
 	[ "$(raft-dump --raw)" = kept ]
 }
@@ -188,7 +188,7 @@ dead() { # ID
 	cluster_start 3
 	raft-cluster pause all
 	raft-cluster down
-	dead 1 && dead 2 && dead 3
+	for id in 1 2 3; do dead "$id"; done
 }
 
 @test "raft-cluster: kill of nobody's id exits 3 and kills nobody" {

@@ -380,7 +380,7 @@ is_proven() { # INDEX
 @test "raft-dump: a start that is not held exits 3 and names the first" {
 	cluster_start 1 --trailing-entries=10
 	head -c 400000 /dev/zero | tr '\0' x >entry
-	for _ in {1..200}; do cat entry && printf '\0'; done |
+	for _ in {1..200}; do cat entry; printf '\0'; done |
 		raft-append -0 -w 16 --print=none
 	curl -sS --data '' "$RAFT_ENDPOINTS/v1/snapshots"
 	segments() {

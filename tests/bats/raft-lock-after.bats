@@ -56,7 +56,8 @@ passes_on_clean() { # NAME
 	local name locks=() stopped
 	cluster_start 1
 	for name in nobody lock guard; do
-		mkdir "$name" && cd "$name"
+		mkdir "$name"
+		cd "$name"
 		mkfifo go
 		lock_begin --ttl=10s --after="$CLEANUP" "$name" -- sh -c "trap '' TERM; $COMMAND"
 		[ "$name" = nobody ] || kill -STOP "${!name}"

@@ -102,7 +102,8 @@ is_gone() { # PID
 	[[ "$output" == *"cannot be used with --reply=none"* ]]
 	run -2 "${serve[@]}" -- no-such-program
 	[[ "$output" == *"no-such-program: no such program"* ]]
-	printf '#!/bin/sh\ncat\n' >here && chmod +x here
+	printf '#!/bin/sh\ncat\n' >here
+	chmod +x here
 	run -2 "${serve[@]}" -- here
 	[[ "$output" == *"for the one in this directory, put ./ before it"* ]]
 	[ ! -e d ]

@@ -308,7 +308,7 @@ last" ]
 		case $i in
 		1 | 4) kill -9 $append || true ;;
 		2) raft-cluster kill leader ;;
-		3) raft-cluster kill all && { kill -9 $append || true; } ;;
+		3) raft-cluster kill all; kill -9 $append || true ;;
 		5) raft-cluster kill all ;;
 		esac
 		raft-cluster up -n 3

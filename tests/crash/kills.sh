@@ -38,13 +38,13 @@ find_points() {
 # What a kill left must be as it was acknowledged.
 kill_at() { # KIND CALL NTH
 	rm -rf "$dir/data"
-	strace -qqq -o /dev/null -e trace="$2" -e signal=none \
+	if strace -qqq -o /dev/null -e trace="$2" -e signal=none \
 		-e inject="$2:signal=KILL:when=$3" "$drive" \
 		run "$dir/data" "$1" "$seed" "$steps" >"$dir/acked" \
-		2>"$dir/said" && {
+		2>"$dir/said"; then
 		echo "# $1: not killed at $2 $3"
 		return 1
-	}
+	fi
 	acked=$(tail -n 1 "$dir/acked")
 	"$drive" check "$dir/data" "$1" "$seed" "${acked:--1}" \
 		2>"$dir/said" || {

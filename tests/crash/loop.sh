@@ -77,8 +77,9 @@ cut_node() {
 	serve
 	"$bin/raft-dump" --raw "$url" 2>"$dir/said" >"$dir/found" ||
 		[ ! -s "$dir/acked" ] || fail 'the member cannot be read'
-	head -n "$sure" "$dir/acked" | grep -vxFf "$dir/found" >"$dir/said" &&
+	if head -n "$sure" "$dir/acked" | grep -vxFf "$dir/found" >"$dir/said"; then
 		fail 'acknowledged by a member, and lost'
+	fi
 	kill "$pid"
 	wait "$pid" || true
 	pid=

@@ -122,10 +122,10 @@ on_installed() { # NAME...
 		wait $load
 		on host1 'raft-dump --raw | cmp - /mnt/lines && [ -s /mnt/lines ]'
 		[ "$SYSTEM" = systemd ] || on host1 'systemctl stop raftkit@1'
-		on host1 'dpkg --purge raftkit libraftkit0 2>&1 | grep "still in /var/lib/raftkit"
-			! ls -l /proc/[0-9]*/exe | grep raft-node
-			[ -d /var/lib/raftkit/1/log ]
-			[ "$(find / -xdev -name "*raftkit*")" = /var/lib/raftkit ]'
+		on host1 'dpkg --purge raftkit libraftkit0 2>&1 | grep "still in /var/lib/raftkit"'
+		on host1 '! ls -l /proc/[0-9]*/exe | grep raft-node'
+		on host1 '[ -d /var/lib/raftkit/1/log ]'
+		on host1 '[ "$(find / -xdev -name "*raftkit*")" = /var/lib/raftkit ]'
 		on host2 'raft-append "goes on"'
 	end
 }
@@ -149,8 +149,8 @@ on_installed() { # NAME...
 	[ "$SYSTEM" = systemd ] || return 0
 	on_installed host1 <<-'end'
 		cp -a tree mnt/
-		on host1 'dpkg --purge raftkit 2>/dev/null && cp -a /mnt/tree/. /usr/local
-			systemd-sysusers && systemd-tmpfiles --create &&
+		on host1 'dpkg --purge raftkit 2>/dev/null && cp -a /mnt/tree/. /usr/local'
+		on host1 'systemd-sysusers && systemd-tmpfiles --create &&
 			systemctl daemon-reload &&
 			printf "%s = %s\n" new-cluster yes insecure yes listen 0.0.0.0:7400 \
 				>/etc/raftkit/1.conf &&

@@ -33,7 +33,10 @@ for unit; do
 	id=${id%.service}
 	case $verb in
 	enable | start) start ;;
-	restart) stop && start ;;
+	restart)
+		stop
+		start
+		;;
 	stop | disable) stop ;;
 	esac
 done

@@ -8,12 +8,12 @@ pages=$(git ls-files 'man/*')
 mandoc -T lint -W warning $pages
 
 for page in $pages; do
-	wide=$(mandoc -T utf8 -O width=78 "$page" |
+	if wide=$(mandoc -T utf8 -O width=78 "$page" |
 		LC_ALL=C.UTF-8 sed 's/.\x08//g' |
-		LC_ALL=C.UTF-8 grep -E '^.{81}') && {
+		LC_ALL=C.UTF-8 grep -E '^.{81}'); then
 		printf '%s: wider than 80 columns:\n%s\n' "$page" "$wide"
 		exit 1
-	}
+	fi
 	# Of a text that is longer than its column groff puts each word on a
 	# line of its own.
 	if grep -n '^\.Bl -column' "$page"; then

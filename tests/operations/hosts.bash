@@ -67,7 +67,7 @@ commands_of() { # SECTION [N]
 # With INSTEAD, what is for host1 is done there.
 follow() { # SECTION [INSTEAD [N]]
 	commands_of "$1" "${3:-}" >commands
-	[ -s commands ]
+	[ -s commands ] || return
 	run_commands "${2:-host1}"
 }
 

@@ -24,7 +24,8 @@ load ../operations/on_hosts
 		on host1 'raft-status --wait=healthy'
 		open_load_begin
 		for name in host1 host2 host3; do
-			on "$name" 'make -s install && kill %raft-node; wait %raft-node'
+			on "$name" 'make -s install'
+			on "$name" 'kill %raft-node; wait %raft-node'
 			on "$name" "$serve"
 			on "$name" 'raft-status --wait=healthy'
 		done

@@ -48,7 +48,7 @@ is_forgotten() { # TEXT
 	cron_runs host2 /etc/cron.d/audit
 	is_exported
 	release host3 ln
-	wait "$late" && false
+	fails wait "$late"
 	is_exported
 	[ -z "$(cron_runs host3 /etc/cron.d/audit --check 2>&1)" ]
 
