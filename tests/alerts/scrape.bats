@@ -99,7 +99,7 @@ rule_queries() {
 		grep -oE '[a-z_]+' | grep -vE '^(on|by|group_.*|name)$' |
 		sort -u >used
 	curl -sS "$prometheus/api/v1/labels" | jq -r '.data[]' | sort >labels
-	[ -z "$(comm -23 used labels)" ]
+	prints_nothing comm -23 used labels
 }
 
 @test "alerts: raft-status --metrics writes all series that the rules use" {
@@ -115,7 +115,7 @@ rule_queries() {
 	rule_queries | grep -oE 'raftkit_[a-z_]+' | grep -E "$OF_WORK" | sort -u >wanted
 	[ -s wanted ]
 	grep -ohE '^raftkit_[a-z_]+' raftkit-work-*.prom | sort -u >written
-	[ -z "$(comm -23 wanted written)" ]
+	prints_nothing comm -23 wanted written
 }
 
 # Whether this panel has data, and each series of it what its legend names.

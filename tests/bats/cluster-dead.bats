@@ -110,5 +110,5 @@ teardown() {
 	wait_for quorum_is "2 of 2, 2 up"
 	join 3
 	wait_for quorum_is "2 of 3, 3 up"
-	run ! grep -h 'removed member' "$RAFT_CLUSTER_DIR"/[12].trace
+	run -1 grep -h 'removed member' "$RAFT_CLUSTER_DIR"/[12].trace
 }

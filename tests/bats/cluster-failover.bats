@@ -100,7 +100,8 @@ follows() { # ID
 	old=$(leader_id)
 	raft-cluster pause "$old"
 	raft-append --print=none during
-	[ "$(leader_id)" != "$old" ]
+	run -0 --separate-stderr leader_id
+	[ "$output" -ne "$old" ]
 	raft-cluster resume all
 	wait_for follows "$old"
 	raft-status --wait=healthy
@@ -179,7 +180,7 @@ takes_less_while_leader_hangs() { # MS COMMAND [ARG...]
 	}
 	wait_for forward_some
 	# What was not sent was tried again.
-	run ! grep -vx '[0-9]*' "$BATS_TEST_TMPDIR/indexes"
+	run -1 grep -vx '[0-9]*' "$BATS_TEST_TMPDIR/indexes"
 	raft-dump --raw | wc -l | cmp - <(wc -l <"$BATS_TEST_TMPDIR/indexes")
 }
 

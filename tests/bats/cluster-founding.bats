@@ -166,7 +166,7 @@ two" ]
 	[ "$(raft-dump -e "$(at 1)" --raw)" = "one
 two" ]
 	[ "$(grep -c 'began a new cluster' trace-1)" = 1 ]
-	run ! grep -q 'is meant' trace-1
+	run -1 grep -q 'is meant' trace-1
 }
 
 @test "founding: --new-cluster is for one that is alone" {

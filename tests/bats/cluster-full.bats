@@ -149,7 +149,7 @@ finds_full() { # ID
 }
 
 has_looked() { # ID
-	[ "$(field_of "$1" disk_free_bytes)" != null ]
+	[[ $(field_of "$1" disk_free_bytes) == [0-9]* ]]
 }
 
 has_free() { # MEGABYTES ID...

@@ -13,7 +13,7 @@ load members
 	raft-append more
 	wait_for sh -c "raft-dump --raw '$BATS_TEST_TMPDIR/d4' | grep -qx more"
 	cmp <(raft-dump --raw "$BATS_TEST_TMPDIR/d4") <(raft-dump --raw)
-	run ! grep -q 'candidate' "$BATS_TEST_TMPDIR/trace-4"
+	run -1 grep -q 'candidate' "$BATS_TEST_TMPDIR/trace-4"
 }
 
 @test "membership: a member that joined starts again by the same command" {

@@ -222,7 +222,7 @@ more_waits_than() { # COUNT
 	raft-append --print=none two
 	kill -TERM "$pid"
 	wait_for grep -q stopped "$RAFT_CLUSTER_DIR/$id.trace"
-	run ! grep zombie "/proc/$pid/status"
+	run -1 grep zombie "/proc/$pid/status"
 	kill -TERM "$pid"
 	# But for the thread that the tracer holds.
 	wait_for grep zombie "/proc/$pid/status"

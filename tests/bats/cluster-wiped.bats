@@ -302,7 +302,7 @@ wipe_first_of_three() { # [OPTION...]
 	# shellcheck disable=SC2086
 	join 1 $slow --join="$two"
 	wait_for is_kind 1 voter
-	run ! grep -q 'leader is 1' "$BATS_TEST_TMPDIR/trace-1"
+	run -1 grep -q 'leader is 1' "$BATS_TEST_TMPDIR/trace-1"
 }
 
 @test "membership: a wiped member is replaced by remove and add" {

@@ -40,7 +40,9 @@ replayed() { # ID
 }
 
 agrees() { # ID
-	[ "$(told "$1")" = "$(replayed "$1")" ]
+	local said
+	said=$(told "$1")
+	[ -n "$said" ] && [ "$said" = "$(replayed "$1")" ]
 }
 
 # Elections, appends, a snapshot that compacts, a kill and a return.
@@ -131,7 +133,7 @@ same_log() { # ID
 	local follower
 	cluster_start 3 "--record=$record" "$STEADY"
 	raft-append --print=none one
-	run ! grep -q '"watched"' "$record"
+	run -1 grep -q '"watched"' "$record"
 	follower=$(url_of "$(follower_id)")
 	curl -sSN "$follower/v1/log?follow=1&raw" >"$BATS_TEST_TMPDIR/out" 3>&- &
 	wait_for grep -q one "$BATS_TEST_TMPDIR/out"

@@ -54,7 +54,7 @@ status_of() { # CURL-OPTION...
 			"$(url_of "$member")/v1/log"
 		[[ "$output" == *" 415 "* ]]
 	done
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 	# As one entry it is what was sent.
 	curl -sSf -o /dev/null -H 'Content-Encoding: gzip' \
 		--data-binary "@$file" "$(url_of 1)/v1/log"
@@ -157,7 +157,7 @@ status_of() { # CURL-OPTION...
 	[ "$(curl -sSf -H 'Raft-Wait-Ms: 1000' "$search" | sort -u | wc -c)" -eq 1 ]
 	# Others get lines of JSON alone.
 	[ "$(curl -sSf "$search" | wc -c)" -eq 0 ]
-	[ -z "$(raft-dump -y configuration -i 3:)" ]
+	prints_nothing raft-dump -y configuration -i 3:
 }
 
 @test "http: the page is for browsers, and a terminal gets the verdict" {

@@ -295,7 +295,7 @@ header() { # NAME
 	END
 	ask -X PUT -d x "$one/"
 	[ "$code" -eq 404 ]
-	[ -z "$(curl -sSf "$one")" ]
+	prints_nothing curl -sSf "$one"
 	put x "$one/$(printf 'k%.0s' {1..255})"
 	put x "$one/@lock?reserved=1"
 	[ "$(curl -sSf "$two/@lock")" = x ]
@@ -418,7 +418,7 @@ has_connections() { # URL COUNT
 	[ "$(curl -sSf "$two" | jq -r '"\(.key)=\(.data)"' | xargs)" = 'jobs/2=2 jobs/1=1b' ]
 	[ "$(curl -sSf "$two?raw" | xargs)" = '2 1b' ]
 	[ "$(curl -sSf "$three?key=jobs/1" | jq -r .data)" = 1b ]
-	[ -z "$(curl -sSf "$three?prefix=jobs/3")" ]
+	prints_nothing curl -sSf "$three?prefix=jobs/3"
 
 	curl -sSN "$three?prefix=jobs/&follow=1" >seen 3>&- &
 	echo "$!" >pid
@@ -528,7 +528,7 @@ b 3600000' ]
 		ask -X DELETE -H 'If-None-Match: *' "$(url_of "$id")/v1/members/3"
 		[ "$code" -eq 400 ]
 	done
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 	run -0 curl -sS -w '%{http_code}' -d x \
 		"${RAFT_ENDPOINTS%%,*}/v1/log?if=a=1"
 	[[ $output == *"POST /v1/keys takes the same body"*400 ]]

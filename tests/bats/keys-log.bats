@@ -112,8 +112,8 @@ has_forgotten() { # ID INDEX
 	[ "$(raft-dump --raw)" = $'job1\njob2' ]
 	[ "$(raft-dump --raw "$RAFT_CLUSTER_DIR/1")" = $'job1\njob2' ]
 	[ "$(curl -sSf "$RAFT_ENDPOINTS/v1/log?raw")" = $'job1\njob2' ]
-	[ -z "$(table 1)" ]
-	[ -z "$(raft-dump --latest "$RAFT_CLUSTER_DIR/1")" ]
+	prints_nothing table 1
+	prints_nothing raft-dump --latest "$RAFT_CLUSTER_DIR/1"
 	[ "$(table 1 '?raw&prefix=@own/')" = secret ]
 	[ "$(raft-dump --raw -k '@*' "$RAFT_CLUSTER_DIR/1")" = secret ]
 	raft-dump --all | grep secret

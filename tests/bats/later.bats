@@ -71,7 +71,7 @@ is_due_at() { # TIME SAME
 	[[ $output == *'at most 200 bytes'* ]]
 	raft-append --in=1d -k "$(printf %0200d 0)" 7
 	[ "$(waiting | cut -d ' ' -f 2 | xargs)" = '1 2 3 4 5 6 7' ]
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 	# A name that a user might choose is an ordinary session.
 	raft-append --session=raftkit-later-1 once
 	raft-append --session=raftkit-later-1 once

@@ -192,13 +192,13 @@ end() { # SIGNAL PID
 
 	end TERM "$node"
 	serve a --require-tls --socket-dir=no
-	[ -z "$(ls run)" ]
+	prints_nothing ls run
 }
 
 @test "local users: a member without the directory runs, and says what is open" {
 	chown "$BOB" run
 	serve a
-	[ -z "$(ls run)" ]
+	prints_nothing ls run
 	as "$BOB" raft-append -e "$url" x
 	[ "$(grep -c 'every user of this host is an admin.*require-tls' a.trace)" -eq 1 ]
 	# Programs are not drawn to it from the cluster that they use.

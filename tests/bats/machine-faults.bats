@@ -24,7 +24,7 @@ says() { # ID PATTERN
 }
 
 leads_not() { # ID
-	[ "$(leader_id)" != "$1" ]
+	[ "$(leader_id)" -ne "$1" ]
 }
 
 @test "machine: an entry that kills the program stops it, until it is skipped" {

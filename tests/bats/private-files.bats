@@ -63,7 +63,7 @@ give_away() { # FILE...
 	ln -s ../elsewhere "$name.prom"
 	raft-backup -q --metrics=metrics backups
 	grep -q raftkit_backup_timestamp_seconds "$name.prom"
-	[ -z "$(ls elsewhere)" ]
+	prints_nothing ls elsewhere
 	[ "$(<victim)" = precious ]
 }
 

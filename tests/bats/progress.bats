@@ -71,7 +71,7 @@ left_over() {
 	wait "$terminal"
 	# Nobody knows how long the machine let it wait.
 	[ $((${EPOCHREALTIME/./} - began)) -ge 2000000 ] ||
-		run ! grep -a $'\x1b' screen
+		run -1 grep -a $'\x1b' screen
 }
 
 @test "progress: none with -q, on a dumb terminal, in a file or a pipe" {
@@ -92,7 +92,7 @@ left_over() {
 	wait
 	[ ! -s file ]
 	[ ! -s pipe ]
-	run ! grep -a appending quiet dumb unset behind
+	run -1 grep -a appending quiet dumb unset behind
 	[ "$(grep -c '^[1-9]' quiet dumb unset behind | grep -c ':1')" -eq 4 ]
 }
 
@@ -146,7 +146,7 @@ left_over() {
 	wait "$terminal"
 	# Each line of the trace begins where the other one was erased.
 	left_over | grep -q '^raft-node: listening on '
-	run ! grep -a '[^J]raft-node: [lms]' screen
+	run -1 grep -a '[^J]raft-node: [lms]' screen
 }
 
 @test "progress: a terminal that is stopped does not hold up the work" {

@@ -149,7 +149,7 @@ most 1048576" ]]
 	[ -z "$output" ]
 	[[ ${stderr_lines[0]} == *"not 0123456789abcdef"* ]]
 	[[ ${stderr_lines[1]} == "  "* ]]
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 }
 
 @test "raft-append: arguments, lines, NULs and JSON come back exactly" {
@@ -247,7 +247,7 @@ most 1048576" ]]
 	cluster_start 1
 	index=$(raft-append a)
 	[ "$(raft-append --print=index b)" -eq $((index + 1)) ]
-	[ -z "$(raft-append --print=none c)" ]
+	prints_nothing raft-append --print=none c
 	raft-append -J d | holds ".index == $((index + 3)) and .term > 0"
 	[ "$(raft-append --format='%i=%d;' e f)" = \
 		"$((index + 4))=e;$((index + 5))=f;" ]
@@ -472,7 +472,7 @@ c" ]
 	refuses 2 'line 4: field' '\n{"data":"a"}\n\n{}\n' -J
 	refuses 7 'line 3: 10 bytes' '{"data":"a"}\n\n{"data":"1234567890"}\n' -J
 	refuses 7 'more than 65536 entries' "$(seq 65537)"
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 	seq 20000 | raft-append --all-or-nothing --print=none
 	raft-dump --raw | cmp - <(seq 20000)
 	run -2 raft-append --all-or-nothing --resume=ck a

@@ -238,7 +238,7 @@ setup() {
 		.floor.append_sync_p50_us > 0 and
 		.floor.overwrite_sync_p50_us > 0 and
 		.floor.sequential_mb_per_second > 0' <<<"$output"
-	[ -z "$(ls floor)" ]
+	prints_nothing ls floor
 	run -0 raft-bench -d 1s --batch=10 --floor
 	[[ $output == *"floor three bare processes, files in $RAFT_CLUSTER_DIR"* ]]
 	[[ $output == *"ratio rate "* ]]
@@ -327,7 +327,7 @@ is_refused() { # ENDPOINT WHY
 		-e "$(url_of 1),$1"
 	[ -z "$output" ]
 	[ "${stderr_lines[0]}" = "raft-bench: ${1#*//}: its certificate $2" ]
-	[ -z "$(raft-dump --raw -e "$(url_of 1)")" ]
+	prints_nothing raft-dump --raw -e "$(url_of 1)"
 }
 
 @test "raft-bench: a member's certificate that is not trusted is refused" {

@@ -159,7 +159,8 @@ dead() { # ID
 	leader=$(raft-status --leader)
 	raft-cluster kill leader
 	raft-append 'after'
-	[ "$(raft-status --leader)" != "$leader" ]
+	run -0 --separate-stderr raft-status --leader
+	[ "$output" != "$leader" ]
 }
 
 @test "raft-cluster: restart brings a killed member back" {
@@ -218,7 +219,7 @@ dead() { # ID
 	run -7 --separate-stderr raft-cluster run -n 3 -- sh -c \
 		'seq 3 | raft-append --print=none; raft-dump --raw; exit 7' <<<'in'
 	[ "$output" = $'1\n2\n3' ]
-	[ -z "$(ls -A "$TMPDIR")" ]
+	prints_nothing ls -A "$TMPDIR"
 	[ "$(raft-cluster run -n 1 -- cat <<<'in')" = in ]
 	RAFT_CLUSTER_DIR=$BATS_TEST_TMPDIR/cluster
 }
@@ -240,7 +241,7 @@ dead() { # ID
 	kill "$(cat pid)"
 	flock -w 60 "$left" true
 	raft-cluster run -n 1 -- true
-	[ -z "$(ls -A "$TMPDIR")" ]
+	prints_nothing ls -A "$TMPDIR"
 	flock -n "$member"
 }
 
@@ -300,5 +301,5 @@ dead() { # ID
 	kill "$run"
 	wait "$run" || [ $? -eq 143 ]
 	run ! kill -0 "$command"
-	[ -z "$(ls -A "$TMPDIR")" ]
+	prints_nothing ls -A "$TMPDIR"
 }

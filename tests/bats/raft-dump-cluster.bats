@@ -96,7 +96,7 @@ says_the_same() { # DIR
 	grep . out | cmp - <(seq 100)
 	# Who asked for this member has it still, and others are sent away.
 	kill "$stale"
-	run ! grep -qx 100 stale
+	run -1 grep -qx 100 stale
 	sends_away() {
 		[ "$(curl -sS -m 10 -o problem -w '%{http_code}' \
 			"$url&follow=1")" = 403 ]

@@ -31,7 +31,7 @@ now() {
 	export TZ
 	for day in yesterday today; do
 		[ "$(raft-dump --raw --since="$day" | paste -sd ,)" = a,b ]
-		[ -z "$(raft-dump --raw --until="$day")" ]
+		prints_nothing raft-dump --raw --until="$day"
 	done
 	run -2 --separate-stderr raft-dump --since=lately
 	[[ $stderr == *"'lately' is not a time like"*yesterday* ]]
@@ -87,7 +87,7 @@ now() {
 	url="$(url_of 1)/v1/log?raw"
 	[ "$(curl -sS -m 60 "$url&since=$between" | paste -sd ,)" = c,d ]
 	[ "$(curl -sS -m 60 "$url&until=$between" | paste -sd ,)" = a,b ]
-	[ -z "$(curl -sS -m 60 "$url&since=$between&until=$between")" ]
+	prints_nothing curl -sS -m 60 "$url&since=$between&until=$between"
 	run -0 curl -sS -m 60 "$url&since=yesterday"
 	[[ $output == *"since=yesterday: not a time like "* ]]
 }
@@ -101,7 +101,7 @@ now() {
 	[ "$(raft-dump --raw -n 9 --since="$ahead" --until="$ahead")" = a ]
 	behind=$(TZ=UTC+3 date -d "$at" +%Y-%m-%dT%H:%M:%S.%3N-03:00)
 	[ "$(raft-dump --raw -n 9 --since="$behind" --until="$behind")" = a ]
-	[ -z "$(raft-dump --since=2999-12-31T23:59:59Z)" ]
+	prints_nothing raft-dump --since=2999-12-31T23:59:59Z
 }
 
 @test "raft-dump: a time without a zone is the time here" {
@@ -115,8 +115,8 @@ now() {
 			before=$(date -d -2min "+$form")
 			after=$(date -d '2 days' "+$form")
 			[ "$(raft-dump --raw --since="$before" --until="$after")" = a ]
-			[ -z "$(raft-dump --raw --since="$after")" ]
-			[ -z "$(raft-dump --raw --until="$before")" ]
+			prints_nothing raft-dump --raw --since="$after"
+			prints_nothing raft-dump --raw --until="$before"
 		done
 	done
 }

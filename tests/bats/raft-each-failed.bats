@@ -30,9 +30,9 @@ failed() { # JQ-FILTER
 }
 
 keys_of_jobs() {
-	raft-dump --latest -k '@each-job/*'
-	raft-dump --latest -k '@each-retry/*'
-	raft-dump --latest -k 'g/failed/*'
+	raft-dump --latest -k '@each-job/*' &&
+		raft-dump --latest -k '@each-retry/*' &&
+		raft-dump --latest -k 'g/failed/*'
 }
 
 @test "raft-each --failed: shows host, status or signal, time and the last message" {
@@ -60,7 +60,7 @@ keys_of_jobs() {
 	raft-each --drop "$first" -g g -- $((first + 3))
 	[ "$(failed .data)" = 'kill -9 $$' ]
 	raft-each -g g --drop
-	[ -z "$(keys_of_jobs)" ]
+	prints_nothing keys_of_jobs
 }
 
 @test "raft-each: a background process that keeps standard error does not hold the worker" {
@@ -84,7 +84,7 @@ keys_of_jobs() {
 	for _ in 1 2 3; do raft-each -g g --retry 3>&- & done
 	wait
 	[ -z "$(failed .index)" ]
-	[ -z "$(raft-each -g other --drain -- cat)" ]
+	prints_nothing raft-each -g other --drain -- cat
 	# The jobs outlive their entries.
 	raft-forget --yes --before="$((b + 1))"
 	drain -j3 --tries=2
@@ -97,7 +97,7 @@ keys_of_jobs() {
 	raft-each -g g --retry
 	drain
 	[ "$(sort -n "$OUT" | uniq -c | awk '{ print $1, $2, $3 }' | paste -sd,)" = "2 $a jobs,4 $b jobs" ]
-	[ -z "$(keys_of_jobs)" ]
+	prints_nothing keys_of_jobs
 	run -0 --separate-stderr raft-each -g new -k jobs --drain -- cat
 	[[ $stderr == *"forgotten entries are left out"* ]]
 }
@@ -135,7 +135,7 @@ keys_of_jobs() {
 	raft-each -g g/sub --remove
 	[ "$(raft-dump --latest --raw -k 'g/failed/*')" = false ]
 	raft-each -g g --drop
-	[ -z "$(keys_of_jobs)" ]
+	prints_nothing keys_of_jobs
 }
 
 @test "raft-each --retry: does not repeat what a new group of that name has done" {
@@ -216,7 +216,7 @@ keys_of_jobs() {
 	[ "$status" -eq 143 ]
 	[ "$(wc -l <"$OUT")" -eq 3 ]
 	[ "$(raft-each -g g -k jobs -j3 --drain -- awk 1 | sort | paste -sd,)" = 1,2,3,4,5 ]
-	[ -z "$(keys_of_jobs)" ]
+	prints_nothing keys_of_jobs
 }
 
 @test "raft-each --latest: skips the versions that became outdated during a run" {

@@ -349,7 +349,7 @@ finish_after_kills() {
 	run -7 raft-forget --yes --before="$last"
 	[[ $output == *"the group new has not done the entries"* ]]
 	raft-each --remove -g new
-	[ -z "$(raft-status --groups -J)" ]
+	prints_nothing raft-status --groups -J
 	raft-forget --yes --before="$last"
 }
 
@@ -367,7 +367,7 @@ finish_after_kills() {
 	# Nothing is left of a worker that waited for entries.
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
-	[ -z "$(raft-dump --latest -k '@each/@workers/*')" ]
+	prints_nothing raft-dump --latest -k '@each/@workers/*'
 	raft-status --groups -J | holds 'select(.group == "b").workers == 0'
 }
 
@@ -423,7 +423,7 @@ finish_after_kills() {
 	touch "$OUT.back"
 	raft-cluster resume all
 	wait_for grep -x 112 "$OUT"
-	[ -z "$(raft-each -g a --failed -J)" ]
+	prints_nothing raft-each -g a --failed -J
 	kill "$worker"
 	wait "$worker" || [ "$?" -eq 143 ]
 }
@@ -433,7 +433,7 @@ finish_after_kills() {
 	start_worker -g a --ttl=3s -- sh -c 'cat >>"$OUT"'
 	wait_for eval '[ -n "$(raft-dump --latest -k "@each/@workers/*")" ]'
 	kill -STOP "$worker"
-	wait_for eval '[ -z "$(raft-dump --latest -k "@each/@workers/*")" ]'
+	wait_for prints_nothing raft-dump --latest -k '@each/@workers/*'
 	kill -CONT "$worker"
 	raft-append 1
 	wait_for test -s "$OUT"
@@ -451,7 +451,7 @@ finish_after_kills() {
 	wait_for test -s "$OUT.pid"
 	guard=$(pgrep -P "$worker")
 	kill -STOP "$worker" "$guard"
-	wait_for eval '[ -z "$(raft-dump --latest -k "@each/@workers/*")" ]'
+	wait_for prints_nothing raft-dump --latest -k '@each/@workers/*'
 	touch "$OUT.back"
 	kill -CONT "$worker"
 	wait "$worker"
@@ -583,7 +583,7 @@ finish_after_kills() {
 	kill "$worker"
 	wait "$worker" || true
 	raft-each --remove -g old
-	run ! grep -q '^old ' <(raft-status --groups)
+	run -1 grep -q '^old ' <(raft-status --groups)
 	run ! raft-each --remove -g old
 	[[ $output == *"there is no group old"* ]]
 	# A new one of that name begins with the first entry.

@@ -11,7 +11,7 @@ setup() {
 
 # Whatever it has found, it leaves nothing behind.
 teardown() {
-	[ -z "$(ls -A "$TMPDIR")" ]
+	prints_nothing ls -A "$TMPDIR"
 }
 
 # Check a program with the built-in lines: STATUS is expected.

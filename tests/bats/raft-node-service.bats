@@ -32,7 +32,7 @@ STATUS=Stopped' ]
 	cd "$BATS_TEST_TMPDIR"
 	serve_until "@raftkit-$$-$RANDOM" READY=1
 	grep -q STOPPING=1 told
-	run ! grep WATCHDOG told
+	run -1 grep WATCHDOG told
 }
 
 @test "raft-node: a start that takes long asks for more time" {

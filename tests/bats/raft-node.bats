@@ -137,5 +137,5 @@ catches_both() { # PID
 	kill "${pid[running]}" "${pid[next]}"
 	wait "${pid[running]}" "${pid[next]}"
 	diff left <(basename -a "${dir[running]}" "${dir[next]}" | sort)
-	[ -z "$(ls -A "$TMPDIR")" ]
+	prints_nothing ls -A "$TMPDIR"
 }

@@ -63,8 +63,8 @@ shows() { # PATTERN
 	wait_for shows ' 20$'
 	picture >last
 	[ "$(wc -l <last)" -le 12 ]
-	run ! grep -E '.{40}' last
-	run ! grep -P '[^\x00-\x7f]' last
+	run -1 grep -E '.{40}' last
+	run -1 grep -P '[^\x00-\x7f]' last
 }
 
 @test "raft-status -w: the work is shown, and what failed comes first and in red" {
@@ -94,7 +94,7 @@ shows() { # PATTERN
 	grep -aE $'^\x1b\\[1;31m[123] .*connection refused\x1b\\[m' text
 	NO_COLOR=1 wait_for on_terminal 150
 	grep -a 'ID  *ROLE .* COMMIT ' text
-	run ! grep -aF $'\x1b[1;31m' text
+	run -1 grep -aF $'\x1b[1;31m' text
 }
 
 @test "raft-status -w: a lost cluster is said, and found again" {
@@ -119,7 +119,7 @@ shows() { # PATTERN
 		d
 	}' >after
 	grep -q '^healthy: ' after
-	run ! grep $'\x1b' after
+	run -1 grep $'\x1b' after
 }
 
 @test "raft-status -w: a pipe gets one state after the other, as text" {
@@ -127,7 +127,7 @@ shows() { # PATTERN
 	raft-status -w100ms | head -n 9 >text
 	[ "$(grep -c '^ID ROLE ' text)" -ge 2 ]
 	[ "$(grep -c '^healthy: ' text)" -ge 2 ]
-	run ! grep $'\x1b' text
+	run -1 grep $'\x1b' text
 }
 
 @test "raft-status -w: a signal that ends it at once leaves the terminal as before" {
@@ -157,5 +157,5 @@ shows() { # PATTERN
 	watcher=$!
 	rows() { [ "$(grep -ac healthy typescript)" -gt 2 ]; }
 	wait_for rows
-	run ! grep -aq $'\x1b' typescript
+	run -1 grep -aq $'\x1b' typescript
 }

@@ -7,7 +7,8 @@ setup() {
 }
 
 leader_is_not() { # URL
-	[ "$(raft-status --leader)" != "$1" ]
+	local leader
+	leader=$(raft-status --leader) && [ "$leader" != "$1" ]
 }
 
 @test "raft-status: --help goes to standard output and shows examples" {

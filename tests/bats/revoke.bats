@@ -165,7 +165,7 @@ offer() { # DIR ID [CLIENT]
 	raft-cert revoke "$RAFT_TLS" bob
 	raft-append third
 	wait "$reader" || true
-	run ! grep third seen
+	run -1 grep third seen
 }
 
 @test "revoke: without a cluster it says what to copy" {

@@ -307,7 +307,7 @@ serve() { # OPTION...
 	chown -h 65534:65534 own own/link || skip "needs root"
 	run -1 raft-cert new own/link 127.0.0.1
 	run -1 raft-cert new own/link/tls 127.0.0.1
-	[ -z "$(ls safe)" ]
+	prints_nothing ls safe
 	chown -h 0:0 own/link
 	raft-cert new own/link/ 127.0.0.1
 	[ "$(stat -c %u safe/key.pem)" = "$(stat -c %u safe)" ]
@@ -339,7 +339,7 @@ serve() { # OPTION...
 	'
 	[ "$(grep -ac 'secret 99' open)" -gt 0 ]
 	[ -s closed ]
-	run ! grep -a secret closed
+	run -1 grep -a secret closed
 }
 
 @test "tls: a member renews its certificate, and a wrong file leaves the old one" {
@@ -416,5 +416,5 @@ serve() { # OPTION...
 	wait_for grep 'the token is not known here' why
 	raft-append --tls=certs 'carl must not see this'
 	wait $! || [ $? -eq 8 ]
-	run ! grep 'must not' seen
+	run -1 grep 'must not' seen
 }

@@ -49,7 +49,7 @@ says() { # TEXT
 	lead_by 2
 	raft-cluster restart 2
 	raft-append y
-	run ! grep 'a witness leads' "$RAFT_CLUSTER_DIR/3.trace"
+	run -1 grep 'a witness leads' "$RAFT_CLUSTER_DIR/3.trace"
 }
 
 @test "witness: there is only one, and it is replaced like a data member" {

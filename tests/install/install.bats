@@ -43,7 +43,7 @@ on_installed() { # NAME...
 	[[ "$output" == "raft-node $version ($commit), "* ]]
 	dpkg-deb --fsys-tarfile "$MADE"/builder/raftkit-*/build/libraftkit-dev_*.deb |
 		tar -xO --wildcards '*/raftkit.pc' | grep -xF "Version: $version"
-	run ! grep -E 'R(UN)?PATH' <(readelf -d "$MADE"/installed/usr/bin/raft-*)
+	run -1 grep -E 'R(UN)?PATH' <(readelf -d "$MADE"/installed/usr/bin/raft-*)
 }
 
 @test "install: systemd finds nothing wrong with the units, nor too open" {

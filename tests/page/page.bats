@@ -134,7 +134,7 @@ late=2020-01-01T10:00:00.000Z forced=2020-01-01T09:00:00.000Z"
 	picture silent
 	raft-cluster restart "$leader"
 	wait_for shows h1 'stopped: start member '
-	[ -z "$(complaints)" ]
+	prints_nothing complaints
 	[ "$(origins)" = "$(url_of "$leader")" ]
 }
 
@@ -186,7 +186,7 @@ argument_of() { # N
 	raft-member add --learner 2 "127.0.0.1:$(free_port)"
 	wait_for shows '#to-do' 'Member 2 is down'
 	picture no-script
-	[ -z "$(complaints)" ]
+	prints_nothing complaints
 }
 
 @test "page: a browser without certificate is told how to get in, and gets in" {

@@ -117,7 +117,7 @@ header_of() { # HEADER PATH [CURL-OPTION...]
 	# The group has done three of five mails.
 	raft-each -k mail -g mailers --drain -- sh -c 'cat; echo' >"$out"
 	[ "$(xargs <"$out")" = 'mail 4 mail 5' ]
-	[ -z "$(raft-once schema-42 -- echo again)" ]
+	prints_nothing raft-once schema-42 -- echo again
 	raft-lock deploy -- true
 	raft-forget --yes --before="$((erased + 1))"
 	raft-cluster down
@@ -153,7 +153,7 @@ values() {
 	echo "--limit=5s $machine" >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster up
 	[ "$(values)" = 'hello v60 w120 5' ]
-	run ! grep -h 'the machine failed' "$RAFT_CLUSTER_DIR"/*.trace
+	run -1 grep -h 'the machine failed' "$RAFT_CLUSTER_DIR"/*.trace
 	raft-cluster down
 	rm -r "$RAFT_CLUSTER_DIR"
 	# The first entries are forgotten, so this one needs its state.

@@ -343,7 +343,7 @@ has_recorded() { # ID JSON
 	done
 	# Reading keys changes nothing, and neither does a key that cannot be.
 	[ "$(curl -sS "$(url_of 1)/v1/keys/a" | jq -r .detail)" = 'no such key: a' ]
-	[ -z "$(curl -sSf "$(url_of 2)/v1/keys")" ]
+	prints_nothing curl -sSf "$(url_of 2)/v1/keys"
 	curl -sS -X PUT -d x "$(url_of 3)/v1/keys/a*" | holds '.status == 400'
 	for id in 1 2 3; do
 		start_with "$OLD" "$id"

@@ -46,7 +46,7 @@ setup() {
 	raft-each -g g --failed -J |
 		holds ".index == $index and .data == \"1\" and .reason == null"
 	raft-each -g g --retry
-	[ -z "$("$OLD/raft-each" -g g -k 'jobs/*' --drain -- cat)" ]
+	prints_nothing "$OLD/raft-each" -g g -k 'jobs/*' --drain -- cat
 	for _ in 1 2; do
 		raft-each -g g -k 'jobs/*' --drain -- sh -c 'echo "$RAFT_INDEX $RAFT_KEY $(cat)" >>"$OUT"'
 		raft-each -g g --retry

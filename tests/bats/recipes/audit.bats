@@ -38,7 +38,7 @@ is_forgotten() { # TEXT
 	on host3 save-audit 3>&- &
 	late=$!
 	wait_for test -e "$MNT/host3.held"
-	[ -z "$(ls "$MNT/audit")" ]
+	prints_nothing ls "$MNT/audit"
 	record second{1..20}
 	hold host1 ln after
 	cron_runs host1 /etc/cron.d/audit 3>&- &

@@ -36,7 +36,7 @@ has_failed() { # PATTERN
 	for host in host2 host3; do hold $host gzip; done
 	follow 'systemctl enable'
 	wait_for on host1 "[ \$(ls /mnt/running.* | wc -l) -ge 2 ]"
-	[ -z "$(ls "$MNT/out")" ]
+	prints_nothing ls "$MNT/out"
 	host_kill host1
 	for host in host2 host3; do release $host gzip; done
 

@@ -23,7 +23,7 @@ alert_of() { # HOST
 	hold host1 sync
 	cron_runs host1 /etc/cron.d/site 3>&- &
 	wait_for test -e "$MNT/host1.held"
-	[ -z "$(ls "$MNT/archive")" ]
+	prints_nothing ls "$MNT/archive"
 	host_kill host1
 	cron_runs host2 /etc/cron.d/site 3>&- &
 	second=$!
@@ -42,12 +42,12 @@ alert_of() { # HOST
 	release host1 sync
 	host_boot host1
 	run -0 cron_runs host1 /etc/cron.d/site
-	[ -z "$(ls "$MNT/archive")" ]
+	prints_nothing ls "$MNT/archive"
 
 	mv "$MNT"/{site,away}
 	run -2 follow --force
 	[[ $(alert_of host3) == *'CRITICAL - site'*"$(name_of host1)"* ]]
-	[ -z "$(ls "$MNT/archive")" ]
+	prints_nothing ls "$MNT/archive"
 	mv "$MNT"/{away,site}
 	follow --force
 	[ -z "$(alert_of host3)" ]
