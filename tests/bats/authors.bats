@@ -157,6 +157,6 @@ is_delivered() {
 	as alice raft-append a
 	ask . 1 /v1/log -d b -H 'Raft-Authors: "x"'
 	[ "$(authors)" = '- -' ]
-	raft-dump -J -y configuration |
-		holds -s 'length > 0 and all(.data | fromjson.version == null)'
+	raft-dump -J --all | holds -s 'length > 0 and
+		all(.type != "configuration" or (.data | fromjson.version == null))'
 }
