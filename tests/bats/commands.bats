@@ -41,7 +41,7 @@ ends_with() { # STATUS PID
 		run ! sh -c 'HOLDER=$$ exec raft-lock a -- sh -c "$1"' sh '
 			setsid sh -c "echo \$\$ >pid; exec sleep 1000" >/dev/null 2>&1 3>&- &
 			until [ -s pid ]; do sleep 0.1; done; '"$ending"
-		run -1 grep '^State:.[^Z]' "/proc/$(cat pid)/status"
+		run ! grep '^State:.[^Z]' "/proc/$(cat pid)/status"
 	done
 }
 
