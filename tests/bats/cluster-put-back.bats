@@ -9,6 +9,7 @@ setup() {
 }
 
 all_is_confirmed() {
+	# shellcheck disable=SC2016 # They are jq's.
 	curl -sS "$(raft-status --leader)/v1/status" |
 		holds '.last as $last | [.streams[].match] == [$last, $last]'
 }

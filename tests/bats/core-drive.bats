@@ -13,6 +13,7 @@ drive() {
 # "new" objects for core 1, and whether each is refused.
 refuses() { # OBJECT...
 	run -0 drive < <(printf '{"core":1,"new":%s}\n' "$@")
+	# shellcheck disable=SC2016 # They are jq's.
 	holds -s --argjson count $# 'length == $count and all(
 		[.core, .rc] == [1, -1] and (.error | length) > 0)' <<<"$output" || {
 		printf 'not all refused:\n%s\n' "$output"

@@ -252,6 +252,7 @@ header() { # NAME
 	while IFS=' ' read -r key url; do
 		put "$url" "$one/$url"
 		[ "$(curl -sSf "$two/$url")" = "$url" ]
+		# shellcheck disable=SC2016 # They are jq's.
 		curl -sSfG --data-urlencode "key=${key//_/ }" "$three" |
 			holds --arg key "${key//_/ }" '.key == $key'
 	done <<-'END'

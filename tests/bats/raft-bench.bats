@@ -58,6 +58,7 @@ setup() {
 	for what in entry range newest; do
 		run -0 --separate-stderr raft-bench --read=$what -N 200 -c 7 -J
 		[ -z "$stderr" ]
+		# shellcheck disable=SC2016 # They are jq's.
 		holds --arg what "$what" '.errors == 0 and .entries == 200 and
 			.read == $what and .level == "linearizable" and
 			.requests == (if $what == "range" then 2 else 200 end)

@@ -57,13 +57,13 @@ passes_on_clean() { # NAME
 	cluster_start 1
 	for name in nobody lock guard; do
 		mkdir "$name"
-		cd "$name"
+		cd "$name" || return
 		mkfifo go
 		lock_begin --ttl=10s --after="$CLEANUP" "$name" -- sh -c "trap '' TERM; $COMMAND"
 		[ "$name" = nobody ] || kill -STOP "${!name}"
 		[ "$name" != lock ] || stopped=$lock
 		locks+=("$lock")
-		cd ..
+		cd "$BATS_TEST_TMPDIR" || return
 	done
 	raft-cluster pause all
 	for name in nobody lock guard; do wait_for grep -qs cleaned "$name/order"; done

@@ -104,6 +104,7 @@ changes() {
 
 # Whether each configuration says by which directories it knows the voters.
 voters_are_known() {
+	# shellcheck disable=SC2016 # They are jq's.
 	raft-dump -J -y configuration | holds -s 'map(.data | fromjson |
 		.incarnations as $i | .voters | map($i["\(.)"] != null)) |
 		flatten | length > 0 and all'

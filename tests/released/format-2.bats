@@ -53,6 +53,7 @@ prints_as_it_did() { # SOURCE FORM OPTION...
 		prints_as_it_did "$source" raw --raw
 		prints_as_it_did "$source" latest -J --latest
 		# There may be more fields.
+		# shellcheck disable=SC2016 # They are jq's.
 		raft-dump --meta -J "$source" | holds --slurpfile was \
 			"expected/${source//\//-}.meta" '. * $was[0] == .'
 		[ -f "$source" ] || raft-dump --check "$source"
