@@ -347,6 +347,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 {
 	struct cmd_lease *l = &h->lease;
 	struct cmd_deadlines deadlines = {0, 0}; /* These start nothing. */
+	const char *reason = "its lease was not renewed in time";
 	bool is_killed = false;
 	uint64_t due_ms;
 
@@ -380,10 +381,12 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 			 strerror(h->result.error));
 	if (!h->result.is_lost)
 		return cmd_result_status(&h->result);
+	if (h->guard.fd < 0 && !is_killed)
+		reason = "the guard was killed";
+	else if (l->state.problem[0] != '\0')
+		reason = l->state.problem;
 	cmd_warn(h->cmd, "the lock was lost, and the command ended: %s",
-		 l->state.problem[0] != '\0'
-			 ? l->state.problem
-			 : "its lease was not renewed in time");
+		 reason);
 	return CMD_STATUS_LOST;
 }
 

@@ -536,6 +536,18 @@ finish_after_kills() {
 	[ "$(cat "$OUT")" = 1 ]
 }
 
+@test "raft-each: it names its guard, too, if that is killed during a run" {
+	local status=0
+	cluster_start 1
+	raft-append 1
+	start_worker -g a -- sh -c 'echo runs >"$OUT"; exec sleep 1000' 2>"$OUT.err"
+	wait_for test -s "$OUT"
+	kill -9 "$(pgrep -P "$worker")"
+	wait "$worker" || status=$?
+	[ "$status" -eq 125 ]
+	grep "the command ended: the guard was killed" "$OUT.err"
+}
+
 # In containers all may be process 1 of a host of the same name.
 @test "raft-each: two workers may have the same host name and process id" {
 	needs_namespaces
