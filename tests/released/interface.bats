@@ -1,8 +1,9 @@
 #!/usr/bin/env bats
 
-# What commit 458e4b4 offered: interface.txt has a fact on each line, and each must
-# still be true; there may be more. Of replies, only the names of the fields are
-# compared. exits.txt has exit statuses.
+# What commits 458e4b4 and 3a34355c offered: interface.txt has a fact on each line, and
+# each must still be true; there may be more. Of replies, only the names of the fields
+# are compared. exits.txt has exit statuses. interface-5.txt and exits-5.txt have those
+# of a cluster with a witness, jobs, a queue and locks.
 
 load ../bats/helpers
 
@@ -13,9 +14,9 @@ setup() {
 
 # Print the facts of these KINDS that standard input lacks, and fail if there are
 # any.
-has_all() { # KINDS
+has_all() { # KINDS [FILE]
 	local -x LC_ALL=C
-	grep -E "^($1) " "$BATS_TEST_DIRNAME/interface.txt" | sort >was
+	grep -E "^($1) " "$BATS_TEST_DIRNAME/${2:-interface.txt}" | sort >was
 	[ -s was ]
 	sort -u | comm -23 was - >missing
 	cat missing
@@ -96,6 +97,16 @@ say_routes() {
 	done
 }
 
+say_header_names() {
+	sed -nE 's/^(Raft-[A-Za-z-]+|ETag|Idempotency-Replayed):.*/header \1/p'
+}
+
+# With the names of their labels.
+say_metric_names() {
+	sed -nE 's/^(raftkit_[a-z_]+)(\{(.*)\})? [^ ]+$/\1 \3/p' |
+		sed -E 's/="[^"]*"//g; s/^/metric /; s/ $//'
+}
+
 say_headers() {
 	{
 		ask GET /v1/log/1 -D - -o /dev/null
@@ -106,7 +117,7 @@ say_headers() {
 			ask POST /v1/log -H 'Idempotency-Key: s/1' -d x -D - \
 				-o /dev/null
 		done
-	} | sed -nE 's/^(Raft-[A-Za-z-]+|ETag|Idempotency-Replayed):.*/header \1/p'
+	} | say_header_names
 }
 
 @test "interface: all routes, fields, headers and metrics are there" {
@@ -118,21 +129,13 @@ say_headers() {
 	leader=https://${leader#*://}
 	say_routes >facts
 	say_headers >>facts
-	# With the names of their labels.
-	ask GET /metrics | sed -nE 's/^(raftkit_[a-z_]+)(\{(.*)\})? [^ ]+$/\1 \3/p' |
-		sed -E 's/="[^"]*"//g; s/^/metric /; s/ $//' >>facts
+	ask GET /metrics | say_metric_names >>facts
 	has_all 'route|field|header|metric' <facts
 }
 
-@test "interface: exit statuses are as they were" {
+# Run the commands of FILE, and fail if any has another exit status.
+exit_as_they_did() { # FILE
 	local wanted command got tries differs=
-	SAFE=1 cluster_start 3 "$STEADY"
-	raft-status --wait=healthy
-	raft-append --print=none -k a -- x
-	raft-lock held -- sh -c 'touch locked
-		while [ -e locked ] && [ ! -e released ]; do sleep 0.1; done' 3>&- &
-	wait_for test -e locked
-	unset RAFT_TIMEOUT
 	while read -r wanted command <&8; do
 		[[ $wanted == [0-9]* ]] || continue
 		# On a busy machine a member may lag for a moment.
@@ -146,6 +149,66 @@ say_headers() {
 			"$tries" "$command"
 		tail -n 3 said
 		differs=1
-	done 8<"$BATS_TEST_DIRNAME/exits.txt"
+	done 8<"$BATS_TEST_DIRNAME/$1"
 	[ -z "$differs" ]
+}
+
+@test "interface: exit statuses are as they were" {
+	SAFE=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	raft-append --print=none -k a -- x
+	raft-lock held -- sh -c 'touch locked
+		while [ -e locked ] && [ ! -e released ]; do sleep 0.1; done' 3>&- &
+	wait_for test -e locked
+	unset RAFT_TIMEOUT
+	exit_as_they_did exits.txt
+}
+
+# The names of the fields that each command of interface-5.txt prints.
+say_json() {
+	local command
+	sed -n 's/^json \(.*\): .*/\1/p' "$BATS_TEST_DIRNAME/interface-5.txt" | uniq |
+		while read -r command; do
+			RAFT_TIMEOUT='' bash -c "$command" </dev/null |
+				jq -r --arg command "$command" '"json \($command): \(keys[])"'
+		done
+}
+
+say_work_routes() {
+	local path
+	say_route GET /v1/work
+	say_route GET /v1/sessions/s
+	say_route POST '/v1/later?in=1h&key=a' -d x -H 'Accept: application/json'
+	say_route LOCK /v1/keys/state -d '{"ID":"1"}'
+	say_route POST '/v1/keys/state?ID=1' -d x
+	say_route POST '/v1/keys/state?ID=2' -d x
+	say_route UNLOCK /v1/keys/state -d '{"ID":"1"}'
+	say_route POST /v1/access -d '{"revoked":"","tokens":""}'
+	for path in /v1/revoked /v1/status /v1/cluster /v1/members; do
+		say_route GET "$path"
+	done
+}
+
+@test "interface: all that tells of a witness, jobs, queues and locks is there" {
+	local exports
+	exports=$(raft-cluster up -s --witness -o "--sign-head=1d $STEADY")
+	eval "$exports"
+	raft-status --wait=healthy
+	wait_for raft-dump --print-head
+	RAFT_TIMEOUT='' exit_as_they_did exits-5.txt
+	leader=$(raft-status --leader)
+	leader=https://${leader#*://}
+	{
+		say_json
+		say_work_routes
+		ask GET /v1/keys/q -D - -o /dev/null | say_header_names
+		ask GET /metrics | cat - raftkit-work-*.prom | say_metric_names
+		raft-each -g env -k q --drain -- env |
+			sed -nE 's/^(RAFT_[A-Z]+)=.*/variable raft-each \1/p'
+		leader=$(url_of 3) # Ask the witness.
+		leader=https://${leader#*://}
+		say_route GET /v1/status
+		say_route GET /v1/log/1
+	} >facts
+	has_all '[a-z]+' interface-5.txt <facts
 }
