@@ -4,8 +4,9 @@
 
 load ../bats/helpers
 
-find_both() {
-	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh") || return
+# shellcheck disable=SC2120 # Most take the oldest.
+find_both() { # [COMMIT]
+	OLD=$(sh "$BATS_TEST_DIRNAME/build.sh" "$@") || return
 	NEW=$(dirname "$(command -v raft-node)")
 	export OLD NEW
 }

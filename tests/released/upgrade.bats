@@ -3,69 +3,10 @@
 # The released version and this one work together: members of both form one
 # cluster, and the programs of each know the members of the other.
 
-load both
+load moves
 
 setup_file() {
 	find_both
-}
-
-teardown() {
-	[ -z "$appender" ] || kill "$appender" 2>/dev/null || true
-	cluster_stop
-}
-
-# Print numbers, a thousand at a time, until there is a file `enough`.
-numbers() {
-	local from
-	for ((from = 1; ; from += 1000)); do
-		[ ! -e enough ] || break
-		seq "$from" $((from + 999))
-		sleep 0.1
-	done
-}
-
-# Start member ID with the programs in BIN.
-start_with() { # BIN ID
-	PATH=$1:$PATH raft-cluster restart "$2"
-	[ "/proc/$(cat "$RAFT_CLUSTER_DIR/$2.pid")/exe" -ef "$1/raft-node" ]
-	"$OLD/raft-status" -t 60s --wait=healthy
-	"$NEW/raft-status" -t 60s --wait=healthy
-}
-
-# Have the members, in this order, go on with the programs in BIN. The first is
-# away until it needs a snapshot, which the other version then sends.
-move_to() { # BIN ID ID ID
-	local last
-	raft-cluster kill "$2"
-	# Either of the others may lag, and either may lead.
-	last=$({ field_of "$3" last && field_of "$4" last; } | sort -n | tail -n 1)
-	wait_for compacted_by "$3" $((last + 1))
-	wait_for compacted_by "$4" $((last + 1))
-	start_with "$1" "$2"
-	grep -q 'installed the snapshot' "$RAFT_CLUSTER_DIR/$2.trace"
-	start_with "$1" "$3"
-	start_with "$1" "$4"
-}
-
-# From FROM's programs to TO's and back while entries come; then all that was
-# acknowledged is in every member, once.
-there_and_back() { # FROM TO
-	local bin
-	cd "$BATS_TEST_TMPDIR" || return
-	PATH=$1:$PATH cluster_start 3 --snapshot-logs-since-last=1000 \
-		--trailing-entries=100
-	numbers | tee lines |
-		"$OLD/raft-append" -t 60s --session=load --print=none &
-	appender=$!
-	move_to "$2" 1 2 3
-	move_to "$1" 3 2 1
-	touch enough
-	wait "$appender"
-	down_with lines
-	for bin in "$OLD" "$NEW"; do
-		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{1,2}
-		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{2,3}
-	done
 }
 
 @test "upgrade: a released cluster moves to this version and back under load" {
@@ -326,7 +267,8 @@ has_recorded() { # ID JSON
 	[[ $(put 1 x) == '200 '* ]]
 	"$OLD/raft-node" serve -D "$BATS_TEST_TMPDIR/4" --id=4 -l "$url" \
 		--join="$(url_of 1)" 2>"$BATS_TEST_TMPDIR/4.trace" 3>&- &
-	appender=$! # For teardown.
+	# shellcheck disable=SC2034 # For teardown.
+	appender=$!
 	wait_for grep -q "$cause" "$RAFT_CLUSTER_DIR/$(leader_id).trace"
 	wait_for grep -q "$cause" "$BATS_TEST_TMPDIR/4.trace"
 	verdict_ends_with "; not upgraded yet: 4"
@@ -395,7 +337,8 @@ has_recorded() { # ID JSON
 	cd "$BATS_TEST_TMPDIR"
 	printf '%s\n' first value lease last >wanted
 	"$OLD/raft-dump" -f --raw -n 4 >out 3>&- &
-	appender=$! # For teardown.
+	# shellcheck disable=SC2034 # For teardown.
+	appender=$!
 	wait_for cmp out wanted
 }
 
@@ -484,7 +427,8 @@ start_first() { # BIN
 	PATH=$NEW:$PATH cluster_start 3 "$STEADY"
 	raft-append --print=none 1
 	"$OLD/raft-dump" -f --raw >out 3>&- &
-	appender=$! # For teardown.
+	# shellcheck disable=SC2034 # For teardown.
+	appender=$!
 	wait_for grep -qx 1 out
 	leader=$(raft-status --leader)
 	raft-member remove \
@@ -496,18 +440,5 @@ start_first() { # BIN
 
 # They find it by LD_LIBRARY_PATH before their own.
 @test "upgrade: programs linked with the released library run with this one" {
-	export LD_LIBRARY_PATH=$NEW/../lib PATH=$OLD:$PATH
-	[ "$(raft-node --version)" = "$("$NEW/raft-node" --version)" ]
-	cluster_start 3 "$STEADY"
-	seq 100 >"$BATS_TEST_TMPDIR/lines"
-	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
-	raft-dump --raw | cmp - "$BATS_TEST_TMPDIR/lines"
-	raft-member remove 3
-	raft-status --wait=members=2
-	raft-snapshot take
-	raft-snapshot save -o "$BATS_TEST_TMPDIR/x.snap"
-	raft-snapshot inspect --verify "$BATS_TEST_TMPDIR/x.snap"
-	raft-bench -N 1000
-	raft-cluster down
-	raft-dump --check "$RAFT_CLUSTER_DIR/1"
+	run_with_our_library
 }

@@ -1,0 +1,82 @@
+# moves.bash - moving a cluster, and programs, from one version to the other
+#
+# For `load`. It needs OLD and NEW, as both.bash finds them.
+
+load both
+
+teardown() {
+	[ -z "$appender" ] || kill "$appender" 2>/dev/null || true
+	cluster_stop
+}
+
+# Print numbers, a thousand at a time, until there is a file `enough`.
+numbers() {
+	local from
+	for ((from = 1; ; from += 1000)); do
+		[ ! -e enough ] || break
+		seq "$from" $((from + 999))
+		sleep 0.1
+	done
+}
+
+# Start member ID with the programs in BIN.
+start_with() { # BIN ID
+	PATH=$1:$PATH raft-cluster restart "$2"
+	[ "/proc/$(cat "$RAFT_CLUSTER_DIR/$2.pid")/exe" -ef "$1/raft-node" ]
+	"$OLD/raft-status" -t 60s --wait=healthy
+	"$NEW/raft-status" -t 60s --wait=healthy
+}
+
+# Have the members, in this order, go on with the programs in BIN. The first is
+# away until it needs a snapshot, which the other version then sends.
+move_to() { # BIN ID ID ID
+	local last
+	raft-cluster kill "$2"
+	# Either of the others may lag, and either may lead.
+	last=$({ field_of "$3" last && field_of "$4" last; } | sort -n | tail -n 1)
+	wait_for compacted_by "$3" $((last + 1))
+	wait_for compacted_by "$4" $((last + 1))
+	start_with "$1" "$2"
+	grep -q 'installed the snapshot' "$RAFT_CLUSTER_DIR/$2.trace"
+	start_with "$1" "$3"
+	start_with "$1" "$4"
+}
+
+# From FROM's programs to TO's and back while entries come; then all that was
+# acknowledged is in every member, once.
+there_and_back() { # FROM TO
+	local bin
+	cd "$BATS_TEST_TMPDIR" || return
+	PATH=$1:$PATH cluster_start 3 --snapshot-logs-since-last=1000 \
+		--trailing-entries=100
+	numbers | tee lines |
+		"$OLD/raft-append" -t 60s --session=load --print=none &
+	appender=$!
+	move_to "$2" 1 2 3
+	move_to "$1" 3 2 1
+	touch enough
+	wait "$appender"
+	down_with lines
+	for bin in "$OLD" "$NEW"; do
+		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{1,2}
+		"$bin/raft-dump" --diff "$RAFT_CLUSTER_DIR"/{2,3}
+	done
+}
+
+# Use the programs in OLD with the library of NEW, also in the rest of the test.
+run_with_our_library() {
+	export LD_LIBRARY_PATH=$NEW/../lib PATH=$OLD:$PATH
+	[ "$(raft-node --version)" = "$("$NEW/raft-node" --version)" ]
+	cluster_start 3 "$STEADY"
+	seq 100 >"$BATS_TEST_TMPDIR/lines"
+	raft-append --print=none <"$BATS_TEST_TMPDIR/lines"
+	raft-dump --raw | cmp - "$BATS_TEST_TMPDIR/lines"
+	raft-member remove 3
+	raft-status --wait=members=2
+	raft-snapshot take
+	raft-snapshot save -o "$BATS_TEST_TMPDIR/x.snap"
+	raft-snapshot inspect --verify "$BATS_TEST_TMPDIR/x.snap"
+	raft-bench -N 1000
+	raft-cluster down
+	raft-dump --check "$RAFT_CLUSTER_DIR/1"
+}
