@@ -16,6 +16,7 @@
 #include "members/members.h"
 #include "members/standing.h"
 #include "members/versions.h"
+#include "node/overwritten.h"
 #include "node/put_back.h"
 #include "node/reply.h"
 #include "node/scrub.h"
@@ -216,18 +217,23 @@ trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
 }
 
 static json_t *
-error_text(const struct node *n)
+error_text(struct node *n)
 {
 	char own[MEMBERS_TROUBLE_BYTES];
 	const char *text = trouble(n, own);
+	struct bytes debt = {0};
+	json_t *value;
 
+	if (text == NULL && n->owed.index == 0)
+		text = overwritten_trouble(n, own, sizeof own);
 	if (text != NULL)
 		return json_string(text);
 	if (n->owed.index == 0)
 		return json_null();
-	return json_sprintf("%s: no vote until entry %" PRIu64
-			    " is here again; keep the others up",
-			    put_back_reason(n), n->owed.index);
+	put_back_describe(n, &debt);
+	value = json_stringn((const char *)debt.data, debt.len);
+	bytes_close(&debt);
+	return value;
 }
 
 /* Add which version of the cluster's format this member supports; for a leader,

@@ -17,7 +17,9 @@
 #include "members/members.h"
 #include "members/peers.h"
 #include "members/versions.h"
+#include "node/overwritten.h"
 #include "node/reply.h"
+#include "node/torn.h"
 
 /* How long an append may wait for the one before it. */
 #define EARLY_MS 30
@@ -358,6 +360,7 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 
 	versions_note(n, c->sent.to, m->knows);
 	space_heard(n, c->sent.to, m->is_full);
+	torn_hear(n, m);
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
 		states_heard(n, m);
 	if (!bootstrap_hold_vote(n, &m->message) &&
@@ -615,7 +618,9 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	struct step_lines lines = {.lines = pm->body.data};
 	int rc;
 
-	if (space_refuse_append(n, r, m, pm->body))
+	torn_hear(n, pm);
+	if (space_refuse_append(n, r, m, pm->body) ||
+	    overwritten_refuse(n, r, m))
 		return;
 	if (m->type == MESSAGE_APPEND) {
 		lines.first = m->as.append.prev.index + 1;

@@ -17,9 +17,8 @@
 /* The pause between two rounds of requests. */
 #define ROUND_MS 200
 
-/* How many election timeouts a torn write waits for members that are silent;
- * PUT_BACK_TORN_TIMEOUTS if it has its end. */
-#define TORN_TIMEOUTS 5
+/* A repair that waits starts again after this time, if that may help. */
+#define AGAIN_MS 10000
 
 /* What the other members have said in one round. */
 struct survey {
@@ -29,6 +28,8 @@ struct survey {
 	struct id_set silent;   /* Voters that did not answer. */
 	size_t impaired;        /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */
+	struct id_set witnesses;
+	bool data_has_more; /* A data member's log is newer than `whole`. */
 };
 
 void
@@ -43,6 +44,18 @@ repair_free(struct repair *r)
 	log_salvage_free(r->salvage);
 	snapshot_header_close(&r->snapshot);
 	mem_free(r);
+}
+
+struct repair_need
+repair_need(const struct repair *r)
+{
+	return r != NULL ? r->need : (struct repair_need){.index = 0};
+}
+
+void
+repair_postpone_need(struct repair *r)
+{
+	r->is_need_postponed = true;
 }
 
 /* ---- the end ---- */
@@ -268,18 +281,36 @@ begin_round(struct node *n)
 
 /* ---- deciding ---- */
 
+/* Where the log of another member ends; false if it has not said. */
+static bool
+find_end(const struct node *n, const struct rk_member_status *m,
+	 struct log_end *end)
+{
+	char text[24];
+
+	end->index = m->last;
+	return m->reachable && m->id != n->self.id &&
+	       rk_member_value(m, "last_term", text, sizeof text) &&
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &end->term);
+}
+
+static bool
+is_leader(const struct log_salvaged *s, const struct rk_member_status *m)
+{
+	return strcmp(m->role, "leader") == 0 && m->term >= s->hard_state.term;
+}
+
 static void
 note_member(const struct node *n, const struct log_salvaged *s,
 	    const struct rk_member_status *m, struct survey *v)
 {
-	struct log_end end = {m->last, 0};
-	char text[24];
+	struct log_end end;
 
-	if (!m->reachable || m->id == n->self.id ||
-	    !rk_member_value(m, "last_term", text, sizeof text) ||
-	    !bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &end.term))
+	if (m->witness && v->witnesses.count < LIMIT_MEMBERS)
+		id_set_add(&v->witnesses, m->id);
+	if (!find_end(n, m, &end))
 		return;
-	if (strcmp(m->role, "leader") == 0 && m->term >= s->hard_state.term)
+	if (is_leader(s, m))
 		v->leader = newer(v->leader, end);
 	if (end.index > s->whole.index && v->had.count < LIMIT_MEMBERS)
 		id_set_add(&v->had, m->id);
@@ -288,6 +319,8 @@ note_member(const struct node *n, const struct log_salvaged *s,
 		return;
 	id_set_remove(&v->silent, m->id);
 	v->newest = newer(v->newest, end);
+	v->data_has_more |= !id_set_contains(&v->witnesses, m->id) &&
+			    !vote_may_grant(end, s->whole);
 	/* One that runs may owe entries, and says so as its error. */
 	v->impaired += m->error[0] != '\0';
 	if (strcmp(m->role, "repairing") != 0)
@@ -306,9 +339,18 @@ take_survey(const struct node *n, const struct log_salvaged *s)
 		id_set_add(&v.silent, old->ids[i]);
 	id_set_remove(&v.silent, n->self.id);
 	id_set_add(&v.had, n->self.id);
+	roles_witnesses(n, &v.witnesses);
 	for (i = 0; i < r->found->count; i++)
 		note_member(n, s, &r->found->members[i], &v);
 	return v;
+}
+
+/* A leader has all that is committed, and all that it may yet commit with this
+ * member's acknowledgement. */
+static bool
+has_leader(const struct log_salvaged *s, const struct survey *v)
+{
+	return v->leader.index != 0 && v->leader.index >= s->commit;
 }
 
 /* Whether enough members have said where their logs end to know what this one
@@ -318,35 +360,49 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 		 const struct survey *v)
 {
 	const struct configuration *c = &n->repair->configuration;
-	uint64_t timeouts = (n->now_ms - n->started_ms) /
-			    n->settings.core.election_timeout_max_ms;
 
-	if (v->silent.count == 0 ||
-	    (c->old.count == 0 &&
-	     1 + v->silent.count + v->impaired <= c->voters.count / 2))
-		return true;
-	switch (s->ending) {
-	case LOG_ENDING_KNOWN:
-		return true;
-	case LOG_ENDING_TORN:
-		return timeouts >= TORN_TIMEOUTS;
-	case LOG_ENDING_DOUBTFUL:
-		return timeouts >= PUT_BACK_TORN_TIMEOUTS;
-	case LOG_ENDING_LOST:
-		break;
-	}
-	return false;
+	return s->ending == LOG_ENDING_KNOWN || has_leader(s, v) ||
+	       v->silent.count == 0 ||
+	       (c->old.count == 0 &&
+		1 + v->silent.count + v->impaired <= c->voters.count / 2);
 }
 
-/* Whether the member may take part, and up to which entry it owes. A leader has
- * all that is committed, and all that it may yet commit with this member's
- * acknowledgement. */
+/* Whether a silent data member is likely to have the only other copy of the
+ * last write. With a witness, an entry is on two disks rather than three. */
 static bool
-may_continue(const struct node *n, const struct log_salvaged *s,
-	     const struct survey *v, struct log_end *owed)
+awaits_only_copy(const struct survey *v)
+{
+	size_t i = 0;
+
+	while (i < v->silent.count &&
+	       id_set_contains(&v->witnesses, v->silent.ids[i]))
+		i++;
+	return v->witnesses.count != 0 && i < v->silent.count &&
+	       !v->data_has_more;
+}
+
+/* Whether the member stops waiting for the others, and cuts a torn write off.
+ */
+static bool
+gives_up(const struct node *n, const struct log_salvaged *s,
+	 const struct survey *v)
+{
+	return s->ending != LOG_ENDING_LOST &&
+	       torn_wait_is_over(n, n->started_ms,
+				 s->ending == LOG_ENDING_TORN
+					 ? TORN_TIMEOUTS
+					 : TORN_DOUBTFUL_TIMEOUTS,
+				 awaits_only_copy(v));
+}
+
+/* Whether the member knows up to which entry it owes, and a member runs that
+ * has had these entries. */
+static bool
+find_debt(const struct node *n, const struct log_salvaged *s,
+	  const struct survey *v, struct log_end *owed)
 {
 	*owed = s->had;
-	if (v->leader.index != 0 && v->leader.index >= s->commit) {
+	if (has_leader(s, v)) {
 		if (s->ending == LOG_ENDING_LOST ||
 		    s->ending == LOG_ENDING_DOUBTFUL)
 			*owed = v->leader;
@@ -354,8 +410,53 @@ may_continue(const struct node *n, const struct log_salvaged *s,
 	}
 	if (s->ending != LOG_ENDING_KNOWN)
 		*owed = newer(s->had, v->newest);
-	return has_heard_enough(n, s, v) &&
+	return (has_heard_enough(n, s, v) || gives_up(n, s, v)) &&
 	       (s->missing_to == 0 || vote_may_grant(s->had, v->running));
+}
+
+/* Whether a log that ends at `whole` would lose entries that may be needed. */
+static bool
+would_drop(const struct log_salvaged *s, struct log_end owed)
+{
+	return s->seen > s->whole.index && !vote_may_grant(owed, s->whole);
+}
+
+/* Whether the log of `m` may replace this one: what it does not have is not
+ * committed. */
+static bool
+has_newer_log(const struct node *n, const struct log_salvaged *s,
+	      const struct rk_member_status *m, struct log_end owed)
+{
+	struct log_end end;
+
+	return find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
+	       end.index >= s->commit &&
+	       (is_leader(s, m) || vote_may_grant(owed, end));
+}
+
+/* Fetch a newer log as far as this one reaches, and use it instead. False if no
+ * member gives one; r->call is set until that is known. */
+static bool
+replace_log(struct node *n, const struct log_salvaged *s, struct log_end owed)
+{
+	struct repair *r = n->repair;
+	struct log_copy *c = &r->copy;
+	uint64_t count;
+
+	for (; c->turn < r->found->count; repair_skip_copy(r)) {
+		if (!has_newer_log(n, s, &r->found->members[c->turn], owed))
+			continue;
+		if (repair_fetch_copy(n))
+			return false;
+		count = c->last.index - log_salvage_settled(r->salvage);
+		if (log_salvage_replace(
+			    r->salvage,
+			    (struct slice){c->lines.data, c->lines.len})) {
+			r->taken += count;
+			return true;
+		}
+	}
+	return false;
 }
 
 static void
@@ -392,12 +493,29 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 		bytes_append_text(&text, "; waiting for ");
 		append_ids(&text, &v->silent);
 	}
+	if (s->missing_to == 0 && s->ending != LOG_ENDING_LOST &&
+	    awaits_only_copy(v))
+		torn_append_advice(n, &text);
 	snprintf(trouble, sizeof trouble, "%.*s", (int)text.len,
 		 (const char *)text.data);
 	bytes_close(&text);
 	if (strcmp(trouble, r->trouble) != 0)
 		trace_line(n->trace, TRACE_WARNING, "%s", trouble);
 	memcpy(r->trouble, trouble, sizeof trouble);
+}
+
+/* Whether the member should start again although its log is not repaired: to
+ * fetch a snapshot, or to read again what the disk could not read. */
+static bool
+should_restart(const struct node *n, const struct log_salvaged *s)
+{
+	const struct repair *r = n->repair;
+
+	if (n->now_ms - n->started_ms < AGAIN_MS)
+		return r->need.index != 0 && !r->is_need_postponed;
+	return r->need.index != 0 ||
+	       (s->is_unreadable &&
+		(s->missing_to != 0 || s->ending == LOG_ENDING_LOST));
 }
 
 /* All members that may have lines were asked. True: the repair is over. */
@@ -408,22 +526,29 @@ end_round(struct node *n, const struct log_salvaged *s)
 	struct survey v = take_survey(n, s);
 	struct rk_error err;
 	struct log_end owed;
-	bool continues = may_continue(n, s, &v, &owed);
 
-	if (!continues && s->missing_to != 0 && repair_merge_histories(n))
+	if (find_debt(n, s, &v, &owed) &&
+	    (!would_drop(s, owed) || replace_log(n, s, owed))) {
+		r->need.index = 0;
+		if (!has_heard_enough(n, s, &v))
+			torn_give_up(n, s->hard_state.term);
+		if (finish(n, owed, &err))
+			n->ending.fatal = err;
+		return true;
+	}
+	if (r->call != NULL ||
+	    ((s->missing_to != 0 || s->seen > s->whole.index) &&
+	     repair_merge_histories(n)))
 		return false;
 	rk_cluster_status_free(r->found);
 	r->found = NULL;
 	r->next_ms = n->now_ms + ROUND_MS;
-	if (!continues) {
-		explain(n, s, &v);
-		if (r->histories.next_ms == 0)
-			r->histories.next_ms = n->now_ms;
-		return false;
-	}
-	if (finish(n, owed, &err))
-		n->ending.fatal = err;
-	return true;
+	if (should_restart(n, s))
+		return true;
+	explain(n, s, &v);
+	if (r->histories.next_ms == 0)
+		r->histories.next_ms = n->now_ms;
+	return false;
 }
 
 bool
@@ -439,7 +564,8 @@ repair_tick(struct node *n)
 			r->found = NULL;
 		census_free(r->census);
 		r->census = NULL;
-		r->turn = 0;
+		r->turn = r->copy.turn = 0;
+		r->need.index = 0;
 	}
 	if (r->census != NULL || r->call != NULL)
 		return false;

@@ -120,23 +120,46 @@ repair_handle(void *node, struct inbound_request *r)
 	}
 }
 
+/* Append the lines from the entry `*from` on that are in one place, and move
+ * `*from` past them. */
+static enum rk_code
+read_some(struct node *n, rk_index *from, struct bytes *out,
+	  struct rk_error *err)
+{
+	size_t room = REPAIR_LINES_BYTES - out->len;
+	struct core_status s;
+	enum rk_code rc;
+
+	core_status(n->core, &s);
+	if (*from == 0 || *from > s.last.index ||
+	    (*from < s.first && n->apply.is_paused))
+		return RK_ABSENT;
+	if (*from < s.first)
+		return history_read(machine_history(n->machine), *from, s.first,
+				    room, out, from, err);
+	rc = node_read_lines(n, *from, s.last.index + 1, room, out, from, err);
+	/* The member that asks may have what this log has lost. */
+	if (rc == RK_CORRUPT)
+		node_retire(n, err);
+	return rc;
+}
+
 void
 repair_handle_log(struct node *n, struct inbound_request *r)
 {
-	rk_index from = wanted_entry(r), end;
-	enum rk_code rc = RK_OK;
+	rk_index from = wanted_entry(r);
 	struct bytes body = {0};
-	struct core_status s;
 	struct rk_error err;
+	enum rk_code rc;
+	size_t len;
 
-	core_status(n->core, &s);
-	if (from >= s.first && from <= s.last.index)
-		rc = node_read_lines(n, from, s.last.index + 1,
-				     REPAIR_LINES_BYTES, &body, &end, &err);
-	else if (from != 0 && from < s.first && !n->apply.is_paused)
-		rc = history_read(machine_history(n->machine), from, s.first,
-				  REPAIR_LINES_BYTES, &body, &end, &err);
-	if (rc && rc != RK_ABSENT)
+	do {
+		len = body.len;
+		rc = read_some(n, &from, &body, &err);
+	} while (!rc && body.len > len && body.len < REPAIR_LINES_BYTES);
+	if (rc)
+		body.len = len;
+	if (rc && rc != RK_ABSENT && len == 0)
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL, "%s", err.text);
 	else
 		reply_send(n, r, 200, "application/x-ndjson", &body);

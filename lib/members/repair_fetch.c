@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/clock.h"
+#include "base/line.h"
 #include "base/mem.h"
 #include "members/repair_parts.h"
 
@@ -13,6 +14,21 @@
 /* The pause between two attempts to merge the members' histories, which may be
  * large. */
 #define MERGE_MS 5000
+
+/* A snapshot is fetched instead of a longer copy of a log. */
+#define COPY_MOST_BYTES (256U << 20)
+
+static void
+ask(struct node *n, const struct rk_member_status *m,
+    struct outbound_request request)
+{
+	request.url = m->address;
+	request.lane = LANE_STATUS;
+	request.deadline_ms = FETCH_MS;
+	request.max_reply_bytes = 2 * REPAIR_LINES_BYTES + LIMIT_LINE_BYTES;
+	request.user = n->repair;
+	n->repair->call = node_ask(n, request);
+}
 
 /* ---- lines for the holes ---- */
 
@@ -43,17 +59,12 @@ ask_next(struct node *n, size_t *turn, rk_index index,
 {
 	struct repair *r = n->repair;
 
-	request.lane = LANE_STATUS;
-	request.deadline_ms = FETCH_MS;
-	request.max_reply_bytes = 2 * REPAIR_LINES_BYTES + LIMIT_LINE_BYTES;
-	request.user = r;
 	for (; *turn < r->found->count; ++*turn) {
 		const struct rk_member_status *m = &r->found->members[*turn];
 
 		if (!m->reachable || m->id == n->self.id || m->last < index)
 			continue;
-		request.url = m->address;
-		r->call = node_ask(n, request);
+		ask(n, m, request);
 		return true;
 	}
 	return false;
@@ -68,6 +79,81 @@ repair_fetch_lines(struct node *n, rk_index from)
 	return ask_next(
 		n, &n->repair->turn, from,
 		(struct outbound_request){.path = path, .done = on_lines});
+}
+
+/* ---- a copy of a newer log ---- */
+
+void
+repair_skip_copy(struct repair *r)
+{
+	bytes_close(&r->copy.lines);
+	r->copy = (struct log_copy){.turn = r->copy.turn + 1};
+}
+
+/* Append the lines that continue the copy; false if there are none. Beyond
+ * `commit` the other log may have changed since the last reply, so only an
+ * equal term shows that both parts belong together. */
+static bool
+extend_copy(struct log_copy *c, struct slice lines, rk_index commit)
+{
+	struct line line = {0};
+	size_t len = 0;
+
+	while (c->last.index < c->to && len < lines.len &&
+	       line_scan_next(lines.data + len, lines.len - len, true, &line) &&
+	       line.index == c->last.index + 1 && line.type != RK_ENTRY_GONE &&
+	       (len > 0 || c->lines.len == 0 || c->last.index <= commit ||
+		line.term == c->last.term)) {
+		c->last = (struct log_end){line.index, line.term};
+		len += line.len;
+	}
+	bytes_append(&c->lines, lines.data, len);
+	return len > 0;
+}
+
+static void
+on_copy(void *user, struct outbound_call *call,
+	const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	struct log_copy *c = &r->copy;
+	const struct rk_member_status *m;
+	int status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
+
+	(void)call;
+	r->call = NULL;
+	m = &r->found->members[c->turn];
+	if (status == 200 && c->lines.len < COPY_MOST_BYTES &&
+	    extend_copy(c, reply->body, m->commit))
+		return;
+	/* The entry is erased or forgotten there; or that version does not give
+	 * lines. */
+	if ((status == 200 || status == 404) && !m->witness &&
+	    m->applied > c->last.index) {
+		r->need.index = c->last.index + 1;
+		snprintf(r->need.url, sizeof r->need.url, "%s", m->address);
+	}
+	repair_skip_copy(r);
+}
+
+bool
+repair_fetch_copy(struct node *n)
+{
+	struct repair *r = n->repair;
+	struct log_copy *c = &r->copy;
+	const struct rk_member_status *m = &r->found->members[c->turn];
+	rk_index seen = log_salvage_state(r->salvage).seen;
+	char path[64];
+
+	if (c->lines.len == 0)
+		c->last.index = log_salvage_settled(r->salvage);
+	c->to = seen < m->last ? seen : m->last;
+	if (c->last.index >= c->to)
+		return false;
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64,
+		 c->last.index + 1);
+	ask(n, m, (struct outbound_request){.path = path, .done = on_copy});
+	return true;
 }
 
 /* ---- merging histories ---- */
@@ -156,4 +242,5 @@ void
 repair_drop_fetched(struct repair *r)
 {
 	drop_histories(&r->histories);
+	bytes_close(&r->copy.lines);
 }

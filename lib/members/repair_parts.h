@@ -5,6 +5,7 @@
 
 #include "core/quorum.h"
 #include "members/repair.h"
+#include "node/torn.h"
 #include "store/log_salvage.h"
 #include "wire/census.h"
 
@@ -22,6 +23,14 @@ struct histories {
 	uint64_t next_ms; /* Of the next attempt; 0: none is needed yet. */
 };
 
+/* Another member's log, from the last settled entry of this one on. */
+struct log_copy {
+	struct bytes lines;
+	struct log_end last; /* It is complete up to this entry. */
+	rk_index to;         /* The last entry that is needed. */
+	size_t turn;         /* Whose it is: an index in `found`. */
+};
+
 struct repair {
 	struct snapshot_header snapshot;
 	struct log_salvage *salvage;
@@ -35,9 +44,12 @@ struct repair {
 	struct rk_cluster_status *found; /* Its result, until the round ends. */
 	size_t turn;                     /* The one that is asked for lines. */
 	struct histories histories;
+	struct log_copy copy;
+	struct repair_need need;
+	bool is_need_postponed;
 	struct outbound_call *call;
 	uint64_t next_ms; /* When the next round begins. */
-	char trouble[256];
+	char trouble[TORN_TEXT_BYTES];
 };
 
 static inline struct log_end
@@ -52,6 +64,13 @@ void repair_write_status(const struct node *n, struct bytes *out);
 /* Ask the next member of this round for the lines from the entry `from` on.
  * False: all were asked. */
 bool repair_fetch_lines(struct node *n, rk_index from);
+
+/* Fetch more of the log of the member at r->copy.turn. If it cannot give that,
+ * the turn passes. False: r->copy is complete. */
+bool repair_fetch_copy(struct node *n);
+
+/* Discard r->copy, and pass the turn. */
+void repair_skip_copy(struct repair *r);
 
 /* Fetch the next block of a history, or merge them all. False: there is nothing
  * more to do in this round. */

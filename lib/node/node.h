@@ -334,6 +334,14 @@ enum debt {
 	DEBT_TORN, /* They may have been in a last write that is incomplete. */
 };
 
+/* Entries that were saved before a leader replaced them: overwritten.c. */
+struct overwritten {
+	rk_index from;       /* Those from here on were saved last, */
+	rk_term term;        /* for the leader of this term. */
+	char name[96];       /* Of such a file; or "". */
+	rk_term failed_term; /* None could be written for this leader. */
+};
+
 /* Requests that are held: api/waiter.h. All fields 0: none. */
 struct waiter_list {
 	struct waiter *head;
@@ -394,15 +402,16 @@ struct node {
 	struct waiter_list waiters;
 	size_t waiter_count; /* In all lists, and the queued changes. */
 
-	struct log_end owed;      /* put_back.c */
-	enum debt debt;           /* put_back.c */
-	struct diverged diverged; /* same_log.c */
-	struct id_set down;       /* peers.c */
-	struct versions versions; /* versions.c */
-	struct states states;     /* states.c */
-	struct roles roles;       /* roles.c */
-	struct witness witness;   /* witness.c */
-	struct founding founding; /* bootstrap.c */
+	struct log_end owed;            /* put_back.c */
+	enum debt debt;                 /* put_back.c */
+	struct overwritten overwritten; /* overwritten.c */
+	struct diverged diverged;       /* same_log.c */
+	struct id_set down;             /* peers.c */
+	struct versions versions;       /* versions.c */
+	struct states states;           /* states.c */
+	struct roles roles;             /* roles.c */
+	struct witness witness;         /* witness.c */
+	struct founding founding;       /* bootstrap.c */
 	/* bootstrap.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;
 	struct prng prng;            /* For that. */

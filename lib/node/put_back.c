@@ -4,6 +4,7 @@
 
 #include "base/error.h"
 #include "core/quorum.h"
+#include "node/torn.h"
 #include "store/twin.h"
 
 /* The file has the last entry that this member had confirmed and now lacks:
@@ -52,17 +53,22 @@ save(const struct node *n, struct log_end owed, struct rk_error *err)
 static void
 expire_torn_debt(struct node *n)
 {
-	uint64_t most_ms = PUT_BACK_TORN_TIMEOUTS *
-			   n->settings.core.election_timeout_max_ms;
 	uint64_t since_ms = n->started_ms;
+	struct id_set witnesses;
 	struct rk_error err;
 
+	if (n->debt != DEBT_TORN || core_leader(n->core) != 0 ||
+	    n->ending.retired.code)
+		return;
 	/* A leader may have spared a witness for a long time. */
 	if (n->settings.witness != 0 && core_contact_ms(n->core) > since_ms)
 		since_ms = core_contact_ms(n->core);
-	if (n->debt != DEBT_TORN || core_leader(n->core) != 0 ||
-	    n->now_ms < since_ms + most_ms || n->ending.retired.code ||
-	    save(n, (struct log_end){0, 0}, &err))
+	roles_witnesses(n, &witnesses);
+	if (!torn_wait_is_over(n, since_ms, TORN_DOUBTFUL_TIMEOUTS,
+			       witnesses.count != 0))
+		return;
+	torn_give_up(n, core_term(n->core));
+	if (save(n, (struct log_end){0, 0}, &err))
 		return;
 	error_set(&err, RK_CORRUPT,
 		  "no leader has sent what the torn write may have had");
@@ -97,6 +103,18 @@ put_back_follow(struct node *n)
 			   n->dir, owed.index);
 }
 
+static const char *
+reason(const struct node *n)
+{
+	static const char *const reasons[] = {
+		[DEBT_PUT_BACK] = "put back to an earlier state",
+		[DEBT_DAMAGED] = "the log was damaged",
+		[DEBT_TORN] = "the last write was incomplete",
+	};
+
+	return reasons[n->debt];
+}
+
 enum rk_code
 put_back_owe(struct node *n, struct log_end owed, enum debt debt,
 	     struct rk_error *err)
@@ -112,20 +130,19 @@ put_back_owe(struct node *n, struct log_end owed, enum debt debt,
 	trace_line(n->trace, TRACE_WARNING,
 		   "%s: entries up to %" PRIu64 " may have been confirmed, and "
 		   "are missing; the leader sends them again",
-		   put_back_reason(n), owed.index);
+		   reason(n), owed.index);
 	return RK_OK;
 }
 
-const char *
-put_back_reason(const struct node *n)
+void
+put_back_describe(const struct node *n, struct bytes *text)
 {
-	static const char *const reasons[] = {
-		[DEBT_PUT_BACK] = "put back to an earlier state",
-		[DEBT_DAMAGED] = "the log was damaged",
-		[DEBT_TORN] = "the last write was incomplete",
-	};
-
-	return reasons[n->debt];
+	bytes_printf(text, "%s: no vote until entry %" PRIu64 " is here again",
+		     reason(n), n->owed.index);
+	if (n->debt == DEBT_TORN && core_leader(n->core) == 0)
+		torn_append_advice(n, text);
+	else
+		bytes_append_text(text, "; keep the others up");
 }
 
 void

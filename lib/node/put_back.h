@@ -9,12 +9,6 @@
 
 #include "node/node.h"
 
-/* After a power cut, the last write may have been acknowledged and then
- * damaged. But nearly always it was just unfinished, and a member that is gone
- * for good must not stop the others. So DEBT_TORN expires after this many
- * election timeouts, if there is no leader. */
-#define PUT_BACK_TORN_TIMEOUTS 100
-
 /* Call this at the start: it sets n->owed, for struct core_start. */
 RK_CHECKED enum rk_code put_back_read(struct node *n, struct rk_error *err);
 
@@ -27,8 +21,8 @@ void put_back_follow(struct node *n);
 RK_CHECKED enum rk_code put_back_owe(struct node *n, struct log_end owed,
 				     enum debt debt, struct rk_error *err);
 
-/* Why this member owes entries. */
-const char *put_back_reason(const struct node *n);
+/* For the status: append what this member owes, and why. */
+void put_back_describe(const struct node *n, struct bytes *text);
 
 /* Report that `member` is in an earlier state, as this leader has found. */
 void put_back_found(const struct node *n, rk_id member);

@@ -154,6 +154,9 @@ static const struct row rows[] = {
 	 AT(witness)},
 	{"witness-space", KIND_BYTES, "64MiB", 4096, 1024 * GIB,
 	 "what a witness keeps for a member that is away", AT(witness_space)},
+	{"torn-wait", KIND_DURATION, "5m", 0, 366 * DAY_MS,
+	 "with a witness: how long a torn last write waits for a silent member",
+	 AT(torn_wait_ms)},
 	{"sync", KIND_SYNC, "full", 0, 1,
 	 "full, or off: a power cut loses entries", 0},
 };

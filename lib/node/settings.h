@@ -17,6 +17,7 @@ struct node_settings {
 	uint64_t snapshot_bytes_per_second; /* 0: no limit. */
 	uint64_t max_entry_bytes;
 	uint64_t scrub_ms;     /* 0: never. */
+	uint64_t torn_wait_ms; /* See torn.h. */
 	uint64_t sign_head_ms; /* 0: never. */
 	/* The leader removes a member that is silent for this long; 0:
 	 * never. */

@@ -265,6 +265,7 @@ reactor_finish(struct reactor *r, struct rk_error *err)
 				   n->ending.fatal.text);
 		}
 	}
+	r->start.need = repair_need(n->repair);
 	*err = n->ending.fatal;
 	return err->code;
 }

@@ -12,6 +12,7 @@
 #ifndef SERVER_SERVER_H
 #define SERVER_SERVER_H
 
+#include "members/repair.h"
 #include "node/node.h"
 #include "raftkit_machine.h"
 
@@ -25,8 +26,9 @@ struct server_start {
 	const struct rk_machine *machine; /* NULL: only the log. */
 	/* Another thread sets it to stop the member. NULL: signals do that. */
 	const atomic_bool *must_stop;
-	bool raises_limits; /* It may raise the limit of open files. */
-	uint16_t port;      /* To use in place of port 0; or 0. */
+	bool raises_limits;      /* It may raise the limit of open files. */
+	uint16_t port;           /* To use in place of port 0; or 0. */
+	struct repair_need need; /* Of the repair before this start. */
 };
 RK_CHECKED enum rk_code server_open(const struct server_start *start,
 				    struct node **node, struct rk_error *err);

@@ -20,7 +20,9 @@
 #include "members/repair.h"
 #include "members/standing.h"
 #include "node/from_snapshot.h"
+#include "node/overwritten.h"
 #include "node/put_back.h"
+#include "node/torn.h"
 #include "offline/cluster_id.h"
 #include "server/secure.h"
 #include "server/server.h"
@@ -547,20 +549,45 @@ start_core(struct node *n, struct recovery *r)
 		   n->identity.witness ? "none, as this is a witness" : "log");
 }
 
+/* Fetch the snapshot that the last repair needed; false if that fails. */
+static bool
+meet_need(struct node *n, const struct repair_need *need)
+{
+	struct rk_error err;
+
+	if (need->index == 0)
+		return true;
+	trace_line(n->trace, TRACE_WARNING,
+		   "%s does not give entry %" PRIu64
+		   " as a line; asking it for a snapshot",
+		   need->url, need->index);
+	if (refill_once(n, need->url, need->index, &err) == RK_OK)
+		return true;
+	trace_line(n->trace, TRACE_WARNING, "%s", err.text);
+	return false;
+}
+
 /* Open the snapshot and the log, and start the member from them, unless the log
  * awaits a repair. */
 static enum rk_code
-read_directory(struct node *n, struct recovery *r, int event_fd,
-	       struct rk_error *err)
+read_directory(struct node *n, struct recovery *r,
+	       const struct server_start *how, struct rk_error *err)
 {
 	enum rk_code rc;
+	bool is_met;
 
-	if (bootstrap_check(n, err) || open_snapshot(n, r, err) ||
-	    put_back_read(n, err))
+	if (bootstrap_check(n, err))
 		return err->code;
+	is_met = meet_need(n, &how->need);
+	if (open_snapshot(n, r, err) || put_back_read(n, err))
+		return err->code;
+	torn_open(n);
+	overwritten_open(n);
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);
+	if (n->repair != NULL && !is_met)
+		repair_postpone_need(n->repair);
 	if (rc || n->repair != NULL)
 		return rc;
 	if (n->identity.witness) {
@@ -578,10 +605,10 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 		return err->code;
 	if (r->has_new_sums)
 		machine_save_sums(n->dir, &r->snapshot, n->machine);
-	if (writer_open(r->writer_log, event_fd, &n->writer, err))
+	if (writer_open(r->writer_log, how->event_fd, &n->writer, err))
 		return err->code;
 	r->writer_log = NULL; /* The writer owns it. */
-	if (janitor_open(event_fd, &n->janitor, err))
+	if (janitor_open(how->event_fd, &n->janitor, err))
 		return err->code;
 	/* The steps before took some time. */
 	n->now_ms = clock_now_ms();
@@ -621,7 +648,7 @@ server_recover(struct node *n, const struct server_start *how,
 		   n->self.cluster, n->dir);
 	if (r.created && identity_is_founder(&n->identity))
 		report_new_cluster(n, how->new_cluster);
-	rc = read_directory(n, &r, how->event_fd, err);
+	rc = read_directory(n, &r, how, err);
 	log_close(r.writer_log);
 	log_recovered_close(&r.log);
 	snapshot_header_close(&r.snapshot);

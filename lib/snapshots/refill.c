@@ -204,9 +204,23 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	return rc ? error_wrap(err, "%s", url) : RK_OK;
 }
 
+enum rk_code
+refill_once(struct node *n, const char *url, rk_index base,
+	    struct rk_error *err)
+{
+	struct path path = path_join(n->dir, "refill.part");
+	enum rk_code rc = refill_from(n, url, path.text, base, err);
+	struct rk_error why;
+
+	/* If this fails, the file merely wastes space. */
+	if (file_remove(path.text, &why) && !rc)
+		trace_line(n->trace, TRACE_WARNING, "%s", why.text);
+	return rc;
+}
+
 /* Ask each other member once, until one has sent a snapshot. */
 static enum rk_code
-ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
+ask_all(struct node *n, rk_index base, struct rk_error *err)
 {
 	size_t i;
 
@@ -214,7 +228,7 @@ ask_all(struct node *n, const char *path, rk_index base, struct rk_error *err)
 		const struct member_address *a = &n->addresses.members[i];
 
 		if (a->id != n->self.id && !a->witness &&
-		    refill_from(n, a->url, path, base, err) == RK_OK)
+		    refill_once(n, a->url, base, err) == RK_OK)
 			return RK_OK;
 	}
 	return err->code;
@@ -224,17 +238,11 @@ enum rk_code
 refill(struct node *n, rk_index base, struct rk_error *err)
 {
 	uint64_t until_ms = clock_now_ms() + WAIT_MAX_MS;
-	struct path path = path_join(n->dir, "refill.part");
-	struct rk_error ignored;
 	enum rk_code rc;
 
 	error_set(err, RK_ABSENT, "there is no other member");
-	while ((rc = ask_all(n, path.text, base, err)) &&
-	       n->addresses.count > 1 && clock_now_ms() < until_ms &&
-	       !is_stop_pending(n))
+	while ((rc = ask_all(n, base, err)) && n->addresses.count > 1 &&
+	       clock_now_ms() < until_ms && !is_stop_pending(n))
 		outbound_wait(n->out, PAUSE_MS);
-	/* If this fails, the file merely wastes space. */
-	if (file_unlink(path.text, &ignored) && !rc)
-		trace_line(n->trace, TRACE_WARNING, "%s", ignored.text);
 	return rc;
 }

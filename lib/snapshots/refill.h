@@ -3,7 +3,8 @@
  * This happens during startup, before there is a core. The log is complete, so
  * the member still has its vote and all entries that it has acknowledged. Only
  * the entries in the lost snapshot are missing. Any snapshot of the cluster
- * that reaches the beginning of the log has them. */
+ * that reaches the beginning of the log has them. A repair of the log needs a
+ * snapshot, too, if the others no longer have the missing lines. */
 
 #ifndef SNAPSHOTS_REFILL_H
 #define SNAPSHOTS_REFILL_H
@@ -16,5 +17,9 @@
  * member has one. */
 RK_CHECKED enum rk_code refill(struct node *n, rk_index base,
 			       struct rk_error *err);
+
+/* The same, but ask only the member at `url`, and only once. */
+RK_CHECKED enum rk_code refill_once(struct node *n, const char *url,
+				    rk_index base, struct rk_error *err);
 
 #endif /* SNAPSHOTS_REFILL_H */

@@ -66,6 +66,8 @@ struct log_salvage {
 	bool has_vote;
 	enum log_ending ending;
 	uint64_t batch; /* The last one that was applied. */
+	rk_index seen;  /* As in struct log_salvaged. */
+	bool is_unreadable;
 };
 
 /* A valid record of the batch that is being read. */
@@ -268,6 +270,7 @@ list_files(struct log_salvage *s, struct rk_error *err)
 		if (enter_file(s, i, CHUNK_BYTES, err) ||
 		    find_seed(s, file, err))
 			return err->code;
+		s->is_unreadable |= s->reader.is_unreadable;
 	}
 	log_files_sort(&s->files);
 	s->reading = SIZE_MAX;
@@ -515,6 +518,7 @@ scan_file(struct scan *c, size_t i, struct rk_error *err)
 			return err->code;
 		at += valid ? r.size : RECORD_ALIGN;
 	}
+	s->is_unreadable |= s->reader.is_unreadable;
 	return RK_OK;
 }
 
@@ -660,11 +664,47 @@ scan_log(struct log_salvage *s, struct rk_error *err)
 	if (!rc)
 		rc = find_end(&c, err);
 	mem_free(c.pending);
+	if (s->count > 0)
+		s->seen = span_last(&s->spans[s->count - 1]);
+	/* A read error may pass, and nothing says what is behind it. */
+	if (s->is_unreadable)
+		s->seen = s->ending == LOG_ENDING_LOST ? LIMIT_NUMBER
+						       : s->had.index;
 	drop_unsure(s);
 	fit_to_snapshot(s);
 	if (s->begun.note.has_state)
 		note_vote(s, s->begun.note.hard_state);
 	return rc;
+}
+
+/* Raise s->seen to the highest index in the history. Data cannot be taken for
+ * the start of a line, as their quotes are escaped. */
+static void
+see_history(struct log_salvage *s)
+{
+	static const char head[] = "{\"index\":";
+	const size_t overlap = sizeof head + 20, len = CHUNK_BYTES + overlap;
+	uint8_t *data = mem_alloc(len + 1, 1);
+	const char *line, *end = (const char *)data + len;
+	uint64_t at, to;
+	rk_index index;
+
+	for (log_salvage_history_range(s, &at, &to); at < to;
+	     at += CHUNK_BYTES) {
+		memset(data, 0, len);
+		log_salvage_history_read(
+			s, data, to - at < len ? (size_t)(to - at) : len, at);
+		line = (const char *)data;
+		while ((line = memmem(line, (size_t)(end - line), head,
+				      sizeof head - 1)) != NULL) {
+			line += sizeof head - 1;
+			if (bytes_parse_u64(line, strspn(line, "0123456789"),
+					    LIMIT_NUMBER, &index) &&
+			    index > s->seen)
+				s->seen = index;
+		}
+	}
+	mem_free(data);
 }
 
 enum rk_code
@@ -682,6 +722,9 @@ log_salvage_open(const char *dir, const struct identity *id,
 		log_salvage_free(s);
 		return err->code;
 	}
+	if (s->ending == LOG_ENDING_LOST ||
+	    log_salvage_state(s).missing_to != 0)
+		see_history(s);
 	*salvage = s;
 	return RK_OK;
 }
@@ -715,6 +758,8 @@ log_salvage_state(const struct log_salvage *s)
 		.commit = s->commit,
 		.had = s->had,
 		.whole = s->snapshot->meta.last,
+		.seen = s->seen,
+		.is_unreadable = s->is_unreadable,
 	};
 	const struct span *span = find_span(s, state.whole.index + 1);
 
@@ -872,10 +917,11 @@ compare_spans(const void *a, const void *b)
 	return (one > other) - (one < other);
 }
 
-uint64_t
-log_salvage_offer(struct log_salvage *s, struct slice lines, rk_index commit)
+/* Copy the lines up to the entry `confirmed` that are missing. Returns their
+ * number. */
+static uint64_t
+take_lines(struct log_salvage *s, struct slice lines, rk_index confirmed)
 {
-	rk_index confirmed = confirm_lines(s, lines, commit);
 	struct log_salvage taken = {.count = 0};
 	const uint8_t *text = lines.data;
 	const uint8_t *end;
@@ -901,6 +947,46 @@ log_salvage_offer(struct log_salvage *s, struct slice lines, rk_index commit)
 	if (count > 0)
 		qsort(s->spans, s->count, sizeof *s->spans, compare_spans);
 	return count;
+}
+
+uint64_t
+log_salvage_offer(struct log_salvage *s, struct slice lines, rk_index commit)
+{
+	return take_lines(s, lines, confirm_lines(s, lines, commit));
+}
+
+rk_index
+log_salvage_settled(const struct log_salvage *s)
+{
+	rk_index whole = log_salvage_state(s).whole.index;
+
+	return whole < s->commit ? whole : s->commit;
+}
+
+bool
+log_salvage_replace(struct log_salvage *s, struct slice lines)
+{
+	rk_index settled = log_salvage_settled(s);
+	struct line line = {.index = settled};
+	struct slice rest = lines;
+	struct span *span;
+
+	while (next_line(&rest, &line)) {
+		if (line.index <= s->commit && has_entry(s, line.index) &&
+		    line.term != term_above(s, line.index))
+			return false;
+	}
+	if (rest.len > 0)
+		return false;
+	while (s->count > 0 && s->spans[s->count - 1].first > settled)
+		bytes_close(&s->spans[--s->count].lines);
+	span = s->count > 0 ? &s->spans[s->count - 1] : NULL;
+	if (span != NULL && span_last(span) > settled)
+		span->count = settled + 1 - span->first;
+	take_lines(s, lines, LIMIT_NUMBER);
+	s->last = log_salvage_state(s).whole;
+	s->seen = 0;
+	return true;
 }
 
 /* The first checkpoint after the byte `at`; NULL: none. */
@@ -937,10 +1023,7 @@ last_checkpoint(const struct log_salvage *s, uint64_t at)
 static uint64_t
 count_unwanted(const struct log_salvage *s)
 {
-	rk_index whole = log_salvage_state(s).whole.index;
-
-	return (whole < s->commit ? whole : s->commit) -
-	       s->snapshot->meta.last.index;
+	return log_salvage_settled(s) - s->snapshot->meta.last.index;
 }
 
 void

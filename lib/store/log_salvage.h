@@ -39,6 +39,10 @@ struct log_salvaged {
 	struct log_end whole; /* All entries up to here are there. */
 	/* The entries after `whole` up to here are missing; 0: none. */
 	rk_index missing_to;
+	/* Log or history may have whole entries up to here. This is unverified,
+	 * and may be too high. */
+	rk_index seen;
+	bool is_unreadable; /* The disk could not read some of the log. */
 };
 
 /* Read DIR/log. `snapshot` is the newest valid one, or all zeros; it must stay
@@ -76,6 +80,14 @@ uint64_t log_salvage_use_histories(struct log_salvage *s,
 uint64_t log_salvage_offer(struct log_salvage *s, struct slice lines,
 			   rk_index commit);
 
+/* The last entry that log_salvage_replace() keeps. */
+rk_index log_salvage_settled(const struct log_salvage *s);
+
+/* Replace all later entries by `lines`, which are copied. These must follow
+ * that entry in a log that is as new as this one ever was. False: they
+ * contradict a committed entry, and nothing was changed. */
+bool log_salvage_replace(struct log_salvage *s, struct slice lines);
+
 /* Append consecutive lines from the entry `from` on, until there are
  * `max_bytes` or more. There are none if that entry is missing. */
 RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
@@ -85,9 +97,9 @@ RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
 /* The newest configuration entry that is left; 0: none. */
 rk_index log_salvage_configuration(const struct log_salvage *s);
 
-/* Replace the log by one that ends at `whole`. After a crash in between, the
- * log is salvaged again, with the same result. RK_REJECTED: the disk is full,
- * and nothing was changed. */
+/* Replace the log by one that ends at `whole`: all later entries are lost.
+ * After a crash in between, the log is salvaged again, with the same result.
+ * RK_REJECTED: the disk is full, and nothing was changed. */
 RK_CHECKED enum rk_code log_salvage_write(struct log_salvage *s,
 					  struct rk_error *err);
 

@@ -231,6 +231,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_u64(out, "to_forget", self->to_forget);
 	if (self->everywhere > 0)
 		put_u64(out, "everywhere", self->everywhere);
+	if (self->torn_term > 0)
+		put_u64(out, "torn_term", self->torn_term);
 	if (m->type == MESSAGE_HEARTBEAT_REPLY)
 		put_u64(out, "saved", self->saved);
 	put_fields(out, types[m->type].fields, m, false);
@@ -639,7 +641,8 @@ check_body(struct header *header, struct slice body, struct rk_error *err)
 static enum rk_code
 decode_rest(struct header *header, struct peer_message *m, struct rk_error *err)
 {
-	if (get_fields(header, common_fields, &m->message, err))
+	if (get_fields(header, common_fields, &m->message, err) ||
+	    get_optional(header, "torn_term", &m->torn_term, err))
 		return err->code;
 	if (header_has(header, "held_time_ms") &&
 	    get_fields(header, held_fields, &m->message, err))

@@ -16,7 +16,9 @@
  * In a heartbeat, `to_forget` is the entry up to which a machine's state must
  * be saved; in its reply, `saved` is the entry up to which it is: see
  * node/states.h. In a heartbeat or an append, `everywhere` is the entry up to
- * which all data members have the log on disk: see node/witness.h. */
+ * which all data members have the log on disk: see node/witness.h. `torn_term`
+ * is the newest term in which a member has given up a torn write: see
+ * node/torn.h. */
 
 #ifndef WIRE_CODEC_PEER_H
 #define WIRE_CODEC_PEER_H
@@ -41,6 +43,7 @@ struct peer_identity {
 	rk_index saved;
 	rk_index to_forget;  /* Entries up to this one are to be forgotten. */
 	rk_index everywhere; /* All data members have these; 0: not said. */
+	rk_term torn_term;   /* 0: none is known. */
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -71,6 +74,7 @@ struct peer_message {
 	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
+	rk_term torn_term;  /* The same. */
 	struct slice body;  /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;
 	uint32_t *sizes;

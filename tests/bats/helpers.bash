@@ -33,10 +33,11 @@ fi
 
 # Start a cluster of COUNT members, raft-node's OPTIONS added, and set
 # RAFT_ENDPOINTS. Member 2 has its data in $RAFT_CLUSTER_DIR/2. With SAFE=1 in the
-# environment all that they say is encrypted.
+# environment all that they say is encrypted; with WITNESSED=1 the last member is a
+# witness.
 cluster_start() { # COUNT [OPTION...]
 	local exports
-	exports=$(raft-cluster up ${SAFE:+-s} -n "$1" -o "${*:2}") || return
+	exports=$(raft-cluster up ${SAFE:+-s} ${WITNESSED:+-w} -n "$1" -o "${*:2}") || return
 	eval "$exports"
 }
 

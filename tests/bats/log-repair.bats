@@ -4,56 +4,7 @@
 # say what is missing. tests/damage has many more cases.
 
 load helpers
-
-setup() {
-	cd "$BATS_TEST_TMPDIR" || return
-	seq -f 'line %g.' 60 >lines
-}
-
-# A stopped cluster that has the lines, most in a batch of their own. A follower
-# that lags gets several at once, but never line 30 with others.
-fill_and_stop() { # COUNT
-	local range
-	cluster_start "$1"
-	: >so_far
-	for range in 1,29 30 31,60; do
-		sed -n "${range}p" lines | tee -a so_far | raft-append --print=none -w 1
-		wait_for members_hold so_far
-	done
-	raft-cluster down
-}
-
-# Change a byte of TEXT in each of the FILES that has it.
-spoil() { # TEXT FILE...
-	local file at
-	for file in "${@:2}"; do
-		at=$(grep -abom 1 -F "$1" "$file") || continue
-		printf X | dd of="$file" bs=1 seek="${at%%:*}" conv=notrunc status=none
-	done
-}
-
-spoil_log() { # ID TEXT
-	spoil "$2" "$RAFT_CLUSTER_DIR/$1"/log/*.seg
-}
-
-spoil_both() { # ID TEXT
-	spoil_log "$@"
-	spoil "$2" "$RAFT_CLUSTER_DIR/$1/machine/history.ndjson"
-}
-
-all_are_whole() {
-	local id
-	raft-status --wait=healthy
-	raft-dump --raw | cmp - lines
-	down_with lines
-	while read -r id _; do
-		raft-dump --check "$RAFT_CLUSTER_DIR/$id"
-	done <"$RAFT_CLUSTER_DIR/members"
-}
-
-says() { # ID TEXT
-	[[ $(field_of "$1" error) == *"$2"* ]]
-}
+load repair
 
 @test "log repair: a member alone starts after any bad sector of its log" {
 	local dir=$RAFT_CLUSTER_DIR/1 segment page
@@ -73,7 +24,7 @@ says() { # ID TEXT
 @test "log repair: a member alone names the entry of which both copies are damaged" {
 	local index
 	fill_and_stop 1
-	index=$(raft-dump --format='%i %d\n' "$RAFT_CLUSTER_DIR/1" | sed -n 's/ line 30\.$//p')
+	index=$(index_of 'line 30.')
 	spoil_both 1 'line 30.'
 	cp -a "$RAFT_CLUSTER_DIR/1/log" before
 	run -9 --separate-stderr raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
@@ -132,7 +83,7 @@ says() { # ID TEXT
 @test "log repair: members wait for the only whole copy of an entry, and name it" {
 	local index
 	fill_and_stop 3
-	index=$(raft-dump --format='%i %d\n' "$RAFT_CLUSTER_DIR/1" | sed -n 's/ line 30\.$//p')
+	index=$(index_of 'line 30.')
 	spoil_both 1 'line 30.'
 	spoil_both 2 'line 30.'
 	raft-cluster restart 1

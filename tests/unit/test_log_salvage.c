@@ -270,6 +270,68 @@ damaged_history_is_not_believed(void **state)
 	assert_int_equal(log_salvage_use_history(l->salvage), 0);
 }
 
+static void
+entries_behind_damage_are_seen_in_log_and_history(void **state)
+{
+	struct life *l = *state;
+	char path[256];
+
+	vote(l, 2);
+	write_some(l, 5);
+	write_history(l);
+	store_close_log(&l->f);
+	history_path_of(l, path);
+	store_flip(path, 150, 1);
+	clear_newest(l, 300, 301 + 400);
+	assert_int_equal(salvage(l).seen, 5);
+	clear_newest(l, 0, UINT64_MAX);
+	assert_int_equal(salvage(l).seen, 5);
+	assert_int_equal(unlink(path), 0);
+	assert_int_equal(salvage(l).seen, 0);
+}
+
+/* Replace the log from its last settled entry on by that of `m`. */
+static bool
+replace(struct life *l, const struct model *m)
+{
+	struct bytes lines = {0};
+	bool is_replaced;
+
+	lines_of(m, log_salvage_settled(l->salvage) + 1, m->last, &lines);
+	is_replaced = log_salvage_replace(
+		l->salvage, (struct slice){lines.data, lines.len});
+	bytes_close(&lines);
+	return is_replaced;
+}
+
+/* The entries 1 to 3 are committed, 4 and 5 are not, and 2 is damaged. */
+static void
+newer_log_replaces_all_but_committed_entries(void **state)
+{
+	struct life *l = *state;
+	struct model other;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	write_some(l, 3);
+	write_from(l, 5, 1);
+	store_close_log(&l->f);
+	clear_newest(l, at + 64, at + 72);
+	assert_int_equal(salvage(l).missing_to, 2);
+	other = l->now;
+	other.terms[3] = other.terms[4] = other.terms[5] = 2;
+	assert_false(replace(l, &other));
+	assert_int_equal(log_salvage_state(l->salvage).seen, 5);
+
+	/* It may have voted in the term of the new entry. */
+	vote(l, l->f.id.node);
+	l->now.terms[l->now.last = 4] = 2;
+	assert_true(replace(l, &l->now));
+	expect_repaired(l, 1);
+}
+
 /* Entries 2 and 3 are replaced, and only that batch is lost. */
 static void
 lost_truncation_brings_no_entry_back(void **state)
@@ -581,6 +643,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(history_makes_up_for_any_byte),
 		TEST(damaged_history_is_not_believed),
+		TEST(entries_behind_damage_are_seen_in_log_and_history),
+		TEST(newer_log_replaces_all_but_committed_entries),
 		TEST(lost_truncation_brings_no_entry_back),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),

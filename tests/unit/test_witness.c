@@ -232,8 +232,7 @@ torn_debt_outlasts_the_loss_of_a_leader(void **state)
 	struct node *n = start(f, 123, 0, 1);
 
 	n->debt = DEBT_TORN;
-	pass(f,
-	     PUT_BACK_TORN_TIMEOUTS * n->settings.core.election_timeout_max_ms);
+	pass(f, n->settings.torn_wait_ms);
 	lone_heartbeat(&f->lone, 2, 1, 3);
 	lone_vote(&f->lone, 2, 2, (struct log_end){3, 1});
 	assert_int_equal(core_leader(n->core), 0);
