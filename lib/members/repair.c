@@ -29,7 +29,6 @@ struct survey {
 	size_t impaired;        /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */
 	struct id_set witnesses;
-	bool data_has_more; /* A data member's log is newer than `whole`. */
 };
 
 void
@@ -84,26 +83,32 @@ cut_torn_end(struct node *n, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Continue with the entries that are intact, and owe those up to `owed`. */
+/* Note that the member owes the entries up to `owed`, if it lacks any. */
 static enum rk_code
-finish(struct node *n, struct log_end owed, struct rk_error *err)
+owe(struct node *n, struct log_end owed, struct rk_error *err)
+{
+	struct log_salvaged s = log_salvage_state(n->repair->salvage);
+	bool is_damaged = s.missing_to != 0 || s.ending == LOG_ENDING_LOST;
+
+	if (vote_may_grant(owed, s.whole))
+		return RK_OK;
+	return put_back_owe(n, owed, is_damaged ? DEBT_DAMAGED : DEBT_TORN,
+			    err);
+}
+
+/* Continue with the entries up to `whole`. */
+static enum rk_code
+finish(struct node *n, struct rk_error *err)
 {
 	struct repair *r = n->repair;
 	struct log_salvaged s = log_salvage_state(r->salvage);
-	enum rk_code rc = RK_OK;
+	enum rk_code rc;
 
-	if (!vote_may_grant(owed, s.whole))
-		rc = put_back_owe(n, owed,
-				  s.missing_to != 0 ||
-						  s.ending == LOG_ENDING_LOST
-					  ? DEBT_DAMAGED
-					  : DEBT_TORN,
-				  err);
-	if (!rc && r->is_torn && r->taken == 0)
+	if (r->is_torn && r->taken == 0)
 		return cut_torn_end(n, err);
-	if (!rc)
-		rc = log_salvage_write(r->salvage, err);
-	/* A full disk must not keep a member down after a power cut. */
+	rc = log_salvage_write(r->salvage, err);
+	/* A full disk must not keep a member down after a power cut. The
+	 * entries that were taken are committed, so others have them. */
 	if (rc == RK_REJECTED && r->is_torn)
 		return cut_torn_end(n, err);
 	if (!rc)
@@ -246,7 +251,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 		return RK_OK;
 	}
 	if (!rc)
-		rc = finish(n, s.whole, err);
+		rc = finish(n, err);
 	memset(&r->snapshot, 0, sizeof r->snapshot);
 	repair_free(r);
 	n->repair = NULL;
@@ -319,8 +324,6 @@ note_member(const struct node *n, const struct log_salvaged *s,
 		return;
 	id_set_remove(&v->silent, m->id);
 	v->newest = newer(v->newest, end);
-	v->data_has_more |= !id_set_contains(&v->witnesses, m->id) &&
-			    !vote_may_grant(end, s->whole);
 	/* One that runs may owe entries, and says so as its error. */
 	v->impaired += m->error[0] != '\0';
 	if (strcmp(m->role, "repairing") != 0)
@@ -367,7 +370,7 @@ has_heard_enough(const struct node *n, const struct log_salvaged *s,
 		1 + v->silent.count + v->impaired <= c->voters.count / 2);
 }
 
-/* Whether a silent data member is likely to have the only other copy of the
+/* Whether a silent data member may have the only other copy of the
  * last write. With a witness, an entry is on two disks rather than three. */
 static bool
 awaits_only_copy(const struct survey *v)
@@ -377,8 +380,7 @@ awaits_only_copy(const struct survey *v)
 	while (i < v->silent.count &&
 	       id_set_contains(&v->witnesses, v->silent.ids[i]))
 		i++;
-	return v->witnesses.count != 0 && i < v->silent.count &&
-	       !v->data_has_more;
+	return v->witnesses.count != 0 && i < v->silent.count;
 }
 
 /* Whether the member stops waiting for the others, and cuts a torn write off.
@@ -403,8 +405,7 @@ find_debt(const struct node *n, const struct log_salvaged *s,
 {
 	*owed = s->had;
 	if (has_leader(s, v)) {
-		if (s->ending == LOG_ENDING_LOST ||
-		    s->ending == LOG_ENDING_DOUBTFUL)
+		if (s->ending != LOG_ENDING_KNOWN)
 			*owed = v->leader;
 		return true;
 	}
@@ -518,24 +519,38 @@ should_restart(const struct node *n, const struct log_salvaged *s)
 		(s->missing_to != 0 || s->ending == LOG_ENDING_LOST));
 }
 
+/* End the repair with this debt. False: the disk is too full to note the debt
+ * for a torn write, which therefore waits as if nobody had answered. */
+static bool
+go_on(struct node *n, const struct log_salvaged *s, const struct survey *v,
+      struct log_end owed)
+{
+	struct rk_error err;
+	enum rk_code rc = owe(n, owed, &err);
+	bool is_unnoted = rc == RK_REJECTED && n->repair->is_torn;
+
+	if (is_unnoted && !gives_up(n, s, v))
+		return false;
+	if (is_unnoted || !has_heard_enough(n, s, v))
+		torn_give_up(n, s->hard_state.term);
+	if ((rc && !is_unnoted) || finish(n, &err))
+		n->ending.fatal = err;
+	n->repair->need.index = 0;
+	return true;
+}
+
 /* All members that may have lines were asked. True: the repair is over. */
 static bool
 end_round(struct node *n, const struct log_salvaged *s)
 {
 	struct repair *r = n->repair;
 	struct survey v = take_survey(n, s);
-	struct rk_error err;
 	struct log_end owed;
 
 	if (find_debt(n, s, &v, &owed) &&
-	    (!would_drop(s, owed) || replace_log(n, s, owed))) {
-		r->need.index = 0;
-		if (!has_heard_enough(n, s, &v))
-			torn_give_up(n, s->hard_state.term);
-		if (finish(n, owed, &err))
-			n->ending.fatal = err;
+	    (!would_drop(s, owed) || replace_log(n, s, owed)) &&
+	    go_on(n, s, &v, owed))
 		return true;
-	}
 	if (r->call != NULL ||
 	    ((s->missing_to != 0 || s->seen > s->whole.index) &&
 	     repair_merge_histories(n)))
