@@ -181,9 +181,9 @@ has_other_state(const struct host *spoiled)
 	return false;
 }
 
-/* What a member may not get back is spared a majority. So is the last write:
- * damage to it looks like a power cut, and a member waits only a limited time
- * for others that have it. */
+/* Damage at random may hit any entry, so another member must have all; see
+ * strike_entry.c for damage on every member. What a member cannot get back is
+ * spared a majority. */
 bool
 care_may_damage(void *host, const struct damage *d)
 {
@@ -196,7 +196,7 @@ care_may_damage(void *host, const struct damage *d)
 	}
 	if (damage_is_at(d, STATE))
 		return has_other_state(host);
-	if ((is_of_log && d->is_last) || lacks_both_copies(host, d))
+	if (lacks_both_copies(host, d))
 		return care_may_harm(host);
 	return !is_of_log || care_may_harm(host) || all_logs_have_a_copy(host);
 }
@@ -300,6 +300,8 @@ void
 care_replace(struct host *h)
 {
 	world_say(h, "is to be replaced");
+	if (h->lost_to < h->kept.last)
+		h->lost_to = h->kept.last;
 	h->care = CARE_REMOVE;
 	h->is_blank = false;
 }

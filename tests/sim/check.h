@@ -100,6 +100,9 @@ void *check_grow(void *items, size_t *cap, size_t i, size_t size);
 void check_that(enum check check, bool holds, const char *format, ...)
 	__attribute__((format(printf, 3, 4)));
 
+/* Whether some member may have given up this entry with its last write. */
+bool check_is_in_doubt(rk_index index);
+
 /* A number in one of our own JSON messages. */
 uint64_t check_number_in(const char *text, const char *key);
 

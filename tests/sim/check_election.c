@@ -40,6 +40,19 @@ checks_request(const struct host *h, const struct parcel *p)
 			   check_number_in((const char *)p->body, "\"term\":"));
 }
 
+bool
+check_is_in_doubt(rk_index index)
+{
+	const struct world *w = world_now();
+	const struct host *h;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (index > h->doubt_from && index <= h->doubt_to)
+			return true;
+	}
+	return false;
+}
+
 /* A leader has all that is known to be committed in earlier terms. */
 static void
 check_new_leader(struct checks *c, const struct host *h)
@@ -57,6 +70,9 @@ check_new_leader(struct checks *c, const struct host *h)
 	for (i = s.first; i <= c->known; i++) {
 		if (!c->facts[i].term || c->facts[i].seen_in >= term)
 			continue;
+		if (core_term_at(h->node->core, i) != c->facts[i].term &&
+		    check_is_in_doubt(i))
+			world_stop(STOP_LAST_WRITE);
 		check_that(CHECK_LEADER_COMPLETE,
 			   core_term_at(h->node->core, i) == c->facts[i].term,
 			   "the leader of term %" PRIu64 " lacks entry %" PRIu64

@@ -6,6 +6,7 @@
 #include "check.h"
 #include "core/configuration.h"
 #include "core/quorum.h"
+#include "node/torn.h"
 
 /* No member needs as much for what a simulated cluster holds. */
 #define MEMORY_MOST (UINT64_C(64) << 20)
@@ -129,7 +130,8 @@ has_on_disk(const struct host *h, rk_index index, rk_term term)
 {
 	const struct kept *k = &h->kept;
 
-	if (host_is_hurt(h) || index <= k->base)
+	if (host_is_hurt(h) || index <= k->base ||
+	    (index > k->last && index <= h->confirmed))
 		return true; /* What it had is no evidence. */
 	return index <= k->last && index < h->terms_cap &&
 	       h->terms_kept[index] == term;
@@ -269,19 +271,73 @@ answers_for_all(const struct checks *c, const struct host *h,
 					   vote_may_grant(had, h->node->owed));
 }
 
-bool
+/* How long a member must wait for another that has the entry `index`, before it
+ * gives up a torn write; see raft-data(5). */
+static uint64_t
+patience_ms(const struct host *h, const struct core_status *s, rk_index index)
+{
+	const struct id_set *voters = &s->configuration.configuration.voters;
+	const struct world *w = world_now();
+	const struct host *other;
+	size_t i;
+
+	for (i = 0; i < voters->count && voters->count == 3; i++) {
+		other = &w->hosts[voters->ids[i] - 1];
+		if (!h->was_full && node_is_witness(h->node, w->plan.witness) &&
+		    other != h && !other->is_witness &&
+		    checks_is_on_disk(other, index))
+			return SIM_TORN_WAIT * w->plan.election_ms;
+	}
+	return TORN_TIMEOUTS * 2 * w->plan.election_ms;
+}
+
+/* Whether it may lack its last write without owing it: it has waited long
+ * enough for the others, or the disk shows no trace of that write. */
+static bool
+may_lack_last_write(const struct host *h, const struct core_status *s)
+{
+	if (check_is_in_doubt(s->last.index + 1))
+		return true; /* Another member has given it up. */
+	if (h->waited_ms != 0)
+		return h->waited_ms >= patience_ms(h, s, s->last.index + 1);
+	return !h->began_repair;
+}
+
+/* It goes on as if it had never had what it lacks. */
+static void
+note_doubt(struct host *h, const struct core_status *s)
+{
+	world_say(h, "has lost its last write");
+	world_now()->cut++;
+	if (h->confirmed < h->kept.last)
+		h->confirmed = h->kept.last;
+	h->doubt_from = s->last.index;
+	h->doubt_to = h->confirmed;
+}
+
+void
 checks_started(struct host *h)
 {
 	struct checks *c = world_now()->checks;
+	bool was_hurt = host_is_hurt(h) || h->had_damage;
 	struct core_status s;
 	bool all;
 
 	core_status(h->node->core, &s);
-	all = finds_all(h, &s) ||
-	      ((host_is_hurt(h) || h->had_damage) && answers_for_all(c, h, &s));
+	check_that(CHECK_REPAIR_KEEPS, s.last.index >= h->intact,
+		   "member %" PRIu64 " had %" PRIu64 "; it finds %" PRIu64,
+		   h->id, h->intact, s.last.index);
 	c->logs[h->id - 1].last = 0;
-	if (host_is_hurt(h) && !all && finds_proven(h, &s))
-		return false;
+	if (was_hurt && s.last.index < h->kept.last &&
+	    h->lost_to < h->kept.last)
+		h->lost_to = h->kept.last;
+	all = finds_all(h, &s) || (was_hurt && answers_for_all(c, h, &s));
+	if (may_lack_last_write(h, &s) &&
+	    (all ? h->waited_ms != 0 && s.last.index < h->confirmed
+		 : was_hurt && finds_proven(h, &s))) {
+		note_doubt(h, &s);
+		all = finds_vote(&s, &h->kept);
+	}
 	check_that(CHECK_RESTART_FINDS, all,
 		   "member %" PRIu64 " had %" PRIu64 ", term %" PRIu64
 		   " and vote %" PRIu64 "; it finds %" PRIu64 ", %" PRIu64
@@ -289,5 +345,4 @@ checks_started(struct host *h)
 		   h->id, h->kept.last, h->kept.hard_state.term,
 		   h->kept.hard_state.vote, s.last.index, s.hard_state.term,
 		   s.hard_state.vote);
-	return true;
 }

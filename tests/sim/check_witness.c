@@ -95,13 +95,19 @@ is_crowded(const struct host *h)
 	return bytes > world_now()->plan.witness_space / 2;
 }
 
+static bool
+is_erasing(const struct host *h)
+{
+	return h->node->erasing.stage != ERASING_NOTHING;
+}
+
 /* Erased data may not stay on its disk, whoever lacks them. */
 static bool
 may_drop(struct checks *c, const struct host *h, const struct witness_state *s)
 {
 	return s->first > s->everywhere + 1 &&
-	       (has_installed(c, h, s->first - 1) || world_now()->plan.erases ||
-		is_crowded(h));
+	       (has_installed(c, h, s->first - 1) || h->was_erasing ||
+		is_erasing(h) || is_crowded(h));
 }
 
 void
@@ -124,6 +130,7 @@ check_witness(struct checks *c, struct host *h)
 			   s.first - 1, lacking, s.everywhere);
 	}
 	h->dropped = s.first - 1;
+	h->was_erasing = is_erasing(h);
 }
 
 void

@@ -34,6 +34,7 @@ static const char *const texts[CHECK_COUNT] = {
 	[CHECK_PROMISE_ON_DISK] = "what a member says it has is on its disk",
 	[CHECK_DISK_IS_MEMORY] = "behind a sync the disk has what memory has",
 	[CHECK_RESTART_FINDS] = "a start finds all that was synced",
+	[CHECK_REPAIR_KEEPS] = "a repair drops no whole entry",
 	[CHECK_BOUNDED] = "a member's memory is bounded",
 	[CHECK_OVERLAP] = "configurations that follow one another overlap",
 	[CHECK_ONE_CHANGE] = "a leader changes one configuration at a time",

@@ -32,6 +32,7 @@ enum check {
 	CHECK_PROMISE_ON_DISK,
 	CHECK_DISK_IS_MEMORY,
 	CHECK_RESTART_FINDS,
+	CHECK_REPAIR_KEEPS,
 	CHECK_BOUNDED,
 	/* Configurations (check_members.c). */
 	CHECK_OVERLAP,
@@ -93,9 +94,8 @@ void checks_free(struct checks *c);
 
 /* After each event of `h`. */
 void checks_host(struct host *h);
-/* It has started. False if its disk is damaged, and it forgot what was written
- * in the last moment. */
-bool checks_started(struct host *h);
+/* It has started. */
+void checks_started(struct host *h);
 
 void checks_request(const struct host *h, const struct parcel *p);
 void checks_answer(struct host *h, const struct parcel *asked, int status,

@@ -38,6 +38,11 @@
 /* How often members say what another has said, in seeds that do that. */
 #define FORGED 2000
 
+/* Of so many seeds one has entries spoiled on all data members, and one its
+ * last writes; and how often that is tried. */
+#define SPOIL_EVERY 7
+#define SPOIL       100
+
 /* Kinds of which some seeds have the one group alone, to go deeper into it. */
 enum group {
 	GROUP_ANY,
@@ -137,6 +142,10 @@ static const struct kind kinds[FAULT_COUNT] = {
 	[FAULT_WIPE] = {"wipe", strike_wipe, 0, GROUP_DAMAGE},
 	[FAULT_PUT_BACK] = {"put-back", NULL, 0, GROUP_ANY},
 	[FAULT_ROT] = {"rot", NULL, 0, GROUP_ANY},
+	[FAULT_SPOILED_APART] = {"spoiled-apart", strike_spoiled_apart, 0,
+				 GROUP_PLANNED},
+	[FAULT_SPOILED_LAST] = {"spoiled-last-write", strike_spoiled_last, 0,
+				GROUP_PLANNED},
 	[FAULT_LOST_CARD] = {"lost-card", strike_lost_card, 0, GROUP_PLANNED},
 	[FAULT_CARD_PUT_BACK] = {"card-put-back", strike_card_put_back, 0,
 				 GROUP_PLANNED},
@@ -422,6 +431,19 @@ plan_rot(struct plan *p)
 		plan_keys(p);
 }
 
+/* Other damage would leave no occasion for it. */
+static void
+plan_spoiling(struct plan *p, enum fault kind)
+{
+	size_t i;
+
+	for (i = 0; i < FAULT_COUNT; i++) {
+		if (kinds[i].group == GROUP_DAMAGE)
+			p->weights[i] /= 10;
+	}
+	p->weights[kind] = SPOIL;
+}
+
 void
 faults_plan(struct world *w, bool has_witness)
 {
@@ -462,6 +484,11 @@ faults_plan(struct world *w, bool has_witness)
 		      w->seed % 9 == (has_witness ? 2 : 0);
 	if (has_witness)
 		witness_plan(w);
+	/* Members that give only lines help only with an intact block. */
+	if (w->seed % SPOIL_EVERY == 1 && !p->gives_lines)
+		plan_spoiling(p, FAULT_SPOILED_APART);
+	if (w->seed % SPOIL_EVERY == 5)
+		plan_spoiling(p, FAULT_SPOILED_LAST);
 }
 
 /* ---- striking ---- */

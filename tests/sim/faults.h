@@ -85,6 +85,8 @@ enum fault {
 	FAULT_WIPE,
 	FAULT_PUT_BACK,
 	FAULT_ROT,
+	FAULT_SPOILED_APART,
+	FAULT_SPOILED_LAST,
 	/* With a witness. */
 	FAULT_LOST_CARD,
 	FAULT_CARD_PUT_BACK,
@@ -204,6 +206,11 @@ void strike_lost_write(void);
 void strike_lost_file(void);
 void strike_short_file(void);
 void strike_wipe(void);
+
+/* ---- strike_entry.c ---- */
+
+void strike_spoiled_apart(void);
+void strike_spoiled_last(void);
 
 /* ---- strike_rot.c ---- */
 

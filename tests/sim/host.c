@@ -14,6 +14,7 @@
 #include "members/peers.h"
 #include "members/repair.h"
 #include "network.h"
+#include "places.h"
 #include "platter.h"
 #include "server/server.h"
 #include "world.h"
@@ -36,7 +37,7 @@ set(struct rk_settings *s, const char *name, const char *value)
 static void
 set_all(struct rk_settings *s, const struct plan *p)
 {
-	char scrub[32];
+	char scrub[32], wait[32];
 
 	set(s, "election-timeout-min", p->election_min);
 	set(s, "election-timeout-max", p->election_max);
@@ -48,6 +49,9 @@ set_all(struct rk_settings *s, const struct plan *p)
 	set(s, "max-payload-entries", p->payload);
 	set(s, "max-inflight-requests", p->inflight);
 	set(s, "snapshot-max-chunk-size", "4096");
+	snprintf(wait, sizeof wait, "%" PRIu64 "ms",
+		 SIM_TORN_WAIT * p->election_ms);
+	set(s, "torn-wait", wait);
 	if (p->keep[0])
 		set(s, "keep", p->keep);
 	if (p->has_rule)
@@ -175,7 +179,9 @@ restart(void *host)
 {
 	struct host *h = host;
 
-	if (!h->node && !h->is_out && !h->is_opening && !is_refusing(h))
+	if (world_now()->now_us < h->boot_us && !world_now()->calm)
+		host_start_later(h);
+	else if (!h->node && !h->is_out && !h->is_opening && !is_refusing(h))
 		host_start(h);
 }
 
@@ -363,8 +369,10 @@ open_node(void *arg)
 		.event_fd = -1,
 		.machine = machine_calls(h->machine),
 		.segment_bytes = world_now()->plan.segment_bytes,
+		.need = h->need,
 	};
 
+	h->need.index = 0;
 	o->rc = server_open(&start, &o->node, &o->err);
 }
 
@@ -437,7 +445,21 @@ __wrap_repair_begin(struct node *n, struct snapshot_header *s,
 			   h->id, err->text);
 	h->began_repair = true;
 	h->had_damage |= host_is_hurt(h);
+	h->intact = places_last_intact(h);
 	return __real_repair_begin(n, s, initial, is_torn, err);
+}
+
+void __real_torn_give_up(struct node *n, rk_term term);
+void __wrap_torn_give_up(struct node *n, rk_term term);
+
+void
+__wrap_torn_give_up(struct node *n, rk_term term)
+{
+	struct host *h = world_now()->running;
+
+	h->waited_ms = n->now_ms - n->started_ms;
+	h->was_full = platter_faults(h->disk)->is_limited;
+	__real_torn_give_up(n, term);
 }
 
 static void
@@ -464,10 +486,12 @@ static void
 end_repair(struct host *h)
 {
 	struct node *n = h->repairing;
+	struct repair_need need = repair_need(n->repair);
 	struct rk_error err = n->ending.fatal;
 
 	if (!host_run(h, close_node, n))
 		return;
+	h->need = need;
 	forget(h);
 	if (err.code) {
 		start_failed(h, false, &err);
@@ -477,19 +501,6 @@ end_repair(struct host *h)
 	leave_nothing(h);
 	if (!h->is_out && !is_refusing(h))
 		host_start(h);
-}
-
-/* It lacks what it wrote in the last moment before it crashed, and does not
- * know: damage to a batch that nothing is behind looks like a write that was
- * cut short. So does a file that lost its end and what was there. Nobody can
- * tell it; so whoever sees it must not let it run. */
-static void
-take_for_lost(struct host *h)
-{
-	world_say(h, "has forgotten something");
-	world_now()->cut++;
-	care_replace(h);
-	host_kill(h, false);
 }
 
 static void
@@ -554,12 +565,10 @@ host_start(struct host *h)
 		return;
 	}
 	h->node = o.node;
-	h->is_refused = h->began_repair = false;
 	note_cluster(h);
-	if (!checks_started(h)) {
-		take_for_lost(h);
-		return;
-	}
+	checks_started(h);
+	h->is_refused = h->began_repair = false;
+	h->intact = h->waited_ms = 0;
 	h->is_damaged = h->is_short = h->had_damage = false;
 	note_found(h);
 	if (host_run(h, open_door, h))
@@ -576,7 +585,8 @@ host_renew(struct host *h)
 	h->is_damaged = h->is_short = h->has_holes = false;
 	h->is_writing = false;
 	h->kept = h->proven = (struct kept){0};
-	h->confirmed = h->dropped = 0;
+	h->confirmed = h->dropped = h->intact = 0;
+	h->need.index = 0;
 	host_start(h);
 }
 
@@ -588,6 +598,7 @@ host_put_back(struct host *h, struct platter *disk, const struct kept *kept)
 		host_kill(h, false);
 	platter_free(h->disk);
 	h->disk = disk;
+	h->intact = 0;
 	if (h->confirmed < h->kept.last)
 		h->confirmed = h->kept.last;
 	h->kept = h->proven = *kept;

@@ -57,6 +57,13 @@ bool platter_flip(struct platter *d, const char *dir,
 		  void *arg);
 /* The same to this byte of an open file. */
 bool platter_rot(struct platter *d, int fd, uint64_t at);
+/* The same to this byte of the file `path`, which is written back first. */
+bool platter_spoil(struct platter *d, const char *path, size_t at);
+/* Whether [from, to) of that file is on the platter as it was written. */
+bool platter_is_sound(const struct platter *d, const char *path, size_t from,
+		      size_t to);
+/* Whether hardly anything was written behind this byte of it. */
+bool platter_is_last(const struct platter *d, const char *path, size_t at);
 /* From now on no write to this file leaves garbage when it is interrupted. */
 void platter_spare(struct platter *d, const char *path);
 /* Whether some of [from, to) of an open file is damaged. */

@@ -65,6 +65,43 @@ platter_rot(struct platter *d, int fd, uint64_t at)
 	return true;
 }
 
+bool
+platter_spoil(struct platter *d, const char *path, size_t at)
+{
+	struct file *f = names_find(&d->seen, path)->file;
+
+	if (f->flip_count == FLIPS_MOST)
+		return false;
+	world_say(NULL, "byte %zu of %s is spoiled", at, path);
+	file_write_out(f);
+	file_flip(f, at);
+	file_forget_clean(f, at / SECTOR_BYTES * SECTOR_BYTES,
+			  (at / SECTOR_BYTES + 1) * SECTOR_BYTES);
+	d->is_damaged = true;
+	return true;
+}
+
+bool
+platter_is_sound(const struct platter *d, const char *path, size_t from,
+		 size_t to)
+{
+	const struct file *f = names_find(&d->seen, path)->file;
+	size_t sector = from / SECTOR_BYTES;
+
+	if (to > f->kept_size)
+		return false;
+	while (sector < sectors_of(to) && !f->sectors[sector])
+		sector++;
+	return sector == sectors_of(to);
+}
+
+bool
+platter_is_last(const struct platter *d, const char *path, size_t at)
+{
+	return file_is_last(names_find(&d->seen, path)->file,
+			    at / SECTOR_BYTES);
+}
+
 void
 platter_spare(struct platter *d, const char *path)
 {

@@ -45,6 +45,7 @@ struct totals {
 	uint64_t astray;
 	uint64_t witnesses;
 	uint64_t stopped;
+	uint64_t given_up;
 	uint64_t entries;
 	uint64_t acknowledged;
 };
@@ -117,7 +118,8 @@ run_one(const struct options *o, uint64_t seed, struct totals *sums)
 	sums->replaced += w->replaced;
 	sums->astray += w->astray;
 	sums->witnesses += has_witness;
-	sums->stopped += w->has_stopped;
+	sums->stopped += w->stop == STOP_ONLY_COPY;
+	sums->given_up += w->stop == STOP_LAST_WRITE;
 	sums->refused += w->refused;
 	sums->repaired += w->repaired;
 	sums->cut += w->cut;
@@ -159,6 +161,7 @@ print_sums(const struct totals *sums, uint64_t seeds, double seconds)
 	printf("#count %" PRIu64 " of_another_cluster\n", sums->astray);
 	printf("#count %" PRIu64 " with_a_witness\n", sums->witnesses);
 	printf("#count %" PRIu64 " only_copy_lost\n", sums->stopped);
+	printf("#count %" PRIu64 " last_write_given_up\n", sums->given_up);
 	for (i = 0; i < FAULT_COUNT; i++)
 		printf("#fault %" PRIu64 " %s\n", sums->faults[i],
 		       fault_name((enum fault)i));

@@ -18,7 +18,7 @@ SIM_CALLS = open close pread pwrite pwritev fsync fdatasync posix_fadvise \
 	fstat ftruncate fallocate sync_file_range rename link unlink unlinkat \
 	mkdir opendir readdir closedir dirfd fcntl readlink read write lseek \
 	statvfs clock_gettime getrandom rk_version json_loadb \
-	member_change_check log_open repair_begin
+	member_change_check log_open repair_begin torn_give_up
 SIM_OBJ += $(SIM_LIMITED:%=$B/tests/sim/%.o)
 $B/tests/sim/lib/%.o: lib/%.c tests/sim/limits.h | libraries
 	$(call begin,CC)

@@ -91,7 +91,17 @@ witness_cannot_help(void)
 bool
 witness_sees_loss(void)
 {
-	return !is_covered(true);
+	const struct world *w = world_now();
+	const struct host *h;
+
+	if (is_covered(true))
+		return false;
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (!h->is_witness && h->lost_to >= witness_host()->dropped)
+			return true;
+	}
+	world_fail("no data member has entry %" PRIu64 ", and no disk lost it",
+		   witness_host()->dropped);
 }
 
 /* ---- its card ---- */

@@ -224,6 +224,13 @@ next_host(struct world *w)
 }
 
 void
+world_stop(enum stop why)
+{
+	the_world->stop = why;
+	longjmp(the_world->stopped, 1);
+}
+
+void
 world_step(void)
 {
 	struct world *w = the_world;
@@ -235,8 +242,7 @@ world_step(void)
 	 * go on with the witness alone until that has passed its limit. */
 	if (witness_sees_loss()) {
 		world_say(NULL, "the only copy of some entries is lost");
-		w->has_stopped = true;
-		longjmp(w->stopped, 1);
+		world_stop(STOP_ONLY_COPY);
 	}
 	/* All that comes at one time comes before its pass. */
 	if (pass_us(h) < w->tasks[0].at_us) {

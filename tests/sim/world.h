@@ -16,12 +16,16 @@
 
 #include "base/bytes.h"
 #include "base/prng.h"
+#include "members/repair.h"
 #include "node/node.h"
 
 #define HOSTS_MOST  7
 #define FAULTS_MOST 96
 
 #define SIM_KEPT_TREE "b/"
+
+/* The setting torn-wait, in the shortest election timeouts. */
+#define SIM_TORN_WAIT 220
 
 struct block;
 struct checks;
@@ -57,8 +61,19 @@ struct host {
 	struct node *node;      /* NULL: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
 	bool has_repaired;
-	bool began_repair; /* Since it last ran; */
-	bool had_damage;   /* and its disk was not sound then. */
+	struct repair_need need; /* For its next start. */
+	bool began_repair;       /* Since it last ran; */
+	bool had_damage;         /* and its disk was not sound then. */
+	rk_index intact;    /* The last committed entry that was whole then. */
+	uint64_t waited_ms; /* Before it gave up a torn write; 0: it did not. */
+	bool was_full;      /* Its disk, at that time. */
+	/* It may have lost the entries (doubt_from, doubt_to] without owing
+	 * them, in a way that the manual allows. */
+	rk_index doubt_from;
+	rk_index doubt_to;
+	rk_index lost_to; /* Its disk has lost entries up to here. */
+	bool was_erasing; /* At the last look at it. */
+	uint64_t boot_us; /* It does not start before. */
 	struct outbound *out;
 	struct sim_machine *machine; /* NULL: it has only the log. */
 	struct rk_settings *settings;
@@ -154,6 +169,14 @@ struct plan {
 	bool has_rule; /* The keys below SIM_KEPT_TREE are kept for ever. */
 };
 
+/* Why a seed ends early, as the manual allows: see tests/README.md. */
+enum stop {
+	STOP_NONE,
+	STOP_ONLY_COPY,  /* A witness has dropped entries, and their disk is
+			    lost. */
+	STOP_LAST_WRITE, /* A spoiled last write was given up. */
+};
+
 struct world {
 	uint64_t seed;
 	uint64_t now_us;
@@ -175,8 +198,8 @@ struct world {
 	bool is_restored;  /* All hosts are voters (again). */
 	struct host *away; /* A data member that is out for long, */
 	uint64_t away_us;  /* until then at most. */
-	bool has_stopped;  /* For good, as a cluster with a witness may. */
-	jmp_buf stopped;   /* Where to go then. */
+	enum stop stop;
+	jmp_buf stopped; /* Where to go then. */
 	bool verbose;
 	FILE *record; /* NULL: nothing is recorded. */
 	struct network *network;
@@ -211,6 +234,9 @@ void world_add_host(void);
 /* A promise is broken: say which and how to see it again, and end. */
 _Noreturn void world_fail(const char *format, ...)
 	__attribute__((format(printf, 1, 2)));
+
+/* End the seed here. */
+_Noreturn void world_stop(enum stop why);
 
 /* A line for people, with time and host, if they asked for it. */
 void world_say(const struct host *h, const char *format, ...)
