@@ -364,7 +364,8 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
 		states_heard(n, m);
 	if (!bootstrap_hold_vote(n, &m->message) &&
-	    members_may_step_reply(n, &m->message))
+	    members_may_step_reply(n, &m->message) &&
+	    !witness_discards(n, &m->message))
 		rc = node_step(n, &ev, NULL);
 	if (rc == CORE_INVALID)
 		report_far_term(n, &m->message);

@@ -119,6 +119,10 @@ hear_candidate(struct node *n, const struct message_vote *vote)
 	const struct core_settings *s = &n->settings.core;
 	struct witness *w = &n->witness;
 
+	/* This log continues the candidate's, so the witness can help it. */
+	if (vote->last.term != 0 &&
+	    core_term_at(n->core, vote->last.index) == vote->last.term)
+		w->stranded.count = 0;
 	if (vote_may_grant(core_last(n->core), vote->last)) {
 		w->needed_ms = 0;
 		if (!vote->pre)
@@ -147,6 +151,22 @@ witness_hear(struct node *n, const struct peer_message *pm)
 	}
 	/* Requests overtake one another, and a new leader may know less. */
 	raise_to(w, pm->everywhere);
+}
+
+bool
+witness_discards(struct node *n, const struct message *reply)
+{
+	struct witness *w = &n->witness;
+
+	if (w->stranded.count == 0 || !id_set_contains(&w->voters, reply->from))
+		return false;
+	/* In a later term, another leader may have given it the entries. */
+	if (id_set_contains(&w->stranded, reply->from) &&
+	    reply->term == w->stranded_term)
+		return true;
+	/* This member may be an heir, and need the votes of the others. */
+	w->stranded.count = 0;
+	return false;
 }
 
 void
@@ -219,6 +239,26 @@ find_heir(const struct node *n)
 	return best != NULL ? best->peer : 0;
 }
 
+/* There is no heir. Members refuse to vote while they have a leader, so to go
+ * on leading could keep a majority of data members from electing one of them.
+ */
+static void
+note_stranded(struct node *n)
+{
+	const struct core_stream_status *p;
+	struct witness *w = &n->witness;
+	struct core_status s;
+
+	if (w->stranded_term != core_term(n->core))
+		w->stranded.count = 0;
+	w->stranded_term = core_term(n->core);
+	core_status(n->core, &s);
+	for (p = s.streams; p < s.streams + s.stream_count; p++) {
+		if (p->voter && p->state == STREAM_SNAPSHOTTING)
+			id_set_add(&w->stranded, p->peer);
+	}
+}
+
 /* The core sends the heir what it lacks, and then lets it stand. */
 static void
 hand_over(struct node *n)
@@ -229,7 +269,11 @@ hand_over(struct node *n)
 	if (core_is_transferring(n->core))
 		return;
 	ev.as.transfer_to = find_heir(n);
-	if (ev.as.transfer_to == 0 || node_step(n, &ev, NULL) != CORE_OK ||
+	if (ev.as.transfer_to == 0) {
+		note_stranded(n);
+		return;
+	}
+	if (node_step(n, &ev, NULL) != CORE_OK ||
 	    n->witness.heir == ev.as.transfer_to)
 		return;
 	n->witness.heir = ev.as.transfer_to;

@@ -3,7 +3,8 @@
  * For Raft a witness is an ordinary voter. Its log has the entries that a data
  * member may lack, as far as they fit into its space; snapshots/bare.h drops
  * the others. It must lead if only it has the newest entries, but then does
- * nothing except pass them on and hand over. */
+ * nothing except pass them on and hand over. If it has dropped what the only
+ * members that answer lack, it gives up the lead. */
 
 #ifndef NODE_WITNESS_H
 #define NODE_WITNESS_H
@@ -39,6 +40,10 @@ struct witness {
 	bool has_long_file;  /* A batch was longer than a segment. */
 	bool is_dropping;    /* The janitor writes a snapshot. */
 	uint64_t retry_ms;   /* That failed: not before this time. */
+	/* As the leader of this term it found no heir, and these voters lacked
+	 * entries that it has dropped. */
+	rk_term stranded_term;
+	struct id_set stranded;
 };
 
 /* ---- on every member ---- */
@@ -49,6 +54,11 @@ rk_index witness_everywhere(struct node *n);
 
 /* Call this after the core has accepted a request. */
 void witness_hear(struct node *n, const struct peer_message *pm);
+
+/* Whether to withhold a reply from the core. A witness does not count members
+ * that it cannot bring up to date, as long as no other voter answers. So it
+ * loses its majority, steps down, and is not elected by them again. */
+bool witness_discards(struct node *n, const struct message *reply);
 
 /* The leader with this incarnation has another log: discard what it said. */
 void witness_forget_leader(struct node *n, const char *leader);
