@@ -196,6 +196,8 @@ struct forgetting {
 	uint64_t next_ms; /* Not before this time. */
 	bool is_told;     /* The trace says why it is not enforced. */
 	uint64_t mend_ms; /* The history is damaged: retry then. */
+	/* The current change may give up damaged entries: api/lost_keys.c. */
+	bool is_forced;
 	struct keeping keeping;
 	struct older older;
 	rk_index purged;   /* The segments up to this entry were removed. */
@@ -226,6 +228,30 @@ struct reclaiming {
 	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
 	uint64_t refill_ms;    /* It gets more, but not before this time. */
 	bool is_busy;          /* The janitor is at work. */
+};
+
+/* The space that a quiet member gives back: snapshots/shrink.c. */
+enum shrink_stage {
+	SHRINK_NOTHING,
+	SHRINK_MEASURE,
+	SHRINK_SEGMENT,
+	SHRINK_SNAPSHOT,
+	SHRINK_VERIFY,
+	SHRINK_LOG,
+	SHRINK_SPARES,
+};
+
+struct shrinking {
+	enum shrink_stage stage;
+	uint64_t offset;     /* Where the history began when it ran last. */
+	rk_index last;       /* The end of the log... */
+	uint64_t last_ms;    /* ...since this time. */
+	uint64_t forgotten;  /* Where the history began in the last tick. */
+	bool is_interrupted; /* Entries have come since that changed. */
+	uint64_t until_ms;   /* It waits for a new segment until then. */
+	uint64_t segment;    /* The newest one that is to be removed. */
+	rk_index upto;       /* The last entry that may be in it. */
+	uint64_t verified;   /* The history is intact up to this offset. */
 };
 
 /* Committed entries that a leader lacks: members/same_log.c. */
@@ -315,9 +341,14 @@ struct key_table {
 	/* It was made from the entries from here on, and the copies of older
 	 * keys may not be applied yet; 0: it has them. See keep_keys_tick(). */
 	rk_index lacks_before;
-	uint64_t bytes;    /* Of entries that its file lacks. */
-	uint64_t retry_ms; /* The history cannot be read: not before this. */
-	bool is_told;      /* The trace says so. */
+	/* It lacks damaged entries between these two; 0: none. */
+	rk_index gap_first;
+	rk_index gap_last;
+	uint64_t gap_version; /* scrub_lost_version() when it passed them. */
+	rk_index checked;     /* No key has its newest entry before this one. */
+	uint64_t bytes;       /* Of entries that its file lacks. */
+	uint64_t retry_ms;    /* The history cannot be read: not before this. */
+	bool is_told;         /* The trace says so. */
 	struct key_saving saving;
 };
 
@@ -449,6 +480,7 @@ struct node {
 	struct leasing leasing;
 	struct forgetting forgetting;
 	struct reclaiming reclaim;
+	struct shrinking shrink;
 	struct erasing erasing;
 
 	rk_id known_leader; /* As in the trace. */
