@@ -372,6 +372,14 @@ struct rk_forgotten {
 RK_CALL rk_client_forget(struct rk_client *c, const struct rk_forget *what,
 			 struct rk_forgotten *done, struct rk_error *err);
 
+/* The same, but also forget damaged entries that no member can repair, although
+ * keys may be lost with them. `*lost` says which, or is NULL; it is valid until
+ * the next call with `c`. `lost` may be NULL. */
+RK_CALL rk_client_forget_damaged(struct rk_client *c,
+				 const struct rk_forget *what,
+				 struct rk_forgotten *done, const char **lost,
+				 struct rk_error *err);
+
 /* Parse a retention limit: a size (`10GiB`) or a duration (`30d`). The other
  * result is set to 0. */
 RK_CALL rk_keep_read(const char *text, uint64_t *bytes, uint64_t *ms,

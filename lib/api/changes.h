@@ -25,6 +25,9 @@ struct forget_spec {
 	uint64_t read_bytes;
 	uint64_t copies;
 	bool is_held; /* It has met an entry that must stay in place. */
+	/* It may give up damaged entries, and what that loses: lost_keys.h. */
+	bool is_forced;
+	struct bytes lost;
 };
 
 /* Which entries' data to erase. */

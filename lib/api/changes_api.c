@@ -218,6 +218,7 @@ put_membership(struct bytes *out, const char *name, const struct membership *m)
 void
 change_free(struct change *c)
 {
+	bytes_close(&c->forget.lost);
 	mem_free(c->erase.indexes);
 	bytes_close(&c->erase.list);
 	mem_free(c);
