@@ -686,7 +686,7 @@ advance(struct node *n, struct key_request *q)
 	struct claims *claims = &n->appends->claims;
 	struct keys *keys = key_table(n);
 	bool is_answered = false, may_use;
-	char why[256];
+	char why[KEY_TABLE_WHY_BYTES];
 
 	if (!proxy_check_leader(n, q->held.request, keyed_handle))
 		return true;
@@ -704,7 +704,7 @@ advance(struct node *n, struct key_request *q)
 			"%s; nothing was written",
 			keys != NULL
 				? "the leader could not decide this in time"
-				: "the leader is still reading its keys");
+				: key_table_why(n, why));
 		return true;
 	}
 	if (!may_use)

@@ -7,6 +7,7 @@
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "api/log_reader.h"
+#include "api/lost_keys.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "members/members.h"
@@ -134,9 +135,13 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 		if (!keys_row(keys, k->row, &key, &entry) ||
 		    entry.at >= k->first)
 			continue;
-		k->is_found = true;
-		if (claims_has(claims, key))
+		if (claims_has(claims, key)) {
+			k->is_found = true;
 			continue; /* It gets a newer entry. */
+		}
+		if (lost_keys_gives_up(n, entry.at))
+			continue;
+		k->is_found = true;
 		rc = line_cursor_read(&cursor, n, entry.at, true, &line, &text,
 				      err);
 		if (!rc && is_short && is_requested) {
@@ -157,7 +162,8 @@ keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 	  struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
-	const struct keys *keys = key_table(n);
+	const struct keys *keys =
+		n->forgetting.is_forced ? key_table_with_gap(n) : key_table(n);
 
 	if (n->addresses.version < VERSION_KEYS)
 		return RK_OK;

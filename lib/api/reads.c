@@ -660,14 +660,16 @@ needs_table(const struct read *read)
 static void
 give_up(struct node *n, struct read *read)
 {
+	char why[KEY_TABLE_WHY_BYTES];
+
 	if (read->stage == STAGE_CONFIRM)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "level=stale reads what this member has",
 			      "no leader has confirmed the read");
 	else if (needs_table(read) && key_table(n) == NULL)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
-			      "try again, or ask another member",
-			      "this member is still reading its keys");
+			      "try again, or ask another member", "%s",
+			      key_table_why(n, why));
 	else if (read->survey != 0)
 		reply_problem(n, read->held.request, PROBLEM_NO_LEADER,
 			      "try again, or ask another member",

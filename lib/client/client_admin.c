@@ -427,9 +427,10 @@ explain_forget(const struct client *c, struct rk_error *err)
 			       "first; raft-status names them");
 }
 
-enum rk_code
-rk_client_forget(struct rk_client *client, const struct rk_forget *what,
-		 struct rk_forgotten *done, struct rk_error *err)
+/* With `lost`, the request is forced. */
+static enum rk_code
+forget(struct rk_client *client, const struct rk_forget *what,
+       struct rk_forgotten *done, const char **lost, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {
@@ -447,6 +448,8 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 	if (done == NULL)
 		done = &unwanted;
 	d.body = forget_body(what);
+	if (lost != NULL)
+		json_object_set_new(d.body, "force", json_true());
 	if (what->erase_count > 0) {
 		d.nothing_done = "nothing was erased";
 		d.maybe_done = "the data may have been erased; it is safe to "
@@ -461,7 +464,26 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 	    json_get_u64(root, "bytes", LIMIT_NUMBER, &done->bytes, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &done->index, err))
 		return admin_bad_reply(c, &d, err);
+	if (lost != NULL)
+		*lost = json_string_value(json_object_get(root, "lost"));
 	return RK_OK;
+}
+
+enum rk_code
+rk_client_forget(struct rk_client *c, const struct rk_forget *what,
+		 struct rk_forgotten *done, struct rk_error *err)
+{
+	return forget(c, what, done, NULL, err);
+}
+
+enum rk_code
+rk_client_forget_damaged(struct rk_client *c, const struct rk_forget *what,
+			 struct rk_forgotten *done, const char **lost,
+			 struct rk_error *err)
+{
+	const char *unwanted;
+
+	return forget(c, what, done, lost != NULL ? lost : &unwanted, err);
 }
 
 enum rk_code

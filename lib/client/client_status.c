@@ -162,9 +162,13 @@ client_no_leader(struct client *c, const char *otherwise, struct rk_error *err)
 		up += status->members[i].reachable;
 	}
 	describe_members(&text, status);
-	error_set(err, RK_NO_LEADER,
-		  "no leader: %zu of %zu members reachable (%.*s)", up, count,
-		  (int)text.len, (const char *)text.data);
+	/* If the cluster is complete, only the member knows the reason. */
+	if (status->leader != 0 && up >= count)
+		error_set(err, RK_NO_LEADER, "%s", otherwise);
+	else
+		error_set(err, RK_NO_LEADER,
+			  "no leader: %zu of %zu members reachable (%.*s)", up,
+			  count, (int)text.len, (const char *)text.data);
 	bytes_close(&text);
 	rk_cluster_status_free(status);
 	return err->code;

@@ -1,9 +1,13 @@
 /* key_table.c - keep the table of keys up to date with the history. */
 
 #include "node/key_table.h"
+
+#include <stdio.h>
+
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "node/scrub.h"
 #include "store/key_file.h"
 
 /* Bytes to read from the history at a time, and in one pass: the member has
@@ -202,6 +206,17 @@ is_behind(const struct node *n)
 	return n->table.upto < machine_applied(n->machine);
 }
 
+/* Whether entries in the gap may have been forgotten or repaired. */
+static bool
+is_gap_stale(const struct node *n)
+{
+	const struct key_table *t = &n->table;
+
+	return t->gap_last != 0 &&
+	       (t->gap_first < history_first(machine_history(n->machine)) ||
+		t->gap_version != scrub_lost_version(n));
+}
+
 void
 key_table_open(struct node *n)
 {
@@ -209,14 +224,37 @@ key_table_open(struct node *n)
 }
 
 struct keys *
-key_table(const struct node *n)
+key_table_with_gap(const struct node *n)
 {
 	const struct key_table *t = &n->table;
 
 	return is_behind(n) || t->upto < t->least || t->lacks_before != 0 ||
-			       machine_is_pending(n->machine)
+			       is_gap_stale(n) || machine_is_pending(n->machine)
 		       ? NULL
 		       : t->keys;
+}
+
+struct keys *
+key_table(const struct node *n)
+{
+	return n->table.gap_last == 0 ? key_table_with_gap(n) : NULL;
+}
+
+const char *
+key_table_why(const struct node *n, char text[KEY_TABLE_WHY_BYTES])
+{
+	const struct key_table *t = &n->table;
+
+	if (t->gap_last == 0)
+		return node_is_leader(n)
+			       ? "the leader is still reading its keys"
+			       : "this member is still reading its keys";
+	snprintf(text, KEY_TABLE_WHY_BYTES,
+		 "member %" PRIu64 " cannot read its keys: entries %" PRIu64
+		 " to %" PRIu64 " are damaged, and no other member gives them "
+		 "(see \"Damaged entries\" in raft-forget(1))",
+		 n->self.id, t->gap_first, t->gap_last);
+	return text;
 }
 
 static enum rk_code
@@ -257,9 +295,9 @@ key_table_applied(struct node *n, struct slice lines, rk_index from,
 		t->upto = from + count - 1;
 }
 
-/* Entries that the table lacks were forgotten. The newest of each key was
- * copied, so the remaining entries are enough, once those copies are
- * applied. */
+/* Begin again with the entries from `first` on. The newest of each key was
+ * copied before older ones were forgotten, so these entries are enough, once
+ * those copies are applied. */
 static void
 rebuild_table(struct node *n, rk_index first)
 {
@@ -271,8 +309,55 @@ rebuild_table(struct node *n, rk_index first)
 	keys_free(t->keys);
 	t->keys = keys_new();
 	t->upto = first - 1;
-	t->least = 0;
-	t->lacks_before = first;
+	t->least = t->gap_first = t->gap_last = 0;
+	t->lacks_before = first > 1 ? first : 0;
+	t->checked = first;
+}
+
+static bool
+has_key_before(const struct keys *keys, rk_index first)
+{
+	struct key_entry entry;
+	struct slice key;
+	size_t i;
+
+	for (i = 0; i < keys_rows(keys); i++) {
+		if (keys_row(keys, i, &key, &entry) && entry.at < first)
+			return true;
+	}
+	return false;
+}
+
+/* A leader cannot copy a damaged entry before it is forgotten. Every member
+ * must drop such a key, also one that has never seen the damage. */
+static void
+drop_uncopied(struct node *n)
+{
+	rk_index first = history_first(machine_history(n->machine));
+	struct key_table *t = &n->table;
+
+	if (t->checked >= first || key_table(n) == NULL)
+		return;
+	t->checked = first;
+	if (has_key_before(t->keys, first))
+		rebuild_table(n, first);
+}
+
+/* Pass over the next entries if nobody can repair them. */
+static bool
+skip_lost(struct node *n)
+{
+	struct key_table *t = &n->table;
+	const struct lost *lost = scrub_lost_at(n, t->upto + 1);
+
+	if (lost == NULL)
+		return false;
+	if (t->gap_last == 0) {
+		t->gap_first = t->upto + 1;
+		t->gap_version = scrub_lost_version(n);
+	}
+	t->upto = t->gap_last = lost->last;
+	return true;
 }
 
 static enum rk_code
@@ -295,6 +380,8 @@ catch_up(struct node *n, struct rk_error *err)
 		if (!rc)
 			rc = note_all(t, (struct slice){piece.data, piece.len},
 				      NULL, err);
+		else if (rc == RK_CORRUPT && skip_lost(n))
+			rc = RK_OK;
 		scanned += piece.len;
 		t->bytes += piece.len;
 	}
@@ -309,7 +396,12 @@ key_table_tick(struct node *n)
 	struct rk_error err;
 
 	key_save_tick(n);
-	if (!is_behind(n) || n->apply.is_paused || n->now_ms < t->retry_ms)
+	if (n->apply.is_paused)
+		return;
+	if (is_gap_stale(n))
+		rebuild_table(n, history_first(machine_history(n->machine)));
+	drop_uncopied(n);
+	if (!is_behind(n) || n->now_ms < t->retry_ms)
 		return;
 	if (!is_used(n)) {
 		t->saving.is_loaded = true;
@@ -334,7 +426,7 @@ key_table_tick(struct node *n)
 uint64_t
 key_table_deadline_ms(const struct node *n)
 {
-	if (!is_behind(n) || n->apply.is_paused)
+	if ((!is_behind(n) && !is_gap_stale(n)) || n->apply.is_paused)
 		return 0;
 	return n->table.retry_ms != 0 ? n->table.retry_ms : n->now_ms;
 }

@@ -2,7 +2,10 @@
  *
  * Applied entries are added at once. After a start, or when a snapshot has
  * replaced the history, the table first reads the entries that it lacks, some
- * in each pass. Only requests for keys wait for that. */
+ * in each pass. Only requests for keys wait for that.
+ *
+ * It passes over damaged entries that nobody can repair. It then has a gap, and
+ * serves no client until they are repaired or forgotten (api/lost_keys.h). */
 
 #ifndef NODE_KEY_TABLE_H
 #define NODE_KEY_TABLE_H
@@ -15,6 +18,13 @@ void key_table_applied(struct node *n, struct slice lines, rk_index from,
 
 /* The table of all applied entries; NULL: it is not complete yet. */
 struct keys *key_table(const struct node *n);
+
+/* The same, but it may have a gap. */
+struct keys *key_table_with_gap(const struct node *n);
+
+/* Why key_table() is NULL, for clients. */
+#define KEY_TABLE_WHY_BYTES 256
+const char *key_table_why(const struct node *n, char text[KEY_TABLE_WHY_BYTES]);
 
 void key_table_open(struct node *n);
 void key_table_tick(struct node *n);

@@ -19,6 +19,9 @@
 /* The source of a copy that is no member's history. */
 #define FROM_LOG UINT64_MAX
 
+/* How far to look for the next line behind a piece: one may span blocks. */
+#define BEHIND_BLOCKS 8
+
 #define HEAD       "{\"index\":"
 #define MARK       ",\"repeat\":"
 #define MARK_BYTES (sizeof MARK - 1)
@@ -40,6 +43,8 @@ struct rebuild {
 	size_t asked;       /* How many members were passed or asked. */
 	struct member_address other; /* The one that was asked last... */
 	bool lacks_route;            /* ...and is to be asked for lines. */
+	bool has_sent;               /* It has sent bytes. */
+	rk_id silent; /* A data member that has not answered; or 0. */
 	struct outbound_call *call;
 	uint64_t at; /* The place of the next byte that it sends. */
 };
@@ -329,6 +334,7 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 		add_copy(r, r->other.id, mem_alloc(r->len, 1));
 	put(r, r->copies[r->count - 1], r->at, piece);
 	r->at += piece.len;
+	r->has_sent = true;
 	return r->at <= r->piece.to;
 }
 
@@ -337,11 +343,17 @@ on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
 {
 	struct rebuild *r = user;
+	bool is_ok = reply->outcome == OUTBOUND_OK;
+	/* An older member sends no lines if it has the damage, too. */
+	bool has_answered = r->lacks_route ? is_ok || r->has_sent
+					   : is_ok && reply->status == 200;
 
 	(void)call;
 	r->call = NULL;
-	r->lacks_route = !r->lacks_route && r->index != 0 &&
-			 reply->outcome == OUTBOUND_OK && reply->status == 404;
+	r->lacks_route = !r->lacks_route && r->index != 0 && is_ok &&
+			 reply->status == 404;
+	if (!has_answered && !r->lacks_route && !r->other.witness)
+		r->silent = r->other.id;
 }
 
 /* Ask the next member, or the same one for lines. False if all were asked. */
@@ -367,6 +379,7 @@ ask_next(struct rebuild *r)
 		if (r->other.id != n->self.id)
 			break;
 	}
+	r->has_sent = false;
 	r->at = r->lacks_route ? r->start : r->piece.from;
 	if (r->lacks_route)
 		snprintf(path, sizeof path,
@@ -535,12 +548,19 @@ rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text)
 	return true;
 }
 
+rk_id
+rebuild_silent(const struct rebuild *r)
+{
+	return r->silent;
+}
+
 void
 rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last)
 {
 	const struct history *h = machine_history(r->node->machine);
+	uint64_t from = r->piece.to;
 	struct bytes behind = {0};
-	size_t at = 0;
+	size_t at = 0, i;
 	rk_index next;
 
 	*first = r->index;
@@ -552,9 +572,13 @@ rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last)
 				 ? next - 1
 				 : history_first(h);
 	}
-	history_salvage(h, r->piece.to, sums_block_end(r->piece.to), &behind);
-	at = 0;
-	next = next_head((struct slice){behind.data, behind.len}, &at);
+	for (i = 0, next = 0; i < BEHIND_BLOCKS && next == 0; i++) {
+		history_salvage(h, from, sums_block_end(from), &behind);
+		from = sums_block_end(from);
+		at = 0;
+		next = next_head((struct slice){behind.data, behind.len}, &at);
+		behind.len = 0;
+	}
 	*last = next > *first && next <= history_last(h) ? next - 1
 							 : history_last(h);
 	bytes_close(&behind);

@@ -33,6 +33,9 @@ bool rebuild_is_waiting(const struct rebuild *r);
  * turned out to be wrong. */
 bool rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text);
 
+/* A data member that was asked and has not answered; 0: there is none. */
+rk_id rebuild_silent(const struct rebuild *r);
+
 /* The entries that may have bytes in the piece. */
 void rebuild_entries(const struct rebuild *r, rk_index *first, rk_index *last);
 

@@ -22,14 +22,6 @@
 #define RESTS_SHORT 1
 #define REST_MAX_MS 100
 
-/* A piece that could not be repaired, and the entries in it. */
-struct lost {
-	uint64_t from;
-	uint64_t to;
-	rk_index first;
-	rk_index last;
-};
-
 struct scrub {
 	uint64_t last;     /* The last piece of a later round ends here. */
 	uint64_t next_ms;  /* When to read the next; 0: not known yet. */
@@ -39,6 +31,7 @@ struct scrub {
 	size_t lost_count;
 	size_t lost_cap;
 	size_t lost_at;
+	uint64_t lost_version;
 	uint64_t retry_ms;
 	uint64_t pause_ms;       /* The pause before that retry. */
 	bool is_busy;            /* The janitor reads or writes a piece, */
@@ -214,6 +207,7 @@ static void
 drop_lost(struct scrub *s, size_t i)
 {
 	s->lost_count--;
+	s->lost_version++;
 	memmove(s->lost + i, s->lost + i + 1,
 		(s->lost_count - i) * sizeof *s->lost);
 	s->lost_at = i;
@@ -243,11 +237,13 @@ give_up(struct node *n)
 	size_t i = find_lost(s, lost.from, &is_there);
 
 	rebuild_entries(s->rebuild, &lost.first, &lost.last);
+	lost.silent = rebuild_silent(s->rebuild);
 	end_rebuild(s);
 	history_note_read(h, &s->piece, SUMS_ANY_TIME);
 	if (i != 0 && s->lost[i - 1].first > lost.first)
 		lost.first = s->lost[i - 1].first;
 	if (!is_there) {
+		s->lost_version++;
 		s->lost = mem_grow(s->lost, &s->lost_cap, s->lost_count + 1,
 				   sizeof lost);
 		memmove(s->lost + i + 1, s->lost + i,
@@ -257,6 +253,11 @@ give_up(struct node *n)
 			   text);
 	}
 	s->lost[i] = lost;
+	/* In a long hole, only the last pieces can tell where it ends. */
+	for (i = s->lost_count - 1; i > 0; i--) {
+		if (s->lost[i - 1].last > s->lost[i].last)
+			s->lost[i - 1].last = s->lost[i].last;
+	}
 	describe(s->trouble, sizeof s->trouble, s->lost,
 		 &s->lost[s->lost_count - 1]);
 	if (is_there || s->lost_count == 1) {
@@ -583,6 +584,32 @@ const char *
 scrub_trouble(const struct node *n)
 {
 	return n->scrub->lost_count != 0 ? n->scrub->trouble : NULL;
+}
+
+const struct lost *
+scrub_lost(const struct node *n, size_t *count)
+{
+	*count = n->scrub->lost_count;
+	return n->scrub->lost;
+}
+
+const struct lost *
+scrub_lost_at(const struct node *n, rk_index index)
+{
+	const struct scrub *s = n->scrub;
+	size_t i = s->lost_count;
+
+	while (i-- > 0) {
+		if (s->lost[i].first <= index && index <= s->lost[i].last)
+			return &s->lost[i];
+	}
+	return NULL;
+}
+
+uint64_t
+scrub_lost_version(const struct node *n)
+{
+	return n->scrub->lost_version;
 }
 
 uint64_t

@@ -19,6 +19,15 @@
 
 #include "node/node.h"
 
+/* A piece that could not be repaired, and the entries in it. */
+struct lost {
+	uint64_t from;
+	uint64_t to;
+	rk_index first;
+	rk_index last;
+	rk_id silent; /* It did not answer the last time; 0: all did. */
+};
+
 struct scrub *scrub_new(void);
 void scrub_free(struct scrub *s); /* NULL is fine. */
 
@@ -44,6 +53,15 @@ bool scrub_is_writing(const struct node *n);
 
 /* The damage that no other member could repair; NULL: none. */
 const char *scrub_trouble(const struct node *n);
+
+/* The pieces of that damage, in ascending order; valid in this pass. */
+const struct lost *scrub_lost(const struct node *n, size_t *count);
+
+/* The last of them that may have bytes of the entry; NULL: none. */
+const struct lost *scrub_lost_at(const struct node *n, rk_index index);
+
+/* A number that changes whenever one of them is added or removed. */
+uint64_t scrub_lost_version(const struct node *n);
 
 /* How many pieces were repaired. */
 uint64_t scrub_repaired(const struct node *n);
