@@ -8,6 +8,7 @@
 #include "api/forget.h"
 #include "api/keep_keys.h"
 #include "api/keep_older.h"
+#include "api/lost_keys.h"
 #include "api/proxy.h"
 #include "api/signing.h"
 #include "base/clock.h"
@@ -262,6 +263,8 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	    keep_keys_until(n) < first)
 		first = keep_keys_until(n);
 	if (!rc && first > before && limit_to_saved(n, c, before, &first, err))
+		return err->code;
+	if (!rc && first > before && lost_keys_check(n, c, first, err))
 		return err->code;
 	if (!rc && first > before && c->request == NULL && !by_rules &&
 	    keep_keys_until(n) == 0 && !keep_keys_is_worth_it(n, first))
@@ -589,6 +592,7 @@ parse_body(struct slice text, struct change *c, struct rk_error *err)
 		found = fields[i];
 		count++;
 	}
+	c->forget.is_forced = json_is_true(json_object_get(body, "force"));
 	if (json_object_get(body, "erase") != NULL && count == 0) {
 		c->spec.type = CHANGE_ERASE;
 		rc = parse_erase(json_object_get(body, "erase"), &c->erase,
@@ -643,10 +647,12 @@ forget_answer(struct node *n, struct change *c)
 	bytes_printf(&body,
 		     "{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
 		     ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64
-		     ",\"index\":%" PRIu64 "}\n",
+		     ",\"index\":%" PRIu64,
 		     c->is_changed ? "true" : "false",
 		     c->dry_run ? "true" : "false", first, entries, bytes,
 		     core_configuration(n->core)->index);
+	lost_keys_report(n, c, &body);
+	bytes_append_text(&body, "}\n");
 	reply_send(n, c->request, 200, "application/json", &body);
 }
 

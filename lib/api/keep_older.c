@@ -10,6 +10,7 @@
 #include "api/forget.h"
 #include "api/keep_groups.h"
 #include "api/keep_keys.h"
+#include "api/lost_keys.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
@@ -326,6 +327,10 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 
 	while (!rc && o->next < end && w.bytes < n->segment_bytes / PASS_PART &&
 	       c->forget.copies - before < PASS_COPIES) {
+		if (lost_keys_gives_up(n, o->next)) {
+			o->next++;
+			continue;
+		}
 		rc = walk_to(n, &w, o->next, err);
 		if (!rc && must_stay(n, &w, c->request != NULL))
 			rc = copy(n, c, &w, err);
