@@ -208,7 +208,8 @@ static const struct cmd_option options[] = {
 	{OPTION_ERASE, "erase", NULL,
 	 "erase the data of these entries: 7, or 7:20"},
 	{OPTION_FORCE, "force", NULL,
-	 "also forget entries that a raft-each group has not processed"},
+	 "also forget entries that a raft-each group has not processed, and "
+	 "damaged ones"},
 	{'n', "dry-run", NULL, "only print what would be done"},
 	{OPTION_YES, "yes", NULL,
 	 "do not ask; it never asks without a terminal"},
@@ -374,16 +375,33 @@ await_space(struct cmd *c, struct rk_client *client, rk_index first,
 	}
 }
 
+/* Send the request, and name what is lost with damaged entries. */
+static enum rk_code
+request(const struct cmd *c, struct rk_client *client,
+	const struct rk_forget *what, bool forces, struct rk_forgotten *f,
+	struct rk_error *err)
+{
+	const char *lost = NULL;
+	enum rk_code rc =
+		forces ? rk_client_forget_damaged(client, what, f, &lost, err)
+		       : rk_client_forget(client, what, f, err);
+
+	if (!rc && lost != NULL)
+		cmd_warn(c, "%s", lost);
+	return rc;
+}
+
 static enum rk_code
 forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
-       bool asks, struct cmd_signals *signals, struct rk_error *err)
+       bool asks, bool forces, struct cmd_signals *signals,
+       struct rk_error *err)
 {
 	struct rk_forgotten f;
 	enum rk_code rc;
 
 	if (asks) {
 		what->dry_run = true;
-		rc = rk_client_forget(client, what, &f, err);
+		rc = request(c, client, what, forces, &f, err);
 		if (rc)
 			return rc;
 		what->dry_run = false;
@@ -403,7 +421,7 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 	/* If the user interrupts it, still report the outcome. */
 	if (!what->dry_run)
 		cmd_signals_catch(signals, c, client);
-	rc = rk_client_forget(client, what, &f, err);
+	rc = request(c, client, what, forces, &f, err);
 	if (rc)
 		return rc;
 	if (f.changed && !what->dry_run)
@@ -464,7 +482,7 @@ main(int argc, char **argv)
 			 : (int)stop_at_groups(&cmd, client, &what, &err);
 	if (status == RK_OK)
 		status = (int)forget(&cmd, client, &what, asks && !dry_run,
-				     &signals, &err);
+				     forces, &signals, &err);
 	rk_client_close(client);
 	if (status)
 		status = cmd_fail(&cmd, &err);
