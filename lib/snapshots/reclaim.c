@@ -10,6 +10,7 @@
 
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "snapshots/shrink.h"
 #include "snapshots/snapshots.h"
 #include "store/log_writer.h"
 
@@ -26,6 +27,9 @@
 /* The delay after the disk had no space for the full reserve. */
 #define REFILL_MS 10000
 
+/* A reserve with this many steps too many is made anew. */
+#define EXCESS_STEPS 8
+
 /* With the setting `keep`, forgotten entries may occupy this fraction of the
  * space of the retained ones. */
 #define FORGOTTEN_FRACTION 8
@@ -36,6 +40,7 @@ struct reserve_job {
 	uint64_t step;
 	uint64_t wanted;
 	uint64_t bytes; /* Reserved so far. */
+	bool shrinks;   /* The file may have far more than is wanted. */
 };
 
 /* The reserve grows in steps of 1 MiB at the default segment size. */
@@ -75,6 +80,10 @@ run_reserve(void *job, const char *dir, struct rk_error *err)
 	bool is_done;
 	int fd;
 
+	if (j->shrinks && file_remove(path_join(dir, RESERVE).text, err))
+		return err->code;
+	if (j->wanted == 0)
+		return RK_OK;
 	if (file_open(path_join(dir, RESERVE).text, FILE_CREATE, &fd, err))
 		return err->code;
 	if (file_set_aside(fd, 0, j->wanted, &is_done, &ignored) == RK_OK &&
@@ -100,17 +109,30 @@ done_reserve(struct node *n, void *job, struct rk_error *err)
 }
 
 static void
+submit_reserve(struct node *n, bool shrinks)
+{
+	struct reserve_job j = {step_bytes(n), wanted_bytes(n), 0, shrinks};
+
+	n->reclaim.is_busy = true;
+	node_submit(n, run_reserve, done_reserve, &j, sizeof j);
+}
+
+static void
 refill(struct node *n)
 {
-	struct reclaiming *r = &n->reclaim;
-	struct reserve_job j;
+	const struct reclaiming *r = &n->reclaim;
 
-	if (r->is_busy || n->now_ms < r->refill_ms ||
-	    r->reserved >= wanted_bytes(n))
-		return;
-	r->is_busy = true;
-	j = (struct reserve_job){step_bytes(n), wanted_bytes(n), 0};
-	node_submit(n, run_reserve, done_reserve, &j, sizeof j);
+	if (!r->is_busy && n->now_ms >= r->refill_ms &&
+	    r->reserved < wanted_bytes(n))
+		submit_reserve(n, false);
+}
+
+void
+reclaim_shrink_reserve(struct node *n)
+{
+	if (n->reclaim.reserved >=
+	    wanted_bytes(n) + EXCESS_STEPS * step_bytes(n))
+		submit_reserve(n, true);
 }
 
 void
@@ -264,6 +286,7 @@ reclaim_tick(struct node *n)
 		if (r->is_behind)
 			reclaim_begin(n, 0);
 	}
+	shrink_tick(n);
 }
 
 uint64_t
@@ -273,14 +296,14 @@ reclaim_deadline_ms(const struct node *n)
 
 	if (r->stage == RECLAIM_MEMBERS || r->stage == RECLAIM_LOG)
 		return n->now_ms + POLL_MS;
-	return r->retry_ms;
+	return deadline_min(r->retry_ms, shrink_deadline_ms(n));
 }
 
 const char *
 reclaim_waits_for(const struct node *n)
 {
 	if (n->reclaim.stage == RECLAIM_NOTHING)
-		return NULL;
+		return shrink_is_pending(n) ? "old files to be removed" : NULL;
 	if (!reclaim_needs_snapshot(n))
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))

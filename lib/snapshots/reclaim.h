@@ -23,6 +23,10 @@ bool reclaim_repeats_snapshot(const struct node *n);
 /* Call this before anything is written for a snapshot. */
 void reclaim_make_room(struct node *n);
 
+/* Make the reserve anew if it is much larger than the history needs. The
+ * janitor must not be at work on it. */
+void reclaim_shrink_reserve(struct node *n);
+
 /* The snapshot `h` was taken and older files were pruned; or, unless err->code
  * is RK_OK, that failed. */
 void reclaim_taken(struct node *n, const struct snapshot_header *h,

@@ -454,6 +454,9 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	bytes = batch_bytes(ops, count, &entries);
 	if (count > 0)
 		log->batch_bytes = (7 * log->batch_bytes + bytes) / 8;
+	/* A load that is over must not reserve all of the new segment. */
+	if (new_segment)
+		log->batch_bytes = bytes;
 	if (make_room(log, bytes, entries, new_segment, placement, err))
 		return err->code;
 	from = reset_buffer(log, (size_t)bytes);

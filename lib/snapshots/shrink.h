@@ -1,0 +1,20 @@
+/* shrink.h - give back the space that a quiet member no longer needs.
+ *
+ * Forgetting removes only whole segments of the log, and keeps some of them for
+ * reuse. That suits a busy member, but on a small one they are most of its
+ * space. So when much was forgotten and no entries come, the log starts a new
+ * segment, the others are removed, and the reserve is cut to size. That is done
+ * again only after as much more was forgotten. */
+
+#ifndef SNAPSHOTS_SHRINK_H
+#define SNAPSHOTS_SHRINK_H
+
+#include "node/node.h"
+
+/* Whether that is under way, or no entry has come since it became due. */
+bool shrink_is_pending(const struct node *n);
+
+void shrink_tick(struct node *n);
+uint64_t shrink_deadline_ms(const struct node *n);
+
+#endif /* SNAPSHOTS_SHRINK_H */
