@@ -12,6 +12,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/file.h"
+#include "store/history_files.h"
 #include "store/log_scan.h"
 #include "store/log_writer.h"
 
@@ -29,12 +30,20 @@ struct recovery {
 	bool is_torn;                   /* Torn, and must not be truncated. */
 };
 
+/* The history is a proof, too. A new log would have it cut back to the
+ * snapshot. */
 static enum rk_code
 check_never_begun(const struct recovery *o, struct rk_error *err)
 {
 	enum rk_code rc =
 		file_find(path_join(o->dir, LOG_BEGUN_NAME).text, err);
+	uint64_t bytes;
 
+	if (rc == RK_ABSENT) {
+		rc = history_files_end(o->dir, &bytes, err);
+		if (!rc && bytes == 0)
+			return RK_OK;
+	}
 	if (rc)
 		return rc == RK_ABSENT ? RK_OK : rc;
 	error_set(err, RK_CORRUPT,
