@@ -134,12 +134,33 @@ fail_in_the_way(const struct temporary *a, struct rk_error *err)
 					: strerror(errno));
 }
 
+/* Whether nothing is lost by removing this file: it has another name as well,
+ * or is what a killed run or a power failure leaves of a resume file. */
+static bool
+is_disposable(int fd, const struct stat *st)
+{
+	static const char head[] = "raft-append resume ";
+	static const char zeros[FILE_BYTES];
+	char text[FILE_BYTES];
+	ssize_t len;
+
+	if (st->st_nlink > 1)
+		return true;
+	len = S_ISREG(st->st_mode) ? pread(fd, text, sizeof text, 0) : -1;
+	if (len < 0 || len == sizeof text)
+		return false;
+	return memcmp(text, zeros, (size_t)len) == 0 ||
+	       memcmp(text, head,
+		      (size_t)len < strlen(head) ? (size_t)len
+						 : strlen(head)) == 0;
+}
+
 static enum rk_code
 open_temporary(const struct resume *r, struct temporary *a,
 	       struct rk_error *err)
 {
 	int len = snprintf(a->path, sizeof a->path, "%s.new", r->path);
-	int flags = O_WRONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
+	int flags = O_RDWR | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC;
 	struct stat own, there;
 	bool is_new, is_there;
 
@@ -164,6 +185,13 @@ open_temporary(const struct resume *r, struct temporary *a,
 			   own.st_ino == there.st_ino;
 		if (is_there && is_new)
 			return RK_OK;
+		if (is_there && !is_disposable(a->fd, &own)) {
+			close(a->fd);
+			return cmd_error(
+				err, RK_FAILED,
+				"move it, or give --resume another name",
+				"write %s: %s is in the way", r->path, a->path);
+		}
 		/* It was left behind, or planted: it may be a hard link. */
 		if (is_there && unlink(a->path) < 0 && errno != ENOENT) {
 			fail_in_the_way(a, err);

@@ -377,6 +377,9 @@ cert_dir_begin(const char *dir, bool *made, struct rk_error *err)
 	*made = false;
 	if (!rc)
 		rc = check_absent(dir, TLS_CERT, err);
+	/* Its certificate and its lists would be replaced. */
+	if (!rc)
+		rc = check_absent(dir, TLS_AUTHORITY_KEY, err);
 	return !rc ? file_make_dir(dir, made, err) : rc;
 }
 
