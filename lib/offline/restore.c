@@ -373,7 +373,8 @@ make_and_rename(struct saved *s, const char *dir, struct target *t,
 
 	while (len > 1 && dir[len - 1] == '/')
 		len--;
-	t->dir = path_printf("%.*s.part", (int)len, dir);
+	/* It is removed unseen, so no user may have chosen this name. */
+	t->dir = path_printf("%.*s.raft-restore.part", (int)len, dir);
 	remove_all(t->dir.text);
 	if (fill(s, t, err) || file_sync_dir(t->dir.text, err) ||
 	    file_rename(t->dir.text, dir, err)) {

@@ -234,27 +234,19 @@ history_files_read(const char *dir, const struct beginning *begin,
 	return RK_OK;
 }
 
-/* Unlink the files that an earlier process left in DIR/machine. Never truncate
- * them: a file may be linked to a snapshot. */
+/* Unlink the history that an earlier process left in DIR/machine. Never
+ * truncate it: it may be linked to a snapshot. */
 static enum rk_code
 clear_machine_dir(const char *dir, bool syncs, struct rk_error *err)
 {
 	struct path machine = path_join(dir, "machine");
-	enum rk_code rc = RK_OK;
-	char **names;
-	size_t count;
-	size_t i;
 	bool made;
 
 	if (file_make_dir(machine.text, &made, err) ||
-	    file_list(machine.text, &names, &count, err))
+	    file_remove(history_first_path(dir).text, err) ||
+	    (syncs && file_sync_dir(machine.text, err)))
 		return err->code = RK_FAILED;
-	for (i = 0; i < count && !rc; i++)
-		rc = file_unlink(path_join(machine.text, names[i]).text, err);
-	file_list_free(names, count);
-	if (!rc && syncs)
-		rc = file_sync_dir(machine.text, err);
-	return !rc ? RK_OK : (err->code = RK_FAILED);
+	return RK_OK;
 }
 
 enum rk_code
@@ -267,8 +259,7 @@ history_files_renew(const char *dir, const char *payload, struct parts *parts,
 	/* Any files in DIR/history belong to a later snapshot that is lost. */
 	if (remove_all(dir, err) || clear_machine_dir(dir, false, err))
 		return err->code;
-	if (file_remove(path.text, err) ||
-	    (payload != NULL && file_link(payload, path.text, err)) ||
+	if ((payload != NULL && file_link(payload, path.text, err)) ||
 	    file_open(path.text, payload != NULL ? FILE_WRITE : FILE_CREATE_NEW,
 		      &fd, err))
 		return err->code = RK_FAILED;

@@ -233,7 +233,7 @@ damaged_snapshot_leaves_nothing_behind(void **state)
 	whole = sample_read(f.saved);
 	whole.data[whole.len - 50] ^= 1;
 	sample_write(f.saved, whole.data, whole.len);
-	part = sample_path(f.m.dir, "restored.part");
+	part = sample_path(f.m.dir, "restored.raft-restore.part");
 	assert_int_equal(restore(&f, 1, MEMBERS), RK_CORRUPT);
 	assert_int_equal(stat(f.target, &status), -1);
 	assert_int_equal(stat(part, &status), -1);
