@@ -5,6 +5,7 @@
 
 #include "api/append_parts.h"
 #include "api/changes.h"
+#include "api/erase_data.h"
 #include "api/forget.h"
 #include "api/proxy.h"
 #include "base/error.h"

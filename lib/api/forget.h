@@ -37,8 +37,10 @@ void forget_failed(struct node *n, const struct rk_error *err);
  * keep. */
 void forget_applied(struct node *n);
 
-/* For CHANGE_ERASE: describe the entries that have data. */
-RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,
-					struct rk_error *err);
+/* RK_REJECTED if a member is too old to forget entries: it would keep them, and
+ * would consider the other members' snapshots damaged. */
+RK_CHECKED enum rk_code forget_check_versions(const struct node *n,
+					      struct change *c,
+					      struct rk_error *err);
 
 #endif /* API_FORGET_H */
