@@ -1,0 +1,45 @@
+/* group_key.h - the keys of the groups of raft-each(1).
+ *
+ * The files of this module are linked into the library and into the programs,
+ * so they use only libc and raftkit.h. */
+
+#ifndef RECORDS_GROUP_KEY_H
+#define RECORDS_GROUP_KEY_H
+
+#include "raftkit.h"
+
+/* GROUP follows: its position (position.h). */
+#define KEY_POSITIONS "@each/"
+
+/* GROUP/WORKER follows: the lease of a worker. */
+#define KEY_WORKERS "@each/@workers/"
+
+/* GROUP follows: what it works on, such as `-k jobs` or `all entries`. This has
+ * a prefix of its own, because older workers take an unknown key below `@each/`
+ * for a group, or refuse it. */
+#define KEY_CHOICES "@each-selection/"
+
+/* A job that succeeds at once has no keys. Others have up to three, which end
+ * with the index of the job's entry. */
+#define KEY_ATTEMPTS "@each-job/"
+#define KEY_FAILED   "/failed/"
+#define KEY_RETRIES  "@each-retry/"
+
+struct group_key {
+	enum group_key_kind {
+		GROUP_KEY_RECORD, /* @each-job/GROUP/N: how its runs ended. */
+		GROUP_KEY_FAILED, /* GROUP/failed/N: its data, set aside. */
+		GROUP_KEY_RETRY,  /* @each-retry/GROUP/N: its data, put back. */
+	} kind;
+	const char *group; /* Points into the key. */
+	size_t group_len;
+	rk_index job;
+};
+
+/* Read the key of a job. False for any other key. */
+bool group_key_parse(const void *key, size_t len, struct group_key *k);
+
+/* Whether the key ends with /failed/ and digits. */
+bool group_key_is_set_aside(const void *key, size_t len);
+
+#endif /* RECORDS_GROUP_KEY_H */
