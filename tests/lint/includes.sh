@@ -4,7 +4,8 @@ set -eu
 
 # layer <allowed includes as an extended regular expression>
 rules='
-base raftkit\.h|base/.*
+records raftkit\.h|records/.*
+base raftkit\.h|(base|records)/.*
 core raftkit\.h|core/.*|base/(bytes|mem|prng|trace|limits)\.h
 store raftkit\.h|store/.*|core/(types|message)\.h|base/.*
 tls raftkit(_tls)?\.h|tls/.*|store/file\.h|base/.*
@@ -18,7 +19,7 @@ node raftkit\.h|(tls|node|core|store|http|wire|machine|base)/.*
 feed raftkit(_machine)?\.h|(feed|node|core|store|http|wire|machine|base)/.*
 members raftkit\.h|(tls|members|offline|node|core|store|http|wire|machine|base)/.*
 snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-api raftkit(_machine)?\.h|(page|feed|tls|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+api raftkit(_machine)?\.h|(records|page|feed|tls|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 server raftkit(_machine|_member)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 '
 bad() {
@@ -32,13 +33,13 @@ bad() {
 		[ -z "$files" ] || bad '^#include "' "$files" \
 			"#include \"($allowed)\""
 	done
-	# A program sees the public headers, cmd/shared, and its own folder.
+	# A program sees the public headers, lib/records, cmd/shared, and its own folder.
 	git ls-files 'cmd/*.c' 'cmd/*.h' | while read -r file; do
 		own=${file#cmd/}
 		own=${own#raft-}
 		own=${own%%[/.]*}
 		bad '^#include "' "$file" \
-			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+)\.h\""
+			"#include \"(raftkit(_[a-z]+)?|(shared|$own)/[a-z]+|records/[a-z_]+)\.h\""
 	done
 	files=$(git ls-files 'lib/*.c' 'lib/*.h' 'cmd/*.c' 'cmd/*.h')
 	[ -z "$files" ] || {
