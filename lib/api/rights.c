@@ -158,9 +158,10 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 	struct slice name = key;
 	const struct tree *tree = cut_tree(&name);
 	const uint8_t *slash = memrchr(name.data, '/', name.len);
-	bool is_folder = slash != NULL &&
-			 (tree != NULL ? tree->has_folders
-				       : key_is_set_aside(key.data, key.len));
+	bool is_folder =
+		slash != NULL &&
+		(tree != NULL ? tree->has_folders
+			      : group_key_is_set_aside(key.data, key.len));
 	struct bytes hint = {0};
 	const char *p;
 

@@ -67,18 +67,6 @@ key_is_of_members(const void *key, size_t len)
 	return len == strlen(KEY_HEAD) && memcmp(key, KEY_HEAD, len) == 0;
 }
 
-bool
-key_is_set_aside(const void *key, size_t len)
-{
-	const char *text = key;
-	size_t end = len, middle = strlen(KEY_FAILED);
-
-	while (end > 0 && text[end - 1] >= '0' && text[end - 1] <= '9')
-		end--;
-	return end < len && end > middle &&
-	       memcmp(text + end - middle, KEY_FAILED, middle) == 0;
-}
-
 static enum rk_code
 invalid_key(const char *key, size_t len, const char *fault,
 	    struct rk_error *err)

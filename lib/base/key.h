@@ -10,29 +10,22 @@
 #include "base/bytes.h"
 #include "base/limits.h"
 #include "raftkit.h"
+#include "records/group_key.h"
 
 /* Keys with this prefix are reserved for raftkit's own programs. Their entries
  * share the log with those of users, who see them only when they ask for such
  * keys, or for all entries. */
 #define KEY_RESERVED '@'
 
-/* Prefixes of the keys that raft-once, raft-lock and raft-each write.
- * A failed job is set aside as GROUP/failed/INDEX. */
-#define KEY_JOBS      "@once/"
-#define KEY_RUNNING   "@once/@running/"
-#define KEY_LOCKS     "@lock/"
-#define KEY_POSITIONS "@each/"
-#define KEY_WORKERS   "@each/@workers/"
-#define KEY_CHOICES   "@each-selection/"
-#define KEY_ATTEMPTS  "@each-job/"
-#define KEY_RETRIES   "@each-retry/"
-#define KEY_FAILED    "/failed/"
+/* Prefixes of the keys that raft-once and raft-lock write. */
+#define KEY_JOBS    "@once/"
+#define KEY_RUNNING "@once/@running/"
+#define KEY_LOCKS   "@lock/"
 
 /* Only members write this key. No client can change or erase it. */
 #define KEY_HEAD "@head"
 
 bool key_is_of_members(const void *key, size_t len);
-bool key_is_set_aside(const void *key, size_t len);
 
 bool key_is_valid(const void *key, size_t len);
 

@@ -116,7 +116,7 @@ folder_len(struct slice key)
 			return strlen(fixed[i]);
 	}
 	if (!begins_with(key, KEY_RETRIES) &&
-	    !key_is_set_aside(key.data, key.len))
+	    !group_key_is_set_aside(key.data, key.len))
 		return 0;
 	slash = memrchr(key.data, '/', key.len);
 	return (size_t)(slash + 1 - key.data);

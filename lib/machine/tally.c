@@ -31,7 +31,7 @@ kind_of(const char *key, size_t len)
 {
 	if (strstr(key, KEY_FAILED) == NULL)
 		return KIND_PLAIN;
-	return key_is_set_aside(key, len) ? KIND_SET_ASIDE : KIND_BESIDE;
+	return group_key_is_set_aside(key, len) ? KIND_SET_ASIDE : KIND_BESIDE;
 }
 
 bool
@@ -74,7 +74,7 @@ selection_has(const struct selection *s, const struct line *line,
 	len = line_key(line, key);
 	return key_pattern_has(&s->keys, key, len) &&
 	       !key_pattern_has(&s->own, key, len) &&
-	       (s->has_set_aside || !key_is_set_aside(key, len));
+	       (s->has_set_aside || !group_key_is_set_aside(key, len));
 }
 
 /* ---- stems ---- */
