@@ -345,12 +345,12 @@ main(int argc, char **argv)
 	rk_session_new(session);
 	snprintf(worker, sizeof worker, "%s/%s-%d-%.6s", p.group, e->host,
 		 (int)getpid(), session);
-	snprintf(e->group.key, sizeof e->group.key, CMD_PLACE_TREE "%s",
+	snprintf(e->group.key, sizeof e->group.key, KEY_POSITIONS "%s",
 		 p.group);
 	snprintf(e->group.selection_key, sizeof e->group.selection_key,
-		 CMD_PLACE_SELECTION "%s", p.group);
+		 KEY_CHOICES "%s", p.group);
 	snprintf(e->failed, sizeof e->failed, RECORD_FAILED_TREE, p.group);
-	cmd_hold_open(&e->hold, &p.cmd, CMD_PLACE_WORKER, worker, e->command);
+	cmd_hold_open(&e->hold, &p.cmd, KEY_WORKERS, worker, e->command);
 	status = run_worker(&p);
 	cmd_hold_release(&e->hold);
 	each_queue_close(&e->queue);

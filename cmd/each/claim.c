@@ -8,30 +8,16 @@
 
 /* ---- fetching entries ---- */
 
-#define FAILED "/failed"
-
-/* Whether the key is GROUP/failed/INDEX, of any group. */
-static bool
-is_failed_key(const char *key)
-{
-	const char *end = strrchr(key, '/');
-	size_t len = strlen(FAILED);
-
-	return end != NULL && (size_t)(end - key) > len &&
-	       memcmp(end - len, FAILED, len) == 0 && end[1] != '\0' &&
-	       end[1 + strspn(end + 1, "0123456789")] == '\0';
-}
-
 /* The failed entries of this group are not new work. Nor are those of other
  * groups, as this group gets the original: otherwise two groups would pass an
  * entry that fails in both back and forth for ever. */
-static bool
-is_new(const struct each *e, const char *key)
+bool
+each_is_work(const struct each *e, const char *key)
 {
 	if (strncmp(key, e->failed, strlen(e->failed)) == 0)
 		return false;
-	return !is_failed_key(key) ||
-	       (e->key != NULL && strstr(e->key, FAILED "/") != NULL);
+	return !group_key_is_set_aside(key, strlen(key)) ||
+	       (e->key != NULL && strstr(e->key, KEY_FAILED) != NULL);
 }
 
 static bool
@@ -50,7 +36,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	if (!rk_entry_key(entry, key))
 		key[0] = '\0';
 	rk_entry_author(entry, author);
-	if (is_new(e, key))
+	if (each_is_work(e, key))
 		each_queue_add(&e->queue, key, author, &value);
 	return true;
 }
@@ -82,7 +68,7 @@ fetch(struct each *e, rk_index from, rk_index to, uint64_t most,
 
 /* Get the first `most` entries of an abandoned range. */
 static enum rk_code
-fetch_range(struct each *e, struct cmd_range r, uint64_t most,
+fetch_range(struct each *e, struct position_range r, uint64_t most,
 	    struct rk_error *err)
 {
 	rk_index next = r.from, from;
@@ -100,7 +86,9 @@ fetch_range(struct each *e, struct cmd_range r, uint64_t most,
 static enum rk_code
 fetch_next(struct each *e, uint64_t wait_ms, struct rk_error *err)
 {
-	rk_index next = e->seen > e->group.next ? e->seen : e->group.next;
+	rk_index next = e->seen > e->group.position.next
+				? e->seen
+				: e->group.position.next;
 	enum rk_code rc;
 
 	/* An answer without any entry comes from the end of the log. A worker
@@ -173,12 +161,12 @@ put(struct each *e, enum rk_code *rc, struct rk_error *err)
 static bool
 drop_own(struct each *e)
 {
-	const struct cmd_range *r = e->group.ranges;
+	const struct position_range *r = e->group.position.ranges;
 	size_t i;
 
-	for (i = 0; i < e->group.count; i++, r++) {
+	for (i = 0; i < e->group.position.count; i++, r++) {
 		if (r->from == e->range.from && r->worker == e->range.worker) {
-			cmd_place_remove(&e->group, i);
+			position_remove(&e->group.position, i);
 			return true;
 		}
 	}
@@ -191,13 +179,14 @@ find_abandoned(struct each *e, size_t *i, struct rk_error *err)
 {
 	size_t k;
 
-	for (k = 0; k < e->group.count; k++) {
-		if (e->group.ranges[k].worker == 0) {
+	for (k = 0; k < e->group.position.count; k++) {
+		if (e->group.position.ranges[k].worker == 0) {
 			*i = k;
 			return true;
 		}
 	}
-	if (e->group.count == 0 || cmd_boot_ms() < e->scanned_ms + SCAN_MS)
+	if (e->group.position.count == 0 ||
+	    cmd_boot_ms() < e->scanned_ms + SCAN_MS)
 		return false;
 	e->scanned_ms = cmd_boot_ms();
 	return cmd_place_find_abandoned(e->hold.lease.client, &e->group, i,
@@ -207,25 +196,26 @@ find_abandoned(struct each *e, size_t *i, struct rk_error *err)
 /* Choose the first job of an abandoned range. Its jobs are claimed one by one,
  * so that one that kills its worker does not have the others repeated. */
 static enum rk_code
-take_over(struct each *e, size_t i, struct cmd_range *range,
+take_over(struct each *e, size_t i, struct position_range *range,
 	  struct rk_error *err)
 {
 	const struct each_queue *q = &e->queue;
-	struct cmd_range *old = &e->group.ranges[i];
-	uint64_t most = e->group.count < CMD_PLACE_RANGES ? e->batch
-							  : EACH_RANGE_ENTRIES;
+	struct position_range *old = &e->group.position.ranges[i];
+	uint64_t most = e->group.position.count < POSITION_RANGES
+				? e->batch
+				: EACH_RANGE_ENTRIES;
 
 	e->origin = old->worker != 0 ? EACH_LOST : EACH_RETURNED;
 	e->scanned_ms = 0; /* The rest comes next. */
-	*range = (struct cmd_range){old->from, old->to,
-				    e->hold.lease.state.index};
+	*range = (struct position_range){old->from, old->to,
+					 e->hold.lease.state.index};
 	if (fetch_range(e, *old, most, err))
 		return err->code;
 	if (q->count >= most && q->entries[q->count - 1].index < old->to) {
 		range->to = q->entries[q->count - 1].index;
 		old->from = range->to + 1;
 	} else {
-		cmd_place_remove(&e->group, i);
+		position_remove(&e->group.position, i);
 	}
 	return RK_OK;
 }
@@ -239,13 +229,13 @@ has_retries(const struct each *e)
 /* Choose a range and fetch its entries: an abandoned range, or the next
  * entries. If there are none, `range->from` is 0. */
 static enum rk_code
-choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
+choose(struct each *e, uint64_t wait_ms, struct position_range *range,
        struct rk_error *err)
 {
 	enum rk_code rc;
 	size_t i;
 
-	*range = (struct cmd_range){.from = 0};
+	*range = (struct position_range){.from = 0};
 	each_queue_clear(&e->queue);
 	e->done = 0;
 	if (has_retries(e))
@@ -259,7 +249,7 @@ choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
 	range->from = e->queue.entries[0].index;
 	range->to = e->queue.entries[e->queue.count - 1].index;
 	range->worker = e->hold.lease.state.index;
-	e->group.next = range->to + 1;
+	e->group.position.next = range->to + 1;
 	return RK_OK;
 }
 
@@ -272,8 +262,9 @@ fetch_wait_ms(const struct each *e)
 	uint64_t due_ms = cmd_lease_due_ms(&e->hold.lease);
 
 	if (e->is_draining)
-		return e->group.count + e->retries.count > 0 ? DRAIN_WAIT_MS
-							     : 0;
+		return e->group.position.count + e->retries.count > 0
+			       ? DRAIN_WAIT_MS
+			       : 0;
 	if (due_ms <= now_ms)
 		return 0;
 	return due_ms - now_ms < WAIT_MS ? due_ms - now_ms : WAIT_MS;
@@ -283,7 +274,8 @@ fetch_wait_ms(const struct each *e)
 static bool
 must_advance(const struct each *e)
 {
-	return e->has_skipped || e->seen >= e->group.next + IDLE_ENTRIES;
+	return e->has_skipped ||
+	       e->seen >= e->group.position.next + IDLE_ENTRIES;
 }
 
 /* Some entries were forgotten before the group reached them, unless another
@@ -308,8 +300,8 @@ static enum rk_code
 try_claim(struct each *e, bool *has_range, struct rk_error *err)
 {
 	bool was_done = e->range.from > 0 && drop_own(e);
-	struct cmd_range range;
-	rk_index place = cmd_place_first(&e->group);
+	struct position_range range;
+	rk_index place = position_first(&e->group.position);
 	enum rk_code rc;
 
 	e->has_waited |= !was_done;
@@ -318,74 +310,33 @@ try_claim(struct each *e, bool *has_range, struct rk_error *err)
 		return fail_forgotten(e, place, err);
 	if (rc)
 		return rc;
-	if (range.from > 0 && !cmd_place_add(&e->group, range))
+	if (range.from > 0 && !position_add(&e->group.position, range))
 		return cmd_error(err, RK_REJECTED, NULL,
 				 "more than %d workers are busy",
-				 CMD_PLACE_RANGES);
+				 POSITION_RANGES);
 	if (range.from == 0 && !was_done && !must_advance(e)) {
 		e->range.from = 0;
 		e->is_current = false; /* Others may write meanwhile. */
-		if (!e->is_draining || e->group.count > 0 || has_retries(e))
+		if (!e->is_draining || e->group.position.count > 0 ||
+		    has_retries(e))
 			return RK_OK;
 		rc = each_list_retries(e, err);
 		e->is_drained = !rc && e->retries.count == 0;
 		return rc;
 	}
-	if (range.from == 0 && e->seen > e->group.next)
-		e->group.next = e->seen;
+	if (range.from == 0 && e->seen > e->group.position.next)
+		e->group.position.next = e->seen;
 	if (put(e, &rc, err)) {
+		if (e->has_skipped)
+			cmd_note(e->cmd,
+				 "the group %s skips forgotten entries, which "
+				 "it has not done",
+				 e->name);
 		e->has_skipped = false;
 		e->range = range;
 		e->rest = e->queue.count > 0 ? e->queue.entries[0].index : 0;
 		*has_range = range.from > 0;
 	}
-	return rc;
-}
-
-static bool
-ignore_entry(void *user, const struct rk_entry *entry)
-{
-	(void)user;
-	(void)entry;
-	return false;
-}
-
-/* The newest entry of a key outlives its place in the log, but it is no job. */
-static void
-note_forgotten(struct each *e)
-{
-	const struct rk_read first = {.from = 1, .to = 1};
-	struct rk_error ignored;
-
-	if (rk_client_read(e->hold.lease.client, &first, ignore_entry, NULL,
-			   &ignored) == RK_ABSENT)
-		cmd_note(e->cmd,
-			 "the new group %s begins with the first entry that is "
-			 "kept\n  forgotten entries are left out, even those "
-			 "that raft-dump --latest shows",
-			 e->name);
-}
-
-enum rk_code
-each_select(struct each *e, struct rk_error *err)
-{
-	struct rk_client *client = e->hold.lease.client;
-	struct cmd_place *g = &e->group;
-	bool is_first;
-	enum rk_code rc;
-
-	rc = cmd_place_select(client, g, e->key, &is_first, err);
-	if (!rc && is_first)
-		rc = cmd_place_get(client, g, err);
-	if (!rc && is_first && g->index == 0)
-		note_forgotten(e);
-	if (!rc && is_first && g->index != 0)
-		cmd_warn(e->cmd,
-			 "the group %s is from an older version, which did not "
-			 "record its -k\n"
-			 "  if its -k was different, entries before %" PRIu64
-			 " are skipped: use a new group for them",
-			 e->name, cmd_place_first(g));
 	return rc;
 }
 
@@ -424,7 +375,7 @@ each_claim(struct each *e, struct rk_error *err)
 static enum rk_code
 put_rest(struct each *e, rk_index worker, struct rk_error *err)
 {
-	const struct cmd_range rest = {e->rest, e->range.to, worker};
+	const struct position_range rest = {e->rest, e->range.to, worker};
 	struct rk_client *client = e->hold.lease.client;
 	enum rk_code rc;
 
@@ -432,7 +383,7 @@ put_rest(struct each *e, rk_index worker, struct rk_error *err)
 	rc = cmd_place_get(client, &e->group, err);
 	while (!rc && drop_own(e)) {
 		if (e->rest > 0)
-			(void)cmd_place_add(&e->group, rest);
+			(void)position_add(&e->group.position, rest);
 		rc = cmd_place_put(client, &e->group, "", err);
 		if (rc != RK_ABSENT)
 			break;

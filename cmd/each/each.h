@@ -59,11 +59,12 @@ struct each {
 	char failed[RK_KEY_BYTES + 1]; /* The key prefix of failed entries. */
 	struct cmd_hold hold;          /* Of the worker's own key. */
 	struct cmd_place group;
-	bool is_current;        /* `group` need not be read again. */
-	bool has_skipped;       /* The group's entry does not record it yet. */
-	struct cmd_range range; /* The claimed range; from 0: none. */
-	rk_index rest;          /* Its first entry not done; 0: all are done. */
-	size_t done;            /* How many entries of `queue` are done. */
+	bool is_beginning; /* The group still needs its first position. */
+	bool is_current;   /* `group` need not be read again. */
+	bool has_skipped;  /* The group's entry does not record it yet. */
+	struct position_range range; /* The claimed range; from 0: none. */
+	rk_index rest;       /* Its first entry not done; 0: all are done. */
+	size_t done;         /* How many entries of `queue` are done. */
 	bool has_fetched;    /* The last answer had entries, wanted or not. */
 	uint64_t span;       /* How many entries to claim next. */
 	rk_index seen;       /* No unclaimed entry before this one is wanted. */
@@ -88,11 +89,16 @@ struct each {
 	uint64_t list_due_ms;       /* When to list them again. */
 };
 
+/* ---- begin.c ---- */
+
+/* Record or check which keys the group works on, and give it a position if it
+ * has none. RK_USAGE: it works on other keys than this worker. */
+RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
+
 /* ---- claim.c ---- */
 
-/* Record or check which keys the group works on. RK_USAGE: on other keys than
- * this worker. */
-RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
+/* Whether an entry that the group selects is a job; `key` is "" for none. */
+bool each_is_work(const struct each *e, const char *key);
 
 /* Mark the last range as done, and claim the next one. Waits until there is
  * one, or `e->is_drained`. RK_ABSENT: unprocessed entries were forgotten. */

@@ -217,10 +217,10 @@ check_group(const struct failed *f, struct rk_error *err)
 	struct rk_key_value place, selection;
 	char key[RECORD_KEY_BYTES];
 
-	snprintf(key, sizeof key, CMD_PLACE_TREE "%s", f->group);
+	snprintf(key, sizeof key, KEY_POSITIONS "%s", f->group);
 	if (record_get_key(f->client, key, &place, err))
 		return err->code;
-	snprintf(key, sizeof key, CMD_PLACE_SELECTION "%s", f->group);
+	snprintf(key, sizeof key, KEY_CHOICES "%s", f->group);
 	if (record_get_key(f->client, key, &selection, err))
 		return err->code;
 	if (place.index != 0 || selection.index != 0)

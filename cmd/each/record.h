@@ -1,23 +1,19 @@
 /* record.h - what the cluster knows about a single job of a group.
  *
- * A job that succeeds at once has no keys. Others have up to three:
- *
- *   @each-job/GROUP/N    its record: how often it ran, and how that ended
- *   GROUP/failed/N       its data, while it is set aside
- *   @each-retry/GROUP/N  its data, after --retry has put it back
- *
- * The data move between the last two by a write and then a deletion. If both
+ * records/group_key.h has its keys: a record, and two for its data.
+ * The data move between these two by a write and then a deletion. If both
  * keys exist, the newer one counts, and anybody may delete the other. */
 
 #ifndef EACH_RECORD_H
 #define EACH_RECORD_H
 
+#include "records/group_key.h"
 #include "shared/guard.h"
 
 /* Formats of key prefixes, for the name of a group. */
-#define RECORD_TREE        "@each-job/%s/"
-#define RECORD_FAILED_TREE "%s/failed/"
-#define RECORD_RETRY_TREE  "@each-retry/%s/"
+#define RECORD_TREE        KEY_ATTEMPTS "%s/"
+#define RECORD_FAILED_TREE "%s" KEY_FAILED
+#define RECORD_RETRY_TREE  KEY_RETRIES "%s/"
 
 /* These have room for names that are too long, which the library refuses. */
 #define RECORD_KEY_BYTES        (2 * RK_KEY_BYTES)

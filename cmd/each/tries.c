@@ -16,7 +16,7 @@
 #define STOPPED_MOST 10
 
 /* How many jobs of --retry to list at once: more than can be running. */
-#define RETRIES_MOST (CMD_PLACE_RANGES + 24)
+#define RETRIES_MOST (POSITION_RANGES + 24)
 
 /* The time between two such listings. On a member with very many keys a listing
  * is slow, so it may take only a part of the time. */
@@ -327,7 +327,8 @@ show_progress(struct each *e)
 	struct cmd_lease *l = &e->hold.lease;
 	struct rk_error ignored;
 
-	if (!cmd_place_get(l->client, &e->group, &ignored) && e->group.next > 0)
+	if (!cmd_place_get(l->client, &e->group, &ignored) &&
+	    e->group.position.next > 0)
 		(void)!cmd_place_put(l->client, &e->group, l->fence, &ignored);
 }
 

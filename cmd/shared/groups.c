@@ -9,96 +9,14 @@
 
 /* ---- the position of a group ---- */
 
-/* The most bytes of a range as text, with three numbers. */
-#define RANGE_BYTES 60
-
 /* A group or a worker exists even if the data of its entry were erased. */
 static const struct rk_read with_erased = {.types = 1U << RK_ENTRY_DATA |
 						    1U << RK_ENTRY_GONE};
 
-rk_index
-cmd_place_first(const struct cmd_place *g)
-{
-	return g->count > 0 ? g->ranges[0].from : g->next;
-}
-
-bool
-cmd_place_add(struct cmd_place *g, struct cmd_range range)
-{
-	size_t i = g->count;
-
-	if (g->count == CMD_PLACE_RANGES)
-		return false;
-	for (; i > 0 && g->ranges[i - 1].from > range.from; i--)
-		g->ranges[i] = g->ranges[i - 1];
-	g->ranges[i] = range;
-	g->count++;
-	return true;
-}
-
-void
-cmd_place_remove(struct cmd_place *g, size_t i)
-{
-	g->count--;
-	memmove(g->ranges + i, g->ranges + i + 1,
-		(g->count - i) * sizeof g->ranges[0]);
-}
-
-/* ---- as text ---- */
-
-/* False: the text is malformed. */
-static bool
-parse_place(struct cmd_place *g, const char *text, size_t len)
-{
-	char *copy = strndup(text, len);
-	struct cmd_range r;
-	uint64_t place;
-	bool ok;
-	char *word;
-	int end;
-
-	if (copy == NULL)
-		abort();
-	g->count = 0;
-	ok = sscanf(copy, "%" SCNu64 " next=%" SCNu64 "%n", &place, &g->next,
-		    &end) == 2 &&
-	     g->next > 0;
-	for (word = copy + (ok ? end : 0); ok && *word == ' '; word += end)
-		ok = sscanf(word, " %" SCNu64 ":%" SCNu64 "@%" SCNu64 "%n",
-			    &r.from, &r.to, &r.worker, &end) == 3 &&
-		     r.from > 0 && r.from <= r.to && r.to < g->next &&
-		     cmd_place_add(g, r);
-	ok = ok && *word == '\0';
-	free(copy);
-	return ok;
-}
-
-/* The caller frees the result. */
-static char *
-format_place(const struct cmd_place *g)
-{
-	size_t size = (g->count + 1) * RANGE_BYTES;
-	char *text = malloc(size);
-	size_t len, i;
-
-	if (text == NULL)
-		abort();
-	len = (size_t)snprintf(text, size, "%" PRIu64 " next=%" PRIu64,
-			       cmd_place_first(g), g->next);
-	for (i = 0; i < g->count; i++)
-		len += (size_t)snprintf(text + len, size - len,
-					" %" PRIu64 ":%" PRIu64 "@%" PRIu64,
-					g->ranges[i].from, g->ranges[i].to,
-					g->ranges[i].worker);
-	return text;
-}
-
-/* ---- the cluster ---- */
-
 static const char *
 name_of(const struct cmd_place *g)
 {
-	return g->key + strlen(CMD_PLACE_TREE);
+	return g->key + strlen(KEY_POSITIONS);
 }
 
 /* The group cannot continue: it needs the data of this entry. */
@@ -129,13 +47,13 @@ cmd_place_get(struct rk_client *client, struct cmd_place *g,
 	if (rc == RK_ABSENT && value.index != 0)
 		return fail_erased(g, "position", value.index, err);
 	if (rc == RK_ABSENT) {
-		g->index = g->next = g->count = 0;
+		g->index = g->position.next = g->position.count = 0;
 		return RK_OK;
 	}
 	if (rc)
 		return rc;
 	g->index = value.index;
-	if (parse_place(g, value.data, value.len))
+	if (position_parse(&g->position, value.data, value.len))
 		return RK_OK;
 	return cmd_error(
 		err, RK_CORRUPT,
@@ -170,8 +88,8 @@ enum rk_code
 cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 	      struct rk_error *err)
 {
-	char conditions[3 * RK_KEY_BYTES];
-	char *text = format_place(g);
+	char conditions[3 * RK_KEY_BYTES], text[POSITION_BYTES];
+	const struct rk_data data = {text, position_format(&g->position, text)};
 	rk_index known = g->index;
 	struct rk_key_value value;
 	enum rk_code rc;
@@ -179,10 +97,8 @@ cmd_place_put(struct rk_client *client, struct cmd_place *g, const char *fence,
 	snprintf(conditions, sizeof conditions,
 		 "%" PRIu64 "\n%s=%" PRIu64 "\n%s", g->index, g->selection_key,
 		 g->selection, fence);
-	rc = cmd_place_put_key(client, g->key, conditions,
-			       (struct rk_data){text, strlen(text)}, &g->index,
+	rc = cmd_place_put_key(client, g->key, conditions, data, &g->index,
 			       err);
-	free(text);
 	if (rc != RK_ABSENT)
 		return rc;
 	if (cmd_place_get(client, g, err))
@@ -252,8 +168,8 @@ cmd_place_select(struct rk_client *client, struct cmd_place *g, const char *key,
 
 /* Which ranges of a group have a live worker. */
 struct workers {
-	const struct cmd_place *group;
-	bool is_live[CMD_PLACE_RANGES];
+	const struct position *position;
+	bool is_live[POSITION_RANGES];
 };
 
 static bool
@@ -262,8 +178,8 @@ note_worker(void *user, const struct rk_entry *entry)
 	struct workers *w = user;
 	size_t i;
 
-	for (i = 0; i < w->group->count; i++)
-		w->is_live[i] |= w->group->ranges[i].worker == entry->index;
+	for (i = 0; i < w->position->count; i++)
+		w->is_live[i] |= w->position->ranges[i].worker == entry->index;
 	return true;
 }
 
@@ -273,15 +189,15 @@ cmd_place_find_abandoned(struct rk_client *client, const struct cmd_place *g,
 {
 	char tree[RK_KEY_BYTES + 32];
 	const struct rk_key_read keys = {.key = tree, .latest = true};
-	struct workers w = {.group = g};
+	struct workers w = {.position = &g->position};
 	enum rk_code rc;
 
-	snprintf(tree, sizeof tree, CMD_PLACE_WORKER "%s/*", name_of(g));
+	snprintf(tree, sizeof tree, KEY_WORKERS "%s/*", name_of(g));
 	rc = rk_client_read_keys(client, &with_erased, &keys, note_worker, &w,
 				 err);
-	for (*i = 0; *i < g->count && w.is_live[*i]; ++*i)
+	for (*i = 0; *i < g->position.count && w.is_live[*i]; ++*i)
 		continue;
-	return !rc && *i == g->count ? RK_ABSENT : rc;
+	return !rc && *i == g->position.count ? RK_ABSENT : rc;
 }
 
 /* ---- all groups ---- */
@@ -309,12 +225,12 @@ find(struct cmd_groups *g, const char *name)
 static bool
 note(void *user, const struct rk_entry *entry)
 {
-	static const char workers[] = CMD_PLACE_WORKER;
-	static const char choices[] = CMD_PLACE_SELECTION;
+	static const char workers[] = KEY_WORKERS;
+	static const char choices[] = KEY_CHOICES;
 	struct cmd_groups *g = user;
 	char key[RK_KEY_BYTES + 1];
 	struct cmd_groups_row *row;
-	struct cmd_place place;
+	struct position position;
 
 	if (!rk_entry_key(entry, key))
 		return true;
@@ -326,9 +242,9 @@ note(void *user, const struct rk_entry *entry)
 	} else {
 		/* The position stays 1 if the entry was erased, or a newer
 		 * version wrote it. */
-		row = find(g, key + strlen(CMD_PLACE_TREE));
-		if (parse_place(&place, entry->data, entry->len))
-			row->place = cmd_place_first(&place);
+		row = find(g, key + strlen(KEY_POSITIONS));
+		if (position_parse(&position, entry->data, entry->len))
+			row->place = position_first(&position);
 	}
 	return true;
 }
@@ -346,10 +262,10 @@ cmd_groups_read(struct rk_client *client, enum rk_level level,
 {
 	const struct rk_read what = {.types = with_erased.types,
 				     .level = level};
-	const struct rk_key_read keys = {.key = CMD_PLACE_TREE "*",
+	const struct rk_key_read keys = {.key = KEY_POSITIONS "*",
 					 .latest = true};
-	/* A group that has never had a job may have no position. */
-	const struct rk_key_read choices = {.key = CMD_PLACE_SELECTION "*",
+	/* An older worker gives its group no position until it has a job. */
+	const struct rk_key_read choices = {.key = KEY_CHOICES "*",
 					    .latest = true};
 
 	*g = (struct cmd_groups){.count = 0};
@@ -395,8 +311,7 @@ cmd_groups_remove(struct rk_client *client, const char *name,
 		  struct rk_error *err)
 {
 	/* If interrupted between the two, the removal can be repeated. */
-	static const char *const trees[] = {CMD_PLACE_TREE,
-					    CMD_PLACE_SELECTION};
+	static const char *const trees[] = {KEY_POSITIONS, KEY_CHOICES};
 	char key[2 * RK_KEY_BYTES];
 	const struct rk_keyed keyed = {.key = key, .reserved = true};
 	struct cmd_groups groups;

@@ -4,34 +4,10 @@
 #define SHARED_GROUPS_H
 
 #include "raftkit_keys.h"
+#include "records/group_key.h"
+#include "records/position.h"
 
 /* ---- the position of a group ---- */
-
-/* The position of a group in the log is the newest entry of the group's key, as
- * readable text:
- *
- *   1201 next=1501 1201:1300@991 1401:1500@1002
- *
- * All entries before the first number are done. A range `FROM:TO@WORKER` is
- * claimed; entries from `next` on are not. WORKER is the index of the entry by
- * which a worker holds its own key; 0: the range was returned. */
-
-/* The key prefixes of groups, and of workers (followed by `GROUP/`). */
-#define CMD_PLACE_TREE   "@each/"
-#define CMD_PLACE_WORKER "@each/@workers/"
-
-/* What each group works on, such as `-k jobs` or `all entries`. It has a
- * prefix of its own, because older workers take an unknown key below `@each/`
- * for a group, or refuse it. */
-#define CMD_PLACE_SELECTION "@each-selection/"
-
-/* The most workers that can be busy at once. */
-#define CMD_PLACE_RANGES 1000
-
-struct cmd_range {
-	rk_index from, to; /* Inclusive. */
-	rk_index worker;
-};
 
 struct cmd_place {
 	char key[RK_KEY_BYTES + 1];
@@ -39,13 +15,8 @@ struct cmd_place {
 	/* The entry that says what the group works on. */
 	char selection_key[RK_KEY_BYTES + 1];
 	rk_index selection;
-	rk_index next;
-	struct cmd_range ranges[CMD_PLACE_RANGES]; /* Ascending. */
-	size_t count;
+	struct position position;
 };
-
-/* The first entry that is not done. */
-rk_index cmd_place_first(const struct cmd_place *g);
 
 /* Record that the group works on `key`, as in struct rk_key_read, or check it;
  * `*is_first`: it was recorded now. Call this while the worker holds its key.
@@ -73,10 +44,6 @@ RK_CHECKED enum rk_code cmd_place_put_key(struct rk_client *client,
 					  const char *key, const char *only_if,
 					  struct rk_data data, rk_index *index,
 					  struct rk_error *err);
-
-/* Add a range; false: there are too many. Remove one, by its number. */
-bool cmd_place_add(struct cmd_place *g, struct cmd_range range);
-void cmd_place_remove(struct cmd_place *g, size_t i);
 
 /* Find the first range that was returned, or whose worker has lost its
  * key. RK_ABSENT: there is none. */
