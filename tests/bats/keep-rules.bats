@@ -62,7 +62,8 @@ no_file_has() { # TEXT
 	[ "$(raft-dump --raw -i "$secret")" = secret ]
 	run -3 raft-dump -i "$secret:"
 	# No worker takes a copy for a job.
-	[ "$(raft-each -g new -k app.conf --drain -- cat)" = version4 ]
+	run -3 raft-each -g new -k app.conf --drain -- cat
+	[ "$(raft-each -g new -k app.conf --drain --skip -- cat)" = version4 ]
 	before=$(raft-dump -J -k app.conf)
 	raft-snapshot save -o "$BATS_TEST_TMPDIR/snap"
 	[ "$(raft-dump -J -k app.conf "$BATS_TEST_TMPDIR/snap")" = "$before" ]
