@@ -38,7 +38,8 @@ struct rk_work_row {
 	uint64_t pid;
 	uint64_t since_ms;
 
-	/* A job. A lock has a state too: "held" or "until-back". */
+	/* A job. A lock has a state too: "held" or "until-back". So has a
+	 * queue: "ok", "lost", "maybe-lost" or "unknown". */
 	const char *state; /* "running", "done", "failed", "lost", ... */
 	uint64_t status, tries;
 	uint64_t began_ms, changed_ms, succeeded_ms, due_ms;

@@ -37,6 +37,7 @@ has_failed(const struct rk_work_row *r)
 {
 	return strcmp(r->state, "failed") == 0 ||
 	       strcmp(r->state, "lost") == 0 ||
+	       strcmp(r->state, "maybe-lost") == 0 ||
 	       strcmp(r->state, "abandoned") == 0;
 }
 
@@ -83,6 +84,9 @@ print_state(FILE *to, const struct rk_work_row *r)
 		fprintf(to, "%" PRIu64 " left", r->left);
 	if (has_failed_entries(r))
 		fprintf(to, ", %" PRIu64 " FAILED", r->failed);
+	if (r->kind == RK_WORK_QUEUE && has_failed(r))
+		fprintf(to, ", jobs %sLOST",
+			strcmp(r->state, "lost") == 0 ? "" : "MAYBE ");
 }
 
 /* The number of workers before `end` that run on `host`. */

@@ -1,15 +1,15 @@
-/* keep_groups.c - the groups of raft-each(1) limit what rules may forget. */
+/* keep_groups.c - what forgetting does to the groups of raft-each(1). */
 
 #include "api/keep_groups.h"
 
 #include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "api/forget.h"
+#include "api/group_list.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/mem.h"
 #include "machine/backlog.h"
 #include "node/key_table.h"
@@ -18,179 +18,198 @@
  */
 #define PASS_US 5000
 
-#define KEY_BYTES (2 * LIMIT_KEY_BYTES)
-
-/* A position without claimed ranges (cmd/shared/groups.h). */
-#define IDLE_POSITION "%" PRIu64 " next=%" PRIu64
-
-struct group {
-	char name[LIMIT_KEY_BYTES + 1];
-	rk_index place;
-	bool is_idle; /* It has claimed nothing, and has missed nothing. */
+/* A pass over all groups. */
+struct pass {
+	struct node *node;
+	rk_index begin;   /* The first entry that is kept now. */
+	rk_index end;     /* The entries before it are to be forgotten. */
+	rk_index horizon; /* No group is moved beyond it. */
+	uint64_t until_us;
+	struct group_list list;
+	struct group group;
+	struct position position; /* Of that group. */
 };
 
-static struct slice
-key_of(const struct group *g, const char *folder, char text[KEY_BYTES])
+static void
+pass_init(struct pass *p, struct node *n, rk_index end, rk_index horizon)
 {
-	int len = snprintf(text, KEY_BYTES, "%s%s", folder, g->name);
-
-	return (struct slice){(uint8_t *)text, (size_t)len};
+	*p = (struct pass){.node = n,
+			   .begin = history_first(machine_history(n->machine)),
+			   .end = end,
+			   .horizon = horizon,
+			   .until_us = clock_now_us() + PASS_US};
 }
 
-/* Read the group's key in a folder as a string; `out` stays empty if there is
- * no such key. */
-static enum rk_code
-read_record(struct node *n, const struct group *g, const char *folder,
-	    struct bytes *out, struct rk_error *err)
+static bool
+next_group(struct pass *p)
 {
-	struct line_cursor cursor = {.at = 0};
-	struct key_entry entry;
-	const uint8_t *ignored;
-	char key[KEY_BYTES];
-	struct line line;
-	enum rk_code rc;
+	const struct keys *keys = key_table(p->node);
 
-	if (!keys_find(key_table(n), key_of(g, folder, key), &entry))
-		return RK_OK;
-	rc = line_cursor_read(&cursor, n, entry.at, false, &line, &ignored,
-			      err);
-	if (!rc && line.type == RK_ENTRY_DATA)
-		line_decode_data(&line, out);
-	bytes_append_char(out, '\0');
-	line_cursor_close(&cursor);
-	return rc;
+	return keys != NULL && group_list_next(&p->list, keys, &p->group);
 }
 
-/* A group without a position begins with the first entry that is kept. */
+/* Search for the group's first job that is not claimed. It has none among the
+ * kept entries before `*job`; `*is_found`: that entry is one. */
 static enum rk_code
-read_place(struct node *n, struct group *g, struct rk_error *err)
+find_job(const struct pass *p, rk_index *job, bool *is_found,
+	 struct rk_error *err)
 {
-	rk_index begin = history_first(machine_history(n->machine));
-	struct bytes text = {0};
-	enum rk_code rc = read_record(n, g, KEY_POSITIONS, &text, err);
-	char idle[64];
-
-	g->place =
-		text.len != 0 ? strtoull((char *)text.data, NULL, 10) : begin;
-	snprintf(idle, sizeof idle, IDLE_POSITION, g->place, g->place);
-	g->is_idle = g->place >= begin &&
-		     (text.len == 0 || strcmp((char *)text.data, idle) == 0);
-	bytes_close(&text);
-	return rc;
-}
-
-/* Search for the group's first job before `end`. It has none before `*job`. */
-static enum rk_code
-find_job(struct node *n, const struct group *g, rk_index end, uint64_t until_us,
-	 rk_index *job, struct rk_error *err)
-{
-	struct history *h = machine_history(n->machine);
-	struct backlog b = {.oldest = g->place};
-	struct bytes text = {0};
-	enum rk_code rc = read_record(n, g, KEY_CHOICES, &text, err);
+	struct history *h = machine_history(p->node->machine);
+	rk_index from = p->position.next;
+	struct backlog b = {.oldest = from};
 	struct selection selection;
-	bool is_done = !selection_read(&selection, g->name, (char *)text.data);
+	bool is_known, is_done = false;
 
-	while (!rc && !is_done) {
-		rc = backlog_step(&b, h, &selection, g->place,
-				  b.count > 0 ? b.to : end, &is_done, err);
-		is_done |= b.count == 0 && b.oldest > g->place &&
-			   clock_now_us() >= until_us;
+	if (group_list_selection(p->node, &p->group, &selection, &is_known,
+				 err))
+		return err->code;
+	while (is_known && !is_done) {
+		if (backlog_step(&b, h, &selection, from,
+				 b.count > 0 ? b.to : p->horizon, &is_done,
+				 err))
+			return err->code;
+		is_done |= b.count == 0 && b.oldest > from &&
+			   clock_now_us() >= p->until_us;
 	}
 	*job = b.oldest;
-	bytes_close(&text);
-	return rc;
-}
-
-/* Workers write a position only if it is still the one that they have read. */
-static void
-append_position(struct node *n, struct slice key, rk_index place)
-{
-	struct append_wait *w = append_wait_new(n->appends);
-	struct append_body *b = &w->body;
-
-	bytes_printf(&b->decoded, IDLE_POSITION, place, place);
-	b->entries = mem_alloc(1, sizeof *b->entries);
-	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
-	b->count = 1;
-	bytes_append(&b->keys.all, key.data, key.len);
-	b->keys.is_used = true;
-	b->keys.type = RK_ENTRY_DATA;
-	append_admit(n, w);
-}
-
-/* Move an idle group towards `end`. `*is_moving`: a new position is on its way,
- * from here or from a worker. */
-static enum rk_code
-move(struct node *n, const struct group *g, rk_index end, uint64_t until_us,
-     bool *is_moving, struct rk_error *err)
-{
-	char text[KEY_BYTES], why[256];
-	struct slice key = key_of(g, KEY_POSITIONS, text);
-	rk_index job;
-
-	*is_moving = g->is_idle && claims_has(&n->appends->claims, key);
-	if (!g->is_idle || *is_moving || space_refuses(n, why))
-		return RK_OK;
-	if (find_job(n, g, end, until_us, &job, err))
-		return err->code;
-	*is_moving = job > g->place;
-	if (*is_moving)
-		append_position(n, key, job);
+	*is_found = b.has_oldest;
 	return RK_OK;
 }
 
-/* The next group that has a key in the folder. */
-static bool
-next_group(const struct node *n, const char *folder, size_t *row,
-	   struct group *g)
+/* Write p->position, unless another one is on its way. Workers write a position
+ * only if it is still the one that they have read. */
+static void
+append_position(const struct pass *p)
 {
-	size_t skip = strlen(folder);
-	struct key_entry ignored;
-	struct slice key;
+	char key[2 * LIMIT_KEY_BYTES], text[POSITION_BYTES];
+	size_t len = (size_t)snprintf(key, sizeof key, KEY_POSITIONS "%s",
+				      p->group.name);
+	struct appends *appends = p->node->appends;
+	struct append_wait *w;
+	struct append_body *b;
 
-	while (keys_folder_next(key_table(n), folder, row, &key, &ignored)) {
-		snprintf(g->name, sizeof g->name, "%.*s", (int)(key.len - skip),
-			 (const char *)key.data + skip);
-		if (g->name[0] != KEY_RESERVED)
-			return true;
+	if (claims_has(&appends->claims, (struct slice){(uint8_t *)key, len}))
+		return;
+	w = append_wait_new(appends);
+	b = &w->body;
+	bytes_append(&b->decoded, text, position_format(&p->position, text));
+	b->entries = mem_alloc(1, sizeof *b->entries);
+	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
+	b->count = 1;
+	bytes_append(&b->keys.all, key, len);
+	b->keys.is_used = true;
+	b->keys.type = RK_ENTRY_DATA;
+	append_admit(p->node, w);
+}
+
+/* Move the group past the entries that are not its jobs. With `is_losing`,
+ * record its first job if that is to be forgotten. `*is_moving`: a new position
+ * is on its way, from here or from a worker. */
+static enum rk_code
+move(struct pass *p, bool is_losing, bool *is_moving, struct rk_error *err)
+{
+	struct position *position = &p->position;
+	bool has_gap = position->next < p->begin, is_found = false;
+	char why[256];
+	rk_index job = 0;
+
+	*is_moving = false;
+	if (position->next == 0 || position->next >= p->end ||
+	    (has_gap && position->count > 0) || space_refuses(p->node, why))
+		return RK_OK;
+	if (find_job(p, &job, &is_found, err))
+		return err->code;
+	if (is_losing && is_found && job < p->end) {
+		/* Workers with a backlog would claim it at once. */
+		if (position->count > 0)
+			return RK_OK;
+		position_add(position,
+			     (struct position_range){
+				     has_gap ? position->next : job, job, 0});
+		position->next = job + 1;
+	} else if (!has_gap && job > position->next) {
+		position->next = job;
+	} else {
+		return RK_OK;
 	}
-	return false;
+	append_position(p);
+	*is_moving = true;
+	return RK_OK;
 }
 
 enum rk_code
 keep_groups(struct node *n, rk_index *first, char why[KEEP_GROUPS_WHY_BYTES],
 	    struct rk_error *err)
 {
-	/* A group has a key in one of these, or in both. */
-	static const char *const folders[] = {KEY_POSITIONS, KEY_CHOICES};
-	uint64_t until_us = clock_now_us() + PASS_US;
-	rk_index end = *first, held = *first;
-	size_t row = 0, i;
-	struct group g;
-	bool is_moving;
+	rk_index held = *first, needed;
+	bool is_idle, is_moving;
+	struct pass p;
 
 	why[0] = '\0';
-	for (i = 0; i < LEN(folders); i++) {
-		while (next_group(n, folders[i], &row, &g)) {
-			if (read_place(n, &g, err))
-				return err->code;
-			if (g.place >= end)
-				continue;
-			if (move(n, &g, end, until_us, &is_moving, err))
-				return err->code;
-			if (g.place < *first)
-				*first = g.place;
-			if (is_moving) {
-				n->forgetting.next_ms =
-					n->now_ms + FORGET_OWN_MS;
-			} else if (g.place < held) {
-				held = g.place;
-				snprintf(why, KEEP_GROUPS_WHY_BYTES,
-					 "the group %s is at entry %" PRIu64,
-					 g.name, g.place);
-			}
+	pass_init(&p, n, *first, *first);
+	while (next_group(&p)) {
+		if (group_list_position(n, &p.group, &p.position, err))
+			return err->code;
+		needed = position_needed(&p.position);
+		if (needed >= p.end)
+			continue;
+		is_idle = needed == p.position.next && needed >= p.begin;
+		if (is_idle && move(&p, false, &is_moving, err))
+			return err->code;
+		if (needed < *first)
+			*first = needed;
+		if (is_idle && is_moving) {
+			n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
+		} else if (needed < held) {
+			held = needed;
+			snprintf(why, KEEP_GROUPS_WHY_BYTES,
+				 "the group %s is at entry %" PRIu64,
+				 p.group.name, needed);
 		}
 	}
 	return RK_OK;
+}
+
+enum rk_code
+keep_groups_prepare(struct node *n, struct change *c, rk_index first,
+		    struct rk_error *err)
+{
+	bool is_moving, must_wait = false;
+	struct rk_error ignored;
+	struct pass p;
+
+	/* To the end of the log, so that the next steps need no write. */
+	pass_init(&p, n, first, machine_applied(n->machine) + 1);
+	while (next_group(&p)) {
+		if (!group_list_position(n, &p.group, &p.position, &ignored) &&
+		    !move(&p, true, &is_moving, &ignored))
+			must_wait |= is_moving;
+	}
+	if (!must_wait)
+		return RK_OK;
+	/* A limit such as a size could advance faster than the groups. */
+	c->forget.by = FORGET_BEFORE_INDEX;
+	c->forget.limit = first;
+	if (c->request == NULL)
+		c->until_ms = n->now_ms + FORGET_OWN_MS;
+	error_set(err, RK_REJECTED, "still writing the positions of groups");
+	return error_hint(err, "try again soon");
+}
+
+void
+keep_groups_warn(struct node *n, rk_index first)
+{
+	struct rk_error ignored;
+	struct pass p;
+
+	pass_init(&p, n, first, first);
+	while (next_group(&p)) {
+		if (!group_list_position(n, &p.group, &p.position, &ignored) &&
+		    position_needed(&p.position) < first)
+			trace_line(
+				n->trace, TRACE_WARNING,
+				"--keep has forgotten entries that the group "
+				"%s has not done",
+				p.group.name);
+	}
 }

@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "api/group_list.h"
 #include "api/log_reader.h"
 #include "api/work_parts.h"
 #include "base/clock.h"
@@ -26,17 +27,12 @@
 #define PREPARE_MS 1000
 
 /* The bytes of a record that are kept. No program writes more, except in the
- * position of a group, which has up to RANGES_MOST ranges. */
-#define TEXT_BYTES     511
-#define RANGES_MOST    1000
-#define POSITION_BYTES (64U << 10)
+ * position of a group, which is read again in full. */
+#define TEXT_BYTES 511
 
 /* The ranges of a group's position, while they are counted. */
 struct claims_left {
-	struct {
-		rk_index from, to; /* Inclusive. */
-	} ranges[RANGES_MOST];
-	size_t count;
+	struct position position;
 	bool is_read;
 	struct backlog backlog; /* Of the last range. */
 };
@@ -56,11 +52,8 @@ struct work {
 
 /* ---- records ---- */
 
-/* Get the time of an entry, and up to `most` bytes of its data. `*text` is NULL
- * if they were erased or are binary. */
 static enum rk_code
-read_entry(struct node *n, rk_index at, size_t most, char **text,
-	   uint64_t *time_ms, struct rk_error *err)
+read_record(struct node *n, struct work_record *r, struct rk_error *err)
 {
 	struct line_cursor cursor = {.at = 0};
 	struct bytes data = {0};
@@ -68,29 +61,21 @@ read_entry(struct node *n, rk_index at, size_t most, char **text,
 	struct line line;
 	enum rk_code rc;
 
-	*text = NULL;
-	rc = line_cursor_read(&cursor, n, at, false, &line, &ignored, err);
+	rc = line_cursor_read(&cursor, n, r->entry.at, false, &line, &ignored,
+			      err);
+	r->is_read = !rc;
 	if (!rc)
-		*time_ms = line.time_ms;
+		r->time_ms = line.time_ms;
 	if (!rc && line.type == RK_ENTRY_DATA && !line.base64) {
 		line_decode_data(&line, &data);
-		if (data.len > most)
-			data.len = most;
+		if (data.len > TEXT_BYTES)
+			data.len = TEXT_BYTES;
 		bytes_append_char(&data, '\0');
-		*text = mem_strdup((char *)data.data);
+		r->text = mem_strdup((char *)data.data);
 	}
 	bytes_close(&data);
 	line_cursor_close(&cursor);
 	return rc;
-}
-
-static enum rk_code
-read_record(struct node *n, struct work_record *r, struct rk_error *err)
-{
-	if (read_entry(n, r->entry.at, TEXT_BYTES, &r->text, &r->time_ms, err))
-		return err->code;
-	r->is_read = true;
-	return RK_OK;
 }
 
 static void
@@ -237,58 +222,70 @@ queues_close(struct survey *s)
 	s->queues = NULL;
 }
 
-/* The record `*i`, if it exists and has this name; `*i` then advances. */
+/* NULL: the shelf has no record with this name. */
 static const struct work_record *
-take_record(const struct shelf *s, size_t *i, const char *name)
+find_record(const struct shelf *s, const char *name)
 {
-	if (*i == s->count || strcmp(s->records[*i].name, name) != 0)
-		return NULL;
-	return &s->records[(*i)++];
+	size_t i = shelf_seek(s, name);
+
+	return i < s->count && strcmp(s->records[i].name, name) == 0
+		       ? &s->records[i]
+		       : NULL;
 }
 
-/* The first name among the positions from `p` and the choices from `c` on;
- * NULL: there is none. */
-static const char *
-next_group(const struct survey *s, size_t p, size_t c)
+static int
+compare_queues(const void *a, const void *b)
 {
-	const char *a = NULL, *b = NULL;
-
-	if (p < s->positions.count)
-		a = s->positions.records[p].name;
-	if (c < s->choices.count)
-		b = s->choices.records[c].name;
-	return a == NULL || (b != NULL && strcmp(b, a) < 0) ? b : a;
+	return strcmp(((const struct queue *)a)->name,
+		      ((const struct queue *)b)->name);
 }
 
-/* A group exists if it has a position or a choice of keys. */
+/* Name a queue in `all` for each group whose records are on the shelves, and
+ * return their number. */
+static size_t
+name_queues(const struct survey *s, const struct keys *keys, struct queue *all)
+{
+	struct group_list list = {.row = 0};
+	size_t count = 0;
+	struct group g;
+
+	while (group_list_next(&list, keys, &g)) {
+		if ((g.position.index == 0 ||
+		     find_record(&s->positions, g.name) != NULL) &&
+		    (g.selection.index == 0 ||
+		     find_record(&s->choices, g.name) != NULL))
+			all[count++].name = mem_strdup(g.name);
+	}
+	qsort(all, count, sizeof *all, compare_queues);
+	return count;
+}
+
 static void
 list_queues(struct survey *s, const struct keys *keys)
 {
 	struct queue *all =
 		mem_alloc(s->positions.count + s->choices.count, sizeof *all);
+	size_t count = name_queues(s, keys, all), old = 0;
 	char folder[2 * LIMIT_KEY_BYTES];
-	size_t p = 0, c = 0, old = 0, count = 0;
-	const char *name;
 	struct queue *q;
 
-	while ((name = next_group(s, p, c)) != NULL) {
-		q = &all[count++];
+	for (q = all; q < all + count; q++) {
 		while (old < s->queue_count &&
-		       strcmp(s->queues[old].name, name) < 0)
+		       strcmp(s->queues[old].name, q->name) < 0)
 			old++;
 		if (old < s->queue_count &&
-		    strcmp(s->queues[old].name, name) == 0) {
+		    strcmp(s->queues[old].name, q->name) == 0) {
+			mem_free(q->name);
 			*q = s->queues[old];
 			s->queues[old++] = (struct queue){.name = NULL};
 		} else {
-			q->name = mem_strdup(name);
 			q->counted_position = q->counted_choice = UINT64_MAX;
 		}
-		q->position = take_record(&s->positions, &p, name);
-		q->choice = take_record(&s->choices, &c, name);
-		snprintf(folder, sizeof folder, "%s" KEY_FAILED, name);
+		q->position = find_record(&s->positions, q->name);
+		q->choice = find_record(&s->choices, q->name);
+		snprintf(folder, sizeof folder, "%s" KEY_FAILED, q->name);
 		list_group_keys(&q->failed, keys, folder, true);
-		snprintf(folder, sizeof folder, KEY_RETRIES "%s/", name);
+		snprintf(folder, sizeof folder, KEY_RETRIES "%s/", q->name);
 		list_group_keys(&q->retried, keys, folder, false);
 	}
 	queues_close(s);
@@ -298,62 +295,24 @@ list_queues(struct survey *s, const struct keys *keys)
 
 /* ---- counting a queue ---- */
 
-/* Read the number after `before`, and advance `*text`. */
-static bool
-take_number(const char **text, const char *before, uint64_t *number)
-{
-	size_t len = strlen(before);
-
-	if (strncmp(*text, before, len) != 0)
-		return false;
-	*text += len;
-	len = strspn(*text, "0123456789");
-	*text += len;
-	return bytes_parse_u64(*text - len, len, LIMIT_NUMBER, number);
-}
-
-/* Read `1201 next=1501 1201:1300@991 ...` (cmd/shared/groups.h). */
-static bool
-parse_position(const char *text, struct queue *q, struct claims_left *c)
-{
-	uint64_t from, to = 0, before, ignored;
-
-	if (!take_number(&text, "", &ignored) ||
-	    !take_number(&text, " next=", &q->next) || q->next == 0)
-		return false;
-	while (*text != '\0') {
-		before = to;
-		if (c->count == RANGES_MOST ||
-		    !take_number(&text, " ", &from) ||
-		    !take_number(&text, ":", &to) ||
-		    !take_number(&text, "@", &ignored) || from <= before ||
-		    from > to || to >= q->next)
-			return false;
-		c->ranges[c->count].from = from;
-		c->ranges[c->count++].to = to;
-	}
-	q->first = c->count > 0 ? c->ranges[0].from : q->next;
-	return true;
-}
-
 static enum rk_code
 read_position(struct node *n, struct queue *q, struct claims_left *c,
 	      struct rk_error *err)
 {
-	uint64_t ignored;
-	char *text = NULL;
+	struct position *p = &c->position;
+	struct group g = {.name = ""};
 
-	c->count = 0;
-	q->claimed = 0;
-	if (q->position == NULL) {
-		q->first = q->next = n->work->first;
-	} else if (read_entry(n, q->position->entry.at, POSITION_BYTES, &text,
-			      &ignored, err)) {
+	if (q->position != NULL)
+		g.position = q->position->entry;
+	if (q->choice != NULL)
+		g.selection = q->choice->entry;
+	if (group_list_position(n, &g, p, err))
 		return err->code;
-	} else if (text == NULL || !parse_position(text, q, c)) {
-		q->first = c->count = 0;
-	}
-	mem_free(text);
+	q->first = position_first(p);
+	q->next = p->next;
+	q->claimed = 0;
+	q->loss = position_loss(p, n->work->first, true);
+	q->loss_without_workers = position_loss(p, n->work->first, false);
 	c->is_read = true;
 	return RK_OK;
 }
@@ -381,18 +340,19 @@ static enum rk_code
 count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 {
 	struct claims_left *c = &n->work->claims;
+	struct position *p = &c->position;
 	bool is_done;
 
 	if (!c->is_read)
 		return read_position(n, q, c, err);
-	if (c->count == 0 || !q->has_selection) {
+	if (p->count == 0 || !q->has_selection) {
 		q->counted_position = index_of(q->position);
 		c->is_read = false;
 		return RK_OK;
 	}
 	if (backlog_step(&c->backlog, machine_history(n->machine),
-			 &q->selection, c->ranges[c->count - 1].from,
-			 c->ranges[c->count - 1].to + 1, &is_done, err))
+			 &q->selection, p->ranges[p->count - 1].from,
+			 p->ranges[p->count - 1].to + 1, &is_done, err))
 		return err->code;
 	if (!is_done)
 		return RK_OK;
@@ -400,7 +360,7 @@ count_claimed(struct node *n, struct queue *q, struct rk_error *err)
 	if (c->backlog.count > 0)
 		q->claimed_ms = c->backlog.oldest_ms;
 	c->backlog = (struct backlog){.count = 0};
-	c->count--;
+	p->count--;
 	return RK_OK;
 }
 

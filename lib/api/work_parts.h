@@ -5,6 +5,7 @@
 
 #include "machine/backlog.h"
 #include "machine/keys.h"
+#include "records/position.h"
 
 /* The newest entry of a key in a folder. */
 struct work_record {
@@ -42,6 +43,7 @@ struct queue {
 	struct selection selection;
 	rk_index first; /* The first entry that is not done; 0: unknown. */
 	rk_index next;
+	enum position_loss loss, loss_without_workers;
 	uint64_t claimed; /* The jobs in the ranges before `next`. */
 	uint64_t claimed_ms;
 	struct backlog rest; /* Those from `next` on. */

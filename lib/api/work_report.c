@@ -230,33 +230,66 @@ oldest_ms(const struct queue *q)
 	return time_ms;
 }
 
+/* The group's next worker after `last`, which is NULL at first. Their records
+ * are named GROUP/WORKER, and GROUP may have slashes. */
+static const struct work_record *
+next_worker(const struct report *p, const struct queue *q,
+	    const struct work_record *last)
+{
+	const struct shelf *all = &p->survey->workers;
+	char prefix[LIMIT_KEY_BYTES + 2];
+	size_t len = (size_t)snprintf(prefix, sizeof prefix, "%s/", q->name);
+	size_t i = last != NULL ? (size_t)(last - all->records) + 1
+				: shelf_seek(all, prefix);
+
+	for (;
+	     i < all->count && strncmp(all->records[i].name, prefix, len) == 0;
+	     i++) {
+		if (strchr(all->records[i].name + len, '/') == NULL)
+			return &all->records[i];
+	}
+	return NULL;
+}
+
+static enum position_loss
+loss_of(const struct report *p, const struct queue *q)
+{
+	return next_worker(p, q, NULL) != NULL ? q->loss
+					       : q->loss_without_workers;
+}
+
+static const char *
+queue_state(const struct report *p, const struct queue *q)
+{
+	static const char *const states[] = {
+		[POSITION_LOSS_NONE] = "ok",
+		[POSITION_LOSS_POSSIBLE] = "maybe-lost",
+		[POSITION_LOSS_CERTAIN] = "lost",
+	};
+
+	return q->first != 0 ? states[loss_of(p, q)] : "unknown";
+}
+
 static enum rank
 rank_queue(const struct report *p, size_t i)
 {
 	const struct queue *q = &p->survey->queues[i];
 
-	if (q->failed.count > 0)
+	if (q->failed.count > 0 ||
+	    (q->first != 0 && loss_of(p, q) != POSITION_LOSS_NONE))
 		return RANK_TROUBLE;
 	return left_of(q) != 0 ? RANK_BUSY : RANK_QUIET;
 }
 
-/* Their records are named GROUP/WORKER, and GROUP may have slashes. */
 static void
 put_workers(const struct report *p, const struct queue *q)
 {
-	const struct shelf *all = &p->survey->workers;
-	char prefix[LIMIT_KEY_BYTES + 2];
-	size_t len = (size_t)snprintf(prefix, sizeof prefix, "%s/", q->name);
-	size_t i = shelf_seek(all, prefix);
+	const struct work_record *r = NULL;
 
 	json_put_open(p->out, "workers", '[');
-	for (;
-	     i < all->count && strncmp(all->records[i].name, prefix, len) == 0;
-	     i++) {
-		if (strchr(all->records[i].name + len, '/') != NULL)
-			continue;
+	while ((r = next_worker(p, q, r)) != NULL) {
 		json_put_open(p->out, NULL, '{');
-		put_holder(p->out, &all->records[i]);
+		put_holder(p->out, r);
 		bytes_append_char(p->out, '}');
 	}
 	bytes_append_char(p->out, ']');
@@ -269,6 +302,7 @@ put_queue(const struct report *p, size_t i)
 	struct bytes *out = p->out;
 
 	put_name(out, "name", q->name);
+	json_put_word(out, "state", queue_state(p, q));
 	if (!q->has_selection)
 		json_put_null(out, "key");
 	else if (q->selection.has_unkeyed)

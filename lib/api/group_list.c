@@ -1,0 +1,116 @@
+/* group_list.c - the groups of raft-each(1) in a member's table of keys. */
+
+#include "api/group_list.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "api/log_reader.h"
+
+static bool
+find_key(const struct keys *keys, const char *folder, const char *name,
+	 struct key_entry *entry)
+{
+	char key[2 * LIMIT_KEY_BYTES];
+	int len = snprintf(key, sizeof key, "%s%s", folder, name);
+
+	if (keys_find(keys, (struct slice){(uint8_t *)key, (size_t)len}, entry))
+		return true;
+	*entry = (struct key_entry){.index = 0};
+	return false;
+}
+
+bool
+group_list_find(const struct keys *keys, struct slice name, struct group *g)
+{
+	bool has_position;
+
+	snprintf(g->name, sizeof g->name, "%.*s", (int)name.len,
+		 (const char *)name.data);
+	if (g->name[0] == KEY_RESERVED)
+		return false;
+	has_position = find_key(keys, KEY_POSITIONS, g->name, &g->position);
+	return find_key(keys, KEY_CHOICES, g->name, &g->selection) ||
+	       has_position;
+}
+
+static bool
+next_in(const char *folder, size_t *row, const struct keys *keys,
+	struct group *g)
+{
+	size_t skip = strlen(folder);
+	struct key_entry ignored;
+	struct slice key;
+
+	while (keys_folder_next(keys, folder, row, &key, &ignored)) {
+		if (group_list_find(
+			    keys,
+			    (struct slice){key.data + skip, key.len - skip}, g))
+			return true;
+	}
+	return false;
+}
+
+bool
+group_list_next(struct group_list *list, const struct keys *keys,
+		struct group *g)
+{
+	if (!list->has_passed_positions &&
+	    next_in(KEY_POSITIONS, &list->row, keys, g))
+		return true;
+	list->has_passed_positions = true;
+	while (next_in(KEY_CHOICES, &list->row, keys, g)) {
+		if (g->position.index == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Append the data of an entry to `out`, unless they are erased. */
+static enum rk_code
+read_data(struct node *n, rk_index at, struct bytes *out, struct rk_error *err)
+{
+	struct line_cursor cursor = {.at = 0};
+	const uint8_t *ignored;
+	struct line line;
+	enum rk_code rc;
+
+	rc = line_cursor_read(&cursor, n, at, false, &line, &ignored, err);
+	if (!rc && line.type == RK_ENTRY_DATA)
+		line_decode_data(&line, out);
+	line_cursor_close(&cursor);
+	return rc;
+}
+
+enum rk_code
+group_list_position(struct node *n, const struct group *g, struct position *p,
+		    struct rk_error *err)
+{
+	struct bytes text = {0};
+	enum rk_code rc;
+
+	if (g->position.index == 0) {
+		position_init(p, history_first(machine_history(n->machine)),
+			      g->selection.index);
+		return RK_OK;
+	}
+	rc = read_data(n, g->position.at, &text, err);
+	position_parse(p, text.data, text.len);
+	bytes_close(&text);
+	return rc;
+}
+
+enum rk_code
+group_list_selection(struct node *n, const struct group *g, struct selection *s,
+		     bool *is_known, struct rk_error *err)
+{
+	struct bytes text = {0};
+	enum rk_code rc = RK_OK;
+
+	if (g->selection.index != 0)
+		rc = read_data(n, g->selection.at, &text, err);
+	bytes_append_char(&text, '\0');
+	*is_known = selection_read(s, g->name, (char *)text.data);
+	bytes_close(&text);
+	return rc;
+}
