@@ -7,6 +7,7 @@
 #include "api/changes.h"
 #include "api/erase_data.h"
 #include "api/forget.h"
+#include "api/keep_groups.h"
 #include "api/keep_keys.h"
 #include "api/keep_older.h"
 #include "api/proxy.h"
@@ -265,6 +266,8 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		first = before;
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
+		if (!rc && !c->dry_run && !by_rules)
+			rc = keep_groups_prepare(n, c, first, err);
 		if (!rc && !c->dry_run)
 			rc = copy_survivors(n, c, &first, err);
 		if (!rc && first > before)
@@ -382,7 +385,7 @@ forget_answer(struct node *n, struct change *c)
 	if (c->request == NULL) {
 		n->forgetting.is_told = false;
 		if (c->is_changed)
-			keep_keys_warn(n, first);
+			keep_groups_warn(n, first);
 		return;
 	}
 	bytes_printf(&body,

@@ -2,8 +2,6 @@
 
 #include "api/keep_keys.h"
 
-#include <stdlib.h>
-
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "api/log_reader.h"
@@ -195,37 +193,4 @@ keep_keys_tick(struct node *n)
 	if (members_at(n, applied.configuration.index)->kept.index >=
 	    n->table.lacks_before)
 		n->table.lacks_before = 0;
-}
-
-void
-keep_keys_warn(struct node *n, rk_index first)
-{
-	static const struct key_pattern groups = {
-		.text = "@each/", .len = 6, .is_prefix = true};
-	struct line_cursor cursor = {.at = 0};
-	struct key_list list = {.count = 0};
-	const struct keys *keys = key_table(n);
-	char key[LIMIT_KEY_BYTES + 1];
-	struct key_entry entry;
-	struct rk_error ignored;
-	const uint8_t *text;
-	struct line line;
-
-	if (keys != NULL)
-		keys_select(keys, &groups, &list);
-	while (key_list_pop(&list, &entry)) {
-		if (line_cursor_read(&cursor, n, entry.at, false, &line, &text,
-				     &ignored))
-			break;
-		line_key(&line, key);
-		if (strtoull((const char *)line.data.data, NULL, 10) < first &&
-		    key[groups.len] != KEY_RESERVED)
-			trace_line(
-				n->trace, TRACE_WARNING,
-				"--keep has forgotten entries that the group "
-				"%s has not done",
-				key + groups.len);
-	}
-	key_list_close(&list);
-	line_cursor_close(&cursor);
 }

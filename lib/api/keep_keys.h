@@ -34,9 +34,4 @@ bool keep_keys_is_worth_it(const struct node *n, rk_index first);
  * forgotten is complete only when their copies are applied. */
 void keep_keys_tick(struct node *n);
 
-/* The leader has forgotten all entries before `first` by itself: warn if some
- * group of raft-each(1) had not reached that entry. Its key is `@each/GROUP`,
- * and its data begin with the first entry that is not done. */
-void keep_keys_warn(struct node *n, rk_index first);
-
 #endif /* API_KEEP_KEYS_H */
