@@ -1,0 +1,153 @@
+#!/usr/bin/env bats
+# Jobs that a group has not done either stay, or their loss is reported.
+
+# shellcheck disable=SC2016 # The command's own shell expands them.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	[ -z "${worker-}" ] || kill "$worker" || true
+	cluster_stop
+}
+
+put() { # KEY DATA
+	curl -fsS -o /dev/null -X PUT --data-binary "$2" \
+		"$(url_of 1)/v1/keys/$1?reserved=1"
+}
+
+is_forgotten() { # INDEX
+	[ "$(field_of 1 kept)" -gt "$1" ]
+}
+
+# Make --keep=1MiB forget all that is in the log now.
+overflow() {
+	local last
+	last=$(raft-append -k other last)
+	seq -f %01000g 1500 | raft-append --print=none -k other
+	wait_for is_forgotten "$last"
+}
+
+forget_all() {
+	raft-forget --yes -q --force --before="$(raft-append -k other last)"
+}
+
+state_of() { # GROUP
+	curl -fsS "$(url_of 1)/v1/work" |
+		jq -r --arg name "$1" '.queues[] | select(.name == $name).state'
+}
+
+@test "groups: the trace, the status and the worker report jobs that --keep forgets" {
+	local group
+	cluster_start 1 --keep=1MiB
+	raft-append --print=none -k old first
+	raft-each -k old -g old --drain -- true
+	raft-each -k new -g new --drain -- true
+	# Older workers leave a group without jobs like this.
+	put @each-selection/released '-k released'
+	for group in old new released; do
+		raft-append --print=none -k "$group" a b c
+	done
+	run -0 raft-status --work
+	overflow
+	for group in old new released; do
+		wait_for grep "the group $group has not done" "$RAFT_CLUSTER_DIR/1.trace"
+		run -1 raft-status --work
+		grep -E "^queue +$group +0 left, jobs LOST " <<<"$output"
+		run -3 raft-each -k "$group" -g "$group" --drain -- cat
+		[[ $output == *"were forgotten"* ]]
+		raft-append --print=none -k "$group" d
+		run -0 --separate-stderr raft-each -k "$group" -g "$group" --drain --skip -- cat
+		[ "$output" = d ]
+		[[ $stderr == *"skips forgotten entries"* ]]
+	done
+	run -0 raft-status --work
+}
+
+@test "groups: forgotten entries that were not its jobs are no loss" {
+	cluster_start 1 --keep=1MiB
+	raft-append --print=none -k busy slow
+	raft-each -k idle -g idle --drain -- true
+	put @each-selection/released '-k released'
+	raft-each -k busy -g busy --drain -- \
+		sh -c 'cat >>out; until [ -e go ]; do sleep 0.1; done' 3>&- &
+	worker=$!
+	wait_for grep slow out
+	overflow
+	run -0 raft-status --work
+	raft-append --print=none -k busy next
+	touch go
+	wait "$worker"
+	worker=
+	[ "$(cat out)" = slownext ]
+	forget_all
+	run -0 raft-status --work
+	raft-each -k idle -g idle --drain -- false
+	raft-each -k released -g released --drain -- false
+	fails grep -E 'the group (idle|released)' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "groups: a new group has a position before its first job" {
+	cluster_start 1
+	raft-each -k jobs -g new --drain -- true
+	[ "$(raft-dump --latest --raw -k @each/new)" = '1 next=1' ]
+}
+
+@test "groups: a forced raft-forget is reported, also after a restart" {
+	cluster_start 1
+	raft-each -k jobs -g g --drain -- true
+	raft-append --print=none -k jobs a
+	forget_all
+	[ "$(state_of g)" = lost ]
+	raft-cluster kill 1
+	raft-cluster restart 1
+	run -1 raft-status --work -J
+	holds '.state == "lost" and (.ok | not)' <<<"$output"
+}
+
+@test "groups: if nobody knows whether the entries were jobs, the status says so" {
+	cluster_start 1
+	# Older workers did not record their -k.
+	put @each/unknown '1 next=1'
+	raft-append --print=none a
+	forget_all
+	run -1 raft-status --work
+	grep -E '^queue +unknown +\? left, jobs MAYBE LOST ' <<<"$output"
+	[ "$(state_of unknown)" = maybe-lost ]
+}
+
+@test "groups: a group without a position notices what was forgotten since its creation" {
+	cluster_start 1
+	put @each-selection/g '-k jobs'
+	raft-append --print=none -k jobs a
+	forget_all
+	# An older leader writes none.
+	curl -fsS -X DELETE "$(url_of 1)/v1/keys/@each/g?reserved=1"
+	[ "$(state_of g)" = maybe-lost ]
+	run -3 raft-each -k jobs -g g --drain -- cat
+	[ "$(state_of g)" = maybe-lost ]
+	raft-each -k jobs -g g --drain --skip -- cat
+	[ "$(state_of g)" = ok ]
+}
+
+@test "groups: a first worker reports jobs of which a rule has left only copies" {
+	local kept
+	cluster_start 1 --keep=audit=1s --keep=1GiB
+	raft-append --print=none -k jobs a b
+	raft-append --print=none -k audit old
+	wait_for is_forgotten "$(raft-append -k audit new | awk '{ print $1 - 1 }')"
+	raft-each -k other -g other --drain -- false
+	[ "$(state_of other)" = ok ]
+	run -3 --separate-stderr raft-each -k jobs -g g --drain -- cat
+	[[ $stderr =~ 'raft-dump -i :'([0-9]+) ]]
+	kept=${BASH_REMATCH[1]}
+	[ "$(state_of g)" = lost ]
+	run -3 raft-each -k jobs -g g --drain -- cat
+	# As raft-each(1) says.
+	raft-dump -J -k jobs -i ":$kept" | raft-append -J --print=none
+	[ "$(raft-each -k jobs -g g --drain --skip -- cat)" = ab ]
+	run -0 raft-status --work
+}
