@@ -585,6 +585,7 @@ clone_new(struct client *c, struct rk_error *err)
 	s->reply.node = c->reply.node;
 	s->on_wrong_key = c->on_wrong_key;
 	s->wrong_key_user = c->wrong_key_user;
+	s->ignores_only_reserved = c->ignores_only_reserved;
 	return s;
 }
 

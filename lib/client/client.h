@@ -112,6 +112,7 @@ struct client {
 	/* See rk_client_ignore_wrong_keys(). */
 	void (*on_wrong_key)(void *user, const char *why);
 	void *wrong_key_user;
+	bool ignores_only_reserved;
 };
 
 /* The public struct rk_client is a handle for this, and has no definition. */
