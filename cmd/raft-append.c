@@ -388,7 +388,7 @@ struct append {
 	struct input input;
 	struct rk_data *entries;
 	uint64_t taken;   /* Entries read from the input. */
-	bool has_ignored; /* An invalid key was reported. */
+	bool has_ignored; /* An ignored key was reported. */
 };
 
 /* The cluster names a refused entry by its number in the request, which began
@@ -736,7 +736,7 @@ main(int argc, char **argv)
 		   a.is_whole || a.keyed.is_single);
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
-		rk_client_ignore_wrong_keys(a.client, warn_ignored_key, &a);
+		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);
 	resume_watch(&a.resume, &a.input);
 	cmd_signals_catch(&a.signals, &a.cmd, a.client);
 	status = (int)append_all(&a, &err);

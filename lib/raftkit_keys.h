@@ -109,6 +109,13 @@ RK_API void rk_client_ignore_wrong_keys(struct rk_client *c,
 							const char *why),
 					void *user);
 
+/* The same for only a `key` that is null, or valid but reserved. So all lines
+ * of a log can be appended to another, and no client's key is dropped. */
+RK_API void rk_client_ignore_reserved_keys(struct rk_client *c,
+					   void (*ignored)(void *user,
+							   const char *why),
+					   void *user);
+
 /* Delete `keyed->key`. RK_ABSENT: there is no such key. `there` as above. */
 RK_CALL rk_client_key_delete(struct rk_client *c, const struct rk_keyed *keyed,
 			     rk_index *there, struct rk_error *err);

@@ -9,6 +9,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/key.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "wire/problem.h"
@@ -44,7 +45,7 @@ struct piece {
 	const struct rk_later *later; /* NULL: no delay. */
 	size_t from;
 	size_t count;
-	bool has_wrong_keys; /* Invalid keys, and no valid one. */
+	bool has_wrong_keys; /* Keys that are ignored, and no other. */
 };
 
 static bool
@@ -74,7 +75,12 @@ form_of(struct piece p)
 }
 
 /* The `key` of an entry in JSON. */
-enum own_key { KEY_NONE, KEY_VALID, KEY_INVALID };
+enum own_key {
+	KEY_NONE,
+	KEY_VALID,
+	KEY_UNUSABLE, /* It is null, or reserved. */
+	KEY_INVALID,
+};
 
 static enum own_key
 own_key(const struct rk_data *entry, struct rk_error *why)
@@ -89,9 +95,12 @@ own_key(const struct rk_data *entry, struct rk_error *why)
 		return KEY_NONE;
 	if (json_object_get(root, "key") == NULL)
 		kind = KEY_NONE;
-	else if (json_get_data(root, "key", &key, why) ||
-		 keys_check_own(key, false, why))
-		kind = KEY_INVALID;
+	else if (json_get_data(root, "key", &key, why))
+		kind = json_is_null(json_object_get(root, "key")) ? KEY_UNUSABLE
+								  : KEY_INVALID;
+	else if (keys_check_own(key, false, why))
+		kind = key_is_valid(key.data, key.len) ? KEY_UNUSABLE
+						       : KEY_INVALID;
 	json_decref(root);
 	return kind;
 }
@@ -123,10 +132,9 @@ needs_keys(struct piece p)
 	return false;
 }
 
-void
-rk_client_ignore_wrong_keys(struct rk_client *client,
-			    void (*ignored)(void *user, const char *why),
-			    void *user)
+static void
+ignore_keys(struct rk_client *client, bool only_reserved,
+	    void (*ignored)(void *user, const char *why), void *user)
 {
 	struct client *c = client_of(client);
 	CLIENT_HELD struct client *taken = NULL;
@@ -136,11 +144,28 @@ rk_client_ignore_wrong_keys(struct rk_client *client,
 	for (; c != NULL; c = c->clone) {
 		c->on_wrong_key = ignored;
 		c->wrong_key_user = user;
+		c->ignores_only_reserved = only_reserved;
 	}
 }
 
-/* POST /v1/log ignores all keys, and POST /v1/keys rejects invalid ones. So
- * split the piece wherever valid and invalid keys alternate. */
+void
+rk_client_ignore_wrong_keys(struct rk_client *client,
+			    void (*ignored)(void *user, const char *why),
+			    void *user)
+{
+	ignore_keys(client, false, ignored, user);
+}
+
+void
+rk_client_ignore_reserved_keys(struct rk_client *client,
+			       void (*ignored)(void *user, const char *why),
+			       void *user)
+{
+	ignore_keys(client, true, ignored, user);
+}
+
+/* POST /v1/log ignores all keys, and POST /v1/keys rejects wrong ones. So split
+ * the piece wherever keys that are sent and keys that are ignored alternate. */
 static struct piece
 split_by_keys(const struct client *c, struct piece p)
 {
@@ -153,16 +178,19 @@ split_by_keys(const struct client *c, struct piece p)
 		return p;
 	for (i = 0; i < p.count; i++) {
 		kind = own_key(&p.batch->entries[p.from + i], &why);
+		if (kind == KEY_INVALID)
+			kind = c->ignores_only_reserved ? KEY_VALID
+							: KEY_UNUSABLE;
 		if (kind == KEY_NONE || kind == before)
 			continue;
 		if (before != KEY_NONE)
 			break;
 		before = kind;
-		if (kind == KEY_INVALID)
+		if (kind == KEY_UNUSABLE)
 			c->on_wrong_key(c->wrong_key_user, why.text);
 	}
 	p.count = i;
-	p.has_wrong_keys = before == KEY_INVALID;
+	p.has_wrong_keys = before == KEY_UNUSABLE;
 	return p;
 }
 
