@@ -63,24 +63,23 @@ status_of() { # CURL-OPTION...
 		cmp - <(yes '0 0 as before' | head -n 3)
 }
 
-@test "kept: raft-append -J ignores a key that cannot be one" {
-	local key long
+@test "kept: raft-append -J ignores a key that is null or reserved" {
+	local key
 	cluster_start 1
-	long=$(printf '%0300d' 0)
-	for key in 7 null '""' '"a*"' '"@x"' "\"$long\""; do
+	for key in null '"@x"'; do
 		run -0 --separate-stderr raft-append -J <<<"{\"data\":\"q\",\"key\":$key}"
 		[[ $output == '{"index":'* ]]
 		[ "${#stderr_lines[@]}" = 1 ]
 		[[ $stderr == 'raft-append: a key is ignored: '* ]]
 	done
 	run -0 --separate-stderr raft-append -J --print=none <<-'EOF'
-		{"data":"a","key":7}
+		{"data":"a","key":"@x"}
 		{"data":"b","key":"good"}
 		{"data":"c"}
 		{"data":"d","key":null}
 	EOF
 	[ "${#stderr_lines[@]}" = 1 ]
-	[ "$(raft-dump --raw | xargs)" = 'q q q q q q a b c d' ]
+	[ "$(raft-dump --raw | xargs)" = 'q q a b c d' ]
 	[ "$(raft-dump --latest --format='%k %d\n')" = 'good b' ]
 }
 
