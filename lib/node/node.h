@@ -161,11 +161,13 @@ struct keeping {
 	bool is_found;  /* Some row was not ready yet. */
 };
 
-/* Copies of entries, as far as they were searched for: api/forget.c. */
+/* Entries that may be derived from others, as far as they were searched for:
+ * api/derived.c. */
 struct copies {
 	struct copy {
-		rk_index was;
 		rk_index at;
+		rk_index was; /* It is a copy or a repeat of this one; or 0. */
+		rk_index source; /* Its job, or its delayed entry; or 0. */
 	} * items;
 	size_t count;
 	size_t cap;
