@@ -7,6 +7,7 @@
 
 #include "api/append.h"
 #include "api/append_parts.h"
+#include "api/derived.h"
 #include "base/clock.h"
 #include "base/later.h"
 #include "base/mem.h"
@@ -29,7 +30,8 @@ static struct keys *
 deciding_table(const struct node *n)
 {
 	if (!node_is_leader(n) || n->addresses.version < VERSION_LATER ||
-	    n->ending.is_stopping || !append_is_up_to_date(n))
+	    n->ending.is_stopping || !append_is_up_to_date(n) ||
+	    derived_must_wait(n))
 		return NULL;
 	return key_table(n);
 }

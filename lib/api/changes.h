@@ -35,6 +35,7 @@ struct erase_spec {
 	size_t found;
 	uint64_t bytes;
 	struct bytes list; /* The value of ERASED_KEY, and any later fields. */
+	struct bytes answer; /* The fields that name derived entries. */
 };
 
 /* A change that is not done yet. */

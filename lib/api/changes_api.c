@@ -220,6 +220,7 @@ change_free(struct change *c)
 {
 	mem_free(c->erase.indexes);
 	bytes_close(&c->erase.list);
+	bytes_close(&c->erase.answer);
 	mem_free(c);
 }
 

@@ -2,7 +2,7 @@
 
 #include "api/erase_data.h"
 
-#include "api/append.h"
+#include "api/derived.h"
 #include "api/forget.h"
 #include "api/signing.h"
 #include "base/error.h"
@@ -10,88 +10,6 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-
-/* ---- where copies of entries are ---- */
-
-/* The newest entry of a key is copied before it is forgotten (keep_keys.h).
- * Erasing its data must include the copies, also those that a newer entry has
- * replaced. That is rare, so they are searched for only then, and
- * remembered. */
-
-/* Bytes to read from the history at a time, and in one pass: the member has
- * other work as well. */
-#define COPIES_PIECE_BYTES (256U << 10)
-#define COPIES_PASS_BYTES  (4U << 20)
-
-static enum rk_code
-note_all(struct copies *c, const struct bytes *piece, struct rk_error *err)
-{
-	struct line line = {0};
-	size_t at;
-
-	for (at = 0; at < piece->len; at += line.len) {
-		if (!line_scan_next(piece->data + at, piece->len - at, true,
-				    &line))
-			return error_set(err, RK_CORRUPT,
-					 "history: no entry after index "
-					 "%" PRIu64,
-					 c->upto);
-		c->upto = line.index;
-		if (line.was == 0)
-			continue;
-		c->items = mem_grow(c->items, &c->cap, c->count + 1,
-				    sizeof *c->items);
-		c->items[c->count++] = (struct copy){line.was, line.index};
-	}
-	return RK_OK;
-}
-
-/* Drop copies that were forgotten; `first` is the first entry that was not. */
-static void
-drop_old(struct copies *c, rk_index first)
-{
-	size_t count = c->count, i;
-
-	c->count = 0;
-	for (i = 0; i < count; i++) {
-		if (c->items[i].at >= first)
-			c->items[c->count++] = c->items[i];
-	}
-}
-
-/* Find all copies in the history, some in each pass. RK_REJECTED: not done yet;
- * call it again in the next one. */
-static enum rk_code
-copies_find(struct node *n, struct rk_error *err)
-{
-	struct history *h = machine_history(n->machine);
-	rk_index applied = machine_applied(n->machine), end;
-	struct copies *c = &n->copies;
-	struct bytes piece = {0};
-	enum rk_code rc = RK_OK;
-	size_t scanned = 0;
-
-	if (n->addresses.version < VERSION_KEYS)
-		return RK_OK;
-	drop_old(c, history_first(h));
-	if (c->upto + 1 < history_first(h))
-		c->upto = history_first(h) - 1;
-	while (!rc && c->upto < applied && scanned < COPIES_PASS_BYTES) {
-		piece.len = 0;
-		rc = history_read(h, c->upto + 1, applied + 1,
-				  COPIES_PIECE_BYTES, &piece, &end, err);
-		if (!rc)
-			rc = note_all(c, &piece, err);
-		scanned += piece.len;
-	}
-	bytes_close(&piece);
-	if (rc || c->upto == applied)
-		return rc;
-	error_set(err, RK_REJECTED, "still looking for copies of the entries");
-	return error_hint(err, "try again soon");
-}
-
-/* ---- describing the entries ---- */
 
 /* The leader describes them in a configuration entry, and each member erases
  * them when it applies that: see snapshots/erase.h. */
@@ -181,19 +99,68 @@ describe(struct history *h, rk_index index, struct erased_list *list,
 	return rc;
 }
 
-/* The same for the entry and all its copies. */
+/* Describe the entries of `found` in `list`, and count the named ones that have
+ * or have left any data. */
 static enum rk_code
-describe_all(const struct node *n, rk_index index, struct erased_list *list,
+describe_all(struct history *h, const struct derived_set *found,
+	     struct erase_spec *w, struct erased_list *list,
 	     struct rk_error *err)
 {
-	struct history *h = machine_history(n->machine);
-	enum rk_code rc = describe(h, index, list, err);
+	bool has_data[INDEXES_MOST] = {false};
+	const struct derived *d;
+	size_t before;
+
+	for (d = found->items; d < found->items + found->count; d++) {
+		before = list->count;
+		if (describe(h, d->index, list, err))
+			return err->code;
+		if (list->count == before)
+			continue;
+		w->found += !has_data[d->root];
+		has_data[d->root] = true;
+	}
+	return RK_OK;
+}
+
+/* Write the entries of `set` that were not named as a field. Unless `list` is
+ * NULL, only those that it has. */
+static void
+put_derived(struct bytes *out, const char *name, const struct derived_set *set,
+	    const struct erased_list *list)
+{
+	const char *comma = "";
 	size_t i;
 
-	for (i = 0; i < n->copies.count && !rc; i++) {
-		if (n->copies.items[i].was == index)
-			rc = describe(h, n->copies.items[i].at, list, err);
+	bytes_printf(out, ",\"%s\":[", name);
+	for (i = 0; i < set->count; i++) {
+		if (set->items[i].is_named ||
+		    (list != NULL &&
+		     erased_find(list, set->items[i].index) == NULL))
+			continue;
+		bytes_printf(out, "%s%" PRIu64, comma, set->items[i].index);
+		comma = ",";
 	}
+	bytes_append_char(out, ']');
+}
+
+/* Describe the named entries, and those that were derived from them. */
+static enum rk_code
+collect(struct node *n, struct change *c, struct erased_list *list,
+	struct rk_error *err)
+{
+	struct derived_set found = {.count = 0}, unproven = {.count = 0};
+	struct erase_spec *w = &c->erase;
+	enum rk_code rc =
+		derived_find(n, w->indexes, w->count, &found, &unproven, err);
+
+	c->needs_time = rc != RK_OK;
+	if (!rc)
+		rc = describe_all(machine_history(n->machine), &found, w, list,
+				  err);
+	put_derived(&w->answer, "derived", &found, list);
+	put_derived(&w->answer, "remaining", &unproven, NULL);
+	derived_close(&found);
+	derived_close(&unproven);
 	return rc;
 }
 
@@ -216,8 +183,7 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 	struct erase_spec *w = &c->erase;
 	struct erased_list list = {.count = 0};
 	size_t erased = count_erased(n), i;
-	enum rk_code rc = RK_OK;
-	size_t before, copied;
+	enum rk_code rc;
 
 	if (states_exist(n)) {
 		error_set(err, RK_REJECTED,
@@ -225,23 +191,10 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 			  "from one that starts without them");
 		return error_hint(err, "see raftkit-machine(7)");
 	}
-	w->list.len = 0;
+	w->list.len = w->answer.len = 0;
 	w->found = 0;
 	w->bytes = 0;
-	if (append_copies(n, &copied) != 0)
-		rc = error_set(err, RK_REJECTED, "entries are being copied");
-	else
-		rc = copies_find(n, err);
-	if (rc) {
-		c->needs_time = true;
-		return rc;
-	}
-	c->needs_time = false;
-	for (i = 0; i < w->count && !rc; i++) {
-		before = list.count;
-		rc = describe_all(n, w->indexes[i], &list, err);
-		w->found += list.count > before;
-	}
+	rc = collect(n, c, &list, err);
 	if (!rc && erased + list.count > LIMIT_ERASED)
 		rc = error_set(err, RK_REJECTED,
 			       "%zu entries are erased already; at most %d can "

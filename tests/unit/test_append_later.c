@@ -167,6 +167,68 @@ forgetting_keeps_what_waits_and_erasing_cancels_it(void **state)
 }
 
 static void
+say_erase(struct alone *f, rk_index index)
+{
+	char body[64];
+
+	snprintf(body, sizeof body, "{\"erase\":[%" PRIu64 "]}", index);
+	alone_say(&f->clients[1], "POST /v1/forget", body);
+}
+
+/* Pass until the log has one more entry, which the disk does not take yet. */
+static void
+hold_next_entry(struct alone *f)
+{
+	rk_index last = core_last(f->node->core).index;
+	unsigned i;
+
+	f->disk_hangs = true;
+	for (i = 0; core_last(f->node->core).index == last; i++) {
+		assert_in_range(i, 0, ALONE_PATIENCE_PASSES);
+		alone_pass(f);
+	}
+}
+
+static void
+finish_erasure(struct alone *f)
+{
+	unsigned i;
+
+	for (i = 0; i < ALONE_SETTLE_PASSES; i++)
+		alone_pass(f);
+	f->disk_hangs = false;
+	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
+	settle(f, 0);
+	assert_log(f, "");
+}
+
+static void
+erasure_includes_a_delivery_in_flight(void **state)
+{
+	struct alone *f = *state;
+	rk_index index = delay(f, "in=1s", "secret");
+
+	settle(f, 1);
+	wall_ms += 1000;
+	hold_next_entry(f);
+	say_erase(f, index);
+	finish_erasure(f);
+}
+
+static void
+entry_is_not_delivered_behind_its_erasure(void **state)
+{
+	struct alone *f = *state;
+	rk_index index = delay(f, "in=1s", "secret");
+
+	settle(f, 1);
+	say_erase(f, index);
+	hold_next_entry(f);
+	wall_ms += 1000;
+	finish_erasure(f);
+}
+
+static void
 full_disk_delays_an_entry_and_the_leader_rests(void **state)
 {
 	struct alone *f = *state;
@@ -311,6 +373,8 @@ main(void)
 		TEST(delivery_in_flight_is_not_repeated),
 		TEST(entry_is_not_delivered_while_it_is_being_cancelled),
 		TEST(forgetting_keeps_what_waits_and_erasing_cancels_it),
+		TEST(erasure_includes_a_delivery_in_flight),
+		TEST(entry_is_not_delivered_behind_its_erasure),
 		TEST(full_disk_delays_an_entry_and_the_leader_rests),
 		TEST(full_table_refuses_new_entries_but_delivers),
 		TEST(other_appends_ignore_a_delay),
