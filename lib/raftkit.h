@@ -372,6 +372,22 @@ struct rk_forgotten {
 RK_CALL rk_client_forget(struct rk_client *c, const struct rk_forget *what,
 			 struct rk_forgotten *done, struct rk_error *err);
 
+/* What has become of an entry that raftkit has derived from an erased one. */
+enum rk_derived {
+	RK_DERIVED_ERASED,
+	RK_DERIVED_REMAINS, /* It looks like a copy, but there is no proof. */
+	RK_DERIVED_UNKNOWN, /* The leader is too old to search; the index is 0.
+			     */
+};
+
+/* Like rk_client_forget() for `what->erase`, and call `derived`, which may be
+ * NULL, for each such entry. */
+RK_CALL rk_client_erase(struct rk_client *c, const struct rk_forget *what,
+			struct rk_forgotten *done,
+			void (*derived)(void *user, rk_index index,
+					enum rk_derived state),
+			void *user, struct rk_error *err);
+
 /* Parse a retention limit: a size (`10GiB`) or a duration (`30d`). The other
  * result is set to 0. */
 RK_CALL rk_keep_read(const char *text, uint64_t *bytes, uint64_t *ms,

@@ -18,6 +18,7 @@
 #include "api/append_parts.h"
 #include "api/append_request.h"
 #include "api/changes.h"
+#include "api/derived.h"
 #include "api/key_lock.h"
 #include "api/key_room.h"
 #include "api/proxy.h"
@@ -622,6 +623,24 @@ admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 	return true;
 }
 
+/* The same, unless it would bring the data of an erased job back. */
+static bool
+admit_unless_erased(struct node *n, struct key_request *q, struct keys *keys)
+{
+	enum derived_write verdict =
+		q->terms.deletes
+			? DERIVED_WRITE_ALLOWED
+			: derived_check_write(n, slice_of(q->terms.key));
+
+	if (verdict == DERIVED_WRITE_ALLOWED)
+		return admit_if_room(n, q, keys);
+	if (verdict == DERIVED_WRITE_ERASED)
+		reply_problem(n, q->held.request, PROBLEM_ERASED, NULL,
+			      "%s belongs to a job that was erased",
+			      q->terms.key);
+	return verdict == DERIVED_WRITE_ERASED;
+}
+
 /* ---- deciding requests ---- */
 
 static void
@@ -675,7 +694,7 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 	else if (q->w == NULL)
 		renew(n, q, keys);
 	else
-		return admit_if_room(n, q, keys);
+		return admit_unless_erased(n, q, keys);
 	return true;
 }
 

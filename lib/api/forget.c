@@ -391,10 +391,12 @@ forget_answer(struct node *n, struct change *c)
 	bytes_printf(&body,
 		     "{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
 		     ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64
-		     ",\"index\":%" PRIu64 "}\n",
+		     ",\"index\":%" PRIu64,
 		     c->is_changed ? "true" : "false",
 		     c->dry_run ? "true" : "false", first, entries, bytes,
 		     core_configuration(n->core)->index);
+	bytes_append(&body, c->erase.answer.data, c->erase.answer.len);
+	bytes_append_text(&body, "}\n");
 	reply_send(n, c->request, 200, "application/json", &body);
 }
 

@@ -427,9 +427,42 @@ explain_forget(const struct client *c, struct rk_error *err)
 			       "first; raft-status names them");
 }
 
+static void
+report_derived(const json_t *root,
+	       void (*derived)(void *user, rk_index index,
+			       enum rk_derived state),
+	       void *user)
+{
+	static const char *const lists[] = {[RK_DERIVED_ERASED] = "derived",
+					    [RK_DERIVED_REMAINS] = "remaining"};
+	const json_t *list;
+	size_t state, i;
+
+	if (json_object_get(root, lists[RK_DERIVED_ERASED]) == NULL)
+		derived(user, 0, RK_DERIVED_UNKNOWN);
+	for (state = 0; state <= RK_DERIVED_REMAINS; state++) {
+		list = json_object_get(root, lists[state]);
+		for (i = 0; i < json_array_size(list); i++)
+			derived(user,
+				(rk_index)json_integer_value(
+					json_array_get(list, i)),
+				(enum rk_derived)state);
+	}
+}
+
 enum rk_code
 rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 		 struct rk_forgotten *done, struct rk_error *err)
+{
+	return rk_client_erase(client, what, done, NULL, NULL, err);
+}
+
+enum rk_code
+rk_client_erase(struct rk_client *client, const struct rk_forget *what,
+		struct rk_forgotten *done,
+		void (*derived)(void *user, rk_index index,
+				enum rk_derived state),
+		void *user, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {
@@ -461,6 +494,8 @@ rk_client_forget(struct rk_client *client, const struct rk_forget *what,
 	    json_get_u64(root, "bytes", LIMIT_NUMBER, &done->bytes, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &done->index, err))
 		return admin_bad_reply(c, &d, err);
+	if (derived != NULL && what->erase_count > 0)
+		report_derived(root, derived, user);
 	return RK_OK;
 }
 

@@ -194,6 +194,7 @@ administer(struct rk_client *c)
 	KEPT(rk_client_member_remove(c, 9, true, NULL, e));
 	KEPT(rk_client_transfer(c, 1, true, &id, &id, e));
 	KEPT(rk_client_forget(c, &nothing, NULL, e));
+	KEPT(rk_client_erase(c, &nothing, NULL, NULL, NULL, e));
 	KEPT(rk_client_snapshot_take(c, &own.snapshot, e));
 	KEPT(rk_client_snapshot_take_own(c, &own, e));
 	KEPT(rk_client_snapshot_list(c, ignore_snapshot, NULL, e));
