@@ -238,6 +238,7 @@ choose(struct each *e, uint64_t wait_ms, struct position_range *range,
 	*range = (struct position_range){.from = 0};
 	each_queue_clear(&e->queue);
 	e->done = 0;
+	e->checked_ms = cmd_boot_ms();
 	if (has_retries(e))
 		return RK_OK;
 	if (find_abandoned(e, &i, err))

@@ -28,6 +28,10 @@
 /* How often to check whether a command that must run alone allows a start. */
 #define SLOT_POLL_MS 50
 
+/* For so long after a check for erased entries, jobs start without another.
+ * One for each job would slow the short ones down. */
+#define ERASED_MS 1000
+
 /* ---- the queue ---- */
 
 static void *
@@ -225,6 +229,26 @@ wait_to_retry(struct each *e, uint64_t pause_ms)
 	return check(e, rc, &err) && may_continue(e);
 }
 
+/* Whether none of the remaining entries was erased. Otherwise the worker joins
+ * its group again, and fetches them anew. */
+static bool
+is_intact(struct each *e)
+{
+	struct rk_error err;
+	rk_index erased;
+
+	e->checked_ms = cmd_boot_ms();
+	if (!check(e, cmd_lease_renew_if_due(&e->hold.lease, &err), &err) ||
+	    !check(e, each_find_erased(e, &erased, &err), &err))
+		return false;
+	if (erased == 0)
+		return true;
+	cmd_note(e->cmd, "entry %" PRIu64 " was erased, and is skipped",
+		 erased);
+	e->has_succeeded = true; /* So that its keys are deleted. */
+	return false;
+}
+
 /* Wait until the job may start, and record that it does. */
 static bool
 prepare_run(struct each *e)
@@ -236,6 +260,9 @@ prepare_run(struct each *e)
 		if (!wait_to_retry(e, SLOT_POLL_MS))
 			return false;
 	}
+	if ((e->is_counted || cmd_boot_ms() >= e->checked_ms + ERASED_MS) &&
+	    !is_intact(e))
+		return false;
 	memcpy(r->host, e->host, sizeof r->host);
 	r->message[0] = '\0';
 	r->end = RECORD_RUNNING;
@@ -337,7 +364,7 @@ run_job(struct each *e, size_t count)
 		    !wait_to_retry(e, each_backoff_ms(e->record.failed)))
 			return false;
 	}
-	if (!check(e, each_set_aside(e, count, &err), &err))
+	if (!is_intact(e) || !check(e, each_set_aside(e, count, &err), &err))
 		return false;
 	advance(e, count);
 	/* Otherwise a repetition of the range would undo --retry or --drop. */

@@ -65,6 +65,7 @@ struct each {
 	struct position_range range; /* The claimed range; from 0: none. */
 	rk_index rest;       /* Its first entry not done; 0: all are done. */
 	size_t done;         /* How many entries of `queue` are done. */
+	uint64_t checked_ms; /* No entry of `queue` was erased before then. */
 	bool has_fetched;    /* The last answer had entries, wanted or not. */
 	uint64_t span;       /* How many entries to claim next. */
 	rk_index seen;       /* No unclaimed entry before this one is wanted. */
@@ -117,6 +118,11 @@ void each_unclaim(struct each *e);
  * `*is_over`: its first entry was set aside already. */
 RK_CHECKED enum rk_code each_begin_job(struct each *e, bool *is_over,
 				       struct rk_error *err);
+
+/* Find an entry of the queue that is not done, and was erased since it was
+ * fetched. `*index` is 0 if there is none. */
+RK_CHECKED enum rk_code each_find_erased(const struct each *e, rk_index *index,
+					 struct rk_error *err);
 
 /* Whether the job must be set aside. */
 bool each_is_used_up(const struct each *e);

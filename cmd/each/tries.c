@@ -138,6 +138,75 @@ each_settle(struct each *e, struct rk_error *err)
 	return RK_OK;
 }
 
+/* ---- jobs that are erased while the worker has them ---- */
+
+struct erased_search {
+	const struct each *each;
+	size_t at;      /* In the queue. */
+	rk_index found; /* 0: none is erased. */
+};
+
+static bool
+on_erased(void *user, const struct rk_entry *entry)
+{
+	struct erased_search *s = user;
+	const struct each_queue *q = &s->each->queue;
+
+	while (s->at < q->count && q->entries[s->at].index < entry->index)
+		s->at++;
+	if (s->at < q->count && q->entries[s->at].index == entry->index)
+		s->found = entry->index;
+	return s->found == 0;
+}
+
+static enum rk_code
+search_retry(struct erased_search *s, struct rk_error *err)
+{
+	const struct each *e = s->each;
+	struct rk_key_value retry;
+
+	if (record_get_key(e->hold.lease.client, e->keys.retry, &retry, err))
+		return err->code;
+	if (retry.index != 0 && retry.data == NULL)
+		s->found = e->queue.entries[0].index;
+	return RK_OK;
+}
+
+static enum rk_code
+search_range(struct erased_search *s, struct rk_error *err)
+{
+	const struct each *e = s->each;
+	const struct each_queue *q = &e->queue;
+	const struct rk_key_read keys = {.key = e->key};
+	struct rk_read what = {.from = (int64_t)q->entries[s->at].index,
+			       .to = q->entries[q->count - 1].index,
+			       .types = 1U << RK_ENTRY_GONE};
+	struct rk_client *client = e->hold.lease.client;
+	rk_index first;
+	enum rk_code rc;
+
+	/* What was forgotten meanwhile cannot be erased. */
+	while ((rc = rk_client_read_keys(client, &what, &keys, on_erased, s,
+					 err)) == RK_ABSENT) {
+		rc = rk_client_first(client, &what, &first, err);
+		if (rc || first > what.to)
+			break;
+		what.from = (int64_t)first;
+	}
+	return rc;
+}
+
+enum rk_code
+each_find_erased(const struct each *e, rk_index *index, struct rk_error *err)
+{
+	struct erased_search s = {.each = e, .at = e->done};
+	enum rk_code rc = e->origin == EACH_RETRY ? search_retry(&s, err)
+						  : search_range(&s, err);
+
+	*index = s.found;
+	return rc;
+}
+
 /* ---- setting aside ---- */
 
 /* Keep one entry of the job, after its reason. */
@@ -266,6 +335,7 @@ is_taken(struct each *e, const struct record *r, bool *is, struct rk_error *err)
 struct original {
 	struct record *record;
 	char author[RK_AUTHOR_BYTES + 1];
+	bool is_erased;
 };
 
 static bool
@@ -274,6 +344,7 @@ on_original(void *user, const struct rk_entry *entry)
 	struct original *o = user;
 	struct record *r = o->record;
 
+	o->is_erased = entry->type == RK_ENTRY_GONE;
 	rk_entry_author(entry, o->author);
 	r->time_ms = entry->time_ms;
 	if (!rk_entry_key(entry, r->key))
@@ -286,7 +357,10 @@ on_original(void *user, const struct rk_entry *entry)
 static enum rk_code
 fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 {
-	const struct rk_read what = {.from = (int64_t)row.job, .to = row.job};
+	const struct rk_read what = {.from = (int64_t)row.job,
+				     .to = row.job,
+				     .types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
 	const struct rk_key_read keys = {
 		.key = e->record.key[0] != '\0' ? e->record.key : NULL};
 	struct original original = {.record = &e->record};
@@ -308,7 +382,8 @@ fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 		return err->code;
 	if (retry.index != row.index)
 		return RK_ABSENT;
-	if (failed.index > row.index || retry.data == NULL) {
+	if (failed.index > row.index || retry.data == NULL ||
+	    original.is_erased) {
 		rc = record_delete_key(client, e->keys.retry, row.index, err);
 		return rc ? rc : RK_ABSENT;
 	}
