@@ -69,6 +69,86 @@ parse_erase(const struct cmd *c, char **texts, struct rk_forget *what,
 	what->erase_count = count;
 }
 
+/* The entries that raftkit has derived from those that are erased. */
+struct derived {
+	struct index_list {
+		rk_index *items;
+		size_t count;
+	} erased, remaining;
+	bool is_unknown;
+};
+
+static void
+note_derived(void *user, rk_index index, enum rk_derived state)
+{
+	struct derived *d = user;
+	struct index_list *l =
+		state == RK_DERIVED_ERASED ? &d->erased : &d->remaining;
+
+	if (state == RK_DERIVED_UNKNOWN) {
+		d->is_unknown = true;
+		return;
+	}
+	l->items = reallocarray(l->items, l->count + 1, sizeof index);
+	if (l->items == NULL)
+		abort();
+	l->items[l->count++] = index;
+}
+
+static void
+clear_derived(struct derived *d)
+{
+	free(d->erased.items);
+	free(d->remaining.items);
+	*d = (struct derived){.is_unknown = false};
+}
+
+static void
+print_indexes(FILE *to, const struct index_list *l, const char *separator)
+{
+	size_t i;
+
+	for (i = 0; i < l->count; i++)
+		fprintf(to, "%s%" PRIu64, i > 0 ? separator : "", l->items[i]);
+}
+
+static void
+print_derived_json(const struct derived *d)
+{
+	if (d->is_unknown) {
+		fputs(",\"derived\":null,\"remaining\":null", stdout);
+		return;
+	}
+	fputs(",\"derived\":[", stdout);
+	print_indexes(stdout, &d->erased, ",");
+	fputs("],\"remaining\":[", stdout);
+	print_indexes(stdout, &d->remaining, ",");
+	putchar(']');
+}
+
+/* Say which other entries are affected. */
+static void
+explain_derived(const struct cmd *c, const struct derived *d, bool dry_run)
+{
+	const size_t count = d->erased.count;
+	size_t i;
+
+	if (count > 0 && !c->json)
+		cmd_note(c, "that %s %zu derived entr%s; -J names %s",
+			 dry_run ? "would include" : "includes", count,
+			 count == 1 ? "y" : "ies", count == 1 ? "it" : "them");
+	for (i = 0; i < d->remaining.count; i++)
+		cmd_warn(c,
+			 "entry %" PRIu64 " keeps its data, but may be a copy: "
+			 "it was set aside by a group that is gone, or is a "
+			 "client's own\n  if it is a copy, erase it, too",
+			 d->remaining.items[i]);
+	if (d->is_unknown)
+		cmd_warn(c, "the leader has an older version, which leaves the "
+			    "data in deliveries and in jobs that were set aside"
+			    "\n  upgrade the members, and repeat the command");
+}
+
 /* Write a number with commas between thousands. */
 static const char *
 with_commas(uint64_t n, char text[32])
@@ -154,21 +234,31 @@ print_erased(const struct rk_forget *what, const struct rk_forgotten *f,
 	putchar('\n');
 }
 
+static void
+print_json(const struct rk_forget *what, const struct rk_forgotten *f,
+	   const struct derived *d, bool dry_run)
+{
+	printf("{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
+	       ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64
+	       ",\"index\":%" PRIu64,
+	       f->changed ? "true" : "false", dry_run ? "true" : "false",
+	       f->first, f->entries, f->bytes, f->index);
+	if (what->erase_count > 0)
+		print_derived_json(d);
+	puts("}");
+}
+
 /* Print what was done, or would be done. */
 static void
 print_result(const struct cmd *c, const struct rk_forget *what,
-	     const struct rk_forgotten *f, bool dry_run)
+	     const struct rk_forgotten *f, const struct derived *d,
+	     bool dry_run)
 {
 	char size[64];
 
 	cmd_format_size(size, f->bytes, " ");
 	if (c->json)
-		printf("{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
-		       ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64
-		       ",\"index\":%" PRIu64 "}\n",
-		       f->changed ? "true" : "false",
-		       dry_run ? "true" : "false", f->first, f->entries,
-		       f->bytes, f->index);
+		print_json(what, f, d, dry_run);
 	else if (what->erase_count > 0)
 		print_erased(what, f, dry_run);
 	else if (!f->changed)
@@ -180,6 +270,7 @@ print_result(const struct cmd *c, const struct rk_forget *what,
 		       "\n",
 		       dry_run ? "would forget" : "forgot", f->entries,
 		       f->entries == 1 ? "y" : "ies", size, f->first);
+	explain_derived(c, d, dry_run);
 }
 
 /* ---- the command line ---- */
@@ -376,21 +467,23 @@ await_space(struct cmd *c, struct rk_client *client, rk_index first,
 
 static enum rk_code
 forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
-       bool asks, struct cmd_signals *signals, struct rk_error *err)
+       bool asks, struct derived *d, struct cmd_signals *signals,
+       struct rk_error *err)
 {
 	struct rk_forgotten f;
 	enum rk_code rc;
 
 	if (asks) {
 		what->dry_run = true;
-		rc = rk_client_forget(client, what, &f, err);
+		rc = rk_client_erase(client, what, &f, note_derived, d, err);
 		if (rc)
 			return rc;
 		what->dry_run = false;
 		if (!f.changed) {
-			print_result(c, what, &f, false);
+			print_result(c, what, &f, d, false);
 			return RK_OK;
 		}
+		clear_derived(d);
 		if (!confirm(c, what, &f))
 			return cmd_error(err, RK_FAILED, NULL, "nothing was %s",
 					 what->erase_count > 0 ? "erased"
@@ -403,14 +496,14 @@ forget(struct cmd *c, struct rk_client *client, struct rk_forget *what,
 	/* If the user interrupts it, still report the outcome. */
 	if (!what->dry_run)
 		cmd_signals_catch(signals, c, client);
-	rc = rk_client_forget(client, what, &f, err);
+	rc = rk_client_erase(client, what, &f, note_derived, d, err);
 	if (rc)
 		return rc;
 	if (f.changed && !what->dry_run)
 		cmd_done(c, what->erase_count > 0
 				    ? "the data are erased"
 				    : "the entries are forgotten");
-	print_result(c, what, &f, what->dry_run);
+	print_result(c, what, &f, d, what->dry_run);
 	if (!what->dry_run && what->erase_count == 0 && f.first > 1)
 		await_space(c, client, f.first, signals);
 	return RK_OK;
@@ -421,6 +514,7 @@ main(int argc, char **argv)
 {
 	struct cmd_signals signals = {.count = 0};
 	struct rk_forget what = {.before = 0};
+	struct derived derived = {.is_unknown = false};
 	bool asks = isatty(STDIN_FILENO) != 0;
 	bool dry_run = false, erases = false, forces = false;
 	rk_index indexes[ERASE_MAX];
@@ -464,7 +558,8 @@ main(int argc, char **argv)
 			 : (int)stop_at_groups(&cmd, client, &what, &err);
 	if (status == RK_OK)
 		status = (int)forget(&cmd, client, &what, asks && !dry_run,
-				     &signals, &err);
+				     &derived, &signals, &err);
+	clear_derived(&derived);
 	rk_client_close(client);
 	if (status)
 		status = cmd_fail(&cmd, &err);
