@@ -59,11 +59,13 @@ struct each {
 	char failed[RK_KEY_BYTES + 1]; /* The key prefix of failed entries. */
 	struct cmd_hold hold;          /* Of the worker's own key. */
 	struct cmd_place group;
-	bool is_current;        /* `group` need not be read again. */
-	bool has_skipped;       /* The group's entry does not record it yet. */
-	struct cmd_range range; /* The claimed range; from 0: none. */
-	rk_index rest;          /* Its first entry not done; 0: all are done. */
-	size_t done;            /* How many entries of `queue` are done. */
+	bool is_beginning; /* The group still needs its first position. */
+	bool is_current;   /* `group` need not be read again. */
+	bool has_skipped;  /* The group's entry does not record it yet. */
+	struct position_range range; /* The claimed range; from 0: none. */
+	rk_index rest;       /* Its first entry not done; 0: all are done. */
+	size_t done;         /* How many entries of `queue` are done. */
+	uint64_t checked_ms; /* No entry of `queue` was erased before then. */
 	bool has_fetched;    /* The last answer had entries, wanted or not. */
 	uint64_t span;       /* How many entries to claim next. */
 	rk_index seen;       /* No unclaimed entry before this one is wanted. */
@@ -88,11 +90,16 @@ struct each {
 	uint64_t list_due_ms;       /* When to list them again. */
 };
 
+/* ---- begin.c ---- */
+
+/* Record or check which keys the group works on, and give it a position if it
+ * has none. RK_USAGE: it works on other keys than this worker. */
+RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
+
 /* ---- claim.c ---- */
 
-/* Record or check which keys the group works on. RK_USAGE: on other keys than
- * this worker. */
-RK_CHECKED enum rk_code each_select(struct each *e, struct rk_error *err);
+/* Whether an entry that the group selects is a job; `key` is "" for none. */
+bool each_is_work(const struct each *e, const char *key);
 
 /* Mark the last range as done, and claim the next one. Waits until there is
  * one, or `e->is_drained`. RK_ABSENT: unprocessed entries were forgotten. */
@@ -111,6 +118,11 @@ void each_unclaim(struct each *e);
  * `*is_over`: its first entry was set aside already. */
 RK_CHECKED enum rk_code each_begin_job(struct each *e, bool *is_over,
 				       struct rk_error *err);
+
+/* Find an entry of the queue that is not done, and was erased since it was
+ * fetched. `*index` is 0 if there is none. */
+RK_CHECKED enum rk_code each_find_erased(const struct each *e, rk_index *index,
+					 struct rk_error *err);
 
 /* Whether the job must be set aside. */
 bool each_is_used_up(const struct each *e);

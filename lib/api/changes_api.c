@@ -221,6 +221,7 @@ change_free(struct change *c)
 	bytes_close(&c->forget.lost);
 	mem_free(c->erase.indexes);
 	bytes_close(&c->erase.list);
+	bytes_close(&c->erase.answer);
 	mem_free(c);
 }
 

@@ -427,10 +427,40 @@ explain_forget(const struct client *c, struct rk_error *err)
 			       "first; raft-status names them");
 }
 
-/* With `lost`, the request is forced. */
+static void
+report_derived(const json_t *root,
+	       void (*derived)(void *user, rk_index index,
+			       enum rk_derived state),
+	       void *user)
+{
+	static const char *const lists[] = {[RK_DERIVED_ERASED] = "derived",
+					    [RK_DERIVED_REMAINS] = "remaining"};
+	const json_t *list;
+	size_t state, i;
+
+	if (json_object_get(root, lists[RK_DERIVED_ERASED]) == NULL)
+		derived(user, 0, RK_DERIVED_UNKNOWN);
+	for (state = 0; state <= RK_DERIVED_REMAINS; state++) {
+		list = json_object_get(root, lists[state]);
+		for (i = 0; i < json_array_size(list); i++)
+			derived(user,
+				(rk_index)json_integer_value(
+					json_array_get(list, i)),
+				(enum rk_derived)state);
+	}
+}
+
+/* What a caller wants to know besides the result. All may be NULL. */
+struct forget_extra {
+	const char **lost; /* With this, the request is forced. */
+	void (*derived)(void *user, rk_index index, enum rk_derived state);
+	void *user;
+};
+
 static enum rk_code
 forget(struct rk_client *client, const struct rk_forget *what,
-       struct rk_forgotten *done, const char **lost, struct rk_error *err)
+       struct rk_forgotten *done, const struct forget_extra *extra,
+       struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct admin_request d = {
@@ -448,7 +478,7 @@ forget(struct rk_client *client, const struct rk_forget *what,
 	if (done == NULL)
 		done = &unwanted;
 	d.body = forget_body(what);
-	if (lost != NULL)
+	if (extra->lost != NULL)
 		json_object_set_new(d.body, "force", json_true());
 	if (what->erase_count > 0) {
 		d.nothing_done = "nothing was erased";
@@ -464,8 +494,10 @@ forget(struct rk_client *client, const struct rk_forget *what,
 	    json_get_u64(root, "bytes", LIMIT_NUMBER, &done->bytes, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &done->index, err))
 		return admin_bad_reply(c, &d, err);
-	if (lost != NULL)
-		*lost = json_string_value(json_object_get(root, "lost"));
+	if (extra->lost != NULL)
+		*extra->lost = json_string_value(json_object_get(root, "lost"));
+	if (extra->derived != NULL && what->erase_count > 0)
+		report_derived(root, extra->derived, extra->user);
 	return RK_OK;
 }
 
@@ -473,7 +505,19 @@ enum rk_code
 rk_client_forget(struct rk_client *c, const struct rk_forget *what,
 		 struct rk_forgotten *done, struct rk_error *err)
 {
-	return forget(c, what, done, NULL, err);
+	return rk_client_erase(c, what, done, NULL, NULL, err);
+}
+
+enum rk_code
+rk_client_erase(struct rk_client *c, const struct rk_forget *what,
+		struct rk_forgotten *done,
+		void (*derived)(void *user, rk_index index,
+				enum rk_derived state),
+		void *user, struct rk_error *err)
+{
+	const struct forget_extra extra = {.derived = derived, .user = user};
+
+	return forget(c, what, done, &extra, err);
 }
 
 enum rk_code
@@ -482,8 +526,10 @@ rk_client_forget_damaged(struct rk_client *c, const struct rk_forget *what,
 			 struct rk_error *err)
 {
 	const char *unwanted;
+	const struct forget_extra extra = {.lost = lost != NULL ? lost
+								: &unwanted};
 
-	return forget(c, what, done, lost != NULL ? lost : &unwanted, err);
+	return forget(c, what, done, &extra, err);
 }
 
 enum rk_code
