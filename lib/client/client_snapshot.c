@@ -13,6 +13,7 @@
 #include "base/error.h"
 #include "base/json.h"
 #include "wire/codec_status.h"
+#include "wire/snapshot_check.h"
 
 #define SAVE_IDLE_MS 30000
 
@@ -293,11 +294,23 @@ struct download {
 	const struct client *c;
 	bool (*piece)(void *user, const void *data, size_t len);
 	void *user;
+	bool has_begun; /* `piece` was called. */
 	uint64_t offset;
-	size_t at;       /* The endpoint that sends the snapshot. */
-	bool is_refused; /* `piece` returned false. */
+	size_t at; /* The endpoint that sends the snapshot. */
 	bool is_resumed;
+	struct snapshot_check check;
+	struct rk_error refusal; /* By `check` or `piece`; or RK_OK. */
 };
+
+static bool
+on_checked(void *user, struct slice piece)
+{
+	struct download *d = user;
+
+	d->has_begun = true;
+	return d->piece(d->user, piece.data, piece.len) &&
+	       d->c->use != CLIENT_CLOSING;
+}
 
 static bool
 on_piece(void *user, struct slice piece)
@@ -308,9 +321,8 @@ on_piece(void *user, struct slice piece)
 		return false;
 	d->at = d->c->at;
 	d->offset += piece.len;
-	d->is_refused = !d->piece(d->user, piece.data, piece.len) ||
-			d->c->use == CLIENT_CLOSING;
-	return !d->is_refused;
+	d->refusal.code = snapshot_check_add(&d->check, piece, &d->refusal);
+	return d->refusal.code == RK_OK;
 }
 
 static enum rk_code
@@ -352,18 +364,20 @@ resume_download(struct client *c, struct download *d, const char *path,
 			return cut_off(d, "the server cannot resume it", err);
 		if (d->offset > before)
 			deadline = client_deadline_begin(c);
-	} while (!rc && c->reply.was_cut && !d->is_refused);
-	if (rc != RK_ABSENT)
+	} while (!rc && c->reply.was_cut && !d->refusal.code);
+	/* RK_USAGE: it has become shorter than the offset. */
+	if (rc != RK_ABSENT && rc != RK_USAGE)
 		return rc;
 	return cut_off(d,
-		       "the member has replaced this snapshot with newer ones",
+		       "the member has replaced this snapshot with newer ones, "
+		       "or has forgotten or erased entries of it",
 		       err);
 }
 
-/* Fetch a snapshot; with `no_failover` only from the member at c->at. */
+/* Download a snapshot; with `no_failover` only from the member at c->at. */
 static enum rk_code
-fetch(struct client *c, const char *id, bool no_failover, struct download *d,
-      struct rk_error *err)
+download(struct client *c, const char *id, bool no_failover, struct download *d,
+	 struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	char path[128];
@@ -380,7 +394,7 @@ fetch(struct client *c, const char *id, bool no_failover, struct download *d,
 
 	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
 	rc = client_call(c, &request, &deadline, err);
-	if (rc || !c->reply.was_cut)
+	if (rc || !c->reply.was_cut || d->refusal.code)
 		return rc;
 	/* Only the ETag identifies the snapshot: `id` may be "latest". */
 	if (c->reply.etag[0] != '"')
@@ -391,8 +405,36 @@ fetch(struct client *c, const char *id, bool no_failover, struct download *d,
 	return resume_download(c, d, path, err);
 }
 
-/* Take a snapshot and fetch it. Retry if the snapshot is gone: a busy member
- * may have replaced it with newer ones, or may have exited. */
+/* The same, and verify it. RK_ABSENT also if it ends before the entry `least`,
+ * or is incomplete. With `least`, the member at c->at has just taken it. */
+static enum rk_code
+fetch(struct client *c, const char *id, rk_index least, struct download *d,
+      struct rk_error *err)
+{
+	enum rk_code rc;
+
+	d->offset = 0;
+	d->is_resumed = false;
+	d->refusal.code = RK_OK;
+	d->check = (struct snapshot_check){
+		.least = least, .pass = on_checked, .user = d};
+	rc = download(c, id, least != 0, d, err);
+	if (!rc && d->refusal.code) {
+		*err = d->refusal;
+		rc = err->code;
+	}
+	if (!rc)
+		rc = snapshot_check_end(&d->check, err);
+	snapshot_check_close(&d->check);
+	if (rc == RK_CORRUPT)
+		error_hint(err, "the saved part is useless; save again, or "
+				"from another member");
+	return rc;
+}
+
+/* Take a snapshot, and fetch the member's newest one: an older one becomes
+ * incomplete when entries are forgotten. Retry if the member has exited, or if
+ * another one has answered at its address. */
 static enum rk_code
 fetch_current(struct client *c, struct download *d, struct rk_error *err)
 {
@@ -405,11 +447,13 @@ fetch_current(struct client *c, struct download *d, struct rk_error *err)
 		rc = take_current(c, &deadline, TAKE_TO_FETCH, &taken, err);
 		if (rc)
 			return rc;
-		rc = fetch(c, taken.id, true, d, &last);
-		if (rc == RK_ABSENT)
+		rc = fetch(c, "latest", taken.index, d, &last);
+		if (rc == RK_ABSENT) {
 			/* Try again with a new snapshot. */
 			last.code = rc = RK_UNREACHABLE;
-	} while (rc == RK_UNREACHABLE && d->offset == 0 && !c->is_cancelled &&
+			client_pause(c, RETRY_MS, &deadline);
+		}
+	} while (rc == RK_UNREACHABLE && !d->has_begun && !c->is_cancelled &&
 		 clock_now_ms() < deadline.end_ms);
 	if (rc)
 		*err = last;
@@ -423,13 +467,9 @@ rk_client_snapshot_save(struct rk_client *client, const char *id,
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct download d = {.c = c, .piece = piece, .user = user};
-	enum rk_code rc;
 
 	if (c == NULL)
 		return err->code;
-	rc = id != NULL ? fetch(c, id, false, &d, err)
-			: fetch_current(c, &d, err);
-	if (!rc && d.is_refused)
-		return error_set(err, RK_FAILED, "stopped");
-	return rc;
+	return id != NULL ? fetch(c, id, 0, &d, err)
+			  : fetch_current(c, &d, err);
 }

@@ -7,11 +7,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/crc32c.h"
 #include "fake_server.h"
 #include "raftkit.h"
+#include "store/snapshot_files.h"
 
-#define SNAPSHOT_BYTES 1000
-#define PIECE_BYTES    300
+#define PAYLOAD_BYTES 1000
+#define PIECE_BYTES   400
 
 #define NO_LEADER                                                              \
 	"{\"type\":\"/v1/problems/no-leader\",\"title\":\"No leader\"}"
@@ -30,36 +32,75 @@ struct member {
 	bool forgets;       /* and only the first. */
 	bool is_weak;       /* A gateway has weakened the ETag. */
 	bool has_no_ranges; /* A gateway drops the header Range. */
-	unsigned readings;  /* Requests of each kind. */
+	/* So many of those it sends have lost entries since they were taken, */
+	unsigned trimmed;
+	unsigned old;      /* or are older than the one that it took. */
+	size_t flipped;    /* This byte is wrong; 0: none. */
+	size_t missing;    /* The reply is complete without so many bytes. */
+	bool changes;      /* It has other bytes after the first piece. */
+	unsigned readings; /* Requests of each kind. */
 	unsigned takings;
 	unsigned fetches;
 };
 
+/* A snapshot whose payload consists of `fill`. It begins with entry 5. */
+static void
+make_snapshot(rk_index last, rk_index kept, char fill, struct bytes *out)
+{
+	struct snapshot_header h = {.cluster = "00000000005c1e00",
+				    .meta.last = {last, 3},
+				    .machine = "log",
+				    .begin = {.index = 5, .offset = 100},
+				    .bytes = PAYLOAD_BYTES};
+	char payload[PAYLOAD_BYTES];
+	struct bytes head = {0};
+
+	memset(payload, fill, sizeof payload);
+	h.crc32c = crc32c(0, payload, sizeof payload);
+	bytes_printf(&h.addresses, "{\"kept\":{\"index\":%" PRIu64 "}}", kept);
+	snapshot_header_encode(&h, &head);
+	bytes_append(out, head.data, head.len);
+	bytes_append(out, payload, sizeof payload);
+	snapshot_trailer(&head, &h, out);
+	snapshot_header_close(&h);
+	bytes_close(&head);
+}
+
 static void
 serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 {
-	size_t most = m->breaks ? PIECE_BYTES : SNAPSHOT_BYTES;
+	bool is_resumed, is_old, is_trimmed;
 	char range[64], path[64];
-	size_t from = 0;
-	size_t i;
+	struct bytes all = {0};
+	size_t from = 0, len;
 
 	m->fetches++;
 	m->dropped = m->forgets;
+	is_old = m->fetches <= m->old;
+	is_trimmed = m->fetches <= m->trimmed;
+	is_resumed = fake_header(r, "Range", range, sizeof range);
 	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3", m->taken);
-	assert_string_equal(r->path, path);
-	if (!m->has_no_ranges && fake_header(r, "Range", range, sizeof range))
+	assert_string_equal(r->path,
+			    is_resumed ? path : "/v1/snapshots/latest");
+	if (is_resumed && !m->has_no_ranges)
 		from = strtoul(range + strlen("bytes="), NULL, 10);
+	make_snapshot(m->taken - is_old, is_trimmed ? 4 : 5,
+		      is_resumed && m->changes ? 'y' : 'x', &all);
+	all.data[m->flipped] ^= m->flipped != 0;
+	all.len -= m->missing;
+	len = all.len - from;
 	bytes_printf(out,
 		     "HTTP/1.1 %s\r\nETag: %s\"%" PRIu64 "-3\"\r\n"
 		     "Raft-Node: 7\r\nContent-Length: %zu\r\n",
 		     from > 0 ? "206 Partial Content" : "200 OK",
-		     m->is_weak ? "W/" : "", m->taken, SNAPSHOT_BYTES - from);
+		     m->is_weak ? "W/" : "", m->taken, len);
 	if (from > 0)
-		bytes_printf(out, "Content-Range: bytes %zu-%d/%d\r\n", from,
-			     SNAPSHOT_BYTES - 1, SNAPSHOT_BYTES);
+		bytes_printf(out, "Content-Range: bytes %zu-%zu/%zu\r\n", from,
+			     all.len - 1, all.len);
 	bytes_append_text(out, "\r\n");
-	for (i = from; i < from + most && i < SNAPSHOT_BYTES; i++)
-		bytes_append_char(out, (char)i);
+	bytes_append(out, all.data + from,
+		     m->breaks && len > PIECE_BYTES ? PIECE_BYTES : len);
+	bytes_close(&all);
 }
 
 static enum fake_action
@@ -142,16 +183,101 @@ collect(void *user, const void *data, size_t len)
 static void
 expect_saved(struct rk_client *c)
 {
-	struct bytes got = {.data = NULL};
+	struct bytes got = {.data = NULL}, wanted = {.data = NULL};
 	struct rk_error err;
-	size_t i;
 
 	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
 			 RK_OK);
-	assert_int_equal(got.len, SNAPSHOT_BYTES);
-	for (i = 0; i < got.len; i++)
-		assert_int_equal(got.data[i], (uint8_t)i);
+	make_snapshot(9, 5, 'x', &wanted);
+	assert_int_equal(got.len, wanted.len);
+	assert_memory_equal(got.data, wanted.data, got.len);
+	bytes_close(&wanted);
 	bytes_close(&got);
+}
+
+/* The save fails, and has passed on no trailer. */
+static void
+expect_damaged(struct rk_client *c)
+{
+	struct bytes got = {.data = NULL};
+	struct rk_error err;
+
+	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
+			 RK_CORRUPT);
+	bytes_append_char(&got, '\0');
+	assert_null(strstr((const char *)got.data, "trailer"));
+	bytes_close(&got);
+}
+
+static size_t
+snapshot_bytes(void)
+{
+	struct bytes all = {0};
+	size_t len;
+
+	make_snapshot(9, 5, 'x', &all);
+	len = all.len;
+	bytes_close(&all);
+	return len;
+}
+
+static void
+save_fails_if_any_byte_is_wrong(void **state)
+{
+	struct member m = {.applied = 9, .taken = 9};
+	struct rk_client *c = start(&m, 1, 60000);
+	size_t len = snapshot_bytes();
+
+	(void)state;
+	/* One byte of the payload is like any other. */
+	for (m.flipped = 1;
+	     m.flipped<len; m.flipped += m.flipped> 400 && m.flipped + 200 < len
+		     ? 100
+		     : 1)
+		expect_damaged(c);
+	stop(&m, 1, c);
+}
+
+static void
+save_fails_if_the_reply_is_complete_but_short(void **state)
+{
+	const size_t missing[] = {1, 100, snapshot_bytes() - 1,
+				  snapshot_bytes()};
+	struct member m = {.applied = 9, .taken = 9};
+	struct rk_client *c = start(&m, 1, 60000);
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < LEN(missing); i++) {
+		m.missing = missing[i];
+		expect_damaged(c);
+	}
+	stop(&m, 1, c);
+}
+
+/* The ETag of a released member is only the id. */
+static void
+save_fails_if_it_was_resumed_in_other_bytes(void **state)
+{
+	struct member m = {
+		.applied = 9, .taken = 9, .breaks = true, .changes = true};
+	struct rk_client *c = start(&m, 1, 60000);
+
+	(void)state;
+	expect_damaged(c);
+	stop(&m, 1, c);
+}
+
+static void
+save_takes_another_instead_of_an_incomplete_or_old_one(void **state)
+{
+	struct member m = {.applied = 9, .taken = 9, .old = 1, .trimmed = 2};
+	struct rk_client *c = start(&m, 1, 60000);
+
+	(void)state;
+	expect_saved(c);
+	assert_int_equal(m.takings, 3);
+	stop(&m, 1, c);
 }
 
 static void
@@ -210,7 +336,7 @@ save_that_is_cut_without_a_strong_etag_fails(void **state)
 	(void)state;
 	assert_int_equal(rk_client_snapshot_save(c, NULL, collect, &got, &err),
 			 RK_FAILED);
-	assert_non_null(strstr(err.text, "after 300 bytes"));
+	assert_non_null(strstr(err.text, "after 400 bytes"));
 	bytes_close(&got);
 	stop(&m, 1, c);
 }
@@ -331,6 +457,11 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+		cmocka_unit_test(save_fails_if_any_byte_is_wrong),
+		cmocka_unit_test(save_fails_if_the_reply_is_complete_but_short),
+		cmocka_unit_test(save_fails_if_it_was_resumed_in_other_bytes),
+		cmocka_unit_test(
+			save_takes_another_instead_of_an_incomplete_or_old_one),
 		cmocka_unit_test(save_goes_on_where_it_was_cut),
 		cmocka_unit_test(save_takes_another_when_the_first_was_dropped),
 		cmocka_unit_test(save_that_cannot_go_on_is_no_snapshot),
