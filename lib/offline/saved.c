@@ -13,6 +13,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "offline/saved.h"
+#include "wire/snapshot_check.h"
 
 #define PIECE 262144 /* Bytes to read at a time. */
 
@@ -62,6 +63,14 @@ read_line(struct saved *s, const char *what, size_t max, struct bytes *line,
 	bytes_append(line, s->buffer.data, len);
 	bytes_consume(&s->buffer, len);
 	return RK_OK;
+}
+
+static enum rk_code
+refuse_incomplete(const struct saved *s, struct rk_error *err)
+{
+	error_wrap(err, "%s", s->name);
+	return error_hint(err, "use another one; raft-dump prints the entries "
+			       "that it has");
 }
 
 /* ---- a directory ---- */
@@ -154,6 +163,9 @@ open_directory(struct saved *s, struct rk_error *err)
 		*err = own;
 		return err->code;
 	}
+	if (snapshot_check_beginning(s->source.snapshot.begin.index,
+				     s->addresses.kept.index, err))
+		return refuse_incomplete(s, err);
 	memcpy(s->header.cluster, identity->cluster, STORE_ID_TEXT);
 	memcpy(s->header.machine, "log", sizeof "log");
 	return RK_OK;
@@ -325,5 +337,8 @@ rk_saved_read(struct rk_saved *handle,
 		return error_set(err, RK_CORRUPT,
 				 "%s: has more data after its trailer",
 				 s->name);
+	if (snapshot_check_complete(s->header.begin.index, &s->header.addresses,
+				    err))
+		return refuse_incomplete(s, err);
 	return RK_OK;
 }
