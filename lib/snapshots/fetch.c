@@ -4,13 +4,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/mem.h"
+#include "base/error.h"
 #include "node/reply.h"
 #include "snapshots/fetch.h"
 #include "wire/fields.h"
+#include "wire/snapshot_check.h"
 
-/* Bytes that a stream reads at a time. */
-#define PIECE_BYTES (256U << 10)
+/* Enough for `INDEX-TERM-CHECKSUM`. */
+#define TAG_BYTES 56
 
 bool
 fetch_parse_id(const char *id, struct log_end *last)
@@ -56,6 +57,12 @@ fetch_encode(struct bytes *out, const struct snapshot_header *h)
 		     s.id, s.index, s.term, s.bytes, s.time, s.machine);
 }
 
+static enum rk_code
+check_complete(const struct snapshot_header *h, struct rk_error *err)
+{
+	return snapshot_check_complete(h->begin.index, &h->addresses, err);
+}
+
 /* ---- the list ---- */
 
 struct list_job {
@@ -70,20 +77,22 @@ run_list(void *job, const char *dir, struct rk_error *err)
 {
 	struct list_job *l = job;
 	struct snapshot_header *headers;
-	size_t i;
+	struct rk_error ignored;
+	size_t count, i;
 
-	if (snapshot_list(dir, &headers, &l->count, err))
+	if (snapshot_list(dir, &headers, &count, err))
 		return err->code;
 	if (l->all)
 		bytes_append_text(&l->body, "{\"snapshots\":[");
-	for (i = 0; i < l->count; i++) {
-		if (l->all && i > 0)
+	for (i = 0; i < count && (l->all || i == 0); i++) {
+		if (check_complete(&headers[i], &ignored))
+			continue;
+		if (l->count++ > 0)
 			bytes_append_char(&l->body, ',');
-		if (l->all || i == 0)
-			fetch_encode(&l->body, &headers[i]);
+		fetch_encode(&l->body, &headers[i]);
 	}
 	bytes_append_text(&l->body, l->all ? "]}\n" : "\n");
-	snapshot_list_free(headers, l->count);
+	snapshot_list_free(headers, count);
 	return RK_OK;
 }
 
@@ -115,55 +124,30 @@ fetch_list(struct node *n, struct inbound_request *r, bool all)
 
 /* ---- one snapshot's bytes ---- */
 
-/* A snapshot that is being sent. It does not refer to the node, as parts of the
- * node may be freed before the last stream is closed. */
-struct fetch {
-	const struct trace *trace;
-	struct snapshot_source *source;
-	uint64_t offset;
-};
-
-static bool
-next_piece(void *user, struct bytes *out)
-{
-	struct fetch *f = user;
-	size_t before = out->len;
-	struct rk_error err;
-
-	if (f->offset == snapshot_source_bytes(f->source))
-		return false;
-	if (snapshot_source_read(f->source, f->offset, PIECE_BYTES, out,
-				 &err)) {
-		/* The client sees that the snapshot is incomplete, as the
-		 * trailer is missing. */
-		trace_line(f->trace, TRACE_ERROR, "send a snapshot: %s",
-			   err.text);
-		return false;
-	}
-	f->offset += out->len - before;
-	return out->len > before;
-}
-
-static void
-close_fetch(void *user)
-{
-	struct fetch *f = user;
-
-	snapshot_source_free(f->source);
-	mem_free(f);
-}
-
 struct open_job {
+	struct downloads *downloads;
 	struct inbound_request *request;
 	struct log_end last; /* index 0: the newest. */
+	char tag[TAG_BYTES]; /* The one that it must have; "": any. */
 	struct snapshot_source *source;
 };
+
+/* The bytes of a snapshot change if entries are forgotten or erased, so its
+ * ETag has their checksum. Clients resume with that text as the id. */
+static void
+format_tag(const struct open_job *o, char tag[TAG_BYTES])
+{
+	snprintf(tag, TAG_BYTES, "%" PRIu64 "-%" PRIu64 "-%08" PRIx32,
+		 o->last.index, o->last.term,
+		 snapshot_source_crc32c(o->source));
+}
 
 static enum rk_code
 run_open(void *job, const char *dir, struct rk_error *err)
 {
 	struct open_job *o = job;
 	struct snapshot_header h;
+	char tag[TAG_BYTES];
 	size_t skipped;
 
 	if (o->last.index == 0) {
@@ -172,10 +156,29 @@ run_open(void *job, const char *dir, struct rk_error *err)
 		o->last = h.meta.last;
 		snapshot_header_close(&h);
 	}
-	return snapshot_source_open(dir, o->last, &o->source, err);
+	if (snapshot_source_open(dir, o->last, &o->source, err))
+		return err->code;
+	if (check_complete(snapshot_source_header(o->source), err))
+		return err->code = RK_ABSENT;
+	format_tag(o, tag);
+	if (o->tag[0] != '\0' && strcmp(o->tag, tag) != 0)
+		return error_set(err, RK_ABSENT,
+				 "snapshot %s has changed: entries were "
+				 "forgotten or erased",
+				 o->tag);
+	return RK_OK;
 }
 
-/* Send the snapshot from the requested offset. The stream takes o->source. */
+static void
+refuse(struct node *n, struct inbound_request *r, const struct rk_error *err)
+{
+	reply_problem(n, r,
+		      err->code == RK_ABSENT ? PROBLEM_NOT_FOUND
+					     : PROBLEM_INTERNAL,
+		      NULL, "%s", err->text);
+}
+
+/* Send the snapshot from the requested offset. May take o->source. */
 static void
 serve(struct node *n, struct open_job *o)
 {
@@ -184,13 +187,14 @@ serve(struct node *n, struct open_job *o)
 	const char *only = inbound_header(r, "If-Range");
 	const char *match = inbound_header(r, "If-Match");
 	const char *none = inbound_header(r, "If-None-Match");
-	char id[48], text[96];
+	char id[TAG_BYTES], text[96];
 	enum fetch_range range;
-	struct fetch *f;
+	struct rk_error err;
+	struct download *d;
+	enum rk_code rc;
 	int status;
 
-	snprintf(id, sizeof id, "%" PRIu64 "-%" PRIu64, o->last.index,
-		 o->last.term);
+	format_tag(o, id);
 	snprintf(text, sizeof text, "\"%s\"", id);
 	inbound_add_header(r, "ETag", text);
 	inbound_add_header(r, "Accept-Ranges", "bytes");
@@ -215,6 +219,12 @@ serve(struct node *n, struct open_job *o)
 			      "snapshot %s has %" PRIu64 " bytes", id, total);
 		return;
 	}
+	rc = download_new(n, o->source, from, &d, &err);
+	o->source = NULL;
+	if (rc) {
+		refuse(n, r, &err);
+		return;
+	}
 	if (range == FETCH_REST) {
 		snprintf(text, sizeof text,
 			 "bytes %" PRIu64 "-%" PRIu64 "/%" PRIu64, from,
@@ -222,13 +232,8 @@ serve(struct node *n, struct open_job *o)
 		inbound_add_header(r, "Content-Range", text);
 		status = 206;
 	}
-	f = mem_alloc(1, sizeof *f);
-	*f = (struct fetch){n->trace, o->source, from};
-	o->source = NULL;
 	reply_add_headers(n, r);
-	inbound_set_length(r, total - from);
-	inbound_stream(r, status, "application/octet-stream", f, next_piece,
-		       close_fetch);
+	download_start(d, o->downloads, r, status);
 }
 
 static void
@@ -236,29 +241,45 @@ done_open(struct node *n, void *job, struct rk_error *err)
 {
 	struct open_job *o = job;
 
+	o->downloads->opening--;
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
 	else if (err->code)
-		reply_problem(n, o->request,
-			      err->code == RK_ABSENT ? PROBLEM_NOT_FOUND
-						     : PROBLEM_INTERNAL,
-			      NULL, "%s", err->text);
+		refuse(n, o->request, err);
 	else
 		serve(n, o);
 	snapshot_source_free(o->source);
 }
 
-void
-fetch_one(struct node *n, struct inbound_request *r, const char *id)
+/* Read `latest`, an id, or a tag. */
+static bool
+parse_name(const char *name, struct open_job *o)
 {
-	struct open_job o = {.request = r};
+	const char *dash = strrchr(name, '-');
+	char id[TAG_BYTES];
 
-	if (strcmp(id, "latest") != 0 &&
-	    (!fetch_parse_id(id, &o.last) || o.last.index == 0)) {
+	if (strcmp(name, "latest") == 0)
+		return true;
+	if (dash != strchr(name, '-') && strlen(name) < TAG_BYTES) {
+		snprintf(o->tag, sizeof o->tag, "%s", name);
+		snprintf(id, sizeof id, "%.*s", (int)(dash - name), name);
+		name = id;
+	}
+	return fetch_parse_id(name, &o->last) && o->last.index != 0;
+}
+
+void
+fetch_one(struct node *n, struct downloads *downloads,
+	  struct inbound_request *r, const char *id)
+{
+	struct open_job o = {.downloads = downloads, .request = r};
+
+	if (!parse_name(id, &o)) {
 		reply_problem(n, r, PROBLEM_NOT_FOUND,
 			      "GET /v1/snapshots lists them",
 			      "there is no snapshot %.80s", id);
 		return;
 	}
+	downloads->opening++;
 	node_submit(n, run_open, done_open, &o, sizeof o);
 }

@@ -2,19 +2,23 @@
  * snapshot.
  *
  * Headers may be large, as they have the sessions. So the janitor reads them,
- * and then the reactor replies. */
+ * and then the reactor replies. A snapshot that is incomplete
+ * (wire/snapshot_check.h) is neither listed nor sent. */
 
 #ifndef SNAPSHOTS_FETCH_H
 #define SNAPSHOTS_FETCH_H
 
 #include "node/node.h"
+#include "snapshots/downloads.h"
 
 /* GET /v1/snapshots; or, unless `all`, reply with the JSON object of the newest
  * snapshot. Consumes `r`. */
 void fetch_list(struct node *n, struct inbound_request *r, bool all);
 
-/* GET /v1/snapshots/{id}: `INDEX-TERM` or `latest`. Consumes `r`. */
-void fetch_one(struct node *n, struct inbound_request *r, const char *id);
+/* GET /v1/snapshots/{id}: `INDEX-TERM`, `latest`, or the text of an ETag.
+ * Consumes `r`. */
+void fetch_one(struct node *n, struct downloads *downloads,
+	       struct inbound_request *r, const char *id);
 
 /* Append the JSON object of a snapshot. */
 void fetch_encode(struct bytes *out, const struct snapshot_header *h);

@@ -559,8 +559,8 @@ run_switch(void *job, const char *dir, struct rk_error *err)
 	if (snapshot_prune(dir, SNAPSHOTS_KEPT, s->least, s->in_use,
 			   &ignored) == RK_OK &&
 	    s->header.begin.offset > s->in_use)
-		(void)!history_files_drop(dir, s->header.begin.offset,
-					  &ignored);
+		(void)!history_files_free(dir, s->header.begin.offset,
+					  HOLE_NEVER, &ignored);
 	return RK_OK;
 }
 
@@ -645,7 +645,7 @@ install_switch(struct node *n, const struct effect_snapshot_install *install,
 	i->reply.as.snapshot_reply.installed = true;
 	i->reply.as.snapshot_reply.match = install->meta.last;
 	i->reply_seq = install->seq;
-	s.in_use = history_beginning(machine_history(n->machine))->offset;
+	s.in_use = snapshot_first_read(n);
 	i->switches++;
 	s.header = *header;
 	*header = (struct snapshot_header){0}; /* Now `s` owns it. */

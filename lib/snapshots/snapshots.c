@@ -18,6 +18,7 @@
 #include "node/reply.h"
 #include "node/scrub.h"
 #include "node/writeback.h"
+#include "snapshots/downloads.h"
 #include "snapshots/erase.h"
 #include "snapshots/fetch.h"
 #include "snapshots/installs.h"
@@ -60,6 +61,10 @@ struct snapshots {
 	size_t obsolete_count;
 	size_t obsolete_cap;
 	bool discarding; /* The janitor is removing them. */
+	struct downloads downloads;
+	/* They hold forgotten lines before this offset, which are freed
+	 * afterwards; 0: none. */
+	uint64_t unfreed;
 };
 
 void
@@ -122,6 +127,71 @@ snapshot_next_part(struct node *n)
 		history_add_part(history, fd);
 }
 
+/* ---- the space of forgotten entries ---- */
+
+struct freeing {
+	uint64_t begin; /* Of the snapshot. */
+	uint64_t held;  /* Downloads read from here on; at most `begin`. */
+	enum history_hole hole;
+};
+
+uint64_t
+snapshot_first_read(const struct node *n)
+{
+	uint64_t begin = history_beginning(machine_history(n->machine))->offset;
+	uint64_t held = downloads_held(&n->snapshots->downloads);
+
+	return held < begin ? held : begin;
+}
+
+static struct freeing
+plan_freeing(const struct node *n, uint64_t begin)
+{
+	uint64_t held = snapshot_first_read(n);
+
+	/* With an age, no forgotten line may stay in the files. */
+	return (struct freeing){
+		.begin = begin,
+		.held = held < begin ? held : begin,
+		.hole = keep_rules_have_age(&n->settings.keep_rules)
+				? HOLE_ALWAYS
+				: HOLE_IF_WORTH_IT};
+}
+
+static enum rk_code
+run_free(void *job, const char *dir, struct rk_error *err)
+{
+	const struct freeing *f = job;
+
+	if (f->held < f->begin &&
+	    snapshot_free_trimmed(dir, f->begin, HOLE_NEVER, err))
+		return err->code;
+	return f->held > 0 ? snapshot_free_trimmed(dir, f->held, f->hole, err)
+			   : RK_OK;
+}
+
+static void
+done_free(struct node *n, void *job, struct rk_error *err)
+{
+	(void)job;
+	if (err->code) /* The next snapshot retries. */
+		trace_line(n->trace, TRACE_WARNING, "%s", err->text);
+}
+
+/* Free the lines that downloads have held, once these are past them. */
+static void
+free_after_downloads(struct node *n)
+{
+	struct snapshots *s = n->snapshots;
+	struct freeing f;
+
+	if (s->unfreed == 0 || snapshot_first_read(n) < s->unfreed)
+		return;
+	f = plan_freeing(n, s->unfreed);
+	s->unfreed = 0;
+	node_submit(n, run_free, done_free, &f, sizeof f);
+}
+
 /* ---- taking a snapshot ---- */
 
 struct take_job {
@@ -131,8 +201,8 @@ struct take_job {
 	uint64_t synced_before;
 	struct sums sums;
 	bool keeps_all; /* A repair may need the older snapshots. */
-	bool clears;    /* No forgotten line may stay in the files. */
 	rk_index least; /* Older snapshots contain erased data. */
+	struct freeing freeing;
 	struct inbound_request **requests;
 	size_t request_count;
 	bool synced;
@@ -160,11 +230,11 @@ run_take(void *job, const char *dir, struct rk_error *err)
 	if (!t->keeps_all)
 		t->prune_err.code =
 			snapshot_prune(dir, SNAPSHOTS_KEPT, t->least,
-				       t->header.begin.offset, &t->prune_err);
-	if (!t->keeps_all && !t->prune_err.code && t->clears &&
-	    t->header.begin.offset > 0)
-		t->prune_err.code = snapshot_clear(dir, t->header.begin.offset,
-						   &t->prune_err);
+				       t->freeing.held, &t->prune_err);
+	if (!t->keeps_all && !t->prune_err.code &&
+	    (t->freeing.held < t->freeing.begin ||
+	     t->freeing.hole == HOLE_ALWAYS))
+		t->prune_err.code = run_free(&t->freeing, dir, &t->prune_err);
 	snapshot_copy_header(dir, &t->header);
 	return RK_OK;
 }
@@ -194,6 +264,9 @@ note_taken(struct node *n, const struct take_job *t)
 			   .as.snapshot_taken = t->header.meta};
 
 	n->reclaim.taken_first = t->header.begin.index;
+	if (!t->keeps_all && !t->prune_err.code &&
+	    t->freeing.held < t->freeing.begin)
+		n->snapshots->unfreed = t->freeing.begin;
 	trace_line(n->trace, TRACE_INFO,
 		   "took a snapshot at %" PRIu64 ", %" PRIu64 " bytes",
 		   t->header.meta.last.index, t->header.bytes);
@@ -329,7 +402,7 @@ take(struct node *n)
 		     snapshot_end_crc32c(&s->due), &t.sums);
 	t.keeps_all = history_is_unread(history) || scrub_lacks_space(n);
 	erase_is_unfinished(n, &t.least);
-	t.clears = keep_rules_have_age(&n->settings.keep_rules);
+	t.freeing = plan_freeing(n, t.header.begin.offset);
 	/* If another snapshot is wanted, the requests wait for that one. */
 	if (!s->wanted) {
 		t.requests = s->waiting;
@@ -518,7 +591,7 @@ snapshot_handle(struct node *n, struct inbound_request *r)
 	struct snapshots *s = n->snapshots;
 
 	if (id != NULL) {
-		fetch_one(n, r, id);
+		fetch_one(n, &s->downloads, r, id);
 	} else if (inbound_method(r) == INBOUND_POST) {
 		s->waiting = mem_grow(s->waiting, &s->waiting_cap,
 				      s->waiting_count + 1, sizeof(void *));
@@ -558,8 +631,10 @@ snapshot_tick(struct node *n)
 	struct snapshots *s = n->snapshots;
 
 	snapshot_compact_tick(n);
+	downloads_tick(&s->downloads);
 	if (n->ending.fatal.code || s->taking || n->apply.is_paused)
 		return;
+	free_after_downloads(n);
 	if (s->wanted)
 		describe_wanted(n);
 	if (s->due.meta.last.index != 0 && !may_wait(n) && !awaits_reading(n))

@@ -26,6 +26,9 @@ void snapshot_replaced(struct node *n);
 /* The history has changed, so the header of a pending snapshot has the wrong
  * checksum. */
 void snapshot_renew(struct node *n);
+/* The first offset of the history that is still read: by this member, or by a
+ * download. */
+uint64_t snapshot_first_read(const struct node *n);
 void snapshot_compact(struct node *n, struct log_end to);
 /* Whether all obsolete files of the log have been removed. */
 bool snapshot_has_compacted(const struct node *n);

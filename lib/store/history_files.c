@@ -441,10 +441,9 @@ punch_hole(const struct files *files, size_t i, uint64_t offset,
 	return RK_OK;
 }
 
-enum hole { HOLE_NEVER, HOLE_IF_WORTH_IT, HOLE_ALWAYS };
-
-static enum rk_code
-prune(const char *dir, uint64_t offset, enum hole hole, struct rk_error *err)
+enum rk_code
+history_files_free(const char *dir, uint64_t offset, enum history_hole hole,
+		   struct rk_error *err)
 {
 	struct files files;
 	enum rk_code rc = list(dir, &files, err);
@@ -468,18 +467,6 @@ enum rk_code
 history_files_prune(const char *dir, uint64_t offset, uint64_t begin,
 		    struct rk_error *err)
 {
-	return prune(dir, offset < begin ? offset : begin, HOLE_IF_WORTH_IT,
-		     err);
-}
-
-enum rk_code
-history_files_clear(const char *dir, uint64_t offset, struct rk_error *err)
-{
-	return prune(dir, offset, HOLE_ALWAYS, err);
-}
-
-enum rk_code
-history_files_drop(const char *dir, uint64_t offset, struct rk_error *err)
-{
-	return prune(dir, offset, HOLE_NEVER, err);
+	return history_files_free(dir, offset < begin ? offset : begin,
+				  HOLE_IF_WORTH_IT, err);
 }

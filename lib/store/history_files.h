@@ -100,20 +100,25 @@ RK_CHECKED enum rk_code history_files_add(const char *dir, rk_index index,
 RK_CHECKED enum rk_code history_files_sync(const char *dir,
 					   struct rk_error *err);
 
-/* Free the space before `offset`, but none after `begin`, where the member's
- * history starts: its next snapshot needs the entries from there on. */
+/* What to do with forgotten lines in a file that has later lines, too. */
+enum history_hole {
+	/* A process that has the files open can still read every line. */
+	HOLE_NEVER,
+	HOLE_IF_WORTH_IT, /* A few lines may stay. */
+	HOLE_ALWAYS,
+};
+
+/* Remove the files that end at or before `offset`, and perhaps punch a hole
+ * into the next one. */
+RK_CHECKED enum rk_code history_files_free(const char *dir, uint64_t offset,
+					   enum history_hole hole,
+					   struct rk_error *err);
+
+/* The same with HOLE_IF_WORTH_IT, but free nothing after `begin`, where the
+ * member's history starts: its next snapshot needs the entries from there on.
+ */
 RK_CHECKED enum rk_code history_files_prune(const char *dir, uint64_t offset,
 					    uint64_t begin,
 					    struct rk_error *err);
-
-/* After that, also remove the few lines before `offset` whose space is not
- * worth freeing. */
-RK_CHECKED enum rk_code history_files_clear(const char *dir, uint64_t offset,
-					    struct rk_error *err);
-
-/* Remove the files that end at or before `offset`, and leave the others
- * unchanged. A process that has the files open can still read every line. */
-RK_CHECKED enum rk_code history_files_drop(const char *dir, uint64_t offset,
-					   struct rk_error *err);
 
 #endif /* STORE_HISTORY_FILES_H */

@@ -10,7 +10,6 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "store/erasing.h"
-#include "store/history_files.h"
 #include "store/snapshot_files.h"
 
 static int
@@ -650,7 +649,8 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 }
 
 enum rk_code
-snapshot_clear(const char *dir, uint64_t begin, struct rk_error *err)
+snapshot_free_trimmed(const char *dir, uint64_t begin, enum history_hole hole,
+		      struct rk_error *err)
 {
 	struct snapshot_header *headers;
 	size_t count;
@@ -658,8 +658,10 @@ snapshot_clear(const char *dir, uint64_t begin, struct rk_error *err)
 	if (snapshot_list(dir, &headers, &count, err))
 		return err->code;
 	/* A snapshot that was received meanwhile may start earlier. */
-	if (count > 0 && headers[0].begin.offset < begin)
+	if (count == 0)
+		begin = 0;
+	else if (headers[0].begin.offset < begin)
 		begin = headers[0].begin.offset;
 	snapshot_list_free(headers, count);
-	return begin > 0 ? history_files_clear(dir, begin, err) : RK_OK;
+	return begin > 0 ? history_files_free(dir, begin, hole, err) : RK_OK;
 }

@@ -28,6 +28,7 @@
 #include "base/sums.h"
 #include "core/types.h"
 #include "store/file.h"
+#include "store/history_files.h"
 #include "store/identity.h"
 
 /* The machine in a witness's snapshot, which is a header without a payload. It
@@ -176,10 +177,10 @@ RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
 				       rk_index least, uint64_t begin,
 				       struct rk_error *err);
 
-/* After that, also remove the trimmed entries whose space is not worth freeing.
- */
-RK_CHECKED enum rk_code snapshot_clear(const char *dir, uint64_t begin,
-				       struct rk_error *err);
+/* Only the last of these steps, for a later `begin` or with another `hole`. */
+RK_CHECKED enum rk_code snapshot_free_trimmed(const char *dir, uint64_t begin,
+					      enum history_hole hole,
+					      struct rk_error *err);
 
 /* Make the payload of `h` the history, and open its files; if `h` has index 0,
  * the history is empty. `h` must be the newest snapshot that is not damaged.
@@ -202,6 +203,10 @@ struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
 void snapshot_source_free(struct snapshot_source *source);
 uint64_t snapshot_source_bytes(const struct snapshot_source *source);
 uint32_t snapshot_source_crc32c(const struct snapshot_source *source);
+const struct snapshot_header *
+snapshot_source_header(const struct snapshot_source *source);
+/* Where the payload begins in the stream. */
+uint64_t snapshot_source_payload_offset(const struct snapshot_source *source);
 /* Map `offset` in the stream to an offset in the history, clamped to the
  * payload. */
 uint64_t snapshot_source_history_offset(const struct snapshot_source *source,

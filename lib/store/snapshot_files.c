@@ -250,6 +250,18 @@ snapshot_source_crc32c(const struct snapshot_source *source)
 	return source->crc32c;
 }
 
+const struct snapshot_header *
+snapshot_source_header(const struct snapshot_source *source)
+{
+	return &source->header;
+}
+
+uint64_t
+snapshot_source_payload_offset(const struct snapshot_source *source)
+{
+	return source->head.len;
+}
+
 uint64_t
 snapshot_source_history_offset(const struct snapshot_source *source,
 			       uint64_t offset)
