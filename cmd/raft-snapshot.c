@@ -16,6 +16,9 @@
 #include "shared/progress.h"
 #include "shared/table.h"
 
+/* How often to try a save that can be repeated. */
+#define SAVE_TRIES 3
+
 struct snapshot_cmd {
 	struct cmd cmd;
 	struct rk_restore restore;
@@ -125,7 +128,9 @@ struct target {
 	struct cmd *cmd;
 	struct rk_client *client;
 	bool stale;
+	bool has_taken; /* With `stale`: the member has taken a snapshot. */
 	int fd;
+	bool is_temporary; /* It may be written again from the start. */
 	uint64_t bytes;
 	uint64_t total_bytes; /* 0: not known. */
 	int error;            /* errno of a failed write; 0: none. */
@@ -169,7 +174,7 @@ write_piece(void *user, const void *data, size_t len)
 }
 
 static enum rk_code
-fetch(struct target *t, const char *name, struct rk_error *err)
+fetch_once(struct target *t, const char *name, struct rk_error *err)
 {
 	struct rk_snapshot own;
 	enum rk_code rc;
@@ -183,6 +188,7 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 			snprintf(err->hint, sizeof err->hint,
 				 "nothing was saved");
 		}
+		t->has_taken = !rc;
 		if (rc)
 			return rc;
 	}
@@ -191,6 +197,35 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 	if (t->error != 0)
 		rc = cmd_error(err, RK_FAILED, NULL, "write %s: %s", name,
 			       strerror(t->error));
+	return rc;
+}
+
+/* Whether to save again after `rc`. Forgetting may spoil the snapshot before
+ * the download begins, and an erasure may cut the download off. */
+static bool
+may_repeat(struct target *t, enum rk_code rc)
+{
+	if (t->bytes == 0)
+		return rc == RK_ABSENT && t->has_taken;
+	if (!t->is_temporary || t->error != 0 ||
+	    (rc != RK_FAILED && rc != RK_CORRUPT))
+		return false;
+	cmd_signals_take(&t->signals);
+	return t->signals.count == 0 && ftruncate(t->fd, 0) == 0 &&
+	       lseek(t->fd, 0, SEEK_SET) == 0;
+}
+
+static enum rk_code
+fetch(struct target *t, const char *name, struct rk_error *err)
+{
+	enum rk_code rc = fetch_once(t, name, err);
+	unsigned tries;
+
+	for (tries = 1; tries < SAVE_TRIES && may_repeat(t, rc); tries++) {
+		cmd_note(t->cmd, "%s; saving again", err->text);
+		t->bytes = 0;
+		rc = fetch_once(t, name, err);
+	}
 	return rc;
 }
 
@@ -359,6 +394,7 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
 	(void)flock(t->fd, LOCK_EX); /* Not every file system can. */
+	t->is_temporary = true;
 	rc = fetch(t, temporary, err);
 	if (!rc)
 		rc = verify(t->cmd, t->fd, temporary, id, err);
