@@ -416,10 +416,11 @@ RK_CALL rk_client_snapshot_list(
  * cluster. If not, it is cut off or was removed, and its reply may be stale. */
 RK_API bool rk_client_in_touch(struct rk_client *c, rk_id *node);
 
-/* Download a snapshot, without verifying it; resumes if the connection breaks.
- * If `id` is NULL, first take one, as rk_client_snapshot_take() does. `piece`
- * returns false to stop, which counts as RK_FAILED. RK_ABSENT: there is no
- * snapshot `id`. */
+/* Download a snapshot, and verify it as it passes; resumes if the connection
+ * breaks. If `id` is NULL, first take one, as rk_client_snapshot_take() does.
+ * `piece` returns false to stop, which counts as RK_FAILED. RK_ABSENT: there is
+ * no snapshot `id`. RK_CORRUPT: its size or a checksum is wrong. Use the bytes
+ * only after RK_OK. */
 RK_CALL rk_client_snapshot_save(struct rk_client *c, const char *id,
 				bool (*piece)(void *user, const void *data,
 					      size_t len),
@@ -636,6 +637,14 @@ RK_API const struct rk_saved_info *rk_saved_info(const struct rk_saved *s);
 RK_CALL rk_saved_read(struct rk_saved *s,
 		      bool (*piece)(void *user, const void *data, size_t len),
 		      void *user, struct rk_error *err);
+
+/* RK_OK if the history in `newer` is proven to continue that in `older`, apart
+ * from entries that were forgotten or erased. Both must be regular files; their
+ * payloads are not verified. RK_DENIED: they are of different clusters, even if
+ * these have the same id. RK_REJECTED: `newer` lacks the last entry of `older`,
+ * as after the cluster was set back. */
+RK_CALL rk_saved_continues(const struct rk_saved *newer,
+			   const struct rk_saved *older, struct rk_error *err);
 
 struct rk_restore {
 	const char *dir;          /* Created; may exist if it is empty. */
