@@ -61,8 +61,16 @@ parse_options() { # ARG...
 	done
 }
 
-# Sets $cluster and $file. The name has the cluster's id, so that the snapshots of a
-# recreated cluster never displace those of the old one.
+# Exits 7 if they are of one cluster, and yet NEWER lacks entries of OLDER.
+continues() { # NEWER OLDER
+	raft-snapshot inspect -q --continues="$2" "$1" >/dev/null
+}
+
+name_file() {
+	file=$dir/raft-$cluster-$(date -u +%Y%m%dT%H%M%SZ).snap
+}
+
+# Sets $cluster and $file.
 save() {
 	# raft-snapshot creates this file only when it is complete and verified.
 	# Other backups may be saving to the same directory.
@@ -71,23 +79,48 @@ save() {
 	new=$dir/raft-new-$(uname -n)-$$.snap
 	raft-snapshot save $quiet -o "$new" >/dev/null
 	cluster=$(raft-snapshot inspect "$new" | sed -n 's/^cluster *//p')
-	file=$dir/raft-$cluster-$(date -u +%Y%m%dT%H%M%SZ).snap
+	name_file
+	while [ -e "$file" ] && ! continues "$new" "$file" 2>/dev/null; do
+		sleep 1
+		name_file
+	done
 	mv -T "$new" "$file"
+	# The name must be on disk before older files are removed.
+	sync "$dir" 2>/dev/null || sync
 }
 
+remove_surplus() {
+	if [ "$count" -gt "$keep" ] && [ -z "$is_evidence" ]; then
+		rm -f "$successor"
+	fi
+}
+
+# Go back in time, and count only the snapshots that the next newer one continues.
+# The cluster's id is no proof of that: a cluster that is set up again has the same.
 remove_oldest() {
-	set -- "$dir/raft-$cluster"-*Z.snap # The oldest first.
-	for snapshot; do
-		newest=$snapshot
+	set --
+	for snapshot in "$dir/raft-$cluster"-*Z.snap; do
+		set -- "$snapshot" "$@" # The newest first.
 	done
-	if [ "$newest" != "$file" ]; then
-		warn "$newest has a later time, so nothing is removed"
+	if [ "$1" != "$file" ]; then
+		warn "$1 has a later time, so nothing is removed"
 		return
 	fi
-	while [ $# -gt "$keep" ]; do
-		rm -f "$1"
-		shift
+	shift
+	successor=$file count=1 is_evidence=''
+	for snapshot; do
+		status=0
+		why=$(continues "$successor" "$snapshot" 2>&1) || status=$?
+		if [ "$status" -eq 0 ]; then
+			remove_surplus
+			successor=$snapshot count=$((count + 1)) is_evidence=''
+			continue
+		fi
+		# Newer ones may have forgotten the entries that show the difference.
+		[ "$status" -ne 7 ] || is_evidence=yes
+		[ "$quiet" ] || warn "not counted and not removed: ${why#raft-snapshot: }"
 	done
+	remove_surplus
 }
 
 # A subshell, for its settings.

@@ -23,6 +23,7 @@ struct snapshot_cmd {
 	struct cmd cmd;
 	struct rk_restore restore;
 	bool verify;
+	const char *continues; /* An older file; or NULL. */
 	/* The first member that answers is enough, even if it is cut off. */
 	bool stale;
 	/* NULL: a file named after the snapshot; "-": standard output. */
@@ -477,6 +478,21 @@ print_info(const struct rk_saved_info *info, bool verified)
 }
 
 static enum rk_code
+check_continues(const struct cmd *c, const struct rk_saved *s, const char *file,
+		struct rk_error *err)
+{
+	struct rk_saved *older;
+	enum rk_code rc;
+	int fd;
+
+	if (open_saved(c, file, &fd, &older, err))
+		return err->code;
+	rc = rk_saved_continues(s, older, err);
+	close_saved(fd, older);
+	return rc;
+}
+
+static enum rk_code
 inspect(void *program, char **args, struct rk_error *err)
 {
 	const struct snapshot_cmd *o = program;
@@ -487,7 +503,9 @@ inspect(void *program, char **args, struct rk_error *err)
 
 	if (open_saved(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
-	if (o->verify)
+	if (o->continues != NULL)
+		rc = check_continues(&o->cmd, s, o->continues, err);
+	if (!rc && o->verify)
 		rc = rk_saved_read(s, NULL, NULL, err);
 	info = rk_saved_info(s);
 	if (!rc && o->cmd.json)
@@ -662,6 +680,7 @@ enum {
 	OPTION_CLUSTER,
 	OPTION_CLUSTER_NAME,
 	OPTION_STALE,
+	OPTION_CONTINUES,
 };
 
 static const struct cmd_command commands[] = {
@@ -685,6 +704,8 @@ static const struct cmd_option options[] = {
 	 "use one member's entries, even without a leader"},
 	{OPTION_VERIFY, "verify", NULL,
 	 "inspect: read and verify the whole file"},
+	{OPTION_CONTINUES, "continues", "FILE",
+	 "inspect: fail unless it continues the history in FILE"},
 	{'D', "data-dir", "DIR", "restore: the directory to create"},
 	{OPTION_ID, "id", "N", "restore: the id of its member"},
 	{OPTION_MEMBERS, "members", "LIST",
@@ -728,6 +749,9 @@ parse_options(struct snapshot_cmd *s, int argc, char **argv)
 			break;
 		case OPTION_VERIFY:
 			s->verify = true;
+			break;
+		case OPTION_CONTINUES:
+			s->continues = optarg;
 			break;
 		case OPTION_STALE:
 			s->stale = true;

@@ -306,8 +306,10 @@ static void
 describe(struct node *n, struct snapshot_header *h)
 {
 	struct history *history = machine_history(n->machine);
+	const struct addresses *a;
 
 	core_snapshot_meta(n->core, &h->meta);
+	a = members_at(n, h->meta.configuration.index);
 	memcpy(h->cluster, n->identity.cluster, sizeof h->cluster);
 	memcpy(h->machine, "log", sizeof "log");
 	h->begin = *history_beginning(history);
@@ -315,8 +317,10 @@ describe(struct node *n, struct snapshot_header *h)
 	h->crc32c =
 		crc32c_join(h->begin.crc32c, history_crc32c(history), h->bytes);
 	h->time_ms = machine_time_ms(n->machine);
-	members_encode(&h->addresses, &h->meta.configuration.configuration,
-		       members_at(n, h->meta.configuration.index));
+	members_encode(&h->addresses, &h->meta.configuration.configuration, a);
+	/* A cluster of one has no entry that records its member's directory. */
+	if (n->addresses.count == 1 && a->members[0].incarnation[0] == '\0')
+		memcpy(h->incarnation, n->identity.incarnation, STORE_ID_TEXT);
 	sessions_encode(machine_sessions(n->machine), &h->sessions);
 	erase_encode(n, &h->erased);
 }

@@ -1,0 +1,139 @@
+#!/usr/bin/env bats
+# raft-backup removes only snapshots whose history a newer one continues.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+	mkdir b
+	NIGHT=10
+}
+
+teardown() {
+	[ -z "${MEMBER-}" ] || kill -9 "$MEMBER"
+	cluster_stop
+}
+
+# Back up as if it were the next night, long ago; sets $file.
+back_up() { # COUNT
+	local now
+	now=$(raft-backup --keep="$1" b 2>notes)
+	NIGHT=$((NIGHT + 1))
+	file=${now%-*}-202001${NIGHT}T020000Z.snap
+	mv "$now" "$file"
+}
+
+nights() {
+	printf '%s\n' b/* | sed 's/.*-202001\(..\)T.*/\1/' | sort | xargs
+}
+
+# Forget all entries that the backups have.
+move_on() {
+	raft-append --print=none a b
+	raft-forget --yes --before="$(raft-append c)"
+}
+
+@test "lineage: a cluster that is set up again leaves the backups of the lost one" {
+	cluster_start 3
+	raft-append 'the only copy'
+	back_up 2
+	old=$file
+	raft-cluster kill all
+	rm -r "$RAFT_CLUSTER_DIR"/[123]
+	raft-cluster restart all
+	back_up 2
+	[ "${file%-*}" = "${old%-*}" ] # The same id.
+	run -8 raft-snapshot inspect --continues="$old" "$file"
+	# Nor when it has more entries, and has forgotten those that differ.
+	seq 20 | raft-append --print=none
+	back_up 2
+	move_on
+	back_up 2
+	move_on
+	back_up 2
+	[ "$(nights)" = '11 14 15' ]
+	grep -q "not removed: $old seems to be of another cluster" notes
+	run -0 --separate-stderr raft-backup -q b
+	[ -z "$stderr" ]
+}
+
+restore_and_start() { # FILE
+	rm -rf new
+	raft-snapshot restore "$1" -D new --id=1 --members="1=$RAFT_ENDPOINTS"
+	raft-node serve -D new --id=1 --members="1=$RAFT_ENDPOINTS" 2>new.trace 3>&- &
+	MEMBER=$!
+}
+
+@test "lineage: a cluster that is restored again from an older backup leaves the newer ones" {
+	cluster_start 1
+	raft-append one
+	back_up 1
+	first=$file
+	raft-cluster kill all
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port)
+	restore_and_start "$first"
+	raft-append 'the only copy'
+	back_up 1
+	old=$file
+	kill -9 "$MEMBER"
+	wait "$MEMBER" || true
+	restore_and_start "$first"
+	move_on
+	back_up 1
+	[ "${file%-*}" = "${old%-*}" ] # The same id.
+	move_on
+	back_up 1
+	[ "$(nights)" = '11 12 14' ]
+}
+
+@test "lineage: directories that were set back leave the backups of the lost entries" {
+	cluster_start 1
+	raft-append one
+	back_up 1
+	raft-cluster kill 1
+	cp -a "$RAFT_CLUSTER_DIR/1" copy
+	raft-cluster restart 1
+	raft-append 'the only copy'
+	back_up 1
+	old=$file
+	raft-cluster kill 1
+	rm -r "$RAFT_CLUSTER_DIR/1"
+	mv copy "$RAFT_CLUSTER_DIR/1"
+	raft-cluster restart 1
+	raft-append 'another entry' and more
+	back_up 1
+	run -7 raft-snapshot inspect --continues="$old" "$file"
+	move_on
+	back_up 1
+	move_on
+	back_up 1
+	[ "$(nights)" = '12 13 15' ]
+}
+
+@test "lineage: forgetting and erasing do not keep old backups" {
+	cluster_start 1
+	seq -f "%g $(printf %020000d 0)" 2 | raft-append --print=none
+	back_up 1
+	old=$file
+	cp "$old" old.snap
+	raft-forget --yes --erase "$(head -n 1 "$old" | jq .index)"
+	back_up 1
+	[ "$(nights)" = 12 ]
+	run -7 raft-snapshot inspect --continues="$file" old.snap
+	move_on
+	back_up 1
+	[ "$(nights)" = 13 ]
+}
+
+@test "lineage: a file that cannot be read stays, and is not overwritten" {
+	cluster_start 1
+	raft-append one
+	back_up 1
+	truncate -s -100 "$file"
+	for second in 0 1; do
+		echo mine >"${file%-*}-$(date -u -d "$second sec" +%Y%m%dT%H%M%SZ).snap"
+	done
+	raft-backup --keep=1 b
+	[ -e "$file" ]
+	[ "$(grep -lx mine b/* | wc -l)" -eq 2 ]
+}
