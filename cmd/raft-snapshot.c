@@ -16,10 +16,14 @@
 #include "shared/progress.h"
 #include "shared/table.h"
 
+/* How often to try a save that can be repeated. */
+#define SAVE_TRIES 3
+
 struct snapshot_cmd {
 	struct cmd cmd;
 	struct rk_restore restore;
 	bool verify;
+	const char *continues; /* An older file; or NULL. */
 	/* The first member that answers is enough, even if it is cut off. */
 	bool stale;
 	/* NULL: a file named after the snapshot; "-": standard output. */
@@ -125,7 +129,9 @@ struct target {
 	struct cmd *cmd;
 	struct rk_client *client;
 	bool stale;
+	bool has_taken; /* With `stale`: the member has taken a snapshot. */
 	int fd;
+	bool is_temporary; /* It may be written again from the start. */
 	uint64_t bytes;
 	uint64_t total_bytes; /* 0: not known. */
 	int error;            /* errno of a failed write; 0: none. */
@@ -169,7 +175,7 @@ write_piece(void *user, const void *data, size_t len)
 }
 
 static enum rk_code
-fetch(struct target *t, const char *name, struct rk_error *err)
+fetch_once(struct target *t, const char *name, struct rk_error *err)
 {
 	struct rk_snapshot own;
 	enum rk_code rc;
@@ -183,6 +189,7 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 			snprintf(err->hint, sizeof err->hint,
 				 "nothing was saved");
 		}
+		t->has_taken = !rc;
 		if (rc)
 			return rc;
 	}
@@ -191,6 +198,35 @@ fetch(struct target *t, const char *name, struct rk_error *err)
 	if (t->error != 0)
 		rc = cmd_error(err, RK_FAILED, NULL, "write %s: %s", name,
 			       strerror(t->error));
+	return rc;
+}
+
+/* Whether to save again after `rc`. Forgetting may spoil the snapshot before
+ * the download begins, and an erasure may cut the download off. */
+static bool
+may_repeat(struct target *t, enum rk_code rc)
+{
+	if (t->bytes == 0)
+		return rc == RK_ABSENT && t->has_taken;
+	if (!t->is_temporary || t->error != 0 ||
+	    (rc != RK_FAILED && rc != RK_CORRUPT))
+		return false;
+	cmd_signals_take(&t->signals);
+	return t->signals.count == 0 && ftruncate(t->fd, 0) == 0 &&
+	       lseek(t->fd, 0, SEEK_SET) == 0;
+}
+
+static enum rk_code
+fetch(struct target *t, const char *name, struct rk_error *err)
+{
+	enum rk_code rc = fetch_once(t, name, err);
+	unsigned tries;
+
+	for (tries = 1; tries < SAVE_TRIES && may_repeat(t, rc); tries++) {
+		cmd_note(t->cmd, "%s; saving again", err->text);
+		t->bytes = 0;
+		rc = fetch_once(t, name, err);
+	}
 	return rc;
 }
 
@@ -359,6 +395,7 @@ save_to_temporary(struct target *t, const char *file, struct rk_error *err)
 		return cmd_error(err, RK_FAILED, NULL, "%s: %s", temporary,
 				 strerror(errno));
 	(void)flock(t->fd, LOCK_EX); /* Not every file system can. */
+	t->is_temporary = true;
 	rc = fetch(t, temporary, err);
 	if (!rc)
 		rc = verify(t->cmd, t->fd, temporary, id, err);
@@ -441,6 +478,21 @@ print_info(const struct rk_saved_info *info, bool verified)
 }
 
 static enum rk_code
+check_continues(const struct cmd *c, const struct rk_saved *s, const char *file,
+		struct rk_error *err)
+{
+	struct rk_saved *older;
+	enum rk_code rc;
+	int fd;
+
+	if (open_saved(c, file, &fd, &older, err))
+		return err->code;
+	rc = rk_saved_continues(s, older, err);
+	close_saved(fd, older);
+	return rc;
+}
+
+static enum rk_code
 inspect(void *program, char **args, struct rk_error *err)
 {
 	const struct snapshot_cmd *o = program;
@@ -451,7 +503,9 @@ inspect(void *program, char **args, struct rk_error *err)
 
 	if (open_saved(&o->cmd, args[0], &fd, &s, err))
 		return err->code;
-	if (o->verify)
+	if (o->continues != NULL)
+		rc = check_continues(&o->cmd, s, o->continues, err);
+	if (!rc && o->verify)
 		rc = rk_saved_read(s, NULL, NULL, err);
 	info = rk_saved_info(s);
 	if (!rc && o->cmd.json)
@@ -626,6 +680,7 @@ enum {
 	OPTION_CLUSTER,
 	OPTION_CLUSTER_NAME,
 	OPTION_STALE,
+	OPTION_CONTINUES,
 };
 
 static const struct cmd_command commands[] = {
@@ -649,6 +704,8 @@ static const struct cmd_option options[] = {
 	 "use one member's entries, even without a leader"},
 	{OPTION_VERIFY, "verify", NULL,
 	 "inspect: read and verify the whole file"},
+	{OPTION_CONTINUES, "continues", "FILE",
+	 "inspect: fail unless it continues the history in FILE"},
 	{'D', "data-dir", "DIR", "restore: the directory to create"},
 	{OPTION_ID, "id", "N", "restore: the id of its member"},
 	{OPTION_MEMBERS, "members", "LIST",
@@ -692,6 +749,9 @@ parse_options(struct snapshot_cmd *s, int argc, char **argv)
 			break;
 		case OPTION_VERIFY:
 			s->verify = true;
+			break;
+		case OPTION_CONTINUES:
+			s->continues = optarg;
 			break;
 		case OPTION_STALE:
 			s->stale = true;
