@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "base/bytes.h"
+#include "base/line.h"
 #include "base/mem.h"
 
 /* The highest quality of a type, which is counted in thousandths. */
@@ -265,4 +266,24 @@ field_has_tag(const char *tags, const char *tag, enum field_comparison how)
 			return true;
 	}
 	return false;
+}
+
+uint64_t
+field_date_ms(const char *value, size_t len)
+{
+	static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+	char text[] = "YYYY-MM-DDThh:mm:ss.000Z";
+	uint64_t time_ms;
+	size_t month = 0;
+
+	if (len != 29 || memcmp(value + 25, " GMT", 4) != 0)
+		return 0;
+	while (month < 12 && memcmp(months + 3 * month, value + 8, 3) != 0)
+		month++;
+	memcpy(text, value + 12, 4);
+	text[5] = (char)('0' + (month + 1) / 10);
+	text[6] = (char)('0' + (month + 1) % 10);
+	memcpy(text + 8, value + 5, 2);
+	memcpy(text + 11, value + 17, 8);
+	return line_parse_time(text, sizeof text - 1, &time_ms) ? time_ms : 0;
 }

@@ -5,6 +5,7 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
 
 /* Whether the media type `value` (may be NULL) is one of the names for JSON
  * Lines. Case and parameters do not matter. */
@@ -35,5 +36,9 @@ bool field_is_tag_list(const char *value);
  * with its quotes. */
 bool field_has_tag(const char *tags, const char *tag,
 		   enum field_comparison how);
+
+/* The Unix time of a date like `Sun, 06 Nov 1994 08:49:37 GMT` (5.6.7); 0 if it
+ * has another form. */
+uint64_t field_date_ms(const char *value, size_t len);
 
 #endif /* WIRE_FIELDS_H */

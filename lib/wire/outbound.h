@@ -44,6 +44,8 @@ struct outbound_reply {
 	struct slice body; /* Valid only during the callback. */
 	const char *why;   /* A message, if the outcome is not OK. */
 	uint64_t elapsed_us;
+	/* For `is_peer`: the header Date, as Unix time; 0: there is none. */
+	uint64_t date_ms;
 };
 
 struct outbound_request {

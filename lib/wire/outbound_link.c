@@ -56,6 +56,7 @@
 #include "base/mem.h"
 #include "base/poller.h"
 #include "wire/codec_members.h"
+#include "wire/fields.h"
 #include "wire/outbound_parts.h"
 
 /* The most to read at once. Replies of members are shorter. */
@@ -355,6 +356,7 @@ deliver(struct outbound_link *l, const struct reply_form *form)
 	tell_head(c, (struct slice){l->in.data, form->head_bytes});
 	bytes_append(&c->reply, body.data, body.len);
 	c->result.status = form->status;
+	c->result.date_ms = form->date_ms;
 	/* If the answer is an error, another member may have this address
 	 * now. */
 	c->may_have_moved = form->status != 200;
@@ -818,6 +820,9 @@ read_line(struct slice line, bool *has_length, struct reply_form *form)
 	if (is_header(line, "Connection", &value) && value.len == 5 &&
 	    strncasecmp((const char *)value.data, "close", 5) == 0)
 		form->closes = true;
+	if (is_header(line, "Date", &value))
+		form->date_ms =
+			field_date_ms((const char *)value.data, value.len);
 	return !is_header(line, "Transfer-Encoding", &value);
 }
 

@@ -275,6 +275,7 @@ struct reply_form {
 	int status;
 	size_t head_bytes;
 	size_t body_bytes;
+	uint64_t date_ms; /* 0: none. */
 	bool closes; /* The server closes the connection after the reply. */
 };
 enum reply_head outbound_read_head(struct slice text, struct reply_form *form);

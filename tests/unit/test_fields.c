@@ -2,6 +2,8 @@
 
 #include "unit.h"
 
+#include <string.h>
+
 #include "base/mem.h"
 #include "wire/fields.h"
 
@@ -133,6 +135,26 @@ tag_list_has_only_quoted_tags(void **state)
 		assert_false(field_is_tag_list(bad[i]));
 }
 
+static uint64_t
+date_ms(const char *value)
+{
+	return field_date_ms(value, strlen(value));
+}
+
+static void
+date_is_read_only_in_its_usual_form(void **state)
+{
+	(void)state;
+	assert_int_equal(date_ms("Sun, 06 Nov 1994 08:49:37 GMT"),
+			 UINT64_C(784111777000));
+	assert_int_equal(date_ms("Thu, 01 Jan 1970 00:00:01 GMT"), 1000);
+	assert_int_equal(date_ms("Sun, 06 Now 1994 08:49:37 GMT"), 0);
+	assert_int_equal(date_ms("Sun, 06 Nov 1994 08:49:37 CET"), 0);
+	assert_int_equal(date_ms("Sun, 06 Nov 1994 08:49:3x GMT"), 0);
+	assert_int_equal(date_ms("Sun Nov  6 08:49:37 1994"), 0);
+	assert_int_equal(date_ms(""), 0);
+}
+
 int
 main(void)
 {
@@ -142,6 +164,7 @@ main(void)
 		cmocka_unit_test(tag_is_found_in_a_list),
 		cmocka_unit_test(weak_tag_never_matches_strongly),
 		cmocka_unit_test(tag_list_has_only_quoted_tags),
+		cmocka_unit_test(date_is_read_only_in_its_usual_form),
 	};
 
 	return unit_run("fields", tests, LEN(tests));
