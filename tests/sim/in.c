@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "api/api.h"
+#include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "checks.h"
@@ -357,6 +358,7 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 	p->is_reply = true;
 	p->outcome = OUTBOUND_OK;
 	p->status = status;
+	p->date_ms = clock_wall_ms() / 1000 * 1000;
 	parcel_set(p, "", "", (const char *)r->headers.data, (struct slice){0},
 		   (struct slice){body->data, body->len});
 	network_send(p);

@@ -30,6 +30,7 @@ struct parcel {
 	uint64_t part;  /* Of a stream, from 1; 0: of none. */
 	enum outbound_outcome outcome; /* Of a reply. */
 	int status;
+	uint64_t date_ms; /* Of a reply, as in the header Date. */
 	char method[8];
 	char *url;     /* Path and query. */
 	char *headers; /* "Name: value\n" ... */

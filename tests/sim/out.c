@@ -52,6 +52,7 @@ finish(struct outbound_call *c, enum outbound_outcome outcome, const char *why)
 	*at = c->next;
 	if (outcome == OUTBOUND_OK) {
 		reply.status = c->reply->status;
+		reply.date_ms = c->reply->date_ms;
 		reply.body = (struct slice){c->reply->body, c->reply->len};
 	}
 	c->request.done(c->request.user, c, &reply);
