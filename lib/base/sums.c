@@ -244,3 +244,18 @@ sums_find_times(const struct sums *s, uint64_t offset, struct sums_times wanted)
 		i++;
 	return i > first ? begin + i * LIMIT_SUMS_BLOCK_BYTES : offset;
 }
+
+uint64_t
+sums_find_latest(const struct sums *s, uint64_t offset, uint64_t before_ms)
+{
+	uint64_t begin = sums_block(s->begin.offset);
+	size_t first = position_of(s, offset);
+	size_t best = first, i;
+
+	for (i = first; i < s->time_count && s->times[i].last_ms < before_ms;
+	     i++) {
+		if (s->times[i].last_ms > s->times[best].last_ms)
+			best = i;
+	}
+	return best > first ? begin + best * LIMIT_SUMS_BLOCK_BYTES : offset;
+}

@@ -101,6 +101,11 @@ bool sums_has_times(const struct sums *s);
 uint64_t sums_find_times(const struct sums *s, uint64_t offset,
 			 struct sums_times wanted);
 
+/* Of the blocks from `offset` on that come before any time from `before_ms` on,
+ * skip ahead to the first that has their latest time. */
+uint64_t sums_find_latest(const struct sums *s, uint64_t offset,
+			  uint64_t before_ms);
+
 /* The number of blocks in `bytes`, including a partial last one. */
 size_t sums_blocks(uint64_t bytes);
 

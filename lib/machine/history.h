@@ -106,6 +106,11 @@ void history_salvage(const struct history *h, uint64_t from, uint64_t to,
 rk_index history_find_times(struct history *h, rk_index from,
 			    struct sums_times wanted);
 
+/* Skip entries from `from` on that are older than `before_ms`, as long as an
+ * entry from the result on is that, too, and is newer than all of them. */
+rk_index history_find_latest(struct history *h, rk_index from,
+			     uint64_t before_ms);
+
 /* Compute the beginning that the history has if all entries before `index` are
  * forgotten. RK_ABSENT: there is no such entry. RK_CORRUPT: the block in which
  * it starts must be repaired first. */

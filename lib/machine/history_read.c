@@ -373,30 +373,58 @@ cut_lines(struct bytes *out, size_t before, rk_index from, rk_index to,
 	out->len = (size_t)(p - out->data);
 }
 
-rk_index
-history_find_times(struct history *h, rk_index from, struct sums_times wanted)
+/* Find the entry `from`, if the times of its block are known. */
+static bool
+locate_timed(struct history *h, rk_index from, struct mark *at)
 {
-	rk_index held = history_first_held(h);
 	struct rk_error ignored; /* A later read reports the same error. */
-	struct mark at;
-	uint64_t offset;
 
-	if (wanted.first_ms == 0 && wanted.last_ms == UINT64_MAX)
-		return from; /* The common case: no time filter. */
-	if (from < h->first || from >= held || locate(h, from, &at, &ignored) ||
-	    at.offset < h->untimed)
-		return from;
-	offset = sums_find_times(&h->sums, at.offset, wanted);
+	return from >= h->first && from < history_first_held(h) &&
+	       locate(h, from, at, &ignored) == RK_OK &&
+	       at->offset >= h->untimed;
+}
+
+/* The first entry from `offset` on, which is not before the entry `from` at
+ * `at`. */
+static rk_index
+skip_to(struct history *h, rk_index from, struct mark at, uint64_t offset)
+{
+	struct rk_error ignored;
+
 	if (offset >= history_written(h))
-		return held;
+		return history_first_held(h);
 	if (offset == at.offset ||
 	    history_next(&h->parts, offset, history_written(h), &at.offset,
 			 &at.index, &ignored))
 		return from;
 	if (at.index == 0)
-		return held;
+		return history_first_held(h);
 	h->read = at;
 	return at.index;
+}
+
+rk_index
+history_find_times(struct history *h, rk_index from, struct sums_times wanted)
+{
+	struct mark at;
+
+	if (wanted.first_ms == 0 && wanted.last_ms == UINT64_MAX)
+		return from; /* The common case: no time filter. */
+	if (!locate_timed(h, from, &at))
+		return from;
+	return skip_to(h, from, at,
+		       sums_find_times(&h->sums, at.offset, wanted));
+}
+
+rk_index
+history_find_latest(struct history *h, rk_index from, uint64_t before_ms)
+{
+	struct mark at;
+
+	if (!locate_timed(h, from, &at))
+		return from;
+	return skip_to(h, from, at,
+		       sums_find_latest(&h->sums, at.offset, before_ms));
 }
 
 /* Append the lines from `*end` on that are held in memory. */
