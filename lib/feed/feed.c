@@ -359,6 +359,12 @@ feed_first_needed(const struct node *n)
 	return saved + 1;
 }
 
+bool
+feed_needs_all(const struct node *n)
+{
+	return n->feed != NULL && n->feed->machine->save == NULL;
+}
+
 enum rk_code
 feed_may_forget(struct node *n, rk_index first, bool *may_come,
 		struct rk_error *err)
@@ -366,7 +372,7 @@ feed_may_forget(struct node *n, rk_index first, bool *may_come,
 	*may_come = false;
 	if (feed_first_needed(n) >= first)
 		return RK_OK;
-	if (n->feed != NULL && n->feed->machine->save == NULL) {
+	if (feed_needs_all(n)) {
 		error_set(err, RK_REJECTED,
 			  "the machine needs all entries at its next start");
 		return error_hint(err, "let it save its state: --save and "

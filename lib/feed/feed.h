@@ -55,6 +55,8 @@ bool feed_refuses(const struct node *n, struct slice data);
  * they are saving their states. */
 RK_CHECKED enum rk_code feed_may_forget(struct node *n, rk_index first,
 					bool *may_come, struct rk_error *err);
+/* Whether this member has a machine that cannot save its state. */
+bool feed_needs_all(const struct node *n);
 /* All entries before this one can be forgotten. */
 rk_index feed_first_needed(const struct node *n);
 
