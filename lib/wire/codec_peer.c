@@ -195,6 +195,15 @@ put_snapshot(struct bytes *out, const struct message_snapshot *m,
 	json_put_bool(out, "done", m->done);
 }
 
+static void
+put_keep(struct bytes *out, const struct keep_hashes *keep)
+{
+	if (keep->plain != 0)
+		put_u64(out, "keep", keep->plain);
+	if (keep->rules != 0)
+		put_u64(out, "keep_rules", keep->rules);
+}
+
 static bool
 has_body(enum message_type type)
 {
@@ -233,6 +242,8 @@ peer_encode(struct bytes *out, const struct peer_identity *self,
 		put_u64(out, "everywhere", self->everywhere);
 	if (m->type == MESSAGE_HEARTBEAT_REPLY)
 		put_u64(out, "saved", self->saved);
+	if (m->type == MESSAGE_HEARTBEAT || m->type == MESSAGE_HEARTBEAT_REPLY)
+		put_keep(out, &self->keep);
 	put_fields(out, types[m->type].fields, m, false);
 	if (m->type == MESSAGE_APPEND)
 		put_append(out, &m->as.append, lines);
@@ -264,6 +275,14 @@ get_optional(struct header *header, const char *name, uint64_t *n,
 	return header_has(header, name)
 		       ? header_u64(header, name, LIMIT_NUMBER, n, err)
 		       : RK_OK;
+}
+
+static enum rk_code
+get_keep(struct header *header, struct keep_hashes *keep, struct rk_error *err)
+{
+	if (get_optional(header, "keep", &keep->plain, err))
+		return err->code;
+	return get_optional(header, "keep_rules", &keep->rules, err);
 }
 
 static enum rk_code
@@ -599,10 +618,13 @@ decode_special(struct header *header, struct peer_message *m,
 			return err->code;
 		return decode_append(header, m, err);
 	case MESSAGE_HEARTBEAT:
-		if (get_optional(header, "everywhere", &m->everywhere, err))
+		if (get_optional(header, "everywhere", &m->everywhere, err) ||
+		    get_keep(header, &m->keep, err))
 			return err->code;
 		return get_optional(header, "to_forget", &m->to_forget, err);
 	case MESSAGE_HEARTBEAT_REPLY:
+		if (get_keep(header, &m->keep, err))
+			return err->code;
 		m->tells_saved = header_has(header, "saved");
 		return get_optional(header, "saved", &m->saved, err);
 	case MESSAGE_SNAPSHOT:

@@ -16,7 +16,9 @@
  * In a heartbeat, `to_forget` is the entry up to which a machine's state must
  * be saved; in its reply, `saved` is the entry up to which it is: see
  * node/states.h. In a heartbeat or an append, `everywhere` is the entry up to
- * which all data members have the log on disk: see node/witness.h. */
+ * which all data members have the log on disk: see node/witness.h. In a
+ * heartbeat and its reply, `keep` and `keep_rules` are hashes of the setting
+ * `keep`: see node/keep_compare.h. */
 
 #ifndef WIRE_CODEC_PEER_H
 #define WIRE_CODEC_PEER_H
@@ -25,6 +27,11 @@
 #include "core/message.h"
 
 #define PEER_PROTOCOL 1
+
+struct keep_hashes {
+	uint64_t plain; /* Of the size or age; 0: not said. */
+	uint64_t rules; /* Of the rules for keys; 0: there are none. */
+};
 
 /* This member. Its data are written into each message that it sends, and
  * compared with each that it receives. */
@@ -41,6 +48,7 @@ struct peer_identity {
 	rk_index saved;
 	rk_index to_forget;  /* Entries up to this one are to be forgotten. */
 	rk_index everywhere; /* All data members have these; 0: not said. */
+	struct keep_hashes keep;
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -71,7 +79,8 @@ struct peer_message {
 	bool tells_saved; /* The message has `saved`. */
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
-	struct slice body;  /* Canonical lines or a chunk, within the input. */
+	struct keep_hashes keep;
+	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;
 	uint32_t *sizes;
 	struct configuration_at *configurations;
