@@ -358,8 +358,10 @@ receive(struct node *n, const struct peer_call *c, struct peer_message *m)
 
 	versions_note(n, c->sent.to, m->knows);
 	space_heard(n, c->sent.to, m->is_full);
-	if (m->message.type == MESSAGE_HEARTBEAT_REPLY)
+	if (m->message.type == MESSAGE_HEARTBEAT_REPLY) {
 		states_heard(n, m);
+		keep_compare_heard(n, m);
+	}
 	if (!bootstrap_hold_vote(n, &m->message) &&
 	    members_may_step_reply(n, &m->message))
 		rc = node_step(n, &ev, NULL);
@@ -384,6 +386,8 @@ on_reply(void *user, struct outbound_call *call,
 		return;
 	}
 	if (exchange_end(n, &c->sent, reply, &m, &err) == RK_OK) {
+		if (c->sent.type != MESSAGE_APPEND)
+			clocks_heard(n, c->sent.to, reply);
 		receive(n, c, &m);
 		peer_message_close(&m);
 	} else if (reply->outcome == OUTBOUND_OK &&
@@ -632,8 +636,10 @@ step_message(struct node *n, struct inbound_request *r, struct peer_message *pm)
 	else if (m->type != MESSAGE_VOTE && m->term > core_term(n->core))
 		/* The core adopts a leader's term if it is plausible. */
 		report_far_term(n, m);
-	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core))
+	if (m->type == MESSAGE_HEARTBEAT && m->from == core_leader(n->core)) {
 		n->self.to_forget = pm->to_forget;
+		keep_compare_heard(n, pm);
+	}
 	if (rc == 0)
 		witness_hear(n, pm);
 }

@@ -20,7 +20,9 @@
 #include "http/inbound.h"
 #include "machine/keys.h"
 #include "machine/machine.h"
+#include "node/clocks.h"
 #include "node/janitor.h"
+#include "node/keep_compare.h"
 #include "node/meters.h"
 #include "node/recent.h"
 #include "node/record.h"
@@ -172,6 +174,14 @@ struct copies {
 	rk_index upto;
 };
 
+#define KEEP_WARNING_BYTES 640
+
+/* What the times of a series of entries show: api/forget_age.c. */
+struct timeline {
+	uint64_t latest_ms; /* The latest time that is not doubtful... */
+	rk_index last;      /* ...and the last entry with such a time; or 0. */
+};
+
 /* The rules for keys in the setting `keep`: api/keep_older.c. */
 struct older {
 	/* The search for an expired entry. Its times are Unix time; 0: none. */
@@ -188,7 +198,11 @@ struct older {
 	rk_index next;         /* What is to stay before it was copied... */
 	bool is_copying;       /* ...but the last copies may be in flight. */
 	bool is_requested;     /* That was for an operator. */
-	char held[640];        /* Why expired entries stay; or "". */
+	/* Why expired entries stay; or "". */
+	char held[KEEP_WARNING_BYTES];
+	uint64_t now_ms; /* Unix time, as a majority has reached it; or 0. */
+	rk_index aged;   /* Entries before it have outlived the shortest age. */
+	struct timeline timeline; /* Of the entries before `next`. */
 };
 
 /* The setting `keep`: api/forget.c. */
@@ -196,6 +210,8 @@ struct forgetting {
 	uint64_t next_ms; /* Not before this time. */
 	bool is_told;     /* The trace says why it is not enforced. */
 	uint64_t mend_ms; /* The history is damaged: retry then. */
+	/* Why it was not enforced the last time; or "". */
+	char held[KEEP_WARNING_BYTES];
 	struct keeping keeping;
 	struct older older;
 	rk_index purged;   /* The segments up to this entry were removed. */
@@ -400,9 +416,12 @@ struct node {
 	struct id_set down;       /* peers.c */
 	struct versions versions; /* versions.c */
 	struct states states;     /* states.c */
+	struct clocks clocks;     /* clocks.c */
 	struct roles roles;       /* roles.c */
 	struct witness witness;   /* witness.c */
 	struct founding founding; /* bootstrap.c */
+	/* keep_compare.c */
+	struct keep_reports keep_reports;
 	/* bootstrap.c: when to become a candidate; or 0. */
 	uint64_t campaign_ms;
 	struct prng prng;            /* For that. */

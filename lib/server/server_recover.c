@@ -220,6 +220,7 @@ read_members(struct node *n, struct recovery *r, struct rk_error *err)
 	n->self.incarnation = n->identity.incarnation;
 	n->self.is_witness = n->settings.witness != 0;
 	n->self.id = n->identity.node;
+	keep_compare_start(n);
 	if (r->is_relisted && m->cluster != NULL)
 		bootstrap_use_list(n, &addresses);
 	return RK_OK;

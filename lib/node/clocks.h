@@ -1,0 +1,62 @@
+/* clocks.h - the wall clocks of the members, as a leader knows them.
+ *
+ * One clock is no proof of an entry's age. Members of all versions put the
+ * header Date on their replies, so a candidate and a leader know the other
+ * clocks to a few seconds, at no cost. A witness has a clock like any other
+ * voter. All times here are Unix time. */
+
+#ifndef NODE_CLOCKS_H
+#define NODE_CLOCKS_H
+
+#include "core/types.h"
+#include "raftkit.h"
+
+struct node;
+struct outbound_reply;
+
+/* Clocks that differ by no more than this agree. */
+#define CLOCKS_SLACK_MS 10000
+
+#define CLOCKS_TEXT_BYTES 128
+
+struct clocks {
+	size_t count;
+	struct clock_reading {
+		rk_id id;
+		/* At this time of the monotonic clock... */
+		uint64_t heard_ms;
+		/* ...the member's clock was in this range. */
+		uint64_t earliest_ms;
+		uint64_t latest_ms;
+	} items[LIMIT_MEMBERS];
+	/* The majority's time, if it says that this member's clock is wrong;
+	 * else `heard_ms` is 0. */
+	struct clock_reading majority;
+	bool is_told; /* The trace says that clocks differ. */
+};
+
+/* Note the clock in the reply of member `from` to a vote or a heartbeat. */
+void clocks_heard(struct node *n, rk_id from,
+		  const struct outbound_reply *reply);
+
+/* The time for new entries: that of this member's clock, unless the clocks of a
+ * majority are all ahead of it, or all behind it. */
+uint64_t clocks_now_ms(const struct node *n);
+
+/* The latest time that the clocks of a majority have reached; 0 if too few have
+ * been heard recently. */
+uint64_t clocks_reached_ms(const struct node *n);
+
+/* RK_REJECTED if that is earlier than clocks_now_ms(), so that entries would be
+ * forgotten late. */
+RK_CHECKED enum rk_code clocks_need_majority(const struct node *n,
+					     struct rk_error *err);
+
+/* How far the clock of a member is ahead of clocks_now_ms(), at least; negative
+ * if it is behind. False: it has not been heard recently. */
+bool clocks_difference(const struct node *n, rk_id id, int64_t *ahead_ms);
+
+/* For a leader: whether some clock disagrees. `text` names the worst. */
+bool clocks_warning(const struct node *n, char text[CLOCKS_TEXT_BYTES]);
+
+#endif /* NODE_CLOCKS_H */
