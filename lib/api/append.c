@@ -497,7 +497,7 @@ propose_group(struct node *n)
 	rk_index first = core_last(n->core).index + 1;
 	struct event ev = {.type = EVENT_PROPOSE};
 	struct wait_list group = {0};
-	uint64_t now = clock_wall_ms(), now_us = clock_now_us();
+	uint64_t now = clocks_now_ms(n), now_us = clock_now_us();
 	struct step_lines lines;
 	struct append_wait *w;
 	uint64_t count = 0;

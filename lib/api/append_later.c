@@ -44,7 +44,7 @@ later_deadline_ms(const struct node *n)
 	if (keys == NULL || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
 	    claims_has(&n->appends->claims, first.key))
 		return 0;
-	wall_ms = clock_wall_ms();
+	wall_ms = clocks_now_ms(n);
 	if (first.due_ms > wall_ms)
 		return n->now_ms + (first.due_ms - wall_ms);
 	return first.entry.index == n->appends->later.first
@@ -126,7 +126,7 @@ later_tick(struct node *n)
 	if (deadline_ms == 0 || deadline_ms > n->now_ms)
 		return;
 	due = mem_resize(NULL, BATCH_ENTRIES, sizeof *due);
-	count = keys_due(key_table(n), clock_wall_ms(), due, BATCH_ENTRIES);
+	count = keys_due(key_table(n), clocks_now_ms(n), due, BATCH_ENTRIES);
 	if (count != 0) /* Otherwise the clock was set back. */
 		deliver(n, due, count);
 	mem_free(due);

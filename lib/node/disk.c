@@ -3,7 +3,6 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/clock.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "node/disk.h"
@@ -77,7 +76,7 @@ append_own(struct node *n, const struct effect_persist *p, struct slice data,
 		.index = p->append_from,
 		.term = p->append_term,
 		.type = p->append_type,
-		.time_ms = clock_wall_ms(),
+		.time_ms = clocks_now_ms(n),
 	};
 	struct chunk *chunk;
 	uint32_t size;
