@@ -249,6 +249,9 @@ static void
 parse_before(const struct cmd *c, const char *text, struct rk_forget *what)
 {
 	const char *name = "--before=INDEX|TIME";
+	struct rk_error ignored;
+	uint64_t age_ms;
+	char age[64];
 
 	*what = (struct rk_forget){.before = 0};
 	if (is_short_date(text))
@@ -266,6 +269,13 @@ parse_before(const struct cmd *c, const char *text, struct rk_forget *what)
 	/* A mistyped year would forget everything. */
 	if (what->before_ms / 1000 > cmd_unix_ms() / 1000)
 		cmd_usage(c, "%s: '%s' is in the future", name, text);
+	/* An age is measured by the members' clocks, not by this one. */
+	snprintf(age, sizeof age, "%s", text);
+	if (strstr(age, " ago") != NULL)
+		*strstr(age, " ago") = '\0';
+	if (rk_quantity_read(RK_DURATION, age, &age_ms, &ignored) == RK_OK &&
+	    age_ms != 0)
+		*what = (struct rk_forget){.keep_ms = age_ms};
 }
 
 static void
