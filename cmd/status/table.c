@@ -19,6 +19,8 @@ warning_of(const struct rk_member_status *m, char text[CELL_BYTES])
 	return rk_member_value(m, "disk_warning", text, CELL_BYTES) ||
 			       rk_member_value(m, "keep_warning", text,
 					       CELL_BYTES) ||
+			       rk_member_value(m, "clock_warning", text,
+					       CELL_BYTES) ||
 			       rk_member_value(m, "certificate_warning", text,
 					       CELL_BYTES)
 		       ? text

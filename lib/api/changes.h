@@ -9,6 +9,7 @@
 #ifndef API_CHANGES_H
 #define API_CHANGES_H
 
+#include "api/forget_age.h"
 #include "members/member_change.h"
 #include "node/node.h"
 
@@ -17,14 +18,15 @@ struct forget_spec {
 	enum forget_by {
 		FORGET_BEFORE_INDEX,
 		FORGET_BEFORE_MS, /* Unix time. */
+		FORGET_ALL_BUT_MS,
 		FORGET_ALL_BUT_BYTES,
 	} by;
 	uint64_t limit;
-	rk_index next; /* All entries before this one are older; 0: none is. */
+	struct age_search search; /* All 0: it has not begun. */
 	/* What keep_older.c has done for this change. */
 	uint64_t read_bytes;
 	uint64_t copies;
-	bool is_held; /* It has met an entry that must stay in place. */
+	rk_index held; /* This entry must stay in place; 0: none. */
 };
 
 /* Which entries' data to erase. */

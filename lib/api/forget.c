@@ -1,6 +1,7 @@
 /* forget.c - POST /v1/forget, and the setting `keep`: forget the oldest
  * entries. */
 
+#include <stdio.h>
 #include <string.h>
 
 #include "api/append.h"
@@ -10,7 +11,6 @@
 #include "api/keep_older.h"
 #include "api/proxy.h"
 #include "api/signing.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
 #include "base/key.h"
@@ -23,11 +23,6 @@
 #include "node/scrub.h"
 #include "snapshots/erase.h"
 #include "snapshots/reclaim.h"
-
-/* Bytes to read from the history at a time, and in one pass: the member has
- * other work as well. */
-#define PIECE_BYTES (64U << 10)
-#define PASS_BYTES  (1U << 20)
 
 /* How many entries without data to keep at most before the first one. */
 #define BACK_MOST 64
@@ -46,66 +41,29 @@
 
 /* ---- which entries ---- */
 
-/* Find the first entry in `piece` that is not older than w->limit. w->next is
- * then its index, or the one after the last entry. Returns whether there is
- * one. */
-static bool
-find_recent(struct forget_spec *w, const struct bytes *piece)
-{
-	struct line line;
-	size_t at;
-
-	for (at = 0; at < piece->len; at += line.len) {
-		if (!line_scan(piece->data + at, piece->len - at, true, &line))
-			return true; /* Damaged: keep it. */
-		w->next = line.index;
-		if (line.time_ms >= w->limit)
-			return true;
-		w->next++;
-	}
-	return false;
-}
-
-/* Continue the search for the first entry that is not too old. It ends at the
- * entry `last`, which is kept in any case. */
+/* An age is measured by the clocks of a majority. */
 static enum rk_code
-search_time(struct history *h, struct forget_spec *w, rk_index last,
-	    struct rk_error *err)
+find_by_time(struct node *n, struct forget_spec *w, rk_index *first,
+	     struct rk_error *err)
 {
-	struct sums_times young = {w->limit, UINT64_MAX};
-	struct bytes piece = {0};
-	enum rk_code rc = RK_OK;
-	size_t scanned = 0;
-	bool found = false;
-	rk_index end;
+	uint64_t limit_ms = w->limit, now_ms;
 
-	if (w->next < history_first(h))
-		w->next = history_first(h);
-	while (!rc && !found) {
-		w->next = history_find_times(h, w->next, young);
-		if (w->next >= last)
-			break;
-		if (scanned >= PASS_BYTES) {
-			rc = error_set(err, RK_REJECTED,
-				       "still looking for the first entry to "
-				       "keep");
-			break;
-		}
-		piece.len = 0;
-		rc = history_read(h, w->next, last, PIECE_BYTES, &piece, &end,
-				  err);
-		found = !rc && find_recent(w, &piece);
-		scanned += piece.len;
+	if (w->search.horizon_ms == 0) {
+		now_ms = clocks_reached_ms(n);
+		if (w->by == FORGET_ALL_BUT_MS)
+			limit_ms = now_ms > w->limit ? now_ms - w->limit : 0;
+		age_search_begin(&w->search, n, limit_ms);
 	}
-	bytes_close(&piece);
-	return rc;
+	return age_search_run(&w->search, machine_history(n->machine), first,
+			      err);
 }
 
 /* Find the index before which the entries are to be forgotten. */
 static enum rk_code
-find_first(struct history *h, struct forget_spec *w, rk_index *first,
+find_first(struct node *n, struct forget_spec *w, rk_index *first,
 	   struct rk_error *err)
 {
+	struct history *h = machine_history(n->machine);
 	rk_index last = history_last(h);
 	enum rk_code rc = RK_OK;
 
@@ -119,9 +77,8 @@ find_first(struct history *h, struct forget_spec *w, rk_index *first,
 				 "; the last one is %" PRIu64,
 				 *first, last);
 	case FORGET_BEFORE_MS:
-		rc = search_time(h, w, last, err);
-		*first = w->next;
-		break;
+	case FORGET_ALL_BUT_MS:
+		return find_by_time(n, w, first, err);
 	case FORGET_ALL_BUT_BYTES:
 		*first = 0;
 		if (history_bytes(h) > w->limit)
@@ -185,7 +142,7 @@ is_relative_to_end(const struct history *h, const struct forget_spec *w,
 		   rk_index first)
 {
 	return w->by == FORGET_ALL_BUT_BYTES ||
-	       (w->by == FORGET_BEFORE_MS && first == history_last(h));
+	       (w->by != FORGET_BEFORE_INDEX && first == history_last(h));
 }
 
 /* Machines must have saved their states first. A dry run only makes them start
@@ -240,6 +197,28 @@ copy_survivors(struct node *n, struct change *c, rk_index *first,
 	return rc;
 }
 
+/* RK_REJECTED if the other members do not agree: they have other rules, or too
+ * few have the leader's time. */
+static enum rk_code
+check_agreement(const struct node *n, struct change *c, struct rk_error *err)
+{
+	struct id_set up;
+	enum rk_code rc;
+
+	if (c->request == NULL) {
+		rc = keep_compare_all(n, err);
+	} else {
+		changes_up(n, &up);
+		rc = keep_compare_rules(n, &up, err);
+		if (!rc && c->forget.by == FORGET_ALL_BUT_MS)
+			rc = clocks_need_majority(n, err);
+	}
+	/* A new leader may not have heard the last of them yet. */
+	if (rc)
+		c->needs_time = changes_is_young(n);
+	return rc;
+}
+
 enum rk_code
 forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
@@ -252,7 +231,9 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	c->needs_time = true;
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
-	rc = find_first(h, &c->forget, &first, err);
+	if (check_agreement(n, c, err))
+		return err->code;
+	rc = find_first(n, &c->forget, &first, err);
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
@@ -533,14 +514,6 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 
 /* ---- requests ---- */
 
-static uint64_t
-time_before(uint64_t age_ms)
-{
-	uint64_t now = clock_wall_ms();
-
-	return now > age_ms ? now - age_ms : 0;
-}
-
 static enum rk_code
 parse_field(const json_t *body, const char *name, struct forget_spec *w,
 	    struct rk_error *err)
@@ -563,7 +536,7 @@ parse_field(const json_t *body, const char *name, struct forget_spec *w,
 	if (w->limit == 0)
 		return error_set(err, RK_USAGE, "%s: must be at least 1", name);
 	if (strcmp(name, "keep_ms") == 0)
-		w->limit = time_before(w->limit);
+		w->by = FORGET_ALL_BUT_MS;
 	else if (strcmp(name, "keep_bytes") == 0)
 		w->by = FORGET_ALL_BUT_BYTES;
 	else
@@ -620,6 +593,21 @@ forget_handle(struct node *n, struct inbound_request *r)
 		changes_push(n, c);
 }
 
+/* The setting was enforced, as far as the times of the entries allow. */
+static void
+note_done(struct node *n, const struct change *c)
+{
+	struct forgetting *f = &n->forgetting;
+
+	f->is_told = false;
+	f->held[0] = '\0';
+	if (c->forget.by == FORGET_ALL_BUT_MS && c->forget.search.doubtful != 0)
+		snprintf(f->held, sizeof f->held,
+			 "entry %" PRIu64 " has a wrong time, and only a "
+			 "later entry can show its age",
+			 c->forget.search.doubtful);
+}
+
 void
 forget_answer(struct node *n, struct change *c)
 {
@@ -635,7 +623,7 @@ forget_answer(struct node *n, struct change *c)
 		bytes = c->erase.bytes;
 	}
 	if (c->request == NULL) {
-		n->forgetting.is_told = false;
+		note_done(n, c);
 		if (c->is_changed)
 			keep_keys_warn(n, first);
 		return;
@@ -663,9 +651,8 @@ forget_size_bytes(const struct node *n)
 		       : 0;
 }
 
-/* The age from which entries may have expired; 0: none does. */
-static uint64_t
-shortest_ms(const struct node *n)
+uint64_t
+forget_shortest_ms(const struct node *n)
 {
 	const struct node_settings *s = &n->settings;
 
@@ -683,12 +670,15 @@ forget_by_setting(struct node *n)
 
 	if (n->now_ms < n->forgetting.next_ms)
 		return;
-	age_ms = shortest_ms(n);
-	if (age_ms == 0 && forget_size_bytes(n) == 0)
+	age_ms = forget_shortest_ms(n);
+	if (age_ms == 0 && forget_size_bytes(n) == 0) {
+		n->forgetting.held[0] = '\0';
 		return;
+	}
 	/* With rules, keep_older_choose() applies the size. */
 	if (age_ms != 0)
-		w.limit = time_before(age_ms);
+		w = (struct forget_spec){.by = FORGET_ALL_BUT_MS,
+					 .limit = age_ms};
 	else if (!keep_older_is_used(n))
 		w = (struct forget_spec){.by = FORGET_ALL_BUT_BYTES,
 					 .limit = forget_size_bytes(n)};
@@ -707,17 +697,27 @@ forget_by_setting(struct node *n)
 uint64_t
 forget_deadline_ms(const struct node *n)
 {
-	return node_is_leader(n) && shortest_ms(n) != 0 ? n->forgetting.next_ms
-							: 0;
+	return node_is_leader(n) && forget_shortest_ms(n) != 0
+		       ? n->forgetting.next_ms
+		       : 0;
 }
 
 void
 forget_failed(struct node *n, const struct rk_error *err)
 {
+	struct rk_error ignored;
+
 	trace_line(n->trace,
 		   n->forgetting.is_told ? TRACE_DEBUG : TRACE_WARNING,
 		   "--keep: nothing is forgotten: %s", err->text);
 	n->forgetting.is_told = true;
+	/* Rules are changed member by member, and are cheap to compare. */
+	if (keep_compare_all(n, &ignored)) {
+		n->forgetting.next_ms = n->now_ms + SIZE_PAUSE_MS;
+		return;
+	}
+	snprintf(n->forgetting.held, sizeof n->forgetting.held, "%s",
+		 err->text);
 	n->forgetting.next_ms = n->now_ms + RETRY_MS;
 }
 

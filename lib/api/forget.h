@@ -20,6 +20,8 @@ void forget_handle(struct node *n, struct inbound_request *r);
 void forget_by_setting(struct node *n);
 /* The size to which the setting cuts the log back; 0: it is not too large. */
 uint64_t forget_size_bytes(const struct node *n);
+/* The age from which entries may have expired; 0: none does. */
+uint64_t forget_shortest_ms(const struct node *n);
 /* When to check the setting again; 0: when entries were applied. */
 uint64_t forget_deadline_ms(const struct node *n);
 

@@ -10,7 +10,6 @@
 #include "api/forget.h"
 #include "api/keep_groups.h"
 #include "api/keep_keys.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
@@ -46,6 +45,7 @@ struct walk {
 	char key_text[LIMIT_KEY_BYTES + 1];
 	struct slice key;
 	const struct keep_rule *rule; /* NULL: the plain setting applies. */
+	uint64_t age_ms;              /* 0: for ever. */
 	uint64_t expires_ms;
 	size_t bytes; /* Of all lines so far. */
 };
@@ -64,11 +64,18 @@ is_of_client(const struct line *line)
 	       !older_copy_has_key(line);
 }
 
+/* Whether the entry's place in the log shows that it has expired. */
+static bool
+has_aged(const struct node *n, const struct walk *w)
+{
+	return w->line.index < n->forgetting.older.aged && w->age_ms != 0 &&
+	       w->age_ms == forget_shortest_ms(n);
+}
+
 static enum rk_code
 walk_to(struct node *n, struct walk *w, rk_index index, struct rk_error *err)
 {
 	const uint8_t *text;
-	uint64_t age_ms;
 
 	if (line_cursor_read(&w->cursor, n, index, true, &w->line, &text, err))
 		return err->code;
@@ -84,16 +91,24 @@ walk_to(struct node *n, struct walk *w, rk_index index, struct rk_error *err)
 	if (w->entry.key.len != 0)
 		w->key.len = line_key(&w->entry, w->key_text);
 	w->rule = keep_rules_find(&n->settings.keep_rules, w->key);
-	age_ms = w->rule != NULL ? w->rule->age_ms : n->settings.keep_ms;
-	w->expires_ms = age_ms != 0 ? w->entry.time_ms + age_ms : NEVER;
+	w->age_ms = w->rule != NULL ? w->rule->age_ms : n->settings.keep_ms;
+	w->expires_ms = w->age_ms != 0 ? w->entry.time_ms + w->age_ms : NEVER;
+	if (has_aged(n, w) && w->expires_ms >= n->forgetting.older.now_ms)
+		w->expires_ms = 1; /* Its time is wrong. */
 	return RK_OK;
+}
+
+static bool
+has_passed(const struct node *n, uint64_t time_ms)
+{
+	return time_ms != 0 && time_ms < n->forgetting.older.now_ms;
 }
 
 static bool
 must_stay(const struct node *n, const struct walk *w, bool is_requested)
 {
 	if (!is_of_client(&w->entry) || w->entry.repeat != 0 ||
-	    w->expires_ms < clock_wall_ms())
+	    has_passed(n, w->expires_ms))
 		return false;
 	if (w->rule != NULL)
 		return true;
@@ -145,17 +160,22 @@ note_expiry(struct node *n, const struct keys *keys, const struct walk *w)
 		s->due_ms = deadline_min(s->due_ms, w->expires_ms);
 		return;
 	}
-	soon_ms = clock_wall_ms() +
-		  keep_rules_shortest_ms(&n->settings.keep_rules,
-					 n->settings.keep_ms);
+	soon_ms = n->forgetting.older.now_ms + forget_shortest_ms(n);
 	s->again_ms = deadline_min(
 		s->again_ms, w->expires_ms > soon_ms ? w->expires_ms : soon_ms);
 }
 
-static bool
-has_passed(uint64_t time_ms)
+/* Rules are applied by the clocks of a majority. */
+static void
+read_clocks(struct node *n)
 {
-	return time_ms != 0 && time_ms < clock_wall_ms();
+	struct older *o = &n->forgetting.older;
+	uint64_t now_ms = clocks_reached_ms(n);
+
+	/* The survey must not wait for a time that a wrong clock has set. */
+	if (now_ms + CLOCKS_SLACK_MS < o->now_ms)
+		o->survey.first = 0;
+	o->now_ms = now_ms;
 }
 
 /* Continue the search for an expired entry before `end`. */
@@ -168,9 +188,9 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
 
-	if (s->first != first || has_passed(s->again_ms))
+	if (s->first != first || has_passed(n, s->again_ms))
 		*s = (struct older_survey){.first = first, .next = first};
-	while (s->next < end && !has_passed(s->due_ms) &&
+	while (s->next < end && !has_passed(n, s->due_ms) &&
 	       w.bytes < PASS_BYTES &&
 	       (rc = walk_to(n, &w, s->next, err)) == RK_OK) {
 		note_expiry(n, keys, &w);
@@ -178,7 +198,7 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	}
 	c->forget.read_bytes += w.bytes;
 	walk_close(&w);
-	if (rc || s->next >= end || has_passed(s->due_ms))
+	if (rc || s->next >= end || has_passed(n, s->due_ms))
 		return rc;
 	if (c->forget.read_bytes < STEP_BYTES)
 		return go_on(n, c, err);
@@ -196,6 +216,7 @@ begin_round(struct node *n, struct change *c, rk_index old,
 	uint64_t size = forget_size_bytes(n);
 
 	o->until = o->within_size = 0;
+	o->aged = old;
 	if (survey(n, c, old, err))
 		return err->code;
 	if (size != 0 &&
@@ -207,7 +228,7 @@ begin_round(struct node *n, struct change *c, rk_index old,
 	 * clients first write as much as the last round has copied. */
 	if (history_bytes(h) >= o->began_bytes + 2 * o->copied_bytes)
 		o->until = o->within_size;
-	if (has_passed(o->survey.due_ms) && old > o->until)
+	if (has_passed(n, o->survey.due_ms) && old > o->until)
 		o->until = old;
 	if (o->until > history_first(h)) {
 		o->began_bytes = history_bytes(h);
@@ -225,9 +246,9 @@ note_held(struct node *n, const char *why)
 	struct older *o = &n->forgetting.older;
 	bool is_new = o->held[0] == '\0';
 
-	snprintf(o->held, sizeof o->held, "--keep waits: %s", why);
+	snprintf(o->held, sizeof o->held, "%s", why);
 	if (is_new)
-		trace_line(n->trace, TRACE_WARNING, "%s", o->held);
+		trace_line(n->trace, TRACE_WARNING, "--keep waits: %s", why);
 }
 
 enum rk_code
@@ -241,6 +262,7 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 	if (key_table(n) == NULL)
 		return error_set(err, RK_REJECTED,
 				 "the leader is still reading its keys");
+	read_clocks(n);
 	if (o->until <= begin && begin_round(n, c, *first, err))
 		return err->code;
 	*first = o->until;
@@ -314,8 +336,34 @@ copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 	return RK_OK;
 }
 
+/* RK_REJECTED if the entry has expired only by a time that the entries before
+ * it refute. A copy would lose that evidence, so both stay in place. */
+static enum rk_code
+check_time(struct node *n, struct change *c, const struct walk *w,
+	   struct rk_error *err)
+{
+	struct timeline *t = &n->forgetting.older.timeline;
+
+	if (!is_of_client(&w->line) || w->line.was != 0 ||
+	    w->line.time_ms > clocks_now_ms(n) + CLOCKS_SLACK_MS)
+		return RK_OK;
+	if (!timeline_refutes(t, w->line.time_ms)) {
+		timeline_add(t, &w->line);
+		return RK_OK;
+	}
+	if (has_aged(n, w) || !has_passed(n, w->expires_ms) ||
+	    has_passed(n, t->latest_ms + w->age_ms) ||
+	    (w->rule == NULL && c->request != NULL))
+		return RK_OK;
+	c->forget.held = t->last;
+	return error_set(err, RK_REJECTED,
+			 "entry %" PRIu64
+			 " has an earlier time than entry %" PRIu64,
+			 w->line.index, t->last);
+}
+
 /* Copy what is to stay of the next entries before `end`. RK_REJECTED: see
- * copy(). */
+ * check_time() and copy(). */
 static enum rk_code
 copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 {
@@ -327,6 +375,8 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	while (!rc && o->next < end && w.bytes < n->segment_bytes / PASS_PART &&
 	       c->forget.copies - before < PASS_COPIES) {
 		rc = walk_to(n, &w, o->next, err);
+		if (!rc)
+			rc = check_time(n, c, &w, err);
 		if (!rc && must_stay(n, &w, c->request != NULL))
 			rc = copy(n, c, &w, err);
 		o->next += !rc;
@@ -337,6 +387,15 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	c->forget.read_bytes += w.bytes;
 	walk_close(&w);
 	return rc;
+}
+
+/* Continue at another entry. */
+static void
+seek(struct older *o, rk_index index)
+{
+	if (index <= o->timeline.last)
+		o->timeline = (struct timeline){.last = 0};
+	o->next = index;
 }
 
 /* Whether the last copies are committed. If one is not, go back to it. */
@@ -354,29 +413,31 @@ await_copies(struct node *n, struct change *c, struct rk_error *err)
 		return RK_OK;
 	n->appends->lost_source = 0;
 	if (lost < o->next)
-		o->next = lost;
+		seek(o, lost);
 	c->needs_time = c->request != NULL; /* The setting pauses. */
 	return error_set(err, RK_REJECTED,
 			 "the copy of entry %" PRIu64 " was not appended",
 			 lost);
 }
 
-/* The entry o->next must stay in place, for the reason in `err`. */
+/* The entry o->next, or c->forget.held before it, must stay in place, for the
+ * reason in `err`. */
 static enum rk_code
 stop_short(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
 
+	if (c->forget.held == 0)
+		c->forget.held = o->next;
 	if (c->request != NULL) {
 		c->needs_time = false;
 		return error_hint(err,
 				  "--keep keeps it; forget only the entries "
 				  "before %" PRIu64 ", or remove its rule",
-				  o->next);
+				  c->forget.held);
 	}
 	note_held(n, err->text);
-	o->until = o->next;
-	c->forget.is_held = true;
+	o->until = c->forget.held;
 	return RK_OK;
 }
 
@@ -384,7 +445,7 @@ static bool
 is_step_over(const struct change *c)
 {
 	return c->request == NULL &&
-	       (c->forget.is_held || c->forget.copies >= STEP_COPIES ||
+	       (c->forget.held != 0 || c->forget.copies >= STEP_COPIES ||
 		c->forget.read_bytes >= STEP_BYTES);
 }
 
@@ -398,12 +459,13 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 
 	if (c->request != NULL)
 		n->forgetting.next_ms = n->now_ms + REQUEST_MS;
+	read_clocks(n);
 	if (await_copies(n, c, err))
 		return err->code;
 	/* A request that was given up has passed over entries that the setting
 	 * keeps. */
 	if (o->next < begin || (o->is_requested && c->request == NULL))
-		o->next = begin;
+		seek(o, begin);
 	o->is_requested = c->request != NULL;
 	if (o->next < *first && !is_step_over(c)) {
 		rc = copy_some(n, c, *first, err);
@@ -417,5 +479,7 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 		*first = o->next;
 		n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
 	}
+	if (c->forget.held != 0 && c->forget.held < *first)
+		*first = c->forget.held;
 	return RK_OK;
 }

@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "api/keep_warning.h"
 #include "api/proxy.h"
 #include "api/signing.h"
 #include "api/status.h"
@@ -250,7 +251,6 @@ static void
 add_fullness(json_t *o, const struct node *n)
 {
 	const struct fullness *f = &n->fullness;
-	const char *held = n->forgetting.older.held;
 	char text[FULLNESS_TEXT_BYTES];
 
 	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
@@ -259,8 +259,16 @@ add_fullness(json_t *o, const struct node *n)
 		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
 	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
 	put_text(o, "freeing", reclaim_waits_for(n));
-	put_text(o, "keep_warning",
-		 node_is_leader(n) && held[0] != '\0' ? held : NULL);
+}
+
+/* What keeps entries from expiring in time. */
+static void
+add_expiry(json_t *o, const struct node *n)
+{
+	char keep[KEEP_WARNING_BYTES], clock[CLOCKS_TEXT_BYTES];
+
+	put_text(o, "keep_warning", keep_warning(n, keep) ? keep : NULL);
+	put_text(o, "clock_warning", clocks_warning(n, clock) ? clock : NULL);
 }
 
 /* When the certificate expires, and a warning if that is soon and its renewal
@@ -342,6 +350,7 @@ status_object(struct node *n)
 	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
 	put_text(o, "disk", status_disk(n, &s));
 	add_fullness(o, n);
+	add_expiry(o, n);
 	add_certificate(o, n);
 	add_head(o, n);
 	put(o, "voters", ids(&c->voters));

@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/keep_warning.h"
 #include "api/signing.h"
 #include "api/status.h"
 #include "base/clock.h"
@@ -490,6 +491,34 @@ print_disk(struct view *v)
 }
 
 static void
+print_expiry(struct view *v)
+{
+	const struct node *n = v->node;
+	char text[KEEP_WARNING_BYTES];
+	struct rk_error ignored;
+	int64_t ahead_ms;
+	size_t i;
+
+	gauge(v, "raftkit_keep_waiting", keep_waits(n, text),
+	      "1 if --keep forgets less than it should.");
+	gauge(v, "raftkit_keep_differs",
+	      node_is_leader(n) && n->settings.witness == 0 &&
+		      keep_compare_all(n, &ignored) != RK_OK,
+	      "1 if this member leads, and another has a different --keep.");
+	family(v, "raftkit_clock_difference_seconds", GAUGE,
+	       "On the leader: how far a member's clock is from the time of "
+	       "new "
+	       "entries, at least.");
+	for (i = 0; node_is_leader(n) && i < n->addresses.count; i++) {
+		rk_id id = n->addresses.members[i].id;
+
+		label(v, "member=\"%" PRIu64 "\"", id);
+		if (clocks_difference(n, id, &ahead_ms))
+			sample_ms(v, (uint64_t)imaxabs(ahead_ms));
+	}
+}
+
+static void
 print_machine(struct view *v)
 {
 	const struct meters *m = v->meters;
@@ -563,6 +592,7 @@ metrics_handle(struct node *n, struct inbound_request *r)
 	print_streams(&v);
 	print_peers(&v);
 	print_disk(&v);
+	print_expiry(&v);
 	print_machine(&v);
 	print_keys(&v);
 	print_http(&v);

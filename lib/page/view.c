@@ -77,7 +77,7 @@ advise_down(struct bytes *out, const struct view *v,
 /* The command for the member's problem in the field `name` of its status. */
 static void
 write_remedy(struct bytes *out, const struct rk_member_status *m,
-	     const char *name)
+	     const char *name, const char *text)
 {
 	/* A member that lost its disk comes back as a new member. */
 	bool is_new = strcmp(m->role, "replaced") == 0 && m->last == 0;
@@ -85,7 +85,11 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 	if (strcmp(name, "certificate_warning") == 0) {
 		bytes_append_text(out, "man raft-cert");
 	} else if (strcmp(name, "keep_warning") == 0) {
-		bytes_append_text(out, "raft-status --work");
+		bytes_append_text(out, strstr(text, "the group ") != NULL
+					       ? "raft-status --work"
+					       : "man raft-node");
+	} else if (strcmp(name, "clock_warning") == 0) {
+		bytes_append_text(out, "timedatectl");
 	} else if (strcmp(name, "disk_warning") == 0 ||
 		   strcmp(m->disk, "full") == 0) {
 		bytes_append_text(
@@ -107,8 +111,9 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 static void
 advise_up(struct bytes *out, const struct rk_member_status *m)
 {
-	static const char *const names[] = {
-		"error", "disk_warning", "keep_warning", "certificate_warning"};
+	static const char *const names[] = {"error", "disk_warning",
+					    "keep_warning", "clock_warning",
+					    "certificate_warning"};
 	char text[TEXT_BYTES];
 	size_t i;
 
@@ -118,7 +123,7 @@ advise_up(struct bytes *out, const struct rk_member_status *m)
 		bytes_printf(out, "<dt><b>Member %" PRIu64 "</b>: ", m->id);
 		markup_string(out, text);
 		bytes_append_text(out, "." COMMAND);
-		write_remedy(out, m, names[i]);
+		write_remedy(out, m, names[i], text);
 		bytes_append_text(out, END);
 	}
 }

@@ -362,7 +362,7 @@ status_judge(struct rk_cluster_status *s)
 
 /* ---- the state of a cluster in one sentence ---- */
 
-#define WARNING_BYTES 64
+#define WARNING_BYTES 128
 
 /* Text that is cut to the size of its buffer. */
 struct sentence {
@@ -385,19 +385,23 @@ add(struct sentence *s, const char *format, ...)
 		s->len = s->size - 1;
 }
 
-/* Name the members whose disk or certificate needs attention soon. */
+/* Name the members that need attention soon. */
 static void
 add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 {
+	static const char *const names[] = {"disk_warning", "keep_warning",
+					    "clock_warning",
+					    "certificate_warning"};
 	const struct rk_member_status *m;
 	char text[WARNING_BYTES];
+	size_t i;
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		if (rk_member_value(m, "disk_warning", text, sizeof text) ||
-		    rk_member_value(m, "keep_warning", text, sizeof text) ||
-		    rk_member_value(m, "certificate_warning", text,
-				    sizeof text))
-			add(to, "member %" PRIu64 ": %s; ", m->id, text);
+		for (i = 0; i < LEN(names); i++) {
+			if (rk_member_value(m, names[i], text, sizeof text))
+				add(to, "member %" PRIu64 ": %s; ", m->id,
+				    text);
+		}
 	}
 }
 

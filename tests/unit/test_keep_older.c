@@ -341,6 +341,172 @@ log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 	bytes_close(&large);
 }
 
+/* ---- entries with wrong times ---- */
+
+/* Append an entry while the clock is wrong by so many days. */
+static void
+put_skewed(struct alone *f, int days, const char *key, const char *data)
+{
+	uint64_t right_ms = wall_ms;
+
+	f->node->forgetting.next_ms = UINT64_MAX;
+	wall_ms += (uint64_t)days * DAY_MS;
+	put(f, key, data);
+	wall_ms = right_ms;
+}
+
+static bool
+warns(struct alone *f, const char *text)
+{
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	return alone_has_said(f, text);
+}
+
+static void
+entry_from_the_future_goes_with_the_next_one(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "30d");
+	put(f, "", "first;");
+	after(f, 10 * DAY_MS);
+	put_skewed(f, 400, "", "future;");
+	put_skewed(f, 400, "", "future;");
+	after(f, 20 * DAY_MS + 1);
+	assert_int_equal(count(f, "first;"), 0);
+	assert_int_equal(count(f, "future;"), 2);
+	put(f, "", "next;");
+	put(f, "", "last;");
+	after(f, 30 * DAY_MS);
+	assert_int_equal(count(f, "future;"), 2);
+	after(f, 1);
+	assert_int_equal(count(f, "future;"), 0);
+	assert_int_equal(count(f, "next;"), 0);
+}
+
+static void
+entry_from_the_future_is_kept_for_the_age_of_its_rule(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "brief=1d audit=30d");
+	put_skewed(f, 400, "audit", "future audit;");
+	put_skewed(f, 400, "brief", "future brief;");
+	put(f, "audit", "newest");
+	put(f, "brief", "newest");
+	after(f, DAY_MS);
+	assert_int_equal(count(f, "future"), 2);
+	after(f, 1);
+	assert_int_equal(count(f, "future brief;"), 0);
+	after(f, 28 * DAY_MS);
+	assert_int_equal(count(f, "future audit;"), 1);
+}
+
+static void
+noop_with_a_later_time_holds_nothing_up(void **state)
+{
+	struct alone *f = *state;
+
+	alone_stop(f);
+	wall_ms += 20 * DAY_MS;
+	alone_start(f);
+	wall_ms -= 20 * DAY_MS;
+	keep(f, "30d");
+	put(f, "", "expired;");
+	put(f, "", "last;");
+	after(f, 30 * DAY_MS + 1);
+	assert_int_equal(count(f, "expired;"), 0);
+}
+
+static void
+backdated_entry_stays_until_a_later_one_is_old(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "30d");
+	put(f, "", "first;");
+	put(f, "", "second;");
+	after(f, 29 * DAY_MS);
+	put_skewed(f, -400, "", "backdated;");
+	put_skewed(f, -400, "", "backdated;");
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_ms\":86400000}"), 200);
+	assert_int_equal(count(f, "first;"), 0);
+	after(f, 30 * DAY_MS);
+	assert_int_equal(count(f, "backdated;"), 2);
+	after(f, 1); /* The configuration that has forgotten the first. */
+	assert_int_equal(count(f, "backdated;"), 0);
+}
+
+static void
+status_names_an_entry_whose_age_is_unknown(void **state)
+{
+	struct alone *f = *state;
+
+	keep(f, "30d");
+	put_skewed(f, 400, "", "future;");
+	after(f, 0);
+	assert_true(warns(f, "has a wrong time"));
+	put(f, "", "next;");
+	after(f, 0);
+	assert_true(warns(f, "\"keep_warning\":null"));
+}
+
+static void
+backdated_entry_is_kept_for_the_age_of_its_rule(void **state)
+{
+	struct alone *f = *state;
+	rk_index end;
+
+	keep(f, "brief=1d audit=30d");
+	put(f, "brief", "expired;");
+	put(f, "", "right;");
+	put_skewed(f, -400, "audit", "backdated;");
+	put(f, "audit", "newest");
+	put(f, "brief", "newest");
+	after(f, 2 * DAY_MS);
+	assert_int_equal(count(f, "expired;"), 0);
+	assert_true(warns(f, "has an earlier time than entry"));
+	end = last(f);
+	after(f, DAY_MS);
+	assert_int_equal(last(f), end);
+	alone_stop(f);
+	alone_start(f);
+	keep(f, "brief=1d audit=30d");
+	after(f, 27 * DAY_MS);
+	assert_int_equal(count(f, "backdated;"), 1);
+	after(f, 1);
+	assert_int_equal(count(f, "backdated;"), 0);
+	assert_true(warns(f, "\"keep_warning\":null"));
+}
+
+/* Each series fills several blocks of the history, which the search skips. */
+static void
+long_series_of_wrong_times_are_passed(void **state)
+{
+	static const int days[] = {-2, -1, 400, -1, 0, -400};
+	struct alone *f = *state;
+	struct bytes large = {0};
+	rk_index backdated = 0;
+	size_t i, j;
+
+	wall_ms += 2 * DAY_MS;
+	bytes_printf(&large, "%0400000d%c", 0, '\0');
+	for (i = 0; i < LEN(days); i++) {
+		backdated = last(f) + 1;
+		for (j = 0; j < 8; j++)
+			put_skewed(f, days[i], "", (char *)large.data);
+	}
+	keep(f, "30d");
+	after(f, 30 * DAY_MS - 1);
+	assert_int_equal(first(f), backdated - 8);
+	after(f, 2);
+	assert_int_equal(first(f), backdated - 1);
+	after(f, 30 * DAY_MS + 1);
+	assert_true(first(f) >= backdated + 8);
+	bytes_close(&large);
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, alone_setup, alone_teardown)
 
@@ -356,6 +522,13 @@ main(void)
 		TEST(entry_is_not_forgotten_if_its_copy_was_refused),
 		TEST(restart_while_copying_loses_nothing),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
+		TEST(entry_from_the_future_goes_with_the_next_one),
+		TEST(entry_from_the_future_is_kept_for_the_age_of_its_rule),
+		TEST(noop_with_a_later_time_holds_nothing_up),
+		TEST(backdated_entry_stays_until_a_later_one_is_old),
+		TEST(status_names_an_entry_whose_age_is_unknown),
+		TEST(backdated_entry_is_kept_for_the_age_of_its_rule),
+		TEST(long_series_of_wrong_times_are_passed),
 	};
 
 	return unit_run("keep_older", tests, LEN(tests));
