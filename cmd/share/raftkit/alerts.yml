@@ -169,6 +169,59 @@ groups:
             signer and the entries. Keep the directories of both, and check them
             against a head that was kept elsewhere, as raftkit-audit(7) describes.
 
+      # The next three rules are about forgetting. Only the leader compares.
+      - alert: RaftkitClockDiffers
+        expr: |
+          max by (cluster, member) (
+            (raftkit_clock_difference_seconds > 10)
+            * on (job, instance) group_left (cluster) raftkit_info
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The clock of member {{ $labels.member }} of cluster {{ $labels.cluster }}
+            differs from the others.
+          description: >-
+            If another member fails, entries may get wrong times, and may not expire.
+            Run raft-status: it says by how much. Check the time synchronization of
+            that host, and of the leader.
+
+      # Rules are changed on one member after the other: hence an hour.
+      - alert: RaftkitKeepDiffers
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) raftkit_keep_differs == 1
+          )
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            The members of cluster {{ $labels.cluster }} have different rules for
+            keeping entries.
+          description: >-
+            Nothing is forgotten, so the disks fill. Run raft-status: it names the
+            members. Give all the same keep, and restart those that you change.
+
+      - alert: RaftkitKeepWaiting
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) raftkit_keep_waiting == 1
+            unless on (job, instance) raftkit_keep_differs == 1
+          )
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: Entries of cluster {{ $labels.cluster }} do not expire.
+          description: >-
+            The cluster keeps more than its setting keep allows. Run raft-status: it
+            says what forgetting waits for.
+
       # The next three rules are for a cluster with a witness, which keeps what a
       # data member lacks, up to a limit.
       - alert: RaftkitWitnessFilling
