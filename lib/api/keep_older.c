@@ -30,6 +30,9 @@
 /* The setting does not interrupt an operator who repeats a request. */
 #define REQUEST_MS 10000
 
+/* A copy is longer than its original by about this much. */
+#define COPY_MORE_BYTES 150
+
 #define NEVER UINT64_MAX
 
 /* ---- what the rules say about an entry ---- */
@@ -275,6 +278,12 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 
 /* ---- copying ---- */
 
+void
+keep_older_count_copy(struct node *n, size_t line_bytes)
+{
+	n->forgetting.older.copied_bytes += line_bytes + COPY_MORE_BYTES;
+}
+
 /* Append an entry with the key of the copies; `original` may be NULL. */
 static void
 append_kept(struct node *n, const struct bytes *data,
@@ -331,7 +340,7 @@ copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 				 "%s: no room to copy entry %" PRIu64, why,
 				 w->line.index);
 	append_kept(n, &w->data, &w->entry, w->line.index);
-	n->forgetting.older.copied_bytes += w->line.len;
+	keep_older_count_copy(n, w->line.len);
 	c->forget.copies++;
 	return RK_OK;
 }

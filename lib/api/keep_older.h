@@ -29,4 +29,8 @@ RK_CHECKED enum rk_code keep_older_choose(struct node *n, struct change *c,
 RK_CHECKED enum rk_code keep_older(struct node *n, struct change *c,
 				   rk_index *first, struct rk_error *err);
 
+/* A line of this length was copied. A size is enforced again only after clients
+ * have written about as much as was copied. */
+void keep_older_count_copy(struct node *n, size_t line_bytes);
+
 #endif /* API_KEEP_OLDER_H */
