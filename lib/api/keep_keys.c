@@ -6,6 +6,7 @@
 
 #include "api/append.h"
 #include "api/append_parts.h"
+#include "api/keep_older.h"
 #include "api/log_reader.h"
 #include "base/error.h"
 #include "base/mem.h"
@@ -71,6 +72,7 @@ copy(struct node *n, const struct line *line, struct slice key,
 	b->keys.was = entry->index;
 	w->is_squeezed = is_squeezed;
 	append_admit(n, w);
+	keep_older_count_copy(n, line->len);
 }
 
 bool

@@ -507,6 +507,87 @@ long_series_of_wrong_times_are_passed(void **state)
 	bytes_close(&large);
 }
 
+/* ---- an idle cluster ---- */
+
+/* Fail unless the log comes to rest, however much time passes. */
+static void
+assert_comes_to_rest(struct alone *f)
+{
+	rk_index end = 0;
+	int round;
+
+	for (round = 0; round < 6; round++) {
+		if (round == 2)
+			end = last(f);
+		wall_ms += 2 * DAY_MS;
+		f->node->forgetting.next_ms = 0;
+		alone_wait_ms(f, 1000);
+		while (f->node->waiter_count != 0 ||
+		       machine_applied(f->node->machine) < last(f))
+			alone_pass(f);
+	}
+	assert_int_equal(last(f), end);
+}
+
+static void
+put_large_keys(struct alone *f, unsigned count)
+{
+	struct bytes large = {0};
+	char key[20];
+
+	bytes_printf(&large, "%0600000d%c", 0, '\0');
+	while (count-- > 0) {
+		snprintf(key, sizeof key, "key%u", count);
+		put(f, key, (char *)large.data);
+	}
+	bytes_close(&large);
+}
+
+static void
+idle_log_rests_if_keys_exceed_the_size_beside_a_rule(void **state)
+{
+	put_large_keys(*state, 4);
+	keep(*state, "1MiB audit=30d");
+	assert_comes_to_rest(*state);
+}
+
+static void
+idle_log_rests_if_keys_exceed_the_size(void **state)
+{
+	put_large_keys(*state, 2);
+	keep(*state, "1MiB");
+	assert_comes_to_rest(*state);
+}
+
+static void
+idle_log_rests_if_a_key_outlives_the_age(void **state)
+{
+	put(*state, "", "expired");
+	put(*state, "a", "stays");
+	put(*state, "", "expired");
+	keep(*state, "1d");
+	assert_comes_to_rest(*state);
+}
+
+static void
+idle_log_rests_if_small_kept_entries_exceed_the_size(void **state)
+{
+	struct alone *f = *state;
+	struct bytes lines = {0};
+	unsigned i;
+
+	for (i = 0; i < 12000; i++)
+		bytes_append_text(&lines, "x\n");
+	bytes_append_char(&lines, '\0');
+	assert_int_equal(alone_ask(f, "POST /v1/keys?split=lines&key=a",
+				   (char *)lines.data),
+			 200);
+	keep(f, "1MiB a=forever");
+	assert_comes_to_rest(f);
+	assert_true(first(f) > 1);
+	bytes_close(&lines);
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, alone_setup, alone_teardown)
 
@@ -529,6 +610,10 @@ main(void)
 		TEST(status_names_an_entry_whose_age_is_unknown),
 		TEST(backdated_entry_is_kept_for_the_age_of_its_rule),
 		TEST(long_series_of_wrong_times_are_passed),
+		TEST(idle_log_rests_if_keys_exceed_the_size_beside_a_rule),
+		TEST(idle_log_rests_if_keys_exceed_the_size),
+		TEST(idle_log_rests_if_a_key_outlives_the_age),
+		TEST(idle_log_rests_if_small_kept_entries_exceed_the_size),
 	};
 
 	return unit_run("keep_older", tests, LEN(tests));
