@@ -459,6 +459,12 @@ RK_CALL rk_settings_load(struct rk_settings *settings, const char *path,
 				       const char *value),
 			 void *user, struct rk_error *err);
 
+/* Call `warn` for each value that was given and has no effect: another one for
+ * the same setting applies, or the setting means nothing to such a member. */
+RK_API void rk_settings_check(const struct rk_settings *settings,
+			      void (*warn)(void *user, const char *text),
+			      void *user);
+
 /* Get the i-th setting; false if there are fewer. Its strings are borrowed. */
 RK_API bool rk_settings_get(const struct rk_settings *settings, size_t i,
 			    struct rk_setting *setting);

@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "base/quantity.h"
 #include "node/settings.h"
+#include "node/settings_unused.h"
 #include "tls/who.h"
 #include "wire/codec_members.h"
 
@@ -168,6 +169,7 @@ struct settings {
 	/* Those of the rows, and then those of the rules. */
 	struct value values[LEN(rows) + LIMIT_KEEP_RULES];
 	struct keep_rules rules;
+	struct unused_values unused;
 };
 
 /* A number without a unit is refused. In other options it means seconds, but
@@ -331,6 +333,12 @@ settings_of(const struct rk_settings *handle)
 	return (struct settings *)handle;
 }
 
+struct unused_values *
+settings_unused(const struct rk_settings *handle)
+{
+	return &settings_of(handle)->unused;
+}
+
 struct rk_settings *
 rk_settings_new(void)
 {
@@ -374,6 +382,21 @@ is_rule(size_t row, const char *text)
 	return rows[row].kind == KIND_KEEP && strchr(text, '=') != NULL;
 }
 
+/* Set a value, which may replace one that was given before. */
+static void
+replace(struct settings *s, size_t i, const char *name, const char *text,
+	const char *origin)
+{
+	struct value *v = &s->values[i];
+
+	unused_note(&s->unused,
+		    &(struct rk_setting){.name = name,
+					 .value = v->text,
+					 .origin = v->origin},
+		    &(struct rk_setting){.value = text, .origin = origin});
+	store(v, text, origin);
+}
+
 /* Add a rule, or replace the one for the same keys. */
 static enum rk_code
 set_rule(struct settings *s, const char *text, const char *origin,
@@ -391,13 +414,13 @@ set_rule(struct settings *s, const char *text, const char *origin,
 				 LIMIT_KEEP_RULES);
 	s->rules.count += i == s->rules.count;
 	s->rules.items[i] = rule;
-	store(&s->values[LEN(rows) + i], text, origin);
+	replace(s, LEN(rows) + i, "keep", text, origin);
 	return RK_OK;
 }
 
 bool
 settings_is_given(const struct rk_settings *handle, const char *name,
-		  const char *text)
+		  const char *text, struct rk_setting *given)
 {
 	const struct settings *s = settings_of(handle);
 	size_t i = find_row(name);
@@ -407,9 +430,12 @@ settings_is_given(const struct rk_settings *handle, const char *name,
 	if (i == LEN(rows))
 		return false;
 	if (!is_rule(i, text))
-		return strcmp(s->values[i].origin, "default") != 0;
+		return rk_settings_get(handle, i, given) &&
+		       strcmp(given->origin, "default") != 0;
 	return keep_rule_read(text, &rule, &ignored) == RK_OK &&
-	       keep_rules_place(&s->rules, &rule) < s->rules.count;
+	       rk_settings_get(handle,
+			       LEN(rows) + keep_rules_place(&s->rules, &rule),
+			       given);
 }
 
 enum rk_code
@@ -435,7 +461,7 @@ rk_settings_set(struct rk_settings *handle, const char *name, const char *text,
 				 "]%s",
 				 name, text, rows[i].min, rows[i].max,
 				 rows[i].kind == KIND_DURATION ? " ms" : "");
-	store(&s->values[i], text, origin);
+	replace(s, i, name, text, origin);
 	return RK_OK;
 }
 

@@ -46,9 +46,9 @@ struct node_settings {
 	uint64_t local_users;              /* An enum who_scope. */
 };
 
-/* Whether `name = text` would replace a value that was set. */
+/* Whether `name = text` would replace a value that was set. That is `given`. */
 bool settings_is_given(const struct rk_settings *s, const char *name,
-		       const char *text);
+		       const char *text, struct rk_setting *given);
 
 /* A copy, for rk_settings_free(). */
 struct rk_settings *settings_copy(const struct rk_settings *s);
