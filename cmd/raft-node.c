@@ -369,6 +369,7 @@ struct config {
 	const char *file, *record, *ready_fd;
 	struct program_options program;
 	bool new_cluster, insecure, dev, print;
+	bool has_key;             /* The command line names the private key. */
 	char *from_file[OWN_MAX]; /* For each of own[]; NULL: not used. */
 	struct cmd_option options[OWN_MAX + SETTINGS_MAX + 2];
 	size_t option_count;
@@ -497,10 +498,27 @@ add_options(struct config *c)
 }
 
 static void
+print_warning(void *user, const char *text)
+{
+	cmd_warn(user, "%s", text);
+}
+
+/* Warn that the value `lost` of an option is not used. */
+static void
+warn_ignored(const struct config *c, const char *origin, const char *name,
+	     const char *lost, const char *won)
+{
+	if (lost != NULL && lost[0] != '\0' && strcmp(lost, won) != 0)
+		cmd_warn(&c->cmd, "%s: `%s = %s' is ignored; `%s' applies",
+			 origin, name, lost, won);
+}
+
+static void
 parse_option(struct config *c, int option)
 {
 	struct rk_setting s;
 	struct rk_error err;
+	const char **value;
 	size_t i = 0;
 
 	if (option >= OPTION_SETTING) {
@@ -514,10 +532,14 @@ parse_option(struct config *c, int option)
 	}
 	while (code_of(i) != option)
 		i++;
-	if (own[i].row.value == NULL)
+	if (own[i].row.value == NULL) {
 		*(bool *)field(c, i) = true;
-	else
-		*(const char **)field(c, i) = optarg;
+		return;
+	}
+	value = field(c, i);
+	if (*value != getenv("RAFT_DATA_DIR"))
+		warn_ignored(c, "option", own[i].row.name, *value, optarg);
+	*value = optarg;
 }
 
 /* Read `true`, `no` and the like. Returns false if `text` is another word. */
@@ -544,10 +566,14 @@ load_option(void *user, const char *name, const char *value)
 	bool is_on = false;
 	size_t i;
 
-	if (strcmp(name, "tls-key") == 0)
+	if (strcmp(name, "tls-key") == 0) {
+		if (c->has_key)
+			warn_ignored(c, c->file, name, value,
+				     setting_value(c->settings, "key"));
 		return setting_value(c->settings, "key")[0] != '\0' ||
 		       rk_settings_set(c->settings, "key", value, c->file,
 				       &ignored) == RK_OK;
+	}
 	if (strcmp(name, "members") == 0)
 		name = "cluster";
 	for (i = 0; i < FILE_OPTIONS && strcmp(name, own[i].row.name) != 0;)
@@ -555,6 +581,14 @@ load_option(void *user, const char *name, const char *value)
 	if (i == FILE_OPTIONS ||
 	    (own[i].row.value == NULL && !parse_flag(value, &is_on)))
 		return false;
+	/* rk_settings_check() reports a name that the file repeats. */
+	if (is_set(c, i) && c->from_file[i] == NULL) {
+		if (own[i].row.value != NULL)
+			warn_ignored(c, c->file, name, value,
+				     *(const char **)field(c, i));
+		else if (!is_on)
+			warn_ignored(c, c->file, name, value, "true");
+	}
 	if (is_set(c, i) || value[0] == '\0')
 		return true;
 	free(c->from_file[i]);
@@ -576,6 +610,19 @@ load_environment(struct rk_settings *settings, struct rk_error *err)
 	    setting_value(settings, "cert")[0] != '\0')
 		return RK_OK;
 	return rk_settings_set(settings, "tls", dir, "RAFT_TLS", err);
+}
+
+/* Read the file and the environment, and warn of all that is not used. */
+static enum rk_code
+load(struct config *c, struct rk_error *err)
+{
+	c->has_key = setting_value(c->settings, "key")[0] != '\0';
+	if ((c->file != NULL &&
+	     rk_settings_load(c->settings, c->file, load_option, c, err)) ||
+	    load_environment(c->settings, err))
+		return err->code;
+	rk_settings_check(c->settings, print_warning, &c->cmd);
+	return RK_OK;
 }
 
 /* Print a line of a configuration file, with quotes if the value needs them. */
@@ -705,9 +752,7 @@ main(int argc, char **argv)
 	while ((option = cmd_option(&c.cmd, argc, argv)) >= 0)
 		parse_option(&c, option);
 	command = cmd_command(&c.cmd, argc, argv);
-	if ((c.file != NULL &&
-	     rk_settings_load(c.settings, c.file, load_option, &c, &err)) ||
-	    load_environment(c.settings, &err)) {
+	if (load(&c, &err)) {
 		status = cmd_fail(&c.cmd, &err);
 	} else if (c.print) {
 		print_config(&c);
