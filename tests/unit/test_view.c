@@ -112,9 +112,14 @@ warning_of_the_rules_is_to_do(void **state)
 	struct fixture f;
 
 	(void)state;
+	fill(&f, "the group a");
+	assert_non_null(
+		strstr((const char *)f.out.data,
+		       "</b>: the group a.<dd><code>raft-status --work<"));
+	clear(&f);
 	fill(&f, "waits");
 	assert_non_null(strstr((const char *)f.out.data,
-			       "</b>: waits.<dd><code>raft-status --work<"));
+			       "</b>: waits.<dd><code>man raft-node<"));
 	clear(&f);
 }
 
