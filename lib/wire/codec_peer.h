@@ -16,9 +16,10 @@
  * In a heartbeat, `to_forget` is the entry up to which a machine's state must
  * be saved; in its reply, `saved` is the entry up to which it is: see
  * node/states.h. In a heartbeat or an append, `everywhere` is the entry up to
- * which all data members have the log on disk: see node/witness.h. `torn_term`
- * is the newest term in which a member has given up a torn write: see
- * node/torn.h. */
+ * which all data members have the log on disk: see node/witness.h. In a
+ * heartbeat and its reply, `keep` and `keep_rules` are hashes of the setting
+ * `keep`: see node/keep_compare.h. `torn_term` is the newest term in which a
+ * member has given up a torn write: see node/torn.h. */
 
 #ifndef WIRE_CODEC_PEER_H
 #define WIRE_CODEC_PEER_H
@@ -27,6 +28,11 @@
 #include "core/message.h"
 
 #define PEER_PROTOCOL 1
+
+struct keep_hashes {
+	uint64_t plain; /* Of the size or age; 0: not said. */
+	uint64_t rules; /* Of the rules for keys; 0: there are none. */
+};
 
 /* This member. Its data are written into each message that it sends, and
  * compared with each that it receives. */
@@ -44,6 +50,7 @@ struct peer_identity {
 	rk_index to_forget;  /* Entries up to this one are to be forgotten. */
 	rk_index everywhere; /* All data members have these; 0: not said. */
 	rk_term torn_term;   /* 0: none is known. */
+	struct keep_hashes keep;
 };
 
 /* The path for a type of request, such as `/v1/peer/append`. Static. */
@@ -75,7 +82,8 @@ struct peer_message {
 	rk_index saved, to_forget,
 		everywhere; /* As in struct peer_identity; or 0. */
 	rk_term torn_term;  /* The same. */
-	struct slice body;  /* Canonical lines or a chunk, within the input. */
+	struct keep_hashes keep;
+	struct slice body; /* Canonical lines or a chunk, within the input. */
 	struct term_run *runs;
 	uint32_t *sizes;
 	struct configuration_at *configurations;
