@@ -14,6 +14,9 @@
 #include "store/snapshot.h"
 #include "wire/codec_members.h"
 
+/* An empty file in a directory that was restored: see members/fencing.h. */
+#define RESTORED_NAME "restored"
+
 /* Write the cluster's id to `text`. `name` may be empty. `a` must have an
  * address for each voter of `c`. `origin` is "" if the cluster was bootstrapped
  * without a snapshot. */

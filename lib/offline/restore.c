@@ -360,6 +360,9 @@ fill(struct saved *s, struct target *t, struct rk_error *err)
 			     : write_snapshot(s, t, err);
 	if (!rc)
 		rc = write_log(s, t, err);
+	if (!rc)
+		rc = file_replace(t->dir.text, RESTORED_NAME,
+				  (struct slice){NULL, 0}, err);
 	file_unlock(lock_fd);
 	return rc;
 }
