@@ -352,6 +352,7 @@ struct node {
 	const struct node_hooks *duties;
 	struct node_settings settings;
 	bool began_empty; /* The cluster was new when this member started. */
+	bool is_restored; /* The directory has RESTORED_NAME. */
 	struct identity identity;
 	struct peer_identity self;
 	const struct trace *trace;

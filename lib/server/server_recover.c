@@ -558,6 +558,10 @@ read_directory(struct node *n, struct recovery *r, int event_fd,
 	if (bootstrap_check(n, err) || open_snapshot(n, r, err) ||
 	    put_back_read(n, err))
 		return err->code;
+	rc = file_find(path_join(n->dir, RESTORED_NAME).text, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	n->is_restored = !rc;
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);
