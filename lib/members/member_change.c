@@ -297,6 +297,10 @@ member_change(const struct membership *now, const struct change_spec *w,
 	case CHANGE_AUTHORS:
 		raise_version(then, VERSION_AUTHORS);
 		break;
+	case CHANGE_FENCE:
+		/* Any new configuration gets it: members_encode_own(). */
+		*changed = now->addresses.fence == 0;
+		return RK_OK;
 	}
 	*changed = !rc && differs(now, then);
 	return rc;

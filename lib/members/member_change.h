@@ -35,6 +35,7 @@ enum change_type {
 	CHANGE_KEYS,    /* Allow entries with keys. */
 	CHANGE_LATER,   /* Allow delayed entries. */
 	CHANGE_AUTHORS, /* Allow entries with authors. */
+	CHANGE_FENCE,   /* Write a configuration that has `fence`. */
 };
 
 struct change_spec {

@@ -12,6 +12,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "members/fencing.h"
 #include "members/incarnations.h"
 #include "members/member_change.h"
 #include "members/members.h"
@@ -307,6 +308,7 @@ members_encode_own(const struct node *n, const struct configuration *c,
 	membership_trim(&m);
 	members_record_seen(n, &m.addresses);
 	versions_allow_authors(n, &m.addresses);
+	fencing_record(n, &m.addresses);
 	members_encode(out, c, &m.addresses);
 }
 

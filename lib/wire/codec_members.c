@@ -488,6 +488,8 @@ members_encode(struct bytes *out, const struct configuration *c,
 		json_put_u64(out, "crc32c", a->kept.crc32c);
 		bytes_append_char(out, '}');
 	}
+	if (a->fence != 0)
+		json_put_u64(out, "fence", a->fence);
 	bytes_append_char(out, '}');
 }
 
@@ -658,7 +660,9 @@ members_decode(struct slice text, struct configuration *c, struct addresses *a,
 		 decode_each(root, "witness", decode_witness, &urls, err) ||
 		 decode_joining(root, &sets, &urls, err) ||
 		 decode_version(root, &urls.version, err) ||
-		 decode_kept(root, &urls, err);
+		 decode_kept(root, &urls, err) ||
+		 (json_object_get(root, "fence") != NULL &&
+		  json_get_u64(root, "fence", LIMIT_NUMBER, &urls.fence, err));
 	json_decref(root);
 	if (failed)
 		return error_wrap(err, "configuration");

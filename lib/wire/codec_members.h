@@ -5,7 +5,7 @@
  *    "addresses":{"1":"http://127.0.0.1:7401",...},
  *    "incarnations":{"1":"8a1f...",...},"joining":[4],"knows":{"1":4,...},
  *    "witness":{"3":true},"version":4,
- *    "kept":{"index":900,"offset":65536,"crc32c":123}}
+ *    "kept":{"index":900,"offset":65536,"crc32c":123},"fence":N}
  *
  * and "voters_old":[1,2] after voters while the configuration is joint. The
  * fields after the addresses are left out if they are empty. Configuration
@@ -32,13 +32,15 @@
  *
  * Version 3: the first entries of the log may be forgotten. Version 4: entries
  * may have keys. Version 5: a leader delivers delayed entries, retention may
- * differ by key, and entries may have authors. */
-#define CLUSTER_VERSION 5
+ * differ by key, and entries may have authors. Version 6: members honor
+ * `fence`. Older ones ignore it, so this version is never the one in use. */
+#define CLUSTER_VERSION 6
 #define VERSION_FORGETS 3
 #define VERSION_KEYS    4
 #define VERSION_LATER   5
 #define VERSION_AUTHORS 5
 #define VERSION_HEADS   5 /* Erasures record hashes: wire/chain.h. */
+#define VERSION_FENCE   6
 
 /* 16 hex digits, made with a data directory, and a NUL. */
 #define MEMBER_INCARNATION 17
@@ -62,6 +64,7 @@ struct member_address {
 struct addresses {
 	uint64_t version;      /* In use; 0: the first. */
 	struct beginning kept; /* The first entry that is not forgotten. */
+	uint64_t fence;        /* Added to indexes: members/fencing.h. */
 	size_t count;
 	struct member_address members[LIMIT_MEMBERS * 2];
 };
