@@ -121,12 +121,12 @@ verdict_ends_with() { # TEXT
 	lead_by 1
 	"$NEW/raft-status" --wait=healthy
 	verdict_ends_with "; not upgraded yet: 3"
-	[ "$(all_know 1)" = "5 1 3" ]
+	[ "$(all_know 1)" = "6 1 3" ]
 	start_with "$NEW" 3
 	verdict_ends_with " 3 of 3 members up"
-	[ "$(all_know 1)" = "5 5 null" ]
+	[ "$(all_know 1)" = "6 6 null" ]
 	start_with "$OLD" 2
-	[ "$(all_know 1)" = "5 1 2" ]
+	[ "$(all_know 1)" = "6 1 2" ]
 }
 
 # Ask for the entries before INDEX to be forgotten.
@@ -256,7 +256,7 @@ has_recorded() { # ID JSON
 	for id in 1 2 3; do
 		start_with "$NEW" "$id"
 	done
-	wait_for has_recorded "$(leader_id)" '{"1":5,"2":5,"3":5}'
+	wait_for has_recorded "$(leader_id)" '{"1":6,"2":6,"3":6}'
 	raft-cluster kill 3
 	[[ $(put 1 x) == '200 '* ]]
 }
@@ -295,7 +295,7 @@ has_recorded() { # ID JSON
 	"$NEW/raft-status" --wait=leader
 	[ "$(put 1 x)" = "$old" ]
 	start_with "$NEW" 3
-	wait_for has_recorded 2 '{"1":5,"2":5,"3":5}'
+	wait_for has_recorded 2 '{"1":6,"2":6,"3":6}'
 	raft-cluster kill 3
 	[[ $(put 1 x) == '200 '* ]]
 }
@@ -450,17 +450,17 @@ start_first() { # BIN
 
 @test "upgrade: a member refuses to be in a cluster that uses a newer version" {
 	start_first "$NEW"
-	[[ $(append_version 6) == *"uses version 6, this program knows 5"* ]]
+	[[ $(append_version 7) == *"uses version 7, this program knows 6"* ]]
 	raft-cluster kill 1
 	rm -r "$RAFT_CLUSTER_DIR"
 	# Nor does it start with what such a cluster has left.
 	start_first "$OLD"
-	append_version 6 | jq -e .success
+	append_version 7 | jq -e .success
 	raft-cluster kill 1
 	run -9 raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
 		--cluster="$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" |
 			paste -sd ,)"
-	[[ $output == *"uses version 6, this program knows 5"* ]]
+	[[ $output == *"uses version 7, this program knows 6"* ]]
 }
 
 @test "upgrade: a save through released members has all that is acknowledged" {
