@@ -28,6 +28,7 @@
 #include "base/hash.h"
 #include "base/later.h"
 #include "base/mem.h"
+#include "members/fencing.h"
 #include "members/versions.h"
 #include "node/key_table.h"
 #include "node/reply.h"
@@ -452,6 +453,20 @@ is_allowed(struct node *n, struct key_request *q, bool *is_answered)
 	return false;
 }
 
+/* Whether the entries of `q` would get fencing numbers above those from before
+ * a restore. If not yet, the leader records that in the configuration. */
+static bool
+has_fence(struct node *n, const struct key_request *q)
+{
+	if (q->w == NULL || !fencing_is_due(n))
+		return true;
+	if (n->now_ms >= n->keyed->raise_ms) {
+		n->keyed->raise_ms = n->now_ms + RAISE_MS;
+		changes_push(n, own_change(n, CHANGE_FENCE));
+	}
+	return false;
+}
+
 /* Whether an earlier request, or a write in flight, must come first. */
 static bool
 must_wait(const struct claims *c, const struct key_request *q)
@@ -493,11 +508,21 @@ want_keys(struct claims *c, const struct key_request *q)
 
 /* ---- conditions and limits ---- */
 
+/* Whether `c` names the entry `index`, by that or by its fencing number. */
+static bool
+names_entry(const struct node *n, const struct key_condition *c, rk_index index)
+{
+	enum field_comparison how = c->is_negated ? FIELD_WEAK : FIELD_STRONG;
+
+	return key_tags_have(&c->wanted, index, how) ||
+	       key_tags_have(&c->wanted, fencing_number(n, index), how);
+}
+
 /* The first condition that does not hold, and the key's actual index; NULL: all
  * hold. */
 static const struct key_condition *
-find_failed_condition(const struct keys *keys, const struct key_terms *t,
-		      rk_index *actual)
+find_failed_condition(const struct node *n, const struct keys *keys,
+		      const struct key_terms *t, rk_index *actual)
 {
 	const struct key_condition *c;
 	struct key_entry entry;
@@ -508,9 +533,7 @@ find_failed_condition(const struct keys *keys, const struct key_terms *t,
 		entry.index = 0;
 		keys_find(keys, slice_of(c->key), &entry);
 		*actual = entry.index;
-		if (key_tags_have(&c->wanted, entry.index,
-				  c->is_negated ? FIELD_WEAK : FIELD_STRONG) ==
-		    c->is_negated)
+		if (names_entry(n, c, entry.index) == c->is_negated)
 			return c;
 	}
 	return NULL;
@@ -659,7 +682,7 @@ decide(struct node *n, struct key_request *q, struct keys *keys)
 		key_lock_reply(n, keys, &q->lock, q->held.request);
 		return true;
 	}
-	c = find_failed_condition(keys, &q->terms, &actual);
+	c = find_failed_condition(n, keys, &q->terms, &actual);
 	/* Its lease must not expire while the request waits for a round. */
 	if (c == NULL && q->w == NULL)
 		leases_renew(n, keys, q->terms.key);
@@ -690,7 +713,7 @@ advance(struct node *n, struct key_request *q)
 
 	if (!proxy_check_leader(n, q->held.request, keyed_handle))
 		return true;
-	may_use = is_allowed(n, q, &is_answered);
+	may_use = is_allowed(n, q, &is_answered) && has_fence(n, q);
 	if (is_answered)
 		return true;
 	if (!may_use && space_refuses(n, why)) {
@@ -741,8 +764,9 @@ deadline_ms(const struct node *n, const struct waiter *held)
 	    (q->round != 0 && !q->was_confirmed &&
 	     read_index_is_done(n, q->round, &ignored)))
 		return n->now_ms; /* This happened after keyed_tick(). */
-	return n->keyed->version >= version_of(q) ? held->until_ms
-						  : n->now_ms + RAISE_MS;
+	return n->keyed->version >= version_of(q) && !fencing_is_due(n)
+		       ? held->until_ms
+		       : n->now_ms + RAISE_MS;
 }
 
 static void
