@@ -346,7 +346,7 @@ participate(struct once *o)
 		cmd_hold_set_deadline(h, CMD_NEVER);
 		o->asked_ms = cmd_boot_ms();
 		if (cmd_hold_acquire(h, true, &err) == RK_OK) {
-			note_first(o, h->lease.state.index);
+			note_first(o, h->lease.entry);
 			again = false;
 			status = run(o, &again);
 			if (!again)

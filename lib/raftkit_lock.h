@@ -62,7 +62,9 @@ RK_API uint64_t rk_lock_now_ms(void);
 RK_API uint64_t rk_lock_until_ms(struct rk_lock *lock);
 
 struct rk_lock_state {
-	rk_index index;      /* Of its entry; each holder has a higher one. */
+	/* The fencing number; each holder has a higher one. It is the index of
+	 * its entry, unless the cluster was restored. */
+	rk_index index;
 	uint64_t renewed_ms; /* When the last successful renewal was sent. */
 	uint64_t until_ms;   /* As from rk_lock_until_ms(). */
 	bool is_deleted;     /* The cluster has said that its entry is gone. */
@@ -79,9 +81,13 @@ RK_CALL rk_lock_check(struct rk_lock *lock, struct rk_lock_state *state,
  * belongs to the lock: do not read or close it. */
 RK_API int rk_lock_fd(const struct rk_lock *lock);
 
-/* `KEY=INDEX`, for `only_if` in struct rk_keyed. The cluster refuses such a
- * write once the lock has expired or passed on. It belongs to the lock. */
+/* `KEY=NUMBER`, with the fencing number, for `only_if` in struct rk_keyed. The
+ * cluster refuses such a write once the lock has expired or passed on. It
+ * belongs to the lock. */
 RK_API const char *rk_lock_condition(const struct rk_lock *lock);
+
+/* The index of the lock's entry in the log, as reads of its key give it. */
+RK_API rk_index rk_lock_entry(const struct rk_lock *lock);
 
 /* Renew the lease now with a call of `c`, to have all of it for the next step.
  * RK_REJECTED: the lock is lost. */

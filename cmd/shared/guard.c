@@ -514,13 +514,10 @@ void
 cmd_guard_start(const struct cmd_guard *g, const char *fence,
 		struct cmd_deadlines deadlines, const struct cmd_task *task)
 {
-	struct request r = {.type = REQUEST_START,
-			    .deadlines = deadlines,
-			    .task.input = -1};
+	struct request r = {
+		.type = REQUEST_START, .deadlines = deadlines, .task = *task};
 
 	snprintf(r.fence, sizeof r.fence, "%s", fence);
-	if (task != NULL)
-		r.task = *task;
 	if (g->cleanup != NULL)
 		cmd_cleanup_arm(g->cleanup, fence);
 	send_request(g, &r);

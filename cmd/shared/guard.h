@@ -47,7 +47,7 @@ struct cmd_guard {
 bool cmd_guard_open(struct cmd_guard *g);
 
 /* Run the command, with `fence` in $RAFT_IF. It can be run again once it has
- * ended. `task` may be NULL. */
+ * ended. */
 void cmd_guard_start(const struct cmd_guard *g, const char *fence,
 		     struct cmd_deadlines deadlines,
 		     const struct cmd_task *task);

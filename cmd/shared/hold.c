@@ -44,6 +44,10 @@ enum {
  * program, if both are being stopped. */
 #define SIGNAL_DELAY_MS 1000
 
+/* The variable that names the cluster of $RAFT_IF. A cluster that is restored
+ * from a backup of that one may have the same key at the same index. */
+#define FENCE_CLUSTER "RAFT_IF_CLUSTER"
+
 /* ---- leases ---- */
 
 /* Update `l->state`. False: the lock is lost. */
@@ -263,6 +267,7 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	}
 	if (!rc) {
 		lease_update(l);
+		l->entry = rk_lock_entry(l->lock);
 		snprintf(l->fence, sizeof l->fence, "%s",
 			 rk_lock_condition(l->lock));
 	}
@@ -342,6 +347,19 @@ follow_lease(struct cmd_hold *h)
 	return cmd_boot_ms() + RETRY_MS;
 }
 
+static void
+start_command(const struct cmd_hold *h, struct cmd_deadlines deadlines,
+	      const struct cmd_task *task)
+{
+	struct cmd_task own = {.input = -1};
+
+	if (task != NULL)
+		own = *task;
+	snprintf(own.variables[CMD_TASK_VARIABLES - 1], sizeof own.variables[0],
+		 FENCE_CLUSTER "=%s", rk_client_cluster(h->lease.client));
+	cmd_guard_start(&h->guard, h->lease.fence, deadlines, &own);
+}
+
 int
 cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 {
@@ -361,7 +379,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	if (lease_update(l))
 		deadlines = lease_deadlines(l);
 	allow_cleanup(h);
-	cmd_guard_start(&h->guard, l->fence, deadlines, task);
+	start_command(h, deadlines, task);
 	due_ms = cmd_lease_due_ms(l);
 	while (h->is_running) {
 		wait_with(h, due_ms,
@@ -453,6 +471,8 @@ release_orphaned(void *user, const char *fence)
 	snprintf(h->lease.key, sizeof h->lease.key, "%.*s",
 		 (int)(equals - fence), fence);
 	options.timeout_ms = h->lease.ttl_ms;
+	if (getenv(FENCE_CLUSTER) != NULL)
+		options.cluster = getenv(FENCE_CLUSTER);
 	if (cmd_open_client(&options, &h->cmd->tls, &h->lease.client, &err) ==
 	    RK_OK)
 		(void)!rk_client_key_delete(h->lease.client, &keyed, &there,

@@ -28,6 +28,7 @@ struct cmd_lease {
 	struct rk_lock *lock;        /* NULL: the key is not ours. */
 	struct rk_lock_state state;  /* When it was last checked. */
 	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */
+	rk_index entry;              /* The index of its entry. */
 	rk_index other;              /* The entry of another holder; or 0. */
 };
 

@@ -16,7 +16,8 @@
 #define CMD_STATUS_NOT_EXECUTABLE 126
 #define CMD_STATUS_NOT_FOUND      127
 
-#define CMD_TASK_VARIABLES 4
+/* The last one is for hold.c. */
+#define CMD_TASK_VARIABLES 5
 
 /* The input of a single run of a command. */
 struct cmd_task {

@@ -67,6 +67,9 @@ struct client_reply {
 	uint64_t retry_after_ms; /* 0: absent. */
 	uint64_t revoked;        /* From Raft-Revoked; 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */
+	uint64_t fence;          /* From Raft-Fence; 0: absent. */
+	/* The call has failed because another cluster answers instead. */
+	bool is_other_cluster;
 };
 
 enum client_use {
@@ -168,7 +171,10 @@ struct client_request {
 	bool no_failover;     /* Try only the endpoint at c->at. */
 	bool once;            /* Make only one attempt. */
 	bool is_slow;         /* An attempt may last until the deadline. */
-	uint64_t wait_ms;     /* How long the member may hold the request. */
+	/* Fail once all endpoints were tried, if only another cluster answers.
+	 */
+	bool ends_at_other_cluster;
+	uint64_t wait_ms; /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
 	 * connection breaks after some data, the call returns RK_OK and sets

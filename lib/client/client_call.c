@@ -212,6 +212,7 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->node = header_number(call, "Raft-Node");
 	r->leader = header_number(call, "Raft-Leader");
 	r->batch_bytes = header_number(call, "Raft-Batch-Bytes");
+	r->fence = header_number(call, "Raft-Fence");
 	r->revoked = header_number(call, "Raft-Revoked");
 	r->index = header_number(call, "Raft-Index");
 	r->time_ms = header_number(call, "Raft-Time-Ms");
@@ -427,11 +428,11 @@ struct tries {
 	unsigned count;
 	unsigned failovers; /* After a probe; at most DOUBLINGS_MAX. */
 	unsigned since_pause;
+	unsigned reply_count;
+	unsigned foreign_count; /* Of these, from another cluster. */
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
-	bool was_reached;      /* An endpoint replied. */
 	bool is_final;         /* All members would deny the request. */
-	bool wrong_cluster;    /* An endpoint belongs to another cluster. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
 	/* The last unknown outcome that a member reported. */
@@ -530,7 +531,7 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 		/* "No leader" from a member says more about the cluster. */
 		t->last = *before;
 	if (problem_is(client_body(c), PROBLEM_WRONG_CLUSTER)) {
-		t->wrong_cluster = true;
+		t->foreign_count++;
 		/* The leader that it names belongs to the other cluster,
 		 * too. */
 		return STEP_NEXT;
@@ -622,7 +623,7 @@ after_attempt(struct tries *t, const struct attempt *a)
 		return step == STEP_NEXT ? follow_probe(c, a) : step;
 	}
 	c->endpoints[c->at].has_denied = false;
-	t->was_reached = true;
+	t->reply_count++;
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
 	if (c->reply.status / 100 != 2)
@@ -722,7 +723,7 @@ denied(const struct client *c, const struct client_request *q,
 	struct bytes text = {.data = NULL};
 
 	*err = t->last;
-	if (q->once || t->is_final || t->wrong_cluster || all_deny(c, q))
+	if (q->once || t->is_final || t->foreign_count != 0 || all_deny(c, q))
 		return err->code;
 	describe_endpoints(c, &text);
 	error_set(err, RK_NO_LEADER, "%.200s; the others are unavailable%s%.*s",
@@ -740,7 +741,7 @@ give_up(struct client *c, const struct client_request *q, const struct tries *t,
 {
 	if (t->in_doubt)
 		*err = t->doubt;
-	else if (!t->was_reached && t->last.code == RK_OK)
+	else if (t->reply_count == 0 && t->last.code == RK_OK)
 		return unreachable(c, q, err);
 	else if (t->last.code == RK_NO_LEADER && !q->once)
 		return no_leader(c, q, t, deadline, err);
@@ -759,6 +760,15 @@ give_up(struct client *c, const struct client_request *q, const struct tries *t,
 	return err->code;
 }
 
+/* Whether each endpoint was tried, and all that answer belong to another
+ * cluster. */
+static bool
+is_other_cluster(const struct client *c, const struct tries *t)
+{
+	return t->foreign_count != 0 && t->foreign_count == t->reply_count &&
+	       t->count >= c->endpoint_count;
+}
+
 /* Whether to give up before the deadline, because no attempt can succeed. */
 static bool
 cannot_succeed(const struct client *c, const struct client_request *q,
@@ -766,7 +776,8 @@ cannot_succeed(const struct client *c, const struct client_request *q,
 {
 	size_t i;
 
-	if (q->once || all_deny(c, q))
+	if (q->once || all_deny(c, q) ||
+	    (q->ends_at_other_cluster && is_other_cluster(c, t)))
 		return true;
 	/* A silent member may only be busy. */
 	for (i = 0; i < c->endpoint_count; i++) {
@@ -820,7 +831,7 @@ client_call(struct client *c, const struct client_request *q,
 
 	if (deadline == NULL)
 		deadline = &own;
-	c->reply.was_cut = false;
+	c->reply.was_cut = c->reply.is_other_cluster = false;
 	while (!c->is_cancelled) {
 		a = (struct attempt){
 			.c = c,
@@ -857,5 +868,6 @@ client_call(struct client *c, const struct client_request *q,
 	/* What an earlier attempt met is not why the call has ended. */
 	if (c->is_cancelled && step != STEP_FAIL)
 		error_set(&t.last, RK_FAILED, "interrupted");
+	c->reply.is_other_cluster = is_other_cluster(c, &t);
 	return give_up(c, q, &t, deadline, err);
 }

@@ -318,7 +318,8 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 	struct client_request request = {.method = "POST",
 					 .headers = headers,
 					 .nothing_done =
-						 "the lease was not renewed"};
+						 "the lease was not renewed",
+					 .ends_at_other_cluster = true};
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
 

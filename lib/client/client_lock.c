@@ -45,6 +45,7 @@ struct rk_lock {
 	char key[RK_KEY_BYTES + 1];
 	char condition[RK_KEY_BYTES + 32];
 	rk_index index; /* Of its entry; 0: the key is not ours. */
+	uint64_t fence; /* Its fencing number, which names it in requests. */
 	uint64_t ttl_ms, renew_ms;
 	int loss; /* A timer, which expires when the lock is lost. */
 	int due;  /* The timer of the next renewal. */
@@ -115,16 +116,33 @@ is_refused(enum rk_code rc, rk_index there)
 	       (rc == RK_REJECTED && there != RK_KEY_NO_INDEX);
 }
 
-/* Record the outcome of a renewal that was sent at `sent_ms`. */
-static void
-note_renewal(struct rk_lock *l, uint64_t sent_ms, enum rk_code rc,
-	     const struct rk_error *err)
+/* Why the lock is gone, if the outcome of a renewal says so; else NULL. A
+ * cluster that was restored at the same addresses may grant the lock at once.
+ */
+static const char *
+why_gone(struct rk_client *client, enum rk_code rc)
 {
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (rc == RK_REJECTED || rc == RK_ABSENT)
+		return "its entry was deleted";
+	if (rc == RK_DENIED && c != NULL && c->reply.is_other_cluster)
+		return "another cluster has replaced the one that granted it";
+	return NULL;
+}
+
+/* Record the outcome of a renewal that `c` has sent at `sent_ms`. */
+static void
+note_renewal(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
+	     enum rk_code rc, const struct rk_error *err)
+{
+	const char *why = why_gone(c, rc);
+
 	enter(l);
-	if (rc == RK_REJECTED || rc == RK_ABSENT) {
+	if (why != NULL) {
 		l->is_deleted = true;
-		snprintf(l->problem, sizeof l->problem,
-			 "its entry was deleted");
+		snprintf(l->problem, sizeof l->problem, "%s", why);
 		set_until(l, 0);
 	} else if (l->until_ms != 0 && sent_ms >= l->renewed_ms) {
 		if (rc)
@@ -140,9 +158,9 @@ renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 {
 	uint64_t sent_ms = clock_boot_ms();
 	rk_index there;
-	enum rk_code rc = rk_client_key_renew(c, l->key, l->index, &there, err);
+	enum rk_code rc = rk_client_key_renew(c, l->key, l->fence, &there, err);
 
-	note_renewal(l, sent_ms, rc, err);
+	note_renewal(c, l, sent_ms, rc, err);
 	return rc;
 }
 
@@ -243,8 +261,11 @@ send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	if (rc)
 		return rc;
 	l->index = done.runs[0].first;
+	l->fence = client_of(c)->appended->reply.fence;
+	if (l->fence == 0)
+		l->fence = l->index;
 	snprintf(l->condition, sizeof l->condition, "%s=%" PRIu64, l->key,
-		 l->index);
+		 l->fence);
 	return RK_OK;
 }
 
@@ -300,7 +321,7 @@ begin_lease(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
 	while (!rc &&
 	       clock_boot_ms() >= sent_ms + l->ttl_ms * RENEW_PERCENT / 100) {
 		sent_ms = clock_boot_ms();
-		rc = rk_client_key_renew(c, l->key, l->index, &there, err);
+		rc = rk_client_key_renew(c, l->key, l->fence, &there, err);
 	}
 	if (rc == RK_REJECTED || rc == RK_ABSENT)
 		l->index = 0;
@@ -512,7 +533,7 @@ rk_lock_check(struct rk_lock *l, struct rk_lock_state *state,
 	struct rk_lock_state *s = state != NULL ? state : &own;
 
 	memset(s, 0, sizeof *s);
-	s->index = l->index;
+	s->index = l->fence;
 	if (check_process(l, err))
 		return err->code;
 	enter(l);
@@ -548,6 +569,12 @@ const char *
 rk_lock_condition(const struct rk_lock *l)
 {
 	return l->condition;
+}
+
+rk_index
+rk_lock_entry(const struct rk_lock *l)
+{
+	return l->index;
 }
 
 enum rk_code
