@@ -217,8 +217,7 @@ take_over(struct each *e, size_t i, struct cmd_range *range,
 
 	e->origin = old->worker != 0 ? EACH_LOST : EACH_RETURNED;
 	e->scanned_ms = 0; /* The rest comes next. */
-	*range = (struct cmd_range){old->from, old->to,
-				    e->hold.lease.state.index};
+	*range = (struct cmd_range){old->from, old->to, e->hold.lease.entry};
 	if (fetch_range(e, *old, most, err))
 		return err->code;
 	if (q->count >= most && q->entries[q->count - 1].index < old->to) {
@@ -258,7 +257,7 @@ choose(struct each *e, uint64_t wait_ms, struct cmd_range *range,
 		return rc;
 	range->from = e->queue.entries[0].index;
 	range->to = e->queue.entries[e->queue.count - 1].index;
-	range->worker = e->hold.lease.state.index;
+	range->worker = e->hold.lease.entry;
 	e->group.next = range->to + 1;
 	return RK_OK;
 }

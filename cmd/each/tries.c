@@ -37,7 +37,8 @@ adopt(struct each *e)
 		r->end = RECORD_LOST;
 		r->lost++;
 	}
-	memcpy(r->worker, e->hold.lease.fence, sizeof r->worker);
+	snprintf(r->worker, sizeof r->worker, "%s=%" PRIu64, e->hold.lease.key,
+		 e->hold.lease.entry);
 	memcpy(r->key, entry->key, sizeof r->key);
 	r->time_ms = entry->time_ms;
 	e->has_succeeded = false;
