@@ -151,6 +151,15 @@ struct keyed {
 
 #define FENCE "RAFT_IF"
 
+/* The cluster that has granted the locks in RAFT_IF; NULL: not known. */
+static const char *
+fence_cluster(const struct keyed *k)
+{
+	const char *id = getenv(FENCE "_CLUSTER");
+
+	return k->is_fenced && id != NULL && id[0] != '\0' ? id : NULL;
+}
+
 /* The limits that members enforce; see raftkit_keys.h. */
 #define LEASE_MIN_MS 3000
 #define LEASE_MAX_MS 3600000
@@ -313,7 +322,14 @@ check_keyed(const struct cmd *c, struct keyed *k, char **args)
 static void
 explain_fence(const struct keyed *k, rk_index there, struct rk_error *err)
 {
-	if (k->is_fenced && there != RK_KEY_NO_INDEX && err->hint[0] == '\0')
+	bool is_elsewhere = err->code == RK_DENIED &&
+			    fence_cluster(k) != NULL &&
+			    strstr(err->text, fence_cluster(k)) != NULL;
+
+	if (is_elsewhere)
+		err->code = RK_REJECTED;
+	if (is_elsewhere ||
+	    (k->is_fenced && there != RK_KEY_NO_INDEX && err->hint[0] == '\0'))
 		snprintf(err->hint, sizeof err->hint,
 			 "a condition in " FENCE
 			 " no longer holds once its lock is lost, and never "
@@ -518,7 +534,7 @@ append(struct append *a, size_t count, struct rk_error *err)
 		return printed;
 	explain_fence(&a->keyed, there, err);
 	explain(a, skip + (size_t)done.count, count, err);
-	return rc;
+	return err->code;
 }
 
 static enum rk_code
@@ -636,7 +652,7 @@ remove_all(struct append *a, char **args)
 			continue;
 		explain_fence(&a->keyed, there, &err);
 		cmd_fail(&a->cmd, &err);
-		status = rc;
+		status = err.code;
 	} while (*args != NULL && (!rc || rc == RK_ABSENT));
 	rk_client_close(a->client);
 	free(a->keyed.only_if);
@@ -658,6 +674,8 @@ configure(struct append *a, const char *session)
 	resume_open(&a->cmd, session, &a->resume);
 	if (!is_given && a->resume.cluster[0] != '\0')
 		a->cmd.client.cluster = a->resume.cluster;
+	if (!is_given && fence_cluster(&a->keyed) != NULL)
+		a->cmd.client.cluster = fence_cluster(&a->keyed);
 }
 
 static void
