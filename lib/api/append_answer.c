@@ -12,6 +12,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
+#include "members/fencing.h"
 #include "node/reply.h"
 #include "wire/fields.h"
 
@@ -196,6 +197,9 @@ append_succeed(struct node *n, struct append_wait *w)
 	inbound_add_number(w->request, "Raft-Index", w->reply.runs[0].index);
 	if (w->body.keys.is_used)
 		reply_add_tag(w->request, w->reply.runs[0].index);
+	if (w->body.keys.is_used && n->addresses.fence != 0)
+		inbound_add_number(w->request, "Raft-Fence",
+				   fencing_number(n, w->reply.runs[0].index));
 	if (w->reply.repeats == w->count)
 		inbound_add_header(w->request, "Idempotency-Replayed", "true");
 	w->reply.term = w->term;

@@ -251,7 +251,7 @@ relay(struct node *n, struct inbound_request *r, struct outbound_call *call,
 		"Raft-Index",           "ETag",
 		"Raft-Ttl-Ms",          "Raft-Batch-Bytes",
 		"Idempotency-Replayed", "Retry-After",
-		"Accept-Encoding"};
+		"Accept-Encoding",      "Raft-Fence"};
 	const char *type = outbound_reply_header(call, "Content-Type");
 	struct bytes body = {0};
 	size_t i;

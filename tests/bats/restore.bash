@@ -1,0 +1,29 @@
+# restore.bash - replace the cluster by one that is restored at its addresses
+
+# End the members, and start those with these ids, or all, from SOURCE. They get the
+# options of the old ones.
+restore_from() { # SOURCE [ID...]
+	local source=$1 list id
+	shift
+	raft-cluster kill all
+	if [ "$#" -gt 0 ]; then
+		for id; do
+			grep "^$id " "$RAFT_CLUSTER_DIR/members"
+		done >members
+		mv members "$RAFT_CLUSTER_DIR/members"
+	fi
+	list=$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" | paste -sd ,)
+	while read -r id _; do
+		rm -r "${RAFT_CLUSTER_DIR:?}/$id"
+		raft-snapshot restore -q "$source" -D "$RAFT_CLUSTER_DIR/$id" \
+			--id="$id" --members="$list" >/dev/null
+	done <"$RAFT_CLUSTER_DIR/members"
+	raft-cluster up >/dev/null
+}
+
+# Overwrite the first byte of TEXT in FILE.
+damage() { # FILE TEXT
+	local at
+	at=$(grep -abom 1 -- "$2" "$1" | head -n 1)
+	printf X | dd of="$1" bs=1 seek="${at%%:*}" conv=notrunc status=none
+}
