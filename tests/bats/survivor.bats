@@ -79,6 +79,7 @@ begin_again() { # OLD-DIR...
 	run -7 raft-snapshot restore "$RAFT_CLUSTER_DIR/1" "${make[@]}"
 	[[ $output == *'in use'*'end process '* ]]
 	raft-cluster kill all
+	rm "$RAFT_CLUSTER_DIR/1/machine/history.ndjson" # The second copy.
 	mkdir empty
 	run -3 raft-snapshot restore empty "${make[@]}"
 	run -3 raft-snapshot restore "$RAFT_CLUSTER_DIR/1" empty "${make[@]}"
