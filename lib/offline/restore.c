@@ -25,7 +25,7 @@
 #include "store/segment.h"
 #include "store/snapshot_files.h"
 
-/* Bytes to read and write at a time. */
+/* Bytes to write at a time. */
 #define PIECE (UINT32_C(1) << 20)
 
 /* The directory that is being built. */
@@ -56,29 +56,6 @@ copy_piece(void *user, const void *data, size_t len)
 	return true;
 }
 
-/* Copy the payload of the newest snapshot of a directory. */
-static enum rk_code
-copy_newest(const struct source *from, int fd, struct rk_error *err)
-{
-	const struct snapshot_header *h = &from->snapshot;
-	struct parts parts = {.count = 0};
-	uint8_t *piece = mem_alloc(1, PIECE);
-	enum rk_code rc = snapshot_open(from->path, h, FILE_READ, &parts, err);
-	uint64_t at;
-	size_t len;
-
-	for (at = 0; at < h->bytes && !rc; at += len) {
-		len = h->bytes - at < PIECE ? (size_t)(h->bytes - at) : PIECE;
-		rc = snapshot_read(&parts, piece, len, h->begin.offset + at,
-				   err);
-		if (!rc)
-			rc = file_write(fd, piece, len, at, err);
-	}
-	parts_close(&parts);
-	mem_free(piece);
-	return rc;
-}
-
 static enum rk_code
 copy_payload(struct saved *s, const char *path, struct rk_error *err)
 {
@@ -87,7 +64,7 @@ copy_payload(struct saved *s, const char *path, struct rk_error *err)
 
 	if (file_open(path, FILE_CREATE_NEW, &copy.fd, err))
 		return err->code;
-	rc = s->is_directory ? copy_newest(&s->source, copy.fd, err)
+	rc = s->is_directory ? remains_copy_payload(&s->source, copy.fd, err)
 			     : rk_saved_read((struct rk_saved *)s, copy_piece,
 					     &copy, err);
 	if (rc && copy.err.code) {
@@ -155,13 +132,40 @@ finish_erasing(const char *from, const char *to, struct rk_error *err)
 	return rc;
 }
 
+static enum rk_code
+verify_copy(const char *dir, struct rk_error *err)
+{
+	struct snapshot_header h;
+	size_t skipped;
+
+	if (snapshot_newest(dir, true, &h, &skipped, err))
+		return err->code;
+	snapshot_header_close(&h);
+	return RK_OK;
+}
+
+static enum rk_code
+repair_copy(const struct source *from, const char *dir, struct rk_error *err)
+{
+	struct path path = snapshot_data_path(dir, from->snapshot.meta.last);
+	enum rk_code rc;
+	int fd;
+
+	if (file_open(path.text, FILE_WRITE, &fd, err))
+		return err->code;
+	rc = remains_repair_payload(from, fd, err);
+	if (!rc)
+		rc = file_sync(fd, err);
+	file_close(fd);
+	return rc ? rc : verify_copy(dir, err);
+}
+
 /* Copy the newest snapshot of a directory, if any, and verify the copy. */
 static enum rk_code
 copy_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 {
 	struct snapshot_header h = s->source.snapshot;
 	rk_index last = h.meta.last.index;
-	size_t skipped;
 	enum rk_code rc;
 
 	if (last == 0)
@@ -170,13 +174,16 @@ copy_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 	if (saved_take(s, t->dir.text, &h, err) ||
 	    finish_erasing(s->name, t->dir.text, err))
 		return err->code;
-	rc = snapshot_newest(t->dir.text, true, &h, &skipped, err);
-	if (!rc)
-		snapshot_header_close(&h);
+	rc = verify_copy(t->dir.text, err);
 	if (rc == RK_CORRUPT)
-		error_set(err, rc, "%s: the snapshot at %" PRIu64 " is damaged",
-			  s->name, last);
-	return rc;
+		rc = repair_copy(&s->source, t->dir.text, err);
+	if (rc != RK_CORRUPT)
+		return rc;
+	error_set(err, rc,
+		  "%s: the snapshot at %" PRIu64
+		  " is damaged, and the log cannot repair it",
+		  s->name, last);
+	return error_hint(err, "use another directory, or a backup");
 }
 
 /* ---- the log ---- */
@@ -259,7 +266,7 @@ copy_log(struct saved *s, const struct target *t, struct lines *l,
 	 struct rk_error *err)
 {
 	if (l->last >= l->next &&
-	    source_read_log(&s->source, copy_line, l, err))
+	    remains_read_log(&s->source, s->salvage, copy_line, l, err))
 		return err->code;
 	if (l->next + l->count != l->last + 1)
 		return error_set(err, RK_FAILED,

@@ -102,17 +102,18 @@ inspect_log(struct saved *s, struct rk_error *err)
 	struct source *from = &s->source;
 	rk_index covered = from->snapshot.meta.last.index;
 
-	if (source_read_log(from, inspect_line, s, err))
+	s->salvage = remains_salvage_log(from);
+	if (remains_read_log(from, s->salvage, inspect_line, s, err))
 		return err->code;
 	/* If there ever were segments, their entries are lost. */
-	if (from->is_new && source_check_new(from, err))
+	if (s->salvage == NULL && from->is_new && source_check_new(from, err))
 		return err->code != RK_CORRUPT
 			       ? err->code
 			       : error_hint(err,
 					    "use another directory; or, to "
-					    "begin with the snapshot alone, a "
+					    "begin with the history alone, a "
 					    "copy without log.begun");
-	if (from->log.compacted.index > covered)
+	if (s->salvage == NULL && from->log.compacted.index > covered)
 		return error_set(err, RK_CORRUPT,
 				 "%s: the entries %" PRIu64 " to %" PRIu64
 				 " are missing",
@@ -127,12 +128,12 @@ inspect_log(struct saved *s, struct rk_error *err)
 static enum rk_code
 inspect_snapshot(struct saved *s, struct rk_error *err)
 {
-	struct snapshot_header *h = &s->source.snapshot;
-	size_t skipped;
-	enum rk_code rc = snapshot_newest(s->name, false, h, &skipped, err);
+	const struct snapshot_header *h = &s->source.snapshot;
 
-	if (rc)
-		return rc == RK_ABSENT ? RK_OK : rc;
+	if (remains_find_snapshot(&s->source, err))
+		return err->code;
+	if (h->meta.last.index == 0)
+		return RK_OK;
 	s->header.meta.last = h->meta.last;
 	s->header.time_ms = h->time_ms;
 	return note_members(s, &h->addresses, err);
@@ -147,7 +148,7 @@ open_directory(struct saved *s, struct rk_error *err)
 	struct rk_error own; /* Some files may be absent. */
 
 	source_init(&s->source, s->name);
-	if (identity_read(s->name, identity, &own) ||
+	if (identity_read_either(s->name, identity, &own) ||
 	    source_check_history(&s->source, &own) ||
 	    identity_check_unused(s->name, &own) || inspect_snapshot(s, &own) ||
 	    inspect_log(s, &own)) {
@@ -238,6 +239,7 @@ rk_saved_close(struct rk_saved *handle)
 
 	if (s == NULL)
 		return;
+	log_salvage_free(s->salvage);
 	source_close(&s->source);
 	snapshot_header_close(&s->header);
 	bytes_close(&s->line);

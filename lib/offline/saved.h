@@ -8,7 +8,7 @@
 #ifndef OFFLINE_SAVED_H
 #define OFFLINE_SAVED_H
 
-#include "offline/source.h"
+#include "offline/remains.h"
 #include "wire/codec_members.h"
 
 struct saved {
@@ -17,8 +17,9 @@ struct saved {
 	 * newest configuration, which has no voters if the initial members
 	 * never changed. */
 	bool is_directory;
-	struct source source;       /* Of a directory, */
-	struct addresses addresses; /* and its newest members. */
+	struct source source;        /* Of a directory, */
+	struct addresses addresses;  /* and its newest members. */
+	struct log_salvage *salvage; /* In place of its log; or NULL. */
 	int fd;
 	char *name;
 	struct snapshot_header header;

@@ -158,6 +158,14 @@ source_read_log(struct source *s,
 	rc = is_directory ? log_inspect(s->path, step, &w, &s->log, err)
 			  : log_inspect_file(s->path, step, &w, &s->log, err);
 	s->is_new = rc == RK_ABSENT && is_directory && !w.has_lines;
+	/* The log's own hint knows nothing of the history. */
+	if (rc == RK_CORRUPT && is_directory)
+		return error_hint(err,
+				  "the disk or a copy damaged this file. A "
+				  "start of the member repairs what it can; "
+				  "raft-dump %s prints the entries that are "
+				  "left",
+				  s->path);
 	if (rc && !s->is_new)
 		return rc;
 	if (w.rc)

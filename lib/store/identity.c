@@ -282,6 +282,34 @@ is_newer(const char *dir)
 	return is;
 }
 
+/* Whether identity_read() has failed in a way that the copy can repair. */
+static bool
+is_lost(const char *dir, enum rk_code rc)
+{
+	return (rc == RK_CORRUPT || rc == RK_ABSENT) && !is_newer(dir);
+}
+
+static struct slice
+copy_in(const struct log_begun *begun)
+{
+	return (struct slice){(const uint8_t *)begun->identity,
+			      strlen(begun->identity)};
+}
+
+enum rk_code
+identity_read_either(const char *dir, struct identity *found,
+		     struct rk_error *err)
+{
+	enum rk_code rc = identity_read(dir, found, err);
+	struct log_begun begun;
+	struct rk_error ignored;
+
+	if (!is_lost(dir, rc) || log_begun_read(dir, &begun, &ignored) ||
+	    parse(copy_in(&begun), found, &ignored))
+		return rc;
+	return RK_OK;
+}
+
 enum rk_code
 identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
 {
@@ -293,12 +321,11 @@ identity_repair(const char *dir, bool *is_repaired, struct rk_error *err)
 	int fd;
 
 	*is_repaired = false;
-	if ((rc != RK_CORRUPT && rc != RK_ABSENT) || is_newer(dir))
+	if (!is_lost(dir, rc))
 		return RK_OK;
 	if (log_begun_read(dir, &begun, err))
 		return err->code;
-	copy = (struct slice){(const uint8_t *)begun.identity,
-			      strlen(begun.identity)};
+	copy = copy_in(&begun);
 	if (copy.len == 0 || parse(copy, &found, &why))
 		return RK_OK;
 	if (lock(dir, &fd, err))

@@ -10,9 +10,12 @@
 #include "sample.h"
 #include "store.h"
 #include "store/file.h"
+#include "store/segment.h"
 #include "store/snapshot.h"
 
 #define MEMBERS "1=127.0.0.1:7401,2=127.0.0.1:7402,3=127.0.0.1:7403"
+
+#define SEGMENT "log/00000000000000000001.seg"
 
 #define ENTRIES   60
 #define COMMITTED 40
@@ -153,13 +156,30 @@ refuse(const struct member *m, enum rk_code code, const char *why)
 }
 
 static void
+flip(const struct member *m, const char *name, uint64_t at)
+{
+	char *path = sample_path(m->dir, name);
+
+	store_flip(path, at, 1);
+	mem_free(path);
+}
+
+static void
+remove_file(const struct member *m, const char *name)
+{
+	char *path = sample_path(m->dir, name);
+
+	assert_int_equal(unlink(path), 0);
+	mem_free(path);
+}
+
+static void
 what_is_missing_or_damaged_is_said(void **state)
 {
 	const struct log_op reset = {.reset = true, .reset_to = {9, 1}};
 	struct log_placement placement = {.count = 0};
 	struct rk_error err;
 	struct member m;
-	char *path;
 
 	(void)state;
 	member_init(&m);
@@ -169,14 +189,51 @@ what_is_missing_or_damaged_is_said(void **state)
 	refuse(&m, RK_CORRUPT, "the entries 1 to 9 are missing");
 	member_close(&m);
 
+	start(&m, ENTRIES);
+	flip(&m, "snapshot/60-1.data", 100);
+	flip(&m, SEGMENT, SEGMENT_HEAD_BYTES + 100);
+	refuse(&m, RK_CORRUPT, "the snapshot at 60 is damaged");
+	remove_file(&m, "identity.json");
+	remove_file(&m, "log.begun");
+	refuse(&m, RK_ABSENT, "identity.json");
+	member_close(&m);
+}
+
+static void
+check_restores(const struct member *m)
+{
+	struct rk_checked checked;
+	struct rk_error err;
+	char *target;
+
+	assert_int_equal(restore(m, 1, &target, &err), RK_OK);
+	check_lines(m, target);
+	assert_int_equal(rk_check(target, &checked, &err), RK_OK);
+	store_remove_dir(target);
+	mem_free(target);
+}
+
+static void
+the_log_repairs_any_part_of_the_payload(void **state)
+{
+	struct stat status;
+	struct member m;
+	char *path;
+	off_t at;
+
+	(void)state;
 	start(&m, COMMITTED);
 	path = sample_path(m.dir, "snapshot/40-1.data");
-	store_flip(path, 100, 1);
-	refuse(&m, RK_CORRUPT, "the snapshot at 40 is damaged");
-	mem_free(path);
-	path = sample_path(m.dir, "identity.json");
-	assert_int_equal(unlink(path), 0);
-	refuse(&m, RK_ABSENT, "identity.json");
+	assert_int_equal(stat(path, &status), 0);
+	/* The damage adds up. */
+	for (at = status.st_size - 1; at >= 0; at -= 397) {
+		store_flip(path, (uint64_t)at, 1);
+		check_restores(&m);
+	}
+	assert_int_equal(truncate(path, 1000), 0);
+	check_restores(&m);
+	remove_file(&m, "identity.json");
+	check_restores(&m);
 	mem_free(path);
 	member_close(&m);
 }
@@ -208,6 +265,7 @@ main(void)
 		cmocka_unit_test(all_entries_are_taken_over),
 		cmocka_unit_test(a_replaced_log_is_left_out),
 		cmocka_unit_test(what_is_missing_or_damaged_is_said),
+		cmocka_unit_test(the_log_repairs_any_part_of_the_payload),
 		cmocka_unit_test(it_has_no_payload),
 	};
 
