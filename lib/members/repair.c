@@ -236,11 +236,9 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 				  "it knows of no other voter. If there are "
 				  "others: raft-member remove %" PRIu64
 				  ", empty the directory, and start it with "
-				  "--join. If not, see raft-snapshot(1) for a "
-				  "backup. Good up to %" PRIu64
-				  ": raft-dump -i :%" PRIu64 " %s",
-				  n->self.id, s->whole.index, s->whole.index,
-				  n->dir);
+				  "--join. If not, try raft-snapshot restore "
+				  "with this directory, or with a backup",
+				  n->self.id);
 	}
 	if (s->has_vote || is_alone(n))
 		return RK_OK;

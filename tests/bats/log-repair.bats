@@ -78,7 +78,7 @@ says() { # ID TEXT
 	cp -a "$RAFT_CLUSTER_DIR/1/log" before
 	run -9 --separate-stderr raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 \
 		--cluster="1=$(url_of 1)"
-	[[ $stderr == *"entry $index is lost"*"Good up to $((index - 1))"* ]]
+	[[ $stderr == *"entry $index is lost"*"try raft-snapshot restore with this directory"* ]]
 	diff -r before "$RAFT_CLUSTER_DIR/1/log"
 }
 
