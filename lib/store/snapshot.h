@@ -51,6 +51,10 @@ struct snapshot_header {
 	 * empty. */
 	struct bytes erased;
 	rk_index everywhere; /* Only on a witness: see node/witness.h. */
+	/* Only in a backup: the size of the machine's state, which follows the
+	 * payload, and the checksum of both. */
+	uint64_t state_bytes;
+	uint32_t both_crc32c;
 };
 void snapshot_header_close(struct snapshot_header *h);
 bool snapshot_is_bare(const struct snapshot_header *h);
@@ -63,6 +67,9 @@ RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
 /* Convert the header to the public structure. */
 void snapshot_header_describe(const struct snapshot_header *h,
 			      struct rk_snapshot *s);
+
+/* The checksum of all between the header and the trailer. */
+uint32_t snapshot_body_crc32c(const struct snapshot_header *h);
 
 /* Where the payload ends in the history, and the checksum up to there. */
 uint64_t snapshot_end(const struct snapshot_header *h);
@@ -202,10 +209,16 @@ struct snapshot_source *snapshot_source_take(struct snapshot_header *h);
 void snapshot_source_free(struct snapshot_source *source);
 uint64_t snapshot_source_bytes(const struct snapshot_source *source);
 uint32_t snapshot_source_crc32c(const struct snapshot_source *source);
+const struct snapshot_header *
+snapshot_source_header(const struct snapshot_source *source);
 /* Map `offset` in the stream to an offset in the history, clamped to the
  * payload. */
 uint64_t snapshot_source_history_offset(const struct snapshot_source *source,
 					uint64_t offset);
+/* Send the `bytes` in `fd`, a machine's state, after the payload. Takes `fd`.
+ */
+void snapshot_source_add_state(struct snapshot_source *source, int fd,
+			       uint64_t bytes, uint32_t crc);
 RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
 					     uint64_t offset, size_t max,
 					     struct bytes *out,

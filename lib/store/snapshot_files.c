@@ -107,8 +107,9 @@ uint32_t
 snapshot_trailer(const struct bytes *head, const struct snapshot_header *h,
 		 struct bytes *out)
 {
-	uint32_t crc = crc32c_join(crc32c(0, head->data, head->len), h->crc32c,
-				   h->bytes);
+	uint32_t crc =
+		crc32c_join(crc32c(0, head->data, head->len),
+			    snapshot_body_crc32c(h), h->bytes + h->state_bytes);
 	size_t start = out->len;
 
 	bytes_printf(out, "{\"trailer\":{\"crc32c\":%" PRIu32 "}}\n", crc);
@@ -195,6 +196,7 @@ struct snapshot_source {
 	struct bytes trailer; /* The trailer line. */
 	uint32_t crc32c;      /* Of the whole stream. */
 	struct parts parts;   /* The payload. */
+	struct parts state;   /* One file, or none. */
 };
 
 enum rk_code
@@ -227,11 +229,24 @@ snapshot_source_take(struct snapshot_header *h)
 }
 
 void
+snapshot_source_add_state(struct snapshot_source *s, int fd, uint64_t bytes,
+			  uint32_t crc)
+{
+	parts_add(&s->state, fd, 0);
+	s->header.state_bytes = bytes;
+	s->header.both_crc32c = crc32c_join(s->header.crc32c, crc, bytes);
+	s->head.len = s->trailer.len = 0;
+	snapshot_header_encode(&s->header, &s->head);
+	s->crc32c = snapshot_trailer(&s->head, &s->header, &s->trailer);
+}
+
+void
 snapshot_source_free(struct snapshot_source *source)
 {
 	if (source == NULL)
 		return;
 	parts_close(&source->parts);
+	parts_close(&source->state);
 	bytes_close(&source->head);
 	bytes_close(&source->trailer);
 	snapshot_header_close(&source->header);
@@ -241,13 +256,20 @@ snapshot_source_free(struct snapshot_source *source)
 uint64_t
 snapshot_source_bytes(const struct snapshot_source *source)
 {
-	return source->head.len + source->header.bytes + source->trailer.len;
+	return source->head.len + source->header.bytes +
+	       source->header.state_bytes + source->trailer.len;
 }
 
 uint32_t
 snapshot_source_crc32c(const struct snapshot_source *source)
 {
 	return source->crc32c;
+}
+
+const struct snapshot_header *
+snapshot_source_header(const struct snapshot_source *source)
+{
+	return &source->header;
 }
 
 uint64_t
@@ -299,11 +321,33 @@ copy_payload(struct snapshot_source *s, uint64_t offset, size_t len,
 	return RK_OK;
 }
 
+/* Like copy_piece(), for the state. */
+static enum rk_code
+copy_state(const struct snapshot_source *s, uint64_t start, uint64_t from,
+	   uint64_t to, struct bytes *out, struct rk_error *err)
+{
+	size_t len;
+
+	if (from < start)
+		from = start;
+	if (to > start + s->header.state_bytes)
+		to = start + s->header.state_bytes;
+	if (from >= to)
+		return RK_OK;
+	len = (size_t)(to - from);
+	if (snapshot_read(&s->state, bytes_reserve(out, len), len, from - start,
+			  err))
+		return error_wrap(err, "the machine's state");
+	out->len += len;
+	return RK_OK;
+}
+
 enum rk_code
 snapshot_source_read(struct snapshot_source *source, uint64_t offset,
 		     size_t max, struct bytes *out, struct rk_error *err)
 {
-	uint64_t trailer_at = source->head.len + source->header.bytes;
+	uint64_t state_at = source->head.len + source->header.bytes;
+	uint64_t trailer_at = state_at + source->header.state_bytes;
 	uint64_t end = max < UINT64_MAX - offset ? offset + max : UINT64_MAX;
 	uint64_t from = snapshot_source_history_offset(source, offset);
 	size_t len =
@@ -311,6 +355,8 @@ snapshot_source_read(struct snapshot_source *source, uint64_t offset,
 
 	copy_piece(&source->head, 0, offset, end, out);
 	if (len > 0 && copy_payload(source, from, len, out, err))
+		return err->code;
+	if (copy_state(source, state_at, offset, end, out, err))
 		return err->code;
 	copy_piece(&source->trailer, trailer_at, offset, end, out);
 	return RK_OK;

@@ -13,7 +13,11 @@
  * last number is the checksum of all bytes before the comma in front of its
  * name. Addresses and sessions are located by their sizes, not parsed, so that
  * their bytes are preserved, and the JSON parser need not read thousands of
- * sessions. Only a witness writes `everywhere`. */
+ * sessions. Only a witness writes `everywhere`.
+ *
+ * In a backup, the state of a machine may follow the payload. The format is 3
+ * then, `size` and `checksum` describe both, and `"entries":{"size":N,
+ * "crc32c":N}` after them describes the payload. */
 
 #include <assert.h>
 #include <inttypes.h>
@@ -36,6 +40,9 @@
 /* Programs that do not know `begin` and `erased` must not mistake the payload
  * for an unmodified history. */
 #define FORMAT_EXTENDED 2
+
+/* Nor must they mistake a state for entries. */
+#define FORMAT_STATE 3
 
 /* The maximum size of a header without addresses and sessions, but with a full
  * list of erased entries. */
@@ -68,6 +75,12 @@ snapshot_header_describe(const struct snapshot_header *h, struct rk_snapshot *s)
 	line_format_time(h->time_ms, s->time);
 }
 
+uint32_t
+snapshot_body_crc32c(const struct snapshot_header *h)
+{
+	return h->state_bytes != 0 ? h->both_crc32c : h->crc32c;
+}
+
 uint64_t
 snapshot_end(const struct snapshot_header *h)
 {
@@ -98,10 +111,13 @@ append_ids(struct bytes *out, const char *name, const struct id_set *set)
 	bytes_append_char(out, ']');
 }
 
-static bool
-is_extended_format(const struct snapshot_header *h)
+static int
+format_of(const struct snapshot_header *h)
 {
-	return h->begin.index > 1 || h->erased.len > 0;
+	if (h->state_bytes != 0)
+		return FORMAT_STATE;
+	return h->begin.index > 1 || h->erased.len > 0 ? FORMAT_EXTENDED
+						       : STORE_FORMAT;
 }
 
 void
@@ -118,16 +134,21 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 	bytes_printf(out,
 		     "{\"format\":%d,\"cluster\":\"%s\",\"index\":%" PRIu64
 		     ",\"term\":%" PRIu64 ",\"members\":{\"index\":%" PRIu64,
-		     is_extended_format(h) ? FORMAT_EXTENDED : STORE_FORMAT,
-		     h->cluster, h->meta.last.index, h->meta.last.term,
-		     at->index);
+		     format_of(h), h->cluster, h->meta.last.index,
+		     h->meta.last.term, at->index);
 	append_ids(out, "voters", &at->configuration.voters);
 	append_ids(out, "voters_old", &at->configuration.old);
 	append_ids(out, "learners", &at->configuration.learners);
 	bytes_printf(out,
 		     "},\"machine\":\"%s\",\"time\":\"%s\",\"size\":%" PRIu64
 		     ",\"checksum\":\"" CHECKSUM_KIND "%08" PRIx32 "\"",
-		     h->machine, time, h->bytes, h->crc32c);
+		     h->machine, time, h->bytes + h->state_bytes,
+		     snapshot_body_crc32c(h));
+	if (h->state_bytes != 0)
+		bytes_printf(out,
+			     ",\"entries\":{\"size\":%" PRIu64
+			     ",\"crc32c\":%" PRIu32 "}",
+			     h->bytes, h->crc32c);
 	if (h->begin.index > 1)
 		bytes_printf(out,
 			     ",\"begin\":{\"index\":%" PRIu64
@@ -266,6 +287,26 @@ get_time(const json_t *root, uint64_t *time_ms, struct rk_error *err)
 		       : malformed(err, "not a time");
 }
 
+/* Divide the size into that of the payload and that of the state. */
+static enum rk_code
+get_entries(const json_t *root, struct snapshot_header *h, struct rk_error *err)
+{
+	uint64_t bytes, crc;
+	json_t *entries;
+
+	if (json_get_object(root, "entries", &entries, err) ||
+	    json_get_u64(entries, "size", LIMIT_NUMBER, &bytes, err) ||
+	    json_get_u64(entries, "crc32c", UINT32_MAX, &crc, err))
+		return err->code;
+	if (bytes >= h->bytes)
+		return malformed(err, "\"entries\" is out of range");
+	h->state_bytes = h->bytes - bytes;
+	h->both_crc32c = h->crc32c;
+	h->bytes = bytes;
+	h->crc32c = (uint32_t)crc;
+	return RK_OK;
+}
+
 static enum rk_code
 get_begin(const json_t *root, struct snapshot_header *h, struct rk_error *err)
 {
@@ -353,11 +394,11 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 
 	if (json_get_u64(root, "format", LIMIT_NUMBER, &format, err))
 		return err->code;
-	if (format != STORE_FORMAT && format != FORMAT_EXTENDED)
+	if (format < STORE_FORMAT || format > FORMAT_STATE)
 		return error_set(err, RK_CORRUPT,
 				 "snapshot header: format %" PRIu64
 				 "; this program reads up to %d",
-				 format, FORMAT_EXTENDED);
+				 format, FORMAT_STATE);
 	if (get_copy(root, "cluster", h->cluster, sizeof h->cluster, err) ||
 	    json_get_u64(root, "index", LIMIT_NUMBER, &last->index, err) ||
 	    json_get_u64(root, "term", LIMIT_NUMBER, &last->term, err) ||
@@ -367,10 +408,12 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 	    json_get_u64(root, "size", LIMIT_NUMBER, &h->bytes, err) ||
 	    get_checksum(root, &h->crc32c, err))
 		return err->code;
-	if (format == FORMAT_EXTENDED &&
+	if (format == FORMAT_STATE && get_entries(root, h, err))
+		return err->code;
+	if (format >= FORMAT_EXTENDED &&
 	    (get_begin(root, h, err) || get_erased(root, h, err)))
 		return err->code;
-	if (format == FORMAT_EXTENDED && !is_extended_format(h))
+	if (format != (uint64_t)format_of(h))
 		return malformed(err, "no \"begin\"");
 	if (snapshot_is_bare(h) &&
 	    json_get_u64(root, "everywhere", LIMIT_NUMBER, &h->everywhere, err))
