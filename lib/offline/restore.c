@@ -20,7 +20,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "offline/cluster_id.h"
-#include "offline/saved.h"
+#include "offline/restore_state.h"
 #include "store/erasing.h"
 #include "store/segment.h"
 #include "store/snapshot_files.h"
@@ -82,10 +82,12 @@ saved_take(struct saved *s, const char *dir, const struct snapshot_header *h,
 	   struct rk_error *err)
 {
 	struct path part = path_join(dir, "payload.part");
+	struct snapshot_header stored = *h;
 
+	stored.state_bytes = 0; /* A directory has it in a file of its own. */
 	/* An interrupted attempt may have left it. */
 	if (file_remove(part.text, err) || copy_payload(s, part.text, err) ||
-	    snapshot_take(dir, part.text, h, err))
+	    snapshot_take(dir, part.text, &stored, err))
 		return err->code;
 	return file_unlink(part.text, err);
 }
@@ -111,7 +113,7 @@ write_snapshot(struct saved *s, const struct target *t, struct rk_error *err)
 		.index = h.meta.last.index, .configuration = t->members};
 	h.addresses = (struct bytes){.data = NULL};
 	members_encode(&h.addresses, &t->members, &after);
-	rc = saved_take(s, t->dir.text, &h, err);
+	rc = restore_state_take(s, t->dir.text, &h, err);
 	bytes_close(&h.addresses); /* `s` owns the sessions. */
 	return rc;
 }
@@ -365,6 +367,8 @@ fill(struct saved *s, struct target *t, struct rk_error *err)
 		return err->code;
 	rc = s->is_directory ? copy_snapshot(s, t, err)
 			     : write_snapshot(s, t, err);
+	if (!rc && s->is_directory)
+		rc = restore_state_copy(s, t->dir.text, err);
 	if (!rc)
 		rc = write_log(s, t, err);
 	if (!rc)

@@ -201,7 +201,6 @@ read_header(struct saved *s, struct rk_error *err)
 		return error_set(err, RK_REJECTED,
 				 "%s: the snapshot of a witness has no entries",
 				 s->name);
-	s->payload_left = s->header.bytes;
 	return RK_OK;
 }
 
@@ -256,27 +255,54 @@ rk_saved_info(const struct rk_saved *handle)
 	return &s->info;
 }
 
+/* Get the next bytes of the `left` that precede the trailer, but no more than
+ * `most`. They are at the start of the buffer, and the caller consumes them. */
+static enum rk_code
+next_piece(struct saved *s, uint64_t left, uint64_t most, size_t *len,
+	   struct rk_error *err)
+{
+	if (s->buffer.len == 0 && fill(s, err))
+		return err->code;
+	if (s->buffer.len == 0)
+		return error_set(err, RK_CORRUPT,
+				 "%s: ends %" PRIu64 " bytes too early",
+				 s->name, left);
+	*len = s->buffer.len < most ? s->buffer.len : (size_t)most;
+	s->body_crc = crc32c(s->body_crc, s->buffer.data, *len);
+	return RK_OK;
+}
+
 static enum rk_code
 read_payload(struct saved *s,
 	     bool (*piece)(void *user, const void *data, size_t len),
 	     void *user, struct rk_error *err)
 {
-	size_t len;
+	uint64_t left;
+	size_t len = 0;
 
-	while (s->payload_left > 0) {
-		if (s->buffer.len == 0 && fill(s, err))
+	for (left = s->header.bytes; left > 0; left -= len) {
+		if (next_piece(s, left + s->header.state_bytes, left, &len,
+			       err))
 			return err->code;
-		len = s->buffer.len;
-		if (len == 0)
-			return error_set(err, RK_CORRUPT,
-					 "%s: ends %" PRIu64 " bytes too early",
-					 s->name, s->payload_left);
-		if (len > s->payload_left)
-			len = (size_t)s->payload_left;
-		s->payload_crc = crc32c(s->payload_crc, s->buffer.data, len);
-		s->payload_left -= len;
 		if (piece != NULL && !piece(user, s->buffer.data, len))
 			return error_set(err, RK_FAILED, "%s", "");
+		bytes_consume(&s->buffer, len);
+	}
+	return RK_OK;
+}
+
+static enum rk_code
+read_state(struct saved *s, struct rk_error *err)
+{
+	uint64_t bytes = s->header.state_bytes, left;
+	size_t len = 0;
+
+	for (left = bytes; left > 0; left -= len) {
+		if (next_piece(s, left, left, &len, err) ||
+		    (s->state_fd != NULL &&
+		     file_write(*s->state_fd, s->buffer.data, len, bytes - left,
+				err)))
+			return err->code;
 		bytes_consume(&s->buffer, len);
 	}
 	return RK_OK;
@@ -310,16 +336,22 @@ rk_saved_read(struct rk_saved *handle,
 	      void *user, struct rk_error *err)
 {
 	struct saved *s = saved_of(handle);
+	uint32_t payload_crc;
 	uint64_t crc;
 
 	if (s->is_directory)
 		return error_set(err, RK_USAGE, "%s: not a saved snapshot",
 				 s->name);
-	if (read_payload(s, piece, user, err) || read_trailer(s, &crc, err))
+	if (read_payload(s, piece, user, err))
 		return err->code;
-	if (s->payload_crc != s->header.crc32c ||
+	payload_crc = s->body_crc;
+	if (read_state(s, err) || read_trailer(s, &crc, err))
+		return err->code;
+	if (payload_crc != s->header.crc32c ||
+	    s->body_crc != snapshot_body_crc32c(&s->header) ||
 	    crc != crc32c_join(crc32c(0, s->line.data, s->line.len),
-			       s->payload_crc, s->header.bytes))
+			       s->body_crc,
+			       s->header.bytes + s->header.state_bytes))
 		return error_set(err, RK_CORRUPT, "%s: bad checksum", s->name);
 	if (s->buffer.len == 0 && !s->ended && fill(s, err))
 		return err->code;

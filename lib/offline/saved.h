@@ -24,11 +24,12 @@ struct saved {
 	char *name;
 	struct snapshot_header header;
 	struct rk_saved_info info;
-	struct bytes line;     /* The header line as it was read. */
-	struct bytes buffer;   /* Bytes read, but not consumed yet. */
-	uint32_t payload_crc;  /* Of the payload. */
-	uint64_t payload_left; /* Bytes of the payload that are not read yet. */
-	bool ended;            /* The end of the file was read. */
+	struct bytes line;   /* The header line as it was read. */
+	struct bytes buffer; /* Bytes read, but not consumed yet. */
+	uint32_t body_crc;   /* Of the payload and the state, so far. */
+	const int
+		*state_fd; /* rk_saved_read() writes the state here; or NULL. */
+	bool ended;        /* The end of the file was read. */
 };
 
 /* The public struct rk_saved is a handle for this, and has no definition. */

@@ -175,11 +175,11 @@ check(int fd, const char *path, struct state_head *h, struct rk_error *err)
 	return RK_OK;
 }
 
-enum rk_code
-state_file_open(const char *dir, struct state_head *head, int *fd,
-		struct rk_error *err)
+static enum rk_code
+open_named(const char *dir, const char *name, struct state_head *head, int *fd,
+	   struct rk_error *err)
 {
-	struct path path = path_join(dir, NAME);
+	struct path path = path_join(dir, name);
 
 	if (file_open(path.text, FILE_READ, fd, err))
 		return err->code;
@@ -187,6 +187,51 @@ state_file_open(const char *dir, struct state_head *head, int *fd,
 		return RK_OK;
 	file_close(*fd);
 	return err->code;
+}
+
+enum rk_code
+state_file_open(const char *dir, struct state_head *head, int *fd,
+		struct rk_error *err)
+{
+	return open_named(dir, NAME, head, fd, err);
+}
+
+enum rk_code
+state_copy_open(const char *dir, bool is_old, struct state_copy *c,
+		struct rk_error *err)
+{
+	char text[STATE_HEAD_BYTES];
+	size_t got;
+
+	if (open_named(dir, is_old ? OLD : NAME, &c->head, &c->fd, err))
+		return err->code;
+	if (file_read_at(c->fd, text, sizeof text, 0, &got, err)) {
+		file_close(c->fd);
+		return err->code;
+	}
+	c->bytes = sizeof text + c->head.bytes;
+	c->crc32c = crc32c_join(crc32c(0, text, got), c->head.crc32c,
+				c->head.bytes);
+	return RK_OK;
+}
+
+enum rk_code
+state_copy_check(const struct state_copy *c, rk_index first, rk_index last,
+		 struct rk_error *err)
+{
+	const struct state_head *h = &c->head;
+
+	if (h->index + 1 < first)
+		return error_set(err, RK_REJECTED,
+				 "the saved state ends at entry %" PRIu64
+				 ", and the entries begin at %" PRIu64,
+				 h->index, first);
+	if (h->index > last || h->skips > last)
+		return error_set(err, RK_ABSENT,
+				 "the saved state is newer than entry %" PRIu64
+				 ", the last one",
+				 last);
+	return RK_OK;
 }
 
 enum rk_code

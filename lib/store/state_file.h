@@ -51,6 +51,25 @@ RK_CHECKED enum rk_code state_file_open(const char *dir,
 					struct state_head *head, int *fd,
 					struct rk_error *err);
 
+/* The whole file, including its header, for a backup or a restore. */
+struct state_copy {
+	struct state_head head;
+	int fd;
+	uint64_t bytes;
+	uint32_t crc32c;
+};
+
+/* Open and verify DIR/state, or DIR/state.old, with the errors above. The
+ * caller closes c->fd. */
+RK_CHECKED enum rk_code state_copy_open(const char *dir, bool is_old,
+					struct state_copy *c,
+					struct rk_error *err);
+/* Whether a machine can start from it if there are only the entries `first` to
+ * `last`. RK_REJECTED: it is too old. RK_ABSENT: it is too new. */
+RK_CHECKED enum rk_code state_copy_check(const struct state_copy *c,
+					 rk_index first, rk_index last,
+					 struct rk_error *err);
+
 /* Open the whole file, including its header, to send it to another member. */
 RK_CHECKED enum rk_code state_file_send(const char *dir, int *fd,
 					uint64_t *bytes, struct rk_error *err);
