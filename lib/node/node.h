@@ -353,6 +353,7 @@ struct node {
 	struct node_settings settings;
 	bool began_empty; /* The cluster was new when this member started. */
 	bool is_restored; /* The directory has RESTORED_NAME. */
+	bool is_state_wanted; /* A backup has found no state that it can use. */
 	struct identity identity;
 	struct peer_identity self;
 	const struct trace *trace;
