@@ -310,7 +310,9 @@ save_is_due(const struct node *n)
 	uint64_t every = n->settings.core.snapshot_logs_since_last;
 	rk_index to_forget = n->self.to_forget;
 
-	if (f->must_save ||
+	if (f->submitted <= f->saved.index)
+		return f->must_save_again && f->submitted != 0;
+	if (f->must_save || f->must_save_again ||
 	    (f->saved.index < to_forget && to_forget <= f->submitted) ||
 	    f->saved.index + 1 < history_first(machine_history(n->machine)))
 		return true;
@@ -324,11 +326,15 @@ save_tick(struct node *n)
 	struct feed *f = n->feed;
 	struct feed_job *j;
 
+	/* The file may be damaged, so save even if nothing is new. */
+	if (n->is_state_wanted && !f->is_saving && f->stage == FEED_RUNNING)
+		f->must_save_again = true;
+	n->is_state_wanted = false;
 	if (f->machine->save == NULL || f->is_saving || f->diverged != 0 ||
 	    f->looks_for_skips || f->stage != FEED_RUNNING ||
-	    n->now_ms < f->save_ms || f->submitted <= f->saved.index ||
-	    !save_is_due(n))
+	    n->now_ms < f->save_ms || !save_is_due(n))
 		return;
+	f->must_save_again = false;
 	f->is_saving = true;
 	f->bytes = 0;
 	j = feed_job_new(n, FEED_SAVE, done_save);

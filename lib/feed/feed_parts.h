@@ -85,8 +85,9 @@ struct feed {
 	struct state_head saved;
 	bool is_saving;
 	bool must_save;
-	uint64_t save_ms; /* Not before this time. */
-	uint64_t bytes;   /* Size of the lines since the last save. */
+	bool must_save_again; /* Even the state that DIR/state should have. */
+	uint64_t save_ms;     /* Not before this time. */
+	uint64_t bytes;       /* Size of the lines since the last save. */
 	/* feed_restore.c */
 	struct restoring *restoring;
 	bool has_asked;

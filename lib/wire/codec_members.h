@@ -41,6 +41,7 @@
 #define VERSION_AUTHORS 5
 #define VERSION_HEADS   5 /* Erasures record hashes: wire/chain.h. */
 #define VERSION_FENCE   6
+#define VERSION_STATES  6 /* A backup can have the state of a machine. */
 
 /* 16 hex digits, made with a data directory, and a NUL. */
 #define MEMBER_INCARNATION 17

@@ -1,0 +1,26 @@
+/* with_state.h - add the saved state of the machine to a backup.
+ *
+ * Once entries are forgotten, a machine cannot start from the others alone.
+ * Only a client that asks gets the state: members and released programs do not
+ * know such snapshots. */
+
+#ifndef SNAPSHOTS_WITH_STATE_H
+#define SNAPSHOTS_WITH_STATE_H
+
+#include "node/node.h"
+
+/* Whether `r` asks for the state, and this member has a machine. */
+bool with_state_is_asked(const struct node *n, const struct inbound_request *r);
+
+/* Add the state in `dir` to `source`, if that needs one. Slow; any thread.
+ * RK_ABSENT: it is newer than the snapshot. RK_REJECTED: there is none that
+ * fits. */
+RK_CHECKED enum rk_code with_state_add(const char *dir,
+				       struct snapshot_source *source,
+				       struct rk_error *err);
+
+/* After RK_REJECTED: answer `r`, and have the machine save its state again. */
+void with_state_refuse(struct node *n, struct inbound_request *r,
+		       const struct rk_error *err);
+
+#endif /* SNAPSHOTS_WITH_STATE_H */
