@@ -7,6 +7,7 @@
 #include "base/mem.h"
 #include "node/reply.h"
 #include "snapshots/fetch.h"
+#include "snapshots/with_state.h"
 #include "wire/fields.h"
 
 /* Bytes that a stream reads at a time. */
@@ -157,6 +158,7 @@ struct open_job {
 	struct inbound_request *request;
 	struct log_end last; /* index 0: the newest. */
 	struct snapshot_source *source;
+	bool with_state;
 };
 
 static enum rk_code
@@ -172,7 +174,9 @@ run_open(void *job, const char *dir, struct rk_error *err)
 		o->last = h.meta.last;
 		snapshot_header_close(&h);
 	}
-	return snapshot_source_open(dir, o->last, &o->source, err);
+	if (snapshot_source_open(dir, o->last, &o->source, err))
+		return err->code;
+	return o->with_state ? with_state_add(dir, o->source, err) : RK_OK;
 }
 
 /* Send the snapshot from the requested offset. The stream takes o->source. */
@@ -238,6 +242,8 @@ done_open(struct node *n, void *job, struct rk_error *err)
 
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
+	else if (err->code == RK_REJECTED && o->with_state)
+		with_state_refuse(n, o->request, err);
 	else if (err->code)
 		reply_problem(n, o->request,
 			      err->code == RK_ABSENT ? PROBLEM_NOT_FOUND
@@ -260,5 +266,6 @@ fetch_one(struct node *n, struct inbound_request *r, const char *id)
 			      "there is no snapshot %.80s", id);
 		return;
 	}
+	o.with_state = with_state_is_asked(n, r);
 	node_submit(n, run_open, done_open, &o, sizeof o);
 }
