@@ -311,4 +311,13 @@ rk_index keys_conflict_index(const struct client *c, enum rk_code rc);
 /* Set a result that the caller may not want: `to` may be NULL. */
 void keys_set_index(rk_index *to, rk_index index);
 
+/* ---- client_snapshot.c ---- */
+
+/* As rk_client_snapshot_save(), but the snapshot may lack a state that it
+ * needs. */
+RK_CHECKED enum rk_code
+snapshot_save(struct client *c, const char *id,
+	      bool (*piece)(void *user, const void *data, size_t len),
+	      void *user, struct rk_error *err);
+
 #endif /* CLIENT_CLIENT_H */

@@ -378,7 +378,7 @@ fetch(struct client *c, const char *id, bool no_failover, struct download *d,
 		.idle_ms = SAVE_IDLE_MS};
 	enum rk_code rc;
 
-	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
+	snprintf(path, sizeof path, "/v1/snapshots/%s?state=1", id);
 	rc = client_call(c, &request, &deadline, err);
 	if (rc || !c->reply.was_cut)
 		return rc;
@@ -386,7 +386,7 @@ fetch(struct client *c, const char *id, bool no_failover, struct download *d,
 	if (c->reply.etag[0] != '"')
 		return cut_off(d, "the reply has no strong ETag to resume with",
 			       err);
-	snprintf(path, sizeof path, "/v1/snapshots/%.*s",
+	snprintf(path, sizeof path, "/v1/snapshots/%.*s?state=1",
 		 (int)strcspn(c->reply.etag + 1, "\""), c->reply.etag + 1);
 	return resume_download(c, d, path, err);
 }
@@ -417,16 +417,13 @@ fetch_current(struct client *c, struct download *d, struct rk_error *err)
 }
 
 enum rk_code
-rk_client_snapshot_save(struct rk_client *client, const char *id,
-			bool (*piece)(void *user, const void *data, size_t len),
-			void *user, struct rk_error *err)
+snapshot_save(struct client *c, const char *id,
+	      bool (*piece)(void *user, const void *data, size_t len),
+	      void *user, struct rk_error *err)
 {
-	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct download d = {.c = c, .piece = piece, .user = user};
 	enum rk_code rc;
 
-	if (c == NULL)
-		return err->code;
 	rc = id != NULL ? fetch(c, id, false, &d, err)
 			: fetch_current(c, &d, err);
 	if (!rc && d.is_refused)

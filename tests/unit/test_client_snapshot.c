@@ -45,7 +45,8 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 
 	m->fetches++;
 	m->dropped = m->forgets;
-	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3", m->taken);
+	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3?state=1",
+		 m->taken);
 	assert_string_equal(r->path, path);
 	if (!m->has_no_ranges && fake_header(r, "Range", range, sizeof range))
 		from = strtoul(range + strlen("bytes="), NULL, 10);

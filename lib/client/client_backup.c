@@ -1,0 +1,163 @@
+/* client_backup.c - save a snapshot from which a machine can start.
+ *
+ * Once entries are forgotten, a snapshot must have the state of the machine, if
+ * the cluster has one. A member without a machine sends none, nor does an older
+ * member, and neither says so. So ask the members whether they have machines,
+ * and go to one that can send its state. */
+
+#include "client/client.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "wire/codec_members.h"
+
+/* The pause before the members are asked again. */
+#define RETRY_MS 100
+
+struct backup {
+	struct rk_client *client;
+	bool (*piece)(void *user, const void *data, size_t len);
+	void *user;
+	bool has_begun;          /* `piece` was called. */
+	struct rk_error refusal; /* Why it was not; or RK_OK. */
+};
+
+/* What the members that answer say of their machines. */
+struct machines {
+	rk_id any; /* One that has a machine; or 0. */
+	size_t count;
+	char senders[LIMIT_MEMBERS][LIMIT_URL_BYTES]; /* Of its state. */
+};
+
+/* False if no member that could have a machine has answered. */
+static bool
+note_machines(const struct rk_cluster_status *status, struct machines *found)
+{
+	const struct rk_member_status *m = status->members;
+	bool is_known = false;
+	char text[24];
+
+	for (; m < status->members + status->count; m++) {
+		if (!m->reachable || m->witness ||
+		    strcmp(m->role, "repairing") == 0)
+			continue;
+		is_known = true;
+		if (!rk_member_value(m, "machine_done", text, sizeof text))
+			continue;
+		found->any = m->id;
+		if (m->knows >= VERSION_STATES && found->count < LIMIT_MEMBERS)
+			memcpy(found->senders[found->count++], m->address,
+			       LIMIT_URL_BYTES);
+	}
+	return is_known;
+}
+
+static enum rk_code
+ask_machines(struct rk_client *client, struct machines *found,
+	     struct rk_error *err)
+{
+	struct rk_cluster_status *status;
+	bool is_known;
+
+	found->any = found->count = 0;
+	if (rk_client_status(client, &status, err))
+		return err->code;
+	is_known = note_machines(status, found);
+	rk_cluster_status_free(status);
+	if (is_known)
+		return RK_OK;
+	return error_set(err, RK_UNREACHABLE,
+			 "no member has said whether it has a machine");
+}
+
+/* Whether the snapshot with this header has forgotten entries, and no state. */
+static bool
+may_lack_state(const void *header, size_t len)
+{
+	static const char format[] = "{\"format\":2,", begin[] = ",\"begin\":{";
+	const char *newline = memchr(header, '\n', len);
+
+	if (newline != NULL)
+		len = (size_t)(newline - (const char *)header);
+	return len >= strlen(format) &&
+	       memcmp(header, format, strlen(format)) == 0 &&
+	       memmem(header, len, begin, strlen(begin)) != NULL;
+}
+
+static enum rk_code
+check_has_no_machine(struct rk_client *client, struct rk_error *err)
+{
+	struct machines found;
+
+	if (ask_machines(client, &found, err))
+		return err->code;
+	if (found.any == 0)
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "a backup needs the machine's state, as entries are "
+		  "forgotten, and the member has sent none");
+	return error_hint(err, "nothing was saved. %s member %" PRIu64,
+			  found.count > 0 ? "Ask" : "Upgrade", found.any);
+}
+
+/* The first piece is the header. */
+static bool
+on_piece(void *user, const void *data, size_t len)
+{
+	struct backup *b = user;
+
+	if (!b->has_begun && may_lack_state(data, len)) {
+		b->refusal.code = check_has_no_machine(b->client, &b->refusal);
+		if (b->refusal.code)
+			return false;
+	}
+	b->has_begun = true;
+	return b->piece(b->user, data, len);
+}
+
+/* Whether to try again, after `tries` attempts. Moves c->at to the next member
+ * that can send a state. */
+static bool
+choose_next(struct client *c, const struct backup *b, size_t tries)
+{
+	struct rk_error ignored;
+	struct machines found;
+
+	if (b->refusal.code == RK_UNREACHABLE)
+		return true; /* The members may be busy. */
+	if ((b->refusal.code != RK_REJECTED && c->reply.status != 409) ||
+	    ask_machines(b->client, &found, &ignored) || found.count == 0)
+		return false;
+	c->at = client_endpoint(c, found.senders[tries % found.count], c->at);
+	return true;
+}
+
+enum rk_code
+rk_client_snapshot_save(struct rk_client *client, const char *id,
+			bool (*piece)(void *user, const void *data, size_t len),
+			void *user, struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	struct backup b = {.client = client, .piece = piece, .user = user};
+	struct client_deadline deadline;
+	struct rk_error last;
+	size_t tries = 0;
+
+	if (c == NULL)
+		return err->code;
+	deadline = client_deadline_begin(c);
+	while (snapshot_save(c, id, on_piece, &b, &last)) {
+		if (id != NULL || b.has_begun || c->is_cancelled ||
+		    clock_now_ms() >= deadline.end_ms ||
+		    !choose_next(c, &b, tries++)) {
+			*err = b.refusal.code ? b.refusal : last;
+			return err->code;
+		}
+		b.refusal.code = RK_OK;
+		client_pause(c, RETRY_MS, &deadline);
+	}
+	return RK_OK;
+}
