@@ -27,3 +27,29 @@ damage() { # FILE TEXT
 	at=$(grep -abom 1 -- "$2" "$1" | head -n 1)
 	printf X | dd of="$1" bs=1 seek="${at%%:*}" conv=notrunc status=none
 }
+
+# Start COUNT members whose program adds up the entries, and can save the sum.
+start_counting() { # COUNT [OPTION...]
+	local exports
+	cat >count <<-'END'
+		sum=0
+		while read -r word file; do
+			case $word in
+			save) echo "$sum" >"$file" ;;
+			load) read -r sum <"$file" ;;
+			*) sum=$((sum + word)) ;;
+			esac
+			echo "$sum"
+		done
+	END
+	exports=$(raft-cluster up -n "$1" \
+		-o "--save='save %f' --load='load %f' ${*:2}" -- sh "$PWD/count") || return
+	eval "$exports"
+}
+
+# Make the sum 200, and forget the entries of most of it.
+count_and_forget() {
+	yes 1 | head -n 190 | raft-append --print=none
+	wait_for raft-forget --yes --before=150
+	yes 1 | head -n 10 | raft-append --print=none
+}

@@ -1,0 +1,129 @@
+#!/usr/bin/env bats
+#
+# Once entries are forgotten, a program comes back only with its saved state.
+
+load helpers
+load restore
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	[ -z "$other" ] || kill "$other" 2>/dev/null || true
+	cluster_stop
+}
+
+has_forgotten() { # ID
+	holds '.begin.index > 1' "$RAFT_CLUSTER_DIR/$1/snapshot/header"
+}
+
+# Whether member ID has a state from which its program could start.
+has_state() { # ID
+	[ "$(head -n 1 "$RAFT_CLUSTER_DIR/$1/state" | cut -d ' ' -f 2)" -ge 149 ]
+}
+
+@test "restore: a program comes back from a backup, and from a survivor" {
+	start_counting 3
+	count_and_forget
+	raft-snapshot save -q -o - | cat >backup
+	wait_for applied_by 2 "$(field_of "$(leader_id)" last)"
+	wait_for has_state 2
+	raft-cluster kill all
+	cp -a "$RAFT_CLUSTER_DIR/2" survivor
+	restore_from backup
+	[ "$(raft-append 1)" = 201 ]
+	restore_from survivor
+	[ "$(raft-append 2)" = 202 ]
+}
+
+@test "restore: a backup has a state only if it needs one, and not as entries" {
+	start_counting 1
+	raft-append --print=none 0
+	raft-snapshot save -q -o early
+	head -n 1 early | holds '.format == 1'
+	count_and_forget
+	raft-snapshot save -q -o backup
+	head -n 1 backup | holds '.format == 3 and .size > .entries.size'
+	raft-dump -J --all >entries
+	raft-snapshot extract backup | cmp - entries
+	raft-dump -J --all backup | cmp - entries
+	# Other members, and older programs, do not ask for it.
+	curl -sSf -o plain "$(url_of 1)/v1/snapshots/latest"
+	head -n 1 plain | holds '.format == 2'
+	# A download can be resumed within the state.
+	head -c -100 backup >part
+	curl -sSf -C - -o part "$(url_of 1)/v1/snapshots/latest?state=1"
+	cmp part backup
+
+	head -c -40 backup >short
+	damage backup rk-state
+	for file in backup short; do
+		run -9 raft-snapshot inspect --verify "$file"
+		run -9 raft-snapshot restore "$file" -D new --id=1 --members=1=127.0.0.1:7401
+		[ ! -e new ]
+	done
+}
+
+@test "restore: a member whose state is damaged saves another for the backup" {
+	start_counting 1
+	count_and_forget
+	damage "$RAFT_CLUSTER_DIR/1/state" rk-state
+	raft-snapshot save -q -o backup
+	restore_from backup
+	[ "$(raft-append 0)" = 200 ]
+}
+
+@test "restore: a backup is not taken from a member without the program" {
+	start_counting 3
+	count_and_forget
+	raft-cluster kill 1
+	raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 -l "$(url_of 1 | cut -d / -f 3)" \
+		--cluster="$(tr ' ' = <"$RAFT_CLUSTER_DIR/members" | paste -sd ,)" \
+		2>plain.trace 3>&- &
+	other=$!
+	wait_for has_forgotten 1
+	wait_for raft-dump -e "$(url_of 1)" -n 1
+	run -7 raft-snapshot save --stale -e "$(url_of 1)" -o backup
+	[[ $output == *"needs the machine's state"*'Ask member '[23]* ]]
+	[ ! -e backup ]
+	raft-snapshot save -q -e "$(url_of 1)" -o backup
+	head -n 1 backup | holds '.format == 3'
+}
+
+@test "restore: a directory whose program could not start is refused" {
+	start_counting 1
+	count_and_forget
+	raft-cluster down
+	mv "$RAFT_CLUSTER_DIR/1" old
+	make=(raft-snapshot restore old -D new --id=1 --members=1=127.0.0.1:7401)
+	cp old/state suspect
+	damage old/state rk-state
+	run -9 "${make[@]}"
+	[[ $output == *'its machine needs a state'*'damaged header'* ]]
+	rm old/state
+	run -9 "${make[@]}"
+	[ ! -e new ]
+	cp suspect old/state.old
+	"${make[@]}"
+	cmp suspect new/state
+	# As the hint says.
+	rm -r new old/state.old old/program
+	"${make[@]}"
+}
+
+@test "restore: backups beside --keep have a state that fits" {
+	start_counting 1 --keep=1s
+	while [ ! -e enough ] && raft-append --print=none 1 1 1; do :; done 3>&- &
+	other=$!
+	wait_for has_forgotten 1
+	for n in {1..20}; do
+		raft-snapshot save -q -o "backup$n"
+		raft-snapshot restore "backup$n" -D "new$n" --id=1 --members=1=127.0.0.1:7401
+		[ -s "new$n/state" ]
+	done
+	touch enough
+	wait "$other"
+	restore_from backup20
+	[ "$(raft-append 0)" -gt 0 ]
+}
