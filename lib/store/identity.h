@@ -10,6 +10,9 @@
 #include "base/bytes.h"
 #include "core/types.h"
 
+/* Raise the format of a directory before anything is written there that older
+ * versions cannot parse. They then name the format; otherwise they report
+ * damage, and an operator may wipe a sound disk. */
 #define STORE_FORMAT 1
 
 /* The format of a witness's identity. Programs that do not know witnesses

@@ -28,7 +28,8 @@
  *
  * `"version":N` in a configuration is the version in use. A member that does
  * not know this version must stop; otherwise it would mistake new data for
- * damage. Members check this from version 2 on.
+ * damage. Members check this from version 2 on, but only after they have
+ * parsed their log: for a new kind of line, also see STORE_FORMAT.
  *
  * Version 3: the first entries of the log may be forgotten. Version 4: entries
  * may have keys. Version 5: a leader delivers delayed entries, retention may
