@@ -12,6 +12,8 @@ setup_file() {
 	cd "$BATS_TEST_TMPDIR"
 	SAFE=1 cluster_start 1
 	seq 1000 | raft-append --print=none
+	# Without a deletion it gets as far as the version of the cluster.
+	raft-lock -q db true
 	raft-cluster down
 	find "$RAFT_CLUSTER_DIR/1" -type f -exec md5sum {} + >before
 	fails env PATH="$OLD:$PATH" raft-cluster restart 1
