@@ -79,6 +79,7 @@ lock_index() {
 	start_and_save 3
 	hold
 	restore_from backup 1
+	wait_for has_ended "$lock"
 	lock_ends_with 123
 	grep 'another cluster has replaced the one that granted it' err
 }
@@ -101,6 +102,7 @@ lock_index() {
 		grep 'RAFT_IF no longer holds' said
 		[ "$(raft-dump --raw | xargs)" = 'first next' ]
 		kill -CONT "$lock"
+		wait_for has_ended "$lock"
 		lock_ends_with 123
 		restore_from backup
 		hold
