@@ -67,6 +67,9 @@ struct client_reply {
 	uint64_t retry_after_ms; /* 0: absent. */
 	uint64_t revoked;        /* From Raft-Revoked; 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */
+	uint64_t fence;          /* From Raft-Fence; 0: absent. */
+	/* The call has failed because another cluster answers instead. */
+	bool is_other_cluster;
 };
 
 enum client_use {
@@ -169,7 +172,10 @@ struct client_request {
 	bool no_failover;     /* Try only the endpoint at c->at. */
 	bool once;            /* Make only one attempt. */
 	bool is_slow;         /* An attempt may last until the deadline. */
-	uint64_t wait_ms;     /* How long the member may hold the request. */
+	/* Fail once all endpoints were tried, if only another cluster answers.
+	 */
+	bool ends_at_other_cluster;
+	uint64_t wait_ms; /* How long the member may hold the request. */
 	/* If not NULL, this callback receives the body of a 2xx reply in
 	 * pieces. It returns false to stop, which counts as RK_OK. If the
 	 * connection breaks after some data, the call returns RK_OK and sets
@@ -305,5 +311,14 @@ rk_index keys_conflict_index(const struct client *c, enum rk_code rc);
 
 /* Set a result that the caller may not want: `to` may be NULL. */
 void keys_set_index(rk_index *to, rk_index index);
+
+/* ---- client_snapshot.c ---- */
+
+/* As rk_client_snapshot_save(), but the snapshot may lack a state that it
+ * needs. */
+RK_CHECKED enum rk_code
+snapshot_save(struct client *c, const char *id,
+	      bool (*piece)(void *user, const void *data, size_t len),
+	      void *user, struct rk_error *err);
 
 #endif /* CLIENT_CLIENT_H */

@@ -392,7 +392,7 @@ download(struct client *c, const char *id, bool no_failover, struct download *d,
 		.idle_ms = SAVE_IDLE_MS};
 	enum rk_code rc;
 
-	snprintf(path, sizeof path, "/v1/snapshots/%s", id);
+	snprintf(path, sizeof path, "/v1/snapshots/%s?state=1", id);
 	rc = client_call(c, &request, &deadline, err);
 	if (rc || !c->reply.was_cut || d->refusal.code)
 		return rc;
@@ -400,7 +400,7 @@ download(struct client *c, const char *id, bool no_failover, struct download *d,
 	if (c->reply.etag[0] != '"')
 		return cut_off(d, "the reply has no strong ETag to resume with",
 			       err);
-	snprintf(path, sizeof path, "/v1/snapshots/%.*s",
+	snprintf(path, sizeof path, "/v1/snapshots/%.*s?state=1",
 		 (int)strcspn(c->reply.etag + 1, "\""), c->reply.etag + 1);
 	return resume_download(c, d, path, err);
 }
@@ -461,15 +461,12 @@ fetch_current(struct client *c, struct download *d, struct rk_error *err)
 }
 
 enum rk_code
-rk_client_snapshot_save(struct rk_client *client, const char *id,
-			bool (*piece)(void *user, const void *data, size_t len),
-			void *user, struct rk_error *err)
+snapshot_save(struct client *c, const char *id,
+	      bool (*piece)(void *user, const void *data, size_t len),
+	      void *user, struct rk_error *err)
 {
-	CLIENT_HELD struct client *c = client_begin(client, err);
 	struct download d = {.c = c, .piece = piece, .user = user};
 
-	if (c == NULL)
-		return err->code;
 	return id != NULL ? fetch(c, id, 0, &d, err)
 			  : fetch_current(c, &d, err);
 }

@@ -584,6 +584,10 @@ read_directory(struct node *n, struct recovery *r,
 		return err->code;
 	torn_open(n);
 	overwritten_open(n);
+	rc = file_find(path_join(n->dir, RESTORED_NAME).text, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	n->is_restored = !rc;
 	rc = try_repaired_log(n, r, err);
 	if (rc == RK_ABSENT)
 		rc = fill_gap(n, r, err);

@@ -7,6 +7,7 @@
 #include "base/error.h"
 #include "node/reply.h"
 #include "snapshots/fetch.h"
+#include "snapshots/with_state.h"
 #include "wire/fields.h"
 #include "wire/snapshot_check.h"
 
@@ -130,6 +131,7 @@ struct open_job {
 	struct log_end last; /* index 0: the newest. */
 	char tag[TAG_BYTES]; /* The one that it must have; "": any. */
 	struct snapshot_source *source;
+	bool with_state;
 };
 
 /* The bytes of a snapshot change if entries are forgotten or erased, so its
@@ -160,6 +162,8 @@ run_open(void *job, const char *dir, struct rk_error *err)
 		return err->code;
 	if (check_complete(snapshot_source_header(o->source), err))
 		return err->code = RK_ABSENT;
+	if (o->with_state && with_state_add(dir, o->source, err))
+		return err->code;
 	format_tag(o, tag);
 	if (o->tag[0] != '\0' && strcmp(o->tag, tag) != 0)
 		return error_set(err, RK_ABSENT,
@@ -244,6 +248,8 @@ done_open(struct node *n, void *job, struct rk_error *err)
 	o->downloads->opening--;
 	if (n->ending.is_closing)
 		; /* inbound_close() answers all open requests. */
+	else if (err->code == RK_REJECTED && o->with_state)
+		with_state_refuse(n, o->request, err);
 	else if (err->code)
 		refuse(n, o->request, err);
 	else
@@ -281,5 +287,6 @@ fetch_one(struct node *n, struct downloads *downloads,
 		return;
 	}
 	downloads->opening++;
+	o.with_state = with_state_is_asked(n, r);
 	node_submit(n, run_open, done_open, &o, sizeof o);
 }

@@ -10,6 +10,9 @@
 #include "base/bytes.h"
 #include "core/types.h"
 
+/* Raise the format of a directory before anything is written there that older
+ * versions cannot parse. They then name the format; otherwise they report
+ * damage, and an operator may wipe a sound disk. */
 #define STORE_FORMAT 1
 
 /* The format of a witness's identity. Programs that do not know witnesses
@@ -63,6 +66,11 @@ bool identity_is_founder(const struct identity *identity);
 /* Read the identity in `dir` without a lock. */
 RK_CHECKED enum rk_code identity_read(const char *dir, struct identity *found,
 				      struct rk_error *err);
+
+/* The same, but use the copy if identity_repair() would. Changes nothing. */
+RK_CHECKED enum rk_code identity_read_either(const char *dir,
+					     struct identity *found,
+					     struct rk_error *err);
 
 /* RK_REJECTED if a member uses the directory. Works on a read-only file
  * system. */

@@ -55,6 +55,10 @@ struct snapshot_header {
 	 * name it; else "". See offline/lineage.c. */
 	char incarnation[STORE_ID_TEXT];
 	rk_index everywhere; /* Only on a witness: see node/witness.h. */
+	/* Only in a backup: the size of the machine's state, which follows the
+	 * payload, and the checksum of both. */
+	uint64_t state_bytes;
+	uint32_t both_crc32c;
 };
 void snapshot_header_close(struct snapshot_header *h);
 bool snapshot_is_bare(const struct snapshot_header *h);
@@ -67,6 +71,9 @@ RK_CHECKED enum rk_code snapshot_header_erased(const struct snapshot_header *h,
 /* Convert the header to the public structure. */
 void snapshot_header_describe(const struct snapshot_header *h,
 			      struct rk_snapshot *s);
+
+/* The checksum of all between the header and the trailer. */
+uint32_t snapshot_body_crc32c(const struct snapshot_header *h);
 
 /* Where the payload ends in the history, and the checksum up to there. */
 uint64_t snapshot_end(const struct snapshot_header *h);
@@ -214,6 +221,10 @@ uint64_t snapshot_source_payload_offset(const struct snapshot_source *source);
  * payload. */
 uint64_t snapshot_source_history_offset(const struct snapshot_source *source,
 					uint64_t offset);
+/* Send the `bytes` in `fd`, a machine's state, after the payload. Takes `fd`.
+ */
+void snapshot_source_add_state(struct snapshot_source *source, int fd,
+			       uint64_t bytes, uint32_t crc);
 RK_CHECKED enum rk_code snapshot_source_read(struct snapshot_source *source,
 					     uint64_t offset, size_t max,
 					     struct bytes *out,

@@ -79,9 +79,10 @@ serve_piece(struct member *m, const struct fake_request *r, struct bytes *out)
 	is_old = m->fetches <= m->old;
 	is_trimmed = m->fetches <= m->trimmed;
 	is_resumed = fake_header(r, "Range", range, sizeof range);
-	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3", m->taken);
+	snprintf(path, sizeof path, "/v1/snapshots/%" PRIu64 "-3?state=1",
+		 m->taken);
 	assert_string_equal(r->path,
-			    is_resumed ? path : "/v1/snapshots/latest");
+			    is_resumed ? path : "/v1/snapshots/latest?state=1");
 	if (is_resumed && !m->has_no_ranges)
 		from = strtoul(range + strlen("bytes="), NULL, 10);
 	make_snapshot(m->taken - is_old, is_trimmed ? 4 : 5,
