@@ -10,6 +10,7 @@ load restore
 
 teardown() {
 	[ -z "$lock" ] || kill "$lock" 2>/dev/null || true
+	[ -z "$second_worker" ] || kill "$second_worker" 2>/dev/null || true
 	cluster_stop
 }
 
@@ -122,9 +123,11 @@ lock_index() {
 	# The second worker leaves the first its job.
 	seq 2 4 | raft-append -k job --print=none
 	raft-each -q --drain -k job -g group -- sh -c 'read -r n; echo "$n" >>jobs' 3>&- &
+	second_worker=$!
 	wait_for grep -x 4 jobs
 	echo >go
-	wait "$lock" $!
+	wait "$lock"
+	wait "$second_worker"
 	[ "$(sort jobs | xargs)" = '1 2 3 4' ]
 	raft-once -q nightly -- raft-append ran
 	raft-once -q nightly -- raft-append ran
