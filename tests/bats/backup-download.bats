@@ -214,6 +214,9 @@ print_lasting() {
 	find "$RAFT_CLUSTER_DIR/1/snapshot" -type f ! -name "$id.json" -delete
 	raft-snapshot restore "$RAFT_CLUSTER_DIR/1" -D new --id=1 --members=1=127.0.0.1:7401
 	rm -r "$RAFT_CLUSTER_DIR"/1/log/* "$RAFT_CLUSTER_DIR"/1/log.begun*
+	# Or the history, which has the same entries.
+	truncate -s "$(jq '.begin.offset + .size' "$RAFT_CLUSTER_DIR/1/snapshot/$id.json")" \
+		"$RAFT_CLUSTER_DIR"/1/history/*
 	run -9 raft-snapshot restore "$RAFT_CLUSTER_DIR/1" -D other --id=1 \
 		--members=1=127.0.0.1:7401
 	[[ $output == *'is incomplete'* ]]
