@@ -25,7 +25,9 @@ fill() {
 save_slowly() { # COMMAND [ARG...]
 	raft-snapshot save -o - 2>said | {
 		head -c 100000
-		"$@" >&2 && touch ran
+		if "$@" >&2; then
+			touch ran
+		fi
 		cat
 	} >backup.snap
 	status=${PIPESTATUS[0]}
