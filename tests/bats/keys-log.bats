@@ -126,8 +126,9 @@ has_forgotten() { # ID INDEX
 	seq 100 | raft-append --print=none
 	raft-forget --yes --before=50
 	[ "$(get 2 secret)" = topsecret ]
-	run -0 raft-forget --yes --erase "$index"
+	run -0 --separate-stderr raft-forget --yes --erase "$index"
 	[[ $output == "erased the data of 1 entry, 9 bytes" ]]
+	[[ $stderr == *'that includes 1 derived entry'* ]]
 	raft-append after
 	for id in 1 2 3; do
 		wait_for eval "! get $id secret"
