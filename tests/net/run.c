@@ -10,7 +10,7 @@
  *
  * In the end all members are killed or stopped, start again from their disks,
  * and take in a new one. What clients saw is compared with the disks before and
- * after that.
+ * after that, and so are the backups that were saved meanwhile.
  *
  * Prints a line of TAP without a number, and a tally. If it fails, or with
  * --verbose, all that the members and clients have written is copied to
@@ -29,6 +29,7 @@
 #include <unistd.h>
 
 #include "archive.h"
+#include "backups.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "leaders.h"
@@ -92,6 +93,7 @@ struct run {
 	uint64_t again_ms;  /* To start again, and to take in another one. */
 	struct history history;
 	struct archive archive;
+	struct backups backups;
 	struct replica replicas[MEMBERS_MOST];
 	size_t replica_count;
 	uint64_t violations[VIOLATION_COUNT];
@@ -220,6 +222,7 @@ torment(struct run *r)
 		begin(r, slot);
 		pass(r, 50, 500);
 		begin(r, 1 - slot);
+		backups_begin(&r->backups, &r->cluster);
 		pass(r, 500, 1500);
 		slot = prng_range(&r->prng, 0, SLOTS);
 		end(r, slot);
@@ -435,6 +438,19 @@ close_replicas(struct run *r)
 		replica_close(&r->replicas[--r->replica_count]);
 }
 
+static const struct replica *
+longest_replica(const struct run *r)
+{
+	const struct replica *longest = r->replicas;
+	size_t i;
+
+	for (i = 1; i < r->replica_count; i++) {
+		if (r->replicas[i].count > longest->count)
+			longest = &r->replicas[i];
+	}
+	return longest;
+}
+
 /* Hold what clients saw against the disks. All members are down. */
 static void
 compare(struct run *r, bool is_first)
@@ -450,6 +466,9 @@ compare(struct run *r, bool is_first)
 				     "that were forgotten or erased",
 				     r->replicas[i].id, r->replicas[i].left);
 	}
+	if (is_first)
+		backups_check(&r->backups, &r->cluster, &r->history,
+			      longest_replica(r));
 	check(&r->history, r->replicas, r->replica_count, on_violation, r);
 	if (is_first)
 		check_clocks(r);
@@ -510,10 +529,10 @@ print_tally(const struct run *r, uint64_t ms)
 	       ",\"late_failovers\":%" PRIu64 ",\"healing_ms\":%" PRIu64
 	       ",\"late_healings\":%d"
 	       ",\"restart_ms\":%" PRIu64 ",\"forgotten\":%" PRIu64
-	       ",\"erased\":%" PRIu64 "}",
+	       ",\"erased\":%" PRIu64 ",\"backups\":%zu}",
 	       r->last_term, r->terms, r->failovers.count, r->failovers.sum_ms,
 	       r->failovers.late_count, r->healed_ms, r->is_late, r->again_ms,
-	       r->archive.forgotten, r->archive.erased);
+	       r->archive.forgotten, r->archive.erased, r->backups.restored);
 	printf(",\"faults\":{");
 	for (slot = 0; slot < SLOTS; slot++) {
 		if (r->plan.nemeses[slot] == NULL)
@@ -598,6 +617,7 @@ run(struct run *r)
 	torment(r);
 	is_well = heal(r);
 	load_stop(r);
+	backups_end(&r->backups, &r->cluster, is_well);
 	is_well = is_well && cluster_wait_level(&r->cluster, PATIENCE_MS);
 	nap_ms(HISTORY_MS);
 	cluster_stop(&r->cluster, r->plan.is_tidy ? SIGTERM : SIGKILL);
