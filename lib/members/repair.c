@@ -422,6 +422,18 @@ would_drop(const struct log_salvaged *s, struct log_end owed)
 	return s->seen > s->whole.index && !vote_may_grant(owed, s->whole);
 }
 
+/* Whether a newer log, which ends at `end`, has all that this member knows to
+ * be committed. A later term does not show that: an even later leader may have
+ * committed the entries of an earlier one (thesis, 3.6.2). */
+static bool
+has_committed(const struct log_salvaged *s, const struct rk_member_status *m,
+	      struct log_end end)
+{
+	return end.index >= s->commit &&
+	       (m->commit >= s->commit || end.term == s->had.term ||
+		end.term >= s->hard_state.term);
+}
+
 /* Whether the log of `m` may replace this one: what it does not have is not
  * committed. */
 static bool
@@ -431,7 +443,7 @@ has_newer_log(const struct node *n, const struct log_salvaged *s,
 	struct log_end end;
 
 	return find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
-	       end.index >= s->commit &&
+	       has_committed(s, m, end) &&
 	       (is_leader(s, m) || vote_may_grant(owed, end));
 }
 

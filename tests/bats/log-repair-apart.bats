@@ -97,3 +97,51 @@ waits_for_member_2() {
 	all_are_whole
 	fails grep 'snapshot$' "$RAFT_CLUSTER_DIR/1.trace"
 }
+
+# Member 1 hears of an election in term 9, which the candidate cannot win.
+ask_1_for_a_vote() {
+	jq -c '{cluster, from: 2, to: 1, incarnation, protocol: 1, type: "vote", term: 9,
+		stream: 0, request: 1, pre: false, transfer: true, last_index: 1, last_term: 1}' \
+		"$RAFT_CLUSTER_DIR/2/identity.json" |
+		curl -sS --data-binary @- -H 'Content-Type: application/json' \
+			"$(url_of 1)/v1/peer/vote"
+}
+
+# Member ID leads, and appends the lines of FILE after member 2 is killed.
+append_alone() { # ID FILE
+	raft-cluster kill 2
+	raft-append -e "$(url_of "$1")" <"$2" 3>&- &
+	wait_for grep -qaF "$(tail -n 1 "$2")" "$RAFT_CLUSTER_DIR/$1"/log/*.seg
+	kill -9 "$!"
+}
+
+# Figure 8 of the Raft paper: entries of an old term are committed late, and a member that
+# was away has others there, of a later term. That takes five members and exact timing, so
+# the two directories are made one after the other.
+@test "repair apart: a log with a later term may lack what is committed" {
+	cluster_start 3 "$STEADY"
+	fill
+	lead_by 1
+	raft-cluster kill 3
+	cp -a "$RAFT_CLUSTER_DIR/2" early
+	printf 'kept %d %9000s\n' 1 x 2 x 3 x 4 x 5 x | raft-append --print=none
+	seq -f 'later %g.' 5 >later
+	append_alone 1 later
+	ask_1_for_a_vote | holds '.term == 9'
+	raft-cluster down
+
+	rm -r "$RAFT_CLUSTER_DIR/2"
+	mv early "$RAFT_CLUSTER_DIR/2"
+	raft-cluster restart 2
+	raft-cluster restart 3
+	lead_by 3
+	seq -f 'other %g.' 20 >other
+	append_alone 3 other
+	raft-cluster restart 3
+
+	spoil_both 1 'kept 5'
+	cp -a "$RAFT_CLUSTER_DIR/1/log" before
+	raft-cluster restart 1
+	wait_for says 1 'had by members 1, 3; waiting for member 2'
+	diff -r before "$RAFT_CLUSTER_DIR/1/log"
+}
