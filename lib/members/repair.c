@@ -12,6 +12,7 @@
 #include "core/configuration.h"
 #include "members/members.h"
 #include "members/repair_parts.h"
+#include "node/overwritten.h"
 #include "node/put_back.h"
 
 /* The pause between two rounds of requests. */
@@ -551,14 +552,40 @@ go_on(struct node *n, const struct log_salvaged *s, const struct survey *v,
 	return true;
 }
 
+/* A copy or a snapshot is about to replace entries. Save those that the others
+ * may have given up, as a member that runs does. */
+static enum rk_code
+save_given_up(struct node *n, struct rk_error *err)
+{
+	struct repair *r = n->repair;
+	struct bytes lines = {0};
+	enum rk_code rc;
+
+	if (r->torn_term <= r->saved_term)
+		return RK_OK;
+	r->saved_term = r->torn_term;
+	rc = log_salvage_read_uncommitted(r->salvage, r->torn_term, &lines,
+					  err);
+	if (!rc)
+		rc = overwritten_save(n, (struct slice){lines.data, lines.len},
+				      err);
+	bytes_close(&lines);
+	return rc;
+}
+
 /* All members that may have lines were asked. True: the repair is over. */
 static bool
 end_round(struct node *n, const struct log_salvaged *s)
 {
 	struct repair *r = n->repair;
 	struct survey v = take_survey(n, s);
+	struct rk_error err;
 	struct log_end owed;
 
+	if (save_given_up(n, &err)) {
+		n->ending.fatal = err;
+		return true;
+	}
 	if (find_debt(n, s, &v, &owed) &&
 	    (!would_drop(s, owed) || replace_log(n, s, owed)) &&
 	    go_on(n, s, &v, owed))

@@ -159,6 +159,8 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 	} while (!rc && body.len > len && body.len < REPAIR_LINES_BYTES);
 	if (rc)
 		body.len = len;
+	if (n->self.torn_term != 0)
+		inbound_add_number(r, "Raft-Torn-Term", n->self.torn_term);
 	if (rc && rc != RK_ABSENT && len == 0)
 		reply_problem(n, r, PROBLEM_INTERNAL, NULL, "%s", err.text);
 	else

@@ -30,6 +30,19 @@ ask(struct node *n, const struct rk_member_status *m,
 	n->repair->call = node_ask(n, request);
 }
 
+/* The number in a header of a successful reply; false: there is none. */
+static bool
+read_number(struct outbound_call *call, const struct outbound_reply *reply,
+	    const char *name, uint64_t *number)
+{
+	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
+				   ? outbound_reply_header(call, name)
+				   : NULL;
+
+	return text != NULL &&
+	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, number);
+}
+
 /* ---- lines for the holes ---- */
 
 static void
@@ -37,14 +50,10 @@ on_lines(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
 	struct repair *r = user;
-	const char *text = reply->outcome == OUTBOUND_OK && reply->status == 200
-				   ? outbound_reply_header(call, "Raft-Commit")
-				   : NULL;
 	uint64_t taken = 0;
 	rk_index commit;
 
-	if (text != NULL &&
-	    bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, &commit))
+	if (read_number(call, reply, "Raft-Commit", &commit))
 		taken = log_salvage_offer(r->salvage, reply->body, commit);
 	r->taken += taken;
 	r->turn += taken == 0;
@@ -119,8 +128,10 @@ on_copy(void *user, struct outbound_call *call,
 	struct log_copy *c = &r->copy;
 	const struct rk_member_status *m;
 	int status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
+	rk_term term;
 
-	(void)call;
+	if (read_number(call, reply, "Raft-Torn-Term", &term))
+		r->torn_term = term;
 	r->call = NULL;
 	m = &r->found->members[c->turn];
 	if (status == 200 && c->lines.len < COPY_MOST_BYTES &&

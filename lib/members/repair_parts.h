@@ -47,6 +47,9 @@ struct repair {
 	struct log_copy copy;
 	struct repair_need need;
 	bool is_need_postponed;
+	/* The member whose log is copied has this torn_term (node/torn.h). */
+	rk_term torn_term;
+	rk_term saved_term; /* Entries up to this term are saved. */
 	struct outbound_call *call;
 	uint64_t next_ms; /* When the next round begins. */
 	char trouble[TORN_TEXT_BYTES];

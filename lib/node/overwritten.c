@@ -100,31 +100,28 @@ first_replaced(const struct node *n, const struct message *m)
 	return commit + 1;
 }
 
-/* Whether a client has written any of the lines. */
-static bool
-has_writes(struct slice lines)
+enum rk_code
+overwritten_save(struct node *n, struct slice lines, struct rk_error *err)
 {
-	struct line line = {0};
-
-	for (; lines.len > 0 && line_step(lines.data, lines.len, &line);
-	     lines.data += line.len, lines.len -= line.len) {
-		if (line.type != RK_ENTRY_NOOP)
-			return true;
-	}
-	return false;
-}
-
-static enum rk_code
-write_file(struct node *n, rk_index from, struct slice lines,
-	   struct rk_error *err)
-{
-	struct log_end last = core_last(n->core);
 	struct overwritten *o = &n->overwritten;
+	struct line line = {0};
 	char name[sizeof o->name];
+	bool has_writes = false;
+	rk_index first = 0;
+	size_t at;
 
+	for (at = 0; at < lines.len &&
+		     line_step(lines.data + at, lines.len - at, &line);
+	     at += line.len) {
+		if (first == 0)
+			first = line.index;
+		has_writes |= line.type != RK_ENTRY_NOOP;
+	}
+	if (!has_writes)
+		return RK_OK;
 	snprintf(name, sizeof name,
-		 PREFIX "%" PRIu64 "-%" PRIu64 "-%" PRIu64 SUFFIX, from,
-		 last.index, last.term);
+		 PREFIX "%" PRIu64 "-%" PRIu64 "-%" PRIu64 SUFFIX, first,
+		 line.index, line.term);
 	if (file_replace(n->dir, name, lines, err))
 		return err->code;
 	memcpy(o->name, name, sizeof name);
@@ -148,9 +145,9 @@ save(struct node *n, rk_index from, struct rk_error *err)
 		rc = node_read_lines(n, next, to, SIZE_MAX, &lines, &next, err);
 	if (rc == RK_CORRUPT)
 		node_retire(n, err);
-	if (!rc && has_writes((struct slice){lines.data, lines.len}))
-		rc = write_file(n, from, (struct slice){lines.data, lines.len},
-				err);
+	if (!rc)
+		rc = overwritten_save(n, (struct slice){lines.data, lines.len},
+				      err);
 	bytes_close(&lines);
 	return rc;
 }

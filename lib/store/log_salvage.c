@@ -857,6 +857,22 @@ log_salvage_read(struct log_salvage *s, rk_index from, size_t max_bytes,
 	return read_lines(s, &from, max_bytes, out, err);
 }
 
+enum rk_code
+log_salvage_read_uncommitted(struct log_salvage *s, rk_term term,
+			     struct bytes *out, struct rk_error *err)
+{
+	rk_index from = s->commit + 1;
+	const struct span *span;
+
+	while ((span = find_span(s, from)) != NULL && span->term <= term) {
+		if (read_span(s, span, from > span->first ? from : span->first,
+			      out, err))
+			return err->code;
+		from = span_last(span) + 1;
+	}
+	return RK_OK;
+}
+
 /* ---- filling holes ---- */
 
 /* Read the next one of consecutive lines, of a log or a history. An entry whose

@@ -12,12 +12,14 @@ tear_last_write() {
 		"$RAFT_CLUSTER_DIR"/2/log/*.seg
 }
 
-# Only member 1 has the entry `paid` whole. Start the others with the OPTIONS.
+# Only member 1 has the entry `paid` whole, behind the lines of `before_paid` if that file
+# exists. Start the others with the OPTIONS.
 start_without_member_1() { # [OPTION...]
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	wait_for reply_holds "$(url_of 2)/v1/members" '.committed and .witness["3"]'
 	fill
-	echo 'paid 100 euro' >paid
+	[ ! -e before_paid ] || cp before_paid paid
+	echo 'paid 100 euro' >>paid
 	leave_uncommitted paid "$@"
 	tear_last_write
 	raft-cluster restart 3
@@ -95,6 +97,16 @@ member_1_saves_the_entry() {
 	wait_for says 1 'cannot save entries that the leader would overwrite'
 	[ "$(field_of 1 last)" -eq "${index%%-*}" ]
 	rm -r "$RAFT_CLUSTER_DIR/1/overwritten-$index.ndjson"
+	member_1_saves_the_entry
+}
+
+@test "torn write: a late server that must repair its log saves the entry, too" {
+	# Each line is long enough for a record of its own.
+	printf 'due %d %9000s\n' 1 x 2 x 3 x >before_paid
+	start_without_member_1 --torn-wait=1s
+	echo next | tee -a lines | raft-append --print=none
+	spoil_log 1 'due 2'
+	echo 'paid 100 euro' >paid
 	member_1_saves_the_entry
 }
 
