@@ -97,6 +97,37 @@ owe(struct node *n, struct log_end owed, struct rk_error *err)
 			    err);
 }
 
+/* This reads all of the history up to the snapshot. */
+static bool
+is_history_intact(const struct node *n)
+{
+	struct snapshot_header h;
+	struct rk_error ignored;
+	size_t skipped;
+
+	if (snapshot_newest(n->dir, true, &h, &skipped, &ignored))
+		return false;
+	snapshot_header_close(&h);
+	return skipped == 0;
+}
+
+static enum rk_code
+write_log(struct node *n, struct rk_error *err)
+{
+	struct log_salvage *salvage = n->repair->salvage;
+	bool keeps_old =
+		log_salvage_leaves_out(salvage) && !is_history_intact(n);
+
+	if (log_salvage_write(salvage, keeps_old, err))
+		return err->code;
+	if (keeps_old)
+		trace_line(n->trace, TRACE_WARNING,
+			   "the history is damaged, too, so the old segments "
+			   "stay as %s/log/*.torn-0; see raft-data(5)",
+			   n->dir);
+	return RK_OK;
+}
+
 /* Continue with the entries up to `whole`. */
 static enum rk_code
 finish(struct node *n, struct rk_error *err)
@@ -107,7 +138,7 @@ finish(struct node *n, struct rk_error *err)
 
 	if (r->is_torn && r->taken == 0)
 		return cut_torn_end(n, err);
-	rc = log_salvage_write(r->salvage, err);
+	rc = write_log(n, err);
 	/* A full disk must not keep a member down after a power cut. The
 	 * entries that were taken are committed, so others have them. */
 	if (rc == RK_REJECTED && r->is_torn)

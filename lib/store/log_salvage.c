@@ -66,6 +66,7 @@ struct log_salvage {
 	bool has_vote;
 	enum log_ending ending;
 	uint64_t batch; /* The last one that was applied. */
+	rk_index first; /* The first entry that was found; 0: none. */
 	rk_index seen;  /* As in struct log_salvaged. */
 	bool is_unreadable;
 };
@@ -664,8 +665,10 @@ scan_log(struct log_salvage *s, struct rk_error *err)
 	if (!rc)
 		rc = find_end(&c, err);
 	mem_free(c.pending);
-	if (s->count > 0)
+	if (s->count > 0) {
+		s->first = s->spans[0].first;
 		s->seen = span_last(&s->spans[s->count - 1]);
+	}
 	/* A read error may pass, and nothing says what is behind it. */
 	if (s->is_unreadable)
 		s->seen = s->ending == LOG_ENDING_LOST ? LIMIT_NUMBER
@@ -1146,6 +1149,12 @@ find_base(const struct log_salvage *s)
 	return (struct log_end){base.index, 0};
 }
 
+bool
+log_salvage_leaves_out(const struct log_salvage *s)
+{
+	return s->first != 0 && s->first <= find_base(s).index;
+}
+
 /* Write the entries up to `whole` and a proof to the new segment. */
 static enum rk_code
 copy_entries(struct log_salvage *s, struct log *log, rk_index whole,
@@ -1200,8 +1209,19 @@ write_segment(struct log_salvage *s, const char *path,
 	return failed ? err->code : RK_OK;
 }
 
+/* Take an old segment out of the log. With that name it is removed like the
+ * copy of a torn write, when entries are erased. */
+static enum rk_code
+retire_segment(const struct log_salvage *s, const char *name, bool keeps,
+	       struct rk_error *err)
+{
+	return keeps ? file_publish(s->files.dir.text, name,
+				    path_printf("%s.torn-0", name).text, err)
+		     : log_remove(s->dir, name, err);
+}
+
 enum rk_code
-log_salvage_write(struct log_salvage *s, struct rk_error *err)
+log_salvage_write(struct log_salvage *s, bool keeps_old, struct rk_error *err)
 {
 	struct path tmp = path_join(s->files.dir.text, LOG_ROLL_TMP_NAME);
 	char name[SEGMENT_NAME_BYTES];
@@ -1218,6 +1238,7 @@ log_salvage_write(struct log_salvage *s, struct rk_error *err)
 		(void)!file_unlink(tmp.text, &ignored);
 	for (i = 0; i < s->files.count && !rc; i++)
 		if (strcmp(s->files.files[i].name, name) != 0)
-			rc = log_remove(s->dir, s->files.files[i].name, err);
+			rc = retire_segment(s, s->files.files[i].name,
+					    keeps_old, err);
 	return !rc ? RK_OK : error_wrap(err, "repair the log");
 }

@@ -103,10 +103,15 @@ RK_CHECKED enum rk_code log_salvage_read_uncommitted(struct log_salvage *s,
 /* The newest configuration entry that is left; 0: none. */
 rk_index log_salvage_configuration(const struct log_salvage *s);
 
-/* Replace the log by one that ends at `whole`: all later entries are lost.
+/* Whether the new log will lack entries that the snapshot covers, as they come
+ * before a hole. Their only other copy is the history. */
+bool log_salvage_leaves_out(const struct log_salvage *s);
+
+/* Replace the log by one that ends at `whole`: all later entries are lost. With
+ * `keeps_old`, the old segments stay as NAME.torn-0.
  * After a crash in between, the log is salvaged again, with the same result.
  * RK_REJECTED: the disk is full, and nothing was changed. */
-RK_CHECKED enum rk_code log_salvage_write(struct log_salvage *s,
+RK_CHECKED enum rk_code log_salvage_write(struct log_salvage *s, bool keeps_old,
 					  struct rk_error *err);
 
 #endif /* STORE_LOG_SALVAGE_H */

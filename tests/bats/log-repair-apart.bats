@@ -145,3 +145,33 @@ append_alone() { # ID FILE
 	wait_for says 1 'had by members 1, 3; waiting for member 2'
 	diff -r before "$RAFT_CLUSTER_DIR/1/log"
 }
+
+# A member alone, whose snapshot has all lines, and whose log has lost line 30.
+spoil_log_before_snapshot() {
+	cluster_start 1
+	fill
+	raft-snapshot take
+	raft-cluster down
+	spoil_log 1 'line 30.'
+}
+
+@test "repair apart: entries before a hole go if the history has them" {
+	spoil_log_before_snapshot
+	raft-cluster restart 1
+	fails grep -rqaF 'line 10.' "$RAFT_CLUSTER_DIR/1/log"
+	all_are_whole
+}
+
+@test "repair apart: entries before a hole stay if the history is damaged" {
+	local history=$RAFT_CLUSTER_DIR/1/machine/history.ndjson at
+	spoil_log_before_snapshot
+	spoil 'line 10.' "$history"
+	raft-cluster restart 1
+	grep -q 'log/\*.torn-0' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for says 1 'the history is damaged'
+	grep -ahoF 'line 10.' "$RAFT_CLUSTER_DIR"/1/log/*.seg.torn-0 | tr -d '\n' >found
+	at=$(grep -boF 'Xine 10.' "$history")
+	dd if=found of="$history" bs=1 seek="${at%%:*}" conv=notrunc status=none
+	raft-cluster restart 1
+	all_are_whole
+}

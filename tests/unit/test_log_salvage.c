@@ -165,7 +165,7 @@ expect_repaired(struct life *l, rk_index first)
 	rk_index at = first;
 
 	assert_int_equal(log_salvage_state(l->salvage).missing_to, 0);
-	assert_int_equal(log_salvage_write(l->salvage, &f->err), RK_OK);
+	assert_int_equal(log_salvage_write(l->salvage, false, &f->err), RK_OK);
 	f->options.keeps_torn_end = true;
 	store_reopen(f);
 	assert_int_equal(f->last, l->now.last);
@@ -518,7 +518,8 @@ repair_that_a_crash_ended_is_done_again(void **state)
 	store_read_file(path, &old);
 	salvage(l);
 	assert_int_equal(offer(l, &l->now, 2), 1);
-	assert_int_equal(log_salvage_write(l->salvage, &l->f.err), RK_OK);
+	assert_int_equal(log_salvage_write(l->salvage, false, &l->f.err),
+			 RK_OK);
 	store_write_file(path, &old);
 	bytes_close(&old);
 	assert_int_equal(store_open_log(&l->f), RK_CORRUPT);
