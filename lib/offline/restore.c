@@ -38,6 +38,7 @@ struct target {
 
 /* The file to which the payload is copied. */
 struct copy {
+	const struct saved *from;
 	int fd;
 	uint64_t offset;
 	struct rk_error err;
@@ -53,6 +54,8 @@ copy_piece(void *user, const void *data, size_t len)
 	if (file_write(copy->fd, data, len, copy->offset, &copy->err))
 		return false;
 	copy->offset += len;
+	if (copy->from->is_scratch)
+		file_punch_hole(copy->from->fd, copy->offset);
 	return true;
 }
 
@@ -82,7 +85,8 @@ copy_newest(const struct source *from, int fd, struct rk_error *err)
 static enum rk_code
 copy_payload(struct saved *s, const char *path, struct rk_error *err)
 {
-	struct copy copy = {.fd = -1};
+	struct copy copy = {.from = s, .fd = -1};
+	struct rk_error ignored;
 	enum rk_code rc;
 
 	if (file_open(path, FILE_CREATE_NEW, &copy.fd, err))
@@ -97,6 +101,8 @@ copy_payload(struct saved *s, const char *path, struct rk_error *err)
 	if (!rc)
 		rc = file_sync(copy.fd, err);
 	file_close(copy.fd);
+	if (rc)
+		(void)!file_unlink(path, &ignored);
 	return rc;
 }
 

@@ -20,6 +20,7 @@ struct saved {
 	struct source source;       /* Of a directory, */
 	struct addresses addresses; /* and its newest members. */
 	int fd;
+	bool is_scratch; /* saved_take() frees what it has read of `fd`. */
 	char *name;
 	struct snapshot_header header;
 	struct rk_saved_info info;
