@@ -523,7 +523,13 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 	struct bytes text = {0};
 	char trouble[sizeof r->trouble];
 
-	if (s->missing_to != 0) {
+	if (r->need.index != 0) {
+		bytes_printf(&text,
+			     "%s does not give entry %" PRIu64 ", and a "
+			     "snapshot instead could not be fetched; see the "
+			     "trace",
+			     r->need.url, r->need.index);
+	} else if (s->missing_to != 0) {
 		name_missing(s, trouble, sizeof trouble);
 		bytes_printf(&text,
 			     "%s damaged, and whole at no member that "

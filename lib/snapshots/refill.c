@@ -136,6 +136,7 @@ store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 	if (rc)
 		return rc;
 	s = saved_of(handle);
+	s->is_scratch = true; /* The disk may have no room for two copies. */
 	if (strcmp(s->header.cluster, n->self.cluster) != 0)
 		rc = error_set(err, RK_DENIED,
 			       "the snapshot belongs to cluster %s",
