@@ -12,6 +12,7 @@
 #include "core/configuration.h"
 #include "members/members.h"
 #include "members/repair_parts.h"
+#include "node/overwritten.h"
 #include "node/put_back.h"
 
 /* The pause between two rounds of requests. */
@@ -96,6 +97,37 @@ owe(struct node *n, struct log_end owed, struct rk_error *err)
 			    err);
 }
 
+/* This reads all of the history up to the snapshot. */
+static bool
+is_history_intact(const struct node *n)
+{
+	struct snapshot_header h;
+	struct rk_error ignored;
+	size_t skipped;
+
+	if (snapshot_newest(n->dir, true, &h, &skipped, &ignored))
+		return false;
+	snapshot_header_close(&h);
+	return skipped == 0;
+}
+
+static enum rk_code
+write_log(struct node *n, struct rk_error *err)
+{
+	struct log_salvage *salvage = n->repair->salvage;
+	bool keeps_old =
+		log_salvage_leaves_out(salvage) && !is_history_intact(n);
+
+	if (log_salvage_write(salvage, keeps_old, err))
+		return err->code;
+	if (keeps_old)
+		trace_line(n->trace, TRACE_WARNING,
+			   "the history is damaged, too, so the old segments "
+			   "stay as %s/log/*.torn-0; see raft-data(5)",
+			   n->dir);
+	return RK_OK;
+}
+
 /* Continue with the entries up to `whole`. */
 static enum rk_code
 finish(struct node *n, struct rk_error *err)
@@ -106,7 +138,7 @@ finish(struct node *n, struct rk_error *err)
 
 	if (r->is_torn && r->taken == 0)
 		return cut_torn_end(n, err);
-	rc = log_salvage_write(r->salvage, err);
+	rc = write_log(n, err);
 	/* A full disk must not keep a member down after a power cut. The
 	 * entries that were taken are committed, so others have them. */
 	if (rc == RK_REJECTED && r->is_torn)
@@ -420,6 +452,18 @@ would_drop(const struct log_salvaged *s, struct log_end owed)
 	return s->seen > s->whole.index && !vote_may_grant(owed, s->whole);
 }
 
+/* Whether a newer log, which ends at `end`, has all that this member knows to
+ * be committed. A later term does not show that: an even later leader may have
+ * committed the entries of an earlier one (thesis, 3.6.2). */
+static bool
+has_committed(const struct log_salvaged *s, const struct rk_member_status *m,
+	      struct log_end end)
+{
+	return end.index >= s->commit &&
+	       (m->commit >= s->commit || end.term == s->had.term ||
+		end.term >= s->hard_state.term);
+}
+
 /* Whether the log of `m` may replace this one: what it does not have is not
  * committed. */
 static bool
@@ -429,7 +473,7 @@ has_newer_log(const struct node *n, const struct log_salvaged *s,
 	struct log_end end;
 
 	return find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
-	       end.index >= s->commit &&
+	       has_committed(s, m, end) &&
 	       (is_leader(s, m) || vote_may_grant(owed, end));
 }
 
@@ -477,7 +521,13 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 	struct bytes text = {0};
 	char trouble[sizeof r->trouble];
 
-	if (s->missing_to != 0) {
+	if (r->need.index != 0) {
+		bytes_printf(&text,
+			     "%s does not give entry %" PRIu64 ", and a "
+			     "snapshot instead could not be fetched; see the "
+			     "trace",
+			     r->need.url, r->need.index);
+	} else if (s->missing_to != 0) {
 		name_missing(s, trouble, sizeof trouble);
 		bytes_printf(&text,
 			     "%s damaged, and whole at no member that "
@@ -537,14 +587,40 @@ go_on(struct node *n, const struct log_salvaged *s, const struct survey *v,
 	return true;
 }
 
+/* A copy or a snapshot is about to replace entries. Save those that the others
+ * may have given up, as a member that runs does. */
+static enum rk_code
+save_given_up(struct node *n, struct rk_error *err)
+{
+	struct repair *r = n->repair;
+	struct bytes lines = {0};
+	enum rk_code rc;
+
+	if (r->torn_term <= r->saved_term)
+		return RK_OK;
+	r->saved_term = r->torn_term;
+	rc = log_salvage_read_uncommitted(r->salvage, r->torn_term, &lines,
+					  err);
+	if (!rc)
+		rc = overwritten_save(n, (struct slice){lines.data, lines.len},
+				      err);
+	bytes_close(&lines);
+	return rc;
+}
+
 /* All members that may have lines were asked. True: the repair is over. */
 static bool
 end_round(struct node *n, const struct log_salvaged *s)
 {
 	struct repair *r = n->repair;
 	struct survey v = take_survey(n, s);
+	struct rk_error err;
 	struct log_end owed;
 
+	if (save_given_up(n, &err)) {
+		n->ending.fatal = err;
+		return true;
+	}
 	if (find_debt(n, s, &v, &owed) &&
 	    (!would_drop(s, owed) || replace_log(n, s, owed)) &&
 	    go_on(n, s, &v, owed))

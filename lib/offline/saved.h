@@ -21,6 +21,7 @@ struct saved {
 	struct addresses addresses;  /* and its newest members. */
 	struct log_salvage *salvage; /* In place of its log; or NULL. */
 	int fd;
+	bool is_scratch; /* saved_take() frees what it has read of `fd`. */
 	char *name;
 	struct snapshot_header header;
 	struct rk_saved_info info;
