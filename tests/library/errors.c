@@ -177,6 +177,7 @@ administer(struct rk_client *c)
 	FILE *saved = fopen("saved", "w");
 	struct rk_own_snapshot own;
 	struct rk_recent *recent;
+	const char *lost;
 	rk_id id;
 	bool leads;
 
@@ -194,6 +195,7 @@ administer(struct rk_client *c)
 	KEPT(rk_client_member_remove(c, 9, true, NULL, e));
 	KEPT(rk_client_transfer(c, 1, true, &id, &id, e));
 	KEPT(rk_client_forget(c, &nothing, NULL, e));
+	KEPT(rk_client_forget_damaged(c, &nothing, NULL, &lost, e));
 	KEPT(rk_client_erase(c, &nothing, NULL, NULL, NULL, e));
 	KEPT(rk_client_snapshot_take(c, &own.snapshot, e));
 	KEPT(rk_client_snapshot_take_own(c, &own, e));
@@ -395,6 +397,7 @@ try_files(char **paths)
 	struct rk_saved *s;
 
 	KEPT(rk_saved_open(fd, "saved", &s, e));
+	KEPT(rk_saved_continues(s, s, e));
 	KEPT(rk_saved_read(s, NULL, NULL, e));
 	rk_saved_close(s);
 	close(fd);
