@@ -153,4 +153,8 @@
  * means reading and verifying its whole block. */
 #define LIMIT_SUMS_BLOCK_BYTES (1U << 20)
 
+/* The lines that a member sends for a repair: about a block, and at most. */
+#define LIMIT_PEER_LOG_BYTES       LIMIT_SUMS_BLOCK_BYTES
+#define LIMIT_PEER_LOG_REPLY_BYTES (2 * LIMIT_PEER_LOG_BYTES + LIMIT_LINE_BYTES)
+
 #endif /* BASE_LIMITS_H */

@@ -599,8 +599,9 @@ save_given_up(struct node *n, struct rk_error *err)
 	if (r->torn_term <= r->saved_term)
 		return RK_OK;
 	r->saved_term = r->torn_term;
-	rc = log_salvage_read_uncommitted(r->salvage, r->torn_term, &lines,
-					  err);
+	rc = log_salvage_read_across(r->salvage,
+				     log_salvage_state(r->salvage).commit + 1,
+				     r->torn_term, SIZE_MAX, &lines, err);
 	if (!rc)
 		rc = overwritten_save(n, (struct slice){lines.data, lines.len},
 				      err);

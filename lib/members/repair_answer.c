@@ -70,6 +70,17 @@ wanted_entry(const struct inbound_request *r)
 		       : 0;
 }
 
+static enum rk_code
+read_wanted(struct log_salvage *s, const struct inbound_request *r,
+	    struct bytes *out, struct rk_error *err)
+{
+	if (inbound_query(r, "holes") != NULL)
+		return log_salvage_read_across(s, wanted_entry(r), LIMIT_NUMBER,
+					       LIMIT_PEER_LOG_BYTES, out, err);
+	return log_salvage_read(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES, out,
+				err);
+}
+
 static void
 refuse(struct inbound_request *r, enum problem_kind kind, const char *detail)
 {
@@ -109,8 +120,7 @@ repair_handle(void *node, struct inbound_request *r)
 		inbound_reply(r, 200, "application/octet-stream", &body);
 	} else if (strcmp(path, "/v1/peer/log") != 0) {
 		refuse(r, PROBLEM_NO_LEADER, n->repair->trouble);
-	} else if (log_salvage_read(salvage, wanted_entry(r),
-				    REPAIR_LINES_BYTES, &body, &err)) {
+	} else if (read_wanted(salvage, r, &body, &err)) {
 		bytes_close(&body);
 		refuse(r, PROBLEM_INTERNAL, err.text);
 	} else {
@@ -126,7 +136,7 @@ static enum rk_code
 read_some(struct node *n, rk_index *from, struct bytes *out,
 	  struct rk_error *err)
 {
-	size_t room = REPAIR_LINES_BYTES - out->len;
+	size_t room = LIMIT_PEER_LOG_BYTES - out->len;
 	struct core_status s;
 	enum rk_code rc;
 
@@ -156,7 +166,7 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 	do {
 		len = body.len;
 		rc = read_some(n, &from, &body, &err);
-	} while (!rc && body.len > len && body.len < REPAIR_LINES_BYTES);
+	} while (!rc && body.len > len && body.len < LIMIT_PEER_LOG_BYTES);
 	if (rc)
 		body.len = len;
 	if (n->self.torn_term != 0)

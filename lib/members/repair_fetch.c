@@ -25,7 +25,7 @@ ask(struct node *n, const struct rk_member_status *m,
 	request.url = m->address;
 	request.lane = LANE_STATUS;
 	request.deadline_ms = FETCH_MS;
-	request.max_reply_bytes = 2 * REPAIR_LINES_BYTES + LIMIT_LINE_BYTES;
+	request.max_reply_bytes = LIMIT_PEER_LOG_REPLY_BYTES;
 	request.user = n->repair;
 	n->repair->call = node_ask(n, request);
 }

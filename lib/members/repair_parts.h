@@ -9,9 +9,6 @@
 #include "store/log_salvage.h"
 #include "wire/census.h"
 
-/* The approximate size of a reply with lines. */
-#define REPAIR_LINES_BYTES (1U << 20)
-
 /* Copies of the history behind the snapshot. The first is this member's. */
 struct histories {
 	uint8_t *copies[1 + LIMIT_MEMBERS];

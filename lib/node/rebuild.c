@@ -13,8 +13,9 @@
 /* The time limit for another member's copy. */
 #define FETCH_MS 30000
 
-/* This disk, an older snapshot, the log, and all that `addresses` may have. */
-#define COPIES_MOST (3 + 2 * LIMIT_MEMBERS)
+/* This disk, an older snapshot, the log, and the histories and the logs of all
+ * that `addresses` may have. */
+#define COPIES_MOST (3 + 2 * 2 * LIMIT_MEMBERS)
 
 /* The source of a copy that is no member's history. */
 #define FROM_LOG UINT64_MAX
@@ -41,6 +42,7 @@ struct rebuild {
 	size_t count;
 	const uint8_t *log; /* One of them; or NULL. */
 	size_t asked;       /* How many members were passed or asked. */
+	size_t logs_asked;  /* The same, for their logs. */
 	struct member_address other; /* The one that was asked last... */
 	bool lacks_route;            /* ...and is to be asked for lines. */
 	bool has_sent;               /* It has sent bytes. */
@@ -393,6 +395,90 @@ ask_next(struct rebuild *r)
 	return true;
 }
 
+/* ---- their logs ---- */
+
+/* Move `*at` to the line `index` in this disk's copy; false if it is not found.
+ * The indexes of successive calls rise. */
+static bool
+find_line(const struct rebuild *r, rk_index index, size_t *at)
+{
+	const struct slice own = {r->copies[0], r->len};
+	rk_index found;
+
+	while ((found = next_head(own, at)) != 0 && found < index)
+		++*at;
+	return found == index;
+}
+
+/* Add a copy with `lines` of another log, which may have holes. */
+static void
+put_other_lines(struct rebuild *r, struct slice lines)
+{
+	const rk_index applied = machine_applied(r->node->machine);
+	rk_index next = r->index;
+	uint64_t at = r->start;
+	size_t i, head = 0;
+	struct line line;
+
+	/* Not a source that confirms another: they may not be committed. */
+	add_copy(r, 0, mem_alloc(r->len, 1));
+	for (i = 0; i < lines.len && at < r->piece.to &&
+		    line_scan(lines.data + i, lines.len - i, false, &line) &&
+		    line.index <= applied;
+	     i += line.len) {
+		if (line.index != next) {
+			if (!find_line(r, line.index, &head))
+				continue;
+			at = r->piece.from + head;
+		}
+		at = put_line(r, lines.data + i, &line, at);
+		next = line.index + 1;
+	}
+}
+
+static void
+on_log(void *user, struct outbound_call *call,
+       const struct outbound_reply *reply)
+{
+	struct rebuild *r = user;
+
+	(void)call;
+	r->call = NULL;
+	if (reply->outcome == OUTBOUND_OK && reply->status == 200 &&
+	    reply->body.len > 0)
+		put_other_lines(r, reply->body);
+}
+
+/* Ask the next member for the lines in its log. A witness has no history, and a
+ * member that repairs its log may have lost it. False if all were asked. */
+static bool
+ask_next_log(struct rebuild *r)
+{
+	const struct node *n = r->node;
+	char path[128];
+	const struct outbound_request request = {
+		.url = r->other.url,
+		.path = path,
+		.lane = LANE_STATUS,
+		.deadline_ms = FETCH_MS,
+		.max_reply_bytes = LIMIT_PEER_LOG_REPLY_BYTES,
+		.user = r,
+		.done = on_log,
+	};
+
+	do {
+		if (r->index == 0 || r->logs_asked >= n->addresses.count)
+			return false;
+		r->other = n->addresses.members[r->logs_asked++];
+	} while (r->other.id == n->self.id || r->other.id == r->silent);
+	snprintf(path, sizeof path, "/v1/peer/log?holes=1&from=%" PRIu64,
+		 r->index);
+	r->call = node_ask(n, request);
+	return true;
+}
+
+/* ---- answering ---- */
+
 static bool
 query_place(struct inbound_request *r, const char *name, uint64_t *place)
 {
@@ -539,7 +625,7 @@ rebuild_step(struct rebuild *r, struct piece *piece, uint8_t **text)
 	if (merge_copies(piece, r->copies, r->count, *text))
 		return true;
 	mem_free(*text);
-	if (ask_next(r))
+	if (ask_next(r) || ask_next_log(r))
 		return false;
 	agreed = find_agreed(r);
 	*text = agreed != NULL ? mem_dup(agreed, r->len) : fill_holes(r);

@@ -861,13 +861,14 @@ log_salvage_read(struct log_salvage *s, rk_index from, size_t max_bytes,
 }
 
 enum rk_code
-log_salvage_read_uncommitted(struct log_salvage *s, rk_term term,
-			     struct bytes *out, struct rk_error *err)
+log_salvage_read_across(struct log_salvage *s, rk_index from, rk_term term,
+			size_t max_bytes, struct bytes *out,
+			struct rk_error *err)
 {
-	rk_index from = s->commit + 1;
 	const struct span *span;
 
-	while ((span = find_span(s, from)) != NULL && span->term <= term) {
+	while (out->len < max_bytes && (span = find_span(s, from)) != NULL &&
+	       span->term <= term) {
 		if (read_span(s, span, from > span->first ? from : span->first,
 			      out, err))
 			return err->code;

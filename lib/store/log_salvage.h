@@ -94,11 +94,12 @@ RK_CHECKED enum rk_code log_salvage_read(struct log_salvage *s, rk_index from,
 					 size_t max_bytes, struct bytes *out,
 					 struct rk_error *err);
 
-/* Append all lines up to `term` that are not known to be committed. */
-RK_CHECKED enum rk_code log_salvage_read_uncommitted(struct log_salvage *s,
-						     rk_term term,
-						     struct bytes *out,
-						     struct rk_error *err);
+/* The same, but skip holes, and end before a term later than `term`. */
+RK_CHECKED enum rk_code log_salvage_read_across(struct log_salvage *s,
+						rk_index from, rk_term term,
+						size_t max_bytes,
+						struct bytes *out,
+						struct rk_error *err);
 
 /* The newest configuration entry that is left; 0: none. */
 rk_index log_salvage_configuration(const struct log_salvage *s);

@@ -175,3 +175,22 @@ spoil_log_before_snapshot() {
 	raft-cluster restart 1
 	all_are_whole
 }
+
+@test "repair apart: a damaged log has what a damaged history lacks" {
+	cluster_start 3 --trailing-entries=0
+	fill
+	lead_by 2
+	raft-cluster kill 1
+	echo later | tee -a lines | raft-append --print=none
+	raft-snapshot take -e "$(url_of 2)"
+	wait_for compacted_by 2 60
+	raft-cluster kill 3
+	# Member 1 needs line 30 from a block of member 2, which needs line 50.
+	spoil_log 1 'line 30.'
+	: >"$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	spoil 'line 50.' "$RAFT_CLUSTER_DIR/2/machine/history.ndjson"
+	raft-cluster restart 1
+	echo last | tee -a lines | raft-append --print=none
+	raft-cluster restart 3
+	all_are_whole
+}
