@@ -4,8 +4,8 @@
  *   FILES   --removed---------------> SEGMENT   start a new segment
  *   SEGMENT --done------------------> SNAPSHOT  snapshot all older entries
  *   SNAPSHOT --taken----------------> LOG       remove the older segments
- *   LOG     --removed---------------> NOTE      remove DIR/erasing
- *   NOTE    --removed---------------> NOTHING */
+ *   LOG     --removed---------------> NOTE      remove forgotten lines, and
+ * then DIR/erasing NOTE    --removed---------------> NOTHING */
 
 #include "snapshots/erase.h"
 
@@ -445,8 +445,12 @@ erase_tick(struct node *n)
 		drop_log(n);
 		break;
 	case ERASING_LOG:
-		if (snapshot_has_compacted(n))
-			e->stage = ERASING_NOTE;
+		if (!snapshot_has_compacted(n))
+			break;
+		/* A forgotten line may be the original of an erased copy. */
+		if (e->is_used && n->settings.witness == 0)
+			snapshot_clear_forgotten(n);
+		e->stage = ERASING_NOTE;
 		break;
 	}
 }

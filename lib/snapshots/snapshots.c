@@ -65,6 +65,7 @@ struct snapshots {
 	/* They hold forgotten lines before this offset, which are freed
 	 * afterwards; 0: none. */
 	uint64_t unfreed;
+	bool clears; /* Then not even a few of them may stay. */
 };
 
 void
@@ -188,8 +189,21 @@ free_after_downloads(struct node *n)
 	if (s->unfreed == 0 || snapshot_first_read(n) < s->unfreed)
 		return;
 	f = plan_freeing(n, s->unfreed);
+	if (s->clears)
+		f.hole = HOLE_ALWAYS;
 	s->unfreed = 0;
+	s->clears = false;
 	node_submit(n, run_free, done_free, &f, sizeof f);
+}
+
+void
+snapshot_clear_forgotten(struct node *n)
+{
+	struct snapshots *s = n->snapshots;
+
+	s->unfreed = history_beginning(machine_history(n->machine))->offset;
+	s->clears = s->unfreed != 0;
+	free_after_downloads(n);
 }
 
 /* ---- taking a snapshot ---- */

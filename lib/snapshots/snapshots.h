@@ -29,6 +29,9 @@ void snapshot_renew(struct node *n);
 /* The first offset of the history that is still read: by this member, or by a
  * download. */
 uint64_t snapshot_first_read(const struct node *n);
+/* Remove all lines before the newest snapshot from the history's files, as soon
+ * as no download reads them. */
+void snapshot_clear_forgotten(struct node *n);
 void snapshot_compact(struct node *n, struct log_end to);
 /* Whether all obsolete files of the log have been removed. */
 bool snapshot_has_compacted(const struct node *n);

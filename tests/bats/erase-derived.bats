@@ -153,3 +153,14 @@ finish_worker() {
 	done
 	raft-append -k "builds/failed/$job" mine
 }
+
+@test "erase: a forgotten original leaves the file that also has newer lines" {
+	local entry
+	cluster_start 3
+	entry=$(raft-append -k name secret)
+	raft-cluster kill 3
+	forget_all
+	raft-forget --erase "$entry"
+	raft-cluster restart 3
+	wait_for fails grep -rq secret "$RAFT_CLUSTER_DIR"/[123]
+}
