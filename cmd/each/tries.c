@@ -230,14 +230,15 @@ keep(struct each *e, const struct each_entry *entry, struct rk_error *err)
 		return err->code;
 	rc = cmd_place_put_key(l->client, k.failed, l->fence, data, &index,
 			       err);
-	if (!rc)
-		cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s",
-			 entry->index, failure, k.failed);
-	if (rc != RK_REJECTED || r.retry != 0)
-		return rc;
-	/* A refusal for another reason, such as the size, is permanent. */
-	cmd_warn(e->cmd, "entry %" PRIu64 " %s, and is not kept: %s",
-		 entry->index, failure, err->text);
+	if (rc) {
+		const struct rk_error cause = *err;
+
+		return cmd_error(err, rc, NULL,
+				 "cannot set entry %" PRIu64 " aside: %s",
+				 entry->index, cause.text);
+	}
+	cmd_warn(e->cmd, "entry %" PRIu64 " %s; kept as %s", entry->index,
+		 failure, k.failed);
 	return RK_OK;
 }
 

@@ -151,3 +151,21 @@ state_of() { # GROUP
 	[ "$(raft-each -k jobs -g g --drain --skip -- cat)" = ab ]
 	run -0 raft-status --work
 }
+
+@test "groups: a failed job stays in the queue until it can be set aside" {
+	local job
+	cluster_start 1
+	job=$(seq -f %02000g 1 | raft-append -k jobs)
+	echo --max-entry-bytes=1KiB >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	raft-each -k jobs -g g --drain --tries=1 -- sh -c 'echo run >>out; exit 1' 2>err 3>&- &
+	worker=$!
+	wait_for grep "set entry $job aside: .*trying again" err
+	raft-status --work -J | holds '.left == 1'
+	: >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	wait "$worker"
+	worker=
+	raft-each -g g --failed -J | holds ".index == $job"
+	[ "$(cat out)" = run ]
+}
