@@ -20,6 +20,7 @@ enum metric {
 	JOB_SUCCEEDED,
 	QUEUE_LEFT,
 	QUEUE_FAILED,
+	QUEUE_LOST,
 	QUEUE_WORKERS,
 	QUEUE_STALLED,
 	LOCK_HELD,
@@ -41,6 +42,8 @@ static const struct {
 			"Entries that the group has yet to do."},
 	[QUEUE_FAILED] = {RK_WORK_QUEUE, "queue_failed_entries",
 			  "Entries that were set aside."},
+	[QUEUE_LOST] = {RK_WORK_QUEUE, "queue_lost",
+			"1 if jobs were forgotten, or may have been."},
 	[QUEUE_WORKERS] = {RK_WORK_QUEUE, "queue_workers",
 			   "Workers of the group."},
 	[QUEUE_STALLED] = {RK_WORK_QUEUE, "queue_stalled_seconds",
@@ -76,6 +79,7 @@ value_of(enum metric metric, const struct work_row *row, uint64_t now_ms)
 {
 	switch (metric) {
 	case JOB_FAILED:
+	case QUEUE_LOST:
 		return row->has_failed;
 	case JOB_OVERDUE:
 		return row->is.overdue;

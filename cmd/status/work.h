@@ -12,8 +12,7 @@ struct work {
 		struct rk_work_row is; /* Only its numbers are valid. */
 		char *name, *json, *state, *where;
 		bool is_running; /* A job. */
-		bool has_failed; /* A job; or a queue, if it may have lost jobs.
-				  */
+		bool has_failed; /* A job; or a queue with lost jobs. */
 	} * rows;
 	size_t count;
 	struct rk_work_row summary; /* Only its numbers are valid. */

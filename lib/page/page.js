@@ -85,6 +85,7 @@ function section(title, reply, draw) {
 // ---- jobs, queues and locks ----
 
 const hasFailed = job => ['failed', 'lost', 'abandoned'].includes(job.state);
+const lossOf = queue => ({'lost': 'lost', 'maybe-lost': 'maybe lost'})[queue.state];
 const isUnattended = queue => queue.left > 0 && queue.workers.length === 0;
 const outcome = job => job.state === 'failed' && job.status ?
 	`failed, status ${job.status}` : job.state;
@@ -107,6 +108,9 @@ function tasksOf({jobs, queues}) {
 				` is overdue: it was due at ${clock(job.due)}.`, 'raft-once --list');
 	}
 	for (const queue of queues) {
+		if (lossOf(queue))
+			add('Queue', queue, `: jobs are ${lossOf(queue)}, as entries were forgotten before it had done them.`,
+				'man raft-each');
 		if (queue.failed > 0)
 			add('Queue', queue, `: ${count(queue.failed, 'entry', 'entries')} failed, ` +
 				`last at ${clock(queue.last_failure)}.`, `raft-each --failed -g ${quote(queue.name)}`);
@@ -138,7 +142,7 @@ function workersOf(queue) {
 function drawQueues({queues}) {
 	return table('table', ['Name', 'Left', 'Failed', 'Workers', 'Waiting since', 'Key'], queues.map(queue => [
 		queue.name,
-		number(queue.left),
+		lossOf(queue) ? troubleIf(true, `${number(queue.left) ?? '?'}, jobs ${lossOf(queue)}`) : number(queue.left),
 		troubleIf(queue.failed > 0, number(queue.failed)),
 		troubleIf(isUnattended(queue), workersOf(queue)),
 		clock(queue.oldest),

@@ -106,6 +106,11 @@ state_of() { # GROUP
 	raft-cluster restart 1
 	run -1 raft-status --work -J
 	holds '.state == "lost" and (.ok | not)' <<<"$output"
+	raft-status --metrics=.
+	grep -x 'raftkit_queue_lost{.*name="g"} 1' raftkit-work-*.prom
+	raft-each -k jobs -g g --drain --skip -- true
+	raft-status --metrics=.
+	grep -x 'raftkit_queue_lost{.*name="g"} 0' raftkit-work-*.prom
 }
 
 @test "groups: if nobody knows whether the entries were jobs, the status says so" {

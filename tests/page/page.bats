@@ -217,3 +217,13 @@ argument_of() { # N
 	wait_for shows '#newest-keys' 'member 1'
 	picture authors
 }
+
+@test "page: a queue whose jobs were forgotten needs attention" {
+	cluster_start 1
+	raft-each -g mailers -k mail --drain -- true
+	raft-append -k mail ann
+	raft-forget --yes -q --force --before="$(raft-append last)"
+	browse "$(url_of 1)/"
+	wait_for shows '#to-do' 'Queue mailers: jobs are lost'
+	shows '#queues' 'mailers 0, jobs lost'
+}

@@ -431,7 +431,7 @@ groups:
             the nightly job did not, or did not report it to Prometheus, as "Watch a cluster"
             in raftkit-operations(7) describes.
 
-      # The next three rules read what raft-status --metrics writes for
+      # The next four rules read what raft-status --metrics writes for
       # node_exporter: see "Watch jobs and queues" in raftkit-operations(7).
       # Several hosts may report the same cluster; only the newest report counts.
       #
@@ -477,7 +477,26 @@ groups:
             for a command that hangs. Delete a group that is no longer needed with
             raft-each --remove.
 
-      # Without reports the two rules above are blind. The newest report is old; or
+      # A busy group may seem to have lost jobs for a moment.
+      - alert: RaftkitQueueLostJobs
+        expr: |
+          group by (cluster, name) (
+            raftkit_queue_lost == 1
+            and on (job, instance, cluster)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            Entries were forgotten before queue {{ $labels.name }} of cluster
+            {{ $labels.cluster }} had done them.
+          description: >-
+            Run raft-status --work. Append the jobs again if you can. Then start a
+            worker with raft-each --skip, or delete the group with raft-each --remove.
+
+      # Without reports the three rules above are blind. The newest report is old; or
       # all reports of a running cluster have vanished; or there never was one, and
       # raft-status could only write that it failed.
       - alert: RaftkitWorkNotReported
