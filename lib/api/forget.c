@@ -153,12 +153,6 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 	rk_index last = machine_applied(n->machine);
 	bool may_come;
 
-	if (changes_is_young(n) && !states_are_known(n)) {
-		error_set(err, RK_REJECTED,
-			  "the leader is new, and has not heard yet which "
-			  "members have a machine");
-		return error_hint(err, "try again soon");
-	}
 	if (feed_may_forget(n, *first, &may_come, err) == RK_OK) {
 		if (n->feed != NULL &&
 		    c->request == NULL) /* The next steps need not wait. */
@@ -218,6 +212,19 @@ check_agreement(const struct node *n, struct change *c, struct rk_error *err)
 	return rc;
 }
 
+/* Replies to heartbeats say which rules a member has, and whether it has a
+ * machine. A new leader gives all voters the time to reply. */
+static enum rk_code
+await_voters(const struct node *n, struct rk_error *err)
+{
+	if (!changes_is_young(n) || states_are_known(n))
+		return RK_OK;
+	error_set(err, RK_REJECTED,
+		  "the leader is new, and has not heard yet what the other "
+		  "members keep");
+	return error_hint(err, "try again soon");
+}
+
 enum rk_code
 forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
@@ -241,7 +248,8 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	if (may_stop && keep_keys_until(n) > before &&
 	    keep_keys_until(n) < first)
 		first = keep_keys_until(n);
-	if (!rc && first > before && limit_to_saved(n, c, before, &first, err))
+	if (!rc && first > before &&
+	    (await_voters(n, err) || limit_to_saved(n, c, before, &first, err)))
 		return err->code;
 	if (!rc && first > before && lost_keys_check(n, c, first, err))
 		return err->code;
@@ -519,8 +527,8 @@ find_beginning(struct node *n, const struct beginning *announced,
 }
 
 /* The log's segments still have the forgotten entries, on a quiet cluster for
- * years. The new segments
- * have only recent entries, so this is needed once in the shortest age. */
+ * years. The new segments have only recent entries, so this is needed once in
+ * the shortest age. */
 static void
 purge_expired(struct node *n, rk_index first)
 {
