@@ -258,10 +258,12 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		first = before;
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
-		if (!rc && !c->dry_run && !by_rules)
-			rc = keep_groups_prepare(n, c, first, err);
 		if (!rc && !c->dry_run)
 			rc = copy_survivors(n, c, &first, err);
+		/* Last, as copying takes many passes, and this reads all
+		 * groups. */
+		if (!rc && !c->dry_run && !by_rules)
+			rc = keep_groups_prepare(n, c, first, err);
 		if (!rc && first > before)
 			rc = history_find_beginning(h, first, &c->spec.kept,
 						    err);
