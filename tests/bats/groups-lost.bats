@@ -106,6 +106,11 @@ state_of() { # GROUP
 	raft-cluster restart 1
 	run -1 raft-status --work -J
 	holds '.state == "lost" and (.ok | not)' <<<"$output"
+	raft-status --metrics=.
+	grep -x 'raftkit_queue_lost{.*name="g"} 1' raftkit-work-*.prom
+	raft-each -k jobs -g g --drain --skip -- true
+	raft-status --metrics=.
+	grep -x 'raftkit_queue_lost{.*name="g"} 0' raftkit-work-*.prom
 }
 
 @test "groups: if nobody knows whether the entries were jobs, the status says so" {
@@ -150,4 +155,22 @@ state_of() { # GROUP
 	raft-dump -J -k jobs -i ":$kept" | raft-append -J --print=none
 	[ "$(raft-each -k jobs -g g --drain --skip -- cat)" = ab ]
 	run -0 raft-status --work
+}
+
+@test "groups: a failed job stays in the queue until it can be set aside" {
+	local job
+	cluster_start 1
+	job=$(seq -f %02000g 1 | raft-append -k jobs)
+	echo --max-entry-bytes=1KiB >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	raft-each -k jobs -g g --drain --tries=1 -- sh -c 'echo run >>out; exit 1' 2>err 3>&- &
+	worker=$!
+	wait_for grep "set entry $job aside: .*trying again" err
+	raft-status --work -J | holds '.left == 1'
+	: >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 1
+	wait "$worker"
+	worker=
+	raft-each -g g --failed -J | holds ".index == $job"
+	[ "$(cat out)" = run ]
 }
