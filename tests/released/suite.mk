@@ -6,7 +6,7 @@ RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,abi.sh) interface.bat
 
 # These run the released programs, which they build from this repository's history.
 MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs workers witness \
-	authors rights version-5-mixed keep)
+	authors rights version-5-mixed keep restore downgrade)
 
 check-released check-mixed:
 	@sh tests/tools/deps.sh build test released
