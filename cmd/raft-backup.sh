@@ -74,8 +74,6 @@ name_file() {
 save() {
 	# raft-snapshot creates this file only when it is complete and verified.
 	# Other backups may be saving to the same directory.
-	# A backup that was killed before it renamed the file has left it behind.
-	find "$dir/" -maxdepth 1 -name 'raft-new-*-[0-9]*.snap' -mmin +60 -delete || true
 	new=$dir/raft-new-$(uname -n)-$$.snap
 	raft-snapshot save $quiet -o "$new" >/dev/null
 	cluster=$(raft-snapshot inspect "$new" | sed -n 's/^cluster *//p')
@@ -87,6 +85,13 @@ save() {
 	mv -T "$new" "$file"
 	# The name must be on disk before older files are removed.
 	sync "$dir" 2>/dev/null || sync
+}
+
+# A backup that was killed before it renamed its file has left it behind.
+remove_leftovers() {
+	find "$dir/" -maxdepth 1 -type f -name 'raft-new-*-[0-9]*.snap' -mmin +60 \
+		-exec raft-snapshot inspect --continues {} "$file" \; -delete \
+		>/dev/null 2>&1 || true
 }
 
 remove_surplus() {
@@ -168,6 +173,7 @@ fi
 
 save
 printf '%s\n' "$file"
+remove_leftovers
 remove_oldest
 if [ "$metrics" ] && ! write_metric; then
 	warn "$file is saved, but its metric could not be written"

@@ -6,14 +6,17 @@
  *
  *   - The newer snapshot has the last entry of the older one, at the same place
  *     in the history. Its line has the term, and the time in milliseconds.
- *   - If that entry is forgotten: both name the same data directory as a
- *     member. Its incarnation is random, and it is only ever in one cluster. */
+ *   - If that entry is forgotten: a majority of the older one's voters still
+ *     vote, with the same data directories, whose incarnations are random. One
+ *     directory is too few: a survivor may be added to a new cluster. */
 
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "core/configuration.h"
+#include "core/quorum.h"
 #include "offline/saved.h"
 #include "store/file.h"
 
@@ -109,21 +112,26 @@ get_members(const struct snapshot_header *h, struct addresses *a)
 }
 
 static bool
-share_a_directory(const struct snapshot_header *one,
-		  const struct snapshot_header *other)
+keeps_majority(const struct snapshot_header *newer,
+	       const struct snapshot_header *older)
 {
+	struct quorum_value kept[LIMIT_MEMBERS * 2];
 	const struct member_address *m, *same;
-	struct addresses a, b;
+	struct addresses now, then;
+	size_t count = 0;
 
-	if (!get_members(one, &a) || !get_members(other, &b))
+	if (!get_members(newer, &now) || !get_members(older, &then))
 		return false;
-	for (m = a.members; m < a.members + a.count; m++) {
-		same = addresses_member(&b, m->id);
+	for (m = then.members; m < then.members + then.count; m++) {
+		same = addresses_member(&now, m->id);
 		if (same != NULL && m->incarnation[0] != '\0' &&
-		    strcmp(m->incarnation, same->incarnation) == 0)
-			return true;
+		    strcmp(m->incarnation, same->incarnation) == 0 &&
+		    configuration_is_voter(
+			    &newer->meta.configuration.configuration, m->id))
+			kept[count++] = (struct quorum_value){m->id, 1};
 	}
-	return false;
+	return quorum_reached(&older->meta.configuration.configuration, kept,
+			      count) != 0;
 }
 
 /* Whether all entries of `older` come before the first one of `newer`. */
@@ -154,10 +162,10 @@ rk_saved_continues(const struct rk_saved *newer_handle,
 		return err->code;
 	if (is_found)
 		return RK_OK;
-	if (!share_a_directory(&newer->header, &older->header))
+	if (!keeps_majority(&newer->header, &older->header))
 		return error_set(err, RK_DENIED,
 				 "%s seems to be of another cluster with the "
-				 "same id: no member is the same",
+				 "same id: too few members are the same",
 				 older->name);
 	if (is_forgotten(&newer->header, &older->header))
 		return RK_OK;

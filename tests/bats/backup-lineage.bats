@@ -57,6 +57,53 @@ move_on() {
 	[ -z "$stderr" ]
 }
 
+names_directory_of() { # ID
+	raft-snapshot save -o - | head -n 1 | holds ".addresses.incarnations[\"$1\"]"
+}
+
+@test "lineage: a directory that is left of the lost cluster does not make the new one its heir" {
+	cluster_start 3
+	raft-append 'the only copy'
+	wait_for names_directory_of 3
+	back_up 1
+	old=$file
+	raft-cluster kill all
+	mv "$RAFT_CLUSTER_DIR/3" left
+	rm -r "$RAFT_CLUSTER_DIR"/[12]
+	raft-cluster restart all
+	wait_for names_directory_of 3
+	raft-member remove 3
+	raft-cluster kill 3
+	rm -r "$RAFT_CLUSTER_DIR/3"
+	mv left "$RAFT_CLUSTER_DIR/3"
+	raft-member add 3 "$(url_of 3)"
+	raft-cluster restart 3
+	wait_for names_directory_of 3
+	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2)
+	# As many terms and entries as the lost one had, and more.
+	while [ "$(field_of 1 term)" -lt "$(head -n 1 "$old" | jq .term)" ]; do
+		lead_by 1
+		lead_by 2
+	done
+	seq 20 | raft-append --print=none
+	move_on
+	back_up 1
+	[ "$(head -qn 1 "$old" "$file" | jq '.addresses.incarnations["3"]' | uniq | wc -l)" -eq 1 ]
+	[ "$(nights)" = '11 12' ]
+}
+
+@test "lineage: a killed backup of the lost cluster stays" {
+	cluster_start 1
+	raft-append 'the only copy'
+	raft-snapshot save -o b/raft-new-host1-12.snap
+	touch -d -2hours b/raft-new-host1-12.snap
+	raft-cluster kill 1
+	rm -r "$RAFT_CLUSTER_DIR/1"
+	raft-cluster restart 1
+	raft-backup b
+	[ -e b/raft-new-host1-12.snap ]
+}
+
 restore_and_start() { # FILE
 	rm -rf new
 	raft-snapshot restore "$1" -D new --id=1 --members="1=$RAFT_ENDPOINTS"

@@ -121,8 +121,9 @@ load helpers
 	local dir=$BATS_TEST_TMPDIR/left
 	cluster_start 1
 	mkdir "$dir"
+	raft-snapshot save -o "$dir/raft-new-host1-12.snap"
+	raft-snapshot save -o "$dir/raft-new-host2-12.snap"
 	touch -d -2hours "$dir/raft-new-host1-12.snap"
-	touch "$dir/raft-new-host2-12.snap"
 	raft-backup "$dir"
 	[ ! -e "$dir/raft-new-host1-12.snap" ]
 	[ -e "$dir/raft-new-host2-12.snap" ]
