@@ -13,9 +13,13 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "wire/codec_members.h"
+#include "wire/codec_status.h"
 
 /* The pause before the members are asked again. */
 #define RETRY_MS 100
+
+/* Only a member with a machine has this in its status. */
+#define MACHINE_FIELD "machine_done"
 
 struct backup {
 	struct rk_client *client;
@@ -27,47 +31,76 @@ struct backup {
 
 /* What the members that answer say of their machines. */
 struct machines {
-	rk_id any; /* One that has a machine; or 0. */
+	bool is_known; /* A member that could have one has answered. */
+	rk_id any;     /* One that has a machine; or 0. */
 	size_t count;
 	char senders[LIMIT_MEMBERS][LIMIT_URL_BYTES]; /* Of its state. */
 };
 
-/* False if no member that could have a machine has answered. */
-static bool
-note_machines(const struct rk_cluster_status *status, struct machines *found)
+static void
+note_member(const struct rk_member_status *m, bool has_machine,
+	    struct machines *found)
 {
-	const struct rk_member_status *m = status->members;
-	bool is_known = false;
+	if (m->witness || strcmp(m->role, "repairing") == 0)
+		return;
+	found->is_known = true;
+	if (!has_machine)
+		return;
+	found->any = m->id;
+	if (m->knows >= VERSION_STATES && found->count < LIMIT_MEMBERS)
+		memcpy(found->senders[found->count++], m->address,
+		       LIMIT_URL_BYTES);
+}
+
+static void
+ask_all(struct rk_client *client, struct machines *found)
+{
+	const struct rk_member_status *m;
+	struct rk_cluster_status *status;
+	struct rk_error ignored;
 	char text[24];
 
-	for (; m < status->members + status->count; m++) {
-		if (!m->reachable || m->witness ||
-		    strcmp(m->role, "repairing") == 0)
-			continue;
-		is_known = true;
-		if (!rk_member_value(m, "machine_done", text, sizeof text))
-			continue;
-		found->any = m->id;
-		if (m->knows >= VERSION_STATES && found->count < LIMIT_MEMBERS)
-			memcpy(found->senders[found->count++], m->address,
-			       LIMIT_URL_BYTES);
+	if (rk_client_status(client, &status, &ignored))
+		return;
+	for (m = status->members; m < status->members + status->count; m++) {
+		if (m->reachable)
+			note_member(m,
+				    rk_member_value(m, MACHINE_FIELD, text,
+						    sizeof text),
+				    found);
 	}
-	return is_known;
+	rk_cluster_status_free(status);
+}
+
+/* ask_all() waits for a second only, which is too short on a slow link. */
+static enum rk_code
+ask_one(struct rk_client *client, struct machines *found, struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const struct client_request request = {.path = "/v1/status",
+					       .nothing_done =
+						       "nothing was saved",
+					       .needs_no_leader = true};
+	struct rk_member_status m = {.id = 0};
+
+	if (c == NULL || client_call_json(c, &request, NULL, err))
+		return err->code;
+	if (status_decode(c->reply.json, &m, err))
+		return client_bad_reply(c, err);
+	note_member(&m, json_object_get(c->reply.json, MACHINE_FIELD) != NULL,
+		    found);
+	return RK_OK;
 }
 
 static enum rk_code
 ask_machines(struct rk_client *client, struct machines *found,
 	     struct rk_error *err)
 {
-	struct rk_cluster_status *status;
-	bool is_known;
-
-	found->any = found->count = 0;
-	if (rk_client_status(client, &status, err))
+	*found = (struct machines){.is_known = false};
+	ask_all(client, found);
+	if (!found->is_known && ask_one(client, found, err))
 		return err->code;
-	is_known = note_machines(status, found);
-	rk_cluster_status_free(status);
-	if (is_known)
+	if (found->is_known)
 		return RK_OK;
 	return error_set(err, RK_UNREACHABLE,
 			 "no member has said whether it has a machine");

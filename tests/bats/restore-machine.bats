@@ -14,15 +14,6 @@ teardown() {
 	cluster_stop
 }
 
-has_forgotten() { # ID
-	holds '.begin.index > 1' "$RAFT_CLUSTER_DIR/$1/snapshot/header"
-}
-
-# Whether member ID has a state from which its program could start.
-has_state() { # ID
-	[ "$(head -n 1 "$RAFT_CLUSTER_DIR/$1/state" | cut -d ' ' -f 2)" -ge 149 ]
-}
-
 @test "restore: a program comes back from a backup, and from a survivor" {
 	start_counting 3
 	count_and_forget
@@ -89,6 +80,30 @@ has_state() { # ID
 	[ ! -e backup ]
 	raft-snapshot save -q -e "$(url_of 1)" -o backup
 	head -n 1 backup | holds '.format == 3'
+}
+
+@test "restore: a backup finds out about the program over a slow link, too" {
+	cluster_start 1
+	count_and_forget
+	port=$(free_port)
+	# A forwarded port, at which the status takes more than a second.
+	python3 - "$port" "$(url_of 1 | cut -d : -f 3)" 3>&- <<-'END' &
+		import asyncio, sys
+		async def copy(source, target):
+		    while data := await source.read(65536):
+		        await asyncio.sleep(1.1 * data.startswith(b"GET /v1/status"))
+		        target.write(data)
+		    target.close()
+		async def serve(reader, writer):
+		    member = await asyncio.open_connection("127.0.0.1", sys.argv[2])
+		    await asyncio.gather(copy(reader, member[1]), copy(member[0], writer))
+		async def main():
+		    await (await asyncio.start_server(serve, "127.0.0.1", sys.argv[1])).serve_forever()
+		asyncio.run(main())
+	END
+	other=$!
+	raft-snapshot save -e "127.0.0.1:$port" -o backup
+	head -n 1 backup | holds '.format == 2'
 }
 
 @test "restore: a directory whose program could not start is refused" {

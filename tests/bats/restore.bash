@@ -3,6 +3,11 @@
 # End the members, and start those with these ids, or all, from SOURCE. They get the
 # options of the old ones.
 restore_from() { # SOURCE [ID...]
+	restore_directories "$@"
+	raft-cluster up >/dev/null
+}
+
+restore_directories() { # SOURCE [ID...]
 	local source=$1 list id
 	shift
 	raft-cluster kill all
@@ -18,7 +23,6 @@ restore_from() { # SOURCE [ID...]
 		raft-snapshot restore -q "$source" -D "$RAFT_CLUSTER_DIR/$id" \
 			--id="$id" --members="$list" >/dev/null
 	done <"$RAFT_CLUSTER_DIR/members"
-	raft-cluster up >/dev/null
 }
 
 # Overwrite the first byte of TEXT in FILE.
@@ -52,4 +56,13 @@ count_and_forget() {
 	yes 1 | head -n 190 | raft-append --print=none
 	wait_for raft-forget --yes --before=150
 	yes 1 | head -n 10 | raft-append --print=none
+}
+
+has_forgotten() { # ID [BEFORE]
+	holds ".begin.index >= ${2:-2}" "$RAFT_CLUSTER_DIR/$1/snapshot/header"
+}
+
+# Whether member ID has a state from which its program could start.
+has_state() { # ID
+	[ "$(head -n 1 "$RAFT_CLUSTER_DIR/$1/state" | cut -d ' ' -f 2)" -ge 149 ]
 }
