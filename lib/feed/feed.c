@@ -62,7 +62,8 @@ run_from_empty(struct node *n)
 		feed_run_from(n, &(struct state_head){0});
 		return;
 	}
-	if (n->feed->machine->load != NULL &&
+	/* An intact state may load the next time: keep it. */
+	if (n->feed->machine->load != NULL && !n->feed->has_state_file &&
 	    state_file_restore(n->dir, &ignored) == RK_OK) {
 		feed_stop(n, 0);
 		return;
@@ -103,6 +104,7 @@ done_begin(struct feed_job *j)
 		return;
 	}
 	f->saved = j->head;
+	f->has_state_file = j->has_state_file;
 	if (j->head.index != 0) {
 		trace_line(n->trace, TRACE_INFO,
 			   "the machine resumes after entry %" PRIu64,

@@ -128,20 +128,29 @@ begin(struct feed_job *j)
 			       &j->err);
 }
 
-static enum rk_code
-load(struct feed_job *j, int fd, struct rk_error *err)
+enum rk_code
+feed_check_state(const struct rk_machine *machine,
+		 const struct state_head *head, rk_index first,
+		 struct rk_error *err)
 {
 	char name[STATE_NAME_BYTES];
 
-	write_name(name, j->machine->name);
-	if (strcmp(name, j->head.name) != 0 ||
-	    j->head.version != j->machine->version)
+	write_name(name, machine->name);
+	if (strcmp(name, head->name) != 0 || head->version != machine->version)
 		return error_set(err, RK_REJECTED,
 				 "it belongs to machine '%s', version %" PRIu64,
-				 j->head.name, j->head.version);
-	if (j->head.index + 1 < j->from)
+				 head->name, head->version);
+	if (head->index + 1 < first)
 		return error_set(err, RK_REJECTED,
 				 "the entries after it are forgotten");
+	return RK_OK;
+}
+
+static enum rk_code
+load(struct feed_job *j, int fd, struct rk_error *err)
+{
+	if (feed_check_state(j->machine, &j->head, j->from, err))
+		return err->code;
 	return callback_result(j->machine->load(j->machine->user, fd, err),
 			       err);
 }
@@ -160,6 +169,7 @@ run_begin(struct feed_job *j)
 	if (j->rc || j->machine->load == NULL)
 		return;
 	rc = state_file_open(j->dir, &j->head, &fd, &j->err);
+	j->has_state_file = !rc;
 	if (!rc) {
 		rc = load(j, fd, &j->err);
 		file_close(fd);

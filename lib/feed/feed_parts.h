@@ -83,6 +83,7 @@ struct feed {
 	bool drops_save; /* The state being saved includes an entry to skip. */
 	/* The newest state in DIR/state; index 0: none. */
 	struct state_head saved;
+	bool has_state_file; /* As the last FEED_BEGIN has found. */
 	bool is_saving;
 	bool must_save;
 	bool must_save_again; /* Even the state that DIR/state should have. */
@@ -151,6 +152,7 @@ struct feed_job {
 	bool has_skip; /* One of the lines has a skip key. */
 	/* The state that was loaded or saved; index 0: none. */
 	struct state_head head;
+	bool has_state_file; /* FEED_BEGIN: it is intact, even if not loaded. */
 	void (*done)(struct feed_job *j);
 	/* Not run, because an earlier job failed or the member is shutting
 	 * down. */
@@ -167,6 +169,12 @@ void feed_jobs_close(struct feed *f);
 /* `reads_ahead`: parse the lines on another thread while the machine is
  * busy. */
 void feed_job_submit(struct feed_job *j, bool reads_ahead);
+
+/* RK_REJECTED unless `machine` can start from this state, with the entries from
+ * `first` on. */
+RK_CHECKED enum rk_code feed_check_state(const struct rk_machine *machine,
+					 const struct state_head *head,
+					 rk_index first, struct rk_error *err);
 
 /* ---- feed_restore.c ---- */
 

@@ -98,7 +98,7 @@ struct restoring {
 	bool is_saving;       /* A member is saving its state for us. */
 	uint64_t until_ms;    /* The deadline for that. */
 	uint64_t progress_ms; /* Time of the last data or request. */
-	struct rk_error err;  /* A local disk error; or RK_OK. */
+	struct rk_error err;  /* Why the state is not used; or RK_OK. */
 };
 
 static void
@@ -125,6 +125,19 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	return true;
 }
 
+/* The member's own state may be intact, and only have failed to load. So it
+ * stays unless the new one is intact, too, and fits. */
+static bool
+is_usable(struct restoring *r)
+{
+	const struct node *n = r->node;
+	rk_index first = history_first(machine_history(n->machine));
+	struct state_head head;
+
+	return !state_file_check(r->fd, "the received file", &head, &r->err) &&
+	       !feed_check_state(n->feed->machine, &head, first, &r->err);
+}
+
 static void
 on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
@@ -132,7 +145,7 @@ on_done(void *user, struct outbound_call *call,
 	struct restoring *r = user;
 	struct node *n = r->node;
 	bool has_state = reply->outcome == OUTBOUND_OK &&
-			 reply->status == 200 && !r->err.code;
+			 reply->status == 200 && !r->err.code && is_usable(r);
 
 	(void)call;
 	r->call = NULL;

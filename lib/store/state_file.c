@@ -154,8 +154,9 @@ parse(char text[STATE_HEAD_BYTES + 1], struct state_head *h)
 	return crc >> 32 == 0 || crc >> 32 == head_checksum(h);
 }
 
-static enum rk_code
-check(int fd, const char *path, struct state_head *h, struct rk_error *err)
+enum rk_code
+state_file_check(int fd, const char *path, struct state_head *h,
+		 struct rk_error *err)
 {
 	char text[STATE_HEAD_BYTES + 1] = "";
 	uint64_t bytes;
@@ -183,7 +184,7 @@ open_named(const char *dir, const char *name, struct state_head *head, int *fd,
 
 	if (file_open(path.text, FILE_READ, fd, err))
 		return err->code;
-	if (check(*fd, path.text, head, err) == RK_OK)
+	if (state_file_check(*fd, path.text, head, err) == RK_OK)
 		return RK_OK;
 	file_close(*fd);
 	return err->code;

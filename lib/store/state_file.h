@@ -76,8 +76,11 @@ RK_CHECKED enum rk_code state_file_send(const char *dir, int *fd,
 /* Create a temporary file for a state that another member sends. */
 RK_CHECKED enum rk_code state_file_receive(const char *dir, int *fd,
 					   struct rk_error *err);
-/* Rename that file into place, and close `fd`. state_file_open() verifies
- * it. */
+/* Verify it, as state_file_open() does; `path` is for the message. */
+RK_CHECKED enum rk_code state_file_check(int fd, const char *path,
+					 struct state_head *head,
+					 struct rk_error *err);
+/* Rename it into place, and close `fd`. */
 RK_CHECKED enum rk_code state_file_received(const char *dir, int fd,
 					    struct rk_error *err);
 
