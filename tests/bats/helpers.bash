@@ -71,6 +71,13 @@ wait_for() { # COMMAND [ARG...]
 	done
 }
 
+# Run COMMAND with a wall clock that is wrong by DAYS.
+skewed() { # DAYS COMMAND [ARG...]
+	[ -e "$RAFTKIT_TESTS/skewed.so" ] || return
+	SKEWED_DAYS=$1 LD_PRELOAD=$RAFTKIT_TESTS/skewed.so \
+		ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 "${@:2}"
+}
+
 # Skip the test where nobody may make namespaces, as in most containers.
 needs_namespaces() {
 	unshare --map-root-user --net true 2>/dev/null ||

@@ -6,12 +6,6 @@ load helpers
 # With a size, the rules are applied every second.
 RULES='--keep=1GiB --keep=audit=30d --keep=brief=1s'
 
-skewed() { # DAYS COMMAND [ARG...]
-	[ -e "$RAFTKIT_TESTS/skewed.so" ] || return
-	SKEWED_DAYS=$1 LD_PRELOAD=$RAFTKIT_TESTS/skewed.so \
-		ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 "${@:2}"
-}
-
 restart_with() { # ID OPTIONS
 	printf '%s\n' "$2" >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart "$1"
