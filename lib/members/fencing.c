@@ -2,8 +2,8 @@
 
 #include "members/fencing.h"
 
-#include "base/clock.h"
 #include "members/versions.h"
+#include "node/clocks.h"
 
 /* Bounds for a clock that is far off. One in 1970 still clears the indexes of a
  * cluster that was never restored; one after 2112 leaves room for entries. */
@@ -27,7 +27,7 @@ fencing_record(const struct node *n, struct addresses *a)
 	a->fence = n->addresses.fence;
 	if (!fencing_is_due(n))
 		return;
-	first = clock_wall_ms() * 1000;
+	first = clocks_now_ms(n) * 1000;
 	if (first < FIRST_LEAST)
 		first = FIRST_LEAST;
 	if (first > FIRST_MOST)

@@ -75,6 +75,19 @@ lock_index() {
 	[ "$(tr -d '\r' <headers | sed -n 's/^Raft-Fence: //p')" -gt "$before" ]
 }
 
+@test "restore: numbers continue at the time of the majority, whoever leads first" {
+	start_and_save 3
+	for wrong in 1 2 3; do
+		for days in 400 -400; do
+			restore_directories backup
+			skewed "$days" raft-cluster restart "$wrong"
+			raft-cluster up
+			number=$(next_number)
+			[ $(((number / 1000000 - $(date +%s)) / 3600)) -eq 0 ]
+		done
+	done
+}
+
 @test "restore: a holder ends at its next renewal, also if fewer members answer" {
 	start_and_save 3
 	hold
