@@ -79,7 +79,6 @@ names_directory_of() { # ID
 	raft-member add 3 "$(url_of 3)"
 	raft-cluster restart 3
 	wait_for names_directory_of 3
-	RAFT_ENDPOINTS=$(url_of 1),$(url_of 2)
 	# As many terms and entries as the lost one had, and more.
 	while [ "$(field_of 1 term)" -lt "$(head -n 1 "$old" | jq .term)" ]; do
 		lead_by 1
