@@ -108,7 +108,7 @@ static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
 	struct member *m = user;
-	char headers[128], body[256];
+	char headers[128], body[512];
 
 	snprintf(headers, sizeof headers,
 		 "Raft-Node: 7\r\nRaft-Applied: %" PRIu64 "\r\n", m->applied);
@@ -117,7 +117,16 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 		fake_reply(out, m->is_cut_off ? 503 : 200, headers,
 			   m->is_cut_off ? NO_LEADER : "");
 	} else if (strcmp(r->path, "/v1/status") == 0) {
-		snprintf(body, sizeof body, "{\"last\":%" PRIu64 "}", m->last);
+		/* It has no machine. */
+		snprintf(body, sizeof body,
+			 "{\"id\":7,\"cluster\":\"5c1e\",\"role\":\"leader\","
+			 "\"term\":3,\"leader\":7,\"address\":\"%s\","
+			 "\"first\":1,\"last\":%" PRIu64 ",\"commit\":0,"
+			 "\"applied\":0,\"uptime_ms\":1,\"disk\":\"ok\","
+			 "\"voters\":[7],\"learners\":[],"
+			 "\"addresses\":{\"7\":\"%s\"}}",
+			 fake_server_url(m->server), m->last,
+			 fake_server_url(m->server));
 		fake_reply(out, 200, headers, body);
 	} else if (strcmp(r->method, "POST") == 0) {
 		m->takings++;
