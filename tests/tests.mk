@@ -141,6 +141,7 @@ WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
 WRAP_test_recent = -Wl,--wrap=machine_history,--wrap=history_first \
 	-Wl,--wrap=clock_boot_ms
 WRAP_test_space = $(WRAP_test_campaign)
+WRAP_test_client_pause = -Wl,--wrap=clock_now_ms
 WRAP_test_unsure = -Wl,--wrap=outbound_start
 WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
 FULL_CALLS = history_append history_flush node_is_leader node_step node_fail \

@@ -237,11 +237,13 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 	if (a->c->reply.node == 0)
 		return true; /* Not from a member: discard it. */
 	a->had_data = true;
+	a->was_stopped = !a->request->data(a->request->user, piece);
+	/* The callback may have waited for a pipe, which is no silence. */
+	a->active_ms = clock_now_ms();
 	/* The endpoint has sent data, so it does not hang. */
 	if (a->due_ms != CLIENT_NEVER && !a->is_probed)
 		a->due_ms = a->active_ms + a->silence_ms;
 	a->is_alive = a->is_probed;
-	a->was_stopped = !a->request->data(a->request->user, piece);
 	return !a->was_stopped;
 }
 
