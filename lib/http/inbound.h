@@ -228,6 +228,9 @@ void inbound_wake(struct inbound_stream *stream);
  * clients can show their progress, and HEAD gives the size. */
 void inbound_set_length(struct inbound_request *r, uint64_t bytes);
 
+/* Give the client `ms` to read each piece, instead of a minute. */
+void inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms);
+
 /* `next` calls this if the rest of the stream cannot be sent. It is not called
  * again. The client gets the data so far, and then sees that the reply was cut
  * off. */

@@ -217,7 +217,7 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
  * one. If it has none, it is not asked again until it wakes the stream. So a
  * thousand clients that follow a quiet log need no time, and no buffers. */
 
-/* The client must read a piece within this time. */
+/* The client must read a piece within this time, by default. */
 #define PIECE_MS 60000
 
 enum stream_end {
@@ -233,6 +233,7 @@ struct inbound_stream {
 	void (*closed)(void *user);
 	enum stream_end end;
 	uint64_t left; /* With ENDS_AT_LENGTH: bytes that are still to send. */
+	uint64_t piece_ms;
 	bool is_woken;
 	bool is_probed; /* See probe(). */
 	bool has_ended;
@@ -264,6 +265,7 @@ inbound_stream(struct inbound_request *r, int status, const char *type,
 		       : r->is_old || is_empty ? ENDS_WITH_CONNECTION
 					       : ENDS_WITH_CHUNK,
 		.left = is_empty ? 0 : r->stream_size,
+		.piece_ms = PIECE_MS,
 		.is_woken = true,
 		.has_ended = is_empty,
 	};
@@ -293,6 +295,12 @@ inbound_wake(struct inbound_stream *stream)
 	stream->is_woken = true;
 	if (!stream->link->conn.is_blocked)
 		link_schedule(stream->link);
+}
+
+void
+inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms)
+{
+	stream->piece_ms = ms;
 }
 
 void
@@ -331,7 +339,7 @@ send_piece(struct inbound_stream *s, struct slice piece)
 	if (s->end == ENDS_WITH_CHUNK)
 		bytes_append_text(out, "\r\n");
 	conn_commit(&s->link->conn);
-	link_set_deadline(s->link, PIECE_MS);
+	link_set_deadline(s->link, s->piece_ms);
 }
 
 /* The client has closed its side. It may have exited, or still be reading, like
@@ -363,7 +371,7 @@ finish(struct inbound_stream *s)
 		conn_commit(&l->conn);
 	}
 	link_become(l, LINK_SENDING);
-	link_set_deadline(l, PIECE_MS);
+	link_set_deadline(l, s->piece_ms);
 	streams_free(l);
 }
 
