@@ -243,6 +243,7 @@ download_start(struct download *d, struct downloads *all,
 	inbound_set_length(r, snapshot_source_bytes(d->source) - d->sent);
 	d->stream = inbound_stream(r, status, "application/octet-stream", d,
 				   next_piece, on_closed);
+	inbound_stream_allow_pause(d->stream, DOWNLOAD_PAUSE_MS);
 }
 
 /* ---- holding forgotten entries ---- */

@@ -18,6 +18,11 @@
 /* The longest time for which a download may hold forgotten entries. */
 #define DOWNLOAD_HOLD_MS (UINT64_C(6) * 3600 * 1000)
 
+/* How long a client may read nothing. A pipe to a tape or an upload pauses for
+ * minutes, and the download cannot be resumed once its entries are forgotten.
+ */
+#define DOWNLOAD_PAUSE_MS (UINT64_C(3600) * 1000)
+
 /* All zero: there are none. The HTTP server frees them when it closes. */
 struct downloads {
 	struct download *first;

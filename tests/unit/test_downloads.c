@@ -67,6 +67,9 @@ download_is_cut_off_when_the_client_reads_nothing(void **state)
 	struct http_client c;
 
 	hold(f, &c);
+	alone_now_ms += DOWNLOAD_PAUSE_MS - 60000;
+	alone_pass(f);
+	assert_true(is_held(f));
 	alone_now_ms += 65000;
 	alone_pass(f);
 	expect_cut_off(f, &c);
