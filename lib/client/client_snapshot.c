@@ -432,6 +432,23 @@ fetch(struct client *c, const char *id, rk_index least, struct download *d,
 	return rc;
 }
 
+/* Fetch the newest snapshot of the member that has just taken `taken`. A proxy
+ * may pass each request to the next member, so go round until it is reached. */
+static enum rk_code
+fetch_taken(struct client *c, const struct rk_snapshot *taken,
+	    struct download *d, struct rk_error *err)
+{
+	rk_id taker = c->reply.node;
+	size_t tries = 0;
+	enum rk_code rc;
+
+	do
+		rc = fetch(c, "latest", taken->index, d, err);
+	while (rc == RK_ABSENT && !d->has_begun && c->reply.node != taker &&
+	       ++tries < LIMIT_MEMBERS);
+	return rc;
+}
+
 /* Take a snapshot, and fetch the member's newest one: an older one becomes
  * incomplete when entries are forgotten. Retry if the member has exited, or if
  * another one has answered at its address. */
@@ -447,7 +464,7 @@ fetch_current(struct client *c, struct download *d, struct rk_error *err)
 		rc = take_current(c, &deadline, TAKE_TO_FETCH, &taken, err);
 		if (rc)
 			return rc;
-		rc = fetch(c, "latest", taken.index, d, &last);
+		rc = fetch_taken(c, &taken, d, &last);
 		if (rc == RK_ABSENT) {
 			/* Try again with a new snapshot. */
 			last.code = rc = RK_UNREACHABLE;

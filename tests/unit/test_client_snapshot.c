@@ -28,6 +28,7 @@ struct member {
 	const char *takes;  /* Instead of the snapshot, to who wants one; */
 	int takes_status;   /* with this status. */
 	unsigned dropped;   /* So many of those it takes are gone at once. */
+	unsigned astray;    /* So many fetches reach another member. */
 	bool breaks;        /* It sends one in pieces, */
 	bool forgets;       /* and only the first. */
 	bool is_weak;       /* A gateway has weakened the ETag. */
@@ -141,6 +142,9 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 			 m->taken, m->taken);
 		fake_reply(out, m->taken > 0 ? 200 : 409, headers,
 			   m->taken > 0 ? body : "");
+	} else if (m->astray > 0) {
+		m->astray--;
+		fake_reply(out, 404, "Raft-Node: 8\r\n", "");
 	} else if (m->dropped > 0) {
 		m->dropped--;
 		fake_reply(out, 404, headers, "");
@@ -317,6 +321,18 @@ save_takes_another_when_the_first_was_dropped(void **state)
 }
 
 static void
+save_goes_round_a_proxy_to_the_member_that_took_it(void **state)
+{
+	struct member m = {.applied = 9, .taken = 9, .astray = 2};
+	struct rk_client *c = start(&m, 1, 60000);
+
+	(void)state;
+	expect_saved(c);
+	assert_int_equal(m.takings, 1);
+	stop(&m, 1, c);
+}
+
+static void
 save_that_cannot_go_on_is_no_snapshot(void **state)
 {
 	struct member m = {
@@ -474,6 +490,8 @@ main(void)
 			save_takes_another_instead_of_an_incomplete_or_old_one),
 		cmocka_unit_test(save_goes_on_where_it_was_cut),
 		cmocka_unit_test(save_takes_another_when_the_first_was_dropped),
+		cmocka_unit_test(
+			save_goes_round_a_proxy_to_the_member_that_took_it),
 		cmocka_unit_test(save_that_cannot_go_on_is_no_snapshot),
 		cmocka_unit_test(save_that_is_cut_without_a_strong_etag_fails),
 		cmocka_unit_test(save_that_cannot_be_resumed_repeats_no_bytes),
