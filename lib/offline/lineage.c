@@ -15,8 +15,6 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
-#include "core/configuration.h"
-#include "core/quorum.h"
 #include "offline/saved.h"
 #include "store/file.h"
 
@@ -97,17 +95,23 @@ find_last(const struct saved *newer, const struct saved *older, bool *is_found,
 	return rc;
 }
 
+/* Get the members, with the incarnations of the voters only, and count those.
+ */
 static bool
-get_members(const struct snapshot_header *h, struct addresses *a)
+get_voters(const struct snapshot_header *h, struct addresses *a, size_t *count)
 {
 	struct configuration sets;
 	struct rk_error ignored;
+	size_t i;
 
 	if (members_decode((struct slice){h->addresses.data, h->addresses.len},
 			   &sets, a, &ignored))
 		return false;
 	if (a->count == 1 && h->incarnation[0] != '\0')
 		addresses_set_incarnation(a, a->members[0].id, h->incarnation);
+	for (i = 0; i < sets.learners.count; i++)
+		addresses_set_incarnation(a, sets.learners.ids[i], "");
+	*count = a->count - sets.learners.count;
 	return true;
 }
 
@@ -115,23 +119,19 @@ static bool
 keeps_majority(const struct snapshot_header *newer,
 	       const struct snapshot_header *older)
 {
-	struct quorum_value kept[LIMIT_MEMBERS * 2];
 	const struct member_address *m, *same;
 	struct addresses now, then;
-	size_t count = 0;
+	size_t kept = 0, voters, ignored;
 
-	if (!get_members(newer, &now) || !get_members(older, &then))
+	if (!get_voters(newer, &now, &ignored) ||
+	    !get_voters(older, &then, &voters))
 		return false;
 	for (m = then.members; m < then.members + then.count; m++) {
 		same = addresses_member(&now, m->id);
-		if (same != NULL && m->incarnation[0] != '\0' &&
-		    strcmp(m->incarnation, same->incarnation) == 0 &&
-		    configuration_is_voter(
-			    &newer->meta.configuration.configuration, m->id))
-			kept[count++] = (struct quorum_value){m->id, 1};
+		kept += same != NULL && m->incarnation[0] != '\0' &&
+			strcmp(m->incarnation, same->incarnation) == 0;
 	}
-	return quorum_reached(&older->meta.configuration.configuration, kept,
-			      count) != 0;
+	return kept > voters / 2;
 }
 
 /* Whether all entries of `older` come before the first one of `newer`. */
