@@ -6,8 +6,9 @@
  *
  *   - The newer snapshot has the last entry of the older one, at the same place
  *     in the history. Its line has the term, and the time in milliseconds.
- *   - If that entry is forgotten: both name the same data directory as a
- *     member. Its incarnation is random, and it is only ever in one cluster. */
+ *   - If that entry is forgotten: a majority of the older one's voters still
+ *     vote, with the same data directories, whose incarnations are random. One
+ *     directory is too few: a survivor may be added to a new cluster. */
 
 #include <inttypes.h>
 #include <string.h>
@@ -94,36 +95,43 @@ find_last(const struct saved *newer, const struct saved *older, bool *is_found,
 	return rc;
 }
 
+/* Get the members, with the incarnations of the voters only, and count those.
+ */
 static bool
-get_members(const struct snapshot_header *h, struct addresses *a)
+get_voters(const struct snapshot_header *h, struct addresses *a, size_t *count)
 {
 	struct configuration sets;
 	struct rk_error ignored;
+	size_t i;
 
 	if (members_decode((struct slice){h->addresses.data, h->addresses.len},
 			   &sets, a, &ignored))
 		return false;
 	if (a->count == 1 && h->incarnation[0] != '\0')
 		addresses_set_incarnation(a, a->members[0].id, h->incarnation);
+	for (i = 0; i < sets.learners.count; i++)
+		addresses_set_incarnation(a, sets.learners.ids[i], "");
+	*count = a->count - sets.learners.count;
 	return true;
 }
 
 static bool
-share_a_directory(const struct snapshot_header *one,
-		  const struct snapshot_header *other)
+keeps_majority(const struct snapshot_header *newer,
+	       const struct snapshot_header *older)
 {
 	const struct member_address *m, *same;
-	struct addresses a, b;
+	struct addresses now, then;
+	size_t kept = 0, voters, ignored;
 
-	if (!get_members(one, &a) || !get_members(other, &b))
+	if (!get_voters(newer, &now, &ignored) ||
+	    !get_voters(older, &then, &voters))
 		return false;
-	for (m = a.members; m < a.members + a.count; m++) {
-		same = addresses_member(&b, m->id);
-		if (same != NULL && m->incarnation[0] != '\0' &&
-		    strcmp(m->incarnation, same->incarnation) == 0)
-			return true;
+	for (m = then.members; m < then.members + then.count; m++) {
+		same = addresses_member(&now, m->id);
+		kept += same != NULL && m->incarnation[0] != '\0' &&
+			strcmp(m->incarnation, same->incarnation) == 0;
 	}
-	return false;
+	return kept > voters / 2;
 }
 
 /* Whether all entries of `older` come before the first one of `newer`. */
@@ -154,10 +162,10 @@ rk_saved_continues(const struct rk_saved *newer_handle,
 		return err->code;
 	if (is_found)
 		return RK_OK;
-	if (!share_a_directory(&newer->header, &older->header))
+	if (!keeps_majority(&newer->header, &older->header))
 		return error_set(err, RK_DENIED,
 				 "%s seems to be of another cluster with the "
-				 "same id: no member is the same",
+				 "same id: too few members are the same",
 				 older->name);
 	if (is_forgotten(&newer->header, &older->header))
 		return RK_OK;
