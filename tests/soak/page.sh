@@ -1,5 +1,7 @@
 #!/bin/sh
 # page.sh - make the scoreboard from the ledger, and from nothing else
+#
+# Only the runs of the newest commit count: the others say nothing of its code.
 set -eu
 
 here=$(dirname "$0")
@@ -15,22 +17,23 @@ def words: gsub("[-_]"; " ");
 def rows: to_entries | sort_by(-.value) |
 	map("| \(.key | words) | \(.value | figure) |");
 
-. as $all |
+last.commit as $commit | map(select(.commit == $commit)) as $all |
 "# Scoreboard",
 "",
-"What has been run to find faults, and what came of it. `make scoreboard` makes",
-"this page from `ledger.jsonl`, to which `make soak MINUTES=N` adds what each suite ran.",
+"What `make soak MINUTES=N` has run on commit \($commit), last on \(last.date[:10]).",
+"`make scoreboard` makes this page from `ledger.jsonl`.",
 "",
 "**\($all | sum(.counts.acknowledged) | figure) entries acknowledged under fault, " +
 "\($all | sum(.counts.lost) | figure) lost.** " +
 "\($all | length | figure) runs, \($all | sum(.seconds) | hours) hours of machine time, " +
 "\($all | sum(.counts.cluster_ms) / 1000 | hours | figure) simulated cluster-hours; " +
 "\($all | map(select(.failures > 0)) | length) runs failed.",
-($all | map(select(.kind == "damage")) | select(length > 0) |
-	last.commit as $commit | map(select(.commit == $commit).counts) |
+($all | map(select(.kind == "damage").counts) | select(length > 0) |
 	sum(.mended) as $mended | sum(.mendable) as $of | "",
-	"At \($commit) \($mended | figure) of \($of | figure) clusters with damaged " +
-	"disks mended themselves, \(100 * $mended / $of | floor) %."),
+	"\($mended | figure) of \($of | figure) clusters with damaged " +
+	"disks mended themselves, \(100 * $mended / $of | floor) %.",
+	"An entry also counts as lost there if the test has destroyed all its copies;",
+	"[known](../damage/known) has those cases."),
 "",
 "## What was run",
 "",
@@ -47,20 +50,12 @@ def rows: to_entries | sort_by(-.value) |
 "| fault | times |",
 "|---|---|",
 ($all | totals(.faults) | rows[]),
-"",
-"## By commit",
-"",
-"| commit | first run | runs | hours | failed |",
-"|---|---|---|---|---|",
-($all | group_by(.commit) | sort_by(map(.date) | min)[] |
-	"| \(.[0].commit) | \(map(.date) | min) | \(length) | " +
-	"\(sum(.seconds) | hours) | \(map(select(.failures > 0)) | length) |"),
 (if $all | any(.failures > 0) then
 "",
 "## Runs that failed",
 "",
-"| date | commit | what | seed |",
-"|---|---|---|---|",
+"| what | seed |",
+"|---|---|",
 ($all[] | select(.failures > 0) |
-	"| \(.date) | \(.commit) | \(.kind | words) | \(.seed) |")
+	"| \(.kind | words) | \(.seed) |")
 else empty end)' "${LEDGER:-$here/ledger.jsonl}"
