@@ -12,6 +12,7 @@
 #include "core/configuration.h"
 #include "members/members.h"
 #include "members/repair_parts.h"
+#include "members/same_log.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
 
@@ -452,6 +453,14 @@ would_drop(const struct log_salvaged *s, struct log_end owed)
 	return s->seen > s->whole.index && !vote_may_grant(owed, s->whole);
 }
 
+/* The others have other entries at indexes that are committed here, so neither
+ * their lines nor their snapshots are copies. */
+static bool
+has_diverged(const struct node *n)
+{
+	return n->diverged.last != 0;
+}
+
 /* Whether a newer log, which ends at `end`, has all that this member knows to
  * be committed. A later term does not show that: an even later leader may have
  * committed the entries of an earlier one (thesis, 3.6.2). */
@@ -472,8 +481,8 @@ has_newer_log(const struct node *n, const struct log_salvaged *s,
 {
 	struct log_end end;
 
-	return find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
-	       has_committed(s, m, end) &&
+	return !has_diverged(n) && find_end(n, m, &end) &&
+	       strcmp(m->role, "repairing") != 0 && has_committed(s, m, end) &&
 	       (is_leader(s, m) || vote_may_grant(owed, end));
 }
 
@@ -519,9 +528,11 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 {
 	struct repair *r = n->repair;
 	struct bytes text = {0};
-	char trouble[sizeof r->trouble];
+	char trouble[sizeof r->trouble], advice[MEMBERS_TROUBLE_BYTES];
 
-	if (r->need.index != 0) {
+	if (has_diverged(n)) {
+		bytes_append_text(&text, diverged_trouble(n, advice));
+	} else if (r->need.index != 0) {
 		bytes_printf(&text,
 			     "%s does not give entry %" PRIu64 ", and a "
 			     "snapshot instead could not be fetched; see the "
@@ -665,7 +676,8 @@ repair_tick(struct node *n)
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
-	if (s.missing_to != 0 && repair_fetch_lines(n, s.whole.index + 1))
+	if (s.missing_to != 0 && !has_diverged(n) &&
+	    repair_fetch_lines(n, s.whole.index + 1))
 		return false;
 	if (is_alone(n))
 		find_members(n); /* The fetched entries may name more voters. */

@@ -193,3 +193,27 @@ keeps_lines() {
 	run -9 raft-dump --diff "$RAFT_CLUSTER_DIR"/[12]
 	[[ $output = *" $first"* ]]
 }
+
+says_keep() {
+	[ "$(field_of 1 role)" = repairing ] || return
+	[[ $(field_of 1 error) == "keep this directory: the leader lacks entries $first to"* ]]
+}
+
+@test "two put back: no repair replaces what is committed" {
+	put_two_back
+	raft-cluster restart 1
+	wait_for test -e "$RAFT_CLUSTER_DIR/1/diverged"
+	raft-cluster kill 1
+	seq 700 | raft-append --print=none
+	raft-forget --yes --before=600
+	# The last segments go with an erasure.
+	raft-forget --yes --erase 650
+	wait_for compacted_by 2 "$last"
+	wait_for compacted_by 3 "$last"
+	perl -pi -e 's/"data":"7"/"data":"X"/' "$RAFT_CLUSTER_DIR"/1/{log/*.seg,machine/history.ndjson}
+	cp -a "$RAFT_CLUSTER_DIR/1" before
+	raft-cluster restart 1
+	wait_for says_keep
+	diff -r before/log "$RAFT_CLUSTER_DIR/1/log"
+	diff -r before/machine "$RAFT_CLUSTER_DIR/1/machine"
+}
