@@ -466,6 +466,13 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 }
 
 void
+inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms)
+{
+	(void)stream;
+	(void)ms;
+}
+
+void
 inbound_set_length(struct inbound_request *r, uint64_t bytes)
 {
 	(void)r;
