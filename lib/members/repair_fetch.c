@@ -61,17 +61,19 @@ on_lines(void *user, struct outbound_call *call,
 }
 
 /* Send `request` to the next member from `*turn` on that has had the entry
- * `index`; false: there is none. */
+ * `index` of the cluster's log; false: there is none. */
 static bool
 ask_next(struct node *n, size_t *turn, rk_index index,
 	 struct outbound_request request)
 {
 	struct repair *r = n->repair;
+	char text[24];
 
 	for (; *turn < r->found->count; ++*turn) {
 		const struct rk_member_status *m = &r->found->members[*turn];
 
-		if (!m->reachable || m->id == n->self.id || m->last < index)
+		if (!m->reachable || m->id == n->self.id || m->last < index ||
+		    rk_member_value(m, "diverged", text, sizeof text))
 			continue;
 		ask(n, m, request);
 		return true;

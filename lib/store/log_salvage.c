@@ -896,6 +896,19 @@ next_line(struct slice *rest, struct line *line)
 	return true;
 }
 
+/* Whether `line` is of another log: it cannot be, or come before, the next
+ * entry that is whole and committed here. */
+static bool
+is_foreign(const struct log_salvage *s, const struct line *line)
+{
+	const struct span *span = find_span(s, line->index);
+
+	if (span == NULL || span->first > s->commit || line->index > s->commit)
+		return false;
+	return span->first <= line->index ? line->term != span->term
+					  : line->term > span->term;
+}
+
 /* The last of the lines that is known to belong to this log; 0: none. Committed
  * entries may also make the log longer. */
 static rk_index
@@ -910,6 +923,8 @@ confirm_lines(struct log_salvage *s, struct slice lines, rk_index commit)
 	while (next_line(&lines, &line)) {
 		if (first == 0)
 			first = line.index;
+		if (line.index <= commit && is_foreign(s, &line))
+			return 0;
 		is_known = has_entry(s, line.index);
 		is_same = line.term == term_above(s, line.index);
 		if (is_known && !is_same)

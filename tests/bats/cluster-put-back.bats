@@ -194,9 +194,20 @@ keeps_lines() {
 	[[ $output = *" $first"* ]]
 }
 
-says_keep() {
+repairs_and_says() { # TEXT
 	[ "$(field_of 1 role)" = repairing ] || return
-	[[ $(field_of 1 error) == "keep this directory: the leader lacks entries $first to"* ]]
+	[[ $(field_of 1 error) == *"$1"* ]]
+}
+
+# Damage an entry of member 1 in both its places. It must change neither file.
+waits_after_damage() { # TEXT
+	perl -pi -e 's/"data":"7"/"data":"X"/' \
+		"$RAFT_CLUSTER_DIR"/1/{log/*.seg,machine/history.ndjson}
+	cp -a "$RAFT_CLUSTER_DIR/1" before
+	raft-cluster restart 1
+	wait_for repairs_and_says "$1"
+	diff -r before/log "$RAFT_CLUSTER_DIR/1/log"
+	diff -r before/machine "$RAFT_CLUSTER_DIR/1/machine"
 }
 
 @test "two put back: no repair replaces what is committed" {
@@ -210,10 +221,11 @@ says_keep() {
 	raft-forget --yes --erase 650
 	wait_for compacted_by 2 "$last"
 	wait_for compacted_by 3 "$last"
-	perl -pi -e 's/"data":"7"/"data":"X"/' "$RAFT_CLUSTER_DIR"/1/{log/*.seg,machine/history.ndjson}
-	cp -a "$RAFT_CLUSTER_DIR/1" before
-	raft-cluster restart 1
-	wait_for says_keep
-	diff -r before/log "$RAFT_CLUSTER_DIR/1/log"
-	diff -r before/machine "$RAFT_CLUSTER_DIR/1/machine"
+	waits_after_damage "keep this directory: the leader lacks entries $first to"
+}
+
+@test "two put back: no repair takes an entry of the other log" {
+	put_two_back
+	seq 700 | raft-append --print=none
+	waits_after_damage 'damaged, and whole at no member that answers'
 }
