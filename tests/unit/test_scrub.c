@@ -187,8 +187,10 @@ __wrap_outbound_start(struct outbound *out,
 	(void)out;
 	assert_non_null(from);
 	/* Else the lines lack what this member has of them. */
-	assert_non_null(strstr(request->path,
-			       to ? "/v1/peer/history?" : "all&gone=1&keys=1"));
+	assert_non_null(strstr(request->path, request->data == NULL
+						      ? "/v1/peer/log?holes=1"
+					      : to ? "/v1/peer/history?"
+						   : "all&gone=1&keys=1"));
 	world.from = strtoull(from + 5, NULL, 10);
 	world.to = to ? strtoull(to + 4, NULL, 10) : 0;
 	world.request = *request;
@@ -275,6 +277,8 @@ answer(struct fixture *f)
 		f->lines.data[world.damaged]++;
 	if (world.to && world.is_released)
 		reply.status = 404;
+	else if (r.data == NULL)
+		reply.body.len = 0; /* Its log no longer has the lines. */
 	else if (!r.data(r.user, call,
 			 (struct slice){f->lines.data + at, end - at}))
 		reply.outcome = OUTBOUND_CANCELLED;
