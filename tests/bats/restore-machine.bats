@@ -102,6 +102,7 @@ teardown() {
 		asyncio.run(main())
 	END
 	other=$!
+	wait_for curl -sSf "http://127.0.0.1:$port/livez"
 	raft-snapshot save -e "127.0.0.1:$port" -o backup
 	head -n 1 backup | holds '.format == 2'
 }
