@@ -66,7 +66,7 @@ WRAP_test_file = $(SYSTEM_CALLS:%=-Wl,--wrap=%)
 
 # This one counts what the log writes, without the writer's thread.
 DISK_CALLS = file_write_at fdatasync writer_submit writer_poll core_commit \
-	core_role machine_applied node_step
+	core_configuration core_role machine_applied node_step
 WRAP_test_disk = $(DISK_CALLS:%=-Wl,--wrap=%)
 
 # This stops a machine between its program's reply and the next step.

@@ -68,6 +68,13 @@ configuration_is_voter(const struct configuration *c, rk_id id)
 }
 
 bool
+configuration_is_alone(const struct configuration *c, rk_id id)
+{
+	return c->voters.count == 1 && c->voters.ids[0] == id &&
+	       !configuration_is_joint(c);
+}
+
+bool
 configuration_has(const struct configuration *c, rk_id id)
 {
 	return configuration_is_voter(c, id) ||

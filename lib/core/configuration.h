@@ -21,6 +21,9 @@ bool configuration_is_joint(const struct configuration *c);
 /* Whether `id` has a vote, in `voters` or in `old`. */
 bool configuration_is_voter(const struct configuration *c, rk_id id);
 
+/* Whether `id` is the only voter. */
+bool configuration_is_alone(const struct configuration *c, rk_id id);
+
 /* Whether `id` is in any of the sets, so that it receives entries. */
 bool configuration_has(const struct configuration *c, rk_id id);
 

@@ -184,10 +184,7 @@ find_members(struct node *n)
 static bool
 is_alone(const struct node *n)
 {
-	const struct configuration *c = &n->repair->configuration;
-
-	return c->voters.count == 1 && c->voters.ids[0] == n->self.id &&
-	       c->old.count == 0;
+	return configuration_is_alone(&n->repair->configuration, n->self.id);
 }
 
 static void
@@ -222,8 +219,7 @@ check_is_repairable(const struct node *n, const struct log_salvaged *s,
 	char missing[80];
 
 	if (is_alone(n) && !may_ask_learners(n, s) &&
-	    (s->missing_to != 0 ||
-	     (s->ending == LOG_ENDING_LOST && !s->was_idle))) {
+	    (s->missing_to != 0 || s->ending == LOG_ENDING_LOST)) {
 		name_missing(s, missing, sizeof missing);
 		error_set(err, RK_CORRUPT, "%.380s; %s lost", damage.text,
 			  missing);

@@ -263,8 +263,7 @@ members_is_sole_voter(const struct node *n)
 	const struct configuration *c =
 		&core_configuration(n->core)->configuration;
 
-	return c->voters.count == 1 && c->voters.ids[0] == n->self.id &&
-	       c->old.count == 0 &&
+	return configuration_is_alone(c, n->self.id) &&
 	       n->members->led_term != core_term(n->core) &&
 	       core_last(n->core).index > 0 && has_voted_for_itself(n);
 }

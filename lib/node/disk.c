@@ -5,6 +5,7 @@
 
 #include "base/line.h"
 #include "base/mem.h"
+#include "core/configuration.h"
 #include "node/disk.h"
 
 /* Old lines to keep in memory, besides those that are not on disk or not
@@ -28,6 +29,19 @@ struct held_chunk {
 	uint64_t seq;
 };
 
+static struct log_op
+new_op(const struct node *n, uint64_t seq)
+{
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
+
+	return (struct log_op){
+		.seq = seq,
+		.commit = core_commit(n->core),
+		.is_alone = configuration_is_alone(c, n->self.id),
+	};
+}
+
 static struct log_op *
 queue_op(struct node *n, uint64_t seq)
 {
@@ -37,7 +51,7 @@ queue_op(struct node *n, uint64_t seq)
 	assert(seq > q->seq);
 	q->ops = mem_grow(q->ops, &q->cap, q->count + 1, sizeof *q->ops);
 	op = &q->ops[q->count++];
-	*op = (struct log_op){.seq = seq, .commit = core_commit(n->core)};
+	*op = new_op(n, seq);
 	q->seq = seq;
 	return op;
 }
@@ -176,10 +190,9 @@ disk_submit(struct node *n)
 static void
 submit_last(struct node *n, bool new_segment)
 {
-	struct log_op op = {.seq = n->disk.seq,
-			    .commit = core_commit(n->core),
-			    .new_segment = new_segment};
+	struct log_op op = new_op(n, n->disk.seq);
 
+	op.new_segment = new_segment;
 	disk_submit(n);
 	writer_submit(n->writer, &op, 1);
 	n->disk.commit = op.commit;

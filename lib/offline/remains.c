@@ -119,7 +119,7 @@ has_lost_end(const struct source *s, const struct log_salvaged *state)
 {
 	struct rk_error ignored;
 
-	return state->ending == LOG_ENDING_LOST && !state->was_idle &&
+	return state->ending == LOG_ENDING_LOST &&
 	       !(s->is_new && source_check_new(s, &ignored) == RK_OK);
 }
 

@@ -414,17 +414,34 @@ log_note(const struct log *log)
 
 /* A term or a vote counts only when both of its copies are on disk. The same
  * holds for a new configuration: a member that loses its log must not believe
- * that it is still alone. */
+ * that it is still alone.
+ *
+ * Nobody can tell a sole voter where its log ended. So its log counts as closed
+ * whenever it is idle, which costs a sync before the next batch. */
 static enum rk_code
-note_batch(const struct log *log, bool must_sync, struct rk_error *err)
+note_batch(struct log *log, bool must_sync, struct rk_error *err)
 {
 	struct log_note note = log_note(log);
 
+	log->is_closed = note.has_state && log->is_proven && log->is_alone;
+	note.is_closed = log->is_closed;
 	if (note.has_state && must_sync)
 		return log_begun_sync(log->begun_fd, &note, err);
 	if (note.has_state && log->is_proven)
 		log_begun_write(log->begun_fd, &note);
 	return RK_OK;
+}
+
+/* No batch may be on disk while the note says that none follows. */
+static enum rk_code
+reopen(struct log *log, struct rk_error *err)
+{
+	struct log_note note = log_note(log);
+
+	if (!log->is_closed)
+		return RK_OK;
+	log->is_closed = false;
+	return log_begun_sync(log->begun_fd, &note, err);
 }
 
 static enum rk_code
@@ -448,6 +465,7 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	for (i = 0; i < count; i++) {
 		new_segment |= ops[i].new_segment;
 		must_sync |= ops[i].has_hard_state || ops[i].changes_members;
+		log->is_alone = ops[i].is_alone;
 	}
 	if (count > 0 && ops[count - 1].commit > commit)
 		commit = ops[count - 1].commit;
@@ -457,7 +475,8 @@ write_batch(struct log *log, const struct log_op *ops, size_t count,
 	/* A load that is over must not reserve all of the new segment. */
 	if (new_segment)
 		log->batch_bytes = bytes;
-	if (make_room(log, bytes, entries, new_segment, placement, err))
+	if (reopen(log, err) ||
+	    make_room(log, bytes, entries, new_segment, placement, err))
 		return err->code;
 	from = reset_buffer(log, (size_t)bytes);
 	e.start = log->at - from;

@@ -39,6 +39,7 @@ struct log_op {
 	/* Switch to a new segment, unless the current one is empty. */
 	bool new_segment;
 	bool changes_members;   /* The entry is a leader's new configuration. */
+	bool is_alone;          /* The member is the only voter. */
 	bool keeps_cached;      /* The entries will be read again soon. */
 	rk_index truncate_from; /* If not 0: drop entries from here on. */
 	/* `count` entries from index `first` on, as canonical lines, one after

@@ -3,7 +3,8 @@
  *
  *     0   8  number of a batch that is on disk
  *     8   4  crc32c of that number
- *    12   4  flags: 1 if the log was closed after this batch
+ *    12   4  flags: 1 if the log was closed after this batch, or if a sole
+ *            voter is idle
  *    16   8  the same number again
  *    24  16  term and vote
  *    40  16  index and term of the last entry

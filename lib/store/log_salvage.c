@@ -778,8 +778,6 @@ log_salvage_state(const struct log_salvage *s)
 		state.missing_to = state.had.index;
 	else
 		state.missing_to = state.whole.index + 1;
-	state.was_idle = s->begun.note.has_state &&
-			 !is_before(s->begun.note.last, state.whole);
 	/* The vote in a term that only entries show is not known. With its own
 	 * vote, the member gives none to others. */
 	if (state.hard_state.term < state.had.term)

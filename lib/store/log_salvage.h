@@ -19,7 +19,7 @@ struct log_salvage;
 
 /* What is known of the end of the log. */
 enum log_ending {
-	LOG_ENDING_KNOWN, /* The log was closed. */
+	LOG_ENDING_KNOWN, /* The log was closed, or a sole voter idle. */
 	/* A last write may be missing. Most likely it never reached the disk,
 	 * and was never acknowledged. */
 	LOG_ENDING_TORN,
@@ -32,7 +32,6 @@ enum log_ending {
 struct log_salvaged {
 	enum log_ending ending;
 	bool has_vote; /* Term and vote are certain, not only the last seen. */
-	bool was_idle; /* Nothing shows a write after the last note. */
 	struct hard_state hard_state;
 	rk_index commit;      /* Entries up to here are committed. */
 	struct log_end had;   /* The log reached at least this far. */

@@ -54,6 +54,8 @@ struct log {
 	struct hard_state hard_state;
 	rk_index commit;
 	bool is_proven; /* The last batch has a proof: see log_wants_proof(). */
+	bool is_alone;  /* As in the last operation. */
+	bool is_closed; /* DIR/log.begun may say so, until the next batch. */
 
 	uint64_t batch_bytes; /* The average size of recent batches. */
 	struct bytes buffer;

@@ -78,6 +78,25 @@ survives_each_page() { # DAMAGE HOW...
 	grep -q 'Input/output error' traces
 }
 
+is_idle() {
+	[ "$(od -An -tu1 -j12 -N1 "$dir/log.begun")" -eq 1 ]
+}
+
+@test "alone: a write after a pause is not lost without a word" {
+	local history=$dir/machine/history.ndjson size
+	wait_for is_idle
+	size=$(stat -c %s "$history")
+	raft-append --print=none 'after the pause'
+	raft-cluster kill 1
+	truncate -s "$size" "$history"
+	truncate -s 128 "$dir"/log/*.seg
+	cp -a "$dir" before
+	fails raft-cluster restart 1
+	grep -E 'entr.* (is|are|may be) lost' "$dir.trace"
+	diff -r before/log "$dir/log"
+	run -9 raft-snapshot restore "$dir" -D new --id=1 --members=1=127.0.0.1:1
+}
+
 @test "alone: a history whose end cannot be read is not taken for a shorter one" {
 	local history=$dir/machine/history.ndjson
 	seq 2000 | raft-append --print=none

@@ -81,6 +81,16 @@ __wrap_core_commit(const struct core *c)
 	return w.commit;
 }
 
+const struct configuration_at *__wrap_core_configuration(const struct core *c);
+const struct configuration_at *
+__wrap_core_configuration(const struct core *c)
+{
+	static const struct configuration_at none;
+
+	(void)c;
+	return &none;
+}
+
 enum role __wrap_core_role(const struct core *c);
 enum role
 __wrap_core_role(const struct core *c)

@@ -403,7 +403,6 @@ vote_is_lost_with_both_of_its_copies(void **state)
 	assert_false(salvage(l).has_vote);
 }
 
-/* The first released version does not touch the note. */
 /* Otherwise a first member that has lost its log would begin again, alone. */
 static void
 change_of_the_members_is_noted_at_once(void **state)
@@ -427,6 +426,36 @@ change_of_the_members_is_noted_at_once(void **state)
 	bytes_close(&lines);
 }
 
+/* Write the batch that notes the commit index, as an idle member does. */
+static void
+rest(struct life *l, bool is_alone)
+{
+	const struct log_op op = {.commit = l->now.last, .is_alone = is_alone};
+	struct log_placement placement = {0};
+
+	assert_int_equal(log_write(l->f.log, &op, 1, &placement, &l->f.err),
+			 RK_OK);
+	log_placement_close(&placement);
+}
+
+static void
+end_is_known_only_while_a_sole_voter_is_idle(void **state)
+{
+	struct life *l = *state;
+
+	vote(l, 1);
+	write_some(l, 2);
+	rest(l, false);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_TORN);
+	rest(l, true);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_KNOWN);
+	write_some(l, 1);
+	store_crash(&l->f);
+	clear_newest(l, 0, UINT64_MAX);
+	assert_int_equal(salvage(l).ending, LOG_ENDING_LOST);
+}
+
+/* The first released version does not touch the note. */
 static void
 note_of_a_closed_log_that_went_on_is_stale(void **state)
 {
@@ -650,6 +679,7 @@ main(void)
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
 		TEST(change_of_the_members_is_noted_at_once),
+		TEST(end_is_known_only_while_a_sole_voter_is_idle),
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
 		TEST(segment_of_a_newer_format_is_refused),
 		TEST(last_write_is_lost_only_if_it_was_proven),
