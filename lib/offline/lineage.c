@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #include "base/error.h"
+#include "offline/cluster_id.h"
 #include "offline/saved.h"
 #include "store/file.h"
 
@@ -107,12 +108,25 @@ get_voters(const struct snapshot_header *h, struct addresses *a, size_t *count)
 	if (members_decode((struct slice){h->addresses.data, h->addresses.len},
 			   &sets, a, &ignored))
 		return false;
-	if (a->count == 1 && h->incarnation[0] != '\0')
-		addresses_set_incarnation(a, a->members[0].id, h->incarnation);
 	for (i = 0; i < sets.learners.count; i++)
 		addresses_set_incarnation(a, sets.learners.ids[i], "");
 	*count = a->count - sets.learners.count;
 	return true;
+}
+
+/* A member that began alone records its directory only with the first change.
+ * But the id of its cluster was derived from that directory's incarnation. */
+static bool
+is_founder(const struct snapshot_header *older, const struct addresses *then,
+	   const struct member_address *m)
+{
+	char id[STORE_ID_TEXT];
+
+	if (older->meta.configuration.index != 0 || then->count != 1)
+		return false;
+	cluster_id_derive("", &older->meta.configuration.configuration, then,
+			  m->incarnation, id);
+	return strcmp(id, older->cluster) == 0;
 }
 
 static bool
@@ -128,8 +142,9 @@ keeps_majority(const struct snapshot_header *newer,
 		return false;
 	for (m = then.members; m < then.members + then.count; m++) {
 		same = addresses_member(&now, m->id);
-		kept += same != NULL && m->incarnation[0] != '\0' &&
-			strcmp(m->incarnation, same->incarnation) == 0;
+		kept += same != NULL && same->incarnation[0] != '\0' &&
+			(strcmp(m->incarnation, same->incarnation) == 0 ||
+			 is_founder(older, &then, same));
 	}
 	return kept > voters / 2;
 }

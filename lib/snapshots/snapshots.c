@@ -332,9 +332,6 @@ describe(struct node *n, struct snapshot_header *h)
 		crc32c_join(h->begin.crc32c, history_crc32c(history), h->bytes);
 	h->time_ms = machine_time_ms(n->machine);
 	members_encode(&h->addresses, &h->meta.configuration.configuration, a);
-	/* A cluster of one has no entry that records its member's directory. */
-	if (n->addresses.count == 1 && a->members[0].incarnation[0] == '\0')
-		memcpy(h->incarnation, n->identity.incarnation, STORE_ID_TEXT);
 	sessions_encode(machine_sessions(n->machine), &h->sessions);
 	erase_encode(n, &h->erased);
 }

@@ -51,9 +51,6 @@ struct snapshot_header {
 	/* The erased entries in the payload: a JSON array (erased.h), or
 	 * empty. */
 	struct bytes erased;
-	/* The directory of a cluster's only member, if `addresses` does not
-	 * name it; else "". See offline/lineage.c. */
-	char incarnation[STORE_ID_TEXT];
 	rk_index everywhere; /* Only on a witness: see node/witness.h. */
 	/* Only in a backup: the size of the machine's state, which follows the
 	 * payload, and the checksum of both. */

@@ -5,7 +5,7 @@
  *    "voters":[N,...],"voters_old":[N,...],"learners":[N,...]},
  *    "machine":TEXT,"time":TIME,"size":N,"checksum":"crc32c:HEX",
  *    "begin":{"index":N,"offset":N,"crc32c":N},"erased":[...],
- *    "incarnation":ID,"everywhere":N,"addresses_bytes":N,"sessions_bytes":N,
+ *    "everywhere":N,"addresses_bytes":N,"sessions_bytes":N,
  *    "addresses":JSON,"sessions":JSON,"header_crc32c":N}
  *
  * in this order and without white space. `begin` is present only if entries
@@ -13,8 +13,7 @@
  * last number is the checksum of all bytes before the comma in front of its
  * name. Addresses and sessions are located by their sizes, not parsed, so that
  * their bytes are preserved, and the JSON parser need not read thousands of
- * sessions. Only a witness writes `everywhere`, and only a member that is alone
- * writes `incarnation`.
+ * sessions. Only a witness writes `everywhere`.
  *
  * In a backup, the state of a machine may follow the payload. The format is 3
  * then, `size` and `checksum` describe both, and `"entries":{"size":N,
@@ -159,8 +158,6 @@ snapshot_header_encode(const struct snapshot_header *h, struct bytes *out)
 		bytes_append_text(out, ",\"erased\":");
 		bytes_append(out, h->erased.data, h->erased.len);
 	}
-	if (h->incarnation[0] != '\0')
-		bytes_printf(out, ",\"incarnation\":\"%s\"", h->incarnation);
 	if (snapshot_is_bare(h))
 		bytes_printf(out, ",\"everywhere\":%" PRIu64, h->everywhere);
 	bytes_printf(out, ",\"addresses_bytes\":%zu,\"sessions_bytes\":%zu",
@@ -418,10 +415,6 @@ decode_fields(const json_t *root, struct slice rest, struct snapshot_header *h,
 		return err->code;
 	if (format != (uint64_t)format_of(h))
 		return malformed(err, "no \"begin\"");
-	if (json_object_get(root, "incarnation") != NULL &&
-	    get_copy(root, "incarnation", h->incarnation, sizeof h->incarnation,
-		     err))
-		return err->code;
 	if (snapshot_is_bare(h) &&
 	    json_get_u64(root, "everywhere", LIMIT_NUMBER, &h->everywhere, err))
 		return err->code;
