@@ -114,15 +114,23 @@ get_voters(const struct snapshot_header *h, struct addresses *a, size_t *count)
 	return true;
 }
 
-/* A member that began alone records its directory only with the first change.
- * But the id of its cluster was derived from that directory's incarnation. */
+/* A member that began alone records its directory only with the first change of
+ * the configuration, such as a forgetting. */
+static bool
+is_unrecorded(const struct snapshot_header *h)
+{
+	return h->meta.configuration.index == 0 &&
+	       h->meta.configuration.configuration.voters.count == 1;
+}
+
+/* Whether the id of that cluster was derived from the directory of `m`. */
 static bool
 is_founder(const struct snapshot_header *older, const struct addresses *then,
 	   const struct member_address *m)
 {
 	char id[STORE_ID_TEXT];
 
-	if (older->meta.configuration.index != 0 || then->count != 1)
+	if (!is_unrecorded(older))
 		return false;
 	cluster_id_derive("", &older->meta.configuration.configuration, then,
 			  m->incarnation, id);
@@ -177,12 +185,14 @@ rk_saved_continues(const struct rk_saved *newer_handle,
 		return err->code;
 	if (is_found)
 		return RK_OK;
-	if (!keeps_majority(&newer->header, &older->header))
+	if (!is_unrecorded(&newer->header) &&
+	    !keeps_majority(&newer->header, &older->header))
 		return error_set(err, RK_DENIED,
 				 "%s seems to be of another cluster with the "
 				 "same id: too few members are the same",
 				 older->name);
-	if (is_forgotten(&newer->header, &older->header))
+	if (!is_unrecorded(&newer->header) &&
+	    is_forgotten(&newer->header, &older->header))
 		return RK_OK;
 	return error_set(err, RK_REJECTED,
 			 "%s ends with entry %" PRIu64 ", which %s lacks",
