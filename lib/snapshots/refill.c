@@ -6,10 +6,12 @@
 
 #include "base/clock.h"
 #include "base/error.h"
+#include "offline/archive.h"
 #include "offline/saved.h"
 #include "snapshots/bare.h"
 #include "snapshots/refill.h"
 #include "store/file.h"
+#include "store/log_salvage.h"
 
 /* How long to ask the other members, which may just be starting, and the pause
  * between two rounds. */
@@ -124,9 +126,68 @@ ask(struct node *n, struct download *d, const char *method, const char *url,
 	return d->err.code;
 }
 
-/* Check the snapshot in the file `fd` and store it in the data directory. */
+/* RK_DENIED if an entry of `theirs`, from `from` on, contradicts this log. */
 static enum rk_code
-store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
+compare_entries(const struct log_salvage *own, const struct archive *theirs,
+		rk_index from, struct rk_error *err)
+{
+	const rk_index commit = log_salvage_state(own).commit;
+	struct archive_cursor c = {0};
+	struct line line = {0};
+	struct slice text;
+	enum rk_code rc = archive_seek(theirs, from, &c, err);
+
+	while (!rc && line.index < commit) {
+		rc = archive_next(&c, &text, &line, err);
+		if (rc || text.len == 0)
+			break;
+		if (log_salvage_is_foreign(own, &line))
+			rc = error_set(err, RK_DENIED,
+				       "keep this directory: entry %" PRIu64
+				       " of its snapshot differs from what is "
+				       "committed here",
+				       line.index);
+	}
+	archive_cursor_close(&c);
+	return rc;
+}
+
+/* The snapshot `s`, in the file `path`, will replace this member's history and
+ * perhaps its log. It is no copy of them if the others have lost committed
+ * entries, and have gone on without. */
+static enum rk_code
+check_same_log(const struct node *n, const struct saved *s, const char *path,
+	       struct rk_error *err)
+{
+	struct snapshot_header newest = {0};
+	struct log_salvage *own = NULL;
+	struct archive theirs;
+	size_t skipped;
+	enum rk_code rc =
+		snapshot_newest(n->dir, false, &newest, &skipped, err);
+
+	if (rc == RK_ABSENT || rc == RK_CORRUPT)
+		memset(&newest, 0, sizeof newest);
+	else if (rc)
+		return rc;
+	rc = log_salvage_open(n->dir, &n->identity, &newest, &own, err);
+	if (!rc)
+		rc = archive_open(path, s->line.len,
+				  s->line.len + s->header.bytes, &theirs, err);
+	if (!rc) {
+		rc = compare_entries(own, &theirs, newest.meta.last.index, err);
+		archive_close(&theirs);
+	}
+	log_salvage_free(own);
+	snapshot_header_close(&newest);
+	return rc;
+}
+
+/* Check the snapshot in the file `path`, which is open as `fd`, and store it in
+ * the data directory. */
+static enum rk_code
+store_snapshot(struct node *n, const char *path, int fd, rk_index base,
+	       struct rk_error *err)
 {
 	struct rk_saved *handle;
 	struct saved *s;
@@ -145,6 +206,8 @@ store_snapshot(struct node *n, int fd, rk_index base, struct rk_error *err)
 		rc = error_set(err, RK_ABSENT, "its snapshot ends at %" PRIu64,
 			       s->header.meta.last.index);
 	else
+		rc = check_same_log(n, s, path, err);
+	if (!rc)
 		rc = saved_take(s, n->dir, &s->header, err);
 	if (!rc)
 		trace_line(n->trace, TRACE_INFO,
@@ -200,7 +263,7 @@ refill_from(struct node *n, const char *url, const char *path, rk_index base,
 	rc = ask(n, &d, "GET", url, "/v1/snapshots/latest", SEND_MS);
 	*err = d.err;
 	if (!rc)
-		rc = store_snapshot(n, d.fd, base, err);
+		rc = store_snapshot(n, path, d.fd, base, err);
 	file_close(d.fd);
 	return rc ? error_wrap(err, "%s", url) : RK_OK;
 }

@@ -34,6 +34,7 @@ struct span {
 	rk_index first;
 	uint64_t count;
 	rk_term term;
+	uint64_t time_ms;      /* Of the first one; 0: not known. */
 	bool is_configuration; /* Then it is one entry. */
 	struct bytes lines;    /* Empty: they are in a segment, */
 	size_t file;
@@ -144,6 +145,7 @@ add_entry(struct log_salvage *s, struct span *span, const struct line *line)
 		span = add_span(
 			s, (struct span){.first = line->index,
 					 .term = line->term,
+					 .time_ms = line->time_ms,
 					 .is_configuration = is_configuration});
 	span->count++;
 	return span;
@@ -304,6 +306,7 @@ close_gap(struct scan *c)
 		rest = s->spans[i - 1];
 		rest.count = span_last(&rest) - s->commit;
 		rest.first = s->commit + 1;
+		rest.time_ms = 0;
 		rest.is_unsure = true;
 		s->spans[i - 1].count -= rest.count;
 		add_span(s, rest);
@@ -894,17 +897,23 @@ next_line(struct slice *rest, struct line *line)
 	return true;
 }
 
-/* Whether `line` is of another log: it cannot be, or come before, the next
- * entry that is whole and committed here. */
-static bool
-is_foreign(const struct log_salvage *s, const struct line *line)
+/* Directories that were put back may use a term again, so times are compared,
+ * too. Such logs differ from the first entry of that term on. */
+bool
+log_salvage_is_foreign(const struct log_salvage *s, const struct line *line)
 {
+	const struct log_end *covered = &s->snapshot->meta.last;
 	const struct span *span = find_span(s, line->index);
 
+	if (line->index == covered->index && line->term != covered->term)
+		return true;
 	if (span == NULL || span->first > s->commit || line->index > s->commit)
 		return false;
-	return span->first <= line->index ? line->term != span->term
-					  : line->term > span->term;
+	if (line->index < span->first)
+		return line->term > span->term;
+	return line->term != span->term ||
+	       (line->index == span->first && span->time_ms != 0 &&
+		line->time_ms != span->time_ms);
 }
 
 /* The last of the lines that is known to belong to this log; 0: none. Committed
@@ -921,7 +930,7 @@ confirm_lines(struct log_salvage *s, struct slice lines, rk_index commit)
 	while (next_line(&lines, &line)) {
 		if (first == 0)
 			first = line.index;
-		if (line.index <= commit && is_foreign(s, &line))
+		if (line.index <= commit && log_salvage_is_foreign(s, &line))
 			return 0;
 		is_known = has_entry(s, line.index);
 		is_same = line.term == term_above(s, line.index);
@@ -1005,8 +1014,7 @@ log_salvage_replace(struct log_salvage *s, struct slice lines)
 	struct span *span;
 
 	while (next_line(&rest, &line)) {
-		if (line.index <= s->commit && has_entry(s, line.index) &&
-		    line.term != term_above(s, line.index))
+		if (log_salvage_is_foreign(s, &line))
 			return false;
 	}
 	if (rest.len > 0)

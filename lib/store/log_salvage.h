@@ -12,6 +12,7 @@
 #ifndef STORE_LOG_SALVAGE_H
 #define STORE_LOG_SALVAGE_H
 
+#include "base/line.h"
 #include "store/log.h"
 #include "store/snapshot.h"
 
@@ -73,6 +74,11 @@ void log_salvage_history_read(const struct log_salvage *s, uint8_t *data,
  * base/merge.h). */
 uint64_t log_salvage_use_histories(struct log_salvage *s,
 				   uint8_t *const *copies, size_t count);
+
+/* Whether `line` is of another log: it cannot be, or come before, the next
+ * entry that is whole and committed here. */
+bool log_salvage_is_foreign(const struct log_salvage *s,
+			    const struct line *line);
 
 /* Take what is missing from `lines`, which are copied: consecutive entries of
  * one member, committed up to `commit`. Returns the number of entries taken. */

@@ -128,10 +128,14 @@ knows_committed() { # ID INDEX
 # Member 1 is down, and alone has the last 500 of `lines`: $first to $last. The
 # others go on without them.
 put_two_back() { # [OPTION...]
-	local id
 	cluster_start 3 "$STEADY" "$@"
 	seq 5 | tee lines | raft-append --print=none
 	wait_for members_hold lines
+	lose_entries_on_two
+}
+
+lose_entries_on_two() {
+	local id
 	for id in 2 3; do
 		cp -a "$RAFT_CLUSTER_DIR/$id" "yesterday$id"
 	done
@@ -228,4 +232,29 @@ waits_after_damage() { # TEXT
 	put_two_back
 	seq 700 | raft-append --print=none
 	waits_after_damage 'damaged, and whole at no member that answers'
+}
+
+@test "two put back: no repair takes a snapshot of the other log" {
+	put_two_back
+	seq 700 | raft-append --print=none
+	raft-forget --yes --erase "$((first + 6))"
+	wait_for compacted_by 2 "$last"
+	wait_for compacted_by 3 "$last"
+	waits_after_damage 'a snapshot instead could not be fetched'
+	grep 'of its snapshot differs from what is committed here' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "two put back: a lost snapshot is not replaced by one of the other log" {
+	local data=$RAFT_CLUSTER_DIR/1
+	cluster_start 3 "$STEADY"
+	# The first segment goes with an erasure.
+	raft-forget --yes --erase "$(raft-append secret)"
+	wait_for test ! -e "$data/log/00000000000000000001.seg"
+	lose_entries_on_two
+	seq 700 | raft-append --print=none
+	rm -r "$data/snapshot"
+	cp -a "$data" before
+	fails raft-cluster restart 1
+	grep 'keep this directory: entry .* of its snapshot differs' "$data.trace"
+	diff -r before/log "$data/log"
 }
