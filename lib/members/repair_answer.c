@@ -159,10 +159,15 @@ repair_handle_log(struct node *n, struct inbound_request *r)
 {
 	rk_index from = wanted_entry(r);
 	struct bytes body = {0};
+	struct core_status s;
 	struct rk_error err;
 	enum rk_code rc;
 	size_t len;
 
+	/* The history may be damaged, too; and a witness has none. */
+	core_status(n->core, &s);
+	if (from != 0 && from < s.first && inbound_query(r, "holes") != NULL)
+		from = s.first;
 	do {
 		len = body.len;
 		rc = read_some(n, &from, &body, &err);

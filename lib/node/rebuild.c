@@ -48,7 +48,9 @@ struct rebuild {
 	bool has_sent;               /* It has sent bytes. */
 	rk_id silent; /* A data member that has not answered; or 0. */
 	struct outbound_call *call;
-	uint64_t at; /* The place of the next byte that it sends. */
+	uint64_t at;   /* The place of the next byte that it sends... */
+	rk_index next; /* ...and from its log, the line that begins there. */
+	bool has_more; /* Its log may have more lines of the piece. */
 };
 
 /* ---- copies ---- */
@@ -410,30 +412,32 @@ find_line(const struct rebuild *r, rk_index index, size_t *at)
 	return found == index;
 }
 
-/* Add a copy with `lines` of another log, which may have holes. */
+/* Put `lines` of another log, which may have holes, into its copy. */
 static void
 put_other_lines(struct rebuild *r, struct slice lines)
 {
 	const rk_index applied = machine_applied(r->node->machine);
-	rk_index next = r->index;
-	uint64_t at = r->start;
+	const rk_index asked = r->next;
+	struct line line = {.index = 0};
 	size_t i, head = 0;
-	struct line line;
 
 	/* Not a source that confirms another: they may not be committed. */
-	add_copy(r, 0, mem_alloc(r->len, 1));
-	for (i = 0; i < lines.len && at < r->piece.to &&
+	if (asked == r->index)
+		add_copy(r, 0, mem_alloc(r->len, 1));
+	for (i = 0; i < lines.len && r->at < r->piece.to &&
 		    line_scan(lines.data + i, lines.len - i, false, &line) &&
 		    line.index <= applied;
 	     i += line.len) {
-		if (line.index != next) {
+		if (line.index != r->next) {
 			if (!find_line(r, line.index, &head))
 				continue;
-			at = r->piece.from + head;
+			r->at = r->piece.from + head;
 		}
-		at = put_line(r, lines.data + i, &line, at);
-		next = line.index + 1;
+		r->at = put_line(r, lines.data + i, &line, r->at);
+		r->next = line.index + 1;
 	}
+	r->has_more = r->at < r->piece.to && r->next > asked &&
+		      r->next == line.index + 1;
 }
 
 static void
@@ -444,13 +448,15 @@ on_log(void *user, struct outbound_call *call,
 
 	(void)call;
 	r->call = NULL;
+	r->has_more = false;
 	if (reply->outcome == OUTBOUND_OK && reply->status == 200 &&
 	    reply->body.len > 0)
 		put_other_lines(r, reply->body);
 }
 
-/* Ask the next member for the lines in its log. A witness has no history, and a
- * member that repairs its log may have lost it. False if all were asked. */
+/* Ask the next member for the lines in its log, or the same one for more. A
+ * witness has no history, and a member that repairs its log may have lost it.
+ * False if all were asked. */
 static bool
 ask_next_log(struct rebuild *r)
 {
@@ -466,13 +472,17 @@ ask_next_log(struct rebuild *r)
 		.done = on_log,
 	};
 
-	do {
+	while (!r->has_more) {
 		if (r->index == 0 || r->logs_asked >= n->addresses.count)
 			return false;
 		r->other = n->addresses.members[r->logs_asked++];
-	} while (r->other.id == n->self.id || r->other.id == r->silent);
+		r->next = r->index;
+		r->at = r->start;
+		if (r->other.id != n->self.id && r->other.id != r->silent)
+			break;
+	}
 	snprintf(path, sizeof path, "/v1/peer/log?holes=1&from=%" PRIu64,
-		 r->index);
+		 r->next);
 	r->call = node_ask(n, request);
 	return true;
 }

@@ -194,3 +194,40 @@ spoil_log_before_snapshot() {
 	raft-cluster restart 3
 	all_are_whole
 }
+
+# Member 2 is gone, so only member 1 and the witness get the lines of FILE. Member 1 then
+# has a snapshot of them, and is down.
+leave_to_witness() { # FILE
+	WITNESSED=1 cluster_start 3 --max-payload-bytes=1KiB --trailing-entries=0
+	fill
+	lead_by 1
+	raft-cluster kill 2
+	tee -a lines <"$1" | raft-append --print=none
+	raft-snapshot take -e "$(url_of 1)"
+	[ "$(field_of 3 first)" -gt 1 ]
+	# So that no damage is in the last write.
+	echo last | tee -a lines | raft-append --print=none
+	raft-cluster down
+	raft-cluster restart 3
+}
+
+reads_all_lines() {
+	raft-dump --raw | cmp - lines
+}
+
+@test "repair apart: a witness whose log begins within a damaged block gives its lines" {
+	seq -f 'late %g.' 60 >late
+	leave_to_witness late
+	spoil_both 1 'late 30.'
+	raft-cluster restart 1
+	wait_for reads_all_lines
+}
+
+@test "repair apart: a log gives all lines of a block, though one reply is too short" {
+	# The second MiB has parts of lines 2 to 4.
+	printf 'late %d. %600000s\n' 1 x 2 x 3 x 4 x 5 x >late
+	leave_to_witness late
+	spoil_both 1 'late 4.'
+	raft-cluster restart 1
+	wait_for reads_all_lines
+}
