@@ -411,6 +411,20 @@ drop_log(struct node *n)
 	e->stage = ERASING_LOG;
 }
 
+/* A forgotten line may be the original of an erased copy. False: a download
+ * still holds such lines, so the erasure is not over. */
+static bool
+clear_forgotten(struct node *n)
+{
+	if (!n->erasing.is_used || n->settings.witness != 0)
+		return true;
+	if (snapshot_first_read(n) <
+	    history_beginning(machine_history(n->machine))->offset)
+		return false;
+	snapshot_clear_forgotten(n);
+	return true;
+}
+
 void
 erase_tick(struct node *n)
 {
@@ -445,12 +459,8 @@ erase_tick(struct node *n)
 		drop_log(n);
 		break;
 	case ERASING_LOG:
-		if (!snapshot_has_compacted(n))
-			break;
-		/* A forgotten line may be the original of an erased copy. */
-		if (e->is_used && n->settings.witness == 0)
-			snapshot_clear_forgotten(n);
-		e->stage = ERASING_NOTE;
+		if (snapshot_has_compacted(n) && clear_forgotten(n))
+			e->stage = ERASING_NOTE;
 		break;
 	}
 }

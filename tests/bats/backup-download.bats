@@ -116,6 +116,30 @@ print_lasting() {
 	fails grep -q 'secret\|trailer' backup.snap
 }
 
+# Erase the copy of entry INDEX, which a save holds, and restart before the save ends.
+erase_forgotten() { # INDEX
+	local snapshots
+	forget_before $(($1 + 1)) && raft-forget --yes --erase "$1" || return
+	# The last step but one. Each snapshot gives the member the time for another.
+	wait_for fails grep -rq secret "$RAFT_CLUSTER_DIR/1/log" || return
+	for snapshots in 1 2 3 4 5; do
+		raft-append "$snapshots" && raft-snapshot take || return
+	done
+	raft-cluster kill 1
+}
+
+@test "backup: an erasure is not over while a save holds the forgotten original" {
+	cluster_start 1
+	fill
+	secret=$(raft-append -k name secret)
+	raft-append later
+	save_slowly erase_forgotten "$secret"
+	fails grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-cluster restart 1
+	wait_for grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
+	fails grep -rq secret "$RAFT_CLUSTER_DIR/1"
+}
+
 @test "backup: a save to a file starts again after an erasure" {
 	cluster_start 1
 	fill
