@@ -477,8 +477,9 @@ has_newer_log(const struct node *n, const struct log_salvaged *s,
 {
 	struct log_end end;
 
-	return !has_diverged(n) && find_end(n, m, &end) &&
-	       strcmp(m->role, "repairing") != 0 && has_committed(s, m, end) &&
+	return !has_diverged(n) && repair_may_use(n, m) &&
+	       find_end(n, m, &end) && strcmp(m->role, "repairing") != 0 &&
+	       has_committed(s, m, end) &&
 	       (is_leader(s, m) || vote_may_grant(owed, end));
 }
 
@@ -528,6 +529,11 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 
 	if (has_diverged(n)) {
 		bytes_append_text(&text, diverged_trouble(n, advice));
+	} else if (r->diverged != 0) {
+		bytes_printf(&text,
+			     "keep this directory: its log is damaged, and "
+			     "member %" PRIu64 " has committed other entries",
+			     r->diverged);
 	} else if (r->need.index != 0) {
 		bytes_printf(&text,
 			     "%s does not give entry %" PRIu64 ", and a "
@@ -661,7 +667,8 @@ repair_tick(struct node *n)
 			r->found = NULL;
 		census_free(r->census);
 		r->census = NULL;
-		r->turn = r->copy.turn = 0;
+		r->turn = r->copy.turn = r->compared = r->foreign.count = 0;
+		r->diverged = 0;
 		r->need.index = 0;
 	}
 	if (r->census != NULL || r->call != NULL)
@@ -672,6 +679,8 @@ repair_tick(struct node *n)
 		return false;
 	}
 	s = log_salvage_state(r->salvage);
+	if ((s.missing_to != 0 || s.seen > s.whole.index) && repair_compare(n))
+		return false;
 	if (s.missing_to != 0 && !has_diverged(n) &&
 	    repair_fetch_lines(n, s.whole.index + 1))
 		return false;

@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "core/configuration.h"
 #include "members/repair_parts.h"
 
 /* The time limit for one reply. */
@@ -43,6 +44,87 @@ read_number(struct outbound_call *call, const struct outbound_reply *reply,
 	       bytes_parse_u64(text, strlen(text), LIMIT_NUMBER, number);
 }
 
+bool
+repair_may_use(const struct node *n, const struct rk_member_status *m)
+{
+	char text[24];
+
+	return m->reachable && m->id != n->self.id &&
+	       !id_set_contains(&n->repair->foreign, m->id) &&
+	       !rk_member_value(m, "diverged", text, sizeof text);
+}
+
+/* Send `request` to the next member from `*turn` on that has had the entry
+ * `index` of the cluster's log; false: there is none. */
+static bool
+ask_next(struct node *n, size_t *turn, rk_index index,
+	 struct outbound_request request)
+{
+	struct repair *r = n->repair;
+
+	for (; *turn < r->found->count; ++*turn) {
+		const struct rk_member_status *m = &r->found->members[*turn];
+
+		if (repair_may_use(n, m) && m->last >= index) {
+			ask(n, m, request);
+			return true;
+		}
+	}
+	return false;
+}
+
+/* ---- comparing ---- */
+
+/* The lines for a hole or a lost end may have nothing in common with this log.
+ * So compare an entry before them first. If the others have lost committed
+ * entries and gone on, a mix of both logs would hide that. */
+
+static void
+on_landmark(void *user, struct outbound_call *call,
+	    const struct outbound_reply *reply)
+{
+	struct repair *r = user;
+	struct rk_member_status *m = &r->found->members[r->compared++];
+	struct line line;
+	rk_index commit;
+	bool is_foreign;
+
+	r->call = NULL;
+	/* A reply that was lost proves nothing; the next round asks again. */
+	if (reply->outcome != OUTBOUND_OK)
+		m->reachable = false;
+	if (!read_number(call, reply, "Raft-Commit", &commit) ||
+	    !line_scan(reply->body.data, reply->body.len, true, &line))
+		return;
+	is_foreign = log_salvage_is_foreign(r->salvage, &line);
+	id_set_add(is_foreign ? &r->foreign : &r->same, m->id);
+	if (is_foreign && line.index <= commit)
+		r->diverged = m->id;
+}
+
+bool
+repair_compare(struct node *n)
+{
+	struct repair *r = n->repair;
+	const rk_index index = log_salvage_landmark(r->salvage);
+	const struct rk_member_status *m;
+	char path[64];
+
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, index);
+	for (; index != 0 && r->compared < r->found->count; r->compared++) {
+		m = &r->found->members[r->compared];
+		if (!repair_may_use(n, m) || m->last < index ||
+		    id_set_contains(&r->same, m->id))
+			continue;
+		ask(n, m,
+		    (struct outbound_request){.path = path,
+					      .done = on_landmark});
+		return true;
+	}
+	r->compared = r->found->count;
+	return false;
+}
+
 /* ---- lines for the holes ---- */
 
 static void
@@ -58,27 +140,6 @@ on_lines(void *user, struct outbound_call *call,
 	r->taken += taken;
 	r->turn += taken == 0;
 	r->call = NULL;
-}
-
-/* Send `request` to the next member from `*turn` on that has had the entry
- * `index` of the cluster's log; false: there is none. */
-static bool
-ask_next(struct node *n, size_t *turn, rk_index index,
-	 struct outbound_request request)
-{
-	struct repair *r = n->repair;
-	char text[24];
-
-	for (; *turn < r->found->count; ++*turn) {
-		const struct rk_member_status *m = &r->found->members[*turn];
-
-		if (!m->reachable || m->id == n->self.id || m->last < index ||
-		    rk_member_value(m, "diverged", text, sizeof text))
-			continue;
-		ask(n, m, request);
-		return true;
-	}
-	return false;
 }
 
 bool

@@ -40,6 +40,10 @@ struct repair {
 	struct census *census;           /* In progress; or NULL. */
 	struct rk_cluster_status *found; /* Its result, until the round ends. */
 	size_t turn;                     /* The one that is asked for lines. */
+	size_t compared;       /* How many of `found` were compared. */
+	struct id_set foreign; /* Those of them that have another log. */
+	rk_id diverged; /* One that has committed another log; or 0. */
+	struct id_set same;    /* Members that need no more comparing. */
 	struct histories histories;
 	struct log_copy copy;
 	struct repair_need need;
@@ -60,6 +64,13 @@ newer(struct log_end one, struct log_end other)
 
 /* The reply to GET /v1/status. */
 void repair_write_status(const struct node *n, struct bytes *out);
+
+/* Compare the log of the next member of this round with this one. False: all
+ * were compared. */
+bool repair_compare(struct node *n);
+
+/* Whether entries of the member `m` may be used. */
+bool repair_may_use(const struct node *n, const struct rk_member_status *m);
 
 /* Ask the next member of this round for the lines from the entry `from` on.
  * False: all were asked. */

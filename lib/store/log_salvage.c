@@ -1005,6 +1005,14 @@ log_salvage_settled(const struct log_salvage *s)
 	return whole < s->commit ? whole : s->commit;
 }
 
+rk_index
+log_salvage_landmark(const struct log_salvage *s)
+{
+	rk_index settled = log_salvage_settled(s);
+
+	return has_entry(s, settled) ? find_span(s, settled)->first : settled;
+}
+
 bool
 log_salvage_replace(struct log_salvage *s, struct slice lines)
 {

@@ -88,6 +88,10 @@ uint64_t log_salvage_offer(struct log_salvage *s, struct slice lines,
 /* The last entry that log_salvage_replace() keeps. */
 rk_index log_salvage_settled(const struct log_salvage *s);
 
+/* An entry at or shortly before that one, whose line tells whether another log
+ * is foreign; 0: none. */
+rk_index log_salvage_landmark(const struct log_salvage *s);
+
 /* Replace all later entries by `lines`, which are copied. These must follow
  * that entry in a log that is as new as this one ever was. False: they
  * contradict a committed entry, and nothing was changed. */

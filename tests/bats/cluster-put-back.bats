@@ -203,9 +203,9 @@ repairs_and_says() { # TEXT
 	[[ $(field_of 1 error) == *"$1"* ]]
 }
 
-# Damage an entry of member 1 in both its places. It must change neither file.
+# Damage entry $first of member 1 in both its places. It must change neither file.
 waits_after_damage() { # TEXT
-	perl -pi -e 's/"data":"7"/"data":"X"/' \
+	perl -pi -e 's/"data":"6"/"data":"X"/' \
 		"$RAFT_CLUSTER_DIR"/1/{log/*.seg,machine/history.ndjson}
 	cp -a "$RAFT_CLUSTER_DIR/1" before
 	raft-cluster restart 1
@@ -257,4 +257,31 @@ waits_after_damage() { # TEXT
 	fails raft-cluster restart 1
 	grep 'keep this directory: entry .* of its snapshot differs' "$data.trace"
 	diff -r before/log "$data/log"
+}
+
+says_that_logs_differ() {
+	[[ $(field_of 1 error) == 'keep this directory: '* ]]
+}
+
+@test "two put back: a lost end is not taken from another log with the same terms" {
+	local data=$RAFT_CLUSTER_DIR/1 line
+	cluster_start 3 "$STEADY"
+	raft-append --print=none first
+	raft-cluster down
+	cp -a "$RAFT_CLUSTER_DIR" yesterday
+	raft-cluster up
+	for line in 1 2 3; do
+		last=$(raft-append "mine $line")
+	done
+	wait_for knows_committed 1 "$last"
+	raft-cluster down
+	rm -r "$RAFT_CLUSTER_DIR"/[23]
+	mv yesterday/[23] "$RAFT_CLUSTER_DIR"
+	raft-cluster restart 2
+	raft-cluster restart 3
+	seq -f 'other %g' 20 | raft-append --print=none
+	perl -pi -e 's/mine 3/mine X/' "$data"/{log/*.seg,machine/history.ndjson}
+	raft-cluster restart 1
+	wait_for says_that_logs_differ
+	fails grep -r 'other 1\|other 3' "$data"
 }
