@@ -52,17 +52,20 @@ note_member(const struct rk_member_status *m, bool has_machine,
 		       LIMIT_URL_BYTES);
 }
 
-static void
+/* False if some member has not answered this client. */
+static bool
 ask_all(struct rk_client *client, struct machines *found)
 {
 	const struct rk_member_status *m;
 	struct rk_cluster_status *status;
 	struct rk_error ignored;
+	bool has_all = true;
 	char text[24];
 
 	if (rk_client_status(client, &status, &ignored))
-		return;
+		return false;
 	for (m = status->members; m < status->members + status->count; m++) {
+		has_all &= m->reachable;
 		if (m->reachable)
 			note_member(m,
 				    rk_member_value(m, MACHINE_FIELD, text,
@@ -70,25 +73,37 @@ ask_all(struct rk_client *client, struct machines *found)
 				    found);
 	}
 	rk_cluster_status_free(status);
+	return has_all;
 }
 
-/* ask_all() waits for a second only, which is too short on a slow link. */
+/* Let one member ask the others. The client may reach only that one, and
+ * ask_all() waits for a second only, which is too short on a slow link. */
 static enum rk_code
-ask_one(struct rk_client *client, struct machines *found, struct rk_error *err)
+ask_through_one(struct rk_client *client, struct machines *found,
+		struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
-	const struct client_request request = {.path = "/v1/status",
+	const struct client_request request = {.path = "/v1/cluster",
 					       .nothing_done =
 						       "nothing was saved",
 					       .needs_no_leader = true};
-	struct rk_member_status m = {.id = 0};
+	json_t *members, *status;
+	size_t i;
 
 	if (c == NULL || client_call_json(c, &request, NULL, err))
 		return err->code;
-	if (status_decode(c->reply.json, &m, err))
-		return client_bad_reply(c, err);
-	note_member(&m, json_object_get(c->reply.json, MACHINE_FIELD) != NULL,
-		    found);
+	members = json_object_get(c->reply.json, "members");
+	for (i = 0; i < json_array_size(members); i++) {
+		struct rk_member_status m = {.id = 0};
+
+		status = json_object_get(json_array_get(members, i), "status");
+		if (!json_is_object(status))
+			continue;
+		if (status_decode(status, &m, err))
+			return client_bad_reply(c, err);
+		note_member(&m, json_object_get(status, MACHINE_FIELD) != NULL,
+			    found);
+	}
 	return RK_OK;
 }
 
@@ -97,8 +112,8 @@ ask_machines(struct rk_client *client, struct machines *found,
 	     struct rk_error *err)
 {
 	*found = (struct machines){.is_known = false};
-	ask_all(client, found);
-	if (!found->is_known && ask_one(client, found, err))
+	if (!ask_all(client, found) && found->any == 0 &&
+	    ask_through_one(client, found, err))
 		return err->code;
 	if (found->is_known)
 		return RK_OK;

@@ -42,7 +42,7 @@ struct repair {
 	size_t turn;                     /* The one that is asked for lines. */
 	size_t compared;       /* How many of `found` were compared. */
 	struct id_set foreign; /* Those of them that have another log. */
-	rk_id diverged; /* One that has committed another log; or 0. */
+	rk_id diverged;        /* One that has committed another log; or 0. */
 	struct id_set same;    /* Members that need no more comparing. */
 	struct histories histories;
 	struct log_copy copy;

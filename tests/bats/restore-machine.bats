@@ -11,6 +11,7 @@ setup() {
 
 teardown() {
 	[ -z "$other" ] || kill "$other" 2>/dev/null || true
+	[ -z "${forwarder-}" ] || kill "$forwarder"
 	cluster_stop
 }
 
@@ -65,6 +66,27 @@ teardown() {
 	[ "$(raft-append 0)" = 200 ]
 }
 
+# Forward $port to member 1. The status takes more than a second there.
+forward_slowly() {
+	port=$(free_port)
+	python3 - "$port" "$(url_of 1 | cut -d : -f 3)" 3>&- <<-'END' &
+		import asyncio, sys
+		async def copy(source, target):
+		    while data := await source.read(65536):
+		        await asyncio.sleep(1.1 * data.startswith(b"GET /v1/status"))
+		        target.write(data)
+		    target.close()
+		async def serve(reader, writer):
+		    member = await asyncio.open_connection("127.0.0.1", sys.argv[2])
+		    await asyncio.gather(copy(reader, member[1]), copy(member[0], writer))
+		async def main():
+		    await (await asyncio.start_server(serve, "127.0.0.1", sys.argv[1])).serve_forever()
+		asyncio.run(main())
+	END
+	forwarder=$!
+	wait_for curl -sSf "http://127.0.0.1:$port/livez"
+}
+
 @test "restore: a backup is not taken from a member without the program" {
 	start_counting 3
 	count_and_forget
@@ -80,29 +102,16 @@ teardown() {
 	[ ! -e backup ]
 	raft-snapshot save -q -e "$(url_of 1)" -o backup
 	head -n 1 backup | holds '.format == 3'
+	# Nor if the client cannot ask the others by itself.
+	forward_slowly
+	raft-snapshot save -q -e "127.0.0.1:$port" -o second
+	head -n 1 second | holds '.format == 3'
 }
 
 @test "restore: a backup finds out about the program over a slow link, too" {
 	cluster_start 1
 	count_and_forget
-	port=$(free_port)
-	# A forwarded port, at which the status takes more than a second.
-	python3 - "$port" "$(url_of 1 | cut -d : -f 3)" 3>&- <<-'END' &
-		import asyncio, sys
-		async def copy(source, target):
-		    while data := await source.read(65536):
-		        await asyncio.sleep(1.1 * data.startswith(b"GET /v1/status"))
-		        target.write(data)
-		    target.close()
-		async def serve(reader, writer):
-		    member = await asyncio.open_connection("127.0.0.1", sys.argv[2])
-		    await asyncio.gather(copy(reader, member[1]), copy(member[0], writer))
-		async def main():
-		    await (await asyncio.start_server(serve, "127.0.0.1", sys.argv[1])).serve_forever()
-		asyncio.run(main())
-	END
-	other=$!
-	wait_for curl -sSf "http://127.0.0.1:$port/livez"
+	forward_slowly
 	raft-snapshot save -e "127.0.0.1:$port" -o backup
 	head -n 1 backup | holds '.format == 2'
 }
