@@ -31,8 +31,9 @@ calls() { # PATTERN
 	grep -cE "$1" "$BATS_TEST_TMPDIR/calls" || true
 }
 
-@test "frugal: a rare entry touches three files, and only the log is synced" {
-	cluster_start 1
+# Five entries, with pauses, through member 1. It must sync nothing but its log and
+# log.begun, which it may write WRITES times.
+touches_three_files() { # WRITES
 	dir=$RAFT_CLUSTER_DIR/1
 	pid=$(cat "$dir.pid")
 	append_and_settle
@@ -56,9 +57,24 @@ calls() { # PATTERN
 	[ "$syncs" -ge 10 ]
 	[ "$syncs" -le 16 ]
 	[ "$(calls 'pwrite.*\.seg>')" -le 16 ]
-	[ "$(calls 'pwrite.*log\.begun>')" -le 18 ]
-	[ "$(calls 'pwrite.*(\.seg|log\.begun|history\.ndjson)>|fdatasync\(.*\.seg>')" \
+	[ "$(calls 'pwrite.*log\.begun>')" -le "$1" ]
+	[ "$(calls 'pwrite.*(\.seg|log\.begun|history\.ndjson)>|fdatasync\(.*(\.seg|log\.begun)>')" \
 		-eq "$(calls '^[0-9]+ +[a-z0-9_]+\(')" ]
+}
+
+@test "frugal: a rare entry touches three files, and only the log is synced" {
+	cluster_start 2 "$STEADY"
+	lead_by 1
+	touches_three_files 18
+	[ "$(calls 'fdatasync\(.*log\.begun>')" -eq 0 ]
+}
+
+@test "frugal: a sole voter also syncs log.begun, once after each pause" {
+	cluster_start 1
+	touches_three_files 29
+	# As many pauses as there were proofs.
+	[ "$(calls 'fdatasync\(.*log\.begun>')" -ge 5 ]
+	[ "$(calls 'fdatasync\(.*log\.begun>')" -le $((syncs - 5)) ]
 
 	# A read changes no access time.
 	touch -a -d @0 "$dir/machine/history.ndjson"
