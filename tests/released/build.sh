@@ -8,7 +8,8 @@
 set -eu
 
 cd "$(dirname "$0")/../.."
-commit=${1:-9a102be} tree=$PWD/build/released${1:+-$1}
+commit=${1:-9a102be}
+tree=$PWD/build/released-$commit
 mkdir -p build
 exec 9>"$tree.lock"
 flock 9 # Another test may be building it.
