@@ -87,6 +87,15 @@ cluster_member(struct cluster *c, rk_id id)
 	return &c->members[id - 1];
 }
 
+void
+cluster_endpoint(const struct cluster *c, rk_id id, char to[32])
+{
+	if (c->has_nginx)
+		snprintf(to, 32, "10.9.0.254:%" PRIu64, 7400 + id);
+	else
+		wires_address(id, to);
+}
+
 /* ---- files ---- */
 
 static void
@@ -103,7 +112,7 @@ member_open(struct cluster *c, rk_id id)
 	int fd;
 	bool ok;
 
-	*m = (struct member){.id = id};
+	m->id = id;
 	path_of(c, id, ".clock", path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	ok = fd >= 0 && ftruncate(fd, sizeof(int64_t)) == 0;
@@ -149,7 +158,12 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 
 	*to = (struct command){.count = 0};
 	wires_address(m->id, address);
-	add(to, "%s/raft-node", c->programs);
+	/* `make released` builds these. */
+	if (m->release != NULL)
+		add(to, "build/released-%s/build/plain/bin/raft-node",
+		    m->release);
+	else
+		add(to, "%s/raft-node", c->programs);
 	add(to, "serve");
 	if (safe_dir(m->id, certs, sizeof certs)) {
 		add(to, "--tls=%s", certs);
@@ -173,6 +187,10 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 		add(to, "--join=http://%s", address);
 	else
 		add(to, "--cluster=%s", c->first_members);
+	if (m->is_witness) {
+		add(to, "--witness");
+		return;
+	}
 	for (word = c->machine != NULL ? c->machine : ""; *word != '\0';
 	     word += len + (word[len] == '\n')) {
 		len = (int)strcspn(word, "\n");
@@ -199,6 +217,9 @@ serve(const struct cluster *c, const struct member *m)
 	    dup2(STDERR_FILENO, STDOUT_FILENO) < 0 ||
 	    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
 		_exit(126);
+	/* A seeded bug is in a library that only this version can use. */
+	if (m->release != NULL)
+		unsetenv("LD_LIBRARY_PATH");
 	if (c->has_clocks) {
 		snprintf(preload, sizeof preload, "%s/net-clock.so",
 			 c->helpers);
@@ -376,6 +397,8 @@ member_join(struct cluster *c, struct member *m, rk_id old)
 	m->is_out = false;
 	m->is_removed = false;
 	m->is_blank = false;
+	m->is_witness = old != 0 && cluster_member(c, old)->is_witness;
+	m->release = NULL;
 	m->joins_at = pick_host(c, m, old);
 	cluster_note(c, "%" PRIu64 " joins %" PRIu64, m->id, m->joins_at);
 	member_start(c, m);
@@ -576,6 +599,16 @@ member_take_snapshot(struct cluster *c, const struct member *m)
 	rk_client_close(to);
 }
 
+static bool
+nginx_open(const struct cluster *c)
+{
+	char command[192];
+
+	snprintf(command, sizeof command, "sh tests/net/nginx.sh '%s' %zu",
+		 c->dir, c->count);
+	return system(command) == 0;
+}
+
 bool
 cluster_open(struct cluster *c)
 {
@@ -585,7 +618,8 @@ cluster_open(struct cluster *c)
 
 	c->slowness = cluster_slowness();
 	c->count = c->first_count + SPARE_MEMBERS;
-	if (!wires_open(c->count))
+	if (!wires_open(c->count, c->is_far) ||
+	    (c->has_nginx && !nginx_open(c)))
 		return false;
 	for (id = 1; id <= c->first_count; id++) {
 		wires_address(id, address);

@@ -33,6 +33,9 @@ struct member {
 	bool is_removed; /* And was one, so it must not come back. */
 	rk_id joins_at;  /* Started with --join; 0: one of the first. */
 	bool was_member; /* Its directory is to be looked at. */
+	/* These may be set before cluster_open(). */
+	bool is_witness;
+	const char *release; /* The commit that it runs; NULL: this one. */
 };
 
 struct cluster {
@@ -50,6 +53,8 @@ struct cluster {
 	const char *machine; /* Last words of a member, as lines; or NULL. */
 	bool has_clocks;     /* Members' wall clocks can be set. */
 	bool is_safe;        /* All speak TLS. */
+	bool is_far;         /* Members are DISTANCE_MS apart. */
+	bool has_nginx;      /* In front of them; not with TLS. */
 	bool is_verbose;
 	unsigned failures;
 	struct archive *archive;   /* What is forgotten or erased; see loss.h */
@@ -87,6 +92,11 @@ void cluster_fail(struct cluster *c, const char *format, ...)
 /* With `is_verbose`, tell it on stderr. */
 void cluster_note(const struct cluster *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));
+
+/* Where clients find a member: at its address, or at a port of nginx. They
+ * learn the members' addresses and go there, unless they are in WIRES_OUTSIDE.
+ */
+void cluster_endpoint(const struct cluster *c, rk_id id, char to[32]);
 
 struct member *cluster_member(struct cluster *c, rk_id id);
 
@@ -130,7 +140,8 @@ bool cluster_is_voter(struct cluster *c, rk_id id);
 bool cluster_is_settled(struct cluster *c);
 
 /* Have a spare one with an empty directory join, with the help of any member
- * but `old`; it becomes a member. */
+ * but `old`; it becomes a member. It runs this version, and is a witness if
+ * `old` is. */
 void member_join(struct cluster *c, struct member *m, rk_id old);
 
 /* Have it removed, by a client that waits longer if `is_patient`; false: it may

@@ -4,8 +4,8 @@
 # what lib/base has.
 NET_OBJ := $(patsubst %,$B/tests/net/%.o,history call check check_keys \
 	replica safe archive)
-NET_RUN_OBJ := $(patsubst %,$B/tests/net/%.o,wires cluster heal leaders plan \
-	nemesis strike storm loss backups)
+NET_RUN_OBJ := $(patsubst %,$B/tests/net/%.o,wires distance cluster heal leaders \
+	plan nemesis strike storm loss backups)
 NET_TESTS := $(patsubst tests/net/%.c,$B/tests/net-%,$(wildcard tests/net/test_*.c))
 NET_BIN := $(patsubst %,$B/tests/net-%,run load $(if $(SANITIZE),,clock.so)) \
 	$(NET_TESTS)
@@ -24,13 +24,18 @@ $B/tests/net-clock.so: $B/tests/net/clock.o
 
 net: all $(NET_BIN)
 
+# What members of released versions run.
+released:
+	@for commit in 9a102be 458e4b4 3a34355c; do \
+		sh tests/released/build.sh $$commit >/dev/null || exit; done
+
 # COUNT= histories from SEED= on, none of which begins after LIMIT= seconds.
 check-net:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test proof net
 	@$(MAKE) --no-print-directory check-net-now
 
-check-net-now: net
+check-net-now: net released
 	@prove --comments --exec 'sh tests/tools/run-test.sh' \
 		$(NET_TESTS) tests/net/run.sh
 
-.PHONY: net check-net check-net-now
+.PHONY: net released check-net check-net-now

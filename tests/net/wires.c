@@ -14,6 +14,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "distance.h"
+
 #define NAMES "/run/netns"
 
 /* Have COMMAND read `text`; ends the process if it does not like it, as
@@ -64,7 +66,7 @@ names_open(void)
 }
 
 static void
-cables_open(size_t count)
+cables_open(size_t count, bool is_far)
 {
 	struct text t;
 	size_t id;
@@ -74,13 +76,22 @@ cables_open(size_t count)
 		      "link add br0 type bridge forward_delay 0\n"
 		      "addr add 10.9.0.254/24 dev br0\n"
 		      "link set br0 up\n");
-	for (id = 1; id <= count; id++)
-		fprintf(t.to,
-			"netns add m%zu\n"
-			"link add v%zu type veth peer name eth0 netns m%zu\n"
-			"link set v%zu master br0 up\n",
-			id, id, id, id);
+	for (id = WIRES_OUTSIDE; id <= count; id++) {
+		fprintf(t.to, "netns add m%zu\n", id);
+		if (is_far && id != WIRES_OUTSIDE)
+			fprintf(t.to, "link set e%zu netns m%zu name eth0\n",
+				id, id);
+		else
+			fprintf(t.to,
+				"link add v%zu type veth peer name eth0 netns "
+				"m%zu\n",
+				id, id);
+		fprintf(t.to, "link set v%zu master br0 up\n", id);
+	}
 	text_feed(&t, "ip -batch -");
+	feed("ip -n m0 -batch -",
+	     "addr add 10.9.0.253 peer 10.9.0.254 dev eth0\n"
+	     "link set eth0 up\n");
 }
 
 static void
@@ -141,14 +152,14 @@ switchboard_open(void)
 }
 
 bool
-wires_open(size_t count)
+wires_open(size_t count, bool is_far)
 {
 	size_t id;
 
 	assert(count <= MEMBERS_MOST);
-	if (!names_open())
+	if (!names_open() || (is_far && !distance_open(count)))
 		return false;
-	cables_open(count);
+	cables_open(count, is_far);
 	for (id = 1; id <= count; id++)
 		member_open(id);
 	switchboard_open();

@@ -31,11 +31,14 @@ struct wires {
 	enum wire wire[MEMBERS_MOST + 1][MEMBERS_MOST + 1];
 };
 
-/* Make the networks of members 1 to `count`. False, with a message on stderr,
- * if that cannot be done here. */
-bool wires_open(size_t count);
+/* A network from which only 10.9.0.254 can be reached, and no member. */
+#define WIRES_OUTSIDE 0
 
-/* To run in a child: move to that member's network. */
+/* Make that, and the networks of members 1 to `count`; for `is_far` see
+ * distance.h. False, with a message on stderr, if that cannot be done here. */
+bool wires_open(size_t count, bool is_far);
+
+/* To run in a child: move to that member's network, or to WIRES_OUTSIDE. */
 bool wires_enter(rk_id id);
 
 /* Make a slot's faults, which are `*now`, exactly those of `next`. */

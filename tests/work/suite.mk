@@ -2,8 +2,8 @@
 #
 # They are those of the histories in tests/net, whose objects this links.
 WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown) \
-	$(patsubst %,$B/tests/net/%.o,safe wires cluster heal nemesis storm strike \
-		loss archive history replica call)
+	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal nemesis \
+		storm strike loss archive history replica call)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
 $B/tests/work-round: $(WORK_OBJ)
 $B/tests/work-job: $B/tests/work/job.o $B/tests/work/events.o
