@@ -5,10 +5,10 @@
 
 # What the suites need, so that several can run at a time.
 suites: postgresql-deps
-	@sh tests/tools/deps.sh build test released lint proof page alerts recipes deb install
+	@sh tests/tools/deps.sh build test released lint proof net page alerts recipes deb install
 	@$(MAKE) --no-print-directory suites-now
 
-suites-now: all tools net work damage $B/tests/sim-run $(CRASH_MEM) \
+suites-now: all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
 	$B/tests/crash-drive $B/tests/crash-kill.so
 
 soak: suites
