@@ -10,6 +10,7 @@
 #include "replica.h"
 
 struct archive {
+	bool has_rules;       /* The members have RULES_OPTIONS. */
 	struct replica log;   /* The first entries. */
 	struct history asked; /* What was to go, as OP_FORGET. */
 	uint64_t forgotten;   /* How many entries went for certain, */
@@ -18,6 +19,13 @@ struct archive {
 
 /* Add what the cluster has besides. False if it does not answer. */
 bool archive_read(struct archive *a, struct rk_client *c);
+
+/* Whether this is an entry of a client, with about the right time. */
+bool archive_is_timely(const struct held *e);
+
+/* The entries before this one may expire from now on; they have gone. */
+void archive_expire(struct archive *a, rk_index before);
+void archive_gone(struct archive *a, rk_index before);
 
 /* Forget all entries before this one; erase the data of these. False if it is
  * not certain that they have gone. */

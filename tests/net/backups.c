@@ -4,39 +4,17 @@
 
 #include <assert.h>
 #include <inttypes.h>
-#include <stdarg.h>
-#include <stdlib.h>
 #include <sys/wait.h>
-#include <unistd.h>
 
 #include "archive.h"
 #include "base/clock.h"
 #include "check_keys.h"
 #include "raftkit_keys.h"
+#include "rules.h"
 
 /* For a save on an idle machine: during the faults, and after them. */
 #define QUICK_S   5
 #define PATIENT_S 30
-
-/* Start a command of the shell. It ends with this process, at the latest. */
-static pid_t __attribute__((format(printf, 1, 2)))
-start_shell(const char *format, ...)
-{
-	char command[1024];
-	va_list args;
-	pid_t pid;
-
-	va_start(args, format);
-	vsnprintf(command, sizeof command, format, args);
-	va_end(args);
-	pid = fork();
-	assert(pid >= 0);
-	if (pid == 0) {
-		execl("/bin/sh", "sh", "-c", command, (char *)NULL);
-		_exit(127);
-	}
-	return pid;
-}
 
 static bool
 succeeds(pid_t pid)
@@ -50,8 +28,9 @@ succeeds(pid_t pid)
 static void
 fail(struct cluster *c, size_t i, const char *what)
 {
-	cluster_fail(c, "backup %zu %s", i, what);
-	succeeds(start_shell("sed 's/^/# /' '%s/backup%zu.said'", c->dir, i));
+	cluster_fail(c, "backup: number %zu %s", i, what);
+	succeeds(cluster_shell(c, "sed 's/^/# /' '%s/backup%zu.said'", c->dir,
+			       i));
 }
 
 /* ---- saving ---- */
@@ -60,27 +39,24 @@ static void
 save(struct backups *b, const struct cluster *c, uint64_t seconds)
 {
 	const size_t i = b->count++;
-	char endpoints[MEMBERS_MOST * 32], address[32];
-	size_t len = 0, n;
+	char endpoints[ENDPOINTS_BYTES];
 
-	/* Each begins with another member. */
-	for (n = 0; n < c->count; n++) {
-		wires_address(1 + (i + n) % c->count, address);
-		len += (size_t)snprintf(endpoints + len, sizeof endpoints - len,
-					"%s%s", n > 0 ? "," : "", address);
-	}
+	/* Each begins with another member. Every other one goes to standard
+	 * output, which is not read back. */
+	cluster_endpoints(c, i, endpoints);
 	b->items[i].start_us = clock_now_us();
 	b->items[i].saver =
-		start_shell("'%s/raft-snapshot' save -e %s -t %" PRIu64
-			    "s -o '%s/backup%zu' >'%s/backup%zu.said' 2>&1",
-			    c->programs, endpoints, seconds * c->slowness,
-			    c->dir, i, c->dir, i);
+		cluster_shell(c,
+			      "'%s/raft-snapshot' save -e %s -t %" PRIu64
+			      "s >'%s/backup%zu.said' 2>&1 -o %s'%s/backup%zu'",
+			      c->programs, endpoints, seconds * c->slowness,
+			      c->dir, i, i % 2 == 1 ? "- >" : "", c->dir, i);
 }
 
 void
 backups_begin(struct backups *b, const struct cluster *c)
 {
-	if (b->count < BACKUPS_MOST - 1)
+	if (b->count < BACKUPS_DURING)
 		save(b, c, QUICK_S);
 }
 
@@ -97,22 +73,64 @@ backups_end(struct backups *b, struct cluster *c, bool is_well)
 		fail(c, b->count - 1, "fails, although the cluster is well");
 }
 
-/* ---- comparing ---- */
+/* ---- saving while entries expire ---- */
 
-/* The last index that was acknowledged before `us`. */
-static rk_index
-acknowledged_before(const struct history *h, uint64_t us)
+struct download {
+	struct cluster *cluster;
+	FILE *to;
+	rk_index expires; /* At the first piece; 0: nothing does. */
+};
+
+static bool
+on_piece(void *user, const void *data, size_t len)
 {
-	const struct op *op;
-	rk_index last = 0;
+	struct download *d = user;
 
-	for (op = h->ops; op < h->ops + h->count; op++) {
-		if (op->kind == OP_APPEND && op->outcome == OP_OK &&
-		    op->end_us < us && op->index > last)
-			last = op->index;
-	}
-	return last;
+	if (d->expires != 0)
+		rules_expire(d->cluster, d->expires);
+	d->expires = 0;
+	return fwrite(data, 1, len, d->to) == len;
 }
+
+static bool
+download(struct backups *b, struct download d, struct rk_client *from,
+	 const char *id, struct rk_error *err)
+{
+	struct backup *item = &b->items[b->count];
+	char path[192];
+
+	snprintf(path, sizeof path, "%s/backup%zu", d.cluster->dir, b->count++);
+	d.to = fopen(path, "we");
+	assert(d.to != NULL);
+	item->start_us = id == NULL ? clock_now_us() : 0;
+	item->is_saved = !rk_client_snapshot_save(from, id, on_piece, &d, err);
+	fclose(d.to);
+	return item->is_saved;
+}
+
+/* `user` gets the oldest, which is listed last. */
+static void
+on_listed(void *user, const struct rk_snapshot *snapshot)
+{
+	*(struct rk_snapshot *)user = *snapshot;
+}
+
+void
+backups_beside_expiry(struct backups *b, struct cluster *c, rk_index last)
+{
+	struct rk_snapshot oldest = {.index = 0};
+	struct rk_error err;
+
+	if (!download(b, (struct download){c, NULL, last}, c->calm, NULL, &err))
+		cluster_fail(c, "backup: it fails beside --keep: %s", err.text);
+	/* This one may be replaced meanwhile. */
+	if (!rk_client_snapshot_list(c->calm, on_listed, &oldest, &err) &&
+	    oldest.index != 0)
+		download(b, (struct download){c, NULL, 0}, c->calm, oldest.id,
+			 &err);
+}
+
+/* ---- comparing ---- */
 
 static bool
 is_beginning_of(const struct replica *r, const struct replica *log)
@@ -173,19 +191,23 @@ find_fault(const struct backups *b, size_t i, const struct cluster *c,
 	char dir[192];
 
 	snprintf(dir, sizeof dir, "%s/restored%zu", c->dir, i);
-	if (!succeeds(start_shell("'%s/raft-snapshot' restore '%s/backup%zu' "
-				  "-D '%s' --id=1 --members=1=127.0.0.1:7401 "
-				  ">>'%s/backup%zu.said' 2>&1",
-				  c->programs, c->dir, i, dir, c->dir, i)))
+	if (!succeeds(cluster_shell(c,
+				    "'%s/raft-snapshot' restore '%s/backup%zu' "
+				    "-D '%s' --id=1 --members=1=127.0.0.1:7401 "
+				    ">>'%s/backup%zu.said' 2>&1",
+				    c->programs, c->dir, i, dir, c->dir, i)))
 		fault = "does not restore";
 	else if (!replica_read(dir, &c->archive->log, h, &r))
 		fault = "restores to a directory that cannot be read";
 	else if (!is_beginning_of(&r, log))
 		fault = "has other entries than the members";
-	else if (r.count < acknowledged_before(h, b->items[i].start_us))
+	else if (r.count < history_acknowledged(h, b->items[i].start_us))
 		fault = "lacks entries that were acknowledged before";
 	else if (!has_keys(dir, log, r.count))
 		fault = "has other keys than the log had";
+	else if (keys_find_uncopied(&r) != 0)
+		fault = "lacks a forgotten entry that waits, or that a rule "
+			"keeps";
 	replica_close(&r);
 	return fault;
 }
@@ -197,8 +219,8 @@ backups_check(struct backups *b, struct cluster *c, struct history *h,
 	const char *fault;
 	size_t i;
 
-	for (i = 0; i < b->count; i++) {
-		if (!b->items[i].is_saved)
+	while ((i = b->checked) < b->count) {
+		if (!b->items[b->checked++].is_saved)
 			continue;
 		fault = find_fault(b, i, c, h, log);
 		if (fault != NULL)

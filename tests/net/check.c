@@ -24,6 +24,8 @@ static const char *const violation_names[] = {
 	[VIOLATION_CONDITION] = "condition",
 	[VIOLATION_LEASE] = "lease",
 	[VIOLATION_ANSWER] = "answer",
+	[VIOLATION_DELAY] = "delay",
+	[VIOLATION_RULE] = "rule",
 	[VIOLATION_GONE] = "gone",
 };
 _Static_assert(LEN(violation_names) == VIOLATION_COUNT, "name every violation");
@@ -37,7 +39,8 @@ violation_name(enum violation v)
 /* An append, and where in the log it is. */
 struct place {
 	const struct op *op;
-	rk_index index; /* 0: nowhere. */
+	rk_index index;    /* 0: nowhere. */
+	bool is_delivered; /* Of a delayed one. */
 };
 
 struct checking {
@@ -67,8 +70,14 @@ static void
 compare(const struct checking *c, const struct replica *r)
 {
 	const struct replica *log = c->log;
+	const rk_index uncopied = keys_find_uncopied(r);
 	size_t i = 0;
 
+	if (uncopied != 0)
+		report(c, VIOLATION_RULE,
+		       "member %" PRIu64 " has forgotten entry %" PRIu64
+		       " without a copy",
+		       r->id, uncopied);
 	while (i < r->count && r->entries[i].sum == log->entries[i].sum)
 		i++;
 	if (i < r->count)
@@ -475,6 +484,45 @@ check_lease(const struct checking *c, const struct moment *moments,
 		       index, end);
 }
 
+/* ---- delayed entries ---- */
+
+static void
+check_delivery(const struct checking *c, const struct moment *moments,
+	       size_t count, rk_index index)
+{
+	const struct held *e = &c->log->entries[index - 1];
+	struct place *place = e->is_named ? place_of(c, &e->payload) : NULL;
+
+	if (place == NULL || place->index != e->delivers ||
+	    place->is_delivered) {
+		report(c, VIOLATION_DELAY,
+		       "index %" PRIu64
+		       " delivers what does not wait at %" PRIu64,
+		       index, e->delivers);
+		return;
+	}
+	place->is_delivered = true;
+	/* A leader counts whole milliseconds. */
+	if (place->op->ttl_ms != 0 &&
+	    known_us(moments, count, index) <
+		    place->op->start_us + (place->op->ttl_ms - 1) * 1000)
+		report(c, VIOLATION_DELAY,
+		       "entry %" PRIu64 " was delivered too soon", e->delivers);
+}
+
+static void
+check_delivered(const struct checking *c)
+{
+	const struct place *p;
+
+	for (p = c->places; p < c->places + c->place_count; p++) {
+		if (p->op->key == 0 && p->op->ttl_ms != 0 &&
+		    p->op->outcome == OP_OK && !p->is_delivered)
+			report(c, VIOLATION_DELAY,
+			       "entry %" PRIu64 " was not delivered", p->index);
+	}
+}
+
 /* ---- all of them ---- */
 
 static void
@@ -495,6 +543,8 @@ check_order(const struct checking *c)
 	for (index = 1; index <= c->log->count; index++) {
 		if (c->log->entries[index - 1].is_deletion)
 			check_lease(c, starts, count, index);
+		if (c->log->entries[index - 1].delivers != 0)
+			check_delivery(c, starts, count, index);
 	}
 	mem_free(ends);
 	mem_free(starts);
@@ -522,5 +572,6 @@ check(const struct history *h, const struct replica *replicas, size_t count,
 	check_reads(&c);
 	check_gone(&c);
 	check_order(&c);
+	check_delivered(&c);
 	mem_free(c.places);
 }

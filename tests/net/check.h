@@ -11,6 +11,8 @@
  * Entries that were forgotten or erased are in the logs here as they were; the
  * history says who found them gone, and they must have been meant to go.
  *
+ * A forgotten entry that must stay has a copy. A delayed one is delivered once.
+ *
  * The members' machine does what the log says, one entry after the other. So
  * there is one right answer to each.
  *
@@ -33,6 +35,10 @@ struct held {
 	bool is_deletion; /* Of that key, as its lease was over. */
 	uint64_t time_ms; /* By the leader's wall clock. */
 	bool must_go;     /* The cluster says that it is forgotten or erased. */
+	bool must_stay;   /* By a rule: if it is forgotten, as a copy. */
+	bool is_waiting;  /* It is a delayed entry. */
+	rk_index delivers; /* The delayed entry that it delivers; or 0. */
+	rk_index copies;   /* The entry of which it is a copy; or 0. */
 };
 
 /* What one member's directory holds: the entries 1 to `count`. */
@@ -41,8 +47,9 @@ struct replica {
 	struct held *entries;
 	size_t count;
 	size_t cap;
-	bool may_lag; /* It was removed, and holds a part only. */
-	size_t left;  /* Entries that are there although they must go. */
+	size_t forgotten; /* So many of the first are not in the directory. */
+	bool may_lag;     /* It was removed, and holds a part only. */
+	size_t left;      /* Entries that are there although they must go. */
 };
 
 enum violation {
@@ -59,7 +66,9 @@ enum violation {
 	VIOLATION_CONDITION,  /* An append is there without its condition. */
 	VIOLATION_LEASE,      /* A lease ended too soon. */
 	VIOLATION_ANSWER,     /* The machine has to answer something else. */
-	VIOLATION_GONE,       /* Nobody had these forgotten or erased. */
+	VIOLATION_DELAY,      /* Delivered early, twice, changed or never. */
+	VIOLATION_RULE, /* It must stay, but is forgotten without a copy. */
+	VIOLATION_GONE, /* Nobody had these forgotten or erased. */
 };
 #define VIOLATION_COUNT (VIOLATION_GONE + 1)
 

@@ -13,4 +13,8 @@ rk_index keys_newest(const struct replica *log, uint64_t key, rk_index at);
 rk_index keys_place(const struct replica *log, uint64_t key, rk_index from,
 		    rk_index index);
 
+/* A forgotten entry that must stay or still waits, and of which the directory
+ * has no copy; 0: there is none. */
+rk_index keys_find_uncopied(const struct replica *r);
+
 #endif /* NET_CHECK_KEYS_H */

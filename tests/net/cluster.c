@@ -96,6 +96,40 @@ cluster_endpoint(const struct cluster *c, rk_id id, char to[32])
 		wires_address(id, to);
 }
 
+void
+cluster_endpoints(const struct cluster *c, uint64_t turn,
+		  char to[ENDPOINTS_BYTES])
+{
+	char endpoint[32];
+	size_t len = 0, i;
+
+	for (i = 0; i < c->count; i++) {
+		cluster_endpoint(c, 1 + (turn + i) % c->count, endpoint);
+		len += (size_t)snprintf(to + len, ENDPOINTS_BYTES - len, "%s%s",
+					i > 0 ? "," : "", endpoint);
+	}
+}
+
+pid_t
+cluster_shell(const struct cluster *c, const char *format, ...)
+{
+	char command[1024];
+	va_list args;
+	pid_t pid;
+
+	va_start(args, format);
+	vsnprintf(command, sizeof command, format, args);
+	va_end(args);
+	pid = fork();
+	assert(pid >= 0);
+	if (pid == 0) {
+		if (!c->has_nginx || wires_enter(WIRES_OUTSIDE))
+			execl("/bin/sh", "sh", "-c", command, (char *)NULL);
+		_exit(127);
+	}
+	return pid;
+}
+
 /* ---- files ---- */
 
 static void
@@ -239,6 +273,8 @@ member_start(struct cluster *c, struct member *m)
 	if (m->pid != 0)
 		return;
 	cluster_note(c, "start %" PRIu64, m->id);
+	m->comebacks++;
+	m->alive_us = clock_now_us();
 	m->was_member = true;
 	m->is_killed = false;
 	m->may_fail = false;
@@ -277,8 +313,11 @@ read_end(const char *path, char *text, size_t size)
 static void
 ended(struct cluster *c, struct member *m, int status)
 {
+	const struct op end = {.start_us = m->alive_us,
+			       .end_us = clock_now_us()};
 	char trace[192], why[256];
 
+	history_add(&c->ends, &end);
 	m->pid = 0;
 	m->is_paused = false;
 	member_mend_disk(c, m);
@@ -299,12 +338,14 @@ ended(struct cluster *c, struct member *m, int status)
 void
 cluster_reap(struct cluster *c)
 {
+	const uint64_t now_us = clock_now_us();
 	struct member *m;
 	int status;
 
 	for (m = c->members; m < c->members + c->count; m++) {
 		if (m->pid != 0 && waitpid(m->pid, &status, WNOHANG) > 0)
 			ended(c, m, status);
+		m->alive_us = now_us;
 	}
 }
 
@@ -319,8 +360,8 @@ member_kill(struct cluster *c, struct member *m, int number)
 	cluster_note(c, "kill -%d %" PRIu64, number, m->id);
 	m->is_killed = true;
 	kill(m->pid, number);
-	if (m->is_paused && number != SIGKILL)
-		kill(m->pid, SIGCONT);
+	if (number != SIGKILL)
+		member_resume(c, m);
 	if (waitpid(m->pid, &status, 0) > 0)
 		ended(c, m, status);
 }
@@ -342,6 +383,7 @@ member_resume(struct cluster *c, struct member *m)
 	if (m->pid == 0 || !m->is_paused)
 		return;
 	cluster_note(c, "resume %" PRIu64, m->id);
+	m->comebacks++;
 	kill(m->pid, SIGCONT);
 	m->is_paused = false;
 }
@@ -399,6 +441,7 @@ member_join(struct cluster *c, struct member *m, rk_id old)
 	m->is_blank = false;
 	m->is_witness = old != 0 && cluster_member(c, old)->is_witness;
 	m->release = NULL;
+	m->may_change = true;
 	m->joins_at = pick_host(c, m, old);
 	cluster_note(c, "%" PRIu64 " joins %" PRIu64, m->id, m->joins_at);
 	member_start(c, m);
@@ -410,6 +453,7 @@ member_remove(struct cluster *c, struct member *m, bool is_patient)
 	struct rk_member_change change;
 	struct rk_error err;
 
+	m->may_change = true;
 	if (rk_client_member_remove(is_patient ? c->patient : c->quick, m->id,
 				    false, &change, &err) != RK_OK)
 		return false;
@@ -617,6 +661,9 @@ cluster_open(struct cluster *c)
 	rk_id id;
 
 	c->slowness = cluster_slowness();
+	/* The round trips of a handshake must fit into a timeout. */
+	if (c->is_far && c->is_safe)
+		c->slowness *= 2;
 	c->count = c->first_count + SPARE_MEMBERS;
 	if (!wires_open(c->count, c->is_far) ||
 	    (c->has_nginx && !nginx_open(c)))
@@ -678,6 +725,7 @@ cluster_close(struct cluster *c)
 	rk_client_close(c->quick);
 	rk_client_close(c->patient);
 	rk_client_close(c->calm);
+	history_close(&c->ends);
 }
 
 rk_id

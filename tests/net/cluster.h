@@ -11,6 +11,7 @@
 #include <sys/types.h>
 
 #include "base/prng.h"
+#include "history.h"
 #include "wires.h"
 
 /* No lasting election goes on for longer than these on an idle machine. On a
@@ -18,6 +19,8 @@
 #define ELECTION_LEAST_MS 200
 #define ELECTION_MOST_MS  400
 #define HEARTBEAT_MS      40
+
+#define ENDPOINTS_BYTES (MEMBERS_MOST * 32)
 
 struct member {
 	rk_id id;
@@ -33,6 +36,10 @@ struct member {
 	bool is_removed; /* And was one, so it must not come back. */
 	rk_id joins_at;  /* Started with --join; 0: one of the first. */
 	bool was_member; /* Its directory is to be looked at. */
+	bool may_change; /* It was asked to join, or to be removed. */
+	bool is_unplugged;
+	uint64_t comebacks; /* How often it was started, woken or plugged in. */
+	uint64_t alive_us;  /* When it was last known to run. */
 	/* These may be set before cluster_open(). */
 	bool is_witness;
 	const char *release; /* The commit that it runs; NULL: this one. */
@@ -57,9 +64,11 @@ struct cluster {
 	bool has_nginx;      /* In front of them; not with TLS. */
 	bool is_verbose;
 	unsigned failures;
-	struct archive *archive;   /* What is forgotten or erased; see loss.h */
-	struct rk_client *quick;   /* To ask who leads. */
-	struct rk_client *calm;    /* To wait until all are well. */
+	struct history ends;     /* A member ended within the times of each. */
+	rk_index level;          /* All had it after cluster_wait_level(). */
+	struct archive *archive; /* What is forgotten or erased; see loss.h */
+	struct rk_client *quick; /* To ask who leads. */
+	struct rk_client *calm;  /* To wait until all are well. */
 	struct rk_client *patient; /* To change the members, and the like. */
 };
 
@@ -97,6 +106,15 @@ void cluster_note(const struct cluster *c, const char *format, ...)
  * learn the members' addresses and go there, unless they are in WIRES_OUTSIDE.
  */
 void cluster_endpoint(const struct cluster *c, rk_id id, char to[32]);
+
+/* Those of all, spare ones too; the list begins with the `turn`th. */
+void cluster_endpoints(const struct cluster *c, uint64_t turn,
+		       char to[ENDPOINTS_BYTES]);
+
+/* Start a command of the shell, outside if there is nginx. It ends with this
+ * process, at the latest. */
+pid_t cluster_shell(const struct cluster *c, const char *format, ...)
+	__attribute__((format(printf, 2, 3)));
 
 struct member *cluster_member(struct cluster *c, rk_id id);
 

@@ -21,13 +21,13 @@
 #define CABLE_US (DISTANCE_MS * 1000 / 4)
 
 /* On all cables together. Further ones wait in the kernel. */
-#define FRAMES_MOST 8192
+#define FRAMES_MOST 2048
 
 struct frame {
 	uint64_t due_us;
 	int to;
 	ssize_t len;
-	char data[ETH_FRAME_LEN];
+	char data[ETH_HLEN + DISTANCE_MTU];
 };
 
 /* `ends` has the two ends of each cable side by side. */

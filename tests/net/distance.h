@@ -12,6 +12,9 @@
 /* A round trip between two members, which passes four cables. */
 #define DISTANCE_MS 30
 
+/* Few, large frames are cheaper to copy. */
+#define DISTANCE_MTU 9000
+
 /* Make the cables 1 to `count`, whose ends are the devices vID and eID. The
  * process ends with this one. False, with a message on stderr. */
 bool distance_open(size_t count);

@@ -85,19 +85,24 @@ settle(struct cluster *c, const struct rk_cluster_status *s)
 	}
 }
 
-/* Whether all members have applied what each other has. */
-static bool
-is_level(const struct rk_cluster_status *s)
+/* The index up to which all members have applied what each other has; 0: there
+ * is none. A witness need not have it. */
+static rk_index
+level_of(const struct rk_cluster_status *s)
 {
-	size_t i;
+	const struct rk_member_status *m;
+	rk_index level = 0;
 
-	for (i = 0; i < s->count; i++) {
-		if (!s->members[i].reachable ||
-		    s->members[i].last != s->members[0].last ||
-		    s->members[i].applied != s->members[i].last)
-			return false;
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (!m->reachable)
+			return 0;
+		if (m->witness)
+			continue;
+		if (m->applied != m->last || (level != 0 && m->last != level))
+			return 0;
+		level = m->last;
 	}
-	return s->count > 0;
+	return level;
 }
 
 /* What is wanting, for people. */
@@ -130,7 +135,9 @@ try(struct cluster *c, bool wants_level, char why[256])
 		return false;
 	explain(c, s, why);
 	ok = s->verdict == RK_HEALTHY && is_settled(c, s) &&
-	     (!wants_level || is_level(s));
+	     (!wants_level || level_of(s) != 0);
+	if (ok && wants_level)
+		c->level = level_of(s);
 	if (!ok)
 		settle(c, s);
 	rk_cluster_status_free(s);

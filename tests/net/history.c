@@ -48,6 +48,20 @@ history_close(struct history *h)
 	*h = (struct history){.ops = NULL};
 }
 
+rk_index
+history_acknowledged(const struct history *h, uint64_t us)
+{
+	const struct op *op;
+	rk_index last = 0;
+
+	for (op = h->ops; op < h->ops + h->count; op++) {
+		if (op->kind == OP_APPEND && op->outcome == OP_OK &&
+		    op->end_us < us && op->index > last)
+			last = op->index;
+	}
+	return last;
+}
+
 void
 key_write(uint64_t key, char to[16])
 {

@@ -39,6 +39,9 @@ enum op_kind {
 /* The keys that clients write are `key/1` to this number. */
 #define KEYS_MOST 5
 
+/* A client with a limited certificate has those up to this number. */
+#define KEYS_LIMITED 2
+
 enum op_outcome {
 	OP_OK,
 	OP_FAILED,  /* For certain: nothing was done. */
@@ -60,7 +63,7 @@ struct op {
 	struct payload payload; /* A read has a client only. */
 	rk_index index;         /* Of an append that is OP_OK; or seen. */
 	uint64_t key;           /* 0: it has none. */
-	uint64_t ttl_ms;        /* Of an append: its lease, or 0. */
+	uint64_t ttl_ms;        /* Its lease; without a key, its delay. */
 	rk_index expected;      /* Only if the key has this; or NO_CONDITION. */
 	struct call call;       /* Of an append: what it is for the machine, */
 	uint64_t answer;        /* and what that has answered; see call.h. */
@@ -81,6 +84,9 @@ struct history {
 
 void history_add(struct history *h, const struct op *op);
 void history_close(struct history *h);
+
+/* The last index that was acknowledged before `us`. */
+rk_index history_acknowledged(const struct history *h, uint64_t us);
 
 void op_write(FILE *to, const struct op *op);
 

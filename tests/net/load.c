@@ -1,16 +1,17 @@
 /* load.c - clients of a cluster that write down what they see.
  *
  *   net-load --seed=N --appenders=N --readers=N [--keepers=N] --size=BYTES
- *            [--machine=0|1|2] [--slowness=N] HOST:PORT...
+ *            [--machine=0|1|2] [--delays=0|1] [--slowness=N] HOST:PORT...
  *
  * Each client does one thing after the other, with random members, until this
  * process gets SIGTERM; the history goes to standard output. Appends are with
  * and without a session, alone and in batches; a session's append of which
  * nothing is known is sent again, as its user would. Keepers write, renew and
- * read keys (load_keys.c). With a machine, most entries are commands for it
- * (load_calls.c). On a busy machine, which is N times as slow, they are
- * patient. One more client follows the log from its start: all that it sees is
- * one read of old. */
+ * read keys, and delay entries (load_keys.c); with TLS the last one has only
+ * some keys. With a machine, most entries are commands for it (load_calls.c).
+ * On a busy machine, which is N times as slow, they are patient. One more
+ * client follows the log from its start: all that it sees is one read of old.
+ */
 
 #include <getopt.h>
 #include <inttypes.h>
@@ -100,7 +101,8 @@ connect_to(struct client *c, bool one)
 						    l->endpoint_count)];
 	options.endpoints = endpoints;
 	rk_client_close(c->to);
-	if (safe_client(&options, &c->to, &err) != RK_OK) {
+	if ((c->is_limited ? safe_limited_client
+			   : safe_client)(&options, &c->to, &err) != RK_OK) {
 		fprintf(stderr, "net-load: %s\n", err.text);
 		abort();
 	}
@@ -416,7 +418,7 @@ usage(void)
 {
 	fprintf(stderr, "usage: net-load --seed=N --appenders=N --readers=N "
 			"[--keepers=N] --size=BYTES [--machine=0|1|2] "
-			"[--slowness=N] HOST:PORT...\n");
+			"[--delays=0|1] [--slowness=N] HOST:PORT...\n");
 	exit(2);
 }
 
@@ -437,6 +439,7 @@ parse(struct load *l, struct options *o, int argc, char **argv)
 		{"keepers", required_argument, NULL, 'k'},
 		{"size", required_argument, NULL, 'b'},
 		{"machine", required_argument, NULL, 'm'},
+		{"delays", required_argument, NULL, 'd'},
 		{"slowness", required_argument, NULL, 'l'},
 		{NULL, 0, NULL, 0},
 	};
@@ -457,6 +460,8 @@ parse(struct load *l, struct options *o, int argc, char **argv)
 			o->keepers = n;
 		else if (c == 'm')
 			l->machine = (enum load_machine)n;
+		else if (c == 'd')
+			l->has_delays = n != 0;
 		else if (c == 'l')
 			l->slowness = n;
 		else
@@ -488,6 +493,7 @@ start_clients(struct load *l, const struct options *o, struct client *clients,
 		*c = (struct client){.load = l, .id = i + 1};
 		c->reads = i >= o->appenders;
 		c->keeps = i >= o->appenders + o->readers;
+		c->is_limited = safe_is_on() && c->keeps && i + 2 == count;
 		c->has_session = i % 2 == 0;
 		c->batch_most = i % 3 == 0 ? BATCH_MOST : 1;
 		prng_init(&c->prng, o->seed * CLIENTS_MOST + i);
@@ -524,5 +530,6 @@ main(int argc, char **argv)
 		abort();
 	while (count-- > 0)
 		pthread_join(clients[count].thread, NULL);
-	return fflush(stdout) == 0 && !ferror(stdout) ? 0 : 1;
+	return fflush(stdout) == 0 && !ferror(stdout) && !load.has_failed ? 0
+									  : 1;
 }

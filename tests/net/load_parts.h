@@ -22,6 +22,8 @@ struct load {
 		LOAD_VALUES,   /* It has kv.pl... */
 		LOAD_COUNTERS, /* ...or counter.awk. */
 	} machine;
+	bool has_delays;
+	atomic_bool has_failed;
 	atomic_bool ends;
 	int ends_fd;            /* Can be read then. */
 	_Atomic uint64_t known; /* An index that some client was told of. */
@@ -32,7 +34,8 @@ struct client {
 	struct load *load;
 	uint64_t id;
 	bool reads;
-	bool keeps; /* It writes, renews and reads keys. */
+	bool keeps;      /* It writes, renews and reads keys. */
+	bool is_limited; /* To the keys up to KEYS_LIMITED. */
 	bool has_session;
 	uint64_t batch_most;
 	struct prng prng;

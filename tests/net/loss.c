@@ -46,10 +46,24 @@ loss_forget(struct strike *s)
 	if (!is_due(s))
 		return;
 	before = strike_draw(s, 2, a->log.count + 1);
+	/* A wrong time at the beginning of the log would count as right. */
+	while (a->has_rules && before > 1 &&
+	       !archive_is_timely(&a->log.entries[before - 1]))
+		before--;
+	if (before == 1)
+		return;
 	if (archive_forget(a, s->cluster->patient, before, &err))
 		cluster_note(s->cluster, "forgot all before %" PRIu64, before);
 	else
 		cluster_note(s->cluster, "not forgotten: %s", err.text);
+}
+
+/* An erasure also takes the copies and the delivery of an entry, which the
+ * model does not follow. */
+static bool
+may_erase(const struct archive *a, const struct held *e)
+{
+	return e->is_data && !e->is_waiting && !(a->has_rules && e->key != 0);
 }
 
 void
@@ -66,7 +80,7 @@ loss_erase(struct strike *s)
 		return;
 	for (tries = 0; tries < ERASE_MOST; tries++) {
 		at = strike_draw(s, 1, a->log.count + 1);
-		if (a->log.entries[at - 1].is_data)
+		if (may_erase(a, &a->log.entries[at - 1]))
 			indexes[count++] = at;
 	}
 	if (count == 0)

@@ -10,10 +10,55 @@
 
 #include "base/mem.h"
 #include "base/prng.h"
+#include "rules.h"
 
-#define RUN_MS 6000
+#define RUN_MS 5500
+
+/* Less, for the time that expiry takes. */
+#define RULES_RUN_MS 3500
+
+#define YEAR_S (366 * 86400)
 
 #define RECIPES "cmd/share/doc/raftkit/examples/machine/"
+
+static const struct {
+	const char *name;
+	uint64_t percent; /* Its chance, if nothing conflicts. */
+} circumstances[] = {
+	[WITH_WITNESS] = {"witness", 35},
+	[WITH_CERTIFICATES] = {"certificates", 55},
+	[WITH_RULES] = {"rules", 55},
+	[WITH_DELAYS] = {"delays", 55},
+	[WITH_MACHINE] = {"machine", 50},
+	[WITH_CLOCK] = {"clock", 55},
+	[WITH_NGINX] = {"nginx", 35},
+	[WITH_DISTANCE] = {"distance", 25},
+	[WITH_9A102BE] = {"9a102be", 30},
+	[WITH_458E4B4] = {"458e4b4", 30},
+	[WITH_3A34355C] = {"3a34355c", 25},
+};
+_Static_assert(LEN(circumstances) == WITH_COUNT, "name every circumstance");
+
+/* Circumstances and nemeses that no round has together. */
+static const char *const conflicts[][2] = {
+	/* Certificates would expire, and nginx has none. */
+	{"certificates", "clock"},
+	{"certificates", "clocks"},
+	{"certificates", "nginx"},
+	/* That nemesis sets all clocks, and a majority may agree. */
+	{"clock", "clocks"},
+	{"rules", "clocks"},
+	/* A program needs the data of the entries at each start. */
+	{"machine", "erase"},
+	/* A release lacks the feature. */
+	{"9a102be", "certificates"},
+	{"9a102be", "rules"},
+	{"9a102be", "delays"},
+	{"9a102be", "machine"},
+	{"9a102be", "nginx"}, /* HTTP/1.0 */
+	{"458e4b4", "rules"},
+	{"458e4b4", "delays"},
+};
 
 static void
 pick_nemeses(struct plan *p, struct prng *prng)
@@ -30,50 +75,97 @@ pick_nemeses(struct plan *p, struct prng *prng)
 		p->nemeses[1] = NULL;
 }
 
-/* counter.awk needs all entries at each start, and kv.pl their data. */
+bool
+plan_has_nemesis(const struct plan *p, const char *name)
+{
+	return p->nemeses[0] == nemesis_find(name) ||
+	       p->nemeses[1] == nemesis_find(name);
+}
+
 static bool
-may_have_machine(const struct plan *p)
+has(const struct plan *p, const char *name)
 {
 	size_t i;
 
-	for (i = 0; i < SLOTS; i++) {
-		if (p->nemeses[i] == nemesis_find("erase") ||
-		    (p->nemeses[i] == nemesis_find("forget") &&
-		     p->machine == 2))
-			return false;
+	for (i = 0; i < WITH_COUNT; i++) {
+		if (strcmp(circumstances[i].name, name) == 0)
+			return p->with[i];
 	}
-	return true;
+	return plan_has_nemesis(p, name);
 }
 
+/* Two that it has, although they conflict; or NULL. */
+static const char *const *
+find_conflict(const struct plan *p)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(conflicts); i++) {
+		if (has(p, conflicts[i][0]) && has(p, conflicts[i][1]))
+			return conflicts[i];
+	}
+	return NULL;
+}
+
+/* Of two that conflict, either may come first. */
 static void
-decide(struct plan *p)
+pick_circumstances(struct plan *p, struct prng *prng)
+{
+	const size_t first = prng_range(prng, 0, WITH_COUNT);
+	size_t n, i;
+
+	for (n = 0; n < WITH_COUNT; n++) {
+		i = (first + n) % WITH_COUNT;
+		p->with[i] =
+			prng_range(prng, 0, 100) < circumstances[i].percent;
+		if (find_conflict(p) != NULL)
+			p->with[i] = false;
+	}
+}
+
+static uint64_t
+count_releases(const struct plan *p)
+{
+	return (uint64_t)p->with[WITH_9A102BE] + p->with[WITH_458E4B4] +
+	       p->with[WITH_3A34355C];
+}
+
+/* All but the nemeses and the circumstances. */
+static void
+decide(struct plan *p, struct prng *prng)
 {
 	static const uint64_t snapshots[] = {0, 40, 150, 1000};
 	static const uint64_t trailing[] = {0, 10, 100};
 	/* The largest fill a segment, and the log rolls over. */
 	static const uint64_t sizes[] = {40,  40,  200,  200,
 					 200, 200, 8000, 30000};
-	struct prng prng;
 	size_t i;
 
-	prng_init(&prng, p->seed);
-	pick_nemeses(p, &prng);
-	p->members = prng_range(&prng, 0, 2) == 0 ? 3 : 5;
+	p->members = prng_range(prng, 0, 2) == 0 ? 3 : 5;
+	if (count_releases(p) + p->with[WITH_WITNESS] >= p->members)
+		p->members = 5;
 	for (i = 0; i < SLOTS; i++) {
 		if (p->nemeses[i] != NULL &&
 		    p->nemeses[i]->least_members > p->members)
 			p->members = p->nemeses[i]->least_members;
 	}
-	p->snapshot_logs = snapshots[prng_range(&prng, 0, LEN(snapshots))];
-	p->trailing = trailing[prng_range(&prng, 0, LEN(trailing))];
-	p->size_bytes = sizes[prng_range(&prng, 0, LEN(sizes))];
-	p->appenders = prng_range(&prng, 2, 8);
-	p->readers = prng_range(&prng, 1, 5);
-	/* Every other cluster has one. */
-	p->machine = prng_range(&prng, 0, 4);
-	if (p->machine == 3 || !may_have_machine(p))
+	p->snapshot_logs = snapshots[prng_range(prng, 0, LEN(snapshots))];
+	p->trailing = trailing[prng_range(prng, 0, LEN(trailing))];
+	p->size_bytes = sizes[prng_range(prng, 0, LEN(sizes))];
+	/* All that has no key is copied when others expire. */
+	if (p->with[WITH_RULES] && p->size_bytes > 200)
+		p->size_bytes = 200;
+	p->appenders = prng_range(prng, 2, 8);
+	p->readers = prng_range(prng, 1, 5);
+	p->machine = prng_range(prng, 1, 3);
+	/* counter.awk needs all entries at each start. */
+	if (p->with[WITH_RULES] || plan_has_nemesis(p, "forget"))
+		p->machine = 1;
+	if (!p->with[WITH_MACHINE])
 		p->machine = 0;
-	p->is_tidy = prng_range(&prng, 0, 2) == 0;
+	p->run_ms = p->with[WITH_RULES] ? RULES_RUN_MS : RUN_MS;
+	p->wrong_clock_s = prng_range(prng, 0, 3) == 0 ? -YEAR_S : YEAR_S;
+	p->is_tidy = prng_range(prng, 0, 2) == 0;
 }
 
 _Noreturn static void
@@ -83,7 +175,10 @@ usage(void)
 
 	fprintf(stderr, "usage: net-run --dir=DIR [--seed=N] [--members=N] "
 			"[--nemesis=NAME[,NAME]] [--ms=N] [--keep=DIR] "
-			"[--machine=0|1|2] [--verbose]\nnemeses:");
+			"[--with=NAME,...] [--verbose]\nwith: nothing");
+	for (i = 0; i < WITH_COUNT; i++)
+		fprintf(stderr, " %s", circumstances[i].name);
+	fprintf(stderr, "\nnemeses:");
 	for (i = 0; i < nemesis_count(); i++)
 		fprintf(stderr, " %s", nemesis_at(i)->name);
 	fprintf(stderr, "\n");
@@ -111,6 +206,30 @@ name_nemeses(struct plan *p, const char *names)
 	}
 }
 
+static void
+name_circumstances(struct plan *p, char *names)
+{
+	const char *const *conflict;
+	const char *name;
+	size_t i;
+
+	memset(p->with, 0, sizeof p->with);
+	while ((name = strsep(&names, ",")) != NULL &&
+	       strcmp(name, "nothing") != 0) {
+		for (i = 0; strcmp(circumstances[i].name, name) != 0; i++) {
+			if (i + 1 == WITH_COUNT)
+				usage();
+		}
+		p->with[i] = true;
+	}
+	conflict = find_conflict(p);
+	if (conflict != NULL) {
+		fprintf(stderr, "net-run: %s and %s conflict\n", conflict[0],
+			conflict[1]);
+		exit(2);
+	}
+}
+
 void
 plan_parse(struct plan *p, int argc, char **argv)
 {
@@ -121,15 +240,16 @@ plan_parse(struct plan *p, int argc, char **argv)
 		{"ms", required_argument, NULL, 't'},
 		{"dir", required_argument, NULL, 'd'},
 		{"keep", required_argument, NULL, 'k'},
-		{"machine", required_argument, NULL, 'p'},
+		{"with", required_argument, NULL, 'w'},
 		{"verbose", no_argument, NULL, 'v'},
 		{NULL, 0, NULL, 0},
 	};
-	const char *nemesis = NULL, *machine = NULL;
-	uint64_t members = 0;
+	char *nemesis = NULL, *with = NULL;
+	uint64_t members = 0, run_ms = 0;
+	struct prng prng;
 	int c;
 
-	*p = (struct plan){.seed = prng_entropy() % 1000000, .run_ms = RUN_MS};
+	*p = (struct plan){.seed = prng_entropy() % 1000000};
 	while ((c = getopt_long(argc, argv, "", names, NULL)) != -1) {
 		if (c == 's')
 			p->seed = strtoull(optarg, NULL, 10);
@@ -138,59 +258,83 @@ plan_parse(struct plan *p, int argc, char **argv)
 		else if (c == 'n')
 			nemesis = optarg;
 		else if (c == 't')
-			p->run_ms = strtoull(optarg, NULL, 10);
+			run_ms = strtoull(optarg, NULL, 10);
 		else if (c == 'd')
 			p->dir = optarg;
 		else if (c == 'k')
 			p->keep = optarg;
-		else if (c == 'p')
-			machine = optarg;
+		else if (c == 'w')
+			with = optarg;
 		else if (c == 'v')
 			p->is_verbose = true;
 		else
 			usage();
 	}
-	decide(p);
+	prng_init(&prng, p->seed);
+	pick_nemeses(p, &prng);
 	if (nemesis != NULL)
 		name_nemeses(p, nemesis);
-	if (machine != NULL)
-		p->machine = strtoull(machine, NULL, 10);
+	pick_circumstances(p, &prng);
+	if (with != NULL)
+		name_circumstances(p, with);
+	decide(p, &prng);
+	if (run_ms != 0)
+		p->run_ms = run_ms;
 	if (members != 0)
 		p->members = members;
-	if (p->dir == NULL || p->members < 1 || p->members > MEMBERS_MOST - 3 ||
-	    p->machine > 2)
+	if (p->dir == NULL || p->members > MEMBERS_MOST - 3 ||
+	    p->members <= count_releases(p) + p->with[WITH_WITNESS])
 		usage();
-}
-
-bool
-plan_is_safe(const struct plan *p)
-{
-	size_t i;
-
-	for (i = 0; i < SLOTS; i++) {
-		if (p->nemeses[i] != NULL &&
-		    strcmp(p->nemeses[i]->name, "clocks") == 0)
-			return false;
-	}
-	return p->seed % 2 == 1;
+	/* A released member trusts its own clock. */
+	p->wrong_clock = prng_range(&prng, count_releases(p), p->members) + 1;
 }
 
 void
-plan_machine(const struct plan *p, char to[512])
+plan_cluster(const struct plan *p, struct cluster *c, char words[512])
 {
 	char *here = getcwd(NULL, 0);
+	struct member *m = c->members;
+	size_t len, i;
 
-	to[0] = '\0';
+	c->first_count = p->members;
+	c->snapshot_logs = p->snapshot_logs;
+	c->trailing = p->trailing;
+	c->is_safe = p->with[WITH_CERTIFICATES];
+	c->has_nginx = p->with[WITH_NGINX];
+	c->is_far = p->with[WITH_DISTANCE];
+	c->is_verbose = p->is_verbose;
+	c->members[p->members - 1].is_witness = p->with[WITH_WITNESS];
+	for (i = WITH_9A102BE; i < WITH_COUNT; i++) {
+		if (p->with[i])
+			m++->release = circumstances[i].name;
+	}
+	c->machine = words;
+	len = (size_t)snprintf(words, 512, "%s",
+			       p->with[WITH_RULES] ? RULES_OPTIONS : "");
 	/* The tests run in the directory of the sources. */
 	if (p->machine == 1)
-		snprintf(to, 512,
+		snprintf(words + len, 512 - len,
 			 "--save=hush save %%f\n--load=hush load %%f\n--\n"
 			 "perl\n%s/" RECIPES "kv.pl\nhush",
 			 here);
 	if (p->machine == 2)
-		snprintf(to, 512,
+		snprintf(words + len, 512 - len,
 			 "--\nawk\n-W\ninteractive\n-f\n%s/" RECIPES
 			 "counter.awk",
 			 here);
 	free(here);
+}
+
+void
+plan_with(const struct plan *p, char to[128])
+{
+	size_t len = 0, i;
+
+	snprintf(to, 128, "nothing");
+	for (i = 0; i < WITH_COUNT; i++) {
+		if (p->with[i])
+			len += (size_t)snprintf(to + len, 128 - len, "%s%s",
+						len > 0 ? "," : "",
+						circumstances[i].name);
+	}
 }

@@ -5,10 +5,29 @@
 
 #include "nemesis.h"
 
+/* What a round may have, besides its nemeses. */
+enum with {
+	WITH_WITNESS,
+	WITH_CERTIFICATES, /* And a client that has only some keys. */
+	WITH_RULES,        /* See rules.h. */
+	WITH_DELAYS,
+	WITH_MACHINE,
+	WITH_CLOCK, /* One is a year off during the faults. */
+	WITH_NGINX,
+	WITH_DISTANCE,
+	WITH_9A102BE, /* A member of that release. */
+	WITH_458E4B4,
+	WITH_3A34355C,
+};
+#define WITH_COUNT (WITH_3A34355C + 1)
+
 struct plan {
 	uint64_t seed;
 	uint64_t members;
 	const struct nemesis *nemeses[SLOTS]; /* NULL: none. */
+	bool with[WITH_COUNT];
+	rk_id wrong_clock;     /* Whose is off, */
+	int64_t wrong_clock_s; /* and how far. */
 	uint64_t run_ms;
 	uint64_t snapshot_logs;
 	uint64_t trailing;
@@ -26,12 +45,12 @@ struct plan {
 /* By the arguments of net-run; ends the program if they make no sense. */
 void plan_parse(struct plan *p, int argc, char **argv);
 
-/* Whether members and clients speak TLS: every other one, unless clocks are
- * set, which makes certificates expire. */
-bool plan_is_safe(const struct plan *p);
+bool plan_has_nemesis(const struct plan *p, const char *name);
 
-/* The end of a member's command line that starts its machine, a word on each
- * line; "": none. kv.pl saves its state. */
-void plan_machine(const struct plan *p, char to[512]);
+/* Set up `c` for cluster_open(). `words` is for its options. */
+void plan_cluster(const struct plan *p, struct cluster *c, char words[512]);
+
+/* The names of what it has, separated by commas. */
+void plan_with(const struct plan *p, char to[128]);
 
 #endif /* NET_PLAN_H */

@@ -9,11 +9,24 @@
 #include "base/mem.h"
 #include "raftkit_keys.h"
 
+/* How the session of a delivery begins; see raft-data(5). */
+#define LATER_SESSION "._raftkit-later_."
+
 struct reading {
 	struct replica *replica;
 	const struct replica *archive;
 	struct history *found;
 };
+
+/* `user` gets the payload. False if these are no client's bytes. */
+static bool
+read_name(void *user, const struct rk_entry *entry)
+{
+	struct held *e = user;
+
+	return payload_read(entry->data, entry->len, &e->payload) ||
+	       call_read(entry->data, entry->len, &e->call, &e->payload);
+}
 
 void
 replica_add(struct replica *r, const struct rk_entry *entry)
@@ -24,11 +37,21 @@ replica_add(struct replica *r, const struct rk_entry *entry)
 				    entry->repeat == 0};
 	char key[RK_KEY_BYTES + 1];
 
-	e.is_named = e.is_data &&
-		     (payload_read(entry->data, entry->len, &e.payload) ||
-		      call_read(entry->data, entry->len, &e.call, &e.payload));
-	if (entry->repeat == 0 && rk_entry_key(entry, key))
+	if (!rk_entry_key(entry, key))
+		key[0] = '\0';
+	e.is_named = e.is_data && read_name(&e, entry);
+	if (entry->repeat == 0)
 		e.key = key_read(key);
+	else if (rk_entry_original(entry, read_name, &e) ||
+		 (key[0] != '\0' && read_name(&e, entry)))
+		e.copies = entry->repeat;
+	e.is_waiting = e.is_data && strncmp(key, "@later/", 7) == 0;
+	if (e.is_data && entry->session != NULL &&
+	    strncmp(entry->session, LATER_SESSION, strlen(LATER_SESSION)) == 0)
+		e.delivers = entry->seq;
+	/* The leader itself appends those, and a mark behind copies. */
+	if (e.delivers != 0 || strcmp(key, RK_KEPT_KEY) == 0)
+		e.is_data = false;
 	e.is_deletion = entry->type == RK_ENTRY_DELETE;
 	r->entries = mem_grow(r->entries, &r->cap, r->count + 1,
 			      sizeof r->entries[0]);
@@ -45,9 +68,9 @@ restore(struct reading *from, rk_index to)
 			      .from = r->count + 1,
 			      .to = to};
 
+	history_add(from->found, &op);
 	if (to > from->archive->count)
 		return false;
-	history_add(from->found, &op);
 	r->entries = mem_grow(r->entries, &r->cap, to, sizeof r->entries[0]);
 	memcpy(r->entries + r->count, from->archive->entries + r->count,
 	       (to - r->count) * sizeof r->entries[0]);
@@ -64,9 +87,11 @@ on_entry(void *user, const struct rk_entry *entry)
 	/* Behind these come some that may yet be replaced. */
 	if (!entry->committed)
 		return false;
-	if (r->count == 0 && entry->index > 1 &&
-	    !restore(from, entry->index - 1))
-		return false;
+	if (r->count == 0 && entry->index > 1) {
+		r->forgotten = entry->index - 1;
+		if (!restore(from, r->forgotten))
+			return false;
+	}
 	if (entry->index != r->count + 1)
 		return false;
 	if (entry->type == RK_ENTRY_GONE)

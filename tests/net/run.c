@@ -1,12 +1,13 @@
 /* run.c - one history: a real cluster, clients, two nemeses, and the verdict.
  *
  *   net-run --dir=DIR [--seed=N] [--members=N] [--nemesis=NAME[,NAME]]
- *           [--ms=N] [--keep=DIR] [--machine=0|1|2] [--verbose]
+ *           [--with=NAME,...] [--ms=N] [--keep=DIR] [--verbose]
  *
  * The seed decides how many members there are and how they are set, which
- * nemeses strike when, and whom; what is given besides replaces that. To be run
- * as the first process of namespaces of its own (network, mounts, processes),
- * so that nothing of it can be left behind; history.sh does that.
+ * circumstances it has (plan.h), which nemeses strike when, and whom; what is
+ * given besides replaces that. To be run as the first process of namespaces of
+ * its own (network, mounts, processes), so that nothing of it can be left
+ * behind; history.sh does that.
  *
  * In the end all members are killed or stopped, start again from their disks,
  * and take in a new one. What clients saw is compared with the disks before and
@@ -32,10 +33,14 @@
 #include "backups.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "known.h"
 #include "leaders.h"
 #include "loss.h"
 #include "plan.h"
+#include "raftkit_keys.h"
 #include "raftkit_machine.h"
+#include "rules.h"
+#include "verdicts.h"
 
 /* For what takes some hundred milliseconds when nothing else is to do. */
 #define PATIENCE_MS 30000
@@ -63,11 +68,12 @@
 /* Clients that have keys. */
 #define KEEPERS 3
 
-/* Whose entry ends the faults. */
+/* Whose entries begin and end the faults. */
 #define MARK_CLIENT 1000
 
-/* One before the restart, and then one for each cell. */
-#define MARKS (1 + CELLS_MOST)
+/* One before the faults, one after them, and one for each cell after the
+ * restart. */
+#define MARKS (2 + CELLS_MOST)
 
 /* How long nobody could append, after something befell the leader alone. */
 struct failovers {
@@ -93,7 +99,10 @@ struct run {
 	uint64_t again_ms;  /* To start again, and to take in another one. */
 	struct history history;
 	struct archive archive;
+	size_t asked; /* So many of its requests are in `history`. */
 	struct backups backups;
+	struct verdicts verdicts;
+	rk_index expires; /* All before it is to, in the end; 0: nothing. */
 	struct replica replicas[MEMBERS_MOST];
 	size_t replica_count;
 	uint64_t violations[VIOLATION_COUNT];
@@ -105,8 +114,8 @@ static void
 load_start(struct run *r)
 {
 	const struct plan *p = &r->plan;
-	char text[MEMBERS_MOST + 8][192];
-	char *args[MEMBERS_MOST + 9] = {NULL};
+	char text[MEMBERS_MOST + 9][192];
+	char *args[MEMBERS_MOST + 10] = {NULL};
 	char path[192];
 	size_t count = 0;
 	rk_id id;
@@ -119,10 +128,11 @@ load_start(struct run *r)
 	snprintf(text[count++], 192, "--readers=%" PRIu64, p->readers);
 	snprintf(text[count++], 192, "--keepers=%d", KEEPERS);
 	snprintf(text[count++], 192, "--machine=%" PRIu64, p->machine);
+	snprintf(text[count++], 192, "--delays=%d", p->with[WITH_DELAYS]);
 	snprintf(text[count++], 192, "--slowness=%" PRIu64,
 		 r->cluster.slowness);
 	for (id = 1; id <= p->members; id++)
-		wires_address(id, text[count++]);
+		cluster_endpoint(&r->cluster, id, text[count++]);
 	for (i = 0; i < count; i++)
 		args[i] = text[i];
 	snprintf(path, sizeof path, "%s/history", r->cluster.dir);
@@ -130,6 +140,7 @@ load_start(struct run *r)
 	assert(r->load >= 0);
 	if (r->load == 0) {
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
+		    (r->cluster.has_nginx && !wires_enter(WIRES_OUTSIDE)) ||
 		    freopen(path, "w", stdout) == NULL)
 			_exit(126);
 		execv(args[0], args);
@@ -163,6 +174,7 @@ pass(struct run *r, uint64_t from_ms, uint64_t to_ms)
 
 	while ((now_ms = clock_now_ms()) < end_ms) {
 		nap_ms(end_ms - now_ms < AGAIN_MS ? end_ms - now_ms : AGAIN_MS);
+		verdicts_step(&r->verdicts, &r->cluster);
 		for (i = 0; i < SLOTS; i++) {
 			if (r->strikes[i].kind == NULL ||
 			    r->strikes[i].kind->again == NULL)
@@ -203,19 +215,39 @@ end(struct run *r, size_t slot)
 	s->kind = NULL;
 }
 
+/* A wrong clock matters most to a leader. */
+static void
+set_wrong_clock(struct run *r, int64_t off_s)
+{
+	struct cluster *c = &r->cluster;
+	struct rk_error err;
+	rk_id from, leader;
+
+	if (!r->plan.with[WITH_CLOCK])
+		return;
+	member_set_clock(c, cluster_member(c, r->plan.wrong_clock), off_s);
+	if (off_s != 0 &&
+	    rk_client_transfer(c->quick, r->plan.wrong_clock, false, &from,
+			       &leader, &err) != RK_OK)
+		cluster_note(c, "no transfer: %s", err.text);
+}
+
 /* Two that overlap, again and again. */
 static void
 torment(struct run *r)
 {
 	uint64_t end_ms = clock_now_ms() + r->plan.run_ms;
+	struct strike forgetter = {.cluster = &r->cluster};
 	size_t slot;
 
 	prng_init(&r->prng, r->plan.seed + 1);
+	prng_init(&forgetter.prng, r->plan.seed + 2);
 	for (slot = 0; slot < SLOTS; slot++) {
 		r->strikes[slot] =
 			(struct strike){.cluster = &r->cluster, .slot = slot};
 		prng_init(&r->strikes[slot].prng, r->plan.seed * SLOTS + slot);
 	}
+	set_wrong_clock(r, r->plan.wrong_clock_s);
 	pass(r, 300, 600);
 	while (clock_now_ms() < end_ms) {
 		slot = prng_range(&r->prng, 0, SLOTS);
@@ -229,7 +261,10 @@ torment(struct run *r)
 		pass(r, 50, 500);
 		end(r, 1 - slot);
 		pass(r, 200, 800);
+		if (r->plan.with[WITH_RULES] && prng_range(&r->prng, 0, 2) == 0)
+			loss_forget(&forgetter);
 	}
+	set_wrong_clock(r, 0);
 }
 
 /* That it is healthy is known; now an append, the mark with this number, must
@@ -299,9 +334,43 @@ heal(struct run *r)
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
 		return false;
 	r->healed_ms = clock_now_ms() - start_ms;
-	ok = be_lively(r, 1);
+	ok = be_lively(r, 2);
 	r->lively_ms = clock_now_ms() - start_ms - r->healed_ms;
 	return ok;
+}
+
+static bool
+has_wrong_clocks(const struct run *r)
+{
+	return r->plan.with[WITH_CLOCK] || plan_has_nemesis(&r->plan, "clocks");
+}
+
+static bool
+on_waiting(void *user, const struct rk_entry *entry)
+{
+	*(rk_index *)user = entry->index;
+	return true;
+}
+
+/* Wait until no entry waits any more; check() tells of one that still does. */
+static void
+await_deliveries(struct run *r)
+{
+	const struct rk_key_read later = {.key = "@later/*", .latest = true};
+	const struct rk_read what = {.level = RK_LINEARIZABLE};
+	uint64_t begun_ms = clock_now_ms();
+	struct rk_error err;
+	rk_index index;
+
+	while (r->plan.with[WITH_DELAYS] && !has_wrong_clocks(r) &&
+	       !cluster_is_late(begun_ms, PATIENCE_MS)) {
+		index = 0;
+		if (!rk_client_read_keys(r->cluster.patient, &what, &later,
+					 on_waiting, &index, &err) &&
+		    index == 0)
+			return;
+		nap_ms(HISTORY_MS);
+	}
 }
 
 /* Nobody runs. All must come back with what is on their disks, and another
@@ -312,8 +381,15 @@ begin_again(struct run *r)
 	struct cluster *c = &r->cluster;
 	struct member *spare = cluster_spare(c);
 	uint64_t start_ms = clock_now_ms();
-	uint64_t number = 2;
+	uint64_t number = 3;
+	size_t i;
 
+	/* A released leader may not pass over wrong times: upgrade it. */
+	if (r->expires != 0) {
+		for (i = 0; i < c->count; i++)
+			c->members[i].release = NULL;
+		rules_age(c);
+	}
 	cluster_start(c);
 	if (!cluster_wait_healthy(c, PATIENCE_MS))
 		return;
@@ -323,6 +399,8 @@ begin_again(struct run *r)
 		return;
 	for (; number <= MARKS && be_lively(r, number); number++)
 		loss_renew(c);
+	if (r->expires != 0)
+		backups_beside_expiry(&r->backups, c, r->expires);
 	if (loss_wait_mended(c, PATIENCE_MS))
 		cluster_wait_level(c, PATIENCE_MS);
 	r->again_ms = clock_now_ms() - start_ms;
@@ -340,7 +418,8 @@ read_replicas(struct run *r, bool is_first)
 	char path[192];
 
 	for (m = c->members; m < c->members + c->count; m++) {
-		if (!m->was_member || (m->is_blank && !m->is_in) ||
+		if (!m->was_member || m->is_witness ||
+		    (m->is_blank && !m->is_in) ||
 		    (m->is_rotten && (is_first || !m->is_in)))
 			continue;
 		snprintf(path, sizeof path, "%s/%" PRIu64 "/data", c->dir,
@@ -349,7 +428,16 @@ read_replicas(struct run *r, bool is_first)
 		if (!replica_read(path, &r->archive.log, &r->history, replica))
 			cluster_fail(c, "%s cannot be read", path);
 		replica->id = m->id;
-		replica->may_lag = !m->is_in || (is_first && r->plan.is_tidy);
+		/* A leader appends entries by itself, too, as when a lease
+		 * ends. */
+		replica->may_lag =
+			!m->is_in || (is_first && r->plan.is_tidy) ||
+			(c->level != 0 && replica->count >= c->level);
+		if (!is_first && m->is_in && replica->left > 0)
+			cluster_fail(c,
+				     "member %" PRIu64 " still has %zu entries "
+				     "that were forgotten or erased",
+				     m->id, replica->left);
 	}
 }
 
@@ -455,20 +543,11 @@ longest_replica(const struct run *r)
 static void
 compare(struct run *r, bool is_first)
 {
-	size_t i;
-
+	for (; r->asked < r->archive.asked.count; r->asked++)
+		history_add(&r->history, &r->archive.asked.ops[r->asked]);
 	read_replicas(r, is_first);
-	for (i = 0; i < r->replica_count; i++) {
-		if (!is_first && !r->replicas[i].may_lag &&
-		    r->replicas[i].left > 0)
-			cluster_fail(&r->cluster,
-				     "member %" PRIu64 " still has %zu entries "
-				     "that were forgotten or erased",
-				     r->replicas[i].id, r->replicas[i].left);
-	}
-	if (is_first)
-		backups_check(&r->backups, &r->cluster, &r->history,
-			      longest_replica(r));
+	backups_check(&r->backups, &r->cluster, &r->history,
+		      longest_replica(r));
 	check(&r->history, r->replicas, r->replica_count, on_violation, r);
 	if (is_first)
 		check_clocks(r);
@@ -479,13 +558,20 @@ static void
 load_history(struct run *r)
 {
 	char path[192];
-	size_t i;
+	struct op *op;
 
 	snprintf(path, sizeof path, "%s/history", r->cluster.dir);
 	if (!history_load(path, &r->history))
 		cluster_fail(&r->cluster, "no history");
-	for (i = 0; i < r->archive.asked.count; i++)
-		history_add(&r->history, &r->archive.asked.ops[i]);
+	for (op = r->history.ops; op < r->history.ops + r->history.count;
+	     op++) {
+		/* A delay is measured by the leader's clock. */
+		if (op->key == 0 && has_wrong_clocks(r))
+			op->ttl_ms = 0;
+		if (known_of_read(&r->cluster, op))
+			op->level = RK_STALE;
+	}
+	verdicts_check(&r->verdicts, &r->cluster, &r->history);
 	if (r->plan.machine != 0 && count_answers(r) == 0)
 		cluster_fail(&r->cluster, "the machine gave no answer");
 }
@@ -529,10 +615,12 @@ print_tally(const struct run *r, uint64_t ms)
 	       ",\"late_failovers\":%" PRIu64 ",\"healing_ms\":%" PRIu64
 	       ",\"late_healings\":%d"
 	       ",\"restart_ms\":%" PRIu64 ",\"forgotten\":%" PRIu64
-	       ",\"erased\":%" PRIu64 ",\"backups\":%zu}",
+	       ",\"erased\":%" PRIu64 ",\"backups\":%zu"
+	       ",\"verdicts\":%" PRIu64 ",\"healthy\":%" PRIu64 "}",
 	       r->last_term, r->terms, r->failovers.count, r->failovers.sum_ms,
 	       r->failovers.late_count, r->healed_ms, r->is_late, r->again_ms,
-	       r->archive.forgotten, r->archive.erased, r->backups.restored);
+	       r->archive.forgotten, r->archive.erased, r->backups.restored,
+	       r->verdicts.count, r->verdicts.healthy);
 	printf(",\"faults\":{");
 	for (slot = 0; slot < SLOTS; slot++) {
 		if (r->plan.nemeses[slot] == NULL)
@@ -548,12 +636,14 @@ static void
 report(const struct run *r, uint64_t ms)
 {
 	const struct plan *p = &r->plan;
+	char with[128];
 
-	printf("%sok - seed %" PRIu64 ": %" PRIu64 " members, %s%s%s: %" PRIu64
-	       " appended, %" PRIu64 " unknown, %" PRIu64
-	       " read; healed in %" PRIu64 " ms, then %" PRIu64
-	       " ms; again after a %s in %" PRIu64 " ms\n",
-	       r->cluster.failures > 0 ? "not " : "", p->seed, p->members,
+	plan_with(p, with);
+	printf("%sok - seed %" PRIu64 ": %" PRIu64
+	       " members with %s, %s%s%s: %" PRIu64 " appended, %" PRIu64
+	       " unknown, %" PRIu64 " read; healed in %" PRIu64
+	       " ms, then %" PRIu64 " ms; again after a %s in %" PRIu64 " ms\n",
+	       r->cluster.failures > 0 ? "not " : "", p->seed, p->members, with,
 	       p->nemeses[0]->name, p->nemeses[1] != NULL ? " and " : "",
 	       p->nemeses[1] != NULL ? p->nemeses[1]->name : "",
 	       count_ops(r, OP_APPEND, OP_OK),
@@ -611,19 +701,26 @@ run(struct run *r)
 		cluster_fail(&r->cluster, "no cluster could be made");
 		return;
 	}
-	if (!cluster_wait_healthy(&r->cluster, PATIENCE_MS))
+	/* That entry shows the wrong times of later ones. */
+	if (!cluster_wait_healthy(&r->cluster, PATIENCE_MS) || !be_lively(r, 1))
 		return;
 	load_start(r);
 	torment(r);
 	is_well = heal(r);
 	load_stop(r);
 	backups_end(&r->backups, &r->cluster, is_well);
+	verdicts_end(&r->verdicts, &r->cluster, is_well);
+	if (is_well)
+		await_deliveries(r);
+	if (is_well && r->plan.with[WITH_RULES] && r->cluster.has_clocks)
+		r->expires = rules_fill(&r->cluster, &r->history);
 	is_well = is_well && cluster_wait_level(&r->cluster, PATIENCE_MS);
 	nap_ms(HISTORY_MS);
 	cluster_stop(&r->cluster, r->plan.is_tidy ? SIGTERM : SIGKILL);
 	load_history(r);
 	compare(r, true);
 	if (is_well) {
+		r->cluster.level = 0;
 		begin_again(r);
 		nap_ms(HISTORY_MS);
 		cluster_stop(&r->cluster, SIGKILL);
@@ -641,30 +738,22 @@ main(int argc, char **argv)
 	const char *bin = getenv("RAFTKIT_BIN");
 	const char *tests = getenv("RAFTKIT_TESTS");
 	uint64_t start_ms = clock_now_ms();
-	char clocks[256], machine[512];
-	size_t i;
+	char clocks[256], words[512];
 
 	signal(SIGTERM, on_signal);
 	signal(SIGINT, on_signal);
 	signal(SIGALRM, on_signal);
 	plan_parse(&r.plan, argc, argv);
 	alarm((unsigned)(r.plan.run_ms / 1000) + ALARM_S);
-	r.cluster.first_count = r.plan.members;
+	plan_cluster(&r.plan, &r.cluster, words);
 	r.cluster.programs = bin != NULL ? bin : "build/plain/bin";
 	r.cluster.helpers = tests != NULL ? tests : "build/plain/tests";
-	r.cluster.snapshot_logs = r.plan.snapshot_logs;
-	r.cluster.trailing = r.plan.trailing;
 	r.cluster.archive = &r.archive;
-	r.cluster.is_safe = plan_is_safe(&r.plan);
-	r.cluster.is_verbose = r.plan.is_verbose;
-	plan_machine(&r.plan, machine);
-	r.cluster.machine = machine;
+	r.archive.has_rules = r.plan.with[WITH_RULES];
 	/* A sanitizer does without. */
 	snprintf(clocks, sizeof clocks, "%s/net-clock.so", r.cluster.helpers);
-	for (i = 0; i < SLOTS; i++) {
-		if (r.plan.nemeses[i] == nemesis_find("clocks"))
-			r.cluster.has_clocks = access(clocks, R_OK) == 0;
-	}
+	r.cluster.has_clocks = (has_wrong_clocks(&r) || r.archive.has_rules) &&
+			       access(clocks, R_OK) == 0;
 	if (!dir_open(&r))
 		return 1;
 	run(&r);

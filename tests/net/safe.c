@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "history.h"
 #include "raftkit_tls.h"
 
 #define VARIABLE "RAFT_TLS"
@@ -24,6 +25,7 @@ member_open(const char *dir, rk_id id, char address[32], struct rk_error *err)
 bool
 safe_open(const char *dir, rk_id count, void (*address)(rk_id id, char to[32]))
 {
+	static const char *const keys[KEYS_LIMITED + 1] = {"key/1", "key/2"};
 	struct rk_error err;
 	char path[192];
 	char host[32];
@@ -32,10 +34,13 @@ safe_open(const char *dir, rk_id count, void (*address)(rk_id id, char to[32]))
 	snprintf(path, sizeof path, "%s/tls", dir);
 	for (id = 1; id <= count; id++) {
 		address(id, host);
-		if (!member_open(path, id, host, &err)) {
-			fprintf(stderr, "net-run: %s\n", err.text);
-			return false;
-		}
+		if (!member_open(path, id, host, &err))
+			break;
+	}
+	if (id <= count || rk_cert_client_keys(path, "limited", RK_SCOPE_APPEND,
+					       keys, 0, &err)) {
+		fprintf(stderr, "net-run: %s\n", err.text);
+		return false;
 	}
 	return setenv(VARIABLE, path, 1) == 0;
 }
@@ -65,4 +70,15 @@ safe_client(const struct rk_client_options *options, struct rk_client **client,
 
 	return tls.dir != NULL ? rk_client_open_tls(options, &tls, client, err)
 			       : rk_client_open(options, client, err);
+}
+
+enum rk_code
+safe_limited_client(const struct rk_client_options *options,
+		    struct rk_client **client, struct rk_error *err)
+{
+	char dir[256];
+	const struct rk_tls tls = {.dir = dir};
+
+	snprintf(dir, sizeof dir, "%s/limited", getenv(VARIABLE));
+	return rk_client_open_tls(options, &tls, client, err);
 }

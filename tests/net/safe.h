@@ -23,4 +23,9 @@ bool safe_dir(rk_id id, char *path, size_t size);
 enum rk_code safe_client(const struct rk_client_options *options,
 			 struct rk_client **client, struct rk_error *err);
 
+/* The same with a certificate for the keys up to KEYS_LIMITED only. */
+enum rk_code safe_limited_client(const struct rk_client_options *options,
+				 struct rk_client **client,
+				 struct rk_error *err);
+
 #endif /* NET_SAFE_H */

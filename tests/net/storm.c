@@ -144,11 +144,14 @@ storm_unplug(struct strike *s)
 {
 	strike_leader_or_any(s);
 	wires_plug(s->victims[0], false);
+	strike_victim(s, 0)->is_unplugged = true;
 }
 
 void
 storm_plug(struct strike *s)
 {
+	strike_victim(s, 0)->is_unplugged = false;
+	strike_victim(s, 0)->comebacks++;
 	wires_plug(s->victims[0], true);
 }
 

@@ -79,8 +79,10 @@ cables_open(size_t count, bool is_far)
 	for (id = WIRES_OUTSIDE; id <= count; id++) {
 		fprintf(t.to, "netns add m%zu\n", id);
 		if (is_far && id != WIRES_OUTSIDE)
-			fprintf(t.to, "link set e%zu netns m%zu name eth0\n",
-				id, id);
+			fprintf(t.to,
+				"link set v%zu mtu %d\nlink set e%zu mtu %d "
+				"netns m%zu name eth0\n",
+				id, DISTANCE_MTU, id, DISTANCE_MTU, id);
 		else
 			fprintf(t.to,
 				"link add v%zu type veth peer name eth0 netns "
