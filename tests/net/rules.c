@@ -75,9 +75,8 @@ void
 rules_age(struct cluster *c)
 {
 	set_clocks(c, FIRST_DAYS);
-	/* Each new leader copies from the start, so one must last. These are
-	 * about the default timeouts. */
-	c->slowness = 3 * cluster_slowness();
+	/* Each new leader copies from the start, so one must last. */
+	c->slowness = cluster_slowness() > 2 ? cluster_slowness() : 2;
 }
 
 /* The first entry of a client after the first step, which comes after `last`.

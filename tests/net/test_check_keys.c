@@ -196,6 +196,39 @@ end_of_what_has_no_lease_is_found(void **state)
 	finds(f, VIOLATION_LEASE, 1);
 }
 
+static void
+forgotten_entry_that_must_stay_needs_a_copy(void **state)
+{
+	struct fixture *f = *state;
+
+	put(f, 1, 2, NO_CONDITION, 0);
+	f->held[0].must_stay = true;
+	f->log.forgotten = 1;
+	finds(f, VIOLATION_RULE, 1);
+	f->held[f->log.count++] =
+		(struct held){.copies = 1, .payload = f->held[0].payload};
+	finds(f, VIOLATION_RULE, 1); /* No more. */
+}
+
+static void
+delayed_entry_is_delivered_once_and_in_time(void **state)
+{
+	struct fixture *f = *state;
+	struct held delivery = {.is_named = true, .delivers = 1};
+
+	put(f, 1, 2, NO_CONDITION, LEASE_MS);
+	f->history.ops[0].key = f->held[0].key = 0;
+	finds(f, VIOLATION_DELAY, 1);
+	delivery.payload = f->held[0].payload;
+	f->held[f->log.count++] = delivery;
+	finds(f, VIOLATION_DELAY, 1); /* No more. */
+	f->held[f->log.count++] = delivery;
+	finds(f, VIOLATION_DELAY, 2);
+	f->log.count--;
+	put(f, 3, 4, NO_CONDITION, 0); /* It shows that it was early. */
+	finds(f, VIOLATION_DELAY, 3);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -210,6 +243,8 @@ main(void)
 		TEST(lease_that_ends_in_spite_of_a_renewal_is_found),
 		TEST(lease_that_ends_in_time_is_fine),
 		TEST(end_of_what_has_no_lease_is_found),
+		TEST(forgotten_entry_that_must_stay_needs_a_copy),
+		TEST(delayed_entry_is_delivered_once_and_in_time),
 	};
 
 	return unit_run("check_keys", tests, LEN(tests));
