@@ -128,4 +128,27 @@ work() { # SEED KIND FAULT VIOLATION
 	no 'that is not found'
 }
 
+net() { # SEED WITH NEMESIS FAILURE
+	[ "$(id -u)" -eq 0 ] || {
+		printf 'not tried, as that needs root'
+		return
+	}
+	link "$dir/lib/libraftkit.so.0" so \
+		'-shared -Wl,-soname,libraftkit.so.0' $BUG_LIB_OBJ
+	link "$dir/tests/net-run" net '' $BUG_NET_OBJ $BUG_LIB_OBJ
+	cp "$BUG_TREE/tests/net-load" "$BUG_TREE/tests/net-clock.so" "$dir/tests"
+	# On a busy machine, the lead may not go where it is sent.
+	for _ in 1 2 3; do
+		LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE \
+			RAFTKIT_TESTS=$(realpath "$dir/tests") sh tests/net/history.sh \
+			--seed="$1" --with="$2" --nemesis="$3" >"$dir/out"
+		cat "$dir/out" >&2
+		if grep -qE "^# ($4): " "$dir/out"; then
+			printf 'fails'
+			return
+		fi
+	done
+	no 'that is not found'
+}
+
 "$@"

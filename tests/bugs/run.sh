@@ -29,6 +29,7 @@
 #   crash SEED               a power cut at any moment of that life
 #   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
 #                            list alternatives, as in a|b
+#   net SEED WITH NEMESIS V  that round of make check-net; V as above
 #   bats FILE NAME           that test of tests/bats/FILE.bats; a pattern
 #
 # Prints TAP, a test for each check: `not ok` if the check passes with the bug

@@ -13,6 +13,7 @@ check-bugs: export BUG_LIB_OBJ = $(LIB_OBJ)
 check-bugs: export BUG_PROGRAMS = $(notdir $(CMD_BIN))
 check-bugs: export BUG_PROGRAM_LIBS = $(CMD_A) $(PROGRAM_LDFLAGS)
 check-bugs: export BUG_DRIVE_OBJ = $B/tests/tools/core-drive.o $(DRIVE_OBJ)
+check-bugs: export BUG_NET_OBJ = $B/tests/net/run.o $(NET_RUN_OBJ) $(NET_OBJ)
 check-bugs: export BUG_SIM_OBJ = $(SIM_OBJ)
 check-bugs: export BUG_SIM_LIB_OBJ = $(SIM_LIB_OBJ)
 check-bugs: export BUG_CRASH_OBJ = $B/tests/crash/states.o $(CRASH_WORK) \
@@ -24,7 +25,7 @@ $(foreach v,$(filter WRAP_test_%,$(.VARIABLES)),\
 	$(eval check-bugs: export $(v:WRAP_%=BUG_LDFLAGS_%) = $$($v)))
 
 # BUGS= names some of them; SOME= takes that many, which SEED= chooses.
-check-bugs: all tools work $B/tests/sim-run $B/tests/crash-states
+check-bugs: all tools net work $B/tests/sim-run $B/tests/crash-states
 	@sh tests/bugs/run.sh $(if $(BUGS),$(BUGS:%=tests/bugs/%.bug),\
 		$(if $(SOME),$(call some,$(wildcard tests/bugs/*.bug))))
 
