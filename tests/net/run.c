@@ -399,7 +399,8 @@ begin_again(struct run *r)
 		return;
 	for (; number <= MARKS && be_lively(r, number); number++)
 		loss_renew(c);
-	if (r->expires != 0)
+	/* After a loss, this would only wait in vain. */
+	if (r->expires != 0 && c->failures == 0)
 		backups_beside_expiry(&r->backups, c, r->expires);
 	if (loss_wait_mended(c, PATIENCE_MS))
 		cluster_wait_level(c, PATIENCE_MS);
