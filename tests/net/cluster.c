@@ -87,6 +87,49 @@ cluster_member(struct cluster *c, rk_id id)
 	return &c->members[id - 1];
 }
 
+void
+cluster_endpoint(const struct cluster *c, rk_id id, char to[32])
+{
+	if (c->has_nginx)
+		snprintf(to, 32, "10.9.0.254:%" PRIu64, 7400 + id);
+	else
+		wires_address(id, to);
+}
+
+void
+cluster_endpoints(const struct cluster *c, uint64_t turn,
+		  char to[ENDPOINTS_BYTES])
+{
+	char endpoint[32];
+	size_t len = 0, i;
+
+	for (i = 0; i < c->count; i++) {
+		cluster_endpoint(c, 1 + (turn + i) % c->count, endpoint);
+		len += (size_t)snprintf(to + len, ENDPOINTS_BYTES - len, "%s%s",
+					i > 0 ? "," : "", endpoint);
+	}
+}
+
+pid_t
+cluster_shell(const struct cluster *c, const char *format, ...)
+{
+	char command[1024];
+	va_list args;
+	pid_t pid;
+
+	va_start(args, format);
+	vsnprintf(command, sizeof command, format, args);
+	va_end(args);
+	pid = fork();
+	assert(pid >= 0);
+	if (pid == 0) {
+		if (!c->has_nginx || wires_enter(WIRES_OUTSIDE))
+			execl("/bin/sh", "sh", "-c", command, (char *)NULL);
+		_exit(127);
+	}
+	return pid;
+}
+
 /* ---- files ---- */
 
 static void
@@ -103,7 +146,7 @@ member_open(struct cluster *c, rk_id id)
 	int fd;
 	bool ok;
 
-	*m = (struct member){.id = id};
+	m->id = id;
 	path_of(c, id, ".clock", path);
 	fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	ok = fd >= 0 && ftruncate(fd, sizeof(int64_t)) == 0;
@@ -149,7 +192,12 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 
 	*to = (struct command){.count = 0};
 	wires_address(m->id, address);
-	add(to, "%s/raft-node", c->programs);
+	/* `make released` builds these. */
+	if (m->release != NULL)
+		add(to, "build/released-%s/build/plain/bin/raft-node",
+		    m->release);
+	else
+		add(to, "%s/raft-node", c->programs);
 	add(to, "serve");
 	if (safe_dir(m->id, certs, sizeof certs)) {
 		add(to, "--tls=%s", certs);
@@ -173,6 +221,10 @@ compose(const struct cluster *c, const struct member *m, struct command *to)
 		add(to, "--join=http://%s", address);
 	else
 		add(to, "--cluster=%s", c->first_members);
+	if (m->is_witness) {
+		add(to, "--witness");
+		return;
+	}
 	for (word = c->machine != NULL ? c->machine : ""; *word != '\0';
 	     word += len + (word[len] == '\n')) {
 		len = (int)strcspn(word, "\n");
@@ -199,6 +251,9 @@ serve(const struct cluster *c, const struct member *m)
 	    dup2(STDERR_FILENO, STDOUT_FILENO) < 0 ||
 	    close_range(3, ~0U, CLOSE_RANGE_CLOEXEC) < 0)
 		_exit(126);
+	/* A seeded bug is in a library that only this version can use. */
+	if (m->release != NULL)
+		unsetenv("LD_LIBRARY_PATH");
 	if (c->has_clocks) {
 		snprintf(preload, sizeof preload, "%s/net-clock.so",
 			 c->helpers);
@@ -218,6 +273,8 @@ member_start(struct cluster *c, struct member *m)
 	if (m->pid != 0)
 		return;
 	cluster_note(c, "start %" PRIu64, m->id);
+	m->comebacks++;
+	m->alive_us = clock_now_us();
 	m->was_member = true;
 	m->is_killed = false;
 	m->may_fail = false;
@@ -256,8 +313,11 @@ read_end(const char *path, char *text, size_t size)
 static void
 ended(struct cluster *c, struct member *m, int status)
 {
+	const struct op end = {.start_us = m->alive_us,
+			       .end_us = clock_now_us()};
 	char trace[192], why[256];
 
+	history_add(&c->ends, &end);
 	m->pid = 0;
 	m->is_paused = false;
 	member_mend_disk(c, m);
@@ -278,12 +338,14 @@ ended(struct cluster *c, struct member *m, int status)
 void
 cluster_reap(struct cluster *c)
 {
+	const uint64_t now_us = clock_now_us();
 	struct member *m;
 	int status;
 
 	for (m = c->members; m < c->members + c->count; m++) {
 		if (m->pid != 0 && waitpid(m->pid, &status, WNOHANG) > 0)
 			ended(c, m, status);
+		m->alive_us = now_us;
 	}
 }
 
@@ -298,8 +360,8 @@ member_kill(struct cluster *c, struct member *m, int number)
 	cluster_note(c, "kill -%d %" PRIu64, number, m->id);
 	m->is_killed = true;
 	kill(m->pid, number);
-	if (m->is_paused && number != SIGKILL)
-		kill(m->pid, SIGCONT);
+	if (number != SIGKILL)
+		member_resume(c, m);
 	if (waitpid(m->pid, &status, 0) > 0)
 		ended(c, m, status);
 }
@@ -321,6 +383,7 @@ member_resume(struct cluster *c, struct member *m)
 	if (m->pid == 0 || !m->is_paused)
 		return;
 	cluster_note(c, "resume %" PRIu64, m->id);
+	m->comebacks++;
 	kill(m->pid, SIGCONT);
 	m->is_paused = false;
 }
@@ -376,6 +439,9 @@ member_join(struct cluster *c, struct member *m, rk_id old)
 	m->is_out = false;
 	m->is_removed = false;
 	m->is_blank = false;
+	m->is_witness = old != 0 && cluster_member(c, old)->is_witness;
+	m->release = NULL;
+	m->may_change = true;
 	m->joins_at = pick_host(c, m, old);
 	cluster_note(c, "%" PRIu64 " joins %" PRIu64, m->id, m->joins_at);
 	member_start(c, m);
@@ -387,6 +453,7 @@ member_remove(struct cluster *c, struct member *m, bool is_patient)
 	struct rk_member_change change;
 	struct rk_error err;
 
+	m->may_change = true;
 	if (rk_client_member_remove(is_patient ? c->patient : c->quick, m->id,
 				    false, &change, &err) != RK_OK)
 		return false;
@@ -576,6 +643,16 @@ member_take_snapshot(struct cluster *c, const struct member *m)
 	rk_client_close(to);
 }
 
+static bool
+nginx_open(const struct cluster *c)
+{
+	char command[192];
+
+	snprintf(command, sizeof command, "sh tests/net/nginx.sh '%s' %zu",
+		 c->dir, c->count);
+	return system(command) == 0;
+}
+
 bool
 cluster_open(struct cluster *c)
 {
@@ -584,8 +661,12 @@ cluster_open(struct cluster *c)
 	rk_id id;
 
 	c->slowness = cluster_slowness();
+	/* The round trips of a handshake must fit into a timeout. */
+	if (c->is_far && c->is_safe)
+		c->slowness *= 2;
 	c->count = c->first_count + SPARE_MEMBERS;
-	if (!wires_open(c->count))
+	if (!wires_open(c->count, c->is_far) ||
+	    (c->has_nginx && !nginx_open(c)))
 		return false;
 	for (id = 1; id <= c->first_count; id++) {
 		wires_address(id, address);
@@ -644,6 +725,7 @@ cluster_close(struct cluster *c)
 	rk_client_close(c->quick);
 	rk_client_close(c->patient);
 	rk_client_close(c->calm);
+	history_close(&c->ends);
 }
 
 rk_id
