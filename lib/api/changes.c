@@ -15,6 +15,7 @@
 #include "members/incarnations.h"
 #include "members/members.h"
 #include "members/versions.h"
+#include "node/scrub.h"
 #include "snapshots/erase.h"
 
 /* Pause before a change that was not possible is tried again. */
@@ -313,6 +314,9 @@ refuse(struct node *n, struct change *c, const struct rk_error *err)
 		kind = PROBLEM_NOT_FOUND;
 	else if (err->code == RK_DENIED)
 		kind = PROBLEM_WAS_REMOVED;
+	else if (err->code == RK_CORRUPT && c->needs_time &&
+		 scrub_trouble(n) == NULL)
+		kind = PROBLEM_BUSY; /* The damage is being repaired. */
 	else if (err->code != RK_USAGE)
 		kind = PROBLEM_INTERNAL;
 	change_refuse(n, c, kind, err);

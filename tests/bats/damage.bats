@@ -4,6 +4,12 @@
 # gets into no checksum.
 
 load helpers
+load disks
+
+teardown() {
+	cluster_stop
+	[ -z "${TRACER:-}" ] || mend_disk
+}
 
 # Where TEXT is in the history of member ID, and the file.
 find_text() { # ID TEXT
@@ -129,8 +135,8 @@ have_snapshots_from() { # INDEX
 	done
 }
 
-@test "damage: to forget behind it makes no wrong checksums" {
-	local id last
+# Damage the leader's history before entry 3000, in the same MiB.
+damage_before_the_cut() {
 	cluster_start 3 --snapshot-logs-since-last=1000 --trailing-entries=100 \
 		--scrub=0 "$STEADY"
 	numbers 1 4000 | raft-append --print=none
@@ -139,8 +145,19 @@ have_snapshots_from() { # INDEX
 	wait_for all_have_written 004000
 	raft-cluster restart all
 	raft-status --wait=healthy -t 60s
-	# Before the cut, in the same MiB.
 	change "$(leader_id)" 002995 3 X
+}
+
+@test "damage: a request to forget waits for a slow repair" {
+	damage_before_the_cut
+	break_disk "$(leader_id)" delay_enter=2000000:when=1 pwrite64
+	raft-forget --yes --before=3000
+	wait_for begins_at "$(leader_id)" 3000
+}
+
+@test "damage: to forget behind it makes no wrong checksums" {
+	local id last
+	damage_before_the_cut
 	raft-forget --yes --before=3000
 	numbers 4001 6000 | raft-append --print=none
 	wait_for have_snapshots_from 3000

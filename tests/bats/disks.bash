@@ -12,14 +12,15 @@ has_begun() { # PID...
 	done
 }
 
-# Have the disks of members IDS do as FAULT says, by strace's words.
-break_disk() { # IDS FAULT
-	local id pids=
+# Have the disks of members IDS do as FAULT says, by strace's words, in each CALL
+# (fdatasync).
+break_disk() { # IDS FAULT [CALL]
+	local id call=${3:-fdatasync} pids=
 	for id in $1; do
 		pids="${pids:+$pids,}$(cat "$RAFT_CLUSTER_DIR/$id.pid")"
 	done
-	strace -f -qq -o "$BATS_TEST_TMPDIR/strace" -e trace=fdatasync \
-		-e inject=fdatasync:"$2" \
+	strace -f -qq -o "$BATS_TEST_TMPDIR/strace" -e trace="$call" \
+		-e inject="$call:$2" \
 		-p "$pids" \
 		2>"$BATS_TEST_TMPDIR/refused" 3>&- &
 	TRACER=$!
