@@ -15,9 +15,11 @@ BATS := $(wildcard tests/bats/*.bats tests/library/*.bats)
 # what computes runs beside them.
 LONGEST = $(foreach name,cluster-full raft-each operations operations-members \
 	operations-recover cluster-membership cluster-wiped cluster-stress \
-	cluster-transfer,$(filter %/$(name).bats,$(TESTS))) \
-	$(foreach name,log_salvage start_fault store_fault snapshot_fault \
-	segment_damage scrub,$(filter %/test_$(name),$(TESTS)))
+	cluster-transfer tls time-limits raft-once raft-lock raft-bench,\
+	$(filter %/$(name).bats,$(TESTS))) \
+	$(foreach name,keep_older leases append_keyed append_later log_salvage \
+	start_fault store_fault snapshot_fault segment_damage scrub,\
+	$(filter %/test_$(name),$(TESTS)))
 
 # Unit tests and tools take from archives what they need: so they reach what is
 # hidden, and link in a third of the time. Other objects may follow an archive.
