@@ -10,8 +10,10 @@ on_hosts() { # NAME...
 		--mount-proc bash -euc "
 			. '$HERE/hosts.bash'
 			hosts_open client $*
-			for name in client $*; do
-				on \"\$name\" 'make -s -o all install'
+			on client 'make -s -o all install &&
+				tar -C /usr/local -cf \$shared/installed.tar .'
+			for name in $*; do
+				on \"\$name\" 'tar -C /usr/local -xf \$shared/installed.tar'
 			done
 			$(cat)" 3>&-
 }
