@@ -107,9 +107,15 @@ repair_compare(struct node *n)
 {
 	struct repair *r = n->repair;
 	const rk_index index = log_salvage_landmark(r->salvage);
+	const rk_index hole = log_salvage_state(r->salvage).missing_to;
 	const struct rk_member_status *m;
 	char path[64];
 
+	/* The logs may differ between one hole and the next. */
+	if (hole != r->same_hole) {
+		r->same_hole = hole;
+		r->compared = r->same.count = 0;
+	}
 	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, index);
 	for (; index != 0 && r->compared < r->found->count; r->compared++) {
 		m = &r->found->members[r->compared];

@@ -43,7 +43,8 @@ struct repair {
 	size_t compared;       /* How many of `found` were compared. */
 	struct id_set foreign; /* Those of them that have another log. */
 	rk_id diverged;        /* One that has committed another log; or 0. */
-	struct id_set same;    /* Members that need no more comparing. */
+	struct id_set same;    /* Members that need no more comparing... */
+	rk_index same_hole;    /* ...for the hole that ends here. */
 	struct histories histories;
 	struct log_copy copy;
 	struct repair_need need;

@@ -263,10 +263,10 @@ says_that_logs_differ() {
 	[[ $(field_of 1 error) == 'keep this directory: '* ]]
 }
 
-@test "two put back: a lost end is not taken from another log with the same terms" {
+# Let members 2 and 3 go on without the next entries of member 1, in the same term. Then
+# damage the entries of member 1 that match PATTERN.
+takes_no_other_entries() { # PATTERN
 	local data=$RAFT_CLUSTER_DIR/1 line
-	cluster_start 3 "$STEADY"
-	raft-append --print=none first
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR" yesterday
 	raft-cluster up
@@ -280,8 +280,22 @@ says_that_logs_differ() {
 	raft-cluster restart 2
 	raft-cluster restart 3
 	seq -f 'other %g' 20 | raft-append --print=none
-	perl -pi -e 's/mine 3/mine X/' "$data"/{log/*.seg,machine/history.ndjson}
+	perl -pi -e "s/$1/uc \$&/e" "$data"/{log/*.seg,machine/history.ndjson}
 	raft-cluster restart 1
 	wait_for says_that_logs_differ
 	fails grep -r 'other 1\|other 3' "$data"
+}
+
+@test "two put back: a lost end is not taken from another log with the same terms" {
+	cluster_start 3 "$STEADY"
+	raft-append --print=none first
+	takes_no_other_entries 'mine 3'
+}
+
+@test "two put back: nor after a hole that lies before the difference" {
+	cluster_start 3 "$STEADY"
+	raft-append --print=none 'in common'
+	# More than one reply has.
+	seq -f %01000g 2500 | raft-append --print=none
+	takes_no_other_entries 'in common|mine 3'
 }
