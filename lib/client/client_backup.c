@@ -87,6 +87,7 @@ ask_through_one(struct rk_client *client, struct machines *found,
 					       .nothing_done =
 						       "nothing was saved",
 					       .needs_no_leader = true};
+	struct rk_error ignored;
 	json_t *members, *status;
 	size_t i;
 
@@ -97,10 +98,11 @@ ask_through_one(struct rk_client *client, struct machines *found,
 		struct rk_member_status m = {.id = 0};
 
 		status = json_object_get(json_array_get(members, i), "status");
-		if (!json_is_object(status))
+		/* Something else may answer at a member's address. */
+		if (strcmp(status_cluster(status),
+			   status_cluster(c->reply.json)) != 0 ||
+		    status_decode(status, &m, &ignored))
 			continue;
-		if (status_decode(status, &m, err))
-			return client_bad_reply(c, err);
 		note_member(&m, json_object_get(status, MACHINE_FIELD) != NULL,
 			    found);
 	}

@@ -152,3 +152,22 @@ forward_slowly() {
 	restore_from backup20
 	[ "$(raft-append 0)" -gt 0 ]
 }
+
+@test "restore: a backup ignores what else answers at the address of a member" {
+	cluster_start 3
+	count_and_forget
+	raft-cluster kill 2
+	mkdir -p site/v1
+	curl -sSf "$(url_of 1)/v1/status" | jq '.cluster = "other" | .machine_done = 1' >foreign
+	echo '{"error":"down"}' >no-status
+	cp no-status site/v1/status
+	python3 -m http.server -b 127.0.0.1 -d site "$(url_of 2 | cut -d : -f 3)" 2>site.trace 3>&- &
+	other=$!
+	wait_for curl -sSf "$(url_of 2)/v1/status"
+	wait_for has_forgotten 1
+	for answer in no-status foreign; do
+		cp "$answer" site/v1/status
+		raft-snapshot save -q -e "$(url_of 1)" -o "$answer.snap"
+		head -n 1 "$answer.snap" | holds '.format == 2 and .begin.index == 150'
+	done
+}
