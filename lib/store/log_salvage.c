@@ -239,10 +239,12 @@ next_line(struct slice *rest, struct line *line)
 bool
 log_salvage_is_foreign(const struct log_salvage *s, const struct line *line)
 {
-	const struct log_end *covered = &s->snapshot->meta.last;
+	const struct snapshot_header *h = s->snapshot;
 	const struct span *span = find_span(s, line->index);
 
-	if (line->index == covered->index && line->term != covered->term)
+	if (line->index == h->meta.last.index &&
+	    (line->term != h->meta.last.term ||
+	     (h->time_ms != 0 && line->time_ms != h->time_ms)))
 		return true;
 	if (span == NULL || span->first > s->commit || line->index > s->commit)
 		return false;

@@ -43,7 +43,7 @@ struct snapshot_header {
 	struct beginning begin;
 	uint64_t bytes;   /* Of the payload. */
 	uint32_t crc32c;  /* Of the payload. */
-	uint64_t time_ms; /* Unix time of its last entry. */
+	uint64_t time_ms; /* Unix time of its last entry; 0: not known. */
 	/* The members' addresses and the sessions, as JSON. The store does not
 	 * read them. */
 	struct bytes addresses;

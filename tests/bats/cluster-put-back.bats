@@ -264,13 +264,14 @@ says_that_logs_differ() {
 }
 
 # Let members 2 and 3 go on without the next entries of member 1, in the same term. Then
-# damage the entries of member 1 that match PATTERN.
-takes_no_other_entries() { # PATTERN
+# damage the entries of member 1 that match PATTERN. COMMAND runs before its last entry.
+takes_no_other_entries() { # PATTERN [COMMAND...]
 	local data=$RAFT_CLUSTER_DIR/1 line
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR" yesterday
 	raft-cluster up
 	for line in 1 2 3; do
+		[ "$line" -ne 3 ] || "${@:2}"
 		last=$(raft-append "mine $line")
 	done
 	wait_for knows_committed 1 "$last"
@@ -283,7 +284,7 @@ takes_no_other_entries() { # PATTERN
 	perl -pi -e "s/$1/uc \$&/e" "$data"/{log/*.seg,machine/history.ndjson}
 	raft-cluster restart 1
 	wait_for says_that_logs_differ
-	fails grep -r 'other 1\|other 3' "$data"
+	fails grep -r '"data":"other ' "$data"
 }
 
 @test "two put back: a lost end is not taken from another log with the same terms" {
@@ -298,4 +299,15 @@ takes_no_other_entries() { # PATTERN
 	# More than one reply has.
 	seq -f %01000g 2500 | raft-append --print=none
 	takes_no_other_entries 'in common|mine 3'
+}
+
+empty_the_log() {
+	raft-forget --erase "$first"
+	wait_for grep 'no file has the erased data any more' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "two put back: nor if only the snapshot has the entries before the hole" {
+	cluster_start 3 "$STEADY"
+	first=$(raft-append first)
+	takes_no_other_entries 'mine 3' empty_the_log
 }
