@@ -263,14 +263,15 @@ says_that_logs_differ() {
 	[[ $(field_of 1 error) == 'keep this directory: '* ]]
 }
 
-@test "two put back: a lost end is not taken from another log with the same terms" {
+# Let members 2 and 3 go on without the next entries of member 1, in the same term. Then
+# damage the entries of member 1 that match PATTERN. COMMAND runs before its last entry.
+takes_no_other_entries() { # PATTERN [COMMAND...]
 	local data=$RAFT_CLUSTER_DIR/1 line
-	cluster_start 3 "$STEADY"
-	raft-append --print=none first
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR" yesterday
 	raft-cluster up
 	for line in 1 2 3; do
+		[ "$line" -ne 3 ] || "${@:2}"
 		last=$(raft-append "mine $line")
 	done
 	wait_for knows_committed 1 "$last"
@@ -280,8 +281,33 @@ says_that_logs_differ() {
 	raft-cluster restart 2
 	raft-cluster restart 3
 	seq -f 'other %g' 20 | raft-append --print=none
-	perl -pi -e 's/mine 3/mine X/' "$data"/{log/*.seg,machine/history.ndjson}
+	perl -pi -e "s/$1/uc \$&/e" "$data"/{log/*.seg,machine/history.ndjson}
 	raft-cluster restart 1
 	wait_for says_that_logs_differ
-	fails grep -r 'other 1\|other 3' "$data"
+	fails grep -r '"data":"other ' "$data"
+}
+
+@test "two put back: a lost end is not taken from another log with the same terms" {
+	cluster_start 3 "$STEADY"
+	raft-append --print=none first
+	takes_no_other_entries 'mine 3'
+}
+
+@test "two put back: nor after a hole that lies before the difference" {
+	cluster_start 3 "$STEADY"
+	raft-append --print=none 'in common'
+	# More than one reply has.
+	seq -f %01000g 2500 | raft-append --print=none
+	takes_no_other_entries 'in common|mine 3'
+}
+
+empty_the_log() {
+	raft-forget --erase "$first"
+	wait_for grep 'no file has the erased data any more' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+@test "two put back: nor if only the snapshot has the entries before the hole" {
+	cluster_start 3 "$STEADY"
+	first=$(raft-append first)
+	takes_no_other_entries 'mine 3' empty_the_log
 }
