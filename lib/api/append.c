@@ -250,7 +250,8 @@ accept_request(struct node *n, struct inbound_request *r)
 {
 	struct append_wait *w = append_wait_new(n->appends);
 
-	if (!append_body_parse(n, r, APPEND_ENTRIES, &w->body)) {
+	if (!append_body_parse(n, r, APPEND_ENTRIES, &w->body) ||
+	    !append_body_check_lines(n, r, &w->body)) {
 		append_wait_free(n->appends, w);
 		return; /* The request was answered. */
 	}

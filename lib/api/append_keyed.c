@@ -353,7 +353,7 @@ read_entries(struct node *n, struct key_request *q, bool is_one)
 				   &err);
 	if (rc)
 		reply_error(n, q->held.request, PROBLEM_BAD_REQUEST, &err);
-	return !rc;
+	return !rc && append_body_check_lines(n, q->held.request, b);
 }
 
 /* Read the request. If it is not valid, answer it and return false. */

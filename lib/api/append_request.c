@@ -94,13 +94,6 @@ add_entry(struct splitter *c, const uint8_t *data, size_t len)
 			      b->count + 1, len, n->settings.max_entry_bytes);
 		return false;
 	}
-	if (n->feed != NULL && feed_refuses(n, (struct slice){data, len})) {
-		reply_problem(n, c->request, PROBLEM_BAD_REQUEST,
-			      "the machine accepts only one line per entry",
-			      "entry %zu of the request has a newline",
-			      b->count + 1);
-		return false;
-	}
 	if (b->count == LIMIT_REQUEST_ENTRIES) {
 		reply_problem(n, c->request, PROBLEM_TOO_LARGE,
 			      "send several requests",
@@ -325,6 +318,24 @@ split_body(struct splitter *c)
 	reply_problem(c->node, c->request, PROBLEM_BAD_REQUEST, NULL,
 		      "split=%.20s: lines or null", split);
 	return false;
+}
+
+bool
+append_body_check_lines(struct node *n, struct inbound_request *r,
+			const struct append_body *b)
+{
+	size_t i;
+
+	for (i = 0; n->feed != NULL && i < b->count; i++) {
+		if (append_body_key(b, i).len > 0 ||
+		    !feed_refuses(n, b->entries[i]))
+			continue;
+		reply_problem(n, r, PROBLEM_BAD_REQUEST,
+			      "the machine accepts only one line per entry",
+			      "entry %zu of the request has a newline", i + 1);
+		return false;
+	}
+	return true;
 }
 
 bool

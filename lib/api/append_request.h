@@ -54,6 +54,11 @@ enum append_form {
 bool append_body_parse(struct node *n, struct inbound_request *r,
 		       enum append_form form, struct append_body *b);
 
+/* The same if the machine would get an entry that it cannot accept. It gets
+ * none that has a key, so call this when the keys are known. */
+bool append_body_check_lines(struct node *n, struct inbound_request *r,
+			     const struct append_body *b);
+
 /* The Idempotency-Key `value` of `r` as it is forwarded: with the session that
  * rights_map_session() gives. The result is `value`, or in `text`. */
 #define APPEND_KEY_BYTES (LIMIT_SESSION_ID + 22)

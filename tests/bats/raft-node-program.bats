@@ -41,6 +41,18 @@ is_gone() { # PID
 	[ "$output" = '1 2' ]
 }
 
+@test "raft-node: beside a program, only entries without a key must be one line" {
+	serve '' cat
+	raft-append -J <<<'{"data":"one"}' | holds '.index > 0'
+	run -2 raft-append -J <<<'{"data":"one\ntwo"}'
+	[[ $output = *'a newline'* ]]
+	run -2 raft-append --in=1s $'one\ntwo'
+	raft-append -J <<<'{"key":"jobs","data":"one\ntwo"}'
+	# The record of a failed job has several lines.
+	run -0 timeout 100 raft-each -g g -k jobs --drain -- false
+	[[ $output = *'kept as g/failed/'* ]]
+}
+
 @test "raft-node: a program that hangs does not outlive its member" {
 	serve '' sh -c 'trap "" TERM; read -r x; echo $$; while :; do sleep 1000; done'
 	pid=$(raft-append x)
