@@ -1,9 +1,9 @@
 #!/bin/sh
 # delete.sh - raft-append --delete --if deletes only the version that it names.
 #
-#   delete.sh PROGRAMS HEALED
+#   delete.sh PROGRAMS DIR
 #
-# Until the file HEALED is there: write a key, delete that version, write the
+# Until DIR/healed is there: write a key, delete that version, write the
 # key again, and repeat the deletion. A deletion whose outcome is unknown may
 # arrive at any time. Prints the first violation, and nothing else.
 set -eu
@@ -12,7 +12,7 @@ PATH=$1:$PATH
 n=0 kept=
 
 put() {
-	raft-append -t1m -k "version/$n" "$@" 2>/dev/null
+	raft-append -t1m --print=index -k "version/$n" "$@" 2>/dev/null
 }
 
 delete() {
@@ -22,11 +22,11 @@ delete() {
 }
 
 fail() {
-	printf 'version/%s: %s\n' "$n" "$1"
-	exit 1
+	printf 'wrong deletion: version/%s: %s\n' "$n" "$1"
+	exit
 }
 
-until [ -e "$2" ]; do
+until [ -e "$2/healed" ]; do
 	sleep 0.5
 	n=$((n + 1))
 	old=$(put old) || continue

@@ -20,7 +20,7 @@ enum what {
 	EVENT_HALTED, /* The host is lost or frozen. */
 	/* Of a host. */
 	EVENT_START, /* The program. */
-	EVENT_EXIT,  /* It has ended, with `status`; `run` 1: and a message. */
+	EVENT_EXIT,  /* It has ended, with `status`; `run`: see below. */
 	/* Of a command. */
 	EVENT_BEGIN,
 	EVENT_STEP,    /* It still runs. */
@@ -55,6 +55,9 @@ struct event {
 /* EVENT_TOLD has in `fence` the index of the record, in `status` one of these,
  * in `run` the number of the try, and in `ms` since when. */
 enum { TOLD_OTHER, TOLD_DONE, TOLD_FAILED };
+
+/* EVENT_EXIT has in `run` what the program has printed. */
+enum { SAID_NOTHING, SAID_OTHER, SAID_NOT_RELEASED };
 
 struct events {
 	struct event *rows;

@@ -82,12 +82,14 @@ tell(const struct init *i, const struct program *p, enum what what, int status)
 			(uint64_t)(WIFEXITED(status) ? WEXITSTATUS(status)
 						     : 128 + WTERMSIG(status)),
 	};
-	char text[4096];
+	char text[4096] = "";
 	ssize_t len;
 
 	if (what == EVENT_EXIT) {
-		len = pread(p->said, text, sizeof text, 0);
-		e.run = len > 0;
+		len = pread(p->said, text, sizeof text - 1, 0);
+		e.run = strstr(text, "not released") != NULL ? SAID_NOT_RELEASED
+			: len > 0                            ? SAID_OTHER
+							     : SAID_NOTHING;
 		dprintf(STDERR_FILENO,
 			"w%" PRIu64 " %" PRIu64 ": %" PRIu64 "\n%.*s", e.work,
 			e.launch, e.status, (int)len, text);
@@ -115,6 +117,10 @@ become(const struct init *i, const struct program *p)
 		snprintf(suffix, sizeof suffix, ".%" PRIu64, p->job);
 	put("WORK_JOB", p->job);
 	put("WORK_LAUNCH", p->launch);
+	snprintf(text, sizeof text, "%s/tls/w%" PRIu64, i->site->dir,
+		 w->number);
+	if (i->site->with.has[WITH_CERTS])
+		setenv("RAFT_TLS", text, 1);
 	dup2(p->said, STDERR_FILENO);
 	snprintf(text, sizeof text,
 		 "set -f; exec %s/%s%s%s%s -- %s/work-job %" PRIu64 "%s",
@@ -159,17 +165,16 @@ reap(struct init *i)
 	}
 }
 
-/* The guard is the program's only child. With -j this is one of the slots, so
- * these are struck as well. */
+/* The first one; 0: it has none. */
 static pid_t
-guard_of(pid_t program)
+child_of(pid_t parent)
 {
 	char path[64];
 	int pid = 0;
 	FILE *file;
 
-	snprintf(path, sizeof path, "/proc/%d/task/%d/children", program,
-		 program);
+	snprintf(path, sizeof path, "/proc/%d/task/%d/children", parent,
+		 parent);
 	file = fopen(path, "re");
 	if (file == NULL)
 		return 0;
@@ -200,7 +205,9 @@ obey(struct init *i)
 	}
 	if (found == NULL)
 		return;
-	pid = order.to_guard ? guard_of(found->pid) : found->pid;
+	/* The guard is the program's only child. With -j this is one of the
+	 * slots, so these are struck as well. */
+	pid = order.to_guard ? child_of(found->pid) : found->pid;
 	if (pid > 0)
 		kill(pid, order.number);
 }
@@ -245,6 +252,16 @@ live(struct init *i)
 	setenv("WORK_JOB_PATH", path, 1);
 	setenv("WORK_BIN", i->site->programs, 1);
 	put("WORK_HOST", i->id);
+	setenv("RAFT_ENDPOINTS", i->site->endpoints, 1);
+	/* The programs have the clock of the host's member. */
+	if (i->site->with.has[WITH_CLOCK]) {
+		snprintf(path, sizeof path, "%s/%" PRIu64 ".clock",
+			 i->site->dir, i->id);
+		setenv("NET_CLOCK", path, 1);
+		snprintf(path, sizeof path, "%s/net-clock.so",
+			 i->site->helpers);
+		setenv("LD_PRELOAD", path, 1);
+	}
 	prng_init(&i->prng, i->site->seed * MEMBERS_MOST + i->id);
 	list_programs(i);
 	for (;;) {
@@ -282,7 +299,8 @@ host_start(struct host *h, const struct site *site)
 	if (h->pid == 0) {
 		close(ends[1]);
 		if (prctl(PR_SET_PDEATHSIG, SIGKILL) < 0 ||
-		    !wires_enter(h->id) ||
+		    !wires_enter(site->with.has[WITH_NGINX] ? WIRES_OUTSIDE
+							    : h->id) ||
 		    unshare(CLONE_NEWPID | CLONE_NEWNS | CLONE_NEWUTS) < 0)
 			_exit(126);
 		/* Only a child is in the new process namespace. */
@@ -300,10 +318,13 @@ host_start(struct host *h, const struct site *site)
 void
 host_lose(struct host *h)
 {
+	pid_t first;
+
 	if (h->pid == 0)
 		return;
-	/* Its child dies with it, and with that all in the namespace. */
-	kill(h->pid, SIGKILL);
+	/* The first process of a namespace ends after all others in it. */
+	first = child_of(h->pid);
+	kill(first != 0 ? first : h->pid, SIGKILL);
 	waitpid(h->pid, NULL, 0);
 	close(h->control);
 	h->pid = 0;

@@ -1,9 +1,10 @@
 /* host.h - a host on which programs run.
  *
  * It is a process namespace of its own in the network of the member with the
- * same id. Its name is `hostID`. What begins once in a period does so as from a
- * crontab, a little later on some hosts, as clocks differ; all other programs
- * are started again soon after they have ended, as services are. */
+ * same id, or behind nginx. Its name is `hostID`. What begins once in a period
+ * does so as from a crontab, a little later on some hosts, as clocks differ;
+ * all other programs are started again soon after they have ended, as services
+ * are. */
 
 #ifndef WORK_HOST_H
 #define WORK_HOST_H
@@ -11,6 +12,7 @@
 #include <sys/types.h>
 
 #include "raftkit.h"
+#include "with.h"
 #include "works.h"
 
 struct site {
@@ -22,6 +24,10 @@ struct site {
 	uint64_t start_ms;    /* Of the first period, by clock_now_ms(). */
 	uint64_t seed;
 	struct work works[WORKS];
+	struct with with;
+	char endpoints[128]; /* Where the hosts find the members. */
+	char as_client[192]; /* Begins a command that finds them there, too. */
+	rk_id odd; /* It has the released member, or the wrong clock. */
 };
 
 struct host {

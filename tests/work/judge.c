@@ -22,6 +22,7 @@ struct run {
 	struct event begin;
 	bool has_ended;
 	uint64_t status;
+	bool is_overtaken; /* A later holder began before it ended. */
 };
 
 /* A lock that a program had once, or a worker's key. */
@@ -53,7 +54,6 @@ struct judge {
 		size_t since;
 	} alone[WORKS];
 	size_t healed;
-	size_t undone;
 };
 
 static void __attribute__((format(printf, 4, 5)))
@@ -141,6 +141,24 @@ is_back(const struct judge *j, uint64_t work, uint64_t job)
 	       !is_done(j, work, job);
 }
 
+/* The end of a message about the schedule of raft-once: whether a
+ * call got the lock at an earlier time than the record before it has. */
+static const char *
+explain_times(const struct judge *j, uint64_t work)
+{
+	const struct event *e;
+	uint64_t since_ms = 0;
+
+	for (e = j->log.rows; e < j->log.rows + j->log.count; e++) {
+		if (e->work == work && e->what == EVENT_TOLD)
+			since_ms = e->ms;
+		if (e->work == work && e->what == EVENT_LOCKED &&
+		    e->ms + PERIOD_MS < since_ms)
+			return "; its record is from the future";
+	}
+	return "";
+}
+
 static struct hold *
 hold_of(struct judge *j, const struct event *e)
 {
@@ -209,11 +227,12 @@ static void
 check_others(struct judge *j, const struct event *e)
 {
 	const struct work *w = work_of(j, e);
-	const struct run *r;
+	struct run *r;
 
 	for (r = j->runs; r < j->runs + j->run_count; r++) {
 		if (r->begin.work != e->work || r->begin.job != e->job)
 			continue;
+		r->is_overtaken |= !r->has_ended && r->begin.fence < e->fence;
 		/* The worker at which it failed may still be working. */
 		if (w->is_retried && r->has_ended && r->status != 0)
 			continue;
@@ -337,11 +356,28 @@ on_step(struct judge *j, const struct event *e)
 		       e->job);
 }
 
+/* A command that writes succeeds only if its raft-append has. */
+static void
+check_appended(struct judge *j, const struct event *end)
+{
+	const struct event *l;
+
+	for (l = j->log.rows; l < j->log.rows + j->log.count; l++) {
+		if (l->what == EVENT_WROTE && l->work == end->work &&
+		    l->run == end->run)
+			return;
+	}
+	report(j, VIOLATION_STATUS, end,
+	       "raft-append had status 0, but the log lacks its entry");
+}
+
 static void
 on_end(struct judge *j, const struct event *e)
 {
 	struct run *r;
 
+	if (work_of(j, e)->writes && e->status == 0)
+		check_appended(j, e);
 	for (r = j->runs; r < j->runs + j->run_count; r++) {
 		if (r->begin.host == e->host && r->begin.run == e->run &&
 		    r->begin.job == e->job) {
@@ -380,6 +416,11 @@ check_status(struct judge *j, const struct event *e)
 	    (last == NULL || !last->has_ended || last->status != e->status))
 		report(j, VIOLATION_STATUS, e,
 		       "status %" PRIu64 " is not the command's", e->status);
+	if (e->status == 0 && last != NULL && last->is_overtaken)
+		report(j, VIOLATION_STATUS, e,
+		       "status 0 after another had its lock, and %s",
+		       e->run == SAID_NOT_RELEASED ? "its release had no answer"
+						   : "no warning");
 }
 
 /* Who has run the command and says nothing else, has recorded that it is done,
@@ -390,7 +431,7 @@ check_recorded(struct judge *j, const struct event *e)
 	const struct run *r = last_of(j, e);
 	const struct event *l;
 
-	if (r == NULL || r->status != 0 || e->run != 0)
+	if (r == NULL || r->status != 0 || e->run != SAID_NOTHING)
 		return;
 	for (l = j->log.rows; l < j->log.rows + j->log.count; l++) {
 		if (l->work != e->work || l->job != e->job ||
@@ -424,14 +465,44 @@ check_skipped(struct judge *j, const struct event *e)
 			continue;
 		if (r->begin.ms + PERIOD_MS * 2 / 3 < e->launch / 1000)
 			report(j, VIOLATION_SKIPPED, e,
-			       "status 0, but no run began in its period");
+			       "status 0, but no run began in its period%s",
+			       explain_times(j, e->work));
 		return;
 	}
+}
+
+/* With --no-wait it has run the command with success, or somebody has had the
+ * lock of the job. */
+static void
+check_hasty(struct judge *j, const struct event *e)
+{
+	if (last_of(j, e) != NULL
+		    ? !is_done(j, e->work, e->job) && work_of(j, e)->tries == 1
+		    : find_in_log(j, EVENT_LOCKED, e, UINT64_MAX) == NULL)
+		report(j, VIOLATION_STATUS, e, "status 0, but nobody does it");
+}
+
+/* Whether this program of --latest has done the job, or a newer one of its key.
+ */
+static bool
+has_version(const struct judge *j, const struct event *e, uint64_t job)
+{
+	const struct run *r;
+
+	for (r = j->runs; r < j->runs + j->run_count; r++) {
+		if (r->begin.host == e->host && r->begin.launch == e->launch &&
+		    r->begin.job >= job &&
+		    r->begin.job % JOB_KEYS == job % JOB_KEYS && r->has_ended &&
+		    r->status == 0)
+			return true;
+	}
+	return false;
 }
 
 static void
 check_drained(struct judge *j, const struct event *e)
 {
+	const struct work *w = work_of(j, e);
 	size_t start = 0;
 	uint64_t job;
 
@@ -440,9 +511,10 @@ check_drained(struct judge *j, const struct event *e)
 	       j->events->rows[start].launch != e->launch)
 		start++;
 	for (job = 1; job < j->job_count; job++) {
-		if (work_has(work_of(j, e), job) && !job_is_delayed(job) &&
+		if (work_has(w, job) && !job_is_delayed(job) &&
 		    j->added[job] > 0 && j->added[job] <= start &&
-		    !is_finished(j, e->work, job))
+		    !(w->kind == WORK_LATEST ? has_version(j, e, job)
+					     : is_finished(j, e->work, job)))
 			report(j, VIOLATION_DRAINED, e,
 			       "--drain has ended without job %" PRIu64, job);
 	}
@@ -463,8 +535,14 @@ on_exit(struct judge *j, const struct event *e)
 		check_recorded(j, e);
 		check_skipped(j, e);
 	}
-	if (w->kind == WORK_EACH && w->is_draining && e->status == 0)
+	if (w->kind == WORK_ONCE && w->is_hasty && e->status == 0)
+		check_hasty(j, e);
+	if (w->kind != WORK_EACH && w->kind != WORK_LATEST)
+		return;
+	if (w->is_draining && e->status == 0)
 		check_drained(j, e);
+	else if (e->status == 0)
+		report(j, VIOLATION_STATUS, e, "status 0 without --drain");
 }
 
 /* ---- what the log says ---- */
@@ -558,12 +636,33 @@ check_record(struct judge *j, const struct event *e)
 		 (t->due_ms <= e->ms || t->due_ms <= t->forced_ms ||
 		  (t->due_ms - e->ms) % every_ms != 0 ||
 		  t->late_ms <= t->due_ms))
-		report(j, VIOLATION_RECORD, e, "its next run is off schedule");
+		report(j, VIOLATION_RECORD, e, "its next run is off schedule%s",
+		       explain_times(j, e->work));
 	if (e->status == TOLD_DONE ? t->ok_ms < e->ms : t->ok_ms != ok_ms)
-		report(j, VIOLATION_RECORD, e, "its last success is wrong");
+		report(j, VIOLATION_RECORD, e, "its last success is wrong%s",
+		       e->status == TOLD_DONE && t->ok_ms != 0
+			       ? explain_times(j, e->work)
+			       : "");
 	if (t->forced_ms != 0 && last != NULL &&
 	    last->told.forced_ms != last->ms && e->ms != last->ms)
 		report(j, VIOLATION_RECORD, e, "--force has moved the period");
+}
+
+/* The holder that has written `done` has run the command with success. */
+static void
+check_true(struct judge *j, const struct event *told)
+{
+	const struct event *locked =
+		find_in_log(j, EVENT_LOCKED, told, told->fence);
+	const struct run *r;
+
+	for (r = j->runs; locked != NULL && r < j->runs + j->run_count; r++) {
+		if (r->begin.fence == locked->fence && r->has_ended &&
+		    r->status == 0)
+			return;
+	}
+	report(j, VIOLATION_UNTRUE, told,
+	       "its holder's command did not succeed");
 }
 
 static void
@@ -574,6 +673,8 @@ check_log(struct judge *j)
 	for (e = j->log.rows; e < j->log.rows + j->log.count; e++) {
 		if (e->what == EVENT_TOLD)
 			check_record(j, e);
+		if (e->what == EVENT_TOLD && e->status == TOLD_DONE)
+			check_true(j, e);
 		if (e->what == EVENT_WROTE)
 			check_write(j, e);
 		if (e->what == EVENT_ASIDE)
@@ -598,7 +699,6 @@ miss(struct judge *j, const struct work *w, uint64_t host, const char *format,
 	va_start(args, format);
 	vsnprintf(text, sizeof text, format, args);
 	va_end(args);
-	j->undone++;
 	report(j, VIOLATION_UNDONE, &e, "%s", text);
 }
 
@@ -644,7 +744,10 @@ check_latest(struct judge *j, const struct work *w)
 			if (job > 0 && work_has(w, job) &&
 			    !is_newest(j, w, host, job))
 				miss(j, w, host,
-				     "job %" PRIu64 " is not what it has", job);
+				     "job %" PRIu64 " is not what it has%s",
+				     job,
+				     w->is_draining ? ""
+						    : ", though it follows");
 		}
 	}
 }
@@ -673,7 +776,8 @@ check_rest(struct judge *j, const struct work *w)
 		check_latest(j, w);
 	if (w->kind != WORK_EACH && w->kind != WORK_LATEST && j->healed > 0 &&
 	    !goes_on(j, w))
-		miss(j, w, 0, "it is no longer done");
+		miss(j, w, 0, "it is no longer done%s",
+		     explain_times(j, w->number));
 	for (job = 1; w->kind == WORK_EACH && job < j->job_count; job++) {
 		if (work_has(w, job) && j->added[job] > 0 &&
 		    (!is_finished(j, w->number, job) ||
@@ -732,7 +836,7 @@ look_at(struct judge *j, size_t i)
 		on_exit(j, e);
 }
 
-size_t
+void
 judge(const struct events *events, const struct work works[WORKS],
       void (*found)(void *user, enum violation v, const char *text), void *user)
 {
@@ -751,7 +855,6 @@ judge(const struct events *events, const struct work works[WORKS],
 	mem_free(j.adding);
 	mem_free(j.added);
 	events_close(&j.log);
-	return j.undone;
 }
 
 const char *
@@ -765,6 +868,7 @@ violation_name(enum violation v)
 		[VIOLATION_SKIPPED] = "skipped",
 		[VIOLATION_ORDER] = "out of order",
 		[VIOLATION_STATUS] = "wrong exit status",
+		[VIOLATION_UNTRUE] = "untrue record",
 		[VIOLATION_DRAINED] = "not all is done",
 		[VIOLATION_TRIES] = "too few tries",
 		[VIOLATION_UNDONE] = "never done",

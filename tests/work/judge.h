@@ -23,6 +23,7 @@ enum violation {
 	VIOLATION_SKIPPED,  /* Though it was due, or forced. */
 	VIOLATION_ORDER,    /* Of a single worker. */
 	VIOLATION_STATUS,   /* The program's does not tell what happened. */
+	VIOLATION_UNTRUE,   /* Recorded as done, but no command did it. */
 	VIOLATION_DRAINED,  /* --drain ended before all was done. */
 	VIOLATION_TRIES,    /* Set aside before it was tried so often. */
 	VIOLATION_UNDONE,   /* Never done, and not set aside. */
@@ -32,9 +33,9 @@ enum violation {
 
 const char *violation_name(enum violation v);
 
-/* Report each violation. Returns how much is not done yet. */
-size_t judge(const struct events *events, const struct work works[WORKS],
-	     void (*found)(void *user, enum violation v, const char *text),
-	     void *user);
+/* Report each violation. */
+void judge(const struct events *events, const struct work works[WORKS],
+	   void (*found)(void *user, enum violation v, const char *text),
+	   void *user);
 
 #endif /* WORK_JUDGE_H */

@@ -1,11 +1,11 @@
 /* round.c - hosts on which work is done, and what befalls them.
  *
- *   work-round --dir=DIR --seed=N [--kind=NAME] [--fault=NAME] [--keep=DIR]
- *              [--verbose]
+ *   work-round --dir=DIR --seed=N [--kind=NAME] [--fault=NAME]
+ *              [--with=NAME,...] [--keep=DIR] [--verbose]
  *
- * The seed decides what the hosts do and what befalls them; what is given
- * besides replaces that: lock, once, each or latest, and one of `faults` or of
- * the nemeses of tests/net.
+ * The seed decides what the hosts do, what befalls them, and in which
+ * circumstances; what is given besides replaces that: lock, once, each or
+ * latest; one of `faults` or of the nemeses of tests/net; and those of with.c.
  *
  * Each host is also a member of the cluster. To be run as the first process of
  * namespaces of its own (network, mounts, processes); tests/net/history.sh does
@@ -24,11 +24,14 @@
 #include <unistd.h>
 
 #include "../net/nemesis.h"
+#include "../net/safe.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "copy.h"
 #include "host.h"
 #include "judge.h"
 #include "raftkit_keys.h"
+#include "setup.h"
 #include "shown.h"
 
 #define STRIKES 3
@@ -44,28 +47,21 @@
 
 #define VIOLATIONS_SHOWN 10
 
-/* In every fourth round the entries of this key expire, so the log is forgotten
- * while the work goes on. What the judge needs is kept as copies. */
-#define TRAIL_KEY "trail"
-#define KEEP_RULES                                                             \
-	"--keep=" TRAIL_KEY "=2s\n--keep=@once/*=forever\n"                    \
-	"--keep=@each-retry/*=forever"
-
 struct round {
 	struct cluster cluster;
 	struct site site;
 	struct host hosts[HOSTS];
 	struct prng prng;
-	char endpoints[128];
 	const char *keep; /* Where to copy all files to if it fails; or NULL. */
 	const char *fault; /* The only one; NULL: any. */
 	uint64_t patience_ms;
-	int events;
-	FILE *deleter;            /* The output of delete.sh. */
+	int events, verdicts;
+	FILE *deleter, *asker; /* The output of delete.sh and ask.sh. */
+	struct copy *copy;
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
 	bool is_broken; /* Whatever comes. */
-	bool has_trail;
+	size_t undone;  /* At the last look, without known faults. */
 	rk_index first; /* Of the log, when it was last read. */
 	/* The last job that was sent. */
 	char session[17];
@@ -73,7 +69,7 @@ struct round {
 	bool is_fed; /* The last one is in the log. */
 	uint64_t fed_ms;
 	struct rk_later later; /* When it is due, if it is delayed. */
-	uint64_t faults, counts[EVENT_KINDS];
+	uint64_t faults, backups, counts[EVENT_KINDS];
 };
 
 /* ---- jobs ---- */
@@ -98,7 +94,9 @@ feed(struct round *r, struct rk_client *client)
 	rk_index there;
 
 	if (r->is_fed) {
-		tell(r, EVENT_ADDING, ++r->job);
+		if (job_is_delayed(++r->job) && !r->site.with.has[WITH_DELAYED])
+			r->job++;
+		tell(r, EVENT_ADDING, r->job);
 		r->later.at_ms = clock_wall_ms() + DELAY_MS;
 	}
 	batch.first_seq = r->job;
@@ -122,7 +120,8 @@ feed(struct round *r, struct rk_client *client)
 }
 
 /* Put failed jobs back, by two programs at the same time. Either may be killed
- * before it is done. */
+ * before it is done. For said.jq, a success is recorded with the number of
+ * answers of ask.sh before and after it. */
 static void
 retry(struct round *r)
 {
@@ -131,10 +130,12 @@ retry(struct round *r)
 
 	for (w = r->site.works; w < r->site.works + WORKS; w++) {
 		snprintf(command, sizeof command,
+			 "d=%s g=w%" PRIu64 "; from=$(wc -l <$d/answers); "
 			 "for limit in 0.03 0.5; do timeout -s KILL $limit "
-			 "%s/raft-each -e %s -g w%" PRIu64
-			 " --retry & done 2>/dev/null; wait",
-			 r->site.programs, r->endpoints, w->number);
+			 "%s/raft-each -g $g --retry && "
+			 "echo [\\\"$g\\\",$from,$(wc -l <$d/answers)] "
+			 ">>$d/retries & done 2>/dev/null; wait",
+			 r->site.dir, w->number, r->site.programs);
 		if (w->is_retried && system(command) < 0)
 			abort();
 	}
@@ -170,7 +171,8 @@ extend_trail(struct round *r)
 	struct rk_error err;
 	rk_index there;
 
-	if (r->has_trail && r->is_fed && have_groups_begun(r))
+	if (r->site.with.has[WITH_RULES] && r->is_fed && have_groups_begun(r) &&
+	    copy_update(r->copy, r->cluster.quick) && copy_hold(r->copy))
 		(void)!rk_client_append_keyed(r->cluster.quick, &batch, &keyed,
 					      &done, &there, &err);
 }
@@ -198,30 +200,34 @@ pass(struct round *r, struct strike *s, uint64_t ms)
 	}
 }
 
-/* ---- deletions ---- */
+/* ---- scripts ---- */
 
-static void
-start_deleter(struct round *r)
+/* `as` begins the command. */
+static FILE *
+start_script(const struct round *r, const char *as, const char *name)
 {
-	char command[512];
+	char command[1024];
+	FILE *output;
 
 	snprintf(command, sizeof command,
-		 "sh tests/work/delete.sh '%s' '%s' || echo delete.sh failed",
-		 r->site.programs, r->site.healed);
-	r->deleter = popen(command, "re");
-	if (r->deleter == NULL)
+		 "%s sh tests/work/%s '%s' '%s' %s || echo %s failed", as, name,
+		 r->site.programs, r->site.dir, r->site.with.names, name);
+	output = popen(command, "re");
+	if (output == NULL)
 		abort();
+	return output;
 }
 
+/* Each line that it prints is a violation. */
 static void
-await_deleter(struct round *r)
+await_script(struct round *r, FILE *output)
 {
-	char line[128];
+	char line[8192];
 
-	if (fgets(line, sizeof line, r->deleter) != NULL)
-		cluster_fail(&r->cluster, "wrong deletion: %.*s",
-			     (int)strcspn(line, "\n"), line);
-	pclose(r->deleter);
+	while (fgets(line, sizeof line, output) != NULL)
+		cluster_fail(&r->cluster, "%.*s", (int)strcspn(line, "\n"),
+			     line);
+	pclose(output);
 }
 
 /* ---- faults ---- */
@@ -344,6 +350,42 @@ draw_nemesis(struct round *r)
 	return prng_range(&r->prng, 0, 2) == 0 ? n : NULL;
 }
 
+static bool
+is_cut_off(const struct cluster *c, rk_id id)
+{
+	const struct wires *w = &c->wires[0];
+	rk_id other;
+
+	for (other = 1; other <= HOSTS; other++) {
+		if (other != id && w->wire[other][id] != WIRE_CUT &&
+		    w->wire[other][id] != WIRE_REFUSED)
+			return false;
+	}
+	return true;
+}
+
+/* Tell said.jq how often the cluster may be called healthy until the end of
+ * this strike: never if a member is down; and if one hears no other, only until
+ * its timeout has passed. ask.sh pauses for a second after each verdict. */
+static void
+limit_verdicts(struct round *r, const struct strike *s, const struct fault *f)
+{
+	const struct cluster *c = &r->cluster;
+	bool is_down = f->begin != NULL, is_deaf = false;
+	const struct member *m;
+
+	for (m = c->members; m < c->members + HOSTS; m++) {
+		is_down |= m->pid == 0 || m->is_paused;
+		is_deaf |= is_cut_off(c, m->id);
+	}
+	if ((is_down || is_deaf) && (s->kind == NULL || s->kind->again == NULL))
+		dprintf(r->verdicts,
+			"{\"may_be_healthy\":%" PRIu64
+			",\"during\":\"%s %s\"}\n",
+			is_down ? 0 : 1 + c->slowness, f->name,
+			s->kind != NULL ? s->kind->name : "");
+}
+
 static void
 strike(struct round *r, uint64_t n)
 {
@@ -372,8 +414,11 @@ strike(struct round *r, uint64_t n)
 	order.to_guard = f->to_guard;
 	if (f->number != 0)
 		host_order(h, order);
+	limit_verdicts(r, &s, f);
 	pass(r, &s, is_long ? 6000 : prng_range(&r->prng, 200, 3000));
 	retry(r);
+	copy_save(r->copy);
+	dprintf(r->verdicts, "{\"may_be_healthy\":null}\n");
 	cluster_note(&r->cluster, "-- end");
 	if (s.kind != NULL)
 		s.kind->end(&s);
@@ -524,23 +569,26 @@ load(struct round *r)
 			rc = rk_client_read_keys(r->client, &all, &keys[i],
 						 on_entry, r, &err);
 		all.repeats = true;
-		if (!rc && r->has_trail)
+		if (!rc && r->site.with.has[WITH_RULES])
 			rc = rk_client_read_keys(r->client, &all, &kept,
 						 on_copy, r, &err);
-	} while (rc == RK_ABSENT && r->has_trail);
+	} while (rc == RK_ABSENT && r->site.with.has[WITH_RULES]);
 	arrange(&r->all, start);
 	return ok && !rc;
 }
 
-/* What is not done yet is none; and a job may have been tried again after the
- * events were read, and set aside before the log was. */
+/* What is not done yet is none; and a command may have run after the events
+ * were read, and its result been recorded before the log was. */
 static void
 on_early_violation(void *user, enum violation v, const char *text)
 {
 	struct round *r = user;
 
-	(void)text;
-	r->is_broken |= v != VIOLATION_UNDONE && v != VIOLATION_TRIES;
+	if (with_is_known(&r->site.with, text))
+		return;
+	r->undone += v == VIOLATION_UNDONE;
+	r->is_broken |= v != VIOLATION_UNDONE && v != VIOLATION_TRIES &&
+			v != VIOLATION_UNTRUE;
 }
 
 static void
@@ -550,10 +598,24 @@ on_violation(void *user, enum violation v, const char *text)
 
 	if (r->is_broken && v == VIOLATION_UNDONE)
 		return; /* It had no time. */
-	if (r->cluster.failures < VIOLATIONS_SHOWN)
+	if (with_is_known(&r->site.with, text))
+		printf("# known fault, %s: %s\n", violation_name(v), text);
+	else if (r->cluster.failures < VIOLATIONS_SHOWN)
 		cluster_fail(&r->cluster, "%s: %s", violation_name(v), text);
 	else
 		r->cluster.failures++;
+}
+
+/* How much is not done yet; SIZE_MAX: the cluster does not answer. Whether the
+ * last job is in the log must be known. */
+static size_t
+look(struct round *r)
+{
+	if (!(r->is_fed || feed(r, r->client)) || !load(r))
+		return SIZE_MAX;
+	r->undone = 0;
+	judge(&r->all, r->site.works, on_early_violation, r);
+	return r->undone;
 }
 
 static bool
@@ -606,15 +668,13 @@ finish(struct round *r)
 		return;
 	tell(r, EVENT_HEALED, 0);
 	close(events_open(r->site.healed));
-	await_deleter(r);
+	copy_save_last(r->copy);
+	await_script(r, r->deleter);
+	await_script(r, r->asker);
 	do {
 		began_ms = clock_now_ms();
 		nap_ms(FEED_MS);
-		/* Whether the last job is in the log must be known. */
-		now = (r->is_fed || feed(r, r->client)) && load(r)
-			      ? judge(&r->all, r->site.works,
-				      on_early_violation, r)
-			      : SIZE_MAX;
+		now = look(r);
 		waited_ms +=
 			now < SIZE_MAX ? FEED_MS : clock_now_ms() - began_ms;
 		if (now < undone)
@@ -625,14 +685,20 @@ finish(struct round *r)
 		await(r, is_idle);
 	for (i = 0; i < HOSTS; i++)
 		host_lose(&r->hosts[i]);
-	if (load(r))
+	if (load(r) && copy_update(r->copy, r->client))
 		judge(&r->all, r->site.works, on_violation, r);
 	else
 		cluster_fail(&r->cluster, "the log cannot be read");
 	for (i = 0; i < r->all.count; i++)
 		r->counts[r->all.rows[i].what]++;
+	r->backups = copy_check_backups(r->copy);
+	await_script(r, start_script(r, "", "said.sh"));
 	await(r, is_shown);
 	await(r, is_dropped);
+	if (r->site.with.has[WITH_SIZE] && r->cluster.failures == 0) {
+		setup_lead(&r->cluster, &r->site);
+		await_script(r, start_script(r, "", "forget.sh"));
+	}
 }
 
 /* ---- all of it ---- */
@@ -648,9 +714,7 @@ prepare(struct round *r)
 {
 	struct cluster *c = &r->cluster;
 	struct rk_error err;
-	char address[32];
-	size_t len = 0;
-	rk_id id;
+	char path[192];
 
 	if (mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
 	    mount("none", r->site.dir, "tmpfs", 0, NULL) < 0) {
@@ -663,26 +727,19 @@ prepare(struct round *r)
 	snprintf(r->site.healed, sizeof r->site.healed, "%s/healed",
 		 r->site.dir);
 	r->events = events_open(r->site.events);
-	snprintf(c->dir, sizeof c->dir, "%s", r->site.dir);
-	c->first_count = HOSTS;
-	c->programs = r->site.programs;
-	r->has_trail = r->site.seed % 4 == 2;
-	c->machine = r->has_trail ? KEEP_RULES : NULL;
-	if (!cluster_open(c))
+	snprintf(path, sizeof path, "%s/verdicts", r->site.dir);
+	r->verdicts = events_open(path);
+	if (!setup_open(c, &r->site) ||
+	    safe_client(
+		    &(struct rk_client_options){
+			    .endpoints = getenv("RAFT_ENDPOINTS"),
+			    .timeout_ms = r->patience_ms},
+		    &r->client, &err) != RK_OK ||
+	    !cluster_wait_healthy(c, r->patience_ms))
 		return false;
-	for (id = 1; id <= HOSTS; id++) {
-		wires_address(id, address);
-		len += (size_t)snprintf(r->endpoints + len,
-					sizeof r->endpoints - len, "%s%s",
-					id > 1 ? "," : "", address);
-	}
-	setenv("RAFT_ENDPOINTS", r->endpoints, 1);
-	if (rk_client_open(
-		    &(struct rk_client_options){.endpoints = r->endpoints,
-						.timeout_ms = r->patience_ms},
-		    &r->client, &err) != RK_OK)
-		return false;
-	return cluster_wait_healthy(c, r->patience_ms);
+	r->copy = copy_new(c);
+	setup_lead(c, &r->site);
+	return true;
 }
 
 static void
@@ -700,10 +757,15 @@ run(struct round *r)
 		r->hosts[id - 1].id = id;
 		host_start(&r->hosts[id - 1], &r->site);
 	}
-	start_deleter(r);
+	r->deleter = start_script(r, r->site.as_client, "delete.sh");
+	r->asker = start_script(r, r->site.as_client, "ask.sh");
+	setup_set_clock(&r->cluster, &r->site, true);
 	pass(r, NULL, prng_range(&r->prng, 0, 2000));
-	for (n = 0; n < STRIKES; n++)
+	for (n = 0; n < STRIKES; n++) {
 		strike(r, n);
+		setup_upgrade(&r->cluster, &r->site);
+	}
+	setup_set_clock(&r->cluster, &r->site, false);
 	finish(r);
 }
 
@@ -732,14 +794,15 @@ report(const struct round *r, uint64_t ms)
 			       " hosts: %s%s -- work-job%s\n",
 			       w->number, w->copies, w->hosts, work_program(w),
 			       w->options, w->command);
-	printf("%sok - seed %" PRIu64 ": %s, %s, %s: %" PRIu64
+	printf("%sok - seed %" PRIu64 " with %s: %s, %s, %s: %" PRIu64
 	       " commands, %" PRIu64 " jobs, %" PRIu64 " put back, %" PRIu64
-	       " entries forgotten\n",
+	       " entries forgotten, %" PRIu64 " backups\n",
 	       r->cluster.failures > 0 ? "not " : "", r->site.seed,
-	       work_program(&r->site.works[0]), work_program(&r->site.works[1]),
-	       work_program(&r->site.works[2]), r->counts[EVENT_BEGIN],
-	       r->counts[EVENT_ADDED], r->counts[EVENT_BACK],
-	       r->first > 0 ? r->first - 1 : 0);
+	       r->site.with.names, work_program(&r->site.works[0]),
+	       work_program(&r->site.works[1]), work_program(&r->site.works[2]),
+	       r->counts[EVENT_BEGIN], r->counts[EVENT_ADDED],
+	       r->counts[EVENT_BACK], r->first > 0 ? r->first - 1 : 0,
+	       r->backups);
 	printf("# tally {\"kind\":\"work\",\"seconds\":%" PRIu64
 	       ",\"failures\":%d,\"counts\":{\"rounds\":1,\"programs\":%" PRIu64
 	       ",\"commands\":%" PRIu64 ",\"jobs\":%" PRIu64
@@ -757,7 +820,7 @@ main(int argc, char **argv)
 	const char *bin = getenv("RAFTKIT_BIN");
 	const char *helpers = getenv("RAFTKIT_TESTS");
 	const char *patience = getenv("PATIENCE");
-	const char *kind = NULL;
+	const char *kind = NULL, *with = NULL;
 	uint64_t start_ms = clock_now_ms();
 	int i;
 
@@ -778,13 +841,17 @@ main(int argc, char **argv)
 			kind = argv[i] + 7;
 		else if (strncmp(argv[i], "--fault=", 8) == 0)
 			r.fault = argv[i] + 8;
+		else if (strncmp(argv[i], "--with=", 7) == 0)
+			with = argv[i] + 7;
 		else if (strncmp(argv[i], "--keep=", 7) == 0)
 			r.keep = argv[i] + 7;
 		else if (strcmp(argv[i], "--verbose") == 0)
 			r.cluster.is_verbose = true;
 	}
 	works_draw(r.site.works, r.site.seed, kind);
-	if (r.site.dir == NULL || !prepare(&r))
+	if (!with_draw(&r.site.with, r.site.seed, with))
+		cluster_fail(&r.cluster, "no round can be with %s", with);
+	else if (r.site.dir == NULL || !prepare(&r))
 		cluster_fail(&r.cluster, "no cluster could be made");
 	else
 		run(&r);

@@ -111,7 +111,7 @@ is_endless(const struct site *site, const struct work *group)
 	const struct work *w;
 
 	for (w = site->works; w < site->works + WORKS; w++) {
-		if (group->is_for_all && strstr(w->command, "writes") != NULL)
+		if (group->is_for_all && w->writes)
 			return true;
 	}
 	return false;

@@ -1,9 +1,10 @@
 # suite.mk - hosts that share work with raft-lock, raft-once and raft-each
 #
 # They are those of the histories in tests/net, whose objects this links.
-WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown) \
+WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown \
+		with setup copy) \
 	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal nemesis \
-		storm strike loss archive history replica call)
+		storm strike loss archive history replica call backups check_keys)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
 $B/tests/work-round: $(WORK_OBJ)
 $B/tests/work-job: $B/tests/work/job.o $B/tests/work/events.o
@@ -14,14 +15,14 @@ $(WORK_BIN): $(LIB_A)
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $(IN_ANY_ORDER) $(DEPS_LIBS) \
 		$(if $(findstring test_,$@),-lcmocka)
 
-work: all $(WORK_BIN)
+work: all $(WORK_BIN) $(filter %.so,$(NET_BIN))
 
 # COUNT= rounds from SEED= on, none of which begins after LIMIT= seconds.
 check-work:
-	@sh tests/tools/deps.sh build test proof
+	@sh tests/tools/deps.sh build test proof net
 	@$(MAKE) --no-print-directory check-work-now
 
-check-work-now: work
+check-work-now: work released
 	@prove --comments --exec 'sh tests/tools/run-test.sh' \
 		$B/tests/work-test_judge tests/work/run.sh
 

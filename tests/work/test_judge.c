@@ -314,9 +314,11 @@ forced_run_that_moves_the_period_is_found(void **state)
 {
 	struct fixture *f = *state;
 
+	run(f, ONCE, 10, 0, 0);
+	lock_at(f, 10, 1000);
 	record(f, 11, 1000, TOLD_DONE, 1);
 	record(f, 21, 1100, TOLD_DONE, 1);
-	f->events.rows[1].told.forced_ms = 1100;
+	f->events.rows[f->events.count - 1].told.forced_ms = 1100;
 	expect(f, VIOLATION_RECORD);
 }
 
@@ -325,6 +327,8 @@ success_that_the_record_forgets_is_found(void **state)
 {
 	struct fixture *f = *state;
 
+	run(f, ONCE, 10, 0, 0);
+	lock_at(f, 10, 1000);
 	record(f, 11, 1000, TOLD_DONE, 1);
 	record(f, 21, 1000 + PERIOD_MS, TOLD_FAILED, 1);
 	expect(f, VIOLATION_RECORD);
@@ -581,6 +585,7 @@ success_that_is_not_recorded_is_found(void **state)
 
 	run(f, ONCE, 10, 0, 0);
 	tell(f, EVENT_EXIT, ONCE, 10, 0, 0);
+	run(f, ONCE, 12, 0, 0);
 	lock_at(f, 10, 1000);
 	record(f, 11, 1000, TOLD_OTHER, 1);
 	lock_at(f, 12, 1100);
@@ -599,6 +604,58 @@ drain_that_leaves_a_job_is_found(void **state)
 	run(f, EACH, 10, 1, 0);
 	tell(f, EVENT_EXIT, EACH, 10, 0, 0);
 	run(f, EACH, 11, 2, 0);
+	expect(f, VIOLATION_DRAINED);
+}
+
+static void
+record_of_a_success_that_never_was_is_found(void **state)
+{
+	run(*state, ONCE, 10, 0, 1);
+	lock_at(*state, 10, 1000);
+	record(*state, 11, 1000, TOLD_DONE, 1);
+	expect(*state, VIOLATION_UNTRUE);
+}
+
+static void
+success_after_a_lost_lock_is_found(void **state)
+{
+	go_on(*state, LOCK, 0, 1);
+	tell(*state, EVENT_END, LOCK, 10, 0, 0);
+	tell(*state, EVENT_EXIT, LOCK, 10, 0, 0);
+	expect(*state, VIOLATION_STATUS);
+}
+
+static void
+success_of_an_append_that_the_log_lacks_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[0].writes = true;
+	run(f, LOCK, 10, 0, 0);
+	expect(f, VIOLATION_STATUS);
+}
+
+static void
+no_wait_that_leaves_the_job_to_nobody_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[1].is_hasty = true;
+	tell(f, EVENT_EXIT, ONCE, 10, 0, 0);
+	expect(f, VIOLATION_STATUS);
+}
+
+static void
+drain_that_leaves_an_old_version_is_found(void **state)
+{
+	struct fixture *f = *state;
+
+	f->works[2] = (struct work){
+		.kind = WORK_LATEST, .key = 1, .is_draining = true};
+	add_jobs(f, 1, 4);
+	tell(f, EVENT_START, EACH, 3, 0, 0);
+	run(f, EACH, 3, 1, 0);
+	tell(f, EVENT_EXIT, EACH, 3, 0, 0);
 	expect(f, VIOLATION_DRAINED);
 }
 
@@ -642,6 +699,11 @@ main(void)
 		TEST(success_of_what_was_not_done_is_found),
 		TEST(success_that_is_not_recorded_is_found),
 		TEST(drain_that_leaves_a_job_is_found),
+		TEST(record_of_a_success_that_never_was_is_found),
+		TEST(success_after_a_lost_lock_is_found),
+		TEST(success_of_an_append_that_the_log_lacks_is_found),
+		TEST(no_wait_that_leaves_the_job_to_nobody_is_found),
+		TEST(drain_that_leaves_an_old_version_is_found),
 	};
 
 	return unit_run("judge", tests, LEN(tests));

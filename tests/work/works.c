@@ -148,7 +148,9 @@ works_draw(struct work works[WORKS], uint64_t seed, const char *kind)
 		else
 			draw_each(w, &p);
 		/* Who does all entries would do its own. */
-		if (w->kind != WORK_LATEST && !w->is_for_all && one_in(&p, 3))
+		w->writes = w->kind != WORK_LATEST && !w->is_for_all &&
+			    one_in(&p, 3);
+		if (w->writes)
 			add(w->command, " writes");
 		if (w->kind != WORK_LATEST && one_in(&p, 2))
 			add(w->command, one_in(&p, 2) ? " stubborn" : " apart");

@@ -59,6 +59,7 @@ struct work {
 	bool has_slots;   /* -j */
 	uint64_t holders; /* --slots; 0: not given. */
 	bool has_after;   /* --after */
+	bool writes;      /* The command appends an entry. */
 	bool is_retried;  /* The round calls raft-each --retry. */
 	char options[WORK_TEXT]; /* All of them, and a name, as words. */
 	char command[WORK_TEXT]; /* The options of work-job. */

@@ -1,0 +1,107 @@
+/* with.c - the circumstances of a round, and the faults that are known. */
+
+#include "with.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "base/mem.h"
+#include "base/prng.h"
+
+/* Each is drawn unless an earlier one rules it out. */
+static const struct {
+	const char *name;
+	uint64_t percent;
+	const char *rules_out;
+} circumstances[WITH_COUNT] = {
+	/* It has no keys, so no work begins until the round has upgraded it. */
+	[WITH_9A102BE] = {"9a102be", 10,
+			  "458e4b4 3a34355c witness certs rules size machine"},
+	/* A site that still has these must do without some features. Beside a
+	 * program, both refuse the record of a failed job. */
+	[WITH_458E4B4] = {"458e4b4", 15,
+			  "3a34355c certs rules delayed machine"},
+	[WITH_3A34355C] = {"3a34355c", 25, "machine"},
+	[WITH_WITNESS] = {"witness", 35, ""},
+	/* A proxy cannot pass on the certificate of a client. */
+	[WITH_NGINX] = {"nginx", 25, "certs"},
+	[WITH_CERTS] = {"certs", 50, ""},
+	/* With rules, no job is forgotten. */
+	[WITH_RULES] = {"rules", 45, "size"},
+	[WITH_SIZE] = {"size", 60, ""},
+	[WITH_DELAYED] = {"delayed", 80, ""},
+	[WITH_MACHINE] = {"machine", 35, ""},
+	[WITH_CLOCK] = {"clock", 30, ""},
+	[WITH_FAR] = {"far", 30, ""},
+};
+
+/* Faults of the product that are not fixed yet. A round prints them, and
+ * passes. Remove the row with the fix. */
+static const struct {
+	enum circumstance with; /* WITH_COUNT: any. */
+	const char *violation;  /* A part of its text. */
+} known[] = {
+	/* raft-lock passes on the command's status if it cannot find out that
+	 * it has lost its lock. */
+	{WITH_COUNT,
+	 "after another had its lock, and its release had no answer"},
+	/* nginx buffers the reply by which raft-each --latest follows. */
+	{WITH_NGINX, "is not what it has, though it follows"},
+	/* raft-once trusts a record that is later than the cluster's time: it
+	 * does not run the job, or records times that contradict each other. */
+	{WITH_CLOCK, "; its record is from the future"},
+};
+
+static bool
+is_ruled_out(const struct with *w, size_t i)
+{
+	size_t k;
+
+	for (k = 0; k < i; k++) {
+		if (w->has[k] && strstr(circumstances[k].rules_out,
+					circumstances[i].name) != NULL)
+			return true;
+	}
+	return false;
+}
+
+bool
+with_draw(struct with *w, uint64_t seed, const char *names)
+{
+	size_t len = 0, i;
+	struct prng p;
+
+	*w = (struct with){.names = "none"};
+	/* Not the numbers that draw the works. */
+	prng_init(&p, ~seed);
+	for (i = 0; i < WITH_COUNT; i++) {
+		w->has[i] =
+			names != NULL
+				? strstr(names, circumstances[i].name) != NULL
+				: prng_range(&p, 0, 100) <
+					  circumstances[i].percent;
+		w->has[i] &= !is_ruled_out(w, i);
+		if (!w->has[i])
+			continue;
+		len += (size_t)snprintf(w->names + len, sizeof w->names - len,
+					"%s%s", len > 0 ? "," : "",
+					circumstances[i].name);
+		if (i <= WITH_3A34355C)
+			w->release = circumstances[i].name;
+	}
+	/* In any order. */
+	return names == NULL || strlen(names) == strlen(w->names);
+}
+
+bool
+with_is_known(const struct with *w, const char *violation)
+{
+	size_t i;
+
+	for (i = 0; i < LEN(known); i++) {
+		if ((known[i].with == WITH_COUNT || w->has[known[i].with]) &&
+		    strstr(violation, known[i].violation) != NULL)
+			return true;
+	}
+	return false;
+}

@@ -1,0 +1,39 @@
+/* with.h - the circumstances of a round, and the faults that are known. */
+
+#ifndef WORK_WITH_H
+#define WORK_WITH_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum circumstance {
+	/* One member runs this release. */
+	WITH_9A102BE,
+	WITH_458E4B4,
+	WITH_3A34355C,
+	WITH_WITNESS,
+	WITH_NGINX,   /* Hosts reach the members only through it. */
+	WITH_CERTS,   /* Each work has a certificate for its own keys. */
+	WITH_RULES,   /* Of --keep: the log is forgotten during the work. */
+	WITH_SIZE,    /* A plain --keep forgets jobs, after the work. */
+	WITH_DELAYED, /* Some jobs are appended for later. */
+	WITH_MACHINE, /* Members run a program. */
+	WITH_CLOCK,   /* That of one host is wrong during the faults. */
+	WITH_FAR,     /* 30 ms between hosts. */
+	WITH_COUNT
+};
+
+struct with {
+	bool has[WITH_COUNT];
+	char names[128];     /* As for with_draw(). */
+	const char *release; /* Its commit; NULL: none. */
+};
+
+/* Draw them from the seed; or take `names`, such as `witness,far` or `none`.
+ * False: a name is unknown, or these do not go together. */
+bool with_draw(struct with *w, uint64_t seed, const char *names);
+
+/* Whether the text of a violation is that of a known fault. */
+bool with_is_known(const struct with *w, const char *violation);
+
+#endif /* WORK_WITH_H */
