@@ -105,20 +105,25 @@ bats() { # FILE NAME
 	printf 'fails'
 }
 
-work() { # SEED KIND FAULT VIOLATION
+work() { # SEED KIND FAULT[,CIRCUMSTANCE...] VIOLATION
 	# Who makes hosts is root, as in tests/net.
 	[ "$(id -u)" -eq 0 ] || {
 		printf 'not tried, as that needs root'
 		return
 	}
-	seed=$1 kind=$2 fault=$3
+	seed=$1 kind=$2 fault=${3%%,*} with=none
+	[ "$fault" = "$3" ] || with=${3#*,}
 	shift 3
+	case $with in
+	3a34355c*) sh tests/released/build.sh 3a34355c >&2 ;;
+	esac
 	programs
 	# The faults of a round may all hit workers that are idle.
 	for _ in 1 2 3 4; do
 		LD_LIBRARY_PATH=$(realpath "$dir/lib") B=$BUG_TREE \
 			PROGRAM=work-round PATIENCE=20 sh tests/net/history.sh \
-			--seed="$seed" --kind="$kind" --fault="$fault" >"$dir/out"
+			--seed="$seed" --kind="$kind" --fault="$fault" \
+			--with="$with" >"$dir/out"
 		cat "$dir/out" >&2
 		if grep -qE "^# ($*): " "$dir/out"; then
 			printf 'fails'

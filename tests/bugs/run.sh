@@ -28,7 +28,8 @@
 #                            the same, with a witness in each seed
 #   crash SEED               a power cut at any moment of that life
 #   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
-#                            list alternatives, as in a|b
+#                            list alternatives, as in a|b; circumstances may
+#                            follow FAULT, after commas
 #   bats FILE NAME           that test of tests/bats/FILE.bats; a pattern
 #
 # Prints TAP, a test for each check: `not ok` if the check passes with the bug
