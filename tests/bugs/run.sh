@@ -30,6 +30,7 @@
 #   work SEED KIND FAULT V   that round of make check-work: V is violated; V may
 #                            list alternatives, as in a|b; circumstances may
 #                            follow FAULT, after commas
+#   net SEED WITH NEMESIS V  that round of make check-net; V as above
 #   bats FILE NAME           that test of tests/bats/FILE.bats; a pattern
 #
 # Prints TAP, a test for each check: `not ok` if the check passes with the bug
