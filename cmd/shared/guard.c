@@ -180,7 +180,8 @@ signal_descendants(pid_t root, pid_t group, int number)
 			continue;
 		count.all++;
 		count.foreign += kill(all.rows[i].pid, 0) < 0 && errno == EPERM;
-		if (all.rows[i].group == group)
+		/* A group from outside this PID namespace has the id 0. */
+		if (group != 0 && all.rows[i].group == group)
 			has_group = true;
 		else if (number != 0)
 			kill(all.rows[i].pid, number);

@@ -257,3 +257,12 @@ talks_to_leader() { # PID
 	echo 1<>go
 	lock_ends_with 0
 }
+
+@test "raft-lock: in a PID namespace, it does not kill its caller's group" {
+	needs_namespaces
+	cluster_start 1
+	# The caller's group has the id 0 there, and sleep is a child in it.
+	# shellcheck disable=SC2016 # For the inner shell.
+	run -123 setsid -w unshare --map-root-user --pid --fork --mount-proc sh -c \
+		'sleep 1000 & exec raft-lock a -- sh -c "kill -9 \$PPID; sleep 1000"'
+}
