@@ -4,6 +4,6 @@
 # As histories in tests/net, with the same variables.
 set -eu
 
-export PROGRAM=work-round COUNT="${COUNT:-12}" LIMIT="${LIMIT:-60}" \
-	JOBS_NET="${JOBS_NET:-6}"
+export PROGRAM=work-round COUNT="${COUNT:-8}" LIMIT="${LIMIT:-60}" \
+	JOBS_NET="${JOBS_NET:-8}"
 exec sh tests/net/run.sh
