@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "base/clock.h"
 #include "cluster.h"
@@ -21,6 +22,13 @@ status_of(const struct rk_cluster_status *s, rk_id id)
 	return NULL;
 }
 
+/* Until a change has ended, the cluster needs a majority of the old voters. */
+static bool
+is_changing(const struct rk_member_status *m)
+{
+	return m->json != NULL && strstr(m->json, "\"voters_old\"") != NULL;
+}
+
 /* Whether the members are those that they should be. */
 static bool
 is_settled(const struct cluster *c, const struct rk_cluster_status *s)
@@ -32,7 +40,8 @@ is_settled(const struct cluster *c, const struct rk_cluster_status *s)
 		status = status_of(s, m->id);
 		if (m->is_in != (status != NULL))
 			return false;
-		if (status != NULL && (!status->voter || status->joining))
+		if (status != NULL &&
+		    (!status->voter || status->joining || is_changing(status)))
 			return false;
 	}
 	return true;
