@@ -67,6 +67,7 @@ link_become(struct link *l, enum link_state state)
 	l->state = state;
 	l->deadline_ms = NEVER;
 	l->is_idle = false;
+	l->is_overdue = false;
 	evict_count_body(l, 0);
 	evict_rank(l);
 }
@@ -103,6 +104,27 @@ link_schedule(struct link *l)
 	list_move(&l->queue, queue);
 	if (l->state == LINK_HANDSHAKE)
 		suspend_deadline(l);
+}
+
+/* On a busy member, a whole request may wait unread until its deadline. That is
+ * not the fault of its client either. It gets only one turn, or a client that
+ * keeps sending would keep its connection for ever. */
+bool
+link_grant_last_turn(struct link *l)
+{
+	uint8_t byte;
+
+	if (l->is_overdue || (l->state != LINK_OPENING &&
+			      l->state != LINK_HEAD && l->state != LINK_BODY))
+		return false;
+	l->conn.can_read = true; /* Its event may not have been taken yet. */
+	if (!conn_peek(&l->conn, &byte))
+		return false;
+	l->is_overdue = true;
+	l->deadline_ms = NEVER;
+	l->left_ms = 0;
+	link_schedule(l);
+	return true;
 }
 
 static void
@@ -353,7 +375,8 @@ link_drive(struct link *l)
 	int steps = 0;
 
 	access_verify_again(l);
-	if (l->state == LINK_HANDSHAKE && l->deadline_ms == NEVER)
+	if ((l->state == LINK_HANDSHAKE || l->is_overdue) &&
+	    l->deadline_ms == NEVER)
 		link_set_deadline(l, l->left_ms);
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);

@@ -52,7 +52,7 @@ struct link {
 	struct link_node queue; /* In one of the server's queues. */
 	uint64_t since_ms;      /* When it got this rank. */
 	uint64_t deadline_ms;
-	uint64_t left_ms;  /* Of the deadline, while a handshake is queued. */
+	uint64_t left_ms;  /* Of the deadline, while that is suspended. */
 	uint64_t client;   /* A hash of the client's address and name. */
 	uint64_t mark;     /* See inbound_mark(); 0: none. */
 	size_t body_bytes; /* Received of an incomplete body. */
@@ -63,6 +63,7 @@ struct link {
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
 	bool is_idle;     /* No request has begun after the last one. */
+	bool is_overdue;  /* It has been given a turn after its deadline. */
 	bool is_last;     /* The connection ends after this reply... */
 	bool lingers;     /* ...and the client may not expect that. */
 	bool has_token;   /* A token has allowed a request. */
@@ -207,6 +208,8 @@ void link_open(struct inbound *in, int fd, uint64_t address,
 void link_become(struct link *l, enum link_state state);
 void link_set_deadline(struct link *l, uint64_t after_ms);
 void link_schedule(struct link *l); /* Have link_drive() called. */
+/* The deadline has passed. True if the link gets one more turn. */
+bool link_grant_last_turn(struct link *l);
 /* Make all progress that is possible now. Only this calls `handle`, `gone`, and
  * the functions of streams; and it frees a link that was closed. */
 void link_drive(struct link *l);

@@ -254,6 +254,8 @@ reap(struct link *l)
 			in->reap_ms = l->deadline_ms;
 		return;
 	}
+	if (link_grant_last_turn(l))
+		return;
 	if (!l->is_idle && l->state != LINK_LINGERING) {
 		in->counts.reaped++;
 		inbound_warn(in, "connection closed", "too slow");

@@ -324,6 +324,49 @@ time_behind_other_handshakes_does_not_count(void **state)
 	certs_remove(&certs);
 }
 
+/* More requests wait than one run takes, and the server has stood still. */
+static void
+request_that_waits_unread_is_not_too_slow(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *slow = &w->clients[0];
+	size_t i;
+
+	http_close(&w->http);
+	w->http.settings.max_connections = LEN(w->clients);
+	http_open(&w->http);
+	while (w->count < LEN(w->clients))
+		arrive(w, 1, "GET /hold HTTP/1.1\r\n");
+	for (i = 1; i < w->count; i++)
+		http_say(&w->clients[i], HTTP_HOST "\r\n");
+	http_say(slow, HTTP_HOST);
+	now_ms += 2 * w->http.settings.header_deadline_ms;
+	while (w->http.handled + inbound_counts(w->http.in).reaped < w->count)
+		settle(w);
+	assert_int_equal(w->http.handled, w->count - 1);
+	http_wait_closed(&w->http, slow);
+}
+
+/* Empty lines before a head have no limit. */
+static void
+client_that_keeps_sending_is_too_slow_all_the_same(void **state)
+{
+	struct crowd *w = *state;
+	struct http_client *c = arrive(w, 1, "\r\n");
+	static char lines[1 << 20];
+	size_t i;
+
+	for (i = 0; i < sizeof lines; i++)
+		lines[i] = "\r\n"[i % 2];
+	now_ms += 2 * w->http.settings.header_deadline_ms;
+	while (inbound_counts(w->http.in).open > 0) {
+		(void)send(c->fd, lines, sizeof lines,
+			   MSG_DONTWAIT | MSG_NOSIGNAL);
+		settle(w);
+	}
+	assert_int_equal(inbound_counts(w->http.in).reaped, 1);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -336,6 +379,8 @@ main(void)
 		TEST(busy_clients_take_turns_and_lose_no_request),
 		TEST(member_does_not_wait_long_behind_a_crowd),
 		TEST(time_behind_other_handshakes_does_not_count),
+		TEST(request_that_waits_unread_is_not_too_slow),
+		TEST(client_that_keeps_sending_is_too_slow_all_the_same),
 		TEST(newest_body_of_the_greediest_client_is_refused),
 	};
 
