@@ -151,11 +151,25 @@ append_wrong_key(void)
 	rk_client_ignore_wrong_keys(client, NULL, NULL);
 }
 
+/* Members get only a second to answer: ask again while they are too slow. */
+static enum rk_code
+ask_status(struct rk_cluster_status **status)
+{
+	enum rk_code rc;
+
+	do {
+		rc = rk_client_status(client, status, &error);
+	} while (rc == RK_UNREACHABLE &&
+		 (strstr(error.text, "no answer in time") != NULL ||
+		  strstr(error.text, "timed out while connecting") != NULL));
+	return rc;
+}
+
 static bool
 use_in_callback(void *user, const struct rk_entry *entry)
 {
 	struct rk_key_value value;
-	struct rk_cluster_status *status;
+	struct rk_cluster_status *status = NULL;
 	rk_index there;
 	int ended;
 	pid_t child;
@@ -173,7 +187,7 @@ use_in_callback(void *user, const struct rk_entry *entry)
 		       value.index == there &&
 		       strcmp(error.text, "as before") == 0,
 	       "waiting in vain is no error");
-	expect(rk_client_status(client, &status, &error) == RK_OK, "status");
+	expect(ask_status(&status) == RK_OK, "status");
 	rk_cluster_status_free(status);
 	append_wrong_key();
 	child = fork();
