@@ -12,6 +12,8 @@
 # Where root may make one, each test has a network of its own, with nothing but
 # the loopback device: so no other process takes a port that the test has chosen,
 # or that a member will need again. KEEP_NETWORK=1 turns that off.
+#
+# ONLY_TESTS is a regular expression for the names of the bats tests to run.
 set -eu
 
 in_own_network() {
@@ -31,7 +33,8 @@ run() {
 	# To look for leaks takes a program as long as all the rest.
 	*.bats)
 		set -- env "ASAN_OPTIONS=${BATS_ASAN_OPTIONS:-detect_leaks=0}" \
-			bats --tap --print-output-on-failure "$1"
+			bats --tap --print-output-on-failure \
+			${ONLY_TESTS:+--filter "$ONLY_TESTS"} "$1"
 		;;
 	*.sh) set -- sh "$1" ;;
 	*.txt) set -- sh tests/scenario/run.sh "$1" ;;
