@@ -3,7 +3,7 @@ SUITE ?= trixie
 
 # The packages are installed there, and only there. What was built for them is tested.
 check-distro:
-	@sh tests/tools/deps.sh install
+	@sh tests/tools/deps.sh system
 	@sh tests/distro/run.sh $(SUITE) sh -c 'sh tests/tools/deps.sh build test deb && \
 		prove tests/distro/packages.bats && make check-libraries B=$D/build/plain'
 

@@ -5,7 +5,7 @@
 
 # What the suites need, so that several can run at a time.
 suites: postgresql-deps
-	@sh tests/tools/deps.sh build test released lint proof page alerts recipes deb install
+	@sh tests/tools/deps.sh build test released lint proof page alerts recipes system install
 	@$(MAKE) --no-print-directory suites-now
 
 suites-now: all tools net work damage $B/tests/sim-run $(CRASH_MEM) \
