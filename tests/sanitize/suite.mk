@@ -32,7 +32,8 @@ check-sanitize-now:
 	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(SANITIZED)
 
 # The memory sanitizer over the unit tests of core, store and codec that use no library
-# (what those write, it does not see); memcheck of valgrind over those that do.
+# (what those write, it does not see); memcheck of valgrind over those that do. SOME=
+# takes that many of each.
 MEMORY_TESTS = bytes compaction configuration core_bounds \
 	core_conflict core_election core_failure core_hostile core_membership \
 	core_read core_replication core_snapshot core_transfer core_walk \
@@ -47,26 +48,35 @@ check-memory:
 	@$(MAKE) --no-print-directory $(MEMORY_KIND) check-memory-now
 	@$(MAKE) --no-print-directory check-memcheck-now
 
-check-memory-now: $(MEMORY_TESTS:%=$B/tests/test_%)
+check-memory-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMORY_TESTS)))
+	@echo '# SEED=$(SEED)'
 	@STEPS=200 prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $^
 
-check-memcheck-now: $(MEMCHECK_TESTS:%=$B/tests/test_%)
+check-memcheck-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMCHECK_TESTS)))
 	@prove --jobs $(JOBS) --exec 'sh tests/sanitize/memcheck.sh' $^
 
 # The thread sanitizer over what has threads.
-THREAD_BIN := $(filter %_client %_client_batch %_client_read \
-	%_client_snapshot %_client_status %_outbound %_log_live %_query,\
-	$(UNIT_BIN))
-THREAD_TESTS = $(THREAD_BIN) $(filter %-failover.bats %-snapshot.bats \
-	%-reads.bats %/library.bats,$(BATS))
+THREAD_TESTS := $(call some,$(filter %_client %_client_batch %_client_read \
+	%_client_snapshot %_client_status %_outbound %_log_live %_query \
+	%-failover.bats %-snapshot.bats %-reads.bats %/library.bats,\
+	$(notdir $(UNIT_BIN)) $(BATS)))
+THREAD_BIN = $(addprefix $B/tests/,$(filter-out %.bats,$(THREAD_TESTS)))
 
 check-threads:
 	@sh tests/tools/deps.sh build test
 	@$(MAKE) --no-print-directory SANITIZE=thread check-threads-now
 
-check-threads-now: export TSAN_OPTIONS = suppressions=$(abspath tests/sanitize/thread.supp)
+# No test sees the exit status of a member that it kills. So reports go to files, and
+# there must be none.
+RACES = $(abspath $B)/races
+check-threads-now: export TSAN_OPTIONS = \
+	suppressions=$(abspath tests/sanitize/thread.supp) log_path=$(RACES)/report
 check-threads-now: all $(THREAD_BIN) $(PRELOADED) $B/tests/client-use
-	@prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' $(THREAD_TESTS)
+	@echo '# SEED=$(SEED)'
+	@rm -rf $(RACES) && mkdir $(RACES)
+	@$(FIXED_ADDRESSES) prove --jobs $(JOBS) --exec 'sh tests/tools/run-test.sh' \
+		$(THREAD_BIN) $(filter %.bats,$(THREAD_TESTS)); \
+		rc=$$?; grep -rh '' $(RACES); rmdir $(RACES) && exit $$rc
 
 .PHONY: check-sanitize sanitize sanitize-now check-sanitize-now check-memory \
 	check-memory-now check-memcheck-now check-threads check-threads-now
