@@ -5,7 +5,8 @@
 
 # What the suites need, so that several can run at a time.
 suites: postgresql-deps
-	@sh tests/tools/deps.sh build test released lint proof net page alerts recipes deb install
+	@sh tests/tools/deps.sh build test released lint proof net page alerts recipes deb \
+		system install
 	@$(MAKE) --no-print-directory suites-now
 
 suites-now: all tools net released work damage $B/tests/sim-run $(CRASH_MEM) \
