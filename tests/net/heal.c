@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
 #include "cluster.h"
@@ -22,13 +21,6 @@ status_of(const struct rk_cluster_status *s, rk_id id)
 	return NULL;
 }
 
-/* Until a change has ended, the cluster needs a majority of the old voters. */
-static bool
-is_changing(const struct rk_member_status *m)
-{
-	return m->json != NULL && strstr(m->json, "\"voters_old\"") != NULL;
-}
-
 /* Whether the members are those that they should be. */
 static bool
 is_settled(const struct cluster *c, const struct rk_cluster_status *s)
@@ -40,8 +32,7 @@ is_settled(const struct cluster *c, const struct rk_cluster_status *s)
 		status = status_of(s, m->id);
 		if (m->is_in != (status != NULL))
 			return false;
-		if (status != NULL &&
-		    (!status->voter || status->joining || is_changing(status)))
+		if (status != NULL && (!status->voter || status->joining))
 			return false;
 	}
 	return true;
@@ -72,7 +63,12 @@ cluster_is_settled(struct cluster *c)
 
 	if (rk_client_status(c->quick, &s, &err) != RK_OK)
 		return false;
-	ok = s->leader != 0 && s->count >= c->first_count && is_settled(c, s);
+	/* The status calls a new member a voter while a majority of the old
+	 * voters is still needed. A dry run waits for the end of that change.
+	 */
+	ok = s->leader != 0 && s->count >= c->first_count && is_settled(c, s) &&
+	     rk_client_member_promote(c->quick, s->leader, true, NULL, &err) ==
+		     RK_OK;
 	rk_cluster_status_free(s);
 	return ok;
 }
