@@ -31,6 +31,7 @@ enum rk_code __wrap_history_append(struct history *h, struct slice lines,
 enum rk_code __real_history_flush(struct history *h, struct rk_error *err);
 enum rk_code __wrap_history_flush(struct history *h, struct rk_error *err);
 rk_index __wrap_core_commit(const struct core *c);
+const struct configuration_at *__wrap_core_configuration(const struct core *c);
 bool __wrap_node_is_leader(const struct node *n);
 int __wrap_node_step(struct node *n, struct event *ev,
 		     struct step_extra *given);
@@ -65,6 +66,15 @@ __wrap_core_commit(const struct core *c)
 {
 	(void)c;
 	return committed;
+}
+
+const struct configuration_at *
+__wrap_core_configuration(const struct core *c)
+{
+	static const struct configuration_at none;
+
+	(void)c;
+	return &none;
 }
 
 bool
