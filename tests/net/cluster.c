@@ -439,7 +439,8 @@ member_join(struct cluster *c, struct member *m, rk_id old)
 	m->is_out = false;
 	m->is_removed = false;
 	m->is_blank = false;
-	m->is_witness = old != 0 && cluster_member(c, old)->is_witness;
+	m->is_witness = old != 0 && cluster_member(c, old)->is_witness &&
+			cluster_member(c, old)->is_removed;
 	m->release = NULL;
 	m->may_change = true;
 	m->joins_at = pick_host(c, m, old);

@@ -159,7 +159,7 @@ bool cluster_is_settled(struct cluster *c);
 
 /* Have a spare one with an empty directory join, with the help of any member
  * but `old`; it becomes a member. It runs this version, and is a witness if
- * `old` is. */
+ * `old` was one and is removed: a cluster can have only one. */
 void member_join(struct cluster *c, struct member *m, rk_id old);
 
 /* Have it removed, by a client that waits longer if `is_patient`; false: it may
