@@ -459,6 +459,7 @@ take_half_out(struct world *w, bool is_out)
 static void
 see_it_append(struct world *w)
 {
+	uint64_t repaired_us = w->now_us + timeouts_us(REPAIR_TIMEOUTS);
 	uint64_t before = checks_acknowledgements();
 	size_t i;
 
@@ -468,6 +469,9 @@ see_it_append(struct world *w)
 			return;
 		if (i >= APPEND_ROUNDS && witness_cannot_help())
 			return;
+		if (i > APPEND_ROUNDS && w->now_us < repaired_us &&
+		    is_one_repairing(w))
+			i = APPEND_ROUNDS;
 		if (i >= APPEND_ROUNDS_MOST)
 			world_fail(
 				"a majority with the witness takes no entries");
