@@ -1,6 +1,7 @@
 /* cluster.c - real members on a network of their own: the processes. */
 
 #include "cluster.h"
+#include "known.h"
 #include "safe.h"
 
 #include <assert.h>
@@ -104,9 +105,13 @@ cluster_endpoints(const struct cluster *c, uint64_t turn,
 	size_t len = 0, i;
 
 	for (i = 0; i < c->count; i++) {
-		cluster_endpoint(c, 1 + (turn + i) % c->count, endpoint);
+		const rk_id id = 1 + (turn + i) % c->count;
+
+		if (known_of_endpoint(c, id))
+			continue;
+		cluster_endpoint(c, id, endpoint);
 		len += (size_t)snprintf(to + len, ENDPOINTS_BYTES - len, "%s%s",
-					i > 0 ? "," : "", endpoint);
+					len > 0 ? "," : "", endpoint);
 	}
 }
 

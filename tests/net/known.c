@@ -4,7 +4,7 @@
 
 #include "archive.h"
 
-enum known { KNOWN_UNSEEN_MEMBERS, KNOWN_CUT_REPLY };
+enum known { KNOWN_UNSEEN_MEMBERS, KNOWN_CUT_REPLY, KNOWN_REFERRAL };
 
 static const char *const behaviours[] = {
 	[KNOWN_UNSEEN_MEMBERS] =
@@ -12,6 +12,8 @@ static const char *const behaviours[] = {
 		"cannot reach their own addresses",
 	[KNOWN_CUT_REPLY] = "behind nginx, a read that a member breaks off "
 			    "counts as complete",
+	[KNOWN_REFERRAL] = "behind nginx, a save that a witness refers to a "
+			   "member's own address tries no other endpoint",
 };
 
 static bool
@@ -26,6 +28,13 @@ known_of_status(const struct cluster *c, int status)
 {
 	return c->has_nginx && (status == 1 || status == RK_NO_LEADER) &&
 	       applies(c, KNOWN_UNSEEN_MEMBERS);
+}
+
+bool
+known_of_endpoint(const struct cluster *c, rk_id id)
+{
+	return c->has_nginx && c->members[id - 1].is_witness &&
+	       applies(c, KNOWN_REFERRAL);
 }
 
 /* A member breaks a read off when it ends, or has forgotten the next entry. */

@@ -4,7 +4,8 @@
 WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown \
 		with setup copy) \
 	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal nemesis \
-		storm strike loss archive history replica call backups check_keys rules)
+		storm strike loss archive history replica call backups check_keys rules \
+		known)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
 $B/tests/work-round: $(WORK_OBJ)
 $B/tests/work-job: $B/tests/work/job.o $B/tests/work/events.o
