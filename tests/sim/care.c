@@ -46,6 +46,19 @@ may_be_listed(const struct host *h)
 	return false;
 }
 
+static bool
+may_be_alone(const struct host *h)
+{
+	const struct configuration *c;
+	size_t i;
+
+	for (i = 0; (c = checks_may_decide(i)); i++) {
+		if (configuration_is_alone(c, h->id))
+			return true;
+	}
+	return false;
+}
+
 /* ---- the last whole copy ---- */
 
 #define DATA "/data/raft/"
@@ -134,9 +147,10 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 	const struct host *h;
 
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
-		/* Nobody asks a member that was removed, and a witness may
-		 * have nothing. */
-		if (w->plan.witness && !may_be_listed(h))
+		/* Nobody asks a member that was removed. A witness may have
+		 * nothing, and a sole voter may have nobody else. */
+		if ((w->plan.witness || (owner && may_be_alone(owner))) &&
+		    !may_be_listed(h))
 			continue;
 		if (h != spoiled && has_whole_entries(h) &&
 		    h->kept.last >= newest_compacted() &&
