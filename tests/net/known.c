@@ -37,13 +37,18 @@ known_of_endpoint(const struct cluster *c, rk_id id)
 	       applies(c, KNOWN_REFERRAL);
 }
 
-/* A member breaks a read off when it ends, or has forgotten the next entry. */
+/* A member breaks a read off when it ends, meets damage, or has forgotten the
+ * next entry. */
 static bool
 may_be_cut(const struct cluster *c, const struct op *read)
 {
 	const struct op *op;
 	size_t i;
 
+	for (i = 0; i < c->count; i++) {
+		if (c->members[i].is_rotten)
+			return true;
+	}
 	for (i = 0; i < c->ends.count; i++) {
 		op = &c->ends.ops[i];
 		if (op->start_us < read->end_us && read->start_us < op->end_us)
