@@ -101,10 +101,17 @@ archive_erase(struct archive *a, struct rk_client *c, const rk_index *indexes,
 {
 	const struct rk_forget what = {.erase = indexes, .erase_count = count};
 	struct rk_forgotten done;
+	rk_index at;
 	size_t i;
 
-	for (i = 0; i < count; i++)
-		ask(a, indexes[i], indexes[i], false);
+	/* The repeats of an entry are erased with it; see raft-forget(1). */
+	for (i = 0; i < count; i++) {
+		for (at = indexes[i]; at <= a->log.count; at++) {
+			if (at == indexes[i] ||
+			    a->log.entries[at - 1].repeats == indexes[i])
+				ask(a, at, at, false);
+		}
+	}
 	if (rk_client_forget(c, &what, &done, err) != RK_OK)
 		return false;
 	for (i = 0; i < count; i++)

@@ -39,6 +39,7 @@ struct held {
 	bool is_waiting;  /* It is a delayed entry. */
 	rk_index delivers; /* The delayed entry that it delivers; or 0. */
 	rk_index copies;   /* The entry of which it is a copy; or 0. */
+	rk_index repeats;  /* The same, also if it was sent again. */
 };
 
 /* What one member's directory holds: the entries 1 to `count`. */

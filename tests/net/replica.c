@@ -33,6 +33,7 @@ replica_add(struct replica *r, const struct rk_entry *entry)
 {
 	struct held e = {.sum = entry_sum(entry->line, entry->line_len),
 			 .time_ms = entry->time_ms,
+			 .repeats = entry->repeat,
 			 .is_data = entry->type == RK_ENTRY_DATA &&
 				    entry->repeat == 0};
 	char key[RK_KEY_BYTES + 1];
