@@ -585,6 +585,9 @@ on_event(struct core *c, const struct event *ev)
 		return on_persisted(c, ev->as.persisted_seq);
 	case EVENT_PERSIST_FAILED:
 		return on_persist_failed(c);
+	case EVENT_DISK_ANSWERED:
+		durable_time_next(&c->durable, c->awake_ms);
+		return CORE_OK;
 	case EVENT_APPLIED:
 		return on_applied(c, ev->as.applied);
 	case EVENT_SNAPSHOT_TAKEN:
@@ -620,6 +623,7 @@ on_event_failed(const struct event *ev)
 	case EVENT_TIME:
 	case EVENT_PERSISTED:
 	case EVENT_PERSIST_FAILED:
+	case EVENT_DISK_ANSWERED:
 	case EVENT_APPLIED:
 	case EVENT_SNAPSHOT_TAKEN:
 	case EVENT_SNAPSHOT_SENT:

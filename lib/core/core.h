@@ -107,6 +107,8 @@ enum event_type {
 	EVENT_CAMPAIGN,
 	EVENT_PERSISTED,
 	EVENT_PERSIST_FAILED,
+	/* The disk has finished a write that the core did not ask for. */
+	EVENT_DISK_ANSWERED,
 	EVENT_APPLIED,
 	EVENT_SNAPSHOT_TAKEN,
 	EVENT_SNAPSHOT_SENT,

@@ -74,6 +74,13 @@ durable_truncate(struct durable *d, rk_index from)
 }
 
 void
+durable_time_next(struct durable *d, uint64_t now_ms)
+{
+	if (d->begin < d->end)
+		d->writes[d->begin].since_ms = now_ms;
+}
+
+void
 durable_confirm(struct durable *d, uint64_t seq, uint64_t now_ms)
 {
 	assert(seq <= d->seq);
@@ -84,10 +91,7 @@ durable_confirm(struct durable *d, uint64_t seq, uint64_t now_ms)
 	}
 	if (seq > d->confirmed) {
 		d->confirmed = seq;
-		/* The next write could not start earlier, so time it from
-		 * here. */
-		if (d->begin < d->end)
-			d->writes[d->begin].since_ms = now_ms;
+		durable_time_next(d, now_ms);
 	}
 	if (d->begin == d->end)
 		d->begin = d->end = 0;

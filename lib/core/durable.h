@@ -42,6 +42,10 @@ void durable_add_hard_state(struct durable *d);
 /* The log was truncated at `from`: stop counting those entries. */
 void durable_truncate(struct durable *d, rk_index from);
 
+/* The disk has finished a write. The next one could not start earlier, so time
+ * it from here. */
+void durable_time_next(struct durable *d, uint64_t now_ms);
+
 /* The disk has confirmed all writes up to `seq`. */
 void durable_confirm(struct durable *d, uint64_t seq, uint64_t now_ms);
 

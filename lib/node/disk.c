@@ -314,6 +314,7 @@ void
 disk_collect(struct node *n)
 {
 	struct event ev = {.type = EVENT_PERSISTED};
+	struct event answered = {.type = EVENT_DISK_ANSWERED};
 	struct writer_done done;
 
 	while (writer_poll(n->writer, &done)) {
@@ -335,8 +336,15 @@ disk_collect(struct node *n)
 			n->disk.reservation = done.is_reserved
 						      ? RESERVATION_GRANTED
 						      : RESERVATION_DENIED;
-		if (done.rc || done.seq == n->disk.durable)
+		if (done.rc)
 			continue;
+		if (done.seq == n->disk.durable) {
+			/* The proof of the last batch, which the next one may
+			 * have waited for. */
+			if (done.elapsed_us != 0)
+				node_step(n, &answered, NULL);
+			continue;
+		}
 		if (n->disk.busy_ms < done.ended_ms)
 			n->disk.busy_ms = done.ended_ms;
 		n->disk.durable = done.seq;

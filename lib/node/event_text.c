@@ -18,6 +18,7 @@ static const char *const event_name[] = {
 	[EVENT_CAMPAIGN] = "campaign",
 	[EVENT_PERSISTED] = "persisted",
 	[EVENT_PERSIST_FAILED] = "persist_failed",
+	[EVENT_DISK_ANSWERED] = "disk_answered",
 	[EVENT_APPLIED] = "applied",
 	[EVENT_SNAPSHOT_TAKEN] = "snapshot_taken",
 	[EVENT_SNAPSHOT_SENT] = "snapshot_sent",
@@ -188,6 +189,7 @@ fields(struct bytes *out, const struct event *ev)
 	case EVENT_TIME:
 	case EVENT_CAMPAIGN:
 	case EVENT_PERSIST_FAILED:
+	case EVENT_DISK_ANSWERED:
 		break;
 	case EVENT_RECEIVE:
 		message(out, ev->as.receive);

@@ -318,6 +318,7 @@ use(struct hostile *h)
 		ev.type = EVENT_CAMPAIGN;
 		break;
 	case EVENT_CAMPAIGN:
+	case EVENT_DISK_ANSWERED:
 	case EVENT_READ:
 	case EVENT_APPLIED:
 	case EVENT_SNAPSHOT_RECEIVED:

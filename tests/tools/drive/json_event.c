@@ -206,6 +206,7 @@ read_fields(const struct driven *n, const json_t *line, struct json_event *e,
 	case EVENT_TIME:
 	case EVENT_CAMPAIGN:
 	case EVENT_PERSIST_FAILED:
+	case EVENT_DISK_ANSWERED:
 		return RK_OK;
 	case EVENT_RECEIVE:
 		return read_receive(n, line, e, err);
