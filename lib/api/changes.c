@@ -8,6 +8,7 @@
 #include "api/erase_data.h"
 #include "api/forget.h"
 #include "api/proxy.h"
+#include "api/read_index.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
@@ -499,6 +500,9 @@ advance(struct node *n, struct change *c)
 		change_forward(n, pop(n));
 		return true;
 	}
+	/* A leader that gets no confirmation steps down. */
+	if (c->round != 0 && !read_index_confirms(n, &c->round))
+		return false;
 	if (!is_busy(n) && !must_catch_up(n, c)) {
 		if (plan(n, c, &err)) {
 			if (may_succeed_later(n, c, &err))
@@ -506,6 +510,9 @@ advance(struct node *n, struct change *c)
 			refuse(n, pop(n), &err);
 			return true;
 		}
+		if (!c->is_changed && !c->dry_run && c->request != NULL &&
+		    !read_index_confirms(n, &c->round))
+			return false;
 		if (!c->is_changed || c->dry_run) {
 			change_answer(n, pop(n));
 			return true;

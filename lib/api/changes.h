@@ -65,6 +65,7 @@ struct change {
 	bool has_handed_over;
 	uint64_t since_ms; /* When its request came. */
 	uint64_t until_ms;
+	uint64_t round; /* For read_index_confirms(). */
 	uint64_t token; /* Not 0: it was proposed to the core. */
 	struct membership before;
 	struct membership after;

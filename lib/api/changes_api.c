@@ -7,6 +7,7 @@
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/proxy.h"
+#include "api/read_index.h"
 #include "api/waiter.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -520,6 +521,12 @@ members_handle(struct node *n, struct inbound_request *r)
 /* The request is answered when another member leads, or when the leader has
  * given up, which it does after an election timeout. */
 
+struct handover {
+	struct waiter waiter;
+	rk_id to;       /* 0: any other member. */
+	uint64_t round; /* For read_index_confirms(), if `to` is this member. */
+};
+
 static void
 handover_reply(struct node *n, struct inbound_request *r, rk_id to,
 	       bool dry_run)
@@ -598,44 +605,67 @@ check_target(struct node *n, struct inbound_request *r, rk_id to)
 	return can;
 }
 
-/* Answer `h` if the result is known. */
+/* Answer `w` if the result is known. */
 static bool
-handover_decide(struct node *n, struct waiter *h)
+handover_decide(struct node *n, struct waiter *w)
 {
+	struct handover *h = (struct handover *)w;
 	rk_id leader = core_leader(n->core);
 
-	if (node_is_leader(n)) {
+	if (node_is_leader(n) && h->to == n->self.id) {
+		if (read_index_confirms(n, &h->round)) {
+			handover_reply(n, w->request, h->to, false);
+			return true;
+		}
+	} else if (node_is_leader(n)) {
 		if (core_is_transferring(n->core))
 			return false;
 		reply_problem(
-			n, h->request, PROBLEM_CONFLICT,
+			n, w->request, PROBLEM_CONFLICT,
 			"it must be up and have caught up; see raft-status",
 			"the other member did not take over within an "
 			"election timeout; %" PRIu64 " is still the leader",
 			n->self.id);
 		return true;
-	}
-	if (leader != 0 && !roles_witness_leads(n)) {
-		handover_reply(n, h->request, leader, false);
+	} else if (leader != 0 && !roles_witness_leads(n)) {
+		/* If a third member has won, that one must hand over. */
+		if (h->to == 0 || h->to == leader)
+			handover_reply(n, w->request, leader, false);
+		else
+			handover_handle(n, w->request);
 		return true;
 	}
-	if (!waiter_is_expired(n, h))
+	if (!waiter_is_expired(n, w))
 		return false;
-	reply_problem(
-		n, h->request, PROBLEM_OUTCOME_UNKNOWN,
-		"raft-status --wait=leader says who leads",
-		"leadership was given up, and no member has taken over yet");
+	reply_problem(n, w->request, PROBLEM_OUTCOME_UNKNOWN,
+		      "raft-status --wait=leader says who leads",
+		      h->to == n->self.id
+			      ? "no majority confirms that this member leads"
+			      : "leadership was given up, and no member has "
+				"taken over yet");
 	return true;
 }
 
 static const struct waiter_type handover_type = {.advance = handover_decide};
 
 static void
+handover_await(struct node *n, struct inbound_request *r, rk_id to)
+{
+	struct handover *h = mem_alloc(1, sizeof *h);
+
+	h->waiter.type = &handover_type;
+	h->waiter.request = r;
+	h->waiter.until_ms =
+		n->now_ms + 3 * n->settings.core.election_timeout_max_ms;
+	h->to = to;
+	waiter_add(n, &n->waiters, &h->waiter);
+}
+
+static void
 handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 {
 	struct event ev = {.type = EVENT_TRANSFER,
 			   .as.transfer_to = to != 0 ? to : space_successor(n)};
-	struct waiter *h;
 	int rc;
 
 	rc = node_step(n, &ev, NULL);
@@ -645,11 +675,7 @@ handover_begin(struct node *n, struct inbound_request *r, rk_id to)
 		return;
 	}
 	trace_line(n->trace, TRACE_INFO, "handing leadership over");
-	h = mem_alloc(1, sizeof *h);
-	h->type = &handover_type;
-	h->request = r;
-	h->until_ms = n->now_ms + 3 * n->settings.core.election_timeout_max_ms;
-	waiter_add(n, &n->waiters, h);
+	handover_await(n, r, to);
 }
 
 void
@@ -662,12 +688,13 @@ handover_handle(struct node *n, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
 	else if (!proxy_check_leader(n, r, handover_handle))
 		return;
-	else if (to == n->self.id && n->settings.witness == 0)
-		handover_reply(n, r, to, is_dry_run(r));
-	else if (!check_target(n, r, to))
+	else if ((to != n->self.id || n->settings.witness != 0) &&
+		 !check_target(n, r, to))
 		return;
 	else if (is_dry_run(r))
 		handover_reply(n, r, to, true);
+	else if (to == n->self.id)
+		handover_await(n, r, to);
 	else
 		handover_begin(n, r, to);
 }

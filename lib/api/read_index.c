@@ -90,6 +90,20 @@ read_index_is_done(const struct node *n, uint64_t round, rk_index *index)
 	return true;
 }
 
+bool
+read_index_confirms(struct node *n, uint64_t *round)
+{
+	uint64_t next;
+
+	if (*round != 0 && n->confirms->confirmed >= *round)
+		return true;
+	next = read_index_want(
+		n, n->now_ms + n->settings.core.election_timeout_max_ms);
+	if (*round == 0)
+		*round = next;
+	return false;
+}
+
 static void
 succeed(struct confirms *c, rk_index index)
 {

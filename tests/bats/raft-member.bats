@@ -148,6 +148,21 @@ voters_are_known() {
 	[ "$(raft-status --leader)" != "$(url_of 1)" ]
 }
 
+@test "raft-member: a leader without a majority does not say that all is done" {
+	cluster_start 3 "$STEADY"
+	lead_by 1
+	wait_for voters_are_committed 3
+	# For all that it knows, the others have another leader and other members.
+	raft-cluster pause 2
+	raft-cluster pause 3
+	fails raft-member transfer 1 -e "$(url_of 1)" -t 1s
+	fails raft-member promote 2 -e "$(url_of 1)" -t 1s
+	raft-cluster resume 2
+	raft-cluster resume 3
+	wait_for raft-member transfer 1
+	raft-member promote 2
+}
+
 @test "raft-member: transfer to a member that is down changes nothing" {
 	cluster_start 3 "$STEADY"
 	lead_by 1
