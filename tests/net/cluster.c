@@ -5,8 +5,10 @@
 #include "safe.h"
 
 #include <assert.h>
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <linux/close_range.h>
 #include <signal.h>
@@ -630,6 +632,25 @@ client_open(struct cluster *c, uint64_t timeout_ms, struct rk_client **client)
 	return false;
 }
 
+/* Whether the directory of member `id` has a snapshot at `index` or later. */
+static bool
+has_snapshot(const struct cluster *c, rk_id id, rk_index index)
+{
+	bool has = false;
+	struct dirent *e;
+	char path[192];
+	DIR *dir;
+
+	path_of(c, id, "/data/snapshot", path);
+	dir = opendir(path);
+	while (dir != NULL && !has && (e = readdir(dir)) != NULL)
+		has = fnmatch("*-*.json", e->d_name, 0) == 0 &&
+		      strtoull(e->d_name, NULL, 10) >= index;
+	if (dir != NULL)
+		closedir(dir);
+	return has;
+}
+
 void
 member_take_snapshot(struct cluster *c, const struct member *m)
 {
@@ -643,9 +664,17 @@ member_take_snapshot(struct cluster *c, const struct member *m)
 	wires_address(m->id, endpoint);
 	if (safe_client(&options, &to, &err) != RK_OK)
 		return;
-	if (rk_client_snapshot_take_own(to, &taken, &err) == RK_OK)
+	if (rk_client_snapshot_take_own(to, &taken, &err) == RK_OK) {
 		cluster_note(c, "%" PRIu64 " took a snapshot at %" PRIu64,
-			     m->id, taken.snapshot.index);
+			     taken.node, taken.snapshot.index);
+		/* A listing may miss one that replaces another meanwhile. */
+		if (!has_snapshot(c, taken.node, taken.snapshot.index) &&
+		    !has_snapshot(c, taken.node, taken.snapshot.index))
+			cluster_fail(c,
+				     "snapshot: member %" PRIu64
+				     " lacks the one that it took at %" PRIu64,
+				     taken.node, taken.snapshot.index);
+	}
 	rk_client_close(to);
 }
 

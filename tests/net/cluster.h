@@ -130,7 +130,7 @@ void member_kill(struct cluster *c, struct member *m, int number);
 void member_pause(struct cluster *c, struct member *m);
 void member_resume(struct cluster *c, struct member *m);
 
-/* Have it take a snapshot now, if it can. */
+/* Have it take a snapshot now, if it can; then its directory must have one. */
 void member_take_snapshot(struct cluster *c, const struct member *m);
 
 /* Forget all that it has. Not while it runs. */

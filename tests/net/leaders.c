@@ -42,13 +42,12 @@ read_trace(struct cluster *c, FILE *from, rk_id *leaders)
 	}
 }
 
-rk_term
-leaders_check(struct cluster *c, uint64_t *terms)
+/* The leader of each term; the caller frees the array. */
+static rk_id *
+read_traces(struct cluster *c)
 {
 	rk_id *leaders = mem_alloc(TERMS_MOST, sizeof leaders[0]);
-	rk_term last = 0;
 	char path[192];
-	rk_term term;
 	rk_id id;
 	FILE *f;
 
@@ -60,6 +59,28 @@ leaders_check(struct cluster *c, uint64_t *terms)
 		read_trace(c, f, leaders);
 		fclose(f);
 	}
+	return leaders;
+}
+
+rk_term
+leaders_last(struct cluster *c, rk_id id)
+{
+	rk_id *leaders = read_traces(c);
+	rk_term term = TERMS_MOST - 1;
+
+	while (term > 0 && (id != 0 ? leaders[term] != id : leaders[term] == 0))
+		term--;
+	mem_free(leaders);
+	return term;
+}
+
+rk_term
+leaders_check(struct cluster *c, uint64_t *terms)
+{
+	rk_id *leaders = read_traces(c);
+	rk_term last = 0;
+	rk_term term;
+
 	*terms = 0;
 	for (term = 0; term < TERMS_MOST; term++) {
 		if (leaders[term] != 0) {

@@ -6,6 +6,9 @@
 
 #include "cluster.h"
 
+/* The last term so far in which member `id` led; with 0, in which any did. */
+rk_term leaders_last(struct cluster *c, rk_id id);
+
 /* Counts a failure for each term that had two. Returns the last term; `*terms`
  * is how many had a leader. */
 rk_term leaders_check(struct cluster *c, uint64_t *terms);

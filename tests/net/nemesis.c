@@ -8,10 +8,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
+#include "leaders.h"
 #include "loss.h"
 #include "storm.h"
 #include "strike.h"
+
+/* So long a trace may lag behind a reply. */
+#define TRACE_MS 2000
 
 /* ---- processes ---- */
 
@@ -210,20 +215,49 @@ mend_clocks(struct strike *s)
 
 /* ---- what operators do ---- */
 
+static bool
+has_released(const struct cluster *c)
+{
+	size_t i = 0;
+
+	while (i < c->count && c->members[i].release == NULL)
+		i++;
+	return i < c->count;
+}
+
+/* After a success the victim leads, and in no term that was over before. */
 static void
 transfer(struct strike *s)
 {
+	struct cluster *c = s->cluster;
+	rk_id from, leader, to;
 	struct rk_error err;
-	rk_id leader;
-	rk_id from;
+	uint64_t begun_ms;
+	rk_term before;
 
 	if (s->step % 3 != 0)
 		return;
 	strike_all(s);
-	if (rk_client_transfer(s->cluster->quick, s->victims[0], false, &from,
-			       &leader, &err) == RK_OK)
-		cluster_note(s->cluster, "%" PRIu64 " leads after %" PRIu64,
-			     leader, from);
+	to = s->victims[0];
+	before = leaders_last(c, 0);
+	if (rk_client_transfer(c->quick, to, false, &from, &leader, &err))
+		return;
+	cluster_note(c, "%" PRIu64 " leads after %" PRIu64, leader, from);
+	/* A released leader names whoever leads as far as it knows. */
+	if (has_released(c))
+		return;
+	begun_ms = clock_now_ms();
+	while (leader != to || leaders_last(c, to) < before) {
+		if (cluster_is_late(begun_ms, TRACE_MS)) {
+			cluster_fail(
+				c,
+				"transfer: it succeeds, but member %" PRIu64
+				" does not lead in term %" PRIu64 " or later",
+				to, before);
+			return;
+		}
+		nap_ms(AGAIN_MS);
+	}
 }
 
 static void

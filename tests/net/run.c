@@ -11,7 +11,7 @@
  *
  * In the end all members are killed or stopped, start again from their disks,
  * and take in a new one. What clients saw is compared with the disks before and
- * after that, and so are the backups that were saved meanwhile.
+ * after that, and so are the backups and dumps that were made meanwhile.
  *
  * Prints a line of TAP without a number, and a tally. If it fails, or with
  * --verbose, all that the members and clients have written is copied to
@@ -33,6 +33,7 @@
 #include "backups.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "dumps.h"
 #include "known.h"
 #include "leaders.h"
 #include "loss.h"
@@ -101,6 +102,7 @@ struct run {
 	struct archive archive;
 	size_t asked; /* So many of its requests are in `history`. */
 	struct backups backups;
+	struct dumps dumps;
 	struct verdicts verdicts;
 	rk_index expires; /* All before it is to, in the end; 0: nothing. */
 	struct replica replicas[MEMBERS_MOST];
@@ -175,6 +177,7 @@ pass(struct run *r, uint64_t from_ms, uint64_t to_ms)
 	while ((now_ms = clock_now_ms()) < end_ms) {
 		nap_ms(end_ms - now_ms < AGAIN_MS ? end_ms - now_ms : AGAIN_MS);
 		verdicts_step(&r->verdicts, &r->cluster);
+		dumps_step(&r->dumps, &r->cluster);
 		for (i = 0; i < SLOTS; i++) {
 			if (r->strikes[i].kind == NULL ||
 			    r->strikes[i].kind->again == NULL)
@@ -550,8 +553,11 @@ compare(struct run *r, bool is_first)
 	backups_check(&r->backups, &r->cluster, &r->history,
 		      longest_replica(r));
 	check(&r->history, r->replicas, r->replica_count, on_violation, r);
-	if (is_first)
+	if (is_first) {
+		dumps_check(&r->dumps, &r->cluster, &r->history,
+			    longest_replica(r));
 		check_clocks(r);
+	}
 	close_replicas(r);
 }
 
@@ -616,12 +622,12 @@ print_tally(const struct run *r, uint64_t ms)
 	       ",\"late_failovers\":%" PRIu64 ",\"healing_ms\":%" PRIu64
 	       ",\"late_healings\":%d"
 	       ",\"restart_ms\":%" PRIu64 ",\"forgotten\":%" PRIu64
-	       ",\"erased\":%" PRIu64 ",\"backups\":%zu"
+	       ",\"erased\":%" PRIu64 ",\"backups\":%zu,\"dumps\":%zu"
 	       ",\"verdicts\":%" PRIu64 ",\"healthy\":%" PRIu64 "}",
 	       r->last_term, r->terms, r->failovers.count, r->failovers.sum_ms,
 	       r->failovers.late_count, r->healed_ms, r->is_late, r->again_ms,
 	       r->archive.forgotten, r->archive.erased, r->backups.restored,
-	       r->verdicts.count, r->verdicts.healthy);
+	       r->dumps.compared, r->verdicts.count, r->verdicts.healthy);
 	printf(",\"faults\":{");
 	for (slot = 0; slot < SLOTS; slot++) {
 		if (r->plan.nemeses[slot] == NULL)
@@ -710,6 +716,7 @@ run(struct run *r)
 	is_well = heal(r);
 	load_stop(r);
 	backups_end(&r->backups, &r->cluster, is_well);
+	dumps_end(&r->dumps, &r->cluster, is_well);
 	verdicts_end(&r->verdicts, &r->cluster, is_well);
 	if (is_well)
 		await_deliveries(r);

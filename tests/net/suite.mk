@@ -5,7 +5,7 @@
 NET_OBJ := $(patsubst %,$B/tests/net/%.o,history call check check_keys \
 	replica safe archive)
 NET_RUN_OBJ := $(patsubst %,$B/tests/net/%.o,wires distance cluster heal leaders \
-	plan nemesis strike storm loss backups rules verdicts known)
+	plan nemesis strike storm loss backups dumps rules verdicts known)
 NET_TESTS := $(patsubst tests/net/%.c,$B/tests/net-%,$(wildcard tests/net/test_*.c))
 NET_BIN := $(patsubst %,$B/tests/net-%,run load $(if $(SANITIZE),,clock.so)) \
 	$(NET_TESTS)

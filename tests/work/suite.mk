@@ -3,7 +3,7 @@
 # They are those of the histories in tests/net, whose objects this links.
 WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown \
 		with setup copy) \
-	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal nemesis \
+	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal leaders nemesis \
 		storm strike loss archive history replica call backups check_keys rules \
 		known)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
