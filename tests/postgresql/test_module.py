@@ -13,6 +13,7 @@ import time
 import unittest
 import uuid
 from typing import Any, Iterator
+from unittest import mock
 
 import patroni.dcs
 from patroni.exceptions import DCSError, PatroniFatalException
@@ -163,6 +164,37 @@ class Faults(unittest.TestCase):
         with self.holding(b""):
             self.assertRaises(DCSError, self.a._update_leader)
             self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_no_thread_is_started_after_the_start(self) -> None:
+        with mock.patch("threading.Thread.start") as start:
+            self.assertTrue(self.b.attempt_to_acquire_leader())
+            self.assertTrue(self.b._update_leader())
+            self.assertTrue(self.b.touch_member({}))
+            version = self.b.get_cluster().leader[0]
+            self.assertTrue(self.b._delete_leader())
+            self.assertTrue(self.b.watch(version, PATIENCE_S))
+        start.assert_not_called()
+
+    def test_any_failure_demotes(self) -> None:
+        self.assertTrue(self.b.attempt_to_acquire_leader())
+        self.b.set_retry_timeout(0.2)
+        for name in "queue.SimpleQueue", "socket.getaddrinfo":
+            with mock.patch(name, side_effect=MemoryError):
+                self.assertRaises(DCSError, self.b.get_cluster)
+                self.assertRaises(DCSError, self.b._update_leader)
+                self.assertFalse(self.b.touch_member({}))
+                self.assertFalse(self.b.set_history_value("[]"))
+        self.b.set_retry_timeout(PATIENCE_S)
+        self.assertTrue(self.b._update_leader())
+
+    def test_abandoned_requests_occupy_no_worker(self) -> None:
+        self.gateway.holds = b"GET /v1/keys/"
+        for count in range(2 * raftkit.WORKERS):
+            with self.a._client.watching("/key", 1, PATIENCE_S, self.a.event):
+                deadline = time.monotonic() + raftkit.LONGEST_WAIT_S - 5
+                while len(self.gateway.held) <= count:
+                    self.assertLess(time.monotonic(), deadline)
+                    time.sleep(0.01)
 
     def test_a_primary_keeps_time_to_step_down(self) -> None:
         self.assertTrue(self.a.attempt_to_acquire_leader())

@@ -4,7 +4,7 @@ Link this file into Patroni's directory `dcs`; see "PostgreSQL" in
 raftkit-recipes(7). It implements AbstractDCS over raft-http(5), for Patroni
 3.0.2 and for 3.3 and later.
 
-Four rules keep a second primary from starting:
+Five rules keep a second primary from starting:
 
 - Each write of the leader key has a condition, so one that arrives late cannot
   replace another host's key.
@@ -12,12 +12,16 @@ Four rules keep a second primary from starting:
 - A request ends at its deadline, whatever hangs.
 - The primary's requests end early enough for it to step down before its lease
   expires.
+- Every failure to read or renew is a DCSError: Patroni demotes on no other.
 """
 
 from __future__ import annotations
 
 import base64
+import contextlib
+import functools
 import http.client
+import itertools
 import json
 import logging
 import os
@@ -28,7 +32,7 @@ import ssl
 import threading
 import time
 import uuid
-from typing import Any, Callable, NamedTuple
+from typing import Any, Callable, Iterator, NamedTuple
 from urllib.parse import quote, urlencode
 
 from patroni import dcs
@@ -50,10 +54,34 @@ CONF_LINE = re.compile(r"""
         | (?! [\s"'] ) .*? )
     (?: \s* (?(quote) | (?<= [\s=] ) ) \# .* )?""", re.VERBOSE)
 LONGEST_WAIT_S = 30  # Of ?wait=.
+WORKERS = 16
+ATTEMPTS_AT_ONCE = 2  # Of one call at one member, as a reply may get lost.
 
 
 class RaftkitError(DCSError):
     """No member gave a usable reply in time. A write may still take effect."""
+
+
+@contextlib.contextmanager
+def as_raftkit_error() -> Iterator[None]:
+    try:
+        yield
+    except RaftkitError:
+        raise
+    except Exception as error:
+        with contextlib.suppress(Exception):  # Memory may be short.
+            logger.exception("raftkit: unexpected failure")
+        raise RaftkitError("raftkit: unexpected failure") from error
+
+
+def false_on_error(method: Callable[..., Any]) -> Callable[..., Any]:
+    """For the methods from which Patroni expects no exception."""
+    @functools.wraps(method)
+    def guarded(*args: Any, **named: Any) -> Any:
+        with contextlib.suppress(RaftkitError), as_raftkit_error():
+            return method(*args, **named)
+        return False
+    return guarded
 
 
 class Entry(NamedTuple):
@@ -147,6 +175,95 @@ def parse_endpoint(text: str, has_tls: bool) -> str:
 # ---- HTTP ----
 
 
+@functools.cache
+def workers() -> queue.SimpleQueue[Callable[[], None]]:
+    """Return the queue of their jobs. Only the first call starts threads.
+
+    Later PostgreSQL may have used up the limit on processes, and Python can
+    hang if it starts a thread without enough memory.
+    """
+    jobs: queue.SimpleQueue[Callable[[], None]] = queue.SimpleQueue()
+
+    def work() -> None:
+        while True:
+            try:  # Unlike suppress(), this needs no memory.
+                jobs.get()()
+            except Exception:
+                pass  # Nobody waits for a job beyond a deadline.
+
+    for _ in range(WORKERS):
+        threading.Thread(target=work, name="raftkit", daemon=True).start()
+    return jobs
+
+
+class Sockets:
+    """The connections of one call. Leaving the context shuts them down, so a
+    member that hangs occupies no worker afterwards."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._open: set[socket.socket] = set()
+        self._has_ended = False
+
+    def __enter__(self) -> Sockets:
+        return self
+
+    def __exit__(self, *_: Any) -> None:
+        with self._lock:
+            self._has_ended = True
+            for sock in self._open:
+                with contextlib.suppress(OSError):
+                    sock.shutdown(socket.SHUT_RDWR)
+
+    def _check(self) -> None:
+        if self._has_ended:
+            raise ConnectionAbortedError("the call has ended")
+
+    @contextlib.contextmanager
+    def _watch(self, sock: socket.socket) -> Iterator[None]:
+        # TLS and HTTP take over the original, and close it.
+        with sock.dup() as copy:
+            with self._lock:
+                self._check()
+                self._open.add(copy)
+            try:
+                yield
+            finally:
+                with self._lock:
+                    self._open.remove(copy)
+
+    @contextlib.contextmanager
+    def connect(self, endpoint: str,
+                timeout_s: float) -> Iterator[socket.socket]:
+        self._check()
+        addresses: list[tuple[int, Any]]
+        if endpoint.startswith("unix:"):
+            addresses = [(socket.AF_UNIX, endpoint[len("unix:"):])]
+        else:
+            addresses = [(found[0], found[4]) for found in socket.getaddrinfo(
+                *host_and_port(endpoint), type=socket.SOCK_STREAM)]
+        for family, address in addresses:
+            with contextlib.ExitStack() as stack:
+                try:
+                    sock = stack.enter_context(socket.socket(family))
+                    stack.enter_context(self._watch(sock))
+                    sock.settimeout(timeout_s)
+                    sock.connect(address)
+                except OSError as error:
+                    failure = error
+                    continue
+                if family != socket.AF_UNIX:
+                    sock.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+                yield sock
+                return
+        raise failure
+
+
+def host_and_port(endpoint: str) -> tuple[str, str]:
+    host, _, port = endpoint.rpartition(":")
+    return host.strip("[]"), port
+
+
 class Client:
     """Sends requests to the members of one cluster. Thread-safe."""
 
@@ -157,7 +274,8 @@ class Client:
         self._endpoints = [
             parse_endpoint(text.strip(), self._has_tls)
             for text in settings.get("endpoints", "7400").split(",")]
-        self._preferred = 0
+        self._preferred = self._endpoints[0]
+        self._jobs = workers()
         # Report unusable files at the start. Each request reads them again,
         # so renewed certificates need no restart.
         if self._has_tls:
@@ -204,31 +322,27 @@ class Client:
             raise ValueError(f"{path}: the first line is not a token")
         return {"Authorization": "Bearer " + token}
 
-    def _exchange(self, endpoint: str, request: Request,
+    def _exchange(self, sockets: Sockets, endpoint: str, request: Request,
                   timeout_s: float) -> Reply:
         headers = {"Raft-Wait-Ms": "1000", **self._authorization(),
                    **request.headers}
         if self._cluster:
             headers["Raft-Cluster"] = self._cluster
         is_unix = endpoint.startswith("unix:")
-        connection: http.client.HTTPConnection
-        if self._has_tls and not is_unix:
-            connection = http.client.HTTPSConnection(
-                endpoint, timeout=timeout_s, context=self._tls_context())
-        else:
-            connection = http.client.HTTPConnection(
-                "localhost" if is_unix else endpoint, timeout=timeout_s)
-        try:
-            if is_unix:
-                connection.sock = socket.socket(socket.AF_UNIX)
-                connection.sock.settimeout(timeout_s)
-                connection.sock.connect(endpoint[len("unix:"):])
+        connection = http.client.HTTPConnection(
+            "localhost" if is_unix else endpoint)
+        with sockets.connect(endpoint, timeout_s) as sock, \
+                contextlib.closing(connection):
+            if self._has_tls and not is_unix:
+                connection.default_port = http.client.HTTPS_PORT
+                sock = self._tls_context().wrap_socket(
+                    sock, server_hostname=host_and_port(endpoint)[0])
+            connection.sock = sock
             connection.request(request.method, request.target, request.body,
                                headers)
-            response = connection.getresponse()
-            reply = Reply(response.status, response.headers, response.read())
-        finally:
-            connection.close()
+            with connection.getresponse() as response:
+                reply = Reply(response.status, response.headers,
+                              response.read())
         # An empty reply from another server would mean "no leader".
         cluster = reply.headers["Raft-Cluster"]
         if not cluster and reply.status not in (401, 403):
@@ -241,65 +355,76 @@ class Client:
              deadline: float) -> Reply:
         """Return the first reply with an expected status from any member.
 
-        The next member is asked as soon as one fails or is slow. Each attempt
-        has a thread, because the timeout of a socket covers neither the
+        The next member is asked as soon as one fails or is slow. Workers make
+        the attempts, because the timeout of a socket covers neither the
         resolver nor a reply that trickles in.
         """
-        count = len(self._endpoints)
-        replies: queue.Queue[tuple[int, Reply | None]] = queue.Queue()
+        endpoints = list(dict.fromkeys([self._preferred, *self._endpoints]))
+        replies: queue.SimpleQueue[tuple[str, Reply | None]]
+        replies = queue.SimpleQueue()
         failures: dict[str, str] = {}
-        refusers: set[int] = set()  # They would say the same again.
+        refusers: set[str] = set()  # They would say the same again.
+        pending = dict.fromkeys(endpoints, 0)
 
-        def attempt(at: int, timeout_s: float) -> None:
-            endpoint = self._endpoints[at]
+        def attempt(endpoint: str, timeout_s: float) -> None:
             try:
-                reply = self._exchange(endpoint, request, timeout_s)
+                reply = self._exchange(sockets, endpoint, request, timeout_s)
                 if reply.status in expected:
-                    replies.put((at, reply))
+                    replies.put((endpoint, reply))
                     return
                 detail = json.loads(reply.body)["detail"]
                 failures[endpoint] = f"{reply.status} {detail}"
                 if reply.status in (400, 401, 403):
-                    refusers.add(at)
+                    refusers.add(endpoint)
             except Exception as error:
-                failures[endpoint] = str(error)
+                failures[endpoint] = str(error) or repr(error)
                 if isinstance(error, ssl.SSLCertVerificationError):
-                    refusers.add(at)
+                    refusers.add(endpoint)
             time.sleep(0.1)
-            replies.put((at, None))
+            replies.put((endpoint, None))
 
-        at = self._preferred
-        patience_s = min(1, (deadline - time.monotonic()) / count)
-        while (len(refusers) < count
-               and (left_s := deadline - time.monotonic()) > 0):
-            failures.setdefault(self._endpoints[at], "no reply")
-            threading.Thread(target=attempt, args=(at, left_s),
-                             daemon=True).start()
-            at = (at + 1) % count
-            try:
-                replier, reply = replies.get(timeout=min(patience_s, left_s))
-            except queue.Empty:
-                continue
-            if reply is not None:
-                self._preferred = replier
-                return reply
-        reasons = "; ".join(f"{k}: {v}" for k, v in failures.items())
+        patience_s = min(1, (deadline - time.monotonic()) / len(endpoints))
+        with Sockets() as sockets:
+            for endpoint in itertools.cycle(endpoints):
+                left_s = deadline - time.monotonic()
+                if left_s <= 0 or len(refusers) == len(endpoints):
+                    break
+                if pending[endpoint] < ATTEMPTS_AT_ONCE:
+                    pending[endpoint] += 1
+                    failures.setdefault(endpoint, "no reply")
+                    self._jobs.put(functools.partial(attempt, endpoint, left_s))
+                elif min(pending.values()) < ATTEMPTS_AT_ONCE:
+                    continue
+                try:
+                    replier, reply = replies.get(True, min(patience_s, left_s))
+                except queue.Empty:
+                    continue
+                pending[replier] -= 1
+                if reply is not None:
+                    self._preferred = replier
+                    return reply
+            reasons = "; ".join(f"{k}: {v}" for k, v in failures.items())
         message = f"raftkit: {request.method} {request.target}: {reasons}"
         logger.error("%s", message)
         raise RaftkitError(message)
 
-    def has_changed(self, path: str, version: int, wait_s: float) -> bool:
-        """Wait for another entry of a key. False after a failure, too."""
+    @contextlib.contextmanager
+    def watching(self, path: str, version: int, wait_s: float,
+                 event: threading.Event) -> Iterator[None]:
+        """Meanwhile set `event` if the key gets another entry."""
         wait_s = min(wait_s, LONGEST_WAIT_S)
         request = Request("GET", key_url(path, wait=f"{wait_s * 1000:.0f}ms"),
                           {"If-None-Match": f'"{version}"'})
-        try:
-            endpoint = self._endpoints[self._preferred]
-            reply = self._exchange(endpoint, request, wait_s + 1)
-        except (OSError, ValueError, http.client.HTTPException) as error:
-            logger.debug("raftkit: watch %s: %s", path, error)
-            return False
-        return reply.status in (200, 404)
+
+        def wait() -> None:
+            reply = self._exchange(sockets, self._preferred, request,
+                                   wait_s + 1)
+            if reply.status in (200, 404):
+                event.set()
+
+        with Sockets() as sockets:
+            self._jobs.put(wait)
+            yield
 
 
 def key_url(path: str, **query: object) -> str:
@@ -376,7 +501,7 @@ class Raftkit(dcs.AbstractDCS):
         super().__init__(config, *mpp)
         try:
             self._client = Client(read_settings(config))
-        except (OSError, ValueError) as error:
+        except (OSError, RuntimeError, ValueError) as error:
             raise PatroniFatalException(f"raftkit: {error}") from error
         self._ttl = int(config.get("ttl") or 30)
         self._retry_timeout = float(config.get("retry_timeout") or 10)
@@ -442,16 +567,16 @@ class Raftkit(dcs.AbstractDCS):
     def _load_cluster(self, path: str, loader: Callable[[str], Any]) -> Any:
         return loader(path)
 
-    def watch(self, leader_version: int | None, timeout: float) -> bool:
-        def wake_on_change(version: int) -> None:
-            if self._client.has_changed(self.leader_path, version, timeout):
-                self.event.set()
+    @as_raftkit_error()
+    def get_cluster(self, *args: Any, **named: Any) -> Any:
+        return super().get_cluster(*args, **named)
 
-        if leader_version:
-            threading.Thread(target=wake_on_change, args=(leader_version,),
-                             daemon=True).start()
-        if not self.event.wait(timeout):
-            return False
+    def watch(self, leader_version: int | None, timeout: float) -> bool:
+        with (self._client.watching(self.leader_path, leader_version, timeout,
+                                    self.event)
+              if leader_version else contextlib.nullcontext()):
+            if not self.event.wait(timeout):
+                return False
         self.event.clear()
         return True
 
@@ -478,14 +603,12 @@ class Raftkit(dcs.AbstractDCS):
                           if_version(entry.version), b"")
         return self._client.call(request, (200, 412), deadline).status == 200
 
+    @false_on_error
     def touch_member(self, data: dict[str, Any]) -> bool:
         path, deadline = self.member_path, self._deadline()
         value = json.dumps(data, separators=(",", ":"), sort_keys=True)
-        try:
-            return (self._renew(path, value, deadline)
-                    or self._grant(path, value, {}, deadline))
-        except RaftkitError:
-            return False
+        return (self._renew(path, value, deadline)
+                or self._grant(path, value, {}, deadline))
 
     # ---- the leader key ----
 
@@ -500,12 +623,14 @@ class Raftkit(dcs.AbstractDCS):
             self.leader_path, self._name,
             {**if_version(version), **only_once()}, deadline)
 
+    @as_raftkit_error()
     def attempt_to_acquire_leader(self) -> bool:
         began = time.monotonic()
         leads = self._write_leader(0, self._deadline())
         self._leads_until = began + self._ttl if leads else 0
         return leads
 
+    @as_raftkit_error()
     def _update_leader(self, *_: Any) -> bool:
         began, deadline = time.monotonic(), self._deadline()
         leads = (self._renew(self.leader_path, self._name, deadline)
@@ -514,21 +639,17 @@ class Raftkit(dcs.AbstractDCS):
         self._leads_until = began + self._ttl if leads else 0
         return leads
 
+    @false_on_error
     def take_leader(self) -> bool:
-        try:
-            return self.attempt_to_acquire_leader() or self._update_leader()
-        except RaftkitError:
-            return False
+        return self.attempt_to_acquire_leader() or self._update_leader()
 
+    @false_on_error
     def _delete_leader(self, *_: Any) -> bool:
         # The deletion may arrive after this host has become primary again. By
         # then the key must have another entry.
         self._leases.pop(self.leader_path, None)
         self._leads_until = 0
-        try:
-            version = self._own_leader_version(self._deadline())
-        except RaftkitError:
-            return False
+        version = self._own_leader_version(self._deadline())
         return version is not None and self._delete(self.leader_path, version)
 
     # ---- other keys ----
@@ -536,11 +657,10 @@ class Raftkit(dcs.AbstractDCS):
     def _change(self, request: Request) -> Reply | None:
         """None: refused, or the outcome is unknown."""
         expected = (200, 412) if request.method == "PUT" else (200, 404, 412)
-        try:
+        with contextlib.suppress(RaftkitError), as_raftkit_error():
             reply = self._client.call(request, expected, self._deadline())
-        except RaftkitError:
-            return None
-        return None if reply.status == 412 else reply
+            return None if reply.status == 412 else reply
+        return None
 
     def _put(self, path: str, value: str,
              version: int | None = None) -> Reply | None:
@@ -574,6 +694,7 @@ class Raftkit(dcs.AbstractDCS):
     def set_config_value(self, value: str, version: int | None = None) -> bool:
         return bool(self._put(self.config_path, value, version))
 
+    @false_on_error
     def set_sync_state_value(self, value: str,
                              version: int | None = None) -> int | bool:
         # Patroni has no version only if it saw no such key.
@@ -594,9 +715,7 @@ class Raftkit(dcs.AbstractDCS):
     def cancel_initialization(self) -> bool:
         return self._delete(self.initialize_path)
 
+    @false_on_error
     def delete_cluster(self) -> bool:
         path = self.client_path("")
-        try:
-            return all(self._delete(path + name) for name in self._list(path))
-        except RaftkitError:
-            return False
+        return all(self._delete(path + name) for name in self._list(path))
