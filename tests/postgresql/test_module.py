@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -12,7 +13,7 @@ import threading
 import time
 import unittest
 import uuid
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
 from unittest import mock
 
 import patroni.dcs
@@ -48,10 +49,12 @@ def send(request: bytes) -> bytes:
 
 class Gateway:
     """Forwards requests, but withholds those that begin with `holds`, and the
-    replies to those that begin with `loses`. Both wait forever."""
+    replies to those that begin with `loses`. Both wait forever. Other replies
+    pass through `alters`."""
 
     def __init__(self) -> None:
         self.holds = self.loses = b"none"
+        self.alters: Callable[[bytes], bytes] = lambda reply: reply
         self.held: list[bytes] = []
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.endpoint = str(self.listener.getsockname()[1])
@@ -76,7 +79,8 @@ class Gateway:
                 self.loses = b"none"
                 send(request)
             else:
-                client.sendall(send(request))
+                client.sendall(self.alters(send(request)))
+                return
             file.read()
 
 
@@ -164,6 +168,31 @@ class Faults(unittest.TestCase):
         with self.holding(b""):
             self.assertRaises(DCSError, self.a._update_leader)
             self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_a_cut_or_foreign_reply_is_an_error(self) -> None:
+        def proxied(reply: bytes) -> bytes:
+            """Without the last newline, but with a length that fits."""
+            cluster = re.search(rb"Raft-Cluster: .*\n", reply)[0]
+            body = re.search(rb"{.*}", reply)[0]
+            return b"HTTP/1.1 200 OK\r\n%bContent-Length: %d\r\n\r\n%b" % (
+                cluster, len(body), body)
+
+        def alter(reply: bytes) -> bytes:
+            altered.append(reply)
+            return change(reply)
+
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.gateway.alters = alter
+        self.a.set_retry_timeout(0.3)
+        for change in (
+                lambda reply: reply[:-7], proxied,
+                lambda reply: re.sub(rb"(Content-L|Transfer-E).*\n", b"",
+                                     reply.partition(b"\r\n\r\n")[0]),
+                lambda reply: reply.replace(b"Raft-Cluster: ", b"Raft-Cluster: 0"),
+                lambda reply: b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"):
+            altered: list[bytes] = []
+            while not altered:
+                self.assertRaises(DCSError, self.a.get_cluster)
 
     def test_no_thread_is_started_after_the_start(self) -> None:
         with mock.patch("threading.Thread.start") as start:

@@ -264,6 +264,23 @@ def host_and_port(endpoint: str) -> tuple[str, str]:
     return host.strip("[]"), port
 
 
+def read_reply(response: http.client.HTTPResponse,
+               cluster: str | None) -> Reply:
+    """Accept only a refusal, or a whole reply from a member of `cluster`.
+
+    Any other could pass for "there is no leader".
+    """
+    status, headers = response.status, response.headers
+    if status not in (401, 403):
+        sender = headers["Raft-Cluster"]
+        if not sender or sender != (cluster or sender):
+            raise ValueError(f"status {status}, but not from this cluster")
+        # Python takes the end of the connection for the end of the headers.
+        if response.length is None and not response.chunked:
+            raise ValueError(f"status {status}, but the reply has no length")
+    return Reply(status, headers, response.read())
+
+
 class Client:
     """Sends requests to the members of one cluster. Thread-safe."""
 
@@ -341,14 +358,9 @@ class Client:
             connection.request(request.method, request.target, request.body,
                                headers)
             with connection.getresponse() as response:
-                reply = Reply(response.status, response.headers,
-                              response.read())
-        # An empty reply from another server would mean "no leader".
-        cluster = reply.headers["Raft-Cluster"]
-        if not cluster and reply.status not in (401, 403):
-            raise ValueError(f"status {reply.status}, but not from raftkit")
+                reply = read_reply(response, self._cluster)
         if reply.status == 200 and not self._cluster:
-            self._cluster = cluster
+            self._cluster = reply.headers["Raft-Cluster"]
         return reply
 
     def call(self, request: Request, expected: tuple[int, ...],
@@ -540,6 +552,9 @@ class Raftkit(dcs.AbstractDCS):
         prefix = path[1:]
         request = Request("GET", key_url("", prefix=prefix), {})
         reply = self._client.call(request, (200,), self._deadline())
+        # A proxy may pass on a part of the list as if it were the whole.
+        if reply.body[-1:] not in (b"", b"\n"):
+            raise RaftkitError("raftkit: the list of keys was cut off")
         entries = {}
         for line in map(json.loads, filter(None, reply.body.splitlines())):
             value = line.get("data")
