@@ -259,6 +259,20 @@ class Settings(unittest.TestCase):
                           'token-file = "../token"', encoding)
             self.assert_writes()
 
+    def test_a_token_from_any_editor_works(self) -> None:
+        token, path = pathlib.Path("token").read_text().strip(), pathlib.Path("saved")
+        section = {"cacert": f"{TLS}/ca.pem", "token-file": str(path)}
+        self.use_file(f"endpoints = {MEMBERS}")
+        for encoding in "utf-8", "utf-8-sig", "utf-16", "utf-16-be":
+            for text in "{}", "'{}'\r", '\r\n# ü\r\n \r\n "{}" # ours\r\n':
+                path.write_bytes(text.format(token).encode(encoding))
+                self.assertEqual(raftkit.read_token(str(path)), token)
+        self.assert_writes(**section)
+        for data in b"", b"# none\n", b'"open', "\u201ca\u201d".encode(), b"\xff\xfea":
+            path.write_bytes(data)
+            self.assertRaisesRegex(PatroniFatalException, "saved: no", open_dcs,
+                                   "main", "a", **section)
+
     def test_a_wrong_setting_is_named_at_the_start(self) -> None:
         for text, message in (("tsl = x", "line 1"), ("\ntls = 'x", "line 2"),
                               ("tls = /nowhere", "/nowhere/ca.pem"),

@@ -109,13 +109,30 @@ class Reply(NamedTuple):
 # ---- settings ----
 
 
-def read_client_conf(path: str) -> dict[str, str]:
+def read_lines(path: str) -> list[str]:
     with open(path, "rb") as file:
         data = file.read()
-    # It tells UTF-8 from UTF-16, with or without a byte order mark.
-    text = data.decode(json.detect_encoding(data), "surrogateescape")
+    try:
+        # It tells UTF-8 from UTF-16, with or without a byte order mark.
+        text = data.decode(json.detect_encoding(data), "surrogateescape")
+    except UnicodeError:
+        raise ValueError(f"{path}: not a text file in UTF-8") from None
+    return [line.strip() for line in re.split(r"\r\n?|\n", text)]
+
+
+def read_token(path: str) -> str:
+    """The first word outside comments, without its quotes."""
+    word = next((line.split()[0] for line in read_lines(path)
+                 if line and not line.startswith("#")), "")
+    match = re.fullmatch(r"""(["']?)((?:(?!["'])[!-~])+)\1""", word)
+    if not match:
+        raise ValueError(f"{path}: no token in it")
+    return match[2]
+
+
+def read_client_conf(path: str) -> dict[str, str]:
     settings = {}
-    for number, line in enumerate(map(str.strip, text.splitlines()), 1):
+    for number, line in enumerate(read_lines(path), 1):
         if not line or line.startswith("#"):
             continue
         match = CONF_LINE.fullmatch(line)
@@ -331,13 +348,7 @@ class Client:
 
     def _authorization(self) -> dict[str, str]:
         path = self._settings.get("token-file")
-        if not path:
-            return {}
-        with open(path, encoding="utf-8-sig", errors="replace") as file:
-            token = file.readline().strip()
-        if not re.fullmatch(r"[!-~]+", token):
-            raise ValueError(f"{path}: the first line is not a token")
-        return {"Authorization": "Bearer " + token}
+        return {"Authorization": "Bearer " + read_token(path)} if path else {}
 
     def _exchange(self, sockets: Sockets, endpoint: str, request: Request,
                   timeout_s: float) -> Reply:
