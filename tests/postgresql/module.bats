@@ -21,6 +21,7 @@ cases_pass() { # CLASS
 @test "patroni: settings, certificates and tokens work as for the programs" {
 	SAFE=1 cluster_start 1
 	raft-cert client -q "$RAFT_TLS" patroni
+	raft-cert client -q --keys='service/*' "$RAFT_TLS" limited
 	raft-cert token -q "$RAFT_TLS" bearer >"$BATS_TEST_TMPDIR/token"
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-1"
 	raft-cluster kill all

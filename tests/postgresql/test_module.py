@@ -39,6 +39,14 @@ def open_dcs(scope: str, name: str, **section: Any) -> Any:
     return raftkit.Raftkit(config)
 
 
+def learned_by(dcs: Any) -> list[str]:
+    deadline = time.monotonic() + PATIENCE_S
+    while not dcs._client._learned and time.monotonic() < deadline:
+        dcs.get_cluster()
+        time.sleep(0.05)
+    return dcs._client._learned
+
+
 def send(request: bytes) -> bytes:
     """To the first member, which closes the connection after its reply."""
     host, port = MEMBERS.split(",")[0].split("/")[-1].split(":")
@@ -50,10 +58,11 @@ def send(request: bytes) -> bytes:
 class Gateway:
     """Forwards requests, but withholds those that begin with `holds`, and the
     replies to those that begin with `loses`. Both wait forever. Other replies
-    pass through `alters`."""
+    pass through `alters`. It hides the members, or clients would bypass it."""
 
     def __init__(self) -> None:
         self.holds = self.loses = b"none"
+        self.hides = b"GET /v1/members"
         self.alters: Callable[[bytes], bytes] = lambda reply: reply
         self.held: list[bytes] = []
         self.listener = socket.create_server(("127.0.0.1", 0))
@@ -73,6 +82,8 @@ class Gateway:
                 if line.startswith(b"Content-Length:"):
                     size = int(line.split()[1])
             request += line + file.read(size)
+            if request.startswith(self.hides):
+                return
             if request.startswith(self.holds):
                 self.held.append(request)
             elif request.startswith(self.loses):
@@ -162,6 +173,27 @@ class Faults(unittest.TestCase):
         self.gateway.holds = b""
         c = open_dcs(self.scope, "c", hosts=[self.gateway.endpoint, MEMBERS])
         self.assertTrue(c.attempt_to_acquire_leader())
+
+    def test_members_are_learned_from_the_cluster(self) -> None:
+        self.gateway.hides = b"none"
+        self.assertEqual(len(learned_by(self.a)), 3)
+        self.gateway.holds = b""
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+
+    def test_a_reload_changes_the_endpoints_but_not_the_cluster(self) -> None:
+        def reload(**section: str) -> None:
+            self.a.reload_config({"loop_wait": 1, "ttl": 600, "raftkit": section,
+                                  "retry_timeout": PATIENCE_S})
+
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        for section in {"hosts": "no:port"}, {"hosts": MEMBERS, "cluster": "other"}:
+            with self.assertLogs(raftkit.logger, "ERROR"):
+                reload(**section)
+            self.assertTrue(self.a._update_leader())
+        self.gateway.holds, cluster = b"", self.a._client._cluster
+        reload(hosts=MEMBERS)
+        self.assertEqual(self.a._client._cluster, cluster)
+        self.assertTrue(self.a._update_leader())
 
     def test_an_unconfirmed_renewal_is_an_error(self) -> None:
         self.assertTrue(self.a.attempt_to_acquire_leader())
@@ -259,6 +291,23 @@ class Settings(unittest.TestCase):
                           'token-file = "../token"', encoding)
             self.assert_writes()
 
+    def test_endpoints_are_read_as_the_library_reads_them(self) -> None:
+        table = (SOURCES / "tests/unit/endpoints.inc").read_text()
+        rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
+        self.assertEqual(len(rows), table.count("ROW("))
+        for expected, text in rows:
+            self.use_file(text.encode().decode("unicode_escape"), "latin-1")
+            try:
+                found = raftkit.parse_endpoints(
+                    raftkit.read_settings({})["endpoints"], True)
+            except ValueError:
+                found = ["refused"]
+            self.assertEqual(",".join(found), expected, text)
+
+    def test_a_client_with_some_keys_learns_the_leader(self) -> None:
+        dcs = open_dcs("main", "a", tls=f"{TLS}/limited")
+        self.assertEqual(learned_by(dcs), dcs._client._given)
+
     def test_a_token_from_any_editor_works(self) -> None:
         token, path = pathlib.Path("token").read_text().strip(), pathlib.Path("saved")
         section = {"cacert": f"{TLS}/ca.pem", "token-file": str(path)}
@@ -276,7 +325,7 @@ class Settings(unittest.TestCase):
     def test_a_wrong_setting_is_named_at_the_start(self) -> None:
         for text, message in (("tsl = x", "line 1"), ("\ntls = 'x", "line 2"),
                               ("tls = /nowhere", "/nowhere/ca.pem"),
-                              ("endpoints = oak", "'oak' is not HOST:PORT"),
+                              ("endpoints = oak:x", "'oak:x' is not HOST:PORT"),
                               ("endpoints = https://oak:1", "https needs"),
                               ("token-file = ../token", "TLS needs")):
             self.use_file(text)

@@ -53,7 +53,15 @@ CONF_LINE = re.compile(r"""
         (?P<quote> ["'] ) (?: (?P=quote){2} | (?!(?P=quote)) . )* (?P=quote)
         | (?! [\s"'] ) .*? )
     (?: \s* (?(quote) | (?<= [\s=] ) ) \# .* )?""", re.VERBOSE)
+ENDPOINT = re.compile(r"""
+    (?: https:// | (?i: http:// ) )?
+    (?: :? (?P<alone> [0-9]+ )
+      | (?! [0-9]+ : ) (?P<host> [\w.-]+ | \[ [\w:.%]+ \] )
+        (?: : (?P<port> [0-9]+ ) )? )
+    /*""", re.VERBOSE)
 LONGEST_WAIT_S = 30  # Of ?wait=.
+LEARN_EVERY_S = 10
+LEADERS_KEPT = 7
 WORKERS = 16
 ATTEMPTS_AT_ONCE = 2  # Of one call at one member, as a reply may get lost.
 
@@ -173,20 +181,30 @@ def read_settings(section: dict[str, Any]) -> dict[str, str]:
         dropped.append("token-file")
     for name in dropped:
         settings.pop(name, None)
-    return {name: value for name, value in (settings | given).items() if value}
+    settings |= given
+    if settings.get("endpoints") == "":
+        raise ValueError(f"{path}: endpoints: the list is empty")
+    return {name: value for name, value in settings.items() if value}
 
 
 def parse_endpoint(text: str, has_tls: bool) -> str:
     """Return HOST:PORT or unix:PATH."""
-    if text.startswith("unix:"):
+    if text.startswith("unix:") and text != "unix:":
         return text
     if text.startswith("https://") and not has_tls:
         raise ValueError(f"endpoint {text!r}: https needs the setting tls")
-    match = re.fullmatch(
-        r"(?:https?://)?(?:([\w.-]+|\[[\w:.%]+\]):)?([0-9]{1,5})/?", text)
-    if not match or not 0 < int(match[2]) < 65536:
+    match = ENDPOINT.fullmatch(text)
+    port = int(match["alone"] or match["port"] or 7400) if match else 0
+    if not match or not 0 < port < 65536:
         raise ValueError(f"endpoint {text!r} is not HOST:PORT or unix:PATH")
-    return f"{match[1] or '127.0.0.1'}:{match[2]}"
+    return f"{match['host'] or '127.0.0.1'}:{port}"
+
+
+def parse_endpoints(text: str, has_tls: bool) -> list[str]:
+    """The list may end with a comma."""
+    parts = text.strip().removesuffix(",").split(",")
+    return list(dict.fromkeys(
+        parse_endpoint(part.strip(), has_tls) for part in parts))
 
 
 # ---- HTTP ----
@@ -305,16 +323,30 @@ class Client:
         self._settings = settings
         self._has_tls = any(name in settings for name in TLS_SETTINGS)
         self._cluster = settings.get("cluster")
-        self._endpoints = [
-            parse_endpoint(text.strip(), self._has_tls)
-            for text in settings.get("endpoints", "7400").split(",")]
-        self._preferred = self._endpoints[0]
+        self._given = parse_endpoints(settings.get("endpoints", "7400"),
+                                      self._has_tls)
+        self._learned: list[str] = []
+        self._learns_at = 0.0  # By time.monotonic().
+        self._preferred = self._given[0]
         self._jobs = workers()
         # Report unusable files at the start. Each request reads them again,
         # so renewed certificates need no restart.
         if self._has_tls:
             self._tls_context()
         self._authorization()
+
+    def with_settings(self, settings: dict[str, str]) -> Client:
+        """Return a client for the same cluster. Only there do the versions
+        that Patroni knows mean anything."""
+        if self._cluster:
+            settings = {"cluster": self._cluster} | settings
+            if settings["cluster"] != self._cluster:
+                raise ValueError("another cluster needs a restart")
+        client = Client(settings)
+        client._learned = self._learned
+        if self._preferred in client._given + client._learned:
+            client._preferred = self._preferred
+        return client
 
     def _tls_file(self, setting: str, name: str) -> str:
         directory = self._settings.get("tls", "")
@@ -374,6 +406,27 @@ class Client:
             self._cluster = reply.headers["Raft-Cluster"]
         return reply
 
+    def _learn_members(self, endpoint: str) -> None:
+        def get(target: str) -> Reply:
+            return self._exchange(Sockets(), endpoint,
+                                  Request("GET", target, {}), LEARN_EVERY_S / 2)
+
+        reply = get("/v1/members")
+        if reply.status == 200:
+            urls = json.loads(reply.body)["addresses"].values()
+            self._learned = [parse_endpoint(url, True) for url in urls]
+        elif (reply := get("/v1/leader")).status == 200:
+            # A client that is limited to some keys sees no other member.
+            leader = parse_endpoint(json.loads(reply.body)["url"], True)
+            leaders = dict.fromkeys([leader, *self._learned])
+            self._learned = list(leaders)[:LEADERS_KEPT]
+
+    def _prefer(self, endpoint: str) -> None:
+        self._preferred = endpoint
+        if time.monotonic() >= self._learns_at:
+            self._learns_at = time.monotonic() + LEARN_EVERY_S
+            self._jobs.put(functools.partial(self._learn_members, endpoint))
+
     def call(self, request: Request, expected: tuple[int, ...],
              deadline: float) -> Reply:
         """Return the first reply with an expected status from any member.
@@ -382,7 +435,8 @@ class Client:
         the attempts, because the timeout of a socket covers neither the
         resolver nor a reply that trickles in.
         """
-        endpoints = list(dict.fromkeys([self._preferred, *self._endpoints]))
+        endpoints = list(dict.fromkeys(
+            [self._preferred, *self._given, *self._learned]))
         replies: queue.SimpleQueue[tuple[str, Reply | None]]
         replies = queue.SimpleQueue()
         failures: dict[str, str] = {}
@@ -424,7 +478,7 @@ class Client:
                     continue
                 pending[replier] -= 1
                 if reply is not None:
-                    self._preferred = replier
+                    self._prefer(replier)
                     return reply
             reasons = "; ".join(f"{k}: {v}" for k, v in failures.items())
         message = f"raftkit: {request.method} {request.target}: {reasons}"
@@ -532,6 +586,14 @@ class Raftkit(dcs.AbstractDCS):
         self._leases: dict[str, tuple[Entry, int]] = {}
         # The leader key is ours at least until then, by time.monotonic().
         self._leads_until = 0.0
+
+    def reload_config(self, config: Any) -> None:
+        super().reload_config(config)
+        try:
+            self._client = self._client.with_settings(
+                read_settings(config.get("raftkit") or {}))
+        except (OSError, ValueError) as error:
+            logger.error("raftkit: keeping the old settings: %s", error)
 
     @property
     def ttl(self) -> int:
