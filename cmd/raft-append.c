@@ -9,7 +9,9 @@
 
 #include "append/input.h"
 #include "append/resume.h"
+#include "append/text.h"
 #include "raftkit_machine.h"
+#include "records/date.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
@@ -163,7 +165,6 @@ fence_cluster(const struct keyed *k)
 /* The limits that members enforce; see raftkit_keys.h. */
 #define LEASE_MIN_MS 3000
 #define LEASE_MAX_MS 3600000
-#define LAST_MS      UINT64_C(253402300799999)
 
 /* A time that is further in the past may be a mistake. */
 #define PAST_MS 60000
@@ -228,7 +229,7 @@ parse_delay(const struct cmd *c, struct keyed *k, int option)
 	}
 	k->later.at_ms = cmd_future_ms(c, "--at", optarg);
 	cmd_format_time(time, k->later.at_ms);
-	if (k->later.at_ms > LAST_MS)
+	if (k->later.at_ms > DATE_LAST_MS)
 		cmd_usage(c, "--at: %s is after the year 9999", optarg);
 	if (k->later.at_ms + PAST_MS < cmd_unix_ms())
 		cmd_note(c, "--at: %s has passed; the entries are due at once",

@@ -8,95 +8,25 @@
 #include <strings.h>
 #include <time.h>
 
+#include "records/date.h"
 #include "shared/cmd.h"
 
 /* ---- times ---- */
-
-#define MINUTE_MS 60000
 
 /* A number this large is Unix time, not a duration before now: as a duration
  * it would be 31 years or more. A thousand times as much is Unix time in ms. */
 #define UNIX_MIN UINT64_C(1000000000)
 
-/* Read a zone at the end of the text: `Z`, `+01:00` or `-01:00`. `*ahead_ms` is
- * its distance from UTC. */
-static bool
-parse_zone(const char *p, int64_t *ahead_ms)
-{
-	int hours, minutes;
-
-	*ahead_ms = 0;
-	if (*p == 'Z' || *p == 'z')
-		return p[1] == '\0';
-	if (strlen(p) != 6 || (p[0] != '+' && p[0] != '-') || p[3] != ':' ||
-	    strspn(p + 1, "0123456789") != 2 ||
-	    strspn(p + 4, "0123456789") != 2)
-		return false;
-	hours = (p[1] - '0') * 10 + p[2] - '0';
-	minutes = (p[4] - '0') * 10 + p[5] - '0';
-	*ahead_ms = (int64_t)(hours * 60 + minutes) * MINUTE_MS;
-	if (p[0] == '-')
-		*ahead_ms = -*ahead_ms;
-	return hours < 24 && minutes < 60;
-}
-
-/* Read a fraction of a second such as `.5`, if there is one. Digits below a
- * millisecond are ignored. */
-static const char *
-parse_fraction(const char *p, int64_t *ms)
-{
-	int64_t unit = 100;
-
-	*ms = 0;
-	if ((*p != '.' && *p != ',') || !isdigit((unsigned char)p[1]))
-		return p;
-	for (p++; isdigit((unsigned char)*p); p++, unit /= 10)
-		*ms += (*p - '0') * unit;
-	return p;
-}
-
-/* Read `T04:40` or ` 04:40:13.5`; without a time of day it is midnight. */
-static const char *
-parse_clock(const char *p, struct tm *tm, int64_t *fraction_ms)
-{
-	const char *end;
-
-	*fraction_ms = 0;
-	if (*p != 'T' && *p != ' ')
-		return p;
-	end = strptime(p + 1, "%H:%M:%S", tm);
-	if (end != NULL)
-		return parse_fraction(end, fraction_ms);
-	tm->tm_sec = 0;
-	end = strptime(p + 1, "%H:%M", tm);
-	return end != NULL ? end : p;
-}
-
-/* Read a date. Without a zone it is local time, as in date(1) and
- * journalctl(1). */
+/* To the library, 0 means that no time is given. */
 static bool
 parse_date(const char *text, uint64_t *time_ms)
 {
-	bool is_short = strspn(text, "0123456789") == strlen("20261123");
-	struct tm tm = {.tm_isdst = -1}, given;
-	int64_t fraction_ms, ahead_ms = 0, ms;
-	const char *p;
+	struct date date;
 
-	p = strptime(text, is_short ? "%Y%m%d" : "%Y-%m-%d", &tm);
-	if (p == NULL)
+	if (!date_read(text, &date))
 		return false;
-	p = parse_clock(p, &tm, &fraction_ms);
-	if (*p != '\0' && !parse_zone(p, &ahead_ms))
-		return false;
-	given = tm;
-	ms = (int64_t)(*p != '\0' ? timegm(&tm) : mktime(&tm)) * 1000;
-	/* timegm() and mktime() accept a wrong date, and change 30 February to
-	 * a day in March. */
-	if (tm.tm_mday != given.tm_mday || tm.tm_sec != given.tm_sec)
-		return false;
-	ms += fraction_ms - ahead_ms;
-	*time_ms = (uint64_t)ms;
-	return ms > 0;
+	*time_ms = date.time_ms;
+	return *time_ms > 0;
 }
 
 /* Read Unix time: `@1795417933.5`, or without @ as date(1) prints it; also in
@@ -110,7 +40,7 @@ parse_unix(const char *text, uint64_t *time_ms)
 	uint64_t n;
 
 	if (len == 0 || len > 15 ||
-	    *parse_fraction(digits + len, &fraction_ms) != '\0')
+	    *date_read_fraction(digits + len, &fraction_ms) != '\0')
 		return false;
 	n = strtoull(digits, NULL, 10);
 	if (*text != '@' && n < UNIX_MIN)
@@ -166,13 +96,15 @@ static bool
 parse_time_of_day(const char *text, int days, uint64_t *time_ms)
 {
 	time_t now = (time_t)(cmd_unix_ms() / 1000);
-	const char *zone = text + strcspn(text, "Zz+-");
-	int64_t ahead_ms;
+	struct date any;
 	char date[128];
 	struct tm tm;
 
-	if (parse_zone(zone, &ahead_ms)) {
-		now += (time_t)(ahead_ms / 1000);
+	if (*text != '\0' && !isdigit((unsigned char)text[strspn(text, " ")]))
+		return false;
+	snprintf(date, sizeof date, "2000-01-01 %.64s", text);
+	if (date_read(date, &any) && any.has_zone) {
+		now += (time_t)(any.ahead_ms / 1000);
 		gmtime_r(&now, &tm);
 	} else {
 		localtime_r(&now, &tm);

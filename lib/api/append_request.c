@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "node/reply.h"
+#include "records/date.h"
 #include "wire/fields.h"
 
 /* ---- the entries in the body ---- */
@@ -365,17 +366,10 @@ append_body_parse(struct node *n, struct inbound_request *r,
 
 /* ---- delays ---- */
 
-/* Read a time like that of an entry; the milliseconds may be missing. */
 static enum rk_code
 read_at(const char *text, uint64_t *at_ms, struct rk_error *err)
 {
-	char full[32];
-
-	if (strlen(text) == strlen("2026-11-23T07:12:13Z"))
-		snprintf(full, sizeof full, "%.19s.000%.1s", text, text + 19);
-	else
-		snprintf(full, sizeof full, "%.30s", text);
-	if (line_parse_time(full, strlen(full), at_ms))
+	if (date_read_zoned(text, at_ms))
 		return RK_OK;
 	return error_set(err, RK_USAGE,
 			 "at=%.40s: not a time like 2026-11-23T07:12:13Z",

@@ -22,6 +22,7 @@
 #include "members/versions.h"
 #include "node/reply.h"
 #include "node/scrub.h"
+#include "records/date.h"
 #include "snapshots/erase.h"
 #include "snapshots/reclaim.h"
 
@@ -285,7 +286,7 @@ parse_field(const json_t *body, const char *name, struct forget_spec *w,
 	if (strcmp(name, "before_time") == 0) {
 		if (json_get_text(body, name, &text, err))
 			return err->code;
-		if (line_parse_time(text, strlen(text), &w->limit))
+		if (date_read_zoned(text, &w->limit))
 			return RK_OK;
 		return error_set(err, RK_USAGE,
 				 "%s: \"%.40s\" is not a time like "

@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "node/key_table.h"
 #include "node/reply.h"
+#include "records/date.h"
 
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
@@ -101,14 +102,13 @@ query_u64(struct node *n, struct inbound_request *r, const char *name,
 	return false;
 }
 
-/* Read a query parameter as a time, in the form that entries have. */
 static bool
 query_time(struct node *n, struct inbound_request *r, const char *name,
 	   uint64_t *time_ms)
 {
 	const char *text = inbound_query(r, name);
 
-	if (text == NULL || line_parse_time(text, strlen(text), time_ms))
+	if (text == NULL || date_read_zoned(text, time_ms))
 		return true;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
 		      "%s=%.40s: not a time like 2026-11-23T07:12:13.794Z",

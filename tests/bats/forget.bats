@@ -60,6 +60,7 @@ status_of() { # ID PATH
 		'{"keep_ms":1,"keep_bytes":1}'; do
 		[[ $(forget 1 "$body") == *bad-request*400 ]]
 	done
+	[[ $(forget 1 '{"before_time":"2001-01-01T02:00:00+02:00"}') == *200 ]]
 	[[ $(forget 1 '{"before_index":9}') == \
 		*"there is no entry 9; the last one is 2"*404 ]]
 	begins_at 1 1

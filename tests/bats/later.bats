@@ -85,6 +85,9 @@ is_due_at() { # TIME SAME
 	[ "$(due '2999-11-23 07:12')" = 2999-11-23T05:12:00.000Z ]
 	[ "$(due 2999-11-23T07:12:13.5+01:00)" = 2999-11-23T06:12:13.500Z ]
 	[ "$(due $'2999-11-23 07:12 \r')" = 2999-11-23T05:12:00.000Z ]
+	[ "$(due '2999-11-23 07:12:13 +0100')" = 2999-11-23T06:12:13.000Z ]
+	curl -fsS -d x "$(url_of 1)/v1/later?at=2998-11-23T07:12:13.123456+01:00"
+	waiting | grep /2998-11-23T06:12:13.123Z
 	is_due_at 9000000000 @9000000000
 	is_due_at 'Tomorrow  3:00' 'tomorrow 03:00'
 	is_due_at tomorrow 'tomorrow 00:00'
@@ -96,8 +99,10 @@ is_due_at() { # TIME SAME
 		is_due_at "$text" "@$((now + ahead))"
 		text=$(TZ=UTC+11 date -d "@$((now + ahead))" +%T%:z)
 		is_due_at "$text" "@$((now + ahead))"
+		text=$(date -ud "@$((now + ahead))" '+%T UTC')
+		is_due_at "$text" "@$((now + ahead))"
 	done
-	for text in '' 10m 25:00 6:30pm 2999-02-30 'tomorrow noon' 202701050700 20270105070000; do
+	for text in '' UTC +02:00 10m 25:00 6:30pm 2999-02-30 'tomorrow noon' 202701050700 20270105070000; do
 		run -2 raft-append --at="$text" no
 		[[ $output == *'is not a time like'* ]]
 	done

@@ -87,6 +87,7 @@ now() {
 	url="$(url_of 1)/v1/log?raw"
 	[ "$(curl -sS -m 60 "$url&since=$between" | paste -sd ,)" = c,d ]
 	[ "$(curl -sS -m 60 "$url&until=$between" | paste -sd ,)" = a,b ]
+	[ "$(curl -sS -m 60 "$url&since=${between%Z}000%2B00:00" | paste -sd ,)" = c,d ]
 	prints_nothing curl -sS -m 60 "$url&since=$between&until=$between"
 	run -0 curl -sS -m 60 "$url&since=yesterday"
 	[[ $output == *"since=yesterday: not a time like "* ]]
