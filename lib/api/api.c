@@ -9,6 +9,7 @@
 #include "api/changes.h"
 #include "api/forget.h"
 #include "api/invite.h"
+#include "api/key_lock.h"
 #include "api/proxy.h"
 #include "api/query.h"
 #include "api/reads.h"
@@ -487,7 +488,7 @@ api_handle(void *node, struct inbound_request *r)
 	const char *path = inbound_path(r);
 	const struct route *route = inbound_route(r);
 
-	if (!check_cluster(n, r))
+	if (!check_cluster(n, r) || key_lock_refuse_method(n, r))
 		return;
 	if (route == &no_route)
 		reply_problem(n, r, PROBLEM_NOT_FOUND,

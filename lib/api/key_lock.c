@@ -9,6 +9,7 @@
 #include "api/rights.h"
 #include "base/error.h"
 #include "base/json.h"
+#include "base/mem.h"
 #include "node/reply.h"
 
 /* Between the host and the info, where raft-lock has its pid. */
@@ -59,6 +60,41 @@ read_info(struct slice info, char id[LIMIT_LOCK_ID_BYTES + 1],
 }
 
 /* ---- requests ---- */
+
+/* A state has none of these fields. */
+static bool
+is_info_of_backend(struct slice body)
+{
+	static const char *const fields[] = {"ID", "Operation", "Who"};
+	struct rk_error ignored;
+	json_t *root;
+	size_t i = 0;
+
+	if (json_read_few(body, LIMIT_LOCK_INFO_BYTES, LIMIT_LINE_VALUES, &root,
+			  &ignored))
+		return false;
+	while (i < LEN(fields) &&
+	       json_is_string(json_object_get(root, fields[i])))
+		i++;
+	json_decref(root);
+	return i == LEN(fields);
+}
+
+bool
+key_lock_refuse_method(struct node *n, struct inbound_request *r)
+{
+	/* The backend sends Content-MD5 with each body. It deletes a state
+	 * without one. */
+	if (inbound_header(r, "Content-MD5") == NULL ||
+	    request_is_for_lock(r) ||
+	    (inbound_method(r) != INBOUND_DELETE &&
+	     !is_info_of_backend(inbound_body(r))))
+		return false;
+	reply_problem(n, r, PROBLEM_BAD_REQUEST,
+		      "remove lock_method and unlock_method from the backend",
+		      "a lock needs the methods LOCK and UNLOCK");
+	return true;
+}
 
 static enum rk_code
 read_body(struct append_body *b, struct key_lock *l, struct rk_error *err)

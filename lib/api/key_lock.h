@@ -20,6 +20,11 @@ struct key_lock {
 	bool has_searched; /* For the ID in the locks of other keys. */
 };
 
+/* If the backend asks to lock or unlock with another method, answer `r` and
+ * return true. The member that receives `r` must check it, as it does not
+ * forward the header that tells. */
+bool key_lock_refuse_method(struct node *n, struct inbound_request *r);
+
 /* Read the lock of a request for `key`, whose one entry is in `b`. For LOCK and
  * UNLOCK, turn that into the entry of the lock. RK_USAGE: it is not valid. */
 RK_CHECKED enum rk_code key_lock_read(const struct inbound_request *r,

@@ -26,6 +26,23 @@ gets() { # STATUS METHOD URL BODY [CURL-OPTION...]
 ANN='{"ID":"a-1","Operation":"apply","Who":"ann@web1"}'
 BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 
+@test "key locks: a lock with another method is refused, and changes nothing" {
+	local url md5=(-H 'Content-MD5: unchecked')
+	begin
+	gets 200 POST "$one/s" '{"serial":1}' "${md5[@]}"
+	for url in "$one" "$two" "$three"; do
+		gets 400 POST "$url/s/lock" "$ANN" "${md5[@]}"
+		grep 'remove lock_method' body
+		gets 400 PUT "$url/s" "$ANN" "${md5[@]}"
+		gets 400 POST "${url%/keys}/log" "$ANN" "${md5[@]}"
+		gets 400 DELETE "$url/s" '' "${md5[@]}"
+	done
+	[ "$(raft-dump --raw)" = '{"serial":1}' ]
+	gets 200 LOCK "$two/s/lock" "$ANN" "${md5[@]}"
+	# From other clients, such an object is a value like any other.
+	gets 200 PUT "$two/copy" "$ANN"
+}
+
 @test "key locks: only the holder writes and unlocks, at any member" {
 	local url
 	begin
