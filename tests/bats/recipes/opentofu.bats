@@ -11,7 +11,10 @@ export RECIPE='The state of OpenTofu'
 	put_file /usr/local/bin/infra host1 host2
 	put_file /srv/infra/backend.tf host1 host2
 	put_file /etc/cron.d/infra host2
+	follow 'raft-cert client'
 	for host in host1 host2; do
+		mkdir -p "$HOSTS/$host/etc/infra"
+		cp -a "$HOSTS/host1/var/lib/raftkit/tls/tofu" "$HOSTS/$host/etc/infra/tls"
 		# A resource that needs no provider, and takes as long as the test wants.
 		cat >"$HOSTS/$host/srv/infra/main.tf" <<-'end'
 			variable "release" { default = "one" }
@@ -19,13 +22,16 @@ export RECIPE='The state of OpenTofu'
 			resource "terraform_data" "app" {
 			  triggers_replace = var.release
 			  provisioner "local-exec" {
-			    command = "touch /mnt/${var.release}; [ ${var.release} != slow ] || sleep 1d"
+			    command = "env >/mnt/${var.release}; [ ${var.release} != slow ] || sleep 1d"
 			  }
 			}
 		end
 		on "$host" 'infra init'
 	done
 	on host1 'infra apply -auto-approve'
+	grep -F -e "$(sed -n 3p "$HOSTS/host1/etc/infra/tls/key.pem")" "$MNT/one"
+	run -1 grep -F -e "$(sed -n 3p "$HOSTS/host1/var/lib/raftkit/tls/key.pem")" "$MNT/one"
+	run -8 on host1 'raft-append --tls=/etc/infra/tls -k other x'
 	run -0 cron_runs host2 /etc/cron.d/infra
 	[ -z "$output" ]
 
@@ -42,7 +48,7 @@ export RECIPE='The state of OpenTofu'
 
 	# The same with a token, which only the host of the authority can make.
 	host_boot host1
-	token=$(on host1 'raft-cert token -q --offline --scope=append /var/lib/raftkit/tls ci')
+	token=$(on host1 'raft-cert token -q --offline --keys=tofu/\* /var/lib/raftkit/tls ci')
 	on host1 'systemctl restart raftkit@1; raft-status --wait=healthy'
 	on host2 "sed -i -e '/CLIENT_CERT\|PRIVATE_KEY/d' \
 		-e 's,\$(raft-status --leader),https://$(name_of host1):7400,' /usr/local/bin/infra"
