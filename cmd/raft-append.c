@@ -403,6 +403,7 @@ struct append {
 	struct resume resume;
 	struct cmd_signals signals;
 	struct input input;
+	struct text_notes notes;
 	struct rk_data *entries;
 	uint64_t taken;   /* Entries read from the input. */
 	bool has_ignored; /* An ignored key was reported. */
@@ -554,6 +555,7 @@ append_all(struct append *a, struct rk_error *err)
 			count = count_empty_input(&a->cmd, a->one == '1');
 		if (count == 0 || a->signals.count > 0)
 			break;
+		text_check(&a->notes, &a->cmd, &a->input, a->entries, count);
 		cmd_progress(&a->cmd, "appending");
 		rc = append(a, count, err);
 		input_progress(&a->input);
@@ -561,7 +563,8 @@ append_all(struct append *a, struct rk_error *err)
 	if (!rc && a->input.error != 0)
 		rc = cmd_error(err, RK_FAILED, a->cmd.done,
 			       "line %" PRIu64 ": read standard input: %s",
-			       a->taken + 1, strerror(a->input.error));
+			       a->input.passed + a->input.passing + 1,
+			       strerror(a->input.error));
 	if (!rc && a->signals.count == 0)
 		rc = resume_end(&a->resume, err);
 	return rc;
@@ -753,6 +756,7 @@ main(int argc, char **argv)
 		   : a.cmd.null ? 0
 				: '\n',
 		   a.is_whole || a.keyed.is_single);
+	a.input.key_separator = a.keyed.keyed.separator;
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);

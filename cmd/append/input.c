@@ -139,6 +139,28 @@ is_blank(const char *p, const char *end)
 	return p == end;
 }
 
+size_t
+input_mark_bytes(struct rk_data entry)
+{
+	static const char mark[] = "\xef\xbb\xbf";
+	const size_t len = strlen(mark);
+
+	return entry.len >= len && memcmp(entry.data, mark, len) == 0 ? len : 0;
+}
+
+/* With a blank as the separator of keys, a blank line may be an entry. */
+static bool
+is_skipped(const struct input *in, const char *begin, const char *end)
+{
+	const struct rk_data line = {begin, (size_t)(end - begin)};
+
+	if (in->key_separator == NULL || in->separator < 0)
+		return in->is_json && is_blank(begin, end);
+	return is_blank(begin + input_mark_bytes(line), end) &&
+	       memmem(begin, line.len, in->key_separator,
+		      strlen(in->key_separator)) == NULL;
+}
+
 uint64_t
 input_number(const struct input *in, const struct rk_data *entries, size_t at)
 {
@@ -146,7 +168,7 @@ input_number(const struct input *in, const struct rk_data *entries, size_t at)
 	uint64_t number = in->passed + 1;
 	const char *p;
 
-	if (!in->is_json)
+	if (in->args != NULL || in->separator < 0)
 		return number + at;
 	for (p = in->data + in->taken; p < end; p++)
 		number += *p == (char)in->separator;
@@ -179,7 +201,7 @@ take_ready(struct input *in, struct rk_data *entries, size_t most,
 		if (end == NULL)
 			end = in->data + in->len;
 		in->passing++;
-		if (!in->is_json || !is_blank(begin, end)) {
+		if (!is_skipped(in, begin, end)) {
 			in->is_cut = is_cut && is_written(in->fd);
 			entries[count].data = begin;
 			entries[count].len = (size_t)(end - begin);

@@ -12,6 +12,8 @@ struct input {
 	int fd;
 	/* The byte that ends an entry; -1: all input is one entry. */
 	int separator;
+	/* Of -K, whose blank lines are skipped; NULL: entries have no keys. */
+	const char *key_separator;
 	bool is_json;  /* Entries are JSON lines; blank lines are skipped. */
 	bool is_whole; /* See input_open(). */
 	bool at_end;   /* Nothing more can be read. */
@@ -60,6 +62,9 @@ bool input_is_done(const struct input *in);
  * of input_take(). */
 uint64_t input_number(const struct input *in, const struct rk_data *entries,
 		      size_t at);
+
+/* The length of the byte order mark of UTF-8 at the start of `entry`, or 0. */
+size_t input_mark_bytes(struct rk_data entry);
 
 /* Show how much of the input was used. */
 void input_progress(const struct input *in);

@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "append/resume.h"
+#include "append/text.h"
 
 /* ---- the file of --resume ---- */
 
@@ -406,13 +407,26 @@ append(const struct resume *r, struct rk_client *client,
        const struct rk_later *later, struct rk_appended *done, rk_index *there,
        struct rk_error *err)
 {
+	struct rk_batch sent = *batch;
+	struct rk_data *copy = NULL;
+	enum rk_code rc;
+
+	/* Only here, as the hash in a file of --resume includes the marks. */
+	if (keyed->separator != NULL) {
+		copy = text_without_marks(batch->entries, batch->count);
+		sent.entries = copy;
+	}
 	if (later != NULL)
-		return rk_client_append_later(client, batch, keyed, later, done,
-					      there, err);
-	if (r->input->is_whole)
-		return rk_client_append_whole(client, batch, keyed, done, there,
-					      err);
-	return rk_client_append_keyed(client, batch, keyed, done, there, err);
+		rc = rk_client_append_later(client, &sent, keyed, later, done,
+					    there, err);
+	else if (r->input->is_whole)
+		rc = rk_client_append_whole(client, &sent, keyed, done, there,
+					    err);
+	else
+		rc = rk_client_append_keyed(client, &sent, keyed, done, there,
+					    err);
+	free(copy);
+	return rc;
 }
 
 enum rk_code

@@ -1,0 +1,105 @@
+/* text.c - notice input that an editor or a person has not saved as meant. */
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "append/text.h"
+
+#define CONVERT "; dos2unix converts such files"
+
+/* Text in Latin letters has a NUL in every other byte. */
+static bool
+is_utf16(struct rk_data line)
+{
+	const unsigned char *p = line.data;
+
+	if (line.len < 4)
+		return false;
+	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
+		return true;
+	return (isprint(p[0]) && p[1] == 0 && isprint(p[2]) && p[3] == 0) ||
+	       (p[0] == 0 && isprint(p[1]) && p[2] == 0 && isprint(p[3]));
+}
+
+/* What is odd about a line's data; NULL: nothing. */
+static const char *
+judge_data(const struct input *in, struct rk_data line, bool is_first)
+{
+	const char *p = line.data;
+
+	if (is_first && is_utf16(line))
+		return "this looks like UTF-16, but is read as bytes; convert "
+		       "it: iconv -f UTF-16 -t UTF-8";
+	if (line.len != 0 && p[line.len - 1] == '\r')
+		return "the CR at its end is kept as data" CONVERT;
+	if (in->key_separator == NULL && input_mark_bytes(line) != 0)
+		return "its byte order mark is kept as data" CONVERT;
+	return NULL;
+}
+
+/* What is odd about an entry's key; NULL: nothing. */
+static const char *
+judge_key(const struct input *in, struct rk_data entry)
+{
+	const char *separator = in->key_separator;
+	size_t mark = input_mark_bytes(entry);
+	const char *key = (const char *)entry.data + mark;
+	const char *end =
+		memmem(key, entry.len - mark, separator, strlen(separator));
+
+	if (end == NULL || end == key)
+		return NULL;
+	if (key[0] == '#')
+		return "its key begins with #; -K knows no comments";
+	if (key[0] == ' ' || end[-1] == ' ')
+		return "the blanks around its key are part of the key";
+	return NULL;
+}
+
+/* Returns whether there was something to note. */
+static bool
+note(const struct cmd *c, const struct input *in, const struct rk_data *entries,
+     size_t at, const char *oddity)
+{
+	if (oddity != NULL)
+		cmd_note(c, "%s %" PRIu64 ": %s",
+			 in->args != NULL ? "argument" : "line",
+			 input_number(in, entries, at), oddity);
+	return oddity != NULL;
+}
+
+void
+text_check(struct text_notes *notes, const struct cmd *c,
+	   const struct input *in, const struct rk_data *entries, size_t count)
+{
+	bool is_text =
+		in->args == NULL && in->separator == '\n' && !in->is_json;
+	size_t i;
+
+	for (i = 0; is_text && !notes->has_data && i < count; i++)
+		notes->has_data = note(
+			c, in, entries, i,
+			judge_data(in, entries[i], in->passed == 0 && i == 0));
+	for (i = 0; in->key_separator != NULL && !notes->has_key && i < count;
+	     i++)
+		notes->has_key =
+			note(c, in, entries, i, judge_key(in, entries[i]));
+}
+
+struct rk_data *
+text_without_marks(const struct rk_data *entries, size_t count)
+{
+	struct rk_data *copy = calloc(count, sizeof *copy);
+	size_t i, mark;
+
+	if (copy == NULL)
+		abort();
+	for (i = 0; i < count; i++) {
+		mark = input_mark_bytes(entries[i]);
+		copy[i].data = (const char *)entries[i].data + mark;
+		copy[i].len = entries[i].len - mark;
+	}
+	return copy;
+}
