@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "shared/cmd.h"
+#include "shared/released.h"
 
 #define LEN(array)  (sizeof(array) / sizeof(array)[0])
 #define OPTIONS_MAX 64
@@ -36,6 +37,61 @@ find_row(const struct option_set *o, int code)
 	while (row->code != code)
 		row++;
 	return row;
+}
+
+/* ---- abbreviations ---- */
+
+/* Whether `word`, such as `--la=1`, names the option in full or in part. */
+static bool
+fits(const char *word, const struct option *option)
+{
+	size_t len = strcspn(word, "=");
+
+	return strncmp(word, "--", 2) == 0 && len > 2 &&
+	       strncmp(word + 2, option->name, len - 2) == 0;
+}
+
+/* The option that `word` stands for; NULL: none, or it is ambiguous. Of several
+ * that fit, only those of the oldest release count. */
+static const struct option *
+find_long(const struct cmd *c, const struct option_set *o, const char *word)
+{
+	const struct option *option, *found = NULL;
+	size_t rank, oldest = SIZE_MAX;
+
+	for (option = o->longs; option->name != NULL; option++) {
+		if (!fits(word, option))
+			continue;
+		if (strlen(option->name) == strcspn(word + 2, "="))
+			return option;
+		rank = released_rank(c->spec->name, option->name);
+		if (rank < oldest)
+			found = option;
+		else if (rank == oldest && found != NULL &&
+			 found->val != option->val)
+			found = NULL;
+		oldest = rank < oldest ? rank : oldest;
+	}
+	return found;
+}
+
+/* getopt_long(), but with find_long() for what that takes to be ambiguous. */
+static int
+next_option(const struct cmd *c, const struct option_set *o, int argc,
+	    char **argv)
+{
+	int code = getopt_long(argc, argv, o->letters, o->longs, NULL);
+	struct option only[2] = {{.name = NULL}};
+	const struct option *meant;
+
+	if (code != '?' || optopt != 0)
+		return code;
+	meant = find_long(c, o, argv[optind - 1]);
+	if (meant == NULL)
+		return code;
+	only[0] = *meant;
+	optind--;
+	return getopt_long(argc, argv, o->letters, only, NULL);
 }
 
 /* ---- --help ---- */
@@ -390,8 +446,7 @@ complete(struct cmd *c, const struct option_set *o, int argc, char **argv)
 	int option;
 
 	opterr = 0;
-	while ((option = getopt_long(argc, argv, o->letters, o->longs, NULL)) !=
-	       -1) {
+	while ((option = next_option(c, o, argc, argv)) != -1) {
 		if (optarg == NULL || option == '?' || option == ':')
 			continue;
 		row = find_row(o, option);
@@ -521,6 +576,38 @@ data_hint(const struct cmd *c)
 				   : "";
 }
 
+/* Exit if `word` fits any options, of which there are then several. */
+static void
+refuse_ambiguous(const struct cmd *c, const struct option_set *o,
+		 const char *word)
+{
+	char names[OPTIONS_MAX * NAME_BYTES];
+	const struct option *option;
+	size_t len = 0;
+
+	for (option = o->longs; option->name != NULL; option++) {
+		if (fits(word, option) && len < sizeof names)
+			len += (size_t)snprintf(names + len, sizeof names - len,
+						"%s--%s", len != 0 ? ", " : "",
+						option->name);
+	}
+	if (len != 0)
+		cmd_usage(c, "option %.*s is ambiguous: %s%s",
+			  (int)strcspn(word, "="), word, names, data_hint(c));
+}
+
+/* Exit if `word` is the long option of which getopt has complained. */
+static void
+refuse_value(const struct cmd *c, const struct option_set *o, const char *word,
+	     const char *complaint)
+{
+	const struct option *meant = find_long(c, o, word);
+
+	if (meant != NULL && meant->val == optopt)
+		cmd_usage(c, "option --%s %s%s", meant->name, complaint,
+			  data_hint(c));
+}
+
 _Noreturn static void
 refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 {
@@ -532,13 +619,11 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 
 	if (strncmp(word, "--", 2) != 0)
 		cmd_usage(c, "unknown option -%c%s", optopt, data_hint(c));
+	refuse_ambiguous(c, o, word);
 	snprintf(name, sizeof name, "%.*s", (int)strcspn(word + 2, "="),
 		 word + 2);
 	for (i = 0; o->longs[i].name != NULL; i++) {
 		distance = edit_distance(name, o->longs[i].name);
-		/* An abbreviation that fits several names. */
-		if (strncmp(name, o->longs[i].name, strlen(name)) == 0)
-			distance = 1;
 		if (distance < best_distance) {
 			best_distance = distance;
 			best = o->longs[i].name;
@@ -602,14 +687,13 @@ cmd_option(struct cmd *c, int argc, char **argv)
 	}
 	opterr = 0;
 	for (;;) {
-		option = getopt_long(argc, argv, o.letters, o.longs, NULL);
+		option = next_option(c, &o, argc, argv);
+		if (option == ':' || option == '?')
+			refuse_value(c, &o, argv[optind - 1],
+				     option == ':' ? "needs a value"
+						   : "takes no value");
 		if (option == ':')
 			cmd_usage(c, "option %s needs a value%s",
-				  argv[optind - 1], data_hint(c));
-		if (option == '?' && optopt != 0 &&
-		    strncmp(argv[optind - 1], "--", 2) == 0)
-			cmd_usage(c, "option %.*s takes no value%s",
-				  (int)strcspn(argv[optind - 1], "="),
 				  argv[optind - 1], data_hint(c));
 		if (option == '?')
 			refuse_option(c, &o,

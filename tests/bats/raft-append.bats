@@ -34,6 +34,7 @@ printed() { # COUNT: lines of the file indexes
 @test "raft-append: an option may be abbreviated where that is clear" {
 	[ "$(raft-append --vers)" = "$(raft-append --version)" ]
 	run -2 raft-append --ver
+	[ "${lines[0]%% (*}" = 'raft-append: option --ver is ambiguous: --verbose, --version' ]
 }
 
 @test "raft-append: options that contradict each other exit 2" {

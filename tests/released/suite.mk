@@ -2,7 +2,7 @@
 
 # These have samples of the released versions, and are part of `make check'.
 RELEASED = $(patsubst %,tests/released/%,$(if $(SANITIZE),,abi.sh) interface.bats \
-	format.bats format-2.bats version-5.bats kept.bats wrong_sums.bats)
+	abbreviations.bats format.bats format-2.bats version-5.bats kept.bats wrong_sums.bats)
 
 # These run the released programs, which they build from this repository's history.
 MIXED = $(patsubst %,tests/released/%.bats,upgrade encrypt programs workers witness \
