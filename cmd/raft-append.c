@@ -9,7 +9,9 @@
 
 #include "append/input.h"
 #include "append/resume.h"
+#include "append/text.h"
 #include "raftkit_machine.h"
+#include "records/date.h"
 #include "shared/cmd.h"
 #include "shared/progress.h"
 
@@ -163,7 +165,6 @@ fence_cluster(const struct keyed *k)
 /* The limits that members enforce; see raftkit_keys.h. */
 #define LEASE_MIN_MS 3000
 #define LEASE_MAX_MS 3600000
-#define LAST_MS      UINT64_C(253402300799999)
 
 /* A time that is further in the past may be a mistake. */
 #define PAST_MS 60000
@@ -228,7 +229,7 @@ parse_delay(const struct cmd *c, struct keyed *k, int option)
 	}
 	k->later.at_ms = cmd_future_ms(c, "--at", optarg);
 	cmd_format_time(time, k->later.at_ms);
-	if (k->later.at_ms > LAST_MS)
+	if (k->later.at_ms > DATE_LAST_MS)
 		cmd_usage(c, "--at: %s is after the year 9999", optarg);
 	if (k->later.at_ms + PAST_MS < cmd_unix_ms())
 		cmd_note(c, "--at: %s has passed; the entries are due at once",
@@ -402,6 +403,7 @@ struct append {
 	struct resume resume;
 	struct cmd_signals signals;
 	struct input input;
+	struct text_notes notes;
 	struct rk_data *entries;
 	uint64_t taken;   /* Entries read from the input. */
 	bool has_ignored; /* An ignored key was reported. */
@@ -553,6 +555,7 @@ append_all(struct append *a, struct rk_error *err)
 			count = count_empty_input(&a->cmd, a->one == '1');
 		if (count == 0 || a->signals.count > 0)
 			break;
+		text_check(&a->notes, &a->cmd, &a->input, a->entries, count);
 		cmd_progress(&a->cmd, "appending");
 		rc = append(a, count, err);
 		input_progress(&a->input);
@@ -560,7 +563,8 @@ append_all(struct append *a, struct rk_error *err)
 	if (!rc && a->input.error != 0)
 		rc = cmd_error(err, RK_FAILED, a->cmd.done,
 			       "line %" PRIu64 ": read standard input: %s",
-			       a->taken + 1, strerror(a->input.error));
+			       a->input.passed + a->input.passing + 1,
+			       strerror(a->input.error));
 	if (!rc && a->signals.count == 0)
 		rc = resume_end(&a->resume, err);
 	return rc;
@@ -752,6 +756,7 @@ main(int argc, char **argv)
 		   : a.cmd.null ? 0
 				: '\n',
 		   a.is_whole || a.keyed.is_single);
+	a.input.key_separator = a.keyed.keyed.separator;
 	a.input.is_json = a.cmd.json && argv[optind] == NULL;
 	if (a.input.is_json)
 		rk_client_ignore_reserved_keys(a.client, warn_ignored_key, &a);

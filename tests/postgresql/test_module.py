@@ -5,6 +5,7 @@ from __future__ import annotations
 import contextlib
 import os
 import pathlib
+import re
 import shutil
 import socket
 import subprocess
@@ -12,7 +13,8 @@ import threading
 import time
 import unittest
 import uuid
-from typing import Any, Iterator
+from typing import Any, Callable, Iterator
+from unittest import mock
 
 import patroni.dcs
 from patroni.exceptions import DCSError, PatroniFatalException
@@ -37,6 +39,14 @@ def open_dcs(scope: str, name: str, **section: Any) -> Any:
     return raftkit.Raftkit(config)
 
 
+def learned_by(dcs: Any) -> list[str]:
+    deadline = time.monotonic() + PATIENCE_S
+    while not dcs._client._learned and time.monotonic() < deadline:
+        dcs.get_cluster()
+        time.sleep(0.05)
+    return dcs._client._learned
+
+
 def send(request: bytes) -> bytes:
     """To the first member, which closes the connection after its reply."""
     host, port = MEMBERS.split(",")[0].split("/")[-1].split(":")
@@ -47,10 +57,13 @@ def send(request: bytes) -> bytes:
 
 class Gateway:
     """Forwards requests, but withholds those that begin with `holds`, and the
-    replies to those that begin with `loses`. Both wait forever."""
+    replies to those that begin with `loses`. Both wait forever. Other replies
+    pass through `alters`. It hides the members, or clients would bypass it."""
 
     def __init__(self) -> None:
         self.holds = self.loses = b"none"
+        self.hides = b"GET /v1/members"
+        self.alters: Callable[[bytes], bytes] = lambda reply: reply
         self.held: list[bytes] = []
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.endpoint = str(self.listener.getsockname()[1])
@@ -69,13 +82,16 @@ class Gateway:
                 if line.startswith(b"Content-Length:"):
                     size = int(line.split()[1])
             request += line + file.read(size)
+            if request.startswith(self.hides):
+                return
             if request.startswith(self.holds):
                 self.held.append(request)
             elif request.startswith(self.loses):
                 self.loses = b"none"
                 send(request)
             else:
-                client.sendall(send(request))
+                client.sendall(self.alters(send(request)))
+                return
             file.read()
 
 
@@ -158,11 +174,88 @@ class Faults(unittest.TestCase):
         c = open_dcs(self.scope, "c", hosts=[self.gateway.endpoint, MEMBERS])
         self.assertTrue(c.attempt_to_acquire_leader())
 
+    def test_members_are_learned_from_the_cluster(self) -> None:
+        self.gateway.hides = b"none"
+        self.assertEqual(len(learned_by(self.a)), 3)
+        self.gateway.holds = b""
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+
+    def test_a_reload_changes_the_endpoints_but_not_the_cluster(self) -> None:
+        def reload(**section: str) -> None:
+            self.a.reload_config({"loop_wait": 1, "ttl": 600, "raftkit": section,
+                                  "retry_timeout": PATIENCE_S})
+
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        for section in {"hosts": "no:port"}, {"hosts": MEMBERS, "cluster": "other"}:
+            with self.assertLogs(raftkit.logger, "ERROR"):
+                reload(**section)
+            self.assertTrue(self.a._update_leader())
+        self.gateway.holds, cluster = b"", self.a._client._cluster
+        reload(hosts=MEMBERS)
+        self.assertEqual(self.a._client._cluster, cluster)
+        self.assertTrue(self.a._update_leader())
+
     def test_an_unconfirmed_renewal_is_an_error(self) -> None:
         self.assertTrue(self.a.attempt_to_acquire_leader())
         with self.holding(b""):
             self.assertRaises(DCSError, self.a._update_leader)
             self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_a_cut_or_foreign_reply_is_an_error(self) -> None:
+        def proxied(reply: bytes) -> bytes:
+            """Without the last newline, but with a length that fits."""
+            cluster = re.search(rb"Raft-Cluster: .*\n", reply)[0]
+            body = re.search(rb"{.*}", reply)[0]
+            return b"HTTP/1.1 200 OK\r\n%bContent-Length: %d\r\n\r\n%b" % (
+                cluster, len(body), body)
+
+        def alter(reply: bytes) -> bytes:
+            altered.append(reply)
+            return change(reply)
+
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.gateway.alters = alter
+        self.a.set_retry_timeout(0.3)
+        for change in (
+                lambda reply: reply[:-7], proxied,
+                lambda reply: re.sub(rb"(Content-L|Transfer-E).*\n", b"",
+                                     reply.partition(b"\r\n\r\n")[0]),
+                lambda reply: reply.replace(b"Raft-Cluster: ", b"Raft-Cluster: 0"),
+                lambda reply: b"HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n"):
+            altered: list[bytes] = []
+            while not altered:
+                self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_no_thread_is_started_after_the_start(self) -> None:
+        with mock.patch("threading.Thread.start") as start:
+            self.assertTrue(self.b.attempt_to_acquire_leader())
+            self.assertTrue(self.b._update_leader())
+            self.assertTrue(self.b.touch_member({}))
+            version = self.b.get_cluster().leader[0]
+            self.assertTrue(self.b._delete_leader())
+            self.assertTrue(self.b.watch(version, PATIENCE_S))
+        start.assert_not_called()
+
+    def test_any_failure_demotes(self) -> None:
+        self.assertTrue(self.b.attempt_to_acquire_leader())
+        self.b.set_retry_timeout(0.2)
+        for name in "queue.SimpleQueue", "socket.getaddrinfo":
+            with mock.patch(name, side_effect=MemoryError):
+                self.assertRaises(DCSError, self.b.get_cluster)
+                self.assertRaises(DCSError, self.b._update_leader)
+                self.assertFalse(self.b.touch_member({}))
+                self.assertFalse(self.b.set_history_value("[]"))
+        self.b.set_retry_timeout(PATIENCE_S)
+        self.assertTrue(self.b._update_leader())
+
+    def test_abandoned_requests_occupy_no_worker(self) -> None:
+        self.gateway.holds = b"GET /v1/keys/"
+        for count in range(2 * raftkit.WORKERS):
+            with self.a._client.watching("/key", 1, PATIENCE_S, self.a.event):
+                deadline = time.monotonic() + raftkit.LONGEST_WAIT_S - 5
+                while len(self.gateway.held) <= count:
+                    self.assertLess(time.monotonic(), deadline)
+                    time.sleep(0.01)
 
     def test_a_primary_keeps_time_to_step_down(self) -> None:
         self.assertTrue(self.a.attempt_to_acquire_leader())
@@ -198,10 +291,41 @@ class Settings(unittest.TestCase):
                           'token-file = "../token"', encoding)
             self.assert_writes()
 
+    def test_endpoints_are_read_as_the_library_reads_them(self) -> None:
+        table = (SOURCES / "tests/unit/endpoints.inc").read_text()
+        rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
+        self.assertEqual(len(rows), table.count("ROW("))
+        for expected, text in rows:
+            self.use_file(text.encode().decode("unicode_escape"), "latin-1")
+            try:
+                found = raftkit.parse_endpoints(
+                    raftkit.read_settings({})["endpoints"], True)
+            except ValueError:
+                found = ["refused"]
+            self.assertEqual(",".join(found), expected, text)
+
+    def test_a_client_with_some_keys_learns_the_leader(self) -> None:
+        dcs = open_dcs("main", "a", tls=f"{TLS}/limited")
+        self.assertEqual(learned_by(dcs), dcs._client._given)
+
+    def test_a_token_from_any_editor_works(self) -> None:
+        token, path = pathlib.Path("token").read_text().strip(), pathlib.Path("saved")
+        section = {"cacert": f"{TLS}/ca.pem", "token-file": str(path)}
+        self.use_file(f"endpoints = {MEMBERS}")
+        for encoding in "utf-8", "utf-8-sig", "utf-16", "utf-16-be":
+            for text in "{}", "'{}'\r", '\r\n# ü\r\n \r\n "{}" # ours\r\n':
+                path.write_bytes(text.format(token).encode(encoding))
+                self.assertEqual(raftkit.read_token(str(path)), token)
+        self.assert_writes(**section)
+        for data in b"", b"# none\n", b'"open', "\u201ca\u201d".encode(), b"\xff\xfea":
+            path.write_bytes(data)
+            self.assertRaisesRegex(PatroniFatalException, "saved: no", open_dcs,
+                                   "main", "a", **section)
+
     def test_a_wrong_setting_is_named_at_the_start(self) -> None:
         for text, message in (("tsl = x", "line 1"), ("\ntls = 'x", "line 2"),
                               ("tls = /nowhere", "/nowhere/ca.pem"),
-                              ("endpoints = oak", "'oak' is not HOST:PORT"),
+                              ("endpoints = oak:x", "'oak:x' is not HOST:PORT"),
                               ("endpoints = https://oak:1", "https needs"),
                               ("token-file = ../token", "TLS needs")):
             self.use_file(text)
