@@ -100,6 +100,15 @@ set_variables(const struct each_entry *e, struct cmd_task *t)
 	snprintf(t->variables[3], size, "RAFT_AUTHOR=%s", e->author);
 }
 
+void
+each_reserve_variables(void)
+{
+	setenv("RAFT_INDEX", "", 0);
+	setenv("RAFT_KEY", "", 0);
+	setenv("RAFT_TIME", "", 0);
+	setenv("RAFT_AUTHOR", "", 0);
+}
+
 bool
 each_make_task(const struct each_queue *q, size_t from, size_t count,
 	       bool as_lines, struct cmd_task *t)

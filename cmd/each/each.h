@@ -162,6 +162,10 @@ void each_queue_add(struct each_queue *q, const char *key, const char *author,
 void each_queue_clear(struct each_queue *q);
 void each_queue_close(struct each_queue *q);
 
+/* Add the command's variables to the environment. Call this before a thread
+ * starts: to add them later could move the environment while it is read. */
+void each_reserve_variables(void);
+
 /* Make the command's input from the entries [from, from + count): as lines, or
  * a single entry unchanged. The caller closes `t->input`. False: see errno. */
 bool each_make_task(const struct each_queue *q, size_t from, size_t count,

@@ -1,31 +1,50 @@
 /* latest.c - run the command for the newest entry of each key (--latest).
  *
  * The stream of changes only says which key to look at. Its entry may be
- * outdated by then, so the key is read again before each run. */
+ * outdated by then, so the key is read again before each run. A version that
+ * has failed its tries is run again between the changes, until it succeeds or
+ * is outdated. */
 
 #include <errno.h>
 #include <inttypes.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "each/each.h"
+#include "raftkit_follow.h"
 #include "shared/progress.h"
+
+/* Waiting changes come first for this long, and then a failed version. */
+#define TURN_MS 1000
+
+/* A version for which the command has failed. */
+struct version {
+	char *key;
+	rk_index index;
+	unsigned failures;
+	uint64_t due_ms; /* Of its next run. */
+};
 
 struct latest {
 	struct each *each;
-	struct rk_client
-		*client; /* For reading keys; the stream has its own. */
-	enum rk_code rc; /* Of the last such read. */
+	/* For reading keys; the stream has its own. */
+	struct rk_client *client;
+	enum rk_code rc; /* Of the last such read, or of the stream. */
 	struct rk_error err;
 	struct cmd_task task;      /* The environment points to it. */
-	struct cmd_result failure; /* The last one that was not retried. */
+	struct cmd_result failure; /* The last one after all tries. */
 	rk_index last;             /* The last change that was handled. */
 	/* The entries after `last` for which the command has already run. */
 	rk_index *ahead;
 	size_t ahead_count;
+	struct version *failed;
+	size_t failed_count;
 };
+
+/* ---- running the command ---- */
 
 /* Whether the command has run for this entry. Notes that it has from now on. */
 static bool
@@ -84,15 +103,76 @@ is_outdated(struct latest *l, const struct each_entry *entry)
 	       value.index != entry->index;
 }
 
+/* Make the newest entry of the key the one in the queue. False: it has no data,
+ * or see `l->rc`. */
+static bool
+get_newest(struct latest *l, const char *key)
+{
+	struct each_queue *q = &l->each->queue;
+	char author[RK_AUTHOR_BYTES + 1];
+	struct rk_key_value value;
+
+	l->rc = record_get_key(l->client, key, &value, &l->err);
+	if (l->rc || value.data == NULL)
+		return false;
+	rk_client_key_author(l->client, author);
+	each_queue_clear(q);
+	each_queue_add(q, key, author, &value);
+	return true;
+}
+
+/* Schedule another run for the entry in the queue. */
+static void
+postpone(struct latest *l, unsigned failures)
+{
+	const struct each_entry *entry = &l->each->queue.entries[0];
+	char *key = strdup(entry->key);
+
+	l->failed =
+		reallocarray(l->failed, l->failed_count + 1, sizeof *l->failed);
+	if (l->failed == NULL || key == NULL)
+		abort();
+	l->failed[l->failed_count++] = (struct version){
+		.key = key,
+		.index = entry->index,
+		.failures = failures,
+		.due_ms = cmd_now_ms() + each_backoff_ms(failures)};
+}
+
+/* Leave the entry in the queue after its run number `runs`, which ended with
+ * `r`. */
+static void
+conclude(struct latest *l, struct cmd_result r, unsigned runs)
+{
+	const struct each *e = l->each;
+	const struct each_entry *entry = &e->queue.entries[0];
+	char failure[EACH_FAILURE_BYTES];
+	struct record record = {.index = 0};
+
+	if (cmd_result_status(&r) == 0)
+		return;
+	l->failure = r;
+	if (r.error != 0) {
+		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " of %s is not done",
+			 e->command[0], strerror(r.error), entry->index,
+			 entry->key);
+		return;
+	}
+	each_note_failure(&record, r.status);
+	each_describe(&record, failure);
+	cmd_warn(e->cmd, "entry %" PRIu64 " of %s %s; continuing%s",
+		 entry->index, entry->key, failure,
+		 e->is_draining ? "" : ", and trying it again later");
+	if (!e->is_draining)
+		postpone(l, runs);
+}
+
 /* Run the command for the entry in the queue. False: the entry became outdated
  * before its next try. */
 static bool
 run_tries(struct latest *l)
 {
 	struct each *e = l->each;
-	const struct each_entry *entry = &e->queue.entries[0];
-	char failure[EACH_FAILURE_BYTES];
-	struct record record = {.index = 0};
 	struct cmd_result r;
 	unsigned try = 0;
 
@@ -101,64 +181,136 @@ run_tries(struct latest *l)
 		if (WIFSIGNALED(r.status))
 			each_note_interrupted(e, "trying again");
 		cmd_nap(each_backoff_ms(try));
-		if (is_outdated(l, entry))
+		if (is_outdated(l, &e->queue.entries[0]))
 			return false;
 	}
-	if (cmd_result_status(&r) == 0)
-		return true;
-	l->failure = r;
-	each_note_failure(&record, r.status);
-	each_describe(&record, failure);
-	if (r.error != 0)
-		cmd_warn(e->cmd, "%s: %s; entry %" PRIu64 " of %s is not done",
-			 e->command[0], strerror(r.error), entry->index,
-			 entry->key);
-	else
-		cmd_warn(e->cmd, "entry %" PRIu64 " of %s %s; continuing",
-			 entry->index, entry->key, failure);
+	conclude(l, r, try);
 	return true;
+}
+
+/* ---- failed versions ---- */
+
+/* The one that is due first; NULL: there is none. */
+static struct version *
+first_due(const struct latest *l)
+{
+	struct version *first = NULL;
+	size_t i;
+
+	for (i = 0; i < l->failed_count; i++) {
+		if (first == NULL || l->failed[i].due_ms < first->due_ms)
+			first = &l->failed[i];
+	}
+	return first;
+}
+
+/* Run the command for a version that is due, if it is still the newest. */
+static void
+run_due(struct latest *l)
+{
+	struct version *first = first_due(l), v;
+	bool is_newest;
+
+	if (first == NULL || first->due_ms > cmd_now_ms())
+		return;
+	v = *first;
+	is_newest = get_newest(l, v.key) &&
+		    l->each->queue.entries[0].index == v.index;
+	if (l->rc)
+		return;
+	*first = l->failed[--l->failed_count];
+	free(v.key);
+	if (is_newest)
+		conclude(l, each_run_alone(l->each, &l->task), v.failures + 1);
+}
+
+/* ---- changes ---- */
+
+static bool
+may_continue(const struct latest *l)
+{
+	return !l->rc && l->failure.error == 0;
 }
 
 static bool
 on_change(void *user, const struct rk_entry *entry)
 {
 	struct latest *l = user;
-	struct each *e = l->each;
-	char key[RK_KEY_BYTES + 1], author[RK_AUTHOR_BYTES + 1];
-	struct rk_key_value value;
+	const struct each *e = l->each;
+	char key[RK_KEY_BYTES + 1];
 
 	if (entry->type != RK_ENTRY_DATA || entry->index <= l->last ||
 	    !rk_entry_key(entry, key))
 		return true;
 	/* Without --drain, the stream brings the entry that outdates one. */
-	do {
-		l->rc = record_get_key(l->client, key, &value, &l->err);
-		if (l->rc)
-			return false;
-		if (value.data == NULL || check_in(l, value.index))
-			break;
-		rk_client_key_author(l->client, author);
-		each_queue_clear(&e->queue);
-		each_queue_add(&e->queue, key, author, &value);
-	} while (!run_tries(l) && e->is_draining);
-	l->last = entry->index;
-	return l->failure.error == 0;
+	while (get_newest(l, key) && !check_in(l, e->queue.entries[0].index) &&
+	       !run_tries(l) && e->is_draining)
+		continue;
+	if (!l->rc)
+		l->last = entry->index;
+	return may_continue(l);
 }
 
-static enum rk_code
-read_changes(struct latest *l, struct rk_client *client, bool follows,
-	     struct rk_error *err)
+static void
+read_table(struct latest *l, struct rk_client *client)
 {
 	const struct rk_key_read keys = {.key = l->each->key, .latest = true};
-	const struct rk_read what = {.follow = follows};
-	enum rk_code rc;
+	const struct rk_read what = {.follow = false};
+	struct rk_error err;
 
-	l->rc = RK_OK;
-	rc = rk_client_read_keys(client, &what, &keys, on_change, l, err);
-	if (!l->rc)
-		return rc;
-	*err = l->err;
-	return l->rc;
+	if (rk_client_read_keys(client, &what, &keys, on_change, l, &err) &&
+	    !l->rc) {
+		l->err = err;
+		l->rc = err.code;
+	}
+}
+
+/* Wait for a change, until a failed version is due. */
+static void
+wait_for_work(const struct latest *l, const struct rk_follower *f)
+{
+	struct pollfd p = {.fd = rk_follower_fd(f), .events = POLLIN};
+	const struct version *first = first_due(l);
+	uint64_t now_ms = cmd_now_ms();
+
+	if (first == NULL || first->due_ms > now_ms)
+		poll(&p, 1, first != NULL ? (int)(first->due_ms - now_ms) : -1);
+}
+
+static void
+take_changes(struct latest *l, struct rk_follower *f)
+{
+	const uint64_t until_ms = cmd_now_ms() + TURN_MS;
+	struct rk_follow_event event;
+
+	while (may_continue(l) && cmd_now_ms() < until_ms &&
+	       rk_follower_take(f, &event)) {
+		if (event.type == RK_FOLLOW_ENTRY)
+			on_change(l, event.entry);
+		if (event.type == RK_FOLLOW_END) {
+			l->err = *event.error;
+			l->rc = l->err.code;
+		}
+	}
+}
+
+/* Follow until an error. If changes are forgotten before they are read, the
+ * follower delivers the whole table again. */
+static void
+follow(struct latest *l, struct rk_client *client)
+{
+	const struct rk_follower_options options = {
+		.keys = {.key = l->each->key, .latest = true}};
+	struct rk_follower *f = NULL;
+
+	l->rc = rk_follower_open(client, &options, &f, &l->err);
+	while (may_continue(l)) {
+		wait_for_work(l, f);
+		take_changes(l, f);
+		if (may_continue(l))
+			run_due(l);
+	}
+	rk_follower_close(f);
 }
 
 int
@@ -166,18 +318,20 @@ each_latest(struct each *e)
 {
 	struct latest l = {.each = e, .client = cmd_client(e->cmd)};
 	struct rk_client *client = cmd_client(e->cmd);
-	struct rk_error err;
-	enum rk_code rc;
 
-	rc = read_changes(&l, client, false, &err);
-	while (!rc && !e->is_draining && l.failure.error == 0) {
-		rc = read_changes(&l, client, true, &err);
-		if (each_pause_to_reconnect(e, rc, &err))
-			rc = RK_OK;
+	each_reserve_variables();
+	read_table(&l, client);
+	while (may_continue(&l) && !e->is_draining) {
+		follow(&l, client);
+		if (each_pause_to_reconnect(e, l.rc, &l.err))
+			l.rc = RK_OK;
 	}
 	rk_client_close(client);
 	rk_client_close(l.client);
 	each_queue_close(&e->queue);
 	free(l.ahead);
-	return !rc ? cmd_result_status(&l.failure) : cmd_fail(e->cmd, &err);
+	while (l.failed_count > 0)
+		free(l.failed[--l.failed_count].key);
+	free(l.failed);
+	return !l.rc ? cmd_result_status(&l.failure) : cmd_fail(e->cmd, &l.err);
 }

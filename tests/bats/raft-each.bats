@@ -322,6 +322,49 @@ finish_after_kills() {
 	wait "$worker" || [ "$?" -eq 143 ]
 }
 
+@test "raft-each --latest: runs a failed version again while it is the newest, and other keys meanwhile" {
+	has_failed() { # VERSION COUNT
+		[ "$(grep -cx "$1" "$OUT.failed")" -ge "$2" ]
+	}
+	cluster_start 1
+	raft-append -K= a=a1 b=b1
+	start_worker --latest --tries=2 -- sh -c 'version=$(cat)
+		[ "$RAFT_KEY" != c ] && [ ! -e "$OUT.mended" ] &&
+			echo "$version" >>"$OUT.failed" && exit 1
+		echo "$version" >>"$OUT"'
+	wait_for has_failed a1 3
+	raft-append -K= b=b2 c=c1
+	wait_for grep -x c1 "$OUT"
+	touch "$OUT.mended"
+	wait_for grep -x a1 "$OUT"
+	wait_for grep -x b2 "$OUT"
+	raft-append -k c c2
+	wait_for grep -x c2 "$OUT"
+	kill "$worker"
+	[ "$(sort "$OUT" | xargs)" = 'a1 b2 c1 c2' ]
+}
+
+@test "raft-each --latest: goes on when changes were forgotten before it read them" {
+	cluster_start 1
+	raft-append -K= a=a1 b=b1
+	start_worker --latest -- sh -c 'echo "$(cat)" >>"$OUT"'
+	wait_for grep -x b1 "$OUT"
+	raft-append -k a a2
+	wait_for grep -x a2 "$OUT"
+	# Without its connection, the worker gets nothing while it is stopped.
+	kill -STOP "$worker"
+	raft-cluster kill 1
+	raft-cluster restart 1
+	raft-append -k a a3
+	raft-forget --yes --before="$(raft-append plain)"
+	kill -CONT "$worker"
+	wait_for grep -x a3 "$OUT"
+	raft-append -k b b2
+	wait_for grep -x b2 "$OUT"
+	kill "$worker"
+	[ "$(xargs <"$OUT")" = 'a1 b1 a2 a3 b2' ]
+}
+
 @test "raft-each: what a group has not done is not forgotten, unless forced" {
 	local before
 	cluster_start 1
