@@ -1,7 +1,6 @@
 /* begin.c - record what a new group works on, and where it begins. */
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "each/each.h"
 
@@ -19,17 +18,6 @@ struct search {
 };
 
 static bool
-is_selected(const char *pattern, const char *key)
-{
-	size_t len = pattern != NULL ? strcspn(pattern, "*") : 0;
-
-	if (len == 0)
-		return key[0] != '@' && (pattern == NULL || key[0] != '\0');
-	return pattern[len] == '*' ? strncmp(key, pattern, len) == 0
-				   : strcmp(key, pattern) == 0;
-}
-
-static bool
 on_original(void *user, const struct rk_entry *entry)
 {
 	struct search *s = user;
@@ -39,7 +27,7 @@ on_original(void *user, const struct rk_entry *entry)
 		key[0] = '\0';
 	if (entry->type == RK_ENTRY_DATA && entry->index < s->kept &&
 	    (s->oldest == 0 || entry->index < s->oldest) &&
-	    is_selected(s->each->key, key) && each_is_work(s->each, key))
+	    record_is_selected(s->each->key, key) && each_is_work(s->each, key))
 		s->oldest = entry->index;
 	return true;
 }

@@ -83,8 +83,17 @@ each_queue_close(struct each_queue *q)
 
 /* ---- a single run ---- */
 
+/* The author of all `count` entries; "" if they have several. */
+static const char *
+common_author(const struct each_entry *e, size_t count)
+{
+	while (count > 1 && strcmp(e[count - 1].author, e->author) == 0)
+		count--;
+	return count == 1 ? e->author : "";
+}
+
 static void
-set_variables(const struct each_entry *e, struct cmd_task *t)
+set_variables(const struct each_entry *e, size_t count, struct cmd_task *t)
 {
 	const size_t size = sizeof t->variables[0];
 	time_t seconds = (time_t)(e->time_ms / 1000);
@@ -97,7 +106,8 @@ set_variables(const struct each_entry *e, struct cmd_task *t)
 	snprintf(t->variables[1], size, "RAFT_KEY=%s", e->key);
 	snprintf(t->variables[2], size, "RAFT_TIME=%s.%03uZ", time,
 		 (unsigned)(e->time_ms % 1000));
-	snprintf(t->variables[3], size, "RAFT_AUTHOR=%s", e->author);
+	snprintf(t->variables[3], size, "RAFT_AUTHOR=%s",
+		 common_author(e, count));
 }
 
 void
@@ -119,7 +129,7 @@ each_make_task(const struct each_queue *q, size_t from, size_t count,
 	size_t at = 0;
 	ssize_t n;
 
-	set_variables(e, t);
+	set_variables(e, count, t);
 	t->input = memfd_create("entry", MFD_CLOEXEC);
 	for (; t->input >= 0 && at < len; at += (size_t)n) {
 		n = write(t->input, q->data + e->at + at, len - at);

@@ -16,6 +16,7 @@ struct failed {
 	const struct cmd *cmd;
 	struct rk_client *client;
 	const char *group;
+	char pattern[RK_KEY_BYTES + 2]; /* Its -k; "": none, or not known. */
 	struct table table;
 	size_t count; /* Of the jobs that were retried or dropped. */
 };
@@ -73,36 +74,75 @@ or_null(const char *text)
 	return text[0] != '\0' ? text : NULL;
 }
 
+/* A copy of the data that outlasts the client's next call; or NULL. */
+static void *
+copy_data(const struct rk_key_value *value)
+{
+	void *data;
+
+	if (value->data == NULL)
+		return NULL;
+	data = malloc(value->len + 1);
+	if (data == NULL)
+		abort();
+	return memcpy(data, value->data, value->len);
+}
+
+static void
+print_row(struct table *t, const struct rk_key_value *job,
+	  const struct record *r, const char *key)
+{
+	char time[CMD_TIME_BYTES], reason[32];
+
+	cmd_format_time(time, job->time_ms);
+	table_number(t, "index", "INDEX", 5, job->index);
+	table_text(t, "time", "TIME", -4, job->data != NULL ? time : NULL);
+	table_text(t, "host", "HOST", -4, or_null(r->host));
+	table_text(t, "reason", "REASON", -6,
+		   describe(r, reason, sizeof reason));
+	table_number(t, "status", NULL, 0,
+		     r->end == RECORD_STATUS ? (uint64_t)r->number
+					     : TABLE_NONE);
+	table_number(t, "signal", NULL, 0,
+		     r->end == RECORD_SIGNAL ? (uint64_t)r->number
+					     : TABLE_NONE);
+	table_text(t, "key", NULL, 0, or_null(key));
+	print_data(t, job);
+	table_text(t, "message", "MESSAGE", -7, or_null(r->message));
+	table_end_row(t);
+}
+
 static enum rk_code
 print_job(struct failed *f, struct record_row row, struct rk_error *err)
 {
-	char time[CMD_TIME_BYTES], reason[32];
-	struct table *t = &f->table;
-	struct rk_key_value value;
+	struct record_origin origin = {.key = ""};
+	enum rk_code rc = RK_OK;
+	struct rk_key_value job;
 	struct record_keys k;
 	struct record r;
+	void *data;
 
 	record_keys(&k, f->group, row.job);
 	if (record_get(f->client, k.record, &r, err) ||
-	    record_get_key(f->client, k.failed, &value, err))
+	    record_get_key(f->client, k.failed, &job, err))
 		return err->code;
-	if (value.index == 0)
+	if (job.index == 0)
 		return RK_OK;
-	cmd_format_time(time, value.time_ms);
-	table_number(t, "index", "INDEX", 5, row.job);
-	table_text(t, "time", "TIME", -4, value.data != NULL ? time : NULL);
-	table_text(t, "host", "HOST", -4, or_null(r.host));
-	table_text(t, "reason", "REASON", -6,
-		   describe(&r, reason, sizeof reason));
-	table_number(t, "status", NULL, 0,
-		     r.end == RECORD_STATUS ? (uint64_t)r.number : TABLE_NONE);
-	table_number(t, "signal", NULL, 0,
-		     r.end == RECORD_SIGNAL ? (uint64_t)r.number : TABLE_NONE);
-	table_text(t, "key", NULL, 0, or_null(r.key));
-	print_data(t, &value);
-	table_text(t, "message", "MESSAGE", -7, or_null(r.message));
-	table_end_row(t);
-	return RK_OK;
+	job.index = row.job;
+	job.data = data = copy_data(&job);
+	/* Only JSON has the key. */
+	if (f->table.is_json && r.key[0] != '\0')
+		rc = record_find_origin(f->client, or_null(f->pattern), &r,
+					&job, &origin, err);
+	/* A client that lacks the group's keys cannot tell. */
+	if (rc == RK_DENIED)
+		rc = RK_OK;
+	if (origin.kind == RECORD_ERASED && data != NULL)
+		origin.key[0] = '\0';
+	if (!rc)
+		print_row(&f->table, &job, &r, origin.key);
+	free(data);
+	return rc;
 }
 
 /* Copy the job to its retry key. RK_ABSENT: somebody else was faster. */
@@ -124,10 +164,7 @@ copy_job(struct failed *f, const struct record_keys *k, struct record_row row,
 			 row.job);
 	if (value.data == NULL)
 		return RK_ABSENT;
-	data = malloc(value.len + 1);
-	if (data == NULL)
-		abort();
-	memcpy(data, value.data, value.len);
+	data = copy_data(&value);
 	snprintf(only_if, sizeof only_if, "0\n%s=%" PRIu64, k->failed,
 		 row.index);
 	rc = cmd_place_put_key(f->client, k->retry, only_if,
@@ -229,6 +266,26 @@ check_group(const struct failed *f, struct rk_error *err)
 			 "there is no group %s", f->group);
 }
 
+/* Fill `f->pattern`, if the client may know it. */
+static enum rk_code
+find_pattern(struct failed *f, struct rk_error *err)
+{
+	static const char option[] = "-k ";
+	const size_t skip = strlen(option);
+	struct rk_key_value selection;
+	char key[RECORD_KEY_BYTES];
+	enum rk_code rc;
+
+	snprintf(key, sizeof key, KEY_CHOICES "%s", f->group);
+	rc = record_get_key(f->client, key, &selection, err);
+	if (!rc && selection.len > skip &&
+	    memcmp(selection.data, option, skip) == 0)
+		snprintf(f->pattern, sizeof f->pattern, "%.*s",
+			 (int)(selection.len - skip),
+			 (const char *)selection.data + skip);
+	return rc == RK_DENIED ? RK_OK : rc;
+}
+
 int
 failed_run(const struct cmd *c, const char *group, enum failed_action action,
 	   const rk_index *jobs, size_t count)
@@ -255,6 +312,8 @@ failed_run(const struct cmd *c, const char *group, enum failed_action action,
 		rc = check_group(&f, &err);
 	if (!rc && count > 0)
 		rc = select_jobs(&f, &list, jobs, count, &err);
+	if (!rc && c->json)
+		rc = find_pattern(&f, &err);
 	for (i = 0; !rc && i < list.count; i++)
 		rc = actions[action](&f, list.rows[i], &err);
 	if (action == FAILED_LIST)

@@ -98,6 +98,69 @@ record_put(struct rk_client *client, const char *key, const char *only_if,
 				 err);
 }
 
+/* ---- the job's own entry ---- */
+
+bool
+record_is_selected(const char *pattern, const char *key)
+{
+	size_t len = pattern != NULL ? strcspn(pattern, "*") : 0;
+
+	if (len == 0)
+		return key[0] != '@' && (pattern == NULL || key[0] != '\0');
+	return pattern[len] == '*' ? strncmp(key, pattern, len) == 0
+				   : strcmp(key, pattern) == 0;
+}
+
+struct comparison {
+	const struct rk_key_value *job;
+	struct record_origin *origin;
+};
+
+static bool
+on_origin(void *user, const struct rk_entry *entry)
+{
+	const struct comparison *c = user;
+	const struct rk_key_value *job = c->job;
+	struct record_origin *o = c->origin;
+	bool is_erased = entry->type == RK_ENTRY_GONE;
+
+	if (!is_erased && job->data != NULL &&
+	    (entry->len != job->len ||
+	     memcmp(entry->data, job->data, job->len) != 0))
+		return false;
+	o->kind = is_erased ? RECORD_ERASED : RECORD_SAME;
+	if (!rk_entry_key(entry, o->key))
+		o->key[0] = '\0';
+	rk_entry_author(entry, o->author);
+	o->time_ms = entry->time_ms;
+	return false;
+}
+
+enum rk_code
+record_find_origin(struct rk_client *client, const char *pattern,
+		   const struct record *r, const struct rk_key_value *job,
+		   struct record_origin *origin, struct rk_error *err)
+{
+	const struct rk_read what = {.from = (int64_t)job->index,
+				     .to = job->index,
+				     .types = 1U << RK_ENTRY_DATA |
+					      1U << RK_ENTRY_GONE};
+	const struct rk_key_read keys = {.key = pattern};
+	struct comparison c = {job, origin};
+	enum rk_code rc;
+
+	*origin = (struct record_origin){.kind = RECORD_OTHER};
+	rc = rk_client_read_keys(client, &what, &keys, on_origin, &c, err);
+	if (rc != RK_ABSENT)
+		return rc;
+	origin->kind = RECORD_FORGOTTEN;
+	if (record_is_selected(pattern, r->key)) {
+		memcpy(origin->key, r->key, sizeof origin->key);
+		origin->time_ms = r->time_ms;
+	}
+	return RK_OK;
+}
+
 /* ---- any of the keys ---- */
 
 enum rk_code

@@ -7,6 +7,7 @@
 #ifndef EACH_RECORD_H
 #define EACH_RECORD_H
 
+#include "raftkit_authors.h"
 #include "records/group_key.h"
 #include "shared/guard.h"
 
@@ -61,6 +62,32 @@ RK_CHECKED enum rk_code record_get(struct rk_client *client, const char *key,
 RK_CHECKED enum rk_code record_put(struct rk_client *client, const char *key,
 				   const char *only_if, const struct record *r,
 				   struct rk_error *err);
+
+/* ---- the job's own entry ---- */
+
+/* Whether `pattern`, as for -k, selects an entry; `key` is "" for none. */
+bool record_is_selected(const char *pattern, const char *key);
+
+/* What is known of the entry from which the data of a job were copied. */
+struct record_origin {
+	enum {
+		RECORD_SAME,   /* It has these data. */
+		RECORD_OTHER,  /* It has others, or is no job of the group. */
+		RECORD_ERASED, /* It is a job, but has no data. */
+		RECORD_FORGOTTEN, /* The key and the time are the record's. */
+	} kind;
+	char key[RK_KEY_BYTES + 1];       /* "": none, or not known. */
+	char author[RK_AUTHOR_BYTES + 1]; /* Likewise. */
+	uint64_t time_ms;                 /* 0: not known. */
+};
+
+/* Clients can write the keys of a job, so these prove nothing. Compare `job`
+ * with the entry `job->index`, if the group's `pattern` selects that. The data
+ * must not be those of the client's last call; NULL: they were erased. */
+RK_CHECKED enum rk_code
+record_find_origin(struct rk_client *client, const char *pattern,
+		   const struct record *r, const struct rk_key_value *job,
+		   struct record_origin *origin, struct rk_error *err);
 
 /* ---- any of the keys ---- */
 

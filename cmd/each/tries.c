@@ -334,48 +334,43 @@ is_taken(struct each *e, const struct record *r, bool *is, struct rk_error *err)
 	return RK_OK;
 }
 
-struct original {
-	struct record *record;
-	char author[RK_AUTHOR_BYTES + 1];
-	bool is_erased;
-};
-
-static bool
-on_original(void *user, const struct rk_entry *entry)
+/* Give the job in the queue the key, time and author of its original entry, if
+ * it has the data of that. The writer of the retry key is not their author:
+ * --retry copies whatever a client has put among the failed jobs. */
+static enum rk_code
+restore_origin(struct each *e, struct record_origin *origin,
+	       struct rk_error *err)
 {
-	struct original *o = user;
-	struct record *r = o->record;
+	struct each_entry *entry = &e->queue.entries[0];
+	const struct rk_key_value job = {.index = entry->index,
+					 .data = e->queue.data,
+					 .len = entry->len};
 
-	o->is_erased = entry->type == RK_ENTRY_GONE;
-	rk_entry_author(entry, o->author);
-	r->time_ms = entry->time_ms;
-	if (!rk_entry_key(entry, r->key))
-		r->key[0] = '\0';
-	return false;
+	if (record_find_origin(e->hold.lease.client, e->key, &e->record, &job,
+			       origin, err))
+		return err->code;
+	memcpy(entry->key, origin->key, sizeof entry->key);
+	memcpy(entry->author, origin->author, sizeof entry->author);
+	if (origin->time_ms != 0)
+		entry->time_ms = origin->time_ms;
+	if (origin->kind == RECORD_OTHER)
+		cmd_warn(e->cmd,
+			 "job %" PRIu64 " is not a copy of an entry of the "
+			 "group; it has no key and no author",
+			 entry->index);
+	return RK_OK;
 }
 
-/* Put the job into the queue, with the key, time and author of its original
- * entry. RK_ABSENT: it does not wait any more. */
+/* Put the job into the queue. RK_ABSENT: it does not wait any more. */
 static enum rk_code
 fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 {
-	const struct rk_read what = {.from = (int64_t)row.job,
-				     .to = row.job,
-				     .types = 1U << RK_ENTRY_DATA |
-					      1U << RK_ENTRY_GONE};
-	const struct rk_key_read keys = {
-		.key = e->record.key[0] != '\0' ? e->record.key : NULL};
-	struct original original = {.record = &e->record};
 	struct rk_client *client = e->hold.lease.client;
 	struct rk_key_value failed, retry;
-	struct record *r = &e->record;
+	struct record_origin origin;
 	enum rk_code rc;
 
-	/* A record has no author, and older workers write none at all. */
-	rc = rk_client_read_keys(client, &what, &keys, on_original, &original,
-				 err);
-	if ((rc && rc != RK_ABSENT) ||
-	    record_get_key(client, e->keys.failed, &failed, err))
+	if (record_get_key(client, e->keys.failed, &failed, err))
 		return err->code;
 	if (failed.index < row.index &&
 	    record_delete_key(client, e->keys.failed, failed.index, err))
@@ -384,16 +379,16 @@ fetch_retry(struct each *e, struct record_row row, struct rk_error *err)
 		return err->code;
 	if (retry.index != row.index)
 		return RK_ABSENT;
-	if (failed.index > row.index || retry.data == NULL ||
-	    original.is_erased) {
-		rc = record_delete_key(client, e->keys.retry, row.index, err);
-		return rc ? rc : RK_ABSENT;
+	if (failed.index < row.index && retry.data != NULL) {
+		retry.index = row.job;
+		each_queue_clear(&e->queue);
+		each_queue_add(&e->queue, "", "", &retry);
+		rc = restore_origin(e, &origin, err);
+		if (rc || origin.kind != RECORD_ERASED)
+			return rc;
 	}
-	retry.index = row.job;
-	retry.time_ms = r->time_ms != 0 ? r->time_ms : retry.time_ms;
-	each_queue_clear(&e->queue);
-	each_queue_add(&e->queue, r->key, original.author, &retry);
-	return RK_OK;
+	rc = record_delete_key(client, e->keys.retry, row.index, err);
+	return rc ? rc : RK_ABSENT;
 }
 
 /* Write the position unchanged. Otherwise a group that works through such jobs

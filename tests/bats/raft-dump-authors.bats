@@ -116,3 +116,43 @@ prints() { # WORDS ARG...
 	raft-each --latest -k own --drain -- "${job[@]}"
 	[ "$(paste -sd ' ' authors)" = 'alice bob bob alice' ]
 }
+
+@test "raft-each: data that a client has put among the failed jobs get no key or author of another entry" {
+	# shellcheck disable=SC2016 # For that shell.
+	local job=(sh -c 'echo "$RAFT_AUTHOR:$RAFT_KEY:$(cat)"') conf own
+	put() { # KEY DATA
+		get "/v1/keys/$1?reserved=1" -f -X PUT -d "$2"
+	}
+	record() { # INDEX KEY
+		put "@each-job/g/$1" $'status 1 failed=1 lost=0 stopped=0 retry=0 time=1\n\n\n'"$2"
+	}
+	retried() {
+		raft-each -g g --retry
+		raft-each -k conf -g g --drain -- "${job[@]}" | xargs
+	}
+	conf=$(raft-dump -k conf --by=alice --format=%i) own=$(raft-dump -k own --format=%i)
+	raft-each -k conf -g g --drain -- false
+	# Other data than the original's, and an original that is no job.
+	as alice2 -k "g/failed/$conf" forged
+	as alice2 -k "g/failed/$own" a3
+	record "$own" own
+	[ "$(raft-each -g g --failed -J | jq -r .key | xargs)" = 'null conf null' ]
+	[ "$(retried)" = '::forged bob:conf:b1 ::a3' ]
+	put "@each-retry/g/$own" forged
+	[ "$(retried)" = ::forged ]
+	[ "$(raft-dump -k '@each-job/*' --raw | grep -cx own)" = 1 ]
+
+	raft-forget --yes -q --before="$((own + 1))"
+	as alice2 -k "g/failed/$own" forged
+	record "$own" own
+	[ "$(raft-each -g g --failed -J | jq -r .key)" = null ]
+	[ "$(retried)" = ::forged ]
+}
+
+@test "raft-each: a batch has an author only if all its entries have the same" {
+	# shellcheck disable=SC2016 # For that shell.
+	local job=(sh -c 'echo "$RAFT_AUTHOR:$(xargs)"')
+	as bob -k conf b2 b3
+	run -0 raft-each -k conf -g g --drain --batch=2 -- "${job[@]}"
+	[ "$output" = $':a2 b1\nbob:b2 b3' ]
+}
