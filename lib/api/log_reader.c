@@ -489,25 +489,36 @@ has_wanted_key(const struct log_reader *reader, const struct line *line)
 	       key_pattern_has(&reader->pattern, key, line_key(line, key));
 }
 
-/* Write an entry if it is wanted. `is_row`: the table of keys points to it. */
-static void
-emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
-     bool is_row, struct bytes *out)
+/* `is_row`: the table of keys points to the entry. */
+static bool
+is_wanted(const struct log_reader *reader, const struct line *line, bool is_row)
 {
 	if ((reader->types & 1U << line->type) == 0)
-		return;
+		return false;
 	if (line->repeat != 0 && !reader->repeats && !is_row)
-		return;
+		return false;
 	if (line->time_ms < reader->times.first_ms ||
 	    line->time_ms > reader->times.last_ms)
-		return;
+		return false;
 	if (reader->by[0] != '\0' && !author_pattern_has(reader->by, line->by))
-		return;
-	if (reader->has_pattern ? !has_wanted_key(reader, line)
-				: line_is_reserved(line) && !reader->repeats)
-		return;
-	if (reader->rights != NULL && !rights_have_line(reader->rights, line))
-		return;
+		return false;
+	return reader->has_pattern ? has_wanted_key(reader, line)
+				   : !line_is_reserved(line) || reader->repeats;
+}
+
+/* Write an entry if it is wanted, and the client may read it. */
+static enum rk_code
+emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
+     bool is_row, struct bytes *out, struct rk_error *err)
+{
+	enum rk_code rc = RK_OK;
+
+	if (!is_wanted(reader, line, is_row))
+		return RK_OK;
+	if (reader->rights != NULL)
+		rc = rights_allow_line(reader->node, reader->rights, line, err);
+	if (rc)
+		return rc == RK_DENIED ? RK_OK : rc;
 	if (reader->raw) {
 		if (line->type != RK_ENTRY_GONE)
 			line_decode_data(line, out);
@@ -516,6 +527,7 @@ emit(struct log_reader *reader, const uint8_t *text, const struct line *line,
 		put_line(reader, text, line, is_row, out);
 	}
 	reader->remaining--;
+	return RK_OK;
 }
 
 /* Read the next piece of the history, up to `stop`, and write its wanted
@@ -540,7 +552,8 @@ read_piece(struct log_reader *reader, rk_index stop, struct bytes *piece,
 				err, RK_CORRUPT,
 				"history: no entries from index %" PRIu64 " on",
 				reader->next);
-		emit(reader, piece->data + at, &line, false, out);
+		if (emit(reader, piece->data + at, &line, false, out, err))
+			return err->code;
 		reader->next = line.index + 1;
 	}
 	return RK_OK;
@@ -577,10 +590,10 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	     rows++) {
 		if (line_cursor_read(&reader->cursor, reader->node,
 				     list->entries[0].at, is_near(list), &line,
-				     &text, err))
+				     &text, err) ||
+		    emit(reader, text, &line, true, out, err))
 			return err->code;
 		key_list_pop(list, &ignored);
-		emit(reader, text, &line, true, out);
 	}
 	return RK_OK;
 }
@@ -615,8 +628,8 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 		rc = read_piece(reader, stop, &piece, out, &err);
 		scanned += piece.len;
 	}
-	/* scrub.c reports damage, once. */
-	if (rc && rc != RK_CORRUPT)
+	/* scrub.c reports damage, once. A missing table of keys is no fault. */
+	if (rc && rc != RK_CORRUPT && rc != RK_NO_LEADER)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);
 	bytes_close(&piece);
 	return !rc;

@@ -436,12 +436,8 @@ reply_entry(struct node *n, const struct read *read, const struct line *line,
 	struct bytes data = {0};
 
 	if (read->reader.rights != NULL &&
-	    !rights_have_line(read->reader.rights, line)) {
-		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
-			      "entry %" PRIu64 " has none of the client's keys",
-			      read->reader.next);
+	    !rights_check_entry(n, r, read->reader.rights, line))
 		return;
-	}
 	if (row != NULL)
 		reply_add_tag(r, row->index);
 	if (row != NULL && row->ttl_ms != 0)

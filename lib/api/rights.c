@@ -2,12 +2,16 @@
 
 #include "api/rights.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "api/group_list.h"
+#include "base/error.h"
 #include "base/later.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
+#include "node/key_table.h"
 #include "node/reply.h"
 #include "tls/secret.h"
 
@@ -121,31 +125,92 @@ rights_have_key(const char *patterns, struct slice key)
 	return key.len != 0 && !is_kept(key) && have(patterns, key, EXTENT_KEY);
 }
 
-static bool
-have_key_of(const char *patterns, const struct line *line)
-{
-	char key[LIMIT_KEY_BYTES + 1];
+/* ---- the jobs of groups ---- */
 
-	return line->key.len != 0 &&
-	       rights_have_key(patterns, (struct slice){(const uint8_t *)key,
-							line_key(line, key)});
+/* Whether a pattern that matches `key` is meant for the keys of jobs. */
+static bool
+names_job(const char *patterns, struct slice key)
+{
+	struct slice one;
+	const char *p;
+
+	for (p = patterns; *p != '\0'; p += one.len + 1) {
+		one = (struct slice){(const uint8_t *)p, strcspn(p, "\n")};
+		if (pattern_has(one, key, EXTENT_KEY) &&
+		    (*p == KEY_RESERVED || memmem(p, one.len, KEY_FAILED,
+						  strlen(KEY_FAILED)) != NULL))
+			return true;
+	}
+	return false;
 }
 
-bool
-rights_have_line(const char *patterns, const struct line *line)
+/* The prefix web/ matches the keys in which the group web keeps its jobs, but
+ * their data come from the keys that the group works on. RK_DENIED: `key` is
+ * such a key, and the client has neither the group nor all of those keys.
+ * `*job` then names the group. */
+static enum rk_code
+allow_job(struct node *n, const char *patterns, struct slice key,
+	  struct group_key *job, struct rk_error *err)
 {
+	char why[KEY_TABLE_WHY_BYTES];
+	struct selection s;
+	struct slice name;
+	struct group g;
+	bool is_known;
+
+	key = final_key(key);
+	if (!group_key_parse(key.data, key.len, job))
+		return RK_OK;
+	name = (struct slice){(const uint8_t *)job->group, job->group_len};
+	if (have(patterns, name, EXTENT_KEY) || names_job(patterns, key))
+		return RK_OK;
+	if (key_table(n) == NULL)
+		return error_set(err, RK_NO_LEADER, "%s",
+				 key_table_why(n, why));
+	if (!group_list_find(key_table(n), name, &g))
+		return RK_OK;
+	if (group_list_selection(n, &g, &s, &is_known, err))
+		return err->code;
+	return is_known && !s.has_unkeyed &&
+			       have(patterns, slice_of(s.keys.text),
+				    s.keys.is_prefix ? EXTENT_ALL : EXTENT_KEY)
+		       ? RK_OK
+		       : RK_DENIED;
+}
+
+/* ---- lines ---- */
+
+static enum rk_code
+allow_key_of(struct node *n, const char *patterns, const struct line *line,
+	     struct rk_error *err)
+{
+	char text[LIMIT_KEY_BYTES + 1];
+	struct slice key = {(const uint8_t *)text, 0};
+	struct group_key ignored;
+
+	if (line->key.len != 0)
+		key.len = line_key(line, text);
+	if (key.len == 0 || !rights_have_key(patterns, key))
+		return RK_DENIED;
+	return allow_job(n, patterns, key, &ignored, err);
+}
+
+enum rk_code
+rights_allow_line(struct node *n, const char *patterns, const struct line *line,
+		  struct rk_error *err)
+{
+	enum rk_code rc = RK_DENIED;
 	struct bytes data = {0};
 	struct line original;
-	bool has;
 
 	if (line->type != RK_ENTRY_DATA || !older_copy_has_key(line))
-		return have_key_of(patterns, line);
+		return allow_key_of(n, patterns, line, err);
 	line_decode_data(line, &data);
-	has = older_copy_decode(line, (struct slice){data.data, data.len},
-				&original) &&
-	      have_key_of(patterns, &original);
+	if (older_copy_decode(line, (struct slice){data.data, data.len},
+			      &original))
+		rc = allow_key_of(n, patterns, &original, err);
 	bytes_close(&data);
-	return has;
+	return rc;
 }
 
 /* ---- refusals ---- */
@@ -182,12 +247,41 @@ refuse(struct node *n, struct inbound_request *r, const struct who *client,
 	bytes_close(&hint);
 }
 
+static void
+postpone(struct node *n, struct inbound_request *r, const struct rk_error *why)
+{
+	reply_problem(n, r, PROBLEM_NO_LEADER,
+		      "try again, or ask another member", "%s", why->text);
+}
+
+/* A witness knows no groups. It passes the request on to a member that does. */
+static bool
+check_job(struct node *n, struct inbound_request *r, const struct who *client,
+	  struct slice key)
+{
+	struct group_key job;
+	struct rk_error err;
+	enum rk_code rc;
+
+	if (n->settings.witness != 0)
+		return true;
+	rc = allow_job(n, client->keys, key, &job, &err);
+	if (rc == RK_DENIED)
+		refuse(n, r, client,
+		       (struct slice){(const uint8_t *)job.group,
+				      job.group_len},
+		       false);
+	else if (rc)
+		postpone(n, r, &err);
+	return !rc;
+}
+
 bool
 rights_check_key(struct node *n, struct inbound_request *r,
 		 const struct who *client, struct slice key)
 {
 	if (rights_have_key(client->keys, key))
-		return true;
+		return check_job(n, r, client, key);
 	key = final_key(key);
 	if (key.len == 0 || is_kept(key))
 		reply_problem(n, r, PROBLEM_OTHER_KEYS, "name one of its keys",
@@ -197,6 +291,22 @@ rights_check_key(struct node *n, struct inbound_request *r,
 	else
 		refuse(n, r, client, key, false);
 	return false;
+}
+
+bool
+rights_check_entry(struct node *n, struct inbound_request *r,
+		   const char *patterns, const struct line *line)
+{
+	struct rk_error err;
+	enum rk_code rc = rights_allow_line(n, patterns, line, &err);
+
+	if (rc == RK_DENIED)
+		reply_problem(n, r, PROBLEM_OTHER_KEYS, NULL,
+			      "entry %" PRIu64 " has none of the client's keys",
+			      line->index);
+	else if (rc)
+		postpone(n, r, &err);
+	return !rc;
 }
 
 bool

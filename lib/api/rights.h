@@ -11,13 +11,24 @@
 #include "base/line.h"
 #include "node/node.h"
 
+/* Whether the patterns match. The other calls also keep a client from the jobs
+ * of a group that is not its own. */
 bool rights_have_key(const char *patterns, struct slice key);
-bool rights_have_line(const char *patterns, const struct line *line);
+
+/* RK_DENIED, without a text: the client must not read this entry. Any other
+ * error: this member cannot tell at present. */
+RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,
+					  const struct line *line,
+					  struct rk_error *err);
 
 /* Whether `client`, which is limited, has this key; an empty one stands for an
  * entry without a key. If not, answer `r` with the pattern that is missing. */
 bool rights_check_key(struct node *n, struct inbound_request *r,
 		      const struct who *client, struct slice key);
+
+/* The same for a read of one entry. */
+bool rights_check_entry(struct node *n, struct inbound_request *r,
+			const char *patterns, const struct line *line);
 
 /* The same for a read of the keys `wanted`: it must have some of them, or with
  * `needs_all` all. */

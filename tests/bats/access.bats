@@ -368,6 +368,40 @@ lacks() { # STATUS PATTERN COMMAND [ARG...]
 	[[ $output == *"cannot use entries without a key"* ]]
 }
 
+@test "access: a prefix does not give the failed jobs of a group of that name" {
+	local at one two key
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 1
+	at=https://${RAFT_ENDPOINTS#*://}
+	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
+	raft-cert -q client "$RAFT_TLS" group --keys='web,web/*'
+	raft-cert -q client "$RAFT_TLS" source --keys='db/*,web/*'
+	raft-cert -q client "$RAFT_TLS" named --keys='web/failed/*'
+	# Without a group, this is a key like any other.
+	web raft-append -k web/failed/1 mine
+	[ "$(web raft-dump --raw)" = mine ]
+	one=$(raft-append -k db/pay secret1) two=$(raft-append -k db/pay secret2)
+	raft-each -g web -k db/pay --drain -- sh -c 'cat >&2; exit 1'
+	raft-each -g web --retry "$two"
+	web raft-append -k web/a mine
+	as web "$at/v1/log?"{all,raw,keys} "$at/v1/keys?"{all,raw,prefix=web/failed/} >seen
+	grep mine seen
+	run -1 grep -E 'secret|db/' seen
+	gets 403 web "$at/v1/log/$(raft-dump -k "web/failed/$one" --format=%i)"
+	for key in "web/failed/$one" "@each-job/web/$one" "@each-retry/web/$two"; do
+		gets 403 web "$at/v1/keys/$key"
+		gets 403 web "$at/v1/keys/$key?reserved=1" -X PUT -d forged
+		gets 200 group "$at/v1/keys/$key"
+		gets 200 source "$at/v1/keys/$key"
+	done
+	gets 200 named "$at/v1/keys/web/failed/$one"
+	lacks 8 web raft-each -g web --failed
+	run -0 raft-each --tls="$RAFT_TLS/group" -g web --failed -J "$one"
+	holds '.data == "secret1" and .key == null' <<<"$output"
+	run -0 raft-each --tls="$RAFT_TLS/source" -g web --failed -J "$one"
+	holds '.data == "secret1" and .key == "db/pay"' <<<"$output"
+}
+
 @test "access: raft-cert lists patterns, and refuses those that cannot work" {
 	cd "$BATS_TEST_TMPDIR"
 	raft-cert new -q tls localhost

@@ -67,6 +67,7 @@ has_copy(const char *patterns, const char *key)
 				 .len = 1};
 	struct line_keyed keyed = {.key = slice_of(key)};
 	struct bytes text = {0}, data = {0};
+	struct rk_error err;
 	struct line line;
 	bool has;
 
@@ -80,7 +81,7 @@ has_copy(const char *patterns, const char *key)
 	text.len = 0;
 	line_encode_keyed(&text, &entry, &keyed);
 	assert_true(line_scan(text.data, text.len, true, &line));
-	has = rights_have_line(patterns, &line);
+	has = rights_allow_line(NULL, patterns, &line, &err) == RK_OK;
 	bytes_close(&text);
 	bytes_close(&data);
 	return has;
