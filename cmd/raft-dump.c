@@ -199,30 +199,44 @@ is_cluster(const char *source)
 
 /* Read the entries before the first one of the log, and then the log. */
 static enum rk_code
+read_once(struct dump *d, struct older *o, struct rk_error *err)
+{
+	if (d->mode != OPTION_STATS && !d->is_probe && older_read(o, err))
+		return err->code;
+	if (o->is_done)
+		return RK_OK;
+	if (o->client != NULL)
+		return rk_client_read_by(o->client, &o->what, &d->keys, d->by,
+					 on_entry, d, err);
+	if (o->what.follow)
+		return rk_reader_follow_by(o->reader, &o->what, &d->keys, d->by,
+					   on_entry, cmd_check_reader, d, err);
+	return rk_reader_read_by(o->reader, &o->what, &d->keys, d->by, on_entry,
+				 d, err);
+}
+
+/* Start over if entries are forgotten before any was printed. */
+static enum rk_code
 read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	     struct rk_error *err)
 {
 	struct older o = {.cmd = &d->cmd,
 			  .client = client,
 			  .reader = reader,
-			  .what = d->what,
 			  .keys = &d->keys,
 			  .by = d->by,
 			  .entry = on_entry,
 			  .user = d};
+	rk_index before;
+	enum rk_code rc;
 
-	if (d->mode != OPTION_STATS && !d->is_probe && older_read(&o, err))
-		return err->code;
-	if (o.is_done)
-		return RK_OK;
-	if (client != NULL)
-		return rk_client_read_by(client, &o.what, &d->keys, d->by,
-					 on_entry, d, err);
-	if (o.what.follow)
-		return rk_reader_follow_by(reader, &o.what, &d->keys, d->by,
-					   on_entry, cmd_check_reader, d, err);
-	return rk_reader_read_by(reader, &o.what, &d->keys, d->by, on_entry, d,
-				 err);
+	do {
+		before = o.first;
+		o.what = d->what;
+		rc = read_once(d, &o, err);
+	} while (rc == RK_ABSENT && client != NULL && d->count == 0 &&
+		 o.first > before);
+	return rc;
 }
 
 /* Also reports which part is half written or not known to be committed. */

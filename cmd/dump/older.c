@@ -19,14 +19,20 @@ struct copies {
 	bool is_short; /* Of memory. */
 };
 
+/* Following the log needs no leader. */
+static enum rk_level
+level_of(const struct older *o)
+{
+	return o->what.follow ? RK_STALE : o->what.level;
+}
+
 static enum rk_code
 read_log(const struct older *o, struct rk_read what,
 	 const struct rk_key_read *keys, const char *by,
 	 bool (*entry)(void *user, const struct rk_entry *entry), void *user,
 	 struct rk_error *err)
 {
-	/* Following the log needs no leader. */
-	what.level = o->what.follow ? RK_STALE : o->what.level;
+	what.level = level_of(o);
 	what.follow = false;
 	if (o->client == NULL)
 		return rk_reader_read_by(o->reader, &what, keys, by, entry,
@@ -56,20 +62,20 @@ count_entry(void *user, const struct rk_entry *entry)
 
 /* ---- the copies ---- */
 
-/* Files have no table of keys that could tell. */
+/* Files have no table of keys that could tell, and a client that is limited to
+ * some keys must not ask for this one. */
 static bool
 may_have_copies(const struct older *o)
 {
-	const struct rk_key_read keys = {.key = RK_KEPT_KEY, .latest = true};
-	const struct rk_read what = {.types = ALL_TYPES};
+	struct rk_key_value newest = {.index = 0};
 	struct rk_error ignored;
-	uint64_t count = 0;
 	enum rk_code rc;
 
 	if (o->client == NULL)
 		return true;
-	rc = read_log(o, what, &keys, NULL, count_entry, &count, &ignored);
-	return rc ? rc != RK_REJECTED : count > 0;
+	rc = rk_client_key_get(o->client, RK_KEPT_KEY, level_of(o), 0, 0,
+			       &newest, &ignored);
+	return rc == RK_ABSENT ? newest.index != 0 : rc != RK_REJECTED;
 }
 
 static bool
@@ -250,24 +256,15 @@ notice(const struct older *o, rk_index first, uint64_t kept)
 
 /* ---- both ---- */
 
-enum rk_code
-older_read(struct older *o, struct rk_error *err)
+/* Pass on the kept entries before `o->first`, and tell of the others. */
+static enum rk_code
+read_kept(struct older *o, uint64_t *kept, struct rk_error *err)
 {
-	struct rk_read *what = &o->what;
-	uint64_t most = UINT64_MAX, newer = 0, kept = 0;
-	bool has_copies, tells;
-	rk_index first;
+	const struct rk_read *what = &o->what;
+	const bool has_copies = !what->repeats && may_have_copies(o);
+	const bool tells = needs_notice(o);
+	uint64_t most = UINT64_MAX, newer = 0;
 
-	/* Who continues from some index must hear of a gap, as an error. */
-	if (o->keys->latest ||
-	    (what->from != 0 && what->from != (int64_t)what->to))
-		return RK_OK;
-	if (find_first(o, &first, err))
-		return err->code;
-	if (first <= 1 || (rk_index)what->from >= first)
-		return RK_OK;
-	has_copies = !what->repeats && may_have_copies(o);
-	tells = needs_notice(o);
 	if (what->last != 0 && what->from == 0 && (has_copies || tells)) {
 		if (read_log(o, *what, o->keys, o->by, count_entry, &newer,
 			     err))
@@ -276,14 +273,32 @@ older_read(struct older *o, struct rk_error *err)
 			return RK_OK;
 		most = what->last - newer;
 	}
-	if (has_copies && read_copies(o, &first, most, &kept, err))
+	if (has_copies && read_copies(o, &o->first, most, kept, err))
 		return err->code;
-	if (tells && kept < most)
-		notice(o, first, kept);
+	if (tells && *kept < most)
+		notice(o, o->first, *kept);
+	return RK_OK;
+}
+
+enum rk_code
+older_read(struct older *o, struct rk_error *err)
+{
+	struct rk_read *what = &o->what;
+	uint64_t kept = 0;
+
+	/* Who continues from some index must hear of a gap, as an error. */
+	if (o->keys->latest ||
+	    (what->from != 0 && what->from != (int64_t)what->to))
+		return RK_OK;
+	if (find_first(o, &o->first, err))
+		return err->code;
+	if (o->first > 1 && (rk_index)what->from < o->first &&
+	    read_kept(o, &kept, err))
+		return err->code;
 	/* If more is forgotten from here on, that must be an error. */
-	if (kept > 0 || (has_copies && o->client != NULL && what->from == 0)) {
-		o->is_done |= what->to != 0 && what->to < first;
-		what->from = (int64_t)first;
+	if (kept > 0 || (o->client != NULL && what->from == 0)) {
+		o->is_done |= what->to != 0 && what->to < o->first;
+		what->from = (int64_t)o->first;
 	}
 	return RK_OK;
 }

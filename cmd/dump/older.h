@@ -17,7 +17,8 @@ struct older {
 	const char *by;
 	bool (*entry)(void *user, const struct rk_entry *entry);
 	void *user;
-	bool is_done; /* The log itself need not be read. */
+	rk_index first; /* Where the log began; 0: not asked. */
+	bool is_done;   /* The log itself need not be read. */
 };
 
 /* Pass the selected entries that have outlived the forgotten part of the log to

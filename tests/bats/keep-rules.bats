@@ -42,6 +42,34 @@ no_file_has() { # TEXT
 	[ -z "$(raft-dump --since=2100-01-01 --raw 2>&1)" ]
 }
 
+@test "raft-dump: omits no kept entry if the log is forgotten between its requests" {
+	local dump n
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1 --keep=app.conf=forever
+	# First nothing was forgotten yet; then -n has counted enough newer entries.
+	for n in 1 5; do
+		raft-append --print=none -k app.conf "a$n" "b$n" "c$n"
+		ASAN_OPTIONS=detect_leaks=0 strace -D -o "calls$n" -e trace=sendto \
+			-e inject=sendto:signal=STOP:when="$n" \
+			raft-dump -k app.conf -n 3 --raw >out 3>&- &
+		dump=$!
+		wait_for grep 'stopped by SIGSTOP' "calls$n"
+		wait_for forget_all
+		kill -CONT "$dump"
+		wait "$dump"
+		[ "$(xargs <out)" = "a$n b$n c$n" ]
+	done
+}
+
+@test "raft-dump: a client with some keys gets its kept entries" {
+	SAFE=1 cluster_start 1 '--keep=web/*=forever' '--keep=db/*=forever'
+	raft-cert -q client "$RAFT_TLS" web --keys='web/*'
+	raft-append --print=none -K= web/a=1 db/a=2 web/a=3 db/a=4
+	wait_for forget_all
+	[ "$(raft-dump --tls="$RAFT_TLS/web" --raw -k web/a | xargs)" = '1 3' ]
+	[ "$(raft-dump --tls="$RAFT_TLS/web" --raw | xargs)" = '1 3' ]
+}
+
 @test "keep: the history of a key reads as before, under each leader" {
 	local id before secret
 	cluster_start 3 --keep=app.conf=forever
