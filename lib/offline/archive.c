@@ -162,6 +162,7 @@ find_ends(struct archive *a, bool whole_only, struct rk_error *err)
 		return err->code;
 	if (after != a->end && !whole_only)
 		return bad_line(a, after, 0, err);
+	a->torn_bytes = a->end - after;
 	a->end = after;
 	if (a->end == a->start)
 		return RK_OK;

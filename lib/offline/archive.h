@@ -19,9 +19,10 @@ struct archive {
 	char *path;
 	uint64_t start; /* The lines are the bytes [start, end). */
 	uint64_t end;
-	uint64_t last_at; /* The last line begins here. */
-	rk_index first;   /* 1 if there are no lines. */
-	rk_index last;    /* first - 1 if there are no lines. */
+	uint64_t torn_bytes; /* Of an incomplete line after `end`. */
+	uint64_t last_at;    /* The last line begins here. */
+	rk_index first;      /* 1 if there are no lines. */
+	rk_index last;       /* first - 1 if there are no lines. */
 	/* The end is not known yet, so a read may go beyond it. Unreadable
 	 * bytes are returned as zeros. */
 	bool reads_ahead;

@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "offline/paper.h"
 #include "offline/reader.h"
+#include "store/file.h"
 #include "wire/chain.h"
 #include "wire/codec_members.h"
 
@@ -303,6 +304,62 @@ report_erased(const struct audit *a, struct rk_head_result *result)
 	}
 }
 
+/* ---- the bytes after the entries ---- */
+
+static enum rk_code
+check_saved(const char *path, int fd, struct rk_error *err)
+{
+	struct rk_saved *saved;
+	enum rk_code rc;
+
+	if (rk_saved_open(fd, path, &saved, err))
+		return err->code;
+	rc = rk_saved_read(saved, NULL, NULL, err);
+	rk_saved_close(saved);
+	return rc;
+}
+
+static enum rk_code
+report_rest(const char *path, uint64_t bytes, struct rk_error *err)
+{
+	if (bytes == 0)
+		return RK_OK;
+	error_set(err, RK_CORRUPT,
+		  "%s: the last %" PRIu64 " bytes are not a whole entry", path,
+		  bytes);
+	return error_hint(err, "the file was cut off, or something was added");
+}
+
+/* The reader leaves out what follows the last entry of a file, as a member may
+ * be writing it. But other programs could take that for an entry. */
+static enum rk_code
+check_rest(const struct reader *r, struct rk_error *err)
+{
+	const struct source *s = &r->source;
+	const struct archive *lines = &s->archive;
+	enum rk_code rc;
+	uint64_t size;
+	int fd;
+
+	if (s->identity.node != 0)
+		return RK_OK;
+	if (r->damage.code) {
+		*err = r->damage;
+		return err->code;
+	}
+	/* A segment, or the header of a snapshot in a directory. */
+	if (lines->path == NULL || strcmp(lines->path, s->path) != 0)
+		return report_rest(s->path, s->log.torn_bytes, err);
+	if (file_open(s->path, FILE_READ, &fd, err))
+		return err->code;
+	if (lines->start > 0)
+		rc = check_saved(s->path, fd, err);
+	else if ((rc = file_size(fd, &size, err)) == RK_OK)
+		rc = report_rest(s->path, size - lines->end, err);
+	file_close(fd);
+	return rc;
+}
+
 /* ---- the whole check ---- */
 
 static enum rk_code
@@ -346,7 +403,7 @@ audit(struct audit *a, struct rk_head_result *result, struct rk_error *err)
 	if (f == NULL && a->reader->first <= a->paper.last)
 		return report_no_head(a, err);
 	if (follow_chain(a, f, err) || compare_all(a, &first, err) ||
-	    check_links(a, err))
+	    check_links(a, err) || check_rest(a->reader, err))
 		return err->code;
 	if (f == NULL || first > a->paper.last) {
 		error_set(err, RK_REJECTED,

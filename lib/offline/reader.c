@@ -42,7 +42,10 @@ rk_reader_info(const struct rk_reader *handle, struct rk_reader_info *info)
 		.first = r->first,
 		.last = r->last,
 		.committed = r->committed,
-		.torn_bytes = r->source.log.torn_bytes,
+		/* In a directory, the log has the rest of the history. */
+		.torn_bytes = strcmp(r->kind, "history") == 0
+				      ? r->source.archive.torn_bytes
+				      : r->source.log.torn_bytes,
 	};
 }
 

@@ -127,6 +127,26 @@ check_forged() { # STATUS SCRIPT
 	done
 }
 
+@test "head: bytes after the last entry of an export or a backup fail" {
+	local line
+	line=$(sed -n '/"second"/s//"forged"/p' export.ndjson)
+	printf %s "$line" >>export.ndjson
+	run -9 raft-dump --check --head=paper export.ndjson
+	[[ $output == *"the last ${#line} bytes are not a whole entry"* ]]
+	run -0 --separate-stderr raft-dump export.ndjson
+	[[ $stderr == *"the last ${#line} bytes were only half written; left out" ]]
+	{ cat "$F/backup.snap"; echo "$line"; } >longer.snap
+	run -9 raft-dump --check --head=paper longer.snap
+	[[ $output == *'has more data after its trailer'* ]]
+	{ sed '$d' "$F/backup.snap"; echo "$line"; } >other.snap
+	run -9 raft-dump --check --head=paper other.snap
+	# A header beside an export must not hide its end.
+	head -n 1 "$F/backup.snap" >pair.json
+	{ cat "$F/export.ndjson"; echo "$line"; } >pair.data
+	run -9 raft-dump --check --head=paper pair.data
+	[[ $output == *'bytes are not a whole entry'* ]]
+}
+
 @test "head: an erasure without its record fails" {
 	check_forged 9 '/"second"/{s/"type":"data"/"type":"gone"/;s/"second"/"------"/}'
 	[[ $output == *"entry $((FIRST + 1)) was erased without a record"* ]]
