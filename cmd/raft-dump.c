@@ -173,7 +173,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	}
 	if (!d->what.follow)
 		return cmd_is_written();
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	return cmd_flush();
 }
 
@@ -268,7 +268,7 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	d->total = info.last - d->before;
 	cmd_progress_look(NULL, NULL);
 	rc = read_entries(d, NULL, r, err);
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	if (info.torn_bytes != 0)
 		cmd_note(&d->cmd,
 			 "%s: the last %" PRIu64
@@ -301,7 +301,7 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		cmd_watch_reader(client);
 	}
 	rc = read_entries(d, client, NULL, err);
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	rk_client_close(client);
 	return rc;
 }
@@ -589,7 +589,7 @@ diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 	rc = print_side(&side_a, a, d.index, err);
 	if (!rc)
 		rc = print_side(&side_b, b, d.index, err);
-	table_flush(&dump->rows.table);
+	rows_flush(&dump->rows);
 	if (!rc && strcmp(side_a.author, side_b.author) != 0)
 		cmd_note(c, "the authors differ: '%s' and '%s'", side_a.author,
 			 side_b.author);

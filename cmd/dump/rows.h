@@ -1,7 +1,7 @@
 /* rows.h - print entries in the columns INDEX TERM TYPE TIME SIZE DATA.
  *
  * A terminal gets a table whose columns fit the entries. Any other output has
- * the fixed columns that scripts rely on. */
+ * the fixed columns that scripts rely on; only keys make these wider. */
 
 #ifndef DUMP_ROWS_H
 #define DUMP_ROWS_H
@@ -14,9 +14,16 @@ struct rows {
 	bool has_key_column;
 	bool has_headings;  /* Fixed columns: they were printed. */
 	struct table table; /* Used if it has a terminal_width. */
+
+	/* The caller zeroes these. */
+	bool has_keys;
+	size_t type_width, key_width; /* 0: the first rows are still held. */
+	struct held_row *held;
+	size_t held_count, held_bytes;
 };
 
-/* Print an entry. On a terminal it may wait for table_flush(). */
+/* Print an entry. It may wait for rows_flush(). */
 void rows_print(struct rows *r, const struct rk_entry *entry);
+void rows_flush(struct rows *r);
 
 #endif /* DUMP_ROWS_H */

@@ -291,13 +291,18 @@ has_all() { # ID
 @test "keys: entries without a key have the same columns as ever" {
 	cluster_start 1
 	raft-append plain
+	run -0 raft-dump --all
+	[ "${lines[0]}" = \
+		'   INDEX  TERM TYPE TIME                        SIZE DATA' ]
+	[[ $(grep plain <<<"$output") =~ ^\ +[0-9]+\ +1\ data\ [^\ ]+Z\ +5\ plain$ ]]
+	# Keys widen their column, in all rows.
 	raft-append -k 'a b' data
 	delete a%20b
 	run -0 raft-dump -y data,delete
 	[ "${lines[0]}" = \
-		'   INDEX  TERM TYPE TIME                        SIZE DATA' ]
-	[[ ${lines[1]} =~ ^\ +[0-9]+\ +1\ data\ [^\ ]+Z\ +5\ plain$ ]]
-	[[ ${lines[2]} =~ ^\ +[0-9]+\ +1\ data:a\\x20b\ [^\ ]+Z\ +4\ data$ ]]
+		'   INDEX  TERM TYPE          TIME                        SIZE DATA' ]
+	[[ ${lines[1]} =~ ^\ +[0-9]+\ +1\ data\ {10}[^\ ]+Z\ +5\ plain$ ]]
+	[[ ${lines[2]} =~ ^\ +[0-9]+\ +1\ data:a\\x20b\ {3}[^\ ]+Z\ +4\ data$ ]]
 	[[ ${lines[3]} =~ ^\ +[0-9]+\ +1\ delete:a\\x20b\ [^\ ]+Z\ +0\ $ ]]
 	run -0 raft-dump -k 'a b'
 	[[ ${lines[0]} == *'SIZE KEY              DATA' ]]
@@ -308,6 +313,11 @@ has_all() { # ID
 	[[ ${lines[1]} == *' 1 grün             1' ]]
 	[[ ${lines[2]} == *' 1 鍵               2' ]]
 	[[ ${lines[3]} == *' 1 a\\b             3' ]]
+	raft-append -k a/key/of/twenty/char 4
+	run -0 raft-dump --latest
+	[[ ${lines[0]} == *'SIZE KEY                  DATA' ]]
+	[[ ${lines[1]} == *'   1 grün                 1' ]]
+	[[ ${lines[4]} == *'   1 a/key/of/twenty/char 4' ]]
 }
 
 @test "keys: on a terminal they have a column, and shift no other" {

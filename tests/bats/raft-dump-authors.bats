@@ -95,7 +95,7 @@ prints() { # WORDS ARG...
 	[[ ${lines[0]} == *' AUTHOR SIZE KEY  DATA'* ]]
 	[[ ${lines[1]} == *'Z bob       2 conf b1'* ]]
 	run -0 raft-dump --by=bob
-	[ "${lines[0]}" = '   INDEX  TERM TYPE TIME                        SIZE DATA' ]
+	[ "${lines[0]}" = '   INDEX  TERM TYPE      TIME                        SIZE DATA' ]
 	[[ ${lines[1]} =~ \ data:conf\ [^\ ]+Z\ +2\ b1$ ]]
 
 	raft-dump -J --all >one
