@@ -173,7 +173,7 @@ on_entry(void *user, const struct rk_entry *entry)
 	}
 	if (!d->what.follow)
 		return cmd_is_written();
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	return cmd_flush();
 }
 
@@ -199,30 +199,44 @@ is_cluster(const char *source)
 
 /* Read the entries before the first one of the log, and then the log. */
 static enum rk_code
+read_once(struct dump *d, struct older *o, struct rk_error *err)
+{
+	if (d->mode != OPTION_STATS && !d->is_probe && older_read(o, err))
+		return err->code;
+	if (o->is_done)
+		return RK_OK;
+	if (o->client != NULL)
+		return rk_client_read_by(o->client, &o->what, &d->keys, d->by,
+					 on_entry, d, err);
+	if (o->what.follow)
+		return rk_reader_follow_by(o->reader, &o->what, &d->keys, d->by,
+					   on_entry, cmd_check_reader, d, err);
+	return rk_reader_read_by(o->reader, &o->what, &d->keys, d->by, on_entry,
+				 d, err);
+}
+
+/* Start over if entries are forgotten before any was printed. */
+static enum rk_code
 read_entries(struct dump *d, struct rk_client *client, struct rk_reader *reader,
 	     struct rk_error *err)
 {
 	struct older o = {.cmd = &d->cmd,
 			  .client = client,
 			  .reader = reader,
-			  .what = d->what,
 			  .keys = &d->keys,
 			  .by = d->by,
 			  .entry = on_entry,
 			  .user = d};
+	rk_index before;
+	enum rk_code rc;
 
-	if (d->mode != OPTION_STATS && !d->is_probe && older_read(&o, err))
-		return err->code;
-	if (o.is_done)
-		return RK_OK;
-	if (client != NULL)
-		return rk_client_read_by(client, &o.what, &d->keys, d->by,
-					 on_entry, d, err);
-	if (o.what.follow)
-		return rk_reader_follow_by(reader, &o.what, &d->keys, d->by,
-					   on_entry, cmd_check_reader, d, err);
-	return rk_reader_read_by(reader, &o.what, &d->keys, d->by, on_entry, d,
-				 err);
+	do {
+		before = o.first;
+		o.what = d->what;
+		rc = read_once(d, &o, err);
+	} while (rc == RK_ABSENT && client != NULL && d->count == 0 &&
+		 o.first > before);
+	return rc;
 }
 
 /* Also reports which part is half written or not known to be committed. */
@@ -254,7 +268,7 @@ read_files(struct dump *d, const char *path, struct rk_error *err)
 	d->total = info.last - d->before;
 	cmd_progress_look(NULL, NULL);
 	rc = read_entries(d, NULL, r, err);
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	if (info.torn_bytes != 0)
 		cmd_note(&d->cmd,
 			 "%s: the last %" PRIu64
@@ -287,7 +301,7 @@ read_source(struct dump *d, const char *source, struct rk_error *err)
 		cmd_watch_reader(client);
 	}
 	rc = read_entries(d, client, NULL, err);
-	table_flush(&d->rows.table);
+	rows_flush(&d->rows);
 	rk_client_close(client);
 	return rc;
 }
@@ -575,7 +589,7 @@ diff(struct dump *dump, const char *a, const char *b, struct rk_error *err)
 	rc = print_side(&side_a, a, d.index, err);
 	if (!rc)
 		rc = print_side(&side_b, b, d.index, err);
-	table_flush(&dump->rows.table);
+	rows_flush(&dump->rows);
 	if (!rc && strcmp(side_a.author, side_b.author) != 0)
 		cmd_note(c, "the authors differ: '%s' and '%s'", side_a.author,
 			 side_b.author);
