@@ -184,6 +184,12 @@ platter_shorten_file(struct platter *d, const char *dir)
 	f->kept_size = (size_t)world_draw(0, f->kept_size);
 	world_say(NULL, "%s has %zu bytes left", name->path, f->kept_size);
 	file_power_cut(f);
+	/* Nothing is appended to a snapshot's header. It stays damaged, as
+	 * after a flipped bit, until it is replaced or removed. */
+	if (strstr(name->path, ".json")) {
+		f->sectors[0] |= SECTOR_DAMAGED;
+		d->is_damaged = true;
+	}
 	return true;
 }
 
