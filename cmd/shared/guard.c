@@ -72,13 +72,13 @@ struct survivors {
 	size_t foreign; /* No signal reaches those of other users. */
 };
 
-/* False: the process has ended, though it may still be a zombie. */
+/* False: all threads of the process have ended. It may still be a zombie. */
 static bool
 read_process(const char *pid, struct process *p)
 {
 	char path[32], text[512];
-	const char *rest = NULL;
-	int parent, group;
+	int parent, group, threads;
+	const char *rest;
 	FILE *file;
 	char state;
 
@@ -87,15 +87,19 @@ read_process(const char *pid, struct process *p)
 	if (file == NULL)
 		return false;
 	/* `PID (NAME) STATE PARENT GROUP ...`, and the name may have any
-	 * character. */
-	if (fgets(text, sizeof text, file) != NULL)
-		rest = strrchr(text, ')');
+	 * character, even a newline. Field 20 is the number of threads. */
+	text[fread(text, 1, sizeof text - 1, file)] = '\0';
 	fclose(file);
+	rest = strrchr(text, ')');
 	if (rest == NULL ||
-	    sscanf(rest, ") %c %d %d", &state, &parent, &group) != 3)
+	    sscanf(rest,
+		   ") %c %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s "
+		   "%*s %*s %d",
+		   &state, &parent, &group, &threads) != 4)
 		return false;
 	*p = (struct process){atoi(pid), parent, group};
-	return state != 'Z' && state != 'X';
+	/* The state is that of the main thread, which may end first. */
+	return threads > 1 || (state != 'Z' && state != 'X');
 }
 
 static int
@@ -161,8 +165,7 @@ descends(const struct processes *all, const struct process *p, pid_t root)
 }
 
 /* Send a signal to the process group `group` (0: none), and to the descendants
- * of `root` outside that group. Signal 0 sends nothing. Returns the number of
- * descendants. */
+ * of `root` outside that group. Returns the number of descendants. */
 static struct survivors
 signal_descendants(pid_t root, pid_t group, int number)
 {
@@ -183,10 +186,10 @@ signal_descendants(pid_t root, pid_t group, int number)
 		/* A group from outside this PID namespace has the id 0. */
 		if (group != 0 && all.rows[i].group == group)
 			has_group = true;
-		else if (number != 0)
+		else
 			kill(all.rows[i].pid, number);
 	}
-	if (has_group && number != 0)
+	if (has_group)
 		kill(-group, number);
 	free(all.rows);
 	return count;
@@ -355,14 +358,23 @@ limit_grace(struct guard *g)
 		g->deadlines.kill_ms = grace_ms;
 }
 
+/* A subreaper without children has no descendants. Unlike a search in /proc,
+ * this cannot miss one. */
+static bool
+has_children(void)
+{
+	siginfo_t info;
+
+	return waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) == 0;
+}
+
 static void
 finish(struct guard *g)
 {
 	assert(g->state == ENDING);
 	if (cmd_boot_ms() >= g->deadlines.kill_ms)
 		kill_descendants(getpid(), g->job.group, g->cleanup);
-	else if (g->job.pid != 0 ||
-		 signal_descendants(getpid(), g->job.group, 0).all > 0)
+	else if (has_children())
 		return;
 	if (g->job.pid != 0)
 		cmd_job_ended(&g->job);

@@ -170,6 +170,34 @@ passes_on_soon() {
 	raft-lock deploy true
 }
 
+# The number of threads that have not ended.
+threads_of() { # PID
+	cat "/proc/$1"/task/*/status 2>/dev/null | grep -c '^State:.[^ZX]' || true
+}
+
+@test "raft-lock: it kills a process whose main thread has ended, or whose name has a newline" {
+	local pid
+	cluster_start 1
+	cat >threads.py <<-'END'
+		import ctypes, signal, threading, time
+		signal.signal(signal.SIGTERM, signal.SIG_IGN)
+		threading.Thread(target=time.sleep, args=(1000,)).start()
+		ctypes.CDLL(None).pthread_exit(None)
+	END
+	cp "$(command -v sleep)" $'a\nb'
+	lock_begin --ttl=1h deploy -- sh -c 'trap "" TERM
+		setsid python3 -IS threads.py & echo $! >threaded
+		setsid ./a?b 1000 & echo $! >named; touch runs; wait'
+	wait_for has_ended "$(cat threaded)"
+	wait_for grep -qx b "/proc/$(cat named)/comm"
+	[ "$(threads_of "$(cat threaded)")" -eq 1 ]
+	kill -9 "$guard"
+	lock_ends_with 123
+	for pid in "$(cat threaded)" "$(cat named)"; do
+		[ "$(threads_of "$pid")" -eq 0 ]
+	done
+}
+
 @test "raft-lock: a holder that was frozen wakes up to find its command ended and its appends refused" {
 	cluster_start 3
 	mkfifo go
