@@ -106,9 +106,10 @@ get_record(struct once *o, struct record *r, struct rk_error *err)
 	return RK_OK;
 }
 
-/* RK_REJECTED: the lease is lost. */
+/* `*is_lost`: it was refused because the lock is lost. */
 static enum rk_code
-put_record(struct once *o, const struct record *r, struct rk_error *err)
+put_record(struct once *o, const struct record *r, bool *is_lost,
+	   struct rk_error *err)
 {
 	const struct cmd_lease *l = &o->hold.lease;
 	char text[RECORD_BYTES], session[17];
@@ -128,6 +129,7 @@ put_record(struct once *o, const struct record *r, struct rk_error *err)
 		rc = rk_client_append_keyed(l->client, &batch, &keyed, &done,
 					    &there, err);
 	} while (rc == RK_UNKNOWN);
+	*is_lost = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
 	return rc;
 }
 
@@ -272,6 +274,8 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 	struct cmd_hold *h = &o->hold;
 	uint64_t began_ms = cmd_boot_ms();
 	struct rk_error err;
+	enum rk_code rc;
+	bool is_lost;
 
 	r->status = cmd_hold_run(h, NULL);
 	if (h->result.is_lost)
@@ -282,11 +286,14 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 					: RECORD_FAILED;
 	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
-	if (put_record(o, r, &err))
+	rc = put_record(o, r, &is_lost, &err);
+	if (rc)
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
 			 "another host may run it again",
 			 err.text);
+	if (is_lost || (rc && h->lease.state.until_ms == 0))
+		return CMD_STATUS_LOST;
 	*again = r->state == RECORD_FAILED && r->try < o->call.tries;
 	if (*again ? WIFSIGNALED(h->result.status)
 		   : r->state == RECORD_ABANDONED)
@@ -305,6 +312,7 @@ run(struct once *o, bool *again)
 	struct record r;
 	struct rk_error err;
 	uint64_t now_ms;
+	bool is_lost;
 	int status;
 
 	if (get_time(o, &now_ms, &err) || get_record(o, &r, &err) ||
@@ -320,7 +328,7 @@ run(struct once *o, bool *again)
 		cmd_note(&o->cmd, "this run replaces the next scheduled one; "
 				  "with --force it would not");
 	record_begin(&r, &o->call, now_ms, h->holder);
-	if (put_record(o, &r, &err))
+	if (put_record(o, &r, &is_lost, &err))
 		return fail(o, &err);
 	return run_command(o, &r, now_ms, again);
 }

@@ -381,6 +381,12 @@ finish(struct guard *g)
 	report(g);
 }
 
+static bool
+is_overdue(const struct guard *g)
+{
+	return cmd_boot_ms() >= g->deadlines.term_ms;
+}
+
 /* Reap children, including adopted ones. */
 static void
 reap(struct guard *g)
@@ -399,9 +405,13 @@ reap(struct guard *g)
 		g->result.had_terminal = cmd_job_ended(&g->job);
 		if (g->state != RUNNING)
 			continue;
+		/* If the guard was frozen, nobody knows when the command ended.
+		 */
+		g->result.is_lost = is_overdue(g);
 		/* Only a command that ends by itself may leave processes, and
 		 * only if they cannot undo a cleanup. */
-		if (g->is_told || WIFSIGNALED(status) || g->cleanup != NULL) {
+		if (g->result.is_lost || g->is_told || WIFSIGNALED(status) ||
+		    g->cleanup != NULL) {
 			limit_grace(g);
 			terminate(g);
 		} else {
@@ -456,11 +466,12 @@ step(struct guard *g)
 
 	cmd_timer_set(g->timer, deadline_ms[g->state]);
 	poll(polls, 3, cmd_job_poll_terminal(&g->job) ? CMD_JOB_POLL_MS : -1);
+	/* All requests come first: the last one may be a renewal. */
+	while (!g->is_orphan && poll(polls, 1, 0) > 0)
+		handle_request(g);
 	if (polls[1].revents != 0 && read(g->signals, &info, sizeof info) > 0)
 		reap(g);
-	if (polls[0].revents != 0)
-		handle_request(g);
-	if (g->state == RUNNING && cmd_boot_ms() >= g->deadlines.term_ms) {
+	if (g->state == RUNNING && is_overdue(g)) {
 		g->result.is_lost = true;
 		terminate(g);
 	}

@@ -393,7 +393,7 @@ cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task)
 	}
 	lease_update(l);
 	h->is_ending = true;
-	h->result.is_lost |= is_killed;
+	h->result.is_lost |= is_killed || l->state.is_deleted;
 	if (h->result.error != 0 && task == NULL)
 		cmd_warn(h->cmd, "%s: %s", h->guard.command[0],
 			 strerror(h->result.error));

@@ -36,7 +36,7 @@ struct cmd_task {
 struct cmd_result {
 	int status;        /* As from waitpid(2). */
 	int error;         /* The errno if it could not be started; or 0. */
-	bool is_lost;      /* It was terminated because its lease ran out. */
+	bool is_lost;      /* It was not seen to end within its lease. */
 	bool had_terminal; /* So the terminal's signals reached only the job. */
 };
 

@@ -39,6 +39,8 @@
 #define UNDO_CANCELLED_MS 1000
 #define UNDO_LATE_MS      200
 
+#define WHY_DELETED "its entry was deleted"
+
 struct rk_lock {
 	/* These are constant while the thread runs. */
 	pid_t process;
@@ -126,7 +128,7 @@ why_gone(struct rk_client *client, enum rk_code rc)
 	CLIENT_HELD struct client *c = client_begin(client, &ignored);
 
 	if (rc == RK_REJECTED || rc == RK_ABSENT)
-		return "its entry was deleted";
+		return WHY_DELETED;
 	if (rc == RK_DENIED && c != NULL && c->reply.is_other_cluster)
 		return "another cluster has replaced the one that granted it";
 	return NULL;
@@ -591,22 +593,22 @@ rk_lock_renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 static enum rk_code
 release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 {
+	bool was_held = rk_lock_until_ms(l) != 0;
 	struct rk_error why;
 	rk_index there;
 	enum rk_code rc;
-	bool has_lease;
 
 	stop_thread(l);
 	if (l->is_deleted)
 		return rk_lock_check(l, NULL, err);
 	share_endpoints(c, client_of(l->client));
-	has_lease = clock_boot_ms() < l->renewed_ms + l->ttl_ms;
 	rc = delete_key(c, l, &there, &why);
-	/* While the lease lasts, only its holder deletes the key: so a refused
-	 * request was a repetition. */
-	if (!rc || (is_refused(rc, there) && has_lease))
+	/* The key still had our entry, so nobody else has held it. */
+	if (!rc)
 		return RK_OK;
 	if (is_refused(rc, there))
+		snprintf(l->problem, sizeof l->problem, WHY_DELETED);
+	if (is_refused(rc, there) || !was_held)
 		return rk_lock_check(l, NULL, err);
 	*err = why;
 	if (rc == RK_REJECTED)

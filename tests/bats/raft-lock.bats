@@ -213,6 +213,30 @@ threads_of() { # PID
 	[ "$(raft-dump --raw -n 1)" = next ]
 }
 
+@test "raft-lock: a command that ended while its host was frozen exits 123, even without a cluster" {
+	# shellcheck disable=SC2016 # For the command's shell.
+	local program holders=() guards=() command='sleep 1000 & echo $$ $! >>pids; until [ -e go ]; do sleep 0.1; done'
+	cluster_start 1
+	: >pids
+	for program in 'raft-lock --ttl=8s a' 'raft-lock --until-back=8s b' 'raft-once --ttl=8s c'; do
+		$program -- sh -c "$command" 2>>err 3>&- &
+		holders+=($!)
+		wait_for awk -v n=${#holders[@]} 'END { exit NR < n }' pids
+		guards+=("$(pgrep -P "$!")")
+		kill -STOP "${holders[-1]}" "${guards[-1]}"
+	done
+	raft-lock a raft-lock b raft-once c true
+	raft-cluster pause all
+	touch go
+	# shellcheck disable=SC2046 # Several.
+	wait_for has_ended $(cut -d ' ' -f 1 pids)
+	kill -CONT "${guards[@]}"
+	# shellcheck disable=SC2046 # Several.
+	wait_for has_ended $(cut -d ' ' -f 2 pids)
+	kill -CONT "${holders[@]}"
+	for lock in "${holders[@]}"; do lock_ends_with 123; done
+}
+
 @test "raft-lock: without a cluster the command gets SIGTERM, and then SIGKILL" {
 	cluster_start 1
 	lock_begin --ttl=9s deploy -- sh -c 'trap "touch asked" TERM; touch runs
@@ -245,6 +269,12 @@ threads_of() { # PID
 	curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/deploy?reserved=1"
 	lock_ends_with 123
 	[[ $(cat err) == *'its entry was deleted'* ]]
+}
+
+@test "raft-lock: a deletion after the last renewal exits 123, too" {
+	cluster_start 1
+	run -123 raft-lock --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/a?reserved=1"
+	run -123 raft-once --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@once/@running/a?reserved=1"
 }
 
 # Whether this process has found the leader by itself.

@@ -68,6 +68,16 @@ finish() {
 	finish
 }
 
+@test "lock: a release without an answer says that the lock was lost" {
+	cluster_start 1
+	"$LIBRARY_TESTS/lock" lose web >out 3>&- &
+	pid=$!
+	wait_for grep -qs held out
+	raft-cluster pause all
+	wait "$pid"
+	pid=
+}
+
 turns_reach() { # COUNT
 	[ "$(raft-dump --raw | grep -c '^end ')" -ge "$1" ]
 }

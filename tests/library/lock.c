@@ -2,6 +2,7 @@
  *
  *   lock alone            check what a single process can see
  *   lock hold NAME TTL    hold a lock until it is lost or input arrives
+ *   lock lose NAME        lose a lock, and cancel its release
  *   lock take NAME        wait for a lock, print the time, and release it
  *   lock turns STOP       take turns in threads until the file STOP exists */
 
@@ -293,6 +294,17 @@ hold(struct rk_client *c, const char *name, uint64_t ttl_ms)
 }
 
 static void
+lose(struct rk_client *c, const char *name)
+{
+	struct rk_lock *lock = take(c, name, 3000);
+
+	printf("held\n");
+	CHECK(is_readable(lock, -1));
+	rk_client_watch(c, eventfd(1, 0), cancel, NULL);
+	CHECK(rk_lock_release(c, lock, &err) == RK_REJECTED);
+}
+
+static void
 take_once(struct rk_client *c, const char *name)
 {
 	struct rk_lock *lock = take(c, name, HOUR_MS);
@@ -346,6 +358,8 @@ main(int argc, char **argv)
 		alone(c);
 	else if (argc == 4 && strcmp(argv[1], "hold") == 0)
 		hold(c, argv[2], strtoull(argv[3], NULL, 10));
+	else if (argc == 3 && strcmp(argv[1], "lose") == 0)
+		lose(c, argv[2]);
 	else if (argc == 3 && strcmp(argv[1], "take") == 0)
 		take_once(c, argv[2]);
 	else if (argc == 3 && strcmp(argv[1], "turns") == 0)
