@@ -281,9 +281,10 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 	if (h->result.is_lost)
 		return r->status;
 	cmd_hold_await_signal(h);
-	r->state = r->status == 0       ? RECORD_DONE
-		   : h->run_signal != 0 ? RECORD_ABANDONED
-					: RECORD_FAILED;
+	/* A command that is told to stop may exit 0 before its work is done. */
+	r->state = h->run_signal != 0 ? RECORD_ABANDONED
+		   : r->status == 0   ? RECORD_DONE
+				      : RECORD_FAILED;
 	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
 	rc = put_record(o, r, &is_lost, &err);
@@ -300,7 +301,8 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 		cmd_note(&o->cmd, "the command was interrupted; %s",
 			 *again ? "trying again"
 				: "a waiting host will run it again");
-	return r->status;
+	return r->status == 0 && h->run_signal != 0 ? 128 + h->run_signal
+						    : r->status;
 }
 
 /* This host holds the lock. Run the command if it is due; otherwise return the

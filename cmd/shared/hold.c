@@ -147,12 +147,15 @@ handle_events(struct cmd_hold *h)
 	bool was_running = h->is_running;
 	struct signalfd_siginfo info;
 	int number = h->idle_signal;
+	bool has_ended =
+		h->guard.fd >= 0 && cmd_guard_poll(&h->guard, &h->result);
 	uint64_t count;
 
-	if (h->guard.fd >= 0 && cmd_guard_poll(&h->guard, &h->result))
-		h->is_running = false;
+	/* A signal that is pending now may be the reason for that end. */
 	while (read(h->signals, &info, sizeof info) == sizeof info)
 		handle_signal(h, (int)info.ssi_signo);
+	if (has_ended)
+		h->is_running = false;
 	if (read(h->timer, &count, sizeof count) == sizeof count)
 		h->is_late = true;
 	/* A service manager signals all processes of a service, so the command

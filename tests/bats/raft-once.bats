@@ -190,6 +190,21 @@ two_begin() { # ARG...
 	run ! wait "$first"
 }
 
+@test "raft-once: a run that is told to stop is not done, even if it exits 0" {
+	local status=0
+	cluster_start 1
+	echo 'trap "exit 0" TERM; touch began; sleep 1000 & wait' >rest
+	raft-once --ttl=1h job ./job 3>&- &
+	wait_for test -e began
+	kill "$!"
+	wait "$!" || status=$?
+	[ "$status" -eq 143 ]
+	run -2 raft-once --check job
+	: >rest
+	raft-once job ./job
+	[ "$(runs)" -eq 2 ]
+}
+
 @test "raft-once: with --no-wait nobody waits" {
 	cluster_start 1
 	two_begin --every=1h --no-wait
