@@ -301,7 +301,8 @@ try_job(struct each *e, size_t count)
 	/* The next requests have no deadline, but a signal cancels them. */
 	cmd_hold_set_deadline(&e->hold, CMD_NEVER);
 	e->hold.is_ending = false;
-	e->has_succeeded = status == 0;
+	/* A command that is told to stop may exit 0 before its work is done. */
+	e->has_succeeded = status == 0 && e->hold.run_signal == 0;
 	if (e->has_succeeded)
 		return true;
 	if (!may_continue(e)) {

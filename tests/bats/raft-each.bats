@@ -192,6 +192,17 @@ finish_after_kills() {
 	[ "$(raft-each --drain -g a -- cat)" = 'echo $$ >>"$OUT"; exec sleep 1000' ]
 }
 
+@test "raft-each: a job that is told to stop is not done, even if it exits 0" {
+	local job='trap "exit 0" TERM; echo >>"$OUT"; sleep 1000 & wait'
+	cluster_start 1
+	raft-append "$job"
+	start_worker -g a -- sh
+	wait_for test -s "$OUT"
+	kill "$worker"
+	wait "$worker" || [ "$?" -eq 143 ]
+	[ "$(raft-each --drain -g a -- cat)" = "$job" ]
+}
+
 # A job that uses the terminal has it for itself, and gets that signal alone.
 @test "raft-each: Ctrl-C ends the worker, and the job is not done" {
 	local job status
