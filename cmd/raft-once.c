@@ -83,6 +83,7 @@ struct once {
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
 	struct record_call call;
 	bool no_wait;
+	unsigned failed_starts; /* They count as tries for this host only. */
 	uint64_t check_ms;
 	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
 	uint64_t blocked_ms;
@@ -266,6 +267,17 @@ wait_for_other(struct once *o, int *status)
 
 /* ---- running the command ---- */
 
+/* A run that this host could not finish, or not even start, is left to others.
+ */
+static enum record_state
+end_state(const struct cmd_hold *h, int status, bool has_started)
+{
+	/* A command that is told to stop may exit 0 before its work is done. */
+	if (h->run_signal != 0 || !has_started)
+		return RECORD_ABANDONED;
+	return status == 0 ? RECORD_DONE : RECORD_FAILED;
+}
+
 /* Run the command, and record its end. `now_ms` is the cluster's time when the
  * lock was acquired. `*again`: the command failed, and has tries left. */
 static int
@@ -273,18 +285,16 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
 	uint64_t began_ms = cmd_boot_ms();
+	bool has_guard = h->guard.fd >= 0, has_started, is_lost;
 	struct rk_error err;
 	enum rk_code rc;
-	bool is_lost;
 
 	r->status = cmd_hold_run(h, NULL);
 	if (h->result.is_lost)
 		return r->status;
 	cmd_hold_await_signal(h);
-	/* A command that is told to stop may exit 0 before its work is done. */
-	r->state = h->run_signal != 0 ? RECORD_ABANDONED
-		   : r->status == 0   ? RECORD_DONE
-				      : RECORD_FAILED;
+	has_started = has_guard && h->result.error == 0;
+	r->state = end_state(h, r->status, has_started);
 	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
 	rc = put_record(o, r, &is_lost, &err);
@@ -295,6 +305,11 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 			 err.text);
 	if (is_lost || (rc && h->lease.state.until_ms == 0))
 		return CMD_STATUS_LOST;
+	if (!has_started) {
+		*again = h->run_signal == 0 &&
+			 ++o->failed_starts < o->call.tries;
+		return r->status;
+	}
 	*again = r->state == RECORD_FAILED && r->try < o->call.tries;
 	if (*again ? WIFSIGNALED(h->result.status)
 		   : r->state == RECORD_ABANDONED)

@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "once/jobs.h"
+#include "shared/job.h"
 #include "shared/table.h"
 
 #define WHEN_BYTES 32
@@ -174,6 +175,11 @@ jobs_describe(const struct record *r, bool is_locked,
 	if (r->state == RECORD_BEGAN && is_locked)
 		snprintf(text, JOBS_TEXT_BYTES,
 			 "%s has been running it since %s", host, began);
+	else if (r->state == RECORD_ABANDONED &&
+		 (r->status == CMD_STATUS_NOT_FOUND ||
+		  r->status == CMD_STATUS_NOT_EXECUTABLE))
+		snprintf(text, JOBS_TEXT_BYTES, "%s could not start it at %s",
+			 host, began);
 	else if (r->state == RECORD_BEGAN || r->state == RECORD_ABANDONED)
 		snprintf(text, JOBS_TEXT_BYTES, "%s began it at %s, and was %s",
 			 host, began,

@@ -21,7 +21,8 @@ enum record_state {
 	RECORD_BEGAN, /* Running, if its host still holds the lock. */
 	RECORD_DONE,
 	RECORD_FAILED,
-	RECORD_ABANDONED, /* A signal told its host to stop. */
+	RECORD_ABANDONED, /* Its host was told to stop, or could not start it.
+			   */
 };
 
 struct record {

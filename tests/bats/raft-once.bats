@@ -205,6 +205,22 @@ two_begin() { # ARG...
 	[ "$(runs)" -eq 2 ]
 }
 
+@test "raft-once: a host that cannot start the command leaves the run to another" {
+	cluster_start 1
+	run -127 raft-once --every=1d --tries=2 job ./missing
+	[ "$(grep -c 'No such file' <<<"$output")" -eq 2 ]
+	run -126 raft-once --every=1d job ./rest
+	run -2 raft-once --check job
+	[[ $output == *' could not start it at '* ]]
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 1 ]
+	[[ $(record) == 'done '*' try=1 '* ]]
+	# This command has started, and may have done something.
+	run -127 raft-once --every=1d other sh -c 'exit 127'
+	run -127 raft-once --every=1d other ./job
+	[ "$(runs)" -eq 1 ]
+}
+
 @test "raft-once: with --no-wait nobody waits" {
 	cluster_start 1
 	two_begin --every=1h --no-wait
