@@ -337,8 +337,14 @@ run(struct once *o, bool *again)
 		return fail(o, &err);
 	if (o->call.made_ms == 0 && o->blocked_ms != 0)
 		o->call.made_ms = now_ms - (o->asked_ms - o->blocked_ms);
-	else if (o->call.made_ms == 0)
+	/* The clock may have been set back since the last try. */
+	if (o->call.made_ms == 0 || o->call.made_ms > now_ms)
 		o->call.made_ms = now_ms;
+	if (record_drop_future(&r, &o->call, now_ms))
+		cmd_warn(&o->cmd,
+			 "the record of %s is from the future, so a clock is "
+			 "or was wrong; starting a new period",
+			 o->name);
 	if (!record_is_due(&r, &o->call, &status))
 		return not_due(o, &r, o->no_wait ? 0 : status);
 	if (is_watched(o) && record_is_early(&r, &o->call))

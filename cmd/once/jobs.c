@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "once/jobs.h"
+#include "records/age.h"
 #include "shared/job.h"
 #include "shared/table.h"
 
@@ -129,9 +130,18 @@ state_of(const struct job *job)
 }
 
 static bool
+is_future(const struct record *r)
+{
+	uint64_t now_ms = cmd_unix_ms();
+
+	return age_is_future(record_began_ms(r), now_ms) ||
+	       age_is_future(r->changed_ms, now_ms);
+}
+
+static bool
 is_overdue(const struct record *r)
 {
-	return r->late_ms != 0 && cmd_unix_ms() >= r->late_ms;
+	return r->late_ms != 0 && (cmd_unix_ms() >= r->late_ms || is_future(r));
 }
 
 /* Write the local date and time, as 2026-11-23 03:00. */
@@ -298,9 +308,10 @@ check_job(const struct job *job, uint64_t within_ms)
 	const struct record *r = &job->record;
 	bool is_well = r->state == RECORD_DONE ||
 		       (r->state == RECORD_BEGAN && job->is_locked);
-	bool is_late = within_ms != 0 ? r->ok_ms + within_ms < cmd_unix_ms() ||
-						r->ok_ms == 0
-				      : is_overdue(r);
+	bool is_late = within_ms != 0
+			       ? age_ms(r->ok_ms, cmd_unix_ms()) > within_ms ||
+					 r->ok_ms == 0
+			       : is_overdue(r);
 	char run[JOBS_TEXT_BYTES], text[2 * JOBS_TEXT_BYTES], ok[WHEN_BYTES];
 	enum verdict v = VERDICT_CRITICAL;
 
@@ -313,8 +324,10 @@ check_job(const struct job *job, uint64_t within_ms)
 		v = VERDICT_WARNING;
 	jobs_describe(r, job->is_locked, run);
 	snprintf(text, sizeof text, "%s%s; last success: %s",
-		 is_late ? "overdue: " : "", run,
-		 r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded");
+		 !is_late       ? ""
+		 : is_future(r) ? "from the future: "
+				: "overdue: ",
+		 run, r->ok_ms != 0 ? when(ok, r->ok_ms) : "none recorded");
 	return print_verdict(v, job->name, text);
 }
 

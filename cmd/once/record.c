@@ -178,6 +178,27 @@ record_began_ms(const struct record *r)
 }
 
 bool
+record_drop_future(struct record *r, const struct record_call *call,
+		   uint64_t now_ms)
+{
+	uint64_t every_ms = call->every_ms != 0 ? call->every_ms : r->every_ms;
+	/* With a smaller margin, a new leader whose clock is a little behind
+	 * would repeat the run. */
+	uint64_t latest_ms = now_ms + every_ms / 2;
+
+	if (every_ms == 0)
+		return false;
+	if (r->delayed_ms > latest_ms)
+		r->delayed_ms = 0;
+	if (r->forced_ms > latest_ms)
+		r->forced_ms = 0;
+	if (r->since_ms <= latest_ms)
+		return false;
+	r->since_ms = r->forced_ms = now_ms; /* See was_scheduled(). */
+	return true;
+}
+
+bool
 record_is_old(const struct record *r, const struct record_call *call)
 {
 	/* Without a period a success is permanent. A failure counts only for

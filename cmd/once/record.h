@@ -72,6 +72,11 @@ size_t record_format(const struct record *r, char text[RECORD_BYTES]);
 /* When the last run began. */
 uint64_t record_began_ms(const struct record *r);
 
+/* Drop the times that would postpone the schedule because they are from the
+ * future. True: the start of the period was one of them. */
+bool record_drop_future(struct record *r, const struct record_call *call,
+			uint64_t now_ms);
+
 /* Whether the record is of an earlier period than the call. */
 bool record_is_old(const struct record *r, const struct record_call *call);
 

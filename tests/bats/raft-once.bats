@@ -332,6 +332,43 @@ is_past() { # MS
 	[ -z "$output" ]
 }
 
+@test "raft-once: a record from the future counts as old" {
+	local future
+	cluster_start 1
+	future="since=$(at 1year) every=86400000 ok=$(at 1year) late=$(at 13months)"
+	put_record job "done web1 status=0 try=1 $future delayed=$(at 1year)"
+	run -2 raft-once --check job
+	[[ $output == 'RAFT CRITICAL - job: from the future: web1 ran it at '* ]]
+	run -2 raft-once --check=1d job
+	raft-once --list -J | holds .overdue
+	run -0 raft-once --every=1d job ./job
+	[[ $output == *'from the future'*'starting a new period' ]]
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 1 ]
+	raft-once --check job
+	raft-once --check=1d job
+
+	# A forced run corrects it, too, and the scheduled one still takes place.
+	put_record job "done web1 status=0 try=1 $future"
+	raft-once --force job ./job
+	raft-once --check job
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 3 ]
+
+	# Only the forced run was under the wrong clock.
+	put_record job "began web1 try=1 since=$(at -1hour) every=86400000 forced=$(at 1year)"
+	raft-once --every=1d job ./job
+	[ $(($(time_of due) - $(time_of since))) -eq 86400000 ]
+
+	# Clocks may differ by less than half of the period, and a success may be permanent.
+	put_record job "done web1 status=0 try=1 since=$(at 11hours) every=86400000"
+	raft-once --every=1d job ./job
+	put_record job "done web1 status=0 try=1 since=$(at 1year) ok=$(at 1year)"
+	raft-once job ./job
+	raft-once --check job
+	[ "$(runs)" -eq 4 ]
+}
+
 @test "raft-once: the grace time depends on the period" {
 	local every hours
 	cluster_start 1
