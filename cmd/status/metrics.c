@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "records/age.h"
 #include "status/metrics.h"
 
 /* After an error the cluster's id may be unknown, so this name has none. */
@@ -57,7 +58,7 @@ seconds_since(uint64_t then_ms, uint64_t now_ms)
 {
 	if (then_ms == RK_WORK_NONE)
 		return RK_WORK_NONE;
-	return now_ms > then_ms ? (now_ms - then_ms) / 1000 : 0;
+	return age_ms(then_ms, now_ms) / 1000;
 }
 
 /* A queue that was empty for a long time has not stalled when an entry arrives.
@@ -86,8 +87,10 @@ value_of(enum metric metric, const struct work_row *row, uint64_t now_ms)
 	case JOB_RUNNING:
 		return row->is_running;
 	case JOB_SUCCEEDED:
-		return row->is.succeeded_ms == RK_WORK_NONE
-			       ? RK_WORK_NONE
+		if (row->is.succeeded_ms == RK_WORK_NONE)
+			return RK_WORK_NONE;
+		return age_is_future(row->is.succeeded_ms, now_ms)
+			       ? 0
 			       : row->is.succeeded_ms / 1000;
 	case QUEUE_LEFT:
 		return row->is.left;

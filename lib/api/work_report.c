@@ -9,6 +9,7 @@
 #include "api/work_parts.h"
 #include "base/json.h"
 #include "base/mem.h"
+#include "records/age.h"
 
 #define UNKNOWN UINT64_MAX
 
@@ -160,9 +161,20 @@ began_ms(const char *text)
 }
 
 static bool
+is_future(const struct report *p, uint64_t time_ms)
+{
+	return time_ms != UNKNOWN && age_is_future(time_ms, p->now_ms);
+}
+
+static bool
 is_overdue(const struct report *p, const struct work_record *r)
 {
-	return p->now_ms >= time_of(field(r->text, " late="));
+	uint64_t late_ms = time_of(field(r->text, " late="));
+
+	return late_ms != UNKNOWN &&
+	       (p->now_ms >= late_ms || is_future(p, r->time_ms) ||
+		is_future(p, began_ms(r->text)) ||
+		is_future(p, time_of(field(r->text, " since="))));
 }
 
 static enum rank

@@ -91,7 +91,7 @@ const outcome = job => job.state === 'failed' && job.status ?
 	`failed, status ${job.status}` : job.state;
 
 // What needs attention: a sentence and a command for each.
-function tasksOf({jobs, queues}) {
+function tasksOf({time, jobs, queues}) {
 	const tasks = [];
 	const add = (kind, {name}, text, command) =>
 		tasks.push([el('dt', `${kind} `, el('b', el('bdi', name)), text), el('dd', el('code', command))]);
@@ -102,6 +102,8 @@ function tasksOf({jobs, queues}) {
 		else if (hasFailed(job))
 			add('Job', job, ` ${job.state === 'failed' ? 'failed' : 'was abandoned'} at ${clock(job.changed)}` +
 				` on ${job.host}${job.status ? `, with status ${job.status}` : ''}.`, runs);
+		else if (job.overdue && [job.since, job.began, job.changed].some(then => then > time))
+			add('Job', job, ' has a record from the future: a clock is or was wrong.', 'raft-once --list');
 		else if (job.overdue)
 			add('Job', job, job.state === 'running' ?
 				` is overdue: ${job.host} has been running it since ${clock(job.began)}.` :

@@ -157,6 +157,29 @@ LONG_AGO=2020-01-02T03:04:05.000Z
 	[ "$(ls metrics)" = "$file" ]
 }
 
+@test "raft-status --work: times from the future count as old" {
+	local name
+	cluster_start 1
+	raft-cluster kill 1
+	skewed 400 raft-cluster restart 1
+	raft-once --every=1d backup -- true
+	raft-each -k mail -g mailers --drain -- true
+	raft-append -k mail --print=none letter
+	raft-lock --until-back reboot -- true
+	raft-cluster kill 1
+	raft-cluster restart 1
+	raft-status --wait=healthy
+	run -1 raft-status --work --metrics=.
+	has_row "job backup OVERDUE, done [^ ]+ $WHEN"
+	grep -x 'raftkit_job_overdue{.*} 1' ./*.prom
+	grep -x 'raftkit_job_success_timestamp_seconds{.*} 0' ./*.prom
+	for name in queue_stalled lock_held; do
+		grep -Ex "raftkit_${name}_seconds\{.*\} [0-9]{10}" ./*.prom
+	done
+	raft-once --every=1d backup -- true
+	raft-status --work
+}
+
 @test "raft-status --metrics: errors are named" {
 	run -2 raft-status --metrics=
 	run -2 raft-status --metrics=. --groups

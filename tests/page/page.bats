@@ -104,6 +104,8 @@ late=2020-01-02T04:00:00.000Z"
 	shows '#to-do' 'Job report is overdue: it was due at 2020-01-02 03:00.'
 	shows '#to-do' 'raft-each --failed -g mailers'
 	shows '#to-do' 'Queue mailers has 1 entry left, and no worker.'
+	put @once/report "done web2 status=0 try=1 since=2999-01-01T03:00:00.000Z late=2999-01-02T04:00:00.000Z"
+	wait_for shows '#to-do' 'Job report has a record from the future'
 	is_true 'here && scrollY > 0 && getSelection().toString().startsWith("export RAFT_")'
 	in_page 'getSelection().empty()'
 	put @once/@running/report 'web2 7'
