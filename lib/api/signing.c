@@ -16,6 +16,7 @@
 #include "base/mem.h"
 #include "members/versions.h"
 #include "node/key_table.h"
+#include "records/age.h"
 #include "snapshots/erase.h"
 #include "wire/chain.h"
 
@@ -87,7 +88,9 @@ signing_state(const struct node *n)
 
 	return (struct signing_state){
 		.last = s->verified,
-		.time_ms = s->verified_ms,
+		.time_ms = age_is_future(s->verified_ms, clock_wall_ms())
+				   ? 0
+				   : s->verified_ms,
 		.difference = s->difference[0] != '\0' ? s->difference : NULL,
 		.warning = s->warning[0] != '\0' ? s->warning : NULL,
 	};

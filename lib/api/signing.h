@@ -19,7 +19,7 @@ uint64_t signing_deadline_ms(const struct node *n);
 /* The newest head that this member has signed or verified. */
 struct signing_state {
 	rk_index last;    /* The last entry that it covers; 0: there is none. */
-	uint64_t time_ms; /* Unix time. */
+	uint64_t time_ms; /* Unix time; 0 if it is in the future. */
 	/* How the history differs from any head since the start; or NULL. */
 	const char *difference;
 	const char *warning; /* Why a head is overdue; or NULL. */

@@ -289,6 +289,19 @@ append_head() { # DATA
 	[ "$(raft-dump --print-head)" = "$(cat paper)" ]
 }
 
+@test "head: one from the future does not count as recent" {
+	local index
+	SAFE=1 cluster_start 1
+	index=$(raft-append a)
+	raft-cluster kill 1
+	echo --sign-head=30d >cluster/options
+	skewed 1 raft-cluster restart 1
+	wait_for head_covers "$index"
+	restart_with --sign-head=30d
+	wait_for reports 1 head_verified '^[1-9]'
+	metrics_of 1 | grep -x 'raftkit_head_timestamp_seconds 0'
+}
+
 @test "head: the chain outlasts leaders and forgetting, and names the first bad block" {
 	local first big last
 	# A new leader's entry would come between the large ones.
