@@ -49,3 +49,12 @@ tests:
       - {series: 'raftkit_info{instance="h1",cluster="a",node="1"}', values: _x100 1x600}
     alert_rule_test:
       - {eval_time: 52h, alertname: RaftkitBackupTooOld}
+
+  - name: the last backup was saved under a clock that was ahead
+    interval: 10m
+    input_series:
+      - {series: 'raftkit_info{instance="h1",cluster="a",node="1"}', values: 1x600}
+      - {series: 'raftkit_backup_timestamp_seconds{instance="h9",cluster="a"}', values: 31536000x240 144000x60}
+    alert_rule_test:
+      - *fires
+      - {eval_time: 41h, alertname: RaftkitBackupTooOld}

@@ -44,3 +44,13 @@ tests:
       - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 1x7}
     alert_rule_test:
       - {eval_time: 7m, alertname: RaftkitJobFailed}
+
+  - name: the file of h2 is from the future, and does not hide the failure
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 0+60x7}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 31536000x7}
+      - {series: 'raftkit_job_failed{instance="h1",cluster="a",name="sync"}', values: 1x7}
+      - {series: 'raftkit_job_failed{instance="h2",cluster="a",name="sync"}', values: 0x7}
+    alert_rule_test:
+      - *fires

@@ -55,3 +55,18 @@ tests:
       - {series: 'raftkit_work_error{instance="h2"}', values: 1x12}
     alert_rule_test:
       - {eval_time: 12m, alertname: RaftkitWorkNotReported}
+
+  - name: the only file is from the future
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 31536000x12}
+    alert_rule_test:
+      - *fires
+
+  - name: a file from the future is ignored beside a current one
+    interval: 1m
+    input_series:
+      - {series: 'raftkit_work_timestamp_seconds{instance="h1",cluster="a"}', values: 31536000x12}
+      - {series: 'raftkit_work_timestamp_seconds{instance="h2",cluster="a"}', values: 0+60x12}
+    alert_rule_test:
+      - {eval_time: 12m, alertname: RaftkitWorkNotReported}

@@ -413,13 +413,15 @@ groups:
       # ago.
       #
       # 36 hours are a day, for a nightly backup, and half a day for one that takes
-      # long or is repeated in the morning.
+      # long or is repeated in the morning. A time from the future does not count, here
+      # or below.
       - alert: RaftkitBackupTooOld
         expr: |
           group by (cluster) (last_over_time(raftkit_info[1h]))
           and on (cluster) last_over_time(raftkit_info[1h] offset 36h)
           unless on (cluster)
-          max_over_time(raftkit_backup_timestamp_seconds[36h]) > time() - 36 * 3600
+          (last_over_time(raftkit_backup_timestamp_seconds[36h]) < time() + 5 * 60)
+          > time() - 36 * 3600
         labels:
           severity: warning
         annotations:
@@ -442,7 +444,7 @@ groups:
           group by (cluster, name) (
             (raftkit_job_failed == 1 or raftkit_job_overdue == 1)
             and on (job, instance, cluster)
-            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds < time() + 5 * 60)
           )
         for: 5m
         labels:
@@ -463,7 +465,7 @@ groups:
           group by (cluster, name) (
             raftkit_queue_stalled_seconds > 30 * 60
             and on (job, instance, cluster)
-            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds < time() + 5 * 60)
           )
         labels:
           severity: warning
@@ -483,7 +485,7 @@ groups:
           group by (cluster, name) (
             raftkit_queue_lost == 1
             and on (job, instance, cluster)
-            topk by (cluster) (1, raftkit_work_timestamp_seconds)
+            topk by (cluster) (1, raftkit_work_timestamp_seconds < time() + 5 * 60)
           )
         for: 5m
         labels:
@@ -496,18 +498,19 @@ groups:
             Run raft-status --work. Append the jobs again if you can. Then start a
             worker with raft-each --skip, or delete the group with raft-each --remove.
 
-      # Without reports the three rules above are blind. The newest report is old; or
-      # all reports of a running cluster have vanished; or there never was one, and
-      # raft-status could only write that it failed.
+      # Without reports the three rules above are blind. The newest report is old, or
+      # all are from the future; or all reports of a running cluster have vanished; or
+      # there never was one, and raft-status could only write that it failed.
       - alert: RaftkitWorkNotReported
         expr: |
-          time() - (
-            max by (cluster) (raftkit_work_timestamp_seconds)
+          abs(time() - (
+            max by (cluster) (raftkit_work_timestamp_seconds < time() + 5 * 60)
+            or max by (cluster) (raftkit_work_timestamp_seconds)
             or (
               max by (cluster) (max_over_time(raftkit_work_timestamp_seconds[7d]))
               and on (cluster) raftkit_info
             )
-          ) > 5 * 60
+          )) > 5 * 60
           or (group(raftkit_work_error) unless on () raftkit_work_timestamp_seconds)
         for: 5m
         labels:
