@@ -27,8 +27,8 @@ struct rk_lock_options {
 	/* How long to wait for another holder, or RK_LOCK_FOREVER; 0: not at
 	 * all. The client's timeout applies to each request. */
 	uint64_t wait_ms;
-	/* When the lock of a failed holder expires, from 3 s to 1 h; 0: 10 s.
-	 */
+	/* When the lock of a failed holder expires, from 3 s to 1 h; 0: 10 s;
+	 * RK_LOCK_FOREVER: never. */
 	uint64_t ttl_ms;
 	/* The time between renewals, if less than a quarter of `ttl_ms`. */
 	uint64_t renew_ms;
@@ -52,6 +52,12 @@ struct rk_lock_options {
 RK_CALL rk_lock_take(struct rk_client *c, const char *name,
 		     const struct rk_lock_options *options, rk_index *holder,
 		     struct rk_lock **lock, struct rk_error *err);
+
+/* The same, but if `entry` holds the lock, replace that entry, so that nobody
+ * gets the lock in between. Its holder must have stopped using the lock. */
+RK_CALL rk_lock_retake(struct rk_client *c, const char *name, rk_index entry,
+		       const struct rk_lock_options *options, rk_index *holder,
+		       struct rk_lock **lock, struct rk_error *err);
 
 /* The time on the clock of locks, CLOCK_BOOTTIME, which keeps running while the
  * machine is suspended. */

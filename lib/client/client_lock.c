@@ -49,8 +49,9 @@ struct rk_lock {
 	rk_index index; /* Of its entry; 0: the key is not ours. */
 	uint64_t fence; /* Its fencing number, which names it in requests. */
 	uint64_t ttl_ms, renew_ms;
-	int loss; /* A timer, which expires when the lock is lost. */
-	int due;  /* The timer of the next renewal. */
+	bool has_lease; /* If not, `ttl_ms` only limits the holder's trust. */
+	int loss;       /* A timer, which expires when the lock is lost. */
+	int due;        /* The timer of the next renewal. */
 	struct rk_client *client; /* The thread's. */
 	pthread_t thread;
 	bool has_thread;
@@ -65,6 +66,7 @@ struct rk_lock {
 /* The request for a lock. */
 struct request {
 	struct rk_data data;
+	rk_index replaces; /* The entry that the key must have; 0: none. */
 	char session[17];
 	uint64_t sent_ms;
 	bool in_doubt;   /* It got no answer, and the key may be ours. */
@@ -155,12 +157,29 @@ note_renewal(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
 	pthread_mutex_unlock(&l->mutex);
 }
 
+/* Without a lease, only ask whether the key is still ours. */
+static enum rk_code
+send_renewal(struct rk_client *c, const struct rk_lock *l, struct rk_error *err)
+{
+	struct rk_key_value value;
+	rk_index there;
+	enum rk_code rc;
+
+	if (l->has_lease)
+		return rk_client_key_renew(c, l->key, l->fence, &there, err);
+	rc = rk_client_key_get(c, l->key, RK_LINEARIZABLE, 0, 0, &value, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	return value.index == l->index
+		       ? RK_OK
+		       : error_set(err, RK_REJECTED, WHY_DELETED);
+}
+
 static enum rk_code
 renew(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 {
 	uint64_t sent_ms = clock_boot_ms();
-	rk_index there;
-	enum rk_code rc = rk_client_key_renew(c, l->key, l->fence, &there, err);
+	enum rk_code rc = send_renewal(c, l, err);
 
 	note_renewal(c, l, sent_ms, rc, err);
 	return rc;
@@ -238,18 +257,20 @@ static enum rk_code
 send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	     struct rk_error *err)
 {
+	char only_if[24];
 	const struct rk_batch batch = {.entries = &q->data,
 				       .count = 1,
 				       .session = q->session,
 				       .first_seq = 1};
 	const struct rk_keyed keyed = {.key = l->key,
-				       .only_if = "0",
-				       .ttl_ms = l->ttl_ms,
+				       .only_if = only_if,
+				       .ttl_ms = l->has_lease ? l->ttl_ms : 0,
 				       .reserved = true};
 	struct rk_appended done;
 	rk_index there = 0;
 	enum rk_code rc;
 
+	snprintf(only_if, sizeof only_if, "%" PRIu64, q->replaces);
 	if (!q->in_doubt) {
 		rk_session_new(q->session);
 		q->sent_ms = clock_boot_ms();
@@ -260,6 +281,10 @@ send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	q->in_doubt =
 		rc == RK_UNKNOWN || (q->in_doubt && rc && rc != RK_REJECTED);
 	q->holder = rc == RK_REJECTED && is_refused(rc, there) ? there : 0;
+	if (q->replaces != 0 && rc == RK_REJECTED && is_refused(rc, there)) {
+		q->replaces = 0; /* That entry is gone. */
+		return send_request(c, l, q, err);
+	}
 	if (rc)
 		return rc;
 	l->index = done.runs[0].first;
@@ -318,12 +343,11 @@ begin_lease(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
 	    struct rk_error *err)
 {
 	enum rk_code rc = RK_OK;
-	rk_index there;
 
 	while (!rc &&
 	       clock_boot_ms() >= sent_ms + l->ttl_ms * RENEW_PERCENT / 100) {
 		sent_ms = clock_boot_ms();
-		rc = rk_client_key_renew(c, l->key, l->fence, &there, err);
+		rc = send_renewal(c, l, err);
 	}
 	if (rc == RK_REJECTED || rc == RK_ABSENT)
 		l->index = 0;
@@ -410,24 +434,29 @@ undo(struct rk_lock *l, struct request *q, uint64_t limit_ms)
 		delete_key(l->client, l, &there, &ignored);
 }
 
+static const char *
+fate(const struct rk_lock *l)
+{
+	return l->has_lease ? "expires with its lease"
+			    : "stays until its key is deleted";
+}
+
 static enum rk_code
 take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
-     rk_index *holder, struct rk_error *err)
+     struct request *q, struct rk_error *err)
 {
 	uint64_t began_ms = clock_boot_ms();
 	char host[64] = "", own[80];
 	const char *data = o->data != NULL ? o->data : own;
-	struct request q = {.holder = 0};
 	struct rk_error ignored;
 	enum rk_code rc;
 	bool is_late;
 
 	gethostname(host, sizeof host - 1);
 	snprintf(own, sizeof own, "%s %d", host, (int)l->process);
-	q.data = (struct rk_data){data, strlen(data)};
-	rc = acquire(c, l, &q, o, err);
-	*holder = q.holder;
-	if (l->index == 0 && !q.in_doubt)
+	q->data = (struct rk_data){data, strlen(data)};
+	rc = acquire(c, l, q, o, err);
+	if (l->index == 0 && !q->in_doubt)
 		return rc;
 	is_late = !rk_client_cancelled(c) ||
 		  (o->wait_ms != 0 && clock_boot_ms() - began_ms >= o->wait_ms);
@@ -436,12 +465,12 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	if (!rc)
 		rc = thread_start(&l->thread, keep_renewing, l, err);
 	l->has_thread = !rc;
-	if (rc)
-		undo(l, &q,
-		     is_late && q.in_doubt ? UNDO_LATE_MS : UNDO_CANCELLED_MS);
+	/* The entry that was replaced would have kept the lock, too. */
+	if (rc && q->replaces == 0)
+		undo(l, q,
+		     is_late && q->in_doubt ? UNDO_LATE_MS : UNDO_CANCELLED_MS);
 	if (rc == RK_UNKNOWN)
-		error_hint(err, "if the lock was taken anyway, it expires with "
-				"its lease");
+		error_hint(err, "if the lock was taken anyway, it %s", fate(l));
 	return rc;
 }
 
@@ -466,6 +495,9 @@ configure(struct rk_lock *l, const char *name, const struct rk_lock_options *o,
 	memcpy(l->key, key, strlen(key) + 1);
 	/* Its limits are checked with the request. */
 	l->ttl_ms = o->ttl_ms != 0 ? o->ttl_ms : TTL_DEFAULT_MS;
+	l->has_lease = l->ttl_ms != RK_LOCK_FOREVER;
+	if (!l->has_lease)
+		l->ttl_ms = LIMIT_LEASE_MAX_MS;
 	l->renew_ms = l->ttl_ms * RENEW_PERCENT / 100;
 	if (o->renew_ms != 0 && o->renew_ms < l->renew_ms)
 		l->renew_ms = o->renew_ms;
@@ -483,28 +515,36 @@ open_timer(int *fd, struct rk_error *err)
 }
 
 enum rk_code
-rk_lock_take(struct rk_client *c, const char *name,
-	     const struct rk_lock_options *options, rk_index *holder,
-	     struct rk_lock **lock, struct rk_error *err)
+rk_lock_retake(struct rk_client *c, const char *name, rk_index entry,
+	       const struct rk_lock_options *options, rk_index *holder,
+	       struct rk_lock **lock, struct rk_error *err)
 {
 	static const struct rk_lock_options defaults;
 	const struct rk_lock_options *o = options != NULL ? options : &defaults;
 	struct rk_lock *l = mem_alloc(1, sizeof *l);
 	struct rk_error why; /* A step may fail although the call succeeds. */
-	rk_index other = 0;
+	struct request q = {.replaces = entry};
 
 	*l = (struct rk_lock){.process = getpid(), .loss = -1, .due = -1};
 	pthread_mutex_init(&l->mutex, NULL);
 	if (configure(l, name, o, &why) || open_timer(&l->loss, &why) ||
-	    open_timer(&l->due, &why) || take(c, l, o, &other, &why)) {
+	    open_timer(&l->due, &why) || take(c, l, o, &q, &why)) {
 		rk_lock_close(l);
 		l = NULL;
 		*err = why;
 	}
 	*lock = l;
 	if (holder != NULL)
-		*holder = other;
+		*holder = q.holder;
 	return l != NULL ? RK_OK : err->code;
+}
+
+enum rk_code
+rk_lock_take(struct rk_client *c, const char *name,
+	     const struct rk_lock_options *options, rk_index *holder,
+	     struct rk_lock **lock, struct rk_error *err)
+{
+	return rk_lock_retake(c, name, 0, options, holder, lock, err);
 }
 
 /* ---- holding and releasing it ---- */
@@ -613,7 +653,7 @@ release(struct rk_client *c, struct rk_lock *l, struct rk_error *err)
 	*err = why;
 	if (rc == RK_REJECTED)
 		err->code = RK_FAILED; /* A limit; the lock is not lost. */
-	return error_hint(err, "the lock expires with its lease");
+	return error_hint(err, "the lock %s", fate(l));
 }
 
 enum rk_code

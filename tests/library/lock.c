@@ -252,6 +252,35 @@ success_leaves_the_error_untouched(struct rk_client *c)
 }
 
 static void
+an_entry_is_replaced(struct rk_client *c)
+{
+	const struct rk_lock_options options = {.ttl_ms = RK_LOCK_FOREVER};
+	struct rk_lock *first = take(c, "c", HOUR_MS), *second, *third;
+	rk_index entry = rk_lock_entry(first), holder;
+	struct rk_key_value value;
+
+	rk_lock_close(first);
+	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &second, &err) ==
+	      RK_OK);
+	CHECK(rk_client_key_get(c, "@lock/c", RK_LINEARIZABLE, 0, 0, &value,
+				&err) == RK_OK);
+	CHECK(value.index == rk_lock_entry(second) && value.ttl_ms == 0);
+	CHECK(rk_lock_renew(c, second, &err) == RK_OK);
+	CHECK(rk_lock_retake(c, "c", entry, NULL, &holder, &third, &err) ==
+	      RK_REJECTED);
+	CHECK(holder == rk_lock_entry(second));
+	CHECK(rk_lock_retake(c, "c", holder, &options, NULL, &third, &err) ==
+	      RK_OK);
+	CHECK(rk_lock_renew(c, second, &err) == RK_REJECTED);
+	rk_lock_close(second);
+	CHECK(rk_lock_release(c, third, &err) == RK_OK);
+	/* A lock that is free is simply taken. */
+	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &first, &err) ==
+	      RK_OK);
+	CHECK(rk_lock_release(c, first, &err) == RK_OK);
+}
+
+static void
 alone(struct rk_client *c)
 {
 	struct rk_lock *lock = take(c, "a", HOUR_MS);
@@ -263,6 +292,7 @@ alone(struct rk_client *c)
 	a_child_does_not_hold_it(c, lock);
 	a_deletion_is_noticed(c, lock);
 	success_leaves_the_error_untouched(c);
+	an_entry_is_replaced(c);
 }
 
 /* ---- with other processes ---- */
