@@ -10,8 +10,13 @@
 
 #define TTL_DEFAULT_MS 10000
 
+#define FOREVER "forever"
+
 /* How long to try to read the holder's name, for a message. */
 #define HOLDER_MS 1000
+
+/* The pause between looks at another program of this host. */
+#define NEIGHBOUR_MS 200
 
 enum {
 	OPTION_NO_WAIT = 0x2000,
@@ -20,7 +25,8 @@ enum {
 	OPTION_AFTER,
 	OPTION_SLOTS,
 	OPTION_UNTIL_BACK,
-	OPTION_RELEASE
+	OPTION_RELEASE,
+	OPTION_BREAK
 };
 
 static const struct cmd_option options[] = {
@@ -36,10 +42,13 @@ static const struct cmd_option options[] = {
 	 "gets the lock"},
 	{OPTION_SLOTS, "slots", "N", "allow N holders at a time (1)"},
 	{OPTION_UNTIL_BACK, "until-back", "[DUR]",
-	 "keep the lock through a reboot, until --release or for DUR (1h)"},
+	 "keep the lock through a reboot, until --release or for DUR (1h), "
+	 "which may be 'forever'"},
 	{OPTION_RELEASE, "release", NULL,
 	 "run nothing; release the lock if this host took it with --until-back "
 	 "before it rebooted"},
+	{OPTION_BREAK, "break", "HOST",
+	 "run nothing; release the lock if HOST took it with --until-back"},
 	{'t', "request-timeout", "DUR",
 	 "time limit for each request; 0: none (10s)"},
 	{0, NULL, NULL, NULL},
@@ -53,7 +62,7 @@ static const struct cmd_spec spec = {
 	.failure = CMD_STATUS_FAILED,
 	.runs_command = true,
 	.usage = "Usage: raft-lock [OPTION]... NAME -- COMMAND [ARG]...\n"
-		 "       raft-lock --release NAME\n"
+		 "       raft-lock --release NAME | --break=HOST NAME\n"
 		 "Run COMMAND while this host alone holds the lock NAME.\n"
 		 "Exits with its status; 123: the lock was lost, and COMMAND "
 		 "terminated;\n"
@@ -77,18 +86,25 @@ struct lock {
 	bool has_ttl;
 	bool has_duration; /* --until-back has a value. */
 	bool releases;
+	const char *broken_host; /* The value of --break; or NULL. */
 	struct reboot reboot;
 };
 
-static uint64_t
-parse_until_back(const struct cmd *c, const char *text)
+static void
+parse_until_back(struct lock *l, const char *text)
 {
-	uint64_t ms = text != NULL ? cmd_duration_ms(c, "--until-back", text)
-				   : CMD_TTL_MOST_MS;
+	struct cmd_lease *lease = &l->hold.lease;
+	uint64_t ms = CMD_TTL_MOST_MS;
 
+	l->has_duration = text != NULL;
+	lease->is_kept = true;
+	lease->is_endless = text != NULL && strcmp(text, FOREVER) == 0;
+	if (text != NULL && !lease->is_endless)
+		ms = cmd_duration_ms(&l->cmd, "--until-back", text);
 	if (ms < CMD_TTL_LEAST_MS || ms > CMD_TTL_MOST_MS)
-		cmd_usage(c, "--until-back is not between 3s and 1h");
-	return ms;
+		cmd_usage(&l->cmd, "--until-back is not between 3s and 1h; "
+				   "--until-back=" FOREVER " has no limit");
+	lease->ttl_ms = reboot_lease_ms(ms);
 }
 
 static void
@@ -106,7 +122,8 @@ check_options(const struct lock *l)
 	/* `--until-back 30m reboot` would run reboot(8) under the wrong lock.
 	 */
 	if (!l->has_duration &&
-	    rk_quantity_read(RK_DURATION, l->name, &ms, &ignored) == RK_OK)
+	    (strcmp(l->name, FOREVER) == 0 ||
+	     rk_quantity_read(RK_DURATION, l->name, &ms, &ignored) == RK_OK))
 		cmd_usage(&l->cmd, "did you mean --until-back=%s?", l->name);
 	if (l->has_ttl)
 		cmd_usage(&l->cmd, "--until-back=DUR sets the lease time; "
@@ -152,15 +169,20 @@ parse(struct lock *l, int argc, char **argv)
 							optarg, 1, SLOTS_MOST);
 			break;
 		case OPTION_UNTIL_BACK:
-			lease->is_kept = true;
-			l->has_duration = optarg != NULL;
-			lease->ttl_ms = parse_until_back(&l->cmd, optarg);
+			parse_until_back(l, optarg);
 			break;
 		case OPTION_RELEASE:
 			l->releases = l->cmd.needs_no_command = true;
 			break;
+		case OPTION_BREAK:
+			l->broken_host = optarg;
+			l->cmd.needs_no_command = true;
+			break;
 		}
 	}
+	if (l->broken_host != NULL && (l->releases || argv[optind] != NULL))
+		cmd_usage(&l->cmd,
+			  "--break takes no command, and no --release");
 	check_options(l);
 }
 
@@ -182,24 +204,63 @@ print_holder(struct cmd_hold *h)
 	fputc('\n', stderr);
 }
 
+/* Wait until no other program of this host uses the lock with --until-back, and
+ * look for a slot that the host has already. `*is_busy`: it gave up waiting. */
+static enum rk_code
+prepare_kept(struct lock *l, bool *is_busy, struct rk_error *err)
+{
+	struct cmd_hold *h = &l->hold;
+	uint64_t end_ms = h->deadline_ms;
+	struct rk_key_value ignored;
+	char cluster[64];
+	enum rk_code rc;
+
+	/* Any answer has the id of the cluster. */
+	cmd_progress(&l->cmd, "waiting for the cluster");
+	rc = rk_client_key_get(h->lease.client, h->lease.key, RK_LINEARIZABLE,
+			       0, 0, &ignored, err);
+	if (rc && rc != RK_ABSENT)
+		return rc;
+	snprintf(cluster, sizeof cluster, "%s",
+		 rk_client_cluster(h->lease.client));
+	while (!reboot_enter(&l->reboot, cluster, l->name)) {
+		*is_busy = l->no_wait || h->idle_signal != 0 ||
+			   cmd_boot_ms() >= end_ms;
+		if (*is_busy)
+			return RK_REJECTED;
+		cmd_progress(&l->cmd, "waiting for the lock");
+		cmd_hold_wait(h, cmd_boot_ms() + NEIGHBOUR_MS);
+		cmd_hold_set_deadline(h, end_ms);
+	}
+	return reboot_choose_own(&l->reboot, h, l->name, &l->slots, err);
+}
+
 /* Returns 0 once this host holds the lock; or the exit status. */
 static int
 acquire(struct lock *l)
 {
+	enum rk_code rc = RK_OK;
+	bool is_busy = false;
 	struct rk_error err;
-	enum rk_code rc;
 
 	if (l->wait_ms != CMD_NEVER)
 		cmd_hold_set_deadline(&l->hold, cmd_boot_ms() + l->wait_ms);
-	if (l->slots > 1)
+	if (l->hold.lease.is_kept)
+		rc = prepare_kept(l, &is_busy, &err);
+	if (!rc && l->slots > 1)
 		rc = slots_acquire(&l->hold, l->name, l->slots, l->no_wait,
 				   &err);
-	else
+	else if (!rc)
 		rc = cmd_hold_acquire(&l->hold, l->no_wait, &err);
 	if (l->hold.idle_signal != 0)
 		return 128 + l->hold.idle_signal;
 	if (!rc)
 		return 0;
+	if (is_busy) {
+		cmd_note(&l->cmd, "another raft-lock of this host holds the "
+				  "lock, or waits for it");
+		return CMD_STATUS_LATE;
+	}
 	if (!l->hold.is_late &&
 	    (rc != RK_REJECTED || l->hold.lease.other == 0)) {
 		cmd_fail(&l->cmd, &err);
@@ -229,8 +290,11 @@ run(struct lock *l)
 		return status;
 	/* A failure does not prove that no reboot is under way. */
 	if (status != 0 && !h->result.is_lost && h->run_signal == 0)
-		cmd_note(&l->cmd, "the command failed; the lock is kept until "
-				  "this host has rebooted, or its time is up");
+		cmd_note(&l->cmd,
+			 "the command failed; the lock is kept until "
+			 "this host has rebooted, or %s",
+			 h->lease.is_endless ? "until --break"
+					     : "its time is up");
 	cmd_hold_exit(h, status);
 }
 
@@ -238,8 +302,12 @@ static int
 release(struct lock *l)
 {
 	struct rk_error err;
+	enum rk_code rc =
+		l->broken_host != NULL
+			? reboot_break(l->broken_host, &l->cmd, l->name, &err)
+			: reboot_release(&l->reboot, &l->cmd, l->name, &err);
 
-	if (reboot_release(&l->reboot, &l->cmd, l->name, &err) == RK_OK)
+	if (!rc)
 		return 0;
 	cmd_fail(&l->cmd, &err);
 	return CMD_STATUS_FAILED;
@@ -263,7 +331,7 @@ main(int argc, char **argv)
 		}
 		l.hold.lease.data = l.reboot.value;
 	}
-	if (l.releases)
+	if (l.releases || l.broken_host != NULL)
 		return cmd_finish(&l.cmd, release(&l));
 	cmd_hold_open(&l.hold, &l.cmd, SLOTS_TREE, l.name, argv + optind);
 	status = acquire(&l);

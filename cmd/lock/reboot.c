@@ -3,6 +3,8 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "lock/reboot.h"
@@ -11,7 +13,19 @@
 #define MACHINE_ID "/etc/machine-id"
 #define BOOT_ID    "/proc/sys/kernel/random/boot_id"
 
-/* The FNV-1a hash of a file's first line: machine-id(5) asks programs not to
+/* What follows the name of the host in a value. */
+#define MARK " until-back host="
+
+/* FNV-1a. */
+#define HASH_EMPTY UINT64_C(0xcbf29ce484222325)
+
+static uint64_t
+hash_byte(uint64_t hash, int byte)
+{
+	return (hash ^ (uint64_t)byte) * UINT64_C(0x100000001b3);
+}
+
+/* The hash of a file's first line: machine-id(5) asks programs not to
  * publish the id itself. False: see errno. */
 static bool
 hash_file(const char *path, uint64_t *hash)
@@ -20,11 +34,11 @@ hash_file(const char *path, uint64_t *hash)
 	bool is_read;
 	int byte;
 
-	*hash = UINT64_C(0xcbf29ce484222325);
+	*hash = HASH_EMPTY;
 	if (file == NULL)
 		return false;
 	while ((byte = getc(file)) != EOF && byte != '\n')
-		*hash = (*hash ^ (uint64_t)byte) * UINT64_C(0x100000001b3);
+		*hash = hash_byte(*hash, byte);
 	is_read = ferror(file) == 0;
 	fclose(file);
 	return is_read;
@@ -44,21 +58,107 @@ reboot_identify(struct reboot *r, struct rk_error *err)
 	if (!hash_file(BOOT_ID, &boot))
 		return cmd_error(err, RK_FAILED, NULL, BOOT_ID ": %s",
 				 strerror(errno));
-	r->host_len = (size_t)snprintf(
-		r->value, sizeof r->value,
-		"%s until-back host=%016" PRIx64 " boot=", host, machine);
+	r->host_len = (size_t)snprintf(r->value, sizeof r->value,
+				       "%s" MARK "%016" PRIx64 " boot=", host,
+				       machine);
 	snprintf(r->value + r->host_len, sizeof r->value - r->host_len,
 		 "%016" PRIx64, boot);
+	r->socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	return RK_OK;
 }
 
+/* Whether this host has written this value of a slot, in any boot. */
+static bool
+is_own(const struct reboot *r, const void *data, size_t len)
+{
+	return len == strlen(r->value) &&
+	       memcmp(data, r->value, r->host_len) == 0;
+}
+
+/* ---- taking the lock again ---- */
+
+uint64_t
+reboot_lease_ms(uint64_t ms)
+{
+	return ms < CMD_TTL_MOST_MS ? ms | 1 : CMD_TTL_MOST_MS - 1;
+}
+
+bool
+reboot_enter(struct reboot *r, const char *cluster, const char *name)
+{
+	const char *const parts[] = {r->value, cluster, name, NULL};
+	struct sockaddr_un address = {.sun_family = AF_UNIX};
+	uint64_t hash = HASH_EMPTY;
+	const char *p;
+	size_t i;
+
+	for (i = 0; parts[i] != NULL; i++) {
+		for (p = parts[i]; *p != '\0'; p++)
+			hash = hash_byte(hash, (unsigned char)*p);
+	}
+	/* An abstract address needs no directory, and ends with its socket. */
+	snprintf(address.sun_path + 1, sizeof address.sun_path - 1,
+		 "raft-lock/%016" PRIx64, hash);
+	r->is_alone = bind(r->socket, (struct sockaddr *)&address,
+			   sizeof address) == 0;
+	return r->is_alone || errno != EADDRINUSE;
+}
+
+/* Whether the command that this host ran under its entry has surely ended. */
+static bool
+is_unused(const struct reboot *r, const struct rk_key_value *own)
+{
+	if (memcmp(own->data, r->value, own->len) != 0)
+		return true; /* It is from an earlier boot. */
+	return r->is_alone && (own->ttl_ms == 0 ||
+			       own->ttl_ms == reboot_lease_ms(own->ttl_ms));
+}
+
+enum rk_code
+reboot_choose_own(const struct reboot *r, struct cmd_hold *h, const char *name,
+		  unsigned *count, struct rk_error *err)
+{
+	char key[SLOTS_KEY_BYTES];
+	struct rk_key_value value;
+	enum rk_code rc;
+	unsigned slot;
+
+	for (slot = 1; slot <= *count; slot++) {
+		slots_key(key, name, slot);
+		rc = rk_client_key_get(h->lease.client, key, RK_LINEARIZABLE, 0,
+				       0, &value, err);
+		if (rc && rc != RK_ABSENT)
+			return rc;
+		if (rc || !is_own(r, value.data, value.len))
+			continue;
+		cmd_hold_choose(h, key, name);
+		h->lease.replaces = is_unused(r, &value) ? value.index : 0;
+		*count = 1;
+	}
+	return RK_OK;
+}
+
+/* ---- releasing it ---- */
+
 struct finds {
-	const struct reboot *reboot;
 	const char *name;
+	/* Whose slots: those of this host; or, if it is NULL, those whose value
+	 * begins with `prefix`. */
+	const struct reboot *reboot;
+	const char *prefix;
 	bool has_current; /* This host has taken a slot in this boot. */
-	/* By slot: the entry from an earlier boot of this host; or 0. */
-	rk_index earlier[SLOTS_MOST + 1];
+	size_t count;
+	rk_index entries[SLOTS_MOST + 1]; /* To delete, by slot; or 0. */
 };
+
+static bool
+matches(const struct finds *f, const struct rk_entry *entry)
+{
+	if (f->reboot != NULL)
+		return is_own(f->reboot, entry->data, entry->len);
+	return entry->len >= strlen(f->prefix) &&
+	       memcmp(entry->data, f->prefix, strlen(f->prefix)) == 0;
+}
 
 static bool
 on_entry(void *user, const struct rk_entry *entry)
@@ -67,13 +167,13 @@ on_entry(void *user, const struct rk_entry *entry)
 	const struct reboot *r = f->reboot;
 	unsigned slot = slots_find(f->name, entry);
 
-	if (slot == 0 || entry->len != strlen(r->value) ||
-	    memcmp(entry->data, r->value, r->host_len) != 0)
+	if (slot == 0 || !matches(f, entry))
 		return true;
-	if (memcmp(entry->data, r->value, entry->len) == 0)
+	f->count++;
+	if (r != NULL && memcmp(entry->data, r->value, entry->len) == 0)
 		f->has_current = true;
 	else
-		f->earlier[slot] = entry->index;
+		f->entries[slot] = entry->index;
 	return true;
 }
 
@@ -88,7 +188,7 @@ release_slot(struct rk_client *client, const struct finds *f, unsigned slot,
 	enum rk_code rc;
 
 	slots_key(key, f->name, slot);
-	snprintf(index, sizeof index, "%" PRIu64, f->earlier[slot]);
+	snprintf(index, sizeof index, "%" PRIu64, f->entries[slot]);
 	rc = rk_client_key_delete(client, &keyed, &there, err);
 	/* It may have expired meanwhile, and belong to another host. */
 	if (rc == RK_ABSENT || (rc == RK_REJECTED && there != RK_KEY_NO_INDEX))
@@ -96,32 +196,63 @@ release_slot(struct rk_client *client, const struct finds *f, unsigned slot,
 	return rc;
 }
 
-enum rk_code
-reboot_release(const struct reboot *r, const struct cmd *c, const char *name,
-	       struct rk_error *err)
+static enum rk_code
+release_slots(const struct cmd *c, struct finds *f, struct rk_error *err)
 {
 	char pattern[SLOTS_KEY_BYTES];
 	const struct rk_key_read keys = {.key = pattern, .latest = true};
 	const struct rk_read what = {.level = RK_LINEARIZABLE};
-	struct finds f = {.reboot = r, .name = name};
 	struct rk_client *client;
 	enum rk_code rc;
 	unsigned slot;
 
 	if (cmd_open_client(&c->client, &c->tls, &client, err))
 		return err->code;
-	slots_pattern(pattern, name);
-	rc = rk_client_read_keys(client, &what, &keys, on_entry, &f, err);
+	slots_pattern(pattern, f->name);
+	rc = rk_client_read_keys(client, &what, &keys, on_entry, f, err);
 	for (slot = 1; !rc && slot <= SLOTS_MOST; slot++) {
-		if (f.earlier[slot] == 0)
+		if (f->entries[slot] == 0)
 			continue;
-		rc = release_slot(client, &f, slot, err);
+		rc = release_slot(client, f, slot, err);
 		if (!rc)
 			cmd_note(c, "the lock is released");
 	}
 	rk_client_close(client);
+	return rc;
+}
+
+enum rk_code
+reboot_release(const struct reboot *r, const struct cmd *c, const char *name,
+	       struct rk_error *err)
+{
+	struct finds f = {.name = name, .reboot = r};
+	enum rk_code rc = release_slots(c, &f, err);
+
 	if (f.has_current)
 		cmd_note(c, "this host has not rebooted since it took the "
-			    "lock, so it keeps it");
+			    "lock, so it keeps it; see --break");
 	return rc;
+}
+
+enum rk_code
+reboot_break(const char *host, const struct cmd *c, const char *name,
+	     struct rk_error *err)
+{
+	char prefix[128];
+	struct finds f;
+	size_t count = 0;
+
+	snprintf(prefix, sizeof prefix, "%.100s" MARK, host);
+	/* Look again: the host may have replaced its entry meanwhile. */
+	do {
+		f = (struct finds){.name = name, .prefix = prefix};
+		if (release_slots(c, &f, err))
+			return err->code;
+		count += f.count;
+	} while (f.count > 0);
+	if (count == 0)
+		return cmd_error(
+			err, RK_ABSENT, "raft-status --work shows the holders",
+			"%s does not hold %s with --until-back", host, name);
+	return RK_OK;
 }

@@ -80,6 +80,12 @@ lease_deadlines(const struct cmd_lease *l)
 				      lease_kill_ms(l, KILL_PERCENT)};
 }
 
+static const char *
+lease_fate(const struct cmd_lease *l)
+{
+	return l->is_endless ? "stays until --break" : "expires with its lease";
+}
+
 uint64_t
 cmd_lease_due_ms(const struct cmd_lease *l)
 {
@@ -253,7 +259,7 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	struct cmd_lease *l = &h->lease;
 	const struct rk_lock_options options = {
 		.wait_ms = no_wait ? 0 : time_left_ms(h),
-		.ttl_ms = l->ttl_ms,
+		.ttl_ms = l->is_endless ? RK_LOCK_FOREVER : l->ttl_ms,
 		.renew_ms = l->is_kept ? RENEW_KEPT_MS : 0,
 		.data = l->data,
 		.is_key = true,
@@ -265,8 +271,8 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	h->is_ending = false;
 	if (h->idle_signal == 0) {
 		cmd_progress(h->cmd, "waiting for the cluster");
-		rc = rk_lock_take(l->client, l->key, &options, &l->other,
-				  &l->lock, err);
+		rc = rk_lock_retake(l->client, l->key, l->replaces, &options,
+				    &l->other, &l->lock, err);
 	}
 	if (!rc) {
 		lease_update(l);
@@ -279,7 +285,8 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 	if (rc == RK_UNKNOWN)
 		snprintf(err->hint, sizeof err->hint,
 			 "the command was not run. If the lock was acquired "
-			 "anyway, it expires with its lease");
+			 "anyway, it %s",
+			 lease_fate(l));
 	return rc;
 }
 
@@ -291,7 +298,7 @@ cmd_hold_release(struct cmd_hold *h)
 	struct rk_error err;
 	enum rk_code rc;
 
-	if (l->lock == NULL)
+	if (l->lock == NULL || l->replaces != 0)
 		return true;
 	lease_update(l);
 	end_ms = lease_at_ms(l, 100);
@@ -299,10 +306,8 @@ cmd_hold_release(struct cmd_hold *h)
 	rc = rk_lock_release(l->client, l->lock, &err);
 	l->lock = NULL;
 	if (rc && rc != RK_REJECTED && !h->result.is_lost)
-		cmd_warn(h->cmd,
-			 "%s\n  the lock was not released; it expires with its "
-			 "lease",
-			 err.text);
+		cmd_warn(h->cmd, "%s\n  the lock was not released; it %s",
+			 err.text, lease_fate(l));
 	return rc != RK_REJECTED;
 }
 

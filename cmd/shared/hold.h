@@ -24,7 +24,11 @@ struct cmd_lease {
 	const char *data; /* Of its entry. */
 	uint64_t ttl_ms;
 	const char *after; /* The cleanup, a shell command; or NULL. */
-	bool is_kept; /* It is not released once the command has started. */
+	bool is_kept;    /* It is not released once the command has started. */
+	bool is_endless; /* It never expires; `ttl_ms` only sets deadlines. */
+	/* An entry by which this host holds the key already; or 0. The key is
+	 * then kept even if the command does not start. */
+	rk_index replaces;
 	struct rk_lock *lock;        /* NULL: the key is not ours. */
 	struct rk_lock_state state;  /* When it was last checked. */
 	char fence[CMD_FENCE_BYTES]; /* The condition that it is still ours. */

@@ -123,3 +123,63 @@ on_host() { # NAME MACHINE BOOT ARG...
 	raft-lock --until-back=6s short true
 	raft-lock short true
 }
+
+@test "raft-lock --until-back: a host that asks again keeps its slot" {
+	local same=(--no-wait --slots=3 --until-back reboot -- printenv RAFT_IF) boot
+	needs_namespaces
+	cluster_start 1
+	on_host web1 m1 b1 "${same[@]}"
+	on_host web2 m2 b2 "${same[@]}"
+	on_host web1 m1 b3 --release reboot
+	for boot in b2 b2 b4; do
+		run -0 on_host web2 m2 "$boot" "${same[@]}"
+		[[ $output == @lock/reboot/@2=* ]]
+	done
+	# The earlier call may have started a reboot.
+	run -127 on_host web2 m2 b4 --slots=3 --until-back reboot ./nosuch
+	on_host web2 m2 b4 --release reboot
+	[ "$(locks)" = 'reboot/@2 until-back' ]
+}
+
+@test "raft-lock --until-back: a host that asks again waits for its earlier command" {
+	local waiter
+	cluster_start 1
+	lock_begin --until-back a -- sh -c 'touch runs; until [ -e go ]; do sleep 0.1; done; echo first >>order'
+	raft-lock --slots=2 --until-back a -- sh -c 'echo second >>order' 3>&- &
+	waiter=$!
+	run -124 raft-lock --no-wait --slots=2 --until-back a true
+	[[ $output == *'another raft-lock of this host'* ]]
+	run -124 raft-lock -w 0.3 --until-back a true
+	touch go
+	lock_ends_with 0
+	wait "$waiter"
+	[ "$(xargs <order)" = 'first second' ]
+	[ "$(locks)" = 'a until-back' ]
+}
+
+@test "raft-lock --until-back=forever: the lock has no lease, and ends with --release or --break" {
+	local same=(--no-wait --slots=2 --until-back=forever reboot -- true)
+	needs_namespaces
+	cluster_start 1
+	on_host web1 m1 b1 "${same[@]}"
+	on_host web1 m1 b1 "${same[@]}"
+	on_host web12 m2 b2 "${same[@]}"
+	raft-dump --latest -k '@lock/*' -J | holds -s 'length == 2 and all(has("ttl_ms") | not)'
+	# Such a lock outlasts its entry.
+	raft-forget --yes --before="$(raft-append x)"
+	on_host web12 m2 b2 "${same[@]}"
+	run -124 on_host web3 m3 b3 "${same[@]}"
+	run -125 raft-lock --break=web reboot
+	[[ $output == *'web does not hold reboot'* ]]
+	raft-lock --break=web1 reboot
+	[ "$(locks)" = 'reboot/@2 until-back' ]
+	on_host web12 m2 b4 --release reboot
+	prints_nothing raft-dump -q --latest -k '@lock/*'
+
+	lock_begin --until-back=forever a -- "${HOLD[@]}"
+	raft-lock --break="$(uname -n)" a
+	lock_ends_with 123
+	lock_begin --ttl=1h a -- "${HOLD[@]}"
+	run -125 raft-lock --break="$(uname -n)" a
+	kill "$lock"
+}

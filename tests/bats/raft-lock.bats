@@ -29,6 +29,9 @@ load lock
 		--after= deploy true|--after is empty
 		--until-back=2h deploy true|--until-back is not between 3s and 1h
 		--until-back 30m true|did you mean --until-back=30m?
+		--until-back=12h deploy true|--until-back=forever has no limit
+		--until-back forever true|did you mean --until-back=forever?
+		--break=web1 deploy true|--break takes no command
 		--until-back --ttl=5s deploy true|leave out --ttl
 		--until-back --data=x deploy true|leave out --data
 		--until-back --after=true deploy true|--after cannot run

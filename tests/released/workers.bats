@@ -29,6 +29,18 @@ setup() {
 	run -124 "$OLD/raft-lock" --no-wait a true
 }
 
+@test "workers: old and new reboot locks exclude each other, also on one host" {
+	local old
+	old=$(sh "$BATS_TEST_DIRNAME/build.sh" 3a34355c)/raft-lock
+	run -124 "$old" --until-back a -- env -u RAFT_IF raft-lock --no-wait --slots=2 --until-back a true
+	raft-lock --break="$(uname -n)" a
+	raft-lock --until-back=forever a true
+	run -124 "$old" --no-wait --until-back a true
+	run -124 "$OLD/raft-lock" --no-wait a true
+	run -0 "$old" --release a
+	[[ $output == *'has not rebooted'* ]]
+}
+
 @test "workers: each takes over the job of the other" {
 	local job='cat >>"$OUT"; kill -9 "$WORKER"; sleep 1000' program
 	raft-append -k jobs 1
