@@ -52,3 +52,29 @@ answers_instead_of() { # HOST
 	run ! has_address "$old"
 	wait_for moves_from "$old"
 }
+
+@test "recipes: the address leaves a device without a carrier, though its host reaches the cluster" {
+	local host owner old
+	needs_program arping
+	hosts_start 3
+	put_file /usr/local/sbin/hold-address host{1,2}
+	put_file /etc/systemd/system/address.service host{1,2}
+	for host in host{1,2}; do
+		on "$host" 'ip link add eth1 up type veth peer name cable; ip link set cable up
+			sed -i s/eth0/eth1/ /etc/systemd/system/address.service
+			until ip link show eth1 | grep -q LOWER_UP; do sleep 0.1; done'
+		follow 'enable --now' "$host"
+	done
+	wait_for moves_from none
+
+	old=$owner
+	on "$old" 'ip link set cable down'
+	wait_for moves_from "$old"
+	run ! has_address "$old"
+	run -1 on "$old" 'DEVICE=eth1 hold-address --check'
+
+	on "$old" 'ip link set cable up'
+	old=$owner
+	on "$old" 'systemctl stop address'
+	wait_for moves_from "$old"
+}
