@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "once/record.h"
+#include "records/age.h"
 
 #define HOUR_MS UINT64_C(3600000)
 #define DAY_MS  (24 * HOUR_MS)
@@ -184,17 +185,19 @@ record_drop_future(struct record *r, const struct record_call *call,
 	uint64_t every_ms = call->every_ms != 0 ? call->every_ms : r->every_ms;
 	/* With a smaller margin, a new leader whose clock is a little behind
 	 * would repeat the run. */
-	uint64_t latest_ms = now_ms + every_ms / 2;
+	uint64_t latest_ms =
+		now_ms + (every_ms != 0 ? every_ms / 2 : AGE_SLACK_MS);
 
-	if (every_ms == 0)
-		return false;
 	if (r->delayed_ms > latest_ms)
 		r->delayed_ms = 0;
 	if (r->forced_ms > latest_ms)
 		r->forced_ms = 0;
 	if (r->since_ms <= latest_ms)
 		return false;
-	r->since_ms = r->forced_ms = now_ms; /* See was_scheduled(). */
+	r->since_ms = now_ms;
+	if (every_ms == 0)
+		return false;
+	r->forced_ms = now_ms; /* See was_scheduled(). */
 	return true;
 }
 

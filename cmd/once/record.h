@@ -72,8 +72,8 @@ size_t record_format(const struct record *r, char text[RECORD_BYTES]);
 /* When the last run began. */
 uint64_t record_began_ms(const struct record *r);
 
-/* Drop the times that would postpone the schedule because they are from the
- * future. True: the start of the period was one of them. */
+/* Drop the times from the future at which runs began. True: the start of a
+ * period was one of them, so the next scheduled call is due. */
 bool record_drop_future(struct record *r, const struct record_call *call,
 			uint64_t now_ms);
 

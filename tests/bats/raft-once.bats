@@ -367,6 +367,9 @@ is_past() { # MS
 	raft-once job ./job
 	raft-once --check job
 	[ "$(runs)" -eq 4 ]
+	put_record job "began web1 try=1 since=$(at 1year)"
+	raft-once job ./job
+	[ "$(time_of since)" -le "$(time_of ok)" ]
 }
 
 @test "raft-once: the grace time depends on the period" {
