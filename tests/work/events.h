@@ -57,7 +57,7 @@ struct event {
 enum { TOLD_OTHER, TOLD_DONE, TOLD_FAILED };
 
 /* EVENT_EXIT has in `run` what the program has printed. */
-enum { SAID_NOTHING, SAID_OTHER, SAID_NOT_RELEASED };
+enum { SAID_NOTHING, SAID_OTHER };
 
 struct events {
 	struct event *rows;

@@ -87,9 +87,7 @@ tell(const struct init *i, const struct program *p, enum what what, int status)
 
 	if (what == EVENT_EXIT) {
 		len = pread(p->said, text, sizeof text - 1, 0);
-		e.run = strstr(text, "not released") != NULL ? SAID_NOT_RELEASED
-			: len > 0                            ? SAID_OTHER
-							     : SAID_NOTHING;
+		e.run = len > 0 ? SAID_OTHER : SAID_NOTHING;
 		dprintf(STDERR_FILENO,
 			"w%" PRIu64 " %" PRIu64 ": %" PRIu64 "\n%.*s", e.work,
 			e.launch, e.status, (int)len, text);

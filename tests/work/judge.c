@@ -141,22 +141,17 @@ is_back(const struct judge *j, uint64_t work, uint64_t job)
 	       !is_done(j, work, job);
 }
 
-/* The end of a message about the schedule of raft-once: whether a
- * call got the lock at an earlier time than the record before it has. */
-static const char *
-explain_times(const struct judge *j, uint64_t work)
+/* Whether the holder that made the entry `index` found a record from the
+ * future, and so had to start a new period. */
+static bool
+found_future(const struct judge *j, const struct event *about, uint64_t index)
 {
-	const struct event *e;
-	uint64_t since_ms = 0;
+	const struct event *locked =
+		find_in_log(j, EVENT_LOCKED, about, index + 1);
+	const struct event *told = find_in_log(j, EVENT_TOLD, about, index);
 
-	for (e = j->log.rows; e < j->log.rows + j->log.count; e++) {
-		if (e->work == work && e->what == EVENT_TOLD)
-			since_ms = e->ms;
-		if (e->work == work && e->what == EVENT_LOCKED &&
-		    e->ms + PERIOD_MS < since_ms)
-			return "; its record is from the future";
-	}
-	return "";
+	return locked != NULL && told != NULL &&
+	       told->ms > locked->ms + PERIOD_MS / 2;
 }
 
 static struct hold *
@@ -191,6 +186,8 @@ check_due(struct judge *j, const struct event *e)
 	if ((told->status == TOLD_DONE || told->told.ok_ms != 0) &&
 	    w->is_for_ever)
 		report(j, VIOLATION_REPEATED, e, "it was done already");
+	if (found_future(j, e, e->fence))
+		return;
 	if (told->told.forced_ms == told->ms)
 		return; /* All runs so far were forced. */
 	if ((told->status == TOLD_DONE ||
@@ -418,9 +415,7 @@ check_status(struct judge *j, const struct event *e)
 		       "status %" PRIu64 " is not the command's", e->status);
 	if (e->status == 0 && last != NULL && last->is_overtaken)
 		report(j, VIOLATION_STATUS, e,
-		       "status 0 after another had its lock, and %s",
-		       e->run == SAID_NOT_RELEASED ? "its release had no answer"
-						   : "no warning");
+		       "status 0 after another had its lock");
 }
 
 /* Who has run the command and says nothing else, has recorded that it is done,
@@ -465,8 +460,7 @@ check_skipped(struct judge *j, const struct event *e)
 			continue;
 		if (r->begin.ms + PERIOD_MS * 2 / 3 < e->launch / 1000)
 			report(j, VIOLATION_SKIPPED, e,
-			       "status 0, but no run began in its period%s",
-			       explain_times(j, e->work));
+			       "status 0, but no run began in its period");
 		return;
 	}
 }
@@ -636,15 +630,12 @@ check_record(struct judge *j, const struct event *e)
 		 (t->due_ms <= e->ms || t->due_ms <= t->forced_ms ||
 		  (t->due_ms - e->ms) % every_ms != 0 ||
 		  t->late_ms <= t->due_ms))
-		report(j, VIOLATION_RECORD, e, "its next run is off schedule%s",
-		       explain_times(j, e->work));
+		report(j, VIOLATION_RECORD, e, "its next run is off schedule");
 	if (e->status == TOLD_DONE ? t->ok_ms < e->ms : t->ok_ms != ok_ms)
-		report(j, VIOLATION_RECORD, e, "its last success is wrong%s",
-		       e->status == TOLD_DONE && t->ok_ms != 0
-			       ? explain_times(j, e->work)
-			       : "");
+		report(j, VIOLATION_RECORD, e, "its last success is wrong");
 	if (t->forced_ms != 0 && last != NULL &&
-	    last->told.forced_ms != last->ms && e->ms != last->ms)
+	    last->told.forced_ms != last->ms && e->ms != last->ms &&
+	    !found_future(j, e, e->fence))
 		report(j, VIOLATION_RECORD, e, "--force has moved the period");
 }
 
@@ -776,8 +767,7 @@ check_rest(struct judge *j, const struct work *w)
 		check_latest(j, w);
 	if (w->kind != WORK_EACH && w->kind != WORK_LATEST && j->healed > 0 &&
 	    !goes_on(j, w))
-		miss(j, w, 0, "it is no longer done%s",
-		     explain_times(j, w->number));
+		miss(j, w, 0, "it is no longer done");
 	for (job = 1; w->kind == WORK_EACH && job < j->job_count; job++) {
 		if (work_has(w, job) && j->added[job] > 0 &&
 		    (!is_finished(j, w->number, job) ||

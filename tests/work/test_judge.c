@@ -296,6 +296,19 @@ second_run_in_a_period_is_found(void **state)
 }
 
 static void
+record_from_the_future_ends_no_period(void **state)
+{
+	struct fixture *f = *state;
+
+	run(f, ONCE, 10, 0, 0);
+	run(f, ONCE, 20, 0, 0);
+	lock_at(f, 10, 1000 + PERIOD_MS);
+	record(f, 11, 1000 + PERIOD_MS, TOLD_DONE, 1);
+	lock_at(f, 20, 1000);
+	expect(f, NOTHING);
+}
+
+static void
 forced_run_may_be_the_second_in_a_period(void **state)
 {
 	struct fixture *f = *state;
@@ -674,6 +687,7 @@ main(void)
 		TEST(cleanup_that_is_early_repeated_or_missing_is_found),
 		TEST(two_runs_with_one_lock_are_found),
 		TEST(second_run_in_a_period_is_found),
+		TEST(record_from_the_future_ends_no_period),
 		TEST(forced_run_may_be_the_second_in_a_period),
 		TEST(forced_run_that_moves_the_period_is_found),
 		TEST(success_that_the_record_forgets_is_found),
