@@ -83,6 +83,7 @@ struct once {
 	char key[RK_KEY_BYTES + 1]; /* Of the record. */
 	struct record_call call;
 	bool no_wait;
+	unsigned failed_starts; /* They count as tries for this host only. */
 	uint64_t check_ms;
 	/* When the lock was first found to be held, by cmd_boot_ms(); or 0. */
 	uint64_t blocked_ms;
@@ -106,9 +107,10 @@ get_record(struct once *o, struct record *r, struct rk_error *err)
 	return RK_OK;
 }
 
-/* RK_REJECTED: the lease is lost. */
+/* `*is_lost`: it was refused because the lock is lost. */
 static enum rk_code
-put_record(struct once *o, const struct record *r, struct rk_error *err)
+put_record(struct once *o, const struct record *r, bool *is_lost,
+	   struct rk_error *err)
 {
 	const struct cmd_lease *l = &o->hold.lease;
 	char text[RECORD_BYTES], session[17];
@@ -128,6 +130,7 @@ put_record(struct once *o, const struct record *r, struct rk_error *err)
 		rc = rk_client_append_keyed(l->client, &batch, &keyed, &done,
 					    &there, err);
 	} while (rc == RK_UNKNOWN);
+	*is_lost = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
 	return rc;
 }
 
@@ -264,6 +267,17 @@ wait_for_other(struct once *o, int *status)
 
 /* ---- running the command ---- */
 
+/* A run that this host could not finish, or not even start, is left to others.
+ */
+static enum record_state
+end_state(const struct cmd_hold *h, int status, bool has_started)
+{
+	/* A command that is told to stop may exit 0 before its work is done. */
+	if (h->run_signal != 0 || !has_started)
+		return RECORD_ABANDONED;
+	return status == 0 ? RECORD_DONE : RECORD_FAILED;
+}
+
 /* Run the command, and record its end. `now_ms` is the cluster's time when the
  * lock was acquired. `*again`: the command failed, and has tries left. */
 static int
@@ -271,29 +285,39 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
 	uint64_t began_ms = cmd_boot_ms();
+	bool has_guard = h->guard.fd >= 0, has_started, is_lost;
 	struct rk_error err;
+	enum rk_code rc;
 
 	r->status = cmd_hold_run(h, NULL);
 	if (h->result.is_lost)
 		return r->status;
 	cmd_hold_await_signal(h);
-	r->state = r->status == 0       ? RECORD_DONE
-		   : h->run_signal != 0 ? RECORD_ABANDONED
-					: RECORD_FAILED;
+	has_started = has_guard && h->result.error == 0;
+	r->state = end_state(h, r->status, has_started);
 	record_end(r, now_ms + (cmd_boot_ms() - began_ms));
 	cmd_hold_set_deadline(h, h->lease.state.renewed_ms + h->lease.ttl_ms);
-	if (put_record(o, r, &err))
+	rc = put_record(o, r, &is_lost, &err);
+	if (rc)
 		cmd_warn(&o->cmd,
 			 "%s\n  the end of the command is not recorded, so "
 			 "another host may run it again",
 			 err.text);
+	if (is_lost || (rc && h->lease.state.until_ms == 0))
+		return CMD_STATUS_LOST;
+	if (!has_started) {
+		*again = h->run_signal == 0 &&
+			 ++o->failed_starts < o->call.tries;
+		return r->status;
+	}
 	*again = r->state == RECORD_FAILED && r->try < o->call.tries;
 	if (*again ? WIFSIGNALED(h->result.status)
 		   : r->state == RECORD_ABANDONED)
 		cmd_note(&o->cmd, "the command was interrupted; %s",
 			 *again ? "trying again"
 				: "a waiting host will run it again");
-	return r->status;
+	return r->status == 0 && h->run_signal != 0 ? 128 + h->run_signal
+						    : r->status;
 }
 
 /* This host holds the lock. Run the command if it is due; otherwise return the
@@ -305,6 +329,7 @@ run(struct once *o, bool *again)
 	struct record r;
 	struct rk_error err;
 	uint64_t now_ms;
+	bool is_lost;
 	int status;
 
 	if (get_time(o, &now_ms, &err) || get_record(o, &r, &err) ||
@@ -312,15 +337,21 @@ run(struct once *o, bool *again)
 		return fail(o, &err);
 	if (o->call.made_ms == 0 && o->blocked_ms != 0)
 		o->call.made_ms = now_ms - (o->asked_ms - o->blocked_ms);
-	else if (o->call.made_ms == 0)
+	/* The clock may have been set back since the last try. */
+	if (o->call.made_ms == 0 || o->call.made_ms > now_ms)
 		o->call.made_ms = now_ms;
+	if (record_drop_future(&r, &o->call, now_ms))
+		cmd_warn(&o->cmd,
+			 "the record of %s is from the future, so a clock is "
+			 "or was wrong; starting a new period",
+			 o->name);
 	if (!record_is_due(&r, &o->call, &status))
 		return not_due(o, &r, o->no_wait ? 0 : status);
 	if (is_watched(o) && record_is_early(&r, &o->call))
 		cmd_note(&o->cmd, "this run replaces the next scheduled one; "
 				  "with --force it would not");
 	record_begin(&r, &o->call, now_ms, h->holder);
-	if (put_record(o, &r, &err))
+	if (put_record(o, &r, &is_lost, &err))
 		return fail(o, &err);
 	return run_command(o, &r, now_ms, again);
 }

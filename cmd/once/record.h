@@ -21,7 +21,8 @@ enum record_state {
 	RECORD_BEGAN, /* Running, if its host still holds the lock. */
 	RECORD_DONE,
 	RECORD_FAILED,
-	RECORD_ABANDONED, /* A signal told its host to stop. */
+	RECORD_ABANDONED, /* Its host was told to stop, or could not start it.
+			   */
 };
 
 struct record {
@@ -70,6 +71,11 @@ size_t record_format(const struct record *r, char text[RECORD_BYTES]);
 
 /* When the last run began. */
 uint64_t record_began_ms(const struct record *r);
+
+/* Drop the times from the future at which runs began. True: the start of a
+ * period was one of them, so the next scheduled call is due. */
+bool record_drop_future(struct record *r, const struct record_call *call,
+			uint64_t now_ms);
 
 /* Whether the record is of an earlier period than the call. */
 bool record_is_old(const struct record *r, const struct record_call *call);

@@ -29,6 +29,9 @@ load lock
 		--after= deploy true|--after is empty
 		--until-back=2h deploy true|--until-back is not between 3s and 1h
 		--until-back 30m true|did you mean --until-back=30m?
+		--until-back=12h deploy true|--until-back=forever has no limit
+		--until-back forever true|did you mean --until-back=forever?
+		--break=web1 deploy true|--break takes no command
 		--until-back --ttl=5s deploy true|leave out --ttl
 		--until-back --data=x deploy true|leave out --data
 		--until-back --after=true deploy true|--after cannot run
@@ -170,6 +173,34 @@ passes_on_soon() {
 	raft-lock deploy true
 }
 
+# The number of threads that have not ended.
+threads_of() { # PID
+	cat "/proc/$1"/task/*/status 2>/dev/null | grep -c '^State:.[^ZX]' || true
+}
+
+@test "raft-lock: it kills a process whose main thread has ended, or whose name has a newline" {
+	local pid
+	cluster_start 1
+	cat >threads.py <<-'END'
+		import ctypes, signal, threading, time
+		signal.signal(signal.SIGTERM, signal.SIG_IGN)
+		threading.Thread(target=time.sleep, args=(1000,)).start()
+		ctypes.CDLL(None).pthread_exit(None)
+	END
+	cp "$(command -v sleep)" $'a\nb'
+	lock_begin --ttl=1h deploy -- sh -c 'trap "" TERM
+		setsid python3 -IS threads.py & echo $! >threaded
+		setsid ./a?b 1000 & echo $! >named; touch runs; wait'
+	wait_for has_ended "$(cat threaded)"
+	wait_for grep -qx b "/proc/$(cat named)/comm"
+	[ "$(threads_of "$(cat threaded)")" -eq 1 ]
+	kill -9 "$guard"
+	lock_ends_with 123
+	for pid in "$(cat threaded)" "$(cat named)"; do
+		[ "$(threads_of "$pid")" -eq 0 ]
+	done
+}
+
 @test "raft-lock: a holder that was frozen wakes up to find its command ended and its appends refused" {
 	cluster_start 3
 	mkfifo go
@@ -183,6 +214,30 @@ passes_on_soon() {
 	kill -CONT "$lock" "$guard"
 	lock_ends_with 123
 	[ "$(raft-dump --raw -n 1)" = next ]
+}
+
+@test "raft-lock: a command that ended while its host was frozen exits 123, even without a cluster" {
+	# shellcheck disable=SC2016 # For the command's shell.
+	local program holders=() guards=() command='sleep 1000 & echo $$ $! >>pids; until [ -e go ]; do sleep 0.1; done'
+	cluster_start 1
+	: >pids
+	for program in 'raft-lock --ttl=8s a' 'raft-lock --until-back=8s b' 'raft-once --ttl=8s c'; do
+		$program -- sh -c "$command" 2>>err 3>&- &
+		holders+=($!)
+		wait_for awk -v n=${#holders[@]} 'END { exit NR < n }' pids
+		guards+=("$(pgrep -P "$!")")
+		kill -STOP "${holders[-1]}" "${guards[-1]}"
+	done
+	raft-lock a raft-lock b raft-once c true
+	raft-cluster pause all
+	touch go
+	# shellcheck disable=SC2046 # Several.
+	wait_for has_ended $(cut -d ' ' -f 1 pids)
+	kill -CONT "${guards[@]}"
+	# shellcheck disable=SC2046 # Several.
+	wait_for has_ended $(cut -d ' ' -f 2 pids)
+	kill -CONT "${holders[@]}"
+	for lock in "${holders[@]}"; do lock_ends_with 123; done
 }
 
 @test "raft-lock: without a cluster the command gets SIGTERM, and then SIGKILL" {
@@ -217,6 +272,12 @@ passes_on_soon() {
 	curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/deploy?reserved=1"
 	lock_ends_with 123
 	[[ $(cat err) == *'its entry was deleted'* ]]
+}
+
+@test "raft-lock: a deletion after the last renewal exits 123, too" {
+	cluster_start 1
+	run -123 raft-lock --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@lock/a?reserved=1"
+	run -123 raft-once --ttl=1h a curl -fsS -X DELETE "$(url_of 1)/v1/keys/@once/@running/a?reserved=1"
 }
 
 # Whether this process has found the leader by itself.

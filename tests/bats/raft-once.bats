@@ -190,6 +190,37 @@ two_begin() { # ARG...
 	run ! wait "$first"
 }
 
+@test "raft-once: a run that is told to stop is not done, even if it exits 0" {
+	local status=0
+	cluster_start 1
+	echo 'trap "exit 0" TERM; touch began; sleep 1000 & wait' >rest
+	raft-once --ttl=1h job ./job 3>&- &
+	wait_for test -e began
+	kill "$!"
+	wait "$!" || status=$?
+	[ "$status" -eq 143 ]
+	run -2 raft-once --check job
+	: >rest
+	raft-once job ./job
+	[ "$(runs)" -eq 2 ]
+}
+
+@test "raft-once: a host that cannot start the command leaves the run to another" {
+	cluster_start 1
+	run -127 raft-once --every=1d --tries=2 job ./missing
+	[ "$(grep -c 'No such file' <<<"$output")" -eq 2 ]
+	run -126 raft-once --every=1d job ./rest
+	run -2 raft-once --check job
+	[[ $output == *' could not start it at '* ]]
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 1 ]
+	[[ $(record) == 'done '*' try=1 '* ]]
+	# This command has started, and may have done something.
+	run -127 raft-once --every=1d other sh -c 'exit 127'
+	run -127 raft-once --every=1d other ./job
+	[ "$(runs)" -eq 1 ]
+}
+
 @test "raft-once: with --no-wait nobody waits" {
 	cluster_start 1
 	two_begin --every=1h --no-wait
@@ -299,6 +330,46 @@ is_past() { # MS
 	run -3 raft-once --remove job
 	run -0 raft-once --list -J
 	[ -z "$output" ]
+}
+
+@test "raft-once: a record from the future counts as old" {
+	local future
+	cluster_start 1
+	future="since=$(at 1year) every=86400000 ok=$(at 1year) late=$(at 13months)"
+	put_record job "done web1 status=0 try=1 $future delayed=$(at 1year)"
+	run -2 raft-once --check job
+	[[ $output == 'RAFT CRITICAL - job: from the future: web1 ran it at '* ]]
+	run -2 raft-once --check=1d job
+	raft-once --list -J | holds .overdue
+	run -0 raft-once --every=1d job ./job
+	[[ $output == *'from the future'*'starting a new period' ]]
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 1 ]
+	raft-once --check job
+	raft-once --check=1d job
+
+	# A forced run corrects it, too, and the scheduled one still takes place.
+	put_record job "done web1 status=0 try=1 $future"
+	raft-once --force job ./job
+	raft-once --check job
+	raft-once --every=1d job ./job
+	[ "$(runs)" -eq 3 ]
+
+	# Only the forced run was under the wrong clock.
+	put_record job "began web1 try=1 since=$(at -1hour) every=86400000 forced=$(at 1year)"
+	raft-once --every=1d job ./job
+	[ $(($(time_of due) - $(time_of since))) -eq 86400000 ]
+
+	# Clocks may differ by less than half of the period, and a success may be permanent.
+	put_record job "done web1 status=0 try=1 since=$(at 11hours) every=86400000"
+	raft-once --every=1d job ./job
+	put_record job "done web1 status=0 try=1 since=$(at 1year) ok=$(at 1year)"
+	raft-once job ./job
+	raft-once --check job
+	[ "$(runs)" -eq 4 ]
+	put_record job "began web1 try=1 since=$(at 1year)"
+	raft-once job ./job
+	[ "$(time_of since)" -le "$(time_of ok)" ]
 }
 
 @test "raft-once: the grace time depends on the period" {

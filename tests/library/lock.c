@@ -2,6 +2,7 @@
  *
  *   lock alone            check what a single process can see
  *   lock hold NAME TTL    hold a lock until it is lost or input arrives
+ *   lock lose NAME        lose a lock, and cancel its release
  *   lock take NAME        wait for a lock, print the time, and release it
  *   lock turns STOP       take turns in threads until the file STOP exists */
 
@@ -251,6 +252,35 @@ success_leaves_the_error_untouched(struct rk_client *c)
 }
 
 static void
+an_entry_is_replaced(struct rk_client *c)
+{
+	const struct rk_lock_options options = {.ttl_ms = RK_LOCK_FOREVER};
+	struct rk_lock *first = take(c, "c", HOUR_MS), *second, *third;
+	rk_index entry = rk_lock_entry(first), holder;
+	struct rk_key_value value;
+
+	rk_lock_close(first);
+	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &second, &err) ==
+	      RK_OK);
+	CHECK(rk_client_key_get(c, "@lock/c", RK_LINEARIZABLE, 0, 0, &value,
+				&err) == RK_OK);
+	CHECK(value.index == rk_lock_entry(second) && value.ttl_ms == 0);
+	CHECK(rk_lock_renew(c, second, &err) == RK_OK);
+	CHECK(rk_lock_retake(c, "c", entry, NULL, &holder, &third, &err) ==
+	      RK_REJECTED);
+	CHECK(holder == rk_lock_entry(second));
+	CHECK(rk_lock_retake(c, "c", holder, &options, NULL, &third, &err) ==
+	      RK_OK);
+	CHECK(rk_lock_renew(c, second, &err) == RK_REJECTED);
+	rk_lock_close(second);
+	CHECK(rk_lock_release(c, third, &err) == RK_OK);
+	/* A lock that is free is simply taken. */
+	CHECK(rk_lock_retake(c, "c", entry, &options, NULL, &first, &err) ==
+	      RK_OK);
+	CHECK(rk_lock_release(c, first, &err) == RK_OK);
+}
+
+static void
 alone(struct rk_client *c)
 {
 	struct rk_lock *lock = take(c, "a", HOUR_MS);
@@ -262,6 +292,7 @@ alone(struct rk_client *c)
 	a_child_does_not_hold_it(c, lock);
 	a_deletion_is_noticed(c, lock);
 	success_leaves_the_error_untouched(c);
+	an_entry_is_replaced(c);
 }
 
 /* ---- with other processes ---- */
@@ -290,6 +321,17 @@ hold(struct rk_client *c, const char *name, uint64_t ttl_ms)
 	}
 	printf("append %s\n", rk_code_name(append(c, lock, "held")));
 	printf("release %s\n", rk_code_name(rk_lock_release(c, lock, &err)));
+}
+
+static void
+lose(struct rk_client *c, const char *name)
+{
+	struct rk_lock *lock = take(c, name, 3000);
+
+	printf("held\n");
+	CHECK(is_readable(lock, -1));
+	rk_client_watch(c, eventfd(1, 0), cancel, NULL);
+	CHECK(rk_lock_release(c, lock, &err) == RK_REJECTED);
 }
 
 static void
@@ -346,6 +388,8 @@ main(int argc, char **argv)
 		alone(c);
 	else if (argc == 4 && strcmp(argv[1], "hold") == 0)
 		hold(c, argv[2], strtoull(argv[3], NULL, 10));
+	else if (argc == 3 && strcmp(argv[1], "lose") == 0)
+		lose(c, argv[2]);
 	else if (argc == 3 && strcmp(argv[1], "take") == 0)
 		take_once(c, argv[2]);
 	else if (argc == 3 && strcmp(argv[1], "turns") == 0)
