@@ -8,6 +8,7 @@
 
 #include "base/bytes.h"
 #include "base/error.h"
+#include "base/text_file.h"
 
 #define FILE_BYTES (1U << 20)
 
@@ -153,31 +154,6 @@ read_file(const char *path, struct bytes *text, struct rk_error *err)
 	return rc;
 }
 
-/* Convert the text to UTF-8 without a byte-order mark. UTF-16 without a mark is
- * recognized by its first character, which is always ASCII. */
-static bool
-decode(struct bytes *text)
-{
-	struct bytes utf8 = {.data = NULL};
-	const uint8_t *p = text->data;
-	size_t mark = 0;
-	bool ok;
-
-	if (text->len >= 3 && memcmp(p, "\xef\xbb\xbf", 3) == 0)
-		bytes_consume(text, 3);
-	if (text->len < 2)
-		return true;
-	if (memcmp(p, "\xff\xfe", 2) == 0 || memcmp(p, "\xfe\xff", 2) == 0)
-		mark = 2;
-	else if ((p[0] == 0) == (p[1] == 0))
-		return true;
-	ok = bytes_append_utf16(&utf8, p + mark, text->len - mark,
-				mark != 0 ? p[0] == 0xfe : p[0] == 0);
-	bytes_close(text);
-	*text = utf8;
-	return ok;
-}
-
 /* End the string `line` at the end of its line. Returns the next line, or NULL
  * after the last one. */
 static char *
@@ -206,7 +182,7 @@ conf_file_read(const char *path, const char *form,
 
 	if (rc)
 		goto out;
-	is_text = decode(&text);
+	is_text = text_file_decode(&text);
 	bytes_append_char(&text, '\0');
 	if (!is_text || strlen((char *)text.data) + 1 < text.len)
 		rc = error_set(err, RK_USAGE, "%s: not a text file in UTF-8",
