@@ -117,10 +117,9 @@ join(void *program, char **args, struct rk_error *err)
 	char invitation[RK_INVITATION];
 
 	if (isatty(STDIN_FILENO))
-		cmd_note(&o->cmd, "paste the invitation:");
-	if (fgets(invitation, sizeof invitation, stdin) == NULL)
-		return cmd_error(err, RK_USAGE, NULL,
-				 "no invitation on standard input");
+		cmd_note(&o->cmd, "paste the invitation (Ctrl-D gives up):");
+	if (rk_invitation_read(STDIN_FILENO, invitation, err))
+		return err->code;
 	cmd_progress(&o->cmd, "waiting for the member that has the authority");
 	if (rk_cert_join(args[0], invitation, err))
 		return err->code;
@@ -436,6 +435,10 @@ main(int argc, char **argv)
 			1 + cmd_choice(&o.cmd, "--scope", optarg));
 		o.has_scope = true;
 	}
+	/* The usual message would repeat the secret. */
+	if (argc - optind > 2 && strcmp(argv[optind], "join") == 0)
+		cmd_usage(&o.cmd, "join: give only DIR; the invitation is read "
+				  "from standard input");
 	c = cmd_command(&o.cmd, argc, argv);
 	if (o.has_scope && c->run != new_client && c->run != new_token)
 		cmd_usage(&o.cmd, "--scope is for client and token");

@@ -23,7 +23,7 @@ struct rk_tls {
 	const char *cacert; /* or individual files, which */
 	const char *cert;   /* override those in `dir`. */
 	const char *key;
-	const char *token_file; /* Its first line is a token. */
+	const char *token_file; /* See rk_token_read(). */
 };
 
 /* Like rk_client_open(), for a client that uses only TLS. Without a certificate
@@ -32,6 +32,12 @@ struct rk_tls {
 RK_CALL rk_client_open_tls(const struct rk_client_options *options,
 			   const struct rk_tls *tls, struct rk_client **c,
 			   struct rk_error *err);
+
+/* Read the token in a file, which may be in UTF-8 or UTF-16, and have comments,
+ * quotes and wrapped lines. RK_USAGE: there is no such file, or no token. */
+#define RK_TOKEN 4097
+RK_CALL rk_token_read(const char *path, char token[RK_TOKEN],
+		      struct rk_error *err);
 
 /* ---- A certificate directory ----
  *
@@ -73,6 +79,11 @@ RK_CALL rk_cert_token_keys(const char *dir, const char *name,
 #define RK_INVITATION 512
 RK_CALL rk_client_invite(struct rk_client *c, rk_id id, const char *address,
 			 char invitation[RK_INVITATION], struct rk_error *err);
+
+/* Read from `fd` until an invitation is complete, in any form that
+ * rk_token_read() accepts. RK_USAGE: there is none. */
+RK_CALL rk_invitation_read(int fd, char invitation[RK_INVITATION],
+			   struct rk_error *err);
 
 /* Create `dir` with a new key, and redeem the invitation for its
  * certificate. */

@@ -27,14 +27,12 @@
 #define RECEIVE_BYTES (64U << 10)
 #define SEND_BYTES    (256U << 10)
 
-#define TOKEN_FILE_BYTES 4096
-
 struct load_tls {
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
-	char token[TOKEN_FILE_BYTES + 1]; /* Empty: there is none. */
-	struct rk_error denial;           /* RK_OK: there was none. */
-	char record[RECORD_BYTES];        /* The text of the next record. */
+	char token[RK_TOKEN];      /* Empty: there is none. */
+	struct rk_error denial;    /* RK_OK: there was none. */
+	char record[RECORD_BYTES]; /* The text of the next record. */
 };
 
 struct session {
@@ -114,25 +112,6 @@ read_own(struct load_tls *t, const struct rk_tls *files, struct rk_error *err)
 	return RK_OK;
 }
 
-/* The token is the first word of the file. */
-static enum rk_code
-read_token(struct load_tls *t, const char *path, struct rk_error *err)
-{
-	FILE *file = fopen(path, "re");
-	int count;
-
-	_Static_assert(TOKEN_FILE_BYTES == 4096, "the width in the format");
-	if (file == NULL)
-		return cmd_error(err, RK_USAGE, NULL, "%s: %s", path,
-				 strerror(errno));
-	count = fscanf(file, "%4096s", t->token);
-	fclose(file);
-	if (count != 1)
-		return cmd_error(err, RK_USAGE, NULL, "%s: no token in it",
-				 path);
-	return RK_OK;
-}
-
 enum rk_code
 load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	      struct rk_error *err)
@@ -152,7 +131,7 @@ load_tls_open(const struct rk_tls *files, struct load_tls **tls,
 	if (!rc)
 		rc = read_own(t, files, err);
 	if (!rc && is_given(files->token_file))
-		rc = read_token(t, files->token_file, err);
+		rc = rk_token_read(files->token_file, t->token, err);
 	if (!rc)
 		*tls = t;
 	else

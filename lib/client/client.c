@@ -223,7 +223,7 @@ rk_client_open_tls(const struct rk_client_options *options,
 		   const struct rk_tls *tls, struct rk_client **out,
 		   struct rk_error *err)
 {
-	struct bytes token = {.data = NULL};
+	char token[RK_TOKEN];
 	bool has_token = is_set(tls->token_file);
 	struct tls_files files;
 	enum rk_code rc;
@@ -235,15 +235,14 @@ rk_client_open_tls(const struct rk_client_options *options,
 	if (!rc)
 		rc = tls_files_check(&files, err);
 	if (!rc && has_token)
-		rc = token_read(tls->token_file, &token, err);
+		rc = rk_token_read(tls->token_file, token, err);
 	if (!rc)
 		rc = client_open(options, true, out, err);
 	if (!rc)
-		use_tls(client_of(*out), &files,
-			has_token ? (char *)token.data : NULL);
+		use_tls(client_of(*out), &files, has_token ? token : NULL);
 	else
 		tls_files_free(&files);
-	bytes_close(&token);
+	explicit_bzero(token, sizeof token);
 	return rc;
 }
 

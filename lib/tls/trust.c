@@ -20,8 +20,7 @@
 #define PEM_CERT "CERTIFICATE-----"
 #define PEM_KEY  "PRIVATE KEY-----"
 
-#define FILE_BYTES       (16U << 20)
-#define TOKEN_FILE_BYTES 4096
+#define FILE_BYTES (16U << 20)
 
 /* A key fits into one piece, so a growing buffer leaves no copy of it. */
 #define PIECE_BYTES (16U << 10)
@@ -398,23 +397,6 @@ trust_find_token(const struct trust *t, const char *token, struct who *who)
 	if (found != NULL)
 		*who = found->who;
 	return found != NULL;
-}
-
-enum rk_code
-token_read(const char *path, struct bytes *token, struct rk_error *err)
-{
-	static const char blanks[] = " \t\r\n";
-	enum rk_code rc = tls_file_read(path, TOKEN_FILE_BYTES, token, err);
-	size_t len;
-
-	bytes_append_char(token, '\0');
-	if (rc)
-		return err->code = rc == RK_ABSENT ? RK_USAGE : rc;
-	bytes_consume(token, strspn((char *)token->data, blanks));
-	len = strcspn((char *)token->data, blanks);
-	token->data[len] = '\0';
-	return len > 0 ? RK_OK
-		       : error_set(err, RK_USAGE, "%s: no token in it", path);
 }
 
 /* ---- loading ---- */

@@ -103,11 +103,6 @@ uint64_t trust_until_ms(const struct trust *t);
 /* When two thirds of its lifetime are over. */
 uint64_t trust_renew_ms(const struct trust *t);
 
-/* Read a client's token: the first word of a file. RK_USAGE if there is none.
- */
-RK_CHECKED enum rk_code token_read(const char *path, struct bytes *token,
-				   struct rk_error *err);
-
 /* Call `each`, which may be NULL, for the owner of each token in a list.
  * RK_USAGE: a line is wrong; the message calls the list `path`. */
 RK_CHECKED enum rk_code tokens_list(const struct bytes *list, const char *path,

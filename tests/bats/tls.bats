@@ -264,7 +264,9 @@ serve() { # OPTION...
 	raft-cert revoke certs alice
 	raft-cert token -q certs carl >/dev/null
 	raft-member invite 2 "$two" >invitation
-	raft-cert join two <invitation
+	# As a mail program on Windows saves it.
+	{ echo && fold -w 60 invitation; } | sed 's/^/> /; s/$/\r/' | iconv -t UTF-16 >mail
+	raft-cert join two <mail
 	cmp certs/revoked.pem two/revoked.pem
 	cmp certs/tokens two/tokens
 	[ "$(stat -c %a two/key.pem)" = 600 ]
@@ -273,6 +275,8 @@ serve() { # OPTION...
 	[ ! -e again ]
 	run -7 raft-cert join two <invitation
 	run -2 raft-cert join again <<<'what is this'
+	run -2 raft-cert join again "$(cat invitation)"
+	[[ $output != *sha256* ]]
 	run -2 raft-node serve -D 3 --id=3 --tls=two --join="$RAFT_ENDPOINTS"
 	[[ $output == *"two/cert.pem is the certificate of member 2"* ]]
 	RAFT_TLS=two raft-node serve -D 2 --id=2 -l "$two" \

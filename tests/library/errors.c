@@ -169,6 +169,15 @@ use_threads(struct rk_client *c)
 }
 
 static void
+put_file(const char *path, const char *text)
+{
+	FILE *file = fopen(path, "w");
+
+	fputs(text, file);
+	fclose(file);
+}
+
+static void
 administer(struct rk_client *c)
 {
 	const struct rk_forget nothing = {.before = 1, .dry_run = true};
@@ -180,6 +189,7 @@ administer(struct rk_client *c)
 	const char *lost;
 	rk_id id;
 	bool leads;
+	int fd;
 
 	RETRIED(rk_client_status(c, &status, e));
 	snprintf(list, sizeof list, "1=%s", status->members[0].address);
@@ -203,6 +213,10 @@ administer(struct rk_client *c)
 	KEPT(rk_client_snapshot_save(c, NULL, write_piece, saved, e));
 	fclose(saved);
 	KEPT(rk_client_invite(c, 3, "127.0.0.1:1", invitation, e));
+	put_file("invitation", invitation);
+	fd = open("invitation", O_RDONLY);
+	KEPT(rk_invitation_read(fd, invitation, e));
+	close(fd);
 	KEPT(rk_cert_join("invited", invitation, e));
 	RETRIED(rk_cert_send(getenv("RAFT_TLS"),
 			     &(struct rk_client_options){
@@ -235,7 +249,7 @@ static void
 make_certificates(void)
 {
 	const char *const hosts[] = {"localhost", NULL};
-	char token[68];
+	char token[RK_TOKEN];
 	size_t count;
 
 	KEPT(rk_cert_new("tls", hosts, 0, e));
@@ -248,6 +262,8 @@ make_certificates(void)
 	KEPT(rk_cert_token_keys("tls", "dora", RK_SCOPE_READ,
 				(const char *[]){"web/*", NULL}, token, e));
 	KEPT(rk_cert_token("tls", "bob", RK_SCOPE_READ, token, e));
+	put_file("token", token);
+	KEPT(rk_token_read("token", token, e));
 	KEPT(rk_cert_list_tokens("tls", ignore_cert, NULL, e));
 }
 
