@@ -13,6 +13,7 @@
 #include "client/client.h"
 #include "raftkit_tls.h"
 #include "tls/cert_dir.h"
+#include "tls/pasted.h"
 #include "wire/codec_members.h"
 #include "wire/problem.h"
 
@@ -309,20 +310,19 @@ struct invitation {
 	char inviter[LIMIT_URL_BYTES];
 	char pin[80];
 	char secret[80];
-	rk_id id;
 };
 
 static enum rk_code
 read_invitation(const char *text, struct invitation *i, struct rk_error *err)
 {
-	char id[24];
+	char plain[RK_INVITATION];
 
-	if (sscanf(text, "%255s %23s %79s %79s", i->inviter, id, i->pin,
-		   i->secret) == 4 &&
-	    bytes_parse_u64(id, strlen(id), LIMIT_NUMBER, &i->id))
-		return RK_OK;
-	error_set(err, RK_USAGE, "this is not an invitation");
-	return error_hint(err, "`raft-member invite' prints one");
+	if (pasted_invitation(
+		    (struct slice){(const uint8_t *)text, strlen(text)}, plain,
+		    err))
+		return err->code;
+	sscanf(plain, "%255s %*s %79s %79s", i->inviter, i->pin, i->secret);
+	return RK_OK;
 }
 
 /* Get a certificate from the inviter, which is authenticated only by its pinned
