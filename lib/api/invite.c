@@ -23,6 +23,9 @@ struct invitation {
 	char host[LIMIT_URL_BYTES]; /* By which others reach the member. */
 	uint8_t hash[SECRET_HASH];
 	uint64_t until_ms;
+	/* The member that has asked for it, and how often that was revoked. */
+	rk_id asker;
+	size_t asker_revocations;
 };
 
 /* The oldest first. They are lost when the process ends. */
@@ -49,6 +52,13 @@ drop(struct invites *all, size_t i)
 	all->count--;
 	memmove(&all->open[i], &all->open[i + 1],
 		(all->count - i) * sizeof all->open[0]);
+}
+
+static size_t
+count_revocations(const struct node *n, rk_id member)
+{
+	return revocations_of(trust_revocations(n->trust),
+			      who_member(member).name, NULL);
 }
 
 /* Read a file of the directory of certificates. */
@@ -150,6 +160,8 @@ invite_handle(struct node *n, struct inbound_request *r)
 	} else {
 		copy_host(url, i.host);
 		secret_hash(secret, i.hash);
+		i.asker = inbound_member(r);
+		i.asker_revocations = count_revocations(n, i.asker);
 		if (all->count == INVITES_MOST)
 			drop(all, 0);
 		all->open[all->count++] = i;
@@ -200,8 +212,9 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	    add_file(n, o, "tokens", TLS_TOKENS, &err) ||
 	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
 		reply_problem(n, r,
-			      err.code == RK_USAGE ? PROBLEM_BAD_REQUEST
-						   : PROBLEM_INTERNAL,
+			      err.code == RK_USAGE    ? PROBLEM_BAD_REQUEST
+			      : err.code == RK_DENIED ? PROBLEM_FORBIDDEN
+						      : PROBLEM_INTERNAL,
 			      NULL, "%s", err.text);
 		json_decref(o);
 	} else {
@@ -214,7 +227,8 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	bytes_close(&cert);
 }
 
-/* Find the invitation for this secret, and remove it: it works once. */
+/* Find the invitation for this secret, and remove it: it works once. A revoked
+ * member must not come back with one that it has made before. */
 static bool
 redeem(struct node *n, const char *secret, struct invitation *found)
 {
@@ -228,7 +242,9 @@ redeem(struct node *n, const char *secret, struct invitation *found)
 			continue;
 		*found = all->open[i];
 		drop(all, i);
-		return n->now_ms < found->until_ms;
+		return n->now_ms < found->until_ms &&
+		       count_revocations(n, found->asker) ==
+			       found->asker_revocations;
 	}
 	return false;
 }
@@ -254,7 +270,8 @@ invite_join_handle(struct node *n, struct inbound_request *r)
 	} else {
 		const char *const hosts[] = {i.host, NULL};
 		struct cert_spec spec = {.who = who_member(i.id),
-					 .hosts = hosts};
+					 .hosts = hosts,
+					 .after = trust_revocations(n->trust)};
 
 		sign(n, r, request, &spec);
 	}

@@ -16,9 +16,6 @@
 
 #define SERIAL_BYTES 16
 
-/* The most that X.509 allows. */
-#define SERIAL_MAX_BYTES 20
-
 static time_t
 now_s(void)
 {
@@ -294,6 +291,25 @@ set_owner(gnutls_x509_crt_t crt, const struct cert_spec *spec)
 	return rc;
 }
 
+/* A renewal keeps its marks, so that it outlives no revocation. */
+static int
+set_marks(gnutls_x509_crt_t crt, const struct cert_spec *spec)
+{
+	struct bytes marks = {.data = NULL};
+	gnutls_x509_crt_t old = NULL;
+	int rc;
+
+	if (spec->like.len == 0 && spec->after != NULL)
+		revocations_of(spec->after, spec->who.name, &marks);
+	else if (spec->like.len > 0 &&
+		 cert_import(spec->like, GNUTLS_X509_FMT_PEM, &old) >= 0)
+		cert_read_marks(old, &marks);
+	rc = cert_write_marks(crt, &marks);
+	gnutls_x509_crt_deinit(old);
+	bytes_close(&marks);
+	return rc;
+}
+
 /* An authority with its key, in GnuTLS's form. */
 struct signer {
 	gnutls_x509_crt_t crt;
@@ -384,6 +400,8 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 	if (rc >= 0 && spec->like.len > 0)
 		rc = copy_hosts(crt, s.crt, spec);
 	if (rc >= 0)
+		rc = set_marks(crt, spec);
+	if (rc >= 0)
 		rc = describe(crt, unit, spec->who.name, expiry(spec, s.crt));
 	if (rc >= 0)
 		rc = gnutls_x509_crt_set_authority_key_id(crt, s.key_id,
@@ -399,27 +417,15 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 		      cert, err);
 }
 
-static void
-write_serial(struct cert_info *facts, const uint8_t *serial, size_t size)
-{
-	size_t i;
-
-	for (i = 0; i < size; i++)
-		snprintf(facts->serial + 2 * i, 3, "%02x", serial[i]);
-}
-
 bool
 cert_read(struct slice cert, struct cert_info *facts)
 {
-	uint8_t serial[SERIAL_MAX_BYTES];
-	size_t size = sizeof serial;
 	gnutls_x509_crt_t crt = NULL;
 	bool ok = false;
 
 	*facts = (struct cert_info){.until_s = 0};
 	if (cert_import(cert, GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-	    gnutls_x509_crt_get_serial(crt, serial, &size) >= 0) {
-		write_serial(facts, serial, size);
+	    cert_serial(crt, facts->serial)) {
 		facts->from_s = gnutls_x509_crt_get_activation_time(crt);
 		facts->until_s = gnutls_x509_crt_get_expiration_time(crt);
 		ok = trust_read_owner(crt, &facts->who);
@@ -451,7 +457,7 @@ cert_pin(struct slice cert, struct bytes *pin)
 static int
 add_serial(gnutls_x509_crl_t crl, const char *hex, time_t now)
 {
-	uint8_t serial[SERIAL_MAX_BYTES];
+	uint8_t serial[SERIAL_TEXT / 2];
 	size_t size = sizeof serial;
 	const int rc = gnutls_hex2bin(hex, strlen(hex), serial, &size);
 
@@ -462,8 +468,8 @@ add_serial(gnutls_x509_crl_t crl, const char *hex, time_t now)
 enum rk_code
 authority_revoke(const struct bytes *authority,
 		 const struct bytes *authority_key,
-		 const struct cert_info *revoked, size_t count,
-		 struct bytes *list, struct rk_error *err)
+		 const struct revocations *revoked, struct bytes *list,
+		 struct rk_error *err)
 {
 	const time_t now = now_s();
 	gnutls_datum_t text = {.data = NULL};
@@ -488,8 +494,8 @@ authority_revoke(const struct bytes *authority,
 	if (rc >= 0)
 		rc = gnutls_x509_crl_set_authority_key_id(crl, s.key_id,
 							  s.key_id_len);
-	for (i = 0; i < count && rc >= 0; i++)
-		rc = add_serial(crl, revoked[i].serial, now);
+	for (i = 0; i < revoked->count && rc >= 0; i++)
+		rc = add_serial(crl, revoked->serials[i], now);
 	if (rc >= 0)
 		rc = gnutls_x509_crl_sign2(crl, s.crt, s.key, GNUTLS_DIG_SHA256,
 					   0);
@@ -499,32 +505,4 @@ authority_revoke(const struct bytes *authority,
 	signer_close(&s);
 	return finish(rc, "sign the revocation list with the authority's key",
 		      &text, list, err);
-}
-
-bool
-revoked_read(struct slice list, struct cert_info **revoked, size_t *count)
-{
-	gnutls_datum_t data = datum(list);
-	gnutls_x509_crl_t crl;
-	uint8_t serial[SERIAL_MAX_BYTES];
-	size_t size;
-	int i, n = -1;
-
-	if (gnutls_x509_crl_init(&crl) < 0)
-		return false;
-	if (gnutls_x509_crl_import(crl, &data, GNUTLS_X509_FMT_PEM) >= 0)
-		n = gnutls_x509_crl_get_crt_count(crl);
-	*count = n > 0 ? (size_t)n : 0;
-	*revoked = mem_alloc(*count, sizeof **revoked);
-	for (i = 0; i < n; i++) {
-		size = sizeof serial;
-		if (gnutls_x509_crl_get_crt_serial(crl, (unsigned)i, serial,
-						   &size, NULL) < 0) {
-			n = -1;
-			break;
-		}
-		write_serial(&(*revoked)[i], serial, size);
-	}
-	gnutls_x509_crl_deinit(crl);
-	return n >= 0;
 }

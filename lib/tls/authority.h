@@ -5,6 +5,7 @@
 
 #include <stdint.h>
 
+#include "tls/revocations.h"
 #include "tls/who.h"
 
 #define DAY_S          INT64_C(86400)
@@ -25,13 +26,16 @@ struct cert_spec {
 	struct slice like;
 	/* Its lifetime; 0: CERT_DAYS. It never outlives the authority. */
 	uint64_t valid_ms;
+	/* The revocations that precede it; may be NULL. With `like`, it follows
+	 * only those that the older certificate follows. */
+	const struct revocations *after;
 };
 
 /* The fields of an existing certificate. */
 struct cert_info {
 	struct who who;
-	char serial[41]; /* In hex. */
-	int64_t from_s;  /* Unix time. */
+	char serial[SERIAL_TEXT]; /* In hex. */
+	int64_t from_s;           /* Unix time. */
 	int64_t until_s;
 };
 
@@ -55,15 +59,12 @@ authority_sign(const struct bytes *authority, const struct bytes *authority_key,
 	       struct slice request, const struct cert_spec *spec,
 	       struct bytes *cert, struct rk_error *err);
 
-/* A new revocation list with these serial numbers. */
+/* A new revocation list with these entries. */
 RK_CHECKED enum rk_code authority_revoke(const struct bytes *authority,
 					 const struct bytes *authority_key,
-					 const struct cert_info *revoked,
-					 size_t count, struct bytes *list,
+					 const struct revocations *revoked,
+					 struct bytes *list,
 					 struct rk_error *err);
-/* The serial numbers in such a list, which the caller frees with mem_free();
- * false if the list is damaged. */
-bool revoked_read(struct slice list, struct cert_info **revoked, size_t *count);
 
 /* Read a certificate; false if it is not valid PEM, or names no member or
  * client. */

@@ -131,6 +131,20 @@ cert_dir_read_list(const char *dir, const char *name, struct bytes *out,
 }
 
 enum rk_code
+cert_dir_revocations(const char *dir, struct revocations *revoked,
+		     struct rk_error *err)
+{
+	struct bytes list = {.data = NULL};
+	enum rk_code rc = cert_dir_read_list(dir, TLS_REVOKED, &list, err);
+
+	if (!rc && !revocations_read(revoked, &list))
+		rc = error_set(err, RK_CORRUPT, "%s/%s: damaged", dir,
+			       TLS_REVOKED);
+	bytes_close(&list);
+	return rc == RK_ABSENT ? RK_OK : rc;
+}
+
+enum rk_code
 cert_dir_write(const char *dir, const char *name, const struct bytes *data,
 	       struct rk_error *err)
 {
@@ -188,11 +202,23 @@ cert_dir_sign(const char *dir, struct slice request,
 	      const struct cert_spec *spec, struct bytes *cert,
 	      struct rk_error *err)
 {
+	struct revocations known = {.count = 0};
+	struct cert_spec whole = *spec;
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
+	size_t i;
 
+	whole.after = &known;
+	for (i = 0; spec->after != NULL && i < spec->after->count; i++)
+		revocations_add(&known, spec->after->serials[i]);
 	if (!rc)
-		rc = authority_sign(&a.cert, &a.key, request, spec, cert, err);
+		rc = cert_dir_revocations(dir, &known, err);
+	if (!rc)
+		rc = authority_sign(&a.cert, &a.key, request, &whole, cert,
+				    err);
+	if (!rc && spec->like.len > 0 && revocations_refuse(&known, spec->like))
+		rc = error_set(err, RK_DENIED, "the certificate was revoked");
+	revocations_close(&known);
 	authority_close(&a);
 	return !rc ? save_issued(dir, cert, err) : rc;
 }

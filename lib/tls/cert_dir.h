@@ -10,7 +10,9 @@
 #define TLS_AUTHORITY_KEY "ca-key.pem"
 
 /* Sign a certificate with the authority of `dir`, and keep a copy there.
- * RK_ABSENT if `dir` has no key of an authority. */
+ * It follows the revocations of `dir`, besides those of `spec`. RK_ABSENT if
+ * `dir` has no key of an authority; RK_DENIED if it would renew a revoked
+ * certificate. */
 RK_CHECKED enum rk_code cert_dir_sign(const char *dir, struct slice request,
 				      const struct cert_spec *spec,
 				      struct bytes *cert, struct rk_error *err);
@@ -45,7 +47,7 @@ RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct tls_files *files,
 /* Whether the authority of `dir` has signed this revocation list. */
 bool cert_dir_has_signed(const char *dir, const struct bytes *list);
 
-/* Whether `name` has certificates, and all are revoked. */
+/* Whether `name` was revoked, and `dir` has issued it no certificate since. */
 bool cert_dir_is_revoked(const char *dir, const char *name);
 
 #endif /* TLS_CERT_DIR_H */

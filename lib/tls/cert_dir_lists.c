@@ -101,14 +101,15 @@ rk_cert_token(const char *dir, const char *name, enum rk_scope scope,
 	return rk_cert_token_keys(dir, name, scope, NULL, token, err);
 }
 
-/* Revoke the tokens with this name; see lists.h. */
+/* Write the tokens of `dir` to `kept`, with those of this name revoked; see
+ * lists.h. */
 static enum rk_code
-drop_tokens(const char *dir, const char *name, size_t *count,
-	    struct rk_error *err)
+drop_tokens(const char *dir, const char *name, struct bytes *kept,
+	    size_t *count, struct rk_error *err)
 {
-	struct bytes text = {.data = NULL}, kept = {.data = NULL};
+	struct bytes text = {.data = NULL};
 	const char *line, *next, *end, *keys;
-	size_t before = *count, len = strlen(name);
+	const size_t len = strlen(name);
 	enum rk_code rc;
 
 	rc = cert_dir_read_list(dir, TLS_TOKENS, &text, err);
@@ -125,26 +126,38 @@ drop_tokens(const char *dir, const char *name, size_t *count,
 		    end[-(ptrdiff_t)len - 1] == ' ' &&
 		    memcmp(end - len, name, len) == 0) {
 			++*count;
-			bytes_printf(&kept, LIST_ISSUED "%.*s\n",
+			bytes_printf(kept, LIST_ISSUED "%.*s\n",
 				     (int)strcspn(line, " "), line);
 		} else {
-			bytes_append(&kept, line, (size_t)(next - line));
+			bytes_append(kept, line, (size_t)(next - line));
 		}
 	}
-	if (!rc && *count > before)
-		rc = cert_dir_write(dir, TLS_TOKENS, &kept, err);
 	bytes_close(&text);
-	bytes_close(&kept);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
 /* ---- the list ---- */
 
-struct issued {
-	struct cert_info *facts;
-	size_t count;
+struct issued_cert {
+	struct cert_info facts;
+	bool is_revoked;
 };
 
+/* The certificates and the revocations of a directory. */
+struct issued {
+	struct issued_cert *certs;
+	size_t count;
+	struct revocations revoked;
+};
+
+static void
+issued_close(struct issued *all)
+{
+	mem_free(all->certs);
+	revocations_close(&all->revoked);
+}
+
+/* Call issued_close() also after a failure. */
 static enum rk_code
 read_issued(const char *dir, struct issued *all, struct rk_error *err)
 {
@@ -153,8 +166,11 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 	size_t count = 0, i;
 	enum rk_code rc = file_list(issued, &names, &count, err);
 
-	*all = (struct issued){.facts = mem_alloc(count, sizeof *all->facts)};
+	*all = (struct issued){.certs = mem_alloc(count, sizeof *all->certs)};
+	if (!rc)
+		rc = cert_dir_revocations(dir, &all->revoked, err);
 	for (i = 0; i < count && !rc; i++) {
+		struct issued_cert *c = &all->certs[all->count];
 		struct bytes cert = {.data = NULL};
 		struct rk_error own;
 
@@ -163,8 +179,10 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 			rc = RK_OK;
 		else if (rc)
 			*err = own;
-		else if (cert_read(slice_of(&cert), &all->facts[all->count]))
-			all->count++;
+		else if (cert_read(slice_of(&cert), &c->facts))
+			all->certs[all->count++].is_revoked =
+				revocations_refuse(&all->revoked,
+						   slice_of(&cert));
 		bytes_close(&cert);
 	}
 	file_list_free(names, count);
@@ -177,38 +195,13 @@ read_issued(const char *dir, struct issued *all, struct rk_error *err)
 static int
 by_name(const void *a, const void *b)
 {
-	const struct cert_info *one = a, *two = b;
+	const struct cert_info *one = &((const struct issued_cert *)a)->facts;
+	const struct cert_info *two = &((const struct issued_cert *)b)->facts;
 	int order = strcmp(one->who.name, two->who.name);
 
 	return order != 0 ? order
 			  : (one->until_s > two->until_s) -
 				    (one->until_s < two->until_s);
-}
-
-static enum rk_code
-read_revoked(const char *dir, struct issued *all, struct rk_error *err)
-{
-	struct bytes list = {.data = NULL};
-	enum rk_code rc = cert_dir_read_list(dir, TLS_REVOKED, &list, err);
-
-	*all = (struct issued){.facts = NULL};
-	if (!rc && !revoked_read(slice_of(&list), &all->facts, &all->count))
-		rc = error_set(err, RK_CORRUPT, "%s/%s: damaged", dir,
-			       TLS_REVOKED);
-	bytes_close(&list);
-	return rc == RK_ABSENT ? RK_OK : rc;
-}
-
-static bool
-has_serial(const struct issued *all, const struct cert_info *f)
-{
-	size_t i;
-
-	for (i = 0; i < all->count; i++) {
-		if (strcmp(all->facts[i].serial, f->serial) == 0)
-			return true;
-	}
-	return false;
 }
 
 /* What the callback of rk_cert_list() gets. */
@@ -230,26 +223,24 @@ rk_cert_list(const char *dir,
 	     void (*each)(void *user, const struct rk_cert *cert), void *user,
 	     struct rk_error *err)
 {
-	struct issued all, revoked = {.facts = NULL};
-	const struct cert_info *f;
+	struct issued all;
+	const enum rk_code rc = read_issued(dir, &all, err);
 	struct rk_cert c;
-	enum rk_code rc;
+	size_t i;
 
-	rc = read_issued(dir, &all, err);
-	if (!rc)
-		rc = read_revoked(dir, &revoked, err);
 	if (all.count != 0)
-		qsort(all.facts, all.count, sizeof *all.facts, by_name);
-	for (f = all.facts; f < all.facts + all.count && !rc; f++) {
+		qsort(all.certs, all.count, sizeof *all.certs, by_name);
+	for (i = 0; i < all.count && !rc; i++) {
+		const struct cert_info *f = &all.certs[i].facts;
+
 		memcpy(c.name, f->who.name, sizeof c.name);
 		snprintf(c.scope, sizeof c.scope, "%s",
 			 scope_name(f->who.scope));
 		line_format_time((uint64_t)f->until_s * 1000, c.until);
-		c.revoked = has_serial(&revoked, f);
+		c.revoked = all.certs[i].is_revoked;
 		each(user, &(struct listed){c, f->who.keys}.cert);
 	}
-	mem_free(revoked.facts);
-	mem_free(all.facts);
+	issued_close(&all);
 	return rc;
 }
 
@@ -289,78 +280,105 @@ rk_cert_list_tokens(const char *dir,
 bool
 cert_dir_is_revoked(const char *dir, const char *name)
 {
-	struct issued all, revoked = {.facts = NULL};
 	size_t count = 0, valid = 0, i;
 	struct rk_error ignored;
+	struct issued all;
 
-	if (read_issued(dir, &all, &ignored) == RK_OK &&
-	    read_revoked(dir, &revoked, &ignored) == RK_OK) {
+	if (read_issued(dir, &all, &ignored) == RK_OK) {
+		count = revocations_of(&all.revoked, name, NULL);
 		for (i = 0; i < all.count; i++) {
-			if (strcmp(all.facts[i].who.name, name) != 0)
+			if (strcmp(all.certs[i].facts.who.name, name) != 0)
 				continue;
 			count++;
-			valid += !has_serial(&revoked, &all.facts[i]);
+			valid += !all.certs[i].is_revoked;
 		}
 	}
-	mem_free(all.facts);
-	mem_free(revoked.facts);
+	issued_close(&all);
 	return count > 0 && valid == 0;
 }
 
-/* Add the certificates of `name` to those that were revoked before. */
-static size_t
-add_revoked(const struct issued *all, const char *name, struct issued *revoked)
-{
-	size_t count = 0, i;
+/* ---- revoking ---- */
 
-	revoked->facts = mem_resize(revoked->facts, revoked->count + all->count,
-				    sizeof *revoked->facts);
+static enum rk_code
+write_revoked(const char *dir, const struct authority *a,
+	      const struct revocations *revoked, struct rk_error *err)
+{
+	struct bytes list = {.data = NULL};
+	enum rk_code rc =
+		authority_revoke(&a->cert, &a->key, revoked, &list, err);
+
+	if (!rc)
+		rc = cert_dir_write(dir, TLS_REVOKED, &list, err);
+	bytes_close(&list);
+	return rc;
+}
+
+/* Revoke the name, and count its certificates. Their serial numbers are for
+ * older versions, and for programs such as curl. */
+static enum rk_code
+add_name(struct issued *all, const char *name, size_t *count,
+	 struct rk_error *err)
+{
+	size_t i;
+
 	for (i = 0; i < all->count; i++) {
-		if (strcmp(all->facts[i].who.name, name) != 0)
+		if (strcmp(all->certs[i].facts.who.name, name) != 0)
 			continue;
-		count++;
-		if (!has_serial(revoked, &all->facts[i]))
-			revoked->facts[revoked->count++] = all->facts[i];
+		++*count;
+		revocations_add(&all->revoked, all->certs[i].facts.serial);
 	}
-	return count;
+	if (!revocations_add_name(&all->revoked, name))
+		return error_set(err, RK_FAILED, "no random numbers");
+	return RK_OK;
+}
+
+/* A name that is unknown here is more often a typing error than that of a
+ * client which this copy of the authority has missed. */
+static enum rk_code
+refuse_unknown(const char *name, struct rk_error *err)
+{
+	error_set(err, RK_ABSENT,
+		  "no certificate or token has the name '%.64s'", name);
+	return error_hint(err,
+			  "if this is an old copy of the authority, make a "
+			  "certificate of that name first; revoking it "
+			  "then revokes all others");
 }
 
 enum rk_code
 rk_cert_revoke(const char *dir, const char *name, size_t *count,
 	       struct rk_error *err)
 {
-	struct issued all = {.facts = NULL}, revoked = {.facts = NULL};
-	struct bytes list = {.data = NULL};
+	struct bytes tokens = {.data = NULL};
+	struct issued all = {.certs = NULL};
 	const int lock = lists_lock(dir, true);
+	size_t token_count = 0;
 	struct authority a;
-	enum rk_code rc;
+	enum rk_code rc, tokens_rc = RK_OK;
 
 	*count = 0;
 	rc = authority_read(dir, &a, err);
 	if (!rc)
 		rc = read_issued(dir, &all, err);
 	if (!rc)
-		rc = read_revoked(dir, &revoked, err);
+		rc = add_name(&all, name, count, err);
+	/* Tokens that cannot be read must not keep a certificate valid. */
 	if (!rc)
-		*count = add_revoked(&all, name, &revoked);
+		tokens_rc = drop_tokens(dir, name, &tokens, &token_count, err);
+	*count += token_count;
 	if (!rc && *count > 0)
-		rc = authority_revoke(&a.cert, &a.key, revoked.facts,
-				      revoked.count, &list, err);
-	if (!rc && *count > 0)
-		rc = cert_dir_write(dir, TLS_REVOKED, &list, err);
+		rc = write_revoked(dir, &a, &all.revoked, err);
 	if (!rc)
-		rc = drop_tokens(dir, name, count, err);
-	if (!rc && *count == 0)
-		rc = error_set(err, RK_ABSENT,
-			       "no certificate or token has the name '%.64s'",
-			       name);
+		rc = tokens_rc;
+	if (!rc && token_count > 0)
+		rc = cert_dir_write(dir, TLS_TOKENS, &tokens, err);
 	if (!rc)
-		rc = sign_tokens(dir, err);
+		rc = *count > 0 ? sign_tokens(dir, err)
+				: refuse_unknown(name, err);
 	lists_unlock(lock);
 	authority_close(&a);
-	bytes_close(&list);
-	mem_free(all.facts);
-	mem_free(revoked.facts);
+	issued_close(&all);
+	bytes_close(&tokens);
 	return rc;
 }
 
@@ -380,30 +398,14 @@ static enum rk_code
 merge_revoked(const char *dir, const struct authority *a,
 	      const struct bytes *other, struct rk_error *err)
 {
-	struct issued own, more = {.facts = NULL};
-	struct bytes list = {.data = NULL};
-	enum rk_code rc = read_revoked(dir, &own, err);
-	const size_t before = own.count;
-	size_t i;
+	struct revocations all = {.count = 0};
+	enum rk_code rc = cert_dir_revocations(dir, &all, err);
+	const size_t before = all.count;
 
 	if (!rc && cert_dir_has_signed(dir, other) &&
-	    revoked_read(slice_of(other), &more.facts, &more.count)) {
-		own.facts = mem_resize(own.facts, own.count + more.count,
-				       sizeof *own.facts);
-		for (i = 0; i < more.count; i++) {
-			if (!has_serial(&own, &more.facts[i]))
-				own.facts[own.count++] = more.facts[i];
-		}
-	}
-	if (own.count > before) {
-		rc = authority_revoke(&a->cert, &a->key, own.facts, own.count,
-				      &list, err);
-		if (!rc)
-			rc = cert_dir_write(dir, TLS_REVOKED, &list, err);
-	}
-	bytes_close(&list);
-	mem_free(own.facts);
-	mem_free(more.facts);
+	    revocations_read(&all, other) && all.count > before)
+		rc = write_revoked(dir, a, &all, err);
+	revocations_close(&all);
 	return rc;
 }
 
@@ -426,14 +428,16 @@ cert_dir_merge(const char *dir, const struct lists *other, struct rk_error *err)
 enum rk_code
 cert_dir_lend(const char *dir, struct tls_files *files, struct rk_error *err)
 {
-	const struct cert_spec spec = {
-		.who = {.scope = SCOPE_ADMIN, .name = "raft-cert"},
-		.valid_ms = 3600000};
+	struct cert_spec spec = {.who.scope = SCOPE_ADMIN, .valid_ms = 3600000};
+	char random[SECRET_BYTES] = "";
 	struct bytes key = {.data = NULL}, request = {.data = NULL};
 	struct bytes cert = {.data = NULL};
 	struct authority a;
 	enum rk_code rc = authority_read(dir, &a, err);
 
+	/* A name that nobody can have revoked. */
+	(void)secret_make(random);
+	snprintf(spec.who.name, sizeof spec.who.name, "raft-cert.%.8s", random);
 	if (!rc && (key_make(&key, err) || request_make(&key, &request, err) ||
 		    authority_sign(&a.cert, &a.key, slice_of(&request), &spec,
 				   &cert, err) ||

@@ -31,6 +31,11 @@ RK_CHECKED enum rk_code cert_dir_read_list(const char *dir, const char *name,
 					   struct bytes *out,
 					   struct rk_error *err);
 
+/* Add the entries of the directory's revocation list, if it has one. */
+RK_CHECKED enum rk_code cert_dir_revocations(const char *dir,
+					     struct revocations *revoked,
+					     struct rk_error *err);
+
 RK_CHECKED enum rk_code cert_dir_write(const char *dir, const char *name,
 				       const struct bytes *data,
 				       struct rk_error *err);

@@ -238,17 +238,14 @@ static struct facts
 facts_of(enum list_kind kind, const struct bytes *text)
 {
 	struct facts f = {.all = NULL};
-	struct cert_info *revoked = NULL;
-	size_t count;
+	struct revocations revoked = {.count = 0};
 
 	if (kind == LIST_TOKENS)
 		add_token_facts(&f, text);
-	else if (text->len > 0 &&
-		 revoked_read((struct slice){text->data, text->len}, &revoked,
-			      &count))
-		while (count > 0)
-			add(&f, FACT_REVOKED, revoked[--count].serial);
-	mem_free(revoked);
+	else if (revocations_read(&revoked, text))
+		while (revoked.count > 0)
+			add(&f, FACT_REVOKED, revoked.serials[--revoked.count]);
+	revocations_close(&revoked);
 	settle(&f);
 	return f;
 }

@@ -1,9 +1,10 @@
 /* lists.h - the authority's two lists: revoked certificates, and tokens.
  *
  * The authority signs both, so anybody may carry them. A list is a set of facts
- * that only grows: a certificate was revoked, a token was issued, a token was
- * revoked. One list replaces another only if it has all its facts. So no old
- * list, and none from another copy of the authority, undoes a revocation.
+ * that only grows: a certificate or name was revoked (revocations.h), a token
+ * was issued, a token was revoked. One list replaces another only if it has all
+ * its facts. So no old list, and none from another copy of the authority,
+ * undoes a revocation.
  *
  * In `tokens`, the facts and the signature are comments, which older members
  * skip. A token that has a line `# issued HASH`, but no line of its own, is

@@ -265,6 +265,8 @@ trust_verify(const struct trust *t, gnutls_x509_crt_t *chain, unsigned count,
 					       1, 0, &status, NULL) < 0 ||
 	    status != 0)
 		wrong = reason(status);
+	else if (cert_is_revoked(chain[0], &t->revocations))
+		wrong = reason(GNUTLS_CERT_REVOKED);
 	else if (who->name[0] == '\0')
 		wrong = "names neither a member nor a client of raftkit";
 	else
@@ -594,6 +596,8 @@ load_lists(struct trust *t, const struct tls_files *f, struct rk_error *err)
 	tokens_merge(&merged, tokens, &other.of[LIST_TOKENS], false);
 	if (!rc)
 		rc = read_tokens(t, &merged, f->kept, err);
+	revocations_read(&t->revocations, &t->lists.of[LIST_REVOKED]);
+	revocations_read(&t->revocations, &other.of[LIST_REVOKED]);
 	t->revoked_count = list_size(LIST_REVOKED, &t->lists.of[LIST_REVOKED]);
 	lists_close(&other);
 	bytes_close(&merged);
@@ -643,6 +647,7 @@ trust_unref(struct trust *t)
 	if (t->priority != NULL)
 		gnutls_priority_deinit(t->priority);
 	lists_close(&t->lists);
+	revocations_close(&t->revocations);
 	mem_free(t->authority);
 	mem_free(t->kept);
 	mem_free(t->tokens);
@@ -653,6 +658,12 @@ const struct lists *
 trust_lists(const struct trust *t)
 {
 	return &t->lists;
+}
+
+const struct revocations *
+trust_revocations(const struct trust *t)
+{
+	return &t->revocations;
 }
 
 size_t

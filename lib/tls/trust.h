@@ -9,6 +9,7 @@
 #include <stdint.h>
 
 #include "tls/lists.h"
+#include "tls/revocations.h"
 #include "tls/who.h"
 
 /* Enough for the reason why a certificate is not accepted. */
@@ -92,6 +93,7 @@ bool trust_accepts(const struct trust *t, struct slice cert,
 /* The lists in use: of each kind the longer one, from `dir` or `kept`.
  * Revocations in the other one count, too. */
 const struct lists *trust_lists(const struct trust *t);
+const struct revocations *trust_revocations(const struct trust *t);
 size_t trust_revoked_count(const struct trust *t);
 const char *trust_authority_path(const struct trust *t);
 const char *trust_kept_dir(const struct trust *t);

@@ -4,6 +4,7 @@
 #define TLS_TRUST_PARTS_H
 
 #include "tls/lazy_gnutls.h"
+#include "tls/revocations.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
 
@@ -31,7 +32,8 @@ struct trust {
 	size_t token_count;
 	struct lists lists;
 	size_t revoked_count;
-	char *authority; /* Paths, as in struct tls_files. */
+	struct revocations revocations; /* Of all lists. */
+	char *authority;                /* Paths, as in struct tls_files. */
 	char *kept;
 };
 
@@ -55,5 +57,13 @@ int cert_import(struct slice text, gnutls_x509_crt_fmt_t format,
 
 /* Find the URI that names the certificate's owner. */
 bool trust_read_owner(gnutls_x509_crt_t crt, struct who *who);
+
+bool cert_serial(gnutls_x509_crt_t crt, char text[SERIAL_TEXT]);
+
+/* For the marks, see revocations.h. Writing returns the result of GnuTLS, and
+ * reading appends. */
+int cert_write_marks(gnutls_x509_crt_t crt, const struct bytes *marks);
+void cert_read_marks(gnutls_x509_crt_t crt, struct bytes *marks);
+bool cert_is_revoked(gnutls_x509_crt_t crt, const struct revocations *r);
 
 #endif /* TLS_TRUST_PARTS_H */

@@ -150,6 +150,43 @@ offer() { # DIR ID [CLIENT]
 	[[ $output == *"was revoked"*"only the directory has the change"* ]]
 }
 
+@test "revoke: an old copy revokes certificates that it has never seen" {
+	SAFE=1 cluster_start 1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert token -q "$RAFT_TLS" bob >/dev/null
+	cp -r "$RAFT_TLS" copy
+	# The signer's clock is ahead at first, and behind later.
+	rm -r "$RAFT_TLS/alice"
+	skewed 1 raft-cert client -q "$RAFT_TLS" alice
+	for name in bob raft-cert; do raft-cert client -q "$RAFT_TLS" "$name"; done
+	for name in alice bob; do
+		answers 200 "$RAFT_TLS/$name" 1
+		raft-cert revoke copy "$name"
+		answers 403 "$RAFT_TLS/$name" 1
+	done
+	run -3 raft-cert revoke copy raft-cert
+	[[ $output == *"make a certificate of that name first"* ]]
+	raft-cert client -q copy raft-cert
+	raft-cert revoke copy raft-cert
+	answers 403 "$RAFT_TLS/raft-cert" 1
+	raft-cert send copy
+	rm -r copy/alice
+	skewed -30 raft-cert client -q copy alice
+	answers 200 copy/alice 1
+}
+
+@test "revoke: a revoked member neither renews nor invites itself back" {
+	SAFE=1 cluster_start 1
+	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
+	raft-cert member "$RAFT_TLS" 2 127.0.0.1
+	raft-member invite --tls="$RAFT_TLS/member-2" 3 127.0.0.1:1 >before
+	raft-cert revoke "$RAFT_TLS" 'member 2'
+	answers 403 "$RAFT_TLS/member-2" 1 /v1/certificate -d '{}'
+	run -8 raft-cert join three <before
+	raft-member invite 2 127.0.0.1:1 | raft-cert join two
+	answers 200 two 1
+}
+
 @test "revoke: a new token leaves connections open, and a revocation ends them" {
 	local reader
 	SAFE=1 cluster_start 1

@@ -277,6 +277,102 @@ new_certificate_is_like_the_old_one(void **state)
 	bytes_close(&old);
 }
 
+/* Sign a certificate for member 2 that the directory then knows nothing of,
+ * like an old copy of the authority. It renews `like`, unless that is NULL. */
+static enum rk_code
+sign_unrecorded(const struct bytes *like, struct bytes *cert)
+{
+	struct bytes key = {.data = NULL}, request = {.data = NULL};
+	struct cert_spec spec = {.who = who_member(2)};
+	struct cert_info facts;
+	struct rk_error err;
+	enum rk_code rc;
+	char name[64];
+
+	if (like != NULL)
+		spec.like = (struct slice){like->data, like->len};
+	cert->len = 0;
+	assert_int_equal(key_make(&key, &err), RK_OK);
+	assert_int_equal(request_make(&key, &request, &err), RK_OK);
+	rc = cert_dir_sign(certs.dir, (struct slice){request.data, request.len},
+			   &spec, cert, &err);
+	if (!rc) {
+		assert_true(cert_read((struct slice){cert->data, cert->len},
+				      &facts));
+		snprintf(name, sizeof name, "issued/%s.pem", facts.serial);
+		assert_int_equal(unlink(path(name)), 0);
+	}
+	bytes_wipe(&key);
+	bytes_close(&request);
+	return rc;
+}
+
+static bool
+is_revoked(const struct bytes *cert)
+{
+	struct trust *t = certs_trust(&certs, "");
+	const bool result = revocations_refuse(
+		trust_revocations(t), (struct slice){cert->data, cert->len});
+
+	trust_unref(t);
+	return result;
+}
+
+static void
+revoke_name(const char *name)
+{
+	struct rk_error err;
+	size_t count;
+
+	assert_int_equal(rk_cert_revoke(certs.dir, name, &count, &err), RK_OK);
+}
+
+/* The marks of the later rounds are longer than any other name. */
+static void
+revocation_of_a_name_divides_its_certificates(void **state)
+{
+	struct bytes cert = {.data = NULL}, renewed = {.data = NULL};
+	int round;
+
+	(void)state;
+	for (round = 0; round < 40; round++) {
+		assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+		assert_int_equal(sign_unrecorded(&cert, &renewed), RK_OK);
+		if (round == 0)
+			revoke_name("alice");
+		assert_false(is_revoked(&cert));
+		assert_false(is_revoked(&renewed));
+		revoke_name("member 2");
+		assert_true(is_revoked(&cert));
+		assert_true(is_revoked(&renewed));
+		assert_int_equal(sign_unrecorded(&cert, &renewed), RK_DENIED);
+	}
+	bytes_close(&cert);
+	bytes_close(&renewed);
+}
+
+static void
+copy_that_lacks_earlier_revocations_revokes_all_the_same(void **state)
+{
+	struct bytes cert = {.data = NULL};
+	struct lists lost = {0};
+	struct rk_error err;
+
+	(void)state;
+	revoke_name("member 2");
+	assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+	assert_int_equal(lists_read(certs.dir, &lost, &err), RK_OK);
+	assert_int_equal(unlink(path("revoked.pem")), 0);
+	revoke_name("member 2");
+	assert_true(is_revoked(&cert));
+	assert_int_equal(cert_dir_merge(certs.dir, &lost, &err), RK_OK);
+	assert_true(is_revoked(&cert));
+	assert_int_equal(sign_unrecorded(NULL, &cert), RK_OK);
+	assert_false(is_revoked(&cert));
+	lists_close(&lost);
+	bytes_close(&cert);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 static void
@@ -308,6 +404,8 @@ main(void)
 		TEST(list_that_cannot_be_read_is_not_taken_for_none),
 		TEST(token_is_known_by_its_hash),
 		TEST(new_certificate_is_like_the_old_one),
+		TEST(revocation_of_a_name_divides_its_certificates),
+		TEST(copy_that_lacks_earlier_revocations_revokes_all_the_same),
 	};
 
 	return unit_run("certs", tests, LEN(tests));
