@@ -90,9 +90,11 @@ transfer_init(struct transfer *t, struct outbound_lane *lane,
 }
 
 static void
-set_tls(CURL *e, const struct outbound_tls *tls)
+set_tls(struct transfer *t, const struct outbound_tls *tls)
 {
 	const struct tls_files *f = &tls->files;
+	const char *revoked = tls_files_revoked(f);
+	CURL *e = t->easy;
 
 	/* Plain HTTP remains for unix sockets, and for the migration to TLS. */
 	MUST(curl_easy_setopt(e, CURLOPT_PROTOCOLS_STR, "http,https"));
@@ -111,7 +113,56 @@ set_tls(CURL *e, const struct outbound_tls *tls)
 		MUST(curl_easy_setopt(e, CURLOPT_SSLCERT, f->cert));
 		MUST(curl_easy_setopt(e, CURLOPT_SSLKEY, f->key));
 	}
-	MUST(curl_easy_setopt(e, CURLOPT_CRLFILE, tls_files_revoked(f)));
+	MUST(curl_easy_setopt(e, CURLOPT_CRLFILE, revoked));
+	/* For transfer_check_name(). A resumed session has no certificate. */
+	t->has_revocations = revoked != NULL;
+	if (t->has_revocations) {
+		MUST(curl_easy_setopt(e, CURLOPT_CERTINFO, 1L));
+		MUST(curl_easy_setopt(e, CURLOPT_SSL_SESSIONID_CACHE, 0L));
+	}
+}
+
+/* In PEM; empty if libcurl does not have it. */
+static struct slice
+server_certificate(const struct transfer *t)
+{
+	static const char label[] = "Cert:";
+	struct curl_certinfo *chain = NULL;
+	const struct curl_slist *field = NULL;
+
+	curl_easy_getinfo(t->easy, CURLINFO_CERTINFO, &chain);
+	if (chain != NULL && chain->num_of_certs > 0)
+		field = chain->certinfo[0];
+	while (field != NULL && strncmp(field->data, label, strlen(label)) != 0)
+		field = field->next;
+	if (field == NULL)
+		return (struct slice){.len = 0};
+	return (struct slice){(uint8_t *)field->data + strlen(label),
+			      strlen(field->data) - strlen(label)};
+}
+
+bool
+transfer_check_name(struct transfer *t)
+{
+	struct revocations revoked = {.count = 0};
+	struct bytes list = {.data = NULL};
+	struct rk_error ignored;
+	long new_count = 0;
+
+	if (t->is_clear || !t->has_revocations)
+		return true;
+	/* A connection is reused only with the list that it was checked by. */
+	curl_easy_getinfo(t->easy, CURLINFO_NUM_CONNECTS, &new_count);
+	if (new_count == 0)
+		return true;
+	t->is_revoked =
+		list_read(t->lane->out->tls.files.revoked, &list, &ignored) ||
+		(revocations_read(&revoked, &list) &&
+		 revocations_have_names(&revoked) &&
+		 revocations_refuse(&revoked, server_certificate(t)));
+	revocations_close(&revoked);
+	bytes_close(&list);
+	return !t->is_revoked;
 }
 
 void
@@ -128,13 +179,13 @@ transfer_set_url(struct transfer *t)
 	MUST(curl_easy_setopt(t->easy, CURLOPT_URL, (char *)url.data));
 	bytes_close(&url);
 	if (tls->is_on)
-		set_tls(t->easy, tls);
+		set_tls(t, tls);
 }
 
 void
 transfer_start(struct transfer *t)
 {
-	t->is_connected = t->is_unwatched = false;
+	t->is_connected = t->is_unwatched = t->is_revoked = false;
 	t->why[0] = '\0';
 	transfer_move(t, &t->lane->out->transfers);
 	MUST(curl_multi_add_handle(t->lane->multi, t->easy));
@@ -183,7 +234,7 @@ certificate_fault(const struct transfer *t)
 	curl_easy_getinfo(t->easy, CURLINFO_SSL_VERIFYRESULT, &code);
 	if (code == 10 || code == 1024 + 2)
 		return "its certificate has expired";
-	if (code == 23 || code == 32 + 2)
+	if (t->is_revoked || code == 23 || code == 32 + 2)
 		return "its certificate was revoked";
 	if (code == 9 || code == 512 + 2)
 		return "its certificate is not valid yet";
@@ -200,6 +251,8 @@ transfer_explain(struct transfer *t, CURLcode result)
 	long number = 0;
 
 	curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
+	if (t->is_revoked)
+		result = CURLE_PEER_FAILED_VERIFICATION;
 	if (result == CURLE_COULDNT_RESOLVE_HOST)
 		host_not_found(t);
 	if (t->is_unwatched)

@@ -94,6 +94,8 @@ on_send(void *user, char *to, char *from, int to_port, int from_port)
 	(void)from;
 	(void)to_port;
 	(void)from_port;
+	if (!transfer_check_name(&c->transfer))
+		return CURL_PREREQFUNC_ABORT;
 	c->was_repeated = c->was_sent;
 	c->was_sent = c->transfer.is_connected = true;
 	return is_lost(c) ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
@@ -200,7 +202,7 @@ failure_of(struct outbound_call *c, CURLcode result)
 	/* libcurl may have connected again, after the request was sent. */
 	if (transfer_explain(&c->transfer, result) && !c->was_sent)
 		return OUTBOUND_DISTRUSTED;
-	if (is_lost(c))
+	if (is_lost(c) || c->transfer.is_revoked)
 		return OUTBOUND_CUT;
 	if (result == CURLE_ABORTED_BY_CALLBACK || c->stopped)
 		return OUTBOUND_CANCELLED;

@@ -100,7 +100,9 @@ struct transfer {
 	bool is_clear; /* Without TLS. */
 	bool is_in_handshake;
 	bool is_connected;
-	bool is_unwatched; /* The poller cannot watch its socket. */
+	bool is_unwatched;    /* The poller cannot watch its socket. */
+	bool has_revocations; /* It began with a list of them. */
+	bool is_revoked;      /* See transfer_check_name(). */
 	char why[CURL_ERROR_SIZE];
 };
 
@@ -114,6 +116,9 @@ void transfer_move(struct transfer *t, struct transfer **list);
  * for them. */
 void transfer_init(struct transfer *t, struct outbound_lane *lane,
 		   void (*end)(struct transfer *t, CURLcode result));
+/* Call this when `t` is connected, before anything is sent. False if the
+ * server's name was revoked: libcurl checks only the serial number. */
+bool transfer_check_name(struct transfer *t);
 /* Pass t->url to libcurl, with TLS if its host needs it. */
 void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);

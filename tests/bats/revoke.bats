@@ -175,6 +175,25 @@ offer() { # DIR ID [CLIENT]
 	answers 200 copy/alice 1
 }
 
+@test "revoke: a member with a renewed certificate gets no more entries or requests" {
+	local last
+	SAFE=1 cluster_start 3
+	cp -r "$RAFT_TLS" copy
+	mv "$RAFT_TLS/member-3" expired
+	raft-cert member "$RAFT_TLS" 3 127.0.0.1
+	raft-cluster restart 3
+	wait_for raft-dump --tls=copy --stale -e "$(url_of 3)"
+	raft-cert revoke copy 'member 3'
+	answers 403 "$RAFT_TLS/member-3" 1
+	run -8 raft-dump --tls=copy --stale -e "$(url_of 3)"
+	[[ $output == *"its certificate was revoked"* ]]
+	wait_for raft-append --tls=copy -e "$(url_of 1)" x
+	last=$(raft-append --tls=copy -e "$(url_of 1)" y)
+	wait_for applied_by 2 "$last"
+	answers 200 copy 3
+	holds ".last < $last" <answer
+}
+
 @test "revoke: a revoked member neither renews nor invites itself back" {
 	SAFE=1 cluster_start 1
 	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
