@@ -138,6 +138,8 @@ status_disk(const struct node *n, const struct core_status *s)
 const char *
 status_trust_error(const struct node *n)
 {
+	if (n->lists_error[0] != '\0')
+		return n->lists_error;
 	if (n->trust_error[0] != '\0')
 		return n->trust_error;
 	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
@@ -202,10 +204,10 @@ trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
 		return n->ending.fatal.text;
 	if (n->ending.retired.code)
 		return n->ending.retired.text;
-	if (text == NULL && space_is_out(n))
-		text = "disk full: free space for the data directory";
 	if (text == NULL)
 		text = status_trust_error(n);
+	if (text == NULL && space_is_out(n))
+		text = "disk full: free space for the data directory";
 	if (text == NULL)
 		text = feed_error(n);
 	if (text == NULL)

@@ -318,6 +318,8 @@ struct node_hooks {
 	void (*finish)(struct node *n);
 	/* Not for steps: read the certificates again. */
 	enum rk_code (*reload)(struct node *n, struct rk_error *err);
+	/* Likewise: use these verified lists, although no file has them. */
+	void (*use_lists)(struct node *n, const struct lists *lists);
 };
 
 /* How this member ends. If it is asked to stop, it answers its requests first.
@@ -436,8 +438,9 @@ struct node {
 	uint64_t renew_ms;   /* When to check its own certificate. */
 	/* Why `trust` is older than its files; or "". */
 	char trust_error[160];
-	bool has_revoked;     /* There was a list of revoked certificates. */
-	uint64_t trust_count; /* How often the files were read. */
+	char lists_error[160]; /* Why its lists are not stored; or "". */
+	bool has_revoked;      /* There was a list of revoked certificates. */
+	uint64_t trust_count;  /* How often `trust` was replaced. */
 	struct exchanges *exchanges;
 	struct invites *invites;
 	struct inbound *in;
