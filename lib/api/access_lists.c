@@ -2,6 +2,7 @@
 
 #include "api/access_lists.h"
 
+#include <stdio.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -16,6 +17,9 @@
 /* After an answer that a prompt retry would not change. */
 #define REFUSED_MS 30000
 
+/* Between attempts to store lists that are only in memory. */
+#define STORE_MS 3000
+
 /* The exchange with one member. */
 struct exchange {
 	struct node *node;
@@ -26,8 +30,12 @@ struct exchange {
 	bool is_busy;
 };
 
-/* One for each place in n->addresses. */
 struct exchanges {
+	/* n->trust_count when the lists in memory were stored. They stay there
+	 * if the files cannot be read again. */
+	uint64_t stored;
+	uint64_t store_ms; /* The next attempt. */
+	/* One for each place in n->addresses. */
 	struct exchange with[LIMIT_MEMBERS * 2];
 };
 
@@ -55,10 +63,6 @@ store(const struct node *n, enum list_kind kind, const struct bytes *text,
 	const char *kept = trust_kept_dir(n->trust);
 	bool made;
 
-	/* The member could not start with such a file. */
-	if (kind == LIST_TOKENS &&
-	    tokens_list(text, TLS_TOKENS, NULL, NULL, err))
-		return err->code;
 	if (s->tls[0] != '\0' && s->tls_authority[0] == '\0' &&
 	    list_keep(s->tls, kind, text, err) == RK_OK)
 		return RK_OK;
@@ -67,31 +71,109 @@ store(const struct node *n, enum list_kind kind, const struct bytes *text,
 	return list_keep(kept, kind, text, err);
 }
 
-/* Store and use those lists that are successors of this member's. */
+/* Store the lists that are not empty, and report a failure in the status. */
 static enum rk_code
-accept_lists(struct node *n, const struct lists *l, struct rk_error *err)
+store_all(struct node *n, const struct lists *l, struct rk_error *err)
 {
-	const struct lists *own = trust_lists(n->trust);
 	enum rk_code rc = RK_OK;
-	bool is_changed = false;
+	struct rk_error why;
 	enum list_kind kind;
 
 	for (kind = 0; kind < LIST_KINDS; kind++) {
-		if (list_covers(kind, &own->of[kind], &l->of[kind]) ||
-		    !list_covers(kind, &l->of[kind], &own->of[kind]) ||
-		    !list_is_signed(kind, &l->of[kind],
-				    trust_authority_path(n->trust)))
+		if (l->of[kind].len == 0 ||
+		    store(n, kind, &l->of[kind], &why) == RK_OK)
 			continue;
-		if (store(n, kind, &l->of[kind], err)) {
-			rc = error_wrap(err, "store %s", list_file(kind));
-			trace_line(n->trace, TRACE_WARNING, "%s", err->text);
-		} else {
-			is_changed = true;
-		}
+		*err = why;
+		rc = error_wrap(err, "store %s", list_file(kind));
 	}
-	if (is_changed && n->duties->reload(n, err))
-		return err->code;
+	if (!rc) {
+		n->lists_error[0] = '\0';
+		return RK_OK;
+	}
+	if (n->lists_error[0] == '\0')
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s; the list is in use until the member stops",
+			   err->text);
+	/* Without the path, which leaves no space for the reason. */
+	snprintf(n->lists_error, sizeof n->lists_error,
+		 "revocations or tokens not stored%.100s",
+		 strrchr(err->text, ':'));
+	n->exchanges->store_ms = n->now_ms + STORE_MS;
 	return rc;
+}
+
+static bool
+has_unstored(const struct node *n)
+{
+	return !lists_are_empty(trust_unstored(n->trust)) &&
+	       n->exchanges->stored != n->trust_count;
+}
+
+/* Store the lists in memory together with `fresh` ones, and use all, whatever
+ * fails. The result is that of storing; a reload reports its own failure. */
+static enum rk_code
+store_and_use(struct node *n, const struct lists *fresh, struct rk_error *err)
+{
+	struct lists all = *trust_unstored(n->trust);
+	struct rk_error reported;
+	enum list_kind kind;
+	enum rk_code rc;
+
+	for (kind = 0; kind < LIST_KINDS; kind++) {
+		if (fresh->of[kind].len > 0)
+			all.of[kind] = fresh->of[kind];
+	}
+	rc = store_all(n, &all, err);
+	if ((rc || n->duties->reload(n, &reported)) && !lists_are_empty(fresh))
+		n->duties->use_lists(n, fresh);
+	if (!rc)
+		n->exchanges->stored = n->trust_count;
+	return rc;
+}
+
+/* Whether the authority has signed `list`, and it has all facts of this
+ * member's and more. */
+static bool
+is_successor(const struct node *n, enum list_kind kind,
+	     const struct bytes *list)
+{
+	const struct bytes *own = &trust_lists(n->trust)->of[kind];
+	struct rk_error ignored;
+
+	return !list_covers(kind, own, list) && list_covers(kind, list, own) &&
+	       trust_has_signed(n->trust, kind, list) &&
+	       /* The member could not start with a wrong line. */
+	       (kind != LIST_TOKENS ||
+		tokens_list(list, TLS_TOKENS, NULL, NULL, &ignored) == RK_OK);
+}
+
+/* Use those lists that are successors of this member's. It fails if they, or
+ * equal ones that came before, cannot be stored. */
+static enum rk_code
+accept_lists(struct node *n, const struct lists *l, struct rk_error *err)
+{
+	struct lists fresh = {0};
+	enum list_kind kind;
+
+	for (kind = 0; kind < LIST_KINDS; kind++) {
+		if (is_successor(n, kind, &l->of[kind]))
+			fresh.of[kind] = l->of[kind];
+	}
+	if (lists_are_empty(&fresh) &&
+	    (!has_unstored(n) || !lists_cover(l, trust_lists(n->trust))))
+		return RK_OK;
+	return store_and_use(n, &fresh, err);
+}
+
+static void
+store_again(struct node *n)
+{
+	struct rk_error reported;
+
+	if (!has_unstored(n))
+		n->lists_error[0] = '\0';
+	else if (n->now_ms >= n->exchanges->store_ms)
+		(void)store_and_use(n, &(struct lists){0}, &reported);
 }
 
 /* Whether this member has certificates; if not, answer the request. */
@@ -197,7 +279,10 @@ access_lists_tick(struct node *n)
 {
 	size_t i;
 
-	for (i = 0; n->trust != NULL && i < n->addresses.count; i++) {
+	if (n->trust == NULL)
+		return;
+	store_again(n);
+	for (i = 0; i < n->addresses.count; i++) {
 		struct exchange *x = &n->exchanges->with[i];
 		const rk_id id = n->addresses.members[i].id;
 

@@ -3,6 +3,7 @@
 
 #include "server/secure.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
@@ -263,27 +264,13 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 	return err->code;
 }
 
-/* Prepare the files for calls to other members, with the revocation list that
- * is in use. */
+/* Prepare the files for calls to other members. */
 static void
 hold(struct node *n, struct tls_files *files)
 {
-	const struct bytes *list = &trust_lists(n->trust)->of[LIST_REVOKED];
-	char *kept = file_path(files->kept, TLS_REVOKED);
-	struct bytes given = {0};
-	struct rk_error ignored;
-
-	n->has_revoked = tls_files_revoked(files) != NULL;
-	if (list_read(files->revoked, &given, &ignored) == RK_OK &&
-	    !list_covers(LIST_REVOKED, &given, list)) {
-		mem_free(files->revoked);
-		files->revoked = mem_strdup(kept);
-	}
-	tls_files_hold(files);
+	trust_hold(n->trust, files);
 	n->trust_count++;
 	n->place_lines.len = 0; /* They have the size of the list. */
-	bytes_close(&given);
-	mem_free(kept);
 }
 
 static enum rk_code
@@ -326,6 +313,7 @@ secure_open(struct node *n, const struct rk_member *member,
 		tls_files_free(&files);
 		return rc;
 	}
+	n->has_revoked = tls_files_revoked(&files) != NULL;
 	hold(n, &files);
 	outbound_use_tls(n->out, &files, NULL,
 			 member->insecure && s->require_tls == 0);
@@ -347,6 +335,21 @@ note_error(struct node *n, const struct rk_error *err)
 		   "%s; the old certificates stay in use", err->text);
 }
 
+/* Use `trust` for all connections. It and the files are moved. */
+static void
+replace_trust(struct node *n, struct trust *trust, struct tls_files *files)
+{
+	trust_unref(n->trust);
+	n->trust = trust;
+	hold(n, files);
+	outbound_renew_tls(n->out, files);
+	inbound_set_trust(n->in, trust);
+	if (trust_own_fault(trust) != NULL)
+		trace_line(n->trace, TRACE_WARNING,
+			   "others do not accept this member: %s",
+			   trust_own_fault(trust));
+}
+
 enum rk_code
 secure_reload(struct node *n, struct rk_error *err)
 {
@@ -360,15 +363,23 @@ secure_reload(struct node *n, struct rk_error *err)
 		return err->code;
 	}
 	n->trust_error[0] = '\0';
-	trust_unref(n->trust);
-	n->trust = trust;
-	hold(n, &files);
-	outbound_renew_tls(n->out, &files);
-	inbound_set_trust(n->in, trust);
+	n->has_revoked = tls_files_revoked(&files) != NULL;
+	replace_trust(n, trust_after(trust, n->trust), &files);
+	trust_unref(trust);
 	trace_line(n->trace, TRACE_INFO, "read the certificates again");
-	if (trust_own_fault(trust) != NULL)
-		trace_line(n->trace, TRACE_WARNING,
-			   "others do not accept this member: %s",
-			   trust_own_fault(trust));
 	return RK_OK;
+}
+
+void
+secure_use_lists(struct node *n, const struct lists *lists)
+{
+	const struct node_settings *s = &n->settings;
+	struct tls_files files;
+	struct rk_error err;
+	const enum rk_code rc =
+		tls_files_find(s->tls, s->tls_authority, s->tls_cert,
+			       s->tls_key, false, &files, &err);
+
+	assert(!rc); /* The member has started with these settings. */
+	replace_trust(n, trust_with(n->trust, lists), &files);
 }

@@ -16,6 +16,10 @@ RK_CHECKED enum rk_code secure_open(struct node *n,
  * error. */
 enum rk_code secure_reload(struct node *n, struct rk_error *err);
 
+/* Use these verified lists without any file. They outlast a reload, until the
+ * files have them. */
+void secure_use_lists(struct node *n, const struct lists *lists);
+
 /* When it is time for a new certificate: sign one, if this member has the
  * authority's key, or ask the others in turn. */
 void renew_tick(struct node *n);

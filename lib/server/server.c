@@ -216,6 +216,7 @@ static const struct node_hooks duties = {
 	.carry_out = carry_out,
 	.finish = trace_role,
 	.reload = secure_reload,
+	.use_lists = secure_use_lists,
 };
 
 /* ---- apply committed entries, some at a time ---- */

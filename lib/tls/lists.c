@@ -37,6 +37,12 @@ lists_close(struct lists *l)
 	bytes_close(&l->of[LIST_TOKENS]);
 }
 
+bool
+lists_are_empty(const struct lists *l)
+{
+	return l->of[LIST_REVOKED].len == 0 && l->of[LIST_TOKENS].len == 0;
+}
+
 const char *
 list_file(enum list_kind kind)
 {
@@ -416,23 +422,33 @@ signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 }
 
 bool
+list_is_signed_by(enum list_kind kind, const struct bytes *text,
+		  const struct bytes *authority)
+{
+	gnutls_x509_crt_t crt = NULL;
+	const bool ok =
+		text->len > 0 &&
+		cert_import((struct slice){authority->data, authority->len},
+			    GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		(kind == LIST_REVOKED ? signs_revoked(crt, text)
+				      : signs_tokens(crt, text));
+
+	gnutls_x509_crt_deinit(crt);
+	return ok;
+}
+
+bool
 list_is_signed(enum list_kind kind, const struct bytes *text,
 	       const char *authority)
 {
 	struct bytes pem = {.data = NULL};
-	gnutls_x509_crt_t crt = NULL;
 	struct rk_error ignored;
 	struct stat st;
 	/* A pipe was read before, and would block. */
-	bool ok = text->len > 0 && stat(authority, &st) == 0 &&
-		  S_ISREG(st.st_mode) &&
-		  list_read(authority, &pem, &ignored) == RK_OK &&
-		  cert_import((struct slice){pem.data, pem.len},
-			      GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-		  (kind == LIST_REVOKED ? signs_revoked(crt, text)
-					: signs_tokens(crt, text));
+	const bool ok = stat(authority, &st) == 0 && S_ISREG(st.st_mode) &&
+			list_read(authority, &pem, &ignored) == RK_OK &&
+			list_is_signed_by(kind, text, &pem);
 
-	gnutls_x509_crt_deinit(crt);
 	bytes_close(&pem);
 	return ok;
 }

@@ -29,6 +29,7 @@ struct lists {
 };
 
 void lists_close(struct lists *l);
+bool lists_are_empty(const struct lists *l);
 
 /* The name of its file. */
 const char *list_file(enum list_kind kind);
@@ -55,6 +56,9 @@ bool lists_cover(const struct lists *l, const struct lists *other);
 /* Whether the certificate in the file `authority` has signed the list. */
 bool list_is_signed(enum list_kind kind, const struct bytes *text,
 		    const char *authority);
+/* The same for a certificate in PEM. */
+bool list_is_signed_by(enum list_kind kind, const struct bytes *text,
+		       const struct bytes *authority);
 
 /* Lock the lists of a directory against other writers. Returns a descriptor for
  * lists_unlock(); or -1 if there is no directory, or another has the lock and

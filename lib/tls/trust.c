@@ -133,18 +133,6 @@ tls_files_put(struct tls_files *files, char **path, const struct bytes *data)
 	return true;
 }
 
-static void
-copy_to_memory(struct tls_files *files, char **path)
-{
-	struct bytes data = {.data = NULL};
-	struct rk_error ignored;
-
-	if (*path != NULL &&
-	    tls_file_read(*path, FILE_BYTES, &data, &ignored) == RK_OK)
-		tls_files_put(files, path, &data);
-	bytes_wipe(&data);
-}
-
 void
 tls_files_copy(struct tls_files *to, const struct tls_files *from)
 {
@@ -174,18 +162,6 @@ tls_files_keep_in(struct tls_files *files, const char *data_dir)
 	files->kept = (char *)path.data;
 	bytes_close(&cert);
 	bytes_close(&pin);
-}
-
-void
-tls_files_hold(struct tls_files *files)
-{
-	copy_to_memory(files, &files->authority);
-	copy_to_memory(files, &files->cert);
-	copy_to_memory(files, &files->key);
-	copy_to_memory(files, &files->revoked);
-	/* A list that appears later takes effect at the next reload. */
-	if (tls_files_revoked(files) == NULL)
-		drop_path(&files->revoked);
 }
 
 void
@@ -315,10 +291,9 @@ read_token(char *line, struct token *token)
 	       (keys == NULL || who_read_keys(keys, &token->who));
 }
 
-/* Add the tokens of `list`, which is from the file `path`. */
-static enum rk_code
-read_tokens(struct trust *t, const struct bytes *list, const char *path,
-	    struct rk_error *err)
+enum rk_code
+trust_read_tokens(struct trust *t, const struct bytes *list, const char *path,
+		  struct rk_error *err)
 {
 	struct bytes text = {.data = NULL};
 	unsigned number = 0;
@@ -352,7 +327,7 @@ tokens_list(const struct bytes *list, const char *path,
 	    struct rk_error *err)
 {
 	struct trust t = {.tokens = NULL};
-	enum rk_code rc = read_tokens(&t, list, path, err);
+	enum rk_code rc = trust_read_tokens(&t, list, path, err);
 	size_t i;
 
 	for (i = 0; i < t.token_count && !rc && each != NULL; i++)
@@ -525,9 +500,8 @@ tls_files_check(const struct tls_files *files, struct rk_error *err)
 	return rc;
 }
 
-/* Verify the member's own certificate as the others will. */
-static enum rk_code
-verify_own(struct trust *t, struct rk_error *err)
+enum rk_code
+trust_verify_own(struct trust *t, struct rk_error *err)
 {
 	gnutls_x509_crt_t *crts;
 	unsigned count = 0;
@@ -546,62 +520,15 @@ verify_own(struct trust *t, struct rk_error *err)
 	return RK_OK;
 }
 
-/* Add a list from the directory `kept`. The longer one stays in t->lists, and
- * the other one in `*list`. */
 static enum rk_code
-add_kept(struct trust *t, enum list_kind kind, struct bytes *list,
-	 struct rk_error *err)
+copy_files(struct trust *t, const struct tls_files *f, struct rk_error *err)
 {
-	const gnutls_datum_t pem = {list->data, (unsigned)list->len};
-	const struct bytes own = t->lists.of[kind];
-
-	if (list->len == 0)
-		return RK_OK;
-	if (!list_is_signed(kind, list, t->authority) ||
-	    (kind == LIST_REVOKED &&
-	     gnutls_x509_trust_list_add_trust_mem(
-		     t->list, NULL, &pem, GNUTLS_X509_FMT_PEM,
-		     GNUTLS_TL_VERIFY_CRL, 0) <= 0)) {
-		error_set(err, RK_USAGE, "%s/%s: damaged", t->kept,
-			  list_file(kind));
-		return error_hint(err, "remove it; the other members or "
-				       "`raft-cert send' provide the list");
-	}
-	if (list_size(kind, list) > list_size(kind, &own)) {
-		t->lists.of[kind] = *list;
-		*list = own;
-	}
-	return RK_OK;
-}
-
-static enum rk_code
-load_lists(struct trust *t, const struct tls_files *f, struct rk_error *err)
-{
-	struct bytes *tokens = &t->lists.of[LIST_TOKENS];
-	struct bytes merged = {.data = NULL};
-	struct lists other = {0};
-	enum list_kind kind;
-	enum rk_code rc;
-
-	t->authority = copy_path(f->authority);
 	t->kept = copy_path(f->kept);
-	rc = list_read(f->tokens, tokens, err);
-	/* This finds a wrong line under its own number. */
-	if (!rc)
-		rc = tokens_list(tokens, f->tokens, NULL, NULL, err);
-	if (!rc && f->kept != NULL)
-		rc = lists_read(f->kept, &other, err);
-	for (kind = 0; kind < LIST_KINDS && !rc; kind++)
-		rc = add_kept(t, kind, &other.of[kind], err);
-	tokens_merge(&merged, tokens, &other.of[LIST_TOKENS], false);
-	if (!rc)
-		rc = read_tokens(t, &merged, f->kept, err);
-	revocations_read(&t->revocations, &t->lists.of[LIST_REVOKED]);
-	revocations_read(&t->revocations, &other.of[LIST_REVOKED]);
-	t->revoked_count = list_size(LIST_REVOKED, &t->lists.of[LIST_REVOKED]);
-	lists_close(&other);
-	bytes_close(&merged);
-	return rc;
+	if (list_read(f->authority, &t->authority, err) ||
+	    list_read(f->cert, &t->cert, err) ||
+	    list_read(f->key, &t->key, err))
+		return err->code;
+	return RK_OK;
 }
 
 enum rk_code
@@ -617,10 +544,11 @@ trust_open(const struct tls_files *files, struct trust **trust,
 		list_read(files->revoked, &revoked, &unread);
 	enum rk_code rc = load(files, &t, err);
 
-	t->lists.of[LIST_REVOKED] = revoked;
+	t->sources[SOURCE_GIVEN].of[LIST_REVOKED] = revoked;
 	if (!rc && read_rc)
 		*err = unread;
-	if (rc || read_rc || load_lists(t, files, err) || verify_own(t, err)) {
+	if (rc || read_rc || copy_files(t, files, err) ||
+	    trust_load_lists(t, files, err) || trust_verify_own(t, err)) {
 		trust_unref(t);
 		return err->code;
 	}
@@ -635,47 +563,32 @@ trust_ref(struct trust *t)
 	return t;
 }
 
-void
-trust_unref(struct trust *t)
+static void
+unload(struct trust *t)
 {
-	if (t == NULL || --t->refs > 0)
-		return;
 	if (t->credentials != NULL)
 		gnutls_certificate_free_credentials(t->credentials);
 	if (t->list != NULL)
 		gnutls_x509_trust_list_deinit(t->list, 1);
 	if (t->priority != NULL)
 		gnutls_priority_deinit(t->priority);
-	lists_close(&t->lists);
-	revocations_close(&t->revocations);
-	mem_free(t->authority);
+	bytes_close(&t->authority);
+	bytes_close(&t->cert);
+	bytes_wipe(&t->key);
 	mem_free(t->kept);
-	mem_free(t->tokens);
+}
+
+void
+trust_unref(struct trust *t)
+{
+	if (t == NULL || --t->refs > 0)
+		return;
+	if (t->base != NULL)
+		trust_unref(t->base);
+	else
+		unload(t);
+	trust_close_lists(t);
 	mem_free(t);
-}
-
-const struct lists *
-trust_lists(const struct trust *t)
-{
-	return &t->lists;
-}
-
-const struct revocations *
-trust_revocations(const struct trust *t)
-{
-	return &t->revocations;
-}
-
-size_t
-trust_revoked_count(const struct trust *t)
-{
-	return t->revoked_count;
-}
-
-const char *
-trust_authority_path(const struct trust *t)
-{
-	return t->authority;
 }
 
 const char *

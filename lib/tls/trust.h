@@ -32,7 +32,7 @@ struct tls_files {
 	char *tokens;  /* Hashes of tokens; likewise. */
 	/* Where a member keeps lists that `dir` cannot take; or NULL. */
 	char *kept;
-	int held[4]; /* See tls_files_hold(). */
+	int held[4]; /* See tls_files_put(). */
 	size_t held_count;
 };
 
@@ -60,9 +60,6 @@ const char *tls_files_revoked(const struct tls_files *files);
  * libcurl. */
 RK_CHECKED enum rk_code tls_files_check(const struct tls_files *files,
 					struct rk_error *err);
-/* Replace the paths of all but the tokens by those of copies in memory: libcurl
- * reads the files at each connection, and they may be half written by then. */
-void tls_files_hold(struct tls_files *files);
 /* Make one of the paths that of a copy of `data` in memory. If the system has
  * no /proc, it stays, and the result is false. */
 bool tls_files_put(struct tls_files *files, char **path,
@@ -82,6 +79,18 @@ RK_CHECKED enum rk_code trust_open(const struct tls_files *files,
 struct trust *trust_ref(struct trust *t);
 void trust_unref(struct trust *t); /* NULL is fine. */
 
+/* Like `t`, but it also uses the lists of `more` that are not empty. They must
+ * be verified, and are copied. No file is read. */
+struct trust *trust_with(struct trust *t, const struct lists *more);
+
+/* A new reference to `t`, which replaces `old`; or, if the files lack lists of
+ * `old`, the result of trust_with() for those. */
+struct trust *trust_after(struct trust *t, const struct trust *old);
+
+/* Replace the paths of all but the tokens by those of copies of what `t` uses:
+ * libcurl reads the files at each connection, and they may have changed. */
+void trust_hold(const struct trust *t, struct tls_files *files);
+
 /* Why others will reject this member's certificate, for example because it was
  * revoked; NULL if they will accept it. */
 const char *trust_own_fault(const struct trust *t);
@@ -90,12 +99,15 @@ const char *trust_own_fault(const struct trust *t);
 bool trust_accepts(const struct trust *t, struct slice cert,
 		   char why[TLS_WHY_BYTES]);
 
-/* The lists in use: of each kind the longer one, from `dir` or `kept`.
- * Revocations in the other one count, too. */
+/* The lists in use: of each kind the longest one, from `dir`, `kept` or memory.
+ * Revocations in the others count, too. */
 const struct lists *trust_lists(const struct trust *t);
+/* Those that are in no file that `t` has read. */
+const struct lists *trust_unstored(const struct trust *t);
 const struct revocations *trust_revocations(const struct trust *t);
 size_t trust_revoked_count(const struct trust *t);
-const char *trust_authority_path(const struct trust *t);
+bool trust_has_signed(const struct trust *t, enum list_kind kind,
+		      const struct bytes *list);
 const char *trust_kept_dir(const struct trust *t);
 
 /* The owner and the validity of this member's certificate. */

@@ -19,22 +19,29 @@ struct token {
 #define TOKEN_KEYS " keys="
 void token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH]);
 
+/* Where a member has lists: in its directory of certificates, in its data
+ * directory, and in no file. */
+enum list_source { SOURCE_GIVEN, SOURCE_KEPT, SOURCE_MEMORY, SOURCES };
+
 struct trust {
 	unsigned refs;
+	/* If not NULL, it owns the fields from here to `kept`. */
+	struct trust *base;
 	gnutls_certificate_credentials_t credentials;
 	gnutls_priority_t priority;
-	gnutls_x509_trust_list_t list; /* Authorities, and revocations. */
+	gnutls_x509_trust_list_t list;     /* Authorities, and revocations. */
+	struct bytes authority, cert, key; /* Their files. */
+	char *kept;                        /* As in struct tls_files. */
 	struct who own;
 	char fault[TLS_WHY_BYTES]; /* Of its certificate; "": none. */
 	uint64_t from_ms;          /* Unix time. */
 	uint64_t until_ms;
 	struct token *tokens;
 	size_t token_count;
-	struct lists lists;
+	struct lists sources[SOURCES];
+	struct lists lists; /* Those in use; borrowed from `sources`. */
 	size_t revoked_count;
 	struct revocations revocations; /* Of all lists. */
-	char *authority;                /* Paths, as in struct tls_files. */
-	char *kept;
 };
 
 /* GnuTLS wants a pointer without const, also for what it only reads. */
@@ -49,6 +56,23 @@ datum(struct slice s)
 bool trust_verify(const struct trust *t, gnutls_x509_crt_t *chain,
 		  unsigned count, bool is_server, struct who *who,
 		  char why[TLS_WHY_BYTES]);
+
+/* Verify the member's own certificate as the others will, and set the fields
+ * from `own` to `until_ms`. */
+enum rk_code trust_verify_own(struct trust *t, struct rk_error *err);
+
+/* Add the tokens of `list`, which is from the file `path`. */
+RK_CHECKED enum rk_code trust_read_tokens(struct trust *t,
+					  const struct bytes *list,
+					  const char *path,
+					  struct rk_error *err);
+
+/* Read all lists but the given revocations, which `t` has already, and use
+ * them. */
+RK_CHECKED enum rk_code trust_load_lists(struct trust *t,
+					 const struct tls_files *f,
+					 struct rk_error *err);
+void trust_close_lists(struct trust *t);
 
 /* Returns the result of GnuTLS. `*crt` must be NULL; the caller frees it, also
  * after a failure. */

@@ -127,6 +127,84 @@ offer() { # DIR ID [CLIENT]
 	wait_for answers 403 carl 1
 }
 
+# Member 1 can write its lists to neither directory, as on a full disk.
+obstruct() {
+	local own=$RAFT_TLS/member-1
+	# While its directory is locked, a member creates the other one.
+	flock "$own" raft-cert token "$RAFT_TLS" dora >/dev/null
+	for dir in "$own" "$RAFT_CLUSTER_DIR"/1/access-*; do
+		mkdir "$dir"/{revoked.pem,tokens}.tmp
+	done
+}
+
+follow() { # CURL-OPTION...
+	curl -sN --cacert "$RAFT_TLS/ca.pem" "$@" "$(url_of 1 | sed s/http/https/)/v1/log?follow=1"
+}
+
+reload() {
+	: >"$RAFT_CLUSTER_DIR/1.trace"
+	kill -HUP "$(cat "$RAFT_CLUSTER_DIR/1.pid")"
+	wait_for grep -a 'read the certificates again' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+has_certificate_error() { # 0|1
+	answers 200 "$RAFT_TLS" 1 /metrics && grep -x "raftkit_certificate_error $1" answer
+}
+
+@test "revoke: a member that cannot store the lists uses them, and stores them later" {
+	local alice bob
+	SAFE=1 cluster_start 1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-append first
+	follow --cert "$RAFT_TLS/alice/cert.pem" --key "$RAFT_TLS/alice/key.pem" >seen-1 3>&- &
+	alice=$!
+	follow --oauth2-bearer "$(cat bob)" >seen-2 3>&- &
+	bob=$!
+	wait_for grep first seen-1
+	wait_for grep first seen-2
+	obstruct
+	raft-cert revoke "$RAFT_TLS" alice
+	wait "$alice" || true
+	raft-cert revoke "$RAFT_TLS" bob
+	wait "$bob" || true
+	raft-cert token "$RAFT_TLS" carl >carl
+	run -6 raft-cert send "$RAFT_TLS"
+	reload
+	answers 403 "$RAFT_TLS/alice" 1
+	answers 403 bob 1
+	answers 200 carl 1
+	holds '.error | startswith("revocations or tokens not stored: ")' answer
+	has_certificate_error 1
+	rmdir "$RAFT_TLS"/member-1/*.tmp
+	wait_for has_certificate_error 0
+	cmp "$RAFT_TLS"/{,member-1/}revoked.pem
+	cmp "$RAFT_TLS"/{,member-1/}tokens
+	raft-cert send "$RAFT_TLS"
+}
+
+@test "revoke: it holds although a member's files are broken, or old copies" {
+	local own
+	SAFE=1 cluster_start 1
+	own=$RAFT_TLS/member-1
+	for name in alice eve; do raft-cert client -q "$RAFT_TLS" "$name"; done
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-cert revoke "$RAFT_TLS" eve
+	cp -r "$own" copy
+	rm "$own/key.pem"
+	raft-cert revoke "$RAFT_TLS" alice
+	answers 403 "$RAFT_TLS/alice" 1
+	has_certificate_error 1
+	cp copy/key.pem "$own"
+	raft-cert revoke "$RAFT_TLS" bob
+	cp copy/* "$own"
+	reload
+	answers 403 "$RAFT_TLS/alice" 1
+	answers 403 bob 1
+	wait_for cmp "$RAFT_TLS"/{,member-1/}revoked.pem
+	wait_for cmp "$RAFT_TLS"/{,member-1/}tokens
+}
+
 @test "revoke: a client learns of a revoked member from another one" {
 	local alice
 	SAFE=1 cluster_start 3

@@ -230,6 +230,7 @@ revoked_server_is_refused(void **state)
 static void
 new_files_count_for_the_next_call(void **state)
 {
+	struct trust *trust;
 	struct tls_files files;
 	struct talk t;
 	int is_peer;
@@ -243,7 +244,9 @@ new_files_count_for_the_next_call(void **state)
 					       is_peer),
 				 403);
 		files = certs_files(&t.certs, "member-2");
-		tls_files_hold(&files);
+		trust = certs_trust(&t.certs, "member-2");
+		trust_hold(trust, &files);
+		trust_unref(trust);
 		outbound_renew_tls(t.out, &files);
 		assert_int_equal(talk_ask_with(&t, "/member",
 					       (struct slice){NULL, 0},
