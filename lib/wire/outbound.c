@@ -240,7 +240,7 @@ certificate_fault(const struct transfer *t)
 		return "its certificate is not valid yet";
 	if (code == 0 || strstr(t->why, "name") != NULL)
 		return "its certificate has other names";
-	return "its certificate is of another authority";
+	return OUTBOUND_FOREIGN;
 }
 
 /* libcurl's own messages are about its internals, so they come last. */
@@ -268,7 +268,7 @@ transfer_explain(struct transfer *t, CURLcode result)
 	else if (result == CURLE_OPERATION_TIMEDOUT)
 		text = OUTBOUND_CONNECT_LATE;
 	else if (result == CURLE_SSL_CONNECT_ERROR)
-		text = "no TLS connection";
+		text = OUTBOUND_NO_TLS;
 	else if (t->why[0] == '\0')
 		text = curl_easy_strerror(result);
 	if (text != NULL)

@@ -38,6 +38,11 @@ enum outbound_outcome {
 /* The `why` of an OUTBOUND_UNREACHABLE that was not a refusal. */
 #define OUTBOUND_CONNECT_LATE "timed out while connecting"
 
+/* Other values of `why` that callers tell apart. */
+#define OUTBOUND_NO_NAME "cannot resolve the host's name"
+#define OUTBOUND_NO_TLS  "no TLS connection"
+#define OUTBOUND_FOREIGN "its certificate is of another authority"
+
 struct outbound_reply {
 	enum outbound_outcome outcome;
 	int status;        /* HTTP status; only with OUTBOUND_OK. */

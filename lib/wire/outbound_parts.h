@@ -40,7 +40,6 @@
 #define OUTBOUND_LOST      "lost connection"
 #define OUTBOUND_MALFORMED "the reply is not valid HTTP"
 #define OUTBOUND_TOO_LONG  "the reply is too long"
-#define OUTBOUND_NO_NAME   "cannot resolve the host's name"
 #define OUTBOUND_UNWATCHED "the system cannot watch the connection"
 
 /* ---- outbound.c ---- */
