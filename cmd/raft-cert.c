@@ -26,9 +26,12 @@ struct cert_cmd {
 	const char *patterns[KEYS_MOST + 1];
 	size_t key_count;
 	bool is_offline;
-	bool is_revoking;
+	const char *revoked;             /* The name; NULL in other commands. */
 	struct rk_client_config *config; /* NULL: contact no cluster. */
-	char reached[256];               /* The members that have the lists. */
+	struct rk_error config_error;    /* Why it is NULL without --offline. */
+	/* The members that use the lists, and those that may run without. */
+	char reached[256], unconfirmed[256];
+	bool has_report; /* Of any member or endpoint. */
 };
 
 /* Find the owner of `dir`, or of the directory that will contain it. The owner
@@ -141,49 +144,116 @@ new_client(void *program, char **args, struct rk_error *err)
 }
 
 static void
+add_member(char list[256], rk_id member)
+{
+	const size_t len = strlen(list);
+
+	snprintf(list + len, 256 - len, "%s%" PRIu64, len > 0 ? ", " : "",
+		 member);
+}
+
+static const char *
+plural(const char *list)
+{
+	return strchr(list, ',') != NULL ? "s" : "";
+}
+
+static void
 note_member(void *user, rk_id member, const char *fault)
 {
 	struct cert_cmd *o = user;
-	size_t len = strlen(o->reached);
 
 	if (fault != NULL)
 		cmd_warn(&o->cmd, "member %" PRIu64 " lacks the change: %s",
 			 member, fault);
 	else
-		snprintf(o->reached + len, sizeof o->reached - len,
-			 "%s%" PRIu64, len > 0 ? ", " : "", member);
+		add_member(o->reached, member);
 }
 
-static enum rk_code
-send_lists(struct cert_cmd *o, const char *dir, struct rk_error *err)
+static void
+note_effect(void *user, rk_id member, enum rk_cert_effect effect,
+	    const char *why)
 {
+	struct cert_cmd *o = user;
+
+	o->has_report = true;
+	if (effect == RK_CERT_UNCONFIRMED)
+		add_member(o->unconfirmed, member);
+	if (effect == RK_CERT_IN_MEMORY) {
+		cmd_warn(&o->cmd,
+			 "member %" PRIu64 " has the change only in memory: %s",
+			 member, why);
+		add_member(o->reached, member);
+	} else if (member != 0) {
+		note_member(o, member, why);
+	} else if (effect == RK_CERT_UNCONFIRMED && o->revoked != NULL) {
+		cmd_warn(&o->cmd, "%s", why);
+	}
+}
+
+/* A new token also works on members that cannot enforce all revocations. */
+static enum rk_code
+send_lists(struct cert_cmd *o, const char *dir, bool must_enforce,
+	   struct rk_error *err)
+{
+	const struct rk_client_options *options = &o->config->options;
 	enum rk_code rc;
 
-	o->reached[0] = '\0';
-	rc = rk_cert_send(dir, &o->config->options, note_member, o, err);
+	o->reached[0] = o->unconfirmed[0] = '\0';
+	o->has_report = false;
+	rc = must_enforce ? rk_cert_enforce(dir, options, note_effect, o, err)
+			  : rk_cert_send(dir, options, note_member, o, err);
 	if (o->reached[0] != '\0')
 		cmd_note(&o->cmd, "in effect on member%s %s",
-			 strchr(o->reached, ',') != NULL ? "s" : "",
-			 o->reached);
+			 plural(o->reached), o->reached);
 	return rc;
 }
 
 static enum rk_code
 send_only(void *program, char **args, struct rk_error *err)
 {
-	return send_lists(program, args[0], err);
+	return send_lists(program, args[0], true, err);
+}
+
+/* Turn `err` into the failure of a revocation. */
+static enum rk_code
+name_access(const struct cert_cmd *o, struct rk_error *err)
+{
+	const struct rk_error cause = *err;
+	const char *hint =
+		"the directory has the change; `raft-cert send' gives it "
+		"to the members, and tells whether it holds";
+
+	/* Endpoints are member 0. */
+	if (o->unconfirmed[0] == '\0' || o->unconfirmed[0] == '0')
+		return cmd_error(err, cause.code, hint,
+				 "%.64s may still have access: %.160s",
+				 o->revoked, cause.text);
+	return cmd_error(err, cause.code, hint,
+			 "%.64s may still have access at member%s %.140s",
+			 o->revoked, plural(o->unconfirmed), o->unconfirmed);
 }
 
 /* Give a change of `dir` to the members; `by_hand` says how else to do that.
  * Scripts may copy the files themselves afterwards, so a failure is only a
- * warning, unless -e has asked for delivery. */
+ * warning, unless -e has asked for delivery, or a member may be running without
+ * a revocation. */
 static enum rk_code
 send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 	    struct rk_error *err)
 {
+	const bool is_revoking = o->revoked != NULL;
+
+	if (is_revoking && o->config_error.code) {
+		*err = o->config_error;
+		return name_access(o, err);
+	}
 	if (o->config != NULL) {
-		if (send_lists(o, dir, err) == RK_OK)
+		if (send_lists(o, dir, is_revoking, err) == RK_OK)
 			return RK_OK;
+		if (is_revoking &&
+		    (o->unconfirmed[0] != '\0' || !o->has_report))
+			return name_access(o, err);
 		if (err->code != RK_UNKNOWN)
 			snprintf(err->hint, sizeof err->hint,
 				 "only the directory has the change; "
@@ -193,7 +263,7 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 			return err->code;
 		/* A token that is missing does no harm, and may be made before
 		 * there is a cluster. */
-		if (o->is_revoking || o->cmd.verbose || err->code == RK_UNKNOWN)
+		if (is_revoking || o->cmd.verbose || err->code == RK_UNKNOWN)
 			cmd_warn(&o->cmd, "%s; %s", err->text, err->hint);
 		if (err->code == RK_UNKNOWN)
 			return RK_OK;
@@ -298,12 +368,16 @@ revoke_name(void *program, char **args, struct rk_error *err)
 	enum rk_code rc;
 	size_t count;
 
-	if (rk_cert_revoke(args[0], args[1], &count, err))
+	if (rk_cert_revoke(args[0], args[1], &count, err)) {
+		if (err->code != RK_ABSENT)
+			snprintf(err->hint, sizeof err->hint,
+				 "%.64s still has access", args[1]);
 		return err->code;
+	}
 	snprintf(by_hand, sizeof by_hand,
 		 "revoked %zu; copy revoked.pem and tokens of %s", count,
 		 args[0]);
-	o->is_revoking = true;
+	o->revoked = args[1];
 	rc = send_change(o, args[0], by_hand, err);
 	/* The members may have had a token of that name from another copy of
 	 * the directory. */
@@ -404,7 +478,9 @@ configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
 	if (endpoints != NULL || !changes)
 		return err->code;
 	/* That must not prevent a revocation. */
-	cmd_warn(&o->cmd, "%s", err->text);
+	o->config_error = *err;
+	if (c->run == new_token)
+		cmd_warn(&o->cmd, "%s", err->text);
 	return RK_OK;
 }
 

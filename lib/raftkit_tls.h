@@ -115,7 +115,8 @@ RK_CALL rk_cert_list_tokens(const char *dir,
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
 /* Revoke all certificates and tokens with this name, such as `alice` or `member
- * 3`, and set `*count` to their number. RK_ABSENT: there is none. */
+ * 3`, also those that `dir` has no record of. Set `*count` to the number of the
+ * others. RK_ABSENT: there is none, and nothing was changed. */
 RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		       struct rk_error *err);
 
@@ -128,6 +129,23 @@ RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 RK_CALL rk_cert_send(const char *dir, const struct rk_client_options *options,
 		     void (*each)(void *user, rk_id member, const char *fault),
 		     void *user, struct rk_error *err);
+
+enum rk_cert_effect {
+	RK_CERT_STORED,     /* The member enforces and has stored the lists. */
+	RK_CERT_IN_MEMORY,  /* It enforces them, but could not store them. */
+	RK_CERT_DOWN,       /* Nothing runs at its address. */
+	RK_CERT_UNCONFIRMED /* It may still admit whoever was revoked. */
+};
+
+/* Like rk_cert_send(), but `each` learns what holds on the member, and an older
+ * version, which cannot enforce the revocation of a name, counts as
+ * unconfirmed. `why` is NULL for RK_CERT_STORED. If no member is found, `each`
+ * is called for every endpoint, with `member` 0. */
+RK_CALL
+rk_cert_enforce(const char *dir, const struct rk_client_options *options,
+		void (*each)(void *user, rk_id member,
+			     enum rk_cert_effect effect, const char *why),
+		void *user, struct rk_error *err);
 
 #ifdef __cplusplus
 }

@@ -90,7 +90,7 @@ lists_encode(struct bytes *out, const struct lists *l)
 		bytes_append_base64(out, l->of[kind].data, l->of[kind].len);
 		bytes_append_char(out, '"');
 	}
-	bytes_append_text(out, "}\n");
+	bytes_append_text(out, ",\"by_name\":true}\n");
 }
 
 enum rk_code
@@ -109,6 +109,7 @@ lists_decode(struct slice json, struct lists *l, struct rk_error *err)
 			rc = error_set(err, RK_USAGE, "%s is not base64",
 				       fields[kind]);
 	}
+	l->by_name = json_is_true(json_object_get(root, "by_name"));
 	json_decref(root);
 	return rc;
 }

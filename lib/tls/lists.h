@@ -26,6 +26,8 @@ enum list_kind { LIST_REVOKED, LIST_TOKENS, LIST_KINDS };
 /* A list that does not exist is empty. */
 struct lists {
 	struct bytes of[LIST_KINDS];
+	/* Set by lists_decode(): the sender enforces revocations of names. */
+	bool by_name;
 };
 
 void lists_close(struct lists *l);

@@ -151,8 +151,8 @@ lost_list(const struct trust *t, const struct trust *old, enum list_kind kind)
 struct trust *
 trust_after(struct trust *t, const struct trust *old)
 {
-	const struct lists lost = {{lost_list(t, old, LIST_REVOKED),
-				    lost_list(t, old, LIST_TOKENS)}};
+	const struct lists lost = {.of = {lost_list(t, old, LIST_REVOKED),
+					  lost_list(t, old, LIST_TOKENS)}};
 
 	return lists_are_empty(&lost) ? trust_ref(t) : trust_with(t, &lost);
 }

@@ -2,11 +2,17 @@
 #
 # Revocations and tokens reach all members, and clients, without copying files.
 # shellcheck disable=SC2094,SC2154 # Files are named after tokens; run sets stderr.
+# shellcheck disable=SC2030,SC2031 # Each test has its own environment.
 
 load helpers
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	[ ! -e pids ] || xargs kill -9 <pids
+	cluster_stop
 }
 
 # Whether member ID answers STATUS to a client: a directory, or a token's file.
@@ -164,7 +170,8 @@ has_certificate_error() { # 0|1
 	wait_for grep first seen-1
 	wait_for grep first seen-2
 	obstruct
-	raft-cert revoke "$RAFT_TLS" alice
+	run -0 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"member 1 has the change only in memory"* ]]
 	wait "$alice" || true
 	raft-cert revoke "$RAFT_TLS" bob
 	wait "$bob" || true
@@ -224,8 +231,8 @@ has_certificate_error() { # 0|1
 	[[ $output == *"its certificate was revoked"* ]]
 	wait_for raft-append --tls="$alice" x
 	# With that member alone, nobody would get the next revocation.
-	RAFT_ENDPOINTS=$(url_of 3) run -0 raft-cert revoke -q "$RAFT_TLS" alice
-	[[ $output == *"was revoked"*"only the directory has the change"* ]]
+	RAFT_ENDPOINTS=$(url_of 3) run -4 raft-cert revoke -q "$RAFT_TLS" alice
+	[[ $output == *"was revoked"*"alice may still have access"*"the directory has the change"* ]]
 }
 
 @test "revoke: an old copy revokes certificates that it has never seen" {
@@ -302,6 +309,55 @@ has_certificate_error() { # 0|1
 	run -1 grep third seen
 }
 
+@test "revoke: it fails while a member may run without the change" {
+	SAFE=1 cluster_start 2
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cluster pause 2
+	RAFT_TIMEOUT=2s run raft-cert revoke "$RAFT_TLS" alice
+	# A busy member 1 may be late, too.
+	[[ $status == [46] && $output == *"alice may still have access"* ]]
+	raft-cluster pause 1
+	RAFT_TIMEOUT=1s run -4 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"alice may still have access"* ]]
+	echo nonsense >client.conf
+	RAFT_CONFIG=client.conf run -2 raft-cert revoke "$RAFT_TLS" 'member 2'
+	[[ $output == *"member 2 may still have access: "*client.conf* ]]
+	raft-cert list "$RAFT_TLS" | grep '^member 2 .* revoked'
+}
+
+# Run COMMAND where the name `two' has this ADDRESS.
+with_two_at() { # ADDRESS COMMAND [ARG...]
+	echo "$1 two" >"hosts-$1"
+	# shellcheck disable=SC2016 # The inner shell expands them.
+	unshare -rm sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "hosts-$1" "${@:2}"
+}
+
+serve() { # ID OPTION...
+	with_two_at 127.0.0.1 sh -c 'echo $$ >>pids && exec "$@"' sh \
+		raft-node serve -D "data-$1" --id="$1" --tls="$1" "${@:2}" 2>"$1.trace" 3>&- 4>&- &
+}
+
+@test "revoke: a member that only the leader reaches is not down" {
+	local one two
+	needs_namespaces
+	one=127.0.0.1:$(free_port) two=$(free_port)
+	raft-cert new -q 1 127.0.0.1
+	raft-cert member 1 2 two
+	mv 1/member-2 2
+	raft-cert client -q 1 alice
+	export RAFT_ENDPOINTS=$one RAFT_TLS=1
+	serve 1 -l "$one" --new-cluster
+	wait_for raft-status
+	serve 2 -l "127.0.0.1:$two" --advertise="two:$two" --join="$one"
+	wait_for with_two_at 127.0.0.1 raft-status --wait=members=2
+	is_noticed() {
+		run with_two_at 127.0.0.2 raft-cert revoke 1 alice
+		[[ $status == 6 && $output == *"alice may still have access at member 2"* ]]
+	}
+	# A busy leader may lose touch for a moment.
+	wait_for is_noticed
+}
+
 @test "revoke: without a cluster it says what to copy" {
 	export RAFT_ENDPOINTS=unix:$PWD/none
 	raft-cert new -q certs
@@ -309,6 +365,9 @@ has_certificate_error() { # 0|1
 	[[ $output == rk_* && $stderr == *"copy certs/tokens to the same directory"* ]]
 	run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
 	run -3 raft-cert revoke certs bob
+	raft-cert client -q certs alice
+	raft-cert revoke certs alice
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port) raft-cert revoke certs alice
 	run -4 raft-cert send certs
 	run -2 raft-cert list --offline certs
 }

@@ -91,3 +91,29 @@ move_with_witness() { # ID ID ID
 	raft-append --cancel "$(raft-append --in=1h never)"
 	raft-status --work -J | holds -s 'map(.name) | contains(["g", "nightly"])'
 }
+
+@test "version 5: a released member takes the lists, but cannot confirm a name" {
+	cd "$BATS_TEST_TMPDIR"
+	SAFE=1 cluster_start 2
+	start_with "$OLD" 2
+	raft-cert client -q "$RAFT_TLS" alice
+	cp -r "$RAFT_TLS" copy
+	mv "$RAFT_TLS/alice" known
+	"$OLD/raft-cert" client -q "$RAFT_TLS" alice
+	run -6 raft-cert revoke copy alice
+	[[ $output == *"older version"*"alice may still have access at member 2"* ]]
+	cmp copy/revoked.pem "$RAFT_TLS/member-2/revoked.pem"
+	run -8 raft-dump --tls=known --stale -e "$(url_of 2)"
+	run -8 raft-dump --tls="$RAFT_TLS/alice" --stale -e "$(url_of 1)"
+	raft-cert token -e "$RAFT_ENDPOINTS" copy bob
+	# The released program merges the name, and its member accepts new marks.
+	"$OLD/raft-cert" client -q "$RAFT_TLS" eve
+	"$OLD/raft-cert" revoke -e "$RAFT_ENDPOINTS" "$RAFT_TLS" eve
+	rm -r copy/alice
+	raft-cert client -q copy alice
+	"$OLD/raft-dump" --tls=copy/alice --stale -e "$(url_of 2)"
+	start_with "$NEW" 2
+	run -8 raft-dump --tls="$RAFT_TLS/alice" --stale -e "$(url_of 2)"
+	raft-dump --tls=copy/alice --stale -e "$(url_of 2)"
+	raft-cert send copy
+}
