@@ -23,7 +23,7 @@ struct rk_tls {
 	const char *cacert; /* or individual files, which */
 	const char *cert;   /* override those in `dir`. */
 	const char *key;
-	const char *token_file; /* Its first line is a token. */
+	const char *token_file; /* See rk_token_read(). */
 };
 
 /* Like rk_client_open(), for a client that uses only TLS. Without a certificate
@@ -32,6 +32,12 @@ struct rk_tls {
 RK_CALL rk_client_open_tls(const struct rk_client_options *options,
 			   const struct rk_tls *tls, struct rk_client **c,
 			   struct rk_error *err);
+
+/* Read the token in a file, which may be in UTF-8 or UTF-16, and have comments,
+ * quotes and wrapped lines. RK_USAGE: there is no such file, or no token. */
+#define RK_TOKEN 4097
+RK_CALL rk_token_read(const char *path, char token[RK_TOKEN],
+		      struct rk_error *err);
 
 /* ---- A certificate directory ----
  *
@@ -74,6 +80,11 @@ RK_CALL rk_cert_token_keys(const char *dir, const char *name,
 RK_CALL rk_client_invite(struct rk_client *c, rk_id id, const char *address,
 			 char invitation[RK_INVITATION], struct rk_error *err);
 
+/* Read from `fd` until an invitation is complete, in any form that
+ * rk_token_read() accepts. RK_USAGE: there is none. */
+RK_CALL rk_invitation_read(int fd, char invitation[RK_INVITATION],
+			   struct rk_error *err);
+
 /* Create `dir` with a new key, and redeem the invitation for its
  * certificate. */
 RK_CALL rk_cert_join(const char *dir, const char *invitation,
@@ -104,7 +115,8 @@ RK_CALL rk_cert_list_tokens(const char *dir,
 RK_API const char *rk_cert_keys(const struct rk_cert *cert);
 
 /* Revoke all certificates and tokens with this name, such as `alice` or `member
- * 3`, and set `*count` to their number. RK_ABSENT: there is none. */
+ * 3`, also those that `dir` has no record of. Set `*count` to the number of the
+ * others. RK_ABSENT: there is none, and nothing was changed. */
 RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 		       struct rk_error *err);
 
@@ -117,6 +129,23 @@ RK_CALL rk_cert_revoke(const char *dir, const char *name, size_t *count,
 RK_CALL rk_cert_send(const char *dir, const struct rk_client_options *options,
 		     void (*each)(void *user, rk_id member, const char *fault),
 		     void *user, struct rk_error *err);
+
+enum rk_cert_effect {
+	RK_CERT_STORED,     /* The member enforces and has stored the lists. */
+	RK_CERT_IN_MEMORY,  /* It enforces them, but could not store them. */
+	RK_CERT_DOWN,       /* Nothing runs at its address. */
+	RK_CERT_UNCONFIRMED /* It may still admit whoever was revoked. */
+};
+
+/* Like rk_cert_send(), but `each` learns what holds on the member, and an older
+ * version, which cannot enforce the revocation of a name, counts as
+ * unconfirmed. `why` is NULL for RK_CERT_STORED. If no member is found, `each`
+ * is called for every endpoint, with `member` 0. */
+RK_CALL
+rk_cert_enforce(const char *dir, const struct rk_client_options *options,
+		void (*each)(void *user, rk_id member,
+			     enum rk_cert_effect effect, const char *why),
+		void *user, struct rk_error *err);
 
 #ifdef __cplusplus
 }

@@ -37,6 +37,12 @@ lists_close(struct lists *l)
 	bytes_close(&l->of[LIST_TOKENS]);
 }
 
+bool
+lists_are_empty(const struct lists *l)
+{
+	return l->of[LIST_REVOKED].len == 0 && l->of[LIST_TOKENS].len == 0;
+}
+
 const char *
 list_file(enum list_kind kind)
 {
@@ -84,7 +90,7 @@ lists_encode(struct bytes *out, const struct lists *l)
 		bytes_append_base64(out, l->of[kind].data, l->of[kind].len);
 		bytes_append_char(out, '"');
 	}
-	bytes_append_text(out, "}\n");
+	bytes_append_text(out, ",\"by_name\":true}\n");
 }
 
 enum rk_code
@@ -103,6 +109,7 @@ lists_decode(struct slice json, struct lists *l, struct rk_error *err)
 			rc = error_set(err, RK_USAGE, "%s is not base64",
 				       fields[kind]);
 	}
+	l->by_name = json_is_true(json_object_get(root, "by_name"));
 	json_decref(root);
 	return rc;
 }
@@ -238,17 +245,14 @@ static struct facts
 facts_of(enum list_kind kind, const struct bytes *text)
 {
 	struct facts f = {.all = NULL};
-	struct cert_info *revoked = NULL;
-	size_t count;
+	struct revocations revoked = {.count = 0};
 
 	if (kind == LIST_TOKENS)
 		add_token_facts(&f, text);
-	else if (text->len > 0 &&
-		 revoked_read((struct slice){text->data, text->len}, &revoked,
-			      &count))
-		while (count > 0)
-			add(&f, FACT_REVOKED, revoked[--count].serial);
-	mem_free(revoked);
+	else if (revocations_read(&revoked, text))
+		while (revoked.count > 0)
+			add(&f, FACT_REVOKED, revoked.serials[--revoked.count]);
+	revocations_close(&revoked);
 	settle(&f);
 	return f;
 }
@@ -419,23 +423,33 @@ signs_revoked(gnutls_x509_crt_t authority, const struct bytes *text)
 }
 
 bool
+list_is_signed_by(enum list_kind kind, const struct bytes *text,
+		  const struct bytes *authority)
+{
+	gnutls_x509_crt_t crt = NULL;
+	const bool ok =
+		text->len > 0 &&
+		cert_import((struct slice){authority->data, authority->len},
+			    GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
+		(kind == LIST_REVOKED ? signs_revoked(crt, text)
+				      : signs_tokens(crt, text));
+
+	gnutls_x509_crt_deinit(crt);
+	return ok;
+}
+
+bool
 list_is_signed(enum list_kind kind, const struct bytes *text,
 	       const char *authority)
 {
 	struct bytes pem = {.data = NULL};
-	gnutls_x509_crt_t crt = NULL;
 	struct rk_error ignored;
 	struct stat st;
 	/* A pipe was read before, and would block. */
-	bool ok = text->len > 0 && stat(authority, &st) == 0 &&
-		  S_ISREG(st.st_mode) &&
-		  list_read(authority, &pem, &ignored) == RK_OK &&
-		  cert_import((struct slice){pem.data, pem.len},
-			      GNUTLS_X509_FMT_PEM, &crt) >= 0 &&
-		  (kind == LIST_REVOKED ? signs_revoked(crt, text)
-					: signs_tokens(crt, text));
+	const bool ok = stat(authority, &st) == 0 && S_ISREG(st.st_mode) &&
+			list_read(authority, &pem, &ignored) == RK_OK &&
+			list_is_signed_by(kind, text, &pem);
 
-	gnutls_x509_crt_deinit(crt);
 	bytes_close(&pem);
 	return ok;
 }

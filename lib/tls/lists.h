@@ -1,9 +1,10 @@
 /* lists.h - the authority's two lists: revoked certificates, and tokens.
  *
  * The authority signs both, so anybody may carry them. A list is a set of facts
- * that only grows: a certificate was revoked, a token was issued, a token was
- * revoked. One list replaces another only if it has all its facts. So no old
- * list, and none from another copy of the authority, undoes a revocation.
+ * that only grows: a certificate or name was revoked (revocations.h), a token
+ * was issued, a token was revoked. One list replaces another only if it has all
+ * its facts. So no old list, and none from another copy of the authority,
+ * undoes a revocation.
  *
  * In `tokens`, the facts and the signature are comments, which older members
  * skip. A token that has a line `# issued HASH`, but no line of its own, is
@@ -25,9 +26,12 @@ enum list_kind { LIST_REVOKED, LIST_TOKENS, LIST_KINDS };
 /* A list that does not exist is empty. */
 struct lists {
 	struct bytes of[LIST_KINDS];
+	/* Set by lists_decode(): the sender enforces revocations of names. */
+	bool by_name;
 };
 
 void lists_close(struct lists *l);
+bool lists_are_empty(const struct lists *l);
 
 /* The name of its file. */
 const char *list_file(enum list_kind kind);
@@ -54,6 +58,9 @@ bool lists_cover(const struct lists *l, const struct lists *other);
 /* Whether the certificate in the file `authority` has signed the list. */
 bool list_is_signed(enum list_kind kind, const struct bytes *text,
 		    const char *authority);
+/* The same for a certificate in PEM. */
+bool list_is_signed_by(enum list_kind kind, const struct bytes *text,
+		       const struct bytes *authority);
 
 /* Lock the lists of a directory against other writers. Returns a descriptor for
  * lists_unlock(); or -1 if there is no directory, or another has the lock and

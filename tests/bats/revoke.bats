@@ -2,11 +2,17 @@
 #
 # Revocations and tokens reach all members, and clients, without copying files.
 # shellcheck disable=SC2094,SC2154 # Files are named after tokens; run sets stderr.
+# shellcheck disable=SC2030,SC2031 # Each test has its own environment.
 
 load helpers
 
 setup() {
 	cd "$BATS_TEST_TMPDIR" || return
+}
+
+teardown() {
+	[ ! -e pids ] || xargs kill -9 <pids
+	cluster_stop
 }
 
 # Whether member ID answers STATUS to a client: a directory, or a token's file.
@@ -127,6 +133,85 @@ offer() { # DIR ID [CLIENT]
 	wait_for answers 403 carl 1
 }
 
+# Member 1 can write its lists to neither directory, as on a full disk.
+obstruct() {
+	local own=$RAFT_TLS/member-1
+	# While its directory is locked, a member creates the other one.
+	flock "$own" raft-cert token "$RAFT_TLS" dora >/dev/null
+	for dir in "$own" "$RAFT_CLUSTER_DIR"/1/access-*; do
+		mkdir "$dir"/{revoked.pem,tokens}.tmp
+	done
+}
+
+follow() { # CURL-OPTION...
+	curl -sN --cacert "$RAFT_TLS/ca.pem" "$@" "$(url_of 1 | sed s/http/https/)/v1/log?follow=1"
+}
+
+reload() {
+	: >"$RAFT_CLUSTER_DIR/1.trace"
+	kill -HUP "$(cat "$RAFT_CLUSTER_DIR/1.pid")"
+	wait_for grep -a 'read the certificates again' "$RAFT_CLUSTER_DIR/1.trace"
+}
+
+has_certificate_error() { # 0|1
+	answers 200 "$RAFT_TLS" 1 /metrics && grep -x "raftkit_certificate_error $1" answer
+}
+
+@test "revoke: a member that cannot store the lists uses them, and stores them later" {
+	local alice bob
+	SAFE=1 cluster_start 1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-append first
+	follow --cert "$RAFT_TLS/alice/cert.pem" --key "$RAFT_TLS/alice/key.pem" >seen-1 3>&- &
+	alice=$!
+	follow --oauth2-bearer "$(cat bob)" >seen-2 3>&- &
+	bob=$!
+	wait_for grep first seen-1
+	wait_for grep first seen-2
+	obstruct
+	run -0 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"member 1 has the change only in memory"* ]]
+	wait "$alice" || true
+	raft-cert revoke "$RAFT_TLS" bob
+	wait "$bob" || true
+	raft-cert token "$RAFT_TLS" carl >carl
+	run -6 raft-cert send "$RAFT_TLS"
+	reload
+	answers 403 "$RAFT_TLS/alice" 1
+	answers 403 bob 1
+	answers 200 carl 1
+	holds '.error | startswith("revocations or tokens not stored: ")' answer
+	has_certificate_error 1
+	rmdir "$RAFT_TLS"/member-1/*.tmp
+	wait_for has_certificate_error 0
+	cmp "$RAFT_TLS"/{,member-1/}revoked.pem
+	cmp "$RAFT_TLS"/{,member-1/}tokens
+	raft-cert send "$RAFT_TLS"
+}
+
+@test "revoke: it holds although a member's files are broken, or old copies" {
+	local own
+	SAFE=1 cluster_start 1
+	own=$RAFT_TLS/member-1
+	for name in alice eve; do raft-cert client -q "$RAFT_TLS" "$name"; done
+	raft-cert token "$RAFT_TLS" bob >bob
+	raft-cert revoke "$RAFT_TLS" eve
+	cp -r "$own" copy
+	rm "$own/key.pem"
+	raft-cert revoke "$RAFT_TLS" alice
+	answers 403 "$RAFT_TLS/alice" 1
+	has_certificate_error 1
+	cp copy/key.pem "$own"
+	raft-cert revoke "$RAFT_TLS" bob
+	cp copy/* "$own"
+	reload
+	answers 403 "$RAFT_TLS/alice" 1
+	answers 403 bob 1
+	wait_for cmp "$RAFT_TLS"/{,member-1/}revoked.pem
+	wait_for cmp "$RAFT_TLS"/{,member-1/}tokens
+}
+
 @test "revoke: a client learns of a revoked member from another one" {
 	local alice
 	SAFE=1 cluster_start 3
@@ -146,8 +231,64 @@ offer() { # DIR ID [CLIENT]
 	[[ $output == *"its certificate was revoked"* ]]
 	wait_for raft-append --tls="$alice" x
 	# With that member alone, nobody would get the next revocation.
-	RAFT_ENDPOINTS=$(url_of 3) run -0 raft-cert revoke -q "$RAFT_TLS" alice
-	[[ $output == *"was revoked"*"only the directory has the change"* ]]
+	RAFT_ENDPOINTS=$(url_of 3) run -4 raft-cert revoke -q "$RAFT_TLS" alice
+	[[ $output == *"was revoked"*"alice may still have access"*"the directory has the change"* ]]
+}
+
+@test "revoke: an old copy revokes certificates that it has never seen" {
+	SAFE=1 cluster_start 1
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cert token -q "$RAFT_TLS" bob >/dev/null
+	cp -r "$RAFT_TLS" copy
+	# The signer's clock is ahead at first, and behind later.
+	rm -r "$RAFT_TLS/alice"
+	skewed 1 raft-cert client -q "$RAFT_TLS" alice
+	for name in bob raft-cert; do raft-cert client -q "$RAFT_TLS" "$name"; done
+	for name in alice bob; do
+		answers 200 "$RAFT_TLS/$name" 1
+		raft-cert revoke copy "$name"
+		answers 403 "$RAFT_TLS/$name" 1
+	done
+	run -3 raft-cert revoke copy raft-cert
+	[[ $output == *"make a certificate of that name first"* ]]
+	raft-cert client -q copy raft-cert
+	raft-cert revoke copy raft-cert
+	answers 403 "$RAFT_TLS/raft-cert" 1
+	raft-cert send copy
+	rm -r copy/alice
+	skewed -30 raft-cert client -q copy alice
+	answers 200 copy/alice 1
+}
+
+@test "revoke: a member with a renewed certificate gets no more entries or requests" {
+	local last
+	SAFE=1 cluster_start 3
+	cp -r "$RAFT_TLS" copy
+	mv "$RAFT_TLS/member-3" expired
+	raft-cert member "$RAFT_TLS" 3 127.0.0.1
+	raft-cluster restart 3
+	wait_for raft-dump --tls=copy --stale -e "$(url_of 3)"
+	raft-cert revoke copy 'member 3'
+	answers 403 "$RAFT_TLS/member-3" 1
+	run -8 raft-dump --tls=copy --stale -e "$(url_of 3)"
+	[[ $output == *"its certificate was revoked"* ]]
+	wait_for raft-append --tls=copy -e "$(url_of 1)" x
+	last=$(raft-append --tls=copy -e "$(url_of 1)" y)
+	wait_for applied_by 2 "$last"
+	answers 200 copy 3
+	holds ".last < $last" <answer
+}
+
+@test "revoke: a revoked member neither renews nor invites itself back" {
+	SAFE=1 cluster_start 1
+	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
+	raft-cert member "$RAFT_TLS" 2 127.0.0.1
+	raft-member invite --tls="$RAFT_TLS/member-2" 3 127.0.0.1:1 >before
+	raft-cert revoke "$RAFT_TLS" 'member 2'
+	answers 403 "$RAFT_TLS/member-2" 1 /v1/certificate -d '{}'
+	run -8 raft-cert join three <before
+	raft-member invite 2 127.0.0.1:1 | raft-cert join two
+	answers 200 two 1
 }
 
 @test "revoke: a new token leaves connections open, and a revocation ends them" {
@@ -168,6 +309,55 @@ offer() { # DIR ID [CLIENT]
 	run -1 grep third seen
 }
 
+@test "revoke: it fails while a member may run without the change" {
+	SAFE=1 cluster_start 2
+	raft-cert client -q "$RAFT_TLS" alice
+	raft-cluster pause 2
+	RAFT_TIMEOUT=2s run raft-cert revoke "$RAFT_TLS" alice
+	# A busy member 1 may be late, too.
+	[[ $status == [46] && $output == *"alice may still have access"* ]]
+	raft-cluster pause 1
+	RAFT_TIMEOUT=1s run -4 raft-cert revoke "$RAFT_TLS" alice
+	[[ $output == *"alice may still have access"* ]]
+	echo nonsense >client.conf
+	RAFT_CONFIG=client.conf run -2 raft-cert revoke "$RAFT_TLS" 'member 2'
+	[[ $output == *"member 2 may still have access: "*client.conf* ]]
+	raft-cert list "$RAFT_TLS" | grep '^member 2 .* revoked'
+}
+
+# Run COMMAND where the name `two' has this ADDRESS.
+with_two_at() { # ADDRESS COMMAND [ARG...]
+	echo "$1 two" >"hosts-$1"
+	# shellcheck disable=SC2016 # The inner shell expands them.
+	unshare -rm sh -c 'mount --bind "$0" /etc/hosts && exec "$@"' "hosts-$1" "${@:2}"
+}
+
+serve() { # ID OPTION...
+	with_two_at 127.0.0.1 sh -c 'echo $$ >>pids && exec "$@"' sh \
+		raft-node serve -D "data-$1" --id="$1" --tls="$1" "${@:2}" 2>"$1.trace" 3>&- 4>&- &
+}
+
+@test "revoke: a member that only the leader reaches is not down" {
+	local one two
+	needs_namespaces
+	one=127.0.0.1:$(free_port) two=$(free_port)
+	raft-cert new -q 1 127.0.0.1
+	raft-cert member 1 2 two
+	mv 1/member-2 2
+	raft-cert client -q 1 alice
+	export RAFT_ENDPOINTS=$one RAFT_TLS=1
+	serve 1 -l "$one" --new-cluster
+	wait_for raft-status
+	serve 2 -l "127.0.0.1:$two" --advertise="two:$two" --join="$one"
+	wait_for with_two_at 127.0.0.1 raft-status --wait=members=2
+	is_noticed() {
+		run with_two_at 127.0.0.2 raft-cert revoke 1 alice
+		[[ $status == 6 && $output == *"alice may still have access at member 2"* ]]
+	}
+	# A busy leader may lose touch for a moment.
+	wait_for is_noticed
+}
+
 @test "revoke: without a cluster it says what to copy" {
 	export RAFT_ENDPOINTS=unix:$PWD/none
 	raft-cert new -q certs
@@ -175,6 +365,9 @@ offer() { # DIR ID [CLIENT]
 	[[ $output == rk_* && $stderr == *"copy certs/tokens to the same directory"* ]]
 	run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
 	run -3 raft-cert revoke certs bob
+	raft-cert client -q certs alice
+	raft-cert revoke certs alice
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port) raft-cert revoke certs alice
 	run -4 raft-cert send certs
 	run -2 raft-cert list --offline certs
 }
