@@ -289,6 +289,13 @@ outbound_cancel(struct outbound_call *call)
 	finish(call, OUTBOUND_CANCELLED, "cancelled");
 }
 
+bool
+outbound_was_sent(const struct outbound_call *call)
+{
+	(void)call;
+	return true;
+}
+
 /* Only local users cause this, and a simulated host has none. */
 void
 outbound_pause(struct outbound_call *call, bool is_paused)
