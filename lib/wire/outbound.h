@@ -37,6 +37,8 @@ enum outbound_outcome {
 
 /* The `why` of an OUTBOUND_UNREACHABLE that was not a refusal. */
 #define OUTBOUND_CONNECT_LATE "timed out while connecting"
+/* The `why` of an OUTBOUND_TIMEOUT. */
+#define OUTBOUND_LATE "no answer in time"
 
 struct outbound_reply {
 	enum outbound_outcome outcome;

@@ -36,7 +36,6 @@
 #define OUTBOUND_FOR_EVER_S 2000000000L
 
 /* Reasons why a call failed. */
-#define OUTBOUND_LATE      "no answer in time"
 #define OUTBOUND_LOST      "lost connection"
 #define OUTBOUND_MALFORMED "the reply is not valid HTTP"
 #define OUTBOUND_TOO_LONG  "the reply is too long"
