@@ -36,6 +36,7 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 			   : m->joining ? "joining"
 					: "learner";
 	const char *role_if_down = m->witness ? "witness" : NULL;
+	const char *remark = m->indirect ? "not reachable from here" : NULL;
 	bool has_scheme = strncmp(m->address, "http://", 7) == 0;
 	char url[CMD_URL_BYTES];
 
@@ -43,6 +44,8 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 	table_text(t, "kind", "KIND", -8, kind);
 	table_text(t, "address", NULL, 0, cmd_url(c, m->address, url));
 	table_bool(t, "reachable", m->reachable);
+	if (m->indirect)
+		table_bool(t, "indirect", true);
 	if (m->witness)
 		table_bool(t, "witness", true);
 	table_text(t, "role", "ROLE", -9,
@@ -52,7 +55,8 @@ add_row(struct table *t, const struct cmd *c, const struct rk_member_status *m)
 		   m->has_stream ? m->stream.state : NULL);
 	table_number(t, "lag", "LAG", 6,
 		     m->has_stream ? m->stream.lag : TABLE_NONE);
-	table_text(t, NULL, "ERROR", -1, m->error[0] != '\0' ? m->error : NULL);
+	table_text(t, NULL, "ERROR", -1,
+		   m->error[0] != '\0' ? m->error : remark);
 	table_end_row(t);
 }
 
@@ -66,7 +70,7 @@ list(void *program, char **args, struct rk_error *err)
 	size_t voters = 0, up = 0;
 
 	(void)args;
-	if (rk_client_status(m->client, &s, err))
+	if (cmd_status(&m->cmd, m->client, &s, err))
 		return err->code;
 	for (member = s->members; member < s->members + s->count; member++) {
 		if (member->id == 0)

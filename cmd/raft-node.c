@@ -237,11 +237,12 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 		if (status->members[i].id == id)
 			m = &status->members[i];
 		has_leader |= status->members[i].id == status->leader &&
-			      status->members[i].reachable;
+			      status->members[i].reachable &&
+			      !status->members[i].indirect;
 	}
 	if (m == NULL)
 		rc = cmd_error(err, RK_ABSENT, NULL, "no member %" PRIu64, id);
-	else if (m->reachable)
+	else if (m->reachable && !m->indirect)
 		rc = cmd_error(err, RK_REJECTED, "stop it first",
 			       "--replace: member %" PRIu64 " is up, at %s", id,
 			       m->address);
@@ -252,6 +253,8 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 			       "--replace: the leader does not answer here, so "
 			       "whether member %" PRIu64 " is up is not known",
 			       id);
+	else if (m->indirect)
+		w->was_heard = true;
 	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
 		w->was_heard = m->stream.contact_ms_ago < SILENT_MS;
 	else /* A new leader has had no reply yet. */

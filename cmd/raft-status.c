@@ -23,9 +23,10 @@ struct wait {
 	} state;
 	uint64_t n;       /* Of members=N or applied=N. */
 	const char *text; /* As on the command line. */
+	const struct cmd *cmd;
 };
 
-#define PAUSE_MS 50
+#define STATE_BYTES 320
 
 static bool
 is_reached(const struct wait *w, const struct rk_cluster_status *s)
@@ -54,52 +55,57 @@ is_reached(const struct wait *w, const struct rk_cluster_status *s)
 	return true;
 }
 
-/* Poll the members until the cluster is in that state; then, with
- * `prints_leader`, print the leader's URL. Returns the exit status. */
-static int
-wait_for(const struct cmd *c, struct rk_client *client, const struct wait *w,
-	 bool prints_leader)
+static const char *
+describe(const struct rk_cluster_status *s, char text[STATE_BYTES])
 {
 	static const char *const verdicts[] = {[RK_HEALTHY] = "is healthy",
 					       [RK_DEGRADED] = "is degraded",
 					       [RK_NO_QUORUM] =
 						       "has no quorum"};
-	uint64_t end_ms = cmd_now_ms() + c->client.timeout_ms;
-	struct rk_cluster_status *s;
-	char state[320];
-	char url[CMD_URL_BYTES];
-	struct rk_error err;
-	enum rk_code rc;
 
-	for (;;) {
-		rc = rk_client_status(client, &s, &err);
-		if (rc == RK_DENIED)
-			return cmd_fail(c, &err);
-		if (!rc) {
-			if (is_reached(w, s))
-				break;
-			snprintf(state, sizeof state, "the cluster %s%s%s",
-				 verdicts[s->verdict],
-				 s->reason[0] != '\0' ? ": " : "", s->reason);
-			cmd_error(&err, RK_NO_LEADER, NULL,
-				  "timed out waiting for %s; %s", w->text,
-				  state);
-			rk_cluster_status_free(s);
-			cmd_progress(c, "waiting; %s", state);
-		}
-		if (c->client.timeout_ms > 0 && cmd_now_ms() >= end_ms)
-			return cmd_fail(c, &err);
-		cmd_nap(PAUSE_MS);
-	}
-	if (prints_leader)
-		puts(cmd_url(c, s->leader_url, url));
+	snprintf(text, STATE_BYTES, "the cluster %s%s%s", verdicts[s->verdict],
+		 s->reason[0] != '\0' ? ": " : "", s->reason);
+	return text;
+}
+
+static bool
+on_status(void *user, const struct rk_cluster_status *s)
+{
+	const struct wait *w = user;
+	char state[STATE_BYTES];
+
+	if (is_reached(w, s))
+		return true;
+	cmd_progress(w->cmd, "waiting; %s", describe(s, state));
+	return false;
+}
+
+/* Wait until the cluster is in that state; then, with `prints_leader`, print
+ * the leader's URL. Returns the exit status. */
+static int
+wait_for(struct rk_client *client, struct wait *w, bool prints_leader)
+{
+	char state[STATE_BYTES], url[CMD_URL_BYTES];
+	struct rk_cluster_status *s;
+	struct rk_error err;
+	enum rk_code rc = rk_client_status_wait(client, on_status, w, &s, &err);
+
+	if (rc)
+		return cmd_fail(w->cmd, &err);
+	if (!is_reached(w, s))
+		rc = cmd_error(&err, RK_NO_LEADER, NULL,
+			       "timed out waiting for %s; %s", w->text,
+			       describe(s, state));
+	else if (prints_leader)
+		puts(cmd_url(w->cmd, s->leader_url, url));
 	rk_cluster_status_free(s);
-	return RK_OK;
+	return rc ? cmd_fail(w->cmd, &err) : RK_OK;
 }
 
 static void
 parse_wait(const struct cmd *c, const char *text, struct wait *w)
 {
+	w->cmd = c;
 	w->text = text;
 	if (strcmp(text, "leader") == 0) {
 		w->state = WAIT_LEADER;
@@ -150,7 +156,7 @@ static const struct cmd_option options[] = {
 	{OPTION_GROUPS, "groups", NULL,
 	 "show the progress of raft-each groups"},
 	{'t', "wait-timeout", "DUR",
-	 "limit for --wait and --leader; 0: none (10s)"},
+	 "wait this long for a state (10s) or a member (1s)"},
 	{0, "json", NULL, "print a JSON object per row"},
 	{0, NULL, NULL, NULL},
 };
@@ -202,7 +208,7 @@ show_members(struct status *st)
 	struct rk_error err;
 	int status;
 
-	if (rk_client_status(st->client, &s, &err))
+	if (cmd_status(&st->cmd, st->client, &s, &err))
 		return cmd_fail(&st->cmd, &err);
 	clear_screen(st);
 	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.json &&
@@ -231,11 +237,14 @@ check(struct status *st)
 	struct rk_error err;
 	int status;
 
-	if (rk_client_status(st->client, &s, &err)) {
-		/* A refusal says nothing about the cluster's state; but no
-		 * answer means that the cluster is down. */
-		status = err.code == RK_DENIED ? CMD_PLUGIN_UNKNOWN
-					       : RK_NO_QUORUM;
+	if (cmd_status(&st->cmd, st->client, &s, &err)) {
+		/* A refusal, or too few answers, say nothing about the
+		 * cluster's state; but no answer at all is critical. */
+		status = err.code == RK_DENIED ||
+					 strstr(err.text, "cannot tell") ==
+						 err.text
+				 ? CMD_PLUGIN_UNKNOWN
+				 : RK_NO_QUORUM;
 		printf("RAFT %s - %s\n", word[status], err.text);
 		return status;
 	}
@@ -330,8 +339,8 @@ main(int argc, char **argv)
 		return watch_run(&st.cmd, st.watch_ms);
 	st.client = cmd_client(&st.cmd);
 	if (st.wait.state != WAIT_NONE)
-		status = wait_for(&st.cmd, st.client, &st.wait,
-				  st.mode == OPTION_LEADER);
+		status =
+			wait_for(st.client, &st.wait, st.mode == OPTION_LEADER);
 	else if (st.mode == OPTION_IS_LEADER)
 		status = is_leader(&st);
 	else if (st.mode == OPTION_CHECK)

@@ -265,6 +265,7 @@ struct rk_member_status {
 		bool joining;  /* A learner that will become a voter. */
 		uint8_t knows; /* Newest cluster version it supports, to 255. */
 		bool witness;  /* It votes, but keeps no history. */
+		bool indirect; /* Reachable only through another member. */
 	};
 };
 
@@ -293,10 +294,19 @@ RK_API void rk_cluster_status_text(const struct rk_cluster_status *status,
 RK_API void rk_cluster_tolerance_text(const struct rk_cluster_status *status,
 				      char *text, size_t size);
 
-/* Query each member once; this needs no leader. The caller releases `*status`
- * with rk_cluster_status_free(). RK_UNREACHABLE: no member replied. */
+/* Query each member; this needs no leader. One that does not reply is queried
+ * through another member. A silent one gets about a second. The caller releases
+ * `*status` with rk_cluster_status_free(). RK_UNREACHABLE: no member replied,
+ * or too few to tell whether there is a quorum. */
 RK_CALL rk_client_status(struct rk_client *c, struct rk_cluster_status **status,
 			 struct rk_error *err);
+/* The same, repeated until `is_final` accepts the status; if that is NULL,
+ * until no member is silent. Slow members get as long as they need. At the
+ * timeout the result is the last status, or the last error. */
+RK_CALL rk_client_status_wait(
+	struct rk_client *c,
+	bool (*is_final)(void *user, const struct rk_cluster_status *status),
+	void *user, struct rk_cluster_status **status, struct rk_error *err);
 RK_API void rk_cluster_status_free(struct rk_cluster_status *status);
 
 /* Get a field of the member's reply, such as `disk_free_bytes`; false: none. */

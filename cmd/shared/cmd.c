@@ -316,6 +316,15 @@ cmd_configure(struct cmd *c)
 		exit_with(c, &err);
 }
 
+enum rk_code
+cmd_status(const struct cmd *c, struct rk_client *client,
+	   struct rk_cluster_status **status, struct rk_error *err)
+{
+	return c->has_timeout
+		       ? rk_client_status_wait(client, NULL, NULL, status, err)
+		       : rk_client_status(client, status, err);
+}
+
 void
 cmd_add_sources(struct rk_error *err)
 {

@@ -124,6 +124,14 @@ RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 /* Open a client with the common options; exits if that fails. */
 struct rk_client *cmd_client(const struct cmd *c);
 
+/* Get the status. With -t, wait that long for silent members, and for any
+ * answer at all. A timeout from the settings is for requests, and would make
+ * the status of a cluster with a hung member slow. */
+RK_CHECKED enum rk_code cmd_status(const struct cmd *c,
+				   struct rk_client *client,
+				   struct rk_cluster_status **status,
+				   struct rk_error *err);
+
 /* Print `name: message` on stderr; with -q, cmd_note() prints nothing. */
 void cmd_warn(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

@@ -27,6 +27,15 @@ warning_of(const struct rk_member_status *m, char text[CELL_BYTES])
 		       : NULL;
 }
 
+/* The column ERROR of a member without an error; NULL: nothing. */
+static const char *
+remark_on(const struct rk_member_status *m, char text[CELL_BYTES])
+{
+	if (warning_of(m, text) != NULL)
+		return text;
+	return m->indirect ? "not reachable from here" : NULL;
+}
+
 static const char *
 host_and_port(const struct rk_member_status *m)
 {
@@ -115,6 +124,8 @@ add_member(struct table *t, const struct cmd *c,
 	if (m->witness)
 		table_bool(t, "witness", true);
 	table_bool(t, "reachable", up);
+	if (m->indirect)
+		table_bool(t, "indirect", true);
 	table_number(t, NULL, "TERM", 1, known(up, m->term));
 	table_number(t, NULL, "LAST", 1, known(up, m->last));
 	table_number(t, NULL, "COMMIT", 1, known(up, m->commit));
@@ -130,7 +141,7 @@ add_member(struct table *t, const struct cmd *c,
 	if (c->verbose)
 		add_verbose(t, m, is_terminal);
 	table_text(t, "error", "ERROR", -1,
-		   error != NULL || c->json ? error : warning_of(m, text));
+		   error != NULL || c->json ? error : remark_on(m, text));
 	table_json(t, "status", m->json);
 	table_end_row(t);
 }
@@ -156,7 +167,7 @@ status_print_brief(const struct cmd *c, const struct rk_cluster_status *s)
 	const char *warning;
 
 	for (m = s->members; m < s->members + s->count; m++) {
-		warning = m->error[0] == '\0' ? warning_of(m, text) : NULL;
+		warning = m->error[0] == '\0' ? remark_on(m, text) : NULL;
 		if (!m->reachable || m->error[0] != '\0')
 			table_highlight(&t);
 		table_number(&t, NULL, "ID", -1, known(m->id != 0, m->id));

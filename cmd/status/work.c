@@ -219,7 +219,7 @@ work_level(const struct rk_cluster_status *s)
 /* If no member replies in time, the read that follows waits longer, or says why
  * it cannot. */
 static enum rk_level
-choose_level(struct rk_client *client)
+choose_level(const struct cmd *c, struct rk_client *client)
 {
 	struct rk_cluster_status *s;
 	struct rk_error ignored;
@@ -229,6 +229,12 @@ choose_level(struct rk_client *client)
 		return RK_LINEARIZABLE;
 	level = work_level(s);
 	rk_cluster_status_free(s);
+	/* Only if silent members are needed for a majority, wait for them. */
+	if (level == RK_STALE && c->has_timeout &&
+	    cmd_status(c, client, &s, &ignored) == RK_OK) {
+		level = work_level(s);
+		rk_cluster_status_free(s);
+	}
 	return level;
 }
 
@@ -372,7 +378,7 @@ work_show(const struct cmd *c, struct rk_client *client, bool prints,
 	struct work w = {.count = 0};
 	struct rk_error err;
 	int status = RK_OK;
-	enum rk_code rc = work_get(&w, client, choose_level(client), &err);
+	enum rk_code rc = work_get(&w, client, choose_level(c, client), &err);
 
 	if (rc == RK_NO_LEADER && !w.is_stale)
 		rc = work_get(&w, client, RK_STALE, &err);
@@ -467,7 +473,7 @@ print_groups(const struct cmd *c, struct rk_client *client,
 int
 work_show_groups(const struct cmd *c, struct rk_client *client)
 {
-	enum rk_level level = choose_level(client);
+	enum rk_level level = choose_level(c, client);
 	struct work w = {.count = 0};
 	struct cmd_groups groups;
 	struct rk_error err;

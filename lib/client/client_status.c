@@ -14,61 +14,123 @@
 
 /* ---- all members in parallel ---- */
 
-/* If a silent member was the leader, the others normally have a new one after
- * this time. */
-#define ELECTION_MS 1300
-#define RETRY_MS    50
+/* The pause between rounds. */
+#define RETRY_MS 50
+
+/* A call that takes longer is repeated: its connection may be dead. */
+#define CALL_MS 30000
 
 /* A separate lane, so that hung calls do not delay these requests. */
 #define ASK_LANE 1
 
-static void
-wait_for_all(struct client *c, struct census *s)
+static struct census *
+begin_census(struct client *c)
 {
-	while (!census_is_complete(s) && !c->is_cancelled)
-		/* Each request has its own deadline. */
-		client_wait(c, CLIENT_NEVER);
-	census_cancel(s);
-}
-
-/* Query all endpoints and members. If a silent member made that slow, the
- * others may have elected a new leader meanwhile, so keep asking briefly. */
-static void
-ask_all(struct client *c, struct census *s)
-{
-	uint64_t now_ms = clock_now_ms();
-	struct client_deadline until = {now_ms, now_ms + ELECTION_MS};
+	struct census *s =
+		census_new(&(struct census_options){.out = c->out,
+						    .lane = ASK_LANE,
+						    .cluster = c->cluster,
+						    .timeout_ms = CALL_MS});
 	size_t i;
 
 	for (i = 0; i < c->endpoint_count; i++)
 		census_ask(s, c->endpoints[i].url, c->endpoints[i].is_given);
-	wait_for_all(c, s);
-	now_ms = clock_now_ms();
-	while (now_ms >= until.start_ms + CENSUS_MS && now_ms < until.end_ms &&
-	       census_lacks_leader(s) && !c->is_cancelled) {
-		census_again(s);
-		wait_for_all(c, s);
-		client_pause(c, RETRY_MS, &until);
-		now_ms = clock_now_ms();
+	return s;
+}
+
+static void
+end_census(struct census *s)
+{
+	census_cancel(s);
+	census_free(s);
+}
+
+static bool
+may_go_on(const struct client *c, const struct client_deadline *deadline)
+{
+	return !c->is_cancelled && clock_now_ms() < deadline->end_ms;
+}
+
+/* False: the round was cut short. */
+static bool
+await_round(struct client *c, struct census *s,
+	    const struct client_deadline *deadline)
+{
+	uint64_t next_ms;
+
+	while ((next_ms = census_step(s)) != 0 && may_go_on(c, deadline))
+		client_wait(c, next_ms < deadline->end_ms ? next_ms
+							  : deadline->end_ms);
+	return next_ms == 0;
+}
+
+static bool
+next_round(struct client *c, struct census *s,
+	   const struct client_deadline *deadline)
+{
+	census_reset(s);
+	client_pause(c, RETRY_MS, deadline);
+	census_again(s);
+	return await_round(c, s, deadline);
+}
+
+/* The outcome of a round. */
+struct outcome {
+	struct rk_cluster_status *status; /* NULL: see `err`. */
+	struct rk_error err;
+};
+
+/* Replace `o` with the outcome of this round. One that was cut short says less
+ * than the one before, and replaces only an error. */
+static void
+take_outcome(struct census *s, bool is_whole, struct outcome *o)
+{
+	if (!is_whole && o->status != NULL)
+		return;
+	rk_cluster_status_free(o->status);
+	o->status = NULL;
+	if (!is_whole && o->err.code && !census_has_answer(s))
+		return;
+	if (census_result(s, &o->status, &o->err) == RK_OK &&
+	    census_check(s, o->status, &o->err)) {
+		rk_cluster_status_free(o->status);
+		o->status = NULL;
 	}
 }
 
 static enum rk_code
-ask_status(struct client *c, struct rk_cluster_status **out,
-	   struct rk_error *err)
+deliver(const struct client *c, const struct outcome *o,
+	struct rk_cluster_status **out, struct rk_error *err)
 {
-	struct census *s = census_new(
-		&(struct census_options){.out = c->out,
-					 .lane = ASK_LANE,
-					 .cluster = c->cluster,
-					 .timeout_ms = c->timeout_ms});
-	enum rk_code rc;
+	if (c->is_cancelled) {
+		rk_cluster_status_free(o->status);
+		return error_set(err, RK_FAILED, "interrupted");
+	}
+	if (o->status == NULL) {
+		*err = o->err;
+		return err->code;
+	}
+	*out = o->status;
+	return RK_OK;
+}
 
-	ask_all(c, s);
-	rc = c->is_cancelled ? error_set(err, RK_FAILED, "interrupted")
-			     : census_result(s, out, err);
-	census_free(s);
-	return rc;
+/* With `awaits_election`: if a silent member was the leader, the others may
+ * have elected another while the round waited for it, so ask once more. */
+static enum rk_code
+ask_status(struct client *c, bool awaits_election,
+	   struct rk_cluster_status **out, struct rk_error *err)
+{
+	const struct client_deadline deadline = client_deadline_begin(c);
+	struct census *s = begin_census(c);
+	struct outcome o = {.status = NULL};
+
+	take_outcome(s, await_round(c, s, &deadline), &o);
+	if (awaits_election && census_has_silent(s) &&
+	    (o.status == NULL || o.status->verdict == RK_NO_QUORUM) &&
+	    may_go_on(c, &deadline))
+		take_outcome(s, next_round(c, s, &deadline), &o);
+	end_census(s);
+	return deliver(c, &o, out, err);
 }
 
 enum rk_code
@@ -77,7 +139,40 @@ rk_client_status(struct rk_client *c, struct rk_cluster_status **out,
 {
 	CLIENT_HELD struct client *held = client_begin(c, err);
 
-	return held != NULL ? ask_status(held, out, err) : err->code;
+	return held != NULL ? ask_status(held, true, out, err) : err->code;
+}
+
+enum rk_code
+rk_client_status_wait(struct rk_client *client,
+		      bool (*is_final)(void *user,
+				       const struct rk_cluster_status *status),
+		      void *user, struct rk_cluster_status **out,
+		      struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	struct outcome o = {.status = NULL};
+	struct client_deadline deadline;
+	struct census *s;
+	bool is_done;
+
+	if (c == NULL)
+		return err->code;
+	deadline = client_deadline_begin(c);
+	s = begin_census(c);
+	take_outcome(s, await_round(c, s, &deadline), &o);
+	for (;;) {
+		if (o.status == NULL)
+			is_done = o.err.code == RK_DENIED;
+		else if (is_final == NULL)
+			is_done = !census_has_silent(s);
+		else
+			is_done = is_final(user, o.status);
+		if (is_done || !may_go_on(c, &deadline))
+			break;
+		take_outcome(s, next_round(c, s, &deadline), &o);
+	}
+	end_census(s);
+	return deliver(c, &o, out, err);
 }
 
 enum rk_code
@@ -155,7 +250,7 @@ client_no_leader(struct client *c, const char *otherwise, struct rk_error *err)
 	size_t up = 0;
 	size_t i;
 
-	if (ask_status(c, &status, &failed))
+	if (ask_status(c, false, &status, &failed))
 		return error_set(err, RK_NO_LEADER, "no leader: %s", otherwise);
 	for (i = 0; i < status->count; i++) {
 		count += status->members[i].id != 0;

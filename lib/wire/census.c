@@ -1,36 +1,28 @@
 /* census.c - ask all members for their status at the same time. */
 
-#include "wire/census.h"
+#include "wire/census_parts.h"
 
 #include <assert.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/error.h"
-#include "base/limits.h"
 #include "base/mem.h"
 #include "wire/codec_status.h"
 #include "wire/problem.h"
 
-struct query {
-	struct census *census;
-	struct outbound_call *call; /* NULL: not in flight. */
-	char url[LIMIT_URL_BYTES];
-	bool is_given;   /* By the user; not learned from a member. */
-	bool is_foreign; /* The endpoint belongs to another cluster. */
-	json_t *root;    /* NULL: no valid answer. */
-	char *json;
-	struct rk_member_status member;
-	struct rk_error err; /* If `root` is NULL: the reason. */
-};
+/* A survey takes CENSUS_MS if a member hangs, so it begins early. */
+#define SURVEY_DELAY_MS 100
 
-struct census {
-	struct census_options options;
-	struct query *queries[CENSUS_MAX];
-	size_t count;
-	size_t open; /* Queries that are not answered yet. */
-};
+/* Behind a proxy, each survey may go to another member. */
+#define SURVEY_TRIES 3
+
+/* The answers of a round age while it waits for the last one. */
+#define PATIENCE_MAX_MS 10000
+
+/* ---- asking members directly ---- */
 
 struct census *
 census_new(const struct census_options *options)
@@ -41,8 +33,8 @@ census_new(const struct census_options *options)
 	return s;
 }
 
-static void
-clear_reply(struct query *q)
+void
+census_clear_reply(struct query *q)
 {
 	json_decref(q->root);
 	mem_free(q->json);
@@ -57,7 +49,7 @@ census_free(struct census *s)
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		clear_reply(s->queries[i]);
+		census_clear_reply(s->queries[i]);
 		mem_free(s->queries[i]);
 	}
 	mem_free(s);
@@ -94,6 +86,7 @@ on_done(void *user, struct outbound_call *call,
 	const struct outbound_reply *reply)
 {
 	struct query *q = user;
+	const uint64_t took_ms = clock_now_ms() - q->sent_ms;
 
 	(void)call;
 	q->call = NULL;
@@ -104,49 +97,56 @@ on_done(void *user, struct outbound_call *call,
 		store_reply(q, reply->body);
 	else
 		problem_decode(reply->status, reply->body, &q->err, NULL);
+	if (q->root != NULL && took_ms > q->census->slowest_ms)
+		q->census->slowest_ms = took_ms;
+	q->has_replied = reply->outcome == OUTBOUND_OK ||
+			 reply->outcome == OUTBOUND_DISTRUSTED;
 	q->is_foreign = q->root == NULL &&
 			problem_is(reply->body, PROBLEM_WRONG_CLUSTER);
 	if (q->census->open == 0 && q->census->options.done != NULL)
 		q->census->options.done(q->census->options.user);
 }
 
-static void
-send_query(struct query *q)
+static struct outbound_call *
+start(const struct census *s, struct outbound_request request)
 {
-	struct census *s = q->census;
 	char cluster[LIMIT_SESSION_ID + 16];
 	const char *headers[] = {NULL, NULL};
-	uint64_t timeout_ms = s->options.timeout_ms;
 
-	s->open++;
 	if (s->options.cluster[0] != '\0') {
 		snprintf(cluster, sizeof cluster, "Raft-Cluster: %s",
 			 s->options.cluster);
 		headers[0] = cluster;
 	}
-	if (timeout_ms == 0 || timeout_ms > CENSUS_MS)
-		timeout_ms = CENSUS_MS;
-	q->call = outbound_start(
-		s->options.out,
-		&(struct outbound_request){.method = "GET",
-					   .url = q->url,
-					   .path = "/v1/status",
-					   .lane = s->options.lane,
-					   .headers = headers,
-					   .deadline_ms = timeout_ms,
-					   .max_reply_bytes = LIMIT_JSON_BYTES,
-					   .user = q,
-					   .done = on_done});
+	request.method = "GET";
+	request.lane = s->options.lane;
+	request.headers = headers;
+	request.deadline_ms =
+		s->options.timeout_ms != 0 ? s->options.timeout_ms : CENSUS_MS;
+	request.max_reply_bytes = LIMIT_JSON_BYTES;
+	return outbound_start(s->options.out, &request);
 }
 
-/* The query to `url`; NULL if there is none. */
-static struct query *
-find(const struct census *s, const char *url)
+static void
+send_query(struct query *q)
+{
+	q->census->open++;
+	q->sent_ms = clock_now_ms();
+	q->call =
+		start(q->census, (struct outbound_request){.url = q->url,
+							   .path = "/v1/status",
+							   .user = q,
+							   .done = on_done});
+}
+
+struct query *
+census_find(const struct census *s, const char *url, bool is_indirect)
 {
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (strcmp(s->queries[i]->url, url) == 0)
+		if (s->queries[i]->is_indirect == is_indirect &&
+		    strcmp(s->queries[i]->url, url) == 0)
 			return s->queries[i];
 	}
 	return NULL;
@@ -167,7 +167,7 @@ add(struct census *s, const char *url, bool is_given)
 void
 census_ask(struct census *s, const char *url, bool is_given)
 {
-	if (s->count < LEN(s->queries) && find(s, url) == NULL)
+	if (s->count < LEN(s->queries) && census_find(s, url, false) == NULL)
 		send_query(add(s, url, is_given));
 }
 
@@ -184,15 +184,49 @@ census_is_complete(const struct census *s)
 	return s->open == 0;
 }
 
+const char *
+census_late_text(const struct outbound_call *call)
+{
+	return outbound_was_sent(call) ? OUTBOUND_LATE : OUTBOUND_CONNECT_LATE;
+}
+
+static void
+cancel_survey(struct census *s)
+{
+	if (s->survey.call != NULL)
+		outbound_cancel(s->survey.call);
+}
+
 void
 census_cancel(struct census *s)
 {
 	size_t i;
 
+	cancel_survey(s);
 	for (i = 0; i < s->count; i++) {
 		if (s->queries[i]->call != NULL)
 			outbound_cancel(s->queries[i]->call);
 	}
+}
+
+void
+census_reset(struct census *s)
+{
+	size_t kept = 0, i;
+
+	cancel_survey(s);
+	s->survey = (struct survey){.call = NULL};
+	for (i = 0; i < s->count; i++) {
+		struct query *q = s->queries[i];
+
+		census_clear_reply(q);
+		q->is_foreign = q->has_replied = false;
+		if (q->is_indirect)
+			mem_free(q);
+		else
+			s->queries[kept++] = q;
+	}
+	s->count = kept;
 }
 
 void
@@ -201,261 +235,200 @@ census_again(struct census *s)
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
-		if (s->queries[i]->root == NULL)
-			continue;
-		clear_reply(s->queries[i]);
-		send_query(s->queries[i]);
+		if (s->queries[i]->root == NULL && s->queries[i]->call == NULL)
+			send_query(s->queries[i]);
 	}
 }
 
-static struct query *
-query_of_member(const struct census *s, rk_id id)
-{
-	size_t i;
+/* ---- asking through a member ---- */
 
-	for (i = 0; i < s->count; i++) {
-		if (s->queries[i]->root != NULL &&
-		    s->queries[i]->member.id == id)
-			return s->queries[i];
+/* Store one row of a survey of `cluster`. */
+static void
+store_row(struct census *s, const json_t *row, const char *cluster)
+{
+	const char *url = json_string_value(json_object_get(row, "address"));
+	const char *why = json_string_value(json_object_get(row, "error"));
+	json_t *status = json_object_get(row, "status");
+	struct query *q = url != NULL ? census_find(s, url, true) : NULL;
+	struct bytes text = {.data = NULL};
+
+	if (q == NULL && url != NULL && s->count < LEN(s->queries))
+		q = add(s, url, false);
+	if (q == NULL || q->root != NULL)
+		return;
+	q->is_indirect = true;
+	/* In place of a status there may be the problem object of a refusal. */
+	if (why == NULL)
+		why = json_string_value(json_object_get(status, "detail"));
+	if (why != NULL || !json_is_object(status)) {
+		error_set(&q->err, RK_UNREACHABLE, "%s",
+			  why != NULL ? why : "not reachable");
+	} else if (strcmp(status_cluster(status), cluster) != 0) {
+		error_set(&q->err, RK_DENIED, "belongs to cluster %.40s",
+			  status_cluster(status));
+	} else {
+		json_write_steal(&text, json_incref(status));
+		store_reply(q, (struct slice){text.data, text.len});
+		bytes_close(&text);
 	}
-	return NULL;
 }
 
-/* Choose the cluster if the answers come from several: a member that lost its
- * disk may have bootstrapped another cluster alone, at an address that the
- * others still use. The cluster with the most members wins; in a tie, that of
- * the first answer. */
-static const char *
-chosen_cluster(const struct census *s)
+/* Whether a proxy has passed the survey to another member than the query. */
+static bool
+is_from_other(const struct survey *v, const struct outbound_call *call)
 {
-	const char *cluster = "";
-	size_t most = 0;
-	size_t i;
+	const char *id = outbound_reply_header(call, "Raft-Node");
 
-	for (i = 0; i < s->count; i++) {
-		const json_t *root = s->queries[i]->root;
-		size_t count =
-			json_object_size(json_object_get(root, "addresses"));
-
-		if (root == NULL || (cluster[0] != '\0' && count <= most))
-			continue;
-		most = count;
-		cluster = status_cluster(root);
-	}
-	return cluster;
+	return id != NULL && strtoull(id, NULL, 10) != v->to->member.id;
 }
 
-/* The answer that describes the members best: that of the leader, or of the
- * member with the highest term. NULL if there is no answer. */
-static struct query *
-best_source(const struct census *s)
+static void
+on_survey(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
 {
-	const char *cluster = chosen_cluster(s);
-	struct query *best = NULL;
-	bool best_leads = false;
+	struct census *s = user;
+	struct survey *v = &s->survey;
+	struct rk_error err;
+	json_t *root, *row;
 	size_t i;
 
-	for (i = 0; i < s->count; i++) {
-		struct query *q = s->queries[i];
-		bool leads = q->root != NULL &&
-			     strcmp(q->member.role, "leader") == 0;
-
-		if (q->root == NULL ||
-		    strcmp(status_cluster(q->root), cluster) != 0)
-			continue;
-		if (best == NULL || (leads && !best_leads) ||
-		    (leads == best_leads &&
-		     q->member.term > best->member.term)) {
-			best = q;
-			best_leads = leads;
+	v->call = NULL;
+	if (reply->outcome == OUTBOUND_CANCELLED)
+		return;
+	if (reply->outcome != OUTBOUND_OK) {
+		error_set(&err, RK_UNREACHABLE, "%s", reply->why);
+	} else if (reply->status != 200) {
+		problem_decode(reply->status, reply->body, &err, NULL);
+	} else if (status_read(reply->body, &root, &err) == RK_OK) {
+		json_array_foreach(json_object_get(root, "members"), i, row)
+		{
+			store_row(s, row, status_cluster(root));
+			v->is_answered = true;
 		}
+		/* A member without a leader may be the one that is cut off. */
+		v->is_final =
+			v->is_answered &&
+			(json_is_integer(json_object_get(root, "leader")) ||
+			 !is_from_other(v, call));
+		json_decref(root);
+		error_set(&err, RK_UNREACHABLE, "the reply names no members");
+	}
+	snprintf(v->why, sizeof v->why, "%.127s", err.text);
+}
+
+/* How long a round waits for an answer. If some took long, so may others. */
+static uint64_t
+patience_ms(const struct census *s)
+{
+	const uint64_t ms = 2 * s->slowest_ms;
+
+	if (ms > PATIENCE_MAX_MS)
+		return PATIENCE_MAX_MS;
+	return ms > CENSUS_MS ? ms : CENSUS_MS;
+}
+
+static int
+rank(const struct query *q)
+{
+	return (q->root != NULL) + (q->member.leader != 0) +
+	       (q->member.leader != 0 && q->member.leader == q->member.id);
+}
+
+/* Whom to ask for a survey: the leader, or a member that knows it. If none has
+ * answered, a silent endpoint: it may be a proxy that has chosen a hung member.
+ * NULL: nobody. */
+static const struct query *
+choose_surveyor(const struct census *s, const struct query *source)
+{
+	const struct query *best = NULL;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		const struct query *q = s->queries[i];
+		bool fits =
+			q->root == NULL
+				? q->call != NULL && q->is_given
+				: !q->is_indirect &&
+					  strcmp(status_cluster(q->root),
+						 status_cluster(
+							 source->root)) == 0;
+
+		if (fits && (best == NULL || rank(q) > rank(best)))
+			best = q;
 	}
 	return best;
 }
 
-bool
-census_lacks_leader(const struct census *s)
+/* When a survey is needed; UINT64_MAX: it is not. */
+static uint64_t
+survey_due_ms(const struct census *s, const struct query *source,
+	      const struct query *to)
 {
-	const struct query *source = best_source(s);
-
-	return source != NULL && strcmp(source->member.role, "leader") != 0;
-}
-
-/* Remove answers of other clusters. */
-static void
-drop_foreign(struct census *s, const struct query *source)
-{
-	const char *cluster = status_cluster(source->root);
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		struct query *q = s->queries[i];
-
-		if (q->root == NULL ||
-		    strcmp(status_cluster(q->root), cluster) == 0)
-			continue;
-		q->is_foreign = true;
-		error_set(&q->err, RK_DENIED, "belongs to cluster %.40s",
-			  status_cluster(q->root));
-		clear_reply(q);
-	}
-}
-
-static void
-set_error(struct rk_member_status *m, const struct query *q)
-{
-	if (q != NULL)
-		snprintf(m->error, sizeof m->error, "%.*s",
-			 (int)sizeof m->error - 1, q->err.text);
-}
-
-static int
-compare_members(const void *a, const void *b)
-{
-	const struct rk_member_status *x = a;
-	const struct rk_member_status *y = b;
-
-	return x->id < y->id ? -1 : x->id > y->id;
-}
-
-/* Whether any member knows `id` as a witness: an older version does not. */
-static bool
-is_known_as_witness(const struct census *s, rk_id id)
-{
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		if (status_lists(s->queries[i]->root, "witnesses", id))
-			return true;
-	}
-	return false;
-}
-
-static void
-fill_members(struct census *s, const struct query *source,
-	     struct rk_cluster_status *status)
-{
-	const json_t *addresses = json_object_get(source->root, "addresses");
-	struct rk_member_status *m;
-	const char *name;
-	struct query *q;
-	json_t *url;
-
-	status->members = mem_alloc(json_object_size(addresses) + s->count,
-				    sizeof *status->members);
-	json_object_foreach((json_t *)addresses, name, url)
-	{
-		m = &status->members[status->count++];
-		m->id = strtoull(name, NULL, 10);
-		q = query_of_member(s, m->id);
-		if (q != NULL) {
-			*m = q->member;
-			m->json = q->json;
-			q->json = NULL;
-		}
-		if (json_is_string(url))
-			snprintf(m->address, sizeof m->address, "%s",
-				 json_string_value(url));
-		if (q == NULL) {
-			set_error(m, find(s, m->address));
-			m->witness = is_known_as_witness(s, m->id);
-		}
-		m->voter = status_lists(source->root, "voters", m->id);
-		m->joining = status_lists(source->root, "joining", m->id);
-		status_decode_stream(source->root, m);
-	}
-	if (status->count != 0)
-		qsort(status->members, status->count, sizeof *status->members,
-		      compare_members);
-}
-
-/* Add a row without an id for each endpoint that the user gave and that belongs
- * to another cluster, after those of the members. If it is the address of a
- * member, that member's row already has the error. */
-static void
-add_foreign(const struct census *s, struct rk_cluster_status *status)
-{
-	size_t members = status->count;
-	size_t i;
-	size_t j;
-
-	for (i = 0; i < s->count; i++) {
-		const struct query *q = s->queries[i];
-		struct rk_member_status *m = &status->members[status->count];
-
-		for (j = 0; j < members; j++) {
-			if (strcmp(status->members[j].address, q->url) == 0)
-				break;
-		}
-		if (!q->is_foreign || j < members || !q->is_given)
-			continue;
-		snprintf(m->address, sizeof m->address, "%s", q->url);
-		set_error(m, q);
-		status->count++;
-	}
-}
-
-static enum rk_code
-explain_silence(const struct census *s, struct rk_error *err)
-{
-	const struct rk_error *why = &s->queries[0]->err;
-	size_t denied = 0;
-	size_t i;
-
-	for (i = 0; i < s->count; i++) {
-		if (s->queries[i]->err.code == RK_DENIED) {
-			why = &s->queries[i]->err;
-			denied++;
-		}
-	}
-	*err = *why;
-	if (denied == s->count)
-		return err->code;
-	/* The others may answer later. */
-	if (denied > 0)
-		return error_set(err, RK_UNREACHABLE,
-				 "%.200s; %zu others cannot be reached",
-				 why->text, s->count - denied);
-	err->code = RK_UNREACHABLE;
-	if (s->count > 1)
-		error_wrap(err, "no endpoint reachable (%zu tried): %s",
-			   s->count, status_short_url(s->queries[0]->url));
-	else
-		error_wrap(err, "cannot reach %s",
-			   status_short_url(s->queries[0]->url));
-	return error_hint(err, "is a member running there? -e or "
-			       "RAFT_ENDPOINTS say where");
-}
-
-enum rk_code
-census_result(struct census *s, struct rk_cluster_status **out,
-	      struct rk_error *err)
-{
-	struct query *source = best_source(s);
-	struct rk_cluster_status *status;
+	const char *urls[LIMIT_MEMBERS];
+	uint64_t due_ms = UINT64_MAX;
+	size_t count;
 
 	if (source == NULL)
-		return explain_silence(s, err);
-	drop_foreign(s, source);
-	status = mem_alloc(1, sizeof *status);
-	snprintf(status->cluster, sizeof status->cluster, "%s",
-		 status_cluster(source->root));
-	fill_members(s, source, status);
-	add_foreign(s, status);
-	status_judge(status);
-	*out = status;
-	return RK_OK;
+		return to->sent_ms + CENSUS_MS / 2;
+	for (count = census_list_absent(s, source, urls); count > 0; count--) {
+		const struct query *q = census_find(s, urls[count - 1], false);
+
+		if (q == NULL || q->call == NULL)
+			return 0;
+		if (q->sent_ms + SURVEY_DELAY_MS < due_ms)
+			due_ms = q->sent_ms + SURVEY_DELAY_MS;
+	}
+	return due_ms;
 }
 
-void
-rk_cluster_status_free(struct rk_cluster_status *status)
+/* Returns until when the round waits for a survey; 0: it does not. */
+static uint64_t
+step_survey(struct census *s, uint64_t now_ms)
 {
+	const struct query *source = census_source(s);
+	const struct query *to = choose_surveyor(s, source);
+	const uint64_t limit_ms = CENSUS_MS + patience_ms(s) / 2;
+	struct survey *v = &s->survey;
+	uint64_t due_ms;
+
+	if (to == NULL || v->is_final)
+		return 0;
+	due_ms = survey_due_ms(s, source, to);
+	if (due_ms == UINT64_MAX)
+		return 0;
+	if (v->call != NULL && now_ms < v->sent_ms + limit_ms)
+		return v->sent_ms + limit_ms;
+	if (v->call != NULL)
+		snprintf(v->why, sizeof v->why, "%s",
+			 census_late_text(v->call));
+	cancel_survey(s);
+	if (v->tries >= (source != NULL ? SURVEY_TRIES : 1))
+		return 0;
+	if (now_ms < due_ms)
+		return due_ms;
+	v->tries++;
+	v->to = to;
+	v->sent_ms = now_ms;
+	v->call = start(s, (struct outbound_request){.url = to->url,
+						     .path = "/v1/cluster",
+						     .user = s,
+						     .done = on_survey});
+	return now_ms + limit_ms;
+}
+
+uint64_t
+census_step(struct census *s)
+{
+	const uint64_t now_ms = clock_now_ms();
+	uint64_t next_ms = step_survey(s, now_ms);
 	size_t i;
 
-	if (status == NULL)
-		return;
-	for (i = 0; i < status->count; i++)
-		mem_free(status->members[i].json);
-	mem_free(status->members);
-	mem_free(status);
+	for (i = 0; i < s->count; i++) {
+		uint64_t end_ms = s->queries[i]->sent_ms + patience_ms(s);
+
+		if (s->queries[i]->call != NULL && now_ms < end_ms &&
+		    (next_ms == 0 || end_ms < next_ms))
+			next_ms = end_ms;
+	}
+	return next_ms;
 }

@@ -1,7 +1,11 @@
 /* census.h - ask all members for their status at the same time.
  *
  * Clients and members do this in the same way, so both come to the same
- * verdict. Each answer names more members, which are then asked, too. */
+ * verdict. Each answer names more members, which are then asked, too.
+ *
+ * A client may reach only one member, as through a forwarded port. So it also
+ * requests a survey, GET /v1/cluster: that member then asks the others, and
+ * passes on their answers. These are as fresh as direct ones. */
 
 #ifndef WIRE_CENSUS_H
 #define WIRE_CENSUS_H
@@ -20,7 +24,7 @@ struct census_options {
 	struct outbound *out;
 	unsigned lane;            /* Not shared, as some calls may hang. */
 	const char *cluster;      /* "": any. Not copied. */
-	uint64_t timeout_ms;      /* At most CENSUS_MS, which 0 also means. */
+	uint64_t timeout_ms;      /* Of each call; 0: CENSUS_MS. */
 	void (*done)(void *user); /* All have answered. May be NULL. */
 	void *user;
 };
@@ -40,14 +44,29 @@ void census_supply(struct census *s, const char *url, struct slice status);
 /* Whether no answer is missing. */
 bool census_is_complete(const struct census *s);
 
-/* Stop waiting: members that have not answered count as unreachable. */
+/* Request a survey if one is due. Returns when to call this again at the
+ * latest; 0 if the round is over. Calls that are overdue then stay in flight,
+ * and their answers count in a later round. */
+uint64_t census_step(struct census *s);
+
+/* Cancel all calls. */
 void census_cancel(struct census *s);
 
-/* Whether members have answered, but no leader. */
-bool census_lacks_leader(const struct census *s);
+bool census_has_answer(const struct census *s);
 
-/* Repeat the queries that were answered; the others would be silent again. */
+/* Whether a member has neither answered nor refused the connection. */
+bool census_has_silent(const struct census *s);
+
+/* End the round, and discard its answers. */
+void census_reset(struct census *s);
+
+/* Begin the next round. */
 void census_again(struct census *s);
+
+/* RK_UNREACHABLE: `status` has no quorum only for lack of answers. */
+RK_CHECKED enum rk_code census_check(const struct census *s,
+				     const struct rk_cluster_status *status,
+				     struct rk_error *err);
 
 /* Combine the answers. The caller frees `*out` with rk_cluster_status_free().
  * An error if no member has answered. */

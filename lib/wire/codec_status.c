@@ -425,6 +425,20 @@ add_older(struct sentence *to, const struct rk_cluster_status *s)
 	}
 }
 
+static void
+add_indirect(struct sentence *to, const struct rk_cluster_status *s)
+{
+	const char *before = "; up, but not reachable from here: ";
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (!s->members[i].indirect)
+			continue;
+		add(to, "%s%" PRIu64, before, s->members[i].id);
+		before = ", ";
+	}
+}
+
 void
 rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 		       size_t size)
@@ -457,6 +471,7 @@ rk_cluster_status_text(const struct rk_cluster_status *status, char *text,
 			    status->members[i].id);
 	}
 	add_older(&to, status);
+	add_indirect(&to, status);
 }
 
 /* ---- how many more failures a cluster survives ---- */

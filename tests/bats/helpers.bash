@@ -103,7 +103,7 @@ run_in_vain() { # STATUS COMMAND [ARG...]
 }
 
 # Run COMMAND, which asks the members for their status and has to exit with STATUS.
-# They get only a second, whatever -t says: so ask again while one was too slow.
+# Without -t they get only a second: so ask again while one was too slow.
 run_census() { # STATUS COMMAND [ARG...]
 	wait_for is_answered "${@:2}" || return
 	[ "$status" -eq "$1" ] || {
@@ -114,7 +114,7 @@ run_census() { # STATUS COMMAND [ARG...]
 
 is_answered() { # COMMAND [ARG...]
 	run --separate-stderr "$@"
-	[[ ! $output$stderr =~ 'no answer in time'|'timed out while connecting' ]]
+	[[ ! $output$stderr =~ 'no answer in time'|'timed out while connecting'|'from here' ]]
 }
 
 # The URL of member ID.

@@ -11,7 +11,7 @@ teardown() {
 # The exit status of each program: of a cluster without a majority, and of a
 # member that takes connections but is silent. On a busy machine the only member
 # may have a request at the moment when the time is over: its outcome is unknown.
-# Or it is too slow for those that only ask for its status, and give it a second.
+# Or it is too slow for raft-status, which without -t gives it a second.
 commands() {
 	cat <<-'END'
 		[56] 6 raft-append -t 5s x
@@ -30,7 +30,8 @@ commands() {
 		[45] 4 raft-status
 		5 4 raft-status -t 5s --leader
 		5 4 raft-status -t 5s --wait=healthy
-		[04] 4 raft-member -t 5s list
+		5 4 raft-status -t 5s
+		0 4 raft-member -t 5s list
 		[56] 6 raft-member -t 5s add 9 127.0.0.1:7409
 		5 4 raft-member -t 5s remove 3
 		[56] 6 raft-member -t 5s transfer 2

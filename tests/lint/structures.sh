@@ -1,8 +1,8 @@
 #!/bin/sh
 # structures.sh - released public structures stay as they are, and new ones can grow
 #
-# tests/released/structures.txt has the released ones; `witness' has since taken a byte of
-# padding. With -p, print all in that form, for the next release.
+# tests/released/structures.txt has the released ones; `witness' and `indirect' have since
+# taken bytes of padding. With -p, print all in that form, for the next release.
 set -eu
 
 # A line for each structure of the public headers: its name, and its fields.

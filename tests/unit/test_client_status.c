@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "base/clock.h"
 #include "fake_server.h"
 #include "raftkit.h"
 
@@ -27,7 +29,12 @@ struct member {
 	const char *fullness; /* Members that it has besides; or NULL. */
 	bool hangs;
 	unsigned next_leader; /* Once it has said who leads. */
-	bool is_other; /* It has lost its disk, and begun another cluster. */
+	bool is_other;   /* It has lost its disk, and begun another cluster. */
+	bool refuses;    /* It answers members, but not this client. */
+	bool is_cut_off; /* From the other members. */
+	unsigned delay_ms;    /* Of each status that the client asks for. */
+	unsigned hung_calls;  /* This many requests get no reply. */
+	unsigned bad_surveys; /* A gateway answers this many in its place. */
 	unsigned appends;
 };
 
@@ -68,16 +75,94 @@ print_addresses(const struct member *m, struct bytes *out)
 			     all[0].url, all[1].url, all[2].url);
 }
 
+static void
+print_status(const struct member *m, struct bytes *out)
+{
+	const struct cluster *k = m->cluster;
+
+	bytes_printf(out,
+		     "{\"id\":%u,\"cluster\":\"%s\",\"role\":\"%s\","
+		     "\"term\":3,\"leader\":%u,\"leader_url\":\"%s\","
+		     "\"address\":\"%s\",\"first\":1,\"last\":9,\"commit\":9,"
+		     "\"applied\":9,\"snapshot\":null,\"uptime_ms\":1,"
+		     "\"disk\":\"%s\",%s\"voters\":[1,2,3],\"learners\":[],"
+		     "\"addresses\":",
+		     m->id, m->is_other ? "0b1e" : "5c1e", m->role, m->leader,
+		     m->leader > 0 ? k->members[m->leader - 1].url : "", m->url,
+		     m->disk, m->fullness != NULL ? m->fullness : "");
+	print_addresses(m, out);
+	bytes_append_text(out, ",\"error\":null,\"streams\":[");
+	if (strcmp(m->role, "leader") == 0)
+		print_streams(k, m->id, out);
+	bytes_append_text(out, "]}");
+}
+
+/* Why `from` gets no status of `m`; NULL if it does. */
+static const char *
+why_silent(const struct member *from, const struct member *m)
+{
+	if (m == from)
+		return NULL;
+	if (m->hangs || m->delay_ms >= 1000 || m->is_cut_off ||
+	    from->is_cut_off)
+		return "no answer in time";
+	return m->server == NULL ? "connection refused" : NULL;
+}
+
+static enum fake_action
+serve_survey(struct member *from, struct bytes *out)
+{
+	const struct member *m, *all = from->cluster->members;
+	struct bytes body = {.data = NULL};
+
+	if (from->bad_surveys > 0) {
+		from->bad_surveys--;
+		fake_reply(out, 502, "", "<h1>Bad Gateway</h1>");
+		return FAKE_REPLY;
+	}
+	bytes_printf(&body, "{\"cluster\":\"%s\",\"leader\":1,\"members\":[",
+		     from->is_other ? "0b1e" : "5c1e");
+	for (m = all; m < all + MEMBERS; m++) {
+		const char *why = why_silent(from, m);
+
+		bytes_printf(&body, "%s{\"id\":%u,\"address\":\"%s\",",
+			     m > all ? "," : "", m->id, m->url);
+		if (why != NULL) {
+			bytes_printf(&body, "\"error\":\"%s\",\"status\":null",
+				     why);
+		} else {
+			bytes_append_text(&body, "\"error\":null,\"status\":");
+			print_status(m, &body);
+		}
+		bytes_append_char(&body, '}');
+	}
+	bytes_printf(&body, "]}%c", '\0');
+	fake_reply(out, 200, "", (const char *)body.data);
+	bytes_close(&body);
+	return FAKE_REPLY;
+}
+
 static enum fake_action
 serve(void *user, const struct fake_request *r, struct bytes *out)
 {
 	struct member *m = user;
-	const struct cluster *k = m->cluster;
 	struct bytes body = {.data = NULL};
 	char headers[64];
 
 	if (m->hangs)
 		return FAKE_HANG;
+	if (m->hung_calls > 0) {
+		m->hung_calls--;
+		return FAKE_HANG;
+	}
+	if (m->refuses) {
+		fake_reply(out, 403, "",
+			   "{\"type\":\"/v1/problems/tls-required\","
+			   "\"status\":403,\"detail\":\"only encrypted\"}");
+		return FAKE_REPLY;
+	}
+	if (strcmp(r->path, "/v1/cluster") == 0)
+		return serve_survey(m, out);
 	if (strcmp(r->path, "/v1/status") != 0 && m->is_other) {
 		fake_reply(out, 403, "",
 			   "{\"type\":\"/v1/problems/wrong-cluster\","
@@ -104,21 +189,8 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 			   "\"retryable\":true}");
 		return FAKE_REPLY;
 	}
-	bytes_printf(&body,
-		     "{\"id\":%u,\"cluster\":\"%s\",\"role\":\"%s\","
-		     "\"term\":3,\"leader\":%u,\"leader_url\":\"%s\","
-		     "\"address\":\"%s\",\"first\":1,\"last\":9,\"commit\":9,"
-		     "\"applied\":9,\"snapshot\":null,\"uptime_ms\":1,"
-		     "\"disk\":\"%s\",%s\"voters\":[1,2,3],\"learners\":[],"
-		     "\"addresses\":",
-		     m->id, m->is_other ? "0b1e" : "5c1e", m->role, m->leader,
-		     m->leader > 0 ? k->members[m->leader - 1].url : "", m->url,
-		     m->disk, m->fullness != NULL ? m->fullness : "");
-	print_addresses(m, &body);
-	bytes_append_text(&body, ",\"error\":null,\"streams\":[");
-	if (strcmp(m->role, "leader") == 0)
-		print_streams(k, m->id, &body);
-	bytes_append_text(&body, "]}");
+	usleep(1000 * m->delay_ms);
+	print_status(m, &body);
 	bytes_append_char(&body, '\0');
 	fake_reply(out, 200, "", (const char *)body.data);
 	bytes_close(&body);
@@ -485,6 +557,181 @@ cluster_begun_anew_does_not_speak_for_the_old_one(void **state)
 	stop(&k, c);
 }
 
+/* ---- members that only other members reach ---- */
+
+static struct rk_client *
+open_at(const struct member *m, uint64_t timeout_ms)
+{
+	const struct rk_client_options options = {.endpoints = m->url,
+						  .timeout_ms = timeout_ms};
+	struct rk_client *c;
+	struct rk_error err;
+
+	assert_int_equal(rk_client_open(&options, &c, &err), RK_OK);
+	return c;
+}
+
+/* All members run, and only member `id` answers the client. */
+static struct rk_client *
+start_behind(struct cluster *k, unsigned id)
+{
+	unsigned i;
+
+	rk_client_close(start(k, MEMBERS));
+	for (i = 0; i < MEMBERS; i++)
+		k->members[i].refuses = i + 1 != id;
+	return open_at(&k->members[id - 1], 60000);
+}
+
+static void
+member_that_refuses_this_client_is_not_down(void **state)
+{
+	struct rk_cluster_status *s;
+	struct rk_error err;
+	struct cluster k;
+	struct rk_client *c = start_behind(&k, 2);
+	char text[256];
+
+	(void)state;
+	assert_int_equal(rk_client_status(c, &s, &err), RK_OK);
+	rk_cluster_status_text(s, text, sizeof text);
+	assert_string_equal(text, "healthy: leader 1 in term 3, 3 of 3 members "
+				  "up; up, but not reachable from here: 1, 3");
+	assert_true(s->members[2].has_stream);
+	assert_non_null(strstr(s->members[2].json, "\"id\":3"));
+	rk_cluster_status_free(s);
+	stop(&k, c);
+}
+
+static void
+answers_through_a_member_are_judged_like_direct_ones(void **state)
+{
+	struct cluster k;
+	struct rk_client *c = start_behind(&k, 1);
+
+	(void)state;
+	k.members[2].disk = "full";
+	expect(c, RK_DEGRADED, "member 3: disk full");
+	k.members[2].disk = "ok";
+	k.members[2].hangs = true;
+	expect(c, RK_DEGRADED, "member 3: no answer in time");
+	k.members[2].hangs = false;
+	k.members[1].leader = k.members[2].leader = 0;
+	expect(c, RK_NO_QUORUM, "only 1 of 3 voters follow leader 1");
+	stop(&k, c);
+}
+
+/* Its own status still says that it leads, and that all streams are fine. */
+static void
+leader_that_is_cut_off_does_not_pass(void **state)
+{
+	struct cluster k;
+	struct rk_client *c = start_behind(&k, 1);
+
+	(void)state;
+	k.members[0].is_cut_off = true;
+	expect(c, RK_NO_QUORUM, "only 1 of 3 voters follow leader 1");
+	stop(&k, c);
+}
+
+static void
+failed_survey_is_repeated_and_then_no_verdict(void **state)
+{
+	struct rk_cluster_status *s;
+	struct rk_error err;
+	struct cluster k;
+	struct rk_client *c = start_behind(&k, 1);
+
+	(void)state;
+	k.members[0].bad_surveys = 1;
+	expect(c, RK_HEALTHY, "");
+	k.members[0].bad_surveys = 100;
+	assert_int_equal(rk_client_status(c, &s, &err), RK_UNREACHABLE);
+	assert_non_null(strstr(err.text, "cannot tell whether there is a "
+					 "quorum: only 1 of 3 voters"));
+	stop(&k, c);
+}
+
+static void
+proxy_that_chose_a_hung_member_is_asked_again(void **state)
+{
+	struct cluster k;
+	struct rk_client *c = start_behind(&k, 1);
+
+	(void)state;
+	k.members[0].hung_calls = 1;
+	expect(c, RK_HEALTHY, "");
+	stop(&k, c);
+}
+
+/* ---- waiting ---- */
+
+static void
+waiting_gives_a_slow_member_its_time(void **state)
+{
+	struct rk_cluster_status *s;
+	struct rk_client *c;
+	struct rk_error err;
+	struct cluster k;
+
+	(void)state;
+	rk_client_close(start(&k, 3));
+	k.members[2].delay_ms = 1200;
+	c = open_at(&k.members[0], 60000);
+	assert_int_equal(rk_client_status_wait(c, NULL, NULL, &s, &err), RK_OK);
+	assert_string_equal(s->reason, "");
+	rk_cluster_status_free(s);
+	stop(&k, c);
+}
+
+static bool
+is_third_with_leader(void *user, const struct rk_cluster_status *s)
+{
+	unsigned *count = user;
+
+	return s->verdict != RK_NO_QUORUM && ++*count == 3;
+}
+
+/* Without a timeout, a call that waited for it would never return. */
+static void
+waiting_is_not_held_up_by_a_hung_member(void **state)
+{
+	struct rk_cluster_status *s;
+	struct rk_client *c;
+	struct rk_error err;
+	unsigned count = 0;
+	struct cluster k;
+
+	(void)state;
+	rk_client_close(start(&k, 3));
+	k.members[2].hangs = true;
+	c = open_at(&k.members[0], 0);
+	assert_int_equal(rk_client_status_wait(c, is_third_with_leader, &count,
+					       &s, &err),
+			 RK_OK);
+	assert_string_equal(s->reason, "member 3: no answer in time");
+	assert_in_range(fake_server_requests(k.members[2].server), 0, 2);
+	rk_cluster_status_free(s);
+	stop(&k, c);
+}
+
+static void
+waiting_lasts_until_the_timeout_if_nobody_is_up(void **state)
+{
+	const uint64_t begun_ms = clock_now_ms();
+	struct rk_cluster_status *s;
+	struct rk_error err;
+	struct cluster k;
+	struct rk_client *c = start(&k, 0);
+
+	(void)state;
+	assert_int_equal(rk_client_status_wait(c, NULL, NULL, &s, &err),
+			 RK_UNREACHABLE);
+	assert_non_null(strstr(err.text, "connection refused"));
+	assert_true(clock_now_ms() >= begun_ms + 500);
+	stop(&k, c);
+}
+
 int
 main(void)
 {
@@ -503,6 +750,16 @@ main(void)
 		cmocka_unit_test(
 			no_leader_names_each_endpoint_of_another_cluster),
 		cmocka_unit_test(reply_that_is_no_status_is_an_error),
+		cmocka_unit_test(member_that_refuses_this_client_is_not_down),
+		cmocka_unit_test(
+			answers_through_a_member_are_judged_like_direct_ones),
+		cmocka_unit_test(leader_that_is_cut_off_does_not_pass),
+		cmocka_unit_test(failed_survey_is_repeated_and_then_no_verdict),
+		cmocka_unit_test(proxy_that_chose_a_hung_member_is_asked_again),
+		cmocka_unit_test(waiting_gives_a_slow_member_its_time),
+		cmocka_unit_test(waiting_is_not_held_up_by_a_hung_member),
+		cmocka_unit_test(
+			waiting_lasts_until_the_timeout_if_nobody_is_up),
 	};
 
 	return unit_run("client_status", tests, LEN(tests));

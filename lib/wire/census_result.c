@@ -1,0 +1,353 @@
+/* census_result.c - combine the answers of a census into a status. */
+
+#include "wire/census_parts.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "base/error.h"
+#include "base/mem.h"
+#include "wire/codec_status.h"
+
+/* ---- which answers count ---- */
+
+/* Why the query has no answer. */
+static const char *
+why_of(const struct query *q)
+{
+	return q->call != NULL ? census_late_text(q->call) : q->err.text;
+}
+
+/* Why the member at `url` has not answered. A member knows that better than a
+ * client whose requests do not arrive. */
+static const char *
+why_absent(const struct census *s, const char *url)
+{
+	const struct query *q = census_find(s, url, false);
+	const struct query *indirect = census_find(s, url, true);
+
+	if (indirect != NULL && indirect->root == NULL &&
+	    (q == NULL || !q->has_replied))
+		q = indirect;
+	return q != NULL && q->root == NULL ? why_of(q) : "";
+}
+
+/* The answer of member `id` of the cluster of `source`; a direct one if
+ * possible. NULL if there is none. */
+static const struct query *
+query_of_member(const struct census *s, const struct query *source, rk_id id)
+{
+	const struct query *found = NULL;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		const struct query *q = s->queries[i];
+
+		if (q->root != NULL && q->member.id == id &&
+		    strcmp(status_cluster(q->root),
+			   status_cluster(source->root)) == 0 &&
+		    (found == NULL || (found->is_indirect && !q->is_indirect)))
+			found = q;
+	}
+	return found;
+}
+
+size_t
+census_list_absent(const struct census *s, const struct query *source,
+		   const char *urls[LIMIT_MEMBERS])
+{
+	size_t count = 0;
+	const char *name;
+	json_t *url;
+
+	json_object_foreach(json_object_get(source->root, "addresses"), name,
+			    url)
+	{
+		if (count < LIMIT_MEMBERS && json_is_string(url) &&
+		    query_of_member(s, source, strtoull(name, NULL, 10)) ==
+			    NULL)
+			urls[count++] = json_string_value(url);
+	}
+	return count;
+}
+
+/* Choose the cluster if the answers come from several: a member that lost its
+ * disk may have bootstrapped another cluster alone, at an address that the
+ * others still use. The cluster with the most members wins; in a tie, that of
+ * the first answer. */
+static const char *
+chosen_cluster(const struct census *s)
+{
+	const char *cluster = "";
+	size_t most = 0;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		const json_t *root = s->queries[i]->root;
+		size_t count =
+			json_object_size(json_object_get(root, "addresses"));
+
+		if (root == NULL || (cluster[0] != '\0' && count <= most))
+			continue;
+		most = count;
+		cluster = status_cluster(root);
+	}
+	return cluster;
+}
+
+struct query *
+census_source(const struct census *s)
+{
+	const char *cluster = chosen_cluster(s);
+	struct query *best = NULL;
+	bool best_leads = false;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		struct query *q = s->queries[i];
+		bool leads = q->root != NULL &&
+			     strcmp(q->member.role, "leader") == 0;
+
+		if (q->root == NULL ||
+		    strcmp(status_cluster(q->root), cluster) != 0)
+			continue;
+		if (best == NULL || (leads && !best_leads) ||
+		    (leads == best_leads &&
+		     q->member.term > best->member.term)) {
+			best = q;
+			best_leads = leads;
+		}
+	}
+	return best;
+}
+
+bool
+census_has_answer(const struct census *s)
+{
+	return census_source(s) != NULL;
+}
+
+bool
+census_has_silent(const struct census *s)
+{
+	const struct query *source = census_source(s);
+	const char *urls[LIMIT_MEMBERS];
+	size_t count = source != NULL ? census_list_absent(s, source, urls) : 0;
+
+	while (count > 0) {
+		const char *why = why_absent(s, urls[--count]);
+
+		if (strcmp(why, OUTBOUND_LATE) == 0 ||
+		    strcmp(why, OUTBOUND_CONNECT_LATE) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* ---- the result ---- */
+
+/* Remove answers of other clusters. */
+static void
+drop_foreign(struct census *s, const struct query *source)
+{
+	const char *cluster = status_cluster(source->root);
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		struct query *q = s->queries[i];
+
+		if (q->root == NULL ||
+		    strcmp(status_cluster(q->root), cluster) == 0)
+			continue;
+		q->is_foreign = true;
+		error_set(&q->err, RK_DENIED, "belongs to cluster %.40s",
+			  status_cluster(q->root));
+		census_clear_reply(q);
+	}
+}
+
+static void
+set_error(struct rk_member_status *m, const char *why)
+{
+	snprintf(m->error, sizeof m->error, "%.*s", (int)sizeof m->error - 1,
+		 why);
+}
+
+static int
+compare_members(const void *a, const void *b)
+{
+	const struct rk_member_status *x = a;
+	const struct rk_member_status *y = b;
+
+	return x->id < y->id ? -1 : x->id > y->id;
+}
+
+/* Whether any member knows `id` as a witness: an older version does not. */
+static bool
+is_known_as_witness(const struct census *s, rk_id id)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (status_lists(s->queries[i]->root, "witnesses", id))
+			return true;
+	}
+	return false;
+}
+
+static void
+fill_members(const struct census *s, const struct query *source,
+	     struct rk_cluster_status *status)
+{
+	const json_t *addresses = json_object_get(source->root, "addresses");
+	struct rk_member_status *m;
+	const struct query *q;
+	const char *name;
+	json_t *url;
+
+	status->members = mem_alloc(json_object_size(addresses) + s->count,
+				    sizeof *status->members);
+	json_object_foreach((json_t *)addresses, name, url)
+	{
+		m = &status->members[status->count++];
+		m->id = strtoull(name, NULL, 10);
+		q = query_of_member(s, source, m->id);
+		if (q != NULL) {
+			*m = q->member;
+			m->json = mem_strdup(q->json);
+			m->indirect = q->is_indirect;
+		}
+		if (json_is_string(url))
+			snprintf(m->address, sizeof m->address, "%s",
+				 json_string_value(url));
+		if (q == NULL) {
+			set_error(m, why_absent(s, m->address));
+			m->witness = is_known_as_witness(s, m->id);
+		}
+		m->voter = status_lists(source->root, "voters", m->id);
+		m->joining = status_lists(source->root, "joining", m->id);
+		status_decode_stream(source->root, m);
+	}
+	if (status->count != 0)
+		qsort(status->members, status->count, sizeof *status->members,
+		      compare_members);
+}
+
+/* Add a row without an id for each endpoint that the user gave and that belongs
+ * to another cluster, after those of the members. If it is the address of a
+ * member, that member's row already has the error. */
+static void
+add_foreign(const struct census *s, struct rk_cluster_status *status)
+{
+	size_t members = status->count;
+	size_t i;
+	size_t j;
+
+	for (i = 0; i < s->count; i++) {
+		const struct query *q = s->queries[i];
+		struct rk_member_status *m = &status->members[status->count];
+
+		for (j = 0; j < members; j++) {
+			if (strcmp(status->members[j].address, q->url) == 0)
+				break;
+		}
+		if (!q->is_foreign || j < members || !q->is_given)
+			continue;
+		snprintf(m->address, sizeof m->address, "%s", q->url);
+		set_error(m, why_of(q));
+		status->count++;
+	}
+}
+
+static enum rk_code
+explain_silence(struct census *s, struct rk_error *err)
+{
+	const struct rk_error *why = &s->queries[0]->err;
+	size_t denied = 0;
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->queries[i]->call != NULL)
+			error_set(&s->queries[i]->err, RK_UNREACHABLE, "%s",
+				  why_of(s->queries[i]));
+		if (s->queries[i]->err.code == RK_DENIED) {
+			why = &s->queries[i]->err;
+			denied++;
+		}
+	}
+	*err = *why;
+	if (denied == s->count)
+		return err->code;
+	/* The others may answer later. */
+	if (denied > 0)
+		return error_set(err, RK_UNREACHABLE,
+				 "%.200s; %zu others cannot be reached",
+				 why->text, s->count - denied);
+	err->code = RK_UNREACHABLE;
+	if (s->count > 1)
+		error_wrap(err, "no endpoint reachable (%zu tried): %s",
+			   s->count, status_short_url(s->queries[0]->url));
+	else
+		error_wrap(err, "cannot reach %s",
+			   status_short_url(s->queries[0]->url));
+	return error_hint(err, "is a member running there? -e or "
+			       "RAFT_ENDPOINTS say where");
+}
+
+enum rk_code
+census_result(struct census *s, struct rk_cluster_status **out,
+	      struct rk_error *err)
+{
+	struct query *source = census_source(s);
+	struct rk_cluster_status *status;
+
+	if (source == NULL)
+		return explain_silence(s, err);
+	drop_foreign(s, source);
+	status = mem_alloc(1, sizeof *status);
+	snprintf(status->cluster, sizeof status->cluster, "%s",
+		 status_cluster(source->root));
+	fill_members(s, source, status);
+	add_foreign(s, status);
+	status_judge(status);
+	*out = status;
+	return RK_OK;
+}
+
+enum rk_code
+census_check(const struct census *s, const struct rk_cluster_status *status,
+	     struct rk_error *err)
+{
+	const struct survey *v = &s->survey;
+	size_t voters = 0, up = 0, i;
+	bool has_leader = false;
+
+	for (i = 0; i < status->count; i++) {
+		voters += status->members[i].voter;
+		up += status->members[i].voter && status->members[i].reachable;
+		has_leader |= status->members[i].leader != 0;
+	}
+	if (v->is_answered || !has_leader || 2 * up > voters || voters == 0)
+		return RK_OK;
+	return error_set(err, RK_UNREACHABLE,
+			 "cannot tell whether there is a quorum: only %zu of "
+			 "%zu voters answer here, and asking through one has "
+			 "failed: %s",
+			 up, voters,
+			 v->call != NULL || v->why[0] == '\0' ? OUTBOUND_LATE
+							      : v->why);
+}
+
+void
+rk_cluster_status_free(struct rk_cluster_status *status)
+{
+	size_t i;
+
+	if (status == NULL)
+		return;
+	for (i = 0; i < status->count; i++)
+		mem_free(status->members[i].json);
+	mem_free(status->members);
+	mem_free(status);
+}

@@ -1,0 +1,101 @@
+#!/usr/bin/env bats
+# raft-status-reach: a member that the client cannot reach is not down, and a slow
+# one gets the time of -t.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+# Three members, each of which also listens on the socket sID. The last one gets
+# the OPTIONS.
+start_with_sockets() { # [OPTION...]
+	local id list='' own=() ports=()
+	for id in 1 2 3; do
+		ports[id]=$(free_port)
+		list+=${list:+,}$id=127.0.0.1:${ports[id]}
+	done
+	for id in 1 2 3; do
+		[ "$id" -lt 3 ] || own=("$@")
+		raft-node serve -D "d$id" --id="$id" --members="$list" "${own[@]}" \
+			-l "127.0.0.1:${ports[id]},unix:$PWD/s$id" 2>"trace$id" 3>&- &
+		members[id]=$!
+	done
+	raft-status -e "127.0.0.1:${ports[1]}" --wait=healthy
+}
+
+teardown() {
+	[ "${#members[@]}" -eq 0 ] || kill -KILL "${members[@]}" 2>/dev/null || true
+	cluster_stop
+}
+
+# Run COMMAND without a network, so that it reaches only member ID.
+through() { # ID COMMAND [ARG...]
+	RAFT_ENDPOINTS=unix:$PWD/s$1 unshare --map-root-user --net "${@:2}"
+}
+
+# Whether COMMAND exits with STATUS, and prints a line that matches PATTERN.
+gives() { # STATUS PATTERN COMMAND [ARG...]
+	local status=0
+	"${@:3}" >out 2>&1 || status=$?
+	[ "$status" -eq "$1" ] && grep -E "$2" out
+}
+
+@test "raft-status: through one port, a witness's, all members are judged" {
+	needs_namespaces
+	start_with_sockets --witness
+	through 3 raft-status --wait=healthy
+	wait_for gives 0 '^healthy: .*3 of 3 members up.*from here: 1, 2$' through 3 raft-status
+	[ "$(grep -c ' not reachable from here$' out)" -eq 2 ]
+	wait_for gives 0 '^RAFT OK - healthy' through 3 raft-status --plugin
+	wait_for gives 0 '^quorum 2 of 3, 3 up$' through 3 raft-member list
+	wait_for gives 0 '"reachable":true,"indirect":true' through 1 raft-status -J
+	through 1 raft-once job -- true
+	wait_for gives 0 '^job +job +done' through 1 raft-status --work --metrics=.
+	grep '^raftkit_job_failed{.*} 0$' raftkit-work-*.prom
+
+	# At once, while the leader's last contact with it is still recent.
+	kill -KILL "${members[2]}"
+	wait "${members[2]}" || true
+	fails through 1 raft-status
+	wait_for gives 1 '^degraded: member 2: connection refused' through 1 raft-status
+	kill -STOP "${members[3]}"
+	wait_for gives 5 '^no-quorum: .* 1 of 3 members up' through 1 raft-status
+	wait_for gives 5 'LAST KNOWN STATE' through 1 raft-status --work
+}
+
+@test "raft-status: -t holds for a silent member, and only -t" {
+	local id waiter
+	cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	id=$(follower_id)
+	raft-cluster pause "$id"
+	wait_for gives 1 "^degraded: member $id: " raft-status
+	raft-status -t 0 >patient 3>&- &
+	waiter=$!
+	# These do not wait for it, or they would never return.
+	RAFT_TIMEOUT=0 wait_for gives 1 "^degraded: member $id: " raft-status
+	raft-status -t 0 --wait=leader
+	kill -0 "$waiter"
+	raft-cluster resume "$id"
+	wait "$waiter" || [ $? -eq 1 ] # It may have yet to catch up.
+	grep '3 of 3 members up' patient
+}
+
+@test "raft-status: -t holds while no member is up" {
+	local waiters=()
+	cluster_start 1
+	raft-cluster kill all
+	raft-member -t 1h list >list 3>&- &
+	waiters+=($!)
+	raft-status -t 1h --plugin >plugin 3>&- &
+	waiters+=($!)
+	run -4 raft-status -t 500ms
+	kill -0 "${waiters[@]}"
+	raft-cluster restart all
+	wait "${waiters[0]}"
+	wait "${waiters[1]}" || true # It may not lead yet.
+	grep -x 'quorum 1 of 1, 1 up' list
+	grep '1 of 1 members up' plugin
+}
