@@ -65,6 +65,10 @@ enum rk_quantity { RK_COUNT, RK_DURATION, RK_SIZE };
 RK_CALL rk_quantity_read(enum rk_quantity what, const char *text, uint64_t *n,
 			 struct rk_error *err);
 
+/* Write `text` as one word for a shell, in quotes if it needs them; `...` if it
+ * does not fit. `size` is at least 4. Returns `word`. */
+RK_API const char *rk_shell_word(const char *text, char *word, size_t size);
+
 enum rk_entry_type {
 	RK_ENTRY_DATA,
 	RK_ENTRY_NOOP,

@@ -262,18 +262,13 @@ cmd_print_cut(FILE *to, const char *text, size_t width)
 void
 cmd_print_word(const char *option, const char *value)
 {
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ%+,-./:=@_";
-	bool is_plain = value[0] != '\0' && value[strspn(value, plain)] == '\0';
+	const size_t size = 4 * strlen(value) + sizeof "...";
+	char *word = malloc(size);
 
-	printf(" %s%s", option, is_plain ? "" : "'");
-	for (; *value != '\0'; value++) {
-		if (*value == '\'')
-			fputs("'\\''", stdout);
-		else
-			putchar(*value);
-	}
-	fputs(is_plain ? "" : "'", stdout);
+	if (word == NULL)
+		abort();
+	printf(" %s%s", option, rk_shell_word(value, word, size));
+	free(word);
 }
 
 void

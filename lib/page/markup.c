@@ -6,7 +6,9 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/limits.h"
 #include "base/mem.h"
+#include "raftkit.h"
 
 /* Characters that are not seen, or change how others are seen. Those that join
  * letters (U+200C, U+200D) belong to the text of some languages. */
@@ -81,19 +83,12 @@ markup_string(struct bytes *out, const char *text)
 void
 markup_shell(struct bytes *out, const char *text)
 {
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-				    "0123456789.,:/@%+=_-";
+	char word[4 * LIMIT_URL_BYTES];
 	const char *p;
 
-	if (text[0] != '\0' && strspn(text, plain) == strlen(text)) {
-		bytes_append_text(out, text);
-		return;
-	}
-	bytes_append_text(out, "&#39;");
-	for (p = text; *p != '\0'; p++) {
+	for (p = rk_shell_word(text, word, sizeof word); *p != '\0'; p++) {
 		if (*p == '\'')
-			bytes_append_text(out, "&#39;\\&#39;&#39;");
+			bytes_append_text(out, "&#39;");
 		else if (*p == '&')
 			bytes_append_text(out, "&amp;");
 		else if (*p == '<')
@@ -102,7 +97,6 @@ markup_shell(struct bytes *out, const char *text)
 			bytes_append_char(out, *p);
 		/* No address has another byte, and none must end the line. */
 	}
-	bytes_append_text(out, "&#39;");
 }
 
 void

@@ -7,6 +7,7 @@
 
 #include "base/prng.h"
 #include "page/markup.h"
+#include "raftkit.h"
 
 static void
 is_text(struct bytes *out, const char *wanted)
@@ -141,6 +142,18 @@ digits_are_grouped(void **state)
 	bytes_close(&out);
 }
 
+static void
+word_that_does_not_fit_is_left_out(void **state)
+{
+	char word[8];
+
+	(void)state;
+	assert_string_equal(rk_shell_word("a b c", word, sizeof word),
+			    "'a b c'");
+	assert_string_equal(rk_shell_word("a b cd", word, sizeof word), "...");
+	assert_string_equal(rk_shell_word("", word, sizeof word), "''");
+}
+
 int
 main(void)
 {
@@ -149,6 +162,7 @@ main(void)
 		cmocka_unit_test(what_is_not_seen_is_spelt_out),
 		cmocka_unit_test(random_bytes_end_nothing),
 		cmocka_unit_test(word_is_one_word_for_a_shell),
+		cmocka_unit_test(word_that_does_not_fit_is_left_out),
 		cmocka_unit_test(digits_are_grouped),
 	};
 
