@@ -235,13 +235,15 @@ static enum rk_code
 check_is_wanted(const struct node *n, const struct change_spec *w,
 		struct rk_error *err)
 {
+	char word[sizeof err->hint / 2];
+
 	if (w->type != CHANGE_ADD || !members_was_removed(n, w))
 		return RK_OK;
 	error_set(err, RK_DENIED,
 		  "member %" PRIu64 " was removed from the cluster", w->id);
 	return error_hint(err,
 			  "to take it back in: raft-member add %" PRIu64 " %s",
-			  w->id, w->url);
+			  w->id, rk_shell_word(w->url, word, sizeof word));
 }
 
 /* The leader knows its current address. But an address that differs from the

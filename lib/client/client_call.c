@@ -690,14 +690,15 @@ no_leader(struct client *c, const struct client_request *q,
 	  const struct tries *t, const struct client_deadline *deadline,
 	  struct rk_error *err)
 {
+	char word[sizeof err->hint / 2];
 	uint64_t waited_ms = clock_now_ms() - deadline->start_ms;
 
 	client_no_leader(c, t->last.text, err);
-	return error_hint(err,
-			  "%s. Waited %" PRIu64 ".%" PRIu64
-			  "s; see: raft-status -e %s",
-			  nothing_done(q), waited_ms / 1000,
-			  waited_ms % 1000 / 100, c->endpoints[0].url);
+	return error_hint(
+		err,
+		"%s. Waited %" PRIu64 ".%" PRIu64 "s; see: raft-status -e %s",
+		nothing_done(q), waited_ms / 1000, waited_ms % 1000 / 100,
+		rk_shell_word(c->endpoints[0].url, word, sizeof word));
 }
 
 /* Whether all usable endpoints replied RK_DENIED. */

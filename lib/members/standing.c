@@ -82,6 +82,7 @@ standing_name(enum standing standing)
 static void
 explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
+	char word[LIMIT_URL_BYTES + 2];
 	const char *known_as = n->members->known_as;
 	rk_index last = core_last(n->core).index;
 	rk_id id = n->self.id;
@@ -107,12 +108,14 @@ explain_replacement(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 			 "add it: raft-member remove %" PRIu64
 			 ", then raft-member add %" PRIu64 " %s",
 			 id, known_as[0] != '\0' ? ", incarnation " : "",
-			 known_as, id, id, n->url);
+			 known_as, id, id,
+			 rk_shell_word(n->url, word, sizeof word));
 }
 
 const char *
 members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
+	char word[LIMIT_URL_BYTES + 2];
 	const char *claimed = members_foreign_leader_trouble(n);
 
 	if (n->diverged.last != 0 && members_standing(n) == STANDING_MEMBER)
@@ -128,7 +131,7 @@ members_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 		snprintf(text, MEMBERS_TROUBLE_BYTES,
 			 "removed from the cluster; to add it again: "
 			 "raft-member add %" PRIu64 " %s",
-			 n->self.id, n->url);
+			 n->self.id, rk_shell_word(n->url, word, sizeof word));
 		break;
 	case STANDING_REPLACED:
 		explain_replacement(n, text);

@@ -209,6 +209,7 @@ select_last(struct reading *g, uint64_t count, struct rk_error *err)
 static enum rk_code
 resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
 {
+	char word[sizeof err->hint / 2];
 	const struct reader *r = g->r;
 	uint64_t back = 0 - (uint64_t)what->from;
 
@@ -230,7 +231,9 @@ resolve(struct reading *g, const struct rk_read *what, struct rk_error *err)
 					  : "compacted",
 				  r->first);
 			return error_hint(err, "raft-dump -i %" PRIu64 ": %s",
-					  r->first, r->source.path);
+					  r->first,
+					  rk_shell_word(r->source.path, word,
+							sizeof word));
 		}
 	} else if (what->from < 0 && back <= r->last &&
 		   r->last + 1 - back > r->first) {

@@ -149,6 +149,7 @@ source_read_log(struct source *s,
 				      struct rk_error *err),
 		void *context, struct rk_error *err)
 {
+	char word[sizeof err->hint / 2];
 	struct walk w = {.source = s, .visit = visit, .context = context};
 	bool is_directory = s->identity.node != 0;
 	enum rk_code rc;
@@ -165,7 +166,7 @@ source_read_log(struct source *s,
 				  "start of the member repairs what it can; "
 				  "raft-dump %s prints the entries that are "
 				  "left",
-				  s->path);
+				  rk_shell_word(s->path, word, sizeof word));
 	if (rc && !s->is_new)
 		return rc;
 	if (w.rc)

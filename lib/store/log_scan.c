@@ -303,6 +303,7 @@ count_later_batches(const struct walk *w, uint64_t *count, struct rk_error *err)
 static enum rk_code
 hint_at_valid(const struct walk *w, struct rk_error *err)
 {
+	char word[sizeof err->hint / 2];
 	rk_index good = log_recovered_last(w->now).index;
 
 	if (good <= w->now->compacted.index)
@@ -310,7 +311,8 @@ hint_at_valid(const struct walk *w, struct rk_error *err)
 	return error_hint(err,
 			  "the disk or a copy damaged this file. Good up to "
 			  "%" PRIu64 ": raft-dump -i :%" PRIu64 " %s",
-			  good, good, w->source);
+			  good, good,
+			  rk_shell_word(w->source, word, sizeof word));
 }
 
 static enum rk_code
