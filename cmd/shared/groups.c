@@ -24,12 +24,12 @@ static enum rk_code
 fail_erased(const struct cmd_place *g, const char *what, rk_index index,
 	    struct rk_error *err)
 {
-	char hint[2 * RK_KEY_BYTES];
+	char hint[2 * RK_KEY_BYTES], word[RK_KEY_BYTES + 3];
 
 	snprintf(hint, sizeof hint,
 		 "to start over at the first entry that is kept: "
 		 "raft-each --remove -g %s",
-		 name_of(g));
+		 rk_shell_word(name_of(g), word, sizeof word));
 	return cmd_error(err, RK_FAILED, hint,
 			 "the %s of the group %s was erased (entry %" PRIu64
 			 ")",
@@ -121,12 +121,12 @@ static enum rk_code
 refuse(const struct cmd_place *g, const struct rk_key_value *there,
        const char *wanted, struct rk_error *err)
 {
-	char hint[2 * RK_KEY_BYTES];
+	char hint[2 * RK_KEY_BYTES], word[RK_KEY_BYTES + 3];
 
 	snprintf(hint, sizeof hint,
 		 "use another group, or delete this one and its position: "
 		 "raft-each --remove -g %s",
-		 name_of(g));
+		 rk_shell_word(name_of(g), word, sizeof word));
 	return cmd_error(err, RK_USAGE, hint,
 			 "the group %s works on %.*s, not on %s", name_of(g),
 			 (int)there->len, (const char *)there->data, wanted);

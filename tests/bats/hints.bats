@@ -1,0 +1,19 @@
+#!/usr/bin/env bats
+# hints: a suggested command can be pasted, and a name cannot control the terminal.
+
+load helpers
+
+setup() {
+	cd "$BATS_TEST_TMPDIR" || return
+}
+
+@test "hints: the name of a group stays one word" {
+	local group="it's; touch ran"
+	cluster_start 1
+	raft-append --print=none -k a x
+	raft-each -g "$group" -k a --drain -- true
+	run ! --separate-stderr raft-each -g "$group" -k b --drain -- true
+	sh -c "${stderr_lines[1]#*position: }"
+	[ ! -e ran ]
+	raft-each -g "$group" -k b --drain -- true
+}
