@@ -451,15 +451,18 @@ resume_summary(const struct resume *r, char *to, size_t size)
 void
 resume_explain(const struct resume *r, bool are_arguments, struct rk_error *err)
 {
+	char word[200];
 	int len;
 
 	len = snprintf(err->hint, sizeof err->hint,
 		       "it may be committed. To repeat safely: raft-append "
-		       "--session=%s%s%.200s%s",
+		       "--session=%s%s%s%s",
 		       r->session, r->path != NULL ? " --resume=" : "",
-		       r->path != NULL ? r->path : "",
-		       are_arguments ? " and the same arguments"
-				     : " with the same input");
+		       r->path != NULL
+			       ? rk_shell_word(r->path, word, sizeof word)
+			       : "",
+		       are_arguments ? " and the same options and arguments"
+				     : " with the same options and input");
 	if (r->before > 0)
 		snprintf(err->hint + len, sizeof err->hint - (size_t)len,
 			 ", from number %" PRIu64 " on", r->before + 1);

@@ -554,12 +554,15 @@ refuse_option(const struct cmd *c, const struct option_set *o, const char *word)
 static void
 check_key_file(const struct cmd *c, const struct option_set *o)
 {
+	char word[256];
+
 	if (strchr(o->letters, 'k') != NULL && optarg[0] != '\0' &&
 	    access(optarg, F_OK) < 0)
 		cmd_usage(c,
 			  "--key=%s: %s; --key names a TLS private key; for "
 			  "the key of an entry, use -k %s",
-			  optarg, strerror(errno), optarg);
+			  optarg, strerror(errno),
+			  rk_shell_word(optarg, word, sizeof word));
 }
 
 /* Returns false if the option is one of the program's own. */
