@@ -281,6 +281,41 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 /* What cmd_configure() has read. It lasts as long as the process. */
 static struct rk_client_config *config;
 
+#define GIVEN_OPTIONS 7
+#define GIVEN_BYTES   512
+
+static char given_options[GIVEN_OPTIONS * (GIVEN_BYTES + 16)];
+
+static void
+note_given_options(const struct cmd *c)
+{
+	const char *const options[GIVEN_OPTIONS][2] = {
+		{"--endpoints", c->client.endpoints},
+		{"--cluster-id", c->client.cluster},
+		{"--tls", c->tls.dir},
+		{"--cacert", c->tls.cacert},
+		{"--cert", c->tls.cert},
+		{"--tls-key", c->tls.key},
+		{"--token-file", c->tls.token_file}};
+	char word[GIVEN_BYTES];
+	size_t len = 0, i;
+
+	for (i = 0; i < GIVEN_OPTIONS; i++) {
+		if (options[i][1] != NULL)
+			len += (size_t)snprintf(
+				given_options + len, sizeof given_options - len,
+				" %s=%s", options[i][0],
+				rk_shell_word(options[i][1], word,
+					      sizeof word));
+	}
+}
+
+const char *
+cmd_given_options(void)
+{
+	return given_options;
+}
+
 enum rk_code
 cmd_try_configure(struct cmd *c, struct rk_error *err)
 {
@@ -288,6 +323,7 @@ cmd_try_configure(struct cmd *c, struct rk_error *err)
 
 	if (c->is_configured)
 		return RK_OK;
+	note_given_options(c);
 	if (rk_client_config_read(c->client.endpoints, c->client.cluster,
 				  &c->tls, &config, err))
 		return err->code;

@@ -83,6 +83,10 @@ RK_CHECKED enum rk_code cmd_try_configure(struct cmd *c, struct rk_error *err);
  * user may not know of that file. */
 void cmd_add_sources(struct rk_error *err);
 
+/* The options of this call that choose the cluster and the credentials, quoted
+ * for a shell, each after a blank; or "". */
+const char *cmd_given_options(void);
+
 /* Report an error in the command line, and exit with status 2. */
 _Noreturn void cmd_usage(const struct cmd *c, const char *format, ...)
 	__attribute__((format(printf, 2, 3)));

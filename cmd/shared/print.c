@@ -306,6 +306,23 @@ print_problem(const struct rk_error *err, const char *outcome)
 	fprintf(stderr, "}\n");
 }
 
+/* Whether the hint has a command that talks to the cluster. */
+static bool
+suggests_client(const char *hint)
+{
+	static const char *const commands[] = {"raft-status",  "raft-member ",
+					       "raft-each --", "raft-once --",
+					       "raft-forget ", "raft-node skip",
+					       "raft-bench "};
+	size_t i;
+
+	for (i = 0; i < sizeof commands / sizeof *commands; i++) {
+		if (strstr(hint, commands[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
 static void
 print_error(const struct cmd *c, const struct rk_error *err,
 	    const char *outcome)
@@ -317,6 +334,10 @@ print_error(const struct cmd *c, const struct rk_error *err,
 	print_message(c->spec->name, ": ", err->text);
 	if (err->hint[0] != '\0')
 		print_message("", "  ", err->hint);
+	/* Without them it would go to another cluster, or in clear text. */
+	if (suggests_client(err->hint) && cmd_given_options()[0] != '\0')
+		print_message("", "  give that command the same options:",
+			      cmd_given_options());
 }
 
 int

@@ -17,3 +17,13 @@ setup() {
 	[ ! -e ran ]
 	raft-each -g "$group" -k b --drain -- true
 }
+
+@test "hints: a command gets the options that chose the cluster" {
+	SAFE=1 cluster_start 1
+	cp -r "$RAFT_TLS" 'my tls'
+	raft-append --print=none -k a x
+	raft-each -g g -k a --drain -- true
+	run ! --separate-stderr raft-each -e "$RAFT_ENDPOINTS" --tls='my tls' \
+		-g g -k b --drain -- true
+	[ "${stderr_lines[2]#*options: }" = "--endpoints=$RAFT_ENDPOINTS --tls='my tls'" ]
+}
