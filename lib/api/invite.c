@@ -129,10 +129,10 @@ invite_handle(struct node *n, struct inbound_request *r)
 
 	if (inbound_member(r) == 0) {
 		/* Anybody who can create members gains their rights. */
-		reply_problem(n, r, PROBLEM_FORBIDDEN,
-			      "use the certificate of a member, such as "
-			      "--tls=/etc/raft-tls there",
-			      "only members invite others");
+		reply_problem(
+			n, r, PROBLEM_FORBIDDEN,
+			"run this on a member's host, with that member's --tls",
+			"only members invite others");
 		return;
 	}
 	if ((body = accept_request(n, r)) == NULL)

@@ -172,20 +172,19 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 			     "<p>The member must listen on 0.0.0.0 or "
 			     "127.0.0.1 for this.\n",
 			     in->port, in->port);
-	bytes_printf(
-		out,
-		"Then open http://localhost:%u/.\n"
-		"<h2>With a token</h2>\n<p>On the member's host, type:\n"
-		"<pre>raft-cert token --scope=read DIR NAME</pre>\n"
-		"<p>DIR is the member's --tls. Reload the member (SIGHUP), "
-		"then %s with any name, and the token as the password.\n"
-		"<h2>With a certificate</h2>\n"
-		"<p>Import ca.pem and a client certificate into this "
-		"browser, and use https: see raft-cert(1).\n",
-		in->port,
-		l->conn.tls != NULL
-			? "<a href=\"?login\">log in</a>"
-			: "open this address with https:// and log in");
+	bytes_printf(out,
+		     "Then open http://localhost:%u/.\n"
+		     "<h2>With a token</h2>\n<p>On the member's host, type:\n"
+		     "<pre>raft-cert token --scope=read DIR NAME</pre>\n"
+		     "<p>DIR is the member's --tls.\n"
+		     "Then %s with any name, and the token as the password.\n"
+		     "<h2>With a certificate</h2>\n"
+		     "<p>Import ca.pem and a client certificate into this "
+		     "browser, and use https: see raft-cert(1).\n",
+		     in->port,
+		     l->conn.tls != NULL
+			     ? "<a href=\"?login\">log in</a>"
+			     : "open this address with https:// and log in");
 }
 
 void
