@@ -1,5 +1,6 @@
 /* raft-snapshot.c - take, save and restore snapshots of a replicated log. */
 
+#include <ctype.h>
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
@@ -541,66 +542,140 @@ extract(void *program, char **args, struct rk_error *err)
 	return rc;
 }
 
-/* Print where a member listens: at its address, or, if that is a name, at all
- * addresses of its machine. */
-static void
-print_listen(const struct cmd *c, const char *address)
-{
-	bool has_tls = c->tls.dir != NULL && c->tls.dir[0] != '\0';
-	const char *port = strrchr(address, ':');
-	size_t len = port != NULL ? (size_t)(port - address) : strlen(address);
-	bool is_number =
-		address[0] == '[' || strspn(address, "0123456789.") >= len;
+/* Where raftkit@N.service has its data, but for N. */
+#define SERVICE_DIR "/var/lib/raftkit/"
 
-	if (strncmp(address, "127.", 4) == 0 ||
-	    strncmp(address, "[::1]", 5) == 0 ||
-	    strncmp(address, "localhost:", len + 1) == 0 ||
-	    strspn(address, "0123456789") == strlen(address))
-		printf(" -l %s", address);
-	else if (is_number)
-		printf(" -l %s%s", address, has_tls ? "" : " --insecure");
-	else
-		printf(" -l 0.0.0.0%s%s", port != NULL ? port : "",
-		       has_tls ? "" : " --insecure");
-	if (has_tls)
-		cmd_print_word("--tls=", c->tls.dir);
+/* A member of the list `1=URL,2=URL`. */
+struct listed {
+	rk_id id;
+	char address[CMD_URL_BYTES]; /* HOST:PORT, or only a port. */
+	size_t host_len;
+};
+
+/* Read the member at `*list`, and move on. False: the list has ended. */
+static bool
+next_listed(const char **list, struct listed *m)
+{
+	const char *url = strchr(*list, '='), *port;
+
+	if (url == NULL)
+		return false;
+	m->id = strtoull(*list + strspn(*list, ", "), NULL, 10);
+	url += strncmp(url, "=http://", 8) == 0 ? 8 : 1;
+	snprintf(m->address, sizeof m->address, "%.*s",
+		 (int)strcspn(url, " /,"), url);
+	port = strrchr(m->address, ':');
+	m->host_len =
+		port != NULL ? (size_t)(port - m->address) : strlen(m->address);
+	*list = url + strcspn(url, ",");
+	return true;
 }
 
-/* Print the command that starts each member of `1=URL,2=URL`. */
+static bool
+is_loopback(const struct listed *m)
+{
+	return strncmp(m->address, "127.", 4) == 0 ||
+	       strncmp(m->address, "[::1]", 5) == 0 ||
+	       strncmp(m->address, "localhost:", m->host_len + 1) == 0 ||
+	       m->address[strspn(m->address, "0123456789")] == '\0';
+}
+
+static bool
+is_on_same_host(const struct listed *a, const struct listed *b)
+{
+	return (is_loopback(a) && is_loopback(b)) ||
+	       strncmp(a->address, b->address, a->host_len + 1) == 0;
+}
+
+/* Print the directory of `m` that corresponds to `dir` of the member `own`: a
+ * name that ends with the id gets the other id. */
+static void
+print_directory(const char *option, const char *dir, const struct listed *own,
+		const struct listed *m)
+{
+	size_t end = strlen(dir), begin;
+	char other[PATH_MAX + 24];
+
+	while (end > 0 && dir[end - 1] == '/')
+		end--;
+	for (begin = end; begin > 0 && isdigit((unsigned char)dir[begin - 1]);)
+		begin--;
+	snprintf(other, sizeof other, "%.*s%" PRIu64, (int)begin, dir, m->id);
+	if (m->id == own->id)
+		cmd_print_word(option, dir);
+	else if (begin < end && strtoull(dir + begin, NULL, 10) == own->id)
+		cmd_print_word(option, other);
+	else if (is_on_same_host(own, m))
+		printf(" %sDIR-OF-%" PRIu64, option, m->id);
+	else
+		cmd_print_word(option, dir);
+}
+
+/* Print the command that starts `m`. It listens at its address, or, if that is
+ * a name, at all addresses of its machine. */
+static void
+print_serve(const struct cmd *c, const struct rk_restore *what,
+	    const struct listed *own, const struct listed *m)
+{
+	const bool has_dir = c->tls.dir != NULL && c->tls.dir[0] != '\0';
+
+	printf("raft-node serve");
+	print_directory("-D ", what->dir, own, m);
+	printf(" --id=%" PRIu64, m->id);
+	if (is_loopback(m) || m->address[0] == '[' ||
+	    strspn(m->address, "0123456789.") >= m->host_len)
+		cmd_print_word("-l ", m->address);
+	else
+		printf(" -l 0.0.0.0%s", m->address + m->host_len);
+	if (has_dir)
+		print_directory("--tls=", c->tls.dir, own, m);
+	if (cmd_is_encrypted(&c->tls))
+		printf("%s --require-tls", has_dir ? "" : " --tls=TLS-DIR");
+	cmd_print_word("--cluster=", what->cluster);
+	if (what->cluster_name != NULL)
+		cmd_print_word("--cluster-name=", what->cluster_name);
+	putchar('\n');
+}
+
+static bool
+is_for_service(const struct rk_restore *what)
+{
+	char path[sizeof SERVICE_DIR + 24];
+	struct stat made, service;
+
+	snprintf(path, sizeof path, SERVICE_DIR "%" PRIu64, what->id);
+	return stat(what->dir, &made) == 0 && stat(path, &service) == 0 &&
+	       made.st_dev == service.st_dev && made.st_ino == service.st_ino;
+}
+
+/* Print the command that starts each member. */
 static void
 print_starts(const struct cmd *c, const struct rk_restore *what)
 {
-	char *list = strdup(what->cluster);
-	char *rest = list;
-	char *member;
-	char *url;
+	const bool has_service = is_for_service(what);
+	struct listed own = {.id = 0}, m;
+	const char *list = what->cluster;
+	bool is_remote = false;
 
-	if (list == NULL)
-		abort();
-	while ((member = strsep(&rest, ",")) != NULL) {
-		member += strspn(member, " ");
-		url = strchr(member, '=');
-		if (url == NULL)
-			continue;
-		*url++ = '\0';
-		if (strncmp(url, "http://", 7) == 0)
-			url += 7;
-		url[strcspn(url, " /")] = '\0';
-		printf("raft-node serve");
-		cmd_print_word("-D ", what->dir);
-		printf(" --id=%s", member);
-		print_listen(c, url);
-		cmd_print_word("--cluster=", what->cluster);
-		if (what->cluster_name != NULL)
-			cmd_print_word("--cluster-name=", what->cluster_name);
-		putchar('\n');
-		if (strtoull(member, NULL, 10) != what->id)
-			cmd_note(c,
-				 "first make member %s's directory on its "
-				 "machine: the same command with --id=%s",
-				 member, member);
+	while (own.id != what->id && next_listed(&list, &own))
+		continue;
+	for (list = what->cluster; next_listed(&list, &m);) {
+		if (has_service)
+			printf("systemctl start raftkit@%" PRIu64 "\n", m.id);
+		else
+			print_serve(c, what, &own, &m);
+		if (m.id != what->id)
+			cmd_note(
+				c,
+				"first restore member %" PRIu64 "'s directory "
+				"on its machine, with its -D and --id=%" PRIu64,
+				m.id, m.id);
+		is_remote |= !is_loopback(&m);
 	}
-	free(list);
+	/* A snapshot does not say whether its cluster was open. */
+	if (is_remote && !has_service && !cmd_is_encrypted(&c->tls))
+		cmd_note(c, "add --tls=DIR --require-tls to each command; or "
+			    "--insecure, in a network that you trust");
 }
 
 /* Whether `a` has entries that `b` lacks, as Raft compares logs. */

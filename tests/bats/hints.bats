@@ -27,3 +27,33 @@ setup() {
 		-g g -k b --drain -- true
 	[ "${stderr_lines[2]#*options: }" = "--endpoints=$RAFT_ENDPOINTS --tls='my tls'" ]
 }
+
+@test "hints: restore names each member's directory, and opens nothing" {
+	local list=1=127.0.0.1:7401,2=127.0.0.1:7402
+	cluster_start 1
+	raft-snapshot save -o x.snap
+	restore() { # OPTION...
+		run -0 --separate-stderr raft-snapshot restore x.snap --id=1 "$@"
+	}
+	restore -D d1 --members=$list --tls=tls/member-1
+	[ "${lines[1]}" = "raft-node serve -D d2 --id=2 -l 127.0.0.1:7402 \
+--tls=tls/member-2 --require-tls --cluster=$list" ]
+	restore -D new --members=$list --cacert=ca.pem --token-file=token
+	[ "${lines[1]}" = "raft-node serve -D DIR-OF-2 --id=2 -l 127.0.0.1:7402 \
+--tls=TLS-DIR --require-tls --cluster=$list" ]
+	RAFT_TLS='' restore -D open --members=1=host1:7400
+	[[ $output != *--insecure* ]]
+	[[ $stderr == *'add --tls=DIR --require-tls'* ]]
+}
+
+@test "hints: restore into the directory of the service starts the service" {
+	needs_namespaces
+	cluster_start 1
+	raft-snapshot save -o x.snap
+	run -0 --separate-stderr unshare --map-root-user --mount sh -ec '
+		mount -t tmpfs none /var/lib
+		mkdir /var/lib/raftkit
+		raft-snapshot restore x.snap -D /var/lib/raftkit/1 --id=1 \
+			--members=1=host1:7400,2=host2:7400'
+	[ "$output" = $'systemctl start raftkit@1\nsystemctl start raftkit@2' ]
+}

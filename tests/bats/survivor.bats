@@ -100,11 +100,10 @@ begin_again() { # OLD-DIR...
 	list='1=host1:7401, 2=10.1.2.3:7402,3=[fd00::1]:7403,4=localhost:7404,5=local:7405'
 	run -0 --separate-stderr raft-snapshot restore "$RAFT_CLUSTER_DIR/1" \
 		-D "it's new" --id=1 --cluster="$list" --cluster-name='a b'
-	for where in '-l 0.0.0.0:7401 --insecure' '-l 10.1.2.3:7402 --insecure' \
-		'-l [fd00::1]:7403 --insecure' '-l localhost:7404' \
-		'-l 0.0.0.0:7405 --insecure'; do
+	for where in 0.0.0.0:7401 10.1.2.3:7402 "'[fd00::1]:7403'" localhost:7404 \
+		0.0.0.0:7405; do
 		id=$((${id:-0} + 1))
 		[ "${lines[id - 1]}" = "raft-node serve -D 'it'\\''s new' \
---id=$id $where --cluster='$list' --cluster-name='a b'" ]
+--id=$id -l $where --cluster='$list' --cluster-name='a b'" ]
 	done
 }
