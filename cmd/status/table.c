@@ -1,6 +1,7 @@
 /* table.c - print the status of a cluster, as a table or as JSON. */
 
 #include <inttypes.h>
+#include <string.h>
 
 #include "shared/table.h"
 #include "status/table.h"
@@ -186,8 +187,10 @@ status_print_verdict(const struct rk_cluster_status *s)
 {
 	char text[2048];
 
+	/* Warnings name groups and keys. */
 	rk_cluster_status_text(s, text, sizeof text);
-	puts(text);
+	cmd_print_escaped(stdout, text, strlen(text));
+	putchar('\n');
 }
 
 void

@@ -420,12 +420,15 @@ print_group(const struct cmd *c, const struct cmd_groups_row *g,
 	uint64_t left = left_of(w, g->name);
 	bool is_exact = left != RK_WORK_NONE;
 	struct table t = {.is_json = true};
+	size_t width;
 
 	if (!is_exact)
 		left = last >= g->place ? last + 1 - g->place : 0;
 	if (!c->json) {
-		printf("%-20s %10" PRIu64 " %10" PRIu64 " %7zu\n", g->name,
-		       g->place, left, g->workers);
+		width = cmd_print_escaped(stdout, g->name, strlen(g->name));
+		printf("%*s %10" PRIu64 " %10" PRIu64 " %7zu\n",
+		       width < 20 ? 20 - (int)width : 0, "", g->place, left,
+		       g->workers);
 		return;
 	}
 	table_text(&t, "group", NULL, 0, g->name);

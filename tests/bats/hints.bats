@@ -57,3 +57,12 @@ setup() {
 			--members=1=host1:7400,2=host2:7400'
 	[ "$output" = $'systemctl start raftkit@1\nsystemctl start raftkit@2' ]
 }
+
+@test "names: control characters are escaped" {
+	local name=$'a\302\2332J\342\200\256b' shown='a\xc2\x9b2J\xe2\x80\xaeb'
+	cluster_start 1
+	raft-append --print=none -k q x
+	raft-each -g "$name" -k q --drain -- true
+	run -0 raft-status --groups
+	[[ ${lines[1]} == "$shown "* ]]
+}
