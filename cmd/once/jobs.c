@@ -280,8 +280,13 @@ print_verdict(enum verdict v, const char *name, const char *text)
 					   "UNKNOWN"};
 
 	printf("RAFT %s - ", word[v]);
-	for (; *name != '\0'; name++)
-		putchar(*name == '|' ? '?' : *name);
+	while (*name != '\0') {
+		const size_t len = strcspn(name, "|");
+
+		cmd_print_escaped(stdout, name, len);
+		for (name += len; *name == '|'; name++)
+			putchar('?');
+	}
 	printf(": %.*s\n", (int)strcspn(text, "\n"), text);
 	return (int)v;
 }

@@ -65,4 +65,7 @@ setup() {
 	raft-each -g "$name" -k q --drain -- true
 	run -0 raft-status --groups
 	[[ ${lines[1]} == "$shown "* ]]
+	raft-once "$name|" -- true
+	run -0 raft-once --check "$name|"
+	[[ $output == "RAFT OK - $shown?: "* ]]
 }
