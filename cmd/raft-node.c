@@ -672,6 +672,21 @@ print_config(struct config *c)
 		print_setting(s.name, s.value, s.origin);
 }
 
+static bool
+is_witness(const struct config *c)
+{
+	struct rk_setting s;
+	size_t i;
+
+	for (i = 0; rk_settings_get(c->settings, i, &s); i++) {
+		if (strcmp(s.name, "witness") == 0)
+			break;
+	}
+	return strcasecmp(s.value, "yes") == 0 ||
+	       strcasecmp(s.value, "true") == 0 ||
+	       strcasecmp(s.value, "on") == 0 || strcmp(s.value, "1") == 0;
+}
+
 static int
 serve(struct config *c, struct rk_program program)
 {
@@ -762,6 +777,10 @@ main(int argc, char **argv)
 	} else if (strcmp(command->name, "skip") == 0) {
 		cmd_usage(&c.cmd, "skip must be the first argument");
 	} else {
+		/* A witness may share the options of the data members. */
+		if (command == commands && argv[optind] == NULL &&
+		    is_witness(&c))
+			c.program = (struct program_options){.reply = NULL};
 		program = program_parse(&c.cmd, &c.program, argv + optind);
 		status = command == commands ? serve(&c, program)
 					     : check_run(&c.cmd, &program);

@@ -259,3 +259,9 @@ kept() {
 	[ "$(raft-dump --raw | sort -u | wc -l)" -eq 40 ]
 	[ "$(raft-dump --raw | wc -l)" -eq 40 ]
 }
+
+@test "machine: a witness starts with the options of the program" {
+	eval "$(raft-cluster up -w -o '--limit 1h' -- cat)"
+	raft-status --wait=healthy
+	[ "$(raft-append one)" = one ]
+}
