@@ -208,23 +208,30 @@ begin_round(struct node *n)
 /* ---- the verdict ---- */
 
 static void
-set_diverged(struct node *n, rk_index first, bool is_exact)
+set_diverged(struct node *n, rk_index first, bool is_exact, rk_id tied_with)
 {
 	struct feed *f = n->feed;
 	bool is_new = f->diverged == 0;
+	char advice[96] = "restart this member to rebuild its state";
 
 	f->diverged = first;
 	f->is_exact = is_exact;
+	f->tied_with = tied_with;
 	if (first == 0) {
 		if (!is_new)
 			trace_line(n->trace, TRACE_INFO,
 				   "the machine agrees with the others again");
 		return;
 	}
+	if (tied_with != 0)
+		snprintf(
+			advice, sizeof advice,
+			"a tie with member %" PRIu64
+			", so either may be wrong: restart both, one at a time",
+			tied_with);
 	snprintf(f->diverged_text, sizeof f->diverged_text,
-		 "the machine differs from entry %" PRIu64
-		 "%s on; restart this member to rebuild its state",
-		 first, is_exact ? "" : " or an earlier one");
+		 "the machine differs from entry %" PRIu64 "%s on; %s", first,
+		 is_exact ? "" : " or an earlier one", advice);
 	if (is_new)
 		save_mark_suspect(n);
 	if (is_new || is_exact)
@@ -237,6 +244,7 @@ evaluate_round(struct node *n)
 	struct feed *f = n->feed;
 	size_t same = 1, differ = 0, i;
 	rk_index first = 0;
+	rk_id other = 0;
 	bool is_exact = true;
 
 	for (i = 0; i < f->peer_count; i++) {
@@ -246,6 +254,7 @@ evaluate_round(struct node *n)
 		if (!r->has_replied || r->differs == 0)
 			continue;
 		differ++;
+		other = r->id;
 		is_exact = is_exact && r->differs <= r->same + 1;
 		if (first == 0 || r->differs < first)
 			first = r->differs;
@@ -258,8 +267,11 @@ evaluate_round(struct node *n)
 		first = 0;
 	if (differ != 0 && !is_exact)
 		f->round_ms = n->now_ms; /* Continue the bisection at once. */
-	if (f->diverged != first || (first != 0 && f->is_exact != is_exact))
-		set_diverged(n, first, is_exact);
+	if (differ != same)
+		other = 0;
+	if (f->diverged != first ||
+	    (first != 0 && (f->is_exact != is_exact || f->tied_with != other)))
+		set_diverged(n, first, is_exact, other);
 }
 
 /* ---- a leader whose machine is stuck ---- */

@@ -100,7 +100,8 @@ struct feed {
 	uint64_t round_ms; /* The next round. */
 	rk_index diverged; /* The first reply that diverges; 0: none. */
 	bool is_exact;     /* That index is exact, not an upper bound. */
-	char diverged_text[160];
+	rk_id tied_with;   /* Differs, and has as many on its side; 0: none. */
+	char diverged_text[192];
 	/* The entry that the machine has had to reach since `mark_ms`. */
 	rk_index mark;
 	uint64_t mark_ms;

@@ -265,3 +265,21 @@ kept() {
 	raft-status --wait=healthy
 	[ "$(raft-append one)" = one ]
 }
+
+@test "machine: two answers are a tie, and the status says so" {
+	local leader follower
+	eval "$(raft-cluster up -w -o "$STEADY" -- sh -c \
+		'while read -r line; do [ -e broken ] && echo wrong || echo "$line"; done')"
+	raft-append --print=none a
+	leader=$(leader_id)
+	follower=$((3 - leader))
+	touch "$RAFT_CLUSTER_DIR/$leader/program/broken"
+	[ "$(raft-append b)" = wrong ]
+	rm "$RAFT_CLUSTER_DIR/$leader/program/broken"
+	wait_for says "$follower" "a tie with member $leader, .* restart both"
+	raft-cluster restart "$follower"
+	wait_for says "$follower" 'a tie'
+	raft-cluster restart "$leader"
+	raft-status --wait=healthy
+	[ "$(raft-append c)" = c ]
+}
