@@ -360,6 +360,8 @@ status_object(struct node *n)
 	add_certificate(o, n);
 	add_head(o, n);
 	put(o, "voters", ids(&c->voters));
+	if (configuration_is_joint(c))
+		put(o, "old_voters", ids(&c->old));
 	put(o, "learners", ids(&c->learners));
 	add_addresses(o, n);
 	add_witness(o, n);

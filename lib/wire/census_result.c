@@ -295,6 +295,25 @@ explain_silence(struct census *s, struct rk_error *err)
 			       "RAFT_ENDPOINTS say where");
 }
 
+/* While the voters change, the new ones are still joining. But if the change is
+ * stuck, it is they who are needed. */
+static void
+show_old_voters(const struct query *source, struct rk_cluster_status *status)
+{
+	struct rk_member_status *m;
+
+	if (json_object_get(source->root, "old_voters") == NULL ||
+	    status->verdict == RK_NO_QUORUM)
+		return;
+	for (m = status->members; m < status->members + status->count; m++) {
+		const bool is_old =
+			status_lists(source->root, "old_voters", m->id);
+
+		m->joining |= m->voter && !is_old;
+		m->voter = is_old;
+	}
+}
+
 enum rk_code
 census_result(struct census *s, struct rk_cluster_status **out,
 	      struct rk_error *err)
@@ -311,6 +330,7 @@ census_result(struct census *s, struct rk_cluster_status **out,
 	fill_members(s, source, status);
 	add_foreign(s, status);
 	status_judge(status);
+	show_old_voters(source, status);
 	*out = status;
 	return RK_OK;
 }
@@ -328,7 +348,8 @@ census_check(const struct census *s, const struct rk_cluster_status *status,
 		up += status->members[i].voter && status->members[i].reachable;
 		has_leader |= status->members[i].leader != 0;
 	}
-	if (v->is_answered || !has_leader || 2 * up > voters || voters == 0)
+	if (status->verdict != RK_NO_QUORUM || v->is_answered || !has_leader ||
+	    2 * up > voters || voters == 0)
 		return RK_OK;
 	return error_set(err, RK_UNREACHABLE,
 			 "cannot tell whether there is a quorum: only %zu of "

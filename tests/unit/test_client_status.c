@@ -359,6 +359,24 @@ value_is_had_of_members_that_say_it(void **state)
 	stop(&k, c);
 }
 
+static void
+new_voter_is_joining_until_the_joint_phase_is_over(void **state)
+{
+	struct rk_cluster_status *s;
+	struct rk_error err;
+	struct cluster k;
+	struct rk_client *c = start(&k, 3);
+
+	(void)state;
+	k.members[0].fullness = "\"old_voters\":[1,2],";
+	assert_int_equal(rk_client_status(c, &s, &err), RK_OK);
+	assert_true(s->members[1].voter);
+	assert_false(s->members[2].voter);
+	assert_true(s->members[2].joining);
+	rk_cluster_status_free(s);
+	stop(&k, c);
+}
+
 static enum rk_code
 append(struct rk_client *c, struct rk_error *err)
 {
@@ -741,6 +759,8 @@ main(void)
 		cmocka_unit_test(no_quorum_when_a_majority_does_not_follow),
 		cmocka_unit_test(value_is_had_of_members_that_say_it),
 		cmocka_unit_test(full_disks_are_named_where_nobody_leads),
+		cmocka_unit_test(
+			new_voter_is_joining_until_the_joint_phase_is_over),
 		cmocka_unit_test(append_turns_to_the_leader),
 		cmocka_unit_test(new_leader_is_named_while_the_old_one_hangs),
 		cmocka_unit_test(another_cluster_is_passed_over),
