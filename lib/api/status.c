@@ -7,6 +7,7 @@
 #include "api/signing.h"
 #include "api/status.h"
 #include "base/clock.h"
+#include "base/error.h"
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -25,6 +26,7 @@
 #include "snapshots/transfers.h"
 #include "wire/codec_status.h"
 #include "wire/copies.h"
+#include "wire/problem.h"
 
 /* Time limit for the status of another member. */
 #define ASK_MS 1000
@@ -414,10 +416,6 @@ struct survey {
 	struct inbound_request *request;
 	json_t *members; /* One object for each member. */
 	size_t waiting;
-	size_t voters;
-	size_t voters_up;
-	size_t unhealthy; /* Members that are up but report a problem. */
-	bool has_witness;
 };
 
 /* The request to one member. */
@@ -425,15 +423,6 @@ struct survey_call {
 	struct survey *survey;
 	json_t *member; /* In survey->members. */
 };
-
-static const char *
-verdict(const struct survey *s)
-{
-	if (s->voters_up <= s->voters / 2)
-		return "no-quorum";
-	return s->voters_up == s->voters && s->unhealthy == 0 ? "healthy"
-							      : "degraded";
-}
 
 /* Fill `m` from one of the survey's objects. The caller frees m->json. */
 static void
@@ -453,10 +442,9 @@ decode_member(const json_t *member, struct rk_member_status *m)
 	m->json = (char *)text.data;
 }
 
-/* With a witness it is not enough to count the members that are up: judge the
- * cluster as raft-status does. */
+/* Judge the cluster as raft-status does. */
 static void
-put_witness_verdict(json_t *o, const json_t *members)
+put_verdict(json_t *o, const json_t *members)
 {
 	struct rk_cluster_status *s = mem_alloc(1, sizeof *s);
 	const json_t *member, *leader = NULL;
@@ -493,10 +481,7 @@ finish(struct survey *s)
 	put_text(o, "cluster", n->self.cluster);
 	put_known(o, "leader", core_leader(n->core), core_leader(n->core));
 	put(o, "term", number(core_term(n->core)));
-	if (s->has_witness)
-		put_witness_verdict(o, s->members);
-	else
-		put_text(o, "verdict", verdict(s));
+	put_verdict(o, s->members);
 	put(o, "members", s->members);
 	reply_json(n, s->request, o);
 	mem_free(s);
@@ -507,14 +492,9 @@ finish(struct survey *s)
 static void
 note_member(struct survey *s, json_t *member, json_t *status, const char *why)
 {
-	bool voter = json_is_true(json_object_get(member, "voter"));
-
 	put(member, "reachable", json_boolean(status != NULL));
 	put_text(member, "error", why);
 	put(member, "status", status != NULL ? status : json_null());
-	s->voters += voter;
-	s->voters_up += voter && status != NULL;
-	s->unhealthy += json_is_string(json_object_get(status, "error"));
 	s->waiting--;
 }
 
@@ -532,6 +512,18 @@ on_answer(void *user, struct outbound_call *call,
 	if (reply->outcome == OUTBOUND_OK &&
 	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
 		why = "its reply is not a status";
+	/* A refusal is JSON too, and another cluster may have the address. */
+	if (status != NULL &&
+	    strcmp(status_cluster(status), s->node->self.cluster) != 0) {
+		if (reply->status != 200)
+			problem_decode(reply->status, reply->body, &err, NULL);
+		else
+			error_set(&err, RK_DENIED, "belongs to cluster %.40s",
+				  status_cluster(status));
+		why = err.text;
+		json_decref(status);
+		status = NULL;
+	}
 	note_member(s, q->member, status, status != NULL ? NULL : why);
 	mem_free(q);
 	if (s->waiting == 0)
@@ -557,10 +549,8 @@ ask(struct survey *s, rk_id id, bool voter)
 	put(member, "id", number(id));
 	put_text(member, "address", request.url);
 	put(member, "voter", json_boolean(voter));
-	if (node_is_witness(n, id)) {
+	if (node_is_witness(n, id))
 		put(member, "witness", json_true());
-		s->has_witness = true;
-	}
 	json_array_append_new(s->members, member);
 	if (id == n->self.id) {
 		note_member(s, member, status_object(n), NULL);

@@ -99,3 +99,18 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	grep -x 'quorum 1 of 1, 1 up' list
 	grep '1 of 1 members up' plugin
 }
+
+@test "GET /v1/cluster: another cluster at a member's address is not that member" {
+	local id url
+	cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	id=$(follower_id)
+	url=$(raft-status --leader)
+	wait_for reply_holds "$url/v1/cluster" '.verdict == "healthy"'
+	raft-cluster kill "$id"
+	raft-node serve -D other --id=9 -l "$(url_of "$id" | cut -d / -f 3)" --new-cluster \
+		2>trace 3>&- &
+	members=($!)
+	wait_for reply_holds "$url/v1/cluster" '.verdict == "degraded" and
+		any(.members[].error; . != null and startswith("belongs to cluster"))'
+}
