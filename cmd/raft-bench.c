@@ -9,8 +9,6 @@
 
 /* ---- finding the members to load ---- */
 
-#define LEADER_PAUSE_MS 50
-
 /* A status request that failed after this time was not refused: the
  * members are slow, and are asked again. */
 #define SILENT_MS 900
@@ -150,34 +148,37 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 	return rc;
 }
 
+static bool
+ends_waiting(void *user, const struct rk_cluster_status *s)
+{
+	const struct bench *b = user;
+
+	return s->leader != 0 || b->signals.count > 0;
+}
+
 /* Make the load for the cluster's members. Waits for a leader, at most until
  * the timeout. */
 static enum rk_code
 find_members(struct bench *b, struct rk_client *client, struct rk_error *err)
 {
-	uint64_t end_ms = cmd_now_ms() + b->cmd.client.timeout_ms;
 	struct rk_cluster_status *s;
-	uint64_t asked_ms;
-	bool may_retry;
-	enum rk_code rc;
+	uint64_t asked_ms = cmd_now_ms();
+	enum rk_code rc = rk_client_status(client, &s, err);
 
-	for (;;) {
-		asked_ms = cmd_now_ms();
-		rc = rk_client_status(client, &s, err);
-		if (!rc) {
-			snprintf(b->cluster, sizeof b->cluster, "%s",
-				 s->cluster);
-			rc = make_loads(b, s, err);
-			rk_cluster_status_free(s);
-		}
-		may_retry = rc == RK_NO_LEADER ||
-			    (rc == RK_UNREACHABLE &&
-			     cmd_now_ms() >= asked_ms + SILENT_MS);
-		if (!may_retry || b->signals.count > 0 ||
-		    (b->cmd.client.timeout_ms > 0 && cmd_now_ms() >= end_ms))
-			return rc;
-		cmd_nap(LEADER_PAUSE_MS);
+	if (!rc && s->leader == 0) {
+		rk_cluster_status_free(s);
+		rc = RK_NO_LEADER;
 	}
+	if (rc == RK_NO_LEADER ||
+	    (rc == RK_UNREACHABLE &&
+	     (b->cmd.has_timeout || cmd_now_ms() >= asked_ms + SILENT_MS)))
+		rc = rk_client_status_wait(client, ends_waiting, b, &s, err);
+	if (rc)
+		return rc;
+	snprintf(b->cluster, sizeof b->cluster, "%s", s->cluster);
+	rc = make_loads(b, s, err);
+	rk_cluster_status_free(s);
+	return rc;
 }
 
 /* ---- the command line ---- */

@@ -109,14 +109,15 @@ static const struct cmd_spec skip_spec = {
 /* A program that has processed the entry would have to start over without it.
  * So an entry is skipped only if no program could process it. */
 static enum rk_code
-check_has_failed(struct rk_client *client, rk_index index, struct rk_error *err)
+check_has_failed(const struct cmd *c, struct rk_client *client, rk_index index,
+		 struct rk_error *err)
 {
 	struct rk_cluster_status *status;
 	enum rk_code rc = RK_OK;
 	bool has_failed = false;
 	size_t i;
 
-	if (rk_client_status(client, &status, err))
+	if (cmd_status(c, client, &status, err))
 		return err->code;
 	for (i = 0; i < status->count && !rc; i++) {
 		const struct rk_member_status *m = &status->members[i];
@@ -178,7 +179,7 @@ skip_main(int argc, char **argv)
 	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
 	cmd_configure(&cmd);
 	client = cmd_client(&cmd);
-	rc = check_has_failed(client, index, &err);
+	rc = check_has_failed(&cmd, client, index, &err);
 	if (!rc)
 		rc = skip(client, index, &err);
 	rk_client_close(client);

@@ -87,16 +87,22 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	local waiters=()
 	cluster_start 1
 	raft-cluster kill all
-	raft-member -t 1h list >list 3>&- &
+	raft-member -t 1h list >rows 3>&- &
 	waiters+=($!)
 	raft-status -t 1h --plugin >plugin 3>&- &
+	waiters+=($!)
+	raft-bench -t 1h -N 1 >bench 3>&- &
+	waiters+=($!)
+	raft-node skip -t 1h 1 2>said 3>&- &
 	waiters+=($!)
 	run -4 raft-status -t 500ms
 	kill -0 "${waiters[@]}"
 	raft-cluster restart all
 	wait "${waiters[0]}"
 	wait "${waiters[1]}" || true # It may not lead yet.
-	grep -x 'quorum 1 of 1, 1 up' list
+	wait "${waiters[2]}"
+	wait "${waiters[3]}" || [ $? -eq 3 ]
+	grep -x 'quorum 1 of 1, 1 up' rows
 	grep '1 of 1 members up' plugin
 }
 
