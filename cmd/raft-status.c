@@ -200,6 +200,30 @@ clear_screen(const struct status *st)
 		printf("\033[H\033[J");
 }
 
+/* Local users have sockets, and other clients need credentials; unless a member
+ * lacks --require-tls. */
+static void
+note_open_member(const struct cmd *c, const struct rk_cluster_status *s)
+{
+	const char *endpoints = c->client.endpoints;
+	const struct rk_member_status *m;
+	char until[32];
+
+	if (cmd_is_encrypted(&c->tls) ||
+	    (endpoints != NULL && strstr(endpoints, "unix:") != NULL))
+		return;
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (!m->indirect && rk_member_value(m, "certificate_until",
+						    until, sizeof until))
+			cmd_note(c,
+				 "member %" PRIu64
+				 " has answered without a certificate or "
+				 "token: without require-tls, every user of "
+				 "its host is an admin",
+				 m->id);
+	}
+}
+
 static int
 show_members(struct status *st)
 {
@@ -211,6 +235,8 @@ show_members(struct status *st)
 	if (cmd_status(&st->cmd, st->client, &s, &err))
 		return cmd_fail(&st->cmd, &err);
 	clear_screen(st);
+	if (!st->cmd.json && isatty(STDOUT_FILENO))
+		note_open_member(&st->cmd, s);
 	if (width > 0 && width < WIDE_COLUMNS && !st->cmd.json &&
 	    !st->cmd.verbose)
 		status_print_brief(&st->cmd, s);

@@ -120,3 +120,26 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	wait_for reply_holds "$url/v1/cluster" '.verdict == "degraded" and
 		any(.members[].error; . != null and startswith("belongs to cluster"))'
 }
+
+@test "raft-status: members that want a certificate are up; one that does not is named" {
+	local id list='' more=()
+	raft-cert new -q tls 127.0.0.1
+	for id in 1 2 3; do
+		list+=${list:+,}$id=127.0.0.1:$(free_port)
+	done
+	for id in 1 2 3; do
+		raft-cert member tls "$id" 127.0.0.1 >/dev/null
+		raft-node serve -D "d$id" --id="$id" --members="$list" --tls="tls/member-$id" \
+			-l "$(cut -d , -f "$id" <<<"$list" | cut -d = -f 2)" "${more[@]}" \
+			2>"trace$id" 3>&- &
+		members[id]=$!
+		more=(--require-tls)
+	done
+	list=${list%%,*}
+	export RAFT_ENDPOINTS=${list#*=}
+	raft-status --wait=healthy
+	wait_for gives 0 '^RAFT OK - healthy: .*from here: 2, 3$' raft-status --plugin
+	wait_for gives 0 'member 1 has answered without a certificate' \
+		script -qec raft-status /dev/null </dev/null
+	[ "$(grep -c 'without a certificate' out)" -eq 1 ]
+}
