@@ -4,12 +4,9 @@
 
 #include "archive.h"
 
-enum known { KNOWN_UNSEEN_MEMBERS, KNOWN_CUT_REPLY, KNOWN_REFERRAL };
+enum known { KNOWN_CUT_REPLY, KNOWN_REFERRAL };
 
 static const char *const behaviours[] = {
-	[KNOWN_UNSEEN_MEMBERS] =
-		"behind nginx, raft-status counts the members as down, as it "
-		"cannot reach their own addresses",
 	[KNOWN_CUT_REPLY] = "behind nginx, a read that a member breaks off "
 			    "counts as complete",
 	[KNOWN_REFERRAL] = "behind nginx, a save that a witness refers to a "
@@ -21,13 +18,6 @@ applies(const struct cluster *c, enum known which)
 {
 	cluster_note(c, "known fault: %s", behaviours[which]);
 	return true;
-}
-
-bool
-known_of_status(const struct cluster *c, int status)
-{
-	return c->has_nginx && (status == 1 || status == RK_NO_LEADER) &&
-	       applies(c, KNOWN_UNSEEN_MEMBERS);
 }
 
 bool

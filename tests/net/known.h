@@ -7,10 +7,6 @@
 #include "cluster.h"
 #include "history.h"
 
-/* Whether one of them explains this exit status of raft-status in a cluster
- * that is well. */
-bool known_of_status(const struct cluster *c, int status);
-
 /* Whether programs must do without the endpoint of this member. */
 bool known_of_endpoint(const struct cluster *c, rk_id id);
 

@@ -7,7 +7,6 @@
 #include <sys/wait.h>
 
 #include "base/clock.h"
-#include "known.h"
 
 #define PAUSE_US    400000
 #define PATIENCE_MS 30000
@@ -139,7 +138,7 @@ verdicts_end(struct verdicts *v, struct cluster *c, bool is_well)
 	do {
 		ask(v, c);
 		status = collect(v, c, 0);
-		if (status == 0 || known_of_status(c, status))
+		if (status == 0)
 			return;
 	} while (!cluster_is_late(begun_ms, PATIENCE_MS));
 	cluster_fail(c, "verdict: exit %d, although the cluster is well",
