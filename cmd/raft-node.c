@@ -109,14 +109,15 @@ static const struct cmd_spec skip_spec = {
 /* A program that has processed the entry would have to start over without it.
  * So an entry is skipped only if no program could process it. */
 static enum rk_code
-check_has_failed(struct rk_client *client, rk_index index, struct rk_error *err)
+check_has_failed(const struct cmd *c, struct rk_client *client, rk_index index,
+		 struct rk_error *err)
 {
 	struct rk_cluster_status *status;
 	enum rk_code rc = RK_OK;
 	bool has_failed = false;
 	size_t i;
 
-	if (rk_client_status(client, &status, err))
+	if (cmd_status(c, client, &status, err))
 		return err->code;
 	for (i = 0; i < status->count && !rc; i++) {
 		const struct rk_member_status *m = &status->members[i];
@@ -178,7 +179,7 @@ skip_main(int argc, char **argv)
 	index = cmd_number(&cmd, "INDEX", argv[optind], 1, CMD_NUMBER_MAX);
 	cmd_configure(&cmd);
 	client = cmd_client(&cmd);
-	rc = check_has_failed(client, index, &err);
+	rc = check_has_failed(&cmd, client, index, &err);
 	if (!rc)
 		rc = skip(client, index, &err);
 	rk_client_close(client);
@@ -237,11 +238,12 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 		if (status->members[i].id == id)
 			m = &status->members[i];
 		has_leader |= status->members[i].id == status->leader &&
-			      status->members[i].reachable;
+			      status->members[i].reachable &&
+			      !status->members[i].indirect;
 	}
 	if (m == NULL)
 		rc = cmd_error(err, RK_ABSENT, NULL, "no member %" PRIu64, id);
-	else if (m->reachable)
+	else if (m->reachable && !m->indirect)
 		rc = cmd_error(err, RK_REJECTED, "stop it first",
 			       "--replace: member %" PRIu64 " is up, at %s", id,
 			       m->address);
@@ -252,6 +254,8 @@ poll_member(struct rk_client *client, rk_id id, struct watch *w,
 			       "--replace: the leader does not answer here, so "
 			       "whether member %" PRIu64 " is up is not known",
 			       id);
+	else if (m->indirect)
+		w->was_heard = true;
 	else if (m->has_stream && m->stream.contact_ms_ago != UINT64_MAX)
 		w->was_heard = m->stream.contact_ms_ago < SILENT_MS;
 	else /* A new leader has had no reply yet. */
@@ -669,6 +673,21 @@ print_config(struct config *c)
 		print_setting(s.name, s.value, s.origin);
 }
 
+static bool
+is_witness(const struct config *c)
+{
+	struct rk_setting s;
+	size_t i;
+
+	for (i = 0; rk_settings_get(c->settings, i, &s); i++) {
+		if (strcmp(s.name, "witness") == 0)
+			break;
+	}
+	return strcasecmp(s.value, "yes") == 0 ||
+	       strcasecmp(s.value, "true") == 0 ||
+	       strcasecmp(s.value, "on") == 0 || strcmp(s.value, "1") == 0;
+}
+
 static int
 serve(struct config *c, struct rk_program program)
 {
@@ -759,6 +778,10 @@ main(int argc, char **argv)
 	} else if (strcmp(command->name, "skip") == 0) {
 		cmd_usage(&c.cmd, "skip must be the first argument");
 	} else {
+		/* A witness may share the options of the data members. */
+		if (command == commands && argv[optind] == NULL &&
+		    is_witness(&c))
+			c.program = (struct program_options){.reply = NULL};
 		program = program_parse(&c.cmd, &c.program, argv + optind);
 		status = command == commands ? serve(&c, program)
 					     : check_run(&c.cmd, &program);

@@ -262,18 +262,13 @@ cmd_print_cut(FILE *to, const char *text, size_t width)
 void
 cmd_print_word(const char *option, const char *value)
 {
-	static const char plain[] = "abcdefghijklmnopqrstuvwxyz0123456789"
-				    "ABCDEFGHIJKLMNOPQRSTUVWXYZ%+,-./:=@_";
-	bool is_plain = value[0] != '\0' && value[strspn(value, plain)] == '\0';
+	const size_t size = 4 * strlen(value) + sizeof "...";
+	char *word = malloc(size);
 
-	printf(" %s%s", option, is_plain ? "" : "'");
-	for (; *value != '\0'; value++) {
-		if (*value == '\'')
-			fputs("'\\''", stdout);
-		else
-			putchar(*value);
-	}
-	fputs(is_plain ? "" : "'", stdout);
+	if (word == NULL)
+		abort();
+	printf(" %s%s", option, rk_shell_word(value, word, size));
+	free(word);
 }
 
 void
@@ -311,6 +306,23 @@ print_problem(const struct rk_error *err, const char *outcome)
 	fprintf(stderr, "}\n");
 }
 
+/* Whether the hint has a command that talks to the cluster. */
+static bool
+suggests_client(const char *hint)
+{
+	static const char *const commands[] = {"raft-status",  "raft-member ",
+					       "raft-each --", "raft-once --",
+					       "raft-forget ", "raft-node skip",
+					       "raft-bench "};
+	size_t i;
+
+	for (i = 0; i < sizeof commands / sizeof *commands; i++) {
+		if (strstr(hint, commands[i]) != NULL)
+			return true;
+	}
+	return false;
+}
+
 static void
 print_error(const struct cmd *c, const struct rk_error *err,
 	    const char *outcome)
@@ -322,6 +334,10 @@ print_error(const struct cmd *c, const struct rk_error *err,
 	print_message(c->spec->name, ": ", err->text);
 	if (err->hint[0] != '\0')
 		print_message("", "  ", err->hint);
+	/* Without them it would go to another cluster, or in clear text. */
+	if (suggests_client(err->hint) && cmd_given_options()[0] != '\0')
+		print_message("", "  give that command the same options:",
+			      cmd_given_options());
 }
 
 int
