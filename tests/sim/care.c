@@ -131,6 +131,8 @@ newest_compacted(void)
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		if (base < h->kept.base)
 			base = h->kept.base;
+		if (base < h->compacted)
+			base = h->compacted;
 		if (base < h->dropped)
 			base = h->dropped;
 	}

@@ -226,6 +226,8 @@ checks_host(struct host *h)
 		check_erased(c, h);
 		check_table(c, h);
 	}
+	if (!h->is_witness)
+		h->compacted = s.first - 1;
 	h->seen_term = s.hard_state.term;
 	h->seen_commit = s.commit;
 	h->seen_applied = applied;

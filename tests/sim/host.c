@@ -585,7 +585,7 @@ host_renew(struct host *h)
 	h->is_damaged = h->is_short = h->has_holes = false;
 	h->is_writing = false;
 	h->kept = h->proven = (struct kept){0};
-	h->confirmed = h->dropped = h->intact = 0;
+	h->confirmed = h->dropped = h->compacted = h->intact = 0;
 	h->need.index = 0;
 	host_start(h);
 }

@@ -56,7 +56,8 @@ enum care {
 struct host {
 	rk_id id;
 	bool is_witness;
-	rk_index dropped; /* The log of a witness begins after this. */
+	rk_index dropped;   /* The log of a witness begins after this. */
+	rk_index compacted; /* The same for a data member. */
 	struct platter *disk;
 	struct node *node;      /* NULL: it does not run. */
 	struct node *repairing; /* It has no core yet, and asks the others. */
