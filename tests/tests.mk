@@ -60,6 +60,7 @@ WRAP_test_state_file = $(WRAP_test_store_fault)
 WRAP_test_start_fault = $(WRAP_test_store_fault)
 WRAP_test_snapshot_fault = $(WRAP_test_store_fault)
 WRAP_test_snapshot_kept = $(WRAP_test_store_fault)
+WRAP_test_log_salvage = -Wl,--wrap=file_read_lenient
 WRAP_test_resume = -Wl,--wrap=file_sync
 
 # And this one of the system calls below it.

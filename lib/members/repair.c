@@ -340,8 +340,13 @@ note_member(const struct node *n, const struct log_salvaged *s,
 
 	if (m->witness && v->witnesses.count < LIMIT_MEMBERS)
 		id_set_add(&v->witnesses, m->id);
-	if (!find_end(n, m, &end))
+	if (!find_end(n, m, &end)) {
+		/* A missing entry may have made it a voter. */
+		if (s->missing_to != 0 && m->voter && m->id != n->self.id &&
+		    v->silent.count < LIMIT_MEMBERS)
+			id_set_add(&v->silent, m->id);
 		return;
+	}
 	if (is_leader(s, m))
 		v->leader = newer(v->leader, end);
 	if (end.index > s->whole.index && v->had.count < LIMIT_MEMBERS)
@@ -424,6 +429,21 @@ gives_up(const struct node *n, const struct log_salvaged *s,
 				 awaits_only_copy(v));
 }
 
+/* Whether the missing entries were never committed: that takes another voter,
+ * and none has more than is whole here. The damage may not even hide an entry.
+ * Of two voters, the other one could never lead and settle that. */
+static bool
+lacks_only_uncommitted(const struct node *n, const struct log_salvaged *s,
+		       const struct survey *v)
+{
+	const struct configuration *c = &n->repair->configuration;
+
+	return !s->lacks_committed && s->seen <= s->whole.index &&
+	       c->voters.count > 1 && c->old.count == 0 &&
+	       v->silent.count == 0 && v->impaired == 0 &&
+	       vote_may_grant(v->newest, s->whole);
+}
+
 /* Whether the member knows up to which entry it owes, and a member runs that
  * has had these entries. */
 static bool
@@ -434,6 +454,10 @@ find_debt(const struct node *n, const struct log_salvaged *s,
 	if (has_leader(s, v)) {
 		if (s->ending != LOG_ENDING_KNOWN)
 			*owed = v->leader;
+		return true;
+	}
+	if (lacks_only_uncommitted(n, s, v)) {
+		*owed = s->whole;
 		return true;
 	}
 	if (s->ending != LOG_ENDING_KNOWN)
@@ -684,7 +708,6 @@ repair_tick(struct node *n)
 	if (s.missing_to != 0 && !has_diverged(n) &&
 	    repair_fetch_lines(n, s.whole.index + 1))
 		return false;
-	if (is_alone(n))
-		find_members(n); /* The fetched entries may name more voters. */
+	find_members(n); /* The fetched entries may name other voters. */
 	return end_round(n, &s);
 }

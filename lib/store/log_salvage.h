@@ -42,6 +42,8 @@ struct log_salvaged {
 	/* Log or history may have whole entries up to here. This is unverified,
 	 * and may be too high. */
 	rk_index seen;
+	/* Some record says that the first missing entry is committed. */
+	bool lacks_committed;
 	bool is_unreadable; /* The disk could not read some of the log. */
 };
 

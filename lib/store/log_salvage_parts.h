@@ -41,6 +41,7 @@ struct log_salvage {
 	struct log_end last;
 	struct log_end had;
 	rk_index commit;
+	rk_index commit_behind; /* By the records behind a lost end. */
 	/* The last committed entry that may have replaced one of the lost end.
 	 * Lines after it count only if they follow it in the same offer. */
 	rk_index replacing;

@@ -408,20 +408,26 @@ lacks_newest_file(const struct log_salvage *s)
 	return count == 0;
 }
 
-/* Whether the disk cannot read the place where the log would continue. */
+/* Whether a read error hides how the log continues. The error may have passed:
+ * then a second read finds a record that the scan has missed. */
 static bool
 is_end_unreadable(const struct scan *c)
 {
-	uint8_t data[RECORD_HEAD_BYTES];
+	const struct log_salvage *s = c->s;
+	struct segment_reader again;
 	struct rk_error ignored;
-	bool is_unreadable;
-	size_t got;
+	bool is_hidden, valid;
+	struct record r;
 
-	return c->s->reader.is_unreadable &&
-	       (c->pending_count > 0 ||
-		file_read_lenient(c->s->reader.fd, data, sizeof data,
-				  c->next_at, &got, &is_unreadable, &ignored) ||
-		is_unreadable);
+	if (!s->reader.is_unreadable || c->pending_count > 0)
+		return s->reader.is_unreadable;
+	segment_reader_init(&again, s->reader.fd, 0);
+	is_hidden = segment_reader_record(&again, c->next_at,
+					  s->files.files[s->reading].seed, &r,
+					  &valid, &ignored) ||
+		    again.is_unreadable || (valid && !is_stale(c, &r));
+	segment_reader_close(&again);
+	return is_hidden;
 }
 
 /* Find out where the log ended, after all records were read. */
@@ -462,6 +468,7 @@ find_end(struct scan *c, struct rk_error *err)
 		s->ending = LOG_ENDING_LOST;
 
 	s->had = s->last;
+	s->commit_behind = c->gap_commit;
 	if (s->ending != LOG_ENDING_LOST)
 		return RK_OK;
 	s->has_vote = false;

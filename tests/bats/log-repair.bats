@@ -4,6 +4,7 @@
 # say what is missing. tests/damage has many more cases.
 
 load helpers
+load members
 load repair
 
 @test "log repair: a member alone starts after any bad sector of its log" {
@@ -95,6 +96,38 @@ load repair
 	run_in_vain 5 raft-append -t 1s more
 	raft-cluster restart 3
 	all_are_whole
+}
+
+@test "log repair: one of two voters gives up an entry that the other never had" {
+	cluster_start 2 "$STEADY"
+	fill
+	lead_by 1
+	raft-cluster kill 2
+	raft-append -e "$(url_of 1)" 'never acknowledged' 3>&- &
+	wait_for grep -qa 'never acknowledged' "$RAFT_CLUSTER_DIR"/1/log/*.seg
+	kill -9 "$!"
+	raft-cluster down
+	spoil_log 1 'never acknowledged'
+	echo --heartbeat-interval=50ms >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart all
+	all_are_whole
+}
+
+@test "log repair: a member waits for a voter that only its lost entries named" {
+	cluster_start 2
+	join 3
+	wait_for voters_are_committed 3
+	wait_for applied_by 1 "$(raft-append first)"
+	raft-cluster kill 1
+	wait_for raft-append -e "$(url_of 2)" --session=once 'not at member 1'
+	end KILL 3
+	raft-cluster kill 2
+	rm "$RAFT_CLUSTER_DIR"/2/log/*.seg "$RAFT_CLUSTER_DIR/2/machine/history.ndjson"
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for says 2 'waiting for member 3'
+	join 3
+	raft-dump --raw | grep -x 'not at member 1'
 }
 
 @test "log repair: the newest write survives its damage on two disks" {

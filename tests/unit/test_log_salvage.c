@@ -35,6 +35,32 @@ struct life {
 	struct log_salvage *salvage;
 };
 
+/* The next read that reaches this byte of a segment fails from there on. */
+static uint64_t unreadable_once = UINT64_MAX;
+
+enum rk_code __real_file_read_lenient(int fd, void *data, size_t len,
+				      uint64_t offset, size_t *got,
+				      bool *is_damaged, struct rk_error *err);
+enum rk_code __wrap_file_read_lenient(int fd, void *data, size_t len,
+				      uint64_t offset, size_t *got,
+				      bool *is_damaged, struct rk_error *err);
+
+enum rk_code
+__wrap_file_read_lenient(int fd, void *data, size_t len, uint64_t offset,
+			 size_t *got, bool *is_damaged, struct rk_error *err)
+{
+	const enum rk_code rc = __real_file_read_lenient(fd, data, len, offset,
+							 got, is_damaged, err);
+	const size_t skip = (size_t)(unreadable_once - offset);
+
+	if (rc || offset > unreadable_once || offset + *got <= unreadable_once)
+		return rc;
+	memset((char *)data + skip, 0, *got - skip);
+	*is_damaged = true;
+	unreadable_once = UINT64_MAX;
+	return rc;
+}
+
 static int
 setup(void **state)
 {
@@ -500,6 +526,27 @@ segment_of_a_newer_format_is_refused(void **state)
 }
 
 static void
+read_error_that_passes_is_no_torn_write(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 30);
+	at = l->f.log->at;
+	write_some(l, 3);
+	store_crash(&l->f);
+	assert_true(at > PAGE); /* Behind all that DIR/log.begun has. */
+	unreadable_once = at;
+	s = salvage(l);
+	assert_true(s.is_unreadable);
+	assert_int_equal(s.whole.index, 30);
+	assert_int_equal(s.ending, LOG_ENDING_LOST);
+	assert_true(s.seen > 33);
+}
+
+static void
 last_write_is_lost_only_if_it_was_proven(void **state)
 {
 	struct life *l = *state;
@@ -682,6 +729,7 @@ main(void)
 		TEST(end_is_known_only_while_a_sole_voter_is_idle),
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
 		TEST(segment_of_a_newer_format_is_refused),
+		TEST(read_error_that_passes_is_no_torn_write),
 		TEST(last_write_is_lost_only_if_it_was_proven),
 		TEST(repair_that_a_crash_ended_is_done_again),
 		TEST(random_damage_is_repaired_with_the_right_entries),
