@@ -182,3 +182,20 @@ tls_session_verify(const struct tls_session *s, const struct trust *trust,
 		gnutls_x509_crt_deinit(crts[n]);
 	return ok;
 }
+
+uint64_t
+tls_session_valid_until_s(const struct tls_session *s)
+{
+	unsigned count = 0;
+	const gnutls_datum_t *chain =
+		gnutls_certificate_get_peers(s->gnutls, &count);
+	gnutls_x509_crt_t crt = NULL;
+	time_t until = 0;
+
+	if (chain != NULL && count > 0 &&
+	    cert_import((struct slice){chain->data, chain->size},
+			GNUTLS_X509_FMT_DER, &crt) >= 0)
+		until = gnutls_x509_crt_get_expiration_time(crt);
+	gnutls_x509_crt_deinit(crt);
+	return until > 0 ? (uint64_t)until : 0;
+}

@@ -41,4 +41,8 @@ void tls_session_end(struct tls_session *s, struct bytes *out);
 bool tls_session_verify(const struct tls_session *s, const struct trust *trust,
 			struct who *who, char why[TLS_WHY_BYTES]);
 
+/* The last second in which the client's certificate is valid, as Unix time; 0:
+ * it has none. */
+uint64_t tls_session_valid_until_s(const struct tls_session *s);
+
 #endif /* TLS_TLS_SESSION_H */
