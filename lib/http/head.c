@@ -6,8 +6,6 @@
 #include <string.h>
 #include <strings.h>
 
-#define SCHEME "http://"
-
 /* ---- bytes ---- */
 
 static struct slice
@@ -206,10 +204,20 @@ is_foreign(struct slice in)
 	return len == 0 || in.data[len] != ' ';
 }
 
+/* Refuse a head that is too large, and blame its larger part. */
+static enum head_result
+refuse_size(const struct head *h, struct head_fault *fault)
+{
+	if (h->target.len > LIMIT_HTTP_HEAD_BYTES / 2)
+		return refuse(fault, PROBLEM_TARGET_TOO_LONG,
+			      "the request line is too long");
+	return refuse(fault, PROBLEM_HEAD_TOO_LARGE,
+		      "the headers are too long");
+}
+
 enum head_result
 head_read(struct slice in, struct head *h, struct head_fault *fault)
 {
-	static const char too_large[] = "too many headers, or too long ones";
 	const bool is_full = in.len >= HEAD_BYTES;
 	struct line_of_head first, line;
 	struct slice rest, value;
@@ -226,9 +234,7 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 		return HEAD_BAD;
 	for (h->field_count = 0;; h->field_count++) {
 		if (!take_line(&rest, rest.len, &line))
-			return is_full ? refuse(fault, PROBLEM_HEAD_TOO_LARGE,
-						too_large)
-				       : HEAD_SHORT;
+			return is_full ? refuse_size(h, fault) : HEAD_SHORT;
 		/* A person who types a request ends all lines with LF. */
 		if (line.is_bare != first.is_bare)
 			return refuse(fault, PROBLEM_BAD_REQUEST,
@@ -237,7 +243,8 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 		if (line.text.len == 0)
 			break;
 		if (h->field_count == HEAD_FIELDS)
-			return refuse(fault, PROBLEM_HEAD_TOO_LARGE, too_large);
+			return refuse(fault, PROBLEM_HEAD_TOO_LARGE,
+				      "too many headers");
 		why = read_field(line.text, &h->fields[h->field_count]);
 		if (why != NULL)
 			return refuse(fault, PROBLEM_BAD_REQUEST, why);
@@ -245,7 +252,7 @@ head_read(struct slice in, struct head *h, struct head_fault *fault)
 	h->len = in.len - rest.len;
 	if (h->len > LIMIT_HTTP_HEAD_BYTES &&
 	    head_find(h, "Raft-Forwarded", &value) == 0)
-		return refuse(fault, PROBLEM_HEAD_TOO_LARGE, too_large);
+		return refuse_size(h, fault);
 	return HEAD_WHOLE;
 }
 
@@ -288,10 +295,13 @@ head_lists(const struct head *h, const char *name, const char *word)
 struct slice
 head_split_target(struct slice target, struct slice *host)
 {
+	const struct slice scheme = before(target, index_of(target, '/') + 2);
+
 	*host = (struct slice){NULL, 0};
-	if (!head_word_is(before(target, strlen(SCHEME)), SCHEME))
+	if (!head_word_is(scheme, "http://") &&
+	    !head_word_is(scheme, "https://"))
 		return target;
-	target = after(target, strlen(SCHEME));
+	target = after(target, scheme.len);
 	*host = before(target, index_of(target, '/'));
 	*host = before(*host, index_of(*host, '?'));
 	return after(target, host->len);
@@ -351,6 +361,8 @@ body_init(struct body *b, const struct head *h)
 		return "Transfer-Encoding is not chunked";
 	if (encodings > 0 && h->is_old)
 		return "Transfer-Encoding in HTTP/1.0";
+	while (length.len > 1 && length.data[0] == '0')
+		length = after(length, 1);
 	if (lengths > 0 && !bytes_parse_u64((const char *)length.data,
 					    length.len, LIMIT_NUMBER, &b->left))
 		return "Content-Length is not a number";

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/clock.h"
 #include "base/hash.h"
 #include "base/mem.h"
 #include "http/inbound_parts.h"
@@ -45,14 +46,32 @@ access_identify(struct link *l)
 	return l->own_who;
 }
 
+/* Have the certificate verified again when it expires, unless all are verified
+ * again well before that. It is still valid during its last second. */
+static void
+note_expiry(struct link *l)
+{
+	const uint64_t until_s = tls_session_valid_until_s(l->conn.tls);
+	const uint64_t end_ms = 1000 * (until_s + 1), wall_ms = clock_wall_ms();
+
+	if (until_s == 0 || end_ms > wall_ms + 2 * VERIFY_STEP_MS)
+		return;
+	l->expires_ms =
+		clock_now_ms() + (end_ms > wall_ms ? end_ms - wall_ms : 0);
+	if (l->expires_ms < l->in->reap_ms)
+		l->in->reap_ms = l->expires_ms;
+}
+
 void
 access_verify(struct link *l)
 {
 	struct who *who = access_identify(l);
 	char why[TLS_WHY_BYTES];
 
-	if (tls_session_verify(l->conn.tls, l->in->trust, who, why))
+	if (tls_session_verify(l->conn.tls, l->in->trust, who, why)) {
+		note_expiry(l);
 		return;
+	}
 	access_set_scope(l, SCOPE_NONE);
 	l->refusal = mem_strdup(why);
 	inbound_warn(l->in, "client refused", why);
@@ -373,30 +392,29 @@ number_is_allowed(const struct inbound_hosts *h, const char *text)
 	return false;
 }
 
-/* The length of the host in `host:port` or `[host]:port`; 0 if the rest is not
- * a port. */
-static size_t
-host_length(const char *text)
+/* The characters of a host (RFC 3986, 3.2.2): those of usual names, and all. */
+#define NAME_CHARACTERS                                                        \
+	"abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._"
+#define HOST_CHARACTERS NAME_CHARACTERS "~%!$&'()*+,;="
+
+/* The length of the host in `host:port` or `[host]:port`, where the port may be
+ * empty or missing. False if the text has another form. */
+static bool
+measure_host(const char *text, size_t *len)
 {
-	const char *end;
-	uint64_t port;
-	size_t len;
+	const char *rest;
 
 	if (text[0] == '[') {
-		end = strchr(text, ']');
-		if (end == NULL)
-			return 0;
-		len = (size_t)(end - text) + 1;
+		*len = 1 + strspn(text + 1, HOST_CHARACTERS ":");
+		if (text[(*len)++] != ']')
+			return false;
 	} else {
-		len = strcspn(text, ":");
+		*len = strspn(text, HOST_CHARACTERS);
 	}
-	if (text[len] == '\0')
-		return len;
-	if (text[len] != ':' ||
-	    !bytes_parse_u64(text + len + 1, strlen(text + len + 1), UINT16_MAX,
-			     &port))
-		return 0;
-	return len;
+	rest = text + *len;
+	if (*rest == ':')
+		rest += 1 + strspn(rest + 1, "0123456789");
+	return *rest == '\0';
 }
 
 static bool
@@ -410,14 +428,15 @@ is_allowed(const struct inbound_hosts *h, struct slice text)
 		return false;
 	memcpy(copy, text.data, text.len);
 	copy[text.len] = '\0';
-	len = host_length(copy);
-	if (len == 0)
+	if (!measure_host(copy, &len))
 		return false;
 	if (host[0] == '[') {
 		host++;
 		len -= 2;
 	}
 	host[len] = '\0';
+	if (len == 0)
+		return false;
 	for (at = 0; at < h->names.len; at += strlen(name) + 1) {
 		name = (const char *)h->names.data + at;
 		if (strcasecmp(name, host) == 0)
@@ -426,40 +445,76 @@ is_allowed(const struct inbound_hosts *h, struct slice text)
 	return number_is_allowed(h, host);
 }
 
-/* Whether the web page that sent the request came from this server. */
+/* Only a usual name is quoted, as the text may become a page or a setting. */
+static struct head_fault
+refuse_host(struct inbound *in, struct slice host)
+{
+	char name[100];
+
+	snprintf(name, sizeof name, "%.*s", (int)host.len, host.data);
+	name[name[0] == '[' ? strspn(name, NAME_CHARACTERS "[:]")
+			    : strspn(name, NAME_CHARACTERS)] = '\0';
+	snprintf(
+		in->refusal, sizeof in->refusal,
+		"unknown Host '%s'; if that is a name of this member or of its "
+		"proxy, add it to the member's setting allow-host",
+		name);
+	return (struct head_fault){PROBLEM_FORBIDDEN, in->refusal};
+}
+
+/* Whether the web page that sent the request came from this server. Anybody on
+ * the way can forge a page that came in clear text, so that has no rights over
+ * TLS. A proxy may have decrypted a request, so the reverse is fine. */
 static bool
-is_own_origin(struct slice origin, struct slice host)
+is_own_origin(const struct link *l, struct slice origin, struct slice host)
 {
 	const struct slice scheme = {origin.data, origin.len - host.len};
 
 	return host.len > 0 && origin.len > host.len &&
-	       (head_word_is(scheme, "http://") ||
-		head_word_is(scheme, "https://")) &&
+	       (head_word_is(scheme, "https://") ||
+		(head_word_is(scheme, "http://") && l->conn.tls == NULL)) &&
 	       strncasecmp((const char *)origin.data + scheme.len,
 			   (const char *)host.data, host.len) == 0;
 }
 
+/* A GET for a page of another site may have no Origin. That page cannot read
+ * the reply, but it can time it. It may only link to the status page. */
+static bool
+is_for_other_site(const struct inbound_request *r, const struct head *h)
+{
+	if (!head_lists(h, "Sec-Fetch-Site", "cross-site") &&
+	    !head_lists(h, "Sec-Fetch-Site", "same-site"))
+		return false;
+	return strcmp(r->path, "/") != 0 ||
+	       !head_lists(h, "Sec-Fetch-Mode", "navigate");
+}
+
 struct head_fault
-hosts_check(const struct inbound_hosts *hosts, const struct head *h,
+hosts_check(const struct inbound_request *r, const struct head *h,
 	    struct slice target_host)
 {
+	struct inbound *in = r->link->in;
 	struct slice host = {NULL, 0}, origin = {NULL, 0};
 	const size_t host_count = head_find(h, "Host", &host);
 	const size_t origin_count = head_find(h, "Origin", &origin);
+	size_t len;
 
 	/* HTTP/1.0 needs no Host. That is safe, as browsers do not use it. */
 	if (host_count > 1 || (host_count == 0 && !h->is_old))
 		return (struct head_fault){
 			PROBLEM_BAD_REQUEST,
 			"exactly one Host header is required"};
-	if ((host_count > 0 && !is_allowed(hosts, host)) ||
-	    (target_host.data != NULL && !is_allowed(hosts, target_host)))
-		return (struct head_fault){
-			PROBLEM_FORBIDDEN,
-			"unknown Host; a proxy must send the "
-			"member's address, or localhost"};
+	if (host_count > 0 && !is_allowed(&in->hosts, host)) {
+		if (measure_host(inbound_header(r, "Host"), &len))
+			return refuse_host(in, host);
+		return (struct head_fault){PROBLEM_BAD_REQUEST,
+					   "the Host is not HOST or HOST:PORT"};
+	}
+	if (target_host.data != NULL && !is_allowed(&in->hosts, target_host))
+		return refuse_host(in, target_host);
 	if (origin_count > 1 ||
-	    (origin_count == 1 && !is_own_origin(origin, host)))
+	    (origin_count == 1 && !is_own_origin(r->link, origin, host)) ||
+	    is_for_other_site(r, h))
 		return (struct head_fault){
 			PROBLEM_FORBIDDEN,
 			"requests from another Origin are refused"};

@@ -14,6 +14,9 @@
 
 #define NEVER UINT64_MAX
 
+/* How often all certificates are verified again, as the clock may be set. */
+#define VERIFY_STEP_MS 600000U
+
 #define CLOSING_TEXT "this member is stopping"
 
 /* A doubly linked list of links. A node is in at most one list. */
@@ -52,13 +55,14 @@ struct link {
 	struct link_node queue; /* In one of the server's queues. */
 	uint64_t since_ms;      /* When it got this rank. */
 	uint64_t deadline_ms;
-	uint64_t left_ms;  /* Of the deadline, while that is suspended. */
-	uint64_t client;   /* A hash of the client's address and name. */
-	uint64_t mark;     /* See inbound_mark(); 0: none. */
-	size_t body_bytes; /* Received of an incomplete body. */
-	bool is_loopback;  /* The client is on this machine. */
-	bool is_user;      /* It came to the socket for local users... */
-	uid_t uid;         /* ...as this one. */
+	uint64_t expires_ms; /* Its certificate ends then; 0: not soon. */
+	uint64_t left_ms;    /* Of the deadline, while that is suspended. */
+	uint64_t client;     /* A hash of the client's address and name. */
+	uint64_t mark;       /* See inbound_mark(); 0: none. */
+	size_t body_bytes;   /* Received of an incomplete body. */
+	bool is_loopback;    /* The client is on this machine. */
+	bool is_user;        /* It came to the socket for local users... */
+	uid_t uid;           /* ...as this one. */
 	bool has_sent;
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
@@ -247,8 +251,9 @@ void access_verify_again(struct link *l);
 struct head_fault access_check(struct inbound_request *r);
 
 void hosts_init(struct inbound_hosts *h, const char *host, const char *more);
-/* Check the Host, the host in the target (data NULL: none), and the Origin. */
-struct head_fault hosts_check(const struct inbound_hosts *hosts,
+/* Check the Host, the host in the target (data NULL: none), and the web page
+ * that has sent the request. */
+struct head_fault hosts_check(const struct inbound_request *r,
 			      const struct head *h, struct slice target_host);
 
 #endif /* HTTP_INBOUND_PARTS_H */

@@ -91,9 +91,11 @@ put_field(char *to, const struct head *h, size_t i)
 	return to;
 }
 
-/* Make the link's request, with a copy of the head's contents. */
+/* Make the link's request, with a copy of the head's contents. After a host,
+ * an empty path stands for `/` (RFC 9110, 4.2.3). */
 static struct inbound_request *
-request_new(struct link *l, const struct head *h, struct slice url)
+request_new(struct link *l, const struct head *h, struct slice url,
+	    bool has_host)
 {
 	/* The URL and the fields are no longer than the head. The arguments are
 	 * at most 1.5 times as long as the URL: `a&` becomes three bytes. */
@@ -104,9 +106,11 @@ request_new(struct link *l, const struct head *h, struct slice url)
 	size_t i;
 
 	*r = (struct inbound_request){.link = l, .is_old = h->is_old};
-	r->url = r->text;
-	r->path = to = put_text(r->text, url);
-	url.len = strcspn(r->url, "?");
+	r->url = to = r->text;
+	if (has_host && (url.len == 0 || url.data[0] == '?'))
+		*to++ = '/';
+	r->path = to = put_text(to, url);
+	url = (struct slice){(const uint8_t *)r->url, strcspn(r->url, "?")};
 	query = r->url + url.len;
 	r->arguments = to = head_decode(to, url, false);
 	r->fields = to = put_arguments(to, query + (*query == '?'));
@@ -145,8 +149,8 @@ is_for_login(const struct inbound_request *r)
 	       inbound_query(r, "login") != NULL;
 }
 
-/* Tell the user of that browser how to get access. `why` never quotes a
- * request, and names have no characters that HTML must escape. */
+/* Tell the user of that browser how to get access. `why` quotes only
+ * names, which have no characters that HTML must escape. */
 static void
 write_help_page(struct bytes *out, const struct link *l, const char *why)
 {
@@ -172,20 +176,19 @@ write_help_page(struct bytes *out, const struct link *l, const char *why)
 			     "<p>The member must listen on 0.0.0.0 or "
 			     "127.0.0.1 for this.\n",
 			     in->port, in->port);
-	bytes_printf(
-		out,
-		"Then open http://localhost:%u/.\n"
-		"<h2>With a token</h2>\n<p>On the member's host, type:\n"
-		"<pre>raft-cert token --scope=read DIR NAME</pre>\n"
-		"<p>DIR is the member's --tls. Reload the member (SIGHUP), "
-		"then %s with any name, and the token as the password.\n"
-		"<h2>With a certificate</h2>\n"
-		"<p>Import ca.pem and a client certificate into this "
-		"browser, and use https: see raft-cert(1).\n",
-		in->port,
-		l->conn.tls != NULL
-			? "<a href=\"?login\">log in</a>"
-			: "open this address with https:// and log in");
+	bytes_printf(out,
+		     "Then open http://localhost:%u/.\n"
+		     "<h2>With a token</h2>\n<p>On the member's host, type:\n"
+		     "<pre>raft-cert token --scope=read DIR NAME</pre>\n"
+		     "<p>DIR is the member's --tls. Then %s with any name, "
+		     "and the token as the password.\n"
+		     "<h2>With a certificate</h2>\n"
+		     "<p>Import ca.pem and a client certificate into this "
+		     "browser, and use https: see raft-cert(1).\n",
+		     in->port,
+		     l->conn.tls != NULL
+			     ? "<a href=\"?login\">log in</a>"
+			     : "open this address with https:// and log in");
 }
 
 void
@@ -200,7 +203,7 @@ request_refuse(struct link *l, enum problem_kind kind, const char *why)
 
 	if (r == NULL)
 		r = request_new(l, &none,
-				(struct slice){(const uint8_t *)"", 0});
+				(struct slice){(const uint8_t *)"", 0}, false);
 	l->in->counts.refused++;
 	/* Members that migrate to TLS try clear text first. */
 	if (kind != PROBLEM_SHUTTING_DOWN && kind != PROBLEM_TLS_REQUIRED)
@@ -247,6 +250,27 @@ find_method(struct slice name, enum inbound_method *method)
 	return false;
 }
 
+/* HAProxy checks a server with OPTIONS. So a route that is open to everybody
+ * takes that for GET. */
+static bool
+accept_options(struct inbound_request *r, struct slice method)
+{
+	const struct inbound_settings *s = &r->link->in->settings;
+	char allow[INBOUND_ALLOW_BYTES] = INBOUND_METHODS;
+
+	if (method.len != strlen("OPTIONS") ||
+	    memcmp(method.data, "OPTIONS", method.len) != 0 ||
+	    s->route(s->context, INBOUND_GET, r->path).scope != SCOPE_NONE)
+		return false;
+	if (s->allow != NULL)
+		s->allow(s->context, r->path, allow, sizeof allow);
+	if (strstr(allow, method_name[INBOUND_GET]) == NULL)
+		return false;
+	inbound_add_header(r, "Allow", allow);
+	r->method = INBOUND_GET;
+	return true;
+}
+
 static bool
 is_of_peer(const struct inbound_request *r)
 {
@@ -261,8 +285,9 @@ explain_clear_text(const struct link *l)
 				!is_for_page(l->request);
 
 	snprintf(in->refusal, sizeof in->refusal,
-		 "only encrypted requests are answered here: use https, or "
+		 "only encrypted requests are answered here%s: use https, or "
 		 "--tls=DIR%s%s",
+		 l->is_loopback ? " (require-tls)" : "",
 		 has_socket ? "; or -e unix:" : "",
 		 has_socket ? in->for_users->path : "");
 	return in->refusal;
@@ -275,10 +300,11 @@ accept_head(struct link *l, const struct head *h)
 	const struct inbound_settings *s = &l->in->settings;
 	struct slice host;
 	const struct slice url = head_split_target(h->target, &host);
-	const char *why = head_check_path(url);
-	struct inbound_request *r = request_new(l, h, url);
+	struct inbound_request *r = request_new(l, h, url, host.data != NULL);
+	const char *why = head_check_path(
+		(struct slice){(const uint8_t *)r->url, strlen(r->url)});
 	const bool has_method = find_method(h->method, &r->method);
-	const struct head_fault fault = hosts_check(&l->in->hosts, h, host);
+	const struct head_fault fault = hosts_check(r, h, host);
 	size_t max;
 
 	if (l->conn.tls == NULL && l->who->scope == SCOPE_NONE && !l->is_user)
@@ -286,13 +312,18 @@ accept_head(struct link *l, const struct head *h)
 					   explain_clear_text(l)};
 	if (fault.why != NULL)
 		return fault;
-	if (!has_method)
+	if (!has_method && !accept_options(r, h->method))
 		return (struct head_fault){PROBLEM_METHOD, "unknown method"};
 	if (why == NULL)
 		why = body_init(&r->framing, h);
 	if (why == NULL && is_of_peer(r) && r->method == INBOUND_POST &&
 	    inbound_header(r, "Content-Length") == NULL)
 		why = "Content-Length is missing";
+	/* The part would replace the whole value (RFC 9110, 14.5). */
+	if (why == NULL &&
+	    (r->method == INBOUND_PUT || r->method == INBOUND_POST) &&
+	    inbound_header(r, "Content-Range") != NULL)
+		why = "Content-Range is not supported: send the whole value";
 	if (why != NULL)
 		return (struct head_fault){PROBLEM_BAD_REQUEST, why};
 	r->route = s->route(s->context, r->method, r->path);
@@ -352,8 +383,8 @@ request_read_head(struct link *l)
 	}
 	l->is_member |= is_of_peer(l->request) &&
 			inbound_scope(l->request) == SCOPE_MEMBER;
-	l->is_last = h->is_old ? !head_lists(h, "Connection", "keep-alive")
-			       : head_lists(h, "Connection", "close");
+	l->is_last = head_lists(h, "Connection", "close") ||
+		     (h->is_old && !head_lists(h, "Connection", "keep-alive"));
 	link_become(l, LINK_BODY);
 	if (l->request->framing.stage != BODY_DONE)
 		await_body(l, h);

@@ -40,9 +40,6 @@
 
 #define WARNING_STEP_MS 1000
 
-/* Certificates expire while connections are kept. */
-#define VERIFY_STEP_MS 600000
-
 void
 list_move(struct link_node *node, struct link_list *list)
 {
@@ -264,6 +261,18 @@ reap(struct link *l)
 }
 
 static void
+check_expiry(struct link *l)
+{
+	if (l->expires_ms > clock_now_ms()) {
+		if (l->expires_ms < l->in->reap_ms)
+			l->in->reap_ms = l->expires_ms;
+	} else if (l->expires_ms != 0) {
+		l->expires_ms = 0;
+		schedule_verify(l);
+	}
+}
+
+static void
 run_timers(struct inbound *in)
 {
 	const uint64_t now_ms = clock_now_ms();
@@ -276,6 +285,7 @@ run_timers(struct inbound *in)
 	}
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
+		for_each_link(in, check_expiry);
 		for_each_link(in, reap);
 		if (in->reap_ms < now_ms + REAP_STEP_MS)
 			in->reap_ms = now_ms + REAP_STEP_MS;

@@ -25,6 +25,30 @@ serve() { # OPTION...
 	export RAFT_ENDPOINTS=${url#http://}
 }
 
+# Follow the log with a certificate that lasts twice as long as the last one, until
+# the member closes the connection. Fail if it has expired too early for that.
+follows_until_expiry() {
+	raft-cert -q client --for="$((seconds *= 2))s" certs "for$seconds" || return
+	run curl -s -m "$((seconds + 100))" --cacert certs/ca.pem \
+		--cert "certs/for$seconds/cert.pem" --key "certs/for$seconds/key.pem" \
+		"https://$RAFT_ENDPOINTS/v1/log?follow=1&raw"
+	[ "$output" = first ]
+}
+
+@test "tls: a connection ends with its certificate, and serves no page in clear text" {
+	local seconds=1 scheme
+	raft-cert -q new certs 127.0.0.1
+	serve --require-tls
+	raft-append --tls=certs first
+	wait_for follows_until_expiry
+	[[ $status == @(18|56) ]]
+	for scheme in http=403 https=200; do
+		run -0 curl -s --cacert certs/ca.pem -o /dev/null -w '%{http_code}' \
+			-H "Origin: ${scheme%=*}://$RAFT_ENDPOINTS" "https://$RAFT_ENDPOINTS/livez"
+		[ "$output" = "${scheme#*=}" ]
+	done
+}
+
 @test "tls: every program speaks it" {
 	SAFE=1 cluster_start 3 "$STEADY"
 	seq 100 | raft-append --print=none

@@ -50,8 +50,10 @@ static const struct abuse abuses[] = {
 	{"length_in_hex", 400, POST("Content-Length: 0x3\r\n") "abc" NEXT, 0},
 	{"length_below_zero", 400, POST("Content-Length: -3\r\n") "abc" NEXT,
 	 0},
-	{"length_with_leading_zeros", 400,
-	 POST("Content-Length: 003\r\n") "abc" NEXT, 0},
+	{"part_of_a_value", 400,
+	 "PUT /a HTTP/1.1\r\n" HOST
+	 "Content-Range: bytes 9-9/10\r\nContent-Length: 1\r\n\r\nx" NEXT,
+	 0},
 	{"length_with_a_fraction", 400,
 	 POST("Content-Length: 3.0\r\n") "abc" NEXT, 0},
 	{"empty_length", 400, POST("Content-Length:\r\n") "abc" NEXT, 0},
@@ -130,12 +132,12 @@ static const struct abuse abuses[] = {
 	 0},
 	{"absolute_target_without_a_host", 403,
 	 "GET http:///a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
-	{"absolute_target_without_a_path", 400,
-	 "GET http://localhost?a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
+	{"query_without_a_path", 400, "GET ?a HTTP/1.1\r\n" HOST "\r\n" NEXT,
+	 0},
 	{"absolute_target_with_an_encoded_host", 403,
 	 "GET http://%6cocalhost/a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
 	{"target_of_another_scheme", 400,
-	 "GET https://localhost/a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
+	 "GET ftp://localhost/a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
 	{"space_in_the_target", 400, "GET /a b HTTP/1.1\r\n" HOST "\r\n" NEXT,
 	 0},
 	{"no_host", 400, "GET /a HTTP/1.1\r\n\r\n" NEXT, 0},
@@ -147,7 +149,18 @@ static const struct abuse abuses[] = {
 	 "GET /a HTTP/1.1\r\nHost: 192.0.2.1\r\n\r\n" NEXT, 0},
 	{"host_that_only_begins_like_ours", 403,
 	 "GET /a HTTP/1.1\r\nHost: localhost.example\r\n\r\n" NEXT, 0},
-	{"host_with_a_bad_port", 403,
+	{"host_with_a_space", 400, "GET /a HTTP/1.1\r\nHost: a b\r\n\r\n" NEXT,
+	 0},
+	{"host_with_an_open_bracket", 400,
+	 "GET /a HTTP/1.1\r\nHost: [::1\r\n\r\n" NEXT, 0},
+	{"get_for_another_site", 403,
+	 GET("Sec-Fetch-Site: cross-site\r\n") NEXT, 0},
+	{"link_from_a_neighbour_to_data", 403,
+	 GET("Sec-Fetch-Site: same-site\r\nSec-Fetch-Mode: navigate\r\n") NEXT,
+	 0},
+	{"options_of_a_route_with_a_scope", 405,
+	 "OPTIONS /a HTTP/1.1\r\n" HOST "\r\n" NEXT, 0},
+	{"host_with_a_bad_port", 400,
 	 "GET /a HTTP/1.1\r\nHost: localhost:x\r\n\r\n" NEXT, 0},
 	{"foreign_origin", 403, GET("Origin: http://site.example\r\n") NEXT, 0},
 	{"null_origin", 403, GET("Origin: null\r\n") NEXT, 0},
@@ -181,6 +194,14 @@ static const struct abuse plain[] = {
 	 "GET /a HTTP/1.1\r\nHost: [::1]:7400\r\n\r\n", 0},
 	{"host_that_was_allowed", 200,
 	 "GET /a HTTP/1.1\r\nHost: node.example:80\r\n\r\n", 0},
+	{"host_with_an_empty_port", 200,
+	 "GET /a HTTP/1.1\r\nHost: localhost:\r\n\r\n", 0},
+	{"length_with_leading_zeros", 200,
+	 POST("Content-Length: 003\r\n") "abc", 0},
+	{"absolute_target_with_https", 200,
+	 "GET https://localhost/a HTTP/1.1\r\n" HOST "\r\n", 0},
+	{"get_for_the_own_page", 200, GET("Sec-Fetch-Site: same-origin\r\n"),
+	 0},
 	{"own_origin", 200, GET("Origin: http://localhost\r\n"), 0},
 	{"header_without_a_space", 200,
 	 "GET /a HTTP/1.1\r\nHost:localhost\r\n\r\n", 0},
@@ -366,6 +387,75 @@ large_head_is_taken_up_to_its_limit(void **state)
 	bytes_close(&text);
 }
 
+/* The reply to `request` has `text`, and is the last on its connection. */
+static void
+assert_last_reply(struct http *h, const char *request, int status,
+		  const char *text)
+{
+	struct http_client c;
+
+	http_connect(h, &c);
+	http_say(&c, request);
+	http_wait_closed(h, &c);
+	assert_int_equal(http_status(&c), status);
+	assert_int_equal(http_count(&c, text), 1);
+	http_hang_up(&c);
+}
+
+static void
+target_just_beyond_the_limit_is_blamed(void **state)
+{
+	struct bytes text = {.data = NULL};
+
+	bytes_printf(&text, "GET /%08300d HTTP/1.1\r\n" HOST "\r\n%c", 0, '\0');
+	assert_last_reply(*state, (const char *)text.data, 414,
+			  "target-too-long");
+	bytes_close(&text);
+}
+
+static void
+empty_path_after_a_host_is_the_root(void **state)
+{
+	assert_last_reply(*state, "GET http://localhost HTTP/1.0\r\n\r\n", 200,
+			  "GET / ");
+	assert_last_reply(*state, "GET http://localhost?a HTTP/1.0\r\n\r\n",
+			  200, "GET /?a ");
+}
+
+static void
+close_overrides_keep_alive(void **state)
+{
+	assert_last_reply(
+		*state,
+		"GET /a HTTP/1.0\r\nConnection: keep-alive, close\r\n\r\n", 200,
+		"Connection: close");
+}
+
+static void
+another_site_may_only_link_to_the_page(void **state)
+{
+	assert_last_reply(*state,
+			  "GET / HTTP/1.0\r\nSec-Fetch-Site: "
+			  "cross-site\r\nSec-Fetch-Mode: navigate\r\n\r\n",
+			  200, "GET / ");
+	assert_last_reply(*state,
+			  "GET / HTTP/1.0\r\nSec-Fetch-Site: "
+			  "cross-site\r\nSec-Fetch-Mode: no-cors\r\n\r\n",
+			  403, "another Origin");
+}
+
+static void
+unknown_host_is_named_with_its_setting(void **state)
+{
+	static const char request[] =
+		"GET /a HTTP/1.0\r\nHost: my_pool:80\r\n\r\n";
+
+	assert_last_reply(*state, request, 403, "Host 'my_pool';");
+	assert_last_reply(*state, request, 403, "allow-host");
+	assert_last_reply(*state, "GET http://a<b>/ HTTP/1.0\r\n\r\n", 403,
+			  "Host 'a';");
+}
+
 static void
 more_than_48_headers_are_refused(void **state)
 {
@@ -442,6 +532,20 @@ main(void)
 			http_teardown),
 		cmocka_unit_test_setup_teardown(
 			more_than_48_headers_are_refused, open_server,
+			http_teardown),
+		cmocka_unit_test_setup_teardown(
+			target_just_beyond_the_limit_is_blamed, open_server,
+			http_teardown),
+		cmocka_unit_test_setup_teardown(
+			empty_path_after_a_host_is_the_root, open_server,
+			http_teardown),
+		cmocka_unit_test_setup_teardown(close_overrides_keep_alive,
+						open_server, http_teardown),
+		cmocka_unit_test_setup_teardown(
+			another_site_may_only_link_to_the_page, open_server,
+			http_teardown),
+		cmocka_unit_test_setup_teardown(
+			unknown_host_is_named_with_its_setting, open_server,
 			http_teardown),
 		cmocka_unit_test_setup_teardown(damaged_requests_are_survived,
 						open_server, http_teardown),
