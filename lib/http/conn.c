@@ -295,6 +295,14 @@ conn_flush(struct conn *c)
 }
 
 void
+conn_reset_on_close(struct conn *c, bool is_on)
+{
+	const struct linger linger = {.l_onoff = is_on};
+
+	(void)setsockopt(c->fd, SOL_SOCKET, SO_LINGER, &linger, sizeof linger);
+}
+
+void
 conn_finish(struct conn *c)
 {
 	if (c->tls != NULL && c->tls_fault == NULL)

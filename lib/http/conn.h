@@ -88,6 +88,10 @@ void conn_commit(struct conn *c);
 /* Send as much as the socket accepts; true if nothing is left. */
 bool conn_flush(struct conn *c);
 
+/* Whether closing the socket resets the connection, also if the process is
+ * killed. A reset drops what the client has not received yet. */
+void conn_reset_on_close(struct conn *c, bool is_on);
+
 /* Shut down the output once the rest is sent. Further input is not
  * decrypted. */
 void conn_finish(struct conn *c);

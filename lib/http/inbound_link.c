@@ -310,6 +310,11 @@ end_reply(struct link *l)
 		l->is_idle = true;
 		return has_input(l);
 	}
+	if (l->is_cut) {
+		link_close(l);
+		return true;
+	}
+	conn_reset_on_close(&l->conn, false);
 	link_linger(l);
 	if (!l->lingers && !has_input(l) && conn_flush(&l->conn))
 		link_close(l);

@@ -70,6 +70,7 @@ struct link {
 	bool is_overdue;  /* It has been given a turn after its deadline. */
 	bool is_last;     /* The connection ends after this reply... */
 	bool lingers;     /* ...and the client may not expect that. */
+	bool is_cut;      /* Reset it after this reply: see inbound_reply.c. */
 	bool has_token;   /* A token has allowed a request. */
 	bool must_verify; /* The certificate must be verified again. */
 	/* Anonymous until it is verified. A `who` is large, so only a link with

@@ -223,6 +223,9 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 enum stream_end {
 	ENDS_WITH_CHUNK,
 	ENDS_AT_LENGTH,
+	/* For HTTP/1.0, which nginx speaks by default. An orderly close says
+	 * that the reply is whole. So until all of it is sent, closing resets
+	 * the connection. */
 	ENDS_WITH_CONNECTION,
 };
 
@@ -271,8 +274,13 @@ inbound_stream(struct inbound_request *r, int status, const char *type,
 	};
 	l->stream = s;
 	l->is_last |= s->end == ENDS_WITH_CONNECTION;
+	/* Otherwise nginx holds data back until its buffer is full. */
+	if (s->end != ENDS_AT_LENGTH)
+		inbound_add_header(r, "X-Accel-Buffering", "no");
 	out = reply_begin(r, status, type);
 	if (out != NULL) {
+		if (s->end == ENDS_WITH_CONNECTION)
+			conn_reset_on_close(&l->conn, true);
 		if (s->end == ENDS_AT_LENGTH)
 			bytes_printf(out, "Content-Length: %" PRIu64 "\r\n",
 				     r->stream_size);
@@ -366,6 +374,7 @@ finish(struct inbound_stream *s)
 
 	if (s->end == ENDS_AT_LENGTH ? s->left > 0 : s->has_failed) {
 		l->is_last = l->lingers = true;
+		l->is_cut = s->end == ENDS_WITH_CONNECTION;
 	} else if (s->end == ENDS_WITH_CHUNK) {
 		bytes_append_text(conn_output(&l->conn), "0\r\n\r\n");
 		conn_commit(&l->conn);

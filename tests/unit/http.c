@@ -198,6 +198,7 @@ http_read(struct http_client *c)
 			      ? tls_client_recv(c->tls, to, READ_BYTES)
 			      : recv(c->fd, to, READ_BYTES, MSG_DONTWAIT);
 
+	c->is_reset |= len < 0 && errno == ECONNRESET;
 	if (len > 0)
 		c->got.len += (size_t)len;
 	else if (len == 0 || errno != EAGAIN)

@@ -37,7 +37,8 @@ struct http_client {
 	int fd;
 	struct tls_client *tls; /* NULL: clear text. */
 	struct bytes got;       /* All that came; NUL behind it. */
-	bool is_closed;         /* By the server. */
+	bool is_closed;         /* By the server, */
+	bool is_reset;          /* and not in the orderly way. */
 };
 
 /* Defaults for the settings: short enough for a test. */

@@ -226,6 +226,22 @@ http_1_0_gets_a_stream_without_chunks(void **state)
 	assert_int_equal(http_count(&w->client, "\r\n\r\nlast\n"), 1);
 	assert_int_equal(http_count(&w->client, "chunked"), 0);
 	assert_int_equal(http_count(&w->client, "\r\n0\r\n"), 0);
+	assert_int_equal(http_count(&w->client, "X-Accel-Buffering: no"), 1);
+	assert_false(w->client.is_reset);
+}
+
+static void
+http_1_0_is_reset_if_its_stream_fails(void **state)
+{
+	struct world *w = *state;
+
+	http_say(&w->client, "GET /follow HTTP/1.0\r\n\r\n");
+	http_wait(&w->http, &w->client, "\r\n\r\n");
+	w->source.fails = true;
+	give(&w->source, "half\n");
+	http_wait_closed(&w->http, &w->client);
+	assert_int_equal(http_count(&w->client, "half\n"), 1);
+	assert_true(w->client.is_reset);
 }
 
 static void
@@ -478,6 +494,7 @@ main(void)
 		IN_WORLD(stream_of_known_length_tells_it),
 		IN_WORLD(stream_that_is_not_modified_has_no_body),
 		IN_WORLD(http_1_0_gets_a_stream_without_chunks),
+		IN_WORLD(http_1_0_is_reset_if_its_stream_fails),
 		IN_WORLD(stream_that_fails_is_cut_off_after_what_there_was),
 		IN_WORLD(stream_that_is_woken_while_asked_is_asked_again),
 		IN_WORLD(wake_without_anything_new_is_harmless),

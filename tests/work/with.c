@@ -45,8 +45,6 @@ static const struct {
 	 * it has lost its lock. */
 	{WITH_COUNT,
 	 "after another had its lock, and its release had no answer"},
-	/* nginx buffers the reply by which raft-each --latest follows. */
-	{WITH_NGINX, "is not what it has, though it follows"},
 	/* raft-once trusts a record that is later than the cluster's time: it
 	 * does not run the job, or records times that contradict each other. */
 	{WITH_CLOCK, "; its record is from the future"},
