@@ -39,6 +39,14 @@ RK_CALL rk_client_config_read(const char *endpoints, const char *cluster,
 /* Accepts NULL. */
 RK_API void rk_client_config_free(struct rk_client_config *config);
 
+/* Whether the file or the environment sets the timeout. */
+RK_API bool rk_client_config_has_timeout(const struct rk_client_config *config);
+
+/* Make calls try until the timeout, even if no endpoint has ever replied and
+ * all refuse the connection. Use it for a timeout that the user has set, as
+ * rk_client_open_env() does. */
+RK_API void rk_client_use_full_timeout(struct rk_client *c);
+
 #ifdef __cplusplus
 }
 #endif

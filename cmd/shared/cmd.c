@@ -280,6 +280,8 @@ cmd_begin(struct cmd *c, const struct cmd_spec *spec)
 
 /* What cmd_configure() has read. It lasts as long as the process. */
 static struct rk_client_config *config;
+/* The timeout that the user has set; 0: none, or no limit. */
+static uint64_t users_timeout_ms;
 
 enum rk_code
 cmd_try_configure(struct cmd *c, struct rk_error *err)
@@ -296,6 +298,8 @@ cmd_try_configure(struct cmd *c, struct rk_error *err)
 	c->tls = config->tls;
 	if (c->has_timeout)
 		c->client.timeout_ms = timeout_ms;
+	if (c->has_timeout || rk_client_config_has_timeout(config))
+		users_timeout_ms = c->client.timeout_ms;
 	return RK_OK;
 }
 
@@ -364,6 +368,8 @@ cmd_open_client(const struct rk_client_options *options,
 
 	if (rc == RK_USAGE)
 		cmd_add_sources(err);
+	if (!rc && options->timeout_ms == users_timeout_ms)
+		rk_client_use_full_timeout(*client);
 	return rc;
 }
 

@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "raftkit_config.h"
 #include "raftkit_tls.h"
 #include "tls/lists.h"
 #include "wire/codec_members.h"
@@ -245,6 +246,16 @@ rk_client_open_tls(const struct rk_client_options *options,
 		tls_files_free(&files);
 	bytes_close(&token);
 	return rc;
+}
+
+void
+rk_client_use_full_timeout(struct rk_client *client)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+
+	if (c != NULL)
+		c->uses_full_timeout = true;
 }
 
 const char *
@@ -576,6 +587,7 @@ clone_new(struct client *c, struct rk_error *err)
 	s->endpoint_count = c->endpoint_count;
 	s->at = c->at;
 	s->timeout_ms = c->timeout_ms;
+	s->uses_full_timeout = c->uses_full_timeout;
 	memcpy(s->cluster, c->cluster, sizeof s->cluster);
 	s->has_cluster = c->has_cluster;
 	s->was_reached = c->was_reached;

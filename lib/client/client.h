@@ -96,6 +96,7 @@ struct client {
 	size_t endpoint_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
 	uint64_t timeout_ms;
+	bool uses_full_timeout; /* See rk_client_use_full_timeout(). */
 	char cluster[LIMIT_SESSION_ID + 1];
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
 	bool was_reached; /* An endpoint has replied to this client before. */

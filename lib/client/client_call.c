@@ -380,7 +380,7 @@ run_attempt(struct attempt *a)
 #define ATTEMPT_MIN_MS 200U
 
 /* If no endpoint accepts a connection, give up after this time. A cluster that
- * is starting needs less. */
+ * is starting needs less. See also rk_client_use_full_timeout(). */
 #define UNREACHABLE_MS 1000
 
 #define PAUSE_FIRST_MS 20U
@@ -786,7 +786,7 @@ cannot_succeed(const struct client *c, const struct client_request *q,
 		if (c->endpoints[i].is_silent)
 			return false;
 	}
-	return !c->was_reached && !t->in_doubt &&
+	return !c->uses_full_timeout && !c->was_reached && !t->in_doubt &&
 	       t->count >= c->endpoint_count &&
 	       deadline->end_ms != CLIENT_NEVER &&
 	       clock_now_ms() - deadline->start_ms >= UNREACHABLE_MS;

@@ -418,6 +418,12 @@ rk_client_config_free(struct rk_client_config *config)
 	mem_free(c);
 }
 
+bool
+rk_client_config_has_timeout(const struct rk_client_config *config)
+{
+	return ((const struct config *)config)->values[SETTING_TIMEOUT] != NULL;
+}
+
 enum rk_code
 rk_client_open_env(struct rk_client **client, struct rk_error *err)
 {
@@ -433,6 +439,8 @@ rk_client_open_env(struct rk_client **client, struct rk_error *err)
 		rc = rk_client_open_tls(&config->options, tls, client, err);
 	else
 		rc = rk_client_open(&config->options, client, err);
+	if (!rc && rk_client_config_has_timeout(config))
+		rk_client_use_full_timeout(*client);
 	if (rc && is_set(config->sources))
 		error_hint(err, "%s%s%s", err->hint,
 			   is_set(err->hint) ? ". " : "", config->sources);

@@ -58,7 +58,7 @@ completes_member() {
 @test "client.conf: variables override it, and options override both" {
 	hidden_cluster
 	conf "endpoints = $NOBODY" 'cluster = other'
-	run -4 raft-append x
+	RAFT_TIMEOUT='' run -4 raft-append x
 	[[ $output == *"$PWD/nobody"*"endpoints, cluster from $RAFT_CONFIG" ]]
 	RAFT_ENDPOINTS=$url raft-append x
 	RAFT_ENDPOINTS=$NOBODY raft-append -e "$url" x
@@ -67,7 +67,7 @@ completes_member() {
 
 	conf "endpoints = $url"
 	RAFT_ENDPOINTS='' raft-append x
-	RAFT_ENDPOINTS=$NOBODY run -4 raft-append x
+	RAFT_TIMEOUT='' RAFT_ENDPOINTS=$NOBODY run -4 raft-append x
 	[[ $output == *"RAFT_ENDPOINTS; "*"nothing from $RAFT_CONFIG" ]]
 
 	# Without endpoints of its own, the file's cluster holds for all.

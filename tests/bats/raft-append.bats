@@ -64,7 +64,7 @@ printed() { # COUNT: lines of the file indexes
 
 @test "raft-append: nobody listening exits 4 and prints no index" {
 	url=127.0.0.1:$(free_port)
-	run -4 --separate-stderr raft-append -e "$url" x
+	RAFT_TIMEOUT='' run -4 --separate-stderr raft-append -e "$url" x
 	[ -z "$output" ]
 	[ "${stderr_lines[0]}" = \
 		"raft-append: cannot reach $url: connection refused" ]
@@ -72,7 +72,7 @@ printed() { # COUNT: lines of the file indexes
 }
 
 @test "raft-append: nobody listening is a problem object with -J" {
-	run -4 --separate-stderr raft-append -J -e "127.0.0.1:$(free_port)" x
+	RAFT_TIMEOUT='' run -4 --separate-stderr raft-append -J -e "127.0.0.1:$(free_port)" x
 	[ -z "$output" ]
 	holds '.exit == 4 and .outcome == "none" and .retryable' <<<"$stderr"
 }

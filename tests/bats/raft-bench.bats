@@ -24,7 +24,7 @@ setup() {
 
 @test "raft-bench: nobody listening exits 4" {
 	url=127.0.0.1:$(free_port)
-	run -4 --separate-stderr raft-bench -e "$url"
+	RAFT_TIMEOUT='' run -4 --separate-stderr raft-bench -e "$url"
 	[ -z "$output" ]
 	[ "${stderr_lines[0]}" = \
 		"raft-bench: cannot reach $url: connection refused" ]

@@ -48,7 +48,7 @@ shows_lease() {
 		run -125 raft-each $options -- true
 		[[ $output == *"raft-each --help"* ]]
 	done
-	run -125 raft-each --table -e "127.0.0.1:$(free_port)" -- echo ran
+	RAFT_TIMEOUT='' run -125 raft-each --table -e "127.0.0.1:$(free_port)" -- echo ran
 	[[ $output == *"cannot reach"* && $output != *ran* ]]
 }
 

@@ -51,7 +51,7 @@ forget_and_say() { # TEXT [OPTION...]
 }
 
 @test "raft-forget: nobody listening exits 4, and nothing is forgotten" {
-	run -4 --separate-stderr raft-forget --before=2
+	RAFT_TIMEOUT='' run -4 --separate-stderr raft-forget --before=2
 	[ -z "$output" ]
 	[[ $stderr == *"nothing was forgotten"* ]]
 }

@@ -38,7 +38,7 @@ load lock
 }
 
 @test "raft-lock: nobody listening exits 125, and the command does not run" {
-	run -125 raft-lock deploy touch it
+	RAFT_TIMEOUT='' run -125 raft-lock deploy touch it
 	[[ $output == *'connection refused'* ]]
 	[ ! -e it ]
 }

@@ -72,12 +72,12 @@ three() { # ARG...
 	run -3 raft-once --bad --check job
 	run -3 raft-once --check 26h job
 	[[ $output == *'--check=DUR'* ]]
-	run -3 raft-once job --check
+	RAFT_TIMEOUT='' run -3 raft-once job --check
 	[[ $output == 'RAFT UNKNOWN - job: '*'connection refused'* && ${#lines[@]} -eq 1 ]]
-	run -4 raft-once --list
+	RAFT_TIMEOUT='' run -4 raft-once --list
 	run -125 raft-once @job ./job
 	[[ $output == *'begins with @'* ]]
-	run -125 raft-once job ./job
+	RAFT_TIMEOUT='' run -125 raft-once job ./job
 	[[ $output == *'connection refused'* ]]
 	[ ! -e runs ]
 }

@@ -21,7 +21,7 @@ setup() {
 
 @test "raft-snapshot: nobody listening exits 4 and leaves no file" {
 	for verb in take list save; do
-		run -4 --separate-stderr raft-snapshot \
+		RAFT_TIMEOUT='' run -4 --separate-stderr raft-snapshot \
 			-e "127.0.0.1:$(free_port)" "$verb"
 		[ -z "$output" ]
 		[[ $stderr == *"connection refused"* ]]

@@ -106,6 +106,34 @@ knows_no_leader() { # ID
 	[[ $output == *"timed out"* ]]
 }
 
+# Run COMMAND, which must not end within three seconds, and note it if it does.
+must_wait() { # COMMAND [ARG...]
+	local status=0
+	{ timeout -s KILL 3 "$@" </dev/null || status=$?; } 2>>said
+	[ "$status" -eq 137 ] || printf '%s: %s\n' "$*" "$status" >>ended
+}
+
+@test "time-limits: a timeout that the user has set holds while no member is up" {
+	local command pids=()
+	cd "$BATS_TEST_TMPDIR"
+	RAFT_ENDPOINTS=127.0.0.1:$(free_port)
+	export RAFT_ENDPOINTS RAFT_TIMEOUT=''
+	echo 'timeout = 1h' >conf
+	touch ended
+	while read -r command; do
+		# shellcheck disable=SC2086 # Words, as a shell splits them.
+		must_wait $command 3>&- &
+		pids+=($!)
+	done < <(
+		# Those that begin with the status have tests of their own.
+		commands | sed -n '/ list$/d; /raft-bench/d; s/5s/10s/; s/^[^ ]* [^ ]* \(.*10s\)/\1/p'
+		echo 'env RAFT_CONFIG=conf raft-append x'
+	)
+	run -4 timeout 9 raft-append x # The default does not.
+	wait "${pids[@]}"
+	prints_nothing cat ended
+}
+
 @test "time-limits: at a member that is paused every program ends in time" {
 	local id
 	cd "$BATS_TEST_TMPDIR"
