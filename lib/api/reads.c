@@ -160,10 +160,11 @@ struct follower {
 	struct inbound_stream *stream;
 	struct bytes ready; /* Bytes that were read before the stream began. */
 	enum follow_kind kind;
-	bool waits;    /* It ends only if this member was removed. */
-	bool ends;     /* It ends, and the client must switch members. */
-	bool has_more; /* There is more to read in the next pass. */
-	bool ping_due; /* Send at least a blank line. */
+	bool waits;     /* It ends only if this member was removed. */
+	bool ends;      /* It ends, and the client must switch members. */
+	bool has_more;  /* There is more to read in the next pass. */
+	bool ping_due;  /* Send at least a blank line. */
+	bool marks_end; /* See HEADER_END. */
 	uint64_t ping_ms;
 	uint64_t ping_every_ms; /* 0: never. */
 	uint64_t begun_ms;
@@ -246,6 +247,8 @@ follower_next(void *user, struct bytes *out)
 	if (f->kind != FOLLOW_TO_END && !log_reader_is_over(&f->reader) &&
 	    !n->ending.is_stopping)
 		return true;
+	if (done && f->marks_end)
+		bytes_append_text(out, END_LINE);
 	return !done;
 }
 
@@ -292,6 +295,9 @@ followers_add(struct node *n, struct read *read, enum follow_kind kind,
 	f->next = n->reads->followers;
 	n->reads->followers = f;
 	n->reads->due_ms = 0;
+	f->marks_end = !f->reader.raw && inbound_header(r, HEADER_END) != NULL;
+	if (f->marks_end)
+		inbound_add_header(r, HEADER_END, "1");
 	reply_add_headers(n, r);
 	f->stream = inbound_stream(r, 200, content_type(&f->reader), f,
 				   follower_next, follower_closed);

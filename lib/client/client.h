@@ -58,7 +58,8 @@ struct client_reply {
 	rk_id leader;
 	char etag[64];
 	bool is_partial; /* It has a Content-Range. */
-	bool is_witness; /* A witness has refused a read. */
+	bool is_witness; /* A witness has relayed or refused a read. */
+	bool marks_end;  /* It is whole only if END_LINE comes. */
 	/* Describe the newest entry of a key; 0: absent. */
 	rk_index index;
 	uint64_t time_ms;
@@ -182,6 +183,9 @@ struct client_request {
 	 * connection breaks after some data, the call returns RK_OK and sets
 	 * reply.was_cut, so that the caller can resume. */
 	bool (*data)(void *user, struct slice piece);
+	/* Whether the data so far are a whole reply. If they are not when it
+	 * ends, it counts as cut. NULL: its framing decides. */
+	bool (*is_whole)(void *user);
 	void *user;
 	/* The reply may be silent for longer than the deadline. So it counts as
 	 * cut if the connection breaks after its headers, even without data. */

@@ -14,6 +14,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/line.h"
+#include "wire/codec_members.h"
 #include "wire/codec_status.h"
 #include "wire/problem.h"
 
@@ -95,12 +96,12 @@ static void
 on_probe_reply(void *user, struct outbound_call *call,
 	       const struct outbound_reply *reply)
 {
-	bool serves = reply->outcome == OUTBOUND_OK && reply->status == 200;
+	bool serves = reply->outcome == OUTBOUND_OK && reply->status == 200 &&
+		      outbound_reply_header(call, "Raft-Node") != NULL;
 	struct probe *q = user;
 	struct attempt *a = q->attempt;
 	size_t to = (size_t)(q - a->probes);
 
-	(void)call;
 	q->call = NULL;
 	if (to == a->c->at) {
 		a->is_alive = serves;
@@ -218,7 +219,8 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->time_ms = header_number(call, "Raft-Time-Ms");
 	r->ttl_ms = header_number(call, "Raft-Ttl-Ms");
 	r->retry_after_ms = 1000 * header_number(call, "Retry-After");
-	r->is_witness = outbound_reply_header(call, "Raft-Witness") != NULL;
+	r->is_witness = outbound_reply_header(call, HEADER_WITNESS) != NULL;
+	r->marks_end = outbound_reply_header(call, HEADER_END) != NULL;
 	r->is_partial = outbound_reply_header(call, "Content-Range") != NULL;
 	text = outbound_reply_header(call, "Raft-Author");
 	snprintf(r->author, sizeof r->author, "%s", text != NULL ? text : "");
@@ -233,7 +235,6 @@ on_data(void *user, struct outbound_call *call, struct slice piece)
 
 	if (!a->had_data)
 		note_headers(a->c, call);
-	a->active_ms = clock_now_ms();
 	if (a->c->reply.node == 0)
 		return true; /* Not from a member: discard it. */
 	a->had_data = true;
@@ -434,6 +435,8 @@ struct tries {
 	unsigned foreign_count; /* Of these, from another cluster. */
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
+	bool is_referred;      /* This attempt follows a reply's hint... */
+	size_t referrer;       /* ...from this endpoint. */
 	bool is_final;         /* All members would deny the request. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
@@ -547,18 +550,56 @@ after_denial(struct tries *t, const struct attempt *a, const char *leader,
 	return STEP_SAME;
 }
 
-/* The reply came from a gateway, so it says nothing about the cluster: the
- * endpoint counts as unreachable. */
+/* The last reply, whose error is t->last, leaves the outcome unknown. */
 static void
-set_gateway_error(struct tries *t, const struct attempt *a)
+report_doubt(struct tries *t, const struct client_request *q)
+{
+	t->in_doubt = true;
+	t->doubt = t->last;
+	if (strncmp(t->doubt.text, "outcome unknown", 15) != 0)
+		error_wrap(&t->doubt, "outcome unknown");
+	if (t->doubt.hint[0] == '\0')
+		hint_doubt(t, q);
+	t->reported = t->doubt;
+}
+
+/* Whether the last reply is from a gateway or another service, and is not one
+ * of the refusals that a proxy may give in a member's place. */
+static bool
+is_from_stranger(const struct client *c)
+{
+	const int status = c->reply.status;
+
+	return c->reply.node == 0 && status != 401 && status != 403 &&
+	       status != 413 && status != 429 &&
+	       (status / 100 == 2 || !problem_is_any(client_body(c)));
+}
+
+/* Such a reply says nothing about the data: the endpoint counts as unreachable.
+ * But with a 2xx or a 5xx, the request may have been passed on. */
+static enum step
+after_stranger(struct tries *t, const struct attempt *a)
 {
 	const struct client_request *q = a->request;
 	struct client *c = a->c;
+	struct endpoint *e = &c->endpoints[c->at];
+	const int status = c->reply.status;
 
-	t->last.code = RK_UNREACHABLE;
-	error_wrap(&t->last, "cannot reach %s",
-		   status_short_url(c->endpoints[c->at].url));
+	c->reply.status = 0;
+	snprintf(e->why, sizeof e->why,
+		 "HTTP status %d, and the reply is not from a member", status);
+	if (q->changes && (status / 100 == 2 || status >= 500)) {
+		error_set(&t->last, RK_UNKNOWN, "%s", e->why);
+		report_doubt(t, q);
+		return q->is_idempotent ? STEP_NEXT : STEP_FAIL;
+	}
+	/* Keep what a member has said. */
+	if (t->last.code == RK_NO_LEADER || t->last.code == RK_DENIED)
+		return STEP_NEXT;
+	error_set(&t->last, RK_UNREACHABLE, "cannot reach %s: %s",
+		  status_short_url(e->url), e->why);
 	error_hint(&t->last, "%s", nothing_done(q));
+	return STEP_NEXT;
 }
 
 static enum step
@@ -572,40 +613,45 @@ after_problem(struct tries *t, const struct attempt *a)
 	problem_decode(c->reply.status, client_body(c), &t->last, leader);
 	if (c->reply.status == 429)
 		return STEP_LATER;
-	if (t->last.code == RK_NO_LEADER)
-		return follow_hint(c, q, leader);
+	if (t->last.code == RK_NO_LEADER) {
+		t->referrer = c->at;
+		t->is_referred = follow_hint(c, q, leader) == STEP_SAME;
+		return t->is_referred ? STEP_SAME : STEP_NEXT;
+	}
 	if (t->last.code == RK_DENIED)
 		return after_denial(t, a, leader, &before);
 	if (t->last.code != RK_UNKNOWN)
 		return STEP_FAIL;
-	if (!q->changes &&
-	    !problem_is(client_body(c), PROBLEM_OUTCOME_UNKNOWN)) {
-		set_gateway_error(t, a);
-		if (before.code == RK_NO_LEADER)
-			t->last = before; /* Keep what a member said. */
-		return STEP_NEXT;
-	}
 	if (!q->changes) {
 		/* The request changes nothing, so nothing can be unknown. */
 		t->last.code = RK_NO_LEADER;
 		return STEP_NEXT;
 	}
-	t->in_doubt = true;
-	t->doubt = t->last;
-	if (strncmp(t->doubt.text, "outcome unknown", 15) != 0)
-		error_wrap(&t->doubt, "outcome unknown");
-	if (t->doubt.hint[0] == '\0')
-		hint_doubt(t, q);
-	t->reported = t->doubt;
+	report_doubt(t, q);
 	return q->is_idempotent ? follow_hint(c, q, leader) : STEP_FAIL;
+}
+
+/* Whether a member's reply has begun, and has not come to its end. */
+static bool
+is_cut(const struct attempt *a)
+{
+	const struct client_request *q = a->request;
+	const struct client_reply *r = &a->c->reply;
+
+	if (a->outcome != OUTBOUND_OK)
+		return a->had_data;
+	return r->status / 100 == 2 && r->node != 0 && q->is_whole != NULL &&
+	       !q->is_whole(q->user);
 }
 
 static enum step
 after_attempt(struct tries *t, const struct attempt *a)
 {
+	const bool was_referred = t->is_referred;
 	struct client *c = a->c;
 	enum step step;
 
+	t->is_referred = false;
 	if (a->was_stopped)
 		return STEP_DONE;
 	if (c->is_cancelled && a->outcome != OUTBOUND_OK) {
@@ -614,7 +660,7 @@ after_attempt(struct tries *t, const struct attempt *a)
 		error_set(&t->last, RK_FAILED, "interrupted");
 		return STEP_FAIL;
 	}
-	if (a->outcome != OUTBOUND_OK && a->had_data) {
+	if (is_cut(a)) {
 		c->reply.was_cut = true;
 		if (follow_probe(c, a) == STEP_NEXT)
 			next_endpoint(c, a->request);
@@ -622,22 +668,19 @@ after_attempt(struct tries *t, const struct attempt *a)
 	}
 	if (a->outcome != OUTBOUND_OK) {
 		step = after_no_reply(t, a);
+		/* Behind a proxy, the members' own addresses may be out of
+		 * reach. So the other given endpoints must get their turn. */
+		if (was_referred && !c->endpoints[c->at].is_given)
+			c->at = t->referrer;
 		return step == STEP_NEXT ? follow_probe(c, a) : step;
 	}
 	c->endpoints[c->at].has_denied = false;
 	t->reply_count++;
 	c->was_reached = true;
 	c->endpoints[c->at].why[0] = '\0';
-	if (c->reply.status / 100 != 2)
-		return after_problem(t, a);
-	if (c->reply.node != 0 || a->request->changes)
-		return STEP_DONE;
-	/* For example a login page. */
-	error_set(&t->last, RK_UNREACHABLE,
-		  "HTTP status %d, and the reply is not from a member",
-		  c->reply.status);
-	set_gateway_error(t, a);
-	return STEP_NEXT;
+	if (is_from_stranger(c))
+		return after_stranger(t, a);
+	return c->reply.status / 100 == 2 ? STEP_DONE : after_problem(t, a);
 }
 
 /* Write why endpoints could not be reached, grouped by the cause: `a, b:

@@ -14,6 +14,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
+#include "wire/codec_members.h"
 #include "wire/problem.h"
 
 /* A member sends at least an empty line every 15 s on a followed log. */
@@ -27,6 +28,8 @@
 /* Pause after a reply without entries, for example from a member that is
  * stopping. */
 #define RETRY_MS 50
+
+static const char *const read_headers[] = {HEADER_END ": 1", NULL};
 
 struct reader {
 	struct client *c;
@@ -52,6 +55,7 @@ struct reader {
 	uint64_t most;    /* Maximum number of entries; 0: all. */
 	uint64_t wait_ms; /* How long to wait for the first one. */
 	bool is_stopped;  /* A callback returned false. */
+	bool has_ended;   /* END_LINE has come. */
 	bool is_bad;      /* The member sent a line that is not canonical. */
 };
 
@@ -128,6 +132,12 @@ rk_entry_original(const struct rk_entry *copy,
 	return result;
 }
 
+static bool
+is_end_line(const uint8_t *text, size_t len)
+{
+	return len == strlen(END_LINE) && memcmp(text, END_LINE, len) == 0;
+}
+
 /* Handle a complete line; false ends the read. */
 static bool
 take_line(struct reader *r, const uint8_t *text, size_t len)
@@ -136,6 +146,9 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 
 	if (len == 1)
 		/* An empty line is a keepalive. */
+		return true;
+	r->has_ended = is_end_line(text, len);
+	if (r->has_ended)
 		return true;
 	r->is_bad = !line_scan(text, len, true, &l) || l.index < r->next;
 	if (r->is_bad)
@@ -180,6 +193,14 @@ on_data(void *user, struct slice piece)
 		piece.len -= len;
 	}
 	return true;
+}
+
+static bool
+is_whole_log(void *user)
+{
+	const struct reader *r = user;
+
+	return r->line.len == 0 && (r->has_ended || !r->c->reply.marks_end);
 }
 
 /* Older members ignore these parameters and send all entries, so is_selected()
@@ -298,7 +319,9 @@ read_once(struct reader *r, struct client_deadline *deadline,
 		.given_only = r->what->level == RK_STALE,
 		.needs_no_leader =
 			r->what->level == RK_STALE || r->what->follow,
+		.headers = read_headers,
 		.data = on_data,
+		.is_whole = is_whole_log,
 		.user = r,
 		.wait_ms = r->wait_ms,
 		.is_endless = r->what->follow,
@@ -315,6 +338,7 @@ read_once(struct reader *r, struct client_deadline *deadline,
 		path_encode(r, &path);
 		request.path = (const char *)path.data;
 		r->line.len = 0;
+		r->has_ended = false;
 		r->c->reply.status = 0;
 		rc = client_call(r->c, &request, deadline, &last);
 	} while (rc && note_old(r, &request, &last));
@@ -470,11 +494,32 @@ find_start(struct reader *r, struct rk_error *err)
 	return what->last > 0 ? find_last(r, first, end, err) : RK_OK;
 }
 
+/* The lines of a table, as they arrive. */
+struct table {
+	const struct client *c;
+	struct bytes *lines;
+};
+
 static bool
 on_table(void *user, struct slice piece)
 {
-	bytes_append(user, piece.data, piece.len);
+	const struct table *t = user;
+
+	bytes_append(t->lines, piece.data, piece.len);
 	return true;
+}
+
+static bool
+is_whole_table(void *user)
+{
+	const struct table *t = user;
+	const struct bytes *b = t->lines;
+	const size_t len = strlen(END_LINE);
+
+	if (t->c->reply.marks_end)
+		return b->len >= len &&
+		       is_end_line(b->data + b->len - len, len);
+	return b->len == 0 || b->data[b->len - 1] == '\n';
 }
 
 /* Get the newest entry of each key. They are delivered only after all have
@@ -484,13 +529,16 @@ static enum rk_code
 get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(r->c);
+	struct table arrived = {r->c, table};
 	struct bytes path = {.data = NULL};
 	struct client_request request = {
 		.nothing_done = "nothing was read",
 		.given_only = r->what->level == RK_STALE,
 		.needs_no_leader = r->what->level == RK_STALE,
+		.headers = read_headers,
 		.data = on_table,
-		.user = table,
+		.is_whole = is_whole_table,
+		.user = &arrived,
 		.idle_ms = READ_IDLE_MS};
 	enum rk_code rc;
 
@@ -515,6 +563,8 @@ get_table(struct reader *r, struct bytes *table, struct rk_error *err)
 	if (r->c->reply.was_cut)
 		return error_set(err, RK_UNREACHABLE,
 				 "the connection keeps breaking");
+	if (r->c->reply.marks_end)
+		table->len -= strlen(END_LINE);
 	return RK_OK;
 }
 

@@ -107,6 +107,15 @@ bool incarnation_is_valid(const char *text);
 #define HEADER_RELAY_TO     "Raft-Relay-To"
 #define HEADER_RELAY_FAILED "Raft-Relay-Failed"
 
+/* A reply with this header comes from or through a witness. A request with it
+ * has been relayed by one. */
+#define HEADER_WITNESS "Raft-Witness"
+
+/* A request with this header asks for a last line after a stream of entries, as
+ * a proxy may hide a cut. A reply with it is whole only with that line. */
+#define HEADER_END "Raft-End"
+#define END_LINE   "{\"end\":true}\n"
+
 /* Whether `url` is `http://HOST:PORT` with nothing after the port, and shorter
  * than LIMIT_URL_BYTES. */
 bool url_is_valid(const char *url);

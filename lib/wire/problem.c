@@ -252,6 +252,16 @@ problem_decode(int status, struct slice body, struct rk_error *err,
 }
 
 bool
+problem_is_any(struct slice body)
+{
+	json_t *root = parse(body);
+	const bool is = slug_of(root) != NULL;
+
+	json_decref(root);
+	return is;
+}
+
+bool
 problem_is(struct slice body, enum problem_kind kind)
 {
 	json_t *root = parse(body);

@@ -66,7 +66,9 @@ void problem_encode_partial(struct bytes *out, enum problem_kind kind,
 void problem_decode(int status, struct slice body, struct rk_error *err,
 		    char *leader);
 
-/* Whether a server's reply is a problem of this kind. */
+/* Whether a server's reply is a member's problem object: of any kind, or of
+ * this one. */
+bool problem_is_any(struct slice body);
 bool problem_is(struct slice body, enum problem_kind kind);
 
 #endif /* WIRE_PROBLEM_H */

@@ -21,7 +21,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	const struct gateway *g = user;
 
 	(void)r;
-	fake_reply(out, g->status, "", "<html>busy</html>");
+	fake_reply(out, g->status, "Raft-Node:\r\n", "<html>busy</html>");
 	return FAKE_REPLY;
 }
 
