@@ -346,10 +346,30 @@ handle_reply(struct node *n, struct forward *f, struct outbound_call *call,
 		relay(n, unpark(n, only), call, reply);
 }
 
+/* A reply from something else at the leader's address must not get this
+ * member's headers. With a 2xx or a 5xx, it may have passed the request on. */
+static struct outbound_reply
+discard_foreign(const struct outbound_call *call,
+		const struct outbound_reply *reply)
+{
+	const int kind = reply->status / 100;
+
+	if (reply->outcome != OUTBOUND_OK ||
+	    outbound_reply_header(call, "Raft-Node") != NULL ||
+	    problem_is_any(reply->body) || reply->status == 413)
+		return *reply;
+	return (struct outbound_reply){
+		.outcome = kind == 2 || kind == 5 ? OUTBOUND_CUT
+						  : OUTBOUND_UNREACHABLE,
+		.why = "the reply is not from a member"};
+}
+
 static void
 on_relayed(void *user, struct outbound_call *call,
-	   const struct outbound_reply *reply)
+	   const struct outbound_reply *got)
 {
+	const struct outbound_reply checked = discard_foreign(call, got);
+	const struct outbound_reply *reply = &checked;
 	enum outbound_outcome outcome = reply->outcome;
 	struct forward *f = user;
 	struct node *n = f->node;
@@ -459,10 +479,17 @@ start(struct node *n, struct forward *f, struct outbound_request *request,
 	f->call = outbound_start(n->out, request);
 }
 
-/* Append the headers that tell the leader who asks, each with a NUL. */
-#define CLIENT_HEADERS 2
-static void
-put_client(struct bytes *text, const struct inbound_request *r)
+/* libcurl sends a header without a value only as `Name;`. */
+void
+proxy_put_header(struct bytes *text, const char *name, const char *value)
+{
+	if (value != NULL)
+		bytes_printf(text, "%s%s%s%c", name,
+			     value[0] != '\0' ? ": " : ";", value, '\0');
+}
+
+void
+proxy_put_client(struct bytes *text, const struct inbound_request *r)
 {
 	struct who client;
 
@@ -481,7 +508,7 @@ send_one(struct node *n, struct forward *f)
 	static const char *const kept[] = {"Content-Type", "Content-Encoding",
 					   "Accept",       "Idempotency-Key",
 					   "If-Match",     "If-None-Match"};
-	const char *headers[LEN(kept) + CLIENT_HEADERS + OWN_HEADERS];
+	const char *headers[LEN(kept) + PROXY_CLIENT_HEADERS + OWN_HEADERS];
 	struct inbound_request *r = f->parked[0].request;
 	struct outbound_request request = {
 		.method = method_name[inbound_method(r)],
@@ -500,13 +527,9 @@ send_one(struct node *n, struct forward *f)
 
 		if (value != NULL && strcmp(kept[i], "Idempotency-Key") == 0)
 			value = append_key_for_leader(r, value, key);
-		/* libcurl sends a header without a value only as `Name;`. */
-		if (value != NULL)
-			bytes_printf(&text, "%s%s%s%c", kept[i],
-				     value[0] != '\0' ? ": " : ";", value,
-				     '\0');
+		proxy_put_header(&text, kept[i], value);
 	}
-	put_client(&text, r);
+	proxy_put_client(&text, r);
 	for (i = 0; i < text.len; i += strlen(headers[count++]) + 1)
 		headers[count] = (const char *)text.data + i;
 	start(n, f, &request, headers, count);

@@ -24,6 +24,12 @@ void proxy_handle(struct node *n, struct inbound_request *r,
 bool proxy_check_leader(struct node *n, struct inbound_request *r,
 			void (*local)(struct node *n,
 				      struct inbound_request *r));
+/* Append headers for a request that passes `r` on, each with a NUL: one of `r`
+ * with this value, unless that is NULL; and those that say who asks. */
+void proxy_put_header(struct bytes *text, const char *name, const char *value);
+#define PROXY_CLIENT_HEADERS 2
+void proxy_put_client(struct bytes *text, const struct inbound_request *r);
+
 void proxy_tick(struct node *n);
 uint64_t proxy_deadline_ms(const struct node *n);
 

@@ -28,6 +28,7 @@ struct asked {
 
 /* What the member sees and does; the wrappers have no other place for it. */
 static rk_id leader;
+static bool is_stranger; /* Something else answers at the leader's address. */
 static struct outbound_request calls[CALLS];
 static char bodies[CALLS][BUNDLE_ENTRIES * 16];
 static char headers[CALLS][512]; /* Each one in a line. */
@@ -188,8 +189,7 @@ const char *
 __wrap_outbound_reply_header(const struct outbound_call *call, const char *name)
 {
 	(void)call;
-	(void)name;
-	return NULL;
+	return strcmp(name, "Raft-Node") == 0 && !is_stranger ? "2" : NULL;
 }
 
 /* A call is known by its place in `calls`, from 1 on. */
@@ -490,6 +490,26 @@ impatient_request_is_sent_once(void **state)
 	assert_int_equal(asked[1].status, -1);
 }
 
+static void
+reply_of_a_stranger_is_not_passed_on(void **state)
+{
+	struct outbound_reply reply = {.outcome = OUTBOUND_OK, .status = 404};
+	struct node *n = *state;
+
+	is_stranger = true;
+	ask(n, 1, "one");
+	proxy_tick(n);
+	calls[0].done(calls[0].user, NULL, &reply);
+	assert_int_equal(asked[1].status, 0);
+	n->now_ms += 100;
+	proxy_tick(n);
+	assert_int_equal(call_count, 2);
+	reply.status = 200;
+	calls[1].done(calls[1].user, NULL, &reply);
+	assert_int_equal(asked[1].status, -1);
+	is_stranger = false;
+}
+
 int
 main(void)
 {
@@ -514,6 +534,8 @@ main(void)
 			leader_waits_no_longer_than_its_clients, begin, end),
 		cmocka_unit_test_setup_teardown(impatient_request_is_sent_once,
 						begin, end),
+		cmocka_unit_test_setup_teardown(
+			reply_of_a_stranger_is_not_passed_on, begin, end),
 	};
 
 	return unit_run("proxy", tests, LEN(tests));
