@@ -382,57 +382,6 @@ has_stray_condition(const struct route *route, const struct inbound_request *r)
 
 /* ---- at a witness ---- */
 
-/* The leader; or else a data member, another one each second. */
-static const char *
-data_member_url(const struct node *n)
-{
-	const struct addresses *a = &n->addresses;
-	size_t i;
-
-	if (core_leader(n->core) != 0 && !node_is_leader(n))
-		return members_leader_url(n);
-	for (i = 0; i < a->count; i++) {
-		rk_id id = a->members[(i + n->now_ms / 1000) % a->count].id;
-
-		if (!node_is_witness(n, id))
-			return members_url(n, id);
-	}
-	return NULL;
-}
-
-/* Replies with entries may be endless, so they are not relayed. The library and
- * members follow the address in a problem, and other clients a redirect. */
-static void
-refer(struct node *n, struct inbound_request *r)
-{
-	const char *url = data_member_url(n);
-	const bool redirects = url != NULL &&
-			       inbound_header(r, "Raft-Wait-Ms") == NULL &&
-			       inbound_header(r, "Raft-Cluster") == NULL;
-	struct bytes text = {0};
-
-	/* A local user could not follow a redirect. */
-	if (redirects && relay_handle(n, r, url))
-		return;
-	inbound_add_header(r, "Raft-Witness", "1");
-	if (!redirects) {
-		problem_encode(&text, PROBLEM_NO_LEADER,
-			       "this is a witness, which has no entries", url,
-			       "ask a data member");
-		reply_send(n, r, problem_status(PROBLEM_NO_LEADER),
-			   "application/problem+json", &text);
-		return;
-	}
-	bytes_printf(&text, "%s%s%s%c", n->trust != NULL ? "https" : "http",
-		     url + strlen("http"), inbound_url(r), '\0');
-	inbound_add_header(r, "Location", (const char *)text.data);
-	text.len = 0;
-	bytes_append_text(
-		&text,
-		"this is a witness; follow the redirect, as with curl -L\n");
-	reply_send(n, r, 307, "text/plain", &text);
-}
-
 /* With this request a client looks for an endpoint that can serve it. */
 static bool
 is_probe(const struct inbound_request *r)
@@ -459,7 +408,7 @@ pass_on(struct node *n, const struct route *route, struct inbound_request *r)
 		 route->handle == read_session_handle ||
 		 route->handle == query_handle ||
 		 route->handle == snapshot_handle)
-		refer(n, r);
+		relay_to_data_member(n, r);
 	else
 		return false;
 	return true;

@@ -204,19 +204,41 @@ rk_client_snapshot_take(struct rk_client *client, struct rk_snapshot *snapshot,
 	return take_current(c, &deadline, TAKE_TO_KEEP, snapshot, err);
 }
 
-/* Ask the member that replied last for the last index of its log. */
+/* The status of member `id` in the reply to /v1/cluster; NULL: it has none. */
+static json_t *
+find_status(const json_t *cluster, rk_id id)
+{
+	json_t *member, *status;
+	size_t i;
+
+	json_array_foreach(json_object_get(cluster, "members"), i, member)
+	{
+		status = json_object_get(member, "status");
+		if (json_integer_value(json_object_get(status, "id")) ==
+		    (json_int_t)id)
+			return status;
+	}
+	return NULL;
+}
+
+/* Ask the member that replied last for the last index of its log. If a witness
+ * has relayed its reply, let that ask. */
 static enum rk_code
 read_last(struct client *c, struct client_deadline *deadline, rk_index *last,
 	  struct rk_error *err)
 {
+	const bool is_relayed = c->reply.is_witness;
+	const rk_id id = c->reply.node;
 	const struct client_request request = {
-		.path = "/v1/status",
+		.path = is_relayed ? "/v1/cluster" : "/v1/status",
 		.nothing_done = "the last index of its log is not known",
 		.no_failover = true};
 
 	if (client_call_json(c, &request, deadline, err))
 		return err->code;
-	return json_get_u64(c->reply.json, "last", LIMIT_NUMBER, last, err);
+	return json_get_u64(is_relayed ? find_status(c->reply.json, id)
+				       : c->reply.json,
+			    "last", LIMIT_NUMBER, last, err);
 }
 
 enum rk_code

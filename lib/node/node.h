@@ -49,7 +49,7 @@ enum lane {
 	LANE_SNAPSHOT,
 	LANE_CLIENT, /* Requests forwarded to the leader. */
 	LANE_STATUS,
-	LANE_RELAY, /* Reads of local users. */
+	LANE_RELAY, /* Reads of local users, and at a witness. */
 };
 
 /* Parts of an event that the core does not see, and its result. */

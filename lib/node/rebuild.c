@@ -355,7 +355,7 @@ on_done(void *user, struct outbound_call *call,
 	(void)call;
 	r->call = NULL;
 	r->lacks_route = !r->lacks_route && r->index != 0 && is_ok &&
-			 reply->status == 404;
+			 !r->other.witness && reply->status == 404;
 	if (!has_answered && !r->lacks_route && !r->other.witness)
 		r->silent = r->other.id;
 }

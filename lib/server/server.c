@@ -12,6 +12,7 @@
 #include "api/query.h"
 #include "api/read_index.h"
 #include "api/reads.h"
+#include "api/relay.h"
 #include "api/signing.h"
 #include "api/status.h"
 #include "api/waiter.h"
@@ -646,6 +647,7 @@ static const struct member_part witness_parts[] = {
 	{.tick = unsure_tick},
 	{.tick = diverged_tick},
 	{.tick = proxy_tick, .deadline_ms = proxy_deadline_ms},
+	{.tick = relay_tick},
 	{.tick = fullness_tick},
 	{.tick = renew_tick},
 	{.tick = access_lists_tick},

@@ -40,8 +40,10 @@ is_nowhere() { # TEXT
 	wait_for applied_by 1 "$index"
 	wait_for applied_by 2 "$index"
 	[ "$(raft-dump -e "$url" --raw --stale)" = blue ]
-	[ "$(curl -sfL --retry 20 "$url/v1/keys/color")" = blue ]
-	curl -sfL --retry 20 "$url/v1/sessions/a" -w "%{num_redirects}" | grep -x "[1-9]"
+	[ "$(curl -sf --retry 20 "$url/v1/keys/color")" = blue ]
+	curl -sf --retry 20 "$url/v1/sessions/a" | holds '.last_seq == 0'
+	run -0 raft-snapshot take --stale -e "$url"
+	[[ $output == *'member '[12]' knows that'* ]]
 	raft-snapshot save -e "$url" -o "$BATS_TEST_TMPDIR/saved"
 	[ "$(raft-dump --raw "$BATS_TEST_TMPDIR/saved")" = blue ]
 	raft-cluster kill 2

@@ -65,3 +65,27 @@ append() { # FROM TO
 		wait_for has_all "$id"
 	done
 }
+
+is_refused_for_keys() {
+	[[ $(curl -s -K config) == *'no leader is known that can limit'* ]]
+}
+
+@test "witness: a client with some keys is relayed to no member that ignores them" {
+	local exports token url
+	cd "$BATS_TEST_TMPDIR" || return
+	exports=$(raft-cluster up -s --witness -o "--authors=no $STEADY")
+	eval "$exports"
+	raft-append -k web/a mine
+	raft-append -k db/a secret
+	token=$(raft-cert token --keys='web/*' "$RAFT_TLS" web)
+	url=$(url_of 3)
+	printf '%s\n' "cacert $RAFT_TLS/ca.pem" "oauth2-bearer $token" \
+		"url https://${url#*://}/v1/log?raw" >config
+	wait_for curl -f -K config
+	[ "$(curl -sf --retry 20 -K config)" = mine ]
+	echo "$STEADY" >"$RAFT_CLUSTER_DIR/options"
+	PATH=$OLD:$PATH raft-cluster restart 2
+	lead_by 2
+	wait_for is_refused_for_keys
+	[ "$(raft-dump -e "$url" -k db/a --raw)" = secret ]
+}
