@@ -1,7 +1,6 @@
 /* cluster.c - real members on a network of their own: the processes. */
 
 #include "cluster.h"
-#include "known.h"
 #include "safe.h"
 
 #include <assert.h>
@@ -107,8 +106,6 @@ cluster_endpoints(const struct cluster *c, uint64_t turn,
 	for (i = 0; i < c->count; i++) {
 		const rk_id id = 1 + (turn + i) % c->count;
 
-		if (known_of_endpoint(c, id))
-			continue;
 		cluster_endpoint(c, id, endpoint);
 		len += (size_t)snprintf(to + len, ENDPOINTS_BYTES - len, "%s%s",
 					len > 0 ? "," : "", endpoint);
@@ -279,7 +276,6 @@ member_start(struct cluster *c, struct member *m)
 		return;
 	cluster_note(c, "start %" PRIu64, m->id);
 	m->comebacks++;
-	m->alive_us = clock_now_us();
 	m->was_member = true;
 	m->is_killed = false;
 	m->may_fail = false;
@@ -318,11 +314,8 @@ read_end(const char *path, char *text, size_t size)
 static void
 ended(struct cluster *c, struct member *m, int status)
 {
-	const struct op end = {.start_us = m->alive_us,
-			       .end_us = clock_now_us()};
 	char trace[192], why[256];
 
-	history_add(&c->ends, &end);
 	m->pid = 0;
 	m->is_paused = false;
 	member_mend_disk(c, m);
@@ -343,14 +336,12 @@ ended(struct cluster *c, struct member *m, int status)
 void
 cluster_reap(struct cluster *c)
 {
-	const uint64_t now_us = clock_now_us();
 	struct member *m;
 	int status;
 
 	for (m = c->members; m < c->members + c->count; m++) {
 		if (m->pid != 0 && waitpid(m->pid, &status, WNOHANG) > 0)
 			ended(c, m, status);
-		m->alive_us = now_us;
 	}
 }
 
@@ -731,7 +722,6 @@ cluster_close(struct cluster *c)
 	rk_client_close(c->quick);
 	rk_client_close(c->patient);
 	rk_client_close(c->calm);
-	history_close(&c->ends);
 }
 
 rk_id

@@ -39,7 +39,6 @@ struct member {
 	bool may_change; /* It was asked to join, or to be removed. */
 	bool is_unplugged;
 	uint64_t comebacks; /* How often it was started, woken or plugged in. */
-	uint64_t alive_us;  /* When it was last known to run. */
 	/* These may be set before cluster_open(). */
 	bool is_witness;
 	const char *release; /* The commit that it runs; NULL: this one. */
@@ -64,11 +63,10 @@ struct cluster {
 	bool has_nginx;      /* In front of them; not with TLS. */
 	bool is_verbose;
 	unsigned failures;
-	struct history ends;     /* A member ended within the times of each. */
-	rk_index level;          /* All had it after cluster_wait_level(). */
-	struct archive *archive; /* What is forgotten or erased; see loss.h */
-	struct rk_client *quick; /* To ask who leads. */
-	struct rk_client *calm;  /* To wait until all are well. */
+	rk_index level;            /* All had it after cluster_wait_level(). */
+	struct archive *archive;   /* What is forgotten or erased; see loss.h */
+	struct rk_client *quick;   /* To ask who leads. */
+	struct rk_client *calm;    /* To wait until all are well. */
 	struct rk_client *patient; /* To change the members, and the like. */
 };
 

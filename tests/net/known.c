@@ -2,18 +2,12 @@
 
 #include "known.h"
 
-#include "archive.h"
-
-enum known { KNOWN_UNSEEN_MEMBERS, KNOWN_CUT_REPLY, KNOWN_REFERRAL };
+enum known { KNOWN_UNSEEN_MEMBERS };
 
 static const char *const behaviours[] = {
 	[KNOWN_UNSEEN_MEMBERS] =
 		"behind nginx, raft-status counts the members as down, as it "
 		"cannot reach their own addresses",
-	[KNOWN_CUT_REPLY] = "behind nginx, a read that a member breaks off "
-			    "counts as complete",
-	[KNOWN_REFERRAL] = "behind nginx, a save that a witness refers to a "
-			   "member's own address tries no other endpoint",
 };
 
 static bool
@@ -28,44 +22,4 @@ known_of_status(const struct cluster *c, int status)
 {
 	return c->has_nginx && (status == 1 || status == RK_NO_LEADER) &&
 	       applies(c, KNOWN_UNSEEN_MEMBERS);
-}
-
-bool
-known_of_endpoint(const struct cluster *c, rk_id id)
-{
-	return c->has_nginx && c->members[id - 1].is_witness &&
-	       applies(c, KNOWN_REFERRAL);
-}
-
-/* A member breaks a read off when it ends, meets damage, or has forgotten the
- * next entry. */
-static bool
-may_be_cut(const struct cluster *c, const struct op *read)
-{
-	const struct op *op;
-	size_t i;
-
-	for (i = 0; i < c->count; i++) {
-		if (c->members[i].is_rotten)
-			return true;
-	}
-	for (i = 0; i < c->ends.count; i++) {
-		op = &c->ends.ops[i];
-		if (op->start_us < read->end_us && read->start_us < op->end_us)
-			return true;
-	}
-	for (i = 0; i < c->archive->asked.count; i++) {
-		op = &c->archive->asked.ops[i];
-		if (op->start_us < read->end_us && op->from == 1 &&
-		    read->to < op->to)
-			return true;
-	}
-	return false;
-}
-
-bool
-known_of_read(const struct cluster *c, const struct op *op)
-{
-	return c->has_nginx && op->kind == OP_READ && may_be_cut(c, op) &&
-	       applies(c, KNOWN_CUT_REPLY);
 }

@@ -5,16 +5,9 @@
 #define NET_KNOWN_H
 
 #include "cluster.h"
-#include "history.h"
 
 /* Whether one of them explains this exit status of raft-status in a cluster
  * that is well. */
 bool known_of_status(const struct cluster *c, int status);
-
-/* Whether programs must do without the endpoint of this member. */
-bool known_of_endpoint(const struct cluster *c, rk_id id);
-
-/* Whether this read may lack its end, although it has succeeded. */
-bool known_of_read(const struct cluster *c, const struct op *op);
 
 #endif /* NET_KNOWN_H */

@@ -33,7 +33,6 @@
 #include "backups.h"
 #include "base/clock.h"
 #include "base/mem.h"
-#include "known.h"
 #include "leaders.h"
 #include "loss.h"
 #include "plan.h"
@@ -569,8 +568,6 @@ load_history(struct run *r)
 		/* A delay is measured by the leader's clock. */
 		if (op->key == 0 && has_wrong_clocks(r))
 			op->ttl_ms = 0;
-		if (known_of_read(&r->cluster, op))
-			op->level = RK_STALE;
 	}
 	verdicts_check(&r->verdicts, &r->cluster, &r->history);
 	if (r->plan.machine != 0 && count_answers(r) == 0)
