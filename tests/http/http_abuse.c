@@ -360,7 +360,7 @@ static void
 check_leader(struct abuse *a)
 {
 	struct bytes log = knock_get(&a->leader, "/v1/log?raw");
-	bool ok = strcmp((const char *)log.data, "fine\nfine\n") == 0;
+	bool ok = strcmp((const char *)log.data, "fine\nfine\nfine\n") == 0;
 
 	report(a, ok, "nothing was smuggled into the log", NULL);
 	if (!ok)
