@@ -172,7 +172,7 @@ completes_member() {
 @test "client.conf: without RAFT_CONFIG it is /etc/raftkit/client.conf" {
 	needs_namespaces
 	export NOBODY
-	unset RAFT_CONFIG
+	unset RAFT_CONFIG RAFT_TIMEOUT
 	# shellcheck disable=SC2016 # For that shell.
 	unshare --map-root-user --mount --net bash -euc '
 		says() { [[ $(raft-dump 2>&1) == *"$1"* ]]; }
