@@ -127,6 +127,7 @@ follows_until_expiry() {
 		run -0 curl -sS --cacert certs/ca.pem -H 'Accept: text/html' \
 			-w '%{content_type} %{http_code}' "${url#* }://$RAFT_ENDPOINTS/"
 		[[ $output == *"ssh -L ${RAFT_ENDPOINTS#*:}:SOCKET"*"text/html"*"${url% *}" ]]
+		[[ $output == *"raft-cert token"* && $output != *SIGHUP* ]]
 	done
 	curl -sS "$RAFT_ENDPOINTS/" | holds '.status == 403'
 	run -2 raft-append --tls=nowhere x
