@@ -61,7 +61,7 @@ struct round {
 	struct rk_client *client; /* For when all must be known. */
 	struct events all;
 	bool is_broken; /* Whatever comes. */
-	size_t undone;  /* At the last look, without known faults. */
+	size_t undone;  /* At the last look. */
 	rk_index first; /* Of the log, when it was last read. */
 	/* The last job that was sent. */
 	char session[17];
@@ -584,8 +584,7 @@ on_early_violation(void *user, enum violation v, const char *text)
 {
 	struct round *r = user;
 
-	if (with_is_known(&r->site.with, text))
-		return;
+	(void)text;
 	r->undone += v == VIOLATION_UNDONE;
 	r->is_broken |= v != VIOLATION_UNDONE && v != VIOLATION_TRIES &&
 			v != VIOLATION_UNTRUE;
@@ -598,9 +597,7 @@ on_violation(void *user, enum violation v, const char *text)
 
 	if (r->is_broken && v == VIOLATION_UNDONE)
 		return; /* It had no time. */
-	if (with_is_known(&r->site.with, text))
-		printf("# known fault, %s: %s\n", violation_name(v), text);
-	else if (r->cluster.failures < VIOLATIONS_SHOWN)
+	if (r->cluster.failures < VIOLATIONS_SHOWN)
 		cluster_fail(&r->cluster, "%s: %s", violation_name(v), text);
 	else
 		r->cluster.failures++;

@@ -4,8 +4,7 @@
 WORK_OBJ := $(patsubst %,$B/tests/work/%.o,round host works events judge shown \
 		with setup copy) \
 	$(patsubst %,$B/tests/net/%.o,safe wires distance cluster heal leaders nemesis \
-		storm strike loss archive history replica call backups check_keys rules \
-		known)
+		storm strike loss archive history replica call backups check_keys rules)
 WORK_BIN := $(patsubst %,$B/tests/work-%,round job test_judge)
 $B/tests/work-round: $(WORK_OBJ)
 $B/tests/work-job: $B/tests/work/job.o $B/tests/work/events.o

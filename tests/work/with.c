@@ -1,11 +1,10 @@
-/* with.c - the circumstances of a round, and the faults that are known. */
+/* with.c - the circumstances of a round. */
 
 #include "with.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "base/mem.h"
 #include "base/prng.h"
 
 /* Each is drawn unless an earlier one rules it out. */
@@ -33,16 +32,6 @@ static const struct {
 	[WITH_MACHINE] = {"machine", 35, ""},
 	[WITH_CLOCK] = {"clock", 30, ""},
 	[WITH_FAR] = {"far", 30, ""},
-};
-
-/* Faults of the product that are not fixed yet. A round prints them, and
- * passes. Remove the row with the fix. */
-static const struct {
-	enum circumstance with; /* WITH_COUNT: any. */
-	const char *violation;  /* A part of its text. */
-} known[] = {
-	/* nginx buffers the reply by which raft-each --latest follows. */
-	{WITH_NGINX, "is not what it has, though it follows"},
 };
 
 static bool
@@ -84,17 +73,4 @@ with_draw(struct with *w, uint64_t seed, const char *names)
 	}
 	/* In any order. */
 	return names == NULL || strlen(names) == strlen(w->names);
-}
-
-bool
-with_is_known(const struct with *w, const char *violation)
-{
-	size_t i;
-
-	for (i = 0; i < LEN(known); i++) {
-		if ((known[i].with == WITH_COUNT || w->has[known[i].with]) &&
-		    strstr(violation, known[i].violation) != NULL)
-			return true;
-	}
-	return false;
 }

@@ -1,4 +1,4 @@
-/* with.h - the circumstances of a round, and the faults that are known. */
+/* with.h - the circumstances of a round. */
 
 #ifndef WORK_WITH_H
 #define WORK_WITH_H
@@ -32,8 +32,5 @@ struct with {
 /* Draw them from the seed; or take `names`, such as `witness,far` or `none`.
  * False: a name is unknown, or these do not go together. */
 bool with_draw(struct with *w, uint64_t seed, const char *names);
-
-/* Whether the text of a violation is that of a known fault. */
-bool with_is_known(const struct with *w, const char *violation);
 
 #endif /* WORK_WITH_H */
