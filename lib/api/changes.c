@@ -764,10 +764,14 @@ uint64_t
 changes_deadline_ms(const struct node *n)
 {
 	const struct change *c = n->changes->head;
+	uint64_t at_ms;
 
-	if (c == NULL)
-		return forget_deadline_ms(n);
-	return c->token == 0 || c->next != NULL ? n->now_ms + RETRY_MS : 0;
+	if (c != NULL)
+		return c->token == 0 || c->next != NULL ? n->now_ms + RETRY_MS
+							: 0;
+	/* What is due and has not begun waits for something else. */
+	at_ms = forget_deadline_ms(n);
+	return at_ms != 0 && at_ms <= n->now_ms ? n->now_ms + RETRY_MS : at_ms;
 }
 
 void

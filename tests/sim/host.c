@@ -22,6 +22,9 @@
 /* The reactor needs this long for a pass, at least. */
 #define PASS_US 20
 
+/* No work of a simulated member takes so many passes without a wait. */
+#define RESTLESS_MOST 2000
+
 /* How long it takes until somebody starts it again. */
 #define RESTART_MOST_US 3000000
 
@@ -292,6 +295,9 @@ host_pass(void *host)
 	server_end(n);
 	us = sooner(server_timeout_us(n), inbound_timeout_ms(n->in));
 	us = sooner(us, outbound_timeout_ms(n->out));
+	h->restless = us == 0 ? h->restless + 1 : 0;
+	if (h->restless > RESTLESS_MOST)
+		world_fail("member %" PRIu64 " spins", h->id);
 	host_wake(h, us < PASS_US ? PASS_US : us);
 }
 

@@ -83,6 +83,7 @@ struct host {
 	struct block *memory;   /* What it has allocated, */
 	uint64_t memory_bytes;  /* and how much that is. */
 	uint64_t pass_us;       /* When it runs next; UINT64_MAX: not. */
+	uint64_t restless;      /* Passes in a row that did not wait. */
 	uint64_t paused_us;     /* It does not run before. */
 	uint64_t kill_calls;    /* Killed in so many system calls; 0: not. */
 	bool kill_is_power_cut; /* ... and what was not synced is at stake. */
