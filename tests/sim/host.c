@@ -420,6 +420,10 @@ start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 	if (!h->is_damaged && strstr(err->text, "both copies"))
 		world_fail("member %" PRIu64 " has one copy: %s", h->id,
 			   err->text);
+	/* It began alone, and no whole entry or snapshot names the others. */
+	if (h->id == 1 && world_now()->plan.grows && !h->kept.base &&
+	    strstr(err->hint, "knows of no other voter"))
+		h->is_damaged = true;
 	if (!h->is_damaged) { /* It needs a snapshot, and others are down. */
 		host_start_later(h);
 		return;
