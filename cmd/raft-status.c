@@ -156,7 +156,7 @@ static const struct cmd_option options[] = {
 	{OPTION_GROUPS, "groups", NULL,
 	 "show the progress of raft-each groups"},
 	{'t', "wait-timeout", "DUR",
-	 "wait this long for a state (10s) or a member (1s)"},
+	 "limit for --wait (10s), or for a member (1s)"},
 	{0, "json", NULL, "print a JSON object per row"},
 	{0, NULL, NULL, NULL},
 };
