@@ -83,7 +83,7 @@ ask_as() { # DIR CURL-OPTION...
 		200 PUT /v1/keys/KEY|Raft-Wait-Ms: 0
 		200 PUT /v1/keys/KEY|Accept: $long
 		200 PUT /v1/keys/KEY?ttl=10s&long=$long
-		431 PUT /v1/keys/KEY?ttl=10s&long=$long|Accept: $long
+		431 PUT /v1/keys/KEY?ttl=10s&long=${long:4000}|Accept: $long
 		414 PUT /v1/keys/KEY?ttl=10s&long=$long$long
 		400 PUT /v1/keys/KEY#7?ttl=10s
 		400 PUT /v1/keys/KEY?ttl=10s&of#7

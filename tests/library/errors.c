@@ -159,6 +159,8 @@ use_threads(struct rk_client *c)
 	KEPT(rk_lock_check(lock, NULL, e));
 	KEPT(rk_lock_renew(c, lock, e));
 	KEPT(rk_lock_release(c, lock, e));
+	KEPT(rk_lock_retake(c, "lock", 1, &options, NULL, &lock, e));
+	KEPT(rk_lock_release(c, lock, e));
 	KEPT(rk_queue_open(c, NULL, &queue, e));
 	KEPT(rk_queue_append(queue, &entry, NULL, NULL, e));
 	KEPT(rk_queue_submit(queue, &entry, e));
@@ -193,6 +195,8 @@ administer(struct rk_client *c)
 
 	RETRIED(rk_client_status(c, &status, e));
 	snprintf(list, sizeof list, "1=%s", status->members[0].address);
+	rk_cluster_status_free(status);
+	KEPT(rk_client_status_wait(c, NULL, NULL, &status, e));
 	rk_cluster_status_free(status);
 	RETRIED(rk_client_first_leads(c, &leads, e));
 	KEPT(rk_client_recent(c, true, &recent, e));
