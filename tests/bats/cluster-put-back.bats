@@ -137,7 +137,9 @@ put_two_back() { # [OPTION...]
 lose_entries_on_two() {
 	local id
 	for id in 2 3; do
+		raft-cluster pause "$id"
 		cp -a "$RAFT_CLUSTER_DIR/$id" "yesterday$id"
+		raft-cluster resume "$id"
 	done
 	seq 6 505 | tee -a lines | raft-append --print=index >indexes
 	first=$(head -n 1 indexes)

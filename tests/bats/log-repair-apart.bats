@@ -177,7 +177,8 @@ spoil_log_before_snapshot() {
 }
 
 @test "repair apart: a damaged log has what a damaged history lacks" {
-	cluster_start 3 --trailing-entries=0
+	# If member 2 still has the block in memory, only a scrub finds the damage.
+	cluster_start 3 --trailing-entries=0 --scrub=30s
 	fill
 	lead_by 2
 	raft-cluster kill 1
@@ -192,6 +193,7 @@ spoil_log_before_snapshot() {
 	raft-cluster restart 1
 	echo last | tee -a lines | raft-append --print=none
 	raft-cluster restart 3
+	wait_for grep -q 'is mended' "$RAFT_CLUSTER_DIR/2.trace"
 	all_are_whole
 }
 

@@ -34,11 +34,17 @@ load repair
 	diff -r before "$RAFT_CLUSTER_DIR/1/log"
 }
 
+# Append, and copy the note of DIR before it says that the member is idle.
+copy_busy_note() { # DIR FILE
+	raft-append --print=none first
+	cp "$1/log.begun" "$2"
+	(($(od -An -tu1 -j12 -N1 "$2") == 0))
+}
+
 @test "log repair: a member alone that was busy does not go on without its end" {
 	local dir=$RAFT_CLUSTER_DIR/1
 	cluster_start 1
-	raft-append --print=none first
-	cp "$dir/log.begun" early
+	wait_for copy_busy_note "$dir" early
 	raft-append --print=none <lines
 	wait_for grep -qF 'line 60.' "$dir/machine/history.ndjson"
 	raft-status --wait=healthy

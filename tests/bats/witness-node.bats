@@ -98,6 +98,8 @@ has_saved() { # INDEX
 	fill 1500
 	wait_for compacted_by 3 100
 	wait_for takes_less_than 1 "$W"
+	# Repeats of a batch may still be on their way, and a kill would tear them.
+	raft-append --print=none quiet
 
 	raft-cluster kill 3
 	segment=$(printf '%s\n' "$W"/log/*.seg | tail -n 3 | head -n 1)
