@@ -41,7 +41,7 @@ STRIP ?= $(shell $(CC) -print-prog-name=strip)
 LDCONFIG ?= ldconfig
 CLANG_FORMAT ?= clang-format-14
 # How many files of tests run at a time. Most of their time they wait.
-JOBS ?= 16
+JOBS ?= 32
 
 -include config.mak
 

@@ -13,9 +13,10 @@ SCENARIOS := $(wildcard tests/scenario/*.txt)
 BATS := $(wildcard tests/bats/*.bats tests/library/*.bats)
 # These take longest, and mostly wait for timers or the disk. So they begin first, and
 # what computes runs beside them.
-LONGEST = $(foreach name,cluster-full raft-each operations operations-members \
-	operations-recover cluster-membership cluster-wiped cluster-stress \
-	cluster-transfer tls time-limits raft-once raft-lock raft-bench,\
+LONGEST = $(foreach name,raft-each operations-recover access cluster-full \
+	operations-members cluster-transfer cluster-stress operations session \
+	cluster-wiped cluster-membership backup-download revoke tls \
+	time-limits raft-once raft-lock raft-bench interface install,\
 	$(filter %/$(name).bats,$(TESTS))) \
 	$(foreach name,keep_older leases append_keyed append_later log_salvage \
 	start_fault store_fault snapshot_fault segment_damage scrub,\
