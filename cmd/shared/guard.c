@@ -112,22 +112,20 @@ compare(const void *a, const void *b)
 
 /* In a container /proc may be that of the host, where the same numbers are
  * other processes. */
-static DIR *
-open_processes(void)
+static bool
+has_own_proc(void)
 {
 	char self[16] = "";
 
-	if (readlink("/proc/self", self, sizeof self - 1) < 0 ||
-	    atoi(self) != getpid())
-		return NULL;
-	return opendir("/proc");
+	return readlink("/proc/self", self, sizeof self - 1) >= 0 &&
+	       atoi(self) == getpid();
 }
 
 static void
 list_processes(struct processes *all)
 {
 	const struct dirent *entry;
-	DIR *dir = open_processes();
+	DIR *dir = has_own_proc() ? opendir("/proc") : NULL;
 
 	*all = (struct processes){.rows = NULL};
 	if (dir == NULL)
@@ -195,17 +193,39 @@ signal_descendants(pid_t root, pid_t group, int number)
 	return count;
 }
 
+/* Kill the children of this process. False: it has none that a signal reaches.
+ * A search of all processes misses one that keeps forking and exiting; but a
+ * subreaper always has a child then, if only a zombie. */
+static bool
+kill_children(void)
+{
+	FILE *file = has_own_proc() ? fopen("/proc/thread-self/children", "re")
+				    : NULL;
+	bool has_killed = false;
+	int pid;
+
+	if (file == NULL)
+		return false;
+	while (fscanf(file, "%d", &pid) == 1)
+		has_killed |= kill(pid, SIGKILL) == 0;
+	fclose(file);
+	return has_killed;
+}
+
 /* Kill all descendants, and return when none is left. But those of other users
  * must not delay `cleanup` beyond the lease. It may be NULL. */
 static void
 kill_descendants(pid_t root, pid_t group, const struct cmd_cleanup *cleanup)
 {
 	struct survivors left;
+	bool has_killed;
 
 	for (;;) {
 		left = signal_descendants(root, group, SIGKILL);
-		if (left.all ==
-		    (cmd_cleanup_is_due(cleanup) ? left.foreign : 0))
+		has_killed = root == getpid() && kill_children();
+		if (!has_killed &&
+		    left.all ==
+			    (cmd_cleanup_is_due(cleanup) ? left.foreign : 0))
 			return;
 		cmd_nap(KILL_AGAIN_MS);
 		while (waitpid(-1, NULL, WNOHANG) > 0)

@@ -201,6 +201,19 @@ threads_of() { # PID
 	done
 }
 
+@test "raft-lock: it kills a script that keeps starting itself anew" {
+	cluster_start 1
+	echo '[ -e stop ] || setsid sh again &' >again
+	# All processes of the command share the lock on this file.
+	lock_begin --ttl=1h deploy -- sh -c 'trap "" TERM; exec 9>used; flock 9
+		sh again; touch runs; exec sleep 1000'
+	kill -9 "$guard"
+	lock_ends_with 123
+	run flock -n used true
+	touch stop
+	[ "$status" -eq 0 ]
+}
+
 @test "raft-lock: a holder that was frozen wakes up to find its command ended and its appends refused" {
 	cluster_start 3
 	mkfifo go
