@@ -276,6 +276,13 @@ acquire(struct lock *l)
 	return CMD_STATUS_LATE;
 }
 
+static int
+lost(const struct lock *l)
+{
+	cmd_warn(&l->cmd, "the lock was lost before the command ended");
+	return CMD_STATUS_LOST;
+}
+
 /* Run the command, and exit unless the lock is to be released. */
 static int
 run(struct lock *l)
@@ -295,6 +302,8 @@ run(struct lock *l)
 			 "this host has rebooted, or %s",
 			 h->lease.is_endless ? "until --break"
 					     : "its time is up");
+	if (status == 0 && !cmd_hold_confirm(h))
+		status = lost(l);
 	cmd_hold_exit(h, status);
 }
 
@@ -337,9 +346,7 @@ main(int argc, char **argv)
 	status = acquire(&l);
 	if (status == 0)
 		status = run(&l);
-	if (!cmd_hold_release(&l.hold) && status != CMD_STATUS_LOST) {
-		cmd_warn(&l.cmd, "the lock was lost before the command ended");
-		status = CMD_STATUS_LOST;
-	}
+	if (!cmd_hold_release(&l.hold) && status != CMD_STATUS_LOST)
+		status = lost(&l);
 	cmd_hold_exit(&l.hold, status);
 }

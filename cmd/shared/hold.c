@@ -291,6 +291,16 @@ cmd_hold_acquire(struct cmd_hold *h, bool no_wait, struct rk_error *err)
 }
 
 bool
+cmd_hold_confirm(struct cmd_hold *h)
+{
+	struct cmd_lease *l = &h->lease;
+	struct rk_error ignored;
+
+	cmd_hold_set_deadline(h, cmd_boot_ms() + RENEW_KEPT_MS);
+	return rk_lock_renew(l->client, l->lock, &ignored) != RK_REJECTED;
+}
+
+bool
 cmd_hold_release(struct cmd_hold *h)
 {
 	struct cmd_lease *l = &h->lease;

@@ -106,6 +106,10 @@ int cmd_hold_run(struct cmd_hold *h, const struct cmd_task *task);
  * own signal; `h->run_signal` then says whether the program must exit. */
 void cmd_hold_await_signal(struct cmd_hold *h);
 
+/* Renew a lock that is to be kept. False: another host may have held it before
+ * the command ended. */
+bool cmd_hold_confirm(struct cmd_hold *h);
+
 /* Release the lock if it is held, and warn if that fails. False: another host
  * may have held it before the command ended. */
 bool cmd_hold_release(struct cmd_hold *h);
