@@ -402,9 +402,9 @@ cmd_url(const struct cmd *c, const char *address, char url[CMD_URL_BYTES])
 }
 
 enum rk_code
-cmd_open_client(const struct rk_client_options *options,
-		const struct rk_tls *tls, struct rk_client **client,
-		struct rk_error *err)
+cmd_open_last_client(const struct rk_client_options *options,
+		     const struct rk_tls *tls, struct rk_client **client,
+		     struct rk_error *err)
 {
 	enum rk_code rc =
 		cmd_is_encrypted(tls)
@@ -413,6 +413,16 @@ cmd_open_client(const struct rk_client_options *options,
 
 	if (rc == RK_USAGE)
 		cmd_add_sources(err);
+	return rc;
+}
+
+enum rk_code
+cmd_open_client(const struct rk_client_options *options,
+		const struct rk_tls *tls, struct rk_client **client,
+		struct rk_error *err)
+{
+	enum rk_code rc = cmd_open_last_client(options, tls, client, err);
+
 	if (!rc && options->timeout_ms == users_timeout_ms)
 		rk_client_use_full_timeout(*client);
 	return rc;

@@ -125,6 +125,13 @@ RK_CHECKED enum rk_code cmd_open_client(const struct rk_client_options *options,
 					struct rk_client **client,
 					struct rk_error *err);
 
+/* The same for a program that was told to exit. Whatever the timeout, its calls
+ * fail after a second if all members refuse the connection. */
+RK_CHECKED enum rk_code
+cmd_open_last_client(const struct rk_client_options *options,
+		     const struct rk_tls *tls, struct rk_client **client,
+		     struct rk_error *err);
+
 /* Open a client with the common options; exits if that fails. */
 struct rk_client *cmd_client(const struct cmd *c);
 

@@ -193,13 +193,16 @@ fail(const struct cmd *c, const struct rk_error *err)
 static void
 reopen_client(struct cmd_hold *h)
 {
+	const struct cmd *c = h->cmd;
+	struct rk_client **client = &h->lease.client;
 	struct rk_error err;
 
-	rk_client_close(h->lease.client);
-	h->lease.client = NULL;
-	if (cmd_open_client(&h->cmd->client, &h->cmd->tls, &h->lease.client,
-			    &err))
-		fail(h->cmd, &err);
+	rk_client_close(*client);
+	*client = NULL;
+	if (h->idle_signal != 0
+		    ? cmd_open_last_client(&c->client, &c->tls, client, &err)
+		    : cmd_open_client(&c->client, &c->tls, client, &err))
+		fail(c, &err);
 	rk_client_watch(h->lease.client, h->events, on_event, h);
 	h->is_cancelled = false;
 }

@@ -135,6 +135,19 @@ must_wait() { # COMMAND [ARG...]
 	prints_nothing cat ended
 }
 
+@test "time-limits: a worker that is told to stop does not wait for members that are down" {
+	local worker status=0
+	cd "$BATS_TEST_TMPDIR"
+	cluster_start 1
+	timeout --foreground -s KILL 60 raft-each -t 1h --ttl=1h -g g -- true 3>&- &
+	worker=$!
+	wait_for raft-dump --latest -k @each/g
+	raft-cluster kill all
+	kill "$worker"
+	wait "$worker" || status=$?
+	[ "$status" -eq 143 ]
+}
+
 @test "time-limits: at a member that is paused every program ends in time" {
 	local id
 	cd "$BATS_TEST_TMPDIR"
