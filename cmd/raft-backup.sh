@@ -107,10 +107,11 @@ remove_oldest() {
 	for snapshot in "$dir/raft-$cluster"-*Z.snap; do
 		set -- "$snapshot" "$@" # The newest first.
 	done
-	if [ "$1" != "$file" ]; then
-		warn "$1 has a later time, so nothing is removed"
-		return
-	fi
+	while [ "$1" != "$file" ]; do
+		warn "$1 has a later time, so it is not counted and not removed"
+		shift
+		[ $# -gt 0 ] || return 0 # Another backup has removed the new file.
+	done
 	shift
 	successor=$file count=1 is_evidence=''
 	for snapshot; do

@@ -79,7 +79,7 @@ load helpers
 	[[ $output == 'raft-backup '[0-9]* ]]
 }
 
-@test "raft-backup: a clock that went back removes nothing" {
+@test "raft-backup: a snapshot with a later time is named" {
 	cluster_start 1
 	cd "$BATS_TEST_TMPDIR"
 	mkdir b
@@ -88,6 +88,20 @@ load helpers
 	run -0 --separate-stderr raft-backup -q --keep=1 b
 	[ -e "$output" ]
 	[[ "$stderr" == *'29990101T020000Z.snap has a later time'* ]]
+}
+
+@test "raft-backup: a snapshot from the future does not stop the removal of old ones" {
+	local prefix
+	cluster_start 1
+	cd "$BATS_TEST_TMPDIR"
+	mkdir b
+	run -0 raft-backup -q b
+	prefix=${output%-*}
+	cp "$output" "$prefix-20200101T020000Z.snap"
+	cp "$output" "$prefix-20200102T020000Z.snap"
+	mv "$output" "$prefix-29990101T020000Z.snap"
+	run -0 --separate-stderr raft-backup -q --keep=2 b
+	[ "$(echo b/*)" = "$prefix-20200102T020000Z.snap $output $prefix-29990101T020000Z.snap" ]
 }
 
 @test "raft-backup: a directory may have any name" {
