@@ -226,6 +226,27 @@ class Faults(unittest.TestCase):
             while not altered:
                 self.assertRaises(DCSError, self.a.get_cluster)
 
+    def test_a_list_that_is_cut_after_a_line_is_an_error(self) -> None:
+        def proxied(reply: bytes) -> bytes:
+            """Only the first lines, but with a length that fits."""
+            head, _, chunks = reply.partition(b"\r\n\r\n")
+            body = b"".join(re.findall(rb"^{.*\n", chunks, re.MULTILINE)[:count])
+            heads.append(head)
+            return head.replace(b"Transfer-Encoding: chunked",
+                                b"Content-Length: %d" % len(body)) + b"\r\n\r\n" + body
+
+        # Only a long list is a stream.
+        self.assertTrue(self.a.set_history_value(" " * 2**20))
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.assertEqual(self.a.get_cluster().leader.name, "a")
+        self.gateway.alters = proxied
+        self.a.set_retry_timeout(0.5)
+        for count in 0, 1:
+            heads: list[bytes] = []
+            while not heads:
+                self.assertRaises(DCSError, self.a.get_cluster)
+            self.assertIn(b"chunked", heads[0])
+
     def test_no_thread_is_started_after_the_start(self) -> None:
         with mock.patch("threading.Thread.start") as start:
             self.assertTrue(self.b.attempt_to_acquire_leader())

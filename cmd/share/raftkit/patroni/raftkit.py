@@ -59,6 +59,7 @@ ENDPOINT = re.compile(r"""
       | (?! [0-9]+ : ) (?P<host> [\w.-]+ | \[ [\w:.%]+ \] )
         (?: : (?P<port> [0-9]+ ) )? )
     /*""", re.VERBOSE)
+END_LINE = b'{"end":true}\n'
 LONGEST_WAIT_S = 30  # Of ?wait=.
 LEARN_EVERY_S = 10
 LEADERS_KEPT = 7
@@ -313,7 +314,13 @@ def read_reply(response: http.client.HTTPResponse,
         # Python takes the end of the connection for the end of the headers.
         if response.length is None and not response.chunked:
             raise ValueError(f"status {status}, but the reply has no length")
-    return Reply(status, headers, response.read())
+    body = response.read()
+    # A proxy may pass on a part of a stream as if it were the whole.
+    if "Raft-End" in headers:
+        if not body.endswith(END_LINE):
+            raise ValueError("the reply was cut off")
+        body = body.removesuffix(END_LINE)
+    return Reply(status, headers, body)
 
 
 class Client:
@@ -623,9 +630,9 @@ class Raftkit(dcs.AbstractDCS):
 
     def _list(self, path: str) -> dict[str, Entry]:
         prefix = path[1:]
-        request = Request("GET", key_url("", prefix=prefix), {})
+        request = Request("GET", key_url("", prefix=prefix), {"Raft-End": "1"})
         reply = self._client.call(request, (200,), self._deadline())
-        # A proxy may pass on a part of the list as if it were the whole.
+        # Older members do not mark the end.
         if reply.body[-1:] not in (b"", b"\n"):
             raise RaftkitError("raftkit: the list of keys was cut off")
         entries = {}
