@@ -122,12 +122,15 @@ static bool
 find_token(const char *words, char token[RK_TOKEN])
 {
 	const size_t len = strlen(TOKEN_PREFIX);
-	const char *p = strstr(words, TOKEN_PREFIX);
+	const char *p;
 
-	while (p != NULL && p > words && strchr(ALNUM, p[-1]) != NULL)
-		p = strstr(p + 1, TOKEN_PREFIX);
 	memcpy(token, TOKEN_PREFIX, len);
-	return p != NULL && take_secret(p + len, token + len) != NULL;
+	for (p = words; (p = strstr(p, TOKEN_PREFIX)) != NULL; p++) {
+		if ((p == words || strchr(ALNUM, p[-1]) == NULL) &&
+		    take_secret(p + len, token + len) != NULL)
+			return true;
+	}
+	return false;
 }
 
 /* Members know only hashes, so an operator may have chosen another form. Such a

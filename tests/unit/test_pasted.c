@@ -53,13 +53,11 @@ pipe_of(const char *text, enum encoding how, int *writer)
 	return fds[0];
 }
 
+/* Closes both ends. */
 static enum rk_code
-read_token(const char *text, enum encoding how, char token[RK_TOKEN],
-	   struct rk_error *err)
+read_pipe(int fd, int writer, char token[RK_TOKEN], struct rk_error *err)
 {
 	char path[32];
-	int writer;
-	const int fd = pipe_of(text, how, &writer);
 	enum rk_code rc;
 
 	close(writer);
@@ -74,8 +72,10 @@ expect_token(const char *text, enum encoding how, const char *expected)
 {
 	char token[RK_TOKEN];
 	struct rk_error err;
+	int writer;
+	const int fd = pipe_of(text, how, &writer);
 
-	if (read_token(text, how, token, &err))
+	if (read_pipe(fd, writer, token, &err))
 		fail_msg("%s, encoding %d: %s", err.text, how, text);
 	assert_string_equal(token, expected);
 }
@@ -138,33 +138,54 @@ secrets_may_be_wrapped_anywhere(void **state)
 	}
 }
 
+#define ROW(token, file) {token, file, sizeof file - 1},
+
+static const struct row {
+	const char *token;
+	const char *file;
+	size_t len;
+} rows[] = {
+#include "tokens.inc"
+};
+
 static void
-token_of_another_form_is_its_first_line(void **state)
+expand(struct bytes *out, const char *text, size_t len)
 {
-	(void)state;
-	expect_token("# Ours.\n\"c2VjcmV0+/==\"\nmore text", MARKED,
-		     "c2VjcmV0+/==");
+	for (out->len = 0; len > 0; len--, text++) {
+		if (*text == '@')
+			bytes_append_text(out, HALF);
+		else
+			bytes_append_char(out, *text);
+	}
 }
 
 static void
-text_without_a_token_blames_the_file(void **state)
+file_gives_its_token_or_is_blamed(void **state)
 {
-	static const char *const texts[] = {
-		"",        "# " TOKEN,
-		TOKEN "0", "rk_" HALF "\n",
-		"{}",      "-----BEGIN PRIVATE KEY-----\n" HALF,
-	};
+	struct bytes text = {.data = NULL};
+	const struct row *row;
 	char token[RK_TOKEN];
 	struct rk_error err;
-	size_t i;
+	int fd, writer;
 
 	(void)state;
-	for (i = 0; i < LEN(texts); i++) {
-		assert_int_equal(read_token(texts[i], PLAIN, token, &err),
-				 RK_USAGE);
-		assert_non_null(strstr(err.text, "/proc/self/fd/"));
-		assert_null(strstr(err.text, "0123456789"));
+	for (row = rows; row < rows + LEN(rows); row++) {
+		expand(&text, row->file, row->len);
+		fd = pipe_of("", PLAIN, &writer);
+		if (text.len > 0)
+			assert_int_equal(write(writer, text.data, text.len),
+					 text.len);
+		if (read_pipe(fd, writer, token, &err)) {
+			assert_int_equal(err.code, RK_USAGE);
+			assert_non_null(strstr(err.text, "/proc/self/fd/"));
+			assert_null(strstr(err.text, "0123456789"));
+			strcpy(token, "refused");
+		}
+		expand(&text, row->token, strlen(row->token) + 1);
+		if (strcmp(token, (char *)text.data) != 0)
+			fail_msg("'%s' gives %s", row->file, token);
 	}
+	bytes_close(&text);
 	assert_int_equal(rk_token_read(TOKEN, token, &err), RK_USAGE);
 	assert_null(strstr(err.text, "0123456789"));
 }
@@ -194,8 +215,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(secrets_are_found_in_each_frame_and_encoding),
 		cmocka_unit_test(secrets_may_be_wrapped_anywhere),
-		cmocka_unit_test(token_of_another_form_is_its_first_line),
-		cmocka_unit_test(text_without_a_token_blames_the_file),
+		cmocka_unit_test(file_gives_its_token_or_is_blamed),
 		cmocka_unit_test(part_of_an_invitation_is_none),
 	};
 
