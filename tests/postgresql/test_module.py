@@ -47,6 +47,15 @@ def learned_by(dcs: Any) -> list[str]:
     return dcs._client._learned
 
 
+def rows_of(name: str) -> list[tuple[str, bytes]]:
+    """A table that the tests of the library read too."""
+    table = (SOURCES / "tests/unit" / name).read_text()
+    rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
+    assert len(rows) == table.count("ROW(")
+    return [(expected, text.encode().decode("unicode_escape").encode("latin-1"))
+            for expected, text in rows]
+
+
 def send(request: bytes) -> bytes:
     """To the first member, which closes the connection after its reply."""
     host, port = MEMBERS.split(",")[0].split("/")[-1].split(":")
@@ -313,17 +322,24 @@ class Settings(unittest.TestCase):
             self.assert_writes()
 
     def test_endpoints_are_read_as_the_library_reads_them(self) -> None:
-        table = (SOURCES / "tests/unit/endpoints.inc").read_text()
-        rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
-        self.assertEqual(len(rows), table.count("ROW("))
-        for expected, text in rows:
-            self.use_file(text.encode().decode("unicode_escape"), "latin-1")
+        for expected, text in rows_of("endpoints.inc"):
+            pathlib.Path("etc/client.conf").write_bytes(text)
             try:
                 found = raftkit.parse_endpoints(
                     raftkit.read_settings({})["endpoints"], True)
             except ValueError:
                 found = ["refused"]
             self.assertEqual(",".join(found), expected, text)
+
+    def test_tokens_are_read_as_the_library_reads_them(self) -> None:
+        half = uuid.NAMESPACE_DNS.hex
+        for expected, text in rows_of("tokens.inc"):
+            pathlib.Path("saved").write_bytes(text.replace(b"@", half.encode()))
+            try:
+                found = raftkit.read_token("saved")
+            except ValueError:
+                found = "refused"
+            self.assertEqual(found, expected.replace("@", half), text)
 
     def test_a_client_with_some_keys_learns_the_leader(self) -> None:
         dcs = open_dcs("main", "a", tls=f"{TLS}/limited")
@@ -338,7 +354,7 @@ class Settings(unittest.TestCase):
                 path.write_bytes(text.format(token).encode(encoding))
                 self.assertEqual(raftkit.read_token(str(path)), token)
         self.assert_writes(**section)
-        for data in b"", b"# none\n", b'"open', "\u201ca\u201d".encode(), b"\xff\xfea":
+        for data in b"", b"# none\n", b"two words", b"rk_0123", b"\xff\xfea":
             path.write_bytes(data)
             self.assertRaisesRegex(PatroniFatalException, "saved: no", open_dcs,
                                    "main", "a", **section)

@@ -59,6 +59,11 @@ ENDPOINT = re.compile(r"""
       | (?! [0-9]+ : ) (?P<host> [\w.-]+ | \[ [\w:.%]+ \] )
         (?: : (?P<port> [0-9]+ ) )? )
     /*""", re.VERBOSE)
+BLANKS = re.compile(
+    r"""[ \t\v\f"'`\\\xa0\xad\u200b\ufeff\u2018\u2019\u201c-\u201e]+""")
+TOKEN = re.compile(r"(?<![^\W_])rk_(?:\s*[0-9a-f]){64}(?![^\W_])", re.ASCII)
+OTHER_TOKEN = re.compile(r"(?!rk_[0-9a-f]*$)[\w+/=.~-]+$",
+                         re.ASCII | re.MULTILINE)
 END_LINE = b'{"end":true}\n'
 LONGEST_WAIT_S = 30  # Of ?wait=.
 LEARN_EVERY_S = 10
@@ -130,13 +135,13 @@ def read_lines(path: str) -> list[str]:
 
 
 def read_token(path: str) -> str:
-    """The first word outside comments, without its quotes."""
-    word = next((line.split()[0] for line in read_lines(path)
-                 if line and not line.startswith("#")), "")
-    match = re.fullmatch(r"""(["']?)((?:(?!["'])[!-~])+)\1""", word)
+    """Follow the rules of rk_token_read()."""
+    lines = (BLANKS.sub(" ", line).lstrip(" >") for line in read_lines(path))
+    text = "\n".join(re.sub(r"(^| )#.*| $", "", line) for line in lines)
+    match = TOKEN.search(text) or OTHER_TOKEN.match(text.lstrip("\n"))
     if not match:
         raise ValueError(f"{path}: no token in it")
-    return match[2]
+    return "".join(match[0].split())
 
 
 def read_client_conf(path: str) -> dict[str, str]:
