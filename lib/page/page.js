@@ -10,6 +10,7 @@ const GAP_MS = 5000; // Samples that are further apart are not joined.
 const ROWS = 8; // Of keys, events and entries.
 const WINDOW = 50; // Indexes to read for those entries: some are raftkit's own.
 const TASKS = 8; // Jobs and queues under "To do".
+const END_LINE = '{"end":true}\n'; // Of a stream: a proxy may hide a cut.
 
 // ---- text ----
 
@@ -252,7 +253,7 @@ function drawEntries(entries) {
 async function get(path, accept, timeout) {
 	// fetch() refuses a URL with a password, which the page's own may have.
 	const url = new URL(path, location.origin + location.pathname);
-	const reply = await fetch(url, {headers: {Accept: accept}, signal: AbortSignal.timeout(timeout)});
+	const reply = await fetch(url, {headers: {Accept: accept, 'Raft-End': '1'}, signal: AbortSignal.timeout(timeout)});
 	let bytes = 0;
 	const limit = new TransformStream({transform(chunk, to) {
 		bytes += chunk.length;
@@ -265,7 +266,11 @@ async function get(path, accept, timeout) {
 		throw new RangeError('too large for this page');
 	if (!reply.ok)
 		throw new Error(text.startsWith('{') ? JSON.parse(text).detail : `status ${reply.status}`);
-	return text;
+	if (!reply.headers.has('Raft-End'))
+		return text;
+	if (!text.endsWith(END_LINE))
+		throw new Error('the reply was cut off');
+	return text.slice(0, -END_LINE.length);
 }
 
 // Read at this level; if that fails, what the member itself has.

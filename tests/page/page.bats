@@ -229,3 +229,20 @@ argument_of() { # N
 	wait_for shows '#to-do' 'Queue mailers: jobs are lost'
 	shows '#queues' 'mailers 0, jobs lost'
 }
+
+@test "page: a list that a proxy has cut after a line is not shown" {
+	cluster_start 1
+	# Only a long list is a stream.
+	printf '%01048576d' 0 | raft-append --one
+	raft-append last
+	browse "$(url_of 1)/"
+	wait_for shows '#newest-entries' last
+	run ! shows '#newest-entries' erased
+	in_page 'const whole = fetch;
+		fetch = async (url, options) => {
+			const reply = await whole(url, options);
+			return !url.pathname.endsWith("/log") ? reply :
+				new Response((await reply.text()).match(/.*\n/)[0], reply);
+		}; 1'
+	wait_for shows '#newest-entries' 'Not shown: the reply was cut off.'
+}
