@@ -35,6 +35,17 @@ is_off() { # FLAG
 	run ! cron_runs host3 /etc/cron.d/cleanup
 	[ ! -e "$MNT/cleaned" ]
 
+	# Another service at a member's address does not turn the flags off.
+	cat >"$HOSTS/host3/srv/app/stranger.py" <<-'end'
+		import flags, http.client, unittest, unittest.mock
+		while not flags.is_on("new_checkout"): flags.time.sleep(0.1)
+		http.client.HTTPSConnection = link = unittest.mock.Mock()
+		link().getresponse.side_effect = [unittest.mock.Mock(status=404, headers={})]
+		unittest.TestCase().assertRaisesRegex(OSError, "404", flags.follow, "host1")
+		assert flags.is_on("new_checkout")
+	end
+	on host3 '/usr/bin/python3 /srv/app/stranger.py'
+
 	host_kill host1
 	on host2 "raft-append -k flags '{\"cleanup\": tru'"
 	wait_for grep -q 'Expecting value' "$HOSTS/host3/var/log/app.log"
