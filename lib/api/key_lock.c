@@ -80,15 +80,24 @@ is_info_of_backend(struct slice body)
 	return i == LEN(fields);
 }
 
+/* Only the headers tell: the body is not kept, and force-unlock sends none. The
+ * backend deletes a state without these headers. */
+static bool
+is_unlock_by_delete(const struct inbound_request *r)
+{
+	const char *type = inbound_header(r, "Content-Type");
+
+	return inbound_method(r) == INBOUND_DELETE && type != NULL &&
+	       strcmp(type, "application/json") == 0;
+}
+
 bool
 key_lock_refuse_method(struct node *n, struct inbound_request *r)
 {
-	/* The backend sends Content-MD5 with each body. It deletes a state
-	 * without one. */
+	/* The backend sends Content-MD5 with each body. */
 	if (inbound_header(r, "Content-MD5") == NULL ||
 	    request_is_for_lock(r) ||
-	    (inbound_method(r) != INBOUND_DELETE &&
-	     !is_info_of_backend(inbound_body(r))))
+	    (!is_unlock_by_delete(r) && !is_info_of_backend(inbound_body(r))))
 		return false;
 	reply_problem(n, r, PROBLEM_BAD_REQUEST,
 		      "remove lock_method and unlock_method from the backend",

@@ -27,7 +27,7 @@ ANN='{"ID":"a-1","Operation":"apply","Who":"ann@web1"}'
 BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 
 @test "key locks: a lock with another method is refused, and changes nothing" {
-	local url md5=(-H 'Content-MD5: unchecked')
+	local url md5=(-H 'Content-MD5: unchecked') json=(-H 'Content-Type: application/json')
 	begin
 	gets 200 POST "$one/s" '{"serial":1}' "${md5[@]}"
 	for url in "$one" "$two" "$three"; do
@@ -35,12 +35,14 @@ BOB='{"ID":"b-2","Who":"DOMAIN\\bob b@pc - 2"}'
 		grep 'remove lock_method' body
 		gets 400 PUT "$url/s" "$ANN" "${md5[@]}"
 		gets 400 POST "${url%/keys}/log" "$ANN" "${md5[@]}"
-		gets 400 DELETE "$url/s" '' "${md5[@]}"
+		gets 400 DELETE "$url/s" "$ANN" "${md5[@]}" "${json[@]}"
+		gets 400 DELETE "$url/s" '' "${md5[@]}" "${json[@]}"
 	done
 	[ "$(raft-dump --raw)" = '{"serial":1}' ]
 	gets 200 LOCK "$two/s/lock" "$ANN" "${md5[@]}"
 	# From other clients, such an object is a value like any other.
 	gets 200 PUT "$two/copy" "$ANN"
+	gets 200 DELETE "$two/copy" '' "${md5[@]}"
 }
 
 @test "key locks: only the holder writes and unlocks, at any member" {
