@@ -189,6 +189,17 @@ class Faults(unittest.TestCase):
         self.gateway.holds = b""
         self.assertTrue(self.a.attempt_to_acquire_leader())
 
+    def test_members_out_of_reach_do_not_delay_the_proxy(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        hidden = [Gateway() for _ in range(raftkit.WORKERS)]
+        for member in hidden:
+            member.holds = b""
+        self.a._client._learned = [f"127.0.0.1:{m.endpoint}" for m in hidden]
+        errors = [b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n"] * 2
+        self.gateway.alters = lambda reply: errors.pop() if errors else reply
+        with mock.patch.object(raftkit, "SLOW_S", PATIENCE_S):
+            self.assertTrue(self.a._update_leader())
+
     def test_a_reload_changes_the_endpoints_but_not_the_cluster(self) -> None:
         def reload(**section: str) -> None:
             self.a.reload_config({"loop_wait": 1, "ttl": 600, "raftkit": section,

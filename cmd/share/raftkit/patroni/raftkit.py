@@ -67,7 +67,8 @@ OTHER_TOKEN = re.compile(r"(?!rk_[0-9a-f]*$)[\w+/=.~-]+$",
 END_LINE = b'{"end":true}\n'
 LONGEST_WAIT_S = 30  # Of ?wait=.
 LEARN_EVERY_S = 10
-LEADERS_KEPT = 7
+SPARES = 7  # Learned members that one call may ask.
+SLOW_S = 1
 WORKERS = 16
 ATTEMPTS_AT_ONCE = 2  # Of one call at one member, as a reply may get lost.
 
@@ -431,7 +432,7 @@ class Client:
             # A client that is limited to some keys sees no other member.
             leader = parse_endpoint(json.loads(reply.body)["url"], True)
             leaders = dict.fromkeys([leader, *self._learned])
-            self._learned = list(leaders)[:LEADERS_KEPT]
+            self._learned = list(leaders)[:SPARES]
 
     def _prefer(self, endpoint: str) -> None:
         self._preferred = endpoint
@@ -446,14 +447,18 @@ class Client:
         The next member is asked as soon as one fails or is slow. Workers make
         the attempts, because the timeout of a socket covers neither the
         resolver nor a reply that trickles in.
+
+        Behind a proxy, learned members may be out of reach. So they get little
+        time before the next is asked, and one worker each.
         """
-        endpoints = list(dict.fromkeys(
-            [self._preferred, *self._given, *self._learned]))
+        usual = list(dict.fromkeys([self._preferred, *self._given]))
+        spares = [each for each in self._learned if each not in usual][:SPARES]
+        endpoints = usual + spares
         replies: queue.SimpleQueue[tuple[str, Reply | None]]
         replies = queue.SimpleQueue()
         failures: dict[str, str] = {}
         refusers: set[str] = set()  # They would say the same again.
-        pending = dict.fromkeys(endpoints, 0)
+        free = dict.fromkeys(usual, ATTEMPTS_AT_ONCE) | dict.fromkeys(spares, 1)
 
         def attempt(endpoint: str, timeout_s: float) -> None:
             try:
@@ -472,23 +477,24 @@ class Client:
             time.sleep(0.1)
             replies.put((endpoint, None))
 
-        patience_s = min(1, (deadline - time.monotonic()) / len(endpoints))
+        patience_s = min(SLOW_S, (deadline - time.monotonic()) / len(endpoints))
         with Sockets() as sockets:
             for endpoint in itertools.cycle(endpoints):
                 left_s = deadline - time.monotonic()
                 if left_s <= 0 or len(refusers) == len(endpoints):
                     break
-                if pending[endpoint] < ATTEMPTS_AT_ONCE:
-                    pending[endpoint] += 1
+                if free[endpoint]:
+                    free[endpoint] -= 1
                     failures.setdefault(endpoint, "no reply")
                     self._jobs.put(functools.partial(attempt, endpoint, left_s))
-                elif min(pending.values()) < ATTEMPTS_AT_ONCE:
+                elif any(free.values()):
                     continue
+                wait_s = 0.1 if endpoint in spares else patience_s
                 try:
-                    replier, reply = replies.get(True, min(patience_s, left_s))
+                    replier, reply = replies.get(True, min(wait_s, left_s))
                 except queue.Empty:
                     continue
-                pending[replier] -= 1
+                free[replier] += 1
                 if reply is not None:
                     self._prefer(replier)
                     return reply
