@@ -47,6 +47,15 @@ def learned_by(dcs: Any) -> list[str]:
     return dcs._client._learned
 
 
+def rows_of(name: str) -> list[tuple[str, bytes]]:
+    """A table that the tests of the library read too."""
+    table = (SOURCES / "tests/unit" / name).read_text()
+    rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
+    assert len(rows) == table.count("ROW(")
+    return [(expected, text.encode().decode("unicode_escape").encode("latin-1"))
+            for expected, text in rows]
+
+
 def send(request: bytes) -> bytes:
     """To the first member, which closes the connection after its reply."""
     host, port = MEMBERS.split(",")[0].split("/")[-1].split(":")
@@ -180,6 +189,17 @@ class Faults(unittest.TestCase):
         self.gateway.holds = b""
         self.assertTrue(self.a.attempt_to_acquire_leader())
 
+    def test_members_out_of_reach_do_not_delay_the_proxy(self) -> None:
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        hidden = [Gateway() for _ in range(raftkit.WORKERS)]
+        for member in hidden:
+            member.holds = b""
+        self.a._client._learned = [f"127.0.0.1:{m.endpoint}" for m in hidden]
+        errors = [b"HTTP/1.1 502 Bad Gateway\r\nContent-Length: 0\r\n\r\n"] * 2
+        self.gateway.alters = lambda reply: errors.pop() if errors else reply
+        with mock.patch.object(raftkit, "SLOW_S", PATIENCE_S):
+            self.assertTrue(self.a._update_leader())
+
     def test_a_reload_changes_the_endpoints_but_not_the_cluster(self) -> None:
         def reload(**section: str) -> None:
             self.a.reload_config({"loop_wait": 1, "ttl": 600, "raftkit": section,
@@ -225,6 +245,27 @@ class Faults(unittest.TestCase):
             altered: list[bytes] = []
             while not altered:
                 self.assertRaises(DCSError, self.a.get_cluster)
+
+    def test_a_list_that_is_cut_after_a_line_is_an_error(self) -> None:
+        def proxied(reply: bytes) -> bytes:
+            """Only the first lines, but with a length that fits."""
+            head, _, chunks = reply.partition(b"\r\n\r\n")
+            body = b"".join(re.findall(rb"^{.*\n", chunks, re.MULTILINE)[:count])
+            heads.append(head)
+            return head.replace(b"Transfer-Encoding: chunked",
+                                b"Content-Length: %d" % len(body)) + b"\r\n\r\n" + body
+
+        # Only a long list is a stream.
+        self.assertTrue(self.a.set_history_value(" " * 2**20))
+        self.assertTrue(self.a.attempt_to_acquire_leader())
+        self.assertEqual(self.a.get_cluster().leader.name, "a")
+        self.gateway.alters = proxied
+        self.a.set_retry_timeout(0.5)
+        for count in 0, 1:
+            heads: list[bytes] = []
+            while not heads:
+                self.assertRaises(DCSError, self.a.get_cluster)
+            self.assertIn(b"chunked", heads[0])
 
     def test_no_thread_is_started_after_the_start(self) -> None:
         with mock.patch("threading.Thread.start") as start:
@@ -292,17 +333,24 @@ class Settings(unittest.TestCase):
             self.assert_writes()
 
     def test_endpoints_are_read_as_the_library_reads_them(self) -> None:
-        table = (SOURCES / "tests/unit/endpoints.inc").read_text()
-        rows = re.findall(r'^ROW\("(.*?)", "(.*)"\)$', table, re.MULTILINE)
-        self.assertEqual(len(rows), table.count("ROW("))
-        for expected, text in rows:
-            self.use_file(text.encode().decode("unicode_escape"), "latin-1")
+        for expected, text in rows_of("endpoints.inc"):
+            pathlib.Path("etc/client.conf").write_bytes(text)
             try:
                 found = raftkit.parse_endpoints(
                     raftkit.read_settings({})["endpoints"], True)
             except ValueError:
                 found = ["refused"]
             self.assertEqual(",".join(found), expected, text)
+
+    def test_tokens_are_read_as_the_library_reads_them(self) -> None:
+        half = uuid.NAMESPACE_DNS.hex
+        for expected, text in rows_of("tokens.inc"):
+            pathlib.Path("saved").write_bytes(text.replace(b"@", half.encode()))
+            try:
+                found = raftkit.read_token("saved")
+            except ValueError:
+                found = "refused"
+            self.assertEqual(found, expected.replace("@", half), text)
 
     def test_a_client_with_some_keys_learns_the_leader(self) -> None:
         dcs = open_dcs("main", "a", tls=f"{TLS}/limited")
@@ -317,7 +365,7 @@ class Settings(unittest.TestCase):
                 path.write_bytes(text.format(token).encode(encoding))
                 self.assertEqual(raftkit.read_token(str(path)), token)
         self.assert_writes(**section)
-        for data in b"", b"# none\n", b'"open', "\u201ca\u201d".encode(), b"\xff\xfea":
+        for data in b"", b"# none\n", b"two words", b"rk_0123", b"\xff\xfea":
             path.write_bytes(data)
             self.assertRaisesRegex(PatroniFatalException, "saved: no", open_dcs,
                                    "main", "a", **section)

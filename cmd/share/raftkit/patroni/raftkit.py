@@ -59,9 +59,16 @@ ENDPOINT = re.compile(r"""
       | (?! [0-9]+ : ) (?P<host> [\w.-]+ | \[ [\w:.%]+ \] )
         (?: : (?P<port> [0-9]+ ) )? )
     /*""", re.VERBOSE)
+BLANKS = re.compile(
+    r"""[ \t\v\f"'`\\\xa0\xad\u200b\ufeff\u2018\u2019\u201c-\u201e]+""")
+TOKEN = re.compile(r"(?<![^\W_])rk_(?:\s*[0-9a-f]){64}(?![^\W_])", re.ASCII)
+OTHER_TOKEN = re.compile(r"(?!rk_[0-9a-f]*$)[\w+/=.~-]+$",
+                         re.ASCII | re.MULTILINE)
+END_LINE = b'{"end":true}\n'
 LONGEST_WAIT_S = 30  # Of ?wait=.
 LEARN_EVERY_S = 10
-LEADERS_KEPT = 7
+SPARES = 7  # Learned members that one call may ask.
+SLOW_S = 1
 WORKERS = 16
 ATTEMPTS_AT_ONCE = 2  # Of one call at one member, as a reply may get lost.
 
@@ -129,13 +136,13 @@ def read_lines(path: str) -> list[str]:
 
 
 def read_token(path: str) -> str:
-    """The first word outside comments, without its quotes."""
-    word = next((line.split()[0] for line in read_lines(path)
-                 if line and not line.startswith("#")), "")
-    match = re.fullmatch(r"""(["']?)((?:(?!["'])[!-~])+)\1""", word)
+    """Follow the rules of rk_token_read()."""
+    lines = (BLANKS.sub(" ", line).lstrip(" >") for line in read_lines(path))
+    text = "\n".join(re.sub(r"(^| )#.*| $", "", line) for line in lines)
+    match = TOKEN.search(text) or OTHER_TOKEN.match(text.lstrip("\n"))
     if not match:
         raise ValueError(f"{path}: no token in it")
-    return match[2]
+    return "".join(match[0].split())
 
 
 def read_client_conf(path: str) -> dict[str, str]:
@@ -313,7 +320,13 @@ def read_reply(response: http.client.HTTPResponse,
         # Python takes the end of the connection for the end of the headers.
         if response.length is None and not response.chunked:
             raise ValueError(f"status {status}, but the reply has no length")
-    return Reply(status, headers, response.read())
+    body = response.read()
+    # A proxy may pass on a part of a stream as if it were the whole.
+    if "Raft-End" in headers:
+        if not body.endswith(END_LINE):
+            raise ValueError("the reply was cut off")
+        body = body.removesuffix(END_LINE)
+    return Reply(status, headers, body)
 
 
 class Client:
@@ -419,7 +432,7 @@ class Client:
             # A client that is limited to some keys sees no other member.
             leader = parse_endpoint(json.loads(reply.body)["url"], True)
             leaders = dict.fromkeys([leader, *self._learned])
-            self._learned = list(leaders)[:LEADERS_KEPT]
+            self._learned = list(leaders)[:SPARES]
 
     def _prefer(self, endpoint: str) -> None:
         self._preferred = endpoint
@@ -434,14 +447,18 @@ class Client:
         The next member is asked as soon as one fails or is slow. Workers make
         the attempts, because the timeout of a socket covers neither the
         resolver nor a reply that trickles in.
+
+        Behind a proxy, learned members may be out of reach. So they get little
+        time before the next is asked, and one worker each.
         """
-        endpoints = list(dict.fromkeys(
-            [self._preferred, *self._given, *self._learned]))
+        usual = list(dict.fromkeys([self._preferred, *self._given]))
+        spares = [each for each in self._learned if each not in usual][:SPARES]
+        endpoints = usual + spares
         replies: queue.SimpleQueue[tuple[str, Reply | None]]
         replies = queue.SimpleQueue()
         failures: dict[str, str] = {}
         refusers: set[str] = set()  # They would say the same again.
-        pending = dict.fromkeys(endpoints, 0)
+        free = dict.fromkeys(usual, ATTEMPTS_AT_ONCE) | dict.fromkeys(spares, 1)
 
         def attempt(endpoint: str, timeout_s: float) -> None:
             try:
@@ -460,23 +477,24 @@ class Client:
             time.sleep(0.1)
             replies.put((endpoint, None))
 
-        patience_s = min(1, (deadline - time.monotonic()) / len(endpoints))
+        patience_s = min(SLOW_S, (deadline - time.monotonic()) / len(endpoints))
         with Sockets() as sockets:
             for endpoint in itertools.cycle(endpoints):
                 left_s = deadline - time.monotonic()
                 if left_s <= 0 or len(refusers) == len(endpoints):
                     break
-                if pending[endpoint] < ATTEMPTS_AT_ONCE:
-                    pending[endpoint] += 1
+                if free[endpoint]:
+                    free[endpoint] -= 1
                     failures.setdefault(endpoint, "no reply")
                     self._jobs.put(functools.partial(attempt, endpoint, left_s))
-                elif min(pending.values()) < ATTEMPTS_AT_ONCE:
+                elif any(free.values()):
                     continue
+                wait_s = 0.1 if endpoint in spares else patience_s
                 try:
-                    replier, reply = replies.get(True, min(patience_s, left_s))
+                    replier, reply = replies.get(True, min(wait_s, left_s))
                 except queue.Empty:
                     continue
-                pending[replier] -= 1
+                free[replier] += 1
                 if reply is not None:
                     self._prefer(replier)
                     return reply
@@ -623,9 +641,9 @@ class Raftkit(dcs.AbstractDCS):
 
     def _list(self, path: str) -> dict[str, Entry]:
         prefix = path[1:]
-        request = Request("GET", key_url("", prefix=prefix), {})
+        request = Request("GET", key_url("", prefix=prefix), {"Raft-End": "1"})
         reply = self._client.call(request, (200,), self._deadline())
-        # A proxy may pass on a part of the list as if it were the whole.
+        # Older members do not mark the end.
         if reply.body[-1:] not in (b"", b"\n"):
             raise RaftkitError("raftkit: the list of keys was cut off")
         entries = {}
