@@ -618,8 +618,12 @@ handover_decide(struct node *n, struct waiter *w)
 			return true;
 		}
 	} else if (node_is_leader(n)) {
-		if (core_is_transferring(n->core))
+		if (core_is_transferring(n->core)) {
+			/* The core waits longer for a slow disk. */
+			if (n->now_ms >= w->until_ms)
+				w->until_ms = n->now_ms + WAITER_CHECK_MS;
 			return false;
+		}
 		reply_problem(
 			n, w->request, PROBLEM_CONFLICT,
 			"it must be up and have caught up; see raft-status",
