@@ -361,10 +361,24 @@ ask_to_remove(const struct host *h)
 	operator_ask("DELETE", url, "");
 }
 
+/* Whether its new directory was admitted while it was about to be removed. */
+static bool
+has_got_in(const struct host *h)
+{
+	const char *recorded = checks_recorded(h->id);
+
+	return h->is_blank && h->node && !h->is_astray && recorded &&
+	       strcmp(recorded, h->node->self.incarnation) == 0;
+}
+
 /* What brings `h` further; true if somebody was asked. */
 static bool
 remove_next(struct host *h, const struct configuration *c)
 {
+	if (world_now()->calm && has_got_in(h)) {
+		h->care = CARE_ADD;
+		return false;
+	}
 	if (lists(c, h->id)) {
 		ask_to_remove(h);
 		return true;
