@@ -356,8 +356,9 @@ note_member(const struct node *n, const struct log_salvaged *s,
 		return;
 	id_set_remove(&v->silent, m->id);
 	v->newest = newer(v->newest, end);
-	/* One that runs may owe entries, and says so as its error. */
-	v->impaired += m->error[0] != '\0';
+	/* One that runs may owe entries, and says so as its error. One with an
+	 * empty log may not know yet that its directory was lost. */
+	v->impaired += m->error[0] != '\0' || end.index == 0;
 	if (strcmp(m->role, "repairing") != 0)
 		v->running = newer(v->running, end);
 }
@@ -438,7 +439,7 @@ lacks_only_uncommitted(const struct node *n, const struct log_salvaged *s,
 {
 	const struct configuration *c = &n->repair->configuration;
 
-	return !s->lacks_committed && s->seen <= s->whole.index &&
+	return !s->may_lack_committed && s->seen <= s->whole.index &&
 	       c->voters.count > 1 && c->old.count == 0 &&
 	       v->silent.count == 0 && v->impaired == 0 &&
 	       vote_may_grant(v->newest, s->whole);

@@ -110,8 +110,8 @@ log_salvage_state(const struct log_salvage *s)
 		state.whole = (struct log_end){span_last(span), span->term};
 		span = span + 1 < s->spans + s->count ? span + 1 : NULL;
 	}
-	state.lacks_committed = s->commit > state.whole.index ||
-				s->commit_behind > state.whole.index;
+	state.may_lack_committed = s->commit > state.whole.index ||
+				   s->commit_behind > state.whole.index;
 	if (!is_before(state.whole, state.had))
 		state.had = state.whole;
 	else if (span != NULL)

@@ -42,8 +42,9 @@ struct log_salvaged {
 	/* Log or history may have whole entries up to here. This is unverified,
 	 * and may be too high. */
 	rk_index seen;
-	/* Some record says that the first missing entry is committed. */
-	bool lacks_committed;
+	/* A record says that the first missing entry is committed, or the last
+	 * record that could say so is lost. */
+	bool may_lack_committed;
 	bool is_unreadable; /* The disk could not read some of the log. */
 };
 

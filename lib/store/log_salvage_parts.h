@@ -41,7 +41,9 @@ struct log_salvage {
 	struct log_end last;
 	struct log_end had;
 	rk_index commit;
-	rk_index commit_behind; /* By the records behind a lost end. */
+	/* The same by the records behind a lost end. If the newest are lost,
+	 * the most that they may have said of the entries in the note. */
+	rk_index commit_behind;
 	/* The last committed entry that may have replaced one of the lost end.
 	 * Lines after it count only if they follow it in the same offer. */
 	rk_index replacing;

@@ -469,6 +469,8 @@ find_end(struct scan *c, struct rk_error *err)
 
 	s->had = s->last;
 	s->commit_behind = c->gap_commit;
+	if (s->batch < note->batch && s->commit_behind < note->last.index)
+		s->commit_behind = note->last.index;
 	if (s->ending != LOG_ENDING_LOST)
 		return RK_OK;
 	s->has_vote = false;

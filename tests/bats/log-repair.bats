@@ -119,6 +119,39 @@ copy_busy_note() { # DIR FILE
 	all_are_whole
 }
 
+@test "log repair: no entry is given up because an empty directory lacks it" {
+	cluster_start 2 "$STEADY"
+	lead_by 1
+	wait_for all_recorded 2
+	raft-cluster kill 2
+	# Member 1 cannot tell this from an entry that member 2 has committed.
+	raft-append -e "$(url_of 1)" 'in doubt' 3>&- &
+	wait_for grep -qa 'in doubt' "$RAFT_CLUSTER_DIR"/1/log/*.seg
+	kill -9 "$!"
+	raft-cluster down
+	spoil_log 1 'in doubt'
+	rm -r "$RAFT_CLUSTER_DIR"/2/*
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for waits_though_all_answer 1
+}
+
+@test "log repair: no entry is given up if the record of its commit may be lost" {
+	cluster_start 2 --heartbeat-interval=50ms
+	wait_for all_recorded 2
+	raft-cluster down
+	cp -a "$RAFT_CLUSTER_DIR/2" old
+	raft-cluster restart all
+	raft-append acknowledged
+	raft-cluster down
+	rm -r "$RAFT_CLUSTER_DIR/2"
+	mv old "$RAFT_CLUSTER_DIR/2"
+	rm "$RAFT_CLUSTER_DIR"/1/log/*.seg "$RAFT_CLUSTER_DIR/1/machine/history.ndjson"
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for waits_though_all_answer 1
+}
+
 @test "log repair: a member waits for a voter that only its lost entries named" {
 	cluster_start 2
 	join 3

@@ -64,6 +64,10 @@ says() { # ID TEXT
 	[[ $(field_of "$1" error) == *"$2"* ]]
 }
 
+waits_though_all_answer() { # ID
+	[[ $(field_of "$1" error) == *"had by member $1" ]]
+}
+
 index_of() { # TEXT
 	raft-dump --format='%i %d\n' "$RAFT_CLUSTER_DIR/1" | sed -n "s/ $1\$//p"
 }
