@@ -15,6 +15,7 @@
 #include "members/same_log.h"
 #include "node/overwritten.h"
 #include "node/put_back.h"
+#include "wire/codec_status.h"
 
 /* The pause between two rounds of requests. */
 #define ROUND_MS 200
@@ -330,6 +331,51 @@ static bool
 is_leader(const struct log_salvaged *s, const struct rk_member_status *m)
 {
 	return strcmp(m->role, "leader") == 0 && m->term >= s->hard_state.term;
+}
+
+/* The log of `m` is newer, so its voters may have committed entries with this
+ * member that no other has. Count those that are not known here as old voters:
+ * only a leader then ends the wait for them. */
+static void
+add_voters_of(struct repair *r, const struct rk_member_status *m)
+{
+	const struct slice text = {(const uint8_t *)m->json, strlen(m->json)};
+	struct rk_error ignored;
+	json_t *root, *url;
+	const char *name;
+	rk_id id;
+
+	if (status_read(text, &root, &ignored))
+		return;
+	json_object_foreach(json_object_get(root, "addresses"), name, url)
+	{
+		if (bytes_parse_u64(name, strlen(name), LIMIT_NUMBER, &id) &&
+		    id != 0 && json_is_string(url) &&
+		    status_lists(root, "voters", id) &&
+		    !configuration_is_voter(&r->configuration, id) &&
+		    addresses_set(&r->addresses, id, json_string_value(url)))
+			id_set_add(&r->configuration.old, id);
+	}
+	json_decref(root);
+}
+
+/* The entries that were fetched may name other voters; and so may those that
+ * were not, as nobody knows yet that they are committed. */
+static void
+update_members(struct node *n, const struct log_salvaged *s)
+{
+	const struct rk_cluster_status *found = n->repair->found;
+	struct log_end end;
+	size_t i;
+
+	find_members(n);
+	if (s->missing_to == 0 && s->ending != LOG_ENDING_LOST)
+		return;
+	for (i = 0; i < found->count; i++) {
+		if (find_end(n, &found->members[i], &end) &&
+		    !vote_may_grant(end, s->whole))
+			add_voters_of(n->repair, &found->members[i]);
+	}
 }
 
 static void
@@ -709,6 +755,6 @@ repair_tick(struct node *n)
 	if (s.missing_to != 0 && !has_diverged(n) &&
 	    repair_fetch_lines(n, s.whole.index + 1))
 		return false;
-	find_members(n); /* The fetched entries may name other voters. */
+	update_members(n, &s);
 	return end_round(n, &s);
 }

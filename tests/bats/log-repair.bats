@@ -7,6 +7,10 @@ load helpers
 load members
 load repair
 
+is_joint() { # DIR
+	grep -qa voters_old "$1"/log/*.seg
+}
+
 @test "log repair: a member alone starts after any bad sector of its log" {
 	local dir=$RAFT_CLUSTER_DIR/1 segment page
 	fill_and_stop 1
@@ -162,6 +166,46 @@ copy_busy_note() { # DIR FILE
 	end KILL 3
 	raft-cluster kill 2
 	rm "$RAFT_CLUSTER_DIR"/2/log/*.seg "$RAFT_CLUSTER_DIR/2/machine/history.ndjson"
+	raft-cluster restart 1
+	raft-cluster restart 2
+	wait_for says 2 'waiting for member 3'
+	join 3
+	raft-dump --raw | grep -x 'not at member 1'
+}
+
+@test "log repair: a member waits for a voter that only an uncommitted entry names" {
+	local promotion
+	cluster_start 2 "$STEADY"
+	lead_by 2
+	free_port >port-3
+	raft-member add --learner 3 "127.0.0.1:$(cat port-3)"
+	join 3
+	wait_for all_recorded 3
+	wait_for applied_by "http://127.0.0.1:$(cat port-3)" "$(raft-append first)"
+	# A power cut may take the later notes.
+	cp "$RAFT_CLUSTER_DIR/2/log.begun" .
+	# Copy member 1 when it has the joint configuration, but not its commit.
+	raft-cluster pause 1
+	raft-member promote 3 -e "$(url_of 2)" 3>&- &
+	promotion=$!
+	wait_for is_joint d3
+	raft-cluster pause 2
+	raft-cluster resume 1
+	wait_for is_joint "$RAFT_CLUSTER_DIR/1"
+	raft-cluster kill 1
+	cp -a "$RAFT_CLUSTER_DIR/1" joint
+	raft-cluster restart 1
+	raft-cluster resume 2
+	wait "$promotion"
+	raft-cluster kill 1
+	raft-append -e "$(url_of 2)" 'not at member 1'
+	end KILL 3
+	raft-cluster kill 2
+	rm -r "${RAFT_CLUSTER_DIR:?}/1"
+	mv joint "$RAFT_CLUSTER_DIR/1"
+	mv log.begun "$RAFT_CLUSTER_DIR/2"
+	rm "$RAFT_CLUSTER_DIR"/2/log/*.seg "$RAFT_CLUSTER_DIR/2/machine/history.ndjson"
+	echo --heartbeat-interval=50ms >"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
 	raft-cluster restart 2
 	wait_for says 2 'waiting for member 3'
