@@ -12,6 +12,7 @@ and      `a && b` whose status is not read: `set -e` ignores a failing `a`.
 ignored  A check whose status is not read, where `set -e` is off: in a
          condition, in $(...), and in a function that is called there or by
          wait_for, run or fails. Add `|| return`.
+jq       As in asserts.sh, but also over several lines or behind quoted arguments.
 
 shfmt parses the files. A here-document that begins with <<-'end' and is valid
 shell counts as a script with `set -e`. Strings, as for `sh -c`, are not examined.
@@ -32,11 +33,13 @@ JUMPS = {"return", "continue", "break", "exit"}
 CALLERS = {"wait_for", "run", "fails", "prints_nothing", "run_census", "run_in_vain"}
 CHECK = re.compile(r"(\[|test|cmp|diff|holds|fails|prints_nothing|wait_for|run_census"
                    r"|run_in_vain|run (!|-\d+)|grep -\w*q\w*)( |$)")
+EXIT_STATUS = re.compile(r"-[a-zA-Z]*e[a-zA-Z]*|--exit-status")
 HERE_SCRIPT = re.compile(r"<<-'end'.*\n((?:.*\n)*?)\t*end\n")
 ADVICE = {
     "not": "set -e ignores `! command`; use fails",
     "and": "set -e ignores a failing `a` in `a && b`; use two lines, or if",
     "ignored": "set -e is off here, so this check is ignored; add `|| return`",
+    "jq": "this passes on empty input; use holds",
 }
 
 
@@ -99,6 +102,8 @@ class Script:
         if not is_read and not errexit and is_check(stmt):
             self.faults.add((line, "ignored"))
         words = words_of(stmt)
+        if "jq" in words and any(map(EXIT_STATUS.fullmatch, words[words.index("jq"):])):
+            self.faults.add((line, "jq"))
         if words and words[0] in CALLERS:
             self.unguarded.update([w for w in words[1:] if not re.match(r"[-!\d]", w)][:1])
         if words and not errexit:

@@ -28,7 +28,8 @@ check_shell() { # FILE...
 
 sample=$here/asserts.sample
 marked=$(grep -n ' # is: ' "$sample" | sed 's/:.* # is: /: /')
-found=$({ check_jq "$sample"; check_shell "$sample"; } | cut -d : -f 2,3 | sort -n)
+found=$({ check_jq "$sample"; check_shell "$sample"; } | cut -d : -f 2,3 |
+	sort -n | uniq)
 [ "$found" = "$marked" ] || {
 	printf '%s: expected:\n%s\nfound:\n%s\n' "$sample" "$marked" "$found"
 	exit 1
@@ -38,4 +39,4 @@ found=$({ check_jq "$sample"; check_shell "$sample"; } | cut -d : -f 2,3 | sort 
 {
 	check_jq $(git ls-files tests .ci ":!$here/asserts.*" ':!*.md')
 	check_shell $(git ls-files 'tests/*.bats' 'tests/*.bash' 'tests/*.sh')
-} | awk '1; END { exit NR > 0 }'
+} | awk '!seen[$0]++; END { exit NR > 0 }'
