@@ -98,7 +98,7 @@ load members
 	wait_for raft-member remove 4
 	join 4
 	wait_for has_role "$url" removed
-	[ -z "$(kind_of 4)" ]
+	prints_nothing kind_of 4
 	wait_for raft-member add 4 "$url"
 	wait_for is_kind 4 voter
 }
@@ -142,7 +142,7 @@ load members
 	[ "$(ask "$index")" = 403 ]
 	[ "$(jq -r .type "$BATS_TEST_TMPDIR/answer")" = \
 		/v1/problems/was-removed ]
-	[ -z "$(kind_of 4)" ]
+	prints_nothing kind_of 4
 	# It begins anew, and has seen that it is out.
 	index=$(curl -sS "$(url_of 1)/v1/members?level=leader" | jq .index)
 	[ "$(ask "$index")" = 200 ]
@@ -313,7 +313,7 @@ second" ]
 	wait_for is_kind 3 voter
 	answer_is x 400
 	raft-member remove 3
-	[ -z "$(kind_of 3)" ]
+	prints_nothing kind_of 3
 }
 
 @test "membership: addresses and members outlive a snapshot and a restart" {

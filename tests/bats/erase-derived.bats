@@ -91,7 +91,7 @@ finish_worker() {
 	raft-forget --erase "$failed"
 	wait_for is_erased_key "@each-retry/g/$job"
 	[ "$(raft-dump --all --format='%i %d\n' | grep secret)" = "$job secret" ]
-	[ -z "$(raft-each -g g -k jobs --drain -- cat)" ]
+	prints_nothing raft-each -g g -k jobs --drain -- cat
 }
 
 @test "erase: a key that only looks like that of a failed job stays, or is named" {
@@ -119,7 +119,7 @@ finish_worker() {
 		raft-forget --erase "$job"
 		finish_worker
 		[ "$(cat out)" = secret ]
-		[ -z "$(raft-each -g g --failed -J)" ]
+		prints_nothing raft-each -g g --failed -J
 		wait_for no_file_has secret
 	done
 }

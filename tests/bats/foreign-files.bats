@@ -14,7 +14,7 @@ setup() {
 	run -1 --separate-stderr raft-append --resume=orders <orders.new
 	[[ $stderr == *'orders.new is in the way'* ]]
 	seq 3 | cmp - orders.new
-	[ -z "$(raft-dump --raw)" ]
+	prints_nothing raft-dump --raw
 }
 
 @test "foreign files: raft-cert join keeps the files of an authority" {

@@ -182,7 +182,9 @@ voters_are_committed() { # COUNT
 
 # A field of member ID in the list of members; nothing if it is not there.
 listed() { # ID FIELD
-	[[ $(raft-member list -J) =~ \{\"id\":$1(,[^}]*)?,\"$2\":\"([^\"]*) ]] || return 0
+	local list
+	list=$(raft-member list -J) || return
+	[[ $list =~ \{\"id\":$1(,[^}]*)?,\"$2\":\"([^\"]*) ]] || return 0
 	printf '%s\n' "${BASH_REMATCH[2]}"
 }
 

@@ -83,7 +83,7 @@ keys_of_jobs() {
 	touch "$OUT.$a"
 	for _ in 1 2 3; do raft-each -g g --retry 3>&- & done
 	wait
-	[ -z "$(failed .index)" ]
+	prints_nothing raft-each -g g --failed -J
 	prints_nothing raft-each -g other --drain -- cat
 	# The jobs outlive their entries.
 	raft-forget --yes --before="$((b + 1))"
