@@ -27,6 +27,7 @@ struct wait {
 };
 
 #define STATE_BYTES 320
+#define PAUSE_MS    50
 
 static bool
 is_reached(const struct wait *w, const struct rk_cluster_status *s)
@@ -298,11 +299,17 @@ show(struct status *st)
 static int
 is_leader(struct status *st)
 {
+	const uint64_t timeout_ms = st->cmd.client.timeout_ms;
+	const uint64_t end_ms = cmd_now_ms() + timeout_ms;
 	struct rk_error err;
 	bool leads;
 
-	if (rk_client_first_leads(st->client, &leads, &err))
-		return cmd_fail(&st->cmd, &err);
+	while (rk_client_first_leads(st->client, &leads, &err)) {
+		if (err.code != RK_UNREACHABLE || !st->cmd.has_timeout ||
+		    (timeout_ms != 0 && cmd_now_ms() >= end_ms))
+			return cmd_fail(&st->cmd, &err);
+		cmd_nap(PAUSE_MS);
+	}
 	return leads ? RK_OK : RK_FAILED;
 }
 

@@ -95,13 +95,17 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	waiters+=($!)
 	raft-node skip -t 1h 1 2>said 3>&- &
 	waiters+=($!)
+	raft-status -t 1h --is-leader 3>&- &
+	waiters+=($!)
 	run -4 raft-status -t 500ms
+	run -4 raft-status -t 100ms --is-leader
 	kill -0 "${waiters[@]}"
 	raft-cluster restart all
 	wait "${waiters[0]}"
 	wait "${waiters[1]}" || true # It may not lead yet.
 	wait "${waiters[2]}"
 	wait "${waiters[3]}" || [ $? -eq 3 ]
+	wait "${waiters[4]}" || [ $? -eq 1 ]
 	grep -x 'quorum 1 of 1, 1 up' rows
 	grep '1 of 1 members up' plugin
 }
