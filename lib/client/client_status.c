@@ -162,7 +162,8 @@ rk_client_status_wait(struct rk_client *client,
 	take_outcome(s, await_round(c, s, &deadline), &o);
 	for (;;) {
 		if (o.status == NULL)
-			is_done = o.err.code == RK_DENIED;
+			is_done = o.err.code == RK_DENIED ||
+				  (is_final == NULL && census_trusts_none(s));
 		else if (is_final == NULL)
 			is_done = !census_has_silent(s);
 		else

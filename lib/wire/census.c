@@ -99,8 +99,8 @@ on_done(void *user, struct outbound_call *call,
 		problem_decode(reply->status, reply->body, &q->err, NULL);
 	if (q->root != NULL && took_ms > q->census->slowest_ms)
 		q->census->slowest_ms = took_ms;
-	q->has_replied = reply->outcome == OUTBOUND_OK ||
-			 reply->outcome == OUTBOUND_DISTRUSTED;
+	q->is_distrusted = reply->outcome == OUTBOUND_DISTRUSTED;
+	q->has_replied = reply->outcome == OUTBOUND_OK || q->is_distrusted;
 	q->is_foreign = q->root == NULL &&
 			problem_is(reply->body, PROBLEM_WRONG_CLUSTER);
 	if (q->census->open == 0 && q->census->options.done != NULL)
@@ -220,7 +220,7 @@ census_reset(struct census *s)
 		struct query *q = s->queries[i];
 
 		census_clear_reply(q);
-		q->is_foreign = q->has_replied = false;
+		q->is_foreign = q->has_replied = q->is_distrusted = false;
 		if (q->is_indirect)
 			mem_free(q);
 		else

@@ -57,6 +57,9 @@ bool census_has_answer(const struct census *s);
 /* Whether a member has neither answered nor refused the connection. */
 bool census_has_silent(const struct census *s);
 
+/* Whether every endpoint has shown a certificate that this client refuses. */
+bool census_trusts_none(const struct census *s);
+
 /* End the round, and discard its answers. */
 void census_reset(struct census *s);
 

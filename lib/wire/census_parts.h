@@ -12,11 +12,12 @@ struct query {
 	struct outbound_call *call; /* NULL: not in flight. */
 	uint64_t sent_ms;
 	char url[LIMIT_URL_BYTES];
-	bool is_given;    /* By the user; not learned from a member. */
-	bool is_foreign;  /* The endpoint belongs to another cluster. */
-	bool is_indirect; /* From a survey. */
-	bool has_replied; /* Something is there, if only to refuse. */
-	json_t *root;     /* NULL: no valid answer. */
+	bool is_given;      /* By the user; not learned from a member. */
+	bool is_foreign;    /* The endpoint belongs to another cluster. */
+	bool is_indirect;   /* From a survey. */
+	bool has_replied;   /* Something is there, if only to refuse. */
+	bool is_distrusted; /* Its certificate was refused. */
+	json_t *root;       /* NULL: no valid answer. */
 	char *json;
 	struct rk_member_status member;
 	struct rk_error err; /* If `root` is NULL: the reason. */

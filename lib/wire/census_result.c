@@ -145,6 +145,16 @@ census_has_silent(const struct census *s)
 	return false;
 }
 
+bool
+census_trusts_none(const struct census *s)
+{
+	size_t i = 0;
+
+	while (i < s->count && s->queries[i]->is_distrusted)
+		i++;
+	return i == s->count;
+}
+
 /* ---- the result ---- */
 
 /* Remove answers of other clusters. */

@@ -110,6 +110,12 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	grep '1 of 1 members up' plugin
 }
 
+@test "raft-status: -t does not wait for a member that it does not trust" {
+	SAFE=1 cluster_start 1
+	raft-cert new -q others
+	gives 4 'of another authority' timeout "${PATIENCE:-120}" raft-status -t 0 --tls=others
+}
+
 @test "GET /v1/cluster: another cluster at a member's address is not that member" {
 	local id url
 	cluster_start 3 "$STEADY"
