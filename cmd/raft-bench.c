@@ -13,7 +13,7 @@
  * members are slow, and are asked again. */
 #define SILENT_MS 900
 
-/* Find the entries that can be read at every member that answers. */
+/* Find the entries that can be read at every data member that answers. */
 static enum rk_code
 find_entries(struct bench *b, const struct rk_cluster_status *s,
 	     struct rk_error *err)
@@ -23,7 +23,7 @@ find_entries(struct bench *b, const struct rk_cluster_status *s,
 	rk_index first = 0, last = UINT64_MAX, kept;
 
 	for (; m < s->members + s->count; m++) {
-		if (m->id == 0 || !m->reachable)
+		if (m->id == 0 || !m->reachable || m->witness)
 			continue;
 		last = m->applied < last ? m->applied : last;
 		kept = cmd_member_number(m, "kept", 0);
@@ -120,6 +120,18 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 	return rc;
 }
 
+static bool
+leader_is_indirect(const struct rk_cluster_status *s)
+{
+	size_t i;
+
+	for (i = 0; i < s->count; i++) {
+		if (s->members[i].id == s->leader)
+			return s->members[i].indirect;
+	}
+	return false;
+}
+
 static enum rk_code
 make_loads(struct bench *b, const struct rk_cluster_status *s,
 	   struct rk_error *err)
@@ -131,6 +143,8 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 	if (s->leader == 0)
 		return cmd_error(err, RK_NO_LEADER, NULL, "no leader: %s",
 				 s->reason);
+	if (leader_is_indirect(s))
+		set->spread = b->is_local = true;
 	if (set->what != LOAD_APPEND)
 		rc = find_entries(b, s, err);
 	for (i = 0; set->acks != NULL && i < s->count; i++) {

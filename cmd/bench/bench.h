@@ -223,7 +223,7 @@ struct bench {
 	struct load *floor_load;
 	struct limits_probe *limits; /* NULL for reads. */
 	bool any;            /* Read at the members of -e, not at the leader. */
-	bool is_local;       /* It can reach only the sockets of this host. */
+	bool is_local;       /* It can reach only its endpoints. */
 	size_t followers;    /* Readers that follow the load. */
 	size_t writers;      /* Clients that append beside reads. */
 	struct load *beside; /* One of these two; or NULL. */
