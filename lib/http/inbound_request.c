@@ -283,13 +283,15 @@ explain_clear_text(const struct link *l)
 	struct inbound *in = l->in;
 	const bool has_socket = l->is_loopback && in->for_users != NULL &&
 				!is_for_page(l->request);
+	char word[sizeof in->refusal / 2] = "";
 
+	if (has_socket)
+		rk_shell_word(in->for_users->path, word, sizeof word);
 	snprintf(in->refusal, sizeof in->refusal,
 		 "only encrypted requests are answered here%s: use https, or "
 		 "--tls=DIR%s%s",
 		 l->is_loopback ? " (require-tls)" : "",
-		 has_socket ? "; or -e unix:" : "",
-		 has_socket ? in->for_users->path : "");
+		 has_socket ? "; or -e unix:" : "", word);
 	return in->refusal;
 }
 

@@ -68,6 +68,14 @@ end() { # SIGNAL PID
 	wait "$2" 2>/dev/null || true
 }
 
+@test "local users: the hint that names the socket is safe to paste" {
+	HERE="$HERE/a b"
+	install -d -m 755 "$HERE" "$HERE/run"
+	serve a --require-tls
+	run -0 curl -s "$url/v1/status"
+	[[ $output == *"-e unix:'$HERE/run/1.sock'"* ]]
+}
+
 @test "local users: root and the group are admins, others have their setting" {
 	serve a --require-tls
 	as 0 raft-append root
