@@ -375,22 +375,35 @@ start(struct relay *y, const char *url)
 	bytes_close(&text);
 }
 
-/* Calls have no deadline, as a reply may be endless. So end those that wait for
- * a member that hangs, once their clients have left. Returns how many stay. */
 static size_t
-drop_abandoned(struct node *n)
+count_calls(const struct node *n)
 {
-	struct relay *y, *next;
+	const struct relay *y;
 	size_t count = 0;
 
+	for (y = n->relays; y != NULL; y = y->next)
+		count += y->call != NULL;
+	return count;
+}
+
+/* Whether another call may start. Calls have no deadline, as a reply may be
+ * endless. So if there are too many, end those whose clients seem to have left;
+ * not before, as such a client may have closed only its sending side. */
+static bool
+make_room(struct node *n)
+{
+	struct relay *y, *next;
+
+	if (count_calls(n) < RELAYS_MAX)
+		return true;
 	for (y = n->relays; y != NULL; y = next) {
 		next = y->next;
-		if (y->request != NULL && inbound_has_left(y->request))
+		if (y->call != NULL &&
+		    (y->request != NULL ? inbound_has_left(y->request)
+					: inbound_stream_has_left(y->stream)))
 			outbound_cancel(y->call);
-		else
-			count++;
 	}
-	return count;
+	return count_calls(n) < RELAYS_MAX;
 }
 
 /* The member's certificate is used for nobody but other members. */
@@ -416,7 +429,7 @@ relay_handle(struct node *n, struct inbound_request *r, const char *url)
 		return false;
 	if (!is_member_url(n, url))
 		refuse_unreachable(n, r, "not a member that this host knows");
-	else if (drop_abandoned(n) >= RELAYS_MAX)
+	else if (!make_room(n))
 		refuse_unreachable(n, r, "too many reads through this socket");
 	else
 		start(relay_new(n, r), url);
@@ -471,7 +484,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 	} else if (inbound_header(r, HEADER_WITNESS) != NULL ||
 		   inbound_header(r, "Raft-Forwarded") != NULL) {
 		refer(n, r, "another member has passed the request on");
-	} else if (drop_abandoned(n) >= RELAYS_MAX) {
+	} else if (!make_room(n)) {
 		refer(n, r, "too many reads at once");
 	} else {
 		y = relay_new(n, r);

@@ -236,4 +236,7 @@ void inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms);
  * off. */
 void inbound_stream_fail(struct inbound_stream *stream);
 
+/* Like inbound_has_left(). */
+bool inbound_stream_has_left(const struct inbound_stream *stream);
+
 #endif /* HTTP_INBOUND_H */

@@ -310,6 +310,12 @@ inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms)
 	stream->piece_ms = ms;
 }
 
+bool
+inbound_stream_has_left(const struct inbound_stream *stream)
+{
+	return stream->link->conn.is_shut;
+}
+
 void
 inbound_stream_fail(struct inbound_stream *stream)
 {

@@ -51,6 +51,27 @@ gets() { # STATUS PATH [CURL-OPTION...]
 	holds '.last_seq == 0' answer
 }
 
+@test "witness: it refuses a 257th read, unless a reader has left" {
+	WITNESSED=1 cluster_start 3 "$STEADY"
+	raft-status --wait=healthy
+	# In HTTP/1.0, as from nginx, a reader that has left cannot be probed.
+	python3 - "$(url_of 3)" <<'end'
+import socket, sys
+
+def follow():
+    s = socket.create_connection(("127.0.0.1", int(sys.argv[1].split(":")[2])))
+    s.sendall(b"GET /v1/log?follow=1&key=none&level=stale HTTP/1.0\r\n\r\n")
+    return s, int(s.recv(65536).split()[1])
+
+readers = [follow() for _ in range(256)]
+assert all(status == 200 for _, status in readers)
+assert follow()[1] == 503
+for s, _ in readers:
+    s.shutdown(socket.SHUT_WR)
+assert any(follow()[1] == 200 for _ in range(20))
+end
+}
+
 @test "witness: it cuts a stream whose member dies, and reads on at the other" {
 	local url index leader pid status=0
 	WITNESSED=1 cluster_start 3

@@ -499,6 +499,13 @@ inbound_wake(struct inbound_stream *stream)
 	(void)stream; /* All are pulled each time. */
 }
 
+bool
+inbound_stream_has_left(const struct inbound_stream *stream)
+{
+	(void)stream;
+	return false;
+}
+
 void
 inbound_stream_fail(struct inbound_stream *stream)
 {

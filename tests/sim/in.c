@@ -407,6 +407,13 @@ inbound_wake(struct inbound_stream *stream)
 	host_wake(stream->request->in->host, 0);
 }
 
+bool
+inbound_stream_has_left(const struct inbound_stream *stream)
+{
+	(void)stream;
+	return false;
+}
+
 void
 inbound_stream_fail(struct inbound_stream *stream)
 {
