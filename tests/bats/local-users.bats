@@ -69,11 +69,10 @@ end() { # SIGNAL PID
 }
 
 @test "local users: the hint that names the socket is safe to paste" {
-	HERE="$HERE/a b"
-	install -d -m 755 "$HERE" "$HERE/run"
-	serve a --require-tls
+	install -d -m 755 'a b'
+	serve a --require-tls --socket-dir="$HERE/a b"
 	run -0 curl -s "$url/v1/status"
-	[[ $output == *"-e unix:'$HERE/run/1.sock'"* ]]
+	[[ $output == *"-e unix:'$HERE/a b/1.sock'"* ]]
 }
 
 @test "local users: root and the group are admins, others have their setting" {
