@@ -120,16 +120,21 @@ make_others(struct bench *b, const struct rk_cluster_status *s,
 	return rc;
 }
 
+/* Whether the leader's own address is of no use. If only one member has
+ * answered directly, even the leader, that may have been through a proxy. */
 static bool
-leader_is_indirect(const struct rk_cluster_status *s)
+is_behind_proxy(const struct rk_cluster_status *s)
 {
-	size_t i;
+	const struct rk_member_status *m;
+	size_t direct = 0, indirect = 0;
 
-	for (i = 0; i < s->count; i++) {
-		if (s->members[i].id == s->leader)
-			return s->members[i].indirect;
+	for (m = s->members; m < s->members + s->count; m++) {
+		if (m->id == s->leader && m->indirect)
+			return true;
+		direct += m->reachable && !m->indirect;
+		indirect += m->indirect;
 	}
-	return false;
+	return direct == 1 && indirect > 0;
 }
 
 static enum rk_code
@@ -143,7 +148,7 @@ make_loads(struct bench *b, const struct rk_cluster_status *s,
 	if (s->leader == 0)
 		return cmd_error(err, RK_NO_LEADER, NULL, "no leader: %s",
 				 s->reason);
-	if (leader_is_indirect(s))
+	if (is_behind_proxy(s))
 		set->spread = b->is_local = true;
 	if (set->what != LOAD_APPEND)
 		rc = find_entries(b, s, err);
