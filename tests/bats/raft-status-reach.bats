@@ -122,10 +122,10 @@ gives() { # STATUS PATTERN COMMAND [ARG...]
 	start_with_sockets --witness
 	for id in 1 2 3; do
 		through "$id" timeout "${PATIENCE:-120}" raft-bench -N 3 -J >out
-		holds '.entries == 3' out
+		holds '.entries == 3 and .errors == 0' out
 	done
 	through 3 timeout "${PATIENCE:-120}" raft-bench -N 3 --read -J >out
-	holds '.entries == 3' out
+	holds '.entries == 3 and .errors == 0' out
 }
 
 @test "GET /v1/cluster: another cluster at a member's address is not that member" {
