@@ -103,6 +103,12 @@ lacks_both_copies(const struct host *h, const struct damage *next)
 }
 
 bool
+care_lacks_both_copies(const struct host *h)
+{
+	return lacks_both_copies(h, NULL);
+}
+
+bool
 care_is_lost(const struct host *h)
 {
 	return platter_has_damage(h->disk, LOG, true) ||

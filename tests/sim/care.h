@@ -17,6 +17,8 @@ void care_begin(void);
 bool care_may_harm(const struct host *h);
 /* The same for such damage alone, which members may repair. */
 bool care_may_damage(void *host, const struct damage *d);
+/* Whether it has lost both copies of something that only its disk knows. */
+bool care_lacks_both_copies(const struct host *h);
 /* Whether it has lost what it does not get from others. */
 bool care_is_lost(const struct host *h);
 

@@ -401,6 +401,16 @@ leave_nothing(struct host *h)
 			   h->id, left);
 }
 
+/* The only reasons for which a member may refuse to start for good. */
+static bool
+must_be_replaced(const struct host *h, const struct rk_error *err)
+{
+	return (h->is_damaged && (care_lacks_both_copies(h) ||
+				  strstr(err->text, "both copies"))) ||
+	       (h->id == 1 && world_now()->plan.grows && !h->kept.base &&
+		strstr(err->hint, "knows of no other voter"));
+}
+
 static void
 start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 {
@@ -420,14 +430,11 @@ start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 	if (!h->is_damaged && strstr(err->text, "both copies"))
 		world_fail("member %" PRIu64 " has one copy: %s", h->id,
 			   err->text);
-	/* It began alone, and no whole entry or snapshot names the others. */
-	if (h->id == 1 && world_now()->plan.grows && !h->kept.base &&
-	    strstr(err->hint, "knows of no other voter"))
-		h->is_damaged = true;
-	if (!h->is_damaged) { /* It needs a snapshot, and others are down. */
-		host_start_later(h);
+	if (!must_be_replaced(h, err)) {
+		host_start_later(h); /* It may need a snapshot from others. */
 		return;
 	}
+	h->is_damaged = true;
 	world_now()->refused++;
 	care_replace(h);
 }
