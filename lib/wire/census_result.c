@@ -20,7 +20,7 @@ why_of(const struct query *q)
 }
 
 /* Why the member at `url` has not answered. A member knows that better than a
- * client whose requests do not arrive. */
+ * client whose requests do not arrive, or arrive at another member. */
 static const char *
 why_absent(const struct census *s, const char *url)
 {
@@ -28,7 +28,7 @@ why_absent(const struct census *s, const char *url)
 	const struct query *indirect = census_find(s, url, true);
 
 	if (indirect != NULL && indirect->root == NULL &&
-	    (q == NULL || !q->has_replied))
+	    (q == NULL || !q->has_replied || q->root != NULL))
 		q = indirect;
 	return q != NULL && q->root == NULL ? why_of(q) : "";
 }
