@@ -305,6 +305,18 @@ add_certificate(json_t *o, const struct node *n)
 	put(o, "certificate_warning", warning);
 }
 
+/* What raft-cert needs to know of a member that it does not reach. */
+static void
+add_lists(json_t *o, const struct node *n)
+{
+	if (n->trust == NULL)
+		return;
+	put_text(o, "authority", trust_authority_pin(n->trust));
+	put_text(o, "lists", trust_digest(n->trust));
+	put_text(o, "lists_error",
+		 n->lists_error[0] != '\0' ? n->lists_error : NULL);
+}
+
 /* The newest head that this member has signed or verified. */
 static void
 add_head(json_t *o, const struct node *n)
@@ -362,6 +374,7 @@ status_object(struct node *n)
 	add_fullness(o, n);
 	add_expiry(o, n);
 	add_certificate(o, n);
+	add_lists(o, n);
 	add_head(o, n);
 	put(o, "voters", ids(&c->voters));
 	if (configuration_is_joint(c))

@@ -452,6 +452,24 @@ cert_pin(struct slice cert, struct bytes *pin)
 	return true;
 }
 
+void
+authority_pin(const struct bytes *authority, char pin[PIN_TEXT])
+{
+	static const char label[] = "-----BEGIN ";
+	struct bytes text = {.data = NULL};
+	size_t count = 0, at;
+
+	for (at = 0; at + strlen(label) <= authority->len; at++)
+		count +=
+			memcmp(authority->data + at, label, strlen(label)) == 0;
+	pin[0] = '\0';
+	if (count == 1 &&
+	    cert_pin((struct slice){authority->data, authority->len}, &text))
+		snprintf(pin, PIN_TEXT, "%.*s", (int)text.len,
+			 (const char *)text.data);
+	bytes_close(&text);
+}
+
 /* ---- revocation lists ---- */
 
 static int

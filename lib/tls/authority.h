@@ -74,6 +74,10 @@ bool cert_read(struct slice cert, struct cert_info *facts);
  * CURLOPT_PINNEDPUBLICKEY takes. */
 bool cert_pin(struct slice cert, struct bytes *pin);
 
+/* The same for a file of authorities; "" unless it has exactly one. */
+#define PIN_TEXT 53
+void authority_pin(const struct bytes *authority, char pin[PIN_TEXT]);
+
 /* Overwrite a secret, and free it. */
 void bytes_wipe(struct bytes *secret);
 

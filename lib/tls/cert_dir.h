@@ -44,6 +44,9 @@ RK_CHECKED enum rk_code cert_dir_merge(const char *dir,
 RK_CHECKED enum rk_code cert_dir_lend(const char *dir, struct tls_files *files,
 				      struct rk_error *err);
 
+/* See authority_pin(). */
+void cert_dir_pin(const char *dir, char pin[PIN_TEXT]);
+
 /* Whether the authority of `dir` has signed this revocation list. */
 bool cert_dir_has_signed(const char *dir, const struct bytes *list);
 

@@ -425,6 +425,18 @@ cert_dir_merge(const char *dir, const struct lists *other, struct rk_error *err)
 	return rc;
 }
 
+void
+cert_dir_pin(const char *dir, char pin[PIN_TEXT])
+{
+	struct rk_error ignored;
+	struct authority a;
+
+	pin[0] = '\0';
+	if (authority_read(dir, &a, &ignored) == RK_OK)
+		authority_pin(&a.cert, pin);
+	authority_close(&a);
+}
+
 enum rk_code
 cert_dir_lend(const char *dir, struct tls_files *files, struct rk_error *err)
 {

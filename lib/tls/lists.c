@@ -289,6 +289,28 @@ lists_cover(const struct lists *l, const struct lists *other)
 			   &other->of[LIST_TOKENS]);
 }
 
+void
+lists_digest(const struct lists *l, char digest[LISTS_DIGEST])
+{
+	struct bytes text = {.data = NULL};
+	uint8_t hash[SECRET_HASH];
+	enum list_kind kind;
+	struct facts f;
+	size_t i;
+
+	for (kind = 0; kind < LIST_KINDS; kind++) {
+		f = facts_of(kind, &l->of[kind]);
+		for (i = 0; i < f.count; i++)
+			bytes_append_text(&text, f.all[i]);
+		bytes_append_char(&text, '\n');
+		mem_free(f.all);
+	}
+	secret_hash_bytes(text.data, text.len, hash);
+	for (i = 0; i < LISTS_DIGEST / 2; i++)
+		snprintf(digest + 2 * i, 3, "%02x", hash[i]);
+	bytes_close(&text);
+}
+
 static void
 append_line(struct bytes *out, struct slice line)
 {

@@ -55,6 +55,10 @@ bool list_covers(enum list_kind kind, const struct bytes *text,
 		 const struct bytes *other);
 bool lists_cover(const struct lists *l, const struct lists *other);
 
+/* A hash in hex that is equal for lists with the same facts. */
+#define LISTS_DIGEST 33
+void lists_digest(const struct lists *l, char digest[LISTS_DIGEST]);
+
 /* Whether the certificate in the file `authority` has signed the list. */
 bool list_is_signed(enum list_kind kind, const struct bytes *text,
 		    const char *authority);

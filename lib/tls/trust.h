@@ -102,6 +102,9 @@ bool trust_accepts(const struct trust *t, struct slice cert,
 /* The lists in use: of each kind the longest one, from `dir`, `kept` or memory.
  * Revocations in the others count, too. */
 const struct lists *trust_lists(const struct trust *t);
+/* See lists_digest() and authority_pin(). */
+const char *trust_digest(const struct trust *t);
+const char *trust_authority_pin(const struct trust *t);
 /* Those that are in no file that `t` has read. */
 const struct lists *trust_unstored(const struct trust *t);
 const struct revocations *trust_revocations(const struct trust *t);

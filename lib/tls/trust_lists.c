@@ -37,6 +37,7 @@ combine(struct trust *t, struct rk_error *err)
 
 	for (kind = 0; kind < LIST_KINDS; kind++)
 		t->lists.of[kind] = t->sources[longest(t, kind)].of[kind];
+	lists_digest(&t->lists, t->digest);
 	t->revoked_count = list_size(LIST_REVOKED, &t->lists.of[LIST_REVOKED]);
 	bytes_append(&valid, t->lists.of[LIST_TOKENS].data,
 		     t->lists.of[LIST_TOKENS].len);
@@ -66,6 +67,7 @@ trust_load_lists(struct trust *t, const struct tls_files *f,
 	struct lists *kept = &t->sources[SOURCE_KEPT];
 	enum list_kind kind;
 
+	authority_pin(&t->authority, t->authority_pin);
 	/* A wrong line is found here, under its own number. */
 	if (list_read(f->tokens, tokens, err) ||
 	    tokens_list(tokens, f->tokens, NULL, NULL, err) ||
@@ -163,6 +165,18 @@ const struct lists *
 trust_lists(const struct trust *t)
 {
 	return &t->lists;
+}
+
+const char *
+trust_digest(const struct trust *t)
+{
+	return t->digest;
+}
+
+const char *
+trust_authority_pin(const struct trust *t)
+{
+	return t->authority_pin;
 }
 
 const struct lists *

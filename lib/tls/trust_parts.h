@@ -3,6 +3,7 @@
 #ifndef TLS_TRUST_PARTS_H
 #define TLS_TRUST_PARTS_H
 
+#include "tls/authority.h"
 #include "tls/lazy_gnutls.h"
 #include "tls/revocations.h"
 #include "tls/secret.h"
@@ -40,6 +41,8 @@ struct trust {
 	size_t token_count;
 	struct lists sources[SOURCES];
 	struct lists lists; /* Those in use; borrowed from `sources`. */
+	char digest[LISTS_DIGEST];
+	char authority_pin[PIN_TEXT];
 	size_t revoked_count;
 	struct revocations revocations; /* Of all lists. */
 };
