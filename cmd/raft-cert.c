@@ -159,18 +159,6 @@ plural(const char *list)
 }
 
 static void
-note_member(void *user, rk_id member, const char *fault)
-{
-	struct cert_cmd *o = user;
-
-	if (fault != NULL)
-		cmd_warn(&o->cmd, "member %" PRIu64 " lacks the change: %s",
-			 member, fault);
-	else
-		add_member(o->reached, member);
-}
-
-static void
 note_effect(void *user, rk_id member, enum rk_cert_effect effect,
 	    const char *why)
 {
@@ -184,25 +172,28 @@ note_effect(void *user, rk_id member, enum rk_cert_effect effect,
 			 "member %" PRIu64 " has the change only in memory: %s",
 			 member, why);
 		add_member(o->reached, member);
+	} else if (effect == RK_CERT_STORED) {
+		add_member(o->reached, member);
 	} else if (member != 0) {
-		note_member(o, member, why);
+		cmd_warn(&o->cmd, "member %" PRIu64 " lacks the change: %s",
+			 member, why);
 	} else if (effect == RK_CERT_UNCONFIRMED && o->revoked != NULL) {
 		cmd_warn(&o->cmd, "%s", why);
 	}
 }
 
-/* A new token also works on members that cannot enforce all revocations. */
+/* If `needs_cluster`, a missing cluster is an error, and worth waiting for. */
 static enum rk_code
-send_lists(struct cert_cmd *o, const char *dir, bool must_enforce,
-	   struct rk_error *err)
+send_lists(struct cert_cmd *o, const char *dir, unsigned flags,
+	   bool needs_cluster, struct rk_error *err)
 {
-	const struct rk_client_options *options = &o->config->options;
 	enum rk_code rc;
 
+	if (needs_cluster && rk_client_config_has_timeout(o->config))
+		flags |= RK_CERT_WAIT;
 	o->reached[0] = o->unconfirmed[0] = '\0';
 	o->has_report = false;
-	rc = must_enforce ? rk_cert_enforce(dir, options, note_effect, o, err)
-			  : rk_cert_send(dir, options, note_member, o, err);
+	rc = rk_cert_enforce(dir, o->config, flags, note_effect, o, err);
 	if (o->reached[0] != '\0')
 		cmd_note(&o->cmd, "in effect on member%s %s",
 			 plural(o->reached), o->reached);
@@ -212,7 +203,7 @@ send_lists(struct cert_cmd *o, const char *dir, bool must_enforce,
 static enum rk_code
 send_only(void *program, char **args, struct rk_error *err)
 {
-	return send_lists(program, args[0], true, err);
+	return send_lists(program, args[0], RK_CERT_REVOKING, true, err);
 }
 
 /* Turn `err` into the failure of a revocation. */
@@ -249,7 +240,8 @@ send_change(struct cert_cmd *o, const char *dir, const char *by_hand,
 		return name_access(o, err);
 	}
 	if (o->config != NULL) {
-		if (send_lists(o, dir, is_revoking, err) == RK_OK)
+		if (send_lists(o, dir, is_revoking ? RK_CERT_REVOKING : 0,
+			       o->cmd.client.endpoints != NULL, err) == RK_OK)
 			return RK_OK;
 		if (is_revoking &&
 		    (o->unconfirmed[0] != '\0' || !o->has_report))
@@ -459,7 +451,7 @@ add_keys(struct cert_cmd *o, char *list)
 	o->keys = o->patterns;
 }
 
-/* Find the cluster as other programs do. The credentials come from DIR. */
+/* Find the cluster as other programs do. */
 static enum rk_code
 configure(struct cert_cmd *o, const struct cmd_command *c, struct rk_error *err)
 {

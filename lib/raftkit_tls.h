@@ -137,12 +137,21 @@ enum rk_cert_effect {
 	RK_CERT_UNCONFIRMED /* It may still admit whoever was revoked. */
 };
 
-/* Like rk_cert_send(), but `each` learns what holds on the member, and an older
- * version, which cannot enforce the revocation of a name, counts as
- * unconfirmed. `why` is NULL for RK_CERT_STORED. If no member is found, `each`
- * is called for every endpoint, with `member` 0. */
+/* An older version, which cannot enforce the revocation of a name, counts as
+ * unconfirmed. Only with this flag are members reported as down. */
+#define RK_CERT_REVOKING 1U
+/* Look for members until the timeout, even if all endpoints refuse. */
+#define RK_CERT_WAIT 2U
+
+struct rk_client_config; /* See raftkit_config.h. */
+
+/* Like rk_cert_send(), but `each` learns what holds on the member. `why` is
+ * NULL for RK_CERT_STORED. If no member is found, `each` is called for every
+ * endpoint, with `member` 0. The credentials of `config` are for an endpoint
+ * without a certificate of this authority, such as a proxy. */
 RK_CALL
-rk_cert_enforce(const char *dir, const struct rk_client_options *options,
+rk_cert_enforce(const char *dir, const struct rk_client_config *config,
+		unsigned flags,
 		void (*each)(void *user, rk_id member,
 			     enum rk_cert_effect effect, const char *why),
 		void *user, struct rk_error *err);

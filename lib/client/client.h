@@ -278,6 +278,12 @@ RK_CHECKED enum rk_code client_open(const struct rk_client_options *options,
 				    bool is_tls, struct rk_client **out,
 				    struct rk_error *err);
 
+/* Open a client with these settings, with or without TLS. */
+struct rk_client_config;
+RK_CHECKED enum rk_code
+client_open_config(const struct rk_client_config *config,
+		   struct rk_client **client, struct rk_error *err);
+
 /* ---- client_lists.c ---- */
 
 /* If the last reply announced a longer revocation list, get it from the

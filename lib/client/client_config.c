@@ -425,20 +425,26 @@ rk_client_config_has_timeout(const struct rk_client_config *config)
 }
 
 enum rk_code
+client_open_config(const struct rk_client_config *config,
+		   struct rk_client **client, struct rk_error *err)
+{
+	const struct rk_tls *tls = &config->tls;
+
+	if (is_set(tls->dir) || is_set(tls->cacert) || is_set(tls->cert) ||
+	    is_set(tls->key) || is_set(tls->token_file))
+		return rk_client_open_tls(&config->options, tls, client, err);
+	return rk_client_open(&config->options, client, err);
+}
+
+enum rk_code
 rk_client_open_env(struct rk_client **client, struct rk_error *err)
 {
 	struct rk_client_config *config;
-	const struct rk_tls *tls;
 	enum rk_code rc;
 
 	if (rk_client_config_read(NULL, NULL, NULL, &config, err))
 		return err->code;
-	tls = &config->tls;
-	if (is_set(tls->dir) || is_set(tls->cacert) || is_set(tls->cert) ||
-	    is_set(tls->key) || is_set(tls->token_file))
-		rc = rk_client_open_tls(&config->options, tls, client, err);
-	else
-		rc = rk_client_open(&config->options, client, err);
+	rc = client_open_config(config, client, err);
 	if (!rc && rk_client_config_has_timeout(config))
 		rk_client_use_full_timeout(*client);
 	if (rc && is_set(config->sources))

@@ -350,11 +350,16 @@ serve() { # ID OPTION...
 	wait_for raft-status
 	serve 2 -l "127.0.0.1:$two" --advertise="two:$two" --join="$one"
 	wait_for with_two_at 127.0.0.1 raft-status --wait=members=2
+	run -0 with_two_at 127.0.0.2 raft-cert revoke 1 alice
+	[[ $output == *"in effect on members 1, 2" ]]
+	cmp 1/revoked.pem 2/revoked.pem
+	# Now it is silent, and its address still refuses the command.
+	kill -STOP "$(tail -n 1 pids)"
 	is_noticed() {
-		run with_two_at 127.0.0.2 raft-cert revoke 1 alice
+		RAFT_TIMEOUT=3s run with_two_at 127.0.0.2 raft-cert revoke 1 alice
 		[[ $status == 6 && $output == *"alice may still have access at member 2"* ]]
 	}
-	# A busy leader may lose touch for a moment.
+	# A busy member 1 may be late, too.
 	wait_for is_noticed
 }
 
@@ -363,11 +368,11 @@ serve() { # ID OPTION...
 	raft-cert new -q certs
 	run -0 --separate-stderr raft-cert token certs bob
 	[[ $output == rk_* && $stderr == *"copy certs/tokens to the same directory"* ]]
-	run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
+	RAFT_TIMEOUT='' run -4 raft-cert revoke -e "$RAFT_ENDPOINTS" certs bob
 	run -3 raft-cert revoke certs bob
 	raft-cert client -q certs alice
 	raft-cert revoke certs alice
 	RAFT_ENDPOINTS=127.0.0.1:$(free_port) raft-cert revoke certs alice
-	run -4 raft-cert send certs
+	RAFT_TIMEOUT='' run -4 raft-cert send certs
 	run -2 raft-cert list --offline certs
 }

@@ -226,10 +226,11 @@ administer(struct rk_client *c)
 			     &(struct rk_client_options){
 				     .endpoints = getenv("RAFT_ENDPOINTS")},
 			     NULL, NULL, e));
-	RETRIED(rk_cert_enforce(getenv("RAFT_TLS"),
-				&(struct rk_client_options){
-					.endpoints = getenv("RAFT_ENDPOINTS")},
-				NULL, NULL, e));
+	RETRIED(rk_cert_enforce(
+		getenv("RAFT_TLS"),
+		&(struct rk_client_config){.options.endpoints =
+						   getenv("RAFT_ENDPOINTS")},
+		RK_CERT_REVOKING, NULL, NULL, e));
 }
 
 static void

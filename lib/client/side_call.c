@@ -1,0 +1,96 @@
+/* side_call.c - single requests about the authority's lists. */
+
+#include "client/side_call.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "base/error.h"
+#include "tls/lists.h"
+#include "wire/problem.h"
+
+static void
+on_reply(void *user, struct outbound_call *call,
+	 const struct outbound_reply *reply)
+{
+	struct side_call *s = user;
+	const char *node = NULL, *cluster = NULL;
+	char leader[LIMIT_URL_BYTES];
+
+	s->call = NULL;
+	if (reply->outcome == OUTBOUND_OK) {
+		node = outbound_reply_header(call, "Raft-Node");
+		cluster = outbound_reply_header(call, "Raft-Cluster");
+	}
+	s->node = node != NULL ? strtoull(node, NULL, 10) : 0;
+	snprintf(s->cluster, sizeof s->cluster, "%s",
+		 cluster != NULL ? cluster : "");
+	s->status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
+	s->body.len = 0;
+	if (s->status == 0)
+		error_set(&s->why, RK_UNREACHABLE, "%s", reply->why);
+	else if (s->status == 200)
+		bytes_append(&s->body, reply->body.data, reply->body.len);
+	else
+		problem_decode(s->status, reply->body, &s->why, leader);
+}
+
+void
+side_call_start(struct client *c, struct side_call *s,
+		struct outbound_request request)
+{
+	request.max_reply_bytes = LISTS_BYTES;
+	request.user = s;
+	request.done = on_reply;
+	s->call = outbound_start(c->out, &request);
+}
+
+void
+side_call_await(struct client *c, const struct side_call *s)
+{
+	while (s->call != NULL)
+		outbound_wait(c->out, -1);
+}
+
+void
+side_call_close(struct side_call *s)
+{
+	if (s->call != NULL)
+		outbound_cancel(s->call);
+	bytes_close(&s->body);
+	*s = (struct side_call){.call = NULL};
+}
+
+static bool
+is_why(const char *why, const char *text)
+{
+	return strcasecmp(why, text) == 0;
+}
+
+bool
+side_found_nothing(const char *why)
+{
+	return is_why(why, strerror(ECONNREFUSED)) || side_found_no_host(why) ||
+	       is_why(why, strerror(ENOENT)) || is_why(why, OUTBOUND_NO_NAME);
+}
+
+bool
+side_found_silence(const char *why)
+{
+	return is_why(why, OUTBOUND_LATE) || is_why(why, OUTBOUND_CONNECT_LATE);
+}
+
+bool
+side_found_stranger(const char *why)
+{
+	return is_why(why, OUTBOUND_NO_TLS) || is_why(why, OUTBOUND_FOREIGN);
+}
+
+bool
+side_found_no_host(const char *why)
+{
+	return is_why(why, strerror(EHOSTUNREACH));
+}
