@@ -159,7 +159,7 @@ take_reply(const struct sending *s, struct side_call *call,
 		/* After a failure to store, the status tells what it uses. */
 		d->is_open = status == 500 && d->effect == RK_CERT_UNCONFIRMED;
 	}
-	if (d != NULL || status == 200)
+	if (!call->is_refused && (d != NULL || status == 200))
 		error_set(&call->why, RK_UNREACHABLE,
 			  "another server answers at its address");
 	if (d == NULL || status != 200)
@@ -215,21 +215,34 @@ has_any_replied(const struct sending *s, bool is_direct)
 	return false;
 }
 
-/* Whether a member has taken the lists, or one is about to. */
+/* The reason why an endpoint has refused the lists; NULL if none has. */
+static const struct rk_error *
+find_refusal(const struct sending *s)
+{
+	const struct side_call *call = s->endpoints;
+
+	for (; call < s->endpoints + s->c->endpoint_count; call++) {
+		if (call->is_refused)
+			return &call->why;
+	}
+	return NULL;
+}
+
+/* Whether a member has taken the lists, or one may yet. One that revokes a
+ * token cuts the connections of all tokens, so a reply may be missing. */
 static bool
 may_spread(const struct sending *s)
 {
 	size_t i;
 
 	for (i = 0; i < s->status->count; i++) {
-		if (s->to[i].effect == RK_CERT_STORED || s->to[i].status == 500)
+		if (s->to[i].effect == RK_CERT_STORED ||
+		    s->to[i].effect == RK_CERT_IN_MEMORY ||
+		    s->to[i].status == 500)
 			return true;
 	}
-	for (i = 0; i < s->c->endpoint_count; i++) {
-		if (s->endpoints[i].call != NULL || s->endpoints[i].status != 0)
-			return true;
-	}
-	return false;
+	return !has_any_replied(s, false) && find_refusal(s) == NULL &&
+	       sending_use(s, s->status) == USE_SOME;
 }
 
 /* `m` is the status of a member that runs. */
@@ -258,6 +271,12 @@ judge_running(const struct sending *s, struct delivery *d,
 	} else {
 		d->is_open = d->call.call != NULL || (tells && may_spread(s)) ||
 			     s->had_calls;
+		if (!tells && d->call.call == NULL && may_spread(s))
+			error_set(&d->why, RK_UNREACHABLE,
+				  "it has an older version, and is not "
+				  "reachable from here");
+		else if (find_refusal(s) != NULL)
+			d->why = *find_refusal(s);
 	}
 }
 

@@ -29,6 +29,7 @@ on_reply(void *user, struct outbound_call *call,
 	snprintf(s->cluster, sizeof s->cluster, "%s",
 		 cluster != NULL ? cluster : "");
 	s->status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
+	s->is_refused = s->status / 100 == 4;
 	s->body.len = 0;
 	if (s->status == 0)
 		error_set(&s->why, RK_UNREACHABLE, "%s", reply->why);
@@ -45,6 +46,7 @@ side_call_start(struct client *c, struct side_call *s,
 	request.max_reply_bytes = LISTS_BYTES;
 	request.user = s;
 	request.done = on_reply;
+	s->is_refused = false;
 	s->call = outbound_start(c->out, &request);
 }
 

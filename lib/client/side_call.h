@@ -10,6 +10,7 @@
 struct side_call {
 	struct outbound_call *call; /* NULL: it has ended. */
 	int status;                 /* 0: no reply. */
+	bool is_refused;            /* The status is 4xx. */
 	rk_id node;                 /* Who has replied; 0: no member. */
 	char cluster[LIMIT_SESSION_ID + 1];
 	struct bytes body;

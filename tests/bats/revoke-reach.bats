@@ -1,6 +1,7 @@
 #!/usr/bin/env bats
 #
 # raft-cert through one forwarded port or a proxy, and while no member is up.
+# shellcheck disable=SC2094 # Files are named after tokens.
 
 load helpers
 
@@ -103,6 +104,12 @@ refuse() { # CLIENT ID...
 	PROXY_TLS=web run -0 through "${ports[2]}" raft-cert revoke pki alice
 	refuse alice 1 2 3
 	PROXY_TLS=web run -0 through "${ports[2]}" raft-cert token pki carl
+	[[ $output == *"in effect on members 1, 2, 3" ]]
+	grep '^rk_' <<<"$output" >carl
+	PROXY_TLS=web RAFT_TOKEN_FILE=carl run -4 through "${ports[2]}" raft-cert revoke pki alice
+	[[ $output == *admin*"alice may still have access"* ]]
+	# This cuts the connections of all tokens, also that of the command.
+	PROXY_TLS=web run -0 through "${ports[2]}" raft-cert revoke pki carl
 	[[ $output == *"in effect on members 1, 2, 3" ]]
 }
 

@@ -62,6 +62,15 @@ programs_work() {
 	on host5 'xargs kill <work/pids'
 }
 
+revoking_works() {
+	on host5 'export RAFT_TOKEN_FILE=/mnt/boss
+		raft-cert token /mnt/authority guest >guest
+		RAFT_TOKEN_FILE=guest raft-dump -n 1
+		raft-cert revoke /mnt/authority guest 2>said
+		grep "in effect on members 1, 2, 3" said'
+	run -8 on host5 'RAFT_TOKEN_FILE=guest raft-dump -n 1'
+}
+
 is_followed() { # TEXT
 	on host5 "echo $1$RANDOM | tee work/sent | raft-append -k news"
 	wait_for on host5 'cd work; grep -f sent news; grep -f sent latest'
@@ -109,7 +118,9 @@ examples_work() {
 	on host4 "raft-cert new -q /srv/web $(name_of host4); cp /srv/web/ca.pem /mnt/proxy-ca.pem
 		cat /srv/web/cert.pem /srv/web/key.pem >/etc/ssl/proxy.pem
 		cp /var/lib/raftkit/tls/ca.pem /etc/ssl/raftkit.pem"
-	on host1 'raft-cert token --scope=append /var/lib/raftkit/tls far >/mnt/token'
+	on host1 'raft-cert token --scope=append /var/lib/raftkit/tls far >/mnt/token
+		raft-cert token --scope=admin /var/lib/raftkit/tls boss >/mnt/boss
+		cp -r /var/lib/raftkit/tls /mnt/authority'
 	for n in 1 2 3; do
 		on "host$n" "$(block allow-host | sed "s/^host1# //; s/1\.conf/$n.conf/; s/@1/@$n/")"
 	done
@@ -123,8 +134,10 @@ examples_work() {
 	client_has "endpoints = $(name_of host4):7400" 'cacert = /mnt/proxy-ca.pem' \
 		'token-file = /mnt/token'
 	programs_work
+	revoking_works
 	start_nginx
 	programs_work
+	revoking_works
 	host_kill host1
 	on host5 'raft-append -k last word'
 	[ "$(on host5 'raft-dump --latest -k last --raw')" = word ]
