@@ -111,6 +111,13 @@ outbound_cancel(struct outbound_call *call)
 	mem_free(call);
 }
 
+bool
+outbound_was_sent(const struct outbound_call *call)
+{
+	(void)call;
+	return false;
+}
+
 void
 outbound_pause(struct outbound_call *call, bool is_paused)
 {
