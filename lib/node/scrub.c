@@ -496,11 +496,18 @@ scrub_tick(struct node *n)
 		return;
 	if (s->rebuild != NULL) {
 		repair(n);
-	} else if (s->lost_count != 0 && n->now_ms >= s->retry_ms) {
-		read_lost(n); /* Even if readers keep finding damage. */
-	} else if (history_is_damaged(h, &damaged)) {
+		return;
+	}
+	/* Readers may keep finding the same damage; that must delay nothing. */
+	if (s->lost_count != 0 && n->now_ms >= s->retry_ms) {
+		read_lost(n);
+		return;
+	}
+	if (history_is_damaged(h, &damaged))
 		read_damaged(n, damaged);
-	} else if (history_to_read(h) != 0) {
+	if (!is_idle(n))
+		return;
+	if (history_to_read(h) != 0) {
 		if (n->now_ms >= s->rest_ms && !read_at(n, history_read_to(h)))
 			s->rest_ms = n->now_ms + REST_MAX_MS;
 	} else if (n->settings.scrub_ms != 0 && s->next_ms == 0) {
