@@ -157,7 +157,8 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
 		/* Nobody asks a member that was removed. A witness may have
 		 * nothing, and a sole voter may have nobody else. */
-		if ((w->plan.witness || (owner && may_be_alone(owner))) &&
+		if ((w->plan.witness ||
+		     may_be_alone(owner ? owner : spoiled)) &&
 		    !may_be_listed(h))
 			continue;
 		if (h != spoiled && has_whole_entries(h) &&
@@ -241,7 +242,7 @@ is_sound(const struct host *h)
 {
 	return h->care != CARE_REMOVE && !h->is_damaged && !h->is_astray &&
 	       machines_are_safe(h) && h->kept.last &&
-	       h->kept.last >= h->confirmed &&
+	       h->kept.last >= h->confirmed && !h->owes &&
 	       ((!is_bad(h, LOG, NULL) && !is_bad(h, STATE, NULL) &&
 		 !care_is_lost(h)) ||
 		(world_now()->calm && has_read_all(h)));

@@ -314,8 +314,10 @@ host_after(struct host *h)
 		host_stop(h);
 	else
 		checks_host(h);
-	if (h->node)
-		machines_look(h);
+	if (!h->node)
+		return;
+	h->owes = h->node->owed.index != 0;
+	machines_look(h);
 }
 
 void
@@ -546,6 +548,7 @@ note_found(struct host *h)
 				.hard_state = s.hard_state};
 	h->proven = h->kept;
 	h->is_writing = false;
+	h->owes = h->node->owed.index != 0;
 	if (h->confirmed < h->node->owed.index)
 		h->confirmed = h->node->owed.index;
 	h->terms_kept = host_terms(h, s.last.index);

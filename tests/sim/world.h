@@ -100,6 +100,7 @@ struct host {
 	struct kept proven; /* The same without a last batch that nothing is
 			     * behind: a crash may have cut that off. */
 	rk_index confirmed; /* Up to here before its disk was put back; or 0. */
+	bool owes;          /* When it last ran, it voted as if it had more. */
 	rk_term *terms_kept; /* By index, up to kept.last. */
 	size_t terms_cap;
 	bool is_writing;     /* It may be this now, instead: */
