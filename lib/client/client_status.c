@@ -51,27 +51,27 @@ may_go_on(const struct client *c, const struct client_deadline *deadline)
 	return !c->is_cancelled && clock_now_ms() < deadline->end_ms;
 }
 
-/* False: the round was cut short. */
+/* False: the round is not over, as time is up or only a survey is missing. */
 static bool
-await_round(struct client *c, struct census *s,
+await_round(struct client *c, struct census *s, bool awaits_survey,
 	    const struct client_deadline *deadline)
 {
 	uint64_t next_ms;
 
-	while ((next_ms = census_step(s)) != 0 && may_go_on(c, deadline))
+	while ((next_ms = census_step(s)) != 0 && may_go_on(c, deadline) &&
+	       (awaits_survey || census_awaits_direct(s)))
 		client_wait(c, next_ms < deadline->end_ms ? next_ms
 							  : deadline->end_ms);
 	return next_ms == 0;
 }
 
-static bool
-next_round(struct client *c, struct census *s,
-	   const struct client_deadline *deadline)
+static void
+begin_next_round(struct client *c, struct census *s,
+		 const struct client_deadline *deadline)
 {
 	census_reset(s);
 	client_pause(c, RETRY_MS, deadline);
 	census_again(s);
-	return await_round(c, s, deadline);
 }
 
 /* The outcome of a round. */
@@ -124,11 +124,13 @@ ask_status(struct client *c, bool awaits_election,
 	struct census *s = begin_census(c);
 	struct outcome o = {.status = NULL};
 
-	take_outcome(s, await_round(c, s, &deadline), &o);
+	take_outcome(s, await_round(c, s, true, &deadline), &o);
 	if (awaits_election && census_has_silent(s) &&
 	    (o.status == NULL || o.status->verdict == RK_NO_QUORUM) &&
-	    may_go_on(c, &deadline))
-		take_outcome(s, next_round(c, s, &deadline), &o);
+	    may_go_on(c, &deadline)) {
+		begin_next_round(c, s, &deadline);
+		take_outcome(s, await_round(c, s, true, &deadline), &o);
+	}
 	end_census(s);
 	return deliver(c, &o, out, err);
 }
@@ -140,6 +142,26 @@ rk_client_status(struct rk_client *c, struct rk_cluster_status **out,
 	CLIENT_HELD struct client *held = client_begin(c, err);
 
 	return held != NULL ? ask_status(held, true, out, err) : err->code;
+}
+
+/* A survey waits for a hung member once more. So take the direct answers alone
+ * if they are enough. */
+static bool
+take_early(struct census *s,
+	   bool (*is_final)(void *user, const struct rk_cluster_status *status),
+	   void *user, struct outcome *o)
+{
+	struct outcome early = {.status = NULL};
+
+	take_outcome(s, true, &early);
+	if (early.status == NULL || early.status->verdict == RK_NO_QUORUM ||
+	    !is_final(user, early.status)) {
+		rk_cluster_status_free(early.status);
+		return false;
+	}
+	rk_cluster_status_free(o->status);
+	*o = early;
+	return true;
 }
 
 enum rk_code
@@ -159,8 +181,11 @@ rk_client_status_wait(struct rk_client *client,
 		return err->code;
 	deadline = client_deadline_begin(c);
 	s = begin_census(c);
-	take_outcome(s, await_round(c, s, &deadline), &o);
 	for (;;) {
+		if (is_final != NULL && !await_round(c, s, false, &deadline) &&
+		    take_early(s, is_final, user, &o))
+			break;
+		take_outcome(s, await_round(c, s, true, &deadline), &o);
 		if (o.status == NULL)
 			is_done = o.err.code == RK_DENIED ||
 				  (is_final == NULL && census_trusts_none(s));
@@ -170,7 +195,7 @@ rk_client_status_wait(struct rk_client *client,
 			is_done = is_final(user, o.status);
 		if (is_done || !may_go_on(c, &deadline))
 			break;
-		take_outcome(s, next_round(c, s, &deadline), &o);
+		begin_next_round(c, s, &deadline);
 	}
 	end_census(s);
 	return deliver(c, &o, out, err);

@@ -416,19 +416,37 @@ step_survey(struct census *s, uint64_t now_ms)
 	return now_ms + limit_ms;
 }
 
-uint64_t
-census_step(struct census *s)
+/* When the first direct call that is not overdue will be; 0: there is none. */
+static uint64_t
+direct_end_ms(const struct census *s, uint64_t now_ms)
 {
-	const uint64_t now_ms = clock_now_ms();
-	uint64_t next_ms = step_survey(s, now_ms);
+	uint64_t first_ms = 0;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		uint64_t end_ms = s->queries[i]->sent_ms + patience_ms(s);
 
 		if (s->queries[i]->call != NULL && now_ms < end_ms &&
-		    (next_ms == 0 || end_ms < next_ms))
-			next_ms = end_ms;
+		    (first_ms == 0 || end_ms < first_ms))
+			first_ms = end_ms;
 	}
-	return next_ms;
+	return first_ms;
+}
+
+uint64_t
+census_step(struct census *s)
+{
+	const uint64_t now_ms = clock_now_ms();
+	const uint64_t survey_ms = step_survey(s, now_ms);
+	const uint64_t direct_ms = direct_end_ms(s, now_ms);
+
+	return direct_ms != 0 && (survey_ms == 0 || direct_ms < survey_ms)
+		       ? direct_ms
+		       : survey_ms;
+}
+
+bool
+census_awaits_direct(const struct census *s)
+{
+	return direct_end_ms(s, clock_now_ms()) != 0;
 }

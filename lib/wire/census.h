@@ -49,6 +49,9 @@ bool census_is_complete(const struct census *s);
  * and their answers count in a later round. */
 uint64_t census_step(struct census *s);
 
+/* Whether the round still waits for more than a survey. */
+bool census_awaits_direct(const struct census *s);
+
 /* Cancel all calls. */
 void census_cancel(struct census *s);
 
