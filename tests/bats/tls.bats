@@ -395,12 +395,11 @@ follows_until_expiry() {
 }
 
 @test "tls: a member whose certificate has ended needs another one" {
-	raft-cert new -q certs
-	raft-cert member -q --for=1s certs 1 localhost 127.0.0.1
+	skewed -3 raft-cert new -q certs
+	skewed -3 raft-cert member -q --for=1d certs 1 localhost 127.0.0.1
 	cp certs/member-1/*.pem certs
-	raft-cert member -q --for=1s certs 2 localhost
+	skewed -3 raft-cert member -q --for=1d certs 2 localhost
 	mv certs/member-2 two
-	sleep 2
 	run -2 raft-node serve -D 2 --id=2 --new-cluster --tls=two -l 127.0.0.1:0
 	[[ $output == *"two/cert.pem: the certificate has expired"* ]]
 	# A link shows that something else manages the file.
