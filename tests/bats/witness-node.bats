@@ -93,13 +93,12 @@ has_saved() { # INDEX
 
 @test "witness: it repairs its log and its header, and keeps no erased data" {
 	local index segment
-	start --witness-space=1MiB --max-payload-bytes=16KiB
+	# If the leader steps down before the witness is back, that waits for member 2.
+	start --witness-space=1MiB --max-payload-bytes=16KiB --torn-wait=1s
 	raft-cluster kill 2
 	fill 1500
 	wait_for compacted_by 3 100
 	wait_for takes_less_than 1 "$W"
-	# Repeats of a batch may still be on their way, and a kill would tear them.
-	raft-append --print=none quiet
 
 	raft-cluster kill 3
 	segment=$(printf '%s\n' "$W"/log/*.seg | tail -n 3 | head -n 1)

@@ -203,7 +203,10 @@ who_reads_nothing_keeps_nobody_busy(void **state)
 		http_reset(&all[i].c);
 		gnutls_deinit(all[i].session);
 	}
-	http_run_for(&t.http, NULL, 100);
+	/* Before the idle limit would close them. */
+	end_ms = clock_now_ms() + 5000;
+	while (inbound_counts(t.http.in).open != 0 && clock_now_ms() < end_ms)
+		http_step(&t.http, NULL);
 	assert_int_equal(inbound_counts(t.http.in).open, 0);
 	gnutls_certificate_free_credentials(nobody);
 	end(&t);
