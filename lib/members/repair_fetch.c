@@ -133,16 +133,47 @@ repair_compare(struct node *n)
 
 /* ---- lines for the holes ---- */
 
+/* `m` does not give the entry `index` as a line: it is erased or forgotten
+ * there, or that version gives no lines. */
+static void
+need_snapshot(struct repair *r, const struct rk_member_status *m,
+	      rk_index index)
+{
+	if (m->witness || m->applied < index)
+		return;
+	r->need.index = index;
+	snprintf(r->need.url, sizeof r->need.url, "%s", m->address);
+}
+
+static bool
+begins_gone(struct slice lines)
+{
+	struct line line;
+
+	return !line_scan(lines.data, lines.len, true, &line) ||
+	       line.type == RK_ENTRY_GONE;
+}
+
 static void
 on_lines(void *user, struct outbound_call *call,
 	 const struct outbound_reply *reply)
 {
 	struct repair *r = user;
+	const struct log_salvaged s = log_salvage_state(r->salvage);
 	uint64_t taken = 0;
 	rk_index commit;
 
-	if (read_number(call, reply, "Raft-Commit", &commit))
+	if (read_number(call, reply, "Raft-Commit", &commit)) {
 		taken = log_salvage_offer(r->salvage, reply->body, commit);
+		/* A snapshot fills the hole, and keeps the entries behind it,
+		 * which may be newer than any other log. */
+		if (taken != 0)
+			r->need.index = 0;
+		else if (s.commit > s.whole.index && s.seen > s.missing_to &&
+			 begins_gone(reply->body))
+			need_snapshot(r, &r->found->members[r->turn],
+				      s.whole.index + 1);
+	}
 	r->taken += taken;
 	r->turn += taken == 0;
 	r->call = NULL;
@@ -206,13 +237,8 @@ on_copy(void *user, struct outbound_call *call,
 	if (status == 200 && c->lines.len < COPY_MOST_BYTES &&
 	    extend_copy(c, reply->body, m->commit))
 		return;
-	/* The entry is erased or forgotten there; or that version does not give
-	 * lines. */
-	if ((status == 200 || status == 404) && !m->witness &&
-	    m->applied > c->last.index) {
-		r->need.index = c->last.index + 1;
-		snprintf(r->need.url, sizeof r->need.url, "%s", m->address);
-	}
+	if (status == 200 || status == 404)
+		need_snapshot(r, m, c->last.index + 1);
 	repair_skip_copy(r);
 }
 
