@@ -529,13 +529,17 @@ salvage_scan(struct log_salvage *s, struct rk_error *err)
 {
 	struct scan c = {.s = s};
 	enum rk_code rc = list_files(s, err);
+	bool is_guessed = false;
 	size_t i;
 
 	if (!log_begun_is_of(&s->begun, s->id))
 		s->begun.note = (struct log_note){.batch = s->begun.note.batch};
-	for (i = 0; i < s->files.count && !rc; i++)
-		if (s->files.files[i].head.first_batch != 0)
-			rc = scan_file(&c, i, err);
+	for (i = 0; i < s->files.count && !rc; i++) {
+		if (s->files.files[i].head.first_batch == 0)
+			continue;
+		is_guessed |= s->files.files[i].is_headless;
+		rc = scan_file(&c, i, err);
+	}
 	if (!rc)
 		rc = find_end(&c, err);
 	mem_free(c.pending);
@@ -543,6 +547,10 @@ salvage_scan(struct log_salvage *s, struct rk_error *err)
 		s->first = s->spans[0].first;
 		s->seen = span_last(&s->spans[s->count - 1]);
 	}
+	/* If a later sector was written in place of the header, its records
+	 * give a wrong start value, which hides all others. */
+	if (is_guessed && s->seen < s->had.index)
+		s->seen = s->had.index;
 	/* A read error may pass, and nothing says what is behind it. */
 	if (s->is_unreadable)
 		s->seen = s->ending == LOG_ENDING_LOST ? LIMIT_NUMBER
