@@ -73,15 +73,23 @@ wanted_entry(const struct inbound_request *r)
 		       : 0;
 }
 
+/* The lines are committed up to `*commit`. */
 static enum rk_code
 read_wanted(struct log_salvage *s, const struct inbound_request *r,
-	    struct bytes *out, struct rk_error *err)
+	    struct bytes *out, rk_index *commit, struct rk_error *err)
 {
+	*commit = log_salvage_state(s).commit;
 	if (inbound_query(r, "holes") != NULL)
 		return log_salvage_read_across(s, wanted_entry(r), LIMIT_NUMBER,
 					       LIMIT_PEER_LOG_BYTES, out, err);
-	return log_salvage_read(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES, out,
-				err);
+	if (log_salvage_read(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES, out,
+			     err))
+		return err->code;
+	if (out->len != 0 || inbound_query(r, "unsure") == NULL)
+		return RK_OK;
+	*commit = 0;
+	return log_salvage_read_unsure(s, wanted_entry(r), LIMIT_PEER_LOG_BYTES,
+				       out, err);
 }
 
 static void
@@ -104,6 +112,7 @@ repair_handle(void *node, struct inbound_request *r)
 	struct bytes body = {0};
 	struct rk_error err;
 	uint64_t from, to;
+	rk_index commit;
 
 	inbound_add_header(r, "Raft-Cluster", n->self.cluster);
 	if (cluster != NULL && strcmp(cluster, n->self.cluster) != 0) {
@@ -123,12 +132,11 @@ repair_handle(void *node, struct inbound_request *r)
 		inbound_reply(r, 200, "application/octet-stream", &body);
 	} else if (strcmp(path, "/v1/peer/log") != 0) {
 		refuse(r, PROBLEM_NO_LEADER, n->repair->trouble);
-	} else if (read_wanted(salvage, r, &body, &err)) {
+	} else if (read_wanted(salvage, r, &body, &commit, &err)) {
 		bytes_close(&body);
 		refuse(r, PROBLEM_INTERNAL, err.text);
 	} else {
-		inbound_add_number(r, "Raft-Commit",
-				   log_salvage_state(salvage).commit);
+		inbound_add_number(r, "Raft-Commit", commit);
 		inbound_reply(r, 200, "application/x-ndjson", &body);
 	}
 }

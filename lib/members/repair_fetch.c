@@ -184,7 +184,8 @@ repair_fetch_lines(struct node *n, rk_index from)
 {
 	char path[64];
 
-	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64, from);
+	snprintf(path, sizeof path, "/v1/peer/log?from=%" PRIu64 "&unsure=1",
+		 from);
 	return ask_next(
 		n, &n->repair->turn, from,
 		(struct outbound_request){.path = path, .done = on_lines});

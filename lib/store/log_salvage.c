@@ -82,6 +82,7 @@ log_salvage_free(struct log_salvage *s)
 	for (i = 0; i < s->count; i++)
 		bytes_close(&s->spans[i].lines);
 	mem_free(s->spans);
+	mem_free(s->unsure);
 	file_close(s->reader.fd);
 	segment_reader_close(&s->reader);
 	log_files_close(&s->files);
@@ -212,6 +213,28 @@ log_salvage_read_across(struct log_salvage *s, rk_index from, rk_term term,
 		if (read_span(s, span, from > span->first ? from : span->first,
 			      out, err))
 			return err->code;
+		from = span_last(span) + 1;
+	}
+	return RK_OK;
+}
+
+enum rk_code
+log_salvage_read_unsure(struct log_salvage *s, rk_index from, size_t max_bytes,
+			struct bytes *out, struct rk_error *err)
+{
+	size_t i = s->unsure_count;
+	const struct span *span;
+
+	while (i > 0 && span_last(&s->unsure[i - 1]) < from)
+		i--;
+	while (i > 0 && s->unsure[i - 1].first <= from &&
+	       out->len < max_bytes) {
+		span = &s->unsure[--i];
+		if (read_span(s, span, from, out, err))
+			return err->code;
+		/* The entries behind a gap need not continue these. */
+		if (i > 0 && s->unsure[i - 1].run != span->run)
+			break;
 		from = span_last(span) + 1;
 	}
 	return RK_OK;

@@ -113,6 +113,14 @@ RK_CHECKED enum rk_code log_salvage_read_across(struct log_salvage *s,
 						struct bytes *out,
 						struct rk_error *err);
 
+/* As log_salvage_read(), but of the entries that a gap may have replaced. They
+ * were in this log together once, so a later entry of their term confirms them
+ * in another log. Never offer them as committed. */
+RK_CHECKED enum rk_code log_salvage_read_unsure(struct log_salvage *s,
+						rk_index from, size_t max_bytes,
+						struct bytes *out,
+						struct rk_error *err);
+
 /* The newest configuration entry that is left; 0: none. */
 rk_index log_salvage_configuration(const struct log_salvage *s);
 

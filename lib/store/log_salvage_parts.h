@@ -36,6 +36,10 @@ struct log_salvage {
 	struct span *spans; /* Ascending. */
 	size_t count;
 	size_t cap;
+	/* Spans that nothing here confirms; descending. */
+	struct span *unsure;
+	size_t unsure_count;
+	size_t unsure_cap;
 	/* The end of the log of which the spans are parts. Term 0: not known,
 	 * or not of use to confirm other entries. */
 	struct log_end last;

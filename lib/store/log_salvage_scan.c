@@ -497,8 +497,12 @@ drop_unsure(struct log_salvage *s)
 
 		if ((span->is_unsure && span->term != above &&
 		     span->run != run) ||
-		    (above != 0 && span->term > above))
+		    (above != 0 && span->term > above)) {
+			s->unsure = mem_grow(s->unsure, &s->unsure_cap,
+					     s->unsure_count + 1, sizeof *span);
+			s->unsure[s->unsure_count++] = *span;
 			continue;
+		}
 		above = span->term;
 		run = span->run;
 		s->spans[--kept] = *span;

@@ -386,6 +386,38 @@ lost_truncation_brings_no_entry_back(void **state)
 	expect_repaired(l, 1);
 }
 
+/* The entries 2 and 3 were not committed when 4 was written, which is lost. */
+static void
+unsure_entries_are_given_only_as_such(void **state)
+{
+	struct life *l = *state;
+	struct bytes want = {0}, got = {0};
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 2);
+	write_from(l, 3, 1);
+	vote(l, 3);
+	at = l->f.log->at;
+	write_from(l, 4, 1);
+	clear_newest(l, at, l->f.log->at);
+	write_some(l, 2);
+	store_close_log(&l->f);
+	assert_int_equal(salvage(l).whole.index, 1);
+	assert_int_equal(log_salvage_read_across(l->salvage, 2, 1, SIZE_MAX,
+						 &got, &l->f.err),
+			 RK_OK);
+	assert_int_equal(got.len, 0);
+	assert_int_equal(log_salvage_read_unsure(l->salvage, 2, SIZE_MAX, &got,
+						 &l->f.err),
+			 RK_OK);
+	lines_of(&l->now, 2, 3, &want);
+	assert_int_equal(got.len, want.len);
+	assert_memory_equal(got.data, want.data, want.len);
+	bytes_close(&want);
+	bytes_close(&got);
+}
+
 static void
 hole_before_the_snapshot_is_left_out(void **state)
 {
@@ -723,6 +755,7 @@ main(void)
 		TEST(entries_behind_damage_are_seen_in_log_and_history),
 		TEST(newer_log_replaces_all_but_committed_entries),
 		TEST(lost_truncation_brings_no_entry_back),
+		TEST(unsure_entries_are_given_only_as_such),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
 		TEST(change_of_the_members_is_noted_at_once),
