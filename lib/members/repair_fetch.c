@@ -145,6 +145,17 @@ need_snapshot(struct repair *r, const struct rk_member_status *m,
 	snprintf(r->need.url, sizeof r->need.url, "%s", m->address);
 }
 
+/* Call this for each reply that may lead to a copy or a snapshot. */
+static void
+note_torn_term(struct repair *r, struct outbound_call *call,
+	       const struct outbound_reply *reply)
+{
+	rk_term term;
+
+	if (read_number(call, reply, "Raft-Torn-Term", &term))
+		r->torn_term = term;
+}
+
 static bool
 begins_gone(struct slice lines)
 {
@@ -167,12 +178,14 @@ on_lines(void *user, struct outbound_call *call,
 		taken = log_salvage_offer(r->salvage, reply->body, commit);
 		/* A snapshot fills the hole, and keeps the entries behind it,
 		 * which may be newer than any other log. */
-		if (taken != 0)
+		if (taken != 0) {
 			r->need.index = 0;
-		else if (s.commit > s.whole.index && s.seen > s.missing_to &&
-			 begins_gone(reply->body))
+		} else if (s.commit > s.whole.index && s.seen > s.missing_to &&
+			   begins_gone(reply->body)) {
+			note_torn_term(r, call, reply);
 			need_snapshot(r, &r->found->members[r->turn],
 				      s.whole.index + 1);
+		}
 	}
 	r->taken += taken;
 	r->turn += taken == 0;
@@ -229,10 +242,8 @@ on_copy(void *user, struct outbound_call *call,
 	struct log_copy *c = &r->copy;
 	const struct rk_member_status *m;
 	int status = reply->outcome == OUTBOUND_OK ? reply->status : 0;
-	rk_term term;
 
-	if (read_number(call, reply, "Raft-Torn-Term", &term))
-		r->torn_term = term;
+	note_torn_term(r, call, reply);
 	r->call = NULL;
 	m = &r->found->members[c->turn];
 	if (status == 200 && c->lines.len < COPY_MOST_BYTES &&

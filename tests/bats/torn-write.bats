@@ -110,6 +110,27 @@ member_1_saves_the_entry() {
 	member_1_saves_the_entry
 }
 
+@test "torn write: the entry is saved before a snapshot fills a hole" {
+	local index
+	start_without_member_1 --torn-wait=1s
+	echo next | tee -a lines | raft-append --print=none
+	index=$(index_of 'line 30.')
+	raft-forget --yes --erase "$index"
+	sed -i '/^line 30\.$/d' lines
+	wait_for compacted_by 2 "$index"
+	raft-cluster down
+	# After a crash, and without a leader, it cannot ask for a copy at once.
+	raft-cluster restart 1
+	raft-cluster kill 1
+	spoil_both 1 'line 30.'
+	raft-cluster restart 2
+	raft-cluster restart 1
+	wait_for grep -q 'took over its snapshot' "$RAFT_CLUSTER_DIR/1.trace"
+	raft-cluster restart 3
+	wait_for data_members_hold lines
+	holds -s '.[-1].data == "paid 100 euro"' "$RAFT_CLUSTER_DIR"/1/overwritten-*.ndjson
+}
+
 @test "torn write: an ordinary change of the leader saves nothing" {
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	fill
