@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <strings.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -199,6 +200,21 @@ talk(struct server *s, struct slice text, size_t piece, bool is_tls)
 	return c;
 }
 
+/* An origin names a scheme, so TLS may change the reply. */
+static bool
+has_origin(struct slice text)
+{
+	static const char name[] = "Origin:";
+	const size_t len = sizeof name - 1;
+	size_t at;
+
+	for (at = 0; at + len <= text.len; at++) {
+		if (strncasecmp((const char *)text.data + at, name, len) == 0)
+			return true;
+	}
+	return false;
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -213,7 +229,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	/* The server's part of a handshake is random. */
 	if (size > 0 && data[0] != 0x16) {
 		cut = talk(&s, text, 1 + hash / TLS_ONE_IN % (size / 4 + 1),
-			   hash % TLS_ONE_IN == 0);
+			   hash % TLS_ONE_IN == 0 && !has_origin(text));
 		assert(fuzz_equal(fuzz_slice(&whole.got),
 				  fuzz_slice(&cut.got)));
 		assert(whole.is_closed == cut.is_closed);
