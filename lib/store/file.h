@@ -113,7 +113,7 @@ RK_CHECKED enum rk_code file_make_dir(const char *path, bool *made,
 				      struct rk_error *err);
 
 /* The names in a directory, sorted, without "." and "..". The caller frees them
- * with file_list_free(). */
+ * with file_list_free(); after an error there are none. */
 RK_CHECKED enum rk_code file_list(const char *path, char ***names,
 				  size_t *count, struct rk_error *err);
 void file_list_free(char **names, size_t count);

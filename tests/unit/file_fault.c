@@ -137,6 +137,8 @@ __wrap_file_list(const char *path, char ***names, size_t *count,
 	fault.lists++;
 	if (fault.before_list != NULL)
 		fault.before_list(fault.context);
+	*names = NULL;
+	*count = 0;
 	if (fault_is_now())
 		return fault_report(err, hard(fault.code));
 	return __real_file_list(path, names, count, err);
