@@ -407,10 +407,11 @@ leave_nothing(struct host *h)
 static bool
 must_be_replaced(const struct host *h, const struct rk_error *err)
 {
-	return (h->is_damaged && (care_lacks_both_copies(h) ||
-				  strstr(err->text, "both copies"))) ||
-	       (h->id == 1 && world_now()->plan.grows && !h->kept.base &&
-		strstr(err->hint, "knows of no other voter"));
+	if (strstr(err->hint, "knows of no other voter"))
+		return h->is_damaged ||
+		       (h->id == 1 && world_now()->plan.grows && !h->kept.base);
+	return h->is_damaged &&
+	       (care_lacks_both_copies(h) || strstr(err->text, "both copies"));
 }
 
 static void
