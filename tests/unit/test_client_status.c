@@ -27,7 +27,7 @@ struct member {
 	unsigned lag;
 	const char *disk;
 	const char *fullness; /* Members that it has besides; or NULL. */
-	bool hangs;
+	_Atomic bool hangs;
 	unsigned next_leader; /* Once it has said who leads. */
 	bool is_other;   /* It has lost its disk, and begun another cluster. */
 	bool refuses;    /* It answers members, but not this client. */
