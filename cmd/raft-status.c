@@ -173,7 +173,7 @@ static const struct cmd_spec spec = {
 		 "Exits 0 if healthy, 1 if degraded, 5 without a quorum.\n",
 	.examples = "  raft-status --work\n"
 		    "  raft-status --wait-for=healthy -t 60s\n"
-		    "  curl \"$(raft-status --leader)/v1/status\"\n",
+		    "  raft-status --leader\n",
 };
 
 struct status {
