@@ -32,6 +32,7 @@ struct survey {
 	size_t impaired;        /* Other voters that may have lost entries. */
 	struct id_set had;      /* Members that had the first missing entry. */
 	struct id_set witnesses;
+	rk_term term; /* The highest of all. */
 };
 
 void
@@ -138,7 +139,7 @@ finish(struct node *n, struct rk_error *err)
 	struct log_salvaged s = log_salvage_state(r->salvage);
 	enum rk_code rc;
 
-	if (r->is_torn && r->taken == 0)
+	if (r->is_torn && r->taken == 0 && !r->abstains)
 		return cut_torn_end(n, err);
 	rc = write_log(n, err);
 	/* A full disk must not keep a member down after a power cut. The
@@ -393,6 +394,8 @@ note_member(const struct node *n, const struct log_salvaged *s,
 			id_set_add(&v->silent, m->id);
 		return;
 	}
+	if (v->term < m->term)
+		v->term = m->term;
 	if (is_leader(s, m))
 		v->leader = newer(v->leader, end);
 	if (end.index > s->whole.index && v->had.count < LIMIT_MEMBERS)
@@ -665,6 +668,9 @@ go_on(struct node *n, const struct log_salvaged *s, const struct survey *v,
 		return false;
 	if (is_unnoted || !has_heard_enough(n, s, v))
 		torn_give_up(n, s->hard_state.term);
+	/* Without syncs there is never a note. */
+	n->repair->abstains = n->settings.sync && !is_alone(n) &&
+			      log_salvage_abstain(n->repair->salvage, v->term);
 	if ((rc && !is_unnoted) || finish(n, &err))
 		n->ending.fatal = err;
 	n->repair->need.index = 0;

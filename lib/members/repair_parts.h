@@ -33,6 +33,7 @@ struct repair {
 	struct log_salvage *salvage;
 	bool is_torn;   /* Nothing else is wrong. */
 	uint64_t taken; /* Entries that came from elsewhere. */
+	bool abstains;  /* See log_salvage_abstain(). */
 	struct configuration configuration;
 	struct addresses addresses;
 	struct addresses given; /* By the options. */

@@ -129,6 +129,20 @@ log_salvage_state(const struct log_salvage *s)
 	return state;
 }
 
+bool
+log_salvage_abstain(struct log_salvage *s, rk_term term)
+{
+	const rk_term least = log_salvage_state(s).hard_state.term;
+
+	if (term < least)
+		term = least;
+	if (s->begun.note.has_state || s->begun.note.batch != 0 || term == 0 ||
+	    (term == s->hard_state.term && s->hard_state.vote != 0))
+		return false;
+	s->hard_state = (struct hard_state){term, s->id->node};
+	return true;
+}
+
 rk_index
 log_salvage_configuration(const struct log_salvage *s)
 {

@@ -59,6 +59,12 @@ void log_salvage_free(struct log_salvage *s); /* `s` may be NULL. */
 
 struct log_salvaged log_salvage_state(const struct log_salvage *s);
 
+/* If the note in DIR/log.begun is lost, a log that was cut short looks like one
+ * with a torn write, and may have lost a vote. So give no more votes up to
+ * `term`, the highest of the other members. True: log_salvage_write() must
+ * store that. */
+bool log_salvage_abstain(struct log_salvage *s, rk_term term);
+
 /* Take what is missing from the history, as far as a checkpoint confirms it.
  * Returns the number of entries taken. */
 uint64_t log_salvage_use_history(struct log_salvage *s);

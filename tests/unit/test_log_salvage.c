@@ -461,6 +461,38 @@ vote_is_lost_with_both_of_its_copies(void **state)
 	assert_false(salvage(l).has_vote);
 }
 
+static void
+short_log_without_a_note_gives_no_second_vote(void **state)
+{
+	struct life *l = *state;
+	struct log_salvaged s;
+	char path[256];
+	uint64_t at;
+
+	vote(l, 2);
+	write_some(l, 1);
+	at = l->f.log->at;
+	vote(l, 3);
+	write_some(l, 2);
+	store_crash(&l->f);
+	clear_newest(l, at + 8, UINT64_MAX);
+	assert_int_equal(salvage(l).hard_state.vote, 3);
+	assert_false(log_salvage_abstain(l->salvage, 5));
+
+	snprintf(path, sizeof path, "%s/log.begun", l->f.dir);
+	clear(path, 0, 8);
+	s = salvage(l);
+	assert_int_equal(s.ending, LOG_ENDING_TORN);
+	assert_int_equal(s.hard_state.term, 1);
+	assert_false(log_salvage_abstain(l->salvage, 1));
+	assert_true(log_salvage_abstain(l->salvage, 2));
+	assert_int_equal(log_salvage_write(l->salvage, false, &l->f.err),
+			 RK_OK);
+	s = salvage(l);
+	assert_int_equal(s.hard_state.term, 2);
+	assert_int_equal(s.hard_state.vote, l->f.id.node);
+}
+
 /* Otherwise a first member that has lost its log would begin again, alone. */
 static void
 change_of_the_members_is_noted_at_once(void **state)
@@ -758,6 +790,7 @@ main(void)
 		TEST(unsure_entries_are_given_only_as_such),
 		TEST(hole_before_the_snapshot_is_left_out),
 		TEST(vote_is_lost_with_both_of_its_copies),
+		TEST(short_log_without_a_note_gives_no_second_vote),
 		TEST(change_of_the_members_is_noted_at_once),
 		TEST(end_is_known_only_while_a_sole_voter_is_idle),
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
