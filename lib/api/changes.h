@@ -26,7 +26,8 @@ struct forget_spec {
 	/* What keep_older.c has done for this change. */
 	uint64_t read_bytes;
 	uint64_t copies;
-	rk_index held; /* This entry must stay in place; 0: none. */
+	rk_index held;   /* This entry must stay in place; 0: none. */
+	bool is_awaited; /* Another change has had to wait for it. */
 	/* It may give up damaged entries, and what that loses: lost_keys.h. */
 	bool is_forced;
 	struct bytes lost;

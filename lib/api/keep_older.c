@@ -23,8 +23,8 @@
 #define PASS_PART   64
 #define PASS_COPIES 1000
 
-/* The same for one change, for which other changes wait. Until it is made, the
- * copied entries are on disk twice. */
+/* The same for one change. Until it is made, the copied entries are on disk
+ * twice. It ends sooner if another change waits. */
 #define STEP_BYTES  (32U << 20)
 #define STEP_COPIES 20000
 
@@ -459,7 +459,8 @@ static bool
 is_step_over(const struct change *c)
 {
 	return c->request == NULL &&
-	       (c->forget.held != 0 || c->forget.copies >= STEP_COPIES ||
+	       (c->forget.held != 0 || c->forget.is_awaited ||
+		c->forget.copies >= STEP_COPIES ||
 		c->forget.read_bytes >= STEP_BYTES);
 }
 
@@ -481,6 +482,7 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 	if (o->next < begin || (o->is_requested && c->request == NULL))
 		seek(o, begin);
 	o->is_requested = c->request != NULL;
+	c->forget.is_awaited |= c->next != NULL && o->next > begin;
 	if (o->next < *first && !is_step_over(c)) {
 		rc = copy_some(n, c, *first, err);
 		if (rc == RK_REJECTED)

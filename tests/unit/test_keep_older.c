@@ -323,6 +323,35 @@ restart_while_copying_loses_nothing(void **state)
 }
 
 static void
+change_of_the_members_does_not_wait_for_all_copies(void **state)
+{
+	static const char many[] = "POST /v1/keys?split=lines&key=a";
+	struct alone *f = *state;
+	struct bytes lines = {0};
+	unsigned i;
+
+	for (i = 0; i < 9000; i++)
+		bytes_printf(&lines, "<%u>\n", i);
+	bytes_append_char(&lines, '\0');
+	assert_int_equal(alone_ask(f, many, (char *)lines.data), 200);
+	bytes_close(&lines);
+	put(f, "", "expired");
+	put(f, "a", "newest");
+	keep(f, "1d a=forever");
+	wall_ms += 2 * DAY_MS;
+	f->node->forgetting.next_ms = 0;
+	while (f->node->forgetting.older.next < 1000)
+		alone_pass(f);
+	assert_int_equal(alone_ask(f, "POST /v1/members?dry_run",
+				   "{\"id\":2,\"url\":\"http://127.0.0.1:1\"}"),
+			 200);
+	assert_in_range(first(f), 1000, 8000);
+	after(f, 0);
+	assert_int_equal(count(f, "expired"), 0);
+	assert_int_equal(count(f, "<"), 9000);
+}
+
+static void
 log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 {
 	struct alone *f = *state;
@@ -602,6 +631,7 @@ main(void)
 		TEST(idle_group_is_moved_only_if_an_entry_has_expired),
 		TEST(entry_is_not_forgotten_if_its_copy_was_refused),
 		TEST(restart_while_copying_loses_nothing),
+		TEST(change_of_the_members_does_not_wait_for_all_copies),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
 		TEST(entry_from_the_future_goes_with_the_next_one),
 		TEST(entry_from_the_future_is_kept_for_the_age_of_its_rule),
