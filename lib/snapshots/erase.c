@@ -12,6 +12,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "node/disk.h"
+#include "node/overwritten.h"
 #include "node/scrub.h"
 #include "snapshots/snapshots.h"
 #include "snapshots/transfers.h"
@@ -341,6 +342,22 @@ run_remove(void *job, const char *dir, struct rk_error *err)
 				       : erasing_remove(dir, err);
 }
 
+/* Entries that a leader has replaced are in a file that only the operator
+ * removes. A client may have sent the same data again. */
+static void
+report_done(struct node *n)
+{
+	overwritten_open(n);
+	if (n->overwritten.name[0] == '\0')
+		trace_line(n->trace, TRACE_INFO,
+			   "no file has the erased data any more");
+	else
+		trace_line(n->trace, TRACE_WARNING,
+			   "the erased data may still be in %s/overwritten-*: "
+			   "check and remove these files",
+			   n->dir);
+}
+
 static void
 done_remove(struct node *n, void *job, struct rk_error *err)
 {
@@ -360,8 +377,7 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 	} else {
 		e->noted.count = 0;
 		e->stage = ERASING_NOTHING;
-		trace_line(n->trace, TRACE_INFO,
-			   "no file has the erased data any more");
+		report_done(n);
 	}
 }
 

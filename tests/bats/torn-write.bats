@@ -131,6 +131,17 @@ member_1_saves_the_entry() {
 	holds -s '.[-1].data == "paid 100 euro"' "$RAFT_CLUSTER_DIR"/1/overwritten-*.ndjson
 }
 
+@test "torn write: an erasure does not claim that the saved entry is gone" {
+	start_without_member_1 --torn-wait=1s
+	raft-append --print=none <paid
+	raft-cluster restart 1
+	wait_for says 1 'check and remove overwritten-'
+	raft-forget --yes --erase "$(index_of 'paid 100 euro')"
+	wait_for grep -q 'erased data may still be in .*/overwritten-' "$RAFT_CLUSTER_DIR/1.trace"
+	fails grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/2.trace"
+}
+
 @test "torn write: an ordinary change of the leader saves nothing" {
 	WITNESSED=1 cluster_start 3 "$STEADY"
 	fill
