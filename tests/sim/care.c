@@ -47,6 +47,19 @@ may_be_listed(const struct host *h)
 }
 
 static bool
+stays_listed(const struct host *h)
+{
+	const struct configuration *c;
+	size_t i;
+
+	for (i = 0; (c = checks_may_decide(i)); i++) {
+		if (!lists(c, h->id))
+			return false;
+	}
+	return i > 0;
+}
+
+static bool
 may_be_alone(const struct host *h)
 {
 	const struct configuration *c;
@@ -159,7 +172,7 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 		 * nothing, and a sole voter may have nobody else. */
 		if ((w->plan.witness ||
 		     may_be_alone(owner ? owner : spoiled)) &&
-		    !may_be_listed(h))
+		    !stays_listed(h))
 			continue;
 		if (h != spoiled && has_whole_entries(h) &&
 		    h->kept.last >= newest_compacted() &&
@@ -283,8 +296,23 @@ care_may_harm(const struct host *h)
 	return i > 0;
 }
 
-/* Whoever changes the members knows whose disk is damaged, and has no majority
- * depend on it. Asked by the leader that makes the change at once. */
+static bool
+lists_whole_entries(const struct configuration *c)
+{
+	const struct world *w = world_now();
+	const struct host *h;
+
+	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
+		if (lists(c, h->id) && has_whole_entries(h) &&
+		    h->kept.last >= newest_compacted())
+			return true;
+	}
+	return false;
+}
+
+/* Whoever changes the members knows whose disk is damaged: no majority depends
+ * on that disk, and the last whole copy is not removed. Asked by the leader
+ * that makes the change at once. */
 enum rk_code
 __wrap_member_change_check(const struct membership *then,
 			   const struct id_set *up, struct rk_error *err)
@@ -293,7 +321,9 @@ __wrap_member_change_check(const struct membership *then,
 
 	if (world_now()->running->is_astray)
 		return __real_member_change_check(then, up, err);
-	if (!can_decide(&then->sets.voters, NULL))
+	if (!can_decide(&then->sets.voters, NULL) ||
+	    (lists_whole_entries(&core_configuration(core)->configuration) &&
+	     !lists_whole_entries(&then->sets)))
 		return error_set(err, RK_REJECTED,
 				 "too many disks are damaged");
 	if (__real_member_change_check(then, up, err))

@@ -306,6 +306,9 @@ search(void *host, const char *path, const char *where, const uint8_t *data,
 	size_t at = 0, client;
 	uint64_t number;
 
+	/* The operator is told to remove it; see raft-forget(1). */
+	if (strstr(path, "/overwritten-") && h->node->overwritten.name[0])
+		return;
 	while (mark_find(data, size, &at, &client, &number)) {
 		if (client >= CLIENTS_MOST || number >= c->serial_caps[client])
 			continue; /* Damage, or what nobody has applied. */

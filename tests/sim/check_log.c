@@ -224,12 +224,15 @@ has_end(const struct host *h, const struct core_status *s, rk_index last)
 		term == h->terms_kept[last]);
 }
 
+/* A repair may leave a vote for the member itself, so that others get none. */
 static bool
 finds_vote(const struct core_status *s, const struct kept *k)
 {
 	return s->hard_state.term > k->hard_state.term ||
 	       (s->hard_state.term == k->hard_state.term &&
 		(!k->hard_state.vote ||
+		 (s->hard_state.vote == s->id &&
+		  world_now()->hosts[s->id - 1].began_repair) ||
 		 s->hard_state.vote == k->hard_state.vote));
 }
 
@@ -296,7 +299,10 @@ patience_ms(const struct host *h, const struct core_status *s, rk_index index)
 static bool
 may_lack_last_write(const struct host *h, const struct core_status *s)
 {
-	if (check_is_in_doubt(s->last.index + 1))
+	const rk_index owed = h->node->owed.index;
+
+	if (check_is_in_doubt(1 +
+			      (owed > s->last.index ? owed : s->last.index)))
 		return true; /* Another member has given it up. */
 	if (h->waited_ms != 0)
 		return h->waited_ms >= patience_ms(h, s, s->last.index + 1);

@@ -9,6 +9,7 @@
 #include "base/error.h"
 #include "care.h"
 #include "check.h"
+#include "core/configuration.h"
 #include "faults.h"
 #include "machines.h"
 #include "members/peers.h"
@@ -317,6 +318,8 @@ host_after(struct host *h)
 	if (!h->node)
 		return;
 	h->owes = h->node->owed.index != 0;
+	h->was_alone |= configuration_is_alone(
+		&core_configuration(h->node->core)->configuration, h->id);
 	machines_look(h);
 }
 
@@ -408,7 +411,7 @@ static bool
 must_be_replaced(const struct host *h, const struct rk_error *err)
 {
 	if (strstr(err->hint, "knows of no other voter"))
-		return h->is_damaged ||
+		return (h->is_damaged && h->was_alone) ||
 		       (h->id == 1 && world_now()->plan.grows && !h->kept.base);
 	return h->is_damaged &&
 	       (care_lacks_both_copies(h) || strstr(err->text, "both copies"));

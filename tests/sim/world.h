@@ -101,6 +101,7 @@ struct host {
 			     * behind: a crash may have cut that off. */
 	rk_index confirmed; /* Up to here before its disk was put back; or 0. */
 	bool owes;          /* When it last ran, it voted as if it had more. */
+	bool was_alone;     /* It has been the only voter. */
 	rk_term *terms_kept; /* By index, up to kept.last. */
 	size_t terms_cap;
 	bool is_writing;     /* It may be this now, instead: */
