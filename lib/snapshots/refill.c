@@ -10,6 +10,7 @@
 #include "offline/saved.h"
 #include "snapshots/bare.h"
 #include "snapshots/refill.h"
+#include "store/erasing.h"
 #include "store/file.h"
 #include "store/log_salvage.h"
 
@@ -183,6 +184,24 @@ check_same_log(const struct node *n, const struct saved *s, const char *path,
 	return rc;
 }
 
+/* Data that the others have erased may still be in this member's log. Note that
+ * before their snapshot `h` is stored, as it hides the entries that say so. */
+static enum rk_code
+note_erased(const struct node *n, const struct snapshot_header *h,
+	    struct rk_error *err)
+{
+	struct erased_list list = {.count = 0};
+	enum rk_code rc;
+
+	if (h->erased.len == 0)
+		return RK_OK;
+	rc = erasing_read(n->dir, &list, err);
+	if (!rc)
+		rc = erasing_write(n->dir, &list, err);
+	erased_close(&list);
+	return rc;
+}
+
 /* Check the snapshot in the file `path`, which is open as `fd`, and store it in
  * the data directory. */
 static enum rk_code
@@ -208,7 +227,12 @@ store_snapshot(struct node *n, const char *path, int fd, rk_index base,
 	else
 		rc = check_same_log(n, s, path, err);
 	if (!rc)
+		rc = note_erased(n, &s->header, err);
+	if (!rc)
 		rc = saved_take(s, n->dir, &s->header, err);
+	/* Older snapshots share the old history, which has those data. */
+	if (!rc && s->header.erased.len != 0)
+		rc = snapshot_remove_older(n->dir, s->header.meta.last, err);
 	if (!rc)
 		trace_line(n->trace, TRACE_INFO,
 			   "took over its snapshot at %" PRIu64 ", %" PRIu64
@@ -235,6 +259,8 @@ refill_bare(struct node *n, const char *url, rk_index base,
 	if (!rc && h.meta.last.index < base)
 		rc = error_set(err, RK_ABSENT, "its snapshot ends at %" PRIu64,
 			       h.meta.last.index);
+	if (!rc)
+		rc = note_erased(n, &h, err);
 	if (!rc)
 		rc = snapshot_take(n->dir, NULL, &h, err);
 	snapshot_header_close(&h);

@@ -590,10 +590,10 @@ trim(const char *dir, struct snapshot_header *h, const struct beginning *begin,
 	return !rc || rc == RK_ABSENT ? snapshot_write_header(dir, h, err) : rc;
 }
 
-/* Remove the files of all snapshots before `oldest`. Headers are removed first,
- * so that no header is left without its payload. */
-static enum rk_code
-remove_older(const char *dir, struct log_end oldest, struct rk_error *err)
+/* Headers are removed first, so that no header is left without its payload. */
+enum rk_code
+snapshot_remove_older(const char *dir, struct log_end oldest,
+		      struct rk_error *err)
 {
 	static const char *const suffixes[] = {".json", ".json.tmp", ".data",
 					       ".data.tmp"};
@@ -642,7 +642,7 @@ snapshot_prune(const char *dir, size_t keep, rk_index least, uint64_t begin,
 			rc = trim(dir, h, &headers[0].begin, err);
 	}
 	if (!rc && (i == keep || i < count))
-		rc = remove_older(dir, headers[i - 1].meta.last, err);
+		rc = snapshot_remove_older(dir, headers[i - 1].meta.last, err);
 	snapshot_list_free(headers, count);
 	return !rc && newest > 0 ? history_files_prune(dir, newest, begin, err)
 				 : rc;

@@ -184,7 +184,13 @@ RK_CHECKED enum rk_code snapshot_prune(const char *dir, size_t keep,
 				       rk_index least, uint64_t begin,
 				       struct rk_error *err);
 
-/* Only the last of these steps, for a later `begin` or with another `hole`. */
+/* Remove the files of all snapshots before `oldest`. */
+RK_CHECKED enum rk_code snapshot_remove_older(const char *dir,
+					      struct log_end oldest,
+					      struct rk_error *err);
+
+/* Only the last step of snapshot_prune(), for a later `begin` or with another
+ * `hole`. */
 RK_CHECKED enum rk_code snapshot_free_trimmed(const char *dir, uint64_t begin,
 					      enum history_hole hole,
 					      struct rk_error *err);

@@ -83,6 +83,33 @@ waits_for_member_2() {
 	wait_for fails grep -rqaF 'ine 30.' "$RAFT_CLUSTER_DIR/1"
 }
 
+erased_by() { # ID TEXT
+	fails grep -rqaF "$2" "$RAFT_CLUSTER_DIR/$1"
+}
+
+@test "repair apart: such a snapshot leaves no erased data in an older one" {
+	local index
+	cluster_start 3
+	fill
+	lead_by 2
+	raft-snapshot take -e "$(url_of 1)"
+	seq -f 'late %g.' 60 | tee -a lines | raft-append --print=none
+	echo last | tee -a lines | raft-append --print=none
+	wait_for data_members_hold lines
+	raft-cluster kill 1
+	index=$(index_of 'late 30.')
+	raft-forget --yes --erase "$(index_of 'line 30.')"
+	raft-forget --yes --erase "$index"
+	wait_for erased_by 2 'late 30.'
+	wait_for erased_by 3 'late 30.'
+	spoil_both 1 'late 30.'
+	raft-cluster restart 1
+	sed -i '/^l... 30\.$/d' lines
+	all_are_whole
+	grep -q 'took over its snapshot' "$RAFT_CLUSTER_DIR/1.trace"
+	wait_for erased_by 1 'line 30.'
+}
+
 @test "repair apart: entries behind a hole give way to a newer log" {
 	cluster_start 3 "$STEADY"
 	fill
