@@ -96,6 +96,8 @@ struct client {
 	struct endpoint endpoints[CLIENT_ENDPOINTS];
 	size_t endpoint_count;
 	size_t at; /* The endpoint to try first: the leader, if known. */
+	/* A reply from `referrer` has led to `referred`; equal: none has. */
+	size_t referrer, referred;
 	uint64_t timeout_ms;
 	bool uses_full_timeout; /* See rk_client_use_full_timeout(). */
 	char cluster[LIMIT_SESSION_ID + 1];

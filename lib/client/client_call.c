@@ -397,14 +397,31 @@ nothing_done(const struct client_request *q)
 	return q->nothing_done != NULL ? q->nothing_done : "nothing was done";
 }
 
+static size_t
+endpoint_after(const struct client *c, const struct client_request *q,
+	       size_t at)
+{
+	do {
+		at = (at + 1) % c->endpoint_count;
+	} while (q->given_only && !c->endpoints[at].is_given);
+	return at;
+}
+
+/* A member that a reply has named may be down, or out of reach behind a proxy.
+ * The round then continues after the endpoint that named it, so that each
+ * endpoint gets its turn. */
 static void
 next_endpoint(struct client *c, const struct client_request *q)
 {
+	const size_t failed = c->at;
+
 	if (q->no_failover)
 		return;
-	do {
-		c->at = (c->at + 1) % c->endpoint_count;
-	} while (q->given_only && !c->endpoints[c->at].is_given);
+	if (failed == c->referred)
+		c->at = endpoint_after(c, q, c->referrer);
+	if (c->at == failed)
+		c->at = endpoint_after(c, q, failed);
+	c->referrer = c->referred = c->at;
 }
 
 /* What to do after an attempt. */
@@ -435,8 +452,6 @@ struct tries {
 	unsigned foreign_count; /* Of these, from another cluster. */
 	uint64_t pause_ms;
 	uint64_t attempt_ms;
-	bool is_referred;      /* This attempt follows a reply's hint... */
-	size_t referrer;       /* ...from this endpoint. */
 	bool is_final;         /* All members would deny the request. */
 	bool in_doubt;         /* The request may have been executed. */
 	struct rk_error doubt; /* If in_doubt: the error to return. */
@@ -508,13 +523,18 @@ static enum step
 follow_hint(struct client *c, const struct client_request *q,
 	    const char *leader)
 {
-	size_t at = c->at;
+	const size_t at = c->at;
 
 	if (leader[0] == '\0' || q->no_failover ||
 	    (q->given_only && !c->reply.is_witness))
 		return STEP_NEXT;
-	c->at = client_endpoint(c, leader, c->at);
-	return c->at != at ? STEP_SAME : STEP_NEXT;
+	c->at = client_endpoint(c, leader, at);
+	if (c->at == at)
+		return STEP_NEXT;
+	if (at != c->referred)
+		c->referrer = at;
+	c->referred = c->at;
+	return STEP_SAME;
 }
 
 /* A member that replies RK_DENIED may be the only one that does: it was
@@ -613,11 +633,8 @@ after_problem(struct tries *t, const struct attempt *a)
 	problem_decode(c->reply.status, client_body(c), &t->last, leader);
 	if (c->reply.status == 429)
 		return STEP_LATER;
-	if (t->last.code == RK_NO_LEADER) {
-		t->referrer = c->at;
-		t->is_referred = follow_hint(c, q, leader) == STEP_SAME;
-		return t->is_referred ? STEP_SAME : STEP_NEXT;
-	}
+	if (t->last.code == RK_NO_LEADER)
+		return follow_hint(c, q, leader);
 	if (t->last.code == RK_DENIED)
 		return after_denial(t, a, leader, &before);
 	if (t->last.code != RK_UNKNOWN)
@@ -647,11 +664,9 @@ is_cut(const struct attempt *a)
 static enum step
 after_attempt(struct tries *t, const struct attempt *a)
 {
-	const bool was_referred = t->is_referred;
 	struct client *c = a->c;
 	enum step step;
 
-	t->is_referred = false;
 	if (a->was_stopped)
 		return STEP_DONE;
 	if (c->is_cancelled && a->outcome != OUTBOUND_OK) {
@@ -668,10 +683,6 @@ after_attempt(struct tries *t, const struct attempt *a)
 	}
 	if (a->outcome != OUTBOUND_OK) {
 		step = after_no_reply(t, a);
-		/* Behind a proxy, the members' own addresses may be out of
-		 * reach. So the other given endpoints must get their turn. */
-		if (was_referred && !c->endpoints[c->at].is_given)
-			c->at = t->referrer;
 		return step == STEP_NEXT ? follow_probe(c, a) : step;
 	}
 	c->endpoints[c->at].has_denied = false;

@@ -65,11 +65,12 @@ dumps_end(struct dumps *d, struct cluster *c, bool is_well)
 		collect(d, 0);
 	} while (!d->items[i].is_whole &&
 		 !cluster_is_late(begun_ms, PATIENCE_MS));
-	if (!d->items[i].is_whole)
-		cluster_fail(c,
-			     "dump: number %zu fails, although the cluster is "
-			     "well",
-			     i);
+	if (d->items[i].is_whole)
+		return;
+	cluster_fail(c, "dump: number %zu fails, although the cluster is well",
+		     i);
+	waitpid(cluster_shell(c, "sed 's/^/# /' '%s/dump%zu.said'", c->dir, i),
+		NULL, 0);
 }
 
 /* Whether the entry may have been gone at that time. */

@@ -435,6 +435,50 @@ removed_member_is_passed_over(void **state)
 	fake_server_stop(b.server);
 }
 
+/* The first endpoint refuses, and names a leader that is down. The leader is
+ * none of the endpoints, or the last. */
+static void
+pass_over_leader_that_is_down(int status, const char *type, const char *outcome,
+			      bool is_given)
+{
+	char body[512], down[64], all[256];
+	const struct script refusing[] = {{FAKE_REPLY, status, "", body}, {0}};
+	struct member a, b, leader;
+
+	start(&a, refusing);
+	start(&b, taking);
+	start(&leader, taking);
+	snprintf(down, sizeof down, "%s", fake_server_url(leader.server));
+	fake_server_stop(leader.server);
+	snprintf(body, sizeof body,
+		 "{\"type\":\"/v1/problems/%s\",\"title\":\"No\",\"status\":%d,"
+		 "\"detail\":\"no\",\"outcome\":\"%s\",\"leader\":\"%s\"}",
+		 type, status, outcome, down);
+	snprintf(all, sizeof all, "%s,%s%s%s", fake_server_url(a.server),
+		 fake_server_url(b.server), is_given ? "," : "",
+		 is_given ? down : "");
+	a.client = open_client(all, 5000, NULL);
+	assert_int_equal(append(&a, "s"), RK_OK);
+	part(&a);
+	fake_server_stop(b.server);
+	assert_int_equal(a.seen_count, 1);
+}
+
+static void
+each_endpoint_gets_its_turn_whomever_a_refusal_names(void **state)
+{
+	int is_given;
+
+	(void)state;
+	for (is_given = 0; is_given < 2; is_given++) {
+		pass_over_leader_that_is_down(403, "removed", "none", is_given);
+		pass_over_leader_that_is_down(503, "no-leader", "none",
+					      is_given);
+		pass_over_leader_that_is_down(504, "outcome-unknown", "unknown",
+					      is_given);
+	}
+}
+
 static void
 busy_is_waited_out_and_disk_full_is_not(void **state)
 {
@@ -601,6 +645,8 @@ main(void)
 		cmocka_unit_test(no_leader_at_the_deadline_proposed_nothing),
 		cmocka_unit_test(leader_that_a_refusal_names_is_asked),
 		cmocka_unit_test(removed_member_is_passed_over),
+		cmocka_unit_test(
+			each_endpoint_gets_its_turn_whomever_a_refusal_names),
 		cmocka_unit_test(busy_is_waited_out_and_disk_full_is_not),
 		cmocka_unit_test(wrong_cluster_is_denied),
 		cmocka_unit_test(cluster_is_learned_from_the_first_reply),
