@@ -456,10 +456,13 @@ fill_gap(struct node *n, struct recovery *r, struct rk_error *err)
 			  gap.text, err->text);
 		*err = gap;
 		return error_hint(err,
-				  "start it again when another is up; or, if "
+				  "start it again when another is up%s; or, if "
 				  "a majority of the others is: remove the "
 				  "member, empty its directory and add it "
-				  "again: see raft-member(1)");
+				  "again: see raft-member(1)",
+				  r->member->join != NULL
+					  ? ", and name that one in --join"
+					  : "");
 	}
 	snapshot_header_close(&r->snapshot);
 	sums_close(&r->sums);
