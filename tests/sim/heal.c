@@ -154,12 +154,20 @@ take_out(struct world *w)
 	}
 }
 
+/* Or whether it waits for a torn write that another member has reported. */
+static bool
+is_repairing(const struct host *h)
+{
+	return h->repairing || (h->node && h->node->owed.index != 0 &&
+				h->node->debt == DEBT_TORN);
+}
+
 static bool
 is_one_repairing(const struct world *w)
 {
 	size_t i = 0;
 
-	while (i < w->plan.hosts && !w->hosts[i].repairing)
+	while (i < w->plan.hosts && !is_repairing(&w->hosts[i]))
 		i++;
 	return i < w->plan.hosts;
 }

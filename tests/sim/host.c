@@ -340,7 +340,7 @@ struct opening {
 
 /* Another one, to ask for the cluster. The command by which a member joined
  * names the first one, and is not always changed when that has lost its disk.
- */
+ * In the end it is, if the member asks for that. */
 static const char *
 somebody(const struct host *h)
 {
@@ -351,7 +351,8 @@ somebody(const struct host *h)
 
 	if (!w->plan.grows)
 		return other->url;
-	if (h->id != 1 && (!h->makings || (!w->calm && world_chance(1, 2))))
+	if (h->id != 1 && !(w->calm && h->wants_other_join) &&
+	    (!h->makings || (!w->calm && world_chance(1, 2))))
 		return w->hosts[0].url;
 	for (i = 0; i < w->plan.hosts && (other == h || other->is_astray); i++)
 		other = &w->hosts[(at + i) % w->plan.hosts];
@@ -422,6 +423,7 @@ start_failed(struct host *h, bool was_ill, const struct rk_error *err)
 {
 	world_say(h, "does not start: %s", err->text);
 	leave_nothing(h);
+	h->wants_other_join |= strstr(err->hint, "that one in --join") != NULL;
 	if (h->joins && err->code == RK_REJECTED)
 		h->is_refused = true; /* Whomever it asks next time. */
 	if (was_ill || platter_is_ill(h->disk) || h->is_blank) {

@@ -85,16 +85,29 @@ is_on_all_data_members(rk_index index)
 	return true;
 }
 
-/* An entry behind the snapshot, whose record shares none with those before. */
+/* The last entry that is spared. While data are erased, a start cannot use a
+ * damaged snapshot, and needs that of another member. */
+static rk_index
+last_spared(const struct host *h)
+{
+	struct core_status s;
+
+	core_status(h->node->core, &s);
+	return h->node->erasing.noted.count != 0 ? s.snapshot.last.index
+						 : h->kept.base;
+}
+
+/* An entry whose record shares none with those before. */
 static bool
 choose(const struct host *h, struct choice *choices, size_t count)
 {
-	rk_index known = world_now()->checks->known;
+	const rk_index known = world_now()->checks->known;
+	const rk_index spared = last_spared(h);
 	struct place_on_disk *p = &choices[count].place;
 	size_t tries, i;
 
-	for (tries = 0; tries < TRIES && h->kept.base < known; tries++) {
-		choices[count].index = world_draw(h->kept.base, known) + 1;
+	for (tries = 0; tries < TRIES && spared < known; tries++) {
+		choices[count].index = world_draw(spared, known) + 1;
 		if (!places_in_log(h, choices[count].index, p) ||
 		    p->last > known || !is_on_all_data_members(p->last) ||
 		    platter_is_last(h->disk, p->path, p->to))

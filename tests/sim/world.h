@@ -110,8 +110,9 @@ struct host {
 	bool has_holes;      /* Its history may, until they are mended. */
 	bool is_short;       /* One of them has lost its end. */
 	enum care care;
-	bool is_blank;    /* It has come with an empty directory. */
-	bool joins;       /* It is started with --join. */
+	bool is_blank;         /* It has come with an empty directory. */
+	bool joins;            /* It is started with --join. */
+	bool wants_other_join; /* A start has failed with that advice. */
 	bool is_astray;   /* What is in its directory is another cluster's. */
 	bool is_opening;  /* And waits for an answer. */
 	bool is_refused;  /* The cluster has another directory by its id. */
