@@ -16,13 +16,10 @@ BATS := $(wildcard tests/bats/*.bats tests/library/*.bats)
 LONGEST = $(foreach name,raft-each operations-recover access cluster-full \
 	operations-members cluster-transfer cluster-stress operations session \
 	cluster-wiped cluster-membership backup-download revoke tls \
-	time-limits raft-once raft-lock raft-bench interface install keys-http head \
-	cluster-reads log-repair raft-node-check raft-lock-slots raft-dump torn-write \
-	revoke-reach,\
+	time-limits raft-once raft-lock raft-bench interface install,\
 	$(filter %/$(name).bats,$(TESTS))) \
 	$(foreach name,keep_older leases append_keyed append_later log_salvage \
-	start_fault store_fault snapshot_fault segment_damage scrub forgotten \
-	install_random reader_damage log_recovery inbound_walk,\
+	start_fault store_fault snapshot_fault segment_damage scrub,\
 	$(filter %/test_$(name),$(TESTS)))
 
 # Unit tests and tools take from archives what they need: so they reach what is
