@@ -11,6 +11,7 @@
 
 struct archive {
 	bool has_rules;       /* The members have RULES_OPTIONS. */
+	bool forgets;         /* So the entries of keys may be copied. */
 	struct replica log;   /* The first entries. */
 	struct history asked; /* What was to go, as OP_FORGET. */
 	uint64_t forgotten;   /* How many entries went for certain, */

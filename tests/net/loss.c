@@ -63,7 +63,7 @@ loss_forget(struct strike *s)
 static bool
 may_erase(const struct archive *a, const struct held *e)
 {
-	return e->is_data && !e->is_waiting && !(a->has_rules && e->key != 0);
+	return e->is_data && !e->is_waiting && !(a->forgets && e->key != 0);
 }
 
 void

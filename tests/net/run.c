@@ -755,6 +755,8 @@ main(int argc, char **argv)
 	r.cluster.helpers = tests != NULL ? tests : "build/plain/tests";
 	r.cluster.archive = &r.archive;
 	r.archive.has_rules = r.plan.with[WITH_RULES];
+	r.archive.forgets =
+		r.archive.has_rules || plan_has_nemesis(&r.plan, "forget");
 	/* A sanitizer does without. */
 	snprintf(clocks, sizeof clocks, "%s/net-clock.so", r.cluster.helpers);
 	r.cluster.has_clocks = (has_wrong_clocks(&r) || r.archive.has_rules) &&
