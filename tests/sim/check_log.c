@@ -294,15 +294,21 @@ patience_ms(const struct host *h, const struct core_status *s, rk_index index)
 	return TORN_TIMEOUTS * 2 * w->plan.election_ms;
 }
 
+/* The last entry that it has, or owes. */
+static rk_index
+last_answered_for(const struct host *h, const struct core_status *s)
+{
+	const rk_index owed = h->node->owed.index;
+
+	return owed > s->last.index ? owed : s->last.index;
+}
+
 /* Whether it may lack its last write without owing it: it has waited long
  * enough for the others, or the disk shows no trace of that write. */
 static bool
 may_lack_last_write(const struct host *h, const struct core_status *s)
 {
-	const rk_index owed = h->node->owed.index;
-
-	if (check_is_in_doubt(1 +
-			      (owed > s->last.index ? owed : s->last.index)))
+	if (check_is_in_doubt(last_answered_for(h, s) + 1))
 		return true; /* Another member has given it up. */
 	if (h->waited_ms != 0)
 		return h->waited_ms >= patience_ms(h, s, s->last.index + 1);
@@ -317,7 +323,7 @@ note_doubt(struct host *h, const struct core_status *s)
 	world_now()->cut++;
 	if (h->confirmed < h->kept.last)
 		h->confirmed = h->kept.last;
-	h->doubt_from = s->last.index;
+	h->doubt_from = last_answered_for(h, s);
 	h->doubt_to = h->confirmed;
 }
 
