@@ -29,7 +29,7 @@
 /* Try again after this part of the time that is left. */
 #define RETRY_PART 20
 #define RETRY_MS   1000
-#define LATE_MS    60000 /* Once it has expired. */
+#define LATE_MS    60000 /* While it is not valid. */
 
 /* The certificate, and a request with the same key. */
 static enum rk_code
@@ -173,6 +173,13 @@ ask_all(struct node *n)
 	bytes_close(&request);
 }
 
+/* A certificate that is not valid yet was signed while a clock was ahead. */
+static bool
+is_valid_at(const struct trust *trust, uint64_t now_ms)
+{
+	return trust_from_ms(trust) <= now_ms && now_ms < trust_until_ms(trust);
+}
+
 void
 renew_tick(struct node *n)
 {
@@ -185,22 +192,22 @@ renew_tick(struct node *n)
 	now_ms = clock_wall_ms();
 	from_ms = trust_renew_ms(n->trust);
 	until_ms = trust_until_ms(n->trust);
-	left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
+	left_ms = is_valid_at(n->trust, now_ms) ? until_ms - now_ms : 0;
+	if (left_ms != 0 && now_ms < from_ms)
+		return;
 	n->renew_ms =
 		n->now_ms +
 		(left_ms != 0 ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
-	if (now_ms < from_ms)
-		return;
 	line_format_time(until_ms, time);
-	if (left_ms < (until_ms - from_ms) / 2)
+	if (now_ms >= from_ms && left_ms < (until_ms - from_ms) / 2)
 		trace_line(n->trace, TRACE_WARNING,
 			   "the certificate expires at %s, and no member has "
 			   "renewed it",
 			   time);
-	if (renew_alone(n, &ignored) == RK_OK)
-		secure_reload(n, &ignored);
-	else
+	if (renew_alone(n, &ignored) != RK_OK)
 		ask_all(n);
+	else if (secure_reload(n, &ignored) == RK_OK)
+		n->renew_ms = n->now_ms + RETRY_MS;
 }
 
 /* ---- reading the files ---- */
@@ -299,7 +306,7 @@ secure_open(struct node *n, const struct rk_member *member,
 			       : RK_OK;
 	rc = read_files(n, member->id, &files, &n->trust, err);
 	/* The member was down when the renewal was due. */
-	if (!rc && trust_until_ms(n->trust) <= clock_wall_ms() &&
+	if (!rc && !is_valid_at(n->trust, clock_wall_ms()) &&
 	    renew_alone(n, &ignored) == RK_OK) {
 		tls_files_free(&files);
 		trust_unref(n->trust);

@@ -394,6 +394,14 @@ follows_until_expiry() {
 	[ "$before" != "$(cksum <certs/cert.pem)" ]
 }
 
+@test "tls: a member renews a certificate that was signed with a clock ahead" {
+	raft-cert new -q certs
+	skewed 300 raft-cert member -q certs 1 localhost 127.0.0.1
+	cp certs/member-1/*.pem certs
+	serve
+	RAFT_TLS=certs raft-append x
+}
+
 @test "tls: a member whose certificate has ended needs another one" {
 	skewed -3 raft-cert new -q certs
 	skewed -3 raft-cert member -q --for=1d certs 1 localhost 127.0.0.1
