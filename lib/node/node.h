@@ -434,8 +434,9 @@ struct node {
 	struct addresses addresses;
 	struct writer *writer;
 	struct janitor *janitor;
-	struct trust *trust; /* NULL: nothing is encrypted. */
-	uint64_t renew_ms;   /* When to check its own certificate. */
+	struct trust *trust;   /* NULL: nothing is encrypted. */
+	uint64_t renew_ms;     /* When to check its own certificate. */
+	uint64_t take_back_ms; /* When to check it if it is not valid yet. */
 	/* Why `trust` is older than its files; or "". */
 	char trust_error[160];
 	char lists_error[160]; /* Why its lists are not stored; or "". */

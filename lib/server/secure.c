@@ -173,11 +173,32 @@ ask_all(struct node *n)
 	bytes_close(&request);
 }
 
-/* A certificate that is not valid yet was signed while a clock was ahead. */
+/* Whether the certificate was signed while the clock was ahead: it is not valid
+ * yet, but an earlier one still is. Without that one, it is more likely that
+ * the clock is behind now, and the certificate is right. */
 static bool
-is_valid_at(const struct trust *trust, uint64_t now_ms)
+is_from_future(const struct node *n)
 {
-	return trust_from_ms(trust) <= now_ms && now_ms < trust_until_ms(trust);
+	const uint64_t now_ms = clock_wall_ms();
+
+	return now_ms < trust_from_ms(n->trust) &&
+	       cert_dir_has_valid(n->settings.tls, trust_own(n->trust)->member,
+				  now_ms);
+}
+
+/* The others would refuse this member for as long as its clock was ahead. */
+static void
+take_back_future(struct node *n)
+{
+	struct rk_error ignored;
+
+	if (n->now_ms < n->take_back_ms ||
+	    clock_wall_ms() >= trust_from_ms(n->trust))
+		return;
+	n->take_back_ms = n->now_ms + LATE_MS;
+	if (is_from_future(n) && renew_alone(n, &ignored) == RK_OK &&
+	    secure_reload(n, &ignored) == RK_OK)
+		n->renew_ms = n->take_back_ms = 0;
 }
 
 void
@@ -187,27 +208,30 @@ renew_tick(struct node *n)
 	struct rk_error ignored;
 	char time[25];
 
-	if (n->trust == NULL || !is_ours(n) || n->now_ms < n->renew_ms)
+	if (n->trust == NULL || !is_ours(n))
+		return;
+	take_back_future(n);
+	if (n->now_ms < n->renew_ms)
 		return;
 	now_ms = clock_wall_ms();
 	from_ms = trust_renew_ms(n->trust);
 	until_ms = trust_until_ms(n->trust);
-	left_ms = is_valid_at(n->trust, now_ms) ? until_ms - now_ms : 0;
-	if (left_ms != 0 && now_ms < from_ms)
-		return;
+	left_ms = until_ms > now_ms ? until_ms - now_ms : 0;
 	n->renew_ms =
 		n->now_ms +
 		(left_ms != 0 ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
+	if (now_ms < from_ms)
+		return;
 	line_format_time(until_ms, time);
-	if (now_ms >= from_ms && left_ms < (until_ms - from_ms) / 2)
+	if (left_ms < (until_ms - from_ms) / 2)
 		trace_line(n->trace, TRACE_WARNING,
 			   "the certificate expires at %s, and no member has "
 			   "renewed it",
 			   time);
-	if (renew_alone(n, &ignored) != RK_OK)
+	if (renew_alone(n, &ignored) == RK_OK)
+		secure_reload(n, &ignored);
+	else
 		ask_all(n);
-	else if (secure_reload(n, &ignored) == RK_OK)
-		n->renew_ms = n->now_ms + RETRY_MS;
 }
 
 /* ---- reading the files ---- */
@@ -305,8 +329,11 @@ secure_open(struct node *n, const struct rk_member *member,
 					   "--require-tls needs --tls=DIR")
 			       : RK_OK;
 	rc = read_files(n, member->id, &files, &n->trust, err);
-	/* The member was down when the renewal was due. */
-	if (!rc && !is_valid_at(n->trust, clock_wall_ms()) &&
+	/* The member was down when the renewal was due, or its clock was set
+	 * right meanwhile. */
+	if (!rc &&
+	    (trust_until_ms(n->trust) <= clock_wall_ms() ||
+	     is_from_future(n)) &&
 	    renew_alone(n, &ignored) == RK_OK) {
 		tls_files_free(&files);
 		trust_unref(n->trust);

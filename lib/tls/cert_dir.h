@@ -50,6 +50,10 @@ void cert_dir_pin(const char *dir, char pin[PIN_TEXT]);
 /* Whether the authority of `dir` has signed this revocation list. */
 bool cert_dir_has_signed(const char *dir, const struct bytes *list);
 
+/* Whether `dir` has issued `member` a certificate that is valid at this Unix
+ * time, and has not revoked it. */
+bool cert_dir_has_valid(const char *dir, rk_id member, uint64_t now_ms);
+
 /* Whether `name` was revoked, and `dir` has issued it no certificate since. */
 bool cert_dir_is_revoked(const char *dir, const char *name);
 

@@ -278,6 +278,26 @@ rk_cert_list_tokens(const char *dir,
 }
 
 bool
+cert_dir_has_valid(const char *dir, rk_id member, uint64_t now_ms)
+{
+	const int64_t now_s = (int64_t)(now_ms / 1000);
+	struct rk_error ignored;
+	struct issued all;
+	const enum rk_code rc = read_issued(dir, &all, &ignored);
+	bool has = false;
+	size_t i;
+
+	for (i = 0; i < all.count && !rc && !has; i++) {
+		const struct cert_info *f = &all.certs[i].facts;
+
+		has = f->who.member == member && !all.certs[i].is_revoked &&
+		      f->from_s <= now_s && now_s < f->until_s;
+	}
+	issued_close(&all);
+	return has;
+}
+
+bool
 cert_dir_is_revoked(const char *dir, const char *name)
 {
 	size_t count = 0, valid = 0, i;

@@ -402,6 +402,16 @@ follows_until_expiry() {
 	RAFT_TLS=certs raft-append x
 }
 
+@test "tls: a clock that is behind replaces no certificate" {
+	skewed -1000 raft-cert new -q certs
+	raft-cert member -q certs 1 localhost 127.0.0.1
+	cp certs/member-1/*.pem certs
+	before=$(cksum certs/cert.pem certs/issued/*)
+	skewed -200 serve
+	RAFT_TLS=certs raft-append x
+	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
+}
+
 @test "tls: a member whose certificate has ended needs another one" {
 	skewed -3 raft-cert new -q certs
 	skewed -3 raft-cert member -q --for=1d certs 1 localhost 127.0.0.1
