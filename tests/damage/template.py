@@ -10,8 +10,10 @@ import os
 import random
 import re
 import time
+from contextlib import closing
+from http.client import HTTPConnection
 
-from cluster import IDS, TRAILING, URLS, Cluster
+from cluster import IDS, PATIENCE_S, TRAILING, URLS, Cluster
 from disk import LINE, copy
 
 KINDS = ('first', 'forgotten')
@@ -78,6 +80,7 @@ def make(path, kind):
     # Only the log has these. A running member holds them in memory for a moment.
     writer.append('-w', '20', count=50)
     cluster.must('raft-status', '--wait=healthy')
+    wait_for_all(cluster, max(writer.acknowledged))
     cluster.stop()
     check_disks(cluster, first)
     lines = common_lines(cluster)
@@ -90,6 +93,24 @@ def start(cluster):
     """No program waits for long for members that do not listen yet."""
     cluster.start(options=[NO_SNAPSHOTS])
     cluster.must('raft-status', '--wait=healthy')
+
+
+def wait_for_all(cluster: Cluster, index: int) -> None:
+    """Wait until each member has applied that entry. In a healthy cluster it may
+    still be on its way to one."""
+    end = time.monotonic() + cluster.patience
+    for i in IDS:
+        while applied_by(i) < index:
+            if time.monotonic() > end:
+                raise RuntimeError(f'member {i} does not apply entry {index}')
+            cluster.run('sleep', '0.1')
+
+
+def applied_by(i: int) -> int:
+    with closing(HTTPConnection(URLS[i].split('//')[1],
+                                timeout=PATIENCE_S)) as member:
+        member.request('GET', '/v1/status')
+        return json.load(member.getresponse())['applied']
 
 
 def take_snapshots(cluster):
