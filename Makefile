@@ -40,7 +40,7 @@ READELF ?= readelf
 STRIP ?= $(shell $(CC) -print-prog-name=strip)
 LDCONFIG ?= ldconfig
 CLANG_FORMAT ?= clang-format-14
-# How many files of tests run at a time. Most of their time they wait.
+# How many files of tests run at a time, at most. Most of their time they wait.
 JOBS ?= 32
 
 -include config.mak

@@ -181,6 +181,7 @@ export RAFT_SOCKET_DIR :=
 export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
 # Everything that tests prints TAP; prove adds it up.
 check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)
+check-now: export TURNS = $(abspath $B)/tests/turns
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
 check-cmd: TESTS = $(BATS)

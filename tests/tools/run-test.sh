@@ -14,7 +14,21 @@
 # or that a member will need again. KEEP_NETWORK=1 turns that off.
 #
 # ONLY_TESTS is a regular expression for the names of the bats tests to run.
+#
+# With TURNS, a file to lock, tests begin one by one, and each waits until the
+# processors have room. Otherwise they starve one another, and members miss their
+# time limits. The wait is short, as the load may be somebody else's.
 set -eu
+
+wait_for_room() (
+	most=$((3 * $(nproc))) tenths=0
+	flock 9
+	while read -r _ _ _ threads _ </proc/loadavg &&
+		[ "${threads%/*}" -gt "$most" ] && [ "$tenths" -lt 40 ]; do
+		sleep 0.2
+		tenths=$((tenths + 2))
+	done
+) 9>>"$TURNS"
 
 in_own_network() {
 	if [ -z "${KEEP_NETWORK:-}" ] && unshare --net ip link set lo up 2>/dev/null; then
@@ -55,6 +69,10 @@ run() {
 # As make exports them.
 export RAFTKIT_BIN="${RAFTKIT_BIN:-$PWD/build/plain/bin}"
 export RAFTKIT_TESTS="${RAFTKIT_TESTS:-$PWD/build/plain/tests}"
+
+# A scenario takes no time.
+[ -z "${TURNS:-}" ] || [ "${1%.txt}" != "$1" ] || wait_for_room
+unset TURNS
 
 # The status comes out through 3, as the pipe's is awk's.
 exec 4>&1
