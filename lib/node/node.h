@@ -437,6 +437,7 @@ struct node {
 	struct trust *trust;   /* NULL: nothing is encrypted. */
 	uint64_t renew_ms;     /* When to check its own certificate. */
 	uint64_t take_back_ms; /* When to check it if it is not valid yet. */
+	bool has_taken_back;   /* It has replaced such a certificate. */
 	/* Why `trust` is older than its files; or "". */
 	char trust_error[160];
 	char lists_error[160]; /* Why its lists are not stored; or "". */

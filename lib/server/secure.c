@@ -197,8 +197,10 @@ take_back_future(struct node *n)
 		return;
 	n->take_back_ms = n->now_ms + LATE_MS;
 	if (is_from_future(n) && renew_alone(n, &ignored) == RK_OK &&
-	    secure_reload(n, &ignored) == RK_OK)
+	    secure_reload(n, &ignored) == RK_OK) {
 		n->renew_ms = n->take_back_ms = 0;
+		n->has_taken_back = true;
+	}
 }
 
 void
@@ -220,8 +222,12 @@ renew_tick(struct node *n)
 	n->renew_ms =
 		n->now_ms +
 		(left_ms != 0 ? left_ms / RETRY_PART + RETRY_MS : LATE_MS);
-	if (now_ms < from_ms)
+	if (now_ms < from_ms) {
+		/* The clock may be behind after all, and jump past the end. */
+		if (n->has_taken_back)
+			n->renew_ms = n->now_ms + RETRY_MS;
 		return;
+	}
 	line_format_time(until_ms, time);
 	if (left_ms < (until_ms - from_ms) / 2)
 		trace_line(n->trace, TRACE_WARNING,
@@ -331,9 +337,10 @@ secure_open(struct node *n, const struct rk_member *member,
 	rc = read_files(n, member->id, &files, &n->trust, err);
 	/* The member was down when the renewal was due, or its clock was set
 	 * right meanwhile. */
+	n->has_taken_back = !rc && is_from_future(n);
 	if (!rc &&
 	    (trust_until_ms(n->trust) <= clock_wall_ms() ||
-	     is_from_future(n)) &&
+	     n->has_taken_back) &&
 	    renew_alone(n, &ignored) == RK_OK) {
 		tls_files_free(&files);
 		trust_unref(n->trust);

@@ -412,6 +412,22 @@ follows_until_expiry() {
 	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
 }
 
+@test "tls: a running member renews what it has signed with a wrong clock" {
+	local days issued=2
+	has_issued() { [ "$(raft-cert list certs | wc -l)" -eq "$1" ]; }
+	skewed -500 raft-cert new -q certs
+	raft-cert member -q certs 1 localhost 127.0.0.1
+	cp certs/member-1/*.pem certs
+	ln -s 0 days
+	skewed "$PWD/days" serve
+	# Back to the time of the first certificate, and then right.
+	for days in -300 0; do
+		ln -sfn -- "$days" days
+		wait_for has_issued $((++issued))
+	done
+	RAFT_TLS=certs wait_for raft-append x
+}
+
 @test "tls: a member whose certificate has ended needs another one" {
 	skewed -3 raft-cert new -q certs
 	skewed -3 raft-cert member -q --for=1d certs 1 localhost 127.0.0.1

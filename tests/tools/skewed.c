@@ -1,13 +1,27 @@
 /* skewed.c - to be preloaded: the wall clock is wrong by whole days.
  *
- *   SKEWED_DAYS=-400 LD_PRELOAD=.../skewed.so COMMAND... */
+ *   SKEWED_DAYS=-400 LD_PRELOAD=.../skewed.so COMMAND...
+ *
+ * An absolute path stands for the target of that symbolic link, which a test
+ * can change while the command runs. */
 
 #include <dlfcn.h>
 #include <stdint.h>
 #include <stdlib.h>
 #include <time.h>
+#include <unistd.h>
 
 typedef int reader(clockid_t id, struct timespec *t);
+
+static long
+read_days(const char *days)
+{
+	char target[16] = "";
+
+	if (days[0] == '/' && readlink(days, target, sizeof target - 1) > 0)
+		days = target;
+	return strtol(days, NULL, 10);
+}
 
 __attribute__((visibility("default"))) int
 clock_gettime(clockid_t id, struct timespec *t)
@@ -17,6 +31,6 @@ clock_gettime(clockid_t id, struct timespec *t)
 	int rc = real(id, t);
 
 	if (rc == 0 && id == CLOCK_REALTIME && days != NULL)
-		t->tv_sec += strtol(days, NULL, 10) * 86400;
+		t->tv_sec += read_days(days) * 86400;
 	return rc;
 }
