@@ -181,7 +181,8 @@ export RAFT_SOCKET_DIR :=
 export RAFTKIT_CC = $(CC) $(SANITIZE:%=-fsanitize=%)
 # Everything that tests prints TAP; prove adds it up.
 check-now: TESTS = $(BATS) $(RELEASED) $(SCENARIOS) $(UNIT_BIN)
-check-now: export TURNS = $(abspath $B)/tests/turns
+TURNS :=
+check-now: private export TURNS = $(abspath $B)/tests/turns
 check-unit: TESTS = $(UNIT_BIN)
 check-scenario: TESTS = $(SCENARIOS)
 check-cmd: TESTS = $(BATS)
@@ -189,6 +190,7 @@ check-cluster: TESTS = $(filter tests/bats/cluster-%,$(BATS))
 check-now check-unit check-scenario check-cluster: tools
 check-cmd: $(if $(filter-out tests/library/%,$(BATS)),tools)
 check-now check-unit check-scenario check-cmd check-cluster: all
+	$(if $(TURNS),@rm -rf $(TURNS) && mkdir $(TURNS))
 	$(if $(strip $(TESTS)),@prove --jobs $(JOBS) \
 		--exec 'sh tests/tools/run-test.sh' $(LONGEST) \
 		$(filter-out $(LONGEST),$(TESTS)),@echo 'no tests')

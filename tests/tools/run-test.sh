@@ -15,20 +15,25 @@
 #
 # ONLY_TESTS is a regular expression for the names of the bats tests to run.
 #
-# With TURNS, a file to lock, tests begin one by one, and each waits until the
-# processors have room. Otherwise they starve one another, and members miss their
-# time limits. The wait is short, as the load may be somebody else's.
+# TURNS is an empty directory for the tests of one run. They then begin one by one,
+# and each waits until the processors have room. Otherwise they starve one another,
+# and members miss their time limits. A few always run, as the load may be somebody
+# else's.
 set -eu
 
-wait_for_room() (
-	most=$((3 * $(nproc))) tenths=0
+is_crowded() { # MOST_THREADS
+	read -r _ _ _ threads _ </proc/loadavg
+	[ "${threads%/*}" -gt "$1" ] || return
+	set -- "$TURNS"/*
+	[ $# -ge 8 ]
+}
+
+take_turn() (
+	most=$((4 * $(nproc)))
 	flock 9
-	while read -r _ _ _ threads _ </proc/loadavg &&
-		[ "${threads%/*}" -gt "$most" ] && [ "$tenths" -lt 40 ]; do
-		sleep 0.2
-		tenths=$((tenths + 2))
-	done
-) 9>>"$TURNS"
+	while is_crowded "$most"; do sleep 0.3; done
+	: >"$TURNS/$$"
+) 9<"$TURNS"
 
 in_own_network() {
 	if [ -z "${KEEP_NETWORK:-}" ] && unshare --net ip link set lo up 2>/dev/null; then
@@ -70,9 +75,12 @@ run() {
 export RAFTKIT_BIN="${RAFTKIT_BIN:-$PWD/build/plain/bin}"
 export RAFTKIT_TESTS="${RAFTKIT_TESTS:-$PWD/build/plain/tests}"
 
-# A scenario takes no time.
-[ -z "${TURNS:-}" ] || [ "${1%.txt}" != "$1" ] || wait_for_room
-unset TURNS
+if [ -n "${TURNS:-}" ]; then
+	turn=$TURNS/$$
+	trap 'rm -f "$turn"' EXIT
+	take_turn
+	unset TURNS
+fi
 
 # The status comes out through 3, as the pipe's is awk's.
 exec 4>&1
