@@ -402,7 +402,7 @@ follows_until_expiry() {
 	RAFT_TLS=certs raft-append x
 }
 
-@test "tls: a clock that is behind replaces no certificate" {
+@test "tls: a certificate that is not valid yet stays if no earlier one is valid" {
 	skewed -1000 raft-cert new -q certs
 	raft-cert member -q certs 1 localhost 127.0.0.1
 	cp certs/member-1/*.pem certs
