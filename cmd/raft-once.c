@@ -255,8 +255,13 @@ wait_for_other(struct once *o, int *status)
 		return true;
 	}
 	/* Only the holder of the lock knows the cluster's time. Too late a
-	 * guess does no harm: run() then decides. */
-	now_ms = cmd_unix_ms() > r.changed_ms ? cmd_unix_ms() : r.changed_ms;
+	 * guess does no harm: run() then decides. Too early a guess would skip
+	 * a run, so make none with a clock that the record contradicts. */
+	now_ms = cmd_unix_ms();
+	if (record_is_ahead(&r, &call, now_ms))
+		return false;
+	if (now_ms < r.changed_ms)
+		now_ms = r.changed_ms;
 	if (call.made_ms == 0)
 		call.made_ms = now_ms - (cmd_boot_ms() - o->blocked_ms);
 	if (r.index < l->other || record_is_due(&r, &call, status))

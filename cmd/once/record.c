@@ -202,6 +202,14 @@ record_drop_future(struct record *r, const struct record_call *call,
 }
 
 bool
+record_is_ahead(const struct record *r, const struct record_call *call,
+		uint64_t now_ms)
+{
+	return call->every_ms != 0 && later(r->changed_ms, record_began_ms(r)) >
+					      now_ms + call->every_ms / 2;
+}
+
+bool
 record_is_old(const struct record *r, const struct record_call *call)
 {
 	/* Without a period a success is permanent. A failure counts only for

@@ -77,6 +77,11 @@ uint64_t record_began_ms(const struct record *r);
 bool record_drop_future(struct record *r, const struct record_call *call,
 			uint64_t now_ms);
 
+/* Whether the call has a period, and the record was written or its run began
+ * more than half of that after `now_ms`. */
+bool record_is_ahead(const struct record *r, const struct record_call *call,
+		     uint64_t now_ms);
+
 /* Whether the record is of an earlier period than the call. */
 bool record_is_old(const struct record *r, const struct record_call *call);
 

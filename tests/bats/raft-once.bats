@@ -312,6 +312,41 @@ is_past() { # MS
 	[ "$(time_of delayed)" -ge "$(time_of since)" ]
 }
 
+@test "raft-once: a call that waits makes its run also if its clock is far behind" {
+	local pid
+	cluster_start 1
+	begin_long_run --every=1s --ttl=1h
+	wait_for is_past "$(time_of due)"
+	TERM=xterm skewed -300 script -qefc \
+		'echo $$ >pid; exec sh -c "raft-once --every=1s job ./job; exit"' a.tty >/dev/null 3>&- &
+	wait_for grep -q 'waiting for another host' a.tty
+	# It learns late that the lock is free, as after an outage.
+	pid=$(pgrep -P "$(cat pid)")
+	kill -STOP "$pid"
+	touch end
+	wait "$first"
+	wait_for is_past $((2 * $(date +%s%3N) - $(time_of since)))
+	kill -CONT "$pid"
+	wait $!
+	[ "$(runs)" -eq 2 ]
+}
+
+@test "raft-once: a call that waits is not served by a run from the future" {
+	local waiting=()
+	cluster_start 1
+	begin_long_run --every=1d --ttl=1h
+	begin_to_wait a --every=1d
+	# The run began under a leader whose clock was ahead, and ends under another.
+	kill -STOP "$first"
+	put_record job "done web1 status=0 try=1 since=$(at 1year) every=86400000"
+	touch end
+	curl -fsS -o /dev/null -X DELETE "$(url_of 1)/v1/keys/@once/@running/job?reserved=1"
+	wait "${waiting[0]}"
+	kill -KILL "$first"
+	grep -q 'from the future' a.tty
+	[ "$(runs)" -eq 2 ]
+}
+
 @test "raft-once: --force waits for a running job, and --remove refuses it" {
 	local waiting=()
 	cluster_start 1
