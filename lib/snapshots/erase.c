@@ -5,7 +5,7 @@
  *   SEGMENT --done------------------> SNAPSHOT  snapshot all older entries
  *   SNAPSHOT --taken----------------> LOG       remove the older segments
  *   LOG     --removed---------------> NOTE      remove forgotten lines
- *   NOTE    --DIR/erasing removed---> NOTHING */
+ *   NOTE    --removed---------------> NOTHING   older snapshots, DIR/erasing */
 
 #include "snapshots/erase.h"
 
@@ -333,13 +333,24 @@ erase_is_unfinished(const struct node *n, rk_index *since)
 
 /* ---- the other files ---- */
 
+struct remove_job {
+	enum erasing_stage stage;
+	rk_index base; /* The log continues no snapshot before it; or 0. */
+};
+
+/* An older snapshot may have a history of its own, in which nothing was
+ * overwritten. DIR/erasing goes last, so that a start resumes this. */
 static enum rk_code
 run_remove(void *job, const char *dir, struct rk_error *err)
 {
-	const enum erasing_stage *stage = job;
+	const struct remove_job *r = job;
 
-	return *stage == ERASING_FILES ? log_remove_old(dir, err)
-				       : erasing_remove(dir, err);
+	if (r->stage == ERASING_FILES)
+		return log_remove_old(dir, err);
+	if (r->base != 0 &&
+	    snapshot_remove_older(dir, (struct log_end){.index = r->base}, err))
+		return err->code;
+	return erasing_remove(dir, err);
 }
 
 /* Entries that a leader has replaced are in a file that only the operator
@@ -361,7 +372,7 @@ report_done(struct node *n)
 static void
 done_remove(struct node *n, void *job, struct rk_error *err)
 {
-	const enum erasing_stage *stage = job;
+	const struct remove_job *r = job;
 	struct erasing *e = &n->erasing;
 
 	e->is_busy = false;
@@ -369,9 +380,9 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 		; /* The next startup resumes. */
 	} else if (err->code) {
 		node_fail(n, err);
-	} else if (e->stage != *stage) {
+	} else if (e->stage != r->stage) {
 		; /* More was erased meanwhile. */
-	} else if (*stage == ERASING_FILES) {
+	} else if (r->stage == ERASING_FILES) {
 		e->segment = 0;
 		e->stage = ERASING_SEGMENT;
 	} else {
@@ -379,6 +390,16 @@ done_remove(struct node *n, void *job, struct rk_error *err)
 		e->stage = ERASING_NOTHING;
 		report_done(n);
 	}
+}
+
+static void
+submit_remove(struct node *n)
+{
+	struct erasing *e = &n->erasing;
+	const struct remove_job r = {e->stage, e->is_used ? e->upto : 0};
+
+	e->is_busy = true;
+	node_submit(n, run_remove, done_remove, &r, sizeof r);
 }
 
 /* All existing segments must be removed, even the newest: it may be a recycled
@@ -464,9 +485,7 @@ erase_tick(struct node *n)
 		break;
 	case ERASING_FILES:
 	case ERASING_NOTE:
-		e->is_busy = true;
-		node_submit(n, run_remove, done_remove, &e->stage,
-			    sizeof e->stage);
+		submit_remove(n);
 		break;
 	case ERASING_SEGMENT:
 		leave_segment(n);

@@ -230,9 +230,6 @@ store_snapshot(struct node *n, const char *path, int fd, rk_index base,
 		rc = note_erased(n, &s->header, err);
 	if (!rc)
 		rc = saved_take(s, n->dir, &s->header, err);
-	/* Older snapshots share the old history, which has those data. */
-	if (!rc && s->header.erased.len != 0)
-		rc = snapshot_remove_older(n->dir, s->header.meta.last, err);
 	if (!rc)
 		trace_line(n->trace, TRACE_INFO,
 			   "took over its snapshot at %" PRIu64 ", %" PRIu64

@@ -87,7 +87,9 @@ erased_by() { # ID TEXT
 	fails grep -rqaF "$2" "$RAFT_CLUSTER_DIR/$1"
 }
 
-@test "repair apart: such a snapshot leaves no erased data in an older one" {
+# Member 1 is down while entries are erased: one in its snapshot, and one that it can
+# then repair only with another snapshot.
+miss_erasures() {
 	local index
 	cluster_start 3
 	fill
@@ -103,11 +105,34 @@ erased_by() { # ID TEXT
 	wait_for erased_by 2 'late 30.'
 	wait_for erased_by 3 'late 30.'
 	spoil_both 1 'late 30.'
-	raft-cluster restart 1
 	sed -i '/^l... 30\.$/d' lines
+}
+
+erasure_ends() {
+	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/1.trace"
+	erased_by 1 'line 30.'
 	all_are_whole
+}
+
+@test "repair apart: such a snapshot leaves no erased data in an older one" {
+	miss_erasures
+	raft-cluster restart 1
+	erasure_ends
 	grep -q 'took over its snapshot' "$RAFT_CLUSTER_DIR/1.trace"
-	wait_for erased_by 1 'line 30.'
+}
+
+@test "repair apart: nor does it if the member is killed before it removes that one" {
+	local older
+	strace -qq -o /dev/null true || skip "strace cannot be used here"
+	miss_erasures
+	older=$(echo "$RAFT_CLUSTER_DIR"/1/snapshot/*.json)
+	run -137 timeout "$RAFT_TIMEOUT" strace -f -qq -o /dev/null -P "$older" \
+		-e inject=unlink,unlinkat:error=EIO:signal=KILL \
+		raft-node serve -D "$RAFT_CLUSTER_DIR/1" --id=1 -l "$(url_of 1)" 3>&-
+	[[ $output == *'took over its snapshot'* ]]
+	[ -e "$older" ]
+	raft-cluster restart 1
+	erasure_ends
 }
 
 @test "repair apart: entries behind a hole give way to a newer log" {
