@@ -169,10 +169,11 @@ limit_to_saved(struct node *n, struct change *c, rk_index before,
 	return RK_OK;
 }
 
-/* Copy the entries before `*first` that stay. `*first` may be lowered. */
+/* Copy the entries before `*first` that stay. `*first` may be lowered, down to
+ * `before`, where the log begins now. */
 static enum rk_code
-copy_survivors(struct node *n, struct change *c, rk_index *first,
-	       struct rk_error *err)
+copy_survivors(struct node *n, struct change *c, rk_index before,
+	       rk_index *first, struct rk_error *err)
 {
 	enum rk_code rc;
 
@@ -186,9 +187,16 @@ copy_survivors(struct node *n, struct change *c, rk_index *first,
 			return err->code;
 	}
 	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
-	if (rc && c->request == NULL && keep_keys_until(n) != 0)
+	if (!rc || c->request != NULL || keep_keys_until(n) == 0)
+		return rc;
+	if (rc != RK_REJECTED || c->next == NULL) {
 		c->until_ms = n->now_ms + FORGET_OWN_MS; /* It continues. */
-	return rc;
+		return rc;
+	}
+	/* Another change waits. The next step copies the remaining keys. */
+	*first = before;
+	n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
+	return RK_OK;
 }
 
 /* RK_REJECTED if the other members do not agree: they have other rules, or too
@@ -260,10 +268,10 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	if (!rc && first > before) {
 		rc = forget_check_versions(n, c, err);
 		if (!rc && !c->dry_run)
-			rc = copy_survivors(n, c, &first, err);
+			rc = copy_survivors(n, c, before, &first, err);
 		/* Last, as copying takes many passes, and this reads all
 		 * groups. */
-		if (!rc && !c->dry_run && !by_rules)
+		if (!rc && first > before && !c->dry_run && !by_rules)
 			rc = keep_groups_prepare(n, c, first, err);
 		if (!rc && first > before)
 			rc = history_find_beginning(h, first, &c->spec.kept,

@@ -352,6 +352,39 @@ change_of_the_members_does_not_wait_for_all_copies(void **state)
 }
 
 static void
+change_of_the_members_does_not_wait_for_all_keys(void **state)
+{
+	struct alone *f = *state;
+	struct bytes lines = {0};
+	rk_index written;
+	unsigned i;
+
+	for (i = 0; i < 3 * 3500; i++)
+		bytes_printf(&lines, "k%u=%s\n", i % 3500,
+			     i < 2 * 3500 ? "expired" : "<value>");
+	bytes_append_char(&lines, '\0');
+	assert_int_equal(alone_ask(f, "POST /v1/keys?split=lines&separator==",
+				   (char *)lines.data),
+			 200);
+	bytes_close(&lines);
+	put(f, "", "last");
+	keep(f, "1d a=forever");
+	written = last(f);
+	wall_ms += 2 * DAY_MS;
+	f->node->forgetting.next_ms = 0;
+	for (i = 0; i < 1000 && last(f) == written; i++)
+		alone_pass(f);
+	assert_int_equal(alone_ask(f, "POST /v1/members?dry_run",
+				   "{\"id\":2,\"url\":\"http://127.0.0.1:1\"}"),
+			 200);
+	assert_int_equal(first(f), 1);
+	assert_in_range(last(f) - written, 1, 3499);
+	after(f, 0);
+	assert_int_equal(count(f, "expired"), 0);
+	assert_int_equal(count(f, "<value>"), 3500);
+}
+
+static void
 log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 {
 	struct alone *f = *state;
@@ -632,6 +665,7 @@ main(void)
 		TEST(entry_is_not_forgotten_if_its_copy_was_refused),
 		TEST(restart_while_copying_loses_nothing),
 		TEST(change_of_the_members_does_not_wait_for_all_copies),
+		TEST(change_of_the_members_does_not_wait_for_all_keys),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
 		TEST(entry_from_the_future_goes_with_the_next_one),
 		TEST(entry_from_the_future_is_kept_for_the_age_of_its_rule),
