@@ -173,17 +173,29 @@ ask_all(struct node *n)
 	bytes_close(&request);
 }
 
-/* Whether the certificate was signed while the clock was ahead: it is not valid
- * yet, but an earlier one still is. Without that one, it is more likely that
- * the clock is behind now, and the certificate is right. */
+/* Whether the certificate may have been signed while the clock was ahead: it is
+ * not valid yet, but an earlier one still is. A clock that is behind now can
+ * look the same. */
 static bool
-is_from_future(const struct node *n)
+may_be_from_future(const struct node *n)
 {
 	const uint64_t now_ms = clock_wall_ms();
 
 	return now_ms < trust_from_ms(n->trust) &&
 	       cert_dir_has_valid(n->settings.tls, trust_own(n->trust)->member,
 				  now_ms);
+}
+
+/* Whether a certificate that is signed now would still be valid at the time of
+ * the last entry, which a majority of the clocks has given it. */
+static bool
+would_outlast_log(struct node *n)
+{
+	const uint64_t life_ms =
+		trust_until_ms(n->trust) - trust_from_ms(n->trust);
+
+	return node_entry_time_ms(n, core_last(n->core).index) <
+	       clock_wall_ms() + life_ms;
 }
 
 /* The others would refuse this member for as long as its clock was ahead. */
@@ -196,7 +208,8 @@ take_back_future(struct node *n)
 	    clock_wall_ms() >= trust_from_ms(n->trust))
 		return;
 	n->take_back_ms = n->now_ms + LATE_MS;
-	if (is_from_future(n) && renew_alone(n, &ignored) == RK_OK &&
+	if (may_be_from_future(n) && would_outlast_log(n) &&
+	    renew_alone(n, &ignored) == RK_OK &&
 	    secure_reload(n, &ignored) == RK_OK) {
 		n->renew_ms = n->take_back_ms = 0;
 		n->has_taken_back = true;
@@ -337,7 +350,7 @@ secure_open(struct node *n, const struct rk_member *member,
 	rc = read_files(n, member->id, &files, &n->trust, err);
 	/* The member was down when the renewal was due, or its clock was set
 	 * right meanwhile. */
-	n->has_taken_back = !rc && is_from_future(n);
+	n->has_taken_back = !rc && may_be_from_future(n);
 	if (!rc &&
 	    (trust_until_ms(n->trust) <= clock_wall_ms() ||
 	     n->has_taken_back) &&

@@ -412,6 +412,21 @@ follows_until_expiry() {
 	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
 }
 
+@test "tls: a certificate also stays if the log shows that a new one would have expired" {
+	skewed -500 raft-cert new -q certs
+	raft-cert member -q certs 1 localhost 127.0.0.1
+	cp certs/member-1/*.pem certs
+	before=$(cksum certs/cert.pem certs/issued/*)
+	ln -s 0 days
+	skewed "$PWD/days" serve
+	RAFT_TLS=certs raft-append x
+	# The first certificate was valid then.
+	ln -sfn -- -400 days
+	raft-status --tls=certs
+	raft-status --tls=certs
+	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
+}
+
 @test "tls: a running member renews what it has signed with a wrong clock" {
 	local days issued=2
 	has_issued() { [ "$(raft-cert list certs | wc -l)" -eq "$1" ]; }
