@@ -187,6 +187,7 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 			return err->code;
 	}
 	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
+	n->forgetting.keeping.asked = c->forget.asked;
 	if (!rc || c->request != NULL || keep_keys_until(n) == 0)
 		return rc;
 	if (rc != RK_REJECTED || c->next == NULL) {
@@ -244,12 +245,15 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	bool may_stop;
 
 	c->needs_time = true;
+	if (c->forget.asked == 0)
+		c->forget.asked = c->forget.limit;
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (check_agreement(n, c, err))
 		return err->code;
 	rc = find_first(n, &c->forget, &first, err);
-	may_stop = !rc && is_relative_to_end(h, &c->forget, first);
+	may_stop = !rc && is_relative_to_end(h, &c->forget, first) &&
+		   n->forgetting.keeping.asked == c->forget.asked;
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)

@@ -385,6 +385,36 @@ change_of_the_members_does_not_wait_for_all_keys(void **state)
 }
 
 static void
+request_does_not_stop_where_the_setting_was_going_to(void **state)
+{
+	struct alone *f = *state;
+	struct bytes lines = {0};
+	rk_index written;
+	unsigned i;
+
+	for (i = 0; i < 3 * 3500; i++)
+		bytes_printf(&lines, "k%u=x\n", i % 3500);
+	for (i = 0; i < 200; i++)
+		bytes_printf(&lines, "late=<%01000u\n", i);
+	bytes_append_char(&lines, '\0');
+	keep(f, "1GiB");
+	assert_int_equal(alone_ask(f, "POST /v1/keys?split=lines&separator==",
+				   (char *)lines.data),
+			 200);
+	bytes_close(&lines);
+	written = last(f);
+	f->node->settings.keep_bytes = 200000;
+	f->node->forgetting.next_ms = 0;
+	for (i = 0; i < 1000 && last(f) == written; i++)
+		alone_pass(f);
+	assert_int_equal(first(f), 1);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":10000}"), 200);
+	assert_in_range(first(f), written - 10, last(f));
+	assert_int_equal(count(f, "\"data\":\"x\""), 3500);
+}
+
+static void
 log_comes_to_rest_if_kept_entries_exceed_the_size(void **state)
 {
 	struct alone *f = *state;
@@ -666,6 +696,7 @@ main(void)
 		TEST(restart_while_copying_loses_nothing),
 		TEST(change_of_the_members_does_not_wait_for_all_copies),
 		TEST(change_of_the_members_does_not_wait_for_all_keys),
+		TEST(request_does_not_stop_where_the_setting_was_going_to),
 		TEST(log_comes_to_rest_if_kept_entries_exceed_the_size),
 		TEST(entry_from_the_future_goes_with_the_next_one),
 		TEST(entry_from_the_future_is_kept_for_the_age_of_its_rule),
