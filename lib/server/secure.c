@@ -15,6 +15,7 @@
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "tls/authority.h"
 #include "tls/cert_dir.h"
 #include "tls/trust.h"
 
@@ -187,14 +188,15 @@ may_be_from_future(const struct node *n)
 }
 
 /* Whether a certificate that is signed now would still be valid at the time of
- * the last entry, which a majority of the clocks has given it. */
+ * the last entry, which is by a majority of the clocks. */
 static bool
 would_outlast_log(struct node *n)
 {
 	const uint64_t life_ms =
 		trust_until_ms(n->trust) - trust_from_ms(n->trust);
 
-	return node_entry_time_ms(n, core_last(n->core).index) <
+	return node_entry_time_ms(n, core_last(n->core).index) +
+		       EARLY_S * 1000 <
 	       clock_wall_ms() + life_ms;
 }
 
