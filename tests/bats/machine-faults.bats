@@ -202,8 +202,9 @@ kept() {
 	lead_by 1
 	# The program reads a byte at a time, and each of these takes six in the log.
 	seq -f '%0500.0f' 1000 | tr 0 '\1' | raft-append --print=none
+	# A leader whose program falls far behind hands leadership over.
 	wait_for grep -q -- '--keep: nothing is forgotten: members .*2, 3: the machine' \
-		"$RAFT_CLUSTER_DIR/1.trace"
+		"$RAFT_CLUSTER_DIR"/{1,2,3}.trace
 	[ "$(kept)" -eq 1 ]
 	touch "$BATS_TEST_TMPDIR/go"
 	wait_for eval '[ "$(kept)" -gt 500 ]'
