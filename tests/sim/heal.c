@@ -339,22 +339,30 @@ see_it_refuse(struct world *w)
 	return true;
 }
 
-static void
-see_it_lead_on_full_disks(struct world *w)
+/* Whether the leader's disk is full, and it has found a member whose disk is
+ * not. What that one has reserved lasts while the others refuse entries. */
+static bool
+has_roomy_successor(const struct world *w, const struct host *leader)
+{
+	rk_id id = leader && leader->node ? space_handover_target(leader->node)
+					  : 0;
+
+	return id && w->hosts[id - 1].node &&
+	       !space_is_out(w->hosts[id - 1].node);
+}
+
+/* False if `may_hand_over`, and not all disks were full yet. */
+static bool
+see_one_lead(struct world *w, bool may_hand_over)
 {
 	uint64_t wanted;
 	const struct host *leader;
 	uint64_t least_us, most_us;
 	rk_term term;
 
-	if (!all_are_well(w))
-		return; /* Who is being replaced needs space. */
-	limit_disks(w, true);
 	do {
-		if (!see_it_refuse(w)) {
-			limit_disks(w, false);
-			return;
-		}
+		if (!see_it_refuse(w))
+			return true;
 		step_until(w->now_us + timeouts_us(FILL_TIMEOUTS));
 		/* Who lags behind has not written all yet. If it then has space
 		 * left, it is given the lead. */
@@ -370,6 +378,8 @@ see_it_lead_on_full_disks(struct world *w)
 	most_us = w->now_us + timeouts_us(FULL_TIMEOUTS_MOST);
 	while (w->now_us < least_us || clients_read() < wanted) {
 		world_step();
+		if (may_hand_over && has_roomy_successor(w, leader))
+			return false;
 		check_that(CHECK_FULL_IS_LED,
 			   leader && faults_leader() == leader &&
 				   core_term(leader->node->core) == term,
@@ -378,6 +388,20 @@ see_it_lead_on_full_disks(struct world *w)
 		if (w->now_us > most_us)
 			world_fail("nobody reads while all disks are full");
 	}
+	return true;
+}
+
+/* Each member may have space left once. */
+static void
+see_it_lead_on_full_disks(struct world *w)
+{
+	size_t others = w->plan.hosts - 1;
+
+	if (!all_are_well(w))
+		return; /* Who is being replaced needs space. */
+	limit_disks(w, true);
+	while (!see_one_lead(w, others > 0))
+		others--;
 	limit_disks(w, false);
 }
 

@@ -132,8 +132,11 @@ machines_are_safe(const struct host *h)
 
 	if (!h->machine)
 		return true;
+	/* A short log never makes it save. It then needs no state, and after
+	 * the faults nobody can lose one. */
 	return h->node && feed_progress(h->node, &place) &&
-	       !feed_error(h->node) && h->node->self.saved &&
+	       !feed_error(h->node) &&
+	       (h->node->self.saved || world_now()->calm) &&
 	       h->node->self.saved + 1 >= checks_first();
 }
 
