@@ -145,6 +145,16 @@ is_relative_to_end(const struct history *h, const struct forget_spec *w,
 	       (w->by != FORGET_BEFORE_INDEX && first == history_last(h));
 }
 
+/* Whether the keys that are being copied are copied for this limit. */
+static bool
+is_repeated(const struct node *n, const struct forget_spec *w)
+{
+	const struct keeping *k = &n->forgetting.keeping;
+
+	return k->asked == w->asked &&
+	       n->now_ms < k->asked_ms + FORGET_REPEAT_MS;
+}
+
 /* Machines must have saved their states first. A dry run only makes them start
  * saving, and the setting `keep` forgets as much as it can meanwhile. */
 static enum rk_code
@@ -187,9 +197,14 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 			return err->code;
 	}
 	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
-	n->forgetting.keeping.asked = c->forget.asked;
-	if (!rc || c->request != NULL || keep_keys_until(n) == 0)
+	if (!rc || keep_keys_until(n) == 0)
 		return rc;
+	n->forgetting.keeping.asked = c->forget.asked;
+	n->forgetting.keeping.asked_ms = n->now_ms;
+	if (c->request != NULL) {
+		n->forgetting.next_ms = n->now_ms + FORGET_REPEAT_MS;
+		return rc;
+	}
 	if (rc != RK_REJECTED || c->next == NULL) {
 		c->until_ms = n->now_ms + FORGET_OWN_MS; /* It continues. */
 		return rc;
@@ -253,7 +268,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		return err->code;
 	rc = find_first(n, &c->forget, &first, err);
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first) &&
-		   n->forgetting.keeping.asked == c->forget.asked;
+		   is_repeated(n, &c->forget);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)

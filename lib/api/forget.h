@@ -14,6 +14,10 @@
  * meanwhile. */
 #define FORGET_OWN_MS 500
 
+/* An unfinished request that is repeated within this time goes on where it was.
+ * The setting does not interrupt it. */
+#define FORGET_REPEAT_MS 10000
+
 void forget_handle(struct node *n, struct inbound_request *r);
 
 /* For a leader: push a change if the setting `keep` asks for one. */

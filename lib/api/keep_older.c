@@ -28,9 +28,6 @@
 #define STEP_BYTES  (32U << 20)
 #define STEP_COPIES 20000
 
-/* The setting does not interrupt an operator who repeats a request. */
-#define REQUEST_MS 10000
-
 /* A copy is longer than its original by about this much. */
 #define COPY_MORE_BYTES 150
 
@@ -473,7 +470,7 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 	enum rk_code rc;
 
 	if (c->request != NULL)
-		n->forgetting.next_ms = n->now_ms + REQUEST_MS;
+		n->forgetting.next_ms = n->now_ms + FORGET_REPEAT_MS;
 	read_clocks(n);
 	if (await_copies(n, c, err))
 		return err->code;

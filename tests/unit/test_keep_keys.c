@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "alone.h"
+#include "api/forget.h"
 
 /* Write the key `a` again and again, up to the entry `last`; then `b`. */
 static void
@@ -55,6 +56,51 @@ all_that_is_asked_is_forgotten_after_an_attempt_for_less(void **state)
 	assert_true(alone_has_said(f, "\"first\":15,"));
 }
 
+static rk_index
+first(const struct alone *f)
+{
+	return history_first(machine_history(f->node->machine));
+}
+
+/* Ask to keep 1,000 bytes, but do not wait for the copy of `c`. */
+static void
+give_up_at_once(struct alone *f)
+{
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/c", "early"), 200);
+	write_until(f, 40);
+	assert_int_equal(alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+				   "{\"keep_bytes\":1000}"),
+			 429);
+	assert_true(alone_has_said(f, "still copying"));
+}
+
+static void
+size_is_counted_anew_long_after_an_attempt(void **state)
+{
+	struct alone *f = *state;
+
+	give_up_at_once(f);
+	write_until(f, 80);
+	alone_wait_ms(f, FORGET_REPEAT_MS);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":1000}"), 200);
+	assert_in_range(first(f), 60, 80);
+}
+
+/* Each would count its size from an end that the other's copies have moved. */
+static void
+setting_waits_for_a_request_to_be_repeated(void **state)
+{
+	struct alone *f = *state;
+
+	give_up_at_once(f);
+	f->node->settings.keep_bytes = 2000;
+	alone_wait_ms(f, FORGET_REPEAT_MS / 2);
+	assert_int_equal(first(f), 1);
+	alone_wait_ms(f, FORGET_REPEAT_MS);
+	assert_in_range(first(f), 2, 40);
+}
+
 static void
 new_leader_erases_what_it_has_not_applied_yet(void **state)
 {
@@ -91,6 +137,8 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(entries_are_copied_while_clients_write_many_keys),
 		TEST(all_that_is_asked_is_forgotten_after_an_attempt_for_less),
+		TEST(size_is_counted_anew_long_after_an_attempt),
+		TEST(setting_waits_for_a_request_to_be_repeated),
 		TEST(new_leader_erases_what_it_has_not_applied_yet),
 	};
 
