@@ -339,26 +339,28 @@ see_it_refuse(struct world *w)
 	return true;
 }
 
-/* Whether the leader's disk is full, and it has found a member whose disk is
- * not. What that one has reserved lasts while the others refuse entries. */
-static bool
-has_roomy_successor(const struct world *w, const struct host *leader)
+/* If the leader's disk is full, the member that it has found whose disk is not;
+ * or 0. What that one has reserved lasts while the others refuse entries. */
+static rk_id
+roomy_successor(const struct world *w, const struct host *leader)
 {
 	rk_id id = leader && leader->node ? space_handover_target(leader->node)
 					  : 0;
+	const struct node *other = id ? w->hosts[id - 1].node : NULL;
 
-	return id && w->hosts[id - 1].node &&
-	       !space_is_out(w->hosts[id - 1].node);
+	return other && !space_is_out(other) ? id : 0;
 }
 
-/* False if `may_hand_over`, and not all disks were full yet. */
+/* False if a member has space left, and is added to `roomy`: each may be once.
+ */
 static bool
-see_one_lead(struct world *w, bool may_hand_over)
+see_one_lead(struct world *w, struct id_set *roomy)
 {
 	uint64_t wanted;
 	const struct host *leader;
 	uint64_t least_us, most_us;
 	rk_term term;
+	rk_id id;
 
 	do {
 		if (!see_it_refuse(w))
@@ -378,8 +380,11 @@ see_one_lead(struct world *w, bool may_hand_over)
 	most_us = w->now_us + timeouts_us(FULL_TIMEOUTS_MOST);
 	while (w->now_us < least_us || clients_read() < wanted) {
 		world_step();
-		if (may_hand_over && has_roomy_successor(w, leader))
+		id = roomy_successor(w, leader);
+		if (id && !id_set_contains(roomy, id)) {
+			id_set_add(roomy, id);
 			return false;
+		}
 		check_that(CHECK_FULL_IS_LED,
 			   leader && faults_leader() == leader &&
 				   core_term(leader->node->core) == term,
@@ -391,17 +396,16 @@ see_one_lead(struct world *w, bool may_hand_over)
 	return true;
 }
 
-/* Each member may have space left once. */
 static void
 see_it_lead_on_full_disks(struct world *w)
 {
-	size_t others = w->plan.hosts - 1;
+	struct id_set roomy = {0};
 
 	if (!all_are_well(w))
 		return; /* Who is being replaced needs space. */
 	limit_disks(w, true);
-	while (!see_one_lead(w, others > 0))
-		others--;
+	while (!see_one_lead(w, &roomy))
+		continue;
 	limit_disks(w, false);
 }
 
