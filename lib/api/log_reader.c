@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "members/members.h"
 #include "node/key_table.h"
 #include "node/reply.h"
 #include "records/date.h"
@@ -148,10 +149,27 @@ parse_from(struct node *n, struct inbound_request *r, struct log_reader *reader)
 	return true;
 }
 
+rk_index
+log_reader_first(struct node *n, const struct log_reader *reader)
+{
+	const rk_index own = history_first(machine_history(n->machine));
+	struct snapshot_meta meta;
+	rk_index kept;
+
+	/* The newest configuration keeps the fewest entries. */
+	if (reader->is_stale || n->addresses.kept.index <= own)
+		return own;
+	core_snapshot_meta(n->core, &meta);
+	if (meta.configuration.index > machine_applied(n->machine))
+		return own;
+	kept = members_at(n, meta.configuration.index)->kept.index;
+	return kept > own ? kept : own;
+}
+
 static void
 find_begin(struct log_reader *reader)
 {
-	rk_index first = history_first(machine_history(reader->node->machine));
+	rk_index first = log_reader_first(reader->node, reader);
 	rk_index last = machine_applied(reader->node->machine);
 
 	reader->next = first;
@@ -392,10 +410,9 @@ log_reader_is_done(const struct log_reader *reader)
 bool
 log_reader_is_behind(const struct log_reader *reader)
 {
-	const struct history *h = machine_history(reader->node->machine);
-
 	return !reader->wants_table && reader->list.count == 0 &&
-	       reader->has_begun && reader->next < history_first(h) &&
+	       reader->has_begun &&
+	       reader->next < log_reader_first(reader->node, reader) &&
 	       !log_reader_is_over(reader);
 }
 
@@ -408,7 +425,7 @@ log_reader_refuse(const struct log_reader *reader, struct inbound_request *r)
 		return false;
 	reply_problem(n, r, PROBLEM_FORGOTTEN, NULL,
 		      "entries before %" PRIu64 " were forgotten",
-		      history_first(machine_history(n->machine)));
+		      log_reader_first(n, reader));
 	return true;
 }
 

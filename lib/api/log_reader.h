@@ -34,6 +34,7 @@ struct log_reader {
 	rk_index next;      /* The next index to read. */
 	bool has_begun;     /* It must continue there, not later. */
 	uint64_t back;      /* Not 0: begin this many entries before the end. */
+	bool is_stale;      /* It may read what only this member still has. */
 	rk_index to;        /* The last one wanted. */
 	uint64_t remaining; /* How many entries to show at most. */
 	unsigned types;     /* Bits 1 << enum rk_entry_type. */
@@ -82,6 +83,10 @@ bool log_reader_is_over(const struct log_reader *reader);
 
 /* Whether it has read all entries that are applied so far. */
 bool log_reader_is_done(const struct log_reader *reader);
+
+/* The first entry that it may read. A member that waits for a repair still has
+ * entries that the cluster has forgotten. */
+rk_index log_reader_first(struct node *n, const struct log_reader *reader);
 
 /* Whether entries that are still to be read were forgotten. */
 bool log_reader_is_behind(const struct log_reader *reader);

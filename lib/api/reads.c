@@ -107,7 +107,7 @@ static void
 add_level(struct node *n, const struct read *read)
 {
 	inbound_add_number(read->held.request, "Raft-First",
-			   history_first(machine_history(n->machine)));
+			   log_reader_first(n, &read->reader));
 	level_add_headers(
 		read->held.request, read->level,
 		read->level == LEVEL_LINEARIZABLE ? 0 : read_index_age_ms(n));
@@ -889,6 +889,7 @@ read_handle(struct node *n, struct inbound_request *r)
 			parse_wait(n, r, POLL_MS, &read->poll_ms);
 	bool is_here = read->level == LEVEL_STALE;
 
+	read->reader.is_stale = is_here;
 	if (!is_valid || inbound_query(r, "follow") == NULL) {
 		begin(n, read, is_valid);
 		return;
