@@ -26,10 +26,13 @@ raft-cluster kill leader
 append 60
 raft-cluster restart all
 append 20
+raft-status --wait=healthy
 raft-member transfer
 raft-cluster pause leader
 append 20
 raft-cluster resume all
+# A transfer is refused until the leader has heard from that member again.
+raft-status --wait=healthy
 raft-member transfer 1
 raft-member remove 3
 append 20
