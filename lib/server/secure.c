@@ -188,16 +188,18 @@ may_be_from_future(const struct node *n)
 }
 
 /* Whether a certificate that is signed now would still be valid at the time of
- * the last entry, which is by a majority of the clocks. */
+ * the last entry, which is by a majority of the clocks. False if that entry
+ * cannot be read. */
 static bool
 would_outlast_log(struct node *n)
 {
 	const uint64_t life_ms =
 		trust_until_ms(n->trust) - trust_from_ms(n->trust);
+	const rk_index last = core_last(n->core).index;
+	const uint64_t last_ms = node_entry_time_ms(n, last);
 
-	return node_entry_time_ms(n, core_last(n->core).index) +
-		       EARLY_S * 1000 <
-	       clock_wall_ms() + life_ms;
+	return (last == 0 || last_ms != 0) &&
+	       last_ms + EARLY_S * 1000 < clock_wall_ms() + life_ms;
 }
 
 /* The others would refuse this member for as long as its clock was ahead. */

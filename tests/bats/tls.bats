@@ -427,6 +427,31 @@ follows_until_expiry() {
 	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
 }
 
+@test "tls: a certificate also stays if the last entry cannot be read" {
+	local second
+	skewed -500 raft-cert new -q certs
+	raft-cert member -q certs 1 localhost 127.0.0.1
+	raft-cert member -q certs 2 127.0.0.1
+	cp certs/member-1/*.pem certs
+	serve
+	raft-node serve -D d2 --id=2 -l "$(free_port)" --tls=certs/member-2 \
+		--join="$RAFT_ENDPOINTS" 2>trace2 3>&- &
+	second=$!
+	echo "$second" >>pids
+	RAFT_TLS=certs wait_for quorum_is '2 of 2, 2 up'
+	kill -9 "$node" "$second"
+	wait "$node" "$second" || true
+	# Without a majority it appends nothing, so the entry is only on its disk.
+	ln -s 0 days
+	skewed "$PWD/days" serve
+	before=$(cksum certs/cert.pem certs/issued/*)
+	dd if=/dev/zero of=d/log/00000000000000000001.seg bs=16k count=1 conv=notrunc
+	ln -sfn -- -400 days
+	curl -sSf --cacert certs/ca.pem "https://$RAFT_ENDPOINTS/livez"
+	curl -sSf --cacert certs/ca.pem "https://$RAFT_ENDPOINTS/livez"
+	[ "$(cksum certs/cert.pem certs/issued/*)" = "$before" ]
+}
+
 @test "tls: a running member renews what it has signed with a wrong clock" {
 	local days issued=2
 	has_issued() { [ "$(raft-cert list certs | wc -l)" -eq "$1" ]; }
