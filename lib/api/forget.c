@@ -151,7 +151,7 @@ is_repeated(const struct node *n, const struct forget_spec *w)
 {
 	const struct keeping *k = &n->forgetting.keeping;
 
-	return k->asked == w->asked &&
+	return k->asked_by == w->asked_by && k->asked == w->asked &&
 	       n->now_ms < k->asked_ms + FORGET_REPEAT_MS;
 }
 
@@ -199,6 +199,7 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
 	if (!rc || keep_keys_until(n) == 0)
 		return rc;
+	n->forgetting.keeping.asked_by = c->forget.asked_by;
 	n->forgetting.keeping.asked = c->forget.asked;
 	n->forgetting.keeping.asked_ms = n->now_ms;
 	if (c->request != NULL) {
@@ -260,8 +261,10 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	bool may_stop;
 
 	c->needs_time = true;
-	if (c->forget.asked == 0)
+	if (c->forget.asked == 0) {
+		c->forget.asked_by = c->forget.by;
 		c->forget.asked = c->forget.limit;
+	}
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (check_agreement(n, c, err))

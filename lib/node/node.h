@@ -161,8 +161,11 @@ struct keeping {
 	rk_index first; /* All before this one are to be forgotten; 0: none. */
 	size_t row;     /* The next row of the table of keys to examine. */
 	bool is_found;  /* Some row was not ready yet. */
-	uint64_t asked; /* The limit from which `first` was computed, ... */
-	uint64_t asked_ms; /* ... and when that was last asked for. */
+	/* The limit from which `first` was computed: its kind (enum forget_by),
+	 * its value, and when it was last asked for. */
+	unsigned asked_by;
+	uint64_t asked;
+	uint64_t asked_ms;
 };
 
 /* Entries that may be derived from others, as far as they were searched for:

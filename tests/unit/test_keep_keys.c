@@ -87,6 +87,21 @@ size_is_counted_anew_long_after_an_attempt(void **state)
 	assert_in_range(first(f), 60, 80);
 }
 
+static void
+size_is_not_taken_for_an_index_of_the_same_number(void **state)
+{
+	struct alone *f = *state;
+
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/c", "early"), 200);
+	write_until(f, 80);
+	assert_int_equal(alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+				   "{\"before_index\":30}"),
+			 429);
+	assert_int_equal(alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":30}"),
+			 200);
+	assert_true(first(f) >= 80);
+}
+
 /* Each would count its size from an end that the other's copies have moved. */
 static void
 setting_waits_for_a_request_to_be_repeated(void **state)
@@ -138,6 +153,7 @@ main(void)
 		TEST(entries_are_copied_while_clients_write_many_keys),
 		TEST(all_that_is_asked_is_forgotten_after_an_attempt_for_less),
 		TEST(size_is_counted_anew_long_after_an_attempt),
+		TEST(size_is_not_taken_for_an_index_of_the_same_number),
 		TEST(setting_waits_for_a_request_to_be_repeated),
 		TEST(new_leader_erases_what_it_has_not_applied_yet),
 	};
