@@ -228,12 +228,20 @@ copy_busy_note() { # DIR FILE
 		: >"$RAFT_CLUSTER_DIR/$id/log.begun"
 		rm "$RAFT_CLUSTER_DIR/$id/machine/history.ndjson"
 	done
+	# Member 3 answers, but does not campaign yet: only they could elect each other.
+	mv "$RAFT_CLUSTER_DIR/options" usual
+	echo --election-timeout-min=500s --election-timeout-max=600s \
+		>"$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 3
+	mv usual "$RAFT_CLUSTER_DIR/options"
 	raft-cluster restart 1
 	raft-cluster restart 2
+	for id in 1 2; do
+		wait_for grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR/$id.trace"
+	done
+	raft-cluster kill 3
+	raft-cluster restart 3
 	all_are_whole
-	# The first of them to finish its repair finds no leader.
-	grep -q 'the leader sends them again' "$RAFT_CLUSTER_DIR"/[12].trace
 }
 
 @test "log repair: a torn write does not wait for ever for a member that is gone" {
