@@ -514,7 +514,9 @@ propose_group(struct node *n)
 		w->term = core_term(n->core);
 		w->token = a->last_token + 1;
 		w->proposed_us = now_us;
+		w->line_bytes = a->lines.len;
 		encode(n, w, w->first, now, count);
+		w->line_bytes = a->lines.len - w->line_bytes;
 		count += w->count;
 		wait_list_push(&group, w);
 	}
@@ -696,6 +698,12 @@ append_copies(const struct node *n, size_t *bytes)
 	count_copies(&n->appends->pending, &count, bytes);
 	count_copies(&n->appends->waiting, &count, bytes);
 	return count;
+}
+
+struct appended_copies
+append_copied(const struct node *n)
+{
+	return n->appends->copied;
 }
 
 void

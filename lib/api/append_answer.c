@@ -177,6 +177,18 @@ append_end(struct appends *a, struct append_wait *w)
 	append_wait_free(a, w);
 }
 
+/* The history marks a copy as a repeat of its original. */
+static void
+count_copy(struct node *n, const struct append_wait *w)
+{
+	struct appended_copies *all = &n->appends->copied;
+
+	all->bytes += w->line_bytes;
+	if (w->body.keys.was != 0)
+		all->bytes += line_mark_bytes(w->body.keys.was);
+	all->end = history_bytes(machine_history(n->machine));
+}
+
 /* Answer 200 and free `w`. */
 static void
 append_succeed(struct node *n, struct append_wait *w)
@@ -184,6 +196,8 @@ append_succeed(struct node *n, struct append_wait *w)
 	struct bytes body = {0};
 	const char *accept, *type;
 
+	if (w->is_copy)
+		count_copy(n, w);
 	if (w->request == NULL) {
 		w->source = 0; /* It is not lost. */
 		append_end(n->appends, w);

@@ -3,6 +3,7 @@
 #ifndef API_APPEND_PARTS_H
 #define API_APPEND_PARTS_H
 
+#include "api/append.h"
 #include "api/append_request.h"
 #include "api/authors.h"
 #include "api/log_reader.h"
@@ -158,7 +159,9 @@ struct append_wait {
 	size_t group_bytes;
 	enum reservation reservation;
 	bool is_squeezed; /* Even on full disks: see keep_keys.c. */
-	rk_index source;  /* What keep_older.c copies; 0: it is no such copy. */
+	bool is_copy;     /* It is appended so that entries can be forgotten. */
+	size_t line_bytes; /* Exactly, once it is proposed. */
+	rk_index source; /* What keep_older.c copies; 0: it is no such copy. */
 	uint64_t came_ms;
 	uint64_t count;
 	uint64_t token;
@@ -213,6 +216,7 @@ struct appends {
 	struct claims claims;
 	/* The lowest `source` of a copy that was not applied; 0: none. */
 	rk_index lost_source;
+	struct appended_copies copied;
 	struct wait_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;     /* When to check for their clients. */
 	/* The last batch of delayed entries: the index of its first one, and

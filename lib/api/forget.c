@@ -60,14 +60,29 @@ find_by_time(struct node *n, struct forget_spec *w, rk_index *first,
 			      err);
 }
 
+/* How many bytes at the end of the history a request for this size keeps. The
+ * copies of unfinished attempts do not count. They would take the place of the
+ * entries that these attempts were to keep, and be copied again. */
+static uint64_t
+size_with_copies(const struct node *n, uint64_t size)
+{
+	struct appended_copies all = append_copied(n);
+
+	if (history_bytes(machine_history(n->machine)) >= all.end + size)
+		return size;
+	return size + all.bytes - n->forgetting.attempts.copied;
+}
+
 /* Find the index before which the entries are to be forgotten. */
 static enum rk_code
-find_first(struct node *n, struct forget_spec *w, rk_index *first,
+find_first(struct node *n, struct change *c, rk_index *first,
 	   struct rk_error *err)
 {
+	struct forget_spec *w = &c->forget;
 	struct history *h = machine_history(n->machine);
 	rk_index last = history_last(h);
 	enum rk_code rc = RK_OK;
+	uint64_t size;
 
 	switch (w->by) {
 	case FORGET_BEFORE_INDEX:
@@ -83,9 +98,11 @@ find_first(struct node *n, struct forget_spec *w, rk_index *first,
 		return find_by_time(n, w, first, err);
 	case FORGET_ALL_BUT_BYTES:
 		*first = 0;
-		if (history_bytes(h) > w->limit)
-			rc = history_index_at(h, history_bytes(h) - w->limit,
-					      first, err);
+		size = c->request != NULL ? size_with_copies(n, w->limit)
+					  : w->limit;
+		if (history_bytes(h) > size)
+			rc = history_index_at(h, history_bytes(h) - size, first,
+					      err);
 		break;
 	}
 	if (*first > last)
@@ -145,14 +162,28 @@ is_relative_to_end(const struct history *h, const struct forget_spec *w,
 	       (w->by != FORGET_BEFORE_INDEX && first == history_last(h));
 }
 
-/* Whether the keys that are being copied are copied for this limit. */
+/* Whether the last unfinished attempt had this limit, and was a moment ago. */
 static bool
 is_repeated(const struct node *n, const struct forget_spec *w)
 {
-	const struct keeping *k = &n->forgetting.keeping;
+	const struct attempts *a = &n->forgetting.attempts;
 
-	return k->asked_by == w->asked_by && k->asked == w->asked &&
-	       n->now_ms < k->asked_ms + FORGET_REPEAT_MS;
+	return a->first > a->before && a->asked_by == w->asked_by &&
+	       a->asked == w->asked &&
+	       n->now_ms < a->asked_ms + FORGET_REPEAT_MS;
+}
+
+static void
+note_unfinished(struct node *n, const struct change *c, rk_index first)
+{
+	struct attempts *a = &n->forgetting.attempts;
+
+	a->asked_by = c->forget.asked_by;
+	a->asked = c->forget.asked;
+	a->asked_ms = n->now_ms;
+	a->first = first;
+	if (c->request != NULL)
+		n->forgetting.next_ms = n->now_ms + FORGET_REPEAT_MS;
 }
 
 /* Machines must have saved their states first. A dry run only makes them start
@@ -193,19 +224,18 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 			c->forget.by = FORGET_BEFORE_INDEX;
 			c->forget.limit = *first;
 		}
-		if (keep_older(n, c, first, err))
-			return err->code;
+		rc = keep_older(n, c, first, err);
+		if (rc && c->request != NULL)
+			note_unfinished(n, c, *first);
+		if (rc)
+			return rc;
 	}
 	rc = keep_keys(n, *first, c->request != NULL, &c->needs_time, err);
 	if (!rc || keep_keys_until(n) == 0)
 		return rc;
-	n->forgetting.keeping.asked_by = c->forget.asked_by;
-	n->forgetting.keeping.asked = c->forget.asked;
-	n->forgetting.keeping.asked_ms = n->now_ms;
-	if (c->request != NULL) {
-		n->forgetting.next_ms = n->now_ms + FORGET_REPEAT_MS;
+	note_unfinished(n, c, *first);
+	if (c->request != NULL)
 		return rc;
-	}
 	if (rc != RK_REJECTED || c->next == NULL) {
 		c->until_ms = n->now_ms + FORGET_OWN_MS; /* It continues. */
 		return rc;
@@ -256,6 +286,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	bool by_rules = c->request == NULL && keep_older_is_used(n);
+	struct attempts *attempts = &n->forgetting.attempts;
 	rk_index before, first;
 	enum rk_code rc;
 	bool may_stop;
@@ -267,18 +298,20 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	}
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
+	if (attempts->before != before)
+		*attempts = (struct attempts){.before = before,
+					      .copied = append_copied(n).bytes};
 	if (check_agreement(n, c, err))
 		return err->code;
-	rc = find_first(n, &c->forget, &first, err);
+	rc = find_first(n, c, &first, err);
 	may_stop = !rc && is_relative_to_end(h, &c->forget, first) &&
 		   is_repeated(n, &c->forget);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)
 		rc = keep_older_choose(n, c, &first, err);
-	if (may_stop && keep_keys_until(n) > before &&
-	    keep_keys_until(n) < first)
-		first = keep_keys_until(n);
+	if (may_stop && attempts->first < first)
+		first = attempts->first;
 	if (!rc && first > before &&
 	    (await_voters(n, err) || limit_to_saved(n, c, before, &first, err)))
 		return err->code;
@@ -421,6 +454,9 @@ forget_answer(struct node *n, struct change *c)
 			keep_groups_warn(n, first);
 		return;
 	}
+	/* The setting need not wait for a repeat of this request. */
+	if (c->spec.type == CHANGE_FORGET && c->is_changed && !c->dry_run)
+		n->forgetting.next_ms = n->now_ms;
 	bytes_printf(&body,
 		     "{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
 		     ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64

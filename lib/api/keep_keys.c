@@ -69,6 +69,7 @@ copy(struct node *n, const struct line *line, struct slice key,
 	b->keys.time_ms = line->time_ms;
 	b->keys.ttl_ms = entry->ttl_ms;
 	b->keys.was = entry->index;
+	w->is_copy = true;
 	w->is_squeezed = is_squeezed;
 	append_admit(n, w);
 	keep_older_count_copy(n, line->len);

@@ -302,6 +302,7 @@ append_kept(struct node *n, const struct bytes *data,
 		b->keys.was = original->index;
 		append_body_add_author(b, original->by);
 	}
+	w->is_copy = true;
 	w->source = source;
 	w->is_squeezed = space_refuses(n, why);
 	append_admit(n, w);
@@ -469,8 +470,6 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 	struct older *o = &n->forgetting.older;
 	enum rk_code rc;
 
-	if (c->request != NULL)
-		n->forgetting.next_ms = n->now_ms + FORGET_REPEAT_MS;
 	read_clocks(n);
 	if (await_copies(n, c, err))
 		return err->code;

@@ -402,6 +402,16 @@ line_mark_repeat(struct bytes *out, struct slice line, rk_index index)
 	bytes_append(out, "}\n", 2);
 }
 
+size_t
+line_mark_bytes(rk_index index)
+{
+	size_t bytes = strlen(",\"repeat\":");
+
+	for (; index != 0; index /= 10)
+		bytes++;
+	return bytes;
+}
+
 static bool
 is_session_byte(char c)
 {

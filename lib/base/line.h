@@ -110,6 +110,8 @@ void line_decode_data(const struct line *line, struct bytes *out);
 /* Append a copy of the line, with `repeat` added: the entry repeats the one at
  * `index`. The line must not have a `repeat` yet. */
 void line_mark_repeat(struct bytes *out, struct slice line, rk_index index);
+/* How many bytes that adds. */
+size_t line_mark_bytes(rk_index index);
 
 /* Whether `id` is a session id: `[A-Za-z0-9._-]{1,64}`. */
 bool line_session_is_valid(const char *id, size_t len);

@@ -161,11 +161,18 @@ struct keeping {
 	rk_index first; /* All before this one are to be forgotten; 0: none. */
 	size_t row;     /* The next row of the table of keys to examine. */
 	bool is_found;  /* Some row was not ready yet. */
-	/* The limit from which `first` was computed: its kind (enum forget_by),
-	 * its value, and when it was last asked for. */
+};
+
+/* The attempts to forget since the log got its first entry: api/forget.c. */
+struct attempts {
+	rk_index before; /* That entry. */
+	uint64_t copied; /* append_copied() had these bytes then. */
+	/* The last unfinished one: the kind of its limit (enum forget_by), the
+	 * value, when that was last asked for, and the index that it gave. */
 	unsigned asked_by;
 	uint64_t asked;
 	uint64_t asked_ms;
+	rk_index first;
 };
 
 /* Entries that may be derived from others, as far as they were searched for:
@@ -221,6 +228,7 @@ struct forgetting {
 	char held[KEEP_WARNING_BYTES];
 	/* The current change may give up damaged entries: api/lost_keys.c. */
 	bool is_forced;
+	struct attempts attempts;
 	struct keeping keeping;
 	struct older older;
 	rk_index purged;   /* The segments up to this entry were removed. */

@@ -102,6 +102,80 @@ size_is_not_taken_for_an_index_of_the_same_number(void **state)
 	assert_true(first(f) >= 80);
 }
 
+/* Fifty keys, then entries without keys. `kept` is set to the field of a reply
+ * that names the first entry within 1,000 bytes. */
+static void
+write_keys_then_entries(struct alone *f, char kept[32])
+{
+	char put[40];
+	unsigned i;
+
+	for (i = 0; i < 50; i++) {
+		snprintf(put, sizeof put, "PUT /v1/keys/k%u", i);
+		assert_int_equal(alone_ask(f, put, "value"), 200);
+	}
+	for (i = 0; i < 30; i++)
+		assert_int_equal(alone_ask(f, "POST /v1/log", "plain"), 200);
+	for (i = 60; i < 85; i++) {
+		snprintf(kept, 32, "\"first\":%u,", i);
+		assert_int_equal(alone_ask(f, "POST /v1/forget?dry_run",
+					   "{\"keep_bytes\":1000}"),
+				 200);
+		if (alone_has_said(f, kept))
+			return;
+	}
+	fail_msg("the dry run keeps too much or too little");
+}
+
+/* As raft-forget does it: a dry run by size, then a request by index. */
+static void
+copies_of_an_attempt_do_not_count_for_a_size(void **state)
+{
+	struct alone *f = *state;
+	char kept[32];
+
+	write_keys_then_entries(f, kept);
+	assert_int_equal(alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+				   "{\"before_index\":59}"),
+			 429);
+	alone_wait_ms(f, 2 * FORGET_REPEAT_MS);
+	assert_true(machine_applied(f->node->machine) > 130);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":1000}"), 200);
+	assert_true(alone_has_said(f, kept));
+}
+
+static void
+copies_count_once_their_originals_are_forgotten(void **state)
+{
+	struct alone *f = *state;
+	char kept[32];
+	rk_index plain;
+
+	write_keys_then_entries(f, kept);
+	plain = machine_applied(f->node->machine);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":1000}"), 200);
+	assert_true(alone_has_said(f, kept));
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":1000}"), 200);
+	assert_true(first(f) > plain);
+}
+
+static void
+setting_does_not_wait_after_a_finished_request(void **state)
+{
+	struct alone *f = *state;
+
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/c", "early"), 200);
+	write_until(f, 80);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"before_index\":10}"), 200);
+	f->node->settings.keep_bytes = 2000;
+	alone_wait_ms(f, FORGET_REPEAT_MS / 4);
+	assert_true(first(f) > 40);
+}
+
 /* Each would count its size from an end that the other's copies have moved. */
 static void
 setting_waits_for_a_request_to_be_repeated(void **state)
@@ -154,6 +228,9 @@ main(void)
 		TEST(all_that_is_asked_is_forgotten_after_an_attempt_for_less),
 		TEST(size_is_counted_anew_long_after_an_attempt),
 		TEST(size_is_not_taken_for_an_index_of_the_same_number),
+		TEST(copies_of_an_attempt_do_not_count_for_a_size),
+		TEST(copies_count_once_their_originals_are_forgotten),
+		TEST(setting_does_not_wait_after_a_finished_request),
 		TEST(setting_waits_for_a_request_to_be_repeated),
 		TEST(new_leader_erases_what_it_has_not_applied_yet),
 	};

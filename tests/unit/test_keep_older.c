@@ -119,6 +119,28 @@ count(struct alone *f, const char *text)
 	return found;
 }
 
+/* A client writes between the attempts, and none of them may wait. */
+static void
+repeated_request_for_a_size_finishes_beside_a_rule(void **state)
+{
+	struct alone *f = *state;
+	unsigned i, attempts = 0;
+
+	keep(f, "a=forever");
+	for (i = 0; i < 30; i++)
+		put(f, "a", "ruled");
+	put(f, "", "plain");
+	while (alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+			 "{\"keep_bytes\":200}") != 200) {
+		assert_true(++attempts < 10);
+		put(f, "a", "ruled");
+		alone_wait_ms(f, 1000);
+	}
+	assert_true(attempts > 0);
+	assert_in_range(first(f), 25, 35);
+	assert_int_equal(count(f, "plain"), 1);
+}
+
 static void
 most_specific_rule_wins(void **state)
 {
@@ -705,6 +727,7 @@ main(void)
 		TEST(status_names_an_entry_whose_age_is_unknown),
 		TEST(backdated_entry_is_kept_for_the_age_of_its_rule),
 		TEST(long_series_of_wrong_times_are_passed),
+		TEST(repeated_request_for_a_size_finishes_beside_a_rule),
 		TEST(idle_log_rests_if_keys_exceed_the_size_beside_a_rule),
 		TEST(idle_log_rests_if_keys_exceed_the_size),
 		TEST(idle_log_rests_if_a_key_outlives_the_age),
