@@ -81,6 +81,7 @@ on_done(void *user, struct outbound_call *call,
 		 reply->why != NULL ? reply->why : "");
 	t->done = true;
 	t->good += reply->outcome == OUTBOUND_OK && reply->status == 200;
+	t->late += strcmp(t->why, OUTBOUND_CONNECT_LATE) == 0;
 }
 
 void
@@ -108,6 +109,7 @@ talk_await(struct talk *t)
 	while (!t->done) {
 		http_step(&t->http, NULL);
 		outbound_run(t->out);
+		t->steps++;
 	}
 }
 

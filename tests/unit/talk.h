@@ -19,7 +19,9 @@ struct talk {
 	struct outbound_reply reply;
 	struct bytes body;
 	char why[128];
-	unsigned good; /* Calls that got 200. */
+	unsigned good;  /* Calls that got 200. */
+	unsigned late;  /* Calls that timed out while connecting. */
+	unsigned steps; /* Of the server. Each waits up to 10 ms for work. */
 	bool done;
 };
 

@@ -153,19 +153,30 @@ who_is_revoked_loses_a_kept_connection(void **state)
 	talk_end(&t);
 }
 
-/* Requests that begin in clear text, before it is known that TLS is wanted. */
+/* Requests that begin in clear text, before it is known that TLS is wanted.
+ * One thread does both sides of all handshakes, and an emulator on a busy host
+ * needs longer for that than a connection may take. Such calls are repeated,
+ * unless the thread has had time to wait. */
 static void
 start_some(struct talk *t, bool is_peer)
 {
 	unsigned i;
 
-	t->good = 0;
+	t->good = t->late = t->steps = 0;
 	for (i = 0; i < 5; i++)
 		talk_start(t, "/member", (struct slice){NULL, 0}, is_peer);
-	while (t->good < 5) {
+	while (t->good + t->late < 5) {
 		talk_await(t);
-		assert_int_equal(t->reply.status, 200);
+		if (strcmp(t->why, OUTBOUND_CONNECT_LATE) != 0)
+			assert_int_equal(t->reply.status, 200);
 	}
+	if (t->late > 0)
+		assert_in_range(t->steps, 1, 100);
+	while (t->good < 5)
+		assert_int_equal(talk_ask_with(t, "/member",
+					       (struct slice){NULL, 0},
+					       is_peer),
+				 200);
 }
 
 /* While a cluster moves to encryption, some of its members do not speak TLS
