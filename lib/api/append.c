@@ -218,6 +218,7 @@ appends_close(struct node *n)
 	claims_close(&a->claims);
 	bytes_close(&a->lines);
 	mem_free(a->sizes);
+	mem_free(a->copied);
 	mem_free(a);
 }
 
@@ -700,10 +701,22 @@ append_copies(const struct node *n, size_t *bytes)
 	return count;
 }
 
-struct appended_copies
-append_copied(const struct node *n)
+uint64_t
+append_span(const struct node *n, uint64_t size)
 {
-	return n->appends->copied;
+	uint64_t end = history_bytes(machine_history(n->machine));
+	const struct appends *a = n->appends;
+	size_t i = a->copied_count;
+
+	while (i > 0 && a->copied[i - 1].end + size > end)
+		size += a->copied[--i].bytes;
+	return size;
+}
+
+void
+append_restart_span(struct node *n)
+{
+	n->appends->copied_count = 0;
 }
 
 void

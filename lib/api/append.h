@@ -25,12 +25,11 @@ void append_applied(struct node *n, rk_index first, uint64_t count,
 void append_tick(struct node *n);
 /* How many copies of entries are in flight (keep_keys.h), and their bytes. */
 size_t append_copies(const struct node *n, size_t *bytes);
-/* The copies that this member has appended since its start. */
-struct appended_copies {
-	uint64_t bytes; /* Of their lines. */
-	uint64_t end;   /* They lie before this offset of the history. */
-};
-struct appended_copies append_copied(const struct node *n);
+/* How many bytes at the end of the history it takes to have `size` bytes
+ * besides the copies that this member has appended since append_restart_span().
+ */
+uint64_t append_span(const struct node *n, uint64_t size);
+void append_restart_span(struct node *n);
 void append_stop(struct node *n); /* Answer all requests. */
 
 /* ---- /v1/keys: entries that have keys or conditions, and leases ---- */

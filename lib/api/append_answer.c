@@ -181,12 +181,20 @@ append_end(struct appends *a, struct append_wait *w)
 static void
 count_copy(struct node *n, const struct append_wait *w)
 {
-	struct appended_copies *all = &n->appends->copied;
+	uint64_t end = history_bytes(machine_history(n->machine));
+	struct appends *a = n->appends;
+	struct applied_copies *last;
 
-	all->bytes += w->line_bytes;
+	if (a->copied_count == 0 || a->copied[a->copied_count - 1].end != end) {
+		a->copied = mem_grow(a->copied, &a->copied_cap,
+				     a->copied_count + 1, sizeof *a->copied);
+		a->copied[a->copied_count++] =
+			(struct applied_copies){.end = end};
+	}
+	last = &a->copied[a->copied_count - 1];
+	last->bytes += w->line_bytes;
 	if (w->body.keys.was != 0)
-		all->bytes += line_mark_bytes(w->body.keys.was);
-	all->end = history_bytes(machine_history(n->machine));
+		last->bytes += line_mark_bytes(w->body.keys.was);
 }
 
 /* Answer 200 and free `w`. */

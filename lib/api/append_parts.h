@@ -3,7 +3,6 @@
 #ifndef API_APPEND_PARTS_H
 #define API_APPEND_PARTS_H
 
-#include "api/append.h"
 #include "api/append_request.h"
 #include "api/authors.h"
 #include "api/log_reader.h"
@@ -216,7 +215,13 @@ struct appends {
 	struct claims claims;
 	/* The lowest `source` of a copy that was not applied; 0: none. */
 	rk_index lost_source;
-	struct appended_copies copied;
+	/* For append_span(): the copies that were applied together. */
+	struct applied_copies {
+		uint64_t bytes; /* Of their lines in the history... */
+		uint64_t end;   /* ...which had this length then. */
+	} * copied;
+	size_t copied_count;
+	size_t copied_cap;
 	struct wait_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;     /* When to check for their clients. */
 	/* The last batch of delayed entries: the index of its first one, and

@@ -60,19 +60,6 @@ find_by_time(struct node *n, struct forget_spec *w, rk_index *first,
 			      err);
 }
 
-/* How many bytes at the end of the history a request for this size keeps. The
- * copies of unfinished attempts do not count. They would take the place of the
- * entries that these attempts were to keep, and be copied again. */
-static uint64_t
-size_with_copies(const struct node *n, uint64_t size)
-{
-	struct appended_copies all = append_copied(n);
-
-	if (history_bytes(machine_history(n->machine)) >= all.end + size)
-		return size;
-	return size + all.bytes - n->forgetting.attempts.copied;
-}
-
 /* Find the index before which the entries are to be forgotten. */
 static enum rk_code
 find_first(struct node *n, struct change *c, rk_index *first,
@@ -98,8 +85,9 @@ find_first(struct node *n, struct change *c, rk_index *first,
 		return find_by_time(n, w, first, err);
 	case FORGET_ALL_BUT_BYTES:
 		*first = 0;
-		size = c->request != NULL ? size_with_copies(n, w->limit)
-					  : w->limit;
+		/* The copies of unfinished attempts would take the place of the
+		 * entries that these were to keep, and be copied again. */
+		size = c->request != NULL ? append_span(n, w->limit) : w->limit;
 		if (history_bytes(h) > size)
 			rc = history_index_at(h, history_bytes(h) - size, first,
 					      err);
@@ -152,24 +140,17 @@ step_back(struct history *h, rk_index before, rk_index *first,
 	return rc;
 }
 
-/* Whether the limit is relative to the end of the log, so that appending copies
- * of entries would advance it. */
+/* Whether the last unfinished attempt had this limit, and was a moment ago. A
+ * size or an age then stays where it was, or it might never be reached. */
 static bool
-is_relative_to_end(const struct history *h, const struct forget_spec *w,
-		   rk_index first)
-{
-	return w->by == FORGET_ALL_BUT_BYTES ||
-	       (w->by != FORGET_BEFORE_INDEX && first == history_last(h));
-}
-
-/* Whether the last unfinished attempt had this limit, and was a moment ago. */
-static bool
-is_repeated(const struct node *n, const struct forget_spec *w)
+is_repeated(const struct node *n, const struct change *c)
 {
 	const struct attempts *a = &n->forgetting.attempts;
 
-	return a->first > a->before && a->asked_by == w->asked_by &&
-	       a->asked == w->asked &&
+	return a->first > a->before &&
+	       a->is_requested == (c->request != NULL) &&
+	       a->asked_by == c->forget.asked_by &&
+	       a->asked == c->forget.asked &&
 	       n->now_ms < a->asked_ms + FORGET_REPEAT_MS;
 }
 
@@ -178,6 +159,7 @@ note_unfinished(struct node *n, const struct change *c, rk_index first)
 {
 	struct attempts *a = &n->forgetting.attempts;
 
+	a->is_requested = c->request != NULL;
 	a->asked_by = c->forget.asked_by;
 	a->asked = c->forget.asked;
 	a->asked_ms = n->now_ms;
@@ -289,7 +271,6 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	struct attempts *attempts = &n->forgetting.attempts;
 	rk_index before, first;
 	enum rk_code rc;
-	bool may_stop;
 
 	c->needs_time = true;
 	if (c->forget.asked == 0) {
@@ -298,19 +279,18 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	}
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
-	if (attempts->before != before)
-		*attempts = (struct attempts){.before = before,
-					      .copied = append_copied(n).bytes};
+	if (attempts->before != before) {
+		*attempts = (struct attempts){.before = before};
+		append_restart_span(n);
+	}
 	if (check_agreement(n, c, err))
 		return err->code;
 	rc = find_first(n, c, &first, err);
-	may_stop = !rc && is_relative_to_end(h, &c->forget, first) &&
-		   is_repeated(n, &c->forget);
 	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)
 		rc = keep_older_choose(n, c, &first, err);
-	if (may_stop && attempts->first < first)
+	if (!rc && is_repeated(n, c) && attempts->first < first)
 		first = attempts->first;
 	if (!rc && first > before &&
 	    (await_voters(n, err) || limit_to_saved(n, c, before, &first, err)))

@@ -166,9 +166,10 @@ struct keeping {
 /* The attempts to forget since the log got its first entry: api/forget.c. */
 struct attempts {
 	rk_index before; /* That entry. */
-	uint64_t copied; /* append_copied() had these bytes then. */
-	/* The last unfinished one: the kind of its limit (enum forget_by), the
-	 * value, when that was last asked for, and the index that it gave. */
+	/* The last unfinished one: whether a client asked, the kind of its
+	 * limit (enum forget_by), the value, when that was last asked for, and
+	 * the index that it gave. */
+	bool is_requested;
 	unsigned asked_by;
 	uint64_t asked;
 	uint64_t asked_ms;

@@ -146,6 +146,27 @@ copies_of_an_attempt_do_not_count_for_a_size(void **state)
 }
 
 static void
+copies_before_a_size_do_not_add_to_it(void **state)
+{
+	struct alone *f = *state;
+	char kept[32];
+	rk_index last;
+	unsigned i;
+
+	write_keys_then_entries(f, kept);
+	assert_int_equal(alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+				   "{\"before_index\":59}"),
+			 429);
+	alone_wait_ms(f, 2 * FORGET_REPEAT_MS);
+	for (i = 0; i < 100; i++)
+		assert_int_equal(alone_ask(f, "POST /v1/log", "plain"), 200);
+	last = machine_applied(f->node->machine);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":1000}"), 200);
+	assert_in_range(first(f), last - 15, last - 5);
+}
+
+static void
 copies_count_once_their_originals_are_forgotten(void **state)
 {
 	struct alone *f = *state;
@@ -229,6 +250,7 @@ main(void)
 		TEST(size_is_counted_anew_long_after_an_attempt),
 		TEST(size_is_not_taken_for_an_index_of_the_same_number),
 		TEST(copies_of_an_attempt_do_not_count_for_a_size),
+		TEST(copies_before_a_size_do_not_add_to_it),
 		TEST(copies_count_once_their_originals_are_forgotten),
 		TEST(setting_does_not_wait_after_a_finished_request),
 		TEST(setting_waits_for_a_request_to_be_repeated),

@@ -141,6 +141,27 @@ repeated_request_for_a_size_finishes_beside_a_rule(void **state)
 	assert_int_equal(count(f, "plain"), 1);
 }
 
+/* The copies of one attempt have passed the age by the next one. */
+static void
+repeated_request_for_an_age_finishes_beside_a_rule(void **state)
+{
+	struct alone *f = *state;
+	unsigned i, attempts = 0;
+
+	keep(f, "a=forever");
+	for (i = 0; i < 30; i++)
+		put(f, "a", "ruled");
+	do {
+		assert_true(++attempts < 10);
+		wall_ms += 2000;
+		alone_wait_ms(f, 2000);
+		put(f, "a", "ruled");
+	} while (alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0",
+			   "{\"keep_ms\":1000}") != 200);
+	assert_true(attempts > 1);
+	assert_in_range(first(f), 30, 35);
+}
+
 static void
 most_specific_rule_wins(void **state)
 {
@@ -727,6 +748,7 @@ main(void)
 		TEST(status_names_an_entry_whose_age_is_unknown),
 		TEST(backdated_entry_is_kept_for_the_age_of_its_rule),
 		TEST(long_series_of_wrong_times_are_passed),
+		TEST(repeated_request_for_an_age_finishes_beside_a_rule),
 		TEST(repeated_request_for_a_size_finishes_beside_a_rule),
 		TEST(idle_log_rests_if_keys_exceed_the_size_beside_a_rule),
 		TEST(idle_log_rests_if_keys_exceed_the_size),
