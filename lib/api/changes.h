@@ -22,10 +22,8 @@ struct forget_spec {
 		FORGET_ALL_BUT_BYTES,
 	} by;
 	uint64_t limit;
-	/* `by` and `limit`, before they were turned into an index. */
-	enum forget_by asked_by;
-	uint64_t asked;
-	struct age_search search; /* All 0: it has not begun. */
+	struct forget_limit asked; /* Before it was turned into an index. */
+	struct age_search search;  /* All 0: it has not begun. */
 	/* What keep_older.c has done for this change. */
 	uint64_t read_bytes;
 	uint64_t copies;

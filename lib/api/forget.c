@@ -140,17 +140,31 @@ step_back(struct history *h, rk_index before, rk_index *first,
 	return rc;
 }
 
+/* Note what the change asks for, before its limit is turned into an index.
+ * raft-forget sends a size or an age in a dry run, and then the index that it
+ * got. That index stands for the size or the age. */
+static void
+note_asked(const struct node *n, struct change *c)
+{
+	const struct attempts *a = &n->forgetting.attempts;
+	struct forget_spec *w = &c->forget;
+
+	w->asked = (struct forget_limit){w->by, w->limit, c->request != NULL};
+	if (w->by == FORGET_BEFORE_INDEX && w->limit == a->tried_first)
+		w->asked = a->tried;
+}
+
 /* Whether the last unfinished attempt had this limit, and was a moment ago. A
  * size or an age then stays where it was, or it might never be reached. */
 static bool
 is_repeated(const struct node *n, const struct change *c)
 {
 	const struct attempts *a = &n->forgetting.attempts;
+	const struct forget_limit *asked = &c->forget.asked;
 
 	return a->first > a->before &&
-	       a->is_requested == (c->request != NULL) &&
-	       a->asked_by == c->forget.asked_by &&
-	       a->asked == c->forget.asked &&
+	       a->asked.is_requested == asked->is_requested &&
+	       a->asked.by == asked->by && a->asked.value == asked->value &&
 	       n->now_ms < a->asked_ms + FORGET_REPEAT_MS;
 }
 
@@ -159,8 +173,6 @@ note_unfinished(struct node *n, const struct change *c, rk_index first)
 {
 	struct attempts *a = &n->forgetting.attempts;
 
-	a->is_requested = c->request != NULL;
-	a->asked_by = c->forget.asked_by;
 	a->asked = c->forget.asked;
 	a->asked_ms = n->now_ms;
 	a->first = first;
@@ -273,16 +285,14 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	enum rk_code rc;
 
 	c->needs_time = true;
-	if (c->forget.asked == 0) {
-		c->forget.asked_by = c->forget.by;
-		c->forget.asked = c->forget.limit;
-	}
 	c->spec.kept = c->before.addresses.kept;
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (attempts->before != before) {
 		*attempts = (struct attempts){.before = before};
 		append_restart_span(n);
 	}
+	if (c->forget.asked.value == 0)
+		note_asked(n, c);
 	if (check_agreement(n, c, err))
 		return err->code;
 	rc = find_first(n, c, &first, err);
@@ -290,8 +300,13 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)
 		rc = keep_older_choose(n, c, &first, err);
-	if (!rc && is_repeated(n, c) && attempts->first < first)
+	if (!rc && c->forget.by != FORGET_BEFORE_INDEX && is_repeated(n, c) &&
+	    attempts->first < first)
 		first = attempts->first;
+	if (!rc && c->dry_run && c->forget.by != FORGET_BEFORE_INDEX) {
+		attempts->tried = c->forget.asked;
+		attempts->tried_first = first;
+	}
 	if (!rc && first > before &&
 	    (await_voters(n, err) || limit_to_saved(n, c, before, &first, err)))
 		return err->code;

@@ -472,6 +472,7 @@ forget(struct rk_client *client, const struct rk_forget *what,
 			      "to repeat the command"};
 	struct rk_forgotten unwanted;
 	const json_t *root;
+	char again[160];
 
 	if (c == NULL)
 		return err->code;
@@ -484,6 +485,15 @@ forget(struct rk_client *client, const struct rk_forget *what,
 		d.nothing_done = "nothing was erased";
 		d.maybe_done = "the data may have been erased; it is safe to "
 			       "repeat the command";
+	} else if (what->keep_bytes != 0) {
+		d.maybe_done =
+			"the entries may have been forgotten; the same size "
+			"would then forget more";
+	} else if (what->before != 0) {
+		/* The index may have come from a size. */
+		snprintf(again, sizeof again, "%s with --before=%" PRIu64,
+			 d.maybe_done, what->before);
+		d.maybe_done = again;
 	}
 	if (admin_send(c, &d, err))
 		return explain_forget(c, err);

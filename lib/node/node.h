@@ -163,17 +163,24 @@ struct keeping {
 	bool is_found;  /* Some row was not ready yet. */
 };
 
+/* How much a client, or the setting `keep`, has asked to forget. */
+struct forget_limit {
+	unsigned by; /* enum forget_by */
+	uint64_t value;
+	bool is_requested; /* By a client. */
+};
+
 /* The attempts to forget since the log got its first entry: api/forget.c. */
 struct attempts {
 	rk_index before; /* That entry. */
-	/* The last unfinished one: whether a client asked, the kind of its
-	 * limit (enum forget_by), the value, when that was last asked for, and
-	 * the index that it gave. */
-	bool is_requested;
-	unsigned asked_by;
-	uint64_t asked;
+	/* The last unfinished one, when it was made, and the index that its
+	 * limit gave. */
+	struct forget_limit asked;
 	uint64_t asked_ms;
 	rk_index first;
+	/* The same for the last dry run by a size or a time. */
+	struct forget_limit tried;
+	rk_index tried_first;
 };
 
 /* Entries that may be derived from others, as far as they were searched for:

@@ -162,7 +162,7 @@ refusals_say_why_and_that_nothing_was_done(void **state)
 		{{200, "{\"changed\":true}"},
 		 RK_UNKNOWN,
 		 "outcome unknown",
-		 "safe to repeat"},
+		 "safe to repeat the command with --before=9"},
 	};
 	struct rk_forget what = {.before = 9};
 	struct rk_forgotten f;
@@ -180,6 +180,14 @@ refusals_say_why_and_that_nothing_was_done(void **state)
 		assert_non_null(strstr(err.hint, rows[i].hint));
 		stop(&m);
 	}
+	m = (struct member){.replies = {rows[LEN(rows) - 1].answer}};
+	start(&m);
+	what = (struct rk_forget){.keep_bytes = 9};
+	assert_int_equal(rk_client_forget(m.client, &what, &f, &err),
+			 RK_UNKNOWN);
+	assert_non_null(
+		strstr(err.hint, "the same size would then forget more"));
+	stop(&m);
 }
 
 int

@@ -3,6 +3,8 @@
 #include "unit.h"
 
 #include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 
 #include "alone.h"
 #include "api/forget.h"
@@ -145,6 +147,31 @@ copies_of_an_attempt_do_not_count_for_a_size(void **state)
 	assert_true(alone_has_said(f, kept));
 }
 
+/* As raft-forget sends it; a client writes more than the size meanwhile. */
+static void
+size_stays_where_it_was_if_its_index_was_sent(void **state)
+{
+	struct alone *f = *state;
+	char kept[32], index[48];
+	unsigned i;
+
+	write_keys_then_entries(f, kept);
+	snprintf(index, sizeof index, "{\"before_index\":%lu}",
+		 strtoul(strchr(kept, ':') + 1, NULL, 10));
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget\nRaft-Wait-Ms: 0", index), 429);
+	for (i = 0; i < 30; i++)
+		assert_int_equal(alone_ask(f, "POST /v1/log", "plain"), 200);
+	assert_int_equal(alone_ask(f, "POST /v1/forget?dry_run",
+				   "{\"keep_bytes\":1000}"),
+			 200);
+	assert_true(alone_has_said(f, kept));
+	/* Another size is counted anew. */
+	assert_int_equal(
+		alone_ask(f, "POST /v1/forget", "{\"keep_bytes\":999}"), 200);
+	assert_true(first(f) > 140);
+}
+
 static void
 copies_before_a_size_do_not_add_to_it(void **state)
 {
@@ -250,6 +277,7 @@ main(void)
 		TEST(size_is_counted_anew_long_after_an_attempt),
 		TEST(size_is_not_taken_for_an_index_of_the_same_number),
 		TEST(copies_of_an_attempt_do_not_count_for_a_size),
+		TEST(size_stays_where_it_was_if_its_index_was_sent),
 		TEST(copies_before_a_size_do_not_add_to_it),
 		TEST(copies_count_once_their_originals_are_forgotten),
 		TEST(setting_does_not_wait_after_a_finished_request),
