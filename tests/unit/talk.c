@@ -80,6 +80,7 @@ on_done(void *user, struct outbound_call *call,
 	snprintf(t->why, sizeof t->why, "%s",
 		 reply->why != NULL ? reply->why : "");
 	t->done = true;
+	t->ended++;
 	t->good += reply->outcome == OUTBOUND_OK && reply->status == 200;
 	t->late += strcmp(t->why, OUTBOUND_CONNECT_LATE) == 0;
 }

@@ -19,6 +19,7 @@ struct talk {
 	struct outbound_reply reply;
 	struct bytes body;
 	char why[128];
+	unsigned ended; /* All calls. */
 	unsigned good;  /* Calls that got 200. */
 	unsigned late;  /* Calls that timed out while connecting. */
 	unsigned steps; /* Of the server. Each waits up to 10 ms for work. */

@@ -162,14 +162,12 @@ start_some(struct talk *t, bool is_peer)
 {
 	unsigned i;
 
-	t->good = t->late = t->steps = 0;
+	t->ended = t->good = t->late = t->steps = 0;
 	for (i = 0; i < 5; i++)
 		talk_start(t, "/member", (struct slice){NULL, 0}, is_peer);
-	while (t->good + t->late < 5) {
+	while (t->ended < 5)
 		talk_await(t);
-		if (strcmp(t->why, OUTBOUND_CONNECT_LATE) != 0)
-			assert_int_equal(t->reply.status, 200);
-	}
+	assert_int_equal(t->good + t->late, 5);
 	if (t->late > 0)
 		assert_in_range(t->steps, 1, 100);
 	while (t->good < 5)
