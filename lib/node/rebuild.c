@@ -41,6 +41,7 @@ struct rebuild {
 	rk_id sources[COPIES_MOST];
 	size_t count;
 	const uint8_t *log; /* One of them; or NULL. */
+	bool is_guess;      /* One of its lines may lack a mark. */
 	size_t asked;       /* How many members were passed or asked. */
 	size_t logs_asked;  /* The same, for their logs. */
 	struct member_address other; /* The one that was asked last... */
@@ -192,8 +193,13 @@ put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 	struct bytes marked = {0};
 	rk_index repeat;
 
-	if (!find_mark(r, line, &repeat) && (repeat = mark_at(r, end)) != 0)
-		r->sources[r->count - 1] = 0; /* It has bytes of the disk. */
+	if (!find_mark(r, line, &repeat)) {
+		repeat = mark_at(r, end);
+		if (repeat != 0) /* It has bytes of the disk. */
+			r->sources[r->count - 1] = 0;
+		else if (r->copies[r->count - 1] == r->log)
+			r->is_guess = true;
+	}
 	if (repeat != 0) {
 		line_mark_repeat(&marked, whole, repeat);
 		whole = (struct slice){marked.data, marked.len};
@@ -305,14 +311,18 @@ read_log(struct rebuild *r)
 
 /* The bytes that the log has and the disk lacks; NULL: none. They are worth
  * writing although the piece stays damaged, as the log will be compacted. But
- * not if the two differ elsewhere: the lines may be at wrong places then. */
+ * not if the two differ elsewhere: the lines may be at wrong places then. Nor
+ * may a guess close the last hole: the checksum has just refuted it, but on the
+ * disk it would pass for a second source. */
 static uint8_t *
 fill_holes(const struct rebuild *r)
 {
+	bool has_hole = false;
 	uint8_t *text = NULL;
 	size_t at;
 
 	for (at = 0; r->log != NULL && at < r->len; at++) {
+		has_hole |= r->log[at] == 0 && r->copies[0][at] == 0;
 		if (r->log[at] == 0 || r->copies[0][at] == r->log[at])
 			continue;
 		if (r->copies[0][at] != 0) {
@@ -322,6 +332,10 @@ fill_holes(const struct rebuild *r)
 		if (text == NULL)
 			text = mem_alloc(r->len, 1);
 		text[at] = r->log[at];
+	}
+	if (r->is_guess && !has_hole) {
+		mem_free(text);
+		return NULL;
 	}
 	return text;
 }

@@ -585,6 +585,25 @@ mark_in_a_hole_comes_from_the_sessions(void **state)
 	assert_true(is_whole(f));
 }
 
+/* Written to the disk, the line without its mark would confirm the log. */
+static void
+guess_from_the_log_does_not_confirm_itself(void **state)
+{
+	struct fixture *f = *state;
+
+	f->node.addresses.count = 1;
+	world.log = f;
+	world.log_first = 1;
+	forget(f, 10);
+	clear(f, f->ends[9], BLOCK);
+	steps(f, 40);
+	assert_non_null(scrub_trouble(&f->node));
+	assert_int_equal(scrub_repaired(&f->node), 0);
+	f->node.addresses.count = 2;
+	steps(f, 40);
+	assert_true(is_whole(f));
+}
+
 static void
 first_piece_may_lack_its_last_newline(void **state)
 {
@@ -764,6 +783,7 @@ main(void)
 		TEST(first_piece_of_a_member_alone_comes_from_its_log),
 		TEST(first_piece_may_have_an_empty_line),
 		TEST(mark_in_a_hole_comes_from_the_sessions),
+		TEST(guess_from_the_log_does_not_confirm_itself),
 		TEST(first_piece_may_lack_its_last_newline),
 		TEST(erased_data_do_not_come_back_from_two_others),
 		TEST(data_are_not_erased_before_that_is_applied),
