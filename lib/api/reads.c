@@ -791,7 +791,8 @@ deadline_ms(const struct node *n, const struct waiter *held)
 
 	if (is_turn_over(n))
 		return n->now_ms;
-	if (read->stage == STAGE_POLL)
+	/* A check that is overdue waits for the table of keys, or the like. */
+	if (read->stage == STAGE_POLL && held->check_ms > n->now_ms)
 		at = deadline_min(at, held->check_ms);
 	return n->now_ms < read->repair_ms ? deadline_min(at, read->repair_ms)
 					   : at;
