@@ -317,6 +317,7 @@ struct erasing {
 	struct erased_list noted; /* In DIR/erasing. */
 	bool is_used;             /* Some data were erased, ever. */
 	bool is_in_log;  /* Others may be in the log, and are not noted yet. */
+	bool is_unnoted; /* A witness's disk is too full for that. */
 	rk_index learnt; /* The leader's last snapshot that was examined. */
 	enum erasing_stage stage;
 	bool is_busy;      /* The janitor removes files now. */

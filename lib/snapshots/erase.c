@@ -93,6 +93,11 @@ handle_result(struct node *n, enum rk_code rc, struct rk_error *err)
 {
 	struct erasing *e = &n->erasing;
 
+	/* Without the record a witness cannot take the leader's snapshot, nor
+	 * the entries after it. The leader must not count on it. */
+	if (n->settings.witness != 0)
+		space_note(n, &e->is_unnoted, rc == RK_REJECTED,
+			   rc ? err->text : NULL);
 	if (rc == RK_REJECTED) {
 		e->retry_ms = n->now_ms + RETRY_MS;
 	} else if (rc == RK_CORRUPT) {
