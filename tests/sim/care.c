@@ -59,19 +59,6 @@ stays_listed(const struct host *h)
 	return i > 0;
 }
 
-static bool
-may_be_alone(const struct host *h)
-{
-	const struct configuration *c;
-	size_t i;
-
-	for (i = 0; (c = checks_may_decide(i)); i++) {
-		if (configuration_is_alone(c, h->id))
-			return true;
-	}
-	return false;
-}
-
 /* ---- the last whole copy ---- */
 
 #define DATA "/data/raft/"
@@ -168,11 +155,8 @@ has_other_copy(const struct host *spoiled, const struct host *owner)
 	const struct host *h;
 
 	for (h = w->hosts; h < w->hosts + w->plan.hosts; h++) {
-		/* Nobody asks a member that was removed. A witness may have
-		 * nothing, and a sole voter may have nobody else. */
-		if ((w->plan.witness ||
-		     may_be_alone(owner ? owner : spoiled)) &&
-		    !stays_listed(h))
+		/* Nobody asks a member that was removed. */
+		if (!stays_listed(h))
 			continue;
 		if (h != spoiled && has_whole_entries(h) &&
 		    h->kept.last >= newest_compacted() &&
