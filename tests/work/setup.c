@@ -121,9 +121,12 @@ setup_set_clock(struct cluster *c, const struct site *site, bool is_wrong)
 	/* With a clock that is behind, new certificates are not valid yet. */
 	const int64_t days =
 		c->is_safe || site->seed / HOSTS % 2 == 0 ? 300 : -300;
+	/* A released member would renew its certificate for the future, and
+	 * cannot take that back: see raft-cert(1). */
+	const rk_id id = site->odd + (c->is_safe && site->with.release != NULL);
 
 	if (c->has_clocks)
-		member_set_clock(c, cluster_member(c, site->odd),
+		member_set_clock(c, cluster_member(c, id),
 				 is_wrong ? days * 86400 : 0);
 }
 
