@@ -200,7 +200,11 @@ linefile_write(int fd, struct slice data, uint64_t offset, struct rk_error *err)
 		put = pwrite(fd, data.data, data.len, (off_t)offset);
 		if (put < 0 && errno == EINTR)
 			continue;
+		/* A whole page is not read first, so zeros would not help. They
+		 * would destroy it if the disk has only failed for a moment. */
 		if (put < 0 && cleared != offset &&
+		    (offset % PARTS_PAGE_BYTES != 0 ||
+		     data.len < PARTS_PAGE_BYTES) &&
 		    linefile_clear_page(fd, offset)) {
 			cleared = offset;
 			continue;
