@@ -586,6 +586,7 @@ snapshot_sink_finish(struct snapshot_sink *sink, struct snapshot_header *h,
 {
 	uint64_t held = snapshot_sink_offset(sink);
 	bool done = sink->is_verified;
+	enum rk_code rc;
 
 	if (held < sink->total)
 		return error_set(err, RK_REJECTED,
@@ -594,9 +595,14 @@ snapshot_sink_finish(struct snapshot_sink *sink, struct snapshot_header *h,
 	while (!done)
 		if (snapshot_sink_check(sink, &done, err))
 			return err->code;
-	if (install(sink, err))
-		return err->code;
-	sink->in_history = false; /* The new bytes stay in the file. */
+	rc = install(sink, err);
+	/* The new bytes stay in the file, also if the disk has failed: the
+	 * header may be in place. If it is not, the next start cuts them off.
+	 */
+	if (rc != RK_REJECTED)
+		sink->in_history = false;
+	if (rc)
+		return rc;
 	*h = sink->header;
 	sink->header = (struct snapshot_header){0};
 	return RK_OK;
