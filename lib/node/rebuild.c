@@ -166,7 +166,7 @@ mark_at(const struct rebuild *r, uint64_t place)
 
 /* The history marks repeats behind their data, and the log does not. Find the
  * number in the mark of a line, or 0, as machine.c did; false if the session
- * has expired. */
+ * has expired, or its name was used again. */
 static bool
 find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 {
@@ -177,9 +177,11 @@ find_mark(const struct rebuild *r, const struct line *line, rk_index *repeat)
 		return true;
 	found = sessions_find(machine_sessions(r->node->machine), line->session,
 			      line->session_len, line->seq);
-	if (found.verdict == SESSION_REPEAT && found.index != line->index)
+	if (found.verdict != SESSION_REPEAT || found.index > line->index)
+		return false;
+	if (found.index != line->index)
 		*repeat = found.index;
-	return found.verdict == SESSION_REPEAT;
+	return true;
 }
 
 /* Put a line of the log, which begins at `text`, at the place `at` of the
@@ -195,10 +197,9 @@ put_line(struct rebuild *r, const uint8_t *text, const struct line *line,
 
 	if (!find_mark(r, line, &repeat)) {
 		repeat = mark_at(r, end);
-		if (repeat != 0) /* It has bytes of the disk. */
-			r->sources[r->count - 1] = 0;
-		else if (r->copies[r->count - 1] == r->log)
-			r->is_guess = true;
+		/* It has the disk's word for the mark, or for its absence. */
+		r->sources[r->count - 1] = 0;
+		r->is_guess |= repeat == 0 && r->copies[r->count - 1] == r->log;
 	}
 	if (repeat != 0) {
 		line_mark_repeat(&marked, whole, repeat);
@@ -311,15 +312,15 @@ read_log(struct rebuild *r)
 
 /* The bytes that the log has and the disk lacks; NULL: none. They are worth
  * writing although the piece stays damaged, as the log will be compacted. But
- * not if the two differ elsewhere: the lines may be at wrong places then. Nor
- * may a guess close the last hole: the checksum has just refuted it, but on the
- * disk it would pass for a second source. */
+ * not if the two differ elsewhere: the lines may be at wrong places then. A
+ * guess leaves a hole of one byte at least, so that two disks with the same
+ * guess do not confirm each other. */
 static uint8_t *
 fill_holes(const struct rebuild *r)
 {
 	bool has_hole = false;
 	uint8_t *text = NULL;
-	size_t at;
+	size_t at, last = 0;
 
 	for (at = 0; r->log != NULL && at < r->len; at++) {
 		has_hole |= r->log[at] == 0 && r->copies[0][at] == 0;
@@ -332,11 +333,10 @@ fill_holes(const struct rebuild *r)
 		if (text == NULL)
 			text = mem_alloc(r->len, 1);
 		text[at] = r->log[at];
+		last = at;
 	}
-	if (r->is_guess && !has_hole) {
-		mem_free(text);
-		return NULL;
-	}
+	if (text != NULL && r->is_guess && !has_hole)
+		text[last] = 0;
 	return text;
 }
 

@@ -590,6 +590,7 @@ static void
 guess_from_the_log_does_not_confirm_itself(void **state)
 {
 	struct fixture *f = *state;
+	struct bytes text;
 
 	f->node.addresses.count = 1;
 	world.log = f;
@@ -599,9 +600,26 @@ guess_from_the_log_does_not_confirm_itself(void **state)
 	steps(f, 40);
 	assert_non_null(scrub_trouble(&f->node));
 	assert_int_equal(scrub_repaired(&f->node), 0);
+	/* The lines are saved all the same. */
+	text = sample_read(history_path(machine_history(f->node.machine)));
+	assert_memory_equal(text.data, f->lines.data, f->ends[REPEAT - 1]);
+	assert_int_equal(text.data[BLOCK - 1], 0);
+	bytes_close(&text);
 	f->node.addresses.count = 2;
 	steps(f, 40);
 	assert_true(is_whole(f));
+}
+
+static void
+later_session_of_the_same_name_gives_no_mark(void **state)
+{
+	struct fixture *f = *state;
+	const struct sessions *sessions = machine_sessions(f->node.machine);
+	rk_index ignored;
+
+	sessions_note((struct sessions *)(uintptr_t)sessions, "s", 1, 1, LINES,
+		      &ignored);
+	guess_from_the_log_does_not_confirm_itself(state);
 }
 
 static void
@@ -784,6 +802,7 @@ main(void)
 		TEST(first_piece_may_have_an_empty_line),
 		TEST(mark_in_a_hole_comes_from_the_sessions),
 		TEST(guess_from_the_log_does_not_confirm_itself),
+		TEST(later_session_of_the_same_name_gives_no_mark),
 		TEST(first_piece_may_lack_its_last_newline),
 		TEST(erased_data_do_not_come_back_from_two_others),
 		TEST(data_are_not_erased_before_that_is_applied),
