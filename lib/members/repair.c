@@ -629,6 +629,10 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 		bytes_append_text(&text, "; waiting for ");
 		append_ids(&text, &v->silent);
 	}
+	/* The damaged entries may be the only ones that name some members. */
+	if (s->missing_to != 0 && v->silent.count != 0 && n->join != NULL)
+		bytes_append_text(&text, "; if yet another member is up, start "
+					 "this one with that one in --join");
 	if (s->missing_to == 0 && s->ending != LOG_ENDING_LOST &&
 	    awaits_only_copy(v))
 		torn_append_advice(n, &text);

@@ -14,11 +14,15 @@
 #include "machines.h"
 #include "members/peers.h"
 #include "members/repair.h"
+#include "members/repair_parts.h"
 #include "network.h"
 #include "places.h"
 #include "platter.h"
 #include "server/server.h"
 #include "world.h"
+
+/* About how long a repair waits before its operator reads the status. */
+#define ADVICE_PASSES 1000
 
 /* The reactor needs this long for a pass, at least. */
 #define PASS_US 20
@@ -487,6 +491,17 @@ __wrap_torn_give_up(struct node *n, rk_term term)
 	__real_torn_give_up(n, term);
 }
 
+/* When all is calm, its operator follows the advice to name another member. */
+static void
+follow_advice(void *host)
+{
+	struct host *h = host;
+
+	h->wants_other_join = true;
+	if (h->repairing)
+		host_kill(h, false);
+}
+
 static void
 repair_pass(void *host)
 {
@@ -495,6 +510,10 @@ repair_pass(void *host)
 	inbound_run(h->repairing->in);
 	outbound_run(h->repairing->out);
 	h->has_repaired = repair_tick(h->repairing);
+	if (!h->has_repaired && world_now()->calm &&
+	    strstr(h->repairing->repair->trouble, "that one in --join") &&
+	    world_chance(1, ADVICE_PASSES))
+		world_after(0, NULL, follow_advice, NULL, h);
 	if (!h->has_repaired)
 		world_after(world_draw(1, REPAIR_TICK_MS) * 1000, h,
 			    repair_pass, NULL, h);

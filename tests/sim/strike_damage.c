@@ -146,8 +146,10 @@ mishap(enum mishap mishap)
 {
 	struct host *h = victim();
 
-	if (h)
-		platter_faults(h->disk)->mishap = mishap;
+	if (!h)
+		return;
+	platter_faults(h->disk)->mishap = mishap;
+	platter_spare(h->disk, OTHERS "/log.begun"); /* As in flip_at(). */
 }
 
 void
