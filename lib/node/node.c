@@ -34,6 +34,15 @@ node_is_leader(const struct node *n)
 	return core_role(n->core) == ROLE_LEADER;
 }
 
+bool
+node_has_live_leader(const struct node *n)
+{
+	return node_is_leader(n) ||
+	       (core_leader(n->core) != 0 &&
+		n->now_ms - core_contact_ms(n->core) <
+			n->settings.core.election_timeout_min_ms);
+}
+
 struct node_job {
 	struct job job;
 	struct node *node;

@@ -563,6 +563,9 @@ RK_CHECKED enum rk_code node_read_lines(struct node *n, rk_index from,
 uint64_t node_entry_time_ms(struct node *n, rk_index index);
 
 bool node_is_leader(const struct node *n);
+/* Whether it leads, or has just heard from a leader. A member that cannot stand
+ * for election remembers its last leader for ever. */
+bool node_has_live_leader(const struct node *n);
 
 /* Whether an entry of the current term is committed. Only then does a leader
  * know that all earlier entries are. */

@@ -57,11 +57,13 @@ expire_torn_debt(struct node *n)
 	struct id_set witnesses;
 	struct rk_error err;
 
-	if (n->debt != DEBT_TORN || core_leader(n->core) != 0 ||
+	if (n->debt != DEBT_TORN || node_has_live_leader(n) ||
 	    n->ending.retired.code)
 		return;
-	/* A leader may have spared a witness for a long time. */
-	if (n->settings.witness != 0 && core_contact_ms(n->core) > since_ms)
+	/* A leader may have spared a witness for a long time, or may only be
+	 * slow. */
+	if ((n->settings.witness != 0 || core_leader(n->core) != 0) &&
+	    core_contact_ms(n->core) > since_ms)
 		since_ms = core_contact_ms(n->core);
 	roles_witnesses(n, &witnesses);
 	if (!torn_wait_is_over(n, since_ms, TORN_DOUBTFUL_TIMEOUTS,
@@ -139,7 +141,7 @@ put_back_describe(const struct node *n, struct bytes *text)
 {
 	bytes_printf(text, "%s: no vote until entry %" PRIu64 " is here again",
 		     reason(n), n->owed.index);
-	if (n->debt == DEBT_TORN && core_leader(n->core) == 0)
+	if (n->debt == DEBT_TORN && !node_has_live_leader(n))
 		torn_append_advice(n, text);
 	else
 		bytes_append_text(text, "; keep the others up");

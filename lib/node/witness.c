@@ -104,15 +104,6 @@ witness_everywhere(struct node *n)
 
 /* ---- elections ---- */
 
-static bool
-has_live_leader(const struct node *n)
-{
-	return node_is_leader(n) ||
-	       (core_leader(n->core) != 0 &&
-		n->now_ms - core_contact_ms(n->core) <
-			n->settings.core.election_timeout_min_ms);
-}
-
 static void
 hear_candidate(struct node *n, const struct message_vote *vote)
 {
@@ -127,7 +118,7 @@ hear_candidate(struct node *n, const struct message_vote *vote)
 		w->needed_ms = 0;
 		if (!vote->pre)
 			w->voted_ms = n->now_ms;
-	} else if (!has_live_leader(n) &&
+	} else if (!node_has_live_leader(n) &&
 		   n->now_ms >= w->voted_ms + s->election_timeout_min_ms) {
 		w->needed_ms = n->now_ms + s->election_timeout_max_ms;
 		w->is_asked = true;
@@ -290,9 +281,9 @@ witness_tick(struct node *n)
 	struct witness *w = &n->witness;
 
 	follow_voters(n);
-	if (!has_live_leader(n))
+	if (!node_has_live_leader(n))
 		witness_save(n);
-	if (w->is_asked && !has_live_leader(n) &&
+	if (w->is_asked && !node_has_live_leader(n) &&
 	    core_role(n->core) != ROLE_CANDIDATE)
 		node_step(n, &ev, NULL);
 	w->is_asked = false;
