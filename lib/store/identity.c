@@ -252,7 +252,7 @@ lock(const char *dir, int *fd, struct rk_error *err)
 }
 
 /* Whether a newer version wrote the file: it has a different format, and its
- * checksum, if any, is correct. */
+ * checksum, if any, is correct. That of a witness always has one. */
 static bool
 is_newer(const char *dir)
 {
@@ -277,6 +277,8 @@ is_newer(const char *dir)
 		is = json_get_u64(json, "crc32c", UINT32_MAX, &number,
 				  &ignored) == RK_OK &&
 		     number == crc32c(0, text.data, (size_t)(end - text.data));
+	else if (json_object_get(json, "witness") != NULL)
+		is = false;
 	json_decref(json);
 	bytes_close(&text);
 	return is;
