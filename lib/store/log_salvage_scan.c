@@ -76,20 +76,26 @@ salvage_read_again(struct log_salvage *s, uint64_t offset, struct record *r,
 				 offset);
 }
 
-/* Without the header, the start value of the checksums follows from any record.
- * It counts if the next record has the same. */
+/* Two successive records with the same start value of their checksums. */
+struct pair {
+	uint64_t next; /* Where the second one begins; 0: there is no pair. */
+	uint32_t seed;
+	uint64_t batch; /* Of the second one. */
+};
+
+/* Find the first pair from the byte `at` on. */
 static enum rk_code
-find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
+find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
+	  struct rk_error *err)
 {
 	const uint8_t *data;
 	uint8_t place[8];
 	struct record r;
 	uint64_t size;
-	uint64_t at;
 	size_t got;
 	bool valid = false;
 
-	for (at = SEGMENT_HEAD_BYTES; !valid; at += RECORD_ALIGN) {
+	for (p->next = 0; p->next == 0; at += RECORD_ALIGN) {
 		if (segment_reader_get(&s->reader, at, RECORD_HEAD_BYTES, &data,
 				       &got, err))
 			return err->code;
@@ -104,15 +110,43 @@ find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
 		if (got < size)
 			continue;
 		bytes_put_u64(place, at);
-		file->seed =
-			sums_without(sums_without(bytes_get_u32(data), data + 4,
-						  (size_t)size - 4),
-				     place, sizeof place);
-		if (segment_reader_record(&s->reader, at + size, file->seed, &r,
+		p->seed = sums_without(sums_without(bytes_get_u32(data),
+						    data + 4, (size_t)size - 4),
+				       place, sizeof place);
+		if (segment_reader_record(&s->reader, at + size, p->seed, &r,
 					  &valid, err))
 			return err->code;
+		if (valid)
+			p->next = at + size;
 	}
-	file->head.first_batch = r.batch;
+	p->batch = r.batch;
+	return RK_OK;
+}
+
+/* Without the header, the start value of the checksums follows from a pair. Two
+ * kinds give a wrong one: old records in a recycled file, and a sector that was
+ * written in place of the header. Neither has a newer batch than the right
+ * records, unless that sector was the last write. */
+static enum rk_code
+find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
+{
+	struct pair p = {.next = SEGMENT_HEAD_BYTES}, newest = {.next = 0};
+
+	do {
+		if (find_pair(s, p.next, &p, err))
+			return err->code;
+		if (p.next != 0 && p.batch >= newest.batch)
+			newest = p;
+	} while (p.next != 0);
+	if (newest.next == 0)
+		return RK_OK;
+	p.next = SEGMENT_HEAD_BYTES;
+	do {
+		if (find_pair(s, p.next, &p, err))
+			return err->code;
+	} while (p.next != 0 && p.seed != newest.seed);
+	file->seed = newest.seed;
+	file->head.first_batch = p.next != 0 ? p.batch : newest.batch;
 	return RK_OK;
 }
 
@@ -551,8 +585,7 @@ salvage_scan(struct log_salvage *s, struct rk_error *err)
 		s->first = s->spans[0].first;
 		s->seen = span_last(&s->spans[s->count - 1]);
 	}
-	/* If a later sector was written in place of the header, its records
-	 * give a wrong start value, which hides all others. */
+	/* A start value that was guessed may be wrong, and hide all records. */
 	if (is_guessed && s->seen < s->had.index)
 		s->seen = s->had.index;
 	/* A read error may pass, and nothing says what is behind it. */
