@@ -277,8 +277,8 @@ is_newer(const char *dir)
 		is = json_get_u64(json, "crc32c", UINT32_MAX, &number,
 				  &ignored) == RK_OK &&
 		     number == crc32c(0, text.data, (size_t)(end - text.data));
-	else if (json_object_get(json, "witness") != NULL)
-		is = false;
+	else if (is && number == IDENTITY_FORMAT_WITNESS)
+		is = json_object_get(json, "witness") == NULL;
 	json_decref(json);
 	bytes_close(&text);
 	return is;
