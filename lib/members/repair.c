@@ -276,6 +276,7 @@ repair_begin(struct node *n, struct snapshot_header *snapshot,
 			 "asking the other members for what the log may lack");
 		trace_line(n->trace, TRACE_INFO, "%s", r->trouble);
 		members_push(n, 1, &r->addresses); /* For its own. */
+		r->asking_ms = clock_now_ms();
 		memset(snapshot, 0, sizeof *snapshot);
 		return RK_OK;
 	}
@@ -472,7 +473,7 @@ gives_up(const struct node *n, const struct log_salvaged *s,
 	 const struct survey *v)
 {
 	return s->ending != LOG_ENDING_LOST &&
-	       torn_wait_is_over(n, n->started_ms,
+	       torn_wait_is_over(n, n->repair->asking_ms,
 				 s->ending == LOG_ENDING_TORN
 					 ? TORN_TIMEOUTS
 					 : TORN_DOUBTFUL_TIMEOUTS,
@@ -631,8 +632,8 @@ explain(struct node *n, const struct log_salvaged *s, const struct survey *v)
 	}
 	/* The damaged entries may be the only ones that name some members. */
 	if (s->missing_to != 0 && v->silent.count != 0 && n->join != NULL)
-		bytes_append_text(&text, "; if yet another member is up, start "
-					 "this one with that one in --join");
+		bytes_append_text(&text, "; or restart it, and name a member "
+					 "that is up in --join");
 	if (s->missing_to == 0 && s->ending != LOG_ENDING_LOST &&
 	    awaits_only_copy(v))
 		torn_append_advice(n, &text);

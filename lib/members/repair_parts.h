@@ -54,7 +54,8 @@ struct repair {
 	rk_term torn_term;
 	rk_term saved_term; /* Entries up to this term are saved. */
 	struct outbound_call *call;
-	uint64_t next_ms; /* When the next round begins. */
+	uint64_t next_ms;   /* When the next round begins. */
+	uint64_t asking_ms; /* When it had read its log, and began to ask. */
 	char trouble[TORN_TEXT_BYTES];
 };
 

@@ -83,7 +83,7 @@ struct pair {
 	uint64_t batch; /* Of the second one. */
 };
 
-/* Find the first pair from the byte `at` on. */
+/* Find the first pair from the byte `at` on. `*p` is the last one, or 0. */
 static enum rk_code
 find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 	  struct rk_error *err)
@@ -109,10 +109,18 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 			return err->code;
 		if (got < size)
 			continue;
+		/* The last value usually fits, and a new one is slow. */
+		if (segment_reader_record(&s->reader, at, p->seed, &r, &valid,
+					  err) ||
+		    segment_reader_get(&s->reader, at, (size_t)size, &data,
+				       &got, err))
+			return err->code;
 		bytes_put_u64(place, at);
-		p->seed = sums_without(sums_without(bytes_get_u32(data),
-						    data + 4, (size_t)size - 4),
-				       place, sizeof place);
+		if (!valid && got >= size)
+			p->seed = sums_without(sums_without(bytes_get_u32(data),
+							    data + 4,
+							    (size_t)size - 4),
+					       place, sizeof place);
 		if (segment_reader_record(&s->reader, at + size, p->seed, &r,
 					  &valid, err))
 			return err->code;
@@ -126,7 +134,7 @@ find_pair(struct log_salvage *s, uint64_t at, struct pair *p,
 /* Without the header, the start value of the checksums follows from a pair. Two
  * kinds give a wrong one: old records in a recycled file, and a sector that was
  * written in place of the header. Neither has a newer batch than the right
- * records, unless that sector was the last write. */
+ * records, unless that sector is from the last write, or of a later file. */
 static enum rk_code
 find_seed(struct log_salvage *s, struct log_file *file, struct rk_error *err)
 {

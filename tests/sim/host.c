@@ -511,7 +511,7 @@ repair_pass(void *host)
 	outbound_run(h->repairing->out);
 	h->has_repaired = repair_tick(h->repairing);
 	if (!h->has_repaired && world_now()->calm &&
-	    strstr(h->repairing->repair->trouble, "that one in --join") &&
+	    strstr(h->repairing->repair->trouble, "in --join") &&
 	    world_chance(1, ADVICE_PASSES))
 		world_after(0, NULL, follow_advice, NULL, h);
 	if (!h->has_repaired)
