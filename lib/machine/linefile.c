@@ -15,6 +15,9 @@
 #include "base/line.h"
 #include "machine/checked.h"
 
+/* How often a page must fail to be read before it is given up. */
+#define UNREADABLE_TRIES 8
+
 /* To find the end of a line, read pieces of this size. */
 #define PIECE 16384
 
@@ -169,6 +172,20 @@ linefile_times(const struct parts *p, uint64_t from, uint64_t end,
 	return RK_OK;
 }
 
+/* A disk or its path may fail for a moment, so one failure proves little. */
+static bool
+is_unreadable(int fd, off_t at)
+{
+	uint8_t page[PARTS_PAGE_BYTES];
+	unsigned i;
+
+	for (i = 0; i < UNREADABLE_TRIES; i++) {
+		if (pread(fd, page, sizeof page, at) >= 0 || errno != EIO)
+			return false;
+	}
+	return true;
+}
+
 bool
 linefile_clear_page(int fd, uint64_t offset)
 {
@@ -179,8 +196,8 @@ linefile_clear_page(int fd, uint64_t offset)
 	bool is_cleared = false;
 	struct stat st;
 
-	if (error == EIO && pread(fd, page, len, at) < 0 && errno == EIO &&
-	    fstat(fd, &st) == 0 && st.st_size > at) {
+	if (error == EIO && is_unreadable(fd, at) && fstat(fd, &st) == 0 &&
+	    st.st_size > at) {
 		if (st.st_size - at < (off_t)len)
 			len = (size_t)(st.st_size - at);
 		memset(page, 0, len);
