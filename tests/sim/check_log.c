@@ -294,13 +294,18 @@ patience_ms(const struct host *h, const struct core_status *s, rk_index index)
 	return TORN_TIMEOUTS * 2 * w->plan.election_ms;
 }
 
-/* The last entry that it has, or owes. */
+/* The last entry that it has, or owes. A debt for the log of an earlier term
+ * does not cover an entry of a later one at the same index. */
 static rk_index
 last_answered_for(const struct host *h, const struct core_status *s)
 {
-	const rk_index owed = h->node->owed.index;
+	const struct log_end owed = h->node->owed;
+	rk_index last = s->last.index;
 
-	return owed > s->last.index ? owed : s->last.index;
+	while (last < owed.index &&
+	       (last >= h->kept.last || h->terms_kept[last + 1] <= owed.term))
+		last++;
+	return last;
 }
 
 /* Whether it may lack its last write without owing it: it has waited long
