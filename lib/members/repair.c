@@ -652,7 +652,7 @@ should_restart(const struct node *n, const struct log_salvaged *s)
 {
 	const struct repair *r = n->repair;
 
-	if (n->now_ms - n->started_ms < AGAIN_MS)
+	if (n->now_ms < r->asking_ms + AGAIN_MS)
 		return r->need.index != 0 && !r->is_need_postponed;
 	return r->need.index != 0 ||
 	       (s->is_unreadable &&

@@ -486,7 +486,8 @@ __wrap_torn_give_up(struct node *n, rk_term term)
 {
 	struct host *h = world_now()->running;
 
-	h->waited_ms = n->now_ms - n->started_ms;
+	h->waited_ms =
+		n->now_ms - (n->repair ? n->repair->asking_ms : n->started_ms);
 	h->was_full = platter_faults(h->disk)->is_limited;
 	__real_torn_give_up(n, term);
 }
