@@ -61,7 +61,7 @@ reply_carries_its_headers(void **state)
 {
 	struct http *h = *state;
 	struct http_client c;
-	time_t before = time(NULL);
+	const uint64_t before = clock_wall_ms() / 1000;
 	const char *date;
 	struct tm tm;
 
@@ -78,7 +78,8 @@ reply_carries_its_headers(void **state)
 	assert_int_equal(http_count(&c, "Date: "), 1);
 	date = strstr(http_text(&c), "Date: ");
 	assert_non_null(strptime(date, "Date: %a, %d %b %Y %H:%M:%S GMT", &tm));
-	assert_in_range(timegm(&tm), before - 1, time(NULL));
+	/* Not time(), which lags behind this clock by up to a tick. */
+	assert_in_range(timegm(&tm), before, clock_wall_ms() / 1000);
 	http_hang_up(&c);
 }
 
