@@ -1,7 +1,7 @@
 /* check_erase.c - what is erased: everywhere, in the same places, for ever.
  *
  * In seeds with erasing, the data of an entry have a mark, again and again:
- * "<03.0000017>" for number 17 of client 3. Some data are no text. Their marks
+ * "<03n0000017>" for number 17 of client 3. Some data are no text. Their marks
  * begin at a multiple of three bytes, and so are whole in base64, too. */
 
 #include <inttypes.h>

@@ -11,6 +11,14 @@
 #define BASE64_BYTES 16
 #define MARKS_MOST   8
 
+/* Differs if one digit does, so a flipped bit cannot turn a mark into another.
+ */
+static char
+check_letter(size_t client, uint64_t number)
+{
+	return (char)('a' + (client * 10000000 + number) % 23);
+}
+
 void
 mark_write(struct bytes *out, size_t client, uint64_t number)
 {
@@ -23,7 +31,8 @@ mark_write(struct bytes *out, size_t client, uint64_t number)
 	if (number % 3 == 2)
 		bytes_append_text(out, "\xff\xff\xff");
 	for (i = 0; i <= number % MARKS_MOST; i++)
-		bytes_printf(out, "<%02zu.%07" PRIu64 ">", client, number);
+		bytes_printf(out, "<%02zu%c%07" PRIu64 ">", client,
+			     check_letter(client, number), number);
 }
 
 static bool
@@ -33,13 +42,14 @@ parse(const uint8_t *at, size_t *client, uint64_t *number)
 	char *end;
 
 	memcpy(text, at, MARK_BYTES);
-	if (text[0] != '<' || text[3] != '.' || text[MARK_BYTES - 1] != '>')
+	if (text[0] != '<' || text[MARK_BYTES - 1] != '>')
 		return false;
 	*client = strtoul(text + 1, &end, 10);
 	if (end != text + 3)
 		return false;
 	*number = strtoull(text + 4, &end, 10);
-	return end == text + MARK_BYTES - 1;
+	return end == text + MARK_BYTES - 1 &&
+	       text[3] == check_letter(*client, *number);
 }
 
 static bool
