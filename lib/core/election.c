@@ -23,6 +23,15 @@
 #include "core/configuration.h"
 #include "core/leader.h"
 
+/* When the election timer starts to run. A candidate may win with votes that
+ * are still being written, and a newer term would depose it. So even a server
+ * that has lost the election waits for those. */
+static uint64_t
+timer_start_ms(const struct core *c)
+{
+	return c->now_ms > c->votes_due_ms ? c->now_ms : c->votes_due_ms;
+}
+
 /* Restart the election timer with a new random timeout. */
 static void
 election_restart_timer(struct core *c)
@@ -34,7 +43,7 @@ election_restart_timer(struct core *c)
 					c->settings.election_timeout_min_ms,
 					c->settings.election_timeout_max_ms);
 	c->timeout_ms = timeout_ms;
-	c->election_ms = c->now_ms + timeout_ms;
+	c->election_ms = timer_start_ms(c) + timeout_ms;
 }
 
 /* ---- the role ---- */
@@ -86,6 +95,7 @@ role_become(struct core *c, enum role role)
 		election_restart_timer(c);
 		break;
 	case ROLE_LEADER:
+		c->votes_due_ms = 0;
 		leader_start(c);
 		break;
 	case ROLE_LEARNER:
@@ -149,6 +159,7 @@ election_on_leader(struct core *c, rk_id leader)
 	c->leader = leader;
 	c->contact_ms = c->now_ms;
 	c->fast_until_ms = 0;
+	c->votes_due_ms = 0;
 	election_restart_timer(c);
 }
 
@@ -162,7 +173,8 @@ campaign_soon(struct core *c)
 	uint64_t max_ms = c->settings.heartbeat_interval_ms;
 	uint64_t soon_ms;
 
-	soon_ms = c->now_ms + prng_range(&c->prng, max_ms / 10, max_ms + 1);
+	soon_ms = timer_start_ms(c) +
+		  prng_range(&c->prng, max_ms / 10, max_ms + 1);
 	if (soon_ms < c->election_ms)
 		c->election_ms = soon_ms;
 }
@@ -448,12 +460,12 @@ wait_for_outcome(struct core *c)
 	c->is_voting = false;
 	if (c->leader != 0)
 		return;
-	c->election_ms = c->now_ms + c->timeout_ms;
 	/* The other servers' disks are probably as slow as this one. Allow for
 	 * a pending write, and then for their votes. */
 	if (peer_write_ms > c->settings.disk_timeout_ms)
 		peer_write_ms = c->settings.disk_timeout_ms;
-	c->election_ms += peer_write_ms;
+	c->votes_due_ms = c->now_ms + peer_write_ms;
+	c->election_ms = c->votes_due_ms + c->timeout_ms;
 }
 
 void

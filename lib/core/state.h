@@ -162,6 +162,8 @@ struct core {
 	uint64_t voted_ms;   /* awake_ms when the write of the vote started. */
 	bool is_voting;      /* The vote is not on disk yet. */
 	uint64_t contact_ms; /* Last message from the leader. */
+	/* Until this time, the other voters may be writing their votes. */
+	uint64_t votes_due_ms;
 	/* Until this time, retry elections quickly, because `dead_leader` has
 	 * exited; or 0. */
 	uint64_t fast_until_ms;

@@ -232,6 +232,60 @@ d9_who_was_refused_does_not_wait_for_the_silent(void **state)
 	assert_int_equal(core_role(l->core), ROLE_PRE_CANDIDATE);
 }
 
+/* Another candidate may win with a vote that is still being written. */
+static void
+d9_who_has_lost_waits_for_the_winner(void **state)
+{
+	struct lone *l = *state;
+	struct message no[2];
+	const uint64_t sync_ms = 2000;
+	size_t i;
+
+	stand(l);
+	for (i = 0; i < LEN(no); i++)
+		no[i] = (struct message){
+			.type = MESSAGE_VOTE_REPLY,
+			.from = i + 2,
+			.term = 1,
+			.request = lone_sent(l, MESSAGE_VOTE, i + 2)
+					   ->message.request,
+		};
+	lone_pass(l, sync_ms);
+	lone_persist(l);
+	for (i = 0; i < LEN(no); i++)
+		lone_receive(l, no[i]);
+	assert_int_equal(core_role(l->core), ROLE_FOLLOWER);
+	assert_in_range(l->effects.deadline_ms - l->now_ms,
+			2 * sync_ms + l->settings.election_timeout_min_ms,
+			2 * sync_ms + l->settings.election_timeout_max_ms);
+}
+
+static void
+d9_who_has_won_waits_for_no_more_votes(void **state)
+{
+	struct lone *l = *state;
+	struct message yes = {
+		.type = MESSAGE_VOTE_REPLY,
+		.from = 2,
+		.term = 1,
+		.as.vote_reply.granted = true,
+	};
+
+	stand(l);
+	yes.request = lone_sent(l, MESSAGE_VOTE, 2)->message.request;
+	lone_pass(l, 2500);
+	lone_persist(l);
+	lone_receive(l, yes);
+	lone_persist(l);
+	assert_int_equal(core_role(l->core), ROLE_LEADER);
+	/* Nobody answers, so it steps down. */
+	while (core_role(l->core) == ROLE_LEADER)
+		lone_pass(l, 10);
+	assert_in_range(l->effects.deadline_ms - l->now_ms,
+			l->settings.election_timeout_min_ms,
+			l->settings.election_timeout_max_ms);
+}
+
 static void
 d9_voter_waits_for_the_one_that_it_votes_for(void **state)
 {
@@ -288,6 +342,8 @@ main(void)
 		TEST(d9_campaign_begins_when_the_vote_is_on_disk),
 		TEST(d9_who_is_silent_is_asked_again_in_the_same_term),
 		TEST(d9_who_was_refused_does_not_wait_for_the_silent),
+		TEST(d9_who_has_lost_waits_for_the_winner),
+		TEST(d9_who_has_won_waits_for_no_more_votes),
 		TEST(d9_voter_waits_for_the_one_that_it_votes_for),
 		TEST(status_tells_how_long_a_write_has_taken),
 	};
