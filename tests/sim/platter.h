@@ -66,9 +66,10 @@ bool platter_is_sound(const struct platter *d, const char *path, size_t from,
 bool platter_is_last(const struct platter *d, const char *path, size_t at);
 /* From now on no write to this file leaves garbage when it is interrupted. */
 void platter_spare(struct platter *d, const char *path);
-/* Whether some of [from, to) of an open file is damaged. */
+/* Whether some of [from, to) of an open file is damaged. A byte is not, if
+ * `erased`, the file as erasures leave it, has the same there. */
 bool platter_has_rot(const struct platter *d, int fd, uint64_t from,
-		     uint64_t to);
+		     uint64_t to, const uint8_t *erased);
 /* Whether it is in the file `path`, or below it if that ends with a slash. */
 bool damage_is_at(const struct damage *damage, const char *path);
 /* Whether there is such damage; `is_last`: with hardly anything behind it. */

@@ -112,7 +112,8 @@ platter_spare(struct platter *d, const char *path)
 }
 
 bool
-platter_has_rot(const struct platter *d, int fd, uint64_t from, uint64_t to)
+platter_has_rot(const struct platter *d, int fd, uint64_t from, uint64_t to,
+		const uint8_t *erased)
 {
 	const struct file *f = d->fds[fd - FD_FIRST].file;
 	size_t i;
@@ -123,6 +124,7 @@ platter_has_rot(const struct platter *d, int fd, uint64_t from, uint64_t to)
 		/* What is dirty was written anew. */
 		if (flip->at >= from && flip->at < to &&
 		    f->kept[flip->at] == flip->bad &&
+		    erased[flip->at] != flip->bad &&
 		    !(f->sectors[flip->at / SECTOR_BYTES] & SECTOR_DIRTY))
 			return true;
 	}

@@ -76,12 +76,14 @@ static bool
 has_rot(const struct host *h, uint64_t from, uint64_t to)
 {
 	const struct history *history = history_of(h);
+	const uint8_t *gone = world_now()->checks->gone.data;
 	struct stretch s;
 	size_t i;
 
 	for (i = 0; find_stretch(history, i, from, to, &s); i++) {
 		if (s.from < s.to &&
-		    platter_has_rot(h->disk, s.fd, s.from, s.to))
+		    platter_has_rot(h->disk, s.fd, s.from, s.to,
+				    gone + history->parts.items[i].from))
 			return true;
 	}
 	return false;
