@@ -164,6 +164,94 @@ no_header_is_without_its_payload_after_a_kill(void **state)
 	assert_in_range(n, 10, 99);
 }
 
+/* Append the snapshot 40 of a leader that has forgotten entries to `sent`.
+ * Returns its checksum. */
+static uint32_t
+send(struct store_fixture *f, struct bytes *sent)
+{
+	char *data = file_path(f->dir, "payload.part");
+	struct snapshot_source *source;
+	uint32_t crc;
+
+	take(f, 40, FORGOTTEN_BYTES, data);
+	assert_int_equal(snapshot_source_open(f->dir, (struct log_end){40, 1},
+					      &source, &f->err),
+			 RK_OK);
+	assert_int_equal(
+		snapshot_source_read(source, 0, SIZE_MAX / 2, sent, &f->err),
+		RK_OK);
+	crc = snapshot_source_crc32c(source);
+	snapshot_source_free(source);
+	mem_free(data);
+	return crc;
+}
+
+/* Receive all of it behind the history that take_two() has left. */
+static struct snapshot_sink *
+receive(struct store_fixture *f, const struct bytes *sent, uint32_t crc)
+{
+	struct beginning whole = {.index = 1};
+	struct snapshot_history own = {.path = NULL};
+	struct snapshot_sink *sink;
+	struct bytes text = {0};
+
+	entries(&text, 30);
+	own.bytes = text.len;
+	own.crc32c = crc32c(0, text.data, text.len);
+	bytes_close(&text);
+	assert_int_equal(history_files_open(f->dir, &whole, UINT64_MAX,
+					    FILE_WRITE, &own.parts, &f->err),
+			 RK_OK);
+	assert_int_equal(snapshot_sink_open(f->dir, (struct log_end){40, 1},
+					    sent->len, crc, &own, &sink,
+					    &f->err),
+			 RK_OK);
+	assert_int_equal(snapshot_sink_write(
+				 sink, 0, (struct slice){sent->data, sent->len},
+				 &f->err),
+			 RK_OK);
+	assert_true(snapshot_sink_is_history(sink));
+	return sink;
+}
+
+/* The last call syncs the directory, after the header has got its name. */
+static void
+received_entries_stay_if_their_header_is_in_place(void **state)
+{
+	struct store_fixture *f = *state;
+	struct bytes sent = {0};
+	uint32_t crc = send(f, &sent);
+	struct snapshot_sink *sink;
+	struct snapshot_header h;
+	size_t skipped, in_place = 0;
+	bool has_failed = true;
+	enum rk_code rc;
+	uint64_t n;
+
+	for (n = 1; has_failed; n++) {
+		store_renew(f);
+		take_two(f);
+		sink = receive(f, &sent, crc);
+		fault_arm(n, RK_FAILED);
+		rc = snapshot_sink_finish(sink, &h, &f->err);
+		has_failed = fault.calls >= n;
+		fault_disarm();
+		snapshot_sink_free(sink);
+		if (rc == RK_OK)
+			snapshot_header_close(&h);
+		if (rc == RK_OK || count_headers(f) == 2)
+			continue;
+		in_place++;
+		assert_int_equal(
+			snapshot_newest(f->dir, true, &h, &skipped, &f->err),
+			RK_OK);
+		assert_int_equal(h.meta.last.index, 40);
+		snapshot_header_close(&h);
+	}
+	assert_int_not_equal(in_place, 0);
+	bytes_close(&sent);
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, fault_setup, fault_teardown)
 
@@ -174,6 +262,7 @@ main(void)
 		TEST(f12_older_snapshot_can_be_used_after_forgetting),
 		TEST(older_snapshot_can_be_used_beside_a_received_one),
 		TEST(no_header_is_without_its_payload_after_a_kill),
+		TEST(received_entries_stay_if_their_header_is_in_place),
 	};
 
 	return unit_run("snapshot_kept", tests, LEN(tests));
