@@ -45,6 +45,8 @@ static struct {
 	bool is_released;  /* The other members give only lines. */
 	uint64_t bad_page; /* It cannot be read until it is written; 0: none. */
 	int sync_error;
+	unsigned failing_reads;  /* So many of the next ones fail. */
+	unsigned failing_writes; /* Bit 0: the next one fails; and so on. */
 	bool refuses_writes;
 	size_t damaged;         /* The other member's byte there, too; or 0. */
 	struct fixture *log;    /* This member's log has its lines, too, */
@@ -93,7 +95,9 @@ is_in_bad_page(off_t at, size_t len)
 ssize_t
 __wrap_pread(int fd, void *data, size_t len, off_t at)
 {
-	if (!is_in_bad_page(at, len))
+	if (world.failing_reads)
+		world.failing_reads--;
+	else if (!is_in_bad_page(at, len))
 		return __real_pread(fd, data, len, at);
 	errno = EIO;
 	return -1;
@@ -104,7 +108,14 @@ ssize_t
 __wrap_pwrite(int fd, const void *data, size_t len, off_t at)
 {
 	uint64_t from = (uint64_t)at, page = world.bad_page;
+	bool fails = world.failing_writes & 1;
 
+	if (world.failing_writes)
+		world.failing_writes >>= 1;
+	if (fails) {
+		errno = EIO;
+		return -1;
+	}
 	if (!is_in_bad_page(at, len))
 		return __real_pwrite(fd, data, len, at);
 	if (from <= page && from + len >= page + PAGE) {
@@ -521,6 +532,48 @@ unreadable_page_is_mended_although_only_a_part_is_written(void **state)
 			 RK_OK);
 }
 
+/* Write the first `len` bytes of the second page as they are. That fails, and
+ * so do the next `reads` reads. If the page is then cleared, the retry fails.
+ */
+static void
+rewrite_in_vain(struct fixture *f, size_t len, unsigned reads)
+{
+	struct parts parts = sample_all_parts(machine_history(f->node.machine));
+	struct slice text = {f->lines.data + PAGE, len};
+	struct rk_error err;
+
+	world.failing_reads = reads;
+	world.failing_writes = 1 << 0 | 1 << 2;
+	assert_int_equal(linefile_write(parts.items[0].fd, text, PAGE, &err),
+			 RK_FAILED);
+	world.failing_reads = world.failing_writes = 0;
+	parts_close(&parts);
+}
+
+static void
+page_is_not_cleared_before_all_of_it_is_written(void **state)
+{
+	struct fixture *f = *state;
+
+	rewrite_in_vain(f, PAGE, 100);
+	assert_true(is_whole(f));
+}
+
+static void
+page_is_cleared_only_after_eight_failed_reads(void **state)
+{
+	struct fixture *f = *state;
+	unsigned reads;
+
+	for (reads = 0; reads < 8; reads++) {
+		rewrite_in_vain(f, PAGE - 1, reads);
+		assert_true(is_whole(f));
+	}
+	rewrite_in_vain(f, PAGE - 1, 8);
+	memset(f->lines.data + PAGE, 0, PAGE);
+	assert_true(is_whole(f));
+}
+
 static void
 same_bit_on_two_disks_is_no_wrong_checksum(void **state)
 {
@@ -796,6 +849,8 @@ main(void)
 		TEST(any_piece_of_a_member_alone_comes_from_its_log),
 		TEST(lost_entries_are_named_and_those_of_the_log_are_saved),
 		TEST(unreadable_page_is_mended_although_only_a_part_is_written),
+		TEST(page_is_not_cleared_before_all_of_it_is_written),
+		TEST(page_is_cleared_only_after_eight_failed_reads),
 		TEST(same_bit_on_two_disks_is_no_wrong_checksum),
 		TEST(disk_that_is_asked_twice_counts_once),
 		TEST(first_piece_of_a_member_alone_comes_from_its_log),
