@@ -8,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "base/crc32c.h"
 #include "base/prng.h"
 #include "store.h"
 #include "store/file.h"
@@ -268,6 +269,83 @@ lost_identity_is_not_made_anew_beside_a_log(void **state)
 	assert_false(created);
 }
 
+/* Create a witness's directory. Its log has the copy of the identity. */
+static void
+create_witness(struct store_fixture *f, char path[256])
+{
+	struct identity witness = wanted;
+	bool created;
+
+	witness.witness = true;
+	assert_int_equal(try_open(f, &witness, &created), RK_OK);
+	assert_int_equal(store_open_log(f), RK_OK);
+	store_close_log(f);
+	snprintf(path, 256, "%s/identity.json", f->dir);
+}
+
+static bool
+is_repaired(struct store_fixture *f)
+{
+	bool is;
+
+	assert_int_equal(identity_repair(f->dir, &is, &f->err), RK_OK);
+	return is;
+}
+
+/* Its format is not STORE_FORMAT, and no checksum shows the damage. */
+static void
+witness_is_repaired_if_the_name_of_its_checksum_is_damaged(void **state)
+{
+	struct store_fixture *f = *state;
+	struct bytes data = {0};
+	struct identity found;
+	const uint8_t *name;
+	char path[256];
+
+	create_witness(f, path);
+	store_read_file(path, &data);
+	name = memmem(data.data, data.len, "crc32c", strlen("crc32c"));
+	assert_non_null(name);
+	store_flip(path, (uint64_t)(name - data.data), 1);
+	bytes_close(&data);
+	assert_int_equal(identity_read(f->dir, &found, &f->err), RK_CORRUPT);
+	assert_true(is_repaired(f));
+	assert_int_equal(identity_read(f->dir, &found, &f->err), RK_OK);
+	assert_same(&found, &f->id);
+	assert_true(found.witness);
+}
+
+static void
+newer_format_is_not_replaced_by_the_copy(void **state)
+{
+	static const char *const starts[] = {
+		"{\"format\":2",
+		"{\"format\":3",
+		"{\"format\":3,\"witness\":true",
+	};
+	struct store_fixture *f = *state;
+	struct bytes text = {0};
+	char path[256];
+	bool created;
+	size_t i;
+
+	create_witness(f, path);
+	for (i = 0; i < 2 * LEN(starts); i++) {
+		text.len = 0;
+		bytes_append_text(&text, starts[i / 2]);
+		if (i % 2 == 1)
+			bytes_printf(&text, ",\"crc32c\":%u",
+				     (unsigned)crc32c(0, text.data, text.len));
+		bytes_append_text(&text, "}\n");
+		store_write_file(path, &text);
+		assert_false(is_repaired(f));
+		assert_int_equal(try_open(f, &wanted, &created), RK_CORRUPT);
+		assert_non_null(
+			strstr(f->err.text, "this program reads format"));
+	}
+	bytes_close(&text);
+}
+
 static void
 directory_is_locked_within_a_process(void **state)
 {
@@ -363,6 +441,8 @@ main(void)
 		TEST(identity_without_a_checksum_is_read),
 		TEST(f11_cut_or_damaged_identity_is_corrupt),
 		TEST(lost_identity_is_not_made_anew_beside_a_log),
+		TEST(witness_is_repaired_if_the_name_of_its_checksum_is_damaged),
+		TEST(newer_format_is_not_replaced_by_the_copy),
 		TEST(directory_is_locked_within_a_process),
 		TEST(f16_locked_directory_is_refused_with_the_pid),
 		TEST(directory_may_be_named_in_any_way),
