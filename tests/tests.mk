@@ -150,7 +150,7 @@ WRAP_test_unsure = -Wl,--wrap=outbound_start
 WRAP_test_incarnations = -Wl,--wrap=node_is_leader,--wrap=node_entry_time_ms
 FULL_CALLS = history_append history_flush node_is_leader node_step node_fail \
 	core_commit core_configuration append_applied followers_applied \
-	snapshot_applied meters_applied
+	snapshot_applied meters_applied erasing_write
 WRAP_test_full_disk = $(FULL_CALLS:%=-Wl,--wrap=%)
 
 $B/tests/%: $B/tests/tools/%.o $(LIB_A)

@@ -8,6 +8,7 @@
 
 #include "alone.h"
 #include "api/append_parts.h"
+#include "api/waiter.h"
 #include "node/key_table.h"
 
 /* ---- writes ---- */
@@ -473,6 +474,30 @@ stream_waits_for_a_table_that_is_being_read_again(void **state)
 	assert_true(alone_has_said(f, "\"key\":\"a\",\"data\":\"one\""));
 }
 
+static void
+member_rests_while_a_poll_waits_for_the_table(void **state)
+{
+	struct alone *f = *state;
+	char poll[80];
+
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/a", "one"), 200);
+	snprintf(poll, sizeof poll,
+		 "GET /v1/keys/a?wait=30s\nIf-None-Match: \"%llu\"",
+		 (unsigned long long)alone_find(f));
+	alone_say(&f->clients[0], poll, "");
+	alone_take_in(f);
+	alone_wait_ms(f, ALONE_STEP_MS);
+	/* The table waits for an entry, and the poll's check gets overdue. */
+	f->node->table.least = machine_applied(f->node->machine) + 1;
+	alone_wait_ms(f, WAITER_CHECK_MS);
+	assert_null(key_table(f->node));
+	assert_in_range(alone_count_busy(f), 0, 10);
+	f->node->table.least = 0;
+	alone_say(&f->clients[1], "PUT /v1/keys/a", "two");
+	assert_int_equal(alone_hear(f, &f->clients[0]), 200);
+	assert_true(alone_has_said(f, "two"));
+}
+
 #define TEST(name)                                                             \
 	cmocka_unit_test_setup_teardown(name, alone_setup, alone_teardown)
 
@@ -504,6 +529,7 @@ main(void)
 		TEST(requests_that_wait_are_answered_at_the_end),
 		TEST(leader_rests_while_a_refusal_waits_for_a_write),
 		TEST(stream_waits_for_a_table_that_is_being_read_again),
+		TEST(member_rests_while_a_poll_waits_for_the_table),
 	};
 
 	return unit_run("append_keyed", tests, LEN(tests));

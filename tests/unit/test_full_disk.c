@@ -9,9 +9,12 @@
 #include "member.h"
 #include "node/disk.h"
 #include "node/node.h"
+#include "node/scrub.h"
 #include "sample.h"
 #include "server/server.h"
+#include "snapshots/erase.h"
 #include "snapshots/installs.h"
+#include "store/erasing.h"
 
 #define ENTRIES 10
 
@@ -30,6 +33,12 @@ enum rk_code __wrap_history_append(struct history *h, struct slice lines,
 				   uint64_t count, struct rk_error *err);
 enum rk_code __real_history_flush(struct history *h, struct rk_error *err);
 enum rk_code __wrap_history_flush(struct history *h, struct rk_error *err);
+enum rk_code __real_erasing_write(const char *dir,
+				  const struct erased_list *list,
+				  struct rk_error *err);
+enum rk_code __wrap_erasing_write(const char *dir,
+				  const struct erased_list *list,
+				  struct rk_error *err);
 rk_index __wrap_core_commit(const struct core *c);
 const struct configuration_at *__wrap_core_configuration(const struct core *c);
 bool __wrap_node_is_leader(const struct node *n);
@@ -59,6 +68,15 @@ __wrap_history_flush(struct history *h, struct rk_error *err)
 	if (is_full)
 		return error_set(err, RK_REJECTED, "no space");
 	return __real_history_flush(h, err);
+}
+
+enum rk_code
+__wrap_erasing_write(const char *dir, const struct erased_list *list,
+		     struct rk_error *err)
+{
+	if (is_full)
+		return error_set(err, RK_REJECTED, "no space");
+	return __real_erasing_write(dir, list, err);
 }
 
 rk_index
@@ -149,6 +167,7 @@ setup(void **state)
 	f->node.machine = f->member.machine;
 	f->node.map = f->member.map;
 	f->node.dir = f->member.dir;
+	f->node.scrub = scrub_new();
 	installs_open(&f->node);
 	*state = f;
 	return 0;
@@ -160,6 +179,7 @@ teardown(void **state)
 	struct fixture *f = *state;
 
 	installs_close(&f->node);
+	scrub_free(f->node.scrub);
 	disk_close(&f->node);
 	tail_close(&f->node.tail);
 	bytes_close(&f->node.apply.slice);
@@ -291,6 +311,26 @@ no_operation_counts_what_the_next_one_brings_as_committed(void **state)
 	assert_int_equal(ops[1].commit, 6);
 }
 
+static void
+witness_is_out_of_space_until_it_has_noted_an_erasure(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = &f->node;
+
+	n->settings.witness = 1;
+	erase_segments(n);
+	is_full = true;
+	erase_tick(n);
+	assert_true(space_is_out(n));
+	assert_true(n->self.is_full); /* Its replies tell the leader. */
+	is_full = false;
+	n->now_ms = erase_deadline_ms(n);
+	erase_tick(n);
+	assert_int_equal(n->erasing.stage, ERASING_FILES);
+	assert_false(space_is_out(n));
+	assert_false(n->self.is_full);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int
@@ -301,6 +341,7 @@ main(void)
 		TEST(history_is_written_now_and_then_or_when_there_is_space),
 		TEST(lines_that_come_again_are_not_kept_for_the_sake_of_new_ones),
 		TEST(no_operation_counts_what_the_next_one_brings_as_committed),
+		TEST(witness_is_out_of_space_until_it_has_noted_an_erasure),
 	};
 
 	return unit_run("full_disk", tests, LEN(tests));

@@ -10,6 +10,8 @@
 #include "members/same_log.h"
 #include "node/node.h"
 #include "node/put_back.h"
+#include "node/torn.h"
+#include "sample.h"
 #include "store/snapshot.h"
 
 /* Member 1, whose core a test plays with. */
@@ -240,6 +242,33 @@ torn_debt_outlasts_the_loss_of_a_leader(void **state)
 	assert_int_equal(n->ending.retired.code, RK_OK);
 }
 
+/* A member that owes entries does not stand, so it never forgets its leader. */
+static void
+torn_debt_expires_though_a_dead_leader_is_remembered(void **state)
+{
+	struct fixture *f = *state;
+	struct node *n = start(f, 123, 0, 0);
+	uint64_t timeout_ms = n->settings.core.election_timeout_max_ms;
+	char *dir = sample_dir();
+	enum rk_code early;
+
+	n->dir = dir;
+	n->debt = DEBT_TORN;
+	pass(f, timeout_ms);
+	/* The wait counts from this message. */
+	lone_heartbeat(&f->lone, 2, 1, 3);
+	pass(f, TORN_DOUBTFUL_TIMEOUTS * timeout_ms - 1);
+	put_back_follow(n);
+	early = n->ending.retired.code;
+	pass(f, 1);
+	put_back_follow(n);
+	sample_dir_remove(dir);
+	assert_int_equal(core_leader(n->core), 2);
+	assert_int_equal(early, RK_OK);
+	assert_true(n->ending.is_repairable); /* It starts again. */
+	assert_int_equal(n->self.torn_term, 1);
+}
+
 static void
 witness_stands_if_the_leader_hands_over_to_it(void **state)
 {
@@ -362,6 +391,7 @@ main(void)
 		TEST(witness_stands_late_and_serves_nobody),
 		TEST(witness_stands_at_once_if_a_candidate_lacks_entries),
 		TEST(torn_debt_outlasts_the_loss_of_a_leader),
+		TEST(torn_debt_expires_though_a_dead_leader_is_remembered),
 		TEST(witness_stands_if_the_leader_hands_over_to_it),
 		TEST(witness_takes_no_entry_that_an_erasure_would_drop),
 		TEST(new_data_member_is_not_known_to_have_anything),
