@@ -213,6 +213,32 @@ copy_busy_note() { # DIR FILE
 	raft-dump --raw | grep -x 'not at member 1'
 }
 
+@test "log repair: a member whose damaged entries name the others asks for another --join" {
+	local third
+	cluster_start 1
+	join 2
+	wait_for voters_are_committed 2
+	join 3
+	wait_for voters_are_committed 3
+	third=127.0.0.1:$(cat port-3)
+	raft-append --print=none first
+	wait_for grep -q first d2/machine/history.ndjson
+	end TERM 2
+	# The others go on in a later term.
+	raft-cluster kill 1
+	raft-cluster restart 1
+	wait_for raft-append --session=once second
+	wait_for grep -q second d3/machine/history.ndjson
+	raft-cluster kill 1
+	LC_ALL=C sed -i "s/$third/X${third:1}/g" d2/log/*.seg d2/machine/history.ndjson
+	join 2
+	wait_for grep -q 'waiting for member 1; .* a member that is up in --join' trace-2
+	end TERM 2
+	join 2 --join="$third"
+	ask_joined 2
+	[ "$(raft-dump --raw)" = $'first\nsecond' ]
+}
+
 @test "log repair: the newest write survives its damage on two disks" {
 	local id segment at
 	cluster_start 3
