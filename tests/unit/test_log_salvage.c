@@ -19,6 +19,7 @@
 #define STEPS   40
 #define LIVES   150
 #define PAGE    4096
+#define SECTOR  512
 
 /* A log as it must be. */
 struct model {
@@ -589,6 +590,33 @@ segment_of_a_newer_format_is_refused(void **state)
 			 RK_CORRUPT);
 }
 
+/* The records of that sector agree on a wrong start value of the checksums. */
+static void
+later_sector_over_the_header_hides_no_whole_entry(void **state)
+{
+	struct life *l = *state;
+	struct bytes data = {0};
+	char path[256];
+	uint64_t end, at;
+
+	vote(l, 2);
+	write_some(l, 20);
+	end = l->f.log->at;
+	write_some(l, 3); /* No sector that is copied has the last write. */
+	store_close_log(&l->f);
+	store_newest(&l->f, path, sizeof path);
+	store_read_file(path, &data);
+	for (at = SECTOR; at + SECTOR <= end; at += SECTOR) {
+		memcpy(data.data, data.data + at, SECTOR);
+		store_write_file(path, &data);
+		/* The first sector had entry 1 and the start of entry 2. */
+		assert_int_equal(salvage(l).missing_to, 2);
+		assert_int_equal(offer(l, &l->now, 1), 2);
+	}
+	bytes_close(&data);
+	expect_repaired(l, 1);
+}
+
 static void
 read_error_that_passes_is_no_torn_write(void **state)
 {
@@ -795,6 +823,7 @@ main(void)
 		TEST(end_is_known_only_while_a_sole_voter_is_idle),
 		TEST(note_of_a_closed_log_that_went_on_is_stale),
 		TEST(segment_of_a_newer_format_is_refused),
+		TEST(later_sector_over_the_header_hides_no_whole_entry),
 		TEST(read_error_that_passes_is_no_torn_write),
 		TEST(last_write_is_lost_only_if_it_was_proven),
 		TEST(repair_that_a_crash_ended_is_done_again),
