@@ -204,6 +204,11 @@ platter_is_damaged(struct platter *d)
 		if (file_is_damaged(d->kept.items[i].file))
 			return true;
 	}
+	/* A file may rot before its name is durable. */
+	for (i = 0; i < d->seen.count && d->is_damaged; i++) {
+		if (file_is_damaged(d->seen.items[i].file))
+			return true;
+	}
 	d->is_damaged = false;
 	return d->faults.mishap != MISHAP_NONE;
 }
