@@ -8,6 +8,7 @@
 
 #include "base/error.h"
 #include "base/mem.h"
+#include "core/quorum.h"
 #include "wire/codec_status.h"
 
 /* ---- which answers count ---- */
@@ -96,28 +97,48 @@ chosen_cluster(const struct census *s)
 	return cluster;
 }
 
+static bool
+has_role(const struct query *q, const char *role)
+{
+	return strcmp(q->member.role, role) == 0;
+}
+
+static struct log_end
+log_end_of(const struct query *q)
+{
+	const json_int_t term =
+		json_integer_value(json_object_get(q->root, "last_term"));
+
+	return (struct log_end){.index = q->member.last, .term = (rk_term)term};
+}
+
+static bool
+is_better_source(const struct query *q, const struct query *best)
+{
+	if (has_role(q, "leader") != has_role(best, "leader"))
+		return has_role(q, "leader");
+	if (q->member.term != best->member.term)
+		return q->member.term > best->member.term;
+	/* A damaged log may hide members. But an older one may list members
+	 * that were removed, and whose entries are not the cluster's. */
+	return has_role(best, "repairing") && !has_role(q, "repairing") &&
+	       vote_may_grant(log_end_of(best), log_end_of(q));
+}
+
 struct query *
 census_source(const struct census *s)
 {
 	const char *cluster = chosen_cluster(s);
 	struct query *best = NULL;
-	bool best_leads = false;
 	size_t i;
 
 	for (i = 0; i < s->count; i++) {
 		struct query *q = s->queries[i];
-		bool leads = q->root != NULL &&
-			     strcmp(q->member.role, "leader") == 0;
 
-		if (q->root == NULL ||
-		    strcmp(status_cluster(q->root), cluster) != 0)
-			continue;
-		if (best == NULL || (leads && !best_leads) ||
-		    (leads == best_leads &&
-		     q->member.term > best->member.term)) {
+		if (q->root != NULL &&
+		    strcmp(status_cluster(q->root), cluster) == 0 &&
+		    (best == NULL || is_better_source(q, best)))
 			best = q;
-			best_leads = leads;
-		}
 	}
 	return best;
 }

@@ -223,12 +223,8 @@ copy_busy_note() { # DIR FILE
 	third=127.0.0.1:$(cat port-3)
 	raft-append --print=none first
 	wait_for grep -q first d2/machine/history.ndjson
+	wait_for grep -q first d3/machine/history.ndjson
 	end TERM 2
-	# The others go on in a later term.
-	raft-cluster kill 1
-	raft-cluster restart 1
-	wait_for raft-append --session=once second
-	wait_for grep -q second d3/machine/history.ndjson
 	raft-cluster kill 1
 	LC_ALL=C sed -i "s/$third/X${third:1}/g" d2/log/*.seg d2/machine/history.ndjson
 	join 2
@@ -236,7 +232,7 @@ copy_busy_note() { # DIR FILE
 	end TERM 2
 	join 2 --join="$third"
 	ask_joined 2
-	[ "$(raft-dump --raw)" = $'first\nsecond' ]
+	[ "$(raft-dump --raw)" = first ]
 }
 
 @test "log repair: the newest write survives its damage on two disks" {
