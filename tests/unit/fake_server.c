@@ -101,6 +101,13 @@ fake_header(const struct fake_request *r, const char *name, char *value,
 	return false;
 }
 
+bool
+fake_is_probe(const struct fake_request *r)
+{
+	return strcmp(r->path, "/v1/log?limit=0") == 0 ||
+	       strcmp(r->path, "/v1/log?limit=0&level=stale") == 0;
+}
+
 /* The length of the first whole request in `in`; 0 if it is not all there. */
 static size_t
 request_parse(struct bytes *in, struct fake_request *r)

@@ -46,6 +46,10 @@ void fake_reply(struct bytes *out, int status, const char *headers,
 bool fake_header(const struct fake_request *r, const char *name, char *value,
 		 size_t size);
 
+/* Whether a client sends this to see if a silent member is alive. On a busy
+ * machine that may happen at any time, so it must not advance a script. */
+bool fake_is_probe(const struct fake_request *r);
+
 /* A loopback URL at which nobody listens. */
 void fake_dead_url(char url[64]);
 

@@ -45,7 +45,7 @@ play(void *user, const struct fake_request *r, struct bytes *out)
 	const struct script *s;
 	char key[128] = "-";
 
-	if (strcmp(r->path, "/v1/status") == 0) {
+	if (strcmp(r->path, "/v1/status") == 0 || fake_is_probe(r)) {
 		fake_reply(out, 503, "", "");
 		return FAKE_REPLY;
 	}

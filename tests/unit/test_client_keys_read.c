@@ -54,7 +54,7 @@ serve(void *user, const struct fake_request *r, struct bytes *out)
 	struct member *m = user;
 	const struct answer *a = m->answers;
 
-	if (strcmp(r->path, "/v1/status") == 0) {
+	if (strcmp(r->path, "/v1/status") == 0 || fake_is_probe(r)) {
 		fake_reply(out, 503, "", "");
 		return FAKE_REPLY;
 	}
