@@ -8,7 +8,6 @@
 
 #include "base/error.h"
 #include "base/mem.h"
-#include "core/quorum.h"
 #include "wire/codec_status.h"
 
 /* ---- which answers count ---- */
@@ -103,13 +102,18 @@ has_role(const struct query *q, const char *role)
 	return strcmp(q->member.role, role) == 0;
 }
 
-static struct log_end
-log_end_of(const struct query *q)
+static json_int_t
+last_term(const struct query *q)
 {
-	const json_int_t term =
-		json_integer_value(json_object_get(q->root, "last_term"));
+	return json_integer_value(json_object_get(q->root, "last_term"));
+}
 
-	return (struct log_end){.index = q->member.last, .term = (rk_term)term};
+static bool
+has_older_log(const struct query *q, const struct query *other)
+{
+	if (last_term(q) != last_term(other))
+		return last_term(q) < last_term(other);
+	return q->member.last < other->member.last;
 }
 
 static bool
@@ -122,7 +126,7 @@ is_better_source(const struct query *q, const struct query *best)
 	/* A damaged log may hide members. But an older one may list members
 	 * that were removed, and whose entries are not the cluster's. */
 	return has_role(best, "repairing") && !has_role(q, "repairing") &&
-	       vote_may_grant(log_end_of(best), log_end_of(q));
+	       !has_older_log(q, best);
 }
 
 struct query *
