@@ -117,6 +117,22 @@ has_older_log(const struct query *q, const struct query *other)
 }
 
 static bool
+lists_all_of(const struct query *q, const struct query *other)
+{
+	const json_t *own = json_object_get(q->root, "addresses");
+	const char *name;
+	json_t *url;
+
+	json_object_foreach(json_object_get(other->root, "addresses"), name,
+			    url)
+	{
+		if (json_object_get(own, name) == NULL)
+			return false;
+	}
+	return true;
+}
+
+static bool
 is_better_source(const struct query *q, const struct query *best)
 {
 	if (has_role(q, "leader") != has_role(best, "leader"))
@@ -124,9 +140,10 @@ is_better_source(const struct query *q, const struct query *best)
 	if (q->member.term != best->member.term)
 		return q->member.term > best->member.term;
 	/* A damaged log may hide members. But an older one may list members
-	 * that were removed, and whose entries are not the cluster's. */
+	 * that were removed, and whose entries are not the cluster's. And a
+	 * repair must hear all members that it knows. */
 	return has_role(best, "repairing") && !has_role(q, "repairing") &&
-	       !has_older_log(q, best);
+	       !has_older_log(q, best) && lists_all_of(q, best);
 }
 
 struct query *
