@@ -61,20 +61,20 @@ backups_begin(struct backups *b, const struct cluster *c)
 		save(b, c, b->count, QUICK_S);
 }
 
-/* If backup `i` was refused for damage that may be in forgotten entries, which
- * nobody repairs: the member that has it. Otherwise 0. */
+/* If backup `i` was refused for damage, and damage has kept a member from
+ * forgetting entries: that member. Otherwise 0. */
 static rk_id
 find_spoiler(const struct cluster *c, size_t i)
 {
 	const struct member *m;
 
 	for (m = c->members; m < c->members + c->count; m++) {
-		/* The directory is there once the member forgets. */
 		if (m->is_rotten && m->is_in &&
 		    succeeds(cluster_shell(
 			    c,
-			    "cd '%s' && [ -d %" PRIu64
-			    "/data/history ] && grep -q damaged backup%zu.said",
+			    "cd '%s' && grep -q 'are not forgotten yet' "
+			    "%" PRIu64 ".trace && grep damaged backup%zu.said "
+				       ">refusal && sed 's/^/# /' refusal",
 			    c->dir, m->id, i)))
 			return m->id;
 	}
