@@ -70,12 +70,12 @@ find_spoiler(const struct cluster *c, size_t i)
 
 	for (m = c->members; m < c->members + c->count; m++) {
 		if (m->is_rotten && m->is_in &&
-		    succeeds(cluster_shell(
-			    c,
-			    "cd '%s' && grep -q 'are not forgotten yet' "
-			    "%" PRIu64 ".trace && grep damaged backup%zu.said "
-				       ">refusal && sed 's/^/# /' refusal",
-			    c->dir, m->id, i)))
+		    succeeds(cluster_shell(c,
+					   "cd '%s' && grep -q 'are not "
+					   "forgotten yet' %u.trace && "
+					   "grep damaged backup%zu.said "
+					   ">refusal && sed 's/^/# /' refusal",
+					   c->dir, (unsigned)m->id, i)))
 			return m->id;
 	}
 	return 0;
