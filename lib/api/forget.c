@@ -608,15 +608,13 @@ forget_applied(struct node *n)
 {
 	struct history *h = machine_history(n->machine);
 	struct beginning announced, kept;
-	struct snapshot_meta meta;
 	uint64_t bytes;
 
 	/* The newest configuration keeps the fewest entries. */
 	if (n->addresses.kept.index <= history_first(h) || n->apply.is_paused ||
 	    erase_is_due(n))
 		return;
-	core_snapshot_meta(n->core, &meta);
-	announced = members_at(n, meta.configuration.index)->kept;
+	announced = members_kept(n);
 	if (announced.index <= history_first(h) ||
 	    !find_beginning(n, &announced, &kept))
 		return;

@@ -298,6 +298,15 @@ members_at(struct node *n, rk_index index)
 	return &m->items[i].addresses;
 }
 
+struct beginning
+members_kept(struct node *n)
+{
+	struct snapshot_meta meta;
+
+	core_snapshot_meta(n->core, &meta);
+	return members_at(n, meta.configuration.index)->kept;
+}
+
 void
 members_encode_own(const struct node *n, const struct configuration *c,
 		   const struct addresses *next, struct bytes *out)

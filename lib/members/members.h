@@ -31,6 +31,8 @@ void members_follow(struct node *n);
 void members_install(struct node *n, rk_index index, const struct addresses *a);
 /* The addresses in the configuration of entry `index`. */
 const struct addresses *members_at(struct node *n, rk_index index);
+/* Where the history begins according to the applied entries. */
+struct beginning members_kept(struct node *n);
 
 /* Write the data of a configuration entry that the core makes: the sets of `c`,
  * and addresses from `next`, or the current ones if `next` is NULL. */

@@ -593,6 +593,16 @@ scrub_trouble(const struct node *n)
 	return n->scrub->lost_count != 0 ? n->scrub->trouble : NULL;
 }
 
+bool
+scrub_has_given_up(const struct node *n)
+{
+	const struct scrub *s = n->scrub;
+
+	return s->lost_count != 0 &&
+	       s->lost[s->lost_count - 1].from >=
+		       history_beginning(machine_history(n->machine))->offset;
+}
+
 const struct lost *
 scrub_lost(const struct node *n, size_t *count)
 {

@@ -54,6 +54,11 @@ bool scrub_is_writing(const struct node *n);
 /* The damage that no other member could repair; NULL: none. */
 const char *scrub_trouble(const struct node *n);
 
+/* Whether the repair of a piece has failed, and none of its entries was
+ * forgotten since. The rest of a partly forgotten piece may yet be repaired:
+ * the other members have those entries. */
+bool scrub_has_given_up(const struct node *n);
+
 /* The pieces of that damage, in ascending order; valid in this pass. */
 const struct lost *scrub_lost(const struct node *n, size_t *count);
 

@@ -91,7 +91,7 @@ read_or_wait(struct download *d, struct rk_error *err)
 			   block_end(d), err);
 	if (!rc)
 		return read_block(d, err);
-	if (rc != RK_CORRUPT || scrub_trouble(n) != NULL)
+	if (rc != RK_CORRUPT || scrub_has_given_up(n))
 		return rc;
 	d->block.len = 0;
 	d->retry_ms = n->now_ms + REPAIR_MS;

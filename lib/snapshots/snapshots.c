@@ -377,6 +377,10 @@ describe_wanted(struct node *n)
 		s->wanted = s->urgent = reclaim_needs_snapshot(n);
 		return;
 	}
+	/* Damage delays forgetting. A snapshot taken now would include the
+	 * damage, and would be the newest one until the next entry. */
+	if (members_kept(n).index > history_first(machine_history(n->machine)))
+		return;
 	s->wanted = false;
 	snapshot_header_close(&s->due); /* The new one replaces it. */
 	describe(n, &s->due);

@@ -203,6 +203,27 @@ erase_forgotten() { # INDEX
 	[ -z "$(ls backups)" ]
 }
 
+@test "backup: it succeeds while damage delays forgetting, and afterwards" {
+	# shellcheck disable=SC2086 # Several options.
+	cluster_start 3 $STEADY
+	seq -f "%g $(printf %01000d 0)" 300 | raft-append --print=none
+	id=$(follower_id)
+	# An erasure removes the log, from which the block could be repaired.
+	raft-forget --yes --erase "$(raft-append secret)"
+	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/$id.trace"
+	# In one block, on both sides of entry 200: it cannot be located.
+	rot "$id" 50000
+	rot "$id" 280000
+	raft-forget --yes --before=200 3>&- &
+	BUSY=$!
+	wait_for grep -q 'are not forgotten yet' "$RAFT_CLUSTER_DIR/$id.trace"
+	raft-snapshot save -e "$(url_of "$id")" -o - >during.snap
+	wait "$BUSY"
+	BUSY=
+	raft-snapshot save -e "$(url_of "$id")" -o - | cmp - during.snap
+	raft-snapshot save -e "$(url_of "$(leader_id)")" -o - | cmp - during.snap
+}
+
 @test "backup: a snapshot that forgetting has made incomplete is not listed, sent or restored" {
 	cluster_start 1 --keep=audit=forever
 	append_lasting

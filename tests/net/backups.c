@@ -35,16 +35,15 @@ fail(struct cluster *c, size_t i, const char *what)
 
 /* ---- saving ---- */
 
-/* `turn`: as for cluster_endpoints(). */
 static void
-save(struct backups *b, const struct cluster *c, uint64_t turn,
-     uint64_t seconds)
+save(struct backups *b, const struct cluster *c, uint64_t seconds)
 {
 	const size_t i = b->count++;
 	char endpoints[ENDPOINTS_BYTES];
 
-	/* Every other one goes to standard output, which is not read back. */
-	cluster_endpoints(c, turn, endpoints);
+	/* Each begins with another member. Every other one goes to standard
+	 * output, which is not read back. */
+	cluster_endpoints(c, i, endpoints);
 	b->items[i].start_us = clock_now_us();
 	b->items[i].saver =
 		cluster_shell(c,
@@ -58,50 +57,20 @@ void
 backups_begin(struct backups *b, const struct cluster *c)
 {
 	if (b->count < BACKUPS_DURING)
-		save(b, c, b->count, QUICK_S);
-}
-
-/* If backup `i` was refused for damage, and damage has kept a member from
- * forgetting entries: that member. Otherwise 0. */
-static rk_id
-find_spoiler(const struct cluster *c, size_t i)
-{
-	const struct member *m;
-
-	for (m = c->members; m < c->members + c->count; m++) {
-		if (m->is_rotten && m->is_in &&
-		    succeeds(cluster_shell(c,
-					   "cd '%s' && grep -q 'are not "
-					   "forgotten yet' %u.trace && "
-					   "grep damaged backup%zu.said "
-					   ">refusal && sed 's/^/# /' refusal",
-					   c->dir, (unsigned)m->id, i)))
-			return m->id;
-	}
-	return 0;
+		save(b, c, QUICK_S);
 }
 
 void
 backups_end(struct backups *b, struct cluster *c, bool is_well)
 {
-	rk_id spoiler;
 	size_t i;
 
 	if (is_well)
-		save(b, c, b->count, PATIENT_S);
+		save(b, c, PATIENT_S);
 	for (i = 0; i < b->count; i++)
 		b->items[i].is_saved = succeeds(b->items[i].saver);
-	if (!is_well || b->items[--i].is_saved)
-		return;
-	/* The message advises another member, and that must help. */
-	spoiler = find_spoiler(c, i);
-	if (spoiler != 0) {
-		b->count = i;
-		save(b, c, spoiler, PATIENT_S);
-		b->items[i].is_saved = succeeds(b->items[i].saver);
-	}
-	if (!b->items[i].is_saved)
-		fail(c, i, "fails, although the cluster is well");
+	if (is_well && !b->items[b->count - 1].is_saved)
+		fail(c, b->count - 1, "fails, although the cluster is well");
 }
 
 /* ---- saving while entries expire ---- */

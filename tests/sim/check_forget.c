@@ -159,10 +159,9 @@ has_all_erased(const struct checks *c, const struct snapshot_header *s,
 	return true;
 }
 
-/* `is_mending`: its member waits with forgetting until damage is repaired. */
 static bool
 is_as_it_should_be(const struct checks *c, const struct snapshot_header *s,
-		   bool is_mending, bool *is_ahead)
+		   bool *is_ahead)
 {
 	const struct fact *last = &c->facts[s->meta.last.index];
 	struct erased_list list = {.count = 0};
@@ -176,7 +175,6 @@ is_as_it_should_be(const struct checks *c, const struct snapshot_header *s,
 	erased_close(&list);
 	/* When a newer one was taken, this may have come to begin with that. */
 	*is_ahead |= s->begin.index > last->kept && s->begin.index <= c->kept;
-	*is_ahead |= is_mending && s->begin.index < last->kept;
 	return has_all && (s->begin.index == last->kept || *is_ahead) &&
 	       (!s->begin.index || is_in_history(c, &s->begin)) &&
 	       snapshot_end(s) == last->to && snapshot_end_crc32c(s) == crc;
@@ -253,9 +251,7 @@ check_snapshot(struct checks *c, struct host *h, const struct core_status *s)
 	h->seen_snapshot = last->index;
 	crc = crc32c(0, text, len);
 	check_that(CHECK_SAME_SNAPSHOT,
-		   is_as_it_should_be(c, &header,
-				      h->node->forgetting.mend_ms != 0,
-				      &is_ahead) &&
+		   is_as_it_should_be(c, &header, &is_ahead) &&
 			   (!fact->has_snapshot || is_ahead ||
 			    fact->snapshot == crc),
 		   "member %" PRIu64 " has another one at %" PRIu64, h->id,
@@ -279,7 +275,7 @@ check_header(const struct checks *c, const struct host *h, const char *path,
 	if (snapshot_header_decode(text, &header, &err))
 		world_fail("member %" PRIu64 ": %s: %s", h->id, path, err.text);
 	check_that(CHECK_SAME_SNAPSHOT,
-		   is_as_it_should_be(c, &header, false, &is_ahead),
+		   is_as_it_should_be(c, &header, &is_ahead),
 		   "member %" PRIu64 ": %s is not that of the history", h->id,
 		   path);
 	snapshot_header_close(&header);

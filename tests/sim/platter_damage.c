@@ -195,20 +195,25 @@ platter_shorten_file(struct platter *d, const char *dir)
 	return true;
 }
 
-bool
-platter_is_damaged(struct platter *d)
+static bool
+any_is_damaged(const struct names *names)
 {
 	size_t i;
 
-	for (i = 0; i < d->kept.count && d->is_damaged; i++) {
-		if (file_is_damaged(d->kept.items[i].file))
+	for (i = 0; i < names->count; i++) {
+		if (file_is_damaged(names->items[i].file))
 			return true;
 	}
+	return false;
+}
+
+bool
+platter_is_damaged(struct platter *d)
+{
 	/* A file may rot before its name is durable. */
-	for (i = 0; i < d->seen.count && d->is_damaged; i++) {
-		if (file_is_damaged(d->seen.items[i].file))
-			return true;
-	}
+	if (d->is_damaged &&
+	    (any_is_damaged(&d->kept) || any_is_damaged(&d->seen)))
+		return true;
 	d->is_damaged = false;
 	return d->faults.mishap != MISHAP_NONE;
 }
