@@ -57,8 +57,8 @@ const char *census_late_text(const struct outbound_call *call);
 
 /* The answer that describes the members best: that of the leader, or of the
  * member with the highest term. In the same term, a member that is not
- * repairing is preferred, unless its log is older or lists fewer members. NULL
- * if there is no answer. */
+ * repairing is preferred, unless its log is older, or it omits a member that
+ * has answered. NULL if there is no answer. */
 struct query *census_source(const struct census *s);
 
 /* Write the addresses of the members that have not answered; returns their

@@ -116,8 +116,10 @@ has_older_log(const struct query *q, const struct query *other)
 	return q->member.last < other->member.last;
 }
 
+/* Whether `q` omits a member that `other` lists, and that has answered. */
 static bool
-lists_all_of(const struct query *q, const struct query *other)
+omits_an_answer(const struct census *s, const struct query *q,
+		const struct query *other)
 {
 	const json_t *own = json_object_get(q->root, "addresses");
 	const char *name;
@@ -126,14 +128,16 @@ lists_all_of(const struct query *q, const struct query *other)
 	json_object_foreach(json_object_get(other->root, "addresses"), name,
 			    url)
 	{
-		if (json_object_get(own, name) == NULL)
-			return false;
+		if (json_object_get(own, name) == NULL &&
+		    query_of_member(s, other, strtoull(name, NULL, 10)) != NULL)
+			return true;
 	}
-	return true;
+	return false;
 }
 
 static bool
-is_better_source(const struct query *q, const struct query *best)
+is_better_source(const struct census *s, const struct query *q,
+		 const struct query *best)
 {
 	if (has_role(q, "leader") != has_role(best, "leader"))
 		return has_role(q, "leader");
@@ -143,7 +147,7 @@ is_better_source(const struct query *q, const struct query *best)
 	 * that were removed, and whose entries are not the cluster's. And a
 	 * repair must hear all members that it knows. */
 	return has_role(best, "repairing") && !has_role(q, "repairing") &&
-	       !has_older_log(q, best) && lists_all_of(q, best);
+	       !has_older_log(q, best) && !omits_an_answer(s, q, best);
 }
 
 struct query *
@@ -158,7 +162,7 @@ census_source(const struct census *s)
 
 		if (q->root != NULL &&
 		    strcmp(status_cluster(q->root), cluster) == 0 &&
-		    (best == NULL || is_better_source(q, best)))
+		    (best == NULL || is_better_source(s, q, best)))
 			best = q;
 	}
 	return best;

@@ -235,6 +235,29 @@ copy_busy_note() { # DIR FILE
 	[ "$(raft-dump --raw)" = first ]
 }
 
+@test "log repair: --join helps if the damage also hides the removal of a member" {
+	cluster_start 1
+	join 2
+	wait_for voters_are_committed 2
+	join 3
+	wait_for voters_are_committed 3
+	second=127.0.0.1:$(cat port-2)
+	third=127.0.0.1:$(cat port-3)
+	export RAFT_ENDPOINTS=$second,$third
+	wait_for raft-member transfer 2
+	raft-member remove 1
+	raft-append --print=none first
+	wait_for grep -q first d2/machine/history.ndjson
+	wait_for grep -q first d3/machine/history.ndjson
+	raft-cluster kill 1
+	end KILL 3
+	end TERM 2
+	LC_ALL=C sed -i "s/$third/X${third:1}/g" d2/log/*.seg d2/machine/history.ndjson
+	join 3 --join="$second"
+	join 2 --join="$third"
+	[ "$(raft-dump --raw)" = first ]
+}
+
 @test "log repair: the newest write survives its damage on two disks" {
 	local id segment at
 	cluster_start 3
