@@ -356,6 +356,19 @@ answer_at_once(struct node *n)
 	}
 }
 
+/* A repair may take a minute if another member hangs. */
+static void
+refuse_for_damage(struct node *n)
+{
+	struct snapshots *s = n->snapshots;
+
+	while (s->waiting_count != 0)
+		reply_problem(n, s->waiting[--s->waiting_count],
+			      PROBLEM_NO_LEADER,
+			      "try again, or ask another member",
+			      "this member is repairing its damaged history");
+}
+
 /* Fill in the header for the entries that are applied now, if that is possible
  * at this moment. */
 static void
@@ -379,8 +392,11 @@ describe_wanted(struct node *n)
 	}
 	/* Damage delays forgetting. A snapshot taken now would include the
 	 * damage, and would be the newest one until the next entry. */
-	if (members_kept(n).index > history_first(machine_history(n->machine)))
+	if (members_kept(n).index >
+	    history_first(machine_history(n->machine))) {
+		refuse_for_damage(n);
 		return;
+	}
 	s->wanted = false;
 	snapshot_header_close(&s->due); /* The new one replaces it. */
 	describe(n, &s->due);

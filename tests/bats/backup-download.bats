@@ -203,25 +203,48 @@ erase_forgotten() { # INDEX
 	[ -z "$(ls backups)" ]
 }
 
-@test "backup: it succeeds while damage delays forgetting, and afterwards" {
+# Damage the follower $id so that it cannot locate entry 200. Sets $leader, too.
+rot_around_200() {
 	# shellcheck disable=SC2086 # Several options.
 	cluster_start 3 $STEADY
 	seq -f "%g $(printf %01000d 0)" 300 | raft-append --print=none
+	leader=$(leader_id)
 	id=$(follower_id)
 	# An erasure removes the log, from which the block could be repaired.
 	raft-forget --yes --erase "$(raft-append secret)"
 	wait_for grep -q 'no file has the erased data' "$RAFT_CLUSTER_DIR/$id.trace"
-	# In one block, on both sides of entry 200: it cannot be located.
 	rot "$id" 50000
 	rot "$id" 280000
-	raft-forget --yes --before=200 3>&- &
+}
+
+begin_delayed_forgetting() {
+	raft-forget -e "$(url_of "$leader")" --yes --before=200 3>&- &
 	BUSY=$!
 	wait_for grep -q 'are not forgotten yet' "$RAFT_CLUSTER_DIR/$id.trace"
-	raft-snapshot save -e "$(url_of "$id")" -o - >during.snap
+}
+
+saves_like_leader() {
+	raft-snapshot save -e "$(url_of "$id")" -o - >backup.snap
 	wait "$BUSY"
 	BUSY=
-	raft-snapshot save -e "$(url_of "$id")" -o - | cmp - during.snap
-	raft-snapshot save -e "$(url_of "$(leader_id)")" -o - | cmp - during.snap
+	raft-snapshot save -e "$(url_of "$leader")" -o - | cmp - backup.snap
+}
+
+@test "backup: a member takes no snapshot while damage delays forgetting" {
+	rot_around_200
+	# The repair waits for this member.
+	raft-cluster pause $((6 - leader - id))
+	begin_delayed_forgetting
+	[ "$(curl -s -o reply -w '%{http_code}' -X POST "$(url_of "$id")/v1/snapshots")" = 503 ]
+	grep -q 'repairing its damaged history' reply
+	raft-cluster resume $((6 - leader - id))
+	saves_like_leader
+}
+
+@test "backup: a block is repaired first if only its forgotten entries are lost" {
+	rot_around_200
+	begin_delayed_forgetting
+	saves_like_leader
 }
 
 @test "backup: a snapshot that forgetting has made incomplete is not listed, sent or restored" {
