@@ -294,8 +294,10 @@ static void
 begin_round(struct node *n)
 {
 	struct repair *r = n->repair;
-	const struct census_options options = {
-		.out = n->out, .lane = LANE_STATUS, .cluster = n->self.cluster};
+	const struct census_options options = {.out = n->out,
+					       .lane = LANE_STATUS,
+					       .cluster = n->self.cluster,
+					       .adds_repairing = true};
 	/* The others may have moved to what the options say. */
 	const struct addresses *lists[] = {&r->addresses, &r->given};
 	struct bytes own = {0};

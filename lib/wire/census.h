@@ -22,9 +22,12 @@ struct census;
 
 struct census_options {
 	struct outbound *out;
-	unsigned lane;            /* Not shared, as some calls may hang. */
-	const char *cluster;      /* "": any. Not copied. */
-	uint64_t timeout_ms;      /* Of each call; 0: CENSUS_MS. */
+	unsigned lane;       /* Not shared, as some calls may hang. */
+	const char *cluster; /* "": any. Not copied. */
+	uint64_t timeout_ms; /* Of each call; 0: CENSUS_MS. */
+	/* If the best answer is from a repairing member, the result also has
+	 * those repairing members that it does not list; they are no voters. */
+	bool adds_repairing;
 	void (*done)(void *user); /* All have answered. May be NULL. */
 	void *user;
 };

@@ -252,6 +252,33 @@ is_known_as_witness(const struct census *s, rk_id id)
 	return false;
 }
 
+/* Damage may hide the members from one another, while each has what the others
+ * lack. */
+static void
+add_repairing(const struct census *s, struct rk_cluster_status *status)
+{
+	struct rk_member_status *m;
+	const struct query *q;
+	size_t i, j;
+
+	for (i = 0; i < s->count; i++) {
+		q = s->queries[i];
+		if (q->root == NULL || !has_role(q, "repairing"))
+			continue;
+		for (j = 0; j < status->count; j++) {
+			if (status->members[j].id == q->member.id)
+				break;
+		}
+		if (j < status->count)
+			continue;
+		m = &status->members[status->count++];
+		*m = q->member;
+		m->json = mem_strdup(q->json);
+		m->voter = m->joining = false;
+		snprintf(m->address, sizeof m->address, "%s", q->url);
+	}
+}
+
 static void
 fill_members(const struct census *s, const struct query *source,
 	     struct rk_cluster_status *status)
@@ -285,6 +312,8 @@ fill_members(const struct census *s, const struct query *source,
 		m->joining = status_lists(source->root, "joining", m->id);
 		status_decode_stream(source->root, m);
 	}
+	if (s->options.adds_repairing && has_role(source, "repairing"))
+		add_repairing(s, status);
 	if (status->count != 0)
 		qsort(status->members, status->count, sizeof *status->members,
 		      compare_members);

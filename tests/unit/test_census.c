@@ -61,12 +61,52 @@ source_is_no_follower_that_omits_an_answer(void **state)
 	assert_true(is_preferred(2, 11, "234"));
 }
 
+/* Whether the result has member 3, which answers as `role` and which the answer
+ * of member 2 as `own_role` does not list. */
+static bool
+has_unlisted(bool adds_repairing, const char *own_role, const char *role)
+{
+	char json[] = "{}";
+	struct query own = answer(2, own_role, 2, 10, "12");
+	struct query other = answer(3, role, 2, 5, "13");
+	struct census s = {.options.adds_repairing = adds_repairing,
+			   .queries = {&own, &other},
+			   .count = 2};
+	struct rk_cluster_status *status;
+	struct rk_error err;
+	bool has_it;
+
+	own.json = other.json = json;
+	other.member.voter = true;
+	assert_int_equal(census_result(&s, &status, &err), RK_OK);
+	has_it = status->count == 3;
+	assert_int_equal(status->members[status->count - 1].id, has_it ? 3 : 2);
+	assert_false(status->members[status->count - 1].voter);
+	rk_cluster_status_free(status);
+	json_decref(other.root);
+	json_decref(own.root);
+	return has_it;
+}
+
+static void
+repairing_members_hear_one_another_although_unlisted(void **state)
+{
+	(void)state;
+	assert_true(has_unlisted(true, "repairing", "repairing"));
+	assert_false(has_unlisted(false, "repairing", "repairing"));
+	/* Either of these may mean that member 3 was removed. */
+	assert_false(has_unlisted(true, "follower", "repairing"));
+	assert_false(has_unlisted(true, "repairing", "follower"));
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 		cmocka_unit_test(source_is_no_follower_with_an_older_log),
 		cmocka_unit_test(source_is_no_follower_that_omits_an_answer),
+		cmocka_unit_test(
+			repairing_members_hear_one_another_although_unlisted),
 	};
 
 	return unit_run("census", tests, LEN(tests));
