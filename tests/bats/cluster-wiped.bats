@@ -166,7 +166,8 @@ wipe_first_of_three() { # [OPTION...]
 
 @test "membership: nor where only what was not known to be committed tells" {
 	local four two last id
-	wipe_first_of_three "$STEADY"
+	# Member 1 must go on leading without a majority, until a request has come.
+	wipe_first_of_three '--election-timeout-min=40s --election-timeout-max=41s'
 	# One of them may lag.
 	last=$(for id in 2 3; do
 		raft-dump --all -J "$BATS_TEST_TMPDIR/d$id"

@@ -141,8 +141,10 @@ copy_busy_note() { # DIR FILE
 }
 
 @test "log repair: no entry is given up if the record of its commit may be lost" {
-	cluster_start 2 --heartbeat-interval=50ms
+	cluster_start 2 --heartbeat-interval=50ms "$STEADY"
 	wait_for all_recorded 2
+	# The copy must know that all its entries are committed.
+	raft-dump -e "$(url_of 2)"
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR/2" old
 	raft-cluster restart all
