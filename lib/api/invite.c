@@ -10,6 +10,7 @@
 #include "base/mem.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
+#include "tls/lists.h"
 #include "tls/secret.h"
 #include "tls/trust.h"
 
@@ -87,8 +88,7 @@ accept_request(struct node *n, struct inbound_request *r)
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "ask the member that has it, or use raft-cert "
 			      "there",
-			      "member %" PRIu64 " has no key of the authority",
-			      n->self.id);
+			      "member %" PRIu64 INVITE_NO_KEY, n->self.id);
 	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
 			   &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);
@@ -187,7 +187,7 @@ add_file(const struct node *n, json_t *o, const char *key, const char *name,
 	 struct rk_error *err)
 {
 	struct bytes text = {0};
-	enum rk_code rc = read_file(n, name, LIMIT_JSON_BYTES, &text, err);
+	enum rk_code rc = read_file(n, name, LISTS_BYTES, &text, err);
 
 	if (!rc)
 		json_object_set_new(o, key,
@@ -196,20 +196,22 @@ add_file(const struct node *n, json_t *o, const char *key, const char *name,
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
-/* Sign a request for a certificate, and answer with that, the authority, and
- * its lists: a new member must not accept clients that the others refuse. */
+/* Sign a request for a certificate, and answer with that and the authority. A
+ * new member also gets the lists: it must not accept clients that the others
+ * refuse. */
 static void
 sign(struct node *n, struct inbound_request *r, const char *request,
      const struct cert_spec *spec)
 {
+	const bool is_new = spec->like.data == NULL;
 	const struct slice text = {(const uint8_t *)request, strlen(request)};
 	json_t *o = json_object();
 	struct bytes cert = {0};
 	struct rk_error err;
 
 	if (add_file(n, o, "authority", TLS_AUTHORITY, &err) ||
-	    add_file(n, o, "revoked", TLS_REVOKED, &err) ||
-	    add_file(n, o, "tokens", TLS_TOKENS, &err) ||
+	    (is_new && (add_file(n, o, "revoked", TLS_REVOKED, &err) ||
+			add_file(n, o, "tokens", TLS_TOKENS, &err))) ||
 	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
 		reply_problem(n, r,
 			      err.code == RK_USAGE    ? PROBLEM_BAD_REQUEST

@@ -13,6 +13,7 @@
 #include "client/client.h"
 #include "raftkit_tls.h"
 #include "tls/cert_dir.h"
+#include "tls/lists.h"
 #include "tls/pasted.h"
 #include "wire/codec_members.h"
 #include "wire/problem.h"
@@ -27,6 +28,7 @@ struct admin_request {
 	char incarnation[MEMBER_INCARNATION]; /* "": not sent. */
 	bool dry_run;
 	bool given_only; /* Do not follow a hint to the leader. */
+	bool has_lists;  /* The reply has the authority's lists. */
 	json_t *body;    /* Released by admin_send(); may be NULL. */
 	const char *nothing_done;
 	const char *maybe_done;
@@ -61,8 +63,10 @@ admin_send(struct client *c, struct admin_request *d, struct rk_error *err)
 {
 	static const char *const headers[] = {"Content-Type: application/json",
 					      NULL};
+	const size_t most = d->has_lists ? LISTS_BYTES : LIMIT_JSON_BYTES;
 	struct client_request request = {.method = d->method,
 					 .headers = headers,
+					 .max_reply_bytes = most,
 					 .nothing_done = d->nothing_done,
 					 .maybe_done = d->maybe_done,
 					 .changes = !d->dry_run,
@@ -86,7 +90,7 @@ admin_send(struct client *c, struct admin_request *d, struct rk_error *err)
 	rc = client_call(c, &request, &d->deadline, err);
 	bytes_close(&text);
 	bytes_close(&url);
-	if (!rc && client_parse(c, client_body(c), LIMIT_JSON_BYTES, err))
+	if (!rc && client_parse(c, client_body(c), most, err))
 		return admin_bad_reply(c, d, err);
 	return rc;
 }
@@ -336,6 +340,7 @@ ask_inviter(const struct invitation *i, const struct bytes *request,
 						  .timeout_ms = 10000};
 	struct admin_request d = {.method = "POST",
 				  .path = "/v1/join",
+				  .has_lists = true,
 				  .given_only = true,
 				  .nothing_done = "no certificate was received",
 				  .maybe_done = "ask for another invitation"};

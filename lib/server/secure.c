@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "api/invite.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -17,7 +18,9 @@
 #include "base/mem.h"
 #include "tls/authority.h"
 #include "tls/cert_dir.h"
+#include "tls/lists.h"
 #include "tls/trust.h"
+#include "wire/problem.h"
 
 /* ---- renewing the certificate before it expires ---- */
 
@@ -73,27 +76,47 @@ warn(const struct node *n, const struct rk_error *err)
 		   err->text);
 }
 
+/* Store the certificate that another member has sent. */
+static enum rk_code
+take_answer(const struct node *n, const struct outbound_reply *reply,
+	    struct rk_error *err)
+{
+	const char *cert;
+	enum rk_code rc;
+	json_t *body;
+
+	if (reply->outcome != OUTBOUND_OK)
+		return error_set(err, RK_UNREACHABLE,
+				 "a member does not answer: %s", reply->why);
+	if (reply->status != 200) {
+		problem_decode(reply->status, reply->body, err, NULL);
+		return err->code;
+	}
+	if (json_read(reply->body, LISTS_BYTES, &body, err))
+		return err->code;
+	rc = json_get_text(body, "cert", &cert, err);
+	if (!rc)
+		rc = store_certificate(
+			n, (struct slice){(const uint8_t *)cert, strlen(cert)},
+			err);
+	json_decref(body);
+	return rc;
+}
+
 static void
 on_answer(void *user, struct outbound_call *call,
 	  const struct outbound_reply *reply)
 {
 	struct node *n = user;
 	struct rk_error err;
-	const char *cert;
-	json_t *body;
 
 	(void)call;
-	if (reply->outcome != OUTBOUND_OK || reply->status != 200 ||
-	    json_read(reply->body, LIMIT_JSON_BYTES, &body, &err))
-		return; /* Another member has the authority's key. */
-	if (json_get_text(body, "cert", &cert, &err) ||
-	    store_certificate(
-		    n, (struct slice){(const uint8_t *)cert, strlen(cert)},
-		    &err))
-		warn(n, &err);
-	else
+	if (n->ending.is_closing)
+		return;
+	if (take_answer(n, reply, &err) == RK_OK)
 		secure_reload(n, &err);
-	json_decref(body);
+	else if (strstr(err.text, INVITE_NO_KEY) == NULL)
+		warn(n, &err);
 }
 
 static void
@@ -115,7 +138,8 @@ ask(struct node *n, const char *url, const struct bytes *cert,
 				       .headers = headers,
 				       .head = {body.data, body.len},
 				       .deadline_ms = DEADLINE_MS,
-				       .max_reply_bytes = LIMIT_JSON_BYTES,
+				       /* Older members add the lists. */
+				       .max_reply_bytes = LISTS_BYTES,
 				       .user = n,
 				       .done = on_answer});
 	bytes_close(&body);

@@ -3,6 +3,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
@@ -291,12 +292,44 @@ read_token(char *line, struct token *token)
 	       (keys == NULL || who_read_keys(keys, &token->who));
 }
 
+/* The order of trust.by_hash, without regard to the place in the list. */
+static int
+compare_token(const struct token *t, const uint8_t hash[SECRET_HASH],
+	      bool is_limited)
+{
+	const int order = memcmp(t->hash, hash, SECRET_HASH);
+
+	return order != 0 ? order : (t->who.keys[0] != '\0') - is_limited;
+}
+
+static int
+compare_places(const void *a, const void *b)
+{
+	const struct token *const x = *(const struct token *const *)a;
+	const struct token *const y = *(const struct token *const *)b;
+	const int order = compare_token(x, y->hash, y->who.keys[0] != '\0');
+
+	return order != 0 ? order : (x > y) - (x < y);
+}
+
+static void
+sort_tokens(struct trust *t)
+{
+	size_t i;
+
+	t->by_hash = mem_alloc(t->token_count + 1, sizeof *t->by_hash);
+	for (i = 0; i < t->token_count; i++)
+		t->by_hash[i] = &t->tokens[i];
+	qsort(t->by_hash, t->token_count, sizeof *t->by_hash, compare_places);
+}
+
 enum rk_code
 trust_read_tokens(struct trust *t, const struct bytes *list, const char *path,
 		  struct rk_error *err)
 {
 	struct bytes text = {.data = NULL};
 	unsigned number = 0;
+	size_t cap = 0;
 	char *line, *next;
 	enum rk_code rc = RK_OK;
 
@@ -309,8 +342,8 @@ trust_read_tokens(struct trust *t, const struct bytes *list, const char *path,
 			*next++ = '\0';
 		if (line[0] == '#' || line[strspn(line, " \t\r")] == '\0')
 			continue;
-		t->tokens = mem_resize(t->tokens, t->token_count + 1,
-				       sizeof *t->tokens);
+		t->tokens = mem_grow(t->tokens, &cap, t->token_count + 1,
+				     sizeof *t->tokens);
 		if (!read_token(line, &t->tokens[t->token_count]))
 			rc = error_set(err, RK_USAGE,
 				       "%s: line %u is not HASH SCOPE NAME",
@@ -318,7 +351,15 @@ trust_read_tokens(struct trust *t, const struct bytes *list, const char *path,
 		t->token_count += !rc;
 	}
 	bytes_close(&text);
+	sort_tokens(t);
 	return rc;
+}
+
+void
+trust_close_tokens(struct trust *t)
+{
+	mem_free(t->by_hash);
+	mem_free(t->tokens);
 }
 
 enum rk_code
@@ -332,7 +373,7 @@ tokens_list(const struct bytes *list, const char *path,
 
 	for (i = 0; i < t.token_count && !rc && each != NULL; i++)
 		each(user, &t.tokens[i].who);
-	mem_free(t.tokens);
+	trust_close_tokens(&t);
 	return rc;
 }
 
@@ -356,21 +397,35 @@ trust_keeps_tokens(const struct trust *t, const struct trust *old)
 	return i == old->token_count;
 }
 
+/* The last line of the list for this token; or NULL. The timing of the search
+ * reveals at most parts of hashes, from which nobody can derive a token. */
+static const struct token *
+find_line(const struct trust *t, const char *token, bool is_limited)
+{
+	size_t low = 0, high = t->token_count, middle;
+	uint8_t hash[SECRET_HASH];
+
+	token_hash(token, is_limited, hash);
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (compare_token(t->by_hash[middle], hash, is_limited) <= 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	if (low == 0 || compare_token(t->by_hash[low - 1], hash, is_limited))
+		return NULL;
+	return t->by_hash[low - 1];
+}
+
 bool
 trust_find_token(const struct trust *t, const char *token, struct who *who)
 {
-	const struct token *found = NULL;
-	uint8_t hashes[2][SECRET_HASH];
-	size_t i;
+	const struct token *const limited = find_line(t, token, true);
+	const struct token *found = find_line(t, token, false);
 
-	token_hash(token, false, hashes[0]);
-	token_hash(token, true, hashes[1]);
-	/* Compare all of them, so that the timing reveals nothing. */
-	for (i = 0; i < t->token_count; i++) {
-		if (secret_equal(t->tokens[i].hash,
-				 hashes[t->tokens[i].who.keys[0] != '\0']))
-			found = &t->tokens[i];
-	}
+	if (found == NULL || (limited != NULL && limited > found))
+		found = limited;
 	if (found != NULL)
 		*who = found->who;
 	return found != NULL;

@@ -93,7 +93,7 @@ trust_close_lists(struct trust *t)
 	for (source = 0; source < SOURCES; source++)
 		lists_close(&t->sources[source]);
 	revocations_close(&t->revocations);
-	mem_free(t->tokens);
+	trust_close_tokens(t);
 }
 
 /* ---- lists in memory ---- */
@@ -112,6 +112,7 @@ trust_with(struct trust *t, const struct lists *more)
 	next->base = trust_ref(t->base != NULL ? t->base : t);
 	next->revocations = (struct revocations){.count = 0};
 	next->tokens = NULL;
+	next->by_hash = NULL;
 	next->token_count = 0;
 	memset(next->sources, 0, sizeof next->sources);
 	for (source = 0; source < SOURCES; source++) {

@@ -37,7 +37,8 @@ struct trust {
 	char fault[TLS_WHY_BYTES]; /* Of its certificate; "": none. */
 	uint64_t from_ms;          /* Unix time. */
 	uint64_t until_ms;
-	struct token *tokens;
+	struct token *tokens;         /* In the order of the list. */
+	const struct token **by_hash; /* The same, sorted. */
 	size_t token_count;
 	struct lists sources[SOURCES];
 	struct lists lists; /* Those in use; borrowed from `sources`. */
@@ -64,11 +65,13 @@ bool trust_verify(const struct trust *t, gnutls_x509_crt_t *chain,
  * from `own` to `until_ms`. */
 enum rk_code trust_verify_own(struct trust *t, struct rk_error *err);
 
-/* Add the tokens of `list`, which is from the file `path`. */
+/* Give `t`, which has no tokens, those of `list` from the file `path`. Close
+ * them also after a failure. */
 RK_CHECKED enum rk_code trust_read_tokens(struct trust *t,
 					  const struct bytes *list,
 					  const char *path,
 					  struct rk_error *err);
+void trust_close_tokens(struct trust *t);
 
 /* Read all lists but the given revocations, which `t` has already, and use
  * them. */

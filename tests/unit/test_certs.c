@@ -13,6 +13,7 @@
 #include "raftkit_tls.h"
 #include "tls/authority.h"
 #include "tls/cert_dir.h"
+#include "tls/trust_parts.h"
 
 static struct certs certs;
 
@@ -237,6 +238,50 @@ token_is_known_by_its_hash(void **state)
 	trust_unref(t);
 }
 
+static void
+add_token_line(struct bytes *list, const char *token, const char *rest)
+{
+	uint8_t hash[SECRET_HASH];
+	size_t i;
+
+	token_hash(token, strstr(rest, TOKEN_KEYS) != NULL, hash);
+	for (i = 0; i < sizeof hash; i++)
+		bytes_printf(list, "%02x", hash[i]);
+	bytes_printf(list, " %s\n", rest);
+}
+
+static void
+each_of_many_tokens_has_its_last_line(void **state)
+{
+	struct trust t = {.tokens = NULL};
+	struct bytes list = {.data = NULL};
+	char token[16], rest[48];
+	struct rk_error err;
+	struct who who;
+	unsigned i;
+
+	(void)state;
+	/* Each of 500 has two lines; a third of all lines are limited. */
+	for (i = 0; i < 1000; i++) {
+		snprintf(token, sizeof token, "t%u", i % 500);
+		snprintf(rest, sizeof rest, "read n%u%s", i,
+			 i % 3 == 0 ? TOKEN_KEYS "k" : "");
+		add_token_line(&list, token, rest);
+	}
+	assert_int_equal(trust_read_tokens(&t, &list, "tokens", &err), RK_OK);
+	for (i = 500; i < 1000; i++) {
+		snprintf(token, sizeof token, "t%u", i % 500);
+		snprintf(rest, sizeof rest, "n%u", i);
+		assert_true(trust_find_token(&t, token, &who));
+		assert_string_equal(who.name, rest);
+		assert_string_equal(who.keys, i % 3 == 0 ? "k\n" : "");
+		token[0] = 'u';
+		assert_false(trust_find_token(&t, token, &who));
+	}
+	trust_close_tokens(&t);
+	bytes_close(&list);
+}
+
 /* A member may only keep its own names, not take those of another one. */
 static void
 new_certificate_is_like_the_old_one(void **state)
@@ -403,6 +448,7 @@ main(void)
 		TEST(revoked_ones_are_listed_and_refused),
 		TEST(list_that_cannot_be_read_is_not_taken_for_none),
 		TEST(token_is_known_by_its_hash),
+		TEST(each_of_many_tokens_has_its_last_line),
 		TEST(new_certificate_is_like_the_old_one),
 		TEST(revocation_of_a_name_divides_its_certificates),
 		TEST(copy_that_lacks_earlier_revocations_revokes_all_the_same),
