@@ -116,6 +116,7 @@ WRAP_test_keep_keys = $(WRAP_ALONE)
 WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
 WRAP_test_feed = $(WRAP_ALONE)
 WRAP_test_downloads = $(WRAP_ALONE)
+WRAP_test_searches = $(WRAP_ALONE)
 
 # These play the rest of the node.
 WRAP_test_install = -Wl,--wrap=peers_reply,--wrap=peers_refuse

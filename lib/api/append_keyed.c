@@ -842,7 +842,7 @@ keyed_handle(struct node *n, struct inbound_request *r)
 				     : PATIENCE_MS);
 	is_done = !read_request(n, q);
 	/* Most requests need not wait for others. */
-	if (!is_done && requests->head == NULL) {
+	if (!is_done && requests->waiting.head == NULL) {
 		claims_begin_round(&n->appends->claims);
 		is_done = advance(n, q);
 	}

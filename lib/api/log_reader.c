@@ -8,6 +8,7 @@
 #include "base/error.h"
 #include "base/line.h"
 #include "base/mem.h"
+#include "machine/search.h"
 #include "members/members.h"
 #include "node/key_table.h"
 #include "node/reply.h"
@@ -16,12 +17,15 @@
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
 
-/* The most bytes to search in one pass, even if few entries are wanted: the
+/* The most bytes to search in one step, even if few entries are wanted: the
  * member has other work as well. */
-#define PASS_BYTES (1U << 20)
+#define STEP_BYTES (1U << 20)
+
+/* The same until a poll has found an entry. A thousand polls may take turns. */
+#define POLL_STEP_BYTES (128U << 10)
 
 /* The same for entries that the table of keys points to. */
-#define PASS_ROWS 5000
+#define STEP_ROWS 5000
 
 /* Entries within this distance are read together. */
 #define NEAR_ENTRIES 100
@@ -603,7 +607,7 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	size_t rows;
 
 	for (rows = 0;
-	     rows < PASS_ROWS && out->len < max_bytes && list->count != 0;
+	     rows < STEP_ROWS && out->len < max_bytes && list->count != 0;
 	     rows++) {
 		if (line_cursor_read(&reader->cursor, reader->node,
 				     list->entries[0].at, is_near(list), &line,
@@ -615,36 +619,55 @@ read_rows(struct log_reader *reader, size_t max_bytes, struct bytes *out,
 	return RK_OK;
 }
 
+/* Skip some entries that are not wanted, or else read a piece. */
+static enum rk_code
+read_on(struct log_reader *reader, struct search *search, struct bytes *piece,
+	struct bytes *out, struct rk_error *err)
+{
+	struct history *history = machine_history(reader->node->machine);
+	const rk_index from = reader->next;
+	rk_index stop = search->to;
+
+	reader->next = history_find_times(history, from, reader->times);
+	if (reader->next < stop)
+		reader->next = search_skip(search, history, reader->next);
+	if (reader->next != from)
+		return RK_OK;
+	if (!reader->has_pattern && reader->rights == NULL &&
+	    reader->by[0] == '\0' && reader->remaining < stop - from)
+		stop = from + reader->remaining;
+	if (read_piece(reader, stop, piece, out, err))
+		return err->code;
+	search->bytes += piece->len;
+	return RK_OK;
+}
+
+static size_t
+step_bytes(const struct log_reader *reader, const struct bytes *out)
+{
+	return reader->is_poll && out->len == 0 ? POLL_STEP_BYTES : STEP_BYTES;
+}
+
 bool
 log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 {
 	struct node *n = reader->node;
+	const rk_index applied = machine_applied(n->machine);
+	struct search search = {
+		.keys = reader->has_pattern ? &reader->pattern : NULL,
+		.by = reader->by[0] != '\0' ? reader->by : NULL,
+		.to = (reader->to < applied ? reader->to : applied) + 1};
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t scanned = 0;
 	struct rk_error err;
-	rk_index stop;
 
 	if (!reader->has_begun)
 		find_begin(reader);
 	if (reader->list.count != 0)
 		rc = read_rows(reader, max_bytes, out, &err);
 	while (!rc && reader->list.count == 0 && !log_reader_is_done(reader) &&
-	       out->len < max_bytes && scanned < PASS_BYTES) {
-		reader->next = history_find_times(machine_history(n->machine),
-						  reader->next, reader->times);
-		if (log_reader_is_done(reader))
-			break;
-		stop = machine_applied(n->machine) + 1;
-		if (reader->to < stop)
-			stop = reader->to + 1;
-		if (!reader->has_pattern && reader->rights == NULL &&
-		    reader->by[0] == '\0' &&
-		    reader->remaining < stop - reader->next)
-			stop = reader->next + reader->remaining;
-		rc = read_piece(reader, stop, &piece, out, &err);
-		scanned += piece.len;
-	}
+	       out->len < max_bytes && search.bytes < step_bytes(reader, out))
+		rc = read_on(reader, &search, &piece, out, &err);
 	/* scrub.c reports damage, once. A missing table of keys is no fault. */
 	if (rc && rc != RK_CORRUPT && rc != RK_NO_LEADER)
 		trace_line(n->trace, TRACE_ERROR, "%s", err.text);

@@ -35,6 +35,7 @@ struct log_reader {
 	bool has_begun;     /* It must continue there, not later. */
 	uint64_t back;      /* Not 0: begin this many entries before the end. */
 	bool is_stale;      /* It may read what only this member still has. */
+	bool is_poll;       /* It may be answered after any step. */
 	rk_index to;        /* The last one wanted. */
 	uint64_t remaining; /* How many entries to show at most. */
 	unsigned types;     /* Bits 1 << enum rk_entry_type. */

@@ -20,7 +20,6 @@
 #include "api/rights.h"
 #include "api/waiter.h"
 #include "api/work.h"
-#include "base/clock.h"
 #include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
@@ -38,9 +37,9 @@
 #define PREFETCH_BYTES   256
 #define CACHE_LINE_BYTES 64
 
-/* How long a pass serves reads that have waited. Thousands of large ones would
- * otherwise delay heartbeats for seconds. */
-#define TURN_MS 10
+/* After this time of searching, a poll with partial=1 is told how far it has
+ * got. Clients wait for two seconds at least. */
+#define PARTIAL_MS 250
 
 /* The longest that wait= may ask for. */
 #define POLL_MS     300000
@@ -73,9 +72,11 @@ struct read {
 	uint64_t survey;    /* ...with this number; 0: not asked for yet. */
 	char *key;          /* Only its newest entry; NULL: see above. */
 	uint64_t poll_ms;   /* wait=; 0: none. */
-	uint64_t round;     /* Its round in read_index.c. */
-	rk_index index;     /* Answer when entries up to here are applied. */
-	uint64_t repair_ms; /* The entries are damaged: try again then. */
+	uint64_t
+		search_ms; /* Since then a poll has searched; 0: it does not. */
+	uint64_t round;    /* Its round in read_index.c. */
+	rk_index index;    /* Answer when entries up to here are applied. */
+	uint64_t repair_ms;     /* The entries are damaged: try again then. */
 	struct key_tags wanted; /* If-Match; without it, any entry. */
 	struct key_tags known;  /* If-None-Match; without it, no entry. */
 };
@@ -86,10 +87,6 @@ struct reads {
 	 * thousand. */
 	uint64_t due_ms;
 	uint64_t heard_ms; /* When this member last heard from the others. */
-	/* The last pass that served a read, by n->now_ms. It serves more until
-	 * `turn_ms`; 0: that time is over. */
-	uint64_t pass_ms;
-	uint64_t turn_ms;
 	/* Values are polled, and checking a large one takes milliseconds. */
 	struct checked_value {
 		rk_index index;
@@ -513,14 +510,63 @@ serve_entry(struct node *n, struct read *read, const struct key_entry *row)
 	return is_done;
 }
 
-/* Wait until more entries are applied. */
+/* Wait until more entries are applied. All polls check for their clients in the
+ * same pass. */
 static void
 begin_poll(struct node *n, struct read *read)
 {
 	read->stage = STAGE_POLL;
 	read->index = machine_applied(n->machine) + 1;
+	read->search_ms = 0;
 	read->held.check_ms =
-		read->key != NULL ? n->now_ms + WAITER_CHECK_MS : UINT64_MAX;
+		(n->now_ms / WAITER_CHECK_MS + 1) * WAITER_CHECK_MS;
+}
+
+/* Send `body`, and the rest as a stream. Stop at the current last entry: with
+ * many new entries and a slow client, the reply might never end. */
+static void
+stream_range(struct node *n, struct read *read, struct bytes body)
+{
+	if (read->reader.to > machine_applied(n->machine))
+		read->reader.to = machine_applied(n->machine);
+	followers_add(n, read, FOLLOW_TO_END, body);
+}
+
+static void
+reply_range(struct node *n, const struct read *read, struct bytes *body)
+{
+	struct inbound_request *r = read->held.request;
+
+	if (read->poll_ms != 0)
+		inbound_add_number(r, "Raft-Next", read->reader.next);
+	add_level(n, read);
+	reply_send(n, r, 200, content_type(&read->reader), body);
+}
+
+/* A poll has found nothing yet, and has more to read. True: it is answered. */
+static bool
+search_on(struct node *n, struct read *read)
+{
+	struct inbound_request *r = read->held.request;
+	struct bytes body = {0};
+
+	if (read->search_ms == 0)
+		read->search_ms = n->now_ms;
+	if (n->now_ms >= read->search_ms + PARTIAL_MS && !read->reader.raw &&
+	    inbound_query(r, "partial") != NULL) {
+		bytes_append_text(&body, MORE_LINE);
+		reply_range(n, read, &body);
+		return true;
+	}
+	/* The client may have closed only its sending side. Only a reply shows
+	 * that, and a stream ends if nobody receives it. */
+	if (n->now_ms >= read->search_ms + WAITER_CHECK_MS &&
+	    inbound_has_left(r)) {
+		stream_range(n, read, body);
+		return true;
+	}
+	read->held.is_working = true;
+	return false;
 }
 
 /* Answer a read of a range; false if it still waits for entries. */
@@ -531,6 +577,10 @@ serve_range(struct node *n, struct read *read)
 	struct bytes body = {0};
 	bool done;
 
+	if (inbound_is_gone(read->held.request)) {
+		reply_range(n, read, &body);
+		return true;
+	}
 	if (!log_reader_read(reader, WHOLE_BYTES, &body) && body.len == 0) {
 		bytes_close(&body);
 		if (wait_for_repair(n, read))
@@ -540,26 +590,19 @@ serve_range(struct node *n, struct read *read)
 		return true;
 	}
 	done = log_reader_is_done(reader);
-	if (read->poll_ms != 0) {
-		if (body.len == 0 && !done)
-			return false; /* There is more to read. */
-		if (body.len == 0 && !log_reader_is_over(reader) &&
+	if (read->poll_ms != 0 && body.len == 0) {
+		if (!done)
+			return search_on(n, read);
+		if (!log_reader_is_over(reader) &&
 		    !waiter_is_expired(n, &read->held)) {
 			begin_poll(n, read);
 			return false;
 		}
-		inbound_add_number(read->held.request, "Raft-Next",
-				   reader->next);
-	} else if (!done) {
-		/* Stop at the current last entry: with many new entries and a
-		 * slow client, the reply might never end. */
-		if (reader->to > machine_applied(n->machine))
-			reader->to = machine_applied(n->machine);
-		followers_add(n, read, FOLLOW_TO_END, body);
-		return true;
 	}
-	add_level(n, read);
-	reply_send(n, read->held.request, 200, content_type(reader), &body);
+	if (read->poll_ms != 0 || done)
+		reply_range(n, read, &body);
+	else
+		stream_range(n, read, body);
 	return true;
 }
 
@@ -775,22 +818,12 @@ advance(struct node *n, struct waiter *held)
 	return true;
 }
 
-/* Whether the remaining reads must wait for the next pass. */
-static bool
-is_turn_over(const struct node *n)
-{
-	return n->reads->pass_ms == n->now_ms && n->reads->turn_ms == 0 &&
-	       !n->ending.is_stopping;
-}
-
 static uint64_t
 deadline_ms(const struct node *n, const struct waiter *held)
 {
 	const struct read *read = (const struct read *)held;
 	uint64_t at = is_due(n, read) ? n->now_ms : held->until_ms;
 
-	if (is_turn_over(n))
-		return n->now_ms;
 	/* A check that is overdue waits for the table of keys, or the like. */
 	if (read->stage == STAGE_POLL && held->check_ms > n->now_ms)
 		at = deadline_min(at, held->check_ms);
@@ -803,18 +836,10 @@ deadline_ms(const struct node *n, const struct waiter *held)
 static bool
 advance_held(struct node *n, struct waiter *held)
 {
-	struct reads *all = n->reads;
-	uint64_t now_ms;
-
-	if (is_turn_over(n) || !advance(n, held))
+	if ((n->waiters.is_spent && !n->ending.is_stopping) ||
+	    !advance(n, held))
 		return false;
 	inbound_pace(n->in);
-	now_ms = clock_now_ms();
-	if (all->pass_ms != n->now_ms)
-		all->turn_ms = now_ms + TURN_MS;
-	else if (now_ms >= all->turn_ms)
-		all->turn_ms = 0;
-	all->pass_ms = n->now_ms;
 	return true;
 }
 
@@ -891,6 +916,7 @@ read_handle(struct node *n, struct inbound_request *r)
 	bool is_here = read->level == LEVEL_STALE;
 
 	read->reader.is_stale = is_here;
+	read->reader.is_poll = read->poll_ms != 0;
 	if (!is_valid || inbound_query(r, "follow") == NULL) {
 		begin(n, read, is_valid);
 		return;

@@ -1,14 +1,36 @@
 /* waiter.c - requests that are held until they can be answered. */
 
 #include "api/waiter.h"
+#include "base/clock.h"
 #include "base/mem.h"
+
+/* The time for the waiters of a list in one pass. Thousands of large reads or
+ * searches would otherwise delay heartbeats for seconds. */
+#define BUDGET_US 10000
+
+static void
+push(struct waiter_queue *q, struct waiter *w)
+{
+	w->next = NULL;
+	*(q->head != NULL ? q->tail : &q->head) = w;
+	q->tail = &w->next;
+}
+
+static struct waiter *
+take(struct waiter_queue *q, struct waiter **link)
+{
+	struct waiter *w = *link;
+
+	*link = w->next;
+	if (w->next == NULL)
+		q->tail = link;
+	return w;
+}
 
 void
 waiter_add(struct node *n, struct waiter_list *list, struct waiter *w)
 {
-	w->next = NULL;
-	*(list->head != NULL ? list->tail : &list->head) = w;
-	list->tail = &w->next;
+	push(&list->waiting, w);
 	n->waiter_count++;
 	node_wake(n);
 }
@@ -29,11 +51,8 @@ waiter_has_left(const struct node *n, struct waiter *w)
 }
 
 static void
-drop(struct node *n, struct waiter **link)
+drop(struct node *n, struct waiter *w)
 {
-	struct waiter *w = *link;
-
-	*link = w->next;
 	n->waiter_count--;
 	if (w->type->free != NULL)
 		w->type->free(n, w);
@@ -41,18 +60,69 @@ drop(struct node *n, struct waiter **link)
 		mem_free(w);
 }
 
+/* True: the waiter is done. */
+static bool
+step(struct node *n, struct waiter *w)
+{
+	w->is_working = false;
+	return w->type->advance(n, w);
+}
+
+static void
+advance_waiting(struct node *n, struct waiter_list *list, uint64_t until_us)
+{
+	struct waiter **link = &list->waiting.head, *w;
+
+	while ((w = *link) != NULL) {
+		if (step(n, w)) {
+			drop(n, take(&list->waiting, link));
+		} else if (w->is_working) {
+			push(&list->working, take(&list->waiting, link));
+		} else {
+			link = &w->next;
+			continue;
+		}
+		list->is_spent = clock_now_us() >= until_us;
+	}
+}
+
+/* Each gets one step at most, as the clock of a simulation stands still. */
+static void
+advance_working(struct node *n, struct waiter_list *list, uint64_t until_us)
+{
+	struct waiter_queue *q = &list->working;
+	const struct waiter *first_again = NULL;
+	struct waiter *w;
+
+	while (q->head != first_again && q->head != NULL && !list->is_spent) {
+		w = take(q, &q->head);
+		if (step(n, w)) {
+			drop(n, w);
+		} else if (w->is_working) {
+			push(q, w);
+			first_again = first_again != NULL ? first_again : w;
+		} else {
+			push(&list->waiting, w);
+		}
+		list->is_spent = clock_now_us() >= until_us;
+	}
+}
+
 void
 waiter_list_advance(struct node *n, struct waiter_list *list)
 {
-	struct waiter **link = &list->head, *w;
+	uint64_t until_us;
+	bool was_spent;
 
-	while ((w = *link) != NULL) {
-		if (w->type->advance(n, w))
-			drop(n, link);
-		else
-			link = &w->next;
-	}
-	list->tail = link;
+	list->is_spent = false;
+	if (list->waiting.head == NULL && list->working.head == NULL)
+		return;
+	until_us = clock_now_us() + BUDGET_US;
+	advance_waiting(n, list, until_us);
+	was_spent = list->is_spent;
+	list->is_spent = false;
+	advance_working(n, list, until_us);
+	list->is_spent |= was_spent;
 }
 
 uint64_t
@@ -61,7 +131,9 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 	const struct waiter *w;
 	uint64_t first_ms = 0;
 
-	for (w = list->head; w != NULL; w = w->next)
+	if (list->is_spent || list->working.head != NULL)
+		return n->now_ms;
+	for (w = list->waiting.head; w != NULL; w = w->next)
 		first_ms = deadline_min(first_ms,
 					w->type->deadline_ms != NULL
 						? w->type->deadline_ms(n, w)
@@ -72,6 +144,8 @@ waiter_list_deadline_ms(const struct node *n, const struct waiter_list *list)
 void
 waiter_list_close(struct node *n, struct waiter_list *list)
 {
-	while (list->head != NULL)
-		drop(n, &list->head);
+	while (list->waiting.head != NULL)
+		drop(n, take(&list->waiting, &list->waiting.head));
+	while (list->working.head != NULL)
+		drop(n, take(&list->working, &list->working.head));
 }

@@ -2,7 +2,12 @@
  *
  * A handler that cannot reply at once puts a struct waiter first in its state
  * of the request, and adds it to n->waiters. That list is advanced in each
- * pass, after entries were applied, and once more when the member stops. */
+ * pass, after entries were applied, and once more when the member stops.
+ *
+ * The waiters of a list share one budget of time in each pass. A waiter whose
+ * steps are costly does none once the list `is_spent`. One that needs many
+ * steps says that it `is_working`. It then comes after all others, and takes
+ * turns with its like; at least one of them does a step in each pass. */
 
 #ifndef API_WAITER_H
 #define API_WAITER_H
@@ -27,6 +32,7 @@ struct waiter {
 	struct inbound_request *request;
 	uint64_t until_ms; /* When to give up. */
 	uint64_t check_ms; /* When to check for the client next. */
+	bool is_working;   /* Set by `advance`: the next step is due at once. */
 	struct waiter *next;
 };
 
@@ -39,7 +45,6 @@ bool waiter_is_expired(const struct node *n, const struct waiter *w);
 /* Whether its client has left. Checks only at w->check_ms, and moves that. */
 bool waiter_has_left(const struct node *n, struct waiter *w);
 
-/* These work on the waiters of `list` in the order of their arrival. */
 void waiter_list_advance(struct node *n, struct waiter_list *list);
 uint64_t waiter_list_deadline_ms(const struct node *n,
 				 const struct waiter_list *list);

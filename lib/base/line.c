@@ -590,6 +590,13 @@ scan_middle(struct cursor *c, struct line *line)
 }
 
 bool
+line_is_marked(const uint8_t *text, const struct line *line)
+{
+	/* Without the mark, a line ends with the quote after its data. */
+	return text[line->len - sizeof "}\n"] != '"';
+}
+
+bool
 line_is_reserved(const struct line *line)
 {
 	return line->key.len > 0 && line->key.data[0] == KEY_RESERVED;

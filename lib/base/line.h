@@ -97,6 +97,10 @@ bool line_step(const void *text, size_t len, struct line *line);
 /* Like line_step(), but does not search for the newline or set `line->len`. */
 bool line_head(const void *text, size_t len, struct line *line);
 
+/* Whether the line at `text` is marked as a repeat or a copy. This also works
+ * after line_step(). */
+bool line_is_marked(const uint8_t *text, const struct line *line);
+
 /* Whether the entry has a reserved key (key.h). */
 bool line_is_reserved(const struct line *line);
 

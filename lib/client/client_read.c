@@ -56,6 +56,7 @@ struct reader {
 	uint64_t wait_ms; /* How long to wait for the first one. */
 	bool is_stopped;  /* A callback returned false. */
 	bool has_ended;   /* END_LINE has come. */
+	bool has_more;    /* MORE_LINE has come. */
 	bool is_bad;      /* The member sent a line that is not canonical. */
 };
 
@@ -133,9 +134,9 @@ rk_entry_original(const struct rk_entry *copy,
 }
 
 static bool
-is_end_line(const uint8_t *text, size_t len)
+is_line(const uint8_t *text, size_t len, const char *line)
 {
-	return len == strlen(END_LINE) && memcmp(text, END_LINE, len) == 0;
+	return len == strlen(line) && memcmp(text, line, len) == 0;
 }
 
 /* Handle a complete line; false ends the read. */
@@ -147,8 +148,9 @@ take_line(struct reader *r, const uint8_t *text, size_t len)
 	if (len == 1)
 		/* An empty line is a keepalive. */
 		return true;
-	r->has_ended = is_end_line(text, len);
-	if (r->has_ended)
+	r->has_ended = is_line(text, len, END_LINE);
+	r->has_more = r->most > 0 && is_line(text, len, MORE_LINE);
+	if (r->has_ended || r->has_more)
 		return true;
 	r->is_bad = !line_scan(text, len, true, &l) || l.index < r->next;
 	if (r->is_bad)
@@ -290,7 +292,7 @@ path_encode(const struct reader *r, struct bytes *path)
 	if (r->what->follow)
 		bytes_append_text(path, "&follow=1");
 	if (r->most > 0)
-		bytes_printf(path, "&limit=%llu&wait=%llums",
+		bytes_printf(path, "&limit=%llu&wait=%llums&partial=1",
 			     (unsigned long long)r->most,
 			     (unsigned long long)r->wait_ms);
 	bytes_append_char(path, '\0');
@@ -338,7 +340,7 @@ read_once(struct reader *r, struct client_deadline *deadline,
 		path_encode(r, &path);
 		request.path = (const char *)path.data;
 		r->line.len = 0;
-		r->has_ended = false;
+		r->has_ended = r->has_more = false;
 		r->c->reply.status = 0;
 		rc = client_call(r->c, &request, deadline, &last);
 	} while (rc && note_old(r, &request, &last));
@@ -518,7 +520,7 @@ is_whole_table(void *user)
 
 	if (t->c->reply.marks_end)
 		return b->len >= len &&
-		       is_end_line(b->data + b->len - len, len);
+		       is_line(b->data + b->len - len, len, END_LINE);
 	return b->len == 0 || b->data[b->len - 1] == '\n';
 }
 
@@ -721,7 +723,7 @@ fetch_table(struct reader *r, struct rk_error *err)
 }
 
 static enum rk_code
-fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
+poll_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
 {
 	struct client *c = r->c;
 	struct client_deadline deadline = client_deadline_begin(c);
@@ -744,6 +746,24 @@ fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
 				 "the connection keeps breaking");
 	if (!c->reply.was_cut && !r->is_stopped && c->reply.next > r->next)
 		r->next = c->reply.next;
+	return RK_OK;
+}
+
+/* A long search takes many requests, and each has the whole timeout. */
+static enum rk_code
+fetch_log(struct reader *r, uint64_t wait_ms, struct rk_error *err)
+{
+	rk_index before;
+
+	do {
+		before = r->next;
+		if (poll_log(r, wait_ms, err))
+			return err->code;
+		if (r->has_more && r->next == before)
+			return error_set(err, RK_FAILED,
+					 "%s has not said where its search is",
+					 r->c->endpoints[r->c->at].url);
+	} while (r->has_more);
 	return RK_OK;
 }
 

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "base/error.h"
+#include "machine/search.h"
 
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
@@ -14,22 +15,16 @@ struct walk {
 	struct history *history;
 	const struct selection *selection;
 	rk_index at, to;
-	uint64_t count;       /* The selected entries that it has passed. */
-	bool stops;           /* It ends at the first selected entry, */
-	uint64_t time_ms;     /* which has this time. */
-	struct summary *made; /* Not NULL: it only adds the entries to this. */
+	uint64_t count;   /* The selected entries that it has passed. */
+	bool stops;       /* It ends at the first selected entry, */
+	uint64_t time_ms; /* which has this time. */
 };
 
 /* Pass the next entry. False: the walk ends at it. */
 static bool
 visit(struct walk *w, const struct line *line, const uint8_t *text)
 {
-	/* Without the mark, a line ends with the quote after its data. */
-	bool is_repeat = text[line->len - sizeof "}\n"] != '"';
-
-	if (w->made != NULL) {
-		summary_add(w->made, line, is_repeat);
-	} else if (selection_has(w->selection, line, is_repeat)) {
+	if (selection_has(w->selection, line, line_is_marked(text, line))) {
 		w->count++;
 		w->time_ms = line->time_ms;
 		if (w->stops)
@@ -64,23 +59,6 @@ read_piece(struct walk *w, rk_index to, struct rk_error *err)
 	return rc;
 }
 
-/* Make a chunk that begins at `from`, and ends at `to` at the latest. */
-static enum rk_code
-summarize(struct history *h, rk_index from, rk_index to, struct rk_error *err)
-{
-	struct summary c = {.from = from, .to = from};
-	struct walk w = {.history = h, .at = from, .made = &c};
-
-	while (w.at < to && !summary_is_full(&c)) {
-		if (read_piece(&w, to, err)) {
-			summary_close(&c);
-			return err->code;
-		}
-	}
-	tally_take(history_tally(h), &c);
-	return RK_OK;
-}
-
 /* Pass a chunk by its summary if that is possible, or else read on. */
 static enum rk_code
 walk_some(struct walk *w, struct rk_error *err)
@@ -91,7 +69,7 @@ walk_some(struct walk *w, struct rk_error *err)
 	uint64_t count;
 
 	if (w->at < end && tally_has_room(t))
-		return summarize(w->history, w->at, end, err);
+		return search_summarize(w->history, w->at, end, err);
 	if (c == NULL || w->at < end)
 		return read_piece(w, end < w->to ? end : w->to, err);
 	end = c->to < w->to ? c->to : w->to;

@@ -9,22 +9,14 @@
 #include "base/clock.h"
 #include "base/mem.h"
 
-/* Reading this many bytes of lines takes about a millisecond. */
-#define CHUNK_BYTES (1U << 20)
-
-/* The most counts in a chunk, and how many are left after merging. Keys have
- * fewer different first bytes than that, so no prefix becomes empty. */
-#define STEMS_MOST   256
-#define STEMS_MERGED 192
-
 /* ---- selections ---- */
 
 enum kind {
 	KIND_PLAIN,
 	KIND_SET_ASIDE, /* GROUP/failed/INDEX */
 	KIND_BESIDE,    /* Any other key that contains /failed/. */
-	KINDS,
 };
+_Static_assert(KIND_BESIDE < STEM_COUNTS, "a count for each kind");
 
 static enum kind
 kind_of(const char *key, size_t len)
@@ -77,98 +69,7 @@ selection_has(const struct selection *s, const struct line *line,
 	       (s->has_set_aside || !group_key_is_set_aside(key, len));
 }
 
-/* ---- stems ---- */
-
-/* One key, or all keys with a prefix. No key belongs to two stems. */
-struct stem {
-	uint32_t at; /* In the text of the chunk. */
-	uint8_t len;
-	bool is_prefix;
-	uint32_t counts[KINDS];
-};
-
-static struct slice
-text_of(const struct summary *c, const struct stem *s)
-{
-	return (struct slice){c->text.data + s->at, s->len};
-}
-
-/* The length of the common prefix. */
-static size_t
-common(struct slice a, struct slice b)
-{
-	size_t len = 0;
-
-	while (len < a.len && len < b.len && a.data[len] == b.data[len])
-		len++;
-	return len;
-}
-
-/* Merge the stems that have the longest common prefixes. */
-static void
-merge_stems(struct summary *c)
-{
-	struct stem *last = c->stems, *end = c->stems + c->count, *s;
-	size_t longest = 0, len;
-	int kind;
-
-	for (s = last + 1; s < end; s++) {
-		len = common(text_of(c, s - 1), text_of(c, s));
-		if (len > longest)
-			longest = len;
-	}
-	assert(longest > 0);
-	for (s = last + 1; s < end; s++) {
-		if (common(text_of(c, last), text_of(c, s)) < longest) {
-			*++last = *s;
-			continue;
-		}
-		last->len = (uint8_t)longest;
-		last->is_prefix = true;
-		for (kind = 0; kind < KINDS; kind++)
-			last->counts[kind] += s->counts[kind];
-	}
-	c->count = (size_t)(last + 1 - c->stems);
-}
-
-/* Whether the key is before the stem (< 0), belongs to it (0), or is after. */
-static int
-compare(const struct summary *c, const char *key, size_t len,
-	const struct stem *s)
-{
-	int order =
-		memcmp(key, c->text.data + s->at, len < s->len ? len : s->len);
-
-	if (order != 0)
-		return order;
-	return len < s->len ? -1 : len > s->len && !s->is_prefix;
-}
-
-/* The stem to which a key belongs; it is added if there is none. */
-static struct stem *
-get_stem(struct summary *c, const char *key, size_t len)
-{
-	size_t low = 0, high = c->count, middle;
-	int order;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		order = compare(c, key, len, &c->stems[middle]);
-		if (order == 0)
-			return &c->stems[middle];
-		if (order < 0)
-			high = middle;
-		else
-			low = middle + 1;
-	}
-	c->stems = mem_grow(c->stems, &c->cap, c->count + 1, sizeof *c->stems);
-	memmove(c->stems + low + 1, c->stems + low,
-		(c->count++ - low) * sizeof *c->stems);
-	c->stems[low] =
-		(struct stem){.at = (uint32_t)c->text.len, .len = (uint8_t)len};
-	bytes_append(&c->text, key, len);
-	return &c->stems[low];
-}
+/* ---- chunks ---- */
 
 /* How many of the keys that may belong to a stem match a pattern. */
 enum share {
@@ -181,7 +82,7 @@ static enum share
 share_of(const struct summary *c, const struct stem *s,
 	 const struct key_pattern *p)
 {
-	struct slice text = text_of(c, s);
+	struct slice text = stems_text(&c->keys, s);
 
 	if ((p->is_prefix || !s->is_prefix) &&
 	    key_pattern_has(p, text.data, text.len))
@@ -192,46 +93,38 @@ share_of(const struct summary *c, const struct stem *s,
 	return SHARE_NONE;
 }
 
-/* ---- chunks ---- */
-
-static void
-add_key(struct summary *c, const struct line *line)
-{
-	char key[LIMIT_KEY_BYTES + 1];
-	size_t len = line_key(line, key);
-
-	get_stem(c, key, len)->counts[kind_of(key, len)]++;
-	if (c->count < STEMS_MOST)
-		return;
-	while (c->count > STEMS_MERGED)
-		merge_stems(c);
-}
-
 void
 summary_add(struct summary *c, const struct line *line, bool is_repeat)
 {
+	const bool is_counted = line->type == RK_ENTRY_DATA && !is_repeat;
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t len;
+
 	c->to++;
 	c->line_bytes += line->len;
-	if (line->type != RK_ENTRY_DATA || is_repeat)
+	if (line->by.len != 0)
+		stems_add(&c->authors, line->by);
+	if (line->key.len == 0) {
+		c->unkeyed += is_counted;
 		return;
-	if (line->key.len == 0)
-		c->unkeyed++;
-	else
-		add_key(c, line);
+	}
+	len = line_key(line, key);
+	stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
+		->counts[kind_of(key, len)] += is_counted;
 }
 
 bool
 summary_is_full(const struct summary *c)
 {
-	return c->line_bytes >= CHUNK_BYTES;
+	return c->line_bytes >= SUMMARY_BYTES;
 }
 
 void
 summary_close(struct summary *c)
 {
-	mem_free(c->stems);
-	bytes_close(&c->text);
-	*c = (struct summary){.count = 0};
+	stems_close(&c->keys);
+	stems_close(&c->authors);
+	*c = (struct summary){.from = 0};
 }
 
 bool
@@ -244,8 +137,8 @@ summary_count(const struct summary *c, const struct selection *s,
 	size_t i;
 
 	*count = s->has_unkeyed ? c->unkeyed : 0;
-	for (i = 0; i < c->count; i++) {
-		stem = &c->stems[i];
+	for (i = 0; i < c->keys.count; i++) {
+		stem = &c->keys.items[i];
 		selected = share_of(c, stem, &s->keys);
 		if (selected == SHARE_NONE)
 			continue;
@@ -262,30 +155,37 @@ summary_count(const struct summary *c, const struct selection *s,
 	return true;
 }
 
-/* Free the memory that a finished chunk does not use. */
-static void
-shrink(struct summary *c)
+/* The cases are those of author_pattern_has(). */
+static bool
+may_have_author(const struct summary *c, const char *pattern)
 {
-	struct bytes text = {0};
-	size_t i;
+	const size_t len = strcspn(pattern, "*");
+	uint8_t text[LIMIT_AUTHOR_BYTES + 1];
 
-	if (c->count == 0)
-		return;
-	for (i = 0; i < c->count; i++) {
-		bytes_append(&text, c->text.data + c->stems[i].at,
-			     c->stems[i].len);
-		c->stems[i].at = (uint32_t)(text.len - c->stems[i].len);
-	}
-	bytes_close(&c->text);
-	bytes_take(&c->text, &text);
-	c->cap = c->count;
-	c->stems = mem_resize(c->stems, c->cap, sizeof *c->stems);
+	assert(len <= LIMIT_AUTHOR_BYTES);
+	memcpy(text, pattern, len);
+	text[len] = '@';
+	return stems_may_have(&c->authors, (struct slice){text, len},
+			      pattern[len] == '*') ||
+	       stems_may_have(&c->authors, (struct slice){text, len + 1}, true);
+}
+
+bool
+summary_may_have(const struct summary *c, const struct key_pattern *keys,
+		 const char *by)
+{
+	return (keys == NULL ||
+		stems_may_have(
+			&c->keys,
+			(struct slice){(const uint8_t *)keys->text, keys->len},
+			keys->is_prefix)) &&
+	       (by == NULL || may_have_author(c, by));
 }
 
 static size_t
 memory_of(const struct summary *c)
 {
-	return sizeof *c + c->cap * sizeof *c->stems + c->text.cap;
+	return sizeof *c + stems_memory(&c->keys) + stems_memory(&c->authors);
 }
 
 /* ---- all chunks ---- */
@@ -349,12 +249,13 @@ tally_take(struct tally *t, struct summary *c)
 	size_t i = count_before(t, c->from);
 
 	assert(i == t->count || c->to <= t->chunks[i].from);
-	shrink(c);
+	stems_shrink(&c->keys);
+	stems_shrink(&c->authors);
 	t->bytes += memory_of(c);
 	t->chunks = mem_grow(t->chunks, &t->cap, t->count + 1, sizeof *c);
 	memmove(t->chunks + i + 1, t->chunks + i, (t->count++ - i) * sizeof *c);
 	t->chunks[i] = *c;
-	*c = (struct summary){.count = 0};
+	*c = (struct summary){.from = 0};
 }
 
 void

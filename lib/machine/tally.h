@@ -3,10 +3,12 @@
  * The history is divided into chunks of about a megabyte. The summary of a
  * chunk has a count for each of its keys. If there are too many keys, those
  * with the longest common prefix share one count. So the entries of a selection
- * can be counted without reading them, unless it splits a shared count.
+ * can be counted without reading them, unless it splits a shared count. The
+ * summary also has the authors, and the keys of entries that are not counted.
+ * So a search can skip the chunks that lack what it wants.
  *
  * Summaries are only in memory, and any of them may be missing. They are made
- * when entries are applied; backlog.c makes the others when it needs them. */
+ * when entries are applied; search.c makes the others when they are needed. */
 
 #ifndef MACHINE_TALLY_H
 #define MACHINE_TALLY_H
@@ -14,6 +16,7 @@
 #include "base/key.h"
 #include "base/line.h"
 #include "core/types.h"
+#include "machine/stems.h"
 
 /* ---- which entries are the jobs of a group ---- */
 
@@ -37,14 +40,15 @@ bool selection_has(const struct selection *s, const struct line *line,
 
 /* ---- chunks ---- */
 
+/* The lines of a chunk. Reading them takes about a millisecond. */
+#define SUMMARY_BYTES (1U << 20)
+
 struct summary {
 	rk_index from, to; /* [from, to) */
 	size_t line_bytes;
 	uint32_t unkeyed;
-	struct stem *stems; /* Sorted. */
-	size_t count;
-	size_t cap;
-	struct bytes text; /* Of the stems. */
+	struct stems keys;
+	struct stems authors;
 };
 
 /* Add the entry `c->to`. */
@@ -55,6 +59,11 @@ void summary_close(struct summary *c);
 /* Count the selected entries. False: they must be read for that. */
 bool summary_count(const struct summary *c, const struct selection *s,
 		   uint64_t *count);
+
+/* False if no entry of any type has one of these keys, or none has an author of
+ * the pattern `by`. Either may be NULL, which stands for all entries. */
+bool summary_may_have(const struct summary *c, const struct key_pattern *keys,
+		      const char *by);
 
 /* ---- all chunks of a history ---- */
 

@@ -415,10 +415,16 @@ struct overwritten {
 	rk_term failed_term; /* None could be written for this leader. */
 };
 
+struct waiter_queue {
+	struct waiter *head;
+	struct waiter **tail; /* Valid if there is a head. */
+};
+
 /* Requests that are held: api/waiter.h. All fields 0: none. */
 struct waiter_list {
-	struct waiter *head;
-	struct waiter **tail;
+	struct waiter_queue waiting; /* In the order of their arrival. */
+	struct waiter_queue working; /* The next in turn is first. */
+	bool is_spent; /* The time for them in this pass is over. */
 };
 
 /* When the background parts of the member run: server/server.c. */

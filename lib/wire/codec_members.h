@@ -116,6 +116,9 @@ bool incarnation_is_valid(const char *text);
 #define HEADER_END "Raft-End"
 #define END_LINE   "{\"end\":true}\n"
 
+/* The whole reply to a poll with partial=1 whose search is not finished. */
+#define MORE_LINE "{\"more\":true}\n"
+
 /* Whether `url` is `http://HOST:PORT` with nothing after the port, and shorter
  * than LIMIT_URL_BYTES. */
 bool url_is_valid(const char *url);

@@ -1,4 +1,4 @@
-/* test_backlog.c - the count of a queue equals a count of single entries. */
+/* test_backlog.c - counts and searches by summaries agree with the entries. */
 
 #include "unit.h"
 
@@ -7,8 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/author_pattern.h"
 #include "base/prng.h"
 #include "machine/backlog.h"
+#include "machine/search.h"
 #include "sample.h"
 
 #define ENTRIES     30000
@@ -24,6 +26,7 @@ struct fixture {
 	struct history *history;
 	struct known {
 		char key[KEY_BYTES]; /* "": none. */
+		char by[KEY_BYTES];  /* Likewise. */
 		bool is_set_aside;
 		bool is_job; /* It has data, and is no repeat or copy. */
 	} known[ENTRIES + 1];
@@ -112,7 +115,11 @@ add_line(struct fixture *f, uint64_t numbers, struct bytes *lines)
 		entry.type = start != 0 ? RK_ENTRY_DELETE : RK_ENTRY_NOOP;
 		entry.len = 0;
 	}
-	line_encode_keyed(lines, &entry, start != 0 ? &keyed : NULL);
+	if (entry.type != RK_ENTRY_NOOP && pick(f, 4) != 0)
+		snprintf(k->by, sizeof k->by, "u%" PRIu64 "%s",
+			 pick(f, numbers), pick(f, 2) == 0 ? "@host" : "");
+	keyed.by = (struct slice){(uint8_t *)k->by, strlen(k->by)};
+	line_encode_keyed(lines, &entry, &keyed);
 }
 
 static void
@@ -292,6 +299,106 @@ count_is_right_without_memory_for_summaries(void **state)
 	assert_int_equal(history_tally(f->history)->count, 0);
 }
 
+/* Search the whole history; either pattern may be NULL. No entry that matches
+ * may be skipped. Returns how many entries would have to be read. */
+static uint64_t
+search(struct fixture *f, const char *key, const char *by, size_t *bytes)
+{
+	struct search s = {.by = by, .to = f->last + 1};
+	rk_index at = history_first(f->history), next;
+	struct key_pattern pattern;
+	const struct known *k;
+	struct rk_error err;
+	uint64_t read = 0;
+
+	if (key != NULL) {
+		assert_int_equal(key_pattern_read(&pattern, key, &err), RK_OK);
+		s.keys = &pattern;
+	}
+	while (at < s.to) {
+		next = search_skip(&s, f->history, at);
+		assert_in_range(next, at, s.to);
+		read += next == at;
+		for (at += next == at; at < next; at++) {
+			k = &f->known[at];
+			if ((key == NULL ||
+			     (k->key[0] != '\0' &&
+			      key_pattern_has(&pattern, k->key,
+					      strlen(k->key)))) &&
+			    author_pattern_has(
+				    by, (struct slice){(const uint8_t *)k->by,
+						       strlen(k->by)}))
+				fail_msg("%" PRIu64 " was skipped", at);
+		}
+	}
+	*bytes = s.bytes;
+	return read;
+}
+
+/* Cut a name to a prefix, or to the user, or leave it. NULL if it is empty. */
+static const char *
+pick_pattern(struct fixture *f, const char *name, char text[KEY_BYTES + 1])
+{
+	const uint64_t how = pick(f, 3);
+
+	if (name[0] == '\0')
+		return NULL;
+	if (how == 0)
+		snprintf(text, KEY_BYTES + 1, "%.*s*",
+			 (int)pick(f, strlen(name) + 1), name);
+	else
+		snprintf(text, KEY_BYTES + 1, "%.*s",
+			 how == 1 ? KEY_BYTES : 1 + (int)strcspn(name + 1, "@"),
+			 name);
+	return text;
+}
+
+static void
+search_skips_no_entry_of_any_type(void **state)
+{
+	char key[KEY_BYTES + 1], by[KEY_BYTES + 1];
+	struct fixture *f = *state;
+	const struct known *k;
+	size_t round, bytes;
+
+	/* Names are rare, and have few neighbours or many. */
+	while (f->last < ENTRIES - 100) {
+		append(f, 97, f->last < ENTRIES / 2 ? 3 : 1000000);
+		append(f, 1, 1000000);
+	}
+	for (round = 0; round < 5 * WALK_ROUNDS; round++) {
+		k = &f->known[98 * (1 + pick(f, f->last / 98))];
+		if (round % 50 == 20)
+			lose_summaries(f);
+		if (round % 50 == 30)
+			forget(f, history_first(f->history) + 1 + pick(f, 999));
+		if (round % 10 == 1 &&
+		    k >= f->known + history_first(f->history))
+			erase(f, (rk_index)(k - f->known));
+		search(f, round % 3 != 0 ? pick_pattern(f, k->key, key) : NULL,
+		       round % 3 != 1 ? pick_pattern(f, k->by, by) : NULL,
+		       &bytes);
+	}
+}
+
+static void
+search_reads_nothing_twice_after_a_start(void **state)
+{
+	struct fixture *f = *state;
+	size_t bytes;
+
+	append(f, ENTRIES, 10);
+	assert_int_equal(search(f, "mail/rare", NULL, &bytes), 0);
+	assert_int_equal(bytes, 0);
+	lose_summaries(f);
+	/* A short end gets no summary. */
+	assert_in_range(search(f, NULL, "u", &bytes), 0, 63);
+	assert_true(bytes > 0);
+	assert_in_range(search(f, "rare*", NULL, &bytes), 0, 63);
+	assert_int_equal(bytes, 0);
+	assert_true(search(f, "mail/*", "u3", &bytes) > ENTRIES / 2);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -302,6 +409,8 @@ main(void)
 		TEST(count_follows_appends_erasures_and_forgetting),
 		TEST(count_takes_a_step_for_each_chunk_and_none_if_repeated),
 		TEST(count_is_right_without_memory_for_summaries),
+		TEST(search_skips_no_entry_of_any_type),
+		TEST(search_reads_nothing_twice_after_a_start),
 	};
 
 	return unit_run("backlog", tests, LEN(tests));

@@ -8,6 +8,7 @@
 
 #include "fake_server.h"
 #include "raftkit_keys.h"
+#include "wire/codec_members.h"
 
 #define APPENDED                                                               \
 	"{\"index\":7,\"count\":1,\"term\":2,\"runs\":[[7,1]],"                \
@@ -372,6 +373,38 @@ fetch_refuses_to_count_from_the_end(void **state)
 	assert_int_equal(m.count, 0);
 }
 
+static void
+fetch_continues_a_search_that_is_not_finished(void **state)
+{
+	static const struct answer searching[] = {
+		{200, "Raft-Next: 50\r\n", MORE_LINE},
+		{200, "Raft-Next: 70\r\n", MORE_LINE},
+		{200, "Raft-Next: 91\r\n", ""},
+		{0}};
+	static const struct answer stripped[] = {{200, "", MORE_LINE}, {0}};
+	const struct rk_read what = {.from = 3};
+	struct member m;
+	rk_index next;
+
+	(void)state;
+	meet(&m, searching);
+	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
+					 NULL, &next, &m.err),
+			 RK_OK);
+	part(&m);
+	assert_int_equal(next, 91);
+	assert_int_equal(m.count, 3);
+	assert_non_null(strstr(m.seen[0], "&partial=1"));
+	assert_non_null(strstr(m.seen[2], "&from=70&"));
+	/* This must not look like the end of the log. */
+	meet(&m, stripped);
+	assert_int_equal(rk_client_fetch(m.client, &what, NULL, 1, 0, NULL,
+					 NULL, &next, &m.err),
+			 RK_FAILED);
+	part(&m);
+	assert_int_equal(next, 3);
+}
+
 int
 main(void)
 {
@@ -389,6 +422,7 @@ main(void)
 		cmocka_unit_test(get_waits_for_another_entry_or_for_the_first),
 		cmocka_unit_test(get_says_after_the_wait_that_nothing_changed),
 		cmocka_unit_test(fetch_refuses_to_count_from_the_end),
+		cmocka_unit_test(fetch_continues_a_search_that_is_not_finished),
 	};
 
 	return unit_run("client_keys", tests, LEN(tests));
