@@ -17,15 +17,14 @@ known(bool is_known, uint64_t number)
 static const char *
 warning_of(const struct rk_member_status *m, char text[CELL_BYTES])
 {
-	return rk_member_value(m, "disk_warning", text, CELL_BYTES) ||
-			       rk_member_value(m, "keep_warning", text,
-					       CELL_BYTES) ||
-			       rk_member_value(m, "clock_warning", text,
-					       CELL_BYTES) ||
-			       rk_member_value(m, "certificate_warning", text,
-					       CELL_BYTES)
-		       ? text
-		       : NULL;
+	static const char *const names[] = {
+		"disk_warning", "keep_warning",        "clock_warning",
+		"keys_warning", "certificate_warning", NULL};
+	const char *const *name = names;
+
+	while (*name != NULL && !rk_member_value(m, *name, text, CELL_BYTES))
+		name++;
+	return *name != NULL ? text : NULL;
 }
 
 /* The column ERROR of a member without an error; NULL: nothing. */

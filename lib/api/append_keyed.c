@@ -611,9 +611,9 @@ admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 	struct claims *claims = &n->appends->claims;
 	enum key_room room = key_room_for_keys(keys, b, claims->entries)
 				     ? KEY_ROOM_ENOUGH
-				     : KEY_ROOM_NONE;
+				     : KEY_ROOM_NO_KEYS;
+	char why[KEY_ROOM_TEXT_BYTES];
 	uint32_t owner;
-	size_t leases;
 
 	if (room == KEY_ROOM_ENOUGH && b->keys.ttl_ms != 0) {
 		owner = keys_owner(slice_of(b->by));
@@ -626,19 +626,10 @@ admit_if_room(struct node *n, struct key_request *q, struct keys *keys)
 			}
 		}
 	}
-	keys_leases(keys, &leases);
-	if (room == KEY_ROOM_NONE_IN_SHARE) {
+	if (room != KEY_ROOM_ENOUGH) {
+		key_room_explain(room, keys, b, why);
 		reply_problem(n, q->held.request, PROBLEM_CONFLICT,
-			      "delete some first; see raft-http(5)",
-			      "%s would have more than its share of the leases",
-			      b->by);
-	} else if (room == KEY_ROOM_NONE) {
-		reply_problem(
-			n, q->held.request, PROBLEM_CONFLICT,
-			"delete some first; see raft-http(5)",
-			"the table of keys is full: %zu keys, %zu of them "
-			"with a lease",
-			keys_count(keys), leases);
+			      "delete some first; see raft-http(5)", "%s", why);
 	} else {
 		append_admit(n, q->w);
 		q->w = NULL;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "api/keep_warning.h"
+#include "api/key_room.h"
 #include "api/proxy.h"
 #include "api/signing.h"
 #include "api/status.h"
@@ -261,13 +262,14 @@ static void
 add_fullness(json_t *o, const struct node *n)
 {
 	const struct fullness *f = &n->fullness;
-	char text[FULLNESS_TEXT_BYTES];
+	char text[FULLNESS_TEXT_BYTES], keys[KEY_ROOM_TEXT_BYTES];
 
 	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
 	put_known(o, "disk_free_bytes", f->is_known, f->free_bytes);
 	put_known(o, "disk_lasts_ms",
 		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
 	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
+	put_text(o, "keys_warning", key_room_warns(n, keys) ? keys : NULL);
 	put_text(o, "freeing", reclaim_waits_for(n));
 }
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "api/keep_warning.h"
+#include "api/key_room.h"
 #include "api/signing.h"
 #include "api/status.h"
 #include "base/clock.h"
@@ -547,9 +548,12 @@ print_keys(struct view *v)
 	      "Keys that have an entry.");
 	gauge(v, "raftkit_keys_bytes", keys_bytes(t->keys),
 	      "Bytes of their text.");
-	gauge(v, "raftkit_key_leases", leases, "Those that have a lease.");
-	gauge(v, "raftkit_key_leases_limit",
-	      LIMIT_CLIENT_LEASES - LIMIT_LOCK_LEASES,
+	gauge(v, "raftkit_keys_limit", LIMIT_KEYS,
+	      "With more keys than this, new ones are refused.");
+	gauge(v, "raftkit_keys_bytes_limit", LIMIT_KEYS_BYTES,
+	      "The same for their bytes.");
+	gauge(v, "raftkit_key_leases", leases, "Keys that have a lease.");
+	gauge(v, "raftkit_key_leases_limit", KEY_ROOM_SURE_LEASES,
 	      "With more leases than this, new ones may be refused.");
 }
 

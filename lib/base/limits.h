@@ -54,9 +54,13 @@
 #define LIMIT_KEYS       (1U << 20)
 #define LIMIT_KEYS_BYTES (100U << 20)
 
+/* A full table has room for so many more reserved keys and jobs that are set
+ * aside. So workers can drain the queues that have filled it. */
+#define LIMIT_SPARE_KEYS 65536U
+
 /* The number of leases, and the share of one client. The last LIMIT_LOCK_LEASES
  * of both are only for reserved keys, such as locks, which also have that much
- * room in a full table of keys. */
+ * room in a full table of keys, beyond LIMIT_SPARE_KEYS. */
 #define LIMIT_LEASES        16384U
 #define LIMIT_CLIENT_LEASES 12288U
 #define LIMIT_LOCK_LEASES   2048U

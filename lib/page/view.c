@@ -88,6 +88,8 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 		bytes_append_text(out, strstr(text, "the group ") != NULL
 					       ? "raft-status --work"
 					       : "man raft-node");
+	} else if (strcmp(name, "keys_warning") == 0) {
+		bytes_append_text(out, "man raft-http");
 	} else if (strcmp(name, "clock_warning") == 0) {
 		bytes_append_text(out, "timedatectl");
 	} else if (strcmp(name, "disk_warning") == 0 ||
@@ -111,9 +113,9 @@ write_remedy(struct bytes *out, const struct rk_member_status *m,
 static void
 advise_up(struct bytes *out, const struct rk_member_status *m)
 {
-	static const char *const names[] = {"error", "disk_warning",
-					    "keep_warning", "clock_warning",
-					    "certificate_warning"};
+	static const char *const names[] = {
+		"error",         "disk_warning", "keep_warning",
+		"clock_warning", "keys_warning", "certificate_warning"};
 	char text[TEXT_BYTES];
 	size_t i;
 

@@ -390,7 +390,7 @@ static void
 add_warnings(struct sentence *to, const struct rk_cluster_status *s)
 {
 	static const char *const names[] = {"disk_warning", "keep_warning",
-					    "clock_warning",
+					    "clock_warning", "keys_warning",
 					    "certificate_warning"};
 	const struct rk_member_status *m;
 	char text[WARNING_BYTES];

@@ -20,7 +20,7 @@ lease() { # CLIENT PREFIX COUNT
 
 	[ "$(lease alice cache/ 10240)" = 200 ]
 	[ "$(lease alice more/ 1)" = 409 ]
-	grep -F 'alice would have more than its share' reply
+	grep -F 'alice would have more than its share of the leases, which is 10240' reply
 	[ "$(lease alice @lock/ 2048)" = 200 ]
 	# The table of keys is saved and read again.
 	raft-cluster restart 1
@@ -30,7 +30,9 @@ lease() { # CLIENT PREFIX COUNT
 
 	[ "$(lease bob own/ 2048)" = 200 ]
 	[ "$(lease bob more/ 1)" = 409 ]
-	grep -F 'the table of keys is full' reply
+	grep -F 'too many leases: the limit is 14336' reply
+	run -1 raft-status --check
+	[[ $output == *'WARNING - '*'14336 leases; beyond 10240'* ]]
 	raft-lock --tls="$RAFT_TLS/bob" deploy -- true
 	run -125 raft-lock --tls="$RAFT_TLS/alice" deploy -- true
 }

@@ -18,6 +18,7 @@
 #undef LIMIT_SUMS_BLOCK_BYTES
 #undef LIMIT_UNSAVED_BYTES
 #undef LIMIT_KEYS
+#undef LIMIT_SPARE_KEYS
 #undef LIMIT_LEASES
 #undef LIMIT_CLIENT_LEASES
 #undef LIMIT_LOCK_LEASES
@@ -30,6 +31,7 @@
 #define LIMIT_SUMS_BLOCK_BYTES     16384
 #define LIMIT_UNSAVED_BYTES        4096
 #define LIMIT_KEYS                 10
+#define LIMIT_SPARE_KEYS           0
 #define LIMIT_LEASES               3
 #define LIMIT_CLIENT_LEASES        3
 #define LIMIT_LOCK_LEASES          0

@@ -239,7 +239,7 @@ keys_that_are_there_get_no_more_leases_than_there_may_be(void **state)
 	assert_int_equal(write_leases(f, PLAIN_LEASES), 200);
 	assert_int_equal(write_leases(f, 1), 200);
 	assert_int_equal(write_leases(f, PLAIN_LEASES + 1), 409);
-	assert_true(alone_has_said(f, "the table of keys is full"));
+	assert_true(alone_has_said(f, "too many leases: the limit is 10240"));
 	assert_int_equal(
 		alone_ask(f, "PUT /v1/keys/@lock/a?reserved=1&ttl=1h", ""),
 		200);

@@ -269,17 +269,33 @@ full_table_refuses_new_entries_but_delivers(void **state)
 	struct alone *f = *state;
 
 	delay(f, "in=1s&key=a", "waited");
+	fill(key_table(f->node), LIMIT_KEYS * 4 / 5);
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "\"keys_warning\":null"));
+	fill(key_table(f->node), LIMIT_KEYS * 4 / 5 + 1);
+	assert_int_equal(alone_ask(f, "GET /v1/status", ""), 200);
+	assert_true(alone_has_said(f, "\"keys_warning\":\"838861 keys"));
 	fill(key_table(f->node), LIMIT_KEYS);
 	assert_int_equal(alone_ask(f, "POST /v1/later?in=1s", "x"), 409);
 	assert_int_equal(alone_ask(f, "POST /v1/later?in=1s&key=k7", "x"), 409);
 	wall_ms += 1000;
 	settle(f, 0);
 	assert_int_not_equal(alone_find(f), 0);
-	/* The places beyond the limit are for reserved keys with a lease. */
+	/* The places beyond the limit are for the records of programs, */
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/b?ttl=1h", ""), 409);
+	assert_true(alone_has_said(f, "the table of keys is full"));
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/g/failed/x", ""), 409);
+	assert_int_equal(
+		alone_ask(f, "POST /v1/later?in=1s&key=g/failed/1", "x"), 409);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/g/failed/1", ""), 200);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/@a?reserved=1", ""), 200);
+	/* and the last ones for reserved keys with a lease. */
+	fill(key_table(f->node), LIMIT_KEYS + LIMIT_SPARE_KEYS);
+	assert_int_equal(alone_ask(f, "PUT /v1/keys/g/failed/2", ""), 409);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@b?reserved=1", ""), 409);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/a" LOCK, ""), 200);
-	fill(key_table(f->node), LIMIT_KEYS + LIMIT_LOCK_LEASES - 1);
+	fill(key_table(f->node),
+	     LIMIT_KEYS + LIMIT_SPARE_KEYS + LIMIT_LOCK_LEASES - 1);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/b" LOCK, ""), 200);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/c" LOCK, ""), 409);
 	assert_int_equal(alone_ask(f, "PUT /v1/keys/@lock/a" LOCK, ""), 200);

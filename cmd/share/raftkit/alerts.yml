@@ -388,6 +388,26 @@ groups:
             reason. Then correct the files, and reload them: pkill -HUP
             -x raft-node.
 
+      # Delayed entries are keys, too, so a queue can fill the table.
+      - alert: RaftkitKeysRunningOut
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) (
+              raftkit_keys > 0.8 * raftkit_keys_limit
+              or raftkit_keys_bytes > 0.8 * raftkit_keys_bytes_limit
+            )
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Cluster {{ $labels.cluster }} is running out of keys.
+          description: >-
+            Beyond the limit, new keys and delayed entries are refused. Run raft-status --work
+            and raft-dump --latest -k '*' to see what the table holds. Delete the keys that
+            are not needed.
+
       # The rest leaves time to find a client that takes more and more leases.
       - alert: RaftkitLeasesRunningOut
         expr: |
