@@ -271,8 +271,15 @@ link_linger(struct link *l)
 static bool
 handshake(struct link *l)
 {
+	/* A client must send more after its hello, so this one has given up. A
+	 * busy member would otherwise spend all its time on such clients. */
+	if (!l->has_hello && l->conn.is_shut) {
+		link_close(l);
+		return false;
+	}
 	if (!receive(l, HEAD_PIECE_BYTES))
 		return false;
+	l->has_hello = true;
 	if (l->conn.tls_fault != NULL) {
 		inbound_warn(l->in, "no TLS connection", l->conn.tls_fault);
 		link_linger(l);

@@ -67,6 +67,7 @@ struct link {
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
 	bool is_idle;     /* No request has begun after the last one. */
+	bool has_hello;   /* The first bytes of a handshake were read. */
 	bool is_overdue;  /* It has been given a turn after its deadline. */
 	bool is_last;     /* The connection ends after this reply... */
 	bool lingers;     /* ...and the client may not expect that. */

@@ -3,6 +3,7 @@
 #include "unit.h"
 
 #include <string.h>
+#include <sys/socket.h>
 
 #include "base/mem.h"
 #include "raftkit_tls.h"
@@ -420,6 +421,28 @@ client_gets_no_place_of_a_member(void **state)
 	talk_end(&t);
 }
 
+/* The server's answer to a hello is most of the cost of a handshake. */
+static void
+hello_of_a_client_that_has_left_gets_no_answer(void **state)
+{
+	struct tls_client *tls;
+	struct http_client c;
+	struct talk t;
+
+	(void)state;
+	talk_begin(&t, CLEAR_TEXT_NONE);
+	http_connect(&t.http, &c);
+	tls = tls_client_new(c.fd);
+	assert_int_equal(tls_client_send(tls, "x", 1), -1);
+	assert_int_equal(shutdown(c.fd, SHUT_WR), 0);
+	while (!c.is_closed)
+		http_step(&t.http, &c);
+	assert_int_equal(c.got.len, 0);
+	tls_client_free(tls);
+	http_hang_up(&c);
+	talk_end(&t);
+}
+
 int
 main(void)
 {
@@ -427,6 +450,8 @@ main(void)
 		cmocka_unit_test(each_may_do_what_its_certificate_says),
 		cmocka_unit_test(client_gets_no_place_of_a_member),
 		cmocka_unit_test(strangers_are_told_why),
+		cmocka_unit_test(
+			hello_of_a_client_that_has_left_gets_no_answer),
 		cmocka_unit_test(
 			clear_text_is_for_neighbours_but_not_as_members),
 		cmocka_unit_test(large_bodies_go_both_ways),
