@@ -82,13 +82,21 @@ accept_request(struct node *n, struct inbound_request *r)
 	struct bytes key = {0};
 	struct rk_error err;
 	json_t *body = NULL;
+	const enum rk_code rc = n->settings.tls[0] == '\0'
+					? RK_ABSENT
+					: read_file(n, TLS_AUTHORITY_KEY,
+						    PEM_BYTES, &key, &err);
 
-	if (n->settings.tls[0] == '\0' ||
-	    read_file(n, TLS_AUTHORITY_KEY, PEM_BYTES, &key, &err))
+	if (rc == RK_ABSENT)
 		reply_problem(n, r, PROBLEM_FORBIDDEN,
 			      "ask the member that has it, or use raft-cert "
 			      "there",
-			      "member %" PRIu64 INVITE_NO_KEY, n->self.id);
+			      "member %" PRIu64 " has no key of the authority",
+			      n->self.id);
+	else if (rc)
+		reply_problem(n, r, PROBLEM_FORBIDDEN, NULL,
+			      "member %" PRIu64 " cannot sign: %s", n->self.id,
+			      err.text);
 	else if (json_read(inbound_body(r), LIMIT_ADMIN_BODY_BYTES, &body,
 			   &err))
 		reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL, "%s", err.text);

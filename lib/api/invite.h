@@ -8,9 +8,6 @@
 
 #include "node/node.h"
 
-/* How the refusal of any other member ends. */
-#define INVITE_NO_KEY " has no key of the authority"
-
 struct invites;
 
 void invites_open(struct node *n);

@@ -10,7 +10,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "api/invite.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -86,8 +85,7 @@ take_answer(const struct node *n, const struct outbound_reply *reply,
 	json_t *body;
 
 	if (reply->outcome != OUTBOUND_OK)
-		return error_set(err, RK_UNREACHABLE,
-				 "a member does not answer: %s", reply->why);
+		return error_set(err, RK_UNREACHABLE, "%s", reply->why);
 	if (reply->status != 200) {
 		problem_decode(reply->status, reply->body, err, NULL);
 		return err->code;
@@ -113,10 +111,14 @@ on_answer(void *user, struct outbound_call *call,
 	(void)call;
 	if (n->ending.is_closing)
 		return;
-	if (take_answer(n, reply, &err) == RK_OK)
+	/* All members are asked, and most have no key. So this is no warning.
+	 */
+	if (take_answer(n, reply, &err))
+		trace_line(n->trace, TRACE_INFO,
+			   "one member has not renewed the certificate: %s",
+			   err.text);
+	else
 		secure_reload(n, &err);
-	else if (strstr(err.text, INVITE_NO_KEY) == NULL)
-		warn(n, &err);
 }
 
 static void
@@ -248,7 +250,7 @@ void
 renew_tick(struct node *n)
 {
 	uint64_t now_ms, from_ms, until_ms, left_ms;
-	struct rk_error ignored;
+	struct rk_error err;
 	char time[25];
 
 	if (n->trust == NULL || !is_ours(n))
@@ -275,10 +277,13 @@ renew_tick(struct node *n)
 			   "the certificate expires at %s, and no member has "
 			   "renewed it",
 			   time);
-	if (renew_alone(n, &ignored) == RK_OK)
-		secure_reload(n, &ignored);
-	else
-		ask_all(n);
+	if (renew_alone(n, &err) == RK_OK) {
+		secure_reload(n, &err);
+		return;
+	}
+	if (err.code != RK_ABSENT) /* Else it has no key of the authority. */
+		warn(n, &err);
+	ask_all(n);
 }
 
 /* ---- reading the files ---- */

@@ -39,13 +39,18 @@ make_renewal_due() {
 	start_with_tokens 3
 	make_renewal_due
 	wait_for fails cmp -s old.pem "$RAFT_TLS/member-2/cert.pem"
-	# Member 3 has refused, as it cannot sign. That is normal.
-	fails grep 'has no key' "$RAFT_CLUSTER_DIR/2.trace"
+	fails grep 'renew the certificate:' "$RAFT_CLUSTER_DIR/2.trace"
 }
 
-@test "tokens: a member says why its renewal was refused" {
-	SAFE=1 cluster_start 2
+@test "tokens: a member says why its certificate is not renewed" {
+	SAFE=1 cluster_start 4
 	install -m 600 /dev/null "$RAFT_TLS/member-1/ca-key.pem"
+	truncate -s 70000 "$RAFT_TLS/member-3/ca-key.pem"
 	make_renewal_due
+	for why in 'sign a certificate with' 'member 3 cannot sign: .*larger' 'member 4 has no key'; do
+		wait_for grep "has not renewed the certificate: $why" "$RAFT_CLUSTER_DIR/2.trace"
+	done
+	install -m 600 /dev/null "$RAFT_TLS/member-2/ca-key.pem"
+	raft-cluster restart 2
 	wait_for grep 'renew the certificate: sign a certificate with' "$RAFT_CLUSTER_DIR/2.trace"
 }
