@@ -26,6 +26,10 @@
 /* Pause before another member is asked to take a snapshot. */
 #define RETRY_MS 50
 
+/* With less time left, an attempt would only time out, and so hide why the last
+ * one has failed. */
+#define RETRY_LEAST_MS 300
+
 static enum rk_code
 snapshot_decode(const json_t *object, struct rk_snapshot *s,
 		struct rk_error *err)
@@ -148,7 +152,8 @@ may_retry(const struct client *c, const struct client_deadline *deadline,
 	bool is_final =
 		rc != RK_UNREACHABLE && rc != RK_NO_LEADER && rc != RK_UNKNOWN;
 
-	return !c->is_cancelled && clock_now_ms() < deadline->end_ms &&
+	return !c->is_cancelled &&
+	       clock_now_ms() + RETRY_LEAST_MS < deadline->end_ms &&
 	       (!is_final || refusals < c->endpoint_count);
 }
 
