@@ -21,9 +21,9 @@ tests:
             exp_annotations:
               summary: Cluster a is running out of keys.
               description: &description >-
-                Beyond the limit, new keys and delayed entries are refused. Run raft-status --work
-                and raft-dump --latest -k '*' to see what the table holds. Delete the keys that
-                are not needed.
+                Beyond the limit, new keys and delayed entries are refused. To see the keys, run
+                raft-dump --latest -k '*'; for the delayed entries, -k '@later/*'. Delete those that
+                are not needed; see raft-append(1).
           - exp_labels: {severity: warning, cluster: b}
             exp_annotations:
               summary: Cluster b is running out of keys.

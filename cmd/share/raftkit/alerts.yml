@@ -404,9 +404,9 @@ groups:
         annotations:
           summary: Cluster {{ $labels.cluster }} is running out of keys.
           description: >-
-            Beyond the limit, new keys and delayed entries are refused. Run raft-status --work
-            and raft-dump --latest -k '*' to see what the table holds. Delete the keys that
-            are not needed.
+            Beyond the limit, new keys and delayed entries are refused. To see the keys, run
+            raft-dump --latest -k '*'; for the delayed entries, -k '@later/*'. Delete those that
+            are not needed; see raft-append(1).
 
       # The rest leaves time to find a client that takes more and more leases.
       - alert: RaftkitLeasesRunningOut
