@@ -17,14 +17,15 @@
 /* Bytes to read from the history at a time. */
 #define PIECE_BYTES (64U << 10)
 
-/* The most bytes to search in one step, even if few entries are wanted: the
- * member has other work as well. */
-#define STEP_BYTES (1U << 20)
+/* One step searches at most this many times the bytes that it may put out, even
+ * if few entries are wanted: the member has other work as well. */
+#define STEP_TIMES 4
 
-/* The same until a poll has found an entry. A thousand polls may take turns. */
-#define POLL_STEP_BYTES (128U << 10)
+/* The most bytes in a step of a poll or a stream that has found no entry. A
+ * thousand of them may take turns. */
+#define SHORT_STEP_BYTES (128U << 10)
 
-/* The same for entries that the table of keys points to. */
+/* The most entries in a step to which the table of keys points. */
 #define STEP_ROWS 5000
 
 /* Entries within this distance are read together. */
@@ -643,9 +644,12 @@ read_on(struct log_reader *reader, struct search *search, struct bytes *piece,
 }
 
 static size_t
-step_bytes(const struct log_reader *reader, const struct bytes *out)
+step_bytes(const struct log_reader *reader, size_t max_bytes,
+	   const struct bytes *out)
 {
-	return reader->is_poll && out->len == 0 ? POLL_STEP_BYTES : STEP_BYTES;
+	return reader->has_short_steps && out->len == 0
+		       ? SHORT_STEP_BYTES
+		       : STEP_TIMES * max_bytes;
 }
 
 bool
@@ -666,7 +670,8 @@ log_reader_read(struct log_reader *reader, size_t max_bytes, struct bytes *out)
 	if (reader->list.count != 0)
 		rc = read_rows(reader, max_bytes, out, &err);
 	while (!rc && reader->list.count == 0 && !log_reader_is_done(reader) &&
-	       out->len < max_bytes && search.bytes < step_bytes(reader, out))
+	       out->len < max_bytes &&
+	       search.bytes < step_bytes(reader, max_bytes, out))
 		rc = read_on(reader, &search, &piece, out, &err);
 	/* scrub.c reports damage, once. A missing table of keys is no fault. */
 	if (rc && rc != RK_CORRUPT && rc != RK_NO_LEADER)

@@ -31,16 +31,16 @@ RK_CHECKED enum rk_code line_cursor_read(struct line_cursor *c, struct node *n,
 
 struct log_reader {
 	struct node *node;
-	rk_index next;      /* The next index to read. */
-	bool has_begun;     /* It must continue there, not later. */
-	uint64_t back;      /* Not 0: begin this many entries before the end. */
-	bool is_stale;      /* It may read what only this member still has. */
-	bool is_poll;       /* It may be answered after any step. */
-	rk_index to;        /* The last one wanted. */
-	uint64_t remaining; /* How many entries to show at most. */
-	unsigned types;     /* Bits 1 << enum rk_entry_type. */
-	bool repeats;       /* Also show repeats. */
-	bool authors;       /* Lines may have authors. */
+	rk_index next;  /* The next index to read. */
+	bool has_begun; /* It must continue there, not later. */
+	uint64_t back;  /* Not 0: begin this many entries before the end. */
+	bool is_stale;  /* It may read what only this member still has. */
+	bool has_short_steps; /* Its reply need not be whole after one. */
+	rk_index to;          /* The last one wanted. */
+	uint64_t remaining;   /* How many entries to show at most. */
+	unsigned types;       /* Bits 1 << enum rk_entry_type. */
+	bool repeats;         /* Also show repeats. */
+	bool authors;         /* Lines may have authors. */
 	struct sums_times times;
 	bool raw;  /* Only the data, with a newline after each entry. */
 	bool keys; /* Lines may have keys, and entries may delete them. */

@@ -275,6 +275,7 @@ followers_add(struct node *n, struct read *read, enum follow_kind kind,
 
 	add_level(n, read);
 	f->reader = read->reader;
+	f->reader.has_short_steps = true;
 	read->reader = (struct log_reader){.node = n};
 	f->kind = kind;
 	n->watchers += f->kind != FOLLOW_TO_END;
@@ -574,6 +575,7 @@ static bool
 serve_range(struct node *n, struct read *read)
 {
 	struct log_reader *reader = &read->reader;
+	const rk_index from = reader->next;
 	struct bytes body = {0};
 	bool done;
 
@@ -596,6 +598,8 @@ serve_range(struct node *n, struct read *read)
 		if (!log_reader_is_over(reader) &&
 		    !waiter_is_expired(n, &read->held)) {
 			begin_poll(n, read);
+			/* So this step counts, and others come first. */
+			read->held.is_working = reader->next != from;
 			return false;
 		}
 	}
@@ -887,8 +891,10 @@ parse_wait(struct node *n, struct inbound_request *r, uint64_t most_ms,
 static void
 begin(struct node *n, struct read *read, bool is_valid)
 {
-	/* At the end of the pass it is served with others: see prefetch(). */
-	const bool is_batched = read->entry && read->level == LEVEL_STALE &&
+	/* At the end of the pass it is served with others, within their budget;
+	 * see also prefetch(). */
+	const bool is_batched = read->key == NULL &&
+				read->level == LEVEL_STALE &&
 				!n->ending.is_stopping;
 	struct waiter *held = &read->held;
 
@@ -916,7 +922,7 @@ read_handle(struct node *n, struct inbound_request *r)
 	bool is_here = read->level == LEVEL_STALE;
 
 	read->reader.is_stale = is_here;
-	read->reader.is_poll = read->poll_ms != 0;
+	read->reader.has_short_steps = read->poll_ms != 0;
 	if (!is_valid || inbound_query(r, "follow") == NULL) {
 		begin(n, read, is_valid);
 		return;

@@ -32,7 +32,7 @@ struct waiter {
 	struct inbound_request *request;
 	uint64_t until_ms; /* When to give up. */
 	uint64_t check_ms; /* When to check for the client next. */
-	bool is_working;   /* Set by `advance`: the next step is due at once. */
+	bool is_working;   /* Set by `advance`: call it again at once. */
 	struct waiter *next;
 };
 

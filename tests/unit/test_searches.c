@@ -8,6 +8,7 @@
 #include <sys/socket.h>
 
 #include "alone.h"
+#include "api/waiter.h"
 #include "base/mem.h"
 #include "wire/codec_members.h"
 
@@ -149,6 +150,29 @@ idle_poll_ends_when_its_connection_is_reset(void **state)
 	assert_int_equal(f->node->waiter_count, 0);
 }
 
+/* Otherwise its step would not count, and it would be first in each pass. */
+static void
+poll_that_has_read_in_vain_goes_behind_the_others(void **state)
+{
+	struct alone *f = *state;
+	const struct waiter *first;
+	struct http_client c;
+	char what[80];
+
+	snprintf(what, sizeof what, SEARCH "&from=%" PRIu64,
+		 machine_applied(f->node->machine) + 1);
+	http_connect(&f->http, &c);
+	begin(f, &c, what);
+	alone_wait_ms(f, 0);
+	first = f->node->waiters.waiting.head;
+	begin(f, &f->clients[1], SEARCH "&from=1000");
+	assert_int_equal(alone_ask(f, "POST /v1/log", "x"), 200);
+	alone_wait_ms(f, 0);
+	assert_int_equal(f->node->waiter_count, 2);
+	assert_ptr_equal(f->node->waiters.waiting.head->next, first);
+	http_hang_up(&c);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, alone_teardown)
 
 int
@@ -157,6 +181,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(other_reads_are_answered_during_a_search),
 		TEST(short_search_overtakes_a_long_one),
+		TEST(poll_that_has_read_in_vain_goes_behind_the_others),
 		TEST(partial_search_continues_where_it_was),
 		TEST(search_ends_when_its_client_has_left),
 		TEST(search_is_finished_for_a_client_that_only_reads),
