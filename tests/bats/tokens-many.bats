@@ -17,7 +17,7 @@ start_with_tokens() { # MEMBERS
 	SAFE=1 cluster_start "$1"
 	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
 	seq 20000 | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
-	raft-cert token "$RAFT_TLS" last >token
+	raft-cert token "$RAFT_TLS" last >secret
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-1"
 }
 
