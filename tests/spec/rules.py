@@ -92,12 +92,13 @@ def another_may_have(c, i, index):
 
 def begins_at_snapshot_of_another(c, i, new, log):
     """A member whose own snapshot is damaged gets that of another before it
-    starts. It keeps its log if that has the snapshot's last entry."""
+    starts. It keeps its log if that has the snapshot's last entry. A witness may
+    end after it has stored a snapshot that was made only for it."""
     return (
         not log.terms
         and log.base > i.disk.log.base
         and i.disk.log.term(log.base) != log.base_term
-        and another_may_have(c, i, log.base)
+        and (another_may_have(c, i, log.base) or (i.id, log.base) in c.offered)
         and (new["term"], new["vote"])
         == max((i.disk.term, i.disk.vote), (log.base_term, 0))
     )
@@ -691,6 +692,7 @@ def SendSnapshot(c, i, effect):
     must(i.role == "leader", "it does not lead")
     must(effect["snapshot"]["index"] <= i.commit, f"it has committed {i.commit}")
     c.snapshots.add((i.id, effect["peer"], effect["stream"]))
+    c.offered.add((effect["peer"], effect["snapshot"]["index"]))
 
 
 @action("3.10")
