@@ -169,7 +169,8 @@ on_piece(void *user, const void *data, size_t len)
 }
 
 /* Whether to try again, after `tries` attempts. Moves c->at to the next member
- * that can send a state. */
+ * that can send a state. Behind a proxy its own address is out of reach, so
+ * every other attempt goes to the next endpoint instead. */
 static bool
 choose_next(struct client *c, const struct backup *b, size_t tries)
 {
@@ -181,7 +182,11 @@ choose_next(struct client *c, const struct backup *b, size_t tries)
 	if ((b->refusal.code != RK_REJECTED && c->reply.status != 409) ||
 	    ask_machines(b->client, &found, &ignored) || found.count == 0)
 		return false;
-	c->at = client_endpoint(c, found.senders[tries % found.count], c->at);
+	if (tries % 2 == 0)
+		c->at = client_endpoint(
+			c, found.senders[tries / 2 % found.count], c->at);
+	else
+		c->at = tries / 2 % c->endpoint_count;
 	return true;
 }
 
