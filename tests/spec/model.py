@@ -193,7 +193,7 @@ class Cluster:
         self.snapshots = set()  # (from, to, stream) of those that were sent.
         self.leaders = {}  # Of each term.
         self.entries = {}  # (index, term): (term before, configuration)
-        self.offered = set()  # (to, last index) of the same.
+        self.offered = set()  # (to, last index) of the snapshots that were sent.
         self.committed = {}  # index: term
         self.commits = {}  # term of a leader: what it has committed last
         self.acknowledged = 0  # The last entry that a client knows of.
