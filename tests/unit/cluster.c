@@ -465,6 +465,10 @@ cluster_start(struct cluster *k, rk_id id)
 		d->compacted = d->snapshot.last;
 		d->last = d->snapshot.last.index;
 	}
+	/* And a snapshot may be on disk before the term in which it came. */
+	if (d->hard_state.term < d->snapshot.last.term)
+		d->hard_state =
+			(struct hard_state){.term = d->snapshot.last.term};
 	count = (size_t)(d->last - d->compacted.index);
 	runs = mem_alloc(count, sizeof runs[0]);
 	sizes = mem_alloc(count, sizeof sizes[0]);

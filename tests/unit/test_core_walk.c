@@ -281,11 +281,20 @@ walks_keep_every_promise(void **state)
 	}
 }
 
+/* A member crashes with a snapshot on its disk, but not yet the term. */
+static void
+a_snapshot_outruns_its_term(void **state)
+{
+	(void)state;
+	walk(2250234243965, 30000);
+}
+
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(walks_keep_every_promise),
+		cmocka_unit_test(a_snapshot_outruns_its_term),
 	};
 
 	return unit_run("core_walk", tests, LEN(tests));
