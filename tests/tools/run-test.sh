@@ -4,6 +4,7 @@
 # prove hands over a unit test (a program), a bats file, a shell script or a
 # scenario (a text file that the runner of scenarios compares). What a test
 # says when it fails goes to standard error, too, as prove does not show it.
+# So does its last seed, which is all that a test leaves when it aborts.
 #
 # A test that hangs must not stop all others: after TEST_SECONDS it is ended,
 # with all that it started, and has failed. The next test that it would have
@@ -88,9 +89,12 @@ status=$({
 	{
 		rc=0
 		run "$1" 3>&- 4>&- || rc=$?
+		[ "$rc" -eq 0 ] || printf '# exit status %d\n' "$rc"
 		printf '%d' "$rc" >&3
 	} | awk -v name="${1##*/}" '
 		/^(not )?ok/ { failed = /^not/ }
+		/^#.* SEED=/ { seed = $0 }
+		/^# exit status/ && seed != "" { print name ": " seed >"/dev/stderr" }
 		failed { print name ": " $0 >"/dev/stderr" }
 		{ print; fflush() }' >&4
 } 3>&1)
