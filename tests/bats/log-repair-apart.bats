@@ -54,6 +54,9 @@ waits_for_member_2() {
 	raft-cluster restart all
 	lead_by 1
 	wait_for data_members_hold lines
+	# A kill during the write of the new leader's no-op would tear that write.
+	raft-dump -e "$(url_of 1)" >/dev/null
+	wait_for applied_by 2 "$(field_of 1 last)"
 	raft-cluster kill 2
 	spoil_both 1 'line 50.'
 	spoil_both 2 'line 30.'

@@ -144,7 +144,7 @@ copy_busy_note() { # DIR FILE
 	cluster_start 2 --heartbeat-interval=50ms "$STEADY"
 	wait_for all_recorded 2
 	# The copy must know that all its entries are committed.
-	raft-dump -e "$(url_of 2)"
+	wait_for applied_by 2 "$(field_of "$(leader_id)" last)"
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR/2" old
 	raft-cluster restart all
