@@ -2,7 +2,7 @@
 #
 # A suite that needs more than this has a directory with a suite.mk of its own.
 
-PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so
+PRELOADED = $B/tests/unwatched.so $B/tests/skewed.so $B/tests/metered.so
 TOOL_SRC := $(filter-out $(PRELOADED:$B/tests/%.so=tests/tools/%.c),$(wildcard tests/tools/*.c))
 TOOL_BIN := $(TOOL_SRC:tests/tools/%.c=$B/tests/%) $(PRELOADED)
 DRIVE_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/tools/drive/*.c))
@@ -105,6 +105,9 @@ WRAP_test_scrub = -Wl,--wrap=fdatasync,--wrap=history_copy_parts \
 WRAP_test_inbound_walk = -Wl,--wrap=send,--wrap=recv \
 	-Wl,--wrap=poller_add,--wrap=poller_change,--wrap=poller_remove
 
+# Its requests are only flags.
+WRAP_test_tickets = -Wl,--wrap=inbound_has_left
+
 # Its clock is the test's.
 WRAP_test_inbound_still = -Wl,--wrap=clock_now_ms
 WRAP_test_inbound_room = $(WRAP_test_inbound_still)
@@ -139,8 +142,8 @@ WRAP_test_proxy = -Wl,--wrap=node_is_leader,--wrap=members_leader_url \
 	-Wl,--wrap=members_standing,--wrap=core_leader,--wrap=core_term \
 	-Wl,--wrap=inbound_method,--wrap=inbound_url,--wrap=inbound_header \
 	-Wl,--wrap=inbound_body,--wrap=inbound_is_gone,--wrap=reply_problem \
-	-Wl,--wrap=inbound_scope,--wrap=inbound_client \
-	-Wl,--wrap=outbound_start,--wrap=outbound_cancel \
+	-Wl,--wrap=inbound_scope,--wrap=inbound_client,--wrap=reply_charge \
+	-Wl,--wrap=outbound_start,--wrap=outbound_cancel,--wrap=outbound_was_sent \
 	-Wl,--wrap=outbound_reply_header,--wrap=inbound_add_number \
 	-Wl,--wrap=reply_send
 WRAP_test_recent = -Wl,--wrap=machine_history,--wrap=history_first \

@@ -172,6 +172,7 @@ void
 append_end(struct appends *a, struct append_wait *w)
 {
 	a->lost_source = deadline_min(a->lost_source, w->source);
+	a->is_working |= a->awaits_first;
 	turn_leave(&a->turn, w->bytes, clock_now_us());
 	claims_release(&a->claims, &w->claim);
 	append_wait_free(a, w);
@@ -404,10 +405,43 @@ append_note_repeats(struct node *n, struct append_wait *w, uint64_t i,
 	append_reply_add(&w->reply, index, count);
 	w->reply.repeats += count;
 	for (; i < end && w->reused == 0; i++, index++) {
-		if (!originals_match(&n->appends->originals, n, index, &w->body,
+		if ((w->is_equal == NULL || !w->is_equal[i]) &&
+		    !originals_match(&n->appends->originals, n, index, &w->body,
 				     i))
 			w->reused = i + 1;
 	}
+}
+
+bool
+append_compare(struct node *n, struct append_wait *w)
+{
+	const struct sessions *s = machine_sessions(n->machine);
+	const struct append_body *b = &w->body;
+	struct session_found found;
+	struct portion portion;
+
+	if (b->session[0] == '\0' || b->count == 1 ||
+	    machine_is_pending(n->machine))
+		return true;
+	portion = budget_portion(&n->budget);
+	while (w->compared < b->count) {
+		found = sessions_find(s, b->session, strlen(b->session),
+				      b->seq + w->compared);
+		if (found.verdict != SESSION_REPEAT) {
+			w->compared +=
+				found.count < b->count ? found.count : b->count;
+			continue;
+		}
+		if (!originals_match(&n->appends->originals, n, found.index, b,
+				     w->compared))
+			return true;
+		if (w->is_equal == NULL)
+			w->is_equal = mem_alloc(b->count, sizeof *w->is_equal);
+		w->is_equal[w->compared++] = true;
+		if (portion_is_over(portion))
+			return w->compared == b->count;
+	}
+	return true;
 }
 
 /* On a new leader that is not up to date, a session may be unknown only because
@@ -532,6 +566,8 @@ append_applied(struct node *n, rk_index first, uint64_t count,
 		took_us = clock_now_us() - w->proposed_us;
 		meters_appended(n->meters, took_us);
 		batching_note(&a->gather, took_us);
+		if (w->body.session[0] != '\0' && w->body.seq == 1)
+			meters_session_begun(n->meters, n->now_ms);
 		finish(n, w);
 	}
 }

@@ -167,6 +167,13 @@ struct append_wait {
 	rk_index first;
 	rk_term term;
 	uint64_t proposed_us;
+	/* While it is encoded: how many entries are done, and their time. */
+	uint64_t encoded;
+	uint64_t time_ms;
+	/* How far append_compare() is; and for each entry before that, whether
+	 * it equals an applied original. NULL: none does. */
+	uint64_t compared;
+	bool *is_equal;
 	struct append_reply reply;
 	uint64_t answered; /* How many of `count` entries are applied. */
 	uint64_t fresh;
@@ -203,6 +210,10 @@ struct appends {
 	struct authors_raise raise;
 	uint64_t raise_us; /* Requests wait for it until then; 0: none do. */
 	uint64_t last_token;
+	bool is_working;  /* A large request needs another pass, */
+	bool is_encoding; /* as not all of its lines are encoded. */
+	/* The first of `large` is a retry of a request that is in flight. */
+	bool awaits_first;
 	struct wait_list spare; /* For reuse. */
 	/* To compare repeated entries with those that were applied. */
 	struct originals {
@@ -254,6 +265,10 @@ bool append_is_up_to_date(const struct node *n);
 void append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
 		 const char *hint, const char *detail);
 void append_fail_unknown(struct node *n, struct append_wait *w);
+
+/* Compare the entries of `w` that were applied before with their originals, for
+ * a portion of the budget. True: that is done, and append_replay() is quick. */
+bool append_compare(struct node *n, struct append_wait *w);
 
 /* Answer `w` at once if all its entries were applied before, or if some must
  * not be applied. Returns true if it was answered. */

@@ -15,10 +15,8 @@
 #include "node/key_table.h"
 #include "snapshots/erase.h"
 
-/* Bytes to read from the history at a time, and in one pass: the member has
- * other work as well. */
+/* Bytes to read from the history in one step. */
 #define PIECE_BYTES (256U << 10)
-#define PASS_BYTES  (4U << 20)
 
 /* ---- sets ---- */
 
@@ -223,19 +221,20 @@ search(struct node *n, struct rk_error *err)
 	struct copies *c = &n->copies;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t scanned = 0;
+	const struct portion portion = budget_portion(&n->budget);
 
 	if (c->count > 0 && c->items[0].at < history_first(h))
 		drop_old(c, history_first(h));
 	if (c->upto + 1 < history_first(h))
 		c->upto = history_first(h) - 1;
-	while (!rc && c->upto < applied && scanned < PASS_BYTES) {
+	while (!rc && c->upto < applied) {
 		piece.len = 0;
 		rc = history_read(h, c->upto + 1, applied + 1, PIECE_BYTES,
 				  &piece, &end, err);
 		if (!rc)
 			rc = note_all(c, &piece, err);
-		scanned += piece.len;
+		if (portion_is_over(portion))
+			break;
 	}
 	bytes_close(&piece);
 	if (rc || c->upto == applied)

@@ -56,8 +56,8 @@ find_by_time(struct node *n, struct forget_spec *w, rk_index *first,
 			limit_ms = now_ms > w->limit ? now_ms - w->limit : 0;
 		age_search_begin(&w->search, n, limit_ms);
 	}
-	return age_search_run(&w->search, machine_history(n->machine), first,
-			      err);
+	return age_search_run(&w->search, machine_history(n->machine),
+			      budget_portion(&n->budget), first, err);
 }
 
 /* Find the index before which the entries are to be forgotten. */

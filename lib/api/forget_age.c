@@ -4,10 +4,8 @@
 
 #include "base/error.h"
 
-/* Bytes to read from the history at a time, and in one pass: the member has
- * other work as well. */
+/* Bytes to read from the history in one step. */
 #define PIECE_BYTES (64U << 10)
-#define PASS_BYTES  (2U << 20)
 
 bool
 timeline_refutes(const struct timeline *t, uint64_t time_ms)
@@ -94,13 +92,13 @@ skip_blocks(struct age_search *s, struct history *h)
 }
 
 enum rk_code
-age_search_run(struct age_search *s, struct history *h, rk_index *first,
-	       struct rk_error *err)
+age_search_run(struct age_search *s, struct history *h, struct portion portion,
+	       rk_index *first, struct rk_error *err)
 {
 	rk_index last = history_last(h), end;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
-	size_t scanned = 0;
+	bool is_over = false;
 
 	if (s->next < history_first(h))
 		s->next = history_first(h);
@@ -109,14 +107,14 @@ age_search_run(struct age_search *s, struct history *h, rk_index *first,
 		if (s->next > last)
 			break;
 		piece.len = 0;
-		if (scanned < PASS_BYTES)
+		if (!is_over)
 			rc = history_read(h, s->next, last + 1, PIECE_BYTES,
 					  &piece, &end, err);
 		else
 			rc = error_set(err, RK_REJECTED,
 				       "still looking for the first entry to "
 				       "keep");
-		scanned += piece.len;
+		is_over = portion_is_over(portion);
 	} while (!rc && pass_all(s, &piece));
 	bytes_close(&piece);
 	/* The entry that refutes the times of later ones stays with them. */

@@ -8,15 +8,10 @@
 #include "api/append_parts.h"
 #include "api/forget.h"
 #include "api/group_list.h"
-#include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "machine/backlog.h"
 #include "node/key_table.h"
-
-/* The time to search for jobs in one pass: the member has other work as well.
- */
-#define PASS_US 5000
 
 /* A pass over all groups. */
 struct pass {
@@ -24,7 +19,7 @@ struct pass {
 	rk_index begin;   /* The first entry that is kept now. */
 	rk_index end;     /* The entries before it are to be forgotten. */
 	rk_index horizon; /* No group is moved beyond it. */
-	uint64_t until_us;
+	struct portion portion;
 	struct group_list list;
 	struct group group;
 	struct position position; /* Of that group. */
@@ -37,7 +32,7 @@ pass_init(struct pass *p, struct node *n, rk_index end, rk_index horizon)
 			   .begin = history_first(machine_history(n->machine)),
 			   .end = end,
 			   .horizon = horizon,
-			   .until_us = clock_now_us() + PASS_US};
+			   .portion = budget_portion(&n->budget)};
 }
 
 static bool
@@ -69,7 +64,7 @@ find_job(const struct pass *p, rk_index *job, bool *is_found,
 				 err))
 			return err->code;
 		is_done |= b.count == 0 && b.oldest > from &&
-			   clock_now_us() >= p->until_us;
+			   portion_is_over(p->portion);
 	}
 	*job = b.oldest;
 	*is_found = b.has_oldest;

@@ -12,8 +12,8 @@
 #include "members/members.h"
 #include "node/key_table.h"
 
-/* How many rows to scan in one pass: the member has other work as well. */
-#define PASS_ROWS 100000
+/* How many rows to scan in one step. */
+#define STEP_ROWS 4096
 
 /* The most copies in flight, and their bytes: they must leave room for clients'
  * writes. */
@@ -118,6 +118,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 {
 	struct keeping *k = &n->forgetting.keeping;
 	const struct claims *claims = &n->appends->claims;
+	const struct portion portion = budget_portion(&n->budget);
 	struct line_cursor cursor = {.at = 0};
 	enum rk_code rc = RK_OK;
 	struct key_entry entry;
@@ -130,9 +131,12 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 
 	if (!is_short)
 		n->forgetting.squeezed = 0;
-	for (rows = 0; !rc && rows < PASS_ROWS && k->row < keys_rows(keys) &&
+	for (rows = 0; !rc && k->row < keys_rows(keys) &&
 		       copies < COPIES_MOST && bytes < COPIES_BYTES;
 	     rows++, k->row++) {
+		if (rows % STEP_ROWS == STEP_ROWS - 1 &&
+		    portion_is_over(portion))
+			break;
 		if (!keys_row(keys, k->row, &key, &entry) ||
 		    entry.at >= k->first)
 			continue;

@@ -16,10 +16,9 @@
 #include "base/older_copy.h"
 #include "node/key_table.h"
 
-/* The most to read and to copy in one pass: the member has other work as well,
- * and the copies must leave room for clients' writes. They must also fit into
- * what the log has reserved, should a disk fill: a part of a segment, 1 MiB. */
-#define PASS_BYTES  (1U << 20)
+/* The most to copy in one pass: the copies must leave room for clients' writes.
+ * They must also fit into what the log has reserved, should a disk fill: a part
+ * of a segment, 1 MiB. */
 #define PASS_PART   64
 #define PASS_COPIES 1000
 
@@ -185,6 +184,7 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 {
 	rk_index first = history_first(machine_history(n->machine));
 	struct older_survey *s = &n->forgetting.older.survey;
+	const struct portion portion = budget_portion(&n->budget);
 	const struct keys *keys = key_table(n);
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
@@ -192,7 +192,7 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 	if (s->first != first || has_passed(n, s->again_ms))
 		*s = (struct older_survey){.first = first, .next = first};
 	while (s->next < end && !has_passed(n, s->due_ms) &&
-	       w.bytes < PASS_BYTES &&
+	       (w.bytes == 0 || !portion_is_over(portion)) &&
 	       (rc = walk_to(n, &w, s->next, err)) == RK_OK) {
 		note_expiry(n, keys, &w);
 		s->next++;

@@ -150,6 +150,18 @@ warn_of(const char *what, uint64_t used, uint64_t limit,
 	return 5 * used > 4 * limit;
 }
 
+static bool
+warn_of_sessions(const struct node *n, char text[KEY_ROOM_TEXT_BYTES])
+{
+	const uint64_t count = meters_recent_sessions(n->meters, n->now_ms);
+
+	snprintf(text, KEY_ROOM_TEXT_BYTES,
+		 "%" PRIu64 " sessions began within a minute; beyond %d, they "
+		 "may expire before a retry",
+		 count, LIMIT_SESSIONS);
+	return 5 * count > 4 * LIMIT_SESSIONS;
+}
+
 bool
 key_room_warns(const struct node *n, char text[KEY_ROOM_TEXT_BYTES])
 {
@@ -162,5 +174,6 @@ key_room_warns(const struct node *n, char text[KEY_ROOM_TEXT_BYTES])
 	return warn_of("keys", keys_count(keys), LIMIT_KEYS, text) ||
 	       warn_of("bytes of keys", keys_bytes(keys), LIMIT_KEYS_BYTES,
 		       text) ||
-	       warn_of("leases", leases, KEY_ROOM_SURE_LEASES, text);
+	       warn_of("leases", leases, KEY_ROOM_SURE_LEASES, text) ||
+	       warn_of_sessions(n, text);
 }

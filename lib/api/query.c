@@ -296,7 +296,8 @@ answer(struct node *n, struct query *q)
 		reply_problem(n, r, PROBLEM_TOO_LARGE, "ask for less",
 			      "the answer has %zu bytes; at most %u",
 			      reply->data.len, LIMIT_ANSWER_BYTES);
-	} else {
+	} else if (inbound_method(r) == INBOUND_GET || /* See reply_send(). */
+		   reply_charge(n, r, reply->data.len)) {
 		level_add_headers(r, q->level, age_ms(n, q));
 		inbound_add_number(r, "Raft-Index", q->mark.index);
 		reply_send(n, r, 200, "application/octet-stream", &reply->data);

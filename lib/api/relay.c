@@ -172,6 +172,14 @@ note_sender(struct sender *s, struct slice line)
 		s->term = number_after(line, term);
 }
 
+static bool
+has_little(const void *user)
+{
+	const struct relay *y = user;
+
+	return y->waiting.len <= INBOUND_SMALL_BYTES;
+}
+
 static void
 begin_stream(struct relay *y)
 {
@@ -179,6 +187,7 @@ begin_stream(struct relay *y)
 	inbound_set_length(y->request, y->length);
 	y->stream = inbound_stream(y->request, (int)y->status, NULL, y,
 				   next_piece, on_closed);
+	inbound_stream_on_small(y->stream, has_little);
 	y->request = NULL;
 }
 
@@ -431,7 +440,7 @@ relay_handle(struct node *n, struct inbound_request *r, const char *url)
 		refuse_unreachable(n, r, "not a member that this host knows");
 	else if (!make_room(n))
 		refuse_unreachable(n, r, "too many reads through this socket");
-	else
+	else if (reply_charge(n, r, WAITING_BYTES))
 		start(relay_new(n, r), url);
 	return true;
 }
@@ -486,7 +495,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 		refer(n, r, "another member has passed the request on");
 	} else if (!make_room(n)) {
 		refer(n, r, "too many reads at once");
-	} else {
+	} else if (reply_charge(n, r, WAITING_BYTES)) {
 		y = relay_new(n, r);
 		y->can_resume = inbound_query(r, "follow") != NULL &&
 				inbound_header(r, "Raft-Wait-Ms") != NULL;

@@ -125,6 +125,12 @@ rights_have_key(const char *patterns, struct slice key)
 	return key.len != 0 && !is_kept(key) && have(patterns, key, EXTENT_KEY);
 }
 
+bool
+rights_may_read_key(const char *patterns, struct slice key)
+{
+	return is_kept(key) || rights_have_key(patterns, key);
+}
+
 /* ---- the jobs of groups ---- */
 
 /* Whether a pattern that matches `key` is meant for the keys of jobs. */

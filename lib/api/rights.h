@@ -15,6 +15,9 @@
  * of a group that is not its own. */
 bool rights_have_key(const char *patterns, struct slice key);
 
+/* False if rights_allow_line() denies every entry of this key. */
+bool rights_may_read_key(const char *patterns, struct slice key);
+
 /* RK_DENIED, without a text: the client must not read this entry. Any other
  * error: this member cannot tell at present. */
 RK_CHECKED enum rk_code rights_allow_line(struct node *n, const char *patterns,

@@ -28,9 +28,9 @@
 #define BLOCKS_MOST 4096
 #define ERASED_MOST 10000
 
-/* Bytes to hash in one pass, and the pause that leaves time for clients. */
-#define PASS_BYTES (128U << 10)
-#define PAUSE_MS   2
+/* Bytes to hash in one step, and the pause that leaves time for clients. */
+#define PIECE_BYTES (128U << 10)
+#define PAUSE_MS    2
 
 /* How often to look for work, and to try again after a failure. */
 #define POLL_MS 500
@@ -103,7 +103,7 @@ first_entry(const struct node *n)
 }
 
 /* Pass the lines from s->next on to `take`: up to the entry `last`, as many as
- * suit one pass, and while the stage lasts. */
+ * suit one step, and while the stage lasts. */
 static enum rk_code
 read_some(struct node *n, rk_index last,
 	  enum rk_code (*take)(struct node *n, struct slice text,
@@ -115,8 +115,9 @@ read_some(struct node *n, rk_index last,
 	struct line line = {0};
 	rk_index end;
 	size_t at;
-	enum rk_code rc = history_read(machine_history(n->machine), s->next,
-				       last + 1, PASS_BYTES, &piece, &end, err);
+	enum rk_code rc =
+		history_read(machine_history(n->machine), s->next, last + 1,
+			     PIECE_BYTES, &piece, &end, err);
 
 	for (at = 0; !rc && at < piece.len && s->stage != IDLE;
 	     at += line.len) {

@@ -1,12 +1,7 @@
 /* waiter.c - requests that are held until they can be answered. */
 
 #include "api/waiter.h"
-#include "base/clock.h"
 #include "base/mem.h"
-
-/* The time for the waiters of a list in one pass. Thousands of large reads or
- * searches would otherwise delay heartbeats for seconds. */
-#define BUDGET_US 10000
 
 static void
 push(struct waiter_queue *q, struct waiter *w)
@@ -50,6 +45,12 @@ waiter_has_left(const struct node *n, struct waiter *w)
 	return inbound_has_left(w->request);
 }
 
+void
+waiter_list_note_work(struct waiter_list *list)
+{
+	list->is_spent = portion_is_over(list->portion);
+}
+
 static void
 drop(struct node *n, struct waiter *w)
 {
@@ -69,7 +70,7 @@ step(struct node *n, struct waiter *w)
 }
 
 static void
-advance_waiting(struct node *n, struct waiter_list *list, uint64_t until_us)
+advance_waiting(struct node *n, struct waiter_list *list)
 {
 	struct waiter **link = &list->waiting.head, *w;
 
@@ -82,13 +83,13 @@ advance_waiting(struct node *n, struct waiter_list *list, uint64_t until_us)
 			link = &w->next;
 			continue;
 		}
-		list->is_spent = clock_now_us() >= until_us;
+		waiter_list_note_work(list);
 	}
 }
 
 /* Each gets one step at most, as the clock of a simulation stands still. */
 static void
-advance_working(struct node *n, struct waiter_list *list, uint64_t until_us)
+advance_working(struct node *n, struct waiter_list *list)
 {
 	struct waiter_queue *q = &list->working;
 	const struct waiter *first_again = NULL;
@@ -104,24 +105,26 @@ advance_working(struct node *n, struct waiter_list *list, uint64_t until_us)
 		} else {
 			push(&list->waiting, w);
 		}
-		list->is_spent = clock_now_us() >= until_us;
+		waiter_list_note_work(list);
 	}
 }
 
 void
 waiter_list_advance(struct node *n, struct waiter_list *list)
 {
-	uint64_t until_us;
 	bool was_spent;
 
 	list->is_spent = false;
 	if (list->waiting.head == NULL && list->working.head == NULL)
 		return;
-	until_us = clock_now_us() + BUDGET_US;
-	advance_waiting(n, list, until_us);
+	list->portion = budget_portion(&n->budget);
+	advance_waiting(n, list);
 	was_spent = list->is_spent;
 	list->is_spent = false;
-	advance_working(n, list, until_us);
+	if (list->working.head != NULL) {
+		list->portion = budget_portion(&n->budget);
+		advance_working(n, list);
+	}
 	list->is_spent |= was_spent;
 }
 

@@ -4,10 +4,10 @@
  * of the request, and adds it to n->waiters. That list is advanced in each
  * pass, after entries were applied, and once more when the member stops.
  *
- * The waiters of a list share one budget of time in each pass. A waiter whose
- * steps are costly does none once the list `is_spent`. One that needs many
- * steps says that it `is_working`. It then comes after all others, and takes
- * turns with its like; at least one of them does a step in each pass. */
+ * The waiters of a list have a portion of the budget (base/budget.h). A waiter
+ * whose steps are costly does none once the list `is_spent`. A waiter that
+ * needs many steps says that it `is_working`. Working waiters come last, and
+ * take turns within a portion of their own. */
 
 #ifndef API_WAITER_H
 #define API_WAITER_H
@@ -44,6 +44,9 @@ bool waiter_is_expired(const struct node *n, const struct waiter *w);
 
 /* Whether its client has left. Checks only at w->check_ms, and moves that. */
 bool waiter_has_left(const struct node *n, struct waiter *w);
+
+/* Call this after a costly step of a waiter that goes on waiting. */
+void waiter_list_note_work(struct waiter_list *list);
 
 void waiter_list_advance(struct node *n, struct waiter_list *list);
 uint64_t waiter_list_deadline_ms(const struct node *n,

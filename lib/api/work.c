@@ -17,9 +17,6 @@
 #include "base/mem.h"
 #include "node/key_table.h"
 
-/* The time for a survey in one pass: the member has other work as well. */
-#define PASS_US 2000
-
 /* Time between attempts to read damaged entries while they are repaired. */
 #define REPAIR_MS 100
 
@@ -150,9 +147,9 @@ shelf_list(struct shelf *s, const struct keys *keys, const char *folder)
 		new.is_truncated |=
 			!key_list_offer(&list, entry, LIMIT_WORK_RECORDS);
 	new.records = mem_alloc(list.count, sizeof *r);
-	while (keys_folder_next(keys, folder, &row, &key, &entry)) {
-		if (entry.index < list.entries[0].index ||
-		    new.count == list.count)
+	while (new.count < list.count &&
+	       keys_folder_next(keys, folder, &row, &key, &entry)) {
+		if (entry.index < list.entries[0].index)
 			continue;
 		r = &new.records[new.count++];
 		r->name = mem_alloc(key.len - skip + 1, 1);
@@ -490,17 +487,20 @@ surveys_deadline_ms(const struct node *n)
 void
 surveys_tick(struct node *n)
 {
-	uint64_t due_ms = surveys_deadline_ms(n), until_us;
+	uint64_t due_ms = surveys_deadline_ms(n);
+	struct portion portion;
 	struct work *w = n->work;
 	enum rk_code rc = RK_OK;
 	struct rk_error err;
 
 	if (due_ms == 0 || n->now_ms < due_ms)
 		return;
+	portion = budget_portion(&n->budget);
 	if (w->begun == w->done)
 		begin(n, key_table(n));
-	until_us = clock_now_us() + PASS_US;
-	while (!rc && w->begun > w->done && clock_now_us() < until_us)
+	else
+		rc = step(n, &err);
+	while (!rc && w->begun > w->done && !portion_is_over(portion))
 		rc = step(n, &err);
 	if (!rc)
 		return;

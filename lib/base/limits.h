@@ -150,9 +150,6 @@
 /* Request line and headers of one HTTP request. */
 #define LIMIT_HTTP_HEAD_BYTES (8U << 10)
 
-/* All request bodies that a member is receiving: sixteen of the largest. */
-#define LIMIT_UNFINISHED_BYTES (256U << 20)
-
 /* The history has a checksum for each block of this size. Reading one entry
  * means reading and verifying its whole block. */
 #define LIMIT_SUMS_BLOCK_BYTES (1U << 20)

@@ -9,9 +9,11 @@
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "base/clock.h"
 #include "base/poller.h"
 
 #define WATCHED (POLLER_IN | POLLER_SHUT | POLLER_EDGE)
@@ -255,6 +257,32 @@ conn_commit(struct conn *c)
 		bytes_close(clear);
 }
 
+/* What the socket holds that the client has not taken. */
+static int
+queued_bytes(const struct conn *c)
+{
+	int bytes = 0;
+
+	(void)ioctl(c->fd, TIOCOUTQ, &bytes);
+	return bytes;
+}
+
+/* A socket becomes writable only when much of its buffer is free. A slow client
+ * may need minutes for that. */
+bool
+conn_is_stalled(struct conn *c, uint64_t for_ms)
+{
+	const uint64_t now_ms = clock_now_ms();
+	const int before = c->queued;
+
+	if (!c->is_blocked || now_ms < c->taken_ms + for_ms)
+		return false;
+	c->queued = queued_bytes(c);
+	if (c->queued != before)
+		c->taken_ms = now_ms;
+	return c->queued == before;
+}
+
 /* Most sockets never block, and a unix socket would report each time that the
  * client has read something. So output is watched only after the socket has
  * blocked once. */
@@ -262,6 +290,8 @@ static void
 block(struct conn *c)
 {
 	c->is_blocked = true;
+	c->taken_ms = clock_now_ms();
+	c->queued = queued_bytes(c);
 	if (!c->watches_output && !poller_change(c->pool->poller, c->fd,
 						 WATCHED | POLLER_OUT, c->tag))
 		c->is_broken = true;

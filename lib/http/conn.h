@@ -44,6 +44,10 @@ struct conn {
 	size_t used; /* Of `in`. */
 	struct bytes out;
 	size_t sent; /* Of `out`. */
+	/* While it `is_blocked`: when the client was last seen to take data,
+	 * and what the socket held then. */
+	uint64_t taken_ms;
+	int queued;
 };
 
 void conn_pool_close(struct conn_pool *pool); /* Also its poller. */
@@ -87,6 +91,9 @@ void conn_commit(struct conn *c);
 
 /* Send as much as the socket accepts; true if nothing is left. */
 bool conn_flush(struct conn *c);
+
+/* Whether output waits, and the client has taken none for this long. */
+bool conn_is_stalled(struct conn *c, uint64_t for_ms);
 
 /* Whether closing the socket resets the connection, also if the process is
  * killed. A reset drops what the client has not received yet. */

@@ -13,6 +13,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "base/trace.h"
 #include "raftkit.h"
@@ -63,15 +64,18 @@ struct inbound_settings {
 	 * always allowed; and all numeric addresses if 0.0.0.0 or :: is one of
 	 * them. */
 	const char *allowed_hosts;
-	/* Beyond these two limits a client is evicted: see inbound_evict.c. */
+	/* Beyond it a client is evicted: see inbound_evict.c. */
 	unsigned max_connections;
-	size_t max_unfinished_bytes; /* Of all incomplete bodies. */
+	/* The memory of all requests: see inbound_memory.c. */
+	size_t max_held_bytes;
 	uint64_t header_deadline_ms; /* For a complete head. */
 	uint64_t body_deadline_ms;   /* For the body; plus 1 s for each MiB. */
 	/* NULL: nothing is encrypted, and everybody may do everything. A
 	 * reference is taken. */
 	struct trust *trust;
 	enum inbound_clear_text clear_text;
+	/* That of the caller's pass; NULL: each run has its own. */
+	const struct budget *budget;
 	const struct trace *trace;
 	void *context;
 	/* A complete request has come. Its data are valid until the answer. */
@@ -142,6 +146,7 @@ struct inbound_counts {
 	uint64_t refused;     /* Answered here with an error. */
 	uint64_t reaped;      /* Closed as too slow, or evicted. */
 	uint64_t open;        /* Connections that are open now. */
+	uint64_t held_bytes;  /* The memory that requests hold now. */
 };
 struct inbound_counts inbound_counts(const struct inbound *in);
 
@@ -166,6 +171,13 @@ bool inbound_speaks_for(const struct inbound_request *r, rk_id member);
 /* Move the body to `to`, which must be empty. Results of inbound_body() are not
  * valid afterwards. */
 void inbound_take_body(struct inbound_request *r, struct bytes *to);
+
+/* Count memory that the handler needs for `r`, until the reply is given or its
+ * stream has ended. Body and output are counted anyway. False: there is not
+ * enough. The reply's headers so far are dropped, and the handler must refuse
+ * `r` with this text. */
+#define INBOUND_NO_MEMORY "requests hold too much of this member's memory"
+bool inbound_charge(struct inbound_request *r, size_t bytes);
 
 /* The client's scope. A member that forwards a request states the scope in this
  * header, and the receiving member grants no more. */
@@ -227,6 +239,15 @@ void inbound_wake(struct inbound_stream *stream);
 /* Call this before inbound_stream() if the number of bytes is known. Then
  * clients can show their progress, and HEAD gives the size. */
 void inbound_set_length(struct inbound_request *r, uint64_t bytes);
+
+/* Say how to find out that the next piece is small. Such a piece never waits
+ * for memory. */
+#define INBOUND_SMALL_BYTES (16U << 10)
+void inbound_stream_on_small(struct inbound_stream *stream,
+			     bool (*is_small)(const void *user));
+
+/* All that was charged for the stream's request has been freed. */
+void inbound_stream_discharge(struct inbound_stream *stream);
 
 /* Give the client `ms` to read each piece, instead of a minute. */
 void inbound_stream_allow_pause(struct inbound_stream *stream, uint64_t ms);

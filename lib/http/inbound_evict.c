@@ -1,5 +1,5 @@
-/* inbound_evict.c - choose the client to evict when all slots for connections,
- * or all memory for bodies, are taken.
+/* inbound_evict.c - choose the client to evict when all slots for connections
+ * are taken.
  *
  * Nothing is known about a client that waits to be accepted, and it may be a
  * member that asks for a vote. So it always gets a slot, at the expense of the
@@ -51,9 +51,6 @@ evict_rank(struct link *l)
 	if (list == l->rank.list)
 		return;
 	l->since_ms = clock_now_ms();
-	if (l->rank.list != NULL)
-		l->rank.list->body_bytes -= l->body_bytes;
-	list->body_bytes += l->body_bytes;
 	list_move(&l->rank, list);
 }
 
@@ -128,33 +125,4 @@ evict_victim(struct inbound *in, size_t waiting)
 			most = &ranks[i];
 	}
 	return oldest(most, grace_ms);
-}
-
-void
-evict_count_body(struct link *l, size_t bytes)
-{
-	l->in->body_bytes += bytes - l->body_bytes;
-	l->rank.list->body_bytes += bytes - l->body_bytes;
-	l->body_bytes = bytes;
-}
-
-/* The newest body of the client with the most bytes, so that its older ones can
- * be finished. */
-struct link *
-evict_body_victim(struct inbound *in)
-{
-	const struct link_list *most = &in->ranks[0];
-	const struct link_node *node;
-	size_t i;
-
-	if (in->body_bytes - in->ranks[RANK_MEMBER].body_bytes <=
-	    in->settings.max_unfinished_bytes)
-		return NULL;
-	for (i = 0; i < RANK_MEMBER; i++) {
-		if (in->ranks[i].body_bytes > most->body_bytes)
-			most = &in->ranks[i];
-	}
-	for (node = most->last; node->link->body_bytes == 0; node = node->prev)
-		continue;
-	return node->link;
 }

@@ -68,7 +68,6 @@ link_become(struct link *l, enum link_state state)
 	l->deadline_ms = NEVER;
 	l->is_idle = false;
 	l->is_overdue = false;
-	evict_count_body(l, 0);
 	evict_rank(l);
 }
 
@@ -93,11 +92,20 @@ suspend_deadline(struct link *l)
 	l->deadline_ms = NEVER;
 }
 
+static struct link_list *
+queue_for(const struct link *l)
+{
+	if (l->state == LINK_HANDSHAKE)
+		return &l->in->handshakes;
+	if (l->state == LINK_STREAMING)
+		return &l->in->streams;
+	return l->is_member ? &l->in->urgent : &l->in->ready;
+}
+
 void
 link_schedule(struct link *l)
 {
-	struct link_list *queue =
-		l->state == LINK_HANDSHAKE ? &l->in->handshakes : &l->in->ready;
+	struct link_list *queue = queue_for(l);
 
 	if (l->queue.list == queue)
 		return;
@@ -143,6 +151,7 @@ link_open(struct inbound *in, int fd, uint64_t address, enum link_origin origin)
 			   .state = LINK_OPENING,
 			   .rank = {.link = l},
 			   .queue = {.link = l},
+			   .holder = {.link = l},
 			   .client = address,
 			   .is_loopback = origin == ORIGIN_LOOPBACK};
 	access_set_scope(l, SCOPE_NONE);
@@ -176,6 +185,9 @@ link_close(struct link *l)
 	l->in->counts.open--;
 	link_become(l, LINK_CLOSED);
 	link_schedule(l);
+	if (l->stream != NULL)
+		l->charged_bytes = 0; /* It is freed in the link's next turn. */
+	account_update(l);
 	if (l->in->is_full)
 		l->in->accept_ms = 0;
 }
@@ -204,6 +216,7 @@ link_end(struct link *l)
 	if (l->request != NULL)
 		return;
 	streams_free(l);
+	account_update(l);
 	list_move(&l->queue, NULL);
 	list_move(&l->rank, NULL);
 	mem_free(l->refusal);
@@ -382,7 +395,7 @@ joins_burst(const struct link *l)
 }
 
 void
-link_drive(struct link *l)
+link_drive(struct link *l, struct portion portion)
 {
 	int steps = 0;
 
@@ -393,7 +406,8 @@ link_drive(struct link *l)
 	if (l->in->is_closing && l->request != NULL && l->request->is_handled)
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	while (step(l) && !joins_burst(l)) {
-		if (++steps < STEPS_MAX)
+		if (++steps < STEPS_MAX &&
+		    (l->state != LINK_STREAMING || !portion_is_over(portion)))
 			continue;
 		link_schedule(l);
 		break;
@@ -401,6 +415,7 @@ link_drive(struct link *l)
 	conn_release_input(&l->conn);
 	if (l->conn.is_broken)
 		link_close(l);
+	account_update(l);
 	if (l->queue.list == &l->in->answered && !joins_burst(l))
 		list_move(&l->queue, NULL); /* A step has sent it. */
 	if (l->state == LINK_CLOSED)
@@ -413,4 +428,5 @@ link_flush(struct link *l)
 	access_verify_again(l);
 	if (l->state != LINK_SENDING || !conn_flush(&l->conn) || end_reply(l))
 		link_schedule(l);
+	account_update(l);
 }

@@ -31,7 +31,7 @@ struct link_list {
 	struct link_node *first;
 	struct link_node *last;
 	size_t count;
-	size_t body_bytes; /* Of the links that have this rank. */
+	size_t bytes; /* In in->holders: what its links hold. */
 };
 
 /* See inbound_link.c. */
@@ -51,18 +51,20 @@ struct link {
 	struct inbound *in;
 	struct conn conn;
 	enum link_state state;
-	struct link_node rank;  /* In one of in->ranks. */
-	struct link_node queue; /* In one of the server's queues. */
-	uint64_t since_ms;      /* When it got this rank. */
+	struct link_node rank;   /* In one of in->ranks. */
+	struct link_node queue;  /* In one of the server's queues. */
+	struct link_node holder; /* In one of in->holders, or in none. */
+	uint64_t since_ms;       /* When it got this rank. */
 	uint64_t deadline_ms;
-	uint64_t expires_ms; /* Its certificate ends then; 0: not soon. */
-	uint64_t left_ms;    /* Of the deadline, while that is suspended. */
-	uint64_t client;     /* A hash of the client's address and name. */
-	uint64_t mark;       /* See inbound_mark(); 0: none. */
-	size_t body_bytes;   /* Received of an incomplete body. */
-	bool is_loopback;    /* The client is on this machine. */
-	bool is_user;        /* It came to the socket for local users... */
-	uid_t uid;           /* ...as this one. */
+	uint64_t expires_ms;  /* Its certificate ends then; 0: not soon. */
+	uint64_t left_ms;     /* Of the deadline, while that is suspended. */
+	uint64_t client;      /* A hash of the client's address and name. */
+	uint64_t mark;        /* See inbound_mark(); 0: none. */
+	size_t held_bytes;    /* As last counted. */
+	size_t charged_bytes; /* See inbound_charge(). */
+	bool is_loopback;     /* The client is on this machine. */
+	bool is_user;         /* It came to the socket for local users... */
+	uid_t uid;            /* ...as this one. */
 	bool has_sent;
 	bool is_known;    /* It has authenticated, with any scope. */
 	bool is_member;   /* It carries the messages of a member. */
@@ -149,16 +151,19 @@ struct inbound {
 	struct trust *trust;
 	uint64_t verified_ms; /* When all certificates were verified. */
 	struct link_list ranks[RANKS];
-	size_t body_bytes; /* Of all ranks. */
-	/* The queues: links that have a reply to send, that have something else
-	 * to do, that are in a handshake, and whose certificate must be
-	 * verified again. */
-	struct link_list answered;
-	struct link_list ready;
+	/* The links that hold memory, by the hash of their client. */
+	struct link_list holders[CLIENT_RANKS];
+	/* The queues, in the order in which they are served. */
+	struct link_list answered; /* They have a reply to send. */
+	struct link_list urgent;   /* They carry the messages of members. */
+	struct link_list ready;    /* Those that no other queue is for. */
+	struct link_list streams;
 	struct link_list handshakes;
-	struct link_list unverified;
-	struct link_list unnamed; /* They wait for the name of their user. */
-	uint64_t unnamed_ms;      /* When they look again. */
+	struct link_list unverified; /* Their certificate is due for a check. */
+	struct link_list starved;    /* Streams that wait for memory. */
+	uint64_t starved_ms;         /* When they look again. */
+	struct link_list unnamed;    /* They wait for the name of their user. */
+	uint64_t unnamed_ms;         /* When they look again. */
 	uint64_t reap_ms;   /* The earliest deadline, or an earlier time. */
 	struct head head;   /* Of the request that is being parsed. */
 	struct bytes piece; /* The output of a stream's source. */
@@ -185,10 +190,15 @@ void listeners_close(struct inbound *in);
 void evict_rank(struct link *l);
 /* The link to evict for the first of `waiting` new clients; NULL: none yet. */
 struct link *evict_victim(struct inbound *in, size_t waiting);
-/* Note the size of the link's unfinished body. */
-void evict_count_body(struct link *l, size_t bytes);
-/* The link whose body must be dropped; NULL: there is enough memory. */
-struct link *evict_body_victim(struct inbound *in);
+
+/* inbound_memory.c: note what the link holds now. */
+void account_update(struct link *l);
+/* Whether its request may hold `more`. This may evict other links. */
+bool account_admits(struct link *l, size_t more);
+/* The same for a stream's next piece. If not, the link is scheduled later. */
+bool account_admits_piece(struct link *l);
+/* Schedule a stream that waits for memory; call this at in->starved_ms. */
+void account_retry(struct inbound *in);
 
 /* inbound_users.c */
 struct users *users_new(enum who_scope others, const struct trace *trace);
@@ -216,9 +226,10 @@ void link_set_deadline(struct link *l, uint64_t after_ms);
 void link_schedule(struct link *l); /* Have link_drive() called. */
 /* The deadline has passed. True if the link gets one more turn. */
 bool link_grant_last_turn(struct link *l);
-/* Make all progress that is possible now. Only this calls `handle`, `gone`, and
- * the functions of streams; and it frees a link that was closed. */
-void link_drive(struct link *l);
+/* Make the progress that is possible now; a stream only until `portion` is
+ * over. Only this calls `handle`, `gone`, and the functions of streams; and it
+ * frees a link that was closed. */
+void link_drive(struct link *l, struct portion portion);
 void link_flush(struct link *l); /* Send a reply; if there is more, schedule. */
 /* Send no more, and close when the client does. */
 void link_linger(struct link *l);

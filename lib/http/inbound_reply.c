@@ -208,6 +208,8 @@ inbound_reply(struct inbound_request *r, int status, const char *type,
 	bytes_close(body);
 	request_free(l);
 	list_move(&l->queue, &l->in->answered);
+	l->charged_bytes = 0;
+	account_update(l);
 }
 
 /* ---- streams ---- */
@@ -233,6 +235,7 @@ struct inbound_stream {
 	void *user;
 	bool (*next)(void *user, struct bytes *out);
 	void (*closed)(void *user);
+	bool (*is_small)(const void *user); /* NULL: no piece is. */
 	enum stream_end end;
 	uint64_t left; /* With ENDS_AT_LENGTH: bytes that are still to send. */
 	uint64_t piece_ms;
@@ -296,12 +299,34 @@ inbound_stream(struct inbound_request *r, int status, const char *type,
 	return s;
 }
 
+static bool
+has_small_piece(const struct inbound_stream *s)
+{
+	return s->is_small != NULL && s->is_small(s->user);
+}
+
 void
 inbound_wake(struct inbound_stream *stream)
 {
+	struct link *l = stream->link;
+
 	stream->is_woken = true;
-	if (!stream->link->conn.is_blocked)
-		link_schedule(stream->link);
+	if (!l->conn.is_blocked &&
+	    (l->queue.list != &l->in->starved || has_small_piece(stream)))
+		link_schedule(l);
+}
+
+void
+inbound_stream_on_small(struct inbound_stream *stream,
+			bool (*is_small)(const void *user))
+{
+	stream->is_small = is_small;
+}
+
+void
+inbound_stream_discharge(struct inbound_stream *stream)
+{
+	stream->link->charged_bytes = 0;
 }
 
 void
@@ -332,6 +357,7 @@ streams_free(struct link *l)
 		return;
 	s->closed(s->user);
 	l->stream = NULL;
+	l->charged_bytes = 0;
 	mem_free(s);
 }
 
@@ -399,7 +425,8 @@ streams_step(struct link *l)
 		finish(s);
 		return true;
 	}
-	if (!s->is_woken && !l->in->is_closing) {
+	if ((!s->is_woken && !l->in->is_closing) ||
+	    (!has_small_piece(s) && !account_admits_piece(l))) {
 		l->deadline_ms = NEVER;
 		return probe(s);
 	}

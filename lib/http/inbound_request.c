@@ -432,19 +432,6 @@ request_receive_body(struct link *l, size_t most)
 	return true;
 }
 
-/* The body is incomplete. True if the request was refused. */
-static bool
-wait_for_more(struct link *l)
-{
-	struct link *victim;
-
-	evict_count_body(l, l->request->body.len);
-	while ((victim = evict_body_victim(l->in)) != NULL)
-		request_refuse(victim, PROBLEM_BUSY,
-			       "too many large bodies at once");
-	return l->state != LINK_BODY;
-}
-
 bool
 request_read_body(struct link *l)
 {
@@ -452,6 +439,7 @@ request_read_body(struct link *l)
 	const struct slice input = conn_input(&l->conn);
 	enum head_result result = HEAD_WHOLE;
 	struct slice rest = input, data;
+	const size_t cap = r->body.cap;
 	struct inbound *in = l->in;
 	struct head_fault fault;
 
@@ -461,10 +449,12 @@ request_read_body(struct link *l)
 			append_body(r, data);
 	}
 	conn_consume(&l->conn, input.len - rest.len);
-	if (result == HEAD_SHORT)
-		return wait_for_more(l);
 	if (result == HEAD_BAD) {
 		request_refuse(l, fault.kind, fault.why);
+	} else if (r->body.cap > cap && !account_admits(l, 0)) {
+		request_refuse(l, PROBLEM_BUSY, INBOUND_NO_MEMORY);
+	} else if (result == HEAD_SHORT) {
+		return false;
 	} else if (in->is_closing) {
 		request_refuse(l, PROBLEM_SHUTTING_DOWN, CLOSING_TEXT);
 	} else {
@@ -559,6 +549,7 @@ inbound_body(const struct inbound_request *r)
 void
 inbound_take_body(struct inbound_request *r, struct bytes *to)
 {
+	r->link->charged_bytes += r->body.cap;
 	bytes_take(to, &r->body);
 }
 

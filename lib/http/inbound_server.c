@@ -19,10 +19,6 @@
  * longer for their confirmation. */
 #define TURN_US 1000
 
-/* After this time a run ends although links are ready: the rest of the member
- * has work, too. */
-#define TURN_MAX_US 10000
-
 /* How long replies are gathered while there are more requests. If each were
  * sent at once, a proxy or a client with many connections would sleep after it,
  * and waking it takes longer than a read. If all were sent at the end, it would
@@ -39,6 +35,8 @@
 #define UNNAMED_STEP_MS 2
 
 #define WARNING_STEP_MS 1000
+
+static const struct portion unlimited = {NEVER}, one_step = {0};
 
 void
 list_move(struct link_node *node, struct link_list *list)
@@ -167,8 +165,9 @@ inbound_set_trust(struct inbound *in, struct trust *trust)
 
 /* ---- runs ---- */
 
-static void
-take_events(struct inbound *in)
+/* True: there may be more events. */
+static bool
+take_some_events(struct inbound *in)
 {
 	struct poller_event events[POLLER_EVENTS];
 	int count = poller_wait(in->pool.poller, events, POLLER_EVENTS, 0);
@@ -187,6 +186,17 @@ take_events(struct inbound *in)
 		evict_rank(l);
 		link_schedule(l);
 	}
+	return count == POLLER_EVENTS;
+}
+
+/* Take all, as that of a member may be behind thousands. */
+static void
+take_events(struct inbound *in)
+{
+	uint64_t rounds = in->counts.open / POLLER_EVENTS;
+
+	while (take_some_events(in) && rounds-- > 0)
+		continue;
 }
 
 static void
@@ -206,9 +216,9 @@ inbound_pace(struct inbound *in)
 	pace(in, clock_now_us());
 }
 
-/* Drive the links that are in the queue now, at least one, until `end_us`. */
+/* Drive the links that are in the queue now, at least one. */
 static void
-drive_queue(struct inbound *in, struct link_list *queue, uint64_t end_us)
+drive_queue(struct inbound *in, struct link_list *queue, struct portion portion)
 {
 	size_t count = queue->count;
 	uint64_t now_us;
@@ -217,10 +227,10 @@ drive_queue(struct inbound *in, struct link_list *queue, uint64_t end_us)
 	while (count-- > 0 && queue->first != NULL) {
 		l = queue->first->link;
 		list_move(&l->queue, NULL);
-		link_drive(l);
+		link_drive(l, portion);
 		now_us = clock_now_us();
 		pace(in, now_us);
-		if (now_us >= end_us)
+		if (now_us >= portion.until_us)
 			break;
 	}
 	inbound_flush(in);
@@ -281,8 +291,10 @@ run_timers(struct inbound *in)
 		listeners_run(in);
 	if (in->unnamed.count > 0 && now_ms >= in->unnamed_ms) {
 		in->unnamed_ms = now_ms + UNNAMED_STEP_MS;
-		drive_queue(in, &in->unnamed, NEVER);
+		drive_queue(in, &in->unnamed, unlimited);
 	}
+	if (in->starved.count > 0 && now_ms >= in->starved_ms)
+		account_retry(in);
 	if (now_ms >= in->reap_ms) {
 		in->reap_ms = NEVER;
 		for_each_link(in, check_expiry);
@@ -296,23 +308,30 @@ run_timers(struct inbound *in)
 	}
 }
 
-/* Handshakes come after all requests, and mostly one in a run. So a burst of
- * new clients does not delay the messages of the members. */
+/* Handshakes come last, and mostly one in a run. So a burst of new clients
+ * hardly delays the requests of others. */
 void
 inbound_run(struct inbound *in)
 {
-	const uint64_t begun_us = clock_now_us();
+	const struct budget budget = in->settings.budget != NULL
+					     ? *in->settings.budget
+					     : budget_new();
+	const struct portion requests = budget_portion(&budget);
+	const struct portion moment = {clock_now_us() + TURN_US};
 	uint64_t writes;
 
 	inbound_flush(in);
 	do {
 		writes = in->writes;
 		take_events(in);
-		drive_queue(in, &in->ready, begun_us + TURN_MAX_US);
+		drive_queue(in, &in->urgent, unlimited);
+		drive_queue(in, &in->ready, requests);
 	} while ((in->writes > writes || in->ready.count > 0) &&
-		 clock_now_us() < begun_us + TURN_US);
-	drive_queue(in, &in->handshakes, begun_us + TURN_US);
-	drive_queue(in, &in->unverified, begun_us + TURN_US);
+		 !portion_is_over(moment));
+	if (in->streams.count > 0)
+		drive_queue(in, &in->streams, budget_portion(&budget));
+	drive_queue(in, &in->handshakes, moment);
+	drive_queue(in, &in->unverified, moment);
 	run_timers(in);
 }
 
@@ -323,16 +342,25 @@ inbound_timeout_ms(struct inbound *in)
 		in->accept_ms < in->reap_ms ? in->accept_ms : in->reap_ms;
 	uint64_t now_ms;
 
-	if (in->answered.count + in->ready.count + in->handshakes.count +
+	if (in->answered.count + in->urgent.count + in->ready.count +
+		    in->streams.count + in->handshakes.count +
 		    in->unverified.count >
 	    0)
 		return 0;
 	if (in->unnamed.count > 0 && in->unnamed_ms < next_ms)
 		next_ms = in->unnamed_ms;
+	if (in->starved.count > 0 && in->starved_ms < next_ms)
+		next_ms = in->starved_ms;
 	if (next_ms == NEVER)
 		return -1;
 	now_ms = clock_now_ms();
 	return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
+}
+
+static void
+drive_to_end(struct link *l)
+{
+	link_drive(l, unlimited);
 }
 
 void
@@ -347,13 +375,15 @@ inbound_close(struct inbound *in)
 	for (i = 0; i < CLOSING_ROUNDS && in->listener_count > 0; i++) {
 		inbound_flush(in);
 		take_events(in);
-		drive_queue(in, &in->ready, NEVER);
-		drive_queue(in, &in->handshakes, 0);
+		drive_queue(in, &in->urgent, unlimited);
+		drive_queue(in, &in->ready, unlimited);
+		drive_queue(in, &in->streams, unlimited);
+		drive_queue(in, &in->handshakes, one_step);
 		listeners_run(in);
 	}
 	listeners_close(in);
 	for_each_link(in, link_close);
-	for_each_link(in, link_drive);
+	for_each_link(in, drive_to_end);
 	assert(in->counts.open == 0);
 	assert(in->ranks[RANK_CLOSED].count == 0);
 	users_free(in->users);

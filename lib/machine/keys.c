@@ -17,8 +17,9 @@
  * the pages that are used. */
 #define BUCKETS (UINT32_C(1) << 20)
 
-/* Folders share this many lists of rows, by the hash of their name. */
-#define LISTS 4096
+/* Folders share this many lists of rows, by the hash of their name. With fewer,
+ * a survey of many groups would walk the longest list several times. */
+#define LISTS 65536
 
 struct row {
 	rk_index index;
@@ -44,6 +45,7 @@ struct folder_list {
 struct keys {
 	struct folder_list lists[LISTS];
 	uint64_t version;  /* The highest of those. */
+	uint64_t name;     /* Not 0, and not that of an earlier table. */
 	uint32_t *buckets; /* First row + 1; 0: none. */
 	struct row *rows;
 	size_t row_count; /* Including free rows. */
@@ -66,6 +68,7 @@ keys_new(void)
 
 	/* Above those of earlier tables, as a change takes over 1 ns. */
 	k->version = clock_now_us() * 1000;
+	k->name = k->version + 1;
 	return k;
 }
 
@@ -510,102 +513,115 @@ keys_delayed(const struct keys *k)
 
 /* ---- lists ---- */
 
-void
-key_list_close(struct key_list *list)
+/* How many rows one step marks. */
+#define STEP_ROWS 8192
+
+/* A list of at most this many keys is kept at that size while it is filled. */
+#define FEW_KEYS 4096
+
+static bool
+matches(const struct key_marks *m, const struct row *row)
 {
-	mem_free(list->entries);
-	*list = (struct key_list){.count = 0};
+	return row->text != NULL &&
+	       key_pattern_has(m->pattern, row->text + 1, row->text[0]) &&
+	       (m->accepts == NULL || m->accepts(m->filter, text_of(row)));
 }
 
-/* Sift the entry `i` down to its position in the heap. */
+void
+key_marks_close(struct key_marks *m)
+{
+	bytes_close(&m->bits);
+}
+
+bool
+keys_mark(const struct keys *k, rk_index applied, struct key_marks *m)
+{
+	size_t end;
+
+	if (m->table != k->name) {
+		m->table = k->name;
+		m->upto = applied;
+		m->rows = m->count = m->bits.len = 0;
+	}
+	end = k->row_count - m->rows > STEP_ROWS ? m->rows + STEP_ROWS
+						 : k->row_count;
+	for (; m->rows < end; m->rows++) {
+		if (m->rows % 8 == 0)
+			bytes_append_char(&m->bits, 0);
+		if (!matches(m, &k->rows[m->rows]))
+			continue;
+		m->bits.data[m->rows / 8] |= (uint8_t)(1U << m->rows % 8);
+		m->count++;
+	}
+	return m->rows == k->row_count;
+}
+
+size_t
+key_marks_bytes(const struct key_marks *m)
+{
+	const size_t count =
+		m->most <= FEW_KEYS && m->most < m->count ? m->most : m->count;
+
+	return m->bits.len + count * sizeof(struct key_entry);
+}
+
+static bool
+is_marked(const struct keys *k, const struct key_marks *m, size_t i)
+{
+	const struct row *row = &k->rows[i];
+
+	if (row->at > m->upto)
+		return matches(m, row);
+	return row->text != NULL && (m->bits.data[i / 8] >> i % 8 & 1) != 0;
+}
+
+/* Later rows tend to be newer, so most are skipped by their index. */
 static void
-sift_down(struct key_list *list, size_t i)
+take_few(const struct keys *k, const struct key_marks *m, struct key_list *list)
 {
-	struct key_entry entry = list->entries[i];
-	size_t child;
-
-	while ((child = 2 * i + 1) < list->count) {
-		if (child + 1 < list->count &&
-		    list->entries[child + 1].index < list->entries[child].index)
-			child++;
-		if (entry.index <= list->entries[child].index)
-			break;
-		list->entries[i] = list->entries[child];
-		i = child;
-	}
-	list->entries[i] = entry;
-}
-
-bool
-key_list_pop(struct key_list *list, struct key_entry *entry)
-{
-	if (list->count == 0)
-		return false;
-	*entry = list->entries[0];
-	list->entries[0] = list->entries[--list->count];
-	if (list->count > 0)
-		sift_down(list, 0);
-	return true;
-}
-
-bool
-key_list_offer(struct key_list *list, struct key_entry entry, size_t most)
-{
-	size_t i = list->count;
-
-	if (list->count == most) {
-		if (most > 0 && entry.index > list->entries[0].index) {
-			list->entries[0] = entry;
-			sift_down(list, 0);
-		}
-		return false;
-	}
-	list->entries = mem_grow(list->entries, &list->cap, ++list->count,
-				 sizeof entry);
-	for (; i > 0 && list->entries[(i - 1) / 2].index > entry.index;
-	     i = (i - 1) / 2)
-		list->entries[i] = list->entries[(i - 1) / 2];
-	list->entries[i] = entry;
-	return true;
-}
-
-void
-keys_select_newest(const struct keys *k, const struct key_pattern *p,
-		   size_t most, struct key_list *list)
-{
-	const struct row *row;
 	size_t i;
 
-	/* Later rows tend to be newer, so most are skipped by their index. */
-	for (i = k->row_count; most > 0 && i > 0; i--) {
-		row = &k->rows[i - 1];
-		if (list->count == most && row->index < list->entries[0].index)
-			continue;
-		if (row->text != NULL &&
-		    key_pattern_has(p, row->text + 1, row->text[0]))
-			key_list_offer(list, entry_of(k, row), most);
+	for (i = k->row_count; m->most > 0 && i > 0; i--) {
+		if ((list->count < m->most ||
+		     k->rows[i - 1].index > list->entries[0].index) &&
+		    is_marked(k, m, i - 1))
+			key_list_offer(list, entry_of(k, &k->rows[i - 1]),
+				       m->most);
 	}
+}
+
+void
+keys_take_marked(const struct keys *k, const struct key_marks *m,
+		 struct key_list *list)
+{
+	size_t i;
+
+	assert(m->table == k->name && m->rows == k->row_count);
+	assert(list->cap == 0);
+	if (m->most <= FEW_KEYS) {
+		take_few(k, m, list);
+		return;
+	}
+	/* With some room for keys that were added to marked rows. */
+	list->entries = mem_grow(NULL, &list->cap, m->count + m->count / 16,
+				 sizeof list->entries[0]);
+	for (i = 0; i < k->row_count; i++) {
+		if (is_marked(k, m, i))
+			key_list_add(list, entry_of(k, &k->rows[i]));
+	}
+	key_list_limit(list, m->most);
 }
 
 void
 keys_select(const struct keys *k, const struct key_pattern *p,
 	    struct key_list *list)
 {
-	const struct row *row = k->rows;
-	size_t i;
+	struct key_marks m = {.pattern = p, .most = SIZE_MAX};
 
-	assert(list->count == 0);
-	for (i = 0; i < k->row_count; i++, row++) {
-		if (row->text == NULL ||
-		    !key_pattern_has(p, row->text + 1, row->text[0]))
-			continue;
-		list->entries =
-			mem_grow(list->entries, &list->cap, list->count + 1,
-				 sizeof list->entries[0]);
-		list->entries[list->count++] = entry_of(k, row);
-	}
-	for (i = list->count / 2; i > 0; i--)
-		sift_down(list, i - 1);
+	while (!keys_mark(k, LIMIT_NUMBER, &m))
+		continue;
+	keys_take_marked(k, &m, list);
+	key_marks_close(&m);
 }
 
 /* ---- text format ----

@@ -11,18 +11,9 @@
 
 #include "base/key.h"
 #include "base/line.h"
-#include "core/types.h"
+#include "machine/key_list.h"
 
 struct keys;
-
-/* The newest entry of a key. */
-struct key_entry {
-	rk_index index;
-	/* The index of its line: `index`, or that of a later copy if the
-	 * original was forgotten. */
-	rk_index at;
-	uint64_t ttl_ms; /* 0: it has no lease. */
-};
 
 struct keys *keys_new(void);
 void keys_free(struct keys *k); /* `k` may be NULL. */
@@ -84,23 +75,38 @@ size_t keys_due(struct keys *k, uint64_t time_ms, struct key_due *due,
 		size_t most);
 size_t keys_delayed(const struct keys *k); /* How many wait. */
 
-/* A set of entries, popped in index order. They are selected in one call, so
- * they form a consistent view. */
-struct key_list {
-	struct key_entry *entries; /* A heap. */
-	size_t count;
-	size_t cap;
-};
-void key_list_close(struct key_list *list);
-bool key_list_pop(struct key_list *list, struct key_entry *entry);
-/* Add an entry, but keep only the `most` newest. False: one was left out. */
-bool key_list_offer(struct key_list *list, struct key_entry entry, size_t most);
-/* Add the entries of all keys that match `p`. */
+/* Add the entries of all keys that match `p` to an empty list. */
 void keys_select(const struct keys *k, const struct key_pattern *p,
 		 struct key_list *list);
-/* The same for only the `most` keys that were written last. */
-void keys_select_newest(const struct keys *k, const struct key_pattern *p,
-			size_t most, struct key_list *list);
+
+/* The same in steps, between which the table may change. Matching a key is the
+ * costly part, so rows are marked first. Initialize the first four fields, and
+ * the others with zeros. */
+struct key_marks {
+	const struct key_pattern *pattern;
+	/* If not NULL, it must accept the key, too. */
+	bool (*accepts)(const char *filter, struct slice key);
+	const char *filter;
+	size_t most;    /* Only so many keys: those that were written last. */
+	uint64_t table; /* Which one was marked; 0: none yet. */
+	rk_index upto;  /* Rows that were written later are matched again. */
+	size_t rows;    /* How many were looked at, */
+	size_t count;   /* and how many of them matched. */
+	struct bytes bits;
+};
+void key_marks_close(struct key_marks *m);
+
+/* Mark the next rows of a table that has the entries up to `applied`. True: all
+ * are marked. */
+bool keys_mark(const struct keys *k, rk_index applied, struct key_marks *m);
+
+/* About how much memory the marks so far and their list need. */
+size_t key_marks_bytes(const struct key_marks *m);
+
+/* Once all rows are marked, and before the table changes again: add the entries
+ * of the matching keys to an empty list. They form a consistent view. */
+void keys_take_marked(const struct keys *k, const struct key_marks *m,
+		      struct key_list *list);
 
 /* Encode about `bytes` of rows as text, starting at the row `from`. Returns the
  * next row, or 0 after the last one. Entries may be applied between two calls;

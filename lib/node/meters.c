@@ -188,3 +188,28 @@ meters_replied(struct meters *m, const char *method, const char *path,
 	m->replies[m->replies_count++] = (struct meter_replies){
 		.method = method, .path = path, .status = status, .count = 1};
 }
+
+void
+meters_session_begun(struct meters *m, uint64_t now_ms)
+{
+	const uint64_t period = now_ms / PERIOD_MS;
+	struct period_count *c = &m->sessions[period % LEN(m->sessions)];
+
+	if (c->period != period)
+		*c = (struct period_count){.period = period};
+	c->count++;
+}
+
+uint64_t
+meters_recent_sessions(const struct meters *m, uint64_t now_ms)
+{
+	uint64_t count = 0;
+	size_t i;
+
+	for (i = 0; i < LEN(m->sessions); i++) {
+		if (m->sessions[i].period + LEN(m->sessions) >
+		    now_ms / PERIOD_MS)
+			count += m->sessions[i].count;
+	}
+	return count;
+}

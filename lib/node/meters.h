@@ -77,6 +77,8 @@ struct meter_replies {
 	uint64_t count;
 };
 
+#define PERIOD_MS 10000
+
 struct meters {
 	struct meter_peer *peers[METERS_PEERS];
 	size_t peer_count;
@@ -93,6 +95,11 @@ struct meters {
 	uint64_t applied_bytes;
 	uint64_t repeated_entries; /* Repeats, which were not applied again. */
 	uint64_t leader_changes;
+	/* Sessions that began, in the last periods of PERIOD_MS. */
+	struct period_count {
+		uint64_t period;
+		uint64_t count;
+	} sessions[6];
 };
 
 struct meters *meters_new(void);
@@ -122,5 +129,10 @@ void meters_applied(struct meters *m, const struct machine_reply *replies,
 /* `method` and `path` are static. */
 void meters_replied(struct meters *m, const char *method, const char *path,
 		    int status);
+
+/* Count a session that a client has begun at this leader; and get how many
+ * began within about the last minute. */
+void meters_session_begun(struct meters *m, uint64_t now_ms);
+uint64_t meters_recent_sessions(const struct meters *m, uint64_t now_ms);
 
 #endif /* NODE_METERS_H */

@@ -61,10 +61,29 @@ reply_add_tag(struct inbound_request *r, rk_index index)
 	inbound_add_header(r, "ETag", tag);
 }
 
+bool
+reply_charge(struct node *n, struct inbound_request *r, size_t bytes)
+{
+	if (inbound_charge(r, bytes))
+		return true;
+	reply_problem(n, r, PROBLEM_BUSY,
+		      "send fewer requests at once, or start the members with "
+		      "a larger --max-request-memory",
+		      INBOUND_NO_MEMORY "; nothing was done");
+	return false;
+}
+
 void
 reply_send(struct node *n, struct inbound_request *r, int status,
 	   const char *type, struct bytes *body)
 {
+	/* The metrics are needed most when the memory is short. */
+	if (status == 200 && inbound_method(r) == INBOUND_GET &&
+	    strcmp(inbound_path(r), "/metrics") != 0 &&
+	    !reply_charge(n, r, body->len)) {
+		bytes_close(body);
+		return;
+	}
 	reply_add_headers(n, r);
 	inbound_reply(r, status, type, body);
 }

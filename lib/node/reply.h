@@ -8,6 +8,9 @@
 /* The index of a key's newest entry, as an ETag. */
 void reply_add_tag(struct inbound_request *r, rk_index index);
 void reply_add_headers(struct node *n, struct inbound_request *r);
+/* Like inbound_charge(), but if there is not enough memory, answer `r`. */
+bool reply_charge(struct node *n, struct inbound_request *r, size_t bytes);
+/* The answer to a GET becomes a refusal if there is not enough memory. */
 void reply_send(struct node *n, struct inbound_request *r, int status,
 		const char *type, struct bytes *body);
 void reply_problem(struct node *n, struct inbound_request *r,

@@ -16,6 +16,7 @@ struct node_settings {
 	uint64_t snapshot_chunk_bytes;
 	uint64_t snapshot_bytes_per_second; /* 0: no limit. */
 	uint64_t max_entry_bytes;
+	uint64_t max_request_memory;
 	uint64_t scrub_ms;     /* 0: never. */
 	uint64_t torn_wait_ms; /* See torn.h. */
 	uint64_t sign_head_ms; /* 0: never. */

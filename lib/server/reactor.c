@@ -92,6 +92,7 @@ reactor_open(struct reactor *r, struct rk_error *err)
 	    watch(r, inbound_fd(r->node->in), err) ||
 	    watch(r, outbound_fd(r->node->out), err))
 		return err->code;
+	outbound_use_budget(r->node->out, &r->node->budget);
 	/* Clients must find the member again after a repair. */
 	r->start.port = inbound_port(r->node->in);
 	return RK_OK;

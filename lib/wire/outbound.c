@@ -26,6 +26,11 @@
 /* The most idle connections that a lane keeps. */
 #define LANE_CONNECTIONS 64L
 
+/* With a budget, only so many new connections of a lane begin within this time.
+ * Otherwise one of libcurl's timers would do all their handshakes at once. */
+#define CONNECTING_MOST 6
+#define CONNECTING_MS   30
+
 /* CURLMOPT_QUICK_EXIT, which headers before version 8.20 do not have. */
 #define QUICK_EXIT ((CURLMoption)21)
 
@@ -182,19 +187,39 @@ transfer_set_url(struct transfer *t)
 		set_tls(t, tls);
 }
 
+static void
+reset_state(struct transfer *t)
+{
+	t->is_queued = t->is_connected = t->is_unwatched = t->is_revoked =
+		false;
+	t->why[0] = '\0';
+}
+
 void
 transfer_start(struct transfer *t)
 {
-	t->is_connected = t->is_unwatched = t->is_revoked = false;
-	t->why[0] = '\0';
+	reset_state(t);
+	t->started_ms = clock_now_ms();
 	transfer_move(t, &t->lane->out->transfers);
 	MUST(curl_multi_add_handle(t->lane->multi, t->easy));
 }
 
 void
+transfer_queue(struct transfer *t)
+{
+	struct transfer **end = &t->lane->queued;
+
+	while (*end != NULL)
+		end = &(*end)->next;
+	reset_state(t);
+	t->is_queued = true;
+	transfer_move(t, end);
+}
+
+void
 transfer_stop(struct transfer *t)
 {
-	const bool was_started = t->as_next != NULL;
+	const bool was_started = t->as_next != NULL && !t->is_queued;
 
 	transfer_move(t, NULL);
 	if (t->easy == NULL)
@@ -449,20 +474,32 @@ tls_close(struct outbound_tls *tls)
 	mem_free(tls->pin);
 }
 
+/* Any transfer that has not ended; NULL: there is none. */
+static struct transfer *
+any_transfer(const struct outbound *out)
+{
+	struct transfer *t = out->transfers;
+	size_t i;
+
+	for (i = 0; t == NULL && i < out->lane_count; i++)
+		t = out->lanes[i]->queued;
+	return t;
+}
+
 void
 outbound_close(struct outbound *out)
 {
+	struct transfer *t;
 	size_t i;
 
 	if (out == NULL)
 		return;
-	while (out->peer_calls != NULL || out->transfers != NULL) {
+	while ((t = any_transfer(out)) != NULL || out->peer_calls != NULL) {
 		if (out->peer_calls != NULL)
 			outbound_cancel(
 				(struct outbound_call *)out->peer_calls);
 		else
-			out->transfers->end(out->transfers,
-					    CURLE_ABORTED_BY_CALLBACK);
+			t->end(t, CURLE_ABORTED_BY_CALLBACK);
 	}
 	hosts_free_all(out);
 	tls_close(&out->tls);
@@ -546,6 +583,12 @@ outbound_use_pin(struct outbound *out, const char *pin)
 
 /* ---- the event loop ---- */
 
+void
+outbound_use_budget(struct outbound *out, const struct budget *budget)
+{
+	out->budget = budget;
+}
+
 int
 outbound_fd(const struct outbound *out)
 {
@@ -562,6 +605,9 @@ outbound_timeout_ms(struct outbound *out)
 	size_t i;
 
 	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->queued != NULL &&
+		    out->lanes[i]->start_ms < due_ms)
+			due_ms = out->lanes[i]->start_ms;
 		if (out->lanes[i]->due_ms < due_ms)
 			due_ms = out->lanes[i]->due_ms;
 	}
@@ -581,16 +627,20 @@ outbound_timeout_ms(struct outbound *out)
 	return due_ms - now_ms < INT_MAX ? (int)(due_ms - now_ms) : INT_MAX;
 }
 
-static void
-on_event(struct outbound *out, const struct poller_event *ev)
+/* Unless libcurl `may_work`, its event is left for the next run, as the poller
+ * reports levels; but not on a lane of links to peers. True: libcurl has got
+ * it. */
+static bool
+on_event(struct outbound *out, const struct poller_event *ev, bool may_work)
 {
 	struct outbound_lane *lane = out->lanes[ev->tag >> 32];
 	int fd = (int)(uint32_t)ev->tag;
 	int what = 0;
 	int running;
 
-	if (outbound_link_event(lane, fd, ev->what) || lane->multi == NULL)
-		return;
+	if (outbound_link_event(lane, fd, ev->what) || lane->multi == NULL ||
+	    (!may_work && lane->links == NULL))
+		return false;
 	if ((ev->what & (POLLER_IN | POLLER_HUNG)) != 0)
 		what |= CURL_CSELECT_IN;
 	if ((ev->what & POLLER_OUT) != 0)
@@ -598,6 +648,7 @@ on_event(struct outbound *out, const struct poller_event *ev)
 	if ((ev->what & POLLER_ERROR) != 0)
 		what |= CURL_CSELECT_ERR;
 	curl_multi_socket_action(lane->multi, fd, what, &running);
+	return true;
 }
 
 /* If a host has several addresses and the first one is silent, libcurl abandons
@@ -651,9 +702,51 @@ end_completed(struct outbound_lane *lane)
 	}
 }
 
+/* How many transfers of the lane are not connected, and were young at
+ * `since_ms`. */
+static size_t
+count_connecting(const struct outbound_lane *lane, uint64_t since_ms)
+{
+	const struct transfer *t;
+	size_t count = 0;
+
+	for (t = lane->out->transfers; t != NULL; t = t->next)
+		count += t->lane == lane && !t->is_connected &&
+			 t->started_ms + CONNECTING_MS > since_ms;
+	return count;
+}
+
+/* Start the queued calls of a lane, until the portion is over. While libcurl
+ * `is_behind` with its events, old connections count, too. */
+static void
+start_queued(struct outbound_lane *lane, struct portion portion, bool is_behind)
+{
+	size_t connecting =
+		count_connecting(lane, is_behind ? 0 : clock_now_ms());
+	struct transfer *t;
+	int running;
+
+	while ((t = lane->queued) != NULL && connecting < CONNECTING_MOST) {
+		outbound_call_begin((struct outbound_call *)t);
+		lane->due_ms = NEVER;
+		curl_multi_socket_action(lane->multi, CURL_SOCKET_TIMEOUT, 0,
+					 &running);
+		connecting += !t->is_connected;
+		if (portion_is_over(portion))
+			break;
+	}
+	lane->start_ms = t != NULL && connecting >= CONNECTING_MOST
+				 ? clock_now_ms() + 1
+				 : 0;
+}
+
 void
 outbound_run(struct outbound *out)
 {
+	const struct portion portion = out->budget != NULL
+					       ? budget_portion(out->budget)
+					       : (struct portion){NEVER};
+	bool may_work = true;
 	struct poller_event events[POLLER_EVENTS];
 	uint64_t now_ms;
 	int running;
@@ -662,8 +755,14 @@ outbound_run(struct outbound *out)
 	int j;
 
 	count = poller_wait(out->poller, events, POLLER_EVENTS, 0);
-	for (j = 0; j < count; j++)
-		on_event(out, &events[j]);
+	for (j = 0; j < count; j++) {
+		if (on_event(out, &events[j], may_work))
+			may_work = !portion_is_over(portion);
+	}
+	for (i = 0; i < out->lane_count; i++) {
+		if (out->lanes[i]->queued != NULL)
+			start_queued(out->lanes[i], portion, !may_work);
+	}
 	now_ms = clock_now_ms();
 	for (i = 0; i < out->lane_count; i++) {
 		if (out->lanes[i]->due_ms > now_ms)

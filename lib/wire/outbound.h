@@ -9,6 +9,7 @@
 #ifndef WIRE_OUTBOUND_H
 #define WIRE_OUTBOUND_H
 
+#include "base/budget.h"
 #include "base/bytes.h"
 #include "raftkit.h"
 #include "tls/trust.h"
@@ -124,6 +125,10 @@ void outbound_renew_tls(struct outbound *out, struct tls_files *files);
 /* Encrypt all calls, and accept only a server with this public key, in the
  * format of cert_pin(). */
 void outbound_use_pin(struct outbound *out, const char *pin);
+
+/* From now on, a run takes a portion of this budget for all but the messages to
+ * peers. A new encrypted connection costs milliseconds. */
+void outbound_use_budget(struct outbound *out, const struct budget *budget);
 
 int outbound_fd(const struct outbound *out);
 int outbound_timeout_ms(struct outbound *out); /* -1: none. */

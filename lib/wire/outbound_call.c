@@ -11,6 +11,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "base/clock.h"
 #include "base/mem.h"
 #include "wire/codec_members.h"
 #include "wire/outbound_parts.h"
@@ -424,6 +425,25 @@ choose_url(struct outbound_call *c, const char *url)
 	return url;
 }
 
+void
+outbound_call_begin(struct outbound_call *c)
+{
+	const uint64_t now_ms = clock_now_ms();
+	struct transfer *t = &c->transfer;
+	long left_ms = c->end_ms != 0 ? 1 : 0;
+
+	transfer_set_url(t);
+	/* A unix socket needs no encryption. */
+	if (c->is_path)
+		MUST(curl_easy_setopt(t->easy, CURLOPT_URL,
+				      (char *)t->url.data));
+	if (c->end_ms > now_ms)
+		left_ms = (long)(c->end_ms - now_ms);
+	MUST(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS, left_ms));
+	host_use_address(t);
+	transfer_start(t);
+}
+
 static void
 start_transfer(struct outbound_call *c, const struct outbound_request *request)
 {
@@ -434,21 +454,18 @@ start_transfer(struct outbound_call *c, const struct outbound_request *request)
 
 	bytes_append_text(&t->url, is_path ? "http://127.0.0.1" : url);
 	bytes_append(&t->url, request->path, strlen(request->path) + 1);
-	transfer_set_url(t);
-	/* A unix socket needs no encryption. */
-	if (is_path)
-		MUST(curl_easy_setopt(t->easy, CURLOPT_URL,
-				      (char *)t->url.data));
 	MUST(curl_easy_setopt(t->easy, CURLOPT_UNIX_SOCKET_PATH,
 			      is_path ? url + prefix : NULL));
-	MUST(curl_easy_setopt(t->easy, CURLOPT_TIMEOUT_MS,
-			      request->deadline_ms < LONG_MAX
-				      ? (long)request->deadline_ms
-				      : LONG_MAX));
+	c->is_path = is_path;
+	c->end_ms = request->deadline_ms != 0 && request->deadline_ms < LONG_MAX
+			    ? clock_now_ms() + request->deadline_ms
+			    : 0;
 	prepare_headers(c, request->headers);
 	prepare_method(c, request);
-	host_use_address(t);
-	transfer_start(t);
+	if (t->lane->out->budget != NULL)
+		transfer_queue(t);
+	else
+		outbound_call_begin(c);
 }
 
 static void

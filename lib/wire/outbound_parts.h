@@ -63,6 +63,7 @@ struct outbound {
 	struct transfer *peer_calls; /* Calls that use links. */
 	struct outbound_host *hosts;
 	struct outbound_tls tls;
+	const struct budget *budget; /* NULL: a run does all that it can. */
 	bool is_client;
 	bool has_curl; /* See outbound_load(). */
 	bool may_relay;
@@ -76,7 +77,9 @@ struct outbound_lane {
 	unsigned number;
 	uint64_t tag; /* For the poller: the lane's index, in the upper half. */
 	CURLM *multi; /* NULL before the first transfer. */
-	uint64_t due_ms;       /* When libcurl wants to be called. */
+	uint64_t due_ms;         /* When libcurl wants to be called. */
+	struct transfer *queued; /* Calls that wait for the budget, in order. */
+	uint64_t start_ms;     /* They wait for others to connect until then. */
 	struct transfer *idle; /* Ended calls, for reuse. */
 	struct outbound_link *links;
 	struct curl_slist *unknown; /* Names that were not found. */
@@ -95,7 +98,9 @@ struct transfer {
 	/* libcurl is done, or the transfer is aborted. After a failure this
 	 * must stop the transfer. */
 	void (*end)(struct transfer *t, CURLcode result);
-	bool is_clear; /* Without TLS. */
+	uint64_t started_ms;
+	bool is_clear;  /* Without TLS. */
+	bool is_queued; /* libcurl does not have it yet. */
 	bool is_in_handshake;
 	bool is_connected;
 	bool is_unwatched;    /* The poller cannot watch its socket. */
@@ -120,6 +125,8 @@ bool transfer_check_name(struct transfer *t);
 /* Pass t->url to libcurl, with TLS if its host needs it. */
 void transfer_set_url(struct transfer *t);
 void transfer_start(struct transfer *t);
+/* Have a later run give the call to outbound_call_begin(). */
+void transfer_queue(struct transfer *t);
 void transfer_stop(struct transfer *t);  /* It can be started again. */
 void transfer_close(struct transfer *t); /* Also stops it. */
 
@@ -186,6 +193,8 @@ struct outbound_call {
 	size_t sent; /* Bytes of head and payload that libcurl has read. */
 	struct bytes reply;
 	size_t max_reply_bytes;
+	uint64_t end_ms;     /* Of a call through libcurl; 0: never. */
+	bool is_path;        /* It goes to a unix socket. */
 	bool once;           /* The request must not be sent twice. */
 	bool was_sent;       /* The request was sent, or may have been. */
 	bool was_repeated;   /* libcurl has sent it again, or tried to. */
@@ -218,6 +227,8 @@ struct outbound_call {
 	struct outbound_reply result; /* Valid after the end. */
 };
 
+/* Start the transfer, with what is left of its time. */
+void outbound_call_begin(struct outbound_call *c);
 void outbound_call_free(struct outbound_call *c);
 
 /* The next piece of the request's body after its first `at` bytes; empty at the

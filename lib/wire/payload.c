@@ -3,7 +3,11 @@
 #include <assert.h>
 
 #include "base/mem.h"
+#include "base/thread.h"
 #include "wire/outbound.h"
+
+/* The kernel needs milliseconds to take back this much memory. */
+#define LARGE_BYTES (24U << 20)
 
 struct payload {
 	struct slice slice;
@@ -44,6 +48,26 @@ payload_ref(struct payload *p)
 	return p;
 }
 
+static void *
+release(void *data)
+{
+	mem_free(data);
+	return NULL;
+}
+
+/* Leave the bytes to a thread that frees them, if one can be started. */
+static void
+close_soon(struct bytes *b)
+{
+	struct rk_error ignored;
+	pthread_t thread;
+
+	if (thread_start(&thread, release, b->data, &ignored) == RK_OK) {
+		pthread_detach(thread);
+		*b = (struct bytes){.data = NULL};
+	}
+}
+
 void
 payload_unref(struct payload *p)
 {
@@ -53,6 +77,8 @@ payload_unref(struct payload *p)
 	if (--p->users > 0)
 		return;
 	payload_unref(p->whole);
+	if (p->bytes.len >= LARGE_BYTES)
+		close_soon(&p->bytes);
 	bytes_close(&p->bytes);
 	mem_free(p);
 }

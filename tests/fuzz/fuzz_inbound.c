@@ -109,7 +109,7 @@ server_open(struct server *s)
 	static const char *const hosts[] = {"localhost", NULL};
 	struct inbound_settings settings = {.host = "127.0.0.1",
 					    .max_connections = 8,
-					    .max_unfinished_bytes = 1U << 20,
+					    .max_held_bytes = 1U << 20,
 					    .header_deadline_ms = 600000,
 					    .body_deadline_ms = 600000,
 					    .clear_text = CLEAR_TEXT_ALL,

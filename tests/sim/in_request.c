@@ -161,6 +161,29 @@ inbound_body(const struct inbound_request *r)
 	return (struct slice){r->parcel->body, r->parcel->len};
 }
 
+/* Memory is not limited. */
+bool
+inbound_charge(struct inbound_request *r, size_t bytes)
+{
+	(void)r;
+	(void)bytes;
+	return true;
+}
+
+void
+inbound_stream_on_small(struct inbound_stream *stream,
+			bool (*is_small)(const void *user))
+{
+	(void)stream;
+	(void)is_small;
+}
+
+void
+inbound_stream_discharge(struct inbound_stream *stream)
+{
+	(void)stream;
+}
+
 void
 inbound_take_body(struct inbound_request *r, struct bytes *to)
 {

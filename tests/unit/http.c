@@ -77,7 +77,7 @@ http_init(struct http *h)
 	*h = (struct http){
 		.settings = {.host = "127.0.0.1",
 			     .max_connections = 64,
-			     .max_unfinished_bytes = 64U << 20,
+			     .max_held_bytes = 64U << 20,
 			     .header_deadline_ms = PATIENCE_MS,
 			     .body_deadline_ms = PATIENCE_MS,
 			     .handle = on_request,

@@ -1,5 +1,5 @@
 /* test_inbound_room.c - who gives way when all places for connections, or all
- * memory for bodies, are taken.
+ * memory for requests, are taken.
  *
  * The clock stands still unless the test moves it (-Wl,--wrap; see tests.mk).
  */
@@ -63,7 +63,7 @@ setup(void **state)
 	http_init(&w->http);
 	w->http.handle = answer_or_hold;
 	w->http.settings.max_connections = PLACES;
-	w->http.settings.max_unfinished_bytes = 4 * BODY_BYTES;
+	w->http.settings.max_held_bytes = 6 * BODY_BYTES - 1000;
 	http_open(&w->http);
 	*state = w;
 	return 0;
@@ -265,20 +265,23 @@ assert_is_served(struct crowd *w, struct http_client *c)
 static void
 newest_body_of_the_greediest_client_is_refused(void **state)
 {
-	struct http_client *greedy[5], *other, *member;
+	struct http_client *greedy[5], *other[2], *member;
 	struct crowd *w = *state;
 	size_t i;
 
+	/* Four bodies fit into three quarters, and five into all of it. */
 	for (i = 0; i < LEN(greedy); i++)
 		greedy[i] = begin_body(w, 1, "/a");
 	member = begin_body(w, 1, "/v1/peer/x");
-	other = begin_body(w, 2, "/a");
+	for (i = 0; i < LEN(other); i++)
+		other[i] = begin_body(w, 2, "/a");
 	for (i = 3; i < LEN(greedy); i++) {
 		http_wait_closed(&w->http, greedy[i]);
 		assert_int_equal(http_status(greedy[i]), 429);
 		assert_int_equal(http_count(greedy[i], "Retry-After: 1"), 1);
 	}
-	assert_is_served(w, other);
+	for (i = 0; i < LEN(other); i++)
+		assert_is_served(w, other[i]);
 	assert_is_served(w, member);
 	for (i = 0; i < 3; i++)
 		assert_is_served(w, greedy[i]);
@@ -286,6 +289,100 @@ newest_body_of_the_greediest_client_is_refused(void **state)
 	for (i = 0; i < 4; i++)
 		greedy[i] = begin_body(w, 1, "/a");
 	assert_is_served(w, greedy[3]);
+}
+
+/* More than the sockets take. */
+#define LARGE_BYTES (8U << 20)
+
+static bool
+next_piece(void *user, struct bytes *out)
+{
+	const size_t len = user != NULL ? LARGE_BYTES : 1;
+
+	memset(bytes_reserve(out, len), '#', len);
+	out->len += len;
+	return user != NULL;
+}
+
+static void
+on_closed(void *user)
+{
+	(void)user;
+}
+
+/* /endless is a stream of large pieces, and any other path one of a byte. */
+static void
+answer_with_stream(struct http *h, struct inbound_request *r)
+{
+	inbound_stream(r, 200, NULL,
+		       strcmp(inbound_path(r), "/endless") == 0 ? h : NULL,
+		       next_piece, on_closed);
+}
+
+static void
+stream_waits_for_memory_until_an_unread_one_is_evicted(void **state)
+{
+	struct http_client *unread[2], *small;
+	struct crowd *w = *state;
+	uint64_t held;
+	size_t i;
+
+	w->http.handle = answer_with_stream;
+	for (i = 0; i < LEN(unread); i++)
+		unread[i] = arrive(w, 1, HTTP_GET("/endless"));
+	small = arrive(w, 1, HTTP_GET("/small"));
+	held = inbound_counts(w->http.in).held_bytes;
+	assert_in_range(held, LARGE_BYTES, 2 * LARGE_BYTES - 1);
+	for (i = 0; i < 10; i++) {
+		now_ms += 100;
+		http_step(&w->http, small);
+	}
+	assert_int_equal(http_status(small), 200);
+	assert_int_equal(http_count(small, "#"), 0);
+	assert_int_equal(inbound_counts(w->http.in).held_bytes, held);
+	while (http_count(small, "#") == 0) {
+		now_ms += 10;
+		http_step(&w->http, small);
+	}
+	assert_in_range(inbound_counts(w->http.in).reaped, 1, LEN(unread));
+	for (i = 0; i < LEN(unread); i++)
+		http_reset(unread[i]);
+	while (inbound_counts(w->http.in).open > 1)
+		http_step(&w->http, NULL);
+	assert_int_equal(inbound_counts(w->http.in).held_bytes, 0);
+}
+
+static void
+note_first(struct http *h, struct inbound_request *r)
+{
+	char *first = h->user;
+
+	if (first[0] == '\0')
+		snprintf(first, 32, "%s", inbound_path(r));
+	http_echo(r);
+}
+
+static void
+message_of_a_member_comes_before_all_requests(void **state)
+{
+	struct crowd *w = *state;
+	char first[32] = "";
+	size_t i;
+
+	http_close(&w->http);
+	w->http.settings.max_connections = LEN(w->clients);
+	http_open(&w->http);
+	while (w->count < LEN(w->clients) - 1)
+		arrive(w, 1, HTTP_GET("/a"));
+	arrive(w, 1, HTTP_GET("/v1/peer/x"));
+	settle(w);
+	w->http.handle = note_first;
+	w->http.user = first;
+	for (i = 0; i < w->count - 1; i++)
+		http_say(&w->clients[i], HTTP_GET("/a"));
+	http_say(&w->clients[i], HTTP_GET("/v1/peer/x"));
+	settle(w);
+	assert_string_equal(first, "/v1/peer/x");
 }
 
 static void
@@ -382,6 +479,8 @@ main(void)
 		TEST(request_that_waits_unread_is_not_too_slow),
 		TEST(client_that_keeps_sending_is_too_slow_all_the_same),
 		TEST(newest_body_of_the_greediest_client_is_refused),
+		TEST(stream_waits_for_memory_until_an_unread_one_is_evicted),
+		TEST(message_of_a_member_comes_before_all_requests),
 	};
 
 	return unit_run("inbound_room", tests, LEN(tests));

@@ -37,6 +37,28 @@ keys_are_text_with_parts(void **state)
 }
 
 static void
+each_byte_is_checked_in_each_place(void **state)
+{
+	uint8_t key[17];
+	unsigned byte;
+	size_t at;
+
+	(void)state;
+	for (at = 1; at < sizeof key - 1; at++) {
+		for (byte = 0; byte < 256; byte++) {
+			memset(key, 'x', sizeof key);
+			key[at] = (uint8_t)byte;
+			assert_int_equal(key_is_valid(key, sizeof key),
+					 byte >= ' ' && byte < 0x7f &&
+						 byte != '*');
+		}
+		key[at] = 0xc3;
+		key[at + 1] = 0xa9;
+		assert_true(key_is_valid(key, sizeof key));
+	}
+}
+
+static void
 keys_have_up_to_255_bytes(void **state)
 {
 	char text[LIMIT_KEY_BYTES + 1];
@@ -116,6 +138,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 		cmocka_unit_test(keys_are_text_with_parts),
+		cmocka_unit_test(each_byte_is_checked_in_each_place),
 		cmocka_unit_test(keys_have_up_to_255_bytes),
 		cmocka_unit_test(check_says_what_is_wrong),
 		cmocka_unit_test(pattern_has_one_key_or_all_with_its_beginning),

@@ -412,38 +412,101 @@ folder_has_its_own_keys_and_changes_with_them(void **state)
 	keys_free(k);
 }
 
+/* Write or delete some of `names` keys at random. */
 static void
-newest_keys_are_the_end_of_the_whole_list(void **state)
+churn(struct keys *k, struct prng *prng, rk_index *last, unsigned count,
+      unsigned names)
 {
-	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
-	struct key_list all = {.count = 0}, newest = {.count = 0};
-	struct key_entry wanted, found;
-	struct keys *k = keys_new();
 	char name[NAME_BYTES];
+
+	while (count-- > 0) {
+		snprintf(name, sizeof name, "%c%u",
+			 prng_range(prng, 0, 3) == 0 ? 'b' : 'a',
+			 (unsigned)prng_range(prng, 0, names));
+		if (++*last % 7 == 0)
+			drop(k, *last, name);
+		else
+			put(k, *last, name, 0);
+	}
+}
+
+/* `list` has the newest `most` entries of the keys that match, in order. */
+static void
+assert_has_newest(const struct keys *k, const struct key_pattern *p,
+		  size_t most, struct key_list *list)
+{
+	struct key_list all = {.count = 0};
+	struct key_entry wanted, found;
+	struct slice key;
+	size_t i;
+
+	for (i = 0; i < keys_rows(k); i++) {
+		if (keys_row(k, i, &key, &wanted) &&
+		    key_pattern_has(p, key.data, key.len))
+			key_list_offer(&all, wanted, most);
+	}
+	assert_true(all.count > 0);
+	while (key_list_pop(&all, &wanted)) {
+		assert_true(key_list_pop(list, &found));
+		assert_int_equal(found.index, wanted.index);
+	}
+	assert_false(key_list_pop(list, &found));
+	key_list_close(&all);
+	key_list_close(list);
+}
+
+static void
+list_shows_the_table_as_it_is_after_the_last_step(void **state)
+{
+	static const size_t limits[] = {20, 10000, SIZE_MAX};
+	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
+	struct key_list list = {.count = 0};
+	struct keys *k = keys_new();
+	rk_index last = 0;
 	struct prng prng;
-	rk_index i;
+	size_t i, steps;
 
 	(void)state;
 	prng_init(&prng, unit_seed());
-	for (i = 1; i <= 2000; i++) {
-		snprintf(name, sizeof name, "%c%u", i % 3 == 0 ? 'b' : 'a',
-			 (unsigned)prng_range(&prng, 0, 300));
-		if (i % 7 == 0)
-			drop(k, i, name);
-		else
-			put(k, i, name, 0);
+	churn(k, &prng, &last, 100000, 40000);
+	for (i = 0; i < LEN(limits); i++) {
+		struct key_marks m = {.pattern = &p, .most = limits[i]};
+
+		for (steps = 1; !keys_mark(k, last, &m); steps++)
+			churn(k, &prng, &last, 2000, 40000);
+		assert_true(steps > 2);
+		keys_take_marked(k, &m, &list);
+		assert_has_newest(k, &p, limits[i], &list);
+		key_marks_close(&m);
 	}
-	keys_select(k, &p, &all);
-	keys_select_newest(k, &p, 20, &newest);
-	assert_int_equal(newest.count, 20);
-	while (key_list_pop(&all, &wanted)) {
-		if (all.count >= 20)
-			continue;
-		assert_true(key_list_pop(&newest, &found));
-		assert_int_equal(found.index, wanted.index);
+	keys_free(k);
+}
+
+static void
+marks_of_another_table_are_not_used(void **state)
+{
+	struct key_pattern p = {.text = "a", .len = 1, .is_prefix = true};
+	struct key_marks m = {.pattern = &p, .most = SIZE_MAX};
+	struct key_list list = {.count = 0};
+	struct keys *k = NULL;
+	struct prng prng;
+	rk_index last;
+	int i;
+
+	(void)state;
+	prng_init(&prng, unit_seed());
+	for (i = 0; i < 2; i++) {
+		keys_free(k);
+		k = keys_new();
+		last = 0;
+		churn(k, &prng, &last, 30000, 20000);
+		assert_false(keys_mark(k, last, &m));
 	}
-	key_list_close(&all);
-	key_list_close(&newest);
+	while (!keys_mark(k, last, &m))
+		continue;
+	keys_take_marked(k, &m, &list);
+	assert_has_newest(k, &p, SIZE_MAX, &list);
+	key_marks_close(&m);
 	keys_free(k);
 }
 
@@ -466,7 +529,9 @@ main(void)
 		cmocka_unit_test(lease_keeps_its_owner_in_the_file),
 		cmocka_unit_test(decode_refuses_damage),
 		cmocka_unit_test(folder_has_its_own_keys_and_changes_with_them),
-		cmocka_unit_test(newest_keys_are_the_end_of_the_whole_list),
+		cmocka_unit_test(
+			list_shows_the_table_as_it_is_after_the_last_step),
+		cmocka_unit_test(marks_of_another_table_are_not_used),
 	};
 
 	return unit_run("keys", tests, LEN(tests));

@@ -48,6 +48,9 @@ enum who_scope __wrap_inbound_scope(const struct inbound_request *r);
 bool __wrap_inbound_client(const struct inbound_request *r, struct who *who);
 struct slice __wrap_inbound_body(const struct inbound_request *r);
 bool __wrap_inbound_is_gone(const struct inbound_request *r);
+bool __wrap_outbound_was_sent(const struct outbound_call *call);
+bool __wrap_reply_charge(struct node *n, struct inbound_request *r,
+			 size_t bytes);
 void __wrap_reply_problem(struct node *n, struct inbound_request *r,
 			  enum problem_kind kind, const char *hint,
 			  const char *format, ...);
@@ -149,6 +152,15 @@ __wrap_inbound_is_gone(const struct inbound_request *r)
 	return false;
 }
 
+bool
+__wrap_reply_charge(struct node *n, struct inbound_request *r, size_t bytes)
+{
+	(void)n;
+	(void)r;
+	(void)bytes;
+	return true;
+}
+
 void
 __wrap_reply_problem(struct node *n, struct inbound_request *r,
 		     enum problem_kind kind, const char *hint,
@@ -219,6 +231,13 @@ __wrap_outbound_cancel(struct outbound_call *call)
 
 	request->done(request->user, call,
 		      &(struct outbound_reply){.outcome = OUTBOUND_CANCELLED});
+}
+
+bool
+__wrap_outbound_was_sent(const struct outbound_call *call)
+{
+	(void)call;
+	return true;
 }
 
 /* The leader answers the call with this place. */

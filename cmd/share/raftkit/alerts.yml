@@ -408,6 +408,22 @@ groups:
             raft-dump --latest -k '*'; for the delayed entries, -k '@later/*'. Delete those that
             are not needed; see raft-append(1).
 
+      # Each run of a program that writes begins a session.
+      - alert: RaftkitSessionsRunningOut
+        expr: |
+          group by (cluster) (
+            raftkit_info
+            and on (job, instance) raftkit_sessions_recent > 0.8 * raftkit_sessions_limit
+          )
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: Sessions of cluster {{ $labels.cluster }} expire within about a minute.
+          description: >-
+            A client that retries later cannot learn whether its write was applied. Append many
+            entries with each run of raft-append, or reuse the session of Idempotency-Key.
+
       # The rest leaves time to find a client that takes more and more leases.
       - alert: RaftkitLeasesRunningOut
         expr: |

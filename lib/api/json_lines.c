@@ -1,0 +1,115 @@
+/* json_lines.c - decode the entries of a body of JSON Lines, some at a time. */
+
+#include "api/json_lines.h"
+
+#include <string.h>
+
+#include "base/error.h"
+#include "base/json.h"
+#include "base/key.h"
+#include "base/limits.h"
+#include "base/mem.h"
+
+static enum rk_code
+add_data(struct json_lines *j, const json_t *root, struct rk_error *err)
+{
+	const size_t before = j->data.len;
+	const char *base64;
+	struct slice data;
+
+	if (json_object_get(root, "data_base64") == NULL) {
+		if (json_get_data(root, "data", &data, err))
+			return err->code;
+		bytes_append(&j->data, data.data, data.len);
+	} else if (json_get_text(root, "data_base64", &base64, err)) {
+		return err->code;
+	} else if (!bytes_decode_base64(&j->data, base64, strlen(base64))) {
+		return error_set(err, RK_USAGE, "data_base64: not base64");
+	}
+	j->entries =
+		mem_grow(j->entries, &j->cap, j->count + 1, sizeof *j->entries);
+	j->entries[j->count++] =
+		(struct json_entry){.len = j->data.len - before};
+	return RK_OK;
+}
+
+/* Give the last entry its key, if it has one. */
+static enum rk_code
+add_key(struct json_lines *j, const json_t *root, struct rk_error *err)
+{
+	struct slice key;
+
+	if (!j->has_keys || json_object_get(root, "key") == NULL)
+		return RK_OK;
+	if (json_get_data(root, "key", &key, err) ||
+	    key_check(key.data, key.len, err))
+		return err->code;
+	j->entries[j->count - 1].key_len = key.len;
+	bytes_append(&j->keys, key.data, key.len);
+	return RK_OK;
+}
+
+/* False: no further line is to be read. */
+static bool
+decode_line(struct json_lines *j, struct slice text)
+{
+	json_auto_t *root = NULL;
+
+	if (json_read_few(text, LIMIT_LINE_BYTES, LIMIT_LINE_VALUES, &root,
+			  &j->error) ||
+	    add_data(j, root, &j->error) || add_key(j, root, &j->error))
+		return false;
+	return j->count <= LIMIT_REQUEST_ENTRIES &&
+	       j->entries[j->count - 1].len <= j->max_entry_bytes;
+}
+
+/* Whether a line is blank, like those that keep a followed log alive. */
+static bool
+is_blank(struct slice line)
+{
+	const uint8_t *p = line.data, *end = p + line.len;
+
+	while (p < end && (*p == ' ' || *p == '\t' || *p == '\r'))
+		p++;
+	return p == end;
+}
+
+static struct slice
+take_line(struct slice *text)
+{
+	const uint8_t *newline = memchr(text->data, '\n', text->len);
+	const struct slice line = {
+		text->data,
+		newline != NULL ? (size_t)(newline - text->data) : text->len};
+	const size_t taken = line.len + (newline != NULL);
+
+	*text = (struct slice){text->data + taken, text->len - taken};
+	return line;
+}
+
+bool
+json_lines_read(struct json_lines *j, size_t bytes)
+{
+	const size_t before = j->rest.len;
+	struct slice line;
+
+	/* Once, so that it never doubles: the data are shorter than the text.
+	 */
+	if (j->number == 0)
+		bytes_reserve(&j->data, before);
+	while (j->rest.len > 0 && before - j->rest.len <= bytes) {
+		line = take_line(&j->rest);
+		j->number++;
+		if (!is_blank(line) && !decode_line(j, line))
+			j->rest.len = 0;
+	}
+	return j->rest.len == 0;
+}
+
+void
+json_lines_close(struct json_lines *j)
+{
+	mem_free(j->entries);
+	bytes_close(&j->data);
+	bytes_close(&j->keys);
+}

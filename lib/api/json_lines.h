@@ -1,0 +1,37 @@
+/* json_lines.h - decode the entries of a body of JSON Lines, some at a time.
+ *
+ * It uses no member and no request, so it can run on any thread. */
+
+#ifndef API_JSON_LINES_H
+#define API_JSON_LINES_H
+
+#include "base/bytes.h"
+#include "raftkit.h"
+
+struct json_entry {
+	size_t len;
+	size_t key_len; /* 0: it has no key. */
+};
+
+/* Initialize the first three fields, and the others with zeros. */
+struct json_lines {
+	struct slice rest; /* What is not read yet. */
+	bool has_keys;     /* Otherwise keys are ignored. */
+	/* Reading ends after a larger entry, and after one entry too many. */
+	uint64_t max_entry_bytes;
+	uint64_t number; /* Of the last line that was read. */
+	/* Why that line is not valid; its code is RK_OK if it is. */
+	struct rk_error error;
+	struct json_entry *entries;
+	size_t count;
+	size_t cap;
+	struct bytes data; /* Of all entries, one after another. */
+	struct bytes keys; /* The same. */
+};
+
+/* Read lines of about `bytes`, and at least one. True: reading has ended. */
+bool json_lines_read(struct json_lines *j, size_t bytes);
+
+void json_lines_close(struct json_lines *j);
+
+#endif /* API_JSON_LINES_H */
