@@ -7,6 +7,7 @@
 
 #include "once/jobs.h"
 #include "once/record.h"
+#include "records/own_session.h"
 #include "shared/hold.h"
 #include "shared/progress.h"
 
@@ -113,23 +114,25 @@ put_record(struct once *o, const struct record *r, bool *is_lost,
 	   struct rk_error *err)
 {
 	const struct cmd_lease *l = &o->hold.lease;
-	char text[RECORD_BYTES], session[17];
+	static struct own_session session;
+	char text[RECORD_BYTES];
 	const struct rk_data data = {text, record_format(r, text)};
-	const struct rk_batch batch = {.entries = &data,
-				       .count = 1,
-				       .session = session,
-				       .first_seq = 1};
+	struct rk_batch batch = {
+		.entries = &data, .count = 1, .session = session.id};
 	const struct rk_keyed keyed = {
 		.key = o->key, .only_if = l->fence, .reserved = true};
 	struct rk_appended done;
 	rk_index there;
 	enum rk_code rc;
 
-	rk_session_new(session);
 	do {
-		rc = rk_client_append_keyed(l->client, &batch, &keyed, &done,
-					    &there, err);
-	} while (rc == RK_UNKNOWN);
+		own_session_next(&session, rk_session_new);
+		batch.first_seq = session.seq;
+		do {
+			rc = rk_client_append_keyed(l->client, &batch, &keyed,
+						    &done, &there, err);
+		} while (rc == RK_UNKNOWN);
+	} while (own_session_note(&session, rc, done.expired));
 	*is_lost = rc == RK_REJECTED && there != RK_KEY_NO_INDEX;
 	return rc;
 }

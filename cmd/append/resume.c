@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "append/expired.h"
 #include "append/resume.h"
 #include "append/text.h"
 
@@ -23,7 +24,9 @@
  *   cluster ID                 or - while it is not known
  *   acknowledged N
  *   input N HASH               of the first N entries; it detects a different
- *                              input, whose entries would be skipped */
+ *                              input, whose entries would be skipped
+ *   before N                   only after a session has expired: the entries
+ *                              after the first N use a successor of it */
 
 #define FILE_BYTES 512
 
@@ -48,6 +51,17 @@ parse_input(const char *text, struct resume *r)
 	return text + end + (text[end] == '\n');
 }
 
+static const char *
+parse_before(const char *text, struct resume *r)
+{
+	char number[17] = "0";
+	int end = 0;
+
+	sscanf(text, "before %16[0-9]%n", number, &end);
+	r->before = strtoull(number, NULL, 10);
+	return end == 0 ? text : text + end + (text[end] == '\n');
+}
+
 static bool
 parse(const char *text, struct resume *r)
 {
@@ -64,10 +78,11 @@ parse(const char *text, struct resume *r)
 	if (end == 0)
 		return false;
 	r->acknowledged = strtoull(number, NULL, 10);
-	text = parse_input(text + end, r);
+	text = parse_before(parse_input(text + end, r), r);
 	/* sscanf() accepts the text without its last newline, too. */
 	return text[0] == '\0' && text[-1] == '\n' &&
-	       r->acknowledged <= CMD_NUMBER_MAX;
+	       r->acknowledged <= CMD_NUMBER_MAX &&
+	       r->before <= r->acknowledged;
 }
 
 /* Remove what an editor may have added: a byte order mark, CR and blank
@@ -217,6 +232,9 @@ replace_file(const struct resume *r, struct temporary *a, struct rk_error *err)
 		       "\n",
 		       r->session, r->cluster[0] != '\0' ? r->cluster : "-",
 		       r->acknowledged, r->acknowledged, r->hash);
+	if (r->before > 0)
+		len += snprintf(text + len, sizeof text - (size_t)len,
+				"before %" PRIu64 "\n", r->before);
 	ok = write(a->fd, text, (size_t)len) == len && fsync(a->fd) == 0 &&
 	     rename(a->path, r->path) == 0;
 	if (close(a->fd) == 0 && ok && cmd_sync_directory_of(r->path))
@@ -429,6 +447,46 @@ append(const struct resume *r, struct rk_client *client,
 	return rc;
 }
 
+/* The session for the entries after the first `before`. Every run that
+ * continues a file there finds the same one. */
+static void
+name_successor(const struct resume *r, uint64_t before, char id[17])
+{
+	const struct rk_data name = {r->session, strlen(r->session)};
+
+	snprintf(id, 17, "%016" PRIx64,
+		 (hash_add(EMPTY_HASH, &name) ^ before) * HASH_PRIME);
+}
+
+/* Set the session and the first number of the next batch. */
+static void
+number(struct resume *r, struct rk_batch *batch)
+{
+	batch->session = r->session;
+	batch->first_seq = r->acknowledged + 1 - r->before;
+	if (r->path == NULL || r->before == 0)
+		return;
+	name_successor(r, r->before, r->successor);
+	batch->session = r->successor;
+}
+
+/* Other clients have begun so many sessions that the one of `batch` has
+ * expired. Whether it has appended exactly the entries that are acknowledged,
+ * so that the rest can use a new one. A run that was killed may have appended
+ * more. */
+static bool
+may_succeed(const struct resume *r, struct rk_client *client,
+	    const struct rk_batch *batch)
+{
+	char successor[17];
+
+	if (r->acknowledged == r->before || r->path == NULL)
+		return r->acknowledged > r->before && r->is_own;
+	name_successor(r, r->acknowledged, successor);
+	return expired_ends_at(client, batch->session,
+			       r->acknowledged - r->before, successor);
+}
+
 enum rk_code
 resume_append(struct resume *r, struct rk_client *client,
 	      struct rk_batch *batch, const struct rk_keyed *keyed,
@@ -437,16 +495,14 @@ resume_append(struct resume *r, struct rk_client *client,
 {
 	enum rk_code rc;
 
-	batch->session = r->session;
-	batch->first_seq = r->acknowledged + 1 - r->before;
+	number(r, batch);
 	rc = append(r, client, batch, keyed, later, done, there, err);
-	/* While the input was idle, other clients may have begun so many
-	 * sessions that this one expired. All entries of the old session are
-	 * known to be in the log, so the rest can use a new one. */
-	if (done->expired && r->is_own && r->acknowledged > r->before) {
-		rk_session_new(r->session);
+	if (done->expired && done->count == 0 &&
+	    may_succeed(r, client, batch)) {
+		if (r->is_own)
+			rk_session_new(r->session);
 		r->before = r->acknowledged;
-		batch->first_seq = 1;
+		number(r, batch);
 		rc = append(r, client, batch, keyed, later, done, there, err);
 	}
 	note(r, batch->entries, (size_t)done->count);
@@ -477,7 +533,7 @@ resume_explain(const struct resume *r, bool are_arguments, struct rk_error *err)
 			       : "",
 		       are_arguments ? " and the same options and arguments"
 				     : " with the same options and input");
-	if (r->before > 0)
+	if (r->before > 0 && r->path == NULL)
 		snprintf(err->hint + len, sizeof err->hint - (size_t)len,
 			 ", from number %" PRIu64 " on", r->before + 1);
 }

@@ -14,7 +14,8 @@ struct resume {
 	bool is_own; /* The session's name was made by this run. */
 	/* Entries of the input before the session's number 1. */
 	uint64_t before;
-	char cluster[65];      /* Empty: not known yet. */
+	char successor[17]; /* With a file and `before`: the session in use. */
+	char cluster[65];   /* Empty: not known yet. */
 	uint64_t acknowledged; /* Entries 1 to this are committed. */
 	uint64_t hash;         /* Hash of these entries; 0: not known. */
 	/* Entries that this run has read and that are in the log. */

@@ -467,7 +467,8 @@ client_discover(struct client *c)
 	const struct client_request request = {.path = "/v1/status",
 					       .once = true};
 	uint64_t now_ms = clock_now_ms();
-	struct client_deadline deadline = {now_ms, now_ms + DISCOVER_MS};
+	struct client_deadline deadline = {
+		now_ms, now_ms + DISCOVER_MS + client_patience_ms(c)};
 	struct rk_error ignored;
 	const char *id, *leader;
 	json_t *addresses, *url;

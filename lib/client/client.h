@@ -15,6 +15,7 @@
 #include "base/prng.h"
 #include "raftkit.h"
 #include "raftkit_authors.h"
+#include "records/own_session.h"
 #include "wire/outbound.h"
 
 /* The maximum number of endpoints, given or learned from the cluster. */
@@ -69,6 +70,7 @@ struct client_reply {
 	uint64_t revoked;        /* From Raft-Revoked; 0: absent. */
 	uint64_t batch_bytes;    /* From Raft-Batch-Bytes; 0: absent. */
 	uint64_t fence;          /* From Raft-Fence; 0: absent. */
+	uint64_t waiters;        /* From Raft-Waiters; 0: absent. */
 	/* The call has failed because another cluster answers instead. */
 	bool is_other_cluster;
 };
@@ -104,6 +106,9 @@ struct client {
 	atomic_bool has_cluster; /* `cluster` is set, and will not change. */
 	bool was_reached; /* An endpoint has replied to this client before. */
 	uint64_t discover_ms; /* When to refresh the list of members. */
+	/* After a slow reply, calls wait this long for theirs, until then. */
+	uint64_t patience_ms, patient_until_ms;
+	struct own_session session; /* For locks and deletions. */
 	atomic_bool is_cancelled;
 	struct prng prng;
 	struct watch *watches; /* CLIENT_WATCHES, shared with clones. */
@@ -176,6 +181,7 @@ struct client_request {
 	bool no_failover;     /* Try only the endpoint at c->at. */
 	bool once;            /* Make only one attempt. */
 	bool is_slow;         /* An attempt may last until the deadline. */
+	bool is_patient;      /* Do not probe a member that is silent. */
 	/* Fail once all endpoints were tried, if only another cluster answers.
 	 */
 	bool ends_at_other_cluster;
@@ -219,6 +225,9 @@ RK_CHECKED enum rk_code client_call_json(struct client *c,
 					 const struct client_request *request,
 					 struct client_deadline *deadline,
 					 struct rk_error *err);
+
+/* How long a call may be silent because recent ones were slow; or 0. */
+uint64_t client_patience_ms(const struct client *c);
 
 /* Set RK_REJECTED: the member that replied last is too old, and `lacks`. */
 void client_explain_old(const struct client *c, const char *lacks,
@@ -324,6 +333,27 @@ rk_index keys_conflict_index(const struct client *c, enum rk_code rc);
 
 /* Set a result that the caller may not want: `to` may be NULL. */
 void keys_set_index(rk_index *to, rk_index index);
+
+/* Whether the last call has failed because its session had expired. */
+bool client_has_expired(const struct client *c, enum rk_code rc);
+
+/* Wait until `key` has no entry, and it is the turn of this ticket
+ * (raft-http(5)).
+ * `*holder` is the key's entry, and becomes 0 if it has none. RK_OK also when
+ * `wait_ms` have passed. */
+RK_CHECKED enum rk_code keys_await_turn(struct rk_client *client,
+					const char *key, uint64_t ticket,
+					uint64_t wait_ms, rk_index *holder,
+					struct rk_error *err);
+
+/* ---- client_append.c ---- */
+
+/* rk_client_append_keyed() with the parameter `ticket`, unless that is NULL. */
+RK_CHECKED enum rk_code
+client_append_in_turn(struct rk_client *c, const struct rk_batch *batch,
+		      const struct rk_keyed *keyed, const char *ticket,
+		      struct rk_appended *done, rk_index *there,
+		      struct rk_error *err);
 
 /* ---- client_snapshot.c ---- */
 

@@ -12,7 +12,6 @@
 #include "base/key.h"
 #include "base/line.h"
 #include "base/mem.h"
-#include "wire/problem.h"
 
 #define REPLY_BYTES (4U << 20)
 
@@ -43,6 +42,7 @@ struct piece {
 	const struct rk_batch *batch;
 	const struct rk_keyed *keyed; /* NULL: ignore keys in JSON. */
 	const struct rk_later *later; /* NULL: no delay. */
+	const char *ticket;           /* NULL: none. */
 	size_t from;
 	size_t count;
 	bool has_wrong_keys; /* Keys that are ignored, and no other. */
@@ -421,6 +421,8 @@ append_piece(struct client *c, struct piece p, struct client_deadline *deadline,
 	c->reply.status = 0;
 	put_path(&path, p, form, has_keys);
 	rc = has_keys ? keys_put_query(&path, p.keyed, err) : RK_OK;
+	if (p.ticket != NULL)
+		bytes_printf(&path, "&ticket=%s", p.ticket);
 	bytes_append_char(&path, '\0');
 	if (!rc) {
 		request.path = (const char *)path.data;
@@ -524,9 +526,7 @@ append_all(struct rk_client *client, struct piece all, struct rk_appended *done,
 	client_rediscover(c);
 	rc = append_pieces(c, all, done, err);
 	done->replayed = done->replayed && done->count > 0;
-	/* With RK_REJECTED, no earlier attempt can have appended anything. */
-	done->expired = rc == RK_REJECTED && c->reply.status == 410 &&
-			problem_is(client_body(c), PROBLEM_SESSION_EXPIRED);
+	done->expired = client_has_expired(c, rc);
 	done->runs = c->runs;
 	done->run_count = c->run_count;
 	done->node = c->reply.node;
@@ -546,7 +546,17 @@ rk_client_append_keyed(struct rk_client *c, const struct rk_batch *batch,
 		       const struct rk_keyed *keyed, struct rk_appended *done,
 		       rk_index *there, struct rk_error *err)
 {
-	const struct piece all = {.batch = batch, .keyed = keyed};
+	return client_append_in_turn(c, batch, keyed, NULL, done, there, err);
+}
+
+enum rk_code
+client_append_in_turn(struct rk_client *c, const struct rk_batch *batch,
+		      const struct rk_keyed *keyed, const char *ticket,
+		      struct rk_appended *done, rk_index *there,
+		      struct rk_error *err)
+{
+	const struct piece all = {
+		.batch = batch, .keyed = keyed, .ticket = ticket};
 
 	return append_all(c, all, done, there, err);
 }

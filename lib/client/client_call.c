@@ -41,8 +41,9 @@
 /* The delay before members without a leader are probed again. */
 #define RETRY_MS 100
 
-/* A separate lane, because the silent call occupies a slot in the default
- * one. */
+/* A separate lane, because the silent call occupies a slot in the default one.
+ * Probes of other members use that, so a failover needs no further handshake.
+ */
 #define PROBE_LANE 1
 
 /* The value of `found` if no other endpoint has replied. */
@@ -124,7 +125,7 @@ send_probe(struct attempt *a, size_t to)
 		.path = a->request->needs_no_leader
 				? "/v1/log?limit=0&level=stale"
 				: "/v1/log?limit=0",
-		.lane = PROBE_LANE,
+		.lane = to == a->c->at ? PROBE_LANE : 0,
 		.headers = headers,
 		.max_reply_bytes = LIMIT_JSON_BYTES,
 		.user = q,
@@ -150,7 +151,7 @@ cancel_probes(struct attempt *a)
 
 /* Send the probes that are due. */
 static void
-step_probes(struct attempt *a)
+step_probes(struct attempt *a, const struct outbound_call *call)
 {
 	const struct client *c = a->c;
 	uint64_t now_ms = clock_now_ms();
@@ -169,7 +170,9 @@ step_probes(struct attempt *a)
 		return;
 	if (!a->is_probed) {
 		a->is_probed = true;
-		send_probe(a, c->at);
+		/* Or it would only wait behind the call's own handshake. */
+		if (!c->is_tls || outbound_was_sent(call))
+			send_probe(a, c->at);
 		a->due_ms = now_ms + a->probe_ms;
 		return;
 	}
@@ -214,6 +217,7 @@ note_headers(struct client *c, const struct outbound_call *call)
 	r->leader = header_number(call, "Raft-Leader");
 	r->batch_bytes = header_number(call, "Raft-Batch-Bytes");
 	r->fence = header_number(call, "Raft-Fence");
+	r->waiters = header_number(call, "Raft-Waiters");
 	r->revoked = header_number(call, "Raft-Revoked");
 	r->index = header_number(call, "Raft-Index");
 	r->time_ms = header_number(call, "Raft-Time-Ms");
@@ -314,7 +318,7 @@ wait_for_end(struct attempt *a, struct outbound_call *call)
 	uint64_t until_ms;
 
 	while (!a->is_done) {
-		step_probes(a);
+		step_probes(a, call);
 		until_ms = quiet_until_ms(a);
 		if (a->c->is_cancelled)
 			outbound_cancel(call);
@@ -366,7 +370,7 @@ run_attempt(struct attempt *a)
 	headers[count++] = cluster_header(a->c, cluster);
 	headers[count] = NULL;
 	a->active_ms = clock_now_ms();
-	if (!q->no_failover && a->c->endpoint_count > 1)
+	if (!q->no_failover && !q->is_patient && a->c->endpoint_count > 1)
 		a->due_ms = a->active_ms + a->silence_ms;
 	a->c->reply.revoked = 0;
 	wait_for_end(a, outbound_start(a->c->out, &request));
@@ -874,6 +878,51 @@ prepare_retry(struct client *c, const struct client_request *q, struct tries *t,
 		t->attempt_ms *= 2;
 }
 
+/* A probe may cost a member a handshake, which is a hundred appends. If slow
+ * replies caused probes, a busy cluster would never recover. So with TLS, a
+ * slow reply allows a longer silence, to the calls that soon follow it. */
+uint64_t
+client_patience_ms(const struct client *c)
+{
+	return clock_now_ms() < c->patient_until_ms ? c->patience_ms : 0;
+}
+
+static uint64_t
+silence_ms(const struct client *c, const struct tries *t)
+{
+	const uint64_t least_ms = (uint64_t)SILENCE_MS << t->failovers;
+	const uint64_t patience_ms = client_patience_ms(c);
+
+	return patience_ms > least_ms ? patience_ms : least_ms;
+}
+
+/* Learn from an attempt that has taken `took_ms`. */
+static void
+note_attempt(struct tries *t, const struct attempt *a, uint64_t took_ms)
+{
+	if (a->found != PROBE_NONE && t->failovers < DOUBLINGS_MAX)
+		t->failovers++;
+	/* After a timeout, the next attempt costs a handshake, too. */
+	if (a->c->is_tls && a->outcome != OUTBOUND_OK &&
+	    took_ms >= a->limit_ms && t->attempt_ms < ATTEMPT_MAX_MS)
+		t->attempt_ms *= 2;
+}
+
+/* The same for a call that was answered, with all its attempts. */
+static void
+note_call(struct client *c, const struct client_request *q, uint64_t begun_ms)
+{
+	const uint64_t now_ms = clock_now_ms(), took_ms = now_ms - begun_ms;
+	const uint64_t patience_ms =
+		3 * (took_ms < SILENCE_MAX_MS ? took_ms : SILENCE_MAX_MS);
+
+	if (!c->is_tls || q->wait_ms > 1 || q->is_slow || q->data != NULL ||
+	    patience_ms < client_patience_ms(c))
+		return;
+	c->patience_ms = patience_ms;
+	c->patient_until_ms = now_ms + 2 * patience_ms;
+}
+
 enum rk_code
 client_call(struct client *c, const struct client_request *q,
 	    struct client_deadline *deadline, struct rk_error *err)
@@ -890,27 +939,28 @@ client_call(struct client *c, const struct client_request *q,
 		deadline = &own;
 	c->reply.was_cut = c->reply.is_other_cluster = false;
 	while (!c->is_cancelled) {
-		a = (struct attempt){
-			.c = c,
-			.request = q,
-			.limit_ms = t.attempt_ms + q->wait_ms,
-			.due_ms = CLIENT_NEVER,
-			.silence_ms = (uint64_t)SILENCE_MS << t.failovers,
-			.probe_ms = (uint64_t)PROBE_MS << t.failovers,
-			.found = PROBE_NONE};
+		a = (struct attempt){.c = c,
+				     .request = q,
+				     .limit_ms = t.attempt_ms + q->wait_ms,
+				     .due_ms = CLIENT_NEVER,
+				     .silence_ms = silence_ms(c, &t),
+				     .probe_ms = silence_ms(c, &t) * PROBE_MS /
+						 SILENCE_MS,
+				     .found = PROBE_NONE};
 		if (q->is_slow)
 			a.limit_ms = INT32_MAX;
 		if (deadline->end_ms - now_ms < a.limit_ms)
 			a.limit_ms = deadline->end_ms - now_ms;
 		run_attempt(&a);
+		note_attempt(&t, &a, clock_now_ms() - now_ms);
 		step = after_attempt(&t, &a);
-		if (step == STEP_DONE)
+		if (step == STEP_DONE) {
+			note_call(c, q, own.start_ms);
 			return RK_OK;
+		}
 		if (step == STEP_FAIL)
 			break;
 		t.count++;
-		if (a.found != PROBE_NONE && t.failovers < DOUBLINGS_MAX)
-			t.failovers++;
 		if (cannot_succeed(c, q, &t, deadline)) {
 			if (step == STEP_NEXT && a.outcome != OUTBOUND_OK)
 				next_endpoint(c, q);

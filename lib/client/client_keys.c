@@ -2,6 +2,7 @@
 
 #include "client/client.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -9,6 +10,7 @@
 #include "base/error.h"
 #include "base/key.h"
 #include "base/line.h"
+#include "wire/problem.h"
 
 /* ---- query parameters and errors ---- */
 
@@ -253,6 +255,14 @@ keys_set_index(rk_index *to, rk_index index)
 		*to = index;
 }
 
+/* With RK_REJECTED, no earlier attempt can have had an effect. */
+bool
+client_has_expired(const struct client *c, enum rk_code rc)
+{
+	return rc == RK_REJECTED && c->reply.status == 410 &&
+	       problem_is(client_body(c), PROBLEM_SESSION_EXPIRED);
+}
+
 /* ---- deleting and renewing ---- */
 
 /* Send `q` to `path`; `*there` as for rk_client_append_keyed(). */
@@ -276,7 +286,7 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		     rk_index *there, struct rk_error *err)
 {
 	CLIENT_HELD struct client *c = client_begin(client, err);
-	char session[17], number[48];
+	char number[64];
 	const char *headers[] = {number, NULL};
 	struct client_request request = {
 		.method = "DELETE",
@@ -286,6 +296,8 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		.changes = true,
 		.is_idempotent = true};
 	struct bytes path = {.data = NULL};
+	struct rk_error
+		last; /* The first try may fail, and the call succeed. */
 	enum rk_code rc;
 
 	keys_set_index(there, RK_KEY_NO_INDEX);
@@ -295,14 +307,23 @@ rk_client_key_delete(struct rk_client *client, const struct rk_keyed *keyed,
 		return error_set(err, RK_USAGE, "no key to delete was given");
 	if (check_own_key(keyed, err))
 		return err->code;
-	/* A retry must not delete a value that was written in between. */
-	rk_session_new(session);
-	snprintf(number, sizeof number, "Idempotency-Key: %s/1", session);
 	keys_put_path(&path, keyed->key);
 	put_reserved(&path, keyed);
 	rc = keys_put_conditions(&path, keyed, err);
-	if (!rc)
-		rc = call_key(c, request, &path, there, err);
+	if (!rc) {
+		/* A retry must not delete a value that was written in between.
+		 */
+		do {
+			own_session_next(&c->session, rk_session_new);
+			snprintf(number, sizeof number,
+				 "Idempotency-Key: %s/%" PRIu64, c->session.id,
+				 c->session.seq);
+			rc = call_key(c, request, &path, there, &last);
+		} while (own_session_note(&c->session, rc,
+					  client_has_expired(c, rc)));
+		if (rc)
+			*err = last;
+	}
 	bytes_close(&path);
 	return rc;
 }
@@ -352,9 +373,19 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 /* The pause between them, in case a member replies at once. */
 #define PAUSE_MS 20
 
+/* With more waiters for one key, their polls and probes would be most of the
+ * member's work. So all but about this many make long polls, without probes. If
+ * the member hangs, the others notice it, and take the key. */
+#define CROWD_WAITERS 32
+#define CROWD_WAIT_MS 30000U
+
+/* In a crowd, the list of members is refreshed after this many polls. */
+#define CROWD_POLLS 10
+
+/* `ticket` is 0 if there is none. */
 static enum rk_code
 get_once(struct client *c, const char *key, enum rk_level level, rk_index known,
-	 uint64_t wait_ms, struct rk_error *err)
+	 uint64_t ticket, uint64_t wait_ms, struct rk_error *err)
 {
 	struct client_deadline deadline = client_deadline_begin(c);
 	const char *headers[] = {NULL, NULL};
@@ -363,6 +394,8 @@ get_once(struct client *c, const char *key, enum rk_level level, rk_index known,
 					 .nothing_done = "nothing was read",
 					 .given_only = level == RK_STALE,
 					 .needs_no_leader = level == RK_STALE,
+					 .is_patient = wait_ms > WAIT_MS,
+					 .once = wait_ms > WAIT_MS,
 					 .wait_ms = wait_ms};
 	struct bytes path = {.data = NULL};
 	char match[48];
@@ -373,6 +406,8 @@ get_once(struct client *c, const char *key, enum rk_level level, rk_index known,
 	if (wait_ms > 0)
 		bytes_printf(&path, "&wait=%llums",
 			     (unsigned long long)wait_ms);
+	if (ticket != 0)
+		bytes_printf(&path, "&ticket=%" PRIu64, ticket);
 	bytes_append_char(&path, '\0');
 	request.path = (const char *)path.data;
 	if (wait_ms > 0 && known > 0) {
@@ -431,7 +466,7 @@ rk_client_key_get(struct rk_client *client, const char *key,
 	if (wait_ms > 0)
 		client_rediscover(c);
 	for (;;) {
-		rc = get_once(c, key, level, known,
+		rc = get_once(c, key, level, known, 0,
 			      wait_ms > 0 ? next_wait_ms(c, end.end_ms) : 0,
 			      &last);
 		if (!is_unchanged(c, rc, known) || clock_now_ms() >= end.end_ms)
@@ -459,5 +494,66 @@ rk_client_key_get(struct rk_client *client, const char *key,
 				       .len = c->reply.body.len};
 	if (value->len == 0)
 		value->data = "";
+	return RK_OK;
+}
+
+/* How long the next poll with a ticket may wait, beside so many others. */
+static uint64_t
+turn_wait_ms(struct client *c, uint64_t end_ms, uint64_t waiters)
+{
+	const uint64_t long_ms =
+		prng_range(&c->prng, CROWD_WAIT_MS / 2, CROWD_WAIT_MS);
+
+	return prng_range(&c->prng, 0, waiters + 1) > CROWD_WAITERS &&
+			       clock_now_ms() + long_ms < end_ms
+		       ? long_ms
+		       : next_wait_ms(c, end_ms);
+}
+
+/* Note the key's entry if the reply to a poll names it. False: it does not. */
+static bool
+note_holder(const struct client *c, enum rk_code rc, rk_index *holder)
+{
+	/* An entry whose data were erased still holds the key. */
+	if (rc == RK_ABSENT)
+		*holder = c->reply.status == 410 ? tagged_index(c, 0) : 0;
+	else if (!rc)
+		*holder = c->reply.index;
+	return !rc || rc == RK_ABSENT || is_unchanged(c, rc, *holder);
+}
+
+enum rk_code
+keys_await_turn(struct rk_client *client, const char *key, uint64_t ticket,
+		uint64_t wait_ms, rk_index *holder, struct rk_error *err)
+{
+	CLIENT_HELD struct client *c = client_begin(client, err);
+	const struct client_deadline end = {.end_ms = clock_now_ms() + wait_ms};
+	uint64_t waiters = 0, poll_ms;
+	struct rk_error last;
+	unsigned polls = 0;
+	enum rk_code rc;
+
+	if (c == NULL)
+		return err->code;
+	do {
+		if (waiters <= CROWD_WAITERS || ++polls % CROWD_POLLS == 0)
+			client_rediscover(c);
+		poll_ms = turn_wait_ms(c, end.end_ms, waiters);
+		rc = get_once(c, key, RK_LINEARIZABLE, *holder, ticket, poll_ms,
+			      &last);
+		if (note_holder(c, rc, holder)) {
+			waiters = c->reply.waiters;
+		} else if (poll_ms > WAIT_MS && !c->is_cancelled) {
+			/* A short poll fails over, within the timeout. */
+			waiters = 0;
+		} else {
+			*err = last;
+			return rc;
+		}
+		if (*holder != 0)
+			client_pause(c, PAUSE_MS, &end);
+	} while (*holder != 0 && clock_now_ms() < end.end_ms);
+	/* The key is kept for this client only for a moment. */
+	c->discover_ms = clock_now_ms() + WAIT_MIN_MS;
 	return RK_OK;
 }

@@ -28,8 +28,13 @@
 #define RENEW_PERCENT 25
 #define SURE_PERCENT  90
 
-/* The longest time that the cluster lets a request wait for a change. */
-#define WAIT_MS 30000
+/* A wait is split into parts of this length. The clock of a call stands still
+ * while the machine is suspended. */
+#define WAIT_MS 600000
+
+/* With a ticket, a request may be held for a waiter that came earlier. It has
+ * none if less than this is left of the wait. */
+#define YIELD_MS 1500
 
 /* The pause before repeating a renewal that failed. */
 #define RETRY_MS 100
@@ -67,7 +72,10 @@ struct rk_lock {
 struct request {
 	struct rk_data data;
 	rk_index replaces; /* The entry that the key must have; 0: none. */
-	char session[17];
+	struct own_session session;
+	uint64_t end_ms; /* Of the wait for other holders. */
+	/* The holder that it met first, which orders the waiters; or 0. */
+	rk_index ticket;
 	uint64_t sent_ms;
 	bool in_doubt;   /* It got no answer, and the key may be ours. */
 	rk_index holder; /* The entry of another holder; or 0. */
@@ -252,16 +260,41 @@ stop_thread(struct rk_lock *l)
 
 /* ---- taking a lock ---- */
 
+/* Append the lock's entry with the next number of the client's session; or with
+ * the same one again while `q` is in doubt. */
+static enum rk_code
+append_entry(struct rk_client *client, struct request *q,
+	     const struct rk_keyed *keyed, struct rk_appended *done,
+	     rk_index *there, struct rk_error *err)
+{
+	struct rk_batch batch = {.entries = &q->data, .count = 1};
+	char ticket[24] = "new";
+	enum rk_code rc;
+
+	if (q->ticket != 0)
+		snprintf(ticket, sizeof ticket, "%" PRIu64, q->ticket);
+	do {
+		if (!q->in_doubt) {
+			own_session_next(&q->session, rk_session_new);
+			q->sent_ms = clock_boot_ms();
+		}
+		batch.session = q->session.id;
+		batch.first_seq = q->session.seq;
+		rc = client_append_in_turn(
+			client, &batch, keyed,
+			clock_boot_ms() + YIELD_MS < q->end_ms ? ticket : NULL,
+			done, there, err);
+	} while (own_session_note(&q->session, rc, done->expired) &&
+		 !q->in_doubt);
+	return rc;
+}
+
 /* Try once. After RK_UNKNOWN, call this again to find out. */
 static enum rk_code
 send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	     struct rk_error *err)
 {
 	char only_if[24];
-	const struct rk_batch batch = {.entries = &q->data,
-				       .count = 1,
-				       .session = q->session,
-				       .first_seq = 1};
 	const struct rk_keyed keyed = {.key = l->key,
 				       .only_if = only_if,
 				       .ttl_ms = l->has_lease ? l->ttl_ms : 0,
@@ -271,11 +304,7 @@ send_request(struct rk_client *c, struct rk_lock *l, struct request *q,
 	enum rk_code rc;
 
 	snprintf(only_if, sizeof only_if, "%" PRIu64, q->replaces);
-	if (!q->in_doubt) {
-		rk_session_new(q->session);
-		q->sent_ms = clock_boot_ms();
-	}
-	rc = rk_client_append_keyed(c, &batch, &keyed, &done, &there, err);
+	rc = append_entry(c, q, &keyed, &done, &there, err);
 	/* A request that is repeated in its session has the outcome of the
 	 * first one. */
 	q->in_doubt =
@@ -357,29 +386,24 @@ begin_lease(struct rk_client *c, struct rk_lock *l, uint64_t sent_ms,
 }
 
 /* Wait until the key is free. RK_REJECTED, with `err` unchanged: it is still
- * held at `end_ms`. */
+ * held at q->end_ms. */
 static enum rk_code
 await_release(struct rk_client *c, const struct rk_lock *l, struct request *q,
-	      uint64_t end_ms, struct rk_error *err)
+	      struct rk_error *err)
 {
-	struct rk_key_value value;
-	struct rk_error last;
+	const uint64_t end_ms = q->end_ms;
 	uint64_t now_ms;
-	enum rk_code rc;
 
+	if (q->ticket == 0)
+		q->ticket = q->holder;
 	while ((now_ms = clock_boot_ms()) < end_ms) {
-		rc = rk_client_key_get(
-			c, l->key, RK_LINEARIZABLE, q->holder,
-			end_ms - now_ms < WAIT_MS ? end_ms - now_ms : WAIT_MS,
-			&value, &last);
-		if (rc && rc != RK_ABSENT) {
-			*err = last;
-			return rc;
-		}
-		/* An entry whose data were erased still holds the key. */
-		if (value.index == 0)
+		if (keys_await_turn(c, l->key, q->ticket,
+				    end_ms - now_ms < WAIT_MS ? end_ms - now_ms
+							      : WAIT_MS,
+				    &q->holder, err))
+			return err->code;
+		if (q->holder == 0)
 			return RK_OK;
-		q->holder = value.index;
 	}
 	return RK_REJECTED;
 }
@@ -388,11 +412,10 @@ static enum rk_code
 acquire(struct rk_client *c, struct rk_lock *l, struct request *q,
 	const struct rk_lock_options *o, struct rk_error *err)
 {
-	uint64_t end_ms =
-		clock_boot_ms() +
-		(o->wait_ms < LIMIT_NUMBER ? o->wait_ms : LIMIT_NUMBER);
 	enum rk_code rc;
 
+	q->end_ms = clock_boot_ms() +
+		    (o->wait_ms < LIMIT_NUMBER ? o->wait_ms : LIMIT_NUMBER);
 	for (;;) {
 		rc = request_lock(c, l, q, err);
 		if (!rc) {
@@ -407,7 +430,7 @@ acquire(struct rk_client *c, struct rk_lock *l, struct request *q,
 			  "the lock %s is taken by another process", l->key);
 		if (o->wait_ms != 0 && o->waiting != NULL)
 			o->waiting(o->user);
-		rc = await_release(c, l, q, end_ms, err);
+		rc = await_release(c, l, q, err);
 		if (rc)
 			return rc;
 	}
@@ -441,6 +464,21 @@ fate(const struct rk_lock *l)
 			    : "stays until its key is deleted";
 }
 
+/* Exchange the session of `q` with that of the client. While the request has
+ * it, calls from a callback begin another one. */
+static void
+swap_session(struct rk_client *client, struct request *q)
+{
+	struct rk_error ignored;
+	CLIENT_HELD struct client *c = client_begin(client, &ignored);
+	const struct own_session own = q->session;
+
+	if (c == NULL)
+		return;
+	q->session = c->session;
+	c->session = own;
+}
+
 static enum rk_code
 take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
      struct request *q, struct rk_error *err)
@@ -455,7 +493,10 @@ take(struct rk_client *c, struct rk_lock *l, const struct rk_lock_options *o,
 	gethostname(host, sizeof host - 1);
 	snprintf(own, sizeof own, "%s %d", host, (int)l->process);
 	q->data = (struct rk_data){data, strlen(data)};
+	swap_session(c, q);
 	rc = acquire(c, l, q, o, err);
+	if (!q->in_doubt)
+		swap_session(c, q);
 	if (l->index == 0 && !q->in_doubt)
 		return rc;
 	is_late = !rk_client_cancelled(c) ||

@@ -237,7 +237,7 @@ new" ]
 	cluster_start 3 --trailing-entries=0 "$STEADY"
 	post 1 old/1 one
 	[ "$status" = 200 ]
-	raft-append --session=slow --resume=ck --print=none line
+	raft-append --session=slow --print=none line
 	begin_sessions 10000
 	before=$(raft-dump --raw | wc -l)
 	[ "$before" -eq 10002 ]
@@ -262,7 +262,7 @@ new" ]
 	post 2 many-9999/1 x
 	[ "$status" = 200 ]
 	replayed
-	run -7 --separate-stderr raft-append --session=slow --resume=ck line two
+	run -7 --separate-stderr raft-append --session=slow line two
 	[ -z "$output" ]
 	[[ $stderr == "raft-append: "*"session slow has expired"* ]]
 	[[ ${stderr_lines[1]} == *"new session"* ]]
@@ -287,6 +287,47 @@ new" ]
 late
 last" ]
 	[ "$(wc -l <indexes)" -eq 3 ]
+}
+
+@test "session: --resume continues after an expiry only if the log shows where" {
+	local name
+	cluster_start 1 --sync=off
+	raft-append --resume=forgotten --print=none f1
+	raft-forget --yes --before="$(raft-append x)"
+	raft-append --resume=grown --print=none g1 g2
+	raft-append --resume=delayed --in=1h --print=none d1
+	# As after a run that was killed before it could write its file.
+	raft-append --resume=killed --print=none k1
+	cp killed stale
+	raft-append --resume=killed --print=none k1 k2
+	mv stale killed
+	seq 20000 | sed 's/.*/x/' | raft-append --print=none
+	begin_sessions 10000
+	cp grown stale
+	raft-append --resume=grown --print=none g1 g2 g3
+	raft-append --resume=grown --print=none g1 g2 g3 g4
+	raft-append --resume=stale --print=none g1 g2 g3 g4 g5
+	raft-append --resume=delayed --in=0s --print=none d1 d2
+	for name in forgotten killed; do
+		run -7 raft-append --resume=$name "${name:0:1}"{1,2,3}
+		[[ $output == *'has expired'* ]]
+	done
+	wait_for eval 'raft-dump --raw | grep -x d2'
+	[ "$(raft-dump --raw | grep -v x | xargs)" = 'g1 g2 k1 k2 g3 g4 g5 d2' ]
+}
+
+@test "session: locks and workers use one for many writes" {
+	cluster_start 1 --sync=off
+	seq 100 | raft-append -k jobs --print=none
+	run raft-each -k jobs -g g --drain -- false
+	[ "$(raft-each -g g --failed | grep -c .)" -ge 100 ]
+	raft-lock L -- true
+	curl -fsS "$(url_of 1)/metrics" | grep '^raftkit_sessions_recent.* [1-9]'
+	curl -fsS "$(url_of 1)/v1/log?all=1&keys=1" >lines
+	holds -s 'map(select(.key == "@lock/L")) | map(.seq) == [1, 2] and
+		.[0].session == .[1].session' lines
+	holds -s 'map(select((.key // "jobs") != "jobs") | .session) |
+		length > 100 and (unique | length) < length / 8' lines
 }
 
 @test "session: raft-append --resume outlives all there is to kill" {

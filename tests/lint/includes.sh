@@ -12,7 +12,7 @@ tls raftkit(_tls)?\.h|tls/.*|store/file\.h|base/.*
 wire raftkit\.h|(wire|tls)/.*|core/(types|message)\.h|base/.*
 http raftkit\.h|(http|tls|base)/.*|wire/(problem|codec_members)\.h
 machine raftkit(_machine)?\.h|machine/.*|core/(types|message)\.h|base/.*
-client raftkit(_[a-z]+)?\.h|client/.*|(wire|tls)/.*|base/.*
+client raftkit(_[a-z]+)?\.h|client/.*|(wire|tls)/.*|(base|records)/.*
 offline raftkit(_keys|_authors|_head)?\.h|(offline|store|wire|machine|base)/.*|tls/secret\.h|core/types\.h
 page raftkit\.h|page/.*|wire/(codec_status|copies)\.h|tls/secret\.h|base/.*
 node raftkit\.h|(tls|node|core|store|http|wire|machine|base)/.*
