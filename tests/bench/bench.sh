@@ -4,7 +4,7 @@
 # Each sample is a JSON line of build/bench.ndjson. A row that is measured has
 # a cluster of its own, below $TMPDIR. With OLD, a directory of programs, each
 # row is also measured as old-ROW, with the raft-node from there.
-set -eu
+set -euf
 
 here=$(dirname "$0")
 rows=$here/rows.txt
@@ -16,10 +16,12 @@ tests=${RAFTKIT_TESTS:-$PWD/build/plain/tests}
 delay=$tests/bench-delay
 idle_client=$tests/bench-idle
 threads_client=$tests/bench-threads
+metered=$tests/metered.so
 etcd_client=$tests/bench-etcd
 libraft_client=$tests/bench-libraft
 TMPDIR=${TMPDIR:-/var/tmp}
-export PATH LENGTH TMPDIR delay idle_client threads_client etcd_client libraft_client
+export PATH LENGTH TMPDIR delay idle_client threads_client metered
+export etcd_client libraft_client
 
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

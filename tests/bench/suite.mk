@@ -36,7 +36,8 @@ $B/tests/bench-libraft: $B/tests/bench/libraft.o
 	$Q$(CC) $(OUR_LDFLAGS) $(LDFLAGS) -o $@ $^ -lraft -luv
 
 export ROWS ROUNDS LENGTH OLD
-bench: all $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads
+bench: all $B/tests/bench-delay $B/tests/bench-idle $B/tests/bench-threads \
+	$B/tests/metered.so
 	@sh tests/bench/bench.sh
 
 # What is compared with a peer stands next to it, so that both have the same
