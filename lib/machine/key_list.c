@@ -2,6 +2,8 @@
 
 #include "machine/key_list.h"
 
+#include <string.h>
+
 #include "base/mem.h"
 
 /* How many entries one step sifts or drops. */
@@ -55,11 +57,21 @@ key_list_offer(struct key_list *list, struct key_entry entry, size_t most)
 }
 
 void
+key_list_reserve(struct key_list *list, size_t count)
+{
+	if (count <= list->cap)
+		return;
+	list->entries = mem_resize(list->entries, count, sizeof *list->entries);
+	memset(list->entries + list->cap, 0,
+	       (count - list->cap) * sizeof *list->entries);
+	list->cap = count;
+}
+
+void
 key_list_add(struct key_list *list, struct key_entry entry)
 {
 	if (list->count == list->cap)
-		list->entries = mem_grow(list->entries, &list->cap,
-					 list->count + 1, sizeof entry);
+		key_list_reserve(list, list->cap + list->cap / 16 + 1);
 	list->entries[list->count++] = entry;
 }
 

@@ -29,6 +29,10 @@ void key_list_close(struct key_list *list);
  * one was left out. */
 bool key_list_offer(struct key_list *list, struct key_entry entry, size_t most);
 
+/* Make room for `count` entries, and touch it. The kernel needs longer to
+ * supply new memory than it takes to fill a list. */
+void key_list_reserve(struct key_list *list, size_t count);
+
 /* Fill a list faster: add all entries, and then say how many to keep. */
 void key_list_add(struct key_list *list, struct key_entry entry);
 void key_list_limit(struct key_list *list, size_t most);

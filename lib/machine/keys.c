@@ -531,6 +531,7 @@ void
 key_marks_close(struct key_marks *m)
 {
 	bytes_close(&m->bits);
+	key_list_close(&m->room);
 }
 
 bool
@@ -553,6 +554,9 @@ keys_mark(const struct keys *k, rk_index applied, struct key_marks *m)
 		m->bits.data[m->rows / 8] |= (uint8_t)(1U << m->rows % 8);
 		m->count++;
 	}
+	/* With some room for keys that are added to marked rows. */
+	if (m->most > FEW_KEYS)
+		key_list_reserve(&m->room, m->count + m->count / 64);
 	return m->rows == k->row_count;
 }
 
@@ -591,7 +595,7 @@ take_few(const struct keys *k, const struct key_marks *m, struct key_list *list)
 }
 
 void
-keys_take_marked(const struct keys *k, const struct key_marks *m,
+keys_take_marked(const struct keys *k, struct key_marks *m,
 		 struct key_list *list)
 {
 	size_t i;
@@ -602,9 +606,8 @@ keys_take_marked(const struct keys *k, const struct key_marks *m,
 		take_few(k, m, list);
 		return;
 	}
-	/* With some room for keys that were added to marked rows. */
-	list->entries = mem_grow(NULL, &list->cap, m->count + m->count / 16,
-				 sizeof list->entries[0]);
+	*list = m->room;
+	m->room = (struct key_list){.count = 0};
 	for (i = 0; i < k->row_count; i++) {
 		if (is_marked(k, m, i))
 			key_list_add(list, entry_of(k, &k->rows[i]));

@@ -93,6 +93,7 @@ struct key_marks {
 	size_t rows;    /* How many were looked at, */
 	size_t count;   /* and how many of them matched. */
 	struct bytes bits;
+	struct key_list room; /* Empty, with memory for those. */
 };
 void key_marks_close(struct key_marks *m);
 
@@ -105,7 +106,7 @@ size_t key_marks_bytes(const struct key_marks *m);
 
 /* Once all rows are marked, and before the table changes again: add the entries
  * of the matching keys to an empty list. They form a consistent view. */
-void keys_take_marked(const struct keys *k, const struct key_marks *m,
+void keys_take_marked(const struct keys *k, struct key_marks *m,
 		      struct key_list *list);
 
 /* Encode about `bytes` of rows as text, starting at the row `from`. Returns the
