@@ -55,12 +55,12 @@ check-memory-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMORY_TESTS)))
 check-memcheck-now: $(patsubst %,$B/tests/test_%,$(call some,$(MEMCHECK_TESTS)))
 	@prove --jobs $(JOBS) --exec 'sh tests/sanitize/memcheck.sh' $^
 
-# The thread sanitizer over what has threads. A sample leaves out the two files that
+# The thread sanitizer over what has threads. A sample leaves out the files that
 # take minutes.
 THREAD_TESTS := $(call some,$(filter %_client %_client_batch %_client_read \
 	%_client_snapshot %_client_status %_outbound %_log_live %_query \
 	%/raft-snapshot.bats %-reads.bats %/library.bats \
-	$(if $(SOME),,%-failover.bats %/cluster-snapshot.bats),\
+	$(if $(SOME),,%-failover.bats %/cluster-snapshot.bats %/busy.bats),\
 	$(notdir $(UNIT_BIN)) $(BATS)))
 THREAD_BIN = $(addprefix $B/tests/,$(filter-out %.bats,$(THREAD_TESTS)))
 
