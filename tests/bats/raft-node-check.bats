@@ -39,10 +39,15 @@ passes_as_printed() {
 	[ "${lines[-1]}" = "raft-node serve ... -- sh $PWD/count.sh" ]
 }
 
-@test "raft-node check: a program with a buffer gets the option that helps" {
+finds_late_answers() {
 	# shellcheck disable=SC2016 # For awk.
-	check 1 -- mawk '{ print "it'\''s " $1 }'
+	check 1 -- mawk '{ print "it'\''s " $1 }' || return
 	[[ "$output" == *"not ok - one answer to each entry, at once: it answers only when its input ends; -W interactive helps"* ]]
+}
+
+@test "raft-node check: a program with a buffer gets the option that helps" {
+	# The check cannot tell that if the program gets no processor for two seconds.
+	wait_for finds_late_answers
 	passes_as_printed
 	check 1 -- sed 's/a/b/'
 	[ "${lines[-1]}" = 'raft-node serve ... -- sed -u s/a/b/' ]
