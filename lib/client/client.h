@@ -182,6 +182,7 @@ struct client_request {
 	bool once;            /* Make only one attempt. */
 	bool is_slow;         /* An attempt may last until the deadline. */
 	bool is_patient;      /* Do not probe a member that is silent. */
+	bool is_urgent;       /* Probe it soon, even after slow replies. */
 	/* Fail once all endpoints were tried, if only another cluster answers.
 	 */
 	bool ends_at_other_cluster;

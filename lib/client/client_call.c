@@ -888,10 +888,12 @@ client_patience_ms(const struct client *c)
 }
 
 static uint64_t
-silence_ms(const struct client *c, const struct tries *t)
+silence_ms(const struct client *c, const struct client_request *q,
+	   const struct tries *t)
 {
 	const uint64_t least_ms = (uint64_t)SILENCE_MS << t->failovers;
-	const uint64_t patience_ms = client_patience_ms(c);
+	const uint64_t patience_ms =
+		q->is_urgent || q->is_endless ? 0 : client_patience_ms(c);
 
 	return patience_ms > least_ms ? patience_ms : least_ms;
 }
@@ -916,8 +918,11 @@ note_call(struct client *c, const struct client_request *q, uint64_t begun_ms)
 	const uint64_t patience_ms =
 		3 * (took_ms < SILENCE_MAX_MS ? took_ms : SILENCE_MAX_MS);
 
-	if (!c->is_tls || q->wait_ms > 1 || q->is_slow || q->data != NULL ||
-	    patience_ms < client_patience_ms(c))
+	if (!c->is_tls || q->wait_ms > 1 || q->is_slow || q->data != NULL)
+		return;
+	if (patience_ms < SILENCE_MS)
+		c->patience_ms /= 2;
+	if (patience_ms < client_patience_ms(c))
 		return;
 	c->patience_ms = patience_ms;
 	c->patient_until_ms = now_ms + 2 * patience_ms;
@@ -943,9 +948,9 @@ client_call(struct client *c, const struct client_request *q,
 				     .request = q,
 				     .limit_ms = t.attempt_ms + q->wait_ms,
 				     .due_ms = CLIENT_NEVER,
-				     .silence_ms = silence_ms(c, &t),
-				     .probe_ms = silence_ms(c, &t) * PROBE_MS /
-						 SILENCE_MS,
+				     .silence_ms = silence_ms(c, q, &t),
+				     .probe_ms = silence_ms(c, q, &t) *
+						 PROBE_MS / SILENCE_MS,
 				     .found = PROBE_NONE};
 		if (q->is_slow)
 			a.limit_ms = INT32_MAX;

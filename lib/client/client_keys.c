@@ -340,6 +340,7 @@ rk_client_key_renew(struct rk_client *client, const char *key, rk_index index,
 					 .headers = headers,
 					 .nothing_done =
 						 "the lease was not renewed",
+					 .is_urgent = true,
 					 .ends_at_other_cluster = true};
 	struct bytes path = {.data = NULL};
 	enum rk_code rc;
