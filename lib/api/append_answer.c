@@ -214,6 +214,7 @@ append_succeed(struct node *n, struct append_wait *w)
 	}
 	if (!feed_has_applied(n, append_reply_last(&w->reply))) {
 		wait_list_push(&n->appends->fed, w); /* append_tick() */
+		n->appends->is_working |= n->appends->awaits_first;
 		return;
 	}
 	accept = inbound_header(w->request, "Accept");
