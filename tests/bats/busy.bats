@@ -60,7 +60,7 @@ json_lines() { # COUNT
 @test "busy: no pass of the reactor does most of a large request" {
 	METERED=$PWD LD_PRELOAD=$RAFTKIT_TESTS/metered.so \
 		ASAN_OPTIONS=${ASAN_OPTIONS-}:verify_asan_link_order=0 \
-		cluster_start 1 --sync=off
+		cluster_start 1 --sync=off --disk-timeout=5m
 	raft-append first
 	: >passes
 	[ "$(hog post 1 /v1/log values)" = '200 2' ]
@@ -86,7 +86,7 @@ json_lines() { # COUNT
 }
 
 @test "busy: a large retry beside its first attempt adds nothing to the log" {
-	cluster_start 1 --sync=off
+	cluster_start 1 --sync=off --disk-timeout=5m
 	[ "$(hog post 3 '/v1/log?split=lines' controls)" = '200 4' ]
 	[ "$(field_of 1 last)" -lt 32 ]
 }
