@@ -144,7 +144,12 @@ copy_busy_note() { # DIR FILE
 	cluster_start 2 --heartbeat-interval=50ms "$STEADY"
 	wait_for all_recorded 2
 	# The copy must know that all its entries are committed.
-	wait_for applied_by 2 "$(field_of "$(leader_id)" last)"
+	lead_by 1
+	raft-dump -e "$(url_of 1)"
+	wait_for applied_by 2 "$(field_of 1 last)"
+	# Member 2 stops first, or it might take over and begin a term.
+	kill "$(cat "$RAFT_CLUSTER_DIR/2.pid")"
+	wait_for grep 'stopped$' "$RAFT_CLUSTER_DIR/2.trace"
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR/2" old
 	raft-cluster restart all
