@@ -100,7 +100,7 @@ rare() { # ENTRIES
 	print_seconds "$row-group" "$start" "$(now)"
 }
 
-# Requests of all kinds for each hand-over of a lock. Errors are waiters that did not
+# Requests of clients for each hand-over of a lock. Errors are waiters that did not
 # get it.
 herd() { # WAITERS
 	: >"$work/got"
