@@ -10,8 +10,11 @@ load repair
 # all lines but the last.
 fill_with_witness_and_stop() {
 	WITNESSED=1 cluster_start 3 --max-payload-bytes=1KiB
+	# Otherwise it gets the lines whenever a server is late.
+	raft-cluster kill 3
 	fill
 	lead_by 1
+	raft-cluster restart 3
 	raft-cluster kill 2
 	echo 'for the witness' | tee -a lines | raft-append --print=none
 	raft-cluster kill 3
@@ -54,10 +57,8 @@ waits_for_member_2() {
 	raft-cluster restart all
 	lead_by 1
 	wait_for data_members_hold lines
-	# A kill during the write of the new leader's no-op would tear that write.
-	raft-dump -e "$(url_of 1)" >/dev/null
-	wait_for applied_by 2 "$(field_of 1 last)"
-	raft-cluster kill 2
+	# After a kill it could not know that its log is complete.
+	stop_member 2
 	spoil_both 1 'line 50.'
 	spoil_both 2 'line 30.'
 	raft-cluster restart 2

@@ -148,8 +148,7 @@ copy_busy_note() { # DIR FILE
 	raft-dump -e "$(url_of 1)"
 	wait_for applied_by 2 "$(field_of 1 last)"
 	# Member 2 stops first, or it might take over and begin a term.
-	kill "$(cat "$RAFT_CLUSTER_DIR/2.pid")"
-	wait_for grep 'stopped$' "$RAFT_CLUSTER_DIR/2.trace"
+	stop_member 2
 	raft-cluster down
 	cp -a "$RAFT_CLUSTER_DIR/2" old
 	raft-cluster restart all

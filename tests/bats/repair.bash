@@ -30,6 +30,15 @@ fill() {
 	done
 }
 
+has_stopped() { # ID
+	tail -n 1 "$RAFT_CLUSTER_DIR/$1.trace" | grep 'stopped$'
+}
+
+stop_member() { # ID
+	kill "$(cat "$RAFT_CLUSTER_DIR/$1.pid")"
+	wait_for has_stopped "$1"
+}
+
 # Change a byte of TEXT in each of the FILES that has it.
 spoil() { # TEXT FILE...
 	local file at
