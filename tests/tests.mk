@@ -116,7 +116,8 @@ WRAP_test_append_keyed = $(WRAP_ALONE)
 WRAP_test_append_later = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
 WRAP_test_leases = $(WRAP_ALONE)
 WRAP_test_keep_keys = $(WRAP_ALONE)
-WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses
+WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses \
+	-Wl,--wrap=portion_is_over
 WRAP_test_feed = $(WRAP_ALONE)
 WRAP_test_downloads = $(WRAP_ALONE)
 WRAP_test_searches = $(WRAP_ALONE)

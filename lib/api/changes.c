@@ -7,6 +7,7 @@
 #include "api/changes.h"
 #include "api/erase_data.h"
 #include "api/forget.h"
+#include "api/keep_groups.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "base/error.h"
@@ -107,6 +108,7 @@ pop(struct node *n)
 void
 changes_close(struct node *n)
 {
+	keep_groups_close(n);
 	while (n->changes->head != NULL)
 		change_free(pop(n));
 	mem_free(n->changes);

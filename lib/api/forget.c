@@ -321,8 +321,11 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 			rc = copy_survivors(n, c, before, &first, err);
 		/* Last, as copying takes many passes, and this reads all
 		 * groups. */
-		if (!rc && first > before && !c->dry_run && !by_rules)
+		if (!rc && first > before && !c->dry_run && !by_rules) {
 			rc = keep_groups_prepare(n, c, first, err);
+			if (rc)
+				note_unfinished(n, c, first);
+		}
 		if (!rc && first > before)
 			rc = history_find_beginning(h, first, &c->spec.kept,
 						    err);
@@ -445,8 +448,8 @@ forget_answer(struct node *n, struct change *c)
 	}
 	if (c->request == NULL) {
 		note_done(n, c);
-		if (c->is_changed)
-			keep_groups_warn(n, first);
+		if (c->spec.type == CHANGE_FORGET && entries > 0)
+			keep_groups_warn(n);
 		return;
 	}
 	/* The setting need not wait for a repeat of this request. */

@@ -7,18 +7,8 @@
 
 #include "api/log_reader.h"
 
-static bool
-find_key(const struct keys *keys, const char *folder, const char *name,
-	 struct key_entry *entry)
-{
-	char key[2 * LIMIT_KEY_BYTES];
-	int len = snprintf(key, sizeof key, "%s%s", folder, name);
-
-	if (keys_find(keys, (struct slice){(uint8_t *)key, (size_t)len}, entry))
-		return true;
-	*entry = (struct key_entry){.index = 0};
-	return false;
-}
+/* The most groups in a step. Each may need a search in the log. */
+#define STEP_GROUPS 32
 
 bool
 group_list_find(const struct keys *keys, struct slice name, struct group *g)
@@ -29,20 +19,29 @@ group_list_find(const struct keys *keys, struct slice name, struct group *g)
 		 (const char *)name.data);
 	if (g->name[0] == KEY_RESERVED)
 		return false;
-	has_position = find_key(keys, KEY_POSITIONS, g->name, &g->position);
-	return find_key(keys, KEY_CHOICES, g->name, &g->selection) ||
+	g->position = g->selection = (struct key_entry){.index = 0};
+	has_position = keys_find_in(keys, KEY_POSITIONS, g->name, &g->position);
+	return keys_find_in(keys, KEY_CHOICES, g->name, &g->selection) ||
 	       has_position;
 }
 
+struct group_list
+group_list_new(const struct node *n)
+{
+	return (struct group_list){.positions.step_keys = STEP_GROUPS,
+				   .choices.step_keys = STEP_GROUPS,
+				   .applied = machine_applied(n->machine)};
+}
+
 static bool
-next_in(const char *folder, size_t *row, const struct keys *keys,
+next_in(const char *folder, struct folder_walk *w, const struct keys *keys,
 	struct group *g)
 {
 	size_t skip = strlen(folder);
 	struct key_entry ignored;
 	struct slice key;
 
-	while (keys_folder_next(keys, folder, row, &key, &ignored)) {
+	while (keys_walk(keys, folder, w, &key, &ignored)) {
 		if (group_list_find(
 			    keys,
 			    (struct slice){key.data + skip, key.len - skip}, g))
@@ -55,15 +54,21 @@ bool
 group_list_next(struct group_list *list, const struct keys *keys,
 		struct group *g)
 {
-	if (!list->has_passed_positions &&
-	    next_in(KEY_POSITIONS, &list->row, keys, g))
+	if (!list->positions.is_done &&
+	    next_in(KEY_POSITIONS, &list->positions, keys, g))
 		return true;
-	list->has_passed_positions = true;
-	while (next_in(KEY_CHOICES, &list->row, keys, g)) {
-		if (g->position.index == 0)
+	while (list->positions.is_done &&
+	       next_in(KEY_CHOICES, &list->choices, keys, g)) {
+		if (g->position.index == 0 || g->position.index > list->applied)
 			return true;
 	}
 	return false;
+}
+
+bool
+group_list_is_done(const struct group_list *list)
+{
+	return list->choices.is_done;
 }
 
 /* Append the data of an entry to `out`, unless they are erased. */

@@ -14,15 +14,20 @@ struct group {
 	struct key_entry position, selection;
 };
 
-/* Initialize with zeros. */
+/* A walk through the groups, in steps (see keys_walk()). It gets each group
+ * that exists all the time, and may get one twice whose position changes. */
 struct group_list {
-	size_t row;
-	bool has_passed_positions;
+	struct folder_walk positions, choices;
+	rk_index applied; /* When it began. */
 };
 
-/* Get the next group, in no particular order; false: there is no more. */
+struct group_list group_list_new(const struct node *n);
+
+/* Get the next group, in no particular order. False: the step is over, or the
+ * list is done. */
 bool group_list_next(struct group_list *list, const struct keys *keys,
 		     struct group *g);
+bool group_list_is_done(const struct group_list *list);
 
 /* Get the group with this name; false: there is none. */
 bool group_list_find(const struct keys *keys, struct slice name,

@@ -3,6 +3,7 @@
 #include "api/keep_groups.h"
 
 #include <stdio.h>
+#include <string.h>
 
 #include "api/append.h"
 #include "api/append_parts.h"
@@ -13,40 +14,104 @@
 #include "machine/backlog.h"
 #include "node/key_table.h"
 
-/* A pass over all groups. */
-struct pass {
+/* The most groups of which the trace warns by name at one time. */
+#define WARNINGS 100
+
+/* After a longer pause, a pass begins again: there may be new groups. */
+#define PAUSE_MS 3000
+
+/* A pass over all groups. With many of them it takes several steps. A group
+ * that begins meanwhile is like one that begins while the change is replicated.
+ */
+struct groups_pass {
 	struct node *node;
+	bool is_for_rules;
 	rk_index begin;   /* The first entry that is kept now. */
 	rk_index end;     /* The entries before it are to be forgotten. */
 	rk_index horizon; /* No group is moved beyond it. */
 	struct portion portion;
 	struct group_list list;
+	bool is_under_way;
+	uint64_t step_ms; /* When its last step began. */
 	struct group group;
 	struct position position; /* Of that group. */
+	/* What was found so far. */
+	rk_index needed; /* The first entry that a group needs, or `end`. */
+	rk_index held;   /* The same without groups that are being moved. */
+	char why[KEEP_GROUPS_WHY_BYTES];
+	bool must_wait;
+	size_t behind;      /* The number of groups that are before `end`. */
+	struct bytes names; /* Of the first of them; each ends with a 0. */
 };
 
-static void
-pass_init(struct pass *p, struct node *n, rk_index end, rk_index horizon)
+/* Continue the pass, or begin one. A request may end before its pass does, and
+ * is then repeated. */
+static struct groups_pass *
+resume(struct node *n, bool is_for_rules, rk_index end)
 {
-	*p = (struct pass){.node = n,
-			   .begin = history_first(machine_history(n->machine)),
-			   .end = end,
-			   .horizon = horizon,
-			   .portion = budget_portion(&n->budget)};
+	struct groups_pass *p = n->forgetting.groups;
+
+	if (p == NULL || !p->is_under_way || p->is_for_rules != is_for_rules ||
+	    p->end != end || n->now_ms >= p->step_ms + PAUSE_MS) {
+		keep_groups_close(n);
+		p = n->forgetting.groups = mem_alloc(1, sizeof *p);
+		p->node = n;
+		p->is_for_rules = is_for_rules;
+		p->end = p->needed = p->held = end;
+		p->list = group_list_new(n);
+	}
+	p->begin = history_first(machine_history(n->machine));
+	/* To the end of the log, so that the next steps need no write. */
+	p->horizon = is_for_rules ? end : machine_applied(n->machine) + 1;
+	p->portion = budget_portion(&n->budget);
+	p->step_ms = n->now_ms;
+	p->is_under_way = false;
+	return p;
 }
 
+void
+keep_groups_close(struct node *n)
+{
+	if (n->forgetting.groups != NULL)
+		bytes_close(&n->forgetting.groups->names);
+	mem_free(n->forgetting.groups);
+	n->forgetting.groups = NULL;
+}
+
+/* False: there is no more, or the pass `is_under_way`. */
 static bool
-next_group(struct pass *p)
+next_group(struct groups_pass *p)
 {
 	const struct keys *keys = key_table(p->node);
 
-	return keys != NULL && group_list_next(&p->list, keys, &p->group);
+	while (keys != NULL && !group_list_is_done(&p->list)) {
+		if (group_list_next(&p->list, keys, &p->group))
+			return true;
+		if (!group_list_is_done(&p->list) &&
+		    portion_is_over(p->portion)) {
+			p->is_under_way = true;
+			node_wake(p->node);
+			break;
+		}
+	}
+	return false;
+}
+
+/* Keep the change `c` alive for the next pass of the reactor. */
+static enum rk_code
+postpone(const struct node *n, struct change *c, const char *why,
+	 struct rk_error *err)
+{
+	if (c->request == NULL)
+		c->until_ms = n->now_ms + FORGET_OWN_MS;
+	error_set(err, RK_REJECTED, "still %s the positions of groups", why);
+	return error_hint(err, "try again soon");
 }
 
 /* Search for the group's first job that is not claimed. It has none among the
  * kept entries before `*job`; `*is_found`: that entry is one. */
 static enum rk_code
-find_job(const struct pass *p, rk_index *job, bool *is_found,
+find_job(const struct groups_pass *p, rk_index *job, bool *is_found,
 	 struct rk_error *err)
 {
 	struct history *h = machine_history(p->node->machine);
@@ -74,7 +139,7 @@ find_job(const struct pass *p, rk_index *job, bool *is_found,
 /* Write p->position, unless another one is on its way. Workers write a position
  * only if it is still the one that they have read. */
 static void
-append_position(const struct pass *p)
+append_position(const struct groups_pass *p)
 {
 	char key[2 * LIMIT_KEY_BYTES], text[POSITION_BYTES];
 	size_t len = (size_t)snprintf(key, sizeof key, KEY_POSITIONS "%s",
@@ -101,7 +166,8 @@ append_position(const struct pass *p)
  * record its first job if that is to be forgotten. `*is_moving`: a new position
  * is on its way, from here or from a worker. */
 static enum rk_code
-move(struct pass *p, bool is_losing, bool *is_moving, struct rk_error *err)
+move(struct groups_pass *p, bool is_losing, bool *is_moving,
+     struct rk_error *err)
 {
 	struct position *position = &p->position;
 	bool has_gap = position->next < p->begin, is_found = false;
@@ -132,36 +198,49 @@ move(struct pass *p, bool is_losing, bool *is_moving, struct rk_error *err)
 	return RK_OK;
 }
 
-enum rk_code
-keep_groups(struct node *n, rk_index *first, char why[KEEP_GROUPS_WHY_BYTES],
-	    struct rk_error *err)
+/* For rules: note what the group needs, and move it if it has no job there. */
+static enum rk_code
+note_needs(struct groups_pass *p, struct rk_error *err)
 {
-	rk_index held = *first, needed;
-	bool is_idle, is_moving;
-	struct pass p;
+	struct node *n = p->node;
+	bool is_moving = false;
+	rk_index needed;
 
-	why[0] = '\0';
-	pass_init(&p, n, *first, *first);
-	while (next_group(&p)) {
-		if (group_list_position(n, &p.group, &p.position, err))
-			return err->code;
-		needed = position_needed(&p.position);
-		if (needed >= p.end)
-			continue;
-		is_idle = needed == p.position.next && needed >= p.begin;
-		if (is_idle && move(&p, false, &is_moving, err))
-			return err->code;
-		if (needed < *first)
-			*first = needed;
-		if (is_idle && is_moving) {
-			n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
-		} else if (needed < held) {
-			held = needed;
-			snprintf(why, KEEP_GROUPS_WHY_BYTES,
-				 "the group %s is at entry %" PRIu64,
-				 p.group.name, needed);
-		}
+	if (group_list_position(n, &p->group, &p->position, err))
+		return err->code;
+	needed = position_needed(&p->position);
+	if (needed >= p->end)
+		return RK_OK;
+	if (needed == p->position.next && needed >= p->begin &&
+	    move(p, false, &is_moving, err))
+		return err->code;
+	if (needed < p->needed)
+		p->needed = needed;
+	if (is_moving) {
+		n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
+	} else if (needed < p->held) {
+		p->held = needed;
+		snprintf(p->why, sizeof p->why,
+			 "the group %s is at entry %" PRIu64, p->group.name,
+			 needed);
 	}
+	return RK_OK;
+}
+
+enum rk_code
+keep_groups(struct node *n, struct change *c, rk_index *first,
+	    char why[KEEP_GROUPS_WHY_BYTES], struct rk_error *err)
+{
+	struct groups_pass *p = resume(n, true, *first);
+
+	while (next_group(p)) {
+		if (note_needs(p, err))
+			return err->code;
+	}
+	if (p->is_under_way)
+		return postpone(n, c, "reading", err);
+	*first = p->needed;
+	memcpy(why, p->why, sizeof p->why);
 	return RK_OK;
 }
 
@@ -169,42 +248,44 @@ enum rk_code
 keep_groups_prepare(struct node *n, struct change *c, rk_index first,
 		    struct rk_error *err)
 {
-	bool is_moving, must_wait = false;
+	struct groups_pass *p = resume(n, false, first);
 	struct rk_error ignored;
-	struct pass p;
+	bool is_moving;
 
-	/* To the end of the log, so that the next steps need no write. */
-	pass_init(&p, n, first, machine_applied(n->machine) + 1);
-	while (next_group(&p)) {
-		if (!group_list_position(n, &p.group, &p.position, &ignored) &&
-		    !move(&p, true, &is_moving, &ignored))
-			must_wait |= is_moving;
+	while (next_group(p)) {
+		if (group_list_position(n, &p->group, &p->position, &ignored))
+			continue;
+		if (position_needed(&p->position) < first &&
+		    p->behind++ < WARNINGS)
+			bytes_append(&p->names, p->group.name,
+				     strlen(p->group.name) + 1);
+		if (!move(p, true, &is_moving, &ignored))
+			p->must_wait |= is_moving;
 	}
-	if (!must_wait)
+	if (!p->is_under_way && !p->must_wait)
 		return RK_OK;
 	/* A limit such as a size could advance faster than the groups. */
 	c->forget.by = FORGET_BEFORE_INDEX;
 	c->forget.limit = first;
-	if (c->request == NULL)
-		c->until_ms = n->now_ms + FORGET_OWN_MS;
-	error_set(err, RK_REJECTED, "still writing the positions of groups");
-	return error_hint(err, "try again soon");
+	return postpone(n, c, p->must_wait ? "writing" : "reading", err);
 }
 
 void
-keep_groups_warn(struct node *n, rk_index first)
+keep_groups_warn(struct node *n)
 {
-	struct rk_error ignored;
-	struct pass p;
+	const struct groups_pass *p = n->forgetting.groups;
+	const char *name;
+	size_t at;
 
-	pass_init(&p, n, first, first);
-	while (next_group(&p)) {
-		if (!group_list_position(n, &p.group, &p.position, &ignored) &&
-		    position_needed(&p.position) < first)
-			trace_line(
-				n->trace, TRACE_WARNING,
-				"--keep has forgotten entries that the group "
-				"%s has not done",
-				p.group.name);
+	for (at = 0; p != NULL && at < p->names.len; at += strlen(name) + 1) {
+		name = (const char *)p->names.data + at;
+		trace_line(n->trace, TRACE_WARNING,
+			   "--keep has forgotten entries that the group %s has "
+			   "not done",
+			   name);
 	}
+	if (p != NULL && p->behind > WARNINGS)
+		trace_line(n->trace, TRACE_WARNING,
+			   "the same holds for %zu more groups",
+			   p->behind - WARNINGS);
 }

@@ -18,8 +18,10 @@
 
 /* For rules: lower `*first` to the position of each group, and begin to move
  * the groups that have no job there. `why` names a group that stays in the way,
- * or is "". The table of keys must be complete, and the leader up to date. */
-RK_CHECKED enum rk_code keep_groups(struct node *n, rk_index *first,
+ * or is "". The table of keys must be complete, and the leader up to date.
+ * RK_REJECTED: ask again in the next pass. */
+RK_CHECKED enum rk_code keep_groups(struct node *n, struct change *c,
+				    rk_index *first,
 				    char why[KEEP_GROUPS_WHY_BYTES],
 				    struct rk_error *err);
 
@@ -30,8 +32,10 @@ RK_CHECKED enum rk_code keep_groups_prepare(struct node *n, struct change *c,
 					    rk_index first,
 					    struct rk_error *err);
 
-/* The leader has forgotten all entries before `first` by itself: warn of each
- * group that had not reached that entry. */
-void keep_groups_warn(struct node *n, rk_index first);
+/* The leader has forgotten entries by itself: warn of the groups that had not
+ * done them in the last keep_groups_prepare(). */
+void keep_groups_warn(struct node *n);
+
+void keep_groups_close(struct node *n);
 
 #endif /* API_KEEP_GROUPS_H */

@@ -267,7 +267,7 @@ keep_older_choose(struct node *n, struct change *c, rk_index *first,
 	if (o->until <= begin && begin_round(n, c, *first, err))
 		return err->code;
 	*first = o->until;
-	if (*first > begin && keep_groups(n, first, why, err))
+	if (*first > begin && keep_groups(n, c, first, why, err))
 		return err->code;
 	if (why[0] != '\0')
 		note_held(n, why);

@@ -17,8 +17,12 @@ struct key_lock {
 	char key[LIMIT_KEY_BYTES + 1];    /* "": the request involves none. */
 	char id[LIMIT_LOCK_ID_BYTES + 1]; /* "": UNLOCK of any holder. */
 	enum inbound_method method;
-	bool has_searched; /* For the ID in the locks of other keys. */
+	/* The search for the ID in the locks of other keys. */
+	struct folder_walk search;
+	struct key_list newest;
 };
+
+void key_lock_close(struct key_lock *l);
 
 /* If the backend asks to lock or unlock with another method, answer `r` and
  * return true. The member that receives `r` must check it, as it does not
@@ -33,8 +37,9 @@ RK_CHECKED enum rk_code key_lock_read(const struct inbound_request *r,
 
 /* A write may name the lock of another key, as the backend may have another
  * address for locks. If its own key is not locked, look for that lock once,
- * among those that the client of `r` may use, and change `l->key`. */
-void key_lock_search(struct node *n, const struct keys *keys,
+ * among those that the client of `r` may use, and change `l->key`. False:
+ * the search needs another step. */
+bool key_lock_search(struct node *n, const struct keys *keys,
 		     const struct inbound_request *r, struct key_lock *l);
 
 /* Whether the entry may be written. No write of `l->key` may be in flight. */

@@ -9,8 +9,7 @@
 #include "node/reply.h"
 #include "wire/fields.h"
 
-/* The reactor decodes a body of up to this size itself. The slowest input takes
- * about 5 ms. */
+/* The reactor decodes a body of up to this size itself. */
 #define SMALL_BYTES (32U << 10)
 
 /* How much of a body the thread decodes before the next one has its turn. */
@@ -121,9 +120,8 @@ end_turn(struct job *job)
 
 	if (*p->is_stopping)
 		refuse_stopping(n, p->request);
-	else if (inbound_is_gone(p->request))
-		reply_problem(n, p->request, PROBLEM_NO_LEADER, NULL,
-			      "the client did not wait");
+	else if (!reply_check_client(n, p->request))
+		return;
 	else if (p->has_ended)
 		p->resume(n, p->request);
 	else

@@ -1,14 +1,10 @@
 /* work.c - survey the jobs, queues and locks of raftkit's programs.
  *
- * A survey first lists the keys, in one pass, so it shows the state after one
- * entry. Then it reads the records, and counts the entries of each queue. It
- * keeps all results, and the next survey repeats only what has changed. */
+ * A survey first lists the keys (work_list.c). Then it reads the records, and
+ * counts the entries of each queue. It keeps all results, and the next survey
+ * repeats only what has changed. */
 
 #include "api/work.h"
-
-#include <stdio.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "api/group_list.h"
 #include "api/log_reader.h"
@@ -38,7 +34,8 @@ struct work {
 	struct survey survey;
 	/* Numbers of surveys. One is under way while `begun` > `done`. */
 	uint64_t wanted, begun, done;
-	size_t shelf, record, queue; /* How far it is. */
+	struct listing listing;      /* How far it is: */
+	size_t shelf, record, queue; /* and then these. */
 	struct claims_left claims;
 	uint64_t retry_ms;
 	uint64_t begun_ms;
@@ -73,221 +70,6 @@ read_record(struct node *n, struct work_record *r, struct rk_error *err)
 	bytes_close(&data);
 	line_cursor_close(&cursor);
 	return rc;
-}
-
-static void
-clear_record(struct work_record *r)
-{
-	mem_free(r->name);
-	mem_free(r->text);
-	*r = (struct work_record){.name = NULL};
-}
-
-/* ---- shelves ---- */
-
-static void
-shelf_close(struct shelf *s)
-{
-	while (s->count > 0)
-		clear_record(&s->records[--s->count]);
-	mem_free(s->records);
-	*s = (struct shelf){.count = 0};
-}
-
-size_t
-shelf_seek(const struct shelf *s, const char *name)
-{
-	size_t low = 0, high = s->count, middle;
-
-	while (low < high) {
-		middle = low + (high - low) / 2;
-		if (strcmp(s->records[middle].name, name) < 0)
-			low = middle + 1;
-		else
-			high = middle;
-	}
-	return low;
-}
-
-static int
-compare_records(const void *a, const void *b)
-{
-	return strcmp(((const struct work_record *)a)->name,
-		      ((const struct work_record *)b)->name);
-}
-
-/* Move what `old` has read of the same entry to `r`. */
-static void
-reuse_record(struct shelf *old, struct work_record *r)
-{
-	size_t i = shelf_seek(old, r->name);
-
-	if (i == old->count || old->records[i].entry.index != r->entry.index)
-		return;
-	r->is_read = old->records[i].is_read;
-	r->time_ms = old->records[i].time_ms;
-	r->text = old->records[i].text;
-	old->records[i].text = NULL;
-}
-
-/* List the keys of a folder, if it has changed. */
-static void
-shelf_list(struct shelf *s, const struct keys *keys, const char *folder)
-{
-	struct shelf new = {.version = keys_folder_version(keys, folder)};
-	size_t skip = strlen(folder), row = 0;
-	struct key_list list = {.count = 0};
-	struct key_entry entry;
-	struct work_record *r;
-	struct slice key;
-
-	if (new.version == s->version)
-		return;
-	while (keys_folder_next(keys, folder, &row, &key, &entry))
-		new.is_truncated |=
-			!key_list_offer(&list, entry, LIMIT_WORK_RECORDS);
-	new.records = mem_alloc(list.count, sizeof *r);
-	while (new.count < list.count &&
-	       keys_folder_next(keys, folder, &row, &key, &entry)) {
-		if (entry.index < list.entries[0].index)
-			continue;
-		r = &new.records[new.count++];
-		r->name = mem_alloc(key.len - skip + 1, 1);
-		memcpy(r->name, key.data + skip, key.len - skip);
-		r->entry = entry;
-		reuse_record(s, r);
-	}
-	key_list_close(&list);
-	qsort(new.records, new.count, sizeof *r, compare_records);
-	shelf_close(s);
-	*s = new;
-}
-
-static void
-find_running(struct shelf *jobs, const struct keys *keys)
-{
-	char key[2 * LIMIT_KEY_BYTES] = KEY_RUNNING;
-	struct slice text = {(uint8_t *)key, 0};
-	struct key_entry ignored;
-	size_t i;
-
-	for (i = 0; i < jobs->count; i++) {
-		text.len = (size_t)snprintf(key, sizeof key, KEY_RUNNING "%s",
-					    jobs->records[i].name);
-		jobs->records[i].is_running = keys_find(keys, text, &ignored);
-	}
-}
-
-/* ---- listing the queues ---- */
-
-/* Count the keys of a folder, if it has changed, and choose its newest or its
- * oldest entry. */
-static void
-list_group_keys(struct group_keys *g, const struct keys *keys,
-		const char *folder, bool shows_newest)
-{
-	uint64_t version = keys_folder_version(keys, folder);
-	struct key_entry entry;
-	struct slice key;
-	size_t row = 0;
-
-	if (version == g->version)
-		return;
-	clear_record(&g->shown);
-	*g = (struct group_keys){.version = version};
-	while (keys_folder_next(keys, folder, &row, &key, &entry)) {
-		if (g->count++ == 0 ||
-		    (entry.index > g->shown.entry.index) == shows_newest)
-			g->shown.entry = entry;
-	}
-}
-
-static void
-queue_close(struct queue *q)
-{
-	mem_free(q->name);
-	clear_record(&q->failed.shown);
-	clear_record(&q->retried.shown);
-}
-
-static void
-queues_close(struct survey *s)
-{
-	while (s->queue_count > 0)
-		queue_close(&s->queues[--s->queue_count]);
-	mem_free(s->queues);
-	s->queues = NULL;
-}
-
-/* NULL: the shelf has no record with this name. */
-static const struct work_record *
-find_record(const struct shelf *s, const char *name)
-{
-	size_t i = shelf_seek(s, name);
-
-	return i < s->count && strcmp(s->records[i].name, name) == 0
-		       ? &s->records[i]
-		       : NULL;
-}
-
-static int
-compare_queues(const void *a, const void *b)
-{
-	return strcmp(((const struct queue *)a)->name,
-		      ((const struct queue *)b)->name);
-}
-
-/* Name a queue in `all` for each group whose records are on the shelves, and
- * return their number. */
-static size_t
-name_queues(const struct survey *s, const struct keys *keys, struct queue *all)
-{
-	struct group_list list = {.row = 0};
-	size_t count = 0;
-	struct group g;
-
-	while (group_list_next(&list, keys, &g)) {
-		if ((g.position.index == 0 ||
-		     find_record(&s->positions, g.name) != NULL) &&
-		    (g.selection.index == 0 ||
-		     find_record(&s->choices, g.name) != NULL))
-			all[count++].name = mem_strdup(g.name);
-	}
-	qsort(all, count, sizeof *all, compare_queues);
-	return count;
-}
-
-static void
-list_queues(struct survey *s, const struct keys *keys)
-{
-	struct queue *all =
-		mem_alloc(s->positions.count + s->choices.count, sizeof *all);
-	size_t count = name_queues(s, keys, all), old = 0;
-	char folder[2 * LIMIT_KEY_BYTES];
-	struct queue *q;
-
-	for (q = all; q < all + count; q++) {
-		while (old < s->queue_count &&
-		       strcmp(s->queues[old].name, q->name) < 0)
-			old++;
-		if (old < s->queue_count &&
-		    strcmp(s->queues[old].name, q->name) == 0) {
-			mem_free(q->name);
-			*q = s->queues[old];
-			s->queues[old++] = (struct queue){.name = NULL};
-		} else {
-			q->counted_position = q->counted_choice = UINT64_MAX;
-		}
-		q->position = find_record(&s->positions, q->name);
-		q->choice = find_record(&s->choices, q->name);
-		snprintf(folder, sizeof folder, "%s" KEY_FAILED, q->name);
-		list_group_keys(&q->failed, keys, folder, true);
-		snprintf(folder, sizeof folder, KEY_RETRIES "%s/", q->name);
-		list_group_keys(&q->retried, keys, folder, false);
-	}
-	queues_close(s);
-	s->queues = all;
-	s->queue_count = count;
 }
 
 /* ---- counting a queue ---- */
@@ -386,18 +168,7 @@ count_queue(struct node *n, struct queue *q, bool *is_done,
 /* ---- the survey ---- */
 
 static void
-survey_close(struct survey *s)
-{
-	queues_close(s);
-	shelf_close(&s->jobs);
-	shelf_close(&s->locks);
-	shelf_close(&s->positions);
-	shelf_close(&s->choices);
-	shelf_close(&s->workers);
-}
-
-static void
-begin(struct node *n, const struct keys *keys)
+begin(struct node *n)
 {
 	struct history *h = machine_history(n->machine);
 	struct work *w = n->work;
@@ -411,15 +182,7 @@ begin(struct node *n, const struct keys *keys)
 		s->queues[i].counted_position = UINT64_MAX;
 	w->version = history_tally(h)->version;
 	w->first = history_first(h);
-	s->applied = machine_applied(n->machine);
-	s->delayed = keys_delayed(keys);
-	shelf_list(&s->jobs, keys, KEY_JOBS);
-	shelf_list(&s->locks, keys, KEY_LOCKS);
-	shelf_list(&s->positions, keys, KEY_POSITIONS);
-	shelf_list(&s->choices, keys, KEY_CHOICES);
-	shelf_list(&s->workers, keys, KEY_WORKERS);
-	find_running(&s->jobs, keys);
-	list_queues(s, keys);
+	w->listing = (struct listing){.stage = LISTING_SHELF};
 	w->shelf = w->record = w->queue = 0;
 	w->claims.is_read = false;
 	w->claims.backlog = (struct backlog){.count = 0};
@@ -427,21 +190,28 @@ begin(struct node *n, const struct keys *keys)
 	w->begun_ms = n->now_ms;
 }
 
-/* Read a record, or count a little. After the last step, write the report. */
+/* List some keys, read a record, or count a little. After the last step, write
+ * the report. */
 static enum rk_code
 step(struct node *n, struct rk_error *err)
 {
 	struct work *w = n->work;
 	struct survey *s = &w->survey;
-	struct shelf *shelves[] = {&s->jobs, &s->locks, &s->positions,
-				   &s->choices, &s->workers};
+	const struct shelf *shelf;
 	struct work_record *r;
 	enum rk_code rc;
 	bool is_done;
 
-	for (; w->shelf < LEN(shelves); w->shelf++, w->record = 0) {
-		for (; w->record < shelves[w->shelf]->count; w->record++) {
-			r = &shelves[w->shelf]->records[w->record];
+	if (w->listing.stage != LISTING_DONE) {
+		survey_list(s, &w->listing, key_table(n));
+		s->applied = machine_applied(n->machine);
+		s->delayed = keys_delayed(key_table(n));
+		return RK_OK;
+	}
+	for (; w->shelf < SURVEY_SHELVES; w->shelf++, w->record = 0) {
+		shelf = survey_shelf(s, w->shelf);
+		for (; w->record < shelf->count; w->record++) {
+			r = &shelf->records[w->record];
 			if (!r->is_read)
 				return read_record(n, r, err);
 		}
@@ -490,16 +260,15 @@ surveys_tick(struct node *n)
 	uint64_t due_ms = surveys_deadline_ms(n);
 	struct portion portion;
 	struct work *w = n->work;
-	enum rk_code rc = RK_OK;
 	struct rk_error err;
+	enum rk_code rc;
 
 	if (due_ms == 0 || n->now_ms < due_ms)
 		return;
 	portion = budget_portion(&n->budget);
 	if (w->begun == w->done)
-		begin(n, key_table(n));
-	else
-		rc = step(n, &err);
+		begin(n);
+	rc = step(n, &err);
 	while (!rc && w->begun > w->done && !portion_is_over(portion))
 		rc = step(n, &err);
 	if (!rc)
@@ -538,6 +307,7 @@ surveys_open(struct node *n)
 void
 surveys_close(struct node *n)
 {
+	listing_close(&n->work->listing);
 	survey_close(&n->work->survey);
 	bytes_close(&n->work->report);
 	mem_free(n->work);

@@ -20,7 +20,7 @@ struct work_record {
 /* The records of a folder (machine/keys.h), sorted by name. */
 struct shelf {
 	struct work_record *records;
-	size_t count;
+	size_t count, cap;
 	uint64_t version;  /* Of the folder. */
 	bool is_truncated; /* It has only the newest. */
 };
@@ -57,6 +57,41 @@ struct survey {
 	struct queue *queues; /* Sorted by name. */
 	size_t queue_count;
 };
+
+/* How far the keys of a survey are listed. Begin with LISTING_SHELF and zeros.
+ */
+struct listing {
+	enum listing_stage {
+		LISTING_DONE,
+		LISTING_SHELF, /* For each shelf: these four. */
+		LISTING_NEWEST,
+		LISTING_NAMES,
+		LISTING_SORT,
+		LISTING_RUNNING,
+		LISTING_QUEUE, /* For each queue: these three. */
+		LISTING_FAILED,
+		LISTING_RETRIED,
+	} stage;
+	size_t at;   /* The shelf, the job, or the queue of the last survey. */
+	size_t cost; /* Of this step. */
+	struct folder_walk walk;
+	/* The new shelf, which gets the entries from `oldest` on. */
+	struct shelf shelf;
+	struct key_list newest;
+	rk_index oldest;
+	/* The new queues, and the next records on their shelves. */
+	struct queue *queues;
+	size_t queue_count, position, choice;
+	bool is_counting; /* The walk through a folder of the last one. */
+};
+
+/* Do the next step. The survey must not be read until the stage is DONE. */
+void survey_list(struct survey *s, struct listing *l, const struct keys *keys);
+void listing_close(struct listing *l);
+void survey_close(struct survey *s);
+
+#define SURVEY_SHELVES 5
+struct shelf *survey_shelf(struct survey *s, size_t i);
 
 /* The number of records whose names sort before `name`. */
 size_t shelf_seek(const struct shelf *s, const char *name);

@@ -1,7 +1,8 @@
 /* budget.h - the time for work in one pass of the reactor.
  *
  * Heartbeats, votes and replication are handled in each pass, so a pass must be
- * short. All work whose size a client or the log decides is done in steps. Each
+ * short. Work whose size a client or the log decides is done in steps, of which
+ * the longest handle one entry, or look once at each row of the keys. Each
  * kind of work takes a portion of the budget, does one step, and does more
  * until its portion is over. It keeps its progress for the next pass.
  *

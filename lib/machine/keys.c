@@ -21,6 +21,11 @@
  * a survey of many groups would walk the longest list several times. */
 #define LISTS 65536
 
+/* A sweep skips this many rows of other lists in the time for one key, and
+ * at most SWEEP_ROWS in a step. */
+#define ROWS_PER_KEY 8
+#define SWEEP_ROWS   131072
+
 struct row {
 	rk_index index;
 	rk_index at;
@@ -28,7 +33,8 @@ struct row {
 	uint32_t chain; /* Next row + 1 in the bucket or the free list. */
 	uint32_t lease; /* Its position in `leases` + 1; 0: none. */
 	uint32_t timer; /* The same for `timers`. */
-	uint32_t before, after; /* In the list of its folder: row + 1; or 0. */
+	uint32_t list;  /* The list of its folder + 1; 0: it is in none. */
+	uint32_t before, after; /* In that list: row + 1; or 0. */
 };
 
 /* When the row of a delayed entry is due. */
@@ -39,6 +45,7 @@ struct timer {
 
 struct folder_list {
 	uint32_t first; /* Row + 1; 0: none. */
+	uint32_t count;
 	uint64_t version;
 };
 
@@ -153,6 +160,8 @@ enter_folder(struct keys *k, struct row *row)
 
 	if (list == NULL)
 		return;
+	row->list = (uint32_t)(list - k->lists) + 1;
+	list->count++;
 	row->after = list->first;
 	if (row->after != 0)
 		k->rows[row->after - 1].before = number;
@@ -166,6 +175,7 @@ leave_folder(struct keys *k, const struct row *row)
 
 	if (list == NULL)
 		return;
+	list->count--;
 	if (row->before != 0)
 		k->rows[row->before - 1].after = row->after;
 	else
@@ -174,19 +184,62 @@ leave_folder(struct keys *k, const struct row *row)
 		k->rows[row->after - 1].before = row->before;
 }
 
-bool
-keys_folder_next(const struct keys *k, const char *folder, size_t *row,
-		 struct slice *key, struct key_entry *entry)
+/* The next row of a short list, by its links. */
+static const struct row *
+follow(const struct keys *k, struct folder_walk *w)
 {
-	size_t len = strlen(folder);
+	w->row = w->row != 0 ? k->rows[w->row - 1].after
+			     : k->lists[w->list].first;
+	w->is_done = w->row == 0;
+	return w->is_done ? NULL : &k->rows[w->row - 1];
+}
 
-	*row = *row != 0 ? k->rows[*row - 1].after
-			 : k->lists[list_number(folder, len)].first;
-	for (; *row != 0; *row = k->rows[*row - 1].after) {
-		*key = text_of(&k->rows[*row - 1]);
-		if (begins_with(*key, folder) && folder_len(*key) == len)
-			return keys_row(k, *row - 1, key, entry);
+/* The next row of a long list, by number, as links may be gone after a pause.
+ * NULL also if the step is over. */
+static const struct row *
+sweep(const struct keys *k, struct folder_walk *w)
+{
+	if (w->step_count == w->step_keys)
+		return NULL;
+	while (w->row < k->row_count && w->row - w->step_row < SWEEP_ROWS) {
+		w->cost += w->row % ROWS_PER_KEY == 0;
+		if (k->rows[w->row++].list == w->list + 1) {
+			w->step_count++;
+			return &k->rows[w->row - 1];
+		}
 	}
+	w->is_done = w->row == k->row_count;
+	return NULL;
+}
+
+bool
+keys_walk(const struct keys *k, const char *folder, struct folder_walk *w,
+	  struct slice *key, struct key_entry *entry)
+{
+	const size_t len = strlen(folder);
+	const struct row *row;
+
+	if (w->table != k->name) {
+		const size_t list = list_number(folder, len);
+
+		*w = (struct folder_walk){.step_keys = w->step_keys,
+					  .cost = w->cost,
+					  .table = k->name,
+					  .list = list,
+					  .is_sweep = k->lists[list].count >
+						      w->step_keys};
+	}
+	while (!w->is_done &&
+	       (row = w->is_sweep ? sweep(k, w) : follow(k, w)) != NULL) {
+		w->cost++;
+		*key = text_of(row);
+		if (begins_with(*key, folder) && folder_len(*key) == len) {
+			w->count++;
+			return keys_row(k, (size_t)(row - k->rows), key, entry);
+		}
+	}
+	w->step_count = 0;
+	w->step_row = w->row;
 	return false;
 }
 
@@ -423,6 +476,20 @@ keys_find(const struct keys *k, struct slice key, struct key_entry *entry)
 		return false;
 	*entry = entry_of(k, row);
 	return true;
+}
+
+bool
+keys_find_in(const struct keys *k, const char *folder, const char *name,
+	     struct key_entry *entry)
+{
+	const size_t skip = strlen(folder), len = strlen(name);
+	uint8_t key[LIMIT_KEY_BYTES];
+
+	if (skip + len > sizeof key)
+		return false;
+	memcpy(key, folder, skip);
+	memcpy(key + skip, name, len);
+	return keys_find(k, (struct slice){key, skip + len}, entry);
 }
 
 size_t

@@ -24,6 +24,9 @@ void keys_note(struct keys *k, const struct line *line);
 
 /* Find the newest entry of a key; false if it has none. */
 bool keys_find(const struct keys *k, struct slice key, struct key_entry *entry);
+/* The same for the key that is `folder` followed by `name`. */
+bool keys_find_in(const struct keys *k, const char *folder, const char *name,
+		  struct key_entry *entry);
 
 size_t keys_count(const struct keys *k);
 uint64_t keys_bytes(const struct keys *k); /* Of the keys' text. */
@@ -38,10 +41,25 @@ bool keys_row(const struct keys *k, size_t i, struct slice *key,
  * KEY_POSITIONS, KEY_WORKERS, KEY_CHOICES, and for each group `GROUP/failed/`
  * and `@each-retry/GROUP/`. A key is in one folder at most.
  *
- * Get the next key of a folder, in no particular order. `*row` is 0 before the
- * first key, and again when the result is false. */
-bool keys_folder_next(const struct keys *k, const char *folder, size_t *row,
-		      struct slice *key, struct key_entry *entry);
+ * A walk through a folder goes in steps, between which the table may change. It
+ * gets each key that stays in the folder once, in no particular order. Set
+ * `step_keys`, and the other fields to zero. */
+struct folder_walk {
+	/* The most keys in a step. A smaller folder nearly always takes one. */
+	size_t step_keys;
+	size_t count; /* The keys so far. */
+	size_t cost;  /* The work so far, in about the time for one key. */
+	bool is_done;
+	/* The rest is private. */
+	uint64_t table; /* In another table the walk begins again. */
+	bool is_sweep;
+	size_t list, row;
+	size_t step_row, step_count; /* Where this step began; its keys. */
+};
+/* Get the next key. False: the step is over, or the walk `is_done`. The table
+ * must not change within a step. */
+bool keys_walk(const struct keys *k, const char *folder, struct folder_walk *w,
+	       struct slice *key, struct key_entry *entry);
 /* A number that changes whenever the folder does, also in another table; 0: it
  * has always been empty. */
 uint64_t keys_folder_version(const struct keys *k, const char *folder);

@@ -73,6 +73,24 @@ reply_charge(struct node *n, struct inbound_request *r, size_t bytes)
 	return false;
 }
 
+bool
+reply_check_running(struct node *n, struct inbound_request *r)
+{
+	if (n->ending.is_stopping)
+		reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
+			      "this member is shutting down");
+	return !n->ending.is_stopping;
+}
+
+bool
+reply_check_client(struct node *n, struct inbound_request *r)
+{
+	if (!inbound_is_gone(r))
+		return true;
+	reply_problem(n, r, PROBLEM_NO_LEADER, NULL, "the client did not wait");
+	return false;
+}
+
 void
 reply_send(struct node *n, struct inbound_request *r, int status,
 	   const char *type, struct bytes *body)

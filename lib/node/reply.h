@@ -10,6 +10,13 @@ void reply_add_tag(struct inbound_request *r, rk_index index);
 void reply_add_headers(struct node *n, struct inbound_request *r);
 /* Like inbound_charge(), but if there is not enough memory, answer `r`. */
 bool reply_charge(struct node *n, struct inbound_request *r, size_t bytes);
+
+/* If this member is stopping, answer `r` and return false. */
+bool reply_check_running(struct node *n, struct inbound_request *r);
+
+/* If the client of a held request has gone, end `r` and return false. Such a
+ * client has no name and no rights any more. */
+bool reply_check_client(struct node *n, struct inbound_request *r);
 /* The answer to a GET becomes a refusal if there is not enough memory. */
 void reply_send(struct node *n, struct inbound_request *r, int status,
 		const char *type, struct bytes *body);

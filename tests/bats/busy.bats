@@ -39,6 +39,10 @@ holds_more_than() { # BYTES
 	[ "$(held)" -gt "$1" ]
 }
 
+holds_at_most() { # BYTES
+	[ "$(held)" -le "$1" ]
+}
+
 # Measured against all passes, so the speed of the machine does not matter.
 has_no_long_pass() {
 	awk '{ all += $1 } $1 > most { most = $1 } END { print most, all; exit !(4 * most < all) }' \
@@ -123,6 +127,49 @@ json_lines() { # COUNT
 	[ "$(as_some '/v1/keys?key=other/1' -H "$JSON" -d 'not JSON')" = 403 ]
 }
 
+@test "busy: the last of 65,536 long keys is checked, at the leader and at a follower" {
+	local id
+	SAFE=1 cluster_start 2 --sync=off "$STEADY"
+	raft-cert client -q --keys='k/*' "$RAFT_TLS" some
+	raft-append -k first x
+	write_with() { # LAST_LINE
+		{ cat body && echo "$1"; } | curl -sS -o reply -w '%{http_code}' --data-binary @- \
+			--cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/some/cert.pem" \
+			--key "$RAFT_TLS/some/key.pem" \
+			"https://$(url_of "$id" | sed 's|.*//||')/v1/keys?split=lines&separator=:"
+	}
+	seq -f "k/$(printf '\303\251%.0s' {1..30})%g:x" 65535 >body
+	for id in 1 2; do
+		[ "$(write_with other:x)" = 403 ]
+		[ "$(write_with k//:x)" = 400 ]
+		holds '.detail | startswith("entry 65536: ")' reply
+	done
+	[ "$(raft-dump --raw)" = x ]
+	id=$(follower_id)
+	sed -i '10001,$d' body
+	[ "$(write_with k/last:y)" = 200 ]
+	[ "$(raft-dump --by=some --raw | uniq -c | xargs)" = '10000 x 1 y' ]
+}
+
+@test "busy: the last of 65,536 long keys is checked for any client" {
+	cluster_start 1 --sync=off
+	seq -f "k/$(printf '\303\251%.0s' {1..100})%g:x" 65535 >body
+	echo @reserved:x >>body
+	[ "$(post '/v1/keys?split=lines&separator=:' body)" = 400 ]
+	holds '.detail | startswith("entry 65536: ")' reply
+	[ -z "$(raft-dump)" ]
+}
+
+@test "busy: a write finds its lock among 20,000 others" {
+	cluster_start 1 --sync=off
+	seq -f '@lock/%g:web1 1' 20000 >body
+	[ "$(post '/v1/keys?reserved=1&split=lines&separator=:' body)" = 200 ]
+	echo '{"ID":"mine"}' >body
+	[ "$(post /v1/keys/elsewhere body -X LOCK)" = 200 ]
+	[ "$(post '/v1/keys/state?ID=mine' body)" = 200 ]
+	[ "$(post '/v1/keys/state?ID=other' body)" = 412 ]
+}
+
 @test "busy: no pass of a follower opens all of its connections to the leader" {
 	local id before
 	METERED=$PWD LD_PRELOAD=$RAFTKIT_TESTS/metered.so SAFE=1 \
@@ -152,13 +199,13 @@ json_lines() { # COUNT
 	seq 60000 | awk '{ printf "k/%d=%0200d\n", $1, $1 }' | raft-append -K = --print=none
 	hog_begin get 40 /v1/keys 600
 	wait_for holds_more_than $((4 << 20))
-	fails holds_more_than $((9 << 20))
+	holds_at_most $((9 << 20))
 	raft-append small
 	[ "$(curl -fsS --interface 127.0.0.2 "$(url_of 1)/v1/keys" | wc -l)" -eq 60000 ]
 	wait_for has_refused
 	kill "$(cat hog.pid)"
 	rm hog.pid
-	wait_for fails holds_more_than 0
+	wait_for holds_at_most 0
 }
 
 @test "busy: readers that never read do not stop one that follows the log" {

@@ -67,6 +67,19 @@ state_of() { # GROUP
 	run -0 raft-status --work
 }
 
+@test "groups: the trace names 100 groups whose jobs --keep forgets, and counts the rest" {
+	cluster_start 1 --keep=1MiB
+	seq -f '@each-selection/g%g:-k jobs' 130 | curl -fsS -o /dev/null --data-binary @- \
+		"$(url_of 1)/v1/keys?reserved=1&split=lines&separator=:"
+	raft-append --print=none -k jobs first second
+	overflow
+	wait_for grep 'the same holds for 30 more groups' "$RAFT_CLUSTER_DIR/1.trace"
+	sed '/the same holds/q' "$RAFT_CLUSTER_DIR/1.trace" | grep 'has not done$' >named
+	[ "$(sort -u named | wc -l)" -eq 100 ]
+	run -1 raft-status --work
+	[ "$(grep -c 'jobs LOST' <<<"$output")" -eq 130 ]
+}
+
 @test "groups: forgotten entries that were not its jobs are no loss" {
 	cluster_start 1 --keep=1MiB
 	raft-append --print=none -k busy slow

@@ -373,10 +373,12 @@ folder_sum(const struct keys *k, const char *folder)
 	struct key_entry entry;
 	struct slice key;
 	rk_index sum = 0;
-	size_t row = 0;
+	struct folder_walk w = {.step_keys = 2};
 
-	while (keys_folder_next(k, folder, &row, &key, &entry))
-		sum += entry.index;
+	while (!w.is_done) {
+		while (keys_walk(k, folder, &w, &key, &entry))
+			sum += entry.index;
+	}
 	return sum;
 }
 
