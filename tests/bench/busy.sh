@@ -38,21 +38,82 @@ connections() {
 	awk '/^Tcp: [0-9]/ { print $7 }' /proc/net/snmp
 }
 
-# The longest pass of any member beside hog.py at one of them. Errors are elections.
-# The row fails if a member ends.
-hog() { # leader|follower|witness KEYS HOG-ARGUMENT...
-	if [ "$1" = witness ]; then metered_cluster -s -w; else metered_cluster -s; fi
-	seq "$2" | awk '{ printf "k/%d=%050d\n", $1, $1 }' |
-		raft-append -K = -t 60s --print=none
-	url=$(url_of "$("$1")") before=$(term)
-	shift 2
+# The longest pass of any member during COMMAND. Errors are elections. The row fails if
+# a member ends.
+longest_pass() { # COMMAND [ARG...]
+	before=$(term)
 	sleep 3
 	: >"$work/passes"
-	python3 "$here/hog.py" "https://${url#*://}" "$@" >&2
+	"$@" >&2
 	raft-append -t 60s last >/dev/null
 	raft-status --wait=healthy -t 60s >/dev/null
 	print_value "$row" ms "$(echo 1 | sort -n - "$work/passes" | tail -n 1)" null \
 		"$(($(term) - before))"
+}
+run_hog() { # leader|follower|witness HOG-ARGUMENT...
+	url=$(url_of "$("$1")")
+	shift
+	python3 "$here/hog.py" "https://${url#*://}" "$@"
+}
+
+# That beside hog.py at one member.
+hog() { # leader|follower|witness KEYS HOG-ARGUMENT...
+	if [ "$1" = witness ]; then metered_cluster -s -w; else metered_cluster -s; fi
+	seq "$2" | awk '{ printf "k/%d=%050d\n", $1, $1 }' |
+		raft-append -K = -t 60s --print=none
+	role=$1
+	shift 2
+	longest_pass run_hog "$role" "$@"
+}
+
+# The same with a client that has 50 patterns, and uses the last one.
+hog_limited() { # HOG-ARGUMENT...
+	metered_cluster -s
+	raft-cert client --scope=append --keys="$(seq -f 'big/x%g*,' 49 | tr -d '\n')big/*" \
+		"$RAFT_TLS" some >&2
+	export HOG_TLS="$RAFT_TLS/some"
+	longest_pass run_hog leader "$@"
+}
+
+# The same with the largest entries.
+hog_large() { # HOG-ARGUMENT...
+	metered_cluster -s -o --max-entry-bytes=8MiB
+	longest_pass run_hog leader "$@"
+}
+
+# Write COUNT keys of raftkit's programs. KEY has a %.0f for their number.
+records() { # COUNT KEY DATA
+	url=$(url_of "$(leader)")
+	seq -f "$2	$3" "$1" | split -l 50000 - "$work/records."
+	for file in "$work"/records.*; do
+		curl -fsS --retry 9 --cacert "$RAFT_TLS/ca.pem" --cert "$RAFT_TLS/cert.pem" \
+			--key "$RAFT_TLS/key.pem" --data-binary "@$file" -o /dev/null \
+			"https://${url#*://}/v1/keys?reserved=1&split=lines&separator=%09"
+		rm "$file"
+	done
+}
+
+# Each change of a kind of record makes the member list all of that kind again.
+survey_and_forget() {
+	for _ in 1 2 3; do
+		for folder in once lock each; do records 1 "@$folder/%.0f" '1 next=1'; done
+		records 1 '1/failed/%.0f' x
+		raft-status --work -t 300s >/dev/null || [ $? -eq 1 ]
+	done
+	run_hog leader post 20 '/v1/keys/state?ID=none' byte
+	raft-forget --yes --force -t 300s --before=2
+}
+
+# The longest pass while the work is shown, a lock is searched, and an entry is
+# forgotten. There are so many jobs, locks, groups, and jobs that are set aside.
+hog_records() { # JOBS LOCKS GROUPS FAILED
+	metered_cluster -s
+	raft-append first >/dev/null
+	records "$1" '@once/%.0f' 'done web1 status=0 try=1 since=2026-01-01T00:00:00.000Z'
+	records "$2" '@lock/%.0f' 'web1 1'
+	records "$3" '@each/%.0f' '1 next=1'
+	records "$4" '1/failed/%.0f' x
+	longest_pass survey_and_forget
 }
 
 # New connections for each answer, while the members are 25 times slower. Errors are

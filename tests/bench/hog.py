@@ -1,12 +1,12 @@
 """hog.py - one client that does many costly things at once, within all limits
 
 usage: hog.py URL get COUNT PATH SECONDS   ask, and read only the status
-       hog.py URL post COUNT PATH BODY     send bodies of 16 MB; see BODIES
+       hog.py URL post COUNT PATH BODY     send bodies of up to 16 MB; see BODIES
        hog.py URL put COUNT                write a key on each connection, all at once
        hog.py URL hello COUNT              begin all handshakes, then finish them
 
 Prints how often each HTTP status came. 0 stands for no reply. With https, the
-certificates are those in $RAFT_TLS.
+certificates are those in $HOG_TLS, or else in $RAFT_TLS.
 """
 
 import collections
@@ -34,17 +34,22 @@ def repeated(line: bytes) -> bytes:
     return line * (BODY_BYTES // len(line))
 
 
+def keys(filler: bytes) -> bytes:
+    line = b'{"key":"big/%s%05d","data":"x"}\n'
+    return b"".join(line % (filler, i) for i in range(65536))
+
+
 # The type and the text of each body.
 BODIES = {
+    "byte": lambda: (TEXT, b"x"),
+    "entry": lambda: (TEXT, b"\1" * (8 << 20)),
     "text": lambda: (TEXT, repeated(b"x" * 249 + b"\n")),
     "controls": lambda: (TEXT, repeated(b"\1" * 999_999 + b"\n")),
     "fields": lambda: (JSON, repeated(fields(30))),
     "values": lambda: (JSON, repeated(fields(990))),
     "line": lambda: (JSON, b'{"data":"x","y":"' + b"y" * BODY_BYTES + b'"}\n'),
-    "keys": lambda: (
-        JSON,
-        b"".join(b'{"key":"big/%0220d","data":"x"}\n' % i for i in range(65536)),
-    ),
+    "keys": lambda: (JSON, keys(b"0" * 215)),
+    "accents": lambda: (JSON, keys("\u00e9".encode() * 107)),
 }
 
 
@@ -54,7 +59,7 @@ class Hog:
         self.address = (parts.hostname or "", parts.port or 0)
         self.tls: ssl.SSLContext | None = None
         if parts.scheme == "https":
-            files = os.environ["RAFT_TLS"]
+            files = os.environ.get("HOG_TLS") or os.environ["RAFT_TLS"]
             self.tls = ssl.create_default_context(cafile=f"{files}/ca.pem")
             self.tls.load_cert_chain(f"{files}/cert.pem", f"{files}/key.pem")
 
