@@ -87,7 +87,8 @@ forward_slowly() {
 	wait_for curl -sSf "http://127.0.0.1:$port/livez"
 }
 
-@test "restore: a backup is not taken from a member without the program" {
+# Three members that have forgotten entries. Member 1 runs without the program.
+start_with_plain_member() {
 	start_counting 3
 	count_and_forget
 	raft-cluster kill 1
@@ -97,6 +98,10 @@ forward_slowly() {
 	other=$!
 	wait_for has_forgotten 1
 	wait_for raft-dump -e "$(url_of 1)" -n 1
+}
+
+@test "restore: a backup is not taken from a member without the program" {
+	start_with_plain_member
 	run -7 raft-snapshot save --stale -e "$(url_of 1)" -o backup
 	[[ $output == *"needs the machine's state"*'Ask member '[23]* ]]
 	[ ! -e backup ]
@@ -106,6 +111,20 @@ forward_slowly() {
 	forward_slowly
 	raft-snapshot save -q -e "127.0.0.1:$port" -o second
 	head -n 1 second | holds '.format == 3'
+}
+
+@test "restore: a backup reaches a member with the program through that member's proxy" {
+	local id proxies=()
+	needs_namespaces
+	start_with_plain_member
+	for id in 1 2; do
+		proxies+=(python3 "$BATS_TEST_DIRNAME/forward.py" "$PWD/proxy$id"
+			"$(url_of "$id" | cut -d : -f 3)")
+	done
+	# In this network, the members' own addresses lead nowhere.
+	"${proxies[@]}" unshare --map-root-user --net \
+		raft-snapshot save -q -e "unix:$PWD/proxy1,unix:$PWD/proxy2" -o backup
+	head -n 1 backup | holds '.format == 3'
 }
 
 @test "restore: a backup finds out about the program over a slow link, too" {
