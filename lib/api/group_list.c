@@ -26,11 +26,11 @@ group_list_find(const struct keys *keys, struct slice name, struct group *g)
 }
 
 struct group_list
-group_list_new(const struct node *n)
+group_list_new(rk_index since)
 {
-	return (struct group_list){.positions.step_keys = STEP_GROUPS,
-				   .choices.step_keys = STEP_GROUPS,
-				   .applied = machine_applied(n->machine)};
+	const struct folder_walk w = {.step_keys = STEP_GROUPS, .since = since};
+
+	return (struct group_list){w, w};
 }
 
 static bool
@@ -59,7 +59,7 @@ group_list_next(struct group_list *list, const struct keys *keys,
 		return true;
 	while (list->positions.is_done &&
 	       next_in(KEY_CHOICES, &list->choices, keys, g)) {
-		if (g->position.index == 0 || g->position.index > list->applied)
+		if (g->position.index == 0)
 			return true;
 	}
 	return false;

@@ -14,14 +14,15 @@ struct group {
 	struct key_entry position, selection;
 };
 
-/* A walk through the groups, in steps (see keys_walk()). It gets each group
- * that exists all the time, and may get one twice whose position changes. */
+/* A walk through the groups, in steps (see keys_walk()). It may miss a group
+ * whose records are written meanwhile. */
 struct group_list {
 	struct folder_walk positions, choices;
-	rk_index applied; /* When it began. */
 };
 
-struct group_list group_list_new(const struct node *n);
+/* Begin a walk. It skips groups that have not changed after the entry `since`.
+ */
+struct group_list group_list_new(rk_index since);
 
 /* Get the next group, in no particular order. False: the step is over, or the
  * list is done. */

@@ -17,12 +17,12 @@
 /* The most groups of which the trace warns by name at one time. */
 #define WARNINGS 100
 
-/* After a longer pause, a pass begins again: there may be new groups. */
-#define PAUSE_MS 3000
+/* A later round is not interrupted before it has read this many groups. */
+#define CHANGED_GROUPS 1024
 
-/* A pass over all groups. With many of them it takes several steps. A group
- * that begins meanwhile is like one that begins while the change is replicated.
- */
+/* A pass over all groups. With many of them it takes several steps, between
+ * which entries are applied. Then further rounds read the groups that were
+ * written meanwhile, until one round is not interrupted. */
 struct groups_pass {
 	struct node *node;
 	bool is_for_rules;
@@ -31,6 +31,9 @@ struct groups_pass {
 	rk_index horizon; /* No group is moved beyond it. */
 	struct portion portion;
 	struct group_list list;
+	rk_index applied; /* When this round began. */
+	bool is_first_round;
+	size_t step_groups; /* Of this round, in this step. */
 	bool is_under_way;
 	uint64_t step_ms; /* When its last step began. */
 	struct group group;
@@ -52,19 +55,22 @@ resume(struct node *n, bool is_for_rules, rk_index end)
 	struct groups_pass *p = n->forgetting.groups;
 
 	if (p == NULL || !p->is_under_way || p->is_for_rules != is_for_rules ||
-	    p->end != end || n->now_ms >= p->step_ms + PAUSE_MS) {
+	    p->end != end || n->now_ms >= p->step_ms + FORGET_REPEAT_MS) {
 		keep_groups_close(n);
 		p = n->forgetting.groups = mem_alloc(1, sizeof *p);
 		p->node = n;
 		p->is_for_rules = is_for_rules;
 		p->end = p->needed = p->held = end;
-		p->list = group_list_new(n);
+		p->list = group_list_new(0);
+		p->applied = machine_applied(n->machine);
+		p->is_first_round = true;
 	}
 	p->begin = history_first(machine_history(n->machine));
 	/* To the end of the log, so that the next steps need no write. */
 	p->horizon = is_for_rules ? end : machine_applied(n->machine) + 1;
 	p->portion = budget_portion(&n->budget);
 	p->step_ms = n->now_ms;
+	p->step_groups = 0;
 	p->is_under_way = false;
 	return p;
 }
@@ -78,33 +84,54 @@ keep_groups_close(struct node *n)
 	n->forgetting.groups = NULL;
 }
 
+/* Begin another round; false: none is needed. */
+static bool
+next_round(struct groups_pass *p)
+{
+	const rk_index applied = machine_applied(p->node->machine);
+
+	if (p->applied == applied)
+		return false;
+	p->list = group_list_new(p->applied);
+	p->applied = applied;
+	p->is_first_round = false;
+	p->step_groups = 0;
+	return true;
+}
+
 /* False: there is no more, or the pass `is_under_way`. */
 static bool
 next_group(struct groups_pass *p)
 {
 	const struct keys *keys = key_table(p->node);
 
-	while (keys != NULL && !group_list_is_done(&p->list)) {
-		if (group_list_next(&p->list, keys, &p->group))
+	while (keys != NULL && !p->is_under_way) {
+		if (group_list_next(&p->list, keys, &p->group)) {
+			p->step_groups++;
 			return true;
-		if (!group_list_is_done(&p->list) &&
-		    portion_is_over(p->portion)) {
-			p->is_under_way = true;
-			node_wake(p->node);
-			break;
 		}
+		if (!group_list_is_done(&p->list))
+			p->is_under_way = (p->is_first_round ||
+					   p->step_groups >= CHANGED_GROUPS) &&
+					  portion_is_over(p->portion);
+		else if (!next_round(p))
+			break;
 	}
 	return false;
 }
 
 /* Keep the change `c` alive for the next pass of the reactor. */
 static enum rk_code
-postpone(const struct node *n, struct change *c, const char *why,
-	 struct rk_error *err)
+postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 {
+	struct node *n = p->node;
+
+	if (p->is_under_way)
+		node_wake(n);
 	if (c->request == NULL)
 		c->until_ms = n->now_ms + FORGET_OWN_MS;
-	error_set(err, RK_REJECTED, "still %s the positions of groups", why);
+	error_set(err, RK_REJECTED, "still %s the positions of groups",
+		  p->must_wait ? "writing" : "reading");
 	return error_hint(err, "try again soon");
 }
 
@@ -238,7 +265,7 @@ keep_groups(struct node *n, struct change *c, rk_index *first,
 			return err->code;
 	}
 	if (p->is_under_way)
-		return postpone(n, c, "reading", err);
+		return postpone(p, c, err);
 	*first = p->needed;
 	memcpy(why, p->why, sizeof p->why);
 	return RK_OK;
@@ -267,7 +294,7 @@ keep_groups_prepare(struct node *n, struct change *c, rk_index first,
 	/* A limit such as a size could advance faster than the groups. */
 	c->forget.by = FORGET_BEFORE_INDEX;
 	c->forget.limit = first;
-	return postpone(n, c, p->must_wait ? "writing" : "reading", err);
+	return postpone(p, c, err);
 }
 
 void

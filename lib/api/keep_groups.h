@@ -33,7 +33,7 @@ RK_CHECKED enum rk_code keep_groups_prepare(struct node *n, struct change *c,
 					    struct rk_error *err);
 
 /* The leader has forgotten entries by itself: warn of the groups that had not
- * done them in the last keep_groups_prepare(). */
+ * done them in the last keep_groups_prepare(). Rules leave no such group. */
 void keep_groups_warn(struct node *n);
 
 void keep_groups_close(struct node *n);

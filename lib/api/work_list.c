@@ -1,8 +1,8 @@
 /* work_list.c - list the records and the queues of a survey from the keys.
  *
  * A few thousand records take one step, and show the state after one entry.
- * With more, entries are applied between the steps. The order of the stages
- * ensures that no job and no queue seems lost because of that. */
+ * With more, entries are applied between the steps. That must neither hide a
+ * failure nor make a job or a queue seem lost. */
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -56,6 +56,27 @@ compare_records(const void *a, const void *b)
 {
 	return strcmp(((const struct work_record *)a)->name,
 		      ((const struct work_record *)b)->name);
+}
+
+static int
+compare_newest_first(const void *a, const void *b)
+{
+	const rk_index first = ((const struct work_record *)a)->entry.index;
+	const rk_index second = ((const struct work_record *)b)->entry.index;
+
+	return (first < second) - (first > second);
+}
+
+/* Keep only the newest records. */
+static void
+shelf_trim(struct shelf *s)
+{
+	if (s->count <= LIMIT_WORK_RECORDS)
+		return;
+	qsort(s->records, s->count, sizeof *s->records, compare_newest_first);
+	while (s->count > LIMIT_WORK_RECORDS)
+		clear_record(&s->records[--s->count]);
+	s->is_truncated = true;
 }
 
 /* A walk gets a key twice if it is deleted and written again meanwhile. */
@@ -137,14 +158,15 @@ walk(struct listing *l, const struct keys *keys, const char *folder,
 static void
 choose_shelf(struct listing *l, struct survey *s, const struct keys *keys)
 {
-	for (; l->at < SURVEY_SHELVES; l->at++) {
-		l->shelf.version = keys_folder_version(keys, folders[l->at]);
-		if (l->shelf.version != survey_shelf(s, l->at)->version) {
+	for (; l->shelf_number < SURVEY_SHELVES; l->shelf_number++) {
+		l->shelf.version =
+			keys_folder_version(keys, folders[l->shelf_number]);
+		if (l->shelf.version !=
+		    survey_shelf(s, l->shelf_number)->version) {
 			begin_walk(l, LISTING_NEWEST);
 			return;
 		}
 	}
-	l->at = 0;
 	l->stage = LISTING_RUNNING;
 }
 
@@ -154,7 +176,7 @@ find_newest(struct listing *l, const struct keys *keys)
 	struct key_entry entry;
 	struct slice key;
 
-	while (walk(l, keys, folders[l->at], &key, &entry))
+	while (walk(l, keys, folders[l->shelf_number], &key, &entry))
 		l->shelf.is_truncated |=
 			!key_list_offer(&l->newest, entry, LIMIT_WORK_RECORDS);
 	if (!l->walk.is_done)
@@ -167,19 +189,18 @@ find_newest(struct listing *l, const struct keys *keys)
 static void
 copy_names(struct listing *l, const struct keys *keys)
 {
-	const size_t skip = strlen(folders[l->at]);
+	const size_t skip = strlen(folders[l->shelf_number]);
 	struct shelf *s = &l->shelf;
 	struct key_entry entry;
 	struct work_record *r;
 	struct slice key;
 
-	while (walk(l, keys, folders[l->at], &key, &entry)) {
+	while (walk(l, keys, folders[l->shelf_number], &key, &entry)) {
 		if (entry.index < l->oldest)
 			continue;
-		if (s->count == LIMIT_WORK_RECORDS) {
-			s->is_truncated = true;
-			continue;
-		}
+		/* Older keys may have been written again since. */
+		if (s->count == 2 * LIMIT_WORK_RECORDS)
+			shelf_trim(s);
 		s->records = mem_grow(s->records, &s->cap, s->count + 1,
 				      sizeof *s->records);
 		r = &s->records[s->count++];
@@ -196,8 +217,9 @@ copy_names(struct listing *l, const struct keys *keys)
 static void
 replace_shelf(struct listing *l, struct survey *s)
 {
-	struct shelf *old = survey_shelf(s, l->at++);
+	struct shelf *old = survey_shelf(s, l->shelf_number++);
 
+	shelf_trim(&l->shelf);
 	shelf_sort(&l->shelf);
 	shelf_reuse(&l->shelf, old);
 	l->cost += NAME_COST * l->shelf.count + old->count;
@@ -224,8 +246,8 @@ is_running(const struct keys *keys, const struct work_record *job)
 static void
 check_job(struct listing *l, struct survey *s, const struct keys *keys)
 {
-	if (l->at < s->jobs.count) {
-		struct work_record *job = &s->jobs.records[l->at++];
+	if (l->job < s->jobs.count) {
+		struct work_record *job = &s->jobs.records[l->job++];
 
 		job->is_running = is_running(keys, job);
 		l->cost += NAME_COST;
@@ -233,7 +255,6 @@ check_job(struct listing *l, struct survey *s, const struct keys *keys)
 	}
 	l->queues = mem_alloc(s->positions.count + s->choices.count,
 			      sizeof *l->queues);
-	l->at = 0;
 	l->stage = LISTING_QUEUE;
 }
 
@@ -278,15 +299,16 @@ take_queue(struct listing *l, struct survey *s, const char *name)
 {
 	struct queue q;
 
-	while (l->at < s->queue_count &&
-	       strcmp(s->queues[l->at].name, name) < 0)
-		l->at++;
-	if (l->at == s->queue_count || strcmp(s->queues[l->at].name, name) != 0)
+	while (l->old_queue < s->queue_count &&
+	       strcmp(s->queues[l->old_queue].name, name) < 0)
+		l->old_queue++;
+	if (l->old_queue == s->queue_count ||
+	    strcmp(s->queues[l->old_queue].name, name) != 0)
 		return (struct queue){.name = mem_strdup(name),
 				      .counted_position = UINT64_MAX,
 				      .counted_choice = UINT64_MAX};
-	q = s->queues[l->at];
-	s->queues[l->at++] = (struct queue){.name = NULL};
+	q = s->queues[l->old_queue];
+	s->queues[l->old_queue++] = (struct queue){.name = NULL};
 	return q;
 }
 
@@ -330,7 +352,8 @@ add_queue(struct listing *l, struct survey *s, const struct keys *keys)
 	*q = take_queue(l, s, name);
 	q->position = position;
 	q->choice = choice;
-	begin_walk(l, LISTING_FAILED);
+	/* First, so that a job that fails again meanwhile is counted. */
+	begin_walk(l, LISTING_RETRIED);
 }
 
 /* Count the keys of a folder, if it has changed, and choose its newest or its
@@ -368,7 +391,7 @@ count_failed(struct listing *l, const struct keys *keys)
 
 	snprintf(folder, sizeof folder, "%s" KEY_FAILED, q->name);
 	if (count_keys(l, keys, folder, &q->failed, true))
-		begin_walk(l, LISTING_RETRIED);
+		l->stage = LISTING_QUEUE;
 }
 
 static void
@@ -379,7 +402,7 @@ count_retried(struct listing *l, const struct keys *keys)
 
 	snprintf(folder, sizeof folder, KEY_RETRIES "%s/", q->name);
 	if (count_keys(l, keys, folder, &q->retried, false))
-		l->stage = LISTING_QUEUE;
+		begin_walk(l, LISTING_FAILED);
 }
 
 /* ---- the whole ---- */

@@ -69,10 +69,10 @@ struct listing {
 		LISTING_SORT,
 		LISTING_RUNNING,
 		LISTING_QUEUE, /* For each queue: these three. */
-		LISTING_FAILED,
 		LISTING_RETRIED,
+		LISTING_FAILED,
 	} stage;
-	size_t at;   /* The shelf, the job, or the queue of the last survey. */
+	size_t shelf_number, job;
 	size_t cost; /* Of this step. */
 	struct folder_walk walk;
 	/* The new shelf, which gets the entries from `oldest` on. */
@@ -82,6 +82,7 @@ struct listing {
 	/* The new queues, and the next records on their shelves. */
 	struct queue *queues;
 	size_t queue_count, position, choice;
+	size_t old_queue; /* The next one of the last survey. */
 	bool is_counting; /* The walk through a folder of the last one. */
 };
 

@@ -202,10 +202,12 @@ sweep(const struct keys *k, struct folder_walk *w)
 	if (w->step_count == w->step_keys)
 		return NULL;
 	while (w->row < k->row_count && w->row - w->step_row < SWEEP_ROWS) {
+		const struct row *row = &k->rows[w->row++];
+
 		w->cost += w->row % ROWS_PER_KEY == 0;
-		if (k->rows[w->row++].list == w->list + 1) {
+		if (row->list == w->list + 1 && row->index > w->since) {
 			w->step_count++;
-			return &k->rows[w->row - 1];
+			return row;
 		}
 	}
 	w->is_done = w->row == k->row_count;
@@ -223,6 +225,7 @@ keys_walk(const struct keys *k, const char *folder, struct folder_walk *w,
 		const size_t list = list_number(folder, len);
 
 		*w = (struct folder_walk){.step_keys = w->step_keys,
+					  .since = w->since,
 					  .cost = w->cost,
 					  .table = k->name,
 					  .list = list,
@@ -233,7 +236,8 @@ keys_walk(const struct keys *k, const char *folder, struct folder_walk *w,
 	       (row = w->is_sweep ? sweep(k, w) : follow(k, w)) != NULL) {
 		w->cost++;
 		*key = text_of(row);
-		if (begins_with(*key, folder) && folder_len(*key) == len) {
+		if (row->index > w->since && begins_with(*key, folder) &&
+		    folder_len(*key) == len) {
 			w->count++;
 			return keys_row(k, (size_t)(row - k->rows), key, entry);
 		}

@@ -43,12 +43,13 @@ bool keys_row(const struct keys *k, size_t i, struct slice *key,
  *
  * A walk through a folder goes in steps, between which the table may change. It
  * gets each key that stays in the folder once, in no particular order. Set
- * `step_keys`, and the other fields to zero. */
+ * the first two fields, and the others to zero. */
 struct folder_walk {
 	/* The most keys in a step. A smaller folder nearly always takes one. */
 	size_t step_keys;
-	size_t count; /* The keys so far. */
-	size_t cost;  /* The work so far, in about the time for one key. */
+	rk_index since; /* Skip keys whose newest entry is not after this. */
+	size_t count;   /* The keys so far. */
+	size_t cost;    /* The work so far, in about the time for one key. */
 	bool is_done;
 	/* The rest is private. */
 	uint64_t table; /* In another table the walk begins again. */

@@ -114,6 +114,52 @@ shelf_has_the_newest_records_by_name(void **state)
 }
 
 static void
+newest_record_stays_while_old_ones_are_written_again(void **state)
+{
+	struct fixture *f = *state;
+	const struct shelf *jobs = &f->survey.jobs;
+	unsigned steps = 0;
+
+	put_all(f, KEY_JOBS, 0, MANY);
+	for (; step(f); steps++)
+		put_all(f, KEY_JOBS, 10 * steps, 10 * steps + 10);
+	assert_int_equal(jobs->count, LIMIT_WORK_RECORDS);
+	assert_string_equal(jobs->records[0].name, "000000");
+	assert_string_equal(jobs->records[jobs->count - 1].name, "069999");
+}
+
+static void
+shelf_has_the_newest_if_all_are_written_again(void **state)
+{
+	struct fixture *f = *state;
+	const struct shelf *jobs = &f->survey.jobs;
+
+	put_all(f, KEY_JOBS, 0, MANY);
+	while (step(f))
+		put_all(f, KEY_JOBS, 0, MANY);
+	assert_int_equal(jobs->count, LIMIT_WORK_RECORDS);
+	assert_string_equal(jobs->records[jobs->count - 1].name, "069999");
+}
+
+static void
+job_that_fails_again_between_steps_is_counted(void **state)
+{
+	struct fixture *f = *state;
+	const struct queue *q;
+	unsigned left = MANY;
+
+	put_all(f, KEY_POSITIONS, 1, 2);
+	put_all(f, KEY_RETRIES "000001/", 0, MANY);
+	while (step(f)) {
+		apply(f, RK_ENTRY_DATA, "000001" KEY_FAILED, --left);
+		apply(f, RK_ENTRY_DELETE, KEY_RETRIES "000001/", left);
+	}
+	q = &f->survey.queues[0];
+	assert_true(left < MANY);
+	assert_int_equal(q->failed.count + q->retried.count, MANY);
+}
+
+static void
 jobs_of_a_group_are_counted_while_other_keys_change(void **state)
 {
 	struct fixture *f = *state;
@@ -226,6 +272,9 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(usual_numbers_take_one_step),
 		TEST(shelf_has_the_newest_records_by_name),
+		TEST(newest_record_stays_while_old_ones_are_written_again),
+		TEST(shelf_has_the_newest_if_all_are_written_again),
+		TEST(job_that_fails_again_between_steps_is_counted),
 		TEST(jobs_of_a_group_are_counted_while_other_keys_change),
 		TEST(group_whose_position_is_left_out_has_no_queue),
 		TEST(run_that_ends_between_steps_is_not_lost),
