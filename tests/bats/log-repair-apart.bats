@@ -6,6 +6,11 @@
 load helpers
 load repair
 
+teardown() {
+	[ -z "${voter-}" ] || kill "$voter" 2>/dev/null || true
+	cluster_stop
+}
+
 # Two servers, and a witness whose log ends where that of member 1 does. It has skipped
 # all lines but the last.
 fill_with_witness_and_stop() {
@@ -154,9 +159,9 @@ erasure_ends() {
 	fails grep 'snapshot$' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
-# Member 1 hears of an election in term 9, which the candidate cannot win.
+# Member 1 hears of an election in term 999, which the candidate cannot win.
 ask_1_for_a_vote() {
-	jq -c '{cluster, from: 2, to: 1, incarnation, protocol: 1, type: "vote", term: 9,
+	jq -c '{cluster, from: 2, to: 1, incarnation, protocol: 1, type: "vote", term: 999,
 		stream: 0, request: 1, pre: false, transfer: true, last_index: 1, last_term: 1}' \
 		"$RAFT_CLUSTER_DIR/2/identity.json" |
 		curl -sS --data-binary @- -H 'Content-Type: application/json' \
@@ -183,7 +188,7 @@ append_alone() { # ID FILE
 	printf 'kept %d %9000s\n' 1 x 2 x 3 x 4 x 5 x | raft-append --print=none
 	seq -f 'later %g.' 5 >later
 	append_alone 1 later
-	ask_1_for_a_vote | holds '.term == 9'
+	ask_1_for_a_vote | holds '.term == 999'
 	raft-cluster down
 
 	rm -r "$RAFT_CLUSTER_DIR/2"
@@ -199,6 +204,42 @@ append_alone() { # ID FILE
 	cp -a "$RAFT_CLUSTER_DIR/1/log" before
 	raft-cluster restart 1
 	wait_for says 1 'had by members 1, 3; waiting for member 2'
+	diff -r before "$RAFT_CLUSTER_DIR/1/log"
+}
+
+has_led() { # ID TERM_BEFORE
+	[ "$(field_of "$1" last_term)" -gt "$2" ]
+}
+
+# The same, but no whole entry shows that the logs differ: the only one that member 3
+# lacks is the damaged one.
+@test "repair apart: a no-op of a later term is no copy of a committed entry" {
+	local term
+	cluster_start 3 "$STEADY"
+	fill
+	lead_by 1
+	raft-dump -e "$(url_of 1)" >/dev/null
+	wait_for applied_by 3 "$(field_of 1 last)"
+	term=$(field_of 1 term)
+	stop_member 3
+	printf 'kept %9000s\n' x | raft-append --print=none
+	seq -f 'later %g.' 5 >later
+	append_alone 1 later
+	ask_1_for_a_vote | holds '.term == 999'
+	raft-cluster down
+
+	python3 "$BATS_TEST_DIRNAME/voter.py" "$(url_of 2 | cut -d : -f 3)" \
+		"$RAFT_CLUSTER_DIR/2/identity.json" 2>"$RAFT_CLUSTER_DIR/voter.trace" 3>&- &
+	voter=$!
+	: >"$RAFT_CLUSTER_DIR/options"
+	raft-cluster restart 3
+	wait_for has_led 3 "$term"
+	kill "$voter"
+
+	spoil_both 1 kept
+	cp -a "$RAFT_CLUSTER_DIR/1/log" before
+	raft-cluster restart 1
+	wait_for says 1 'waiting for member 2'
 	diff -r before "$RAFT_CLUSTER_DIR/1/log"
 }
 
