@@ -8,16 +8,13 @@
 #include "api/append.h"
 #include "api/append_parts.h"
 #include "api/derived.h"
-#include "base/clock.h"
 #include "base/later.h"
 #include "base/mem.h"
 #include "node/key_table.h"
 
-/* The most entries and bytes in one batch, and the time to read them: the
- * member has other work as well. */
+/* The most entries and bytes in one batch. */
 #define BATCH_ENTRIES 1000
 #define BATCH_BYTES   (256U << 10)
-#define BATCH_US      3000
 
 /* Entries within this distance are read together. */
 #define NEAR_ENTRIES 100
@@ -68,13 +65,13 @@ add_entry(struct append_body *b, struct slice key, const struct line *line)
 	b->keys.each[b->count++].len = key.len;
 }
 
-/* Read as many of the `count` entries as fit into a batch. To keep their order,
- * stop at the first that has to wait. */
+/* Read as many of the `count` entries as fit into a batch, and into a portion
+ * of the budget. To keep their order, stop at the first that has to wait. */
 static void
 read_batch(struct node *n, const struct key_due *due, size_t count,
 	   struct append_body *b)
 {
-	uint64_t until_us = clock_now_us() + BATCH_US;
+	const struct portion portion = budget_portion(&n->budget);
 	struct line_cursor cursor = {.at = 0};
 	struct rk_error ignored;
 	const uint8_t *text;
@@ -93,7 +90,7 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 			append_deletion(n, due[i].key);
 		else
 			add_entry(b, due[i].key, &line);
-		if (clock_now_us() >= until_us)
+		if (portion_is_over(portion))
 			break;
 	}
 	line_cursor_close(&cursor);
