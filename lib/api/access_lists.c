@@ -1,10 +1,15 @@
-/* access_lists.c - receive the authority's lists, and pass them on. */
+/* access_lists.c - receive the authority's lists, and pass them on.
+ *
+ * To compare, store and read long lists takes seconds. So that is a job for a
+ * thread. Jobs run one at a time, and each begins with the trust that the one
+ * before it has left. */
 
 #include "api/access_lists.h"
 
 #include <stdio.h>
 #include <string.h>
 
+#include "api/parsing.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "node/reply.h"
@@ -20,6 +25,9 @@
 /* Between attempts to store lists that are only in memory. */
 #define STORE_MS 3000
 
+/* Up to this size of all lists together, the reactor does a job itself. */
+#define SMALL_BYTES (64U << 10)
+
 /* The exchange with one member. */
 struct exchange {
 	struct node *node;
@@ -30,7 +38,30 @@ struct exchange {
 	bool is_busy;
 };
 
+/* Lists from a request, or from the answer in an exchange. With neither,
+ * another attempt to store those in memory. */
+struct lists_job {
+	struct job job;
+	struct lists_job *next;
+	struct node *node;
+	struct inbound_request *request;
+	struct exchange *exchange;
+	struct bytes answer;
+	struct slice json;
+	bool has_unstored;  /* When it began. */
+	bool was_overtaken; /* By a reload; that must not happen again. */
+	struct lists_result {
+		struct trust_load load;
+		bool is_malformed;
+		bool has_tried;        /* To store lists. */
+		struct rk_error error; /* Of decoding or storing; or RK_OK. */
+		bool is_incomplete;    /* The other member has further facts. */
+		struct bytes reply;
+	} result;
+};
+
 struct exchanges {
+	struct lists_job *jobs; /* The first one is running. */
 	/* n->trust_count when the lists in memory were stored. They stay there
 	 * if the files cannot be read again. */
 	uint64_t stored;
@@ -51,16 +82,18 @@ access_lists_close(struct node *n)
 	mem_free(n->exchanges);
 }
 
-/* ---- receiving ---- */
+/* ---- the part of a job for any thread ---- */
+
+/* Of the node it uses only what never changes, such as the settings. */
 
 /* The directory of certificates is preferred: its lists also hold for a
  * restored cluster, an older version, and the programs that use it. */
 static enum rk_code
-store(const struct node *n, enum list_kind kind, const struct bytes *text,
+store(const struct lists_job *j, enum list_kind kind, const struct bytes *text,
       struct rk_error *err)
 {
-	const struct node_settings *s = &n->settings;
-	const char *kept = trust_kept_dir(n->trust);
+	const struct node_settings *s = &j->node->settings;
+	const char *kept = trust_kept_dir(j->result.load.old);
 	bool made;
 
 	if (s->tls[0] != '\0' && s->tls_authority[0] == '\0' &&
@@ -71,25 +104,106 @@ store(const struct node *n, enum list_kind kind, const struct bytes *text,
 	return list_keep(kept, kind, text, err);
 }
 
-/* Store the lists that are not empty, and report a failure in the status. */
-static enum rk_code
-store_all(struct node *n, const struct lists *l, struct rk_error *err)
+/* Store the lists in memory together with `fresh` ones, and make a trust that
+ * has all, whatever fails. */
+static void
+store_and_load(struct lists_job *j, const struct lists *fresh)
 {
-	enum rk_code rc = RK_OK;
+	struct lists_result *r = &j->result;
+	const struct lists *unstored = trust_unstored(r->load.old);
+	const struct bytes *text;
 	struct rk_error why;
 	enum list_kind kind;
 
 	for (kind = 0; kind < LIST_KINDS; kind++) {
-		if (l->of[kind].len == 0 ||
-		    store(n, kind, &l->of[kind], &why) == RK_OK)
+		text = fresh->of[kind].len > 0 ? &fresh->of[kind]
+					       : &unstored->of[kind];
+		if (text->len == 0 || store(j, kind, text, &why) == RK_OK)
 			continue;
-		*err = why;
-		rc = error_wrap(err, "store %s", list_file(kind));
+		r->error = why;
+		error_wrap(&r->error, "store %s", list_file(kind));
 	}
-	if (!rc) {
-		n->lists_error[0] = '\0';
-		return RK_OK;
+	r->has_tried = true;
+	r->load.reads_files = !r->error.code;
+	r->load.lists = lists_are_empty(fresh) ? NULL : fresh;
+	j->node->duties->load_trust(j->node, &r->load);
+	r->load.lists = NULL;
+}
+
+/* Whether the authority has signed `list`, and it has all facts of the list of
+ * `t` and more. */
+static bool
+is_successor(const struct trust *t, enum list_kind kind,
+	     const struct bytes *list)
+{
+	const struct bytes *own = &trust_lists(t)->of[kind];
+	struct rk_error ignored;
+
+	return !list_covers(kind, own, list) && list_covers(kind, list, own) &&
+	       trust_has_signed(t, kind, list) &&
+	       /* The member could not start with a wrong line. */
+	       (kind != LIST_TOKENS ||
+		tokens_list(list, TLS_TOKENS, NULL, NULL, &ignored) == RK_OK);
+}
+
+/* Use those lists that are successors of this member's. It fails if they, or
+ * equal ones that came before, cannot be stored. */
+static void
+accept_lists(struct lists_job *j, const struct lists *l)
+{
+	struct lists_result *r = &j->result;
+	const struct trust *t = r->load.old;
+	struct lists fresh = {0};
+	enum list_kind kind;
+
+	for (kind = 0; kind < LIST_KINDS; kind++) {
+		if (is_successor(t, kind, &l->of[kind]))
+			fresh.of[kind] = l->of[kind];
 	}
+	if (!lists_are_empty(&fresh) ||
+	    (j->has_unstored && lists_cover(l, trust_lists(t))))
+		store_and_load(j, &fresh);
+	if (r->error.code)
+		return;
+	if (r->load.trust != NULL)
+		t = r->load.trust;
+	if (j->request != NULL)
+		lists_encode(&r->reply, trust_lists(t));
+	else
+		r->is_incomplete = !lists_cover(trust_lists(t), l);
+}
+
+static void
+run_job(struct job *job)
+{
+	struct lists_job *j = (struct lists_job *)job;
+	struct lists l = {0};
+	struct rk_error err;
+
+	if (j->request == NULL && j->exchange == NULL) {
+		store_and_load(j, &l);
+	} else if (lists_decode(j->json, &l, &err)) {
+		j->result.is_malformed = true;
+		j->result.error = err;
+	} else {
+		accept_lists(j, &l);
+	}
+	lists_close(&l);
+}
+
+/* ---- the part for the reactor ---- */
+
+static bool
+has_unstored(const struct node *n)
+{
+	return !lists_are_empty(trust_unstored(n->trust)) &&
+	       n->exchanges->stored != n->trust_count;
+}
+
+/* Report in the status that the lists could not be stored. */
+static void
+note_unstored(struct node *n, const struct rk_error *err)
+{
 	if (n->lists_error[0] == '\0')
 		trace_line(n->trace, TRACE_WARNING,
 			   "%s; the list is in use until the member stops",
@@ -99,82 +213,154 @@ store_all(struct node *n, const struct lists *l, struct rk_error *err)
 		 "revocations or tokens not stored%.100s",
 		 strrchr(err->text, ':'));
 	n->exchanges->store_ms = n->now_ms + STORE_MS;
-	return rc;
 }
 
-static bool
-has_unstored(const struct node *n)
+static void
+use_stored(struct node *n, struct lists_result *r)
 {
-	return !lists_are_empty(trust_unstored(n->trust)) &&
-	       n->exchanges->stored != n->trust_count;
-}
-
-/* Store the lists in memory together with `fresh` ones, and use all, whatever
- * fails. The result is that of storing; a reload reports its own failure. */
-static enum rk_code
-store_and_use(struct node *n, const struct lists *fresh, struct rk_error *err)
-{
-	struct lists all = *trust_unstored(n->trust);
-	struct rk_error reported;
-	enum list_kind kind;
-	enum rk_code rc;
-
-	for (kind = 0; kind < LIST_KINDS; kind++) {
-		if (fresh->of[kind].len > 0)
-			all.of[kind] = fresh->of[kind];
-	}
-	rc = store_all(n, &all, err);
-	if ((rc || n->duties->reload(n, &reported)) && !lists_are_empty(fresh))
-		n->duties->use_lists(n, fresh);
-	if (!rc)
+	if (r->error.code)
+		note_unstored(n, &r->error);
+	else
+		n->lists_error[0] = '\0';
+	n->duties->use_trust(n, &r->load);
+	if (!r->error.code)
 		n->exchanges->stored = n->trust_count;
-	return rc;
 }
 
-/* Whether the authority has signed `list`, and it has all facts of this
- * member's and more. */
+static void
+end_exchange(struct exchange *x, const struct lists_result *r)
+{
+	x->is_busy = false;
+	if (r->error.code)
+		x->retry_ms = x->node->now_ms + REFUSED_MS;
+	else
+		x->done = x->sent;
+	if (r->is_incomplete)
+		trace_line(x->node->trace, TRACE_WARNING,
+			   "member %" PRIu64 " has other revocations "
+			   "or tokens; `raft-cert send' merges them",
+			   x->id);
+}
+
+static void
+use_result(struct node *n, struct lists_job *j)
+{
+	struct lists_result *r = &j->result;
+
+	if (r->has_tried)
+		use_stored(n, r);
+	if (j->exchange != NULL)
+		end_exchange(j->exchange, r);
+	else if (j->request != NULL && !r->error.code)
+		reply_send(n, j->request, 200, "application/json", &r->reply);
+	else if (j->request != NULL)
+		reply_error(n, j->request,
+			    r->is_malformed ? PROBLEM_BAD_REQUEST
+					    : PROBLEM_INTERNAL,
+			    &r->error);
+}
+
+static void
+drop_job(struct exchanges *all)
+{
+	struct lists_job *j = all->jobs;
+
+	all->jobs = j->next;
+	bytes_close(&j->answer);
+	mem_free(j);
+}
+
+/* The first job has run. If the certificates were read again meanwhile, it
+ * stays and runs again. */
+static void
+end_job(struct node *n)
+{
+	struct lists_job *j = n->exchanges->jobs;
+	struct lists_result *r = &j->result;
+	const bool is_current =
+		r->load.old == n->trust && !n->ending.is_closing;
+
+	if (is_current)
+		use_result(n, j);
+	if (r->load.trust != NULL)
+		tls_files_free(&r->load.files);
+	trust_unref(r->load.trust);
+	trust_unref(r->load.old);
+	bytes_close(&r->reply);
+	j->was_overtaken = !is_current;
+	if (is_current)
+		drop_job(n->exchanges);
+}
+
 static bool
-is_successor(const struct node *n, enum list_kind kind,
-	     const struct bytes *list)
+is_small(const struct node *n, const struct lists_job *j)
 {
-	const struct bytes *own = &trust_lists(n->trust)->of[kind];
-	struct rk_error ignored;
+	const struct lists *own = trust_lists(n->trust);
 
-	return !list_covers(kind, own, list) && list_covers(kind, list, own) &&
-	       trust_has_signed(n->trust, kind, list) &&
-	       /* The member could not start with a wrong line. */
-	       (kind != LIST_TOKENS ||
-		tokens_list(list, TLS_TOKENS, NULL, NULL, &ignored) == RK_OK);
+	return j->json.len + own->of[LIST_REVOKED].len +
+		       own->of[LIST_TOKENS].len <=
+	       SMALL_BYTES;
 }
 
-/* Use those lists that are successors of this member's. It fails if they, or
- * equal ones that came before, cannot be stored. */
-static enum rk_code
-accept_lists(struct node *n, const struct lists *l, struct rk_error *err)
+/* Do the jobs, up to one that the thread has taken. */
+static void
+run_jobs(struct node *n)
 {
-	struct lists fresh = {0};
-	enum list_kind kind;
+	struct lists_job *j;
 
-	for (kind = 0; kind < LIST_KINDS; kind++) {
-		if (is_successor(n, kind, &l->of[kind]))
-			fresh.of[kind] = l->of[kind];
+	while ((j = n->exchanges->jobs) != NULL && !n->ending.is_closing) {
+		j->has_unstored = has_unstored(n);
+		j->result = (struct lists_result){
+			.load = {.old = trust_ref(n->trust),
+				 .has_revoked = n->has_revoked}};
+		if (!is_small(n, j) && !j->was_overtaken &&
+		    parsing_submit(n, &j->job))
+			return;
+		run_job(&j->job);
+		end_job(n);
 	}
-	if (lists_are_empty(&fresh) &&
-	    (!has_unstored(n) || !lists_cover(l, trust_lists(n->trust))))
-		return RK_OK;
-	return store_and_use(n, &fresh, err);
+	while ((j = n->exchanges->jobs) != NULL) {
+		if (j->request != NULL)
+			reply_problem(n, j->request, PROBLEM_SHUTTING_DOWN,
+				      NULL, "this member is shutting down");
+		drop_job(n->exchanges);
+	}
+}
+
+static void
+done_job(struct job *job)
+{
+	struct node *n = ((struct lists_job *)job)->node;
+
+	end_job(n);
+	run_jobs(n);
+}
+
+static void
+add_job(struct node *n, struct lists_job job)
+{
+	struct lists_job **link = &n->exchanges->jobs;
+
+	while (*link != NULL)
+		link = &(*link)->next;
+	job.job = (struct job){.run = run_job, .done = done_job};
+	job.node = n;
+	*link = mem_dup(&job, sizeof job);
+	if (link == &n->exchanges->jobs)
+		run_jobs(n);
 }
 
 static void
 store_again(struct node *n)
 {
-	struct rk_error reported;
-
 	if (!has_unstored(n))
 		n->lists_error[0] = '\0';
-	else if (n->now_ms >= n->exchanges->store_ms)
-		(void)store_and_use(n, &(struct lists){0}, &reported);
+	else if (n->now_ms >= n->exchanges->store_ms &&
+		 n->exchanges->jobs == NULL)
+		add_job(n, (struct lists_job){.request = NULL});
 }
+
+/* ---- requests ---- */
 
 /* Whether this member has certificates; if not, answer the request. */
 static bool
@@ -189,21 +375,9 @@ check_has_trust(struct node *n, struct inbound_request *r)
 void
 access_lists_handle(struct node *n, struct inbound_request *r)
 {
-	struct lists l = {0};
-	struct bytes body = {0};
-	struct rk_error err;
-
-	if (!check_has_trust(n, r))
-		return;
-	if (lists_decode(inbound_body(r), &l, &err)) {
-		reply_error(n, r, PROBLEM_BAD_REQUEST, &err);
-	} else if (accept_lists(n, &l, &err)) {
-		reply_error(n, r, PROBLEM_INTERNAL, &err);
-	} else {
-		lists_encode(&body, trust_lists(n->trust));
-		reply_send(n, r, 200, "application/json", &body);
-	}
-	lists_close(&l);
+	if (check_has_trust(n, r))
+		add_job(n, (struct lists_job){.request = r,
+					      .json = inbound_body(r)});
 }
 
 void
@@ -227,8 +401,7 @@ on_answer(void *user, struct outbound_call *call,
 {
 	struct exchange *x = user;
 	struct node *n = x->node;
-	struct lists l = {0};
-	struct rk_error err;
+	struct lists_job job = {.exchange = x};
 
 	(void)call;
 	x->is_busy = false;
@@ -239,19 +412,14 @@ on_answer(void *user, struct outbound_call *call,
 		/* It begins an exchange itself when it is upgraded, or gets
 		 * certificates. */
 		x->done = x->sent;
-	} else if (reply->status == 200 &&
-		   lists_decode(reply->body, &l, &err) == RK_OK &&
-		   accept_lists(n, &l, &err) == RK_OK) {
-		x->done = x->sent;
-		if (!lists_cover(trust_lists(n->trust), &l))
-			trace_line(n->trace, TRACE_WARNING,
-				   "member %" PRIu64 " has other revocations "
-				   "or tokens; `raft-cert send' merges them",
-				   x->id);
-	} else if (reply->status == 200 || reply->status == 500) {
+	} else if (reply->status == 500) {
 		x->retry_ms = n->now_ms + REFUSED_MS;
+	} else if (reply->status == 200) {
+		x->is_busy = true;
+		bytes_append(&job.answer, reply->body.data, reply->body.len);
+		job.json = (struct slice){job.answer.data, job.answer.len};
+		add_job(n, job);
 	}
-	lists_close(&l);
 }
 
 static void
@@ -277,10 +445,12 @@ ask(struct node *n, struct exchange *x, const char *url)
 void
 access_lists_tick(struct node *n)
 {
+	struct portion portion;
 	size_t i;
 
 	if (n->trust == NULL)
 		return;
+	portion = budget_portion(&n->budget);
 	store_again(n);
 	for (i = 0; i < n->addresses.count; i++) {
 		struct exchange *x = &n->exchanges->with[i];
@@ -290,8 +460,13 @@ access_lists_tick(struct node *n)
 			continue;
 		if (x->id != id)
 			*x = (struct exchange){.node = n, .id = id};
-		if (x->done != n->trust_count &&
-		    (x->sent != n->trust_count || n->now_ms >= x->retry_ms))
-			ask(n, x, n->addresses.members[i].url);
+		if (x->done == n->trust_count ||
+		    (x->sent == n->trust_count && n->now_ms < x->retry_ms))
+			continue;
+		ask(n, x, n->addresses.members[i].url);
+		if (portion_is_over(portion)) {
+			node_wake(n);
+			return;
+		}
 	}
 }

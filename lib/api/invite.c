@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "base/json.h"
+#include "base/line_text.h"
 #include "base/mem.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
@@ -189,17 +190,20 @@ invite_handle(struct node *n, struct inbound_request *r)
 
 /* ---- signing ---- */
 
-/* Add a file of the directory to an answer, if it is there. */
+/* Add a file of the directory to an answer, if it is there and is text. */
 static enum rk_code
-add_file(const struct node *n, json_t *o, const char *key, const char *name,
-	 struct rk_error *err)
+add_file(const struct node *n, struct bytes *out, const char *key,
+	 const char *name, struct rk_error *err)
 {
 	struct bytes text = {0};
 	enum rk_code rc = read_file(n, name, LISTS_BYTES, &text, err);
 
-	if (!rc)
-		json_object_set_new(o, key,
-				    json_stringn((char *)text.data, text.len));
+	if (!rc && line_text_prefix(text.data, text.len) == text.len)
+		json_put_text(out, key, (const char *)text.data, text.len);
+	else if (!rc)
+		trace_line(n->trace, TRACE_WARNING,
+			   "%s is not UTF-8, so the new member does not get it",
+			   name);
 	bytes_close(&text);
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
@@ -213,27 +217,27 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 {
 	const bool is_new = spec->like.data == NULL;
 	const struct slice text = {(const uint8_t *)request, strlen(request)};
-	json_t *o = json_object();
-	struct bytes cert = {0};
+	struct bytes cert = {0}, body = {0};
 	struct rk_error err;
 
-	if (add_file(n, o, "authority", TLS_AUTHORITY, &err) ||
-	    (is_new && (add_file(n, o, "revoked", TLS_REVOKED, &err) ||
-			add_file(n, o, "tokens", TLS_TOKENS, &err))) ||
+	bytes_append_char(&body, '{');
+	if (add_file(n, &body, "authority", TLS_AUTHORITY, &err) ||
+	    (is_new && (add_file(n, &body, "revoked", TLS_REVOKED, &err) ||
+			add_file(n, &body, "tokens", TLS_TOKENS, &err))) ||
 	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
 		reply_problem(n, r,
 			      err.code == RK_USAGE    ? PROBLEM_BAD_REQUEST
 			      : err.code == RK_DENIED ? PROBLEM_FORBIDDEN
 						      : PROBLEM_INTERNAL,
 			      NULL, "%s", err.text);
-		json_decref(o);
 	} else {
 		trace_line(n->trace, TRACE_INFO, "issued a certificate to %s",
 			   spec->who.name);
-		json_object_set_new(o, "cert",
-				    json_stringn((char *)cert.data, cert.len));
-		reply_json(n, r, o);
+		json_put_text(&body, "cert", (const char *)cert.data, cert.len);
+		bytes_append_text(&body, "}\n");
+		reply_send(n, r, 200, "application/json", &body);
 	}
+	bytes_close(&body);
 	bytes_close(&cert);
 }
 

@@ -128,6 +128,14 @@ end_turn(struct job *job)
 		janitor_submit(n->parsing->thread, job);
 }
 
+static enum rk_code
+open_thread(struct parsing *all, struct rk_error *err)
+{
+	return all->thread != NULL
+		       ? RK_OK
+		       : janitor_open(all->event_fd, &all->thread, err);
+}
+
 /* False: there is no thread, and `r` was refused. */
 static bool
 start_thread(struct node *n, struct inbound_request *r)
@@ -137,10 +145,20 @@ start_thread(struct node *n, struct inbound_request *r)
 
 	if (all->is_stopping)
 		refuse_stopping(n, r);
-	else if (all->thread == NULL &&
-		 janitor_open(all->event_fd, &all->thread, &err))
+	else if (open_thread(all, &err))
 		reply_error(n, r, PROBLEM_BUSY, &err);
 	return all->thread != NULL;
+}
+
+bool
+parsing_submit(struct node *n, struct job *job)
+{
+	struct rk_error ignored;
+
+	if (n->parsing->is_stopping || open_thread(n->parsing, &ignored))
+		return false;
+	janitor_submit(n->parsing->thread, job);
+	return true;
 }
 
 bool

@@ -25,6 +25,10 @@ bool parsing_is_done(struct node *n, struct inbound_request *r, bool has_keys,
 const struct json_lines *parsing_result(const struct node *n,
 					const struct inbound_request *r);
 
+/* Let the same thread do a job of another kind, for which the bodies then wait.
+ * False: the thread cannot start, or has ended. */
+bool parsing_submit(struct node *n, struct job *job);
+
 void parsing_collect(struct node *n);
 
 /* Call this for each request that is being answered. */

@@ -310,8 +310,8 @@ refuse_pipes(const struct tls_files *files, struct rk_error *err)
 
 /* Read the files that the settings name. */
 static enum rk_code
-read_files(const struct node *n, rk_id id, struct tls_files *files,
-	   struct trust **trust, struct rk_error *err)
+read_files(const struct node *n, rk_id id, bool has_revoked,
+	   struct tls_files *files, struct trust **trust, struct rk_error *err)
 {
 	const struct node_settings *s = &n->settings;
 	const struct who *own;
@@ -333,7 +333,7 @@ read_files(const struct node *n, rk_id id, struct tls_files *files,
 				  files->cert,
 				  own->name[0] != '\0' ? own->name : "nobody",
 				  id);
-		else if (n->has_revoked && access(files->revoked, F_OK) < 0)
+		else if (has_revoked && access(files->revoked, F_OK) < 0)
 			/* Without it, revoked certificates would be accepted
 			 * again. */
 			error_set(err, RK_USAGE, "%s: %s", files->revoked,
@@ -380,7 +380,7 @@ secure_open(struct node *n, const struct rk_member *member,
 			       ? error_set(err, RK_USAGE,
 					   "--require-tls needs --tls=DIR")
 			       : RK_OK;
-	rc = read_files(n, member->id, &files, &n->trust, err);
+	rc = read_files(n, member->id, false, &files, &n->trust, err);
 	/* The member was down when the renewal was due, or its clock was set
 	 * right meanwhile. */
 	n->has_taken_back = !rc && may_be_from_future(n);
@@ -391,7 +391,7 @@ secure_open(struct node *n, const struct rk_member *member,
 		tls_files_free(&files);
 		trust_unref(n->trust);
 		n->trust = NULL;
-		rc = read_files(n, member->id, &files, &n->trust, err);
+		rc = read_files(n, member->id, false, &files, &n->trust, err);
 	}
 	if (rc)
 		return rc;
@@ -437,36 +437,61 @@ replace_trust(struct node *n, struct trust *trust, struct tls_files *files)
 			   trust_own_fault(trust));
 }
 
-enum rk_code
-secure_reload(struct node *n, struct rk_error *err)
+void
+secure_load(const struct node *n, struct trust_load *l)
 {
-	struct tls_files files;
-	struct trust *trust;
+	const struct node_settings *s = &n->settings;
+	struct rk_error err;
+	struct trust *read;
+	enum rk_code rc;
 
-	if (n->trust == NULL)
-		return RK_OK;
-	if (read_files(n, n->self.id, &files, &trust, err)) {
-		note_error(n, err);
-		return err->code;
+	if (l->reads_files && read_files(n, n->self.id, l->has_revoked,
+					 &l->files, &read, &err) == RK_OK) {
+		l->trust = trust_after(read, l->old);
+		trust_unref(read);
+		return;
 	}
-	n->trust_error[0] = '\0';
-	n->has_revoked = tls_files_revoked(&files) != NULL;
-	replace_trust(n, trust_after(trust, n->trust), &files);
-	trust_unref(trust);
-	trace_line(n->trace, TRACE_INFO, "read the certificates again");
-	return RK_OK;
+	if (l->reads_files)
+		l->error = err;
+	if (l->lists == NULL)
+		return;
+	rc = tls_files_find(s->tls, s->tls_authority, s->tls_cert, s->tls_key,
+			    false, &l->files, &err);
+	assert(!rc); /* The member has started with these settings. */
+	l->trust = trust_with(l->old, l->lists);
 }
 
 void
-secure_use_lists(struct node *n, const struct lists *lists)
+secure_use(struct node *n, struct trust_load *l)
 {
-	const struct node_settings *s = &n->settings;
-	struct tls_files files;
-	struct rk_error err;
-	const enum rk_code rc =
-		tls_files_find(s->tls, s->tls_authority, s->tls_cert,
-			       s->tls_key, false, &files, &err);
+	const bool was_read = l->reads_files && !l->error.code;
 
-	assert(!rc); /* The member has started with these settings. */
-	replace_trust(n, trust_with(n->trust, lists), &files);
+	assert(l->old == n->trust);
+	if (l->error.code)
+		note_error(n, &l->error);
+	if (was_read) {
+		n->trust_error[0] = '\0';
+		n->has_revoked = tls_files_revoked(&l->files) != NULL;
+	}
+	if (l->trust != NULL)
+		replace_trust(n, l->trust, &l->files);
+	l->trust = NULL;
+	if (was_read)
+		trace_line(n->trace, TRACE_INFO, "read the certificates again");
+}
+
+enum rk_code
+secure_reload(struct node *n, struct rk_error *err)
+{
+	struct trust_load l = {.old = n->trust,
+			       .has_revoked = n->has_revoked,
+			       .reads_files = true};
+
+	if (n->trust == NULL)
+		return RK_OK;
+	secure_load(n, &l);
+	secure_use(n, &l);
+	if (l.error.code)
+		*err = l.error;
+	return l.error.code;
 }

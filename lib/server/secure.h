@@ -16,9 +16,11 @@ RK_CHECKED enum rk_code secure_open(struct node *n,
  * error. */
 enum rk_code secure_reload(struct node *n, struct rk_error *err);
 
-/* Use these verified lists without any file. They outlast a reload, until the
- * files have them. */
-void secure_use_lists(struct node *n, const struct lists *lists);
+/* A reload in two parts. The first is slow with long lists, and may run on any
+ * thread: of `n` it uses only what never changes. The second takes the result;
+ * `l->old` must still be in use. */
+void secure_load(const struct node *n, struct trust_load *l);
+void secure_use(struct node *n, struct trust_load *l);
 
 /* When it is time for a new certificate: sign one, if this member has the
  * authority's key, or ask the others in turn. */

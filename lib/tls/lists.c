@@ -270,9 +270,14 @@ bool
 list_covers(enum list_kind kind, const struct bytes *text,
 	    const struct bytes *other)
 {
-	struct facts a = facts_of(kind, text), b = facts_of(kind, other);
+	struct facts a, b;
 	size_t i = 0;
 
+	if (text->len == other->len &&
+	    (text->len == 0 || memcmp(text->data, other->data, text->len) == 0))
+		return true;
+	a = facts_of(kind, text);
+	b = facts_of(kind, other);
 	while (i < b.count && has(&a, b.all[i][0], b.all[i] + 1))
 		i++;
 	mem_free(a.all);

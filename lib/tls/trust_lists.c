@@ -1,6 +1,7 @@
 /* trust_lists.c - the lists that a member uses, from its files and its memory.
  */
 
+#include <stddef.h>
 #include <string.h>
 
 #include "base/error.h"
@@ -98,6 +99,9 @@ trust_close_lists(struct trust *t)
 
 /* ---- lists in memory ---- */
 
+_Static_assert(offsetof(struct trust, base) <= sizeof(void *),
+	       "only `refs` precedes the fields that trust_with() copies");
+
 struct trust *
 trust_with(struct trust *t, const struct lists *more)
 {
@@ -107,7 +111,8 @@ trust_with(struct trust *t, const struct lists *more)
 	struct rk_error ignored;
 	enum list_kind kind;
 
-	*next = *t;
+	/* Another thread may be changing `refs`. */
+	memcpy(&next->base, &t->base, sizeof *t - offsetof(struct trust, base));
 	next->refs = 1;
 	next->base = trust_ref(t->base != NULL ? t->base : t);
 	next->revocations = (struct revocations){.count = 0};

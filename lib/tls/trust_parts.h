@@ -3,6 +3,8 @@
 #ifndef TLS_TRUST_PARTS_H
 #define TLS_TRUST_PARTS_H
 
+#include <stdatomic.h>
+
 #include "tls/authority.h"
 #include "tls/lazy_gnutls.h"
 #include "tls/revocations.h"
@@ -25,7 +27,8 @@ void token_hash(const char *token, bool is_limited, uint8_t hash[SECRET_HASH]);
 enum list_source { SOURCE_GIVEN, SOURCE_KEPT, SOURCE_MEMORY, SOURCES };
 
 struct trust {
-	unsigned refs;
+	/* No other field changes, so threads can share a trust. */
+	atomic_uint refs;
 	/* If not NULL, it owns the fields from here to `kept`. */
 	struct trust *base;
 	gnutls_certificate_credentials_t credentials;

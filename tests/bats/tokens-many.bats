@@ -12,11 +12,11 @@ teardown() {
 	cluster_stop
 }
 
-# Give member 1 the authority's key, and 20,000 tokens: 3 MB.
-start_with_tokens() { # MEMBERS
+# Give member 1 the authority's key, and by default 20,000 tokens: 3 MB.
+start_with_tokens() { # MEMBERS [TOKENS]
 	SAFE=1 cluster_start "$1"
 	cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-1"
-	seq 20000 | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
+	seq "${2:-20000}" | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
 	raft-cert token "$RAFT_TLS" last >secret
 	cp "$RAFT_TLS/tokens" "$RAFT_TLS/member-1"
 }
@@ -33,6 +33,47 @@ make_renewal_due() {
 	start_with_tokens 1
 	raft-member invite --tls="$RAFT_TLS/member-1" 2 127.0.0.1:1 | raft-cert join two
 	cmp "$RAFT_TLS/tokens" two/tokens
+}
+
+reads_with() { # ID TOKEN_FILE
+	curl -fsS -o /dev/null --cacert "$RAFT_TLS/ca.pem" -H "Authorization: Bearer $(cat "$2")" \
+		"https://$(url_of "$1" | sed 's|.*//||')/v1/status"
+}
+
+@test "tokens: a long list reaches a member that was down, and a revocation counts at once" {
+	local id
+	start_with_tokens 3 1000
+	raft-cluster kill 3
+	raft-cert token --offline "$RAFT_TLS" bob >bob
+	run -6 raft-cert send "$RAFT_TLS"
+	reads_with 2 bob
+	raft-cluster restart 3
+	wait_for reads_with 3 bob
+	raft-cert revoke "$RAFT_TLS" bob
+	for id in 1 2 3; do
+		fails reads_with "$id" bob
+		reads_with "$id" secret
+	done
+}
+
+@test "tokens: reloads do not hold up a long list that cannot be stored" {
+	local dir pid
+	start_with_tokens 1 1000
+	# While its directory is locked, a member creates the other one.
+	flock "$RAFT_TLS/member-1" raft-cert token "$RAFT_TLS" dora >/dev/null
+	for dir in "$RAFT_TLS/member-1" "$RAFT_CLUSTER_DIR"/1/access-*; do
+		mkdir "$dir/tokens.tmp"
+	done
+	raft-cert token --offline "$RAFT_TLS" bob >bob
+	pid=$(cat "$RAFT_CLUSTER_DIR/1.pid")
+	# This ends with the member.
+	while kill -HUP "$pid"; do sleep 0.02; done 2>/dev/null 3>&- &
+	send_and_read() {
+		raft-cert send "$RAFT_TLS" || true
+		reads_with 1 bob
+	}
+	wait_for send_and_read
+	wait_for grep 'store tokens' "$RAFT_CLUSTER_DIR/1.trace"
 }
 
 @test "tokens: a member renews its certificate beside 20,000" {
