@@ -118,6 +118,7 @@ WRAP_test_leases = $(WRAP_ALONE)
 WRAP_test_keep_keys = $(WRAP_ALONE)
 WRAP_test_keep_older = $(WRAP_ALONE),--wrap=clock_wall_ms,--wrap=space_refuses \
 	-Wl,--wrap=portion_is_over
+WRAP_test_erase_steps = $(WRAP_ALONE),--wrap=portion_is_over,--wrap=erasing_write
 WRAP_test_feed = $(WRAP_ALONE)
 WRAP_test_downloads = $(WRAP_ALONE)
 WRAP_test_searches = $(WRAP_ALONE)

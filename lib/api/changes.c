@@ -109,6 +109,7 @@ void
 changes_close(struct node *n)
 {
 	keep_groups_close(n);
+	erase_data_close(n);
 	while (n->changes->head != NULL)
 		change_free(pop(n));
 	mem_free(n->changes);
@@ -498,6 +499,7 @@ advance(struct node *n, struct change *c)
 	struct rk_error err;
 	int rc = CORE_BUSY;
 
+	c->is_working = false;
 	if (c->token != 0)
 		return false; /* Wait for the core's result. */
 	if (!node_is_leader(n) || proxy_is_outside(n)) {
@@ -508,7 +510,10 @@ advance(struct node *n, struct change *c)
 	if (c->round != 0 && !read_index_confirms(n, &c->round))
 		return false;
 	if (!is_busy(n) && !must_catch_up(n, c)) {
+		const struct portion portion = budget_portion(&n->budget);
+
 		if (plan(n, c, &err)) {
+			c->is_working = portion_is_over(portion);
 			if (may_succeed_later(n, c, &err))
 				return false;
 			refuse(n, pop(n), &err);
@@ -768,6 +773,8 @@ changes_deadline_ms(const struct node *n)
 	const struct change *c = n->changes->head;
 	uint64_t at_ms;
 
+	if (c != NULL && c->is_working)
+		return n->now_ms;
 	if (c != NULL)
 		return c->token == 0 || c->next != NULL ? n->now_ms + RETRY_MS
 							: 0;

@@ -60,6 +60,9 @@ struct change {
 	bool needs_contact;
 	/* It cannot be decided in this pass, but later. */
 	bool needs_time;
+	/* Its plan has used up a portion of the budget: go on without a pause.
+	 */
+	bool is_working;
 	/* A new voter is a learner until it has answered. */
 	bool is_introducing;
 	/* The leader has handed over leadership, or tried to: see

@@ -18,13 +18,18 @@
 /* Bytes to read from the history in one step. */
 #define PIECE_BYTES (256U << 10)
 
+/* How many copies one step follows, if it has to read none. */
+#define STEP_COPIES 4096
+
 /* ---- sets ---- */
 
 void
-derived_close(struct derived_set *set)
+derived_close(struct derived_search *s)
 {
-	mem_free(set->items);
-	*set = (struct derived_set){.count = 0};
+	mem_free(s->found.items);
+	mem_free(s->unproven.items);
+	mem_free(s->jobs.items);
+	*s = (struct derived_search){.followed = 0};
 }
 
 /* The number of items before `index`. */
@@ -71,6 +76,7 @@ add(struct derived_set *set, struct derived item)
 /* Initialize with zeros. */
 struct view {
 	struct line_cursor cursor;
+	bool has_read; /* Set by view_read(). */
 	/* The client's entry: the line, or the one of which that is a copy.
 	 * Only its fields before the data are used. */
 	struct line entry;
@@ -132,6 +138,7 @@ view_read(struct view *v, struct node *n, rk_index at, struct rk_error *err)
 
 	if (line_cursor_read(&v->cursor, n, at, false, &line, &ignored, err))
 		return err->code;
+	v->has_read = true;
 	view_take(v, &line);
 	return RK_OK;
 }
@@ -212,6 +219,13 @@ drop_old(struct copies *c, rk_index first)
 	}
 }
 
+static enum rk_code
+postpone(struct rk_error *err)
+{
+	error_set(err, RK_REJECTED, "still looking for copies of the entries");
+	return error_hint(err, "try again soon");
+}
+
 /* Search the history, a part in each pass. RK_REJECTED: not done yet. */
 static enum rk_code
 search(struct node *n, struct rk_error *err)
@@ -237,17 +251,14 @@ search(struct node *n, struct rk_error *err)
 			break;
 	}
 	bytes_close(&piece);
-	if (rc || c->upto == applied)
-		return rc;
-	error_set(err, RK_REJECTED, "still looking for copies of the entries");
-	return error_hint(err, "try again soon");
+	return rc || c->upto == applied ? rc : postpone(err);
 }
 
 /* ---- following the sources ---- */
 
 struct walk {
 	struct node *node;
-	struct derived_set *found, *unproven;
+	struct derived_set *found, *unproven, *jobs;
 	struct view view;
 };
 
@@ -326,6 +337,7 @@ add_successors(struct walk *w, const struct copy *first, struct derived named,
 	if (w->view.source == 0 || w->view.is_delivery ||
 	    k->kind == GROUP_KEY_RECORD)
 		return RK_OK;
+	add(w->jobs, (struct derived){.index = first->source});
 	len = k->group_len;
 	memcpy(group, k->group, len);
 	for (c = all->items; c < all->items + all->count; c++) {
@@ -364,22 +376,64 @@ follow(struct walk *w, const struct copy *c, struct rk_error *err)
 	return RK_OK;
 }
 
-/* A copy may lie behind what was derived from its original, so one round may
- * not find all. */
-static enum rk_code
-follow_all(struct walk *w, struct rk_error *err)
+/* The number of the copies up to the entry `index`. */
+static size_t
+count_upto(const struct copies *all, rk_index index)
 {
-	const struct copies *all = &w->node->copies;
-	size_t before, i;
+	size_t low = 0, high = all->count, middle;
 
-	do {
-		before = w->found->count;
-		w->unproven->count = 0;
-		for (i = 0; i < all->count; i++) {
-			if (follow(w, &all->items[i], err))
-				return err->code;
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (all->items[middle].at <= index)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+static void
+begin_round(struct derived_search *s, const struct copies *all)
+{
+	s->followed = s->unproven.count = 0;
+	s->upto = all->upto;
+	s->needs_round = false;
+}
+
+/* A copy may lie behind what was derived from its original, so one round may
+ * not find all. Nor does a round find the successors of a named entry that are
+ * appended after it has passed that entry. */
+static enum rk_code
+follow_all(struct walk *w, struct derived_search *s, struct rk_error *err)
+{
+	const struct portion portion = budget_portion(&w->node->budget);
+	const struct copies *all = &w->node->copies;
+	size_t i = count_upto(all, s->followed), before;
+	bool is_over = false;
+	const struct copy *c;
+	enum rk_code rc;
+
+	while (i < all->count || s->needs_round) {
+		if (i == all->count) {
+			begin_round(s, all);
+			i = 0;
+			continue;
 		}
-	} while (w->found->count > before);
+		if (is_over)
+			return postpone(err);
+		c = &all->items[i++];
+		before = s->found.count;
+		w->view.has_read = false;
+		rc = follow(w, c, err);
+		s->needs_round |=
+			s->found.count > before ||
+			(c->at > s->upto && find(&s->jobs, c->source) != NULL);
+		if (rc)
+			return rc;
+		s->followed = c->at;
+		is_over = (w->view.has_read || i % STEP_COPIES == 0) &&
+			  portion_is_over(portion);
+	}
 	return RK_OK;
 }
 
@@ -447,20 +501,25 @@ is_in_flight(const struct node *n, const struct derived_set *found)
 
 enum rk_code
 derived_find(struct node *n, const rk_index *named, size_t count,
-	     struct derived_set *found, struct derived_set *unproven,
-	     struct rk_error *err)
+	     struct derived_search *s, struct rk_error *err)
 {
-	struct walk w = {.node = n, .found = found, .unproven = unproven};
+	struct walk w = {.node = n,
+			 .found = &s->found,
+			 .unproven = &s->unproven,
+			 .jobs = &s->jobs};
 	enum rk_code rc;
 	size_t i;
 
 	if (search(n, err))
 		return err->code;
-	for (i = 0; i < count; i++)
-		add(found, (struct derived){named[i], i, true});
-	rc = follow_all(&w, err);
+	if (s->found.count == 0) {
+		for (i = 0; i < count; i++)
+			add(&s->found, (struct derived){named[i], i, true});
+		begin_round(s, &n->copies);
+	}
+	rc = follow_all(&w, s, err);
 	view_close(&w.view);
-	if (!rc && is_in_flight(n, found))
+	if (!rc && is_in_flight(n, &s->found))
 		return error_set(err, RK_REJECTED, "entries are being copied");
 	return rc;
 }

@@ -29,15 +29,26 @@ struct derived_set {
 	size_t cap;
 };
 
-void derived_close(struct derived_set *set);
+/* Initialize with zeros. */
+struct derived_search {
+	/* The named entries, and all that were derived from them. */
+	struct derived_set found;
+	/* Those with data that look so, but may be a client's own. */
+	struct derived_set unproven;
+	/* The jobs whose data named entries have; only `index` is used. */
+	struct derived_set jobs;
+	rk_index followed; /* This round has seen the entries up to here. */
+	rk_index upto;     /* The last entry when it began. */
+	bool needs_round;  /* Another one may find more. */
+};
 
-/* Fill `found` with the named entries and all that were derived from them.
- * `unproven` gets those with data that look so, but may be a client's own.
- * RK_REJECTED: the search is not done, or more such entries are in flight; ask
- * again in the next pass. */
+void derived_close(struct derived_search *s);
+
+/* Continue the search; the named entries must stay the same, and nothing may be
+ * erased meanwhile. RK_REJECTED: it is not done, or more derived entries are in
+ * flight; ask again in the next pass. */
 RK_CHECKED enum rk_code derived_find(struct node *n, const rk_index *named,
-				     size_t count, struct derived_set *found,
-				     struct derived_set *unproven,
+				     size_t count, struct derived_search *s,
 				     struct rk_error *err);
 
 /* Whether an erasure may be in the log, and not in the history yet. Nothing may

@@ -2,6 +2,8 @@
 
 #include "api/erase_data.h"
 
+#include <string.h>
+
 #include "api/derived.h"
 #include "api/forget.h"
 #include "api/signing.h"
@@ -10,6 +12,7 @@
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
+#include "machine/tally.h"
 
 /* The leader describes them in a configuration entry, and each member erases
  * them when it applies that: see snapshots/erase.h. */
@@ -19,6 +22,25 @@
 
 /* That entry also has the members. */
 #define RECORD_BYTES (LIMIT_JSON_BYTES - (64U << 10))
+
+/* An unfinished plan holds back other erasures until it has rested this long.
+ */
+#define PAUSE_MS 3000
+
+/* What is known so far about the erasure of the entries `named`. */
+struct erase_plan {
+	rk_index named[INDEXES_MOST];
+	size_t count;
+	uint64_t version; /* Of the tally, which changes with each erasure. */
+	uint64_t step_ms; /* When it was used last. */
+	bool is_working;  /* Its time ran out then. */
+	struct derived_search search;
+	/* The first `described` entries that were found are in `list` if they
+	 * have data. Valid only while `found_count` are found. */
+	size_t described, found_count;
+	struct erased_list list;
+	struct bytes hashes; /* For signing_record_erasure(). */
+};
 
 enum rk_code
 erase_data_parse(const json_t *array, struct erase_spec *w,
@@ -99,27 +121,51 @@ describe(struct history *h, rk_index index, struct erased_list *list,
 	return rc;
 }
 
-/* Describe the entries of `found` in `list`, and count the named ones that have
- * or have left any data. */
+/* Describe more of the entries that were found, for a portion of the budget,
+ * and until the list has more than `most`. */
 static enum rk_code
-describe_all(struct history *h, const struct derived_set *found,
-	     struct erase_spec *w, struct erased_list *list,
-	     struct rk_error *err)
+describe_some(struct node *n, struct change *c, struct erase_plan *p,
+	      size_t most, struct rk_error *err)
 {
-	bool has_data[INDEXES_MOST] = {false};
-	const struct derived *d;
-	size_t before;
+	const struct portion portion = budget_portion(&n->budget);
+	const struct derived_set *found = &p->search.found;
+	bool is_over = false;
 
-	for (d = found->items; d < found->items + found->count; d++) {
-		before = list->count;
-		if (describe(h, d->index, list, err))
+	if (p->found_count != found->count)
+		p->described = p->hashes.len = 0;
+	p->found_count = found->count;
+	for (; p->described < found->count && p->list.count <= most;
+	     p->described++) {
+		if (is_over) {
+			c->needs_time = true;
+			error_set(err, RK_REJECTED,
+				  "still reading the entries");
+			return error_hint(err, "try again soon");
+		}
+		if (describe(machine_history(n->machine),
+			     found->items[p->described].index, &p->list, err))
 			return err->code;
-		if (list->count == before)
-			continue;
-		w->found += !has_data[d->root];
-		has_data[d->root] = true;
+		is_over = portion_is_over(portion);
 	}
 	return RK_OK;
+}
+
+/* How many of the named entries have or have left any data. */
+static size_t
+count_with_data(const struct erase_plan *p)
+{
+	const struct derived_set *found = &p->search.found;
+	bool has_data[INDEXES_MOST] = {false};
+	const struct derived *d;
+	size_t count = 0;
+
+	for (d = found->items; d < found->items + found->count; d++) {
+		if (erased_find(&p->list, d->index) == NULL)
+			continue;
+		count += !has_data[d->root];
+		has_data[d->root] = true;
+	}
+	return count;
 }
 
 /* Write the entries of `set` that were not named as a field. Unless `list` is
@@ -143,25 +189,52 @@ put_derived(struct bytes *out, const char *name, const struct derived_set *set,
 	bytes_append_char(out, ']');
 }
 
-/* Describe the named entries, and those that were derived from them. */
-static enum rk_code
-collect(struct node *n, struct change *c, struct erased_list *list,
-	struct rk_error *err)
+void
+erase_data_close(struct node *n)
 {
-	struct derived_set found = {.count = 0}, unproven = {.count = 0};
-	struct erase_spec *w = &c->erase;
-	enum rk_code rc =
-		derived_find(n, w->indexes, w->count, &found, &unproven, err);
+	struct erase_plan *p = n->erase_plan;
 
-	c->needs_time = rc != RK_OK;
-	if (!rc)
-		rc = describe_all(machine_history(n->machine), &found, w, list,
-				  err);
-	put_derived(&w->answer, "derived", &found, list);
-	put_derived(&w->answer, "remaining", &unproven, NULL);
-	derived_close(&found);
-	derived_close(&unproven);
-	return rc;
+	if (p == NULL)
+		return;
+	derived_close(&p->search);
+	erased_close(&p->list);
+	bytes_close(&p->hashes);
+	mem_free(p);
+	n->erase_plan = NULL;
+}
+
+static bool
+is_plan_of(const struct erase_plan *p, const struct erase_spec *w)
+{
+	return p->count == w->count &&
+	       memcmp(p->named, w->indexes, w->count * sizeof *w->indexes) == 0;
+}
+
+/* Continue the plan for `w`, or begin one. */
+static struct erase_plan *
+resume(struct node *n, const struct erase_spec *w)
+{
+	struct history *h = machine_history(n->machine);
+	struct erase_plan *p = n->erase_plan;
+	size_t forgotten = 0;
+
+	if (p == NULL || p->version != history_tally(h)->version ||
+	    n->now_ms >= p->step_ms + FORGET_REPEAT_MS || !is_plan_of(p, w)) {
+		erase_data_close(n);
+		p = n->erase_plan = mem_alloc(1, sizeof *p);
+		memcpy(p->named, w->indexes, w->count * sizeof *w->indexes);
+		p->count = w->count;
+		p->version = history_tally(h)->version;
+	}
+	p->step_ms = n->now_ms;
+	while (forgotten < p->list.count &&
+	       p->list.items[forgotten].index < history_first(h))
+		forgotten++;
+	if (forgotten > 0) {
+		erased_drop_first(&p->list, forgotten);
+		p->hashes.len = 0;
+	}
+	return p;
 }
 
 /* How many erased entries are not forgotten. */
@@ -177,12 +250,63 @@ count_erased(const struct node *n)
 	return count;
 }
 
+/* Describe the named entries, and those that were derived from them. */
+static enum rk_code
+collect(struct node *n, struct change *c, struct erase_plan *p,
+	struct rk_error *err)
+{
+	const size_t erased = count_erased(n);
+	const size_t room = erased < LIMIT_ERASED ? LIMIT_ERASED - erased : 0;
+
+	c->needs_time =
+		derived_find(n, p->named, p->count, &p->search, err) != RK_OK;
+	if (c->needs_time || describe_some(n, c, p, room, err))
+		return err->code;
+	if (erased + p->list.count <= LIMIT_ERASED)
+		return RK_OK;
+	return error_set(err, RK_REJECTED,
+			 "%zu entries are erased already; at most %d can be, "
+			 "until older ones are forgotten",
+			 erased, LIMIT_ERASED);
+}
+
+/* Do the next steps of the plan. Once it is complete, put it into `c`. */
+static enum rk_code
+advance(struct node *n, struct change *c, struct erase_plan *p,
+	struct rk_error *err)
+{
+	struct erase_spec *w = &c->erase;
+	size_t i;
+
+	if (collect(n, c, p, err))
+		return err->code;
+	w->list.len = w->answer.len = 0;
+	w->found = count_with_data(p);
+	w->bytes = 0;
+	for (i = 0; i < p->list.count; i++)
+		w->bytes += p->list.items[i].len;
+	put_derived(&w->answer, "derived", &p->search.found, &p->list);
+	put_derived(&w->answer, "remaining", &p->search.unproven, NULL);
+	if (w->found == 0)
+		return RK_OK;
+	erased_encode(&p->list, &w->list);
+	c->needs_time = signing_record_erasure(n, &p->list, &p->hashes,
+					       &w->list, err) != RK_OK;
+	if (c->needs_time)
+		return err->code;
+	if (w->list.len > RECORD_BYTES)
+		return error_set(err, RK_REJECTED,
+				 "with their copies these are %zu entries; "
+				 "erase fewer at a time",
+				 p->list.count);
+	return forget_check_versions(n, c, err);
+}
+
 enum rk_code
 erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 {
-	struct erase_spec *w = &c->erase;
-	struct erased_list list = {.count = 0};
-	size_t erased = count_erased(n), i;
+	const struct portion portion = budget_portion(&n->budget);
+	struct erase_plan *p = n->erase_plan;
 	enum rk_code rc;
 
 	if (states_exist(n)) {
@@ -191,27 +315,15 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 			  "from one that starts without them");
 		return error_hint(err, "see raftkit-machine(7)");
 	}
-	w->list.len = w->answer.len = 0;
-	w->found = 0;
-	w->bytes = 0;
-	rc = collect(n, c, &list, err);
-	if (!rc && erased + list.count > LIMIT_ERASED)
-		rc = error_set(err, RK_REJECTED,
-			       "%zu entries are erased already; at most %d can "
-			       "be, until older ones are forgotten",
-			       erased, LIMIT_ERASED);
-	for (i = 0; i < list.count; i++)
-		w->bytes += list.items[i].len;
-	if (!rc && list.count != 0) {
-		erased_encode(&list, &w->list);
-		rc = signing_record_erasure(n, &list, &w->list, err);
-		c->needs_time = rc != RK_OK;
+	/* Two long plans would replace each other for ever. */
+	if (p != NULL && p->is_working && n->now_ms < p->step_ms + PAUSE_MS &&
+	    !is_plan_of(p, &c->erase)) {
+		c->needs_time = true;
+		error_set(err, RK_REJECTED, "another erasure is being planned");
+		return error_hint(err, "try again soon");
 	}
-	if (!rc && w->list.len > RECORD_BYTES)
-		rc = error_set(err, RK_REJECTED,
-			       "with their copies these are %zu entries; erase "
-			       "fewer at a time",
-			       list.count);
-	erased_close(&list);
-	return rc || w->found == 0 ? rc : forget_check_versions(n, c, err);
+	p = resume(n, &c->erase);
+	rc = advance(n, c, p, err);
+	p->is_working = rc && c->needs_time && portion_is_over(portion);
+	return rc;
 }

@@ -17,4 +17,8 @@ RK_CHECKED enum rk_code erase_data_parse(const json_t *array,
 RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,
 					struct rk_error *err);
 
+/* Free the plan. Otherwise it is kept for a while, as a request may end before
+ * its plan is complete, and is then repeated. */
+void erase_data_close(struct node *n);
+
 #endif /* API_ERASE_DATA_H */

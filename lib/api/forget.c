@@ -445,6 +445,7 @@ forget_answer(struct node *n, struct change *c)
 	if (c->spec.type == CHANGE_ERASE) {
 		entries = c->erase.found;
 		bytes = c->erase.bytes;
+		erase_data_close(n);
 	}
 	if (c->request == NULL) {
 		note_done(n, c);

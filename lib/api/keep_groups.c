@@ -124,12 +124,8 @@ next_group(struct groups_pass *p)
 static enum rk_code
 postpone(const struct groups_pass *p, struct change *c, struct rk_error *err)
 {
-	struct node *n = p->node;
-
-	if (p->is_under_way)
-		node_wake(n);
 	if (c->request == NULL)
-		c->until_ms = n->now_ms + FORGET_OWN_MS;
+		c->until_ms = p->node->now_ms + FORGET_OWN_MS;
 	error_set(err, RK_REJECTED, "still %s the positions of groups",
 		  p->must_wait ? "writing" : "reading");
 	return error_hint(err, "try again soon");

@@ -425,21 +425,34 @@ signing_deadline_ms(const struct node *n)
 
 /* ---- erasing ---- */
 
+/* Append the hashes that `hashes` lacks of the entries up to `covered`, for a
+ * portion of the budget. */
 static enum rk_code
-put_original(struct node *n, rk_index index, struct bytes *out,
-	     struct rk_error *err)
+hash_originals(struct node *n, const struct erased_list *list, rk_index covered,
+	       struct bytes *hashes, struct rk_error *err)
 {
+	const struct portion portion = budget_portion(&n->budget);
+	size_t i = hashes->len / SECRET_HASH;
 	uint8_t hash[SECRET_HASH];
 	struct bytes text = {0};
+	enum rk_code rc = RK_OK;
 	rk_index end;
-	enum rk_code rc = history_read(machine_history(n->machine), index,
-				       index + 1, 1, &text, &end, err);
 
-	if (!rc) {
+	for (; i < list->count && list->items[i].index <= covered; i++) {
+		if (text.len > 0 && portion_is_over(portion)) {
+			error_set(err, RK_REJECTED,
+				  "still hashing the entries");
+			rc = error_hint(err, "try again soon");
+			break;
+		}
+		text.len = 0;
+		rc = history_read(
+			machine_history(n->machine), list->items[i].index,
+			list->items[i].index + 1, 1, &text, &end, err);
+		if (rc)
+			break;
 		secret_hash_bytes(text.data, text.len, hash);
-		bytes_append_char(out, '"');
-		bytes_append_hex(out, hash, sizeof hash);
-		bytes_append_char(out, '"');
+		bytes_append(hashes, hash, sizeof hash);
 	}
 	bytes_close(&text);
 	return rc;
@@ -447,7 +460,8 @@ put_original(struct node *n, rk_index index, struct bytes *out,
 
 enum rk_code
 signing_record_erasure(struct node *n, const struct erased_list *list,
-		       struct bytes *record, struct rk_error *err)
+		       struct bytes *hashes, struct bytes *record,
+		       struct rk_error *err)
 {
 	const struct keys *keys = key_table(n);
 	rk_index covered = n->signing->target;
@@ -466,14 +480,20 @@ signing_record_erasure(struct node *n, const struct erased_list *list,
 		covered = entry.index;
 	if (list->items[0].index > covered)
 		return RK_OK;
+	if (hash_originals(n, list, covered, hashes, err))
+		return err->code;
 	bytes_append_text(record, ",\"" CHAIN_ORIGINALS_KEY "\":[");
 	for (i = 0; i < list->count; i++) {
 		if (i > 0)
 			bytes_append_char(record, ',');
-		if (list->items[i].index > covered)
+		if (list->items[i].index > covered) {
 			bytes_append_text(record, "null");
-		else if (put_original(n, list->items[i].index, record, err))
-			return err->code;
+			continue;
+		}
+		bytes_append_char(record, '"');
+		bytes_append_hex(record, hashes->data + i * SECRET_HASH,
+				 SECRET_HASH);
+		bytes_append_char(record, '"');
 	}
 	bytes_append_char(record, ']');
 	return RK_OK;

@@ -27,10 +27,12 @@ struct signing_state {
 struct signing_state signing_state(const struct node *n);
 
 /* The leader is about to erase `list`, whose JSON is in `record`. If heads
- * cover any of these entries, append the field CHAIN_ORIGINALS_KEY. RK_REJECTED
- * if that is not known yet. */
+ * cover any of these entries, append the field CHAIN_ORIGINALS_KEY.
+ * RK_REJECTED: ask again in the next pass. Meanwhile `hashes` has those of the
+ * first entries of the list; it must be empty for another list. */
 RK_CHECKED enum rk_code signing_record_erasure(struct node *n,
 					       const struct erased_list *list,
+					       struct bytes *hashes,
 					       struct bytes *record,
 					       struct rk_error *err);
 

@@ -52,6 +52,14 @@ erased_add(struct erased_list *list, const struct erased *e)
 	list->count++;
 }
 
+void
+erased_drop_first(struct erased_list *list, size_t count)
+{
+	list->count -= count;
+	memmove(list->items, list->items + count,
+		list->count * sizeof *list->items);
+}
+
 const struct erased *
 erased_find(const struct erased_list *list, uint64_t index)
 {

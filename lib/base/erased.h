@@ -36,6 +36,7 @@ struct erased_list {
 
 void erased_close(struct erased_list *list);
 void erased_add(struct erased_list *list, const struct erased *e);
+void erased_drop_first(struct erased_list *list, size_t count);
 const struct erased *erased_find(const struct erased_list *list,
 				 uint64_t index);
 

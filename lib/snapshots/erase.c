@@ -21,15 +21,22 @@
 /* The interval for retries and polling. */
 #define RETRY_MS 100
 
+/* A larger erasure takes several steps. The first one notes all of it on disk;
+ * otherwise each is like a small erasure, and leads to ERASING_FILES. */
+#define STEP_ENTRIES 256
+#define STEP_BYTES   (2U << 20)
+
 /* ---- the list of erased entries ---- */
 
 /* Schedule the erasure, unless it is already done or scheduled. */
 static void
 schedule(struct erasing *e, const struct erased *one)
 {
-	if (erased_find(&e->done, one->index) == NULL &&
-	    erased_find(&e->todo, one->index) == NULL)
-		erased_add(&e->todo, one);
+	if (erased_find(&e->done, one->index) != NULL ||
+	    erased_find(&e->todo, one->index) != NULL)
+		return;
+	erased_add(&e->todo, one);
+	e->is_noted = false;
 }
 
 void
@@ -53,10 +60,23 @@ erase_encode(const struct node *n, struct bytes *out)
 
 /* ---- erasing ---- */
 
-/* Record the erasure on disk, then overwrite the data. RK_REJECTED: the disk is
- * full. */
+/* How many entries at the start of `todo` the next step erases. */
+static size_t
+count_step(const struct erased_list *todo)
+{
+	uint64_t bytes = todo->items[0].len;
+	size_t count = 1;
+
+	while (count < todo->count && count < STEP_ENTRIES &&
+	       (bytes += todo->items[count].len) <= STEP_BYTES)
+		count++;
+	return count;
+}
+
+/* Record the whole erasure on disk, then overwrite the data of its next `count`
+ * entries. RK_REJECTED: the disk is full. */
 static enum rk_code
-overwrite(struct node *n, struct rk_error *err)
+overwrite(struct node *n, size_t count, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	struct erasing *e = &n->erasing;
@@ -66,11 +86,14 @@ overwrite(struct node *n, struct rk_error *err)
 		if (erased_find(&e->noted, e->todo.items[i].index) == NULL)
 			erased_add(&e->noted, &e->todo.items[i]);
 	}
-	if (erasing_write(n->dir, &e->noted, err) ||
-	    snapshot_sums_remove(n->dir, err))
+	/* Only once, as the disk may be full by the next step. */
+	if (!e->is_noted && erasing_write(n->dir, &e->noted, err))
+		return err->code;
+	e->is_noted = true;
+	if (snapshot_sums_remove(n->dir, err))
 		return err->code;
 	scrub_restart(n);
-	for (i = 0; i < e->todo.count; i++) {
+	for (i = 0; i < count; i++) {
 		if (history_erase(h, &e->todo.items[i], err))
 			return err->code;
 	}
@@ -130,13 +153,13 @@ purge_log(struct node *n)
 /* If a line spans several blocks, the checksums can be updated only if it is
  * intact. So wait for its repair, unless that has failed. */
 static bool
-awaits_repair(struct node *n)
+awaits_repair(struct node *n, size_t count)
 {
 	const struct erased_list *todo = &n->erasing.todo;
 	const struct erased *e;
 	struct rk_error ignored;
 
-	for (e = todo->items; e < todo->items + todo->count; e++) {
+	for (e = todo->items; e < todo->items + count; e++) {
 		if (sums_block_end(e->offset) < erased_end(e) &&
 		    history_check(machine_history(n->machine), e->offset,
 				  erased_end(e), &ignored))
@@ -150,23 +173,35 @@ erase_pending(struct node *n)
 {
 	struct erasing *e = &n->erasing;
 	struct rk_error err;
-	size_t i;
+	size_t count, i;
 
 	if (n->settings.witness != 0) { /* It has only the log. */
 		e->todo.count = 0;
 		erase_segments(n);
 		return;
 	}
-	if (must_wait(n) ||
-	    !handle_result(n,
-			   awaits_repair(n) ? RK_REJECTED : overwrite(n, &err),
-			   &err))
+	if (must_wait(n))
 		return;
-	trace_line(n->trace, TRACE_INFO, "erased the data of %zu entries",
-		   e->todo.count);
-	for (i = 0; i < e->todo.count; i++)
+	count = count_step(&e->todo);
+	if (!handle_result(n,
+			   awaits_repair(n, count) ? RK_REJECTED
+						   : overwrite(n, count, &err),
+			   &err)) {
+		/* That may take long, and reads must go on. */
+		e->is_under_way = false;
+		return;
+	}
+	for (i = 0; i < count; i++)
 		erased_add(&e->done, &e->todo.items[i]);
-	e->todo.count = 0;
+	erased_drop_first(&e->todo, count);
+	e->stepped += count;
+	e->is_under_way = e->todo.count != 0;
+	if (!e->is_under_way) {
+		trace_line(n->trace, TRACE_INFO,
+			   "erased the data of %zu entries", e->stepped);
+		e->stepped = 0;
+	}
+	node_wake(n);
 	e->is_used = true;
 	snapshot_renew(n);
 	transfers_restart(n);
@@ -281,7 +316,8 @@ erase_install(struct node *n, const struct snapshot_header *h)
 	}
 	erased_close(&n->erasing.done);
 	n->erasing.done = list;
-	n->erasing.todo.count = 0;
+	n->erasing.todo.count = n->erasing.stepped = 0;
+	n->erasing.is_under_way = false;
 	n->erasing.is_used = h->erased.len > 0;
 }
 
@@ -320,6 +356,12 @@ bool
 erase_is_due(const struct node *n)
 {
 	return n->erasing.todo.count > 0;
+}
+
+bool
+erase_is_under_way(const struct node *n)
+{
+	return n->erasing.is_under_way;
 }
 
 bool

@@ -39,6 +39,10 @@ void erase_segments(struct node *n);
 /* Whether data are waiting to be erased. No snapshot may be taken meanwhile. */
 bool erase_is_due(const struct node *n);
 
+/* Whether a large erasure is applied, and needs a few more passes. Streams, and
+ * reads that must show the newest state, wait for that. */
+bool erase_is_under_way(const struct node *n);
+
 /* Whether files with erased data may remain. No file is recycled meanwhile.
  * Snapshots that end before `*since` contain such data. */
 bool erase_is_unfinished(const struct node *n, rk_index *since);

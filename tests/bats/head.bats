@@ -96,6 +96,31 @@ check_forged() { # STATUS SCRIPT
 	[ "$(raft-dump --print-head "$F/backup.snap")" = "$(raft-dump --print-head export.ndjson)" ]
 }
 
+@test "head: a large erasure is whole for every reader, and has the hashes of its entries" {
+	local id
+	SAFE=1 cluster_start 2 --sign-head=1s "$STEADY"
+	seq -f 'secret %g' 600 | raft-append >indexes
+	seq -f 'secret %0900000g' 5 | raft-append -k jobs >>indexes
+	raft-each -q -g g -k jobs --drain -- false || [ $? -eq 1 ]
+	wait_for head_covers "$(raft-append -k other kept)"
+	mv paper signed
+	run -0 xargs raft-forget --yes --erase <indexes
+	[[ $output == *' 605 entries'* ]]
+	for id in 1 2; do
+		raft-dump -e "$(url_of "$id")" --all -J >dumped
+		fails grep -q secret dumped
+	done
+	[ "$(raft-dump -k other --raw)" = kept ]
+	for id in 1 2; do
+		wait_for grep 'no file has the erased data' "$RAFT_CLUSTER_DIR/$id.trace"
+		[ "$(grep -c 'erased the data of 610 ' "$RAFT_CLUSTER_DIR/$id.trace")" -eq 1 ]
+	done
+	raft-cluster down
+	fails grep -rq secret "$RAFT_CLUSTER_DIR"/[12]
+	run -0 raft-dump -J --check --head=signed "$RAFT_CLUSTER_DIR/2"
+	holds '.whole and .erased_since == 610' <<<"${lines[-1]}"
+}
+
 @test "head: an erasure records hashes only of entries that a head covers" {
 	run -0 jq -c 'select(.type == "configuration").data | fromjson |
 		select(.erase) | .originals' export.ndjson
