@@ -116,6 +116,40 @@ hog_records() { # JOBS LOCKS GROUPS FAILED
 	longest_pass survey_and_forget
 }
 
+# The longest pass while a token is issued beside so many others, and a member joins.
+hog_tokens() { # TOKENS
+	metered_cluster -s
+	for id in $(ids); do cp "$RAFT_TLS/ca-key.pem" "$RAFT_TLS/member-$id"; done
+	seq "$1" | awk '{ printf "%064x append host-%d\n", $1, $1 }' >>"$RAFT_TLS/tokens"
+	raft-cert token "$RAFT_TLS" first >/dev/null
+	sleep 10
+	longest_pass issue_and_join
+}
+issue_and_join() {
+	raft-cert token "$RAFT_TLS" second >/dev/null
+	raft-member invite 4 127.0.0.1:1 | raft-cert join "$work/c/joined"
+	sleep 10
+}
+
+# The longest pass while so many leases expire together.
+hog_leases() { # LEASES
+	metered_cluster -s
+	seq -f '%0250g=x' "$1" | raft-append -K = --ttl=8s --print=none
+	longest_pass sleep 10
+}
+
+# The longest pass while entries of a megabyte are erased.
+hog_erasure() { # ENTRIES
+	metered_cluster -s -o --sign-head=1s
+	seq -f %01000000g "$1" | raft-append -t 60s >"$work/indexes"
+	sleep 10
+	longest_pass erase_all
+}
+erase_all() {
+	xargs raft-forget --yes -t 300s --erase <"$work/indexes"
+	raft-dump -t 300s -n 1 >/dev/null
+}
+
 # New connections for each answer, while the members are 25 times slower. Errors are
 # appends without an answer.
 storm() { # CLIENTS APPENDS
