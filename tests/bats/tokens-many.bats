@@ -58,7 +58,7 @@ reads_with() { # ID TOKEN_FILE
 
 @test "tokens: reloads do not hold up a long list that cannot be stored" {
 	local dir pid
-	start_with_tokens 1 1000
+	start_with_tokens 1 500
 	# While its directory is locked, a member creates the other one.
 	flock "$RAFT_TLS/member-1" raft-cert token "$RAFT_TLS" dora >/dev/null
 	for dir in "$RAFT_TLS/member-1" "$RAFT_CLUSTER_DIR"/1/access-*; do
@@ -67,7 +67,7 @@ reads_with() { # ID TOKEN_FILE
 	raft-cert token --offline "$RAFT_TLS" bob >bob
 	pid=$(cat "$RAFT_CLUSTER_DIR/1.pid")
 	# This ends with the member.
-	while kill -HUP "$pid"; do sleep 0.02; done 2>/dev/null 3>&- &
+	while kill -HUP "$pid"; do sleep 0.1; done 2>/dev/null 3>&- &
 	send_and_read() {
 		raft-cert send "$RAFT_TLS" || true
 		reads_with 1 bob

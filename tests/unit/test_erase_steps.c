@@ -159,6 +159,27 @@ stream_waits_for_the_last_step(void **state)
 }
 
 static void
+stream_from_the_end_skips_nothing_while_it_waits(void **state)
+{
+	struct alone *f = *state;
+	struct erasing *e = &f->node->erasing;
+
+	begin_erasure(f);
+	e->retry_ms = UINT64_MAX; /* No next step. */
+	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
+	assert_true(erase_is_under_way(f->node));
+	assert_int_equal(
+		alone_ask(f, "GET /v1/log?follow&level=stale&from=-1", ""),
+		200);
+	alone_say(&f->clients[1], "POST /v1/log?split=lines", "first\nsecond");
+	assert_int_equal(alone_hear(f, &f->clients[1]), 200);
+	e->retry_ms = 0;
+	while (!alone_has_said(f, "second"))
+		alone_pass(f);
+	assert_true(alone_has_said(f, "first"));
+}
+
+static void
 full_disk_does_not_stop_the_next_step(void **state)
 {
 	struct alone *f = *state;
@@ -224,6 +245,7 @@ main(void)
 	static const struct CMUnitTest tests[] = {
 		TEST(read_waits_for_the_last_step),
 		TEST(stream_waits_for_the_last_step),
+		TEST(stream_from_the_end_skips_nothing_while_it_waits),
 		TEST(full_disk_does_not_stop_the_next_step),
 		TEST(job_that_is_put_back_after_an_attempt_is_erased),
 		TEST(two_long_plans_do_not_replace_each_other),
