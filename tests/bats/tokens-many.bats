@@ -44,14 +44,14 @@ reads_with() { # ID TOKEN_FILE
 	local id
 	start_with_tokens 3 1000
 	raft-cluster kill 3
-	raft-cert token --offline "$RAFT_TLS" bob >bob
+	raft-cert token --offline "$RAFT_TLS" bob >issued
 	run -6 raft-cert send "$RAFT_TLS"
-	reads_with 2 bob
+	reads_with 2 issued
 	raft-cluster restart 3
-	wait_for reads_with 3 bob
+	wait_for reads_with 3 issued
 	raft-cert revoke "$RAFT_TLS" bob
 	for id in 1 2 3; do
-		fails reads_with "$id" bob
+		fails reads_with "$id" issued
 		reads_with "$id" secret
 	done
 }
@@ -64,13 +64,13 @@ reads_with() { # ID TOKEN_FILE
 	for dir in "$RAFT_TLS/member-1" "$RAFT_CLUSTER_DIR"/1/access-*; do
 		mkdir "$dir/tokens.tmp"
 	done
-	raft-cert token --offline "$RAFT_TLS" bob >bob
+	raft-cert token --offline "$RAFT_TLS" bob >issued
 	pid=$(cat "$RAFT_CLUSTER_DIR/1.pid")
 	# This ends with the member.
 	while kill -HUP "$pid"; do sleep 0.1; done 2>/dev/null 3>&- &
 	send_and_read() {
 		raft-cert send "$RAFT_TLS" || true
-		reads_with 1 bob
+		reads_with 1 issued
 	}
 	wait_for send_and_read
 	wait_for grep 'store tokens' "$RAFT_CLUSTER_DIR/1.trace"
