@@ -51,8 +51,9 @@ account_update(struct link *l)
 	if (bytes == l->held_bytes)
 		return;
 	list = holders_of(l);
-	list->bytes += bytes - l->held_bytes;
-	in->counts.held_bytes += bytes - l->held_bytes;
+	/* The difference alone would wrap where size_t has only 32 bits. */
+	list->bytes = list->bytes - l->held_bytes + bytes;
+	in->counts.held_bytes = in->counts.held_bytes - l->held_bytes + bytes;
 	if (bytes == 0 || l->held_bytes == 0)
 		list_move(&l->holder, bytes != 0 ? list : NULL);
 	l->held_bytes = bytes;
