@@ -108,7 +108,10 @@ next_group(struct groups_pass *p)
 	while (keys != NULL && !p->is_under_way) {
 		if (group_list_next(&p->list, keys, &p->group)) {
 			p->step_groups++;
-			return true;
+			/* Otherwise the next round gets it. */
+			if (p->group.position.index <= p->applied)
+				return true;
+			continue;
 		}
 		if (!group_list_is_done(&p->list))
 			p->is_under_way = (p->is_first_round ||
