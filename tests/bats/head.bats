@@ -105,7 +105,9 @@ check_forged() { # STATUS SCRIPT
 	wait_for head_covers "$(raft-append -k other kept)"
 	mv paper signed
 	run -0 xargs raft-forget --yes --erase <indexes
-	[[ $output == *' 605 entries'* ]]
+	# The second if the reply was late, and raft-forget has asked again.
+	[[ $output == 'erased the data of 605 entries'* ||
+		$output == 'nothing to erase: 605 have no data any more' ]]
 	for id in 1 2; do
 		raft-dump -e "$(url_of "$id")" --all -J >dumped
 		fails grep -q secret dumped
