@@ -207,6 +207,15 @@ restore_begin(struct node *n)
 	r->until_ms = n->now_ms + SAVE_WAIT_MS;
 }
 
+/* A state has no replies, and the leader's clients may wait for those to the
+ * entries in it. So a leader that has all entries replays them instead. */
+static bool
+prefers_replay(const struct node *n)
+{
+	return node_is_leader(n) &&
+	       history_first(machine_history(n->machine)) <= 1;
+}
+
 void
 restore_tick(struct node *n)
 {
@@ -215,8 +224,12 @@ restore_tick(struct node *n)
 	if (r == NULL)
 		return;
 	if (r->call != NULL) {
-		if (n->now_ms - r->progress_ms >= STALL_MS)
+		if (prefers_replay(n) || n->now_ms - r->progress_ms >= STALL_MS)
 			outbound_cancel(r->call);
+		return;
+	}
+	if (prefers_replay(n)) {
+		end(r, false);
 		return;
 	}
 	if (ask_next(r))

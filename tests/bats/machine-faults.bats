@@ -111,6 +111,30 @@ leads_not() { # ID
 	[ "$(raft-append more)" = "ok more" ]
 }
 
+@test "machine: a leader whose program has ended once still gives the answer" {
+	cat >"$BATS_TEST_TMPDIR/program" <<-END
+		#!/bin/sh
+		n=0
+		while read -r word file; do
+			case \$word\$PWD in
+			save*) echo \$n >"\$file" ;;
+			load*) read -r n <"\$file" ;;
+			once*/cluster/2/*) mkdir "$BATS_TEST_TMPDIR/ended" && exit; n=\$((n + 1)) ;;
+			*) n=\$((n + 1)) ;;
+			esac
+			echo \$n
+		done
+	END
+	chmod +x "$BATS_TEST_TMPDIR/program"
+	eval "$(raft-cluster up -o "$STEADY --save='save %f' --load='load %f'" \
+		-- "$BATS_TEST_TMPDIR/program")"
+	lead_by 2
+	[ "$(raft-append one)" = 1 ]
+	# The states of the others include this entry, but not its answer.
+	[ "$(raft-append once)" = 2 ]
+	[ -d "$BATS_TEST_TMPDIR/ended" ]
+}
+
 @test "machine: a program that answers at random is found, though no more entries come" {
 	serve 'line=$(od -An -N8 -tx8 /dev/urandom)'
 	raft-append one
