@@ -337,7 +337,11 @@ line_text_prefix(const uint8_t *p, size_t len)
 	size_t step;
 
 	while (done < len && p[done] != 0) {
-		step = bytes_utf8_length(p + done, len - done);
+		if (is_plain(p[done]))
+			step = (size_t)(skip_plain(p + done, p + len) -
+					(p + done));
+		else
+			step = bytes_utf8_length(p + done, len - done);
 		if (step == 0)
 			break;
 		done += step;

@@ -279,6 +279,40 @@ text_with_nul_is_refused(void **state)
 	json_decref(root);
 }
 
+/* At each position, in and between the words that are checked at once. */
+static void
+written_text_ends_before_a_byte_that_is_no_text(void **state)
+{
+	static const char good[] = "plain for more than sixteen bytes, \"\t"
+				   "and as long after what is escaped";
+	static const char bad[] = {'\0', '\x80', '\xc3', '\xff'};
+	struct bytes out = {.data = NULL};
+	char text[sizeof good];
+	struct rk_error err;
+	json_t *root, *value;
+	size_t at, i;
+
+	(void)state;
+	for (at = 0; at < sizeof good - 1; at++) {
+		for (i = 0; i < sizeof bad; i++) {
+			memcpy(text, good, sizeof good);
+			text[at] = bad[i];
+			out.len = 0;
+			bytes_append_char(&out, '{');
+			json_put_text(&out, "t", text, sizeof good - 1);
+			bytes_append_char(&out, '}');
+			assert_int_equal(read_text((const char *)out.data,
+						   out.len, &root, &err),
+					 RK_OK);
+			value = json_object_get(root, "t");
+			assert_int_equal(json_string_length(value), at);
+			assert_memory_equal(json_string_value(value), good, at);
+			json_decref(root);
+		}
+	}
+	bytes_close(&out);
+}
+
 static void
 write_keeps_the_order_and_adds_no_space(void **state)
 {
@@ -415,6 +449,8 @@ main(void)
 		cmocka_unit_test(u64_takes_integers_in_range_alone),
 		cmocka_unit_test(members_have_the_type_asked_for),
 		cmocka_unit_test(text_with_nul_is_refused),
+		cmocka_unit_test(
+			written_text_ends_before_a_byte_that_is_no_text),
 		cmocka_unit_test(write_keeps_the_order_and_adds_no_space),
 	};
 
