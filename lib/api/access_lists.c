@@ -36,6 +36,7 @@ struct exchange {
 	uint64_t done;     /* and at the last one that succeeded. */
 	uint64_t retry_ms; /* Do not send the same before this time. */
 	bool is_busy;
+	struct bytes answer; /* As far as it has come. */
 };
 
 /* Lists from a request, or from the answer in an exchange. With neither,
@@ -252,7 +253,7 @@ use_result(struct node *n, struct lists_job *j)
 	if (j->exchange != NULL)
 		end_exchange(j->exchange, r);
 	else if (j->request != NULL && !r->error.code)
-		reply_send(n, j->request, 200, "application/json", &r->reply);
+		reply_send_long(n, j->request, "application/json", &r->reply);
 	else if (j->request != NULL)
 		reply_error(n, j->request,
 			    r->is_malformed ? PROBLEM_BAD_REQUEST
@@ -390,10 +391,25 @@ access_revoked_handle(struct node *n, struct inbound_request *r)
 		return;
 	list = &trust_lists(n->trust)->of[LIST_REVOKED];
 	bytes_append(&body, list->data, list->len);
-	reply_send(n, r, 200, "application/x-pem-file", &body);
+	reply_send_long(n, r, "application/x-pem-file", &body);
 }
 
 /* ---- passing on ---- */
+
+static bool
+on_data(void *user, struct outbound_call *call, struct slice piece)
+{
+	struct bytes *answer = &((struct exchange *)user)->answer;
+
+	(void)call;
+	if (piece.len > LISTS_BYTES - answer->len)
+		return false;
+	/* To grow in steps, it would be copied as a whole within a pass. */
+	if (answer->len > SMALL_BYTES)
+		bytes_reserve(answer, LISTS_BYTES - answer->len);
+	bytes_append(answer, piece.data, piece.len);
+	return true;
+}
 
 static void
 on_answer(void *user, struct outbound_call *call,
@@ -406,8 +422,10 @@ on_answer(void *user, struct outbound_call *call,
 	(void)call;
 	x->is_busy = false;
 	x->retry_ms = n->now_ms + RETRY_MS;
-	if (reply->outcome != OUTBOUND_OK || n->ending.is_closing)
+	if (reply->outcome != OUTBOUND_OK || n->ending.is_closing) {
+		bytes_close(&x->answer);
 		return;
+	}
 	if (reply->status == 404) {
 		/* It begins an exchange itself when it is upgraded, or gets
 		 * certificates. */
@@ -416,30 +434,34 @@ on_answer(void *user, struct outbound_call *call,
 		x->retry_ms = n->now_ms + REFUSED_MS;
 	} else if (reply->status == 200) {
 		x->is_busy = true;
-		bytes_append(&job.answer, reply->body.data, reply->body.len);
+		bytes_take(&job.answer, &x->answer);
 		job.json = (struct slice){job.answer.data, job.answer.len};
 		add_job(n, job);
 	}
+	bytes_close(&x->answer);
 }
 
 static void
 ask(struct node *n, struct exchange *x, const char *url)
 {
-	struct bytes body = {0};
+	struct bytes json = {0};
+	struct payload *body;
 
-	lists_encode(&body, trust_lists(n->trust));
+	lists_encode(&json, trust_lists(n->trust));
+	body = payload_new_take(&json);
 	x->is_busy = true;
 	x->sent = n->trust_count;
 	node_ask(n, (struct outbound_request){.method = "POST",
 					      .url = url,
 					      .path = "/v1/access",
 					      .lane = LANE_STATUS,
-					      .head = {body.data, body.len},
+					      .payload = body,
 					      .deadline_ms = DEADLINE_MS,
 					      .max_reply_bytes = LISTS_BYTES,
 					      .user = x,
-					      .done = on_answer});
-	bytes_close(&body);
+					      .done = on_answer,
+					      .data = on_data});
+	payload_unref(body);
 }
 
 void

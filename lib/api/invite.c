@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "api/parsing.h"
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
@@ -19,6 +20,9 @@
 #define INVITE_MS    3600000 /* An hour. */
 
 #define PEM_BYTES (64U << 10)
+
+/* Longer lists are put into an answer on a thread. */
+#define SHORT_LISTS_BYTES (1U << 20)
 
 struct invitation {
 	rk_id id;
@@ -190,7 +194,8 @@ invite_handle(struct node *n, struct inbound_request *r)
 
 /* ---- signing ---- */
 
-/* Add a file of the directory to an answer, if it is there and is text. */
+/* Add a file of the directory to an answer, if it is there and is text. Any
+ * thread may call this: of the node it uses only what never changes. */
 static enum rk_code
 add_file(const struct node *n, struct bytes *out, const char *key,
 	 const char *name, struct rk_error *err)
@@ -208,6 +213,57 @@ add_file(const struct node *n, struct bytes *out, const char *key,
 	return rc == RK_ABSENT ? RK_OK : rc;
 }
 
+/* An answer that has the authority and a new certificate. */
+struct answer {
+	struct job job;
+	struct node *node;
+	struct inbound_request *request;
+	struct bytes body;
+	struct rk_error error; /* Or RK_OK. */
+};
+
+static void
+add_lists(struct job *job)
+{
+	struct answer *a = (struct answer *)job;
+	struct rk_error err;
+
+	if (add_file(a->node, &a->body, "revoked", TLS_REVOKED, &err) ||
+	    add_file(a->node, &a->body, "tokens", TLS_TOKENS, &err))
+		a->error = err;
+}
+
+/* Send the answer or its error, and free it. */
+static void
+send_answer(struct job *job)
+{
+	struct answer *a = (struct answer *)job;
+	const enum rk_code rc = a->error.code;
+
+	if (rc) {
+		reply_problem(a->node, a->request,
+			      rc == RK_USAGE    ? PROBLEM_BAD_REQUEST
+			      : rc == RK_DENIED ? PROBLEM_FORBIDDEN
+						: PROBLEM_INTERNAL,
+			      NULL, "%s", a->error.text);
+	} else {
+		bytes_append_text(&a->body, "}\n");
+		reply_send_long(a->node, a->request, "application/json",
+				&a->body);
+	}
+	bytes_close(&a->body);
+	mem_free(a);
+}
+
+static bool
+has_long_lists(const struct node *n)
+{
+	const struct lists *l = trust_lists(n->trust);
+
+	return l->of[LIST_REVOKED].len + l->of[LIST_TOKENS].len >
+	       SHORT_LISTS_BYTES;
+}
+
 /* Sign a request for a certificate, and answer with that and the authority. A
  * new member also gets the lists: it must not accept clients that the others
  * refuse. */
@@ -217,28 +273,30 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 {
 	const bool is_new = spec->like.data == NULL;
 	const struct slice text = {(const uint8_t *)request, strlen(request)};
-	struct bytes cert = {0}, body = {0};
+	struct answer *a = mem_alloc(1, sizeof *a);
+	struct bytes cert = {0};
 	struct rk_error err;
 
-	bytes_append_char(&body, '{');
-	if (add_file(n, &body, "authority", TLS_AUTHORITY, &err) ||
-	    (is_new && (add_file(n, &body, "revoked", TLS_REVOKED, &err) ||
-			add_file(n, &body, "tokens", TLS_TOKENS, &err))) ||
+	*a = (struct answer){.job = {.run = add_lists, .done = send_answer},
+			     .node = n,
+			     .request = r};
+	bytes_append_char(&a->body, '{');
+	if (add_file(n, &a->body, "authority", TLS_AUTHORITY, &err) ||
 	    cert_dir_sign(n->settings.tls, text, spec, &cert, &err)) {
-		reply_problem(n, r,
-			      err.code == RK_USAGE    ? PROBLEM_BAD_REQUEST
-			      : err.code == RK_DENIED ? PROBLEM_FORBIDDEN
-						      : PROBLEM_INTERNAL,
-			      NULL, "%s", err.text);
+		a->error = err;
 	} else {
 		trace_line(n->trace, TRACE_INFO, "issued a certificate to %s",
 			   spec->who.name);
-		json_put_text(&body, "cert", (const char *)cert.data, cert.len);
-		bytes_append_text(&body, "}\n");
-		reply_send(n, r, 200, "application/json", &body);
+		json_put_text(&a->body, "cert", (const char *)cert.data,
+			      cert.len);
 	}
-	bytes_close(&body);
 	bytes_close(&cert);
+	if (is_new && !a->error.code) {
+		if (has_long_lists(n) && parsing_submit(n, &a->job))
+			return;
+		add_lists(&a->job);
+	}
+	send_answer(&a->job);
 }
 
 /* Find the invitation for this secret, and remove it: it works once. A revoked

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "base/mem.h"
 #include "node/reply.h"
 
 const char *
@@ -104,6 +105,51 @@ reply_send(struct node *n, struct inbound_request *r, int status,
 	}
 	reply_add_headers(n, r);
 	inbound_reply(r, status, type, body);
+}
+
+#define PIECE_BYTES (256U << 10)
+
+struct long_body {
+	struct bytes all;
+	size_t sent;
+};
+
+static bool
+next_piece(void *user, struct bytes *out)
+{
+	struct long_body *b = user;
+	const size_t left = b->all.len - b->sent;
+	const size_t len = left < PIECE_BYTES ? left : PIECE_BYTES;
+
+	bytes_append(out, b->all.data + b->sent, len);
+	b->sent += len;
+	return len < left;
+}
+
+static void
+free_body(void *user)
+{
+	struct long_body *b = user;
+
+	bytes_close(&b->all);
+	mem_free(b);
+}
+
+void
+reply_send_long(struct node *n, struct inbound_request *r, const char *type,
+		struct bytes *body)
+{
+	struct long_body *b;
+
+	if (body->len <= PIECE_BYTES || !inbound_charge(r, body->len)) {
+		reply_send(n, r, 200, type, body);
+		return;
+	}
+	b = mem_alloc(1, sizeof *b);
+	bytes_take(&b->all, body);
+	reply_add_headers(n, r);
+	inbound_set_length(r, b->all.len);
+	inbound_stream(r, 200, type, b, next_piece, free_body);
 }
 
 void

@@ -20,6 +20,10 @@ bool reply_check_client(struct node *n, struct inbound_request *r);
 /* The answer to a GET becomes a refusal if there is not enough memory. */
 void reply_send(struct node *n, struct inbound_request *r, int status,
 		const char *type, struct bytes *body);
+/* Like reply_send() with 200, for a body that may have megabytes. Such a body
+ * is copied and encrypted in pieces, over several passes. */
+void reply_send_long(struct node *n, struct inbound_request *r,
+		     const char *type, struct bytes *body);
 void reply_problem(struct node *n, struct inbound_request *r,
 		   enum problem_kind kind, const char *hint, const char *format,
 		   ...) __attribute__((format(printf, 5, 6)));

@@ -82,8 +82,11 @@ lists_read(const char *dir, struct lists *l, struct rk_error *err)
 void
 lists_encode(struct bytes *out, const struct lists *l)
 {
+	const size_t len = l->of[LIST_REVOKED].len + l->of[LIST_TOKENS].len;
 	enum list_kind kind;
 
+	/* Base64, and the names. To grow later would copy megabytes. */
+	bytes_reserve(out, len / 3 * 4 + 256);
 	for (kind = 0; kind < LIST_KINDS; kind++) {
 		bytes_printf(out, "%c\"%s\":\"", kind == 0 ? '{' : ',',
 			     fields[kind]);

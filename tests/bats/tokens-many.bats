@@ -42,7 +42,7 @@ reads_with() { # ID TOKEN_FILE
 
 @test "tokens: a long list reaches a member that was down, and a revocation counts at once" {
 	local id
-	start_with_tokens 3 1000
+	start_with_tokens 3 3000
 	raft-cluster kill 3
 	raft-cert token --offline "$RAFT_TLS" bob >issued
 	run -6 raft-cert send "$RAFT_TLS"
