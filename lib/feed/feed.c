@@ -88,6 +88,22 @@ feed_restored(struct node *n, bool has_state)
 		run_from_empty(n);
 }
 
+/* A replay may be slow, or fail again. Then the leader hands over, and has no
+ * more reason to do without another member's state. */
+static void
+check_replay(struct node *n)
+{
+	struct feed *f = n->feed;
+
+	if (f->done >= f->replay_to) {
+		f->replay_to = 0;
+	} else if (!node_is_leader(n) &&
+		   (f->stage == FEED_RUNNING || f->stage == FEED_HALTED)) {
+		f->replay_to = 0;
+		feed_stop(n, 0);
+	}
+}
+
 static void
 done_begin(struct feed_job *j)
 {
@@ -558,6 +574,7 @@ feed_tick(struct node *n)
 	janitor_poll(f->reader);
 	janitor_poll(f->thread);
 	skips_tick(n);
+	check_replay(n);
 	if (f->stage == FEED_RUNNING &&
 	    f->submitted + 1 < history_first(machine_history(n->machine)))
 		feed_stop(n, 0); /* The entries that it needs were forgotten. */

@@ -92,6 +92,8 @@ struct feed {
 	/* feed_restore.c */
 	struct restoring *restoring;
 	bool has_asked;
+	/* As the leader it replays up to this entry instead; or 0. */
+	rk_index replay_to;
 	/* feed_compare.c */
 	struct feed_peer peers[LIMIT_MEMBERS];
 	size_t peer_count;

@@ -229,6 +229,7 @@ restore_tick(struct node *n)
 		return;
 	}
 	if (prefers_replay(n)) {
+		n->feed->replay_to = machine_applied(n->machine);
 		end(r, false);
 		return;
 	}

@@ -111,7 +111,9 @@ leads_not() { # ID
 	[ "$(raft-append more)" = "ok more" ]
 }
 
-@test "machine: a leader whose program has ended once still gives the answer" {
+# A counter that can save its state. At member 2 it ends at the first "once", and at
+# each "always".
+serve_counter() {
 	cat >"$BATS_TEST_TMPDIR/program" <<-END
 		#!/bin/sh
 		n=0
@@ -120,6 +122,7 @@ leads_not() { # ID
 			save*) echo \$n >"\$file" ;;
 			load*) read -r n <"\$file" ;;
 			once*/cluster/2/*) mkdir "$BATS_TEST_TMPDIR/ended" && exit; n=\$((n + 1)) ;;
+			always*/cluster/2/*) exit ;;
 			*) n=\$((n + 1)) ;;
 			esac
 			echo \$n
@@ -130,9 +133,23 @@ leads_not() { # ID
 		-- "$BATS_TEST_TMPDIR/program")"
 	lead_by 2
 	[ "$(raft-append one)" = 1 ]
+}
+
+@test "machine: a leader whose program has ended once still gives the answer" {
+	serve_counter
 	# The states of the others include this entry, but not its answer.
 	[ "$(raft-append once)" = 2 ]
 	[ -d "$BATS_TEST_TMPDIR/ended" ]
+}
+
+@test "machine: a leader whose program alone fails at an entry hands over, and takes a state" {
+	serve_counter
+	[ "$(raft-append always)" = 2 ]
+	wait_for leads_not 2
+	wait_for says 2 '^null$'
+	raft-status --wait=healthy
+	lead_by 2
+	[ "$(raft-append more)" = 3 ]
 }
 
 @test "machine: a program that answers at random is found, though no more entries come" {
