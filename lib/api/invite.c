@@ -229,8 +229,11 @@ add_lists(struct job *job)
 	struct rk_error err;
 
 	if (add_file(a->node, &a->body, "revoked", TLS_REVOKED, &err) ||
-	    add_file(a->node, &a->body, "tokens", TLS_TOKENS, &err))
+	    add_file(a->node, &a->body, "tokens", TLS_TOKENS, &err)) {
+		trace_line(a->node->trace, TRACE_WARNING,
+			   "%s; the certificate is not sent", err.text);
 		a->error = err;
+	}
 }
 
 /* Send the answer or its error, and free it. */
