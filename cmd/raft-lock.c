@@ -342,7 +342,7 @@ main(int argc, char **argv)
 	}
 	if (l.releases || l.broken_host != NULL)
 		return cmd_finish(&l.cmd, release(&l));
-	cmd_hold_open(&l.hold, &l.cmd, SLOTS_TREE, l.name, argv + optind);
+	cmd_hold_open(&l.hold, &l.cmd, KEY_LOCKS, l.name, argv + optind);
 	status = acquire(&l);
 	if (status == 0)
 		status = run(&l);

@@ -94,7 +94,7 @@ struct once {
 /* ---- the record ---- */
 
 static enum rk_code
-get_record(struct once *o, struct record *r, struct rk_error *err)
+get_record(struct once *o, struct run_record *r, struct rk_error *err)
 {
 	struct rk_key_value value;
 	enum rk_code rc;
@@ -103,20 +103,21 @@ get_record(struct once *o, struct record *r, struct rk_error *err)
 			       0, &value, err);
 	if (rc && rc != RK_ABSENT)
 		return rc;
-	record_parse(r, &value);
+	run_record_parse(r, value.index, value.time_ms,
+			 (struct rk_data){value.data, value.len});
 	r->is_erased = rc == RK_ABSENT && value.index != 0;
 	return RK_OK;
 }
 
 /* `*is_lost`: it was refused because the lock is lost. */
 static enum rk_code
-put_record(struct once *o, const struct record *r, bool *is_lost,
+put_record(struct once *o, const struct run_record *r, bool *is_lost,
 	   struct rk_error *err)
 {
 	const struct cmd_lease *l = &o->hold.lease;
 	static struct own_session session;
-	char text[RECORD_BYTES];
-	const struct rk_data data = {text, record_format(r, text)};
+	char text[RUN_RECORD_BYTES];
+	const struct rk_data data = {text, run_record_format(r, text)};
 	struct rk_batch batch = {
 		.entries = &data, .count = 1, .session = session.id};
 	const struct rk_keyed keyed = {
@@ -156,7 +157,8 @@ get_time(struct once *o, uint64_t *now_ms, struct rk_error *err)
  * command runs anyway: otherwise it would never run again. Any other command
  * may have succeeded, and then must not run again. */
 static enum rk_code
-check_erased(const struct once *o, const struct record *r, struct rk_error *err)
+check_erased(const struct once *o, const struct run_record *r,
+	     struct rk_error *err)
 {
 	if (!r->is_erased || o->call.is_forced)
 		return RK_OK;
@@ -192,7 +194,7 @@ is_watched(const struct once *o)
 
 /* Say why the command is not run; returns `status`. */
 static int
-not_due(const struct once *o, const struct record *r, int status)
+not_due(const struct once *o, const struct run_record *r, int status)
 {
 	char text[JOBS_TEXT_BYTES];
 
@@ -200,7 +202,7 @@ not_due(const struct once *o, const struct record *r, int status)
 		return 0;
 	jobs_describe(r, false, text);
 	cmd_note(&o->cmd, "not due: %s%s; --force runs it again", text,
-		 r->state != RECORD_DONE && r->every_ms == 0 && r->ok_ms != 0
+		 r->state != RUN_DONE && r->every_ms == 0 && r->ok_ms != 0
 			 ? ", after an earlier success"
 			 : "");
 	return status;
@@ -214,10 +216,10 @@ not_waiting(struct once *o)
 	char text[JOBS_TEXT_BYTES] = "another host holds the lock";
 	bool is_skipped = o->call.is_forced;
 	struct rk_error ignored;
-	struct record r;
+	struct run_record r;
 
 	o->call.made_ms = cmd_unix_ms();
-	if (get_record(o, &r, &ignored) == RK_OK && r.state == RECORD_BEGAN) {
+	if (get_record(o, &r, &ignored) == RK_OK && r.state == RUN_BEGAN) {
 		jobs_describe(&r, true, text);
 		is_skipped |= record_is_old(&r, &o->call);
 	}
@@ -248,7 +250,7 @@ wait_for_other(struct once *o, int *status)
 {
 	struct cmd_lease *l = &o->hold.lease;
 	struct record_call call = o->call;
-	struct record r;
+	struct run_record r;
 	struct rk_error err;
 	uint64_t now_ms;
 
@@ -277,19 +279,19 @@ wait_for_other(struct once *o, int *status)
 
 /* A run that this host could not finish, or not even start, is left to others.
  */
-static enum record_state
+static enum run_state
 end_state(const struct cmd_hold *h, int status, bool has_started)
 {
 	/* A command that is told to stop may exit 0 before its work is done. */
 	if (h->run_signal != 0 || !has_started)
-		return RECORD_ABANDONED;
-	return status == 0 ? RECORD_DONE : RECORD_FAILED;
+		return RUN_ABANDONED;
+	return status == 0 ? RUN_DONE : RUN_FAILED;
 }
 
 /* Run the command, and record its end. `now_ms` is the cluster's time when the
  * lock was acquired. `*again`: the command failed, and has tries left. */
 static int
-run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
+run_command(struct once *o, struct run_record *r, uint64_t now_ms, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
 	uint64_t began_ms = cmd_boot_ms();
@@ -318,9 +320,8 @@ run_command(struct once *o, struct record *r, uint64_t now_ms, bool *again)
 			 ++o->failed_starts < o->call.tries;
 		return r->status;
 	}
-	*again = r->state == RECORD_FAILED && r->try < o->call.tries;
-	if (*again ? WIFSIGNALED(h->result.status)
-		   : r->state == RECORD_ABANDONED)
+	*again = r->state == RUN_FAILED && r->try < o->call.tries;
+	if (*again ? WIFSIGNALED(h->result.status) : r->state == RUN_ABANDONED)
 		cmd_note(&o->cmd, "the command was interrupted; %s",
 			 *again ? "trying again"
 				: "a waiting host will run it again");
@@ -334,7 +335,7 @@ static int
 run(struct once *o, bool *again)
 {
 	struct cmd_hold *h = &o->hold;
-	struct record r;
+	struct run_record r;
 	struct rk_error err;
 	uint64_t now_ms;
 	bool is_lost;
@@ -543,8 +544,8 @@ main(int argc, char **argv)
 				  jobs_check(&o.cmd, o.name, o.check_ms));
 	if (o.action == OPTION_REMOVE)
 		return jobs_remove(&o.cmd, o.name);
-	cmd_hold_open(&o.hold, &o.cmd, RECORD_LOCK, o.name, argv + optind);
-	snprintf(o.key, sizeof o.key, RECORD_TREE "%s", o.name);
+	cmd_hold_open(&o.hold, &o.cmd, KEY_RUNNING, o.name, argv + optind);
+	snprintf(o.key, sizeof o.key, KEY_JOBS "%s", o.name);
 	status = participate(&o);
 	cmd_hold_release(&o.hold);
 	cmd_hold_exit(&o.hold, status);

@@ -13,9 +13,6 @@
 #define MACHINE_ID "/etc/machine-id"
 #define BOOT_ID    "/proc/sys/kernel/random/boot_id"
 
-/* What follows the name of the host in a value. */
-#define MARK " until-back host="
-
 /* FNV-1a. */
 #define HASH_EMPTY UINT64_C(0xcbf29ce484222325)
 
@@ -58,11 +55,7 @@ reboot_identify(struct reboot *r, struct rk_error *err)
 	if (!hash_file(BOOT_ID, &boot))
 		return cmd_error(err, RK_FAILED, NULL, BOOT_ID ": %s",
 				 strerror(errno));
-	r->host_len = (size_t)snprintf(r->value, sizeof r->value,
-				       "%s" MARK "%016" PRIx64 " boot=", host,
-				       machine);
-	snprintf(r->value + r->host_len, sizeof r->value - r->host_len,
-		 "%016" PRIx64, boot);
+	r->host_len = holder_format_boot(r->value, host, machine, boot);
 	r->socket = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
 	return RK_OK;
 }
@@ -142,10 +135,10 @@ reboot_choose_own(const struct reboot *r, struct cmd_hold *h, const char *name,
 
 struct finds {
 	const char *name;
-	/* Whose slots: those of this host; or, if it is NULL, those whose value
-	 * begins with `prefix`. */
+	/* Whose slots: those of this host; or, if it is NULL, those of any host
+	 * with the name `host`. */
 	const struct reboot *reboot;
-	const char *prefix;
+	const char *host;
 	bool has_current; /* This host has taken a slot in this boot. */
 	size_t count;
 	rk_index entries[SLOTS_MOST + 1]; /* To delete, by slot; or 0. */
@@ -156,8 +149,8 @@ matches(const struct finds *f, const struct rk_entry *entry)
 {
 	if (f->reboot != NULL)
 		return is_own(f->reboot, entry->data, entry->len);
-	return entry->len >= strlen(f->prefix) &&
-	       memcmp(entry->data, f->prefix, strlen(f->prefix)) == 0;
+	return holder_is_boot_of((struct rk_data){entry->data, entry->len},
+				 f->host);
 }
 
 static bool
@@ -238,14 +231,12 @@ enum rk_code
 reboot_break(const char *host, const struct cmd *c, const char *name,
 	     struct rk_error *err)
 {
-	char prefix[128];
 	struct finds f;
 	size_t count = 0;
 
-	snprintf(prefix, sizeof prefix, "%.100s" MARK, host);
 	/* Look again: the host may have replaced its entry meanwhile. */
 	do {
-		f = (struct finds){.name = name, .prefix = prefix};
+		f = (struct finds){.name = name, .host = host};
 		if (release_slots(c, &f, err))
 			return err->code;
 		count += f.count;

@@ -1,7 +1,7 @@
 /* reboot.h - a lock that outlives a reboot of its host.
  *
- * Its value is `HOST until-back host=ID boot=ID`. The first id tells the host
- * from others, and the second shows whether it has rebooted since. */
+ * Its value (records/holder.h) tells the host from others, and shows whether it
+ * has rebooted since. */
 
 #ifndef LOCK_REBOOT_H
 #define LOCK_REBOOT_H
@@ -9,7 +9,7 @@
 #include "shared/hold.h"
 
 struct reboot {
-	char value[192];
+	char value[HOLDER_BYTES];
 	size_t host_len; /* Of the part that is the same after a reboot. */
 	int socket;      /* For reboot_enter(); the guard shares it. */
 	bool is_alone;   /* No other program of this host uses the lock. */

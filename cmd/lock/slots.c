@@ -24,15 +24,15 @@ void
 slots_key(char key[SLOTS_KEY_BYTES], const char *name, unsigned slot)
 {
 	if (slot == 1)
-		snprintf(key, SLOTS_KEY_BYTES, SLOTS_TREE "%s", name);
+		snprintf(key, SLOTS_KEY_BYTES, KEY_LOCKS "%s", name);
 	else
-		snprintf(key, SLOTS_KEY_BYTES, SLOTS_TREE "%s/@%u", name, slot);
+		snprintf(key, SLOTS_KEY_BYTES, KEY_LOCKS "%s/@%u", name, slot);
 }
 
 void
 slots_pattern(char pattern[SLOTS_KEY_BYTES], const char *name)
 {
-	snprintf(pattern, SLOTS_KEY_BYTES, SLOTS_TREE "%s*", name);
+	snprintf(pattern, SLOTS_KEY_BYTES, KEY_LOCKS "%s*", name);
 }
 
 unsigned

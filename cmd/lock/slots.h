@@ -6,9 +6,8 @@
 #ifndef LOCK_SLOTS_H
 #define LOCK_SLOTS_H
 
+#include "records/holder.h"
 #include "shared/hold.h"
-
-#define SLOTS_TREE "@lock/"
 
 /* A program that finds all slots taken has sent a request for each. */
 #define SLOTS_MOST 100

@@ -17,7 +17,7 @@ enum verdict { VERDICT_OK, VERDICT_WARNING, VERDICT_CRITICAL, VERDICT_UNKNOWN };
 struct job {
 	char name[RK_KEY_BYTES + 1];
 	bool is_locked;
-	struct record record; /* Its index is 0 if there is only a lock. */
+	struct run_record record; /* Its index is 0 if there is only a lock. */
 };
 
 struct jobs {
@@ -31,10 +31,6 @@ struct jobs {
 static bool
 on_entry(void *user, const struct rk_entry *entry)
 {
-	const struct rk_key_value value = {.index = entry->index,
-					   .time_ms = entry->time_ms,
-					   .data = entry->data,
-					   .len = entry->len};
 	char key[RK_KEY_BYTES + 1];
 	struct jobs *j = user;
 	struct job *job;
@@ -48,12 +44,13 @@ on_entry(void *user, const struct rk_entry *entry)
 			abort();
 	}
 	job = &j->rows[j->count++];
-	*job = (struct job){.is_locked = strncmp(key, RECORD_LOCK,
-						 strlen(RECORD_LOCK)) == 0};
+	*job = (struct job){.is_locked = strncmp(key, KEY_RUNNING,
+						 strlen(KEY_RUNNING)) == 0};
 	snprintf(job->name, sizeof job->name, "%s",
-		 key + strlen(job->is_locked ? RECORD_LOCK : RECORD_TREE));
+		 key + strlen(job->is_locked ? KEY_RUNNING : KEY_JOBS));
 	if (!job->is_locked)
-		record_parse(&job->record, &value);
+		run_record_parse(&job->record, entry->index, entry->time_ms,
+				 (struct rk_data){entry->data, entry->len});
 	return true;
 }
 
@@ -74,8 +71,7 @@ load(const struct cmd *c, struct jobs *j, struct rk_error *err)
 {
 	const struct rk_read what = {.types = 1U << RK_ENTRY_DATA |
 					      1U << RK_ENTRY_GONE};
-	const struct rk_key_read keys = {.key = RECORD_TREE "*",
-					 .latest = true};
+	const struct rk_key_read keys = {.key = KEY_JOBS "*", .latest = true};
 	struct rk_client *client;
 	size_t i, kept = 0;
 	enum rk_code rc;
@@ -108,7 +104,7 @@ check_name(const struct cmd *c, const char *name)
 
 	if (name[0] == '@')
 		cmd_usage(c, "the name of a job cannot begin with @");
-	snprintf(key, sizeof key, RECORD_LOCK "%s", name);
+	snprintf(key, sizeof key, KEY_RUNNING "%s", name);
 	if (rk_key_check(key, &err))
 		cmd_usage(c, "%s", err.text);
 }
@@ -119,27 +115,27 @@ static const char *
 state_of(const struct job *job)
 {
 	static const char *const names[] = {
-		[RECORD_NONE] = "unknown",        [RECORD_BEGAN] = "lost",
-		[RECORD_DONE] = "done",           [RECORD_FAILED] = "failed",
-		[RECORD_ABANDONED] = "abandoned",
+		[RUN_NONE] = "unknown",        [RUN_BEGAN] = "lost",
+		[RUN_DONE] = "done",           [RUN_FAILED] = "failed",
+		[RUN_ABANDONED] = "abandoned",
 	};
 
-	return job->record.state == RECORD_BEGAN && job->is_locked
+	return job->record.state == RUN_BEGAN && job->is_locked
 		       ? "running"
 		       : names[job->record.state];
 }
 
 static bool
-is_future(const struct record *r)
+is_future(const struct run_record *r)
 {
 	uint64_t now_ms = cmd_unix_ms();
 
-	return age_is_future(record_began_ms(r), now_ms) ||
+	return age_is_future(run_record_began_ms(r), now_ms) ||
 	       age_is_future(r->changed_ms, now_ms);
 }
 
 static bool
-is_overdue(const struct record *r)
+is_overdue(const struct run_record *r)
 {
 	return r->late_ms != 0 && (cmd_unix_ms() >= r->late_ms || is_future(r));
 }
@@ -168,11 +164,11 @@ when(char text[WHEN_BYTES], uint64_t time_ms)
 }
 
 void
-jobs_describe(const struct record *r, bool is_locked,
+jobs_describe(const struct run_record *r, bool is_locked,
 	      char text[JOBS_TEXT_BYTES])
 {
 	char buffer[WHEN_BYTES], host[sizeof r->host];
-	const char *began = when(buffer, record_began_ms(r));
+	const char *began = when(buffer, run_record_began_ms(r));
 	size_t i;
 
 	/* Any client may have written the record. In the line of a monitoring
@@ -182,18 +178,18 @@ jobs_describe(const struct record *r, bool is_locked,
 		if (host[i] <= ' ' || host[i] > '~' || host[i] == '|')
 			host[i] = '?';
 	}
-	if (r->state == RECORD_BEGAN && is_locked)
+	if (r->state == RUN_BEGAN && is_locked)
 		snprintf(text, JOBS_TEXT_BYTES,
 			 "%s has been running it since %s", host, began);
-	else if (r->state == RECORD_ABANDONED &&
+	else if (r->state == RUN_ABANDONED &&
 		 (r->status == CMD_STATUS_NOT_FOUND ||
 		  r->status == CMD_STATUS_NOT_EXECUTABLE))
 		snprintf(text, JOBS_TEXT_BYTES, "%s could not start it at %s",
 			 host, began);
-	else if (r->state == RECORD_BEGAN || r->state == RECORD_ABANDONED)
+	else if (r->state == RUN_BEGAN || r->state == RUN_ABANDONED)
 		snprintf(text, JOBS_TEXT_BYTES, "%s began it at %s, and was %s",
 			 host, began,
-			 r->state == RECORD_BEGAN ? "lost" : "stopped");
+			 r->state == RUN_BEGAN ? "lost" : "stopped");
 	else
 		snprintf(text, JOBS_TEXT_BYTES, "%s ran it at %s, status %d",
 			 host, began, r->status);
@@ -250,17 +246,17 @@ add_period(struct table *t, uint64_t every_ms)
 static void
 add_row(struct table *t, const struct job *job)
 {
-	const struct record *r = &job->record;
-	bool is_known = r->state != RECORD_NONE;
+	const struct run_record *r = &job->record;
+	bool is_known = r->state != RUN_NONE;
 
 	table_text(t, "name", "JOB", -1, job->name);
 	table_text(t, "state", "STATE", -1, state_of(job));
 	table_text(t, "host", "HOST", -1, is_known ? r->host : NULL);
-	add_number(t, "status", "STATUS", is_known && r->state != RECORD_BEGAN,
+	add_number(t, "status", "STATUS", is_known && r->state != RUN_BEGAN,
 		   (uint8_t)r->status);
 	add_number(t, "try", NULL, is_known, r->try);
 	add_time(t, "since", NULL, r->since_ms);
-	add_time(t, "began", "BEGAN", record_began_ms(r));
+	add_time(t, "began", "BEGAN", run_record_began_ms(r));
 	add_time(t, "changed", NULL, r->changed_ms);
 	add_period(t, r->every_ms);
 	add_time(t, "succeeded", "SUCCEEDED", r->ok_ms);
@@ -310,9 +306,9 @@ print_verdict(enum verdict v, const char *name, const char *text)
 static int
 check_job(const struct job *job, uint64_t within_ms)
 {
-	const struct record *r = &job->record;
-	bool is_well = r->state == RECORD_DONE ||
-		       (r->state == RECORD_BEGAN && job->is_locked);
+	const struct run_record *r = &job->record;
+	bool is_well = r->state == RUN_DONE ||
+		       (r->state == RUN_BEGAN && job->is_locked);
 	bool is_late = within_ms != 0
 			       ? age_ms(r->ok_ms, cmd_unix_ms()) > within_ms ||
 					 r->ok_ms == 0
@@ -320,7 +316,7 @@ check_job(const struct job *job, uint64_t within_ms)
 	char run[JOBS_TEXT_BYTES], text[2 * JOBS_TEXT_BYTES], ok[WHEN_BYTES];
 	enum verdict v = VERDICT_CRITICAL;
 
-	if (r->state == RECORD_NONE)
+	if (r->state == RUN_NONE)
 		return print_verdict(VERDICT_UNKNOWN, job->name,
 				     "its record was erased, or is not valid");
 	if (!is_late && is_well)
@@ -374,8 +370,8 @@ jobs_remove(const struct cmd *c, const char *name)
 	enum rk_code rc;
 
 	check_name(c, name);
-	snprintf(key, sizeof key, RECORD_TREE "%s", name);
-	snprintf(unlocked, sizeof unlocked, RECORD_LOCK "%s=0", name);
+	snprintf(key, sizeof key, KEY_JOBS "%s", name);
+	snprintf(unlocked, sizeof unlocked, KEY_RUNNING "%s=0", name);
 	client = cmd_client(c);
 	rc = rk_client_key_delete(client, &keyed, &there, &err);
 	rk_client_close(client);

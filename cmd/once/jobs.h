@@ -8,7 +8,7 @@
 /* Write for example `host1 ran it at 03:00, status 1`. `is_locked`: a host
  * holds the job's lock. */
 #define JOBS_TEXT_BYTES 160
-void jobs_describe(const struct record *r, bool is_locked,
+void jobs_describe(const struct run_record *r, bool is_locked,
 		   char text[JOBS_TEXT_BYTES]);
 
 /* --list, --check and --remove; each returns the exit status. `within_ms` is

@@ -551,7 +551,7 @@ init_lease(struct cmd_hold *h, const char *tree, const char *name)
 	if (l->ttl_ms < CMD_TTL_LEAST_MS || l->ttl_ms > CMD_TTL_MOST_MS)
 		cmd_usage(h->cmd, "--ttl is not between 3s and 1h");
 	gethostname(host, sizeof host - 1);
-	snprintf(h->holder, sizeof h->holder, "%s %d", host, (int)getpid());
+	holder_format_process(h->holder, host, getpid());
 }
 
 void

@@ -8,6 +8,7 @@
 #define SHARED_HOLD_H
 
 #include "raftkit_lock.h"
+#include "records/holder.h"
 #include "shared/cmd.h"
 #include "shared/guard.h"
 
@@ -68,7 +69,7 @@ struct cmd_hold {
 	 * running, and the one that did so during the last run; or 0. */
 	int idle_signal, run_signal;
 	bool is_cancelled; /* A call was cancelled: the client is unusable. */
-	char holder[80];   /* HOST PID */
+	char holder[HOLDER_BYTES]; /* HOST PID */
 };
 
 /* Prepare to run `command` while this program holds the key `name` below

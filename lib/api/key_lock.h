@@ -2,9 +2,9 @@
  * backend of OpenTofu and Terraform sends them.
  *
  * The lock of KEY is the key KEY_LOCKS KEY, like that of raft-lock, but without
- * a lease. Its data are `HOST - INFO`, where INFO is the JSON that the holder
- * sent. Here that is only one more condition of a write: append_keyed.c decides
- * when to check it. */
+ * a lease. Its data have the JSON that the holder sent (records/holder.h). Here
+ * that is only one more condition of a write: append_keyed.c decides when to
+ * check it. */
 
 #ifndef API_KEY_LOCK_H
 #define API_KEY_LOCK_H

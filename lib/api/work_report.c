@@ -10,6 +10,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "records/age.h"
+#include "records/selection_text.h"
 
 #define UNKNOWN UINT64_MAX
 
@@ -43,69 +44,55 @@ put_name(struct bytes *out, const char *name, const char *text)
 	json_put_text(out, name, text, strlen(text));
 }
 
-/* ---- the words of a record ---- */
-
-/* The word with this number, from 0; empty: there is none. */
-static struct slice
-word_at(const char *text, int number)
+/* A time of a record, where 0 means that it is not known. */
+static void
+put_known_time(struct bytes *out, const char *name, uint64_t time_ms)
 {
-	static const char blanks[] = " \t\r\n";
-	size_t len = 0;
-
-	for (text = text != NULL ? text : ""; number >= 0; number--) {
-		text += len;
-		text += strspn(text, blanks);
-		len = strcspn(text, blanks);
-	}
-	return (struct slice){(const uint8_t *)text, len};
+	put_time(out, name, time_ms != 0 ? time_ms : UNKNOWN);
 }
 
-/* The value after `name`, such as " try="; empty: there is none. */
-static struct slice
-field(const char *text, const char *name)
+/* ---- records ---- */
+
+static struct rk_data
+data_of(const struct work_record *r)
 {
-	const char *at = text != NULL ? strstr(text, name) : NULL;
-
-	return word_at(at != NULL ? at + strlen(name) : NULL, 0);
-}
-
-static uint64_t
-number_of(struct slice word)
-{
-	uint64_t n;
-
-	return bytes_parse_u64((const char *)word.data, word.len, LIMIT_NUMBER,
-			       &n)
-		       ? n
-		       : UNKNOWN;
-}
-
-static uint64_t
-time_of(struct slice word)
-{
-	uint64_t time_ms;
-
-	return line_parse_time((const char *)word.data, word.len, &time_ms)
-		       ? time_ms
-		       : UNKNOWN;
+	return (struct rk_data){r->text, r->text != NULL ? strlen(r->text) : 0};
 }
 
 static void
-put_host(struct bytes *out, struct slice word)
+put_host(struct bytes *out, struct rk_data host)
 {
-	if (word.len == 0)
+	if (host.len == 0)
 		json_put_null(out, "host");
 	else
-		json_put_text(out, "host", (const char *)word.data,
-			      word.len < 64 ? word.len : 64);
+		json_put_text(out, "host", host.data,
+			      host.len < HOLDER_HOST_BYTES ? host.len
+							   : HOLDER_HOST_BYTES);
 }
 
-/* A lock or a worker has the data `HOST PID`. */
+/* The holder of a lock, or a worker. */
 static void
 put_holder(struct bytes *out, const struct work_record *r)
 {
-	put_host(out, word_at(r->text, 0));
-	put_number(out, "pid", number_of(word_at(r->text, 1)));
+	struct holder h;
+	uint64_t pid;
+
+	holder_parse(&h, data_of(r));
+	put_host(out, h.host);
+	put_number(out, "pid",
+		   bytes_parse_u64(h.pid.data, h.pid.len, LIMIT_NUMBER, &pid)
+			   ? pid
+			   : UNKNOWN);
+}
+
+/* A record without a valid state has no other values. */
+static struct run_record
+run_of(const struct work_record *r)
+{
+	struct run_record run;
+
+	run_record_parse(&run, r->entry.index, r->time_ms, data_of(r));
+	return run.state != RUN_NONE ? run : (struct run_record){.index = 0};
 }
 
 /* ---- rows ---- */
@@ -125,97 +112,57 @@ enum rank {
 	RANKS,
 };
 
-/* A job has a record such as `done web1 status=0 try=1 since=TIME`. */
 static const char *
-job_state(const struct work_record *r)
+job_state(const struct run_record *run, bool is_running)
 {
-	static const char *const states[] = {"done", "failed", "abandoned",
-					     "began"};
-	struct slice word = word_at(r->text, 0);
-	size_t i;
-
-	if (time_of(field(r->text, " since=")) == UNKNOWN)
-		return "unknown";
-	for (i = 0; i < LEN(states); i++) {
-		if (word.len != strlen(states[i]) ||
-		    memcmp(word.data, states[i], word.len) != 0)
-			continue;
-		if (strcmp(states[i], "began") != 0)
-			return states[i];
-		return r->is_running ? "running" : "lost";
-	}
-	return "unknown";
-}
-
-/* A forced or delayed run begins after `since`, the start of its period. */
-static uint64_t
-began_ms(const char *text)
-{
-	static const char *const names[] = {" forced=", " delayed=", " since="};
-	uint64_t time_ms = UNKNOWN;
-	size_t i;
-
-	for (i = 0; i < LEN(names) && time_ms == UNKNOWN; i++)
-		time_ms = time_of(field(text, names[i]));
-	return time_ms;
+	if (run->state == RUN_BEGAN)
+		return is_running ? "running" : "lost";
+	return run->state != RUN_NONE ? run_state_name(run->state) : "unknown";
 }
 
 static bool
-is_future(const struct report *p, uint64_t time_ms)
+is_overdue(const struct report *p, const struct run_record *run)
 {
-	return time_ms != UNKNOWN && age_is_future(time_ms, p->now_ms);
-}
-
-static bool
-is_overdue(const struct report *p, const struct work_record *r)
-{
-	uint64_t late_ms = time_of(field(r->text, " late="));
-
-	return late_ms != UNKNOWN &&
-	       (p->now_ms >= late_ms || is_future(p, r->time_ms) ||
-		is_future(p, began_ms(r->text)) ||
-		is_future(p, time_of(field(r->text, " since="))));
+	return run->late_ms != 0 &&
+	       (p->now_ms >= run->late_ms ||
+		age_is_future(run->changed_ms, p->now_ms) ||
+		age_is_future(run_record_began_ms(run), p->now_ms));
 }
 
 static enum rank
 rank_job(const struct report *p, size_t i)
 {
 	const struct work_record *r = &p->survey->jobs.records[i];
-	const char *state = job_state(r);
+	const struct run_record run = run_of(r);
 
-	if (is_overdue(p, r))
+	if (is_overdue(p, &run))
 		return RANK_TROUBLE;
-	if (strcmp(state, "running") == 0)
+	if (run.state == RUN_BEGAN && r->is_running)
 		return RANK_BUSY;
-	return strcmp(state, "done") == 0 || strcmp(state, "unknown") == 0
-		       ? RANK_QUIET
-		       : RANK_TROUBLE;
+	return run.state == RUN_DONE || run.state == RUN_NONE ? RANK_QUIET
+							      : RANK_TROUBLE;
 }
 
 static void
 put_job(const struct report *p, size_t i)
 {
 	const struct work_record *r = &p->survey->jobs.records[i];
-	const char *state = job_state(r);
-	const char *text = strcmp(state, "unknown") != 0 ? r->text : NULL;
-	uint64_t succeeded_ms = time_of(field(text, " ok="));
+	const struct run_record run = run_of(r);
 	struct bytes *out = p->out;
 
-	/* Older programs write no `ok`. */
-	if (succeeded_ms == UNKNOWN && strcmp(state, "done") == 0)
-		succeeded_ms = r->time_ms;
 	put_name(out, "name", r->name);
-	json_put_word(out, "state", state);
-	put_host(out, word_at(text, 1));
-	put_number(out, "status", number_of(field(text, " status=")));
-	put_number(out, "try", number_of(field(text, " try=")));
-	put_time(out, "since", time_of(field(text, " since=")));
-	put_time(out, "began", began_ms(text));
+	json_put_word(out, "state", job_state(&run, r->is_running));
+	put_host(out, (struct rk_data){run.host, strlen(run.host)});
+	put_number(out, "status",
+		   run.has_status ? (uint64_t)run.status : UNKNOWN);
+	put_number(out, "try", run.has_try ? run.try : UNKNOWN);
+	put_known_time(out, "since", run.since_ms);
+	put_known_time(out, "began", run_record_began_ms(&run));
 	put_time(out, "changed", r->time_ms);
-	put_number(out, "every_ms", number_of(field(text, " every=")));
-	put_time(out, "succeeded", succeeded_ms);
-	put_time(out, "due", time_of(field(text, " due=")));
-	json_put_bool(out, "overdue", is_overdue(p, r));
+	put_number(out, "every_ms", run.every_ms != 0 ? run.every_ms : UNKNOWN);
+	put_known_time(out, "succeeded", run.ok_ms);
+	put_known_time(out, "due", run.due_ms);
+	json_put_bool(out, "overdue", is_overdue(p, &run));
 }
 
 static uint64_t
@@ -312,15 +259,15 @@ put_queue(const struct report *p, size_t i)
 {
 	const struct queue *q = &p->survey->queues[i];
 	struct bytes *out = p->out;
+	struct rk_data pattern;
 
 	put_name(out, "name", q->name);
 	json_put_word(out, "state", queue_state(p, q));
-	if (!q->has_selection)
-		json_put_null(out, "key");
-	else if (q->selection.has_unkeyed)
-		put_name(out, "key", "");
+	if (q->has_selection &&
+	    selection_text_parse(data_of(q->choice), &pattern))
+		put_name(out, "key", pattern.data != NULL ? pattern.data : "");
 	else
-		put_name(out, "key", q->choice->text + strlen("-k "));
+		json_put_null(out, "key");
 	put_number(out, "position", q->first != 0 ? q->first : UNKNOWN);
 	put_number(out, "left", left_of(q));
 	put_number(out, "failed", q->failed.count);
@@ -344,11 +291,11 @@ static void
 put_lock(const struct report *p, size_t i)
 {
 	const struct work_record *r = &p->survey->locks.records[i];
-	/* The value of raft-lock --until-back has no pid. */
-	bool is_kept = field(r->text, " until-back host=").len > 0;
+	struct holder h;
 
+	holder_parse(&h, data_of(r));
 	put_name(p->out, "name", r->name);
-	json_put_word(p->out, "state", is_kept ? "until-back" : "held");
+	json_put_word(p->out, "state", h.is_until_back ? "until-back" : "held");
 	put_holder(p->out, r);
 	put_time(p->out, "since", r->time_ms);
 }

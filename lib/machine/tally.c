@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "base/mem.h"
+#include "records/selection_text.h"
 
 /* ---- selections ---- */
 
@@ -31,10 +32,9 @@ selection_init(struct selection *s, const char *group, const char *key)
 {
 	struct rk_error ignored;
 
-	*s = (struct selection){
-		.has_unkeyed = key == NULL,
-		.has_set_aside = key != NULL && strstr(key, KEY_FAILED) != NULL,
-		.own = {.is_prefix = true}};
+	*s = (struct selection){.has_unkeyed = key == NULL,
+				.has_set_aside = selection_takes_set_aside(key),
+				.own = {.is_prefix = true}};
 	snprintf(s->own.text, sizeof s->own.text, "%s" KEY_FAILED, group);
 	s->own.len = strlen(s->own.text);
 	return key_pattern_read(&s->keys, key != NULL ? key : "*", &ignored) ==
@@ -44,12 +44,12 @@ selection_init(struct selection *s, const char *group, const char *key)
 bool
 selection_read(struct selection *s, const char *group, const char *text)
 {
-	if (text == NULL)
-		return false;
-	if (strcmp(text, "all entries") == 0)
-		return selection_init(s, group, NULL);
-	return strncmp(text, "-k ", 3) == 0 &&
-	       selection_init(s, group, text + 3);
+	struct rk_data pattern;
+
+	return text != NULL &&
+	       selection_text_parse((struct rk_data){text, strlen(text)},
+				    &pattern) &&
+	       selection_init(s, group, pattern.data);
 }
 
 bool

@@ -20,7 +20,7 @@
 
 /* ---- which entries are the jobs of a group ---- */
 
-/* These are the rules of raft-each (cmd/each/claim.c). */
+/* The rules of records/selection_text.h, prepared for counting. */
 struct selection {
 	struct key_pattern keys;
 	bool has_unkeyed;       /* Entries without a key, too. */

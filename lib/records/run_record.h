@@ -1,0 +1,70 @@
+/* run_record.h - the record of the last run of a job of raft-once(1).
+ *
+ * The record is the newest entry of the job's key, as readable text:
+ *
+ *   done web1 status=0 try=1 since=2026-11-23T07:12:13.794Z every=3600000
+ *
+ * Older programs read the words up to `since`, and write no others. Times are
+ * Unix time in ms, by the cluster's clock; 0: not known. */
+
+#ifndef RECORDS_RUN_RECORD_H
+#define RECORDS_RUN_RECORD_H
+
+#include "raftkit.h"
+
+/* The job's name follows: its record, and its lock. No name begins with @, so
+ * the key of a lock cannot be that of a record. */
+#define KEY_JOBS    "@once/"
+#define KEY_RUNNING "@once/@running/"
+
+#define RUN_RECORD_BYTES 384
+
+enum run_state {
+	RUN_NONE,
+	RUN_BEGAN, /* Running, if its host still holds the lock. */
+	RUN_DONE,
+	RUN_FAILED,
+	RUN_ABANDONED, /* Its host was told to stop, or could not start it.
+			*/
+};
+
+struct run_record {
+	rk_index index;      /* 0: there is none. */
+	uint64_t changed_ms; /* The time of that entry. */
+	bool is_erased;      /* Then the state is RUN_NONE. */
+	enum run_state state;
+	char host[64];
+	int status; /* Exit status; not for RUN_BEGAN. */
+	unsigned try;
+	bool has_status, has_try; /* The text has them, as plain numbers. */
+	/* When the period began. A forced run does not move it, so older
+	 * programs, too, make the next scheduled run. */
+	uint64_t since_ms;
+	uint64_t every_ms;
+	uint64_t grace_ms; /* 0: the default. */
+	uint64_t ok_ms;    /* When the last successful run ended. */
+	uint64_t due_ms;   /* When the next run is expected. */
+	uint64_t late_ms;  /* From then on the job is overdue. */
+	/* When the period's run began, if it had to wait for an earlier one. */
+	uint64_t delayed_ms;
+	/* When the last run began, if it was forced. It equals `since_ms` until
+	 * there is a scheduled run. */
+	uint64_t forced_ms;
+};
+
+/* Read the data of the entry `index`, which has the time `time_ms`. What cannot
+ * be parsed has the state RUN_NONE. */
+void run_record_parse(struct run_record *r, rk_index index, uint64_t time_ms,
+		      struct rk_data data);
+
+/* Returns the length of the text. */
+size_t run_record_format(const struct run_record *r,
+			 char text[RUN_RECORD_BYTES]);
+
+/* The first word of the text, such as "done". */
+const char *run_state_name(enum run_state state);
+
+/* When the last run began. */
+uint64_t run_record_began_ms(const struct run_record *r);
+
+#endif /* RECORDS_RUN_RECORD_H */
