@@ -13,6 +13,7 @@
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "members/fencing.h"
+#include "node/cursor.h"
 #include "node/reply.h"
 #include "wire/fields.h"
 
@@ -445,16 +446,6 @@ append_compare(struct node *n, struct append_wait *w)
 	return true;
 }
 
-/* On a new leader that is not up to date, a session may be unknown only because
- * its entries are not applied yet. It must not be mistaken for an expired
- * one. */
-bool
-append_is_up_to_date(const struct node *n)
-{
-	return core_term_at(n->core, machine_applied(n->machine)) ==
-	       core_term(n->core);
-}
-
 bool
 append_replay(struct node *n, struct append_wait *w)
 {
@@ -485,7 +476,9 @@ append_replay(struct node *n, struct append_wait *w)
 	}
 	if (w->reused != 0) {
 		append_fail_reused(n, w);
-	} else if (w->too_old && append_is_up_to_date(n)) {
+	} else if (w->too_old && leader_is_up_to_date(n)) {
+		/* Before that, a session may be unknown only because its
+		 * entries are not applied yet. */
 		append_fail_too_old(n, w);
 	} else if (fresh == 0 && !w->too_old) {
 		w->term = core_term(n->core);

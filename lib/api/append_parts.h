@@ -5,7 +5,8 @@
 
 #include "api/append_request.h"
 #include "api/authors.h"
-#include "api/log_reader.h"
+#include "api/leader.h"
+#include "node/cursor.h"
 #include "node/node.h"
 
 /* ---- requests wait a moment for others ---- */
@@ -226,7 +227,7 @@ struct appends {
 	struct claims claims;
 	/* The lowest `source` of a copy that was not applied; 0: none. */
 	rk_index lost_source;
-	/* For append_span(): the copies that were applied together. */
+	/* For leader_span(): the copies that were applied together. */
 	struct applied_copies {
 		uint64_t bytes; /* Of their lines in the history... */
 		uint64_t end;   /* ...which had this length then. */
@@ -235,12 +236,6 @@ struct appends {
 	size_t copied_cap;
 	struct wait_list fed; /* Applied; the machine has not answered. */
 	uint64_t look_ms;     /* When to check for their clients. */
-	/* The last batch of delayed entries: the index of its first one, and
-	 * when to try again if that still waits. */
-	struct {
-		rk_index first;
-		uint64_t retry_ms;
-	} later;
 };
 
 /* Get a zeroed request, from a->spare if possible; and return one that was not
@@ -254,13 +249,6 @@ void append_end(struct appends *a, struct append_wait *w);
 /* Propose `w`, whose keys are not claimed yet, in its turn. Entries with keys
  * get into the log in the order of these calls. */
 void append_admit(struct node *n, struct append_wait *w);
-
-/* Admit the deletion of a key that has no other write in flight. */
-void append_deletion(struct node *n, struct slice key);
-
-/* Whether all entries that were acknowledged are applied here. On a new leader
- * they may not be. */
-bool append_is_up_to_date(const struct node *n);
 
 void append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
 		 const char *hint, const char *detail);

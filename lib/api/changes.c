@@ -3,11 +3,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append_parts.h"
+#include "api/authors.h"
 #include "api/changes.h"
 #include "api/erase_data.h"
 #include "api/forget.h"
 #include "api/keep_groups.h"
+#include "api/leader.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "base/error.h"
@@ -383,7 +384,7 @@ must_catch_up(const struct node *n, const struct change *c)
 {
 	return (c->spec.type == CHANGE_FORGET ||
 		c->spec.type == CHANGE_ERASE) &&
-	       (!append_is_up_to_date(n) ||
+	       (!leader_is_up_to_date(n) ||
 		core_configuration(n->core)->index >
 			machine_applied(n->machine) ||
 		erase_is_due(n));

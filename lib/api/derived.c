@@ -5,13 +5,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append.h"
-#include "api/append_parts.h"
 #include "api/group_list.h"
+#include "api/leader.h"
 #include "base/error.h"
 #include "base/later.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 #include "snapshots/erase.h"
 
@@ -460,8 +460,9 @@ find_sibling(const struct keys *keys, const struct group_key *k)
 }
 
 static bool
-is_from(const struct node *n, const struct derived_set *found, struct slice key)
+is_from(const struct node *n, struct slice key, const void *set)
 {
+	const struct derived_set *found = set;
 	struct group_key k;
 	struct later later;
 
@@ -473,30 +474,12 @@ is_from(const struct node *n, const struct derived_set *found, struct slice key)
 }
 
 static bool
-has_derived(const struct node *n, const struct wait_list *list,
-	    const struct derived_set *found)
-{
-	const struct append_wait *w;
-	uint64_t i;
-
-	for (w = list->head; w != NULL; w = w->next) {
-		for (i = 0; w->body.keys.is_used && i < w->body.count; i++) {
-			if (is_from(n, found, append_body_key(&w->body, i)))
-				return true;
-		}
-	}
-	return false;
-}
-
-static bool
 is_in_flight(const struct node *n, const struct derived_set *found)
 {
 	size_t bytes;
 
-	return append_copies(n, &bytes) != 0 ||
-	       has_derived(n, &n->appends->large, found) ||
-	       has_derived(n, &n->appends->pending, found) ||
-	       has_derived(n, &n->appends->waiting, found);
+	return leader_count_copies(n, &bytes) != 0 ||
+	       leader_is_writing_any(n, is_from, found);
 }
 
 enum rk_code

@@ -4,13 +4,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append.h"
 #include "api/changes.h"
 #include "api/erase_data.h"
 #include "api/forget.h"
 #include "api/keep_groups.h"
 #include "api/keep_keys.h"
 #include "api/keep_older.h"
+#include "api/leader.h"
 #include "api/lost_keys.h"
 #include "api/proxy.h"
 #include "base/error.h"
@@ -87,7 +87,7 @@ find_first(struct node *n, struct change *c, rk_index *first,
 		*first = 0;
 		/* The copies of unfinished attempts would take the place of the
 		 * entries that these were to keep, and be copied again. */
-		size = c->request != NULL ? append_span(n, w->limit) : w->limit;
+		size = c->request != NULL ? leader_span(n, w->limit) : w->limit;
 		if (history_bytes(h) > size)
 			rc = history_index_at(h, history_bytes(h) - size, first,
 					      err);
@@ -289,7 +289,7 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	before = c->spec.kept.index != 0 ? c->spec.kept.index : 1;
 	if (attempts->before != before) {
 		*attempts = (struct attempts){.before = before};
-		append_restart_span(n);
+		leader_restart_span(n);
 	}
 	if (c->forget.asked.value == 0)
 		note_asked(n, c);

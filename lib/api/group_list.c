@@ -1,11 +1,10 @@
 /* group_list.c - the groups of raft-each(1) in a member's table of keys. */
 
 #include "api/group_list.h"
+#include "node/cursor.h"
 
 #include <stdio.h>
 #include <string.h>
-
-#include "api/log_reader.h"
 
 /* The most groups in a step. Each may need a search in the log. */
 #define STEP_GROUPS 32
@@ -71,22 +70,6 @@ group_list_is_done(const struct group_list *list)
 	return list->choices.is_done;
 }
 
-/* Append the data of an entry to `out`, unless they are erased. */
-static enum rk_code
-read_data(struct node *n, rk_index at, struct bytes *out, struct rk_error *err)
-{
-	struct line_cursor cursor = {.at = 0};
-	const uint8_t *ignored;
-	struct line line;
-	enum rk_code rc;
-
-	rc = line_cursor_read(&cursor, n, at, false, &line, &ignored, err);
-	if (!rc && line.type == RK_ENTRY_DATA)
-		line_decode_data(&line, out);
-	line_cursor_close(&cursor);
-	return rc;
-}
-
 enum rk_code
 group_list_position(struct node *n, const struct group *g, struct position *p,
 		    struct rk_error *err)
@@ -99,7 +82,7 @@ group_list_position(struct node *n, const struct group *g, struct position *p,
 			      g->selection.index);
 		return RK_OK;
 	}
-	rc = read_data(n, g->position.at, &text, err);
+	rc = line_read_data(n, g->position.at, &text, err);
 	position_parse(p, text.data, text.len);
 	bytes_close(&text);
 	return rc;
@@ -113,7 +96,7 @@ group_list_selection(struct node *n, const struct group *g, struct selection *s,
 	enum rk_code rc = RK_OK;
 
 	if (g->selection.index != 0)
-		rc = read_data(n, g->selection.at, &text, err);
+		rc = line_read_data(n, g->selection.at, &text, err);
 	bytes_append_char(&text, '\0');
 	*is_known = selection_read(s, g->name, (char *)text.data);
 	bytes_close(&text);

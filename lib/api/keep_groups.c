@@ -5,10 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append.h"
-#include "api/append_parts.h"
 #include "api/forget.h"
 #include "api/group_list.h"
+#include "api/leader.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "machine/backlog.h"
@@ -168,24 +167,15 @@ static void
 append_position(const struct groups_pass *p)
 {
 	char key[2 * LIMIT_KEY_BYTES], text[POSITION_BYTES];
-	size_t len = (size_t)snprintf(key, sizeof key, KEY_POSITIONS "%s",
-				      p->group.name);
-	struct appends *appends = p->node->appends;
-	struct append_wait *w;
-	struct append_body *b;
+	struct own_entry e = {.key.data = (uint8_t *)key,
+			      .data.data = (uint8_t *)text};
 
-	if (claims_has(&appends->claims, (struct slice){(uint8_t *)key, len}))
+	e.key.len = (size_t)snprintf(key, sizeof key, KEY_POSITIONS "%s",
+				     p->group.name);
+	if (leader_is_writing(p->node, e.key))
 		return;
-	w = append_wait_new(appends);
-	b = &w->body;
-	bytes_append(&b->decoded, text, position_format(&p->position, text));
-	b->entries = mem_alloc(1, sizeof *b->entries);
-	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
-	b->count = 1;
-	bytes_append(&b->keys.all, key, len);
-	b->keys.is_used = true;
-	b->keys.type = RK_ENTRY_DATA;
-	append_admit(p->node, w);
+	e.data.len = position_format(&p->position, text);
+	leader_append(p->node, &e);
 }
 
 /* Move the group past the entries that are not its jobs. With `is_losing`,

@@ -2,14 +2,12 @@
 
 #include "api/keep_keys.h"
 
-#include "api/append.h"
-#include "api/append_parts.h"
 #include "api/keep_older.h"
-#include "api/log_reader.h"
+#include "api/leader.h"
 #include "api/lost_keys.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "members/members.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 
 /* How many rows to scan in one step. */
@@ -55,23 +53,19 @@ static void
 copy(struct node *n, const struct line *line, struct slice key,
      const struct key_entry *entry, bool is_squeezed)
 {
-	struct append_wait *w = append_wait_new(n->appends);
-	struct append_body *b = &w->body;
+	struct bytes data = {0};
 
-	line_decode_data(line, &b->decoded);
-	b->entries = mem_alloc(1, sizeof *b->entries);
-	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
-	b->count = 1;
-	append_body_add_author(b, line->by);
-	bytes_append(&b->keys.all, key.data, key.len);
-	b->keys.is_used = true;
-	b->keys.type = line->type;
-	b->keys.time_ms = line->time_ms;
-	b->keys.ttl_ms = entry->ttl_ms;
-	b->keys.was = entry->index;
-	w->is_copy = true;
-	w->is_squeezed = is_squeezed;
-	append_admit(n, w);
+	line_decode_data(line, &data);
+	leader_append(n, &(struct own_entry){.key = key,
+					     .data = {data.data, data.len},
+					     .type = line->type,
+					     .by = line->by,
+					     .was = entry->index,
+					     .time_ms = line->time_ms,
+					     .ttl_ms = entry->ttl_ms,
+					     .is_copy = true,
+					     .is_squeezed = is_squeezed});
+	bytes_close(&data);
 	keep_older_count_copy(n, line->len);
 }
 
@@ -117,7 +111,6 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 	  bool *may_come, struct rk_error *err)
 {
 	struct keeping *k = &n->forgetting.keeping;
-	const struct claims *claims = &n->appends->claims;
 	const struct portion portion = budget_portion(&n->budget);
 	struct line_cursor cursor = {.at = 0};
 	enum rk_code rc = RK_OK;
@@ -125,7 +118,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 	const uint8_t *text;
 	struct slice key;
 	struct line line;
-	size_t bytes, rows, copies = append_copies(n, &bytes);
+	size_t bytes, rows, copies = leader_count_copies(n, &bytes);
 	char why[256];
 	bool is_short = space_refuses(n, why);
 
@@ -140,7 +133,7 @@ copy_some(struct node *n, const struct keys *keys, bool is_requested,
 		if (!keys_row(keys, k->row, &key, &entry) ||
 		    entry.at >= k->first)
 			continue;
-		if (claims_has(claims, key)) {
+		if (leader_is_writing(n, key)) {
 			k->is_found = true;
 			continue; /* It gets a newer entry. */
 		}
@@ -174,7 +167,7 @@ keep_keys(struct node *n, rk_index first, bool is_requested, bool *may_come,
 		return RK_OK;
 	if (k->first != first)
 		*k = (struct keeping){.first = first};
-	if (keys != NULL && append_is_up_to_date(n) &&
+	if (keys != NULL && leader_is_up_to_date(n) &&
 	    copy_some(n, keys, is_requested, may_come, err)) {
 		if (!*may_come)
 			*k = (struct keeping){.first = 0};

@@ -5,15 +5,14 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append.h"
-#include "api/append_parts.h"
 #include "api/forget.h"
 #include "api/keep_groups.h"
 #include "api/keep_keys.h"
+#include "api/leader.h"
 #include "api/lost_keys.h"
 #include "base/error.h"
-#include "base/mem.h"
 #include "base/older_copy.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 
 /* The most to copy in one pass: the copies must leave room for clients' writes.
@@ -287,25 +286,19 @@ static void
 append_kept(struct node *n, const struct bytes *data,
 	    const struct line *original, rk_index source)
 {
-	struct append_wait *w = append_wait_new(n->appends);
-	struct append_body *b = &w->body;
 	char why[256];
+	struct own_entry e = {
+		.key = {(const uint8_t *)RK_KEPT_KEY, strlen(RK_KEPT_KEY)},
+		.data = {data->data, data->len},
+		.is_copy = true,
+		.source = source,
+		.is_squeezed = space_refuses(n, why)};
 
-	bytes_append(&b->decoded, data->data, data->len);
-	b->entries = mem_alloc(1, sizeof *b->entries);
-	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
-	b->count = 1;
-	bytes_append_text(&b->keys.all, RK_KEPT_KEY);
-	b->keys.is_used = true;
-	b->keys.type = RK_ENTRY_DATA;
 	if (original != NULL) {
-		b->keys.was = original->index;
-		append_body_add_author(b, original->by);
+		e.was = original->index;
+		e.by = original->by;
 	}
-	w->is_copy = true;
-	w->source = source;
-	w->is_squeezed = space_refuses(n, why);
-	append_admit(n, w);
+	leader_append(n, &e);
 }
 
 /* The newest entry of a key stays for ever, so that must not be a copy. Readers
@@ -415,15 +408,15 @@ static enum rk_code
 await_copies(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
-	rk_index lost = n->appends->lost_source;
+	rk_index lost;
 	size_t bytes;
 
-	if (o->is_copying && append_copies(n, &bytes) != 0)
+	if (o->is_copying && leader_count_copies(n, &bytes) != 0)
 		return go_on(n, c, err);
 	o->is_copying = false;
+	lost = leader_take_lost(n);
 	if (lost == 0)
 		return RK_OK;
-	n->appends->lost_source = 0;
 	if (lost < o->next)
 		seek(o, lost);
 	c->needs_time = c->request != NULL; /* The setting pauses. */

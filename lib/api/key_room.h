@@ -6,8 +6,9 @@
 #ifndef API_KEY_ROOM_H
 #define API_KEY_ROOM_H
 
-#include "api/append_request.h"
+#include "api/append_body.h"
 #include "machine/keys.h"
+#include "node/node.h"
 
 /* Whether the new keys of `b` fit. A full table still accepts writes to
  * existing keys, and deletions. */

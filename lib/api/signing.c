@@ -9,12 +9,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append_parts.h"
 #include "api/changes.h"
+#include "api/leader.h"
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "members/versions.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 #include "records/age.h"
 #include "snapshots/erase.h"
@@ -281,9 +282,9 @@ begin(struct node *n, struct rk_error *err)
 	char why[256];
 
 	/* An erasure in flight may lack hashes that this head would need. */
-	if (!append_is_up_to_date(n) || !is_due(n) ||
+	if (!leader_is_up_to_date(n) || !is_due(n) ||
 	    core_configuration(n->core)->index > applied ||
-	    claims_has(&n->appends->claims, HEAD_KEY))
+	    leader_is_writing(n, HEAD_KEY))
 		return RK_OK;
 	if (n->addresses.version < VERSION_HEADS)
 		return raise_version(n, err);
@@ -337,25 +338,21 @@ hash_line(struct node *n, struct slice text, const struct line *line,
 static enum rk_code
 append_head(struct node *n, struct rk_error *err)
 {
-	struct append_wait *w = append_wait_new(n->appends);
 	struct signing *s = n->signing;
-	struct append_body *b = &w->body;
+	struct bytes data = {0};
+	const enum rk_code rc =
+		chain_head_encode(&s->draft, n->trust, &data, err);
 
-	if (chain_head_encode(&s->draft, n->trust, &b->decoded, err)) {
-		append_wait_free(n->appends, w);
-		return err->code;
+	if (!rc) {
+		secret_hash_bytes(data.data, data.len, s->own);
+		s->is_behind = s->draft.last < s->target;
+		s->stage = IDLE;
+		leader_append(
+			n, &(struct own_entry){.key = HEAD_KEY,
+					       .data = {data.data, data.len}});
 	}
-	secret_hash_bytes(b->decoded.data, b->decoded.len, s->own);
-	s->is_behind = s->draft.last < s->target;
-	s->stage = IDLE;
-	b->entries = mem_alloc(1, sizeof *b->entries);
-	b->entries[0] = (struct slice){b->decoded.data, b->decoded.len};
-	b->count = 1;
-	bytes_append_text(&b->keys.all, KEY_HEAD);
-	b->keys.is_used = true;
-	b->keys.type = RK_ENTRY_DATA;
-	append_admit(n, w);
-	return RK_OK;
+	bytes_close(&data);
+	return rc;
 }
 
 static enum rk_code
@@ -368,7 +365,7 @@ hash_some(struct node *n, struct rk_error *err)
 		s->stage = IDLE;
 	else if (s->next <= s->draft.last)
 		return read_some(n, s->draft.last, hash_line, err);
-	else if (!claims_has(&n->appends->claims, HEAD_KEY))
+	else if (!leader_is_writing(n, HEAD_KEY))
 		return append_head(n, err);
 	return RK_OK;
 }

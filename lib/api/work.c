@@ -7,10 +7,10 @@
 #include "api/work.h"
 
 #include "api/group_list.h"
-#include "api/log_reader.h"
 #include "api/work_parts.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 
 /* Time between attempts to read damaged entries while they are repaired. */

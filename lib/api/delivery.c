@@ -1,15 +1,16 @@
-/* append_later.c - deliver delayed entries when they are due.
+/* delivery.c - deliver delayed entries when they are due.
  *
  * Only the leader's clock counts. A delivery is decided like a condition
  * (append_keyed.c): all earlier entries are applied, the waiting key exists,
  * and no deletion, copy or delivery of it is in flight. Since the delivery
  * itself removes that key (base/later.h), it gets into the log only once. */
 
-#include "api/append.h"
-#include "api/append_parts.h"
+#include "api/delivery.h"
 #include "api/derived.h"
+#include "api/leader.h"
 #include "base/later.h"
 #include "base/mem.h"
+#include "node/cursor.h"
 #include "node/key_table.h"
 
 /* The most entries and bytes in one batch. */
@@ -22,33 +23,51 @@
 /* Time between attempts: a batch may be refused, for example by a full disk. */
 #define RETRY_MS 200
 
+/* The last batch: the index of its first entry, and when to try again if that
+ * still waits. */
+struct delivery {
+	rk_index first;
+	uint64_t retry_ms;
+};
+
+void
+delivery_open(struct node *n)
+{
+	n->delivery = mem_alloc(1, sizeof *n->delivery);
+}
+
+void
+delivery_close(struct node *n)
+{
+	mem_free(n->delivery);
+}
+
 /* The table of keys, if this member may deliver entries; else NULL. */
 static struct keys *
 deciding_table(const struct node *n)
 {
 	if (!node_is_leader(n) || n->addresses.version < VERSION_LATER ||
-	    n->ending.is_stopping || !append_is_up_to_date(n) ||
+	    n->ending.is_stopping || !leader_is_up_to_date(n) ||
 	    derived_must_wait(n))
 		return NULL;
 	return key_table(n);
 }
 
 uint64_t
-later_deadline_ms(const struct node *n)
+delivery_deadline_ms(const struct node *n)
 {
 	struct keys *keys = deciding_table(n);
 	struct key_due first;
 	uint64_t wall_ms;
 
 	if (keys == NULL || keys_due(keys, UINT64_MAX, &first, 1) == 0 ||
-	    claims_has(&n->appends->claims, first.key))
+	    leader_is_writing(n, first.key))
 		return 0;
 	wall_ms = clocks_now_ms(n);
 	if (first.due_ms > wall_ms)
 		return n->now_ms + (first.due_ms - wall_ms);
-	return first.entry.index == n->appends->later.first
-		       ? n->appends->later.retry_ms
-		       : n->now_ms;
+	return first.entry.index == n->delivery->first ? n->delivery->retry_ms
+						       : n->now_ms;
 }
 
 /* Add a waiting entry to `b`. The slices get their pointers at the end, as the
@@ -82,12 +101,12 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 	for (i = 0; i < count && b->decoded.len < BATCH_BYTES; i++) {
 		is_near = i + 1 < count &&
 			  due[i + 1].entry.at - due[i].entry.at < NEAR_ENTRIES;
-		if (claims_has(&n->appends->claims, due[i].key) ||
+		if (leader_is_writing(n, due[i].key) ||
 		    line_cursor_read(&cursor, n, due[i].entry.at, is_near,
 				     &line, &text, &ignored))
 			break;
 		if (line.type == RK_ENTRY_GONE)
-			append_deletion(n, due[i].key);
+			leader_delete(n, due[i].key);
 		else
 			add_entry(b, due[i].key, &line);
 		if (portion_is_over(portion))
@@ -99,26 +118,23 @@ read_batch(struct node *n, const struct key_due *due, size_t count,
 static void
 deliver(struct node *n, const struct key_due *due, size_t count)
 {
-	struct append_wait *w;
+	struct append_body b = {.keys = {.is_used = true, .is_delivery = true}};
 
-	n->appends->later.first = due[0].entry.index;
-	n->appends->later.retry_ms = n->now_ms + RETRY_MS;
-	w = append_wait_new(n->appends);
-	w->body.entries = mem_alloc(count, sizeof *w->body.entries);
-	w->body.keys.each = mem_alloc(count, sizeof *w->body.keys.each);
-	w->body.keys.is_used = w->body.keys.is_delivery = true;
-	read_batch(n, due, count, &w->body);
-	append_body_point(&w->body);
-	if (w->body.count != 0)
-		append_admit(n, w);
-	else
-		append_wait_free(n->appends, w);
+	n->delivery->first = due[0].entry.index;
+	n->delivery->retry_ms = n->now_ms + RETRY_MS;
+	b.entries = mem_alloc(count, sizeof *b.entries);
+	b.keys.each = mem_alloc(count, sizeof *b.keys.each);
+	read_batch(n, due, count, &b);
+	append_body_point(&b);
+	if (b.count != 0)
+		leader_append_take(n, &b);
+	append_body_close(&b);
 }
 
 void
-later_tick(struct node *n)
+delivery_tick(struct node *n)
 {
-	uint64_t deadline_ms = later_deadline_ms(n);
+	uint64_t deadline_ms = delivery_deadline_ms(n);
 	struct key_due *due; /* On the stack it would be zeroed in each pass. */
 	size_t count;
 
