@@ -17,6 +17,7 @@
 #include "members/bootstrap.h"
 #include "members/incarnations.h"
 #include "members/members.h"
+#include "members/standing.h"
 #include "members/versions.h"
 #include "node/scrub.h"
 #include "snapshots/erase.h"
@@ -503,7 +504,7 @@ advance(struct node *n, struct change *c)
 	c->is_working = false;
 	if (c->token != 0)
 		return false; /* Wait for the core's result. */
-	if (!node_is_leader(n) || proxy_is_outside(n)) {
+	if (!node_is_leader(n) || members_is_outside(n)) {
 		change_forward(n, pop(n));
 		return true;
 	}
@@ -736,7 +737,8 @@ push_own_if_idle(struct node *n)
 {
 	struct changes *all = n->changes;
 
-	if (!node_is_leader(n) || proxy_is_outside(n) || n->ending.is_stopping)
+	if (!node_is_leader(n) || members_is_outside(n) ||
+	    n->ending.is_stopping)
 		return;
 	/* A new leader must not change the members before it has committed. */
 	if (is_busy(n) || !node_has_committed(n))

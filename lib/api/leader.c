@@ -2,7 +2,7 @@
 
 #include "api/leader.h"
 
-#include "api/append_parts.h"
+#include "api/proposals_parts.h"
 #include "base/mem.h"
 
 bool
@@ -46,7 +46,7 @@ leader_is_writing_any(const struct node *n,
 void
 leader_append(struct node *n, const struct own_entry *e)
 {
-	struct append_wait *w = append_wait_new(n->appends);
+	struct append_wait *w = append_wait_new(n);
 	struct append_body *b = &w->body;
 
 	bytes_append(&b->decoded, e->data.data, e->data.len);
@@ -77,7 +77,7 @@ leader_delete(struct node *n, struct slice key)
 void
 leader_append_take(struct node *n, struct append_body *b)
 {
-	struct append_wait *w = append_wait_new(n->appends);
+	struct append_wait *w = append_wait_new(n);
 
 	w->body = *b;
 	*b = (struct append_body){.count = 0};

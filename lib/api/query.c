@@ -17,11 +17,13 @@
 #include <stdatomic.h>
 #include <stddef.h>
 
+#include "api/level.h"
 #include "api/proxy.h"
 #include "api/read_index.h"
 #include "api/waiter.h"
 #include "base/mem.h"
 #include "feed/feed.h"
+#include "members/standing.h"
 #include "node/reply.h"
 
 /* The most concurrent queries; and threads, of which the rest may still work
@@ -166,7 +168,7 @@ find_mark(struct node *n, struct query *q)
 		q->mark = n->queries->done;
 		return true;
 	}
-	if (proxy_is_outside(n)) {
+	if (members_is_outside(n)) {
 		proxy_refuse_outside(n, q->held.request);
 		return false;
 	}

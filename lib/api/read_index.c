@@ -19,7 +19,6 @@
 #include "base/mem.h"
 #include "members/incarnations.h"
 #include "members/members.h"
-#include "node/reply.h"
 
 /* Pause before a round that failed is tried again. */
 #define RETRY_MS 20
@@ -290,35 +289,4 @@ read_index_deadline_ms(const struct node *n)
 	    n->now_ms >= c->until_ms || members_leader_url(n) == NULL)
 		return 0; /* It waits for an event. */
 	return c->retry_ms > n->now_ms ? c->retry_ms : n->now_ms;
-}
-
-/* ---- levels of reads ---- */
-
-static const char *const level_name[] = {
-	[LEVEL_LINEARIZABLE] = "linearizable",
-	[LEVEL_LEADER] = "leader",
-	[LEVEL_STALE] = "stale",
-};
-
-bool
-level_parse(struct node *n, struct inbound_request *r, enum level *level)
-{
-	const char *text = inbound_query(r, "level");
-
-	*level = LEVEL_LINEARIZABLE;
-	while (*level < LEN(level_name)) {
-		if (text == NULL || strcmp(text, level_name[*level]) == 0)
-			return true;
-		++*level;
-	}
-	reply_problem(n, r, PROBLEM_BAD_REQUEST, NULL,
-		      "level=%.40s: linearizable, leader or stale", text);
-	return false;
-}
-
-void
-level_add_headers(struct inbound_request *r, enum level level, uint64_t age_ms)
-{
-	inbound_add_header(r, "Raft-Level", level_name[level]);
-	inbound_add_number(r, "Raft-Stale-Ms", age_ms);
 }

@@ -27,20 +27,4 @@ void read_index_distrust(struct node *n);
 void read_index_tick(struct node *n);
 uint64_t read_index_deadline_ms(const struct node *n);
 
-/* ---- `level=`: how fresh a read must be ---- */
-
-enum level {
-	LEVEL_LINEARIZABLE,
-	LEVEL_LEADER,
-	LEVEL_STALE,
-};
-
-/* Read `level=`. False: it is none of these, and the request was answered. */
-bool level_parse(struct node *n, struct inbound_request *r, enum level *level);
-
-/* Add headers with the reply's level and an upper bound of the state's age;
- * LIMIT_NUMBER: not known. */
-void level_add_headers(struct inbound_request *r, enum level level,
-		       uint64_t age_ms);
-
 #endif /* API_READ_INDEX_H */

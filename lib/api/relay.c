@@ -8,6 +8,7 @@
 #include "api/proxy.h"
 #include "base/mem.h"
 #include "members/members.h"
+#include "members/standing.h"
 #include "members/versions.h"
 #include "node/reply.h"
 
@@ -488,7 +489,7 @@ relay_to_data_member(struct node *n, struct inbound_request *r)
 	struct relay *y;
 
 	inbound_add_header(r, HEADER_WITNESS, "1");
-	if (proxy_is_outside(n)) {
+	if (members_is_outside(n)) {
 		proxy_refuse_outside(n, r);
 	} else if (inbound_header(r, HEADER_WITNESS) != NULL ||
 		   inbound_header(r, "Raft-Forwarded") != NULL) {

@@ -23,17 +23,8 @@ struct ticket_line {
 	char key[LIMIT_KEY_BYTES + 1];
 };
 
-/* Keys with the same bucket displace one another, which costs a loser at most
- * one more race. */
-struct loser {
-	uint64_t hash;
-	uint64_t ticket;   /* 0: there is none. */
-	uint64_t until_ms; /* Others wait until then; 0: the key is taken. */
-};
-
 struct tickets {
 	struct ticket_line *lines[BUCKETS];
-	struct loser losers[BUCKETS];
 };
 
 void
@@ -147,54 +138,4 @@ size_t
 ticket_line_length(const struct ticket_place *p)
 {
 	return p->line->length;
-}
-
-/* ---- writes, at the leader ---- */
-
-/* The loser of `key`; NULL: it has none, or none that is still awaited. */
-static struct loser *
-loser_of(struct node *n, struct slice key)
-{
-	const uint64_t hash = hash_bytes(key.data, key.len);
-	struct loser *l = &n->tickets->losers[hash % BUCKETS];
-
-	return l->ticket != 0 && l->hash == hash &&
-			       (l->until_ms == 0 || n->now_ms < l->until_ms)
-		       ? l
-		       : NULL;
-}
-
-void
-tickets_note_loss(struct node *n, struct slice key, uint64_t ticket)
-{
-	const uint64_t hash = hash_bytes(key.data, key.len);
-	const struct loser *l = loser_of(n, key);
-
-	if (ticket != TICKET_NEW && (l == NULL || ticket <= l->ticket))
-		n->tickets->losers[hash % BUCKETS] =
-			(struct loser){.hash = hash, .ticket = ticket};
-}
-
-void
-tickets_note_deletion(struct node *n, struct slice key)
-{
-	struct loser *l = loser_of(n, key);
-
-	if (l != NULL && l->until_ms == 0)
-		l->until_ms = n->now_ms + TICKET_CALL_MS;
-}
-
-uint64_t
-tickets_defer_ms(struct node *n, struct slice key, uint64_t ticket)
-{
-	struct loser *l = loser_of(n, key);
-
-	if (l == NULL)
-		return 0;
-	if (ticket > l->ticket)
-		return l->until_ms;
-	if (ticket == l->ticket)
-		l->ticket = 0;
-	l->until_ms = 0;
-	return 0;
 }

@@ -4,8 +4,7 @@
  * Each has a ticket, a number that the client keeps while it waits. Lower
  * tickets come first. Each member has a line of the polls that it holds, and
  * tells only the first that the key is free. The first of several members then
- * race for the key. So the leader remembers the lowest ticket that has lost,
- * and lets it win the next time.
+ * race for the key, and the leader decides by their tickets (api/losers.h).
  *
  * Tickets decide only who is told, and who waits for a moment. They are only in
  * memory, and exclusion does not depend on them. */
@@ -13,13 +12,8 @@
 #ifndef API_TICKETS_H
 #define API_TICKETS_H
 
+#include "api/losers.h"
 #include "node/node.h"
-
-/* How long a free key is kept for one client, which may have left. */
-#define TICKET_CALL_MS 500
-
-/* The ticket of a client that has not waited yet: `ticket=new`. */
-#define TICKET_NEW UINT64_MAX
 
 void tickets_open(struct node *n);
 void tickets_close(struct node *n); /* After all have left their lines. */
@@ -27,8 +21,6 @@ void tickets_close(struct node *n); /* After all have left their lines. */
 /* Read the parameter `ticket`; 0: there is none. RK_USAGE: it is not valid. */
 RK_CHECKED enum rk_code ticket_read(const struct inbound_request *r,
 				    uint64_t *ticket, struct rk_error *err);
-
-/* ---- polls ---- */
 
 /* Initialize `ticket` and `request`, and the others with zeros. */
 struct ticket_place {
@@ -49,17 +41,5 @@ bool ticket_is_called(const struct node *n, struct ticket_place *p,
 
 /* How many polls are in the line of `p`. */
 size_t ticket_line_length(const struct ticket_place *p);
-
-/* ---- writes, at the leader ---- */
-
-/* A write with this ticket has found the key taken. */
-void tickets_note_loss(struct node *n, struct slice key, uint64_t ticket);
-
-/* The key is about to become free. */
-void tickets_note_deletion(struct node *n, struct slice key);
-
-/* A write with this ticket finds the key free. Returns until when it must wait
- * for a lower one; 0: it may take the key. */
-uint64_t tickets_defer_ms(struct node *n, struct slice key, uint64_t ticket);
 
 #endif /* API_TICKETS_H */

@@ -13,7 +13,7 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "api/append.h"
+#include "api/proposals.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"

@@ -34,6 +34,7 @@ setup(void **state)
 
 	f->node.now_ms = 1000;
 	tickets_open(&f->node);
+	losers_open(&f->node);
 	for (i = 0; i < WAITERS; i++) {
 		f->places[i].ticket = WAITERS - i;
 		f->places[i].request = (const void *)&f->has_left[i];
@@ -52,6 +53,7 @@ teardown(void **state)
 	for (i = 0; i < WAITERS; i++)
 		ticket_leave(&f->places[i]);
 	tickets_close(&f->node);
+	losers_close(&f->node);
 	mem_free(f);
 	return 0;
 }
@@ -105,16 +107,16 @@ lowest_loser_wins_the_next_race(void **state)
 {
 	struct node *n = &((struct fixture *)*state)->node;
 
-	tickets_note_loss(n, key, 5);
-	tickets_note_loss(n, key, 6);
+	losers_note_loss(n, key, 5);
+	losers_note_loss(n, key, 6);
 	n->now_ms += 100 * TICKET_CALL_MS;
-	tickets_note_deletion(n, key);
-	assert_int_equal(tickets_defer_ms(n, key, 6),
+	losers_note_deletion(n, key);
+	assert_int_equal(losers_defer_ms(n, key, 6),
 			 n->now_ms + TICKET_CALL_MS);
-	assert_int_not_equal(tickets_defer_ms(n, key, TICKET_NEW), 0);
-	assert_int_equal(tickets_defer_ms(n, key, 5), 0);
-	tickets_note_deletion(n, key);
-	assert_int_equal(tickets_defer_ms(n, key, 6), 0);
+	assert_int_not_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
+	assert_int_equal(losers_defer_ms(n, key, 5), 0);
+	losers_note_deletion(n, key);
+	assert_int_equal(losers_defer_ms(n, key, 6), 0);
 }
 
 static void
@@ -122,12 +124,12 @@ loser_that_does_not_come_is_forgotten(void **state)
 {
 	struct node *n = &((struct fixture *)*state)->node;
 
-	tickets_note_loss(n, key, 5);
-	tickets_note_deletion(n, key);
+	losers_note_loss(n, key, 5);
+	losers_note_deletion(n, key);
 	n->now_ms += TICKET_CALL_MS;
-	assert_int_equal(tickets_defer_ms(n, key, TICKET_NEW), 0);
-	tickets_note_deletion(n, key);
-	assert_int_equal(tickets_defer_ms(n, key, TICKET_NEW), 0);
+	assert_int_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
+	losers_note_deletion(n, key);
+	assert_int_equal(losers_defer_ms(n, key, TICKET_NEW), 0);
 }
 
 #define TEST(f) cmocka_unit_test_setup_teardown(f, setup, teardown)

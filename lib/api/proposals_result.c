@@ -1,182 +1,31 @@
-/* append_answer.c - answer requests to append. */
+/* proposals_result.c - end proposals: they have succeeded, failed, or are
+ * repeats. */
+
+#include "api/proposals.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "api/append.h"
-#include "api/append_parts.h"
-#include "api/waiter.h"
+#include "api/proposals_parts.h"
 #include "base/clock.h"
-#include "base/json.h"
 #include "base/later.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
-#include "members/fencing.h"
-#include "node/cursor.h"
-#include "node/reply.h"
-#include "wire/fields.h"
 
-/* ---- the indexes in a reply ---- */
+/* Time between checks whether a client still waits for the machine. */
+#define LOOK_MS 1000
 
 void
-append_reply_close(struct append_reply *r)
+append_end(struct node *n, struct append_wait *w)
 {
-	mem_free(r->runs);
-	*r = (struct append_reply){.runs = NULL};
-}
+	struct appends *a = n->appends;
 
-void
-append_reply_add(struct append_reply *r, rk_index index, uint64_t count)
-{
-	struct reply_run *last =
-		r->run_count != 0 ? &r->runs[r->run_count - 1] : NULL;
-
-	if (last != NULL && last->index + last->count == index) {
-		last->count += count;
-		return;
-	}
-	r->runs = mem_grow(r->runs, &r->run_cap, r->run_count + 1,
-			   sizeof *r->runs);
-	r->runs[r->run_count++] = (struct reply_run){index, count};
-}
-
-/* The highest index. */
-static rk_index
-append_reply_last(const struct append_reply *r)
-{
-	rk_index last = 0, at;
-	size_t i;
-
-	for (i = 0; i < r->run_count; i++) {
-		at = r->runs[i].index + r->runs[i].count - 1;
-		last = at > last ? at : last;
-	}
-	return last;
-}
-
-static void
-write_json(const struct append_reply *r, struct bytes *out)
-{
-	uint64_t count = 0;
-	size_t i;
-
-	for (i = 0; i < r->run_count; i++)
-		count += r->runs[i].count;
-	bytes_printf(out,
-		     "{\"index\":%" PRIu64 ",\"count\":%" PRIu64
-		     ",\"term\":%" PRIu64 ",\"runs\":[",
-		     r->runs[0].index, count, r->term);
-	for (i = 0; i < r->run_count; i++)
-		bytes_printf(out, "%s[%" PRIu64 ",%" PRIu64 "]",
-			     i != 0 ? "," : "", r->runs[i].index,
-			     r->runs[i].count);
-	bytes_printf(out, "],\"replayed\":%s}\n",
-		     r->repeats == count ? "true" : "false");
-}
-
-static void
-write_each(const struct append_reply *r, bool json, struct bytes *out)
-{
-	uint64_t k;
-	size_t i;
-
-	for (i = 0; i < r->run_count; i++) {
-		for (k = 0; k < r->runs[i].count; k++) {
-			if (json)
-				bytes_append_text(out, "{\"index\":");
-			bytes_append_u64(out, r->runs[i].index + k);
-			if (json)
-				bytes_printf(out, ",\"term\":%" PRIu64 "}",
-					     r->term);
-			bytes_append_char(out, '\n');
-		}
-	}
-}
-
-const char *
-append_reply_write(const struct append_reply *r, const char *accept,
-		   struct bytes *out)
-{
-	static const char *const types[] = {"text/plain", "application/json",
-					    "application/x-ndjson"};
-	size_t chosen = field_choose_type(accept, types, LEN(types));
-
-	if (chosen == 1)
-		write_json(r, out);
-	else
-		write_each(r, chosen == 2, out);
-	return types[chosen];
-}
-
-/* Write an answer as a JSON string; if it is not text, as {"base64":...}; or
- * null: it is not known any more. */
-static void
-put_machine_reply(const struct node *n, rk_index index, struct bytes *out)
-{
-	struct slice reply;
-	json_t *text;
-
-	if (!feed_reply(n, index, &reply)) {
-		bytes_append_text(out, "null");
-		return;
-	}
-	text = json_stringn((const char *)reply.data, reply.len);
-	if (text != NULL) {
-		json_write_steal(out, text);
-		return;
-	}
-	bytes_append_text(out, "{\"base64\":\"");
-	bytes_append_base64(out, reply.data, reply.len);
-	bytes_append_text(out, "\"}");
-}
-
-/* Like append_reply_write(), with what the user's machine has answered. */
-static const char *
-write_machine_replies(const struct append_reply *r, const struct node *n,
-		      const char *accept, struct bytes *out)
-{
-	const char *type = append_reply_write(r, accept, out);
-	bool is_json = strcmp(type, "application/json") == 0;
-	struct slice reply;
-	const char *gap = "";
-	uint64_t k;
-	size_t i;
-
-	if (is_json) {
-		out->len -= strlen("}\n");
-		bytes_append_text(out, ",\"replies\":[");
-	} else {
-		out->len = 0;
-	}
-	for (i = 0; i < r->run_count; i++) {
-		for (k = 0; k < r->runs[i].count; k++) {
-			if (is_json) {
-				bytes_append_text(out, gap);
-				put_machine_reply(n, r->runs[i].index + k, out);
-				gap = ",";
-				continue;
-			}
-			if (feed_reply(n, r->runs[i].index + k, &reply))
-				bytes_append(out, reply.data, reply.len);
-			bytes_append_char(out, '\n');
-		}
-	}
-	if (is_json)
-		bytes_append_text(out, "]}\n");
-	return type;
-}
-
-/* ---- answers ---- */
-
-void
-append_end(struct appends *a, struct append_wait *w)
-{
 	a->lost_source = deadline_min(a->lost_source, w->source);
 	a->is_working |= a->awaits_first;
 	turn_leave(&a->turn, w->bytes, clock_now_us());
 	claims_release(&a->claims, &w->claim);
-	append_wait_free(a, w);
+	append_wait_free(n, w);
 }
 
 /* The history marks a copy as a repeat of its original. */
@@ -199,18 +48,15 @@ count_copy(struct node *n, const struct append_wait *w)
 		last->bytes += line_mark_bytes(w->body.keys.was);
 }
 
-/* Answer 200 and free `w`. */
+/* Tell the client, once the machine has its answers, and free `w`. */
 static void
 append_succeed(struct node *n, struct append_wait *w)
 {
-	struct bytes body = {0};
-	const char *accept, *type;
-
 	if (w->is_copy)
 		count_copy(n, w);
-	if (w->request == NULL) {
+	if (w->client == NULL) {
 		w->source = 0; /* It is not lost. */
-		append_end(n->appends, w);
+		append_end(n, w);
 		return;
 	}
 	if (!feed_has_applied(n, append_reply_last(&w->reply))) {
@@ -218,24 +64,9 @@ append_succeed(struct node *n, struct append_wait *w)
 		n->appends->is_working |= n->appends->awaits_first;
 		return;
 	}
-	accept = inbound_header(w->request, "Accept");
-	inbound_add_number(w->request, "Raft-Index", w->reply.runs[0].index);
-	if (w->body.keys.is_used)
-		reply_add_tag(w->request, w->reply.runs[0].index);
-	if (w->body.keys.is_used && n->addresses.fence != 0)
-		inbound_add_number(w->request, "Raft-Fence",
-				   fencing_number(n, w->reply.runs[0].index));
-	if (w->reply.repeats == w->count)
-		inbound_add_header(w->request, "Idempotency-Replayed", "true");
 	w->reply.term = w->term;
-	if (w->count > 1 && turn_is_shared(&n->appends->turn, clock_now_us()))
-		inbound_add_number(w->request, "Raft-Batch-Bytes", TURN_BYTES);
-	/* Machines do not get entries with keys. */
-	type = n->feed != NULL && !w->body.keys.is_used
-		       ? write_machine_replies(&w->reply, n, accept, &body)
-		       : append_reply_write(&w->reply, accept, &body);
-	reply_send(n, w->request, 200, type, &body);
-	append_end(n->appends, w);
+	w->client->succeed(n, w);
+	append_end(n, w);
 }
 
 void
@@ -250,13 +81,13 @@ append_tick(struct node *n)
 	if (fed.head == NULL)
 		return;
 	if (checks)
-		n->appends->look_ms = n->now_ms + WAITER_CHECK_MS;
+		n->appends->look_ms = n->now_ms + LOOK_MS;
 	n->appends->fed = (struct wait_list){0};
 	while ((w = wait_list_pop(&fed)) != NULL) {
 		why = feed_error(n);
 		if (why == NULL && !node_is_leader(n) && feed_is_stuck(n))
 			why = "this member's machine does not answer";
-		if (why == NULL && checks && inbound_has_left(w->request))
+		if (why == NULL && checks && w->client->has_left(w))
 			why = "the client did not wait";
 		if (why == NULL) {
 			append_succeed(n, w); /* Or it keeps waiting. */
@@ -273,9 +104,9 @@ void
 append_fail(struct node *n, struct append_wait *w, enum problem_kind kind,
 	    const char *hint, const char *detail)
 {
-	if (w->request != NULL)
-		reply_problem(n, w->request, kind, hint, "%s", detail);
-	append_end(n->appends, w);
+	if (w->client != NULL)
+		w->client->fail(n, w, kind, hint, detail);
+	append_end(n, w);
 }
 
 void
@@ -312,9 +143,9 @@ fail_entry(struct node *n, struct append_wait *w, enum problem_kind kind,
 	snprintf(detail, sizeof detail,
 		 "%s; %" PRIu64 " of %" PRIu64 " were applied", what, w->fresh,
 		 w->count);
-	if (w->request != NULL)
-		reply_problem_partial(n, w->request, kind, hint, detail);
-	append_end(n->appends, w);
+	if (w->client != NULL)
+		w->client->fail_partly(n, w, kind, hint, detail);
+	append_end(n, w);
 }
 
 static void
