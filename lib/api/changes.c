@@ -5,11 +5,8 @@
 
 #include "api/authors.h"
 #include "api/changes.h"
-#include "api/erase_data.h"
-#include "api/forget.h"
-#include "api/keep_groups.h"
+#include "api/changes_parts.h"
 #include "api/leader.h"
-#include "api/proxy.h"
 #include "api/read_index.h"
 #include "base/error.h"
 #include "base/mem.h"
@@ -22,29 +19,9 @@
 #include "node/scrub.h"
 #include "snapshots/erase.h"
 
-/* Pause before a change that was not possible is tried again. */
-#define RETRY_MS 20
-
 /* How long to wait for the first answer of a new member. The client is waiting
  * meanwhile, and gives up on a leader that is silent for 2 s. */
 #define FIRST_REPLY_MS 1000
-
-/* Pause after the leader's own change has failed. */
-#define PAUSE_MS 500
-
-struct changes {
-	struct change *head;
-	struct change **tail;
-	uint64_t last_token;
-	/* The leader makes no own changes before this time. */
-	uint64_t pause_ms;
-	rk_term led_term; /* This member became the leader in this term... */
-	uint64_t led_ms;  /* ...and at this time. */
-	uint64_t pass_ms; /* The time of the last pass. */
-	/* Since then this member has led without a long pause of its
-	 * process. */
-	uint64_t awake_ms;
-};
 
 void
 changes_open(struct node *n)
@@ -52,6 +29,38 @@ changes_open(struct node *n)
 	n->changes = mem_alloc(1, sizeof *n->changes);
 	n->changes->tail = &n->changes->head;
 	n->changes->last_token = CHANGE_TOKEN_FIRST;
+}
+
+static void
+change_free(struct change *c)
+{
+	if (c->owner->free != NULL)
+		c->owner->free(c->detail);
+	bytes_close(&c->erased);
+	mem_free(c);
+}
+
+static void
+change_answer(struct node *n, struct change *c)
+{
+	c->owner->answer(n, c);
+	change_free(c);
+}
+
+void
+change_refuse(struct node *n, struct change *c, enum problem_kind kind,
+	      const struct rk_error *err)
+{
+	c->owner->refuse(n, c, kind, err);
+	change_free(c);
+}
+
+void
+change_forward(struct node *n, struct change *c)
+{
+	if (c->owner->forward != NULL)
+		c->owner->forward(n, c);
+	change_free(c);
 }
 
 static void
@@ -77,6 +86,12 @@ changes_push(struct node *n, struct change *c)
 		enqueue(n, raise);
 	}
 	enqueue(n, c);
+}
+
+bool
+changes_are_queued(const struct node *n)
+{
+	return n->changes->head != NULL;
 }
 
 bool
@@ -110,8 +125,6 @@ pop(struct node *n)
 void
 changes_close(struct node *n)
 {
-	keep_groups_close(n);
-	erase_data_close(n);
 	while (n->changes->head != NULL)
 		change_free(pop(n));
 	mem_free(n->changes);
@@ -127,9 +140,8 @@ changes_now(const struct node *n, struct membership *now)
 
 /* ---- whether it can be done ---- */
 
-/* Whether the leader has heard from that member recently. */
-static bool
-is_reachable(const struct node *n, const struct core_stream_status *s)
+bool
+changes_is_reachable(const struct node *n, const struct core_stream_status *s)
 {
 	return s->contact_ms != 0 &&
 	       n->now_ms - s->contact_ms <
@@ -145,7 +157,7 @@ changes_up(const struct node *n, struct id_set *up)
 	core_status(n->core, &s);
 	*up = (struct id_set){.count = 1, .ids = {n->self.id}};
 	for (i = 0; i < s.stream_count; i++) {
-		if (is_reachable(n, &s.streams[i]))
+		if (changes_is_reachable(n, &s.streams[i]))
 			id_set_add(up, s.streams[i].peer);
 	}
 }
@@ -169,14 +181,15 @@ check_caught_up(const struct node *n, const struct change *c,
 		if (membership_kind(&c->after, t->peer) != MEMBER_VOTER ||
 		    (was != MEMBER_LEARNER && was != MEMBER_JOINING))
 			continue;
-		if (t->state == STREAM_LINE_RATE && is_reachable(n, t))
+		if (t->state == STREAM_LINE_RATE && changes_is_reachable(n, t))
 			continue;
 		error_set(err, RK_REJECTED,
 			  "member %" PRIu64 " has not caught up yet: it is %s, "
 			  "%" PRIu64 " entries behind",
 			  t->peer,
-			  is_reachable(n, t) ? stream_state_name(t->state)
-					     : "not reachable",
+			  changes_is_reachable(n, t)
+				  ? stream_state_name(t->state)
+				  : "not reachable",
 			  s.last.index - t->match);
 		return error_hint(err, "wait until raft-status shows it at "
 				       "line-rate");
@@ -276,14 +289,12 @@ plan(struct node *n, struct change *c, struct rk_error *err)
 		return err->code;
 	changes_now(n, &c->before);
 	keep_own_address(n, &c->before);
-	if (c->spec.type == CHANGE_FORGET && forget_plan(n, c, err))
-		return err->code;
-	if (c->spec.type == CHANGE_ERASE && erase_data_plan(n, c, err))
+	if (c->owner->plan != NULL && c->owner->plan(n, c, err))
 		return err->code;
 	rc = member_change(&c->before, &c->spec, &c->after, &c->is_changed,
 			   err);
 	if (c->spec.type == CHANGE_ERASE)
-		c->is_changed = c->erase.found > 0;
+		c->is_changed = c->erased.len > 0;
 	if (!rc)
 		rc = versions_check(n, &c->spec, &c->before, &c->after, err);
 	if (!rc)
@@ -357,19 +368,18 @@ propose(struct node *n, struct change *c)
 		addresses_keep(&next, a);
 	}
 	c->token = ev.as.configure.token;
-	rc = node_step(n, &ev,
-		       &(struct step_extra){.addresses = &next,
-					    .by = authors_for_line(n, c->by),
-					    .erase = {c->erase.list.data,
-						      c->erase.list.len}});
+	rc = node_step(
+		n, &ev,
+		&(struct step_extra){.addresses = &next,
+				     .by = authors_for_line(n, c->by),
+				     .erase = {c->erased.data, c->erased.len}});
 	if (rc != 0)
 		c->token = 0;
 	return rc;
 }
 
-/* Whether another change must be completed first. */
-static bool
-is_busy(const struct node *n)
+bool
+changes_is_busy(const struct node *n)
 {
 	const struct configuration_at *at = core_configuration(n->core);
 
@@ -446,8 +456,9 @@ find_successor(const struct node *n, const struct change *c)
 	for (i = 0; i < s.stream_count; i++) {
 		const struct core_stream_status *t = &s.streams[i];
 
-		if (!is_reachable(n, t) || t->state != STREAM_LINE_RATE ||
-		    t->match <= match || !space_is_available(n, t->peer) ||
+		if (!changes_is_reachable(n, t) ||
+		    t->state != STREAM_LINE_RATE || t->match <= match ||
+		    !space_is_available(n, t->peer) ||
 		    node_is_witness(n, t->peer) ||
 		    membership_kind(&c->before, t->peer) != MEMBER_VOTER ||
 		    membership_kind(&c->after, t->peer) != MEMBER_VOTER)
@@ -511,7 +522,7 @@ advance(struct node *n, struct change *c)
 	/* A leader that gets no confirmation steps down. */
 	if (c->round != 0 && !read_index_confirms(n, &c->round))
 		return false;
-	if (!is_busy(n) && !must_catch_up(n, c)) {
+	if (!changes_is_busy(n) && !must_catch_up(n, c)) {
 		const struct portion portion = budget_portion(&n->budget);
 
 		if (plan(n, c, &err)) {
@@ -577,194 +588,11 @@ changes_result(struct node *n, const struct effect_result *result)
 	change_refuse(n, c, PROBLEM_OUTCOME_UNKNOWN, &err);
 }
 
-/* ---- the leader's own changes ---- */
-
-struct change *
-own_change(const struct node *n, enum change_type type)
-{
-	struct change *c = mem_alloc(1, sizeof *c);
-
-	c->spec.type = type;
-	c->until_ms = n->now_ms;
-	return c;
-}
-
-/* Whether a member's incarnation or version is missing from the configuration,
- * and whether a member is joining. These are checked in each tick, so they must
- * be fast. */
-static bool
-some_unrecorded(const struct node *n)
-{
-	uint64_t knows;
-	size_t i;
-
-	/* A single member needs no record of itself. */
-	for (i = 0; n->addresses.count > 1 && i < n->addresses.count; i++) {
-		const struct member_address *a = &n->addresses.members[i];
-
-		knows = versions_reported(n, a->id);
-		if (a->incarnation[0] == '\0' ||
-		    (knows != 0 && knows != a->knows) ||
-		    (!a->witness && node_is_witness(n, a->id)))
-			return true;
-	}
-	return false;
-}
-
-static bool
-some_joining(const struct node *n)
-{
-	size_t i;
-
-	for (i = 0; i < n->addresses.count; i++) {
-		if (n->addresses.members[i].joining)
-			return true;
-	}
-	return false;
-}
-
-/* Add the incarnations and versions of members that have replied for the first
- * time, or with another version. Wait until all have replied or some time has
- * passed, so that usually one entry is enough. */
-static bool
-record_heard(struct node *n, uint64_t led_ms)
-{
-	uint64_t patience_ms = 2 * n->settings.core.election_timeout_max_ms;
-	struct addresses heard = n->addresses;
-	bool all = true, some = false;
-	struct change *c;
-	size_t i;
-
-	members_record_seen(n, &heard);
-	for (i = 0; i < heard.count; i++) {
-		const struct member_address *a = &n->addresses.members[i];
-		const struct member_address *h = &heard.members[i];
-
-		all = all && h->incarnation[0] != '\0' && h->knows != 0;
-		some = some || h->knows != a->knows ||
-		       h->witness != a->witness ||
-		       strcmp(h->incarnation, a->incarnation) != 0;
-	}
-	if (!some || (!all && n->now_ms - led_ms < patience_ms))
-		return false;
-	c = own_change(n, CHANGE_RECORD);
-	c->spec.members = heard;
-	changes_push(n, c);
-	return true;
-}
-
-/* Make a joining learner a voter, if it has caught up. */
-static bool
-promote(struct node *n)
-{
-	struct change *c;
-	struct membership now;
-	struct core_status s;
-	size_t i;
-
-	changes_now(n, &now);
-	core_status(n->core, &s);
-	for (i = 0; i < s.stream_count; i++) {
-		if (membership_kind(&now, s.streams[i].peer) !=
-			    MEMBER_JOINING ||
-		    s.streams[i].state != STREAM_LINE_RATE ||
-		    !is_reachable(n, &s.streams[i]) ||
-		    !changes_may_promote(n, s.streams[i].peer))
-			continue;
-		c = own_change(n, CHANGE_ASSIGN);
-		c->spec.id = s.streams[i].peer;
-		c->spec.kind = MEMBER_VOTER;
-		changes_push(n, c);
-		return true;
-	}
-	return false;
-}
-
-/* Remove a member that has been silent for too long, if --remove-dead-after
- * says so. If too few of the others are up, the change is refused, and tried
- * again. */
-static bool
-remove_dead(struct node *n, uint64_t awake_ms)
-{
-	uint64_t patience_ms = n->settings.remove_dead_ms;
-	struct core_status s;
-	struct change *c;
-	uint64_t since_ms;
-	size_t i;
-
-	if (patience_ms == 0 || n->now_ms - awake_ms < patience_ms)
-		return false;
-	core_status(n->core, &s);
-	for (i = 0; i < s.stream_count; i++) {
-		/* A member that has just joined has not answered yet. */
-		since_ms = s.streams[i].contact_ms;
-		if (since_ms < s.streams[i].since_ms)
-			since_ms = s.streams[i].since_ms;
-		if (n->now_ms - since_ms < patience_ms ||
-		    changes_needs_member(n, s.streams[i].peer))
-			continue;
-		c = own_change(n, CHANGE_REMOVE);
-		c->spec.id = s.streams[i].peer;
-		changes_push(n, c);
-		return true;
-	}
-	return false;
-}
-
-/* Push the leader's next own change that is due, if any. */
-static void
-own_changes_push(struct node *n)
-{
-	const struct changes *all = n->changes;
-
-	/* New incarnations come first: a member's acknowledgements count
-	 * already, so the loss of its directory must be noticed. */
-	if (some_unrecorded(n) && !space_is_out(n) &&
-	    record_heard(n, all->led_ms))
-		return;
-	/* The others may have failed a moment ago. */
-	if (n->now_ms < all->pause_ms)
-		return;
-	if ((some_joining(n) && promote(n)) || remove_dead(n, all->awake_ms))
-		return;
-	/* A new leader does not know yet which versions the members have. */
-	if (!changes_is_young(n))
-		forget_by_setting(n);
-}
-
-static void
-push_own_if_idle(struct node *n)
-{
-	struct changes *all = n->changes;
-
-	if (!node_is_leader(n) || members_is_outside(n) ||
-	    n->ending.is_stopping)
-		return;
-	/* A new leader must not change the members before it has committed. */
-	if (is_busy(n) || !node_has_committed(n))
-		return;
-	own_changes_push(n);
-	if (all->head != NULL)
-		all->pause_ms = n->now_ms + PAUSE_MS;
-}
-
 void
 changes_tick(struct node *n)
 {
-	struct changes *all = n->changes;
+	const struct changes *all = n->changes;
 
-	if (node_is_leader(n) && all->led_term != core_term(n->core)) {
-		all->led_term = core_term(n->core);
-		all->led_ms = all->awake_ms = n->now_ms;
-		all->pause_ms = 0;
-	}
-	/* If there are other members, heartbeats make passes more frequent. */
-	if (n->now_ms - all->pass_ms >=
-	    n->settings.core.election_timeout_max_ms)
-		all->awake_ms = n->now_ms;
-	all->pass_ms = n->now_ms;
-	if (all->head == NULL)
-		push_own_if_idle(n);
 	while (all->head != NULL && advance(n, all->head))
 		;
 	refuse_expired(n);
@@ -774,16 +602,13 @@ uint64_t
 changes_deadline_ms(const struct node *n)
 {
 	const struct change *c = n->changes->head;
-	uint64_t at_ms;
 
-	if (c != NULL && c->is_working)
+	if (c == NULL)
+		return 0;
+	if (c->is_working)
 		return n->now_ms;
-	if (c != NULL)
-		return c->token == 0 || c->next != NULL ? n->now_ms + RETRY_MS
-							: 0;
-	/* What is due and has not begun waits for something else. */
-	at_ms = forget_deadline_ms(n);
-	return at_ms != 0 && at_ms <= n->now_ms ? n->now_ms + RETRY_MS : at_ms;
+	return c->token == 0 || c->next != NULL ? n->now_ms + CHANGES_RETRY_MS
+						: 0;
 }
 
 void

@@ -9,51 +9,39 @@
 #ifndef API_CHANGES_H
 #define API_CHANGES_H
 
-#include "api/forget_age.h"
 #include "members/member_change.h"
 #include "node/node.h"
 
-/* Which of the oldest entries to forget. */
-struct forget_spec {
-	enum forget_by {
-		FORGET_BEFORE_INDEX,
-		FORGET_BEFORE_MS, /* Unix time. */
-		FORGET_ALL_BUT_MS,
-		FORGET_ALL_BUT_BYTES,
-	} by;
-	uint64_t limit;
-	struct forget_limit asked; /* Before it was turned into an index. */
-	struct age_search search;  /* All 0: it has not begun. */
-	/* What keep_older.c has done for this change. */
-	uint64_t read_bytes;
-	uint64_t copies;
-	rk_index held;   /* This entry must stay in place; 0: none. */
-	bool is_awaited; /* Another change has had to wait for it. */
-	/* It may give up damaged entries, and what that loses: lost_keys.h. */
-	bool is_forced;
-	struct bytes lost;
-};
+struct change;
 
-/* Which entries' data to erase. */
-struct erase_spec {
-	rk_index *indexes;
-	size_t count;
-	/* How many of these have data, and their bytes. */
-	size_t found;
-	uint64_t bytes;
-	struct bytes list; /* The value of ERASED_KEY, and any later fields. */
-	struct bytes answer; /* The fields that name derived entries. */
+/* Who has asked for a change, and learns its outcome. The leader calls one of
+ * `answer`, `refuse` and `forward`, once, and then frees the change. */
+struct change_owner {
+	/* Complete `c->spec` when it is the turn of `c`; NULL: it is complete.
+	 * RK_REJECTED with `c->needs_time`: call it again in the next pass. */
+	enum rk_code (*plan)(struct node *n, struct change *c,
+			     struct rk_error *err);
+	/* The change is committed, was a dry run, or has nothing to do. */
+	void (*answer)(struct node *n, const struct change *c);
+	void (*refuse)(struct node *n, const struct change *c,
+		       enum problem_kind kind, const struct rk_error *err);
+	/* This member does not lead any more; NULL: drop the change. */
+	void (*forward)(struct node *n, const struct change *c);
+	void (*free)(void *detail); /* NULL: there is no `c->detail`. */
 };
 
 /* A change that is not done yet. */
 struct change {
 	struct change *next;
-	/* NULL: the leader makes this change itself. */
+	const struct change_owner *owner;
+	void *detail; /* Only `owner` uses it. */
+	/* An operator's request; NULL: the leader makes this change itself. */
 	struct inbound_request *request;
 	char by[LIMIT_AUTHOR_BYTES + 1]; /* Its author; "": none. */
 	struct change_spec spec;
-	struct forget_spec forget; /* For CHANGE_FORGET. */
-	struct erase_spec erase;   /* For CHANGE_ERASE. */
+	/* For CHANGE_ERASE: the value of ERASED_KEY, and any later fields.
+	 * Empty: no entry has data to erase. */
+	struct bytes erased;
 	bool dry_run;
 	bool is_changed;
 	/* Whether it is allowed depends on which members are up. */
@@ -80,16 +68,20 @@ struct change {
  * leader. */
 void changes_push(struct node *n, struct change *c);
 
-/* These are in changes_api.c. change_new() reads the parameters that all such
- * requests share; the caller frees or pushes the result. The last three answer
- * or forward c->request, or write to the trace if there is none, and free
- * `c`. */
-struct change *change_new(const struct node *n, struct inbound_request *r);
-void change_free(struct change *c);
-void change_answer(struct node *n, struct change *c);
+/* End a change that is not in the queue: tell its owner, and free it. */
 void change_refuse(struct node *n, struct change *c, enum problem_kind kind,
 		   const struct rk_error *err);
 void change_forward(struct node *n, struct change *c);
+
+/* Whether the leader may begin a change that is not urgent: it is not new, has
+ * none under way, and has paused since its last own one. */
+bool changes_are_idle(const struct node *n);
+
+/* Like changes_push(), when changes_are_idle(). A pause follows. */
+void changes_push_idle(struct node *n, struct change *c);
+
+/* Whether any change is queued or under way. */
+bool changes_are_queued(const struct node *n);
 
 /* The members in the current configuration. */
 void changes_now(const struct node *n, struct membership *now);
@@ -107,9 +99,14 @@ void changes_up(const struct node *n, struct id_set *up);
 void changes_open(struct node *n);
 void changes_close(struct node *n);
 
+/* Pause before a change that was not possible is tried again. */
+#define CHANGES_RETRY_MS 20
+
 /* The first token for proposals of changes; those of appends are lower. */
 #define CHANGE_TOKEN_FIRST (UINT64_C(1) << 52)
 void changes_result(struct node *n, const struct effect_result *result);
+/* Queue the changes of the members that the leader makes by itself. */
+void changes_begin_tick(struct node *n);
 void changes_tick(struct node *n);
 uint64_t changes_deadline_ms(const struct node *n);
 void changes_stop(struct node *n);
@@ -120,7 +117,8 @@ void changes_stop(struct node *n);
  * over. */
 bool handover_to_stay(struct node *n, struct change *c);
 
-/* A change without a request. */
+/* A change without a request. Its outcome is only traced, unless the caller
+ * sets another owner. */
 struct change *own_change(const struct node *n, enum change_type type);
 
 /* ---- the rules for a witness: changes_witness.c ---- */
@@ -135,10 +133,5 @@ bool changes_may_promote(const struct node *n, rk_id id);
 
 /* Whether removing `id` would leave a witness with a single data member. */
 bool changes_needs_member(const struct node *n, rk_id id);
-
-/* ---- the routes: changes_api.c ---- */
-
-void members_handle(struct node *n, struct inbound_request *r);
-void handover_handle(struct node *n, struct inbound_request *r);
 
 #endif /* API_CHANGES_H */

@@ -17,10 +17,7 @@
 /* The leader describes them in a configuration entry, and each member erases
  * them when it applies that: see snapshots/erase.h. */
 
-/* More need several requests: each is one entry of the log. */
-#define INDEXES_MOST 1000
-
-/* That entry also has the members. */
+/* The entry that describes an erasure also has the members. */
 #define RECORD_BYTES (LIMIT_JSON_BYTES - (64U << 10))
 
 /* An unfinished plan holds back other erasures until it has rested this long.
@@ -29,7 +26,7 @@
 
 /* What is known so far about the erasure of the entries `named`. */
 struct erase_plan {
-	rk_index named[INDEXES_MOST];
+	rk_index named[ERASE_INDEXES_MOST];
 	size_t count;
 	uint64_t version; /* Of the tally, which changes with each erasure. */
 	uint64_t step_ms; /* When it was used last. */
@@ -42,28 +39,14 @@ struct erase_plan {
 	struct bytes hashes; /* For signing_record_erasure(). */
 };
 
-enum rk_code
-erase_data_parse(const json_t *array, struct erase_spec *w,
-		 struct rk_error *err)
+void
+erase_spec_free(void *spec)
 {
-	size_t count = json_array_size(array), i;
+	struct erase_spec *w = spec;
 
-	if (count == 0 || count > INDEXES_MOST)
-		return error_set(err, RK_USAGE,
-				 "erase: from 1 to %d indexes, not %zu",
-				 INDEXES_MOST, count);
-	w->indexes = mem_alloc(count, sizeof *w->indexes);
-	for (i = 0; i < count; i++) {
-		const json_t *value = json_array_get(array, i);
-
-		if (!json_is_integer(value) || json_integer_value(value) < 1 ||
-		    json_integer_value(value) > (json_int_t)LIMIT_NUMBER)
-			return error_set(err, RK_USAGE,
-					 "erase: value %zu is not an index",
-					 i + 1);
-		w->indexes[w->count++] = (rk_index)json_integer_value(value);
-	}
-	return RK_OK;
+	mem_free(w->indexes);
+	bytes_close(&w->answer);
+	mem_free(w);
 }
 
 /* Refuse to erase an entry with a key that only members write. */
@@ -155,7 +138,7 @@ static size_t
 count_with_data(const struct erase_plan *p)
 {
 	const struct derived_set *found = &p->search.found;
-	bool has_data[INDEXES_MOST] = {false};
+	bool has_data[ERASE_INDEXES_MOST] = {false};
 	const struct derived *d;
 	size_t count = 0;
 
@@ -275,12 +258,12 @@ static enum rk_code
 advance(struct node *n, struct change *c, struct erase_plan *p,
 	struct rk_error *err)
 {
-	struct erase_spec *w = &c->erase;
+	struct erase_spec *w = c->detail;
 	size_t i;
 
 	if (collect(n, c, p, err))
 		return err->code;
-	w->list.len = w->answer.len = 0;
+	c->erased.len = w->answer.len = 0;
 	w->found = count_with_data(p);
 	w->bytes = 0;
 	for (i = 0; i < p->list.count; i++)
@@ -289,12 +272,12 @@ advance(struct node *n, struct change *c, struct erase_plan *p,
 	put_derived(&w->answer, "remaining", &p->search.unproven, NULL);
 	if (w->found == 0)
 		return RK_OK;
-	erased_encode(&p->list, &w->list);
+	erased_encode(&p->list, &c->erased);
 	c->needs_time = signing_record_erasure(n, &p->list, &p->hashes,
-					       &w->list, err) != RK_OK;
+					       &c->erased, err) != RK_OK;
 	if (c->needs_time)
 		return err->code;
-	if (w->list.len > RECORD_BYTES)
+	if (c->erased.len > RECORD_BYTES)
 		return error_set(err, RK_REJECTED,
 				 "with their copies these are %zu entries; "
 				 "erase fewer at a time",
@@ -317,12 +300,12 @@ erase_data_plan(struct node *n, struct change *c, struct rk_error *err)
 	}
 	/* Two long plans would replace each other for ever. */
 	if (p != NULL && p->is_working && n->now_ms < p->step_ms + PAUSE_MS &&
-	    !is_plan_of(p, &c->erase)) {
+	    !is_plan_of(p, c->detail)) {
 		c->needs_time = true;
 		error_set(err, RK_REJECTED, "another erasure is being planned");
 		return error_hint(err, "try again soon");
 	}
-	p = resume(n, &c->erase);
+	p = resume(n, c->detail);
 	rc = advance(n, c, p, err);
 	p->is_working = rc && c->needs_time && portion_is_over(portion);
 	return rc;

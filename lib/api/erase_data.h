@@ -6,12 +6,21 @@
 #define API_ERASE_DATA_H
 
 #include "api/changes.h"
-#include "base/json.h"
 
-/* Read the indexes that a client wants. */
-RK_CHECKED enum rk_code erase_data_parse(const json_t *array,
-					 struct erase_spec *w,
-					 struct rk_error *err);
+/* More entries need several requests: each is one entry of the log. */
+#define ERASE_INDEXES_MOST 1000
+
+/* Which entries' data to erase: the `detail` of a CHANGE_ERASE. */
+struct erase_spec {
+	rk_index *indexes;
+	size_t count;
+	/* How many of these have data, and their bytes. */
+	size_t found;
+	uint64_t bytes;
+	struct bytes answer; /* The fields that name derived entries. */
+};
+
+void erase_spec_free(void *spec);
 
 /* For CHANGE_ERASE: describe the entries that have data. */
 RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,

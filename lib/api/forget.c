@@ -1,28 +1,21 @@
-/* forget.c - POST /v1/forget, and the setting `keep`: forget the oldest
- * entries. */
+/* forget.c - forget the oldest entries, on request or by the setting `keep`. */
 
 #include <stdio.h>
-#include <string.h>
 
 #include "api/changes.h"
-#include "api/erase_data.h"
 #include "api/forget.h"
 #include "api/keep_groups.h"
 #include "api/keep_keys.h"
 #include "api/keep_older.h"
 #include "api/leader.h"
 #include "api/lost_keys.h"
-#include "api/proxy.h"
 #include "base/error.h"
-#include "base/json.h"
 #include "base/line.h"
 #include "base/mem.h"
 #include "feed/feed.h"
 #include "members/members.h"
 #include "members/versions.h"
-#include "node/reply.h"
 #include "node/scrub.h"
-#include "records/date.h"
 #include "snapshots/erase.h"
 #include "snapshots/reclaim.h"
 
@@ -65,7 +58,7 @@ static enum rk_code
 find_first(struct node *n, struct change *c, rk_index *first,
 	   struct rk_error *err)
 {
-	struct forget_spec *w = &c->forget;
+	struct forget_spec *w = forget_spec_of(c);
 	struct history *h = machine_history(n->machine);
 	rk_index last = history_last(h);
 	enum rk_code rc = RK_OK;
@@ -147,7 +140,7 @@ static void
 note_asked(const struct node *n, struct change *c)
 {
 	const struct attempts *a = &n->forgetting.attempts;
-	struct forget_spec *w = &c->forget;
+	struct forget_spec *w = forget_spec_of(c);
 
 	w->asked = (struct forget_limit){w->by, w->limit, c->request != NULL};
 	if (w->by == FORGET_BEFORE_INDEX && w->limit == a->tried_first)
@@ -160,7 +153,7 @@ static bool
 is_repeated(const struct node *n, const struct change *c)
 {
 	const struct attempts *a = &n->forgetting.attempts;
-	const struct forget_limit *asked = &c->forget.asked;
+	const struct forget_limit *asked = &forget_spec_of(c)->asked;
 
 	return a->first > a->before &&
 	       a->asked.is_requested == asked->is_requested &&
@@ -173,7 +166,7 @@ note_unfinished(struct node *n, const struct change *c, rk_index first)
 {
 	struct attempts *a = &n->forgetting.attempts;
 
-	a->asked = c->forget.asked;
+	a->asked = forget_spec_of(c)->asked;
 	a->asked_ms = n->now_ms;
 	a->first = first;
 	if (c->request != NULL)
@@ -215,8 +208,8 @@ copy_survivors(struct node *n, struct change *c, rk_index before,
 	if (keep_older_is_used(n)) {
 		/* The copies must not advance a limit such as a size. */
 		if (c->request != NULL) {
-			c->forget.by = FORGET_BEFORE_INDEX;
-			c->forget.limit = *first;
+			forget_spec_of(c)->by = FORGET_BEFORE_INDEX;
+			forget_spec_of(c)->limit = *first;
 		}
 		rc = keep_older(n, c, first, err);
 		if (rc && c->request != NULL)
@@ -253,7 +246,7 @@ check_agreement(const struct node *n, struct change *c, struct rk_error *err)
 	} else {
 		changes_up(n, &up);
 		rc = keep_compare_rules(n, &up, err);
-		if (!rc && c->forget.by == FORGET_ALL_BUT_MS)
+		if (!rc && forget_spec_of(c)->by == FORGET_ALL_BUT_MS)
 			rc = clocks_need_majority(n, err);
 	}
 	/* A new leader may not have heard the last of them yet. */
@@ -291,20 +284,21 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 		*attempts = (struct attempts){.before = before};
 		leader_restart_span(n);
 	}
-	if (c->forget.asked.value == 0)
+	if (forget_spec_of(c)->asked.value == 0)
 		note_asked(n, c);
 	if (check_agreement(n, c, err))
 		return err->code;
 	rc = find_first(n, c, &first, err);
-	if (!rc && first > before && c->forget.by != FORGET_BEFORE_INDEX)
+	if (!rc && first > before &&
+	    forget_spec_of(c)->by != FORGET_BEFORE_INDEX)
 		rc = step_back(h, before, &first, err);
 	if (!rc && by_rules)
 		rc = keep_older_choose(n, c, &first, err);
-	if (!rc && c->forget.by != FORGET_BEFORE_INDEX && is_repeated(n, c) &&
-	    attempts->first < first)
+	if (!rc && forget_spec_of(c)->by != FORGET_BEFORE_INDEX &&
+	    is_repeated(n, c) && attempts->first < first)
 		first = attempts->first;
-	if (!rc && c->dry_run && c->forget.by != FORGET_BEFORE_INDEX) {
-		attempts->tried = c->forget.asked;
+	if (!rc && c->dry_run && forget_spec_of(c)->by != FORGET_BEFORE_INDEX) {
+		attempts->tried = forget_spec_of(c)->asked;
 		attempts->tried_first = first;
 	}
 	if (!rc && first > before &&
@@ -335,138 +329,25 @@ forget_plan(struct node *n, struct change *c, struct rk_error *err)
 	return rc;
 }
 
-/* ---- requests ---- */
-
-static enum rk_code
-parse_field(const json_t *body, const char *name, struct forget_spec *w,
-	    struct rk_error *err)
-{
-	const char *text;
-
-	w->by = FORGET_BEFORE_MS;
-	if (strcmp(name, "before_time") == 0) {
-		if (json_get_text(body, name, &text, err))
-			return err->code;
-		if (date_read_zoned(text, &w->limit))
-			return RK_OK;
-		return error_set(err, RK_USAGE,
-				 "%s: \"%.40s\" is not a time like "
-				 "2026-11-23T07:12:13.794Z",
-				 name, text);
-	}
-	if (json_get_u64(body, name, LIMIT_NUMBER, &w->limit, err))
-		return err->code;
-	if (w->limit == 0)
-		return error_set(err, RK_USAGE, "%s: must be at least 1", name);
-	if (strcmp(name, "keep_ms") == 0)
-		w->by = FORGET_ALL_BUT_MS;
-	else if (strcmp(name, "keep_bytes") == 0)
-		w->by = FORGET_ALL_BUT_BYTES;
-	else
-		w->by = FORGET_BEFORE_INDEX;
-	return RK_OK;
-}
-
-static enum rk_code
-parse_body(struct slice text, struct change *c, struct rk_error *err)
-{
-	static const char *const fields[] = {"before_index", "before_time",
-					     "keep_bytes", "keep_ms"};
-	const char *found = NULL;
-	enum rk_code rc;
-	size_t count = 0, i;
-	json_t *body;
-
-	if (json_read(text, LIMIT_ADMIN_BODY_BYTES, &body, err))
-		return error_wrap(err, "body");
-	for (i = 0; i < LEN(fields); i++) {
-		if (json_object_get(body, fields[i]) == NULL)
-			continue;
-		found = fields[i];
-		count++;
-	}
-	c->forget.is_forced = json_is_true(json_object_get(body, "force"));
-	if (json_object_get(body, "erase") != NULL && count == 0) {
-		c->spec.type = CHANGE_ERASE;
-		rc = erase_data_parse(json_object_get(body, "erase"), &c->erase,
-				      err);
-	} else if (count == 1) {
-		rc = parse_field(body, found, &c->forget, err);
-	} else {
-		rc = error_set(err, RK_USAGE,
-			       "body: one of before_index, before_time, "
-			       "keep_bytes, keep_ms and erase is needed");
-	}
-	json_decref(body);
-	return rc;
-}
-
 void
-forget_handle(struct node *n, struct inbound_request *r)
+forget_note_made(struct node *n, const struct change *c)
 {
-	struct rk_error err;
-	struct change *c;
-
-	if (!proxy_check_leader(n, r, forget_handle))
-		return;
-	c = change_new(n, r);
-	c->spec.type = CHANGE_FORGET;
-	if (parse_body(inbound_body(r), c, &err))
-		change_refuse(n, c, PROBLEM_BAD_REQUEST, &err);
-	else
-		changes_push(n, c);
-}
-
-/* The setting was enforced, as far as the times of the entries allow. */
-static void
-note_done(struct node *n, const struct change *c)
-{
-	struct forgetting *f = &n->forgetting;
-
-	f->is_told = false;
-	f->held[0] = '\0';
-	if (c->forget.by == FORGET_ALL_BUT_MS && c->forget.search.doubtful != 0)
-		snprintf(f->held, sizeof f->held,
-			 "entry %" PRIu64 " has a wrong time, and only a "
-			 "later entry can show its age",
-			 c->forget.search.doubtful);
-}
-
-void
-forget_answer(struct node *n, struct change *c)
-{
-	const struct beginning *was = &c->before.addresses.kept;
-	const struct beginning *is = &c->after.addresses.kept;
-	rk_index first = is->index != 0 ? is->index : 1;
-	uint64_t entries = first - (was->index != 0 ? was->index : 1);
-	uint64_t bytes = is->offset - was->offset;
-	struct bytes body = {0};
-
-	if (c->spec.type == CHANGE_ERASE) {
-		entries = c->erase.found;
-		bytes = c->erase.bytes;
-		erase_data_close(n);
-	}
-	if (c->request == NULL) {
-		note_done(n, c);
-		if (c->spec.type == CHANGE_FORGET && entries > 0)
-			keep_groups_warn(n);
-		return;
-	}
 	/* The setting need not wait for a repeat of this request. */
-	if (c->spec.type == CHANGE_FORGET && c->is_changed && !c->dry_run)
+	if (c->is_changed && !c->dry_run)
 		n->forgetting.next_ms = n->now_ms;
-	bytes_printf(&body,
-		     "{\"changed\":%s,\"dry_run\":%s,\"first\":%" PRIu64
-		     ",\"entries\":%" PRIu64 ",\"bytes\":%" PRIu64
-		     ",\"index\":%" PRIu64,
-		     c->is_changed ? "true" : "false",
-		     c->dry_run ? "true" : "false", first, entries, bytes,
-		     core_configuration(n->core)->index);
-	lost_keys_report(n, c, &body);
-	bytes_append(&body, c->erase.answer.data, c->erase.answer.len);
-	bytes_append_text(&body, "}\n");
-	reply_send(n, c->request, 200, "application/json", &body);
+}
+
+void
+forget_spec_free(void *spec)
+{
+	bytes_close(&((struct forget_spec *)spec)->lost);
+	mem_free(spec);
+}
+
+void
+forget_close(struct node *n)
+{
+	keep_groups_close(n);
 }
 
 /* ---- the setting ---- */
@@ -492,14 +373,60 @@ forget_shortest_ms(const struct node *n)
 		       : s->keep_ms;
 }
 
+/* The setting was enforced, as far as the times of the entries allow. */
+static void
+note_done(struct node *n, const struct change *c)
+{
+	const struct forget_spec *w = forget_spec_of(c);
+	struct forgetting *f = &n->forgetting;
+
+	f->is_told = false;
+	f->held[0] = '\0';
+	if (w->by == FORGET_ALL_BUT_MS && w->search.doubtful != 0)
+		snprintf(f->held, sizeof f->held,
+			 "entry %" PRIu64 " has a wrong time, and only a "
+			 "later entry can show its age",
+			 w->search.doubtful);
+	if (c->after.addresses.kept.index > 1 &&
+	    c->after.addresses.kept.index != c->before.addresses.kept.index)
+		keep_groups_warn(n);
+}
+
+static void
+note_failed(struct node *n, const struct change *c, enum problem_kind kind,
+	    const struct rk_error *err)
+{
+	struct rk_error ignored;
+
+	(void)c;
+	(void)kind;
+	trace_line(n->trace,
+		   n->forgetting.is_told ? TRACE_DEBUG : TRACE_WARNING,
+		   "--keep: nothing is forgotten: %s", err->text);
+	n->forgetting.is_told = true;
+	/* Rules are changed member by member, and are cheap to compare. */
+	if (keep_compare_all(n, &ignored)) {
+		n->forgetting.next_ms = n->now_ms + SIZE_PAUSE_MS;
+		return;
+	}
+	snprintf(n->forgetting.held, sizeof n->forgetting.held, "%s",
+		 err->text);
+	n->forgetting.next_ms = n->now_ms + RETRY_MS;
+}
+
+static const struct change_owner setting_owner = {.plan = forget_plan,
+						  .answer = note_done,
+						  .refuse = note_failed,
+						  .free = forget_spec_free};
+
 void
-forget_by_setting(struct node *n)
+forget_tick(struct node *n)
 {
 	struct forget_spec w = {.by = FORGET_BEFORE_MS};
 	uint64_t age_ms, pause_ms;
 	struct change *c;
 
-	if (n->now_ms < n->forgetting.next_ms)
+	if (n->now_ms < n->forgetting.next_ms || !changes_are_idle(n))
 		return;
 	age_ms = forget_shortest_ms(n);
 	if (age_ms == 0 && forget_size_bytes(n) == 0) {
@@ -521,35 +448,22 @@ forget_by_setting(struct node *n)
 	n->forgetting.next_ms = n->now_ms + pause_ms;
 	c = own_change(n, CHANGE_FORGET);
 	c->until_ms = n->now_ms + FORGET_OWN_MS;
-	c->forget = w;
-	changes_push(n, c);
+	c->owner = &setting_owner;
+	c->detail = mem_dup(&w, sizeof w);
+	changes_push_idle(n, c);
 }
 
 uint64_t
 forget_deadline_ms(const struct node *n)
 {
-	return node_is_leader(n) && forget_shortest_ms(n) != 0
-		       ? n->forgetting.next_ms
-		       : 0;
-}
+	const uint64_t at_ms = n->forgetting.next_ms;
 
-void
-forget_failed(struct node *n, const struct rk_error *err)
-{
-	struct rk_error ignored;
-
-	trace_line(n->trace,
-		   n->forgetting.is_told ? TRACE_DEBUG : TRACE_WARNING,
-		   "--keep: nothing is forgotten: %s", err->text);
-	n->forgetting.is_told = true;
-	/* Rules are changed member by member, and are cheap to compare. */
-	if (keep_compare_all(n, &ignored)) {
-		n->forgetting.next_ms = n->now_ms + SIZE_PAUSE_MS;
-		return;
-	}
-	snprintf(n->forgetting.held, sizeof n->forgetting.held, "%s",
-		 err->text);
-	n->forgetting.next_ms = n->now_ms + RETRY_MS;
+	if (changes_are_queued(n) || !node_is_leader(n) ||
+	    forget_shortest_ms(n) == 0)
+		return 0;
+	/* What is due and has not begun waits for something else. */
+	return at_ms != 0 && at_ms <= n->now_ms ? n->now_ms + CHANGES_RETRY_MS
+						: at_ms;
 }
 
 /* ---- forgetting on each member ---- */

@@ -1,14 +1,14 @@
-/* forget.h - POST /v1/forget, and the setting `keep`: forget the oldest
- * entries.
+/* forget.h - forget the oldest entries, on request or by the setting `keep`.
  *
- * The first entry that is kept is a part of the cluster's configuration, so a
- * request is a change of that, and waits in the same queue: see changes.h. Each
+ * The first entry that is kept is a part of the cluster's configuration. So to
+ * forget is a change of that, and waits in the same queue: see changes.h. Each
  * member forgets the entries when it applies the configuration. */
 
 #ifndef API_FORGET_H
 #define API_FORGET_H
 
 #include "api/changes.h"
+#include "api/forget_age.h"
 
 /* How long the leader's own change may go without progress. Requests wait
  * meanwhile. */
@@ -18,10 +18,40 @@
  * The setting does not interrupt it. */
 #define FORGET_REPEAT_MS 10000
 
-void forget_handle(struct node *n, struct inbound_request *r);
+/* Which of the oldest entries to forget. */
+struct forget_spec {
+	enum forget_by {
+		FORGET_BEFORE_INDEX,
+		FORGET_BEFORE_MS, /* Unix time. */
+		FORGET_ALL_BUT_MS,
+		FORGET_ALL_BUT_BYTES,
+	} by;
+	uint64_t limit;
+	struct forget_limit asked; /* Before it was turned into an index. */
+	struct age_search search;  /* All 0: it has not begun. */
+	/* What keep_older.c has done for this change. */
+	uint64_t read_bytes;
+	uint64_t copies;
+	rk_index held;   /* This entry must stay in place; 0: none. */
+	bool is_awaited; /* Another change has had to wait for it. */
+	/* It may give up damaged entries, and what that loses: lost_keys.h. */
+	bool is_forced;
+	struct bytes lost;
+};
 
-/* For a leader: push a change if the setting `keep` asks for one. */
-void forget_by_setting(struct node *n);
+/* The `detail` of a CHANGE_FORGET. */
+static inline struct forget_spec *
+forget_spec_of(const struct change *c)
+{
+	return c->detail;
+}
+
+void forget_spec_free(void *spec);
+
+void forget_close(struct node *n);
+
+/* As the leader, push a change if the setting `keep` asks for one. */
+void forget_tick(struct node *n);
 /* The size to which the setting cuts the log back; 0: it is not too large. */
 uint64_t forget_size_bytes(const struct node *n);
 /* The age from which entries may have expired; 0: none does. */
@@ -34,10 +64,8 @@ uint64_t forget_deadline_ms(const struct node *n);
 RK_CHECKED enum rk_code forget_plan(struct node *n, struct change *c,
 				    struct rk_error *err);
 
-/* For changes_push(): the change `c` is made, or the leader's own change was
- * refused. */
-void forget_answer(struct node *n, struct change *c);
-void forget_failed(struct node *n, const struct rk_error *err);
+/* The change `c` that an operator has asked for is made. */
+void forget_note_made(struct node *n, const struct change *c);
 
 /* Entries were applied: forget those that the configuration among them does not
  * keep. */

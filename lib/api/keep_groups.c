@@ -281,8 +281,8 @@ keep_groups_prepare(struct node *n, struct change *c, rk_index first,
 	if (!p->is_under_way && !p->must_wait)
 		return RK_OK;
 	/* A limit such as a size could advance faster than the groups. */
-	c->forget.by = FORGET_BEFORE_INDEX;
-	c->forget.limit = first;
+	forget_spec_of(c)->by = FORGET_BEFORE_INDEX;
+	forget_spec_of(c)->limit = first;
 	return postpone(p, c, err);
 }
 

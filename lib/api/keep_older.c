@@ -196,11 +196,11 @@ survey(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 		note_expiry(n, keys, &w);
 		s->next++;
 	}
-	c->forget.read_bytes += w.bytes;
+	forget_spec_of(c)->read_bytes += w.bytes;
 	walk_close(&w);
 	if (rc || s->next >= end || has_passed(n, s->due_ms))
 		return rc;
-	if (c->forget.read_bytes < STEP_BYTES)
+	if (forget_spec_of(c)->read_bytes < STEP_BYTES)
 		return go_on(n, c, err);
 	n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
 	return RK_OK;
@@ -333,7 +333,7 @@ copy(struct node *n, struct change *c, struct walk *w, struct rk_error *err)
 				 w->line.index);
 	append_kept(n, &w->data, &w->entry, w->line.index);
 	keep_older_count_copy(n, w->line.len);
-	c->forget.copies++;
+	forget_spec_of(c)->copies++;
 	return RK_OK;
 }
 
@@ -356,7 +356,7 @@ check_time(struct node *n, struct change *c, const struct walk *w,
 	    has_passed(n, t->latest_ms + w->age_ms) ||
 	    (w->rule == NULL && c->request != NULL))
 		return RK_OK;
-	c->forget.held = t->last;
+	forget_spec_of(c)->held = t->last;
 	return error_set(err, RK_REJECTED,
 			 "entry %" PRIu64
 			 " has an earlier time than entry %" PRIu64,
@@ -369,12 +369,12 @@ static enum rk_code
 copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
-	uint64_t before = c->forget.copies;
+	uint64_t before = forget_spec_of(c)->copies;
 	struct walk w = {.bytes = 0};
 	enum rk_code rc = RK_OK;
 
 	while (!rc && o->next < end && w.bytes < n->segment_bytes / PASS_PART &&
-	       c->forget.copies - before < PASS_COPIES) {
+	       forget_spec_of(c)->copies - before < PASS_COPIES) {
 		if (lost_keys_gives_up(n, o->next)) {
 			o->next++;
 			continue;
@@ -386,10 +386,10 @@ copy_some(struct node *n, struct change *c, rk_index end, struct rk_error *err)
 			rc = copy(n, c, &w, err);
 		o->next += !rc;
 	}
-	o->is_copying = c->forget.copies != before;
+	o->is_copying = forget_spec_of(c)->copies != before;
 	if (o->is_copying)
 		end_copies(n);
-	c->forget.read_bytes += w.bytes;
+	forget_spec_of(c)->read_bytes += w.bytes;
 	walk_close(&w);
 	return rc;
 }
@@ -425,24 +425,24 @@ await_copies(struct node *n, struct change *c, struct rk_error *err)
 			 lost);
 }
 
-/* The entry o->next, or c->forget.held before it, must stay in place, for the
- * reason in `err`. */
+/* The entry o->next, or forget_spec_of(c)->held before it, must stay in place,
+ * for the reason in `err`. */
 static enum rk_code
 stop_short(struct node *n, struct change *c, struct rk_error *err)
 {
 	struct older *o = &n->forgetting.older;
 
-	if (c->forget.held == 0)
-		c->forget.held = o->next;
+	if (forget_spec_of(c)->held == 0)
+		forget_spec_of(c)->held = o->next;
 	if (c->request != NULL) {
 		c->needs_time = false;
 		return error_hint(err,
 				  "--keep keeps it; forget only the entries "
 				  "before %" PRIu64 ", or remove its rule",
-				  c->forget.held);
+				  forget_spec_of(c)->held);
 	}
 	note_held(n, err->text);
-	o->until = c->forget.held;
+	o->until = forget_spec_of(c)->held;
 	return RK_OK;
 }
 
@@ -450,9 +450,9 @@ static bool
 is_step_over(const struct change *c)
 {
 	return c->request == NULL &&
-	       (c->forget.held != 0 || c->forget.is_awaited ||
-		c->forget.copies >= STEP_COPIES ||
-		c->forget.read_bytes >= STEP_BYTES);
+	       (forget_spec_of(c)->held != 0 || forget_spec_of(c)->is_awaited ||
+		forget_spec_of(c)->copies >= STEP_COPIES ||
+		forget_spec_of(c)->read_bytes >= STEP_BYTES);
 }
 
 enum rk_code
@@ -471,7 +471,7 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 	if (o->next < begin || (o->is_requested && c->request == NULL))
 		seek(o, begin);
 	o->is_requested = c->request != NULL;
-	c->forget.is_awaited |= c->next != NULL && o->next > begin;
+	forget_spec_of(c)->is_awaited |= c->next != NULL && o->next > begin;
 	if (o->next < *first && !is_step_over(c)) {
 		rc = copy_some(n, c, *first, err);
 		if (rc == RK_REJECTED)
@@ -484,7 +484,7 @@ keep_older(struct node *n, struct change *c, rk_index *first,
 		*first = o->next;
 		n->forgetting.next_ms = n->now_ms + FORGET_OWN_MS;
 	}
-	if (c->forget.held != 0 && c->forget.held < *first)
-		*first = c->forget.held;
+	if (forget_spec_of(c)->held != 0 && forget_spec_of(c)->held < *first)
+		*first = forget_spec_of(c)->held;
 	return RK_OK;
 }

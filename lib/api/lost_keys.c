@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "api/forget.h"
 #include "api/keep_older.h"
 #include "base/error.h"
 #include "base/json.h"
@@ -198,7 +199,7 @@ static enum rk_code
 judge(const struct node *n, const struct change *c, const struct damage *d,
       rk_index first, const char *text, struct rk_error *err)
 {
-	if (c->forget.is_forced && first > d->last && d->silent == 0 &&
+	if (forget_spec_of(c)->is_forced && first > d->last && d->silent == 0 &&
 	    !scrub_lacks_space(n))
 		return RK_OK;
 	error_set(err, RK_REJECTED, "%s", text);
@@ -223,7 +224,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 		struct rk_error *err)
 {
 	struct damage d = find_damage(n, first);
-	struct bytes *lost = &c->forget.lost, text = {0};
+	struct bytes *lost = &forget_spec_of(c)->lost, text = {0};
 	enum rk_code rc = RK_OK;
 
 	n->forgetting.is_forced = false;
@@ -261,9 +262,9 @@ void
 lost_keys_report(const struct node *n, const struct change *c,
 		 struct bytes *body)
 {
-	const char *text = (const char *)c->forget.lost.data;
+	const char *text = (const char *)forget_spec_of(c)->lost.data;
 
-	if (c->forget.lost.len == 0)
+	if (forget_spec_of(c)->lost.len == 0)
 		return;
 	if (!c->dry_run)
 		trace_line(n->trace, TRACE_WARNING, "forgotten by force: %s",
