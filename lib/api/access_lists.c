@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/parsing.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "node/parser.h"
 #include "node/reply.h"
 #include "tls/lists.h"
 #include "tls/trust.h"
@@ -315,7 +315,7 @@ run_jobs(struct node *n)
 			.load = {.old = trust_ref(n->trust),
 				 .has_revoked = n->has_revoked}};
 		if (!is_small(n, j) && !j->was_overtaken &&
-		    parsing_submit(n, &j->job))
+		    parser_submit(n, &j->job))
 			return;
 		run_job(&j->job);
 		end_job(n);

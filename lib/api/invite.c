@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/parsing.h"
 #include "base/json.h"
 #include "base/line_text.h"
 #include "base/mem.h"
+#include "node/parser.h"
 #include "node/reply.h"
 #include "tls/cert_dir.h"
 #include "tls/lists.h"
@@ -295,7 +295,7 @@ sign(struct node *n, struct inbound_request *r, const char *request,
 	}
 	bytes_close(&cert);
 	if (is_new && !a->error.code) {
-		if (has_long_lists(n) && parsing_submit(n, &a->job))
+		if (has_long_lists(n) && parser_submit(n, &a->job))
 			return;
 		add_lists(&a->job);
 	}

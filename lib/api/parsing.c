@@ -6,6 +6,7 @@
 
 #include "base/mem.h"
 #include "node/janitor.h"
+#include "node/parser.h"
 #include "node/reply.h"
 #include "wire/fields.h"
 
@@ -18,35 +19,13 @@
 struct parse {
 	struct job job;
 	struct node *node;
-	const atomic_bool *is_stopping;
+	const struct parser *parser;
 	struct inbound_request *request;
 	void (*resume)(struct node *n, struct inbound_request *r);
 	struct json_lines lines;
 	bool has_ended;
 	struct parse *next;
 };
-
-struct parsing {
-	int event_fd;
-	struct janitor *thread; /* NULL: not started. */
-	atomic_bool is_stopping;
-	struct parse *parses;
-};
-
-void
-parsing_open(struct node *n, int event_fd)
-{
-	n->parsing = mem_alloc(1, sizeof *n->parsing);
-	n->parsing->event_fd = event_fd;
-}
-
-void
-parsing_stop(struct node *n)
-{
-	n->parsing->is_stopping = true;
-	janitor_close(n->parsing->thread);
-	n->parsing->thread = NULL;
-}
 
 static void
 drop(struct parse **link)
@@ -61,46 +40,42 @@ drop(struct parse **link)
 void
 parsing_close(struct node *n)
 {
-	while (n->parsing->parses != NULL)
-		drop(&n->parsing->parses);
-	mem_free(n->parsing);
+	while (n->parses != NULL)
+		drop(&n->parses);
 }
 
-/* The link to the parse of `r`; NULL: there is none. */
-static struct parse **
+/* The parse of `r`; NULL: there is none. */
+static struct parse *
 find(const struct node *n, const struct inbound_request *r)
 {
-	struct parse **link = &n->parsing->parses;
+	struct parse *p = n->parses;
 
-	if (*link == NULL || inbound_body(r).len <= SMALL_BYTES)
+	if (p == NULL || inbound_body(r).len <= SMALL_BYTES)
 		return NULL;
-	while (*link != NULL && (*link)->request != r)
-		link = &(*link)->next;
-	return *link != NULL ? link : NULL;
+	while (p != NULL && p->request != r)
+		p = p->next;
+	return p;
 }
 
 const struct json_lines *
 parsing_result(const struct node *n, const struct inbound_request *r)
 {
-	struct parse *const *link = find(n, r);
+	const struct parse *p = find(n, r);
 
-	return link != NULL ? &(*link)->lines : NULL;
+	return p != NULL ? &p->lines : NULL;
 }
 
 void
 parsing_forget(struct node *n, const struct inbound_request *r)
 {
-	struct parse **link = find(n, r);
+	const struct parse *p = find(n, r);
+	struct parse **link = &n->parses;
 
-	if (link != NULL)
-		drop(link);
-}
-
-static void
-refuse_stopping(struct node *n, struct inbound_request *r)
-{
-	reply_problem(n, r, PROBLEM_SHUTTING_DOWN, NULL,
-		      "this member is shutting down");
+	if (p == NULL)
+		return;
+	while (*link != p)
+		link = &(*link)->next;
+	drop(link);
 }
 
 static void
@@ -108,8 +83,24 @@ run_turn(struct job *job)
 {
 	struct parse *p = (struct parse *)job;
 
-	if (!*p->is_stopping)
+	if (!parser_is_stopping(p->parser))
 		p->has_ended = json_lines_read(&p->lines, TURN_BYTES);
+}
+
+/* Queue the next turn of `p`, or refuse its request. */
+static void
+submit(struct parse *p)
+{
+	struct rk_error err;
+
+	if (parser_start(p->node, &err))
+		reply_error(p->node, p->request,
+			    parser_is_stopping(p->parser)
+				    ? PROBLEM_SHUTTING_DOWN
+				    : PROBLEM_BUSY,
+			    &err);
+	else
+		parser_submit(p->node, &p->job);
 }
 
 static void
@@ -118,47 +109,12 @@ end_turn(struct job *job)
 	struct parse *p = (struct parse *)job;
 	struct node *n = p->node;
 
-	if (*p->is_stopping)
-		refuse_stopping(n, p->request);
-	else if (!reply_check_client(n, p->request))
+	if (!reply_check_client(n, p->request))
 		return;
-	else if (p->has_ended)
+	if (p->has_ended && !parser_is_stopping(p->parser))
 		p->resume(n, p->request);
 	else
-		janitor_submit(n->parsing->thread, job);
-}
-
-static enum rk_code
-open_thread(struct parsing *all, struct rk_error *err)
-{
-	return all->thread != NULL
-		       ? RK_OK
-		       : janitor_open(all->event_fd, &all->thread, err);
-}
-
-/* False: there is no thread, and `r` was refused. */
-static bool
-start_thread(struct node *n, struct inbound_request *r)
-{
-	struct parsing *all = n->parsing;
-	struct rk_error err;
-
-	if (all->is_stopping)
-		refuse_stopping(n, r);
-	else if (open_thread(all, &err))
-		reply_error(n, r, PROBLEM_BUSY, &err);
-	return all->thread != NULL;
-}
-
-bool
-parsing_submit(struct node *n, struct job *job)
-{
-	struct rk_error ignored;
-
-	if (n->parsing->is_stopping || open_thread(n->parsing, &ignored))
-		return false;
-	janitor_submit(n->parsing->thread, job);
-	return true;
+		submit(p);
 }
 
 bool
@@ -166,34 +122,26 @@ parsing_is_done(struct node *n, struct inbound_request *r, bool has_keys,
 		void (*resume)(struct node *n, struct inbound_request *r))
 {
 	const struct slice body = inbound_body(r);
-	struct parsing *all = n->parsing;
 	struct parse *p;
 
 	if (body.len <= SMALL_BYTES ||
 	    !field_is_json_lines(inbound_header(r, "Content-Type")) ||
 	    find(n, r) != NULL)
 		return true;
-	if (!reply_charge(n, r, body.len) || !start_thread(n, r))
+	if (!reply_charge(n, r, body.len))
 		return false;
 	p = mem_alloc(1, sizeof *p);
 	*p = (struct parse){
 		.job = {.run = run_turn, .done = end_turn},
 		.node = n,
-		.is_stopping = &all->is_stopping,
+		.parser = n->parser,
 		.request = r,
 		.resume = resume,
 		.lines = {.rest = body,
 			  .has_keys = has_keys,
 			  .max_entry_bytes = n->settings.max_entry_bytes},
-		.next = all->parses};
-	all->parses = p;
-	janitor_submit(all->thread, &p->job);
+		.next = n->parses};
+	n->parses = p;
+	submit(p);
 	return false;
-}
-
-void
-parsing_collect(struct node *n)
-{
-	if (n->parsing->thread != NULL && janitor_poll(n->parsing->thread))
-		node_wake(n);
 }

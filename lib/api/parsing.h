@@ -1,7 +1,7 @@
 /* parsing.h - decode large bodies of JSON Lines on a thread.
  *
  * The parser needs seconds for the largest body, and cannot stop within a line.
- * The bodies take turns on the thread, which starts at its first use. A result
+ * The bodies take turns on the thread of node/parser.h. A result
  * is kept until its request is answered. */
 
 #ifndef API_PARSING_H
@@ -10,10 +10,6 @@
 #include "api/json_lines.h"
 #include "node/node.h"
 
-/* The thread writes to `event_fd` when parsing_collect() has work. */
-void parsing_open(struct node *n, int event_fd);
-/* End the thread, and refuse the requests that wait for it. */
-void parsing_stop(struct node *n);
 void parsing_close(struct node *n);
 
 /* Whether the entries of `r` can be read without delay. If not, `r` is given to
@@ -24,12 +20,6 @@ bool parsing_is_done(struct node *n, struct inbound_request *r, bool has_keys,
 /* What the thread has decoded of `r`; NULL: it was not needed. */
 const struct json_lines *parsing_result(const struct node *n,
 					const struct inbound_request *r);
-
-/* Let the same thread do a job of another kind, for which the bodies then wait.
- * False: the thread cannot start, or has ended. */
-bool parsing_submit(struct node *n, struct job *job);
-
-void parsing_collect(struct node *n);
 
 /* Call this for each request that is being answered. */
 void parsing_forget(struct node *n, const struct inbound_request *r);
