@@ -3,14 +3,23 @@
 #ifndef API_STATUS_H
 #define API_STATUS_H
 
-#include "base/bytes.h"
+#include "base/json.h"
 #include "node/node.h"
 
-void status_handle(struct node *n, struct inbound_request *r);
-void status_cluster_handle(struct node *n, struct inbound_request *r);
-/* Append the status of this member, as GET /v1/status has it. */
+/* These return the JSON of GET /v1/status, /v1/leader and /v1/recent. The
+ * caller owns it. */
+json_t *status_object(struct node *n);
+json_t *status_of_leader(const struct node *n); /* A leader must be known. */
+json_t *recent_object(const struct node *n);
+
+/* Append the status of this member as text. */
 void status_write(struct node *n, struct bytes *out);
-void status_leader_handle(struct node *n, struct inbound_request *r);
+
+/* Ask all members for their status. `done` gets `r` and owns the result, which
+ * is the JSON of GET /v1/cluster. */
+void status_of_cluster(struct node *n, struct inbound_request *r,
+		       void (*done)(struct node *n, struct inbound_request *r,
+				    json_t *result));
 
 /* The numbers of a leader's stream to one peer, for the status and the metrics.
  * STATUS_NONE: there is no such number. */
@@ -31,20 +40,9 @@ const char *status_disk(const struct node *n, const struct core_status *s);
  * member's certificate; NULL: all is well. */
 const char *status_trust_error(const struct node *n);
 
-/* ---- GET /v1/recent ---- */
+/* ---- all numbers of this member, for Prometheus ---- */
 
-void recent_handle(struct node *n, struct inbound_request *r);
-
-/* ---- GET /: the status page ---- */
-
-void pages_open(struct node *n);
-void pages_close(struct node *n);
-
-void page_handle(struct node *n, struct inbound_request *r);
-
-/* ---- GET /metrics: all numbers of this member, for Prometheus ---- */
-
-void metrics_handle(struct node *n, struct inbound_request *r);
+void metrics_write(struct node *n, struct bytes *out);
 
 /* Write samples. `labels` is like `peer="2"`, or "" for none. */
 void exposition_seconds(struct bytes *out, const char *name, const char *labels,

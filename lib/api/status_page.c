@@ -4,6 +4,7 @@
  * that request the page meanwhile get the same one, so more viewers cause no
  * more requests. */
 
+#include "api/status_page.h"
 #include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "api/status.h"
+#include "api/status_page.h"
 #include "page/view.h"
 #include "wire/outbound.h"
 
