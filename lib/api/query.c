@@ -19,10 +19,10 @@
 
 #include "api/level.h"
 #include "api/proxy.h"
-#include "api/read_index.h"
 #include "api/waiter.h"
 #include "base/mem.h"
 #include "feed/feed.h"
+#include "members/read_index.h"
 #include "members/standing.h"
 #include "node/reply.h"
 

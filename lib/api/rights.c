@@ -6,13 +6,13 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/group_list.h"
 #include "base/error.h"
 #include "base/later.h"
 #include "base/mem.h"
 #include "base/older_copy.h"
 #include "node/key_table.h"
 #include "node/reply.h"
+#include "services/group_list.h"
 #include "tls/secret.h"
 
 /* How many bytes of a hash stand for a client, and for a long session id. */

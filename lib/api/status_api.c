@@ -5,9 +5,9 @@
 #include <string.h>
 
 #include "api/proxy.h"
-#include "api/status.h"
 #include "members/standing.h"
 #include "node/reply.h"
+#include "report/status.h"
 
 void
 status_handle(struct node *n, struct inbound_request *r)

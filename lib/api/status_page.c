@@ -5,11 +5,11 @@
  * more requests. */
 
 #include "api/status_page.h"
-#include "api/status.h"
 #include "base/clock.h"
 #include "base/mem.h"
 #include "node/reply.h"
 #include "page/view.h"
+#include "report/status.h"
 #include "wire/census.h"
 #include "wire/codec_status.h"
 #include "wire/fields.h"

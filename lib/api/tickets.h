@@ -4,7 +4,7 @@
  * Each has a ticket, a number that the client keeps while it waits. Lower
  * tickets come first. Each member has a line of the polls that it holds, and
  * tells only the first that the key is free. The first of several members then
- * race for the key, and the leader decides by their tickets (api/losers.h).
+ * race for the key, and the leader decides by their tickets (leader/losers.h).
  *
  * Tickets decide only who is told, and who waits for a moment. They are only in
  * memory, and exclusion does not depend on them. */
@@ -12,7 +12,7 @@
 #ifndef API_TICKETS_H
 #define API_TICKETS_H
 
-#include "api/losers.h"
+#include "leader/losers.h"
 #include "node/node.h"
 
 void tickets_open(struct node *n);

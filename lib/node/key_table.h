@@ -5,7 +5,8 @@
  * in each pass. Only requests for keys wait for that.
  *
  * It passes over damaged entries that nobody can repair. It then has a gap, and
- * serves no client until they are repaired or forgotten (api/lost_keys.h). */
+ * serves no client until they are repaired or forgotten (services/lost_keys.h).
+ */
 
 #ifndef NODE_KEY_TABLE_H
 #define NODE_KEY_TABLE_H

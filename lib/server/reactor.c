@@ -13,10 +13,10 @@
 #include <sys/eventfd.h>
 #include <unistd.h>
 
-#include "api/proposals.h"
 #include "base/error.h"
 #include "base/mem.h"
 #include "base/poller.h"
+#include "leader/proposals.h"
 #include "members/peers.h"
 #include "members/repair.h"
 #include "node/disk.h"

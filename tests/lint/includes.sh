@@ -11,7 +11,7 @@ store raftkit\.h|store/.*|core/(types|message)\.h|base/.*
 tls raftkit(_tls)?\.h|tls/.*|store/file\.h|base/.*
 wire raftkit\.h|(wire|tls)/.*|core/(types|message)\.h|base/.*
 http raftkit\.h|(http|tls|base)/.*|wire/(problem|codec_members)\.h
-machine raftkit(_machine)?\.h|machine/.*|core/(types|message)\.h|base/.*
+machine raftkit(_machine)?\.h|machine/.*|core/(types|message)\.h|(base|records)/.*
 client raftkit(_[a-z]+)?\.h|client/.*|(wire|tls)/.*|(base|records)/.*
 offline raftkit(_keys|_authors|_head)?\.h|(offline|store|wire|machine|base)/.*|tls/secret\.h|core/types\.h
 page raftkit\.h|page/.*|wire/(codec_status|copies)\.h|tls/secret\.h|base/.*
@@ -19,8 +19,11 @@ node raftkit\.h|(tls|node|core|store|http|wire|machine|base)/.*
 feed raftkit(_machine)?\.h|(feed|node|core|store|http|wire|machine|base)/.*
 members raftkit\.h|(tls|members|offline|node|core|store|http|wire|machine|base)/.*
 snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-api raftkit(_machine)?\.h|(records|page|feed|tls|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-server raftkit(_machine|_member)?\.h|(page|feed|tls|server|api|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+leader raftkit\.h|(leader|feed|tls|snapshots|members|node|core|store|wire|machine|base|records)/.*
+services raftkit\.h|leader/(service|changes)\.h|(services|feed|tls|snapshots|members|node|core|store|wire|machine|base|records)/.*
+report raftkit\.h|(report|services|leader|feed|tls|snapshots|members|node|core|store|wire|machine|base)/.*
+api raftkit(_machine)?\.h|(api|report|services|leader|records|page|feed|tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
+server raftkit(_machine|_member)?\.h|(server|api|services|leader|page|feed|tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
 '
 bad() {
 	# shellcheck disable=SC2086 # A list of files.

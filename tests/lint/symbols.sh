@@ -18,6 +18,9 @@ b=${B:-build/plain}
 		grep -vE '^(mem|bytes_|prng_|trace_|limit_)' |
 		grep -vE '^__(assert_fail|stack_chk_fail|asan|ubsan|tsan)' |
 		sed 's/^/lib\/core calls /; s/$/: the core is pure/'
+	nm -uA "$b"/lib/leader/*.o "$b"/lib/services/*.o |
+		grep -E ' U (inbound|outbound|reply|request|proxy)_| U node_ask$' |
+		sed 's/$/: leader and services call no HTTP code/'
 	banned='strcpy|strcat|sprintf|vsprintf|strtok|atoi|gets|rand|srand|time'
 	banned="$banned|gettimeofday|stpcpy"
 	nm -uA "$b"/lib/*/*.o "$b"/cmd/*.o "$b"/cmd/*/*.o 2>/dev/null |

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "api/api.h"
-#include "api/read_index.h"
 #include "base/clock.h"
 #include "base/mem.h"
+#include "members/read_index.h"
 #include "node/key_table.h"
 #include "sample.h"
 #include "server/server.h"

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "api/status.h"
 #include "node/meters.h"
+#include "report/status.h"
 
 static void
 is_text(struct bytes *text, const char *wanted)

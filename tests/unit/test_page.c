@@ -7,9 +7,9 @@
 
 #include <stdio.h>
 
-#include "api/status.h"
 #include "api/status_page.h"
 #include "page/view.h"
+#include "report/status.h"
 #include "wire/outbound.h"
 
 #define VIEWERS 1000

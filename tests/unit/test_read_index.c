@@ -6,7 +6,7 @@
 
 #include "unit.h"
 
-#include "api/read_index.h"
+#include "members/read_index.h"
 #include "node/node.h"
 
 /* What the core was asked last; the wrappers have no other place for it. */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "api/work_parts.h"
+#include "services/work_parts.h"
 
 /* More than a step walks through. */
 #define MANY 70000

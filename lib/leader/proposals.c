@@ -1,0 +1,707 @@
+/* proposals.c - queue entries, and propose them to the core.
+ *
+ * At the end of each pass of the reactor, all requests that have arrived are
+ * proposed together, in batches ("groups"). A group needs one step of the core,
+ * one write and one append to each peer. If there are many clients, the first
+ * requests wait a moment for the rest (batching.h). A request is answered when
+ * its entries are applied. */
+
+#include "leader/proposals.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/later.h"
+#include "base/line.h"
+#include "base/mem.h"
+#include "leader/losers.h"
+#include "leader/proposals_parts.h"
+#include "members/bootstrap.h"
+#include "node/disk.h"
+
+/* About how many bytes of lines one proposal has. With more, the disks would
+ * have to wait while lines are read, sent and checked. */
+#define GROUP_BYTES (128U << 10)
+
+/* Usual size of a line without its data. */
+#define HEAD_BYTES 128
+
+/* The most bytes of a line's head: there must be space for one more. */
+#define HEAD_BYTES_MAX 512
+
+/* In addition to the results of the core: it is not known whether the entries
+ * were appended. */
+#define OUTCOME_UNKNOWN 1
+
+/* ---- lists of requests ---- */
+
+void
+wait_list_push(struct wait_list *list, struct append_wait *w)
+{
+	w->next = NULL;
+	*(list->head != NULL ? list->tail : &list->head) = w;
+	list->tail = &w->next;
+	list->count++;
+}
+
+/* Put `first`, which is not empty, in front of `list`. */
+static void
+wait_list_push_before(struct wait_list *list, struct wait_list *first)
+{
+	*first->tail = list->head;
+	if (list->head == NULL)
+		list->tail = first->tail;
+	list->head = first->head;
+	list->count += first->count;
+}
+
+struct append_wait *
+wait_list_pop(struct wait_list *list)
+{
+	struct append_wait *w = list->head;
+
+	if (w != NULL) {
+		list->head = w->next;
+		list->count--;
+	}
+	return w;
+}
+
+struct append_wait *
+append_wait_new(struct node *n)
+{
+	struct append_wait *w = wait_list_pop(&n->appends->spare);
+
+	if (w == NULL)
+		return mem_alloc(1, sizeof *w);
+	memset(w, 0, sizeof *w);
+	return w;
+}
+
+void
+append_wait_free(struct node *n, struct append_wait *w)
+{
+	append_body_close(&w->body);
+	append_reply_close(&w->reply);
+	mem_free(w->is_equal);
+	wait_list_push(&n->appends->spare, w);
+}
+
+void
+appends_open(struct node *n)
+{
+	n->appends = mem_alloc(1, sizeof *n->appends);
+}
+
+void
+appends_close(struct node *n)
+{
+	struct appends *a = n->appends;
+	struct append_wait *w;
+
+	while ((w = wait_list_pop(&a->large)) != NULL ||
+	       (w = wait_list_pop(&a->pending)) != NULL ||
+	       (w = wait_list_pop(&a->waiting)) != NULL ||
+	       (w = wait_list_pop(&a->fed)) != NULL)
+		append_end(n, w);
+	while ((w = wait_list_pop(&a->spare)) != NULL)
+		mem_free(w);
+	line_cursor_close(&a->originals.cursor);
+	bytes_close(&a->originals.data);
+	claims_close(&a->claims);
+	bytes_close(&a->lines);
+	mem_free(a->sizes);
+	mem_free(a->copied);
+	mem_free(a);
+}
+
+/* ---- accepting requests ---- */
+
+/* Count the request for pacing (struct turn). The size of its lines is an
+ * estimate; clients that use Raft-Batch-Bytes count in the same way. */
+static void
+count_request(struct appends *a, struct append_wait *w)
+{
+	size_t bytes = w->body.count * HEAD_BYTES;
+	uint64_t i;
+
+	for (i = 0; i < w->body.count; i++)
+		bytes += w->body.entries[i].len;
+	w->count = w->body.count;
+	w->bytes = bytes;
+	turn_enter(&a->turn, bytes, clock_now_us());
+}
+
+static void
+push_pending(struct appends *a, struct append_wait *w)
+{
+	wait_list_push(&a->pending, w);
+	a->pending_bytes += w->bytes;
+}
+
+static bool
+is_replayed(struct node *n, struct append_wait *w)
+{
+	return w->body.session[0] != '\0' && append_replay(n, w);
+}
+
+void
+append_submit(struct node *n, struct append_wait *w)
+{
+	n->schedule.is_replicating = true;
+	w->came_ms = n->now_ms;
+	count_request(n->appends, w);
+	if (w->bytes > TURN_BYTES)
+		wait_list_push(&n->appends->large, w);
+	else if (!is_replayed(n, w))
+		push_pending(n->appends, w);
+}
+
+bool
+append_loads_are_mixed(const struct node *n)
+{
+	return turn_is_shared(&n->appends->turn, clock_now_us());
+}
+
+struct claims *
+append_claims(const struct node *n)
+{
+	return &n->appends->claims;
+}
+
+bool
+append_is_repeated(struct node *n, struct append_wait *w)
+{
+	if (w->body.session[0] == '\0')
+		return false;
+	count_request(n->appends, w); /* Its reply undoes this. */
+	if (append_replay(n, w))
+		return true;
+	turn_leave(&n->appends->turn, w->bytes, clock_now_us());
+	return false;
+}
+
+void
+append_admit(struct node *n, struct append_wait *w)
+{
+	w->came_ms = n->now_ms;
+	count_request(n->appends, w);
+	claims_take(&n->appends->claims, &w->body, &w->claim);
+	if (w->body.keys.type == RK_ENTRY_DELETE)
+		losers_note_deletion(n, append_body_key(&w->body, 0));
+	push_pending(n->appends, w);
+}
+
+/* ---- disk space ---- */
+
+/* A disk may become full at any time, and entries that do not fit would also
+ * stop the member from voting. So there are never more entries in flight than
+ * the log has reserved space for. For a larger request, space is reserved
+ * before it is proposed. */
+
+/* Bytes that are not on this member's disk yet, or not on those of a
+ * majority. */
+static size_t
+inflight(const struct node *n)
+{
+	size_t uncommitted = (size_t)core_uncommitted_bytes(n->core);
+	size_t waiting = disk_waiting_bytes(n);
+
+	return waiting > uncommitted ? waiting : uncommitted;
+}
+
+bool
+append_awaits_space(const struct node *n, const struct append_wait *w)
+{
+	size_t bytes = w->group_bytes != 0 ? w->group_bytes : w->bytes;
+	size_t waiting = inflight(n);
+
+	return !n->ending.is_stopping &&
+	       (w->reservation == RESERVATION_PENDING ||
+		(waiting != 0 && waiting + bytes > SPACE_AHEAD_BYTES));
+}
+
+/* Reserve disk space for the group, whose size is `w->group_bytes`. True: the
+ * space is available, and the group can be proposed. */
+static bool
+reserve_space(struct node *n, struct append_wait *w)
+{
+	size_t waiting = inflight(n);
+
+	if (n->ending.is_stopping || w->reservation == RESERVATION_GRANTED ||
+	    waiting + w->group_bytes <= SPACE_AHEAD_BYTES)
+		return true;
+	if (waiting == 0) {
+		writer_reserve(n->writer, w->group_bytes);
+		w->reservation = RESERVATION_PENDING;
+	}
+	return false;
+}
+
+/* ---- propose ---- */
+
+/* The key under which an entry waits, if it is to have `key` later. */
+static struct slice
+waiting_key(const struct body_keys *k, const struct rk_entry *entry,
+	    struct slice key, char text[LIMIT_KEY_BYTES + 1])
+{
+	struct later later = {entry->index, k->at_ms, key};
+
+	if (k->at_ms == 0)
+		later.due_ms = entry->time_ms + k->in_ms;
+	return later_key(&later, text);
+}
+
+/* Encode `count` entries that may have keys, or different authors, from the
+ * entry `from` on. That one is like `entry`. */
+static void
+encode_keyed(struct node *n, const struct append_body *b, struct rk_entry entry,
+	     uint64_t from, uint64_t count, uint32_t *sizes)
+{
+	struct line_keyed keyed = {.ttl_ms = b->keys.ttl_ms,
+				   .was = b->keys.was};
+	const char *by = b->each_by.len != 0 ? (char *)b->each_by.data : b->by;
+	struct appends *a = n->appends;
+	char text[LIMIT_KEY_BYTES + 1], session[LIMIT_SESSION_ID + 1];
+	struct later later;
+	size_t before;
+	uint64_t i;
+
+	entry.type = b->keys.type;
+	if (b->keys.time_ms != 0)
+		entry.time_ms = b->keys.time_ms;
+	for (i = 0; b->each_by.len != 0 && i < from; i++)
+		by += strlen(by) + 1;
+	for (i = from; i < from + count; i++) {
+		before = a->lines.len;
+		entry.data = b->entries[i].data;
+		entry.len = b->entries[i].len;
+		keyed.key = append_body_key(b, i);
+		if (b->keys.is_delayed)
+			keyed.key =
+				waiting_key(&b->keys, &entry, keyed.key, text);
+		if (b->keys.is_delivery && later_parse(keyed.key, &later)) {
+			later_session(&later, session);
+			entry.session = session;
+			entry.seq = later.index;
+			keyed.key = later.key;
+		}
+		keyed.by = authors_for_line(n, by);
+		if (b->each_by.len != 0)
+			by += strlen(by) + 1;
+		line_encode_keyed(&a->lines, &entry, &keyed);
+		*sizes++ = (uint32_t)(a->lines.len - before);
+		entry.index++;
+		entry.seq += entry.session != NULL;
+	}
+}
+
+/* Encode the next entries of `w`: about GROUP_BYTES of them. `offset` is the
+ * place of its first entry in the group. */
+static void
+encode_some(struct node *n, struct append_wait *w, uint64_t offset)
+{
+	struct appends *a = n->appends;
+	const struct append_body *b = &w->body;
+	const bool has_session = b->session[0] != '\0';
+	const uint64_t from = w->encoded;
+	const struct rk_entry entry = {.index = w->first + from,
+				       .term = w->term,
+				       .type = RK_ENTRY_DATA,
+				       .time_ms = w->time_ms,
+				       .session =
+					       has_session ? b->session : NULL,
+				       .seq = has_session ? b->seq + from : 0};
+	uint32_t *sizes;
+	size_t bytes = 0;
+
+	while (w->encoded < w->count && bytes < GROUP_BYTES)
+		bytes += HEAD_BYTES + b->entries[w->encoded++].len;
+	a->sizes = mem_grow(a->sizes, &a->sizes_cap,
+			    (size_t)(offset + w->encoded), sizeof *a->sizes);
+	sizes = a->sizes + offset + from;
+	if (b->keys.is_used || b->each_by.len != 0)
+		encode_keyed(n, b, entry, from, w->encoded - from, sizes);
+	else
+		line_encode_all(&a->lines, &entry, authors_for_line(n, b->by),
+				b->entries + from, w->encoded - from, sizes);
+}
+
+static void
+refuse(struct node *n, struct append_wait *w, int rc)
+{
+	if (rc == OUTCOME_UNKNOWN) {
+		append_fail_unknown(n, w);
+	} else if (rc == CORE_FULL) {
+		append_fail(n, w, PROBLEM_BUSY, NULL,
+			    "too many entries are waiting to be committed; "
+			    "nothing was appended");
+	} else if (rc == CORE_NOT_LEADER || rc == CORE_BUSY) {
+		/* The leader is handing over leadership: wait for the next
+		 * one. */
+		if (w->client != NULL)
+			w->client->forward(n, w);
+		append_end(n, w);
+	} else {
+		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
+			    core_rc_text(rc));
+	}
+}
+
+/* Refuse all waiting requests that were proposed with `token`. */
+static void
+refuse_group(struct node *n, uint64_t token, int rc)
+{
+	struct wait_list all = n->appends->waiting, group = {0};
+	struct append_wait *w;
+
+	n->appends->waiting = (struct wait_list){0};
+	while ((w = wait_list_pop(&all)) != NULL)
+		wait_list_push(
+			w->token == token ? &group : &n->appends->waiting, w);
+	while ((w = wait_list_pop(&group)) != NULL)
+		refuse(n, w, rc);
+}
+
+/* Whether `w` is proposed with the requests before it, which have `bytes`
+ * bytes. A large request is a group of its own, as it may have to wait for disk
+ * space, or be refused. */
+static bool
+joins_group(const struct append_wait *w, size_t bytes)
+{
+	return w != NULL && bytes < GROUP_BYTES &&
+	       (bytes == 0 || w->bytes < GROUP_BYTES);
+}
+
+/* Reserve memory for all lines of the next group at once, so that they are not
+ * copied again and again. */
+static void
+reserve_lines(struct appends *a)
+{
+	const struct append_wait *w;
+	size_t bytes = 0;
+
+	for (w = a->pending.head; joins_group(w, bytes); w = w->next)
+		bytes += w->bytes;
+	bytes_reserve(&a->lines, bytes + HEAD_BYTES_MAX);
+}
+
+/* Whether a->lines has lines of `w` from an earlier pass that are still right.
+ * Only a request that is a group of its own is encoded over several passes. */
+static bool
+is_begun(const struct node *n, const struct append_wait *w)
+{
+	return w->bytes >= GROUP_BYTES && w->encoded > 0 &&
+	       w->first == core_last(n->core).index + 1 &&
+	       w->term == core_term(n->core);
+}
+
+/* Encode a request that is a group of its own, for a portion of the budget.
+ * True: it is complete. */
+static bool
+encode_large(struct node *n, struct append_wait *w, struct portion portion)
+{
+	struct appends *a = n->appends;
+
+	if (!is_begun(n, w)) {
+		a->lines.len = 0;
+		reserve_lines(a);
+		w->first = core_last(n->core).index + 1;
+		w->term = core_term(n->core);
+		w->time_ms = clocks_now_ms(n);
+		w->encoded = 0;
+	}
+	while (w->encoded < w->count) {
+		encode_some(n, w, 0);
+		if (portion_is_over(portion))
+			break;
+	}
+	w->line_bytes = a->lines.len;
+	return w->encoded == w->count;
+}
+
+/* Encode the first pending requests, up to GROUP_BYTES, and move them to
+ * `group`. */
+static void
+encode_small(struct node *n, struct wait_list *group)
+{
+	struct appends *a = n->appends;
+	const uint64_t time_ms = clocks_now_ms(n);
+	struct append_wait *w;
+	uint64_t count = 0;
+
+	a->lines.len = 0;
+	reserve_lines(a);
+	while (joins_group(a->pending.head, a->lines.len) &&
+	       (count == 0 ||
+		a->pending.head->is_squeezed == group->head->is_squeezed)) {
+		w = wait_list_pop(&a->pending);
+		w->first = core_last(n->core).index + 1 + count;
+		w->term = core_term(n->core);
+		w->time_ms = time_ms;
+		w->encoded = 0;
+		w->line_bytes = a->lines.len;
+		encode_some(n, w, count);
+		assert(w->encoded == w->count);
+		w->line_bytes = a->lines.len - w->line_bytes;
+		count += w->count;
+		wait_list_push(group, w);
+	}
+}
+
+/* Propose the next group. False if it has to wait for disk space, or for the
+ * next pass. */
+static bool
+propose_group(struct node *n, struct portion portion)
+{
+	struct appends *a = n->appends;
+	const rk_index first = core_last(n->core).index + 1;
+	const uint64_t now_us = clock_now_us();
+	struct event ev = {.type = EVENT_PROPOSE};
+	struct wait_list group = {0};
+	struct step_lines lines;
+	struct append_wait *w;
+	uint64_t count = 0;
+	int rc;
+
+	if (a->pending.head->bytes < GROUP_BYTES) {
+		encode_small(n, &group);
+	} else if (encode_large(n, a->pending.head, portion)) {
+		wait_list_push(&group, wait_list_pop(&a->pending));
+	} else {
+		a->is_working = a->is_encoding = true;
+		return false;
+	}
+	for (w = group.head; w != NULL; w = w->next) {
+		w->token = a->last_token + 1;
+		w->proposed_us = now_us;
+		count += w->count;
+	}
+	group.head->group_bytes = a->lines.len;
+	if (!reserve_space(n, group.head)) {
+		wait_list_push_before(&a->pending, &group);
+		return false;
+	}
+	ev.as.propose.token = ++a->last_token;
+	ev.as.propose.count = count;
+	ev.as.propose.sizes = a->sizes;
+	lines = (struct step_lines){.first = first,
+				    .count = count,
+				    .lines = a->lines.data,
+				    .sizes = a->sizes};
+	/* If this member is alone, the results may arrive during the step. */
+	while ((w = wait_list_pop(&group)) != NULL)
+		wait_list_push(&a->waiting, w);
+	if (a->lines.len >= KEEP_LINES_BYTES)
+		lines.payload = payload_new_take(&a->lines);
+	rc = node_step(n, &ev, &(struct step_extra){.lines = &lines});
+	payload_unref(lines.payload);
+	if (rc != 0)
+		refuse_group(n, a->last_token, rc);
+	return true;
+}
+
+/* Whether the pending requests wait a moment for others. */
+static bool
+is_held(struct node *n)
+{
+	struct appends *a = n->appends;
+
+	return a->pending.head != NULL && a->pending_bytes < GROUP_BYTES &&
+	       a->pending.head->bytes < GROUP_BYTES && node_is_leader(n) &&
+	       !n->ending.is_stopping && !space_is_out(n) &&
+	       batching_holds(&a->gather, a->pending.count, a->waiting.count,
+			      clock_now_us());
+}
+
+static bool
+has_same_numbers(const struct wait_list *list, const struct append_body *b)
+{
+	const struct append_wait *w;
+
+	for (w = list->head; w != NULL; w = w->next) {
+		if (w->body.seq == b->seq &&
+		    strcmp(w->body.session, b->session) == 0)
+			return true;
+	}
+	return false;
+}
+
+static bool
+will_refuse(const struct node *n)
+{
+	return n->ending.is_stopping || space_is_out(n) || !node_is_leader(n);
+}
+
+/* Whether the first attempt of a request is still in flight. The retry then
+ * waits for it, or the log would get all its entries twice. */
+static bool
+is_early_retry(struct node *n, const struct append_body *b)
+{
+	struct appends *a = n->appends;
+
+	a->awaits_first = b->session[0] != '\0' && !will_refuse(n) &&
+			  (has_same_numbers(&a->pending, b) ||
+			   has_same_numbers(&a->waiting, b));
+	return a->awaits_first;
+}
+
+/* Move large requests to the pending ones, if it is their turn; or all, if they
+ * will be refused. Those that were applied before are answered instead. */
+static void
+release_large(struct node *n)
+{
+	struct appends *a = n->appends;
+	struct append_wait *w;
+
+	while ((w = a->large.head) != NULL) {
+		if (is_early_retry(n, &w->body))
+			return;
+		a->is_working = !append_compare(n, w);
+		if (a->is_working ||
+		    (!will_refuse(n) && !turn_takes(&a->turn, clock_now_us())))
+			return;
+		wait_list_pop(&a->large);
+		if (!is_replayed(n, w))
+			push_pending(a, w);
+	}
+}
+
+void
+append_reserved(struct node *n, enum reservation result)
+{
+	struct append_wait *w = n->appends->pending.head;
+
+	if (w != NULL && w->reservation == RESERVATION_PENDING)
+		w->reservation = result;
+}
+
+/* Whether a request may still wait for a disk to get free space. */
+static bool
+waits_for_free_disk(const struct node *n, const struct append_wait *w)
+{
+	return w->client != NULL && space_may_come(n, w->came_ms) &&
+	       n->now_ms < w->came_ms + w->client->patience_ms(w);
+}
+
+/* Whether the pending requests wait until their lines may have authors. */
+static bool
+awaits_version(struct node *n)
+{
+	struct appends *a = n->appends;
+	const struct append_wait *w = a->pending.head;
+
+	if (n->trust == NULL || n->addresses.version >= VERSION_AUTHORS)
+		return false;
+	/* Without any author, `each_by` has only a NUL for each entry. */
+	while (w != NULL && w->body.by[0] == '\0' &&
+	       w->body.each_by.len <= w->body.count)
+		w = w->next;
+	if (w == NULL || !authors_must_wait(n, &a->raise))
+		return false;
+	a->raise_us = clock_now_us() + 1000 * AUTHORS_RETRY_MS;
+	return true;
+}
+
+void
+append_propose(struct node *n)
+{
+	struct appends *a = n->appends;
+	const bool was_encoding = a->is_encoding;
+	struct append_wait *w;
+	struct portion portion;
+	char why[256];
+	bool is_short;
+
+	a->raise_us = 0;
+	/* Do not add a step of comparing to each step of encoding. */
+	a->is_working = was_encoding;
+	if (!was_encoding)
+		release_large(n);
+	a->is_encoding = false;
+	if (is_held(n))
+		return;
+	a->gather.until_us = 0;
+	a->pending_bytes = 0;
+	if (a->pending.head == NULL)
+		return;
+	portion = budget_portion(&n->budget);
+	while ((w = a->pending.head) != NULL) {
+		is_short = !w->is_squeezed && space_refuses(n, why);
+		/* Nothing may wait for a later term: its conditions, or the
+		 * keys that it copies or delivers, were checked in this one. */
+		if (!node_is_leader(n)) {
+			wait_list_pop(&a->pending);
+			refuse(n, w, CORE_NOT_LEADER);
+		} else if (is_short && waits_for_free_disk(n, w)) {
+			return;
+		} else if (is_short || w->reservation == RESERVATION_DENIED) {
+			if (!is_short)
+				snprintf(why, sizeof why,
+					 "member %" PRIu64
+					 ": disk full: not enough space for a "
+					 "request this large",
+					 n->self.id);
+			wait_list_pop(&a->pending);
+			append_fail(n, w, PROBLEM_DISK_FULL,
+				    "nothing was appended; free space there",
+				    why);
+		} else if (!bootstrap_is_complete(n) || awaits_version(n) ||
+			   append_awaits_space(n, w) ||
+			   !propose_group(n, portion)) {
+			return; /* Try again soon. */
+		} else if (a->pending.head != NULL &&
+			   (was_encoding || portion_is_over(portion))) {
+			a->is_working = true;
+			return;
+		}
+	}
+}
+
+uint64_t
+append_held_us(const struct node *n)
+{
+	const struct appends *a = n->appends;
+
+	if (a->is_working)
+		return clock_now_us();
+	if (a->raise_us != 0)
+		return a->raise_us;
+	if (a->large.head != NULL && !a->awaits_first &&
+	    a->turn.until_us != TURN_ANSWER)
+		return deadline_min(a->gather.until_us, a->turn.until_us);
+	return a->gather.until_us;
+}
+
+/* ---- results ---- */
+
+void
+append_result(struct node *n, const struct effect_result *result)
+{
+	switch (result->status) {
+	case RESULT_COMMITTED:
+		break; /* append_applied() answers. */
+	case RESULT_LOST:
+		refuse_group(n, result->token, OUTCOME_UNKNOWN);
+		break;
+	case RESULT_REFUSED:
+		refuse_group(n, result->token, CORE_NOT_LEADER);
+		break;
+	}
+}
+
+void
+append_stop(struct node *n)
+{
+	struct append_wait *w;
+
+	while ((w = wait_list_pop(&n->appends->large)) != NULL ||
+	       (w = wait_list_pop(&n->appends->pending)) != NULL)
+		append_fail(n, w, PROBLEM_SHUTTING_DOWN, NULL,
+			    "this member is shutting down");
+	while ((w = wait_list_pop(&n->appends->waiting)) != NULL ||
+	       (w = wait_list_pop(&n->appends->fed)) != NULL)
+		append_fail_unknown(n, w);
+}

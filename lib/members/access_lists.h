@@ -1,0 +1,22 @@
+/* access_lists.h - receive the authority's lists, and pass them on.
+ *
+ * A member exchanges its lists with each other member once: after its start,
+ * after they have changed, and when that member is new. This needs no leader.
+ * A list that cannot be stored is used from memory, and stored when that works.
+ * For the lists themselves, see tls/lists.h. */
+
+#ifndef MEMBERS_ACCESS_LISTS_H
+#define MEMBERS_ACCESS_LISTS_H
+
+#include "node/node.h"
+
+void access_lists_open(struct node *n);
+void access_lists_close(struct node *n);
+void access_lists_tick(struct node *n);
+
+/* POST /v1/access */
+void access_lists_handle(struct node *n, struct inbound_request *r);
+/* GET /v1/revoked */
+void access_revoked_handle(struct node *n, struct inbound_request *r);
+
+#endif /* MEMBERS_ACCESS_LISTS_H */

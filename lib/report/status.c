@@ -1,0 +1,639 @@
+/* status.c - the status of this member, and of all members. */
+
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/error.h"
+#include "base/json.h"
+#include "base/line.h"
+#include "base/mem.h"
+#include "core/configuration.h"
+#include "feed/feed.h"
+#include "leader/key_room.h"
+#include "members/bootstrap.h"
+#include "members/incarnations.h"
+#include "members/members.h"
+#include "members/standing.h"
+#include "members/versions.h"
+#include "node/overwritten.h"
+#include "node/put_back.h"
+#include "node/scrub.h"
+#include "report/status.h"
+#include "services/keep_warning.h"
+#include "services/signing.h"
+#include "snapshots/reclaim.h"
+#include "snapshots/transfers.h"
+#include "wire/codec_status.h"
+#include "wire/copies.h"
+#include "wire/problem.h"
+
+/* Time limit for the status of another member. */
+#define ASK_MS 1000
+
+#define DAY_MS  UINT64_C(86400000)
+#define SOON_MS (30 * DAY_MS)
+
+static json_t *
+number(uint64_t n)
+{
+	return json_integer((json_int_t)n);
+}
+
+static void
+put(json_t *o, const char *name, json_t *value)
+{
+	json_object_set_new(o, name, value);
+}
+
+/* null, unless it `is_known`. */
+static void
+put_known(json_t *o, const char *name, bool is_known, uint64_t n)
+{
+	put(o, name, is_known ? number(n) : json_null());
+}
+
+/* null for NULL. */
+static void
+put_text(json_t *o, const char *name, const char *text)
+{
+	put(o, name, text != NULL ? json_string(text) : json_null());
+}
+
+static json_t *
+ids(const struct id_set *set)
+{
+	json_t *array = json_array();
+	size_t i;
+
+	for (i = 0; i < set->count; i++)
+		json_array_append_new(array, number(set->ids[i]));
+	return array;
+}
+
+/* Add the learners that wait for their vote, and all addresses. */
+static void
+add_addresses(json_t *o, const struct node *n)
+{
+	json_t *joining = json_array(), *urls = json_object();
+	char name[24];
+	size_t i;
+
+	for (i = 0; i < n->addresses.count; i++) {
+		const struct member_address *a = &n->addresses.members[i];
+
+		if (a->joining)
+			json_array_append_new(joining, number(a->id));
+		snprintf(name, sizeof name, "%" PRIu64, a->id);
+		put_text(urls, name, a->url);
+	}
+	put(o, "joining", joining);
+	put(o, "addresses", urls);
+}
+
+struct stream_numbers
+status_stream(const struct node *n, const struct core_status *s, size_t i)
+{
+	const struct core_stream_status *c = &s->streams[i];
+	struct stream_numbers t = {*c, s->last.index - c->match, STATUS_NONE,
+				   STATUS_NONE, STATUS_NONE};
+
+	if (c->is_spared)
+		t.lag = 0; /* It lacks nothing that it should have. */
+	if (c->contact_ms != 0)
+		t.contact_ms_ago = n->now_ms - c->contact_ms;
+	transfers_progress(n, c->peer, &t.snapshot_offset, &t.snapshot_bytes);
+	return t;
+}
+
+static json_t *
+stream_object(struct stream_numbers s)
+{
+	bool is_sending = s.snapshot_bytes != STATUS_NONE;
+	json_t *o = json_object();
+
+	put(o, "id", number(s.core.peer));
+	put_text(o, "state", stream_state_name(s.core.state));
+	put(o, "match", number(s.core.match));
+	put(o, "next", number(s.core.next));
+	put(o, "lag", number(s.lag));
+	if (s.core.is_spared)
+		put(o, "spared", json_true());
+	put(o, "inflight_requests", number(s.core.inflight_requests));
+	put(o, "inflight_bytes", number(s.core.inflight_bytes));
+	put_known(o, "contact_ms_ago", s.core.contact_ms, s.contact_ms_ago);
+	put(o, "errors", number(s.core.errors));
+	put(o, "owed", number(s.core.owed));
+	put(o, "snapshot_offset", number(is_sending ? s.snapshot_offset : 0));
+	put(o, "snapshot_bytes", number(is_sending ? s.snapshot_bytes : 0));
+	return o;
+}
+
+const char *
+status_disk(const struct node *n, const struct core_status *s)
+{
+	if (s->failed)
+		return "failed";
+	return space_is_out(n) ? "full" : "ok";
+}
+
+const char *
+status_trust_error(const struct node *n)
+{
+	if (n->lists_error[0] != '\0')
+		return n->lists_error;
+	if (n->trust_error[0] != '\0')
+		return n->trust_error;
+	return n->trust != NULL ? trust_own_fault(n->trust) : NULL;
+}
+
+/* A witness never calls itself the leader: programs of all versions would
+ * conclude that entries can be appended. */
+static const char *
+role_of(const struct node *n, const struct core_status *s)
+{
+	enum standing standing = members_standing(n);
+
+	if (standing != STANDING_MEMBER)
+		return standing_name(standing);
+	return n->settings.witness != 0 ? "witness" : role_name(s->role);
+}
+
+/* Add the witnesses, if there are any; and what a witness keeps. */
+static void
+add_witness(json_t *o, const struct node *n)
+{
+	struct witness_state w;
+	struct id_set witnesses;
+
+	roles_witnesses(n, &witnesses);
+	if (n->settings.witness != 0 && witnesses.count < LIMIT_MEMBERS)
+		id_set_add(&witnesses, n->self.id);
+	if (witnesses.count != 0)
+		put(o, "witnesses", ids(&witnesses));
+	if (n->settings.witness == 0)
+		return;
+	witness_state(n, &w);
+	put(o, "witness_everywhere", number(w.everywhere));
+	put(o, "witness_bytes", number(w.bytes));
+	put(o, "witness_limit_bytes", number(w.limit));
+}
+
+static void
+add_raft(json_t *o, const struct node *n, const struct core_status *s)
+{
+	put_text(o, "role", role_of(n, s));
+	put(o, "term", number(s->hard_state.term));
+	put(o, "vote", number(s->hard_state.vote));
+	put(o, "leader", number(s->leader));
+	put_text(o, "leader_url", members_leader_url(n));
+	put_text(o, "address", n->url);
+	put(o, "kept", number(history_first(machine_history(n->machine))));
+	put(o, "first", number(s->first));
+	put(o, "last", number(s->last.index));
+	put(o, "last_term", number(s->last.term));
+	put(o, "commit", number(s->commit));
+	put(o, "applied", number(machine_applied(n->machine)));
+}
+
+/* The reason why this member cannot do its work; NULL if it can. */
+static const char *
+trouble(const struct node *n, char own[MEMBERS_TROUBLE_BYTES])
+{
+	const char *text = members_trouble(n, own);
+
+	if (n->ending.fatal.code)
+		return n->ending.fatal.text;
+	if (n->ending.retired.code)
+		return n->ending.retired.text;
+	if (text == NULL)
+		text = status_trust_error(n);
+	if (text == NULL && space_is_out(n))
+		text = "disk full: free space for the data directory";
+	if (text == NULL)
+		text = feed_error(n);
+	if (text == NULL)
+		text = scrub_trouble(n);
+	if (text == NULL)
+		text = signing_state(n).difference;
+	if (text == NULL)
+		text = campaign_trouble(n);
+	return text != NULL ? text : bootstrap_trouble(n);
+}
+
+static json_t *
+error_text(struct node *n)
+{
+	char own[MEMBERS_TROUBLE_BYTES];
+	const char *text = trouble(n, own);
+	struct bytes debt = {0};
+	json_t *value;
+
+	if (text == NULL && n->owed.index == 0)
+		text = overwritten_trouble(n, own, sizeof own);
+	if (text != NULL)
+		return json_string(text);
+	if (n->owed.index == 0)
+		return json_null();
+	put_back_describe(n, &debt);
+	value = json_stringn((const char *)debt.data, debt.len);
+	bytes_close(&debt);
+	return value;
+}
+
+/* Add which version of the cluster's format this member supports; for a leader,
+ * also which all members support. */
+static void
+add_versions(json_t *o, const struct node *n)
+{
+	rk_id oldest = 0;
+	uint64_t usable = 0;
+
+	if (node_is_leader(n))
+		usable = versions_usable(n, &oldest);
+	put(o, "knows", number(CLUSTER_VERSION));
+	put_known(o, "all_know", usable, usable);
+	put_known(o, "oldest", oldest, oldest);
+}
+
+/* How full the disk is; null: not known. */
+static void
+add_fullness(json_t *o, const struct node *n)
+{
+	const struct fullness *f = &n->fullness;
+	char text[FULLNESS_TEXT_BYTES], keys[KEY_ROOM_TEXT_BYTES];
+
+	put_known(o, "disk_used_bytes", f->is_known, f->used_bytes);
+	put_known(o, "disk_free_bytes", f->is_known, f->free_bytes);
+	put_known(o, "disk_lasts_ms",
+		  f->is_known && f->lasts_ms != GROWTH_NO_TIME, f->lasts_ms);
+	put_text(o, "disk_warning", fullness_warns(n, text) ? text : NULL);
+	put_text(o, "keys_warning", key_room_warns(n, keys) ? keys : NULL);
+	put_text(o, "freeing", reclaim_waits_for(n));
+}
+
+/* What keeps entries from expiring in time. */
+static void
+add_expiry(json_t *o, const struct node *n)
+{
+	char keep[KEEP_WARNING_BYTES], clock[CLOCKS_TEXT_BYTES];
+
+	put_text(o, "keep_warning", keep_warning(n, keep) ? keep : NULL);
+	put_text(o, "clock_warning", clocks_warning(n, clock) ? clock : NULL);
+}
+
+/* When the certificate expires, and a warning if that is soon and its renewal
+ * is overdue. */
+static void
+add_certificate(json_t *o, const struct node *n)
+{
+	uint64_t now_ms = clock_wall_ms(), until_ms;
+	json_t *warning = json_null();
+	char time[25];
+
+	if (n->trust == NULL)
+		return;
+	until_ms = trust_until_ms(n->trust);
+	line_format_time(until_ms, time);
+	put_text(o, "certificate_until", time);
+	if (now_ms >= until_ms)
+		warning = json_string("certificate has expired");
+	else if (now_ms >= trust_renew_ms(n->trust) &&
+		 until_ms - now_ms < SOON_MS)
+		warning =
+			json_sprintf("certificate expires in %" PRIu64 " days",
+				     (until_ms - now_ms) / DAY_MS);
+	put(o, "certificate_warning", warning);
+}
+
+/* What raft-cert needs to know of a member that it does not reach. */
+static void
+add_lists(json_t *o, const struct node *n)
+{
+	if (n->trust == NULL)
+		return;
+	put_text(o, "authority", trust_authority_pin(n->trust));
+	put_text(o, "lists", trust_digest(n->trust));
+	put_text(o, "lists_error",
+		 n->lists_error[0] != '\0' ? n->lists_error : NULL);
+}
+
+/* The newest head that this member has signed or verified. */
+static void
+add_head(json_t *o, const struct node *n)
+{
+	struct signing_state s = signing_state(n);
+
+	if (n->settings.sign_head_ms == 0 || n->settings.witness != 0)
+		return;
+	put_known(o, "head_verified", s.last, s.last);
+	put_text(o, "head_warning", s.warning);
+}
+
+/* The last entry that a user's machine has applied, and the one on which it
+ * failed. */
+static void
+add_machine(json_t *o, const struct node *n)
+{
+	struct feed_progress place;
+
+	if (!feed_progress(n, &place))
+		return;
+	put(o, "machine_done", number(place.done));
+	put_known(o, "machine_failed", place.failed, place.failed);
+}
+
+static json_t *
+snapshot_object(struct log_end last)
+{
+	if (last.index == 0)
+		return json_null();
+	return json_pack("{s:o, s:o}", "index", number(last.index), "term",
+			 number(last.term));
+}
+
+json_t *
+status_object(struct node *n)
+{
+	const struct configuration *c;
+	json_t *o = json_object(), *streams = json_array();
+	struct core_status s;
+	size_t i;
+
+	core_status(n->core, &s);
+	c = &s.configuration.configuration;
+	put(o, "id", number(n->self.id));
+	put_text(o, "cluster", n->self.cluster);
+	put_text(o, "incarnation", n->self.incarnation);
+	put_text(o, "version", rk_version());
+	add_versions(o, n);
+	add_raft(o, n, &s);
+	put(o, "snapshot", snapshot_object(s.snapshot.last));
+	put(o, "uncommitted_bytes", number(s.uncommitted_bytes));
+	put(o, "uptime_ms", number(n->now_ms - n->started_ms));
+	put_text(o, "disk", status_disk(n, &s));
+	add_fullness(o, n);
+	add_expiry(o, n);
+	add_certificate(o, n);
+	add_lists(o, n);
+	add_head(o, n);
+	put(o, "voters", ids(&c->voters));
+	if (configuration_is_joint(c))
+		put(o, "old_voters", ids(&c->old));
+	put(o, "learners", ids(&c->learners));
+	add_addresses(o, n);
+	add_witness(o, n);
+	for (i = 0; i < s.stream_count; i++)
+		json_array_append_new(streams,
+				      stream_object(status_stream(n, &s, i)));
+	put(o, "streams", streams);
+	add_machine(o, n);
+	put_known(o, "diverged", n->diverged.last, n->diverged.last);
+	put(o, "error", error_text(n));
+	return o;
+}
+
+void
+status_write(struct node *n, struct bytes *out)
+{
+	json_write_steal(out, status_object(n));
+	bytes_append_char(out, '\n');
+}
+
+json_t *
+status_of_leader(const struct node *n)
+{
+	json_t *o = json_object();
+
+	put(o, "id", number(core_leader(n->core)));
+	put_text(o, "url", members_leader_url(n));
+	put(o, "term", number(core_term(n->core)));
+	return o;
+}
+
+/* ---- /v1/cluster: the status of all members ---- */
+
+/* A request for the status of all members. It ends when each member has
+ * answered or failed. */
+struct survey {
+	struct node *node;
+	struct inbound_request *request;
+	void (*done)(struct node *n, struct inbound_request *r, json_t *result);
+	json_t *members; /* One object for each member. */
+	size_t waiting;
+};
+
+/* The request to one member. */
+struct survey_call {
+	struct survey *survey;
+	json_t *member; /* In survey->members. */
+};
+
+/* Fill `m` from one of the survey's objects. The caller frees m->json. */
+static void
+decode_member(const json_t *member, struct rk_member_status *m)
+{
+	json_t *status = json_object_get(member, "status");
+	struct bytes text = {0};
+	struct rk_error ignored;
+
+	m->reachable = json_is_object(status) &&
+		       status_decode(status, m, &ignored) == RK_OK;
+	m->id = (rk_id)json_integer_value(json_object_get(member, "id"));
+	m->voter = json_is_true(json_object_get(member, "voter"));
+	m->witness |= json_is_true(json_object_get(member, "witness"));
+	json_write_steal(&text, json_incref(status));
+	bytes_append_char(&text, '\0');
+	m->json = (char *)text.data;
+}
+
+/* Judge the cluster as raft-status does. */
+static void
+put_verdict(json_t *o, const json_t *members)
+{
+	struct rk_cluster_status *s = mem_alloc(1, sizeof *s);
+	const json_t *member, *leader = NULL;
+	char note[COPIES_TEXT_BYTES];
+	rk_term term = 0;
+	size_t i;
+
+	s->count = json_array_size(members);
+	s->members = mem_alloc(s->count, sizeof *s->members);
+	json_array_foreach(members, i, member)
+	{
+		decode_member(member, &s->members[i]);
+		if (strcmp(s->members[i].role, "leader") == 0 &&
+		    s->members[i].term > term) {
+			term = s->members[i].term;
+			leader = json_object_get(member, "status");
+		}
+	}
+	for (i = 0; i < s->count; i++)
+		status_decode_stream(leader, &s->members[i]);
+	status_judge(s);
+	put_text(o, "verdict", rk_verdict_name(s->verdict));
+	put_text(o, "reason", s->reason[0] != '\0' ? s->reason : NULL);
+	put_text(o, "copies", copies_note(s, note) ? note : NULL);
+	rk_cluster_status_free(s);
+}
+
+static void
+finish(struct survey *s)
+{
+	struct node *n = s->node;
+	json_t *o = json_object();
+
+	put_text(o, "cluster", n->self.cluster);
+	put_known(o, "leader", core_leader(n->core), core_leader(n->core));
+	put(o, "term", number(core_term(n->core)));
+	put_verdict(o, s->members);
+	put(o, "members", s->members);
+	s->done(n, s->request, o);
+	mem_free(s);
+}
+
+/* Add a member's answer; this owns `status` from now on. NULL: the member was
+ * not reached, for the reason `why`. */
+static void
+note_member(struct survey *s, json_t *member, json_t *status, const char *why)
+{
+	put(member, "reachable", json_boolean(status != NULL));
+	put_text(member, "error", why);
+	put(member, "status", status != NULL ? status : json_null());
+	s->waiting--;
+}
+
+static void
+on_answer(void *user, struct outbound_call *call,
+	  const struct outbound_reply *reply)
+{
+	struct survey_call *q = user;
+	struct survey *s = q->survey;
+	const char *why = reply->why;
+	struct rk_error err;
+	json_t *status = NULL;
+
+	(void)call;
+	if (reply->outcome == OUTBOUND_OK &&
+	    json_read(reply->body, LIMIT_JSON_BYTES, &status, &err))
+		why = "its reply is not a status";
+	/* A refusal is JSON too, and another cluster may have the address. */
+	if (status != NULL &&
+	    strcmp(status_cluster(status), s->node->self.cluster) != 0) {
+		if (reply->status != 200)
+			problem_decode(reply->status, reply->body, &err, NULL);
+		else
+			error_set(&err, RK_DENIED, "belongs to cluster %.40s",
+				  status_cluster(status));
+		why = err.text;
+		json_decref(status);
+		status = NULL;
+	}
+	note_member(s, q->member, status, status != NULL ? NULL : why);
+	mem_free(q);
+	if (s->waiting == 0)
+		finish(s);
+}
+
+static void
+ask(struct survey *s, rk_id id, bool voter)
+{
+	struct node *n = s->node;
+	json_t *member = json_object();
+	struct survey_call call = {s, member};
+	struct outbound_request request = {
+		.method = "GET",
+		.url = addresses_find(&n->addresses, id),
+		.path = "/v1/status",
+		.lane = LANE_STATUS,
+		.deadline_ms = ASK_MS,
+		.max_reply_bytes = LIMIT_JSON_BYTES,
+		.done = on_answer,
+	};
+
+	put(member, "id", number(id));
+	put_text(member, "address", request.url);
+	put(member, "voter", json_boolean(voter));
+	if (node_is_witness(n, id))
+		put(member, "witness", json_true());
+	json_array_append_new(s->members, member);
+	if (id == n->self.id) {
+		note_member(s, member, status_object(n), NULL);
+		return;
+	}
+	request.user = mem_dup(&call, sizeof call);
+	outbound_start(n->out, &request);
+}
+
+void
+status_of_cluster(struct node *n, struct inbound_request *r,
+		  void (*done)(struct node *n, struct inbound_request *r,
+			       json_t *result))
+{
+	struct survey *s = mem_alloc(1, sizeof *s);
+	const struct configuration *c =
+		&core_configuration(n->core)->configuration;
+	size_t i;
+
+	s->node = n;
+	s->request = r;
+	s->done = done;
+	s->members = json_array();
+	s->waiting = c->voters.count + c->learners.count;
+	for (i = 0; i < c->voters.count; i++)
+		ask(s, c->voters.ids[i], true);
+	for (i = 0; i < c->learners.count; i++)
+		ask(s, c->learners.ids[i], false);
+	if (s->waiting == 0)
+		finish(s);
+}
+
+/* ---- /v1/recent: the last minutes of this member ---- */
+
+static json_t *
+sample_object(const struct recent_sample *s, uint64_t now_ms)
+{
+	json_t *o = json_object();
+
+	put(o, "ms_ago", number(now_ms - s->at_ms));
+	put(o, "term", number(s->term));
+	put(o, "leader", number(s->leader));
+	put(o, "commit", number(s->commit));
+	put(o, "appends", number(s->appends));
+	put_known(o, "append_p99_us", s->appends, s->append_p99_us);
+	put_known(o, "lag", s->has_lag, s->lag);
+	return o;
+}
+
+static json_t *
+event_object(const struct recent_event *e, uint64_t now_ms, uint64_t wall_ms)
+{
+	uint64_t ago_ms = now_ms - e->at_ms;
+	char time[25];
+
+	line_format_time(wall_ms > ago_ms ? wall_ms - ago_ms : 0, time);
+	return json_pack("{s:I, s:s, s:s, s:I, s:I, s:s}", "ms_ago",
+			 (json_int_t)ago_ms, "time", time, "type",
+			 recent_kind_name(e->kind), "term", (json_int_t)e->term,
+			 "member", (json_int_t)e->member, "text", e->text);
+}
+
+json_t *
+recent_object(const struct node *n)
+{
+	json_t *samples = json_array(), *events = json_array();
+	const struct recent *recent = n->recent;
+	uint64_t now_ms = clock_boot_ms(), wall_ms = clock_wall_ms();
+	char time[25];
+	size_t i;
+
+	for (i = 0; i < recent->sample_count; i++)
+		json_array_append_new(
+			samples,
+			sample_object(recent_sample_at(recent, i), now_ms));
+	for (i = 0; i < recent->event_count; i++)
+		json_array_append_new(events, event_object(&recent->events[i],
+							   now_ms, wall_ms));
+	line_format_time(wall_ms, time);
+	return json_pack("{s:I, s:s, s:o, s:o}", "id", (json_int_t)n->self.id,
+			 "time", time, "samples", samples, "events", events);
+}

@@ -1,0 +1,33 @@
+/* erase_data.h - plan the erasure of the data of single entries.
+ *
+ * An erasure is a change of the configuration: see changes.h. */
+
+#ifndef SERVICES_ERASE_DATA_H
+#define SERVICES_ERASE_DATA_H
+
+#include "leader/changes.h"
+
+/* More entries need several requests: each is one entry of the log. */
+#define ERASE_INDEXES_MOST 1000
+
+/* Which entries' data to erase: the `detail` of a CHANGE_ERASE. */
+struct erase_spec {
+	rk_index *indexes;
+	size_t count;
+	/* How many of these have data, and their bytes. */
+	size_t found;
+	uint64_t bytes;
+	struct bytes answer; /* The fields that name derived entries. */
+};
+
+void erase_spec_free(void *spec);
+
+/* For CHANGE_ERASE: describe the entries that have data. */
+RK_CHECKED enum rk_code erase_data_plan(struct node *n, struct change *c,
+					struct rk_error *err);
+
+/* Free the plan. Otherwise it is kept for a while, as a request may end before
+ * its plan is complete, and is then repeated. */
+void erase_data_close(struct node *n);
+
+#endif /* SERVICES_ERASE_DATA_H */

@@ -1,0 +1,14 @@
+/* keep_warning.h - why the setting `keep` forgets less than it asks for. */
+
+#ifndef SERVICES_KEEP_WARNING_H
+#define SERVICES_KEEP_WARNING_H
+
+#include "node/node.h"
+
+/* Whether the setting is held up; `text` then says by what. */
+bool keep_waits(const struct node *n, char text[KEEP_WARNING_BYTES]);
+
+/* The same, or else whether some members' settings cannot be compared. */
+bool keep_warning(const struct node *n, char text[KEEP_WARNING_BYTES]);
+
+#endif /* SERVICES_KEEP_WARNING_H */
