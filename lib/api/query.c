@@ -432,5 +432,5 @@ query_handle(struct node *n, struct inbound_request *r)
 	q->held.check_ms = n->now_ms + WAITER_CHECK_MS;
 	if (level == LEVEL_LINEARIZABLE)
 		q->round = read_index_want(n, q->held.until_ms);
-	waiter_add(n, &n->waiters, &q->held);
+	waiter_add(n, n->waiters, &q->held);
 }

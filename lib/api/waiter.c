@@ -152,3 +152,30 @@ waiter_list_close(struct node *n, struct waiter_list *list)
 	while (list->working.head != NULL)
 		drop(n, take(&list->working, &list->working.head));
 }
+
+/* ---- the list of the member ---- */
+
+void
+waiters_open(struct node *n)
+{
+	n->waiters = mem_alloc(1, sizeof *n->waiters);
+}
+
+void
+waiters_tick(struct node *n)
+{
+	waiter_list_advance(n, n->waiters);
+}
+
+uint64_t
+waiters_deadline_ms(const struct node *n)
+{
+	return waiter_list_deadline_ms(n, n->waiters);
+}
+
+void
+waiters_close(struct node *n)
+{
+	waiter_list_close(n, n->waiters);
+	mem_free(n->waiters);
+}

@@ -17,6 +17,8 @@
 /* Time between checks whether a waiting client is still connected. */
 #define WAITER_CHECK_MS 1000
 
+struct waiter;
+
 struct waiter_type {
 	/* Do the next step. True: the waiter is done, and is freed. */
 	bool (*advance)(struct node *n, struct waiter *w);
@@ -36,6 +38,19 @@ struct waiter {
 	struct waiter *next;
 };
 
+struct waiter_queue {
+	struct waiter *head;
+	struct waiter **tail; /* Valid if there is a head. */
+};
+
+/* Requests that are held. All fields 0: none. */
+struct waiter_list {
+	struct waiter_queue waiting; /* In the order of their arrival. */
+	struct waiter_queue working; /* The next in turn is first. */
+	struct portion portion;      /* Of the budget, in this pass. */
+	bool is_spent;               /* That is over. */
+};
+
 /* Append `w` to `list`, which owns it from now on. */
 void waiter_add(struct node *n, struct waiter_list *list, struct waiter *w);
 
@@ -52,5 +67,12 @@ void waiter_list_advance(struct node *n, struct waiter_list *list);
 uint64_t waiter_list_deadline_ms(const struct node *n,
 				 const struct waiter_list *list);
 void waiter_list_close(struct node *n, struct waiter_list *list);
+
+/* ---- n->waiters, as a part of the member ---- */
+
+void waiters_open(struct node *n);
+void waiters_close(struct node *n);
+void waiters_tick(struct node *n);
+uint64_t waiters_deadline_ms(const struct node *n);
 
 #endif /* API_WAITER_H */

@@ -81,7 +81,7 @@ bootstrap_is_pending(const struct node *n)
 static void
 trace_missing(struct node *n, size_t voters)
 {
-	struct founding *f = &n->founding;
+	struct founding *f = &n->members->founding;
 
 	if (f->is_told)
 		return;
@@ -114,7 +114,7 @@ static void
 release_votes(struct node *n)
 {
 	struct event ev = {.type = EVENT_RECEIVE};
-	struct founding *f = &n->founding;
+	struct founding *f = &n->members->founding;
 	size_t i;
 
 	for (i = 0; i < f->count; i++) {
@@ -128,7 +128,7 @@ bool
 bootstrap_hold_vote(struct node *n, const struct message *m)
 {
 	size_t voters = core_configuration(n->core)->configuration.voters.count;
-	struct founding *f = &n->founding;
+	struct founding *f = &n->members->founding;
 
 	if (m->type != MESSAGE_VOTE_REPLY || !bootstrap_is_pending(n) ||
 	    voters < 2)
@@ -176,7 +176,7 @@ bootstrap_trouble(const struct node *n)
 		return NULL;
 	if (members_standing(n) == STANDING_MEMBER && roles_trouble(n) != NULL)
 		return roles_trouble(n);
-	if (!n->founding.is_told)
+	if (!n->members->founding.is_told)
 		return NULL;
 	return "a new cluster: it begins when all first members are up";
 }

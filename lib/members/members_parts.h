@@ -37,6 +37,32 @@ struct unsure {
 	size_t turn;
 };
 
+/* The votes that a campaign with an empty log has won so far: bootstrap.c. */
+struct founding {
+	rk_term term;
+	bool pre;
+	struct message grants[LIMIT_MEMBERS];
+	size_t count;
+	bool is_told;
+	bool is_refused; /* The trace says that there are too many witnesses. */
+};
+
+/* Which version of the cluster each member has reported as supported in
+ * `term`: versions.c. */
+struct versions {
+	rk_term term;
+	size_t count;
+	rk_id ids[LIMIT_MEMBERS * 2]; /* As many as `addresses` has. */
+	uint64_t known[LIMIT_MEMBERS * 2];
+};
+
+/* The entries up to n->diverged, which a leader lacks: same_log.c. */
+struct diverged {
+	rk_index first;  /* 0: not known. */
+	bool is_unsaved; /* The file says something else. */
+	uint64_t retry_ms;
+};
+
 struct members {
 	/* In ascending order. The last is the current one, the first is
 	 * committed. */
@@ -74,6 +100,9 @@ struct members {
 	enum standing traced;
 	rk_id refused; /* The last refused member, as traced. */
 	struct unsure unsure;
+	struct founding founding;
+	struct versions versions;
+	struct diverged diverged;
 };
 
 #endif /* MEMBERS_MEMBERS_PARTS_H */

@@ -531,7 +531,7 @@ would_drop(const struct log_salvaged *s, struct log_end owed)
 static bool
 has_diverged(const struct node *n)
 {
-	return n->diverged.last != 0;
+	return n->diverged != 0;
 }
 
 /* Whether a newer log, which ends at `end`, has all that this member knows to

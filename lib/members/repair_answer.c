@@ -47,9 +47,9 @@ repair_write_status(const struct node *n, struct bytes *out)
 	for (i = 0; i < LEN(numbers); i++)
 		json_object_set_new(o, numbers[i].name,
 				    json_integer((json_int_t)numbers[i].value));
-	if (n->diverged.last != 0)
+	if (n->diverged != 0)
 		json_object_set_new(o, "diverged",
-				    json_integer((json_int_t)n->diverged.last));
+				    json_integer((json_int_t)n->diverged));
 	json_object_set_new(o, "cluster", json_string(n->self.cluster));
 	json_object_set_new(o, "version", json_string(rk_version()));
 	json_object_set_new(o, "role", json_string("repairing"));

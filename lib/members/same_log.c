@@ -36,18 +36,20 @@ diverged_read(struct node *n)
 {
 	char *path = file_path(n->dir, DIVERGED);
 	struct bytes text = {.data = NULL};
-	struct diverged d = {.last = 0};
+	rk_index first, last;
 	struct rk_error ignored;
 	json_t *root;
 
 	if (file_read_whole(path, DIVERGED_BYTES, &text, &ignored) == RK_OK &&
 	    json_read((struct slice){text.data, text.len}, DIVERGED_BYTES,
 		      &root, &ignored) == RK_OK) {
-		if (json_get_u64(root, "first", LIMIT_NUMBER, &d.first,
+		if (json_get_u64(root, "first", LIMIT_NUMBER, &first,
 				 &ignored) == RK_OK &&
-		    json_get_u64(root, "last", LIMIT_NUMBER, &d.last,
-				 &ignored) == RK_OK)
-			n->diverged = d;
+		    json_get_u64(root, "last", LIMIT_NUMBER, &last, &ignored) ==
+			    RK_OK) {
+			n->members->diverged.first = first;
+			n->diverged = last;
+		}
 		json_decref(root);
 	}
 	bytes_close(&text);
@@ -57,31 +59,32 @@ diverged_read(struct node *n)
 void
 diverged_note(struct node *n, rk_index first)
 {
-	struct diverged *d = &n->diverged;
+	struct diverged *d = &n->members->diverged;
 
-	if (d->last != 0 && (d->first != 0 || first == 0))
+	if (n->diverged != 0 && (d->first != 0 || first == 0))
 		return; /* Nothing new. */
-	*d = (struct diverged){.first = first,
-			       .last = core_commit(n->core),
-			       .is_unsaved = true};
+	*d = (struct diverged){.first = first, .is_unsaved = true};
+	n->diverged = core_commit(n->core);
 	node_wake(n);
 }
 
 void
 diverged_agreed(struct node *n, rk_index index)
 {
-	if (n->diverged.last != 0 && index >= n->diverged.last)
-		n->diverged = (struct diverged){.is_unsaved = true};
+	if (n->diverged == 0 || index < n->diverged)
+		return;
+	n->diverged = 0;
+	n->members->diverged = (struct diverged){.is_unsaved = true};
 }
 
 /* raft-status shows the first 127 bytes, and 63 in its table. */
 const char *
 diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 {
-	const struct diverged *d = &n->diverged;
+	const struct diverged *d = &n->members->diverged;
 	char first[24] = "up";
 
-	if (d->last == 0)
+	if (n->diverged == 0)
 		return NULL;
 	if (d->first != 0)
 		snprintf(first, sizeof first, "%" PRIu64, d->first);
@@ -90,7 +93,7 @@ diverged_trouble(const struct node *n, char text[MEMBERS_TROUBLE_BYTES])
 		 "; see \"Entries that others lost\" in raftkit-operations(7); "
 		 "if the leader's log is the one to "
 		 "keep: " MEMBERS_REJOIN_ADVICE,
-		 first, d->last);
+		 first, n->diverged);
 	return text;
 }
 
@@ -102,8 +105,8 @@ save(const struct node *n, struct rk_error *err)
 	enum rk_code rc;
 
 	bytes_printf(&line, "{\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
-		     n->diverged.first, n->diverged.last);
-	rc = n->diverged.last != 0
+		     n->members->diverged.first, n->diverged);
+	rc = n->diverged != 0
 		     ? file_replace(n->dir, DIVERGED,
 				    (struct slice){line.data, line.len}, err)
 		     : file_unlink(path, err);
@@ -115,16 +118,16 @@ save(const struct node *n, struct rk_error *err)
 void
 diverged_tick(struct node *n)
 {
-	struct diverged *d = &n->diverged;
+	struct diverged *d = &n->members->diverged;
 	char text[MEMBERS_TROUBLE_BYTES];
 	struct rk_error err;
 
 	/* The commit index only passes them with a majority. */
-	if (core_commit(n->core) > d->last)
-		diverged_agreed(n, d->last);
+	if (core_commit(n->core) > n->diverged)
+		diverged_agreed(n, n->diverged);
 	if (!d->is_unsaved || n->now_ms < d->retry_ms)
 		return;
-	if (d->last != 0)
+	if (n->diverged != 0)
 		trace_line(n->trace, TRACE_ERROR, "%s",
 			   diverged_trouble(n, text));
 	d->is_unsaved = save(n, &err) != RK_OK;

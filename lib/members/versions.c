@@ -20,6 +20,7 @@
 #include "base/error.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "members/members_parts.h"
 #include "members/versions.h"
 
 static enum rk_code
@@ -35,7 +36,7 @@ refuse(rk_id id, uint64_t known, uint64_t used, struct rk_error *err)
 void
 versions_note(struct node *n, rk_id from, uint64_t known)
 {
-	struct versions *v = &n->versions;
+	struct versions *v = &n->members->versions;
 	struct rk_error err;
 	size_t i = 0;
 
@@ -61,7 +62,7 @@ versions_note(struct node *n, rk_id from, uint64_t known)
 void
 versions_left(struct node *n, rk_id id)
 {
-	struct versions *v = &n->versions;
+	struct versions *v = &n->members->versions;
 	size_t i = 0;
 
 	while (i < v->count && v->ids[i] != id)
@@ -76,7 +77,7 @@ versions_left(struct node *n, rk_id id)
 uint64_t
 versions_reported(const struct node *n, rk_id id)
 {
-	const struct versions *v = &n->versions;
+	const struct versions *v = &n->members->versions;
 	size_t i;
 
 	if (id == n->self.id)

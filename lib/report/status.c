@@ -387,7 +387,7 @@ status_object(struct node *n)
 				      stream_object(status_stream(n, &s, i)));
 	put(o, "streams", streams);
 	add_machine(o, n);
-	put_known(o, "diverged", n->diverged.last, n->diverged.last);
+	put_known(o, "diverged", n->diverged, n->diverged);
 	put(o, "error", error_text(n));
 	return o;
 }

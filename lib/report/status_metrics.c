@@ -473,7 +473,7 @@ print_disk(struct view *v)
 		label(v, "state=\"%s\"", states[i]);
 		sample(v, strcmp(state, states[i]) == 0);
 	}
-	gauge(v, "raftkit_diverged_index", v->node->diverged.last,
+	gauge(v, "raftkit_diverged_index", v->node->diverged,
 	      "The last committed entry that this member has and its leader "
 	      "lacks; 0: none.");
 	print_certificate(v);

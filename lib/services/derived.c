@@ -15,6 +15,18 @@
 #include "services/group_list.h"
 #include "snapshots/erase.h"
 
+/* Entries that may be derived from others, as far as they were searched for. */
+struct copies {
+	struct copy {
+		rk_index at;
+		rk_index was; /* It is a copy or a repeat of this one; or 0. */
+		rk_index source; /* Its job, or its delayed entry; or 0. */
+	} * items;
+	size_t count;
+	size_t cap;
+	rk_index upto;
+};
+
 /* Bytes to read from the history in one step. */
 #define PIECE_BYTES (256U << 10)
 
@@ -232,7 +244,7 @@ search(struct node *n, struct rk_error *err)
 {
 	struct history *h = machine_history(n->machine);
 	rk_index applied = machine_applied(n->machine), end;
-	struct copies *c = &n->copies;
+	struct copies *c = n->copies;
 	struct bytes piece = {0};
 	enum rk_code rc = RK_OK;
 	const struct portion portion = budget_portion(&n->budget);
@@ -326,7 +338,7 @@ static enum rk_code
 add_successors(struct walk *w, const struct copy *first, struct derived named,
 	       struct rk_error *err)
 {
-	const struct copies *all = &w->node->copies;
+	const struct copies *all = w->node->copies;
 	const struct group_key *k = &w->view.job;
 	char group[LIMIT_KEY_BYTES + 1];
 	const struct copy *c;
@@ -407,7 +419,7 @@ static enum rk_code
 follow_all(struct walk *w, struct derived_search *s, struct rk_error *err)
 {
 	const struct portion portion = budget_portion(&w->node->budget);
-	const struct copies *all = &w->node->copies;
+	const struct copies *all = w->node->copies;
 	size_t i = count_upto(all, s->followed), before;
 	bool is_over = false;
 	const struct copy *c;
@@ -498,7 +510,7 @@ derived_find(struct node *n, const rk_index *named, size_t count,
 	if (s->found.count == 0) {
 		for (i = 0; i < count; i++)
 			add(&s->found, (struct derived){named[i], i, true});
-		begin_round(s, &n->copies);
+		begin_round(s, n->copies);
 	}
 	rc = follow_all(&w, s, err);
 	view_close(&w.view);
@@ -540,4 +552,17 @@ derived_check_write(const struct node *n, struct slice key)
 	return is_erased(n, k.job) || is_erased(n, find_sibling(keys, &k))
 		       ? DERIVED_WRITE_ERASED
 		       : DERIVED_WRITE_ALLOWED;
+}
+
+void
+derived_index_open(struct node *n)
+{
+	n->copies = mem_alloc(1, sizeof *n->copies);
+}
+
+void
+derived_index_close(struct node *n)
+{
+	mem_free(n->copies->items);
+	mem_free(n->copies);
 }

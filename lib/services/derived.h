@@ -17,6 +17,10 @@
 
 #include "node/node.h"
 
+/* The index of the entries that may be derived from others. */
+void derived_index_open(struct node *n);
+void derived_index_close(struct node *n);
+
 /* Sorted by index. A zeroed structure is empty. */
 struct derived_set {
 	struct derived {

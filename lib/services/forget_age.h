@@ -11,6 +11,12 @@
 #include "base/line.h"
 #include "node/node.h"
 
+/* What the times of a series of entries show. */
+struct timeline {
+	uint64_t latest_ms; /* The latest time that is not doubtful... */
+	rk_index last;      /* ...and the last entry with such a time; or 0. */
+};
+
 /* The search, which may take several passes. Its times are Unix time. */
 struct age_search {
 	uint64_t limit_ms;   /* Entries before this time are old. */

@@ -5,7 +5,7 @@
 #include <stdio.h>
 
 #include "feed/feed.h"
-#include "services/forget.h"
+#include "services/forget_parts.h"
 
 /* Whether the setting ever forgets anything. */
 static bool
@@ -21,7 +21,7 @@ is_used(const struct node *n)
 static const char *
 find_reason(const struct node *n, struct rk_error *err)
 {
-	const struct forgetting *f = &n->forgetting;
+	const struct forgetting *f = n->forgetting;
 
 	if (n->settings.witness != 0)
 		return NULL;

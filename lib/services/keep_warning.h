@@ -5,6 +5,8 @@
 
 #include "node/node.h"
 
+#define KEEP_WARNING_BYTES 640
+
 /* Whether the setting is held up; `text` then says by what. */
 bool keep_waits(const struct node *n, char text[KEEP_WARNING_BYTES]);
 

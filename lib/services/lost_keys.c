@@ -10,7 +10,7 @@
 #include "base/line.h"
 #include "node/key_table.h"
 #include "node/scrub.h"
-#include "services/forget.h"
+#include "services/forget_parts.h"
 #include "services/keep_older.h"
 
 /* The most damaged pieces to search for keys: this is done in one pass. */
@@ -227,7 +227,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 	struct bytes *lost = &forget_spec_of(c)->lost, text = {0};
 	enum rk_code rc = RK_OK;
 
-	n->forgetting.is_forced = false;
+	n->forgetting->is_forced = false;
 	if (d.last == 0) /* It may have been repaired meanwhile. */
 		lost->len = 0;
 	/* Without a table, keep_keys() waits. */
@@ -245,7 +245,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 	if (rc) {
 		c->needs_time = false;
 	} else if (d.last != 0) {
-		n->forgetting.is_forced = true;
+		n->forgetting->is_forced = true;
 		if (lost->len == 0)
 			describe(n, &d, REPLY_BYTES, lost);
 	}
@@ -255,7 +255,7 @@ lost_keys_check(struct node *n, struct change *c, rk_index first,
 bool
 lost_keys_gives_up(struct node *n, rk_index index)
 {
-	return n->forgetting.is_forced && is_lost(n, index);
+	return n->forgetting->is_forced && is_lost(n, index);
 }
 
 void

@@ -83,7 +83,7 @@ landmark_find(struct node *n)
 
 	if (commit != 0)
 		l.time_ms = node_entry_time_ms(n, commit);
-	l.is_disputed = n->diverged.last > 0;
+	l.is_disputed = n->diverged > 0;
 	memcpy(l.leader, members_leader(n), sizeof l.leader);
 	return l;
 }
@@ -301,8 +301,7 @@ store_bare(struct node *n)
 	struct installs *i = n->installs;
 	struct finish_job f = {.done = true, .header = i->bare};
 
-	if (n->erasing.is_in_log || n->erasing.stage == ERASING_FILES ||
-	    n->erasing.stage == ERASING_SEGMENT)
+	if (erasing_is_in_log(&n->erasing))
 		return;
 	i->bare = (struct snapshot_header){0};
 	node_submit(n, run_store_bare, done_finish, &f, sizeof f);

@@ -36,6 +36,42 @@
 
 /* ---- the reserve ---- */
 
+enum reclaim_stage {
+	RECLAIM_NOTHING,
+	RECLAIM_SNAPSHOT,
+	RECLAIM_MEMBERS,
+	RECLAIM_LOG,
+	RECLAIM_RESERVE,
+};
+
+struct reclaiming {
+	rk_index taken_first; /* Where the newest own snapshot begins. */
+	enum reclaim_stage stage;
+	rk_index first; /* The entries before this one are dropped now... */
+	bool is_behind; /* ...and no snapshot is without all forgotten ones. */
+	uint64_t
+		in_history; /* Bytes forgotten since a snapshot was wanted... */
+	uint64_t in_log;    /* ...and since the log was compacted for them. */
+	uint64_t retry_ms;  /* When to try the snapshot again; or 0. */
+	uint64_t until_ms;  /* When this stage stops waiting. */
+	uint64_t header_bytes; /* About those of the last snapshot. */
+	uint64_t reserved;     /* Bytes that DIR/reserve is known to have. */
+	uint64_t refill_ms;    /* It gets more, but not before this time. */
+	bool is_busy;          /* The janitor is at work. */
+};
+
+void
+reclaim_open(struct node *n)
+{
+	n->reclaim = mem_alloc(1, sizeof *n->reclaim);
+}
+
+void
+reclaim_close(struct node *n)
+{
+	mem_free(n->reclaim);
+}
+
 struct reserve_job {
 	uint64_t step;
 	uint64_t wanted;
@@ -66,7 +102,7 @@ wanted_bytes(const struct node *n)
 
 	if (kept < step)
 		return 0; /* There is almost nothing to reclaim. */
-	more += 2 * n->reclaim.header_bytes + (kept >> 15);
+	more += 2 * n->reclaim->header_bytes + (kept >> 15);
 	return (24 + more / step) * step;
 }
 
@@ -102,10 +138,10 @@ done_reserve(struct node *n, void *job, struct rk_error *err)
 {
 	const struct reserve_job *j = job;
 
-	n->reclaim.is_busy = false;
-	n->reclaim.reserved = j->bytes;
+	n->reclaim->is_busy = false;
+	n->reclaim->reserved = j->bytes;
 	if (err->code)
-		n->reclaim.refill_ms = n->now_ms + REFILL_MS;
+		n->reclaim->refill_ms = n->now_ms + REFILL_MS;
 }
 
 static void
@@ -113,14 +149,14 @@ submit_reserve(struct node *n, bool shrinks)
 {
 	struct reserve_job j = {step_bytes(n), wanted_bytes(n), 0, shrinks};
 
-	n->reclaim.is_busy = true;
+	n->reclaim->is_busy = true;
 	node_submit(n, run_reserve, done_reserve, &j, sizeof j);
 }
 
 static void
 refill(struct node *n)
 {
-	const struct reclaiming *r = &n->reclaim;
+	const struct reclaiming *r = n->reclaim;
 
 	if (!r->is_busy && n->now_ms >= r->refill_ms &&
 	    r->reserved < wanted_bytes(n))
@@ -130,7 +166,7 @@ refill(struct node *n)
 void
 reclaim_shrink_reserve(struct node *n)
 {
-	if (n->reclaim.reserved >=
+	if (n->reclaim->reserved >=
 	    wanted_bytes(n) + EXCESS_STEPS * step_bytes(n))
 		submit_reserve(n, true);
 }
@@ -140,7 +176,7 @@ reclaim_make_room(struct node *n)
 {
 	struct rk_error ignored; /* The snapshot fails, and is retried. */
 
-	if (n->reclaim.is_tight)
+	if (n->uses_reserve)
 		(void)!file_unlink(path_join(n->dir, RESERVE).text, &ignored);
 }
 
@@ -149,9 +185,9 @@ reclaim_make_room(struct node *n)
 static void
 become(struct node *n, enum reclaim_stage stage)
 {
-	n->reclaim.stage = stage;
-	n->reclaim.retry_ms = 0;
-	n->reclaim.until_ms = n->now_ms + WAIT_MAX_MS;
+	n->reclaim->stage = stage;
+	n->reclaim->retry_ms = 0;
+	n->reclaim->until_ms = n->now_ms + WAIT_MAX_MS;
 }
 
 void
@@ -159,21 +195,21 @@ reclaim_begin(struct node *n, uint64_t bytes)
 {
 	const struct history *h = machine_history(n->machine);
 	const struct node_settings *s = &n->settings;
-	struct reclaiming *r = &n->reclaim;
+	struct reclaiming *r = n->reclaim;
 
 	if (r->stage == RECLAIM_NOTHING) {
 		become(n, RECLAIM_SNAPSHOT);
 		r->first = history_first(h);
 	}
 	if (r->stage == RECLAIM_SNAPSHOT)
-		r->is_tight = space_is_out(n);
+		n->uses_reserve = space_is_out(n);
 	r->is_behind = true;
 	r->in_history += bytes;
 	r->in_log += bytes;
 	/* The setting `keep` forgets a little every second. While entries keep
 	 * coming, a snapshot that is merely due may be deferred for a long
 	 * time. */
-	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !r->is_tight &&
+	if ((s->keep_bytes != 0 || s->keep_ms != 0) && !n->uses_reserve &&
 	    s->core.snapshot_logs_since_last != 0 &&
 	    r->in_history < (history_bytes(h) - history_beginning(h)->offset) /
 				    FORGOTTEN_FRACTION) {
@@ -187,14 +223,14 @@ reclaim_begin(struct node *n, uint64_t bytes)
 bool
 reclaim_needs_snapshot(const struct node *n)
 {
-	return n->reclaim.stage == RECLAIM_SNAPSHOT;
+	return n->reclaim->stage == RECLAIM_SNAPSHOT;
 }
 
 bool
 reclaim_repeats_snapshot(const struct node *n)
 {
 	return reclaim_needs_snapshot(n) &&
-	       n->reclaim.taken_first ==
+	       n->reclaim->taken_first ==
 		       history_first(machine_history(n->machine));
 }
 
@@ -202,7 +238,7 @@ void
 reclaim_taken(struct node *n, const struct snapshot_header *h,
 	      const struct rk_error *err)
 {
-	struct reclaiming *r = &n->reclaim;
+	struct reclaiming *r = n->reclaim;
 
 	r->header_bytes = h->addresses.len + h->sessions.len + h->erased.len;
 	if (!err->code)
@@ -211,9 +247,9 @@ reclaim_taken(struct node *n, const struct snapshot_header *h,
 	if (!reclaim_needs_snapshot(n))
 		return;
 	if (err->code) {
-		r->retry_ms = n->now_ms + (r->is_tight ? RETRY_MS : 0);
+		r->retry_ms = n->now_ms + (n->uses_reserve ? RETRY_MS : 0);
 		if (err->code == RK_REJECTED)
-			space_note(n, &r->is_tight, true, err->text);
+			space_note(n, &n->uses_reserve, true, err->text);
 		else
 			r->retry_ms = n->now_ms + REFILL_MS;
 	} else if (h->begin.index >= r->first) {
@@ -225,9 +261,9 @@ reclaim_taken(struct node *n, const struct snapshot_header *h,
 void
 reclaim_replaced(struct node *n)
 {
-	n->reclaim.is_behind = false;
-	n->reclaim.taken_first = 0;
-	if (n->reclaim.stage != RECLAIM_NOTHING)
+	n->reclaim->is_behind = false;
+	n->reclaim->taken_first = 0;
+	if (n->reclaim->stage != RECLAIM_NOTHING)
 		become(n, RECLAIM_LOG);
 }
 
@@ -237,13 +273,13 @@ reclaim_replaced(struct node *n)
 static void
 drop_log(struct node *n)
 {
-	struct reclaiming *r = &n->reclaim;
+	struct reclaiming *r = n->reclaim;
 	struct log_end to = {.index = r->first - 1};
 	struct core_status s;
 	size_t i;
 
 	/* Only whole segments can be removed. */
-	if (r->is_tight || r->in_log >= n->segment_bytes / 2) {
+	if (n->uses_reserve || r->in_log >= n->segment_bytes / 2) {
 		core_status(n->core, &s);
 		for (i = 0; i < s.stream_count && n->now_ms < r->until_ms; i++)
 			if (s.streams[i].match < to.index &&
@@ -261,7 +297,7 @@ drop_log(struct node *n)
 void
 reclaim_tick(struct node *n)
 {
-	struct reclaiming *r = &n->reclaim;
+	struct reclaiming *r = n->reclaim;
 
 	if (n->ending.fatal.code)
 		return;
@@ -275,14 +311,14 @@ reclaim_tick(struct node *n)
 	if (r->stage == RECLAIM_LOG && !r->is_busy &&
 	    (snapshot_has_compacted(n) || n->now_ms >= r->until_ms)) {
 		become(n, RECLAIM_RESERVE);
-		if (r->is_tight)
+		if (n->uses_reserve)
 			r->reserved = r->refill_ms = 0;
 	}
-	if (r->stage == RECLAIM_RESERVE || !r->is_tight)
+	if (r->stage == RECLAIM_RESERVE || !n->uses_reserve)
 		refill(n);
 	if (r->stage == RECLAIM_RESERVE && !r->is_busy) {
 		become(n, RECLAIM_NOTHING);
-		space_note(n, &r->is_tight, false, NULL);
+		space_note(n, &n->uses_reserve, false, NULL);
 		if (r->is_behind)
 			reclaim_begin(n, 0);
 	}
@@ -292,7 +328,7 @@ reclaim_tick(struct node *n)
 uint64_t
 reclaim_deadline_ms(const struct node *n)
 {
-	const struct reclaiming *r = &n->reclaim;
+	const struct reclaiming *r = n->reclaim;
 
 	if (r->stage == RECLAIM_MEMBERS || r->stage == RECLAIM_LOG)
 		return n->now_ms + POLL_MS;
@@ -302,13 +338,31 @@ reclaim_deadline_ms(const struct node *n)
 const char *
 reclaim_waits_for(const struct node *n)
 {
-	if (n->reclaim.stage == RECLAIM_NOTHING)
+	if (n->reclaim->stage == RECLAIM_NOTHING)
 		return shrink_is_pending(n) ? "old files to be removed" : NULL;
 	if (!reclaim_needs_snapshot(n))
 		return "old files to be removed";
 	if (history_is_unread(machine_history(n->machine)))
 		return "its history to be verified after startup";
-	return n->reclaim.is_tight && n->reclaim.retry_ms != 0
+	return n->uses_reserve && n->reclaim->retry_ms != 0
 		       ? "free space for a snapshot"
 		       : "its next snapshot";
+}
+
+bool
+reclaim_is_under_way(const struct node *n)
+{
+	return n->reclaim->stage != RECLAIM_NOTHING;
+}
+
+bool
+reclaim_has_job(const struct node *n)
+{
+	return n->reclaim->is_busy;
+}
+
+void
+reclaim_note_first(struct node *n, rk_index first)
+{
+	n->reclaim->taken_first = first;
 }

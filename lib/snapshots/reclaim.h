@@ -32,12 +32,22 @@ void reclaim_shrink_reserve(struct node *n);
 void reclaim_taken(struct node *n, const struct snapshot_header *h,
 		   const struct rk_error *err);
 
+/* This member's newest own snapshot begins with the entry `first`. */
+void reclaim_note_first(struct node *n, rk_index first);
+
+bool reclaim_is_under_way(const struct node *n);
+
+/* Whether the janitor works on the reserve. */
+bool reclaim_has_job(const struct node *n);
+
 /* A snapshot from the leader replaces the history. */
 void reclaim_replaced(struct node *n);
 
 /* A description of what reclaiming is waiting for; NULL if it is done. */
 const char *reclaim_waits_for(const struct node *n);
 
+void reclaim_open(struct node *n);
+void reclaim_close(struct node *n);
 void reclaim_tick(struct node *n);
 uint64_t reclaim_deadline_ms(const struct node *n);
 

@@ -12,6 +12,7 @@
 
 #include "snapshots/shrink.h"
 
+#include "base/mem.h"
 #include "core/configuration.h"
 #include "node/disk.h"
 #include "node/scrub.h"
@@ -31,6 +32,41 @@
 
 /* ---- whether to do it ---- */
 
+enum shrink_stage {
+	SHRINK_NOTHING,
+	SHRINK_MEASURE,
+	SHRINK_SEGMENT,
+	SHRINK_SNAPSHOT,
+	SHRINK_VERIFY,
+	SHRINK_LOG,
+	SHRINK_SPARES,
+};
+
+struct shrinking {
+	enum shrink_stage stage;
+	uint64_t offset;     /* Where the history began when it ran last. */
+	rk_index last;       /* The end of the log... */
+	uint64_t last_ms;    /* ...since this time. */
+	uint64_t forgotten;  /* Where the history began in the last tick. */
+	bool is_interrupted; /* Entries have come since that changed. */
+	uint64_t until_ms;   /* It waits for a new segment until then. */
+	uint64_t segment;    /* The newest one that is to be removed. */
+	rk_index upto;       /* The last entry that may be in it. */
+	uint64_t verified;   /* The history is intact up to this offset. */
+};
+
+void
+shrink_open(struct node *n)
+{
+	n->shrink = mem_alloc(1, sizeof *n->shrink);
+}
+
+void
+shrink_close(struct node *n)
+{
+	mem_free(n->shrink);
+}
+
 static uint64_t
 forgotten_bytes(const struct node *n)
 {
@@ -41,7 +77,7 @@ static bool
 is_due(const struct node *n)
 {
 	return forgotten_bytes(n) >=
-	       n->shrink.offset + n->segment_bytes / DUE_PART;
+	       n->shrink->offset + n->segment_bytes / DUE_PART;
 }
 
 /* Whether this leader has a member that is up and lacks entries. */
@@ -53,7 +89,8 @@ has_lagging_member(const struct node *n)
 
 	core_status(n->core, &s);
 	for (p = s.streams; p < s.streams + s.stream_count; p++) {
-		if (p->match < n->shrink.upto && !node_is_witness(n, p->peer) &&
+		if (p->match < n->shrink->upto &&
+		    !node_is_witness(n, p->peer) &&
 		    !id_set_contains(&n->down, p->peer))
 			return true;
 	}
@@ -66,7 +103,7 @@ static bool
 must_wait(const struct node *n)
 {
 	return scrub_trouble(n) != NULL || n->owed.index != 0 ||
-	       n->diverged.last != 0 || n->apply.is_paused ||
+	       n->diverged != 0 || n->apply.is_paused ||
 	       n->erasing.stage != ERASING_NOTHING || space_is_out(n) ||
 	       has_lagging_member(n);
 }
@@ -74,7 +111,7 @@ must_wait(const struct node *n)
 static void
 follow_log(struct node *n)
 {
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 	rk_index last = core_last(n->core).index;
 	bool is_start = s->last == 0;
 
@@ -120,7 +157,7 @@ static void
 done_spares(struct node *n, void *job, struct rk_error *err)
 {
 	(void)job;
-	n->shrink.stage = SHRINK_NOTHING;
+	n->shrink->stage = SHRINK_NOTHING;
 	/* A failed sync must never be retried. */
 	if (err->code == RK_FAILED && !n->ending.is_closing)
 		node_fail(n, err);
@@ -134,9 +171,9 @@ done_measure(struct node *n, void *job, struct rk_error *err)
 	done_spares(n, NULL, err);
 	if (err->code || !m->is_large || n->ending.is_closing)
 		return;
-	n->shrink.segment = log_map_newest(n->map);
-	n->shrink.stage = SHRINK_SEGMENT;
-	n->shrink.until_ms = n->now_ms + SEGMENT_MS;
+	n->shrink->segment = log_map_newest(n->map);
+	n->shrink->stage = SHRINK_SEGMENT;
+	n->shrink->until_ms = n->now_ms + SEGMENT_MS;
 	disk_new_segment(n);
 }
 
@@ -150,10 +187,10 @@ begin(struct node *n)
 	uint64_t kept =
 		history_bytes(machine_history(n->machine)) - forgotten_bytes(n);
 	struct measure_job m = {.least_bytes = 2 * kept + n->segment_bytes / 2};
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 
 	if (!is_due(n) || n->now_ms < s->last_ms + QUIET_MS ||
-	    n->reclaim.stage != RECLAIM_NOTHING || n->reclaim.is_busy)
+	    reclaim_is_under_way(n) || reclaim_has_job(n))
 		return;
 	s->upto = s->last;
 	if (machine_applied(n->machine) < s->last || must_wait(n)) {
@@ -169,7 +206,7 @@ begin(struct node *n)
 static void
 await_segment(struct node *n)
 {
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 
 	if (log_map_newest(n->map) > s->segment) {
 		s->upto = s->last;
@@ -182,7 +219,7 @@ await_segment(struct node *n)
 static void
 await_snapshot(struct node *n)
 {
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 	struct core_status status;
 
 	core_status(n->core, &status);
@@ -200,7 +237,7 @@ static void
 verify(struct node *n)
 {
 	struct history *h = machine_history(n->machine);
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 	uint64_t to = sums_block_end(s->verified);
 	struct rk_error ignored;
 
@@ -219,8 +256,8 @@ verify(struct node *n)
 bool
 shrink_is_pending(const struct node *n)
 {
-	return n->shrink.stage != SHRINK_NOTHING ||
-	       (is_due(n) && !n->shrink.is_interrupted);
+	return n->shrink->stage != SHRINK_NOTHING ||
+	       (is_due(n) && !n->shrink->is_interrupted);
 }
 
 static bool
@@ -233,7 +270,7 @@ may_give_up(enum shrink_stage stage)
 void
 shrink_tick(struct node *n)
 {
-	struct shrinking *s = &n->shrink;
+	struct shrinking *s = n->shrink;
 
 	follow_log(n);
 	/* A new leader may have cut the log. */
@@ -267,7 +304,7 @@ shrink_tick(struct node *n)
 uint64_t
 shrink_deadline_ms(const struct node *n)
 {
-	const struct shrinking *s = &n->shrink;
+	const struct shrinking *s = n->shrink;
 	uint64_t quiet_ms = s->last_ms + QUIET_MS;
 
 	if (s->stage != SHRINK_NOTHING)

@@ -14,6 +14,8 @@
 /* Whether that is under way, or no entry has come since it became due. */
 bool shrink_is_pending(const struct node *n);
 
+void shrink_open(struct node *n);
+void shrink_close(struct node *n);
 void shrink_tick(struct node *n);
 uint64_t shrink_deadline_ms(const struct node *n);
 

@@ -277,7 +277,7 @@ note_taken(struct node *n, const struct take_job *t)
 	struct event ev = {.type = EVENT_SNAPSHOT_TAKEN,
 			   .as.snapshot_taken = t->header.meta};
 
-	n->reclaim.taken_first = t->header.begin.index;
+	reclaim_note_first(n, t->header.begin.index);
 	if (!t->keeps_all && !t->prune_err.code &&
 	    t->freeing.held < t->freeing.begin)
 		n->snapshots->unfreed = t->freeing.begin;
@@ -304,7 +304,7 @@ done_take(struct node *n, void *job, struct rk_error *err)
 			node_fail(n, err);
 		else if (!err->code)
 			note_taken(n, t);
-		else if (!n->reclaim.is_tight) /* Else it is retried often. */
+		else if (!n->uses_reserve) /* Else it is retried often. */
 			trace_line(n->trace, TRACE_ERROR, "%s", err->text);
 		reclaim_taken(n, &t->header, err->code ? err : &t->prune_err);
 		for (i = 0; i < t->request_count; i++)

@@ -13,6 +13,7 @@
 #include "check.h"
 #include "core/configuration.h"
 #include "node/key_table.h"
+#include "snapshots/reclaim.h"
 
 static const char *const texts[CHECK_COUNT] = {
 	[CHECK_ONE_LEADER] = "a term has one leader",
@@ -259,7 +260,7 @@ checks_are_equal(void)
 		    !key_table(h->node))
 			return false;
 		/* That must end, and changes the older snapshot until then. */
-		if (h->node->reclaim.stage != RECLAIM_NOTHING)
+		if (reclaim_is_under_way(h->node))
 			return false;
 	}
 	return true;

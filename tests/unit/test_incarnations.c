@@ -393,10 +393,10 @@ entries_are_named_until_a_leader_has_them(void **state)
 	assert_true(refuses_entries(n, (struct log_end){1, 7}));
 	pm.message.as.heartbeat.commit = 2;
 	assert_false(refuses(n, &pm));
-	assert_int_equal(n->diverged.last, 3);
+	assert_int_equal(n->diverged, 3);
 	pm.message.as.heartbeat.commit = 3;
 	assert_false(refuses(n, &pm));
-	assert_int_equal(n->diverged.last, 0);
+	assert_int_equal(n->diverged, 0);
 	node_end_of(n);
 }
 

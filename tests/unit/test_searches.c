@@ -164,12 +164,12 @@ poll_that_has_read_in_vain_goes_behind_the_others(void **state)
 	http_connect(&f->http, &c);
 	begin(f, &c, what);
 	alone_wait_ms(f, 0);
-	first = f->node->waiters.waiting.head;
+	first = f->node->waiters->waiting.head;
 	begin(f, &f->clients[1], SEARCH "&from=1000");
 	assert_int_equal(alone_ask(f, "POST /v1/log", "x"), 200);
 	alone_wait_ms(f, 0);
 	assert_int_equal(f->node->waiter_count, 2);
-	assert_ptr_equal(f->node->waiters.waiting.head->next, first);
+	assert_ptr_equal(f->node->waiters->waiting.head->next, first);
 	http_hang_up(&c);
 }
 

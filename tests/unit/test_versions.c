@@ -2,6 +2,7 @@
 
 #include "unit.h"
 
+#include "members/members_parts.h"
 #include "members/versions.h"
 #include "node/node.h"
 
@@ -85,7 +86,7 @@ what_was_said_in_another_term_is_forgotten(void **state)
 
 	(void)state;
 	hear_all(n, CLUSTER_VERSION);
-	n->versions.term--;
+	n->members->versions.term--;
 	assert_int_equal(versions_usable(n, &oldest), 1);
 	versions_note(n, 2, CLUSTER_VERSION);
 	assert_int_equal(versions_usable(n, &oldest), 1);
