@@ -6,9 +6,9 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "base/key.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "entry/key.h"
 
 static enum rk_code
 add_data(struct json_lines *j, const json_t *root, struct rk_error *err)

@@ -10,8 +10,8 @@
 
 #include "api/rights.h"
 #include "base/json.h"
-#include "base/later.h"
-#include "base/line.h"
+#include "entry/later.h"
+#include "entry/line.h"
 #include "node/reply.h"
 
 bool

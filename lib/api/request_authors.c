@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 
 _Static_assert(WHO_NAME_BYTES <= LIMIT_AUTHOR_BYTES + 1, "a name must fit");
 

@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/later.h"
 #include "base/mem.h"
-#include "base/older_copy.h"
+#include "entry/later.h"
+#include "entry/older_copy.h"
 #include "node/key_table.h"
 #include "node/reply.h"
 #include "services/group_list.h"

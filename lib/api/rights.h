@@ -7,8 +7,8 @@
 #ifndef API_RIGHTS_H
 #define API_RIGHTS_H
 
-#include "base/key.h"
-#include "base/line.h"
+#include "entry/key.h"
+#include "entry/line.h"
 #include "node/node.h"
 
 /* Whether the patterns match. The other calls also keep a client from the jobs

@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/path.h"
 #include "base/quantity.h"
 #include "client/client.h"
+#include "entry/line.h"
 #include "raftkit_tls.h"
 #include "tls/cert_dir.h"
 #include "tls/lists.h"

@@ -9,9 +9,9 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/key.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/key.h"
+#include "entry/line.h"
 
 #define REPLY_BYTES (4U << 20)
 

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
-#include "base/author_pattern.h"
-#include "base/line.h"
+#include "entry/author_pattern.h"
+#include "entry/line.h"
 
 _Static_assert(RK_AUTHOR_BYTES == LIMIT_AUTHOR_BYTES, "every author fits");
 

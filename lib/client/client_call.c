@@ -13,7 +13,7 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "wire/codec_members.h"
 #include "wire/codec_status.h"
 #include "wire/problem.h"

@@ -10,11 +10,11 @@
 #include <unistd.h>
 
 #include "base/error.h"
-#include "base/key.h"
 #include "base/mem.h"
 #include "base/thread.h"
 #include "base/wakeup.h"
 #include "client/client.h"
+#include "entry/key.h"
 
 #define MAX_BYTES_DEFAULT (1U << 20)
 

@@ -8,8 +8,8 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/key.h"
-#include "base/line.h"
+#include "entry/key.h"
+#include "entry/line.h"
 #include "wire/problem.h"
 
 /* ---- query parameters and errors ---- */

@@ -16,10 +16,10 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/key.h"
 #include "base/mem.h"
 #include "base/thread.h"
 #include "client/client.h"
+#include "entry/key.h"
 
 #define TTL_DEFAULT_MS 10000
 

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "raftkit_machine.h"
 
 enum rk_code

@@ -8,12 +8,12 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/author_pattern.h"
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
-#include "base/older_copy.h"
+#include "entry/author_pattern.h"
+#include "entry/line.h"
+#include "entry/older_copy.h"
 #include "wire/codec_members.h"
 #include "wire/problem.h"
 

@@ -7,8 +7,8 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "raftkit_work.h"
 
 /* Far more than the member's lists can need. */

@@ -5,8 +5,8 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "http/inbound_parts.h"
 #include "wire/codec_members.h"
 

@@ -18,7 +18,7 @@ struct body_keys {
 	enum rk_entry_type type;
 	rk_index was;     /* The entry is a copy of this one... */
 	uint64_t time_ms; /* ...which had this time. 0: the current time. */
-	/* The entries wait (base/later.h): until `at_ms`, or if that is 0, for
+	/* The entries wait (entry/later.h): until `at_ms`, or if that is 0, for
 	 * `in_ms`. */
 	bool is_delayed;
 	uint64_t at_ms;

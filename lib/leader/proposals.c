@@ -13,9 +13,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/later.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/later.h"
+#include "entry/line.h"
 #include "leader/losers.h"
 #include "leader/proposals_parts.h"
 #include "members/bootstrap.h"

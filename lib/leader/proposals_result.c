@@ -7,9 +7,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/later.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/later.h"
+#include "entry/line.h"
 #include "feed/feed.h"
 #include "leader/proposals_parts.h"
 

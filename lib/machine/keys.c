@@ -10,8 +10,8 @@
 
 #include "base/clock.h"
 #include "base/hash.h"
-#include "base/later.h"
 #include "base/mem.h"
+#include "entry/later.h"
 
 /* Enough to keep chains short up to a million keys. The kernel allocates only
  * the pages that are used. */

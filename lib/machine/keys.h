@@ -9,8 +9,8 @@
 #ifndef MACHINE_KEYS_H
 #define MACHINE_KEYS_H
 
-#include "base/key.h"
-#include "base/line.h"
+#include "entry/key.h"
+#include "entry/line.h"
 #include "machine/key_list.h"
 
 struct keys;
@@ -37,7 +37,7 @@ bool keys_row(const struct keys *k, size_t i, struct slice *key,
 	      struct key_entry *entry);
 
 /* Folders list the keys of raftkit's programs without a scan of the table.
- * These are folders (base/key.h): KEY_JOBS, KEY_RUNNING, KEY_LOCKS,
+ * These are folders (entry/key.h): KEY_JOBS, KEY_RUNNING, KEY_LOCKS,
  * KEY_POSITIONS, KEY_WORKERS, KEY_CHOICES, and for each group `GROUP/failed/`
  * and `@each-retry/GROUP/`. A key is in one folder at most.
  *
@@ -82,7 +82,7 @@ struct key_lease *keys_lease(struct keys *k, struct slice key);
 struct slice keys_lease_key(const struct keys *k, const struct key_lease *l,
 			    struct key_entry *entry);
 
-/* A delayed entry that waits (base/later.h). */
+/* A delayed entry that waits (entry/later.h). */
 struct key_due {
 	struct slice key; /* Valid until the next keys_note(). */
 	struct key_entry entry;

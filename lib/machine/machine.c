@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/later.h"
-#include "base/line.h"
 #include "base/mem.h"
-#include "machine/tally.h"
+#include "entry/later.h"
+#include "entry/line.h"
+#include "history/tally.h"
 
 struct machine {
 	struct history *history;

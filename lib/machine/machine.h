@@ -7,7 +7,7 @@
 #ifndef MACHINE_MACHINE_H
 #define MACHINE_MACHINE_H
 
-#include "machine/history.h"
+#include "history/history.h"
 #include "machine/session.h"
 
 struct machine;

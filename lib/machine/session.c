@@ -13,10 +13,10 @@
 #include "base/error.h"
 #include "base/hash.h"
 #include "base/json.h"
-#include "base/later.h"
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/later.h"
+#include "entry/line.h"
 
 #define BUCKETS 16384U /* A power of two above LIMIT_SESSIONS. */
 _Static_assert(BUCKETS > LIMIT_SESSIONS, "chains are short");

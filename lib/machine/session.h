@@ -71,7 +71,7 @@ struct session_last sessions_last(const struct sessions *s, const char *id,
 /* Look up the sequence number of the entry with index `at`, and remember it if
  * it is new. Entries must come in order of their index. A known session counts
  * as used in any case. `*index` is only set for SESSION_REPEAT. The delivery
- * of a delayed entry (base/later.h) is always new, and is not remembered. */
+ * of a delayed entry (entry/later.h) is always new, and is not remembered. */
 enum session_verdict sessions_note(struct sessions *s, const char *id,
 				   size_t id_len, uint64_t seq, rk_index at,
 				   rk_index *index);

@@ -9,9 +9,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "entry/line.h"
 #include "members/fencing.h"
 #include "members/incarnations.h"
 #include "members/member_change.h"

@@ -7,9 +7,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "entry/line.h"
 #include "members/members.h"
 #include "members/repair_parts.h"
 #include "members/same_log.h"

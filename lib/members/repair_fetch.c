@@ -4,9 +4,9 @@
 #include <string.h>
 
 #include "base/clock.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "entry/line.h"
 #include "members/repair_parts.h"
 
 /* The time limit for one reply. */

@@ -11,9 +11,9 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "entry/line.h"
 #include "members/members_parts.h"
 #include "members/same_log.h"
 

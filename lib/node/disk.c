@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
+#include "entry/line.h"
 #include "node/disk.h"
 
 /* Old lines to keep in memory, besides those that are not on disk or not

@@ -6,7 +6,7 @@
 #ifndef NODE_ERASURES_H
 #define NODE_ERASURES_H
 
-#include "base/erased.h"
+#include "entry/erased.h"
 
 enum erasing_stage {
 	ERASING_NOTHING,

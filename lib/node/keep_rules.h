@@ -3,7 +3,7 @@
 #ifndef NODE_KEEP_RULES_H
 #define NODE_KEEP_RULES_H
 
-#include "base/key.h"
+#include "entry/key.h"
 
 struct keep_rule {
 	struct key_pattern keys;

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "node/node.h"
 
 void

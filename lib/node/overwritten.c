@@ -6,7 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "node/reply.h"
 
 #define PREFIX "overwritten-"

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
-#include "base/merge.h"
+#include "entry/line.h"
+#include "history/merge.h"
 #include "node/reply.h"
 
 /* The time limit for another member's copy. */

@@ -9,7 +9,7 @@
  * A piece that fails its checksum, or cannot be read, is overwritten with the
  * bytes that rebuild.h finds. Snapshots have their lines in the same files, and
  * are repaired with them. The member keeps running meanwhile, but readers of
- * the piece wait (machine/checked.h).
+ * the piece wait (history/checked.h).
  *
  * If the bytes are not found, the piece is tried again every few seconds, and
  * the others are read as usual. */

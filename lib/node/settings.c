@@ -12,9 +12,9 @@
 #include <strings.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "base/quantity.h"
+#include "entry/line.h"
 #include "node/settings.h"
 #include "node/settings_unused.h"
 #include "tls/who.h"

@@ -12,10 +12,10 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "core/configuration.h"
 #include "core/quorum.h"
+#include "entry/line.h"
 #include "node/disk.h"
 #include "node/node.h"
 #include "node/reply.h"

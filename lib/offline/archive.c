@@ -7,10 +7,10 @@
 #include <time.h>
 
 #include "base/crc32c.h"
-#include "base/erased.h"
 #include "base/error.h"
 #include "base/mem.h"
-#include "machine/history.h"
+#include "entry/erased.h"
+#include "history/history.h"
 #include "offline/archive.h"
 #include "store/file.h"
 

@@ -10,9 +10,9 @@
 #define OFFLINE_ARCHIVE_H
 
 #include "base/bytes.h"
-#include "base/line.h"
-#include "base/parts.h"
 #include "core/types.h"
+#include "entry/line.h"
+#include "history/parts.h"
 
 struct archive {
 	struct parts parts;

@@ -9,8 +9,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/key.h"
 #include "base/mem.h"
+#include "entry/key.h"
 #include "offline/paper.h"
 #include "offline/reader.h"
 #include "store/file.h"

@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/author_pattern.h"
 #include "base/crc32c.h"
 #include "base/error.h"
+#include "entry/author_pattern.h"
 #include "machine/keys.h"
 #include "offline/reader.h"
 #include "raftkit_authors.h"

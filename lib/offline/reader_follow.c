@@ -10,9 +10,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/author_pattern.h"
 #include "base/error.h"
-#include "base/key.h"
+#include "entry/author_pattern.h"
+#include "entry/key.h"
 #include "offline/reader.h"
 #include "raftkit_authors.h"
 #include "store/history_files.h"

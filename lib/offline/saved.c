@@ -10,8 +10,8 @@
 #include "base/crc32c.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "offline/saved.h"
 #include "wire/snapshot_check.h"
 

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "page/markup.h"
 #include "tls/secret.h"
 #include "wire/codec_status.h"

@@ -11,9 +11,9 @@
 
 #include "base/clock.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "members/bootstrap.h"
 #include "members/join.h"
 #include "members/members.h"

@@ -6,9 +6,9 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/later.h"
 #include "base/mem.h"
-#include "base/older_copy.h"
+#include "entry/later.h"
+#include "entry/older_copy.h"
 #include "leader/service.h"
 #include "node/cursor.h"
 #include "node/key_table.h"

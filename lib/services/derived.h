@@ -5,7 +5,7 @@
  *   a repeat      the client's request arrived again
  *   a copy        of the newest entry of a key (keep_keys.h), or under the key
  *                 of older entries (keep_older.h)
- *   a delivery    of a delayed entry (base/later.h)
+ *   a delivery    of a delayed entry (entry/later.h)
  *   a job's keys  its data when it is set aside or put back, and the last
  *                 message in its record (records/group_key.h)
  *

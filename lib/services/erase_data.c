@@ -5,11 +5,11 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/key.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/key.h"
+#include "entry/line.h"
 #include "feed/feed.h"
-#include "machine/tally.h"
+#include "history/tally.h"
 #include "services/derived.h"
 #include "services/forget.h"
 #include "services/signing.h"

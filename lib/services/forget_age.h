@@ -8,7 +8,7 @@
 #ifndef SERVICES_FORGET_AGE_H
 #define SERVICES_FORGET_AGE_H
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "node/node.h"
 
 /* What the times of a series of entries show. */

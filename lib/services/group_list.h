@@ -3,8 +3,8 @@
 #ifndef SERVICES_GROUP_LIST_H
 #define SERVICES_GROUP_LIST_H
 
+#include "history/tally.h"
 #include "machine/keys.h"
-#include "machine/tally.h"
 #include "node/node.h"
 #include "records/position.h"
 

@@ -7,7 +7,7 @@
 
 #include "base/error.h"
 #include "base/json.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "node/key_table.h"
 #include "node/scrub.h"
 #include "services/forget_parts.h"

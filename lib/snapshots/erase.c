@@ -9,8 +9,8 @@
 
 #include "snapshots/erase.h"
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "node/disk.h"
 #include "node/overwritten.h"
 #include "node/scrub.h"

@@ -11,7 +11,7 @@
 #ifndef STORE_ERASING_H
 #define STORE_ERASING_H
 
-#include "base/erased.h"
+#include "entry/erased.h"
 #include "store/snapshot.h"
 
 /* If the file is missing, the list is empty. The caller closes the list. */

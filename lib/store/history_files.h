@@ -1,6 +1,6 @@
 /* history_files.h - the files of the history.
  *
- * The history is a list of files (base/parts.h). Initially there is only
+ * The history is a list of files (history/parts.h). Initially there is only
  * DIR/machine/history.ndjson. Each snapshot has a hard link to it, so no space
  * could ever be freed. Therefore, when the first entries are forgotten, the
  * file moves to DIR/history/INDEX-OFFSET.ndjson and new files follow it. Each
@@ -14,7 +14,7 @@
 #ifndef STORE_HISTORY_FILES_H
 #define STORE_HISTORY_FILES_H
 
-#include "base/parts.h"
+#include "history/parts.h"
 #include "raftkit.h"
 #include "store/file.h"
 

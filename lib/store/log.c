@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "store/file.h"
 #include "store/log_writer.h"
 

@@ -7,9 +7,9 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
-#include "base/merge.h"
+#include "entry/line.h"
+#include "history/merge.h"
 #include "store/history_files.h"
 #include "store/log_salvage_parts.h"
 #include "store/log_writer.h"

@@ -12,7 +12,7 @@
 #ifndef STORE_LOG_SALVAGE_H
 #define STORE_LOG_SALVAGE_H
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "store/log.h"
 #include "store/snapshot.h"
 
@@ -80,7 +80,7 @@ void log_salvage_history_read(const struct log_salvage *s, uint8_t *data,
 			      size_t len, uint64_t offset);
 
 /* As log_salvage_use_history(), from a mix of copies of that range (see
- * base/merge.h). */
+ * history/merge.h). */
 uint64_t log_salvage_use_histories(struct log_salvage *s,
 				   uint8_t *const *copies, size_t count);
 

@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "store/file.h"
 
 /* Bytes to read at a time. */

@@ -23,10 +23,10 @@
 #define STORE_SNAPSHOT_H
 
 #include "base/bytes.h"
-#include "base/erased.h"
-#include "base/parts.h"
-#include "base/sums.h"
 #include "core/types.h"
+#include "entry/erased.h"
+#include "history/parts.h"
+#include "history/sums.h"
 #include "store/file.h"
 #include "store/history_files.h"
 #include "store/identity.h"

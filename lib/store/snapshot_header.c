@@ -26,10 +26,10 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/erased.h"
 #include "base/error.h"
 #include "base/json.h"
-#include "base/line.h"
+#include "entry/erased.h"
+#include "entry/line.h"
 #include "store/snapshot.h"
 
 #define CRC_KEY       ",\"header_crc32c\":"

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "store/file.h"
 #include "tls/cert_dir_parts.h"
 #include "tls/trust_parts.h"

@@ -9,9 +9,9 @@
 #include <string.h>
 
 #include "base/error.h"
-#include "base/key.h"
 #include "base/limits.h"
 #include "base/mem.h"
+#include "entry/key.h"
 
 #define MEMBER "raftkit:member:"
 #define CLIENT "raftkit:client:"

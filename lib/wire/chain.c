@@ -7,9 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/erased.h"
 #include "base/error.h"
 #include "base/mem.h"
+#include "entry/erased.h"
 
 #define FORMAT 1
 

@@ -8,7 +8,7 @@
 #ifndef WIRE_CHAIN_H
 #define WIRE_CHAIN_H
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "tls/secret.h"
 #include "tls/signature.h"
 

@@ -18,8 +18,8 @@
 #include <stdbool.h>
 
 #include "base/bytes.h"
-#include "base/sums.h"
 #include "core/types.h"
+#include "entry/beginning.h"
 
 /* The newest version of the cluster that this program knows. A feature that
  * older members do not understand has a version, and may be used once all

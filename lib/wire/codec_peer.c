@@ -12,8 +12,8 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "wire/codec_members.h"
 #include "wire/codec_peer_header.h"
 

@@ -6,8 +6,8 @@
 #include <strings.h>
 
 #include "base/bytes.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 
 /* The highest quality of a type, which is counted in thousandths. */
 #define QUALITY_MAX 1000

@@ -7,8 +7,8 @@
 
 #include "base/crc32c.h"
 #include "base/error.h"
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "offline/saved.h"
 #include "snapshots/erase.h"
 #include "store/erasing.h"

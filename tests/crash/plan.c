@@ -3,9 +3,9 @@
 #include <assert.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "base/mem.h"
 #include "care.h"
+#include "entry/line.h"
 
 #define TIME_MS UINT64_C(1795417200000)
 

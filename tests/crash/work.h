@@ -9,8 +9,8 @@
 #ifndef CRASH_WORK_H
 #define CRASH_WORK_H
 
-#include "base/erased.h"
 #include "base/prng.h"
+#include "entry/erased.h"
 #include "machine/machine.h"
 #include "store/log.h"
 #include "store/snapshot.h"

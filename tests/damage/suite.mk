@@ -2,7 +2,7 @@
 #
 # The programs are those of users. Only their library has smaller limits, and
 # comes first in LD_LIBRARY_PATH.
-DAMAGE_LIMITED = lib/base/sums lib/machine/checked lib/members/bootstrap \
+DAMAGE_LIMITED = lib/history/sums lib/history/checked lib/members/bootstrap \
 	lib/node/key_table lib/server/server
 DAMAGE_LIB = $B/tests/damage/libraftkit.so.0
 DAMAGE_LIB_OBJ := $(filter-out $(DAMAGE_LIMITED:%=$B/%.o),$(LIB_OBJ)) \

@@ -7,7 +7,7 @@
 #include <assert.h>
 
 #include "base/crc32c.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "fuzz.h"
 #include "wire/codec_peer.h"
 

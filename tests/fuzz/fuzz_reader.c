@@ -5,8 +5,8 @@
 
 #include <assert.h>
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "fuzz.h"
 #include "raftkit.h"
 

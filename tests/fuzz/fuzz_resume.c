@@ -6,7 +6,7 @@
 
 #include "append/resume.h"
 #include "base/limits.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "fuzz.h"
 
 static void

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "fuzz.h"
 #include "store/log_files.h"
 

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "fuzz.h"
 
 static void

@@ -2,29 +2,33 @@
 # includes.sh - modules depend on one another one way
 set -eu
 
-# layer <allowed includes as an extended regular expression>
-rules='
-records raftkit\.h|records/.*
-base raftkit\.h|(base|records)/.*
-core raftkit\.h|core/.*|base/(bytes|mem|prng|trace|limits)\.h
-store raftkit\.h|store/.*|core/(types|message)\.h|base/.*
-tls raftkit(_tls)?\.h|tls/.*|store/file\.h|base/.*
-wire raftkit\.h|(wire|tls)/.*|core/(types|message)\.h|base/.*
-http raftkit\.h|(http|tls|base)/.*|wire/(problem|codec_members)\.h
-machine raftkit(_machine)?\.h|machine/.*|core/(types|message)\.h|(base|records)/.*
-client raftkit(_[a-z]+)?\.h|client/.*|(wire|tls)/.*|(base|records)/.*
-offline raftkit(_keys|_authors|_head)?\.h|(offline|store|wire|machine|base)/.*|tls/secret\.h|core/types\.h
-page raftkit\.h|page/.*|wire/(codec_status|copies)\.h|tls/secret\.h|base/.*
-node raftkit\.h|(tls|node|core|store|http|wire|machine|base)/.*
-feed raftkit(_machine)?\.h|(feed|node|core|store|http|wire|machine|base)/.*
-members raftkit\.h|(tls|members|offline|node|core|store|http|wire|machine|base)/.*
-snapshots raftkit\.h|(tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-leader raftkit\.h|(leader|feed|tls|snapshots|members|node|core|store|wire|machine|base|records)/.*
-services raftkit\.h|leader/(service|changes)\.h|(services|feed|tls|snapshots|members|node|core|store|wire|machine|base|records)/.*
-report raftkit\.h|(report|services|leader|feed|tls|snapshots|members|node|core|store|wire|machine|base)/.*
-api raftkit(_machine)?\.h|(api|report|services|leader|records|page|feed|tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-server raftkit(_machine|_member)?\.h|(server|api|services|leader|page|feed|tls|snapshots|members|offline|node|core|store|http|wire|machine|base)/.*
-'
+# Each module, and what it may include besides its own headers and raftkit.h: whole
+# modules, or single headers.
+below_node='core store http wire tls machine history entry base records'
+rules="
+records
+base records
+entry base records
+core base/(bytes|mem|prng|trace|limits)
+history core/types entry base records
+store core/(types|message) history/(sums|parts) entry base
+tls raftkit_tls store/file entry base
+wire tls core/(types|message) entry base
+http tls wire/(problem|codec_members) entry base
+machine raftkit_machine core/(types|message) history entry base
+client raftkit_[a-z]+ wire tls entry base records
+offline raftkit_(keys|authors|head) store wire machine history tls/secret core/types entry base
+page wire/(codec_status|copies) tls/secret entry base
+node $below_node
+feed raftkit_machine node $below_node
+members offline node $below_node
+snapshots members offline node $below_node
+leader feed snapshots members node $below_node
+services leader/(service|changes) feed snapshots members node $below_node
+report services leader feed snapshots members node $below_node
+api raftkit_machine report services leader page feed snapshots members offline node $below_node
+server raftkit_(machine|member) api services leader page feed snapshots members offline node $below_node
+"
 bad() {
 	# shellcheck disable=SC2086 # A list of files.
 	grep -nE "$1" $2 /dev/null | grep -vE "$3" || true
@@ -33,8 +37,12 @@ bad() {
 	printf '%s\n' "$rules" | while read -r layer allowed; do
 		[ -n "$layer" ] || continue
 		files=$(git ls-files "lib/$layer/*.c" "lib/$layer/*.h")
+		allowed=$(printf '%s\n' "raftkit $layer${allowed:+ $allowed}" | tr ' ' '|')
 		[ -z "$files" ] || bad '^#include "' "$files" \
-			"#include \"($allowed)\""
+			"#include \"($allowed)(/[a-z0-9_]+)?\.h\""
+	done
+	git ls-files 'lib/*/*.c' | cut -d / -f 2 | uniq | while read -r layer; do
+		printf '%s\n' "$rules" | grep -qE "^$layer( |\$)" || echo "lib/$layer has no rule"
 	done
 	# A program sees the public headers, lib/records, cmd/shared, and its own folder.
 	git ls-files 'cmd/*.c' 'cmd/*.h' | while read -r file; do

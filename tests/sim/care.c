@@ -11,7 +11,7 @@
 #include "checks.h"
 #include "core/configuration.h"
 #include "faults.h"
-#include "machine/history.h"
+#include "history/history.h"
 #include "machine/machine.h"
 #include "machines.h"
 #include "members/member_change.h"

@@ -4,11 +4,11 @@
 #define SIM_CHECK_H
 
 #include "base/bytes.h"
-#include "base/erased.h"
-#include "base/line.h"
-#include "base/older_copy.h"
 #include "checks.h"
 #include "core/core.h"
+#include "entry/erased.h"
+#include "entry/line.h"
+#include "entry/older_copy.h"
 #include "wire/codec_members.h"
 
 #define CLIENTS_MOST 16

@@ -3,8 +3,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/line.h"
 #include "check.h"
+#include "entry/line.h"
 
 void
 checks_sent(size_t client, uint64_t number)

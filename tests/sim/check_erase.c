@@ -13,7 +13,7 @@
 #include "base/json.h"
 #include "base/mem.h"
 #include "check.h"
-#include "machine/history_parts.h"
+#include "history/history_parts.h"
 #include "marks.h"
 #include "platter.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/line.h"
 #include "check.h"
 #include "core/configuration.h"
-#include "machine/history_parts.h"
+#include "entry/line.h"
+#include "history/history_parts.h"
 #include "node/scrub.h"
 #include "platter.h"
 

@@ -13,7 +13,7 @@
 #include "care.h"
 #include "check.h"
 #include "faults.h"
-#include "machine/history_parts.h"
+#include "history/history_parts.h"
 #include "operator.h"
 #include "platter.h"
 

@@ -4,8 +4,8 @@
 # own. The system calls in the rest are its own, too.
 SIM_OBJ := $(patsubst %.c,$B/%.o,$(wildcard tests/sim/*.c)) \
 	$B/tests/disk/names.o
-SIM_LIMITED = lib/machine/session lib/machine/checked \
-	lib/base/sums lib/node/key_table lib/leader/key_room
+SIM_LIMITED = lib/machine/session lib/history/checked \
+	lib/history/sums lib/node/key_table lib/leader/key_room
 SIM_OWN = $(SIM_LIMITED) lib/base/mem lib/node/record lib/node/writer \
 	lib/node/janitor \
 	lib/server/serve lib/server/notify lib/server/reactor lib/server/embedded \

@@ -5,7 +5,7 @@
 #ifndef UNIT_LINE_ORACLE_H
 #define UNIT_LINE_ORACLE_H
 
-#include "base/line.h"
+#include "entry/line.h"
 
 /* Why the line, which line_scan() accepted, is not what it should be: encoded
  * again it must give the same bytes, and jansson must read the same fields.

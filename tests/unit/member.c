@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "sample.h"
 #include "store/file.h"
 #include "store/snapshot.h"

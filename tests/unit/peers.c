@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/json.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "unit.h"
 
 const struct peer_identity peers_one = {

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "store/history_files.h"
 
 char *

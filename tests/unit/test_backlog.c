@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/author_pattern.h"
 #include "base/prng.h"
-#include "machine/backlog.h"
-#include "machine/search.h"
+#include "entry/author_pattern.h"
+#include "history/backlog.h"
+#include "history/search.h"
 #include "sample.h"
 
 #define ENTRIES     30000

@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "fake_server.h"
 #include "raftkit.h"
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "fake_server.h"
 #include "raftkit.h"
 

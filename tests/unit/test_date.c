@@ -6,8 +6,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/line.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "records/date.h"
 
 #define NOON_MS UINT64_C(1795435200000) /* 2026-11-23T12:00:00Z */

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/erased.h"
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/prng.h"
-#include "machine/history.h"
+#include "entry/erased.h"
+#include "entry/line.h"
+#include "history/history.h"
 #include "sample.h"
 
 #define HISTORIES 12

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "base/erased.h"
+#include "entry/erased.h"
 #include "sample.h"
 #include "store.h"
 #include "store/erasing.h"

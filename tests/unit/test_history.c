@@ -10,10 +10,10 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
-#include "base/line.h"
 #include "base/prng.h"
-#include "machine/history.h"
-#include "machine/linefile.h"
+#include "entry/line.h"
+#include "history/history.h"
+#include "history/linefile.h"
 #include "sample.h"
 
 /* Lines for several blocks. */

@@ -9,11 +9,11 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/mem.h"
 #include "base/prng.h"
-#include "machine/history.h"
-#include "machine/history_parts.h"
+#include "entry/line.h"
+#include "history/history.h"
+#include "history/history_parts.h"
 #include "sample.h"
 
 #define LINES 30000

@@ -6,7 +6,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
-#include "machine/history.h"
+#include "history/history.h"
 #include "sample.h"
 
 /* A file that grows while it is written back. */

@@ -17,7 +17,7 @@
 #include "base/clock.h"
 #include "base/error.h"
 #include "base/prng.h"
-#include "machine/linefile.h"
+#include "history/linefile.h"
 #include "sample.h"
 #include "taker.h"
 

@@ -4,7 +4,7 @@
 
 #include <string.h>
 
-#include "base/key.h"
+#include "entry/key.h"
 
 static bool
 is_valid(const char *text)

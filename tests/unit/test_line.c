@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/line.h"
+#include "entry/line.h"
 #include "line_oracle.h"
 
 #define AFTER_INDEX                                                            \

@@ -6,8 +6,8 @@
 #include <string.h>
 
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "line_oracle.h"
 
 /* An entry and what it points to. */

@@ -11,8 +11,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "base/line.h"
 #include "base/prng.h"
+#include "entry/line.h"
 
 #define DAY_MS  UINT64_C(86400000)
 #define LAST_MS UINT64_C(253402300799999)

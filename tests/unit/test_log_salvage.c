@@ -9,8 +9,8 @@
 #include <unistd.h>
 
 #include "base/crc32c.h"
-#include "base/line.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "store.h"
 #include "store/log_salvage.h"
 #include "store/log_writer.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "base/crc32c.h"
-#include "base/merge.h"
+#include "history/merge.h"
 #include "sample.h"
 
 #define LINES  100

@@ -6,7 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "member.h"
 #include "sample.h"
 #include "store/file.h"

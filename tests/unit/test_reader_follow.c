@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "member.h"
 #include "sample.h"
 #include "store/file.h"

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "member.h"
 #include "raftkit_keys.h"
 #include "sample.h"

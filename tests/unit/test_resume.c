@@ -10,7 +10,7 @@
 #include "base/limits.h"
 #include "base/prng.h"
 #include "file_fault.h"
-#include "machine/history.h"
+#include "history/history.h"
 #include "sample.h"
 #include "store.h"
 #include "store/snapshot.h"

@@ -6,7 +6,7 @@
 
 #include "api/rights.h"
 #include "base/mem.h"
-#include "base/older_copy.h"
+#include "entry/older_copy.h"
 
 #define LATER "@later/7/2026-11-23T07:12:13.794Z"
 

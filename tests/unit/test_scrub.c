@@ -14,7 +14,7 @@
 
 #include "base/error.h"
 #include "base/limits.h"
-#include "machine/linefile.h"
+#include "history/linefile.h"
 #include "member.h"
 #include "node/scrub.h"
 #include "node/writeback.h"

@@ -8,8 +8,8 @@
 
 #include "unit.h"
 
-#include "base/line.h"
 #include "base/mem.h"
+#include "entry/line.h"
 #include "member.h"
 #include "members/members.h"
 #include "sample.h"

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "base/line.h"
+#include "entry/line.h"
 #include "file_fault.h"
 #include "store.h"
 #include "store/file.h"

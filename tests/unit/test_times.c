@@ -7,8 +7,8 @@
 
 #include "base/crc32c.h"
 #include "base/limits.h"
-#include "base/line.h"
 #include "base/prng.h"
+#include "entry/line.h"
 #include "sample.h"
 #include "store/snapshot.h"
 

@@ -1,0 +1,68 @@
+/* erased.h - entries whose data was erased on request.
+ *
+ * The entry's line is kept. Its type becomes `gone`, and each character of its
+ * data is overwritten, so its length and all offsets in the history are
+ * unchanged. A struct erased has all that a member needs to redo the erasure,
+ * even after a power cut interrupted it. */
+
+#ifndef ENTRY_ERASED_H
+#define ENTRY_ERASED_H
+
+#include "base/json.h"
+#include "entry/line.h"
+
+/* The list in a configuration entry, a JSON array. */
+#define ERASED_KEY "erase"
+
+struct erased {
+	uint64_t index;
+	uint64_t offset; /* Where the line begins in the history. */
+	uint32_t type;   /* Offset of the type in the line. */
+	uint32_t data;   /* Offset of the encoded data, after the quote. */
+	uint32_t len;    /* Length of the encoded data. */
+	bool base64;
+	/* The XOR difference in the checksum up to the end of the data. */
+	uint32_t crc32c;
+	/* Snapshots that end before this entry still contain the data. */
+	uint64_t since;
+};
+
+/* Sorted by index, regardless of the order in which they were added. */
+struct erased_list {
+	struct erased *items;
+	size_t count;
+	size_t cap;
+};
+
+void erased_close(struct erased_list *list);
+void erased_add(struct erased_list *list, const struct erased *e);
+void erased_drop_first(struct erased_list *list, size_t count);
+const struct erased *erased_find(const struct erased_list *list,
+				 uint64_t index);
+
+/* Describe the data of a canonical line that starts at `offset`. False if the
+ * line has no client data, or is already erased. */
+bool erased_describe(struct slice line, uint64_t offset, struct erased *e);
+
+/* The same for a line that is scanned, but without `offset` and `crc32c`. */
+bool erased_locate(struct slice text, const struct line *line,
+		   struct erased *e);
+
+/* Erase the data in `line`. */
+void erased_apply(const struct erased *e, uint8_t *line);
+
+/* Whether `gone` is the line `whole` with its data erased, perhaps only in part
+ * because of a power cut. */
+bool erased_is_of(struct slice gone, struct slice whole);
+
+/* The history offset at which the data ends. */
+uint64_t erased_end(const struct erased *e);
+
+/* The list as JSON: for each item, an array of its fields in the order of the
+ * structure. RK_CORRUPT if an item is malformed. */
+void erased_encode(const struct erased_list *list, struct bytes *out);
+RK_CHECKED enum rk_code erased_decode(const json_t *array,
+				      struct erased_list *list,
+				      struct rk_error *err);
+
+#endif /* ENTRY_ERASED_H */

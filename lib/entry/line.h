@@ -1,0 +1,133 @@
+/* line.h - write and read the canonical JSON line of an entry.
+ *
+ * An entry has this form on disk, between members, in GET /v1/log and in
+ * raft-dump -J. The leader encodes an entry once; after that, its bytes are
+ * only copied.
+ *
+ *   {"index":7,"term":2,"type":"data","time":"2026-11-23T07:12:13.794Z",
+ *    "by":"alice","session":"8f3a91","seq":17,"key":"a","ttl_ms":10000,
+ *    "data":"1"}\n
+ *
+ * on one line, with the fields in this order and without white space. `by`, the
+ * author, may be missing; it never needs escapes.
+ *
+ * `session`
+ * and `seq` are both there or both missing. `key` and `ttl_ms` may be missing;
+ * only clients' entries have them, and a `delete` always has a key. `"was":N`
+ * may come next: the entry is a copy of the newest one of its key, originally
+ * at index N, made to keep the key when older entries were forgotten.
+ *
+ * `data` holds valid UTF-8 without NUL, in which only `"`, `\`, and bytes below
+ * 0x20 and 0x7f are escaped (\" \\ \b \f \n \r \t, else \u00xx in lower case);
+ * any other data is in `data_base64`. A noop and a delete have no data. Only in
+ * a history, may `repeat` come last. The scanner accepts only this form, so
+ * equal entries are equal bytes. */
+
+#ifndef ENTRY_LINE_H
+#define ENTRY_LINE_H
+
+#include "base/bytes.h"
+#include "base/limits.h"
+#include "raftkit.h"
+
+/* The parts of a line. The pointers point into the line. */
+struct line {
+	rk_index index;
+	rk_term term;
+	enum rk_entry_type type;
+	uint64_t time_ms;
+	struct slice by;     /* The author; empty: none. */
+	const char *session; /* Not NUL-terminated; NULL if none. */
+	size_t session_len;
+	uint64_t seq;
+	struct slice key;  /* Encoded like `data`; empty: none. */
+	uint64_t ttl_ms;   /* 0: none. */
+	rk_index was;      /* 0: none. */
+	bool base64;       /* Whether `data` is base64. */
+	struct slice data; /* The text between the quotes, still encoded. */
+	rk_index repeat;
+	size_t len; /* Length of the whole line with its newline. */
+	/* The part from after the number of `index` to the number of `seq`, or
+	 * to what follows the time and the author if there is no `seq`.
+	 * line_scan_next() and line_step() compare it. */
+	struct slice middle;
+};
+
+/* Append the canonical line of `entry` to `out`. Uses index, term, type,
+ * time_ms, session, seq, data, len and repeat. The caller must have checked the
+ * session id, and that all numbers are at most LIMIT_NUMBER. */
+void line_encode(struct bytes *out, const struct rk_entry *entry);
+
+/* The additional fields of an entry with a key or an author. */
+struct line_keyed {
+	struct slice key; /* Empty: none, and then no lease and no `was`. */
+	uint64_t ttl_ms;  /* 0: no lease. */
+	rk_index was;     /* 0: not a copy. */
+	struct slice by;  /* Empty: none. */
+};
+/* The same with these fields; `keyed` may be NULL. */
+void line_encode_keyed(struct bytes *out, const struct rk_entry *entry,
+		       const struct line_keyed *keyed);
+
+/* The same for `count` entries. Index and seq start at those of `first` and
+ * increase by one, `data` holds each entry's data, and the other fields are
+ * those of `first`. All have the author `by`, which may be empty. `sizes`
+ * receives the length of each line. */
+void line_encode_all(struct bytes *out, const struct rk_entry *first,
+		     struct slice by, const struct slice *data, uint64_t count,
+		     uint32_t *sizes);
+
+/* Read the line that starts at `text`; its newline must be within `len` bytes.
+ * False if the line is not canonical. `may_repeat` allows `repeat`. */
+bool line_scan(const void *text, size_t len, bool may_repeat,
+	       struct line *line);
+
+/* The same for successive lines, but faster. Zero `*line` before the first
+ * call, and leave it unchanged between calls. Its pointers may point to an
+ * earlier line that has the same bytes. */
+bool line_scan_next(const void *text, size_t len, bool may_repeat,
+		    struct line *line);
+
+/* Read only the part before the data, of a line that is known to be canonical:
+ * this process encoded it, or line_scan() accepted it and a checksum has
+ * protected it since. `data`, `base64` and `repeat` are not set. `*line` is
+ * used as for line_scan_next(). */
+bool line_step(const void *text, size_t len, struct line *line);
+
+/* Like line_step(), but does not search for the newline or set `line->len`. */
+bool line_head(const void *text, size_t len, struct line *line);
+
+/* Whether the line at `text` is marked as a repeat or a copy. This also works
+ * after line_step(). */
+bool line_is_marked(const uint8_t *text, const struct line *line);
+
+/* Whether the entry has a reserved key (key.h). */
+bool line_is_reserved(const struct line *line);
+
+/* Copy the line's key, which must exist, to `key` with a terminating NUL.
+ * Returns its length. */
+size_t line_key(const struct line *line, char key[LIMIT_KEY_BYTES + 1]);
+
+/* Append the decoded data to `out`. */
+void line_decode_data(const struct line *line, struct bytes *out);
+
+/* Append a copy of the line, with `repeat` added: the entry repeats the one at
+ * `index`. The line must not have a `repeat` yet. */
+void line_mark_repeat(struct bytes *out, struct slice line, rk_index index);
+/* How many bytes that adds. */
+size_t line_mark_bytes(rk_index index);
+
+/* Whether `id` is a session id: `[A-Za-z0-9._-]{1,64}`. */
+bool line_session_is_valid(const char *id, size_t len);
+
+/* Whether a line can have this author: 1 to LIMIT_AUTHOR_BYTES of printable
+ * ASCII, without `"` and `\`. */
+bool line_author_is_valid(struct slice by);
+
+/* Write and read a time in the form `2026-11-23T07:12:13.794Z`, in 25 bytes
+ * with the NUL. Only this form is accepted, with years from 1970 to 9999. A
+ * later time is written as the end of 9999. */
+void line_format_time(uint64_t time_ms, char text[25]);
+bool line_parse_time(const char *text, size_t len, uint64_t *time_ms);
+
+#endif /* ENTRY_LINE_H */

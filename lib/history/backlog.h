@@ -1,0 +1,31 @@
+/* backlog.h - count the selected entries in a range of the history.
+ *
+ * The work is done in short steps. When the range moves forward, only the
+ * entries that have left it or joined it are examined. */
+
+#ifndef HISTORY_BACKLOG_H
+#define HISTORY_BACKLOG_H
+
+#include "history/history.h"
+#include "history/tally.h"
+
+/* A zeroed structure is valid. Zero it when the selection changes. */
+struct backlog {
+	rk_index from, to; /* [from, to) is counted. */
+	uint64_t count;
+	/* No entry of the range before this one is selected. */
+	rk_index oldest;
+	bool has_oldest;    /* That entry is selected, */
+	uint64_t oldest_ms; /* and has this time. */
+	uint64_t version;   /* Of the tally. */
+};
+
+/* Do one step towards the count of [from, to), in which forgotten and future
+ * entries are ignored. It reads about a megabyte at most. `*is_done`: the
+ * result is complete. After an error the step may be repeated. */
+RK_CHECKED enum rk_code backlog_step(struct backlog *b, struct history *h,
+				     const struct selection *s, rk_index from,
+				     rk_index to, bool *is_done,
+				     struct rk_error *err);
+
+#endif /* HISTORY_BACKLOG_H */

@@ -1,0 +1,85 @@
+/* search.c - skip the parts of the history that lack a key or an author. */
+
+#include "history/search.h"
+
+#include <inttypes.h>
+
+#include "base/error.h"
+
+/* Bytes to read from the history at a time. */
+#define PIECE_BYTES (64U << 10)
+
+/* Fewer entries get no summary. Otherwise short searches could fill the memory
+ * with tiny ones. */
+#define ENTRIES_LEAST 64
+
+static enum rk_code
+add_lines(struct summary *c, const struct bytes *piece, struct rk_error *err)
+{
+	struct line line = {0};
+	size_t at;
+
+	for (at = 0; at < piece->len; at += line.len) {
+		if (!line_step(piece->data + at, piece->len - at, &line) ||
+		    line.index != c->to)
+			return error_set(err, RK_CORRUPT,
+					 "history: no entry at index %" PRIu64,
+					 c->to);
+		summary_add(c, &line, line_is_marked(piece->data + at, &line));
+	}
+	return RK_OK;
+}
+
+enum rk_code
+search_summarize(struct history *h, rk_index from, rk_index to,
+		 struct rk_error *err)
+{
+	struct summary c = {.from = from, .to = from};
+	struct bytes piece = {0};
+	enum rk_code rc = RK_OK;
+	rk_index end;
+
+	while (!rc && c.to < to && !summary_is_full(&c)) {
+		piece.len = 0;
+		rc = history_read(h, c.to, to, PIECE_BYTES, &piece, &end, err);
+		if (!rc)
+			rc = add_lines(&c, &piece, err);
+	}
+	if (!rc)
+		tally_take(history_tally(h), &c);
+	summary_close(&c);
+	bytes_close(&piece);
+	return rc;
+}
+
+/* Make a summary at `from` if that is worth it. After a failure the caller
+ * reads the entries itself, as far as it can, and reports the damage. */
+static void
+fill_gap(struct search *s, struct history *h, rk_index from)
+{
+	const struct tally *t = history_tally(h);
+	const struct summary *next = tally_find(t, from);
+	const rk_index end = next != NULL ? next->from : history_last(h) + 1;
+	struct rk_error ignored;
+
+	if (from + ENTRIES_LEAST > end || from + ENTRIES_LEAST > s->to ||
+	    !tally_has_room(t))
+		return;
+	(void)!search_summarize(h, from, end, &ignored);
+	s->bytes += SUMMARY_BYTES;
+}
+
+rk_index
+search_skip(struct search *s, struct history *h, rk_index from)
+{
+	const struct summary *c;
+
+	if (s->keys == NULL && s->by == NULL)
+		return from;
+	fill_gap(s, h, from);
+	while (from < s->to &&
+	       (c = tally_find(history_tally(h), from)) != NULL &&
+	       c->from <= from && !summary_may_have(c, s->keys, s->by))
+		from = c->to;
+	return from < s->to ? from : s->to;
+}

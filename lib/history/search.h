@@ -1,0 +1,28 @@
+/* search.h - skip the parts of the history that lack a key or an author.
+ *
+ * The summaries of tally.h say which these are. A search makes those that are
+ * missing, as after a start, so only the first one reads everything. */
+
+#ifndef HISTORY_SEARCH_H
+#define HISTORY_SEARCH_H
+
+#include "history/history.h"
+#include "history/tally.h"
+
+struct search {
+	const struct key_pattern *keys; /* NULL: any, or none. */
+	const char *by;                 /* Likewise; see author_pattern.h. */
+	rk_index to;                    /* It ends before this entry. */
+	size_t bytes; /* Grows by what is read to make summaries. */
+};
+
+/* An index from `from` to s->to, before which no entry is wanted. This makes
+ * one summary at most, so call it again if the result is not `from`. */
+rk_index search_skip(struct search *s, struct history *h, rk_index from);
+
+/* Make the summary of a chunk that begins at `from`, and ends at `to` at the
+ * latest. None of these entries may have one. */
+RK_CHECKED enum rk_code search_summarize(struct history *h, rk_index from,
+					 rk_index to, struct rk_error *err);
+
+#endif /* HISTORY_SEARCH_H */

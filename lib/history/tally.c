@@ -1,0 +1,302 @@
+/* tally.c - summaries of the history: how many entries have which keys. */
+
+#include "history/tally.h"
+
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "base/clock.h"
+#include "base/mem.h"
+#include "records/selection_text.h"
+
+/* ---- selections ---- */
+
+enum kind {
+	KIND_PLAIN,
+	KIND_SET_ASIDE, /* GROUP/failed/INDEX */
+	KIND_BESIDE,    /* Any other key that contains /failed/. */
+};
+_Static_assert(KIND_BESIDE < STEM_COUNTS, "a count for each kind");
+
+static enum kind
+kind_of(const char *key, size_t len)
+{
+	if (strstr(key, KEY_FAILED) == NULL)
+		return KIND_PLAIN;
+	return group_key_is_set_aside(key, len) ? KIND_SET_ASIDE : KIND_BESIDE;
+}
+
+bool
+selection_init(struct selection *s, const char *group, const char *key)
+{
+	struct rk_error ignored;
+
+	*s = (struct selection){.has_unkeyed = key == NULL,
+				.has_set_aside = selection_takes_set_aside(key),
+				.own = {.is_prefix = true}};
+	snprintf(s->own.text, sizeof s->own.text, "%s" KEY_FAILED, group);
+	s->own.len = strlen(s->own.text);
+	return key_pattern_read(&s->keys, key != NULL ? key : "*", &ignored) ==
+	       RK_OK;
+}
+
+bool
+selection_read(struct selection *s, const char *group, const char *text)
+{
+	struct rk_data pattern;
+
+	return text != NULL &&
+	       selection_text_parse((struct rk_data){text, strlen(text)},
+				    &pattern) &&
+	       selection_init(s, group, pattern.data);
+}
+
+bool
+selection_has(const struct selection *s, const struct line *line,
+	      bool is_repeat)
+{
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t len;
+
+	if (line->type != RK_ENTRY_DATA || is_repeat)
+		return false;
+	if (line->key.len == 0)
+		return s->has_unkeyed;
+	len = line_key(line, key);
+	return key_pattern_has(&s->keys, key, len) &&
+	       !key_pattern_has(&s->own, key, len) &&
+	       (s->has_set_aside || !group_key_is_set_aside(key, len));
+}
+
+/* ---- chunks ---- */
+
+/* How many of the keys that may belong to a stem match a pattern. */
+enum share {
+	SHARE_NONE,
+	SHARE_SOME,
+	SHARE_ALL,
+};
+
+static enum share
+share_of(const struct summary *c, const struct stem *s,
+	 const struct key_pattern *p)
+{
+	struct slice text = stems_text(&c->keys, s);
+
+	if ((p->is_prefix || !s->is_prefix) &&
+	    key_pattern_has(p, text.data, text.len))
+		return SHARE_ALL;
+	if (s->is_prefix && p->len >= text.len &&
+	    memcmp(p->text, text.data, text.len) == 0)
+		return SHARE_SOME;
+	return SHARE_NONE;
+}
+
+void
+summary_add(struct summary *c, const struct line *line, bool is_repeat)
+{
+	const bool is_counted = line->type == RK_ENTRY_DATA && !is_repeat;
+	char key[LIMIT_KEY_BYTES + 1];
+	size_t len;
+
+	c->to++;
+	c->line_bytes += line->len;
+	if (line->by.len != 0)
+		stems_add(&c->authors, line->by);
+	if (line->key.len == 0) {
+		c->unkeyed += is_counted;
+		return;
+	}
+	len = line_key(line, key);
+	stems_add(&c->keys, (struct slice){(const uint8_t *)key, len})
+		->counts[kind_of(key, len)] += is_counted;
+}
+
+bool
+summary_is_full(const struct summary *c)
+{
+	return c->line_bytes >= SUMMARY_BYTES;
+}
+
+void
+summary_close(struct summary *c)
+{
+	stems_close(&c->keys);
+	stems_close(&c->authors);
+	*c = (struct summary){.from = 0};
+}
+
+bool
+summary_count(const struct summary *c, const struct selection *s,
+	      uint64_t *count)
+{
+	enum share selected, own;
+	const struct stem *stem;
+	uint64_t failed;
+	size_t i;
+
+	*count = s->has_unkeyed ? c->unkeyed : 0;
+	for (i = 0; i < c->keys.count; i++) {
+		stem = &c->keys.items[i];
+		selected = share_of(c, stem, &s->keys);
+		if (selected == SHARE_NONE)
+			continue;
+		own = share_of(c, stem, &s->own);
+		if (own == SHARE_ALL)
+			continue;
+		failed = stem->counts[KIND_BESIDE];
+		if (s->has_set_aside)
+			failed += stem->counts[KIND_SET_ASIDE];
+		if (selected == SHARE_SOME || (own == SHARE_SOME && failed > 0))
+			return false;
+		*count += stem->counts[KIND_PLAIN] + failed;
+	}
+	return true;
+}
+
+/* The cases are those of author_pattern_has(). */
+static bool
+may_have_author(const struct summary *c, const char *pattern)
+{
+	const size_t len = strcspn(pattern, "*");
+	uint8_t text[LIMIT_AUTHOR_BYTES + 1];
+
+	assert(len <= LIMIT_AUTHOR_BYTES);
+	memcpy(text, pattern, len);
+	text[len] = '@';
+	return stems_may_have(&c->authors, (struct slice){text, len},
+			      pattern[len] == '*') ||
+	       stems_may_have(&c->authors, (struct slice){text, len + 1}, true);
+}
+
+bool
+summary_may_have(const struct summary *c, const struct key_pattern *keys,
+		 const char *by)
+{
+	return (keys == NULL ||
+		stems_may_have(
+			&c->keys,
+			(struct slice){(const uint8_t *)keys->text, keys->len},
+			keys->is_prefix)) &&
+	       (by == NULL || may_have_author(c, by));
+}
+
+static size_t
+memory_of(const struct summary *c)
+{
+	return sizeof *c + stems_memory(&c->keys) + stems_memory(&c->authors);
+}
+
+/* ---- all chunks ---- */
+
+/* The number of chunks that end before the entry `index`. */
+static size_t
+count_before(const struct tally *t, rk_index index)
+{
+	size_t low = 0, high = t->count, middle;
+
+	while (low < high) {
+		middle = low + (high - low) / 2;
+		if (t->chunks[middle].to <= index)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return low;
+}
+
+/* Remove the chunks [from, to). */
+static void
+drop(struct tally *t, size_t from, size_t to)
+{
+	size_t i;
+
+	if (from == to)
+		return;
+	for (i = from; i < to; i++) {
+		t->bytes -= memory_of(&t->chunks[i]);
+		summary_close(&t->chunks[i]);
+	}
+	memmove(t->chunks + from, t->chunks + to,
+		(t->count - to) * sizeof *t->chunks);
+	t->count -= to - from;
+}
+
+void
+tally_open(struct tally *t)
+{
+	*t = (struct tally){.version = clock_now_us()};
+}
+
+void
+tally_close(struct tally *t)
+{
+	drop(t, 0, t->count);
+	mem_free(t->chunks);
+	summary_close(&t->open);
+}
+
+bool
+tally_has_room(const struct tally *t)
+{
+	return t->bytes < LIMIT_TALLY_BYTES;
+}
+
+void
+tally_take(struct tally *t, struct summary *c)
+{
+	size_t i = count_before(t, c->from);
+
+	assert(i == t->count || c->to <= t->chunks[i].from);
+	stems_shrink(&c->keys);
+	stems_shrink(&c->authors);
+	t->bytes += memory_of(c);
+	t->chunks = mem_grow(t->chunks, &t->cap, t->count + 1, sizeof *c);
+	memmove(t->chunks + i + 1, t->chunks + i, (t->count++ - i) * sizeof *c);
+	t->chunks[i] = *c;
+	*c = (struct summary){.from = 0};
+}
+
+void
+tally_note(struct tally *t, const struct line *line, bool is_repeat)
+{
+	if (t->open.from == 0)
+		t->open.from = t->open.to = line->index;
+	summary_add(&t->open, line, is_repeat);
+	if (!summary_is_full(&t->open))
+		return;
+	/* Queues seldom reach back to the oldest entries. */
+	if (!tally_has_room(t))
+		drop(t, 0, t->count / 64 + 1);
+	tally_take(t, &t->open);
+}
+
+const struct summary *
+tally_find(const struct tally *t, rk_index index)
+{
+	size_t i = count_before(t, index);
+
+	if (i < t->count)
+		return &t->chunks[i];
+	return index < t->open.to ? &t->open : NULL;
+}
+
+void
+tally_forget(struct tally *t, rk_index first)
+{
+	drop(t, 0, count_before(t, first));
+}
+
+void
+tally_erase(struct tally *t, rk_index index)
+{
+	size_t i = count_before(t, index);
+	uint64_t now_us = clock_now_us();
+
+	t->version = now_us > t->version ? now_us : t->version + 1;
+	if (i < t->count && t->chunks[i].from <= index)
+		drop(t, i, i + 1);
+	else if (t->open.from <= index)
+		summary_close(&t->open);
+}

@@ -1,0 +1,101 @@
+/* tally.h - summaries of the history: how many entries have which keys.
+ *
+ * The history is divided into chunks of about a megabyte. The summary of a
+ * chunk has a count for each of its keys. If there are too many keys, those
+ * with the longest common prefix share one count. So the entries of a selection
+ * can be counted without reading them, unless it splits a shared count. The
+ * summary also has the authors, and the keys of entries that are not counted.
+ * So a search can skip the chunks that lack what it wants.
+ *
+ * Summaries are only in memory, and any of them may be missing. They are made
+ * when entries are applied; search.c makes the others when they are needed. */
+
+#ifndef HISTORY_TALLY_H
+#define HISTORY_TALLY_H
+
+#include "core/types.h"
+#include "entry/key.h"
+#include "entry/line.h"
+#include "history/stems.h"
+
+/* ---- which entries are the jobs of a group ---- */
+
+/* The rules of records/selection_text.h, prepared for counting. */
+struct selection {
+	struct key_pattern keys;
+	bool has_unkeyed;       /* Entries without a key, too. */
+	bool has_set_aside;     /* Those that other groups have set aside. */
+	struct key_pattern own; /* Never these: GROUP/failed/. */
+};
+
+/* `key` is as for raft-each -k; NULL: all entries. False if it is invalid. */
+bool selection_init(struct selection *s, const char *group, const char *key);
+
+/* The same from the group's record below KEY_CHOICES; NULL: it has none. */
+bool selection_read(struct selection *s, const char *group, const char *text);
+
+/* `is_repeat`: the history marks the line as a repeat, or as a copy. */
+bool selection_has(const struct selection *s, const struct line *line,
+		   bool is_repeat);
+
+/* ---- chunks ---- */
+
+/* The lines of a chunk. Reading them takes about a millisecond. */
+#define SUMMARY_BYTES (1U << 20)
+
+struct summary {
+	rk_index from, to; /* [from, to) */
+	size_t line_bytes;
+	uint32_t unkeyed;
+	struct stems keys;
+	struct stems authors;
+};
+
+/* Add the entry `c->to`. */
+void summary_add(struct summary *c, const struct line *line, bool is_repeat);
+bool summary_is_full(const struct summary *c);
+void summary_close(struct summary *c);
+
+/* Count the selected entries. False: they must be read for that. */
+bool summary_count(const struct summary *c, const struct selection *s,
+		   uint64_t *count);
+
+/* False if no entry of any type has one of these keys, or none has an author of
+ * the pattern `by`. Either may be NULL, which stands for all entries. */
+bool summary_may_have(const struct summary *c, const struct key_pattern *keys,
+		      const char *by);
+
+/* ---- all chunks of a history ---- */
+
+/* A zeroed structure is valid and empty. */
+struct tally {
+	struct summary *chunks; /* Ascending. */
+	size_t count;
+	size_t cap;
+	size_t bytes;        /* Their memory. */
+	struct summary open; /* The newest entries. */
+	/* Counts that were made under another version may be wrong. No two
+	 * histories of a process have the same. */
+	uint64_t version;
+};
+
+void tally_open(struct tally *t);
+void tally_close(struct tally *t);
+
+/* Add the entry that is being applied. */
+void tally_note(struct tally *t, const struct line *line, bool is_repeat);
+
+/* The first chunk that ends after the entry `index`; NULL: there is none. */
+const struct summary *tally_find(const struct tally *t, rk_index index);
+
+/* Whether there is memory for more chunks. */
+bool tally_has_room(const struct tally *t);
+/* Add a chunk that overlaps no other, and zero `*c`. */
+void tally_take(struct tally *t, struct summary *c);
+
+/* The entries before `first` were forgotten. */
+void tally_forget(struct tally *t, rk_index first);
+/* The data of this entry were erased. */
+void tally_erase(struct tally *t, rk_index index);
+
+#endif /* HISTORY_TALLY_H */
