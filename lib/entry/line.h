@@ -130,4 +130,34 @@ bool line_author_is_valid(struct slice by);
 void line_format_time(uint64_t time_ms, char text[25]);
 bool line_parse_time(const char *text, size_t len, uint64_t *time_ms);
 
+/* ---- parts of lines, which may be damaged or cut off: line_cut.c ---- */
+
+/* The bytes before a line's index, and before the number of its `repeat`. */
+#define LINE_BEGIN  "{\"index\":"
+#define LINE_REPEAT ",\"repeat\":"
+
+/* Only the line of an erased entry has these bytes outside its data. They stop
+ * within the type, as a piece of text may. */
+#define LINE_GONE ",\"type\":\"g"
+
+/* Read the time of the line that begins at `text`. */
+bool line_find_time(const uint8_t *text, size_t len, uint64_t *time_ms);
+
+/* False if none of these lines has a session, or is a copy. */
+bool line_may_repeat(struct slice lines);
+
+/* Append the copy `line`, which begins at `text`, as the entry of which it is a
+ * copy. */
+void line_put_original(const uint8_t *text, const struct line *line,
+		       struct bytes *out);
+
+/* Append `line`, which begins at `text` and has a key, without that and its
+ * lease. */
+void line_put_without_key(const uint8_t *text, const struct line *line,
+			  struct bytes *out);
+
+/* Remove the author `by` from the last line of `out`, which begins at `start`.
+ */
+void line_drop_author(struct bytes *out, size_t start, struct slice by);
+
 #endif /* ENTRY_LINE_H */

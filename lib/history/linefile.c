@@ -27,8 +27,7 @@
 /* A line's time follows two numbers and a type, within this many bytes. */
 #define TIME_BYTES 128
 
-#define HEAD       "{\"index\":"
-#define HEAD_BYTES (sizeof HEAD - 1)
+#define HEAD_BYTES (sizeof LINE_BEGIN - 1)
 /* Enough for an index with as many digits as LIMIT_NUMBER, and one more
  * byte. */
 #define HEAD_DIGITS_BYTES (HEAD_BYTES + 17)
@@ -109,21 +108,6 @@ linefile_crc(const struct parts *p, uint64_t from, uint64_t to, uint32_t *crc,
 	return rc;
 }
 
-/* Read the time of the line that begins at `text`. It comes before anything
- * that a client sent. */
-static bool
-parse_time(const uint8_t *text, size_t len, uint64_t *time_ms)
-{
-	static const char key[] = "\"time\":\"";
-	const char *time = memmem(text, len, key, sizeof key - 1);
-
-	if (time == NULL)
-		return false;
-	time += sizeof key - 1;
-	len -= (size_t)(time - (const char *)text);
-	return line_parse_time(time, len < 24 ? len : 24, time_ms);
-}
-
 enum rk_code
 linefile_times(const struct parts *p, uint64_t from, uint64_t end,
 	       uint64_t bytes, struct sums_times *found, struct rk_error *err)
@@ -151,9 +135,10 @@ linefile_times(const struct parts *p, uint64_t from, uint64_t end,
 			if (linefile_read(p, piece, len, offset, err))
 				return err->code;
 		}
-		if (!parse_time(piece + at,
-				len - at < TIME_BYTES ? len - at : TIME_BYTES,
-				&time_ms))
+		if (!line_find_time(piece + at,
+				    len - at < TIME_BYTES ? len - at
+							  : TIME_BYTES,
+				    &time_ms))
 			return no_line(err, offset + at);
 		if (times.first_ms > time_ms)
 			times.first_ms = time_ms;
@@ -303,7 +288,7 @@ linefile_parse(const void *text, size_t len, rk_index *index)
 
 	if (len > HEAD_DIGITS_BYTES)
 		len = HEAD_DIGITS_BYTES;
-	if (len <= HEAD_BYTES || memcmp(head, HEAD, HEAD_BYTES) != 0)
+	if (len <= HEAD_BYTES || memcmp(head, LINE_BEGIN, HEAD_BYTES) != 0)
 		return false;
 	while (at < len && head[at] >= '0' && head[at] <= '9')
 		value = value * 10 + (uint64_t)(head[at++] - '0');

@@ -23,9 +23,7 @@
 /* How far to look for the next line behind a piece: one may span blocks. */
 #define BEHIND_BLOCKS 8
 
-#define HEAD       "{\"index\":"
-#define MARK       ",\"repeat\":"
-#define MARK_BYTES (sizeof MARK - 1)
+#define MARK_BYTES (sizeof LINE_REPEAT - 1)
 /* An index and the byte behind it. */
 #define NUMBER_BYTES 17
 
@@ -135,10 +133,10 @@ next_head(struct slice text, size_t *at)
 	const uint8_t *head;
 	rk_index index;
 
-	while ((head = memmem(text.data + *at, text.len - *at, HEAD,
-			      strlen(HEAD))) != NULL) {
+	while ((head = memmem(text.data + *at, text.len - *at, LINE_BEGIN,
+			      strlen(LINE_BEGIN))) != NULL) {
 		*at = (size_t)(head - text.data);
-		index = number_at(text, *at + strlen(HEAD), ',');
+		index = number_at(text, *at + strlen(LINE_BEGIN), ',');
 		if (index != 0)
 			return index;
 		++*at;
@@ -157,7 +155,7 @@ mark_at(const struct rebuild *r, uint64_t place)
 
 	history_salvage(machine_history(r->node->machine), place,
 			place + MARK_BYTES + NUMBER_BYTES, &text);
-	if (memcmp(text.data, MARK, MARK_BYTES) == 0)
+	if (memcmp(text.data, LINE_REPEAT, MARK_BYTES) == 0)
 		repeat = number_at((struct slice){text.data, text.len},
 				   MARK_BYTES, '}');
 	bytes_close(&text);
@@ -542,12 +540,10 @@ rebuild_handle(struct node *n, struct inbound_request *r)
 static bool
 has_more_erased(const struct rebuild *r, const uint8_t *text)
 {
-	/* No other type begins so. The text may end within this one. */
-	static const char gone[] = ",\"type\":\"g";
 	const uint8_t *at = text, *end = text + r->len;
-	const size_t len = sizeof gone - 1;
+	const size_t len = strlen(LINE_GONE);
 
-	for (; (at = memmem(at, (size_t)(end - at), gone, len)) != NULL;
+	for (; (at = memmem(at, (size_t)(end - at), LINE_GONE, len)) != NULL;
 	     at += len) {
 		if (memcmp(r->copies[0] + (at - text), at, len) != 0)
 			return true;

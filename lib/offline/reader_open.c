@@ -163,19 +163,6 @@ read_log(struct pass *p, struct rk_error *err)
 	return rc;
 }
 
-/* Whether an entry may be a repeat: of its session, or as a copy. This text may
- * also be found in an entry's data: then the sessions are read needlessly,
- * which is harmless. */
-static bool
-may_repeat(const struct bytes *tail)
-{
-	static const char session[] = "\",\"session\":\"", was[] = ",\"was\":";
-
-	return memmem(tail->data, tail->len, session, sizeof session - 1) !=
-		       NULL ||
-	       memmem(tail->data, tail->len, was, sizeof was - 1) != NULL;
-}
-
 /* Find the sequence numbers that each session has used up to the end of the
  * archive. */
 static enum rk_code
@@ -251,7 +238,8 @@ find_repeats(struct reader *r, struct rk_error *err)
 {
 	struct sessions *sessions;
 
-	if (r->tail.len == 0 || !may_repeat(&r->tail))
+	if (r->tail.len == 0 ||
+	    !line_may_repeat((struct slice){r->tail.data, r->tail.len}))
 		return RK_OK;
 	if (load_sessions(r, &sessions, err))
 		return err->code;
@@ -506,8 +494,7 @@ open_lines(struct reader *r, struct rk_error *err)
 static enum rk_code
 open_file(struct reader *r, struct rk_error *err)
 {
-	static const char line_start[] = "{\"index\":";
-	char start[sizeof line_start - 1] = "";
+	char start[sizeof LINE_BEGIN - 1] = "";
 	enum rk_code rc;
 	size_t got;
 	int fd;
@@ -521,7 +508,7 @@ open_file(struct reader *r, struct rk_error *err)
 		rc = err->code;
 	else if (start[0] != '{')
 		rc = open_segment(r, err);
-	else if (memcmp(start, line_start, sizeof start) == 0)
+	else if (memcmp(start, LINE_BEGIN, sizeof start) == 0)
 		rc = open_lines(r, err);
 	else
 		rc = open_snapshot(r, r->source.path, fd, err);
