@@ -3,7 +3,6 @@
 #ifndef API_READS_H
 #define API_READS_H
 
-#include "api/log_reader.h"
 #include "node/node.h"
 
 void reads_open(struct node *n);
@@ -17,11 +16,5 @@ void read_key_handle(struct node *n, struct inbound_request *r);
 void read_work_handle(struct node *n, struct inbound_request *r);
 /* GET /v1/sessions/ID. */
 void read_session_handle(struct node *n, struct inbound_request *r);
-
-/* Send pings to the clients that follow the log, and end lost streams. */
-void followers_tick(struct node *n);
-uint64_t followers_deadline_ms(const struct node *n);
-/* More entries are applied: wake the clients that follow the log. */
-void followers_applied(struct node *n);
 
 #endif /* API_READS_H */

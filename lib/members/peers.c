@@ -495,7 +495,7 @@ peers_reply(struct node *n, const struct message *reply)
 		/* The request was answered already, because it had expired. */
 		return;
 	if (m.type == MESSAGE_APPEND_REPLY)
-		m.as.append_reply.is_watched = n->watchers > 0;
+		m.as.append_reply.is_watched = n->watcher_count > 0;
 	peer_encode(&body, &n->self, &m, (struct slice){0});
 	inbound_reply(h.request, 200, "application/json", &body);
 }

@@ -1,0 +1,50 @@
+/* append_keyed_parts.h - what append_keyed.c and append_keyed_read.c share. */
+
+#ifndef API_APPEND_KEYED_PARTS_H
+#define API_APPEND_KEYED_PARTS_H
+
+#include <string.h>
+
+#include "api/key_lock.h"
+#include "api/waiter.h"
+#include "leader/proposals.h"
+
+/* A request that is not decided yet. */
+struct key_request {
+	struct waiter held;
+	struct key_terms terms;
+	struct key_lock lock;
+	struct append_wait *w; /* NULL: renew the lease of terms.key. */
+	uint64_t came_ms;
+	bool is_unread;
+	uint64_t unchecked; /* So many keys at the body's end may be invalid. */
+	uint64_t resume_ms; /* A large one does its next step then; or 0. */
+	uint64_t ticket;    /* For terms.key (tickets.h); 0: none. */
+	uint64_t defer_ms;  /* It waits for a lower ticket until then; or 0. */
+	bool has_deferred;
+	uint64_t round; /* In read_index.c, for a refusal or a renewal; or 0. */
+	bool was_confirmed; /* That round was done in the last keyed_tick(). */
+};
+
+static inline struct slice
+slice_of(const char *key)
+{
+	return (struct slice){(const uint8_t *)key, strlen(key)};
+}
+
+/* Read the request. If it is not valid, answer it and return false. Some of its
+ * keys may be left `unchecked`. */
+bool key_request_read(struct node *n, struct key_request *q);
+
+/* Check more of the `unchecked` keys, for a portion of the budget. If one is
+ * not valid, answer the request and return false. */
+bool key_request_check_more(struct node *n, struct key_request *q);
+
+/* Whether key_request_read() can be called; see parsing_is_done(). */
+bool key_request_is_parsed(struct node *n, struct inbound_request *r,
+			   void (*resume)(struct node *n,
+					  struct inbound_request *r));
+
+void key_request_free(struct node *n, struct waiter *held);
+
+#endif /* API_APPEND_KEYED_PARTS_H */
